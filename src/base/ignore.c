@@ -366,48 +366,60 @@ struct query {
 	const char *inside;
 };
 
-static bool match(struct ignore *const *lists, uint32_t count, struct query q,
-		  struct ignore_match *ret)
+/* Find the line of one layer that decides for the name that starts at an offset of the path. */
+static const struct pattern_line *match_in_layer(const struct ignore_layer *layer,
+						 const struct query *q, size_t name_at, bool is_dir)
 {
-	const char *first = (const char *)q.path.at;
+	const char *path = (const char *)q->path.at;
 
+	if (name_at < layer->dir_len)
+		return NULL;
+	/* For a list in the directory itself, that directory is the root. */
+	const char *inside = q->inside && layer->dir_len >= q->skip ? "" : q->inside;
+
+	return last_match(layer->list, path + layer->dir_len, path + name_at, is_dir, inside);
+}
+
+static bool match(struct ignore_layers layers, struct query q, struct ignore_match *ret)
+{
 	*ret = (struct ignore_match){.line = 0};
 	for (size_t at = q.skip; at < q.path.len;) {
-		const char *name = first + at;
+		const size_t name_at = at;
 		const struct pattern_line *p = NULL;
-		uint32_t k = count;
+		uint32_t k = layers.count;
 
-		at += strlen(name) + 1;
+		at += strlen((const char *)q.path.at + at) + 1;
 		while (!p && k)
-			p = last_match(lists[--k], first, name, q.is_dir || at < q.path.len,
-				       q.inside);
-		*ret = p ? (struct ignore_match){.list = k, .line = p->line, .pattern = p->written}
+			p = match_in_layer(&layers.at[--k], &q, name_at,
+					   q.is_dir || at < q.path.len);
+		*ret = p ? (struct ignore_match){.layer = k, .line = p->line, .pattern = p->written}
 			 : (struct ignore_match){.line = 0};
-		ret->name_at = (size_t)(name - first);
+		ret->name_at = name_at;
 		if (p && !p->negated)
 			return true;
 	}
 	return false;
 }
 
-bool ignore_match_after(struct ignore *const *lists, uint32_t count, struct bytes path, size_t skip,
-			bool is_dir, struct ignore_match *ret)
+bool ignore_match_after(struct ignore_layers layers, struct bytes path, size_t skip, bool is_dir,
+			struct ignore_match *ret)
 {
-	return match(lists, count, (struct query){path, skip, is_dir, NULL}, ret);
+	return match(layers, (struct query){path, skip, is_dir, NULL}, ret);
 }
 
-bool ignore_match_inside(struct ignore *const *lists, uint32_t count, struct bytes path,
-			 size_t skip, bool is_dir, struct ignore_match *ret)
+bool ignore_match_inside(struct ignore_layers layers, struct bytes path, size_t skip, bool is_dir,
+			 struct ignore_match *ret)
 {
 	const char *dir = "";
 
 	for (size_t at = 0; at < skip; at += strlen(dir) + 1)
 		dir = (const char *)path.at + at;
-	return match(lists, count, (struct query){path, skip, is_dir, dir}, ret);
+	return match(layers, (struct query){path, skip, is_dir, dir}, ret);
 }
 
-bool ignore_match(struct ignore *const *lists, uint32_t count, struct bytes path, bool is_dir,
-		  struct ignore_match *ret)
+bool ignore_match(struct ignore *list, struct bytes path, bool is_dir, struct ignore_match *ret)
 {
-	return ignore_match_after(lists, count, path, 0, is_dir, ret);
+	const struct ignore_layer layer = {list, 0};
+
+	return ignore_match_after((struct ignore_layers){&layer, 1}, path, 0, is_dir, ret);
 }

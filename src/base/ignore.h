@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include <stdbool.h>
 
+#define IGNORE_FILE_NAME ".peerfsignore"
 #define IGNORE_BYTES_MAX 65536 /* of a file: the lines after that do not count */
 
 struct ignore;
@@ -18,23 +19,33 @@ void ignore_free(struct ignore *l); /* accepts NULL */
 bool ignore_is_empty(const struct ignore *l); /* accepts NULL */
 
 struct ignore_match { /* the line that decides */
-	uint32_t list, line; /* from 0; from 1, and 0 if none does */
+	uint32_t layer, line; /* from 0; from 1, and 0 if none does */
 	struct bytes pattern; /* as written; borrowed from its list */
 	size_t name_at; /* where the last tested name starts; no directory above it is ignored */
 };
 /*
- * Whether a path is ignored: by the last line that matches it, of the last list that has one, or
- * because a directory above it is.  path: its names, each with a NUL behind it.  A list may be
- * NULL.  The work is polynomial in the lengths of pattern and path.
+ * Whether a path is ignored: by the last line that matches it, or because a directory above it is.
+ * path: its names, each with a NUL behind it.  The list may be NULL.  The work is polynomial in the
+ * lengths of pattern and path.
  */
-bool ignore_match(struct ignore *const *lists, uint32_t count, struct bytes path, bool is_dir,
-		  struct ignore_match *ret);
-/* The same, if the directories in the first skip bytes of the path are known not to be ignored.  At
- * least one name must follow them. */
-bool ignore_match_after(struct ignore *const *lists, uint32_t count, struct bytes path, size_t skip,
-			bool is_dir, struct ignore_match *ret);
+bool ignore_match(struct ignore *list, struct bytes path, bool is_dir, struct ignore_match *ret);
+
+/* A list with the directory that its patterns are relative to.  It applies only below that. */
+struct ignore_layer {
+	struct ignore *list; /* may be NULL */
+	size_t dir_len; /* the directory is at the first dir_len bytes of the path; 0: the top */
+};
+struct ignore_layers {
+	const struct ignore_layer *at; /* a later one takes precedence */
+	uint32_t count;
+};
+
+/* Match like ignore_match(), by the last layer that has a line for a name.  The directories in the
+ * first skip bytes of the path are known not to be ignored.  At least one name must follow them. */
+bool ignore_match_after(struct ignore_layers layers, struct bytes path, size_t skip, bool is_dir,
+			struct ignore_match *ret);
 /* The same, but only with the lines that name the directory that ends at skip, and a path in it. */
-bool ignore_match_inside(struct ignore *const *lists, uint32_t count, struct bytes path,
-			 size_t skip, bool is_dir, struct ignore_match *ret);
+bool ignore_match_inside(struct ignore_layers layers, struct bytes path, size_t skip, bool is_dir,
+			 struct ignore_match *ret);
 
 #endif

@@ -9,6 +9,7 @@
 #include "cli/status/problem.h"
 #include "cli/status/show_alerts.h"
 #include "cli/status/show_checkpoints.h"
+#include "cli/status/show_ignore.h"
 #include "cli/status/show_space.h"
 #include "cli/status/wording.h"
 #include "os/field.h"
@@ -445,6 +446,8 @@ static enum exits complete_and_print(json_t *status, const char *name, bool verb
 		print_folders(status, verbose);
 	else
 		print_everything(status, verbose);
+	for (size_t i = 0; !output_is_json() && i < json_array_size(folders); i++)
+		show_ignore_announced(json_array_get(folders, i));
 	return EXIT_DONE;
 }
 

@@ -306,6 +306,7 @@ static void on_notify(void *arg, const struct change *c)
 	struct mount *m = arg;
 	const enum policy_verdict verdict = verdict_on(m, c);
 
+	unionfs_rules_changed(m->fs, c);
 	dotpeerfs_changed(m, c, verdict == POLICY_INVALIDATE);
 	if (c->kind == CHANGE_ENTRY && (!c->was_known || c->was_type == TYPE_DIR))
 		unionfs_directory_moved(m->fs);
@@ -732,6 +733,9 @@ static enum err serve(struct mount *m, const struct mount_options *o, struct beg
 	if (e)
 		return e;
 	host_set_front(m->host, &front);
+	e = unionfs_rules_start(m->fs);
+	if (e)
+		return e;
 	if (o->state.len)
 		take_requests(m, &b->rest);
 	return crew_start(&crew, &m->crew);
@@ -778,6 +782,13 @@ const char *mount_dir(const struct mount *m)
 void mount_why(struct mount *m, struct bytes path, struct mount_why *ret)
 {
 	ret->exists = unionfs_explain(m->fs, path, &ret->entry, &ret->ruling);
+	const size_t len =
+		MIN(ret->ruling.file_dir_len, sizeof(ret->rule_file) - sizeof(RULES_LOCAL));
+
+	for (size_t i = 0; i < len; i++)
+		ret->rule_file[i] = (char)(path.at[i] ? path.at[i] : '/');
+	(void)snprintf(ret->rule_file + len, sizeof(ret->rule_file) - len, "%s",
+		       ret->ruling.file ? ret->ruling.file : "");
 }
 
 struct unionfs *mount_hold_files(struct mount *m)

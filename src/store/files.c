@@ -142,6 +142,8 @@ enum err files_create(const char *store, const struct local_db *l)
 	if (!e)
 		e = make_file(dirfd, "journal");
 	if (!e)
+		e = make_file(dirfd, FILES_NESTED_RULES);
+	if (!e)
 		e = write_local(dirfd, l);
 	return e ? e : sync_parent(dirfd, store);
 }
@@ -152,7 +154,8 @@ static const char *const entries[] = {
 	"removal.new", "cards", "cards.new", JOURNAL_NEW, SEGMENTS_DIR, PLAINDIR_NAME,
 	/* NOLINTNEXTLINE(bugprone-suspicious-missing-comma) */
 	FILES_BUCKET, FILES_BUCKET ".new", FILES_S3, ASIDE_DIR, ASIDE_NEW, ASIDE_DONE,
-	FILES_INDEX_NEW, STOREFS_POOL, "index.place", "index.place.new", "packs.size"};
+	FILES_INDEX_NEW, STOREFS_POOL, "index.place", "index.place.new", "packs.size",
+	FILES_NESTED_RULES, "nested-rules.new"};
 
 bool files_is_entry(const char *name)
 {

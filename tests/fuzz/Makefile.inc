@@ -46,6 +46,7 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_sides \
 	tests/fuzz/fuzz_returning \
 	tests/fuzz/fuzz_ignore \
+	tests/fuzz/fuzz_rulecache \
 	tests/fuzz/fuzz_stignore \
 	tests/fuzz/fuzz_conf \
 	tests/fuzz/fuzz_scan \
@@ -105,6 +106,7 @@ tests_fuzz_fuzz_fuse_LDADD = $(FUZZ_MAIN_SLOWER) $(FRONT_LIBS)
 tests_fuzz_fuzz_gitref_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_history_pages_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
 tests_fuzz_fuzz_ignore_LDADD = $(FUZZ_MAIN) libfront.a $(CORE_LIBS)
+tests_fuzz_fuzz_rulecache_LDADD = $(FUZZ_MAIN) libfront.a $(CORE_LIBS)
 tests_fuzz_fuzz_stignore_LDADD = $(FUZZ_MAIN) $(CLI_LIBS)
 tests_fuzz_fuzz_invitation_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_manifest_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)

@@ -59,21 +59,22 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	check_special_names((struct bytes){path, len});
 	memcpy(path + len++, "\0x", 3);
 	assert(list);
-	const bool is = ignore_match(&list, 1, (struct bytes){path, len}, true, &m);
+	const struct ignore_layers layers = {&(struct ignore_layer){list, 0}, 1};
+	const bool is = ignore_match(list, (struct bytes){path, len}, true, &m);
 	size_t start = 0;
 
 	while (m.line && (bytes_prefix(text_after(m.pattern, start), bytes_text("(?i)")) ||
 			  bytes_prefix(text_after(m.pattern, start), bytes_text("(?d)"))))
 		start += 4;
 	assert(is == (m.line && !bytes_prefix(text_after(m.pattern, start), bytes_text("!"))));
-	(void)ignore_match_inside(&list, 1, (struct bytes){path, len + 2}, len, false, &below);
+	(void)ignore_match_inside(layers, (struct bytes){path, len + 2}, len, false, &below);
 	if (text_detect((struct bytes){data + rules, size - rules}).unit_size == 1)
 		assert(!m.line || memmem(data, size, m.pattern.at, m.pattern.len));
-	assert(ignore_match_after(&list, 1, (struct bytes){path, len}, m.name_at, true, &below) ==
+	assert(ignore_match_after(layers, (struct bytes){path, len}, m.name_at, true, &below) ==
 		       is &&
 	       below.line == m.line);
 	if (is) /* nothing takes back what is below it */
-		assert(ignore_match(&list, 1, (struct bytes){path, len + 2}, false, &below) &&
+		assert(ignore_match(list, (struct bytes){path, len + 2}, false, &below) &&
 		       below.line == m.line);
 	ignore_free(list);
 	return 0;

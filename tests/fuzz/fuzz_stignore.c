@@ -20,7 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct ignore *list = ignore_parse(wr_view(&rules));
 
 	assert(list && !rules.bad && (is_exact || memchr(text.at, '!', text.len)));
-	assert(ignore_problem(list)[0] || ignore_match(&list, 1, BYTES_OF(path), false, &match));
+	assert(ignore_problem(list)[0] || ignore_match(list, BYTES_OF(path), false, &match));
 	ignore_free(list);
 	return 0;
 }

@@ -170,8 +170,8 @@ static bool ignores_itself(const struct adopt_entry *dir)
 	struct ignore *list = ignore_parse(wr_view(&text));
 	const struct bytes own_path = {(const uint8_t *)own, sizeof(own)};
 	const struct bytes any_path = {(const uint8_t *)any, sizeof(any)};
-	const bool ignores = ignore_match(&list, 1, own_path, false, &unused) &&
-			     ignore_match(&list, 1, any_path, false, &unused);
+	const bool ignores = ignore_match(list, own_path, false, &unused) &&
+			     ignore_match(list, any_path, false, &unused);
 
 	ignore_free(list);
 	return ignores;

@@ -115,6 +115,7 @@ void adopt_job_fail(struct adopt_job *job, const char *path, int error)
 					     : strerror(error);
 
 	adopt_report_problem(&job->report, ADOPT_LEFT_OUT, path, "%s", reason);
-	if (adopt_walk_is_rules(path)) /* or the files that they match would be shared */
+	/* Otherwise, the files that the rules match would be shared. */
+	if (job->target.folder && adopt_walk_is_rules(path))
 		(void)adopt_job_require(job, ADOPT_OTHER_RULES);
 }

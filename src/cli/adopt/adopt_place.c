@@ -404,7 +404,7 @@ static int choose_name(struct adopt_job *job, struct adopt_placement *p, int dir
 
 		if (error != ADOPT_DIFFERENT)
 			return error ? error : accept_existing(job, p, &is);
-		if (adopt_walk_is_rules(p->original.path))
+		if (job->target.folder && adopt_walk_is_rules(p->original.path))
 			return ADOPT_OTHER_RULES;
 		if (p->suffix_len) /* I4 */
 			break;

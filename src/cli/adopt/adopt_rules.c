@@ -8,6 +8,7 @@
 #include "fuse/ignore/rules.h"
 #include "os/fdio.h"
 #include <fcntl.h>
+#include <sys/stat.h>
 
 static const char *const names[] = {RULES_SHARED, RULES_LOCAL};
 
@@ -129,18 +130,79 @@ static bool load(struct adopt_rules *r, int root)
 	return r->lists[0] && r->lists[1];
 }
 
+/* Parse the rule file in a directory below the root.  *ret stays NULL if it has none. */
+static bool load_nested(int dir, struct ignore **ret)
+{
+	auto_wr text = {0};
+	struct stat st;
+
+	if (fstatat(dir, RULES_SHARED, &st, AT_SYMLINK_NOFOLLOW) < 0)
+		return errno == ENOENT;
+	if (!S_ISREG(st.st_mode))
+		return true;
+	if (!adopt_rules_read(dir, RULES_SHARED, &text))
+		return false;
+	*ret = ignore_parse(wr_view(&text));
+	return *ret != NULL;
+}
+
+/* Append a struct ignore_layer for each rule file between the root and a path, which is as
+ * ignore_match() takes it.  The caller frees their lists, also on failure. */
+static bool add_nested(int root, struct bytes path, struct wr *layers)
+{
+	auto_fd dir = -1;
+
+	for (size_t at = 0;;) {
+		const char *name = (const char *)path.at + at;
+		struct ignore *list = NULL;
+
+		at += strlen(name) + 1;
+		if (at == path.len)
+			return true;
+		const int below = openat(dir < 0 ? root : dir, name,
+					 O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+
+		if (below < 0)
+			return errno == ENOENT || errno == ENOTDIR || errno == ELOOP;
+		fdio_cleanup(&dir);
+		dir = below;
+		if (!load_nested(dir, &list))
+			return false;
+		if (list)
+			wr_raw(layers, &(struct ignore_layer){list, at},
+			       sizeof(struct ignore_layer));
+		if (layers->bad) {
+			ignore_free(list);
+			return false;
+		}
+	}
+}
+
 /* Returns 1 if a path is ignored, 0 if it is not, and -1 on error. */
 static int match(struct adopt_rules *r, int root, const char *path, bool is_dir)
 {
 	struct ignore_match unused;
-	auto_wr parts = {0};
+	auto_wr parts = {0}, stack = {0};
 
 	for (const char *c = path; *c; c++)
 		wr_u8(&parts, *c == '/' ? 0 : (uint8_t)*c);
 	wr_u8(&parts, 0);
 	if (parts.bad || !load(r, root))
 		return -1;
-	return ignore_match(r->lists, ARRAY_LEN(names), wr_view(&parts), is_dir, &unused);
+	wr_raw(&stack, &(struct ignore_layer){r->lists[0], 0}, sizeof(struct ignore_layer));
+	const bool is_read = add_nested(root, wr_view(&parts), &stack);
+
+	wr_raw(&stack, &(struct ignore_layer){r->lists[1], 0}, sizeof(struct ignore_layer));
+	const struct ignore_layers layers = {(const void *)stack.at,
+					     (uint32_t)(stack.len / sizeof(struct ignore_layer))};
+	const int result = is_read && !stack.bad
+				   ? ignore_match_after(layers, wr_view(&parts), 0, is_dir, &unused)
+				   : -1;
+
+	for (uint32_t k = 0; k < layers.count; k++)
+		if (layers.at[k].dir_len)
+			ignore_free(layers.at[k].list);
+	return result;
 }
 
 void adopt_rules_put_dir(struct wr *lines, const char *path)

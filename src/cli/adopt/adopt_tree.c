@@ -13,6 +13,7 @@
 #include "cli/adopt/adopt_outdated.h"
 #include "cli/adopt/adopt_place.h"
 #include "cli/adopt/adopt_remove.h"
+#include "cli/term/output.h"
 #include "codec/sqlite.h"
 #include "os/clock.h"
 #include <fcntl.h>
@@ -49,10 +50,13 @@ static bool has_gone(const struct adopt_job *job, int error)
 
 static void fail_entry(struct adopt_job *job, const struct adopt_placement *p, int error)
 {
-	if (error == ADOPT_OTHER_RULES)
+	if (error == ADOPT_OTHER_RULES) {
+		if (strchr(p->original.path, '/'))
+			output_warn("the folder has another %s", p->original.path);
 		(void)adopt_job_require(job, error);
-	else if (!has_gone(job, error))
+	} else if (!has_gone(job, error)) {
 		adopt_job_fail(job, p->original.path, error);
+	}
 }
 
 static void remove_originals(struct pass *s)
@@ -161,10 +165,14 @@ static int prepare(struct pass *s, struct adopt_placement *p, uint64_t bytes)
 	return error ? error : adopt_place_prepare(s->job, p);
 }
 
-/* Check the ignore rules once, between the rules files and all other entries. */
+/* Check the ignore rules between each rules file and the entries that follow it. */
 static bool may_copy(struct pass *s, const struct adopt_entry *e)
 {
-	if (s->rules_checked || !e->path[0] || adopt_walk_is_rules(e->path))
+	if (adopt_walk_is_rules(e->path)) {
+		s->rules_checked = false;
+		return true;
+	}
+	if (s->rules_checked || !e->path[0])
 		return true;
 	s->rules_checked = true;
 	return adopt_target_has_sound_rules(&s->job->target) ||
@@ -241,7 +249,7 @@ static void skip(void *arg, const char *path, int error)
 				     "another file system is mounted on it");
 	else /* an error of the source says nothing about the target */
 		adopt_report_problem(&s->job->report, ADOPT_LEFT_OUT, path, "%s", strerror(error));
-	if (adopt_walk_is_rules(path))
+	if (s->job->target.folder && adopt_walk_is_rules(path))
 		(void)adopt_job_require(s->job, ADOPT_OTHER_RULES);
 }
 

@@ -21,7 +21,10 @@ struct walk {
 
 bool adopt_walk_is_rules(const char *path)
 {
-	return strcmp(path, RULES_SHARED) == 0 || strcmp(path, RULES_LOCAL) == 0;
+	const char *slash = strrchr(path, '/');
+
+	return strcmp(slash ? slash + 1 : path, RULES_SHARED) == 0 ||
+	       strcmp(path, RULES_LOCAL) == 0;
 }
 
 char *adopt_walk_join(const char *dir, const char *name)
@@ -70,7 +73,9 @@ static int list_names(int dir, bool is_root, struct map *names)
 
 		if (strcmp(list.name, ADOPT_HOLDING_DIR) == 0)
 			continue;
-		const char rank = is_root && adopt_walk_is_rules(list.name) ? '0' : '1';
+		const bool is_rules = is_root ? adopt_walk_is_rules(list.name)
+					      : strcmp(list.name, RULES_SHARED) == 0;
+		const char rank = is_rules ? '0' : '1';
 
 		if (snprintf(key, sizeof(key), "%c%s", rank, list.name) >= (int)sizeof(key))
 			return ENAMETOOLONG;

@@ -3,7 +3,7 @@
  * adopt_walk.h - visit a directory tree by descriptors, without crossing mount points
  *
  * Paths may be longer than PATH_MAX.  Symbolic links are not followed.  The entries of a directory
- * come in the order of their names, except that the ignore rules in the root come first.
+ * come in the order of their names, except that its ignore rules come first.
  */
 #ifndef ADOPT_WALK_H
 #define ADOPT_WALK_H

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: MIT
 /* show_ignore.c - see show_ignore.h */
 #include "cli/status/show_ignore.h"
+#include "base/cleanup.h"
 #include "base/format.h"
-#include "base/wr.h"
+#include "cli/client/client.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
+#include "config/conf.h"
 #include "os/field.h"
 #include "os/paths.h"
 
@@ -88,6 +90,68 @@ static void check_group(json_t *problems, const json_t *folder, const struct gro
 		offer_group(p, folder, g, count);
 }
 
+static void check_nested(json_t *problems, const json_t *folder)
+{
+	const json_t *nested = json_object_get(folder, "nested_ignore"), *item;
+	const json_t *older = json_object_get(nested, "older_members");
+	auto_wr paths = {0}, names = {0};
+	size_t i;
+
+	json_array_foreach(json_object_get(nested, "new"), i, item)
+	{
+		wr_bytes(&paths, bytes_text(i ? ", " : ""));
+		wr_bytes(&paths, bytes_text(field_text(item, "path")));
+	}
+	if (paths.len) {
+		json_t *p =
+			problem_add(problems, PROBLEM_IGNORE_NESTED, "%s since the upgrade: %.*s",
+				    i == 1 ? "an ignore file applies" : "ignore files apply",
+				    (int)paths.len, (const char *)paths.at);
+
+		problem_explain(
+			p, "Earlier versions read only the one in the top directory. New "
+			   "files that match now stay on their device, without a second copy.");
+	}
+	json_array_foreach(older, i, item)
+	{
+		wr_bytes(&names, bytes_text(i ? ", " : ""));
+		wr_bytes(&names, bytes_text(json_is_string(item) ? json_string_value(item) : ""));
+	}
+	if (names.len) {
+		json_t *p =
+			problem_add(problems, PROBLEM_IGNORE_OLDER_MEMBER,
+				    "%.*s %s not obey .peerfsignore files in subdirectories",
+				    (int)names.len, (const char *)names.at, i == 1 ? "does" : "do");
+
+		problem_explain(p, "Matching files that are created there are shared. Upgrade "
+				   "peerfs there, or repeat the rules in the top directory.");
+	}
+}
+
+void show_ignore_announced(const json_t *folder)
+{
+	const json_t *files = json_object_get(json_object_get(folder, "nested_ignore"), "new"),
+		     *file;
+	char name[PATHS_ENTRY_MAX], path[PATHS_MAX + PATHS_ENTRY_MAX], why[CONF_WHY];
+	struct paths paths;
+	struct ctl daemon;
+	size_t i;
+
+	if (!json_array_size(files) || paths_find(&paths, why, sizeof(why)) ||
+	    ctl_connect(paths.socket, &daemon))
+		return;
+	json_array_foreach(files, i, file)
+	{
+		if (!client_read_path(file, "path", name, sizeof(name)))
+			continue;
+		(void)snprintf(path, sizeof(path), "%s/%s", field_text(folder, "mount"), name);
+		/* After a failure, the next status names the file again. */
+		json_decref(client_peek(&daemon, "ignore_announced",
+					client_path(json_object(), "path", path)));
+	}
+	ctl_close(&daemon);
+}
+
 void show_ignore_diagnose(json_t *problems, const json_t *folder)
 {
 	const json_t *found = json_object_get(folder, "ignore_mismatches"), *entry;
@@ -116,6 +180,7 @@ void show_ignore_diagnose(json_t *problems, const json_t *folder)
 	}
 	for (size_t k = 0; k < ARRAY_LEN(groups); k++)
 		check_group(problems, folder, &groups[k]);
+	check_nested(problems, folder);
 	if (!found || field_flag(found, "complete"))
 		return;
 	p = problem_add(problems, PROBLEM_IGNORE_UNCHECKED,

@@ -7,4 +7,8 @@
 
 void show_ignore_diagnose(json_t *problems, const json_t *folder);
 
+/* Tell the daemon that the user has seen the problems of a folder, so that it names the rule files
+ * that the upgrade has put into effect only once. */
+void show_ignore_announced(const json_t *folder);
+
 #endif

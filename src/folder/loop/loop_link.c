@@ -421,7 +421,9 @@ static void on_features(void *arg, uint64_t id, uint64_t features)
 
 	if (!s)
 		return;
+	loop_lock(arg);
 	s->features = features;
+	loop_unlock(arg);
 	s->knows_features = true;
 	if (!tell_stop(arg, s))
 		return;
@@ -446,6 +448,16 @@ static void on_inviter_missed(void *arg, uint32_t no)
 	if (f->join_ops)
 		f->join_ops->inviter_missed(f->join_arg);
 	loop_put(arg, f);
+}
+
+bool loop_session_lacks(struct loop *l, uint64_t id, uint64_t feature)
+{
+	loop_lock(l);
+	const struct session *s = session_of(l, id);
+	const bool lacks = s && !(s->features & feature);
+
+	loop_unlock(l);
+	return lacks;
 }
 
 bool loop_session(struct loop *l, uint64_t id, struct loop_session *ret)

@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: MIT
 libfront_a_SOURCES += \
 	src/fuse/ignore/builtin.c src/fuse/ignore/builtin.h \
+	src/fuse/ignore/nested.c src/fuse/ignore/nested.h \
 	src/fuse/ignore/pathwalk.c src/fuse/ignore/pathwalk.h \
 	src/fuse/ignore/repository.c src/fuse/ignore/repository.h \
+	src/fuse/ignore/rulecache.c src/fuse/ignore/rulecache.h \
+	src/fuse/ignore/rulefile.c src/fuse/ignore/rulefile.h \
 	src/fuse/ignore/rules.c src/fuse/ignore/rules.h \
 	src/fuse/ignore/trees.c src/fuse/ignore/trees.h

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* repository.c - keep the ignore rules from splitting a repository's own directory */
 #include "fuse/ignore/repository.h"
+#include "base/cleanup.h"
 #include "fuse/ignore/pathwalk.h"
 #include "replica/special/repo.h"
 #include "replica/special/toolfile.h"
@@ -64,8 +65,7 @@ bool repository_find(struct trees *t, struct bytes path, struct repository *ret)
 
 struct search {
 	struct pathwalk walk;
-	struct ignore *const *lists;
-	uint32_t count;
+	struct ignore_layers layers;
 };
 
 static enum err stop_at_split(void *arg, const struct shown *s)
@@ -78,23 +78,30 @@ static enum err stop_at_split(void *arg, const struct shown *s)
 
 	if (toolfile_is(name, TOOLFILE_GIT_LOCK | TOOLFILE_GIT_GC_LOCK) ||
 	    !repository_find(q->walk.trees, path, &own) ||
-	    ignore_match_inside(q->lists, q->count, path, own.end, s->type == TYPE_DIR, &m))
+	    ignore_match_inside(q->layers, path, own.end, s->type == TYPE_DIR, &m))
 		return ERR_OK;
 	if (s->type == TYPE_DIR)
 		return pathwalk_enter(&q->walk, s->id);
-	return ignore_match(q->lists, q->count, path, false, &m) ? ERR_EXIST : ERR_OK;
+	return ignore_match_after(q->layers, path, 0, false, &m) ? ERR_EXIST : ERR_OK;
 }
 
 bool repository_is_split(struct trees *t, const struct repository *repo, struct bytes path,
-			 struct ignore *const *lists, uint32_t count)
+			 struct ignore_layers layers)
 {
 	struct search q = {
-		.walk = {.trees = t, .only_private = true, .visit = stop_at_split, .arg = &q},
-		.lists = lists,
-		.count = count};
+		.walk = {.trees = t, .only_private = true, .visit = stop_at_split, .arg = &q}};
+	auto_wr outer = {0};
 
 	if (inode_none(repo->dir.private))
 		return false;
+	/* The other layers are in directories of this one path. */
+	for (uint32_t k = 0; k < layers.count; k++)
+		if (layers.at[k].dir_len <= repo->end)
+			wr_raw(&outer, &layers.at[k], sizeof(layers.at[k]));
+	if (outer.bad)
+		return true;
+	q.layers = (struct ignore_layers){(const void *)outer.at,
+					  (uint32_t)(outer.len / sizeof(*layers.at))};
 	wr_raw(&q.walk.path, path.at, repo->end);
 	const bool is_split = pathwalk_enter(&q.walk, repo->dir.private) || pathwalk_run(&q.walk);
 

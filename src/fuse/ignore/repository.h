@@ -19,6 +19,6 @@ bool repository_find(struct trees *t, struct bytes path, struct repository *ret)
 /* Return true if the repository that was found for path has an ignored file that a rule matches
  * without naming the repository.  Lock files do not count.  On error, the result is true. */
 bool repository_is_split(struct trees *t, const struct repository *repo, struct bytes path,
-			 struct ignore *const *lists, uint32_t count);
+			 struct ignore_layers layers);
 
 #endif

@@ -4,11 +4,16 @@
  *
  * Each ruling looks first whether the files have changed, so a rule holds for the very next name.
  * But contents come on demand, and a device must be able to make files offline.  So a thread
- * fetches each new version of the shared file at once, and what was read last is kept in the store.
+ * fetches each new version of a shared file at once, and what was read last is kept in the store.
+ *
+ * As in git, the file of a deeper directory takes precedence, and nothing is shared below an
+ * ignored directory.  The local file comes after all others.
  */
 #include "fuse/ignore/rules.h"
+#include "base/cleanup.h"
 #include "folder/hostsleep.h"
 #include "fuse/ignore/builtin.h"
+#include "fuse/ignore/nested.h"
 #include "fuse/ignore/repository.h"
 #include "os/clock.h"
 #include "os/fdio.h"
@@ -21,69 +26,44 @@
 
 #define LOOK_MS 10 /* the shortest time between two tries to read what is being fetched */
 #define LOOK_MAX_MS 60000 /* the longest, for the thread */
-#define READ_BYTES (IGNORE_BYTES_MAX + 1) /* one more, to notice a file that is too large */
+#define NOTICES_MAX 256 /* changes that wait for the thread; more cause a scan */
+#define SCAN_STEP 64 /* directories that are searched with the lock held */
+#define SCAN_PAUSE_MS 2
+#define SCAN_AT_ONCE 1024 /* so that a status is complete right after a small folder is mounted */
+#define SAVE_REST_MS 1000 /* between two writes of FILES_NESTED_RULES */
 
 enum { SHARED, LOCAL, LISTS };
 static const char *const names[LISTS] = {RULES_SHARED, RULES_LOCAL};
 
-struct edition { /* of a file; zeroed: there is none */
-	struct inode_id inode, file;
-	struct dot version;
-	bool unsealed;
-	bool is_no_file; /* a directory or a symbolic link has its name */
+struct notices { /* of changes to nested files */
+	struct inode_id inodes[NOTICES_MAX]; /* for nested_look() */
+	uint32_t count;
+	bool needs_scan;
 };
 struct rules {
 	struct trees *trees;
 	struct host *shared;
 	int store;
 	struct inode_id watched; /* under the shared host's lock */
+	_Atomic uint64_t arrivals; /* how often others have added or removed a nested file */
 
 	pthread_mutex_t lock; /* taken before the hosts' */
-	struct ignore *lists[LISTS];
-	struct edition read[LISTS];
+	struct rulefile top[LISTS];
 	uint64_t sums[LISTS]; /* of their text */
-	struct wr clear; /* the path of a directory that these lists do not ignore */
 	uint64_t kept; /* hash of what the store has */
-	struct edition absent; /* a version that cannot be read, and until when it is waited for */
-	uint64_t absent_until;
-	char errors[LISTS][RULES_ERROR_MAX]; /* the last ones that were logged, or "" */
+	struct nested *nested;
+	struct wr layers; /* the struct ignore_layer for the last path; bad: they are unknown */
+	struct wr clear; /* the path of a directory that they do not ignore */
+	uint64_t clear_edition;
 
 	pthread_t thread;
+	bool has_thread;
+	uint64_t saved_usec; /* of the thread */
 	pthread_mutex_t wake_lock; /* taken after them */
 	pthread_cond_t wake;
 	bool woken, stop;
+	struct notices notices;
 };
-
-static bool same_edition(const struct edition *a, const struct edition *b)
-{
-	return inode_equal(a->inode, b->inode) && dot_compare(a->version, b->version) == 0 &&
-	       !a->unsealed && !b->unsealed;
-}
-
-/* Under the lock of the trees; h may be NULL. */
-static struct edition edition_of(struct host *h, const char *name)
-{
-	struct node_stat st;
-	struct shown s;
-
-	if (!h || view_lookup(node_view(host_node(h)), INODE_ROOT, bytes_text(name), &s))
-		return (struct edition){.unsealed = false};
-	if (s.type != TYPE_FILE || node_stat(host_node(h), s.id, 0, &st))
-		return (struct edition){.is_no_file = s.type != TYPE_FILE};
-	return (struct edition){s.id, s.file, st.a.version, st.unsealed, false};
-}
-
-static enum err read_text(struct host *h, struct inode_id inode, uint8_t *buf, uint32_t *len)
-{
-	struct event ev = {.kind = EV_OPEN, .open.inode = inode};
-	enum err e = host_step(h, &ev);
-
-	if (e)
-		return e;
-	e = host_read(h, ev.open.file, 0, READ_BYTES, HOST_TAG_DAEMON, false, buf, len);
-	(void)!host_release(h, ev.open.file, false);
-	return e;
-}
 
 static void keep(struct rules *r, struct bytes text)
 {
@@ -93,96 +73,35 @@ static void keep(struct rules *r, struct bytes text)
 		r->kept = sum;
 }
 
-/* On error the list stays as it is. */
-static enum err load(struct rules *r, int k, const struct edition *is)
+/* Read the two files of the top directory, if they have changed.  The caller holds the lock. */
+static void refresh_top(struct rules *r)
 {
-	struct host *h = k == SHARED ? r->shared : trees_private(r->trees);
-	uint8_t *buf = malloc(READ_BYTES);
-	uint32_t len = 0;
-	enum err e = !buf                    ? fail(ERR_NOMEM)
-		     : inode_none(is->inode) ? ERR_OK
-					     : read_text(h, is->inode, buf, &len);
-	struct ignore *list = e ? NULL : ignore_parse((struct bytes){buf, len});
-
-	if (list) {
-		ignore_free(r->lists[k]);
-		r->lists[k] = list;
-		r->read[k] = *is;
-		r->sums[k] = hash_xxh((struct bytes){buf, len}, (uint64_t)k);
-		wr_reset(&r->clear);
-	}
-	if (list && k == SHARED && !is->unsealed)
-		keep(r, (struct bytes){buf, len});
-	free(buf);
-	return e || list ? e : fail(ERR_NOMEM);
-}
-
-static void fetch(struct rules *r, const struct edition *is)
-{
-	(void)!host_step(
-		r->shared,
-		&(struct event){.kind = EV_FETCH, .by_daemon = true, .hold.inode = is->file});
-}
-
-/* Note the state of a list after an attempt to load it that ended with e.  A new error is logged.
- */
-static void note_error(struct rules *r, int k, const struct edition *is, enum err e)
-{
-	const char *problem =
-		is->is_no_file ? "it is not a regular file" : ignore_problem(r->lists[k]);
-	char error[RULES_ERROR_MAX] = "";
-
-	if (e)
-		(void)snprintf(error, sizeof(error),
-			       "%s: its newest version cannot be read (%s), so %s", names[k],
-			       e == ERR_AGAIN ? "it has not been fetched yet" : err_text(e),
-			       ignore_is_empty(r->lists[k]) ? "none of its rules apply"
-							    : "an earlier one applies");
-	else if (problem[0])
-		(void)snprintf(error, sizeof(error), "%s: %s", names[k], problem);
-	if (error[0] && strcmp(error, r->errors[k]) != 0)
-		report(REPORT_WARN, "files that should be ignored may be shared: %s (store %s)",
-		       error, host_store(r->shared));
-	memcpy(r->errors[k], error, sizeof(error));
-}
-
-static enum err update(struct rules *r, int k, const struct edition *is)
-{
-	return same_edition(is, &r->read[k]) ? ERR_OK : load(r, k, is);
-}
-
-/* Under the lock.  False: the shared list is behind. */
-static bool refresh(struct rules *r)
-{
-	struct edition is[LISTS];
+	struct rulefile_version is[LISTS];
+	char problem[RULEFILE_PROBLEM_MAX];
 
 	trees_lock(r->trees);
-	is[SHARED] = edition_of(r->shared, names[SHARED]);
-	is[LOCAL] = edition_of(trees_private(r->trees), names[LOCAL]);
+	is[SHARED] = rulefile_find(r->trees, INODE_ROOT, names[SHARED]);
+	is[LOCAL] = trees_private(r->trees) ? rulefile_find(r->trees, INODE_ROOT, names[LOCAL])
+					    : (struct rulefile_version){0};
 	r->watched = is[SHARED].file;
 	trees_unlock(r->trees);
-	note_error(r, LOCAL, &is[LOCAL], update(r, LOCAL, &is[LOCAL]));
-	const enum err e = update(r, SHARED, &is[SHARED]);
+	for (int k = 0; k < LISTS; k++) {
+		struct rulefile *f = &r->top[k];
+		const enum rulefile_change change = rulefile_update(f, r->trees, &is[k]);
 
-	if (!e) {
-		note_error(r, SHARED, &is[SHARED], ERR_OK);
-		return true;
+		if (change != RULEFILE_SAME)
+			r->sums[k] = f->text.len ? hash_xxh(wr_view(&f->text), (uint64_t)k) : 0;
+		if (change != RULEFILE_SAME && k == SHARED && !is[k].is_unsealed)
+			keep(r, wr_view(&f->text));
+		if (rulefile_take_problem(f, problem))
+			rulefile_log(r->trees, names[k], problem);
 	}
-	is[SHARED].unsealed = false; /* or each look would wait anew */
-	if (!same_edition(&is[SHARED], &r->absent)) {
-		r->absent = is[SHARED];
-		r->absent_until = clock_usec() + RULES_WAIT_MS * UINT64_C(1000);
-		fetch(r, &r->absent);
-	}
-	/* Until then, rulings wait for the contents, and nothing is shared by mistake. */
-	if (clock_usec() >= r->absent_until)
-		note_error(r, SHARED, &is[SHARED], e);
-	return false;
 }
 
 static bool has_any(const struct rules *r)
 {
-	return !ignore_is_empty(r->lists[SHARED]) || !ignore_is_empty(r->lists[LOCAL]);
+	return !ignore_is_empty(r->top[SHARED].list) || !ignore_is_empty(r->top[LOCAL].list) ||
+	       nested_has_any(r->nested);
 }
 
 bool rules_are_there(struct rules *r)
@@ -193,63 +112,186 @@ bool rules_are_there(struct rules *r)
 	return any;
 }
 
-void rules_error(struct rules *r, char ret[RULES_ERROR_MAX])
+/* ---- all files ---- */
+
+/* Read the nested files that rules_changed() has noted.  The caller holds the lock. */
+static void take_notices(struct rules *r)
+{
+	pthread_mutex_lock(&r->wake_lock);
+	const struct notices notices = r->notices;
+
+	r->notices.count = 0;
+	r->notices.needs_scan = false;
+	pthread_mutex_unlock(&r->wake_lock);
+	if (notices.needs_scan)
+		nested_restart_scan(r->nested);
+	for (uint32_t i = 0; i < notices.count; i++)
+		nested_look(r->nested, notices.inodes[i]);
+}
+
+/* The caller holds the lock. */
+static void refresh_all(struct rules *r)
+{
+	refresh_top(r);
+	take_notices(r);
+	(void)nested_scan(r->nested, SCAN_AT_ONCE);
+	nested_refresh(r->nested);
+}
+
+void rules_refresh(struct rules *r, bool find_all)
 {
 	pthread_mutex_lock(&r->lock);
-	(void)refresh(r);
-	memcpy(ret, r->errors[r->errors[SHARED][0] ? SHARED : LOCAL], RULES_ERROR_MAX);
+	refresh_all(r);
+	while (find_all && !nested_scan(r->nested, SCAN_STEP)) {
+		pthread_mutex_unlock(&r->lock); /* programs create files meanwhile */
+		pthread_mutex_lock(&r->lock);
+	}
 	pthread_mutex_unlock(&r->lock);
 }
 
-struct fetch_wait { /* the shared list at the last attempt to read it */
+/* Describe the problem of a file, unless error already has one. */
+static void describe_problem(void *error, const struct nested_entry *entry)
+{
+	const int path_max = RULES_ERROR_MAX - RULEFILE_PROBLEM_MAX - 2;
+	char problem[RULEFILE_PROBLEM_MAX], *text = error;
+
+	if (!text[0] && rulefile_problem(entry->file, problem))
+		(void)snprintf(text, RULES_ERROR_MAX, "%.*s: %s", path_max, entry->path, problem);
+}
+
+void rules_error(struct rules *r, char ret[RULES_ERROR_MAX])
+{
+	ret[0] = 0;
+	pthread_mutex_lock(&r->lock);
+	refresh_all(r);
+	for (int k = 0; k < LISTS; k++)
+		describe_problem(ret, &(struct nested_entry){.path = names[k], .file = &r->top[k]});
+	nested_each(r->nested, describe_problem, ret);
+	pthread_mutex_unlock(&r->lock);
+}
+
+struct listing {
+	uint64_t count;
+	struct wr *unannounced;
+};
+
+static void list_file(void *listing, const struct nested_entry *entry)
+{
+	struct listing *l = listing;
+
+	l->count++;
+	if (entry->is_unannounced)
+		wr_raw(l->unannounced, entry->path, strlen(entry->path) + 1);
+}
+
+uint64_t rules_list_nested(struct rules *r, struct wr *unannounced)
+{
+	struct listing listing = {.unannounced = unannounced};
+
+	pthread_mutex_lock(&r->lock);
+	nested_each(r->nested, list_file, &listing);
+	pthread_mutex_unlock(&r->lock);
+	return listing.count;
+}
+
+/* ---- rulings ---- */
+
+struct fetch_wait { /* a file that cannot be read, at the last attempt */
 	struct rules *rules;
+	struct inode_id dir;
+	struct rulefile_version version;
 	uint64_t until_usec;
-	struct edition edition;
 	uint64_t local_bytes;
 };
 
-/* Try to read the shared list, unless the same part of it is still missing.  Reading it is a step
- * of the folder, so an attempt on every wake-up would cause the next wake-up. */
-static bool has_caught_up(void *arg)
+/* Return true if another attempt may succeed.  Reading is a step of the folder, so an attempt on
+ * every wake-up would cause the next wake-up. */
+static bool has_advanced(void *arg)
 {
 	struct fetch_wait *wait = arg;
 	struct rules *r = wait->rules;
 	struct host_residency here;
 
 	trees_lock(r->trees);
-	const struct edition now = edition_of(r->shared, names[SHARED]);
+	const struct rulefile_version now = rulefile_find(r->trees, wait->dir, RULES_SHARED);
+
 	trees_unlock(r->trees);
-	if (!host_residency(r->shared, now.inode, wait->until_usec, &here) &&
-	    same_edition(&now, &wait->edition) && here.local == wait->local_bytes &&
-	    here.local < here.size)
+	if (!inode_equal(now.inode, wait->version.inode) ||
+	    dot_compare(now.dot, wait->version.dot) != 0)
+		return true;
+	if (host_residency(r->shared, now.inode, wait->until_usec, &here))
 		return false;
-	wait->edition = now;
+	const bool has_more = here.local != wait->local_bytes;
+
 	wait->local_bytes = here.local;
-	pthread_mutex_lock(&r->lock);
-	const bool current = refresh(r);
-	pthread_mutex_unlock(&r->lock);
-	return current;
+	return has_more;
+}
+
+static void add_top_layer(struct rules *r, int k)
+{
+	wr_raw(&r->layers, &(struct ignore_layer){r->top[k].list, 0}, sizeof(struct ignore_layer));
+}
+
+/* Read the files that apply to a path into r->layers.  Returns false if one of them is behind, and
+ * describes it in *wait.  The caller holds the lock. */
+static bool gather_layers(struct rules *r, struct bytes path, struct fetch_wait *wait)
+{
+	const struct rulefile *top = &r->top[SHARED];
+
+	refresh_top(r);
+	wr_reset(&r->layers);
+	add_top_layer(r, SHARED);
+	struct nested_rules found = nested_rules_for(r->nested, path, &r->layers);
+
+	add_top_layer(r, LOCAL);
+	r->clear.len = MIN(r->clear.len, found.unchanged);
+	if (top->error && (!found.behind || top->wait_until_usec > found.behind->wait_until_usec)) {
+		found.behind = top;
+		found.behind_dir = INODE_ROOT;
+	}
+	if (!found.behind)
+		return true;
+	wait->dir = found.behind_dir;
+	wait->version = found.behind->absent;
+	wait->until_usec = found.behind->wait_until_usec;
+	return false;
 }
 
 /* Takes the lock. */
-static void begin_ruling(struct rules *r, struct ruling *ret)
+static void begin_ruling(struct rules *r, struct bytes path, struct ruling *ret)
 {
+	struct fetch_wait wait = {.rules = r, .local_bytes = UINT64_MAX};
+
 	pthread_mutex_lock(&r->lock);
-	*ret = (struct ruling){.behind = !refresh(r)};
-	for (uint64_t now; ret->behind && (now = clock_usec()) < r->absent_until;) {
-		struct fetch_wait wait = {.rules = r, .until_usec = r->absent_until};
-		const struct eventcount_limits limits = {
-			.timeout_ms = (wait.until_usec - now) / 1000 + 1, .rest_ms = LOOK_MS};
+	*ret = (struct ruling){.behind = !gather_layers(r, path, &wait)};
+	const uint64_t deadline = ret->behind ? wait.until_usec : 0;
+
+	for (uint64_t now; ret->behind && (now = clock_usec()) < MIN(wait.until_usec, deadline);) {
+		const struct eventcount_limits limits = {.timeout_ms = (deadline - now) / 1000 + 1,
+							 .rest_ms = LOOK_MS};
+		const struct inode_id awaited = wait.dir;
 
 		pthread_mutex_unlock(&r->lock);
-		(void)hostsleep_wait(r->shared, limits, has_caught_up, &wait);
+		(void)hostsleep_wait(r->shared, limits, has_advanced, &wait);
 		pthread_mutex_lock(&r->lock);
-		ret->behind = !refresh(r);
+		ret->behind = !gather_layers(r, path, &wait);
+		if (!inode_equal(wait.dir, awaited))
+			wait.local_bytes = UINT64_MAX;
 		if (machine_is_suspending())
 			break;
 	}
 	ret->any = has_any(r);
-	ret->edition = r->sums[SHARED] ^ r->sums[LOCAL];
+	ret->edition =
+		(r->sums[SHARED] ^ r->sums[LOCAL]) + nested_revision(r->nested) + r->arrivals;
+	if (ret->edition != r->clear_edition)
+		wr_reset(&r->clear);
+	r->clear_edition = ret->edition;
+}
+
+static struct ignore_layers layers_of(const struct rules *r)
+{
+	return (struct ignore_layers){(const void *)r->layers.at,
+				      (uint32_t)(r->layers.len / sizeof(struct ignore_layer))};
 }
 
 static bool is_list(struct bytes path, int k)
@@ -283,12 +325,20 @@ static bool is_in_whole_repository(struct rules *r, struct bytes path, enum subj
 		return false;
 	if (subject == EXISTING || inode_none(repo->dir.shared))
 		return m->name_at >= repo->end;
-	return !repository_is_split(r->trees, repo, path, r->lists, LISTS);
+	return !repository_is_split(r->trees, repo, path, layers_of(r));
+}
+
+/* Return true if a match is for a file of rules itself, and not for a directory above it. */
+static bool is_about_rule_file(struct bytes path, bool is_dir, const struct ignore_match *m)
+{
+	return !is_dir &&
+	       is_list((struct bytes){path.at + m->name_at, path.len - m->name_at}, SHARED);
 }
 
 static void match_lists(struct rules *r, struct bytes path, bool is_dir, enum subject subject,
 			struct ruling *ret)
 {
+	const struct ignore_layers layers = layers_of(r);
 	struct repository repo;
 	struct ignore_match m;
 
@@ -298,14 +348,22 @@ static void match_lists(struct rules *r, struct bytes path, bool is_dir, enum su
 	ret->fixed = ret->ignored || is_list(path, SHARED);
 	if (ret->fixed || !ret->any)
 		return;
-	ret->ignored = ignore_match_after(r->lists, LISTS, path, clear_prefix(r, path), is_dir, &m);
+	ret->ignored = ignore_match_after(layers, path, clear_prefix(r, path), is_dir, &m);
 	wr_reset(&r->clear);
 	wr_raw(&r->clear, path.at, m.name_at); /* without memory it stays empty */
 	if (ret->ignored && is_in_whole_repository(r, path, subject, &m, &repo))
-		ret->ignored = ignore_match_inside(r->lists, LISTS, path, repo.end, is_dir, &m);
+		ret->ignored = ignore_match_inside(layers, path, repo.end, is_dir, &m);
 	if (!m.line)
 		return;
-	ret->file = names[m.list];
+	const bool is_local = m.layer == layers.count - 1;
+
+	/* With "*" or ".*", the other devices would otherwise lack the rules. */
+	if (!is_local && is_about_rule_file(path, is_dir, &m)) {
+		ret->ignored = false;
+		return;
+	}
+	ret->file = names[is_local ? LOCAL : SHARED];
+	ret->file_dir_len = layers.at[m.layer].dir_len;
 	ret->line = m.line;
 	(void)snprintf(ret->pattern, sizeof(ret->pattern), "%.*s", (int)m.pattern.len,
 		       (const char *)m.pattern.at);
@@ -346,7 +404,6 @@ enum err rules_judge(struct rules *r, struct inode_id dir, struct bytes name, bo
 		*ret = (struct ruling){.ignored = true, .fixed = true, .builtin = builtin};
 		return ERR_OK;
 	}
-	begin_ruling(r, ret);
 	trees_lock(r->trees);
 	enum err e = trees_path(r->trees, dir, &path);
 	const bool inherits = is_ignored_dir(r->trees, dir);
@@ -355,6 +412,8 @@ enum err rules_judge(struct rules *r, struct inode_id dir, struct bytes name, bo
 	wr_bytes(&path, name);
 	wr_raw(&path, "", name.len > 0);
 	e = path.bad ? fail(ERR_NOMEM) : e;
+	begin_ruling(r, e ? bytes_text("") : wr_view(&path), ret);
+	e = r->layers.bad ? fail(ERR_NOMEM) : e;
 	if (!e)
 		match(r, wr_view(&path), is_dir || !name.len, inherits ? NEW_IN_IGNORED_DIR : NEW,
 		      ret);
@@ -367,8 +426,11 @@ enum err rules_judge(struct rules *r, struct inode_id dir, struct bytes name, bo
 void rules_judge_path(struct rules *r, struct bytes path, bool is_dir, bool is_new,
 		      struct ruling *ret)
 {
-	begin_ruling(r, ret);
-	match(r, path, is_dir, is_new ? NEW : EXISTING, ret);
+	begin_ruling(r, path, ret);
+	if (r->layers.bad) /* in doubt, nothing is shared or moved */
+		ret->ignored = ret->fixed = ret->behind = true;
+	else
+		match(r, path, is_dir, is_new ? NEW : EXISTING, ret);
 	pthread_mutex_unlock(&r->lock);
 }
 
@@ -383,13 +445,57 @@ static void wake(struct rules *r, bool stop)
 	pthread_mutex_unlock(&r->wake_lock);
 }
 
+/* Tell the thread of a change to a nested file, or with NULL to any of them. */
+static void add_notice(struct rules *r, const struct inode_id *inode)
+{
+	pthread_mutex_lock(&r->wake_lock);
+	if (inode && r->notices.count < NOTICES_MAX)
+		r->notices.inodes[r->notices.count++] = *inode;
+	else
+		r->notices.needs_scan = true;
+	pthread_mutex_unlock(&r->wake_lock);
+	wake(r, false);
+}
+
+/* "peerfs ignore apply" moves rule files itself, which must not make its plan stale. */
+static bool is_from_others(const struct change *c)
+{
+	const enum event_kind by = c->cause ? c->cause->kind : EV_BUNDLE;
+
+	return !c->commits_writes && by != EV_MAKE && by != EV_LINK && by != EV_RENAME &&
+	       by != EV_UNLINK;
+}
+
+static void entry_changed(struct rules *r, const struct change *c)
+{
+	if (!bytes_equal((struct bytes){c->name, c->name_len}, bytes_text(RULES_SHARED)))
+		return;
+	if (inode_equal(c->inode, INODE_ROOT)) {
+		wake(r, false);
+		return;
+	}
+	r->arrivals += is_from_others(c);
+	add_notice(r, &c->inode);
+}
+
 void rules_changed(struct rules *r, const struct change *c)
 {
-	if (c->kind == CHANGE_ALL ||
-	    (c->kind == CHANGE_DATA && inode_equal(c->inode, r->watched)) ||
-	    (c->kind == CHANGE_ENTRY && inode_equal(c->inode, INODE_ROOT) &&
-	     bytes_equal((struct bytes){c->name, c->name_len}, bytes_text(RULES_SHARED))))
+	if (c->kind == CHANGE_ALL)
+		add_notice(r, NULL);
+	else if (c->kind == CHANGE_ENTRY)
+		entry_changed(r, c);
+	else if (c->kind == CHANGE_DATA && inode_equal(c->inode, r->watched))
 		wake(r, false);
+	else if (c->kind == CHANGE_DATA && nested_is_watched(r->nested, c->inode))
+		add_notice(r, &c->inode);
+}
+
+void rules_announced(struct rules *r, const char *path)
+{
+	pthread_mutex_lock(&r->lock);
+	nested_announced(r->nested, path);
+	pthread_mutex_unlock(&r->lock);
+	wake(r, false); /* to save that */
 }
 
 /* For *ms, or with 0 until it is woken; then *ms is 0.  False: the end. */
@@ -409,25 +515,80 @@ static bool thread_wait(struct rules *r, uint64_t *ms)
 	return go;
 }
 
+/* Write the nested files into the store.  Returns false if that is put off. */
+static bool save_nested(struct rules *r, bool is_final)
+{
+	const bool is_due =
+		is_final || clock_usec() - r->saved_usec >= SAVE_REST_MS * UINT64_C(1000);
+	auto_wr saved = {0};
+
+	pthread_mutex_lock(&r->lock);
+	const bool is_unsaved = nested_is_unsaved(r->nested);
+
+	if (is_unsaved && is_due)
+		nested_encode(r->nested, &saved);
+	pthread_mutex_unlock(&r->lock);
+	if (!is_unsaved || !is_due)
+		return !is_unsaved;
+	if (!saved.bad) /* after a failure, the next change writes all again */
+		(void)!fdio_replace(r->store, FILES_NESTED_RULES, wr_view(&saved), 0600);
+	r->saved_usec = clock_usec();
+	return true;
+}
+
+/* Do the thread's work after a wait of ms.  Returns the next wait, as for thread_wait(). */
+static uint64_t work(struct rules *r, uint64_t ms)
+{
+	const uint64_t retry_ms = MIN(2 * ms + LOOK_MS, (uint64_t)LOOK_MAX_MS);
+	const bool should_fetch = retry_ms > RULEFILE_WAIT_MS;
+
+	pthread_mutex_lock(&r->lock);
+	refresh_top(r);
+	if (should_fetch)
+		rulefile_fetch(&r->top[SHARED], r->trees);
+	take_notices(r);
+	const bool is_scanned = nested_scan(r->nested, SCAN_STEP);
+	const bool is_complete =
+		is_scanned && nested_retry(r->nested, should_fetch) && !r->top[SHARED].error;
+
+	pthread_mutex_unlock(&r->lock);
+	if (!is_scanned)
+		return SCAN_PAUSE_MS;
+	if (!save_nested(r, false))
+		return is_complete ? SAVE_REST_MS : MIN(retry_ms, (uint64_t)SAVE_REST_MS);
+	return is_complete ? 0 : retry_ms;
+}
+
 static void *rules_thread(void *arg)
 {
 	struct rules *r = arg;
 
-	for (uint64_t ms = 0; thread_wait(r, &ms);) {
-		pthread_mutex_lock(&r->lock);
-		ms = refresh(r) ? 0 : MIN(2 * ms + LOOK_MS, (uint64_t)LOOK_MAX_MS);
-		if (ms > RULES_WAIT_MS)
-			fetch(r, &r->absent);
-		pthread_mutex_unlock(&r->lock);
-	}
+	for (uint64_t ms = 0; thread_wait(r, &ms);)
+		ms = work(r, ms);
+	(void)save_nested(r, true);
 	return NULL;
 }
 
-static void free_parts(struct rules *r)
+enum err rules_watch(struct rules *r)
 {
+	assert(!r->has_thread);
+	r->has_thread = suspect_thread(&r->thread, rules_thread, r);
+	return r->has_thread ? ERR_OK : fail(ERR_NOMEM);
+}
+
+void rules_free(struct rules *r)
+{
+	if (!r)
+		return;
+	if (r->has_thread) {
+		wake(r, true);
+		pthread_join(r->thread, NULL);
+	}
 	fdio_cleanup(&r->store);
-	ignore_free(r->lists[SHARED]);
-	ignore_free(r->lists[LOCAL]);
+	rulefile_fini(&r->top[SHARED]);
+	rulefile_fini(&r->top[LOCAL]);
+	nested_free(r->nested);
+	wr_fini(&r->layers);
 	wr_fini(&r->clear);
 	pthread_cond_destroy(&r->wake);
 	pthread_mutex_destroy(&r->wake_lock);
@@ -435,21 +596,38 @@ static void free_parts(struct rules *r)
 	free(r);
 }
 
+static enum err take_kept_nested(struct rules *r)
+{
+	auto_free char *saved = NULL;
+	size_t len = 0;
+
+	r->nested = nested_new(r->trees);
+	if (!r->nested)
+		return fail(ERR_NOMEM);
+	const enum err e = fdio_slurp(r->store, FILES_NESTED_RULES, NESTED_BYTES_MAX, &saved, &len);
+
+	if (e == ERR_NOENT)
+		nested_note_upgrade(r->nested);
+	if (!e)
+		nested_decode(r->nested, (struct bytes){(const uint8_t *)saved, len});
+	return ERR_OK;
+}
+
 static enum err take_kept(struct rules *r)
 {
-	char *text = NULL;
+	const struct rulefile_version unknown = {.is_unsealed = true};
+	auto_free char *text = NULL;
 	size_t len = 0;
 
 	r->store = open(host_store(r->shared), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (r->store < 0)
 		return report_sys("open folder", host_store(r->shared));
-	(void)!fdio_slurp(r->store, FILES_RULES, READ_BYTES, &text, &len); /* mostly: none */
+	(void)!fdio_slurp(r->store, FILES_RULES, RULEFILE_READ_MAX, &text, &len); /* mostly: none */
 	const struct bytes kept = {(const uint8_t *)(text ? text : ""), text ? len : 0};
 	r->kept = hash_xxh(kept, 0);
-	r->lists[SHARED] = ignore_parse(kept);
-	r->read[SHARED].unsealed = true; /* like no edition */
-	free(text);
-	return r->lists[SHARED] ? ERR_OK : fail(ERR_NOMEM);
+	const enum err e = rulefile_set(&r->top[SHARED], kept, &unknown);
+
+	return e ? e : take_kept_nested(r);
 }
 
 enum err rules_new(struct trees *t, struct host *shared, struct rules **ret)
@@ -464,21 +642,11 @@ enum err rules_new(struct trees *t, struct host *shared, struct rules **ret)
 	pthread_mutex_init(&r->lock, NULL);
 	pthread_mutex_init(&r->wake_lock, NULL);
 	clock_cond_init(&r->wake);
-	enum err e = take_kept(r);
-	if (!e && !suspect_thread(&r->thread, rules_thread, r))
-		e = fail(ERR_NOMEM);
+	const enum err e = take_kept(r);
+
 	if (e)
-		free_parts(r);
+		rules_free(r);
 	else
 		*ret = r;
 	return e;
-}
-
-void rules_free(struct rules *r)
-{
-	if (!r)
-		return;
-	wake(r, true);
-	pthread_join(r->thread, NULL);
-	free_parts(r);
 }

@@ -1,42 +1,53 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * rules.h - the ignore rules of a mount, as its two files have them now
+ * rules.h - the ignore rules of a mount, as its files have them now
  *
  * Any thread, without the lock of the trees.
  */
 #ifndef RULES_H
 #define RULES_H
 
+#include "base/ignore.h"
 #include "fuse/ignore/trees.h"
 
-#define RULES_SHARED ".peerfsignore" /* in the root; never ignored */
-#define RULES_LOCAL TREES_OWN_NAME /* likewise; always ignored, and it has the last word */
-#define RULES_ERROR_MAX 200
-#define RULES_WAIT_MS                                                                              \
-	2000 /* for contents of the first that are elsewhere, once for each version                \
-	      */
+#define RULES_SHARED IGNORE_FILE_NAME /* in any directory; no shared rule ignores it */
+#define RULES_LOCAL TREES_OWN_NAME /* in the root; always ignored, and it has the last word */
+#define RULES_ERROR_MAX 512
 
 struct rules;
 enum err rules_new(struct trees *t, struct host *shared, struct rules **ret) MUST_USE;
+/* Begin to find and fetch the files in the background, once rules_changed() is being called. */
+enum err rules_watch(struct rules *r) MUST_USE;
 void rules_free(struct rules *r); /* accepts NULL */
 /* Under the lock of the shared host: its tree has changed. */
 void rules_changed(struct rules *r, const struct change *c);
 
 bool rules_are_there(struct rules *r); /* any at all, at the last ruling or change by others */
 
-/* Write why one of the two files does not apply in full to ret, or "" if both do.  It does not wait
- * for contents that are on another device. */
+/* Write why one of the files does not apply in full to ret, or "" if all do.  It does not wait for
+ * contents that are on another device. */
 void rules_error(struct rules *r, char ret[RULES_ERROR_MAX]);
+
+/* Read every file that has changed, so that later rulings have the same edition.  With
+ * find_all, first complete the search for files, which may take long. */
+void rules_refresh(struct rules *r, bool find_all);
+
+/* Return the number of files below the top directory.  Append the paths of those that had no effect
+ * before the upgrade to *unannounced, with slashes and a NUL each. */
+uint64_t rules_list_nested(struct rules *r, struct wr *unannounced);
+/* Note that the user has been told of one of them. */
+void rules_announced(struct rules *r, const char *path);
 
 struct ruling {
 	bool ignored;
-	bool fixed; /* it is one of the two files or a built-in name, whatever the rules say */
+	bool fixed; /* it is one of the two top files or a built-in name, whatever the rules say */
 	const char *builtin; /* builtin_tree_rule(), or in rules_judge() also builtin_rule() */
 	bool trash; /* it is in the trash, where a renamed entry stays shared or ignored */
-	uint64_t edition; /* a hash of both files */
+	uint64_t edition; /* it changes with the rules of any directory */
 	bool any; /* there are rules at all */
-	bool behind; /* the contents of RULES_SHARED cannot be read: an earlier version counts */
+	bool behind; /* a file above the path cannot be read: an earlier version counts */
 	const char *file; /* static: with the line that decides; NULL: none does */
+	size_t file_dir_len; /* its directory is at this many bytes of the path */
 	uint32_t line;
 	char pattern[NAME_BYTES_MAX + 1]; /* cut if longer */
 };

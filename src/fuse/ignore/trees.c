@@ -10,6 +10,7 @@
  * I3  an incarnation that has made an inode never changes its tree
  */
 #include "fuse/ignore/trees.h"
+#include "base/ignore.h"
 #include "os/clock.h"
 #include "replica/tree/generation.h"
 #include "store/suspect.h"
@@ -406,6 +407,35 @@ enum err trees_path(struct trees *t, struct inode_id dir, struct wr *to)
 		return e ? e : ERR_NOENT;
 	wr_bytes(to, wr_view(&l->path));
 	return to->bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+struct trees_stamp trees_stamp_now(struct trees *t)
+{
+	return (struct trees_stamp){
+		.shared = generation_now(view_of(t->shared)),
+		.private = t->private ? generation_now(view_of(t->private)) : NO_GENERATION,
+		.is_valid = !trees_has_whiteouts(t) /* they end without a new generation */
+	};
+}
+
+static bool keeps_rule_files(struct host *h, uint64_t since, struct bytes path)
+{
+	static const char name[] = IGNORE_FILE_NAME;
+
+	if (!h || since == NO_GENERATION)
+		return !h;
+	const struct view *v = view_of(h);
+
+	return generation_now(v) == since ||
+	       (generation_keeps_path(v, since, path) &&
+		generation_keeps_path(v, since,
+				      (struct bytes){(const uint8_t *)name, sizeof(name)}));
+}
+
+bool trees_keeps_rule_files(struct trees *t, const struct trees_stamp *since, struct bytes path)
+{
+	return since->is_valid && keeps_rule_files(t->shared, since->shared, path) &&
+	       keeps_rule_files(t->private, since->private, path);
 }
 
 enum err trees_twins(struct trees *t, struct inode_id dir, struct twins *ret)

@@ -64,6 +64,15 @@ bool trees_partner(struct trees *t, struct inode_id dir, struct inode_id *ret);
 /* Appends the names down to dir, each with a NUL.  ERR_NOENT: it is not shown; ERR_NOMEM. */
 enum err trees_path(struct trees *t, struct inode_id dir, struct wr *to) MUST_USE;
 
+struct trees_stamp { /* a moment in the life of both trees; zeroed: none */
+	uint64_t shared, private;
+	bool is_valid;
+};
+struct trees_stamp trees_stamp_now(struct trees *t);
+/* Return true if a path certainly leads through the same directories as at a stamp, and none of
+ * them has got or lost a file of ignore rules. */
+bool trees_keeps_rule_files(struct trees *t, const struct trees_stamp *since, struct bytes path);
+
 /* As view_lookup(), view_next(), view_find_kth(), view_is_itself(), of what both show together. */
 enum err trees_lookup(struct trees *t, struct inode_id dir, struct bytes name,
 		      struct shown *ret) MUST_USE;

@@ -439,32 +439,44 @@ static enum err look_below(struct crossing *c, struct inode_id inode, bool is_di
 	return c->stays ? ERR_OK : cross_look(c);
 }
 
-/* Those in c's directory join the list, behind *last. */
+/* Add an entry of c's directory to the list, after *last. */
+static enum err list_entry(const struct crossing *c, const struct shown *s, struct crossing **last,
+			   uint32_t *count)
+{
+	struct crossing *in = malloc(sizeof(*in));
+
+	if (!in)
+		return fail(ERR_NOMEM);
+	c->top->alone &= ++*count <= SMALL_ENTRIES;
+	yield(c, CONTEXT_UNLOCKED);
+	*in = (struct crossing){
+		.u = c->u, .top = c->top, .up = c, .before = *last, .flags = LOCAL_NOREPLACE};
+	memcpy(in->name, s->name, s->name_len);
+	in->old = in->at = (struct place){c->from.inode, {in->name, s->name_len}};
+	*last = (*last)->next = in;
+	return look_below(in, s->id, s->type == TYPE_DIR);
+}
+
+/* Add the entries of c's directory.  Its rule file comes first, so that it applies to the rest. */
 static enum err list_entries(const struct crossing *c, struct crossing **last, uint32_t *count)
 {
-	struct shown s = {.name_len = 0};
-	enum err e;
+	const struct bytes rules = bytes_text(RULES_SHARED);
+	struct shown s;
 
-	while (!(e = next_entry(c->u, c->from.inode, &s))) {
-		struct crossing *in = malloc(sizeof(*in));
-		if (!in)
-			return fail(ERR_NOMEM);
-		c->top->alone &= ++*count <= SMALL_ENTRIES;
-		yield(c, CONTEXT_UNLOCKED);
-		*in = (struct crossing){.u = c->u,
-					.top = c->top,
-					.up = c,
-					.before = *last,
+	trees_lock(c->u->trees);
+	const bool has_rules = !trees_lookup(c->u->trees, c->from.inode, rules, &s);
 
-					.flags = LOCAL_NOREPLACE};
-		memcpy(in->name, s.name, s.name_len);
-		in->old = in->at = (struct place){c->from.inode, {in->name, s.name_len}};
-		*last = (*last)->next = in;
-		e = look_below(in, s.id, s.type == TYPE_DIR);
-		if (e)
-			return e;
+	trees_unlock(c->u->trees);
+	enum err e = has_rules ? list_entry(c, &s, last, count) : ERR_OK;
+
+	for (s.name_len = 0; !e;) {
+		e = next_entry(c->u, c->from.inode, &s);
+		if (e == ERR_NOENT)
+			return ERR_OK;
+		if (!e && !(has_rules && bytes_equal((struct bytes){s.name, s.name_len}, rules)))
+			e = list_entry(c, &s, last, count);
 	}
-	return e == ERR_NOENT ? ERR_OK : e;
+	return e;
 }
 
 static bool is_all_here(const struct crossing *c)

@@ -80,7 +80,6 @@ void unionfs_free(struct unionfs *u)
 
 void unionfs_changed(struct unionfs *u, const struct change *c)
 {
-	rules_changed(u->rules, c);
 	route_changed(u, c);
 	if (c->kind == CHANGE_ALL ||
 	    (c->kind == CHANGE_ATTR && inode_equal(c->inode, INODE_ROOT))) {

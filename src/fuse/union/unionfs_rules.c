@@ -31,6 +31,7 @@ struct pass {
 	struct pathwalk walk;
 	struct mismatches found;
 	uint64_t visited, pause_at;
+	bool is_behind; /* the last verdict is by an earlier version of a rule file */
 	bool is_local_rule; /* a rule for this device only gave the last verdict */
 };
 
@@ -108,6 +109,7 @@ static enum err judge(struct pass *p, const struct shown *s, enum verdict *ret)
 	rules_judge_path(p->u->rules, path, is_dir, false, &r);
 	if (p->u->is_stopping || r.edition != p->found.edition)
 		return p->u->is_stopping ? ERR_CANCELED : ERR_STALE;
+	p->is_behind = r.behind;
 	p->is_local_rule = r.file && strcmp(r.file, RULES_LOCAL) == 0;
 	if (r.fixed || trash_path_level(path) != TRASH_OUTSIDE || sidecars_is_id(s->id))
 		*ret = AGREES;
@@ -292,6 +294,7 @@ void unionfs_rules_survey(struct unionfs *u, uint64_t max, uint64_t stamp, struc
 	const struct timespec until = {.tv_sec = clock_wall_ms() / 1000 + 2};
 
 	*ret = (struct mismatches){0};
+	rules_refresh(u->rules, false);
 	if (pthread_mutex_timedlock(&u->survey_lock, &until) == 0)
 		(void)finish_survey(u, max, stamp, ret);
 }
@@ -299,6 +302,7 @@ void unionfs_rules_survey(struct unionfs *u, uint64_t max, uint64_t stamp, struc
 enum err unionfs_rules_list(struct unionfs *u, const char *path, struct mismatches *ret)
 {
 	*ret = (struct mismatches){0};
+	rules_refresh(u->rules, true);
 	if (!path[strspn(path, "/")]) {
 		pthread_mutex_lock(&u->survey_lock);
 		return finish_survey(u, 0, 0, ret);
@@ -383,6 +387,8 @@ static enum err move_entry(void *arg, const struct shown *s)
 		return pathwalk_enter(&m->pass.walk, dir);
 	if (verdict != m->direction)
 		return e;
+	if (m->pass.is_behind)
+		return fail(ERR_INVAL);
 	if (find_hidden(u, s, &hidden))
 		e = remove_duplicate(u, s, &hidden);
 	if (!e && s->type == TYPE_DIR && verdict == SHARE)
@@ -438,6 +444,7 @@ enum err unionfs_rules_apply(struct unionfs *u, const char *path, bool share, ui
 			 .failed = failed};
 	char problem[RULES_ERROR_MAX];
 
+	rules_refresh(u->rules, true);
 	rules_error(u->rules, problem);
 	if (current_rules(u).behind || (share && problem[0]))
 		return fail(ERR_INVAL);
@@ -462,7 +469,29 @@ enum err unionfs_rules_apply(struct unionfs *u, const char *path, bool share, ui
 	return host_fsync(u->host);
 }
 
+/* ---- rule files below the top ---- */
+
+uint64_t unionfs_rules_list_nested(struct unionfs *u, struct wr *unannounced)
+{
+	return rules_list_nested(u->rules, unannounced);
+}
+
+void unionfs_rules_announced(struct unionfs *u, const char *path)
+{
+	rules_announced(u->rules, path);
+}
+
 /* ---- life cycle ---- */
+
+void unionfs_rules_changed(struct unionfs *u, const struct change *c)
+{
+	rules_changed(u->rules, c);
+}
+
+enum err unionfs_rules_start(struct unionfs *u)
+{
+	return rules_watch(u->rules);
+}
 
 bool unionfs_rules_begin(struct unionfs *u)
 {

@@ -10,7 +10,15 @@
 #include "base/err.h"
 #include "base/wr.h"
 
+struct change;
 struct unionfs;
+
+/* Report any change of the shared tree, also one made through the mount.  Unlike the other
+ * functions, this one is called under the folder's lock. */
+void unionfs_rules_changed(struct unionfs *u, const struct change *c);
+
+/* Begin to fetch the rule files in the background, once changes are being reported. */
+enum err unionfs_rules_start(struct unionfs *u) MUST_USE;
 
 /* Keep the mount from ending until unionfs_rules_end().  Returns false if it is ending. */
 bool unionfs_rules_begin(struct unionfs *u);
@@ -18,6 +26,10 @@ void unionfs_rules_end(struct unionfs *u);
 
 /* Cancel the work of other threads, and wait for their unionfs_rules_end(). */
 void unionfs_rules_stop(struct unionfs *u);
+
+/* As rules_list_nested() and rules_announced(). */
+uint64_t unionfs_rules_list_nested(struct unionfs *u, struct wr *unannounced);
+void unionfs_rules_announced(struct unionfs *u, const char *path);
 
 struct mismatches { /* a directory counts once, whatever is below it */
 	uint64_t to_share, to_unshare;

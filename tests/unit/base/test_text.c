@@ -48,8 +48,7 @@ static void ignores(struct bytes file, const char *name, uint32_t line, const ch
 	struct ignore_match m;
 
 	assert_non_null(list);
-	assert_int_equal(ignore_match(&list, 1,
-				      (struct bytes){(const uint8_t *)name, strlen(name) + 1},
+	assert_int_equal(ignore_match(list, (struct bytes){(const uint8_t *)name, strlen(name) + 1},
 				      false, &m),
 			 line > 0);
 	assert_int_equal(m.line, line);

@@ -2,6 +2,7 @@
 /* ignore_methods.c - see ignore_methods.h */
 #include "daemon/rpc/contents/ignore_methods.h"
 #include "base/cleanup.h"
+#include "codec/features.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "fuse/union/unionfs_rules.h"
@@ -9,6 +10,7 @@
 
 #define STATUS_VISITS 30000 /* entries that one status compares with the rules */
 #define QUICK_VISITS 2000
+#define UNANNOUNCED_MAX 20 /* rule files in one status; the next one names more */
 #define STATUS_ENTRIES 5 /* named for each action, and for split repositories */
 
 static const char *take_text(const char **at)
@@ -51,7 +53,49 @@ static json_t *mismatches_json(struct mismatches *m, size_t max)
 			 "complete", m->is_complete, "entries", entries);
 }
 
-void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick, uint64_t stamp)
+/* Return the names of the connected writers whose release reads only the top rule file. */
+static json_t *older_writers_json(struct daemon *d, struct folder *f)
+{
+	auto_free struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
+	json_t *names = json_array();
+
+	if (!members)
+		return names;
+	host_lock(f->host);
+	const uint32_t count = node_members(host_node(f->host), members, MEMBERS_MAX);
+
+	host_unlock(f->host);
+	for (const struct node_member *m = members; m < members + count; m++)
+		if (m->connected && m->role >= ROLE_WRITER &&
+		    loop_session_lacks(d->loop, m->peer, FEATURE_NESTED_IGNORE))
+			(void)json_array_append_new(names, tell_text(m->name));
+	return names;
+}
+
+static void add_nested(struct daemon *d, struct folder *f, struct unionfs *files, json_t *folder)
+{
+	auto_wr paths = {0};
+	const uint64_t count = unionfs_rules_list_nested(files, &paths);
+
+	if (!count)
+		return;
+	const char *at = (const char *)paths.at;
+	json_t *unannounced = json_array();
+
+	for (size_t i = 0; i < UNANNOUNCED_MAX && at && at < (const char *)paths.at + paths.len;
+	     i++) {
+		json_t *entry = json_object();
+
+		tell_put(entry, "path", take_text(&at));
+		(void)json_array_append_new(unannounced, entry);
+	}
+	field_set(folder, "nested_ignore",
+		  json_pack("{s:I, s:o, s:o}", "files", (json_int_t)count, "new", unannounced,
+			    "older_members", older_writers_json(d, f)));
+}
+
+void ignore_methods_add_status(struct daemon *d, struct folder *f, json_t *folder, bool quick,
+			       uint64_t stamp)
 {
 	const char *name = json_string_value(json_object_get(folder, "name"));
 	struct unionfs *files = folders_hold_files(d, name ? loop_get(d->loop, name) : NULL);
@@ -60,6 +104,7 @@ void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick, uin
 	if (!files)
 		return;
 	unionfs_rules_survey(files, quick ? QUICK_VISITS : STATUS_VISITS, stamp, &m);
+	add_nested(d, f, files, folder);
 	unionfs_rules_end(files);
 	if (m.to_share || m.to_unshare || !m.is_complete)
 		field_set(folder, "ignore_mismatches", mismatches_json(&m, STATUS_ENTRIES));
@@ -149,9 +194,24 @@ static enum exits on_ignore_apply(struct asked *a)
 		 : EXIT_DONE;
 }
 
+/* Note that "status" has named the rule file at an absolute path. */
+static enum exits on_ignore_announced(struct asked *a)
+{
+	const char *rest = "";
+	struct unionfs *files =
+		folders_hold_files(a->d, tell_folder_at(a->d, a->path, &rest, &a->say));
+
+	if (!files)
+		return explain(&a->say, "check", a->path, ERR_CLOSED);
+	unionfs_rules_announced(files, rest + strspn(rest, "/"));
+	unionfs_rules_end(files);
+	return EXIT_DONE;
+}
+
 /* These may take long, so they hold the mount instead of the folder. */
 const struct method ignore_methods[] = {
 	{"ignore_list", WITH_PATH, on_ignore_list, KEEPS_DATA},
 	{"ignore_apply", WITH_PATH, on_ignore_apply, MAY_DESTROY},
+	{"ignore_announced", WITH_PATH, on_ignore_announced, KEEPS_DATA},
 	{0},
 };

@@ -278,7 +278,7 @@ static json_t *ignored_json(const struct mount_why *w)
 			      "rules_behind", r->behind);
 
 	if (r->file) {
-		tell_put(o, "file", r->file);
+		tell_put(o, "file", w->rule_file);
 		field_set_number(o, "line", r->line);
 		tell_put(o, "pattern", r->pattern);
 	}

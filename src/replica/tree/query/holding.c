@@ -67,6 +67,21 @@ enum err holding_next(struct view *v, struct inode_id *id)
 	return next_id(v, &from, 1, &at, id);
 }
 
+enum err holding_next_dir(struct view *v, struct wr *at, struct inode_id *ret)
+{
+	struct rkey from = rows_key(TABLE_CHILD), found;
+
+	if (at->len)
+		rows_key_part(&from, (struct bytes){at->at + 1, at->len - 1});
+	const enum err e = next_id(v, &from, 1, &found, ret);
+
+	if (e)
+		return e;
+	wr_reset(at);
+	wr_bytes(at, rows_key_bytes(&found));
+	return at->bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
 enum err holding_child(struct view *v, struct inode_id dir, struct wr *at, struct inode_id *ret)
 {
 	enum err e = ERR_NOENT;

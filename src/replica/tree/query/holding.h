@@ -24,6 +24,9 @@ struct holding_file { /* zeroed, or used before */
 enum err holding_file(struct view *v, struct inode_id id, struct holding_file *ret) MUST_USE;
 /* The inode behind *id, of all that are known; {0, 0}: the first.  ERR_NOENT at the end. */
 enum err holding_next(struct view *v, struct inode_id *id) MUST_USE;
+/* Find the next of all directories except the root.  *at is empty at first.  ERR_NOENT at the end.
+ */
+enum err holding_next_dir(struct view *v, struct wr *at, struct inode_id *ret) MUST_USE;
 /* The next of all that stands in a directory; *at is empty at first.  ERR_NOENT at the end. */
 enum err holding_child(struct view *v, struct inode_id dir, struct wr *at,
 		       struct inode_id *ret) MUST_USE;

@@ -8,7 +8,9 @@
  * move without any row of theirs changing, exactly what differs.
  */
 #include "replica/tree/view/notice.h"
+#include "base/ignore.h"
 #include "base/map.h"
+#include "replica/tree/generation.h"
 #include "replica/tree/rows.h"
 #include <stdlib.h>
 
@@ -372,6 +374,8 @@ static void tell(struct view *v, const struct notice *n)
 		c.was_known = w.known;
 		c.was_type = w.type;
 		c.was = w.id;
+		if (bytes_equal(spot_name(s), bytes_text(IGNORE_FILE_NAME)))
+			generation_note_name(v, spot_name(s));
 		v->hooks.changed(v->hooks.arg, &c);
 	}
 	for (uint32_t k = 0; k < v->news_count; k++) {

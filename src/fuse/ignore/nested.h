@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * nested.h - the files of ignore rules below the top directory
+ *
+ * Except for nested_is_watched(), the caller serializes the calls, and does not hold the lock of
+ * the trees.  Paths are as trees_path() writes them, unless a function says otherwise.
+ */
+#ifndef NESTED_H
+#define NESTED_H
+
+#include "fuse/ignore/rulefile.h"
+
+#define NESTED_BYTES_MAX (4u << 20) /* of text that is kept in memory and in the store */
+
+struct nested;
+struct nested *nested_new(struct trees *t); /* NULL: no memory */
+void nested_free(struct nested *n); /* accepts NULL */
+
+/* ---- the copy in the store ---- */
+
+/* Load what nested_encode() wrote. */
+void nested_decode(struct nested *n, struct bytes saved);
+
+/* Note that an earlier release wrote the store.  The files of the first scan are then announced. */
+void nested_note_upgrade(struct nested *n);
+
+bool nested_is_unsaved(const struct nested *n);
+void nested_encode(struct nested *n, struct wr *to);
+
+/* ---- rules for a path ---- */
+
+struct nested_rules {
+	size_t unchanged; /* this many bytes of the path had the same rules in the previous call */
+	const struct rulefile
+		*behind; /* of the unreadable files, the one that is awaited longest */
+	struct inode_id behind_dir;
+};
+
+/* Append a struct ignore_layer to *layers for each file in the directories above a path, the
+ * outermost first.  Both results are valid until the next call of this module.  On error,
+ * layers->bad is set. */
+struct nested_rules nested_rules_for(struct nested *n, struct bytes path, struct wr *layers);
+
+/* ---- all files ---- */
+
+/* Return true if an inode may be one of the files.  Any thread may call it, with any lock. */
+bool nested_is_watched(const struct nested *n, struct inode_id inode);
+
+/* Read the file in a directory, or the file with this inode, after a change. */
+void nested_look(struct nested *n, struct inode_id inode);
+
+/* Search up to max directories for files.  Returns true once all have been searched. */
+bool nested_scan(struct nested *n, uint64_t max);
+void nested_restart_scan(struct nested *n);
+
+/* Read every known file that has changed. */
+void nested_refresh(struct nested *n);
+
+/* Try the unreadable files again, and with fetch also ask for them.  Returns false if any remain.
+ */
+bool nested_retry(struct nested *n, bool fetch);
+
+bool nested_has_any(const struct nested *n);
+
+/* Return a number that grows when the text of a known file changes, or a scan finds new files. */
+uint64_t nested_revision(const struct nested *n);
+
+struct nested_entry {
+	const char *path; /* with slashes */
+	const struct rulefile *file;
+	bool is_unannounced; /* it had no effect before the upgrade, and the user has not been told
+			      */
+};
+
+/* Call visit() for each file outside the trash, in no particular order. */
+void nested_each(struct nested *n, void (*visit)(void *arg, const struct nested_entry *entry),
+		 void *arg);
+
+/* Note that the user has been told of the file at a path with slashes. */
+void nested_announced(struct nested *n, const char *path);
+
+#endif
