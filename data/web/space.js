@@ -22,6 +22,17 @@ const MEANINGS = {
   recent_writes: "“Just written” is new data that peerfs has yet to move into its store.",
   reserve: "The reserve lets peerfs free space even when the disk is full.",
 };
+const HOLDS = {
+  undelivered: "until the files that replace them have arrived",
+  last_deletions: "because an absent or removed computer deleted or replaced them in its last days",
+};
+
+function heldRemarks({ retained }) {
+  return Object.entries(HOLDS)
+    .filter(([key]) => retained?.[key] > 0)
+    .map(([key, reason]) =>
+      el("p", { class: "muted remark held" }, `${bytes(retained[key])} of earlier versions are held ${reason}.`));
+}
 
 function partsOf(space) {
   const labels = space.helper ? { ...PARTS, unclassified: "Encrypted contents" } : PARTS;
@@ -50,6 +61,7 @@ function spacePanel({ space, store_free: free }) {
     bar(parts),
     el("ul", { class: "legend" }, parts.map(({ key, label, size }) =>
       el("li", {}, el("span", { class: `swatch part-${key}` }), label, muted(bytes(size))))),
+    heldRemarks(space),
     el("p", { class: "muted remark" }, parts.flatMap(({ key }) => MEANINGS[key] ?? []).join(" ")));
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* disk_share.c - see disk_share.h */
 #include "folder/disk_share.h"
+#include "replica/retention/disk_order.h"
 #include <pthread.h>
 
 #define TOLERANCE 64 /* a change below this fraction of the free space wakes no other folder */
@@ -18,6 +19,7 @@ static struct cache_disk add_up_others(const struct disk_share *folder)
 		sum.folders += other->usage.evictable > 0;
 		sum.others_stored += other->usage.stored;
 		sum.others_evictable += other->usage.evictable;
+		disk_order_add(&sum.others, &other->usage.claim);
 	}
 	return sum;
 }
@@ -36,6 +38,23 @@ static bool is_outdated(const struct disk_share *folder, uint64_t available)
 	return folder->usage.stored && change > available / TOLERANCE;
 }
 
+/* The shortfall itself changes with each write to the disk, so only its existence counts. */
+bool disk_share_is_news(const struct disk_claim *known, const struct disk_claim *claim)
+{
+	if (claim->lacks != known->lacks || claim->held != known->held)
+		return true;
+	if ((claim->for_all.any > 0) != (known->for_all.any > 0))
+		return true;
+	return (claim->for_all.supplied > 0) != (known->for_all.supplied > 0);
+}
+
+static void wake_others(const struct disk_share *folder)
+{
+	for (const struct disk_share *other = folders; other; other = other->next)
+		if (other != folder && other->usage.disk == folder->usage.disk)
+			other->changed(other->arg);
+}
+
 struct cache_disk disk_share_update(struct disk_share *folder, const struct disk_share_usage *usage)
 {
 	(void)pthread_mutex_lock(&mutex);
@@ -44,7 +63,11 @@ struct cache_disk disk_share_update(struct disk_share *folder, const struct disk
 		folders = folder;
 		folder->is_listed = true;
 	}
+	const bool is_news = disk_share_is_news(&folder->usage.claim, &usage->claim);
+
 	folder->usage = *usage;
+	if (is_news)
+		wake_others(folder);
 	const struct cache_disk sum = add_up_others(folder);
 
 	folder->others_evictable = sum.others_evictable;
@@ -65,5 +88,8 @@ void disk_share_leave(struct disk_share *folder)
 	if (*at)
 		*at = folder->next;
 	folder->is_listed = false;
+	if (disk_share_is_news(&folder->usage.claim, &(struct disk_claim){0}))
+		wake_others(folder);
+	folder->usage.claim = (struct disk_claim){0};
 	(void)pthread_mutex_unlock(&mutex);
 }

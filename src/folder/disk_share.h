@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* disk_share.h - the folders of this daemon that share the default cache limit of a disk */
+/* disk_share.h - the folders of this daemon that share a disk: their caches, and their claims */
 #ifndef PEERFS_DISK_SHARE_H
 #define PEERFS_DISK_SHARE_H
 
@@ -10,6 +10,7 @@ struct disk_share_usage {
 	dev_t disk;
 	uint64_t stored, evictable; /* bytes; both 0 if the folder evicts nothing */
 	uint64_t available; /* on the disk */
+	struct disk_claim claim;
 };
 
 struct disk_share { /* one folder; zeroed, except for the callback */
@@ -21,6 +22,9 @@ struct disk_share { /* one folder; zeroed, except for the callback */
 	uint64_t others_evictable; /* at its last update */
 	bool is_listed;
 };
+
+/* Return true if a folder's claim has changed so much that the others should learn of it. */
+bool disk_share_is_news(const struct disk_claim *known, const struct disk_claim *claim);
 
 /* Record a folder's usage, and return that of the others on its disk.  Call both functions without
  * any lock that a callback takes. */

@@ -72,6 +72,6 @@ const struct upcalls node_parts_upcalls = {
 	.keeper_state = node_cache_keeper_state,
 	.forget_damage = node_keep_stored,
 	.base_awaits_editors = node_base_awaits_editors,
-	.deficit = node_stores_deficit,
+	.limits = node_cache_limits,
 	.find_lost = node_emptied_lost,
 };

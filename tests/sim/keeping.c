@@ -63,6 +63,18 @@ static uint32_t cache_limit(const struct simnode *n)
 	return n->w->p->nodes[n->no].cache;
 }
 
+/* Give a keeper's disk a reserve, in which it stops at half of its limit.  In every other such
+ * world, another folder waits on that disk until the user makes room. */
+static void share_disk(const struct simnode *n, struct cache_policy *cache)
+{
+	const uint64_t limit = cache_limit(n), lacks = limit / 8;
+
+	cache->reserve = limit + CACHE_BLOCK_BYTES;
+	cache->usage.available += CACHE_BLOCK_BYTES;
+	if (n->w->p->seed % 4 == 3 && !n->w->healed)
+		cache->disk.others = (struct disk_claim){lacks, lacks, {lacks, lacks}, 0};
+}
+
 /* On nodes with an even number the limit is the disk's, and otherwise it is cache_size. */
 static struct cache_policy measure(const struct simnode *n)
 {
@@ -78,6 +90,8 @@ static struct cache_policy measure(const struct simnode *n)
 	}
 	cache.keep_free = KEEP_FREE;
 	cache.usage.available = KEEP_FREE + limit - MIN(cache.usage.stored, KEEP_FREE + limit);
+	if (n->has_kept && n->w->p->seed % 2)
+		share_disk(n, &cache);
 	if (n->w->healed) /* the user has made room, so that keepers can finish */
 		cache.usage.available += UINT64_C(1) << 30;
 	return cache;

@@ -7,17 +7,19 @@
 #include "cli/members/full_copy.h"
 #include "base/bytes.h"
 #include "os/field.h"
+#include "replica/retention/disk_reserve.h"
 
 #define SAFE_KEEPERS 2
 
 bool full_copy_is_proposed(const struct full_copy *copy)
 {
-	if (copy->planned_bytes > copy->free_bytes ||
-	    copy->bytes > copy->free_bytes - copy->planned_bytes)
+	const uint64_t capacity = disk_reserve_default_capacity(copy->free_bytes, copy->disk_bytes);
+
+	if (copy->planned_bytes > capacity || copy->bytes > capacity - copy->planned_bytes)
 		return false;
 	const uint64_t needed = copy->planned_bytes + copy->bytes;
 
-	if (needed <= copy->free_bytes / 2) /* The copy is cheap, even on a disk that is low. */
+	if (needed <= copy->free_bytes / 2) /* The copy is cheap. */
 		return true;
 	if (copy->keepers >= SAFE_KEEPERS) /* The folder is safe without it. */
 		return false;

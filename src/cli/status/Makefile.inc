@@ -9,6 +9,7 @@ libcli_a_SOURCES += \
 	src/cli/status/disk_pool.c src/cli/status/disk_pool.h \
 	src/cli/status/firewall.c src/cli/status/firewall.h \
 	src/cli/status/fix.c src/cli/status/fix.h src/cli/status/fixes.def \
+	src/cli/status/no_space.c src/cli/status/no_space.h \
 	src/cli/status/problem.c src/cli/status/problem.h \
 	src/cli/status/reach.c src/cli/status/reach.h \
 	src/cli/status/safety.c src/cli/status/safety.h \

@@ -6,7 +6,7 @@
  * leaves it out only if that output has the cause.
  *
  * I1  A cause is at least as severe as its consequence, and the rules have no cycle.
- * I2  Files that no keeper has ever confirmed are never a consequence.
+ * I2  Files that no keeper has ever confirmed are a consequence only of a cause that counts them.
  */
 #include "cli/status/causes.h"
 #include "cli/status/fix.h"
@@ -33,6 +33,13 @@ static const struct rule {
 	{PROBLEM_FEW_KEEPERS, PROBLEM_SILENT_KEEPER, NULL},
 	{PROBLEM_STREAMING, PROBLEM_DISK_FULL, NULL},
 	{PROBLEM_STREAMING, PROBLEM_LOW_SPACE, NULL},
+	{PROBLEM_STREAMING, PROBLEM_OUTGROWN, NULL},
+	{PROBLEM_LOW_SPACE, PROBLEM_NOT_COPYING, NULL},
+	{PROBLEM_SINGLE_COPY, PROBLEM_NOT_COPYING, "no_space"},
+	{PROBLEM_SINGLE_COPY, PROBLEM_KEEPER_FULL, "no_space"},
+	{PROBLEM_ONLY_KEEPER, PROBLEM_KEEPER_FULL, "no_space"},
+	{PROBLEM_NO_KEEPER, PROBLEM_KEEPER_FULL, "no_space"}, /* I2 */
+	{PROBLEM_THIS_DEVICE_ONLY, PROBLEM_KEEPER_FULL, "no_space"}, /* I2 */
 };
 
 static const json_t *find(const json_t *problems, const char *id, const json_t *beside)

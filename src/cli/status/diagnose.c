@@ -8,6 +8,7 @@
 #include "cli/status/damage.h"
 #include "cli/status/doubts.h"
 #include "cli/status/fix.h"
+#include "cli/status/no_space.h"
 #include "cli/status/problem.h"
 #include "cli/status/reach.h"
 #include "cli/status/safety.h"
@@ -47,14 +48,6 @@ static void refer_to_log(json_t *problem, const json_t *facts)
 }
 
 /* ---- this device ---- */
-
-static void offer_on_demand(json_t *problem, const json_t *facts)
-{
-	if (field_flag(facts, "keeps") && !field_is(facts, "role", "helper") &&
-	    !json_object_get(facts, "bucket"))
-		fix_offer(problem, "If another device keeps the files, fetch them on demand here",
-			  FIX_KEEP_NONE, field_text(facts, "name"));
-}
 
 static bool can_evict(const json_t *facts)
 {
@@ -104,7 +97,7 @@ static void check_store(json_t *problems, const json_t *facts)
 			   "size while it is being written. Removed files keep their space until "
 			   "their history expires.");
 		if (field_number(facts, "keepers")) /* Otherwise this frees nothing. */
-			offer_on_demand(p, facts);
+			no_space_offer_on_demand(p, facts);
 		if (can_evict(facts))
 			fix_offer(p, "To free contents that keepers have, run", FIX_EVICT);
 		problem_fix(p, "Free other space on the disk shown by", "df -h %s",
@@ -393,14 +386,7 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 				"syncing is paused: nothing is sent or fetched");
 		fix_offer(p, "Run", FIX_RESUME, folder);
 	}
-	if (field_flag(facts, "no_room") && !field_flag(facts, "disk_full")) {
-		p = problem_add(problems, PROBLEM_LOW_SPACE,
-				"the store's disk has less free space than keep_free allows");
-		problem_explain(p, "Pinned and kept files are not fetched until there is more.");
-		fix_offer(p, "Free some space, or run", FIX_KEEP_FREE, folder);
-		show_space_offer_move(p, facts);
-		offer_on_demand(p, facts);
-	}
+	no_space_check_disk(problems, facts);
 }
 
 static void check_mount(json_t *problems, const json_t *folder)
@@ -901,6 +887,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		show_space_diagnose(problems, folder);
 		check_eviction(problems, folder, members);
 		safety_check_folder(problems, folder, members);
+		no_space_check_keepers(problems, folder, members);
 	}
 	causes_mark(problems);
 	if (absence_is_total(folder))

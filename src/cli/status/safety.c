@@ -9,7 +9,6 @@
 #include "cli/status/safety.h"
 #include "base/duration.h"
 #include "cli/status/absence.h"
-#include "cli/status/disk_pool.h"
 #include "cli/status/doubts.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
@@ -63,7 +62,8 @@ static bool may_keep(const json_t *device)
 static bool fits_here(const json_t *folder)
 {
 	const json_t *safety = json_object_get(folder, "safety");
-	const uint64_t free_bytes = field_number(folder, "store_free");
+	const uint64_t free_bytes = field_number(
+		folder, json_object_get(folder, "keep_room") ? "keep_room" : "store_free");
 
 	if (json_object_get(safety, "missing_bytes")) /* Holes take no space. */
 		return field_number(safety, "missing_bytes") <= free_bytes;
@@ -408,10 +408,6 @@ static void offer_retirement(json_t *p, const json_t *folder, const json_t *memb
 	problem_mark_last_resort(p);
 }
 
-#define RELEASE_WARNING                                                                            \
-	"After a day, it may erase old versions that are past keep_versions, even if their "       \
-	"replacements have not arrived."
-
 /* Returns true if the keeper has stopped. */
 static bool check_keeper_store(json_t *problems, const json_t *folder, const json_t *member,
 			       const json_t *members)
@@ -427,8 +423,6 @@ static bool check_keeper_store(json_t *problems, const json_t *folder, const jso
 		 "Check or replace the disk, then run", "status"},
 		{"stopped", PROBLEM_KEEPER_STOPPED, "has stopped on an error", "Run", "status"},
 		{"bucket_failing", PROBLEM_KEEPER_BUCKET, "cannot use its bucket", "Run", "status"},
-		{"full", PROBLEM_KEEPER_FULL, "is full, and has stopped copying",
-		 "Free some space there. To see its limits, run", "status"},
 		{"damaged", PROBLEM_KEEPER_DAMAGED, "has damaged data",
 		 "Check its disk. To repair or list the files, run", "scrub"}};
 	char label[256];
@@ -446,12 +440,6 @@ static bool check_keeper_store(json_t *problems, const json_t *folder, const jso
 			       wording_member(member));
 		problem_fix(p, label, "peerfs %s %s", states[i].command,
 			    output_quote(field_text(folder, "name")));
-		if (states[i].kind == PROBLEM_KEEPER_FULL) {
-			problem_explain(p, RELEASE_WARNING);
-			problem_fix(p, "To use a larger disk, run there",
-				    "peerfs store move %s DIR",
-				    output_quote(field_text(folder, "name")));
-		}
 		if (has_stopped)
 			offer_retirement(p, folder, member, members);
 		return has_stopped;
@@ -502,24 +490,6 @@ static void check_member(json_t *problems, const json_t *folder, const json_t *m
 	}
 	fix_offer(p, "Switch it on. If it has a new address", FIX_ADD_ADDRESS);
 	offer_retirement(p, folder, member, members);
-}
-
-/* Another problem names the limit. */
-static void check_own_space(json_t *problems, const json_t *folder)
-{
-	const bool is_full = field_flag(folder, "no_room") || (field_is(folder, "role", "helper") &&
-							       field_text(folder, "streaming")[0]);
-
-	if (!is_full || !field_flag(folder, "keeps") || field_flag(folder, "disk_full"))
-		return;
-	json_t *p = problem_add(problems, PROBLEM_NOT_COPYING,
-				"this keeper has stopped copying for lack of space");
-
-	problem_explain(p, RELEASE_WARNING);
-	disk_pool_offer_fix(p, field_text(folder, "store"));
-	fix_offer(p, "Free some space. To see what the store holds, run", FIX_STORE_USAGE,
-		  field_text(folder, "name"));
-	fix_offer(p, "To use a larger disk, run", FIX_MOVE_STORE, field_text(folder, "name"));
 }
 
 static void check_admins(json_t *problems, const json_t *folder, const json_t *members)
@@ -599,7 +569,6 @@ void safety_check_folder(json_t *problems, const json_t *folder, const json_t *m
 	const uint64_t wanted = field_number(safety, "copies_wanted");
 	json_t *p;
 
-	check_own_space(problems, folder);
 	check_outdated_databases(problems, folder);
 	if (field_is(folder, "role", "helper"))
 		return;

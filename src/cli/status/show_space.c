@@ -19,6 +19,28 @@ static void print_part(const char *indent, uint64_t bytes, const char *text)
 	output_say("%s%9s  %s", indent, format_bytes(bytes).text, text);
 }
 
+/* Name the part of the history that has not expired only because of a hold. */
+static void print_held(const json_t *space, const char *indent)
+{
+	static const struct {
+		const char *key, *text;
+	} holds[] = {
+		{"undelivered", "is held until the files that replace it have arrived"},
+		{"last_deletions",
+		 "is held because an absent or removed device deleted or replaced "
+		 "it in its last days"},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(holds); i++) {
+		const uint64_t bytes =
+			field_number(json_object_get(space, "retained"), holds[i].key);
+
+		if (bytes)
+			output_say("%s%9s    %s %s", indent, "", format_bytes(bytes).text,
+				   holds[i].text);
+	}
+}
+
 void show_space_parts(const json_t *space, const char *indent)
 {
 	static const struct {
@@ -51,9 +73,12 @@ void show_space_parts(const json_t *space, const char *indent)
 			       "current files (%s cannot be evicted: too few keepers)",
 			       format_bytes(only_copy).text);
 	print_part(indent, field_number(space, "current"), current);
-	for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+	for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
 		if (parts[i].always || field_number(space, parts[i].key))
 			print_part(indent, field_number(space, parts[i].key), parts[i].text);
+		if (strcmp(parts[i].key, "history") == 0)
+			print_held(space, indent);
+	}
 }
 
 /* ---- problems ---- */

@@ -13,13 +13,14 @@
 #include "folder/hostspace.h"
 #include "folder/jobs/hostplain.h"
 #include "os/clock.h"
+#include "replica/parts/gc/node_collect.h"
 #include "replica/parts/keeping/node_cache.h"
 #include "replica/parts/keeping/node_share.h"
+#include "replica/retention/disk_reserve.h"
 #include <sys/stat.h>
 #include <time.h>
 
 #define CARE_USEC (600 * SECOND_USEC) /* others fill the disk, too */
-#define KEEP_FREE_MAX (UINT64_C(2) << 30) /* unless it is configured: a twentieth of the disk */
 #define KEEP_FREE_MIN (UINT64_C(1) << 20) /* for the journal and the index */
 #define WATCH_DISK_USEC (2 * SECOND_USEC) /* while downloads wait for space */
 #define LARGE_DOWNLOAD_BYTES (UINT64_C(16) << 20) /* for the working set */
@@ -27,6 +28,7 @@
 struct care {
 	bool dial; /* it was paused */
 	struct disk_share share;
+	struct disk_claim claim; /* after the last tick; under the lock */
 	dev_t disk; /* of the store; 0: not known */
 };
 
@@ -61,6 +63,12 @@ static void stepped(struct host *h, const struct event *ev, const struct actions
 		jobs_schedule(h->jobs, JOB_CARE, 0);
 	} else if (ev->kind == EV_SEALED && h->policy.cache_size) {
 		jobs_schedule(h->jobs, JOB_CARE, ev->now_usec + SECOND_USEC);
+	} else if (ev->kind == EV_TICK) {
+		const struct disk_claim claim = node_collect_claim(h->node);
+
+		if (disk_share_is_news(&state_of(h)->claim, &claim))
+			jobs_schedule(h->jobs, JOB_CARE, 0);
+		state_of(h)->claim = claim;
 	}
 }
 
@@ -97,7 +105,8 @@ static void look_soon(void *host)
 }
 
 /* Exchange the usage with the other folders on the store's disk. */
-static struct cache_disk share_disk(struct host *h, const struct cache_usage *usage)
+static struct cache_disk share_disk(struct host *h, const struct cache_usage *usage,
+				    bool has_default_cache)
 {
 	struct care *c = state_of(h);
 	struct stat store;
@@ -109,12 +118,15 @@ static struct cache_disk share_disk(struct host *h, const struct cache_usage *us
 	struct disk_share_usage own = {.disk = c->disk, .available = usage->available};
 
 	host_lock(h);
-	if (node_share_can_evict(h->node)) {
+	own.claim = node_collect_claim(h->node);
+	if (has_default_cache && node_share_can_evict(h->node)) {
 		own.stored = usage->stored;
 		own.evictable = node_share_evictable(h->node);
 	}
 	host_unlock(h);
-	return disk_share_update(&c->share, &own);
+	const struct cache_disk disk = disk_share_update(&c->share, &own);
+
+	return has_default_cache ? disk : (struct cache_disk){.others = disk.others};
 }
 
 /* Put the limits and the usage into an EV_POLICY.  The store of ignored files has no cache. */
@@ -127,7 +139,7 @@ static void measure(struct host *h, const struct host_policy *p, uint64_t write_
 	if (files_space(h->files, &s))
 		return;
 	const uint64_t keep_free = p->keep_free == HOST_KEEP_FREE_AUTO
-					   ? MIN(s.blocks * s.block / 20, KEEP_FREE_MAX)
+					   ? disk_reserve_default_keep_free(s.blocks * s.block)
 					   : p->keep_free;
 
 	if (h->c.is_private) {
@@ -139,10 +151,12 @@ static void measure(struct host *h, const struct host_policy *p, uint64_t write_
 	cache->keep_free = s.blocks ? h->keep_free + MAX(h->unsealed, write_bytes) : 0;
 	cache->usage = host_usage_of(h, &s);
 	hostbucket_apply_policy(h, ev);
-	if (p->has_default_cache && s.blocks && !cache->backlog)
-		cache->disk = share_disk(h, &cache->usage);
-	else
+	if (s.blocks && !cache->backlog) {
+		cache->reserve = disk_reserve_size(keep_free);
+		cache->disk = share_disk(h, &cache->usage, p->has_default_cache);
+	} else {
 		disk_share_leave(&state_of(h)->share);
+	}
 	ev->policy.working_set.free_bytes = cache_room(cache);
 	ev->policy.working_set.total_bytes = cache_capacity(cache);
 	/* Dead space must come back before the limit is reached, or live files would go instead. */

@@ -18,7 +18,8 @@ libcore_a_SOURCES += \
 	src/replica/retention/fallback.c src/replica/retention/fallback.h \
 	src/replica/retention/hold_survey.c src/replica/retention/hold_survey.h \
 	src/replica/retention/offers.c src/replica/retention/offers.h \
-	src/replica/retention/room_search.c src/replica/retention/room_search.h \
+	src/replica/retention/disk_order.c src/replica/retention/disk_order.h \
+	src/replica/retention/disk_reserve.c src/replica/retention/disk_reserve.h \
 	src/replica/retention/evict.c src/replica/retention/evict.h \
 	src/replica/retention/helper_cache.c src/replica/retention/helper_cache.h \
 	src/replica/retention/helper_check.c src/replica/retention/helper_check.h \

@@ -14,9 +14,11 @@
  * I3  The slack is used only while rounds are quick and reach their goal, so the cache soon returns
  *     to cache_size.
  * I4  A round that fell short is not repeated until something has changed.
+ * I5  A keeper treats the space that it must leave to others (disk_reserve.h) like keep_free.
  */
 #include "replica/retention/cache.h"
 #include "base/duration.h"
+#include "replica/retention/disk_reserve.h"
 
 #define UNLIMITED (INT64_MAX / 4) /* sums of such amounts do not overflow */
 #define GAP_BYTES (3 * (int64_t)CACHE_BLOCK_BYTES) /* I2; several threads store blocks at once */
@@ -32,11 +34,13 @@ static int64_t size_room(const struct cache_policy *policy)
 	return policy->size ? amount(policy->size) - amount(policy->usage.stored) : UNLIMITED;
 }
 
-/* Return the free space above keep_free.  It is negative below the limit. */
+/* Return the free space that this folder may use.  It is negative below the limit. */
 static int64_t disk_room(const struct cache_policy *policy)
 {
-	return policy->keep_free ? amount(policy->usage.available) - amount(policy->keep_free)
-				 : UNLIMITED;
+	if (!policy->keep_free)
+		return UNLIMITED;
+	return amount(policy->usage.available) - amount(policy->keep_free) -
+	       amount(policy->withheld); /* I5 */
 }
 
 static int64_t trusted_disk_room(const struct cache *cache)
@@ -66,22 +70,82 @@ uint64_t cache_headroom(const struct cache_policy *policy)
 	return MIN(cache_capacity(policy) / 16, CACHE_HEADROOM_MAX);
 }
 
+static uint64_t above_keep_free(const struct cache_policy *policy)
+{
+	return policy->usage.available - MIN(policy->usage.available, policy->keep_free);
+}
+
+static void update_withheld(struct cache *cache)
+{
+	struct cache_policy *policy = &cache->policy;
+	const uint64_t room = above_keep_free(policy);
+
+	cache->taken = disk_reserve_limit_taken(policy->reserve, room, cache->taken);
+	if (room >= policy->reserve)
+		cache->has_started_over = false;
+	policy->withheld = cache->is_keeper ? cache->taken + cache->leaves : 0;
+}
+
+void cache_measured(struct cache *cache, const struct cache_usage *usage)
+{
+	const uint64_t before = cache->policy.usage.stored;
+
+	if (usage->stored < before)
+		cache->taken -= MIN(cache->taken, before - usage->stored);
+	else if (cache->is_keeper)
+		cache->taken += usage->stored - before;
+	cache->policy.usage = *usage;
+	update_withheld(cache);
+}
+
+void cache_set_keeper(struct cache *cache, bool is_keeper)
+{
+	cache->is_keeper = is_keeper;
+	update_withheld(cache);
+}
+
+void cache_set_taken(struct cache *cache, uint64_t taken, bool has_started_over)
+{
+	cache->taken = taken;
+	cache->has_started_over = has_started_over;
+	update_withheld(cache);
+}
+
+void cache_start_over(struct cache *cache)
+{
+	if (!cache->has_started_over)
+		cache_set_taken(cache, 0, true);
+}
+
+void cache_set_leaves(struct cache *cache, uint64_t leaves)
+{
+	cache->leaves = leaves;
+	update_withheld(cache);
+}
+
 void cache_configure(struct cache *cache, const struct cache_policy *policy, uint64_t now)
 {
+	/* The first measurement with a reserve shows no growth. */
+	const struct cache_usage before =
+		cache->policy.reserve ? cache->policy.usage : policy->usage;
+
 	cache->policy = *policy;
+	cache->policy.usage = before;
+	cache_measured(cache, &policy->usage);
 	cache->is_stale = false;
 	if (cache->refused_usec <= now)
 		cache->refused_usec = 0;
-	if (cache_room(policy) > cache_headroom(policy) / 2)
+	if (cache_room(&cache->policy) > cache_headroom(&cache->policy) / 2)
 		cache->overflowed = false;
 }
 
 void cache_stored(struct cache *cache, uint32_t bytes)
 {
-	struct cache_usage *usage = &cache->policy.usage;
+	struct cache_usage usage = cache->policy.usage;
 
-	usage->stored += bytes;
-	usage->available -= MIN(usage->available, (uint64_t)bytes);
+	usage.stored += bytes;
+	usage.available -= MIN(usage.available, (uint64_t)bytes);
+	cache_measured(cache, &usage);
 }
 
 void cache_refused(struct cache *cache, uint64_t now)
@@ -92,6 +156,33 @@ void cache_refused(struct cache *cache, uint64_t now)
 bool cache_disk_is_low(const struct cache *cache)
 {
 	return trusted_disk_room(cache) < CACHE_BLOCK_BYTES;
+}
+
+bool cache_keeper_has_stopped(const struct cache *cache)
+{
+	return cache->is_keeper && !cache->policy.backlog && cache_disk_is_low(cache);
+}
+
+uint64_t cache_keeper_room(const struct cache *cache)
+{
+	return disk_reserve_capacity(cache->policy.reserve, above_keep_free(&cache->policy),
+				     cache->taken);
+}
+
+uint64_t cache_room_for(const struct cache *cache, uint64_t bytes)
+{
+	return disk_reserve_room_for(cache->policy.reserve, cache->taken, (uint64_t)amount(bytes));
+}
+
+uint64_t cache_shortfall(const struct cache *cache, uint64_t bytes)
+{
+	const struct cache_policy *policy = &cache->policy;
+	const int64_t needed = amount(cache_room_for(cache, bytes)) + amount(cache->leaves);
+	const int64_t room = amount(policy->usage.available) - amount(policy->keep_free);
+
+	if (cache->refused_usec && room >= needed) /* A quota hides the real limit. */
+		return MAX(bytes, (uint64_t)1);
+	return (uint64_t)MAX(needed - room, (int64_t)1);
 }
 
 /* ---- blocks ---- */

@@ -22,6 +22,12 @@ enum cache_streaming {
 
 struct cache { /* zeroed: there are no limits */
 	struct cache_policy policy;
+	bool is_keeper; /* so the reserve applies */
+	uint64_t leaves; /* to a folder that goes first */
+	/* These two must survive a restart: */
+	uint64_t taken; /* of the reserve, as a keeper */
+	bool has_started_over; /* since the reserve was last free */
+
 	bool is_stale; /* space was freed, and the usage has not been measured since */
 	bool fell_short; /* the last round freed less than its goal */
 	bool changed; /* more may be evictable than when the last round began */
@@ -50,12 +56,36 @@ uint64_t cache_headroom(const struct cache_policy *policy);
 /* Set the limits and the measured usage. */
 void cache_configure(struct cache *cache, const struct cache_policy *policy, uint64_t now);
 
+/* Set only the usage. */
+void cache_measured(struct cache *cache, const struct cache_usage *usage);
+
+/* Set the fields of these names. */
+void cache_set_keeper(struct cache *cache, bool is_keeper);
+void cache_set_taken(struct cache *cache, uint64_t taken, bool has_started_over);
+void cache_set_leaves(struct cache *cache, uint64_t leaves);
+
+/* Forget what this keeper has taken of the reserve, so that it may take half of what a larger
+ * folder has left.  This works only once until the whole reserve is free again. */
+void cache_start_over(struct cache *cache);
+
 /* Account for a block that was stored, or that the disk refused although it seemed to fit. */
 void cache_stored(struct cache *cache, uint32_t bytes);
 void cache_refused(struct cache *cache, uint64_t now);
 
 /* Return true if background downloads must wait for free space on the disk. */
 bool cache_disk_is_low(const struct cache *cache);
+
+/* Return true if that has stopped a keeper whose contents stay on the disk. */
+bool cache_keeper_has_stopped(const struct cache *cache);
+
+/* Return how much more this folder could store as a keeper. */
+uint64_t cache_keeper_room(const struct cache *cache);
+
+/* Return the free space above keep_free that a keeper needs in order to store so many bytes. */
+uint64_t cache_room_for(const struct cache *cache, uint64_t bytes);
+
+/* Return how much must be freed before a stopped keeper can store so many bytes; at least 1. */
+uint64_t cache_shortfall(const struct cache *cache, uint64_t bytes);
 
 /* Decide whether a block that cannot be streamed is requested now.  in_flight is the number of
  * bytes that are requested already. */

@@ -15,7 +15,6 @@
 #include "replica/retention/lifetime.h"
 #include "replica/retention/offers.h"
 #include "replica/retention/reachable.h"
-#include "replica/retention/room_search.h"
 #include "replica/retention/unreadable.h"
 #include "replica/transfer/receipts.h"
 
@@ -35,7 +34,8 @@ struct collect_config {
 	bool force; /* last readable versions and held ones expire too */
 	bool has_age; /* the user has chosen the cutoff */
 	enum hold_release release;
-	struct full_keeper full; /* for which a dry run with "release" tries to make room */
+	bool measures_lack; /* struct hold_survey_config */
+	bool yields_own_history; /* YIELD_OWN_HISTORY of disk_order.h */
 	enum keepers_state keeper_state; /* of the keepers whose copies may be relied on */
 	bool is_purging; /* the history lacks purged versions whose blocks may still be stored */
 	bool may_edit_purged; /* a member has not acknowledged the end of such a version */
@@ -78,7 +78,8 @@ struct collect_result {
 	bool has_fallbacks; /* a version is spared as the last readable one of its file */
 	bool lacked_receipts; /* history stays that would have gone if others had verified it */
 	bool has_held; /* a hold keeps an expired version, stored here or not */
-	bool makes_room; /* after a dry run: "release" would let the full keeper get a file */
+	uint64_t releasable_size; /* of the expired versions that only holds keep, here or not */
+	struct hold_lack lack, helpers_lack; /* hold_survey.h */
 	bool lacks_history; /* so blocks that unknown versions may need count as COLLECT_UNREAD */
 	bool unpublished; /* a version is unstable because its end is not published yet */
 };

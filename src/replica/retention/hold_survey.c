@@ -51,6 +51,7 @@
 #define BLOCKS_MAX (1u << 26) /* a member can make a file of more chunks than exist */
 #define WRITING_MAX_MS DAY_MS /* from the beginning of a save to its end */
 #define UPLOAD_MAX_MS DAY_MS /* a longer hold is no ordinary upload */
+#define LACK_MAX (UINT64_C(1) << 56) /* a member can make files of any size */
 #define FRAGMENTS_MAX 4096 /* of one save */
 
 enum stage { ABSENT, CURRENT, SET_ASIDE, ENDED, CHAIN, VERSIONS, NAMES, COMPLETE };
@@ -105,6 +106,7 @@ struct hold_survey {
 	uint32_t absences_count, absences_capacity;
 	struct map *touched; /* the files to look at again, by ids_key() */
 	struct map *chain; /* ~from_t, file -> struct candidate */
+	struct hold_lack own_lack, helpers_lack;
 	struct wr removed; /* the ids of the files that have no name */
 	/* Where the stage goes on: */
 	uint32_t member;
@@ -585,6 +587,64 @@ static enum err check_queued(struct hold_survey *s)
 	return e == ERR_NOENT ? add_undelivered(s, &c) : e;
 }
 
+/* ---- what full keepers lack ---- */
+
+/* Return how reachable the source of a version is.  This device cannot supply itself. */
+static enum keepers_state supply_of(const struct hold_survey *s, const struct candidate *c)
+{
+	struct keepers *keepers = s->lifetime->keepers;
+	const bool is_own = device_equal(&c->author, s->lifetime->self);
+	const enum author_state author = state_of(s, &c->author);
+
+	if (is_own && keepers_copies(keepers, c->file, KEEPERS_REACHABLE))
+		return KEEPERS_REACHABLE;
+	if (!is_own && author < AUTHOR_SILENT)
+		return author == AUTHOR_REACHABLE ? KEEPERS_REACHABLE : KEEPERS_LIVING;
+	return keepers_copies(keepers, c->file, KEEPERS_LIVING) ? KEEPERS_LIVING : KEEPERS_SILENT;
+}
+
+static void add_lack(struct hold_lack *lack, uint64_t bytes, bool is_supplied)
+{
+	if (!bytes)
+		return;
+	bytes = MIN(bytes, LACK_MAX);
+	lack->all = MIN(lack->all + bytes, LACK_MAX);
+	if (!lack->least || bytes < lack->least)
+		lack->least = bytes;
+	if (is_supplied && (!lack->least_supplied || bytes < lack->least_supplied))
+		lack->least_supplied = bytes;
+}
+
+static void count_own_lack(struct hold_survey *s, const struct candidate *c, struct bytes manifest)
+{
+	const struct ack_promise *promise = stable_own_promise(s->config.stable);
+	struct manifest root;
+	uint64_t here;
+
+	if (promise && keepers_own_covers(s->lifetime->keepers, promise, c->file))
+		return;
+	if (s->config.current(s->config.arg, c->file) != COLLECT_KEPT)
+		return;
+	if (manifest_decode(manifest, &root) || mapping_local(s->view->kv, &root, &here))
+		return;
+	if (here >= root.size)
+		return;
+	const enum keepers_state source = supply_of(s, c);
+
+	if (source != KEEPERS_SILENT)
+		add_lack(&s->own_lack, root.size - here, source == KEEPERS_REACHABLE);
+}
+
+/* A helper cannot say which blocks it lacks, so all of a file counts until it has promised it. */
+static void count_lack(struct hold_survey *s, const struct candidate *c, struct bytes manifest)
+{
+	if (s->config.measures_lack)
+		count_own_lack(s, c, manifest);
+	if (c->need == NEED_HELPER && state_of(s, &c->author) < AUTHOR_SILENT)
+		add_lack(&s->helpers_lack, manifest_size(manifest),
+			 state_of(s, &c->author) == AUTHOR_REACHABLE);
+}
+
 /* ---- the walks ---- */
 
 /* Find the author of a version.  Returns false if the contents have arrived with their record. */
@@ -615,6 +675,7 @@ static void visit_file(struct hold_survey *s, struct inode_id id)
 		if (!find_uploader(s, &file.heads[k], &c.author))
 			continue;
 		c.need = need_of(s, &c, &file.heads[k]);
+		count_lack(s, &c, file.heads[k].content);
 		enqueue(s, &c, &file.heads[k]);
 	}
 }
@@ -778,6 +839,18 @@ enum err hold_survey_touched(struct hold_survey *s, struct inode_id file)
 }
 
 /* ---- results ---- */
+
+struct hold_lack hold_survey_own_lack(const struct hold_survey *s)
+{
+	assert(s->stage == COMPLETE); /* I2 */
+	return s->own_lack;
+}
+
+struct hold_lack hold_survey_helpers_lack(const struct hold_survey *s)
+{
+	assert(s->stage == COMPLETE); /* I2 */
+	return s->helpers_lack;
+}
 
 static void encode_hold(const struct hold_survey *s, struct wr *list, struct hold hold,
 			bool is_released)

@@ -32,6 +32,7 @@ struct hold_survey_config {
 	bool force; /* the user gives up all expired history */
 	bool has_age; /* the user has chosen the cutoff of this round */
 	enum hold_release release;
+	bool measures_lack; /* this keeper has stopped for lack of space, and has not caught up */
 	void *arg;
 	enum collect_class (*current)(void *arg, struct inode_id file); /* see collect_config */
 	enum author_state (*author_state)(void *arg, const struct device_id *author);
@@ -48,6 +49,12 @@ struct hold_report { /* a hold that the user should know about */
 	bool is_overdue; /* it keeps expired versions, and has lasted for more than a day */
 };
 
+struct hold_lack { /* bytes of the current files that a keeper lacks, and that can still arrive */
+	uint64_t all;
+	uint64_t least; /* the smallest amount that would complete a file; 0: none */
+	uint64_t least_supplied; /* the same among the files whose author is reachable */
+};
+
 struct hold_survey;
 struct hold_survey *hold_survey_new(const struct hold_survey_config *config); /* NULL: no memory */
 void hold_survey_free(struct hold_survey *s); /* accepts NULL */
@@ -62,6 +69,9 @@ bool hold_survey_is_stranded(const struct hold_survey *s, struct inode_id file);
 
 /* ---- for a complete survey ---- */
 
+/* Return what this device lacks, if config.measures_lack is set; and what the helpers lack. */
+struct hold_lack hold_survey_own_lack(const struct hold_survey *s);
+struct hold_lack hold_survey_helpers_lack(const struct hold_survey *s);
 /* Replace the stored holds.  From now on, they cover no row that this round gives up. */
 enum err hold_survey_store(const struct hold_survey *s) MUST_USE;
 /* Return true if a version has expired, and this round takes its holds away. */

@@ -42,12 +42,25 @@ struct cache_usage { /* bytes */
 	uint64_t freeing; /* the part of it that is on its way back to the file system */
 	uint64_t available; /* on the disk */
 };
+struct disk_shortfall { /* bytes to free before a waiting keeper gets something; 0: none waits */
+	uint64_t any;
+	uint64_t supplied; /* the same, if only needs with a reachable author count */
+};
+struct disk_claim { /* bytes, of one folder or of several: retention/disk_order.h */
+	uint64_t lacks; /* from a keeper's stop until it has caught up; of several, the least */
+	uint64_t room; /* above keep_free, that this keeper needs to catch up */
+	struct disk_shortfall for_all; /* to catch up; of several, the least */
+	uint64_t held; /* expired history that only holds keep */
+};
 struct cache_disk { /* the folders that share the default limit: retention/cache_share.h */
 	uint32_t folders; /* including this one; 0: that limit does not apply */
 	uint64_t others_stored, others_evictable;
+	struct disk_claim others; /* of all other folders on the disk, whatever their limits */
 };
 struct cache_policy {
 	uint64_t size, keep_free; /* 0: no limit */
+	uint64_t reserve; /* retention/disk_reserve.h */
+	uint64_t withheld; /* free space that this keeper leaves to others; only cache.c sets it */
 	/* Not 0 if the packs move on to a bucket.  Nothing is evicted then, and background
 	 * downloads wait while usage.stored has reached this. */
 	uint64_t backlog;

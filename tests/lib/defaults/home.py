@@ -14,6 +14,7 @@ from terminal import Terminal
 
 CODE = re.compile(r"\d+-[a-z]+-[a-z]+(?=\s)")
 DOCUMENTS = 24  # of 1 MiB each
+EMPTY_STORE = 6 * MIB  # A real disk would not notice it.
 # In MiB: the size of the disk, and its free space before the set-up, on the desktop and the laptop.
 # With "enough", a copy takes more than half of the free space, and leaves a tenth of the disk.
 # With "small" it leaves less.  The desktop can still adopt its files then, but they exceed the
@@ -48,7 +49,7 @@ def computer(release, size):
             os.mkdir(self.home)
             subprocess.check_call(["mount", "-t", "tmpfs", "-o", f"size={size}m,mode=700", "tmpfs",
                                    self.home])
-            self.dir = self.home + "/Documents"
+            self.dir, self.films = self.home + "/Documents", self.home + "/Films"
             super().init(listen)
 
         def use_clock(self, clock):
@@ -63,6 +64,10 @@ def computer(release, size):
             words = [self.dir if word == "~/Documents" else code if CODE.match(word + " ") else word
                      for word in readme_words(name)]
             return Terminal(self, *words, program=self.program)
+
+        def unmount(self):
+            super().unmount()
+            subprocess.call(["umount", "-l", self.films], stderr=subprocess.DEVNULL)
 
         def power_off(self):
             """End the daemon at once.  "daemon stop" would finish the uploads first."""
@@ -116,8 +121,20 @@ class Home:
             shutil.rmtree(desktop.dir + ".before-peerfs")
         self.clock.run(STEP)
 
-    def write(self, device, name):
-        self.files[name], self.authors[name] = random.randbytes(MIB), device
+    def add_films(self):
+        """Share an empty second folder.  The desktop stores it on a large disk of its own."""
+        desktop, laptop = self.computers
+        programs = laptop.home + "/programs"
+        os.truncate(programs, os.path.getsize(programs) - EMPTY_STORE)
+        creating = Terminal(desktop, "create", "films", desktop.films,
+                            "--store", desktop.home + "-films")
+        print(creating.accept_defaults().finish())
+        invitation = desktop.run("invite", "films", "--print").strip()
+        print(Terminal(laptop, "join", invitation, laptop.films).accept_defaults().finish())
+        assert desktop.status("films")["keeps"] and laptop.status("films")["keeps"]
+
+    def write(self, device, name, size=MIB):
+        self.files[name], self.authors[name] = random.randbytes(size), device
         write(device.path(name), self.files[name])
 
     def running(self):

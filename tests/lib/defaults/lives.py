@@ -5,6 +5,7 @@ A life may yield while a trouble lasts.  Each computer is then lost once more, a
 """
 
 import os
+import random
 from typing import Callable, NamedTuple, Optional
 
 from buckets import check_files
@@ -103,6 +104,51 @@ def grown_offer(home):
     Terminal(laptop, "join", "--offer", "films", laptop.home + "/Films").accept_defaults().finish()
     assert not laptop.status("films")["keeps"]
     home.write(desktop, "new")
+    yield from ()
+
+
+def outgrow_laptop(home, is_slow):
+    """Let a second folder outgrow the laptop, and then write a document on each computer."""
+    desktop, laptop = home.computers
+    home.add_films()
+    size = max(MIB, free_bytes(laptop.home) // 12)
+
+    def has_stopped():
+        return laptop.status("films")["no_room"]
+
+    for number in range(free_bytes(laptop.home) // size + 2):
+        write(f"{desktop.films}/{number}", random.randbytes(size))
+        if is_slow:
+            home.until(lambda: has_stopped() or desktop.status("films")["safety"]["safe"],
+                       "the copy of a film")
+    home.until(has_stopped, "the stop of the films")
+    laptop.power_off()
+    laptop.power_on()
+    home.settle()
+    home.until(lambda: "keeper_full" in problem_ids(desktop, "films"), "the warning")
+    assert free_bytes(laptop.home) > keep_free(laptop) + MIB
+    for device in home.computers:
+        home.write(device, f"thesis-{device.name}", size=150_000)
+    home.settle()
+    if home.fits_twice:  # The cell then expects the documents to become safe.
+        for device in home.computers:
+            blame = {"keeper_full", "not_copying", "low_space"} & problem_ids(device, "docs")
+            assert not blame, (free_bytes(laptop.home), device.run("status"))
+
+
+def problem_ids(device, folder):
+    return {problem["id"] for problem in device.status(folder)["problems"]}
+
+
+@life
+def films_at_once(home):
+    outgrow_laptop(home, is_slow=False)
+    yield from ()
+
+
+@life
+def films_slowly(home):
+    outgrow_laptop(home, is_slow=True)
     yield from ()
 
 

@@ -18,6 +18,7 @@ USUAL_CELLS = """
     small-small-desktop_off roomy-enough-laptop_full small-enough-from_0.4.0
     enough-enough-from_0.5.0 small-enough-from_0.6.0 enough-small-quiet small-roomy-reading
     tight-enough-grown_offer
+    enough-enough-films_at_once roomy-enough-films_slowly
 """.split()
 
 

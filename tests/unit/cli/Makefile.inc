@@ -2,6 +2,7 @@
 UNIT_TESTS += \
 	tests/unit/cli/test_answer \
 	tests/unit/cli/test_digest \
+	tests/unit/cli/test_no_space \
 	tests/unit/cli/test_fix \
 	tests/unit/cli/test_full_copy \
 	tests/unit/cli/test_http \
@@ -15,6 +16,7 @@ UNIT_TESTS += \
 	tests/unit/cli/test_when
 
 tests_unit_cli_test_answer_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_no_space_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_digest_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_digest_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_usec,--wrap=desktop_notify
 tests_unit_cli_test_fix_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)

@@ -7,21 +7,35 @@
 /* cmocka wants the above first */
 #include <cmocka.h>
 
+#define GIB (UINT64_C(1) << 30)
+
 static void follows_the_table(void **state)
 {
 	static const struct {
 		struct full_copy copy;
 		bool is_proposed;
 	} rows[] = {
-		/* bytes, planned, free, disk, keepers */
-		{{500, 0, 600, 1000, 0}, true}, /* exactly a tenth stays free */
-		{{500, 0, 600, 1000, 1}, true},         {{501, 0, 600, 1000, 1}, false},
-		{{100, 400, 600, 1000, 1}, true},       {{101, 400, 600, 1000, 1}, false},
+		/* bytes, planned, free, disk, keepers.  A keeper stops with 150 of 1000 free. */
+		{{450, 0, 600, 1000, 0}, true},
+		{{450, 0, 600, 1000, 1}, true},
+		{{451, 0, 600, 1000, 1}, false},
+		{{50, 400, 600, 1000, 1}, true},
+		{{51, 400, 600, 1000, 1}, false},
 		{{300, 0, 600, 1000, 2}, true}, /* a third copy may take half of the free space */
-		{{301, 0, 600, 1000, 2}, false},        {{1, 300, 600, 1000, 2}, false},
-		{{25, 0, 50, 1000, 1}, true}, /* less than a tenth was free before */
-		{{26, 0, 50, 1000, 1}, false},          {{0, 0, 0, 0, 0}, true},
-		{{601, 0, 600, 0, 0}, false},           {{0, 601, 600, 1000, 0}, false},
+		{{301, 0, 600, 1000, 2}, false},
+		{{1, 300, 600, 1000, 2}, false},
+		{{20, 0, 90, 1000, 1}, true}, /* half of what is left above keep_free */
+		{{21, 0, 90, 1000, 1}, false},
+		{{1, 0, 50, 1000, 1}, false},
+		/* On a large disk the reserve is smaller than the tenth that must stay free. */
+		{{500 * GIB, 0, 600 * GIB, 1000 * GIB, 1}, true},
+		{{501 * GIB, 0, 600 * GIB, 1000 * GIB, 1}, false},
+		{{25 * GIB, 0, 50 * GIB, 1000 * GIB, 1},
+		 true}, /* less than a tenth was free before */
+		{{26 * GIB, 0, 50 * GIB, 1000 * GIB, 1}, false},
+		{{0, 0, 0, 0, 0}, true},
+		{{601, 0, 600, 0, 0}, false},
+		{{0, 601, 600, 1000, 0}, false},
 		{{UINT64_MAX, 2, 600, 1000, 0}, false},
 	};
 

@@ -90,6 +90,8 @@ UNIT_TESTS += \
 	tests/unit/replica/retention/test_fragments \
 	tests/unit/replica/retention/test_holds \
 	tests/unit/replica/retention/test_cache \
+	tests/unit/replica/retention/test_disk_order \
+	tests/unit/replica/retention/test_full_keeper \
 	tests/unit/replica/retention/test_default_limit \
 	tests/unit/replica/retention/test_helper_cache \
 	tests/unit/replica/retention/test_helper_keeper \

@@ -18,6 +18,7 @@
 #include "replica/transfer/mirror.h"
 #include "replica/transfer/receipts.h"
 
+struct cache;
 struct part;
 
 /* The only calls from a part to a higher one, besides the hooks of part.h. */
@@ -34,7 +35,7 @@ struct upcalls {
 	/* Forget the damage of a block.  Its bytes are freed unless they are at this address. */
 	enum err (*forget_damage)(struct node *n, const struct hash *name, uint64_t addr);
 	bool (*base_awaits_editors)(const struct node *n); /* node_base.h */
-	uint64_t (*deficit)(const struct node *n); /* node_stores_deficit() */
+	const struct cache *(*limits)(const struct node *n); /* node_cache_limits() */
 	bool (*find_lost)(struct node *n, const struct emptied *sides, const struct past_dir *dir,
 			  struct bytes name, struct past_entry *ret); /* node_emptied_lost() */
 };

@@ -15,10 +15,8 @@
  * fetching.  A node is lost when its block is not here, and every other member has answered that it
  * does not have it.  A member may get it later, so each job asks again while versions stay for it.
  *
- * Holds can keep a keeper full, and a full keeper keeps holds from ending.  After the warning
- *period of node_full.c, a background round is therefore followed by trials, which are dry runs. The
- *first releases the holds of reachable authors, and the second all holds.  If a trial would make
- *room for a file, a real round releases the same holds.
+ * While the disk is full, a background round also measures what this keeper lacks and what holds
+ * keep.  If node_full.c then finds that history must yield, another round follows and drops it.
  *
  * I1  a job runs only on a trusted tree, and under the roster that it began with
  * I2  a job takes only applied bundles for stable
@@ -38,8 +36,8 @@
 #include "replica/parts/gc/node_manifest.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/parts/time/node_thin.h"
+#include "replica/retention/cache.h"
 #include "replica/retention/departure.h"
-#include "replica/transfer/relay.h"
 #include "replica/tree/history/history_purge.h"
 #include "replica/tree/rows.h"
 #include "replica/tree/view/alerts.h"
@@ -61,19 +59,13 @@
 #define SILENT_MS (3 * DAY_MS) /* node_heard_ms() may be two days too early */
 #define DEVICE_TAG_LEN 16 /* of a device id, in a list of refusals */
 
-enum job_kind { JOB_NONE, JOB_BACKGROUND, JOB_REQUEST, JOB_LISTING, JOB_TRIAL };
-
-struct release { /* of holds; zeros: none */
-	enum hold_release holds;
-	struct full_keeper keeper;
-	bool makes_room; /* a trial has shown it */
-};
+enum job_kind { JOB_NONE, JOB_BACKGROUND, JOB_REQUEST, JOB_LISTING };
 
 struct job {
 	enum job_kind kind;
 	struct collect_request request;
 	struct collect_listener listener;
-	struct release release;
+	enum hold_release release;
 	struct collect_config config; /* its vectors are owned */
 	struct hash roster; /* digest, when it began */
 	struct collect *round; /* NULL while it fetches */
@@ -100,9 +92,10 @@ struct node_collect {
 	bool may_journal; /* in the running tick */
 	bool touched; /* a file, in the running step */
 	bool has_held; /* node_collect_has_held() */
-	bool is_full; /* this keeper, after the last step */
+	bool is_full; /* a keeper on this disk had stopped, after the last step */
+	enum disk_yield yield; /* by the order, after the last step */
 	/* Jobs that wait: */
-	struct release release;
+	enum hold_release release;
 	bool has_request, has_listing;
 	struct collect_request request;
 	struct collect_listener listener;
@@ -164,21 +157,6 @@ static bool may_collect(struct node *n)
 	return !n->config.keeps_garbage && !node_trust_waits(n, &node_collect_part);
 }
 
-static bool is_connected(const struct node *n, const struct device_id *device)
-{
-	for (uint32_t k = 0; k < spread_count(n->spread); k++)
-		if (device_equal(&spread_at(n->spread, k)->device, device))
-			return true;
-	return false;
-}
-
-static bool is_reachable(struct node *n, const struct device_id *device)
-{
-	struct device_id through;
-
-	return is_connected(n, device) || relay_route(n->relay, device, &through);
-}
-
 static enum author_state author_state(void *node, const struct device_id *author)
 {
 	struct node *n = node;
@@ -187,7 +165,7 @@ static enum author_state author_state(void *node, const struct device_id *author
 		return AUTHOR_REACHABLE;
 	if (roster_role(n->roster, author) == ROLE_NONE)
 		return AUTHOR_REMOVED;
-	if (is_reachable(n, author))
+	if (node_heard_is_reachable(n, author))
 		return AUTHOR_REACHABLE;
 	return node_heard_ms(n, author) < n->step.wall_ms - SILENT_MS ? AUTHOR_SILENT
 								      : AUTHOR_OFFLINE;
@@ -508,7 +486,7 @@ enum err node_collect_on_event(struct node *n, struct event *ev)
 
 static bool has_waiting_job(const struct node_collect *c)
 {
-	return c->has_request || c->has_listing || c->reclaim_bytes || c->release.makes_room;
+	return c->has_request || c->has_listing || c->reclaim_bytes || c->release;
 }
 
 /* A background job that waits for the network must not delay the others. */
@@ -527,7 +505,7 @@ uint64_t node_collect_deadline(const struct node *n)
 		return is_fetching(&c->job) && !must_yield(c) ? UINT64_MAX : 0;
 	if (has_waiting_job(c))
 		return 0;
-	return c->release.holds ? c->rested_usec : MAX(c->due_usec, c->rested_usec);
+	return MAX(c->due_usec, c->rested_usec);
 }
 
 /* ---- jobs ---- */
@@ -647,6 +625,21 @@ static bool find_lost(void *node, const struct emptied *sides, const struct past
 	return n->up->find_lost(n, sides, dir, name, ret);
 }
 
+/* A keeper that has stopped keeps its place among the folders until it has caught up. */
+static bool measures_lack(const struct node *n)
+{
+	return cache_keeper_has_stopped(n->up->limits(n)) || node_collect_claim(n).lacks > 0;
+}
+
+static bool yields_own_history(const struct node *n)
+{
+	const struct cache *limits = n->up->limits(n);
+
+	if (!limits->is_keeper || limits->policy.backlog)
+		return false;
+	return node_collect_order(n).yield >= YIELD_OWN_HISTORY;
+}
+
 static enum err begin_job(struct node *n)
 {
 	struct job *job = &n->collect->job;
@@ -663,8 +656,9 @@ static enum err begin_job(struct node *n)
 		.dry_run = job->request.dry_run,
 		.force = job->request.force,
 		.has_age = job->request.older_than_ms >= 0,
-		.release = job->release.holds,
-		.full = job->release.keeper,
+		.release = job->release,
+		.measures_lack = measures_lack(n),
+		.yields_own_history = yields_own_history(n),
 		.keeper_state = n->up->keeper_state(n),
 		.is_purging = node_purge_is_collecting(n),
 		.may_edit_purged = may_edit_purged(n),
@@ -697,11 +691,10 @@ static void choose_job(struct node *n)
 		job->kind = JOB_REQUEST;
 		job->request = c->request;
 		c->has_request = false;
-	} else if (c->release.makes_room || (c->release.holds && c->rested_usec <= n->step.now)) {
-		job->kind = c->release.makes_room ? JOB_BACKGROUND : JOB_TRIAL;
-		job->request.dry_run = job->kind == JOB_TRIAL;
+	} else if (c->release) {
+		job->kind = JOB_BACKGROUND;
 		job->release = c->release;
-		c->release = (struct release){0};
+		c->release = RELEASE_NONE;
 	} else if (c->reclaim_bytes || MAX(c->due_usec, c->rested_usec) <= n->step.now) {
 		job->kind = JOB_BACKGROUND;
 		job->request.reclaim_bytes = c->reclaims_later ? UINT64_MAX : c->reclaim_bytes;
@@ -727,7 +720,7 @@ static void set_outcome(struct outcome *outcome, const struct job *job, int64_t 
 /* Return true if a job has judged the store as a background round would. */
 static bool measures_state(const struct job *job)
 {
-	if (job->kind == JOB_LISTING || job->kind == JOB_TRIAL)
+	if (job->kind == JOB_LISTING)
 		return false;
 	return job->request.older_than_ms < 0 && !job->request.force &&
 	       (!job->request.trust_clock || !job->request.dry_run);
@@ -749,39 +742,22 @@ static void note_range(struct node *n, const struct job *job)
 		range->requested_ms = range->start_ms;
 }
 
-/* Choose what follows a trial. */
-static void end_trial(struct node *n, const struct job *job)
+/* After a background round, plan another if history is in the way of current files. */
+static void plan_yield(struct node *n, const struct job *job)
 {
-	struct node_collect *c = n->collect;
+	const struct full_plan plan = node_full_review(n, &job->result);
 
-	c->rested_usec = n->step.now + REST_FACTOR * job->spent_usec;
-	c->release = job->release;
-	if (job->result.makes_room)
-		c->release.makes_room = true;
-	else if (c->release.holds == RELEASE_REACHABLE)
-		c->release.holds = RELEASE_ALL;
-	else
-		c->release = (struct release){0};
-}
-
-/* After a background round, plan a trial if holds may be what keeps a keeper full. */
-static void plan_release(struct node *n, const struct job *job)
-{
-	struct node_collect *c = n->collect;
-	struct full_keeper keeper;
-
-	if (job->release.holds) {
-		node_full_restart(n, &job->release.keeper.device);
+	if (plan.wait_ms)
+		schedule(n, MAX((uint64_t)MIN(plan.wait_ms, DAY_MS) * 1000, DELAY_MIN_USEC));
+	if (job->release) /* These rounds do not rest, so they must not cause each other. */
 		return;
-	}
-	const int64_t wait_ms = node_full_find(n, &keeper);
-
-	if (wait_ms < 0 || !job->result.has_held || c->release.holds)
+	n->collect->release = plan.release;
+	if (!yields_own_history(n) || !keepers_others(n->keepers))
 		return;
-	if (wait_ms)
-		schedule(n, MAX((uint64_t)MIN(wait_ms, DAY_MS) * 1000, DELAY_MIN_USEC));
-	else
-		c->release = (struct release){RELEASE_REACHABLE, keeper, false};
+	if (job->config.yields_own_history && job->request.reclaim_bytes) /* It has just tried. */
+		return;
+	if (!job->config.yields_own_history || job->result.bytes[COLLECT_SUPERSEDED])
+		node_collect_reclaim(n, node_collect_order(n).wanted);
 }
 
 static void end_job(struct node *n, bool complete)
@@ -812,10 +788,10 @@ static void end_job(struct node *n, bool complete)
 		c->productive_rounds += job->result.freed_blocks || job->result.expired_versions;
 		c->rested_usec = n->step.now + REST_FACTOR * job->spent_usec;
 	}
-	if (complete && kind == JOB_TRIAL)
-		end_trial(n, job);
+	if (job->config.yields_own_history && job->request.reclaim_bytes && !job->request.dry_run)
+		node_full_note_yield(n);
 	if (complete && kind == JOB_BACKGROUND)
-		plan_release(n, job);
+		plan_yield(n, job);
 	if (job->result.bytes[COLLECT_BASE] && job->result.expired_versions &&
 	    !job->request.dry_run)
 		schedule(n, delay_usec(n));
@@ -882,7 +858,7 @@ static enum err end_round(struct node *n)
 	/* Somebody who needs space does not wait for the network.  A later round fetches. */
 	if (needs_nodes && job->kind == JOB_BACKGROUND && job->request.reclaim_bytes)
 		schedule(n, START_USEC);
-	else if (needs_nodes && (!job->request.dry_run || job->kind == JOB_TRIAL))
+	else if (needs_nodes && !job->request.dry_run)
 		return get_nodes(n);
 	end_job(n, true);
 	return ERR_OK;
@@ -990,17 +966,29 @@ static void keep_what_event_uses(struct collect *round, const struct event *ev)
 
 static bool awaits_contents(const struct collect_result *result)
 {
-	return result->has_fallbacks || result->has_held;
+	return result->has_fallbacks || result->has_held || result->lack.all;
 }
 
-/* A round begins the warning period of a full keeper, and tries again when an author connects. */
+/* Return true if a keeper on this disk has stopped. */
+static bool disk_is_full(const struct node *n)
+{
+	const struct cache *limits = n->up->limits(n);
+
+	return cache_keeper_has_stopped(limits) || limits->policy.disk.others.for_all.any > 0;
+}
+
+/* Measure soon what a full disk lacks and what could yield, and again after each change of that. */
 static void schedule_if_full(struct node *n, const struct event *ev)
 {
 	struct node_collect *c = n->collect;
 	const bool was_full = c->is_full;
+	const enum disk_yield before = c->yield;
 
-	c->is_full = n->up->deficit(n) > 0;
-	if (c->is_full && c->has_held && (!was_full || ev->kind == EV_UP))
+	c->is_full = disk_is_full(n);
+	c->yield = c->is_full ? node_collect_order(n).yield : YIELD_NOTHING;
+	const bool has_news = c->is_full && (ev->kind == EV_UP || c->touched);
+
+	if (c->is_full != was_full || c->yield != before || has_news)
 		schedule(n, MIN(delay_usec(n), START_USEC));
 }
 
@@ -1047,8 +1035,8 @@ static void node_collect_end_step(struct node *n, const struct event *ev)
 		job->wants_settled = job->wants_count;
 	while (is_fetching(job) && !fetch_is_wanted(n->fetch, &job->wants[job->wants_settled].name))
 		job->wants_settled++;
-	update_schedule(n, ev);
 	schedule_if_full(n, ev);
+	update_schedule(n, ev);
 }
 
 /* ---- queries ---- */
@@ -1125,9 +1113,19 @@ uint32_t node_collect_holds(struct node *n, struct hold_report ret[HOLD_REPORTS_
 	uint32_t count = 0;
 
 	for (const struct hold_report *h = last->holds; h < last->holds + last->holds_count; h++)
-		if (h->is_overdue || !is_reachable(n, &h->author))
+		if (h->is_overdue || !node_heard_is_reachable(n, &h->author))
 			ret[count++] = *h;
 	return count;
+}
+
+struct disk_claim node_collect_claim(const struct node *n)
+{
+	return node_full_need(n, &n->collect->state.result).claim;
+}
+
+struct disk_order node_collect_order(const struct node *n)
+{
+	return node_full_order(n, &n->collect->state.result);
 }
 
 bool node_collect_has_held(const struct node *n)
@@ -1153,10 +1151,10 @@ uint32_t node_collect_blockers(struct node *n, bool of_answer, struct collect_bl
 		    (!outcome->result.unpublished &&
 		     vector_covers(stable_known(n->stable, &member->device), outcome->awaited)))
 			continue;
-		ret[count++] =
-			(struct collect_blocker){.device = member->device,
-						 .since_ms = node_heard_ms(n, &member->device),
-						 .connected = is_connected(n, &member->device)};
+		ret[count++] = (struct collect_blocker){
+			.device = member->device,
+			.since_ms = node_heard_ms(n, &member->device),
+			.connected = node_heard_is_connected(n, &member->device)};
 	}
 	return count;
 }
@@ -1176,7 +1174,7 @@ static void check(struct node *n)
 
 	assert(c->tickets == c->served + c->has_request + (job->kind == JOB_REQUEST)); /* I3 */
 	assert(job->config.kv || !job->round);
-	assert(!job->release.holds || job->request.dry_run != job->release.makes_room);
+	assert(!job->release || job->kind == JOB_BACKGROUND);
 	if (!job->config.kv)
 		return;
 	roster_digest(n->roster, &roster);

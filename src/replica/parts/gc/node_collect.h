@@ -11,6 +11,7 @@
 
 #include "replica/parts/core/part.h"
 #include "replica/retention/collect.h"
+#include "replica/retention/disk_order.h"
 
 struct collect_report {
 	struct collect_result last; /* of the last round; all zeros before the first */
@@ -52,6 +53,9 @@ enum collect_obstacle node_collect_find_obstacle(struct node *n, struct inode_id
 /* Get the holds that the last round has reported, except those whose upload has resumed.  Return
  * their number. */
 uint32_t node_collect_holds(struct node *n, struct hold_report ret[HOLD_REPORTS_MAX]);
+/* Return this folder's claim on its disk, and what it gives up there, as of the last round. */
+struct disk_claim node_collect_claim(const struct node *n);
+struct disk_order node_collect_order(const struct node *n);
 /* Return true if a hold kept an expired version in the last round that stored the holds. */
 bool node_collect_has_held(const struct node *n);
 /* Return true if a reachable keeper has yet to confirm the latest changes. */

@@ -1,62 +1,122 @@
 // SPDX-License-Identifier: MIT
 /*
- * node_full.c - which keeper has been full for so long that held history may go
+ * node_full.c - apply the order of retention/disk_order.h to this folder and its helpers
  *
  * A full keeper tells all members so, and each of them warns its user.  Held history goes only a
- * day later, so a passing lack of space costs nothing.  A keeper decides for itself.  A helper
- * keeps the blocks that the members list, so each member decides for it.
+ * day later, so a passing lack of space costs nothing.  The holds of absent devices may be the only
+ * copy of their files, and get a second day.  A keeper decides for itself.  A helper keeps the
+ * blocks that the members list, so each member decides for it.
  *
- * Row: STATE_CONTACT device 'f' -> since when the keeper has been full
+ * Rows: STATE_CONTACT device 'f' -> since when holds have been in the way on that keeper
+ *       STATE_CONTACT self 'y' -> when this keeper last dropped its own history
  */
 #include "replica/parts/gc/node_full.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/gc/node_heard.h"
 #include "replica/parts/time/node_clock.h"
+#include "replica/retention/cache.h"
 
 #define WARNING_MS DAY_MS /* or the retention time, if that is shorter */
 
-/* Update the row of a keeper.  Returns what is left of its warning period, or -1. */
-static int64_t note_state(struct node *n, const struct device_id *keeper, bool is_full)
+/* Return the bytes to free before a stopped keeper can store so many, or 0 for no bytes. */
+static uint64_t shortfall(const struct cache *limits, uint64_t bytes)
 {
+	return bytes ? cache_shortfall(limits, bytes) : 0;
+}
+
+struct disk_need node_full_need(const struct node *n, const struct collect_result *last)
+{
+	const struct cache *limits = n->up->limits(n);
+	const struct hold_lack *lack = &last->lack;
+	const uint64_t stored =
+		last->bytes[COLLECT_UNDELIVERED] + last->bytes[COLLECT_LAST_DELETED];
+	struct disk_need need = {.claim.held = MIN(last->releasable_size, stored)};
+
+	if (limits->policy.backlog) /* Erasing blocks in a bucket makes no room on the disk. */
+		return (struct disk_need){0};
+	if (!limits->is_keeper || !lack->all)
+		return need;
+	need.claim.lacks = lack->all;
+	need.claim.room = cache_room_for(limits, lack->all);
+	if (!cache_keeper_has_stopped(limits)) /* It is catching up. */
+		return need;
+	need.claim.for_all.any = shortfall(limits, lack->all);
+	need.claim.for_all.supplied = lack->least_supplied ? need.claim.for_all.any : 0;
+	need.for_file.any = shortfall(limits, lack->least);
+	need.for_file.supplied = shortfall(limits, lack->least_supplied);
+	return need;
+}
+
+struct disk_order node_full_order(const struct node *n, const struct collect_result *last)
+{
+	const struct disk_need need = node_full_need(n, last);
+
+	return disk_order_decide(&need, &n->up->limits(n)->policy.disk.others);
+}
+
+/* A helper's blocks and folders are not known here, so the sizes of this folder's files count. */
+static enum disk_yield yield_on_helper(struct node *n, const struct device_id *helper,
+				       const struct collect_result *last)
+{
+	const struct keepers_contact *contact = keepers_contact(n->keepers, helper);
+	const struct hold_lack *lack = &last->helpers_lack;
+	const bool is_reachable = node_heard_is_reachable(n, helper);
+	const struct disk_need need = {
+		.claim.held = last->releasable_size,
+		.for_file = {lack->least, is_reachable ? lack->least_supplied : 0}};
+
+	if (contact->store != STORE_FULL || contact->state == KEEPERS_SILENT)
+		return YIELD_NOTHING;
+	return disk_order_decide(&need, &(struct disk_claim){0}).yield;
+}
+
+/* Update the warning period of one keeper, and add its demands to a plan. */
+static void review_keeper(struct node *n, const struct device_id *keeper, enum disk_yield yield,
+			  struct full_plan *plan)
+{
+	const int64_t warning_ms = MIN(WARNING_MS, n->config.keep_ms);
 	int64_t since_ms = node_heard_get_row(n, keeper, CONTACT_FULL);
 
-	if (!is_full) {
+	if (yield < YIELD_HOLDS_LATER) {
 		if (since_ms)
-			node_full_restart(n, keeper);
-		return -1;
+			node_heard_set_row(n, keeper, CONTACT_FULL, 0);
+		return;
 	}
 	if (since_ms <= 0 || since_ms > n->step.wall_ms) { /* or the clock was set back */
 		since_ms = n->step.wall_ms;
 		node_heard_set_row(n, keeper, CONTACT_FULL, since_ms);
 	}
-	return MAX(since_ms + MIN(WARNING_MS, n->config.keep_ms) - node_clock_expiry_ms(n), 0);
+	const int64_t first_ms = since_ms + warning_ms - node_clock_expiry_ms(n);
+	const int64_t second_ms = first_ms + warning_ms;
+	const int64_t wait_ms = first_ms > 0 ? first_ms : second_ms;
+
+	if (wait_ms > 0 && (!plan->wait_ms || wait_ms < plan->wait_ms))
+		plan->wait_ms = wait_ms;
+	if (yield < YIELD_HOLDS || first_ms > 0)
+		return;
+	plan->release = MAX(plan->release, second_ms > 0 ? RELEASE_REACHABLE : RELEASE_ALL);
 }
 
-int64_t node_full_find(struct node *n, struct full_keeper *ret)
+struct full_plan node_full_review(struct node *n, const struct collect_result *last)
 {
+	struct full_plan plan = {RELEASE_NONE, 0};
 	const struct device_id *keeper;
 
-	*ret = (struct full_keeper){n->config.device.pub, n->up->deficit(n)};
-	int64_t first_ms = note_state(n, &ret->device, ret->deficit > 0);
-
-	for (uint32_t k = 0; (keeper = keepers_next(n->keepers, &k));) {
-		const struct keepers_contact *contact = keepers_contact(n->keepers, keeper);
-
-		if (!keepers_is_helper(n->keepers, keeper))
-			continue;
-		const int64_t left_ms = note_state(n, keeper, contact->store == STORE_FULL);
-
-		if (left_ms < 0 || contact->state == KEEPERS_SILENT)
-			continue;
-		if (first_ms < 0 || left_ms < first_ms) {
-			first_ms = left_ms;
-			*ret = (struct full_keeper){*keeper, 0};
-		}
-	}
-	return first_ms;
+	review_keeper(n, &n->config.device.pub, node_full_order(n, last).yield, &plan);
+	for (uint32_t k = 0; (keeper = keepers_next(n->keepers, &k));)
+		if (keepers_is_helper(n->keepers, keeper))
+			review_keeper(n, keeper, yield_on_helper(n, keeper, last), &plan);
+	return plan;
 }
 
-void node_full_restart(struct node *n, const struct device_id *keeper)
+void node_full_note_yield(struct node *n)
 {
-	node_heard_set_row(n, keeper, CONTACT_FULL, 0);
+	node_heard_set_row(n, &n->config.device.pub, CONTACT_YIELDED, n->step.wall_ms);
+}
+
+int64_t node_full_yielded_ms(struct node *n)
+{
+	if (!keepers_others(n->keepers))
+		return 0;
+	return node_heard_get_row(n, &n->config.device.pub, CONTACT_YIELDED);
 }

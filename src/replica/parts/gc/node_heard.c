@@ -17,6 +17,7 @@
 #include "codec/hlc.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/time/node_clock.h"
+#include "replica/transfer/relay.h"
 
 #define IS_GUARDED INT64_C(1)
 #define UNSEEN_AFTER_MS (7 * DAY_MS)
@@ -54,6 +55,21 @@ void node_heard_set_row(struct node *n, const struct device_id *device, enum con
 	if (value ? kv_put(n->kv, step_key_view(&key), BYTES_OF(bytes))
 		  : kv_del(n->kv, step_key_view(&key)))
 		n->step.acts->bad = true;
+}
+
+bool node_heard_is_connected(const struct node *n, const struct device_id *device)
+{
+	for (uint32_t k = 0; k < spread_count(n->spread); k++)
+		if (device_equal(&spread_at(n->spread, k)->device, device))
+			return true;
+	return false;
+}
+
+bool node_heard_is_reachable(struct node *n, const struct device_id *device)
+{
+	struct device_id through;
+
+	return node_heard_is_connected(n, device) || relay_route(n->relay, device, &through);
 }
 
 int64_t node_heard_ms(struct node *n, const struct device_id *device)

@@ -14,13 +14,20 @@ enum contact_row {
 	CONTACT_HEARD = 'h',
 	CONTACT_LATE = 'l',
 	CONTACT_REPLACED = 'r',
-	CONTACT_STORE = 's'
+	CONTACT_STORE = 's',
+	CONTACT_TAKEN = 't',
+	CONTACT_YIELDED = 'y'
 };
 
 /* Read or write a number about a device.  It is not journaled, and 0 means that there is no row. */
 int64_t node_heard_get_row(struct node *n, const struct device_id *device, enum contact_row row);
 void node_heard_set_row(struct node *n, const struct device_id *device, enum contact_row row,
 			int64_t value);
+
+/* Return true if a member has a session with this device.  It is also reachable through a member
+ * that forwards. */
+bool node_heard_is_connected(const struct node *n, const struct device_id *device);
+bool node_heard_is_reachable(struct node *n, const struct device_id *device);
 
 /* Return the time of the last known contact with a member.  It may be two days too early. */
 int64_t node_heard_ms(struct node *n, const struct device_id *device);

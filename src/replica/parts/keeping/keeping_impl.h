@@ -87,6 +87,7 @@ struct node_cache { /* written by node_cache.c */
 	uint64_t waits_usec; /* of the last step, if it ended waiting for receipts; or 0 */
 	int64_t fetch_began_ms; /* of the running "peerfs fetch" */
 	bool no_room; /* the disk is too full for pinned and kept files */
+	bool is_outgrown; /* node_cache_is_outgrown() */
 	struct helper_cache helper;
 	bool has_skipped; /* this helper had no room for a block that it was offered */
 	bool needs_reserve; /* this helper could not make room, because no keeper was there to ask

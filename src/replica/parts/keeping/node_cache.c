@@ -24,6 +24,9 @@
  * I2  the default limit evicts no exempt file (node_exempt.h)
  * I3  it evicts a second copy only while the folder is known not to be safe
  * I4  a round goes beyond it only on a fresh measurement of the disk
+ * I5  a restart grants a keeper no further part of the reserve
+ *
+ * Row: STATE_CONTACT self 't' -> taken * 2 + has_started_over, of struct cache
  */
 #include "replica/parts/keeping/node_cache.h"
 #include "replica/content/reads.h"
@@ -32,6 +35,7 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/gc/node_collect.h"
+#include "replica/parts/gc/node_heard.h"
 #include "replica/parts/keeping/keeping_impl.h"
 #include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_exempt.h"
@@ -44,6 +48,7 @@
 #include "replica/tree/notes.h"
 
 #define COLLECTOR_WAIT_USEC (UINT64_C(2) * 1000 * 1000) /* while it waits for something itself */
+#define SAFE_KEEPERS 2 /* so many survive the loss of one */
 #define FRESH_USEC (UINT64_C(2) * 1000 * 1000) /* for a measurement of the disk */
 
 static bool reaches_keeper(const struct node *n)
@@ -201,7 +206,7 @@ bool node_cache_place(struct node *n, const struct hash *name, uint32_t bytes,
 	if (usage) {
 		/* The measurement may be older than the EV_POLICY that reported the end. */
 		limits->is_stale |= usage->freeing && !limits->policy.usage.freeing;
-		limits->policy.usage = *usage;
+		cache_measured(limits, usage);
 		update_default_size(n);
 	}
 	if (mirror_is_helper(&n->mirror))
@@ -236,11 +241,32 @@ static enum err node_cache_load(struct node *n)
 				 node_roster_has_keys(n) || keepers_was_helper(n->keepers));
 }
 
+static void load_taken(struct node *n)
+{
+	const uint64_t row = (uint64_t)node_heard_get_row(n, &n->config.device.pub, CONTACT_TAKEN);
+
+	cache_set_taken(&n->cache->limits, row / 2, row % 2);
+}
+
+static void save_taken(struct node *n, const struct event *ev)
+{
+	const struct cache *limits = &n->cache->limits;
+	const struct device_id *self = &n->config.device.pub;
+	const int64_t row = (int64_t)(limits->taken * 2 + limits->has_started_over);
+
+	if (!limits->policy.reserve) /* The row has not been loaded. */
+		return;
+	if (ev->kind != EV_POLICY && (ev->kind != EV_PIECE || !limits->taken))
+		return;
+	if (node_heard_get_row(n, self, CONTACT_TAKEN) != row) /* I5 */
+		node_heard_set_row(n, self, CONTACT_TAKEN, row);
+}
+
 static enum err node_cache_save(struct node *n, const struct event *ev)
 {
 	struct helper_cache *helper = &n->cache->helper;
 
-	(void)ev;
+	save_taken(n, ev);
 	if (!helper->is_saved && !mirror_is_helper(&n->mirror))
 		return ERR_OK;
 	return helper_cache_save(helper, n->kv);
@@ -612,15 +638,62 @@ bool node_cache_is_busy(const struct node *n)
 
 /* ---- steps ---- */
 
+static uint32_t count_working_keepers(struct node *n)
+{
+	const struct device_id *keeper;
+	uint32_t count = 0;
+
+	for (uint32_t k = 0; (keeper = keepers_next(n->keepers, &k));) {
+		const struct keepers_contact *contact = keepers_contact(n->keepers, keeper);
+
+		count += contact->state >= KEEPERS_LIVING && contact->store == STORE_WORKS;
+	}
+	return count;
+}
+
+/* The answer only chooses a message.  A keeper never resigns by itself, because it would then
+ * evict on the receipts of keepers that a thief may have admitted. */
+static bool is_outgrown(struct node *n)
+{
+	const uint32_t needed = MAX(keepers_wanted(n->keepers), (uint32_t)SAFE_KEEPERS);
+
+	if (!cache_keeper_has_stopped(&n->cache->limits) || mirror_is_helper(&n->mirror))
+		return false;
+	if (count_working_keepers(n) < needed)
+		return false;
+	if (n->cache->is_outgrown) /* The others lag behind each save for a moment. */
+		return true;
+	return keepers_current(n->keepers, true) >= needed;
+}
+
+bool node_cache_is_outgrown(const struct node *n)
+{
+	return n->cache->is_outgrown;
+}
+
 void node_cache_configure(struct node *n, const struct cache_policy *policy)
 {
 	struct node_cache *c = n->cache;
+	const bool is_first = policy->reserve && !c->limits.policy.reserve;
 
 	cache_configure(&c->limits, policy, n->now);
+	if (is_first) /* I5 */
+		load_taken(n);
+	const struct disk_order order = node_collect_order(n);
+
+	cache_set_leaves(&c->limits, order.leaves);
+	if (order.goes_first)
+		cache_start_over(&c->limits);
+	c->is_outgrown = is_outgrown(n);
 	c->measured_usec = n->now;
 	update_default_size(n);
 	if (c->round == ROUND_IDLE && !policy->usage.freeing)
 		c->spares_used = false;
+}
+
+const struct cache *node_cache_limits(const struct node *n)
+{
+	return &n->cache->limits;
 }
 
 bool node_cache_wants_usage(const struct node *n)
@@ -733,6 +806,8 @@ static bool is_full(const struct node *n)
 
 static void note_step(struct node *n, const struct event *ev)
 {
+	if (n->cache->limits.is_keeper != n->keep->keeps)
+		cache_set_keeper(&n->cache->limits, n->keep->keeps);
 	node_stores_end_step(n, ev, n->keep->keeps && is_full(n));
 	if (node_contact_end_step(n, ev))
 		node_cache_keepers_changed(n);
@@ -745,6 +820,7 @@ static void check(struct node *n)
 {
 	assert(!n->cache->helper.goal || n->cache->round == ROUND_EVICTS); /* I1 */
 	assert(n->cache->firm_goal <= n->cache->goal);
+	assert(n->cache->limits.taken <= n->cache->limits.policy.reserve);
 }
 
 const struct part node_cache_part = {

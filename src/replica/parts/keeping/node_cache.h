@@ -60,6 +60,12 @@ void node_cache_refused(struct node *n);
 /* Return the least state of the keepers on which the collector may rely. */
 enum keepers_state node_cache_keeper_state(const struct node *n);
 
+/* Return the limits, and the usage as far as it is known. */
+const struct cache *node_cache_limits(const struct node *n);
+
+/* Return true if this keeper has stopped for lack of space, and the folder can do without it. */
+bool node_cache_is_outgrown(const struct node *n);
+
 extern const struct part node_cache_part;
 
 #endif

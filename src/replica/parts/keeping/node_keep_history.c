@@ -15,6 +15,7 @@
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/gc/node_collect.h"
+#include "replica/parts/gc/node_full.h"
 #include "replica/parts/keeping/keeping_impl.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/tree/history/history_rows.h"
@@ -36,10 +37,19 @@ struct node_keep_history {
 	bool has_held; /* node_collect_has_held() after the last step */
 };
 
+/* Return true if this keeper has left a version to the others, for lack of space. */
+static bool was_yielded(struct node *n, const struct history_version *version)
+{
+	return log_is_own(n->log, version->ender.inc, &n->config.device.pub) &&
+	       version->since_ms <= node_full_yielded_ms(n);
+}
+
 static void add_version(struct node *n, const struct history_version *version, struct wr *to)
 {
 	struct manifest root;
 
+	if (was_yielded(n, version))
+		return;
 	if (version->since_ms < node_collect_cutoff_ms(n) &&
 	    !holds_cover_stored(n->view, version->ender, version->since_ms))
 		return;

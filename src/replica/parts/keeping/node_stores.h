@@ -18,10 +18,6 @@ enum err node_stores_on_checked(struct node *n, struct event *ev) MUST_USE;
 /* Return the last known state of a keeper's store.  The keeper may be this device. */
 enum store_state node_stores_state(struct node *n, const struct device_id *keeper);
 
-/* Return how many bytes this keeper must free before it copies again.  Returns 0 if it is not full,
- * or if its history is in a bucket. */
-uint64_t node_stores_deficit(const struct node *n);
-
 /* Return the session with a member, or NULL. */
 const struct peer *node_stores_session(struct node *n, const struct device_id *device);
 /* Return that session, or else one with a member in between, of the newest release; or NULL. */

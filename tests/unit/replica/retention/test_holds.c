@@ -763,7 +763,7 @@ static void replace_by_small_file(void)
 
 static void test_a_full_keeper_releases_a_hold_only_in_exchange_for_a_file(void **state)
 {
-	enum { FITS, OFFLINE, AUTHOR_LACKS_IT, NO_ROOM, BUCKET, NOT_EXPIRED, CASES };
+	enum { FITS, OFFLINE, NO_ROOM, BUCKET, NOT_EXPIRED, CASES };
 
 	(void)state;
 	for (int how = 0; how < CASES; how++) {
@@ -773,8 +773,6 @@ static void test_a_full_keeper_releases_a_hold_only_in_exchange_for_a_file(void 
 		fill_disk(&p.a, how == NO_ROOM ? (CHUNKS - 1) * PAIR_CHUNK + 1000 : 0,
 			  how == BUCKET);
 		replace_by_small_file();
-		if (how == AUTHOR_LACKS_IT)
-			withhold();
 		settle();
 		if (how == OFFLINE)
 			pair_unlink(&p);

@@ -1,0 +1,316 @@
+// SPDX-License-Identifier: MIT
+/*
+ * no_space.c - see no_space.h
+ *
+ * Each member gets one message for a full keeper.  It says how much has no second copy, and lists
+ * the remedies with the harmless ones first.  The problems that only repeat it stay in the list for
+ * programs, and causes.c hides them from people.
+ */
+#include "cli/status/no_space.h"
+#include "base/bytes.h"
+#include "cli/status/doubts.h"
+#include "cli/status/fix.h"
+#include "cli/status/problem.h"
+#include "cli/status/show_space.h"
+#include "cli/status/wording.h"
+#include "os/field.h"
+#include <assert.h>
+
+#define SAFE_KEEPERS 2
+#define LABEL_MAX 400
+#define RELEASE_WARNING                                                                            \
+	"After a day, it may erase old versions that are past keep_versions in the folders on "    \
+	"that disk, even if their replacements have not arrived."
+
+struct sum {
+	uint64_t files, bytes;
+};
+
+/* In this file, "keeper" is a member from the answer of "peers", or NULL for this device. */
+
+/* ---- what a full keeper costs ---- */
+
+static void add_to(struct sum *sum, const json_t *part)
+{
+	sum->files += field_number(part, "files");
+	sum->bytes += MIN(field_number(part, "bytes"), (uint64_t)INT64_MAX - sum->bytes);
+}
+
+static bool is_about(const json_t *entry, const json_t *keeper)
+{
+	return field_is(entry, "device", field_text(keeper, "device"));
+}
+
+static const json_t *find_about(const json_t *list, const json_t *keeper)
+{
+	for (size_t i = 0; i < json_array_size(list); i++)
+		if (is_about(json_array_get(list, i), keeper))
+			return json_array_get(list, i);
+	return NULL;
+}
+
+/* Add up the files that are in one place, and that the keeper lacks. */
+static struct sum single_copies(const json_t *folder, const json_t *keeper)
+{
+	const json_t *safety = json_object_get(folder, "safety");
+	const json_t *unkept = json_object_get(safety, "unkept");
+	const json_t *only_on = json_object_get(safety, "only_on");
+	struct sum sum = {0};
+
+	for (size_t i = 0; i < json_array_size(only_on); i++)
+		if (!is_about(json_array_get(only_on, i), keeper))
+			add_to(&sum, json_array_get(only_on, i));
+	add_to(&sum, json_object_get(unkept, "not_here"));
+	if (!keeper)
+		return sum;
+	add_to(&sum, json_object_get(unkept, "this_device_only"));
+	add_to(&sum, json_object_get(unkept, "kept_here"));
+	add_to(&sum, json_object_get(unkept, "unknown"));
+	return sum;
+}
+
+static uint64_t lacking_bytes(const json_t *folder, const json_t *keeper)
+{
+	const json_t *safety = json_object_get(folder, "safety");
+	const json_t *lacking = find_about(json_object_get(safety, "lacking"), keeper);
+	const uint64_t bytes =
+		keeper ? field_number(lacking, "bytes") : field_number(safety, "missing_bytes");
+
+	return MAX(bytes, single_copies(folder, keeper).bytes);
+}
+
+/* Count the other keepers that can take files. */
+static uint64_t count_working_keepers(const json_t *members)
+{
+	uint64_t count = 0;
+
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+
+		count += field_flag(member, "keeper") && !field_flag(member, "silent") &&
+			 !field_text(member, "store_problem")[0];
+	}
+	return count;
+}
+
+/* Set the sum in a problem, and return the words that follow "the".  NULL: no memory. */
+static json_t *describe_cost(json_t *problem, const json_t *folder, struct sum single)
+{
+	const bool is_counted = field_flag(json_object_get(folder, "safety"), "counted");
+
+	assert(single.files > 0);
+	field_set_number(problem, "files", single.files);
+	field_set_number(problem, "bytes", single.bytes);
+	return json_sprintf("folder does not fit: %s%s no second copy",
+			    is_counted ? "" : "at least ",
+			    wording_files(problem, "has", "have").text);
+}
+
+/* Mark the problems whose files the message about a full keeper has counted. */
+static void mark_counted(json_t *problems, const json_t *folder, const json_t *keeper)
+{
+	const json_t *safety = json_object_get(folder, "safety");
+	const json_t *unkept = json_object_get(safety, "unkept");
+	const bool counts_all_single = !find_about(json_object_get(safety, "only_on"), keeper);
+	const bool counts_all_unkept =
+		keeper && !field_number(json_object_get(unkept, "unconfirmed"), "files");
+
+	for (size_t i = 0; i < json_array_size(problems); i++) {
+		json_t *p = json_array_get(problems, i);
+		const enum problem_kind kind = problem_kind_of(p);
+		bool is_counted = false;
+
+		if (!field_number(p, "files")) /* It is about something else, such as a database. */
+			continue;
+		if (kind == PROBLEM_SINGLE_COPY)
+			is_counted = counts_all_single;
+		else if (kind == PROBLEM_THIS_DEVICE_ONLY || kind == PROBLEM_ONLY_KEEPER)
+			is_counted = keeper != NULL;
+		else if (kind == PROBLEM_NO_KEEPER)
+			is_counted = counts_all_unkept;
+		if (is_counted)
+			field_set_flag(p, "no_space", true);
+	}
+}
+
+/* ---- remedies ---- */
+
+static bool can_resign(const json_t *folder)
+{
+	return field_flag(folder, "keeps") && !field_is(folder, "role", "helper") &&
+	       !json_object_get(folder, "bucket");
+}
+
+void no_space_offer_on_demand(json_t *problem, const json_t *folder)
+{
+	if (can_resign(folder))
+		fix_offer(problem, "If another device keeps the files, fetch them on demand here",
+			  FIX_KEEP_NONE, field_text(folder, "name"));
+}
+
+/* Offer gc if a folder's history would make room for half or more of what the keeper lacks. */
+static void offer_gc(json_t *problem, const json_t *folder, const json_t *keeper)
+{
+	const json_t *history = find_about(json_object_get(folder, "erasable"), keeper);
+	const uint64_t bytes = field_number(history, "bytes"),
+		       lacks = lacking_bytes(folder, keeper);
+	const bool is_held = field_number(history, "held") > bytes / 2;
+	const char *name = field_text(history, "folder");
+	char label[LABEL_MAX];
+
+	if (!bytes || !lacks || bytes < lacks / 2)
+		return;
+	(void)snprintf(label, sizeof(label),
+		       "Removed files and old versions in %s take %s%s%s. To erase them for good, "
+		       "run%s",
+		       name, keeper ? "about " : "", format_bytes(bytes).text,
+		       is_held ? ", and their replacements may be lost" : "",
+		       keeper ? " there" : "");
+	if (keeper)
+		problem_fix(problem, label, "peerfs gc %s %s", output_quote(name),
+			    is_held ? "--force" : "--older-than=0");
+	else if (is_held)
+		fix_offer(problem, label, FIX_ERASE_UNDELIVERED, name);
+	else
+		fix_offer(problem, label, FIX_ERASE_HISTORY, name, "0");
+	if (is_held)
+		problem_mark_last_resort(problem);
+}
+
+/* ---- this device ---- */
+
+void no_space_check_disk(json_t *problems, const json_t *folder)
+{
+	if (!field_flag(folder, "no_room") || field_flag(folder, "disk_full"))
+		return;
+	if (field_flag(folder, "outgrown")) /* Its note says all that matters. */
+		return;
+	const bool has_reserve = field_flag(folder, "keeps") && !json_object_get(folder, "bucket");
+	json_t *p = problem_add(problems, PROBLEM_LOW_SPACE,
+				"the store's disk has no free space beyond %s",
+				has_reserve ? "keep_free and the reserve" : "keep_free");
+
+	problem_explain(p, "Pinned and kept files are not fetched until there is more.");
+	fix_offer(p, "Free some space, or run", FIX_KEEP_FREE, field_text(folder, "name"));
+	show_space_offer_move(p, folder);
+	no_space_offer_on_demand(p, folder);
+}
+
+static void note_outgrown(json_t *problems, const json_t *folder)
+{
+	json_t *p = problem_add(problems, PROBLEM_OUTGROWN,
+				"the folder no longer fits on this device; other keepers have it");
+
+	problem_explain(p, "This device has stopped copying. " RELEASE_WARNING);
+	fix_offer(p, "To fetch its files on demand instead, run", FIX_KEEP_NONE,
+		  field_text(folder, "name"));
+}
+
+static bool is_full_here(const json_t *folder)
+{
+	if (!field_flag(folder, "keeps") || field_flag(folder, "disk_full"))
+		return false;
+	if (field_is(folder, "role", "helper") && field_text(folder, "streaming")[0])
+		return true;
+	return field_flag(folder, "no_room");
+}
+
+static void report_this_keeper(json_t *problems, const json_t *folder)
+{
+	const char *name = field_text(folder, "name");
+	json_t *p = problem_add(problems, PROBLEM_NOT_COPYING,
+				"this keeper has stopped copying for lack of space");
+	const struct sum single = single_copies(folder, NULL);
+	json_auto_t *cost = single.files ? describe_cost(p, folder, single) : NULL;
+
+	/* The amount is not in the text, because the page refuses a fix whose text has changed. */
+	if (cost)
+		problem_explain(p, "The %s. " RELEASE_WARNING, json_string_value(cost));
+	else
+		problem_explain(p, RELEASE_WARNING);
+	fix_offer(p, "Free some space. To see what the store holds, run", FIX_STORE_USAGE, name);
+	show_space_offer_move(p, folder);
+	if (field_flag(folder, "no_room"))
+		fix_offer(p, "To leave less space free, run", FIX_KEEP_FREE, name);
+	no_space_offer_on_demand(p, folder);
+	offer_gc(p, folder, NULL);
+}
+
+/* ---- other keepers ---- */
+
+/* Return true if the folder has enough keepers without the full ones. */
+static bool has_enough_keepers(const json_t *folder, const json_t *members)
+{
+	const uint64_t own = field_flag(folder, "keeps") && !field_flag(folder, "no_room");
+	const uint64_t copies = field_number(json_object_get(folder, "safety"), "copies");
+	const uint64_t needed = MAX(field_number(folder, "copies_wanted"), (uint64_t)SAFE_KEEPERS);
+
+	return MIN(copies, count_working_keepers(members)) + own >= needed;
+}
+
+/* Add the problem of another keeper.  digest.c adds up the files of several folders. */
+static json_t *add_other_keeper(json_t *problems, const json_t *folder, const json_t *keeper)
+{
+	const struct sum single = single_copies(folder, keeper);
+	const char *name = wording_member(keeper);
+	json_t *p = problem_add(problems, PROBLEM_KEEPER_FULL,
+				"the keeper %s is full, and has stopped copying", name);
+	json_auto_t *cost = single.files ? describe_cost(p, folder, single) : NULL;
+
+	problem_explain(p, RELEASE_WARNING);
+	if (!cost) {
+		problem_group(p, "%s", field_text(p, "text"));
+		return p;
+	}
+	field_set(p, "text",
+		  json_sprintf("the keeper %s is full, and the %s", name, json_string_value(cost)));
+	field_set_flag(p, "at_least", !field_flag(json_object_get(folder, "safety"), "counted"));
+	problem_group(p, "without a second copy, because the keeper %s is full", name);
+	return p;
+}
+
+static void report_other_keeper(json_t *problems, const json_t *folder, const json_t *keeper,
+				const json_t *members)
+{
+	const char *name = field_text(folder, "name");
+	const bool can_go = !field_is(keeper, "role", "helper") &&
+			    !single_copies(folder, keeper).files &&
+			    has_enough_keepers(folder, members);
+	json_t *p = add_other_keeper(problems, folder, keeper);
+	char label[LABEL_MAX];
+
+	if (can_go) {
+		problem_make_note(p);
+		(void)snprintf(label, sizeof(label),
+			       "Other keepers have the files. To fetch them on demand, run on %s",
+			       wording_member(keeper));
+		problem_fix(p, label, "peerfs keep %s none", output_quote(name));
+		return;
+	}
+	(void)snprintf(label, sizeof(label), "Free some space there. To see its limits, run on %s",
+		       wording_member(keeper));
+	problem_fix(p, label, "peerfs status %s", output_quote(name));
+	problem_fix(p, "To use a larger disk, run there", "peerfs store move %s DIR",
+		    output_quote(name));
+	offer_gc(p, folder, keeper);
+}
+
+void no_space_check_keepers(json_t *problems, const json_t *folder, const json_t *members)
+{
+	if (is_full_here(folder) && field_flag(folder, "outgrown")) {
+		note_outgrown(problems, folder);
+	} else if (is_full_here(folder)) {
+		report_this_keeper(problems, folder);
+		mark_counted(problems, folder, NULL);
+	}
+	if (field_is(folder, "role", "helper"))
+		return;
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		const json_t *keeper = json_array_get(members, i);
+
+		if (!field_is(keeper, "store_problem", "full") || doubts_is_revoked(folder, keeper))
+			continue;
+		report_other_keeper(problems, folder, keeper, members);
+		mark_counted(problems, folder, keeper);
+	}
+}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * disk_order.h - what yields on a full disk, for all of its folders
+ *
+ * A folder "waits" if this device keeps it, has stopped for lack of space, and lacks files that can
+ * still arrive.  Each folder describes itself in a struct disk_claim, and gets the sum of the
+ * others' claims.  The order is:
+ *
+ * 1. A keeper leaves room for the others (disk_reserve.h).  Caches yield by their own limits.
+ * 2. While a folder waits, each keeper drops the history that it has ended itself, on receipts.
+ * 3. Expired holds go, after a warning, if that completes a waiting folder or fetches a file of the
+ *    hold's own folder.  An author of the missing files must be reachable.
+ * 4. Freed space goes first to the stopped folder that lacks least.
+ *
+ * I1  Nothing yields unless a folder waits.
+ * I2  Unexpired history that another device has ended never yields.  A keeper cannot tell deleted
+ *     films from the work of ransomware, and whoever destroys files can also fill the disk.
+ *
+ * This module only calculates.
+ */
+#ifndef PEERFS_DISK_ORDER_H
+#define PEERFS_DISK_ORDER_H
+
+#include "replica/step/event.h"
+
+enum disk_yield { /* each includes those before it */
+		  YIELD_NOTHING,
+		  YIELD_OWN_HISTORY,
+		  YIELD_HOLDS_LATER, /* the warning period runs, but no author is reachable */
+		  YIELD_HOLDS /* expired ones, after that period */
+};
+
+struct disk_need { /* of the folder that decides */
+	struct disk_claim claim;
+	struct disk_shortfall for_file; /* to get its smallest missing file */
+};
+
+struct disk_order {
+	enum disk_yield yield;
+	uint64_t wanted; /* the bytes of its own history that the folder tries to drop */
+	uint64_t leaves; /* free bytes that it leaves to a folder that goes first */
+	bool goes_first; /* before all waiting folders: see cache_start_over() */
+};
+
+/* Add the claim of one folder to a sum, which is zeroed at first. */
+void disk_order_add(struct disk_claim *sum, const struct disk_claim *folder);
+
+/* Decide what a folder gives up, for itself or for the other folders on its disk. */
+struct disk_order disk_order_decide(const struct disk_need *own, const struct disk_claim *others);
+
+#endif

@@ -1,0 +1,222 @@
+# SPDX-License-Identifier: MIT
+"""Two folders on one small disk: the one that cannot fit costs the other no copy."""
+# Not in the default check: each case fills a disk, and test_full_keeper covers the rules.
+
+import contextlib
+import os
+import shutil
+import subprocess
+
+import pytest
+
+from buckets import Keeper, start_server
+from devices import Device, eventually, helper, pair, read, write
+from findings import apply_fix
+from harness import Image
+from released import Released060
+from small_disks import MIB, free_bytes, small_disk
+from webpage import Browser, Server
+
+FILM = 2 * MIB
+ABOUT_SPACE = {"not_copying", "low_space", "keeper_full", "outgrown", "disk_full"}
+
+
+@helper
+def films_dir(device):
+    return device.dir + "-films"
+
+
+@helper
+@contextlib.contextmanager
+def two_folders(desk, *others):
+    """Let all devices keep "docs" and "films"."""
+    try:
+        for name, place in ("docs", lambda device: device.dir), ("films", films_dir):
+            desk.run("create", name, place(desk), "--keep")
+            for device in others:
+                device.run("join", desk.run("invite", name, "--print").strip(), place(device),
+                           "--keep")
+            eventually(lambda n=name: desk.status(n)["safety"]["keepers"] == len(others),
+                       what="the keepers")
+        yield
+    finally:
+        for device in desk, *others:
+            subprocess.call(["umount", "-l", films_dir(device)], stderr=subprocess.DEVNULL)
+
+
+@helper
+def add_films(desk, size, first=0):
+    for number in range(first, first + size // FILM):
+        write(f"{films_dir(desk)}/{number}", os.urandom(FILM))
+
+
+@helper
+def await_stop(device):
+    eventually(lambda: device.status("films")["no_room"], what="the stop of the films")
+
+
+@helper
+def await_copy(desk, folder):
+    """Wait like "peerfs wait --copies", which would fail while the keeper is full."""
+    def has_copy():
+        desk.run("wait", folder, "--copies", "1", "--timeout", "5", code=None)
+        return desk.code == 0
+
+    eventually(has_copy, what=f"a copy of {folder}", pause=0.2)
+
+
+@helper
+def check_new_document(desk):
+    write(desk.path("thesis"), os.urandom(MIB))
+    await_copy(desk, "docs")
+
+
+@helper
+def space_problems(device, folder):
+    """Return the problems about space that people see, by ID."""
+    return {p["id"]: p for p in device.status(folder)["problems"]
+            if p["id"] in ABOUT_SPACE and "cause" not in p}
+
+
+@helper
+def shown(device):
+    return " ".join(device.run("status").split())
+
+
+@pytest.mark.slow(6)
+@pytest.mark.data_loss
+@pytest.mark.parametrize("kind, release", [
+    ("tmpfs", Device),
+    *(pytest.param(kind, Device, marks=pytest.mark.full) for kind in ("ext4", "btrfs")),
+    pytest.param("tmpfs", Released060, marks=pytest.mark.full)])
+def documents_get_their_copy_beside_films_that_cannot_fit(make, kind, release):
+    desk, nas = make("desk", release), make("nas")
+    with small_disk(nas, kind) as disk, two_folders(desk, nas):
+        keep_free = shutil.disk_usage(disk.dir).total // 20
+        add_films(desk, 44 * MIB)
+        await_stop(nas)
+        for _ in range(2):
+            nas.stop()
+            nas.start()
+            eventually(lambda: nas.status("films")["connected"], what="the connection")
+            await_stop(nas)
+        assert disk.free() > keep_free + 3 * MIB
+        assert nas.status("films")["keep_room"] < MIB < nas.status("docs")["keep_room"]
+        check_new_document(desk)
+        eventually(lambda: list(space_problems(desk, "films")) == ["keeper_full"], what="a warning")
+        assert list(space_problems(nas, "films")) == ["not_copying"]
+        assert not space_problems(desk, "docs") and not space_problems(nas, "docs")
+        for device in [nas] if release is Released060 else [nas, desk]:
+            eventually(lambda d=device: "have no second copy" in shown(d), what="the amount")
+            text = shown(device)
+            assert text.count("warning:") + text.count("error:") == 1
+            assert "folder does not fit" in text and " gc " not in text
+        thesis = read(desk.path("thesis"))
+        desk.stop()
+        assert read(nas.path("thesis")) == thesis
+
+
+@pytest.mark.slow(5)
+def the_message_names_the_deleted_files_that_would_make_room(make):
+    desk, nas = make("desk"), make("nas")
+    with small_disk(nas, "tmpfs"), two_folders(desk, nas):
+        write(desk.path("backup"), os.urandom(14 * MIB))
+        await_copy(desk, "docs")
+        os.unlink(desk.path("backup"))
+        add_films(desk, 14 * MIB)
+        await_stop(nas)
+        for device in desk, nas:
+            eventually(lambda d=device: "peerfs gc docs --older-than" in shown(d), what="the advice")
+        fix = space_problems(desk, "films")["keeper_full"]["fixes"][-1]
+        assert "in docs take about 14." in fix["text"]
+        apply_fix(nas, fix)
+        await_copy(desk, "films")
+
+
+@pytest.mark.slow(6)
+def an_outgrown_laptop_gets_one_note(make):
+    desk, nas, laptop = make("desk"), make("nas"), make("laptop")
+    with small_disk(laptop, "tmpfs"), two_folders(desk, nas, laptop):
+        add_films(desk, 36 * MIB)
+        eventually(lambda: list(space_problems(laptop, "films")) == ["outgrown"], what="the note")
+        assert "warning:" not in shown(laptop) and "error:" not in shown(laptop)
+        eventually(lambda: "peerfs keep films none" in shown(desk), what="the note on the desktop")
+        assert "warning:" not in shown(desk)
+        assert laptop.status("films")["keeps"]
+        [fix] = space_problems(laptop, "films")["outgrown"]["fixes"]
+        apply_fix(laptop, fix)
+        for device in laptop, desk:
+            eventually(lambda d=device: not space_problems(d, "films"), what="the end of the note")
+
+
+@pytest.mark.slow(5)
+def du_and_the_page_name_held_history(make):
+    nas, laptop = pair(make)
+    nas.run("keep", "docs", "all")
+    write(laptop.path("film"), os.urandom(4 * MIB))
+    laptop.await_keeper()
+    laptop.run("wait", "docs", "--copies", "1")
+    os.unlink(laptop.path("film"))
+    eventually(lambda: not os.listdir(nas.dir), what="the deletion")
+    assert "is held" not in nas.run("du", "docs")
+    laptop.kill()
+    eventually(lambda: not nas.connected(), what="the disconnection")
+    nas.run("config", "set", "folder.docs.keep_versions", "0")
+    reason = "held because an absent or removed"
+    eventually(lambda: f"4.0 MiB is {reason} device" in " ".join(nas.run("du", "docs").split()),
+               what="the held history")
+    with Server(nas) as server, Browser() as browser:
+        browser.open(server.url)
+        browser.wait_for("docs", ".folders")
+        browser.activate("Space and transfers")
+        browser.wait_for(f"4.0 MiB of earlier versions are {reason} computer", ".space")
+
+
+@pytest.mark.slow(6)
+@pytest.mark.full
+def a_keeper_of_0_6_0_is_reported_alike(make):
+    desk, nas = make("desk"), make("nas", Released060)
+    with small_disk(nas, "tmpfs"), two_folders(desk, nas):
+        add_films(desk, 44 * MIB)
+        eventually(lambda: "nas is full, and the folder does not fit" in shown(desk), what="a warning")
+        nas.upgrade()
+        await_stop(nas)
+        assert len(space_problems(nas, "films")) == 1
+
+
+@pytest.mark.slow(10)
+@pytest.mark.full
+def a_folder_in_a_bucket_may_use_the_reserve(make):
+    server, desk, nas = start_server(make), make("desk"), make("nas", Keeper)
+    with small_disk(nas, "tmpfs"), two_folders(desk, nas):
+        nas.use(server)
+        add_films(desk, 44 * MIB)
+        await_stop(nas)
+        write(desk.path("archive"), os.urandom(12 * MIB))  # more than is free
+        check_new_document(desk)
+        eventually(lambda: not space_problems(nas, "docs"), what="the end of the upload")
+
+
+@pytest.mark.slow(10)
+@pytest.mark.full
+def a_keeper_stops_at_a_quota_and_continues_when_it_is_raised(make):
+    Image.need("btrfs")
+    desk, nas = make("desk"), make("nas")
+    image = Image(os.path.dirname(nas.home), "btrfs")
+    home = image.dir + "/home"
+    for words in ("quota", "enable", image.dir), ("subvolume", "create", home):
+        subprocess.check_call(["btrfs", *words])
+    shutil.copytree(nas.home, home, dirs_exist_ok=True)
+    subprocess.check_call(["mount", "--bind", home, nas.home])
+    try:
+        with two_folders(desk, nas):
+            subprocess.check_call(["btrfs", "qgroup", "limit", "40M", home])
+            add_films(desk, 44 * MIB)
+            eventually(lambda: space_problems(nas, "films"), what="the problem")
+            assert free_bytes(nas.home) > 20 * MIB  # The quota is invisible, so it has no reserve.
+            subprocess.check_call(["btrfs", "qgroup", "limit", "none", home])
+            await_copy(desk, "films")
+            check_new_document(desk)
+    finally:
+        nas.close()
+        subprocess.call(["umount", "-l", nas.home, image.dir])

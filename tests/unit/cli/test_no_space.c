@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: MIT
+/* test_no_space.c - a folder that does not fit gives one message, with the remedies that apply */
+#include "base/bytes.h"
+#include "cli/status/diagnose.h"
+#include "cli/status/digest.h"
+#include "cli/status/wording.h"
+#include "os/field.h"
+#include <setjmp.h>
+#include <stdarg.h>
+/* cmocka wants the above first */
+#include <cmocka.h>
+
+#define KEEPER(name, more)                                                                         \
+	"{'name':'" name "','device':'" name "','keeper':true,'connected':true" more "}"
+#define FULL_NAS KEEPER("nas", ",'store_problem':'full'")
+#define MEMBERS(list) "'other_members':[" list "]"
+#define SUM "'files':2,'bytes':1000"
+#define SAFETY(facts) ",'safety':{'whole':true,'counted':true," facts "}"
+#define ONLY_HERE SAFETY("'unkept':{'kept_here':{" SUM "}}")
+#define ONLY_ON_DESK SAFETY("'copies':1,'only_on':[{'name':'desk','device':'desk'," SUM "}]")
+#define STOPPED ",'keeps':true,'keepers':1,'no_room':true,'streaming':'keep_free'"
+#define ERASABLE(facts) ",'erasable':[{'folder':'old films'," facts "}]"
+#define HERE_COMMANDS                                                                              \
+	"peerfs status --verbose films;peerfs store move films DIR;"                               \
+	"peerfs config set folder.films.keep_free SIZE;peerfs keep films none;"
+#define THERE_COMMANDS "peerfs status films;peerfs store move films DIR;"
+
+static const struct {
+	const char *facts, *outline, *text, *commands;
+} cases[] = {
+	{MEMBERS(FULL_NAS) ",'keeps':true" ONLY_HERE, "keeper_full warning;",
+	 "the keeper nas is full, and the folder does not fit: 2 files (1000 bytes) have no second "
+	 "copy",
+	 THERE_COMMANDS},
+	{MEMBERS(FULL_NAS) SAFETY("'unkept':{'this_device_only':{" SUM "}}")
+		 ERASABLE("'device':'nas','bytes':500"),
+	 "keeper_full warning;", "have no second copy",
+	 THERE_COMMANDS "peerfs gc 'old films' --older-than=0;"},
+	{MEMBERS(FULL_NAS) ",'keeps':true" ONLY_HERE ERASABLE("'device':'nas','bytes':499"),
+	 "keeper_full warning;", "have no second copy", THERE_COMMANDS},
+	{MEMBERS(FULL_NAS) SAFETY("'unkept':{'unconfirmed':{" SUM "}}"),
+	 "keeper_full warning;no_keeper warning;", "nas is full, and has stopped copying",
+	 THERE_COMMANDS},
+	{MEMBERS(FULL_NAS "," KEEPER("desk", "")) ",'keeps':true" SAFETY("'copies':1"),
+	 "keeper_full note;", "nas is full, and has stopped copying", "peerfs keep films none;"},
+	{MEMBERS(KEEPER("desk", "")) STOPPED ONLY_ON_DESK, "not_copying error;",
+	 "The folder does not fit: 2 files", HERE_COMMANDS},
+	{MEMBERS(KEEPER("desk", "")) STOPPED ONLY_ON_DESK ERASABLE("'bytes':900,'held':800"),
+	 "not_copying error;", "no second copy", HERE_COMMANDS "peerfs gc 'old films' --force;"},
+	{MEMBERS(KEEPER("desk", "")) STOPPED ",'outgrown':true" SAFETY("'copies':2"),
+	 "outgrown note;", "no longer fits on this device", "peerfs keep films none;"},
+};
+
+/* Diagnose a folder.  Its facts are JSON with single quotes. */
+static json_t *folder_of(const char *name, const char *facts)
+{
+	char text[1024];
+
+	(void)snprintf(text, sizeof(text),
+		       "{'name':'%s','role':'admin','mount':'/m','members':3,'connected':1,%s}",
+		       name, facts);
+	for (char *at = text; (at = strchr(at, '\''));)
+		*at = '"';
+	json_t *folder = json_loads(text, 0, NULL);
+
+	assert_non_null(folder);
+	diagnose_folder(folder, json_object_get(folder, "other_members"));
+	return folder;
+}
+
+static void each_case_has_its_messages(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		json_auto_t *status =
+			json_pack("{s:[o]}", "folders", folder_of("films", cases[i].facts));
+		json_auto_t *messages = digest_of_status(status);
+		json_auto_t *outline = json_string(""), *commands = json_string("");
+		const json_t *first = json_array_get(messages, 0);
+		const json_t *fixes = json_object_get(first, "fixes");
+
+		for (size_t k = 0; k < json_array_size(messages); k++)
+			wording_append(outline, "%s %s;",
+				       field_text(json_array_get(messages, k), "id"),
+				       field_text(json_array_get(messages, k), "severity"));
+		for (size_t k = 0; k < json_array_size(fixes); k++)
+			wording_append(commands, "%s;",
+				       field_text(json_array_get(fixes, k), "command"));
+		assert_string_equal(json_string_value(outline), cases[i].outline);
+		assert_string_equal(json_string_value(commands), cases[i].commands);
+		if (!strstr(field_text(first, "text"), cases[i].text) &&
+		    !strstr(field_text(first, "detail"), cases[i].text))
+			fail_msg("case %zu: %s", i, field_text(first, "text"));
+	}
+}
+
+static void two_folders_on_one_keeper_give_one_message(void **state)
+{
+	json_auto_t *status = json_pack("{s:[o, o]}", "folders", folder_of("films", cases[0].facts),
+					folder_of("music", cases[0].facts));
+	json_auto_t *messages = digest_of_status(status);
+
+	(void)state;
+	assert_int_equal(json_array_size(messages), 1);
+	assert_string_equal(
+		field_text(json_array_get(messages, 0), "text"),
+		"4 files (1.9 KiB) are without a second copy, because the keeper nas is full");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(each_case_has_its_messages),
+		cmocka_unit_test(two_folders_on_one_keeper_give_one_message),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
