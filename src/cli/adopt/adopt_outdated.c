@@ -323,6 +323,15 @@ bool adopt_outdated_has(struct adopt_job *job, const struct adopt_entry *e)
 	       adopt_file_is_unchanged(&job->io, e->dir, e->name, &e->st, &item);
 }
 
+void adopt_outdated_print(const struct adopt_job *job)
+{
+	struct adopt_item item;
+
+	for (struct bytes key = bytes_text(""); next_with_prefix(job, "", &key, &item);)
+		if (!S_ISDIR(item.mode))
+			output_say("  %.*s", (int)key.len, (const char *)key.at);
+}
+
 bool adopt_outdated_keeps_dir(const struct adopt_job *job, const char *path)
 {
 	struct adopt_item item;

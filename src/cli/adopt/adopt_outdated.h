@@ -23,6 +23,9 @@ int adopt_outdated_save(struct adopt_job *job);
  * outdated if everything in it is, and the folder no longer has it. */
 bool adopt_outdated_has(struct adopt_job *job, const struct adopt_entry *e);
 
+/* Print the path of each outdated file.  There must have been a survey. */
+void adopt_outdated_print(const struct adopt_job *job);
+
 /* Return true if the directory at a path must stay in the source, for the outdated files. */
 bool adopt_outdated_keeps_dir(const struct adopt_job *job, const char *path);
 

@@ -89,14 +89,16 @@ static enum exits explain_stop(const struct adopt_record *r, int error)
 }
 
 /* The command removes nothing unless another run has found only outdated files left. */
-static void explain_outdated(const struct adopt_record *r, uint64_t count)
+static void explain_outdated(const struct adopt_record *r, const struct adopt_job *job)
 {
+	const uint64_t count = job->report.outdated;
+
 	output_say("left out %s that the folder had before, as after a restore from a backup. %s "
-		   "edited, moved or deleted since, and the folder still has the contents.",
+		   "edited, moved or deleted since, and old versions expire:",
 		   format_count(count, "file", "files").text, count == 1 ? "It was" : "They were");
-	if (r->move)
-		output_say("To delete %s, run: peerfs mount %s --adopt && rm -rf %s",
-			   count == 1 ? "it" : "them", r->folder, output_quote(r->source));
+	adopt_outdated_print(job);
+	output_say("To delete %s, run: peerfs mount %s --adopt && rm -rf %s",
+		   count == 1 ? "it" : "them", r->folder, output_quote(r->source));
 }
 
 static enum exits conclude(const struct setting *s, const struct adopt_job *job)
@@ -108,7 +110,7 @@ static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 	if (job->stopped)
 		return explain_stop(r, job->stopped);
 	if (job->report.outdated)
-		explain_outdated(r, job->report.outdated);
+		explain_outdated(r, job);
 	if (r->keep &&
 	    client_ask(s->daemon, "hold",
 		       json_pack("{s:s, s:s, s:i}", "path", s->dir, "what", "keep", "value", 1), -1,
@@ -172,6 +174,13 @@ static enum exits check_start(const struct setting *s, const struct adopt_job *j
 	return x ? x : adopt_foreign_offer_rules(r->source, false);
 }
 
+/* Only files that appear in the folder's own mount point can be a restored backup of it.  Any other
+ * directory has its own past: that the folder has deleted an equal file says nothing about it. */
+static bool may_be_backup(const struct adopt_record *r)
+{
+	return adopt_record_is_stray(r);
+}
+
 static enum exits run_job(const struct setting *s, struct adopt_job *job)
 {
 	struct adopt_record *r = s->record;
@@ -186,7 +195,7 @@ static enum exits run_job(const struct setting *s, struct adopt_job *job)
 	/* A later run has less to copy, and it stops in time if the disk gets full. */
 	const bool is_first = adopt_log_is_empty(job->log);
 
-	if (!r->new_folder)
+	if (may_be_backup(r))
 		adopt_outdated_find(job);
 	if (adopt_job_is_stopped(job))
 		return explain_stop(r, job->stopped);

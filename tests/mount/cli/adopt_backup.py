@@ -84,6 +84,7 @@ def only_new_work_is_adopted(make):
 
     out = a.run("mount", "docs", "--adopt")
     assert "left out 10 files" in out and contents(source) == old, out
+    assert all(f"\n  {name}\n" in out for name in [*old, "link"]), out
     added = {"gone", "gone/new", "duplicate", "lookalike", "other link"}
     assert set(describe(a.dir)) == before | added and not a.status().get("adoptions")
     assert a.json("mount", "docs", "--adopt")["adopted"][0]["outdated"] == 10
@@ -163,17 +164,27 @@ def new_work_keeps_its_repository_or_database_whole(make):
 
 
 @pytest.mark.slow(2)
-def joining_with_an_old_copy(make):
+@pytest.mark.parametrize("command", ["join", "mount"])
+def another_directory_is_no_backup(make, command):
+    """Whatever the folder's history has, it gets each file that it does not show now."""
     a, b = make("alpha"), make("beta")
     a.create()
-    files = {"deleted": os.urandom(3000), "same": b"same"}
+    files = {name: os.urandom(3000) for name in ("thesis/deleted", "edited", "moved", "same")}
     put(a.dir, files)
     seal(a)
-    os.unlink(a.path("deleted"))
+    shutil.rmtree(a.path("thesis"))
+    os.rename(a.path("moved"), a.path("moved away"))
+    write(a.path("edited"), b"later")
+    seal(a)
+    expected = files | contents(a.dir) | {"edited (from beta)": files["edited"], "new": b"new"}
     put(b.dir, {**files, "new": b"new"})
-    result = b.json("join", a.invite(), b.dir, "--adopt")["adopted"][0]
-    assert [result[key] for key in ("copied", "already_present", "outdated")] == [1, 1, 1], result
-    assert sorted(os.listdir(b.dir)) == ["new", "same"] and len(os.listdir(aside(b))) == 3
+    if command == "mount":
+        b.run("join", a.invite(), b.dir + "-first")
+        b.run("umount", "docs")
+    result = b.json(command, a.invite() if command == "join" else "docs", b.dir, "--adopt")
+    counts = [result["adopted"][0][key] for key in ("copied", "already_present", "outdated")]
+    assert counts == [4, 1, 0] and contents(b.dir) == expected
+    assert contents(aside(b)) == {**files, "new": b"new"}
 
 
 def old_ignore_rules_still_protect_their_files(make):
