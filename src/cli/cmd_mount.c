@@ -8,8 +8,16 @@
 static enum exits run_mount(const struct call *call)
 {
 	const bool all = command_flag(call, "all"), adopt = command_flag(call, "adopt");
+	const bool removes = command_flag(call, "remove-originals");
+	const bool force = command_flag(call, "force");
 	struct paths p;
 
+	if (removes && (all || adopt))
+		return command_misuse(
+			call->command,
+			"--remove-originals cannot be combined with --all or --adopt");
+	if (force && !removes)
+		return command_misuse(call->command, "--force needs --remove-originals");
 	if (all && call->count)
 		return command_misuse(call->command, "give either a folder or --all, not both");
 	if (!all && !call->count)
@@ -23,7 +31,9 @@ static enum exits run_mount(const struct call *call)
 			&p, &(struct mount_selection){.unmounted_too = true, .adopt = adopt});
 	return service_mount(&p, &(struct mount_request){.name = call->args[0],
 							 .dir = command_arg(call, 1),
-							 .adopt = adopt});
+							 .adopt = adopt,
+							 .removes_originals = removes,
+							 .force = force});
 }
 
 static enum exits run_umount(const struct call *call)
@@ -37,6 +47,8 @@ static enum exits run_umount(const struct call *call)
 static const struct command_option mount_options[] = {
 	{"all", NULL, "Mount every folder where it was last mounted"},
 	{"adopt", NULL, "Add the files that were saved in the mount point to the folder"},
+	{"remove-originals", NULL, "Remove the originals of an adoption, if the folder has them"},
+	{"force", NULL, "Remove the originals even if the folder is not safe"},
 	{0},
 };
 
@@ -55,6 +67,7 @@ const struct command cmd_mount_commands[] = {
 			   "The folder is mounted again whenever the daemon starts.",
 		.example = "peerfs mount docs ~/Documents\n"
 			   "peerfs mount docs --adopt\n"
+			   "peerfs mount docs --remove-originals\n"
 			   "peerfs mount --all",
 		.options = mount_options,
 		.run = run_mount,

@@ -9,6 +9,7 @@ libcli_a_SOURCES += \
 	src/cli/adopt/adopt_job.c src/cli/adopt/adopt_job.h \
 	src/cli/adopt/adopt_log.c src/cli/adopt/adopt_log.h \
 	src/cli/adopt/adopt_match.c src/cli/adopt/adopt_match.h \
+	src/cli/adopt/adopt_originals.c src/cli/adopt/adopt_originals.h \
 	src/cli/adopt/adopt_outdated.c src/cli/adopt/adopt_outdated.h \
 	src/cli/adopt/adopt_place.c src/cli/adopt/adopt_place.h \
 	src/cli/adopt/adopt_record.c src/cli/adopt/adopt_record.h \

@@ -7,6 +7,7 @@
 #include "cli/adopt/adopt_outdated.h"
 #include "cli/adopt/adopt_remove.h"
 #include "codec/gitref.h"
+#include "mount/virtual.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include <fcntl.h>
@@ -101,6 +102,8 @@ static int create_variant(struct adopt_job *job, struct adopt_dir *dir, int pare
 {
 	char name[NAME_MAX + 1];
 
+	if (job->target.folder && !dir->item.variant && strcmp(dir->path, VIRTUAL_TOP) == 0)
+		return EEXIST; /* the folder shows its history there, read-only */
 	if (!dir->parent->fresh && adopt_dirs_find_copy(job, dir) >= 0)
 		return merge(job, dir);
 	copy_name(job, dir, name);

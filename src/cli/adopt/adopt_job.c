@@ -111,6 +111,8 @@ void adopt_job_fail(struct adopt_job *job, const char *path, int error)
 		: error == ADOPT_DIFFERENT ? "its copy failed verification"
 		: error == ADOPT_EXPOSED
 			? "it needs another name, and no ignore rule can be added for that"
+		: error == ADOPT_NOT_PLACED
+			? "it is new or has changed, and is not in the folder yet"
 		: error == ADOPT_NO_DATABASE ? "its database has changed or is left out"
 					     : strerror(error);
 

@@ -15,6 +15,7 @@
 #define ADOPT_CHANGED ETXTBSY /* an original changed while it was read; it stops nothing */
 #define ADOPT_EXPOSED ENOKEY /* an ignored entry would be shared; it stops nothing */
 #define ADOPT_NO_DATABASE ENOLINK /* a journal's database was not copied; it stops nothing */
+#define ADOPT_NOT_PLACED ENOMSG /* with copies_nothing; it stops nothing */
 
 enum adopt_root {
 	ADOPT_ROOT_NEW, /* the target's root gets the attributes of the source directory */
@@ -25,6 +26,7 @@ enum adopt_root {
 struct adopt_job {
 	const char *source;
 	bool move;
+	bool copies_nothing; /* with move: an entry that no earlier run has placed stays */
 	bool keep_source; /* with move: the source directory itself stays */
 	bool is_live; /* the source is a folder, which other devices may change meanwhile */
 	enum adopt_root root;

@@ -222,12 +222,14 @@ static int append_frame(struct adopt_log *log)
 	return apply(log, body);
 }
 
-static int start_run(struct adopt_log *log, const char *folder_id, const char *boot_id)
+static int start_run(struct adopt_log *log, const char *folder_id, const char *boot_id, bool writes)
 {
 	const int error = log->fd < 0 ? 0 : replay(log);
 
 	if (error)
 		return error;
+	if (!writes)
+		log->fd = -1;
 	struct wr *w = start_frame(log, FRAME_RUN);
 
 	wr_u64(w, hash_xxh(bytes_text(folder_id), 0));
@@ -235,7 +237,8 @@ static int start_run(struct adopt_log *log, const char *folder_id, const char *b
 	return append_frame(log);
 }
 
-int adopt_log_open(int fd, const char *folder_id, const char *boot_id, struct adopt_log **ret)
+static int open_log(int fd, const char *folder_id, const char *boot_id, bool writes,
+		    struct adopt_log **ret)
 {
 	struct adopt_log *log = calloc(1, sizeof(*log));
 
@@ -243,7 +246,7 @@ int adopt_log_open(int fd, const char *folder_id, const char *boot_id, struct ad
 		return ENOMEM;
 	log->fd = fd;
 	log->items = map_new();
-	const int error = log->items ? start_run(log, folder_id, boot_id) : ENOMEM;
+	const int error = log->items ? start_run(log, folder_id, boot_id, writes) : ENOMEM;
 
 	if (error) {
 		adopt_log_close(log);
@@ -251,6 +254,16 @@ int adopt_log_open(int fd, const char *folder_id, const char *boot_id, struct ad
 	}
 	*ret = log;
 	return 0;
+}
+
+int adopt_log_open(int fd, const char *folder_id, const char *boot_id, struct adopt_log **ret)
+{
+	return open_log(fd, folder_id, boot_id, true, ret);
+}
+
+int adopt_log_load(int fd, const char *folder_id, const char *boot_id, struct adopt_log **ret)
+{
+	return open_log(fd, folder_id, boot_id, false, ret);
 }
 
 void adopt_log_close(struct adopt_log *log)

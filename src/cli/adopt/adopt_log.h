@@ -43,6 +43,10 @@ struct adopt_log;
  * the boot ID changed go back to ADOPT_INTENDED, because the folder may have lost them.
  */
 int adopt_log_open(int fd, const char *folder_id, const char *boot_id, struct adopt_log **ret);
+
+/* Like adopt_log_open(), but keep all new items in memory.  This works on a full disk. */
+int adopt_log_load(int fd, const char *folder_id, const char *boot_id, struct adopt_log **ret);
+
 void adopt_log_close(struct adopt_log *log); /* accepts NULL */
 
 bool adopt_log_is_empty(const struct adopt_log *log);

@@ -88,6 +88,8 @@ static bool unpack(json_t *object, struct adopt_record *r)
 	r->keep = field_flag(object, "keep");
 	r->has_outdated = field_flag(object, "has_outdated");
 	r->new_folder = new_folder;
+	r->files = field_number(object, "files");
+	r->bytes = field_number(object, "bytes");
 	for (size_t i = 0; i < ARRAY_LEN(state_names); i++) {
 		r->state = (enum adopt_state)i;
 		if (strcmp(state, state_names[i]) == 0)
@@ -137,6 +139,9 @@ enum err adopt_record_save(struct adopt_record *r)
 		json_pack("{s:s, s:s, s:s, s:b, s:b, s:b, s:b}", "state", state_names[r->state],
 			  "dir", r->dir, "source", r->source, "move", r->move, "new_folder",
 			  r->new_folder, "keep", r->keep, "has_outdated", r->has_outdated);
+
+	field_set_number(object, "files", r->files);
+	field_set_number(object, "bytes", r->bytes);
 	char *text = json_dumps(object, JSON_INDENT(2));
 
 	if (!text)

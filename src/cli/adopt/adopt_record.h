@@ -32,6 +32,7 @@ struct adopt_record {
 	bool keep; /* become a keeper afterwards; earlier, it would download the same files */
 	bool new_folder; /* the root of the folder gets the attributes of source */
 	bool has_outdated; /* a run has left outdated files in source (adopt_outdated.h) */
+	uint64_t files, bytes; /* in source after the last run; no files means unknown */
 	bool ran_to_end; /* not saved: the last run tried every entry, even if some failed */
 };
 

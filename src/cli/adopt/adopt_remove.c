@@ -20,7 +20,8 @@
  * I7  The name that is unlinked is one that no other process uses.  The original is first renamed
  *     into ADOPT_HOLDING_DIR and checked there.  So a file that replaces it is never unlinked, and
  *     a writer cannot find it between the last check of the lease and the unlink.  After a crash,
- *     adopt_remove_restore_dir() puts it back.
+ *     adopt_remove_restore_dir() puts it back.  If the disk is too full for that directory, the
+ *     original gets a prefix instead.  After a crash, it is adopted under that name.
  *
  * Directories are only removed with rmdir, which the kernel refuses unless they are empty.
  */
@@ -31,7 +32,9 @@
 #include "os/fdio.h"
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 
+#define HOLDING_PREFIX ".peerfs-removing-"
 #define SEAL_PATIENCE_USEC 120000000 /* for a batch, plus one microsecond for each byte */
 
 static void keep(struct adopt_job *job, const struct adopt_removal *r, enum adopt_problem kind,
@@ -55,6 +58,8 @@ static void keep_after_error(struct adopt_job *job, const struct adopt_removal *
 		keep(job, r, ADOPT_KEPT_FOR_NOW,
 		     "its copy cannot be stored on this device. Free some space, or raise "
 		     "cache_size");
+	else if (error == ENOSPC && job->copies_nothing) /* removing the others makes room */
+		keep(job, r, ADOPT_KEPT_FOR_NOW, "the disk was too full to remove it safely");
 	else if (error != ENOENT && !adopt_job_stop_if_fatal(job, error))
 		adopt_report_problem(&job->report, ADOPT_KEPT_FOR_NOW, r->original.path,
 				     "it cannot be verified and removed: %s", strerror(error));
@@ -91,6 +96,27 @@ static int open_holding_dir(int dir)
 	if (mkdirat(dir, ADOPT_HOLDING_DIR, 0700) < 0)
 		return -1;
 	return adopt_walk_open(dir, ADOPT_HOLDING_DIR, O_DIRECTORY);
+}
+
+/* Where an original is while it is checked. */
+struct held {
+	int dir;
+	char name[NAME_MAX + 1];
+};
+
+/* I7.  The caller closes ret->dir, also after an error. */
+static int hold(const struct adopt_entry *e, struct held *ret)
+{
+	ret->dir = open_holding_dir(e->dir);
+	const bool is_full = ret->dir < 0 && (errno == ENOSPC || errno == EDQUOT);
+
+	if (is_full)
+		ret->dir = fcntl(e->dir, F_DUPFD_CLOEXEC, 0);
+	if (ret->dir < 0)
+		return errno;
+	(void)!snprintf(ret->name, sizeof(ret->name), "%s%s", is_full ? HOLDING_PREFIX : "",
+			e->name);
+	return rename_if_free(e->dir, e->name, ret->dir, ret->name);
 }
 
 static void empty_holding_dir(int dir)
@@ -197,14 +223,14 @@ static bool is_pending_journal(const struct adopt_removal *r)
 }
 
 /* Check an original in the holding directory, and unlink it. */
-static int remove_held(struct adopt_job *job, const struct adopt_removal *r, int holding,
-		       int original)
+static int remove_held(struct adopt_job *job, const struct adopt_removal *r,
+		       const struct held *held, int original)
 {
 	const struct adopt_entry *e = &r->original;
 	const int leased = S_ISREG(e->st.st_mode) ? original : -1;
 	struct stat before, after, copy;
 
-	if (fstatat(holding, e->name, &before, AT_SYMLINK_NOFOLLOW) < 0)
+	if (fstatat(held->dir, held->name, &before, AT_SYMLINK_NOFOLLOW) < 0)
 		return errno;
 	if (!is_same_version(&e->st, &before)) /* I7: original still holds that inode number */
 		return ADOPT_CHANGED;
@@ -231,7 +257,7 @@ static int remove_held(struct adopt_job *job, const struct adopt_removal *r, int
 		return ADOPT_CHANGED;
 	if (!has_lease(leased)) /* I6 */
 		return EAGAIN;
-	return unlinkat(holding, e->name, 0) < 0 ? errno : 0;
+	return unlinkat(held->dir, held->name, 0) < 0 ? errno : 0;
 }
 
 /* I4.  The original is listed if the result is false. */
@@ -274,15 +300,15 @@ static int remove_original(struct adopt_job *job, const struct adopt_removal *r)
 		return errno;
 	if (!is_unchanged(job, e, &now))
 		return ADOPT_CHANGED;
-	auto_fd holding = open_holding_dir(e->dir);
-	int error =
-		holding < 0 ? errno : rename_if_free(e->dir, e->name, holding, e->name); /* I7 */
+	struct held held;
+	int error = hold(e, &held);
+	auto_fd holding = held.dir;
 
 	if (error)
 		return error == EROFS ? EACCES : error; /* it is not the folder that is read-only */
-	error = remove_held(job, r, holding, original);
+	error = remove_held(job, r, &held, original);
 	if (error)
-		(void)rename_if_free(holding, e->name, e->dir, e->name);
+		(void)rename_if_free(holding, held.name, e->dir, e->name);
 	else
 		job->report.removed++;
 	note_ctime(job, e, original);

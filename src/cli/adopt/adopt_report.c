@@ -114,7 +114,7 @@ void adopt_report_print(const struct adopt_report *r, const char *device, bool f
 		output_say("adopted %s; %s in the folder already",
 			   format_count(r->copied, "file", "files").text,
 			   format_count(r->present, "was", "were").text);
-	else
+	else if (r->copied || !r->removed)
 		output_say("adopted %s, %s", format_count(r->copied, "file", "files").text,
 			   format_bytes(r->bytes).text);
 	if (r->renamed)

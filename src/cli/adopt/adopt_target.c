@@ -5,6 +5,8 @@
 #include "cli/adopt/adopt_space.h"
 #include "cli/adopt/adopt_walk.h"
 #include "cli/client/client.h"
+#include "cli/status/diagnose.h"
+#include "cli/status/show_originals.h"
 #include "cli/term/output.h"
 #include "os/clock.h"
 #include "os/field.h"
@@ -16,6 +18,7 @@
 #define SEAL_POLL_MS 2
 #define FULL_PATIENCE_USEC 3000000
 #define SPACE_POLL_MS 200
+#define SAFETY_POLL_MS 500
 #define SPACE_PATIENCE_USEC 90000000 /* the data log is freed about 40 seconds after sealing */
 #define CREDIT_MAX (UINT64_C(1) << 30) /* other programs fill the disk too */
 
@@ -213,6 +216,43 @@ int adopt_target_wait_for_space(struct adopt_target *t, uint64_t bytes)
 			return EINTR;
 	}
 	return 0;
+}
+
+/* Return the folder as "status" judges it, or NULL.  The caller frees it. */
+static json_t *judge_folder(const struct adopt_target *t)
+{
+	json_auto_t *status = client_peek(t->daemon, "status", NULL);
+	json_auto_t *peers = client_peek(t->daemon, "peers", NULL);
+	json_auto_t *members = diagnose_other_members(peers, t->folder);
+	json_t *folder;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "folders"), i, folder)
+	{
+		if (peers && field_is(folder, "name", t->folder)) {
+			diagnose_folder(folder, members);
+			return json_incref(folder);
+		}
+	}
+	return NULL;
+}
+
+int adopt_target_wait_safe(const struct adopt_target *t, uint64_t deadline)
+{
+	for (;;) {
+		json_auto_t *folder = judge_folder(t);
+
+		if (!folder)
+			return ENOTCONN;
+		if (show_originals_may_go(folder))
+			return 0;
+		if (!field_number(folder, "connected") && !json_object_get(folder, "bucket"))
+			return ETIMEDOUT;
+		if (clock_usec() > deadline)
+			return ETIMEDOUT;
+		if (!pause_for(t, "Waiting for the second copy", SAFETY_POLL_MS))
+			return EINTR;
+	}
 }
 
 /* The daemon writes an inode's ID as two hexadecimal numbers with a dot between them. */

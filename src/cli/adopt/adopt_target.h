@@ -56,6 +56,10 @@ bool adopt_target_take_space(struct adopt_target *t, uint64_t bytes);
  * closed.  Returns ENOSPC if waiting does not help. */
 int adopt_target_wait_for_space(struct adopt_target *t, uint64_t bytes);
 
+/* Wait until the folder is safe enough to do without its originals.  Returns ETIMEDOUT if it is not
+ * at the deadline, or if nothing is connected that could take a copy. */
+int adopt_target_wait_safe(const struct adopt_target *t, uint64_t deadline);
+
 /* Return true if the history has a version of this inode at a path relative to the root. */
 bool adopt_target_remembers(const struct adopt_target *t, const char *path, uint64_t inode);
 

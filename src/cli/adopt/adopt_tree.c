@@ -200,6 +200,8 @@ static void adopt_file(void *arg, const struct adopt_entry *e)
 	const uint64_t bytes = is_new ? adopt_place_bytes(job, &p)
 				      : adopt_file_data_bytes(&e->st) / MAX(e->st.st_nlink, 1);
 
+	if (!error && is_new && job->copies_nothing)
+		error = ADOPT_NOT_PLACED;
 	if (!error && is_new)
 		error = prepare(s, &p, bytes);
 	if (!error && (job->move || p.item.stage == ADOPT_INTENDED))
@@ -215,12 +217,23 @@ static void adopt_file(void *arg, const struct adopt_entry *e)
 	progress_draw(&job->bar);
 }
 
+static bool is_placed_dir(const struct adopt_job *job, const struct adopt_entry *e)
+{
+	const struct adopt_item item = adopt_log_get(job->log, adopt_log_path_key(e->path), NULL);
+
+	return item.stage >= ADOPT_PLACED && S_ISDIR(item.mode);
+}
+
 static bool enter_dir(void *arg, const struct adopt_entry *e)
 {
 	struct pass *s = arg;
 
 	if (adopt_outdated_has(s->job, e))
 		return false;
+	if (s->job->copies_nothing && !is_placed_dir(s->job, e)) {
+		adopt_job_fail(s->job, e->path, ADOPT_NOT_PLACED);
+		return false;
+	}
 	struct adopt_dir *dir = may_copy(s, e) ? adopt_dirs_enter(s->job, s->dir, e) : NULL;
 
 	if (dir)
@@ -278,9 +291,8 @@ static void check_file(void *arg, const struct adopt_entry *e)
 static bool check_dir(void *arg, const struct adopt_entry *e)
 {
 	struct adopt_job *job = ((struct pass *)arg)->job;
-	const struct adopt_item item = adopt_log_get(job->log, adopt_log_path_key(e->path), NULL);
 
-	if (item.stage >= ADOPT_PLACED && S_ISDIR(item.mode))
+	if (is_placed_dir(job, e))
 		return true;
 	if (adopt_outdated_has(job, e))
 		return true;

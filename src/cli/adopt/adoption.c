@@ -9,22 +9,30 @@
  *	ADOPT_STARTED	saved before the first entry is copied
  *	ADOPT_DONE	saved when the folder is synced and another run could do no more
  *
- * The source is not changed unless --move is given.  adopt_remove.c has the rules for that.
+ * The source is not changed unless --move or --remove-originals is given.  adopt_remove.c has the
+ * rules for that.  --remove-originals takes three steps, and does not change the record's state:
+ *
+ *	1. Copy the files that were saved among the originals since the last run.
+ *	2. Wait until the folder is safe, including those files.
+ *	3. Remove the originals.  This step copies nothing, so a still later save stays.
+ *
+ * Users need that most when the disk is full.  Step 1 may then fail, and step 3 needs no space.
  */
 #include "cli/adopt/adoption.h"
 #include "base/format.h"
 #include "cli/adopt/adopt_aside.h"
 #include "cli/adopt/adopt_foreign.h"
 #include "cli/adopt/adopt_git.h"
+#include "cli/adopt/adopt_originals.h"
 #include "cli/adopt/adopt_outdated.h"
 #include "cli/adopt/adopt_tree.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/client/mount_state.h"
-#include "cli/term/dialog.h"
 #include "fuse/ignore/rules.h"
 #include "mount/attach.h"
+#include "os/clock.h"
 #include "os/fdio.h"
 #include "os/field.h"
 #include <fcntl.h>
@@ -32,10 +40,16 @@
 #include <sys/vfs.h>
 
 #define BOOT_ID_SIZE 64
+#define SAFETY_PATIENCE_USEC 3000000
+#define UPLOAD_PATIENCE_USEC 60000000 /* after late saves, plus one microsecond for each byte */
+#define NOT_BEGUN ENOEXEC /* a reason to stop: there is nothing to remove yet */
+
+enum goal { GOAL_ADOPT, GOAL_REMOVE_IF_SAFE, GOAL_REMOVE };
 
 /* What a run borrows from its callers. */
 struct setting {
 	struct adopt_record *record;
+	enum goal goal;
 	const char *dir;
 	const struct adopt_size *size;
 	struct ctl *daemon;
@@ -57,8 +71,21 @@ static void read_boot_id(char ret[BOOT_ID_SIZE])
 		(void)snprintf(ret, BOOT_ID_SIZE, "%ld %ld", (long)getpid(), (long)time(NULL));
 }
 
-static enum exits explain_stop(const struct adopt_record *r, int error)
+static bool is_disk_full(int error)
 {
+	return error == ENOSPC || error == EDQUOT;
+}
+
+static enum exits explain_stop(const struct setting *s, int error)
+{
+	const struct adopt_record *r = s->record;
+
+	if (error == NOT_BEGUN)
+		return client_fail(
+			EXIT_PARTLY,
+			"the files in %s have not been adopted yet. Run: peerfs mount %s "
+			"--adopt",
+			r->source, r->folder);
 	if (error == ADOPT_OTHER_RULES)
 		return client_fail(
 			EXIT_PARTLY,
@@ -72,7 +99,7 @@ static enum exits explain_stop(const struct adopt_record *r, int error)
 				   "nothing else is copied from %s. Correct the ignore file in the "
 				   "folder, then run: peerfs mount %s --adopt",
 				   r->source, r->folder);
-	const bool full = error == ENOSPC || error == EDQUOT;
+	const bool full = is_disk_full(error);
 	const bool ended = error == ENOTCONN || error == ECONNABORTED;
 	const char *reason = error == EINTR ? "it was interrupted"
 			     : full         ? "the disk is full"
@@ -84,8 +111,9 @@ static enum exits explain_stop(const struct adopt_record *r, int error)
 
 	return client_fail(EXIT_PARTLY,
 			   "the adoption is not finished: %s. The remaining files are in %s. %s: "
-			   "peerfs mount %s --adopt",
-			   reason, r->source, advice, r->folder);
+			   "peerfs mount %s %s",
+			   reason, r->source, advice, r->folder,
+			   s->goal == GOAL_ADOPT ? "--adopt" : "--remove-originals");
 }
 
 /* The command removes nothing unless another run has found only outdated files left. */
@@ -108,7 +136,7 @@ static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 
 	adopt_report_print(&job->report, s->device, finished);
 	if (job->stopped)
-		return explain_stop(r, job->stopped);
+		return explain_stop(s, job->stopped);
 	if (job->report.outdated)
 		explain_outdated(r, job);
 	if (r->keep &&
@@ -124,10 +152,11 @@ static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 				   r->source, r->folder);
 	r->state = ADOPT_DONE;
 	r->keep = false;
+	adopt_originals_measure(r);
 	const enum err e = adopt_record_save(r);
 
 	if (e)
-		return explain_stop(r, err_errno(e));
+		return explain_stop(s, err_errno(e));
 	if (!adopt_record_has_source(r))
 		(void)!ftruncate(s->log, 0);
 	if (job->report.problems[ADOPT_MOUNT_POINT])
@@ -141,19 +170,13 @@ static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 				   "their copies are good enough.",
 				   r->source);
 	if (!r->move && s->is_repeat)
-		output_say("all %soriginals have been adopted. When \"peerfs status\" calls the "
-			   "folder safe, you can remove %s",
-			   job->report.outdated ? "other " : "", r->source);
-	else if (!r->move && dialog_is_open())
 		output_say(
-			"the originals are untouched in %s. Before you remove them, check that no "
-			"open program has saved files there.",
-			r->source);
+			"all originals have been adopted. To remove them once the folder is safe, "
+			"run: peerfs mount %s --remove-originals",
+			r->folder);
 	else if (!r->move)
-		output_say("the originals are untouched in %s. A program that was working in the "
-			   "directory may still save files there, so before you remove it, run: "
-			   "peerfs mount %s --adopt",
-			   r->source, r->folder);
+		output_say("the originals stay in %s until the folder is safe and you remove them",
+			   r->source);
 	return EXIT_DONE;
 }
 
@@ -191,14 +214,14 @@ static enum exits run_job(const struct setting *s, struct adopt_job *job)
 	int error = adopt_log_open(s->log, field_text(s->folder, "id"), boot_id, &job->log);
 
 	if (error)
-		return explain_stop(r, error);
+		return explain_stop(s, error);
 	/* A later run has less to copy, and it stops in time if the disk gets full. */
 	const bool is_first = adopt_log_is_empty(job->log);
 
 	if (may_be_backup(r))
 		adopt_outdated_find(job);
 	if (adopt_job_is_stopped(job))
-		return explain_stop(r, job->stopped);
+		return explain_stop(s, job->stopped);
 	if (!s->size && (is_first || job->bar.visible))
 		adopt_space_measure(r->source, &measured);
 	const enum exits x = is_first ? check_start(s, job, &measured) : EXIT_DONE;
@@ -207,18 +230,120 @@ static enum exits run_job(const struct setting *s, struct adopt_job *job)
 		return x;
 	error = adopt_outdated_save(job);
 	if (error)
-		return explain_stop(r, error);
+		return explain_stop(s, error);
 	r->state = ADOPT_STARTED;
 	r->has_outdated |= job->report.outdated > 0;
 	const enum err e = adopt_record_save(r);
 
 	if (e)
-		return explain_stop(r, err_errno(e));
+		return explain_stop(s, err_errno(e));
 	job->bar.total_files = (s->size ? s->size : &measured)->files;
 	job->bar.total_bytes = (s->size ? s->size : &measured)->bytes;
 	adopt_tree(job);
 	return conclude(s, job);
 }
+
+/* ---- removing the originals ---- */
+
+/* Step 1.  A failure stops the job. */
+static void adopt_late_saves(const struct setting *s, struct adopt_job *job, const char *boot_id)
+{
+	if (!adopt_job_require(
+		    job, adopt_log_open(s->log, field_text(s->folder, "id"), boot_id, &job->log)))
+		return;
+	if (adopt_log_is_empty(job->log)) { /* check_start() has not passed */
+		(void)adopt_job_require(job, NOT_BEGUN);
+		return;
+	}
+	if (may_be_backup(s->record))
+		adopt_outdated_find(job);
+	if (!adopt_job_is_stopped(job) && adopt_job_require(job, adopt_outdated_save(job)))
+		adopt_tree(job);
+}
+
+/* Step 2.  Returns false if the folder is not safe.  Any other failure stops the job. */
+static bool await_safety(struct adopt_job *job)
+{
+	const uint64_t patience = job->report.copied ? UPLOAD_PATIENCE_USEC + job->report.bytes
+						     : SAFETY_PATIENCE_USEC;
+	const int error = adopt_target_wait_safe(&job->target, clock_usec() + patience);
+
+	progress_end(&job->bar);
+	if (error == ETIMEDOUT)
+		return false;
+	(void)adopt_job_require(job, error);
+	return true;
+}
+
+/* Step 3.  A failure stops the job. */
+static void remove_placed(const struct setting *s, struct adopt_job *job, const char *boot_id)
+{
+	adopt_log_close(job->log);
+	job->log = NULL;
+	if (!adopt_job_require(
+		    job, adopt_log_load(s->log, field_text(s->folder, "id"), boot_id, &job->log)))
+		return;
+	job->move = job->copies_nothing = true;
+	job->bar.files = job->bar.bytes = 0;
+	adopt_tree(job);
+}
+
+static enum exits conclude_removal(const struct setting *s, const struct adopt_job *job)
+{
+	struct adopt_record *r = s->record;
+	const bool finished = !job->stopped && !adopt_report_is_unfinished(&job->report);
+
+	adopt_report_print(&job->report, s->device, finished);
+	if (!adopt_record_has_source(r)) {
+		(void)!ftruncate(s->log, 0);
+		return EXIT_DONE;
+	}
+	adopt_originals_measure(r);
+	(void)!adopt_record_save(r); /* only the size has changed */
+	if (job->stopped)
+		return explain_stop(s, job->stopped);
+	if (job->report.outdated)
+		explain_outdated(r, job);
+	if (!finished)
+		return client_fail(
+			EXIT_PARTLY,
+			"the files listed above stay in %s. Resolve their problems, then "
+			"run: peerfs mount %s --remove-originals",
+			r->source, r->folder);
+	return client_fail(
+		EXIT_PARTLY,
+		"the files listed above stay in %s, because the folder does not have them "
+		"as they are. Delete them yourself if you do not need them.",
+		r->source);
+}
+
+static enum exits run_removal(const struct setting *s, struct adopt_job *job)
+{
+	const struct adopt_record *r = s->record;
+	char boot_id[BOOT_ID_SIZE];
+
+	read_boot_id(boot_id);
+	job->bar.total_files = r->files;
+	job->bar.total_bytes = r->bytes;
+	adopt_late_saves(s, job, boot_id);
+	if (is_disk_full(job->stopped))
+		job->stopped = 0;
+	if (job->stopped || !adopt_record_has_source(r)) /* a run with --move may have ended */
+		return conclude_removal(s, job);
+	if (s->goal == GOAL_REMOVE_IF_SAFE && !await_safety(job)) {
+		adopt_report_print(&job->report, s->device, false);
+		return client_fail(
+			EXIT_REFUSED,
+			"the originals stay in %s, because the folder is not safe. To see "
+			"what it needs, run: peerfs status %s",
+			r->source, r->folder);
+	}
+	if (!adopt_job_is_stopped(job))
+		remove_placed(s, job, boot_id);
+	return conclude_removal(s, job);
+}
+
+/* ---- starting a run ---- */
 
 static enum exits run_in_mount(const struct setting *s)
 {
@@ -227,13 +352,13 @@ static enum exits run_in_mount(const struct setting *s)
 	struct statfs type;
 
 	if (root < 0 || fstatfs(root, &type) < 0)
-		return explain_stop(r, errno);
+		return explain_stop(s, errno);
 	if (type.f_type != FUSE_SUPER_MAGIC || strcmp(field_text(s->folder, "mount"), s->dir) != 0)
-		return explain_stop(r, ENOTCONN);
+		return explain_stop(s, ENOTCONN);
 	struct adopt_job *job = adopt_job_new(r->source);
 
 	if (!job)
-		return explain_stop(r, ENOMEM);
+		return explain_stop(s, ENOMEM);
 	job->move = r->move;
 	job->root = r->new_folder              ? ADOPT_ROOT_NEW
 		    : adopt_record_is_stray(r) ? ADOPT_ROOT_MOUNT_POINT
@@ -243,7 +368,7 @@ static enum exits run_in_mount(const struct setting *s)
 	job->target.folder = r->folder;
 	job->target.daemon = s->daemon;
 	job->target.device = s->device;
-	const enum exits x = run_job(s, job);
+	const enum exits x = s->goal == GOAL_ADOPT ? run_job(s, job) : run_removal(s, job);
 
 	adopt_job_free(job);
 	return x;
@@ -255,10 +380,11 @@ static enum exits run_connected(struct setting *s)
 	enum role role = ROLE_NONE;
 
 	/* An entry that arrives after its like has been copied would become a conflict. */
-	const enum exits behind = r->new_folder ? EXIT_DONE : catch_up(s->daemon, r->folder);
+	const bool may_merge = s->goal == GOAL_ADOPT && !r->new_folder;
+	const enum exits behind = may_merge ? catch_up(s->daemon, r->folder) : EXIT_DONE;
 
 	if (behind)
-		return explain_stop(r, behind == EXIT_NO_SPACE ? ENOSPC : EHOSTUNREACH);
+		return explain_stop(s, behind == EXIT_NO_SPACE ? ENOSPC : EHOSTUNREACH);
 	json_auto_t *status = client_peek(s->daemon, "status", NULL);
 	json_auto_t *folder =
 		client_peek(s->daemon, "folder", json_pack("{s:s}", "name", r->folder));
@@ -267,7 +393,7 @@ static enum exits run_connected(struct setting *s)
 	s->folder = folder;
 	s->device = field_text(status, "name");
 	if (!status || !folder)
-		x = explain_stop(r, ENOTCONN);
+		x = explain_stop(s, ENOTCONN);
 	else if (!role_parse(field_text(folder, "role"), &role) || role < ROLE_WRITER)
 		x = client_fail(
 			EXIT_REFUSED,
@@ -305,8 +431,10 @@ static enum exits refuse_repository(const struct adopt_record *r, const char *di
 		is_back ? dir : r->source, r->folder);
 }
 
-enum exits adoption_run(struct adopt_record *r, const char *dir, const struct adopt_size *size)
+/* Lock the log, connect to the daemon, and run.  s has only the record, goal, dir and size. */
+static enum exits run(struct setting *s)
 {
+	const struct adopt_record *r = s->record;
 	auto_fd log = adopt_record_open_log(r);
 	struct paths p;
 	struct ctl c;
@@ -316,22 +444,52 @@ enum exits adoption_run(struct adopt_record *r, const char *dir, const struct ad
 				   "another command is adopting %s. Wait for it to end.",
 				   r->source);
 	if (log < 0)
-		return explain_stop(r, errno);
+		return explain_stop(s, errno);
 	enum exits x = client_paths(&p);
 
 	if (!x)
 		x = client_connect(&p, false, &c);
 	if (x)
 		return x;
-	x = run_connected(&(struct setting){.record = r,
-					    .dir = dir,
-					    .size = size,
+	x = run_connected(&(struct setting){.record = s->record,
+					    .goal = s->goal,
+					    .dir = s->dir,
+					    .size = s->size,
 					    .daemon = &c,
 					    .log = log,
 					    .is_repeat = r->state == ADOPT_DONE});
 	ctl_close(&c);
-	return x == EXIT_CONFLICT ? refuse_repository(r, dir, &p) : x;
+	return x == EXIT_CONFLICT ? refuse_repository(r, s->dir, &p) : x;
 }
+
+enum exits adoption_run(struct adopt_record *r, const char *dir, const struct adopt_size *size)
+{
+	return run(&(struct setting){.record = r, .goal = GOAL_ADOPT, .dir = dir, .size = size});
+}
+
+enum exits adoption_remove_originals(const char *folder, const char *dir, bool force)
+{
+	struct adopt_record r = {0};
+	enum exits result = EXIT_DONE;
+	bool has_originals = false;
+
+	while (adopt_record_next(folder, r.number, &r)) {
+		if (!adopt_originals_exist(&r))
+			continue;
+		const enum exits x =
+			run(&(struct setting){.record = &r,
+					      .goal = force ? GOAL_REMOVE : GOAL_REMOVE_IF_SAFE,
+					      .dir = dir});
+
+		has_originals = true;
+		result = result ? result : x;
+	}
+	if (!has_originals)
+		output_say("\"%s\" has no originals on this device", folder);
+	return result;
+}
+
+/* ---- status ---- */
 
 /* Return the command that continues an adoption.  The caller frees it. */
 static bool has_mount_point(const struct adopt_record *r)

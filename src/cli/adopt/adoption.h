@@ -12,6 +12,15 @@
 enum exits adoption_run(struct adopt_record *r, const char *dir, const struct adopt_size *size);
 
 /*
+ * Adopt the files that were saved among a folder's originals, then remove each original that the
+ * folder has, and print the result.  The folder is mounted on dir.
+ *
+ * Returns EXIT_REFUSED if the folder is not safe, unless force is set, and EXIT_PARTLY if an
+ * original stays.
+ */
+enum exits adoption_remove_originals(const char *folder, const char *dir, bool force);
+
+/*
  * List the directories whose files are not all in the folder yet, or return NULL if there are none.
  * Each item is {"state": "unfinished"|"running"|"stray", "source": path, "command": the fix}.
  * It does not need the daemon.  Records that are no longer needed are deleted.

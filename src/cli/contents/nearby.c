@@ -8,6 +8,7 @@
 #include "cli/contents/nearby.h"
 #include "base/format.h"
 #include "base/values.h"
+#include "cli/adopt/adopt_originals.h"
 #include "cli/client/client.h"
 #include "cli/client/request.h"
 #include "cli/client/waiting.h"
@@ -188,6 +189,8 @@ static enum exits one(const char *command, const char *path, const struct nearby
 			&o);
 	if (x)
 		return x;
+	if (!why && json_object_get(o, "space")) /* "du" of a whole folder */
+		field_set(o, "originals", adopt_originals_list(field_text(o, "folder"), true));
 	if (output_is_json())
 		output_document(o);
 	else

@@ -7,6 +7,7 @@
  * left out.  The note about another device's recent accident becomes a warning.
  */
 #include "cli/doctor/check_folder.h"
+#include "cli/adopt/adopt_originals.h"
 #include "cli/adopt/adoption.h"
 #include "cli/status/absence.h"
 #include "cli/status/diagnose.h"
@@ -80,6 +81,9 @@ void check_folder_diagnose(struct check *c, enum problem_topic topic)
 	json_t *problem;
 	size_t i;
 
+	if (topic == TOPIC_STORE)
+		field_set(c->folder, "originals",
+			  adopt_originals_list(field_text(c->folder, "name"), false));
 	diagnose_folder(c->folder, json_object_get(c->folder, "other_members"));
 	json_array_foreach(json_object_get(c->folder, "problems"), i, problem)
 	{

@@ -1,13 +1,24 @@
 // SPDX-License-Identifier: MIT
 /* assess.c - complete the daemon's status with what only the command knows */
 #include "cli/health/assess.h"
+#include "cli/adopt/adopt_originals.h"
 #include "cli/adopt/adoption.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/reach.h"
+#include "cli/status/show_originals.h"
 #include "os/field.h"
 
-static void assess(json_t *status, const json_t *peers,
-		   json_t *(*list_adoptions)(const char *folder))
+/* The originals of one folder take the space that another needs. */
+static void offer_other_originals(const json_t *folders)
+{
+	for (size_t i = 0; i < json_array_size(folders); i++)
+		for (size_t k = 0; k < json_array_size(folders); k++)
+			if (i != k)
+				show_originals_offer(json_array_get(folders, i),
+						     json_array_get(folders, k));
+}
+
+static void assess(json_t *status, const json_t *peers, bool may_write)
 {
 	json_t *folder;
 	size_t i;
@@ -18,9 +29,12 @@ static void assess(json_t *status, const json_t *peers,
 
 		if (peers)
 			field_set(folder, "other_members", diagnose_other_members(peers, name));
-		field_set(folder, "adoptions", list_adoptions(name));
+		field_set(folder, "adoptions",
+			  may_write ? adoption_status(name) : adoption_peek(name));
+		field_set(folder, "originals", adopt_originals_list(name, may_write));
 		diagnose_folder(folder, json_object_get(folder, "other_members"));
 	}
+	offer_other_originals(json_object_get(status, "folders"));
 	field_set(status, "outside", reach_sum_up(json_object_get(status, "folders")));
 	json_array_foreach(json_object_get(status, "unopened"), i, folder)
 	{
@@ -32,14 +46,14 @@ static void assess(json_t *status, const json_t *peers,
 
 void assess_status(json_t *status, const json_t *peers)
 {
-	assess(status, peers, adoption_status);
+	assess(status, peers, true);
 }
 
 json_t *assess_unattended(json_t *status, const json_t *peers)
 {
 	json_t *folders = json_array();
 
-	assess(status, peers, adoption_peek);
+	assess(status, peers, false);
 	(void)json_array_extend(folders, json_object_get(status, "unopened"));
 	(void)json_array_extend(folders, json_object_get(status, "folders"));
 	return folders;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* mounting.c - mount one folder or all of them */
 #include "cli/mounts/mounting.h"
+#include "cli/adopt/adoption.h"
 #include "cli/adopt/stray.h"
 #include "cli/client/point.h"
 #include "cli/mounts/idle_mount.h"
@@ -161,6 +162,8 @@ static enum exits mount_folder(struct job *job, const json_t *folder, const stru
 	const bool same_options = !r->options || strcmp(r->options, old.options) == 0;
 	char text[POINT_TEXT];
 
+	if (mounted && same_place && r->removes_originals)
+		return EXIT_DONE;
 	if (mounted && same_place && same_options &&
 	    (old.origin == MOUNT_RESTORED || r->adopt || r->options)) {
 		job->state = old;
@@ -249,6 +252,8 @@ enum exits mounting_mount(const struct paths *p, const struct mount_request *req
 		return x;
 	output_set_text("folder", job.name);
 	output_set_text("mount", job.dir);
+	if (request->removes_originals)
+		return adoption_remove_originals(job.name, job.dir, request->force);
 	return request->adopt ? stray_adopt(job.name, job.dir) : EXIT_DONE;
 }
 

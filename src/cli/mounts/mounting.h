@@ -12,6 +12,8 @@ struct mount_request {
 	const char *dir; /* NULL: where the folder was last mounted */
 	const char *options; /* from mount(8), or NULL if the user ran peerfs */
 	bool adopt; /* merge the files in the mount point into the folder */
+	bool removes_originals; /* afterwards, those that adoptions have left */
+	bool force; /* even if the folder is not safe */
 };
 
 /* Mount a folder.  It is not an error if the folder is already mounted there. */

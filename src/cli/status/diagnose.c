@@ -16,6 +16,7 @@
 #include "cli/status/show_checkpoints.h"
 #include "cli/status/show_ignore.h"
 #include "cli/status/show_offers.h"
+#include "cli/status/show_originals.h"
 #include "cli/status/show_owner.h"
 #include "cli/status/show_purge.h"
 #include "cli/status/show_space.h"
@@ -894,6 +895,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		causes_withhold_last_resorts(problems);
 	summary_set_verdict(folder, problems, members);
 	summary_set_contents(folder);
+	show_originals_diagnose(folder);
 }
 
 void diagnose_unopened(json_t *folder)

@@ -5,6 +5,7 @@
 #include "cli/status/problem.h"
 #include "cli/status/safety.h"
 #include "cli/status/show.h"
+#include "cli/status/show_originals.h"
 #include "cli/status/show_space.h"
 #include "cli/status/wording.h"
 #include "os/field.h"
@@ -398,6 +399,7 @@ static void print_usage(const json_t *answer, bool local)
 	if (local)
 		return;
 	safety_print(answer, "  ");
+	show_originals_usage(json_object_get(answer, "originals"));
 	show_space_usage(answer);
 }
 

@@ -141,6 +141,8 @@ static bool is_folded(const json_t *message, const json_t *folders)
 		return !covers_any(message, folders, lacks_files);
 	if (problem_kind_of(message) == PROBLEM_OFFER) /* It waits for an answer. */
 		return false;
+	if (problem_kind_of(message) == PROBLEM_ORIGINALS) /* They stay until the user acts. */
+		return false;
 	if (problem_kind_of(message) == PROBLEM_NO_RECOVERY_KEY) /* The user relies on the paper. */
 		return false;
 	if (problem_kind_of(message) == PROBLEM_SINGLE_ADMIN) /* The paper may leave it out, too. */

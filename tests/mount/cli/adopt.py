@@ -43,7 +43,7 @@ def everything_is_kept(make):
     b.join(a.invite())
     eventually(lambda: read(b.path("z/last")) == b"last", what="the last file")
     assert not os.path.exists(b.path("secret.key")) and not os.path.exists(b.path("z/secret.key"))
-    assert "you can remove " + aside(a) in a.run("mount", "docs", "--adopt")
+    assert "peerfs mount docs --remove-originals" in a.run("mount", "docs", "--adopt")
     result, _ = adopt(a, "--move")  # the originals can be removed later
     assert (result["copied"], result["removed"]) == (0, 18) and not os.path.exists(aside(a))
     assert "adopted already" in a.run("create", "docs", a.dir, "--adopt", "--move")

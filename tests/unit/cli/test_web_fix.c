@@ -22,7 +22,9 @@ static const char *const kinds[] = {
 #define ADMIN_COMMANDS                                                                             \
 	" compatible invite retire revoke role APPROVE DISMISS REPEAT_GRANT RECOVERY "             \
 	"COLLECT_ON_ADMIN CONFIRM_PAPER OWNER_KEY REPLACE_OWNER_KEY "
-#define WRITER_COMMANDS " accept keep reject resolve restore ADOPT ADOPT_AT "
+#define WRITER_COMMANDS                                                                            \
+	" accept keep reject resolve restore ADOPT ADOPT_AT REMOVE_ORIGINALS "                     \
+	"REMOVE_ORIGINALS_BY_FORCE "
 static const struct state {
 	const char *role;
 	bool keeps, is_connected;

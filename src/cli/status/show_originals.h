@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: MIT */
+/* show_originals.h - name the originals that adoptions have left beside a folder */
+#ifndef SHOW_ORIGINALS_H
+#define SHOW_ORIGINALS_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* Return true if a folder is safe enough to do without its originals.  The folder must have its
+ * verdict (summary.h). */
+bool show_originals_may_go(const json_t *folder);
+
+/* If a folder lacks space on a disk that has the "originals" of owner, make their removal the first
+ * fix of that problem.  Both folders must have their verdicts and problems. */
+void show_originals_offer(const json_t *folder, const json_t *owner);
+
+/* Add a note for each item in a folder's "originals", and offer them as above for its own space. */
+void show_originals_diagnose(json_t *folder);
+
+/* Print a line of "du" for each item of such a list. */
+void show_originals_usage(const json_t *originals);
+
+#endif
