@@ -25,18 +25,17 @@
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "fuse/ignore/rules.h"
+#include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/program.h"
 #include "replica/special/repo.h"
+#include "replica/special/tooldir.h"
 #include "replica/special/toolfile.h"
 #include <assert.h>
-#include <dirent.h>
 #include <fcntl.h>
 
 /* A repository's configuration must not make git run a program. */
 #define GIT_IN(dir) "git", "-c", "core.fsmonitor=", "-C", (dir)
-
-#define CACHE_TAG_SIGNATURE "Signature: 8a477f597d28d172789f06886806bc55"
 
 struct search {
 	const char *dir;
@@ -177,49 +176,42 @@ static bool ignores_itself(const struct adopt_entry *dir)
 	return ignores;
 }
 
-/* Cargo, uv and others mark their directories by the Cache Directory Tagging Specification. */
-static bool has_cache_tag(const struct adopt_entry *dir)
+static bool has_signature(const struct adopt_entry *dir, const struct tooldir_marker *marker)
 {
-	auto_fd fd = open_file(dir, "CACHEDIR.TAG");
-	uint8_t start[sizeof(CACHE_TAG_SIGNATURE) - 1];
+	const struct bytes signature = bytes_text(marker->signature);
+	auto_fd fd = open_file(dir, marker->name);
+	uint8_t start[64];
 	size_t len = 0;
 
-	if (fd < 0 || fdio_read_some(fd, start, sizeof(start), 0, &len))
+	assert(signature.len <= sizeof(start));
+	if (fd < 0 || fdio_read_some(fd, start, signature.len, 0, &len))
 		return false;
-	return bytes_equal((struct bytes){start, len}, bytes_text(CACHE_TAG_SIGNATURE));
+	return bytes_equal((struct bytes){start, len}, signature);
 }
 
-/* After "python -m venv project", people put their own files beside the environment's. */
-static bool has_only_environment(const struct adopt_entry *dir)
+static bool has_marker(void *entry, const struct tooldir_marker *marker)
 {
-	static const char *const parts[] = {
-		".",     "..",      ".gitignore", ".lock",      "CACHEDIR.TAG", "Include",
-		"Lib",   "Scripts", "bin",        "etc",        "include",      "lib",
-		"lib64", "man",     "share",      "pyvenv.cfg",
-	};
-	const int fd = adopt_walk_open(dir->fd, ".", O_DIRECTORY);
-	DIR *listing = fd < 0 ? NULL : fdopendir(fd);
-	const struct dirent *entry = NULL;
+	const struct adopt_entry *dir = entry;
+	struct stat st;
 
-	if (!listing) {
-		if (fd >= 0)
-			close(fd);
+	if (fstatat(dir->fd, marker->name, &st, 0) != 0 || S_ISDIR(st.st_mode) != marker->is_dir)
 		return false;
-	}
-	do
-		entry = readdir(listing);
-	while (entry && is_one_of(entry->d_name, parts, ARRAY_LEN(parts)));
-	const bool is_at_end = entry == NULL;
-
-	closedir(listing);
-	return is_at_end;
+	return !marker->signature || has_signature(dir, marker);
 }
 
-static bool has_marker(const struct adopt_entry *dir)
+/* Return true if a directory has a marker, and nothing that the user may have put there. */
+static bool is_made_by_tool(struct adopt_entry dir)
 {
-	if (has_entry(dir, "pyvenv.cfg"))
-		return has_only_environment(dir);
-	return has_cache_tag(dir) || has_entry(dir, "meson-private");
+	const struct tooldir_marker *marker = tooldir_find(has_marker, &dir);
+
+	if (!marker)
+		return false;
+	auto_dirlist list = dirlist_open(dir.fd, ".");
+
+	while (dirlist_next(&list))
+		if (!tooldir_owns(marker, bytes_text(list.name)))
+			return false;
+	return !list.error;
 }
 
 /* ---- the decision ---- */
@@ -246,7 +238,7 @@ static enum verdict classify(const struct search *s, const struct adopt_entry *d
 		return SHARED;
 	if (has_tool_name(dir))
 		return IGNORED_BY_NAME;
-	if (has_marker(dir))
+	if (is_made_by_tool(*dir))
 		return IGNORED_BY_PATH;
 	return LISTED;
 }

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
 	src/replica/special/repo.c src/replica/special/repo.h \
+	src/replica/special/tooldir.c src/replica/special/tooldir.h \
 	src/replica/special/toolfile.c src/replica/special/toolfile.h \
 	src/replica/special/trash_path.c src/replica/special/trash_path.h

@@ -20,6 +20,7 @@ IGNORED = {
     "p/.venv/.gitignore": b"# Written by the tool\n*\n",
     "p/.mypy_cache/.gitignore": b"*",
     "p/env [1]/.gitignore": b"*\r\n", "p/env [1]/pyvenv.cfg": b"", "p/env [1]/lib/f": b"",
+    "p/conda/.gitignore": b"*\n", "p/conda/conda-meta/history": b"", "p/conda/ssl/f": b"",
     "p/b/.gitignore": b"*\n", "p/b/meson-private/f": b"",
     "p/target/CACHEDIR.TAG": TAG,
     "no git/node_modules/f": b"",
@@ -31,6 +32,7 @@ LISTED = {
     "p/src/target/f": b"",
     "p/venv/notes": b"",
     "p/runs/.gitignore": b"*\n",
+    "study/.gitignore": b"*\n", "study/conda-meta/history": b"", "study/main.py": b"",
     "thesis/.gitignore": b"*\n", "thesis/pyvenv.cfg": b"", "thesis/main.py": b"",
 }
 SHARED = {

@@ -118,7 +118,7 @@ void accidents_weigh(struct view *v, const struct alert_author *a, const struct 
 		     struct alert_entry *e)
 {
 	const struct moment now = {a, r->wall_ms};
-	struct harm_census c = {counts, &now, TRASHED_ROWS};
+	struct harm_census c = {counts, &now, TRASHED_ROWS, r->wall_ms};
 
 	assert(!e->weight && !e->deletes);
 	if (!has_weight(v, &now, r, e))
@@ -195,7 +195,7 @@ static void update_total(struct view *v, const struct alert_author *a, const str
 			 struct alert_window *w)
 {
 	const struct moment now = {a, r->wall_ms};
-	struct harm_census census = {counts, &now, FOLDER_ROWS};
+	struct harm_census census = {counts, &now, FOLDER_ROWS, r->wall_ms};
 
 	if (!is_share(w->files, w->total))
 		return;

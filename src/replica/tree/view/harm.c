@@ -3,8 +3,11 @@
 #include "replica/tree/view/harm.h"
 #include "base/duration.h"
 #include "base/text.h"
+#include "codec/hlc.h"
 #include "replica/special/repo.h"
+#include "replica/special/tooldir.h"
 #include "replica/special/toolfile.h"
+#include "replica/tree/history/history.h"
 #include "replica/tree/rows.h"
 #include "replica/tree/view/trash.h"
 
@@ -85,6 +88,78 @@ static bool is_repacking(struct view *v, struct inode_id git, int64_t now_ms)
 	return author_clock_within(d.mtime_ms, now_ms, HOUR_MS);
 }
 
+/* ---- markers ---- */
+
+/* The marker of a directory at a moment. */
+struct mark {
+	struct view *v;
+	struct inode_id dir;
+	int64_t now_ms;
+	const struct tooldir_marker *marker; /* or NULL */
+	uint64_t placed_t; /* when it got its name */
+};
+
+static bool has_present_marker(struct mark *m, const struct tooldir_marker *marker)
+{
+	struct walk files = cells_places(m->dir, bytes_text(marker->name));
+	struct inode_id id;
+	struct place_row p;
+	auto_dir d = {0};
+
+	if (!marker->is_dir && cells_places_next(m->v, &files, &p))
+		m->placed_t = p.at.t;
+	else if (marker->is_dir && find_dir(m->v, m->dir, marker->name, &id) &&
+		 cells_dir(m->v, id, &d))
+		m->placed_t = MAX(d.at.t, d.born.t);
+	else
+		return false;
+	return true;
+}
+
+/* "rm -r" removes the marker before many of the files that it stands for. */
+static bool has_removed_marker(struct mark *m, const struct tooldir_marker *marker)
+{
+	struct walk names = history_names(m->dir, bytes_text(marker->name));
+	struct history_name last;
+
+	if (!history_names_next(m->v, &names, &last) || (last.type == TYPE_DIR) != marker->is_dir)
+		return false;
+	if (!author_clock_within(last.until_ms, m->now_ms, HOUR_MS) &&
+	    !author_clock_within(m->now_ms, last.until_ms, AUTHOR_CLOCK_SLACK_MS))
+		return false;
+	m->placed_t = last.from_t;
+	return true;
+}
+
+/* A signature is not checked, because the marker's contents may be absent. */
+static bool has_marker(void *mark, const struct tooldir_marker *marker)
+{
+	return has_present_marker(mark, marker) || has_removed_marker(mark, marker);
+}
+
+static struct mark mark_of(struct view *v, struct inode_id dir, int64_t now_ms)
+{
+	struct mark m = {.v = v, .dir = dir, .now_ms = now_ms};
+
+	/* A marker at the top is meant for backup programs, and must not excuse the whole folder.
+	 */
+	if (!inode_equal(dir, INODE_ROOT))
+		m.marker = tooldir_find(has_marker, &m);
+	return m;
+}
+
+/* A tool marks its directory before it fills it.  A marker that is younger than an inode may have
+ * been made in order to destroy that, so it must be an hour old. */
+static bool vouches_for(const struct mark *m, struct inode_id inode)
+{
+	auto_inode i = {0};
+
+	assert(m->marker);
+	if (hlc_ms(m->placed_t) + (int64_t)HOUR_MS < m->now_ms)
+		return true;
+	return cells_inode(m->v, inode, &i) && m->placed_t < i.born.t;
+}
+
 /* ---- the rule ---- */
 
 /* What a directory means for the files below it.  A later kind overrides an earlier one. */
@@ -107,6 +182,23 @@ static enum area area_of(struct view *v, struct inode_id dir, const struct place
 	return AREA_PLAIN;
 }
 
+/* Return what a directory's marker means for an inode that is its entry name, or is below that. */
+static enum area area_by_mark(const struct mark *m, struct bytes name, struct inode_id inode)
+{
+	if (!m->marker || !tooldir_owns(m->marker, name) || !vouches_for(m, inode))
+		return AREA_PLAIN;
+	/* People also tag their own data as a cache, to keep it out of backups. */
+	return m->marker->parts ? AREA_TOOL : AREA_OUTPUT;
+}
+
+static enum area area_of_entry(struct view *v, const struct place *at, struct inode_id inode,
+			       int64_t now_ms)
+{
+	const struct mark m = mark_of(v, at->parent, now_ms);
+
+	return area_by_mark(&m, at->name, inode);
+}
+
 static bool is_generated_file(enum area area, struct bytes name)
 {
 	assert(area == AREA_PLAIN || area == AREA_OUTPUT);
@@ -123,6 +215,7 @@ enum harm harm_of(struct view *v, const struct alert_author *a, const struct ale
 	if (is_removal && dot_compare(e->dot, a->intended) == 0)
 		return HARM_INTENDED;
 	enum area area = is_dir ? area_of(v, e->inode, &at) : AREA_PLAIN;
+	enum area marked = area_of_entry(v, &at, e->inode, e->wall_ms);
 	struct inode_id top = e->inode;
 	auto_dir d = {0};
 
@@ -135,7 +228,14 @@ enum harm harm_of(struct view *v, const struct alert_author *a, const struct ale
 			area = outer;
 			top = dir;
 		}
+		if (area < AREA_TOOL && marked < AREA_TOOL) {
+			const enum area next =
+				area_of_entry(v, dirs_effective(&d), e->inode, e->wall_ms);
+
+			marked = MAX(marked, next);
+		}
 	}
+	area = MAX(area, marked);
 	if (area == AREA_TOOL)
 		return HARM_GENERATED;
 	if (area == AREA_GIT) {
@@ -151,7 +251,7 @@ enum harm harm_of(struct view *v, const struct alert_author *a, const struct ale
 /* ---- counting ---- */
 
 /* Return the area of a subdirectory. */
-static enum area area_below(struct view *v, enum area outer, struct inode_id dir)
+static enum area area_below(struct view *v, enum area outer, struct inode_id dir, int64_t now_ms)
 {
 	auto_dir d = {0};
 
@@ -162,14 +262,22 @@ static enum area area_below(struct view *v, enum area outer, struct inode_id dir
 	if (inode_equal(at->parent, INODE_ROOT) && trash_locate(v, dir, NULL))
 		return AREA_TRASH;
 	const enum area own = area_of(v, dir, at);
+	const enum area marked = area_of_entry(v, at, dir, now_ms);
 
-	return MAX(outer, own);
+	return MAX(outer, MAX(own, marked));
 }
 
-static bool is_counted(struct view *v, const struct harm_census *c, enum area area,
+/* *m is the mark of the previous file's directory, and is updated. */
+static bool is_counted(struct view *v, const struct harm_census *c, enum area area, struct mark *m,
 		       const struct place_row *file)
 {
-	if (is_generated_file(area, (struct bytes){file->name, file->name_len}))
+	const struct bytes name = {file->name, file->name_len};
+
+	if (!inode_equal(m->dir, file->parent))
+		*m = mark_of(v, file->parent, c->now_ms);
+	const enum area marked = area_by_mark(m, name, file->i);
+
+	if (marked == AREA_TOOL || is_generated_file(MAX(area, marked), name))
 		return false;
 	return !c->counts || c->counts(v, c->arg, file->i);
 }
@@ -179,6 +287,7 @@ uint64_t harm_count_below(struct view *v, struct harm_census *c, struct inode_id
 	struct trash_walk walks[AREA_OUTPUT + 1]; /* the second is within a directory of output */
 	enum area area = AREA_PLAIN;
 	struct place_row p;
+	struct mark mark = mark_of(v, INODE_ROOT, c->now_ms);
 	uint64_t files = 0;
 
 	for (trash_walk_begin(&walks[area], dir); files < max && c->rows; c->rows--) {
@@ -189,10 +298,10 @@ uint64_t harm_count_below(struct view *v, struct harm_census *c, struct inode_id
 			continue;
 		}
 		if (p.type != TYPE_DIR) {
-			files += is_counted(v, c, area, &p);
+			files += is_counted(v, c, area, &mark, &p);
 			continue;
 		}
-		const enum area inner = area_below(v, area, p.i);
+		const enum area inner = area_below(v, area, p.i, c->now_ms);
 
 		assert(inner >= area);
 		if (inner == area) {

@@ -11,8 +11,9 @@
  *			count only towards the high limit of a mass change.
  * HARM_FILE		Everything else.  Being in a work tree excuses nothing.
  *
- * Build output has a name that special/toolfile.c lists.  That git ignores a file excuses nothing,
- * because people keep their irreplaceable data out of git.
+ * Packages and build output have a name that special/toolfile.c lists, or a marker that
+ * special/tooldir.c lists.  That git ignores a file excuses nothing, because people keep their
+ * irreplaceable data out of git.
  *
  * An author can arrange each of these excuses, so oplog/brake accepts none of them.
  *
@@ -31,6 +32,7 @@ struct harm_census {
 	bool (*counts)(struct view *v, const void *arg, struct inode_id file);
 	const void *arg;
 	uint32_t rows; /* that may still be read */
+	int64_t now_ms; /* by which the age of a marker is judged; 0: every marker is new */
 };
 /* Count up to max files below a directory whose loss would be HARM_FILE, without the trash. */
 uint64_t harm_count_below(struct view *v, struct harm_census *c, struct inode_id dir, uint64_t max);
