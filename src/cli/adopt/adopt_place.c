@@ -5,6 +5,7 @@
  * I1  Nothing in the folder is replaced.  An entry that differs gets another variant of its name.
  * I2  A file gets its name when it is complete and verified.  Before Linux 6.1, FUSE has no files
  *     without a name; there a file has INCOMPLETE_MODE until then, and a later run replaces it.
+ *     Alerts recognize an adopted file by this beginning: see accidents_is_adopted().
  * I3  The log durably has the inode of a file's copy before the copy has a name.  So a later run
  *     can tell whether it got the name: it is there, or the folder's history has it.
  * I4  SQLite applies a journal to whichever database has its name.  So a database takes a name only

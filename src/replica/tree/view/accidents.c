@@ -16,6 +16,7 @@
 #include "replica/tree/view/trash.h"
 
 #define YOUNG_MS (UINT64_C(3600) * 1000)
+#define NS_PER_MS 1000000
 #define PAUSE_MS 2000 /* starts a burst in another directory */
 #define LONG_PAUSE_MS 60000 /* starts one anywhere */
 #define LEAD_ROWS 20000 /* are searched for the start of an accident */
@@ -29,24 +30,79 @@ struct moment {
 	int64_t now_ms;
 };
 
-/* Return true if a file is old enough, and is not in the author's window yet. */
-static bool counts(struct view *v, const void *moment, struct inode_id file)
+static bool is_dated_before_creation(const struct inode_row *i)
 {
-	const struct moment *c = moment;
-	struct alert_latest latest;
-	auto_inode i = {0};
+	if (i->times_at.t && i->mtime_ns / NS_PER_MS < i->made_ms)
+		return true;
+	return i->heads_count && i->heads[0].mtime_ns / NS_PER_MS < i->made_ms;
+}
 
-	if (!cells_inode(v, file, &i))
+static bool is_internal(const struct place *at)
+{
+	return bytes_prefix(at->name, bytes_text(NAME_UNNAMED_PREFIX));
+}
+
+/* Return true if a file was created with O_TMPFILE, and then linked to a name that was free.  Its
+ * first name is internal and is removed at once, so that row may have been forgotten. */
+static bool was_linked_in(struct view *v, const struct inode_row *i)
+{
+	struct walk names = cells_links(i->id);
+	auto_link link = {0};
+
+	while (cells_links_next(v, &names, &link) && link.count) {
+		const struct link_head *h = &link.heads[0];
+		const bool has_internal_name = (h->has_place && is_internal(&h->place)) ||
+					       (h->has_prev && is_internal(&h->prev));
+
+		if (link.n.t < i->born.t) /* it has replaced another file */
+			return false;
+		if (link.n.t > i->born.t) /* with an internal name, it is about to replace one */
+			return !has_internal_name;
+		if (h->has_place || !has_internal_name) /* it was created with a name */
+			return false;
+	}
+	return false;
+}
+
+/*
+ * Adoption writes a file without a name, and gives it the date of its original.  tar, unzip, cp and
+ * rsync keep dates too, but create names.  Editors that use O_TMPFILE set no date.
+ *
+ * An ignored file that becomes a new shared one is copied in the same way, and counts too.
+ */
+bool accidents_is_adopted(struct view *v, const struct inode_row *i)
+{
+	return i->type == TYPE_FILE && is_dated_before_creation(i) && was_linked_in(v, i);
+}
+
+/* Return true if a file has probably just been unpacked or built, so that it can be made again. */
+static bool is_fresh(struct view *v, const struct inode_row *i, int64_t now_ms)
+{
+	const bool is_young = author_clock_within(i->made_ms, now_ms, YOUNG_MS);
+	const bool is_ahead = author_clock_within(now_ms, i->made_ms, YOUNG_MS); /* a wrong clock */
+
+	return (is_young || is_ahead) && !accidents_is_adopted(v, i);
+}
+
+/* Return true if a file is not fresh, and is not in the author's window yet. */
+static bool counts_inode(struct view *v, const struct moment *c, const struct inode_row *i)
+{
+	struct alert_latest latest;
+
+	if (is_fresh(v, i, c->now_ms))
 		return false;
-	if (author_clock_within(i.made_ms, c->now_ms, YOUNG_MS))
-		return false;
-	if (author_clock_within(c->now_ms, i.made_ms, YOUNG_MS)) /* its creator's clock is ahead */
-		return false;
-	if (!alert_rows_latest(v, &c->author->device, file, &latest))
+	if (!alert_rows_latest(v, &c->author->device, i->id, &latest))
 		return true;
 	const bool is_in_window = latest.counted && latest.position >= c->author->first;
 
 	return !is_in_window;
+}
+
+static bool counts(struct view *v, const void *moment, struct inode_id file)
+{
+	auto_inode i = {0};
+
+	return cells_inode(v, file, &i) && counts_inode(v, moment, &i);
 }
 
 static bool is_share(uint64_t files, uint64_t total)
@@ -95,7 +151,7 @@ static bool precedes_joining(struct view *v, const struct record *r)
 }
 
 static bool has_weight(struct view *v, const struct moment *now, const struct record *r,
-		       const struct alert_entry *e)
+		       const struct inode_row *i, const struct alert_entry *e)
 {
 	const bool is_dir = e->type == TYPE_DIR;
 	const bool is_move = e->kind == ALERT_MOVED;
@@ -104,7 +160,7 @@ static bool has_weight(struct view *v, const struct moment *now, const struct re
 		return false;
 	if (is_dir && !is_move) /* a removed directory was empty */
 		return false;
-	if (!is_dir && !counts(v, now, e->inode))
+	if (!is_dir && !counts_inode(v, now, i))
 		return false;
 	if (is_move && !accidents_is_trashing(v, r, e->place.parent))
 		return false;
@@ -115,13 +171,13 @@ static bool has_weight(struct view *v, const struct moment *now, const struct re
 }
 
 void accidents_weigh(struct view *v, const struct alert_author *a, const struct record *r,
-		     struct alert_entry *e)
+		     const struct inode_row *i, struct alert_entry *e)
 {
 	const struct moment now = {a, r->wall_ms};
 	struct harm_census c = {counts, &now, TRASHED_ROWS, r->wall_ms};
 
 	assert(!e->weight && !e->deletes);
-	if (!has_weight(v, &now, r, e))
+	if (!has_weight(v, &now, r, i, e))
 		return;
 	e->weight = e->type == TYPE_DIR ? harm_count_below(v, &c, e->inode, UINT64_MAX) : 1;
 	e->deletes = e->kind != ALERT_REWRITTEN;

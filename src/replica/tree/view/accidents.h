@@ -23,9 +23,12 @@ bool accidents_is_large(struct view *v, uint64_t files, uint64_t gone);
 
 /* Return true if a record moves something from the directory from into the trash. */
 bool accidents_is_trashing(struct view *v, const struct record *r, struct inode_id from);
-/* Set the weight of a record's entry from its harm, before it is written. */
+/* Return true if an adoption has copied a file into the folder.  It counts however young it is. */
+bool accidents_is_adopted(struct view *v, const struct inode_row *i);
+/* Set the weight of a record's entry from its harm, before it is written.  i is the inode as it was
+ * before the record. */
 void accidents_weigh(struct view *v, const struct alert_author *a, const struct record *r,
-		     struct alert_entry *e);
+		     const struct inode_row *i, struct alert_entry *e);
 /* Let the latest accident include a written entry without a weight, if the same program goes on
  * removing.  previous is the position of the entry before it. */
 void accidents_extend(struct view *v, const struct device_id *d, const struct alert_entry *e,

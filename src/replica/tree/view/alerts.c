@@ -52,7 +52,7 @@ static bool was_restoring(const struct alert_author *a, uint64_t t)
 }
 
 /*
- * A file that was brought back is not young, although its inode is new.
+ * A file that was adopted or brought back is not young, although its inode is new.
  *
  * A clock that was set back could make an old file look young.  A writer id ends when its clock
  * jumps, so an age across writer ids counts only if the local clock confirms it.
@@ -65,6 +65,8 @@ static bool is_young(struct view *v, const struct alert_author *a, const struct 
 
 	if (!author_clock_within(i->made_ms, r->wall_ms, ALERTS_YOUNG_MS) ||
 	    was_restoring(a, i->born.t))
+		return false;
+	if (accidents_is_adopted(v, i))
 		return false;
 	if (i->born.inc == r->dot.inc)
 		return true;
@@ -514,7 +516,10 @@ static bool needs_entry(struct view *v, const struct record *r, struct alert_aut
 	if (!cells_inode(v, r->inode, i) || !device_of(v, r->dot.inc, &d))
 		return false;
 	(void)alert_rows_author(v, &d, a);
-	if (is_young(v, a, r, i) && is_temporary(a, r, i))
+	/* A new directory may take older files with it into the trash. */
+	const bool moves_dir = i->type == TYPE_DIR && r->kind == REC_LINK && r->link.has_place;
+
+	if (!moves_dir && is_young(v, a, r, i) && is_temporary(a, r, i))
 		return false;
 	if (decision_marks(a->restore_mark, r) && is_restoring(v, r, i, a->restore_from))
 		return false;
@@ -545,7 +550,7 @@ static void note_change(struct view *v, const struct record *r)
 	if (is_old || e.type == TYPE_DIR) /* a young file does not count anyway */
 		e.harm = harm_of(v, &a, &e);
 	if (!decision_marks(a.restore_mark, r))
-		accidents_weigh(v, &a, r, &e);
+		accidents_weigh(v, &a, r, &i, &e);
 	add_entry(v, &a, &e, r, e.kind != ALERT_MOVED && is_old);
 	const bool raised = follow_change(v, &a, &e, r);
 	const bool is_accident = e.weight && accidents_add(v, &a, r, &e);
