@@ -8,6 +8,7 @@ import shutil
 import subprocess
 
 from devices import PEERFS, SOURCE, Device, eventually, read, skip, write
+from findings import apply_fix, problems_in
 from household.clock import DAY, STEP, Clock
 from small_disks import MIB, free_bytes
 from terminal import Terminal
@@ -93,6 +94,7 @@ class Home:
         self.desktop = make("desktop", computer(release, sizes[0][0]))
         self.laptop = make("laptop", computer(release, sizes[1][0]))
         self.computers = self.desktop, self.laptop
+        self.is_older = release is not None
         self.fits_twice = "small" not in disks
         self.clock = Clock(self.desktop.home + "-clock")
         self.files, self.authors = {}, {}  # by name
@@ -118,7 +120,7 @@ class Home:
         self.write(laptop, "letter")
         self.settle()
         if "remove the originals" not in self.said[desktop]:
-            shutil.rmtree(desktop.dir + ".before-peerfs")
+            self.remove_originals()
         self.clock.run(STEP)
 
     def add_films(self):
@@ -132,6 +134,20 @@ class Home:
         invitation = desktop.run("invite", "films", "--print").strip()
         print(Terminal(laptop, "join", invitation, laptop.films).accept_defaults().finish())
         assert desktop.status("films")["keeps"] and laptop.status("films")["keeps"]
+
+    def remove_originals(self):
+        """Follow the advice of "status".  Without a second copy it has none, so do it by hand."""
+        desktop, originals = self.desktop, self.desktop.dir + ".before-peerfs"
+        if self.is_older or not self.fits_twice:
+            shutil.rmtree(originals)
+            return
+
+        def fixes():
+            return problems_in(desktop.json("status"))["originals"]["fixes"]
+
+        self.until(fixes, "advice about the originals")
+        apply_fix(desktop, fixes()[0])
+        assert not os.path.exists(originals)
 
     def write(self, device, name, size=MIB):
         self.files[name], self.authors[name] = random.randbytes(size), device

@@ -152,6 +152,18 @@ def films_slowly(home):
     yield from ()
 
 
+@life
+def deleted_at_once(home):
+    """All adopted documents are deleted in the first hour.  The alert brings them back."""
+    adopted = [name for name, author in home.authors.items() if author is home.desktop]
+    for name in adopted:
+        os.unlink(home.laptop.path(name))
+    home.until(lambda: [alert["files"] for alert in home.desktop.status()["alerts"]]
+               == [len(adopted)], "the alert")
+    home.desktop.run("reject", home.laptop.name)
+    yield from ()
+
+
 def upgrade(home):
     for device in home.computers:
         device.upgrade()

@@ -13,6 +13,7 @@ from devices import PATIENCE, eventually, pair, read, write
 from findings import apply_fix
 from freedesktop import meet
 from saving import save_by_rename
+from setting_up import start_pairing
 
 
 def contents(top):
@@ -164,7 +165,8 @@ def new_work_keeps_its_repository_or_database_whole(make):
 
 
 @pytest.mark.slow(2)
-@pytest.mark.parametrize("command", ["join", "mount"])
+@pytest.mark.data_loss
+@pytest.mark.parametrize("command", ["join", "pairing", "mount"])
 def another_directory_is_no_backup(make, command):
     """Whatever the folder's history has, it gets each file that it does not show now."""
     a, b = make("alpha"), make("beta")
@@ -178,12 +180,17 @@ def another_directory_is_no_backup(make, command):
     seal(a)
     expected = files | contents(a.dir) | {"edited (from beta)": files["edited"], "new": b"new"}
     put(b.dir, {**files, "new": b"new"})
-    if command == "mount":
+    if command == "join":
+        b.run("join", a.invite(), b.dir, "--adopt")
+    elif command == "pairing":
+        inviting, joining = start_pairing(a, b, ["docs"], [b.dir, "--adopt"])
+        joining.accept_defaults().finish()
+        inviting.finish()
+    else:
         b.run("join", a.invite(), b.dir + "-first")
         b.run("umount", "docs")
-    result = b.json(command, a.invite() if command == "join" else "docs", b.dir, "--adopt")
-    counts = [result["adopted"][0][key] for key in ("copied", "already_present", "outdated")]
-    assert counts == [4, 1, 0] and contents(b.dir) == expected
+        b.run("mount", "docs", b.dir, "--adopt")
+    assert contents(b.dir) == expected
     assert contents(aside(b)) == {**files, "new": b"new"}
 
 

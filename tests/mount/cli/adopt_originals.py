@@ -129,6 +129,7 @@ def refused_file(a, *_):
 @pytest.mark.parametrize("row", [
     late_saves, late_ignored_file, copy_deleted_elsewhere, copy_edited_in_secret, open_for_writing,
     reserved_name, refused_attribute, refused_file], ids=lambda row: row.__name__)
+@pytest.mark.data_loss
 def only_duplicates_are_removed(make, row):
     a, b = make("alpha"), make("beta")
     adopt(a, OLD)
@@ -145,6 +146,7 @@ def only_duplicates_are_removed(make, row):
     assert contents(a.dir) == expected
 
 
+@pytest.mark.data_loss
 def a_late_save_needs_its_second_copy_first(make):
     a, b = make("alpha"), make("beta")
     adopt(a, OLD)
@@ -169,6 +171,7 @@ def save_by_rename(path):
 
 
 @pytest.mark.parametrize("save", [save_in_place, save_by_rename], ids=["in_place", "by_rename"])
+@pytest.mark.data_loss
 def saves_during_the_removal_stay(make, save):
     """One file has been examined when it is saved, and the walk has not reached the others."""
     a = make("alpha")
@@ -185,6 +188,7 @@ def saves_during_the_removal_stay(make, save):
     assert list(contents(a.dir).values()).count(b"saved") == 3 and not os.path.exists(aside(a))
 
 
+@pytest.mark.data_loss
 def a_killed_removal_is_continued(make):
     a = make("alpha")
     adopt(a, {"only": b"file"})
@@ -199,6 +203,7 @@ def a_killed_removal_is_continued(make):
 
 @pytest.mark.slow(3)
 @on_each_disk
+@pytest.mark.data_loss
 def a_full_disk_names_them_first(make, kind):
     """The advice works without a free byte, also if it is another folder that needs the space."""
     a, b = make("alpha"), make("beta")

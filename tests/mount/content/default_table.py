@@ -17,8 +17,8 @@ USUAL_CELLS = """
     enough-roomy-quiet roomy-small-reading small-roomy-download roomy-roomy-laptop_off
     small-small-desktop_off roomy-enough-laptop_full small-enough-from_0.4.0
     enough-enough-from_0.5.0 small-enough-from_0.6.0 enough-small-quiet small-roomy-reading
-    tight-enough-grown_offer
     enough-enough-films_at_once roomy-enough-films_slowly
+    tight-enough-grown_offer roomy-roomy-deleted_at_once
 """.split()
 
 
