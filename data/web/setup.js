@@ -41,6 +41,6 @@ export const openJoin = (home) => openSetup("Join", home, () => [
   field("Code or invitation from the other computer",
     { name: "code", placeholder: "7-apple-zebra", autocomplete: "off" }),
   field("Its address, if it is on another network", { name: "at", required: false }),
-  directoryField("Directory, if not the same as there", "path", home, { required: false, placeholder: "" }),
+  directoryField("Directory, if not one in your home directory", "path", home, { required: false, placeholder: "" }),
   el("p", {}, button("Use a recovery key instead", () => openRecover(home), { type: "button", class: "link" })),
 ]);

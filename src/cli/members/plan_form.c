@@ -217,6 +217,7 @@ static void add_store(const struct store_place *s)
 
 static void add_copy(const struct plan_folder *f)
 {
+	static const char on_demand[] = "stores files on demand, and is no full copy";
 	const uint64_t others = plan_other_bytes(view.plan, f);
 	const char *space = TEXT("%s free", format_bytes(f->disk.free_bytes).text), *condition = "";
 
@@ -229,12 +230,12 @@ static void add_copy(const struct plan_folder *f)
 	if (f->choice == SETUP_UNDECIDED)
 		condition = f->has_size ? " unless two other devices do" : " if it fits";
 	add_switch(ITEM_COPY, view.plan->given->choice != SETUP_UNDECIDED,
-		   (struct form_line){
-			   .label = "This computer",
-			   .is_on = f->choice != SETUP_ON_DEMAND,
-			   .text = TEXT("keeps a full copy%s (%s)", condition, space),
-			   .off_text = TEXT("stores files on demand, and is no full copy (%s)",
-					    space)});
+		   (struct form_line){.label = "This computer",
+				      .is_on = f->choice != SETUP_ON_DEMAND,
+				      .text = TEXT("keeps a full copy%s (%s)", condition, space),
+				      .off_text = dialog_is_open() /* The page shows both texts. */
+							  ? on_demand
+							  : TEXT("%s (%s)", on_demand, space)});
 }
 
 static bool has_new_name(const struct plan_folder *f)
