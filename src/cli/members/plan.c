@@ -135,6 +135,8 @@ static enum occupancy inspect(const struct plan *p, const struct plan_folder *f,
 
 static bool is_inviter_own(const struct plan *p)
 {
+	if (p->given->admit) /* The user has the folder's recovery key. */
+		return true;
 	return p->trusts_inviter != PLAN_OFF || offering_is_own(&p->folders->invitation.admin);
 }
 

@@ -357,7 +357,7 @@ static bool is_newly_mounted(const struct plan *p, const struct plan_folder *f)
 {
 	if (f->adoption.is_mounted) /* A backup has covered these files so far. */
 		return true;
-	return p->is_typed && f->is_ready && !f->exit && f->dir[0] && !f->is_finished;
+	return p->asks && f->is_ready && !f->exit && f->dir[0] && !f->is_finished;
 }
 
 /* A backup that runs as root, or stays on one file system, does not enter a mount. */

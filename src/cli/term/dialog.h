@@ -12,7 +12,7 @@
  *	fraction	of the work that is done, if that is known
  *
  * The input "FORM" comes with "verb", "lines" and perhaps a "consequence" (form.c), and "WORDS"
- *with the "sheet" to print.
+ * with the "sheet" to print.
  *
  * Each packet from the server is the answer to one question, as a user would type it.
  */

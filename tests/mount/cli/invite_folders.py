@@ -41,7 +41,7 @@ def an_own_computer_gets_every_folder(make, options, answers):
     inviting = Terminal(with_three_folders(make), "invite", *options).answer(*answers)
     assert roles_after_pairing(inviting, make("beta")) == dict.fromkeys(
         ["diary", "docs", "pics"], "admin")
-    assert inviting.text.count("Is it your own computer?") == (1 if answers else 0)
+    assert inviting.text.count("Is it your own computer?") == len(answers)  # Enter repeats it.
 
 
 @pytest.mark.slow(4)

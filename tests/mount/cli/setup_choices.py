@@ -31,7 +31,8 @@ def pair_as_in_readme(inviter, joiner):
     inviting = inviter.start(readme_command("invite")).expect(CODE.search)
     joining = joiner.start(CODE.sub(CODE.search(inviting.text)[0], readme_command("join")))
     inviting.answer("y", "y")
-    assert "autostart is on" in joining.accept_defaults(autostart="").finish()
+    joining.accept_defaults(autostart="").finish()
+    assert "autostart is on" in joiner.start("peerfs autostart").finish()
     assert "your own computer? [y/n] y" in inviting.finish() and "as admin?" in inviting.text
 
 
@@ -46,7 +47,8 @@ def lose_one_of_two(lost, survivor):
         machine.sh("chown", "-R", f"{UID}:{UID}", desktop.root + HOME)
         files = desktop.start(CHECKSUMS).finish()
         creating = desktop.start(readme_command("create"))
-        assert "autostart is on" in creating.accept_defaults(autostart="").finish()
+        creating.accept_defaults(autostart="").finish()
+        assert "autostart is on" in desktop.start("peerfs autostart").finish()
         pair_as_in_readme(desktop, computers["laptop"])
         machine.sh("ip", "link", "delete", lost)
         assert left.start(CHECKSUMS).finish() == files

@@ -34,6 +34,13 @@ def ending(text):
 
 
 @helper
+def small_disk(device):
+    os.mkdir(disk := device.home + "-disk")
+    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=32m,mode=700", "tmpfs", disk])
+    return disk
+
+
+@helper
 def await_offer(device, name):
     eventually(lambda: name in [offer["folder"] for offer in device.status()["offers"]],
                what="the offer")
@@ -123,8 +130,7 @@ def create_proposes_only_an_offer_from_an_own_computer(make):
 @pytest.mark.parametrize("command, files, outcome", SPACE)
 def a_plan_that_is_shown_fits(make, command, files, outcome):
     a = make("alpha")
-    os.mkdir(disk := a.home + "-disk")
-    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=32m,mode=700", "tmpfs", disk])
+    disk = small_disk(a)
     pictures = {f"{number}.jpg": os.urandom(size * MIB) for number, size in enumerate(files)}
     put(place := disk + "/Pictures", pictures)
     what = "docs"
@@ -155,3 +161,32 @@ def a_plan_that_is_shown_fits(make, command, files, outcome):
         assert len(lines) <= 6 and lines[-1].endswith("peerfs invite docs"), lines
         assert len(os.listdir(place + ".before-peerfs")) == len(files)
     assert is_untouched()
+
+
+@pytest.mark.slow(3)
+def a_printed_size_is_measured_again(make):
+    a, b = make("alpha"), make("beta")
+    a.create()
+    a.run("create", "films", a.dir + "-films")
+    invitation = a.run("invite", "--all", "--print")
+    write(a.dir + "-films/film", os.urandom(32 * MIB))
+    eventually(lambda: not a.status("films")["files_unsealed"], what="the film")
+    joining = Terminal(b, "join", invitation, b.dir, "--store", small_disk(b))
+    assert joining.plan().count("keeps a full copy (") == 2
+    assert 'a full copy of "films" needs 32' in joining.accept_defaults().finish()
+    assert b.status()["keeps"] and not b.status("films")["keeps"]
+
+
+@pytest.mark.slow(2)
+def a_recovered_folder_takes_the_standard_directory(make):
+    a, b = make("alpha"), make("beta")
+    sources = give_home(b)
+    os.mkdir(b.user + "/Documents")
+    a.run("create", "Documents", a.dir)
+    write(key := a.home + "-key", a.run("recovery", "--print", "Documents").encode())
+    restoring = Terminal(b, "recovery", "--restore", "--file", key, "--at", f"127.0.0.1:{a.port}",
+                         cwd=sources)
+    while "Keep" in restoring.question():
+        restoring.answer("y")
+    assert place_in(restoring, b) == "~/Documents"
+    restoring.accept_defaults().finish()

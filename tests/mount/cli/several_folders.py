@@ -160,7 +160,7 @@ def printed_invitations(make):
 
 @pytest.mark.slow(2)
 def a_list_is_pasted_at_the_prompt(make):
-    """It brings the sizes and places.  Scripts and the last release use the folders' names."""
+    """It brings the sizes.  It may be anybody's, so the directories have the folders' names."""
     a, b = make("alpha"), make("beta")
     create(a, docs="My Documents", music="Music")
     eventually(lambda: not any(f["files_unsealed"] for f in a.json("status")["folders"]))
@@ -171,7 +171,7 @@ def a_list_is_pasted_at_the_prompt(make):
     middle = line.index(" ") + 30
     joining.type(f"> {line[:70]}\n> {line[70:middle]}\n> {line[middle:]}\n")
     assert "5 bytes needed" in joining.accept_defaults().finish()
-    assert folders_of(b) == {"docs": ("My Documents", True), "music": ("Music", True)}
+    assert folders_of(b) == {"docs": ("docs", True), "music": ("music", True)}
     for device in make("script"), make("old", Released040):
         device.run("join", *line.split(), device.dir)
         assert sorted(os.listdir(device.dir)) == ["docs", "music"]

@@ -239,6 +239,19 @@ def joining_several_folders(make):
     assert [(f["mount"], f["keeps"]) for f in b.json("status")["folders"]] == [(b.dir, True)]
 
 
+def a_router_that_opens_no_port_is_a_failure(make):
+    """The test's network has no router.  On a terminal, the command only changes the setting."""
+    a = make("alpha")
+    a.create()
+    words = "config", "set", "device.port_mapping", "yes"
+    ours, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
+    with ours, theirs:
+        result = subprocess.run(a.command(a.program, "--dialog", *words), env=a.environ,
+                                stdout=subprocess.PIPE, stderr=theirs, timeout=PATIENCE)
+    assert result.returncode == 1 and b"cannot map an IPv4 port" in result.stdout, result
+    a.run(*words)
+
+
 def joining_adopts_only_through_its_checkbox(make):
     a, b = make("alpha"), desktop(make, "beta")
     a.create()
