@@ -118,7 +118,7 @@ class Scene:
 
 
 def story(*steps, prefix=()):
-    """Make a row for one program.  A step is a line of Python for it, or a function of the scene."""
+    """Make a row for one program.  A step is a line for it, or a function of the scene."""
     def row(scene):
         with scene.program(*prefix) as run:
             for step in steps:
@@ -132,6 +132,12 @@ def edit(scene):
 
 def preview(scene):
     scene.shell("cat doc >/dev/null")
+
+
+def fill_table(scene):
+    """Let many processes open files, until the table of what they have read is full."""
+    scene.shell("for n in $(seq 110); do echo $n >$n.other; done; "
+                "for n in $(seq 40); do cat *.other; done >/dev/null")
 
 
 def restart(scene):
@@ -239,7 +245,7 @@ KEPT_EDITS = {
                                "for n in range(200)]", edit, "replace('mine')"), 1),
     "many-other-programs": (story("load()", lambda scene: scene.shell(
         "for n in $(seq 200); do cat doc; done >/dev/null"), edit, "replace('mine')"), 1),
-    "restart": (story("load()", restart, edit, "replace('mine')"), 1),
+    "restart": (story("load()", fill_table, restart, edit, "replace('mine')"), 1),
     "pid-namespace": (story("load()", edit, "replace('mine')",
                             prefix=["unshare", "--pid", "--kill-child"]), 1),
     "upload": (story("upload = open('.tmp', 'w')", edit,

@@ -20,10 +20,12 @@
 #define EPISODES_MAX 8
 #define OLD_NAME "moved aside"
 #define NEW_NAME "being saved"
+#define DRAWING "drawing"
 
 enum way { IN_PLACE, RENAME_OVER, TWO_RENAMES, UNLINK_CREATE, BACKUP_RENAME, WAYS };
 enum { /* Further values for the len of an item. */
        RIVAL_EDIT = WAYS, /* edit the files that other devices hold or have loaded */
+       PAINTER_CREATE,
        PAINTER_LOAD,
        PAINTER_SAVE, /* plus a way that replaces the file */
 };
@@ -37,6 +39,23 @@ static struct item *add(struct plan *p, uint64_t at, enum item_kind kind, uint32
 
 	*i = (struct item){.at = at, .kind = kind, .node = node, .arg = arg};
 	return i;
+}
+
+/* Add an episode in which the painter's document is created, loaded, edited elsewhere and saved. */
+static void draw_painting(struct plan *p, struct dice *d, uint64_t at)
+{
+	const uint32_t editor = (uint32_t)dice_below(d, p->count);
+	const uint32_t other = (editor + 1 + (uint32_t)dice_below(d, p->count - 1)) % p->count;
+	const uint64_t choice = dice_u64(d);
+
+	add(p, at, ITEM_SAVE_OVER, editor, choice)->len = PAINTER_CREATE;
+	at += dice_duration(d, 20, 22);
+	add(p, at, ITEM_SAVE_OVER, editor, choice)->len = PAINTER_LOAD;
+	at += dice_duration(d, 16, 21);
+	add(p, at, ITEM_SAVE_OVER, other, choice)->len = RIVAL_EDIT;
+	at += dice_duration(d, 20, 24);
+	add(p, at, ITEM_SAVE_OVER, editor, choice)->len =
+		PAINTER_SAVE + RENAME_OVER + dice_below(d, WAYS - RENAME_OVER);
 }
 
 void overtaking_draw(struct plan *p)
@@ -56,17 +75,16 @@ void overtaking_draw(struct plan *p)
 
 		if (during.early)
 			continue;
-		if (file % 3 == 0) {
-			add(p, during.at, ITEM_SAVE_OVER, editor, file)->len = PAINTER_LOAD;
-			add(p, during.at + 1, ITEM_SAVE_OVER, other, file)->len = RIVAL_EDIT;
-			add(p, saved, ITEM_SAVE_OVER, editor, file)->len =
-				PAINTER_SAVE + RENAME_OVER + dice_below(&d, WAYS - RENAME_OVER);
-			continue;
-		}
 		add(p, during.at, ITEM_HOLD, editor, file);
 		add(p, during.at + 1, ITEM_SAVE_OVER, other, file)->len = RIVAL_EDIT;
 		add(p, saved, ITEM_SAVE_OVER, editor, file)->len = dice_below(&d, WAYS);
 		add(p, saved + dice_duration(&d, 16, 24), ITEM_EDIT_HELD, editor, file);
+	}
+	for (uint64_t left = 1 + dice_below(&d, EPISODES_MAX / 2); left > 0; left--) {
+		const struct item during = p->items[dice_below(&d, count)];
+
+		if (!during.early)
+			draw_painting(p, &d, during.at);
 	}
 }
 
@@ -320,6 +338,8 @@ void overtaking_save(struct simnode *n, const struct item *item)
 	} else if (item->len == RIVAL_EDIT) {
 		edit_held_files(n);
 		edit_loaded_files(n, item->arg % 2);
+	} else if (item->len == PAINTER_CREATE) {
+		(void)create(n, INODE_ROOT, bytes_text(DRAWING));
 	} else if (item->len == PAINTER_LOAD) {
 		painter_load(n, item->arg);
 	} else {

@@ -10,7 +10,7 @@ import pytest
 from devices import eventually, helper, pair, read, write
 from released import Released050, Released060
 from saving import (APPLICATIONS, KEPT_EDITS, NO_FALSE_COPIES, OFFLINE, START, THEIRS, Scene, edit,
-                    restart, story)
+                    fill_table, restart, story)
 
 
 @helper
@@ -87,6 +87,6 @@ def an_older_daemon_takes_over_despite_the_table(make, release):
     a.create()
     b.join(a.invite())
     a.upgrade()
-    row = story("held = open('doc'); load()", downgrade, "assert held.read()", restart,
-                lambda _: a.upgrade(), "load()", edit, "replace('mine')")
+    row = story("held = open('doc'); load()", fill_table, downgrade, "assert held.read()",
+                restart, lambda _: a.upgrade(), "load()", edit, "replace('mine')")
     assert run_row(a, b, "dir", row) == [THEIRS]

@@ -749,6 +749,27 @@ static void test_identical_contents_make_no_copy(void **state)
 	}
 }
 
+/* pair_step() checks that each step stays within the journal space that it has reserved. */
+static void test_a_duplicate_is_removed_when_the_disk_has_room(void **state)
+{
+	char name[NAME_BYTES_MAX + 1] = "";
+
+	(void)state;
+	memset(name, 'n', NAME_BYTES_MAX);
+	begin_in("office", name);
+	read_as(painter);
+	arrive(TRUNCATE, THEIRS);
+	const uint64_t file = open_document(&p.a, true);
+
+	OK(pair_write(&p.a, file, 0, bytes_text(THEIRS)));
+	step(&p.a, (struct event){.kind = EV_CUT});
+	assert_int_equal(pair_conflicts(&p.a), 1); /* The save has not ended yet. */
+	step(&p.a, (struct event){.kind = EV_RELEASE, .file = {file, true, .full = true}});
+	assert_int_equal(pair_conflicts(&p.a), 1);
+	read_as(viewer);
+	expect(THEIRS);
+}
+
 enum upload_timing { BEFORE_UPLOAD, DURING_UPLOAD, AFTER_UPLOAD, UPLOAD_TIMINGS };
 
 static void run_upload(enum upload_timing arrival, enum way theirs, bool is_sealed)
@@ -912,6 +933,7 @@ int main(void)
 		TEST(test_hidden_paths_are_exempt),
 		TEST(test_one_load_causes_three_copies),
 		TEST(test_identical_contents_make_no_copy),
+		TEST(test_a_duplicate_is_removed_when_the_disk_has_room),
 		TEST(test_an_arrival_during_an_upload),
 		TEST(test_a_save_after_a_failed_read),
 	};
