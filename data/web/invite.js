@@ -12,13 +12,16 @@ import { redraw } from "./store.js";
 import { button, copyable, failure, muted, name, problem } from "./widgets.js";
 
 const QUIET_ZONE = 4; // modules
-// Pairing makes the user's own computer an admin. An invitation cannot, so it gives this role.
+// Pairing makes the user's own computer an admin. An invitation makes it a writer.
 const KINDS = {
-  own: { title: "My own computer", meaning: "It can take over if this one is lost.", role: "writer" },
+  own: { title: "My own computer", meaning: "It can take over if this one is lost." },
   writer: { title: "Somebody else's", meaning: "It reads and changes files.", role: "writer" },
   reader: { title: "Somebody else's, read-only", meaning: "It only reads files.", role: "reader" },
   helper: { title: "A rented server", meaning: "It stores and passes on encrypted data, and cannot read it.", role: "helper" },
 };
+
+// Why a folder starts left out for the user's own computer.
+const LEFT_OUT = { other_people: "(has other people)", shared_computer: "(created on another computer)" };
 
 function qrCode(rows) {
   const size = rows.length + 2 * QUIET_ZONE;
@@ -43,7 +46,7 @@ function invitation(folders, { output: [text], errors: warnings, qr }) {
 }
 
 // Show a checkbox for each folder. They are made anew when key changes.
-function folderChoices(folders, chosen, key) {
+function folderChoices(folders, chosen, key, remarks = {}) {
   const toggle = (folder) => ({ target }) => {
     if (target.checked) chosen.add(folder);
     else chosen.delete(folder);
@@ -52,7 +55,7 @@ function folderChoices(folders, chosen, key) {
   return el("fieldset", { "data-key": key }, el("legend", {}, "Which folders should it get?"), folders.map((folder) =>
     el("label", { class: "choice" },
       el("input", { type: "checkbox", name: "folder", value: folder, checked: chosen.has(folder), onchange: toggle(folder) }),
-      name(folder))));
+      name(folder), remarks[folder] && muted(" ", remarks[folder]))));
 }
 
 const isOffered = (folder, { device }) => folder.offers_sent?.some((offer) => offer.device === device);
@@ -82,22 +85,23 @@ export function offerButton(overview, computer) {
 // about is the folder that needs another computer, if there is one.
 export function openInvite(overview, about) {
   const folders = administered(overview).map((folder) => folder.name);
+  const remarks = Object.fromEntries(administered(overview).map((folder) => [folder.name, LEFT_OUT[folder.for_own_computer]]));
   let kind, chosen, result;
 
   function choose(value) {
     const single = folders.length === 1 ? folders[0] : about?.name;
     kind = value;
     // Only the user's own computer gets several folders without a click on each.
-    chosen = new Set(folders.filter((folder) => kind === "own" || folder === single));
+    chosen = new Set(folders.filter((folder) => (kind === "own" && !remarks[folder]) || folder === single));
     redraw();
   }
   const selected = () => [...chosen].map(hex);
+  const terms = () => ({ folder: selected(), ...kind === "own" ? { own: true } : { role: hex(KINDS[kind].role) } });
   async function create() {
-    result = await call("invite", { folder: selected(), role: hex(KINDS[kind].role) });
+    result = await call("invite", terms());
     redraw();
   }
-  const pair = () => runJob("Add a computer", "pair",
-    { folder: selected(), ...kind === "own" ? { own: true } : { role: hex(KINDS[kind].role) } });
+  const pair = () => runJob("Add a computer", "pair", terms());
   const choice = ([value, { title, meaning }]) => el("label", { class: "choice" },
     el("input", { type: "radio", name: "kind", value, checked: value === kind, onchange: () => choose(value) }),
     el("span", { class: "stacked" }, el("strong", {}, title), muted(meaning)));
@@ -107,7 +111,7 @@ export function openInvite(overview, about) {
     const disabled = !chosen?.size;
     return [
       el("fieldset", {}, el("legend", {}, "Whose computer is it?"), Object.entries(KINDS).map(choice)),
-      kind && folderChoices(folders, chosen, kind),
+      kind && folderChoices(folders, chosen, kind, kind === "own" ? remarks : {}),
       result && errorsOf(result).map(failure),
       el("p", {}, muted("A code works on this network. An invitation can be sent in a message",
         kind === "own" ? ", but the computer can then take over only after you make it an admin." : ".")),

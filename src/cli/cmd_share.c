@@ -20,7 +20,7 @@
 #define KEEP_HELP "Keep a full copy of the folder on this device"
 #define ON_DEMAND_HELP "Store only the files that are used on this device"
 #define STORE_HELP "Put the folder's data into DIR, for example on a larger disk"
-#define OWN_MISUSE "--own makes an admin, so it needs a code and no --role"
+#define OWN_MISUSE "--own needs a code, --print or --out, and no --role or --uses"
 #define BOTH_CHOICES "--keep and --on-demand cannot be combined"
 
 static enum setup_choice choice_of(const struct call *call)
@@ -98,6 +98,13 @@ static bool shows_code(const struct call *call)
 	return true;
 }
 
+/* A QR code holds only the invitation itself. */
+static bool prints_text(const struct call *call)
+{
+	return (command_flag(call, "print") || command_flag(call, "out")) &&
+	       !command_flag(call, "qr");
+}
+
 /* --all includes the user's private folders, so ask before another person gets them. */
 static enum exits confirm_all(const struct call *call, json_t *folders, const char *recipient)
 {
@@ -133,6 +140,9 @@ static enum exits invite(const struct call *call, json_t *folders, enum inviting
 {
 	const struct inviting i = {.folders = folders,
 				   .is_all = command_flag(call, "all"),
+				   .is_unnamed = owner == INVITING_OWNER_SELF && !call->count &&
+						 !command_flag(call, "all") &&
+						 json_array_size(folders) > 1,
 				   .owner = owner,
 				   .role = command_value(call, "role"),
 				   .expires = command_value(call, "expires"),
@@ -191,9 +201,9 @@ static enum exits run_invite(const struct call *call)
 	const bool is_own = command_flag(call, "own");
 	enum inviting_owner owner = is_own ? INVITING_OWNER_SELF : INVITING_OWNER_UNKNOWN;
 
-	if (is_own && command_flag(call, "role"))
+	if (is_own && (command_flag(call, "role") || command_flag(call, "uses")))
 		return command_misuse(call->command, OWN_MISUSE);
-	if (is_own && !shows_code(call))
+	if (is_own && !shows_code(call) && !prints_text(call))
 		return command_misuse(call->command, OWN_MISUSE);
 	if (find_conflict_with_offer(call))
 		return command_misuse(call->command, "--to and --%s cannot be combined",
@@ -213,6 +223,7 @@ static enum exits join(const struct call *call, const struct join_input *input)
 				      .at = command_value(call, "at"),
 				      .inviter = input->sender[0] ? input->sender : NULL,
 				      .hint = input->list.count ? input->list.at : NULL,
+				      .is_marked_own = input->list.is_marked_own,
 				      .choice = choice_of(call),
 				      .no_mount = command_flag(call, "no-mount"),
 				      .wait = command_flag(call, "wait"),
@@ -268,7 +279,8 @@ static const struct command_option create_options[] = {
 
 static const struct command_option invite_options[] = {
 	{"all", NULL, "Invite to every folder of which this device is an admin"},
-	{"own", NULL, "It is your own computer: make it an admin, by default of every folder"},
+	{"own", NULL,
+	 "It is your own computer: it gets your folders, and with a code it becomes an admin"},
 	{"role", "reader|writer|admin|helper",
 	 "What the new device may do (default: writer, or admin if you answer that it is your "
 	 "own). A helper stores everything and can read nothing."},

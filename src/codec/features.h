@@ -94,9 +94,13 @@
 /* The device sends and understands the message of codec/offer_wire.h. */
 #define FEATURE_FOLDER_OFFERS (1ULL << 32)
 
+/* The device understands the extended form of that message. */
+#define FEATURE_ANSWERS (1ULL << 33)
+
 /* The device obeys ignore files below the top directory.  They need no message. */
 #define FEATURE_NESTED_IGNORE (1ULL << 35)
 
-#define FEATURES_ANNOUNCED (FEATURES_SUPPORTED | FEATURE_FOLDER_OFFERS | FEATURE_NESTED_IGNORE)
+#define FEATURES_ANNOUNCED                                                                         \
+	(FEATURES_SUPPORTED | FEATURE_FOLDER_OFFERS | FEATURE_ANSWERS | FEATURE_NESTED_IGNORE)
 
 #endif

@@ -2,12 +2,14 @@
 /*
  * offer_wire.c - encode and decode the message FOLDERS
  *
- * After the type come three lists, each with its length in bytes as a u16.  A text has its length
- * as a u8.
+ * After the type come three lists, or five in the extended form, each with its length in bytes as a
+ * u16.  A text has its length as a u8.
  *
  *	offers		folder 32, secret 32, expiry u64, role u8, size u64, name, place, addresses
  *	declined	token 32
  *	own		device 32, role u8
+ *	answers		device 32, role u8, stamp u64, inherited u8
+ *	paper		key 32; at most one
  */
 #include "codec/offer_wire.h"
 
@@ -71,7 +73,7 @@ void offer_wire_put_offer(struct wr *list, const struct offer_wire_offer *offer)
 
 bool offer_wire_next_own(struct bytes *list, struct offer_wire_own *ret)
 {
-	struct offer_wire_own own;
+	struct offer_wire_own own = {.stamp_ms = 0};
 	struct rd r = rd_of(*list);
 
 	rd_copy(&r, own.device.b, sizeof(own.device.b));
@@ -87,6 +89,33 @@ void offer_wire_put_own(struct wr *list, const struct offer_wire_own *own)
 {
 	wr_bytes(list, BYTES_OF(own->device.b));
 	wr_u8(list, (uint8_t)own->role);
+}
+
+bool offer_wire_next_answer(struct bytes *list, struct offer_wire_own *ret)
+{
+	struct offer_wire_own answer;
+	struct bytes rest = *list;
+
+	if (!offer_wire_next_own(&rest, &answer))
+		return false;
+	struct rd r = rd_of(rest);
+
+	answer.stamp_ms = rd_u64(&r);
+	const uint8_t is_inherited = rd_u8(&r);
+
+	answer.is_inherited = is_inherited;
+	if (r.bad || is_inherited > 1)
+		return false;
+	*list = (struct bytes){r.at, rd_left(&r)};
+	*ret = answer;
+	return true;
+}
+
+void offer_wire_put_answer(struct wr *list, const struct offer_wire_own *answer)
+{
+	offer_wire_put_own(list, answer);
+	wr_u64(list, answer->stamp_ms);
+	wr_u8(list, answer->is_inherited);
 }
 
 static bool is_valid_offer(const struct offer_wire_offer *offer)
@@ -127,20 +156,40 @@ static bool are_valid_computers(struct bytes list)
 	return list.len == 0;
 }
 
+static bool are_valid_answers(struct bytes list)
+{
+	struct offer_wire_own answer;
+
+	for (size_t count = 0;
+	     count < OFFER_WIRE_ANSWERS_MAX && offer_wire_next_answer(&list, &answer); count++)
+		if (answer.role > ROLE_ADMIN || answer.stamp_ms > INT64_MAX)
+			return false;
+	return list.len == 0;
+}
+
 enum err offer_wire_decode(struct bytes from, struct offer_wire_message *ret)
 {
-	struct offer_wire_message m;
+	struct offer_wire_message m = {.answers = bytes_text(""), .paper = bytes_text("")};
 	struct rd r = rd_of(from);
 	const uint8_t type = rd_u8(&r);
 
 	m.offers = rd_bytes(&r, rd_u16(&r));
 	m.declined = rd_bytes(&r, rd_u16(&r));
 	m.own = rd_bytes(&r, rd_u16(&r));
+	m.is_extended = rd_left(&r) > 0;
+	if (m.is_extended) {
+		m.answers = rd_bytes(&r, rd_u16(&r));
+		m.paper = rd_bytes(&r, rd_u16(&r));
+	}
 	if (type != OFFER_WIRE_TYPE || !rd_done(&r))
 		return fail(ERR_MALFORMED);
 	if (m.declined.len % HASH_LEN || m.declined.len / HASH_LEN > OFFER_WIRE_MAX)
 		return fail(ERR_MALFORMED);
 	if (!are_valid_offers(m.offers) || !are_valid_computers(m.own))
+		return fail(ERR_MALFORMED);
+	if (!are_valid_answers(m.answers))
+		return fail(ERR_MALFORMED);
+	if (m.paper.len != 0 && m.paper.len != sizeof(struct device_id))
 		return fail(ERR_MALFORMED);
 	*ret = m;
 	return ERR_OK;
@@ -148,10 +197,11 @@ enum err offer_wire_decode(struct bytes from, struct offer_wire_message *ret)
 
 void offer_wire_encode(struct wr *w, const struct offer_wire_message *m)
 {
-	const struct bytes lists[] = {m->offers, m->declined, m->own};
+	const struct bytes lists[] = {m->offers, m->declined, m->own, m->answers, m->paper};
+	const size_t count = m->is_extended ? ARRAY_LEN(lists) : ARRAY_LEN(lists) - 2;
 
 	wr_u8(w, OFFER_WIRE_TYPE);
-	for (size_t k = 0; k < ARRAY_LEN(lists); k++) {
+	for (size_t k = 0; k < count; k++) {
 		assert(lists[k].len <= UINT16_MAX);
 		wr_u16(w, (uint16_t)lists[k].len);
 		wr_bytes(w, lists[k]);

@@ -24,6 +24,7 @@
 /* The invitations to several folders.  Erase them after use. */
 struct offers {
 	size_t count;
+	bool is_marked_own; /* PASTED_OWN_MARK in pasted.h */
 	struct offer {
 		char invitation[INVITATION_TEXT_MAX];
 		char place[64]; /* the last component of the inviter's mount point, or "" */

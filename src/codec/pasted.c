@@ -205,6 +205,19 @@ static void read_hints(struct bytes rest, struct offers *list)
 		k++;
 }
 
+/* Return true if the text after the last invitation has the mark of an own computer. */
+static bool has_own_mark(struct bytes rest)
+{
+	char c = take_char(&rest);
+
+	while (c == PASTED_COUNT_MARK || (c >= '0' && c <= '9'))
+		c = take_char(&rest);
+	for (const char *mark = PASTED_OWN_MARK; *mark; mark++, c = take_char(&rest))
+		if (c != *mark)
+			return false;
+	return true;
+}
+
 /* Return the list's invitation to the same folder as another, which may be cut off, or NULL. */
 static const char *find_folder(const struct offers *list, const char *invitation)
 {
@@ -291,6 +304,7 @@ enum pasted_result pasted_find_invitations(struct bytes text, struct offers *lis
 		best = list->count < expected ? PASTED_PARTIAL : check_rest(text, list, &next);
 	if (best == PASTED_FOUND)
 		read_hints(text_after(text, first_end), list);
+	list->is_marked_own = best == PASTED_FOUND && has_own_mark(text_after(text, *ret_end));
 	explicit_bzero(&next, sizeof(next));
 	return best;
 }

@@ -11,6 +11,10 @@
 /* The first one is also followed by "/SIZE,PLACE" for each folder, and by a last slash. */
 #define PASTED_HINT_MAX (24 + 3 * sizeof(((struct offer *)0)->place)) /* for one folder */
 
+/* The whole line ends with this if the joiner is its issuer's own computer.  Older releases skip
+ * it. */
+#define PASTED_OWN_MARK "+own"
+
 /* Write those hints, and return their end.  out has PASTED_HINT_MAX bytes for each offer. */
 char *pasted_print_hints(const struct offer *offers, size_t count, char *out);
 

@@ -27,13 +27,12 @@ enum coverage_proposal coverage_propose(const struct mine *m, const struct membe
 }
 
 enum coverage_offer coverage_judge(const struct mine *m, const struct device_id *device,
-				   const struct folder_id *folder, enum role *ret_role)
+				   const struct folder_id *folder, struct coverage_terms *ret)
 {
 	const struct mine_computer *computer = mine_find(&m->own, device);
 
 	if (!computer || computer->is_only_served)
 		return COVERAGE_VOID;
-	*ret_role = computer->role;
 	for (size_t k = 0; k < m->facts.folders_count; k++) {
 		const struct membership *f = &m->facts.folders[k];
 
@@ -41,6 +40,7 @@ enum coverage_offer coverage_judge(const struct mine *m, const struct device_id 
 			continue;
 		if (f->own_role != ROLE_ADMIN || membership_role(f, device) != ROLE_NONE)
 			return COVERAGE_VOID;
+		*ret = (struct coverage_terms){f, computer->role};
 		return COVERAGE_DUE;
 	}
 	return m->facts.lacks_folders ? COVERAGE_WAITS : COVERAGE_VOID;

@@ -21,9 +21,14 @@ enum coverage_proposal coverage_propose(const struct mine *m, const struct membe
 
 enum coverage_offer { COVERAGE_DUE, COVERAGE_WAITS, COVERAGE_VOID };
 
+struct coverage_terms {
+	const struct membership *folder;
+	enum role role;
+};
+
 /* Say what becomes of a folder that the user has chosen for a computer at its pairing (R14).  If
- * the offer is due, *ret_role is its role. */
+ * the offer is due, *ret has its terms. */
 enum coverage_offer coverage_judge(const struct mine *m, const struct device_id *device,
-				   const struct folder_id *folder, enum role *ret_role);
+				   const struct folder_id *folder, struct coverage_terms *ret);
 
 #endif

@@ -5,7 +5,7 @@
  * R1 to R9 are the rules in README.md.  Removals decide which computers are the user's, and those
  * decide which removals count.  mine_decide() breaks that circle by taking these steps in order:
  *
- *  1. Forget the endings that a recovery has undone.
+ *  1. Find the computers that were ever claimed, and forget the endings that no longer hold.
  *  2. Find the voices: the computers that were the user's before the newest removals.
  *  3. Remember the revocations by voices, and the voices that have left.  Inherit their answers.
  *  4. Find the user's computers.
@@ -51,6 +51,13 @@ static const struct mine_answer *find_answer(const struct mine *m, const struct 
 	return NULL;
 }
 
+bool mine_is_disowned_since(const struct mine *m, const struct device_id *device, int64_t wall_ms)
+{
+	const struct mine_answer *answer = find_answer(m, device);
+
+	return answer && answer->role == ROLE_NONE && (int64_t)answer->stamp_ms > wall_ms;
+}
+
 bool mine_is_dismissed(const struct mine *m, const struct hash *record)
 {
 	EACH (dismissed, m, dismissed)
@@ -93,7 +100,7 @@ static struct mine_device describe_seats(const struct mine *m, const struct devi
 }
 
 /* Return the time of the newest removal of a device, or of this computer, from a folder; or 0. */
-static uint64_t newest_removal_ms(const struct mine *m, const struct membership *folder,
+static uint64_t newest_removal_ms(const struct mine_facts *facts, const struct membership *folder,
 				  const struct device_id *device)
 {
 	uint64_t newest_ms = 0;
@@ -102,8 +109,17 @@ static uint64_t newest_removal_ms(const struct mine *m, const struct membership 
 		return 0;
 	EACH_REMOVAL (r, folder, device)
 		newest_ms = MAX(newest_ms, r->time_ms);
-	EACH_REMOVAL (r, folder, &m->facts.self)
+	EACH_REMOVAL (r, folder, &facts->self)
 		newest_ms = MAX(newest_ms, r->time_ms);
+	return newest_ms;
+}
+
+uint64_t mine_newest_removal_ms(const struct mine_facts *facts, const struct device_id *device)
+{
+	uint64_t newest_ms = 0;
+
+	for (size_t k = 0; k < facts->folders_count; k++)
+		newest_ms = MAX(newest_ms, newest_removal_ms(facts, &facts->folders[k], device));
 	return newest_ms;
 }
 
@@ -112,7 +128,7 @@ static bool is_tied(const struct mine *m, const struct mine_computer *c)
 {
 	EACH (folder, m, folders)
 		if (is_shared_with(folder, &c->device) &&
-		    newest_removal_ms(m, folder, &c->device) <= c->stamp_ms)
+		    newest_removal_ms(&m->facts, folder, &c->device) <= c->stamp_ms)
 			return true;
 	return false;
 }
@@ -138,17 +154,68 @@ static bool is_voice(const struct mine *m, const struct device_id *device)
 	return is_self(m, device) || mine_find(&m->voices, device);
 }
 
-/* R3: return true if a revocation's author is an admin of another of the user's own folders. */
+/* R6: return true if a removal may be one person's, of the computer of another. */
+static bool is_between_people(const struct mine *m, const struct membership_removal *r)
+{
+	const struct mine_computer *author = mine_find(&m->claimed, &r->author);
+	const struct mine_computer *subject = mine_find(&m->claimed, &r->subject);
+	/* A computer that has left is still the person's that paired it. */
+	const struct mine_answer *root = subject ? subject->root : find_answer(m, &r->subject);
+
+	if (!m->is_shared || !author || !root)
+		return false;
+	if (author->root == root)
+		return false;
+	if (author->root->origin == MINE_INVITED && root->origin == MINE_INVITED)
+		return false;
+	EACH (report, m, reports)
+		if (device_equal(&report->from, &r->subject) &&
+		    device_equal(&report->device, &r->author))
+			return report->role == ROLE_NONE;
+	return true;
+}
+
+bool mine_is_by_former_user(const struct mine *m, const struct membership *folder,
+			    const struct membership_removal *r)
+{
+	const struct mine_computer *author = mine_find(&m->voices, &r->author);
+
+	EACH_REMOVAL (left, folder, &r->author)
+		if (author && left->time_ms >= r->time_ms && left->time_ms <= author->stamp_ms)
+			return true;
+	return false;
+}
+
+/* Return true if only the user's computers and a removal's author can read a folder. */
+static bool is_otherwise_private(const struct mine *m, const struct membership *folder,
+				 const struct membership_removal *r)
+{
+	for (size_t k = 0; k < folder->seats_count; k++) {
+		const struct membership_seat *seat = &folder->seats[k];
+
+		if (seat->is_key || seat->role < ROLE_READER ||
+		    device_equal(&seat->device, &r->author))
+			continue;
+		if (!is_self(m, &seat->device) && !mine_find(&m->claimed, &seat->device))
+			return false;
+	}
+	return true;
+}
+
+/* R3: return true if a revocation's author is an admin of another of the user's own folders, such
+ * as a new computer that nobody has confirmed here yet. */
 static bool is_by_trusted_admin(const struct mine *m, const struct membership *revoked_in,
 				const struct membership_removal *r)
 {
+	if (is_between_people(m, r) || mine_is_by_former_user(m, revoked_in, r))
+		return false;
 	EACH (folder, m, folders) {
-		if (folder == revoked_in || folder->own_role == ROLE_NONE)
+		if (folder == revoked_in || !membership_seat(folder, &r->subject))
 			continue;
-		if (!is_voice(m, &folder->founder)) /* A team's admin has no say in my computers. */
+		if (membership_role(folder, &r->author) != ROLE_ADMIN)
 			continue;
-		if (membership_role(folder, &r->author) == ROLE_ADMIN &&
-		    membership_seat(folder, &r->subject))
+		/* A team's admin has no say in my computers. */
+		if (folder->own_role == ROLE_ADMIN && is_otherwise_private(m, folder, r))
 			return true;
 	}
 	return false;
@@ -186,6 +253,28 @@ static const char *find_revocation(const struct mine *m, const struct device_id 
 	return find_own_revocation(m, device);
 }
 
+static bool has_parted_in(const struct mine *m, const struct device_id *device,
+			  const struct folder_id *folder)
+{
+	EACH (e, m, endings)
+		if (e->cause == MINE_PARTED && device_equal(&e->device, device) &&
+		    (!folder || memcmp(&e->folder, folder, sizeof(*folder)) == 0))
+			return true;
+	return false;
+}
+
+bool mine_is_discredited(const struct mine *m, const struct device_id *device)
+{
+	if (!has_parted_in(m, device, NULL))
+		return find_revocation(m, device) != NULL;
+	/* If it was handed down, a revocation in another folder concerns its next user. */
+	EACH (e, m, endings)
+		if (e->cause == MINE_REVOKED && device_equal(&e->device, device) &&
+		    is_pending(m, &e->removal) && has_parted_in(m, device, &e->folder))
+			return true;
+	return false;
+}
+
 struct mine_device mine_describe(const struct mine *m, const struct device_id *device)
 {
 	struct mine_device d = describe_seats(m, device);
@@ -200,19 +289,31 @@ struct mine_device mine_describe(const struct mine *m, const struct device_id *d
 
 /* ---- finding the computers ---- */
 
+enum scope {
+	SCOPE_CLAIMED, /* ignore all revocations, and the removals that are not remembered yet */
+	SCOPE_VOICES, /* ignore only the latter */
+	SCOPE_OWN
+};
+
 struct search {
 	const struct mine *m;
-	bool is_for_voices; /* ignore the removals that are not remembered yet */
+	enum scope scope;
 	const struct mine_set *objectors; /* whose "no" counts, or NULL */
 	struct mine_set *found;
 };
 
-static bool has_ended(const struct mine *m, const struct mine_computer *c)
+static bool has_ended(const struct mine *m, const struct mine_computer *c, enum mine_cause cause)
 {
-	EACH (e, m, endings)
-		if (device_equal(&e->device, &c->device) && e->removal.time_ms > c->stamp_ms)
+	EACH (e, m, endings) {
+		if (e->cause != cause || !device_equal(&e->device, &c->device))
+			continue;
+		if (e->removal.time_ms > c->stamp_ms) /* R1 */
 			return true;
-	return find_own_revocation(m, &c->device) != NULL;
+		if (cause == MINE_REVOKED &&
+		    is_pending(m, &e->removal)) /* whatever the clocks say */
+			return true;
+	}
+	return false;
 }
 
 /* R2: return true if a report denies that a computer is the user's. */
@@ -245,9 +346,13 @@ static void consider(struct search *s, struct mine_computer c)
 {
 	if (s->found->count == MINE_COMPUTERS_MAX || mine_find(s->found, &c.device))
 		return;
-	if (is_self(s->m, &c.device) || has_ended(s->m, &c))
+	if (is_self(s->m, &c.device))
 		return;
-	if (!s->is_for_voices) {
+	if (has_ended(s->m, &c, MINE_PARTED))
+		return;
+	if (s->scope != SCOPE_CLAIMED && has_ended(s->m, &c, MINE_REVOKED))
+		return;
+	if (s->scope == SCOPE_OWN) {
 		const struct mine_device d = mine_describe(s->m, &c.device);
 
 		if (d.standing != STANDING_MEMBER) /* I1 */
@@ -261,24 +366,23 @@ static void consider(struct search *s, struct mine_computer c)
 	s->found->at[s->found->count++] = c;
 }
 
-static bool is_by_inviter(const struct mine_answer *a)
-{
-	return a && a->role != ROLE_NONE && (a->origin == MINE_JOINED || a->origin == MINE_SERVED);
-}
-
 static void consider_answer(struct search *s, const struct mine_answer *a)
 {
 	if (a->role == ROLE_NONE) /* I2 */
 		return;
 	/* R7: a thief could name an accomplice, and then retire the stolen computer. */
-	if (a->origin == MINE_INHERITED && find_own_revocation(s->m, &a->source))
+	if (a->origin == MINE_INHERITED && s->scope != SCOPE_CLAIMED &&
+	    mine_is_discredited(s->m, &a->source))
 		return;
-	const struct mine_answer *first =
-		a->origin == MINE_INHERITED ? find_answer(s->m, &a->source) : a;
-
-	consider(s,
-		 (struct mine_computer){a->device, a->role, a, a->origin == MINE_SERVED,
-					a->stamp_ms, is_by_inviter(first) ? &first->device : NULL});
+	consider(s, (struct mine_computer){.device = a->device,
+					   .role = a->role,
+					   .answer = a,
+					   .is_only_served = a->origin == MINE_SERVED,
+					   .stamp_ms = a->stamp_ms,
+					   .introducer = a->origin == MINE_INHERITED
+								 ? a->source
+								 : s->m->facts.self,
+					   .root = a});
 }
 
 /* R5: return true if a report introduces a computer. */
@@ -289,8 +393,11 @@ static bool introduces(const struct mine *m, const struct mine_computer *by,
 		return false;
 	if (by->role != ROLE_ADMIN)
 		return false;
+	if (r->is_inherited) /* The sender has checked it, by this rule. */
+		return true;
 	/* Two people may each have invited it.  Release 0.6.0 then reports each to the other. */
 	return has_admitted(m, &by->device, &r->device) ||
+	       has_admitted(m, &by->device, &by->introducer) ||
 	       has_admitted(m, &by->device, &m->facts.self);
 }
 
@@ -302,8 +409,12 @@ static void consider_report(struct search *s, const struct mine_computer *by,
 	if (answer && answer->role == ROLE_NONE) /* I2 */
 		return;
 	if (introduces(s->m, by, r))
-		consider(s, (struct mine_computer){r->device, r->role, NULL, by->is_only_served,
-						   MAX(r->stamp_ms, by->stamp_ms), by->inviter});
+		consider(s, (struct mine_computer){.device = r->device,
+						   .role = r->role,
+						   .is_only_served = by->is_only_served,
+						   .stamp_ms = MAX(r->stamp_ms, by->stamp_ms),
+						   .introducer = by->device,
+						   .root = by->root});
 }
 
 static void find_computers(struct search s)
@@ -324,7 +435,7 @@ static bool is_shared(const struct mine *m)
 	if (m->facts.keeps_offers)
 		return true;
 	EACH (a, m, answers)
-		inviters += is_by_inviter(a);
+		inviters += a->role != ROLE_NONE && a->has_invited;
 	return inviters > 1;
 }
 
@@ -384,6 +495,9 @@ static void carry_endings(struct mine *m)
 			continue;
 		if (old->cause == MINE_PARTED && is_reunited(m, &old->device))
 			continue;
+		/* The second person may have paired this computer only since. */
+		if (old->cause == MINE_REVOKED && is_between_people(m, now))
+			continue;
 		e.removal = *now;
 		wr_raw(&m->endings, &e, sizeof(e));
 	}
@@ -404,21 +518,15 @@ static void remember(struct mine *m, const struct device_id *device, enum mine_c
 	publish_endings(m);
 }
 
-/* R6: return true if a revocation may be one person's, of the computer of another. */
-static bool is_between_people(const struct mine *m, const struct membership_removal *r)
+/* R3: return true if the user has made a removal. */
+static bool is_by_user(const struct mine *m, const struct membership *folder,
+		       const struct membership_removal *r)
 {
-	const struct mine_computer *author = mine_find(&m->voices, &r->author);
-	const struct mine_computer *subject = mine_find(&m->voices, &r->subject);
-
-	if (!author || !subject || !author->inviter || !subject->inviter)
+	if (!is_voice(m, &r->author))
 		return false;
-	if (device_equal(author->inviter, subject->inviter))
+	if (mine_is_by_former_user(m, folder, r))
 		return false;
-	EACH (report, m, reports)
-		if (device_equal(&report->from, &r->subject) &&
-		    device_equal(&report->device, &r->author))
-			return report->role == ROLE_NONE;
-	return true;
+	return !is_between_people(m, r);
 }
 
 /* R3.  A team's admin revokes many devices, so only those that still matter are remembered. */
@@ -429,14 +537,30 @@ static void remember_revocations(struct mine *m, const struct membership *folder
 
 		if (!r->is_revocation || is_self(m, &r->subject))
 			continue;
-		if (!is_voice(m, &r->author))
-			continue;
-		if (is_between_people(m, r))
+		if (!is_by_user(m, folder, r))
 			continue;
 		if (mine_find(&m->voices, &r->subject) ||
+		    has_parted_in(m, &r->subject, &folder->id) ||
 		    describe_seats(m, &r->subject).standing == STANDING_MEMBER)
 			remember(m, &r->subject, MINE_REVOKED, folder, r);
 	}
+}
+
+/* R4: return true if another of the user's computers has retired a computer since the answer. */
+static bool is_retired_by_user(const struct mine *m, const struct mine_computer *c)
+{
+	EACH (folder, m, folders) {
+		EACH_REMOVAL (r, folder, &c->device) {
+			if (r->is_revocation || r->time_ms <= c->stamp_ms)
+				continue;
+			if (device_equal(&r->author,
+					 &c->device)) /* It may have left one folder only. */
+				continue;
+			if (is_by_user(m, folder, r))
+				return true;
+		}
+	}
+	return false;
 }
 
 /* R4.  Returns true if the computer has been retired from some folder since the answer. */
@@ -462,6 +586,14 @@ static bool remember_parting(struct mine *m, const struct mine_computer *c)
 
 /* ---- inheritance ---- */
 
+/* Return true if a yes has ended.  Its computer may be the user's again by an introduction. */
+static bool has_lapsed(const struct mine *m, const struct mine_answer *answer)
+{
+	const struct mine_computer *c = mine_find(&m->voices, &answer->device);
+
+	return answer->role != ROLE_NONE && c && !c->answer;
+}
+
 static bool is_inherited(const struct mine *m, const struct mine_computer *from,
 			 const struct mine_report *r)
 {
@@ -472,7 +604,7 @@ static bool is_inherited(const struct mine *m, const struct mine_computer *from,
 	if (from->is_only_served) /* R9 */
 		return false;
 	if (r->role != ROLE_NONE)
-		return !answer && introduces(m, from, r);
+		return (!answer || has_lapsed(m, answer)) && introduces(m, from, r);
 	if (m->is_shared) /* R6 */
 		return false;
 	return !answer || answer->origin == MINE_INHERITED || answer->stamp_ms < r->stamp_ms;
@@ -482,16 +614,20 @@ static bool is_inherited(const struct mine *m, const struct mine_computer *from,
 static void inherit(const struct mine *m, const struct mine_computer *from, struct wr *list)
 {
 	EACH (r, m, reports) {
-		const struct mine_answer answer = {r->device, r->role,
-						   MAX(r->stamp_ms, from->stamp_ms), MINE_INHERITED,
-						   from->device};
+		const struct mine_answer *old = find_answer(m, &r->device);
+		const struct mine_answer answer = {.device = r->device,
+						   .role = r->role,
+						   .stamp_ms = MAX(r->stamp_ms, from->stamp_ms),
+						   .origin = MINE_INHERITED,
+						   .source = from->device,
+						   .has_invited = old && old->has_invited};
 
 		if (is_inherited(m, from, r))
 			wr_raw(list, &answer, sizeof(answer));
 	}
 }
 
-/* Keep one answer for each device.  A no wins. */
+/* Keep one answer for each device: its no, or else the last. */
 static void merge_answers(struct mine *m)
 {
 	struct mine_answer *all = (void *)m->answers.at;
@@ -504,7 +640,7 @@ static void merge_answers(struct mine *m)
 			place++;
 		if (place == count)
 			all[count++] = all[k];
-		else if (all[k].role == ROLE_NONE && all[place].role != ROLE_NONE)
+		else if (all[place].role != ROLE_NONE)
 			all[place] = all[k];
 	}
 	m->facts.answers = all;
@@ -513,14 +649,20 @@ static void merge_answers(struct mine *m)
 
 static void settle_departures(struct mine *m)
 {
-	EACH (answer, m, answers)
-		wr_raw(&m->answers, answer, sizeof(*answer));
+	EACH (a, m, answers) {
+		/* R6: it was one person's no, and a second person has paired this computer since.
+		 */
+		if (m->is_shared && a->role == ROLE_NONE && a->origin == MINE_INHERITED)
+			continue;
+		wr_raw(&m->answers, a, sizeof(*a));
+	}
 	for (size_t k = 0; k < m->voices.count; k++) {
 		const struct mine_computer *c = &m->voices.at[k];
 
-		if (m->facts.lacks_folders) /* The two may share one of those. */
-			continue;
-		if (is_tied(m, c))
+		/* The two may share a folder that could not be opened. */
+		const bool has_parted = !is_tied(m, c) && !m->facts.lacks_folders;
+
+		if (!has_parted && !is_retired_by_user(m, c))
 			continue;
 		if (remember_parting(m, c) && !find_own_revocation(m, &c->device))
 			inherit(m, c, &m->answers);
@@ -539,13 +681,14 @@ struct mine *mine_decide(const struct mine_facts *facts)
 		return NULL;
 	m->facts = *facts;
 	m->is_shared = is_shared(m);
+	find_computers((struct search){m, SCOPE_CLAIMED, NULL, &m->claimed});
 	carry_endings(m);
-	find_computers((struct search){m, true, NULL, &m->voices});
+	find_computers((struct search){m, SCOPE_VOICES, NULL, &m->voices});
 	EACH (folder, m, folders)
 		remember_revocations(m, folder);
 	settle_departures(m);
-	find_computers((struct search){m, false, NULL, &unopposed});
-	find_computers((struct search){m, false, &unopposed, &m->own});
+	find_computers((struct search){m, SCOPE_OWN, NULL, &unopposed});
+	find_computers((struct search){m, SCOPE_OWN, &unopposed, &m->own});
 	if (m->answers.bad || m->endings.bad) {
 		mine_free(m);
 		return NULL;
@@ -581,11 +724,13 @@ struct mine_answer mine_make_answer(const struct mine *m, const struct device_id
 				    enum role role, enum mine_origin origin, uint64_t now_ms)
 {
 	const struct mine_answer *old = find_answer(m, device);
+	const bool is_inviting = origin == MINE_INVITED;
 	uint64_t newest_ms = old ? old->stamp_ms : 0;
 
 	assert(origin != MINE_INHERITED);
-	EACH (folder, m, folders)
-		newest_ms = MAX(newest_ms, newest_removal_ms(m, folder, device));
+	newest_ms = MAX(newest_ms, mine_newest_removal_ms(&m->facts, device));
+	if (origin == MINE_TYPED && old && old->role != ROLE_NONE && old->origin == MINE_INVITED)
+		origin = MINE_INVITED; /* The paper is passed on in that direction. */
 	EACH (e, m, endings)
 		if (device_equal(&e->device, device))
 			newest_ms = MAX(newest_ms, e->removal.time_ms);
@@ -594,18 +739,53 @@ struct mine_answer mine_make_answer(const struct mine *m, const struct device_id
 		const bool is_by_own =
 			device_equal(&r->device, device) && mine_find(&m->own, &r->from);
 
-		if (is_about_self || is_by_own)
+		/* An inviter answers first, so the joiner's no may be the later one. */
+		if ((is_about_self && !is_inviting) || is_by_own)
 			newest_ms = MAX(newest_ms, r->stamp_ms);
 	}
-	if (role == ROLE_NONE)
-		newest_ms = MAX(now_ms, MIN(newest_ms, (uint64_t)INT64_MAX - 1) + 1);
-	return (struct mine_answer){
-		.device = *device, .role = role, .stamp_ms = newest_ms, .origin = origin};
+	newest_ms = MAX(now_ms, MIN(newest_ms, (uint64_t)INT64_MAX - 1) + 1);
+	return (struct mine_answer){.device = *device,
+				    .role = role,
+				    .stamp_ms = newest_ms,
+				    .origin = origin,
+				    .has_invited = origin == MINE_JOINED || origin == MINE_SERVED ||
+						   (old && old->has_invited)};
+}
+
+static void add_overruled(const struct membership_removal *r, struct wr *records)
+{
+	if (r->is_in_force)
+		wr_bytes(records, BYTES_OF(r->record.b));
+}
+
+void mine_list_overruled(const struct mine *m, const struct mine_answer *answer, struct wr *records)
+{
+	if (answer->role == ROLE_NONE || answer->origin == MINE_SERVED)
+		return;
+	EACH (folder, m, folders)
+		EACH_REMOVAL (r, folder, &answer->device)
+			add_overruled(r, records);
+	EACH (e, m, endings)
+		if (device_equal(&e->removal.subject, &answer->device))
+			add_overruled(&e->removal, records);
+}
+
+/* Return the computer if it is told the user's answers, or NULL. */
+static const struct mine_computer *find_receiver(const struct mine *m, const struct device_id *to)
+{
+	const struct mine_computer *own = mine_find(&m->own, to);
+
+	if (own)
+		return own;
+	if (mine_find(&m->voices, to) || find_revocation(m, to))
+		return NULL;
+	/* Its introducer was revoked.  It needs these answers to see that the user did that. */
+	return mine_find(&m->claimed, to);
 }
 
 static bool is_told(const struct mine *m, const struct mine_answer *a, const struct device_id *to)
 {
-	const struct mine_computer *receiver = mine_find(&m->own, to);
+	const struct mine_computer *receiver = find_receiver(m, to);
 
 	if (device_equal(&a->device, to)) /* R2 */
 		return a->role == ROLE_NONE && a->origin != MINE_INHERITED;

@@ -25,16 +25,17 @@ enum mine_origin {
 struct mine_answer { /* to the question "Is it your own computer?" */
 	struct device_id device;
 	enum role role; /* that it gets in new folders; ROLE_NONE: it is not the user's */
-	/* Of a yes: the time of the newest objection that was known.  Of a no: its own time. */
-	uint64_t stamp_ms;
+	uint64_t stamp_ms; /* its time, but after all objections that were known (R1) */
 	enum mine_origin origin;
 	struct device_id source; /* MINE_INHERITED: the retired computer */
+	bool has_invited; /* It has invited this computer as its own, now or earlier (R6). */
 };
 
 struct mine_report { /* one answer in the latest message of another computer */
 	struct device_id from, device;
 	enum role role;
 	uint64_t stamp_ms;
+	bool is_inherited;
 };
 
 /* These numbers are stored. */
@@ -86,8 +87,8 @@ struct mine_computer {
 	const struct mine_answer *answer; /* NULL if another computer has introduced it */
 	bool is_only_served; /* R9 */
 	uint64_t stamp_ms;
-	/* The computer that has invited this one, and from which this knowledge comes; or NULL. */
-	const struct device_id *inviter;
+	struct device_id introducer; /* this computer, if the answer was given here */
+	const struct mine_answer *root; /* the answer here from which this knowledge follows */
 };
 
 struct mine_set {
@@ -100,6 +101,7 @@ struct mine {
 	bool is_shared; /* this computer may serve several people (R6) */
 	struct mine_set own; /* the user's other computers */
 	struct mine_set voices; /* those whose removals count; some may have left since (R3) */
+	struct mine_set claimed; /* the same, with the revoked ones */
 	struct wr answers, endings; /* the memory of those two arrays */
 };
 
@@ -116,12 +118,32 @@ bool mine_includes(const struct mine *m, const struct device_id *device);
 /* Describe a device.  This computer and recovery keys have STANDING_UNKNOWN. */
 struct mine_device mine_describe(const struct mine *m, const struct device_id *device);
 
+/* Return true if a present or former computer of the user's may have been stolen, so that neither
+ * its answers nor its paper can be trusted. */
+bool mine_is_discredited(const struct mine *m, const struct device_id *device);
+
+/* Return true if a removal's author has left that folder, and has become the user's only since
+ * (R3). */
+bool mine_is_by_former_user(const struct mine *m, const struct membership *folder,
+			    const struct membership_removal *r);
+
+/* Return true if the user has said no here after that time, which ends an offer as admin (R2). */
+bool mine_is_disowned_since(const struct mine *m, const struct device_id *device, int64_t wall_ms);
+
 /* Return true if the user has overruled a revocation on this computer. */
 bool mine_is_dismissed(const struct mine *m, const struct hash *record);
+
+/* Return the time of the newest removal of a device, or of this computer from one of that device's
+ * folders.  Returns 0 if there is none. */
+uint64_t mine_newest_removal_ms(const struct mine_facts *facts, const struct device_id *device);
 
 /* Make the answer that the user gives now.  It overrules the objections that are known (R1). */
 struct mine_answer mine_make_answer(const struct mine *m, const struct device_id *device,
 				    enum role role, enum mine_origin origin, uint64_t now_ms);
+
+/* Append the hashes of the revocations that a new answer overrules.  The caller dismisses them. */
+void mine_list_overruled(const struct mine *m, const struct mine_answer *answer,
+			 struct wr *records);
 
 /* Get the next answer that another device is told.  *cursor starts at 0. */
 const struct mine_answer *mine_next_told(const struct mine *m, const struct device_id *to,

@@ -27,8 +27,10 @@ static bool is_dismissed(const struct visitor *v, const struct membership_remova
 		if (is_same_record(&a->record, &r->record))
 			return true;
 	}
-	/* An admin decides for all members, with an approval. */
-	return v->folder->own_role != ROLE_ADMIN && mine_is_dismissed(v->m, &r->record);
+	if (!mine_is_dismissed(v->m, &r->record))
+		return false;
+	/* About other people's devices, an admin decides for all members, with an approval. */
+	return v->folder->own_role != ROLE_ADMIN || mine_includes(v->m, &r->subject);
 }
 
 static bool is_by_user(const struct mine *m, const struct membership_removal *r)
@@ -84,7 +86,7 @@ static void visit_member(const struct visitor *v)
 		const struct membership_removal *r = NULL;
 
 		while ((r = membership_next_removal(other, device, r)))
-			if (!is_by_user(v->m, r))
+			if (!is_by_user(v->m, r) && !mine_is_by_former_user(v->m, other, r))
 				visit_removal(v, r, other->name);
 	}
 }

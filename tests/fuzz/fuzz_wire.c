@@ -50,7 +50,7 @@ static void try_circuit(struct bytes input)
 /* Try the input as the message that offers folders, and encode each entry again. */
 static void try_offers(struct bytes input)
 {
-	struct wr offers = {0}, computers = {0}, w = {0};
+	struct wr offers = {0}, computers = {0}, answers = {0}, w = {0};
 	struct offer_wire_message m;
 	struct offer_wire_offer offer;
 	struct offer_wire_own own;
@@ -61,12 +61,16 @@ static void try_offers(struct bytes input)
 		offer_wire_put_offer(&offers, &offer);
 	while (offer_wire_next_own(&m.own, &own))
 		offer_wire_put_own(&computers, &own);
+	while (offer_wire_next_answer(&m.answers, &own))
+		offer_wire_put_answer(&answers, &own);
+	m.answers = wr_view(&answers);
 	m.offers = wr_view(&offers);
 	m.own = wr_view(&computers);
 	offer_wire_encode(&w, &m);
 	assert(bytes_equal(wr_view(&w), input));
 	wr_fini(&offers);
 	wr_fini(&computers);
+	wr_fini(&answers);
 	wr_fini(&w);
 }
 

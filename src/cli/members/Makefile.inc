@@ -16,6 +16,8 @@ libcli_a_SOURCES += \
 	src/cli/members/invitations.c src/cli/members/invitations.h \
 	src/cli/members/offer_keeper.c src/cli/members/offer_keeper.h \
 	src/cli/members/offering.c src/cli/members/offering.h \
+	src/cli/members/own_folders.c src/cli/members/own_folders.h \
+	src/cli/members/namesakes.c src/cli/members/namesakes.h \
 	src/cli/members/pair.c src/cli/members/pair.h \
 	src/cli/members/place.c src/cli/members/place.h \
 	src/cli/members/plan.c src/cli/members/plan.h \

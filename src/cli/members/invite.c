@@ -10,6 +10,7 @@
 #include "cli/client/client.h"
 #include "cli/client/prompt.h"
 #include "cli/members/address.h"
+#include "cli/members/offering.h"
 #include "cli/members/pair.h"
 #include "cli/members/plan_form.h"
 #include "cli/members/plan_run.h"
@@ -30,13 +31,37 @@ struct joining {
 
 static struct plan plan; /* too large for the stack */
 
+/* Anybody can print an invitation that calls the joiner their own, so its word alone lets this
+ * device only keep the issuer's later folders, and only if it is to keep this one. */
+static enum exits heed_own_mark(const struct plan_folder *f)
+{
+	const bool keeps = plan.given->choice == SETUP_KEEP;
+
+	if (offering_is_own(&f->invitation.admin))
+		return EXIT_DONE;
+	if (plan.is_typed) {
+		if (!offering_ask_about_inviter(&f->invitation))
+			return EXIT_DONE;
+	} else if (keeps) {
+		offering_note_served_inviter(&f->invitation);
+	}
+	if (!keeps || offering_keeps())
+		return EXIT_DONE;
+	output_say("your later folders are kept in %s", plan.new_folders_dir);
+	return offering_keep_in(plan.new_folders_dir);
+}
+
 static enum exits confirm_and_run(const struct offers *offers)
 {
 	enum exits x = plan_propose(&plan, offers);
 
 	if (!x)
 		x = plan_form_confirm(&plan);
-	return x ? x : plan_run(&plan);
+	if (!x)
+		x = plan_run(&plan);
+	if (!x && plan.given->is_marked_own && plan.folders->is_ready)
+		x = heed_own_mark(plan.folders);
+	return x;
 }
 
 enum exits invite_create(const struct invite_join *given)

@@ -7,7 +7,9 @@
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/members/full_copy.h"
+#include "cli/members/namesakes.h"
 #include "cli/members/offering.h"
+#include "cli/members/own_folders.h"
 #include "cli/members/pair.h"
 #include "cli/members/person.h"
 #include "cli/members/qr.h"
@@ -36,11 +38,18 @@
 #define SEE_MEMBERS ". To see the members, run: peerfs devices"
 
 struct terms {
-	const json_t *folders;
+	json_t *folders;
 	enum role role;
 	uint64_t seconds, uses;
 	const json_t *before; /* for a pairing: the first folder's status when it began */
 	const char *person; /* or NULL */
+	bool is_own; /* a printed invitation says that the joiner is the user's own */
+	/* The rest is for a pairing. */
+	bool is_answered; /* the user says whose computer it is, so a no is recorded */
+	json_t *choice; /* from own_folders_propose(), or NULL */
+	bool is_unnamed; /* the choice is that of folders; otherwise its folders are offered later
+			  */
+	const json_t *members_before;
 };
 
 static struct offers issued; /* in the order of the folders */
@@ -109,7 +118,7 @@ enum exits inviting_select(char *const *names, int count, json_t **ret)
 
 static enum inviting_owner ask_for_owner(void)
 {
-	confirm_explain("Your own computer gets all your folders, and becomes an admin, so it can\n"
+	confirm_explain("Your own computer gets your folders, and becomes an admin, so it can\n"
 			"take over if this one is lost. For any other, you choose the folders.");
 	return confirm_ask(CONFIRM_NO_DEFAULT, "Is it your own computer?") ? INVITING_OWNER_SELF
 									   : INVITING_OWNER_OTHER;
@@ -157,8 +166,11 @@ static enum exits parse_expiry(const char *text, uint64_t *ret_seconds)
 
 static enum exits parse_terms(const struct inviting *options, struct terms *ret)
 {
-	*ret = (struct terms){options->folders, ROLE_WRITER, DEFAULT_SECONDS, 1, NULL,
-			      options->person};
+	*ret = (struct terms){.folders = options->folders,
+			      .role = ROLE_WRITER,
+			      .seconds = DEFAULT_SECONDS,
+			      .uses = 1,
+			      .person = options->person};
 	if (options->person && person_check_name(options->person))
 		return EXIT_USAGE;
 	if (options->role && (!role_parse(options->role, &ret->role) || ret->role == ROLE_NONE))
@@ -221,6 +233,7 @@ static void describe(const char *name, struct offer *ret)
 	struct located folder;
 	const char *slash = locate_by_name(name, &folder) ? strrchr(folder.dir, '/') : NULL;
 
+	memset(ret->place, 0, sizeof(ret->place));
 	ret->size = full_copy_size(survey);
 	ret->has_size = field_flag(survey, "whole");
 	if (slash && strlen(slash) <= sizeof(ret->place))
@@ -246,7 +259,11 @@ static enum exits issue_line(const struct terms *terms, bool with_count, char *l
 		line = stpcpy(line, suffix);
 		if (has_hints && k == 0)
 			line = pasted_print_hints(issued.at, count, line);
+		if (!x && terms->is_own)
+			offering_note_own_joiner(issued.at[k].invitation, NULL);
 	}
+	if (terms->is_own)
+		(void)stpcpy(line, PASTED_OWN_MARK);
 	return x;
 }
 
@@ -340,9 +357,28 @@ static void warn_if_only_admin(const json_t *folders)
 	}
 }
 
+static void replace_names(json_t *folders, const json_t *choice)
+{
+	json_auto_t *chosen = own_folders_chosen(choice);
+
+	(void)json_array_clear(folders);
+	(void)json_array_extend(folders, chosen);
+}
+
+/* Keep only the folders that the user's own computer gets by default.  Returns false if there are
+ * none. */
+static bool keep_proposed(json_t *folders)
+{
+	json_auto_t *choice = own_folders_propose(NULL);
+
+	replace_names(folders, choice);
+	return json_array_size(folders) > 0;
+}
+
 enum exits inviting_issue(const struct inviting *options)
 {
-	static char text[OFFERS_MAX * (INVITATION_TEXT_MAX + COUNT_TEXT_MAX + PASTED_HINT_MAX)];
+	static char text[OFFERS_MAX * (INVITATION_TEXT_MAX + COUNT_TEXT_MAX + PASTED_HINT_MAX) +
+			 sizeof(PASTED_OWN_MARK)];
 	const bool draws = options->qr && !output_is_json();
 	struct terms terms;
 	enum exits x = parse_terms(options, &terms);
@@ -356,6 +392,10 @@ enum exits inviting_issue(const struct inviting *options)
 				   "cannot print an invitation for an admin: anybody who saw it "
 				   "could take over the folder. Invite with a code, or invite a "
 				   "writer and then run: peerfs role DEVICE admin");
+	terms.is_own = options->owner == INVITING_OWNER_SELF;
+	if (terms.is_own && options->is_unnamed && !keep_proposed(terms.folders))
+		return client_fail(EXIT_USAGE, "cannot choose the folders: each has other people. "
+					       "Name those that the computer is to get.");
 	x = options->out ? issue_to_file(&terms, options->out, text)
 			 : issue_to_output(&terms, text);
 	if (x)
@@ -368,7 +408,7 @@ enum exits inviting_issue(const struct inviting *options)
 	explicit_bzero(text, sizeof(text));
 	if (x)
 		return x;
-	if (options->is_all)
+	if (options->is_all || options->is_unnamed)
 		output_warn("this invitation is for %s", quote_names(terms.folders));
 	if (terms.role != ROLE_HELPER && confirm_is_typed())
 		warn_if_only_admin(terms.folders);
@@ -401,9 +441,8 @@ static bool await_refusal(const struct terms *t, const char *device)
 }
 
 /* Only the join itself shows the device's version, so wait for it if the version matters. */
-static enum exits report_joining(const void *terms, const char *device, bool took_list)
+static enum exits report_result(const struct terms *t, const char *device, bool took_list)
 {
-	const struct terms *t = terms;
 	const size_t offered = issued.count, used = cancel_unused(t, took_list ? 0 : 1, !took_list);
 
 	if (took_list) {
@@ -435,13 +474,50 @@ static enum exits report_joining(const void *terms, const char *device, bool too
 	return EXIT_DONE;
 }
 
+static enum exits report_joining(const void *terms, const char *device, bool took_list)
+{
+	const struct terms *t = terms;
+	const enum exits x = report_result(t, device, took_list);
+
+	if (x || !namesakes_exist(t->members_before, device))
+		return x;
+	if (took_list || !await_refusal(t, device))
+		namesakes_mention(t->members_before, device);
+	return EXIT_DONE;
+}
+
+static bool choose_folders(struct pair_offer *o, const char *line, FILE *screen)
+{
+	const struct terms *t = o->arg;
+
+	if (line && !own_folders_toggle(t->choice, line))
+		return false;
+	if (!t->is_unnamed) {
+		(void)fputs("Your other folders:\n", screen);
+		own_folders_show(t->choice, "offered to it", screen);
+		return true;
+	}
+	own_folders_show(t->choice, "included", screen);
+	replace_names(t->folders, t->choice);
+	o->quoted = quote_names(t->folders);
+	o->count = json_array_size(t->folders);
+	return true;
+}
+
 static enum exits issue_for_pairing(const void *terms, bool as_admin, char ret[INVITATION_TEXT_MAX])
 {
 	const struct terms *t = terms;
+	struct offer *next = &issued.at[issued.count];
+	json_auto_t *offered = t->is_unnamed || issued.count ? NULL : own_folders_chosen(t->choice);
+
+	if (t->is_unnamed) /* Only now are the folders known. */
+		describe(name_at(t->folders, issued.count), next);
 	const enum exits x = issue(t, as_admin ? ROLE_ADMIN : t->role);
 
 	if (!x && as_admin)
-		offering_note_own_joiner(issued.at[issued.count - 1].invitation);
+		offering_note_own_joiner(next->invitation, offered);
+	else if (!x && t->is_answered)
+		offering_note_foreign_joiner(next->invitation);
 	memcpy(ret, issued.at[0].invitation, INVITATION_TEXT_MAX);
 	return x;
 }
@@ -475,20 +551,45 @@ static void make_hint(const struct terms *t, struct pairing_hint *ret)
 		describe(name_at(t->folders, 0), &ret->folder);
 }
 
+/* Return true if the user has said, or will be asked, whose computer it is. */
+static bool is_answered(const struct inviting *options, enum role role)
+{
+	if (options->owner != INVITING_OWNER_UNKNOWN)
+		return true;
+	if (!options->role)
+		return setup_is_interactive();
+	/* The page gives these roles to "somebody else's" computer. */
+	return dialog_is_open() && role != ROLE_HELPER;
+}
+
+/* Return the choice of folders for the user's own computer, or NULL.  The page has its own, and a
+ * script gets only the folders that it asks for. */
+static json_t *propose_folders(const struct inviting *options)
+{
+	if (!confirm_is_typed() || dialog_is_open())
+		return NULL;
+	json_auto_t *choice = own_folders_propose(options->is_unnamed ? NULL : options->folders);
+
+	return json_array_size(choice) ? json_incref(choice) : NULL;
+}
+
 enum exits inviting_pair(const struct inviting *options)
 {
 	static char words[NAMES_TEXT_MAX];
 	const bool is_list = options->is_all || json_array_size(options->folders) > 1;
-	json_auto_t *first = NULL;
+	json_auto_t *first = NULL, *choice = propose_folders(options);
 	struct terms terms;
 	enum exits x = parse_terms(options, &terms);
 
+	terms.choice = choice;
+	terms.is_unnamed = choice && options->is_unnamed;
+	terms.is_answered = is_answered(options, terms.role);
 	for (size_t k = 0; !x && k < json_array_size(terms.folders); k++) {
 		const char *name = name_at(terms.folders, k);
 		json_auto_t *other = NULL;
 
 		x = check_folder(name, k ? &other : &first);
-		if (!x && is_list && terms.role != ROLE_HELPER)
+		if (!x && is_list && !terms.is_unnamed && terms.role != ROLE_HELPER)
 			describe(name, &issued.at[k]);
 		(void)snprintf(words + strlen(words), sizeof(words) - strlen(words), "%s%s",
 			       k ? " " : "", name);
@@ -498,10 +599,12 @@ enum exits inviting_pair(const struct inviting *options)
 	const bool is_role_open = !options->role && options->owner == INVITING_OWNER_UNKNOWN;
 
 	const bool is_first_pairing = recovery_offer_is_alone();
+	json_auto_t *members = namesakes_list_members();
 	struct pairing_hint hint;
 
 	make_hint(&terms, &hint);
 	terms.before = first;
+	terms.members_before = members;
 	x = pair_invite(&(struct pair_offer){.folder = words,
 					     .role = role_text(terms.role),
 					     .quoted = quote_names(terms.folders),
@@ -510,6 +613,7 @@ enum exits inviting_pair(const struct inviting *options)
 					     .hint = &hint,
 					     .asks_owner = is_role_open && setup_is_interactive(),
 					     .is_own = options->owner == INVITING_OWNER_SELF,
+					     .choose = choice ? choose_folders : NULL,
 					     .make = issue_for_pairing,
 					     .joining = report_joining,
 					     .arg = &terms});

@@ -16,8 +16,10 @@
 enum inviting_owner { INVITING_OWNER_UNKNOWN, INVITING_OWNER_SELF, INVITING_OWNER_OTHER };
 
 struct inviting { /* options as typed; NULL if not given */
-	const json_t *folders; /* from inviting_select() */
+	json_t *folders; /* from inviting_select(); a pairing may change them */
 	bool is_all; /* they were selected by --all */
+	bool is_unnamed; /* they are all that this device administers, and the user has named none
+			  */
 	const char *role, *expires, *uses, *person;
 	const char *out; /* the file to create; NULL for standard output */
 	bool qr;
@@ -32,12 +34,14 @@ enum exits inviting_select(char *const *names, int count, json_t **ret);
  * Fails if none remains. */
 enum exits inviting_confirm_each(json_t *folders, const char *recipient);
 
-/* Make an array of folders by asking.  The user's own computer gets all that this device
- * administers, and any other only those that the user says yes to.  If ret_owner is NULL, the
- * device counts as another person's.  The results are as for inviting_select(). */
+/* Make an array of folders by asking.  For the user's own computer they are all that this device
+ * administers, and the choice follows at the pairing.  Any other gets only those that the user says
+ * yes to.  If ret_owner is NULL, the device counts as another person's.  The results are as for
+ * inviting_select(). */
 enum exits inviting_ask_for_folders(enum inviting_owner *ret_owner, json_t **ret);
 
-/* Issue an invitation that works for anybody who has its text. */
+/* Issue an invitation that works for anybody who has its text.  It can say that the joiner is the
+ * user's own computer. */
 enum exits inviting_issue(const struct inviting *options);
 
 /* Show a code, wait for a device to enter it, and ask whether to admit that device. */

@@ -26,6 +26,7 @@ struct invite_join { /* texts are as typed, or NULL */
 	const char *inviter; /* the device's name, if a pairing or an offer has told it */
 	const struct offer *hint; /* the place and size of a single folder, or NULL */
 	bool is_by_code, is_paired_as_own; /* these two are set by invite_join() */
+	bool is_marked_own; /* the printed invitation says that this is its issuer's own computer */
 	/* If set, it replaces join_request(), and an invitation only describes its folder. */
 	enum exits (*admit)(const struct folder_id *folder, const char *name, struct joined *ret);
 };

@@ -7,6 +7,7 @@
 #include "cli/mounts/offer_hook.h"
 #include "cli/status/show_offers.h"
 #include "cli/status/wording.h"
+#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "os/field.h"
 #include <sys/stat.h>
@@ -57,31 +58,70 @@ bool offering_are_own(const json_t *computers)
 }
 
 /* The pairing has worked even if this fails. */
-static void note_own(const char *key, const char *value)
+static void note_answer(bool is_own, json_t *take_parameters)
 {
+	json_auto_t *parameters = take_parameters;
 	struct ctl c;
 
 	if (client_paths(&paths) || client_connect(&paths, false, &c))
 		return;
-	json_auto_t *answer = client_peek(&c, "own", json_pack("{s:s}", key, value));
+	json_auto_t *answer = client_peek(&c, "own", json_incref(parameters));
 
 	ctl_close(&c);
 	if (!answer)
-		output_warn("cannot record that the other computer is yours. After it has joined, "
-			    "run: peerfs own DEVICE yes");
+		output_warn(
+			"cannot record that the other computer is %syours. After it has joined, "
+			"run: peerfs own DEVICE %s",
+			is_own ? "" : "not ", is_own ? "yes" : "no");
 }
 
-void offering_note_own_joiner(const char *invitation)
+void offering_note_own_joiner(const char *invitation, json_t *folders)
 {
-	note_own("invitation", invitation);
+	note_answer(true, json_pack("{s:s, s:O*}", "invitation", invitation, "folders", folders));
 }
 
-void offering_note_own_inviter(const struct invitation *invitation)
+void offering_note_foreign_joiner(const char *invitation)
+{
+	note_answer(false, json_pack("{s:s}", "foreign_invitation", invitation));
+}
+
+static void note_inviter(const char *key, const struct invitation *invitation)
 {
 	char id[2 * sizeof(invitation->admin.b) + 1];
 
 	ids_hex(BYTES_OF(invitation->admin.b), id);
-	note_own("inviter", id);
+	note_answer(true, json_pack("{s:s}", key, id));
+}
+
+void offering_note_own_inviter(const struct invitation *invitation)
+{
+	note_inviter("inviter", invitation);
+}
+
+void offering_note_served_inviter(const struct invitation *invitation)
+{
+	note_inviter("served_inviter", invitation);
+}
+
+bool offering_ask_about_inviter(const struct invitation *invitation)
+{
+	char id[2 * sizeof(invitation->admin.b) + 1];
+	json_auto_t *inviter = NULL;
+
+	ids_hex(BYTES_OF(invitation->admin.b), id);
+	if (client_once(true, "computer", json_pack("{s:s}", "device", id), &inviter))
+		return false;
+	confirm_explain(
+		"The invitation says that both computers are yours. If so, your new folders\n"
+		"are offered to the other one, as admin.");
+	const bool is_own = confirm_ask(CONFIRM_NO_DEFAULT, "Is \"%s\" your own computer?",
+					field_text(inviter, "name"));
+
+	if (is_own)
+		offering_note_own_inviter(invitation);
+	else if (!confirm_has_ended())
+		note_answer(false, json_pack("{s:s, s:b}", "device", id, "value", false));
+	return is_own;
 }
 
 enum exits offering_list_own(void)
@@ -102,6 +142,11 @@ enum exits offering_list_own(void)
 		output_say("%s (id/%.16s) is offered new folders as %s",
 			   field_text(computer, "name"), field_text(computer, "device"),
 			   wording_role(field_text(computer, "role")));
+	}
+	json_array_foreach(json_object_get(answer, "served"), i, computer)
+	{
+		output_say("%s (id/%.16s) is offered nothing, but its new folders can be kept here",
+			   field_text(computer, "name"), field_text(computer, "device"));
 	}
 	return EXIT_DONE;
 }

@@ -26,11 +26,22 @@ bool offering_is_own(const struct device_id *device);
 /* Return true if all computers in an array from offering_find() are the user's own. */
 bool offering_are_own(const json_t *computers);
 
-/* Record that the device which uses an invitation of this device is the user's own. */
-void offering_note_own_joiner(const char *invitation);
+/* Record that the device which uses an invitation of this device is the user's own.  When it
+ * has joined, it is offered the folders in an array of names, which may be NULL. */
+void offering_note_own_joiner(const char *invitation, json_t *folders);
+
+/* Record that the device which uses an invitation is not the user's. */
+void offering_note_foreign_joiner(const char *invitation);
 
 /* Record that the issuer of an invitation is the user's own computer.  Call it after the join. */
 void offering_note_own_inviter(const struct invitation *invitation);
+
+/* Record only that this device may keep the issuer's folders: nobody has been asked here. */
+void offering_note_served_inviter(const struct invitation *invitation);
+
+/* Ask whether the issuer is the user's own computer, and record the answer.  Returns true for a
+ * yes. */
+bool offering_ask_about_inviter(const struct invitation *invitation);
 
 /* Run "own" without arguments, and with them. */
 enum exits offering_list_own(void);

@@ -181,18 +181,18 @@ static void put_fingerprint(const struct pairing *p, const char *caption)
 
 #define NO_ANSWER (-1) /* the other device has stopped waiting */
 #define END_OF_INPUT (-2)
+#define LINE_MAX_BYTES 4096 /* the longest line of a terminal */
 
 /* Read a line while the pairing goes on.  Return an enum answer, END_OF_INPUT or NO_ANSWER. */
-static int read_answer(struct end *e, uint64_t until_ms)
+static int read_answer(struct end *e, char line[LINE_MAX_BYTES + 1], uint64_t until_ms)
 {
-	char line[4096 + 1] = ""; /* the longest line of a terminal */
-
+	memset(line, 0, LINE_MAX_BYTES + 1);
 	(void)fflush(screen());
 	if (!hear_until(e, until_ms, true))
 		return NO_ANSWER;
 	if (dialog_is_open())
-		dialog_read_answer(line, sizeof(line));
-	else if (read(STDIN_FILENO, line, sizeof(line) - 1) <= 0)
+		dialog_read_answer(line, LINE_MAX_BYTES + 1);
+	else if (read(STDIN_FILENO, line, LINE_MAX_BYTES) <= 0)
 		return END_OF_INPUT;
 	return (int)answer_parse(line);
 }
@@ -200,13 +200,15 @@ static int read_answer(struct end *e, uint64_t until_ms)
 /* Ask until the answer is clear.  Return 'y', 'n', END_OF_INPUT or NO_ANSWER. */
 static int insist(struct end *e, const char *question, bool defaults_to_no, uint64_t until_ms)
 {
+	char line[LINE_MAX_BYTES + 1];
+
 	for (const char *hint = "";; hint = ANSWER_HINT " ") {
 		if (dialog_is_open())
 			e->answer_fd = dialog_ask(json_pack("{s:s}", "text", question));
 		else
 			(void)fprintf(screen(), "%s%s [y/%c] ", hint, question,
 				      defaults_to_no ? 'N' : 'n');
-		const int answer = read_answer(e, until_ms);
+		const int answer = read_answer(e, line, until_ms);
 
 		if (answer < 0)
 			return answer;
@@ -234,6 +236,35 @@ static int ask_to_admit(struct end *e, const char *folders, const char *role, ui
 	return insist(e, question, !dialog_is_open() && !isatty(STDIN_FILENO), until_ms);
 }
 
+/* Ask the same on a terminal, and let the user change the folders.  The result is that of insist().
+ */
+static int ask_to_admit_own(struct end *e, struct pair_offer *o, uint64_t until_ms)
+{
+	char line[LINE_MAX_BYTES + 1];
+
+	(void)o->choose(o, NULL, screen());
+	for (;;) {
+		if (o->count)
+			(void)fprintf(screen(),
+				      "Let it join %s as admin? To change a line, type its number. "
+				      "[y/n] ",
+				      o->quoted);
+		else
+			(void)fputs("It needs a folder. Type the number of one, or n to cancel: ",
+				    screen());
+		const int answer = read_answer(e, line, until_ms);
+
+		if (answer < 0)
+			return answer;
+		if (answer == ANSWER_NO)
+			return 'n';
+		if (answer == ANSWER_YES && o->count)
+			return 'y';
+		if (!o->choose(o, line, screen()) && o->count)
+			(void)fputs(ANSWER_HINT " ", screen());
+	}
+}
+
 /* A signal only ends the wait, so that the caller can cancel the invitations. */
 static void await_list_used(struct end *e)
 {
@@ -252,7 +283,7 @@ void pair_restore_signals(void)
 	(void)signal(SIGHUP, SIG_DFL);
 }
 
-static enum exits ask_person(struct end *e, const struct pair_offer *o, uint64_t until_ms)
+static enum exits ask_person(struct end *e, struct pair_offer *o, uint64_t until_ms)
 {
 	char where[NETS_ADDR_TEXT], invitation[INVITATION_TEXT_MAX];
 	char caption[sizeof(e->p.name) + sizeof(where) + 64];
@@ -273,7 +304,9 @@ static enum exits ask_person(struct end *e, const struct pair_offer *o, uint64_t
 		answer = ask_owner(e, until_ms);
 	const bool as_admin = answer == 'y';
 
-	if (answer > 0)
+	if (as_admin && o->choose)
+		answer = ask_to_admit_own(e, o, until_ms);
+	else if (answer > 0)
 		answer = ask_to_admit(e, o->quoted, as_admin ? "admin" : o->role, until_ms);
 	output_set_text("device", e->p.name);
 	if (answer == NO_ANSWER)
@@ -328,7 +361,7 @@ static void show_addresses(const char *code)
 	(void)fputc('\n', screen());
 }
 
-static enum exits invite(struct end *e, const struct pair_offer *o)
+static enum exits invite(struct end *e, struct pair_offer *o)
 {
 	const uint64_t until_ms = now_ms() + PAIR_MS;
 	char code[WORDS_CODE_TEXT], where[NETS_ADDR_TEXT];
@@ -371,7 +404,7 @@ static enum exits invite(struct end *e, const struct pair_offer *o)
 		o->folder);
 }
 
-enum exits pair_invite(const struct pair_offer *o)
+enum exits pair_invite(struct pair_offer *o)
 {
 	struct end e = {.fd = -1};
 	struct words_code code;

@@ -10,6 +10,7 @@
 
 #include "codec/pairing.h"
 #include "config/exits.h"
+#include <stdio.h>
 
 #define PAIR_MS (10 * 60 * 1000) /* that a code is good for */
 
@@ -21,6 +22,10 @@ struct pair_offer {
 	struct pairing_hint *hint; /* pairing adds is_own */
 	bool asks_owner; /* ask whether the device is the user's own, and if so make it an admin */
 	bool is_own; /* the user has said so already */
+	/* If the device is the user's own, this lists the folders that it can get, and updates
+	 * quoted and count.  line is NULL at first, and then an answer that is neither yes nor no.
+	 * Returns false if it does not understand that.  It is NULL if there is no choice. */
+	bool (*choose)(struct pair_offer *o, const char *line, FILE *screen);
 	/* Called for each folder when a person has said yes; it says what goes wrong. */
 	enum exits (*make)(const void *arg, bool as_admin, char ret[INVITATION_TEXT_MAX]);
 	/* Called when the device has the invitation.  It prints the result of the command.  If
@@ -29,7 +34,7 @@ struct pair_offer {
 	const void *arg;
 };
 /* Show a code, wait for who has it, and ask on standard input whether to let it in. */
-enum exits pair_invite(const struct pair_offer *o);
+enum exits pair_invite(struct pair_offer *o);
 /* After a list, signals do not end the process until this is called. */
 void pair_restore_signals(void);
 /*

@@ -35,7 +35,7 @@ static const struct action {
 	{"resolve", {"resolve", "--keep=$keep", "--", "$path"}, web_stale_check_resolve},
 	{"accept", {"accept", "--", "$device", "$folder"}, web_stale_check_accept},
 	{"reject", {"reject", "--yes", "--", "$device", "$folder"}, web_stale_check_reject},
-	{"invite", {"invite", "--print", "--role=$role", "--", "$folder..."}, NULL},
+	{"invite", {"invite", "--print", "?--own", "?--role=$role", "--", "$folder..."}, NULL},
 	{"uninvite", {"invite", "--revoke", "--", "$folder..."}, NULL},
 	{"offer", {"invite", "--to=id/$device", "--", "$folder..."}, NULL},
 	{"role", {"role", "--", "$device", "$role", "$folder"}, NULL},

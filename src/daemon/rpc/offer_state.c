@@ -21,7 +21,11 @@
 #define FILE_BYTES_MAX (16U << 20)
 
 static const char *const names[OFFER_TABLES] = {[OFFERS_OWN] = "own",
+						[OFFERS_ANSWERS] = "answers",
+						[OFFERS_ENDINGS] = "endings",
 						[OFFERS_PAIRINGS] = "pairings",
+						[OFFERS_STRANGERS] = "strangers",
+						[OFFERS_PROMISES] = "promises",
 						[OFFERS_DISREGARDED] = "disregarded",
 						[OFFERS_MESSAGES] = "messages",
 						[OFFERS_DECLINED] = "declined",
@@ -215,4 +219,13 @@ void offer_state_remove(enum offer_table table, const uint8_t key[OFFER_STATE_KE
 	(void)pthread_mutex_lock(&mutex);
 	changes += map_del(tables[table], key_of(key));
 	(void)pthread_mutex_unlock(&mutex);
+}
+
+void offer_state_keep_only(enum offer_table table, const struct map *keys)
+{
+	struct offer_state_cursor cursor = {0};
+
+	while (offer_state_next(table, &cursor, NULL))
+		if (!keys || !map_get(keys, BYTES_OF(cursor.key), &(struct bytes){0}))
+			offer_state_remove(table, cursor.key);
 }

@@ -9,12 +9,17 @@
 
 #include "base/err.h"
 #include "base/ids.h"
+#include "base/map.h"
 
 #define OFFER_STATE_KEY 32
 
 enum offer_table {
 	OFFERS_OWN, /* device -> the confirmed role, u8; ROLE_NONE: it is not the user's */
-	OFFERS_PAIRINGS, /* token of an invitation to an own computer -> its expiry, u64 */
+	OFFERS_ANSWERS, /* device -> the rest of that answer (person_state.c, like the next four) */
+	OFFERS_ENDINGS, /* the removals that have ended such answers */
+	OFFERS_PAIRINGS, /* token of an invitation to an own computer -> its expiry, and folders */
+	OFFERS_STRANGERS, /* the same for a device that is not the user's */
+	OFFERS_PROMISES, /* the offers that a pairing has made due */
 	OFFERS_DISREGARDED, /* hash of a revocation that the user has overruled here -> nothing */
 	OFFERS_MESSAGES, /* device -> its latest message (codec/offer_wire.h) */
 	OFFERS_DECLINED, /* token of a received offer -> nothing */
@@ -46,5 +51,8 @@ size_t offer_state_count(enum offer_table table);
 enum err offer_state_put(enum offer_table table, const uint8_t key[OFFER_STATE_KEY],
 			 struct bytes value) MUST_USE;
 void offer_state_remove(enum offer_table table, const uint8_t key[OFFER_STATE_KEY]);
+
+/* Remove the entries whose keys are not in a set.  NULL is the empty set. */
+void offer_state_keep_only(enum offer_table table, const struct map *keys);
 
 #endif

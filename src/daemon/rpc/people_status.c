@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* people_status.c - invitations, labels and doubtful members, as JSON */
 #include "daemon/rpc/people_status.h"
-#include "base/cleanup.h"
-#include "daemon/rpc/offer_state.h"
 #include "folder/loop/loop_members.h"
+#include "person/revocations.h"
 #include "replica/members/roster_owner.h"
 #include "replica/members/roster_warning.h"
 #include "replica/parts/peers/node_people.h"
@@ -150,29 +149,6 @@ bool people_status_add_access(const struct folder *f, const struct device_id *re
 
 /* ---- doubtful members ---- */
 
-struct revocation {
-	struct device_id device;
-	struct hash record;
-	char folder[LOCAL_TEXT_MAX + 1];
-};
-
-static void collect_revocations(const struct folder *f, const struct device_id *self,
-				struct wr *list)
-{
-	const struct locked_folder l = lock_folder(f);
-
-	for (uint32_t k = 0; l.people && k < roster_count(l.roster); k++) {
-		struct revocation r = {.device = roster_at(l.roster, k)->device};
-
-		if (device_equal(&r.device, self) ||
-		    !roster_people_is_revoked(l.people, &r.device, &r.record))
-			continue;
-		memcpy(r.folder, f->name, sizeof(r.folder));
-		wr_raw(list, &r, sizeof(r));
-	}
-	host_unlock(f->host);
-}
-
 /* Returns NULL if an admin has dismissed this doubt. */
 static json_t *append_doubt(json_t *list, const struct locked_folder *l,
 			    const struct roster_member *m, const char *why,
@@ -216,25 +192,26 @@ static json_t *warnings_json(const struct locked_folder *l)
 	return list;
 }
 
-/* An admin dismisses such a doubt for all members, and any other member only for itself. */
-static void append_revoked_elsewhere(json_t *list, const struct locked_folder *l,
-				     const struct wr *revocations, bool is_admin)
+static void append_revoked_elsewhere(void *list, const struct revocations_finding *finding)
 {
-	const struct revocation *all = (const void *)revocations->at;
+	json_t *o = json_pack("{s:s, s:o, s:s, s:o}", "name", finding->member->name, "device",
+			      hex_json(BYTES_OF(finding->member->device.b)), "why",
+			      "revoked_elsewhere", "record", hex_json(BYTES_OF(finding->record.b)));
 
-	for (size_t k = 0; k < revocations->len / sizeof(*all); k++) {
-		const struct roster_member *m = roster_find(l->roster, &all[k].device);
-
-		if (!m || m->role == ROLE_NONE)
-			continue;
-		if (!is_admin && offer_state_get(OFFERS_DISREGARDED, all[k].record.b, NULL))
-			continue;
-		field_set_text(append_doubt(list, l, m, "revoked_elsewhere", &all[k].record),
-			       "revoked_in", all[k].folder);
-	}
+	field_set_text(o, "revoked_in", finding->revoked_in);
+	(void)json_array_append_new(list, o);
 }
 
-static json_t *doubts_json(const struct locked_folder *l, const struct wr *revocations)
+static void append_revocations(json_t *list, const struct person_view *view, const char *name)
+{
+	const struct membership *folder = view ? person_view_folder(view, name) : NULL;
+
+	if (folder)
+		revocations_each(view->mine, folder, append_revoked_elsewhere, list);
+}
+
+static json_t *doubts_json(const struct locked_folder *l, const struct person_view *view,
+			   const char *name)
 {
 	static const char *const reasons[BARS] = {
 		[BAR_USED_UP] = "used_up",           [BAR_CANCELLED] = "cancelled",
@@ -243,7 +220,7 @@ static json_t *doubts_json(const struct locked_folder *l, const struct wr *revoc
 	json_t *list = warnings_json(l);
 	struct hash admission;
 
-	append_revoked_elsewhere(list, l, revocations, true);
+	append_revocations(list, view, name);
 	for (uint32_t k = 0; k < roster_count(l->roster); k++) {
 		const struct roster_member *m = roster_at(l->roster, k);
 		const enum people_bar bar =
@@ -256,31 +233,28 @@ static json_t *doubts_json(const struct locked_folder *l, const struct wr *revoc
 }
 
 /* List the doubts that also concern a member that is no admin.  No admin may be left. */
-static json_t *member_doubts_json(const struct locked_folder *l, const struct wr *revocations)
+static json_t *member_doubts_json(const struct locked_folder *l, const struct person_view *view,
+				  const char *name)
 {
 	const bool has_owner_key = roster_owner_key(l->roster, &(struct owner_key){.key = NULL});
 	json_t *list = has_owner_key ? warnings_json(l) : json_array();
 
-	if (l->people)
-		append_revoked_elsewhere(list, l, revocations, false);
+	append_revocations(list, view, name);
 	return list;
 }
 
-json_t *people_status_doubts(struct daemon *d)
+json_t *people_status_doubts(struct daemon *d, const struct person_view *view)
 {
 	json_t *by_folder = json_object();
-	auto_wr revocations = {0};
 	struct folder *f;
 
-	for (uint32_t i = 0; (f = loop_at(d->loop, i)); loop_put(d->loop, f), i++)
-		collect_revocations(f, &d->device.pub, &revocations);
 	for (uint32_t i = 0; (f = loop_at(d->loop, i)); loop_put(d->loop, f), i++) {
 		const struct locked_folder l = lock_folder(f);
 
 		if (l.people && roster_role(l.roster, &d->device.pub) == ROLE_ADMIN)
-			field_set(by_folder, f->name, doubts_json(&l, &revocations));
+			field_set(by_folder, f->name, doubts_json(&l, view, f->name));
 		else
-			field_set(by_folder, f->name, member_doubts_json(&l, &revocations));
+			field_set(by_folder, f->name, member_doubts_json(&l, view, f->name));
 		host_unlock(f->host);
 	}
 	return by_folder;

@@ -4,6 +4,7 @@
 #define PEERFS_PEOPLE_STATUS_H
 
 #include "daemon/rpc/method.h"
+#include "daemon/rpc/person_view.h"
 
 #define PEOPLE_STATUS_ID_BYTES 6 /* of its token, by which users name an invitation */
 
@@ -27,7 +28,8 @@ bool people_status_is_revocable(const struct folder *f, const struct device_id *
 /* Return true if only an admin may accept or reject the changes of this author. */
 bool people_status_needs_admin(const struct node_member *author);
 
-/* Return the members that an admin should revoke or approve: a list for each folder's name. */
-json_t *people_status_doubts(struct daemon *d);
+/* Return the members that an admin should revoke or approve: a list for each folder's name. Without
+ * a view, revocations in other folders are left out. */
+json_t *people_status_doubts(struct daemon *d, const struct person_view *view);
 
 #endif

@@ -19,7 +19,8 @@ void loop_offers_sessions(struct loop *l, struct wr *list)
 		if (!s->member)
 			continue;
 		const struct loop_offers_session entry = {
-			s->id, s->who, s->features & FEATURE_FOLDER_OFFERS, s->has_sent_offers};
+			s->id, s->who, s->features & FEATURE_FOLDER_OFFERS,
+			s->features & FEATURE_ANSWERS, s->has_sent_offers};
 
 		wr_raw(list, &entry, sizeof(entry));
 	}

@@ -24,6 +24,7 @@ struct loop_offers_session {
 	uint64_t id;
 	struct device_id device;
 	bool takes_offers; /* its version knows the message */
+	bool takes_answers; /* and its extended form */
 	bool has_sent; /* one in this session, so it takes this device for a member */
 };
 

@@ -48,7 +48,7 @@ def an_own_computer_gets_every_folder(make, options, answers):
 def another_computer_gets_only_the_chosen_folders(make):
     a = with_three_folders(make)
     assert "no folder was chosen" in Terminal(a, "invite").answer("n", "", "", "").finish(1)
-    for options in [], ["--print"], ["--own", "--print"], ["--own", "--role", "writer"]:
+    for options in [], ["--print"], ["--own", "--qr"], ["--own", "--role", "writer"]:
         a.run("invite", *options, code=USAGE)
     inviting = Terminal(a, "invite").answer("n", "", "y", "")
     chosen = re.findall(r'Share "(\w+)" with it', inviting.text)[1]

@@ -214,6 +214,7 @@ def share(admin, folder, device, role, *options):
 def laptop_with_diary(make, nas_role):
     """Return three devices of "docs".  The laptop and the NAS also keep the laptop's "diary"."""
     desktop, laptop, nas = team(make, "desktop", "laptop", "nas")
+    nas.run("own", "desktop", "yes")
     write(create(laptop, "diary", "--keep") + "/entry", b"x" * 5000)
     share(laptop, "diary", nas, nas_role, "--keep")
     eventually(lambda: folders(nas)["diary"]["copies_verdict"] == "safe", what="two copies")
@@ -275,12 +276,15 @@ def a_writer_is_sent_to_an_admin_or_dismisses_the_warning(make):
         device.run("join", boss.run("invite", "work", "--print").strip(), "--no-mount")
     eventually(lambda: folders(nas)["work"]["members"] == 3, what="all members")
     boss.run("revoke", "laptop", "--yes")
+    eventually(lambda: folders(nas)["work"]["members"] == 2, what="the revocation")
+    assert not problem_of(nas, "docs", "revoked_elsewhere")  # A stranger has no say in "docs".
+    nas.run("own", "boss", "yes")
     revoke, dismiss = await_warning(nas, "docs")["fixes"]
     assert revoke["text"] == "To remove it, run on desktop"
     apply_fix(nas, dismiss)
     nas.stop()
     nas.start()
-    assert not problem_of(nas, "docs", "revoked_elsewhere") and not own(nas)
+    assert not problem_of(nas, "docs", "revoked_elsewhere") and list(own(nas)) == ["boss"]
 
 
 @pytest.mark.slow(3)
@@ -349,8 +353,7 @@ def own_computers_know_each_other_through_a_confirmed_one(make):
 
 
 @pytest.mark.slow(3)
-@pytest.mark.parametrize("removal", ["revoke desktop", "retire desktop --force",
-                                     "role desktop writer"])
+@pytest.mark.parametrize("removal", ["revoke desktop", "role desktop writer"])
 def losing_the_confirming_computer_names_the_others(make, removal):
     """The advised commands let the laptop and the NAS share new folders again."""
     desktop, laptop, nas, tablet = team(make, "desktop", "laptop", "nas", "tablet", role="admin")

@@ -23,7 +23,7 @@ static struct offer_wire_offer example_offer(void)
 
 static enum err decode_lists(struct bytes offers, struct bytes declined, struct bytes own)
 {
-	struct offer_wire_message m = {offers, declined, own};
+	struct offer_wire_message m = {.offers = offers, .declined = declined, .own = own};
 	auto_wr w = {0};
 
 	offer_wire_encode(&w, &m);
@@ -66,8 +66,9 @@ static void test_example(void **state)
 	memset(computer.device.b, 0x01, sizeof(computer.device.b));
 	offer_wire_put_offer(&offers, &offer);
 	offer_wire_put_own(&own, &computer);
-	offer_wire_encode(
-		&w, &(struct offer_wire_message){wr_view(&offers), BYTES_OF(token), wr_view(&own)});
+	offer_wire_encode(&w, &(struct offer_wire_message){.offers = wr_view(&offers),
+							   .declined = BYTES_OF(token),
+							   .own = wr_view(&own)});
 	assert_example(wr_view(&w));
 	assert_int_equal(offer_wire_decode(wr_view(&w), &m), ERR_OK);
 	assert_true(offer_wire_next_offer(&m.offers, &got));
@@ -139,12 +140,53 @@ static void test_lengths_of_lists(void **state)
 	assert_int_equal(decode_lists(none, bytes_text("short"), none), ERR_MALFORMED);
 }
 
+static enum err decode_extended(struct bytes answers, struct bytes paper)
+{
+	struct offer_wire_message m = {.is_extended = true, .answers = answers, .paper = paper};
+	auto_wr w = {0};
+
+	offer_wire_encode(&w, &m);
+	const enum err e = offer_wire_decode(wr_view(&w), &m);
+
+	assert_true(e || (m.is_extended && bytes_equal(m.answers, answers) &&
+			  bytes_equal(m.paper, paper)));
+	return e;
+}
+
+static void test_extended_form(void **state)
+{
+	const struct offer_wire_own no = {.role = ROLE_NONE, .stamp_ms = INT64_MAX};
+	const struct offer_wire_own bad[] = {{.role = ROLE_ADMIN + 1},
+					     {.stamp_ms = (uint64_t)INT64_MAX + 1}};
+	const struct device_id paper = {{7}};
+	struct offer_wire_own got;
+	auto_wr answers = {0};
+
+	(void)state;
+	for (size_t count = 0; count < OFFER_WIRE_ANSWERS_MAX; count++)
+		offer_wire_put_answer(&answers, &no);
+	assert_int_equal(decode_extended(wr_view(&answers), BYTES_OF(paper.b)), ERR_OK);
+	assert_true(offer_wire_next_answer(&(struct bytes){answers.at, answers.len}, &got));
+	assert_true(got.role == ROLE_NONE && got.stamp_ms == INT64_MAX);
+	assert_int_equal(decode_extended((struct bytes){answers.at, 40}, bytes_text("")),
+			 ERR_MALFORMED);
+	offer_wire_put_answer(&answers, &no);
+	assert_int_equal(decode_extended(wr_view(&answers), bytes_text("")), ERR_MALFORMED);
+	assert_int_equal(decode_extended(bytes_text(""), bytes_text("short")), ERR_MALFORMED);
+	for (size_t k = 0; k < ARRAY_LEN(bad); k++) {
+		wr_reset(&answers);
+		offer_wire_put_answer(&answers, &bad[k]);
+		assert_int_equal(decode_extended(wr_view(&answers), bytes_text("")), ERR_MALFORMED);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_example),
 		cmocka_unit_test(test_invalid_fields),
 		cmocka_unit_test(test_lengths_of_lists),
+		cmocka_unit_test(test_extended_form),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

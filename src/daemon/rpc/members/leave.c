@@ -12,6 +12,7 @@
 #include "daemon/rpc/databases.h"
 #include "daemon/rpc/health/health.h"
 #include "daemon/rpc/members/loss_check.h"
+#include "daemon/rpc/person_view.h"
 #include "daemon/rpc/tell.h"
 #include "daemon/unopened.h"
 #include "folder/bucket/hostbucket.h"
@@ -475,6 +476,8 @@ static enum exits on_leave(struct asked *a)
 	l->keep_files = field_flag(a->parameters, "keep_files");
 	const enum exits x = check_and_leave(l, field_flag(a->parameters, "check"));
 
+	if (!x)
+		person_view_note_leaving(a->d);
 	free(l);
 	return x;
 }

@@ -177,7 +177,8 @@ static enum exits on_approve(struct asked *a)
 		x = confirm_owner_key(a, &device);
 	if (x)
 		return x;
-	json_auto_t *by_folder = people_status_doubts(a->d);
+	auto_view view = person_view_take(a->d);
+	json_auto_t *by_folder = people_status_doubts(a->d, view);
 	const json_t *doubts;
 	const char *folder;
 
@@ -188,6 +189,7 @@ static enum exits on_approve(struct asked *a)
 		if (x)
 			return x;
 	}
+	person_view_refresh(a->d);
 	if (has_written(a))
 		return EXIT_DONE;
 	return folders_failed(&a->say, EXIT_FALSE,

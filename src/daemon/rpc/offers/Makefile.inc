@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: MIT
 libdaemon_a_SOURCES += \
-	src/daemon/rpc/offers/computers.c src/daemon/rpc/offers/computers.h \
 	src/daemon/rpc/offers/offer_exchange.c src/daemon/rpc/offers/offer_exchange.h \
 	src/daemon/rpc/offers/offer_methods.c src/daemon/rpc/offers/offer_methods.h \
-	src/daemon/rpc/offers/own_computers.c src/daemon/rpc/offers/own_computers.h \
 	src/daemon/rpc/offers/received_offers.c src/daemon/rpc/offers/received_offers.h \
 	src/daemon/rpc/offers/sent_offers.c src/daemon/rpc/offers/sent_offers.h

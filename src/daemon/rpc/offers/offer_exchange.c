@@ -11,7 +11,6 @@
 #include "daemon/rpc/offers/offer_exchange.h"
 #include "base/cleanup.h"
 #include "daemon/rpc/offer_state.h"
-#include "daemon/rpc/offers/own_computers.h"
 #include "daemon/rpc/offers/received_offers.h"
 #include "daemon/rpc/offers/sent_offers.h"
 #include "folder/loop/loop_offers.h"
@@ -22,7 +21,7 @@
 #define REST_MS 250
 
 struct review {
-	struct own_computers *own;
+	const struct mine *mine;
 	struct sent_offers sent;
 	struct map *told; /* becomes the next value of the static one */
 };
@@ -36,19 +35,47 @@ static struct map *told; /* session -> a hash of what it was sent; only for the 
 
 /* ---- a review ---- */
 
-static void write_message(struct review *r, const struct device_id *to, bool with_sizes,
+/* Append the answers that a device is told.  Release 0.6.0 takes only those that are a yes. */
+static void write_answers(const struct mine *m, const struct loop_offers_session *s,
+			  struct wr *list)
+{
+	const size_t room = s->takes_answers ? OFFER_WIRE_ANSWERS_MAX : OFFER_WIRE_MAX;
+	const struct mine_answer *a;
+
+	for (size_t cursor = 0, count = 0;
+	     count < room && (a = mine_next_told(m, &s->device, &cursor));) {
+		const struct offer_wire_own entry = {a->device, a->role, a->stamp_ms,
+						     a->origin == MINE_INHERITED};
+
+		if (s->takes_answers)
+			offer_wire_put_answer(list, &entry);
+		else if (a->role != ROLE_NONE)
+			offer_wire_put_own(list, &entry);
+		else
+			continue;
+		count++;
+	}
+}
+
+static void write_message(struct review *r, const struct loop_offers_session *s, bool with_sizes,
 			  struct wr *w)
 {
+	struct offer_wire_message message = {.is_extended = s->takes_answers};
 	auto_wr offers = {0};
 	auto_wr declined = {0};
-	auto_wr own = {0};
+	auto_wr answers = {0};
 
-	sent_offers_write(this_daemon, &r->sent, to, with_sizes, &offers);
-	received_offers_write_declined(to, &declined);
-	own_computers_write(r->own, to, &own);
-	offer_wire_encode(w, &(struct offer_wire_message){wr_view(&offers), wr_view(&declined),
-							  wr_view(&own)});
-	w->bad |= offers.bad || declined.bad || own.bad;
+	sent_offers_write(this_daemon, &r->sent, &s->device, with_sizes, &offers);
+	received_offers_write_declined(&s->device, &declined);
+	write_answers(r->mine, s, &answers);
+	message.offers = wr_view(&offers);
+	message.declined = wr_view(&declined);
+	if (s->takes_answers)
+		message.answers = wr_view(&answers);
+	else
+		message.own = wr_view(&answers);
+	offer_wire_encode(w, &message);
+	w->bad |= offers.bad || declined.bad || answers.bad;
 }
 
 static void tell(struct review *r, const struct loop_offers_session *s)
@@ -61,15 +88,15 @@ static void tell(struct review *r, const struct loop_offers_session *s)
 	if (!s->takes_offers)
 		return;
 	/* A device that was revoked in another folder is told that its offers have ended. */
-	if (computers_find(this_daemon, &s->device).standing < STANDING_MEMBER)
+	if (mine_describe(r->mine, &s->device).standing < STANDING_MEMBER)
 		return;
-	write_message(r, &s->device, false, &message);
+	write_message(r, s, false, &message);
 	/* A device that is still joining drops the message, so it gets it again after its own. */
 	wr_u8(&message, s->has_sent);
 	hash_blake(wr_view(&message), &now);
 	if (!told || !map_get(told, key, &before) || !bytes_equal(before, BYTES_OF(now.b))) {
 		wr_reset(&message);
-		write_message(r, &s->device, true, &message);
+		write_message(r, s, true, &message);
 		loop_offers_send(this_daemon->loop, s->id, wr_view(&message));
 	}
 	(void)!map_put(r->told, key, BYTES_OF(now.b)); /* A failure only repeats the message. */
@@ -88,19 +115,21 @@ static void tell_all(struct review *r)
 
 static void review(void)
 {
-	struct review r = {.own = own_computers_list(this_daemon), .told = map_new()};
+	auto_view view = person_view_take(this_daemon);
+	struct review r = {.mine = view ? view->mine : NULL, .told = map_new()};
 
-	received_offers_review(this_daemon);
+	sent_offers_make_due(this_daemon);
+	if (view)
+		received_offers_review(this_daemon, r.mine);
 	/* On a full disk the state stays in memory, and a later review saves it. */
 	(void)!offer_state_save();
-	if (r.own && r.told && !sent_offers_list(this_daemon, &r.sent)) {
+	if (view && r.told && !sent_offers_list(this_daemon, &r.sent)) {
 		sent_offers_cancel_ended(this_daemon, &r.sent);
 		tell_all(&r);
 	}
 	map_free(told);
 	told = r.told;
 	free(r.sent.at);
-	free(r.own);
 	watchers_signal();
 }
 
@@ -173,6 +202,7 @@ enum err offer_exchange_start(struct daemon *d)
 
 	if (e)
 		return e;
+	person_view_refresh(d); /* Nothing may be evicted on the word of a revoked member. */
 	clock_cond_init(&changed);
 	this_daemon = d;
 	is_running = true;

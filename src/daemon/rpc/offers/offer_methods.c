@@ -5,12 +5,12 @@
 #include "daemon/rpc/members/decide.h"
 #include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/offers/offer_exchange.h"
-#include "daemon/rpc/offers/own_computers.h"
 #include "daemon/rpc/offers/received_offers.h"
 #include "daemon/rpc/offers/sent_offers.h"
 #include "daemon/rpc/people_status.h"
 #include "daemon/rpc/tell.h"
 #include "folder/loop/loop_offers.h"
+#include "person/coverage.h"
 
 #define AWAIT_MAX_MS 3600000
 #define OBSTACLE_MAX 1024
@@ -45,17 +45,22 @@ static json_t *id_json(const struct hash *token)
 	return hex_json((struct bytes){token->b, PEOPLE_STATUS_ID_BYTES});
 }
 
-static json_t *computer_json(const struct computer *c, enum role role)
+static json_t *computer_json(const struct mine_device *c, enum role role)
 {
 	return json_pack("{s:o, s:s, s:s}", "device", hex_json(BYTES_OF(c->device.b)), "name",
 			 c->name, "role", role_text(role));
+}
+
+static enum exits lacks_memory(struct asked *a)
+{
+	return folders_failed(&a->say, EXIT_FAILED, "out of memory");
 }
 
 /* ---- lists ---- */
 
 struct listing {
 	struct daemon *daemon;
-	const struct own_computers *own;
+	const struct mine *mine;
 	json_t *list;
 	size_t preferred; /* the offers at its start, whose senders are the user's own */
 };
@@ -64,7 +69,7 @@ static void list_received(void *listing, const struct received_offer *offer)
 {
 	struct listing *l = listing;
 	const struct invitation *i = &offer->entry.invitation;
-	const struct own_computer *own = own_computers_find(l->own, &offer->from.device);
+	const struct mine_computer *own = mine_find(&l->mine->own, &offer->from.device);
 	const bool is_own = own && own->role >= ROLE_WRITER; /* The others may add no files. */
 	char text[INVITATION_TEXT_MAX];
 	auto_wr obstacle = {0};
@@ -89,15 +94,15 @@ static void list_received(void *listing, const struct received_offer *offer)
 		l->preferred++;
 }
 
-static json_t *received_json(struct daemon *d, const struct own_computers *own)
+static json_t *received_json(struct daemon *d, const struct mine *m)
 {
-	struct listing l = {d, own, json_array(), 0};
+	struct listing l = {d, m, json_array(), 0};
 
-	received_offers_each(d, list_received, &l);
+	received_offers_each(m, list_received, &l);
 	return l.list;
 }
 
-static json_t *sent_json(struct daemon *d)
+static json_t *sent_json(struct daemon *d, const struct mine *m)
 {
 	struct sent_offers sent = {NULL, 0};
 	json_t *list = sent_offers_list(d, &sent) ? NULL : json_array();
@@ -105,7 +110,7 @@ static json_t *sent_json(struct daemon *d)
 	for (size_t k = 0; k < sent.count; k++) {
 		const struct sent_offer *offer = &sent.at[k];
 		json_t *o = json_pack("{s:o, s:s, s:o, s:s, s:b}", "id", id_json(&offer->token),
-				      "to", computers_find(d, &offer->to).name, "device",
+				      "to", mine_describe(m, &offer->to).name, "device",
 				      hex_json(BYTES_OF(offer->to.b)), "role",
 				      role_text((enum role)offer->entry.invitation.role), "too_old",
 				      contact_with(d, &offer->to) == CONTACT_TOO_OLD);
@@ -117,24 +122,35 @@ static json_t *sent_json(struct daemon *d)
 	return list;
 }
 
+/* List the user's computers, or else those whose folders this one only keeps. */
+static json_t *computers_json(const struct mine *m, bool are_only_served)
+{
+	json_t *list = json_array();
+
+	for (const struct mine_computer *c = m->own.at; c < m->own.at + m->own.count; c++) {
+		const struct mine_device device = mine_describe(m, &c->device);
+
+		if (c->is_only_served == are_only_served)
+			(void)json_array_append_new(list, computer_json(&device, c->role));
+	}
+	return list;
+}
+
 static enum exits on_offers(struct asked *a)
 {
 	const uint64_t reviews = offer_exchange_await(
 		field_number(a->parameters, "after_reviews"),
 		MIN(field_number(a->parameters, "timeout_ms"), (uint64_t)AWAIT_MAX_MS));
-	auto_free struct own_computers *own = own_computers_list(a->d);
+	auto_view view = person_view_take(a->d);
 
-	if (!own)
-		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
-	json_t *computers = json_array();
+	if (!view)
+		return lacks_memory(a);
+	const struct mine *m = view->mine;
 
-	for (size_t k = 0; k < own->count; k++)
-		(void)json_array_append_new(computers,
-					    computer_json(&own->at[k].computer, own->at[k].role));
-	a->result = json_pack("{s:o, s:o, s:o, s:I}", "own", computers, "received",
-			      received_json(a->d, own), "sent", sent_json(a->d), "reviews",
-			      (json_int_t)reviews);
-	return a->result ? EXIT_DONE : folders_failed(&a->say, EXIT_FAILED, "out of memory");
+	a->result = json_pack("{s:o, s:o, s:o, s:o, s:I}", "own", computers_json(m, false),
+			      "served", computers_json(m, true), "received", received_json(a->d, m),
+			      "sent", sent_json(a->d, m), "reviews", (json_int_t)reviews);
+	return a->result ? EXIT_DONE : lacks_memory(a);
 }
 
 static json_t *select_for(const json_t *folder, const json_t *offers, const char *key)
@@ -151,11 +167,24 @@ static json_t *select_for(const json_t *folder, const json_t *offers, const char
 	return selected;
 }
 
-void offer_methods_add_status(struct daemon *d, json_t *status)
+static void add_proposal(const struct person_view *view, json_t *folder)
 {
-	auto_free struct own_computers *own = own_computers_list(d);
-	json_auto_t *received = own ? received_json(d, own) : NULL;
-	json_auto_t *sent = sent_json(d);
+	static const char *const names[COVERAGE_PROPOSALS] = {
+		[COVERAGE_INCLUDED] = "included",
+		[COVERAGE_NOT_ADMIN] = "not_admin",
+		[COVERAGE_OTHER_PEOPLE] = "other_people",
+		[COVERAGE_SHARED_COMPUTER] = "shared_computer"};
+	const struct membership *known = person_view_folder(view, field_text(folder, "name"));
+
+	if (known)
+		field_set_text(folder, "for_own_computer",
+			       names[coverage_propose(view->mine, known)]);
+}
+
+void offer_methods_add_status(struct daemon *d, const struct person_view *view, json_t *status)
+{
+	json_auto_t *received = view ? received_json(d, view->mine) : NULL;
+	json_auto_t *sent = view ? sent_json(d, view->mine) : NULL;
 	json_t *folder;
 	size_t i;
 
@@ -163,20 +192,25 @@ void offer_methods_add_status(struct daemon *d, json_t *status)
 	{
 		field_set(folder, "offers", select_for(folder, received, "shared_folder"));
 		field_set(folder, "offers_sent", select_for(folder, sent, "folder"));
+		if (view)
+			add_proposal(view, folder);
 	}
 }
 
 /* ---- making offers ---- */
 
 /* Find the request's device, which must share a folder with this one. */
-static enum exits find_computer(struct asked *a, struct computer *ret)
+static enum exits find_computer(struct asked *a, const struct person_view *view,
+				struct mine_device *ret)
 {
 	struct candidate found;
 	const enum exits x = decide_find_member(a, false, &found);
 
 	if (x)
 		return x;
-	*ret = computers_find(a->d, &found.member.device);
+	if (!view)
+		return lacks_memory(a);
+	*ret = mine_describe(view->mine, &found.member.device);
 	if (ret->highest_role == ROLE_NONE)
 		return folders_failed(&a->say, EXIT_NO_SUCH,
 				      "\"%s\" is not another device that shares a folder with this "
@@ -185,9 +219,10 @@ static enum exits find_computer(struct asked *a, struct computer *ret)
 	return EXIT_DONE;
 }
 
-static enum exits find_receiver(struct asked *a, struct computer *ret)
+static enum exits find_receiver(struct asked *a, const struct person_view *view,
+				struct mine_device *ret)
 {
-	const enum exits x = find_computer(a, ret);
+	const enum exits x = find_computer(a, view, ret);
 
 	if (x || ret->standing == STANDING_MEMBER)
 		return x;
@@ -200,15 +235,15 @@ static enum exits find_receiver(struct asked *a, struct computer *ret)
 /* Without the user's word, a device gets no more than it has, and does not become an admin. */
 static enum exits on_computer(struct asked *a)
 {
-	auto_free struct own_computers *list = own_computers_list(a->d);
-	struct computer c;
-	const enum exits x = find_receiver(a, &c);
+	auto_view view = person_view_take(a->d);
+	struct mine_device c = {.standing = STANDING_UNKNOWN};
+	const enum exits x = find_receiver(a, view, &c);
 
 	if (x)
 		return x;
-	if (!list)
-		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
-	const struct own_computer *own = own_computers_find(list, &c.device);
+	const struct mine_computer *own = mine_includes(view->mine, &c.device)
+						  ? mine_find(&view->mine->own, &c.device)
+						  : NULL;
 
 	a->result = computer_json(&c, own ? own->role : MIN(c.lowest_role, (enum role)ROLE_WRITER));
 	return EXIT_DONE;
@@ -218,11 +253,12 @@ static enum exits on_offer(struct asked *a)
 {
 	const char *role_name = method_text(a, "role");
 	enum role role = ROLE_NONE;
-	struct computer to;
+	struct mine_device to = {.standing = STANDING_UNKNOWN};
 
 	if (!role_name || !role_parse(role_name, &role) || role == ROLE_NONE)
 		return method_lacks(a, "role");
-	enum exits x = find_receiver(a, &to);
+	auto_view view = person_view_take(a->d);
+	enum exits x = find_receiver(a, view, &to);
 
 	if (x)
 		return x;
@@ -286,7 +322,11 @@ static enum exits find_received(struct asked *a, struct hash *ret_token)
 
 	if (!id || !ids_unhex(id, s.id, sizeof(s.id)))
 		return method_lacks(a, "id");
-	received_offers_each(a->d, match_id, &s);
+	auto_view view = person_view_take(a->d);
+
+	if (!view)
+		return lacks_memory(a);
+	received_offers_each(view->mine, match_id, &s);
 	*ret_token = s.token;
 	return s.count ? EXIT_DONE : folders_failed(&a->say, EXIT_NO_SUCH, "the offer has ended");
 }
@@ -314,34 +354,77 @@ static enum exits on_offer_obstacle(struct asked *a)
 static enum exits confirm_typed(struct asked *a)
 {
 	const json_t *value = json_object_get(a->parameters, "value");
-	struct computer c;
+	struct mine_device c = {.standing = STANDING_UNKNOWN};
 
 	if (!json_is_boolean(value))
 		return method_lacks(a, "value");
-	const enum exits x = find_computer(a, &c);
+	auto_view view = person_view_take(a->d);
+	const enum exits x = find_computer(a, view, &c);
 
 	if (x)
 		return x;
 	const enum role role = json_is_true(value) ? c.lowest_role : ROLE_NONE;
-	const enum err e = role ? computers_disregard_revocations(a->d, &c.device) : ERR_OK;
 
 	a->result = computer_json(&c, role);
-	return commit(a, e ? e : own_computers_confirm(&c.device, role));
+	return commit(a, person_view_answer(a->d, &c.device, role, MINE_TYPED));
 }
 
-static enum exits on_own(struct asked *a)
+static enum exits add_folder(struct asked *a, const char *name, struct person_pairing *pairing)
 {
-	const char *text = method_text(a, "invitation"), *inviter = method_text(a, "inviter");
+	if (!name || !pairing->is_own || pairing->folders_count == ARRAY_LEN(pairing->folders))
+		return method_lacks(a, "folders");
+	struct folder *f = loop_get(a->d->loop, name);
+
+	if (!f)
+		return folders_none(a->d, name, &a->say);
+	pairing->folders[pairing->folders_count++] = f->id;
+	loop_put(a->d->loop, f);
+	return EXIT_DONE;
+}
+
+/* Record an answer about the device that will use the invitation in the parameter key. */
+static enum exits expect_joiner(struct asked *a, const char *key, bool is_own)
+{
+	const json_t *folders = json_object_get(a->parameters, "folders");
+	struct person_pairing pairing = {.is_own = is_own};
 	struct invitation invitation;
+
+	if (invitation_parse(method_text(a, key), &invitation))
+		return method_lacks(a, key);
+	hash_blake(BYTES_OF(invitation.secret), &pairing.token);
+	pairing.expires_ms = invitation.expires_ms;
+	for (size_t k = 0; k < json_array_size(folders); k++) {
+		const enum exits x =
+			add_folder(a, json_string_value(json_array_get(folders, k)), &pairing);
+
+		if (x)
+			return x;
+	}
+	return commit(a, person_state_put_pairing(&pairing));
+}
+
+/* Record a yes about the inviter in the parameter key. */
+static enum exits confirm_inviter(struct asked *a, const char *key, enum mine_origin origin)
+{
 	struct device_id device;
 
-	if (text && invitation_parse(text, &invitation))
-		return method_lacks(a, "invitation");
-	if (text)
-		return commit(a, own_computers_expect(&invitation));
-	if (inviter && !ids_unhex(inviter, device.b, sizeof(device.b)))
-		return method_lacks(a, "inviter");
-	return inviter ? commit(a, own_computers_confirm(&device, ROLE_ADMIN)) : confirm_typed(a);
+	if (!ids_unhex(method_text(a, key), device.b, sizeof(device.b)))
+		return method_lacks(a, key);
+	return commit(a, person_view_answer(a->d, &device, ROLE_ADMIN, origin));
+}
+
+/* Each new meaning has its own parameter, so that release 0.6.0 refuses it. */
+static enum exits on_own(struct asked *a)
+{
+	if (method_text(a, "invitation"))
+		return expect_joiner(a, "invitation", true);
+	if (method_text(a, "foreign_invitation"))
+		return expect_joiner(a, "foreign_invitation", false);
+	if (method_text(a, "inviter"))
+		return confirm_inviter(a, "inviter", MINE_JOINED);
+	if (method_text(a, "served_inviter"))
+		return confirm_inviter(a, "served_inviter", MINE_SERVED);
+	return confirm_typed(a);
 }
 
 const struct method offer_methods[] = {

@@ -8,7 +8,6 @@
 #include "daemon/rpc/offers/received_offers.h"
 #include "base/cleanup.h"
 #include "daemon/rpc/offer_state.h"
-#include "daemon/unopened.h"
 #include "os/clock.h"
 
 static bool has_room_for(const struct device_id *sender)
@@ -26,7 +25,7 @@ void received_offers_take(const struct device_id *from, struct bytes message)
 
 	if (offer_wire_decode(message, &m))
 		return;
-	if (!m.offers.len && !m.declined.len && !m.own.len)
+	if (!m.offers.len && !m.declined.len && !m.own.len && !m.answers.len && !m.paper.len)
 		offer_state_remove(OFFERS_MESSAGES, from->b);
 	else if (has_room_for(from)) /* The next session brings the message again. */
 		(void)!offer_state_put(OFFERS_MESSAGES, from->b, message);
@@ -49,15 +48,23 @@ static bool next_offer(struct bytes *list, struct received_offer *ret)
 	return true;
 }
 
-static struct computer sender_at(struct daemon *d, const struct offer_state_cursor *cursor)
+static struct mine_device sender_at(const struct mine *m, const struct offer_state_cursor *cursor)
 {
 	struct device_id device;
 
 	memcpy(device.b, cursor->key, sizeof(device.b));
-	return computers_find(d, &device);
+	return mine_describe(m, &device);
 }
 
-static bool is_open(struct daemon *d, const struct received_offer *offer)
+static bool has_joined(const struct mine *m, const struct folder_id *id)
+{
+	for (size_t k = 0; k < m->facts.folders_count; k++)
+		if (memcmp(&m->facts.folders[k].id, id, sizeof(*id)) == 0)
+			return m->facts.folders[k].own_role != ROLE_NONE;
+	return false;
+}
+
+static bool is_open(const struct mine *m, const struct received_offer *offer)
 {
 	if (offer->from.standing != STANDING_MEMBER)
 		return false;
@@ -65,20 +72,20 @@ static bool is_open(struct daemon *d, const struct received_offer *offer)
 		return false;
 	if (offer->entry.invitation.expires_ms < clock_wall_ms())
 		return false;
-	return !computers_has_joined(d, &offer->entry.invitation.folder);
+	return !has_joined(m, &offer->entry.invitation.folder);
 }
 
-void received_offers_each(struct daemon *d,
+void received_offers_each(const struct mine *m,
 			  void (*visit)(void *arg, const struct received_offer *offer), void *arg)
 {
 	struct offer_state_cursor cursor = {0};
 	auto_wr message = {0};
 
 	while (offer_state_next(OFFERS_MESSAGES, &cursor, &message)) {
-		struct received_offer offer = {.from = sender_at(d, &cursor)};
+		struct received_offer offer = {.from = sender_at(m, &cursor)};
 
 		for (struct bytes list = offers_in(&message); next_offer(&list, &offer);)
-			if (is_open(d, &offer))
+			if (is_open(m, &offer))
 				visit(arg, &offer);
 	}
 }
@@ -88,37 +95,33 @@ enum err received_offers_decline(const struct hash *token)
 	return offer_state_put(OFFERS_DECLINED, token->b, bytes_text(""));
 }
 
-static bool is_gone(struct daemon *d, const struct computer *sender)
+static bool is_gone(struct daemon *d, const struct mine *m, const struct mine_device *sender)
 {
-	if (sender->standing == STANDING_UNKNOWN) /* It may be in a folder whose disk is missing. */
-		return unopened_count(d->unopened) == 0;
-	return sender->standing != STANDING_MEMBER;
-}
+	if (m->facts.lacks_folders) /* It may be in a folder whose disk is missing. */
+		return false;
+	/* Even a revoked member's message stays: it would not be repeated after a recovery. */
+	if (sender->highest_role != ROLE_NONE)
+		return false;
+	auto_view newer = person_view_take(d); /* The sender may have joined just now. */
 
-static void remove_others(enum offer_table table, const struct map *tokens)
-{
-	struct offer_state_cursor cursor = {0};
-
-	while (offer_state_next(table, &cursor, NULL))
-		if (!map_get(tokens, BYTES_OF(cursor.key), &(struct bytes){0}))
-			offer_state_remove(table, cursor.key);
+	return newer && mine_describe(newer->mine, &sender->device).highest_role == ROLE_NONE;
 }
 
 /* Review the offers in one message, and add their tokens to a set. */
-static enum err review_message(struct daemon *d, const struct wr *message, struct map *tokens)
+static enum err review_message(const struct mine *m, const struct wr *message, struct map *tokens)
 {
 	struct received_offer offer = {.token = {{0}}};
 	enum err e = message->bad ? ERR_NOMEM : ERR_OK;
 
 	for (struct bytes list = offers_in(message); !e && next_offer(&list, &offer);) {
 		e = map_put(tokens, BYTES_OF(offer.token.b), bytes_text(""));
-		if (!e && computers_has_joined(d, &offer.entry.invitation.folder))
+		if (!e && has_joined(m, &offer.entry.invitation.folder))
 			e = received_offers_decline(&offer.token);
 	}
 	return e;
 }
 
-void received_offers_review(struct daemon *d)
+void received_offers_review(struct daemon *d, const struct mine *m)
 {
 	struct offer_state_cursor cursor = {0};
 	struct map *tokens = map_new();
@@ -126,16 +129,16 @@ void received_offers_review(struct daemon *d)
 	auto_wr message = {0};
 
 	while (!e && offer_state_next(OFFERS_MESSAGES, &cursor, &message)) {
-		const struct computer sender = sender_at(d, &cursor);
+		const struct mine_device sender = sender_at(m, &cursor);
 
-		if (is_gone(d, &sender))
+		if (is_gone(d, m, &sender))
 			offer_state_remove(OFFERS_MESSAGES, cursor.key);
 		else
-			e = review_message(d, &message, tokens);
+			e = review_message(m, &message, tokens);
 	}
 	if (!e) { /* I1 */
-		remove_others(OFFERS_DECLINED, tokens);
-		remove_others(OFFERS_OBSTACLES, tokens);
+		offer_state_keep_only(OFFERS_DECLINED, tokens);
+		offer_state_keep_only(OFFERS_OBSTACLES, tokens);
 	}
 	map_free(tokens);
 }

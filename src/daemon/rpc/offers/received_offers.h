@@ -4,12 +4,12 @@
 #define PEERFS_RECEIVED_OFFERS_H
 
 #include "codec/offer_wire.h"
-#include "daemon/rpc/offers/computers.h"
+#include "daemon/rpc/person_view.h"
 
 #define RECEIVED_OFFERS_SENDERS_MAX 64 /* besides the computers that were confirmed here */
 
 struct received_offer {
-	struct computer from;
+	struct mine_device from;
 	struct hash token;
 	struct offer_wire_offer entry; /* with the invitation's admin */
 };
@@ -19,14 +19,14 @@ void received_offers_take(const struct device_id *from, struct bytes message);
 
 /* Visit the offers that can be accepted: their senders are members, and they have not expired or
  * been declined. */
-void received_offers_each(struct daemon *d,
+void received_offers_each(const struct mine *m,
 			  void (*visit)(void *arg, const struct received_offer *offer), void *arg);
 
 enum err received_offers_decline(const struct hash *token) MUST_USE;
 
 /* Forget the messages of former members, and the answers to offers that have ended.  Decline the
  * offers of folders that this device has joined, so that they do not return after it leaves. */
-void received_offers_review(struct daemon *d);
+void received_offers_review(struct daemon *d, const struct mine *m);
 
 /* Append the tokens of a device's offers that were declined (codec/offer_wire.h). */
 void received_offers_write_declined(const struct device_id *from, struct wr *w);

@@ -6,8 +6,8 @@
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/contents/survey.h"
 #include "daemon/rpc/offer_state.h"
-#include "daemon/rpc/offers/computers.h"
 #include "os/clock.h"
+#include "person/coverage.h"
 #include "replica/parts/peers/node_people.h"
 
 #define VALID_SECONDS (90 * (int64_t)VALUES_DAY / (int64_t)VALUES_SECOND)
@@ -118,6 +118,36 @@ enum exits sent_offers_make(struct daemon *d, const char *folder, const struct d
 	return folders_invite(d, folder, &terms, unused, say);
 }
 
+/* Returns false if the promise must wait. */
+static bool keep_promise(struct daemon *d, const struct mine *m,
+			 const struct person_promise *promise)
+{
+	struct coverage_terms terms;
+	struct folders_say say;
+	const enum coverage_offer verdict =
+		coverage_judge(m, &promise->device, &promise->folder, &terms);
+
+	if (verdict != COVERAGE_DUE)
+		return verdict == COVERAGE_VOID;
+	if (sent_offers_make(d, terms.folder->name, &promise->device, terms.role, &say))
+		report(REPORT_WARN, "%s: %s", terms.folder->name, say.text);
+	return true;
+}
+
+void sent_offers_make_due(struct daemon *d)
+{
+	auto_wr list = {0};
+
+	person_state_read_promises(&list);
+	/* The view must be newer than the promises, or it might not know their computers. */
+	auto_view view = list.len ? person_view_take(d) : NULL;
+	const struct person_promise *promises = (const void *)list.at;
+
+	for (size_t k = 0; view && k < list.len / sizeof(*promises); k++)
+		if (keep_promise(d, view->mine, &promises[k]))
+			person_state_remove_promise(&promises[k]);
+}
+
 static bool is_declined(const struct sent_offer *offer)
 {
 	struct offer_wire_message message;
@@ -133,14 +163,20 @@ static bool is_declined(const struct sent_offer *offer)
 }
 
 /* Return why an offer has ended, as words that follow the device's name, or NULL. */
-static const char *find_end(const struct sent_offer *offer, const struct computer *to)
+static const char *find_end(const struct mine *m, const struct sent_offer *offer,
+			    const struct mine_device *to)
 {
+	const int64_t made_ms = offer->entry.invitation.expires_ms - VALID_SECONDS * 1000;
+
 	if (to->standing == STANDING_REVOKED)
 		return "was revoked";
 	if (offer->has_joined)
 		return "has joined in another way";
 	if (to->standing == STANDING_FORMER)
 		return "no longer shares a folder with this device";
+	if (offer->entry.invitation.role == ROLE_ADMIN &&
+	    mine_is_disowned_since(m, &offer->to, made_ms))
+		return "is not your own computer";
 	return is_declined(offer) ? "has declined it" : NULL;
 }
 
@@ -148,11 +184,15 @@ void sent_offers_cancel_ended(struct daemon *d, struct sent_offers *list)
 {
 	struct folders_say unused;
 	size_t kept = 0;
+	/* The view must be newer than the list. */
+	auto_view view = list->count ? person_view_take(d) : NULL;
 
+	if (!view)
+		return;
 	for (size_t k = 0; k < list->count; k++) {
 		const struct sent_offer *offer = &list->at[k];
-		const struct computer to = computers_find(d, &offer->to);
-		const char *end = find_end(offer, &to);
+		const struct mine_device to = mine_describe(view->mine, &offer->to);
+		const char *end = find_end(view->mine, offer, &to);
 
 		/* If the cancellation fails, the offer stays listed so that it stays declined. */
 		if (end && !cancel(d, offer, &unused))
@@ -169,10 +209,14 @@ bool sent_offers_bars(struct daemon *d, struct folder *f, const struct device_id
 {
 	struct sent_offer offer;
 
-	for (uint32_t cursor = 0; next_offer(f, &cursor, &offer);)
-		if (memcmp(&offer.token, token, sizeof(*token)) == 0 &&
-		    device_equal(&offer.to, joiner))
-			return computers_find(d, joiner).standing != STANDING_MEMBER;
+	for (uint32_t cursor = 0; next_offer(f, &cursor, &offer);) {
+		if (memcmp(&offer.token, token, sizeof(*token)) != 0 ||
+		    !device_equal(&offer.to, joiner))
+			continue;
+		auto_view view = person_view_take(d);
+
+		return !view || mine_describe(view->mine, joiner).standing != STANDING_MEMBER;
+	}
 	return false;
 }
 

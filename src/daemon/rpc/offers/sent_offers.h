@@ -4,7 +4,7 @@
 #define PEERFS_SENT_OFFERS_H
 
 #include "codec/offer_wire.h"
-#include "daemon/folders.h"
+#include "daemon/rpc/person_view.h"
 
 struct sent_offer {
 	char folder[LOCAL_TEXT_MAX + 1];
@@ -26,6 +26,9 @@ enum err sent_offers_list(struct daemon *d, struct sent_offers *ret) MUST_USE;
 /* Offer a folder to a device, in place of an earlier offer. */
 enum exits sent_offers_make(struct daemon *d, const char *folder, const struct device_id *to,
 			    enum role role, struct folders_say *say);
+
+/* Offer the folders that the user has chosen at pairings that have been completed since. */
+void sent_offers_make_due(struct daemon *d);
 
 /* Cancel the offers that were declined, and those whose devices must not or need not join, and take
  * them off the list. */

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * person_view.h - apply the rules of src/person to this daemon's folders
+ *
+ * Any thread may call these functions, if it holds no folder's lock.  Their changes are in memory
+ * until offer_state_save().
+ */
+#ifndef PEERFS_PERSON_VIEW_H
+#define PEERFS_PERSON_VIEW_H
+
+#include "daemon/folders.h"
+#include "daemon/rpc/person_state.h"
+
+struct person_view { /* the decision at one moment */
+	struct mine *mine;
+	struct wr folders, answers, reports, endings, dismissed; /* the facts that it borrows */
+};
+
+/* Gather the facts, decide, store what must be remembered, and tell each folder whose copies do not
+ * count.  Returns NULL if memory runs out. */
+struct person_view *person_view_take(struct daemon *d);
+void person_view_free(struct person_view **view); /* accepts a pointer to NULL */
+#define auto_view __attribute__((cleanup(person_view_free))) struct person_view *
+
+/* Do the same only for its effects. */
+void person_view_refresh(struct daemon *d);
+
+/* Returns NULL if no open folder has that name. */
+const struct membership *person_view_folder(const struct person_view *view, const char *name);
+
+/* Record the user's answer about a device.  ROLE_NONE says that it is not theirs.  A yes also
+ * overrules the device's revocations.  Returns ERR_NOMEM. */
+enum err person_view_answer(struct daemon *d, const struct device_id *device, enum role role,
+			    enum mine_origin origin) MUST_USE;
+
+/* Forget all answers if this computer has no folder left: its next user may be somebody else. */
+void person_view_note_leaving(struct daemon *d);
+
+#endif
