@@ -26,6 +26,8 @@
 
 static const char *const names[] = {"a", "b", "c", "d.txt", "e.txt", "f", "g", ".h"};
 
+#define EMPTIED_MAX 8
+
 struct act { /* what is being done, and to what */
 	struct simnode *n;
 	struct tree *before;
@@ -33,6 +35,8 @@ struct act { /* what is being done, and to what */
 	char name[NAME_BYTES_MAX + 1];
 	struct inode_id inode; /* touched, under whatever name */
 	struct inode_id spared[2]; /* other devices' files, which may get a conflict name */
+	struct inode_id emptied[EMPTIED_MAX]; /* files that only a draft has made empty */
+	uint32_t emptied_count;
 	char path[2][TREE_PATH_MAX]; /* touched: they and all below may change */
 };
 
@@ -135,6 +139,36 @@ static bool is_spared(const struct act *a, const struct leaf *l)
 	return inode_equal(l->s.file, a->spared[0]) || inode_equal(l->s.file, a->spared[1]);
 }
 
+/* A change of names commits the drafts that its program has flushed, and an empty one becomes a
+ * version in the same step.  Programs saw that file as empty before, too. */
+static void note_emptied_files(struct act *a)
+{
+	struct node *node = a->n->node;
+	struct node_stat st;
+
+	a->emptied_count = 0;
+	for (uint32_t k = 0; k < a->before->count && a->emptied_count < EMPTIED_MAX; k++) {
+		const struct leaf *l = &a->before->at[k];
+
+		if (l->s.type == TYPE_FILE && !is_empty_file(l) &&
+		    content_is_written(node->content, l->s.id) &&
+		    !node_stat(node, l->s.id, 0, &st) && st.size == 0)
+			a->emptied[a->emptied_count++] = l->s.id;
+	}
+}
+
+static bool has_committed_empty_draft(const struct act *a, const struct leaf *before,
+				      const struct leaf *after)
+{
+	if (!is_empty_file(after) || !inode_equal(before->s.id, after->s.id) ||
+	    before->mode != after->mode)
+		return false;
+	for (uint32_t k = 0; k < a->emptied_count; k++)
+		if (inode_equal(a->emptied[k], after->s.id))
+			return true;
+	return false;
+}
+
 /* Nothing but what was touched has changed. */
 static void check_rest(struct act *a, const char *what)
 {
@@ -153,6 +187,8 @@ static void check_rest(struct act *a, const char *what)
 		const struct leaf *l = old ? &a->before->at[k] : &after->at[k - a->before->count];
 		const struct leaf *m = tree_find(old ? after : a->before, l->path);
 		if (touched(a, l) || (m && touched(a, m)) || (!old && !m && is_spared(a, l)))
+			continue;
+		if (m && has_committed_empty_draft(a, old ? l : m, old ? m : l))
 			continue;
 		if (!m || !looks_same(m, l))
 			world_fail(w, "node %u: %s of /%s and /%s: /%s %s", a->n->no, what,
@@ -189,6 +225,8 @@ static bool do_names(struct act *a, struct event *ev, const char *what)
 {
 	struct simnode *n = a->n;
 	const bool has_crash_drafts = n->node->write.cuts_due && content_works(n->node->content);
+
+	note_emptied_files(a);
 	enum err e = simnode_step(n, ev);
 
 	world_say(n->w, "node %u: %s /%s /%s: %s", n->no, what, a->path[0], a->path[1],
