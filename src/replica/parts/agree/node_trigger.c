@@ -151,6 +151,9 @@ enum err node_trigger_check(struct node_trigger *t, struct node *n, bool leads,
 	/* Later records hold back the own acknowledgement, and without a peer they never leave. */
 	if (!vector_covers(acked, t->wanted))
 		node_publish_hurry(n);
+	/* This holds it back too, and can end without an event that makes the planner run. */
+	if (content_borrows(n->content, &(bool){false}))
+		*due_usec = MIN(*due_usec, n->now + STABLE_SAY_USEC);
 	vector_unref(acked);
 	if (!stable)
 		return fail(ERR_NOMEM);
