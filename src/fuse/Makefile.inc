@@ -10,7 +10,7 @@ libfront_a_SOURCES += \
 	src/fuse/crew.c src/fuse/crew.h \
 	src/fuse/dotpeerfs.c src/fuse/dotpeerfs.h \
 	src/fuse/entries.c src/fuse/entries.h \
-	src/fuse/exits.c src/fuse/exits.h \
+	src/fuse/exit_check.c src/fuse/exit_check.h \
 	src/fuse/follower.c src/fuse/follower.h \
 	src/fuse/handles.c src/fuse/handles.h \
 	src/fuse/journals.c src/fuse/journals.h \

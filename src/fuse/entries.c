@@ -9,7 +9,7 @@
 #include "fuse/acl.h"
 #include "fuse/checkouts.h"
 #include "fuse/dotpeerfs.h"
-#include "fuse/exits.h"
+#include "fuse/exit_check.h"
 #include "fuse/journals.h"
 #include "fuse/poke.h"
 #include "replica/content/sidecars.h"
@@ -301,7 +301,7 @@ static enum err step_in(struct mount *m, const struct known *dir, struct event *
 	ev->caller = answer_caller(m);
 	ev->program = ev->caller.program;
 	if (ev->kind == EV_RENAME || ev->kind == EV_UNLINK)
-		exits_check_siblings(m, ev->caller);
+		exit_check_siblings(m, ev->caller);
 	lists_touched(m->lists, dir->nodeid);
 	memcpy(operands.inodes, named, sizeof(operands.inodes));
 	context_set_operands(&operands);

@@ -14,7 +14,7 @@
 #include "fuse/atime.h"
 #include "fuse/callers.h"
 #include "fuse/entries.h"
-#include "fuse/exits.h"
+#include "fuse/exit_check.h"
 #include "fuse/journals.h"
 #include "fuse/paced.h"
 #include "fuse/parked.h"
@@ -128,11 +128,11 @@ static enum err step_open(struct mount *m, struct event *ev, struct process_id c
 		ev->caller = caller;
 	ev->open.may_load = (flags & O_ACCMODE) != O_WRONLY && !(flags & O_TRUNC);
 	if (ev->open.write)
-		exits_check_siblings(m, ev->caller);
+		exit_check_siblings(m, ev->caller);
 	const enum err e = unionfs_step(m->fs, ev->open.inode, ev);
 
 	if (!e && ev->open.needs_exits)
-		exits_check_all(m);
+		exit_check_all(m);
 	return e;
 }
 
@@ -227,7 +227,7 @@ enum err handles_truncate(fuse_req_t req, const struct known *k, uint64_t file, 
 	uint64_t was = 0;
 
 	if (!file)
-		exits_check_siblings(m, caller);
+		exit_check_siblings(m, caller);
 	ev.truncate.inode = k->inode;
 	ev.truncate.file = file;
 	ev.truncate.size = size;

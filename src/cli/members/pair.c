@@ -8,9 +8,9 @@
 #include "cli/client/client.h"
 #include "cli/members/setup.h"
 #include "cli/status/firewall.h"
-#include "cli/term/answer.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
+#include "cli/term/yes_no.h"
 #include "config/conf.h"
 #include "os/addresses.h"
 #include "os/clock.h"
@@ -194,7 +194,7 @@ static int read_answer(struct end *e, char line[LINE_MAX_BYTES + 1], uint64_t un
 		dialog_read_answer(line, LINE_MAX_BYTES + 1);
 	else if (read(STDIN_FILENO, line, LINE_MAX_BYTES) <= 0)
 		return END_OF_INPUT;
-	return (int)answer_parse(line);
+	return (int)yes_no_parse(line);
 }
 
 /* Ask until the answer is clear.  Return 'y', 'n', END_OF_INPUT or NO_ANSWER. */

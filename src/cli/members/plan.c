@@ -6,8 +6,8 @@
 #include "cli/client/locate.h"
 #include "cli/client/point.h"
 #include "cli/members/full_copy.h"
+#include "cli/members/location.h"
 #include "cli/members/offering.h"
-#include "cli/members/place.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
@@ -220,7 +220,7 @@ static const char *choose_place(const struct plan *p, const struct plan_folder *
 {
 	const char *place = p->given->name ? p->given->name : f->place;
 
-	if (!is_foreign && place_is_valid_name(place))
+	if (!is_foreign && location_is_valid_name(place))
 		return place;
 	return conf_folder_name_ok(f->name) ? f->name : "folder";
 }
@@ -241,7 +241,7 @@ static enum exits propose_dir(struct plan *p, struct plan_folder *f)
 	const bool exists = !f->known && access(dir, F_OK) == 0;
 	const bool is_vacant = inspect(p, f, dir) == PLACE_VACANT; /* Files get a question (I1). */
 	const bool is_reserved =
-		is_foreign && place_is_reserved(dir, exists && is_vacant, getenv("PATH"));
+		is_foreign && location_is_reserved(dir, exists && is_vacant, getenv("PATH"));
 
 	f->is_dir_proposed = true;
 	if (!is_reserved && (strcmp(dir, f->wanted_dir) == 0 || want_dir(p, f, dir)))
@@ -613,7 +613,7 @@ static enum exits resolve_typed(const struct plan *p, const struct plan_folder *
 	const char *home = getenv("HOME");
 	char path[PATHS_MAX];
 
-	if (!place_parse_typed(typed, home, path))
+	if (!location_parse_typed(typed, home, path))
 		return client_fail(
 			EXIT_USAGE,
 			"cannot read the path %.200s. Close its quotes, and use \"~\" only "
@@ -627,7 +627,7 @@ static enum exits resolve_typed(const struct plan *p, const struct plan_folder *
 		return x;
 	if (snprintf(path, PATHS_MAX, "%s/%s", real, choose_place(p, f, true)) >= PATHS_MAX)
 		return client_fail(EXIT_USAGE, "%.60s...: the path is too long", real);
-	if (p->kind != PLAN_CREATE && place_is_reserved(path, false, getenv("PATH"))) /* I5 */
+	if (p->kind != PLAN_CREATE && location_is_reserved(path, false, getenv("PATH"))) /* I5 */
 		return find_dir_beside(p, f, path, ret);
 	memcpy(ret, path, PATHS_MAX);
 	return EXIT_DONE;

@@ -2,10 +2,10 @@
 /* confirm.c - questions, on a terminal or in the dialog of "peerfs web" */
 #include "cli/term/confirm.h"
 #include "base/cleanup.h"
-#include "cli/term/answer.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
+#include "cli/term/yes_no.h"
 #include "os/field.h"
 #include <stdlib.h>
 #include <unistd.h>
@@ -35,7 +35,7 @@ static bool ask_in_dialog(enum confirm_default by_default, const char *text)
 			field_set_flag(question, "default", by_default == CONFIRM_YES);
 		(void)dialog_ask(question);
 		dialog_read_answer(typed, sizeof(typed));
-		answer = answer_parse(typed);
+		answer = yes_no_parse(typed);
 	} while (answer != ANSWER_YES && answer != ANSWER_NO);
 	return answer == ANSWER_YES;
 }
@@ -56,7 +56,7 @@ static bool ask_on_terminal(enum confirm_default by_default, const char *questio
 			(void)fputc('\n', stderr);
 			return false;
 		}
-		const enum answer answer = answer_parse(line);
+		const enum answer answer = yes_no_parse(line);
 
 		if (answer == ANSWER_YES || answer == ANSWER_NO)
 			return answer == ANSWER_YES;

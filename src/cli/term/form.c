@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* form.c - a summary with one question, whose lines can be changed: see form.h */
 #include "cli/term/form.h"
-#include "cli/term/answer.h"
 #include "cli/term/dialog.h"
+#include "cli/term/yes_no.h"
 #include "os/field.h"
 #include <assert.h>
 #include <stdlib.h>
@@ -49,7 +49,7 @@ static const struct form_line *find_line(const struct form *f, unsigned long num
 
 bool form_parse_answer(const struct form *f, const char *text, struct form_answer *ret)
 {
-	const enum answer answer = answer_parse(text);
+	const enum answer answer = yes_no_parse(text);
 	char *rest;
 
 	*ret = (struct form_answer){.verdict = answer == ANSWER_NO ? FORM_NO : FORM_YES};

@@ -9,7 +9,7 @@
 #include "base/escape.h"
 #include "replica/content/barrier.h"
 #include "replica/content/content_impl.h"
-#include "replica/content/duplicates.h"
+#include "replica/content/equal_copies.h"
 #include "replica/content/outdated.h"
 #include "replica/content/overtaken.h"
 #include "replica/tree/merge/reg.h"
@@ -715,7 +715,7 @@ static enum err find_bases(struct content *c, struct file *f)
 		return ERR_OK;
 	if (f->version.inc && !w->held && spares_base(c, f, overwrites_all(f, &a), &w->bases[0])) {
 		w->bases_count = w->bases[0].inc != 0;
-		duplicates_note_spared(c, f->inode, f->version);
+		equal_copies_note_spared(c, f->inode, f->version);
 		return ERR_OK;
 	}
 	return view_bases(c->k.view, f->inode, w->bases, WORK_BASES_MAX, &w->bases_count);

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: MIT
 UNIT_TESTS += \
-	tests/unit/cli/test_answer \
+	tests/unit/cli/test_yes_no \
 	tests/unit/cli/test_digest \
 	tests/unit/cli/test_no_space \
 	tests/unit/cli/test_fix \
 	tests/unit/cli/test_full_copy \
 	tests/unit/cli/test_http \
 	tests/unit/cli/test_output \
-	tests/unit/cli/test_place \
+	tests/unit/cli/test_location \
 	tests/unit/cli/test_show_checkpoints \
 	tests/unit/cli/test_show_purge \
 	tests/unit/cli/test_summary \
@@ -15,7 +15,7 @@ UNIT_TESTS += \
 	tests/unit/cli/test_web_overview \
 	tests/unit/cli/test_when
 
-tests_unit_cli_test_answer_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_yes_no_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_no_space_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_digest_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_digest_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_usec,--wrap=desktop_notify
@@ -23,7 +23,7 @@ tests_unit_cli_test_fix_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_full_copy_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_http_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_output_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
-tests_unit_cli_test_place_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_location_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_checkpoints_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_purge_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_summary_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)

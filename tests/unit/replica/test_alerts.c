@@ -965,15 +965,17 @@ static void test_versions_are_not_thinned_until_the_decision(void **state)
 	pair_link(&p);
 	pair_edit(&p.a, "file00", bytes_text("short-lived"));
 	pass(&p, 4 * SECOND);
+	pair_edit(&p.a, "file00", bytes_text("kept, because another device replaces it"));
+	pass(&p, 4 * SECOND);
 	damage(&p.b, REWRITE, 0, MASS);
 	pass(&p, 4 * SECOND);
 	for (int k = 0; k < 10; k++) /* the last ten are never thinned */
 		pair_edit(&p.a, "file00", bytes_text(k % 2 ? "odd" : "even"));
 	pass(&p, 8 * DAY);
-	assert_int_equal(versions_of(&p.a, "file00"), 13);
+	assert_int_equal(versions_of(&p.a, "file00"), 14);
 	accept_alert(&p.a, &p.b);
 	pass(&p, 8 * DAY);
-	assert_int_equal(versions_of(&p.a, "file00"), 12);
+	assert_int_equal(versions_of(&p.a, "file00"), 13);
 	pair_fini(&p);
 }
 

@@ -22,7 +22,7 @@
 #include "replica/parts/fs/node_absent.h"
 #include "base/cleanup.h"
 #include "codec/hlc.h"
-#include "replica/content/duplicates.h"
+#include "replica/content/equal_copies.h"
 #include "replica/content/overtaken.h"
 #include "replica/content/reads.h"
 #include "replica/parts/copies/verdict.h"
@@ -331,7 +331,7 @@ static enum err link_as_copy(struct node *n, const struct emitter *emitter, stru
 	pin_put(&op, (struct name_id){t, dot.inc, 0}, file, &at, NULL, true);
 	if (!pin_ok(&op))
 		return op.bad;
-	duplicates_note_copy(n->content, beside, at.name, attr.version);
+	equal_copies_note_copy(n->content, beside, at.name, attr.version);
 	return ERR_OK;
 }
 

@@ -9,7 +9,7 @@
 #include "replica/content/barrier.h"
 #include "replica/content/content_database.h"
 #include "replica/content/content_sidecar.h"
-#include "replica/content/duplicates.h"
+#include "replica/content/equal_copies.h"
 #include "replica/content/flushed.h"
 #include "replica/content/loads.h"
 #include "replica/content/overtaken.h"
@@ -405,7 +405,7 @@ static enum err remove_duplicate(struct node *n)
 {
 	struct shown copy;
 
-	if (!duplicates_take(n->content, &copy) || !node_may_write(n))
+	if (!equal_copies_take(n->content, &copy) || !node_may_write(n))
 		return ERR_OK;
 	outbox_begin(n->outbox, &n->step);
 	const struct emitter em = node_guard_intending_emitter(n);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-/* test_place.c - the rules for the directory of a folder */
+/* test_location.c - the rules for the directory of a folder */
 #include "base/bytes.h"
-#include "cli/members/place.h"
+#include "cli/members/location.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka wants the above first */
@@ -14,8 +14,8 @@ static void a_name_is_one_visible_component(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_LEN(invalid); i++)
-		assert_false(place_is_valid_name(invalid[i]));
-	assert_true(place_is_valid_name("Team Files"));
+		assert_false(location_is_valid_name(invalid[i]));
+	assert_true(location_is_valid_name("Team Files"));
 }
 
 static void programs_reserve_some_places(void **state)
@@ -41,7 +41,7 @@ static void programs_reserve_some_places(void **state)
 	(void)state;
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		assert_int_equal(
-			place_is_reserved(rows[i].dir, rows[i].exists, rows[i].search_path),
+			location_is_reserved(rows[i].dir, rows[i].exists, rows[i].search_path),
 			rows[i].is_reserved);
 }
 
@@ -66,14 +66,14 @@ static void typed_paths_follow_the_table(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-		assert_int_equal(place_parse_typed(rows[i][0], "/h", path), rows[i][1] != NULL);
+		assert_int_equal(location_parse_typed(rows[i][0], "/h", path), rows[i][1] != NULL);
 		if (rows[i][1])
 			assert_string_equal(path, rows[i][1]);
 	}
-	assert_false(place_parse_typed("~/x", NULL, path));
+	assert_false(location_parse_typed("~/x", NULL, path));
 	memset(longest + 2, 'x', sizeof(longest) - 3);
-	assert_true(place_parse_typed(longest, "/", path));
-	assert_false(place_parse_typed(longest, "/h", path));
+	assert_true(location_parse_typed(longest, "/", path));
+	assert_false(location_parse_typed(longest, "/h", path));
 }
 
 int main(void)

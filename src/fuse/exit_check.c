@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 /*
- * exits.c - tell the replica which of the processes that have read files have exited
+ * exit_check.c - tell the replica which of the processes that have read files have exited
  *
  * The kernel does not report an exit, so the processes are checked when the answer matters.  See
  * replica/content/loads.c.
  */
-#include "fuse/exits.h"
+#include "fuse/exit_check.h"
 #include "replica/content/loads.h"
 #include "replica/parts/fs/node_local.h"
 #include <errno.h>
@@ -32,12 +32,12 @@ static void check(struct mount *m, const struct process_id *sibling)
 		(void)!host_step(m->host, &ev); /* A folder that has stopped judges no save. */
 }
 
-void exits_check_all(struct mount *m)
+void exit_check_all(struct mount *m)
 {
 	check(m, NULL);
 }
 
-void exits_check_siblings(struct mount *m, struct process_id saver)
+void exit_check_siblings(struct mount *m, struct process_id saver)
 {
 	if (saver.pid)
 		check(m, &saver);

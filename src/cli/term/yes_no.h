@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* answer.h - the one parser for the answer to a yes-or-no question */
-#ifndef PEERFS_ANSWER_H
-#define PEERFS_ANSWER_H
+/* yes_no.h - the one parser for the answer to a yes-or-no question */
+#ifndef PEERFS_YES_NO_H
+#define PEERFS_YES_NO_H
 
 #define ANSWER_HINT "Answer yes or no."
 
@@ -14,6 +14,6 @@ enum answer {
 
 /* Parse the first line of text.  It is "y", "yes", "n" or "no" in any case, and may have blanks
  * around it.  Nothing else is guessed, because either answer can revoke a device or share files. */
-enum answer answer_parse(const char *text);
+enum answer yes_no_parse(const char *text);
 
 #endif

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
-/* test_answer.c - the answers to a yes-or-no question, and to a plan */
-#include "cli/term/answer.h"
+/* test_yes_no.c - the answers to a yes-or-no question, and to a plan */
 #include "cli/term/form.h"
+#include "cli/term/yes_no.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka wants the above first */
@@ -36,7 +36,7 @@ static void follows_the_table(void **state)
 {
 	(void)state;
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
-		assert_int_equal(answer_parse(rows[i].text), rows[i].answer);
+		assert_int_equal(yes_no_parse(rows[i].text), rows[i].answer);
 }
 
 static void a_plan_reads_the_same_answers(void **state)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * duplicates.c - conflict copies that turn out to equal the save which has caused them
+ * equal_copies.c - conflict copies that turn out to equal the save which has caused them
  *
  * A save has to preserve an unseen version before the new contents are known: they are not chunked
  * yet, or not even written.  The merge hides only equal versions that are concurrent, and these two
@@ -8,7 +8,7 @@
  *
  * The list is only in memory.  If it overflows or the daemon stops, a needless copy may stay.
  */
-#include "replica/content/duplicates.h"
+#include "replica/content/equal_copies.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "replica/content/content_impl.h"
@@ -22,8 +22,8 @@ static void stop_watching(struct duplicates *d, uint32_t i)
 	memmove(&d->copies[i], &d->copies[i + 1], (d->count - i) * sizeof(d->copies[0]));
 }
 
-void duplicates_note_copy(struct content *c, const struct place *saved, struct bytes copy_name,
-			  struct dot version)
+void equal_copies_note_copy(struct content *c, const struct place *saved, struct bytes copy_name,
+			    struct dot version)
 {
 	struct duplicates *d = &c->duplicates;
 
@@ -40,13 +40,13 @@ void duplicates_note_copy(struct content *c, const struct place *saved, struct b
 	memcpy(w->copy, copy_name.at, copy_name.len);
 }
 
-void duplicates_note_spared(struct content *c, struct inode_id file, struct dot version)
+void equal_copies_note_spared(struct content *c, struct inode_id file, struct dot version)
 {
 	struct shown entry;
 
 	if (!view_find(c->k.view, file, &entry))
-		duplicates_note_copy(c, &(struct place){entry.at, {entry.name, entry.name_len}},
-				     bytes_text(""), version);
+		equal_copies_note_copy(c, &(struct place){entry.at, {entry.name, entry.name_len}},
+				       bytes_text(""), version);
 }
 
 static bool find_copy(struct view *v, const struct watched_copy *w, struct inode_id saved,
@@ -88,7 +88,7 @@ static enum verdict judge(struct content *c, const struct watched_copy *w, struc
 	return VERDICT_DUPLICATE;
 }
 
-bool duplicates_take(struct content *c, struct shown *ret)
+bool equal_copies_take(struct content *c, struct shown *ret)
 {
 	struct duplicates *d = &c->duplicates;
 

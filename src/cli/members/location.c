@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-/* place.c - the rules for the directory of a folder */
-#include "cli/members/place.h"
+/* location.c - the rules for the directory of a folder */
+#include "cli/members/location.h"
 #include "base/cleanup.h"
 #include "base/escape.h"
 #include "base/text.h"
@@ -14,7 +14,7 @@
 /* A desktop creates these, and programs then save the user's files there. */
 #define STANDARD_DIRS "documents downloads music pictures templates videos"
 
-bool place_is_valid_name(const char *name)
+bool location_is_valid_name(const char *name)
 {
 	char escaped[sizeof(((struct offer *)0)->place) * ESCAPE_CHAR_MAX];
 
@@ -40,7 +40,7 @@ static bool is_searched(const char *dir, const char *search_path)
 	return false;
 }
 
-bool place_is_reserved(const char *dir, bool exists, const char *search_path)
+bool location_is_reserved(const char *dir, bool exists, const char *search_path)
 {
 	assert(dir[0] == '/');
 	const struct bytes name = bytes_text(strrchr(dir, '/') + 1);
@@ -85,7 +85,7 @@ static bool unquote(char *text)
 	return !quote;
 }
 
-bool place_parse_typed(const char *typed, const char *home, char ret[PATHS_MAX])
+bool location_parse_typed(const char *typed, const char *home, char ret[PATHS_MAX])
 {
 	auto_free char *path = strdup(typed);
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-/* answer.c - the one parser for the answer to a yes-or-no question */
-#include "cli/term/answer.h"
+/* yes_no.c - the one parser for the answer to a yes-or-no question */
+#include "cli/term/yes_no.h"
 #include <stdbool.h>
 #include <string.h>
 #include <strings.h>
@@ -12,7 +12,7 @@ static bool is_word(const char *text, size_t len, const char *word)
 	return len == strlen(word) && strncasecmp(text, word, len) == 0;
 }
 
-enum answer answer_parse(const char *text)
+enum answer yes_no_parse(const char *text)
 {
 	const char *word = text + strspn(text, BLANKS);
 	const size_t len = strcspn(word, BLANKS "\n");
