@@ -12,9 +12,11 @@
 #include "cli/members/last_copies.h"
 #include "cli/members/leaving.h"
 #include "cli/members/offering.h"
+#include "cli/members/paper_command.h"
 #include "cli/members/person.h"
 #include "cli/members/setup.h"
 #include "cli/members/sheet.h"
+#include "cli/members/sheet_restore.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/show.h"
 #include "cli/status/show_alerts.h"
@@ -506,7 +508,8 @@ static enum exits run_owner_decision(const struct call *call)
 			call->command,
 			"give only one of --print, --restore, --make-owner and --trust");
 	if (call->count == 0)
-		return command_misuse(call->command, "--make-owner and --trust need a folder");
+		return id ? paper_command_trust(id)
+			  : command_misuse(call->command, "--make-owner needs a folder");
 	const char *name = locate_folder(call->args[0], &folder) ? folder.name : call->args[0];
 
 	return id ? owner_key_trust(name, id) : owner_key_promote(name, key);
@@ -520,11 +523,57 @@ static enum exits check_owner_options(const struct call *call)
 	    (command_flag(call, "restore") || command_flag(call, "all")))
 		return command_misuse(call->command, "--owner needs --print and one folder");
 	if (command_flag(call, "replace") && !command_flag(call, "owner"))
-		return command_misuse(call->command, "--replace needs --owner");
+		return command_misuse(call->command, "--replace needs --owner or --paper");
+	if (command_flag(call, "paper") && command_value(call, "bucket"))
+		return command_misuse(call->command, "--paper cannot be used with --bucket");
 	if (chooses && (command_flag(call, "print") || command_value(call, "bucket")))
 		return command_misuse(call->command,
 				      "--with and --without need --restore and --at");
 	return EXIT_DONE;
+}
+
+/* Run "recovery --paper", with or without --print. */
+static enum exits run_paper(const struct call *call)
+{
+	const struct paper_options options = {command_value(call, "file"),
+					      command_flag(call, "replace")};
+	struct located folder;
+
+	if (command_flag(call, "owner") || command_value(call, "at") ||
+	    command_value(call, "bucket") || (command_flag(call, "print") && call->count))
+		return command_misuse(call->command, "--paper takes no --owner, --at or --bucket, "
+						     "and with --print no folder");
+	if (command_flag(call, "print"))
+		return paper_command_print(&options);
+	if (call->count == 0)
+		return paper_command_use(NULL, &options);
+	const enum exits x = whole_folder_confirm(call, 0);
+
+	if (x)
+		return x;
+	return paper_command_use(
+		locate_folder(call->args[0], &folder) ? folder.name : call->args[0], &options);
+}
+
+/* Run "recovery --print" for one folder, or for all. */
+static enum exits run_print(const struct call *call)
+{
+	const struct owner_options owner = {command_flag(call, "owner"),
+					    command_flag(call, "replace"),
+					    command_value(call, "file")};
+	struct located folder;
+	enum exits x;
+
+	if (command_flag(call, "all"))
+		return paper_command_offer(NULL, &x) ? x : sheet_print_all();
+	if (call->count == 0)
+		return command_misuse(call->command, "--print needs a folder, --all or --paper");
+	x = whole_folder_confirm(call, 0);
+	if (x)
+		return x;
+	const char *name = locate_folder(call->args[0], &folder) ? folder.name : call->args[0];
+
+	return !owner.owner && paper_command_offer(name, &x) ? x : sheet_print(name, &owner);
 }
 
 static enum exits run_recovery(const struct call *call)
@@ -537,15 +586,15 @@ static enum exits run_recovery(const struct call *call)
 				      .name = command_value(call, "name"),
 				      .store = command_value(call, "store"),
 				      .choice = keep ? SETUP_KEEP : otherwise,
+				      .paper = command_flag(call, "paper"),
 				      .at = command_value(call, "at")};
-	const struct owner_options owner = {command_flag(call, "owner"),
-					    command_flag(call, "replace"), j.file};
 	const struct owner_choice choice = {command_value(call, "with"),
 					    command_value(call, "without")};
-	struct located folder;
 
 	if (command_value(call, "trust") || command_value(call, "make-owner"))
 		return run_owner_decision(call);
+	if (j.paper && !command_flag(call, "restore"))
+		return run_paper(call);
 	if (command_flag(call, "print") == command_flag(call, "restore"))
 		return command_misuse(call->command, "give either --print or --restore");
 	if (check_owner_options(call))
@@ -559,18 +608,9 @@ static enum exits run_recovery(const struct call *call)
 	if (has_bucket_options(call))
 		return command_misuse(call->command, "these options need --bucket");
 	if (command_flag(call, "restore"))
-		return j.at ? sheet_restore(&j, &choice)
+		return j.at ? sheet_restore_run(&j, &choice)
 			    : command_misuse(call->command, "--restore needs --at or --bucket");
-	if (all)
-		return sheet_print_all();
-	if (call->count == 0)
-		return command_misuse(call->command, "--print needs a folder or --all");
-	const enum exits x = whole_folder_confirm(call, 0);
-
-	if (x)
-		return x;
-	return sheet_print(locate_folder(call->args[0], &folder) ? folder.name : call->args[0],
-			   &owner);
+	return run_print(call);
 }
 
 static const struct command_option reject_options[] = {
@@ -608,13 +648,15 @@ static const struct command_option leave_options[] = {
 
 static const struct command_option recovery_options[] = {
 	{"print", NULL, "Create a recovery key for FOLDER and print it"},
-	{"all", NULL,
-	 "With --print: one page with a key for each folder of which this device is an admin"},
+	{"paper", NULL,
+	 "Make one key the owner key of all your folders, also of later ones: a new key with "
+	 "--print, and otherwise the one that you have"},
+	{"all", NULL, "With --print: one page for all folders of which this device is an admin"},
 	{"owner", NULL, "With --print: make it the owner key, which no device can revoke"},
-	{"replace", NULL, "With --owner: replace an owner key whose words are lost"},
+	{"replace", NULL, "With --owner or --paper: replace an owner key whose words are lost"},
 	{"make-owner", "KEY", "Make a recovery key, such as sheet-1a2b, the owner key of FOLDER"},
-	{"trust", "ID", "Trust another owner key of FOLDER on this device"},
-	{"restore", NULL, "Join with a recovery key, and mount the folder on DIR"},
+	{"trust", "ID", "Trust a new paper, or another owner key of FOLDER, on this device"},
+	{"restore", NULL, "Join the folders of a recovery key, and mount them on or in DIR"},
 	{"at", "HOST[:PORT]", "With --restore: the address of a member or helper"},
 	{"file", "FILE", "Read the key from FILE instead of standard input"},
 	{"without", "DEVICE,...", "With --restore and the owner key: revoke these members"},
@@ -732,7 +774,7 @@ const struct command cmd_members_commands[] = {
 			   "all admins' devices are lost. With a bucket, it restores the folder "
 			   "even if "
 			   "no device is left.",
-		.example = "peerfs recovery --print --owner docs\n"
+		.example = "peerfs recovery --print --paper\n"
 			   "peerfs recovery --restore ~/Documents --at nas.example.org\n"
 			   "peerfs recovery --restore ~/Documents --bucket s3://files/docs "
 			   "--take-over",

@@ -41,6 +41,8 @@ static enum exits run_create(const struct call *call)
 					  .adopt = command_flag(call, "adopt"),
 					  .move = command_flag(call, "move"),
 					  .compatible = command_flag(call, "compatible"),
+					  .paper = command_flag(call, "paper"),
+					  .no_paper = command_flag(call, "no-paper"),
 					  .offer_to = command_value(call, "to")};
 
 	if (!given.dir && (given.adopt || !first[0] || !confirm_is_typed()))
@@ -49,6 +51,9 @@ static enum exits run_create(const struct call *call)
 		return command_misuse(call->command, "--move needs --adopt");
 	if (command_flag(call, "keep") && command_flag(call, "on-demand"))
 		return command_misuse(call->command, BOTH_CHOICES);
+	if (given.paper && (given.no_paper || given.compatible))
+		return command_misuse(call->command,
+				      "--paper cannot be combined with --no-paper or --compatible");
 	return create_run(&given);
 }
 
@@ -272,6 +277,9 @@ static const struct command_option create_options[] = {
 	{"store", "DIR", STORE_HELP},
 	{"to", "DEVICE,...|none",
 	 "Offer the folder to these devices (default: on a terminal, your own computers)"},
+	{"paper", NULL,
+	 "Make your paper the owner key (the default on a terminal, if you have one)"},
+	{"no-paper", NULL, "Do not make your paper the owner key, as for a team's folder"},
 	{"compatible", NULL,
 	 "Keep the merge rules of peerfs 0.1.0, so that a device that runs it can always join"},
 	{0},

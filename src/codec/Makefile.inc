@@ -24,6 +24,7 @@ libcore_a_SOURCES += \
 	src/codec/manifest.c src/codec/manifest.h \
 	src/codec/offer_wire.c src/codec/offer_wire.h \
 	src/codec/owner_record.c src/codec/owner_record.h \
+	src/codec/paper_wire.c src/codec/paper_wire.h \
 	src/codec/people_record.c src/codec/people_record.h \
 	src/codec/member.c src/codec/member.h \
 	src/codec/noise.c src/codec/noise.h \

@@ -13,6 +13,7 @@
 #define MARKER_MAGIC "PFSM"
 #define OWNER_MAGIC "PFSW"
 #define LOG_MAGIC "PFSO"
+#define KEYS_MAGIC "PFSY"
 #define RETENTION_PREFIX BUCKET_FORMAT_LOG_DIR "retention-"
 
 static struct hash derive(const struct folder_id *folder, const char *purpose)
@@ -100,6 +101,46 @@ enum err bucket_format_decode_owner(const struct folder_id *folder, struct bytes
 	memcpy(ret->device.b, plain, sizeof(ret->device.b));
 	ret->since_ms = (int64_t)bytes_get_u64(plain + sizeof(ret->device.b));
 	return ERR_OK;
+}
+
+/* ---- the folder's ID, for each recovery key ---- */
+
+static_assert(BUCKET_FORMAT_HEAD + MEMBERS_MAX * BUCKET_FORMAT_KEYS_ENTRY <= BUCKET_FORMAT_KEYS_MAX,
+	      "every member fits");
+
+void bucket_format_encode_keys(struct wr *w, const struct folder_id *folder,
+			       const struct device_id *keys, size_t count)
+{
+	const struct hash seed_key = derive(folder, "peerfs bucket keys");
+	uint8_t head[BUCKET_FORMAT_HEAD];
+	struct hash seed;
+
+	put_head(head, KEYS_MAGIC);
+	wr_raw(w, head, sizeof(head));
+	for (size_t k = 0; k < MIN(count, (size_t)MEMBERS_MAX); k++) {
+		hash_keyed(seed_key.b, BYTES_OF(keys[k].b), &seed);
+		(void)!seal_box(w, &keys[k], BYTES_OF(folder->b), seed.b);
+	}
+}
+
+enum err bucket_format_open_keys(struct bytes object, const struct sign_pair *key,
+				 struct folder_id *ret)
+{
+	struct rd r = rd_of(object);
+	const enum err e = check_head(&r, KEYS_MAGIC);
+	struct folder_id folder;
+
+	if (e)
+		return e;
+	if (object.len > BUCKET_FORMAT_KEYS_MAX || rd_left(&r) % BUCKET_FORMAT_KEYS_ENTRY != 0)
+		return fail(ERR_MALFORMED);
+	while (rd_left(&r)) {
+		if (seal_box_open(key, rd_bytes(&r, BUCKET_FORMAT_KEYS_ENTRY), folder.b))
+			continue;
+		*ret = folder;
+		return ERR_OK;
+	}
+	return fail(ERR_FORGED);
 }
 
 /* ---- names ---- */

@@ -87,4 +87,17 @@ bool bucket_format_next_entry(struct rd *r, struct bucket_entry *ret);
 void bucket_format_retention_name(uint32_t days, char ret[BUCKET_FORMAT_LOG_NAME]);
 bool bucket_format_parse_retention_name(const char *name, uint32_t *ret_days);
 
+/* ---- the folder's ID, for each recovery key ---- */
+
+#define BUCKET_FORMAT_KEYS_NAME BUCKET_FORMAT_LOG_DIR "keys"
+#define BUCKET_FORMAT_KEYS_ENTRY (HASH_LEN + BOX_OVERHEAD)
+#define BUCKET_FORMAT_KEYS_MAX (BUCKET_FORMAT_HEAD + 1024 * BUCKET_FORMAT_KEYS_ENTRY) /* bytes */
+
+/* Append the object.  A key that is not a valid public key is left out. */
+void bucket_format_encode_keys(struct wr *w, const struct folder_id *folder,
+			       const struct device_id *keys, size_t count);
+/* Find the folder's ID.  Returns ERR_FORGED if the object has no entry for this key. */
+enum err bucket_format_open_keys(struct bytes object, const struct sign_pair *key,
+				 struct folder_id *ret) MUST_USE;
+
 #endif

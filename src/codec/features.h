@@ -97,10 +97,14 @@
 /* The device understands the extended form of that message. */
 #define FEATURE_ANSWERS (1ULL << 33)
 
+/* The device answers the request of codec/paper_wire.h. */
+#define FEATURE_PAPER (1ULL << 34)
+
 /* The device obeys ignore files below the top directory.  They need no message. */
 #define FEATURE_NESTED_IGNORE (1ULL << 35)
 
 #define FEATURES_ANNOUNCED                                                                         \
-	(FEATURES_SUPPORTED | FEATURE_FOLDER_OFFERS | FEATURE_ANSWERS | FEATURE_NESTED_IGNORE)
+	(FEATURES_SUPPORTED | FEATURE_FOLDER_OFFERS | FEATURE_ANSWERS | FEATURE_PAPER |            \
+	 FEATURE_NESTED_IGNORE)
 
 #endif

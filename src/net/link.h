@@ -23,6 +23,7 @@
 #define LINK_H
 
 #include "codec/noise.h"
+#include "codec/paper_wire.h"
 #include "codec/seal.h"
 #include "codec/wire.h"
 #include "os/report.h"
@@ -106,6 +107,8 @@ struct link_ops {
 	 * (codec/introduction.h).  May be NULL. */
 	bool (*other_device)(void *arg, uint32_t folder, const struct device_id *who,
 			     const struct device_id *wanted, const char *addr, bool is_configured);
+	/* Append the answer to a recovery key's request, or return false.  May be NULL. */
+	bool (*paper)(void *arg, const struct paper_wire_request *request, struct wr *answer);
 };
 enum err link_new(uv_loop_t *loop, const struct sign_pair *device, const struct link_ops *ops,
 		  struct link **ret) MUST_USE;

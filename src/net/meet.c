@@ -393,11 +393,32 @@ static bool knocks(struct conn *c, struct bytes message)
 	return c->knocked;
 }
 
+/* Answer a request that has come in place of a handshake.  The connection then ends. */
+static enum err answer_paper(struct conn *c, const struct paper_wire_request *request)
+{
+	struct link *l = c->link;
+	struct wr w = {0};
+
+	if (!budget_take(&l->handshakes, &c->from, uv_now(l->loop)))
+		return fail(ERR_FULL);
+	if (l->ops.paper && l->ops.paper(l->ops.arg, request, &w)) {
+		const uv_buf_t buf = uv_buf_init((char *)w.at, (unsigned)w.len);
+
+		(void)uv_try_write((uv_stream_t *)&c->tcp, &buf,
+				   1); /* It fits a socket's buffer. */
+	}
+	wr_fini(&w);
+	return ERR_CANCELED;
+}
+
 /* A knock can be overheard and played again, and a device that was removed can make more. */
 static enum err first_came(struct conn *c, struct bytes message)
 {
 	const uint8_t *ticket = circuit_wire_get_claim(message);
+	struct paper_wire_request request;
 
+	if (message.len == PAPER_WIRE_REQUEST_LEN && !paper_wire_decode_request(message, &request))
+		return answer_paper(c, &request);
 	if (ticket && c->link->hooks && c->route.path == LINK_DIRECT) {
 		c->link->hooks->claim(c, ticket);
 		return ERR_CANCELED; /* the relay has its own descriptor, if the ticket is valid */

@@ -11,6 +11,10 @@ libcli_a_SOURCES += \
 	src/cli/members/join_request.c src/cli/members/join_request.h \
 	src/cli/members/last_copies.c src/cli/members/last_copies.h \
 	src/cli/members/leaving.c src/cli/members/leaving.h \
+	src/cli/members/paper_ask.c src/cli/members/paper_ask.h \
+	src/cli/members/paper_command.c src/cli/members/paper_command.h \
+	src/cli/members/paper_folders.c src/cli/members/paper_folders.h \
+	src/cli/members/paper_plan.c src/cli/members/paper_plan.h \
 	src/cli/members/person.c src/cli/members/person.h \
 	src/cli/members/leftovers.c src/cli/members/leftovers.h \
 	src/cli/members/invitations.c src/cli/members/invitations.h \
@@ -30,6 +34,8 @@ libcli_a_SOURCES += \
 	src/cli/members/owner_key.c src/cli/members/owner_key.h \
 	src/cli/members/owner_recovery.c src/cli/members/owner_recovery.h \
 	src/cli/members/sheet.c src/cli/members/sheet.h \
+	src/cli/members/sheet_restore.c src/cli/members/sheet_restore.h \
+	src/cli/members/sheet_session.c src/cli/members/sheet_session.h \
 	src/cli/members/sheet_words.c src/cli/members/sheet_words.h \
 	src/cli/members/store_place.c src/cli/members/store_place.h \
 	src/cli/members/unattended.c src/cli/members/unattended.h

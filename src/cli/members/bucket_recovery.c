@@ -13,6 +13,7 @@
  * there.  With --read-only, step 3 only reads, and the admission never leaves this device.
  */
 #include "cli/members/bucket_recovery.h"
+#include "base/cleanup.h"
 #include "base/format.h"
 #include "bucket/s3_client.h"
 #include "bucket/s3_process.h"
@@ -21,13 +22,16 @@
 #include "cli/client/catch_up.h"
 #include "cli/client/point.h"
 #include "cli/client/settings.h"
-#include "cli/members/sheet.h"
+#include "cli/members/setup.h"
+#include "cli/members/sheet_words.h"
 #include "cli/members/store_place.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
+#include "codec/bucket_format.h"
 #include "config/conf.h"
 #include "folder/bucket/bucket_claim.h"
+#include "folder/bucket/bucket_keys.h"
 #include "folder/bucket/recovery_fetch.h"
 #include "os/fdio.h"
 #include "os/field.h"
@@ -35,6 +39,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <time.h>
 
 #define SCRATCH_DIR "recovery" /* in the device's data directory */
@@ -48,6 +53,12 @@ struct recovering {
 	struct folder_id folder;
 	char id[2 * HASH_LEN + 1];
 	struct sign_pair key;
+	const struct recovery_page *page;
+	/* Where to append the folders below a prefix that holds none itself; NULL in such a folder.
+	 */
+	struct wr *below;
+	const char *parent; /* of the mount point of such a folder, or NULL */
+	int spool_fd;
 	struct paths paths;
 	json_t *status; /* the daemon's, at the start */
 	struct recovery_found found;
@@ -75,8 +86,15 @@ static const json_t *find_folder(const struct recovering *r, const char *key, co
 
 static enum exits prepare_dir(struct recovering *r)
 {
+	char path[PATHS_MAX + MEMBER_NAME_MAX + 2];
+
 	if (r->dir[0] || r->is_mounted)
 		return EXIT_DONE;
+	if (r->parent) {
+		(void)mkdir(r->parent, 0777); /* A failure is reported for the mount point. */
+		(void)snprintf(path, sizeof(path), "%s/%s", r->parent, r->name);
+		return point_prepare(path, r->dir, &r->made_dir);
+	}
 	return point_prepare(r->given->dir ? r->given->dir : r->name, r->dir, &r->made_dir);
 }
 
@@ -177,27 +195,93 @@ static enum exits admit(const struct recovering *r, struct recovery_fetch *fetch
 			   err_text(e));
 }
 
-static enum exits download(struct recovering *r, struct objects *o, int spool_fd)
+/* Set the key and the folder.  The object with the keys may be missing, and then the folder is the
+ * one that the words name.  Returns the result of bucket_claim_identify(). */
+static enum err try_key(struct recovering *r, struct objects *o, const struct recovery_key *key,
+			struct bytes keys_object)
+{
+	char problem[OBJECTS_PROBLEM_MAX];
+
+	sign_pair_init(&r->key, key->bytes + HASH_LEN);
+	if (bucket_format_open_keys(keys_object, &r->key, &r->folder))
+		memcpy(r->folder.b, key->bytes, sizeof(r->folder.b));
+	return bucket_claim_identify(o, &r->folder, problem);
+}
+
+static bool opens(const struct recovery_page *page, struct bytes keys_object)
+{
+	struct folder_id unused;
+	struct sign_pair pair;
+	bool is_open = false;
+
+	for (size_t k = 0; k < page->count && !is_open; k++) {
+		sign_pair_init(&pair, page->keys[k].bytes + HASH_LEN);
+		is_open = !page->keys[k].flaw &&
+			  !bucket_format_open_keys(keys_object, &pair, &unused);
+	}
+	explicit_bzero(&pair, sizeof(pair));
+	return is_open;
+}
+
+/* Fill r->below with the folders further down that the page can recover. */
+static enum err search_below(struct recovering *r, struct objects *o)
+{
+	auto_wr dirs = {0};
+	auto_wr object = {0};
+	enum err e = bucket_keys_list_dirs(o, &dirs);
+
+	for (size_t at = 0; !e && at < dirs.len; at += strlen((char *)dirs.at + at) + 1) {
+		const char *dir = (const char *)dirs.at + at;
+
+		e = bucket_keys_download(o, dir, &object);
+		if (!e && opens(r->page, wr_view(&object)))
+			wr_raw(r->below, dir, strlen(dir) + 1);
+		if (e == ERR_NOENT)
+			e = ERR_OK;
+	}
+	return r->below->bad ? fail(ERR_NOMEM) : e;
+}
+
+/* Find the key of the page that belongs to the bucket's folder, and that folder's ID. */
+static enum exits identify(struct recovering *r, struct objects *o)
+{
+	auto_wr keys_object = {0};
+	const enum err listed = bucket_keys_download(o, "", &keys_object);
+	enum err e = ERR_EXIST;
+
+	if (listed)
+		wr_reset(&keys_object);
+	for (size_t k = 0; k < r->page->count && e == ERR_EXIST; k++)
+		if (!r->page->keys[k].flaw)
+			e = try_key(r, o, &r->page->keys[k], wr_view(&keys_object));
+	if (e == ERR_EXIST && listed && listed != ERR_NOENT)
+		return cannot_read(r, o, listed);
+	if (e == ERR_EXIST)
+		return client_fail(EXIT_REFUSED,
+				   "cannot recover from %s: it holds another folder than those of "
+				   "this recovery key. Check the prefix and the key.",
+				   r->url);
+	if (e == ERR_NOENT && listed == ERR_NOENT && r->below)
+		e = search_below(r, o);
+	return e && e != ERR_NOENT ? cannot_read(r, o, e) : EXIT_DONE;
+}
+
+static bool has_folders_below(const struct recovering *r)
+{
+	return r->below && r->below->len;
+}
+
+static enum exits download(struct recovering *r, struct objects *o)
 {
 	const struct recovery_fetch_config c = {.objects = o,
 						.folder = r->folder,
 						.key = &r->key,
-						.spool_fd = spool_fd,
+						.spool_fd = r->spool_fd,
 						.progress = show_progress};
-	char problem[OBJECTS_PROBLEM_MAX];
-	enum err e = bucket_claim_identify(o, &r->folder, problem);
-
-	if (e == ERR_EXIST)
-		return client_fail(EXIT_REFUSED,
-				   "cannot recover from %s: it holds another folder than that of "
-				   "this recovery key. Check the prefix and the key.",
-				   r->url);
-	if (e && e != ERR_NOENT)
-		return cannot_read(r, o, e);
 	struct recovery_fetch *fetch = recovery_fetch_new(&c);
 
 	bar = progress_start("Downloading changes");
-	e = fetch ? recovery_fetch_download(fetch, &r->found) : fail(ERR_NOMEM);
+	const enum err e = fetch ? recovery_fetch_download(fetch, &r->found) : fail(ERR_NOMEM);
 	progress_end(&bar);
 	enum exits x = e ? cannot_read(r, o, e) : check_complete(r);
 
@@ -205,6 +289,18 @@ static enum exits download(struct recovering *r, struct objects *o, int spool_fd
 		x = admit(r, fetch);
 	recovery_fetch_free(fetch);
 	return x;
+}
+
+/* Identify the folder, and download it unless an earlier run has created it. */
+static enum exits read_bucket(struct recovering *r, struct objects *o)
+{
+	enum exits x = identify(r, o);
+
+	ids_hex(BYTES_OF(r->folder.b), r->id);
+	if (x || has_folders_below(r) || find_folder(r, "id", r->id))
+		return x;
+	x = r->given->dir ? prepare_dir(r) : EXIT_DONE;
+	return x ? x : download(r, o);
 }
 
 /* Deleting the credentials also ends peerfs-s3. */
@@ -233,11 +329,10 @@ static enum exits start_client(const struct recovering *r, const char *scratch)
 }
 
 /* Download through the directory scratch, into a file without a name. */
-static enum exits download_in(struct recovering *r, const char *scratch, int scratch_fd,
-			      int *ret_spool_fd)
+static enum exits download_in(struct recovering *r, const char *scratch, int scratch_fd)
 {
-	*ret_spool_fd = openat(scratch_fd, "spool", O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	if (*ret_spool_fd < 0 || unlinkat(scratch_fd, "spool", 0) < 0)
+	r->spool_fd = openat(scratch_fd, "spool", O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (r->spool_fd < 0 || unlinkat(scratch_fd, "spool", 0) < 0)
 		return client_fail(EXIT_FAILED, "cannot create a file in %s: %s", scratch,
 				   strerror(errno));
 	enum exits x = start_client(r, scratch);
@@ -246,13 +341,13 @@ static enum exits download_in(struct recovering *r, const char *scratch, int scr
 		return x;
 	struct objects *o = s3_client_new(scratch);
 
-	x = o ? download(r, o, *ret_spool_fd) : client_fail(EXIT_FAILED, "out of memory");
+	x = o ? read_bucket(r, o) : client_fail(EXIT_FAILED, "out of memory");
 	objects_free(o);
 	return x;
 }
 
 /* The directory has a fixed name, so that the next recovery removes what a killed one has left. */
-static enum exits fill_spool(struct recovering *r, int *ret_spool_fd)
+static enum exits fill_spool(struct recovering *r)
 {
 	char scratch[PATHS_MAX + sizeof(SCRATCH_DIR)], why[S3_PROCESS_WHY];
 
@@ -264,7 +359,7 @@ static enum exits fill_spool(struct recovering *r, int *ret_spool_fd)
 	if (flock(fd, LOCK_EX | LOCK_NB) < 0)
 		return client_fail(EXIT_FAILED, "another recovery is running on this device. Wait "
 						"until it has ended.");
-	const enum exits x = download_in(r, scratch, fd, ret_spool_fd);
+	const enum exits x = download_in(r, scratch, fd);
 
 	if (s3_process_stop(scratch, why))
 		output_warn("%s", why);
@@ -357,13 +452,8 @@ static enum exits build_store(const struct recovering *r, int spool_fd)
 
 static enum exits create_folder(struct recovering *r)
 {
-	auto_fd spool_fd = -1;
-	enum exits x = r->given->dir ? prepare_dir(r) : EXIT_DONE;
+	enum exits x = choose_name(r);
 
-	if (!x)
-		x = fill_spool(r, &spool_fd);
-	if (!x)
-		x = choose_name(r);
 	if (!x)
 		x = prepare_dir(r);
 	if (!x)
@@ -371,7 +461,7 @@ static enum exits create_folder(struct recovering *r)
 	if (!x)
 		x = store_place_choose(&r->store, r->name, r->dir, r->given->store);
 	if (!x)
-		x = build_store(r, spool_fd);
+		x = build_store(r, r->spool_fd);
 	if (x)
 		store_place_undo(&r->store);
 	return x;
@@ -467,19 +557,20 @@ static enum exits mount_folder(struct recovering *r)
 
 static enum exits recover(struct recovering *r)
 {
-	enum exits x = sheet_read(r->given->file, &r->folder, &r->key);
+	enum exits x = client_paths(&r->paths);
 
 	if (!x)
-		x = client_paths(&r->paths);
-	if (!x)
 		x = client_once(true, "status", json_pack("{s:b}", "quick", true), &r->status);
-	if (x)
+	if (!x)
+		x = fill_spool(r);
+	explicit_bzero(&r->key, sizeof(r->key));
+	if (x || has_folders_below(r))
 		return x;
-	ids_hex(BYTES_OF(r->folder.b), r->id);
 	const json_t *folder = find_folder(r, "id", r->id);
 
 	x = folder ? resume(r, folder) : create_folder(r);
-	explicit_bzero(&r->key, sizeof(r->key));
+	(void)close(r->spool_fd); /* It has no name, so this frees its space. */
+	r->spool_fd = -1;
 	if (x)
 		return x;
 	if (bucket_set_attach(r->name, &r->settings, r->given->take_over))
@@ -487,14 +578,74 @@ static enum exits recover(struct recovering *r)
 				   "recovered the names in \"%s\", but not their contents yet. Run "
 				   "this command again.",
 				   r->name);
-	x = mount_folder(r);
-	return x || r->given->read_only ? x : setup_offer_autostart();
+	return mount_folder(r);
+}
+
+/* Recover the folder at a prefix.  below and parent are as in struct recovering. */
+static enum exits recover_at(const struct bucket_recovery *given,
+			     const struct s3_settings *settings, const struct recovery_page *page,
+			     struct wr *below, const char *parent)
+{
+	static struct recovering r; /* too large for the stack */
+
+	r.given = given;
+	r.settings = *settings; /* borrowed */
+	r.page = page;
+	r.below = below;
+	r.parent = parent;
+	r.spool_fd = -1;
+	s3_settings_url(&r.settings, r.url);
+	const enum exits x = recover(&r);
+
+	fdio_cleanup(&r.spool_fd);
+	point_unmake(r.dir, r.made_dir);
+	json_decref(r.status);
+	explicit_bzero(&r, sizeof(r));
+	return x;
+}
+
+/* Recover the folders in dirs, each on a directory of its name in given->dir. */
+static enum exits recover_below(const struct bucket_recovery *given,
+				const struct s3_settings *settings,
+				const struct recovery_page *page, struct bytes dirs)
+{
+	static struct s3_settings inner;
+	struct bucket_recovery each = *given;
+	enum exits x = EXIT_DONE;
+	bool has_folder = false;
+
+	if (given->name || given->store)
+		return client_fail(EXIT_USAGE, "--name and --store need the prefix of one folder");
+	each.dir = NULL;
+	for (size_t at = 0; at < dirs.len; at += strlen((const char *)dirs.at + at) + 1) {
+		const char *dir = (const char *)dirs.at + at;
+
+		inner = *settings;
+		const int len =
+			snprintf(inner.prefix, sizeof(inner.prefix), "%s%s%.*s", settings->prefix,
+				 settings->prefix[0] ? "/" : "", (int)strlen(dir) - 1, dir);
+		const enum exits result =
+			len < (int)sizeof(inner.prefix)
+				? recover_at(&each, &inner, page, NULL, given->dir)
+				: client_fail(EXIT_FAILED,
+					      "cannot recover %s: its prefix is too long", dir);
+
+		has_folder |= !result;
+		x = result ? result : x;
+	}
+	explicit_bzero(&inner, sizeof(inner));
+	output_say(
+		"the search covers prefixes of lower-case letters, digits and hyphens. For another "
+		"folder, give its prefix.");
+	return x && has_folder ? EXIT_PARTLY : x;
 }
 
 enum exits bucket_recovery_run(const struct bucket_recovery *given)
 {
-	static struct recovering r;
+	static struct s3_settings settings;
+	static struct recovery_page page;
 	char why[S3_SETTINGS_WHY];
+	auto_wr below = {0};
 
 	if (given->take_over && given->read_only)
 		return client_fail(EXIT_USAGE, "give either --take-over or --read-only");
@@ -506,17 +657,17 @@ enum exits bucket_recovery_run(const struct bucket_recovery *given)
 			"lost, add --take-over. To only read the files, add --read-only.");
 	if (s3_process_check_installed(why))
 		return client_fail(EXIT_FAILED, "%s", why);
-	const enum err e = s3_settings_gather(&given->bucket, NULL, &r.settings, why);
+	const enum err e = s3_settings_gather(&given->bucket, NULL, &settings, why);
 
 	if (e)
 		return client_fail(e == ERR_INVAL ? EXIT_USAGE : EXIT_FAILED, "%s", why);
-	r.given = given;
-	s3_settings_url(&r.settings, r.url);
-	const enum exits x = recover(&r);
+	enum exits x = sheet_words_read(given->file, false, &page);
 
-	point_unmake(r.dir, r.made_dir);
-	json_decref(r.status);
-	s3_settings_fini(&r.settings);
-	explicit_bzero(&r, sizeof(r));
-	return x;
+	if (!x)
+		x = recover_at(given, &settings, &page, &below, NULL);
+	if (!x && below.len)
+		x = recover_below(given, &settings, &page, wr_view(&below));
+	explicit_bzero(&page, sizeof(page));
+	s3_settings_fini(&settings);
+	return x || given->read_only ? x : setup_offer_autostart();
 }

@@ -57,6 +57,8 @@ static enum exits confirm_and_run(const struct offers *offers)
 
 	if (!x)
 		x = plan_form_confirm(&plan);
+	if (!x && plan.given->confirmed)
+		plan.given->confirmed();
 	if (!x)
 		x = plan_run(&plan);
 	if (!x && plan.given->is_marked_own && plan.folders->is_ready)

@@ -22,11 +22,14 @@ struct invite_join { /* texts are as typed, or NULL */
 	bool wait; /* for an inviter that does not answer */
 	bool move; /* with adopt: remove the originals */
 	bool compatible; /* this and offer_to are for create */
+	bool paper, no_paper; /* use the user's paper as the owner key, or do not */
 	const char *offer_to; /* devices, separated by commas, or "none" */
 	const char *inviter; /* the device's name, if a pairing or an offer has told it */
 	const struct offer *hint; /* the place and size of a single folder, or NULL */
 	bool is_by_code, is_paired_as_own; /* these two are set by invite_join() */
 	bool is_marked_own; /* the printed invitation says that this is its issuer's own computer */
+	/* If set, it is called once the plan is confirmed, before anything is carried out. */
+	void (*confirmed)(void);
 	/* If set, it replaces join_request(), and an invitation only describes its folder. */
 	enum exits (*admit)(const struct folder_id *folder, const char *name, struct joined *ret);
 };

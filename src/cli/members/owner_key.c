@@ -78,25 +78,31 @@ static enum exits propose(struct owner_plan *plan)
 	return client_fail(EXIT_FAILED, "no recovery key was made");
 }
 
+/* Complete a plan from the daemon's answer, if the page has the owner key that it names. */
+static void find_previous(const json_t *answer, const struct recovery_page *page,
+			  struct owner_plan *plan)
+{
+	struct device_id expected;
+
+	plan->has_previous = unhex_field(answer, "key", expected.b) &&
+			     unhex_field(answer, "id", plan->under.b) &&
+			     unhex_field(answer, "device", plan->device.b) &&
+			     sheet_words_find(page, &expected, &plan->previous);
+}
+
 /* Read the words of the owner key that the daemon's answer names. */
 static enum exits read_previous(const char *file, const json_t *answer, struct owner_plan *plan)
 {
 	static struct recovery_page page;
-	struct device_id expected;
 
-	if (!unhex_field(answer, "key", expected.b) || !unhex_field(answer, "id", plan->under.b) ||
-	    !unhex_field(answer, "device", plan->device.b))
-		return client_fail(EXIT_FAILED, "the daemon has not named the owner key");
 	if (!file && confirm_is_possible())
 		confirm_explain(
 			"The folder has an owner key, which must appoint its successor. If its\n"
 			"words are lost, run the command again with --replace.");
 	const enum exits x = sheet_words_read(file, false, &page);
 
-	for (size_t k = 0; !x && k < page.count && !plan->has_previous; k++) {
-		sign_pair_init(&plan->previous, page.keys[k].bytes + HASH_LEN);
-		plan->has_previous = device_equal(&plan->previous.pub, &expected);
-	}
+	if (!x)
+		find_previous(answer, &page, plan);
 	explicit_bzero(&page, sizeof(page));
 	if (plan->has_previous)
 		return EXIT_DONE;
@@ -164,6 +170,11 @@ static bool types_words(const uint8_t words[SHEET_BYTES], size_t per_line)
 	return true;
 }
 
+bool owner_key_is_written_down(const uint8_t words[SHEET_BYTES], size_t words_per_line)
+{
+	return !shows_words() || types_words(words, words_per_line);
+}
+
 static json_t *request_for(const struct owner_plan *plan, const struct device_id *key)
 {
 	struct owner_record record = {.under = plan->under, .key = *key};
@@ -188,7 +199,7 @@ enum exits owner_key_finish(const struct owner_plan *plan, const struct device_i
 	json_auto_t *answer = NULL;
 
 	member_sheet_name(key, name);
-	if (shows_words() && !types_words(words, words_per_line))
+	if (!owner_key_is_written_down(words, words_per_line))
 		return client_fail(
 			plan->is_required ? EXIT_PARTLY : EXIT_DONE,
 			"%s is only an ordinary recovery key, because its words were not "
@@ -207,6 +218,22 @@ enum exits owner_key_finish(const struct owner_plan *plan, const struct device_i
 			"recovery --trust %.16s FOLDER\n",
 			field_text(answer, "id"));
 	return EXIT_DONE;
+}
+
+enum exits owner_key_succeed(const char *folder, const struct device_id *key,
+			     const struct recovery_page *page, bool *ret_has_words)
+{
+	struct owner_plan plan = {.folder = folder, .action = "succeed"};
+	json_auto_t *answer = NULL;
+	enum exits x = ask_daemon(folder, plan.action, &answer);
+
+	if (!x && page)
+		find_previous(answer, page, &plan);
+	*ret_has_words = plan.has_previous;
+	if (plan.has_previous)
+		x = client_once(false, "owner_key", request_for(&plan, key), NULL);
+	explicit_bzero(&plan, sizeof(plan));
+	return x;
 }
 
 enum exits owner_key_promote(const char *folder, const char *key)

@@ -30,6 +30,14 @@ enum exits owner_key_plan(const char *folder, const struct owner_options *option
 enum exits owner_key_finish(const struct owner_plan *plan, const struct device_id *key,
 			    const uint8_t words[SHEET_BYTES], size_t words_per_line);
 
+/* On a terminal, ask for three of the words that were printed.  Elsewhere, return true. */
+bool owner_key_is_written_down(const uint8_t words[SHEET_BYTES], size_t words_per_line);
+
+/* If the page has the words of a folder's owner key, let that key appoint a recovery key of the
+ * folder as its successor.  Errors are reported. */
+enum exits owner_key_succeed(const char *folder, const struct device_id *key,
+			     const struct recovery_page *page, bool *ret_has_words);
+
 /* Make an existing recovery key, given by its name or ID, the folder's first owner key. */
 enum exits owner_key_promote(const char *folder, const char *key);
 

@@ -16,8 +16,9 @@
 #include "replica/parts/peers/node_people.h"
 
 #define ID_DIGITS_MIN 8
+#define FOLDERS_NAMED 4 /* in a question */
 
-struct candidate {
+struct owner_candidate {
 	struct device_id device;
 	char name[MEMBER_NAME_MAX + 1], id[2 * sizeof(struct device_id) + 1];
 	enum role role; /* that it has if it is kept */
@@ -26,43 +27,67 @@ struct candidate {
 	bool is_decided;
 };
 
-struct candidates {
-	struct candidate *at;
-	uint32_t count;
+struct folders {
+	struct owner_recovery *at, *end;
 };
 
-static struct candidate candidate_of(const struct owner_recovery *r, const struct roster *roster,
-				     const struct roster_member *m, const struct device_id *source)
+struct scope { /* ' in "docs", "pics"', or "" if only one folder is restored */
+	char text[FOLDERS_NAMED * (MEMBER_NAME_MAX + 4) + 32];
+	size_t folders;
+};
+
+static void add_to_scope(struct scope *scope, const struct owner_recovery *r)
 {
-	struct candidate c = {.device = m->device, .is_member = m->role != ROLE_NONE};
+	const size_t len = strlen(scope->text), room = sizeof(scope->text) - len;
+
+	if (!r->folder[0])
+		return;
+	if (scope->folders < FOLDERS_NAMED)
+		(void)snprintf(scope->text + len, room, "%s\"%s\"", len ? ", " : " in ", r->folder);
+	else if (scope->folders == FOLDERS_NAMED)
+		(void)snprintf(scope->text + len, room, " and others");
+	scope->folders++;
+}
+
+/* ---- listing ---- */
+
+static struct owner_candidate candidate_of(const struct roster *roster,
+					   const struct roster_member *m, bool is_needed)
+{
+	struct owner_candidate c = {.device = m->device, .is_member = m->role != ROLE_NONE};
 
 	memcpy(c.name, m->name, sizeof(c.name));
 	ids_hex(BYTES_OF(m->device.b), c.id);
 	c.role = c.is_member ? m->role : roster_owner_restorable_role(roster, &m->device);
-	c.is_needed = device_equal(&c.device, &r->key) || device_equal(&c.device, &r->local) ||
-		      device_equal(&c.device, source);
-	c.is_kept = c.is_member || c.is_needed;
-	c.is_decided = c.is_needed;
+	c.is_needed = c.is_decided = is_needed;
+	c.is_kept = c.is_member || is_needed;
 	return c;
 }
 
-static enum exits list_candidates(const struct owner_recovery *r, struct candidates *ret)
+enum exits owner_recovery_list(struct owner_recovery *r, struct host *host,
+			       const struct device_id *key, const struct device_id *local)
 {
 	struct device_id source = {{0}};
 
-	host_lock(r->host);
-	const struct roster *roster = node_people_roster(host_node(r->host));
-	const bool is_connected = node_net_first_peer(host_node(r->host), &source);
+	assert(!r->at && !r->count);
+	host_lock(host);
+	const struct roster *roster = node_people_roster(host_node(host));
+	const bool is_connected = node_net_first_peer(host_node(host), &source);
 	const bool can_return = roster_role(roster, &source) != ROLE_NONE ||
 				roster_owner_restorable_role(roster, &source) != ROLE_NONE;
 
-	ret->at = calloc(roster_count(roster), sizeof(*ret->at));
-	for (uint32_t k = 0; ret->at && k < roster_count(roster); k++) {
-		ret->at[ret->count] = candidate_of(r, roster, roster_at(roster, k), &source);
-		ret->count += ret->at[ret->count].role != ROLE_NONE;
+	r->at = calloc(roster_count(roster), sizeof(*r->at));
+	for (uint32_t k = 0; r->at && k < roster_count(roster); k++) {
+		const struct roster_member *m = roster_at(roster, k);
+		const bool is_needed = device_equal(&m->device, key) ||
+				       device_equal(&m->device, local) ||
+				       device_equal(&m->device, &source);
+
+		r->at[r->count] = candidate_of(roster, m, is_needed);
+		r->count += r->at[r->count].role != ROLE_NONE;
 	}
-	host_unlock(r->host);
-	if (!ret->at)
+	host_unlock(host);
+	if (!r->at)
 		return client_fail(EXIT_FAILED, "out of memory");
 	if (!is_connected)
 		return client_fail(EXIT_TIME, "the connection has ended. Run the command again");
@@ -74,7 +99,15 @@ static enum exits list_candidates(const struct owner_recovery *r, struct candida
 	return EXIT_DONE;
 }
 
-static bool is_named(const struct candidate *c, struct bytes word)
+void owner_recovery_fini(struct owner_recovery *r)
+{
+	free(r->at);
+	*r = (struct owner_recovery){.at = NULL};
+}
+
+/* ---- options ---- */
+
+static bool is_named(const struct owner_candidate *c, struct bytes word)
 {
 	static const char prefix[] = "id/";
 
@@ -86,75 +119,154 @@ static bool is_named(const struct candidate *c, struct bytes word)
 	       memcmp(word.at, c->id, word.len) == 0;
 }
 
-static enum exits decide_named(const struct owner_recovery *r, const struct candidates *all,
-			       struct bytes word, bool keeps)
+/* Find the one device, in any folder, that a word names. */
+static enum exits find_named(struct folders all, struct bytes word, struct device_id *ret)
 {
-	const int len = (int)word.len;
+	const struct owner_candidate *found = NULL;
 	const char *text = (const char *)word.at;
-	struct candidate *found = NULL;
+	const int len = (int)word.len;
 
-	for (struct candidate *c = all->at; c < all->at + all->count; c++) {
-		if (!is_named(c, word))
-			continue;
-		if (found)
-			return client_fail(EXIT_USAGE,
-					   "several devices are named \"%.*s\": %.16s and %.16s. "
-					   "Give an ID",
-					   len, text, found->id, c->id);
-		found = c;
+	for (const struct owner_recovery *r = all.at; r < all.end; r++) {
+		for (uint32_t k = 0; k < r->count; k++) {
+			if (!is_named(&r->at[k], word))
+				continue;
+			if (found && !device_equal(&found->device, &r->at[k].device))
+				return client_fail(EXIT_USAGE,
+						   "several devices are named \"%.*s\": %.16s and "
+						   "%.16s. Give an ID",
+						   len, text, found->id, r->at[k].id);
+			found = &r->at[k];
+		}
 	}
 	if (!found)
-		return r->ignores_unknown ? EXIT_DONE
-					  : client_fail(EXIT_NO_SUCH,
-							"the folder has no device \"%.*s\" that a "
-							"recovery could keep",
-							len, text);
-	if (found->is_needed && !keeps)
-		return client_fail(EXIT_USAGE, "cannot omit \"%.*s\": this recovery uses it", len,
+		return client_fail(EXIT_NO_SUCH,
+				   "there is no device \"%.*s\" that a recovery could keep", len,
 				   text);
-	found->is_kept = keeps;
-	found->is_decided = true;
+	*ret = found->device;
 	return EXIT_DONE;
 }
 
-static enum exits decide_listed(const struct owner_recovery *r, const struct candidates *all,
-				const char *list, bool keeps)
+static struct owner_candidate *find(const struct owner_recovery *r, const struct device_id *device)
+{
+	for (uint32_t k = 0; k < r->count; k++)
+		if (device_equal(&r->at[k].device, device))
+			return &r->at[k];
+	return NULL;
+}
+
+static enum exits decide_named(struct folders all, struct bytes word, bool keeps)
+{
+	struct device_id device;
+	const enum exits x = find_named(all, word, &device);
+
+	for (const struct owner_recovery *r = all.at; !x && r < all.end; r++) {
+		struct owner_candidate *c = find(r, &device);
+
+		if (!c)
+			continue;
+		if (c->is_needed && !keeps)
+			return client_fail(EXIT_USAGE, "cannot omit \"%s\": this recovery uses it",
+					   c->name);
+		c->is_kept = keeps;
+		c->is_decided = true;
+	}
+	return x;
+}
+
+static enum exits decide_listed(struct folders all, const char *list, bool keeps)
 {
 	enum exits x = EXIT_DONE;
 
 	while (list && *list && !x) {
 		const size_t len = strcspn(list, ",");
 
-		x = decide_named(r, all, (struct bytes){(const uint8_t *)list, len}, keeps);
+		x = decide_named(all, (struct bytes){(const uint8_t *)list, len}, keeps);
 		list += len + (list[len] == ',');
 	}
 	return x;
 }
 
-static void ask(const struct owner_recovery *r, const struct candidates *all)
-{
-	bool has_former = false;
+/* ---- questions ---- */
 
-	for (struct candidate *c = all->at; c < all->at + all->count; c++) {
-		has_former |= !c->is_member && !c->is_decided;
-		if (c->is_member && !c->is_decided)
-			c->is_kept = confirm_ask(CONFIRM_NO_DEFAULT, "Keep %s (%.16s, %s)%s?",
-						 c->name, c->id, role_text(c->role), r->scope);
+/* Ask about a device once for all folders in which it has this candidate's standing. */
+static void ask_about(struct folders all, const struct owner_candidate asked)
+{
+	struct scope scope = {.folders = 0};
+	enum role role = ROLE_NONE;
+
+	for (const struct owner_recovery *r = all.at; r < all.end; r++) {
+		const struct owner_candidate *c = find(r, &asked.device);
+
+		if (!c || c->is_decided || c->is_member != asked.is_member)
+			continue;
+		add_to_scope(&scope, r);
+		role = MAX(role, c->role);
 	}
-	if (!has_former || !confirm("Bring back a former member%s?", r->scope))
-		return;
-	for (struct candidate *c = all->at; c < all->at + all->count; c++)
-		if (!c->is_member && !c->is_decided)
-			c->is_kept = confirm("Bring back %s (%.16s, %s)%s?", c->name, c->id,
-					     role_text(c->role), r->scope);
+	const bool keeps =
+		confirm_ask(asked.is_member ? CONFIRM_NO_DEFAULT : CONFIRM_NO,
+			    "%s %s (%.16s, %s)%s?", asked.is_member ? "Keep" : "Bring back",
+			    asked.name, asked.id, role_text(role), scope.text);
+
+	for (const struct owner_recovery *r = all.at; r < all.end; r++) {
+		struct owner_candidate *c = find(r, &asked.device);
+
+		/* A no also settles the folders that the device has left. */
+		if (!c || c->is_decided || (keeps && c->is_member != asked.is_member))
+			continue;
+		c->is_kept = keeps;
+		c->is_decided = true;
+	}
 }
 
-static enum exits sign(const struct owner_recovery *r, const struct candidates *all)
+/* Return an undecided present member, or former member, of any folder; or NULL. */
+static const struct owner_candidate *find_undecided(struct folders all, bool is_member)
+{
+	for (const struct owner_recovery *r = all.at; r < all.end; r++)
+		for (uint32_t k = 0; k < r->count; k++)
+			if (!r->at[k].is_decided && r->at[k].is_member == is_member)
+				return &r->at[k];
+	return NULL;
+}
+
+static enum exits ask(struct folders all)
+{
+	const struct owner_candidate *c;
+
+	clearerr(stdin); /* The words may have ended with Ctrl-D. */
+	while ((c = find_undecided(all, true)))
+		ask_about(all, *c);
+	const bool brings_back =
+		find_undecided(all, false) && confirm("Bring back a former member?");
+
+	while (brings_back && (c = find_undecided(all, false)))
+		ask_about(all, *c);
+	if (confirm_has_ended()) /* That reads as "no", which would revoke the members. */
+		return client_fail(EXIT_FAILED,
+				   "a question was not answered, so no member was changed");
+	return EXIT_DONE;
+}
+
+enum exits owner_recovery_decide(struct owner_recovery *all, size_t count,
+				 const struct owner_choice *choice)
+{
+	const struct folders folders = {all, all + count};
+
+	if (!choice->with && !choice->without)
+		return confirm_is_possible() ? ask(folders) : EXIT_DONE;
+	const enum exits x = decide_listed(folders, choice->with, true);
+
+	return x ? x : decide_listed(folders, choice->without, false);
+}
+
+/* ---- signing ---- */
+
+enum exits owner_recovery_sign(const struct owner_recovery *r, struct host *host)
 {
 	struct owner_request request = {.action = OWNER_RECOVER};
+	struct scope scope = {.folders = 0};
 	auto_wr members = {0};
 
-	for (const struct candidate *c = all->at; c < all->at + all->count; c++)
+	for (const struct owner_candidate *c = r->at; c < r->at + r->count; c++)
 		if (c->is_kept)
 			owner_record_add_member(&members, &c->device, c->role);
 	if (members.len > MEMBERS_MAX * OWNER_ENTRY_LEN)
@@ -164,52 +276,14 @@ static enum exits sign(const struct owner_recovery *r, const struct candidates *
 	enum err e = members.bad ? fail(ERR_NOMEM) : ERR_OK;
 
 	while (!e && !request.is_done)
-		e = host_step(r->host, &(struct event){.kind = EV_OWNER, .owner = &request});
+		e = host_step(host, &(struct event){.kind = EV_OWNER, .owner = &request});
+	add_to_scope(&scope, r);
 	if (e)
-		return client_fail(exits_of(e), "cannot sign the list of members: %s", err_text(e));
-	for (const struct candidate *c = all->at; c < all->at + all->count; c++)
+		return client_fail(exits_of(e), "cannot sign the list of members%s: %s", scope.text,
+				   err_text(e));
+	for (const struct owner_candidate *c = r->at; c < r->at + r->count; c++)
 		if (c->is_kept != c->is_member)
 			output_say("%s %s%s", c->is_kept ? "brought back" : "revoked", c->name,
-				   r->scope);
+				   scope.text);
 	return EXIT_DONE;
-}
-
-static bool needs_questions(const struct owner_recovery *r)
-{
-	if (r->choice.with || r->choice.without) /* The options have decided. */
-		return false;
-	return confirm_is_possible();
-}
-
-static enum exits decide(const struct owner_recovery *r, const struct candidates *all)
-{
-	enum exits x = decide_listed(r, all, r->choice.with, true);
-
-	if (!x)
-		x = decide_listed(r, all, r->choice.without, false);
-	if (x)
-		return x;
-	clearerr(stdin); /* The words may have ended with Ctrl-D. */
-	*r->is_asking = true; /* before the check, so that no interrupt is missed */
-	if (!*r->is_interrupted && needs_questions(r))
-		ask(r, all);
-	*r->is_asking = false;
-	if (feof(stdin) || ferror(stdin)) /* That reads as "no", which would revoke the members. */
-		return client_fail(EXIT_FAILED,
-				   "a question was not answered, so no member was changed%s",
-				   r->scope);
-	return *r->is_interrupted ? EXIT_FAILED : EXIT_DONE;
-}
-
-enum exits owner_recovery_run(const struct owner_recovery *r)
-{
-	struct candidates all = {NULL, 0};
-	enum exits x = list_candidates(r, &all);
-
-	if (!x)
-		x = decide(r, &all);
-	if (!x)
-		x = sign(r, &all);
-	free(all.at);
-	return x;
 }

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-/* owner_recovery.h - choose the members that a recovery with the owner key keeps, and sign the list
+/*
+ * owner_recovery.h - choose the members that a recovery with the owner key keeps, and sign the list
+ *
+ * Call owner_recovery_list() for each folder, owner_recovery_decide() once for all of them, and
+ * then owner_recovery_sign() for each.  Only the last step changes anything.  Errors are reported.
  */
 #ifndef PEERFS_OWNER_RECOVERY_H
 #define PEERFS_OWNER_RECOVERY_H
@@ -11,18 +15,27 @@ struct owner_choice { /* names or IDs of devices, separated by commas; or NULL *
 	const char *with, *without;
 };
 
-struct owner_recovery {
-	struct host *host; /* the owner key's own replica, which has the whole roster */
-	struct device_id key;
-	struct device_id local; /* this computer's device, or zeros if it lacks the folder */
-	struct owner_choice choice;
-	bool ignores_unknown; /* the choice is for several folders */
-	const _Atomic bool *is_interrupted;
-	_Atomic bool *is_asking; /* set during the questions, which do not notice an interrupt */
-	const char *scope; /* ' in "FOLDER"' if several folders are restored, or "" */
+struct owner_recovery { /* of one folder; zeroed if the key is not its owner key */
+	char folder[MEMBER_NAME_MAX + 1]; /* its name, if several folders are restored; or "" */
+	struct owner_candidate *at;
+	uint32_t count;
 };
 
-/* Ask which devices to keep if somebody can answer, and write the records.  Errors are reported. */
-enum exits owner_recovery_run(const struct owner_recovery *r);
+/*
+ * List the present members, and the former ones that can return.  host is the owner key's own
+ * replica, which has the whole roster.  local is this computer's device, or zeros if it lacks the
+ * folder.
+ */
+enum exits owner_recovery_list(struct owner_recovery *r, struct host *host,
+			       const struct device_id *key, const struct device_id *local);
+
+/* Apply the options.  Without any, ask once about each device if somebody can answer. */
+enum exits owner_recovery_decide(struct owner_recovery *all, size_t count,
+				 const struct owner_choice *choice);
+
+/* Revoke the members that are not kept, and sign the list.  host may be a later replica. */
+enum exits owner_recovery_sign(const struct owner_recovery *r, struct host *host);
+
+void owner_recovery_fini(struct owner_recovery *r);
 
 #endif

@@ -197,7 +197,9 @@ const char *plan_home(void)
 
 static enum exits find_parent(struct plan *p)
 {
-	const char *usual = p->is_typed ? plan_home() : ".";
+	/* "recovery --restore" has always used the working directory. */
+	const bool is_restore = p->given->admit && !dialog_is_open();
+	const char *usual = p->is_typed && !is_restore ? plan_home() : ".";
 	const char *dir = p->given->dir ? p->given->dir : usual;
 	struct located folder;
 
@@ -778,6 +780,9 @@ enum exits plan_propose(struct plan *p, const struct offers *offers)
 		x = propose_folder(p, offers ? &offers->at[k] : NULL);
 	if (!x && !offers)
 		x = propose_offers(p);
+	if (!x && !offers)
+		x = paper_plan_propose(&p->paper, given, p->is_typed,
+				       given->offer_to && !offering_are_own(p->computers));
 	if (x)
 		return x;
 	if (p->asks) {

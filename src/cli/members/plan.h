@@ -22,6 +22,7 @@
 
 #include "cli/members/adopt_start.h"
 #include "cli/members/join_request.h"
+#include "cli/members/paper_plan.h"
 #include "cli/members/store_place.h"
 
 #define PLAN_COMPUTERS_MAX 32
@@ -80,6 +81,7 @@ struct plan {
 	bool can_autostart, autostart;
 	bool can_linger, lingers; /* run without a login */
 	bool can_open_port, opens_port;
+	struct paper_plan paper;
 
 	json_t *computers; /* to which a new folder can be offered, as in offering.h */
 	bool is_offered[PLAN_COMPUTERS_MAX];

@@ -27,6 +27,8 @@ enum item {
 	ITEM_STORE,
 	ITEM_COPY,
 	ITEM_OFFER,
+	ITEM_PAPER,
+	ITEM_OWN_KEY,
 	ITEM_TRUST,
 	ITEM_KEEP_NEW,
 	ITEM_AUTOSTART,
@@ -50,6 +52,8 @@ static const char *const control_names[ITEMS] = {
 	[ITEM_STORE] = "store",
 	[ITEM_COPY] = "keep",
 	[ITEM_OFFER] = "offer",
+	[ITEM_PAPER] = "paper",
+	[ITEM_OWN_KEY] = "own_key",
 	[ITEM_TRUST] = "own",
 	[ITEM_KEEP_NEW] = "keep_new",
 	[ITEM_AUTOSTART] = "autostart",
@@ -302,6 +306,29 @@ static void add_offers(const struct plan *p)
 	}
 }
 
+static void add_paper(const struct plan *p)
+{
+	static const char effect[] = "Devices with peerfs 0.5.0 or older then cannot join.";
+	const struct paper_plan *paper = &p->paper;
+
+	if (!paper->has_choice)
+		return;
+	add_switch(ITEM_PAPER, p->given->paper,
+		   (struct form_line){.label = "The owner key",
+				      .is_on = paper->is_used,
+				      .text = TEXT("is %s", paper->description),
+				      .off_text = "is not your paper, as for a team's folder",
+				      .note = paper->doubt || !paper->is_used ? paper->doubt
+									      : effect});
+	if (!paper->is_used && p->is_typed)
+		add(ITEM_OWN_KEY,
+		    (struct form_line){.label = "The folder",
+				       .is_on = paper->prints_own_key,
+				       .text = "gets its own paper, which is shown next",
+				       .off_text = "gets no paper of its own",
+				       .note = paper->prints_own_key ? effect : NULL});
+}
+
 static void add_trust(const struct plan *p)
 {
 	if (!p->can_trust_inviter)
@@ -334,6 +361,7 @@ static void add_computer(const struct plan *p)
 {
 	view.starts_group = p->kind == PLAN_JOIN_LIST;
 	add_offers(p);
+	add_paper(p);
 	add_trust(p);
 	if (p->can_autostart)
 		add(ITEM_AUTOSTART,
@@ -486,6 +514,12 @@ static enum exits change(struct plan *p, const struct form_answer *answer)
 	switch (answer->line->item) {
 	case ITEM_OFFER:
 		p->is_offered[answer->line->index] = is_on;
+		break;
+	case ITEM_PAPER:
+		p->paper.is_used = is_on;
+		break;
+	case ITEM_OWN_KEY:
+		p->paper.prints_own_key = is_on;
 		break;
 	case ITEM_TRUST:
 		return plan_set_trust(p, is_on);

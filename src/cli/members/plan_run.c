@@ -59,7 +59,7 @@ static enum exits create(const struct plan *p, struct plan_folder *f, struct ctl
 	f->is_member = !x;
 	if (f->is_member)
 		settings_new_folder(&p->paths, f->name, answer);
-	return x;
+	return x ? x : paper_plan_apply(&p->paper, f->name);
 }
 
 static enum exits join(const struct plan *p, struct plan_folder *f)
@@ -304,7 +304,7 @@ static enum exits send_offers(const struct plan *p)
 			(void)json_array_append(chosen, json_array_get(p->computers, k));
 	const enum exits x = offering_send(p->folders->name, chosen);
 
-	if (p->is_typed && !plan_offers(p, role_text(ROLE_ADMIN)))
+	if (p->is_typed && !p->paper.has_choice && !plan_offers(p, role_text(ROLE_ADMIN)))
 		recovery_offer("This computer is the folder's only admin.");
 	return x;
 }
@@ -346,6 +346,8 @@ static enum exits set_up_computer(const struct plan *p, const struct plan_folder
 		has_failed |= offering_keep_in(p->new_folders_dir) != EXIT_DONE;
 	if (p->asks)
 		has_failed |= setup_autostart(p->autostart, p->lingers) != EXIT_DONE;
+	if (p->paper.prints_own_key && !p->paper.is_used)
+		recovery_offer_own_key(p->folders->name);
 	if (plan_offers(p, NULL))
 		has_failed |= send_offers(p) != EXIT_DONE;
 	if (p->kind == PLAN_CREATE && p->is_typed)

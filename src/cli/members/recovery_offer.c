@@ -6,10 +6,14 @@
  * written down would make "status" call the folder recoverable.  So the keys become members only
  * after words from the page have been typed back.  Each then becomes its folder's owner key if it
  * can, because a stolen admin device could revoke an ordinary one.
+ *
+ * The private folders share the first key, which becomes the user's paper.  A folder with other
+ * people gets a key of its own, which the user can leave with them.
  */
 #include "cli/members/recovery_offer.h"
 #include "base/text.h"
 #include "cli/client/client.h"
+#include "cli/members/paper_folders.h"
 #include "cli/members/setup.h"
 #include "cli/members/sheet_words.h"
 #include "cli/term/confirm.h"
@@ -37,6 +41,7 @@ struct page {
 	struct key keys[OFFERS_MAX];
 	size_t count;
 	bool has_owner_key;
+	bool has_paper; /* as its first key */
 	size_t asked[OFFERS_MAX], asked_count; /* word asked[k] is one of key k % count */
 	char text[OFFERS_MAX * 1024], question[OFFERS_MAX * 128];
 };
@@ -75,28 +80,72 @@ bool recovery_offer_is_left_out(const char *folder)
 	return false;
 }
 
-static void make_keys(struct page *page, const json_t *folders)
+static bool lacks_key(const json_t *peers, const json_t *folder)
+{
+	return !has_key(json_object_get(peers, "peers"), field_text(folder, "name"));
+}
+
+static void add_key(struct page *page, const json_t *folder)
+{
+	struct key *key = &page->keys[page->count];
+	struct folder_id id;
+
+	if (page->count == OFFERS_MAX || !ids_unhex(field_text(folder, "id"), id.b, sizeof(id.b)))
+		return;
+	key->folder = field_text(folder, "name");
+	sheet_words_generate(&id, key->words, &key->id);
+	member_sheet_name(&key->id, key->name);
+	page->count++;
+}
+
+/* Return the folders that a first paper would own, or none if this computer has a paper. */
+static json_t *list_private_folders(void)
+{
+	json_auto_t *survey = setup_peek("paper", NULL);
+	json_t *list = json_array(), *folder;
+	size_t i;
+
+	if (json_object_get(survey, "paper"))
+		return list;
+	json_array_foreach(json_object_get(survey, "folders"), i, folder)
+	{
+		if (paper_folders_verdict(folder) == PAPER_DUE)
+			(void)json_array_append(list, folder);
+	}
+	return list;
+}
+
+static bool is_listed(const json_t *folders, const char *name)
+{
+	for (size_t k = 0; k < json_array_size(folders); k++)
+		if (field_is(json_array_get(folders, k), "name", name))
+			return true;
+	return false;
+}
+
+static void make_keys(struct page *page, const json_t *folders, const json_t *private_folders,
+		      const char *only)
 {
 	json_auto_t *peers = setup_peek("peers", NULL);
+	const json_t *folder;
+	size_t i;
 
-	for (size_t k = 0; k < json_array_size(folders) && page->count < OFFERS_MAX; k++) {
-		const json_t *folder = json_array_get(folders, k);
-		struct key *key = &page->keys[page->count];
-		struct sign_pair pair;
-
-		key->folder = field_text(folder, "name");
-		if (!field_is(folder, "role", "admin") ||
-		    has_key(json_object_get(peers, "peers"), key->folder) ||
-		    !ids_unhex(field_text(folder, "id"), key->words, HASH_LEN))
+	json_array_foreach(private_folders, i, folder)
+	{
+		if (!page->count && lacks_key(peers, folder))
+			add_key(page, folder);
+	}
+	page->has_owner_key = page->has_paper = page->count > 0;
+	json_array_foreach(folders, i, folder)
+	{
+		if (only && !field_is(folder, "name", only))
 			continue;
-		rand_seed(key->words + HASH_LEN);
-		sign_pair_init(&pair, key->words + HASH_LEN);
-		key->id = pair.pub;
-		explicit_bzero(&pair, sizeof(pair));
-		recovery_page_set_checksum(key->words);
-		member_sheet_name(&key->id, key->name);
+		if (!field_is(folder, "role", "admin") || !lacks_key(peers, folder))
+			continue;
+		if (is_listed(private_folders, field_text(folder, "name")))
+			continue;
+		add_key(page, folder);
 		page->has_owner_key |= field_flag(folder, "owner_key_possible");
-		page->count++;
 	}
 }
 
@@ -113,7 +162,10 @@ static bool write_page(struct page *page)
 		    "# If they are lost or seen by others, see \"recovery\" in: man peerfs\n",
 		    text);
 	for (const struct key *key = page->keys; key < page->keys + page->count; key++) {
-		sheet_words_print_title(text, key->name, key->folder);
+		if (page->has_paper && key == page->keys)
+			sheet_words_print_paper_title(text, key->name, key->folder);
+		else
+			sheet_words_print_title(text, key->name, key->folder);
 		sheet_words_print(text, key->words, WORDS_PER_LINE);
 	}
 	rand_seed(chance);
@@ -212,21 +264,35 @@ static void register_key(const struct key *key)
 		   key->folder);
 }
 
+static void register_paper(const struct key *key, const json_t *folders)
+{
+	struct paper_grant grant = {.key = key->id, .is_new = true};
+	const json_t *folder;
+	size_t i;
+
+	if (paper_folders_remember(&grant))
+		output_warn("later folders will not get %s", key->name);
+	json_array_foreach(folders, i, folder)
+	{
+		(void)paper_folders_grant(&grant, folder);
+	}
+}
+
 static bool is_wanted(const struct page *page, const char *reason)
 {
 	if (reason)
 		confirm_explain(reason);
-	confirm_explain(
-		"A recovery page is words on paper. If your admin computers are lost or\n"
-		"stolen, it gets your present folders back from a device that still has them.\n"
-		"Each later folder needs a key of its own.");
+	confirm_explain("A recovery page is words on paper. If your admin computers are lost or\n"
+			"stolen, it gets your folders back from a device that still has them.");
+	if (page->has_paper)
+		confirm_explain("It also covers the folders that you create later.");
 	if (page->has_owner_key)
 		confirm_explain(
 			"Once the page is made, new devices need peerfs 0.6.0 or later to join.");
 	return confirm_or(true, "Show the recovery page now?");
 }
 
-void recovery_offer(const char *reason)
+static void offer(const char *reason, const char *only)
 {
 	static struct page page; /* too large for the stack */
 
@@ -235,16 +301,29 @@ void recovery_offer(const char *reason)
 	if (!dialog_is_open() && !isatty(STDOUT_FILENO)) /* The words would end up in a file. */
 		return;
 	json_auto_t *status = setup_peek("status", NULL);
+	json_auto_t *private_folders = only ? NULL : list_private_folders();
 
-	make_keys(&page, json_object_get(status, "folders"));
-	const bool is_confirmed = page.count && is_wanted(&page, reason) && write_page(&page) &&
-				  is_written_down(&page);
+	make_keys(&page, json_object_get(status, "folders"), private_folders, only);
+	const bool is_confirmed = page.count && (only || is_wanted(&page, reason)) &&
+				  write_page(&page) && is_written_down(&page);
 
-	for (size_t k = 0; is_confirmed && k < page.count; k++)
+	if (is_confirmed && page.has_paper)
+		register_paper(page.keys, private_folders);
+	for (size_t k = page.has_paper; is_confirmed && k < page.count; k++)
 		register_key(&page.keys[k]);
 	if (page.count && !is_confirmed)
 		output_say(
 			"no recovery key was made%s",
 			dialog_advice(". To make one later, run: peerfs recovery --print FOLDER"));
 	explicit_bzero(&page, sizeof(page));
+}
+
+void recovery_offer(const char *reason)
+{
+	offer(reason, NULL);
+}
+
+void recovery_offer_own_key(const char *folder)
+{
+	offer(NULL, folder);
 }

@@ -9,19 +9,14 @@
 #ifndef SHEET_H
 #define SHEET_H
 
-#include "cli/members/invite.h"
 #include "cli/members/owner_key.h"
-#include "cli/members/owner_recovery.h"
 
 /* Print a new one on standard output. */
 enum exits sheet_print(const char *folder, const struct owner_options *options);
 /* Print one page with a new key for each folder that this device administers. */
 enum exits sheet_print_all(void);
 /* Read the words of a recovery key from a file, or from standard input if path is NULL.  From a
- * page of several keys, take that of *folder, which is zero if unknown.  Sets *folder. */
-enum exits sheet_read(const char *path, struct folder_id *folder, struct sign_pair *ret_key);
-/* Become an admin of the folder of each key, by way of the device at j->at.  j->file: with its
- * words; NULL: standard input. */
-enum exits sheet_restore(const struct invite_join *j, const struct owner_choice *choice);
+ * page of several keys, take that of the folder, or else the first. */
+enum exits sheet_read(const char *path, const struct folder_id *folder, struct sign_pair *ret_key);
 
 #endif

@@ -4,13 +4,59 @@
 #include "base/format.h"
 #include "cli/client/client.h"
 #include "cli/client/prompt.h"
+#include "cli/term/output.h"
+#include "os/rand.h"
 #include <unistd.h>
 
 #define LINE_BYTES 1024
 
+void sheet_words_generate(const struct folder_id *folder, uint8_t ret[SHEET_BYTES],
+			  struct device_id *ret_key)
+{
+	struct sign_pair pair;
+
+	memcpy(ret, folder->b, HASH_LEN);
+	rand_seed(ret + HASH_LEN);
+	recovery_page_set_checksum(ret);
+	sign_pair_init(&pair, ret + HASH_LEN);
+	*ret_key = pair.pub;
+	explicit_bzero(&pair, sizeof(pair));
+}
+
+bool sheet_words_find(const struct recovery_page *page, const struct device_id *key,
+		      struct sign_pair *ret)
+{
+	for (size_t k = 0; k < page->count; k++) {
+		if (page->keys[k].flaw)
+			continue;
+		sign_pair_init(ret, page->keys[k].bytes + HASH_LEN);
+		if (device_equal(&ret->pub, key))
+			return true;
+	}
+	return false;
+}
+
 void sheet_words_print_title(FILE *to, const char *name, const char *folder)
 {
 	(void)fprintf(to, "# Recovery key %s of the peerfs folder \"%s\"\n", name, folder);
+}
+
+void sheet_words_print_paper_title(FILE *to, const char *name, const char *folder)
+{
+	(void)fprintf(to, "# Recovery key %s of all your peerfs folders, such as \"%s\"\n", name,
+		      folder);
+}
+
+void sheet_words_print_json(const uint8_t words[SHEET_BYTES], const char *name, const char *folder)
+{
+	json_t *list = json_array();
+
+	for (size_t k = 0; k < SHEET_BYTES; k++)
+		(void)json_array_append_new(list, json_string(words_at(words[k])));
+	json_auto_t *key =
+		json_pack("{s:s, s:s, s:o}", "folder", folder, "name", name, "words", list);
+
+	output_document(key);
 }
 
 void sheet_words_print(FILE *to, const uint8_t words[SHEET_BYTES], size_t per_line)

@@ -28,6 +28,7 @@ libcli_a_SOURCES += \
 	src/cli/status/show_members.c \
 	src/cli/status/show_offers.c src/cli/status/show_offers.h \
 	src/cli/status/show_owner.c src/cli/status/show_owner.h \
+	src/cli/status/show_paper.c src/cli/status/show_paper.h \
 	src/cli/status/doubts.c src/cli/status/doubts.h \
 	src/cli/status/versions.c src/cli/status/versions.h \
 	src/cli/status/wording.c src/cli/status/wording.h

@@ -18,6 +18,7 @@
 #include "cli/status/show_offers.h"
 #include "cli/status/show_originals.h"
 #include "cli/status/show_owner.h"
+#include "cli/status/show_paper.h"
 #include "cli/status/show_purge.h"
 #include "cli/status/show_space.h"
 #include "cli/status/skew.h"
@@ -881,6 +882,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		doubts_diagnose(problems, folder, members);
 		show_offers_diagnose(problems, folder);
 		show_owner_diagnose(problems, folder);
+		show_paper_diagnose(problems, folder);
 		show_checkpoints_diagnose(problems, folder);
 		show_ignore_diagnose(problems, folder);
 		show_purge_diagnose(problems, folder);

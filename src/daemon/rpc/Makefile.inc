@@ -3,6 +3,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/method.c src/daemon/rpc/method.h \
 	src/daemon/rpc/cancel.c src/daemon/rpc/cancel.h \
 	src/daemon/rpc/offer_state.c src/daemon/rpc/offer_state.h \
+	src/daemon/rpc/paper_state.c src/daemon/rpc/paper_state.h \
 	src/daemon/rpc/person_state.c src/daemon/rpc/person_state.h \
 	src/daemon/rpc/person_view.c src/daemon/rpc/person_view.h \
 	src/daemon/rpc/owner_status.c src/daemon/rpc/owner_status.h \

@@ -9,6 +9,7 @@
 #include "daemon/rpc/person_view.h"
 #include "base/cleanup.h"
 #include "daemon/rpc/offer_state.h"
+#include "daemon/rpc/paper_state.h"
 #include "daemon/unopened.h"
 #include "folder/hostdistrust.h"
 #include "os/clock.h"
@@ -65,7 +66,9 @@ static struct mine_facts gather(struct daemon *d, struct person_view *v)
 	person_state_read_reports(&v->reports);
 	person_state_read_endings(&v->endings);
 	person_state_read_dismissed(&v->dismissed);
+	v->paper = paper_state_get(&d->paths);
 	return (struct mine_facts){.self = d->device.pub,
+				   .paper = v->paper.exists ? &v->paper.key : NULL,
 				   .keeps_offers = keeps_offers(d),
 				   .lacks_folders = unopened_count(d->unopened) > 0,
 				   .folders = (const void *)v->folders.at,
@@ -243,6 +246,7 @@ void person_view_note_leaving(struct daemon *d)
 		return;
 	(void)pthread_mutex_lock(&mutex);
 	person_state_clear();
+	paper_state_forget(&d->paths);
 	(void)pthread_mutex_unlock(&mutex);
 	(void)!offer_state_save(); /* After a failure, the next review saves it. */
 }

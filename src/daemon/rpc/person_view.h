@@ -10,9 +10,11 @@
 
 #include "daemon/folders.h"
 #include "daemon/rpc/person_state.h"
+#include "person/paper.h"
 
 struct person_view { /* the decision at one moment */
 	struct mine *mine;
+	struct paper paper;
 	struct wr folders, answers, reports, endings, dismissed; /* the facts that it borrows */
 };
 

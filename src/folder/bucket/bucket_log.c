@@ -28,6 +28,7 @@
 #include "folder/bucket/bucket_log.h"
 #include "base/format.h"
 #include "base/values.h"
+#include "folder/bucket/bucket_keys.h"
 #include "folder/bucket/import.h"
 #include "folder/bucket/log_objects.h"
 #include "replica/parts/floor/node_floor.h"
@@ -45,10 +46,11 @@ static_assert(FULL_BYTES + JOURNAL_PAYLOAD_MAX + BUCKET_FORMAT_LOG_OVERHEAD <=
 struct bucket_log {
 	struct host *host;
 	struct objects *objects;
-	bool is_listed; /* the next three fields describe the bucket */
+	bool is_listed; /* the next four fields describe the bucket */
 	struct log_objects chain;
 	struct log_objects obsolete; /* to be deleted when the chain is complete */
 	struct log_retention retention;
+	struct hash keys; /* for bucket_keys_upload() */
 	struct log_object leftover; /* an object that cannot be imported; size 0 if none */
 	uint32_t skipped; /* strays that could not be read */
 	bool may_skip; /* the previous comparison could not read a stray either */
@@ -475,6 +477,7 @@ static enum err compare_with_bucket(struct bucket_log *l)
 	if (e || l->is_listed)
 		return e;
 	l->obsolete.count = 0;
+	l->keys = (struct hash){{0}};
 	l->leftover.size = 0;
 	l->may_skip = l->skipped;
 	l->skipped = 0;
@@ -584,6 +587,8 @@ static enum err upload(struct bucket_log *l)
 	if (e && e != ERR_NODATA)
 		return e;
 	e = upload_retention(l, now.days);
+	if (!e)
+		e = bucket_keys_upload(l->host, l->objects, &l->keys);
 	if (!e)
 		e = delete_obsolete(l);
 	if (e)

@@ -6,6 +6,7 @@ libsys_a_SOURCES += \
 	src/folder/loop/loop.c src/folder/loop/loop.h src/folder/loop/loop_impl.h \
 	src/folder/loop/loop_members.c src/folder/loop/loop_members.h \
 	src/folder/loop/loop_offers.c src/folder/loop/loop_offers.h \
+	src/folder/loop/loop_paper.c src/folder/loop/loop_paper.h \
 	src/folder/loop/loop_traffic.c \
 	src/folder/loop/loop_link.c \
 	src/folder/loop/loop_invite.c

@@ -6,6 +6,7 @@
  */
 #include "folder/inbox.h"
 #include "folder/loop/loop_impl.h"
+#include "folder/loop/loop_paper.h"
 #include "net/circuit.h"
 #include "os/clock.h"
 #include "os/nets.h"
@@ -524,7 +525,8 @@ struct link_ops loop_link_ops(struct loop *l)
 				 .instance = on_instance,
 				 .features = on_features,
 				 .other_version = on_other_version,
-				 .other_device = on_other_device};
+				 .other_device = on_other_device,
+				 .paper = loop_paper_answer};
 }
 
 /* ---- circuits ---- */

@@ -74,6 +74,44 @@ const struct roster_member *roster_owner_next_rival(const struct roster *r, uint
 	return NULL;
 }
 
+const struct roster_member *roster_owner_next_recovery_key(const struct roster *r, uint32_t *cursor)
+{
+	while (*cursor < r->now.members) {
+		const struct roster_member *m = &r->members[(*cursor)++];
+
+		if (m->sheet && m->role == ROLE_ADMIN)
+			return m;
+	}
+	return NULL;
+}
+
+bool roster_owner_next_record(const struct roster *r, uint32_t *cursor, struct owner_key *ret)
+{
+	const struct ancestry *a = &r->ancestry;
+	uint32_t k = *cursor ? a->at[*cursor - 1].earlier : a->last_list;
+
+	while (k != ANCESTRY_NONE && a->at[k].kind != MEMBER_OWNER)
+		k = a->at[k].earlier;
+	if (k == ANCESTRY_NONE)
+		return false;
+	*cursor = k + 1;
+	*ret = describe(r, k);
+	return true;
+}
+
+bool roster_owner_has_heir(const struct roster *r, const struct device_id *former,
+			   const struct device_id *heir)
+{
+	const struct ancestry *a = &r->ancestry;
+	const uint32_t from = roster_device(r, former), to = roster_device(r, heir);
+
+	for (uint32_t k = a->last_list; from != to && k != ANCESTRY_NONE; k = a->at[k].earlier)
+		if (a->at[k].kind == MEMBER_OWNER && a->at[k].subject == from &&
+		    a->at[owner_pin_heir(a, k)].subject == to)
+			return true;
+	return false;
+}
+
 bool roster_owner_find(const struct roster *r, struct bytes prefix, struct hash *ret)
 {
 	const struct ancestry *a = &r->ancestry;

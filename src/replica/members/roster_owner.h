@@ -25,6 +25,17 @@ int64_t roster_owner_since_ms(const struct roster *r);
 const struct roster_member *roster_owner_next_rival(const struct roster *r, uint32_t *cursor,
 						    struct owner_key *ret);
 
+/* Get the next recovery key that is an admin, or NULL.  *cursor starts at 0. */
+const struct roster_member *roster_owner_next_recovery_key(const struct roster *r,
+							   uint32_t *cursor);
+
+/* Get the next OWNER record, trusted or not, from the last to arrive.  *cursor starts at 0. */
+bool roster_owner_next_record(const struct roster *r, uint32_t *cursor, struct owner_key *ret);
+
+/* Return true if heir is the last of the successors that a former owner key has appointed. */
+bool roster_owner_has_heir(const struct roster *r, const struct device_id *former,
+			   const struct device_id *heir);
+
 /* Find the only OWNER record whose hash starts with these bytes. */
 bool roster_owner_find(const struct roster *r, struct bytes prefix, struct hash *ret);
 

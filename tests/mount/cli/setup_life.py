@@ -57,7 +57,8 @@ def on_terminals():
             assert "no" in output_of(computer, "peerfs config get device.port_mapping").split()
 
         desktop.start("mkdir Videos; echo Videos >Videos/file").finish()
-        assert desktop.start("peerfs create videos Videos").answer("").finish().count("[Y/n]") == 1
+        text = desktop.start("peerfs create videos Videos").answer("").finish()
+        assert text.count("[Y/n]") == 1 and 'the owner key of "videos"' in text
         eventually(lambda: "is safe" in output_of(
             desktop, "peerfs wait videos --copies 1 --timeout 2s && echo is safe"))
         creating = laptop.start("peerfs create music Music")

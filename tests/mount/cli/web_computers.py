@@ -365,9 +365,8 @@ def recover_without_the_desktop(browser, words, survivor):
     go(browser, "Join a folder", "Use a recovery key")
     browser.fill("[name=code]", words)
     browser.fill("[name=at]", f"127.0.0.1:{survivor.port}" + ENTER)
-    for key in 1, 2:
-        browser.wait_for(f"of key {key}?", ".question")
-        browser.answer("Keep desktop", "No")
+    browser.answer("Keep desktop", "No")
+    browser.answer("your own paper", "Yes")
     browser.wait_for("Join 2 folders", ".plan")
     if browser.texts(".plan [name=autostart]:checked"):
         switch(browser, "autostart", False)

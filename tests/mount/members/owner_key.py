@@ -134,9 +134,8 @@ def the_questions_name_their_folder(make):
     write(nas.home + "/key", paper.encode())
     run = Terminal(nas, "recovery", "--restore", "--at", f"127.0.0.1:{nas.port}", "--file",
                    nas.home + "/key")
-    for name in "docs", "pics":
-        run.expect(f'admin) in "{name}"? ').type("n\n").expect(f'revoked desk in "{name}"')
-    run.accept_defaults().finish()
+    text = run.expect('admin) in "docs", "pics"? ').answer("n").accept_defaults().finish()
+    assert all(f'revoked desk in "{name}"' in text for name in ("docs", "pics"))
 
 
 @pytest.mark.slow(3)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* owner_methods.c - the control methods that make and trust an owner key */
+#include "daemon/rpc/members/owner_methods.h"
 #include "daemon/rpc/method.h"
 #include "folder/bucket/hostbucket.h"
-#include "replica/parts/peers/node_owner.h"
 #include "replica/parts/peers/node_people.h"
 
 #define ID_BYTES_MIN 8 /* too many for anybody to make another record that starts alike */
@@ -73,13 +73,13 @@ static enum exits check(struct asked *a, enum owner_action action)
 	return obstacle == OBSTACLE_NONE ? EXIT_DONE : refuse(a, obstacle, name);
 }
 
-static enum err run(struct asked *a, struct owner_request *request)
+enum err owner_methods_run(struct folder *f, struct owner_request *request)
 {
-	enum err e = hostbucket_is_read_only(a->folder->host) ? ERR_ROFS : ERR_OK;
+	enum err e = hostbucket_is_read_only(f->host) ? ERR_ROFS : ERR_OK;
 
 	while (!e && !request->is_done)
-		e = host_step(a->folder->host, &(struct event){.kind = EV_OWNER, .owner = request});
-	return e ? e : host_fsync(a->folder->host);
+		e = host_step(f->host, &(struct event){.kind = EV_OWNER, .owner = request});
+	return e ? e : host_fsync(f->host);
 }
 
 /* Find a recovery key by its name or its whole ID. */
@@ -118,7 +118,8 @@ static enum exits on_owner_key(struct asked *a)
 		return x;
 	if (appointment && !ids_unhex(appointment, o->appointment, sizeof(o->appointment)))
 		return method_lacks(a, "appointment");
-	const enum err e = find_key(a, key, &o->key) ? run(a, &request) : ERR_INVAL;
+	const enum err e =
+		find_key(a, key, &o->key) ? owner_methods_run(a->folder, &request) : ERR_INVAL;
 
 	if (e == ERR_INVAL)
 		return folders_failed(&a->say, EXIT_USAGE,
@@ -158,7 +159,7 @@ static enum exits on_trust_owner_key(struct asked *a)
 			"this device has not heard of the owner key %s. Connect it to "
 			"the admin that made the key, and try again",
 			id);
-	const enum err e = run(a, &request);
+	const enum err e = owner_methods_run(a->folder, &request);
 
 	if (e == ERR_EXIST)
 		return folders_failed(&a->say, EXIT_REFUSED,

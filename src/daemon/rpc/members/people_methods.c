@@ -4,6 +4,7 @@
 #include "daemon/rpc/members/decide.h"
 #include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/owner_status.h"
+#include "daemon/rpc/paper_state.h"
 #include "daemon/rpc/people_status.h"
 
 /* Find the request's device, and begin the answer. */
@@ -165,6 +166,11 @@ static enum exits confirm_owner_key(struct asked *a, const struct device_id *key
 			field_set_flag(a->result, "owner_key", true);
 		}
 	}
+	const struct paper paper = paper_state_get(&a->d->paths);
+
+	/* If it is the user's paper, new folders get it again.  A failure only leaves that off. */
+	if (!x && paper.is_received && device_equal(&paper.key, key))
+		(void)!paper_state_choose(&a->d->paths, key);
 	return x;
 }
 

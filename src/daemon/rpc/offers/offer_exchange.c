@@ -11,6 +11,7 @@
 #include "daemon/rpc/offers/offer_exchange.h"
 #include "base/cleanup.h"
 #include "daemon/rpc/offer_state.h"
+#include "daemon/rpc/offers/own_paper.h"
 #include "daemon/rpc/offers/received_offers.h"
 #include "daemon/rpc/offers/sent_offers.h"
 #include "folder/loop/loop_offers.h"
@@ -64,7 +65,10 @@ static void write_message(struct review *r, const struct loop_offers_session *s,
 	auto_wr offers = {0};
 	auto_wr declined = {0};
 	auto_wr answers = {0};
+	struct device_id paper;
 
+	if (s->takes_answers && own_paper_told(this_daemon, r->mine, &s->device, &paper))
+		message.paper = BYTES_OF(paper.b);
 	sent_offers_write(this_daemon, &r->sent, &s->device, with_sizes, &offers);
 	received_offers_write_declined(&s->device, &declined);
 	write_answers(r->mine, s, &answers);
@@ -118,6 +122,8 @@ static void review(void)
 	auto_view view = person_view_take(this_daemon);
 	struct review r = {.mine = view ? view->mine : NULL, .told = map_new()};
 
+	if (view)
+		own_paper_review(this_daemon, view);
 	sent_offers_make_due(this_daemon);
 	if (view)
 		received_offers_review(this_daemon, r.mine);

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: MIT
+/* paper_ask.c - ask a device which of its folders a recovery key can recover */
+#include "cli/members/paper_ask.h"
+#include "base/cleanup.h"
+#include "cli/members/address.h"
+#include "os/fdio.h"
+#include "os/rand.h"
+#include <netdb.h>
+#include <stdio.h>
+#include <sys/socket.h>
+
+#define TIMEOUT_SECONDS 5 /* for connecting, and for each part of the answer */
+
+static bool receive(int fd, uint8_t *to, size_t len)
+{
+	return recv(fd, to, len, MSG_WAITALL) == (ssize_t)len;
+}
+
+static bool ask(const struct addrinfo *to, const struct sign_pair *key,
+		struct paper_wire_folders *ret)
+{
+	const struct timeval timeout = {.tv_sec = TIMEOUT_SECONDS};
+	uint8_t nonce[PAPER_WIRE_NONCE], head[2], answer[PAPER_WIRE_ANSWER_MAX];
+	auto_fd fd = socket(to->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	auto_wr request = {0};
+
+	rand_seed(nonce);
+	paper_wire_encode_request(&request, key, nonce);
+	if (fd < 0 || request.bad)
+		return false;
+	if (setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) < 0 ||
+	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) < 0)
+		return false;
+	if (connect(fd, to->ai_addr, to->ai_addrlen) < 0)
+		return false;
+	if (send(fd, request.at, request.len, MSG_NOSIGNAL) != (ssize_t)request.len)
+		return false;
+	if (!receive(fd, head, sizeof(head)))
+		return false;
+	const size_t len = (size_t)head[0] << 8 | head[1];
+
+	if (len > sizeof(answer) || !receive(fd, answer, len))
+		return false;
+	return paper_wire_decode_answer((struct bytes){answer, len}, key, nonce, ret) == ERR_OK;
+}
+
+bool paper_ask_folders(const char *at, const struct sign_pair *key, struct paper_wire_folders *ret)
+{
+	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
+	struct addrinfo *list = NULL;
+	struct address address;
+	bool is_answered = false;
+	char port[16];
+
+	if (address_parse(at, &address))
+		return false;
+	(void)snprintf(port, sizeof(port), "%u", address.port);
+	if (getaddrinfo(address.host, port, &hints, &list) != 0)
+		return false;
+	for (const struct addrinfo *to = list; to && !is_answered; to = to->ai_next)
+		is_answered = ask(to, key, ret);
+	freeaddrinfo(list);
+	return is_answered;
+}

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: MIT */
+/* loop_paper.h - tell a recovery key which of the open folders it can recover */
+#ifndef PEERFS_LOOP_PAPER_H
+#define PEERFS_LOOP_PAPER_H
+
+#include "codec/paper_wire.h"
+#include "folder/loop/loop.h"
+
+/* Answer a request, as link_ops.paper describes.  arg is the loop. */
+bool loop_paper_answer(void *arg, const struct paper_wire_request *request, struct wr *answer);
+
+/* Return true if a connected device would answer such a request.  Any thread may call it. */
+bool loop_paper_is_supported(struct loop *l, const struct device_id *device);
+
+#endif

@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * paper.h - which recovery key is the user's paper, and which folders it is to own
+ *
+ * The paper is one recovery key that is the owner key of all of a person's folders.  A computer
+ * knows only its public key.  Anybody who has the words can read those folders, so these rules
+ * decide who gets the user's files:
+ *
+ * I1  A computer takes a paper only from its user, or from an admin computer that the user has
+ *     confirmed on it.  A roster or an offer alone never supplies one.
+ * I2  The first paper stays until the user replaces it, or until it has appointed its successor.
+ * I3  A computer that serves two people gives neither the other's paper.
+ * I4  A folder with other people, another owner key or an old member changes only after a yes.
+ * I5  A daemon gives the paper no access by itself.  It only promotes a key that is an admin.
+ */
+#ifndef PEERFS_PAPER_H
+#define PEERFS_PAPER_H
+
+#include "codec/member.h"
+
+/* ---- which paper a computer keeps ---- */
+
+struct paper { /* zeroed: this computer has none */
+	bool exists;
+	struct device_id key;
+	bool is_received; /* from source; otherwise the user has printed or confirmed it here */
+	struct device_id source;
+	bool has_former;
+	struct device_id former; /* the paper that this one has replaced */
+};
+
+struct paper_peer { /* another computer */
+	struct device_id device;
+	/* The user has called it their own on this computer, that still counts, and it is an admin.
+	 * Another computer's word is not enough. */
+	bool is_own_admin;
+	bool was_invited_here; /* this computer was the inviter when the two were paired */
+};
+
+struct paper_report { /* the paper that a computer has named in its message */
+	struct paper_peer from;
+	struct device_id key;
+	bool is_appointed; /* by this computer's paper, according to some folder's roster */
+};
+
+/* Return the state after the user has made a key the paper, or has confirmed it. */
+struct paper paper_choose(const struct paper *old, const struct device_id *key);
+
+/* Apply a report.  Returns true if *paper has changed. */
+bool paper_hear(struct paper *paper, const struct paper_report *report);
+
+/* Return true if the message to a computer names the paper. */
+bool paper_is_told(const struct paper *paper, const struct paper_peer *to);
+
+/* Return true if a new folder gets the paper by default.  is_source_revoked says whether a
+ * revocation of paper->source counts here. */
+bool paper_is_trusted(const struct paper *paper, bool is_source_revoked);
+
+/* ---- which folders it owns ---- */
+
+struct paper_folder {
+	bool is_admin; /* this computer */
+	bool is_senior; /* it is the longest-serving admin, which alone can make a first owner key
+			 */
+	bool has_owner_key;
+	struct device_id owner_key;
+	bool has_paper; /* as an admin, whether or not it is the owner key */
+	bool has_dropped_paper; /* the paper is a former member */
+	bool has_other_people; /* a member that can read is not one of the user's computers */
+	bool has_old_member; /* one before 0.6.0; or the folder is in compatible mode */
+};
+
+enum paper_verdict {
+	PAPER_OWNS,
+	PAPER_FORMER_OWNS, /* a replacement has not reached the folder */
+	PAPER_NOT_ADMIN,
+	PAPER_OTHER_KEY, /* this and the next two need a yes */
+	PAPER_OTHER_PEOPLE,
+	PAPER_OLD_MEMBER, /* the paper can only be an ordinary recovery key */
+	PAPER_DUE, /* the folder is private, and lacks an owner key */
+	PAPER_VERDICTS
+};
+
+/* Judge a folder.  If there is no paper yet, the result says what a first one would do. */
+enum paper_verdict paper_judge(const struct paper *paper, const struct paper_folder *folder);
+
+bool paper_needs_yes(enum paper_verdict verdict);
+
+/* Return true if the daemon is to make the paper a folder's owner key without being asked.  That
+ * completes what the user has begun on a computer that is not the senior admin. */
+bool paper_is_promoted(const struct paper *paper, bool is_source_revoked,
+		       const struct paper_folder *folder);
+
+/* Return true if the paper has been replaced in some folder and owns none, although this computer
+ * knows no successor.  Its words may have leaked, so a new folder does not get it by default. */
+bool paper_is_superseded(const struct paper *paper, const struct paper_folder *folders,
+			 size_t count);
+
+/* Return the name of a verdict in JSON. */
+const char *paper_verdict_name(enum paper_verdict verdict);
+
+/* Return the verdict of that name.  An unknown one gives PAPER_NOT_ADMIN, which changes nothing. */
+enum paper_verdict paper_verdict_parse(const char *name);
+
+#endif

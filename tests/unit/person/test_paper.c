@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: MIT
+/* test_paper.c - the whole tables of which paper a computer keeps, and which folders it owns */
+#include "person/paper.h"
+#include <setjmp.h>
+#include <stdarg.h>
+/* cmocka needs the headers above. */
+#include <cmocka.h>
+
+static const struct device_id first = {{1}}, second = {{2}}, third = {{3}}, desk = {{9}};
+static const struct paper none = {.exists = false};
+
+/* Return a computer's state after its user has replaced the first paper by the second. */
+static struct paper replaced(void)
+{
+	const struct paper old = paper_choose(&none, &first);
+
+	return paper_choose(&old, &second);
+}
+
+static struct paper received(const struct device_id *key)
+{
+	const struct paper_report report = {{desk, true, false}, *key, false};
+	struct paper paper = none;
+
+	assert_true(paper_hear(&paper, &report));
+	return paper;
+}
+
+static void test_choosing(void **state)
+{
+	const struct paper heard = received(&first), confirmed = paper_choose(&heard, &first);
+	const struct paper next = replaced(), again = paper_choose(&next, &second);
+	const struct paper back = paper_choose(&next, &first);
+
+	(void)state;
+	assert_true(heard.is_received && device_equal(&heard.source, &desk));
+	assert_true(confirmed.exists && !confirmed.is_received && !confirmed.has_former);
+	assert_true(again.has_former && device_equal(&again.former, &first));
+	assert_true(device_equal(&back.key, &first) && device_equal(&back.former, &second));
+}
+
+static void test_hearing(void **state)
+{
+	static const struct {
+		bool has_paper;
+		const struct device_id *named;
+		bool is_appointed, is_taken;
+	} rows[] = {
+		{false, &first, false, true}, /* the first paper */
+		{true, &second, false, false}, /* the same one, which stays confirmed */
+		{true, &second, true, false},
+		{true, &third, false, false}, /* two computers each had a paper */
+		{true, &third, true, true}, /* a successor */
+		{true, &first, false, false}, /* the replaced one */
+		{true, &first, true, false},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < 2 * ARRAY_LEN(rows); k++) {
+		const bool is_own = k % 2, is_taken = is_own && rows[k / 2].is_taken;
+		const struct paper before = rows[k / 2].has_paper ? replaced() : none;
+		const struct paper_report report = {
+			{desk, is_own, true}, *rows[k / 2].named, rows[k / 2].is_appointed};
+		struct paper paper = before;
+
+		assert_int_equal(paper_hear(&paper, &report), is_taken);
+		assert_int_equal(paper.exists, is_taken || before.exists);
+		assert_int_equal(paper.is_received, is_taken);
+		assert_true(device_equal(&paper.key, is_taken ? &report.key : &before.key));
+	}
+}
+
+static void test_telling(void **state)
+{
+	const struct paper printed = paper_choose(&none, &first), heard = received(&first);
+
+	(void)state;
+	for (unsigned bits = 0; bits < 4; bits++) {
+		const struct paper_peer to = {desk, bits & 1U, bits & 2U};
+
+		assert_false(paper_is_told(&none, &to));
+		assert_int_equal(paper_is_told(&printed, &to), to.is_own_admin);
+		assert_int_equal(paper_is_told(&heard, &to), bits == 3);
+	}
+}
+
+static void test_trusting(void **state)
+{
+	const struct paper heard = received(&first), confirmed = paper_choose(&heard, &first);
+	const struct paper_folder folders[] = {
+		{.is_admin = true},
+		{.has_owner_key = true, .owner_key = second, .has_dropped_paper = true},
+		{.has_owner_key = true, .owner_key = first, .has_paper = true},
+	};
+
+	(void)state;
+	assert_false(paper_is_trusted(&none, false));
+	assert_true(paper_is_trusted(&heard, false));
+	assert_false(paper_is_trusted(&heard, true));
+	assert_true(paper_is_trusted(&confirmed, true));
+	for (size_t count = 0; count <= ARRAY_LEN(folders); count++)
+		assert_int_equal(paper_is_superseded(&heard, folders, count), count == 2);
+}
+
+static void test_judging(void **state)
+{
+	static const struct device_id *const owners[] = {NULL, &first, &second, &third};
+	/* By the owner key: for a member, for an admin, and for an admin with an old member,
+	 * with other people, and with both. */
+	static const char *const expected[][5] = {
+		{"not_admin", "due", "old_member", "other_people", "other_people"},
+		{"not_admin", "former_owns", "former_owns", "former_owns", "former_owns"},
+		{"owns", "owns", "owns", "owns", "owns"},
+		{"not_admin", "other_key", "other_key", "other_key", "other_key"},
+	};
+	const struct paper paper = replaced(), heard = received(&second);
+
+	(void)state;
+	for (unsigned bits = 0; bits < 128; bits++) {
+		const struct device_id *owner = owners[bits >> 5];
+		const struct paper_folder f = {.has_old_member = bits & 1U,
+					       .has_other_people = bits & 2U,
+					       .is_admin = bits & 4U,
+					       .is_senior = bits & 8U,
+					       .has_paper = bits & 16U,
+					       .has_owner_key = owner != NULL,
+					       .owner_key = owner ? *owner : desk};
+		const char *name = expected[bits >> 5][f.is_admin ? 1 + (bits & 3U) : 0];
+		const enum paper_verdict verdict = paper_judge(&paper, &f);
+
+		assert_string_equal(paper_verdict_name(verdict), name);
+		assert_int_equal(paper_verdict_parse(name), verdict);
+		assert_int_equal(paper_needs_yes(verdict), name[0] == 'o' && name[1] != 'w');
+		assert_int_equal(paper_is_promoted(&heard, false, &f), bits == 4 + 8 + 16);
+		assert_false(paper_is_promoted(&heard, true, &f));
+	}
+	assert_int_equal(paper_verdict_parse(""), PAPER_NOT_ADMIN);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_choosing), cmocka_unit_test(test_hearing),
+		cmocka_unit_test(test_telling),  cmocka_unit_test(test_trusting),
+		cmocka_unit_test(test_judging),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
