@@ -124,6 +124,8 @@ static bool plan_keep_base(struct resolve_plan *p, struct view *v)
 		const bool has_base = sides.base.content_len > 0;
 
 		if (has_base) {
+			/* The base may have expired on the devices that had its blocks. */
+			plan_actions_fetch(&p->staged.actions, sides.base.inode, sides.base.dot);
 			add_keep(p, v, p->choice.member, &sides.base);
 			add_rename(p);
 		}
