@@ -8,8 +8,7 @@
 #define LOADS_MAX 4096
 #define LOADS_PROCESSES_MAX 128
 #define LOADS_COPIES_MAX 3 /* that one load may cause */
-#define LOADS_CHECK_INTERVAL 16 /* new processes between two searches for those that have exited   \
-				 */
+#define LOADS_CHECK_INTERVAL 16 /* new processes between two searches for exited ones */
 
 struct loads;
 
