@@ -11,6 +11,7 @@ from adopting import put
 from devices import FULL, eventually, pair, read, write
 from released import Released060
 from reports import is_ignored
+from terminal import Terminal
 
 RULES = ".peerfsignore"
 LONG = b"".join(b"# %d\n" % k for k in range(600))  # too long to travel with its record
@@ -141,6 +142,37 @@ def a_rule_file_arrives_conflicts_and_goes(make):
             os.unlink(a.path("shop", name))
     eventually(lambda: os.listdir(b.path("shop")) == ["sub"], what="the removal")
     assert not stays_here(b, "shop/sub/2.key") and is_ignored(b, "shop/sub/1.key")
+
+
+def directories_that_merge_share_their_rules(make):
+    a, b = pair(make)
+    a.run("pause")
+    put(a.dir, {"first/" + RULES: b"*.key\n"})
+    assert not stays_here(b, "first/0.key") and not stays_here(b, "second/0.key")
+    put(a.dir, {"second/" + RULES: LONG + b"*.key\n"})
+    a.run("resume")
+    arrives(b, "second/" + RULES)
+    arrives(a, "second/0.key")
+    for device in a, b:
+        for top in "first", "second":
+            assert stays_here(device, f"{top}/{device.name}.key")
+        assert device.status()["nested_ignore"]["files"] == 2
+
+
+@pytest.mark.parametrize("changed", ["shop", "shop/app"])
+def a_plan_ends_when_others_change_the_rules(make, changed):
+    """The user agrees to share a directory without its key."""
+    a, b = pair(make)
+    put(a.dir, {"shop/" + RULES: b"*.key\nout/\n", "shop/app/out/id.key": b"token"})
+    write(a.path("shop", RULES), b"*.key\n")
+    eventually(lambda: read(b.path("shop", RULES)) == b"*.key\n", what="the rules")
+    terminal = Terminal(a, "ignore", "apply", a.path("shop"))
+    terminal.expect("[y/N]")
+    write(b.path(changed, RULES), b"!*.key\n")
+    eventually(lambda: read(a.path(changed, RULES)) == b"!*.key\n", what="the change")
+    terminal.type("y\n")
+    terminal.finish(1)
+    assert is_ignored(a, "shop/app/out/id.key")
 
 
 def change_while_unmounted(a, b, files):

@@ -156,6 +156,16 @@ def check_htaccess(alice):
     assert request(alice, "GET", "/site/index.html").body == b"welcome\n"
 
 
+def check_ignore_rules(alice):
+    alice.shell("cd team/phones; mkdir shop; echo '*.key' >shop/.peerfsignore")
+    path = "/shop/.peerfsignore"
+    assert status(alice, "PUT", path, b"") == status(alice, "DELETE", path) == 403
+    assert status(alice, "COPY", "/vault", headers={"Destination": URL + path[1:]}) == 403
+    assert request(alice, "GET", path).body == b"*.key\n"
+    assert status(alice, "PROPFIND", "/shop/", headers={"Depth": "1"}) == 207
+    assert status(alice, "DELETE", "/shop/") == 204
+
+
 def check_remount(alice):
     pid = unit(alice, "MainPID")
     for stop in ["umount", "team"], ["daemon", "stop"]:
@@ -218,6 +228,7 @@ def the_recipe(make):
     check_stale_save(alice)
     check_links(alice)
     check_htaccess(alice)
+    check_ignore_rules(alice)
     check_remount(alice)
     check_sandbox(alice)
     check_settings(alice)
