@@ -782,13 +782,6 @@ const char *mount_dir(const struct mount *m)
 void mount_why(struct mount *m, struct bytes path, struct mount_why *ret)
 {
 	ret->exists = unionfs_explain(m->fs, path, &ret->entry, &ret->ruling);
-	const size_t len =
-		MIN(ret->ruling.file_dir_len, sizeof(ret->rule_file) - sizeof(RULES_LOCAL));
-
-	for (size_t i = 0; i < len; i++)
-		ret->rule_file[i] = (char)(path.at[i] ? path.at[i] : '/');
-	(void)snprintf(ret->rule_file + len, sizeof(ret->rule_file) - len, "%s",
-		       ret->ruling.file ? ret->ruling.file : "");
 }
 
 struct unionfs *mount_hold_files(struct mount *m)

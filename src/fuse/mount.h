@@ -12,7 +12,6 @@
 #include "fuse/cache/ledger.h"
 #include "fuse/callers.h"
 #include "fuse/ignore/rules.h"
-#include <limits.h>
 
 struct mount;
 struct mount_options {
@@ -49,7 +48,6 @@ struct mount_why {
 	bool exists;
 	struct trees_entry entry; /* zeroed if not */
 	struct ruling ruling;
-	char rule_file[PATH_MAX]; /* the path of ruling.file in the folder, or "" */
 };
 /* Whether a path is ignored, and by what.  path: as trees_path() gives one. */
 void mount_why(struct mount *m, struct bytes path, struct mount_why *ret);

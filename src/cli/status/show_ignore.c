@@ -128,27 +128,33 @@ static void check_nested(json_t *problems, const json_t *folder)
 	}
 }
 
+/* After a failure, the next status names the file again. */
+static void announce(struct ctl *daemon, const json_t *folder, const json_t *file)
+{
+	auto_free char *name = malloc(PATHS_ENTRY_MAX);
+	char *path;
+
+	if (!name || !client_read_path(file, "path", name, PATHS_ENTRY_MAX))
+		return;
+	if (asprintf(&path, "%s/%s", field_text(folder, "mount"), name) < 0)
+		return;
+	json_decref(
+		client_peek(daemon, "ignore_announced", client_path(json_object(), "path", path)));
+	free(path);
+}
+
 void show_ignore_announced(const json_t *folder)
 {
-	const json_t *files = json_object_get(json_object_get(folder, "nested_ignore"), "new"),
-		     *file;
-	char name[PATHS_ENTRY_MAX], path[PATHS_MAX + PATHS_ENTRY_MAX], why[CONF_WHY];
+	const json_t *files = json_object_get(json_object_get(folder, "nested_ignore"), "new");
+	char why[CONF_WHY];
 	struct paths paths;
 	struct ctl daemon;
-	size_t i;
 
 	if (!json_array_size(files) || paths_find(&paths, why, sizeof(why)) ||
 	    ctl_connect(paths.socket, &daemon))
 		return;
-	json_array_foreach(files, i, file)
-	{
-		if (!client_read_path(file, "path", name, sizeof(name)))
-			continue;
-		(void)snprintf(path, sizeof(path), "%s/%s", field_text(folder, "mount"), name);
-		/* After a failure, the next status names the file again. */
-		json_decref(client_peek(&daemon, "ignore_announced",
-					client_path(json_object(), "path", path)));
-	}
+	for (size_t i = 0; i < json_array_size(files); i++)
+		announce(&daemon, folder, json_array_get(files, i));
 	ctl_close(&daemon);
 }
 

@@ -270,7 +270,22 @@ static void add_faulty(struct daemon *d, const struct spot_of *p, json_t *blocks
 	}
 }
 
-static json_t *ignored_json(const struct mount_why *w)
+/* Put the path of the rule file that decides for the entry at rest. */
+static void put_rule_file(json_t *o, const struct ruling *r, const char *rest)
+{
+	auto_wr path = {0};
+
+	while (path.len < r->file_dir_len && !path.bad) {
+		rest += strspn(rest, "/");
+		wr_raw(&path, rest, strcspn(rest, "/"));
+		wr_u8(&path, '/');
+		rest += strcspn(rest, "/");
+	}
+	wr_raw(&path, r->file, strlen(r->file) + 1);
+	tell_put(o, "file", path.bad ? r->file : (const char *)path.at);
+}
+
+static json_t *ignored_json(const struct mount_why *w, const char *rest)
 {
 	const struct ruling *r = &w->ruling;
 	json_t *o = json_pack("{s:b, s:b, s:b, s:b, s:b}", "exists", w->exists, "stays_here",
@@ -278,7 +293,7 @@ static json_t *ignored_json(const struct mount_why *w)
 			      "rules_behind", r->behind);
 
 	if (r->file) {
-		tell_put(o, "file", w->rule_file);
+		put_rule_file(o, r, rest);
 		field_set_number(o, "line", r->line);
 		tell_put(o, "pattern", r->pattern);
 	}
@@ -313,7 +328,7 @@ static enum exits on_why(struct asked *a)
 		field_set(a->result, "health", health_json(a->d, p->f));
 	}
 	if (!x)
-		field_set(a->result, "ignored", ignored_json(&why));
+		field_set(a->result, "ignored", ignored_json(&why, a->rest));
 	return x;
 }
 
