@@ -8,7 +8,6 @@
  */
 #include "cli/status/summary.h"
 #include "cli/status/bucket_facts.h"
-#include "cli/status/doubts.h"
 #include "cli/status/problem.h"
 #include "cli/status/safety.h"
 #include "cli/status/show_alerts.h"
@@ -44,23 +43,6 @@ static bool has_problem(const json_t *problems, enum problem_kind kind)
 			return true;
 	}
 	return false;
-}
-
-/* Return true if a keeper was revoked in another folder, and the files may not be in two places
- * without it.  The daemon counts its copies like those of any member. */
-static bool relies_on_revoked(const json_t *folder, const json_t *members)
-{
-	const uint64_t copies = field_number(json_object_get(folder, "safety"), "copies");
-	const json_t *member;
-	uint64_t revoked = 0;
-	size_t i;
-
-	json_array_foreach(members, i, member)
-	{
-		revoked += field_flag(member, "keeper") && !field_flag(member, "distrusted") &&
-			   doubts_is_revoked(folder, member);
-	}
-	return revoked && copies + field_flag(folder, "has_everything") < revoked + 2;
 }
 
 /* Sum up the copies of a folder, for its verdict and for the page. */
@@ -113,14 +95,9 @@ void summary_set_verdict(json_t *folder, json_t *take_problems, const json_t *me
 	} else if (is_syncing(folder, members)) {
 		id = text = "syncing";
 	}
-	json_t *copies = json_object_get(folder, "safety");
+	const json_t *copies = json_object_get(folder, "safety");
 
-	const bool is_at_risk = copies && relies_on_revoked(folder, members);
-
-	if (is_at_risk)
-		field_set_flag(copies, "safe", false);
-	field_set_text(folder, "copies_verdict",
-		       is_at_risk ? "not_safe" : judge_copies(copies, take_problems));
+	field_set_text(folder, "copies_verdict", judge_copies(copies, take_problems));
 	json_auto_t *single = safety_describe_single(folder);
 	const bool has_accident = show_alerts_has_recent(take_problems);
 	const char *link = strcmp(id, "up_to_date") == 0 ? ", but " : ", and ";

@@ -173,3 +173,31 @@ def the_files_of_a_retired_author_are_not_safe(make):
     laptop.run("retire", "desktop")
     assert laptop.status()["copies_verdict"] == "not_safe"
     assert "1 file" in problems(laptop)["this_device_only"]["text"]
+
+
+@pytest.mark.slow(3)
+@pytest.mark.data_loss
+def nothing_relies_on_a_keeper_that_was_revoked_elsewhere(make):
+    desktop, laptop = make("desktop"), make("laptop")
+    desktop.create()
+    laptop.join(desktop.invite())
+    laptop.run("create", "pics", laptop.dir + "-pics", "--keep")
+    desktop.run("join", laptop.run("invite", "pics", "--print").strip(), desktop.dir + "-pics",
+                "--on-demand")
+    path, photo = desktop.dir + "-pics/photo", os.urandom(300_000)
+    write(path, photo)
+    desktop.run("wait", "pics", "--copies", "1")
+    assert desktop.status("pics")["safety"]["safe"]
+    desktop.run("revoke", "laptop", "docs", "--yes")
+    for _ in "at once", "after a restart":
+        for words in (("evict", path, "--force"), ("evict", path),
+                      ("wait", "pics", "--copies", "1"), ("leave", "pics")):
+            desktop.run(*words, code=None)
+            assert desktop.code != 0, words
+        pics = desktop.status("pics")
+        assert (pics["safety"]["copies"], pics["copies_verdict"]) == (0, "not_safe")
+        desktop.run("daemon", "restart")
+    desktop.run("approve", "laptop", "pics")
+    desktop.run("wait", "pics", "--copies", "1")
+    laptop.stop()
+    assert read(path) == photo
