@@ -6,7 +6,6 @@
  * unreadable file is probably the original, and is listed first.
  */
 #include "daemon/rpc/history/last_deletions.h"
-#include "base/cleanup.h"
 #include "base/map.h"
 #include "daemon/rpc/history/change_walk.h"
 #include "daemon/rpc/tell.h"
@@ -177,25 +176,30 @@ static json_t *author_json(const struct search *s, struct daemon *d, const struc
 	return o;
 }
 
+static void add_authors(const struct search *s, struct daemon *d, json_t *to)
+{
+	if (!s->authors_count)
+		return;
+	json_t *list = json_array();
+
+	for (uint32_t k = 0; k < s->authors_count; k++)
+		(void)json_array_append_new(list, author_json(s, d, &s->authors[k]));
+	field_set(to, "last_deletions", list);
+}
+
 void last_deletions_add(struct daemon *d, struct folder *f, const struct inode_id *files,
 			size_t count, json_t *to)
 {
-	auto_free struct search *s = count ? calloc(1, sizeof(*s)) : NULL;
+	struct search *s = count ? calloc(1, sizeof(*s)) : NULL;
 
 	if (!s)
 		return;
 	s->names = map_new();
-	if (!s->names)
-		return;
 	host_lock(f->host);
-	for (size_t k = 0; k < MIN(count, (size_t)LAST_DELETIONS_FILES_MAX); k++)
+	for (size_t k = 0; s->names && k < MIN(count, (size_t)LAST_DELETIONS_FILES_MAX); k++)
 		note_file(s, host_node(f->host), files[k]);
 	host_unlock(f->host);
-	json_auto_t *list = json_array();
-
-	for (uint32_t k = 0; k < s->authors_count; k++)
-		(void)json_array_append_new(list, author_json(s, d, &s->authors[k]));
-	if (s->authors_count)
-		(void)json_object_set(to, "last_deletions", list);
+	add_authors(s, d, to);
 	map_free(s->names);
+	free(s);
 }
