@@ -85,7 +85,7 @@ static void print_keepers(const json_t *folder)
 	(void)fputs(any ? "this device" : "", stdout);
 	json_array_foreach(json_object_get(folder, "other_members"), i, member)
 	{
-		if (!field_flag(member, "keeper"))
+		if (!field_flag(member, "keeper") || field_flag(member, "distrusted"))
 			continue;
 		(void)fputs(any ? ", " : "", stdout);
 		output_escaped(stdout, bytes_text(wording_member(member)));
@@ -313,7 +313,7 @@ static json_t *keeper_states(const json_t *folder)
 
 	json_array_foreach(json_object_get(folder, "other_members"), i, member)
 	{
-		if (field_flag(member, "keeper"))
+		if (field_flag(member, "keeper") && !field_flag(member, "distrusted"))
 			field_set_flag(states, field_text(member, "device"),
 				       wording_is_reachable(member));
 	}

@@ -15,6 +15,7 @@
 #include "daemon/rpc/members/loss_check.h"
 #include "daemon/rpc/owner_status.h"
 #include "daemon/rpc/people_status.h"
+#include "daemon/rpc/person_view.h"
 #include "daemon/rpc/tell.h"
 #include "folder/bucket/hostbucket.h"
 #include "os/clock.h"
@@ -497,7 +498,10 @@ static enum exits on_role(struct asked *a)
 
 static enum exits on_revoke(struct asked *a)
 {
-	return answer(a, MEMBER_REMOVE, ROLE_NONE, change_in_folder);
+	const enum exits x = answer(a, MEMBER_REMOVE, ROLE_NONE, change_in_folder);
+
+	person_view_refresh(a->d); /* The next command must not rely on it in any folder. */
+	return x;
 }
 
 static enum exits on_retire(struct asked *a)

@@ -242,7 +242,7 @@ static void retiring_another_device_fetches_its_files(void **state)
 {
 	(void)state;
 	for (int is_distrusted = 0; is_distrusted < 2; is_distrusted++) {
-		start(ROLE_WRITER, EV_KEEP);
+		start(ROLE_ADMIN, EV_KEEP);
 		struct side *old = pair_add(&p, "old");
 
 		pair_let_in(desk, old, ROLE_WRITER);
