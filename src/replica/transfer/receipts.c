@@ -64,6 +64,7 @@ void receipts_start(struct receipts_batch *batch)
 {
 	for (uint32_t k = 0; k < batch->count; k++) {
 		batch->blocks[k].count = 0;
+		batch->blocks[k].has_own = false;
 		batch->blocks[k].has_promise_only = false;
 	}
 	batch->had_silence = false;
@@ -135,6 +136,7 @@ void receipts_credit(struct receipts_batch *batch, const struct receipt *answer)
 		assert(block->count < batch->terms.needed); /* A request is credited only once. */
 		if (receipt_is_intact(answer, k)) {
 			block->count++;
+			block->has_own |= is_own;
 			batch->sessions |= session_bit(batch->request.session);
 		} else if (answer->flags & RECEIPT_FETCHING) {
 			batch->keeper_is_fetching = true;

@@ -33,6 +33,7 @@ struct receipts_block {
 		promisers; /* keepers_promisers() of its file: only those count; 0: no such limit */
 	uint64_t excluded; /* a set of keepers_bit(): these keepers are not asked */
 	uint32_t count; /* of receipts */
+	bool has_own; /* one of them is from this device */
 	bool has_promise_only; /* one of them is a promise: an older release was in the way */
 };
 

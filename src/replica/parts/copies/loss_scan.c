@@ -47,7 +47,7 @@
 
 enum block_flag {
 	HAS_RECEIPT = 1 << 0,
-	MUST_STAY_HERE = 1 << 1, /* the receipt may be this device's own */
+	MUST_STAY_HERE = 1 << 1, /* the receipt is this device's own */
 	WAS_REQUESTED = 1 << 2,
 };
 
@@ -496,16 +496,15 @@ static enum err note_receipts(struct loss_scan *s)
 
 	assert(s->at.batch->phase == RECEIPTS_DONE);
 	for (const struct item *item = s->items; item < s->items + s->at.count; item++) {
-		const struct hash *name = &item->block.name;
-
 		if (!item->is_at_stake || !receipts_suffice(s->at.batch, position++))
 			continue;
 		const struct hash key = receipt_key(item);
 		const uint8_t old = block_flags_get(&s->flags, &key);
-		const bool may_be_own = !s->is_self && !mapping_has(s->n->kv, name);
+		/* The block may have been evicted since this device gave its receipt. */
+		const bool is_own = s->at.batch->blocks[position - 1].has_own;
 		const enum err e = block_flags_set(&s->flags, &key,
 						   HAS_RECEIPT | (old & WAS_REQUESTED) |
-							   (may_be_own ? MUST_STAY_HERE : 0));
+							   (is_own ? MUST_STAY_HERE : 0));
 
 		if (e)
 			return e;
