@@ -237,7 +237,7 @@ static bool prune(struct unionfs *u, struct inode_id *dir)
 						   .name = {s.at, {s.name, s.name_len}}});
 }
 
-static void leave(struct unionfs *u, struct inode_id dir, struct bytes name)
+static void leave(struct unionfs *u, struct inode_id dir, struct bytes name, bool has_changed)
 {
 	struct twins in = {.shared = dir};
 
@@ -248,7 +248,7 @@ static void leave(struct unionfs *u, struct inode_id dir, struct bytes name)
 	trees_unlock(u->trees);
 	if (inode_none(in.private))
 		return;
-	if (!inode_none(in.shared))
+	if (has_changed && !inode_none(in.shared))
 		copy_time(u, &in);
 	if (inode_equal(in.shared, dir)) {
 		while (prune(u, &dir))
@@ -260,10 +260,16 @@ static void leave(struct unionfs *u, struct inode_id dir, struct bytes name)
 	}
 }
 
+/* route_end() after an operation with the result e. */
+static void finish(struct unionfs *u, struct inode_id dir, struct bytes name, enum err e)
+{
+	leave(u, dir, name, !e);
+	pthread_mutex_unlock(&u->twins_lock);
+}
+
 void route_end(struct unionfs *u, struct inode_id dir, struct bytes name)
 {
-	leave(u, dir, name);
-	pthread_mutex_unlock(&u->twins_lock);
+	finish(u, dir, name, ERR_OK);
 }
 
 /* ---- names that are made again ---- */
@@ -332,7 +338,7 @@ static enum err put(struct unionfs *u, struct event *ev, struct inode_id *dir, s
 	if (!e)
 		e = host_step(host_of(u, private), ev);
 	*dir = asked;
-	route_end(u, asked, name);
+	finish(u, asked, name, e);
 	return e;
 }
 
@@ -426,7 +432,7 @@ static enum err remove_name(struct unionfs *u, const struct event *asked)
 	ev.name.dir = at.private ? at.in.private : at.in.shared;
 	if (!e)
 		e = host_step(host_of(u, at.private), &ev);
-	route_end(u, asked->name.dir, ev.name.name);
+	finish(u, asked->name.dir, ev.name.name, e);
 	return e;
 }
 
@@ -535,7 +541,7 @@ static enum err rename_entry(struct unionfs *u, const struct event *ev, const st
 		vacate(u, ev->rename.from_dir, ev->rename.from, &r->from);
 	e = move(u, ev, r);
 	if (r->from.private || r->from.twinned || !inode_none(r->to.in.private))
-		leave(u, ev->rename.to_dir, ev->rename.to);
+		leave(u, ev->rename.to_dir, ev->rename.to, !e);
 	return e;
 }
 
@@ -552,7 +558,7 @@ static enum err rename_alone(struct unionfs *u, const struct event *ev, struct r
 	e = look_at_both(u, ev, r);
 	if (!e)
 		e = rename_entry(u, ev, r);
-	route_end(u, ev->rename.from_dir, ev->rename.from);
+	finish(u, ev->rename.from_dir, ev->rename.from, e);
 	context_lock(u->turns, had);
 	return e;
 }
@@ -575,7 +581,7 @@ static enum err rename_name(struct unionfs *u, struct event *ev)
 	}
 	if (!e)
 		e = rename_entry(u, ev, &r);
-	route_end(u, ev->rename.from_dir, ev->rename.from);
+	finish(u, ev->rename.from_dir, ev->rename.from, e);
 	return e;
 }
 

@@ -295,5 +295,7 @@ def only_the_own_directory_gets_a_new_date(make):
         os.utime(one.path("a/b/c"), (1000, 1000))
         times()
         change(one.path("a/b/c/main.o"))
+        with pytest.raises(OSError, match="not empty"):
+            os.rmdir(one.path("a/b"))
         *after, (own, _) = times(*above, one.path("a/b/c"))
         assert after == before and own > 1000 * 10**9

@@ -53,7 +53,7 @@ def check_only_root(user):
 def root_comes_in_and_others_stay_out(make):
     user = make("user", User)
     user.create()
-    user.shell("cd docs; mkdir -m 777 project; echo private >project/diary; ln -s diary project/link")
+    user.shell("cd docs; mkdir -m 777 project; cd project; echo private >diary; ln -s diary link")
     assert stranger_can("ls", user.home)
     with pytest.raises(PermissionError):
         os.listdir(user.dir)
