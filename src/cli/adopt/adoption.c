@@ -299,7 +299,8 @@ static enum exits conclude_removal(const struct setting *s, const struct adopt_j
 		return EXIT_DONE;
 	}
 	adopt_originals_measure(r);
-	(void)!adopt_record_save(r); /* only the size has changed */
+	r->has_outdated |= job->report.outdated > 0;
+	(void)!adopt_record_save(r); /* the state has not changed, and the disk may be full */
 	if (job->stopped)
 		return explain_stop(s, job->stopped);
 	if (job->report.outdated)
