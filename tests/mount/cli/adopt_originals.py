@@ -9,7 +9,7 @@ import shutil
 
 import pytest
 
-from adopting import HOLDING, aside, assert_tree, describe, put, varied_tree
+from adopting import HOLDING, aside, assert_tree, describe, mounted, put, varied_tree
 from devices import eventually, read, write
 from findings import apply_fix, expect_problem, problems_in
 from small_disks import MIB, on_each_disk, small_disk
@@ -199,6 +199,20 @@ def a_killed_removal_is_continued(make):
     assert note(a)
     a.run(*REMOVE, "--force", code=3)
     assert contents(aside(a)) == {"only": b"file"}
+
+
+def the_removal_needs_no_new_directory(make):
+    a = make("alpha")
+    disk = a.home + "-disk"
+    with mounted(disk, "-t", "tmpfs", "-o", "nr_inodes=20", "tmpfs"):
+        a.dir = disk + "/docs"
+        adopt(a, {"n" * 255: b"longest name"})
+        with pytest.raises(OSError, match="No space"):
+            for number in range(20):
+                os.mkdir(f"{disk}/{number}")
+        a.run(*REMOVE, "--force")
+        assert contents(a.dir) == {"n" * 255: b"longest name"} and not os.path.exists(aside(a))
+        a.run("umount", "docs")
 
 
 @pytest.mark.slow(3)
