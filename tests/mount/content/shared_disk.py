@@ -126,7 +126,8 @@ def the_message_names_the_deleted_files_that_would_make_room(make):
         add_films(desk, 14 * MIB)
         await_stop(nas)
         for device in desk, nas:
-            eventually(lambda d=device: "peerfs gc docs --older-than" in shown(d), what="the advice")
+            eventually(lambda d=device: "peerfs gc docs --older-than" in shown(d),
+                       what="the advice")
         fix = space_problems(desk, "films")["keeper_full"]["fixes"][-1]
         assert "in docs take about 14." in fix["text"]
         apply_fix(nas, fix)
@@ -178,7 +179,8 @@ def a_keeper_of_0_6_0_is_reported_alike(make):
     desk, nas = make("desk"), make("nas", Released060)
     with small_disk(nas, "tmpfs"), two_folders(desk, nas):
         add_films(desk, 44 * MIB)
-        eventually(lambda: "nas is full, and the folder does not fit" in shown(desk), what="a warning")
+        eventually(lambda: "nas is full, and the folder does not fit" in shown(desk),
+                   what="a warning")
         nas.upgrade()
         await_stop(nas)
         assert len(space_problems(nas, "films")) == 1

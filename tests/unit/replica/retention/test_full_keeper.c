@@ -128,10 +128,13 @@ static void test_only_own_history_yields_and_only_to_a_waiting_folder(void **sta
 		OK(pair_unlink_name(how == B_DELETES ? &p.b : &p.a, "film"));
 		settle();
 		p.b.hold_reads = how == NO_RECEIPT;
-		configure(
-			(struct cache_policy){.usage.available = is_low ? KEEP_FREE : ROOMY,
-					      .backlog = how == BUCKET,
-					      .disk.others = is_low ? NOBODY : WAITS(FILE_BYTES)});
+		for (int k = 0; k < 2; k++) { /* A round makes room only after a second look. */
+			configure((struct cache_policy){
+				.usage.available = is_low ? KEEP_FREE : ROOMY,
+				.backlog = how == BUCKET,
+				.disk.others = is_low ? NOBODY : WAITS(FILE_BYTES)});
+			settle();
+		}
 		if (how == ITSELF_WAITS)
 			(void)pair_put(&p.b, "letter", fresh());
 		settle();
