@@ -180,12 +180,12 @@ def a_printed_size_is_measured_again(make):
 @pytest.mark.slow(2)
 def a_recovered_folder_takes_the_standard_directory(make):
     a, b = make("alpha"), make("beta")
-    sources = give_home(b)
+    give_home(b)
     os.mkdir(b.user + "/Documents")
     a.run("create", "Documents", a.dir)
     write(key := a.home + "-key", a.run("recovery", "--print", "Documents").encode())
     restoring = Terminal(b, "recovery", "--restore", "--file", key, "--at", f"127.0.0.1:{a.port}",
-                         cwd=sources)
+                         cwd=b.user)
     while "Keep" in restoring.question():
         restoring.answer("y")
     assert place_in(restoring, b) == "~/Documents"
