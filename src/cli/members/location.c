@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 /* location.c - the rules for the directory of a folder */
 #include "cli/members/location.h"
-#include "base/cleanup.h"
 #include "base/escape.h"
 #include "base/text.h"
 #include "codec/pairing.h"
 #include <assert.h>
+#include <stdio.h>
 
 /* Login scripts, interpreters and desktops run the files in these directories of a home, as soon as
  * they exist.  Web servers publish public_html. */
@@ -87,9 +87,9 @@ static bool unquote(char *text)
 
 bool location_parse_typed(const char *typed, const char *home, char ret[PATHS_MAX])
 {
-	auto_free char *path = strdup(typed);
+	char path[2 * PATHS_MAX];
 
-	if (!path || !unquote(path))
+	if (snprintf(path, sizeof(path), "%s", typed) >= (int)sizeof(path) || !unquote(path))
 		return false;
 	if (path[0] != '~')
 		return snprintf(ret, PATHS_MAX, "%s", path) < PATHS_MAX;

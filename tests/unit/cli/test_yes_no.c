@@ -13,7 +13,7 @@ static const struct {
 } rows[] = {
 	{"y", ANSWER_YES},
 	{"YES", ANSWER_YES},
-	{" \tYes \r\n", ANSWER_YES},
+	{"\t Yes \r\n", ANSWER_YES},
 	{"y\nn\n", ANSWER_YES}, /* a pipe may deliver several lines at once */
 	{"n", ANSWER_NO},
 	{"No\n", ANSWER_NO},
