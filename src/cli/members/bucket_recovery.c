@@ -22,10 +22,12 @@
 #include "cli/client/catch_up.h"
 #include "cli/client/point.h"
 #include "cli/client/settings.h"
+#include "cli/members/plan.h"
 #include "cli/members/setup.h"
 #include "cli/members/sheet_words.h"
 #include "cli/members/store_place.h"
 #include "cli/status/wording.h"
+#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
 #include "codec/bucket_format.h"
@@ -57,7 +59,7 @@ struct recovering {
 	/* Where to append the folders below a prefix that holds none itself; NULL in such a folder.
 	 */
 	struct wr *below;
-	const char *parent; /* of the mount point of such a folder, or NULL */
+	const char *parent; /* of a mount point that is named after the folder, or NULL */
 	int spool_fd;
 	struct paths paths;
 	json_t *status; /* the daemon's, at the start */
@@ -604,10 +606,11 @@ static enum exits recover_at(const struct bucket_recovery *given,
 	return x;
 }
 
-/* Recover the folders in dirs, each on a directory of its name in given->dir. */
+/* Recover the folders in dirs, each on a directory of its name in parent. */
 static enum exits recover_below(const struct bucket_recovery *given,
 				const struct s3_settings *settings,
-				const struct recovery_page *page, struct bytes dirs)
+				const struct recovery_page *page, struct bytes dirs,
+				const char *parent)
 {
 	static struct s3_settings inner;
 	struct bucket_recovery each = *given;
@@ -626,7 +629,7 @@ static enum exits recover_below(const struct bucket_recovery *given,
 				 settings->prefix[0] ? "/" : "", (int)strlen(dir) - 1, dir);
 		const enum exits result =
 			len < (int)sizeof(inner.prefix)
-				? recover_at(&each, &inner, page, NULL, given->dir)
+				? recover_at(&each, &inner, page, NULL, parent)
 				: client_fail(EXIT_FAILED,
 					      "cannot recover %s: its prefix is too long", dir);
 
@@ -661,12 +664,14 @@ enum exits bucket_recovery_run(const struct bucket_recovery *given)
 
 	if (e)
 		return client_fail(e == ERR_INVAL ? EXIT_USAGE : EXIT_FAILED, "%s", why);
+	const char *usual = !given->dir && confirm_is_typed() ? plan_recovery_home() : NULL;
 	enum exits x = sheet_words_read(given->file, false, &page);
 
 	if (!x)
-		x = recover_at(given, &settings, &page, &below, NULL);
+		x = recover_at(given, &settings, &page, &below, usual);
 	if (!x && below.len)
-		x = recover_below(given, &settings, &page, wr_view(&below));
+		x = recover_below(given, &settings, &page, wr_view(&below),
+				  given->dir ? given->dir : usual);
 	explicit_bzero(&page, sizeof(page));
 	s3_settings_fini(&settings);
 	return x || given->read_only ? x : setup_offer_autostart();

@@ -195,12 +195,21 @@ const char *plan_home(void)
 	return access(home, W_OK) == 0 ? home : "."; /* The user of a service may have none. */
 }
 
+const char *plan_recovery_home(void)
+{
+	return adopt_aside_inspect(".") == ADOPT_DIR_VACANT ? "." : plan_home();
+}
+
+static const char *usual_parent(const struct plan *p)
+{
+	if (!p->is_typed)
+		return ".";
+	return p->given->admit && !dialog_is_open() ? plan_recovery_home() : plan_home();
+}
+
 static enum exits find_parent(struct plan *p)
 {
-	/* "recovery --restore" has always used the working directory. */
-	const bool is_restore = p->given->admit && !dialog_is_open();
-	const char *usual = p->is_typed && !is_restore ? plan_home() : ".";
-	const char *dir = p->given->dir ? p->given->dir : usual;
+	const char *dir = p->given->dir ? p->given->dir : usual_parent(p);
 	struct located folder;
 
 	if (locate_by_path(dir, &folder))

@@ -107,6 +107,9 @@ enum exits plan_propose(struct plan *p, const struct offers *offers);
 /* Return the directory in which a typed command proposes its folders. */
 const char *plan_home(void);
 
+/* Return that directory for a recovery.  An empty working directory was made for it, and wins. */
+const char *plan_recovery_home(void);
+
 /* Say whether the inviter is the user's own computer, and propose the directories again. */
 enum exits plan_set_trust(struct plan *p, bool is_own);
 

@@ -178,15 +178,18 @@ def a_printed_size_is_measured_again(make):
 
 
 @pytest.mark.slow(2)
-def a_recovered_folder_takes_the_standard_directory(make):
+@pytest.mark.parametrize("shell_in, place", [("sources", "~/Documents"),
+                                             ("empty", "~/empty/Documents")])
+def a_recovered_folder_takes_the_standard_directory(make, shell_in, place):
     a, b = make("alpha"), make("beta")
-    give_home(b)
+    cwd = {"sources": give_home(b), "empty": b.user + "/empty"}
+    os.mkdir(cwd["empty"])
     os.mkdir(b.user + "/Documents")
     a.run("create", "Documents", a.dir)
     write(key := a.home + "-key", a.run("recovery", "--print", "Documents").encode())
     restoring = Terminal(b, "recovery", "--restore", "--file", key, "--at", f"127.0.0.1:{a.port}",
-                         cwd=b.user)
+                         cwd=cwd[shell_in])
     while "Keep" in restoring.question():
         restoring.answer("y")
-    assert place_in(restoring, b) == "~/Documents"
+    assert place_in(restoring, b) == place
     restoring.accept_defaults().finish()
