@@ -6,10 +6,10 @@
  *	answer	length u16 (big-endian), a sealed box of the nonce and the folders' IDs
  */
 #include "codec/paper_wire.h"
+#include "base/cleanup.h"
 
 #define MAGIC "PFSQ"
 #define MAGIC_LEN 4
-#define PLAIN_MAX (PAPER_WIRE_ANSWER_MAX - BOX_OVERHEAD)
 
 static_assert(sizeof(struct folder_id) == HASH_LEN, "a list of IDs is copied whole");
 static_assert(PAPER_WIRE_ANSWER_MAX <= UINT16_MAX, "the length field holds every answer");
@@ -89,14 +89,15 @@ enum err paper_wire_encode_answer(struct wr *w, const struct paper_wire_request 
 				  const struct device_id *key,
 				  const struct paper_wire_folders *folders, const uint8_t seed[32])
 {
-	const size_t ids_len = folders->count * HASH_LEN;
-	uint8_t plain[PLAIN_MAX];
+	auto_wr plain = {0};
 
 	assert(folders->count >= 1 && folders->count <= PAPER_WIRE_FOLDERS_MAX);
-	memcpy(plain, request->nonce, PAPER_WIRE_NONCE);
-	memcpy(plain + PAPER_WIRE_NONCE, folders->at, ids_len);
-	put_length(w, BOX_OVERHEAD + PAPER_WIRE_NONCE + ids_len);
-	return seal_box(w, key, (struct bytes){plain, PAPER_WIRE_NONCE + ids_len}, seed);
+	wr_raw(&plain, request->nonce, PAPER_WIRE_NONCE);
+	wr_raw(&plain, folders->at, folders->count * HASH_LEN);
+	if (plain.bad)
+		return fail(ERR_NOMEM);
+	put_length(w, BOX_OVERHEAD + plain.len);
+	return seal_box(w, key, wr_view(&plain), seed);
 }
 
 enum err paper_wire_decode_answer(struct bytes from, const struct sign_pair *key,
@@ -104,12 +105,15 @@ enum err paper_wire_decode_answer(struct bytes from, const struct sign_pair *key
 				  struct paper_wire_folders *ret)
 {
 	const size_t head_len = BOX_OVERHEAD + PAPER_WIRE_NONCE;
-	uint8_t plain[PLAIN_MAX];
 
 	if (from.len <= head_len || from.len > PAPER_WIRE_ANSWER_MAX)
 		return fail(ERR_MALFORMED);
 	if ((from.len - head_len) % HASH_LEN != 0)
 		return fail(ERR_MALFORMED);
+	auto_free uint8_t *plain = malloc(from.len - BOX_OVERHEAD);
+
+	if (!plain)
+		return fail(ERR_NOMEM);
 	const enum err e = seal_box_open(key, from, plain);
 
 	if (e)

@@ -51,8 +51,8 @@ enum err paper_wire_encode_answer(struct wr *w, const struct paper_wire_request 
 				  const struct paper_wire_folders *folders,
 				  const uint8_t seed[32]) MUST_USE;
 
-/* Open an answer.  Returns ERR_MALFORMED for a wrong length, and ERR_FORGED if it is damaged or
- * belongs to another key or request. */
+/* Open an answer.  Returns ERR_MALFORMED for a wrong length, ERR_FORGED if it is damaged or belongs
+ * to another key or request, or ERR_NOMEM. */
 enum err paper_wire_decode_answer(struct bytes from, const struct sign_pair *key,
 				  const uint8_t nonce[PAPER_WIRE_NONCE],
 				  struct paper_wire_folders *ret) MUST_USE;

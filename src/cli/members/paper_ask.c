@@ -20,13 +20,14 @@ static bool ask(const struct addrinfo *to, const struct sign_pair *key,
 		struct paper_wire_folders *ret)
 {
 	const struct timeval timeout = {.tv_sec = TIMEOUT_SECONDS};
-	uint8_t nonce[PAPER_WIRE_NONCE], head[2], answer[PAPER_WIRE_ANSWER_MAX];
+	uint8_t nonce[PAPER_WIRE_NONCE], head[2];
+	auto_free uint8_t *answer = malloc(PAPER_WIRE_ANSWER_MAX);
 	auto_fd fd = socket(to->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	auto_wr request = {0};
 
 	rand_seed(nonce);
 	paper_wire_encode_request(&request, key, nonce);
-	if (fd < 0 || request.bad)
+	if (fd < 0 || !answer || request.bad)
 		return false;
 	if (setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) < 0 ||
 	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) < 0)
@@ -39,7 +40,7 @@ static bool ask(const struct addrinfo *to, const struct sign_pair *key,
 		return false;
 	const size_t len = (size_t)head[0] << 8 | head[1];
 
-	if (len > sizeof(answer) || !receive(fd, answer, len))
+	if (len > PAPER_WIRE_ANSWER_MAX || !receive(fd, answer, len))
 		return false;
 	return paper_wire_decode_answer((struct bytes){answer, len}, key, nonce, ret) == ERR_OK;
 }

@@ -6,6 +6,7 @@
  * A folder from which this device was removed is listed too, because a thief may have removed it.
  */
 #include "folder/loop/loop_paper.h"
+#include "base/cleanup.h"
 #include "codec/features.h"
 #include "folder/bucket/hostbucket.h"
 #include "folder/loop/loop_impl.h"
@@ -37,25 +38,27 @@ static bool find_key(const struct folder *f, const struct paper_wire_request *re
 bool loop_paper_answer(void *arg, const struct paper_wire_request *request, struct wr *answer)
 {
 	struct loop *l = arg;
-	struct paper_wire_folders folders = {.count = 0};
+	auto_free struct paper_wire_folders *folders = calloc(1, sizeof(*folders));
 	struct device_id key = {{0}}, named;
 	uint8_t seed[32];
 	struct folder *f;
 
+	if (!folders)
+		return false;
 	for (uint32_t i = 0; i < LOOP_FOLDERS_MAX && (f = loop_at(l, i)); loop_put(l, f), i++) {
 		if (hostbucket_is_read_only(f->host)) /* It has no sessions. */
 			continue;
 		if (!find_key(f, request, &named))
 			continue;
-		if (folders.count && !device_equal(&named, &key)) /* Only one key is verified. */
+		if (folders->count && !device_equal(&named, &key)) /* Only one key is verified. */
 			continue;
 		key = named;
-		folders.at[folders.count++] = f->id;
+		folders->at[folders->count++] = f->id;
 	}
-	if (!folders.count || !paper_wire_proves(request, &key))
+	if (!folders->count || !paper_wire_proves(request, &key))
 		return false;
 	rand_seed(seed);
-	return paper_wire_encode_answer(answer, request, &key, &folders, seed) == ERR_OK;
+	return paper_wire_encode_answer(answer, request, &key, folders, seed) == ERR_OK;
 }
 
 bool loop_paper_is_supported(struct loop *l, const struct device_id *device)
