@@ -6,11 +6,11 @@
  * read then stay in force.
  */
 #include "fuse/ignore/rulefile.h"
-#include "base/cleanup.h"
 #include "base/hash.h"
 #include "os/clock.h"
 #include "os/report.h"
 #include <stdio.h>
+#include <stdlib.h>
 
 void rulefile_fini(struct rulefile *f)
 {
@@ -74,10 +74,26 @@ static enum err read_text(struct host *h, struct inode_id inode, uint8_t *buf, u
 	return e;
 }
 
+static enum err take_text(struct rulefile *f, struct bytes text, const struct rulefile_version *v,
+			  enum rulefile_change *ret)
+{
+	if (bytes_equal(text, wr_view(&f->text))) {
+		if (!is_same_version(v, &f->read) || v->is_unsealed != f->read.is_unsealed)
+			*ret = RULEFILE_NEW_VERSION;
+		f->read = *v;
+		return ERR_OK;
+	}
+	const enum err e = rulefile_set(f, text, v);
+
+	if (!e)
+		*ret = RULEFILE_NEW_TEXT;
+	return e;
+}
+
 static enum err load(struct rulefile *f, struct trees *t, const struct rulefile_version *v,
 		     enum rulefile_change *ret)
 {
-	auto_free uint8_t *buf = malloc(RULEFILE_READ_MAX);
+	uint8_t *buf = malloc(RULEFILE_READ_MAX);
 	uint32_t len = 0;
 
 	if (!buf)
@@ -85,19 +101,9 @@ static enum err load(struct rulefile *f, struct trees *t, const struct rulefile_
 	enum err e = inode_none(v->inode) ? ERR_OK
 					  : read_text(trees_host(t, v->inode), v->inode, buf, &len);
 
-	if (e)
-		return e;
-	const struct bytes text = {buf, len};
-
-	if (bytes_equal(text, wr_view(&f->text))) {
-		if (!is_same_version(v, &f->read) || v->is_unsealed != f->read.is_unsealed)
-			*ret = RULEFILE_NEW_VERSION;
-		f->read = *v;
-		return ERR_OK;
-	}
-	e = rulefile_set(f, text, v);
 	if (!e)
-		*ret = RULEFILE_NEW_TEXT;
+		e = take_text(f, (struct bytes){buf, len}, v, ret);
+	free(buf);
 	return e;
 }
 

@@ -331,6 +331,7 @@ static bool is_in_whole_repository(struct rules *r, struct bytes path, enum subj
 /* Return true if a match is for a file of rules itself, and not for a directory above it. */
 static bool is_about_rule_file(struct bytes path, bool is_dir, const struct ignore_match *m)
 {
+	assert(path.at && m->name_at < path.len);
 	return !is_dir &&
 	       is_list((struct bytes){path.at + m->name_at, path.len - m->name_at}, SHARED);
 }
