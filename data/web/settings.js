@@ -154,15 +154,16 @@ export function openRecovery({ name, owner_key_possible: canBeOwner }) {
 }
 
 // The old words are not needed, so a key that was not printed can simply be replaced again.
-export function openKeyReplacement({ name }) {
+export function openKeyReplacement({ name, paper }) {
+  const isPaper = paper === "owns";
   let result, isRequested;
   async function replace() {
     isRequested = true;
     redraw();
-    result = await call("replace_key", { folder: hex(name) });
+    result = await (isPaper ? call("replace_paper", {}) : call("replace_key", { folder: hex(name) }));
     redraw();
   }
-  openDialog(`Replace the owner key of ${name}`, () => {
+  openDialog(`Replace the owner key of ${isPaper ? "all your folders" : name}`, () => {
     if (!isRequested) {
       return [
         el("p", {}, "You get new words to print. The old words stop working on each computer that trusts the new key."),

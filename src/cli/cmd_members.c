@@ -196,14 +196,21 @@ static void print_approval(const json_t *answer)
 
 static enum exits run_approve(const struct call *call)
 {
-	const enum exits x = whole_folder_confirm(call, 1);
+	json_auto_t *answer = NULL;
+	enum exits x = whole_folder_confirm(call, 1);
 
 	if (x)
 		return x;
-	return request_and_print(
-		"approve",
+	x = client_once(
+		false, "approve",
 		json_pack("{s:s, s:s*}", "device", call->args[0], "folder", command_arg(call, 1)),
-		print_approval);
+		&answer);
+	if (x)
+		return x;
+	request_print(answer, print_approval);
+	if (field_flag(answer, "owner_key") && !leftovers_trust_paper(field_text(answer, "device")))
+		return EXIT_PARTLY;
+	return EXIT_DONE;
 }
 
 static void warn_about_folder(const char *device, const json_t *folder)

@@ -142,6 +142,20 @@ static json_t *group_by_owner_key(json_t *by_folder)
 	return by_key;
 }
 
+static bool is_own_paper(const char *key)
+{
+	json_auto_t *answer = locate_ask_daemon("paper");
+
+	return field_is(json_object_get(answer, "paper"), "key", key);
+}
+
+bool leftovers_trust_paper(const char *key)
+{
+	if (!is_own_paper(key))
+		return true;
+	return client_once(false, "set_paper", json_pack("{s:s}", "key", key), NULL) == EXIT_DONE;
+}
+
 static bool confirm_owner_key(const char *id, const json_t *folders)
 {
 	bool is_done = true;
@@ -156,8 +170,13 @@ static bool confirm_owner_key(const char *id, const json_t *folders)
 	return is_done;
 }
 
-static void advise_replacement(const json_t *folders)
+static void advise_replacement(const char *key, const json_t *folders)
 {
+	if (is_own_paper(key)) {
+		output_say("To shut those words out of all your folders, run: peerfs recovery "
+			   "--print --paper --replace");
+		return;
+	}
 	for (size_t k = 0; k < json_array_size(folders); k++)
 		output_say("To shut those words out, run: peerfs recovery --print --owner "
 			   "--replace %s",
@@ -184,8 +203,9 @@ static bool settle_owner_key(const json_t *folders)
 	if (can_ask &&
 	    confirm("Do you have the paper with %s, and does nobody else have its words?",
 		    field_text(key, "name")))
-		return confirm_owner_key(id, folders);
-	advise_replacement(folders);
+		return confirm_owner_key(id, folders) &&
+		       leftovers_trust_paper(field_text(key, "device"));
+	advise_replacement(field_text(key, "device"), folders);
 	if (!can_ask)
 		output_say("If only you have that paper, run instead: peerfs approve %s", id);
 	return true;

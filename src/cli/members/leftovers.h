@@ -19,6 +19,10 @@ void leftovers_collect(json_t *by_folder, const json_t *answer);
 /* Name one recovery key, and offer to revoke it as chosen.  Returns false if that fails. */
 bool leftovers_settle_key(const char *folder, const json_t *key, enum leftovers_choice choice);
 
+/* Call this when the user has confirmed an owner key, given by its whole ID.  If that key is the
+ * user's paper, new folders get it again.  Returns false if that fails. */
+bool leftovers_trust_paper(const char *key);
+
 /* Name the leftovers, and end them as chosen.  Whatever the choice, a user who can answer is asked
  * about a doubtful owner key.  Returns EXIT_PARTLY if something fails. */
 enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice);

@@ -4,6 +4,7 @@
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "os/field.h"
+#include "person/paper.h"
 
 static void add_disagreement(json_t *problems, const json_t *folder, const json_t *theirs)
 {
@@ -22,6 +23,11 @@ static void add_disagreement(json_t *problems, const json_t *folder, const json_
 	(void)snprintf(id, sizeof(id), "%.16s", field_text(theirs, "id"));
 	fix_offer(p, "Only if the owner confirms this ID, run", FIX_TRUST_OWNER_KEY, id,
 		  field_text(folder, "name"));
+}
+
+static enum paper_verdict paper_of(const json_t *folder)
+{
+	return paper_verdict_parse(field_text(folder, "paper"));
 }
 
 static void check_doubt(json_t *problems, const json_t *folder)
@@ -46,7 +52,12 @@ static void check_doubt(json_t *problems, const json_t *folder)
 	(void)snprintf(id, sizeof(id), "id/%.16s", field_text(key, "device"));
 	fix_offer(p, "If you have that paper, and nobody else has its words, run",
 		  FIX_CONFIRM_PAPER, id, name);
-	fix_offer(p, "Otherwise, run", FIX_REPLACE_OWNER_KEY, name);
+	if (paper_of(folder) == PAPER_FORMER_OWNS) /* PROBLEM_FORMER_PAPER has the command. */
+		return;
+	if (paper_of(folder) == PAPER_OWNS) /* The same words open the user's other folders. */
+		fix_offer(p, "Otherwise, run", FIX_REPLACE_PAPER);
+	else
+		fix_offer(p, "Otherwise, run", FIX_REPLACE_OWNER_KEY, name);
 }
 
 static void check_revocable_keys(json_t *problems, const json_t *folder)
@@ -57,7 +68,10 @@ static void check_revocable_keys(json_t *problems, const json_t *folder)
 		problem_add(problems, PROBLEM_REVOCABLE_KEY,
 			    "a stolen admin could cancel the recovery key, which is no owner key");
 
-	if (field_flag(folder, "owner_key_possible"))
+	if (paper_of(folder) == PAPER_DUE)
+		fix_offer(p, "To make your paper the owner key, run", FIX_USE_PAPER,
+			  field_text(folder, "name"));
+	else if (field_flag(folder, "owner_key_possible"))
 		fix_offer(p, "To make a key that no device can cancel, run", FIX_OWNER_KEY,
 			  field_text(folder, "name"));
 	else

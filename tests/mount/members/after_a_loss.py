@@ -201,3 +201,34 @@ def nothing_relies_on_a_keeper_that_was_revoked_elsewhere(make):
     desktop.run("wait", "pics", "--copies", "1")
     laptop.stop()
     assert read(path) == photo
+
+
+@pytest.mark.slow(4)
+@pytest.mark.parametrize("has_paper", [True, False])
+def one_question_covers_all_folders_of_a_paper(make, has_paper):
+    laptop, desktop, thief = make("laptop"), make("desktop"), make("thief")
+    for name in "docs", "pics":
+        laptop.run("create", name, f"{laptop.dir}-{name}")
+        desktop.run("join", laptop.run("invite", name, "--print").strip(),
+                    f"{desktop.dir}-{name}")
+        laptop.run("role", "desktop", "admin", name)
+        eventually(lambda n=name: desktop.status(n)["role"] == "admin", what="the role")
+    desktop.run("own", "laptop", "yes")
+    laptop.run("own", "desktop", "yes")
+    paper = laptop.run("recovery", "--print", "--paper")
+    eventually(lambda: [f.get("paper") for f in desktop.json("status")["folders"]] == ["owns"] * 2,
+               what="the paper")
+    laptop.stop()
+    said = Terminal(desktop, "revoke", "laptop", "--yes").answer("y" if has_paper else "n").finish()
+    assert 'control "docs", "pics"' in said
+    assert desktop.json("status")["paper"]["trusted"] == has_paper
+    if not has_paper:
+        replace = problems(desktop)[WARNING]["fixes"][1]
+        assert replace["command"] in said
+        apply_fix(desktop, replace)
+        thief.run("recovery", "--restore", "--at", f"127.0.0.1:{desktop.port}", typed=paper,
+                  code=None)
+        assert thief.code != 0
+        assert {p["role"] for p in desktop.json("devices")["peers"]
+                if p["name"] in (name_of(paper), "thief")} == {"none"}
+    assert WARNING not in problems(desktop)

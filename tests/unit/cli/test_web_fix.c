@@ -21,7 +21,7 @@ static const char *const kinds[] = {
  * from the manual, not from fixes.def. */
 #define ADMIN_COMMANDS                                                                             \
 	" compatible invite retire revoke role APPROVE DISMISS REPEAT_GRANT RECOVERY "             \
-	"COLLECT_ON_ADMIN CONFIRM_PAPER OWNER_KEY REPLACE_OWNER_KEY "
+	"COLLECT_ON_ADMIN CONFIRM_PAPER OWNER_KEY REPLACE_OWNER_KEY REPLACE_PAPER USE_PAPER "
 #define WRITER_COMMANDS                                                                            \
 	" accept keep reject resolve restore ADOPT ADOPT_AT REMOVE_ORIGINALS "                     \
 	"REMOVE_ORIGINALS_BY_FORCE "
