@@ -22,7 +22,7 @@
 	for (__typeof__(*(m)->facts.array) *(element) = (m)->facts.array;                          \
 	     (element) && (element) < (m)->facts.array + (m)->facts.array##_count; (element)++)
 #define EACH_REMOVAL(r, folder, device)                                                            \
-	for (const struct membership_removal *r = membership_next_removal(folder, device, NULL);   \
+	for (const struct membership_removal *(r) = membership_next_removal(folder, device, NULL); \
 	     (r); (r) = membership_next_removal(folder, device, r))
 
 static bool is_self(const struct mine *m, const struct device_id *device)
@@ -49,6 +49,16 @@ static const struct mine_answer *find_answer(const struct mine *m, const struct 
 		if (device_equal(&answer->device, device))
 			return answer;
 	return NULL;
+}
+
+/* Return true if one computer has called another its own. */
+static bool is_reported(const struct mine *m, const struct device_id *from,
+			const struct device_id *device)
+{
+	EACH (r, m, reports)
+		if (device_equal(&r->from, from) && device_equal(&r->device, device))
+			return r->role != ROLE_NONE;
+	return false;
 }
 
 bool mine_is_disowned_since(const struct mine *m, const struct device_id *device, int64_t wall_ms)
@@ -168,11 +178,7 @@ static bool is_between_people(const struct mine *m, const struct membership_remo
 		return false;
 	if (author->root->origin == MINE_INVITED && root->origin == MINE_INVITED)
 		return false;
-	EACH (report, m, reports)
-		if (device_equal(&report->from, &r->subject) &&
-		    device_equal(&report->device, &r->author))
-			return report->role == ROLE_NONE;
-	return true;
+	return !is_reported(m, &r->subject, &r->author);
 }
 
 bool mine_is_by_former_user(const struct mine *m, const struct membership *folder,
@@ -214,8 +220,10 @@ static bool is_by_trusted_admin(const struct mine *m, const struct membership *r
 			continue;
 		if (membership_role(folder, &r->author) != ROLE_ADMIN)
 			continue;
+		if (folder->own_role != ROLE_ADMIN)
+			continue;
 		/* A team's admin has no say in my computers. */
-		if (folder->own_role == ROLE_ADMIN && is_otherwise_private(m, folder, r))
+		if (is_otherwise_private(m, folder, r))
 			return true;
 	}
 	return false;
@@ -240,7 +248,7 @@ static const char *find_own_revocation(const struct mine *m, const struct device
  * computers, only the revocations of R3 count. */
 static const char *find_revocation(const struct mine *m, const struct device_id *device)
 {
-	const bool is_claimed = mine_find(&m->voices, device) != NULL;
+	const bool is_claimed = mine_find(&m->claimed, device) != NULL;
 
 	EACH (folder, m, folders) {
 		EACH_REMOVAL (r, folder, device) {
@@ -435,7 +443,7 @@ static bool is_shared(const struct mine *m)
 	if (m->facts.keeps_offers)
 		return true;
 	EACH (a, m, answers)
-		inviters += a->role != ROLE_NONE && a->has_invited;
+		inviters += a->role != ROLE_NONE ? a->invitations : 0;
 	return inviters > 1;
 }
 
@@ -478,6 +486,14 @@ static bool is_needless(const struct mine *m, const struct mine_ending *e)
 	return describe_seats(m, &e->device).standing == STANDING_UNKNOWN;
 }
 
+/* R6: return true if a revocation's subject is of a second person, who has come only since. */
+static bool is_of_later_person(const struct mine *m, const struct membership_removal *r)
+{
+	const struct mine_computer *subject = mine_find(&m->claimed, &r->subject);
+
+	return subject && subject->root->stamp_ms > r->time_ms && is_between_people(m, r);
+}
+
 static void publish_endings(struct mine *m)
 {
 	m->facts.endings = (const void *)m->endings.at;
@@ -495,8 +511,7 @@ static void carry_endings(struct mine *m)
 			continue;
 		if (old->cause == MINE_PARTED && is_reunited(m, &old->device))
 			continue;
-		/* The second person may have paired this computer only since. */
-		if (old->cause == MINE_REVOKED && is_between_people(m, now))
+		if (old->cause == MINE_REVOKED && is_of_later_person(m, now))
 			continue;
 		e.removal = *now;
 		wr_raw(&m->endings, &e, sizeof(e));
@@ -620,7 +635,7 @@ static void inherit(const struct mine *m, const struct mine_computer *from, stru
 						   .stamp_ms = MAX(r->stamp_ms, from->stamp_ms),
 						   .origin = MINE_INHERITED,
 						   .source = from->device,
-						   .has_invited = old && old->has_invited};
+						   .invitations = old ? old->invitations : 0};
 
 		if (is_inherited(m, from, r))
 			wr_raw(list, &answer, sizeof(answer));
@@ -720,6 +735,20 @@ bool mine_includes(const struct mine *m, const struct device_id *device)
 
 /* ---- answers ---- */
 
+/* R6.  A computer that has parted from this one may invite it again for another person. */
+static uint8_t count_invitations(const struct mine *m, const struct device_id *device,
+				 enum mine_origin origin)
+{
+	const struct mine_answer *old = find_answer(m, device);
+	const uint8_t earlier = old ? old->invitations : 0;
+
+	if (origin != MINE_JOINED && origin != MINE_SERVED)
+		return earlier;
+	if (earlier > 0 && has_parted_in(m, device, NULL))
+		return 2;
+	return MAX(earlier, (uint8_t)1);
+}
+
 struct mine_answer mine_make_answer(const struct mine *m, const struct device_id *device,
 				    enum role role, enum mine_origin origin, uint64_t now_ms)
 {
@@ -748,8 +777,7 @@ struct mine_answer mine_make_answer(const struct mine *m, const struct device_id
 				    .role = role,
 				    .stamp_ms = newest_ms,
 				    .origin = origin,
-				    .has_invited = origin == MINE_JOINED || origin == MINE_SERVED ||
-						   (old && old->has_invited)};
+				    .invitations = count_invitations(m, device, origin)};
 }
 
 static void add_overruled(const struct membership_removal *r, struct wr *records)
@@ -802,7 +830,7 @@ static bool is_told(const struct mine *m, const struct mine_answer *a, const str
 	if (c)
 		return c->answer == a;
 	/* R7: a computer that leaves its folders one by one must not withdraw its answers. */
-	return describe_seats(m, &a->device).standing == STANDING_UNKNOWN &&
+	return describe_seats(m, &a->device).standing != STANDING_MEMBER &&
 	       mine_find(&m->voices, &a->device);
 }
 

@@ -28,7 +28,8 @@ struct mine_answer { /* to the question "Is it your own computer?" */
 	uint64_t stamp_ms; /* its time, but after all objections that were known (R1) */
 	enum mine_origin origin;
 	struct device_id source; /* MINE_INHERITED: the retired computer */
-	bool has_invited; /* It has invited this computer as its own, now or earlier (R6). */
+	uint8_t invitations; /* for how many people it may have invited this computer: 0 to 2 (R6)
+			      */
 };
 
 struct mine_report { /* one answer in the latest message of another computer */

@@ -45,7 +45,7 @@ static void read_details(struct mine_answer *answer)
 	read.origin = (enum mine_origin)rd_u8(&r);
 	read.stamp_ms = rd_u64(&r);
 	rd_copy(&r, read.source.b, sizeof(read.source.b));
-	read.has_invited = rd_u8(&r);
+	read.invitations = rd_u8(&r);
 	if (rd_done(&r) && read.origin < MINE_ORIGINS && read.stamp_ms <= INT64_MAX)
 		*answer = read;
 }
@@ -77,7 +77,7 @@ enum err person_state_put_answer(const struct mine_answer *answer)
 	wr_u8(&details, (uint8_t)answer->origin);
 	wr_u64(&details, answer->stamp_ms);
 	wr_bytes(&details, BYTES_OF(answer->source.b));
-	wr_u8(&details, answer->has_invited);
+	wr_u8(&details, answer->invitations);
 	const enum err e = put(OFFERS_ANSWERS, answer->device.b, &details);
 
 	return e ? e : offer_state_put(OFFERS_OWN, answer->device.b, (struct bytes){&role, 1});

@@ -172,7 +172,8 @@ def choose_folders(browser):
     go(browser, "Overview", "Add a computer")
     browser.wait_for("Whose computer", "dialog")
     assert browser.texts("dialog .buttons :enabled") == []
-    assert chosen_for("own") == list(MEBIBYTES)
+    assert chosen_for("own") == []  # The other computers are not known as the user's own.
+    assert browser.texts("dialog fieldset")[1].count("has other people") == len(MEBIBYTES)
     see(browser, "add-own-computer")
     assert [chosen_for(kind) for kind in ("helper", "reader", "writer")] == [[]] * 3
     assert browser.texts("dialog .buttons :enabled") == []

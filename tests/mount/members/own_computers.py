@@ -8,7 +8,8 @@ import pytest
 
 from devices import eventually, helper, read, write
 from released import Released060
-from terminal import Terminal
+from setting_up import recovery_words
+from terminal import QUESTION, Terminal
 
 CODE = re.compile(r"\d+-[a-z]+-[a-z]+(?=\s)")
 USAGE = 2
@@ -175,7 +176,7 @@ def a_printed_invitation_lets_a_nas_keep_later_folders(make):
     nas.run("join", desktop.run("invite", "--own", "--print").strip(), nas.dir + "/docs", "--keep")
     other.run("join", desktop.invite(), other.dir, "--keep")
     assert own(desktop) == ["nas"] and not other.run("config", "get", "device.keep_offers").strip()
-    assert not own(nas)  # Anybody can print such an invitation, so it must not get the NAS's folders.
+    assert not own(nas)  # Anybody can print such an invitation, so the NAS offers nothing.
     create(desktop, "pics")
     write(desktop.dir + "-pics/photo", b"x")
     desktop.run("invite", "pics", "--to", "nas")
@@ -187,7 +188,8 @@ def a_printed_invitation_lets_a_nas_keep_later_folders(make):
 def a_typed_join_asks_about_the_printer_of_such_an_invitation(make, answer):
     desktop, laptop = make("desktop"), make("laptop")
     desktop.create()
-    joining = Terminal(laptop, "join", desktop.run("invite", "--own", "--print").strip(), laptop.dir)
+    invitation = desktop.run("invite", "--own", "--print").strip()
+    joining = Terminal(laptop, "join", invitation, laptop.dir)
     while 'Is "desktop" your own computer?' not in joining.question():
         joining.answer("n" if "autostart" in joining.question() else "")
     joining.answer(answer).finish()
@@ -225,3 +227,38 @@ def an_upgrade_keeps_the_answers_and_offers_nothing(make):
     nas.run("own", "desktop", "yes")
     eventually(lambda: own(nas) == ["desktop", "laptop"], what="the new release's introduction")
     assert own(desktop) == ["laptop", "nas"] and not sent(desktop)
+
+
+@pytest.mark.slow(6)
+def a_household_takes_seven_commands_and_ten_questions(make):
+    """Three computers, a second folder and the paper, in the README's order."""
+    desktop, laptop, nas = make("desktop"), make("laptop"), make("nas")
+    commands = []
+
+    def run(device, *words):
+        os.makedirs(device.dir, exist_ok=True)
+        commands.append(Terminal(device, *words, cwd=device.dir, environ={"HOME": device.dir}))
+        return commands[-1]
+
+    def invite(joiner, *options):
+        inviting = run(desktop, "invite", "docs").expect(CODE.search)
+        joining = run(joiner, "join", CODE.search(inviting.text)[0], joiner.dir + "/docs", *options)
+        inviting.answer("y", "y")
+        joining.answer("y").finish()
+        return inviting
+
+    run(desktop, "create", "docs", desktop.dir + "/docs").answer("").finish()
+    inviting = invite(laptop).answer("").expect("Enter to make no keys: ")
+    inviting.type(recovery_words(inviting.text) + "\n").finish()
+    invite(nas, "--keep").finish()
+    run(desktop, "create", "pics", desktop.dir + "/pics").answer("").finish()
+    eventually(lambda: offered(laptop), what="the offer")
+    run(laptop, "join").answer("").finish()
+
+    assert len(commands) == 7
+    assert sum(len(QUESTION.findall(command.text)) for command in commands) == 10
+    paper = re.search(r"sheet-[0-9a-f]{4}", inviting.text)[0]
+    for device in desktop, laptop, nas:
+        eventually(lambda d=device: {name: f.get("owner_key", {}).get("name") for name, f in
+                                     folders(d).items()} == {"docs": paper, "pics": paper},
+                   what="both folders, with the paper")

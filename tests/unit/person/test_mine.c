@@ -1,0 +1,486 @@
+// SPDX-License-Identifier: MIT
+/* test_mine.c - one short story for each rule in src/person/README.md */
+#include "fake_suite.h"
+#include "home.h"
+#include <setjmp.h>
+#include <stdarg.h>
+/* cmocka needs the headers above. */
+#include <cmocka.h>
+
+/* The desktop has created "docs", and has paired the laptop and the NAS. */
+static struct home *home;
+static struct computer *desk, *lap, *nas, *bob;
+static size_t docs;
+
+static int set_up(void **state)
+{
+	(void)state;
+	home = home_new(1);
+	desk = home_add_computer(home);
+	lap = home_add_computer(home);
+	nas = home_add_computer(home);
+	bob = home_add_computer(home);
+	docs = home_create(desk);
+	home_pair(desk, docs, lap);
+	home_pair(desk, docs, nas);
+	home_settle(home);
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	home_free(home);
+	return 0;
+}
+
+static bool is_mine(struct computer *on, const struct computer *other)
+{
+	home_settle(home);
+	return home_is_mine(on, other);
+}
+
+static enum revocations_effect effect(struct computer *on, size_t folder,
+				      const struct computer *member)
+{
+	home_settle(home);
+	return home_effect(on, folder, member);
+}
+
+/* Create a folder with all other computers of the first story, except one, in a role. */
+static size_t share(struct computer *founder, enum role role, const struct computer *except)
+{
+	struct computer *const all[] = {desk, lap, nas};
+	const size_t folder = home_create(founder);
+
+	for (size_t k = 0; k < ARRAY_LEN(all); k++)
+		if (all[k] != founder && all[k] != except)
+			home_admit(founder, folder, all[k], role);
+	home_settle(home);
+	return folder;
+}
+
+static struct hash revocation_of(struct computer *on, size_t folder, const struct computer *subject)
+{
+	return membership_next_removal(home_membership(on, folder), &subject->key.pub, NULL)
+		->record;
+}
+
+static void r1_a_yes_overrules_only_earlier_objections(void **state)
+{
+	const size_t pics = share(lap, ROLE_ADMIN, NULL);
+
+	(void)state;
+	home_remove(desk, docs, lap, MEMBER_REMOVE);
+	assert_false(is_mine(desk, lap));
+	home->now_ms -= 3600000; /* The clock is wrong. */
+	home_answer(desk, lap, ROLE_ADMIN, MINE_TYPED);
+	assert_true(is_mine(desk, lap));
+	assert_false(is_mine(nas, lap));
+	assert_int_equal(lap->messages[home_number(nas)].reports.len, 0);
+	home_remove(desk, pics, lap, MEMBER_REMOVE); /* It seems older than the yes. */
+	assert_int_equal(mine_describe(home_decide(desk), &lap->key.pub).standing,
+			 STANDING_REVOKED);
+	assert_null(mine_find(&home_decide(desk)->voices, &lap->key.pub));
+}
+
+static void r2_a_no_here_beats_an_introduction(void **state)
+{
+	(void)state;
+	desk->is_awake = false;
+	assert_true(is_mine(lap, nas));
+	home_answer(lap, nas, ROLE_NONE, MINE_TYPED);
+	assert_false(is_mine(lap, nas));
+	assert_false(is_mine(nas, lap)); /* The NAS has been told. */
+}
+
+static void r2_a_no_elsewhere_wins_until_a_later_yes(void **state)
+{
+	(void)state;
+	home_answer(lap, nas, ROLE_NONE, MINE_TYPED);
+	assert_false(is_mine(desk, nas));
+	assert_true(is_mine(desk, lap));
+	home_answer(desk, nas, ROLE_ADMIN, MINE_TYPED);
+	assert_true(is_mine(desk, nas));
+	assert_false(is_mine(lap, nas));
+}
+
+static void r2_a_strangers_no_counts_for_nothing(void **state)
+{
+	(void)state;
+	home_admit(desk, docs, bob, ROLE_ADMIN);
+	home_answer(bob, desk, ROLE_ADMIN, MINE_TYPED);
+	home_answer(bob, lap, ROLE_NONE, MINE_TYPED);
+	assert_true(is_mine(desk, lap));
+}
+
+static void r3_a_team_has_no_say(void **state)
+{
+	const size_t team = share(bob, ROLE_WRITER, NULL), other = share(bob, ROLE_WRITER, NULL);
+
+	(void)state;
+	home_remove(bob, team, lap, MEMBER_REMOVE);
+	assert_true(is_mine(desk, lap));
+	assert_int_equal(effect(desk, docs, lap), REVOCATION_IGNORED);
+	assert_int_equal(effect(desk, other, lap), REVOCATION_COUNTS); /* R10 */
+}
+
+static void r3_a_team_has_no_say_although_i_am_an_admin_there(void **state)
+{
+	const size_t team = share(bob, ROLE_ADMIN, NULL), other = share(bob, ROLE_ADMIN, NULL);
+
+	(void)state;
+	home_admit(bob, other, home_add_computer(home), ROLE_WRITER);
+	home_remove(bob, team, lap, MEMBER_REMOVE);
+	assert_true(is_mine(desk, lap));
+}
+
+static void r3_an_unconfirmed_admin_of_my_folder_has_a_say(void **state)
+{
+	const size_t pics = share(desk, ROLE_ADMIN, NULL);
+
+	(void)state;
+	home_admit(desk, docs, bob, ROLE_ADMIN);
+	home_admit(desk, pics, bob, ROLE_ADMIN);
+	home_remove(bob, pics, lap, MEMBER_REMOVE);
+	assert_false(is_mine(nas, lap));
+}
+
+static void r3_my_paper_has_a_say(void **state)
+{
+	struct computer *paper = home_add_paper(home);
+	const size_t pics = share(lap, ROLE_WRITER, NULL);
+
+	(void)state;
+	desk->paper = paper_choose(&desk->paper, &paper->key.pub);
+	home_settle(home);
+	home_give_paper(desk, docs, &paper->key.pub);
+	home_recover(paper, docs, desk, 1U << home_number(desk) | 1U << home_number(nas));
+	assert_int_equal(effect(nas, pics, lap), REVOCATION_COUNTS);
+}
+
+static void r3_a_no_overrules_no_revocation(void **state)
+{
+	const size_t pics = share(lap, ROLE_WRITER, NULL);
+
+	(void)state;
+	home_remove(desk, docs, lap, MEMBER_REMOVE);
+	home_answer(desk, lap, ROLE_NONE, MINE_TYPED);
+	assert_int_equal(effect(desk, pics, lap), REVOCATION_COUNTS);
+}
+
+static void r4_leaving_one_folder_is_no_parting(void **state)
+{
+	(void)state;
+	home_leave(lap, share(desk, ROLE_ADMIN, NULL));
+	assert_true(is_mine(desk, lap) && is_mine(lap, desk));
+}
+
+static void r4_a_computer_that_returns_is_not_mine(void **state)
+{
+	(void)state;
+	nas->is_awake = lap->is_awake = false;
+	home_remove(desk, docs, lap, MEMBER_RETIRE);
+	home_admit(desk, docs, lap, ROLE_WRITER);
+	nas->is_awake = lap->is_awake = true;
+	assert_false(is_mine(desk, lap) || is_mine(nas, lap) || is_mine(lap, desk));
+	(void)share(bob, ROLE_WRITER, NULL); /* A new common folder does not undo that. */
+	assert_false(is_mine(desk, lap) || is_mine(lap, desk));
+	home_answer(desk, lap, ROLE_WRITER, MINE_TYPED);
+	home_answer(lap, desk, ROLE_ADMIN, MINE_TYPED);
+	assert_true(is_mine(desk, lap) && is_mine(nas, lap));
+}
+
+static void r4_retiring_a_computer_ends_mine_despite_a_team(void **state)
+{
+	(void)state;
+	(void)share(bob, ROLE_WRITER, NULL);
+	home_remove(desk, docs, lap, MEMBER_RETIRE);
+	assert_false(is_mine(desk, lap) || is_mine(nas, lap));
+}
+
+static void r4_a_missing_disk_is_no_parting(void **state)
+{
+	const size_t pics = share(desk, ROLE_ADMIN, NULL);
+	const struct home_replica unplugged = desk->replicas[docs];
+
+	(void)state;
+	desk->replicas[docs] = (struct home_replica){NULL, NULL};
+	desk->lacks_folders = true;
+	home_leave(lap, pics);
+	assert_false(is_mine(desk, lap));
+	desk->replicas[docs] = unplugged;
+	desk->lacks_folders = false;
+	desk->is_stale = true;
+	assert_true(is_mine(desk, lap));
+}
+
+static void r4_a_computer_that_returns_is_not_mine_while_a_disk_is_missing(void **state)
+{
+	(void)state;
+	desk->lacks_folders = true;
+	home_leave(lap, docs);
+	home_admit(desk, docs, lap, ROLE_WRITER);
+	assert_false(is_mine(desk, lap));
+}
+
+static void r5_only_an_admin_introduces(void **state)
+{
+	(void)state;
+	home_set_role(lap, docs, desk, ROLE_WRITER);
+	assert_true(is_mine(lap, desk));
+	assert_false(is_mine(lap, nas));
+}
+
+static void r6_a_nas_that_keeps_offers_introduces_nobody(void **state)
+{
+	(void)state;
+	nas->keeps_offers = true;
+	home_pair(nas, docs, bob);
+	assert_true(is_mine(nas, bob) && is_mine(nas, desk));
+	assert_false(is_mine(desk, bob) || is_mine(bob, desk));
+	assert_int_equal(coverage_propose(nas->mine, home_membership(nas, docs)),
+			 COVERAGE_SHARED_COMPUTER);
+}
+
+static void r6_a_nas_of_two_people_introduces_nobody(void **state)
+{
+	struct computer *tablet = home_add_computer(home);
+
+	(void)state;
+	home_pair(bob, home_create(bob), nas);
+	home_answer(nas, bob, ROLE_ADMIN, MINE_TYPED); /* That does not hide the second inviter. */
+	home_admit(desk, docs, bob, ROLE_WRITER);
+	home_pair(nas, docs, tablet);
+	assert_false(is_mine(tablet, bob) || is_mine(bob, tablet));
+}
+
+static void r6_a_nas_heeds_revocations_within_a_person(void **state)
+{
+	struct computer *tablet = home_add_computer(home);
+
+	(void)state;
+	nas->keeps_offers = true;
+	home_pair(desk, docs, tablet);
+	home_pair(bob, home_create(bob), nas);
+	home_answer(nas, lap, ROLE_ADMIN, MINE_JOINED);
+	const size_t pics = share(lap, ROLE_WRITER, desk), music = home_create(tablet);
+
+	home_admit(tablet, music, nas, ROLE_WRITER);
+	lap->is_awake = tablet->is_awake = false;
+	home_remove(desk, docs, lap,
+		    MEMBER_REMOVE); /* The laptop has called the desktop its own. */
+	home_remove(desk, docs, tablet, MEMBER_REMOVE); /* The desktop has introduced the tablet. */
+	assert_int_equal(effect(nas, pics, lap), REVOCATION_COUNTS);
+	assert_int_equal(effect(nas, music, tablet), REVOCATION_COUNTS);
+}
+
+static void r6_a_keeper_heeds_the_computers_that_it_has_paired(void **state)
+{
+	const size_t pics = share(lap, ROLE_WRITER, nas);
+
+	(void)state;
+	desk->keeps_offers = true;
+	home_remove(nas, docs, lap, MEMBER_REMOVE);
+	assert_int_equal(effect(desk, pics, lap), REVOCATION_COUNTS);
+}
+
+static void r6_a_nas_forgets_one_persons_noes(void **state)
+{
+	struct computer *tablet = home_add_computer(home);
+	const size_t music = home_create(bob);
+
+	(void)state;
+	home_answer(desk, tablet, ROLE_NONE, MINE_TYPED);
+	home_settle(home);
+	home_leave(desk, docs);
+	home_settle(home);
+	home_pair(bob, music, tablet);
+	home_pair(bob, music, nas);
+	assert_true(is_mine(nas, tablet));
+}
+
+static void r7_a_retired_computer_leaves_its_noes(void **state)
+{
+	(void)state;
+	home_admit(desk, docs, bob, ROLE_WRITER);
+	home_answer(lap, bob, ROLE_WRITER, MINE_TYPED);
+	home_answer(desk, bob, ROLE_NONE, MINE_TYPED);
+	home_settle(home);
+	home_leave(desk, docs);
+	assert_true(is_mine(lap, nas) && is_mine(nas, lap));
+	assert_false(is_mine(lap, bob));
+}
+
+static void r7_a_thief_leaves_nothing(void **state)
+{
+	(void)state;
+	home_pair(lap, docs, bob);
+	home_settle(home);
+	home_leave(lap, docs);
+	assert_true(is_mine(desk, bob));
+	home_remove(desk, docs, lap, MEMBER_REMOVE);
+	assert_false(is_mine(desk, bob) || is_mine(nas, bob));
+}
+
+static void r8_a_revocation_outlasts_its_author_and_folder(void **state)
+{
+	const size_t pics = share(lap, ROLE_WRITER, desk);
+
+	(void)state;
+	home_remove(desk, docs, lap, MEMBER_REMOVE);
+	home_settle(home);
+	home_remove(nas, docs, desk, MEMBER_REMOVE);
+	assert_int_equal(effect(nas, pics, lap), REVOCATION_COUNTS);
+	assert_true(mine_is_discredited(nas->mine, &lap->key.pub));
+	assert_int_equal(nas->mine->facts.endings_count, 3); /* The desktop has also parted. */
+	home_drop(nas, docs);
+	assert_int_equal(mine_describe(home_decide(nas), &lap->key.pub).standing, STANDING_REVOKED);
+	assert_int_equal(effect(nas, pics, lap), REVOCATION_COUNTS);
+	assert_false(is_mine(nas, lap));
+}
+
+static void r8_a_recovery_restores_mine(void **state)
+{
+	struct computer *paper = home_add_paper(home);
+	const size_t pics = share(desk, ROLE_ADMIN, NULL);
+
+	(void)state;
+	home_give_paper(desk, docs, &paper->key.pub);
+	home_settle(home);
+	home_remove(lap, docs, desk, MEMBER_REMOVE);
+	assert_int_equal(effect(nas, pics, desk), REVOCATION_COUNTS);
+	assert_false(is_mine(nas, desk));
+	home_recover(paper, docs, nas, 1U << home_number(desk) | 1U << home_number(nas));
+	assert_int_equal(effect(nas, pics, desk), REVOCATION_IGNORED);
+	assert_true(is_mine(nas, desk) && is_mine(desk, nas));
+}
+
+static void r8_a_recovery_of_one_folder_ends_a_parting(void **state)
+{
+	struct computer *paper = home_add_paper(home);
+	const size_t pics = share(desk, ROLE_ADMIN, NULL);
+
+	(void)state;
+	home_give_paper(desk, docs, &paper->key.pub);
+	home_settle(home);
+	home_remove(lap, docs, desk, MEMBER_RETIRE);
+	home_remove(lap, pics, desk, MEMBER_RETIRE);
+	assert_false(is_mine(desk, nas));
+	home_recover(paper, docs, nas, 1U << home_number(desk) | 1U << home_number(nas));
+	assert_true(is_mine(desk, nas));
+	assert_int_equal(mine_describe(desk->mine, &paper->key.pub).standing, STANDING_UNKNOWN);
+}
+
+static void r9_an_invitation_alone_gives_one_way_trust(void **state)
+{
+	struct computer *friend = home_add_computer(home);
+	const size_t music = home_create(bob);
+
+	(void)state;
+	home_admit(bob, music, desk, ROLE_WRITER);
+	home_answer(bob, desk, ROLE_WRITER, MINE_INVITED);
+	home_answer(desk, bob, ROLE_ADMIN, MINE_SERVED);
+	assert_false(is_mine(desk, bob));
+	assert_non_null(mine_find(&desk->mine->own, &bob->key.pub));
+	assert_int_equal(bob->messages[home_number(desk)].reports.len, 0);
+	assert_int_equal(nas->messages[home_number(desk)].reports.len, sizeof(struct mine_report));
+
+	home_pair(bob, music, friend);
+	assert_false(is_mine(desk, friend));
+	home_leave(bob, music);
+	assert_false(is_mine(desk, friend));
+}
+
+static void r11_an_admin_is_warned_about_other_peoples_devices(void **state)
+{
+	struct computer *guest = home_add_computer(home);
+	const size_t team = share(bob, ROLE_WRITER, NULL), pics = share(desk, ROLE_WRITER, NULL);
+
+	(void)state;
+	home_admit(bob, team, guest, ROLE_WRITER);
+	home_admit(desk, pics, guest, ROLE_WRITER);
+	home_remove(bob, team, guest, MEMBER_REMOVE);
+	assert_int_equal(effect(desk, pics, guest), REVOCATION_WARNS);
+	assert_int_equal(effect(lap, pics, guest), REVOCATION_IGNORED);
+	home_admit(bob, team, guest, ROLE_WRITER);
+	assert_int_equal(effect(desk, pics, guest), REVOCATION_IGNORED); /* R12 */
+}
+
+static void r12_a_device_cannot_approve_itself(void **state)
+{
+	const size_t pics = share(lap, ROLE_ADMIN, NULL);
+
+	(void)state;
+	home_remove(desk, docs, lap, MEMBER_REMOVE);
+	const struct hash record = revocation_of(desk, docs, lap);
+
+	home_approve(lap, pics, &record);
+	assert_int_equal(effect(desk, pics, lap), REVOCATION_COUNTS);
+	home_approve(nas, pics, &record);
+	assert_int_equal(effect(desk, pics, lap), REVOCATION_IGNORED);
+}
+
+static void r13_and_r14_a_pairing_covers_private_folders(void **state)
+{
+	struct computer *server = home_add_computer(home), *tablet = home_add_computer(home);
+	const size_t pics = share(desk, ROLE_ADMIN, NULL), team = share(desk, ROLE_ADMIN, NULL);
+	const size_t music = share(bob, ROLE_WRITER, NULL);
+	struct coverage_terms terms;
+
+	(void)state;
+	home_admit(desk, pics, server, ROLE_HELPER);
+	home_admit(desk, team, bob, ROLE_READER);
+	home_pair(desk, docs, tablet);
+	const struct mine *m = home_decide(desk);
+
+	assert_int_equal(coverage_propose(m, home_membership(desk, pics)), COVERAGE_INCLUDED);
+	assert_int_equal(coverage_propose(m, home_membership(desk, team)), COVERAGE_OTHER_PEOPLE);
+	assert_int_equal(coverage_propose(m, home_membership(desk, music)), COVERAGE_NOT_ADMIN);
+	assert_int_equal(coverage_judge(m, &tablet->key.pub, &home->folders[pics], &terms),
+			 COVERAGE_DUE);
+	assert_int_equal(coverage_judge(m, &tablet->key.pub, &home->folders[docs], &terms),
+			 COVERAGE_VOID);
+	assert_int_equal(coverage_judge(m, &bob->key.pub, &home->folders[pics], &terms),
+			 COVERAGE_VOID);
+}
+
+#define STORY(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		STORY(r1_a_yes_overrules_only_earlier_objections),
+		STORY(r2_a_no_here_beats_an_introduction),
+		STORY(r2_a_no_elsewhere_wins_until_a_later_yes),
+		STORY(r2_a_strangers_no_counts_for_nothing),
+		STORY(r3_a_team_has_no_say),
+		STORY(r3_a_team_has_no_say_although_i_am_an_admin_there),
+		STORY(r3_an_unconfirmed_admin_of_my_folder_has_a_say),
+		STORY(r3_my_paper_has_a_say),
+		STORY(r3_a_no_overrules_no_revocation),
+		STORY(r4_leaving_one_folder_is_no_parting),
+		STORY(r4_a_computer_that_returns_is_not_mine),
+		STORY(r4_retiring_a_computer_ends_mine_despite_a_team),
+		STORY(r4_a_missing_disk_is_no_parting),
+		STORY(r4_a_computer_that_returns_is_not_mine_while_a_disk_is_missing),
+		STORY(r5_only_an_admin_introduces),
+		STORY(r6_a_nas_that_keeps_offers_introduces_nobody),
+		STORY(r6_a_nas_of_two_people_introduces_nobody),
+		STORY(r6_a_nas_heeds_revocations_within_a_person),
+		STORY(r6_a_keeper_heeds_the_computers_that_it_has_paired),
+		STORY(r6_a_nas_forgets_one_persons_noes),
+		STORY(r7_a_retired_computer_leaves_its_noes),
+		STORY(r7_a_thief_leaves_nothing),
+		STORY(r8_a_revocation_outlasts_its_author_and_folder),
+		STORY(r8_a_recovery_restores_mine),
+		STORY(r8_a_recovery_of_one_folder_ends_a_parting),
+		STORY(r9_an_invitation_alone_gives_one_way_trust),
+		STORY(r11_an_admin_is_warned_about_other_peoples_devices),
+		STORY(r12_a_device_cannot_approve_itself),
+		STORY(r13_and_r14_a_pairing_covers_private_folders),
+	};
+
+	seal_use_fake(true);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
