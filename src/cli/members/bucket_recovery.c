@@ -56,8 +56,7 @@ struct recovering {
 	char id[2 * HASH_LEN + 1];
 	struct sign_pair key;
 	const struct recovery_page *page;
-	/* Where to append the folders below a prefix that holds none itself; NULL in such a folder.
-	 */
+	/* Gets the folders below a prefix that holds none itself; NULL in such a folder. */
 	struct wr *below;
 	const char *parent; /* of a mount point that is named after the folder, or NULL */
 	int spool_fd;

@@ -47,8 +47,7 @@ struct terms {
 	/* The rest is for a pairing. */
 	bool is_answered; /* the user says whose computer it is, so a no is recorded */
 	json_t *choice; /* from own_folders_propose(), or NULL */
-	bool is_unnamed; /* the choice is that of folders; otherwise its folders are offered later
-			  */
+	bool is_unnamed; /* the choice is for the invitation, and not for later offers */
 	const json_t *members_before;
 };
 

@@ -18,8 +18,7 @@ enum inviting_owner { INVITING_OWNER_UNKNOWN, INVITING_OWNER_SELF, INVITING_OWNE
 struct inviting { /* options as typed; NULL if not given */
 	json_t *folders; /* from inviting_select(); a pairing may change them */
 	bool is_all; /* they were selected by --all */
-	bool is_unnamed; /* they are all that this device administers, and the user has named none
-			  */
+	bool is_unnamed; /* the user has named none, so these are all that it administers */
 	const char *role, *expires, *uses, *person;
 	const char *out; /* the file to create; NULL for standard output */
 	bool qr;

@@ -68,8 +68,7 @@ uint64_t nested_revision(const struct nested *n);
 struct nested_entry {
 	const char *path; /* with slashes */
 	const struct rulefile *file;
-	bool is_unannounced; /* it had no effect before the upgrade, and the user has not been told
-			      */
+	bool is_unannounced; /* it applies since the upgrade, and the user was not told */
 };
 
 /* Call visit() for each file outside the trash, in no particular order. */

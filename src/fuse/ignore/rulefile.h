@@ -11,8 +11,7 @@
 #include "fuse/ignore/trees.h"
 
 #define RULEFILE_WAIT_MS 2000 /* for contents that are on another device, once for each version */
-#define RULEFILE_READ_MAX (IGNORE_BYTES_MAX + 1) /* one more, to notice a file that is too large   \
-						  */
+#define RULEFILE_READ_MAX (IGNORE_BYTES_MAX + 1) /* one more shows that a file is too large */
 #define RULEFILE_PROBLEM_MAX 160
 
 /* The file that has a name at some moment.  It is zeroed if there is none. */

@@ -22,8 +22,7 @@ struct loads_open { /* an open that allows reading */
 	uint64_t place; /* a hash of the directory and the name */
 	uint64_t file; /* the open file, which several processes may share */
 	struct loads_version version;
-	bool needs_no_proof; /* the open counts as a read, even if the program has another version
-			      */
+	bool needs_no_proof; /* the open counts as a read, even of another version */
 };
 
 struct loads_requests { /* what the table needs to be told after an open */

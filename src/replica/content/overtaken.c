@@ -135,7 +135,14 @@ void overtaken_note_close(struct content *c, const struct event *ev)
 
 static uint64_t hash_of_place(const struct place *at)
 {
-	return hash_xxh(at->name, at->parent.inc * 31 + at->parent.op);
+	const uint64_t parent[] = {htole64(at->parent.inc), htole64(at->parent.op)};
+	const struct bytes parts[] = {{(const uint8_t *)parent, sizeof(parent)}, at->name};
+	struct hash hash;
+
+	hash_blake_all(parts, ARRAY_LEN(parts), &hash);
+	struct rd r = rd_of(BYTES_OF(hash.b));
+
+	return rd_u64(&r);
 }
 
 /* Return true if no save needs a copy of the version that a file shows. */

@@ -141,8 +141,7 @@ static struct mark mark_of(struct view *v, struct inode_id dir, int64_t now_ms)
 {
 	struct mark m = {.v = v, .dir = dir, .now_ms = now_ms};
 
-	/* A marker at the top is meant for backup programs, and must not excuse the whole folder.
-	 */
+	/* A marker at the top is for backup programs, and must not excuse the whole folder. */
 	if (!inode_equal(dir, INODE_ROOT))
 		m.marker = tooldir_find(has_marker, &m);
 	return m;
