@@ -94,6 +94,7 @@ def in_the_browser(make):
         first.activate("Create a folder")
         first.press(f"'~/{place}'" + ENTER)  # The first field has the focus.
         confirm(first, f'Create the folder "{place}"', "create")
+        first.wait_for(place, "main a")  # "Add a computer" offers the folders of the overview.
 
     def pair():
         first.activate("Add a computer")
