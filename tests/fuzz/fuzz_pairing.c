@@ -40,7 +40,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static struct pairing inviter, joiner;
 	static struct datagram asked, answer, none;
-	static struct offers sent = {2, {{INVITATION, "a", 1, true}, {"second", "b", 300, true}}},
+	static struct offers sent = {.count = 2,
+				     .at = {{INVITATION, "a", 1, true},
+					    {"second", "b", 300, true}}},
 			     got;
 	static struct pairing_hint told = {"inviter", true, {"", "a", 1, true}}, heard;
 	struct rd in = rd_of((struct bytes){data, size});

@@ -327,6 +327,7 @@ class Scenario(Observer):
         self.spare.run("wait", "docs", "--pushed")
         self.settle()
         if self.since("0.5.0"):
+            nas.run("invite", "docs", "--print")  # so that the list has an entry
             self.do(nas, "label spare cat", "invite docs --list")
             self.do(nas, "approve spare", fails=True)
         if self.since("0.6.0"):
@@ -389,6 +390,12 @@ class Scenario(Observer):
             self.act("own_set", device=self.nas.json("status")["device"], answer="no")
             self.act("own_get")
             self.call(self.page, "retire", questions=True, device=hexed("nobody"))
+        if self.since("0.7.0"):
+            key = "\n".join(self.act("replace_key", folder="own")["output"])
+            self.run(laptop, "recovery --paper", typed=key)
+            paper = "\n".join(self.act("replace_paper")["output"])
+            owner = laptop.status("own")["owner_key"]["name"]
+            assert owner in paper and owner not in key
         self.finish_job("start_daemon", self.call(self.page, "start_daemon", questions=True))
         self.page.act("pause", folder="own")
         button, = (one for one in self.page.call("overview")["buttons"]
