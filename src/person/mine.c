@@ -43,7 +43,7 @@ const struct mine_computer *mine_find(const struct mine_set *set, const struct d
 	return NULL;
 }
 
-static const struct mine_answer *find_answer(const struct mine *m, const struct device_id *device)
+const struct mine_answer *mine_find_answer(const struct mine *m, const struct device_id *device)
 {
 	EACH (answer, m, answers)
 		if (device_equal(&answer->device, device))
@@ -63,7 +63,7 @@ static bool is_reported(const struct mine *m, const struct device_id *from,
 
 bool mine_is_disowned_since(const struct mine *m, const struct device_id *device, int64_t wall_ms)
 {
-	const struct mine_answer *answer = find_answer(m, device);
+	const struct mine_answer *answer = mine_find_answer(m, device);
 
 	return answer && answer->role == ROLE_NONE && (int64_t)answer->stamp_ms > wall_ms;
 }
@@ -107,6 +107,11 @@ static struct mine_device describe_seats(const struct mine *m, const struct devi
 		d.folder = folder->name;
 	}
 	return d;
+}
+
+bool mine_shares_folder(const struct mine *m, const struct device_id *device)
+{
+	return describe_seats(m, device).standing == STANDING_MEMBER;
 }
 
 /* Return the time of the newest removal of a device, or of this computer, from a folder; or 0. */
@@ -170,7 +175,7 @@ static bool is_between_people(const struct mine *m, const struct membership_remo
 	const struct mine_computer *author = mine_find(&m->claimed, &r->author);
 	const struct mine_computer *subject = mine_find(&m->claimed, &r->subject);
 	/* A computer that has left is still the person's that paired it. */
-	const struct mine_answer *root = subject ? subject->root : find_answer(m, &r->subject);
+	const struct mine_answer *root = subject ? subject->root : mine_find_answer(m, &r->subject);
 
 	if (!m->is_shared || !author || !root)
 		return false;
@@ -271,9 +276,14 @@ static bool has_parted_in(const struct mine *m, const struct device_id *device,
 	return false;
 }
 
+bool mine_has_parted(const struct mine *m, const struct device_id *device)
+{
+	return has_parted_in(m, device, NULL);
+}
+
 bool mine_is_discredited(const struct mine *m, const struct device_id *device)
 {
-	if (!has_parted_in(m, device, NULL))
+	if (!mine_has_parted(m, device))
 		return find_revocation(m, device) != NULL;
 	/* If it was handed down, a revocation in another folder concerns its next user. */
 	EACH (e, m, endings)
@@ -412,7 +422,7 @@ static bool introduces(const struct mine *m, const struct mine_computer *by,
 static void consider_report(struct search *s, const struct mine_computer *by,
 			    const struct mine_report *r)
 {
-	const struct mine_answer *answer = find_answer(s->m, &r->device);
+	const struct mine_answer *answer = mine_find_answer(s->m, &r->device);
 
 	if (answer && answer->role == ROLE_NONE) /* I2 */
 		return;
@@ -481,7 +491,7 @@ static bool is_reunited(const struct mine *m, const struct device_id *device)
 
 static bool is_needless(const struct mine *m, const struct mine_ending *e)
 {
-	if (m->facts.lacks_folders || find_answer(m, &e->device))
+	if (m->facts.lacks_folders || mine_find_answer(m, &e->device))
 		return false;
 	return describe_seats(m, &e->device).standing == STANDING_UNKNOWN;
 }
@@ -556,7 +566,7 @@ static void remember_revocations(struct mine *m, const struct membership *folder
 			continue;
 		if (mine_find(&m->voices, &r->subject) ||
 		    has_parted_in(m, &r->subject, &folder->id) ||
-		    describe_seats(m, &r->subject).standing == STANDING_MEMBER)
+		    mine_shares_folder(m, &r->subject))
 			remember(m, &r->subject, MINE_REVOKED, folder, r);
 	}
 }
@@ -612,7 +622,7 @@ static bool has_lapsed(const struct mine *m, const struct mine_answer *answer)
 static bool is_inherited(const struct mine *m, const struct mine_computer *from,
 			 const struct mine_report *r)
 {
-	const struct mine_answer *answer = find_answer(m, &r->device);
+	const struct mine_answer *answer = mine_find_answer(m, &r->device);
 
 	if (!device_equal(&r->from, &from->device) || is_self(m, &r->device))
 		return false;
@@ -629,7 +639,7 @@ static bool is_inherited(const struct mine *m, const struct mine_computer *from,
 static void inherit(const struct mine *m, const struct mine_computer *from, struct wr *list)
 {
 	EACH (r, m, reports) {
-		const struct mine_answer *old = find_answer(m, &r->device);
+		const struct mine_answer *old = mine_find_answer(m, &r->device);
 		const struct mine_answer answer = {.device = r->device,
 						   .role = r->role,
 						   .stamp_ms = MAX(r->stamp_ms, from->stamp_ms),
@@ -709,7 +719,7 @@ struct mine *mine_decide(const struct mine_facts *facts)
 		return NULL;
 	}
 	for (size_t k = 0; k < m->own.count; k++) {
-		const struct mine_answer *answer = find_answer(m, &m->own.at[k].device);
+		const struct mine_answer *answer = mine_find_answer(m, &m->own.at[k].device);
 
 		assert(mine_describe(m, &m->own.at[k].device).standing == STANDING_MEMBER); /* I1 */
 		assert(!answer || answer->role != ROLE_NONE); /* I2 */
@@ -731,117 +741,4 @@ bool mine_includes(const struct mine *m, const struct device_id *device)
 	const struct mine_computer *c = mine_find(&m->own, device);
 
 	return is_self(m, device) || (c && !c->is_only_served);
-}
-
-/* ---- answers ---- */
-
-/* R6.  A computer that has parted from this one may invite it again for another person. */
-static uint8_t count_invitations(const struct mine *m, const struct device_id *device,
-				 enum mine_origin origin)
-{
-	const struct mine_answer *old = find_answer(m, device);
-	const uint8_t earlier = old ? old->invitations : 0;
-
-	if (origin != MINE_JOINED && origin != MINE_SERVED)
-		return earlier;
-	if (earlier > 0 && has_parted_in(m, device, NULL))
-		return 2;
-	return MAX(earlier, (uint8_t)1);
-}
-
-struct mine_answer mine_make_answer(const struct mine *m, const struct device_id *device,
-				    enum role role, enum mine_origin origin, uint64_t now_ms)
-{
-	const struct mine_answer *old = find_answer(m, device);
-	const bool is_inviting = origin == MINE_INVITED;
-	uint64_t newest_ms = old ? old->stamp_ms : 0;
-
-	assert(origin != MINE_INHERITED);
-	newest_ms = MAX(newest_ms, mine_newest_removal_ms(&m->facts, device));
-	if (origin == MINE_TYPED && old && old->role != ROLE_NONE && old->origin == MINE_INVITED)
-		origin = MINE_INVITED; /* The paper is passed on in that direction. */
-	EACH (e, m, endings)
-		if (device_equal(&e->device, device))
-			newest_ms = MAX(newest_ms, e->removal.time_ms);
-	EACH (r, m, reports) {
-		const bool is_about_self = device_equal(&r->from, device) && is_self(m, &r->device);
-		const bool is_by_own =
-			device_equal(&r->device, device) && mine_find(&m->own, &r->from);
-
-		/* An inviter answers first, so the joiner's no may be the later one. */
-		if ((is_about_self && !is_inviting) || is_by_own)
-			newest_ms = MAX(newest_ms, r->stamp_ms);
-	}
-	newest_ms = MAX(now_ms, MIN(newest_ms, (uint64_t)INT64_MAX - 1) + 1);
-	return (struct mine_answer){.device = *device,
-				    .role = role,
-				    .stamp_ms = newest_ms,
-				    .origin = origin,
-				    .invitations = count_invitations(m, device, origin)};
-}
-
-static void add_overruled(const struct membership_removal *r, struct wr *records)
-{
-	if (r->is_in_force)
-		wr_bytes(records, BYTES_OF(r->record.b));
-}
-
-void mine_list_overruled(const struct mine *m, const struct mine_answer *answer, struct wr *records)
-{
-	if (answer->role == ROLE_NONE || answer->origin == MINE_SERVED)
-		return;
-	EACH (folder, m, folders)
-		EACH_REMOVAL (r, folder, &answer->device)
-			add_overruled(r, records);
-	EACH (e, m, endings)
-		if (device_equal(&e->removal.subject, &answer->device))
-			add_overruled(&e->removal, records);
-}
-
-/* Return the computer if it is told the user's answers, or NULL. */
-static const struct mine_computer *find_receiver(const struct mine *m, const struct device_id *to)
-{
-	const struct mine_computer *own = mine_find(&m->own, to);
-
-	if (own)
-		return own;
-	if (mine_find(&m->voices, to) || find_revocation(m, to))
-		return NULL;
-	/* Its introducer was revoked.  It needs these answers to see that the user did that. */
-	return mine_find(&m->claimed, to);
-}
-
-static bool is_told(const struct mine *m, const struct mine_answer *a, const struct device_id *to)
-{
-	const struct mine_computer *receiver = find_receiver(m, to);
-
-	if (device_equal(&a->device, to)) /* R2 */
-		return a->role == ROLE_NONE && a->origin != MINE_INHERITED;
-	if (!receiver || receiver->role == ROLE_HELPER) /* Nobody else needs to know. */
-		return false;
-	if (m->is_shared) /* R6 */
-		return false;
-	if (receiver->is_only_served || a->origin == MINE_SERVED) /* R9 */
-		return false;
-	if (a->role == ROLE_NONE)
-		return true;
-	const struct mine_computer *c = mine_find(&m->own, &a->device);
-
-	if (c)
-		return c->answer == a;
-	/* R7: a computer that leaves its folders one by one must not withdraw its answers. */
-	return describe_seats(m, &a->device).standing != STANDING_MEMBER &&
-	       mine_find(&m->voices, &a->device);
-}
-
-const struct mine_answer *mine_next_told(const struct mine *m, const struct device_id *to,
-					 size_t *cursor)
-{
-	while (*cursor < m->facts.answers_count) {
-		const struct mine_answer *answer = &m->facts.answers[(*cursor)++];
-
-		if (is_told(m, answer, to))
-			return answer;
-	}
-	return NULL;
 }

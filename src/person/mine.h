@@ -113,6 +113,16 @@ void mine_free(struct mine *m); /* accepts NULL */
 /* Returns NULL if the device is not in the set. */
 const struct mine_computer *mine_find(const struct mine_set *set, const struct device_id *device);
 
+/* Return the answer about a device that was given or inherited here, or NULL. */
+const struct mine_answer *mine_find_answer(const struct mine *m, const struct device_id *device);
+
+/* Return true if a device and this computer are members of one folder, even if it is revoked in
+ * another. */
+bool mine_shares_folder(const struct mine *m, const struct device_id *device);
+
+/* Return true if a computer has ever parted from this one, and no recovery has undone that (R4). */
+bool mine_has_parted(const struct mine *m, const struct device_id *device);
+
 /* Return true if a device is this computer, or one that may get the user's private folders. */
 bool mine_includes(const struct mine *m, const struct device_id *device);
 
@@ -137,17 +147,5 @@ bool mine_is_dismissed(const struct mine *m, const struct hash *record);
 /* Return the time of the newest removal of a device, or of this computer from one of that device's
  * folders.  Returns 0 if there is none. */
 uint64_t mine_newest_removal_ms(const struct mine_facts *facts, const struct device_id *device);
-
-/* Make the answer that the user gives now.  It overrules the objections that are known (R1). */
-struct mine_answer mine_make_answer(const struct mine *m, const struct device_id *device,
-				    enum role role, enum mine_origin origin, uint64_t now_ms);
-
-/* Append the hashes of the revocations that a new answer overrules.  The caller dismisses them. */
-void mine_list_overruled(const struct mine *m, const struct mine_answer *answer,
-			 struct wr *records);
-
-/* Get the next answer that another device is told.  *cursor starts at 0. */
-const struct mine_answer *mine_next_told(const struct mine *m, const struct device_id *to,
-					 size_t *cursor);
 
 #endif

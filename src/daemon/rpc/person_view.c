@@ -13,6 +13,7 @@
 #include "daemon/unopened.h"
 #include "folder/hostdistrust.h"
 #include "os/clock.h"
+#include "person/mine_answers.h"
 #include "person/revocations.h"
 #include "replica/parts/peers/node_people.h"
 

@@ -3,6 +3,7 @@
 #include "home.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
+#include "person/mine_answers.h"
 #include "person/paper_mine.h"
 #include "replica/members/roster_owner.h"
 #include <stdio.h>

@@ -17,6 +17,7 @@
 #include "folder/loop/loop_offers.h"
 #include "os/clock.h"
 #include "os/watchers.h"
+#include "person/mine_answers.h"
 #include "store/suspect.h"
 
 #define REST_MS 250

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: MIT
+/*
+ * mine_answers.c - record the user's answers, and tell them to other computers
+ *
+ * These functions only read a decision of mine_decide().  R1 to R9 are the rules in README.md.
+ */
+#include "person/mine_answers.h"
+
+/* ---- new answers ---- */
+
+/* R6.  A computer that has parted from this one may invite it again for another person. */
+static uint8_t count_invitations(const struct mine *m, const struct device_id *device,
+				 enum mine_origin origin)
+{
+	const struct mine_answer *old = mine_find_answer(m, device);
+	const uint8_t earlier = old ? old->invitations : 0;
+
+	if (origin != MINE_JOINED && origin != MINE_SERVED)
+		return earlier;
+	if (earlier > 0 && mine_has_parted(m, device))
+		return 2;
+	return MAX(earlier, (uint8_t)1);
+}
+
+/* R1: return the time of the newest objection to a device that is known here, or 0. */
+static uint64_t newest_objection_ms(const struct mine *m, const struct device_id *device,
+				    bool is_inviting)
+{
+	const struct mine_facts *facts = &m->facts;
+	uint64_t newest_ms = mine_newest_removal_ms(facts, device);
+
+	for (size_t k = 0; k < facts->endings_count; k++)
+		if (device_equal(&facts->endings[k].device, device))
+			newest_ms = MAX(newest_ms, facts->endings[k].removal.time_ms);
+	for (size_t k = 0; k < facts->reports_count; k++) {
+		const struct mine_report *r = &facts->reports[k];
+		const bool is_about_self =
+			device_equal(&r->from, device) && device_equal(&r->device, &facts->self);
+		const bool is_by_own =
+			device_equal(&r->device, device) && mine_find(&m->own, &r->from);
+
+		/* An inviter answers first, so the joiner's no may be the later one. */
+		if ((is_about_self && !is_inviting) || is_by_own)
+			newest_ms = MAX(newest_ms, r->stamp_ms);
+	}
+	return newest_ms;
+}
+
+struct mine_answer mine_make_answer(const struct mine *m, const struct device_id *device,
+				    enum role role, enum mine_origin origin, uint64_t now_ms)
+{
+	const struct mine_answer *old = mine_find_answer(m, device);
+	uint64_t newest_ms = newest_objection_ms(m, device, origin == MINE_INVITED);
+
+	assert(origin != MINE_INHERITED);
+	if (old)
+		newest_ms = MAX(newest_ms, old->stamp_ms);
+	if (origin == MINE_TYPED && old && old->role != ROLE_NONE && old->origin == MINE_INVITED)
+		origin = MINE_INVITED; /* The paper is passed on in that direction. */
+	newest_ms = MAX(now_ms, MIN(newest_ms, (uint64_t)INT64_MAX - 1) + 1);
+	return (struct mine_answer){.device = *device,
+				    .role = role,
+				    .stamp_ms = newest_ms,
+				    .origin = origin,
+				    .invitations = count_invitations(m, device, origin)};
+}
+
+static void add_overruled(const struct membership_removal *r, struct wr *records)
+{
+	if (r->is_in_force)
+		wr_bytes(records, BYTES_OF(r->record.b));
+}
+
+void mine_list_overruled(const struct mine *m, const struct mine_answer *answer, struct wr *records)
+{
+	const struct mine_facts *facts = &m->facts;
+
+	if (answer->role == ROLE_NONE || answer->origin == MINE_SERVED)
+		return;
+	for (size_t k = 0; k < facts->folders_count; k++) {
+		const struct membership_removal *r = NULL;
+
+		while ((r = membership_next_removal(&facts->folders[k], &answer->device, r)))
+			add_overruled(r, records);
+	}
+	for (size_t k = 0; k < facts->endings_count; k++)
+		if (device_equal(&facts->endings[k].removal.subject, &answer->device))
+			add_overruled(&facts->endings[k].removal, records);
+}
+
+/* ---- what other computers are told ---- */
+
+/* Return the computer if it is told the user's answers, or NULL. */
+static const struct mine_computer *find_receiver(const struct mine *m, const struct device_id *to)
+{
+	const struct mine_computer *own = mine_find(&m->own, to);
+
+	if (own)
+		return own;
+	if (mine_find(&m->voices, to) || mine_describe(m, to).standing == STANDING_REVOKED)
+		return NULL;
+	/* Its introducer was revoked.  It needs these answers to see that the user did that. */
+	return mine_find(&m->claimed, to);
+}
+
+static bool is_told(const struct mine *m, const struct mine_answer *a, const struct device_id *to)
+{
+	const struct mine_computer *receiver = find_receiver(m, to);
+
+	if (device_equal(&a->device, to)) /* R2 */
+		return a->role == ROLE_NONE && a->origin != MINE_INHERITED;
+	if (!receiver || receiver->role == ROLE_HELPER) /* Nobody else needs to know. */
+		return false;
+	if (m->is_shared) /* R6 */
+		return false;
+	if (receiver->is_only_served || a->origin == MINE_SERVED) /* R9 */
+		return false;
+	if (a->role == ROLE_NONE)
+		return true;
+	const struct mine_computer *c = mine_find(&m->own, &a->device);
+
+	if (c)
+		return c->answer == a;
+	/* R7: a computer that leaves its folders one by one must not withdraw its answers. */
+	return !mine_shares_folder(m, &a->device) && mine_find(&m->voices, &a->device);
+}
+
+const struct mine_answer *mine_next_told(const struct mine *m, const struct device_id *to,
+					 size_t *cursor)
+{
+	while (*cursor < m->facts.answers_count) {
+		const struct mine_answer *answer = &m->facts.answers[(*cursor)++];
+
+		if (is_told(m, answer, to))
+			return answer;
+	}
+	return NULL;
+}
