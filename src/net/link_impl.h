@@ -205,6 +205,7 @@ struct link {
 	struct link_times times;
 	unsigned bulk_max, bulk_idle_ms; /* LINK_BULK_MAX, LINK_BULK_IDLE_MS; less in tests */
 	struct budget handshakes;
+	struct budget papers; /* PAPER requests, which anybody can send without a folder's ID */
 	uv_async_t wake;
 	uv_timer_t timer;
 	uint64_t timer_ms; /* when the timer is due; UINT64_MAX: it is not */

@@ -399,7 +399,7 @@ static enum err answer_paper(struct conn *c, const struct paper_wire_request *re
 	struct link *l = c->link;
 	struct wr w = {0};
 
-	if (!budget_take(&l->handshakes, &c->from, uv_now(l->loop)))
+	if (!budget_take(&l->papers, &c->from, uv_now(l->loop)))
 		return fail(ERR_FULL);
 	if (l->ops.paper && l->ops.paper(l->ops.arg, request, &w)) {
 		const uv_buf_t buf = uv_buf_init((char *)w.at, (unsigned)w.len);

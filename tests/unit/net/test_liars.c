@@ -359,6 +359,39 @@ static void threat_12_a_knock_played_again(void **state)
 	world_free(w);
 }
 
+static bool answer_any_paper(void *arg, const struct paper_wire_request *request, struct wr *answer)
+{
+	(void)arg, (void)request;
+	wr_u8(answer, 1);
+	return true;
+}
+
+/* A PAPER request needs no folder ID, so it must not use up the handshakes of its address. */
+static void threat_12_paper_requests_have_their_own_budget(void **state)
+{
+	struct world *w = world_new();
+	struct wr request = {0};
+	uint8_t answer;
+
+	(void)state;
+	w->b.link->handshakes = (struct budget){.burst = 5, .each_ms = 10 * DEADLINE_MS};
+	w->b.link->papers = w->b.link->handshakes;
+	w->b.link->ops.paper = answer_any_paper;
+	paper_wire_encode_request(&request, &w->a.pair, (const uint8_t[PAPER_WIRE_NONCE]){1});
+	for (int k = 0; k < 8; k++) {
+		const int fd = raw_connect(w, w->b.port, "127.0.0.1");
+
+		raw_write(w, fd, request.at, request.len);
+		assert_int_equal(raw_read(w, fd, &answer, 1), k < 5);
+		close(fd);
+	}
+	world_dial(&w->a, &w->b, false);
+	UNTIL(w, w->a.ups || w->a.failures);
+	assert_int_equal(w->a.failures, 0);
+	wr_fini(&request);
+	world_free(w);
+}
+
 static bool one_source(const char *a, const char *b)
 {
 	struct sockaddr_in6 at[2];
@@ -629,6 +662,7 @@ int main(void)
 		cmocka_unit_test(test_liars),
 		cmocka_unit_test(threat_12_one_address_is_not_all),
 		cmocka_unit_test(threat_12_a_knock_played_again),
+		cmocka_unit_test(threat_12_paper_requests_have_their_own_budget),
 		cmocka_unit_test(test_budget),
 		cmocka_unit_test(test_conduct),
 		cmocka_unit_test(test_pauses),
