@@ -56,6 +56,7 @@ export function stateOf(started) {
   const state = (started.job && query("job", { job: started.job }, { everyMs: POLL_MS })) ?? {};
   if (state.exit === undefined) return state;
   started.result = { ...state, hasFailed: state.exit !== 0 && state.exit !== EXIT_PARTLY };
+  setTimeout(refresh); // The view below the dialog still shows the command's work half done.
   return started.result;
 }
 

@@ -92,7 +92,8 @@ def in_the_browser(make):
     def create(place):
         put(f"{desktop.dir}/{place}", {"file": place.encode()})
         first.activate("Create a folder")
-        first.press(f"'~/{place}'" + ENTER)  # The first field has the focus.
+        first.until("document.activeElement.name === 'path'")  # The first field gets the focus.
+        first.press(f"'~/{place}'" + ENTER)
         confirm(first, f'Create the folder "{place}"', "create")
         first.wait_for(place, "main a")  # "Add a computer" offers the folders of the overview.
 

@@ -165,7 +165,7 @@ def the_page_accepts_and_declines(make):
         assert "pics" not in folders(laptop)
         eventually(lambda: "Accept" not in str(server.call("overview")["buttons"]))
         press(server, "Accept")
-    assert folders(laptop)["pics"]["mount"] == laptop.home + "/mnt-desktop-pics"
+    assert folders(laptop)["pics"]["mount"] == laptop.home + "/pics"  # The sender is not its own.
 
 
 def a_revocation_ends_offers_in_both_directions(make):
