@@ -259,8 +259,12 @@ static void add_folder(const struct plan_folder *f)
 	view.index = (size_t)(f - p->folders);
 	view.starts_group = is_list;
 	if (is_list && f->is_finished && !plan_is_returning(f))
-		add(ITEM_JOIN, (struct form_line){.label = TEXT("\"%s\"", f->name),
-						  .text = "is set up already"});
+		add(ITEM_JOIN,
+		    (struct form_line){
+			    .label = TEXT("\"%s\"", f->name),
+			    .text = p->given->admit
+					    ? "is set up already; this computer becomes an admin"
+					    : "is set up already"});
 	else if (is_list)
 		add(ITEM_JOIN, (struct form_line){.label = TEXT("\"%s\"", f->name),
 						  .is_on = !f->is_skipped,

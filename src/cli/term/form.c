@@ -184,13 +184,16 @@ static void ask_on_terminal(const struct form *f, struct form_answer *ret)
 	char answer[2 * PATHS_MAX];
 
 	print_form(f);
-	do {
+	for (;;) {
 		print_question(f);
 		if (!read_line(answer, sizeof(answer))) {
 			ret->verdict = FORM_NO_INPUT;
 			return;
 		}
-	} while (!form_parse_answer(f, answer[0] || f->consequence ? answer : "yes", ret));
+		if (form_parse_answer(f, answer[0] || f->consequence ? answer : "yes", ret))
+			break;
+		(void)fputs(ANSWER_HINT " ", stderr);
+	}
 	if (ret->verdict != FORM_CHANGE || ret->line->kind == FORM_SWITCH || ret->value[0])
 		return;
 	(void)fputs(ret->line->kind == FORM_DIRECTORY ? "Directory: " : "Name: ", stderr);

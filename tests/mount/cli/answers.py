@@ -52,3 +52,10 @@ def the_end_of_the_input_cancels_earlier_answers(make):
     assert "nothing was changed" in applying.type("\x04").finish(1)
     assert a.json("ignore", "apply", a.dir, "--dry-run")["share"] == 1
     assert os.path.exists(a.path("private"))
+
+
+def a_plan_says_which_answers_it_takes(make):
+    a = make("alpha")
+    creating = Terminal(a, "create", "docs", a.dir).answer("ok")
+    assert creating.question().startswith("Answer yes or no. Go ahead")
+    creating.accept_defaults().finish()

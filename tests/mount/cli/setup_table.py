@@ -193,3 +193,17 @@ def a_recovered_folder_takes_the_standard_directory(make, shell_in, place):
         restoring.answer("y")
     assert place_in(restoring, b) == place
     restoring.accept_defaults().finish()
+
+
+@pytest.mark.slow(2)
+def a_recovery_says_that_a_member_becomes_an_admin(make):
+    a, nas = make("alpha"), make("nas")
+    a.create()
+    a.run("create", "pics", a.dir + "-pics")
+    nas.join(a.run("invite", "docs", "--print").strip())
+    write(key := a.home + "-key", a.run("recovery", "--print", "--all").encode())
+    restoring = Terminal(nas, "recovery", "--restore", nas.dir + "-all", "--file", key, "--at",
+                         f"127.0.0.1:{a.port}")
+    assert '"docs" is set up already; this computer becomes an admin' in restoring.plan()
+    restoring.answer("n").finish(1)
+    assert nas.status()["role"] == "writer"
