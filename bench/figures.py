@@ -35,6 +35,7 @@ import chart
 TOP = Path(__file__).resolve().parent.parent
 TABLES, DATA = Path("bench/tables.toml"), Path("bench/figures.json")
 README, PAGE, CHART = "README.md", "docs/performance.md", "docs/performance.svg"
+OVERLAP = ", ranges overlap"
 MIN_ROUNDS = 3
 TIMEOUT_SECONDS = 600
 STOPPED_SECONDS = 600.0  # the value of a measurement that was stopped
@@ -59,7 +60,7 @@ class Row(NamedTuple):
     value: str
     reference: str
     against: str
-    headline: bool = False
+    headline: str = ""
     disk: str = ""
     also: dict[str, str] = {}
 
@@ -220,7 +221,7 @@ def format_number(value: float) -> str:
     return text.rstrip("0").rstrip(".") if "." in text else text
 
 
-def format_series(series: Series) -> str:
+def format_series(series: Series, with_range: bool = True) -> str:
     """Return the median, and the range in the same unit."""
     if series == ("s", [STOPPED_SECONDS]):
         return "stopped after 10 minutes"
@@ -229,7 +230,7 @@ def format_series(series: Series) -> str:
         unit, scale = ("ms", 1e3) if median >= 1e-3 else ("µs", 1e6)
     middle, low, high = (format_number(value * scale)
                          for value in (median, min(series.values), max(series.values)))
-    spread = f" ({low}–{high})" if len(series.values) > 1 else ""
+    spread = f" ({low}–{high})" if with_range and len(series.values) > 1 else ""
     return f"{middle}{'' if unit.startswith('/') else ' '}{unit}{spread}"
 
 
@@ -249,7 +250,7 @@ def format_ratio(ours: Series, theirs: Series) -> str:
     if factor == "1":
         return "equal"
     overlap = min(ours.values) <= max(theirs.values) and min(theirs.values) <= max(ours.values)
-    return f"{factor}× {above if value > 1 else below}" + (", ranges overlap" if overlap else "")
+    return f"{factor}× {above if value > 1 else below}" + (OVERLAP if overlap else "")
 
 
 def render_table(rows: list[Row], data: Data) -> str:
@@ -262,11 +263,34 @@ def render_table(rows: list[Row], data: Data) -> str:
                           "<br>".join(format_ratio(ours, theirs) for theirs in others.values())])
         else:
             lines.append([row.label, "not measured", "<br>".join(row.references()), "–"])
-    table = "".join(f"| {' | '.join(line)} |\n" for line in lines)
+    return "".join(f"| {' | '.join(line)} |\n" for line in lines) + render_commits(rows, data)
+
+
+def render_headlines(rows: list[Row], data: Data) -> str:
+    """Return a table for a terminal: aligned, with medians only, and one comparison in a line."""
+    lines = [["Figure", "peerfs", "Reference", "Ratio"]]
+    for row in rows:
+        if not (found := data.figures(row)):
+            lines.append([row.headline, "not measured", "", ""])
+            continue
+        ours, others = found
+        start = [row.headline, format_series(ours, with_range=False)]
+        for name, theirs in others.items():
+            lines.append([*start, f"{name}: {format_series(theirs, with_range=False)}",
+                          format_ratio(ours, theirs).replace(OVERLAP, "*")])
+            start = ["", ""]
+    widths = [max(map(len, column)) for column in zip(*lines)]
+    lines.insert(1, ["-" * width for width in widths])
+    table = "".join(f"| {' | '.join(map(str.ljust, line, widths))} |\n" for line in lines)
+    legend = "\nFigures are medians. A star means that the ranges overlap."
+    return table + legend + (render_commits(rows, data) or "\n")
+
+
+def render_commits(rows: list[Row], data: Data) -> str:
     commits = dict.fromkeys(data.runs[row.benchmark].commit for row in rows if data.figures(row))
     if not commits:
-        return table
-    return f"{table}\nMeasured at commit{'s' * (len(commits) > 1)} {', '.join(commits)}.\n"
+        return ""
+    return f"\nMeasured at commit{'s' * (len(commits) > 1)} {', '.join(commits)}.\n"
 
 
 def render_runs(data: Data) -> str:
@@ -303,7 +327,7 @@ def outdated_pages(top: Path) -> dict[str, str]:
     """Return the new text of each page or chart that differs from the data."""
     tables, data = load_definitions(top)[1], load_data(top)
     rows = all_rows(tables)
-    pages = {README: {"headline": render_table([row for row in rows if row.headline], data)},
+    pages = {README: {"headline": render_headlines([row for row in rows if row.headline], data)},
              PAGE: {name: render_table(table, data) for name, table in tables.items()}}
     pages[PAGE]["runs"] = render_runs(data)
     texts = {page: render_page(page, (top / page).read_text(encoding="utf-8"), rendered)

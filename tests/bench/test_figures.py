@@ -29,7 +29,7 @@ two = { command = "bench/two" }
 main = [
   { benchmark = "one", label = "Write", value = "write", reference = "disk", against = "disk" },
   { benchmark = "one", label = "Peak", value = "many", reference = "few", against = "few" },
-  { benchmark = "two", label = "Read", value = "a", reference = "b", against = "&", headline=true },
+  { benchmark = "two", label = "Read", value = "a", reference = "b", against = "&", headline="R" },
 ]
 """
 WRITE = "# a comment\nwrite 1 ms\nwrite 90 ms\nwrite 3e+03 us\n" + "disk 0.0015 s\n" * 3
@@ -107,7 +107,9 @@ class Tool(unittest.TestCase):
 
     def test_tables_show_medians_ranges_and_ratios(self):
         self.assertEqual(self.rows(), ROWS)
-        self.assertEqual(self.rows(figures.README), ROWS[2:])
+        self.assertIn("| Figure | peerfs  | Reference  | Ratio     |\n"
+                      "| ------ | ------- | ---------- | --------- |\n"
+                      "| R      | 4,000/s | &: 1,000/s | 4× faster |\n\n", self.read(figures.README))
         self.assertIn("| `bench/one` |", self.read(figures.PAGE))
         figures.check(self.top)
 
@@ -128,16 +130,19 @@ class Tool(unittest.TestCase):
         self.assertIn("Measured at commit 1234567.", self.read(figures.README))
 
     def test_a_plain_disk_is_a_second_reference(self):
-        self.write(figures.TABLES, TABLES.replace("headline=true", 'headline=true, disk="c"'))
+        self.write(figures.TABLES, TABLES.replace('"&"', '"&", disk="c"'))
         self.assert_fails("did not finish", figures.record, ["two"])
         self.program("two", "a 2 s\nb 4 s\nc 1 s\n" * 3)
         figures.record(self.top, ["two"])
         self.assertEqual(self.rows()[2], "| Read | 2 s (2–2) | plain disk: 1 s (1–1)<br>"
                                          "&: 4 s (4–4) | 2× slower<br>2× faster |")
+        self.assertIn("| R      | 2 s    | plain disk: 1 s | 2× slower |\n"
+                      "|        |        | &: 4 s          | 2× faster |\n",
+                      self.read(figures.README))
         self.assertRegex(self.read(figures.CHART), r"plain disk</text>\n<rect .*slower")
 
     def test_further_references_follow_the_first(self):
-        self.write(figures.TABLES, TABLES.replace("headline=true", 'headline=true, also={x="c"}'))
+        self.write(figures.TABLES, TABLES.replace('"&"', '"&", also={x="c"}'))
         self.assert_fails("did not finish", figures.record, ["two"])
         self.program("two", "a 2 MiB\nb 4 MiB\nc 1 MiB\n" * 3)
         figures.record(self.top, ["two"])
