@@ -32,6 +32,9 @@ VARYING = {
     "device_id": r"\b[0-9a-f]{16}\b",
     "offer_id": r"^[0-9a-f]{12}(?=  \S+ offers )",
     "recovery_id": r"(?<=sheet-)[0-9a-f]{4}",
+    "paper": r"(?:^ [1-9]  [a-z.].*\n)+",
+    "asked": r"line \d word \d",
+    "typed": r"(?<=to make no keys: ).+",
     "process": r"(?<=, process )\d+",
     "free_space": SIZE + r"(?= free$| free[);]| are free)",
     # Each folder has its own chunk boundaries, and changes are batched by time.

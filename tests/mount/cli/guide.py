@@ -28,7 +28,7 @@ from terminal import Terminal
 GUIDE, TROUBLESHOOTING = "docs/guide.md", "docs/troubleshooting.md"
 PAGES = {page: transcript.read_page(page)
          for page in ("README.md", GUIDE, TROUBLESHOOTING, "docs/servers.md")}
-README, PERFORMANCE = PAGES["README.md"], transcript.read_page("docs/performance.md")
+README = PAGES["README.md"]
 
 NOT_RUN = {
     "scripts/install": "a build takes minutes; tests/install/run.py runs it",
@@ -46,6 +46,8 @@ WAITS_FOR_NEXT_COMMAND = {"peerfs invite docs"}
 # Sections of the guide that run on computers of their own.
 MORE_FOLDERS, LEAVING_HOME = "### More folders", "## Connect over a VPN or the internet"
 QUESTION = re.compile(r"\[[yY]/[nN]\] (.+)")
+FIRST_SESSION = "## Share between two devices"
+PAPER = "/mnt/usb/paper.txt"
 
 
 class Reader:
@@ -77,9 +79,6 @@ class Reader:
         return self.finish(step, terminal)
 
     def run(self, step):
-        if step.command == "peerfs join":  # It takes an offer, which must have arrived.
-            computer = self.machines[step.computer]
-            eventually(lambda: "--offer" in computer.start("peerfs status").finish(code=None))
         difference = self.attempt(step)
 
         def matches():
@@ -101,9 +100,13 @@ class Reader:
         inviter.expect(lambda text: "<code>" in transcript.masked(transcript.as_displayed(text)))
         self.values.learn(invite.output, transcript.as_displayed(inviter.text))
         joiner = self.start(join)
-        answer_questions(invite, inviter)
+        *pairing, wants_paper = QUESTION.findall(invite.output)
+        inviter.answer(*pairing)
         answer_questions(join, joiner)
-        difference = self.finish(invite, inviter) + self.finish(join, joiner)
+        difference = self.finish(join, joiner)  # Members are listed in the order of admission.
+        inviter.answer(wants_paper)
+        write_down_paper(inviter, self.machines[invite.computer].root + PAPER)
+        difference += self.finish(invite, inviter)
         assert not difference, difference
 
     def follow(self, steps):
@@ -117,6 +120,16 @@ class Reader:
 
 def answer_questions(step, terminal):
     terminal.answer(*QUESTION.findall(step.output))
+
+
+def write_down_paper(terminal, path):
+    """Copy the page from the screen to a file, and type the words that are asked for."""
+    screen = transcript.as_displayed(terminal.expect("to make no keys: ").text)
+    write(path, screen[screen.index("# Anybody"):screen.index("Put this page")].encode())
+    os.chown(path, computers.UID, computers.UID)
+    lines = dict(re.findall(r"(?m)^ (\d)  (.+)", screen))
+    asked = re.findall(r"line (\d) word (\d)", screen)
+    terminal.type(" ".join(lines[line].split()[int(word) - 1] for line, word in asked) + "\n")
 
 
 def section_steps(heading):
@@ -154,11 +167,35 @@ def sessions():
 @pytest.mark.slow(5)
 def more_folders():
     """The section continues the first one.  Later sections show only the first folder."""
-    steps = section_steps("## Share between two computers") + section_steps(MORE_FOLDERS)
+    steps = section_steps(FIRST_SESSION) + section_steps(MORE_FOLDERS)
     with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, computers.network(disk) as machines:
         machines["desktop"].add_documents()
         Reader(machines).follow(steps)
-        machines["laptop"].start("ls -d Documents/.peerfs Pictures/.peerfs").finish()
+        laptop = machines["laptop"]
+        eventually(lambda: "--offer" in laptop.start("peerfs status").finish(code=None))
+        laptop.start("peerfs join").answer("").finish()
+        laptop.start("ls -d Documents/.peerfs Pictures/.peerfs").finish()
+        papers = re.findall(r"(sheet-\w+) \(the owner key", laptop.start("peerfs devices").finish())
+        assert len(papers) == 2 and papers[0] == papers[1]
+
+
+@pytest.mark.slow(5)
+def readme_session():
+    """The README's laptop stores a folder on demand, of which two other devices are keepers."""
+    steps = transcript.read_steps(re.search(r"(?s)```console.*?```", README)[0], "README.md")
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, computers.network(disk) as machines:
+        def run(name, line):
+            return machines[name].start(f"({line}) </dev/null 2>/dev/null").finish().strip()
+
+        machines["desktop"].add_documents()
+        run("desktop", "head -c 200M /dev/urandom >Documents/photos/wedding.mp4")
+        run("desktop", "peerfs create docs ~/Documents --adopt --move --keep")
+        run("desktop", "peerfs recovery --print --paper")
+        for name, option in ("nas", "--keep"), ("laptop", "--on-demand"):
+            invitation = run("desktop", "peerfs invite docs --print")
+            run(name, f"peerfs join {invitation} ~/Documents {option}")
+        run("desktop", "peerfs wait --copies 1")
+        Reader(machines).follow(steps)
 
 
 class Traveller(Machine):
@@ -228,12 +265,10 @@ def links():
 
 @pytest.mark.no_mount
 def headline_figures():
-    """The README's figures are rows of docs/performance.md."""
-    section = README.split("\n## Performance\n")[1].split("\n## ")[0]
-    rows = [line for line in section.splitlines() if line.startswith("| ")]
-    assert len(rows) > 1
-    for row in rows:
-        assert "\n" + row in PERFORMANCE, row
+    """The README's figures fit a terminal, and show where peerfs is behind."""
+    table = README.split("<!-- table headline -->")[1].split("<!-- end -->")[0]
+    assert max(map(len, table.splitlines())) <= 80
+    assert re.search(r"× (slower|more) ", table)
 
 
 @pytest.mark.no_mount
