@@ -148,8 +148,8 @@ static bool is_tied(const struct mine *m, const struct mine_computer *c)
 	return false;
 }
 
-static bool has_admitted(const struct mine *m, const struct device_id *admin,
-			 const struct device_id *device)
+bool mine_has_admitted(const struct mine *m, const struct device_id *admin,
+		       const struct device_id *device)
 {
 	EACH (folder, m, folders) {
 		const struct membership_seat *seat = membership_seat(folder, device);
@@ -334,6 +334,23 @@ static bool has_ended(const struct mine *m, const struct mine_computer *c, enum 
 	return false;
 }
 
+/* R2: return true if a computer has paired both this one and another admin.  The two know each
+ * other only through it, and a no from either makes it withdraw that introduction. */
+static bool has_paired_both(const struct mine *m, const struct mine_computer *inviter,
+			    const struct device_id *other)
+{
+	const struct mine_answer *answer = mine_find_answer(m, other);
+	const struct mine_device d = mine_describe(m, other);
+
+	if (!inviter->answer || inviter->answer->invitations == 0)
+		return false;
+	if (answer && answer->role == ROLE_NONE)
+		return false;
+	if (d.standing != STANDING_MEMBER || d.highest_role != ROLE_ADMIN)
+		return false;
+	return mine_has_admitted(m, &inviter->device, other);
+}
+
 /* R2: return true if a report denies that a computer is the user's. */
 static bool objects(const struct search *s, const struct mine_report *r,
 		    const struct mine_computer *c)
@@ -348,8 +365,9 @@ static bool objects(const struct search *s, const struct mine_report *r,
 		return is_self(s->m, &r->device);
 	if (s->m->is_shared) /* R6: each of its people says no to the other's computers. */
 		return false;
-	return device_equal(&r->device, &c->device) && s->objectors &&
-	       mine_find(s->objectors, &r->from);
+	if (!s->objectors || !device_equal(&r->device, &c->device))
+		return false;
+	return mine_find(s->objectors, &r->from) || has_paired_both(s->m, c, &r->from);
 }
 
 static bool is_denied(const struct search *s, const struct mine_computer *c)
@@ -414,9 +432,9 @@ static bool introduces(const struct mine *m, const struct mine_computer *by,
 	if (r->is_inherited) /* The sender has checked it, by this rule. */
 		return true;
 	/* Two people may each have invited it.  Release 0.6.0 then reports each to the other. */
-	return has_admitted(m, &by->device, &r->device) ||
-	       has_admitted(m, &by->device, &by->introducer) ||
-	       has_admitted(m, &by->device, &m->facts.self);
+	return mine_has_admitted(m, &by->device, &r->device) ||
+	       mine_has_admitted(m, &by->device, &by->introducer) ||
+	       mine_has_admitted(m, &by->device, &m->facts.self);
 }
 
 static void consider_report(struct search *s, const struct mine_computer *by,

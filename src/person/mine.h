@@ -120,6 +120,10 @@ const struct mine_answer *mine_find_answer(const struct mine *m, const struct de
  * another. */
 bool mine_shares_folder(const struct mine *m, const struct device_id *device);
 
+/* Return true if an admin has made the latest admission of a device to some folder. */
+bool mine_has_admitted(const struct mine *m, const struct device_id *admin,
+		       const struct device_id *device);
+
 /* Return true if a computer has ever parted from this one, and no recovery has undone that (R4). */
 bool mine_has_parted(const struct mine *m, const struct device_id *device);
 

@@ -37,7 +37,8 @@ static uint64_t newest_objection_ms(const struct mine *m, const struct device_id
 		const bool is_about_self =
 			device_equal(&r->from, device) && device_equal(&r->device, &facts->self);
 		const bool is_by_own =
-			device_equal(&r->device, device) && mine_find(&m->own, &r->from);
+			device_equal(&r->device, device) &&
+			(mine_find(&m->own, &r->from) || mine_has_admitted(m, device, &r->from));
 
 		/* An inviter answers first, so the joiner's no may be the later one. */
 		if ((is_about_self && !is_inviting) || is_by_own)
@@ -103,15 +104,24 @@ static const struct mine_computer *find_receiver(const struct mine *m, const str
 	return mine_find(&m->claimed, to);
 }
 
+/* R2: return true if the user has taken back the yes to a computer that has invited this one.  A no
+ * that was given while joining has another origin. */
+static bool disowns_inviter(const struct mine_answer *a)
+{
+	return a->role == ROLE_NONE && a->origin == MINE_TYPED && a->invitations > 0;
+}
+
 static bool is_told(const struct mine *m, const struct mine_answer *a, const struct device_id *to)
 {
 	const struct mine_computer *receiver = find_receiver(m, to);
 
 	if (device_equal(&a->device, to)) /* R2 */
 		return a->role == ROLE_NONE && a->origin != MINE_INHERITED;
-	if (!receiver || receiver->role == ROLE_HELPER) /* Nobody else needs to know. */
-		return false;
 	if (m->is_shared) /* R6 */
+		return false;
+	if (disowns_inviter(a) && mine_has_admitted(m, &a->device, to)) /* R2 */
+		return true;
+	if (!receiver || receiver->role == ROLE_HELPER) /* Nobody else needs to know. */
 		return false;
 	if (receiver->is_only_served || a->origin == MINE_SERVED) /* R9 */
 		return false;

@@ -291,6 +291,19 @@ static void decide_once(struct computer *c)
 	wr_raw(&c->endings, now->endings, now->endings_count * sizeof(*now->endings));
 }
 
+static bool has_repeated_ending(const struct computer *c)
+{
+	const struct mine_ending *all = c->mine->facts.endings;
+
+	for (size_t k = 0; k < c->mine->facts.endings_count; k++)
+		for (size_t j = 0; j < k; j++)
+			if (all[j].cause == all[k].cause &&
+			    device_equal(&all[j].device, &all[k].device) &&
+			    memcmp(&all[j].removal.record, &all[k].removal.record, HASH_LEN) == 0)
+				return true;
+	return false;
+}
+
 const struct mine *home_decide(struct computer *c)
 {
 	if (!c->is_stale)
@@ -304,6 +317,7 @@ const struct mine *home_decide(struct computer *c)
 		wr_bytes(&c->reports, wr_view(&c->messages[k].reports));
 	decide_once(c);
 	decide_once(c); /* The daemon decides again for each request. */
+	assert(!has_repeated_ending(c));
 	c->is_stale = false;
 	return c->mine;
 }

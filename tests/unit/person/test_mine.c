@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* test_mine.c - one short story for each rule in src/person/README.md */
+/* test_mine.c - one short test for each rule in src/person/README.md */
 #include "fake_suite.h"
 #include "home.h"
 #include <setjmp.h>

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * story.h - two people, their shared NAS and a team, and what must hold for them
+ *
+ * The people accept every default.  The story knows whose each computer and folder is, and the
+ * rules do not.  It checks:
+ *
+ * C1  No private folder reaches another person without a yes.
+ * C2  A person's paper recovers each of their folders, and no other.
+ * C3  A kept computer is never called revoked in a private folder.
+ * C4  A stolen computer that has been revoked counts in no folder, on any computer of its user's.
+ * C5  A person's computers know each other, and a pairing gives a new one all private folders.
+ * C6  A new folder gets no paper by default except its user's.
+ *
+ * The first folder of each person has that person's number.  The team has the next two.
+ */
+#ifndef TESTS_STORY_H
+#define TESTS_STORY_H
+
+#include "base/rng.h"
+#include "home.h"
+#include <stdio.h>
+
+enum person { ALICE, BOB, PEOPLE, BOTH = PEOPLE, BOSS, THIEF, NOBODY };
+
+struct story {
+	struct home *home;
+	struct rng rng;
+	const char *name;
+	bool is_told;
+	enum person owner[HOME_DEVICES_MAX];
+	enum person folder_owner[HOME_FOLDERS_MAX];
+	bool is_disowned[HOME_DEVICES_MAX]; /* the other person has said no to it, or revoked it */
+	bool is_private[HOME_FOLDERS_MAX];
+	struct computer *first[PEOPLE], *paper[PEOPLE], *nas, *boss;
+	bool uses_nas[PEOPLE];
+};
+
+#define EACH(c, s)                                                                                 \
+	for (struct computer * (c) = (s)->home->devices;                                           \
+	     (c) < (s)->home->devices + (s)->home->devices_count; (c)++)
+#define TELL(s, ...) ((s)->is_told ? (void)printf(__VA_ARGS__), (void)puts("") : (void)0)
+
+/* Start with a computer and a folder for each person, the NAS, and the team. The caller frees
+ * s->home. */
+void story_begin(struct story *s, uint64_t seed, const char *name, bool is_told);
+
+bool story_chance(struct story *s, uint64_t one_in);
+enum person story_owner_of(const struct story *s, const struct computer *c);
+bool story_is_private_of(const struct story *s, size_t folder, enum person p);
+bool story_is_used_by(const struct story *s, const struct computer *c, enum person p);
+
+/* Switch on all computers except the stolen and retired ones, and let them meet. */
+void story_wake_all(struct story *s);
+struct computer *story_add_computer(struct story *s, enum person p);
+
+/* Create a folder with the default paper, offer it to the own computers, and return its number. */
+size_t story_create_private(struct story *s, struct computer *c);
+
+/* Pair a computer through the person's first folder, and take the proposal for the others. */
+void story_pair_own(struct story *s, struct computer *inviter, enum person p,
+		    struct computer *joiner);
+
+/* Do what peerfs advises where two of a person's computers do not know each other. */
+void story_introduce_by_hand(struct story *s, enum person p);
+
+/* Print the first paper of a computer's user. */
+void story_print(struct story *s, struct computer *c);
+
+/* Abort with a message unless a condition holds. */
+void story_check(const struct story *s, bool holds, const char *what, const struct computer *on,
+		 size_t about);
+
+/* Check C1, C3 and C6, which need no help from the user. */
+void story_check_safe(struct story *s);
+
+/* Check C2 and C5 as well. */
+void story_check_all(struct story *s);
+
+/* Check C4 on all of a person's computers. */
+void story_check_stolen(struct story *s, enum person p, const struct computer *stolen);
+void story_check_stolen_on(struct story *s, struct computer *on, const struct computer *stolen);
+
+/* Check C3 for one folder, even if it is not private. */
+void story_check_no_warning(struct story *s, struct computer *on, size_t folder);
+
+#endif
