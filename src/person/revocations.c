@@ -44,6 +44,19 @@ static bool is_by_user(const struct mine *m, const struct membership_removal *r)
 	return false;
 }
 
+/* R11: return true if another computer can decide about a member. */
+static bool has_other_admin(const struct membership *folder, const struct device_id *member)
+{
+	for (size_t k = 0; k < folder->seats_count; k++) {
+		const struct membership_seat *seat = &folder->seats[k];
+
+		if (seat->role == ROLE_ADMIN && !seat->is_key &&
+		    !device_equal(&seat->device, member))
+			return true;
+	}
+	return false;
+}
+
 static enum revocations_effect judge(const struct visitor *v, const struct membership_removal *r)
 {
 	if (!r->is_in_force)
@@ -54,7 +67,9 @@ static enum revocations_effect judge(const struct visitor *v, const struct membe
 		return REVOCATION_COUNTS;
 	if (membership_role(v->folder, &r->author) == ROLE_ADMIN)
 		return REVOCATION_COUNTS;
-	if (v->folder->own_role != ROLE_ADMIN)
+	if (v->folder->own_role == ROLE_NONE)
+		return REVOCATION_IGNORED;
+	if (v->folder->own_role != ROLE_ADMIN && has_other_admin(v->folder, &r->subject))
 		return REVOCATION_IGNORED;
 	if (mine_find(&v->m->own, &r->subject)) /* Its user has left a team, for example. */
 		return REVOCATION_IGNORED;

@@ -7,7 +7,7 @@
 
 enum revocations_effect {
 	REVOCATION_IGNORED,
-	REVOCATION_WARNS, /* R11: this computer is an admin, and should decide */
+	REVOCATION_WARNS, /* R11: this computer should decide */
 	REVOCATION_COUNTS, /* R10: it warns, and the member's copies do not count */
 };
 

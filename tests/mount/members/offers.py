@@ -214,7 +214,6 @@ def share(admin, folder, device, role, *options):
 def laptop_with_diary(make, nas_role):
     """Return three devices of "docs".  The laptop and the NAS also keep the laptop's "diary"."""
     desktop, laptop, nas = team(make, "desktop", "laptop", "nas")
-    nas.run("own", "desktop", "yes")
     write(create(laptop, "diary", "--keep") + "/entry", b"x" * 5000)
     share(laptop, "diary", nas, nas_role, "--keep")
     eventually(lambda: folders(nas)["diary"]["copies_verdict"] == "safe", what="two copies")
@@ -226,6 +225,7 @@ def laptop_with_diary(make, nas_role):
 @pytest.mark.parametrize("on_desktop", ["joined", "offered", "unknown"])
 def a_revocation_misses_no_folder_silently(make, on_desktop, nas_role):
     desktop, laptop, nas = laptop_with_diary(make, nas_role)
+    nas.run("own", "desktop", "yes")  # Otherwise the NAS warns, but counts the laptop's copy.
     if on_desktop == "joined":
         share(laptop, "diary", desktop, "admin")
         eventually(lambda: folders(nas)["diary"]["members"] == 3, what="the desktop")
@@ -252,6 +252,19 @@ def a_revocation_misses_no_folder_silently(make, on_desktop, nas_role):
                what="a diary without the laptop")
     assert not problem_of(nas, "diary", "revoked_elsewhere")
     assert read(nas.dir + "-diary/entry") == b"x" * 5000 and mounted(nas.dir + "-diary")
+
+
+@pytest.mark.slow(4)
+def a_writer_is_warned_about_the_only_admin(make):
+    """The NAS has called no computer its own, and no admin of "diary" is left to be warned."""
+    desktop, laptop, nas = laptop_with_diary(make, "writer")
+    laptop.stop()
+    desktop.run("revoke", "laptop", "--yes")
+    for fix in await_warning(nas, "diary")["fixes"][:-1]:  # The last one dismisses the warning.
+        apply_fix(nas, fix)
+    eventually(lambda: not folders(nas)["diary"]["other_members"], what="the laptop's removal")
+    assert not problem_of(nas, "diary", "revoked_elsewhere")
+    assert read(nas.dir + "-diary/entry") == b"x" * 5000
 
 
 @pytest.mark.slow(15)

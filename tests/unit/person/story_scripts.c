@@ -205,6 +205,28 @@ static void a_desktop_keeps_offers(struct story *s, struct computer *desk)
 	story_check_stolen(s, ALICE, lap);
 }
 
+/* The NAS is a plain writer, and knows none of Alice's computers as its own. */
+static void the_only_admin_of_a_folder_is_stolen(struct story *s, struct computer *desk)
+{
+	struct computer *lap = pair(s, desk);
+	const size_t work = share(s, lap, s->nas, ROLE_WRITER);
+	const size_t left = share(s, lap, s->nas, ROLE_WRITER);
+
+	home_remove(lap, left, s->nas, MEMBER_RETIRE);
+	if (story_chance(s, 2)) {
+		story_print(s, desk);
+		home_give_paper(lap, work, &s->paper[ALICE]->key.pub);
+	}
+	home_admit(desk, DOCS, s->nas, ROLE_WRITER);
+	steal(s, lap);
+	revoke_from(s, desk, DOCS, lap);
+	story_check(s, home_effect(s->nas, work, lap) != REVOCATION_IGNORED,
+		    "C4: nobody is warned about folder", s->nas, work);
+	story_check(s, home_effect(s->nas, left, lap) == REVOCATION_IGNORED,
+		    "C3: a former member is warned about folder", s->nas, left);
+	story_check_all(s);
+}
+
 /* ---- computers that come and go ---- */
 
 /* The laptops know each other only through the desktop. */
@@ -433,6 +455,7 @@ void story_scripts_run(uint64_t seed, bool is_told)
 		SCRIPT(the_thief_retires_the_desktop),
 		SCRIPT(the_folder_of_a_revocation_is_removed),
 		SCRIPT(a_desktop_keeps_offers),
+		SCRIPT(the_only_admin_of_a_folder_is_stolen),
 		SCRIPT(the_desktop_of_two_laptops_is_given_away),
 		SCRIPT(another_person_disowns_the_desktop),
 		SCRIPT(a_laptop_leaves_one_folder),

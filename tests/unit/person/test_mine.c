@@ -407,6 +407,19 @@ static void r11_an_admin_is_warned_about_other_peoples_devices(void **state)
 	assert_int_equal(effect(desk, pics, guest), REVOCATION_IGNORED); /* R12 */
 }
 
+static void r11_a_writer_is_warned_about_the_only_admin(void **state)
+{
+	const size_t work = home_create(lap);
+
+	(void)state;
+	home_admit(desk, docs, bob, ROLE_WRITER);
+	home_admit(lap, work, bob, ROLE_WRITER);
+	home_remove(desk, docs, lap, MEMBER_REMOVE);
+	assert_int_equal(effect(bob, work, lap), REVOCATION_WARNS);
+	home_admit(lap, work, nas, ROLE_ADMIN);
+	assert_int_equal(effect(bob, work, lap), REVOCATION_IGNORED);
+}
+
 static void r12_a_device_cannot_approve_itself(void **state)
 {
 	const size_t pics = share(lap, ROLE_ADMIN, NULL);
@@ -477,6 +490,7 @@ int main(void)
 		STORY(r8_a_recovery_of_one_folder_ends_a_parting),
 		STORY(r9_an_invitation_alone_gives_one_way_trust),
 		STORY(r11_an_admin_is_warned_about_other_peoples_devices),
+		STORY(r11_a_writer_is_warned_about_the_only_admin),
 		STORY(r12_a_device_cannot_approve_itself),
 		STORY(r13_and_r14_a_pairing_covers_private_folders),
 	};
