@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The local page of a household: its first screen, and what it does across folders.
 
-If PEERFS_SCREENSHOTS names a directory, each screen leaves a picture there.  1280-overview.png is
+If PEERFS_SCREENSHOTS names a directory, each screen leaves a picture there.  1280-laptop.png is
 the one in the manual.
 """
 # Not in the default check: the cases need Chromium, which only CI installs, or are slow.
@@ -186,6 +186,34 @@ def choose_folders(browser):
     invitation, = browser.texts("dialog code")
     close(browser)
     return invitation
+
+
+@pytest.mark.slow(5)
+def a_laptop_with_folders_on_demand(make):
+    """The folders are safe without the laptop.  They are large only for the manual's picture."""
+    desktop, _ = share(make, MEBIBYTES, "nas")
+    on_demand = "Music", "Pictures"
+    for name in on_demand if os.environ.get("PEERFS_SCREENSHOTS") else ():
+        for number in range(MEBIBYTES[name]):
+            write(desktop.path(name, f"{number}.zip"), os.urandom(64 << 20))
+    desktop.run("wait", "--copies", "1")
+    laptop = make("laptop")
+    laptop.run("join", "--file", "-", laptop.dir, "--on-demand",
+               typed=desktop.run("invite", "--all", "--print"))
+    for name in MEBIBYTES:
+        desktop.run("role", "laptop", "admin", name)
+        if name not in on_demand:
+            laptop.run("keep", name, "all")
+    laptop.run("wait", "--pulled")
+    laptop.run("fetch", laptop.path("Pictures", "2026"))
+    with Server(laptop) as server, Browser() as browser:
+        browser.resize(SCREEN[0], 620)
+        browser.open(server.url)
+        shows(browser, ".folders .safety.good", ["Safe"] * 5)
+        eventually(lambda: [bool(re.search(r"all \S+ MiB here", line))
+                            for line in browser.texts(".folders .line")]
+                   == [name not in on_demand for name in MEBIBYTES])
+        look(browser, "laptop")
 
 
 @pytest.mark.slow(20)
