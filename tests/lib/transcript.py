@@ -6,6 +6,7 @@ the computer "laptop".  The lines up to the next command are its output.
 
 Two outputs are equal if they differ only in the values that VARYING lists.  A later command may
 repeat such a value, for example an invitation.  Values translates it to the one of the real run.
+The line "[...]" in a page replaces one or more lines of output.
 """
 
 import dataclasses
@@ -113,6 +114,11 @@ def masked(text):
     """Replace each varying value with its name.  Drop the line that only older kernels cause."""
     text = re.sub(r"  skipped: the sandbox does not restrict .*\n( {11}.*\n)*", "", text)
     return ANY_VARYING.sub(lambda match: f"<{match.lastgroup}>", text)
+
+
+def agrees(shown, real):
+    """Compare two masked outputs."""
+    return bool(re.fullmatch(r"(?:.*\n)+?".join(map(re.escape, shown.split("[...]\n"))), real))
 
 
 class Values:

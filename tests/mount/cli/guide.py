@@ -65,7 +65,7 @@ class Reader:
         output = transcript.as_displayed(terminal.finish(code=None))
         status = terminal.process.returncode
         shown, real = transcript.masked(step.output), transcript.masked(output)
-        if shown == real and status == EXIT_STATUS.get(step.command, 0):
+        if transcript.agrees(shown, real) and status == EXIT_STATUS.get(step.command, 0):
             self.values.learn(step.output, output)
             return ""
         lines = difflib.unified_diff(shown.splitlines(), real.splitlines(), "guide", "real",
@@ -269,6 +269,14 @@ def headline_figures():
     table = README.split("<!-- table headline -->")[1].split("<!-- end -->")[0]
     assert max(map(len, table.splitlines())) <= 80
     assert re.search(r"× (slower|more) ", table)
+
+
+@pytest.mark.no_mount
+def omitted_lines():
+    """The lines around an omission must still match."""
+    assert transcript.agrees("a\n[...]\nd\n", "a\nb\n\nd\n")
+    for real in "a\nd\n", "x\nb\nd\n", "a\nb\nxd\n", "a\nb\nd\ne\n":
+        assert not transcript.agrees("a\n[...]\nd\n", real)
 
 
 @pytest.mark.no_mount
