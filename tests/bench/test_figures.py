@@ -109,7 +109,8 @@ class Tool(unittest.TestCase):
         self.assertEqual(self.rows(), ROWS)
         self.assertIn("| Figure | peerfs  | Reference  | Ratio     |\n"
                       "| ------ | ------- | ---------- | --------- |\n"
-                      "| R      | 4,000/s | &: 1,000/s | 4× faster |\n\n", self.read(figures.README))
+                      "| R      | 4,000/s | &: 1,000/s | 4× faster |\n\n",
+                      self.read(figures.README))
         self.assertIn("| `bench/one` |", self.read(figures.PAGE))
         figures.check(self.top)
 

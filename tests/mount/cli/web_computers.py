@@ -193,9 +193,10 @@ def a_laptop_with_folders_on_demand(make):
     """The folders are safe without the laptop.  They are large only for the manual's picture."""
     desktop, _ = share(make, MEBIBYTES, "nas")
     on_demand = "Music", "Pictures"
-    for name in on_demand if os.environ.get("PEERFS_SCREENSHOTS") else ():
+    size = 64 << 20 if os.environ.get("PEERFS_SCREENSHOTS") else 1 << 20
+    for name in on_demand:
         for number in range(MEBIBYTES[name]):
-            write(desktop.path(name, f"{number}.zip"), os.urandom(64 << 20))
+            write(desktop.path(name, f"{number}.zip"), os.urandom(size))
     desktop.run("wait", "--copies", "1")
     laptop = make("laptop")
     laptop.run("join", "--file", "-", laptop.dir, "--on-demand",
