@@ -88,10 +88,9 @@ def restart(user):
 
 
 @pytest.mark.no_mount
-def the_manual_defines_what_the_shipped_configuration_uses():
-    used = set(re.findall(r"\${(\w+)}", read(CONFIGURATION).decode()))
-    assert set(re.findall(r"Define (\w+)", recipe("Listen "))) == used
-    assert recipe("Listen ").endswith("Include /usr/share/peerfs/dav.conf\n")
+def the_manual_shows_the_shipped_configuration():
+    shipped = read(CONFIGURATION).decode().split("\n\n", 1)[1]
+    assert recipe("Listen ").split("\n", 5)[5] == shipped
 
 
 def check_login(alice):
