@@ -80,10 +80,10 @@ FAKE_PYTEST = """#!/bin/bash
 results=${1#--results=} only=${2#--only=}
 [ "$1" != --collect-only ] || exit 0
 while read -r name reason failing; do
-	[ ! -s "$only" ] || grep -qx "tests/$name" "$only" || continue
-	echo >>"$name.runs"
-	[[ $failing = *$(wc -l <"$name.runs")* ]] && result=fail || result=pass reason=
-	printf '%s\\ttests/%s\\t0\\t%s\\n' $result "$name" "$reason" >>"$results"
+    [ ! -s "$only" ] || grep -qx "tests/$name" "$only" || continue
+    echo >>"$name.runs"
+    [[ $failing = *$(wc -l <"$name.runs")* ]] && result=fail || result=pass reason=
+    printf '%s\\t%s\\t0\\t%s\\n' $result "tests/$name" "$reason" >>"$results"
 done <<END
 once repeatable 1
 twice repeatable 14
