@@ -44,11 +44,15 @@ bool paper_hear(struct paper *paper, const struct paper_report *report)
 	return true;
 }
 
-bool paper_is_told(const struct paper *paper, const struct paper_peer *to)
+bool paper_is_told(const struct paper *paper, bool is_trusted, const struct paper_peer *to)
 {
 	if (!paper->exists)
 		return false;
+	if (!is_trusted) /* I6 */
+		return false;
 	if (!to->is_own_admin)
+		return false;
+	if (to->is_one_of_several) /* I3: either of them may have typed the words here. */
 		return false;
 	/* I3.  Each of two people invites their NAS, so it passes nothing on. */
 	return !paper->is_received || to->was_invited_here;
@@ -105,9 +109,11 @@ bool paper_is_superseded(const struct paper *paper, const struct paper_folder *f
 	bool is_dropped = false;
 
 	for (size_t k = 0; k < count; k++) {
-		if (paper_judge(paper, &folders[k]) == PAPER_OWNS)
+		const bool owns = paper_judge(paper, &folders[k]) == PAPER_OWNS;
+
+		if (owns && !folders[k].is_removed)
 			return false;
-		is_dropped |= folders[k].has_dropped_paper;
+		is_dropped |= owns || folders[k].has_dropped_paper;
 	}
 	return is_dropped;
 }

@@ -12,6 +12,7 @@
  * I3  A computer that serves two people gives neither the other's paper.
  * I4  A folder with other people, another owner key or an old member changes only after a yes.
  * I5  A daemon gives the paper no access by itself.  It only promotes a key that is an admin.
+ * I6  A computer passes on only a paper that it trusts.  Only the user can confirm one.
  */
 #ifndef PEERFS_PAPER_H
 #define PEERFS_PAPER_H
@@ -35,6 +36,7 @@ struct paper_peer { /* another computer */
 	 * Another computer's word is not enough. */
 	bool is_own_admin;
 	bool was_invited_here; /* this computer was the inviter when the two were paired */
+	bool is_one_of_several; /* this computer may also serve another person */
 };
 
 struct paper_report { /* the paper that a computer has named in its message */
@@ -50,16 +52,17 @@ struct paper paper_choose(const struct paper *old, const struct device_id *key);
 bool paper_hear(struct paper *paper, const struct paper_report *report);
 
 /* Return true if the message to a computer names the paper. */
-bool paper_is_told(const struct paper *paper, const struct paper_peer *to);
+bool paper_is_told(const struct paper *paper, bool is_trusted, const struct paper_peer *to);
 
-/* Return true if a new folder gets the paper by default.  is_source_revoked says whether a
- * revocation of paper->source counts here. */
+/* Return true if a new folder gets the paper by default.  is_source_revoked is the result of
+ * paper_mine_is_source_revoked(). */
 bool paper_is_trusted(const struct paper *paper, bool is_source_revoked);
 
 /* ---- which folders it owns ---- */
 
 struct paper_folder {
 	bool is_admin; /* this computer */
+	bool is_removed; /* this computer */
 	bool is_senior; /* it is the longest-serving admin, which alone can make a first owner key
 			 */
 	bool has_owner_key;
@@ -92,7 +95,8 @@ bool paper_is_promoted(const struct paper *paper, bool is_source_revoked,
 		       const struct paper_folder *folder);
 
 /* Return true if the paper has been replaced in some folder and owns none, although this computer
- * knows no successor.  Its words may have leaked, so a new folder does not get it by default. */
+ * knows no successor.  Its words may have leaked, so a new folder does not get it by default.  The
+ * same holds if this computer has been removed from all that it owns, and may have a new user. */
 bool paper_is_superseded(const struct paper *paper, const struct paper_folder *folders,
 			 size_t count);
 

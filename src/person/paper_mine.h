@@ -8,7 +8,12 @@
 
 struct paper_peer paper_mine_peer(const struct mine *m, const struct device_id *device);
 
-/* Return true if the user has revoked the computer from which the paper has come. */
+/* Return true if the paper may give another person a folder, so that it needs a yes. */
+bool paper_mine_has_other_people(const struct mine *m, const struct paper *paper,
+				 const struct membership *folder);
+
+/* Return true if the user has revoked or disowned the computer from which the paper has come.  A
+ * recovery with the paper does not change that, because a thief who has printed it can make one. */
 bool paper_mine_is_source_revoked(const struct mine *m, const struct paper *paper);
 
 #endif

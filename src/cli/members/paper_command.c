@@ -299,7 +299,7 @@ static bool needs_words(const struct job *j, const json_t *only,
 	return false;
 }
 
-/* Settle which key the paper is.  Only its words make or confirm one that is not trusted. */
+/* Settle which key the paper is.  Only its words make or confirm one. */
 static enum exits settle_key(struct job *j)
 {
 	const bool is_trusted = field_flag(paper_of(j), "trusted");
@@ -312,6 +312,11 @@ static enum exits settle_key(struct job *j)
 				   "a new paper, run: peerfs recovery --print --paper");
 	member_sheet_name(&j->grant.key, name);
 	output_set_text("name", name);
+	if (!has_words_of(j, id)) { /* The daemon must remember where the paper has come from. */
+		(void)snprintf(j->grant.trust_id, sizeof(j->grant.trust_id), "%s",
+			       field_text(j->survey, "trust_id"));
+		return EXIT_DONE;
+	}
 	const enum exits x = paper_folders_remember(&j->grant);
 
 	if (x || is_trusted)
@@ -405,6 +410,23 @@ enum exits paper_command_trust(const char *id)
 
 /* ---- on a terminal ---- */
 
+/* Ask whether a paper is to be used in place of a new key for one folder, or for all. */
+static bool prefers_paper(const json_t *paper, bool is_for_all)
+{
+	const char *name = field_text(paper, "name"), *from = field_text(paper, "from");
+
+	if (from[0]) /* That computer's thief may have printed it. */
+		return confirm_or(true,
+				  "Use the paper %s, which \"%s\" has passed on, instead of "
+				  "printing a key?",
+				  name, from);
+	if (is_for_all)
+		return true;
+	if (paper)
+		return confirm_or(true, "Use your paper %s instead of printing a key?", name);
+	return confirm_or(true, "Print one paper for all your folders?");
+}
+
 bool paper_command_offer(const char *folder, enum exits *ret)
 {
 	static const struct paper_options defaults = {NULL, false};
@@ -427,9 +449,7 @@ bool paper_command_offer(const char *folder, enum exits *ret)
 			"One paper can be the owner key of all your folders, including later\n"
 			"ones. Even a stolen admin device cannot revoke it. Devices with peerfs\n"
 			"0.5.0 or older cannot join a folder that has an owner key.");
-	if (folder && !(paper ? confirm_or(true, "Use your paper %s instead of printing a key?",
-					   field_text(paper, "name"))
-			      : confirm_or(true, "Print one paper for all your folders?")))
+	if (!prefers_paper(paper, !folder))
 		return false;
 	if (paper && !folder)
 		output_say("you have the paper %s. To replace it, run: peerfs recovery --print "

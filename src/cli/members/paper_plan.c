@@ -38,19 +38,17 @@ enum exits paper_plan_propose(struct paper_plan *plan, const struct invite_join 
 		return client_fail(EXIT_NO_SUCH, "cannot use your paper: this computer has none. "
 						 "Run: peerfs recovery --print --paper");
 	if (given->paper && !field_flag(paper, "trusted"))
-		return client_fail(
-			EXIT_REFUSED,
-			"cannot use the paper %s: it was replaced, or came from a revoked "
-			"computer. With the words of your paper, run: peerfs recovery "
-			"--paper",
-			field_text(paper, "name"));
+		return client_fail(EXIT_REFUSED,
+				   "cannot use the paper %s: it was replaced, or may be somebody "
+				   "else's. With the words of your paper, run: peerfs recovery "
+				   "--paper",
+				   field_text(paper, "name"));
 	if (!plan->has_choice)
 		return EXIT_DONE;
 	describe(plan, paper);
 	if (!field_flag(paper, "trusted"))
-		plan->doubt =
-			"Your paper was replaced, or came from a revoked computer. To confirm "
-			"it, run: peerfs recovery --paper";
+		plan->doubt = "This paper was replaced, or may be somebody else's. To confirm "
+			      "it, run: peerfs recovery --paper";
 	plan->is_used = given->paper || (!plan->doubt && !is_for_others);
 	return EXIT_DONE;
 }

@@ -323,19 +323,45 @@ static void ask_about_paper(struct restoring *r)
 		name);
 }
 
-static enum exits decide(struct restoring *r)
+static bool owns_any(const struct restoring *r, size_t key)
 {
-	static const int signals[] = {SIGHUP, SIGINT, SIGTERM};
-	const struct sigaction action = {.sa_handler = give_up};
-	struct sigaction before[ARRAY_LEN(signals)];
+	for (const struct target *t = r->targets; t < r->targets + r->count; t++)
+		if (t->key == key && t->is_owner_key)
+			return true;
+	return false;
+}
 
-	for (size_t k = 0; k < r->count; k++)
-		if (!r->targets[k].is_owner_key && (r->choice.with || r->choice.without))
+/* Any colleague can add a paper to a folder, and that must not stop the recovery of the others. */
+static enum exits check_choice(struct restoring *r)
+{
+	if (!r->choice.with && !r->choice.without)
+		return EXIT_DONE;
+	for (size_t k = 0; k < r->count; k++) {
+		if (r->targets[k].is_owner_key)
+			continue;
+		if (!owns_any(r, r->targets[k].key))
 			return client_fail(
 				EXIT_USAGE,
 				"--with and --without need the owner key of \"%s\". "
 				"Restore without them, and then run: peerfs revoke DEVICE",
 				r->recoveries[k].folder);
+		r->missed = client_fail(EXIT_PARTLY,
+					"--with and --without change nothing in \"%s\", which this "
+					"key does not own. Afterwards, run: peerfs revoke DEVICE",
+					r->recoveries[k].folder);
+	}
+	return EXIT_DONE;
+}
+
+static enum exits decide(struct restoring *r)
+{
+	static const int signals[] = {SIGHUP, SIGINT, SIGTERM};
+	const struct sigaction action = {.sa_handler = give_up};
+	struct sigaction before[ARRAY_LEN(signals)];
+	const enum exits refused = check_choice(r);
+
+	if (refused)
+		return refused;
 	if (r->count == 1 && r->page.count == 1)
 		r->recoveries[0].folder[0] = '\0';
 	for (size_t k = 0; k < ARRAY_LEN(signals); k++)
@@ -515,6 +541,16 @@ static enum exits report_missed(const struct restoring *r)
 	return missed;
 }
 
+static bool is_present_paper(const struct device_id *key)
+{
+	json_auto_t *survey = setup_peek("paper", NULL);
+	struct device_id paper;
+
+	return ids_unhex(field_text(json_object_get(survey, "paper"), "key"), paper.b,
+			 sizeof(paper.b)) &&
+	       device_equal(&paper, key);
+}
+
 static enum exits settle_paper(const struct restoring *r)
 {
 	struct paper_grant grant = {.is_new = false};
@@ -524,7 +560,7 @@ static enum exits settle_paper(const struct restoring *r)
 		return client_fail(EXIT_PARTLY,
 				   "these words are no owner key, so they are not your "
 				   "paper. Run: peerfs recovery --print --paper");
-	if (r->wants_paper)
+	if (r->wants_paper || is_present_paper(&grant.key)) /* Its words confirm it. */
 		return paper_folders_remember(&grant);
 	if (owned && !dialog_is_open() && lacks_paper())
 		output_say("to make this key the owner key of your later folders too, run: peerfs "

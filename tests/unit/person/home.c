@@ -400,7 +400,7 @@ struct paper_folder home_paper_folder(struct computer *c, size_t folder)
 		.is_senior = roster_owner_obstacle(roster, OWNER_FIRST, &unused) == OBSTACLE_NONE,
 		.has_owner_key = roster_owner_key(roster, &owner),
 		.has_paper = c->paper.exists && roster_role(roster, &c->paper.key) == ROLE_ADMIN,
-		.has_other_people = coverage_has_other_people(c->mine, known)};
+		.has_other_people = paper_mine_has_other_people(c->mine, &c->paper, known)};
 
 	if (ret.has_owner_key)
 		ret.owner_key = owner.key->device;
@@ -523,7 +523,8 @@ static bool send_message(struct computer *from, struct computer *to)
 {
 	struct home_message *held = &to->messages[home_number(from)];
 	const struct paper_peer peer = describe_peer(from, to);
-	const bool has_paper = !from->is_old && paper_is_told(&from->paper, &peer);
+	const bool has_paper =
+		!from->is_old && paper_is_told(&from->paper, home_trusts_paper(from), &peer);
 	auto_wr reports = {0};
 
 	write_reports(from, to, &reports);

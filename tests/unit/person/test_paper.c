@@ -19,7 +19,7 @@ static struct paper replaced(void)
 
 static struct paper received(const struct device_id *key)
 {
-	const struct paper_report report = {{desk, true, false}, *key, false};
+	const struct paper_report report = {{desk, true, false, false}, *key, false};
 	struct paper paper = none;
 
 	assert_true(paper_hear(&paper, &report));
@@ -60,7 +60,7 @@ static void test_hearing(void **state)
 		const bool is_own = k % 2, is_taken = is_own && rows[k / 2].is_taken;
 		const struct paper before = rows[k / 2].has_paper ? replaced() : none;
 		const struct paper_report report = {
-			{desk, is_own, true}, *rows[k / 2].named, rows[k / 2].is_appointed};
+			{desk, is_own, true, false}, *rows[k / 2].named, rows[k / 2].is_appointed};
 		struct paper paper = before;
 
 		assert_int_equal(paper_hear(&paper, &report), is_taken);
@@ -75,12 +75,14 @@ static void test_telling(void **state)
 	const struct paper printed = paper_choose(&none, &first), heard = received(&first);
 
 	(void)state;
-	for (unsigned bits = 0; bits < 4; bits++) {
-		const struct paper_peer to = {desk, bits & 1U, bits & 2U};
+	for (unsigned bits = 0; bits < 8; bits++) {
+		const struct paper_peer to = {desk, bits & 1U, bits & 2U, bits & 4U};
 
-		assert_false(paper_is_told(&none, &to));
-		assert_int_equal(paper_is_told(&printed, &to), to.is_own_admin);
-		assert_int_equal(paper_is_told(&heard, &to), bits == 3);
+		assert_false(paper_is_told(&none, true, &to));
+		assert_false(paper_is_told(&printed, false, &to));
+		assert_false(paper_is_told(&heard, false, &to));
+		assert_int_equal(paper_is_told(&printed, true, &to), bits == 1 || bits == 3);
+		assert_int_equal(paper_is_told(&heard, true, &to), bits == 3);
 	}
 }
 
@@ -100,6 +102,20 @@ static void test_trusting(void **state)
 	assert_true(paper_is_trusted(&confirmed, true));
 	for (size_t count = 0; count <= ARRAY_LEN(folders); count++)
 		assert_int_equal(paper_is_superseded(&heard, folders, count), count == 2);
+}
+
+static void test_handing_down(void **state)
+{
+	const struct paper paper = paper_choose(&none, &first);
+	const struct paper_folder folders[] = {
+		{.is_admin = true},
+		{.is_removed = true, .has_owner_key = true, .owner_key = first},
+		{.has_owner_key = true, .owner_key = first},
+	};
+
+	(void)state;
+	for (size_t count = 0; count <= ARRAY_LEN(folders); count++)
+		assert_int_equal(paper_is_superseded(&paper, folders, count), count == 2);
 }
 
 static void test_judging(void **state)
@@ -142,7 +158,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_choosing), cmocka_unit_test(test_hearing),
 		cmocka_unit_test(test_telling),  cmocka_unit_test(test_trusting),
-		cmocka_unit_test(test_judging),
+		cmocka_unit_test(test_judging),  cmocka_unit_test(test_handing_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

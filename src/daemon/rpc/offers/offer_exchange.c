@@ -24,6 +24,7 @@
 
 struct review {
 	const struct mine *mine;
+	bool trusts_paper;
 	struct sent_offers sent;
 	struct map *told; /* becomes the next value of the static one */
 };
@@ -68,7 +69,8 @@ static void write_message(struct review *r, const struct loop_offers_session *s,
 	auto_wr answers = {0};
 	struct device_id paper;
 
-	if (s->takes_answers && own_paper_told(this_daemon, r->mine, &s->device, &paper))
+	if (s->takes_answers &&
+	    own_paper_told(this_daemon, r->mine, r->trusts_paper, &s->device, &paper))
 		message.paper = BYTES_OF(paper.b);
 	sent_offers_write(this_daemon, &r->sent, &s->device, with_sizes, &offers);
 	received_offers_write_declined(&s->device, &declined);
@@ -124,7 +126,7 @@ static void review(void)
 	struct review r = {.mine = view ? view->mine : NULL, .told = map_new()};
 
 	if (view)
-		own_paper_review(this_daemon, view);
+		r.trusts_paper = own_paper_review(this_daemon, view);
 	sent_offers_make_due(this_daemon);
 	if (view)
 		received_offers_review(this_daemon, r.mine);

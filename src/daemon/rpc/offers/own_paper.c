@@ -7,7 +7,6 @@
 #include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/paper_state.h"
 #include "folder/bucket/hostbucket.h"
-#include "person/coverage.h"
 #include "person/paper_mine.h"
 #include "replica/parts/peers/node_people.h"
 
@@ -44,7 +43,7 @@ static struct paper_folder describe(const struct surveying *s, struct folder *f,
 {
 	const int64_t now_ms = host_wall_ms(f->host);
 	const bool can_write = members->own_role != ROLE_NONE && !hostbucket_is_read_only(f->host);
-	struct paper_folder ret = {.is_admin = false};
+	struct paper_folder ret = {.is_removed = members->own_role == ROLE_NONE};
 	const struct roster_member *unused;
 	struct owner_key owner;
 
@@ -61,7 +60,7 @@ static struct paper_folder describe(const struct surveying *s, struct folder *f,
 		ret.owner_key = owner.key->device;
 	ret.has_paper = key && key->sheet && key->role == ROLE_ADMIN;
 	ret.has_dropped_paper = key && key->role == ROLE_NONE;
-	ret.has_other_people = coverage_has_other_people(s->mine, members) ||
+	ret.has_other_people = paper_mine_has_other_people(s->mine, s->paper, members) ||
 			       has_other_invitee(s, node_people_get(host_node(f->host)), now_ms);
 	host_unlock(f->host);
 	return ret;
@@ -91,18 +90,20 @@ struct own_paper_survey *own_paper_survey(struct daemon *d, const struct person_
 		memcpy(ret->names[ret->count], f->name, sizeof(f->name));
 		ret->ids[ret->count++] = f->id;
 	}
+	ret->is_trusted = paper_is_trusted(&ret->paper, ret->is_source_revoked) &&
+			  !paper_is_superseded(&ret->paper, ret->folders, ret->count);
 	return ret;
 }
 
 /* ---- other computers ---- */
 
-bool own_paper_told(struct daemon *d, const struct mine *m, const struct device_id *to,
-		    struct device_id *ret)
+bool own_paper_told(struct daemon *d, const struct mine *m, bool is_trusted,
+		    const struct device_id *to, struct device_id *ret)
 {
 	const struct paper paper = paper_state_get(&d->paths);
 	const struct paper_peer peer = paper_mine_peer(m, to);
 
-	if (!paper_is_told(&paper, &peer))
+	if (!paper_is_told(&paper, is_trusted, &peer))
 		return false;
 	*ret = paper.key;
 	return true;
@@ -165,14 +166,15 @@ static void promote(struct daemon *d, const struct own_paper_survey *survey, siz
 	loop_put(d->loop, f);
 }
 
-void own_paper_review(struct daemon *d, const struct person_view *view)
+bool own_paper_review(struct daemon *d, const struct person_view *view)
 {
 	hear(d, view->mine);
 	if (!paper_state_get(&d->paths).exists)
-		return;
+		return false;
 	auto_free struct own_paper_survey *s = own_paper_survey(d, view);
 
 	for (size_t k = 0; s && k < s->count; k++)
 		if (paper_is_promoted(&s->paper, s->is_source_revoked, &s->folders[k]))
 			promote(d, s, k);
+	return s && s->is_trusted;
 }

@@ -8,6 +8,7 @@
 struct own_paper_survey {
 	struct paper paper;
 	bool is_source_revoked;
+	bool is_trusted; /* New folders and other computers get it. */
 	char source_name[MEMBER_NAME_MAX + 1]; /* "" if it is unknown */
 	size_t count; /* of the open folders */
 	struct paper_folder folders[LOOP_FOLDERS_MAX];
@@ -20,11 +21,12 @@ struct own_paper_survey {
 struct own_paper_survey *own_paper_survey(struct daemon *d, const struct person_view *view);
 
 /* Get the key that the message to a computer names.  Returns false if it names none. */
-bool own_paper_told(struct daemon *d, const struct mine *m, const struct device_id *to,
-		    struct device_id *ret);
+bool own_paper_told(struct daemon *d, const struct mine *m, bool is_trusted,
+		    const struct device_id *to, struct device_id *ret);
 
 /* Take the keys that the messages of other computers name, and make the paper the owner key
- * wherever paper_is_promoted() says so.  After a failure, the next review tries again. */
-void own_paper_review(struct daemon *d, const struct person_view *view);
+ * wherever paper_is_promoted() says so.  After a failure, the next review tries again.  Returns
+ * true if the paper is trusted. */
+bool own_paper_review(struct daemon *d, const struct person_view *view);
 
 #endif

@@ -34,6 +34,13 @@ static struct hash trust_id_of(const struct device_id *key, const struct device_
 	return id;
 }
 
+static void set_trust_id(struct asked *a, const struct device_id *key)
+{
+	const struct hash id = trust_id_of(key, &a->d->device.pub);
+
+	set_hex(a->result, "trust_id", (struct bytes){id.b, TRUST_ID_BYTES});
+}
+
 /* ---- describing ---- */
 
 static json_t *paper_json(const struct own_paper_survey *s)
@@ -48,9 +55,7 @@ static json_t *paper_json(const struct own_paper_survey *s)
 		field_set_text(o, "from", s->source_name[0] ? s->source_name : "a former computer");
 		set_hex(o, "from_device", BYTES_OF(s->paper.source.b));
 	}
-	field_set_flag(o, "trusted",
-		       paper_is_trusted(&s->paper, s->is_source_revoked) &&
-			       !paper_is_superseded(&s->paper, s->folders, s->count));
+	field_set_flag(o, "trusted", s->is_trusted);
 	return o;
 }
 
@@ -124,6 +129,8 @@ static enum exits on_paper(struct asked *a)
 		(void)json_array_append_new(folders, folder_json(s, k));
 	a->result = json_pack("{s:o, s:o*}", "folders", folders, "paper",
 			      s->paper.exists ? paper_json(s) : NULL);
+	if (s->paper.exists)
+		set_trust_id(a, &s->paper.key);
 	return EXIT_DONE;
 }
 
@@ -147,10 +154,8 @@ static enum exits on_set_paper(struct asked *a)
 
 	if (!text || !ids_unhex(text, key.b, sizeof(key.b)))
 		return method_lacks(a, "key");
-	const struct hash id = trust_id_of(&key, &a->d->device.pub);
-
 	a->result = json_object();
-	set_hex(a->result, "trust_id", (struct bytes){id.b, TRUST_ID_BYTES});
+	set_trust_id(a, &key);
 	return choose(a, &key);
 }
 
