@@ -89,7 +89,7 @@ def shake(o, top, a, _):
     """handshakes in a second of the processor, beside their work on curves alone"""
     rogue = Rogue(a, top, False)
     for _ in range(o.rounds):
-        show("handshakes", 5000 / rogue.costs("shake", 5000), "/s")
+        show("handshakes", 2000 / rogue.costs("shake", 2000), "/s")
         with rogue.begun("curve", 5000) as p:
             show("curves", 5000 / float(p.stdout.read()), "/s")
 

@@ -10,13 +10,16 @@
  * I2  a node (of a manifest) is opened and decoded before the core hears of it
  * I3  what is inside a signed bundle is its author's doing: who passed it on is not blamed.
  *     Nor for a piece that is what its name says
+ * I4  a message is decoded only if door_judge() allows it
  */
 #include "folder/inbox.h"
 #include "folder/arrivals.h"
 #include "folder/hostseed.h"
+#include "net/door.h"
 #include "os/nets.h"
 #include "replica/parts/keeping/node_cache.h"
 #include "replica/parts/keeping/node_receipts.h"
+#include "replica/parts/peers/node_net.h"
 #include "replica/transfer/mapping.h"
 #include "store/pool.h"
 #include <stdlib.h>
@@ -482,17 +485,33 @@ static struct conduct_bill bill_of(struct host *h, uint64_t session, const struc
 	return b;
 }
 
+static enum door_verdict ask_door(struct host *h, uint64_t session, struct bytes message)
+{
+	assert(message.len > 0);
+	host_lock(h);
+	const bool is_outsider = node_net_is_outsider(host_node(h), session);
+
+	host_unlock(h);
+	return door_judge(is_outsider ? DOOR_OUTSIDER : DOOR_MEMBER, message.at[0], message.len);
+}
+
 struct inbox_told inbox_message(struct host *h, uint64_t session, struct bytes message)
 {
-	struct inbox_told t = {.unreadable = false};
+	/* A message that is skipped is not free. */
+	struct inbox_told t = {.bill = {.requests = 1, .bytes = (uint32_t)message.len}};
 	struct event ev = {.peer = session};
 	struct wire_message m;
-	enum err e = wire_decode(message, &m);
+	const enum door_verdict verdict = ask_door(h, session, message);
 
-	if (e == ERR_VERSION) { /* an unknown type is skipped, but it is not free */
-		t.bill = (struct conduct_bill){.requests = 1, .bytes = (uint32_t)message.len};
+	/* Messages may have been in flight when the replica ended the session. */
+	if (verdict == DOOR_CLOSE && !is_closing(h, session))
+		drop(h, session, fail(ERR_MALFORMED));
+	if (verdict != DOOR_DECODE) /* I4 */
 		return t;
-	}
+	const enum err e = wire_decode(message, &m);
+
+	if (e == ERR_VERSION) /* an unknown type */
+		return t;
 	if (e) {
 		drop(h, session, e);
 		return t;

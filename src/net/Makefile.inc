@@ -10,6 +10,7 @@ libsys_a_SOURCES += \
 	src/net/dial.c \
 	src/net/dial_log.c src/net/dial_log.h \
 	src/net/discover.c \
+	src/net/door.c src/net/door.h \
 	src/net/flow.c src/net/flow.h \
 	src/net/hello.c src/net/hello.h \
 	src/net/link.c src/net/link.h \

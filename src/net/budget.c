@@ -31,3 +31,41 @@ bool budget_take(struct budget *b, const struct budget_source *from, uint64_t no
 	return ratelimit_take(&b->full_ms[bytes_get_u32(h.b) % BUDGET_BUCKETS], b->burst,
 			      b->each_ms, now_ms);
 }
+
+bool budget_take_total(struct budget_total *b, uint64_t now_ms)
+{
+	return ratelimit_take(&b->full_ms, b->burst, b->each_ms, now_ms);
+}
+
+/* Return the position of an address, or count. */
+static size_t find_recent(const struct budget_recent *r, const struct budget_source *source)
+{
+	size_t k = 0;
+
+	while (k < r->count && memcmp(&r->at[k], source, sizeof(*source)) != 0)
+		k++;
+	return k;
+}
+
+static void remove_recent(struct budget_recent *r, size_t k)
+{
+	assert(k < r->count);
+	r->count--;
+	memmove(r->at + k, r->at + k + 1, (r->count - k) * sizeof(r->at[0]));
+}
+
+void budget_recent_add(struct budget_recent *r, const struct budget_source *source)
+{
+	const size_t k = find_recent(r, source);
+
+	if (k < r->count)
+		remove_recent(r, k);
+	else if (r->count == BUDGET_RECENT_MAX)
+		remove_recent(r, 0);
+	r->at[r->count++] = *source;
+}
+
+bool budget_recent_has(const struct budget_recent *r, const struct budget_source *source)
+{
+	return find_recent(r, source) < r->count;
+}

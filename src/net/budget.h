@@ -28,4 +28,21 @@ struct budget {
 /* Take one if there is one.  now_ms: monotonic. */
 bool budget_take(struct budget *b, const struct budget_source *from, uint64_t now_ms);
 
+struct budget_total { /* one bucket for all addresses */
+	uint32_t burst, each_ms;
+	uint64_t full_ms;
+};
+/* Take a token.  Returns false if there is none. */
+bool budget_take_total(struct budget_total *b, uint64_t now_ms);
+
+#define BUDGET_RECENT_MAX 256
+
+struct budget_recent { /* the addresses that were added last; zeroed: none */
+	struct budget_source at[BUDGET_RECENT_MAX]; /* the oldest first */
+	size_t count;
+};
+/* Make an address the newest.  If the list is full, the oldest is forgotten. */
+void budget_recent_add(struct budget_recent *r, const struct budget_source *source);
+bool budget_recent_has(const struct budget_recent *r, const struct budget_source *source);
+
 #endif

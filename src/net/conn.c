@@ -642,6 +642,15 @@ static size_t length_max(const struct conn *c)
 					  : NOISE_MESSAGE_MAX;
 }
 
+/* Return true if a peer that is no member has sent too much.  The last unread bytes are left out.
+ */
+static bool exceeds_allowance(const struct conn *c, size_t unread)
+{
+	if (c->stranger && c->received > LINK_JOINER_BYTES + unread)
+		return true;
+	return c->introduction && c->received > INTRODUCTION_BYTES_MAX + unread;
+}
+
 /* What lies in the read buffer, frame by frame; stops when the connection ends. */
 static enum err parse(struct conn *c)
 {
@@ -654,6 +663,8 @@ static enum err parse(struct conn *c)
 			return fail(ERR_MALFORMED);
 		if (c->read_len - at - 2 < len)
 			break;
+		if (exceeds_allowance(c, c->read_len - at - 2 - len))
+			return fail(ERR_FULL);
 		if (c->state == CONN_HELLO)
 			e = meet_came(c, (struct bytes){c->read + at + 2, len});
 		else if (c->state == CONN_WAITING)
@@ -704,9 +715,7 @@ static void hear(struct conn *c)
 	l->corked++;
 	enum err e = parse(c);
 	l->corked--;
-	if (!e && c->stranger && c->received > LINK_JOINER_BYTES)
-		e = fail(ERR_FULL);
-	if (!e && c->introduction && c->received > INTRODUCTION_BYTES_MAX)
+	if (!e && exceeds_allowance(c, 0)) /* with an incomplete frame */
 		e = fail(ERR_FULL);
 	if (!e && is_paused(c)) {
 		(void)uv_read_stop((uv_stream_t *)&c->tcp);
@@ -788,15 +797,22 @@ static void on_connected(uv_connect_t *req, int status)
 void conn_dial(struct conn *c, const struct sockaddr *to)
 {
 	c->connecting.data = c;
+	c->from = budget_source(to);
 	int r = uv_tcp_connect(&c->connecting, &c->tcp, to, on_connected);
 	c->failure = r ? uv_strerror(r) : "no answer";
 	if (r)
 		conn_end(c, link_err(r));
 }
 
+/* Rank a half-open connection.  Those of the lowest rank are the first to make room. */
+static unsigned rank(const struct conn *c)
+{
+	return c->is_from_member ? 2 : c->knocked ? 1 : 0;
+}
+
 /*
  * Room for one more half-open one: the oldest that has not even knocked makes room, for whoever
- * knows a folder knocks within a round trip and a flood does not.
+ * knows a folder knocks within a round trip and a flood does not.  Those from members go last.
  */
 static bool admit(struct conn *c)
 {
@@ -807,11 +823,12 @@ static bool admit(struct conn *c)
 	for (struct conn *o = l->conns; o; o = o->next)
 		if (o != c && conn_half_open(o)) {
 			same += memcmp(&o->from, &c->from, sizeof(c->from)) == 0;
-			if (!oldest || (oldest->knocked && !o->knocked))
+			if (!oldest || rank(o) < rank(oldest))
 				oldest = o;
 		}
 	if (same >= LINK_PER_ADDRESS_MAX)
 		return false;
+	c->is_from_member = meet_is_member_source(l, &c->from);
 	if (l->half_open > LINK_HALF_OPEN_MAX && oldest)
 		conn_end(oldest, ERR_FULL);
 	return true;

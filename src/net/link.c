@@ -210,7 +210,9 @@ enum err link_new(uv_loop_t *loop, const struct sign_pair *device, const struct 
 	l->handshakes.burst = LINK_HANDSHAKES_BURST;
 	l->handshakes.each_ms = LINK_HANDSHAKE_EVERY_MS;
 	rng_bytes(&l->rng, l->handshakes.secret, KEY_LEN);
-	l->papers = l->handshakes;
+	l->papers = l->member_handshakes = l->handshakes;
+	l->all_handshakes.burst = LINK_ALL_HANDSHAKES_BURST;
+	l->all_handshakes.each_ms = LINK_ALL_HANDSHAKES_EVERY_MS;
 	enum err e = hello_self_init(&l->self, device);
 	if (!e && uv_async_init(loop, &l->wake, on_wake))
 		e = fail(ERR_NOMEM);

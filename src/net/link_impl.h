@@ -20,6 +20,8 @@
 #include <stdatomic.h>
 
 #define LINK_LISTENERS_MAX 8
+#define LINK_ALL_HANDSHAKES_BURST 2048 /* answered at once to all addresses except members' */
+#define LINK_ALL_HANDSHAKES_EVERY_MS 2 /* and then one in so long */
 #define CONN_READ_HELLO 1024 /* read buffer: half-open ones cost little memory */
 #define CONN_READ_UP (256u << 10)
 #define LINK_DRAIN_MS                                                                              \
@@ -111,6 +113,7 @@ struct conn { /* a session's control connection, which stands for it, or one for
 	uint8_t hash[NOISE_HASH]; /* of its handshake, once it is up */
 	char addr[LINK_ADDR_TEXT];
 	struct budget_source from;
+	bool is_from_member; /* it was accepted from an address that a member uses */
 	uv_tcp_t tcp;
 	uv_connect_t connecting;
 	uv_write_t write;
@@ -204,7 +207,9 @@ struct link {
 	struct rng rng;
 	struct link_times times;
 	unsigned bulk_max, bulk_idle_ms; /* LINK_BULK_MAX, LINK_BULK_IDLE_MS; less in tests */
-	struct budget handshakes;
+	struct budget handshakes, member_handshakes; /* from other addresses; from members' */
+	struct budget_total all_handshakes; /* of those that are counted in handshakes */
+	struct budget_recent member_sources;
 	struct budget papers; /* PAPER requests, which anybody can send without a folder's ID */
 	uv_async_t wake;
 	uv_timer_t timer;
@@ -310,6 +315,8 @@ uint64_t bulk_tick(struct conn *c, uint64_t now); /* conn_tick() of one that is 
 
 /* ---- meet.c: errors end the connection ---- */
 void meet_announce(struct conn *c); /* call up() */
+/* Return true if a member has a session from an address, or has recently had one. */
+bool meet_is_member_source(const struct link *l, const struct budget_source *from);
 enum err meet_write(struct conn *c) MUST_USE; /* our next handshake message */
 enum err meet_came(struct conn *c, struct bytes message) MUST_USE; /* the peer's */
 /* The frame at that place of the read buffer, which may move. */

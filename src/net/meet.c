@@ -167,6 +167,34 @@ void meet_announce(struct conn *c)
 	l->ops.up(l->ops.arg, &up);
 }
 
+/* A circuit has its relay's address, so it does not count. */
+static bool is_member_session(const struct conn *c)
+{
+	return c->state == CONN_UP && c->announced && !c->stranger && !c->introduction &&
+	       c->route.path != LINK_RELAYED;
+}
+
+bool meet_is_member_source(const struct link *l, const struct budget_source *from)
+{
+	for (const struct conn *c = l->conns; c; c = c->next)
+		if (is_member_session(c) && memcmp(&c->from, from, sizeof(*from)) == 0)
+			return true;
+	return budget_recent_has(&l->member_sources, from);
+}
+
+/* Remember a member's address for its next session.  up() has closed that of a revoked device. */
+static void remember_source(const struct conn *c)
+{
+	struct link *l = c->link;
+
+	pthread_mutex_lock(&l->lock);
+	const bool is_open = c->open;
+
+	pthread_mutex_unlock(&l->lock);
+	if (is_open && is_member_session(c))
+		budget_recent_add(&l->member_sources, &c->from);
+}
+
 static enum err come_up(struct conn *c)
 {
 	struct link *l = c->link;
@@ -203,6 +231,7 @@ static enum err come_up(struct conn *c)
 		return ERR_OK;
 	dial_same_host(c);
 	meet_announce(c);
+	remember_source(c);
 	return ERR_OK;
 }
 
@@ -411,6 +440,20 @@ static enum err answer_paper(struct conn *c, const struct paper_wire_request *re
 	return ERR_CANCELED;
 }
 
+/* Members' addresses have their own buckets, so a flood from other addresses cannot empty them. */
+static bool take_handshake(const struct conn *c)
+{
+	struct link *l = c->link;
+	const uint64_t now = uv_now(l->loop);
+
+	if (c->is_from_member)
+		return budget_take(&l->member_handshakes, &c->from, now);
+	/* An address that is over its own limit does not use up the total. */
+	if (!budget_take(&l->handshakes, &c->from, now))
+		return false;
+	return budget_take_total(&l->all_handshakes, now);
+}
+
 /* A knock can be overheard and played again, and a device that was removed can make more. */
 static enum err first_came(struct conn *c, struct bytes message)
 {
@@ -425,7 +468,7 @@ static enum err first_came(struct conn *c, struct bytes message)
 	}
 	if (!knocks(c, message))
 		return fail(ERR_REFUSED); /* a stranger: not even an answer */
-	if (!budget_take(&c->link->handshakes, &c->from, uv_now(c->link->loop)))
+	if (!take_handshake(c))
 		return fail(ERR_FULL);
 	return begin(c);
 }

@@ -10,12 +10,14 @@
  * second peer, which is a writer, can connect too, so that the device has something to relay.
  *
  * The device stays sound and says nothing malformed.  A stranger is told nothing but no (threat
- * 24), and only a writer changes the tree (threat 1).
+ * 24), and only a writer changes the tree (threat 1).  Of a stranger's messages, only those that
+ * the door allows are decoded.
  */
 #include "codec/manifest.h"
 #include "compose.h"
 #include "fake_suite.h"
 #include "folder/inbox.h"
+#include "net/door.h"
 #include "net/flow.h"
 #include "net/hello.h"
 #include "serial.h"
@@ -114,6 +116,22 @@ WRAP(void, forget, uint32_t folder, const struct device_id *who)
 	(void)folder, (void)who;
 }
 
+/* A stranger has the folder's key here, as a revoked device has an old one. */
+static void deliver(struct bytes message)
+{
+	const bool is_stranger = p->role == ROLE_NONE;
+	const enum door_verdict verdict =
+		door_judge(is_stranger ? DOOR_OUTSIDER : DOOR_MEMBER, message.at[0], message.len);
+	const bool was_closed = p->closed;
+	const struct inbox_told told = inbox_message(w.host, p->up.session, message);
+
+	if (verdict == DOOR_DECODE)
+		return;
+	/* Decoding would have added the signatures, records and decompressed bytes to the bill. */
+	assert(told.bill.requests == 1 && told.bill.records == 0 && told.bill.bytes == message.len);
+	assert(p->closed == (was_closed || verdict == DOOR_CLOSE));
+}
+
 static void frame(uint8_t *sealed, size_t len)
 {
 	struct bytes message;
@@ -121,7 +139,7 @@ static void frame(uint8_t *sealed, size_t len)
 	if (flow_take(&p->at_device, sealed, len, &message))
 		p->closed = true;
 	else if (message.len)
-		(void)inbox_message(w.host, p->up.session, message);
+		deliver(message);
 }
 
 static void send_bytes(struct wr *take)

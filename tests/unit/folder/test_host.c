@@ -439,9 +439,12 @@ static void test_changes_wake_a_waiter(void **state)
 static void test_an_unknown_message_is_charged_for(void **state)
 {
 	static const uint8_t message[1000] = {UINT8_MAX};
-	const struct inbox_told told = inbox_message(host, 1, BYTES_OF(message));
 
 	(void)state;
+	inbox_up(host, &(struct link_up){.session = 1, .who = {{1}}, .dialled = true});
+	const struct inbox_told told = inbox_message(host, 1, BYTES_OF(message));
+
+	inbox_down(host, 1);
 	assert_int_equal(told.bill.requests, 1);
 	assert_int_equal(told.bill.bytes, sizeof(message));
 }

@@ -359,6 +359,142 @@ static void threat_12_a_knock_played_again(void **state)
 	world_free(w);
 }
 
+/* Send A the first message of a handshake, and return the socket. */
+static int knock_from(struct world *w, const char *from)
+{
+	const int fd = raw_connect(w, w->a.port, from);
+	struct hello h;
+	struct wr knock = {0};
+
+	hello_init(&h, &w->b.link->self, true, (const uint8_t[32]){9});
+	assert_int_equal(hello_write(&h, &w->folder, false, &knock), ERR_OK);
+	raw_write(w, fd, knock.at, knock.len);
+	wr_fini(&knock);
+	return fd;
+}
+
+static bool is_answered(struct world *w, const char *from)
+{
+	uint8_t in[2 + HELLO_SECOND];
+	const int fd = knock_from(w, from);
+	const bool answered = raw_read(w, fd, in, sizeof(in));
+
+	close(fd);
+	return answered;
+}
+
+/* Leave A five handshakes for all addresses, and use them up from eight. */
+static void exhaust_total(struct world *w)
+{
+	char from[32];
+
+	w->a.link->all_handshakes = (struct budget_total){.burst = 5, .each_ms = 10 * DEADLINE_MS};
+	for (int k = 0; k < 8; k++) {
+		snprintf(from, sizeof(from), "127.0.3.%d", k + 1);
+		assert_int_equal(is_answered(w, from), k < 5);
+	}
+}
+
+static void threat_12_the_total_spares_members(void **state)
+{
+	struct world *w = world_new();
+	const struct liar member = liar_meet(w, 30);
+	const struct budget_recent remembered = w->a.link->member_sources;
+
+	(void)state;
+	exhaust_total(w);
+	for (size_t k = 0; k < BUDGET_BUCKETS; k++) /* as after a flood from many addresses */
+		w->a.link->handshakes.full_ms[k] = uv_now(&w->loop) + 10 * DEADLINE_MS;
+	w->a.link->member_sources.count = 0; /* The session alone is enough. */
+	assert_true(is_answered(w, "127.0.0.1"));
+	close(member.fd);
+	UNTIL(w, w->a.downs == 1);
+	assert_false(is_answered(w, "127.0.0.1"));
+	w->a.link->member_sources = remembered;
+	assert_true(is_answered(w, "127.0.0.1"));
+	world_free(w);
+}
+
+static void threat_12_the_total_spares_a_dialled_member(void **state)
+{
+	struct world *w = world_new();
+
+	(void)state;
+	exhaust_total(w);
+	world_pair(w);
+	assert_true(is_answered(w, "127.0.0.1"));
+	world_free(w);
+}
+
+/* Neither a joiner nor a revoked device, whose session is closed at once, is spared. */
+static void threat_12_the_total_counts_outsiders(void **state)
+{
+	(void)state;
+	for (int is_revoked = 0; is_revoked <= 1; is_revoked++) {
+		struct world *w = world_new();
+
+		w->a.close_on_up = is_revoked;
+		const struct liar outsider = liar_comes(w, 31, !is_revoked);
+
+		exhaust_total(w);
+		assert_false(is_answered(w, "127.0.0.1"));
+		close(outsider.fd);
+		world_free(w);
+	}
+}
+
+static void threat_12_a_members_handshake_is_not_evicted(void **state)
+{
+	struct world *w = world_new();
+	const struct liar member = liar_meet(w, 33);
+	int flood[LINK_HALF_OPEN_MAX + 1];
+	uint8_t in[2 + HELLO_SECOND];
+	char from[32];
+
+	(void)state;
+	link_times(w->a.link, &(struct link_times){2 * DEADLINE_MS, 15000, 45000, 20, 200});
+	const int slow = raw_connect(w, w->a.port, "127.0.0.1");
+
+	for (size_t k = 0; k < ARRAY_LEN(flood); k++) {
+		snprintf(from, sizeof(from), "127.0.4.%u", (unsigned)(k % 10 + 1));
+		flood[k] = knock_from(w, from);
+		assert_true(raw_read(w, flood[k], in, sizeof(in)));
+	}
+	assert_int_equal(w->a.link->half_open, LINK_HALF_OPEN_MAX);
+	assert_true(recv(slow, in, 1, MSG_DONTWAIT) < 0 && errno == EAGAIN);
+	for (size_t k = 0; k < ARRAY_LEN(flood); k++)
+		close(flood[k]);
+	close(slow);
+	close(member.fd);
+	world_free(w);
+}
+
+static struct budget_source numbered_source(unsigned number)
+{
+	return (struct budget_source){{(uint8_t)number, (uint8_t)(number >> 8)}};
+}
+
+static void test_the_oldest_source_is_forgotten(void **state)
+{
+	struct budget_recent *r = calloc(1, sizeof(*r));
+	const struct budget_source renewed = numbered_source(0);
+
+	(void)state;
+	assert_false(budget_recent_has(r, &renewed));
+	for (unsigned k = 0; k <= BUDGET_RECENT_MAX; k++) {
+		const struct budget_source source = numbered_source(k);
+
+		budget_recent_add(r, &source);
+		budget_recent_add(r, &renewed);
+	}
+	for (unsigned k = 0; k <= BUDGET_RECENT_MAX; k++) {
+		const struct budget_source source = numbered_source(k);
+
+		assert_int_equal(budget_recent_has(r, &source), k != 1);
+	}
+	free(r);
+}
+
 static bool answer_any_paper(void *arg, const struct paper_wire_request *request, struct wr *answer)
 {
 	(void)arg, (void)request;
@@ -479,8 +615,9 @@ static void test_joiners_say_little(void **state)
 		if (k > 1)
 			world_send(&w->a, LINK_CONTROL, k == 2 ? WIRE_REFUSE : WIRE_ROSTER, 10);
 		liar_frame(w, &l, (struct bytes){part, left + (k > 0)});
-		UNTIL(w, w->a.messages > had);
+		UNTIL(w, w->a.messages > had || w->a.downs == w->a.ups);
 		assert_int_equal(w->a.downs == w->a.ups, k == 1 || k == 2);
+		assert_int_equal(w->a.messages > had, k == 0 || k == 3);
 		close(l.fd);
 		UNTIL(w, w->a.downs == w->a.ups);
 	}
@@ -663,6 +800,11 @@ int main(void)
 		cmocka_unit_test(threat_12_one_address_is_not_all),
 		cmocka_unit_test(threat_12_a_knock_played_again),
 		cmocka_unit_test(threat_12_paper_requests_have_their_own_budget),
+		cmocka_unit_test(threat_12_the_total_spares_members),
+		cmocka_unit_test(threat_12_the_total_spares_a_dialled_member),
+		cmocka_unit_test(threat_12_the_total_counts_outsiders),
+		cmocka_unit_test(threat_12_a_members_handshake_is_not_evicted),
+		cmocka_unit_test(test_the_oldest_source_is_forgotten),
 		cmocka_unit_test(test_budget),
 		cmocka_unit_test(test_conduct),
 		cmocka_unit_test(test_pauses),

@@ -576,6 +576,13 @@ enum err node_net_on_down(struct node *n, struct event *ev)
 	return ERR_OK;
 }
 
+bool node_net_is_outsider(struct node *n, uint64_t session)
+{
+	const struct peer *p = spread_find(n->spread, session);
+
+	return !p || p->joining;
+}
+
 /* The peer of an event that only a member may send. */
 static struct peer *member_of(struct node *n, const struct event *ev)
 {

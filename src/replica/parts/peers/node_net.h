@@ -38,6 +38,9 @@ enum err node_net_on_bundle(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_on_refuse(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_on_names(struct node *n, struct event *ev) MUST_USE;
 enum err node_net_on_heads(struct node *n, struct event *ev) MUST_USE;
+/* Return true if a session's peer is not treated as a member or an inviter, or if there is no such
+ * session. */
+bool node_net_is_outsider(struct node *n, uint64_t session);
 /* Let the next tick look at the bundles that wait. */
 void node_net_wake(struct node *n);
 /* Return true if the next tick may apply bundles that have arrived. */
