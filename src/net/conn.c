@@ -642,8 +642,7 @@ static size_t length_max(const struct conn *c)
 					  : NOISE_MESSAGE_MAX;
 }
 
-/* Return true if a peer that is no member has sent too much.  The last unread bytes are left out.
- */
+/* Return true if a non-member has sent too much, without counting the last unread bytes. */
 static bool exceeds_allowance(const struct conn *c, size_t unread)
 {
 	if (c->stranger && c->received > LINK_JOINER_BYTES + unread)

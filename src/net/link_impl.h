@@ -20,7 +20,7 @@
 #include <stdatomic.h>
 
 #define LINK_LISTENERS_MAX 8
-#define LINK_ALL_HANDSHAKES_BURST 2048 /* answered at once to all addresses except members' */
+#define LINK_ALL_HANDSHAKES_BURST 4096 /* answered at once to all addresses except members' */
 #define LINK_ALL_HANDSHAKES_EVERY_MS 2 /* and then one in so long */
 #define CONN_READ_HELLO 1024 /* read buffer: half-open ones cost little memory */
 #define CONN_READ_UP (256u << 10)

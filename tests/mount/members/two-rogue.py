@@ -137,7 +137,7 @@ def threat_12_the_log_stays_small(make):
     """Who knows the folder's id can come again and again; not each time is worth a line."""
     a = make("alpha")
     a.create()
-    assert Rogue(make, a, None).does("shake", 2000)  # within the total burst of handshakes
+    assert Rogue(make, a, None).does("shake", 3000)
     eventually(lambda: b"similar lines are omitted" in read(a.log), what="the note")
     assert read(a.log).count(b"connected from") <= 1010
 
