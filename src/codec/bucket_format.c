@@ -105,7 +105,8 @@ enum err bucket_format_decode_owner(const struct folder_id *folder, struct bytes
 
 /* ---- the folder's ID, for each recovery key ---- */
 
-static_assert(BUCKET_FORMAT_HEAD + MEMBERS_MAX * BUCKET_FORMAT_KEYS_ENTRY <= BUCKET_FORMAT_KEYS_MAX,
+static_assert((BUCKET_FORMAT_KEYS_MAX - BUCKET_FORMAT_HEAD) / BUCKET_FORMAT_KEYS_ENTRY >=
+		      MEMBERS_MAX,
 	      "every member fits");
 
 void bucket_format_encode_keys(struct wr *w, const struct folder_id *folder,

@@ -20,14 +20,14 @@ static bool ask(const struct addrinfo *to, const struct sign_pair *key,
 		struct paper_wire_folders *ret)
 {
 	const struct timeval timeout = {.tv_sec = TIMEOUT_SECONDS};
+	static uint8_t answer[PAPER_WIRE_ANSWER_MAX]; /* too large for the stack */
 	uint8_t nonce[PAPER_WIRE_NONCE], head[2];
-	auto_free uint8_t *answer = malloc(PAPER_WIRE_ANSWER_MAX);
 	auto_fd fd = socket(to->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	auto_wr request = {0};
 
 	rand_seed(nonce);
 	paper_wire_encode_request(&request, key, nonce);
-	if (fd < 0 || !answer || request.bad)
+	if (fd < 0 || request.bad)
 		return false;
 	if (setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) < 0 ||
 	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) < 0)

@@ -15,6 +15,7 @@
  */
 #include "fuse/union/route.h"
 #include "fuse/union/trashinfo.h"
+#include "fuse/union/twin_dates.h"
 #include "os/clock.h"
 #include "replica/special/toolfile.h"
 
@@ -195,28 +196,6 @@ enum err route_dir(struct unionfs *u, struct inode_id dir, bool private, struct 
 	return e;
 }
 
-/*
- * Give a shared directory the time of its twin, in which a program has just changed an entry.  The
- * twin's own times are not shown, because they also change when twins below it come and go.
- */
-static void copy_time(struct unionfs *u, const struct twins *dir)
-{
-	struct node_stat shared, twin;
-
-	trees_lock(u->trees);
-	const bool is_known =
-		!node_stat(host_node(u->host), dir->shared, 0, &shared) &&
-		!node_stat(host_node(trees_private(u->trees)), dir->private, 0, &twin);
-
-	trees_unlock(u->trees);
-	if (!is_known || twin.ctime_ns <= shared.ctime_ns)
-		return;
-	struct event ev = {.kind = EV_ACCESS,
-			   .access = {.inode = dir->shared, .touched_ns = twin.ctime_ns}};
-
-	(void)!host_step(u->host, &ev); /* the entry has changed, so the request must not fail */
-}
-
 /* I2.  Whether it went; *dir is its parent then. */
 static bool prune(struct unionfs *u, struct inode_id *dir)
 {
@@ -249,7 +228,7 @@ static void leave(struct unionfs *u, struct inode_id dir, struct bytes name, boo
 	if (inode_none(in.private))
 		return;
 	if (has_changed && !inode_none(in.shared))
-		copy_time(u, &in);
+		twin_dates_copy(u, &in);
 	if (inode_equal(in.shared, dir)) {
 		while (prune(u, &dir))
 			continue;

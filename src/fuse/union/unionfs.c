@@ -11,6 +11,7 @@
 #include "fuse/union/cross.h"
 #include "fuse/union/relocate.h"
 #include "fuse/union/route.h"
+#include "fuse/union/twin_dates.h"
 #include "replica/content/sidecars.h"
 #include "replica/parts/accept/node_ctimes.h"
 #include "replica/parts/fs/node_absent.h"
@@ -42,6 +43,7 @@ enum err unionfs_new(const struct unionfs_config *c, struct unionfs **ret)
 		return e;
 	}
 	relocate_start(u);
+	twin_dates_restore(u);
 	*ret = u;
 	return ERR_OK;
 }

@@ -299,3 +299,13 @@ def only_the_own_directory_gets_a_new_date(make):
             os.rmdir(one.path("a/b"))
         *after, (own, _) = times(*above, one.path("a/b/c"))
         assert after == before and own > 1000 * 10**9
+
+
+def such_a_date_survives_a_crash(make):
+    one = alone(make, {RULES: b"*.o\n", "a/b/f": b""})
+    write(one.path("a/b/main.o"), b"")
+    dirs = [one.path(d) for d in ("", "a", "a/b")]
+    before = [os.stat(d).st_mtime_ns for d in dirs]
+    one.kill()
+    one.start()
+    assert [os.stat(d).st_mtime_ns for d in dirs] == before

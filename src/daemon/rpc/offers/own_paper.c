@@ -171,10 +171,12 @@ bool own_paper_review(struct daemon *d, const struct person_view *view)
 	hear(d, view->mine);
 	if (!paper_state_get(&d->paths).exists)
 		return false;
-	auto_free struct own_paper_survey *s = own_paper_survey(d, view);
+	struct own_paper_survey *s = own_paper_survey(d, view);
+	const bool is_trusted = s && s->is_trusted;
 
 	for (size_t k = 0; s && k < s->count; k++)
 		if (paper_is_promoted(&s->paper, s->is_source_revoked, &s->folders[k]))
 			promote(d, s, k);
-	return s && s->is_trusted;
+	free(s);
+	return is_trusted;
 }
