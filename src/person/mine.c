@@ -281,10 +281,28 @@ bool mine_has_parted(const struct mine *m, const struct device_id *device)
 	return has_parted_in(m, device, NULL);
 }
 
+/* Return true if a computer has parted only by being revoked.  The author need not be known as the
+ * user's: the others withdraw their introductions when they hear of that revocation. */
+static bool is_parted_by_revocation(const struct mine *m, const struct device_id *device)
+{
+	bool is_revoked = false;
+
+	EACH (e, m, endings) {
+		if (e->cause != MINE_PARTED || !device_equal(&e->removal.subject, device))
+			continue;
+		if (!e->removal.is_revocation)
+			return false;
+		is_revoked |= is_pending(m, &e->removal);
+	}
+	return is_revoked;
+}
+
 bool mine_is_discredited(const struct mine *m, const struct device_id *device)
 {
 	if (!mine_has_parted(m, device))
 		return find_revocation(m, device) != NULL;
+	if (is_parted_by_revocation(m, device))
+		return true;
 	/* If it was handed down, a revocation in another folder concerns its next user. */
 	EACH (e, m, endings)
 		if (e->cause == MINE_REVOKED && device_equal(&e->device, device) &&
@@ -471,7 +489,9 @@ static bool is_shared(const struct mine *m)
 	if (m->facts.keeps_offers)
 		return true;
 	EACH (a, m, answers)
-		inviters += a->role != ROLE_NONE ? a->invitations : 0;
+		/* A later no does not undo an invitation: that person's other computers remain. */
+		if (a->role != ROLE_NONE || a->origin != MINE_JOINED)
+			inviters += a->invitations;
 	return inviters > 1;
 }
 
@@ -695,7 +715,8 @@ static void settle_departures(struct mine *m)
 	EACH (a, m, answers) {
 		/* R6: it was one person's no, and a second person has paired this computer since.
 		 */
-		if (m->is_shared && a->role == ROLE_NONE && a->origin == MINE_INHERITED)
+		if (m->is_shared && a->role == ROLE_NONE && a->origin == MINE_INHERITED &&
+		    a->invitations == 0)
 			continue;
 		wr_raw(&m->answers, a, sizeof(*a));
 	}

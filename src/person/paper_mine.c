@@ -26,14 +26,31 @@ static bool are_of_one_person(const struct mine *m, const struct mine_answer *a,
 	       has_called_own(m, &b->device, &a->device);
 }
 
+/* Return true if a present or former inviter may belong to another person than an own computer. */
+static bool has_other_inviter(const struct mine *m, const struct mine_computer *c)
+{
+	for (size_t k = 0; k < m->facts.answers_count; k++) {
+		const struct mine_answer *a = &m->facts.answers[k];
+
+		if (a->invitations > 1)
+			return true;
+		if (a->invitations == 1 && !are_of_one_person(m, a, c->root))
+			return true;
+	}
+	return false;
+}
+
 /* Return true if this computer is shared (R6), and has two computers that need not belong to the
  * same person. */
 static bool may_serve_several(const struct mine *m)
 {
-	for (size_t k = 0; m->is_shared && k < m->own.count; k++)
+	for (size_t k = 0; m->is_shared && k < m->own.count; k++) {
+		if (has_other_inviter(m, &m->own.at[k]))
+			return true;
 		for (size_t other = 0; other < k; other++)
 			if (!are_of_one_person(m, m->own.at[k].root, m->own.at[other].root))
 				return true;
+	}
 	return false;
 }
 
@@ -76,10 +93,27 @@ static bool is_stolen_since(const struct mine *m, const struct device_id *device
 	return true;
 }
 
-/* Return true if the source has only passed on a paper that a stolen computer has admitted. */
+/* Return true if any device is revoked, or the paper's source has said no to one. */
+static bool has_lost_computer(const struct mine *m, const struct paper *paper)
+{
+	for (size_t k = 0; k < m->facts.folders_count; k++)
+		for (size_t r = 0; r < m->facts.folders[k].removals_count; r++)
+			if (m->facts.folders[k].removals[r].is_in_force)
+				return true;
+	for (size_t k = 0; k < m->facts.reports_count; k++) {
+		const struct mine_report *r = &m->facts.reports[k];
+
+		if (r->role == ROLE_NONE && device_equal(&r->from, &paper->source))
+			return true;
+	}
+	return false;
+}
+
+/* Return true if the source has only passed on a paper that a stolen computer has admitted.  A
+ * paper that no folder has admitted may come from any computer that was lost. */
 static bool is_relayed_from_thief(const struct mine *m, const struct paper *paper)
 {
-	bool is_admitted_by_thief = false;
+	bool is_admitted = false, is_admitted_by_thief = false;
 
 	for (size_t k = 0; k < m->facts.folders_count; k++) {
 		const struct membership_seat *seat =
@@ -89,12 +123,13 @@ static bool is_relayed_from_thief(const struct mine *m, const struct paper *pape
 			continue;
 		if (device_equal(&seat->admitted_by, &paper->source))
 			return false;
+		is_admitted = true;
 		/* A revocation in another folder may be a team's. */
 		if (membership_role(&m->facts.folders[k], &seat->admitted_by) != ROLE_NONE)
 			continue;
 		is_admitted_by_thief |= is_stolen_since(m, &seat->admitted_by, &paper->source);
 	}
-	return is_admitted_by_thief;
+	return is_admitted ? is_admitted_by_thief : has_lost_computer(m, paper);
 }
 
 static bool is_disowned(const struct mine *m, const struct device_id *device)
@@ -102,8 +137,9 @@ static bool is_disowned(const struct mine *m, const struct device_id *device)
 	for (size_t k = 0; k < m->facts.endings_count; k++) {
 		const struct mine_ending *e = &m->facts.endings[k];
 
-		/* It may have been handed down, so a no concerns its next user. */
-		if (e->cause == MINE_PARTED && device_equal(&e->device, device))
+		/* It may have been handed down, so a later no concerns its next user. */
+		if (e->cause == MINE_PARTED && device_equal(&e->device, device) &&
+		    mine_is_disowned_since(m, device, (int64_t)e->removal.time_ms))
 			return false;
 	}
 	return mine_is_disowned_since(m, device, INT64_MIN);

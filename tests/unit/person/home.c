@@ -395,6 +395,8 @@ struct paper_folder home_paper_folder(struct computer *c, size_t folder)
 	const struct roster *roster = c->replicas[folder].roster;
 	const struct roster_member *unused;
 	struct owner_key owner;
+
+	assert(known);
 	struct paper_folder ret = {
 		.is_admin = known->own_role == ROLE_ADMIN,
 		.is_senior = roster_owner_obstacle(roster, OWNER_FIRST, &unused) == OBSTACLE_NONE,
@@ -528,7 +530,9 @@ static bool send_message(struct computer *from, struct computer *to)
 	auto_wr reports = {0};
 
 	write_reports(from, to, &reports);
-	if (bytes_equal(wr_view(&reports), wr_view(&held->reports)) && has_paper == held->has_paper)
+	if (bytes_equal(wr_view(&reports), wr_view(&held->reports)) &&
+	    has_paper == held->has_paper &&
+	    (!has_paper || device_equal(&held->paper, &from->paper.key)))
 		return false;
 	wr_reset(&held->reports);
 	wr_bytes(&held->reports, wr_view(&reports));

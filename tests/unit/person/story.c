@@ -149,16 +149,9 @@ void story_introduce_by_hand(struct story *s, enum person p)
 	home_settle(s->home);
 }
 
-void story_print(struct story *s, struct computer *c)
+void story_use_paper(struct story *s, struct computer *c, const struct computer *paper)
 {
-	const enum person p = story_owner_of(s, c);
-
-	assert(!s->paper[p]);
-	story_wake_all(s);
-	s->paper[p] = home_add_paper(s->home);
-	s->owner[home_number(s->paper[p])] = NOBODY;
-	TELL(s, "%zu prints paper %zu", home_number(c), home_number(s->paper[p]));
-	c->paper = paper_choose(&c->paper, &s->paper[p]->key.pub);
+	c->paper = paper_choose(&c->paper, &paper->key.pub);
 	c->is_stale = true;
 	for (size_t k = 0; k < s->home->folders_count; k++) {
 		if (!home_membership(c, k))
@@ -169,6 +162,30 @@ void story_print(struct story *s, struct computer *c)
 			home_give_paper(c, k, &c->paper.key);
 	}
 	home_settle(s->home);
+}
+
+struct computer *story_print_foreign(struct story *s, struct computer *c)
+{
+	struct computer *paper = home_add_paper(s->home);
+
+	TELL(s, "a stranger prints paper %zu on %zu", home_number(paper), home_number(c));
+	s->owner[home_number(paper)] = NOBODY;
+	c->paper = paper_choose(&c->paper, &paper->key.pub);
+	c->is_stale = c->is_awake = true;
+	home_settle(s->home);
+	return paper;
+}
+
+void story_print(struct story *s, struct computer *c)
+{
+	const enum person p = story_owner_of(s, c);
+
+	assert(!s->paper[p]);
+	story_wake_all(s);
+	s->paper[p] = home_add_paper(s->home);
+	s->owner[home_number(s->paper[p])] = NOBODY;
+	TELL(s, "%zu prints paper %zu", home_number(c), home_number(s->paper[p]));
+	story_use_paper(s, c, s->paper[p]);
 }
 
 void story_begin(struct story *s, uint64_t seed, const char *name, bool is_told)
@@ -277,12 +294,13 @@ void story_check_safe(struct story *s)
 	}
 }
 
-void story_check_stolen_on(struct story *s, struct computer *on, const struct computer *stolen)
+static void check_stolen(struct story *s, struct computer *on, const struct computer *stolen,
+			 enum role lowest_role)
 {
 	const size_t number = home_number(stolen);
 
 	for (size_t k = 0; k < s->home->folders_count; k++)
-		if (home_role(on, k, on) && home_role(on, k, stolen))
+		if (home_role(on, k, on) >= lowest_role && home_role(on, k, stolen))
 			story_check(s, home_effect(on, k, stolen) == REVOCATION_COUNTS,
 				    "C4: the stolen computer counts in folder", on, k);
 	story_check(s, !home_is_mine(on, stolen), "C4: the user still owns", on, number);
@@ -291,12 +309,31 @@ void story_check_stolen_on(struct story *s, struct computer *on, const struct co
 	story_check(s, !is_told_a_yes(on, stolen), "C4: the answers are still told to", on, number);
 }
 
+void story_check_stolen_on(struct story *s, struct computer *on, const struct computer *stolen)
+{
+	check_stolen(s, on, stolen, ROLE_HELPER);
+}
+
+/* Return true if a computer has an answer about a stolen one, or about its revoker. */
+static bool is_near_theft(struct computer *on, enum person p, const struct computer *stolen)
+{
+	const struct membership *first = home_membership(on, p);
+	const struct membership_removal *r = NULL;
+
+	while (first && (r = membership_next_removal(first, &stolen->key.pub, r)))
+		if (mine_find_answer(on->mine, &r->author))
+			return true;
+	return mine_find_answer(on->mine, &stolen->key.pub) != NULL;
+}
+
 void story_check_stolen(struct story *s, enum person p, const struct computer *stolen)
 {
 	story_wake_all(s);
 	EACH (on, s)
 		if (story_owner_of(s, on) == p)
-			story_check_stolen_on(s, on, stolen);
+			/* See "Limits" in src/person/README.md. */
+			check_stolen(s, on, stolen,
+				     is_near_theft(on, p, stolen) ? ROLE_HELPER : ROLE_ADMIN);
 }
 
 static void check_owner_key(struct story *s, struct computer *on, size_t folder)

@@ -31,9 +31,10 @@ struct story {
 	enum person owner[HOME_DEVICES_MAX];
 	enum person folder_owner[HOME_FOLDERS_MAX];
 	bool is_disowned[HOME_DEVICES_MAX]; /* the other person has said no to it, or revoked it */
+	bool is_handed_down[HOME_DEVICES_MAX];
 	bool is_private[HOME_FOLDERS_MAX];
 	struct computer *first[PEOPLE], *paper[PEOPLE], *nas, *boss;
-	bool uses_nas[PEOPLE];
+	bool uses_nas[PEOPLE], was_robbed[PEOPLE];
 };
 
 #define EACH(c, s)                                                                                 \
@@ -63,6 +64,12 @@ void story_pair_own(struct story *s, struct computer *inviter, enum person p,
 
 /* Do what peerfs advises where two of a person's computers do not know each other. */
 void story_introduce_by_hand(struct story *s, enum person p);
+
+/* Make a paper the one of a computer, and give it the folders for which it needs no yes. */
+void story_use_paper(struct story *s, struct computer *c, const struct computer *paper);
+
+/* Let a thief, or a computer's next user, print a paper there.  It gets no folder yet. */
+struct computer *story_print_foreign(struct story *s, struct computer *c);
 
 /* Print the first paper of a computer's user. */
 void story_print(struct story *s, struct computer *c);

@@ -227,6 +227,46 @@ static void the_only_admin_of_a_folder_is_stolen(struct story *s, struct compute
 	story_check_all(s);
 }
 
+/* The paper is passed on from each computer to those that it has paired. */
+static void the_thief_prints_the_first_paper(struct story *s, struct computer *desk)
+{
+	struct computer *lap = pair(s, desk), *tablet = pair(s, desk);
+	struct computer *stolen = story_chance(s, 2) ? lap : desk;
+
+	if (story_chance(s, 2))
+		(void)pair(s, tablet);
+	if (story_chance(s, 2))
+		(void)pair(s, pair(s, lap));
+	hand_over(s, stolen, THIEF);
+	const struct computer *paper = story_print_foreign(s, stolen);
+
+	if (story_chance(s, 2))
+		story_use_paper(s, stolen, paper);
+	if (stolen == lap && story_chance(s, 2))
+		home_leave(stolen, DOCS);
+	steal(s, stolen);
+	revoke_from(s, tablet, DOCS, stolen);
+	story_check_safe(s);
+	story_introduce_by_hand(s, ALICE);
+	(void)pair(s, tablet);
+	story_check_safe(s);
+}
+
+static void the_next_user_prints_the_first_paper(struct story *s, struct computer *desk)
+{
+	struct computer *lap = pair(s, desk);
+
+	if (story_chance(s, 2))
+		(void)pair(s, desk);
+	hand_over(s, lap, NOBODY);
+	(void)story_print_foreign(s, lap);
+	say(s, desk, lap, ROLE_NONE);
+	(void)pair(s, desk);
+	story_check_safe(s);
+	home_remove(desk, DOCS, lap, MEMBER_RETIRE);
+	story_check_safe(s);
+}
+
 /* ---- computers that come and go ---- */
 
 /* The laptops know each other only through the desktop. */
@@ -263,6 +303,20 @@ static void another_person_disowns_the_desktop(struct story *s, struct computer 
 		say(s, lap, other, ROLE_NONE);
 	else
 		revoke_from(s, desk, DOCS, other);
+	story_check_all(s);
+}
+
+static void the_source_of_the_paper_is_handed_down(struct story *s, struct computer *desk)
+{
+	struct computer *lap = pair(s, desk);
+
+	story_print(s, desk);
+	home_leave(desk, DOCS);
+	hand_over(s, desk, BOB);
+	story_pair_own(s, s->first[BOB], BOB, desk);
+	(void)share(s, lap, desk, ROLE_WRITER);
+	say(s, lap, desk, ROLE_NONE);
+	(void)story_create_private(s, lap);
 	story_check_all(s);
 }
 
@@ -424,6 +478,36 @@ static void the_nas_has_inherited_a_no(struct story *s, struct computer *desk)
 	story_check_all(s);
 }
 
+static void the_nas_has_inherited_a_no_to_its_inviter(struct story *s, struct computer *desk)
+{
+	struct computer *lap = pair(s, desk), *tablet = pair(s, desk);
+
+	pair_nas(s, desk);
+	say(s, s->nas, lap, ROLE_ADMIN);
+	say(s, s->nas, tablet, ROLE_ADMIN);
+	say(s, tablet, s->nas, ROLE_ADMIN);
+	hand_over(s, desk, NOBODY);
+	say(s, tablet, desk, ROLE_NONE);
+	say(s, lap, desk, ROLE_NONE);
+	home_leave(tablet, DOCS);
+	hand_over(s, tablet, NOBODY);
+	pair_nas(s, s->first[BOB]);
+	(void)share(s, lap, s->first[BOB], ROLE_WRITER);
+	story_check_safe(s);
+}
+
+static void a_paper_is_typed_at_the_nas(struct story *s, struct computer *desk)
+{
+	pair_nas(s, desk);
+	pair_nas(s, s->first[BOB]);
+	story_print(s, desk);
+	story_use_paper(s, s->nas, s->paper[ALICE]);
+	story_check_all(s);
+	home_leave(desk, DOCS); /* Only Bob's computer is left. */
+	hand_over(s, desk, NOBODY);
+	story_check_safe(s);
+}
+
 static void one_desktop_pairs_the_nas_for_both(struct story *s, struct computer *desk)
 {
 	struct computer *lap = pair(s, desk);
@@ -456,8 +540,11 @@ void story_scripts_run(uint64_t seed, bool is_told)
 		SCRIPT(the_folder_of_a_revocation_is_removed),
 		SCRIPT(a_desktop_keeps_offers),
 		SCRIPT(the_only_admin_of_a_folder_is_stolen),
+		SCRIPT(the_thief_prints_the_first_paper),
+		SCRIPT(the_next_user_prints_the_first_paper),
 		SCRIPT(the_desktop_of_two_laptops_is_given_away),
 		SCRIPT(another_person_disowns_the_desktop),
+		SCRIPT(the_source_of_the_paper_is_handed_down),
 		SCRIPT(a_laptop_leaves_one_folder),
 		SCRIPT(a_retired_laptop_is_still_in_a_team),
 		SCRIPT(a_laptop_is_handed_down_while_a_disk_is_missing),
@@ -470,6 +557,8 @@ void story_scripts_run(uint64_t seed, bool is_told)
 		SCRIPT(the_nas_hears_of_a_theft),
 		SCRIPT(bob_revokes_at_the_nas),
 		SCRIPT(the_nas_has_inherited_a_no),
+		SCRIPT(the_nas_has_inherited_a_no_to_its_inviter),
+		SCRIPT(a_paper_is_typed_at_the_nas),
 		SCRIPT(one_desktop_pairs_the_nas_for_both),
 	};
 

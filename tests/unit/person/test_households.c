@@ -62,6 +62,16 @@ static void step_create(struct story *s, enum person p)
 		(void)story_create_private(s, pick(s, p, NULL));
 }
 
+static bool has_inherited(struct computer *c)
+{
+	const struct mine_facts *facts = &home_decide(c)->facts;
+
+	for (size_t k = 0; k < facts->answers_count; k++)
+		if (facts->answers[k].origin == MINE_INHERITED)
+			return true;
+	return false;
+}
+
 static void step_pair(struct story *s, enum person p)
 {
 	if (!has_room(s))
@@ -70,6 +80,8 @@ static void step_pair(struct story *s, enum person p)
 	struct computer *inviter = pick(s, p, NULL);
 
 	story_pair_own(s, inviter, p, story_add_computer(s, p));
+	if (s->was_robbed[p] && has_inherited(inviter)) /* See "Limits" in src/person/README.md. */
+		story_introduce_by_hand(s, p);
 }
 
 static void step_pair_nas(struct story *s, enum person p)
@@ -233,6 +245,7 @@ static void step_hand_down(struct story *s, enum person p)
 
 	story_wake_all(s);
 	s->owner[home_number(c)] = heir;
+	s->is_handed_down[home_number(c)] = true;
 	story_pair_own(s, pick(s, heir, c), heir, c);
 	if (!s->is_disowned[home_number(c)])
 		return;
@@ -274,6 +287,15 @@ static void recover(struct story *s, enum person p, size_t folder, struct comput
 	home_recover(s->paper[p], folder, at, kept);
 }
 
+static void introduce_after_theft(struct story *s, enum person p, const struct computer *stolen)
+{
+	s->was_robbed[p] = true;
+	story_introduce_by_hand(s, p);
+	/* R7 also ends the answers that it has left to the NAS for its former user. */
+	if (s->is_handed_down[home_number(stolen)])
+		story_introduce_by_hand(s, (enum person) !p);
+}
+
 static void step_theft(struct story *s, enum person p)
 {
 	if (s->home->devices_count + 2 > HOME_DEVICES_MAX || !can_lose_one(s, p))
@@ -301,7 +323,40 @@ static void step_theft(struct story *s, enum person p)
 	for (size_t k = 0; k < s->home->folders_count; k++)
 		if (home_role(kept, k, kept) == ROLE_ADMIN && home_role(kept, k, stolen))
 			home_remove(kept, k, stolen, MEMBER_REMOVE);
+	introduce_after_theft(s, p, stolen);
+}
+
+/* The thief prints a paper before the user has one. */
+static void step_early_theft(struct story *s, enum person p)
+{
+	if (s->paper[p] || count_computers(s, p) < 2 ||
+	    s->home->devices_count + 3 > HOME_DEVICES_MAX)
+		return;
+	story_wake_all(s);
+	struct computer *kept = s->first[p], *stolen = pick(s, p, kept);
+
+	TELL(s, "%zu is stolen", home_number(stolen));
+	s->owner[home_number(stolen)] = THIEF;
+	(void)story_print_foreign(s, stolen);
+	for (size_t k = 0; k < s->home->folders_count; k++)
+		if (home_role(kept, k, kept) == ROLE_ADMIN && home_role(kept, k, stolen))
+			home_remove(kept, k, stolen, MEMBER_REMOVE);
+	story_check_stolen(s, p, stolen);
+	introduce_after_theft(s, p, stolen);
+	if (story_chance(s, 2))
+		step_pair(s, p);
+	story_check_safe(s);
+	story_print(s, kept);
 	story_introduce_by_hand(s, p);
+	for (size_t k = 0; k < s->home->folders_count; k++) {
+		if (!story_is_private_of(s, k, p) || !home_role(s->nas, k, s->nas))
+			continue;
+		const struct paper_folder folder = home_paper_folder(s->nas, k);
+
+		/* Only the senior admin can make the owner key. */
+		if (folder.is_senior && !folder.has_owner_key)
+			story_use_paper(s, s->nas, s->paper[p]);
+	}
 }
 
 /* The user gives a computer away, says so on another one, and retires it only later. */
@@ -348,6 +403,16 @@ static void step_pair_at_nas(struct story *s, enum person p)
 	story_introduce_by_hand(s, p);
 }
 
+/* A person types the paper's words at the NAS, and accepts the defaults. */
+static void step_type_paper_at_nas(struct story *s, enum person p)
+{
+	if (!s->paper[p] || !s->uses_nas[p] || s->nas->is_old)
+		return;
+	story_wake_all(s);
+	TELL(s, "person %d types the paper at the NAS", p);
+	story_use_paper(s, s->nas, s->paper[p]);
+}
+
 static void step_sleep(struct story *s, enum person p)
 {
 	(void)p;
@@ -375,9 +440,10 @@ static void check_fire(struct story *s, enum person p)
 static void run(uint64_t seed, bool is_told)
 {
 	static void (*const steps[])(struct story * s, enum person p) = {
-		step_create, step_pair,         step_pair,      step_pair_nas,   step_print,
-		step_share,  step_team,         step_replace,   step_hand_down,  step_theft,
-		step_sleep,  step_stop_sharing, step_give_away, step_pair_at_nas};
+		step_create,    step_pair,        step_pair,        step_pair_nas,
+		step_print,     step_share,       step_team,        step_replace,
+		step_hand_down, step_theft,       step_sleep,       step_stop_sharing,
+		step_give_away, step_pair_at_nas, step_early_theft, step_type_paper_at_nas};
 	struct story s;
 
 	if (seed <= SEEDS_SCRIPTED)
