@@ -6,13 +6,13 @@
  * A folder from which this device was removed is listed too, because a thief may have removed it.
  */
 #include "folder/loop/loop_paper.h"
-#include "base/cleanup.h"
 #include "codec/features.h"
 #include "folder/bucket/hostbucket.h"
 #include "folder/loop/loop_impl.h"
 #include "os/rand.h"
 #include "replica/members/roster_owner.h"
 #include "replica/parts/peers/node_people.h"
+#include <stdlib.h>
 
 static_assert(LOOP_FOLDERS_MAX <= PAPER_WIRE_FOLDERS_MAX, "one answer lists all folders");
 
@@ -35,30 +35,42 @@ static bool find_key(const struct folder *f, const struct paper_wire_request *re
 	return key != NULL;
 }
 
-bool loop_paper_answer(void *arg, const struct paper_wire_request *request, struct wr *answer)
+/* List the folders of the recovery key that a request names, and get that key. */
+static void find_folders(struct loop *l, const struct paper_wire_request *request,
+			 struct paper_wire_folders *ret, struct device_id *ret_key)
 {
-	struct loop *l = arg;
-	auto_free struct paper_wire_folders *folders = calloc(1, sizeof(*folders));
-	struct device_id key = {{0}}, named;
-	uint8_t seed[32];
+	struct device_id named;
 	struct folder *f;
 
-	if (!folders)
-		return false;
+	ret->count = 0;
 	for (uint32_t i = 0; i < LOOP_FOLDERS_MAX && (f = loop_at(l, i)); loop_put(l, f), i++) {
 		if (hostbucket_is_read_only(f->host)) /* It has no sessions. */
 			continue;
 		if (!find_key(f, request, &named))
 			continue;
-		if (folders->count && !device_equal(&named, &key)) /* Only one key is verified. */
+		if (ret->count && !device_equal(&named, ret_key)) /* Only one key is verified. */
 			continue;
-		key = named;
-		folders->at[folders->count++] = f->id;
+		*ret_key = named;
+		ret->at[ret->count++] = f->id;
 	}
-	if (!folders->count || !paper_wire_proves(request, &key))
+}
+
+bool loop_paper_answer(void *arg, const struct paper_wire_request *request, struct wr *answer)
+{
+	struct paper_wire_folders *folders = malloc(sizeof(*folders));
+	struct device_id key = {{0}};
+	bool is_answered = false;
+	uint8_t seed[32];
+
+	if (!folders)
 		return false;
-	rand_seed(seed);
-	return paper_wire_encode_answer(answer, request, &key, folders, seed) == ERR_OK;
+	find_folders(arg, request, folders, &key);
+	if (folders->count && paper_wire_proves(request, &key)) {
+		rand_seed(seed);
+		is_answered = !paper_wire_encode_answer(answer, request, &key, folders, seed);
+	}
+	free(folders);
+	return is_answered;
 }
 
 bool loop_paper_is_supported(struct loop *l, const struct device_id *device)

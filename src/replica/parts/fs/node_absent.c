@@ -322,7 +322,7 @@ static enum err link_as_copy(struct node *n, const struct emitter *emitter, stru
 		pin_own_name(&op, &entry);
 	n->view->hooks.device(n->view->hooks.arg, attr.version.inc, author);
 	struct recreate_name name = {*beside, author, version_t, .salt = file};
-	struct place at;
+	struct place at = *beside;
 
 	e = pin_ok(&op) ? recreate_find_name(n->view, &name, NULL, &at) : op.bad;
 	if (e)
