@@ -73,6 +73,7 @@ def on_terminals():
 
 
 @pytest.mark.slow(25)
+@pytest.mark.full
 def in_the_browser(make):
     """The same life needs no terminal, and shows no command."""
     def finish(browser, step):

@@ -218,6 +218,7 @@ def a_laptop_with_folders_on_demand(make):
 
 
 @pytest.mark.slow(20)
+@pytest.mark.full
 def five_folders_and_four_computers(make):
     desktop, *others = share(make, MEBIBYTES, "nas", "studio", "laptop")
     for name in MEBIBYTES:
@@ -465,6 +466,7 @@ def revoke_with_a_pending_offer(browser, nas):
 
 
 @pytest.mark.slow(12)
+@pytest.mark.full
 def an_offer_is_sent_declined_and_accepted(make):
     desktop, nas = share(make, ["Documents"], "nas")
     for name in "Music", "Taxes":

@@ -168,6 +168,7 @@ def media_and_sums(browser, a):
 
 
 @pytest.mark.slow(10)
+@pytest.mark.full
 def from_a_phone(make):
     a = make("alpha")
     a.create()

@@ -430,6 +430,7 @@ def whole_directory_needs_all_versions(make):
 
 @pytest.mark.slow(5)
 @pytest.mark.parametrize("flag", ["--all", "--whole"])
+@pytest.mark.full
 def mercurial_is_resolved_as_a_whole(make, flag):
     """Looking at the damage first does not count as a change."""
     if not shutil.which("hg"):

@@ -416,6 +416,7 @@ def act(rng, top, tag):
 
 
 @pytest.mark.slow(16)
+@pytest.mark.full
 def under_load(make):
     """Thousands of changes on both devices: who only listens knows at the end what is there."""
     a, b = pair(make)

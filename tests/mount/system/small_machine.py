@@ -13,6 +13,7 @@ ADDRESS_BYTES = 1 << 39
 
 
 @pytest.mark.slow(10)
+@pytest.mark.full
 def fifty_folders_with_ignored_files(make):
     if re.search(rb"__[at]san_init", read(PEERFS)):
         skip("a sanitizer needs more addresses")

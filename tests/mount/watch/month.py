@@ -230,6 +230,7 @@ def check(shown, accident_days):
     pytest.param([], id="no accident", marks=pytest.mark.full),
     pytest.param([15], id="one accident"),
     pytest.param(DAYS, id="an accident every day", marks=pytest.mark.full)])
+@pytest.mark.full
 def every_notification_is_worth_reading(make, accident_days):
     """An accident stays undecided, unless the next day has another.  So one month covers all."""
     household = Household(make)
