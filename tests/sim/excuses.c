@@ -31,6 +31,7 @@ static const char *const names[EXCUSES] = {
 	[EXCUSE_SURVIVES_PURGE] = "survives a purge: it was copied or quarantined",
 	[EXCUSE_LIAR_STALLS] = "stalled: a liar is the only source of the history",
 	[EXCUSE_ABSENT_MEMBER] = "stalled: a load waits for a member that has left",
+	[EXCUSE_EMPTY_DRAFT] = "changed as well: its flushed draft was empty already",
 };
 
 static uint32_t used; /* A process runs one world at a time. */

@@ -8,6 +8,7 @@
 #include "users.h"
 #include "codec/manifest.h"
 #include "commands.h"
+#include "excuses.h"
 #include "liar.h"
 #include "needed.h"
 #include "oracle.h"
@@ -165,7 +166,7 @@ static bool has_committed_empty_draft(const struct act *a, const struct leaf *be
 		return false;
 	for (uint32_t k = 0; k < a->emptied_count; k++)
 		if (inode_equal(a->emptied[k], after->s.id))
-			return true;
+			return excuses_use(EXCUSE_EMPTY_DRAFT, true);
 	return false;
 }
 

@@ -11,7 +11,7 @@
  */
 void reach_diagnose(json_t *problems, json_t *folder, const json_t *members);
 
-/* Add a problem if the object "ipv4" of "port_mapping" tells of a failure. */
+/* Add a problem if the object "ipv4" of "port_mapping" reports a failure. */
 void reach_check_mapping(json_t *problems, const json_t *mapping);
 
 /* Return a new object "outside" for a list of diagnosed folders: see peerfs-json(5). */
