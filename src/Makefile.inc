@@ -54,6 +54,7 @@ include src/replica/parts/repair/Makefile.inc
 include src/replica/Makefile.inc
 include src/replica/plans/Makefile.inc
 include src/person/Makefile.inc
+include src/dht/Makefile.inc
 include src/os/Makefile.inc
 include src/bucket/Makefile.inc
 include src/s3/Makefile.inc
