@@ -25,6 +25,7 @@
 #define CONF_WORKING_SET_DAYS 14 /* for folders without a section */
 #define CONF_SCRUB_DAYS 30 /* as the next */
 #define CONF_MASS_READ 20000 /* for folders without a section; as in the table of keys */
+#define CONF_DHT_KEY "device.dht"
 #define CONF_WHY 512 /* room that fits each error text */
 
 enum conf_owner { CONF_OWNER_MOUNTER = 0, CONF_OWNER_PRESERVE };
@@ -64,6 +65,8 @@ struct conf {
 	char peers[CONF_TEXT]; /* likewise */
 	char public_name[CONF_TEXT]; /* HOST, HOST:PORT or "" */
 	uint32_t port_mapping; /* enum conf_yes */
+	uint32_t dht; /* enum conf_yes */
+	char dht_nodes[CONF_TEXT]; /* comma list, or "" for the public ones */
 	uint32_t beacons; /* enum conf_yes */
 	uint32_t confine; /* enum conf_yes */
 	char total_cache_size[CONF_TEXT]; /* values_size(), or "" */

@@ -3,6 +3,7 @@ libsys_a_SOURCES += \
 	src/os/addresses.c src/os/addresses.h \
 	src/os/caller.c src/os/caller.h \
 	src/os/clock.c src/os/clock.h \
+	src/os/companion.c src/os/companion.h \
 	src/os/confine.c src/os/confine.h \
 	src/os/ctl.c src/os/ctl.h \
 	src/os/dirlist.c src/os/dirlist.h \

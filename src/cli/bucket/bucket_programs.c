@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
-/* bucket_programs.c - start and stop peerfs-s3 with the daemon */
+/* bucket_programs.c - see bucket_programs.h */
 #include "cli/bucket/bucket_programs.h"
 #include "bucket/s3_process.h"
+#include "cli/bucket/reach_program.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/client/mount_state.h"
@@ -68,6 +69,23 @@ void bucket_programs_retry(void)
 	json_decref(locate_ask_daemon("bucket_retry"));
 }
 
+static void follow_dht_setting(const struct paths *p)
+{
+	char why[COMPANION_WHY];
+
+	if (!reach_program_is_wanted(p))
+		reach_program_stop(p);
+	else if (reach_program_start(p, why))
+		output_warn("cannot find members away from home: %s", why);
+}
+
+static void apply_dht(const struct paths *p, json_t *list)
+{
+	(void)list;
+	follow_dht_setting(p);
+	bucket_programs_supervise(p);
+}
+
 static void start_each(const struct paths *p, json_t *list)
 {
 	char why[S3_PROCESS_WHY];
@@ -79,8 +97,9 @@ static void start_each(const struct paths *p, json_t *list)
 		if (s3_process_start(json_string_value(dir), why))
 			output_warn("\"%s\" cannot reach its bucket: %s", name, why);
 	}
-	bucket_programs_supervise(p);
-	bucket_programs_retry();
+	apply_dht(p, list);
+	if (json_object_size(list))
+		bucket_programs_retry();
 }
 
 static void stop_each(const struct paths *p, json_t *list)
@@ -94,6 +113,7 @@ static void stop_each(const struct paths *p, json_t *list)
 		if (s3_process_stop(json_string_value(dir), why))
 			output_warn("%s", why);
 	}
+	reach_program_stop(p);
 	(void)bucket_programs_wake(p);
 }
 
@@ -109,7 +129,7 @@ static void with_lock(const struct paths *p, void (*act)(const struct paths *p, 
 	const bool any = json_object_size(list) > 0;
 
 	json_decref(list);
-	if (!any)
+	if (!any && !reach_program_is_wanted(p) && !reach_program_is_running(p))
 		return;
 	auto_lock lock = bucket_programs_lock(p);
 
@@ -131,4 +151,9 @@ void bucket_programs_stop(const struct paths *p)
 void bucket_programs_restart(const struct paths *p)
 {
 	with_lock(p, restart_each);
+}
+
+void bucket_programs_apply_dht(const struct paths *p)
+{
+	with_lock(p, apply_dht);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * bucket_supervisor.c - the process that looks after peerfs-s3 while the daemon runs
+ * bucket_supervisor.c - the process that looks after the companions while the daemon runs
  *
  * It starts a program again that has died, completes a "bucket unset" whose command was
  * interrupted, and stops the programs when the daemon exits.  It has no state of its own: each
@@ -14,6 +14,7 @@
 #include "bucket/s3_process.h"
 #include "cli/bucket/bucket_programs.h"
 #include "cli/bucket/bucket_unset.h"
+#include "cli/bucket/reach_program.h"
 #include "cli/client/mount_state.h"
 #include "cli/term/output.h"
 #include "mount/letgo.h"
@@ -24,7 +25,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
-#define PROGRAMS_MAX 256 /* as many as folders */
+#define PROGRAMS_MAX 257 /* one for each folder, and peerfs-reach */
 #define REST_MS 200 /* after a program has died, so that a crash loop stays cheap */
 #define LEAVING_MS 1000 /* between two questions about a "bucket unset" */
 #define FAILED_MS 30000 /* before another attempt to start a program */
@@ -38,24 +39,12 @@ struct supervisor {
 	nfds_t count;
 	int timeout_ms; /* of the next wait, or -1 */
 	json_t *failed; /* folders whose failure to start has been logged */
+	bool has_reach_failed; /* the same for peerfs-reach */
 };
 
 static int open_process(long process)
 {
 	return process > 0 ? (int)syscall(SYS_pidfd_open, (pid_t)process, 0) : -1;
-}
-
-/* Return a pidfd of the program that serves dir, or -1. */
-static int open_program(const char *dir)
-{
-	struct flock lock = {
-		.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = S3_LOCK_RUNNING, .l_len = 1};
-	auto_fd directory = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	auto_fd file = openat(directory, S3_PROCESS_LOCK_FILE, O_RDONLY | O_CLOEXEC);
-
-	if (file < 0 || fcntl(file, F_GETLK, &lock) < 0 || lock.l_type == F_UNLCK)
-		return -1;
-	return open_process(lock.l_pid);
 }
 
 static void look_again_within(struct supervisor *s, int ms)
@@ -94,7 +83,23 @@ static void tend(struct supervisor *s, const char *name, const char *dir)
 	}
 	if (!s3_process_is_running(dir))
 		revive(s, name, dir);
-	watch(s, open_program(dir));
+	watch(s, companion_open(dir));
+}
+
+static void tend_reach(struct supervisor *s)
+{
+	char why[COMPANION_WHY];
+
+	if (!reach_program_is_running(s->paths)) {
+		const bool has_failed = reach_program_start(s->paths, why) != ERR_OK;
+
+		if (!has_failed)
+			output_warn("started " REACH_PROGRAM " again");
+		else if (!s->has_reach_failed)
+			output_warn("cannot find members away from home: %s", why);
+		s->has_reach_failed = has_failed;
+	}
+	watch(s, reach_program_open(s->paths));
 }
 
 /* Bring the programs in line with the daemon.  Returns false if there is nothing left to do. */
@@ -112,6 +117,10 @@ static bool run_round(struct supervisor *s)
 	const bool has_daemon = running || s->events[DAEMON].fd >= 0;
 
 	s->starting = 0;
+	if (has_daemon && reach_program_is_wanted(s->paths))
+		tend_reach(s);
+	else
+		reach_program_stop(s->paths);
 	json_object_foreach(list, name, dir)
 	{
 		if (!has_daemon && s3_process_stop(json_string_value(dir), why))
@@ -156,7 +165,7 @@ static int claim_fifo(const struct paths *p)
 			       : open(path, O_RDWR | O_NONBLOCK | O_CLOEXEC);
 
 	if (fd < 0)
-		output_warn("cannot supervise peerfs-s3: cannot open %s: %s", path,
+		output_warn("cannot supervise the companion programs: cannot open %s: %s", path,
 			    strerror(errno));
 	return fd;
 }

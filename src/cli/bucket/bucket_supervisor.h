@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* bucket_supervisor.h - the process that looks after peerfs-s3 while the daemon runs */
+/* bucket_supervisor.h - the process that looks after the companions while the daemon runs */
 #ifndef BUCKET_SUPERVISOR_H
 #define BUCKET_SUPERVISOR_H
 
@@ -8,8 +8,8 @@
 /* The process ID of a daemon that is about to start.  The supervisor follows that process. */
 #define BUCKET_SUPERVISOR_DAEMON "PEERFS_STARTING_PID"
 
-/* Be that process.  Returns when the daemon has exited, when no folder has a bucket any more, or at
- * once if the device already has a supervisor. */
+/* Be that process.  Returns when the daemon has exited, when no companion is needed any more, or
+ * at once if the device already has a supervisor. */
 void bucket_supervisor_run(const struct paths *p);
 
 #endif

@@ -503,6 +503,7 @@ json_t *tell_status(struct daemon *d)
 	field_set(o, "device", hex(d->device.pub.b, sizeof(d->device.pub.b)));
 	field_set(o, "folders", list);
 	field_set(o, "port_mapping", port_mapping_status());
+	field_set(o, "dht", json_pack("{s:s}", "state", "off"));
 	field_set_number(o, "folders_unopened", unopened_count(d->unopened));
 	if (d->listen_error)
 		tell_put(o, "listen_error", port_error_text(d->listen_error));

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: MIT
+/* companion.c - see companion.h */
+#include "os/companion.h"
+#include "os/fdio.h"
+#include "os/program.h"
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/syscall.h>
+
+#define STOP_WAIT_MS 10000
+#define ENVIRONMENT_MAX 32
+
+/* Select the variables that the program needs.  The others may hold the user's secrets. */
+static void select_environment(void)
+{
+	static const char *const wanted[] = {"http_proxy=",      "https_proxy=",
+					     "all_proxy=",       "no_proxy=",
+					     "LD_LIBRARY_PATH=", "ASAN_OPTIONS=",
+					     "UBSAN_OPTIONS=",   "LSAN_OPTIONS=",
+					     "TSAN_OPTIONS=",    "TZ="};
+	static char *kept[ENVIRONMENT_MAX];
+	size_t count = 0;
+
+	for (char **variable = environ; *variable; variable++)
+		for (size_t i = 0; i < ARRAY_LEN(wanted) && count + 1 < ENVIRONMENT_MAX; i++)
+			if (strncasecmp(*variable, wanted[i], strlen(wanted[i])) == 0)
+				kept[count++] = *variable;
+	environ = kept;
+}
+
+enum err companion_start(const char *path, const char *dir, char why[COMPANION_WHY])
+{
+	const char *argv[] = {path, "--", dir, NULL}, *slash = strrchr(path, '/');
+
+	if (program_run(argv, select_environment, NULL, why, COMPANION_WHY) == 0)
+		return ERR_OK;
+	if (!why[0])
+		(void)snprintf(why, COMPANION_WHY, "%s crashed at its start",
+			       slash ? slash + 1 : path);
+	return fail(ERR_IO);
+}
+
+static int open_lock(const char *dir)
+{
+	auto_fd dir_fd = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+
+	return dir_fd < 0 ? -1 : openat(dir_fd, COMPANION_LOCK_FILE, O_RDONLY | O_CLOEXEC);
+}
+
+/* Return the process id, 0 if it is in another PID namespace, or -1 if it is not running. */
+static pid_t find_holder(int lock_fd)
+{
+	struct flock lock = {.l_type = F_WRLCK, .l_len = 1};
+
+	if (lock_fd < 0 || fcntl(lock_fd, F_GETLK, &lock) < 0 || lock.l_type == F_UNLCK)
+		return -1;
+	return MAX(lock.l_pid, 0);
+}
+
+bool companion_is_running(const char *dir)
+{
+	auto_fd lock_fd = open_lock(dir);
+
+	return find_holder(lock_fd) >= 0;
+}
+
+/* Send a signal, and return true when the process has ended.  Otherwise errno is set. */
+static bool end_with(int pid_fd, int signal_number)
+{
+	struct pollfd ended = {.fd = pid_fd, .events = POLLIN};
+
+	if (syscall(SYS_pidfd_send_signal, pid_fd, signal_number, NULL, 0) < 0)
+		return errno == ESRCH;
+	if (TEMP_FAILURE_RETRY(poll(&ended, 1, STOP_WAIT_MS)) > 0)
+		return true;
+	errno = ETIMEDOUT;
+	return false;
+}
+
+int companion_open(const char *dir)
+{
+	auto_fd lock_fd = open_lock(dir);
+	const pid_t pid = find_holder(lock_fd);
+
+	return pid > 0 ? (int)syscall(SYS_pidfd_open, pid, 0) : -1;
+}
+
+enum err companion_stop(const char *name, const char *dir, char why[COMPANION_WHY])
+{
+	auto_fd lock_fd = open_lock(dir);
+
+	if (lock_fd < 0 && errno != ENOENT) {
+		const enum err e = fdio_errno(errno);
+
+		(void)snprintf(why, COMPANION_WHY, "cannot stop %s in %s: %s", name, dir,
+			       strerror(errno));
+		return e;
+	}
+	const pid_t pid = find_holder(lock_fd);
+
+	if (pid < 0)
+		return ERR_OK;
+	if (!pid) {
+		(void)snprintf(why, COMPANION_WHY,
+			       "cannot stop %s: it runs in another container. Stop it there.", name);
+		return fail(ERR_REFUSED);
+	}
+	auto_fd pid_fd = (int)syscall(SYS_pidfd_open, pid, 0);
+
+	/* If the lock has been released meanwhile, the number may belong to another process. */
+	if (find_holder(lock_fd) != pid)
+		return ERR_OK;
+	if (pid_fd >= 0 && (end_with(pid_fd, SIGTERM) || end_with(pid_fd, SIGKILL)))
+		return ERR_OK;
+	(void)snprintf(why, COMPANION_WHY, "cannot stop %s (process %d): %s", name, (int)pid,
+		       strerror(errno));
+	return fail(ERR_IO);
+}
