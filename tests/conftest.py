@@ -27,8 +27,9 @@ TESTS = pathlib.Path(__file__).parent
 FIXTURES = ("make", "node", "where")
 BASIC = tuple(re.findall(r"(?m)^\w\S*", (TESTS / "mount/basic").read_text()))
 # All cases in these places count as checks for lost data.  Others can have the marker.
-DATA_LOSS = re.compile(r"""stores/ | chaos/ | mount/(bucket|content|history|recovery|sync)/
-    | mount/cli/(adopt|originals|safe_advice|store_move|two-safety|web_edits|web_files)
+DATA_LOSS = re.compile(r"""stores/ | chaos/
+    | mount/(adopt|bucket|content|history|recovery|restore|sync)/
+    | mount/cli/(safe_advice|store_move) | mount/web/(web_edits|web_files)
     | mount/members/(coming_back|last_copies|leave_keep_files|lost_admin|owner_key|verified_copies)
     | mount/posix/(differ|preserve|programs) | mount/system/(backups|disk_accidents)""", re.VERBOSE)
 

@@ -347,3 +347,14 @@ def pair(make, **settings):
     b.join(a.invite())
     eventually(lambda: a.connected() == 1 and b.connected() == 1, what="a connection")
     return a, b
+
+
+def json_objects(text):
+    """The JSON objects in a command's output, which must contain nothing else."""
+    found, decoder = [], json.JSONDecoder()
+    while text.strip():
+        value, end = decoder.raw_decode(text.lstrip())
+        assert isinstance(value, dict), value
+        found.append(value)
+        text = text.lstrip()[end:]
+    return found

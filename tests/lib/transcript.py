@@ -16,7 +16,7 @@ import re
 
 from devices import SOURCE
 
-# These run in system/ (gateways.py, webdav.py, helper_unit.py), cli/web_listen.py and
+# These run in system/ (gateways.py, webdav.py, helper_unit.py), web/web_listen.py and
 # members/people.py.
 RECIPE = re.compile(r"```\w+\n((?:\[team]|\[Service]|restrict,|location "
                     r"|Listen |mkdir |socat |peerfs (?:create|join|wait) )[^`]*)```")

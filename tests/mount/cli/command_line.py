@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from devices import PATIENCE, PEERFS, SOURCE, eventually, helper, pair, read, write
+from devices import PATIENCE, PEERFS, SOURCE, eventually, helper, json_objects, pair, read, write
 from terminal import Terminal
 
 # The options of the first release, by the commands that used them.
@@ -27,17 +27,6 @@ RELEASED_OPTIONS = {
 
 def commands(device):
     return device.json("help")["commands"]
-
-
-def objects(text):
-    """The JSON objects in a command's output, which must contain nothing else."""
-    found, decoder = [], json.JSONDecoder()
-    while text.strip():
-        value, end = decoder.raw_decode(text.lstrip())
-        assert isinstance(value, dict), value
-        found.append(value)
-        text = text.lstrip()[end:]
-    return found
 
 
 def roles(device, name):
@@ -87,22 +76,6 @@ def refused_options_change_nothing(make):
     a.run("restore", a.path("f"), "--out", a.home, code=2)
     assert read(a.path("f")) == b"two"
     unmount_other(a, b)
-
-
-def restore_takes_several_paths(make):
-    a = make("alpha")
-    a.create()
-    paths = [a.path(name) for name in ("f", "g")]
-    for path in paths:
-        write(path, path.encode())
-        eventually(lambda: not a.status()["files_unsealed"], what="the version")
-        os.unlink(path)
-    first, second = objects(a.run("restore", *paths, "--to", a.home, "--json"))
-    assert [first["path"], second["path"]] == paths
-    a.run("restore", paths[0], a.path("typo"), paths[1], paths[1], code=3)
-    assert a.error.count("peerfs:") == 1 and "typo" in a.error
-    assert [read(path).decode() for path in paths] == paths
-    a.run("restore", a.path("typo"), a.path("other"), code=10)
 
 
 def mistakes_are_explained(make):
@@ -163,7 +136,7 @@ def json_everywhere(make):
     used = set()
 
     def ask(device, *words, code=0, typed=""):
-        answers = objects(device.run(*words, "--json", code=code, typed=typed))
+        answers = json_objects(device.run(*words, "--json", code=code, typed=typed))
         used.update({words[0], " ".join(words[:2])})
         assert len(answers) == 1, (words, answers)
         assert answers[0].get("exit", 0) == code, (words, answers)
@@ -223,7 +196,8 @@ def json_for_several_paths(make):
     a = make("alpha")
     a.create()
     write(a.path("f"), b"12345")
-    first, last = objects(a.run("du", a.path("f"), a.path("missing"), a.dir, "--json", code=10))
+    output = a.run("du", a.path("f"), a.path("missing"), a.dir, "--json", code=10)
+    first, last = json_objects(output)
     assert first["size"] == last["size"] == 5 and "error" not in first
     assert last["exit"] == 10 and "missing" in last["error"]
 

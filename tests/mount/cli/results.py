@@ -10,7 +10,6 @@ import shutil
 import subprocess
 
 from devices import PATIENCE, PEERFS, eventually, helper, pair, read, same, tree, write
-from stepped import Stepped
 from storage import store_of
 
 SIZE = 200_000
@@ -210,20 +209,3 @@ def pairing(make):
         finally:
             inviter.kill()
     eventually(lambda: read(b.path("dir", "small")) == b"small", what="the files")
-
-
-def restore_to_outside_ends_without_its_daemon(make):
-    """The daemon lists a directory in pages of 256 entries, and is gone before the second."""
-    a = make("alpha")
-    a.create()
-    os.mkdir(a.path("many"))
-    for number in range(300):
-        write(a.path("many", f"{number:03}"), b"text")
-    eventually(lambda: not a.status()["files_unsealed"], what="versions")
-    shutil.rmtree(a.path("many"))
-    out = os.path.join(os.path.dirname(a.home), "out")
-    os.mkdir(out)
-    restore = Stepped(a, "restore", a.path("many"), "--to", out)
-    restore.until(lambda: os.path.exists(os.path.join(out, "many", "000")))
-    a.kill()
-    assert len(restore.finish(code=5).splitlines()) <= 300

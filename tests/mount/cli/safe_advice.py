@@ -9,7 +9,7 @@ import shlex
 import pytest
 
 from adopting import put
-from devices import eventually, helper, pair, read, same, write
+from devices import eventually, helper, pair, read, write
 from stepped import Stepped
 from terminal import Terminal
 from webpage import Browser, Server
@@ -40,27 +40,6 @@ def keep(laptop, *keepers):
         keeper.run("keep", "docs", "all")
     eventually(lambda: laptop.status()["safety"]["keepers"] == len(keepers), what="the keepers")
     laptop.run("wait", "docs", "--copies", str(len(keepers)))
-
-
-def an_unreadable_version_stays_as_a_conflict_copy(make):
-    a, b = laptop_and(make, "beta")
-    old = {"edited": OLD, "replaced": OLD, "small": b"old", "p/.git/index": OLD}
-    send(a, b, old)
-    put(b.dir, dict.fromkeys(["edited", "tmp", "small", "p/.git/index"], NEW))
-    os.rename(b.path("tmp"), b.path("replaced"))
-    send(b, a, {})
-    b.stop()
-    eventually(lambda: not a.connected(), what="the disconnection")
-    assert "3 newer versions stay" in a.run("restore", "--unreadable", "docs")
-    assert a.json("restore", "--unreadable", "docs")["restored"] == 0
-    assert {name: read(a.path(name)) for name in old} == old
-    b.start()
-    eventually(a.connected, what="the session")
-    same(a, b)
-    assert list(map(read, glob.glob(b.path("*conflict*")))) == [NEW] * 3
-    assert os.listdir(b.path("p/.git")) == ["index"]
-    a.run("resolve", a.path("edited"), "--keep", "theirs")
-    assert read(a.path("edited")) == NEW
 
 
 def removing_a_keeper_does_not_condemn_the_files_of_another(make):
@@ -179,14 +158,6 @@ def leaving_while_a_colleague_works(make):
     assert "KiB of free space" in command.finish(0)
     assert set(os.listdir(b.dir)) == {".peerfsignore", "a", "b", "log", "m", "new"}
     assert [read(b.path(name)) for name in ("b/my.key", "a/f", "log")] == [b"key", OLD, b"old"]
-
-
-def restore_says_that_modes_stay(make):
-    a, = laptop_and(make)
-    write(a.path("key"), b"key")
-    eventually(lambda: not a.status()["files_unsealed"], what="the version")
-    text = a.run("restore", a.path("key"), "--at", "0s")
-    assert "modes and owners have no history" in text and "as it was" not in text, text
 
 
 @pytest.mark.slow(5)

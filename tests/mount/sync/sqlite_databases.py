@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""two-sqlite - SQLite databases in a shared folder, with the real library"""
+"""SQLite databases in a shared folder, with the real library."""
 
 import contextlib
 import itertools

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""two-safety - "safe" means two copies, and wait, daemon stop and retire protect the only one"""
+"""A safe folder has two copies, and wait, daemon stop and retire protect the only one."""
 
 import os
 import random

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""two-offline - recently used files stay readable offline, and unread edits survive a save"""
+"""Recently used files stay readable offline, and unread edits survive a save."""
 
 import errno
 import os

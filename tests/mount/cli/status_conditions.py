@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""two-status - status names every condition of a folder, with a command that fixes it"""
+"""status names every condition of a folder, with a command that fixes it."""
 
 import contextlib
 import errno

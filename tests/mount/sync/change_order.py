@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""two-order - changes reach another device in the order in which they were made"""
+"""Changes reach another device in the order in which they were made."""
 
 import concurrent.futures
 import os

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""two-follow - a read-only handle shows what another device appends, and nothing else"""
+"""A read-only handle shows what another device appends, and nothing else."""
 
 import contextlib
 import fcntl

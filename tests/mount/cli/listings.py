@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""two-listings - first hints, and the lists of files, conflicts, removals and days"""
+"""First hints, and the lists of files, conflicts, removals and days."""
 
 import datetime
 import os

@@ -5,7 +5,7 @@ import os
 
 import pytest
 
-from devices import eventually, pair, read, write
+from devices import eventually, read, write
 
 MIB = 1 << 20
 
@@ -48,17 +48,6 @@ def removed_and_replaced_contents_are_freed(make):
     a.run("fsck", "docs")
     a.start()
     assert read(a.path("shared")) == shared
-
-
-def a_version_that_nobody_has_is_not_restored(make):
-    a, b = pair(make)
-    stored(a, "g", os.urandom(MIB))
-    stored(a, "g", b"new")
-    eventually(lambda: os.path.exists(b.path("g")) and os.path.getsize(b.path("g")) == 3)
-    a.stop()
-    b.run("restore", b.path("g"), code=None)
-    assert b.code != 0 and "old contents could not be fetched" in b.error
-    assert read(b.path("g")) == b"new"
 
 
 @pytest.mark.slow(20)

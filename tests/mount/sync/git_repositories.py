@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""two-git - a repository that devices change while apart stays usable and loses no tip"""
+"""A repository that devices change while apart stays usable and loses no tip."""
 
 import contextlib
 import os

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""two-packs - freed blocks leave the disk, also small ones and without hole punching"""
+"""Freed blocks leave the disk, also small ones and without hole punching."""
 
 import concurrent.futures
 import contextlib

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""two-identity - renaming a device, and what a device learns about itself and its members
+"""Renaming a device, and what a device learns about itself and its members.
 
 With PEERFS_FULL=1 the test also waits for the duplicate-key warning to end.
 """

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""two-merge - removals on both devices, attributes of conflict copies, and link counts"""
+"""Removals on both devices, attributes of conflict copies, and link counts."""
 
 import contextlib
 import os

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""two-cache - cache_size and keep_free are limits, and reads that do not fit are streamed"""
+"""cache_size and keep_free are limits, and reads that do not fit are streamed."""
 
 import os
 import random
