@@ -7,53 +7,12 @@ import re
 import pytest
 
 from devices import eventually, helper, read, write
+from papers import create, make_own, members, name_of, owners, paper_of, restoring, share
 from released import Released050, Released060
 from setting_up import recovery_words
 from terminal import Terminal
 
 USAGE, PARTLY, REFUSED, NO_SUCH = 2, 3, 9, 10
-
-
-@helper
-def name_of(paper):
-    return re.search(r"sheet-[0-9a-f]{4}", paper)[0]
-
-
-@helper
-def owners(device):
-    return {f["name"]: f.get("owner_key", {}).get("name") for f in device.json("status")["folders"]}
-
-
-@helper
-def paper_of(device):
-    return device.json("status").get("paper", {}).get("name")
-
-
-@helper
-def members(device, folder):
-    return {p["name"] for p in device.json("devices", folder)["peers"] if p["role"] != "none"}
-
-
-@helper
-def create(device, name, *options):
-    device.run("create", name, f"{device.dir}-{name}", *options)
-
-
-@helper
-def share(admin, joiner, folder, role="writer"):
-    if role == "helper":
-        joiner.run("join", admin.run("invite", folder, "--print", "--role", role).strip())
-        return
-    joiner.run("join", admin.run("invite", folder, "--print").strip(), f"{joiner.dir}-{folder}")
-    if role == "admin":
-        admin.run("role", joiner.name, role, folder)
-        eventually(lambda: joiner.status(folder)["role"] == role)
-
-
-@helper
-def make_own(one, other):
-    one.run("own", other.name, "yes")
-    other.run("own", one.name, "yes")
 
 
 @helper
@@ -69,13 +28,6 @@ def household(make):
     make_own(desk, lap)
     eventually(lambda: paper_of(lap) == name_of(paper), what="the paper on the laptop")
     return desk, lap, vps, paper
-
-
-@helper
-def restoring(device, at, paper):
-    write(device.home + "/paper", paper.encode())
-    return ("recovery", "--restore", device.dir, "--at", f"127.0.0.1:{at.port}", "--file",
-            device.home + "/paper")
 
 
 def a_script_gets_the_paper_only_if_it_asks(make):

@@ -6,7 +6,7 @@ import os
 import pytest
 
 from devices import eventually, helper
-from one_paper import create, make_own, members, name_of, owners, paper_of, restoring, share
+from papers import create, make_own, members, name_of, owners, paper_of, restoring, share
 from terminal import Terminal
 
 PARTLY, REFUSED = 3, 9
