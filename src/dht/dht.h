@@ -18,34 +18,15 @@
 #define DHT_H
 
 #include "base/err.h"
-#include "dht/endpoint.h"
-
-#define DHT_KEY_LEN 32
-#define DHT_VALUE_MAX 512
-#define DHT_MAILBOXES_MAX 512
-#define DHT_FIRST_NODES_MAX 16
-#define DHT_DATAGRAM_MAX 1500 /* longer datagrams are neither sent nor accepted */
-#define DHT_SAVED_MAX 2048
-#define DHT_IDLE_POLL_MS 2500
-#define DHT_IDLE_BYTES_PER_DAY 21000000 /* both directions, with IP and UDP headers */
-#define DHT_NEVER UINT64_MAX
-
-enum dht_socket {
-	/* The socket that punches holes.  Polls use it, which reveals its mapping and keeps it. */
-	DHT_SOCKET_PUNCH,
-	/* Any other socket.  Look-ups and writes use it, because nodes pass a writer's address on.
-	 */
-	DHT_SOCKET_LOOKUP,
-};
+#include "dht/dht_types.h"
 
 struct dht;
-struct dht_mailbox;
 
 struct dht_callbacks {
 	/* Send a datagram, or drop it.  This must not call the client. */
 	void (*send)(void *arg, enum dht_socket socket, struct endpoint to, struct bytes datagram);
-	/* Take a watched mailbox's value, which has a valid signature and a higher sequence number
-	 * than any before.  tag is that of dht_watch().  This may call any function except
+	/* Take a watched mailbox's value, which has a valid signature, is newer than the last one,
+	 * and differs from it.  tag is that of dht_watch().  This may call any function except
 	 * dht_free().  The value is valid until it returns. */
 	void (*value)(void *arg, void *tag, struct bytes value);
 	void *arg;
@@ -123,12 +104,6 @@ enum dht_health {
 	DHT_SILENT, /* no node answers: UDP is blocked, or the network is down */
 };
 
-enum dht_nat {
-	DHT_NAT_UNKNOWN, /* too few nodes have reported the outside address */
-	DHT_NAT_CONE, /* all destinations see the same port; also without any NAT */
-	DHT_NAT_SYMMETRIC, /* each destination sees another port */
-};
-
 struct dht_facts {
 	enum dht_health health;
 	/* No remembered node answers.  Resolve the bootstrap hosts, for dht_set_first_nodes(). */
@@ -141,13 +116,6 @@ struct dht_facts {
 	uint64_t queries, replies; /* since dht_new() */
 };
 
-struct dht_mailbox_facts {
-	bool is_located; /* a look-up has ended, so an empty mailbox is known to be empty */
-	unsigned nodes; /* nodes that are responsible for the mailbox, and answer */
-	unsigned copies; /* of those, how many confirmed the value of the last dht_write() */
-};
-
 struct dht_facts dht_facts(const struct dht *dht);
-struct dht_mailbox_facts dht_mailbox_facts(const struct dht_mailbox *mailbox);
 
 #endif

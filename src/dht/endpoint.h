@@ -18,6 +18,13 @@ static inline bool endpoint_equal(struct endpoint a, struct endpoint b)
 	return a.ip == b.ip && a.port == b.port;
 }
 
+/* Return true if two endpoints are in one /24.  Such nodes count as one, which makes it expensive
+ * to outnumber honest nodes. */
+static inline bool endpoint_same_network(struct endpoint a, struct endpoint b)
+{
+	return a.ip >> 8 == b.ip >> 8;
+}
+
 struct endpoint endpoint_decode(const uint8_t from[ENDPOINT_LEN]);
 void endpoint_encode(struct endpoint endpoint, uint8_t to[ENDPOINT_LEN]);
 

@@ -15,6 +15,7 @@ include tests/unit/codec/Makefile.inc
 include tests/unit/replica/Makefile.inc
 include tests/unit/replica/plans/Makefile.inc
 include tests/unit/person/Makefile.inc
+include tests/unit/dht/Makefile.inc
 include tests/unit/os/Makefile.inc
 include tests/unit/s3/Makefile.inc
 include tests/unit/store/Makefile.inc
