@@ -5,8 +5,12 @@ import datetime
 import os
 import random
 
+import pytest
+
 import shifts
 from devices import eventually, helper, pair, read, same, write
+
+pytestmark = pytest.mark.devices
 
 
 @helper

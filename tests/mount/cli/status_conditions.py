@@ -17,6 +17,7 @@ from shims import SHIM
 from syscalls import fails
 from terminal import Terminal
 
+pytestmark = pytest.mark.devices
 MIB = 1 << 20
 WAIT = ("--timeout", str(PATIENCE))
 

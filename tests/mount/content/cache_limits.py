@@ -4,11 +4,14 @@
 import os
 import random
 
+import pytest
+
 import keeping
 from devices import eventually, pair, read, write
 from keeping import publish
 from small_disks import fill, free_bytes, small_store
 
+pytestmark = pytest.mark.devices
 MIB = 1 << 20
 
 

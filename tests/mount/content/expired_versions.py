@@ -7,6 +7,7 @@ import pytest
 
 from devices import eventually, read, write
 
+pytestmark = pytest.mark.devices
 MIB = 1 << 20
 
 

@@ -13,6 +13,7 @@ import pytest
 from devices import PATIENCE, eventually, helper, pair, read, write
 from shims import SHIM
 
+pytestmark = pytest.mark.devices
 KIB = 1 << 10
 WAIT = ("--timeout", str(int(PATIENCE)))
 

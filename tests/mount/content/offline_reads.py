@@ -8,12 +8,15 @@ import shutil
 import subprocess
 import time
 
+import pytest
+
 import hangs
 from daemons import sync
 from devices import PATIENCE, Device, eventually, helper, pair, read, same, skip, write
 from released import Released
 from saving import save_by_rename, save_with_backup
 
+pytestmark = pytest.mark.devices
 SIZE = 30000  # too large to travel inside a record
 
 

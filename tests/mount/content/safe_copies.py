@@ -11,6 +11,7 @@ import shifts
 from devices import eventually, helper, pair, read, write
 from findings import apply_fix, cure, examine, failures
 
+pytestmark = pytest.mark.devices
 MIB = 1 << 20
 
 

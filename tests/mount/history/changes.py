@@ -10,6 +10,8 @@ import pytest
 from devices import pair, write
 from moments import mark
 
+pytestmark = pytest.mark.devices
+
 
 def changes(device, *args):
     """Return the changes as short lines, oldest first."""

@@ -4,9 +4,12 @@
 import os
 import subprocess
 
+import pytest
+
 from devices import eventually, pair, read, same, tree
 from moments import mark, past
 
+pytestmark = pytest.mark.devices
 EDIT = "echo $DEVICE > f"
 SAVE = "echo $DEVICE > new && mv new f"
 CREATE = "rm f && " + EDIT

@@ -18,6 +18,7 @@ from manager import Unit
 from moments import mark, past
 from syscalls import error_of
 
+pytestmark = pytest.mark.devices
 MIB = 1 << 20
 
 

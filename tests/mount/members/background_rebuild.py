@@ -10,6 +10,7 @@ import pytest
 
 from devices import eventually, helper, read, same, write
 
+pytestmark = pytest.mark.devices
 FILES = 4000  # too many for a rebuild that blocks the mount
 REBUILT = "rebuilt the file tree"
 

@@ -11,6 +11,7 @@ from devices import eventually, freeze, read, skip, write
 from network import Machine, RandomRouter, ReleasedMachine, Router, put_at_home, switch
 from terminal import Terminal
 
+pytestmark = pytest.mark.devices
 SERVER = "198.51.100.10"
 TIMED_OUT, REFUSED = 7, 9
 

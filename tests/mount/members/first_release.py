@@ -15,6 +15,7 @@ from released import RELEASED, Released
 from reports import problems
 from rogues import Rogue
 
+pytestmark = pytest.mark.devices
 RULE = ["seen_removal"]
 
 

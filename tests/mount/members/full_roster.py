@@ -5,8 +5,12 @@ import json
 import os
 import socket
 
+import pytest
+
 from devices import FULL, eventually, free_port, helper, read, same, skip, write
 from released import Released
+
+pytestmark = pytest.mark.devices
 
 
 def address_of(device, name):

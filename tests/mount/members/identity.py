@@ -8,8 +8,12 @@ import os
 import shutil
 import time
 
+import pytest
+
 from daemons import halt
 from devices import FULL, eventually, helper, pair, read, same, write
+
+pytestmark = pytest.mark.devices
 
 
 def members(device):

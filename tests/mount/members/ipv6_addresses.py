@@ -1,8 +1,12 @@
 # SPDX-License-Identifier: MIT
 """Devices announce their stable IPv6 addresses."""
 
+import pytest
+
 from devices import eventually, helper, same, skip, write
 from network import Machine, ReleasedMachine, has_six, switch
+
+pytestmark = pytest.mark.devices
 
 
 @helper

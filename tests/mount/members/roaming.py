@@ -13,6 +13,7 @@ import pytest
 from devices import eventually, helper, read, skip, write
 from network import Machine, ReleasedMachine, Router, switch
 
+pytestmark = pytest.mark.devices
 BEFORE_KEEPALIVE = 10  # seconds
 
 

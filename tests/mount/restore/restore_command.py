@@ -6,11 +6,14 @@ import os
 import random
 import shutil
 
+import pytest
+
 from adopting import put
 from daemons import sync
 from devices import eventually, json_objects, pair, read, same, write
 from stepped import Stepped
 
+pytestmark = pytest.mark.devices
 OLD, NEW = random.randbytes(100_000), random.randbytes(100_000)
 
 

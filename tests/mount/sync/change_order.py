@@ -4,8 +4,11 @@
 import concurrent.futures
 import os
 
+import pytest
+
 from devices import FULL, eventually, helper, pair, read, write
 
+pytestmark = pytest.mark.devices
 LARGE = (64 if FULL else 6) << 20
 
 

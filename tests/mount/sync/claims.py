@@ -21,6 +21,7 @@ from released import Released, Released020
 from watching import Follower, diverge, make_conflicts
 from webpage import Server
 
+pytestmark = pytest.mark.devices
 PATIENT = ("--timeout", str(PATIENCE))
 INCREMENT = 'n=$(cat "$0") && echo $((n + 1)) >"$0"'
 

@@ -15,6 +15,8 @@ from devices import FULL, PATIENCE, eventually, helper, pair, read, write
 from inotify import Watch
 from saving import append
 
+pytestmark = pytest.mark.devices
+
 
 @helper
 def shared_log(make, data):

@@ -14,6 +14,7 @@ from git_workload import apart
 from released import Released
 from reports import conflicts
 
+pytestmark = pytest.mark.devices
 ENVIRON = dict(os.environ, GIT_CONFIG_GLOBAL="/dev/null", GIT_CONFIG_NOSYSTEM="1",
                GIT_AUTHOR_NAME="t", GIT_AUTHOR_EMAIL="t@example.invalid",
                GIT_COMMITTER_NAME="t", GIT_COMMITTER_EMAIL="t@example.invalid")

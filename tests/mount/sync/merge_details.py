@@ -4,8 +4,12 @@
 import contextlib
 import os
 
+import pytest
+
 from devices import eventually, helper, pair, read, same, write
 from released import Released
+
+pytestmark = pytest.mark.devices
 
 
 @helper

@@ -19,6 +19,8 @@ from devices import FULL, eventually, helper, pair, read, write
 from manager import Unit
 from released import Released
 
+pytestmark = pytest.mark.devices
+
 # One connection.  It is opened at once, and each line of input is a statement.
 PROGRAM = """
 import json, sqlite3, sys
