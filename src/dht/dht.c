@@ -412,10 +412,13 @@ static uint64_t run_idle_polls(struct dht *dht, uint64_t now_ms)
 
 /* ---- events ---- */
 
-static void retry_mailboxes(struct dht *dht)
+/* End all backoffs after a silence.  Failures stay, because dead holders may have been its cause.
+ */
+static void hurry(struct dht *dht)
 {
 	for (size_t i = 0; i < dht->mailbox_end; i++)
-		dht_mailbox_retry(&dht->mailboxes[i]);
+		dht_mailbox_hurry(&dht->mailboxes[i]);
+	nat_survey_hurry(&dht->survey);
 }
 
 void dht_network_changed(struct dht *dht, uint64_t now_ms)
@@ -424,7 +427,8 @@ void dht_network_changed(struct dht *dht, uint64_t now_ms)
 		dht->searches[i].mailbox = NULL;
 	queries_restart(&dht->queries);
 	dht_contacts_forgive(&dht->contacts);
-	retry_mailboxes(dht);
+	for (size_t i = 0; i < dht->mailbox_end; i++)
+		dht_mailbox_retry(&dht->mailboxes[i]);
 	dht->survey = (struct nat_survey){0};
 	dht->bootstrap.rounds = 0;
 	dht->bootstrap.next_round_ms = now_ms;
@@ -487,10 +491,8 @@ bool dht_receive(struct dht *dht, enum dht_socket socket, struct endpoint from,
 	dht->deadline_ms = 0;
 	dht->has_reply = true;
 	dht->bootstrap.is_unanswered = false;
-	if (was_silent) {
-		retry_mailboxes(dht);
-		nat_survey_hurry(&dht->survey);
-	}
+	if (was_silent)
+		hurry(dht);
 	take_reply(dht, &query, &reply, now_ms);
 	return true;
 }

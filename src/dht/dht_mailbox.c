@@ -55,7 +55,7 @@ struct dht_mailbox_facts dht_mailbox_facts(const struct dht_mailbox *mailbox)
 	return facts;
 }
 
-static void reset_backoff(struct dht_mailbox *mailbox)
+void dht_mailbox_hurry(struct dht_mailbox *mailbox)
 {
 	mailbox->lookups = 0;
 	mailbox->next_lookup_ms = 0;
@@ -80,7 +80,7 @@ void dht_mailbox_set_interval(struct dht_mailbox *mailbox, uint32_t interval_ms)
 	mailbox->interval_ms = interval_ms;
 	if (was_fast || !is_polled_fast(mailbox))
 		return;
-	reset_backoff(mailbox);
+	dht_mailbox_hurry(mailbox);
 	for (size_t i = 0; i < mailbox->holder_count; i++)
 		mailbox->holders[i].is_poll_due = true;
 }
@@ -95,12 +95,12 @@ void dht_mailbox_write(struct dht_mailbox *mailbox, struct bytes value, int64_t 
 	mailbox->conflicts = 0;
 	mailbox->budget = BUDGET_NONE;
 	store_again(mailbox);
-	reset_backoff(mailbox);
+	dht_mailbox_hurry(mailbox);
 }
 
 void dht_mailbox_retry(struct dht_mailbox *mailbox)
 {
-	reset_backoff(mailbox);
+	dht_mailbox_hurry(mailbox);
 	for (size_t i = 0; i < mailbox->holder_count; i++) {
 		struct holder *holder = &mailbox->holders[i];
 
@@ -152,7 +152,7 @@ size_t dht_mailbox_located(struct dht_mailbox *mailbox, const struct lookup *loo
 	const size_t count = lookup_results(lookup, results);
 
 	if (count >= DHT_MAILBOX_HOLDERS_MIN && now_ms >= mailbox->located_ms + UPKEEP_MS)
-		reset_backoff(mailbox);
+		dht_mailbox_hurry(mailbox);
 	mailbox->next_lookup_ms =
 		now_ms + ((uint64_t)LOOKUP_BACKOFF_MS << MIN(mailbox->lookups, LOOKUP_DOUBLINGS));
 	mailbox->lookups++;

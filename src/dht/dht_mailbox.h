@@ -69,7 +69,10 @@ struct lookup_need {
 void dht_mailbox_set_interval(struct dht_mailbox *mailbox, uint32_t interval_ms);
 void dht_mailbox_write(struct dht_mailbox *mailbox, struct bytes value, int64_t min_seq);
 
-/* Forget failures and tokens, and try again at once. */
+/* End the backoff of look-ups. */
+void dht_mailbox_hurry(struct dht_mailbox *mailbox);
+
+/* Also forget failures and tokens, because they belong to another network. */
 void dht_mailbox_retry(struct dht_mailbox *mailbox);
 
 bool dht_mailbox_is_active(const struct dht_mailbox *mailbox);
