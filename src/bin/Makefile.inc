@@ -9,8 +9,9 @@ peerfsd_LDADD = $(DAEMON_LIBS) $(SECCOMP_LIBS)
 peerfs_poke_SOURCES = src/bin/peerfs-poke.c
 peerfs_poke_LDADD = libfront.a $(SYS_LIBS)
 
+COMPANION_MAIN = src/bin/companion_main.c src/bin/companion_main.h
 if CURL
 sbin_PROGRAMS += peerfs-s3
 endif
-peerfs_s3_SOURCES = src/bin/peerfs-s3.c
+peerfs_s3_SOURCES = src/bin/peerfs-s3.c $(COMPANION_MAIN)
 peerfs_s3_LDADD = $(S3_LIBS) $(CURL_LIBS) $(SECCOMP_LIBS)

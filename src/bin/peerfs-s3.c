@@ -1,149 +1,32 @@
 // SPDX-License-Identifier: MIT
-/* peerfs-s3.c - the program that talks to an S3 server for the daemon: options and detaching */
-#include "bucket/s3_process.h"
-#include "config/exits.h"
-#include "os/fdio.h"
-#include "os/rand.h"
-#include "s3/supervisor.h"
-#include <fcntl.h>
-#include <getopt.h>
-#include <peerfs_version.h>
-#include <sys/resource.h>
-#include <sys/stat.h>
+/* peerfs-s3.c - the program that talks to an S3 server for the daemon */
+#include "bin/companion_main.h"
+#include "bucket/s3_protocol.h"
+#include "bucket/s3_settings.h"
+#include "s3/worker.h"
+#include <sys/socket.h>
 
-#define LOG_FILE "log"
-#define LOG_MAX (1 << 20)
+static_assert(S3_SETTINGS_WHY <= COMPANION_WHY, "one buffer takes both kinds of message");
 
-static enum exits complain(const char *why)
+static enum err check_settings(const char *dir, char why[COMPANION_WHY])
 {
-	(void)fprintf(stderr, "peerfs-s3: %s\n", why);
-	return EXIT_FAILED;
-}
+	struct s3_settings settings;
+	const enum err e = s3_settings_load(dir, &settings, why);
 
-static enum exits cannot_detach(void)
-{
-	char why[S3_WHY_MAX];
-
-	s3_why_format(why, "cannot start in the background: %s", strerror(errno));
-	return complain(why);
-}
-
-static enum exits usage(FILE *to, enum exits status)
-{
-	(void)fputs("usage: peerfs-s3 [--foreground | --stop] DIR\n"
-		    "       peerfs-s3 --version | --help\n"
-		    "Connects the daemon to the bucket that DIR/settings describes.\n"
-		    "peerfs starts it when needed.  See peerfs-s3(8).\n",
-		    to);
-	return status;
-}
-
-static enum exits stop(const char *dir)
-{
-	char why[S3_WHY_MAX];
-
-	return s3_process_stop(dir, why) ? complain(why) : EXIT_DONE;
-}
-
-static enum exits serve_in_foreground(const char *dir)
-{
-	struct supervisor s;
-	char why[S3_WHY_MAX];
-
-	if (supervisor_open(&s, dir, why))
-		return complain(why);
-	supervisor_run(&s);
-	return EXIT_DONE;
-}
-
-/* Release the caller's terminal or pipes.  A full disk must not prevent the start. */
-static void redirect_output(void)
-{
-	auto_fd null = open("/dev/null", O_RDWR | O_CLOEXEC);
-	auto_fd log = open(LOG_FILE, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0600);
-	struct stat file;
-
-	if (log >= 0 && fstat(log, &file) == 0 && file.st_size > LOG_MAX && ftruncate(log, 0) < 0)
-		(void)unlink(LOG_FILE);
-	(void)dup2(null, STDIN_FILENO);
-	(void)dup2(null, STDOUT_FILENO);
-	(void)dup2(log >= 0 ? log : null, STDERR_FILENO);
-}
-
-/* The child writes one byte to ready_fd if it, or another process, serves the directory. */
-static enum exits serve_as_child(const char *dir, int ready_fd)
-{
-	struct supervisor s;
-	char why[S3_WHY_MAX];
-
-	(void)setsid();
-	const enum err e = supervisor_open(&s, dir, why);
-
-	if (e && e != ERR_BUSY)
-		return complain(why);
-	if (!e)
-		redirect_output();
-	const bool is_awaited = write(ready_fd, "", 1) == 1;
-
-	(void)close(ready_fd);
-	if (!e)
-		supervisor_run(&s);
-	return is_awaited ? EXIT_DONE : EXIT_FAILED;
-}
-
-static enum exits serve_in_background(const char *dir)
-{
-	int ready[2];
-	char byte;
-
-	if (pipe2(ready, O_CLOEXEC) < 0)
-		return cannot_detach();
-	const pid_t child = fork();
-
-	if (child < 0)
-		return cannot_detach();
-	(void)close(ready[child ? 1 : 0]);
-	if (!child)
-		return serve_as_child(dir, ready[1]);
-	return TEMP_FAILURE_RETRY(read(ready[0], &byte, 1)) == 1 ? EXIT_DONE : EXIT_FAILED;
-}
-
-/* Keep nothing of the caller open, and keep the credentials out of core files. */
-static void prepare(void)
-{
-	while (fcntl(STDIN_FILENO, F_GETFD) < 0 || fcntl(STDOUT_FILENO, F_GETFD) < 0 ||
-	       fcntl(STDERR_FILENO, F_GETFD) < 0)
-		if (open("/dev/null", O_RDWR | O_CLOEXEC) < 0)
-			break;
-	closefrom(STDERR_FILENO + 1);
-	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
-	rand_init();
+	s3_settings_fini(&settings);
+	return e;
 }
 
 int main(int argc, char **argv)
 {
-	static const struct option options[] = {{"foreground", no_argument, NULL, 'f'},
-						{"stop", no_argument, NULL, 's'},
-						{"version", no_argument, NULL, 'v'},
-						{"help", no_argument, NULL, 'h'},
-						{NULL, 0, NULL, 0}};
-	int option, mode = 0;
+	static const struct supervisor_program program = {.name = "peerfs-s3",
+							  .socket = S3_PROTOCOL_SOCKET,
+							  .socket_type = SOCK_STREAM,
+							  .needed_file = S3_SETTINGS_FILE,
+							  .prepare = check_settings,
+							  .run_worker = worker_run};
 
-	while ((option = getopt_long(argc, argv, "h", options, NULL)) != -1) {
-		if (option == 'h')
-			return (int)usage(stdout, EXIT_DONE);
-		if (option == 'v')
-			return puts("peerfs-s3 " PEERFS_VERSION) < 0 ? EXIT_FAILED : EXIT_DONE;
-		if (option == '?' || (mode && mode != option))
-			return (int)usage(stderr, EXIT_USAGE);
-		mode = option;
-	}
-	if (optind + 1 != argc)
-		return (int)usage(stderr, EXIT_USAGE);
-	const char *dir = argv[optind];
-
-	prepare();
-	if (mode == 's')
-		return (int)stop(dir);
-	return (int)(mode == 'f' ? serve_in_foreground(dir) : serve_in_background(dir));
+	return companion_main(&program,
+			      "Connects the daemon to the bucket that DIR/settings describes.",
+			      argc, argv);
 }

@@ -13,12 +13,12 @@
 #include "base/text.h"
 #include "bucket/s3_protocol.h"
 #include "os/clock.h"
+#include "os/companion.h"
 #include "os/fdio.h"
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 
 #define CONNECTIONS_MAX 4 /* for one call; a worker ends if it crashes or its settings change */
 #define MARGIN_MS 250 /* peerfs-s3 gives up this much earlier, so that its reason arrives */
@@ -112,22 +112,11 @@ static void set_connection(struct client *c, struct slot *slot, int fd)
 	(void)pthread_mutex_unlock(&c->mutex);
 }
 
-/* Connect a socket.  The path through /proc always fits in an address.  Returns an errno value. */
+/* Connect a socket.  Returns an errno value. */
 static int connect_to(int fd, const char *dir)
 {
-	struct sockaddr_un address = {.sun_family = AF_UNIX};
-	auto_fd dir_fd = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
-
-	if (dir_fd < 0)
-		return errno;
-	/* A symbolic link could lead to the socket of another program. */
-	auto_fd path_fd = openat(dir_fd, S3_PROTOCOL_SOCKET, O_PATH | O_NOFOLLOW | O_CLOEXEC);
-
-	if (path_fd < 0)
-		return errno;
-	(void)snprintf(address.sun_path, sizeof(address.sun_path), "/proc/self/fd/%d", path_fd);
 	(void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &(int){SEND_BUFFER}, sizeof(int));
-	return connect(fd, (struct sockaddr *)&address, sizeof(address)) < 0 ? errno : 0;
+	return companion_connect(fd, dir, S3_PROTOCOL_SOCKET);
 }
 
 static enum err open_connection(struct job *job, struct slot *slot)

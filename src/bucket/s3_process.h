@@ -13,13 +13,6 @@
 
 #define S3_PROCESS_WHY S3_WHY_MAX
 
-/*
- * The running peerfs-s3 holds a write lock (fcntl) on the byte S3_LOCK_RUNNING of this file.  It
- * holds S3_LOCK_CHANGING while it starts or ends, so that another one waits for the outcome.
- */
-#define S3_PROCESS_LOCK_FILE COMPANION_LOCK_FILE
-enum s3_lock { S3_LOCK_RUNNING, S3_LOCK_CHANGING };
-
 /* Check that peerfs-s3 is beside this program, in ../sbin or in the PATH.  ERR_NOENT: it is not. */
 MUST_USE enum err s3_process_check_installed(char why[S3_PROCESS_WHY]);
 

@@ -6,7 +6,9 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
+#include <sys/un.h>
 
 #define STOP_WAIT_MS 10000
 #define ENVIRONMENT_MAX 32
@@ -103,7 +105,8 @@ enum err companion_stop(const char *name, const char *dir, char why[COMPANION_WH
 		return ERR_OK;
 	if (!pid) {
 		(void)snprintf(why, COMPANION_WHY,
-			       "cannot stop %s: it runs in another container. Stop it there.", name);
+			       "cannot stop %s: it runs in another container. Stop it there.",
+			       name);
 		return fail(ERR_REFUSED);
 	}
 	auto_fd pid_fd = (int)syscall(SYS_pidfd_open, pid, 0);
@@ -116,4 +119,20 @@ enum err companion_stop(const char *name, const char *dir, char why[COMPANION_WH
 	(void)snprintf(why, COMPANION_WHY, "cannot stop %s (process %d): %s", name, (int)pid,
 		       strerror(errno));
 	return fail(ERR_IO);
+}
+
+int companion_connect(int fd, const char *dir, const char *name)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	auto_fd dir_fd = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+
+	if (dir_fd < 0)
+		return errno;
+	/* A symbolic link could lead to the socket of another program. */
+	auto_fd path_fd = openat(dir_fd, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+
+	if (path_fd < 0)
+		return errno;
+	(void)snprintf(address.sun_path, sizeof(address.sun_path), "/proc/self/fd/%d", path_fd);
+	return connect(fd, (struct sockaddr *)&address, sizeof(address)) < 0 ? errno : 0;
 }

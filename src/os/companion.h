@@ -30,4 +30,8 @@ bool companion_is_running(const char *dir);
 /* Return a pidfd of the companion of dir, or -1. */
 int companion_open(const char *dir);
 
+/* Connect a Unix socket to the one with that name in dir, whose path may be of any length.  The
+ * daemon may call this.  Returns an errno value. */
+int companion_connect(int fd, const char *dir, const char *name);
+
 #endif

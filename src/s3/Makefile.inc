@@ -13,7 +13,6 @@ libs3_a_SOURCES += \
 	src/s3/exchange.c src/s3/exchange.h \
 	src/s3/operation.c src/s3/operation.h \
 	src/s3/responder.c src/s3/responder.h \
-	src/s3/supervisor.c src/s3/supervisor.h \
 	src/s3/worker.c src/s3/worker.h
 endif
 src/s3/exchange.o: AM_CPPFLAGS += $(CURL_CFLAGS)

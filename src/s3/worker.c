@@ -13,6 +13,7 @@
 #include "os/confine.h"
 #include "os/fdio.h"
 #include "os/report.h"
+#include "os/supervisor.h"
 #include "s3/responder.h"
 #include "s3/sha256.h"
 #include <fcntl.h>
@@ -43,7 +44,7 @@ static bool settings_are_current(void)
 static struct operation_target *find_target(const char **why)
 {
 	if (!settings_are_current())
-		_exit(WORKER_EXIT_OUTDATED);
+		_exit(SUPERVISOR_EXIT_RESTART);
 	*why = worker.why;
 	return worker.target.settings ? &worker.target : NULL;
 }

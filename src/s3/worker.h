@@ -3,8 +3,6 @@
 #ifndef WORKER_H
 #define WORKER_H
 
-#define WORKER_EXIT_OUTDATED 75 /* the settings have changed */
-
 /* Load the settings in the working directory, and serve the listening socket.  dir is the name of
  * that directory for messages. */
 _Noreturn void worker_run(int listener, const char *dir);

@@ -5,19 +5,15 @@
  * The supervisor never reads from the socket or the network.  It keeps the socket open while a
  * worker is replaced, so callers wait instead of failing.
  *
- * It starts, and decides to end, only while it holds S3_LOCK_CHANGING.  A process that holds that
- * lock and finds S3_LOCK_RUNNING taken therefore knows that the owner listens, and will not end
- * because of settings that were removed earlier.
+ * It starts, and decides to end, only while it holds LOCK_CHANGING.  A process that holds that
+ * lock and finds LOCK_RUNNING taken therefore knows that the owner listens, and will not end
+ * because the needed file was removed earlier.
  */
-#include "s3/supervisor.h"
+#include "os/supervisor.h"
 #include "base/duration.h"
-#include "bucket/s3_process.h"
-#include "bucket/s3_protocol.h"
-#include "bucket/s3_settings.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/report.h"
-#include "s3/worker.h"
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -34,7 +30,10 @@
 #define STABLE_AFTER (60 * SECOND_USEC) /* a crash after this long is not part of a series */
 #define BACKLOG 128
 
-static int lock(const struct supervisor *s, int command, short type, enum s3_lock byte)
+/* The bytes of COMPANION_LOCK_FILE. */
+enum lock_byte { LOCK_RUNNING, LOCK_CHANGING };
+
+static int lock(const struct supervisor *s, int command, short type, enum lock_byte byte)
 {
 	struct flock range = {.l_type = type, .l_start = byte, .l_len = 1};
 
@@ -43,28 +42,32 @@ static int lock(const struct supervisor *s, int command, short type, enum s3_loc
 
 static enum err cannot(const struct supervisor *s, const char *action, char *why)
 {
-	return s3_why_fail(why, fdio_errno(errno), "cannot %s %s: %s", action, s->dir,
-			   strerror(errno));
+	const int error = errno;
+
+	(void)snprintf(why, COMPANION_WHY, "cannot %s %s: %s", action, s->dir, strerror(error));
+	return fdio_errno(error);
 }
 
 static enum err take_locks(struct supervisor *s, char *why)
 {
-	s->lock_fd = open(S3_PROCESS_LOCK_FILE, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-	if (s->lock_fd < 0 || lock(s, F_SETLKW, F_WRLCK, S3_LOCK_CHANGING) < 0)
+	s->lock_fd = open(COMPANION_LOCK_FILE, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (s->lock_fd < 0 || lock(s, F_SETLKW, F_WRLCK, LOCK_CHANGING) < 0)
 		return cannot(s, "lock", why);
-	if (lock(s, F_SETLK, F_WRLCK, S3_LOCK_RUNNING) == 0)
+	if (lock(s, F_SETLK, F_WRLCK, LOCK_RUNNING) == 0)
 		return ERR_OK;
 	if (errno != EAGAIN && errno != EACCES)
 		return cannot(s, "lock", why);
-	return s3_why_fail(why, ERR_BUSY, "another peerfs-s3 is serving %s", s->dir);
+	(void)snprintf(why, COMPANION_WHY, "another %s is serving %s", s->program->name, s->dir);
+	return fail(ERR_BUSY);
 }
 
 static enum err listen_on_socket(struct supervisor *s, char *why)
 {
-	const struct sockaddr_un address = {AF_UNIX, S3_PROTOCOL_SOCKET};
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
 
-	(void)unlink(S3_PROTOCOL_SOCKET);
-	s->listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	(void)snprintf(address.sun_path, sizeof(address.sun_path), "%s", s->program->socket);
+	(void)unlink(s->program->socket);
+	s->listener = socket(AF_UNIX, s->program->socket_type | SOCK_CLOEXEC, 0);
 	if (s->listener < 0 ||
 	    bind(s->listener, (const struct sockaddr *)&address, sizeof(address)) < 0 ||
 	    listen(s->listener, BACKLOG) < 0)
@@ -86,7 +89,7 @@ static enum err watch(struct supervisor *s, char *why)
 	s->signal_fd = signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);
 	if (s->signal_fd < 0)
 		return cannot(s, "serve", why);
-	/* Without inotify, the worker notices the removal at its next call. */
+	/* Without inotify, the removal is noticed when the worker exits. */
 	s->watch_fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
 	if (s->watch_fd >= 0)
 		(void)inotify_add_watch(s->watch_fd, ".", IN_DELETE | IN_MOVED_FROM);
@@ -95,36 +98,36 @@ static enum err watch(struct supervisor *s, char *why)
 
 static enum err check_directory(const struct supervisor *s, char *why)
 {
-	struct s3_settings settings;
 	struct stat dir;
-	const enum err e = s3_settings_load(s->dir, &settings, why);
+	const enum err e = s->program->prepare(s->dir, why);
 
-	s3_settings_fini(&settings);
 	if (e)
 		return e;
 	if (chdir(s->dir) < 0 || stat(".", &dir) < 0)
 		return cannot(s, "open", why);
 	/* Its owner could not use a socket of another user. */
-	if (dir.st_uid != geteuid())
-		return s3_why_fail(
-			why, ERR_REFUSED,
-			"cannot serve %s: it belongs to another user. Run the command as "
-			"that user.",
-			s->dir);
+	if (dir.st_uid != geteuid()) {
+		(void)snprintf(why, COMPANION_WHY,
+			       "cannot serve %s: it belongs to another user. Run the command as "
+			       "that user.",
+			       s->dir);
+		return fail(ERR_REFUSED);
+	}
 	if (dir.st_mode & 077 && chmod(".", 0700) < 0)
 		return cannot(s, "protect", why);
 	return ERR_OK;
 }
 
-enum err supervisor_open(struct supervisor *s, const char *dir, char why[S3_WHY_MAX])
+enum err supervisor_open(struct supervisor *s, const struct supervisor_program *program,
+			 const char *dir, char why[COMPANION_WHY])
 {
-	*s = (struct supervisor){.dir = dir};
+	*s = (struct supervisor){.program = program, .dir = dir};
 	(void)umask(077);
 	enum err e = check_directory(s, why);
 
 	if (e || (e = take_locks(s, why)) || (e = watch(s, why)) || (e = listen_on_socket(s, why)))
 		return e;
-	(void)lock(s, F_SETLK, F_UNLCK, S3_LOCK_CHANGING);
+	(void)lock(s, F_SETLK, F_UNLCK, LOCK_CHANGING);
 	return ERR_OK;
 }
 
@@ -149,7 +152,8 @@ static _Noreturn void become_worker(const struct supervisor *s, pid_t parent)
 	fdio_cleanup(&s->watch_fd);
 	(void)sigemptyset(&none);
 	(void)sigprocmask(SIG_SETMASK, &none, NULL);
-	worker_run(s->listener, s->dir);
+	s->program->run_worker(s->listener, s->dir);
+	_exit(EXIT_FAILURE);
 }
 
 static void start_worker(struct supervisor *s)
@@ -173,7 +177,7 @@ static void reap_worker(struct supervisor *s)
 	if (!s->worker || waitpid(s->worker, &status, WNOHANG) <= 0)
 		return;
 	s->worker = 0;
-	if (WIFEXITED(status) && WEXITSTATUS(status) == WORKER_EXIT_OUTDATED)
+	if (WIFEXITED(status) && WEXITSTATUS(status) == SUPERVISOR_EXIT_RESTART)
 		return;
 	if (WIFSIGNALED(status))
 		report(REPORT_ERROR, "the worker was killed by signal %d", WTERMSIG(status));
@@ -200,27 +204,27 @@ static bool await_event(const struct supervisor *s)
 	return true;
 }
 
-/* Keep S3_LOCK_CHANGING if the result is false. */
-static bool has_settings(const struct supervisor *s)
+/* Keep LOCK_CHANGING if the result is false. */
+static bool is_needed(const struct supervisor *s)
 {
-	(void)lock(s, F_SETLKW, F_WRLCK, S3_LOCK_CHANGING);
-	if (access(S3_SETTINGS_FILE, F_OK) < 0 && errno == ENOENT)
+	(void)lock(s, F_SETLKW, F_WRLCK, LOCK_CHANGING);
+	if (access(s->program->needed_file, F_OK) < 0 && errno == ENOENT)
 		return false;
-	(void)lock(s, F_SETLK, F_UNLCK, S3_LOCK_CHANGING);
+	(void)lock(s, F_SETLK, F_UNLCK, LOCK_CHANGING);
 	return true;
 }
 
 void supervisor_run(struct supervisor *s)
 {
-	while (has_settings(s)) {
+	while (is_needed(s)) {
 		reap_worker(s);
 		if (!s->worker && clock_usec() >= s->restart_at)
 			start_worker(s);
 		if (!await_event(s))
 			break;
 	}
-	(void)lock(s, F_SETLKW, F_WRLCK, S3_LOCK_CHANGING);
-	(void)unlink(S3_PROTOCOL_SOCKET);
+	(void)lock(s, F_SETLKW, F_WRLCK, LOCK_CHANGING);
+	(void)unlink(s->program->socket);
 	if (s->worker && kill(s->worker, SIGKILL) == 0)
 		(void)waitpid(s->worker, NULL, 0);
 }
