@@ -63,6 +63,15 @@ AS_IF([test "$with_curl" != no], [PKG_CHECK_MODULES([CURL], [libcurl >= 7.87], [
 		[AC_MSG_WARN([no libcurl, so S3 buckets cannot be used: apt-get install libcurl4-openssl-dev])])])])
 AM_CONDITIONAL([CURL], [test "$with_curl" = yes])
 
+AC_ARG_WITH([reach], [AS_HELP_STRING([--without-reach],
+	[do not build peerfs-reach, which connects devices away from home])], [], [with_reach=check])
+reach_packages='libngtcp2-dev libngtcp2-crypto-gnutls-dev libgnutls28-dev'
+AS_IF([test "$with_reach" != no], [PKG_CHECK_MODULES([NGTCP2],
+	[libngtcp2 >= 0.12 libngtcp2_crypto_gnutls gnutls >= 3.7.2], [with_reach=yes],
+	[AS_IF([test "$with_reach" = yes], [AC_MSG_ERROR([apt-get install $reach_packages])],
+		[AC_MSG_WARN([no ngtcp2, so device.dht cannot be used: apt-get install $reach_packages])])])])
+AM_CONDITIONAL([REACH], [test "$with_reach" = yes])
+
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors])])
 AC_ARG_ENABLE([sanitize], [AS_HELP_STRING([--enable-sanitize@<:@=address,undefined|thread@:>@],
 	[build with sanitizers])], [], [enable_sanitize=no])

@@ -1,16 +1,18 @@
 # SPDX-License-Identifier: MIT
 # One static library for each group of layers, so that tests can link everything except main().
 # libcore.a is pure (scripts/check-pure), and only libfront.a needs libfuse.
-noinst_LIBRARIES = libcore.a libsys.a libs3.a libfront.a libdaemon.a libcli.a
+noinst_LIBRARIES = libcore.a libsys.a libs3.a libreach.a libfront.a libdaemon.a libcli.a
 CORE_LIBS = libcore.a $(SODIUM_LIBS) $(GCRYPT_LIBS) $(XXHASH_LIBS) $(INIH_LIBS)
 SYS_LIBS = libsys.a $(CORE_LIBS) $(LMDB_LIBS) $(ZSTD_LIBS) $(JANSSON_LIBS) $(UV_LIBS)
 S3_LIBS = libs3.a libsys.a $(CORE_LIBS) $(EXPAT_LIBS)
+REACH_LIBS = libreach.a libsys.a $(CORE_LIBS)
 FRONT_LIBS = libfront.a $(SYS_LIBS) $(FUSE_LIBS)
 DAEMON_LIBS = libdaemon.a $(FRONT_LIBS) -lunistring
 CLI_LIBS = libcli.a $(DAEMON_LIBS) $(QRENCODE_LIBS) $(MICROHTTPD_LIBS) $(SECCOMP_LIBS)
 libcore_a_SOURCES =
 libsys_a_SOURCES =
 libs3_a_SOURCES =
+libreach_a_SOURCES =
 libfront_a_SOURCES =
 libdaemon_a_SOURCES =
 libcli_a_SOURCES =
@@ -58,6 +60,7 @@ include src/dht/Makefile.inc
 include src/os/Makefile.inc
 include src/bucket/Makefile.inc
 include src/s3/Makefile.inc
+include src/reach/Makefile.inc
 include src/store/Makefile.inc
 include src/store/remote/Makefile.inc
 include src/config/Makefile.inc

@@ -15,3 +15,9 @@ sbin_PROGRAMS += peerfs-s3
 endif
 peerfs_s3_SOURCES = src/bin/peerfs-s3.c $(COMPANION_MAIN)
 peerfs_s3_LDADD = $(S3_LIBS) $(CURL_LIBS) $(SECCOMP_LIBS)
+
+if REACH
+sbin_PROGRAMS += peerfs-reach
+endif
+peerfs_reach_SOURCES = src/bin/peerfs-reach.c $(COMPANION_MAIN)
+peerfs_reach_LDADD = $(REACH_LIBS) $(NGTCP2_LIBS) $(SECCOMP_LIBS)

@@ -29,7 +29,7 @@
 
 enum reach_type {
 	/* From the daemon. */
-	REACH_START = 1, /* The first message.  Repeat it when the first nodes change. */
+	REACH_START = 1, /* The first message.  A later one with other nodes ends the connection. */
 	REACH_MAPPED, /* Publish this TCP address, which the router has mapped. */
 	REACH_FIND, /* Find a target and keep a tunnel to it.  Repeat it to change the priority. */
 	REACH_FORGET, /* Stop searching.  The tunnel ends when its open streams have ended. */
@@ -64,7 +64,7 @@ enum reach_target_state {
 };
 
 enum reach_dht_state {
-	REACH_DHT_IDLE, /* There is no target, so no packet is sent. */
+	REACH_DHT_IDLE, /* There is nobody to look for, so no query is sent. */
 	REACH_DHT_STARTING,
 	REACH_DHT_ONLINE,
 	REACH_DHT_NO_NETWORK, /* There is no route to the internet. */

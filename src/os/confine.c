@@ -303,32 +303,65 @@ enum err confine_unix_sockets(void)
 	return done ? ERR_OK : fail(ERR_NOTSUP);
 }
 
-unsigned confine_to_descriptors(void)
+static int refuse_other_sockets(scmp_filter_ctx f, bool allows_udp)
+{
+	static const char *const calls[] = {"socket", "connect"};
+	const scmp_datum_t udp = SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC;
+	/* A pair of datagram sockets could send to any address. */
+	int r = refuse_when(f, SCMP_SYS(socketpair),
+			    SCMP_A1(SCMP_CMP_NE, SOCK_STREAM | SOCK_CLOEXEC, 0));
+
+	if (!allows_udp)
+		return r ? r : refuse_all(f, calls, ARRAY_LEN(calls));
+	/* confine_calls() refuses the other families except these two. */
+	const struct scmp_arg_cmp refused_arguments[] = {
+		SCMP_A0(SCMP_CMP_MASKED_EQ, UINT32_MAX, AF_UNIX),
+		SCMP_A0(SCMP_CMP_MASKED_EQ, UINT32_MAX, AF_NETLINK), SCMP_A1(SCMP_CMP_NE, udp, 0),
+		SCMP_A2(SCMP_CMP_NE, 0, 0)};
+
+	for (size_t k = 0; k < ARRAY_LEN(refused_arguments) && !r; k++)
+		r = refuse_when(f, SCMP_SYS(socket), refused_arguments[k]);
+	return r;
+}
+
+static unsigned confine_strictly(bool allows_udp)
 {
 	/* Landlock does not cover these, or only in recent kernels. */
 	/* clang-format off */
 	static const char *const calls[] = {
-		"execve", "execveat", "socket", "connect", "kill", "tkill", "pidfd_send_signal",
+		"execve", "execveat", "kill", "tkill", "pidfd_send_signal",
 		"rt_sigqueueinfo", "rt_tgsigqueueinfo", "truncate", "chmod", "fchmodat", "fchmodat2",
 		"utime", "utimes", "futimesat", "utimensat", "getxattr", "lgetxattr", "removexattr",
 		"lremovexattr", "inotify_add_watch", "keyctl", "shmat"};
+	/* Without Landlock, only this keeps the process from the user's files. */
+	static const char *const file_calls[] = {
+		"open", "openat", "openat2", "creat", "unlink", "unlinkat", "rename", "renameat",
+		"renameat2", "link", "linkat", "symlink", "symlinkat", "mkdir", "mkdirat", "rmdir"};
 	/* clang-format on */
 	const unsigned files = confine_end(new_ruleset(false)) ? 0 : CONFINE_FILES;
 	scmp_filter_ctx f = seccomp_init(SCMP_ACT_ALLOW);
 
 	if (!f)
 		return files;
-	bool done =
-		!refuse_all(f, calls, ARRAY_LEN(calls)) &&
-		!refuse_when(f, SCMP_SYS(tgkill), SCMP_A0(SCMP_CMP_NE, (scmp_datum_t)getpid(), 0));
+	const bool done = !refuse_all(f, calls, ARRAY_LEN(calls)) &&
+			  !refuse_all(f, file_calls, allows_udp ? ARRAY_LEN(file_calls) : 0) &&
+			  !refuse_when(f, SCMP_SYS(tgkill),
+				       SCMP_A0(SCMP_CMP_NE, (scmp_datum_t)getpid(), 0)) &&
+			  !refuse_other_sockets(f, allows_udp) && !seccomp_load(f) &&
+			  !confine_calls();
 
-	/* A pair of datagram sockets could send to any address. */
-	done = done &&
-	       !refuse_when(f, SCMP_SYS(socketpair),
-			    SCMP_A1(SCMP_CMP_NE, SOCK_STREAM | SOCK_CLOEXEC, 0)) &&
-	       !seccomp_load(f) && !confine_calls();
 	seccomp_release(f);
 	return files | (done ? CONFINE_CALLS : 0);
+}
+
+unsigned confine_to_descriptors(void)
+{
+	return confine_strictly(false);
+}
+
+unsigned confine_to_udp(void)
+{
+	return confine_strictly(true);
 }
 
 bool confine_is_done(void)

@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: MIT
+/*
+ * finder.c - see finder.h
+ *
+ * F1  One port search runs at a time.
+ * F2  Eager targets share a rate of polls, own computers first.  With many of them, the interval
+ *     becomes an idle one, which the DHT client caps for the whole device.
+ * F3  After a failed path, the published sockets are replaced, but not while another search is
+ *     using them.  A move replaces them at once.
+ */
+#include "reach/finder.h"
+#include "os/clock.h"
+#include "os/fdio.h"
+
+#define EAGER_INTERVAL_MIN_MS 1000
+#define EAGER_POLL_MS 250 /* between two eager polls of one priority */
+#define EARLIEST_DATE_MS INT64_C(1767225600000) /* 2026-01-01 */
+
+bool finder_init(struct finder *f, const char *first_nodes)
+{
+	*f = (struct finder){0};
+	return uplink_init(&f->uplink, first_nodes);
+}
+
+void finder_close(struct finder *f, uint64_t now_usec)
+{
+	while (f->targets) {
+		struct target *t = f->targets;
+
+		f->targets = t->next;
+		target_free(t, now_usec);
+	}
+}
+
+static bool uses_dht(const struct finder *f)
+{
+	for (const struct target *t = f->targets; t; t = t->next)
+		if (target_is_looking(t))
+			return true;
+	return selftest_is_running(&f->test);
+}
+
+/* ---- the daemon's messages ---- */
+
+static struct target *find_by_id(const struct finder *f, uint32_t id)
+{
+	for (struct target *t = f->targets; t && id != 0; t = t->next)
+		if (t->id == id)
+			return t;
+	return NULL;
+}
+
+static void add_target(struct finder *f, const struct reach_message *m, uint64_t now_usec)
+{
+	struct target **link = &f->targets;
+	unsigned count = 0;
+
+	for (; *link; link = &(*link)->next) {
+		struct target *t = *link;
+
+		/* The tunnel of a forgotten target may still be open. */
+		if (t->id == 0 && t->tunnel &&
+		    memcmp(t->search.secret, m->find.secret, REACH_SECRET_LEN) == 0) {
+			target_find(t, m);
+			return;
+		}
+		count += t->id != 0;
+	}
+	if (count < REACH_TARGETS_MAX)
+		*link = target_new(&f->uplink, m, now_usec);
+}
+
+static void move(struct finder *f, uint64_t now_usec)
+{
+	uplink_moved(&f->uplink, now_usec / 1000);
+	f->needs_fresh_sockets = false;
+	for (struct target *t = f->targets; t; t = t->next)
+		target_moved(t, now_usec);
+}
+
+static void attach_stream(const struct target *t, enum reach_type type, int take_fd)
+{
+	if (take_fd < 0)
+		return;
+	if (!t || !t->tunnel)
+		(void)close(take_fd);
+	else if (type == REACH_OPEN)
+		tunnel_open_stream(t->tunnel, take_fd);
+	else
+		tunnel_accept_stream(t->tunnel, take_fd);
+}
+
+void finder_command(struct finder *f, const struct reach_message *m, int take_fd, uint64_t now_usec)
+{
+	struct target *t = find_by_id(f, m->id);
+
+	if (m->type == REACH_OPEN || m->type == REACH_ACCEPT) {
+		attach_stream(t, m->type, take_fd);
+		return;
+	}
+	fdio_cleanup(&take_fd);
+	if (m->type == REACH_MAPPED)
+		f->uplink.mapped = m->mapped;
+	else if (m->type == REACH_FIND && t)
+		target_find(t, m);
+	else if (m->type == REACH_FIND)
+		add_target(f, m, now_usec);
+	else if (m->type == REACH_FORGET && t)
+		target_forget(t);
+	else if (m->type == REACH_HURRY && t)
+		search_hurry(&t->search, now_usec / 1000);
+	else if (m->type == REACH_MOVED)
+		move(f, now_usec);
+	else if (m->type == REACH_TEST)
+		selftest_start(&f->test, &f->uplink, m->id, now_usec / 1000);
+}
+
+static struct reach_self describe_self(const struct finder *f)
+{
+	const struct rendezvous_place place = uplink_place(&f->uplink);
+	struct reach_self self = {.dht = uplink_state(&f->uplink, uses_dht(f)),
+				  .outside = place.ipv4,
+				  .has_ipv6 = reach_address_is_set(&place.ipv6),
+				  .is_clock_wrong = clock_wall_ms() < EARLIEST_DATE_MS,
+				  .is_confined = f->is_confined,
+				  .test_id = f->test.id,
+				  .test_step = f->test.step,
+				  .has_test_failed = f->test.has_failed};
+
+	if (reach_address_is_set(&place.ipv4))
+		self.nat = place.ipv4.port != 0 ? REACH_NAT_STABLE : REACH_NAT_SYMMETRIC;
+	return self;
+}
+
+bool finder_next_message(struct finder *f, struct wr *w, uint64_t now_usec)
+{
+	const struct reach_message self = {.type = REACH_SELF, .self = describe_self(f)};
+	struct reach_message m;
+
+	assert(w->len == 0);
+	reach_protocol_encode(w, &self);
+	if (!bytes_equal(wr_view(w), wr_view(&f->reported_self))) {
+		wr_reset(&f->reported_self);
+		wr_bytes(&f->reported_self, wr_view(w));
+		return true;
+	}
+	wr_reset(w);
+	for (struct target *t = f->targets; t; t = t->next) {
+		if (target_next_message(t, &self.self, now_usec, &m)) {
+			reach_protocol_encode(w, &m);
+			return true;
+		}
+	}
+	return false;
+}
+
+/* ---- the network ---- */
+
+void finder_receive(struct finder *f, const struct tunnel_path *path, struct bytes datagram,
+		    uint64_t now_usec)
+{
+	for (struct target *t = f->targets; t; t = t->next)
+		if (target_receive(t, path, datagram, now_usec))
+			return;
+	uplink_receive(&f->uplink, path->socket, &path->peer, datagram, now_usec / 1000);
+}
+
+static void update_targets(struct finder *f, uint64_t now_usec)
+{
+	for (struct target **link = &f->targets; *link;) {
+		struct target *t = *link;
+
+		target_update(t, now_usec);
+		f->needs_fresh_sockets |= t->has_spent_socket;
+		t->has_spent_socket = false;
+		if (t->id != 0 || t->tunnel) {
+			link = &t->next;
+			continue;
+		}
+		*link = t->next;
+		target_free(t, now_usec);
+	}
+}
+
+static void renew_sockets(struct finder *f, uint64_t now_usec)
+{
+	if (!uses_dht(f))
+		return;
+	if (uplink_has_new_route(&f->uplink, now_usec / 1000))
+		move(f, now_usec);
+	if (!f->needs_fresh_sockets && f->uplink.lookup)
+		return;
+	for (const struct target *t = f->targets; t; t = t->next) /* F3 */
+		if (t->search.state == SEARCH_PUNCHING)
+			return;
+	uplink_renew(&f->uplink, now_usec / 1000);
+	f->needs_fresh_sockets = false;
+}
+
+static uint64_t run_targets(struct finder *f, uint64_t now_usec)
+{
+	uint32_t eager_own = 0, eager_all = 0;
+	bool is_searching_ports = false;
+	uint64_t next = UINT64_MAX;
+
+	for (const struct target *t = f->targets; t; t = t->next) {
+		eager_all += target_is_eager(t, now_usec);
+		eager_own += target_is_eager(t, now_usec) && t->priority == REACH_PRIORITY_OWN;
+		is_searching_ports |= t->search.ports != SEARCH_PORTS_NONE;
+	}
+	for (struct target *t = f->targets; t; t = t->next) {
+		const uint32_t rivals = t->priority == REACH_PRIORITY_OWN ? eager_own : eager_all;
+		const uint32_t interval = MIN(rivals * EAGER_POLL_MS, DHT_IDLE_POLL_MS); /* F2 */
+		const struct target_share share = {.may_search_ports = !is_searching_ports, /* F1 */
+						   .eager_interval_ms =
+							   MAX(interval, EAGER_INTERVAL_MIN_MS)};
+		const uint64_t target_at = target_run(t, share, now_usec);
+
+		next = MIN(next, target_at);
+		is_searching_ports |= t->search.ports != SEARCH_PORTS_NONE;
+	}
+	return next;
+}
+
+static uint64_t usec_of(uint64_t ms)
+{
+	return ms == DHT_NEVER ? UINT64_MAX : ms * 1000;
+}
+
+uint64_t finder_run(struct finder *f, uint64_t now_usec)
+{
+	update_targets(f, now_usec);
+	renew_sockets(f, now_usec);
+	const uint64_t targets_at = run_targets(f, now_usec);
+	const uint64_t test_at = usec_of(selftest_run(&f->test, &f->uplink, now_usec / 1000));
+	const uint64_t uplink_at = usec_of(uplink_run(&f->uplink, uses_dht(f), now_usec / 1000));
+
+	udp_sweep(&f->uplink.sockets);
+	return MIN(targets_at, MIN(test_at, uplink_at));
+}
