@@ -20,6 +20,7 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_salvage \
 	tests/fuzz/fuzz_node \
 	tests/fuzz/fuzz_beacon \
+	tests/fuzz/fuzz_dht \
 	tests/fuzz/fuzz_interim \
 	tests/fuzz/fuzz_router \
 	tests/fuzz/fuzz_bucket_log \
@@ -93,6 +94,7 @@ FUZZ_SERIAL_WRAPS = -Wl,--wrap=clock_usec,--wrap=clock_wall_ms,--wrap=clock_slep
 tests_fuzz_fuzz_adopt_log_LDADD = $(FUZZ_MAIN) $(CLI_LIBS)
 tests_fuzz_fuzz_router_LDADD = $(FUZZ_MAIN_SLOW) $(SYS_LIBS)
 tests_fuzz_fuzz_beacon_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
+tests_fuzz_fuzz_dht_LDADD = $(FUZZ_MAIN_SLOWER) $(CORE_LIBS)
 tests_fuzz_fuzz_interim_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_bucket_log_LDADD = $(FUZZ_MAIN_SLOW) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_bundle_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
