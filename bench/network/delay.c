@@ -9,7 +9,10 @@
  * segmentation and checksums upon themselves and never do either: up to 64 KiB of TCP cross in one
  * read and one write, with the header that says what is left undone.  So a gigabit costs a few
  * thousand calls a second, while TCP still counts its windows in segments of an ordinary MTU.
- * Nothing is dropped and there is no rate: what is under way is bounded by the senders' windows.
+ * There is no rate: what is under way is bounded by the senders' windows.
+ *
+ * A fourth argument drops that many of 10,000 packets at random.  The kernel then does the
+ * segmentation, so that single packets are lost.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -41,13 +44,14 @@ struct packet {
 struct lane {
 	int from, to;
 	uint64_t delay;
+	unsigned loss, seed;
 	struct packet *first, *last;
 };
 
-static int interface(const char *name)
+static int interface(const char *name, unsigned loss)
 {
 	struct ifreq r = {.ifr_flags = IFF_TAP | IFF_NO_PI | IFF_VNET_HDR};
-	unsigned long undone = TUN_F_CSUM | TUN_F_TSO4 | TUN_F_TSO6 | TUN_F_TSO_ECN;
+	unsigned long undone = loss ? 0 : TUN_F_CSUM | TUN_F_TSO4 | TUN_F_TSO6 | TUN_F_TSO_ECN;
 	int fd = open("/dev/net/tun", O_RDWR | O_NONBLOCK | O_CLOEXEC);
 
 	if (fd < 0)
@@ -88,9 +92,9 @@ static int take(struct lane *l)
 	n = read(l->from, p->bytes, PACKET_MAX);
 	if (n < 0 && errno != EAGAIN && errno != EINTR)
 		figure_die("read");
-	if (n <= 0) {
+	if (n <= 0 || (unsigned)rand_r(&l->seed) % 10000 < l->loss) {
 		free(p);
-		return 0;
+		return n > 0;
 	}
 	p = realloc(p, sizeof(*p) + (size_t)n); /* shrinks where it is */
 	if (!p)
@@ -143,14 +147,17 @@ int main(int argc, char **argv)
 	static struct lane there, back;
 	pthread_t other;
 	char *end = NULL;
-	uint64_t us = argc == 4 ? strtoull(argv[3], &end, 10) : 0;
+	uint64_t us = argc == 4 || argc == 5 ? strtoull(argv[3], &end, 10) : 0;
+	unsigned loss = argc == 5 ? (unsigned)strtoul(argv[4], NULL, 10) : 0;
 
 	if (!end || end == argv[3] || *end) {
-		fprintf(stderr, "usage: delay NAME NAME MICROSECONDS\n");
+		fprintf(stderr, "usage: delay NAME NAME MICROSECONDS [LOSS]\n");
 		return 2;
 	}
-	there.from = back.to = interface(argv[1]);
-	there.to = back.from = interface(argv[2]);
+	there.from = back.to = interface(argv[1], loss);
+	there.to = back.from = interface(argv[2], loss);
+	there.loss = back.loss = loss;
+	back.seed = 1;
 	there.delay = back.delay = us * 1000;
 	/* The usual 50 us would be half of a LAN's delay. */
 	prctl(PR_SET_TIMERSLACK, 1UL);

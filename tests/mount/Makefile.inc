@@ -37,6 +37,11 @@ check_PROGRAMS += tests/mount/s3_driver
 tests_mount_s3_driver_SOURCES = tests/mount/s3_driver.c
 tests_mount_s3_driver_LDADD = libsys.a $(CORE_LIBS)
 
+# The DHT client, without the rest of peerfs-reach.
+check_PROGRAMS += tests/mount/dht_driver
+tests_mount_dht_driver_SOURCES = tests/mount/dht_driver.c
+tests_mount_dht_driver_LDADD = libsys.a $(CORE_LIBS)
+
 # The shim is preloaded into other programs too, so it is built without sanitizers.
 check_PROGRAMS += tests/mount/shim.so
 tests_mount_shim_so_SOURCES = tests/mount/shim.c
@@ -48,5 +53,6 @@ tests_mount_shim_so_LDADD = -ldl
 # Everything that the Python tests run.
 mount-programs: peerfs $(sbin_PROGRAMS) data/peerfs@.service data/peerfs-helper.service \
 	data/peerfs-web@.service tests/mount/onenode tests/mount/s3_driver tests/mount/store_keys \
-	tests/mount/merge_index tests/mount/rogue tests/mount/shim.so bench/space/timeshift.so
+	tests/mount/merge_index tests/mount/rogue tests/mount/shim.so bench/space/timeshift.so \
+	tests/mount/dht_driver
 .PHONY: mount-programs
