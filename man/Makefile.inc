@@ -17,3 +17,6 @@ dist_man_MANS = \
 if CURL
 dist_man_MANS += man/peerfs-s3.8
 endif
+if REACH
+dist_man_MANS += man/peerfs-reach.8
+endif
