@@ -22,6 +22,7 @@
 #include "daemon/rpc/watch/events.h"
 #include "daemon/transfer.h"
 #include "daemon/unopened.h"
+#include "folder/loop/loop_reach.h"
 #include "mount/letgo.h"
 #include "os/confine.h"
 #include "os/ctl.h"
@@ -564,6 +565,8 @@ static enum exits start(struct serving *s)
 	if (s->d.conf.beacons == CONF_YES)
 		s->d.discovery_error = loop_discover(s->d.loop, CONF_PORT);
 	e = loop_try_also(s->d.loop, s->d.conf.peers);
+	if (!e)
+		e = loop_reach_start(s->d.loop, s->d.paths.data);
 	if (e)
 		return give_up(s, EXIT_FAILED, "cannot start: %s", err_text(e));
 	s->d.stop = stop;
@@ -572,6 +575,7 @@ static enum exits start(struct serving *s)
 	s->d.stop_arg = s;
 	s->d.review_claims = claim_store_wake;
 	port_mapping_start(s->d.loop, &s->d.conf, s->d.paths.data);
+	loop_reach_configure(s->d.loop, &s->d.conf);
 	folders_open_all(&s->d, s->had);
 	manager_left_fini(&s->d.left);
 	handover_free(s->had);

@@ -103,6 +103,12 @@
 /* The device obeys ignore files below the top directory.  They need no message. */
 #define FEATURE_NESTED_IGNORE (1ULL << 35)
 
+/* The device's user has turned device.dht on, or has not chosen yet.  Unlike the other bits, these
+ * can change during a session. */
+#define FEATURE_DHT (1ULL << 36)
+#define FEATURE_DHT_UNDECIDED (1ULL << 37)
+#define FEATURES_DHT (FEATURE_DHT | FEATURE_DHT_UNDECIDED)
+
 #define FEATURES_ANNOUNCED                                                                         \
 	(FEATURES_SUPPORTED | FEATURE_FOLDER_OFFERS | FEATURE_ANSWERS | FEATURE_PAPER |            \
 	 FEATURE_NESTED_IGNORE)

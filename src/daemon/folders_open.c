@@ -15,6 +15,7 @@
 #include "daemon/port_mapping.h"
 #include "daemon/unopened.h"
 #include "folder/bucket/hostbucket.h"
+#include "folder/loop/loop_reach.h"
 #include "folder/open/hostrepair.h"
 #include "folder/open/recovery_build.h"
 #include "net/circuit.h"
@@ -188,6 +189,7 @@ enum exits folders_reload(struct daemon *d, struct folders_say *s)
 	(void)snprintf(d->name, sizeof(d->name), "%.*s", MEMBER_NAME_MAX, now.name);
 	loop_rename(d->loop, d->name);
 	port_mapping_configure(&now);
+	loop_reach_configure(d->loop, &now);
 	for (uint32_t k = 0; !e && (f = loop_at(d->loop, k)); k++) {
 		struct host_policy p = policy_of(conf_folder(&now, f->name));
 

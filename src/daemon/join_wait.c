@@ -5,13 +5,15 @@
  * The wait ends early if a relay reports that the inviter is offline, or if the dials to all
  * addresses have failed.  Other paths then get a moment: other relays, or an address that a beacon
  * reveals.  Failed dials do not count while any device is answering, or if the inviter is likely to
- * dial this device.
+ * dial this device.  Nothing ends the wait early while a search in the DHT can still succeed.
  */
 #include "daemon/join_wait.h"
+#include "folder/loop/loop_reach.h"
 #include "os/clock.h"
 #include "os/nets.h"
 
 #define JOIN_USEC UINT64_C(20000000)
+#define SEARCH_USEC UINT64_C(50000000) /* instead, if the search is promising */
 #define OTHER_PATHS_USEC UINT64_C(1500000)
 #define BEACON_USEC UINT64_C(1000000)
 
@@ -28,6 +30,7 @@ void join_wait_init(struct join_wait *w, struct loop *loop, const struct invitat
 {
 	*w = (struct join_wait){.loop = loop, .patient = patient};
 	loop_addrs(loop, w->own);
+	w->uses_dht = loop_reach_self(loop).program != REACH_PROGRAM_OFF;
 	/* A rented server may not know its public address. */
 	w->awaits_dial =
 		i->role == ROLE_HELPER || (has_public_ipv4(w->own) && !has_public_ipv4(i->addr));
@@ -100,9 +103,22 @@ static void on_other_version(void *arg, bool is_inviter, uint8_t version)
 	(void)pthread_mutex_unlock(&w->mutex);
 }
 
+static void on_search_changed(void *arg, enum reach_target_state state)
+{
+	struct join_wait *w = arg;
+
+	(void)pthread_mutex_lock(&w->mutex);
+	w->has_search = true;
+	w->search = state;
+	w->has_seen_record |= state == REACH_RECORD_SEEN || state == REACH_CONNECTED;
+	(void)pthread_cond_broadcast(&w->changed);
+	(void)pthread_mutex_unlock(&w->mutex);
+}
+
 const struct loop_join_ops join_wait_ops = {.relay_answered = on_relay_answered,
 					    .inviter_missed = on_inviter_missed,
-					    .other_version = on_other_version};
+					    .other_version = on_other_version,
+					    .search_changed = on_search_changed};
 
 /* Returns ERR_AGAIN if a device is answering. */
 static enum err check_contact(void *folder)
@@ -123,18 +139,35 @@ static bool confirm_miss(struct join_wait *w, struct folder *f)
 	return e != ERR_AGAIN;
 }
 
+static bool may_search_succeed(const struct join_wait *w)
+{
+	if (!w->has_search)
+		return w->uses_dht;
+	return w->search != REACH_NO_DHT && w->search != REACH_BOTH_SYMMETRIC &&
+	       w->search != REACH_WRONG_CLOCK;
+}
+
+static uint64_t duration(const struct join_wait *w)
+{
+	if (!w->has_search || !may_search_succeed(w))
+		return JOIN_USEC;
+	return w->has_seen_record || w->search == REACH_SEARCHING ? SEARCH_USEC : JOIN_USEC;
+}
+
 /* Return the time at which evidence from since_usec takes effect, or UINT64_MAX. */
 static uint64_t due(const struct join_wait *w, uint64_t since_usec, uint64_t delay_usec)
 {
-	return since_usec && !w->patient ? since_usec + delay_usec : UINT64_MAX;
+	return since_usec && !w->patient && !may_search_succeed(w) ? since_usec + delay_usec
+								   : UINT64_MAX;
 }
 
 enum err join_wait_run(struct join_wait *w, struct folder *f)
 {
-	const uint64_t end_usec = clock_usec() + JOIN_USEC;
+	const uint64_t begun_usec = clock_usec();
 
 	(void)pthread_mutex_lock(&w->mutex);
 	while (!w->done) {
+		const uint64_t end_usec = begun_usec + duration(w);
 		const uint64_t last = MIN(end_usec, due(w, w->offline_usec, OTHER_PATHS_USEC));
 		const uint64_t until = MIN(last, due(w, w->missed_usec, BEACON_USEC));
 		const struct timespec deadline = {(time_t)(until / 1000000),
@@ -183,6 +216,34 @@ static const char *describe(enum circuit_reason reason, bool patient)
 	return NULL;
 }
 
+/* Return the words that follow "no answer from the inviting device". */
+static const char *describe_search(const struct join_wait *w)
+{
+	if (!w->has_search)
+		return "peerfs-reach, which searches the DHT, is not running here. Run: peerfs "
+		       "doctor";
+	switch (w->search) {
+	case REACH_NO_DHT:
+		return "This device cannot use the DHT on this network. Run: peerfs doctor";
+	case REACH_BOTH_SYMMETRIC:
+		return "Both networks have a symmetric NAT. Move one of the two devices to another "
+		       "network.";
+	case REACH_WRONG_CLOCK:
+		return "The clock of one of the two devices is wrong. Set it, and join again.";
+	case REACH_RECORD_SEEN:
+	case REACH_CONNECTED:
+	case REACH_NO_PATH:
+		return "It was found in the DHT, but no connection came up. Join again, or try "
+		       "another network.";
+	case REACH_SEARCHING:
+	case REACH_NO_RECORD:
+	case REACH_NO_ANSWER:
+		break;
+	}
+	return "It was not found in the DHT. Check that it is running, and that the invitation is "
+	       "unused. Run there: peerfs config set device.dht yes";
+}
+
 void join_wait_explain(const struct join_wait *w, const struct invitation *i, char *text,
 		       size_t size)
 {
@@ -196,6 +257,12 @@ void join_wait_explain(const struct join_wait *w, const struct invitation *i, ch
 			w->relay, answer);
 		return;
 	}
+	if (w->uses_dht) {
+		(void)snprintf(text, size,
+			       "cannot join: no answer from the inviting device at %s. %s", i->addr,
+			       describe_search(w));
+		return;
+	}
 	if (nets_first_public(w->own, address, sizeof(address)))
 		(void)snprintf(advice, sizeof(advice),
 			       "let it connect to this device%s. Run there: peerfs peers add %s",
@@ -204,6 +271,7 @@ void join_wait_explain(const struct join_wait *w, const struct invitation *i, ch
 	else
 		(void)snprintf(
 			advice, sizeof(advice),
+			"turn device.dht on at both ends. Otherwise "
 			"the folder needs a running helper with a public address. To add the "
 			"helper of another folder, run there: peerfs invite FOLDER --to HELPER. "
 			"Once that has joined, an offer works, but you need a new printed "

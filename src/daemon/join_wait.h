@@ -21,6 +21,10 @@ struct join_wait {
 	uint64_t offline_usec; /* since when relays report the inviter as offline, or 0 */
 	uint64_t missed_usec; /* when all dials had failed, or 0 */
 	uint8_t relay_version; /* of a relay that speaks another protocol version, or 0 */
+	bool uses_dht;
+	bool has_search; /* peerfs-reach has reported search */
+	bool has_seen_record; /* of the inviter, in the DHT */
+	enum reach_target_state search;
 };
 
 void join_wait_init(struct join_wait *w, struct loop *loop, const struct invitation *i,

@@ -60,11 +60,12 @@ void inbox_up(struct host *h, const struct link_up *up)
 	struct event ev = {.kind = EV_UP, .peer = up->session};
 
 	ev.up.device = up->who;
-	ev.up.far = up->addr && !nets_is_private(up->addr);
+	ev.up.tunnel = up->path == LINK_TUNNEL;
+	ev.up.far = ev.up.tunnel || (up->addr && !nets_is_private(up->addr));
 	ev.up.same_subnet = up->same_subnet;
 	ev.up.rtt_usec = up->rtt_usec;
 	ev.up.accepted = !up->dialled && !up->joining;
-	ev.up.indirect = up->path != LINK_DIRECT;
+	ev.up.indirect = up->path == LINK_PUNCHED || up->path == LINK_RELAYED;
 	ev.up.relay = up->relay;
 	ev.up.we_join = up->joining && host_joining(h, ev.up.secret);
 	ev.up.issuer = up->is_stand_in ? &up->issuer : NULL;

@@ -17,6 +17,8 @@ libsys_a_SOURCES += \
 	src/net/link_impl.h \
 	src/net/meet.c \
 	src/net/pcp.c \
+	src/net/reach_link.c src/net/reach_link.h \
+	src/net/reach_rule.c src/net/reach_rule.h \
 	src/net/router.c src/net/router.h \
 	src/net/upnp.c \
 	src/net/probe.c

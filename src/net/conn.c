@@ -313,7 +313,7 @@ struct keep *conn_find_keep(struct link *l, uint32_t folder, const struct device
 bool conn_busy(struct link *l, uint32_t folder, const struct device_id *who)
 {
 	for (struct conn *c = l->conns; c; c = c->next)
-		if (((c->state == CONN_UP && !c->probe.stalled && c->route.path != LINK_RELAYED) ||
+		if (((c->state == CONN_UP && !c->probe.stalled && !conn_is_detour(c)) ||
 		     c->state == CONN_DRAINING) &&
 		    conn_is_with(c, folder, who))
 			return true;
@@ -504,6 +504,13 @@ void conn_probe(struct conn *s)
 	probe_sent(s);
 }
 
+void conn_repeat_features(struct conn *s)
+{
+	s->out.features = s->link->features;
+	meet_tune_keepalive(s);
+	ping(s);
+}
+
 /* ---- reading ---- */
 
 /* Send the only message of an introduction.  Without memory, the session times out. */
@@ -546,6 +553,7 @@ static void report_features(struct conn *c, uint64_t features)
 		return;
 	c->features_reported = true;
 	c->features = features;
+	meet_tune_keepalive(c);
 	if (c->introduction) {
 		ask_for_roster(c);
 		return;
@@ -554,6 +562,24 @@ static void report_features(struct conn *c, uint64_t features)
 		c->link->hooks->greeted(c);
 	if (c->announced && ops->features)
 		ops->features(ops->arg, c->id, features);
+}
+
+/* Of repeated features, only the bits that follow a setting count. */
+static void take_features(struct conn *c, uint64_t features)
+{
+	const struct link_ops *ops = &c->link->ops;
+	const uint64_t changed = (features ^ c->features) & FEATURES_DHT;
+
+	if (!c->features_reported) {
+		report_features(c, features);
+		return;
+	}
+	if (!changed)
+		return;
+	c->features ^= changed;
+	meet_tune_keepalive(c);
+	if (c->announced && ops->features_changed)
+		ops->features_changed(ops->arg, c->id, c->features);
 }
 
 /* Whether it is ours, and seen to: the owner never sees pings. */
@@ -574,7 +600,7 @@ enum err conn_ping_came(struct conn *c, struct bytes message, bool *ours)
 	} else if (m.number >> 32 == FEATURES_UPPER_TAG) {
 		c->upper_features = (uint32_t)m.number;
 	} else if (m.number >> 32 == WIRE_FEATURES_TAG) {
-		report_features(c, (uint64_t)c->upper_features << 32 | (uint32_t)m.number);
+		take_features(c, (uint64_t)c->upper_features << 32 | (uint32_t)m.number);
 	} else if (c->ping_open && m.number == c->out.ping) {
 		uint64_t took = clock_usec() - c->ping_usec;
 		c->ping_open = false;
@@ -876,12 +902,17 @@ void conn_adopt(struct link *l, int take_fd, const struct conn_route *route, boo
 		return;
 	}
 	c->route = *route;
-	name_peer(c);
+	if (route->path == LINK_TUNNEL) {
+		c->from = route->source;
+		(void)snprintf(c->addr, sizeof(c->addr), "a tunnel");
+	} else {
+		name_peer(c);
+	}
 	enum err e = start(c);
 
 	c->state = CONN_HELLO;
 	if (!e && initiator) {
-		c->joining = route->joining;
+		c->joining = route->path == LINK_TUNNEL ? c->joining : route->joining;
 		c->is_stand_in = !device_equal(&c->who, &route->peer);
 		c->who = route->peer;
 		e = meet_write(c);
@@ -985,8 +1016,11 @@ uint64_t conn_tick(struct conn *c, uint64_t now)
 	}
 	if (probe_wants_ping(c, now))
 		conn_probe(c);
-	if (probe_tick(c, now))
+	if (probe_tick(c, now)) {
 		dial_soon(c->link, c->folder, &c->who);
+		if (c->link->reach_hooks)
+			c->link->reach_hooks->stalled(c->link);
+	}
 	if (c->paused_ms && now >= c->paused_ms) { /* not here: it may end other connections */
 		pthread_mutex_lock(&c->link->lock);
 		(void)link_mark(c->link, c);

@@ -12,7 +12,7 @@
  * dialled at once, beside the rounds.
  *
  * I1  tries counts the dials and look-ups under way; no round begins while there are any
- * I2  no round begins while there is a session, unless it is stalled (probe.c) or relayed
+ * I2  no round begins while there is a session, unless it is stalled (probe.c) or a detour
  *
  * Loop thread only; called by link.c and conn.c.
  */
@@ -268,6 +268,8 @@ static void round_start(struct link *l, struct keep *k)
 		l->hooks->round(l, k);
 	k->tries++; /* of this loop, lest a dial that fails at once ends the round */
 	dial_list(l, k, k->addrs, true);
+	if (l->reach_hooks)
+		l->reach_hooks->round(l, k);
 	if (l->also)
 		dial_list(l, k, l->also, false);
 	discover_ask(l->discover, k->folder, k->wait_ms / 4); /* once for all who are absent */

@@ -129,6 +129,8 @@ static void network_changed(struct link *l)
 		if (c->state == CONN_UP && !c->session)
 			conn_probe(c);
 	dial_restart(l);
+	if (l->reach_hooks)
+		l->reach_hooks->moved(l);
 }
 
 /* Return true if the machine was suspended since the last call. */
@@ -272,6 +274,8 @@ void link_free(struct link *l, void (*done)(void *arg), void *arg)
 		conn_end(l->conns, ERR_CLOSED);
 	if (l->hooks)
 		l->hooks->free(l);
+	if (l->reach_hooks)
+		l->reach_hooks->free(l);
 	dial_free(l);
 	discover_free(l->discover);
 	l->discover = NULL;

@@ -58,6 +58,7 @@ enum link_path {
 	LINK_DIRECT, /* one device has dialled the other */
 	LINK_PUNCHED, /* both have dialled at once, through their routers */
 	LINK_RELAYED, /* a third device copies the bytes: circuit.h */
+	LINK_TUNNEL, /* peerfs-reach carries the bytes: reach_link.h */
 };
 struct link;
 struct link_up { /* a session that has come up; borrowed for the call */
@@ -71,7 +72,7 @@ struct link_up { /* a session that has come up; borrowed for the call */
 	uint8_t hash[NOISE_HASH]; /* the session's, the same on both sides */
 	const char *addr;
 	enum link_path path;
-	struct device_id relay; /* unless the path is LINK_DIRECT */
+	struct device_id relay; /* if the path is LINK_PUNCHED or LINK_RELAYED */
 	bool same_subnet; /* nets_share_subnet() of the two ends */
 	uint32_t rtt_usec; /* the shortest round trip of the handshake, or 0 */
 };
@@ -98,6 +99,8 @@ struct link_ops {
 	/* Report the peer's features (codec/features.h) once for a session, after up() and before
 	 * its first CONTROL message.  The first release has none.  May be NULL. */
 	void (*features)(void *arg, uint64_t session, uint64_t features);
+	/* Report them again, because a bit of FEATURES_DHT has changed.  May be NULL. */
+	void (*features_changed)(void *arg, uint64_t session, uint64_t features);
 	/* Report a device that has proved its identity but speaks another version of the protocol.
 	 * It need not be a member.  May be NULL. */
 	void (*other_version)(void *arg, uint32_t folder, const struct device_id *who,

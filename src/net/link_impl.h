@@ -64,6 +64,8 @@ struct conn_route { /* how a connection came about; zeroed for LINK_DIRECT */
 	uint32_t folder;
 	struct device_id relay, peer; /* the handshake must prove the peer that the relay named */
 	bool joining; /* the circuit is a joiner's */
+	bool is_for_guest; /* the tunnel is for any device that joins folder, and not for peer */
+	struct budget_source source; /* stands for the address of a tunnel */
 };
 
 struct conn_circuits { /* of a session; it belongs to the circuit modules */
@@ -199,6 +201,13 @@ struct link_hooks { /* calls from the transport into circuit.c; none ends a conn
 	void (*free)(struct link *l); /* after the last connection has ended */
 };
 
+struct link_reach_hooks { /* calls from the transport into reach_link.c */
+	void (*round)(struct link *l, struct keep *k); /* a round of dials begins */
+	void (*moved)(struct link *l); /* the network has changed, or the machine has woken up */
+	void (*stalled)(struct link *l); /* a session has become stalled */
+	void (*free)(struct link *l); /* after the last connection has ended */
+};
+
 struct link {
 	uv_loop_t *loop;
 	pthread_t thread;
@@ -224,13 +233,15 @@ struct link {
 	struct discover *discover; /* NULL: no beacons */
 	const struct link_hooks *hooks; /* NULL without circuit_enable() */
 	struct circuits *circuits;
+	const struct link_reach_hooks *reach_hooks; /* NULL without reach_link_new() */
+	struct reach_link *reach;
 	uint16_t port; /* of the first listener */
 	unsigned count, half_open, handles; /* conns in slots; of those; of libuv */
 	unsigned corked; /* > 0: flush at the end of the batch */
 	uint8_t *spare; /* one batch buffer that no conn uses */
 	uint64_t serial;
 	uint32_t instance; /* the upper half of every PING's number */
-	uint64_t features; /* FEATURES_ANNOUNCED, except in tests */
+	uint64_t features; /* FEATURES_ANNOUNCED and bits of FEATURES_DHT, except in tests */
 	uint64_t said_ms; /* when the log last told of a stranger; 0: never */
 	bool freeing;
 	void (*freed)(void *arg);
@@ -275,6 +286,11 @@ void conn_accept(struct listener *from);
 void conn_dial(struct conn *c, const struct sockaddr *to);
 /* Start a handshake on a connected socket, which is taken.  An initiator needs a keep. */
 void conn_adopt(struct link *l, int take_fd, const struct conn_route *route, bool initiator);
+/* Return true for a path that any direct session replaces. */
+static inline bool conn_is_detour(const struct conn *c)
+{
+	return c->route.path == LINK_RELAYED || c->route.path == LINK_TUNNEL;
+}
 /* Loop's thread, not inside a call of the owner's: end it, telling the owner what it must know. */
 void conn_end(struct conn *c, enum err why);
 /* Where no callback may be made: the loop ends it as soon as it is back at its top. */
@@ -283,6 +299,7 @@ void conn_wake(struct conn *c); /* conn_dirty() follows, from the top of the loo
 /* Write what is queued, as far as the socket takes it, and those of its bulk connections. */
 void conn_flush(struct conn *c);
 void conn_probe(struct conn *s); /* Send a PING on a session, and check that it arrives. */
+void conn_repeat_features(struct conn *s); /* Tell a session's peer the link's new features. */
 /* What link_send() and link_close() left to do; may end it. */
 void conn_dirty(struct conn *c);
 /* Time's work on one; returns when to look again. */
@@ -298,7 +315,7 @@ struct conn *conn_find(struct link *l, uint32_t folder, const struct device_id *
 struct keep *conn_find_keep(struct link *l, uint32_t folder, const struct device_id *who);
 /* Return the keep of the inviter while this device joins a folder, or NULL. */
 struct keep *conn_find_inviter(struct link *l, uint32_t folder);
-/* Return true if there is no reason to dial: a session is up, not stalled and not relayed, or is
+/* Return true if there is no reason to dial: a session is up, not stalled and no detour, or is
  * still delivering.  A dial would make the peer give that session up. */
 bool conn_busy(struct link *l, uint32_t folder, const struct device_id *who);
 
@@ -315,6 +332,7 @@ uint64_t bulk_tick(struct conn *c, uint64_t now); /* conn_tick() of one that is 
 
 /* ---- meet.c: errors end the connection ---- */
 void meet_announce(struct conn *c); /* call up() */
+void meet_tune_keepalive(struct conn *s); /* after the features of either side have changed */
 /* Return true if a member has a session from an address, or has recently had one. */
 bool meet_is_member_source(const struct link *l, const struct budget_source *from);
 enum err meet_write(struct conn *c) MUST_USE; /* our next handshake message */

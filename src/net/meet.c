@@ -11,7 +11,8 @@
  *  - the lower one refuses a connection that it accepted before a session it dialled itself came
  *    up, since the third message may then be of a dial that its sender has given up;
  *  - any other session that was there is replaced: its other end would not dial if it still had it.
- * A relayed connection loses against any other, both as a session and in a simultaneous open.
+ * A connection through a relay or a tunnel loses against any other, both as a session and in a
+ * simultaneous open.
  * A bulk connection has the same handshake and none of these rules: bulk.c says if it may stay.
  *
  * Loop thread; called by conn.c.
@@ -25,6 +26,7 @@
 #include <stdlib.h>
 
 #define UNSENT_MAX (128 << 10) /* left to the kernel: what lies there cannot be overtaken */
+#define QUICK_PROBES 5 /* one each second */
 
 /* Tell how near a peer is.  The kernel's round trip excludes the time that the daemons take. */
 static void measure_distance(const struct conn *c, struct link_up *up)
@@ -83,8 +85,10 @@ enum err meet_write(struct conn *c)
 
 /* A joiner's circuit does not count: it is short-lived, and a second session would not join again.
  */
-static bool is_relayed(const struct conn *c)
+static bool is_second_best(const struct conn *c)
 {
+	if (c->route.path == LINK_TUNNEL) /* It stays after the join, and then it counts. */
+		return !c->joining || !conn_find_inviter(c->link, c->folder);
 	return c->route.path == LINK_RELAYED && !c->route.joining;
 }
 
@@ -97,7 +101,7 @@ static void give_up_dials(struct conn *c)
 	for (struct conn *o = l->conns; o; o = next) {
 		next = o->next;
 		bool dial = o->dialled && o->state < CONN_UP && conn_is_with(o, c->folder, &c->who);
-		if (dial && o != c && (is_relayed(o) || !is_relayed(c)))
+		if (dial && o != c && (is_second_best(o) || !is_second_best(c)))
 			conn_end(o, ERR_OK);
 	}
 }
@@ -118,12 +122,20 @@ static enum err come_up_bulk(struct conn *c)
 	return ERR_OK;
 }
 
-/* It notices a cable that is pulled, and keeps a NAT's mapping, without waking either daemon. */
-static void let_kernel_probe(struct conn *c, int fd)
+/*
+ * The kernel notices a cable that is pulled, and keeps a NAT's mapping, without waking either
+ * daemon.  A device that leaves is found in the DHT only after its peer has noticed that, so two
+ * devices that use the DHT repeat an unanswered probe sooner.
+ */
+void meet_tune_keepalive(struct conn *s)
 {
-	const int every = LINK_KEEPALIVE_MS / 1000, count = LINK_DEAD_MS / LINK_KEEPALIVE_MS - 1;
+	const bool is_quick = s->features & s->link->features & FEATURE_DHT;
+	const int every = is_quick ? 1 : LINK_KEEPALIVE_MS / 1000;
+	const int count = is_quick ? QUICK_PROBES : LINK_DEAD_MS / LINK_KEEPALIVE_MS - 1;
+	uv_os_fd_t fd;
 
-	(void)uv_tcp_keepalive(&c->tcp, 1, (unsigned)every);
+	if (uv_fileno((uv_handle_t *)&s->tcp, &fd))
+		return;
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &every, sizeof(every));
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof(count));
 }
@@ -139,10 +151,12 @@ static void tune(struct conn *c)
 	if (uv_fileno((uv_handle_t *)&c->tcp, &fd))
 		return;
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent));
-	if (c->session) /* without keepalives, a trickle could go nowhere for many minutes */
+	if (c->session) { /* without keepalives, a trickle could go nowhere for many minutes */
 		(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_ms, sizeof(dead_ms));
-	else
-		let_kernel_probe(c, fd);
+		return;
+	}
+	(void)uv_tcp_keepalive(&c->tcp, 1, LINK_KEEPALIVE_MS / 1000);
+	meet_tune_keepalive(c);
 }
 
 void meet_announce(struct conn *c)
@@ -243,8 +257,8 @@ static bool lower(const struct link *l, const struct device_id *than)
 /* Return true if a connection wins against an accepted one that began at about the same time. */
 static bool outranks(const struct conn *own, const struct conn *accepted)
 {
-	if (is_relayed(own) != is_relayed(accepted))
-		return is_relayed(accepted);
+	if (is_second_best(own) != is_second_best(accepted))
+		return is_second_best(accepted);
 	return own->dialled && lower(own->link, &accepted->who);
 }
 
@@ -266,11 +280,16 @@ static bool settle(struct conn *c)
 	return true;
 }
 
-/* Return true if a circuit carries the session that its relay announced and limits it for. */
+/* Return true if a circuit carries the session that its relay announced and limits it for, or a
+ * tunnel one with the device that was searched for. */
 static bool fits_route(const struct conn *c)
 {
 	const struct conn_route *r = &c->route;
 
+	if (r->path == LINK_TUNNEL && r->is_for_guest)
+		return c->joining && c->folder == r->folder;
+	if (r->path == LINK_TUNNEL)
+		return device_equal(&c->who, &r->peer);
 	return r->path == LINK_DIRECT ||
 	       (conn_is_with(c, r->folder, &r->peer) && c->joining == r->joining);
 }
@@ -400,8 +419,8 @@ static enum err second_came(struct conn *c)
 		return e;
 	for (struct conn *o = l->conns; o && !c->session; o = o->next)
 		if (o != c && (o->state == CONN_UP || o->state == CONN_WAITING) &&
-		    conn_is_with(o, c->folder, &c->who) && (is_relayed(c) || !is_relayed(o)) &&
-		    !probe_confirm_stall(o))
+		    conn_is_with(o, c->folder, &c->who) &&
+		    (is_second_best(c) || !is_second_best(o)) && !probe_confirm_stall(o))
 			return fail(ERR_EXIST); /* another way to it was faster */
 	e = meet_write(c);
 	if (e)
@@ -507,7 +526,7 @@ enum err meet_first_frame(struct conn *c, size_t at, size_t len)
 	if (e)
 		return e;
 	struct conn *old = c->session ? NULL : conn_find(c->link, c->folder, &c->who);
-	if (old) /* stalled or relayed */
+	if (old) /* stalled or a detour */
 		conn_end(old, ERR_CLOSED);
 	e = come_up(c);
 	if (!e && c->pings)

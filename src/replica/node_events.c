@@ -133,6 +133,12 @@ static enum err on_keep_message(struct node *n, struct event *ev)
 							  : node_helpers_on_message(n, ev);
 }
 
+static enum err on_search(struct node *n, struct event *ev)
+{
+	reads_set_searching(n->reads, &n->step, ev->is_search_promising);
+	return ERR_OK;
+}
+
 static enum err on_display_name(struct node *n, struct event *ev)
 {
 	return node_identity_rename(n, ev->display_name);
@@ -384,6 +390,7 @@ static const struct event_type types[] = {
 	[EV_COPIES] = {node_keep_on_copies, .room = ROOM_ROSTER},
 	[EV_KEEP_HELPER] = {node_keep_on_helper, .room = ROOM_ROSTER},
 	[EV_REPLACED] = {node_contact_on_replaced, .room = NEVER_WRITES},
+	[EV_SEARCH] = {on_search, .room = NEVER_WRITES},
 	[EV_DISTRUST] = {node_contact_on_distrust, .room = NEVER_WRITES},
 	[EV_EVICT] = {node_evict_on_event, .room = NEVER_WRITES},
 	[EV_COLLECT] = {node_collect_on_event, .room = NEVER_WRITES},

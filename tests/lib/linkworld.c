@@ -41,7 +41,7 @@ static void on_up(void *arg, const struct link_up *up)
 	struct side *s = arg;
 
 	assert_int_equal(up->folder, s->folder);
-	assert_non_null(strchr(up->addr, ':'));
+	assert_int_equal(strchr(up->addr, ':') == NULL, up->path == LINK_TUNNEL);
 	s->ups++;
 	assert_int_equal(s->ups,
 			 s->downs + 1); /* one session at a time, each ended before the next */

@@ -2,6 +2,7 @@
 libcli_a_SOURCES += \
 	src/cli/doctor/check.c src/cli/doctor/check.h \
 	src/cli/doctor/check_daemon.c src/cli/doctor/check_daemon.h \
+	src/cli/doctor/check_dht.c src/cli/doctor/check_dht.h \
 	src/cli/doctor/check_folder.c src/cli/doctor/check_folder.h \
 	src/cli/doctor/check_fuse.c src/cli/doctor/check_fuse.h \
 	src/cli/doctor/check_key.c src/cli/doctor/check_key.h \

@@ -3,7 +3,8 @@
  * check.h - the result of one check
  *
  * Each check_*.c file has functions that fill in a result.  They run in a child process, so they
- * may block.  They must change nothing on disk, and contact no other computer.
+ * may block.  They must change nothing on disk, and contact no other computer.  Only
+ * check_dht() has DHT nodes contacted, and only with the user's consent.
  */
 #ifndef CHECK_H
 #define CHECK_H

@@ -9,6 +9,7 @@
 #include "base/format.h"
 #include "cli/client/client.h"
 #include "cli/doctor/check_daemon.h"
+#include "cli/doctor/check_dht.h"
 #include "cli/doctor/check_folder.h"
 #include "cli/doctor/check_fuse.h"
 #include "cli/doctor/check_key.h"
@@ -18,12 +19,14 @@
 #include "cli/status/causes.h"
 #include "cli/status/digest.h"
 #include "os/field.h"
+#include <limits.h>
 
 struct check_type {
 	const char *id; /* part of the JSON interface */
 	void (*run)(struct check *c);
 	bool needs_open_folder;
 	void (*timed_out)(struct check *c); /* may be NULL */
+	int extra_ms; /* in addition to --timeout */
 };
 
 static const struct check_type device_checks[] = {
@@ -35,6 +38,7 @@ static const struct check_type device_checks[] = {
 	{.id = "ports", .run = check_ports},
 	{.id = "daemon", .run = check_daemon_running},
 	{.id = "sandbox", .run = check_daemon_sandbox},
+	{.id = "dht", .run = check_dht, .extra_ms = CHECK_DHT_MS},
 	{.id = "autostart", .run = check_daemon_autostart},
 	{0},
 };
@@ -116,7 +120,10 @@ static void run_checks(struct report *r, const struct check_type *types, json_t 
 
 		if (type->needs_open_folder && !inputs_is_open(folder))
 			continue;
-		const enum err e = isolate_run(run_job, &job, r->inputs.timeout_ms, &result);
+		const enum err e = isolate_run(run_job, &job,
+					       MIN(r->inputs.timeout_ms, INT_MAX - type->extra_ms) +
+						       type->extra_ms,
+					       &result);
 
 		if (e)
 			result = explain_failure(&job, e, r->inputs.timeout_ms);

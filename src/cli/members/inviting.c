@@ -4,6 +4,7 @@
 #include "base/format.h"
 #include "base/values.h"
 #include "cli/bucket/bucket_progress.h"
+#include "cli/bucket/reach_program.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/members/full_copy.h"
@@ -15,6 +16,7 @@
 #include "cli/members/qr.h"
 #include "cli/members/recovery_offer.h"
 #include "cli/members/setup.h"
+#include "cli/status/dht_notes.h"
 #include "cli/status/firewall.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
@@ -184,14 +186,15 @@ static enum exits parse_terms(const struct inviting *options, struct terms *ret)
 }
 
 /* Issue the invitation for the next folder. */
-static enum exits issue(const struct terms *t, enum role role)
+static enum exits issue(const struct terms *t, enum role role, bool is_for_pairing)
 {
 	json_auto_t *answer = NULL;
 	const enum exits x = client_once(
 		true, t->person ? "invite_for" : "invite",
-		json_pack("{s:s, s:s, s:I, s:I, s:s*}", "name", name_at(t->folders, issued.count),
-			  "role", role_text(role), "seconds", (json_int_t)t->seconds, "uses",
-			  (json_int_t)t->uses, "person", t->person),
+		json_pack("{s:s, s:s, s:I, s:I, s:s*, s:b}", "name",
+			  name_at(t->folders, issued.count), "role", role_text(role), "seconds",
+			  (json_int_t)t->seconds, "uses", (json_int_t)t->uses, "person", t->person,
+			  "local", is_for_pairing),
 		&answer);
 
 	if (x)
@@ -253,7 +256,7 @@ static enum exits issue_line(const struct terms *terms, bool with_count, char *l
 	for (size_t k = 0; has_hints && k < count; k++)
 		describe(name_at(terms->folders, k), &issued.at[k]);
 	for (size_t k = 0; !x && k < count; k++) {
-		x = issue(terms, terms->role);
+		x = issue(terms, terms->role, false);
 		line = stpcpy(stpcpy(line, k ? " " : ""), issued.at[k].invitation);
 		line = stpcpy(line, suffix);
 		if (has_hints && k == 0)
@@ -322,8 +325,21 @@ static void warn_if_local(const char *text)
 	    !conf_get(p.config, "device.peers", peers, sizeof(peers), why, sizeof(why)) &&
 	    nets_first_public(peers, address, sizeof(address)))
 		return; /* the daemon dials that address, where the joiner may be */
+	json_auto_t *status = setup_peek("dht", NULL);
+	const json_t *dht = json_object_get(status, "dht");
+
+	if (dht_notes_is_running(dht)) {
+		output_warn(
+			"on another network, this invitation works while this device is running. "
+			"The other device must first run: peerfs config set device.dht yes");
+		return;
+	}
 	output_warn("this invitation works only on the local network, because this device has no "
 		    "public address and no helper. For other networks, see: peerfs help invite");
+	if (field_is(dht, "state", "off") && reach_program_is_installed())
+		output_warn(
+			"it also works between two homes through the BitTorrent DHT, which some "
+			"workplaces forbid. Run on both devices: peerfs config set device.dht yes");
 }
 
 /* A recovery key counts as an admin. */
@@ -511,7 +527,7 @@ static enum exits issue_for_pairing(const void *terms, bool as_admin, char ret[I
 
 	if (t->is_unnamed) /* Only now are the folders known. */
 		describe(name_at(t->folders, issued.count), next);
-	const enum exits x = issue(t, as_admin ? ROLE_ADMIN : t->role);
+	const enum exits x = issue(t, as_admin ? ROLE_ADMIN : t->role, true);
 
 	if (!x && as_admin)
 		offering_note_own_joiner(next->invitation, offered);

@@ -441,8 +441,8 @@ static void commit(void)
 
 static enum exits invite_daemon(struct sheet_session *s)
 {
-	const struct loop_terms terms = {ROLE_ADMIN, 2 * SHEET_SESSION_WAIT_MS / 1000, 1, NULL,
-					 NULL};
+	const struct loop_terms terms = {
+		ROLE_ADMIN, 2 * SHEET_SESSION_WAIT_MS / 1000, 1, NULL, NULL, true};
 	struct restoring *r = s->arg;
 	char text[INVITATION_TEXT_MAX];
 	struct invitation invitation;

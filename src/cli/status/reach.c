@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* reach.c - see reach.h */
 #include "cli/status/reach.h"
+#include "cli/status/dht_notes.h"
 #include "cli/status/digest.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
@@ -8,7 +9,7 @@
 #include "os/addresses.h"
 #include "os/field.h"
 
-#define ONLY_LOCAL_FILES "you can use only the files that are on this computer"
+#define ONLY_LOCAL_FILES "nothing syncs, and only the files on this computer can be used"
 
 /* From worst to best.  Most routers block connections to an IPv6 address. */
 enum scope { SCOPE_NONE, SCOPE_LOCAL, SCOPE_IPV6, SCOPE_VPN, SCOPE_PUBLIC };
@@ -76,7 +77,7 @@ static void check_removal(json_t *problems, const json_t *mapping)
 				  field_text(mapping, "address"));
 }
 
-static void report_local(json_t *problems, const struct best *best, bool is_cut_off)
+static json_t *report_local(json_t *problems, const struct best *best, bool is_cut_off)
 {
 	json_t *p = problem_add(problems, is_cut_off ? PROBLEM_OUT_OF_REACH : PROBLEM_LOCAL_ONLY,
 				"away from home, " ONLY_LOCAL_FILES);
@@ -88,6 +89,7 @@ static void report_local(json_t *problems, const struct best *best, bool is_cut_
 				  "IPv6, and if the router lets connections in."
 				: "");
 	fix_offer(p, "Use a VPN, or run on a keeper", FIX_MAP_PORT);
+	return p;
 }
 
 static void report_remote(json_t *problems, const struct best *best, bool is_cut_off)
@@ -122,12 +124,70 @@ static bool has_outside_address(const json_t *device)
 
 static void mark_devices(json_t *folder, const json_t *members)
 {
-	field_set_flag(folder, "self_outside", has_outside_address(folder));
+	const bool searches = dht_notes_is_running(json_object_get(folder, "dht"));
+
+	field_set_flag(folder, "self_outside", searches || has_outside_address(folder));
 	for (size_t i = 0; i < json_array_size(members); i++) {
 		json_t *member = json_array_get(members, i);
 
-		field_set_flag(member, "outside", has_outside_address(member));
+		field_set_flag(member, "outside",
+			       field_is(member, "dht", "yes") || has_outside_address(member));
 	}
+}
+
+/* Return a member with device.dht that is a keeper or a helper, or that can use this one; or NULL.
+ */
+static const json_t *find_dht_partner(const json_t *folder, const json_t *members)
+{
+	const bool keeps = field_flag(folder, "keeps") || field_is(folder, "role", "helper");
+
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+
+		if (!field_is(member, "dht", "yes"))
+			continue;
+		if (keeps || field_flag(member, "keeper") || field_is(member, "role", "helper"))
+			return member;
+	}
+	return NULL;
+}
+
+/* Explain why members are not found in the DHT.  Returns true if that needs no other note. */
+static bool check_searches(json_t *problems, const json_t *folder, const json_t *members,
+			   bool is_cut_off)
+{
+	const json_t *dht = json_object_get(folder, "dht");
+
+	if (dht_notes_check_program(problems, dht))
+		return is_cut_off;
+	if (!dht_notes_is_running(dht) || field_flag(folder, "paused"))
+		return false;
+	return dht_notes_check_members(problems, dht, members, is_cut_off) && is_cut_off;
+}
+
+/* Report on a folder in which no keeper has an address that works from other networks. */
+static void report_without_address(json_t *problems, json_t *folder, const json_t *members,
+				   const struct best *best, bool is_cut_off)
+{
+	const json_t *dht = json_object_get(folder, "dht");
+	const json_t *partner = find_dht_partner(folder, members);
+
+	if (partner && dht_notes_is_running(dht)) {
+		(void)problem_add(problems, PROBLEM_REMOTE_ADDRESS,
+				  "away from home, members are found through the BitTorrent DHT");
+		field_set_text(folder, "outside", is_cut_off ? "unknown" : "yes");
+		field_set_flag(folder, "outside_by_dht", true);
+		return;
+	}
+	json_t *p = report_local(problems, best, is_cut_off);
+
+	if (dht_notes_is_running(dht))
+		problem_fix(p, "Or run on the other devices too",
+			    "peerfs config set device.dht yes");
+	else if (partner && field_is(dht, "state", "off"))
+		problem_fix(p, "Or use the BitTorrent DHT here too",
+			    "peerfs config set device.dht yes");
+	field_set_text(folder, "outside", "no");
 }
 
 void reach_diagnose(json_t *problems, json_t *folder, const json_t *members)
@@ -155,6 +215,8 @@ void reach_diagnose(json_t *problems, json_t *folder, const json_t *members)
 	is_cut_off &= best.member != NULL;
 	if (field_flag(folder, "keeps") || field_is(folder, "role", "helper"))
 		consider(&best, NULL, field_text(folder, "addresses"));
+	if (check_searches(problems, folder, members, is_cut_off))
+		return;
 	if (!has_keeper || !json_array_size(members))
 		return;
 	if (best.scope >= SCOPE_VPN) {
@@ -165,8 +227,7 @@ void reach_diagnose(json_t *problems, json_t *folder, const json_t *members)
 	} else if (spans_networks) {
 		field_set_text(folder, "outside", "yes");
 	} else if (best.scope != SCOPE_NONE) {
-		report_local(problems, &best, is_cut_off);
-		field_set_text(folder, "outside", "no");
+		report_without_address(problems, folder, members, &best, is_cut_off);
 	}
 }
 
@@ -182,16 +243,23 @@ json_t *reach_sum_up(const json_t *folders)
 	json_auto_t *cut_off = json_pack("{s:[]}", "folders");
 	json_t *names = json_object_get(cut_off, "folders");
 	size_t reachable = 0;
+	bool needs_dht = false;
 
 	for (size_t i = 0; i < json_array_size(folders); i++) {
 		const json_t *folder = json_array_get(folders, i);
 
 		reachable += field_is(folder, "outside", "yes");
+		needs_dht |= field_flag(folder, "outside_by_dht");
 		if (field_is(folder, "outside", "no"))
 			(void)json_array_append(names, json_object_get(folder, "name"));
 	}
 	if (!json_array_size(names) && !reachable)
 		return outside("unknown", json_string(""));
+	if (!json_array_size(names) && needs_dht)
+		return outside(
+			"yes",
+			json_string(
+				"Away from home, members are found through the BitTorrent DHT"));
 	if (!json_array_size(names))
 		return outside("yes", json_string("Away from home, a keeper can be reached"));
 	if (!reachable)

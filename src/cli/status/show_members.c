@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* show_members.c - the text of peers, devices, role, revoke and retire */
+#include "cli/status/dht_notes.h"
 #include "cli/status/show.h"
 #include "cli/status/show_lost.h"
 #include "cli/status/wording.h"
@@ -76,6 +77,8 @@ static void print_peer(const json_t *member)
 	else if (field_is(member, "route", "relayed"))
 		output_say("%s, %s through %s", role, connected ? "connected" : "reachable",
 			   field_text(member, "through"));
+	else if (field_is(member, "route", "tunnel"))
+		output_say("%s, connected through a tunnel", role);
 	else if (connected)
 		output_say("%s, connected at %s, direct", role, field_text(member, "address"));
 	else
@@ -88,6 +91,8 @@ static void print_peer(const json_t *member)
 	else if (!field_flag(member, "self") && !field_is(member, "role", "none") &&
 		 field_text(member, "addresses")[0])
 		output_say("    known at %s", field_text(member, "addresses"));
+	if (!connected && dht_notes_describe(member))
+		output_say("    %s", dht_notes_describe(member));
 	print_conduct(member);
 }
 

@@ -10,6 +10,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/people_status.c src/daemon/rpc/people_status.h \
 	src/daemon/rpc/rule_status.c src/daemon/rpc/rule_status.h \
 	src/daemon/rpc/checkpoint_status.c src/daemon/rpc/checkpoint_status.h \
+	src/daemon/rpc/dht_status.c src/daemon/rpc/dht_status.h \
 	src/daemon/rpc/tell.c src/daemon/rpc/tell.h \
 	src/daemon/rpc/file_load.c src/daemon/rpc/file_load.h \
 	src/daemon/rpc/entry_stamp.h \

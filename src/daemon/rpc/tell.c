@@ -10,6 +10,7 @@
 #include "daemon/port.h"
 #include "daemon/port_mapping.h"
 #include "daemon/rpc/checkpoint_status.h"
+#include "daemon/rpc/dht_status.h"
 #include "daemon/rpc/owner_status.h"
 #include "daemon/rpc/people_status.h"
 #include "daemon/rpc/rule_status.h"
@@ -495,6 +496,7 @@ json_t *tell_status(struct daemon *d)
 		o = folder_json(d, f);
 		field_set_text(o, "addresses", addrs);
 		field_set(o, "port_mapping", port_mapping_status());
+		field_set(o, "dht", dht_status_of_device(d->loop));
 		(void)json_array_append_new(list, o);
 		loop_put(d->loop, f);
 	}
@@ -503,7 +505,7 @@ json_t *tell_status(struct daemon *d)
 	field_set(o, "device", hex(d->device.pub.b, sizeof(d->device.pub.b)));
 	field_set(o, "folders", list);
 	field_set(o, "port_mapping", port_mapping_status());
-	field_set(o, "dht", json_pack("{s:s}", "state", "off"));
+	field_set(o, "dht", dht_status_of_device(d->loop));
 	field_set_number(o, "folders_unopened", unopened_count(d->unopened));
 	if (d->listen_error)
 		tell_put(o, "listen_error", port_error_text(d->listen_error));
@@ -606,6 +608,7 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 			 m->connected || m->self ? clock_wall_ms()
 						 : loop_last_seen(d->loop, f, &m->device));
 	add_route(o, p, m);
+	dht_status_add_member(d->loop, &m->device, o);
 	field_set(o, "dial_errors", json_array());
 	if (!m->connected)
 		dial_log_each(host_link(f->host), f->no, &m->device, add_dial_error, o);
@@ -613,7 +616,9 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 	if (m->connected && loop_session(d->loop, m->peer, &s)) {
 		if (s.path == LINK_RELAYED)
 			add_circuit(o, f, &s.relay);
-		field_set(o, "address", tell_text(s.addr));
+		if (s.path == LINK_TUNNEL)
+			tell_put(o, "route", "tunnel");
+		field_set(o, "address", tell_text(s.path == LINK_TUNNEL ? "" : s.addr));
 		field_set_number(o, "sent_bytes", s.sent);
 		field_set_number(o, "received_bytes", s.received);
 		field_set_number(o, "round_trip_usec", s.rtt_usec);

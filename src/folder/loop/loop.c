@@ -265,6 +265,12 @@ struct serving {
 	const struct invitation *by;
 };
 
+static void note_change(struct loop *l)
+{
+	if (l->changed_folders)
+		l->changed_folders(l);
+}
+
 static enum err serve_job(void *arg)
 {
 	struct serving *s = arg;
@@ -273,18 +279,22 @@ static enum err serve_job(void *arg)
 	if (!e && s->by)
 		e = link_keep(s->l->link, s->f->no, &s->by->admin, s->by->addr, true);
 	circuit_review(s->l->link);
+	note_change(s->l);
 	return e;
 }
 
-static enum err review_job(void *link)
+static enum err review_job(void *arg)
 {
-	circuit_review(link);
+	struct loop *l = arg;
+
+	circuit_review(l->link);
+	note_change(l);
 	return ERR_OK;
 }
 
 enum err loop_review_circuits(struct loop *l)
 {
-	return loop_call(l, review_job, l->link);
+	return loop_call(l, review_job, l);
 }
 
 static enum err unserve_job(void *arg)
@@ -294,6 +304,7 @@ static enum err unserve_job(void *arg)
 	if (host_store_state(s->f->host, &(bool){false}) == STORE_WORKS)
 		presence_save_last_seen(s->f->presence);
 	link_folder_gone(s->l->link, s->f->no);
+	note_change(s->l);
 	return ERR_OK;
 }
 
@@ -580,6 +591,7 @@ void loop_announce_changes(struct loop *l)
 
 	if (!atomic_exchange(&l->addrs_changed, false))
 		return;
+	note_change(l);
 	for (uint32_t i = 0; (f = loop_at(l, i)); i++) {
 		loop_announce(l, f);
 		loop_put(l, f);

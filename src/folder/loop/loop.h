@@ -10,6 +10,7 @@
 
 #include "base/map.h"
 #include "codec/circuit_wire.h"
+#include "codec/reach_protocol.h"
 #include "folder/host.h"
 #include "folder/loop/duplicates.h"
 #include "net/conduct.h"
@@ -25,6 +26,7 @@ struct loop_join_ops {
 	/* A device has answered with another protocol version.  If not the inviter, it is a relay.
 	 */
 	void (*other_version)(void *arg, bool is_inviter, uint8_t version);
+	void (*search_changed)(void *arg, enum reach_target_state state); /* for the inviter */
 };
 
 struct loop;
@@ -47,6 +49,8 @@ struct folder {
 	} seen;
 	struct map *traffic; /* device -> struct loop_traffic of its ended sessions */
 	uint32_t roster_records; /* loop_offers.c: when it last looked */
+	uint32_t reviewed_records; /* loop_reach.c: the same */
+	bool is_search_promising; /* loop_reach.c: as the replica knows it */
 	char device_name[MEMBER_NAME_MAX + 1]; /* when the folder was opened */
 	uint64_t opened_usec; /* tells one opening of the folder from another */
 	_Atomic uint64_t collector_claimed_usec; /* daemon/rpc/contents/space.c */
@@ -122,6 +126,7 @@ struct loop_terms {
 	uint32_t uses; /* 1..MEMBERS_MAX */
 	const char *person; /* a valid name, or NULL */
 	const struct device_id *only_for; /* the one device that can use it, or NULL */
+	bool is_local; /* it is not printed, so nobody looks for it in the DHT */
 };
 /* Give out an invitation.  ERR_REFUSED: this device is no admin; ERR_UNREACHABLE: it does not
  * listen and knows no relay; and those of host_step(). */

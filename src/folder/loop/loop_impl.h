@@ -52,6 +52,9 @@ struct loop {
 	struct folder *folders[LOOP_FOLDERS_MAX];
 	uint32_t next_no;
 	const struct loop_offers_ops *offers; /* or NULL */
+	struct loop_reach *reach; /* or NULL */
+	/* Called on the loop's thread when folders, invitations or addresses change; or NULL. */
+	void (*changed_folders)(struct loop *l);
 };
 
 struct folder *loop_folder_no(struct loop *l, uint32_t no); /* as loop_get() */

@@ -7,6 +7,7 @@
  * format therefore stays the same, and a relay needs no key in it: it is not trusted anyway.
  */
 #include "folder/loop/loop_impl.h"
+#include "folder/loop/loop_reach.h"
 #include "net/dial_log.h"
 #include "os/nets.h"
 #include "os/rand.h"
@@ -165,6 +166,8 @@ enum err loop_invite(struct loop *l, struct folder *f, const struct loop_terms *
 		return e;
 	rand_seed(i.secret);
 	memcpy(ev.invite.secret, i.secret, sizeof(i.secret));
+	if (t->is_local)
+		loop_reach_keep_local(l, i.secret);
 	e = host_step(f->host, &ev);
 	if (!e)
 		e = loop_review_circuits(l);

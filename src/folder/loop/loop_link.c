@@ -7,6 +7,7 @@
 #include "folder/inbox.h"
 #include "folder/loop/loop_impl.h"
 #include "folder/loop/loop_paper.h"
+#include "folder/loop/loop_reach.h"
 #include "net/circuit.h"
 #include "os/clock.h"
 #include "os/nets.h"
@@ -219,12 +220,14 @@ static void on_up(void *arg, const struct link_up *up)
 	loop_unlock(l);
 	const char *how = up->path == LINK_RELAYED   ? "through the relay at"
 			  : up->path == LINK_PUNCHED ? "by hole punching to"
+			  : up->path == LINK_TUNNEL  ? "through"
 			  : up->dialled              ? "to"
 						     : "from";
 
 	report(s->log_level, "%s: connected %s %s (%s)", f->name, how, s->shown.addr,
 	       name_of(f, &up->who).text);
 	set_other_version(l, f, &up->who, 0);
+	loop_reach_review(l);
 	if (host_store_state(f->host, &(bool){false}) == STORE_WORKS)
 		inbox_up(f->host, up);
 	else
@@ -362,6 +365,7 @@ static void on_message(void *arg, uint64_t id, struct bytes message)
 			report(s->log_level, "%s: the device at %s is %s", s->folder->name,
 			       s->shown.addr, name_of(s->folder, &s->who).text);
 		loop_note_seen(l, s, 0);
+		loop_reach_note_consent(l, &s->who, s->features);
 	}
 	if (!s->member)
 		return;
@@ -404,6 +408,7 @@ static void on_down(void *arg, uint64_t id, enum err why)
 	loop_unlock(l);
 	if (was_member)
 		loop_offers_note_session(l);
+	loop_reach_review(l);
 	loop_put(l, f);
 }
 
@@ -426,12 +431,26 @@ static void on_features(void *arg, uint64_t id, uint64_t features)
 	s->features = features;
 	loop_unlock(arg);
 	s->knows_features = true;
+	loop_reach_review(arg); /* The peer may be a relay. */
 	if (!tell_stop(arg, s))
 		return;
 	s->withheld.addr = s->shown.addr;
 	if (s->withheld.session)
 		inbox_up(s->folder->host, &s->withheld);
 	inbox_features(s->folder->host, id, (uint32_t)features);
+}
+
+static void on_features_changed(void *arg, uint64_t id, uint64_t features)
+{
+	struct session *s = session_of(arg, id);
+
+	if (!s)
+		return;
+	loop_lock(arg);
+	s->features = features;
+	loop_unlock(arg);
+	if (s->member)
+		loop_reach_note_consent(arg, &s->who, features);
 }
 
 static void on_dial_failed(void *arg, uint32_t no, const char *addr, enum err why)
@@ -524,6 +543,7 @@ struct link_ops loop_link_ops(struct loop *l)
 				 .inviter_missed = on_inviter_missed,
 				 .instance = on_instance,
 				 .features = on_features,
+				 .features_changed = on_features_changed,
 				 .other_version = on_other_version,
 				 .other_device = on_other_device,
 				 .paper = loop_paper_answer};

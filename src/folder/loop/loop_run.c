@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* loop_run.c - create, run and end the loop; its timer and its signals */
 #include "folder/loop/loop_impl.h"
+#include "folder/loop/loop_reach.h"
 #include <signal.h>
 #include <unistd.h>
 
@@ -33,6 +34,7 @@ static void on_beat(uv_timer_t *t)
 		host_tick(f->host);
 		loop_refresh_seen(l, f);
 		loop_offers_note_roster(l, f);
+		loop_reach_tick(l, f);
 		loop_link_tell_stop(l, f);
 		loop_link_catch_up(l, f);
 		int due = host_timeout(f->host);
@@ -172,6 +174,7 @@ static enum err end_job(void *arg)
 		uv_close((uv_handle_t *)&l->news[i], NULL);
 		(void)close(fd);
 	}
+	loop_reach_end(l);
 	link_free(l->link, on_link_freed, l);
 	return ERR_OK;
 }
@@ -188,6 +191,7 @@ void loop_free(struct loop *l)
 		return;
 	for (uint32_t i = 0; i < LOOP_FOLDERS_MAX; i++)
 		assert(!l->folders[i]);
+	loop_reach_free(l);
 	(void)uv_loop_close(&l->uv);
 	(void)pthread_cond_destroy(&l->changed);
 	(void)pthread_mutex_destroy(&l->mutex);

@@ -14,9 +14,11 @@
 
 struct parked {
 	uint64_t tag, deadline, file;
+	uint64_t limit; /* the end of its read_timeout */
 	struct inode_id inode;
 	struct dot version;
 	uint32_t lacks;
+	uint32_t refused; /* of those blocks, the ones that wait for a search */
 	bool damaged; /* some of it was here */
 	struct parked *prev, *next;
 };
@@ -31,6 +33,7 @@ struct reads {
 	struct ahead *siblings;
 	uint64_t timeout_usec, due;
 	uint64_t alone_deadline, outage_until; /* the former is valid until the latter */
+	bool is_searching; /* reads_set_searching() */
 	uint64_t ahead_max, scanned_size; /* bytes */
 	uint64_t scanned_file, scanned_to; /* the last file that was read, and how far */
 	struct parked *first, *last;
@@ -198,7 +201,7 @@ static uint64_t join_outage(struct reads *r, uint64_t now)
 static enum err park(struct reads *r, struct step *s, const struct event *ev,
 		     const struct content_range *range, const struct sink *sink)
 {
-	bool alone = fetch_peers(r->fetch) == 0;
+	bool alone = fetch_peers(r->fetch) == 0 && !r->is_searching;
 	struct parked *p = r->count < READS_PARKED_MAX ? calloc(1, sizeof(*p)) : NULL;
 
 	if (!p)
@@ -207,7 +210,8 @@ static enum err park(struct reads *r, struct step *s, const struct event *ev,
 	p->file = range->file;
 	p->inode = range->inode;
 	p->version = range->version;
-	p->deadline = alone ? join_outage(r, s->now) : s->now + r->timeout_usec;
+	p->limit = s->now + r->timeout_usec;
+	p->deadline = alone ? join_outage(r, s->now) : p->limit;
 	p->prev = r->last;
 	if (r->last)
 		r->last->next = p;
@@ -386,17 +390,63 @@ void reads_settled(struct reads *r, struct step *s, uint64_t tag, enum err err)
 		wake(r, s, p, err);
 }
 
+/* Let all reads share the short wait of a device that is alone. */
+static void begin_outage(struct reads *r, uint64_t now)
+{
+	r->outage_until = 0;
+	for (struct parked *p = r->first; p; p = p->next) {
+		const uint64_t deadline = join_outage(r, now);
+
+		p->deadline = MIN(p->deadline, deadline);
+		r->due = MIN(r->due, p->deadline);
+	}
+}
+
 void reads_peer_gone(struct reads *r, const struct step *s)
 {
 	if (fetch_peers(r->fetch))
 		return;
 	ahead_reset(r->siblings);
-	r->outage_until = 0;
-	for (struct parked *p = r->first; p; p = p->next) {
-		const uint64_t deadline = join_outage(r, s->now);
+	if (!r->is_searching)
+		begin_outage(r, s->now);
+}
 
-		p->deadline = MIN(p->deadline, deadline);
-		r->due = MIN(r->due, p->deadline);
+void reads_set_searching(struct reads *r, struct step *s, bool is_promising)
+{
+	if (is_promising == r->is_searching)
+		return;
+	r->is_searching = is_promising;
+	for (struct parked *p = r->first, *next; p; p = next) {
+		next = p->next;
+		if (is_promising)
+			p->deadline = MAX(p->deadline, p->limit);
+		else if (p->refused)
+			wake(r, s, p, ERR_UNREACHABLE);
+	}
+	if (!is_promising && !fetch_peers(r->fetch))
+		begin_outage(r, s->now);
+}
+
+bool reads_await_search(struct reads *r, uint64_t tag)
+{
+	struct parked *p = r->is_searching ? find(r, tag) : NULL;
+
+	if (!p)
+		return false;
+	p->refused++;
+	return true;
+}
+
+void reads_peer_came(struct reads *r, struct step *s)
+{
+	for (struct parked *p = r->first, *next; p; p = next) {
+		next = p->next;
+		if (!p->refused)
+			continue;
+		p->lacks -= MIN(p->refused, p->lacks);
+		p->refused = 0;
+		if (!p->lacks)
+			wake(r, s, p, ERR_OK);
 	}
 }
 

@@ -4,7 +4,8 @@
  *
  * A read of absent bytes waits at most read_timeout while a device is connected that may hold
  * them, READS_ALONE_USEC when none is (peerfs-semantics(7)).  The latter wait is shared: after
- * it, reads fail at once.  Thousands may wait; none of them delays anything else.
+ * it, reads fail at once.  While a search for a member is promising, they wait as if it were
+ * connected.  Thousands may wait; none of them delays anything else.
  */
 #ifndef READS_H
 #define READS_H
@@ -41,6 +42,13 @@ void reads_settled(struct reads *r, struct step *s, uint64_t tag,
 		   enum err err); /* of WAITER_READ */
 void reads_peer_gone(struct reads *r,
 		     const struct step *s); /* if it was the last, none waits long */
+/* Handle EV_SEARCH. */
+void reads_set_searching(struct reads *r, struct step *s, bool is_promising);
+/* Report that no connected device has a block.  Returns true if the read now waits for the search,
+ * in which case the caller must not settle it. */
+bool reads_await_search(struct reads *r, uint64_t tag);
+/* Let those reads ask again, because a device has connected. */
+void reads_peer_came(struct reads *r, struct step *s);
 void reads_tick(struct reads *r, struct step *s);
 uint64_t reads_deadline(const struct reads *r);
 uint32_t reads_count(const struct reads *r);

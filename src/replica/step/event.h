@@ -73,6 +73,11 @@ struct bucket_policy {
 	bool is_failing; /* the last request has failed */
 	uint64_t ticket; /* from node_bucket_ticket(); all that was stored then is in the bucket */
 };
+struct metered_policy { /* see transfer/metered.h */
+	bool is_metered;
+	bool command_waits; /* for the kept and pinned files */
+	uint64_t large_bytes; /* a larger kept or pinned file does not come through a tunnel */
+};
 struct working_set_policy {
 	int64_t window_ms; /* how long a file stays in the working set after a use; 0: off */
 	uint64_t free_bytes; /* that may be stored before cache_size or keep_free is reached */
@@ -170,6 +175,7 @@ enum event_kind {
 	EV_COPIES, /* hold.copies; ERR_REFUSED: this is no admin */
 	EV_KEEP_HELPER, /* hold.{helper, yes}: make it a keeper, or not; ERR_REFUSED, ERR_FULL */
 	EV_REPLACED, /* member.subject: another device has answered at its address */
+	EV_SEARCH, /* is_search_promising: an absent member may connect within seconds */
 	EV_DISTRUST, /* distrust: all members whose copies do not count; see node_distrust.h */
 	EV_EVICT, /* hold.{inode, bytes}: node_evict.h; hold.yes: promises replace receipts;
 		     ERR_NODATA: no other device keeps anything */
@@ -383,6 +389,7 @@ struct event {
 		struct {
 			struct device_id device;
 			bool far; /* not on the local network */
+			bool tunnel; /* through peerfs-reach; such a session is also far */
 			bool same_subnet; /* as this device, even if the address is public */
 			uint32_t rtt_usec; /* the shortest round trip of the handshake, or 0 */
 			bool accepted; /* a member has dialled this device */
@@ -395,6 +402,7 @@ struct event {
 			const struct device_id *issuer; /* we_join: NULL if it is that device */
 		} up;
 		uint32_t features; /* codec/features.h */
+		bool is_search_promising;
 		bool compatible; /* the folder is to start no newer tree rules */
 		struct {
 			struct bytes bytes; /* the whole message */
@@ -492,6 +500,7 @@ struct event {
 			struct cache_policy cache;
 			struct bucket_policy bucket;
 			struct working_set_policy working_set;
+			struct metered_policy metered;
 		} policy;
 		struct {
 			bool full; /* the disk: only what writes nothing is done */

@@ -67,7 +67,7 @@ def laptop_leaves(make, protocol):
     home.boot(protocol)
     laptop.run("config", "set", "folder.docs.read_timeout", "10s" if FULL else "60s")
     share(nas, laptop)
-    warning = "away from home, you can use only the files that are on this computer"
+    warning = "away from home, nothing syncs, and only the files on this computer can be used"
     assert warning in laptop.run("doctor") and warning in laptop.run("status", "--verbose")
     assert laptop.run("status").lower().count(warning) == 1
     assert "192.168.1.10" not in home.log.read_text(), "the router was asked by default"

@@ -147,8 +147,8 @@ static void reaching_keepers_from_outside(void **state)
 {
 	static const char *const rows[][4] = {
 		{PUBLIC, PUBLIC, "yes", "Away from home, a keeper can be reached"},
-		{PRIVATE, PRIVATE, "no", "Away from home, you can use only the files"},
-		{PUBLIC, PRIVATE, "some", "f: away from home, you can use only the files"},
+		{PRIVATE, PRIVATE, "no", "Away from home, nothing syncs"},
+		{PUBLIC, PRIVATE, "some", "f: away from home, nothing syncs"},
 		{UNANSWERED, NO_KEEPER, "unknown", ""},
 	};
 

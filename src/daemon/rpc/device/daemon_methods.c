@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* daemon_methods.c - the control methods that reconfigure, stop or replace the daemon */
+#include "daemon/rpc/dht_status.h"
 #include "daemon/rpc/method.h"
+#include "folder/loop/loop_reach.h"
 
 static enum exits on_reload(struct asked *a)
 {
@@ -19,6 +21,15 @@ static enum exits on_look(struct asked *a)
 	e = loop_try_also(a->d->loop, addrs);
 	(void)snprintf(a->say.text, sizeof(a->say.text), "%s", err_text(e));
 	return e ? exits_of(e) : EXIT_DONE;
+}
+
+static enum exits on_dht(struct asked *a)
+{
+	const uint32_t test = field_flag(a->parameters, "test") ? loop_reach_test(a->d->loop) : 0;
+
+	a->result = json_pack("{s:I, s:o}", "started", (json_int_t)test, "dht",
+			      dht_status_of_device(a->d->loop));
+	return EXIT_DONE;
 }
 
 static enum exits on_stop(struct asked *a)
@@ -56,6 +67,7 @@ static enum exits on_renew(struct asked *a)
 const struct method daemon_methods[] = {
 	{"reload", 0, on_reload, MAY_DESTROY},
 	{"look", 0, on_look, KEEPS_DATA},
+	{"dht", 0, on_dht, KEEPS_DATA},
 	{"stop", 0, on_stop, KEEPS_DATA},
 	{"restart", WITH_FD, on_restart, KEEPS_DATA},
 	{"yield", WITH_FD, on_yield, KEEPS_DATA},

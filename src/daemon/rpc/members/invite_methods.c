@@ -29,7 +29,11 @@ static enum exits on_invite(struct asked *a)
 		return method_lacks(a, "uses");
 	if (person && !member_name_ok(bytes_text(person)))
 		return method_lacks(a, "person");
-	const struct loop_terms terms = {role, seconds, uses ? (uint32_t)uses : 1, person, NULL};
+	const struct loop_terms terms = {.role = role,
+					 .seconds = seconds,
+					 .uses = uses ? (uint32_t)uses : 1,
+					 .person = person,
+					 .is_local = field_flag(a->parameters, "local")};
 	enum exits x = folders_invite(a->d, a->name, &terms, text, &a->say);
 
 	if (!x)

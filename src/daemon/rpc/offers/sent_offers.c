@@ -90,7 +90,7 @@ static enum exits cancel(struct daemon *d, const struct sent_offer *offer, struc
 enum exits sent_offers_make(struct daemon *d, const char *folder, const struct device_id *to,
 			    enum role role, struct folders_say *say)
 {
-	const struct loop_terms terms = {role, VALID_SECONDS, 1, NULL, to};
+	const struct loop_terms terms = {role, VALID_SECONDS, 1, NULL, to, true};
 	char unused[INVITATION_TEXT_MAX];
 	struct sent_offers list;
 	enum exits x = EXIT_DONE;

@@ -93,7 +93,10 @@ static json_t *member_json(const struct sample *s, const struct node_member *m,
 	ids_hex(BYTES_OF(m->device.b), id);
 	tell_put(object, "name", m->name);
 	tell_put(object, "device", id);
-	tell_put(object, "route", session.path == LINK_RELAYED ? "relayed" : "direct");
+	tell_put(object, "route",
+		 session.path == LINK_RELAYED  ? "relayed"
+		 : session.path == LINK_TUNNEL ? "tunnel"
+					       : "direct");
 	put(object, "round_trip_usec", session.rtt_usec);
 	put(object, "sent_bytes", traffic.sent);
 	put(object, "received_bytes", traffic.received);

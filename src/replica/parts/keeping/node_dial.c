@@ -203,6 +203,11 @@ void node_dial_request(struct node *n, const struct device_id *device)
 		(void)request(n, device);
 }
 
+bool node_dial_has_waiting_read(const struct node *n)
+{
+	return reads_count(n->reads) > 0;
+}
+
 static bool request_author(struct node *n, struct inode_id file)
 {
 	struct view_attr attr;
@@ -259,11 +264,13 @@ bool node_dial_on_unreachable(struct node *n, struct waiter waiter)
 {
 	struct node_dial *d = n->dial;
 	const bool is_edit = waiter.kind == WAITER_WORK || waiter.kind == WAITER_RESTORE;
+	const bool is_large = !neighbours_is_mesh(&d->neighbours);
 
-	if (neighbours_is_mesh(&d->neighbours))
-		return false;
 	if (waiter.kind == WAITER_READ)
-		return hold_read(n, waiter.id);
+		return (is_large && hold_read(n, waiter.id)) ||
+		       reads_await_search(n->reads, waiter.id);
+	if (!is_large)
+		return false;
 	d->edit_failed |= is_edit;
 	if ((is_edit || waiter.kind == WAITER_DUTY) && !d->downloads_usec)
 		d->downloads_usec = n->now + GATHER_USEC;
@@ -314,8 +321,10 @@ static enum err node_dial_end_step(struct node *n, const struct event *ev)
 
 	if (is_large && ev->kind == EV_READ && reads_file(n->reads, ev->read.tag, &file))
 		(void)request_author(n, file);
-	if (ev->kind == EV_UP)
+	if (ev->kind == EV_UP) {
 		d->reads_usec = MIN(d->reads_usec, n->now + GATHER_USEC);
+		reads_peer_came(n->reads, &n->step);
+	}
 	if (d->reads_count && d->reads_usec <= n->now)
 		retry_reads(n);
 	if (d->downloads_usec && d->downloads_usec <= n->now)

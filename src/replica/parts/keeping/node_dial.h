@@ -23,6 +23,8 @@ bool node_dial_on_unreachable(struct node *n, struct waiter waiter);
 /* Ask for a session with a member, for a minute. */
 void node_dial_request(struct node *n, const struct device_id *device);
 
+bool node_dial_has_waiting_read(const struct node *n);
+
 extern const struct part node_dial_part;
 
 #endif

@@ -142,7 +142,20 @@ struct searching {
 	const struct people *people;
 	int64_t wall_ms;
 	struct people_record *unrecorded; /* the result; NULL: any open invitation will do */
+	struct wr *list; /* if it is not NULL, all open invitations go there */
 };
+
+static enum err found_open(const struct searching *s, const struct hash *token,
+			   const struct token *t)
+{
+	if (!s->list)
+		return ERR_EXIST;
+	struct admit_open open = {.uses = roster_token_uses(s->r, token, NULL)};
+
+	memcpy(open.secret, t->secret, KEY_LEN);
+	wr_raw(s->list, &open, sizeof(open));
+	return ERR_OK;
+}
 
 static enum err stop_if_open(void *arg, struct bytes key, struct bytes row)
 {
@@ -156,8 +169,11 @@ static enum err stop_if_open(void *arg, struct bytes key, struct bytes row)
 	hash_blake(BYTES_OF(t.secret), &token);
 	const struct people_invitation *recorded = roster_people_find_invitation(s->people, &token);
 
+	if (recorded && s->list && recorded->terms.is_offer)
+		return ERR_OK;
 	if (recorded)
-		return recorded->bar == BAR_NONE && !s->unrecorded ? ERR_EXIST : ERR_OK;
+		return recorded->bar == BAR_NONE && !s->unrecorded ? found_open(s, &token, &t)
+								   : ERR_OK;
 	if (unrecorded_bar(s->r, &token, &t) != BAR_NONE)
 		return ERR_OK;
 	if (s->unrecorded)
@@ -168,7 +184,7 @@ static enum err stop_if_open(void *arg, struct bytes key, struct bytes row)
 							.expires_ms = t.expires_ms,
 							.uses = t.uses,
 							.is_late = true};
-	return ERR_EXIST;
+	return found_open(s, &token, &t);
 }
 
 static bool search(struct kv *kv, struct searching *s)
@@ -181,13 +197,19 @@ static bool search(struct kv *kv, struct searching *s)
 bool admit_has_open_invitation(struct kv *kv, const struct roster *r, const struct people *people,
 			       int64_t wall_ms)
 {
-	return search(kv, &(struct searching){r, people, wall_ms, NULL});
+	return search(kv, &(struct searching){r, people, wall_ms, NULL, NULL});
+}
+
+void admit_list_open(struct kv *kv, const struct roster *r, const struct people *people,
+		     int64_t wall_ms, struct wr *list)
+{
+	(void)search(kv, &(struct searching){r, people, wall_ms, NULL, list});
 }
 
 bool admit_find_unrecorded(struct step *s, const struct roster *r, const struct people *people,
 			   struct people_record *ret)
 {
-	return search(s->kv, &(struct searching){r, people, s->wall_ms, ret});
+	return search(s->kv, &(struct searching){r, people, s->wall_ms, ret, NULL});
 }
 
 static enum err refuse(struct step *s, const struct peer *to, enum refuse_code code,

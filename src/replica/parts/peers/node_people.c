@@ -66,6 +66,14 @@ bool node_people_next_admin(struct node *n, uint32_t *cursor, struct node_people
 	return false;
 }
 
+void node_people_list_invitations(struct node *n, int64_t wall_ms, struct wr *list)
+{
+	const struct people *people = core_own_role(n) == ROLE_ADMIN ? node_people_get(n) : NULL;
+
+	if (people)
+		admit_list_open(n->kv, n->roster, people, wall_ms, list);
+}
+
 bool node_people_next_offer(struct node *n, int64_t wall_ms, uint32_t *cursor,
 			    struct node_people_offer *ret)
 {

@@ -28,6 +28,9 @@ struct node_people_offer {
 bool node_people_next_offer(struct node *n, int64_t wall_ms, uint32_t *cursor,
 			    struct node_people_offer *ret);
 
+/* Call admit_list_open() if this device is an admin. */
+void node_people_list_invitations(struct node *n, int64_t wall_ms, struct wr *list);
+
 /* Handle EV_INVITE.  Returns ERR_REFUSED unless this device is an admin, ERR_FULL or ERR_NOMEM. */
 enum err node_people_on_invite(struct node *n, struct event *ev) MUST_USE;
 
