@@ -20,7 +20,8 @@ EXTRA_DIST = LICENSE HACKING.md README.md .clang-format .clang-tidy .ci/run
 EXTRA_DIST += src/README.md tests/fuzz/README.md tests/sim/README.md
 EXTRA_DIST += debian/changelog debian/control debian/copyright debian/peerfs.postinst \
 	debian/peerfs.postrm debian/peerfs.prerm debian/rules debian/source/format \
-	tests/install/clean_debian.py tests/install/emulated.py tests/install/run.py
+	tests/install/clean_debian.py tests/install/emulated.py tests/install/gateways.py \
+	tests/install/run.py
 EXTRA_DIST += .dockerignore packaging/Containerfile packaging/compose.yaml packaging/install
 CLEANFILES = tsan-suppressions
 dist_doc_DATA = NEWS docs/architecture.md docs/guide.md docs/servers.md docs/performance.md \

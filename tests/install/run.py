@@ -10,11 +10,13 @@ The parts run in this order.  Each has a new system, and leaves its products in 
               tarball, builds the package from it, runs lintian, and upgrades to a later version.
     tarball   Builds, installs and uninstalls the tarball as HACKING.md says.
     package   Installs the package without a compiler.  Then upgrades, removes and purges it.
+    released  Installs the packages of scripts/release as docs/install.md says.
+    recipes   Follows the recipes for Samba and WebDAV with those packages.
     portable  Installs, upgrades and removes the portable tarball without root.
     container Builds the Containerfile with buildah, and runs compose.yaml with podman and crun.
     arm64     Runs the arm64 tarball under qemu as a peer, and checks the arm64 packages.
 
-The last three need an amd64 machine.  They run scripts/release unless DIR has its products.
+The last five need an amd64 machine.  They run scripts/release unless DIR has its products.
 For a quicker run, set CFLAGS=-O0 DEB_BUILD_OPTIONS="nocheck noautodbgsym".
 
 Needs root and mmdebstrap.  The exit status is 77 if this machine cannot run such a system.
@@ -35,6 +37,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lib"))
 os.environ.update(PYTHONPATH=sys.path[0], PYTHONDONTWRITEBYTECODE="1")  # for process 1
 
 import emulated  # noqa: E402
+import gateways  # noqa: E402
 from clean_debian import BUILD_SETTINGS, CACHE, EXCHANGE, PATH, TREES, booted  # noqa: E402
 from devices import PATIENCE, SOURCE, eventually, skip  # noqa: E402
 from machine import sh  # noqa: E402
@@ -86,6 +89,20 @@ def share(system):
     expect_text(system, "bob", "first", "from alice")
     system.run("bob", "echo from bob >Documents/second")
     expect_text(system, "alice", "second", "from bob")
+
+
+def main_job(system):
+    """Read a file on demand, and restore it after another device has deleted it."""
+    compare = "seq 300000 | cmp - Documents/numbers"
+    share(system)
+    system.run("alice", "peerfs keep docs all; seq 300000 >Documents/numbers")
+    eventually(lambda: system.succeeds("bob", compare), what="the file of alice")
+    system.run("bob", "peerfs keep docs none; peerfs wait docs --copies 1")
+    system.run("bob", "peerfs evict Documents/numbers")
+    assert system.run("bob", "peerfs why Documents/numbers").count("remote")
+    system.run("bob", compare + "; rm Documents/numbers")
+    eventually(lambda: system.succeeds("alice", "test ! -e Documents/numbers"), what="the deletion")
+    system.run("alice", "peerfs restore Documents/numbers; " + compare)
 
 
 def daemon_version(system, user, prefix=""):
@@ -144,10 +161,8 @@ def tarball(system, _exchange):
 
 
 def package_command(version):
-    """Return the documented command that installs a package file, for one of the two in DIR."""
-    page = (TOP / "docs/install.md").read_text()
-    command = re.search(r"`(sudo apt-get install \./peerfs_)\*\.deb`", page)
-    return f"{command[1]}{version}_*.deb"
+    """Return the command that installs the main package, in one of the two versions in DIR."""
+    return f"sudo apt-get install ./peerfs_{version}_*.deb"
 
 
 def check_contents(system):
@@ -258,20 +273,56 @@ def package(system, _exchange):
     check_own_daemon(system)
 
 
-def release(exchange, arch):
-    """Return the path of a portable tarball, after building it if necessary."""
-    path = f"{exchange}/{arch}/peerfs-{VERSION}-linux-{arch}.tar.gz"
-    if not os.path.exists(path):
-        subprocess.run([TOP / "scripts/release", os.path.dirname(path), arch], check=True, env={
+def release(exchange, kind, arch):
+    """Return the name of a directory that scripts/release has written.  Run it if necessary."""
+    name, builder = f"{kind}-{arch}", "debian12" if kind == "portable" else kind
+    if not os.path.exists(f"{exchange}/{name}/SHA256SUMS"):
+        subprocess.run([TOP / "scripts/release", exchange, builder, arch], check=True, env={
             **os.environ, **BUILD_SETTINGS, "CCACHE_DIR": TREES + "/bookworm.cache/ccache"})
-    return path
+    return name
+
+
+def system_name(system):
+    return "debian" + system.run("root", ". /etc/os-release; echo $VERSION_ID")
+
+
+def install_released(system, exchange):
+    """Install the packages for this system.  Return the documented command."""
+    directory = release(exchange, system_name(system), "amd64")
+    command = documented("docs/install.md", "Packages for other computers")[0]
+    system.run("alice", f"sudo apt-get update; cp {EXCHANGE}/{directory}/* .; {command}",
+               online=True)
+    return command
+
+
+def released(system, exchange):
+    command = install_released(system, exchange)
+    assert not system.succeeds("alice", "command -v gcc")
+    assert system.run("alice", "awk '{print $2}' SHA256SUMS | sort") == system.run(
+        "alice", "ls *.deb | sort")
+    check_contents(system)
+    main_job(system)
+    system.run("alice", "peerfs autostart on; systemctl --user is-active peerfs")
+    system.run("alice", "sudo apt-get install ./peerfs-s3_*.deb; "
+                        "sudo apt-get --simulate install ./peerfs-nautilus_*.deb", online=True)
+    assert system.run("root", "peerfs-s3 --version") == "peerfs-s3 " + VERSION
+
+    said = system.run("alice", f"echo damage >>peerfs_*.deb; {{ {command}; }} && exit 1; :")
+    assert "FAILED" in said and "Reading package lists" not in said
+
+
+def recipes(system, exchange):
+    install_released(system, exchange)
+    gateways.create_team(system)
+    gateways.samba(system)
+    gateways.webdav(system)
 
 
 def install_portable(system, exchange, *users):
-    release(exchange, "amd64")
+    directory = release(exchange, "portable", "amd64")
     system.run("root", "apt-get update; apt-get install fuse3", online=True)
     for user in users:
-        system.run(user, f"cp {EXCHANGE}/amd64/*.tar.gz .; "
+        system.run(user, f"cp {EXCHANGE}/{directory}/* .; "
                    + documented("docs/install.md", "Other distributions")[0])
 
 
@@ -282,7 +333,7 @@ def portable(system, exchange):
         "c", "m", "dl", "rt", "pthread", "resolv", "expat"}
     assert system.run("bob", ".local/sbin/peerfs-s3 --version") == "peerfs-s3 " + VERSION
     system.run("bob", "grep -q LGPL .local/share/doc/peerfs/licences/libfuse3-3")
-    share(system)
+    main_job(system)
     system.run("bob", "peerfs autostart on; systemctl --user is-active peerfs; "
                       "exec 3>Documents/log; peerfs-*/install; peerfs daemon restart; echo new >&3")
     expect_text(system, "alice", "log", "new")
@@ -357,10 +408,11 @@ def invite(system):
 
 def arm64(system, exchange):
     fill = "head -c 3000000 /dev/urandom >Documents/{0}; sha256sum Documents/{0} >Documents/{0}.sum"
-    path = release(exchange, "arm64")
+    (path,) = pathlib.Path(exchange, release(exchange, "portable", "arm64")).glob("*.tar.gz")
+    packages = release(exchange, system_name(system), "arm64")
     system.run("root", "dpkg --add-architecture arm64")
     install_portable(system, exchange, "alice")
-    system.run("root", f"apt-get --simulate install {EXCHANGE}/arm64/peerfs{{,-s3}}_*_arm64.deb")
+    system.run("root", f"apt-get --simulate install {EXCHANGE}/{packages}/*_arm64.deb")
     invitation = invite(system)
     system.run("alice", fill.format("größe"))
     with emulated.board(system, path) as pi:
@@ -377,7 +429,8 @@ def arm64(system, exchange):
         pi.run("peerfs daemon stop; peerfs fsck docs")
 
 
-PARTS = {part.__name__: part for part in (clone, tarball, package, portable, container, arm64)}
+PARTS = {part.__name__: part for part in (clone, tarball, package, released, recipes, portable,
+                                          container, arm64)}
 
 
 def main():
