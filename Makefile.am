@@ -19,7 +19,8 @@ TESTS =
 EXTRA_DIST = LICENSE HACKING.md README.md .clang-format .clang-tidy .ci/run
 EXTRA_DIST += src/README.md tests/fuzz/README.md tests/sim/README.md
 EXTRA_DIST += debian/changelog debian/control debian/copyright debian/peerfs.postinst \
-	debian/peerfs.postrm debian/peerfs.prerm debian/rules debian/source/format \
+	debian/peerfs.postrm debian/peerfs.prerm debian/peerfs-reach.postinst \
+	debian/peerfs-reach.postrm debian/rules debian/source/format \
 	tests/install/clean_debian.py tests/install/emulated.py tests/install/gateways.py \
 	tests/install/run.py
 EXTRA_DIST += .dockerignore packaging/Containerfile packaging/compose.yaml packaging/install
