@@ -52,8 +52,9 @@ def install(prefix, source):
         os.makedirs(f"{prefix}/{directory}")
         for program in programs:
             shutil.copy(shutil.which(program, path=source), f"{prefix}/{directory}")
-    if optional := shutil.which("peerfs-s3", path=source):
-        shutil.copy(optional, f"{prefix}/sbin")
+    for program in "peerfs-reach", "peerfs-s3":
+        if optional := shutil.which(program, path=source):
+            shutil.copy(optional, f"{prefix}/sbin")
 
 
 def make_files():
