@@ -35,10 +35,23 @@ DPkg::Options { "--force-unsafe-io"; };
 
 
 class System:
-    """A booted system."""
+    """A system in a directory.  Its users are logged in as soon as it has booted."""
 
-    def __init__(self, init):
-        self.init = init
+    def __init__(self, root, exchange, cache):
+        self.boot_script = [__file__, root, exchange, cache]
+        self.power = contextlib.ExitStack()
+        self.init = None
+
+    def power_on(self):
+        cgroup = machine.make_cgroup()
+        self.power.callback(machine.remove_cgroup, cgroup)
+        self.init = self.power.enter_context(machine.boot_in(cgroup, self.boot_script))
+        self.run("root", "systemctl start multi-user.target " +
+                 " ".join(f"user@{uid}" for uid in USERS.values()))
+
+    def power_off(self):
+        """Kill every process, as a power cut does."""
+        self.power.close()
 
     def start(self, user, script, online=False, **options):
         """Start a shell script in the user's home directory.  The options are those of Popen."""
@@ -66,6 +79,11 @@ class System:
                 lines.append(line)
         assert process.returncode == 0, f"exit status {process.returncode}: {user}$ {script}"
         return "".join(lines).strip()
+
+    def output(self, user, script):
+        """Run a script silently, and return its standard output."""
+        return self.start(user, script, stdin=subprocess.DEVNULL,
+                          stdout=subprocess.PIPE).communicate()[0]
 
     def succeeds(self, user, script):
         """Run a script silently, and return whether it exits with 0."""
@@ -121,7 +139,7 @@ def boot(root, exchange, cache):
 
 @contextlib.contextmanager
 def booted(suite, root, exchange):
-    """Create a system in the new directory root, and yield it.  Its users are logged in."""
+    """Create a system in the new directory root, and yield it."""
     subprocess.run([SOURCE + "/scripts/distro-tree", "make", suite, *PACKAGES], check=True,
                    env=dict(os.environ, PEERFS_TREES=TREES))
     cache = f"{TREES}/{suite}.cache"
@@ -130,15 +148,12 @@ def booted(suite, root, exchange):
     for directory in exchange, cache + "/ccache":
         os.chown(directory, USERS["alice"], USERS["alice"])
     with contextlib.ExitStack() as stack:
-        cgroup = machine.make_cgroup()
-        stack.callback(machine.remove_cgroup, cgroup)
         stack.callback(subprocess.check_call, ["rm", "-rf", "--one-file-system", root])
         subprocess.check_call(["cp", "-a", f"{TREES}/{suite}", root])
         configure(root)
-        system = System(stack.enter_context(
-            machine.boot_in(cgroup, [__file__, root, exchange, cache])))
-        system.run("root", "systemctl start multi-user.target " +
-                   " ".join(f"user@{uid}" for uid in USERS.values()))
+        system = System(root, exchange, cache)
+        stack.callback(system.power_off)
+        system.power_on()
         yield system
 
 

@@ -23,6 +23,7 @@ Needs root and mmdebstrap.  The exit status is 77 if this machine cannot run suc
 """
 
 import argparse
+import json
 import os
 import pathlib
 import re
@@ -99,10 +100,31 @@ def main_job(system):
     eventually(lambda: system.succeeds("bob", compare), what="the file of alice")
     system.run("bob", "peerfs keep docs none; peerfs wait docs --copies 1")
     system.run("bob", "peerfs evict Documents/numbers")
-    assert system.run("bob", "peerfs why Documents/numbers").count("remote")
+    assert system.run("bob", "peerfs du --local Documents/numbers").startswith("0 ")
     system.run("bob", compare + "; rm Documents/numbers")
     eventually(lambda: system.succeeds("alice", "test ! -e Documents/numbers"), what="the deletion")
     system.run("alice", "peerfs restore Documents/numbers; " + compare)
+
+
+def reach_processes(system):
+    return set(system.run("root", "grep -slx peerfs-reach /proc/[0-9]*/comm || :").split())
+
+
+def await_reach(system, user, state, prefix=""):
+    """Wait for this state of the search.  "idle" is the answer of a peerfs-reach without work."""
+    def current():
+        status = json.loads(system.output(user, prefix + "peerfs status --json") or "{}")
+        return status.get("dht", {}).get("state")
+
+    eventually(lambda: current() == state, what=f'the state "{state}"', pause=0.5)
+
+
+def turn_reach_on(system, user, prefix=""):
+    await_reach(system, user, "off", prefix)
+    assert not reach_processes(system)
+    system.run(user, f"{prefix}peerfs config set device.dht_nodes 127.0.0.1:6881; "
+                     f"{prefix}peerfs config set device.dht yes")
+    await_reach(system, user, "idle", prefix)
 
 
 def daemon_version(system, user, prefix=""):
@@ -121,6 +143,7 @@ def clone(system, exchange):
                online=True)
     assert system.run("alice", "git -C peerfs status --short") == ""
     share(system)
+    turn_reach_on(system, "bob")
 
     system.run("alice", "sudo apt-get install lintian; sudo apt-get build-dep ./peerfs",
                online=True)
@@ -167,7 +190,7 @@ def package_command(version):
 
 def check_contents(system):
     pages = [f"/usr/share/man/man{page.name[-1]}/{page.name}.gz"
-             for page in TOP.glob("man/*.[1-8]") if page.stem != "peerfs-s3"]
+             for page in TOP.glob("man/*.[1-8]") if page.stem not in ("peerfs-reach", "peerfs-s3")]
     guides = [f"/usr/share/doc/peerfs/{name}" for name in ("NEWS", "guide.md")]
     completions = ["/usr/share/bash-completion/completions/peerfs",
                    "/usr/share/zsh/vendor-completions/_peerfs",
@@ -295,6 +318,36 @@ def install_released(system, exchange):
     return command
 
 
+def check_reach_package(system):
+    """peerfs-reach survives a power cut and an upgrade.  Its removal disturbs no daemon."""
+    install = "sudo apt-get install --reinstall ./peerfs-reach_*.deb"
+    assert "ngtcp2" not in system.run("root", "dpkg-query -W -f '${Depends}' peerfs")
+    system.run("root", "ls /usr/share/man/man8/peerfs-reach.8.gz")
+    system.run("bob", "peerfs autostart on")
+    system.run("alice", "peerfs autostart on")
+    turn_reach_on(system, "bob")
+    system.power_off()
+    system.power_on()
+    await_reach(system, "bob", "idle")
+    expect_text(system, "bob", "first", "from alice")
+
+    daemon = "systemctl --user show --value --property MainPID peerfs"
+    old_daemon, old_processes = system.run("bob", daemon), reach_processes(system)
+    system.run("alice", install)
+    eventually(lambda: not old_processes & reach_processes(system), what="the old program's end")
+    await_reach(system, "bob", "idle")
+    system.run("alice", "sudo apt-get purge peerfs-reach")
+    await_reach(system, "bob", "no_program")
+    eventually(lambda: not reach_processes(system), what="the end of peerfs-reach")
+    assert system.run("root", "find /usr -name 'peerfs-reach*'") == ""
+    system.run("alice", install)
+    await_reach(system, "bob", "idle")
+    assert system.run("bob", daemon) == old_daemon
+
+    system.run("alice", "sudo apt-get remove peerfs")
+    eventually(lambda: not reach_processes(system), what="the end of peerfs-reach")
+
+
 def released(system, exchange):
     command = install_released(system, exchange)
     assert not system.succeeds("alice", "command -v gcc")
@@ -302,10 +355,10 @@ def released(system, exchange):
         "alice", "ls *.deb | sort")
     check_contents(system)
     main_job(system)
-    system.run("alice", "peerfs autostart on; systemctl --user is-active peerfs")
     system.run("alice", "sudo apt-get install ./peerfs-s3_*.deb; "
                         "sudo apt-get --simulate install ./peerfs-nautilus_*.deb", online=True)
     assert system.run("root", "peerfs-s3 --version") == "peerfs-s3 " + VERSION
+    check_reach_package(system)
 
     said = system.run("alice", f"echo damage >>peerfs_*.deb; {{ {command}; }} && exit 1; :")
     assert "FAILED" in said and "Reading package lists" not in said
@@ -334,12 +387,15 @@ def portable(system, exchange):
     assert system.run("bob", ".local/sbin/peerfs-s3 --version") == "peerfs-s3 " + VERSION
     system.run("bob", "grep -q LGPL .local/share/doc/peerfs/licences/libfuse3-3")
     main_job(system)
+    turn_reach_on(system, "bob")
     system.run("bob", "peerfs autostart on; systemctl --user is-active peerfs; "
                       "exec 3>Documents/log; peerfs-*/install; peerfs daemon restart; echo new >&3")
     expect_text(system, "alice", "log", "new")
+    await_reach(system, "bob", "idle")
     assert not system.succeeds("bob", "peerfs-*/install --remove")
     system.run("bob", "peerfs autostart off; peerfs daemon stop; peerfs-*/install --remove")
     assert system.run("bob", "find .local -type f -not -path '.local/share/peerfs/*'") == ""
+    eventually(lambda: not reach_processes(system), what="the end of peerfs-reach")
 
     system.run("root", "/home/bob/peerfs-*/install; systemctl enable --now peerfs@bob")
     expect_text(system, "bob", "first", "from alice")
@@ -388,6 +444,7 @@ def container(system, exchange):
     status = system.run("root", f"podman exec {name} grep -E 'Uid|CapBnd' /proc/1/status")
     assert "Uid:\t1000" in status and "CapBnd:\t0000000000000000" in status
     eventually(lambda: system.succeeds("alice", "peerfs wait docs --copies 1"), what="the copy")
+    turn_reach_on(system, "root", f"podman exec {name} ")
     system.run("alice", "peerfs evict docs; seq 30000 | cmp - Documents/numbers")
     stop()
 
