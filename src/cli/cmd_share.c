@@ -349,7 +349,9 @@ const struct command cmd_share_commands[] = {
 		.details = "Shows a short code, waits for a device to enter it, and asks before "
 			   "admitting that device. One code can cover several folders. On another "
 			   "network or a VPN, add --at HOST to join, or use a printed invitation. "
-			   "If both devices are behind routers, print one, but first add a server "
+			   "If both devices are behind routers, print one, and run \"peerfs config "
+			   "set device.dht yes\" on both. That is experimental, and uses the "
+			   "BitTorrent DHT, which some workplaces forbid. Or first add a server "
 			   "with a public address: run \"peerfs peers add SERVER\" here, and let "
 			   "the server join as a helper.",
 		.example = "peerfs invite docs\n"

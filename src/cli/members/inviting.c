@@ -4,7 +4,6 @@
 #include "base/format.h"
 #include "base/values.h"
 #include "cli/bucket/bucket_progress.h"
-#include "cli/bucket/reach_program.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/members/full_copy.h"
@@ -335,11 +334,8 @@ static void warn_if_local(const char *text)
 		return;
 	}
 	output_warn("this invitation works only on the local network, because this device has no "
-		    "public address and no helper. For other networks, see: peerfs help invite");
-	if (field_is(dht, "state", "off") && reach_program_is_installed())
-		output_warn(
-			"it also works between two homes through the BitTorrent DHT, which some "
-			"workplaces forbid. Run on both devices: peerfs config set device.dht yes");
+		    "public address and no helper. For other networks, both devices can use the "
+		    "BitTorrent DHT; see: peerfs help invite");
 }
 
 /* A recovery key counts as an admin. */

@@ -8,7 +8,9 @@ UNIT_TESTS += \
 	tests/unit/net/test_liars \
 	tests/unit/net/test_link \
 	tests/unit/net/test_other_version \
-	tests/unit/net/test_probe
+	tests/unit/net/test_probe \
+	tests/unit/net/test_reach_link \
+	tests/unit/net/test_reach_rule
 
 tests_unit_net_test_bulk_LDADD = $(TEST_SYS_LIBS)
 tests_unit_net_test_circuit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=nets_is_private
@@ -21,3 +23,5 @@ tests_unit_net_test_liars_LDADD = $(TEST_SYS_LIBS)
 tests_unit_net_test_link_LDADD = $(TEST_SYS_LIBS)
 tests_unit_net_test_other_version_LDADD = $(TEST_SYS_LIBS)
 tests_unit_net_test_probe_LDADD = $(TEST_SYS_LIBS)
+tests_unit_net_test_reach_link_LDADD = $(TEST_SYS_LIBS)
+tests_unit_net_test_reach_rule_LDADD = $(TEST_SYS_LIBS)

@@ -206,34 +206,118 @@ static void test_the_peer_goes(void **state)
 	pair_fini(&p);
 }
 
-/* When all say that they hold it not, waiting is over at once. */
-static void test_nobody_holds_it(void **state)
+static void read_and_refuse(struct pair *p, uint64_t f)
 {
-	struct pair p;
-	struct inode_id i;
 	struct wire_message m;
 
-	(void)state;
-	uint64_t f = begin(&p, &i);
-	p.a.deaf = true;
-	assert_int_equal(read_chunk(&p, f, 3, 1), ERR_AGAIN);
-	for (uint32_t k = 0; k < p.queue_count; k++) { /* the NEED comes back as a NO */
-		struct pair_message *q = &p.queue[k];
-		if (q->to != &p.a || q->at[0] != WIRE_NEED)
+	p->a.deaf = true;
+	assert_int_equal(read_chunk(p, f, 3, 1), ERR_AGAIN);
+	for (uint32_t k = 0; k < p->queue_count; k++) { /* the NEED comes back as a NO */
+		struct pair_message *q = &p->queue[k];
+		if (q->to != &p->a || q->at[0] != WIRE_NEED)
 			continue;
 		assert_int_equal(wire_decode((struct bytes){q->at, q->len}, &m), ERR_OK);
 		struct wr w = {0};
 		m.type = WIRE_NO;
 		wire_encode(&w, &m);
-		pair_send(&p.b, wr_view(&w));
+		pair_send(&p->b, wr_view(&w));
 		wr_fini(&w);
 		break;
 	}
-	pair_run(&p);
+	pair_run(p);
+}
+
+/* When all say that they hold it not, waiting is over at once. */
+static void test_nobody_holds_it(void **state)
+{
+	struct pair p;
+	struct inode_id i;
+
+	(void)state;
+	uint64_t f = begin(&p, &i);
+	read_and_refuse(&p, f);
 	assert_int_equal(p.b.woken_count, 1);
 	assert_int_equal(p.b.woken[0].err, ERR_UNREACHABLE);
 	assert_true(failed_with(&p, i, ERR_UNREACHABLE));
 	pair_fini(&p);
+}
+
+static void search(struct pair *p, bool is_promising)
+{
+	struct event ev = {.kind = EV_SEARCH, .is_search_promising = is_promising};
+
+	assert_int_equal(pair_step(&p->b, &ev), ERR_OK);
+}
+
+/* The search may begin before the read, before the last session ends, or just after both. */
+static void test_read_waits_for_a_search(void **state)
+{
+	(void)state;
+	for (int moment = 0; moment < 3; moment++) {
+		struct pair p;
+		struct inode_id i;
+		const uint64_t f = begin(&p, &i);
+
+		search(&p, moment < 2);
+		if (moment != 1)
+			pair_unlink(&p);
+		assert_int_equal(read_chunk(&p, f, 3, 1), ERR_AGAIN);
+		if (moment == 1)
+			pair_unlink(&p);
+		search(&p, true);
+		pair_wait(&p, (uint64_t)p.b.config.read_timeout_ms * 1000 - 1);
+		assert_int_equal(p.b.woken_count, 0);
+		pair_wait(&p, 1);
+		assert_int_equal(p.b.woken_count, 1);
+		assert_int_equal(p.b.woken[0].err, ERR_UNREACHABLE);
+		pair_fini(&p);
+	}
+}
+
+static void test_read_fails_with_the_search(void **state)
+{
+	struct pair p;
+	struct inode_id i;
+
+	(void)state;
+	const uint64_t f = begin(&p, &i);
+
+	pair_unlink(&p);
+	search(&p, true);
+	assert_int_equal(read_chunk(&p, f, 3, 1), ERR_AGAIN);
+	search(&p, false);
+	pair_wait(&p, READS_ALONE_USEC);
+	assert_int_equal(p.b.woken_count, 1);
+	assert_int_equal(p.b.woken[0].err, ERR_UNREACHABLE);
+	pair_fini(&p);
+}
+
+/* The connected device lacks the block, but the one that is being searched for may have it. */
+static void test_refused_read_waits_for_a_search(void **state)
+{
+	static const enum err outcomes[] = {ERR_OK, ERR_UNREACHABLE, ERR_TIMEDOUT};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(outcomes); k++) {
+		struct pair p;
+		struct inode_id i;
+		const uint64_t f = begin(&p, &i);
+
+		search(&p, true);
+		read_and_refuse(&p, f);
+		assert_int_equal(p.b.woken_count, 0);
+		if (outcomes[k] == ERR_OK) {
+			pair_unlink(&p);
+			pair_link(&p);
+		} else if (outcomes[k] == ERR_UNREACHABLE) {
+			search(&p, false);
+		} else {
+			pair_wait(&p, (uint64_t)p.b.config.read_timeout_ms * 1000);
+		}
+		assert_int_equal(p.b.woken_count, 1);
+		assert_int_equal(p.b.woken[0].err, outcomes[k]);
+		pair_fini(&p);
+	}
 }
 
 /* Who asks politely does not wait; who gives no tag is not parked; who gives up is forgotten. */
@@ -494,6 +578,9 @@ int main(void)
 		cmocka_unit_test(test_silent_peer),
 		cmocka_unit_test(test_the_peer_goes),
 		cmocka_unit_test(test_nobody_holds_it),
+		cmocka_unit_test(test_read_waits_for_a_search),
+		cmocka_unit_test(test_read_fails_with_the_search),
+		cmocka_unit_test(test_refused_read_waits_for_a_search),
 		cmocka_unit_test(test_one_round_trip),
 		cmocka_unit_test(test_who_does_not_wait),
 		cmocka_unit_test(test_no_read_delays_another),
