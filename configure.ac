@@ -99,6 +99,13 @@ WARN_CFLAGS=$(AS_ECHO(["$WARN_CFLAGS"]) | sed 's/-Wstring-conversion/-Wno-string
 # On x86, gcc copies and clears structs with "rep" instructions, which are slow to start.  The core
 # has many structs of a few hundred bytes, and the C library handles those faster.
 PEERFS_TRY([-mstringop-strategy=libcall])
+# Skylake and its relatives decode a loop slowly if one of its jumps touches a 32-byte boundary.
+# The first spelling is gcc's, and the second is clang's.
+save_WARN_CFLAGS=$WARN_CFLAGS
+WARN_CFLAGS=
+PEERFS_TRY([-Wa,-mbranches-within-32B-boundaries -mbranches-within-32B-boundaries])
+AC_SUBST([BRANCH_CFLAGS], [$WARN_CFLAGS])
+WARN_CFLAGS=$save_WARN_CFLAGS
 HARDEN_CFLAGS=
 HARDEN_LDFLAGS=
 AS_IF([test "$enable_sanitize" = no], [

@@ -47,3 +47,6 @@ libcore_a_SOURCES += \
 	src/codec/store.c src/codec/store.h \
 	src/codec/wire.c src/codec/wire.h \
 	src/codec/words.c src/codec/words.h
+
+# The loop in cut.c has a jump for each byte.
+src/codec/cut.o: AM_CFLAGS += $(BRANCH_CFLAGS)

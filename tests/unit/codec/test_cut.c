@@ -136,6 +136,132 @@ static void test_odd_lengths_and_places(void **state)
 	}
 }
 
+/* ---- against the plain loop of release 0.6.0 ---- */
+
+#define WINDOW ((size_t)64)
+#define STRETCH ((size_t)1024)
+#define NORMAL ((size_t)80 << 10)
+#define HARD (UINT64_MAX >> 18)
+#define EASY (UINT64_MAX >> 15)
+
+static size_t plain_cut(const struct cutter *c, struct bytes b, bool last)
+{
+	const size_t len = MIN(b.len, (size_t)CHUNK_BYTES_MAX);
+	uint64_t hash = 0;
+
+	if (len <= CHUNK_BYTES_MIN)
+		return last ? len : 0;
+	for (size_t at = CHUNK_BYTES_MIN - WINDOW; at < len; at++) {
+		hash = (hash << 1) + c->gear[b.at[at]];
+		if (at + 1 >= CHUNK_BYTES_MIN && hash <= (at < NORMAL ? HARD : EASY))
+			return at + 1;
+	}
+	return last || len == CHUNK_BYTES_MAX ? len : 0;
+}
+
+/* The bytes are copied, so that a sanitizer sees a read beyond them. */
+static size_t checked_cut(const struct cutter *c, const uint8_t *at, size_t len, bool last)
+{
+	uint8_t *copy = malloc(len);
+
+	assert_non_null(copy);
+	const struct bytes b = {memcpy(copy, at, len), len};
+	const size_t cut = cut_next(c, b, last);
+
+	assert_int_equal(cut, plain_cut(c, b, last));
+	free(copy);
+	return cut;
+}
+
+/* Find WINDOW bytes with a hash in (low, high].  Their first byte affects that hash. */
+static const uint8_t *find_window(uint64_t low, uint64_t high)
+{
+	uint64_t hash = 0;
+
+	for (size_t end = 1; end <= DATA_BYTES; end++) {
+		hash = (hash << 1) + cutter.gear[data[end - 1]];
+		if (end >= WINDOW && hash > low && hash <= high &&
+		    cutter.gear[data[end - WINDOW]] % 2)
+			return data + end - WINDOW;
+	}
+	abort();
+}
+
+/* Return zeros with a window that ends at end, and another at second_end unless that is 0. */
+static const uint8_t *plant(const uint8_t *window, size_t end, size_t second_end)
+{
+	static uint8_t bytes[CHUNK_BYTES_MAX + 2 * STRETCH];
+
+	memset(bytes, 0, sizeof(bytes));
+	memcpy(bytes + end - WINDOW, window, WINDOW);
+	if (second_end)
+		memcpy(bytes + second_end - WINDOW, window, WINDOW);
+	return bytes;
+}
+
+/* Put a cut at each position around from + k * STRETCH, with and without bytes after it. */
+static void check_edges(const uint8_t *window, size_t first_allowed, size_t from, size_t stretches)
+{
+	for (size_t edge = from; edge <= from + stretches * STRETCH; edge += STRETCH) {
+		for (size_t end = edge - 2; end <= edge + 2; end++) {
+			const uint8_t *bytes = plant(window, end, 0);
+			const size_t len = MIN(end + 4 * STRETCH, (size_t)CHUNK_BYTES_MAX + 2);
+			const size_t cut = checked_cut(&cutter, bytes, len, false);
+
+			if (end >= first_allowed && end <= CHUNK_BYTES_MAX)
+				assert_int_equal(cut, end);
+			else
+				assert_int_equal(cut, len < CHUNK_BYTES_MAX ? 0 : CHUNK_BYTES_MAX);
+			(void)checked_cut(&cutter, bytes, end, false);
+			(void)checked_cut(&cutter, bytes, end - 1, end % 2);
+		}
+	}
+}
+
+static void test_cuts_at_the_edges_of_stretches_and_limits(void **state)
+{
+	const uint8_t *hard = find_window(0, HARD), *easy = find_window(HARD, EASY);
+
+	(void)state;
+	check_edges(hard, CHUNK_BYTES_MIN, CHUNK_BYTES_MIN, 9);
+	check_edges(hard, CHUNK_BYTES_MIN, NORMAL - 5 * STRETCH, 6);
+	check_edges(easy, NORMAL + 1, NORMAL - STRETCH, 10);
+	check_edges(easy, NORMAL + 1, CHUNK_BYTES_MAX - STRETCH, 1);
+}
+
+/* The scan reaches the start of a later stretch before the end of an earlier one. */
+static void test_the_first_of_two_cuts_wins(void **state)
+{
+	const uint8_t *hard = find_window(0, HARD);
+
+	(void)state;
+	for (size_t first = 0; first < 4; first++) {
+		for (size_t second = first + 1; second <= 4; second++) {
+			const size_t end = CHUNK_BYTES_MIN + first * STRETCH + 900;
+			const uint8_t *bytes =
+				plant(hard, end, CHUNK_BYTES_MIN + second * STRETCH + 10);
+
+			assert_int_equal(checked_cut(&cutter, bytes, NORMAL, false), end);
+		}
+	}
+}
+
+static void test_random_keys_places_and_lengths(void **state)
+{
+	struct cutter keyed;
+	struct rng rng;
+
+	(void)state;
+	rng_init_number(&rng, 7);
+	for (unsigned round = 0; round < 500; round++) {
+		const size_t from = rng_u64(&rng) % (DATA_BYTES / 2);
+		const size_t len = 1 + rng_u64(&rng) % (3 * (size_t)CUT_AVERAGE);
+
+		cutter_of((uint8_t)round, &keyed);
+		(void)checked_cut(&keyed, data + from, len, round % 2);
+	}
+}
+
 static int setup(void **state)
 {
 	struct rng rng;
@@ -166,6 +292,9 @@ int main(int argc, char **argv)
 		cmocka_unit_test(test_the_maximum_holds),
 		cmocka_unit_test(test_cuts_are_keyed),
 		cmocka_unit_test(test_odd_lengths_and_places),
+		cmocka_unit_test(test_cuts_at_the_edges_of_stretches_and_limits),
+		cmocka_unit_test(test_the_first_of_two_cuts_wins),
+		cmocka_unit_test(test_random_keys_places_and_lengths),
 	};
 
 	if (argc == 2 && strcmp(argv[1], "--speed") == 0) {
