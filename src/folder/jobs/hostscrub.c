@@ -8,6 +8,7 @@
  * I1  a piece is called damaged only when its bytes are not those of its name
  */
 #include "base/cleanup.h"
+#include "base/multihash.h"
 #include "codec/seen.h"
 #include "folder/bucket/hostbucket.h"
 #include "folder/host_impl.h"
@@ -167,34 +168,89 @@ static enum err next_blocks(struct host *h, struct host_scrub *s, uint64_t bytes
 
 /* ---- verifying ---- */
 
-/* ERR_DAMAGED, and the node is told; ERR_NOENT: it has been evicted meanwhile.  I1 */
-static enum err verify(struct host *h, const struct pack_piece *p, bool from_disk)
+/*
+ * Judge a block by the result of reading it and, if that is ERR_OK, by its hash (I1).  Return
+ * ERR_DAMAGED after telling the replica, or ERR_NOENT if the block has been evicted meanwhile.
+ */
+static enum err judge(struct host *h, const struct pack_piece *p, enum err read,
+		      const struct hash *hash)
 {
 	struct event ev = {.kind = EV_DAMAGED, .piece = {.name = p->name, .addr = p->addr}};
-	uint8_t *b = malloc(p->len);
-	struct hash is = {{0}};
 
-	enum err e = b ? (from_disk ? packs_read_disk : packs_read)(files_packs(h->files), p->addr,
-								    b, p->len)
-		       : fail(ERR_NOMEM);
+	if (read && read != ERR_DAMAGED)
+		return read;
+	if (!read && memcmp(hash, &p->name, sizeof(*hash)) == 0)
+		return ERR_OK;
+	const enum err e = host_step(h, &ev);
 
-	if (!e)
-		hash_blake((struct bytes){b, p->len}, &is);
-	free(b);
-	if ((e && e != ERR_DAMAGED) || memcmp(&is, &p->name, sizeof(is)) == 0)
-		return e;
-	e = host_step(h, &ev);
 	return e ? e : ERR_DAMAGED;
+}
+
+/* Verify up to MULTIHASH_MAX blocks on the disk, and count them in s. */
+static enum err verify_blocks(struct host *h, const struct pack_piece *blocks, size_t count,
+			      struct host_scrub *s)
+{
+	struct bytes stored[MULTIHASH_MAX] = {0};
+	struct hash hashes[MULTIHASH_MAX];
+	enum err reads[MULTIHASH_MAX];
+	size_t bytes = 0;
+
+	assert(count > 0 && count <= MULTIHASH_MAX);
+	for (size_t k = 0; k < count; k++)
+		bytes += blocks[k].len;
+	uint8_t *buffer = malloc(bytes);
+
+	if (!buffer)
+		return fail(ERR_NOMEM);
+	for (size_t k = 0, at = 0; k < count; at += blocks[k++].len) {
+		reads[k] = packs_read_disk(files_packs(h->files), blocks[k].addr, buffer + at,
+					   blocks[k].len);
+		if (!reads[k])
+			stored[k] = (struct bytes){buffer + at, blocks[k].len};
+	}
+	multihash_blake(NULL, stored, count, hashes);
+	free(buffer);
+	for (size_t k = 0; k < count; k++) {
+		const enum err e = judge(h, &blocks[k], reads[k], &hashes[k]);
+
+		if (e == ERR_NOENT)
+			continue;
+		s->pieces++;
+		s->bytes += blocks[k].len;
+		s->damaged += e == ERR_DAMAGED;
+		if (e && e != ERR_DAMAGED && e != ERR_AGAIN)
+			return e;
+	}
+	return ERR_OK;
+}
+
+/* Remove the blocks that have moved to the bucket since they were listed.  Return the new count. */
+static size_t keep_local(struct host *h, struct pack_piece *blocks, size_t count)
+{
+	struct offload *offload = packs_offload(files_packs(h->files));
+	size_t kept = 0;
+
+	for (size_t k = 0; k < count; k++)
+		if (!offload_is_remote(offload, (uint32_t)(blocks[k].addr >> 32)))
+			blocks[kept++] = blocks[k];
+	return kept;
 }
 
 bool hostscrub_unreadable(void *host, const struct piece *p)
 {
+	const struct pack_piece block = {p->addr, p->entry.stored, p->entry.name};
 	struct host *h = host;
-	const enum err e =
-		h->looking
-			? ERR_OK
-			: verify(h, &(struct pack_piece){p->addr, p->entry.stored, p->entry.name},
-				 false);
+	struct hash hash = {{0}};
+	uint8_t *stored = h->looking ? NULL : malloc(block.len);
+
+	if (!stored)
+		return false;
+	const enum err read = packs_read(files_packs(h->files), block.addr, stored, block.len);
+
+	if (!read)
+		hash_blake((struct bytes){stored, block.len}, &hash);
+	free(stored);
+	const enum err e = judge(h, &block, read, &hash);
 
 	return e == ERR_DAMAGED || e == ERR_NOENT;
 }
@@ -276,7 +332,6 @@ static enum err scrub_bucket(struct host *h, struct host_scrub *s)
 
 enum err host_scrub(struct host *h, struct host_scrub *s, uint64_t bytes)
 {
-	struct offload *offload = packs_offload(files_packs(h->files));
 	struct pack_piece *at = malloc(HOSTSCRUB_BLOCKS * sizeof(*at));
 	size_t count = 0;
 	enum err e = at ? next_blocks(h, s, bytes, at, &count) : fail(ERR_NOMEM);
@@ -284,15 +339,9 @@ enum err host_scrub(struct host *h, struct host_scrub *s, uint64_t bytes)
 	s->done = false;
 	if (!e && !count)
 		e = scrub_bucket(h, s);
-	for (size_t k = 0; k < count && !e; k++) {
-		if (offload_is_remote(offload, (uint32_t)(at[k].addr >> 32)))
-			continue;
-		e = verify(h, &at[k], true);
-		s->pieces += e != ERR_NOENT;
-		s->bytes += e != ERR_NOENT ? at[k].len : 0;
-		s->damaged += e == ERR_DAMAGED;
-		e = e == ERR_NOENT || e == ERR_DAMAGED || e == ERR_AGAIN ? ERR_OK : e;
-	}
+	count = e ? 0 : keep_local(h, at, count);
+	for (size_t k = 0; k < count && !e; k += MULTIHASH_MAX)
+		e = verify_blocks(h, &at[k], MIN(count - k, (size_t)MULTIHASH_MAX), s);
 	free(at);
 	if (!s->done)
 		return e;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_host.c - who waits for a folder's lock, and what is told under it */
+#include "base/multihash.h"
 #include "codec/manifest.h"
 #include "folder/inbox.h"
 #include "hostfix.h"
@@ -7,6 +8,7 @@
 #include "os/nets.h"
 #include "os/rand.h"
 #include "replica/content/content.h"
+#include "replica/transfer/mapping.h"
 #include "replica/tree/notes.h"
 #include <arpa/inet.h>
 #include <sched.h>
@@ -309,7 +311,7 @@ static void test_writers_keep_pace(void **state)
 	host_unlock(host);
 }
 
-static void put_noise(struct host *h)
+static void put_noise(struct host *h, size_t pieces)
 {
 	static uint8_t data[4 * CHUNK_BYTES_MIN];
 	struct event make = {.kind = EV_MAKE,
@@ -318,14 +320,18 @@ static void put_noise(struct host *h)
 				      .what.type = TYPE_FILE,
 				      .open = true,
 				      .write = true}};
-	struct event write = {.kind = EV_WRITE};
 
-	for (size_t k = 0; k < sizeof(data); k += 32)
-		rand_seed(data + k);
 	assert_int_equal(host_step(h, &make), ERR_OK);
-	assert_int_equal(host_data(h, BYTES_OF(data), &write), ERR_OK);
-	write.write.file = make.make.file;
-	assert_int_equal(host_step(h, &write), ERR_OK);
+	for (size_t piece = 0; piece < pieces; piece++) {
+		struct event write = {.kind = EV_WRITE};
+
+		for (size_t k = 0; k < sizeof(data); k += 32)
+			rand_seed(data + k);
+		assert_int_equal(host_data(h, BYTES_OF(data), &write), ERR_OK);
+		write.write.file = make.make.file;
+		write.write.off = piece * sizeof(data);
+		assert_int_equal(host_step(h, &write), ERR_OK);
+	}
 	assert_int_equal(host_release(h, make.make.file, true), ERR_OK);
 	assert_true(host_settle(h, 60000));
 }
@@ -344,7 +350,7 @@ static void test_a_scrub_begins_when_it_is_due(void **state)
 	(void)snprintf(pack, sizeof(pack), "%s/packs/00000001", store);
 	assert_int_equal(host_found(store, c.device, "tester", "test"), ERR_OK);
 	assert_int_equal(host_open(&c, &h), ERR_OK);
-	put_noise(h);
+	put_noise(h, 1);
 	FILE *f = fopen(pack, "r+e");
 	assert_true(f && fseek(f, 1000, SEEK_SET) == 0 && fputs("sixteen of rot..", f) >= 0 &&
 		    fclose(f) == 0);
@@ -365,6 +371,70 @@ static void test_a_scrub_begins_when_it_is_due(void **state)
 	node_keeping(h->node, &k);
 	host_unlock(h);
 	assert_int_equal(k.damaged, 1);
+	host_close(h);
+}
+
+/* List the stored blocks in the order of their hashes, which is not their order on the disk. */
+static size_t list_blocks(struct host *h, struct pack_piece *ret, size_t room)
+{
+	struct pack_piece p = {0};
+	size_t count = 0;
+
+	host_lock(h);
+	for (;; count++) {
+		uint8_t name[HASH_LEN], kind;
+		struct wr w = {.at = name, .room = sizeof(name)};
+
+		assert_int_equal(mapping_pieces(index_kv(h->index), &p.name, 1, &w), ERR_OK);
+		if (!w.len)
+			break;
+		assert_int_equal(mapping_piece(index_kv(h->index), &p.name, &p.addr, &kind, &p.len),
+				 ERR_OK);
+		assert_true(count < room && p.addr >> 32 == 1);
+		ret[count] = p;
+	}
+	host_unlock(h);
+	return count;
+}
+
+/* Blocks are hashed in batches, and each must get its own verdict. */
+static void test_a_scrub_finds_exactly_the_damaged_blocks(void **state)
+{
+	static struct pack_piece blocks[300];
+	char store[sizeof(top) + 8], pack[sizeof(store) + 16];
+	struct host_config c = {.store = store, .device = host->c.device, .device_name = "tester"};
+	struct host_scrub scrub = {0};
+	uint64_t bytes = 0;
+	struct host *h;
+
+	(void)state;
+	(void)snprintf(store, sizeof(store), "%s/many", top);
+	(void)snprintf(pack, sizeof(pack), "%s/packs/00000001", store);
+	assert_int_equal(host_found(store, c.device, "tester", "test"), ERR_OK);
+	assert_int_equal(host_open(&c, &h), ERR_OK);
+	put_noise(h, 64);
+	const size_t count = list_blocks(h, blocks, ARRAY_LEN(blocks));
+	FILE *f = fopen(pack, "r+e");
+
+	assert_true(f && count > MULTIHASH_MAX);
+	for (size_t k = 0; k < count; k += 3) {
+		const long end = (long)(blocks[k].addr & UINT32_MAX) + (long)blocks[k].len;
+
+		assert_true(fseek(f, end - 16, SEEK_SET) == 0 && fputs("sixteen of rot..", f) >= 0);
+	}
+	assert_int_equal(fclose(f), 0);
+	while (!scrub.done)
+		assert_int_equal(host_scrub(h, &scrub, UINT64_MAX), ERR_OK);
+	host_lock(h);
+	for (size_t k = 0; k < count; k++) {
+		assert_int_equal(node_damaged_at(h->node, &blocks[k].name) == blocks[k].addr,
+				 k % 3 == 0);
+		bytes += blocks[k].len;
+	}
+	host_unlock(h);
+	assert_int_equal(scrub.pieces, count);
+	assert_int_equal(scrub.bytes, bytes);
+	assert_int_equal(scrub.damaged, (count + 2) / 3);
 	host_close(h);
 }
 
@@ -459,6 +529,7 @@ int main(void)
 		cmocka_unit_test(test_writers_are_slowed),
 		cmocka_unit_test(test_writers_keep_pace),
 		cmocka_unit_test(test_a_scrub_begins_when_it_is_due),
+		cmocka_unit_test(test_a_scrub_finds_exactly_the_damaged_blocks),
 		cmocka_unit_test(test_which_addresses_are_local),
 		cmocka_unit_test(test_which_addresses_share_a_subnet),
 		cmocka_unit_test(test_changes_wake_a_waiter),
