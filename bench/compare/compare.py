@@ -12,6 +12,8 @@ The parts are:
   ignored-file   a write and a cold read of a large ignored file, against the passthrough
   remote-read    a large file from another device, against sshfs, Syncthing and rsync over ssh
   workstation    everyday programs with a connected keeper, against a plain disk and gocryptfs
+  copy-in        only the workstation's write of a large file
+  linux          unpack, commit and remove a tenth of the Linux sources on that workstation
   whole-job      from a laptop to a NAS and a third computer, against Syncthing, rclone and sshfs
 
 It prints lines "name value unit" for bench/figures.py, and then a summary.  bench/README.md
@@ -33,6 +35,7 @@ sys.path += [str(path) for path in (BENCH, BENCH / "lib", BENCH / "sync",
                                     BENCH.parent / "tests/lib")]
 
 import large_files  # noqa: E402
+import linux  # noqa: E402
 import sandbox  # noqa: E402
 import small_files  # noqa: E402
 import transfers  # noqa: E402
@@ -46,11 +49,14 @@ SMALL_PARTS = {"files": ("peerfs", "passthrough", "gocryptfs", "rclone", "sshfs"
 TENFOLD = ("peerfs", "passthrough", "gocryptfs")
 LARGE_PARTS = {"local-read": large_files.local_read, "ignored-file": large_files.ignored_file,
                "remote-read": transfers.remote_read}
-PARTS = [*SMALL_PARTS, "tenfold", *LARGE_PARTS, "workstation", "whole-job"]
+WORKSTATION_PARTS = ("workstation", "copy-in", "linux")
+PARTS = [*SMALL_PARTS, "tenfold", *LARGE_PARTS, *WORKSTATION_PARTS, "whole-job"]
 # The programs that each part needs, and their Debian packages.
 SSHFS = {"sshfs": "sshfs", "sshd": "openssh-server"}
 PACKAGES = {"files": {"gocryptfs": "gocryptfs", "rclone": "rclone"} | SSHFS,
             "workstation": {name: name for name in ("gcc", "git", "gocryptfs", "make", "npm")},
+            "copy-in": {"gocryptfs": "gocryptfs"},
+            "linux": {"git": "git", "gocryptfs": "gocryptfs", "xz": "xz-utils"},
             "whole-job": {name: name for name in ("npm", "rclone", "syncthing")} | SSHFS,
             "tenfold": {"gocryptfs": "gocryptfs"},
             "remote-read": {"syncthing": "syncthing", "rsync": "rsync"} | SSHFS}
@@ -71,6 +77,20 @@ def measure_small_files(options: argparse.Namespace, home: Path, results: Result
         small_files.measure(all_series, results)
 
 
+def measure_workstation(options: argparse.Namespace, home: Path) -> None:
+    builds = {"peerfs": options.build} | ({"old": options.against} if options.against else {})
+    contenders = workstation.Contenders(builds, [] if options.alone else [*workstation.REFERENCES])
+    mib, rounds = options.mib or 256, options.rounds or 3
+    for part in WORKSTATION_PARTS:
+        (home / part).mkdir()
+    if "workstation" in options.parts:
+        workstation.measure(contenders, home / "workstation", options.files, mib, rounds)
+    if "copy-in" in options.parts:
+        workstation.measure_copy(contenders, home / "copy-in", mib, rounds)
+    if "linux" in options.parts:
+        linux.measure(contenders, home / "linux", options.every, rounds)
+
+
 def measure(options: argparse.Namespace, scratch: Path) -> None:
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     # This makes ext4 put the run into unused block groups, away from recently removed inodes.
@@ -83,9 +103,7 @@ def measure(options: argparse.Namespace, scratch: Path) -> None:
             (home / part).mkdir()
             mib = options.mib or (1024 if part == "remote-read" else 256)
             function(options.build, home / part, mib, options.rounds or 3, results)
-    if "workstation" in options.parts:
-        workstation.measure(options.build, home, options.files, options.mib or 256,
-                            options.rounds or 3)
+    measure_workstation(options, home)
     if "whole-job" in options.parts:
         (home / "job").mkdir()
         whole_job.measure(options.build, home / "job", options.files, options.mib or 256,
@@ -98,15 +116,19 @@ def measure(options: argparse.Namespace, scratch: Path) -> None:
 def check_requirements(options: argparse.Namespace) -> None:
     if os.geteuid() != 0 or not os.path.exists("/dev/fuse"):
         sys.exit("compare: this benchmark needs root and /dev/fuse")
-    needs_passthrough = set(options.parts) - {"workstation", "whole-job"}
+    needs_passthrough = set(options.parts) - {*WORKSTATION_PARTS, "whole-job"}
     references = ["bench/local/passthrough"] if needs_passthrough else []
     for program in "peerfs", "peerfsd", "peerfs-poke", *references:
         if not (options.build / program).exists():
             sys.exit(f"compare: {options.build} has no {program}. Run make there.")
+    if options.against and not (options.against / "peerfs").exists():
+        sys.exit(f"compare: {options.against} has no peerfs. Run make there.")
     missing = {package for part in options.parts
                for program, package in PACKAGES.get(part, {}).items() if not shutil.which(program)}
+    if "linux" in options.parts and not linux.find_sources():
+        missing.add("linux-source")
     if missing:
-        sys.exit(f"compare: programs are missing. Run: apt-get install {' '.join(sorted(missing))}")
+        sys.exit(f"compare: packages are missing. Run: apt-get install {' '.join(sorted(missing))}")
 
 
 def positive(text: str) -> int:
@@ -128,6 +150,12 @@ def main() -> None:
                         help="the size of a large file (default: 1024 for remote-read, else 256)")
     parser.add_argument("--rounds", type=positive, help="(default: 1 for tenfold, else 3)")
     parser.add_argument("--dir", help="where all files are stored (default: $TMPDIR)")
+    group = parser.add_argument_group(f"for the parts {', '.join(WORKSTATION_PARTS)}")
+    group.add_argument("--against", type=lambda text: Path(text).resolve(), metavar="OLD",
+                       help='also measure this build of peerfs, under the name "old"')
+    group.add_argument("--alone", action="store_true", help="omit the plain disk and gocryptfs")
+    group.add_argument("--every", type=positive, default=10, metavar="N",
+                       help="use every Nth directory of the Linux sources; 1 for all (default: 10)")
     options = parser.parse_args()
     check_requirements(options)
     tempfile.tempdir = options.dir and os.path.abspath(options.dir)

@@ -13,6 +13,7 @@ from meter import Daemons, wait_until
 MIB = 1 << 20
 FOLDER = "bench"
 IGNORED = "target"
+INODES = 50_000
 
 
 def run(*words: str | Path) -> None:
@@ -22,11 +23,11 @@ def run(*words: str | Path) -> None:
 class Disk:
     """An ext4 on a loop device of its own, whose requests the kernel counts."""
 
-    def __init__(self, path: Path) -> None:
+    def __init__(self, path: Path, inodes: int = INODES) -> None:
         self.path, image = path, path.with_suffix(".img")
         path.mkdir()
         run("truncate", "-s", "20G", image)
-        run("mkfs.ext4", "-q", "-N", "50000", "-E", "lazy_journal_init=1", image)
+        run("mkfs.ext4", "-q", "-N", str(inodes), "-E", "lazy_journal_init=1", image)
         run("mount", "-o", "loop,noinit_itable", image, path)
         image.unlink()
 

@@ -6,6 +6,7 @@ A round gives each contender one turn, and ends when all their daemons are idle.
   elapsed     the wall-clock time of the job
   deferred    the CPU time that the daemons used in the round, outside their own turn
   processor   the CPU time of the job and the daemons in the whole round
+  daemons     the daemons' part of that
   receiver    the CPU time of a connected device in the whole round
 
 The benchmark has its own PID namespace, so every new process is one that it has started.
@@ -121,6 +122,7 @@ class Cost:
     elapsed: float
     deferred: float
     processor: float
+    daemons: float
     receiver: float
 
 
@@ -147,7 +149,7 @@ def run_round(turns: Sequence[Turn]) -> dict[str, Cost]:
     wait_until_idle(groups)
     used = {group: group.cpu() - at_start[group] for group in groups}
     return {turn.name: Cost(elapsed, used[turn.daemons] - in_turn, program + used[turn.daemons],
-                            used[turn.receiver])
+                            used[turn.daemons], used[turn.receiver])
             for turn, (elapsed, program, in_turn) in zip(turns, timings)}
 
 

@@ -19,13 +19,15 @@ import zipfile
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
+from typing import NamedTuple
 
-from filesystems import FOLDER, IGNORED, Disk, FileSystem, Gocryptfs, Peerfs, run
+from filesystems import FOLDER, IGNORED, INODES, Disk, FileSystem, Gocryptfs, Peerfs, run
 from large_files import random_blocks, read_exactly, touch_memory, write_file
-from meter import Turn, rotated, run_round, settle, wait_until
+from meter import Cost, Turn, rotated, run_round, settle, wait_until
 
 PAGE = 4096
 STATUS_RUNS = 10
+GIT = "git -c user.name=bench -c user.email=bench@example.org -c gc.auto=0"
 Job = Callable[[Path], object]
 
 
@@ -35,6 +37,14 @@ class Plain(FileSystem):
 
     def stop(self) -> None:
         """There is no daemon."""
+
+
+REFERENCES: dict[str, type[FileSystem]] = {"disk": Plain, "gocryptfs": Gocryptfs}
+
+
+class Contenders(NamedTuple):
+    builds: dict[str, Path]  # "peerfs", and perhaps "old"; each gets its own keeper
+    references: list[str]
 
 
 # ---- the work ----
@@ -94,7 +104,7 @@ def overwrite(count: int, mount: Path) -> None:
 
 
 def make_jobs(home: Path, files: int, mib: int) -> dict[str, Job]:
-    git = "git -C package -c user.name=bench -c user.email=bench@example.org -c gc.auto=0"
+    git = f"{GIT} -C package"
     blocks = random_blocks(mib)
     commands = {
         "untar": f"tar --no-same-owner -xf '{home}/tree.tar'",
@@ -115,24 +125,34 @@ def make_jobs(home: Path, files: int, mib: int) -> dict[str, Job]:
 # ---- the rounds ----
 
 class Round:
-    def __init__(self, build: Path, home: Path, number: int) -> None:
-        self.order = rotated(["peerfs", "disk", "gocryptfs"], number)
-        self.disks = {name: Disk(home / f"{name}{number}") for name in (*self.order, "keeper")}
-        self.ours = Peerfs(build, self.disks["peerfs"].path)
-        self.keeper = Peerfs(build, self.disks["keeper"].path, self.ours)
-        self.keeper.peerfs("keep", FOLDER, "all")
-        self.systems = {"peerfs": self.ours, "disk": Plain(build, self.disks["disk"].path),
-                        "gocryptfs": Gocryptfs(build, self.disks["gocryptfs"].path)}
-        self.ours.make_ignored_directory()
+    def __init__(self, contenders: Contenders, home: Path, number: int,
+                 inodes: int = INODES) -> None:
+        self.order = rotated([*contenders.builds, *contenders.references], number)
+        names = *self.order, *(f"{name}-keeper" for name in contenders.builds)
+        self.disks = {name: Disk(home / f"{name}{number}", inodes) for name in names}
+        self.laptops: dict[str, Peerfs] = {}
+        self.keepers: dict[str, Peerfs] = {}
+        for name, build in contenders.builds.items():
+            self.laptops[name] = laptop = Peerfs(build, self.disks[name].path)
+            self.keepers[name] = Peerfs(build, self.disks[f"{name}-keeper"].path, laptop)
+            self.keepers[name].peerfs("keep", FOLDER, "all")
+        self.systems: dict[str, FileSystem] = dict(self.laptops)
+        for name in contenders.references:
+            self.systems[name] = REFERENCES[name](contenders.builds["peerfs"],
+                                                  self.disks[name].path)
+
+    def add_project(self, project: Path) -> None:
+        for laptop in self.laptops.values():
+            laptop.make_ignored_directory()
         for system in self.systems.values():
             (system.mount / IGNORED).mkdir(exist_ok=True)
-            shutil.copytree(home / "project", system.mount / "project")
-        self.settle()
+            shutil.copytree(project, system.mount / "project")
 
     def settle(self) -> None:
-        wait_until("the keeper", pause=0.2, condition=lambda: json.loads(
-            self.ours.peerfs("status", "--json"))["folders"][0]["connected"])
-        settle([self.ours.daemons, self.keeper.daemons])
+        wait_until("the keeper", pause=0.2, condition=lambda: all(
+            json.loads(laptop.peerfs("status", "--json"))["folders"][0]["connected"]
+            for laptop in self.laptops.values()))
+        settle([device.daemons for device in (*self.laptops.values(), *self.keepers.values())])
 
     def prepare(self, work: str, job: Job, mib: int) -> None:
         for system in self.systems.values():
@@ -146,42 +166,58 @@ class Round:
         if work in ("write", "read"):
             touch_memory(10 * mib)
 
-    def measure(self, work: str, job: Job) -> None:
+    def measure(self, work: str, job: Job) -> dict[str, Cost]:
         before = {name: self.disks[name].flushes() for name in self.order}
         turns = [Turn(name, partial(job, self.systems[name].mount), self.systems[name].daemons)
                  for name in self.order]
-        turns[self.order.index("peerfs")].receiver = self.keeper.daemons
+        for name, keeper in self.keepers.items():
+            turns[self.order.index(name)].receiver = keeper.daemons
         runs = STATUS_RUNS if work == "status" else 1
-        for name, cost in run_round(turns).items():
+        costs = run_round(turns)
+        for name, cost in costs.items():
             print(f"{name}-{work}-elapsed {cost.elapsed / runs:.6g} s")
             print(f"{name}-{work}-cpu {cost.processor / runs:.6g} s")
             print(f"{name}-{work}-flushes {self.disks[name].flushes() - before[name]} flushes",
                   flush=True)
+        return costs
 
     def measure_delay(self, name: str, files: int) -> None:
         """Write files 5 ms apart, and wait until the keeper has read the last one."""
         for number in reversed(range(files)):
             time.sleep(0.005)
-            (self.ours.mount / f"{name}{number}").write_bytes(os.urandom(PAGE))
-        last, started = self.keeper.mount / f"{name}0", time.monotonic()
+            (self.laptops["peerfs"].mount / f"{name}{number}").write_bytes(os.urandom(PAGE))
+        last, started = self.keepers["peerfs"].mount / f"{name}0", time.monotonic()
         wait_until("the last file", lambda: last.exists() and last.read_bytes(), pause=0.001)
         print(f"delay-{name} {time.monotonic() - started:.6g} s", flush=True)
 
     def stop(self) -> None:
-        for system in *self.systems.values(), self.keeper:
+        for system in *self.systems.values(), *self.keepers.values():
             system.stop()
         for disk in self.disks.values():
             run("umount", "--lazy", disk.path)
 
 
-def measure(build: Path, home: Path, files: int, mib: int, rounds: int) -> None:
+def measure(contenders: Contenders, home: Path, files: int, mib: int, rounds: int) -> None:
     make_inputs(home, files)
     jobs = make_jobs(home, files, mib)
     for number in range(rounds):
-        current = Round(build, home, number)
+        current = Round(contenders, home, number)
+        current.add_project(home / "project")
+        current.settle()
         for work, job in jobs.items():
             current.prepare(work, job, mib)
             current.measure(work, job)
         current.measure_delay("single", 1)
         current.measure_delay("steady", 100 + 15 * number)  # end at different points of a batch
+        current.stop()
+
+
+def measure_copy(contenders: Contenders, home: Path, mib: int, rounds: int) -> None:
+    """Measure only the write of a large file, so that there is time for many rounds."""
+    blocks = random_blocks(mib)
+    for number in range(rounds):
+        current = Round(contenders, home, number)
+        current.settle()
+        touch_memory(10 * mib)
+        current.measure("copy", lambda mount: write_file(mount / "large", blocks))
         current.stop()
