@@ -303,28 +303,40 @@ enum err confine_unix_sockets(void)
 	return done ? ERR_OK : fail(ERR_NOTSUP);
 }
 
-static int refuse_other_sockets(scmp_filter_ctx f, bool allows_udp)
+static int allow_only_stream_pairs(scmp_filter_ctx f)
 {
 	static const char *const calls[] = {"socket", "connect"};
-	const scmp_datum_t udp = SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC;
+	const int r = refuse_all(f, calls, ARRAY_LEN(calls));
+
 	/* A pair of datagram sockets could send to any address. */
-	int r = refuse_when(f, SCMP_SYS(socketpair),
-			    SCMP_A1(SCMP_CMP_NE, SOCK_STREAM | SOCK_CLOEXEC, 0));
+	return r ? r
+		 : refuse_when(f, SCMP_SYS(socketpair),
+			       SCMP_A1(SCMP_CMP_NE, SOCK_STREAM | SOCK_CLOEXEC, 0));
+}
 
-	if (!allows_udp)
-		return r ? r : refuse_all(f, calls, ARRAY_LEN(calls));
-	/* confine_calls() refuses the other families except these two. */
-	const struct scmp_arg_cmp refused_arguments[] = {
+static int allow_only_udp(scmp_filter_ctx f)
+{
+	/* Without Landlock, only this list keeps the process from the user's files. */
+	/* clang-format off */
+	static const char *const calls[] = {
+		"socketpair", "open", "openat", "openat2", "creat", "unlink", "unlinkat", "rename",
+		"renameat", "renameat2", "link", "linkat", "symlink", "symlinkat", "mkdir", "mkdirat",
+		"rmdir"};
+	/* clang-format on */
+	/* confine_calls() refuses the other families, except those of the internet. */
+	const struct scmp_arg_cmp sockets[] = {
 		SCMP_A0(SCMP_CMP_MASKED_EQ, UINT32_MAX, AF_UNIX),
-		SCMP_A0(SCMP_CMP_MASKED_EQ, UINT32_MAX, AF_NETLINK), SCMP_A1(SCMP_CMP_NE, udp, 0),
+		SCMP_A0(SCMP_CMP_MASKED_EQ, UINT32_MAX, AF_NETLINK),
+		SCMP_A1(SCMP_CMP_NE, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0),
 		SCMP_A2(SCMP_CMP_NE, 0, 0)};
+	int r = refuse_all(f, calls, ARRAY_LEN(calls));
 
-	for (size_t k = 0; k < ARRAY_LEN(refused_arguments) && !r; k++)
-		r = refuse_when(f, SCMP_SYS(socket), refused_arguments[k]);
+	for (size_t k = 0; k < ARRAY_LEN(sockets) && !r; k++)
+		r = refuse_when(f, SCMP_SYS(socket), sockets[k]);
 	return r;
 }
 
-static unsigned confine_strictly(bool allows_udp)
+static unsigned confine_strictly(int (*add_own_rules)(scmp_filter_ctx f))
 {
 	/* Landlock does not cover these, or only in recent kernels. */
 	/* clang-format off */
@@ -333,10 +345,6 @@ static unsigned confine_strictly(bool allows_udp)
 		"rt_sigqueueinfo", "rt_tgsigqueueinfo", "truncate", "chmod", "fchmodat", "fchmodat2",
 		"utime", "utimes", "futimesat", "utimensat", "getxattr", "lgetxattr", "removexattr",
 		"lremovexattr", "inotify_add_watch", "keyctl", "shmat"};
-	/* Without Landlock, only this keeps the process from the user's files. */
-	static const char *const file_calls[] = {
-		"open", "openat", "openat2", "creat", "unlink", "unlinkat", "rename", "renameat",
-		"renameat2", "link", "linkat", "symlink", "symlinkat", "mkdir", "mkdirat", "rmdir"};
 	/* clang-format on */
 	const unsigned files = confine_end(new_ruleset(false)) ? 0 : CONFINE_FILES;
 	scmp_filter_ctx f = seccomp_init(SCMP_ACT_ALLOW);
@@ -344,11 +352,9 @@ static unsigned confine_strictly(bool allows_udp)
 	if (!f)
 		return files;
 	const bool done = !refuse_all(f, calls, ARRAY_LEN(calls)) &&
-			  !refuse_all(f, file_calls, allows_udp ? ARRAY_LEN(file_calls) : 0) &&
 			  !refuse_when(f, SCMP_SYS(tgkill),
 				       SCMP_A0(SCMP_CMP_NE, (scmp_datum_t)getpid(), 0)) &&
-			  !refuse_other_sockets(f, allows_udp) && !seccomp_load(f) &&
-			  !confine_calls();
+			  !add_own_rules(f) && !seccomp_load(f) && !confine_calls();
 
 	seccomp_release(f);
 	return files | (done ? CONFINE_CALLS : 0);
@@ -356,12 +362,12 @@ static unsigned confine_strictly(bool allows_udp)
 
 unsigned confine_to_descriptors(void)
 {
-	return confine_strictly(false);
+	return confine_strictly(allow_only_stream_pairs);
 }
 
 unsigned confine_to_udp(void)
 {
-	return confine_strictly(true);
+	return confine_strictly(allow_only_udp);
 }
 
 bool confine_is_done(void)

@@ -39,8 +39,8 @@ enum err confine_unix_sockets(void) MUST_USE;
 /* Give up all files, programs, new sockets except connected pairs, and signals to other processes.
  * This includes confine_calls().  Returns the CONFINE_FILES and CONFINE_CALLS that took effect. */
 unsigned confine_to_descriptors(void);
-/* Do the same, but allow UDP sockets with SOCK_NONBLOCK and SOCK_CLOEXEC.  Here seccomp also
- * refuses to open, create and remove files, for kernels without Landlock. */
+/* Do the same, but allow no sockets except UDP with SOCK_NONBLOCK and SOCK_CLOEXEC.  Here seccomp
+ * also refuses to open, create and remove files, for kernels without Landlock. */
 unsigned confine_to_udp(void);
 
 #define CONFINE_FILES 1U

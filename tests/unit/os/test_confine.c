@@ -5,6 +5,7 @@
 #include "scratch.h"
 #include <fcntl.h>
 #include <linux/magic.h>
+#include <netinet/in.h>
 #include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -156,12 +157,48 @@ static int descriptors(void)
 	return socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0 ? 4 : 0;
 }
 
+static bool makes_socket(int family, int type, int protocol)
+{
+	return socket(family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, protocol) >= 0;
+}
+
+static int udp(void)
+{
+	int ends[2];
+
+	if (chdir(top) < 0 || !opens("decoy", O_CREAT) || !runs() ||
+	    !makes_socket(AF_UNIX, SOCK_DGRAM, 0))
+		return 1;
+	if (!(confine_to_udp() & CONFINE_CALLS))
+		return SKIPPED;
+	/* EPERM is seccomp's answer, so it also holds without Landlock. */
+	const bool is_so[] = {makes_socket(AF_INET, SOCK_DGRAM, 0),
+			      !opens("decoy", O_RDONLY) && errno == EPERM,
+			      !opens("/etc/passwd", O_RDONLY) && errno == EPERM,
+			      unlink("decoy") < 0 && errno == EPERM,
+			      rename("decoy", "other") < 0 && errno == EPERM,
+			      !makes_socket(AF_UNIX, SOCK_DGRAM, 0),
+			      !makes_socket(AF_UNIX, SOCK_STREAM, 0),
+			      !makes_socket(AF_NETLINK, SOCK_DGRAM, 0),
+			      !makes_socket(AF_INET, SOCK_STREAM, 0),
+			      !makes_socket(AF_INET, SOCK_DGRAM, IPPROTO_ICMP) && errno == EPERM,
+			      socketpair(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0, ends) < 0,
+			      kill(getppid(), 0) < 0,
+			      !runs()};
+
+	for (size_t k = 0; k < ARRAY_LEN(is_so); k++)
+		if (!is_so[k])
+			return 10 + (int)k;
+	return 0;
+}
+
 static void test_calls(void **state)
 {
 	(void)state;
 	apart(calls);
 	apart(unix_sockets);
 	apart(descriptors);
+	apart(udp);
 }
 
 int main(void)
