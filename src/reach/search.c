@@ -39,7 +39,11 @@
 #define PORT_PROBES_PER_SECOND 2
 
 #define RETRY_FIRST_MS 2000
-#define RETRY_MAX_MS (4 * 3600 * 1000)
+#define RETRY_MAX_MS (4 * UINT64_C(3600000))
+
+/* Of the calls that events on this computer cause.  Containers and VPNs can cause many. */
+#define MOVES_BURST 8
+#define MOVE_MS (30 * 60000)
 
 #define BIT(state) (1U << (state))
 
@@ -303,6 +307,12 @@ static uint64_t run_punching(struct search *s, const struct search_context *c)
 	return MIN(MIN(next_round, s->probe_at_ms), punch_deadline(s));
 }
 
+static void start_over(struct search *s, uint64_t now_ms)
+{
+	s->failures = 0;
+	call(s, now_ms);
+}
+
 static bool has_news(const struct search *s, const struct rendezvous_place *place)
 {
 	if (!reach_address_is_set(&place->ipv4))
@@ -314,8 +324,9 @@ static bool has_news(const struct search *s, const struct rendezvous_place *plac
 
 static uint64_t run_resting(struct search *s, const struct search_context *c)
 {
-	if (has_news(s, &c->place)) {
-		search_moved(s, c->now_ms);
+	if (has_news(s, &c->place) &&
+	    ratelimit_take(&s->news_full_ms, MOVES_BURST, MOVE_MS, c->now_ms)) {
+		start_over(s, c->now_ms);
 		return c->now_ms;
 	}
 	if (c->now_ms >= s->retry_at_ms) {
@@ -371,8 +382,9 @@ void search_moved(struct search *s, uint64_t now_ms)
 {
 	if (search_has_tunnel(s))
 		return;
-	s->failures = 0;
-	call(s, now_ms);
+	/* Without this call, search_run() still notices other addresses. */
+	if (s->own.nonce == 0 || ratelimit_take(&s->moves_full_ms, MOVES_BURST, MOVE_MS, now_ms))
+		start_over(s, now_ms);
 }
 
 void search_hurry(struct search *s, uint64_t now_ms)
@@ -395,6 +407,7 @@ void search_tunnel_up(struct search *s, uint64_t now_ms)
 {
 	enter(s, SEARCH_CONNECTED, now_ms);
 	s->failures = 0;
+	s->moves_full_ms = s->news_full_ms = 0;
 }
 
 void search_tunnel_ended(struct search *s, uint64_t now_ms)

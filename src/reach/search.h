@@ -69,6 +69,7 @@ struct search {
 	enum reach_target_state outcome; /* of the last failed call */
 	unsigned failures; /* calls in a row that the peer answered, but that found no path */
 	uint64_t retry_at_ms, eager_until_ms;
+	uint64_t moves_full_ms, news_full_ms; /* see ratelimit_take() */
 };
 
 void search_init(struct search *s, const struct reach_find *find, uint64_t now_ms);

@@ -5,9 +5,9 @@
  * Every connection ID starts with the tag of the two nonces, by which the worker finds the tunnel.
  * Packets have 1,200 bytes at most, which pass every path that QUIC supports.
  *
- * Liveness.  An idle tunnel sends a ping every KEEPALIVE, which also keeps the routers open.  A
- * packet that is unanswered after STALL makes the tunnel stalled, and then it pings at a high rate.
- * After SILENCE_MAX, it ends.
+ * Liveness.  An idle tunnel sends a ping every KEEPALIVE, which also keeps the routers open.  While
+ * any packet is unanswered, it pings every REPEAT_PING.  After STALL it counts as stalled, and
+ * after SILENCE_MAX it ends.
  *
  * Streams end only with FIN.  If the daemon has closed a socket, the peer's further bytes are
  * discarded until its daemon has noticed and closes too.
@@ -24,7 +24,7 @@
 
 #define KEEPALIVE (10 * SECOND_USEC) /* of the client; the server waits a second longer */
 #define STALL (3 * SECOND_USEC / 2)
-#define STALLED_PING (SECOND_USEC / 2)
+#define REPEAT_PING (SECOND_USEC / 2)
 #define SILENCE_MAX (6 * SECOND_USEC)
 #define DOUBT_MAX (3 * SECOND_USEC) /* replaces SILENCE_MAX after tunnel_doubt() */
 #define IDLE_TIMEOUT (30 * SECOND_USEC) /* ends a tunnel that only forged packets keep alive */
@@ -296,20 +296,14 @@ static bool send_packets(struct tunnel *t, uint64_t now_usec)
 
 /* ---- liveness ---- */
 
+/* QUIC does not repeat a lost ping, so this does. */
 static void set_keepalive(struct tunnel *t)
 {
-	uint64_t interval = t->is_client ? KEEPALIVE : KEEPALIVE + SECOND_USEC;
+	ngtcp2_duration interval = nanoseconds(t->is_client ? KEEPALIVE : KEEPALIVE + SECOND_USEC);
 
-	if (t->state == TUNNEL_STALLED)
-		interval = STALLED_PING;
-	ngtcp2_conn_set_keep_alive_timeout(t->quic, nanoseconds(interval));
-}
-
-static void enter(struct tunnel *t, enum tunnel_state state)
-{
-	assert(t->state != TUNNEL_ENDED && state != TUNNEL_HANDSHAKE);
-	t->state = state;
-	set_keepalive(t);
+	if (t->waiting_since != NEVER && t->state != TUNNEL_HANDSHAKE)
+		interval = MAX(nanoseconds(REPEAT_PING), ngtcp2_conn_get_pto(t->quic));
+	ngtcp2_conn_set_keep_alive_timeout(t->quic, interval);
 }
 
 void tunnel_doubt(struct tunnel *t, uint64_t now_usec)
@@ -318,7 +312,8 @@ void tunnel_doubt(struct tunnel *t, uint64_t now_usec)
 		return;
 	t->is_doubted = true;
 	t->waiting_since = MIN(t->waiting_since, now_usec);
-	enter(t, TUNNEL_STALLED);
+	t->state = TUNNEL_STALLED;
+	set_keepalive(t);
 }
 
 /* Stall or end a silent tunnel.  Returns the time of the next check. */
@@ -329,6 +324,7 @@ static uint64_t check_silence(struct tunnel *t, uint64_t now_usec)
 	ngtcp2_conn_get_conn_info(t->quic, &info);
 	if (info.bytes_in_flight > 0)
 		t->waiting_since = MIN(t->waiting_since, now_usec);
+	set_keepalive(t);
 	if (t->waiting_since == NEVER)
 		return NEVER;
 	const uint64_t stall_at = t->waiting_since + STALL;
@@ -337,7 +333,7 @@ static uint64_t check_silence(struct tunnel *t, uint64_t now_usec)
 	if (now_usec >= end_at)
 		t->state = TUNNEL_ENDED;
 	else if (now_usec >= stall_at && t->state == TUNNEL_UP)
-		enter(t, TUNNEL_STALLED);
+		t->state = TUNNEL_STALLED;
 	return t->state == TUNNEL_UP ? stall_at : end_at;
 }
 
@@ -411,8 +407,9 @@ void tunnel_receive(struct tunnel *t, const struct tunnel_path *path, struct byt
 	}
 	t->waiting_since = NEVER;
 	t->is_doubted = false;
-	if (t->state != TUNNEL_UP && ngtcp2_conn_get_handshake_completed(t->quic))
-		enter(t, TUNNEL_UP);
+	if (ngtcp2_conn_get_handshake_completed(t->quic))
+		t->state = TUNNEL_UP;
+	set_keepalive(t);
 }
 
 /* ---- TLS ---- */

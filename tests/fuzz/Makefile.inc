@@ -38,6 +38,7 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_s3_response \
 	tests/fuzz/fuzz_s3_settings \
 	tests/fuzz/fuzz_reach_protocol \
+	tests/fuzz/fuzz_rendezvous \
 	tests/fuzz/fuzz_sqlite \
 	tests/fuzz/fuzz_gitref \
 	tests/fuzz/fuzz_floor \
@@ -137,6 +138,7 @@ tests_fuzz_fuzz_run_LDADD = $(FUZZ_MAIN) $(DAEMON_LIBS) $(SECCOMP_LIBS)
 tests_fuzz_fuzz_locks_LDADD = $(FUZZ_MAIN) $(DAEMON_LIBS) $(SECCOMP_LIBS)
 tests_fuzz_fuzz_floor_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_reach_protocol_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
+tests_fuzz_fuzz_rendezvous_LDADD = $(FUZZ_MAIN_SLOW) $(REACH_LIBS)
 tests_fuzz_fuzz_returning_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_s3_response_LDADD = $(FUZZ_MAIN) $(S3_LIBS)
 tests_fuzz_fuzz_s3_settings_LDADD = $(FUZZ_MAIN) $(S3_LIBS)

@@ -18,6 +18,7 @@ include tests/unit/person/Makefile.inc
 include tests/unit/dht/Makefile.inc
 include tests/unit/os/Makefile.inc
 include tests/unit/s3/Makefile.inc
+include tests/unit/reach/Makefile.inc
 include tests/unit/store/Makefile.inc
 include tests/unit/config/Makefile.inc
 include tests/unit/net/Makefile.inc
