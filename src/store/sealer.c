@@ -5,10 +5,10 @@
  *	map (short lock) -> read -> cut -> known? (short lock) -> seal, pack -> tree of nodes
  *	-> one sync for all that wait -> EV_SEALED
  *
- * Unchanged stretches are taken over from the base without being read: at each boundary the core
- * is asked for a base chunk that starts there.  A run of zeros that starts at a boundary is
- * skipped in multiples of the length at which zeros are cut, so a hole costs nothing and cut
- * points stay a function of content alone.
+ * At each boundary the core advises on the next chunk (replica/content/boundaries.h).  Unchanged
+ * stretches are taken over from the base without being read.  A run of zeros that starts at a
+ * boundary is skipped in multiples of the length at which zeros are cut, so a hole costs nothing
+ * and is cut like written zeros.
  *
  * A file may be of any size: its entries become nodes, and new pieces are told, part by part.  So
  * neither memory nor a step grows with it, and a job that fails has not worked in vain.
@@ -65,6 +65,7 @@ struct desk { /* what a job needs only while it runs */
 	uint32_t batch[BATCH_MAX]; /* indexes in level */
 	struct bytes plain[BATCH_MAX]; /* their bytes, in buf */
 	struct piece pieces[PIECES_MAX];
+	struct boundaries boundaries;
 };
 struct round {
 	struct sealer *s;
@@ -79,6 +80,7 @@ struct seal_job {
 	uint64_t work, size;
 	uint64_t file; /* of an import; otherwise 0 */
 	bool has_duplicates; /* of blocks that were stored before */
+	bool needs_search; /* for the chunks of other devices */
 	bool is_postponed; /* it starts again after the flush of its round */
 	struct reuse_search search;
 	struct node_keys keys;
@@ -88,6 +90,7 @@ struct seal_job {
 	uint8_t *buf;
 	size_t start, end, room;
 	uint64_t map_len;
+	struct boundary_advice advice; /* on the chunk at off, unless that is BOUNDARY_REUSE */
 	bool base, careful; /* base: there is something to take over; careful: parts are absent */
 	uint64_t zero_from, zero_to; /* a run of zeros met last */
 	struct level level, nodes; /* nodes: over what has left level */
@@ -330,10 +333,9 @@ static enum err batch_flush(struct seal_job *j)
 	j->batch_count = 0;
 	c->lock(c->arg);
 	for (uint32_t i = 0; i < all.count; i++)
-		has_candidate[i] =
-			(known(j, all.entry[i], (struct bytes){0}) || j->size > SEALER_SMALL) &&
-			node_query_candidate(c->node, j->work, &j->search, all.entry[i],
-					     &candidates[i]);
+		has_candidate[i] = (known(j, all.entry[i], (struct bytes){0}) || j->needs_search) &&
+				   node_query_candidate(c->node, j->work, &j->search, all.entry[i],
+							&candidates[i]);
 	c->unlock(c->arg);
 	for (uint32_t i = 0; !e && i < all.count; i++) {
 		struct entry *at = all.entry[i];
@@ -441,7 +443,7 @@ static enum err job_fill_once(struct seal_job *j)
 	if (e)
 		return e;
 	for (;;) {
-		uint64_t left = j->size - (j->off + j->end);
+		uint64_t left = j->advice.read_end - (j->off + j->end);
 
 		e = job_map(j, MIN(j->map_len, left), &count);
 		if (e != ERR_AGAIN || j->map_len <= MAP_MIN)
@@ -477,20 +479,22 @@ static enum err job_fill(struct seal_job *j)
 
 /* ---- the walk ---- */
 
-/* Take over base entries from off on, up to REUSE_MAX of them. */
-static enum err job_reuse(struct seal_job *j)
+/* Take over base entries from off on, up to REUSE_MAX of them.  Then get advice on the next chunk.
+ */
+static enum err job_advise(struct seal_job *j)
 {
 	const struct sealer_config *c = &j->s->c;
+	const struct entry *old = &j->advice.old;
 	enum err err = ERR_OK;
-	struct entry e;
 
 	c->lock(c->arg);
 	for (uint32_t n = 0; !err && n < REUSE_MAX && j->off < j->size; n++) {
-		if (node_work_reuse(c->node, j->work, j->off, &e) || e.len > j->size - j->off)
+		j->advice = node_query_boundary(c->node, &j->desk->boundaries, j->off, j->size);
+		if (j->advice.method != BOUNDARY_REUSE)
 			break;
-		err = level_add(&j->level, &e);
-		holes_add_reused(&j->holes, &e, j->off);
-		advance(j, e.len);
+		err = level_add(&j->level, old);
+		holes_add_reused(&j->holes, old, j->off);
+		advance(j, old->len);
 		j->base = true;
 	}
 	c->unlock(c->arg);
@@ -500,11 +504,17 @@ static enum err job_reuse(struct seal_job *j)
 /* Skip zeros that start at off; false if there are none to skip. */
 static bool zeros(struct seal_job *j, enum err *e)
 {
+	const struct entry *old = &j->advice.old;
+
 	if (j->off < j->zero_from || j->off >= j->zero_to)
 		return false;
 	uint64_t run = MIN(j->zero_to, j->size) - j->off;
 	uint64_t n = j->zero_to >= j->size ? run : run - run % j->s->zero_cut;
 
+	if (old->kind == ENTRY_HOLE && run >= old->len)
+		n = old->len;
+	else if (old->kind == ENTRY_HOLE) /* the core resumes its advice only at such a length */
+		n = run - run % CHUNK_BYTES_MAX;
 	if (n == 0)
 		return false;
 	*e = add_hole(j, n);
@@ -517,15 +527,43 @@ static bool all_zero(struct bytes b)
 	return b.len == 0 || (b.at[0] == 0 && memcmp(b.at, b.at + 1, b.len - 1) == 0);
 }
 
+static bool repeats_old(const struct seal_job *j, struct bytes plain)
+{
+	struct hash id;
+
+	if (j->advice.old.kind == ENTRY_HOLE)
+		return all_zero(plain);
+	hash_keyed(j->keys.id_key, plain, &id);
+	return !memcmp(&id, &j->advice.old.id, sizeof(id));
+}
+
+/* Return the length of the chunk with which the bytes begin, or 0 if that takes more of them. */
+static size_t chunk_length(const struct seal_job *j, struct bytes have)
+{
+	const uint64_t left = j->advice.end - j->off;
+	const size_t old_len = (size_t)MIN(j->advice.old.len, (uint64_t)CHUNK_BYTES_MAX);
+	size_t n;
+
+	assert(j->advice.method != BOUNDARY_REUSE && j->advice.end > j->off);
+	if (have.len < old_len)
+		return 0;
+	if (j->advice.method == BOUNDARY_AT_END)
+		n = have.len >= left ? (size_t)left : 0;
+	else
+		n = cut_next(&j->s->cutter, (struct bytes){have.at, (size_t)MIN(have.len, left)},
+			     have.len >= left);
+	if (old_len && n != old_len && repeats_old(j, (struct bytes){have.at, old_len}))
+		return old_len;
+	return n;
+}
+
 /* Cut one chunk off the bytes in buf, or bring more of them. */
 static enum err job_chunk(struct seal_job *j)
 {
-	bool last = j->off + (j->end - j->start) == j->size;
-
 	if (j->end == j->start)
 		return job_fill(j);
 	struct bytes have = {j->buf + j->start, j->end - j->start};
-	size_t n = cut_next(&j->s->cutter, have, last);
+	size_t n = chunk_length(j, have);
 
 	if (n == 0)
 		return job_fill(j);
@@ -546,7 +584,11 @@ static enum err job_chunk(struct seal_job *j)
 	holes_add_new(&j->holes, &(struct holes_chunk){have, j->off});
 	j->desk->batch[j->batch_count] = j->level.count - 1;
 	j->desk->plain[j->batch_count++] = have;
-	j->search.off = j->off;
+	if (j->batch_count == 1)
+		j->search.off = j->off;
+	/* The search would cost more than the small parts of a split chunk. */
+	if (j->advice.method != BOUNDARY_AT_END || n > (size_t)BOUNDARY_GRID_PAGES * BOUNDARY_PAGE)
+		j->needs_search = j->size > SEALER_SMALL;
 	advance(j, n);
 	return j->batch_count == BATCH_MAX ? batch_flush(j) : ERR_OK;
 }
@@ -741,11 +783,11 @@ static enum err job_walk(struct seal_job *j)
 			continue;
 		}
 		/* asked keeps a boundary from being asked for twice, while more bytes come */
-		if (asked != j->off && (j->base || j->start == j->end)) {
-			asked = j->off;
-			e = job_reuse(j);
-			if (e || j->off != asked)
-				continue;
+		if (asked != j->off && j->desk->boundaries.has_guide) {
+			e = job_advise(j);
+			if (j->advice.method != BOUNDARY_REUSE)
+				asked = j->off;
+			continue;
 		}
 		if (!zeros(j, &e))
 			e = job_chunk(j);
@@ -834,17 +876,21 @@ static enum err job_begin(struct seal_job *j)
 {
 	struct sealer *s = j->s;
 
+	j->desk = malloc(sizeof(*j->desk));
+	if (!j->desk)
+		return fail(ERR_NOMEM);
 	s->c.lock(s->c.arg);
 	if (j->file)
 		j->work = node_query_import(s->c.node, j->file);
 	else
 		j->size = node_work_size(s->c.node, j->work);
 	j->journal = node_work_journal(s->c.node, j->work);
+	node_query_guide(s->c.node, j->work, BOUNDARY_PAGE, &j->desk->boundaries);
 	node_keys(s->c.node, &j->keys);
 	s->c.unlock(s->c.arg);
 	if (!j->keys.have || !j->work)
 		return fail(ERR_REFUSED);
-	j->desk = malloc(sizeof(*j->desk));
+	j->advice = (struct boundary_advice){BOUNDARY_BY_CONTENTS, j->size, .read_end = j->size};
 	j->map_len = MAP_START;
 	(void)pthread_mutex_lock(&s->mutex);
 	uint8_t *nothing = s->have_cutter ? NULL : calloc(1, CHUNK_BYTES_MAX);
@@ -858,7 +904,7 @@ static enum err job_begin(struct seal_job *j)
 	bool ready = s->have_cutter;
 
 	(void)pthread_mutex_unlock(&s->mutex);
-	return ready && j->desk ? ERR_OK : fail(ERR_NOMEM);
+	return ready ? ERR_OK : fail(ERR_NOMEM);
 }
 
 /* Ingest one file.  If it has stored new pieces, it then waits for round_flush(). */

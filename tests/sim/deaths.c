@@ -94,6 +94,7 @@ void deaths_draw(struct plan *p)
 	p->count = 2 + below(&d, 3);
 	p->collects = p->erases = p->resaves = true;
 	p->chunk = 512u << below(&d, 3);
+	p->splits = p->seed % 2;
 	p->delay_usec = below(&d, 200000);
 	p->checkpoint_bytes = below(&d, 4) ? 0 : 2000;
 	for (uint32_t k = 0; k < p->count; k++) {

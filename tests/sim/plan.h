@@ -149,6 +149,7 @@ struct plan {
 	bool collects; /* history may expire */
 	bool races; /* restore and resolve take time, meet rivals, and have all their forms */
 	bool resaves; /* programs write whole files again, which reuses chunks of other devices */
+	bool splits; /* pages are so small that overwrites split chunks, and programs write them */
 	bool erases; /* freed pieces leave the disk when the index commits */
 	bool tiny; /* contents that ride in the record: nobody need meet the author */
 	bool real; /* the true ciphers */

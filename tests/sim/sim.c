@@ -133,7 +133,8 @@ static bool tell_counts(const struct shared *s)
 		[COUNT_ADOPTED] = "adopted",       [COUNT_LOADED] = "loaded",
 		[COUNT_FLOORS] = "floors",         [COUNT_TRUNCATED] = "truncations verified",
 		[COUNT_RESCUES] = "rescues",       [COUNT_PURGES] = "purges verified",
-		[COUNT_FOLDED] = "folded vectors", [COUNT_REUSED] = "chunks reused"};
+		[COUNT_FOLDED] = "folded vectors", [COUNT_REUSED] = "chunks reused",
+		[COUNT_SPLIT] = "split",           [COUNT_REPEATED] = "repeated"};
 	bool has_all = true;
 
 	for (unsigned k = 0; k < WORLD_COUNTS; k++) {
@@ -173,6 +174,9 @@ int main(int argc, char **argv)
 		return 1;
 	}
 	if (r.o.collects && !r.o.checkpoints)
-		printf("%llu chunks reused\n", (unsigned long long)s->counts[COUNT_REUSED]);
+		printf("%llu chunks reused, %llu split, %llu repeated\n",
+		       (unsigned long long)s->counts[COUNT_REUSED],
+		       (unsigned long long)s->counts[COUNT_SPLIT],
+		       (unsigned long long)s->counts[COUNT_REPEATED]);
 	return s->bad ? 1 : 0;
 }

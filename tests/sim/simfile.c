@@ -467,7 +467,7 @@ static void close_written(struct simnode *n, uint64_t file)
 	close_one(n, file, true);
 }
 
-/* Sometimes read a file, and write its bytes with a small change.  Return true if so. */
+/* Sometimes read a file, and write its bytes with a small change or none.  Return true if so. */
 static bool resave(struct simnode *n, struct inode_id from, struct inode_id to)
 {
 	if (!n->w->p->resaves || tiny(n) || world_chance(n->w, 2))
@@ -481,10 +481,46 @@ static bool resave(struct simnode *n, struct inode_id from, struct inode_id to)
 		close_one(n, s->file, false);
 	if (n->w->failed || bytes.len <= INLINE_BYTES_MAX)
 		return n->w->failed;
-	bytes.at[below(n->w, (uint32_t)bytes.len)]++;
+	if (!n->w->p->splits || world_chance(n->w, 2))
+		bytes.at[below(n->w, (uint32_t)bytes.len)]++;
 	oracle_removed(n); /* as in simfile_write() */
 	simfile_put(n, to, wr_view(&bytes));
 	return true;
+}
+
+static void write_at(struct simnode *n, uint64_t file, uint64_t off, struct bytes data)
+{
+	struct event ev = {.kind = EV_WRITE};
+
+	ev.write.file = file;
+	ev.write.off = off;
+	ev.write.len = (uint32_t)data.len;
+	ev.write.addr = simdisk_write(&n->disk, data);
+	if (simnode_step(n, &ev) == ERR_OK)
+		shadow_write(n, shadow_of(n, file), off, data);
+}
+
+/* Overwrite a few short ranges, as a database does.  Some of them get the bytes that they had. */
+static void overwrite_pages(struct simnode *n, uint64_t file)
+{
+	struct world *w = n->w;
+	const bool changes = !world_chance(w, 4);
+
+	for (uint32_t k = 1 + below(w, 8); k && !w->failed; k--) {
+		const struct shadow *s = shadow_of(n, file);
+		auto_wr data = {0};
+
+		if (!s->known || s->bytes.len <= INLINE_BYTES_MAX)
+			return;
+		const size_t len = 1 + below(w, w->p->chunk / 16);
+		const size_t off = world_below(w, s->bytes.len - len + 1);
+
+		if (changes)
+			any_bytes(w, &data, len);
+		else
+			wr_raw(&data, s->bytes.at + off, len);
+		write_at(n, file, off, wr_view(&data));
+	}
 }
 
 void simfile_write(struct simnode *n, struct inode_id inode)
@@ -506,9 +542,14 @@ void simfile_write(struct simnode *n, struct inode_id inode)
 		return;
 	uint64_t file = s->file;
 	oracle_removed(n); /* what was closed before may be written over before it is sealed */
-	if (world_chance(w, 4))
+	const bool is_paged = w->p->splits && !tiny(n) && s->known &&
+			      s->bytes.len > 2 * (size_t)w->p->chunk && !world_chance(w, 4);
+
+	if (is_paged)
+		overwrite_pages(n, file);
+	else if (world_chance(w, 4))
 		truncate_once(n, file);
-	for (uint32_t k = 1 + below(w, 3); k && !w->failed; k--)
+	for (uint32_t k = is_paged ? 0 : 1 + below(w, 3); k && !w->failed; k--)
 		write_once(n, file);
 	if (world_chance(w, 5) && !w->failed)
 		zero_once(n, file);
@@ -518,18 +559,6 @@ void simfile_write(struct simnode *n, struct inode_id inode)
 		read_back(n, file);
 	if (!w->failed && !world_chance(w, 5))
 		close_written(n, file); /* else it stays open */
-}
-
-static void write_at(struct simnode *n, uint64_t file, uint64_t off, struct bytes data)
-{
-	struct event ev = {.kind = EV_WRITE};
-
-	ev.write.file = file;
-	ev.write.off = off;
-	ev.write.len = (uint32_t)data.len;
-	ev.write.addr = simdisk_write(&n->disk, data);
-	if (simnode_step(n, &ev) == ERR_OK)
-		shadow_write(n, shadow_of(n, file), off, data);
 }
 
 uint64_t simfile_begin(struct simnode *n, struct inode_id inode, struct bytes start)

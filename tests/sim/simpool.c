@@ -11,13 +11,14 @@
 #include "codec/cut.h"
 #include "deaths.h"
 #include "needed.h"
-#include "oracle.h"
+#include "oracle_impl.h"
 #include "replica/parts/query/node_query.h"
 #include "simnode.h"
 #include <stdlib.h>
 
 #define MISSING_MAX 32
 #define PIECES_MAX 40
+#define CHUNK_PAGES 128 /* if chunks are split; a file of two chunks is then large enough */
 
 struct entries {
 	struct entry *at;
@@ -37,6 +38,7 @@ struct job {
 	uint32_t missing_count;
 	struct map *seen; /* id -> entry sealed in this job */
 	struct reuse_search search;
+	struct boundaries boundaries;
 	struct wr buf, manifest;
 };
 
@@ -176,17 +178,38 @@ static void chunk_id(const struct job *j, struct bytes plain, struct hash *ret)
 		oracle_sum(plain, ret);
 }
 
-static enum err chunk(struct job *j, uint64_t off, uint64_t *len)
+static bool repeats_old(const struct job *j, const struct entry *old, struct bytes plain)
+{
+	struct hash id;
+
+	if (old->kind == ENTRY_HOLE)
+		return all_zero(plain);
+	chunk_id(j, plain, &id);
+	return memcmp(&id, &old->id, sizeof(id)) == 0;
+}
+
+static enum err chunk(struct job *j, uint64_t off, const struct boundary_advice *advice,
+		      uint64_t *len)
 {
 	const uint32_t fixed = j->n->w->p->chunk;
-	uint64_t want = MIN(j->size - off, fixed ? fixed - off % fixed : CHUNK_BYTES_MAX);
-	enum err e = fill(j, off, want);
+	const bool is_exact = advice->method == BOUNDARY_AT_END;
+	const uint64_t most = fixed && !is_exact ? fixed - off % fixed : CHUNK_BYTES_MAX;
+	const uint64_t want = MIN(advice->end - off, most);
+	const size_t old_len = (size_t)MIN(advice->old.len, (uint64_t)CHUNK_BYTES_MAX);
+	enum err e = fill(j, off, MAX(want, old_len));
 
 	if (e)
 		return e;
-	struct bytes have = {j->buf.at, j->buf.len};
-	if (!fixed)
-		have.len = cut_next(&j->n->w->cutter, have, off + want == j->size);
+	struct bytes have = {j->buf.at, (size_t)want};
+	if (!fixed && !is_exact)
+		have.len = cut_next(&j->n->w->cutter, have, off + want == advice->end);
+	if (old_len && old_len != have.len &&
+	    repeats_old(j, &advice->old, (struct bytes){j->buf.at, old_len})) {
+		have.len = old_len;
+		j->n->w->counts[COUNT_REPEATED] += advice->old.kind == ENTRY_CHUNK;
+	} else if (is_exact) {
+		j->n->w->counts[COUNT_SPLIT] += j->boundaries.split_end != 0;
+	}
 	assert(have.len);
 	struct entry entry = {.kind = ENTRY_HOLE, .len = have.len};
 	if (!all_zero(have)) {
@@ -202,20 +225,52 @@ static enum err chunk(struct job *j, uint64_t off, uint64_t *len)
 
 static enum err walk(struct job *j)
 {
-	struct entry reused;
+	const struct plan *p = j->n->w->p;
 
+	node_query_guide(j->n->node, j->work, p->splits ? p->chunk / CHUNK_PAGES : BOUNDARY_PAGE,
+			 &j->boundaries);
 	for (uint64_t off = 0, len = 0; off < j->size; off += len) {
-		if (node_work_reuse(j->n->node, j->work, off, &reused) == ERR_OK &&
-		    reused.len <= j->size - off) {
-			add(&j->level, &reused);
-			len = reused.len;
+		const struct boundary_advice advice =
+			node_query_boundary(j->n->node, &j->boundaries, off, j->size);
+
+		if (advice.method == BOUNDARY_REUSE) {
+			add(&j->level, &advice.old);
+			len = advice.old.len;
 			continue;
 		}
-		enum err e = chunk(j, off, &len);
+		enum err e = chunk(j, off, &advice, &len);
 		if (e)
 			return e;
 	}
 	return ERR_OK;
+}
+
+static enum err accept_block(void *arg, const struct missing *block)
+{
+	(void)arg;
+	(void)block;
+	return ERR_OK;
+}
+
+/* Check that a draft with the bytes of its guide has got an equal manifest. */
+static void check_unchanged(const struct job *j)
+{
+	const struct manifest *guide = &j->boundaries.guide;
+	struct mapping_walk nodes = {.show = accept_block, .looks = UINT32_MAX};
+	struct hash old_sum, new_sum;
+	auto_wr old = {0};
+
+	if (!j->boundaries.has_guide || guide->size != j->size)
+		return;
+	manifest_encode(&old, guide);
+	if (manifest_equal(wr_view(&old), wr_view(&j->manifest)))
+		return;
+	if (mapping_walk(j->n->kv, guide, &nodes) || nodes.blind)
+		return;
+	if (oracle_content_sum(j->n->w, wr_view(&old), &old_sum) &&
+	    oracle_content_sum(j->n->w, wr_view(&j->manifest), &new_sum) &&
+	    memcmp(&old_sum, &new_sum, sizeof(old_sum)) == 0)
+		world_fail(j->n->w, "node %u: unchanged bytes have got another manifest", j->n->no);
 }
 
 static void raise_level(struct job *j, uint8_t depth)
@@ -266,6 +321,7 @@ static enum err run(struct job *j)
 	m.count = j->level.count;
 	memcpy(m.at, j->level.at, m.count * sizeof(m.at[0]));
 	manifest_encode(&j->manifest, &m);
+	check_unchanged(j);
 	return ERR_OK;
 }
 

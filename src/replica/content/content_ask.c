@@ -327,8 +327,8 @@ uint64_t content_work_size(struct content *c, uint64_t work)
 }
 
 /*
- * A chunk of the base that starts here and holds no written byte can be taken over: cut points are
- * a function of the content behind a cut.  But the base's last chunk ended for want of bytes.
+ * A chunk of the base that starts here and holds no written byte can be taken over.  But the
+ * base's last chunk ended for want of bytes.
  */
 enum err content_work_reuse(struct content *c, uint64_t work, uint64_t off, struct entry *ret)
 {

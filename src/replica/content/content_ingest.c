@@ -15,7 +15,8 @@
 #define IMPORT_USEC 60000000 /* an import that reports nothing for so long is cancelled */
 #define LATEST_FILES 8
 #define RANGE_BYTES (8U << 20) /* that one list serves; a chunk may also have moved so far */
-#define LOOKS_MAX 512 /* at the chunks of one source */
+#define LOOKS_MAX 640 /* at the chunks of one source; enough for a range that is split everywhere  \
+		       */
 
 /* Return true if a manifest can become the base of a file's draft without replacing anything. */
 static bool may_import(struct content *c, const struct file *f)
@@ -78,9 +79,28 @@ enum err content_ingest_imported(struct content *c, struct step *s, struct event
 	return manifest.len ? content_set_base(c, s, f, manifest, manifest_size(manifest)) : ERR_OK;
 }
 
+/* List the chunks of a range, looking at no more than so many.  Return how many looks are left. */
+static uint32_t list_range(struct kv *kv, const struct manifest *m, struct span range,
+			   uint32_t looks, struct map *by_id)
+{
+	for (uint64_t off = range.off; looks && off < MIN(range.off + range.len, m->size);
+	     looks--) {
+		struct entry chunk;
+		const struct bytes value = {(const uint8_t *)&chunk, sizeof(chunk)};
+		const enum err e = mapping_find(kv, m, off, &chunk, &off, &(struct missing){0});
+
+		if (e && e != ERR_AGAIN) /* a missing manifest node is only skipped */
+			return 0;
+		if (!e && map_put(by_id, BYTES_OF(chunk.id.b), value))
+			return 0;
+		off += chunk.len;
+	}
+	return looks;
+}
+
 static void list_source(struct kv *kv, struct bytes manifest, uint64_t end, struct reuse_search *s)
 {
-	uint64_t off = s->off - MIN(s->off, RANGE_BYTES);
+	const uint64_t before = MIN(s->off, RANGE_BYTES);
 	struct manifest m;
 
 	assert(s->by_id);
@@ -88,17 +108,10 @@ static void list_source(struct kv *kv, struct bytes manifest, uint64_t end, stru
 		return;
 	if (m.is_inline) /* it has no chunks */
 		return;
-	for (uint32_t looks = 0; looks < LOOKS_MAX && off < MIN(end, m.size); looks++) {
-		struct entry chunk;
-		const struct bytes value = {(const uint8_t *)&chunk, sizeof(chunk)};
-		const enum err e = mapping_find(kv, &m, off, &chunk, &off, &(struct missing){0});
+	const uint32_t looks =
+		list_range(kv, &m, (struct span){s->off, end - s->off}, LOOKS_MAX, s->by_id);
 
-		if (e && e != ERR_AGAIN) /* a missing manifest node is only skipped */
-			return;
-		if (!e && map_put(s->by_id, BYTES_OF(chunk.id.b), value))
-			return;
-		off += chunk.len;
-	}
+	(void)list_range(kv, &m, (struct span){s->off - before, before}, looks, s->by_id);
 }
 
 /* List the sources' chunks around s->off.  Errors only make the list shorter. */

@@ -188,6 +188,15 @@ bool image_replaces(const struct image *im, uint64_t off, uint64_t end)
 	return x && x->off < end;
 }
 
+bool image_next_page(const struct image *im, uint64_t off, struct extent *ret)
+{
+	const struct extent *x = find(&im->pages, off);
+
+	if (x)
+		*ret = *x;
+	return x != NULL;
+}
+
 bool image_uses_segment(const struct image *im, uint64_t segment)
 {
 	return segment >= im->first_segment && segment <= im->last_segment;

@@ -41,6 +41,9 @@ enum err image_map(const struct image *im, const struct image_base *base, uint64
 /* Return whether the journal replaces any byte of the database from off up to end. */
 bool image_replaces(const struct image *im, uint64_t off, uint64_t end);
 
+/* Get the first replaced page that ends after off, or return false. */
+bool image_next_page(const struct image *im, uint64_t off, struct extent *ret);
+
 /* Return whether the snapshot is in more than one segment of the data log. */
 bool image_is_scattered(const struct image *im);
 

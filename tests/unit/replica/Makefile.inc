@@ -75,6 +75,7 @@ UNIT_TESTS += \
 	tests/unit/replica/content/test_content_replay \
 	tests/unit/replica/content/test_content_rules \
 	tests/unit/replica/content/test_content_states \
+	tests/unit/replica/content/test_boundary_choice \
 	tests/unit/replica/content/test_database \
 	tests/unit/replica/content/test_extents \
 	tests/unit/replica/content/test_follow \

@@ -152,6 +152,17 @@ bool node_query_candidate(struct node *n, uint64_t work, struct reuse_search *se
 	return true;
 }
 
+void node_query_guide(struct node *n, uint64_t work, uint64_t page, struct boundaries *ret)
+{
+	boundaries_begin(n->content, work, page, ret);
+}
+
+struct boundary_advice node_query_boundary(struct node *n, struct boundaries *b, uint64_t off,
+					   uint64_t size)
+{
+	return boundaries_next(n->content, b, off, size);
+}
+
 uint64_t node_query_import(struct node *n, uint64_t file)
 {
 	return content_ingest_import(n->content, file, n->now);

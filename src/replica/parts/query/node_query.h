@@ -4,6 +4,7 @@
 #ifndef NODE_QUERY_H
 #define NODE_QUERY_H
 
+#include "replica/content/boundaries.h"
 #include "replica/content/content.h"
 #include "replica/node.h"
 
@@ -18,6 +19,10 @@ uint64_t node_query_import(struct node *n, uint64_t file);
  */
 bool node_query_candidate(struct node *n, uint64_t work, struct reuse_search *search,
 			  const struct entry *chunk, struct piece *ret);
+/* Call boundaries_begin() and boundaries_next(). */
+void node_query_guide(struct node *n, uint64_t work, uint64_t page, struct boundaries *ret);
+struct boundary_advice node_query_boundary(struct node *n, struct boundaries *b, uint64_t off,
+					   uint64_t size);
 /* Get the address of a stored block, or return false. */
 bool node_query_address(struct node *n, const struct hash *name, uint64_t *ret);
 
