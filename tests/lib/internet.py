@@ -186,14 +186,14 @@ class Meter:
 
     def __init__(self, machine):
         self.machine = machine
-        machine.call("nft", """table ip meter {
+        machine.call("nft", """table ip usage {
             counter total { }
             chain in { type filter hook input priority 0; ip saddr 11.0.0.0/8 counter name total; }
             chain out { type filter hook output priority 0; ip daddr 11.0.0.0/8 counter name total; }
         }""")
 
     def bytes(self):
-        listed = json.loads(self.machine.call("nft", "--json", "list counter ip meter total"))
+        listed = json.loads(self.machine.call("nft", "--json", "list counter ip usage total"))
         return listed["nftables"][-1]["counter"]["bytes"]
 
 
