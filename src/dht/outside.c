@@ -48,8 +48,10 @@ static void decide(struct outside *outside)
 		values[i] = outside->votes[i].seen_as.ip;
 	const enum spread addresses = tally(values, outside->count, &ip);
 
-	/* A carrier with a pool of addresses gives each destination another one. */
-	if (addresses == SPREAD_SCATTERED && outside->count == OUTSIDE_VOTES)
+	/* A carrier with a pool of addresses gives each destination another one.  Stay with one of
+	 * them, because each change makes the caller publish again. */
+	if (addresses == SPREAD_SCATTERED && outside->count == OUTSIDE_VOTES &&
+	    outside->nat != DHT_NAT_SYMMETRIC)
 		conclude(outside, DHT_NAT_SYMMETRIC, ip, 0);
 	if (addresses != SPREAD_MAJORITY)
 		return;

@@ -418,11 +418,41 @@ static void test_refused_writes_back_off(void **state)
 	fake_dht_reset(48);
 	fake_dht_set_manner(FAKE_REFUSES_PUT, 1);
 	struct fake_client *client = fake_dht_add_client();
-	const struct dht_mailbox *mailbox = publish(client, "one", 0);
+	struct dht_mailbox *mailbox = publish(client, "one", 0);
 
 	fake_dht_run(HOUR);
 	assert_int_equal(dht_mailbox_facts(mailbox).copies, 0);
 	assert_in_range(client->puts, 8, 400);
+
+	dht_write(client->dht, mailbox, bytes_text("two"), 0);
+	fake_dht_run(10 * SECOND);
+	fake_dht_set_manner(FAKE_HONEST, 1);
+	fake_dht_run(MINUTE);
+	assert_int_equal(dht_mailbox_facts(mailbox).copies, 8);
+}
+
+/* The reader knows the key too, and might run a node. */
+static void test_outbidding_node_causes_few_writes(void **state)
+{
+	struct sign_pair keys;
+
+	(void)state;
+	fake_dht_reset(48);
+	sign_pair_init(&keys, seed);
+	struct fake_client *client = fake_dht_add_client();
+	struct dht_mailbox *mailbox = publish(client, "one", 0);
+
+	fake_dht_run(SECOND);
+	struct fake_node *rival = fake_dht_closest(key, 3);
+
+	rival->manner = FAKE_REFUSES_PUT;
+	dht_write(client->dht, mailbox, bytes_text("two"), 0);
+	for (int i = 0; i < 100; i++) {
+		rival->items[0].item.seq += 10;
+		bep44_sign(&rival->items[0].item, &keys);
+		fake_dht_run(fake.round_trip_ms);
+	}
+	assert_in_range(client->puts, 3 * 8, 6 * 8);
 }
 
 static void test_reply_must_match_its_query(void **state)
@@ -493,6 +523,8 @@ static void test_rate_limits(void **state)
 		assert_null(watch(client, 0));
 		fake_dht_run(10 * SECOND);
 		assert_in_range(client->sent, 100, 64 + 10 * 25);
+		for (size_t k = 0; k < sizes[i]; k++)
+			assert_in_range(fake.nodes[k].queries, 0, 10 + 10);
 	}
 	(void)state;
 }
@@ -540,6 +572,7 @@ int main(void)
 		cmocka_unit_test(test_private_addresses_are_not_asked),
 		cmocka_unit_test(test_endless_lookup_ends),
 		cmocka_unit_test(test_refused_writes_back_off),
+		cmocka_unit_test(test_outbidding_node_causes_few_writes),
 		cmocka_unit_test(test_reply_must_match_its_query),
 		cmocka_unit_test(test_callback_may_close_its_mailbox),
 		cmocka_unit_test(test_rate_limits),

@@ -21,6 +21,7 @@ static const struct {
 	{"a1a1a2a2a3a3", "a*"},
 	{"a1b2c3", "??"},
 	{"a1b2c3d4e5f6", "a*"},
+	{"a1b2c3d4e5f6g7h8", "a*"},
 	{"a1a1a1a1a1a1b2b2b2", "a1"},
 	{"a1a1a1a1a1a1b2b2b2b2", "b2"},
 	{"a1a1a1a1a1a1a2a2a2", "a1"},
