@@ -155,8 +155,8 @@ class Site(Gateway):
         """Give the router a new outside address.  Its computers are not told."""
         self.address = f"11.0.{self.number}.{next(self.outside_hosts)}"
         batch(["link set eth0 up", "addr flush dev eth0 to 11.0.0.0/8",
-               f"addr add {self.address}/24 dev eth0", f"route add default via 11.0.{self.number}.1"],
-              *self.command())
+               f"addr add {self.address}/24 dev eth0",
+               f"route add default via 11.0.{self.number}.1"], *self.command())
         ip(f"neigh flush dev {self.uplink}")
 
     def admit(self, machine, number=None):
@@ -182,14 +182,16 @@ class Site(Gateway):
 
 
 class Meter:
-    """Counts the bytes, with IP headers, that a computer exchanges with other sites."""
+    """Counts the bytes, with IP headers, that a computer sends and receives, except broadcasts."""
 
     def __init__(self, machine):
         self.machine = machine
         machine.call("nft", """table ip usage {
             counter total { }
-            chain in { type filter hook input priority 0; ip saddr 11.0.0.0/8 counter name total; }
-            chain out { type filter hook output priority 0; ip daddr 11.0.0.0/8 counter name total; }
+            chain in { type filter hook input priority 0
+                       iifname eth0 meta pkttype host counter name total; }
+            chain out { type filter hook output priority 0
+                        oifname eth0 fib daddr type unicast counter name total; }
         }""")
 
     def bytes(self):
@@ -224,7 +226,8 @@ class Dht(Host):
         batch([f"link set {self.cable} up", f"addr add 11.2.0.1/24 dev {self.cable}",
                "route add 11.1.0.0/16 via 11.2.0.2"])
         # libtorrent uses a socket only for the network of its address, hence the wide mask.
-        batch(["link set eth0 up", "addr add 11.2.0.2/24 dev eth0", "route add default via 11.2.0.1",
+        batch(["link set eth0 up", "addr add 11.2.0.2/24 dev eth0",
+               "route add default via 11.2.0.1",
                *(f"addr add {node}/8 dev eth0 noprefixroute" for node in self.nodes)],
               *self.command())
         self.call("nft", """table ip churn {
