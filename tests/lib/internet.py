@@ -94,8 +94,9 @@ class Internet:
         write("/proc/sys/net/ipv4/ip_forward", b"1")
         if has_six():
             write("/proc/sys/net/ipv6/conf/all/forwarding", b"1")
+        # With br_netfilter, this hook also sees the packets on the sites' switches.
         subprocess.check_call(["nft", f"""table inet backbone {{
-            chain hops {{ type filter hook forward priority 0
+            chain hops {{ type filter hook forward priority 0; iifname "switch*" accept
                           ip ttl < {HOPS} drop; ip6 hoplimit < {HOPS} drop; }}
         }}"""])
 

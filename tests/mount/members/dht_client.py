@@ -2,13 +2,15 @@
 # Not in the default check: it needs python3-libtorrent, which only CI installs.
 """The DHT client against other implementations, and the network in which that is tested."""
 
+import socket
 import subprocess
 
 import pytest
 
-from devices import PATIENCE, helper
+from devices import PATIENCE, eventually, helper
 from internet import BUILD, Dht, Internet, Site
-from network import Machine
+from network import Host, Machine
+from routers import socket_on
 
 
 @helper
@@ -33,6 +35,19 @@ def values_travel_through_real_nodes(make, implementations):
         assert drive(writer, dht, "write", value) == [home.address, "cone"]
         assert drive(reader, dht, "watch", value) == [phone.address, "symmetric"]
         home.renumber()
+
+
+def small_ttl_opens_only_the_own_router(make):
+    internet = Internet()
+    near, far = Site(internet, "lax"), Site(internet, "lax")
+    host = near.admit(Host())
+    with socket_on(host, socket.SOCK_DGRAM) as sender:
+        for ttl in 5, 64:
+            sender.setsockopt(socket.SOL_IP, socket.IP_TTL, ttl)
+            sender.sendto(b"probe", (far.address, 5000 + ttl))
+    eventually(lambda: b"dport=5064" in far.call("cat", "/proc/net/nf_conntrack"))
+    assert b"dport=5005" in near.call("cat", "/proc/net/nf_conntrack")
+    assert b"dport=5005" not in far.call("cat", "/proc/net/nf_conntrack")
 
 
 def network_refuses_a_namespace_with_routes(make):
