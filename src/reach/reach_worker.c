@@ -47,12 +47,12 @@ static _Noreturn void finish(struct worker *w)
 /* ---- the daemon ---- */
 
 /* Receive a message, and the descriptor that comes with it or -1.  Returns ERR_AGAIN if none is
- * waiting, and ERR_CLOSED at the end of the connection. */
-static enum err receive_message(int fd, int flags, uint8_t buffer[REACH_MESSAGE_MAX],
-				struct reach_message *ret, int *ret_fd)
+ * waiting, and ERR_CLOSED at the end of the connection.  buffer has REACH_MESSAGE_MAX bytes. */
+static enum err receive_message(int fd, int flags, void *buffer, struct reach_message *ret,
+				int *ret_fd)
 {
 	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
-	struct iovec data = {buffer, REACH_MESSAGE_MAX};
+	struct iovec data = {.iov_base = buffer, .iov_len = REACH_MESSAGE_MAX};
 	struct msghdr packet = {.msg_iov = &data,
 				.msg_iovlen = 1,
 				.msg_control = control,

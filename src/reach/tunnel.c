@@ -33,6 +33,7 @@
 #define STREAM_WINDOW (2 << 20) /* allows 400 Mbit/s at a round trip of 40 ms */
 #define TUNNEL_WINDOW (6 << 20)
 #define PACKET_MAX NGTCP2_MAX_UDP_PAYLOAD_SIZE
+#define PACKETS_PER_RUN 64 /* then the other sockets get their turn */
 #define CONNECTION_ID_LEN 8
 
 #define PROTOCOL "peerfs/1" /* for ALPN, and the name of the pre-shared key */
@@ -140,20 +141,20 @@ static int on_stream_close(ngtcp2_conn *quic, uint32_t flags, int64_t id, uint64
 
 void tunnel_open_stream(struct tunnel *t, int take_fd)
 {
-	auto_fd fd = take_fd;
 	int64_t id;
 
-	if (t->state == TUNNEL_HANDSHAKE || t->state == TUNNEL_ENDED || t->is_draining)
+	if (t->state == TUNNEL_HANDSHAKE || t->state == TUNNEL_ENDED || t->is_draining ||
+	    ngtcp2_conn_open_bidi_stream(t->quic, &id, NULL) != 0) {
+		fdio_cleanup(&take_fd);
 		return;
-	if (ngtcp2_conn_open_bidi_stream(t->quic, &id, NULL) != 0)
-		return;
-	struct tunnel_stream *stream = add_stream(t, id, fd);
+	}
+	struct tunnel_stream *stream = add_stream(t, id, take_fd);
 
 	if (!stream) {
+		fdio_cleanup(&take_fd);
 		t->state = TUNNEL_ENDED;
 		return;
 	}
-	fd = -1;
 	(void)ngtcp2_conn_set_stream_user_data(t->quic, id, stream);
 }
 
@@ -275,23 +276,27 @@ static ngtcp2_ssize write_packet(struct tunnel *t, uint8_t packet[PACKET_MAX], u
 				     nanoseconds(now_usec));
 }
 
-/* Send one burst.  The pacing timer of ngtcp2 starts the next.  Returns false on a fatal error. */
+/* Send bursts while pacing allows.  After a late wake-up, several are due.  Returns false on a
+ * fatal error. */
 static bool send_packets(struct tunnel *t, uint64_t now_usec)
 {
 	const size_t burst = MAX(ngtcp2_conn_get_send_quantum(t->quic) / PACKET_MAX, 1);
 	uint8_t packet[PACKET_MAX];
 
-	for (size_t i = 0; i < burst; i++) {
+	for (size_t sent = 1;; sent++) {
 		const ngtcp2_ssize len = write_packet(t, packet, now_usec);
 
 		if (len < 0)
 			return false;
-		if (len == 0)
-			break;
-		udp_send(t->path.socket, &t->path.peer, (struct bytes){packet, (size_t)len}, 0);
+		if (len > 0)
+			udp_send(t->path.socket, &t->path.peer, (struct bytes){packet, (size_t)len},
+				 0);
+		if (len > 0 && sent % burst != 0)
+			continue;
+		ngtcp2_conn_update_pkt_tx_time(t->quic, nanoseconds(now_usec));
+		if (len == 0 || sent >= PACKETS_PER_RUN)
+			return true;
 	}
-	ngtcp2_conn_update_pkt_tx_time(t->quic, nanoseconds(now_usec));
-	return true;
 }
 
 /* ---- liveness ---- */

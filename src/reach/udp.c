@@ -78,20 +78,20 @@ static struct udp_socket *open_on(struct udp_set *set, struct reach_address loca
 
 	local.port = 0;
 	const socklen_t len = to_system(&local, &address);
-	auto_fd fd = new_socket(&address);
+	const int fd = new_socket(&address);
+	const bool is_bound =
+		fd >= 0 && bind(fd, &address.any, len) == 0 && get_local_address(fd, &local);
+	struct udp_socket *result = is_bound ? malloc(sizeof(*result)) : NULL;
 
-	if (fd < 0 || bind(fd, &address.any, len) < 0 || !get_local_address(fd, &local))
+	if (!result) {
+		fdio_cleanup(&fd);
 		return NULL;
+	}
 	(void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &(int){BUFFER_SIZE}, sizeof(int));
 	(void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &(int){BUFFER_SIZE}, sizeof(int));
-	struct udp_socket *result = malloc(sizeof(*result));
-
-	if (!result)
-		return NULL;
 	*result =
 		(struct udp_socket){.next = set->first, .fd = fd, .references = 1, .local = local};
 	set->first = result;
-	fd = -1;
 	return result;
 }
 

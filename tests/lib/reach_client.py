@@ -58,6 +58,6 @@ class ReachClient:
         elif kind == INCOMING:
             self.incoming.put(self.open(number, ACCEPT))
         else:
-            dht, nat, ip, port, ipv6, _, confined, _, step, failed = struct.unpack("<BB16sH???IB?", body)
-            self.own = {"dht": DHT_STATES[dht], "nat": NAT_KINDS[nat], "ipv6": ipv6, "confined": confined,
-                        "outside": (socket.inet_ntoa(ip[12:]), port), "test": (TEST_STEPS[step], failed)}
+            dht, nat, _, _, _, _, _, _, step, failed = struct.unpack("<BB16sH???IB?", body)
+            self.own = {"dht": DHT_STATES[dht], "nat": NAT_KINDS[nat],
+                        "test": (TEST_STEPS[step], failed)}
