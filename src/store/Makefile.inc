@@ -3,6 +3,7 @@ libsys_a_SOURCES += \
 	src/store/aside.c src/store/aside.h \
 	src/store/block.c src/store/block.h \
 	src/store/datalog.c src/store/datalog.h \
+	src/store/empty_ranges.c src/store/empty_ranges.h \
 	src/store/fdcache.c src/store/fdcache.h \
 	src/store/files.c src/store/files.h \
 	src/store/footprint.c src/store/footprint.h \

@@ -50,6 +50,7 @@
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/machine.h"
+#include "store/empty_ranges.h"
 #include "store/index_place.h"
 #include "store/preload.h"
 #include "store/run_merge.h"
@@ -72,6 +73,7 @@
 #define FILE_MODE 0600
 #define OUTDATED_MODE (FILE_MODE | S_ISVTX) /* index_mark_outdated() */
 #define OVERFULL 8
+#define RANGE_MARKS_MIN 8 /* a search that passes fewer deletions does not record their range */
 #define MARGIN_MIN (UINT64_C(512) << 10) /* see index_room() */
 #define MARGIN_MAX (UINT64_C(16) << 20)
 #define BLOCKS_KEPT 64 /* by LMDB: so few are not worth a new environment */
@@ -99,6 +101,7 @@ struct index {
 	uint64_t boot, committed_boot; /* now, and at the commit that was found */
 	/* under the node's lock */
 	struct map *active, *frozen;
+	struct empty_ranges empty; /* since the last drain */
 	struct position active_at, frozen_at;
 	bool changed; /* since the last freeze */
 	bool asked; /* active is worth a round, and the thread was told */
@@ -490,31 +493,61 @@ static bool comes_first(const struct map *m, const struct kv_from *from, struct 
 	return order <= 0;
 }
 
+/* Find the first row, or the first mark of a deletion. */
+static enum err next_entry(struct index *x, const struct kv_from *from, struct block_row *ret,
+			   bool *ret_is_mark)
+{
+	*ret = (struct block_row){0};
+	const enum err e = stored_next(x, from, ret);
+
+	if (e && e != ERR_NOENT)
+		return e;
+	if (e && from->last)
+		*from->last = true;
+	bool changed = comes_first(x->frozen, from, ret);
+
+	changed |= comes_first(x->active, from, ret); /* a tie goes to the newer one */
+	if (!ret->key.at)
+		return ERR_NOENT;
+	*ret_is_mark = changed && !shelf_puts(ret->value, &ret->value);
+	return ERR_OK;
+}
+
+/* Move a search past a mark, and past the empty range that the mark is in.  Returns false if that
+ * leaves the search's prefix. */
+static bool skip_mark(const struct index *x, struct bytes mark, struct kv_from *from)
+{
+	from->key = mark;
+	from->beyond = !empty_ranges_find(&x->empty, mark, &from->key);
+	return bytes_prefix(from->key, (struct bytes){mark.at, from->within});
+}
+
 static enum err index_next(void *self, const struct kv_from *where, struct bytes *key,
 			   struct bytes *value)
 {
 	struct index *x = self;
 	struct kv_from from = *where;
+	struct bytes first_mark = {0};
+	struct block_row row;
+	size_t marks = 0;
+	bool is_mark = false;
+	enum err e;
 
-	for (;;) {
-		struct block_row best = {0};
-		const enum err e = stored_next(x, &from, &best);
-		if (e && e != ERR_NOENT)
-			return e;
-		if (e && from.last)
-			*from.last = true;
-		bool changed = comes_first(x->frozen, &from, &best);
-		changed |= comes_first(x->active, &from, &best); /* a tie goes to the newer one */
-		if (!best.key.at)
-			return ERR_NOENT;
-		if (!changed || shelf_puts(best.value, &best.value)) {
-			*key = best.key;
-			*value = best.value;
-			return ERR_OK;
+	while (!(e = next_entry(x, &from, &row, &is_mark)) && is_mark) {
+		if (!marks++)
+			first_mark = row.key;
+		if (!skip_mark(x, row.key, &from)) {
+			e = ERR_NOENT;
+			break;
 		}
-		from.key = best.key; /* a deletion hides the key: go on behind it */
-		from.beyond = true;
 	}
+	if (marks >= RANGE_MARKS_MIN)
+		empty_ranges_add(&x->empty, first_mark, from.key);
+	if (e)
+		return e;
+	*key = row.key;
+	*value = row.value;
+	return ERR_OK;
 }
 
 /* ---- writing ---- */
@@ -554,9 +587,12 @@ static enum err put_row(struct index *x, struct bytes key, struct bytes value, u
 
 static enum err index_put(void *self, struct bytes key, struct bytes value)
 {
+	struct index *x = self;
+
 	if (!value.len && runset_takes(key)) /* It would be taken for a tombstone. */
 		return fail(ERR_INVAL);
-	return put_row(self, key, value, SHELF_PUT);
+	empty_ranges_split(&x->empty, key);
+	return put_row(x, key, value, SHELF_PUT);
 }
 
 /* What nobody below has needs no mark, which would lie in the way of each walk until the drain. */
@@ -893,6 +929,7 @@ static enum err drain(struct index *x)
 	x->rows_max =
 		INDEX_DRAIN_BLOCKS * MAX(map_count(old) / MAX(c.blocks, (size_t)1), (size_t)1);
 	publish(x, &c);
+	empty_ranges_clear(&x->empty);
 	unlock_node(x);
 	map_free(old);
 	return ERR_OK;
@@ -1702,6 +1739,7 @@ void index_close(struct index *x)
 	preload_free(x->preload);
 	map_free(x->active);
 	map_free(x->frozen);
+	empty_ranges_clear(&x->empty);
 	wr_fini(&x->scratch);
 	(void)pthread_cond_destroy(&x->done);
 	(void)pthread_cond_destroy(&x->wake);
