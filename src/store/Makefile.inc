@@ -29,6 +29,7 @@ libsys_a_SOURCES += \
 	src/store/sealer.c src/store/sealer.h \
 	src/store/segments.c src/store/segments.h \
 	src/store/shelf.c src/store/shelf.h \
+	src/store/size_record.c src/store/size_record.h \
 	src/store/storefs.c src/store/storefs.h \
 	src/store/suspect.c src/store/suspect.h \
 	src/store/tablefile.c src/store/tablefile.h \

@@ -19,6 +19,7 @@
 #include "store/journal.h"
 #include "store/packs.h"
 #include "store/plaindir.h"
+#include "store/size_record.h"
 #include "store/storefs.h"
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -154,7 +155,7 @@ static const char *const entries[] = {
 	"removal.new", "cards", "cards.new", JOURNAL_NEW, SEGMENTS_DIR, PLAINDIR_NAME,
 	/* NOLINTNEXTLINE(bugprone-suspicious-missing-comma) */
 	FILES_BUCKET, FILES_BUCKET ".new", FILES_S3, ASIDE_DIR, ASIDE_NEW, ASIDE_DONE,
-	FILES_INDEX_NEW, STOREFS_POOL, "index.place", "index.place.new", "packs.size",
+	FILES_INDEX_NEW, STOREFS_POOL, "index.place", "index.place.new", SIZE_RECORD_FILE,
 	FILES_NESTED_RULES, "nested-rules.new"};
 
 bool files_is_entry(const char *name)
@@ -238,6 +239,8 @@ static enum err open_parts(struct files *f)
 		e = open_dir(f->dirfd, "packs", &fd);
 	if (!e)
 		e = packs_open(fd, PACK_SEGMENT_BYTES, f->look, &f->broken, &f->packs);
+	if (!e && !f->look)
+		packs_open_record(f->packs, f->dirfd);
 	return e ? e : plaindir_open(f->dirfd, &f->broken, &f->plain);
 }
 

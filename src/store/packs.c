@@ -30,6 +30,7 @@
 #include "os/pagecache.h"
 #include "os/report.h"
 #include "store/fdcache.h"
+#include "store/size_record.h"
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -53,6 +54,7 @@ struct packs {
 	bool dirty, dir_dirty, look;
 	bool has_torn_tail; /* the last pack may be longer than used */
 	struct usage *usage;
+	struct size_record record;
 	struct offload *offload;
 	_Atomic uint32_t limit; /* packs_limit() */
 	_Atomic uint64_t small_min; /* packs_keep_small(); 0: not called */
@@ -208,6 +210,7 @@ static enum err roll(struct packs *p, uint32_t skipped)
 	p->no = next;
 	p->used = 0;
 	p->dir_dirty = true;
+	size_record_update(&p->record, usage_extent(p->usage));
 	return ERR_OK;
 }
 
@@ -344,6 +347,18 @@ enum err packs_redo_writes(struct packs *p, uint64_t from)
 	return p->fd < 0 ? ERR_OK : pagecache_redo(p->fd, offset, PAGECACHE_END, p->broken);
 }
 
+/* Bring the record of the size up to date, and make it durable. */
+static void sync_record(struct packs *p)
+{
+	(void)pthread_mutex_lock(&p->lock);
+	size_record_update(&p->record, usage_extent(p->usage));
+	const bool is_dirty = size_record_take_dirty(&p->record);
+
+	(void)pthread_mutex_unlock(&p->lock);
+	if (is_dirty)
+		size_record_flush(&p->record);
+}
+
 enum err packs_sync(struct packs *p)
 {
 	enum err e = ERR_OK;
@@ -362,10 +377,44 @@ enum err packs_sync(struct packs *p)
 		e = fail(ERR_IO);
 	if (!e && dir)
 		e = fdio_sync_dir(p->dirfd, "packs", p->broken);
+	if (!e)
+		sync_record(p);
 	if (!e && file)
 		e = fdio_sync(fd, "pack file", p->broken);
 	(void)pthread_mutex_unlock(&p->sync_lock);
 	return e;
+}
+
+/* ---- the record of the size ---- */
+
+void packs_open_record(struct packs *p, int store)
+{
+	assert(!p->look);
+	size_record_open(&p->record, store, usage_extent(p->usage));
+}
+
+bool packs_are_trusted(struct packs *p)
+{
+	(void)pthread_mutex_lock(&p->lock);
+	const bool is_trusted = p->record.is_trusted;
+
+	(void)pthread_mutex_unlock(&p->lock);
+	return is_trusted;
+}
+
+void packs_trust(struct packs *p)
+{
+	(void)pthread_mutex_lock(&p->lock);
+	size_record_trust(&p->record, usage_extent(p->usage));
+	(void)pthread_mutex_unlock(&p->lock);
+	sync_record(p);
+}
+
+void packs_distrust(struct packs *p)
+{
+	(void)pthread_mutex_lock(&p->lock);
+	size_record_distrust(&p->record);
+	(void)pthread_mutex_unlock(&p->lock);
 }
 
 /* ---- giving up ---- */
@@ -613,24 +662,41 @@ enum err packs_truncate(struct packs *p, uint64_t end)
 	auto_fd fd = openat(p->dirfd, name, O_RDWR | O_CLOEXEC);
 	if (fd < 0 || ftruncate(fd, (off_t)(end & UINT32_MAX)) < 0 || fstat(fd, &st) < 0)
 		return fail(fdio_errno(errno));
+	(void)fdatasync(fd); /* as in remove_local() */
 	usage_truncate(p->usage, no, (uint64_t)st.st_size, allocated_of(&st));
+	sync_record(p);
 	return ERR_OK;
 }
 
-/* The directory is not synced: a pack that comes back after a power failure is found dead again. */
-enum err packs_remove(struct packs *p, uint32_t no)
+/*
+ * The removal is durable before it is recorded.  Otherwise a pack that came back after a power
+ * failure could hide the loss of another one.  A failed flush does not stop the store, because such
+ * a pack is found dead again.  The flush has its own descriptor, so packs_sync() misses no error.
+ */
+static enum err remove_local(struct packs *p, uint32_t no)
 {
 	char name[FDIO_NUMBER_LEN];
 
-	assert(!p->look && no < packs_last(p));
-	if (offload_is_remote(p->offload, no))
-		return offload_retire(p->offload, no);
 	fdio_number(name, no);
 	if (unlinkat(p->dirfd, name, 0) < 0 && errno != ENOENT)
 		return fail(fdio_errno(errno));
 	fdcache_forget(p->readers, no);
+	auto_fd dir = openat(p->dirfd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (dir >= 0)
+		(void)fsync(dir);
 	usage_remove(p->usage, no);
 	return ERR_OK;
+}
+
+enum err packs_remove(struct packs *p, uint32_t no)
+{
+	assert(!p->look && no < packs_last(p));
+	const enum err e = offload_is_remote(p->offload, no) ? offload_retire(p->offload, no)
+							     : remove_local(p, no);
+
+	sync_record(p);
+	return e;
 }
 
 bool packs_has(struct packs *p, const struct pack_piece *piece)

@@ -58,6 +58,17 @@ struct offload *packs_offload(struct packs *p);
  * block, the block was not freed before or during the read. */
 bool packs_has(struct packs *p, const struct pack_piece *piece);
 
+/* ---- the record of the packs' size: store/size_record.h ---- */
+
+/* Check the record in this directory, and keep it current.  Call it right after packs_open(). */
+void packs_open_record(struct packs *p, int store);
+/* Return false if packs may have been lost before the start, and the index must be scanned. */
+bool packs_are_trusted(struct packs *p);
+/* Declare that the committed index refers to no lost pack, and record the present size. */
+void packs_trust(struct packs *p);
+/* Demand a scan, also of later starts, because the index may not belong to these packs. */
+void packs_distrust(struct packs *p);
+
 /* ---- for store/reclaim, store/rewrite and store/remote ---- */
 
 uint32_t packs_last(struct packs *p); /* the pack that is being written; 0: none yet */

@@ -6,7 +6,7 @@
  * rows; appends and drops keep both current.  Live bytes only decide which pack is worth a rewrite.
  * They never decide whether a block is kept, so an error here cannot lose data.
  *
- * I1  the totals of allocated, live, remote and cached bytes are the sums over the table
+ * I1  the totals of sizes and of allocated, live, remote and cached bytes are sums over the table
  */
 #include "store/usage.h"
 #include "base/bisect.h"
@@ -25,6 +25,7 @@ struct usage {
 	struct row *rows;
 	uint32_t count, room;
 	uint64_t limit; /* of the last count */
+	uint64_t size; /* of all packs */
 	struct usage_totals totals;
 };
 
@@ -85,6 +86,7 @@ static void replace(struct usage *u, struct usage_pack *pack, struct usage_pack 
 	const uint64_t live = with.live;
 
 	set_live(u, pack, 0);
+	u->size = u->size - pack->size + with.size;
 	t->allocated = t->allocated - pack->allocated + with.allocated;
 	t->cached = t->cached - pack->cached + with.cached;
 	t->remote_packs = t->remote_packs - pack->remote + with.remote;
@@ -105,6 +107,7 @@ enum err usage_add(struct usage *u, uint32_t no, uint64_t size, uint64_t allocat
 		u->rows[u->count++] = (struct row){
 			.pack = {
 				.no = no, .size = size, .allocated = allocated, .live = allocated}};
+		u->size += size;
 		u->totals.allocated += allocated;
 		u->totals.live += allocated;
 	}
@@ -134,6 +137,7 @@ void usage_append(struct usage *u, uint32_t no, uint64_t bytes)
 		row->pack.allocated += bytes;
 		row->counted += bytes;
 		set_live(u, &row->pack, row->pack.live + bytes);
+		u->size += bytes;
 		u->totals.allocated += bytes;
 		u->totals.written += bytes;
 	}
@@ -154,6 +158,7 @@ void usage_truncate(struct usage *u, uint32_t no, uint64_t size, uint64_t alloca
 	struct row *row = lock_row(u, no);
 
 	if (row && !row->pack.remote) {
+		u->size = u->size - row->pack.size + size;
 		row->pack.size = size;
 		release(u, &row->pack, row->pack.allocated - MIN(row->pack.allocated, allocated));
 		set_live(u, &row->pack, MIN(row->pack.live, size));
@@ -242,6 +247,21 @@ struct usage_totals usage_totals(struct usage *u)
 	totals.packs = u->count;
 	(void)pthread_mutex_unlock(&u->lock);
 	return totals;
+}
+
+struct usage_extent usage_extent(struct usage *u)
+{
+	struct usage_extent extent = {0};
+
+	(void)pthread_mutex_lock(&u->lock);
+	if (u->count) {
+		const struct usage_pack *last = &u->rows[u->count - 1].pack;
+
+		assert(last->size <= u->size); /* I1 */
+		extent = (struct usage_extent){last->no, u->size - last->size};
+	}
+	(void)pthread_mutex_unlock(&u->lock);
+	return extent;
 }
 
 enum location { LOCAL, REMOTE, ANYWHERE };

@@ -32,6 +32,11 @@ struct usage_totals {
 	uint64_t remote_size, remote_live, cached;
 };
 
+struct usage_extent {
+	uint64_t last; /* the highest number of a pack; 0: there is none */
+	uint64_t bytes_before; /* the total size of the other packs, local and remote */
+};
+
 struct usage;
 struct usage *usage_new(void); /* NULL: no memory */
 void usage_free(struct usage *u); /* accepts NULL */
@@ -65,6 +70,7 @@ void usage_count_end(struct usage *u);
 void usage_skip(struct usage *u, uint32_t no);
 
 struct usage_totals usage_totals(struct usage *u);
+struct usage_extent usage_extent(struct usage *u);
 
 /* Copy the first local pack with a number above after to *ret.  Returns false if there is none. */
 bool usage_next(struct usage *u, uint32_t after, struct usage_pack *ret);

@@ -9,8 +9,8 @@
  * members are told that the disk has failed.
  *
  * A keeper also checks when the disk of any other folder fails, because it may be the same disk.
- * It checks right after a start if its packs do not have their recorded size, and then scans the
- * index for lost blocks.  A stale record merely causes that scan.  A matching one saves it, so that
+ * It checks right after a start if its packs do not have their recorded size (store/size_record.h),
+ * and then scans the index for lost blocks.  A matching record saves that scan, so that
  * "wait --copies" does not wait for ten million rows after each start.  Any other device only marks
  * the lost blocks as damaged, and keeps running.
  */
@@ -43,59 +43,7 @@ struct probe {
 	bool is_broken; /* the store has become read-only, and that was counted as a failure */
 	bool has_scanned; /* for packs that were lost before the start, or there are none */
 	bool packs_are_known; /* none was lost before the start, or its blocks are marked */
-	struct host *host; /* for record_size(); set by the first run */
 };
-
-/* Return the total size of the packs before this one.  The index knows the end of the last. */
-static uint64_t size_before(struct host *h, uint32_t last)
-{
-	struct usage *usage = packs_usage(files_packs(h->files));
-	uint64_t size = 0;
-
-	for (struct usage_pack p = {0}; usage_next_any(usage, p.no, &p) && p.no < last;)
-		size += p.size;
-	return size;
-}
-
-static int open_record(struct host *h, int flags)
-{
-	auto_fd dir = aside_open_dir(h->store, ".");
-
-	return openat(dir, "packs.size", flags | O_CLOEXEC, 0600);
-}
-
-static void record_size(void *probe)
-{
-	const struct probe *state = probe;
-	struct host *h = state->host;
-
-	if (!state->packs_are_known) /* A new record would hide the loss from the next start. */
-		return;
-	assert(h);
-	const uint32_t last = packs_last(files_packs(h->files));
-	uint8_t record[16];
-
-	if (last <= 1)
-		return;
-	auto_fd fd = open_record(h, O_WRONLY | O_CREAT);
-
-	bytes_put_be64(record, last);
-	bytes_put_be64(record + 8, size_before(h, last));
-	(void)!write(fd, record, sizeof(record));
-}
-
-static bool has_recorded_size(struct host *h)
-{
-	const uint32_t last = packs_last(files_packs(h->files));
-	auto_fd fd = open_record(h, O_RDONLY);
-	uint8_t record[16];
-
-	if (last <= 1) /* No pack comes before it. */
-		return true;
-	if (read(fd, record, sizeof(record)) != sizeof(record))
-		return false;
-	return bytes_get_be64(record) == last && bytes_get_be64(record + 8) == size_before(h, last);
-}
 
 /* Call it under the lock. */
 static enum err next_block(struct host *h, struct pack_piece *p)
@@ -317,7 +265,7 @@ static enum err check_after_start(struct host *h, struct probe *state)
 	enum err e = ERR_OK;
 
 	host_unlock(h);
-	const bool is_unchanged = has_recorded_size(h);
+	const bool is_unchanged = packs_are_trusted(files_packs(h->files));
 
 	host_lock(h);
 	if (is_unchanged) {
@@ -335,6 +283,10 @@ static enum err check_after_start(struct host *h, struct probe *state)
 	if (h->dead || h->stopping) /* The scan has found a loss, or was cut short. */
 		return e;
 	state->packs_are_known = true;
+	host_unlock(h);
+	if (!index_flush(h->index)) /* or a crash could bring the rows of lost blocks back */
+		packs_trust(files_packs(h->files));
+	host_lock(h);
 	return e;
 }
 
@@ -342,7 +294,6 @@ static enum err probe(struct host *h)
 {
 	struct probe *state = jobs_state(h->jobs, JOB_PROBE);
 
-	state->host = h;
 	const enum err e = state->packs_are_known ? check_store(h) : check_after_start(h, state);
 
 	h->health.hung_usec = 0;
@@ -389,7 +340,6 @@ static void init(void *state)
 
 const struct job_kind hostprobe_job = {.run = probe,
 				       .init = init,
-				       .fini = record_size,
 				       .when = set_time_limit,
 				       .deadline = deadline,
 				       .stepped = stepped,

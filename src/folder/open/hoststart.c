@@ -952,6 +952,9 @@ enum err host_open(const struct host_config *c, struct host **ret)
 
 	if (!e)
 		e = look_where(h, &ev.start.moved);
+	if (!e &&
+	    ev.start.moved) /* A rewrite may have come between copying the index and the packs. */
+		packs_distrust(files_packs(h->files));
 	if (!e)
 		e = raise_version(h);
 	if (!e)

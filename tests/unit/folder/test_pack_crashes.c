@@ -5,6 +5,7 @@
  * The tests store blocks as a helper does, and drop them as the collector does.  Block k always has
  * the same bytes, so any process can check it.
  */
+#include "base/cleanup.h"
 #include "base/rng.h"
 #include "crashfix.h"
 #include "folder/host_impl.h"
@@ -14,6 +15,7 @@
 #include "replica/transfer/gate.h"
 #include "replica/transfer/mapping.h"
 #include "store/aside.h"
+#include "store/size_record.h"
 #include <dirent.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -291,6 +293,225 @@ static void test_missing_sync_is_noticed(void **state)
 	witness_ignore_syncs("packs");
 	assert_int_equal(crashfix_explore(&x), -1);
 	witness_ignore_syncs(NULL);
+	assert_true(crashfix_explore(&x) > 0);
+}
+
+/* ---- the record of the packs' size ---- */
+
+static bool has_lost_block(void)
+{
+	struct pack_piece b;
+
+	for (unsigned k = 0; k < block_count; k++)
+		if (!dropped[k] && locate(k, &b) && !is_sound(&b))
+			return true;
+	return false;
+}
+
+static bool starts_without_scan(void)
+{
+	struct files *files;
+
+	OK(files_open(crashfix_store(), &files));
+	const bool is_trusted = packs_are_trusted(files_packs(files));
+
+	files_close(files);
+	return is_trusted;
+}
+
+/* Remove a pack or its second half.  Returns false if there is nothing to lose. */
+static bool lose(uint32_t pack, bool is_whole)
+{
+	char name[FDIO_NUMBER_LEN];
+	uint64_t size = 0;
+
+	fdio_number(name, pack);
+	auto_fd dir = open_packs();
+	auto_fd fd = openat(dir, name, O_RDWR | O_CLOEXEC);
+
+	if (fd < 0 || fdio_size(fd, &size) || !size)
+		return false;
+	return (is_whole ? unlinkat(dir, name, 0) : ftruncate(fd, (off_t)size / 2)) == 0;
+}
+
+struct loss {
+	uint32_t pack;
+	bool is_whole;
+};
+
+/* The start must demand a scan, or leave no row of a lost block. */
+static bool has_no_hidden_loss(void *arg, size_t calls, bool power_cut)
+{
+	(void)arg;
+	(void)calls;
+	(void)power_cut;
+	witness_begin(NULL);
+	return !starts_without_scan() || (!crashfix_open(&host) && !has_lost_block());
+}
+
+static bool notices_loss(void *arg, size_t calls, bool power_cut)
+{
+	const struct loss *loss = arg;
+
+	witness_begin(NULL);
+	return !lose(loss->pack, loss->is_whole) || has_no_hidden_loss(NULL, calls, power_cut);
+}
+
+static bool needs_no_scan(void *arg, size_t calls, bool power_cut)
+{
+	(void)arg;
+	(void)calls;
+	(void)power_cut;
+	witness_begin(NULL);
+	return starts_without_scan();
+}
+
+static void test_no_crash_hides_a_lost_pack(void **state)
+{
+	struct exploration x = record_rewrite();
+	struct loss loss;
+
+	(void)state;
+	x.check = notices_loss;
+	x.arg = &loss;
+	x.random_cuts--;
+	for (loss.pack = 1; loss.pack <= 4; loss.pack++) {
+		loss.is_whole = loss.pack % 2 == 0;
+		assert_true(crashfix_explore(&x) > 0);
+		loss.is_whole = !loss.is_whole;
+		assert_true(!getenv("PEERFS_FULL") || crashfix_explore(&x) > 0);
+	}
+}
+
+/* A pack that came back after its removal would make up for the loss of one of the same size. */
+static void test_no_crash_exchanges_equal_packs(void **state)
+{
+	struct loss loss = {.pack = 3, .is_whole = true};
+	struct exploration x = {.check = notices_loss, .arg = &loss};
+
+	(void)state;
+	for (unsigned k = 0; k < 3; k++) {
+		OK(packs_roll(files_packs(host->files)));
+		(void)put(3000);
+	}
+	drop(0, false);
+	OK(index_flush(host->index));
+	x.from = witness_count();
+	OK(packs_remove(files_packs(host->files), 2));
+	x.to = witness_count();
+	close_folder();
+	assert_true(crashfix_explore(&x) > 0);
+}
+
+/* Each change of the packs is followed by crashes, before the daemon does anything else. */
+static void test_a_crash_needs_no_scan(void **state)
+{
+	struct packs *packs = files_packs(host->files);
+	size_t calls[4];
+
+	(void)state;
+	OK(packs_roll(packs));
+	OK(packs_sync(packs));
+	for (unsigned k = 0; k < 3; k++)
+		(void)put(20000);
+	OK(packs_roll(packs));
+	assert_true(packs_are_trusted(packs));
+	const size_t rolled = witness_count();
+
+	OK(packs_sync(packs));
+	calls[0] = witness_count();
+	OK(packs_free(packs, &(struct pack_piece){blocks[0].addr, blocks[0].len, blocks[0].name}, 1,
+		      UINT64_MAX));
+	calls[1] = witness_count();
+	OK(packs_truncate(packs, blocks[1].addr + blocks[1].len));
+	calls[2] = witness_count();
+	OK(packs_remove(packs, 2));
+	calls[3] = witness_count();
+	close_folder();
+	assert_true(count_calls("punch packs/") > 0);
+	for (size_t k = 0; k < ARRAY_LEN(calls); k++) {
+		const struct exploration x = {
+			.from = calls[k], .to = calls[k], .check = needs_no_scan, .random_cuts = 4};
+
+		assert_true(crashfix_explore(&x) > 0);
+	}
+	witness_restore(rolled, NULL); /* A killed daemon needs no flush. */
+	witness_begin(NULL);
+	assert_true(starts_without_scan());
+}
+
+/* Releases up to 0.5.0 never write the record, and 0.6.0 does so only when it stops. */
+static void test_an_outdated_record_needs_a_scan(void **state)
+{
+	auto_fd store = open(crashfix_store(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	auto_free char *record = NULL;
+	size_t len;
+
+	(void)state;
+	witness_begin(NULL);
+	for (unsigned change = 0; change < 3; change++) {
+		struct packs *packs = files_packs(host->files);
+		const unsigned first = put(2000);
+
+		drop(put(2000), false);
+		OK(packs_roll(packs));
+		packs_trust(packs);
+		free(record);
+		OK(fdio_slurp(store, SIZE_RECORD_FILE, 64, &record, &len));
+		if (change == 0)
+			OK(packs_roll(packs));
+		if (change == 1)
+			OK(packs_truncate(packs, blocks[first].addr + blocks[first].len));
+		if (change == 2)
+			OK(packs_remove(packs, (uint32_t)(blocks[first].addr >> 32)));
+		close_folder();
+		assert_true(starts_without_scan());
+		OK(fdio_replace(store, SIZE_RECORD_FILE, (struct bytes){(uint8_t *)record, len},
+				0600));
+		assert_false(starts_without_scan());
+		OK(crashfix_open(&host));
+	}
+}
+
+/* The daemon goes on working after a start, and may be killed before its scan has ended. */
+static void test_a_loss_stays_unrecorded_until_the_scan(void **state)
+{
+	(void)state;
+	witness_begin(NULL);
+	for (unsigned k = 0; k < 2; k++) {
+		OK(packs_roll(files_packs(host->files)));
+		(void)put(3000);
+	}
+	close_folder();
+	assert_true(lose(2, true));
+	OK(crashfix_open(&host));
+	OK(packs_roll(files_packs(host->files)));
+	close_folder();
+	assert_false(starts_without_scan());
+}
+
+static void test_no_crash_forgets_the_result_of_a_scan(void **state)
+{
+	struct exploration x = {.check = has_no_hidden_loss};
+
+	(void)state;
+	for (unsigned k = 0; k < 2; k++) {
+		OK(packs_roll(files_packs(host->files)));
+		(void)put(3000);
+	}
+	close_folder();
+	witness_begin(NULL);
+	assert_true(lose(2, true));
+	witness_begin(crashfix_store());
+	OK(crashfix_open(&host));
+	assert_true(has_lost_block());
+	x.from = witness_count();
+	host_lock(host);
+	OK(hostprobe_job.run(host));
+	host_unlock(host);
+	x.to = witness_count();
+	assert_true(packs_are_trusted(files_packs(host->files)));
+	close_folder();
 	assert_true(crashfix_explore(&x) > 0);
 }
 
@@ -696,6 +917,12 @@ int main(void)
 		TEST(test_every_step_with_holes),
 		TEST(test_every_step_without_holes),
 		TEST(test_missing_sync_is_noticed),
+		TEST(test_no_crash_hides_a_lost_pack),
+		TEST(test_no_crash_exchanges_equal_packs),
+		TEST(test_a_crash_needs_no_scan),
+		TEST(test_an_outdated_record_needs_a_scan),
+		TEST(test_a_loss_stays_unrecorded_until_the_scan),
+		TEST(test_no_crash_forgets_the_result_of_a_scan),
 		TEST(test_every_step_of_a_merge),
 		TEST(test_every_failing_call_of_a_merge),
 		TEST(test_rewrite_with_runs),

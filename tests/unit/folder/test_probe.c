@@ -83,11 +83,33 @@ static void the_recorded_size_saves_the_scan(void **state)
 	assert_in_range(rows_read_after_start(), 1, 2); /* for the sample */
 	assert_int_equal(unlink(record), 0);
 	assert_true(rows_read_after_start() > BLOCKS);
+	assert_in_range(rows_read_after_start(), 1, 2);
+}
+
+/* A backup can have an index from before a rewrite, with the packs and the record from after it. */
+static void a_copy_is_scanned(void **state)
+{
+	struct files *files;
+
+	(void)state;
+	OK(files_open(store, &files));
+	struct local_db local = *files_local(files);
+
+	local.machine++;
+	OK(files_set_local(files, &local));
+	files_close(files);
+	struct host *h;
+
+	OK(host_open(&config, &h)); /* This start ends before its scan. */
+	host_close(h);
+	assert_true(rows_read_after_start() > BLOCKS);
+	assert_in_range(rows_read_after_start(), 1, 2);
 }
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(the_recorded_size_saves_the_scan)};
+	const struct CMUnitTest tests[] = {cmocka_unit_test(the_recorded_size_saves_the_scan),
+					   cmocka_unit_test(a_copy_is_scanned)};
 
 	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);
 }
