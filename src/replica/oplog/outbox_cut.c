@@ -198,6 +198,89 @@ static enum err choose(struct outbox *o, uint32_t *count, size_t *bytes, bool *m
 	return e;
 }
 
+/* Return true if the group at item k creates a file without a name, and does nothing else. */
+static bool creates_unnamed(const struct outbox *o, uint32_t k)
+{
+	const struct item *first = &o->items[k];
+
+	if (first->kind != REC_INODE || !inode_none(first->origin))
+		return false;
+	const struct item *last = &o->items[group_end(o, k) - 1];
+
+	for (const struct item *i = first; i <= last; i++)
+		if (!inode_equal(i->inode, first->inode) || !inode_none(i->parent))
+			return false;
+	return last->kind == REC_LINK;
+}
+
+static bool is_alone_in_group(const struct outbox *o, uint32_t k)
+{
+	return o->items[k - 1].group != o->items[k].group && group_end(o, k) == k + 1;
+}
+
+/* Find the item that gives the unnamed file of item k its first name.  Returns NULL if there is
+ * none, or if more than changes of attributes come before it. */
+static const struct item *find_first_name(const struct outbox *o, uint32_t k)
+{
+	const struct inode_id file = o->items[k].inode;
+
+	for (uint32_t next = group_end(o, k); next < MIN(o->count, k + OUTBOX_LOOK); next++) {
+		const struct item *i = &o->items[next];
+
+		if (!inode_equal(i->inode, file) && !inode_equal(i->origin, file))
+			continue;
+		if (i->kind == REC_LINK && !inode_none(i->parent))
+			return i;
+		if (i->kind != REC_ATTR || !is_alone_in_group(o, next))
+			return NULL;
+	}
+	return NULL;
+}
+
+/* Count the chosen items that concern the first item's inode. */
+static uint32_t count_taken(const struct item *first, const struct item *end)
+{
+	uint32_t count = 0;
+
+	for (const struct item *i = first; i < end; i++)
+		count += i->taken && inode_equal(i->inode, first->inode);
+	return count;
+}
+
+/*
+ * Take the creations of unnamed files out of the chosen bundle if their first names are not in it.
+ * Such files come from O_TMPFILE, and from each rename of an ignored file such as git's index.lock.
+ * A name in a later bundle looks like the revival of a deleted file, for which the members that
+ * have a checkpoint rebuild their trees (log_base.c).  No other file depends on these records.
+ *
+ * Half of the bundle stays, so that a long run of creations is still published.  Only names behind
+ * the barrier may empty it, and only if the look is complete.  Returns the new number of items.
+ */
+static uint32_t postpone_unnamed(struct outbox *o, uint32_t chosen, bool is_complete)
+{
+	uint32_t count = chosen;
+
+	for (uint32_t k = o->passed, kept = 0; kept < count; kept += o->items[k++].taken) {
+		struct item *creation = &o->items[k];
+		const struct item *name =
+			creation->taken && creates_unnamed(o, k) ? find_first_name(o, k) : NULL;
+
+		if (!name || name->taken)
+			continue;
+		if (!vector_equal(name->vec, creation->vec)) /* They can never share a bundle. */
+			continue;
+		const bool awaits_barrier = is_complete && item_position(name) > o->limit;
+		const uint32_t left = count - count_taken(creation, name);
+
+		if (!awaits_barrier && left < (chosen + 1) / 2)
+			continue;
+		for (struct item *i = creation; i < name; i++)
+			i->taken &= !inode_equal(i->inode, creation->inode);
+		count = left;
+	}
+	return count;
+}
+
 /* The bundle under way comes to nothing. */
 static void release(struct outbox *o)
 {
@@ -307,6 +390,8 @@ enum err outbox_publish(struct outbox *o, struct step *s, const struct outbox_po
 	o->news = 0;
 	enum err e = choose(o, &count, &bytes, &more);
 	const bool full = more || bytes >= OUTBOX_CUT_BYTES || count >= OUTBOX_CUT_RECORDS;
+	if (!e)
+		count = postpone_unnamed(o, count, !more);
 	if (full &&
 	    count) /* a backlog that waited at a barrier does not wait for acknowledgements */
 		o->news = OUTBOX_CUT_RECORDS / 4;

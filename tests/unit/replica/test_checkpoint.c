@@ -168,28 +168,41 @@ static void test_tombstones_do_not_count_as_tree(void **state)
 	assert_int_equal(node_base_get(p.a.node)->head.inodes, 2);
 }
 
+struct unnamed {
+	struct inode_id inode;
+	uint64_t file;
+};
+
+static struct unnamed make_unnamed(struct side *s)
+{
+	struct event ev = {.kind = EV_MAKE,
+			   .make = {.dir = INODE_ROOT,
+				    .name = bytes_text(NAME_UNNAMED_PREFIX "0"),
+				    .what = {.type = TYPE_FILE, .unnamed = true},
+				    .open = true,
+				    .write = true}};
+
+	OK(pair_step(s, &ev));
+	OK(pair_write(s, ev.make.file, 0, bytes_text("text")));
+	return (struct unnamed){ev.make.inode, ev.make.file};
+}
+
+static void link_and_close(struct side *s, struct unnamed u, unsigned number)
+{
+	char name[16];
+
+	(void)snprintf(name, sizeof(name), "%u", number);
+	OK(pair_step(s, &(struct event){.kind = EV_LINK,
+					.link = {u.inode, INODE_ROOT, bytes_text(name)}}));
+	OK(pair_close(s, u.file, true));
+}
+
 /* An adoption writes each file before it gives it a name.  The removal of the temporary name puts
  * the file on the same list as the tombstones. */
 static void adopt_files(struct side *s, unsigned count)
 {
-	for (unsigned k = 0; k < count; k++) {
-		char name[16];
-		struct event make = {.kind = EV_MAKE,
-				     .make = {.dir = INODE_ROOT,
-					      .name = bytes_text(NAME_UNNAMED_PREFIX "0"),
-					      .what = {.type = TYPE_FILE, .unnamed = true},
-					      .open = true,
-					      .write = true}};
-
-		(void)snprintf(name, sizeof(name), "%u", k);
-		OK(pair_step(s, &make));
-		OK(pair_write(s, make.make.file, 0, bytes_text(name)));
-		OK(pair_step(s, &(struct event){.kind = EV_LINK,
-						.link = {.inode = make.make.inode,
-							 .dir = INODE_ROOT,
-							 .name = bytes_text(name)}}));
-		OK(pair_close(s, make.make.file, true));
-	}
+	for (unsigned k = 0; k < count; k++)
+		link_and_close(s, make_unnamed(s), k);
 }
 
 static void test_an_adoption_causes_none(void **state)
@@ -200,6 +213,81 @@ static void test_an_adoption_causes_none(void **state)
 	go_on();
 	assert_true(status(&p.a).log_bytes > 256 << 10); /* enough for one of an empty tree */
 	assert_int_equal(status(&p.a).base, 0);
+}
+
+/*
+ * git's lock files are ignored, so each rename of one creates a shared file without a name, and
+ * links it.  In a later bundle, that link would look like the revival of a deleted file.
+ */
+static void test_a_late_name_causes_no_rebuild_at_a_barrier(void **state)
+{
+	static const uint8_t large[PAIR_CHUNK] = {1};
+	struct shown shown;
+
+	(void)state;
+	begin_with_default_rule();
+	request(&p.a);
+	const struct unnamed unnamed = make_unnamed(&p.a);
+
+	OK(pair_step(&p.a, &(struct event){.kind = EV_XATTR,
+					   .xattr = {.inode = unnamed.inode,
+						     .key = bytes_text("user.a"),
+						     .value = bytes_text("b")}}));
+	p.a.hold_seals = true;
+	pair_edit(&p.a, "kept", BYTES_OF(large));
+	link_and_close(&p.a, unnamed, 1);
+	assert_int_equal(p.a.works_count, 2);
+	pair_seal_work(&p.a, p.a.works[--p.a.works_count]); /* The small file is ready first. */
+	pair_run(&p);
+	assert_int_equal(pair_lookup(&p.b, "1", &shown), ERR_NOENT);
+	pair_seal_now(&p.a);
+	pair_run(&p);
+	OK(pair_lookup(&p.b, "1", &shown));
+	assert_int_equal(p.b.rebuilt, 0);
+	assert_same(&p.a, &p.b);
+}
+
+static void test_late_names_cause_no_rebuild_in_full_bundles(void **state)
+{
+	struct unnamed previous;
+
+	(void)state;
+	begin_with_default_rule();
+	request(&p.a);
+	previous = make_unnamed(&p.a);
+	for (unsigned k = 0; k < 300; k++) { /* At any time, one file lacks its name. */
+		const struct unnamed next = make_unnamed(&p.a);
+
+		link_and_close(&p.a, previous, k);
+		previous = next;
+	}
+	link_and_close(&p.a, previous, 300);
+	pair_run(&p);
+	assert_int_equal(p.b.rebuilt, 0);
+	assert_same(&p.a, &p.b);
+}
+
+/* These do cause a rebuild, but must neither wait for ever nor go out one by one. */
+static void test_more_late_names_than_fit_into_a_bundle(void **state)
+{
+	struct unnamed files[300];
+
+	(void)state;
+	begin_with_default_rule();
+	request(&p.a);
+	const uint32_t bundles = p.a.did[ACT_BUNDLE];
+
+	p.a.hold_bundles = true;
+	pair_put(&p.a, "first", bytes_text("text"));
+	for (unsigned k = 0; k < ARRAY_LEN(files); k++)
+		files[k] = make_unnamed(&p.a);
+	for (unsigned k = 0; k < ARRAY_LEN(files); k++)
+		link_and_close(&p.a, files[k], k);
+	p.a.hold_bundles = false;
+	pair_bundle_now(&p.a, ERR_OK);
+	pair_run(&p);
+	assert_in_range(p.a.did[ACT_BUNDLE] - bundles, 3, 8);
+	assert_same(&p.a, &p.b);
 }
 
 static void test_a_steady_writer_gets_checkpoints(void **state)
@@ -516,6 +604,9 @@ int main(void)
 		TEST(test_a_long_log_causes_one),
 		TEST(test_tombstones_do_not_count_as_tree),
 		TEST(test_an_adoption_causes_none),
+		TEST(test_a_late_name_causes_no_rebuild_at_a_barrier),
+		TEST(test_late_names_cause_no_rebuild_in_full_bundles),
+		TEST(test_more_late_names_than_fit_into_a_bundle),
 		TEST(test_a_steady_writer_gets_checkpoints),
 		TEST(test_a_base_full_of_tombstones_is_replaced),
 		TEST(test_an_absent_member_is_waited_for),
