@@ -14,11 +14,13 @@ import argparse
 import contextlib
 import os
 import shutil
+import statistics
 import subprocess
 import sys
 import time
 from collections.abc import Iterator
 from pathlib import Path
+from typing import NamedTuple
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "lib"))
 from harddisk import HardDisk  # noqa: E402
@@ -109,6 +111,20 @@ def memory_cgroup() -> Iterator[Path]:
         group.rmdir()
 
 
+class Batch(NamedTuple):
+    seconds: float
+    has_merged: bool
+
+
+def mean_commit_seconds(batches: list[Batch]) -> float:
+    """Average the batches without a merge, also in their neighbours, because merges overlap them."""
+    quiet = [batch.seconds for k, batch in enumerate(batches)
+             if not any(near.has_merged for near in batches[max(k - 1, 0):k + 2])]
+    if not quiet:
+        sys.exit("cycles: every batch was near a merge; use more photos")
+    return statistics.fmean(quiet)
+
+
 class Trial:
     """A copy of a library, and the measurements on it."""
 
@@ -122,7 +138,7 @@ class Trial:
         self.ssd.mkdir()
         self.build, self.photos = build, int(library.name)
         self.is_aged = (library / "aged").exists()
-        self.cycle_seconds = self.receive_seconds = 0.0
+        self.merge_seconds = self.receive_seconds = 0.0
 
     def clock(self) -> float:
         status = Path(f"/proc/{self.pid}/status").read_text("ascii")
@@ -190,8 +206,9 @@ class Trial:
         """Average the index's disk time for NEW_PHOTOS over whole merge cycles.
 
         A cycle replaces every sorted run once.  It needs about 30 GiB, so these photos have no
-        contents.  In a new library, half a cycle more leaves an average number of young rows for
-        the other parts.
+        contents.  Each batch ends with a commit, whose cost shows in the batches far from a merge.
+        The rest of the time is that of the merges.  In a new library, half a cycle more leaves an
+        average number of young rows for the other parts.
         """
         self.disk.remount()
         command = self.nas.command(self.build / "bench/space/photos", self.nas.home / STORE,
@@ -199,32 +216,37 @@ class Trial:
         with subprocess.Popen(command, env=self.nas.env, bufsize=0, stdin=subprocess.PIPE,
                               stdout=subprocess.PIPE) as keeper:
 
-            def add_batch() -> None:
+            def add_batch() -> Batch:
                 assert keeper.stdin and keeper.stdout
+                began, runs = self.disk.counts().seconds, self.runs()
                 keeper.stdin.write(b"\n")
                 if not keeper.stdout.readline():
                     sys.exit("cycles: the photos could not be added")
-
-            def run_cycle() -> int:
-                old, batches = self.runs(), 0
-                while old & self.runs():
-                    add_batch()
-                    batches += 1
-                return batches
+                return Batch(self.disk.counts().seconds - began, self.runs() != runs)
 
             add_batch()
-            began = self.disk.counts().seconds
-            batches = sum(run_cycle() for _ in range(CYCLES))
+            began, batches = self.disk.counts().seconds, []
+            for _ in range(CYCLES):
+                old = self.runs()
+                while old & self.runs():
+                    batches.append(add_batch())
             self.disk.sync()
-            self.cycle_seconds = (self.disk.counts().seconds - began) / batches
-            for _ in range(0 if self.is_aged else batches // CYCLES // 2):
+            cycle_seconds = (self.disk.counts().seconds - began) / len(batches)
+            for _ in range(0 if self.is_aged else len(batches) // CYCLES // 2):
                 add_batch()
-        show("cycle-photos" + self.suffix, batches * NEW_PHOTOS / CYCLES, "photos")
-        show("cycle" + self.suffix, self.cycle_seconds, "s")
-        if self.is_aged:
-            return
+        commit_seconds = mean_commit_seconds(batches)
+        self.merge_seconds = cycle_seconds - commit_seconds
+        show("cycle-photos" + self.suffix, len(batches) * NEW_PHOTOS / CYCLES, "photos")
+        show("cycle" + self.suffix, cycle_seconds, "s")
+        show("commit" + self.suffix, commit_seconds, "s")
+        show("merges" + self.suffix, self.merge_seconds, "s")
+        if not self.is_aged:
+            self.prepare()
+
+    def prepare(self) -> None:
+        """Let the keeper do what follows the copying of its store.  This is not measured."""
         self.disk.remount(modelled=False)
-        self.nas.cgroup = None  # this is not measured
+        self.nas.cgroup = None
         self.nas.start()
         self.nas.cgroup = self.group
         self.desktop.start()
@@ -296,15 +318,13 @@ class Trial:
         (self.nas.mount / f"last{self.suffix}").write_bytes(b"last")
         self.nas.kill(self.pid)
         run("umount", "-l", self.nas.dir)
-        # A keeper that has run for long has added packs, which makes this record useless.
-        (self.nas.home / STORE / "packs.size").unlink(missing_ok=True)
         show("crash-start" + self.suffix, self.boot(), "s")
         self.confirm("confirm")
 
     def measure(self, place: str, photos: int, parts: list[str]) -> None:
         self.suffix, self.peak_kib = f"-{place}-{photos}", 0
         if place == "ssd":
-            self.cycle_seconds = 0.0
+            self.merge_seconds = 0.0
             self.disk.remount(modelled=False)
             self.nas.cli("store", "move", "bench", "--index", self.ssd)
         for part in parts:
@@ -314,9 +334,8 @@ class Trial:
                 self.disk.set_sleeping(False)
                 self.desktop.stop()
                 self.nas.stop()
-        if self.receive_seconds and self.cycle_seconds:
-            # This is an upper bound: both terms include a commit of the index.
-            show("receive-average" + self.suffix, self.receive_seconds + self.cycle_seconds, "s")
+        if self.receive_seconds and self.merge_seconds:  # The first term includes its commits.
+            show("receive-average" + self.suffix, self.receive_seconds + self.merge_seconds, "s")
 
 
 def main() -> None:
@@ -351,6 +370,8 @@ def main() -> None:
                 trial.measure("disk", photos, ["cycles"])
                 if options.save:
                     trial.save(options.save.resolve() / str(photos))
+            else:
+                trial.measure("disk", photos, ["prepare"])
             trial.measure(options.index, photos, chosen)
 
 
