@@ -460,8 +460,7 @@ void reach_link_configure(struct reach_link *r, enum reach_consent consent, cons
 /* Compare all except the priority. */
 static bool is_same_wish(const struct reach_wish *a, const struct reach_wish *b)
 {
-	return a->kind == b->kind && a->folder == b->folder && a->uses == b->uses &&
-	       device_equal(&a->peer, &b->peer) &&
+	return a->kind == b->kind && a->folder == b->folder && device_equal(&a->peer, &b->peer) &&
 	       memcmp(a->secret, b->secret, sizeof(a->secret)) == 0;
 }
 
@@ -475,6 +474,18 @@ static size_t find_wish(const struct reach_link *r, const struct reach_wish *wis
 	return k;
 }
 
+/* A revoked device must not hold its tunnel open, which would show it this device's next address.
+ */
+static void drop_outsiders(struct reach_link *r, const struct reach_wish *wish)
+{
+	const struct budget_source source = source_of(wish);
+
+	for (struct conn *c = r->link->conns; c; c = c->next)
+		if (memcmp(&c->from, &source, sizeof(source)) == 0 &&
+		    (c->state < CONN_UP || c->stranger))
+			conn_doom(c, ERR_CLOSED);
+}
+
 static void forget_others(struct reach_link *r, const struct reach_wish *wishes, size_t count)
 {
 	for (size_t k = r->count; k-- > 0;) {
@@ -484,8 +495,29 @@ static void forget_others(struct reach_link *r, const struct reach_wish *wishes,
 			is_wanted = is_same_wish(&r->targets[k].wish, &wishes[n]);
 		if (is_wanted)
 			continue;
+		if (r->targets[k].wish.kind == REACH_WISH_MEMBER)
+			drop_outsiders(r, &r->targets[k].wish);
 		send_plain(r, REACH_FORGET, r->targets[k].id);
 		r->targets[k] = r->targets[--r->count];
+	}
+}
+
+/* Move the session of a finished join into the pair's tunnel.  The issuer can then use the tunnel
+ * of the invitation for its next guest. */
+static void leave_invitation(struct reach_link *r, const struct target *t)
+{
+	const struct budget_source source = source_of(&t->wish);
+
+	if (t->wish.kind != REACH_WISH_MEMBER || !t->is_known || t->state != REACH_CONNECTED)
+		return;
+	for (const struct keep *k = r->link->keeps; k; k = k->next) {
+		struct conn *c = leads_to(t, k) ? conn_find(r->link, k->folder, &k->who) : NULL;
+
+		if (!c || k->joining || !c->dialled || c->route.path != LINK_TUNNEL ||
+		    memcmp(&c->from, &source, sizeof(source)) == 0)
+			continue;
+		conn_end(c, ERR_CLOSED);
+		dial_through(r, t, k);
 	}
 }
 
@@ -504,6 +536,8 @@ void reach_link_wish(struct reach_link *r, const struct reach_wish *wishes, size
 		r->targets[k].wish = *wish;
 		send_find(r, &r->targets[k]);
 	}
+	for (size_t k = 0; k < r->count; k++)
+		leave_invitation(r, &r->targets[k]);
 }
 
 static bool parse_mapped(const char *text, size_t len, struct reach_address *ret)

@@ -33,7 +33,6 @@ struct reach_wish { /* The fields that a kind does not use are zero. */
 	struct device_id peer;
 	uint32_t folder;
 	uint8_t secret[REACH_SECRET_LEN]; /* from reach_secret_of_invitation() */
-	uint32_t uses; /* of the invitation so far.  Each guest needs a new search. */
 	enum reach_priority priority;
 };
 
@@ -57,7 +56,8 @@ struct reach_link *reach_link_new(struct link *l, const char *dir, void (*change
  * tunnels.  nodes is the value of device.dht_nodes. */
 void reach_link_configure(struct reach_link *r, enum reach_consent consent, const char *nodes);
 
-/* Replace the list of devices to find.  count is at most REACH_LINK_WISHES_MAX. */
+/* Replace the list of devices to find.  count is at most REACH_LINK_WISHES_MAX.  It may call
+ * down(), so do not call it from a callback of the link. */
 void reach_link_wish(struct reach_link *r, const struct reach_wish *wishes, size_t count);
 
 /* Publish the first IPv4 address in a list of HOST:PORT that the router has mapped. */

@@ -106,8 +106,8 @@ class FakeReach:
         for daemon in self.daemons.values():
             if not daemon.connection:
                 continue
-            daemon.send(SELF, body=struct.pack("<BB16sH???IB?", self.dht, 1, outside, 1, False, False,
-                                               True, daemon.test, self.step, self.step != PASSED))
+            daemon.send(SELF, body=struct.pack("<BB16sH???IB?", self.dht, 1, outside, 1, 0, 0, 1,
+                                               daemon.test, self.step, self.step != PASSED))
             for number, secret in daemon.targets.items():
                 state = self.paired if self.partner(daemon, secret) else self.single
                 daemon.send(TARGET, number, bytes([state]) + bytes(18))

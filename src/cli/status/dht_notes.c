@@ -116,9 +116,16 @@ bool dht_notes_check_device(json_t *problems, const json_t *dht)
 	return false;
 }
 
+bool dht_notes_is_reachable(const json_t *member)
+{
+	if (!field_flag(member, "connected"))
+		return wording_is_reachable(member);
+	return !dht_notes_describe(member) || field_is(member, "search", "searching");
+}
+
 static bool is_worth_a_note(const struct cause *cause, const json_t *member, bool is_cut_off)
 {
-	if (!field_is(member, "search", cause->id) || wording_is_reachable(member))
+	if (!field_is(member, "search", cause->id) || dht_notes_is_reachable(member))
 		return false;
 	if (cause->is_online)
 		return true;

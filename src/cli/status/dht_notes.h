@@ -26,6 +26,9 @@ bool dht_notes_check_device(json_t *problems, const json_t *dht);
 bool dht_notes_check_members(json_t *problems, const json_t *dht, const json_t *members,
 			     bool is_cut_off);
 
+/* As wording_is_reachable(), but a stalled session does not count once a search has failed. */
+bool dht_notes_is_reachable(const json_t *member);
+
 /* Say in a few words how the search for a member is going.  Returns NULL if there is none. */
 const char *dht_notes_describe(const json_t *member);
 

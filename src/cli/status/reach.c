@@ -209,7 +209,7 @@ void reach_diagnose(json_t *problems, json_t *folder, const json_t *members)
 			continue;
 		consider(&best, member, field_text(member, "addresses"));
 		has_keeper |= field_flag(member, "keeper");
-		is_cut_off &= !wording_is_reachable(member);
+		is_cut_off &= !dht_notes_is_reachable(member);
 		spans_networks |= scope_of(field_text(member, "address")) >= SCOPE_VPN;
 	}
 	is_cut_off &= best.member != NULL;

@@ -91,7 +91,7 @@ static void print_peer(const json_t *member)
 	else if (!field_flag(member, "self") && !field_is(member, "role", "none") &&
 		 field_text(member, "addresses")[0])
 		output_say("    known at %s", field_text(member, "addresses"));
-	if (!connected && dht_notes_describe(member))
+	if (dht_notes_describe(member))
 		output_say("    %s", dht_notes_describe(member));
 	print_conduct(member);
 }

@@ -71,5 +71,5 @@ void dht_status_add_member(struct loop *l, const struct device_id *device, json_
 		m.verdict, m.progress.is_known ? m.progress.state : REACH_NO_DHT, m.consent.ours);
 
 	field_set_text(member, "dht", consents[m.consent.theirs]);
-	field_set_text(member, "search", causes[cause]);
+	field_set_text(member, "search", causes[m.is_absent ? cause : REACH_CAUSE_NONE]);
 }

@@ -19,7 +19,6 @@
 #include "os/clock.h"
 #include "os/watchers.h"
 #include "replica/parts/keeping/node_dial.h"
-#include "replica/parts/peers/admit.h"
 #include "replica/parts/peers/node_people.h"
 
 #define REVIEW_EVERY_MS 30000 /* during a search; invitations expire, and stalls end */
@@ -48,6 +47,7 @@ struct loop_reach {
 
 struct sought {
 	enum reach_verdict verdict;
+	bool is_absent;
 	struct reach_progress progress;
 };
 
@@ -128,18 +128,14 @@ static void gather_guests(struct review *v, struct folder *f)
 	host_lock(f->host);
 	node_people_list_invitations(host_node(f->host), now_ms, &list);
 	host_unlock(f->host);
-	const struct admit_open *open = (const void *)list.at;
+	for (size_t at = 0; !list.bad && at < list.len; at += KEY_LEN) {
+		struct reach_wish wish = {
+			.kind = REACH_WISH_GUEST, .folder = f->no, .priority = REACH_PRIORITY_OWN};
 
-	for (size_t k = 0; !list.bad && k < list.len / sizeof(*open); k++) {
-		struct reach_wish wish = {.kind = REACH_WISH_GUEST,
-					  .folder = f->no,
-					  .uses = open[k].uses,
-					  .priority = REACH_PRIORITY_OWN};
-
-		if (v->guests == GUESTS_MAX || is_local(v->reach, open[k].secret))
+		if (v->guests == GUESTS_MAX || is_local(v->reach, list.at + at))
 			continue;
 		v->guests++;
-		reach_secret_of_invitation(open[k].secret, wish.secret);
+		reach_secret_of_invitation(list.at + at, wish.secret);
 		add_wish(v, &wish);
 	}
 	if (list.at)
@@ -286,6 +282,7 @@ static void note_progress(struct review *v)
 	while (next_device(v->verdicts, &wish.peer)) {
 		struct sought s = find_sought(v->verdicts, &wish.peer);
 
+		s.is_absent = reach_link_path(v->reach->link, &wish.peer) == REACH_PATH_NONE;
 		s.progress = reach_link_progress(v->reach->link, &wish);
 		put_sought(v->verdicts, &wish.peer, &s);
 		if (s.progress.is_fresh)
@@ -614,6 +611,7 @@ struct loop_reach_member loop_reach_member(struct loop *l, const struct device_i
 	m.consent = consents_get(l->reach->consents, device);
 	loop_unlock(l);
 	m.verdict = s.verdict;
+	m.is_absent = s.is_absent;
 	m.progress = s.progress;
 	return m;
 }

@@ -34,6 +34,7 @@ struct loop_reach_member {
 	struct consents_entry consent;
 	enum reach_verdict
 		verdict; /* for all folders; REACH_SKIP_NOT_MEMBER while the DHT is off */
+	bool is_absent; /* The DHT is on, and all sessions with it have ended or are stalled. */
 	struct reach_progress progress;
 };
 struct loop_reach_member loop_reach_member(struct loop *l, const struct device_id *device);

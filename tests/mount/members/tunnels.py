@@ -80,6 +80,10 @@ def leave_and_return(make):
     write(nas.path("news"), b"so that the NAS notices at once")
     eventually(lambda: reach[nas].targets and reach[laptop].targets)
     assert fake_reach.MOVED in reach[laptop].kinds
+    reach.script(fake_reach.NO_PATH)
+    eventually(lambda: notes(laptop))
+    assert member(laptop, nas)["connected"], "the note has waited for the end of the old session"
+    reach.script(fake_reach.SEARCHING)
     laptop.run("daemon", "restart")
     await_member(laptop, nas, dht="yes", search="searching")
     with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -112,7 +116,8 @@ def causes(make):
     cafe.admit(laptop, 20)
     turn("yes", laptop)
     laptop.start()
-    eventually(lambda: notes(laptop) == ["cannot reach nas: the DHT is not known to be turned on there"])
+    eventually(lambda: notes(laptop)
+               == ["cannot reach nas: the DHT is not known to be turned on there"])
     turn("yes", nas)
     await_member(laptop, nas, route="tunnel", dht="yes")
     for state, text, is_alarm in (
@@ -124,8 +129,8 @@ def causes(make):
         eventually(lambda: text in nas.run("peers"))
         assert notes(nas) == [f"cannot reach laptop: {text}"] * is_alarm
     reach.script(fake_reach.NO_DHT, dht=fake_reach.UDP_BLOCKED, step=fake_reach.CONTACT)
-    eventually(lambda: notes(laptop) == ["cannot find members away from home: no DHT node answers, so "
-                                         "this network probably blocks UDP"])
+    eventually(lambda: notes(laptop) == ["cannot find members away from home: no DHT node answers, "
+                                         "so this network probably blocks UDP"])
     assert examine(laptop)["dht_blocked"]["severity"] == "warning"
     reach.script(fake_reach.NO_RECORD, step=fake_reach.WRITE)
     assert "none stores a record" in examine(laptop)["dht_blocked"]["text"]
@@ -146,6 +151,8 @@ def declined_and_revoked(make):
     laptop.run("join", nas.run("invite", "more", "--print").strip(), laptop.dir + "2")
     desktop.stop()
     laptop.stop()
+    nas.run("invite", "more", "--to", "desktop")  # Nobody looks for an offer in the DHT.
+    nas.run("daemon", "restart")
     turn("yes", nas)
     await_member(nas, laptop, search="no_answer")
     await_member(nas, desktop, dht="no", search="declined")
@@ -179,6 +186,7 @@ def invitation_between_homes(make):
     bob.join(invitation)
     eventually(lambda: len(set(reach[ann].secrets)) == 3 and len(reach[ann].targets) == 1)
     assert set(reach[ann].targets.values()) != {reach[bob].secrets[0]}
+    eventually(lambda: bob.log_text().count("connected through a tunnel") == 2)  # now the pair's
     await_member(bob, ann, route="tunnel")
     contents = absent_file(ann, bob, "file")
     assert read(bob.path("file")) == contents

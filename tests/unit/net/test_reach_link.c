@@ -250,6 +250,18 @@ static void test_stream_is_bound_to_its_target(void **state)
 	lab_free(t);
 }
 
+static void test_former_member_cannot_stay_as_a_joiner(void **state)
+{
+	struct lab *t = lab_new(NULL, true);
+
+	(void)state;
+	connect_tunnel(t);
+	UNTIL(t->w, t->w->b.ups == 1);
+	reach_link_wish(t->b.reach, &(struct reach_wish){.folder = 0}, 0);
+	UNTIL(t->w, t->w->b.downs == 1);
+	lab_free(t);
+}
+
 static void test_handshakes_have_a_budget(void **state)
 {
 	struct lab *t = lab_new(NULL, false);
@@ -313,6 +325,7 @@ int main(void)
 		cmocka_unit_test(test_direct_session_replaces_tunnel),
 		cmocka_unit_test(test_turning_off_ends_everything),
 		cmocka_unit_test(test_stream_is_bound_to_its_target),
+		cmocka_unit_test(test_former_member_cannot_stay_as_a_joiner),
 		cmocka_unit_test(test_handshakes_have_a_budget),
 		cmocka_unit_test(test_invalid_message_ends_the_connection),
 		cmocka_unit_test(test_deaf_companion_blocks_nothing),

@@ -145,15 +145,12 @@ struct searching {
 	struct wr *list; /* if it is not NULL, all open invitations go there */
 };
 
-static enum err found_open(const struct searching *s, const struct hash *token,
-			   const struct token *t)
+static enum err found_open(const struct searching *s, const struct token *t)
 {
 	if (!s->list)
 		return ERR_EXIST;
-	struct admit_open open = {.uses = roster_token_uses(s->r, token, NULL)};
-
-	memcpy(open.secret, t->secret, KEY_LEN);
-	wr_raw(s->list, &open, sizeof(open));
+	if (t->role != ROLE_ADMIN) /* Those are never printed. */
+		wr_raw(s->list, t->secret, KEY_LEN);
 	return ERR_OK;
 }
 
@@ -172,8 +169,7 @@ static enum err stop_if_open(void *arg, struct bytes key, struct bytes row)
 	if (recorded && s->list && recorded->terms.is_offer)
 		return ERR_OK;
 	if (recorded)
-		return recorded->bar == BAR_NONE && !s->unrecorded ? found_open(s, &token, &t)
-								   : ERR_OK;
+		return recorded->bar == BAR_NONE && !s->unrecorded ? found_open(s, &t) : ERR_OK;
 	if (unrecorded_bar(s->r, &token, &t) != BAR_NONE)
 		return ERR_OK;
 	if (s->unrecorded)
@@ -184,7 +180,7 @@ static enum err stop_if_open(void *arg, struct bytes key, struct bytes row)
 							.expires_ms = t.expires_ms,
 							.uses = t.uses,
 							.is_late = true};
-	return found_open(s, &token, &t);
+	return found_open(s, &t);
 }
 
 static bool search(struct kv *kv, struct searching *s)

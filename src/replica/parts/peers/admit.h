@@ -19,11 +19,7 @@ enum err admit_invite(struct step *s, struct roster *r, const struct people *peo
 /* Return true if an invitation of this device is not used up, revoked or expired. */
 bool admit_has_open_invitation(struct kv *kv, const struct roster *r, const struct people *people,
 			       int64_t wall_ms);
-struct admit_open {
-	uint8_t secret[KEY_LEN];
-	uint32_t uses; /* so far */
-};
-/* Append a struct admit_open for each such invitation, except offers to one device. */
+/* Append the secret of each such invitation, except offers and those for admins. */
 void admit_list_open(struct kv *kv, const struct roster *r, const struct people *people,
 		     int64_t wall_ms, struct wr *list);
 /* Find such an invitation that is not in the roster, and make its record. */
