@@ -3,8 +3,9 @@
  * finder.c - see finder.h
  *
  * F1  One port search runs at a time.
- * F2  Eager targets share a rate of polls, own computers first.  With many of them, the interval
- *     becomes an idle one, which the DHT client caps for the whole device.
+ * F2  Eager targets share a rate of polls.  With many of them, the interval becomes an idle one,
+ * and the DHT client caps those for the whole device.  Other people's computers together take at
+ *     most half of that cap, so that they do not delay the user's own.
  * F3  After a failed path, the published sockets are replaced, but not while another search is
  *     using them.  A move replaces them at once.
  */
@@ -14,6 +15,8 @@
 
 #define EAGER_INTERVAL_MIN_MS 1000
 #define EAGER_POLL_MS 250 /* between two eager polls of one priority */
+#define OWN_INTERVAL_MS 10000
+#define OTHER_INTERVAL_MS 20000
 #define EARLIEST_DATE_MS INT64_C(1767225600000) /* 2026-01-01 */
 
 bool finder_init(struct finder *f, const char *first_nodes)
@@ -197,27 +200,52 @@ static void renew_sockets(struct finder *f, uint64_t now_usec)
 	f->needs_fresh_sockets = false;
 }
 
-static uint64_t run_targets(struct finder *f, uint64_t now_usec)
+struct demand {
+	uint32_t eager_own, eager_all;
+	uint32_t others; /* targets of REACH_PRIORITY_OTHER that are polled */
+	bool is_searching_ports;
+};
+
+static struct demand count_demand(const struct finder *f, uint64_t now_usec)
 {
-	uint32_t eager_own = 0, eager_all = 0;
-	bool is_searching_ports = false;
-	uint64_t next = UINT64_MAX;
+	struct demand demand = {0};
 
 	for (const struct target *t = f->targets; t; t = t->next) {
-		eager_all += target_is_eager(t, now_usec);
-		eager_own += target_is_eager(t, now_usec) && t->priority == REACH_PRIORITY_OWN;
-		is_searching_ports |= t->search.ports != SEARCH_PORTS_NONE;
+		const bool is_own = t->priority == REACH_PRIORITY_OWN;
+		const bool is_eager = target_is_eager(t, now_usec);
+
+		demand.eager_all += is_eager;
+		demand.eager_own += is_eager && is_own;
+		demand.others += target_is_looking(t) && !is_own;
+		demand.is_searching_ports |= t->search.ports != SEARCH_PORTS_NONE;
 	}
+	return demand;
+}
+
+static struct target_share share_of(const struct demand *demand, enum reach_priority priority)
+{
+	const bool is_own = priority == REACH_PRIORITY_OWN;
+	const uint32_t eager_ms = (is_own ? demand->eager_own : demand->eager_all) * EAGER_POLL_MS;
+	const uint32_t other_ms = MAX(demand->others * 2 * DHT_IDLE_POLL_MS, OTHER_INTERVAL_MS);
+	struct target_share share = {.may_search_ports = !demand->is_searching_ports, /* F1 */
+				     .eager_interval_ms = MAX(eager_ms, EAGER_INTERVAL_MIN_MS),
+				     .idle_interval_ms = is_own ? OWN_INTERVAL_MS : other_ms};
+
+	if (eager_ms >= DHT_IDLE_POLL_MS) /* F2 */
+		share.eager_interval_ms = is_own ? DHT_IDLE_POLL_MS : other_ms;
+	return share;
+}
+
+static uint64_t run_targets(struct finder *f, uint64_t now_usec)
+{
+	struct demand demand = count_demand(f, now_usec);
+	uint64_t next = UINT64_MAX;
+
 	for (struct target *t = f->targets; t; t = t->next) {
-		const uint32_t rivals = t->priority == REACH_PRIORITY_OWN ? eager_own : eager_all;
-		const uint32_t interval = MIN(rivals * EAGER_POLL_MS, DHT_IDLE_POLL_MS); /* F2 */
-		const struct target_share share = {.may_search_ports = !is_searching_ports, /* F1 */
-						   .eager_interval_ms =
-							   MAX(interval, EAGER_INTERVAL_MIN_MS)};
-		const uint64_t target_at = target_run(t, share, now_usec);
+		const uint64_t target_at = target_run(t, share_of(&demand, t->priority), now_usec);
 
 		next = MIN(next, target_at);
-		is_searching_ports |= t->search.ports != SEARCH_PORTS_NONE;
+		demand.is_searching_ports |= t->search.ports != SEARCH_PORTS_NONE;
 	}
 	return next;
 }

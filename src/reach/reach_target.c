@@ -11,9 +11,6 @@
 #include "reach/reach_target.h"
 #include "os/clock.h"
 
-#define OWN_INTERVAL_MS 10000
-#define OTHER_INTERVAL_MS 20000 /* still within the time in which routers forget a flow */
-
 static uint64_t ms_of(uint64_t usec)
 {
 	return usec / 1000;
@@ -193,9 +190,7 @@ static uint32_t poll_interval(const struct target *t, struct target_share share,
 {
 	if (!target_is_looking(t))
 		return 0;
-	if (target_is_eager(t, now_usec))
-		return share.eager_interval_ms;
-	return t->priority == REACH_PRIORITY_OWN ? OWN_INTERVAL_MS : OTHER_INTERVAL_MS;
+	return target_is_eager(t, now_usec) ? share.eager_interval_ms : share.idle_interval_ms;
 }
 
 /* Returns the milliseconds until the next call. */
@@ -209,7 +204,8 @@ static int64_t run_mailboxes(struct target *t, struct target_share share, uint64
 		t->published = t->search.edition;
 		mailboxes_publish(&t->mailboxes, &t->search.own, &t->uplink->rng, wall_ms);
 	}
-	if (is_unanswered && !t->is_unanswered)
+	/* The check costs a look-up, which is too much for each absent member of a large team. */
+	if (is_unanswered && !t->is_unanswered && t->priority == REACH_PRIORITY_OWN)
 		mailboxes_check_clock(&t->mailboxes, wall_ms);
 	t->is_unanswered = is_unanswered;
 	return mailboxes_run(&t->mailboxes, poll_interval(t, share, now_usec), &t->uplink->rng,

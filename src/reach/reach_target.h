@@ -28,7 +28,7 @@ struct target {
 /* What the other targets leave for this one. */
 struct target_share {
 	bool may_search_ports;
-	uint32_t eager_interval_ms;
+	uint32_t eager_interval_ms, idle_interval_ms; /* between two polls */
 };
 
 /* Returns NULL without memory. */
