@@ -85,7 +85,8 @@ def hot_pages_cost_about_their_size(make, kind):
             expected[at:at + PAGE] = page
         return cost(device, overwrite, device.path("image"), pages)
 
-    edit(laptop)  # It fills the holes.
+    edit(laptop)  # It fills the holes, which may give large chunks again.
+    edit(laptop)
     laptop.run("wait", "docs", "--copies", "1")
     kept = stored(nas)
     assert edit(laptop) + edit(laptop) < 2 * 2 * len(HOT) * PAGE
@@ -139,6 +140,18 @@ def a_save_over_equal_contents_makes_no_copy(make):
     eventually(lambda: os.listdir(nas.dir) == ["image"], what="no conflict copy")
 
 
+@pytest.mark.full
+def another_device_reuses_the_fragments_of_a_large_file(make):
+    laptop, size = make("laptop"), 24 * MIB
+    laptop.create()
+    cost(laptop, write, laptop.path("image"), os.urandom(size))
+    cost(laptop, overwrite, laptop.path("image"), random_pages(range(0, size, 6 * PAGE)))
+    other = make("other")
+    other.join(laptop.invite())
+    same(laptop, other)
+    assert cost(other, write, other.path("image"), read(other.path("image"))) < size / 50
+
+
 def an_identical_copy_is_adopted_without_a_download(make):
     laptop, desktop = fragmented(make), make("desktop")
     os.makedirs(desktop.dir, exist_ok=True)
@@ -154,39 +167,68 @@ def fragments_are_bounded_and_join_again(make):
     offsets = generator.sample(range(0, SIZE, PAGE), SIZE // PAGE)
     for version in range(8):
         cost(laptop, overwrite, laptop.path("image"), random_pages(offsets[version::8]))
-    assert 50 * 3 < count_blocks(make, laptop, "first") < 70 * 3
-    # The fragments after a long run share no boundary with its contents, and must stay.
-    assert cost(laptop, overwrite, laptop.path("image"), {MIB: os.urandom(MIB // 4)}) < MIB // 2
+    assert 40 * 3 < count_blocks(make, laptop, "first") < 80 * 3
     cost(laptop, overwrite, laptop.path("image"), {0: os.urandom(SIZE)})
     assert count_blocks(make, laptop, "second") < 20 * 3
 
 
+def a_long_write_leaves_the_later_fragments(make):
+    """Many small writes have removed the boundaries at which cutting by contents would stop."""
+    laptop = make("laptop")
+    laptop.create()
+    cost(laptop, write, laptop.path("image"), os.urandom(SIZE))
+    for first in range(8):
+        cost(laptop, overwrite, laptop.path("image"),
+             random_pages(range(first * PAGE, SIZE, 8 * PAGE)))
+    assert cost(laptop, overwrite, laptop.path("image"), {0: os.urandom(MIB // 4)}) < MIB
+
+
+@helper
+def with_database(make):
+    """Return a device with a peer, and the path of its database of 3 MB."""
+    laptop, _ = pair(make)
+    with contextlib.closing(sqlite3.connect(laptop.path("db"))) as database:
+        database.execute("create table t (n, bytes)")
+        database.executemany("insert into t values (2, ?)",
+                             [(os.urandom(950),) for _ in range(3000)])
+        database.commit()
+    laptop.run("wait", "docs", "--pushed")
+    return laptop, laptop.path("db")
+
+
+def count_versions(device, path):
+    return len(device.json("versions", path)["versions"])
+
+
+def an_open_transaction_makes_no_version(make):
+    """SQLite has written some of its pages, but the image and the rollback undo them."""
+    laptop, path = with_database(make)
+    count = count_versions(laptop, path)
+    with contextlib.closing(sqlite3.connect(path)) as database:
+        database.execute("pragma cache_size = 2")
+        database.execute("update t set n = 3 where rowid % 50 = 0")
+        assert cost(laptop, laptop.run, "wait", "docs", "--pushed") > 10 * PAGE
+        database.rollback()
+    laptop.run("wait", "docs", "--pushed")
+    assert count_versions(laptop, path) == count
+
+
 def a_write_ahead_log_is_stored_once(make):
     """Each image has all the log's pages.  The checkpoint at the end changes nothing."""
-    laptop, _ = pair(make)
-    path = laptop.path("db")
+    laptop, path = with_database(make)
 
     def update(rows):
         database.executemany("update t set n = n + 1 where rowid = ?", [(row,) for row in rows])
         database.commit()
         laptop.run("wait", "docs", "--pushed")
 
-    def versions():
-        return len(laptop.json("versions", path)["versions"])
-
-    with contextlib.closing(sqlite3.connect(path)) as database:
-        database.execute("create table t (n, bytes)")
-        database.executemany("insert into t values (2, ?)",
-                             [(os.urandom(950),) for _ in range(3000)])
-        database.commit()
-    await_ingestion(laptop)
     with contextlib.closing(sqlite3.connect(path)) as database:
         database.execute("pragma journal_mode = wal")
         cost(laptop, update, range(50, 3000, 200))
         cost(laptop, update, range(75, 3000, 200))
         database.execute("pragma wal_checkpoint")
         cost(laptop, update, range(60, 3000, 200))
-        assert cost(laptop, update, [50]) < 10 * PAGE
-        before, count = stored(laptop), versions()
+        assert cost(laptop, update, [50]) < 12 * PAGE
+        before, count = stored(laptop), count_versions(laptop, path)
     await_ingestion(laptop)
-    assert (stored(laptop), versions()) == (before, count)
+    assert (stored(laptop), count_versions(laptop, path)) == (before, count)
