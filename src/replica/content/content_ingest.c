@@ -15,8 +15,7 @@
 #define IMPORT_USEC 60000000 /* an import that reports nothing for so long is cancelled */
 #define LATEST_FILES 8
 #define RANGE_BYTES (8U << 20) /* that one list serves; a chunk may also have moved so far */
-#define LOOKS_MAX 640 /* at the chunks of one source; enough for a range that is split everywhere  \
-		       */
+#define LOOKS_MAX 640 /* at the chunks of one source; enough for a range of fragments */
 
 /* Return true if a manifest can become the base of a file's draft without replacing anything. */
 static bool may_import(struct content *c, const struct file *f)
