@@ -15,6 +15,7 @@ The parts are:
   copy-in        only the workstation's write of a large file
   linux          unpack, commit and remove a tenth of the Linux sources on that workstation
   whole-job      from a laptop to a NAS and a third computer, against Syncthing, rclone and sshfs
+  pages          versions of databases and disk images, against Syncthing and sshfs
 
 It prints lines "name value unit" for bench/figures.py, and then a summary.  bench/README.md
 describes the method.  It needs root and /dev/fuse.  Everything runs in private mount, network and
@@ -36,6 +37,7 @@ sys.path += [str(path) for path in (BENCH, BENCH / "lib", BENCH / "sync",
 
 import large_files  # noqa: E402
 import linux  # noqa: E402
+import pages  # noqa: E402
 import sandbox  # noqa: E402
 import small_files  # noqa: E402
 import transfers  # noqa: E402
@@ -50,7 +52,7 @@ TENFOLD = ("peerfs", "passthrough", "gocryptfs")
 LARGE_PARTS = {"local-read": large_files.local_read, "ignored-file": large_files.ignored_file,
                "remote-read": transfers.remote_read}
 WORKSTATION_PARTS = ("workstation", "copy-in", "linux")
-PARTS = [*SMALL_PARTS, "tenfold", *LARGE_PARTS, *WORKSTATION_PARTS, "whole-job"]
+PARTS = [*SMALL_PARTS, "tenfold", *LARGE_PARTS, *WORKSTATION_PARTS, "whole-job", "pages"]
 # The programs that each part needs, and their Debian packages.
 SSHFS = {"sshfs": "sshfs", "sshd": "openssh-server"}
 PACKAGES = {"files": {"gocryptfs": "gocryptfs", "rclone": "rclone"} | SSHFS,
@@ -58,6 +60,7 @@ PACKAGES = {"files": {"gocryptfs": "gocryptfs", "rclone": "rclone"} | SSHFS,
             "copy-in": {"gocryptfs": "gocryptfs"},
             "linux": {"git": "git", "gocryptfs": "gocryptfs", "xz": "xz-utils"},
             "whole-job": {name: name for name in ("npm", "rclone", "syncthing")} | SSHFS,
+            "pages": {"syncthing": "syncthing"} | SSHFS,
             "tenfold": {"gocryptfs": "gocryptfs"},
             "remote-read": {"syncthing": "syncthing", "rsync": "rsync"} | SSHFS}
 
@@ -108,6 +111,9 @@ def measure(options: argparse.Namespace, scratch: Path) -> None:
         (home / "job").mkdir()
         whole_job.measure(options.build, home / "job", options.files, options.mib or 256,
                           options.rounds or 3)
+    if "pages" in options.parts:
+        (home / "pages").mkdir()
+        pages.measure(options.build, home / "pages", options.rounds or 3)
     if results.costs:
         results.summarize()
     print(f"# the run took {time.monotonic() - started:.0f} s")
@@ -116,7 +122,7 @@ def measure(options: argparse.Namespace, scratch: Path) -> None:
 def check_requirements(options: argparse.Namespace) -> None:
     if os.geteuid() != 0 or not os.path.exists("/dev/fuse"):
         sys.exit("compare: this benchmark needs root and /dev/fuse")
-    needs_passthrough = set(options.parts) - {*WORKSTATION_PARTS, "whole-job"}
+    needs_passthrough = set(options.parts) - {*WORKSTATION_PARTS, "whole-job", "pages"}
     references = ["bench/local/passthrough"] if needs_passthrough else []
     for program in "peerfs", "peerfsd", "peerfs-poke", *references:
         if not (options.build / program).exists():

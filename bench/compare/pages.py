@@ -1,0 +1,147 @@
+# SPDX-License-Identifier: MIT
+"""Measure what the versions of a file cost if only some of its pages change.
+
+Each trace of page_traces.py is replayed on a laptop, and the NAS receives every measured version.
+"""
+
+import filecmp
+import json
+import os
+import sys
+import time
+from pathlib import Path
+
+import page_traces
+from filesystems import FOLDER, MIB, Peerfs, read_file
+from households import Household, PeerfsHousehold, SshfsHousehold, SyncthingHousehold
+from meter import wait_until
+from page_traces import Pages, Trace
+from pair import show
+
+COLD_READS = 3
+
+
+class PromptSyncthing(SyncthingHousehold):
+    """It is told of each change, and pulls at once.  That saves time, and changes no traffic."""
+
+    def share(self) -> None:
+        super().share()
+        with self.network.entered():
+            for device in self.devices.values():
+                device.ask("PATCH", f"config/folders/{FOLDER}",
+                           {"fsWatcherEnabled": False, "pullerDelayS": 0})
+
+    def wait_for_nas(self, expected: Path, changed: str) -> None:
+        def has_arrived() -> bool:
+            filecmp.clear_cache()
+            return copy.exists() and filecmp.cmp(copy, expected / changed, shallow=False)
+
+        copy = self.folder(self.nas) / changed
+        with self.network.entered():
+            self.devices[self.laptop].ask("POST", f"db/scan?folder={FOLDER}&sub={changed}")
+        wait_until(f"{changed} on the NAS of Syncthing", has_arrived, 0.02)
+
+
+def write_pages(path: Path, pages: Pages) -> None:
+    with open(path, "r+b", buffering=0) as file:
+        for at, page in sorted(pages.items()):
+            os.pwrite(file.fileno(), page, at)
+        os.fsync(file)
+
+
+def pack_bytes(device: Peerfs) -> int:
+    packs = device.storage / "data/folders" / FOLDER / "packs"
+    return sum(path.stat().st_size for path in packs.iterdir())
+
+
+def replay(one: Household, name: str, versions: list[Pages], expected: Path) -> None:
+    for pages in versions:
+        write_pages(expected / name, pages)
+        with one.laptop.running():
+            write_pages(one.folder(one.laptop) / name, pages)
+        if not isinstance(one, SshfsHousehold):  # its fsync has waited for the NAS
+            one.wait_for_nas(expected, name)
+
+
+def prepare(one: Household, trace: Trace, expected: Path) -> None:
+    """Write the first version, and the warm-up.  Only peerfs depends on how a file was written."""
+    (expected / trace.name).write_bytes(trace.first)
+    with one.laptop.running():
+        (one.folder(one.laptop) / trace.name).write_bytes(trace.first)
+    if isinstance(one, PeerfsHousehold):
+        replay(one, trace.name, [{}, *trace.warm_up], expected)
+    else:
+        merged = {at: page for pages in trace.warm_up for at, page in pages.items()}
+        replay(one, trace.name, [merged], expected)
+
+
+def verify(copy: Path, original: Path) -> None:
+    if copy.read_bytes() != original.read_bytes():
+        sys.exit(f"{copy} has wrong contents")
+
+
+def measure_trace(one: Household, trace: Trace, expected: Path) -> None:
+    def counters() -> dict[str, float]:
+        mib = {"traffic": one.network.traffic()}
+        if isinstance(one, PeerfsHousehold):
+            mib |= {"laptop": pack_bytes(one.first) / MIB, "keeper": pack_bytes(one.keeper) / MIB}
+        return mib
+
+    prepare(one, trace, expected)
+    before = counters()
+    replay(one, trace.name, trace.measured, expected)
+    for figure, mib in counters().items():
+        show(f"{one.name}-{trace.name}-{figure}",
+             (mib - before[figure]) * 1024 / len(trace.measured), "KiB")
+    verify(one.folder(one.nas) / trace.name, expected / trace.name)
+
+
+def time_read(path: Path) -> float:
+    started = time.monotonic()
+    read_file(path)
+    return time.monotonic() - started
+
+
+def count_blocks(device: Peerfs) -> int:
+    """Count the fetched blocks.  Each takes the same space in the index, whose files are sized in
+    steps that are too large to show that."""
+    return int(json.loads(device.peerfs("status", "--json"))["folders"][0]["pieces"])
+
+
+def measure_fragmentation(one: PeerfsHousehold, trace: Trace, expected: Path) -> None:
+    """Compare a file that was overwritten everywhere with one that was written at once."""
+    prepare(one, trace, expected)
+    prepare(one, Trace("fresh", os.urandom(len(trace.first)), [], []), expected)
+    for name in trace.name, "fresh":
+        with one.third.running():
+            reader = Peerfs(one.build, one.third.path / f"reads-{name}", one.first)
+            reader.peerfs("wait", FOLDER, "--pulled")
+            show(f"{name}-remote-read", time_read(reader.mount / name), "s")
+            verify(reader.mount / name, expected / name)
+            show(f"{name}-index", count_blocks(reader), "blocks")
+            reader.stop()
+    seconds: dict[str, list[float]] = {trace.name: [], "fresh": []}
+    with one.nas.running():
+        for _ in range(COLD_READS):
+            one.keeper.stop()
+            one.keeper.start()
+            for name, samples in seconds.items():
+                samples.append(time_read(one.keeper.mount / name))
+    for name, samples in seconds.items():
+        show(f"{name}-cold-read", sorted(samples)[COLD_READS // 2], "s")
+
+
+def measure(build: Path, home: Path, rounds: int) -> None:
+    traces, everywhere = page_traces.make_all(home), page_traces.everywhere()
+    for number in range(rounds):
+        for trace in traces:
+            show(f"changed-{trace.name}", trace.written() / 1024 / len(trace.measured), "KiB")
+        for kind in PeerfsHousehold, PromptSyncthing, SshfsHousehold:
+            started, one = time.monotonic(), kind(build, home / f"{kind.name}{number}")
+            for trace in traces:
+                measure_trace(one, trace, home)
+            if isinstance(one, PeerfsHousehold):
+                measure_fragmentation(one, everywhere, home)
+            for computer in one.computers.values():
+                computer.switch_off()
+            print(f"# {one.name} took {time.monotonic() - started:.0f} s")
