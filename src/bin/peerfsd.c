@@ -19,10 +19,10 @@
 #include "daemon/rpc/claims/claim_store.h"
 #include "daemon/rpc/offers/offer_exchange.h"
 #include "daemon/rpc/server/serve.h"
-#include "daemon/rpc/watch/events.h"
 #include "daemon/transfer.h"
 #include "daemon/unopened.h"
 #include "folder/loop/loop_reach.h"
+#include "folder/metering.h"
 #include "mount/letgo.h"
 #include "os/confine.h"
 #include "os/ctl.h"
@@ -542,7 +542,7 @@ static enum exits start(struct serving *s)
 				 .signalled = on_signal,
 				 .has_passphrase = has_passphrase,
 				 .arg = s};
-	struct ctl_ops ops = {.arg = &s->d, .answer = serve_answer, .stream = events_stream};
+	struct ctl_ops ops = {.arg = &s->d, .answer = serve_answer, .stream = serve_stream};
 	enum err e = loop_new(&lc, &s->d.loop);
 
 	if (e)
@@ -576,6 +576,7 @@ static enum exits start(struct serving *s)
 	s->d.review_claims = claim_store_wake;
 	port_mapping_start(s->d.loop, &s->d.conf, s->d.paths.data);
 	loop_reach_configure(s->d.loop, &s->d.conf);
+	metering_configure(&s->d.conf);
 	folders_open_all(&s->d, s->had);
 	manager_left_fini(&s->d.left);
 	handover_free(s->had);

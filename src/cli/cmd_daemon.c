@@ -182,6 +182,7 @@ static enum exits run_foreground(const struct call *call)
 		return x;
 	(void)service_stop_marked(&p);
 	start_bucket_programs(&p);
+	client_watch_metering(&p);
 	return client_become();
 }
 

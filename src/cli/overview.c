@@ -73,6 +73,8 @@ static const char *unfinished_download(const json_t *folder)
 		return field_flag(folder, "no_room") || field_number(folder, "members") < 2
 			       ? "some are missing"
 			       : "fetching";
+	if (field_number(folder, "files_postponed"))
+		return "some wait for an unmetered connection";
 	return NULL;
 }
 

@@ -30,6 +30,7 @@
 
 enum conf_owner { CONF_OWNER_MOUNTER = 0, CONF_OWNER_PRESERVE };
 enum conf_yes { CONF_NO = 0, CONF_YES };
+enum conf_metered { CONF_METERED_AUTO = 0, CONF_METERED_NO, CONF_METERED_YES };
 enum conf_others { CONF_OTHERS_NO = 0, CONF_OTHERS_YES, CONF_OTHERS_ROOT };
 enum conf_brake { CONF_BRAKE_NO = 0, CONF_BRAKE_YES, CONF_BRAKE_WARN };
 struct conf_folder {
@@ -68,6 +69,7 @@ struct conf {
 	uint32_t dht; /* enum conf_yes */
 	char dht_nodes[CONF_TEXT]; /* comma list, or "" for the public ones */
 	uint32_t beacons; /* enum conf_yes */
+	uint32_t metered; /* enum conf_metered */
 	uint32_t confine; /* enum conf_yes */
 	char total_cache_size[CONF_TEXT]; /* values_size(), or "" */
 	char mute[CONF_TEXT]; /* comma list of IDs from problems.def, or "" */

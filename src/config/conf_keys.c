@@ -6,6 +6,7 @@
 
 static const char *const levels[] = {"error", "warn", "info", "debug", NULL};
 static const char *const no_yes[] = {"no", "yes", NULL};
+static const char *const auto_no_yes[] = {"auto", "no", "yes", NULL};
 static const char *const brakes[] = {"no", "yes", "warn", NULL};
 static const char *const other_users[] = {"no", "yes", "root", NULL};
 static const char *const owners[] = {"mounter", "preserve", NULL};
@@ -73,6 +74,14 @@ const struct conf_key conf_keys[] = {
 	 .fallback = "yes",
 	 .choices = no_yes,
 	 .doc = "Whether to find members on the local network"},
+	{.section = "device",
+	 .name = "metered",
+	 .kind = CHOICE,
+	 .offset = offsetof(struct conf, metered),
+	 .fallback = "auto",
+	 .choices = auto_no_yes,
+	 .applies = CONF_AT_ONCE,
+	 .doc = "Whether the connection is metered, so that some downloads wait"},
 	{.section = "device",
 	 .name = "confine",
 	 .kind = CHOICE,

@@ -16,6 +16,7 @@
 #include "daemon/unopened.h"
 #include "folder/bucket/hostbucket.h"
 #include "folder/loop/loop_reach.h"
+#include "folder/metering.h"
 #include "folder/open/hostrepair.h"
 #include "folder/open/recovery_build.h"
 #include "net/circuit.h"
@@ -190,6 +191,7 @@ enum exits folders_reload(struct daemon *d, struct folders_say *s)
 	loop_rename(d->loop, d->name);
 	port_mapping_configure(&now);
 	loop_reach_configure(d->loop, &now);
+	metering_configure(&now);
 	for (uint32_t k = 0; !e && (f = loop_at(d->loop, k)); k++) {
 		struct host_policy p = policy_of(conf_folder(&now, f->name));
 

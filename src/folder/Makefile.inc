@@ -22,6 +22,7 @@ libsys_a_SOURCES += \
 	src/folder/hoststep.c \
 	src/folder/inbox.c src/folder/inbox.h \
 	src/folder/jobs.c src/folder/jobs.h \
+	src/folder/metering.c src/folder/metering.h \
 	src/folder/outgoing.c src/folder/outgoing.h \
 	src/folder/plain.c src/folder/plain.h \
 	src/folder/plain_journal.c src/folder/plain_journal.h \

@@ -233,6 +233,10 @@ enum err host_fsync(struct host *h) MUST_USE; /* data log and journal, group com
 enum err host_space(struct host *h, struct files_space *ret) MUST_USE;
 
 void host_set_policy(struct host *h, const struct host_policy *p);
+/* Apply the policy again, because metering_cause() has changed. */
+void host_review_policy(struct host *h);
+/* Say that a command waits for the kept and pinned files.  It must repeat that every second. */
+void host_await_downloads(struct host *h);
 struct host_policy host_policy(struct host *h);
 /*
  * Write the command that copies the newest stored version of an absent file out of the folder. path

@@ -12,6 +12,7 @@ libsys_a_SOURCES += \
 	src/os/fdio.c src/os/fdio.h \
 	src/os/machine.c src/os/machine.h \
 	src/os/mountinfo.c src/os/mountinfo.h \
+	src/os/network_manager.c src/os/network_manager.h \
 	src/os/nets.c src/os/nets.h \
 	src/os/old_socket.c src/os/old_socket.h \
 	src/os/owner.c src/os/owner.h \

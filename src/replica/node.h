@@ -354,6 +354,8 @@ struct node_keeping { /* of the folder */
 	uint64_t evicted; /* bytes, since the start */
 	/* Outdated files of the working set that no connected device has, or that do not fit. */
 	uint64_t used_unavailable, used_no_space;
+	uint64_t used_postponed; /* those that wait for an unmetered connection */
+	bool has_postponed; /* kept or pinned files wait so */
 };
 void node_keeping(struct node *n, struct node_keeping *ret);
 /* How many bytes of a version are here, a little in each call.  ERR_AGAIN: ask again; ERR_DAMAGED.

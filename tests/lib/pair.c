@@ -538,6 +538,8 @@ static void up(struct side *s, const uint8_t *secret)
 
 	ev.up.device = pair_other(s)->config.device.pub;
 	ev.up.rtt_usec = s->rtt_usec;
+	ev.up.far = s->is_far;
+	ev.up.tunnel = s->has_tunnel;
 	ev.up.joining = secret && s == s->pair->ends[0];
 	ev.up.we_join = secret && s == s->pair->ends[1];
 	ev.up.issuer = s->pair->issuer;

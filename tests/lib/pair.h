@@ -50,6 +50,7 @@ struct side {
 	uint64_t slept_usec;
 	uint32_t features; /* of its sessions, besides its rules */
 	uint32_t rtt_usec; /* that it measures for a new link */
+	bool is_far, has_tunnel; /* of its end of a new link */
 	bool watch; /* keep digest and rows of each frame */
 	bool hold_rebuilds; /* they are begun, and the test does the rest */
 	bool moved; /* the next start finds its store in another place */

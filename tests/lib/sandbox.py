@@ -199,6 +199,8 @@ def first(body, lifeline, scratch, seconds=None):
             os.close(end)
         signal.set_wakeup_fd(-1)
         signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+        if os.path.exists("/run/dbus/system_bus_socket"):  # This computer may be on a hotspot.
+            libc("mount", b"none", b"/run/dbus", b"tmpfs", ctypes.c_ulong(0), None)
         return body(scratch)
 
     run = spawn(start)

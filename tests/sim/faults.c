@@ -351,7 +351,7 @@ void faults_heal(struct world *w)
 		simnode_repair(n);
 		if (n->full_until)
 			simnode_space(n);
-		if (n->node && w->p->nodes[k].cache)
+		if (n->node && (w->p->nodes[k].cache || keeping_travels(n)))
 			keeping_set_policy(n);
 		if (!n->node)
 			simnode_start(n);

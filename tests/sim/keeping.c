@@ -12,6 +12,7 @@
 #include "world.h"
 
 #define KEEP_FREE (UINT64_C(64) << 20)
+#define METERED_LARGE_BYTES 2048
 
 /* The root as a rule; else something below it. */
 static struct inode_id somewhere(struct simnode *n)
@@ -102,6 +103,19 @@ bool keeping_may_be_full(const struct simnode *n)
 	return n->has_kept && cache_limit(n) && n->no % 2 == 0;
 }
 
+bool keeping_travels(const struct simnode *n)
+{
+	return n->w->p->metered && n->no % 3 == n->w->p->seed / 5 % 3;
+}
+
+/* A traveller's connection is metered until the world heals.  Now and then a command waits. */
+static struct metered_policy metering(const struct simnode *n)
+{
+	return (struct metered_policy){.is_metered = keeping_travels(n) && !n->w->quiet,
+				       .command_waits = n->w->now / SIM_SECOND % 8 == 7,
+				       .large_bytes = METERED_LARGE_BYTES};
+}
+
 /* The working set is on, as in the daemon.  Every third node soon has no space for it. */
 void keeping_set_policy(struct simnode *n)
 {
@@ -113,6 +127,7 @@ void keeping_set_policy(struct simnode *n)
 		ev.policy.cache = measure(n);
 	ev.policy.working_set =
 		(struct working_set_policy){INT64_C(14) * 86400000, space, 4 * space, 64 << 10};
+	ev.policy.metered = metering(n);
 	if (n->node && !n->dying && simnode_step(n, &ev))
 		world_fail(n->w, "node %u: the policy is refused", n->no);
 	if (n->node && !n->dying && node_stores_wants_check(n->node))

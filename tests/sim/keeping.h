@@ -12,4 +12,7 @@ void keeping_step(struct simnode *n); /* Call it after every step. */
 /* Return true if a block that has arrived is to be stored, and false if it is streamed. */
 bool keeping_stores(struct simnode *n, const struct hash *name, uint32_t bytes);
 
+/* Return true if the node has a metered connection, and tunnels to the other site. */
+bool keeping_travels(const struct simnode *n);
+
 #endif

@@ -148,6 +148,7 @@ struct plan {
 	uint32_t checkpoint_bytes; /* of struct node_config; 0: there are no checkpoints */
 	bool collects; /* history may expire */
 	bool races; /* restore and resolve take time, meet rivals, and have all their forms */
+	bool metered; /* every third device has a metered connection, and tunnels: keeping.c */
 	bool resaves; /* programs write whole files again, which reuses chunks of other devices */
 	bool splits; /* pages are so small that overwrites split chunks, and programs write them */
 	bool erases; /* freed pieces leave the disk when the index commits */

@@ -26,6 +26,7 @@ void siminbox_up(struct simnode *n, uint64_t peer, const struct simnode *other, 
 	n->ran_first_release |= !n->config.rules;
 	ev.up.device = other->config.device.pub;
 	ev.up.rtt_usec = n->no % 2 == other->no % 2 ? 0 : 40000; /* there are two sites */
+	ev.up.tunnel = ev.up.far = keeping_travels(n) && ev.up.rtt_usec && no % 3;
 	ev.up.we_join = joining && (n->joining || n->returning);
 	ev.up.joining = joining && !ev.up.we_join;
 	hash_blake((struct bytes){(const uint8_t *)&no, sizeof(no)}, &h);

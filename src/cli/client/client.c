@@ -15,6 +15,7 @@
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/field.h"
+#include "os/network_manager.h"
 #include "os/program.h"
 #include <fcntl.h>
 #include <limits.h>
@@ -148,6 +149,14 @@ void client_detach(const struct paths *p, char *const argv[])
 	detach(argv, log, -1);
 }
 
+void client_watch_metering(const struct paths *p)
+{
+	char program[] = "peerfs", family[] = "daemon", command[] = "hook", event[] = "metered";
+
+	if (network_manager_has_bus())
+		client_detach(p, (char *[]){program, family, command, event, NULL});
+}
+
 /* The daemon's one line; false: it ended or said nothing in time. */
 static bool read_line(int fd, char *line, size_t size)
 {
@@ -209,6 +218,8 @@ enum exits client_start(const struct paths *p, bool replace)
 	enum exits x = hear(p, ready[0], replace ? "the new daemon" : "the daemon");
 
 	(void)close(ready[0]);
+	if (!x)
+		client_watch_metering(p);
 	return x;
 }
 
@@ -455,6 +466,8 @@ enum exits client_restart(const struct paths *p)
 	if (asked)
 		x = become(&c, p, program);
 	ctl_close(&c);
+	if (!x)
+		client_watch_metering(p);
 	if (asked) /* also if the old one has taken its own place */
 		client_poke_all(p);
 	return x;

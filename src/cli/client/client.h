@@ -60,6 +60,8 @@ enum err client_connect_soon(const struct paths *p, struct ctl *ret) MUST_USE;
 void client_poke(const char *name, const char *dir);
 /* For all mounts, as it ends with a daemon.  One that is not needed ends at once. */
 void client_poke_all(const struct paths *p);
+/* Start the process that tells the daemon about metered connections, if there is a system bus. */
+void client_watch_metering(const struct paths *p);
 /* Replace this program by the daemon in the foreground; returns only on error. */
 enum exits client_become(void);
 /* The daemon becomes the peerfsd that belongs to this program; mounts and open files go on. */

@@ -4,6 +4,7 @@ libcli_a_SOURCES += \
 	src/cli/mounts/root_command.c src/cli/mounts/root_command.h \
 	src/cli/mounts/autostart.c src/cli/mounts/autostart.h \
 	src/cli/mounts/fstab.c src/cli/mounts/fstab.h \
+	src/cli/mounts/metered_hook.c src/cli/mounts/metered_hook.h \
 	src/cli/mounts/hooks.c src/cli/mounts/hooks.h \
 	src/cli/mounts/idle_mount.c src/cli/mounts/idle_mount.h \
 	src/cli/mounts/late_disk.c src/cli/mounts/late_disk.h \

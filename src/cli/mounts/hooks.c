@@ -7,12 +7,14 @@
 #include "cli/client/mount_state.h"
 #include "cli/client/uploading.h"
 #include "cli/mounts/late_disk.h"
+#include "cli/mounts/metered_hook.h"
 #include "cli/mounts/mounting.h"
 #include "cli/mounts/unmounting.h"
 
 /* ExecStartPost=.  Mounts that outlived the previous daemon need a new peerfs-poke. */
 static enum exits on_started(const struct paths *p)
 {
+	client_watch_metering(p);
 	client_poke_all(p);
 	bucket_programs_start(p);
 	return mounting_restore(p, &(struct mount_selection){0});
@@ -66,11 +68,9 @@ hook *hooks_find(const char *event)
 	static const struct {
 		const char *event;
 		hook *run;
-	} hooks[] = {{"started", on_started},
-		     {"stopping", on_stopping},
-		     {"stopped", on_stopped},
-		     {"disks", on_disks},
-		     {"buckets", on_buckets}};
+	} hooks[] = {{"started", on_started},       {"stopping", on_stopping},
+		     {"stopped", on_stopped},       {"disks", on_disks},
+		     {"metered", metered_hook_run}, {"buckets", on_buckets}};
 
 	for (size_t i = 0; i < ARRAY_LEN(hooks); i++)
 		if (strcmp(hooks[i].event, event) == 0)

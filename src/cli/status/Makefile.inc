@@ -5,6 +5,7 @@ libcli_a_SOURCES += \
 	src/cli/status/causes.c src/cli/status/causes.h \
 	src/cli/status/damage.c src/cli/status/damage.h \
 	src/cli/status/dht_notes.c src/cli/status/dht_notes.h \
+	src/cli/status/show_metered.c src/cli/status/show_metered.h \
 	src/cli/status/diagnose.c src/cli/status/diagnose.h \
 	src/cli/status/digest.c src/cli/status/digest.h \
 	src/cli/status/disk_pool.c src/cli/status/disk_pool.h \

@@ -15,6 +15,7 @@
 #include "cli/status/show_alerts.h"
 #include "cli/status/show_checkpoints.h"
 #include "cli/status/show_ignore.h"
+#include "cli/status/show_metered.h"
 #include "cli/status/show_offers.h"
 #include "cli/status/show_originals.h"
 #include "cli/status/show_owner.h"
@@ -867,6 +868,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 	check_contents(problems, folder);
 	show_space_check_cache(problems, folder);
 	check_working_set(problems, folder);
+	show_metered_check(problems, folder);
 	diagnose_claims(problems, json_object_get(folder, "claims"));
 	check_delays(problems, folder);
 	/* A former member can do nothing about the other devices. */

@@ -374,7 +374,8 @@ static void check_single_copies(json_t *problems, const json_t *folder, const js
 			field_set_flag(p, "lapsed", true);
 		if (!fits_here(folder) || field_flag(folder, "no_room"))
 			offer_second_keeper(p, folder, members);
-		else if (field_flag(folder, "keeps") && field_flag(folder, "fetching"))
+		else if (field_flag(folder, "keeps") && (field_flag(folder, "fetching") ||
+							 field_number(folder, "files_postponed")))
 			fix_offer(p, "To wait for the download", FIX_WAIT_PULLED, name);
 		else
 			offer_copy_here(p, folder);

@@ -5,6 +5,7 @@
 #include "cli/status/problem.h"
 #include "cli/status/safety.h"
 #include "cli/status/show.h"
+#include "cli/status/show_metered.h"
 #include "cli/status/show_originals.h"
 #include "cli/status/show_space.h"
 #include "cli/status/wording.h"
@@ -122,6 +123,8 @@ static void add_obstacle(json_t *problems, const json_t *block, const json_t *an
 {
 	if (field_is(block, "what", "too large") || field_is(block, "what", "cache full"))
 		add_cache_limit(problems, answer, field_is(block, "what", "too large"));
+	if (field_is(block, "what", "metered"))
+		show_metered_check_path(problems, answer);
 	for (size_t i = 0; i < ARRAY_LEN(obstacles); i++) {
 		if (!field_is(block, "what", obstacles[i].what))
 			continue;

@@ -12,6 +12,7 @@
 #include "folder/hosthistory.h"
 #include "folder/hostspace.h"
 #include "folder/jobs/hostplain.h"
+#include "folder/metering.h"
 #include "os/clock.h"
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/keeping/node_cache.h"
@@ -24,9 +25,12 @@
 #define KEEP_FREE_MIN (UINT64_C(1) << 20) /* for the journal and the index */
 #define WATCH_DISK_USEC (2 * SECOND_USEC) /* while downloads wait for space */
 #define LARGE_DOWNLOAD_BYTES (UINT64_C(16) << 20) /* for the working set */
+#define METERED_LARGE_BYTES (UINT64_C(16) << 20) /* see struct metered_policy */
+#define AWAITED_USEC (2 * SECOND_USEC) /* a command counts as waiting so long after it said so */
 
 struct care {
 	bool dial; /* it was paused */
+	uint64_t awaited_until; /* host_await_downloads() */
 	struct disk_share share;
 	struct disk_claim claim; /* after the last tick; under the lock */
 	dev_t disk; /* of the store; 0: not known */
@@ -44,6 +48,24 @@ void host_set_policy(struct host *h, const struct host_policy *p)
 	h->policy = *p;
 	eventcount_signal(&h->changes);
 	jobs_schedule(h->jobs, JOB_CARE, 0);
+	host_unlock(h);
+}
+
+void host_review_policy(struct host *h)
+{
+	host_lock(h);
+	jobs_schedule(h->jobs, JOB_CARE, 0);
+	host_unlock(h);
+}
+
+void host_await_downloads(struct host *h)
+{
+	host_lock(h);
+	const uint64_t now = clock_usec();
+
+	if (state_of(h)->awaited_until <= now && metering_cause() != METERING_OFF)
+		jobs_schedule(h->jobs, JOB_CARE, 0);
+	state_of(h)->awaited_until = now + AWAITED_USEC;
 	host_unlock(h);
 }
 
@@ -174,6 +196,10 @@ static enum err look(struct host *h)
 	const struct host_policy p = h->policy;
 	const uint64_t write_bytes = hostspace_awaited_bytes(h);
 
+	policy.policy.metered =
+		(struct metered_policy){.is_metered = metering_cause() != METERING_OFF,
+					.command_waits = now < c->awaited_until,
+					.large_bytes = METERED_LARGE_BYTES};
 	policy.policy.dial = c->dial;
 	c->dial = false;
 	hostspace_review_quota(h);
@@ -201,6 +227,8 @@ static enum err look(struct host *h)
 	jobs_start(h->jobs, JOB_SCRUB);
 	jobs_schedule(h->jobs, JOB_CARE,
 		      now + (keeping.no_room ? WATCH_DISK_USEC : seconds * SECOND_USEC));
+	if (policy.policy.metered.is_metered && policy.policy.metered.command_waits)
+		jobs_schedule(h->jobs, JOB_CARE, c->awaited_until);
 	return ERR_OK;
 }
 

@@ -176,7 +176,9 @@ static enum err request(struct ahead *a, struct pending p, struct mark *mark)
 			p.node = b->name;
 			mark->bytes += (uint32_t)MAX(b->below.len, (uint64_t)AHEAD_SMALL_BYTES / 2);
 		}
-		e = fetch_want(a->fetch, b, FETCH_AHEAD, (struct waiter){WAITER_AHEAD, p.reader});
+		e = fetch_want_for(a->fetch, b, FETCH_AHEAD,
+				   (struct waiter){WAITER_AHEAD, p.reader},
+				   (struct metered_request){.purpose = METERED_PREFETCH});
 	}
 	mark->whole = shape.head == m.size && !sink.blind;
 	if (sink.blind && p.tries++ < MANIFEST_DEPTH_MAX && a->burst.pending_count < PENDING_MAX)

@@ -125,6 +125,7 @@ struct peer {
 	bool overflowed; /* it has offered what could not be noted */
 	uint64_t unasked; /* bytes of pieces that it sent unasked, and was not charged for yet */
 	enum ratelimit_class class;
+	bool is_tunnel; /* the session runs through peerfs-reach */
 	bool has_local_address; /* the session is direct, to a private address or this subnet */
 	uint32_t rtt_usec; /* as in EV_UP */
 	uint32_t queued; /* pieces for it: transfer/supply */

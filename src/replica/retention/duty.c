@@ -6,6 +6,8 @@
  *	  ^        '--> a slot, until all that was wanted has settled --> todo, or failed --time--.
  *	  '---------------------------------------------------------------------------------------'
  *
+ * A postponed file is retried like a failed one, because a nearby device may have got it since.
+ *
  * Directories wait in a set of their own, and are read while few files are to be looked at.
  *
  * With lanes, a file goes from todo into a backlog (backlog.h).  Each lane has its own file in hand
@@ -28,6 +30,7 @@ struct slot { /* a file that lacks something */
 	uint32_t users; /* I1 */
 	uint32_t next_free;
 	bool failed;
+	bool is_postponed;
 	bool again; /* not all that it lacks has been wanted */
 };
 struct lane {
@@ -35,6 +38,7 @@ struct lane {
 	struct backlog_ticket ticket;
 	struct holding_file file; /* in hand, while versions are left of it */
 	size_t version; /* bytes of them that are done with */
+	uint64_t version_bytes; /* the size of the version that is being examined */
 	uint64_t off, file_looks;
 	uint32_t slot;
 	uint32_t awaited, window;
@@ -42,7 +46,7 @@ struct lane {
 };
 struct duty {
 	struct duty_config c;
-	struct map *todo, *dirs, *failed; /* sets of inodes */
+	struct map *todo, *dirs, *failed, *postponed; /* sets of inodes */
 	struct inode_id dir; /* that is being read; {0, 0}: none */
 	struct wr dir_at;
 	struct backlog *backlog; /* or NULL */
@@ -68,6 +72,7 @@ struct duty *duty_new(const struct duty_config *c)
 	d->todo = map_new();
 	d->dirs = map_new();
 	d->failed = map_new();
+	d->postponed = map_new();
 	assert(c->has_lanes ? !c->once : !c->cover);
 	d->backlog = c->has_lanes ? backlog_new(c->cover != NULL) : NULL;
 	for (uint32_t k = 0; k < LANES; k++) {
@@ -77,7 +82,7 @@ struct duty *duty_new(const struct duty_config *c)
 	}
 	d->first_free = NO_SLOT;
 	d->retry_at = UINT64_MAX;
-	if (d->todo && d->dirs && d->failed && (d->backlog || !c->has_lanes))
+	if (d->todo && d->dirs && d->failed && d->postponed && (d->backlog || !c->has_lanes))
 		return d;
 	duty_free(d);
 	return NULL;
@@ -90,6 +95,7 @@ void duty_free(struct duty *d)
 	map_free(d->todo);
 	map_free(d->dirs);
 	map_free(d->failed);
+	map_free(d->postponed);
 	wr_fini(&d->dir_at);
 	backlog_free(d->backlog);
 	wr_fini(&d->added.versions);
@@ -121,12 +127,34 @@ static bool set_take(struct map *set, struct inode_id *ret)
 	return true;
 }
 
-bool duty_has_failed(const struct duty *d, struct inode_id id)
+static bool set_has(const struct map *set, struct inode_id id)
 {
 	uint8_t key[INODE_ID_LEN];
 	struct bytes value;
 
-	return map_get(d->failed, ids_key(key, id), &value);
+	return map_get(set, ids_key(key, id), &value);
+}
+
+static bool set_next(const struct map *set, struct inode_id *id)
+{
+	uint8_t key[INODE_ID_LEN];
+	struct bytes at, value;
+
+	if (!map_next(set, ids_key(key, *id), true, &at, &value))
+		return false;
+	struct rd r = rd_of(at);
+	*id = ids_rd_key_inode(&r);
+	return true;
+}
+
+bool duty_has_failed(const struct duty *d, struct inode_id id)
+{
+	return set_has(d->failed, id);
+}
+
+bool duty_is_postponed(const struct duty *d, struct inode_id id)
+{
+	return set_has(d->postponed, id);
 }
 
 bool duty_next_awaited(const struct duty *d, uint64_t *position, struct inode_id *ret)
@@ -153,18 +181,17 @@ void duty_forget(struct duty *d, struct inode_id id)
 
 	d->failed_changes += duty_has_failed(d, id);
 	(void)map_del(d->failed, ids_key(key, id));
+	(void)map_del(d->postponed, ids_key(key, id));
 }
 
 bool duty_next_failed(const struct duty *d, struct inode_id *id)
 {
-	uint8_t key[INODE_ID_LEN];
-	struct bytes at, value;
+	return set_next(d->failed, id);
+}
 
-	if (!map_next(d->failed, ids_key(key, *id), true, &at, &value))
-		return false;
-	struct rd r = rd_of(at);
-	*id = ids_rd_key_inode(&r);
-	return true;
+bool duty_next_postponed(const struct duty *d, struct inode_id *id)
+{
+	return set_next(d->postponed, id);
 }
 
 const struct map *duty_failed(const struct duty *d)
@@ -229,19 +256,23 @@ static void slot_leave(struct duty *d, const struct step *s, uint32_t k)
 	d->slots_used -= !slot->ticket.is_duplicate;
 	slot->next_free = d->first_free;
 	d->first_free = k;
-	if (d->c.once && (slot->failed || !slot->again)) /* what came may be evicted by now */
+	const bool lacks = slot->failed || slot->is_postponed;
+
+	if (d->c.once && (lacks || !slot->again)) /* what came may be evicted by now */
 		return;
-	if (d->backlog && !slot->failed) {
+	if (d->backlog && !lacks) {
 		(void)end_ticket(d, s, &slot->ticket,
 				 slot->again ? BACKLOG_AGAIN : BACKLOG_ARRIVED);
 		return;
 	}
 	if (d->backlog && !end_ticket(d, s, &slot->ticket, BACKLOG_FAILED))
 		return;
-	if (set_add(slot->failed ? d->failed : d->todo, slot->ticket.file))
+	struct map *later = slot->failed ? d->failed : d->postponed;
+
+	if (set_add(lacks ? later : d->todo, slot->ticket.file))
 		d->lost = fail(ERR_NOMEM);
 	d->failed_changes += slot->failed;
-	if (slot->failed && d->retry_at == UINT64_MAX) {
+	if (lacks && d->retry_at == UINT64_MAX) {
 		d->retry_usec = MIN(MAX(2 * d->retry_usec, (uint64_t)DUTY_RETRY_MIN_USEC),
 				    (uint64_t)DUTY_RETRY_MAX_USEC);
 		d->retry_at = s->now + d->retry_usec;
@@ -253,7 +284,8 @@ void duty_settled(struct duty *d, struct step *s, uint64_t waiter, enum err err)
 	const uint32_t k = (uint32_t)(waiter >> 8);
 	struct lane *l = &d->lanes[d->slots[k].ticket.lane];
 
-	d->slots[k].failed |= err && err != ERR_CANCELED;
+	d->slots[k].failed |= err && err != ERR_CANCELED && err != FETCH_POSTPONED;
+	d->slots[k].is_postponed |= err == FETCH_POSTPONED;
 	d->slots[k].again |= err == ERR_CANCELED;
 	d->awaited--;
 	l->awaited--;
@@ -261,10 +293,22 @@ void duty_settled(struct duty *d, struct step *s, uint64_t waiter, enum err err)
 	slot_leave(d, s, k);
 }
 
+static bool has_files_to_retry(const struct duty *d)
+{
+	return map_count(d->failed) || map_count(d->postponed);
+}
+
 void duty_retry(struct duty *d)
 {
 	d->retry_usec = 0;
-	if (map_count(d->failed))
+	if (has_files_to_retry(d))
+		d->retry_at = 0;
+}
+
+void duty_resume(struct duty *d)
+{
+	d->retry_usec = 0; /* for a file that is about to be postponed */
+	if (map_count(d->postponed))
 		d->retry_at = 0;
 }
 
@@ -287,8 +331,9 @@ static enum err look_at_piece(void *lane, const struct missing *m)
 	if (e)
 		return e;
 	struct slot *slot = &d->slots[l->slot];
-	e = fetch_want(d->c.fetch, m, d->c.class + l->ticket.lane,
-		       (struct waiter){WAITER_DUTY, (uint64_t)l->slot << 8 | d->c.number});
+	e = fetch_want_for(d->c.fetch, m, d->c.class + l->ticket.lane,
+			   (struct waiter){WAITER_DUTY, (uint64_t)l->slot << 8 | d->c.number},
+			   (struct metered_request){d->c.purpose, l->version_bytes});
 	slot->users += !e;
 	d->awaited += !e;
 	l->awaited += !e;
@@ -312,8 +357,10 @@ static enum err go_on_in_file(struct duty *d, struct lane *l, struct step *s, ui
 	struct manifest m;
 	enum err e = manifest_decode(version, &m);
 
-	if (!e)
+	if (!e) {
+		l->version_bytes = m.size;
 		e = mapping_walk(d->c.kv, &m, &w);
+	}
 	if (e == ERR_BUSY) /* the next step continues at that chunk */
 		e = ERR_OK;
 	l->file_looks += *looks - w.looks;
@@ -483,7 +530,7 @@ enum err duty_work(struct duty *d, struct step *s)
 
 	for (uint32_t k = 0; d->retry_at <= s->now && k < DUTY_LOOKS && !e; k++) {
 		d->failed_changes++;
-		if (set_take(d->failed, &id))
+		if (set_take(d->failed, &id) || set_take(d->postponed, &id))
 			e = set_add(d->todo, id);
 		else
 			d->retry_at = UINT64_MAX;
@@ -495,7 +542,7 @@ enum err duty_work(struct duty *d, struct step *s)
 	     !e && looks && view_work(d->c.view) < until && kv_disk_reads(d->c.kv) < d->reads_until;
 	     looks -= looks > 0)
 		e = advance(d, s, &looks);
-	if (!duty_state(d).busy && !map_count(d->failed))
+	if (!duty_state(d).busy && !has_files_to_retry(d))
 		d->retry_usec = 0;
 	return e;
 }
@@ -516,6 +563,15 @@ uint64_t duty_deadline(const struct duty *d)
 
 struct duty_state duty_state(const struct duty *d)
 {
-	return (struct duty_state){is_looking(d) || d->awaited || d->lost, d->awaited,
-				   map_count(d->failed), d->slots_used, d->failed_changes};
+	return (struct duty_state){.busy = is_looking(d) || d->awaited || d->lost,
+				   .awaited = d->awaited,
+				   .failed = map_count(d->failed),
+				   .files = d->slots_used,
+				   .postponed = map_count(d->postponed),
+				   .failed_changes = d->failed_changes};
+}
+
+bool duty_is_unfinished(const struct duty *d)
+{
+	return duty_state(d).busy || map_count(d->postponed);
 }

@@ -4,7 +4,8 @@
  *
  * A duty is told which files and directories to look at, and looks at a few in each step.  What a
  * file lacks is wanted, and the file is looked at again when that has come; so when there is
- * nothing to look at and nothing is awaited, only the files that have failed are missing.
+ * nothing to look at and nothing is awaited, only the files that have failed or are
+ * postponed are missing.  A postponed file waits for an unmetered connection (transfer/metered.h).
  * Errors: ERR_NOMEM, ERR_IO.
  */
 #ifndef DUTY_H
@@ -26,6 +27,7 @@ struct duty_config {
 	struct view *view;
 	struct fetch *fetch;
 	enum fetch_class class;
+	enum metered_purpose purpose;
 	uint8_t number; /* the low byte of its waiters' ids */
 	bool once; /* nothing is asked for twice */
 	bool has_lanes; /* files are ordered by a backlog, and class is the first of LANES */
@@ -53,14 +55,19 @@ bool duty_has_finished(const struct duty *d, struct inode_id file);
 /* Advance *id, which is {0, 0} at first, to the next such file.  Returns false after the last. */
 bool duty_next_failed(const struct duty *d, struct inode_id *id);
 const struct map *duty_failed(const struct duty *d); /* all such files, by ids_key() */
+/* Return true if a file is postponed.  A duty with the flag "once" drops such files. */
+bool duty_is_postponed(const struct duty *d, struct inode_id id);
+/* Advance *id, which is {0, 0} at first, to the next such file.  Returns false after the last. */
+bool duty_next_postponed(const struct duty *d, struct inode_id *id);
 /* Return the backlog of a duty with lanes.  It is up to date unless duty_deadline() is 0. */
 struct backlog *duty_backlog(const struct duty *d);
 /* Find the next file for which blocks are awaited, oldest first.  *position is 0 at first.  Returns
  * false after the last. */
 bool duty_next_awaited(const struct duty *d, uint64_t *position, struct inode_id *ret);
-void duty_forget(struct duty *d, struct inode_id id); /* Do not retry the file if it has failed. */
+void duty_forget(struct duty *d, struct inode_id id); /* Do not retry the file. */
 void duty_settled(struct duty *d, struct step *s, uint64_t waiter, enum err err); /* WAITER_DUTY */
 void duty_retry(struct duty *d); /* somebody new may have what nobody had */
+void duty_resume(struct duty *d); /* like duty_retry(), but only if files are postponed */
 enum err duty_work(struct duty *d, struct step *s) MUST_USE;
 uint64_t duty_deadline(const struct duty *d); /* of duty_work() */
 
@@ -69,8 +76,11 @@ struct duty_state {
 	uint64_t awaited; /* pieces */
 	uint64_t failed; /* files of which nobody who is connected has all */
 	uint64_t files; /* for which pieces are awaited */
+	uint64_t postponed; /* files */
 	uint64_t failed_changes; /* rises whenever the set of failed files may have changed */
 };
 struct duty_state duty_state(const struct duty *d);
+/* Return true if files may be missing besides those that have failed. */
+bool duty_is_unfinished(const struct duty *d);
 
 #endif

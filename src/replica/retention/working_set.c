@@ -728,6 +728,7 @@ struct working_set *working_set_new(const struct working_set_config *config)
 	if (!set)
 		return NULL;
 	duty.arg = set;
+	duty.purpose = METERED_PREFETCH;
 	duty.covers = covers;
 	duty.relies = relies;
 	set->config = *config;

@@ -23,6 +23,7 @@
  * I4  a want that is being forwarded has no WAITER_PEER
  * I5  saving traffic delays a read by at most a quarter of its timeout
  * I6  a want with a WAITER_PEER waits for no inquiry, because that peer may be the awaited one
+ * I7  no block is requested from a source that metered_allows() bars
  */
 #include "replica/transfer/fetch.h"
 #include "base/hashtable.h"
@@ -40,6 +41,7 @@ struct want {
 	struct missing m;
 	enum fetch_class class;
 	enum fetch_use use;
+	struct metered_request request; /* of all that have wanted it */
 	bool streams; /* a read wants it, so it is requested even if it does not fit */
 	bool for_peer; /* the same holds if another member wants it */
 	bool forwarding; /* all peers lack it, and the relays are asked */
@@ -80,6 +82,7 @@ struct fetch {
 	uint32_t sources_count;
 	struct inquirer inquirer;
 	uint64_t read_timeout;
+	struct metered_policy metered;
 	struct ratelimit pace[RATELIMIT_CLASSES];
 	bool stirred; /* something has changed since the last pump */
 	uint64_t late_at, paced_at; /* no want is late, or let go by a limit or inquiry, before */
@@ -110,6 +113,18 @@ void fetch_limit(struct fetch *f, enum ratelimit_class c, uint64_t rate)
 void fetch_set_read_timeout(struct fetch *f, uint64_t usec)
 {
 	f->read_timeout = usec;
+}
+
+bool fetch_set_metered(struct fetch *f, const struct metered_policy *policy)
+{
+	const struct metered_policy old = f->metered;
+
+	f->metered = *policy;
+	f->stirred = true;
+	if (old.is_metered != policy->is_metered)
+		return true;
+	return policy->is_metered && (old.command_waits != policy->command_waits ||
+				      old.large_bytes != policy->large_bytes);
 }
 
 void fetch_set_space(struct fetch *f, const struct fetch_space *space)
@@ -356,7 +371,22 @@ const struct source *fetch_source(const struct fetch *f, uint64_t peer)
 	return peer && k < f->sources.places ? &f->sources.at[k] : NULL;
 }
 
-/* Whether there is one that has not said NO, and is neither that one nor (fresh) late with it. */
+static enum metered_path path_of(const struct want *w, const struct source *s)
+{
+	if (s->is_tunnel)
+		return METERED_TUNNEL;
+	if (w->forwarding) /* A nearby relay gets the block over the same connection. */
+		return METERED_FAR;
+	return s->is_near ? METERED_NEAR : METERED_FAR;
+}
+
+static bool is_barred(const struct fetch *f, const struct want *w, const struct source *s)
+{
+	return !metered_allows(&f->metered, w->request, path_of(w, s));
+}
+
+/* Whether there is one that has not said NO, and is neither that one nor (fresh) late with it or
+ * barred. */
 static bool anybody(const struct fetch *f, const struct want *w, const struct source *but,
 		    bool fresh)
 {
@@ -364,7 +394,7 @@ static bool anybody(const struct fetch *f, const struct want *w, const struct so
 	for (const struct source *s = f->sources.at; s < f->sources.at + f->sources.places; s++)
 		/* cppcheck-suppress nullPointerRedundantCheck */
 		if (s->peer && s != but && !source_set_has(&w->refused, s) &&
-		    !(fresh && source_set_has(&w->late, s)))
+		    !(fresh && (source_set_has(&w->late, s) || is_barred(f, w, s))))
 			return true;
 	return false;
 }
@@ -435,6 +465,12 @@ static void hurry(struct fetch *f, struct want *w)
 enum err fetch_want(struct fetch *f, const struct missing *m, enum fetch_class c,
 		    struct waiter waiter)
 {
+	return fetch_want_for(f, m, c, waiter, (struct metered_request){.purpose = METERED_NEEDED});
+}
+
+enum err fetch_want_for(struct fetch *f, const struct missing *m, enum fetch_class c,
+			struct waiter waiter, struct metered_request request)
+{
 	struct want *w = find(f, &m->name);
 	const bool is_new = !w;
 	const uint64_t reader = waiter.kind == WAITER_AHEAD ? waiter.id : 0;
@@ -442,6 +478,7 @@ enum err fetch_want(struct fetch *f, const struct missing *m, enum fetch_class c
 
 	if (e)
 		return e;
+	w->request = is_new ? request : metered_combine(w->request, request);
 	w->reader = is_new || w->reader == reader ? reader : 0;
 	if (is_new && reader && m->kind != SEAL_NODE)
 		list_join_in_turn(w->list, w);
@@ -614,6 +651,7 @@ enum err fetch_pushed(struct fetch *f, struct step *s, uint64_t peer, const stru
 	if (e || !of)
 		return e;
 	add_use(f, w, FETCH_TO_READ);
+	w->request.purpose = METERED_NEEDED;
 	if (w->from && w->from != of)
 		source_set_put(&w->late, of, true);
 	if (w->from)
@@ -792,13 +830,18 @@ static uint64_t limit_wait(const struct fetch *f, struct want *w, uint64_t until
 
 static struct choice choose(struct fetch *f, const struct want *w, uint64_t now)
 {
+	struct source_set excluded = w->refused;
+
+	for (uint32_t k = 0; f->metered.is_metered && k < f->sources.places; k++)
+		if (is_barred(f, w, &f->sources.at[k])) /* I7 */
+			source_set_put(&excluded, &f->sources.at[k], true);
 	return choice_make(
 		&(struct choice_request){.sources = &f->sources,
 					 .pace = f->pace,
 					 .now = now,
 					 .bytes = w->m.stored,
 					 .urgent = w->class == FETCH_DEMAND,
-					 .refused = &w->refused,
+					 .refused = &excluded,
 					 .late = &w->late,
 					 .offers = &w->offers,
 					 .inquiry = is_patient(f, w, now) ? &w->inquiry : NULL});
@@ -907,6 +950,17 @@ static enum err send_request(struct step *s, struct asking *a, struct want *w)
 	return ERR_OK;
 }
 
+/* End a request for which no source can be chosen, or begin its second round. */
+static void lack_source(struct fetch *f, struct step *s, struct want *w)
+{
+	if (!anybody(f, w, NULL, false)) {
+		all_refused(f, s, w);
+		return;
+	}
+	assert(f->metered.is_metered && w->request.purpose != METERED_NEEDED);
+	settle(f, s, w, FETCH_POSTPONED);
+}
+
 static enum err pump_queue(struct fetch *f, struct step *s, struct want_list *l, struct asking *a)
 {
 	enum err e = ERR_OK;
@@ -922,7 +976,7 @@ static enum err pump_queue(struct fetch *f, struct step *s, struct want_list *l,
 		next = w->next;
 		if (verdict != FETCH_NOW || !choice.source) {
 			if (verdict == FETCH_NOW)
-				all_refused(f, s, w);
+				lack_source(f, s, w);
 			else
 				settle(f, s, w, verdict == FETCH_CANCEL ? ERR_CANCELED : ERR_NOSPC);
 			next = l->first;
@@ -932,6 +986,7 @@ static enum err pump_queue(struct fetch *f, struct step *s, struct want_list *l,
 		blocked += readiness == WAITS_FOR_ROOM;
 		if (readiness != READY)
 			continue;
+		assert(!is_barred(f, w, choice.source)); /* I7 */
 		mark_asked(f, s, w, choice.source, choice.delay);
 		w->reason = choice.reason;
 		e = send_request(s, a, w);

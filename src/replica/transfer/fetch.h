@@ -12,6 +12,7 @@
 
 #include "replica/step/step.h"
 #include "replica/transfer/lanes.h"
+#include "replica/transfer/metered.h"
 #include "replica/transfer/source.h"
 #include "replica/transfer/streambuf.h"
 
@@ -19,6 +20,7 @@
 #define FETCH_HURRY_USEC                                                                           \
 	(30u * 1000) /* likewise, and thrice what that other takes, once a reader waits */
 #define FETCH_ASK_USEC (10u * 1000 * 1000) /* silence that is a NO, unless a read waits */
+#define FETCH_POSTPONED ERR_BUSY /* only peers that metered_allows() bars may have the block */
 #define FETCH_WANTS_MAX 65536
 #define FETCH_GUESSED_BYTES (ENTRY_STORED_MAX / 2) /* of a block that only its name tells of */
 
@@ -82,6 +84,8 @@ void fetch_limit(struct fetch *f, enum ratelimit_class c,
 
 /* Limit how long a block may be delayed to save traffic.  Without this call, it never is. */
 void fetch_set_read_timeout(struct fetch *f, uint64_t usec);
+/* Set the policy for a metered connection.  Returns true if it has changed. */
+bool fetch_set_metered(struct fetch *f, const struct metered_policy *policy);
 /* Set the hooks that limit requests by space.  Without them, there is no limit. */
 void fetch_set_space(struct fetch *f, const struct fetch_space *space);
 struct streambuf *
@@ -102,6 +106,9 @@ const struct source *fetch_source(const struct fetch *f, uint64_t peer); /* NULL
  * ERR_FULL, ERR_NOMEM. */
 enum err fetch_want(struct fetch *f, const struct missing *m, enum fetch_class c,
 		    struct waiter w) MUST_USE;
+/* Like fetch_want(), but on a metered connection the waiter may get FETCH_POSTPONED. */
+enum err fetch_want_for(struct fetch *f, const struct missing *m, enum fetch_class c,
+			struct waiter w, struct metered_request request) MUST_USE;
 struct fetch_for_peer {
 	struct hash name;
 	enum fetch_class class;

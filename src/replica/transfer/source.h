@@ -26,6 +26,7 @@ struct source {
 	uint32_t place; /* in its table */
 	bool has_local_address;
 	bool is_near; /* it also has a short round trip, so it is at this site */
+	bool is_tunnel; /* its session runs through peerfs-reach */
 	uint8_t quick_answers; /* in a row, while it is not near */
 	bool shares; /* it has FEATURE_BLOCK_STATES */
 	bool has_lower_id; /* than this device */

@@ -98,6 +98,7 @@ UNIT_TESTS += \
 	tests/unit/replica/retention/test_helper_keeper \
 	tests/unit/replica/retention/test_account \
 	tests/unit/replica/retention/test_backlog \
+	tests/unit/replica/retention/test_metered \
 	tests/unit/replica/retention/test_keepers \
 	tests/unit/replica/retention/test_receipts \
 	tests/unit/replica/retention/test_loss \

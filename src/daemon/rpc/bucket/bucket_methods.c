@@ -237,7 +237,7 @@ static bool is_settled(struct host *h)
 
 	node_keeping(host_node(h), &keeping);
 	host_unlock(h);
-	return idle && !keeping.fetching && !keeping.lacking;
+	return idle && !keeping.fetching && !keeping.lacking && !keeping.has_postponed;
 }
 
 static bool are_transfers_over(void *arg)

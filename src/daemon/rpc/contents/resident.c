@@ -12,8 +12,10 @@
 #include "daemon/rpc/health/unavailable.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
+#include "folder/metering.h"
 #include "folder/residency.h"
 #include "os/clock.h"
+#include "replica/parts/keeping/node_downloads.h"
 #include "replica/parts/repair/node_salvage.h"
 #include "store/aside.h"
 #include <limits.h>
@@ -179,6 +181,15 @@ static void look_at_version(struct spot_of *p, struct version_of *v, json_t *o)
 			       (unsigned long long)v->dot.op));
 }
 
+static bool is_postponed(struct spot_of *p)
+{
+	host_lock(p->f->host);
+	const bool waits = node_downloads_is_postponed(host_node(p->f->host), spot_inode(p));
+
+	host_unlock(p->f->host);
+	return waits && metering_cause() != METERING_OFF;
+}
+
 static void add_why(struct spot_of *p, json_t *o)
 {
 	const struct host_policy policy = host_policy(p->f->host);
@@ -206,6 +217,7 @@ static void add_why(struct spot_of *p, json_t *o)
 		{database != NULL, database},
 		{v.shut, "missing key"},
 		{p->keeping.no_room, "no space"},
+		{absent && is_postponed(p), "metered"},
 		{!host_space(p->f->host, &space) && policy.cache_size &&
 			 space.pack_bytes > policy.cache_size,
 		 "quota"},
@@ -220,6 +232,7 @@ static void add_why(struct spot_of *p, json_t *o)
 	field_set(o, "holders", holders);
 	field_set(o, "unavailable_files", unavailable_json(p->f->host, &p->s));
 	field_set(o, "blocks", blocks);
+	tell_put(o, "metered", metering_text());
 }
 
 static uint64_t number_in(const json_t *o, const char *key)

@@ -66,6 +66,7 @@ struct goal {
 			      struct folders_say *say); /* after the test; or NULL */
 	void (*stalled)(struct wait *w); /* after a request without success; or NULL */
 	bool needs_members;
+	bool downloads; /* it is about the kept and pinned files */
 	bool sends; /* it is about the changes of this device */
 };
 
@@ -403,7 +404,8 @@ static bool has_all_changes(const struct spot_of *p)
 static enum exits test_pulled(struct wait *w, struct folders_say *say)
 {
 	const struct spot_of *p = w->spot;
-	const bool lacks_contents = p->keeping.fetching || p->keeping.lacking;
+	const bool lacks_contents =
+		p->keeping.fetching || p->keeping.lacking || p->keeping.has_postponed;
 
 	if (lacks_contents && p->keeping.no_room)
 		return folders_failed(say, EXIT_FALSE,
@@ -419,7 +421,7 @@ static void give_up_lost_files(struct wait *w)
 {
 	const struct spot_of *p = w->spot;
 
-	if (p->loading || p->keeping.fetching || !has_all_changes(p))
+	if (p->loading || p->keeping.fetching || p->keeping.has_postponed || !has_all_changes(p))
 		return;
 	if (!p->keeping.lacking || !has_removed_device(p)) /* This saves the walk. */
 		return;
@@ -434,7 +436,8 @@ static void give_up_lost_files(struct wait *w)
 static const struct goal *find_goal(const char *name)
 {
 	static const struct goal goals[] = {
-		{"pulled", test_pulled, .stalled = give_up_lost_files, .needs_members = true},
+		{"pulled", test_pulled, .stalled = give_up_lost_files, .needs_members = true,
+		 .downloads = true},
 		{"pushed", test_pushed, .needs_members = true, .sends = true},
 		{"copies", test_copies, confirm_copies, .needs_members = true, .sends = true},
 		{"helper", test_helper, confirm_helper, .needs_members = true, .sends = true},
@@ -452,6 +455,8 @@ static enum exits wait_for_goal(struct wait *w, struct folders_say *say)
 {
 	struct folder *f = w->spot->f;
 
+	if (w->goal->downloads)
+		host_await_downloads(f->host);
 	if (w->goal->sends && !w->spot->idle)
 		(void)host_settle(f->host, 0);
 	if (wait_until(w, is_over, REQUEST_MS))

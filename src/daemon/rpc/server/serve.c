@@ -5,6 +5,8 @@
 #include "daemon/rpc/offers/offer_methods.h"
 #include "daemon/rpc/offers/paper_methods.h"
 #include "daemon/rpc/tell.h"
+#include "daemon/rpc/watch/events.h"
+#include "daemon/rpc/watch/metered_stream.h"
 #include "daemon/unopened.h"
 #include <peerfs_version.h>
 #include <stdlib.h>
@@ -114,4 +116,12 @@ json_t *serve_answer(void *arg, const char *method, json_t *parameters, int take
 	json_decref(a.result);
 	return json_pack("{s:s, s:{s:i, s:o}}", "error", "peerfs.Failed", "parameters", "exit",
 			 (int)x, "text", tell_text(a.say.text));
+}
+
+bool serve_stream(void *arg, const char *method, const json_t *parameters, struct ctl *c)
+{
+	if (strcmp(method, "metered") != 0)
+		return events_stream(arg, method, parameters, c);
+	metered_stream_serve(arg, parameters, c);
+	return true;
 }

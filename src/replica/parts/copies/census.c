@@ -193,7 +193,8 @@ static bool may_keeper_lack(const struct node_keeping *k)
 {
 	if (k->complete < k->keepers)
 		return true;
-	return k->keeps && (k->fetching || k->lacking || k->no_room || k->damaged);
+	return k->keeps &&
+	       (k->fetching || k->lacking || k->has_postponed || k->no_room || k->damaged);
 }
 
 /* I4 */

@@ -36,11 +36,11 @@ static struct bytes row_of(struct node *n, uint8_t duty)
 enum err node_complete_note(struct node *n, uint8_t duty, const struct ack_promise *p)
 {
 	const uint8_t key[] = {TABLE_STATE, STATE_COMPLETE, duty};
-	const struct duty_state download = duty_state(n->keep->duties[duty]);
+	const struct duty *download = n->keep->duties[duty];
 	auto_wr row = {0};
 	struct hash digest;
 
-	if (download.busy || download.failed || !tree_digest(n, &digest))
+	if (duty_is_unfinished(download) || duty_state(download).failed || !tree_digest(n, &digest))
 		digest = (struct hash){{0}};
 	wr_raw(&row, digest.b, HASH_LEN);
 	if (p) {

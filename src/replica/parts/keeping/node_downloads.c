@@ -8,6 +8,8 @@
 #include "replica/retention/working_set.h"
 #include "replica/transfer/mapping.h"
 
+#define POSTPONED_LOOKS 4096 /* files of one download that a query examines */
+
 uint64_t node_downloads_list(struct node *n, struct node_download *ret, uint32_t max)
 {
 	const struct duty *const duties[] = {
@@ -58,6 +60,41 @@ bool node_downloads_progress(struct node *n, struct inode_id file, uint64_t *ret
 	return true;
 }
 
+static enum holding_word is_top(void *top, struct inode_id id)
+{
+	return inode_equal(id, *(struct inode_id *)top) ? HOLDING_YES : HOLDING_SILENT;
+}
+
+static bool has_postponed(struct node *n, const struct duty *duty, struct inode_id top)
+{
+	struct inode_id file = {0, 0};
+
+	if (duty_is_postponed(duty, top))
+		return true;
+	for (uint32_t k = 0; k < POSTPONED_LOOKS && duty_next_postponed(duty, &file); k++)
+		if (holding_is_under(n->view, file, &(struct holding_rule){is_top, &top}))
+			return true;
+	return false;
+}
+
+bool node_downloads_is_postponed(struct node *n, struct inode_id id)
+{
+	return has_postponed(n, n->keep->duties[DUTY_KEEPS], id) ||
+	       has_postponed(n, n->keep->duties[DUTY_PINS], id) ||
+	       has_postponed(n, working_set_duty(n->working_set), id);
+}
+
+uint64_t node_downloads_count_postponed(struct node *n)
+{
+	const struct duty *kept = n->keep->duties[DUTY_KEEPS], *pinned = n->keep->duties[DUTY_PINS];
+	uint64_t count = duty_state(kept).postponed + duty_state(pinned).postponed;
+	struct inode_id file = {0, 0};
+
+	for (uint32_t k = 0; k < POSTPONED_LOOKS && duty_next_postponed(pinned, &file); k++)
+		count -= duty_is_postponed(kept, file);
+	return count;
+}
+
 bool node_downloads_has_everything(struct node *n)
 {
 	struct holding_rule rule;
@@ -65,9 +102,9 @@ bool node_downloads_has_everything(struct node *n)
 
 	node_holding(n, INODE_ROOT, &root);
 	const bool keeps_all = keepers_rule(n->keepers, &n->config.device.pub, &rule) && !rule.of;
-	const struct duty_state duty =
-		duty_state(n->keep->duties[keeps_all ? DUTY_KEEPS : DUTY_PINS]);
+	const struct duty *duty = n->keep->duties[keeps_all ? DUTY_KEEPS : DUTY_PINS];
 
-	return (keeps_all || root.pinned) && !duty.busy && !duty.failed &&
-	       !node_trust_waits(n, &node_keep_part) && !n->keep->damaged;
+	return (keeps_all || root.pinned) && !duty_is_unfinished(duty) &&
+	       !duty_state(duty).failed && !node_trust_waits(n, &node_keep_part) &&
+	       !n->keep->damaged;
 }

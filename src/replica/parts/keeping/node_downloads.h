@@ -34,6 +34,13 @@ uint64_t node_downloads_list(struct node *n, struct node_download *ret, uint32_t
 bool node_downloads_progress(struct node *n, struct inode_id file, uint64_t *ret_local,
 			     uint64_t *ret_size);
 
+/* Return true if a file, or one below a directory, waits for an unmetered connection.  Of very many
+ * such files, some are overlooked in a directory. */
+bool node_downloads_is_postponed(struct node *n, struct inode_id id);
+
+/* Count the kept and pinned files that wait so. */
+uint64_t node_downloads_count_postponed(struct node *n);
+
 /* Return true if this device keeps or pins the whole folder, and has fetched every current file. */
 bool node_downloads_has_everything(struct node *n);
 

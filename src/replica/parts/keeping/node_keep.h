@@ -20,6 +20,8 @@ void node_keep_follow_paths(struct node *n, struct view *old);
 enum err node_keep_roster(struct node *n) MUST_USE; /* it has grown */
 void node_keep_settled(struct node *n, struct step *s, uint64_t waiter, enum err err);
 bool node_keep_is_damaged(void *node, const struct hash *name);
+/* Try the postponed files again, because the reason for their wait may have changed. */
+void node_keep_resume(struct node *n);
 void node_keep_met(struct node *n); /* somebody new may be asked */
 enum err node_keep_on_damaged(struct node *n, struct event *ev) MUST_USE;
 enum err node_keep_stored(struct node *n, const struct hash *name,

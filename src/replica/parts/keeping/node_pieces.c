@@ -22,6 +22,7 @@ void node_pieces_up(struct node *n, const struct peer *p)
 	struct source s = source_of(p->session, p->class, blind, n->now);
 
 	source_locate(&s, p->has_local_address, p->rtt_usec);
+	s.is_tunnel = p->is_tunnel;
 	s.shares = p->features & FEATURE_BLOCK_STATES;
 	s.has_lower_id = memcmp(&p->device, &n->config.device.pub, sizeof(p->device)) < 0;
 	fetch_up(n->fetch, &s);

@@ -3,8 +3,8 @@
  * node_promise.c - when this device promises as a keeper, and what
  *
  * When the download has nothing left, the keeper promises the applied bundles, except the files
- * that nobody could supply.  While a download lasts longer than a second, it repeats that base with
- * an interim part (codec/interim.h).
+ * that nobody could supply.  While a download lasts longer than a second, or files are postponed,
+ * it repeats that base with an interim part (codec/interim.h).
  *
  * I1  A promise is made only while the tree is exactly that of the applied bundles.
  * I2  An interim part is made only while every file that may be missing is in the backlog.
@@ -71,7 +71,7 @@ uint64_t node_promise_deadline(const struct node *n)
 		return UINT64_MAX;
 	const struct duty_state download = duty_state(n->keep->duties[DUTY_KEEPS]);
 
-	if (download.busy)
+	if (duty_is_unfinished(n->keep->duties[DUTY_KEEPS]))
 		return interim_deadline(n);
 	if (p->was_interim || p->applied != log_applied(n->log))
 		return 0;
@@ -113,17 +113,18 @@ enum err node_promise_tick(struct node *n)
 	const struct keepers_interim interim = {.keeper = &n->config.device.pub,
 						.backlog =
 							duty_backlog(n->keep->duties[DUTY_KEEPS])};
+	const bool is_unfinished = duty_is_unfinished(n->keep->duties[DUTY_KEEPS]);
 	const bool is_due = node_promise_deadline(n) <= n->now;
 	struct ack_promise promise = {0};
 
-	if (!download.busy)
+	if (!is_unfinished)
 		p->interim_usec = 0;
 	else if (is_due || !p->interim_usec)
 		p->interim_usec = n->now + BACKLOG_INTERIM_USEC;
 	if (!is_due)
 		return ERR_OK;
 	assert(!outbox_count(n->outbox)); /* I1 */
-	const enum err e = download.busy ? make_interim(n, &interim, &promise)
+	const enum err e = is_unfinished ? make_interim(n, &interim, &promise)
 					 : make_base(n, &interim, &promise);
 
 	if (e == ERR_NOMEM)
@@ -132,7 +133,7 @@ enum err node_promise_tick(struct node *n)
 	p->applied = vector_ref(log_applied(n->log));
 	p->failed_changes = download.failed_changes;
 	p->arrivals = backlog_arrivals(interim.backlog);
-	p->was_interim = download.busy;
+	p->was_interim = is_unfinished;
 	if (e) /* The previous promise stays. */
 		return ERR_OK;
 	vector_unref(p->last.through);

@@ -523,6 +523,7 @@ enum err node_net_on_up(struct node *n, struct event *ev)
 			   .class = ev->up.far ? RATELIMIT_WAN : RATELIMIT_LAN,
 			   .has_local_address =
 				   !ev->up.indirect && (!ev->up.far || ev->up.same_subnet),
+			   .is_tunnel = ev->up.tunnel,
 			   .rtt_usec = ev->up.rtt_usec,
 			   .accepted = ev->up.accepted,
 			   .indirect = ev->up.indirect,
@@ -570,6 +571,7 @@ enum err node_net_on_down(struct node *n, struct event *ev)
 	if (stand_in_has_session(&n->net->stand_in, ev->peer))
 		stand_in_end(&n->net->stand_in);
 	fetch_down(n->fetch, ev->peer);
+	node_keep_resume(n);
 	reads_peer_gone(n->reads, &n->step);
 	spread_down(n->spread, ev->peer);
 	n->net->waiting_due |= log_waiting(n->log) > 0; /* for drop_orphans() */
