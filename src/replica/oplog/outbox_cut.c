@@ -253,10 +253,10 @@ static uint32_t count_taken(const struct item *first, const struct item *end)
  * A name in a later bundle looks like the revival of a deleted file, for which the members that
  * have a checkpoint rebuild their trees (log_base.c).  No other file depends on these records.
  *
- * Half of the bundle stays, so that a long run of creations is still published.  Only names behind
- * the barrier may empty it, and only if the look is complete.  Returns the new number of items.
+ * Half of the bundle stays, so that a long run of creations is still published.  Returns the new
+ * number of items.
  */
-static uint32_t postpone_unnamed(struct outbox *o, uint32_t chosen, bool is_complete)
+static uint32_t postpone_unnamed(struct outbox *o, uint32_t chosen)
 {
 	uint32_t count = chosen;
 
@@ -269,10 +269,9 @@ static uint32_t postpone_unnamed(struct outbox *o, uint32_t chosen, bool is_comp
 			continue;
 		if (!vector_equal(name->vec, creation->vec)) /* They can never share a bundle. */
 			continue;
-		const bool awaits_barrier = is_complete && item_position(name) > o->limit;
 		const uint32_t left = count - count_taken(creation, name);
 
-		if (!awaits_barrier && left < (chosen + 1) / 2)
+		if (left < (chosen + 1) / 2)
 			continue;
 		for (struct item *i = creation; i < name; i++)
 			i->taken &= !inode_equal(i->inode, creation->inode);
@@ -391,7 +390,7 @@ enum err outbox_publish(struct outbox *o, struct step *s, const struct outbox_po
 	enum err e = choose(o, &count, &bytes, &more);
 	const bool full = more || bytes >= OUTBOX_CUT_BYTES || count >= OUTBOX_CUT_RECORDS;
 	if (!e)
-		count = postpone_unnamed(o, count, !more);
+		count = postpone_unnamed(o, count);
 	if (full &&
 	    count) /* a backlog that waited at a barrier does not wait for acknowledgements */
 		o->news = OUTBOX_CUT_RECORDS / 4;

@@ -219,34 +219,6 @@ static void test_an_adoption_causes_none(void **state)
  * git's lock files are ignored, so each rename of one creates a shared file without a name, and
  * links it.  In a later bundle, that link would look like the revival of a deleted file.
  */
-static void test_a_late_name_causes_no_rebuild_at_a_barrier(void **state)
-{
-	static const uint8_t large[PAIR_CHUNK] = {1};
-	struct shown shown;
-
-	(void)state;
-	begin_with_default_rule();
-	request(&p.a);
-	const struct unnamed unnamed = make_unnamed(&p.a);
-
-	OK(pair_step(&p.a, &(struct event){.kind = EV_XATTR,
-					   .xattr = {.inode = unnamed.inode,
-						     .key = bytes_text("user.a"),
-						     .value = bytes_text("b")}}));
-	p.a.hold_seals = true;
-	pair_edit(&p.a, "kept", BYTES_OF(large));
-	link_and_close(&p.a, unnamed, 1);
-	assert_int_equal(p.a.works_count, 2);
-	pair_seal_work(&p.a, p.a.works[--p.a.works_count]); /* The small file is ready first. */
-	pair_run(&p);
-	assert_int_equal(pair_lookup(&p.b, "1", &shown), ERR_NOENT);
-	pair_seal_now(&p.a);
-	pair_run(&p);
-	OK(pair_lookup(&p.b, "1", &shown));
-	assert_int_equal(p.b.rebuilt, 0);
-	assert_same(&p.a, &p.b);
-}
-
 static void test_late_names_cause_no_rebuild_in_full_bundles(void **state)
 {
 	struct unnamed previous;
@@ -258,6 +230,10 @@ static void test_late_names_cause_no_rebuild_in_full_bundles(void **state)
 	for (unsigned k = 0; k < 300; k++) { /* At any time, one file lacks its name. */
 		const struct unnamed next = make_unnamed(&p.a);
 
+		OK(pair_step(&p.a, &(struct event){.kind = EV_XATTR,
+						   .xattr = {.inode = next.inode,
+							     .key = bytes_text("user.a"),
+							     .value = bytes_text("b")}}));
 		link_and_close(&p.a, previous, k);
 		previous = next;
 	}
@@ -604,7 +580,6 @@ int main(void)
 		TEST(test_a_long_log_causes_one),
 		TEST(test_tombstones_do_not_count_as_tree),
 		TEST(test_an_adoption_causes_none),
-		TEST(test_a_late_name_causes_no_rebuild_at_a_barrier),
 		TEST(test_late_names_cause_no_rebuild_in_full_bundles),
 		TEST(test_more_late_names_than_fit_into_a_bundle),
 		TEST(test_a_steady_writer_gets_checkpoints),
