@@ -117,7 +117,7 @@ class Batch(NamedTuple):
 
 
 def mean_commit_seconds(batches: list[Batch]) -> float:
-    """Average the batches without a merge, also in their neighbours, because merges overlap them."""
+    """Average the batches that are not next to a merge, which can overlap several of them."""
     quiet = [batch.seconds for k, batch in enumerate(batches)
              if not any(near.has_merged for near in batches[max(k - 1, 0):k + 2])]
     if not quiet:
@@ -313,8 +313,13 @@ class Trial:
         show("memory" + self.suffix, self.peak_kib / 1024, "MiB")
 
     def crash(self) -> None:
-        """Lose the daemon and all caches while the index lacks a change."""
+        """Add a pack, and then lose the daemon and all caches while the index lacks a change."""
         self.boot()
+        packs = self.nas.home / STORE / "packs"
+        last = max(packs.iterdir())
+        shutil.move(self.new_photos("before-crash"), self.nas.mount)
+        wait_for("a new pack", lambda: max(packs.iterdir()) != last, seconds=600, pause=0.5)
+        self.idle_disk_seconds()
         (self.nas.mount / f"last{self.suffix}").write_bytes(b"last")
         self.nas.kill(self.pid)
         run("umount", "-l", self.nas.dir)
