@@ -205,13 +205,13 @@ static void start(enum router first, enum router second, uint64_t seed)
 {
 	rng_init_number(&rng, seed);
 	now = SECOND;
-	for (uint16_t i = 0; i < ARRAY_LEN(sides); i++) {
+	for (size_t i = 0; i < ARRAY_LEN(sides); i++) {
 		memset(&sides[i], 0, sizeof(sides[i]));
 		sides[i].peer = &sides[1 - i];
 		sides[i].router = i == 0 ? first : second;
 		sides[i].delay_ms = 100 + rng_below(&rng, 2 * SECOND);
 		sides[i].read_at_ms = SEARCH_NEVER;
-		set_address(&sides[i], 0x0b000102U + i, 4000 + i);
+		set_address(&sides[i], (uint32_t)(0x0b000102 + i), (uint16_t)(4000 + i));
 		start_side(&sides[i]);
 	}
 }
