@@ -61,7 +61,9 @@ def travel_times(home: Any, laptop: Any, first: Any, second: Any) -> dict[str, f
         event()
         return float(hosts.timed(internet.exchange, laptop, home.nas))
 
-    times = {"move": after(partial(first.admit, laptop)), "new-address": after(home.site.renumber)}
+    times = {"move": after(partial(first.admit, laptop))}
+    if not home.site.prefix6:  # a tunnel over IPv6 would not notice
+        times["new-address"] = after(home.site.renumber)
     laptop.unplug()
     time.sleep(CALM_SECONDS)
     times["return"] = after(partial(second.admit, laptop))
@@ -121,8 +123,8 @@ def measure_idle(world: World) -> None:
         show(f"memory-{name}", companion_bytes(machine) / hosts.MIB, "MiB")
 
 
-def laptop_on_slow_line(world: World, route: str, loss_percent: int) -> tuple[Any, Any]:
-    """Return a NAS with one file for each round, and a distant laptop that has none of them."""
+def laptop_on_slow_line(world: World, route: str, loss_percent: int) -> tuple[Any, ...]:
+    """Return a NAS, a laptop that reaches it by that route, and the laptop's meter."""
     home = world.home()
     laptop = home.add_laptop()
     line = internet.Line(MBIT, ROUND_TRIP_MS, loss_percent,
@@ -132,11 +134,20 @@ def laptop_on_slow_line(world: World, route: str, loss_percent: int) -> tuple[An
         laptop.run("config", "set", "device.dht", "no")
         laptop.run("peers", "add", home.site.address)
     world.site(line=line).admit(laptop)
-    for number in range(world.options.rounds):
-        Path(home.nas.path(f"file{number}")).write_bytes(os.urandom(world.options.mib * hosts.MIB))
     internet.exchange(laptop, home.nas)
     home.await_route(laptop, route)
-    return laptop, internet.Meter(laptop)
+    return home.nas, laptop, internet.Meter(laptop)
+
+
+def read_new_file(nas: Any, laptop: Any, meter: Any, name: str, size: int) -> float:
+    """Return the rate in Mbit/s.  The file is new, so that no earlier read has prefetched it."""
+    Path(nas.path(name)).write_bytes(os.urandom(size))
+    hosts.wait_for("the file", lambda: os.path.getsize(laptop.path(name)) == size, pause=0.1)
+    before = meter.bytes()
+    seconds: float = hosts.timed(hosts.read_all, laptop.path(name), size)
+    if meter.bytes() - before < size:
+        sys.exit("away: the laptop had fetched the file before the read")
+    return size * 8 / seconds / 1e6
 
 
 def measure_reading(world: World) -> None:
@@ -144,13 +155,10 @@ def measure_reading(world: World) -> None:
     for loss in 0, 1:
         readers = {route: laptop_on_slow_line(world, route, loss) for route in ("tunnel", "direct")}
         for number in range(world.options.rounds):
-            for route, (laptop, meter) in readers.items():
-                before = meter.bytes()
-                seconds = hosts.timed(hosts.read_all, laptop.path(f"file{number}"), size)
-                if meter.bytes() - before < size:
-                    sys.exit("away: the laptop had fetched the file before the read")
-                show(f"read-{route}-loss-{loss}", size * 8 / seconds / 1e6, "Mbit/s")
-        show("memory-after-reading", companion_bytes(readers["tunnel"][0]) / hosts.MIB, "MiB")
+            for route, (nas, laptop, meter) in readers.items():
+                rate = read_new_file(nas, laptop, meter, f"file{number}", size)
+                show(f"read-{route}-loss-{loss}", rate, "Mbit/s")
+        show("memory-after-reading", companion_bytes(readers["tunnel"][1]) / hosts.MIB, "MiB")
         world.close()
 
 

@@ -37,7 +37,7 @@ def leave(home, laptop, destination):
     pytest.param(*pair, marks=[] if pair in PAIRS_IN_CI else [pytest.mark.full])
     for pair in CONNECTING_PAIRS])
 def laptop_reaches_home(make, at_home, away):
-    """The tunnel also survives a new home address, and ends when the laptop returns."""
+    """Files also travel after a new home address, and the tunnel ends when the laptop returns."""
     internet, dht = world()
     home = Home(make, internet, dht, at_home)
     laptop = home.add_laptop()
@@ -62,7 +62,7 @@ def impossible_pair_is_explained(make, at_home, away, cause, words):
     laptop = home.add_laptop()
     site(internet, away).admit(laptop)
     eventually(lambda: member(laptop, home.nas)["search"] == cause, what=cause)
-    assert words in laptop.run("status", code=None)
+    eventually(lambda: words in laptop.run("status", code=None), what="the cause in the status")
     assert route(laptop, home.nas) is None
     leave(home, laptop, site(internet, "plain"))
 
