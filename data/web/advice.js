@@ -31,6 +31,7 @@ const CONTROLS = [
   [/^resume\b/, `choose “Resume” ${IN_SETTINGS}`],
   [/^leave\b/, `choose “Leave the folder” ${IN_SETTINGS}`],
   [/^config \w+ folder\.\S+\.cache_size\b/, `choose “Cache size” ${IN_SETTINGS}`],
+  [/^config set device\.dht\b/, "use the switch “Away from home” under “Computers”"],
   [/^store move\b/, "choose “Move to a larger disk” in the overview"],
   [/^pin\b/, "choose “Always Keep Here” in its details"],
   [/^unpin\b/, "choose “Stop Keeping Here” in its details"],

@@ -163,6 +163,22 @@ function former(overview) {
       muted("is a former member of ", name(computer.members.map(({ folder }) => folder).join(", ")))))));
 }
 
+function awaySetting({ dht_choice: choice }) {
+  if (!["undecided", "no", "yes"].includes(choice)) return undefined;
+  const isOn = choice === "yes";
+  const turnOff = () => act("Stop syncing away from home", "dht_set", { answer: hex("no") });
+  const turnOn = () => confirmAct({
+    label: "Sync away from home",
+    effect: "This computer then uses the BitTorrent network, which some workplaces forbid. Turn it on at your other computers too.",
+    verb: "Turn it on",
+  }, "dht_set", { answer: hex("yes") });
+  return el("ul", { class: "card flush settings", "data-key": "away" },
+    setting("Away from home",
+      "Sync from other networks without a server (experimental). peerfs then finds your computers through BitTorrent, which some workplaces forbid.",
+      button(isOn ? "On" : "Off", isOn ? turnOff : turnOn,
+        { role: "switch", "aria-checked": String(isOn), "aria-label": "Sync away from home" })));
+}
+
 export function devicesView({ overview, route }) {
   const all = computersOf(overview);
   const chosen = all.find(({ device }) => device === route.device);
@@ -172,6 +188,7 @@ export function devicesView({ overview, route }) {
       el("h2", { class: "page-title" }, "Computers"),
       addComputerButton(overview, "primary") || muted("Only an admin can add and remove computers.")),
     el("ul", { class: "card flush" }, all.map((computer) => computerRow(overview, computer, all))),
+    awaySetting(overview),
     keys(overview),
     former(overview),
     all.length > 1 && all[0].self && titled("Connections", el("div", { class: "card" }, deviceMap(all[0], all.slice(1)))),

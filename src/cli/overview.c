@@ -388,6 +388,20 @@ static void print_folders(const json_t *status, bool verbose)
 	}
 }
 
+/* By default, they appear only while some folder would not sync away from home. */
+static void print_device_notes(const json_t *status, bool verbose)
+{
+	const json_t *notes = json_object_get(status, "device_problems");
+	const json_t *outside = json_object_get(status, "outside");
+
+	if (!json_array_size(notes))
+		return;
+	if (!verbose && !field_is(outside, "state", "no") && !field_is(outside, "state", "some"))
+		return;
+	(void)putchar('\n');
+	problem_print_all(notes);
+}
+
 static void print_everything(const json_t *status, bool verbose)
 {
 	const bool any = json_array_size(json_object_get(status, "folders")) ||
@@ -404,6 +418,7 @@ static void print_everything(const json_t *status, bool verbose)
 		output_say("  To share a directory: peerfs create NAME DIR");
 		output_say("  To join a folder: peerfs join INVITATION DIR");
 	}
+	print_device_notes(status, verbose);
 	if (!verbose)
 		return;
 	(void)putchar('\n');

@@ -391,6 +391,7 @@ class Scenario(Observer):
             self.act("own_get")
             self.call(self.page, "retire", questions=True, device=hexed("nobody"))
         if self.since("0.7.0"):
+            self.act("dht_set", answer="no")
             key = "\n".join(self.act("replace_key", folder="own")["output"])
             self.run(laptop, "recovery --paper", typed=key)
             paper = "\n".join(self.act("replace_paper")["output"])

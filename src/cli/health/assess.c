@@ -3,6 +3,7 @@
 #include "cli/health/assess.h"
 #include "cli/adopt/adopt_originals.h"
 #include "cli/adopt/adoption.h"
+#include "cli/health/dht_offer.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/reach.h"
 #include "cli/status/show_originals.h"
@@ -47,6 +48,7 @@ static void assess(json_t *status, const json_t *peers, bool may_write)
 void assess_status(json_t *status, const json_t *peers)
 {
 	assess(status, peers, true);
+	dht_offer_assess(status);
 }
 
 json_t *assess_unattended(json_t *status, const json_t *peers)

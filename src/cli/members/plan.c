@@ -5,6 +5,7 @@
 #include "cli/adopt/adopt_aside.h"
 #include "cli/client/locate.h"
 #include "cli/client/point.h"
+#include "cli/health/dht_offer.h"
 #include "cli/members/full_copy.h"
 #include "cli/members/location.h"
 #include "cli/members/offering.h"
@@ -555,6 +556,11 @@ bool plan_makes_keeper(const struct plan *p)
 	return false;
 }
 
+bool plan_offers_port(const struct plan *p)
+{
+	return p->can_open_port && plan_makes_keeper(p);
+}
+
 /* ---- the whole plan ---- */
 
 /* Put later folders beside the first one, or beside its store if that has a place of its own. */
@@ -798,6 +804,7 @@ enum exits plan_propose(struct plan *p, const struct offers *offers)
 		p->autostart = p->can_autostart = setup_can_autostart(&p->can_linger);
 		p->lingers = p->can_linger;
 		p->can_open_port = setup_can_open_port();
+		p->can_use_dht = p->is_typed && dht_offer_choice(p->status) == DHT_UNDECIDED;
 	}
 	return plan_update(p);
 }

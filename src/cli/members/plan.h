@@ -11,8 +11,8 @@
  * I2  In a list, mounting a folder, or noting that it stays unmounted, is its last step.  A later
  *     run finishes the folders that lack it, and leaves the user's choices for the others alone.
  * I3  A removal ends a full copy, so a device that returns chooses again.  Its mount stays.
- * I4  Enter alone does not open the router, remove originals, or make the inviter an admin of
- *     later folders.
+ * I4  Enter alone does not turn on the DHT, open the router, remove originals, or make the inviter
+ *     an admin of later folders.
  * I5  Another person does not choose where their folder is proposed (place.h).
  * I6  A plan that is shown fits the disk.  A full copy that it proposes is measured again after
  *     joining, because only members know the folder's present size.
@@ -80,7 +80,9 @@ struct plan {
 
 	bool can_autostart, autostart;
 	bool can_linger, lingers; /* run without a login */
-	bool can_open_port, opens_port;
+	bool can_use_dht, can_open_port;
+	bool works_away; /* the user has turned on those of the two that the plan offers */
+	bool is_away_chosen; /* the user has changed that line, perhaps back */
 	struct paper_plan paper;
 
 	json_t *computers; /* to which a new folder can be offered, as in offering.h */
@@ -135,6 +137,9 @@ bool plan_is_returning(const struct plan_folder *f);
 
 /* Return true if the plan may make this device a keeper, on which other devices rely. */
 bool plan_makes_keeper(const struct plan *p);
+
+/* Return true if the line "Away from home" includes the router's port. */
+bool plan_offers_port(const struct plan *p);
 
 /* Return true if the new folder is offered to a computer, or to one in this role if it is given. */
 bool plan_offers(const struct plan *p, const char *role);

@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/format.h"
 #include "cli/client/client.h"
+#include "cli/health/dht_offer.h"
 #include "cli/mounts/autostart.h"
 #include "cli/term/dialog.h"
 #include "cli/term/form.h"
@@ -33,7 +34,7 @@ enum item {
 	ITEM_KEEP_NEW,
 	ITEM_AUTOSTART,
 	ITEM_LINGER,
-	ITEM_ROUTER,
+	ITEM_AWAY,
 	ITEMS
 };
 
@@ -58,7 +59,7 @@ static const char *const control_names[ITEMS] = {
 	[ITEM_KEEP_NEW] = "keep_new",
 	[ITEM_AUTOSTART] = "autostart",
 	[ITEM_LINGER] = "linger",
-	[ITEM_ROUTER] = "router",
+	[ITEM_AWAY] = "away",
 };
 
 static struct view {
@@ -361,6 +362,30 @@ static bool serves_others(const struct plan *p)
 	       autostart_serves_others(json_object_get(p->status, "folders"));
 }
 
+/* One switch covers the DHT and the router's port. */
+static void add_away(const struct plan *p)
+{
+	static const char dht[] = "Turn it on to sync from other networks without a server "
+				  "(experimental).\n" DHT_OFFER_CAUTION;
+	static const char port[] =
+		"It also opens a port on the router, which exposes peerfs to the internet.";
+	const bool had_open_line = view.has_open_line, has_port = plan_offers_port(p);
+	const char *note = has_port ? TEXT("%s\n%s", dht, port) : dht;
+
+	if (!p->can_use_dht && !has_port)
+		return;
+	add(ITEM_AWAY,
+	    (struct form_line){.label = "Away from home",
+			       .is_on = p->works_away,
+			       .text = p->can_use_dht ? "is on" : "the router opens a port",
+			       .off_text = "is off",
+			       .checkbox = p->can_use_dht ? "Sync away from home"
+							  : "Open a port on the router",
+			       .note = p->can_use_dht ? note : SETUP_PORT_EFFECTS});
+	if (!has_port) /* A command with all its options has never asked.  It gets the note. */
+		view.has_open_line = had_open_line;
+}
+
 static void add_computer(const struct plan *p)
 {
 	view.starts_group = p->kind == PLAN_JOIN_LIST;
@@ -384,13 +409,7 @@ static void add_computer(const struct plan *p)
 			    .text = "also without a login, since other devices rely on it",
 			    .off_text = "only while you are logged in",
 			    .checkbox = "Also without a login, since other devices rely on it"});
-	if (p->can_open_port && plan_makes_keeper(p))
-		add(ITEM_ROUTER, (struct form_line){.label = "The router",
-						    .is_on = p->opens_port,
-						    .text = "opens a port for peerfs",
-						    .off_text = "stays closed",
-						    .checkbox = "Open a port for peerfs",
-						    .note = SETUP_PORT_EFFECTS});
+	add_away(p);
 }
 
 /* ---- asking ---- */
@@ -536,8 +555,9 @@ static enum exits change(struct plan *p, const struct form_answer *answer)
 	case ITEM_LINGER:
 		p->lingers = is_on;
 		break;
-	case ITEM_ROUTER:
-		p->opens_port = is_on;
+	case ITEM_AWAY:
+		p->works_away = is_on;
+		p->is_away_chosen = true;
 		break;
 	default:
 		change_folder(p, answer);

@@ -3,10 +3,12 @@
  * plan_run.c - carry out the plan of "create" or "join"
  *
  * All folders are created or joined first, because an inviter may be waiting.  Each is then set up,
- * and the choices for the whole computer come last.  A folder that fails does not stop the others.
+ * and the choices for the whole computer come last, except the DHT, which a join may need.  A
+ * folder that fails does not stop the others.
  */
 #include "cli/members/plan_run.h"
 #include "base/format.h"
+#include "cli/bucket/dht_switch.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/point.h"
 #include "cli/client/settings.h"
@@ -337,8 +339,8 @@ static enum exits set_up_computer(const struct plan *p, const struct plan_folder
 
 	for (const struct plan_folder *f = p->folders; f < p->end; f++)
 		is_keeper |= f->is_ready && f->choice == SETUP_KEEP;
-	if (p->can_open_port && plan_makes_keeper(p) && (is_keeper || p->opens_port))
-		setup_open_port(p->opens_port);
+	if (plan_offers_port(p) && (is_keeper || p->works_away))
+		setup_open_port(p->works_away);
 	assert(p->trusts_inviter != PLAN_PROPOSED); /* I4 in plan.h */
 	if (p->trusts_inviter == PLAN_ON)
 		offering_note_own_inviter(&ready->invitation);
@@ -421,6 +423,9 @@ enum exits plan_run(struct plan *p)
 	const struct plan_folder *ready = NULL;
 	enum exits x = is_list ? check_stores(p) : EXIT_DONE;
 
+	assert(p->is_away_chosen || !p->works_away); /* I4 in plan.h */
+	if (!x && p->can_use_dht && p->is_away_chosen) /* The inviter may be in another home. */
+		x = dht_switch_set(&p->paths, p->works_away);
 	if (x)
 		return x;
 	enter_all(p);

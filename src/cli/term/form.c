@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* form.c - a summary with one question, whose lines can be changed: see form.h */
 #include "cli/term/form.h"
+#include "base/cleanup.h"
 #include "cli/term/dialog.h"
 #include "cli/term/yes_no.h"
 #include "os/field.h"
@@ -67,6 +68,15 @@ bool form_parse_answer(const struct form *f, const char *text, struct form_answe
 
 /* ---- the page ---- */
 
+static json_t *note_json(const char *note)
+{
+	auto_free char *text = strdup(note);
+
+	for (char *at = text; at && (at = strchr(at, '\n'));)
+		*at = ' ';
+	return output_text(text ? text : note);
+}
+
 static json_t *line_json(const struct form_line *l, size_t number)
 {
 	static const char *const kinds[] = {[FORM_FIXED] = "fixed",
@@ -88,7 +98,7 @@ static json_t *line_json(const struct form_line *l, size_t number)
 	if (l->off_note)
 		field_set(o, "off_note", output_text(l->off_note));
 	if (l->note)
-		field_set(o, "note", output_text(l->note));
+		field_set(o, "note", note_json(l->note));
 	return o;
 }
 
@@ -114,13 +124,23 @@ static void ask_in_dialog(const struct form *f, struct form_answer *ret)
 
 /* ---- a terminal ---- */
 
-static void print_row(const char *number, int width, const char *label, const char *text)
+static void print_row(const char *number, int width, const char *label, struct bytes text)
 {
 	(void)fprintf(stderr, "%3s  ", number);
 	output_escaped(stderr, bytes_text(label));
 	(void)fprintf(stderr, "%*s  ", MAX(width - (int)strlen(label), 0), "");
-	output_escaped(stderr, bytes_text(text));
+	output_escaped(stderr, text);
 	(void)fputc('\n', stderr);
+}
+
+static void print_note(int width, const char *note)
+{
+	while (*note) {
+		const size_t len = strcspn(note, "\n");
+
+		print_row("", width, "", (struct bytes){(const uint8_t *)note, len});
+		note += len + (note[len] == '\n');
+	}
 }
 
 /* The form is part of the question, so it must not follow a redirected standard output. */
@@ -143,9 +163,9 @@ static void print_form(const struct form *f)
 			(void)fputc('\n', stderr);
 		if (l->kind != FORM_FIXED)
 			(void)snprintf(digits, sizeof(digits), "%zu", ++number);
-		print_row(digits, width, l->label, is_off ? l->off_text : l->text);
+		print_row(digits, width, l->label, bytes_text(is_off ? l->off_text : l->text));
 		if (l->note)
-			print_row("", width, "", l->note);
+			print_note(width, l->note);
 	}
 	(void)fputc('\n', stderr);
 }

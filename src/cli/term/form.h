@@ -21,7 +21,7 @@ struct form_line {
 	const char *label;
 	const char *text; /* the value, or what happens if the switch is on */
 	const char *off_text; /* what happens otherwise */
-	const char *note; /* or NULL */
+	const char *note; /* or NULL; a newline in it ends a row on a terminal */
 	const char *checkbox; /* its label on the page, or NULL for two radio buttons */
 	const char
 		*off_note; /* or NULL; the page shows it below the checkbox while that is clear */

@@ -63,6 +63,7 @@ static const struct action {
 	{"replace_key", {"recovery", "--print", "--owner", "--replace", "--", "$folder"}, NULL},
 	{"replace_paper", {"recovery", "--print", "--paper", "--replace", "--"}, NULL},
 	{"owner_key", {"recovery", "--make-owner=$key", "--", "$folder"}, NULL},
+	{"dht_set", {"config", "set", "--", "device.dht", "$answer"}, NULL},
 	{"cache_get", {"config", "--json", "get", "--", "folder.$folder.cache_size"}, NULL},
 	{"cache_set", {"config", "set", "--", "folder.$folder.cache_size", "$size"}, NULL},
 	{"cache_unset", {"config", "unset", "--", "folder.$folder.cache_size"}, NULL},

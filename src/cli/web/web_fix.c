@@ -141,8 +141,13 @@ void web_fix_mark(const json_t *folder, const json_t *problems)
 void web_fix_add_buttons(json_t *status, bool lacks_autostart)
 {
 	json_auto_t *copy = json_deep_copy(status); /* "problems" stays as in "status --json" */
-	json_t *all = json_array(), *device_problems = json_array();
+	json_t *device_problems = json_incref(json_object_get(copy, "device_problems"));
+	json_t *all = json_array();
 
+	if (!device_problems)
+		device_problems = json_array();
+	for (size_t i = 0; i < json_array_size(device_problems); i++) /* They are quiet notes. */
+		field_set_flag(json_array_get(device_problems, i), "folded", true);
 	if (lacks_autostart) {
 		json_t *p = problem_add(device_problems, PROBLEM_AUTOSTART_OFF,
 					"your folders will not be mounted at the next login");

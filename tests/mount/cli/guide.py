@@ -195,6 +195,7 @@ def readme_session():
             invitation = run("desktop", "peerfs invite docs --print")
             run(name, f"peerfs join {invitation} ~/Documents {option}")
         run("desktop", "peerfs wait --copies 1")
+        run("laptop", "peerfs config set device.dht no")  # or status would offer it
         Reader(machines).follow(steps)
 
 

@@ -65,7 +65,8 @@ def on_terminals():
         assert "Offered to desktop, as admin" in creating.plan() and "router" not in creating.text
         creating.answer("n").finish(1)
         laptop.start("peerfs config unset device.port_mapping").finish()
-        laptop.start("peerfs create music Music").change("router").answer("").finish()
+        laptop.start("peerfs config set device.dht_nodes 127.0.0.1:1").finish()
+        laptop.start("peerfs create music Music").change("Away from home").answer("").finish()
         assert "yes" in output_of(laptop, "peerfs config get device.port_mapping").split()
         machine.sh("ip", "link", "delete", "desktop")
         assert output_of(laptop, "cat Documents/file Pictures/file") == "Documents\nPictures\n"

@@ -499,7 +499,7 @@ def the_listener_has_none_of_these_operations(make):
     with Server(a) as local, Listener(a, "--edit", "--links") as listener:
         for operation in ("fix job directories rules_get rules_set cache_get cache_set cache_unset "
                           "recovery recover start_daemon leave create join pair keep "
-                          "revoke").split():
+                          "revoke dht_set").split():
             for body in ("{}", '{"questions": true}'):
                 request = "POST", f"/api/{operation}", body
                 assert [local.request(*request)[0], listener.request(*request)[0],
