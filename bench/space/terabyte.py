@@ -320,6 +320,8 @@ class Trial:
         shutil.move(self.new_photos("before-crash"), self.nas.mount)
         wait_for("a new pack", lambda: max(packs.iterdir()) != last, seconds=600, pause=0.5)
         self.idle_disk_seconds()
+        (self.nas.mount / f"committed{self.suffix}").write_bytes(b"so that no photo is replayed")
+        self.idle_disk_seconds()
         (self.nas.mount / f"last{self.suffix}").write_bytes(b"last")
         self.nas.kill(self.pid)
         run("umount", "-l", self.nas.dir)
