@@ -139,7 +139,8 @@ def measure(build: Path, home: Path, rounds: int) -> None:
         for kind in PeerfsHousehold, PromptSyncthing, SshfsHousehold:
             started, one = time.monotonic(), kind(build, home / f"{kind.name}{number}")
             for trace in traces:
-                measure_trace(one, trace, home)
+                if isinstance(one, PeerfsHousehold) or trace.name != "scattered":
+                    measure_trace(one, trace, home)
             if isinstance(one, PeerfsHousehold):
                 measure_fragmentation(one, everywhere, home)
             for computer in one.computers.values():
