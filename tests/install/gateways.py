@@ -28,6 +28,7 @@ def exchange(system, directory, put, get):
 
 def samba(system):
     client = "smbclient -U bob%secret //127.0.0.1/team -c "
+    system.run("root", "systemctl mask nmbd")  # Its start waits for a network other than loopback.
     system.run("root", "apt-get install samba samba-vfs-modules smbclient", online=True)
     system.run("root", "echo user_allow_other >>/etc/fuse.conf")
     system.run("alice", "peerfs config set folder.team.others yes; "
