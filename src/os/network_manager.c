@@ -145,27 +145,29 @@ static enum err ask(struct network_manager *m)
 	return send_all(m->fd, &w);
 }
 
-enum err network_manager_open(struct network_manager *ret)
+static enum err begin(struct network_manager *m)
 {
 	const struct timeval stall = {.tv_sec = STALL_SECONDS};
-	auto_fd fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	struct network_manager m = {.fd = fd};
 	struct sockaddr_un bus;
 
-	if (fd < 0 || !find_bus(&bus) || connect(fd, (struct sockaddr *)&bus, sizeof(bus)) < 0)
+	if (!find_bus(&bus) || connect(m->fd, (struct sockaddr *)&bus, sizeof(bus)) < 0)
 		return fail(ERR_CLOSED);
-	(void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &stall, sizeof(stall));
-	enum err e = authenticate(fd);
+	(void)setsockopt(m->fd, SOL_SOCKET, SO_RCVTIMEO, &stall, sizeof(stall));
+	enum err e = authenticate(m->fd);
 
 	if (!e)
-		e = subscribe(&m);
-	if (!e)
-		e = ask(&m);
+		e = subscribe(m);
+	return e ? e : ask(m);
+}
+
+enum err network_manager_open(struct network_manager *ret)
+{
+	*ret = (struct network_manager){.fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+	const enum err e = ret->fd < 0 ? fail(ERR_CLOSED) : begin(ret);
+
 	if (e)
-		return e;
-	*ret = m;
-	fd = -1;
-	return ERR_OK;
+		fdio_cleanup(&ret->fd);
+	return e;
 }
 
 static enum network_manager_state state_of(const struct dbus_reply *reply)

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: MIT
 /* form.c - a summary with one question, whose lines can be changed: see form.h */
 #include "cli/term/form.h"
-#include "base/cleanup.h"
 #include "cli/term/dialog.h"
 #include "cli/term/yes_no.h"
 #include "os/field.h"
 #include <assert.h>
 #include <stdlib.h>
 
+#define NOTE_BYTES_MAX (PATHS_MAX + 256) /* a note may name a directory */
 #define LABEL_WIDTH_MAX 24 /* a longer label pushes only its own text to the right */
 
 const char *form_text(struct form *f, const char *format, ...)
@@ -70,11 +70,12 @@ bool form_parse_answer(const struct form *f, const char *text, struct form_answe
 
 static json_t *note_json(const char *note)
 {
-	auto_free char *text = strdup(note);
+	char text[NOTE_BYTES_MAX];
 
-	for (char *at = text; at && (at = strchr(at, '\n'));)
+	(void)snprintf(text, sizeof(text), "%s", note);
+	for (char *at = text; (at = strchr(at, '\n'));)
 		*at = ' ';
-	return output_text(text ? text : note);
+	return output_text(text);
 }
 
 static json_t *line_json(const struct form_line *l, size_t number)

@@ -44,7 +44,7 @@ COPIES_AFTER = {"touch ~/Documents/main.o": 2,  # tar fails if the directory cha
                 "peerfs reject laptop --yes | head -n 3": 1}  # fsck counts the files
 WAITS_FOR_NEXT_COMMAND = {"peerfs invite docs"}
 # Sections of the guide that run on computers of their own.
-MORE_FOLDERS, LEAVING_HOME = "### More folders", "## Connect over a VPN or the internet"
+MORE_FOLDERS, LEAVING_HOME = "### More folders", "### Open a port"
 QUESTION = re.compile(r"\[[yY]/[nN]\] (.+)")
 FIRST_SESSION = "## Share between two devices"
 PAPER = "/mnt/usb/paper.txt"

@@ -356,7 +356,7 @@ def a_new_user_and_a_reader(make):
                   ["Pause", "Cache size", "Rules for this computer", "Leave the folder"])
             browser.activate("Devices")
             shows(browser, ".computer h2", ["laptop", "desktop"])
-            assert not browser.texts("main button")
+            assert not browser.texts("main button:not([role=switch])")  # that is this computer's
             see(browser, "computers-as-a-reader")
 
 

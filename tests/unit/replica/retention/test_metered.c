@@ -2,6 +2,8 @@
 /* test_metered.c - what a laptop downloads on a metered connection, and what it says meanwhile */
 #include "base/duration.h"
 #include "pair.h"
+#include "replica/parts/keeping/keeping_impl.h"
+#include "replica/parts/keeping/node_complete.h"
 #include "replica/parts/keeping/node_downloads.h"
 #include "replica/transfer/metered.h"
 #include <setjmp.h>
@@ -164,6 +166,7 @@ static void check_waiting(struct inode_id file)
 	assert_int_equal(node_downloads_count_postponed(laptop->node), 1);
 	assert_true(k.has_postponed && !k.fetching && !k.lacking && !k.wants);
 	assert_false(node_downloads_has_everything(laptop->node));
+	assert_false(node_complete_is_current(laptop->node, DUTY_KEEPS)); /* for the next start */
 	assert_false(node_misses(laptop->node, file, &laptop->config.device.pub));
 	assert_false(node_misses(nas->node, file, &laptop->config.device.pub));
 	assert_int_equal(keeping(nas).complete, 0);
