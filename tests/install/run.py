@@ -385,6 +385,9 @@ def portable(system, exchange):
     assert set(re.findall(r"lib(\S+)\.so\S* => (?!/home/bob)", loaded)) <= {
         "c", "m", "dl", "rt", "pthread", "resolv", "expat"}
     assert system.run("bob", ".local/sbin/peerfs-s3 --version") == "peerfs-s3 " + VERSION
+    units = system.run("bob", "cat .local/*/systemd/*/*.service >units; "
+                              "grep -E '/usr/(s?bin|share)/peerfs' units || :")
+    assert not units, "a unit names a file outside the prefix"
     system.run("bob", "grep -q LGPL .local/share/doc/peerfs/licences/libfuse3-3")
     main_job(system)
     turn_reach_on(system, "bob")
