@@ -30,7 +30,8 @@ def main():
         for session in lonely:
             for host in everybody:
                 session.add_dht_node((host, port))
-        time.sleep(1)  # more often would get the node banned
+        # Asking more often would get the node banned.
+        time.sleep(1)  # between two looks
     print("ready", flush=True)
     sys.stdin.read()
 

@@ -9,12 +9,12 @@
 
 static const size_t lengths[] = {1, DOOR_REQUEST_MAX, DOOR_REQUEST_MAX + 1, WIRE_BYTES_MAX};
 
-/* One letter for each type: decoded if short (r), decoded (d), skipped (.), or closed (X). */
-static const char outsider[] = ".rrdXXXX.." /* 0 to 9 */
-			       "..XXXX.XXX"
-			       "X....XXXX."
-			       "X.XXXX...."
-			       ".XXXXXXXX."; /* All later types are skipped. */
+/* One letter for each type: decoded if short (r), decoded (d), skipped (.), or closed (c). */
+static const char outsider[] = ".rrdcccc.." /* 0 to 9 */
+			       "..cccc.ccc"
+			       "c....cccc."
+			       "c.cccc...."
+			       ".cccccccc."; /* All later types are skipped. */
 
 static enum door_verdict expected(unsigned type, size_t len)
 {
@@ -23,7 +23,7 @@ static enum door_verdict expected(unsigned type, size_t len)
 		return len > DOOR_REQUEST_MAX ? DOOR_CLOSE : DOOR_DECODE;
 	case 'd':
 		return DOOR_DECODE;
-	case 'X':
+	case 'c':
 		return DOOR_CLOSE;
 	default:
 		return DOOR_SKIP;
