@@ -336,6 +336,31 @@ static int allow_only_udp(scmp_filter_ctx f)
 	return r;
 }
 
+/* Refuse the ways to signal another process that depend on an argument. */
+static int refuse_signals(scmp_filter_ctx f)
+{
+	const struct {
+		int call;
+		struct scmp_arg_cmp when;
+	} rules[] = {
+		{SCMP_SYS(tgkill), SCMP_A0(SCMP_CMP_NE, (scmp_datum_t)getpid(), 0)},
+		/* A process that exceeds a limit gets a signal. */
+		{SCMP_SYS(prlimit64), SCMP_A0(SCMP_CMP_NE, 0, 0)},
+		/* So does the owner of a descriptor that becomes ready. */
+		{SCMP_SYS(fcntl), SCMP_A1(SCMP_CMP_MASKED_EQ, UINT32_MAX, F_SETOWN)},
+		{SCMP_SYS(fcntl), SCMP_A1(SCMP_CMP_MASKED_EQ, UINT32_MAX, F_SETOWN_EX)},
+		{SCMP_SYS(fcntl64), SCMP_A1(SCMP_CMP_MASKED_EQ, UINT32_MAX, F_SETOWN)},
+		{SCMP_SYS(fcntl64), SCMP_A1(SCMP_CMP_MASKED_EQ, UINT32_MAX, F_SETOWN_EX)},
+		{SCMP_SYS(ioctl), SCMP_A1(SCMP_CMP_MASKED_EQ, UINT32_MAX, FIOSETOWN)},
+		{SCMP_SYS(ioctl), SCMP_A1(SCMP_CMP_MASKED_EQ, UINT32_MAX, SIOCSPGRP)},
+	};
+	int r = 0;
+
+	for (size_t k = 0; k < ARRAY_LEN(rules) && !r; k++)
+		r = refuse_when(f, rules[k].call, rules[k].when);
+	return r;
+}
+
 static unsigned confine_strictly(int (*add_own_rules)(scmp_filter_ctx f))
 {
 	/* Landlock does not cover these, or only in recent kernels. */
@@ -351,9 +376,7 @@ static unsigned confine_strictly(int (*add_own_rules)(scmp_filter_ctx f))
 
 	if (!f)
 		return files;
-	const bool done = !refuse_all(f, calls, ARRAY_LEN(calls)) &&
-			  !refuse_when(f, SCMP_SYS(tgkill),
-				       SCMP_A0(SCMP_CMP_NE, (scmp_datum_t)getpid(), 0)) &&
+	const bool done = !refuse_all(f, calls, ARRAY_LEN(calls)) && !refuse_signals(f) &&
 			  !add_own_rules(f) && !seccomp_load(f) && !confine_calls();
 
 	seccomp_release(f);

@@ -9,6 +9,8 @@
 #include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <sys/ioctl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
@@ -192,6 +194,32 @@ static int udp(void)
 	return 0;
 }
 
+/* Return how many of five calls can choose another process for a signal.  None sends one. */
+static int count_ways_to_signal(int fd)
+{
+	const pid_t other = getppid();
+	struct rlimit limit;
+
+	return (fcntl(fd, F_SETOWN, other) == 0) +
+	       (fcntl(fd, F_SETOWN_EX, &(struct f_owner_ex){F_OWNER_PID, other}) == 0) +
+	       (ioctl(fd, FIOSETOWN, &other) == 0) + (ioctl(fd, SIOCSPGRP, &other) == 0) +
+	       (prlimit(other, RLIMIT_CPU, NULL, &limit) == 0);
+}
+
+static int signals(void)
+{
+	const int fd = socket(AF_INET, SOCK_DGRAM, 0);
+	struct rlimit own;
+
+	if (count_ways_to_signal(fd) != 5)
+		return 1;
+	if (!(confine_to_udp() & CONFINE_CALLS))
+		return SKIPPED;
+	if (count_ways_to_signal(fd) != 0)
+		return 2;
+	return getrlimit(RLIMIT_CPU, &own) < 0 ? 3 : 0;
+}
+
 static void test_calls(void **state)
 {
 	(void)state;
@@ -199,6 +227,7 @@ static void test_calls(void **state)
 	apart(unix_sockets);
 	apart(descriptors);
 	apart(udp);
+	apart(signals);
 }
 
 int main(void)
