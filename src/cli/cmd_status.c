@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* cmd_status.c - the commands that show the state of folders, files and devices */
+#include "base/cleanup.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/client/request.h"
@@ -72,11 +73,11 @@ static void check_configuration(void)
 {
 	char why[CONF_WHY];
 	struct conf conf;
-	struct paths p;
+	auto_free struct paths *p = malloc(sizeof(*p));
 
-	if (paths_find(&p, why, sizeof(why)))
+	if (!p || paths_find(p, why, sizeof(why)))
 		return;
-	if (conf_load(p.config, &conf, why, sizeof(why)))
+	if (conf_load(p->config, &conf, why, sizeof(why)))
 		output_warn("the daemon cannot start until this is corrected: %s", why);
 	else
 		conf_free(&conf);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* dht_offer.c - offer the BitTorrent DHT until the user of this computer has chosen either way */
 #include "cli/health/dht_offer.h"
+#include "base/cleanup.h"
 #include "cli/bucket/reach_program.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
@@ -13,11 +14,11 @@ static enum dht_choice read_choice(void)
 	enum dht_choice choice = DHT_UNAVAILABLE;
 	struct conf_setting setting;
 	struct conf conf = {0};
-	struct paths paths;
+	auto_free struct paths *paths = malloc(sizeof(*paths));
 	char why[CONF_WHY];
 
-	if (!paths_find(&paths, why, sizeof(why)) &&
-	    !conf_load(paths.config, &conf, why, sizeof(why)) &&
+	if (paths && !paths_find(paths, why, sizeof(why)) &&
+	    !conf_load(paths->config, &conf, why, sizeof(why)) &&
 	    conf_lookup(&conf, CONF_DHT_KEY, &setting, why, sizeof(why))) {
 		choice = setting.is_given ? DHT_DECLINED : DHT_UNDECIDED;
 		if (conf.dht == CONF_YES)
