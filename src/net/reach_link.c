@@ -610,7 +610,8 @@ struct reach_progress reach_link_progress(const struct reach_link *r, const stru
 						   age_ms < r->link->times.half_open_ms};
 }
 
-enum reach_path reach_link_path(const struct reach_link *r, const struct device_id *peer)
+enum reach_path reach_link_path(const struct reach_link *r, uint32_t folder,
+				const struct device_id *peer)
 {
 	enum reach_path path = REACH_PATH_NONE;
 
@@ -619,9 +620,19 @@ enum reach_path reach_link_path(const struct reach_link *r, const struct device_
 			continue;
 		if (c->route.path == LINK_TUNNEL)
 			return REACH_PATH_TUNNEL;
-		path = REACH_PATH_OTHER;
+		/* A third member arranges the other paths, and only for its own folder. */
+		if (c->route.path == LINK_DIRECT || c->folder == folder)
+			path = REACH_PATH_OTHER;
 	}
 	return path;
+}
+
+bool reach_link_is_absent(const struct reach_link *r, const struct device_id *peer)
+{
+	for (const struct conn *c = r->link->conns; c; c = c->next)
+		if (is_working(c) && device_equal(&c->who, peer))
+			return false;
+	return true;
 }
 
 bool reach_link_has_session(const struct reach_link *r, uint32_t folder,

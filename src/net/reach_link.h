@@ -76,8 +76,13 @@ struct reach_self reach_link_self(const struct reach_link *r); /* zeros unless i
 struct reach_progress reach_link_progress(const struct reach_link *r,
 					  const struct reach_wish *wish);
 
-/* Sum up the sessions with a device that are not stalled. */
-enum reach_path reach_link_path(const struct reach_link *r, const struct device_id *peer);
+/* Return the way in which a folder can reach a device, judging by the sessions that are not
+ * stalled. */
+enum reach_path reach_link_path(const struct reach_link *r, uint32_t folder,
+				const struct device_id *peer);
+
+/* Return true if no folder has such a session with a device. */
+bool reach_link_is_absent(const struct reach_link *r, const struct device_id *peer);
 
 /* Return true if a folder has such a session with a device. */
 bool reach_link_has_session(const struct reach_link *r, uint32_t folder,

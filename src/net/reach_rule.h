@@ -4,8 +4,8 @@
  *
  * A tunnel comes up only if both devices search for each other, and they cannot agree on that while
  * they are apart.  So a keeper searches for every absent member, and any other device searches
- * while it has no keeper.  The rule is applied to each folder, and one folder is enough for a
- * search.
+ * while it has no keeper that does so.  The rule is applied to each folder, and one folder is
+ * enough for a search.
  */
 #ifndef PEERFS_REACH_RULE_H
 #define PEERFS_REACH_RULE_H
@@ -19,7 +19,7 @@ enum reach_consent {
 	REACH_CONSENT_NO = 2, /* Its user has declined, or its release is too old. */
 };
 
-/* The working sessions with a device, in all folders. */
+/* The working sessions with a device.  Direct ones and tunnels count for all folders. */
 enum reach_path {
 	REACH_PATH_NONE,
 	REACH_PATH_OTHER, /* There are some, and none uses a tunnel. */
@@ -32,7 +32,7 @@ struct reach_facts { /* about another device in one folder */
 	enum reach_path path;
 	enum reach_consent consent; /* at the last contact */
 	bool keeps, peer_keeps; /* as a keeper or a helper */
-	bool has_keeper; /* This device has a working session with one. */
+	bool has_keeper; /* This device has a working session with one that uses the DHT. */
 	bool has_relay; /* This device has a session with a helper at a public address. */
 	bool is_large; /* In this folder, not every member dials every other. */
 	bool is_own; /* Both devices belong to one person. */

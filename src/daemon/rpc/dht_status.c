@@ -51,7 +51,8 @@ json_t *dht_status_of_device(struct loop *l)
 			 self.report.is_confined, "test", describe_test(&self.report));
 }
 
-void dht_status_add_member(struct loop *l, const struct device_id *device, json_t *member)
+void dht_status_add_member(struct loop *l, const struct device_id *device, bool is_connected,
+			   json_t *member)
 {
 	static const char *const consents[] = {[REACH_CONSENT_UNKNOWN] = "unknown",
 					       [REACH_CONSENT_YES] = "yes",
@@ -69,7 +70,8 @@ void dht_status_add_member(struct loop *l, const struct device_id *device, json_
 	const struct loop_reach_member m = loop_reach_member(l, device);
 	const enum reach_cause cause = reach_rule_explain(
 		m.verdict, m.progress.is_known ? m.progress.state : REACH_NO_DHT, m.consent.ours);
+	const bool is_absent = m.is_absent || !is_connected;
 
 	field_set_text(member, "dht", consents[m.consent.theirs]);
-	field_set_text(member, "search", causes[m.is_absent ? cause : REACH_CAUSE_NONE]);
+	field_set_text(member, "search", causes[is_absent ? cause : REACH_CAUSE_NONE]);
 }

@@ -10,6 +10,7 @@
 json_t *dht_status_of_device(struct loop *l);
 
 /* Add the keys "dht" and "search" to the object of another member. */
-void dht_status_add_member(struct loop *l, const struct device_id *device, json_t *member);
+void dht_status_add_member(struct loop *l, const struct device_id *device, bool is_connected,
+			   json_t *member);
 
 #endif

@@ -608,7 +608,7 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 			 m->connected || m->self ? clock_wall_ms()
 						 : loop_last_seen(d->loop, f, &m->device));
 	add_route(o, p, m);
-	dht_status_add_member(d->loop, &m->device, o);
+	dht_status_add_member(d->loop, &m->device, m->connected, o);
 	field_set(o, "dial_errors", json_array());
 	if (!m->connected)
 		dial_log_each(host_link(f->host), f->no, &m->device, add_dial_error, o);

@@ -162,7 +162,7 @@ static void gather_inviter(struct review *v, const struct folder *f, const struc
 {
 	const uint64_t age_ms = (clock_usec() - f->opened_usec) / 1000;
 
-	if (reach_link_path(v->reach->link, &f->admin) == REACH_PATH_OTHER)
+	if (reach_link_path(v->reach->link, f->no, &f->admin) == REACH_PATH_OTHER)
 		return;
 	if (age_ms < HEAD_START_MS)
 		v->next_ms = MIN(v->next_ms, HEAD_START_MS - age_ms);
@@ -173,6 +173,11 @@ static void gather_inviter(struct review *v, const struct folder *f, const struc
 static bool stores_for_others(const struct node_member *m)
 {
 	return m->role == ROLE_HELPER || (m->role != ROLE_NONE && m->keeps);
+}
+
+static bool uses_dht(const struct loop_reach *r, const struct device_id *device)
+{
+	return consents_get(r->consents, device).theirs == REACH_CONSENT_YES;
 }
 
 /* Get the facts that are the same for all members of a folder. */
@@ -188,7 +193,7 @@ static struct reach_facts describe_folder(const struct review *v, struct folder 
 		if (m->self) {
 			facts.is_member = m->role != ROLE_NONE;
 			facts.keeps = stores_for_others(m);
-		} else if (stores_for_others(m)) {
+		} else if (stores_for_others(m) && uses_dht(v->reach, &m->device)) {
 			facts.has_keeper |= reach_link_has_session(link, f->no, &m->device);
 		}
 	}
@@ -224,7 +229,7 @@ static void gather_members(struct review *v, struct folder *f)
 		if (m->self)
 			continue;
 		facts.is_member &= m->role != ROLE_NONE && !m->sheet; /* I2 */
-		facts.path = reach_link_path(r->link, &m->device);
+		facts.path = reach_link_path(r->link, f->no, &m->device);
 		facts.consent = consents_get(r->consents, &m->device).theirs;
 		facts.peer_keeps = stores_for_others(m);
 		facts.is_own = is_same_person(f, &r->loop->c.device->pub, &m->device);
@@ -282,7 +287,7 @@ static void note_progress(struct review *v)
 	while (next_device(v->verdicts, &wish.peer)) {
 		struct sought s = find_sought(v->verdicts, &wish.peer);
 
-		s.is_absent = reach_link_path(v->reach->link, &wish.peer) == REACH_PATH_NONE;
+		s.is_absent = reach_link_is_absent(v->reach->link, &wish.peer);
 		s.progress = reach_link_progress(v->reach->link, &wish);
 		put_sought(v->verdicts, &wish.peer, &s);
 		if (s.progress.is_fresh)
@@ -430,8 +435,12 @@ void loop_reach_note_consent(struct loop *l, const struct device_id *device, uin
 	const struct consents_entry entry = {reach_rule_consent_of(features), r->consent};
 
 	loop_lock(l);
-	r->is_unsaved |= consents_set(r->consents, device, entry);
+	const bool has_changed = consents_set(r->consents, device, entry);
+
 	loop_unlock(l);
+	if (has_changed)
+		loop_reach_review(l);
+	r->is_unsaved |= has_changed;
 	if (!r->is_unsaved ||
 	    !ratelimit_take(&r->saves_ms, SAVES_BURST, SAVE_EVERY_MS, uv_now(&l->uv)))
 		return;

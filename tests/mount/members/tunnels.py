@@ -162,6 +162,46 @@ def declined_and_revoked(make):
 
 
 @pytest.mark.slow(1)
+def relay_serves_only_its_folder(make):
+    _, _, reach, middle, nas, laptop = homes(make, "middle", "nas", "laptop")
+    share(middle, nas, laptop)
+    nas.run("create", "private", nas.dir + "2", "--keep")
+    laptop.run("join", nas.run("invite", "private", "--print").strip(), laptop.dir + "2")
+    laptop.stop()
+    nas.ip("route add blackhole 192.168.1.12")
+    laptop.ip("route add blackhole 192.168.1.11")
+    laptop.start()
+    laptop.run("mount", "private")
+
+    def nas_in(folder):
+        return next(p for p in laptop.json("peers", folder)["peers"] if p["name"] == "nas")
+
+    contents = absent_file(nas, laptop, "file")
+    assert read(laptop.path("file")) == contents
+    assert nas_in("docs")["route"] in ("relayed", "punched")
+    reach.script(fake_reach.NO_PATH)
+    turn("yes", nas, laptop)
+    eventually(lambda: nas_in("private")["search"] == "no_path")
+    assert nas_in("docs")["search"] == "none"
+    reach.script(fake_reach.CONNECTED)
+    write(nas.dir + "2/file", b"text")
+    eventually(lambda: read(laptop.dir + "2/file") == b"text")
+
+
+@pytest.mark.slow(1)
+def keeper_without_the_dht(make):
+    """The desktop passes the changes on, although it is no keeper itself."""
+    _, cafe, _, nas, desktop, laptop = homes(make, "nas", "desktop", "laptop")
+    share(nas, desktop, laptop)
+    turn("yes", desktop, laptop)
+    laptop.stop()
+    cafe.admit(laptop, 20)
+    laptop.start()
+    write(laptop.path("news"), b"text")
+    eventually(lambda: read(nas.path("news")) == b"text")
+
+
+@pytest.mark.slow(1)
 def invitation_between_homes(make):
     _, cafe, reach, ann, bob = homes(make, "ann", "bob")
     cafe.admit(bob, 20)

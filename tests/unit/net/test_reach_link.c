@@ -185,7 +185,7 @@ static void lab_free(struct lab *t)
 
 static enum reach_path path_of(const struct lab *t)
 {
-	return reach_link_path(t->a.reach, &t->w->b.pair.pub);
+	return reach_link_path(t->a.reach, FOLDER_A, &t->w->b.pair.pub);
 }
 
 static void test_direct_session_replaces_tunnel(void **state)
