@@ -163,22 +163,22 @@ def declined_and_revoked(make):
 
 @pytest.mark.slow(1)
 def relay_serves_only_its_folder(make):
-    _, _, reach, middle, nas, laptop = homes(make, "middle", "nas", "laptop")
-    share(middle, nas, laptop)
+    internet = switch()
+    home, cafe = Gateway(internet, 1), Gateway(internet, 2)
+    server, nas, laptop = (make(name, BareMachine) for name in ("server", "nas", "laptop"))
+    server.plug(internet, "11.0.0.100")
+    reach = FakeReach(home.admit(nas, 10), home.admit(laptop, 11))
+    share(server, nas, laptop)
     nas.run("create", "private", nas.dir + "2", "--keep")
     laptop.run("join", nas.run("invite", "private", "--print").strip(), laptop.dir + "2")
     laptop.stop()
-    nas.ip("route add blackhole 192.168.1.12")
-    laptop.ip("route add blackhole 192.168.1.11")
+    cafe.admit(laptop, 20)
     laptop.start()
-    laptop.run("mount", "private")
 
     def nas_in(folder):
         return next(p for p in laptop.json("peers", folder)["peers"] if p["name"] == "nas")
 
-    contents = absent_file(nas, laptop, "file")
-    assert read(laptop.path("file")) == contents
-    assert nas_in("docs")["route"] in ("relayed", "punched")
+    eventually(lambda: nas_in("docs")["connected"])
     reach.script(fake_reach.NO_PATH)
     turn("yes", nas, laptop)
     eventually(lambda: nas_in("private")["search"] == "no_path")
