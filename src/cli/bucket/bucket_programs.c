@@ -77,6 +77,8 @@ static void follow_dht_setting(const struct paths *p)
 		reach_program_stop(p);
 	else if (reach_program_start(p, why))
 		output_warn("cannot find members away from home: %s", why);
+	else
+		reach_program_await_daemon();
 }
 
 static void apply_dht(const struct paths *p, json_t *list)

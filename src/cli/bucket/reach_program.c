@@ -1,9 +1,15 @@
 // SPDX-License-Identifier: MIT
 /* reach_program.c - see reach_program.h */
 #include "cli/bucket/reach_program.h"
+#include "cli/client/locate.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
+#include "os/field.h"
 #include "os/program.h"
+#include <poll.h>
+
+#define LOOK_EVERY_MS 50
+#define LOOKS_MAX 120 /* A daemon tries to connect at least every five seconds. */
 
 struct directory {
 	char path[PATHS_MAX + 16];
@@ -62,6 +68,17 @@ enum err reach_program_start(const struct paths *p, char why[COMPANION_WHY])
 		return e;
 	}
 	return companion_start(path, dir.path, why);
+}
+
+void reach_program_await_daemon(void)
+{
+	for (unsigned k = 0; k < LOOKS_MAX; k++) {
+		json_auto_t *answer = locate_ask_daemon("dht");
+
+		if (!field_is(json_object_get(answer, "dht"), "state", "no_program"))
+			return;
+		(void)poll(NULL, 0, LOOK_EVERY_MS);
+	}
 }
 
 void reach_program_stop(const struct paths *p)

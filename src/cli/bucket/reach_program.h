@@ -21,6 +21,9 @@ bool reach_program_is_wanted(const struct paths *p);
 /* Start the program unless it is running.  Returns ERR_NOENT if it is not installed. */
 MUST_USE enum err reach_program_start(const struct paths *p, char why[COMPANION_WHY]);
 
+/* Wait a few seconds at most until a running daemon has connected to the program. */
+void reach_program_await_daemon(void);
+
 /* Stop the program if it is running.  A failure is printed as a warning. */
 void reach_program_stop(const struct paths *p);
 

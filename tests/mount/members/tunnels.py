@@ -285,6 +285,7 @@ def process_follows_daemon(make):
     turn("yes", device)
     first = await_new()
     device.run("daemon", "restart")
+    assert not notes(device)
     second = await_new(first)
     device.kill(min(second))
     await_new(second)
