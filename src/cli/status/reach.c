@@ -88,7 +88,7 @@ static json_t *report_local(json_t *problems, const struct best *best, bool is_c
 				? " Their IPv6 addresses work only from networks with "
 				  "IPv6, and if the router lets connections in."
 				: "");
-	fix_offer(p, "Use a VPN, or run on a keeper", FIX_MAP_PORT);
+	fix_offer(p, "Use device.dht or a VPN, or run on a keeper", FIX_MAP_PORT);
 	return p;
 }
 
