@@ -15,7 +15,11 @@ static const struct {
 	const uint8_t *contents;
 	size_t len;
 } files[] = {
+#ifdef __clang_analyzer__ /* clang-tidy needs minutes for the real bytes. */
+	FILE_OF("/index.html", 0)
+#else
 #include "web_files.inc"
+#endif
 };
 
 static const char *type_of(const char *path)
