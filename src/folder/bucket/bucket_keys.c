@@ -91,12 +91,13 @@ enum err bucket_keys_upload(struct host *h, struct objects *o, struct hash *know
 	if (object.bad)
 		return fail(ERR_NOMEM);
 	/* A versioned bucket would keep another copy after each start. */
-	const bool is_there = !bucket_keys_download(o, "", &present) &&
-			      bytes_equal(wr_view(&present), wr_view(&object));
-	const enum err e = is_there ? ERR_OK
-				    : objects_put(o, BUCKET_FORMAT_KEYS_NAME, wr_view(&object),
-						  LOG_OBJECTS_TIMEOUT_MS);
+	enum err e = bucket_keys_download(o, "", &present);
 
+	if (e == ERR_UNREACHABLE) /* An outage says nothing about the object. */
+		return e;
+	if (e || !bytes_equal(wr_view(&present), wr_view(&object)))
+		e = objects_put(o, BUCKET_FORMAT_KEYS_NAME, wr_view(&object),
+				LOG_OBJECTS_TIMEOUT_MS);
 	if (!e)
 		*known = hash;
 	return e;

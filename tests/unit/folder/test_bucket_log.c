@@ -31,6 +31,7 @@
 #define OK(call) assert_int_equal(call, ERR_OK)
 #define VALUE_BYTES 60000
 #define FULL_BYTES (16u << 20)
+#define START_REQUESTS 3 /* List the log, then find and read log/keys. */
 
 static char store[80], new_store[80];
 static struct sign_pair device, key, new_device;
@@ -285,7 +286,7 @@ static void test_small_objects_are_merged(void **state)
 		upload();
 		assert_in_range(count_objects(), 1, 34 - __builtin_clz(k));
 	}
-	assert_int_equal(requests(FAKE_PUT), UPLOADS);
+	assert_int_equal(requests(FAKE_PUT), UPLOADS + 1); /* and log/keys */
 	assert_in_range(requests(FAKE_ALL), UPLOADS, 2 * UPLOADS);
 	assert_recoverable();
 }
@@ -322,7 +323,7 @@ static void test_compaction_and_a_new_index_upload_nothing(void **state)
 		OK(host_forget_index(store));
 		open_store(&config);
 		upload();
-		assert_int_equal(requests(FAKE_ALL), before + 1); /* the listing */
+		assert_int_equal(requests(FAKE_ALL), before + START_REQUESTS);
 	}
 	change(VALUE_BYTES);
 	OK(hostjournal_compact(host, &freed));
@@ -457,7 +458,8 @@ static void test_both_branches_of_a_fork_are_kept(void **state)
 
 	restart_log();
 	upload();
-	assert_int_equal(requests(FAKE_ALL), before + 1); /* no stray is left to read */
+	assert_int_equal(requests(FAKE_ALL),
+			 before + START_REQUESTS); /* no stray is left to read */
 }
 
 /* Returns false if the new owner's first upload has fewer requests. */
@@ -573,7 +575,7 @@ static void test_the_log_shrinks_with_a_truncation(void **state)
 		OK(host_forget_index(store));
 		open_store(&config);
 		upload();
-		assert_int_equal(requests(FAKE_ALL), before + 1); /* the listing */
+		assert_int_equal(requests(FAKE_ALL), before + START_REQUESTS);
 	}
 }
 
