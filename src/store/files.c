@@ -651,6 +651,8 @@ bool files_is_synced(const struct files *f, uint64_t end)
 
 enum err files_data_write(struct files *f, struct bytes data, uint64_t *addr)
 {
+	if (!reserve_admits_contents(f->reserve))
+		return fail(ERR_NOSPC);
 	return datalog_write(f->data, data, addr);
 }
 

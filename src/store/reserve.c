@@ -10,6 +10,9 @@
  * I1  the file does not grow between reserve_begin() and reserve_end(), unless that leaves plenty
  *     of space: a long rewrite must not hold up writes that fit.  Under a quota, the free space of
  *     the disk does not show that.
+ * I2  under a quota, contents leave half of the reserve to the journal and the index.  At its
+ *     quota, btrfs refuses writes even to allocated blocks, so their margins do not help, and a
+ *     store that cannot commit can never free anything.
  */
 #include "store/reserve.h"
 #include "base/cleanup.h"
@@ -102,9 +105,9 @@ static enum err allocate_unit(int fd, uint64_t at)
 	return after.st_blocks > before.st_blocks ? ERR_OK : write_unit(fd, at);
 }
 
-/* Bring the file to its goal.  Returns false if the disk lacks the space.  After any other error
+/* Bring the file to that size.  Returns false if the disk lacks the space.  After any other error
  * the store works without a reserve. */
-static bool adjust(struct reserve *r)
+static bool adjust(const struct reserve *r, uint64_t size)
 {
 	auto_fd fd = openat(r->dirfd, RESERVE_FILE, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	struct stat st;
@@ -113,9 +116,9 @@ static bool adjust(struct reserve *r)
 		return fdio_errno(errno) != ERR_NOSPC;
 	uint64_t have = held_bytes(fd, &st);
 
-	if ((uint64_t)st.st_size > r->goal)
-		(void)!ftruncate(fd, (off_t)r->goal);
-	for (; have < r->goal; have += UNIT) {
+	if ((uint64_t)st.st_size > size)
+		(void)!ftruncate(fd, (off_t)size);
+	for (; have < size; have += UNIT) {
 		if (!has_free(r, UNIT)) /* btrfs is slow to refuse */
 			return false;
 		const enum err e = allocate_unit(fd, have);
@@ -126,12 +129,26 @@ static bool adjust(struct reserve *r)
 	return true;
 }
 
+static uint64_t held_now(const struct reserve *r)
+{
+	auto_fd fd = openat(r->dirfd, RESERVE_FILE, O_RDONLY | O_CLOEXEC);
+	struct stat st;
+
+	return fd < 0 || fstat(fd, &st) < 0 ? 0 : held_bytes(fd, &st);
+}
+
+static bool has_plenty(const struct reserve *r)
+{
+	return has_free(r, r->goal + PLENTY_BYTES);
+}
+
 /* Call with the lock held. */
 static void refill(struct reserve *r)
 {
-	if (!r->users || (!r->has_quota && has_free(r, r->goal + PLENTY_BYTES))) /* I1 */
-		r->is_short = !adjust(r);
-	r->has_quota &= r->is_short;
+	if (r->users && (r->has_quota || !has_plenty(r))) /* I1 */
+		return;
+	r->is_short = !adjust(r, r->goal);
+	r->has_quota = r->is_short && (r->has_quota || has_plenty(r));
 }
 
 void reserve_resize(struct reserve *r, uint64_t store_bytes)
@@ -155,6 +172,19 @@ bool reserve_fill(struct reserve *r)
 	refill(r);
 	(void)pthread_mutex_unlock(&r->lock);
 	return !r->is_short;
+}
+
+bool reserve_admits_contents(struct reserve *r)
+{
+	if (!r->is_short)
+		return true;
+	(void)pthread_mutex_lock(&r->lock);
+	if (r->has_quota)
+		refill(r);
+	const bool admits = !r->has_quota || held_now(r) >= r->goal / 2; /* I2 */
+
+	(void)pthread_mutex_unlock(&r->lock);
+	return admits;
 }
 
 void reserve_begin(struct reserve *r)
@@ -200,9 +230,12 @@ bool reserve_release(struct reserve *r)
 	(void)pthread_mutex_lock(&r->lock);
 	assert(r->users > 0);
 	r->is_short = true;
-	r->has_quota |= has_free(r, r->goal + PLENTY_BYTES);
-	const bool released = shrink(r->dirfd, MAX(r->goal / RELEASE_SHARE / UNIT * UNIT, UNIT));
+	r->has_quota |= has_plenty(r);
+	const uint64_t part = MAX(r->goal / RELEASE_SHARE / UNIT * UNIT, UNIT), had = held_now(r);
+	const bool released = shrink(r->dirfd, part);
 
+	if (released && had > part && !held_now(r)) /* the whole file had to be removed */
+		(void)adjust(r, had - part);
 	(void)pthread_mutex_unlock(&r->lock);
 	return released;
 }

@@ -36,6 +36,10 @@ void reserve_resize(struct reserve *r, uint64_t store_bytes);
  * makes no system call if it was complete before. */
 bool reserve_fill(struct reserve *r);
 
+/* Return true if the data log, or a pack's rewrite, may write now.  They may use released space,
+ * but under a quota not the last half.  Makes no system call while the reserve is complete. */
+bool reserve_admits_contents(struct reserve *r);
+
 /* Bracket work that may release space.  Brackets may overlap.  The last end fills the reserve. */
 void reserve_begin(struct reserve *r);
 void reserve_end(struct reserve *r);

@@ -188,6 +188,8 @@ void rewrite_end(struct rewrite *w)
 /* Append a copy of a block.  b->copy stays 0 if the block has been freed meanwhile. */
 static enum err copy_block(struct rewrite *w, struct block *b)
 {
+	if (!reserve_admits_contents(files_reserve(w->f->files)))
+		return fail(ERR_NOSPC);
 	uint8_t *bytes = malloc(b->piece.len);
 	const struct bytes sealed = {bytes, b->piece.len};
 	struct hash name = {{0}};

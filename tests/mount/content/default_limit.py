@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The cache of a device with default settings: what it keeps, and the space that it reports."""
 
+import contextlib
 import os
 import shutil
 import subprocess
@@ -145,32 +146,70 @@ def btrfs(*words):
     return subprocess.check_output(["btrfs", *words], text=True)
 
 
+@helper
+@contextlib.contextmanager
+def home_with_quota(device):
+    """Put the device's home on btrfs.  Yield a function that sets its quota: by default, to the
+    bytes in use."""
+    image = Image(os.path.dirname(device.home), "btrfs")
+    home = image.dir + "/home"
+    btrfs("quota", "enable", image.dir)
+    btrfs("subvolume", "create", home)
+    shutil.copytree(device.home, home, dirs_exist_ok=True)
+    subprocess.check_call(["mount", "--bind", home, device.home])
+
+    def limit(size=None):
+        row = btrfs("qgroup", "show", "--sync", "--raw", "-f", home).splitlines()[-1]
+        btrfs("qgroup", "limit", size or row.split()[1], home)
+
+    try:
+        yield limit
+    finally:
+        device.close()
+        print(device.log_text())  # the usual report comes too late for it
+        subprocess.call(["umount", "-l", device.home, image.dir])
+
+
+@helper
+def expect_save(laptop, nas, size):
+    report = os.urandom(size)
+    eventually(lambda: not is_refused(write, laptop.path("report"), report), what="the save",
+               pause=0.5)
+    eventually(lambda: read(nas.path("report")) == report, what="its upload")
+
+
 @pytest.mark.slow(8)
 @pytest.mark.parametrize("cause", ["reading", "other files"])
 def the_cache_yields_to_a_quota(make, cause):
     Image.need("btrfs")
     nas, laptop = make("nas"), make("laptop")
-    image = Image(os.path.dirname(laptop.home), "btrfs")
-    home = image.dir + "/home"
-    btrfs("quota", "enable", image.dir)
-    btrfs("subvolume", "create", home)
-    shutil.copytree(laptop.home, home, dirs_exist_ok=True)
-    subprocess.check_call(["mount", "--bind", home, laptop.home])
-    try:
+    with home_with_quota(laptop) as limit:
         films = connect(nas, laptop, {f"film{k}": 4 * MIB for k in range(14)})
         if cause == "reading":
-            btrfs("qgroup", "limit", "48M", home)
+            limit("48M")
         for name, data in films.items():
             assert read(laptop.path(name)) == data
         if cause == "reading":
             eventually(lambda: keeping.on_disk(laptop) < 32 * MIB, what="the eviction")
         else:
-            row = btrfs("qgroup", "show", "--sync", "--raw", "-f", home).splitlines()[-1]
-            btrfs("qgroup", "limit", row.split()[1], home)  # the bytes in use
-        report = os.urandom(4 * MIB)
-        eventually(lambda: not is_refused(write, laptop.path("report"), report), what="the save",
-                   pause=0.5)
-        eventually(lambda: read(nas.path("report")) == report, what="its upload")
-    finally:
-        laptop.close()
-        subprocess.call(["umount", "-l", laptop.home, image.dir])
+            limit()
+        expect_save(laptop, nas, 4 * MIB)
+
+
+@pytest.mark.slow(4)
+def a_futile_rewrite_leaves_room_to_free_space(make):
+    """btrfs frees only whole extents, and each of these has more live bytes than the reserve."""
+    Image.need("btrfs")
+    nas, laptop = make("nas"), make("laptop")
+    with home_with_quota(laptop) as limit:
+        names = connect(nas, laptop, {f"photo{k:02}": MIB // 2 for k in range(16)})
+        for name in names:
+            read(laptop.path(name))
+        eventually(lambda: keeping.local(laptop) == 8 * MIB, what="the cached photos")
+        limit()
+        laptop.run("evict", *map(laptop.path, ["photo01", *list(names)[::2]]), code=None)
+        laptop.run("gc", "docs", code=None)
+        eventually(lambda: os.path.getsize(laptop.home + "/data/folders/docs/reserve") > 0,
+                   what="the rest of the reserve")
+        laptop.run("evict", "docs", code=None)
+        expect_save(laptop, nas, MIB)
