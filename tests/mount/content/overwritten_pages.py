@@ -59,7 +59,7 @@ def fragmented(make):
 def add_keeper(make, laptop, kind=Device):
     nas = make("nas", kind)
     nas.join(laptop.invite())
-    nas.run("keep", "docs", "all")
+    nas.run("keep", nas.dir, "all")
     laptop.await_keeper()
     laptop.run("wait", "docs", "--copies", "1")
     return nas
