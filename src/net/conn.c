@@ -428,7 +428,7 @@ static bool write_batch(struct conn *c, bool last)
 	const bool message = c->out.queue[LINK_CONTROL].first || c->out.queue[LINK_BULK].first;
 	if (message)
 		in_use(s);
-	if (message && c == s)
+	if (c == s && (message || conn_uses_dht(s)))
 		probe_sent(s);
 	if (message && !s->asked_ms)
 		s->asked_ms = uv_now(c->link->loop);
@@ -502,6 +502,7 @@ void conn_probe(struct conn *s)
 			s->bulks.at[k]->out.pong_due = true;
 	ping(s);
 	probe_sent(s);
+	probe_note_address(s, probe_has_lost_address(s));
 }
 
 void conn_repeat_features(struct conn *s)
@@ -736,6 +737,7 @@ static void hear(struct conn *c)
 		conn_session(c)->heard_ms = c->heard_ms;
 		conn_session(c)->asked_ms = conn_session(c)->expires_ms = 0;
 		conn_session(c)->probe.stalled = false;
+		probe_note_address(conn_session(c), false);
 	}
 	l->corked++;
 	enum err e = parse(c);
@@ -979,6 +981,8 @@ static uint64_t dead_at(const struct conn *c)
 		return MIN(c->heard_ms + c->link->times.half_open_ms, c->born_ms + INTRODUCTION_MS);
 	if (c->expires_ms)
 		return c->expires_ms;
+	if (c->probe.lost_ms)
+		return c->probe.lost_ms + LINK_RESUME_MS;
 	return since == UINT64_MAX ? since : since + c->link->times.dead_ms;
 }
 

@@ -35,7 +35,7 @@
 #define LINK_KEEPALIVE_MS 15000
 #define LINK_DEAD_MS 45000 /* without an answer */
 #define LINK_PROBE_MS 1000 /* without a TCP acknowledgement, before a second dial (probe.c) */
-#define LINK_RESUME_MS 10000 /* to replace a session that the peer gave up during a suspend */
+#define LINK_RESUME_MS 10000 /* to replace a session after a long suspend or a move */
 #define LINK_QUIET_KEEPALIVES 8 /* of silence before a PING, in a session without messages */
 #define LINK_QUEUE_BYTES_MAX (64u << 20) /* per session: beyond, the session is dropped */
 #define LINK_JOINER_BYTES 4096 /* that one who asks to join may send until it is let in */

@@ -10,6 +10,7 @@
 
 #include "base/rng.h"
 #include "codec/circuit_wire.h"
+#include "codec/features.h"
 #include "codec/introduction.h"
 #include "net/budget.h"
 #include "net/flow.h"
@@ -55,6 +56,7 @@ struct bulks { /* of a session */
 struct probe { /* of a session; a time of 0 means never */
 	uint64_t ping_ms; /* when to send a PING, unless the download continues */
 	uint64_t since_ms, check_ms; /* when the check began, and when to ask the kernel next */
+	uint64_t lost_ms; /* since when this device is on a network without the session's address */
 	bool expects; /* blocks were requested or have arrived since the last such PING */
 	bool stalled;
 };
@@ -291,6 +293,11 @@ static inline bool conn_is_detour(const struct conn *c)
 {
 	return c->route.path == LINK_RELAYED || c->route.path == LINK_TUNNEL;
 }
+/* Return true if both ends of a session search the DHT when it fails. */
+static inline bool conn_uses_dht(const struct conn *s)
+{
+	return s->features & s->link->features & FEATURE_DHT;
+}
 /* Loop's thread, not inside a call of the owner's: end it, telling the owner what it must know. */
 void conn_end(struct conn *c, enum err why);
 /* Where no callback may be made: the loop ends it as soon as it is back at its top. */
@@ -343,6 +350,9 @@ enum err meet_first_frame(struct conn *c, size_t at, size_t len) MUST_USE;
 /* ---- probe.c: s is a session ---- */
 void probe_sent(struct conn *s); /* Check later that the bytes being written have arrived. */
 void probe_expect(struct conn *s); /* Note that blocks were requested or are arriving. */
+/* Return true if this device has moved to a network on which it lacks the session's address. */
+bool probe_has_lost_address(const struct conn *s);
+void probe_note_address(struct conn *s, bool is_lost); /* Act on that result. */
 bool probe_wants_ping(struct conn *s, uint64_t now); /* Return true if conn_probe() is due. */
 /* Return true if the session was stalled at the last check and still is. */
 bool probe_confirm_stall(struct conn *s);

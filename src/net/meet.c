@@ -27,6 +27,8 @@
 
 #define UNSENT_MAX (128 << 10) /* left to the kernel: what lies there cannot be overtaken */
 #define QUICK_PROBES 5 /* one each second */
+#define QUICK_IDLE_SECONDS 3 /* before the first of them, on a local network */
+#define LOCAL_RTT_USEC 20000 /* A VPN has private addresses too, but a longer round trip. */
 
 /* Tell how near a peer is.  The kernel's round trip excludes the time that the daemons take. */
 static void measure_distance(const struct conn *c, struct link_up *up)
@@ -122,20 +124,36 @@ static enum err come_up_bulk(struct conn *c)
 	return ERR_OK;
 }
 
+static bool is_on_local_network(const struct conn *s)
+{
+	struct link_up distance = {.same_subnet = false};
+
+	if (s->route.path != LINK_DIRECT)
+		return false;
+	measure_distance(s, &distance);
+	if (distance.rtt_usec > LOCAL_RTT_USEC)
+		return false;
+	return distance.same_subnet || nets_is_private(s->addr);
+}
+
 /*
  * The kernel notices a cable that is pulled, and keeps a NAT's mapping, without waking either
  * daemon.  A device that leaves is found in the DHT only after its peer has noticed that, so two
- * devices that use the DHT repeat an unanswered probe sooner.
+ * devices that use the DHT repeat an unanswered probe sooner.  Where traffic is free, they also
+ * probe more often, so that a read after leaving home can succeed within its deadline.
  */
 void meet_tune_keepalive(struct conn *s)
 {
-	const bool is_quick = s->features & s->link->features & FEATURE_DHT;
+	const bool is_quick = conn_uses_dht(s);
+	const int idle =
+		is_quick && is_on_local_network(s) ? QUICK_IDLE_SECONDS : LINK_KEEPALIVE_MS / 1000;
 	const int every = is_quick ? 1 : LINK_KEEPALIVE_MS / 1000;
 	const int count = is_quick ? QUICK_PROBES : LINK_DEAD_MS / LINK_KEEPALIVE_MS - 1;
 	uv_os_fd_t fd;
 
 	if (uv_fileno((uv_handle_t *)&s->tcp, &fd))
 		return;
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof(idle));
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &every, sizeof(every));
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &count, sizeof(count));
 }

@@ -14,11 +14,16 @@
  *
  * Every outgoing message starts a check.  A PING provides the bytes to deliver when the network
  * has changed, or when a download stops.  That PING is repeated while nothing answers or a message
- * is incomplete.  An idle session sets no timer here.
+ * is incomplete.  An idle session sets no timer here, except after a PING between two devices that
+ * use the DHT: the kernel sends no keepalives while that PING is unacknowledged.
+ *
+ * A session is stalled at once if this device has joined a network without the session's local
+ * address.  It then ends after LINK_RESUME_MS (conn.c), unless the address returns.
  *
  * Loop thread only.  No function makes a callback.
  */
 #include "net/link_impl.h"
+#include "os/addresses.h"
 #include "os/tcp.h"
 
 static bool state_of(const struct conn *c, struct tcp_state *ret)
@@ -35,6 +40,11 @@ static void check(struct conn *s, uint64_t now)
 	struct probe *p = &s->probe;
 	struct tcp_state control, bulk;
 
+	if (p->lost_ms) {
+		p->stalled = true;
+		p->check_ms = now + LINK_PROBE_MS;
+		return;
+	}
 	if (!state_of(s, &control) || !control.awaits_ack) {
 		/* If the path is back but our PING has no answer, the peer's kernel may still be
 		 * waiting to retransmit.  A new session is faster. */
@@ -68,6 +78,34 @@ void probe_expect(struct conn *s)
 	s->probe.expects = true;
 	s->probe.ping_ms = uv_now(s->link->loop) + LINK_PROBE_MS;
 	link_arm(s->link, s->probe.ping_ms);
+}
+
+bool probe_has_lost_address(const struct conn *s)
+{
+	union nets_addr own, gateway;
+	int len = sizeof(own);
+
+	if (s->route.path == LINK_TUNNEL) /* peerfs-reach tests its tunnels. */
+		return false;
+	if (uv_tcp_getsockname(&s->tcp, &own.any, &len) != 0 || !nets_is_gone(&own))
+		return false;
+	/* A device without a network is likely to return to the same address. */
+	return addresses_gateway(AF_INET, &gateway, &own) ||
+	       addresses_gateway(AF_INET6, &gateway, &own);
+}
+
+void probe_note_address(struct conn *s, bool is_lost)
+{
+	struct probe *p = &s->probe;
+
+	if (!is_lost) {
+		p->lost_ms = 0;
+		return;
+	}
+	if (p->lost_ms)
+		return;
+	p->lost_ms = p->since_ms = p->check_ms = uv_now(s->link->loop);
+	link_arm(s->link, p->check_ms);
 }
 
 static bool is_receiving(const struct conn *c)

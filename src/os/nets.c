@@ -2,6 +2,7 @@
 /* nets.c - see nets.h */
 #include "os/nets.h"
 #include "base/bytes.h"
+#include "os/fdio.h"
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 
@@ -63,6 +64,18 @@ uint64_t nets_digest(void)
 	}
 	freeifaddrs(list);
 	return sum;
+}
+
+/* Unlike a list of addresses, bind(2) also knows 127.0.0.2, mapped addresses and scopes. */
+bool nets_is_gone(const union nets_addr *own)
+{
+	auto_fd fd = socket(own->any.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	union nets_addr any_port = *own;
+
+	nets_set_port(&any_port, 0);
+	if (fd < 0 || bind(fd, &any_port.any, sizeof(any_port)) == 0)
+		return false;
+	return errno == EADDRNOTAVAIL || errno == ENODEV;
 }
 
 void nets_set_port(union nets_addr *a, uint16_t port)

@@ -29,6 +29,8 @@ enum err nets_list(struct nets *ret) MUST_USE; /* ERR_NOMEM, ERR_IO: getifaddrs(
 /* Return a number that changes when an address comes or goes, or its interface loses or regains
  * the carrier.  Returns 0 if the addresses cannot be listed. */
 uint64_t nets_digest(void);
+/* Return true if the kernel says that an address is not one of this machine's. */
+bool nets_is_gone(const union nets_addr *own);
 /* The link's broadcast address, or its group of all nodes (RFC 4291, section 2.7.1). */
 union nets_addr nets_everybody(const struct net *n, uint16_t port);
 bool nets_is_neighbour(const struct nets *n,

@@ -68,8 +68,10 @@ void dht_status_add_member(struct loop *l, const struct device_id *device, bool 
 					     [REACH_CAUSE_BOTH_SYMMETRIC] = "both_symmetric",
 					     [REACH_CAUSE_WRONG_CLOCK] = "wrong_clock"};
 	const struct loop_reach_member m = loop_reach_member(l, device);
+	const bool is_running = loop_reach_self(l).program == REACH_PROGRAM_RUNNING;
+	const enum reach_target_state unreported = is_running ? REACH_SEARCHING : REACH_NO_DHT;
 	const enum reach_cause cause = reach_rule_explain(
-		m.verdict, m.progress.is_known ? m.progress.state : REACH_NO_DHT, m.consent.ours);
+		m.verdict, m.progress.is_known ? m.progress.state : unreported, m.consent.ours);
 	const bool is_absent = m.is_absent || !is_connected;
 
 	field_set_text(member, "dht", consents[m.consent.theirs]);

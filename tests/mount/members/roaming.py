@@ -69,6 +69,22 @@ def address_changes_with_first_release(make):
     change_address(make, ReleasedMachine)
 
 
+@pytest.mark.slow(1)
+def session_ends_with_its_address(make):
+    """Nothing can replace the session.  Other interfaces do not end it."""
+    _, laptop, router = laptop_at_home(make, 500_000)
+    ended = read(laptop.log).count(b" ended: ")
+    laptop.ip("link add docker0 up type bridge")
+    laptop.ip("addr add 172.17.0.1/16 dev docker0")
+    laptop.ip("route add default via 172.17.0.2 metric 100")
+    laptop.ip("link del docker0")
+    assert len(read(laptop.path("file"))) == 500_000
+    assert read(laptop.log).count(b" ended: ") == ended
+    laptop.plug(switch(), "192.168.2.2")
+    laptop.ip("route add default via 192.168.2.1")
+    eventually(lambda: laptop.connected() == 0, 35, "the end of the session")
+
+
 def router_gets_another_address(make):
     """Nothing changes on the laptop, so only the read can reveal the broken path.
 

@@ -3,6 +3,7 @@
 #include "linkworld.h"
 #include "net/link_impl.h"
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <signal.h>
 
 /* With these times, only a probe can end a session before a test's deadline. */
@@ -156,6 +157,77 @@ static void test_resume(void **state)
 	world_free(w);
 }
 
+static void test_session_without_its_address_ends(void **state)
+{
+	struct world *w = patient_world();
+
+	(void)state;
+	world_dial(&w->a, &w->b, false);
+	await_greetings(w);
+	link_forget(w->a.link, FOLDER_A, &w->b.pair.pub);
+	struct conn *s = session_of(&w->a);
+
+	probe_note_address(s, true);
+	assert_true(probe_tick(s, uv_now(&w->loop)));
+	s->probe.lost_ms -= LINK_RESUME_MS;
+	UNTIL(w, w->a.downs == 1);
+	assert_int_equal(w->a.down_why, ERR_TIMEDOUT);
+	world_free(w);
+}
+
+static void test_session_whose_address_returns_is_kept(void **state)
+{
+	struct world *w = patient_world();
+
+	(void)state;
+	world_dial(&w->a, &w->b, false);
+	await_greetings(w);
+	struct conn *s = session_of(&w->a);
+
+	probe_note_address(s, true);
+	s->probe.lost_ms -= LINK_RESUME_MS;
+	link_look_around(w->a.link, true);
+	UNTIL(w, w->a.downs || probe_due(s) == UINT64_MAX);
+	assert_int_equal(w->a.downs, 0);
+	assert_false(s->probe.stalled);
+	world_free(w);
+}
+
+static int seconds_before_keepalive(const struct conn *s)
+{
+	socklen_t len = sizeof(int);
+	uv_os_fd_t fd;
+	int seconds;
+
+	assert_int_equal(uv_fileno((const uv_handle_t *)&s->tcp, &fd), 0);
+	assert_int_equal(getsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &seconds, &len), 0);
+	return seconds;
+}
+
+/* The device that stays must search too, although it has nothing to send. */
+static void test_departure_is_noticed_with_the_dht(void **state)
+{
+	(void)state;
+	for (int users = 0; users <= 2; users++) {
+		struct world *w = patient_world();
+
+		w->a.link->features |= users >= 1 ? FEATURE_DHT : 0;
+		w->b.link->features |= users == 2 ? FEATURE_DHT : 0;
+		world_dial(&w->a, &w->b, false);
+		await_greetings(w);
+		link_forget(w->a.link, FOLDER_A, &w->b.pair.pub);
+		struct conn *s = session_of(&w->a);
+
+		UNTIL(w, s->features_reported && probe_due(s) == UINT64_MAX);
+		assert_int_equal(seconds_before_keepalive(s), users == 2 ? 3 : 15);
+		break_path(w);
+		conn_repeat_features(s); /* It sends a PING, and no message. */
+		assert_int_equal(probe_due(s) != UINT64_MAX, users == 2);
+		UNTIL(w, users < 2 || s->probe.stalled);
+		world_free(w);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -165,6 +237,9 @@ int main(void)
 		cmocka_unit_test(test_busy_peer_is_kept),
 		cmocka_unit_test(test_unchanged_network_sends_nothing),
 		cmocka_unit_test(test_resume),
+		cmocka_unit_test(test_session_without_its_address_ends),
+		cmocka_unit_test(test_session_whose_address_returns_is_kept),
+		cmocka_unit_test(test_departure_is_noticed_with_the_dht),
 	};
 
 	(void)signal(SIGPIPE, SIG_IGN);
