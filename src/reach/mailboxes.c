@@ -2,6 +2,8 @@
 /* mailboxes.c - see mailboxes.h */
 #include "reach/mailboxes.h"
 
+#define TOMORROW_POLL_MS 60000
+
 static int64_t day_of(int64_t wall_ms)
 {
 	return MAX(wall_ms, 0) / DAY_MS;
@@ -23,6 +25,7 @@ void mailboxes_fini(struct mailboxes *m)
 {
 	close_slot(m, &m->inbox);
 	close_slot(m, &m->tomorrow);
+	close_slot(m, &m->notice);
 	for (size_t i = 0; i < ARRAY_LEN(m->outboxes); i++)
 		close_slot(m, &m->outboxes[i]);
 }
@@ -42,19 +45,15 @@ static void watch(struct mailboxes *m, struct mailbox_slot *slot, int64_t day, u
 
 static void run_inbox(struct mailboxes *m, uint32_t interval_ms, int64_t today)
 {
-	if (m->inbox.day != today)
+	if (m->inbox.day != today) {
 		close_slot(m, &m->inbox);
+		m->is_peer_behind = false;
+	}
 	if (!m->inbox.handle && interval_ms != 0)
 		watch(m, &m->inbox, today, interval_ms);
 	else if (m->inbox.handle && interval_ms != m->interval_ms)
 		dht_set_interval(m->dht, m->inbox.handle, interval_ms);
 	m->interval_ms = interval_ms;
-}
-
-void mailboxes_check_clock(struct mailboxes *m, int64_t wall_ms)
-{
-	m->is_peer_ahead = false;
-	watch(m, &m->tomorrow, day_of(wall_ms) + 1, DHT_IDLE_POLL_MS);
 }
 
 void mailboxes_deliver(struct mailbox_slot *slot, struct bytes value, int64_t wall_ms)
@@ -70,7 +69,10 @@ void mailboxes_deliver(struct mailbox_slot *slot, struct bytes value, int64_t wa
 		m->is_peer_ahead = record.written_ms > wall_ms + MAILBOXES_SKEW_MS;
 		return;
 	}
-	m->unread = record;
+	/* Such a peer does not read our mailbox, so its record is no call. */
+	m->is_peer_behind = record.written_ms < slot->day * DAY_MS - MAILBOXES_SKEW_MS;
+	if (!m->is_peer_behind)
+		m->unread = record;
 }
 
 bool mailboxes_read(struct mailboxes *m, struct rendezvous_record *ret)
@@ -95,6 +97,14 @@ static void write_slot(struct mailboxes *m, const struct mailbox_slot *slot, str
 	dht_write(m->dht, slot->handle, BYTES_OF(sealed), MAX(wall_ms, 0) / 1000);
 }
 
+static void open_outbox(struct mailboxes *m, struct mailbox_slot *slot, int64_t day)
+{
+	const struct rendezvous_mailbox keys = rendezvous_mailbox(m->secret, m->is_leader, day);
+
+	assert(!slot->handle);
+	*slot = (struct mailbox_slot){m, dht_open(m->dht, keys.seed.b), day};
+}
+
 static void run_outboxes(struct mailboxes *m, bool has_changed, struct rng *rng, int64_t wall_ms)
 {
 	const int64_t first = day_of(wall_ms - MAILBOXES_SKEW_MS);
@@ -108,12 +118,8 @@ static void run_outboxes(struct mailboxes *m, bool has_changed, struct rng *rng,
 		struct mailbox_slot *slot = &m->outboxes[day % 2];
 		const bool is_new = !slot->handle;
 
-		if (is_new) {
-			const struct rendezvous_mailbox keys =
-				rendezvous_mailbox(m->secret, m->is_leader, day);
-
-			*slot = (struct mailbox_slot){m, dht_open(m->dht, keys.seed.b), day};
-		}
+		if (is_new)
+			open_outbox(m, slot, day);
 		if (slot->handle && (is_new || has_changed))
 			write_slot(m, slot, rng, wall_ms);
 	}
@@ -149,7 +155,43 @@ int64_t mailboxes_run(struct mailboxes *m, uint32_t interval_ms, struct rng *rng
 
 	run_inbox(m, interval_ms, day_of(wall_ms));
 	run_outboxes(m, false, rng, wall_ms);
-	if (m->tomorrow.handle && dht_mailbox_facts(m->tomorrow.handle).is_located)
-		close_slot(m, &m->tomorrow);
 	return MAILBOXES_SKEW_MS - MAX(wall_ms, 0) % MAILBOXES_SKEW_MS;
+}
+
+/* ---- wrong clocks ---- */
+
+static bool needs_notice(const struct mailboxes *m, int64_t wall_ms)
+{
+	if (!m->is_peer_ahead)
+		return false;
+	if (m->published.nonce == 0)
+		return false;
+	/* Shortly before midnight, that mailbox is an ordinary outbox. */
+	return day_of(wall_ms + MAILBOXES_SKEW_MS) == day_of(wall_ms);
+}
+
+void mailboxes_check_clock(struct mailboxes *m, bool is_wanted, struct rng *rng, int64_t wall_ms)
+{
+	const int64_t tomorrow = day_of(wall_ms) + 1;
+
+	if (!is_wanted || m->tomorrow.day != tomorrow) {
+		close_slot(m, &m->tomorrow);
+		m->is_peer_ahead = false;
+	}
+	if (is_wanted && !m->tomorrow.handle)
+		watch(m, &m->tomorrow, tomorrow, TOMORROW_POLL_MS);
+	if (!needs_notice(m, wall_ms)) {
+		close_slot(m, &m->notice);
+		return;
+	}
+	if (m->notice.handle)
+		return;
+	open_outbox(m, &m->notice, tomorrow);
+	if (m->notice.handle)
+		write_slot(m, &m->notice, rng, wall_ms);
+}
+
+bool mailboxes_has_wrong_clock(const struct mailboxes *m)
+{
+	return m->is_peer_ahead || m->is_peer_behind;
 }

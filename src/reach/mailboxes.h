@@ -5,6 +5,10 @@
  * Each direction has a new mailbox every day, so DHT nodes cannot follow a pair for longer.  A
  * device reads today's.  Within MAILBOXES_SKEW_MS of midnight it writes those of both days, so two
  * clocks may differ by that much.
+ *
+ * Only the device whose clock is behind can prove that the two dates differ, by a record in
+ * tomorrow's mailbox.  One in yesterday's may just be old.  That device therefore tells the other,
+ * by writing its own mailbox for tomorrow too early.
  */
 #ifndef MAILBOXES_H
 #define MAILBOXES_H
@@ -32,10 +36,12 @@ struct mailboxes {
 	struct mailbox_slot inbox;
 	uint32_t interval_ms; /* of the inbox */
 	struct mailbox_slot tomorrow; /* the peer's, while its clock is being checked */
+	struct mailbox_slot notice; /* our own for tomorrow, while the peer is ahead */
 	struct mailbox_slot outboxes[2]; /* for even and odd days */
 	struct rendezvous_record published; /* its nonce is 0 if there is none */
 	struct rendezvous_record unread; /* its nonce is 0 if there is none */
 	bool is_peer_ahead; /* The peer has written tomorrow's mailbox far too early. */
+	bool is_peer_behind; /* It has written today's far too early. */
 };
 
 /* The struct must not move until mailboxes_fini(). */
@@ -54,8 +60,10 @@ bool mailboxes_is_stored(const struct mailboxes *m);
 /* Stop storing the record again. */
 void mailboxes_withdraw(struct mailboxes *m);
 
-/* Look once into the peer's mailbox for tomorrow, to set is_peer_ahead. */
-void mailboxes_check_clock(struct mailboxes *m, int64_t wall_ms);
+/* Watch the peer's mailbox for tomorrow, or stop that.  Call it whenever mailboxes_run() is due. */
+void mailboxes_check_clock(struct mailboxes *m, bool is_wanted, struct rng *rng, int64_t wall_ms);
+/* Return true if the peer's records prove that the two devices have different dates. */
+bool mailboxes_has_wrong_clock(const struct mailboxes *m);
 
 /* Take the value that the DHT has found in a slot. */
 void mailboxes_deliver(struct mailbox_slot *slot, struct bytes value, int64_t wall_ms);

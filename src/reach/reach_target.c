@@ -196,18 +196,16 @@ static uint32_t poll_interval(const struct target *t, struct target_share share,
 /* Returns the milliseconds until the next call. */
 static int64_t run_mailboxes(struct target *t, struct target_share share, uint64_t now_usec)
 {
-	const enum reach_target_state state = search_report(&t->search, ms_of(now_usec));
-	const bool is_unanswered = state == REACH_NO_RECORD || state == REACH_NO_ANSWER;
+	/* The check costs look-ups, which is too much for each absent member of a large team. */
+	const bool checks_clock = t->priority == REACH_PRIORITY_OWN &&
+				  search_is_unanswered(&t->search, ms_of(now_usec));
 	const int64_t wall_ms = clock_wall_ms();
 
 	if (t->published != t->search.edition && t->search.own.nonce != 0) {
 		t->published = t->search.edition;
 		mailboxes_publish(&t->mailboxes, &t->search.own, &t->uplink->rng, wall_ms);
 	}
-	/* The check costs a look-up, which is too much for each absent member of a large team. */
-	if (is_unanswered && !t->is_unanswered && t->priority == REACH_PRIORITY_OWN)
-		mailboxes_check_clock(&t->mailboxes, wall_ms);
-	t->is_unanswered = is_unanswered;
+	mailboxes_check_clock(&t->mailboxes, checks_clock, &t->uplink->rng, wall_ms);
 	return mailboxes_run(&t->mailboxes, poll_interval(t, share, now_usec), &t->uplink->rng,
 			     wall_ms);
 }
@@ -242,7 +240,9 @@ static enum reach_target_state decide_state(const struct target *t, const struct
 		return REACH_NO_DHT;
 	if (state != REACH_NO_RECORD && state != REACH_NO_ANSWER)
 		return state;
-	return self->is_clock_wrong || t->mailboxes.is_peer_ahead ? REACH_WRONG_CLOCK : state;
+	if (self->is_clock_wrong || mailboxes_has_wrong_clock(&t->mailboxes))
+		return REACH_WRONG_CLOCK;
+	return state;
 }
 
 bool target_next_message(struct target *t, const struct reach_self *self, uint64_t now_usec,

@@ -19,7 +19,6 @@ struct target {
 	struct udp_socket *spares[SEARCH_SPARE_SOCKETS]; /* during a port search */
 	unsigned spare_count;
 	struct tunnel *tunnel; /* or NULL */
-	bool is_unanswered; /* the peer has not answered the latest call */
 	bool has_spent_socket; /* a path from the published socket has failed; see target_run() */
 	bool is_reported;
 	struct reach_target reported;

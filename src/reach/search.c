@@ -428,6 +428,15 @@ bool search_is_eager(const struct search *s, uint64_t now_ms)
 	return s->state == SEARCH_PUNCHING;
 }
 
+bool search_is_unanswered(const struct search *s, uint64_t now_ms)
+{
+	if (s->state == SEARCH_CALLING)
+		return now_ms >= s->since_ms + PROMISING_MS / 2;
+	if (s->state != SEARCH_RESTING)
+		return false;
+	return s->outcome == REACH_NO_RECORD || s->outcome == REACH_NO_ANSWER;
+}
+
 enum reach_target_state search_report(const struct search *s, uint64_t now_ms)
 {
 	if (s->state == SEARCH_CONNECTED)

@@ -101,6 +101,9 @@ bool search_expects_packets(const struct search *s);
 /* Return true if the peer's mailbox should be polled at a high rate. */
 bool search_is_eager(const struct search *s, uint64_t now_ms);
 
+/* Return true if the peer's answer is overdue.  That is so before search_report() says it. */
+bool search_is_unanswered(const struct search *s, uint64_t now_ms);
+
 /* Return the state to report to the daemon. */
 enum reach_target_state search_report(const struct search *s, uint64_t now_ms);
 

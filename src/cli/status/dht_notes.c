@@ -42,7 +42,8 @@ static const struct cause {
 	 LOOK_AGAIN},
 	{.id = "no_answer",
 	 .text = "no answer in the DHT",
-	 .detail = "It may be switched off or asleep, or its network may block UDP.",
+	 .detail = "It may be switched off or asleep, its network may block UDP, or one of the two "
+		   "devices may have a wrong date.",
 	 .label = "If it is running, run there",
 	 .command = "peerfs doctor"},
 	{.id = "no_path",

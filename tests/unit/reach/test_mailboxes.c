@@ -139,23 +139,66 @@ static void test_a_record_follows_the_days_until_it_is_withdrawn(void **state)
 	assert_int_equal(count_open(), 0);
 }
 
-static bool is_found_ahead(int64_t reader_ms, int64_t writer_ms)
+/* Let both devices look, write and look again. */
+static void check_clocks(int64_t reader_ms, int64_t writer_ms)
 {
-	start(writer_ms);
-	mailboxes_check_clock(&reader, reader_ms);
-	(void)reads_record(reader_ms);
-	mailboxes_run(&reader, 1000, &rng, reader_ms);
-	assert_null(reader.tomorrow.handle);
-	return reader.is_peer_ahead;
+	for (int round = 0; round < 2; round++) {
+		mailboxes_check_clock(&reader, true, &rng, reader_ms);
+		mailboxes_check_clock(&writer, true, &rng, writer_ms);
+		mailboxes_run(&reader, 1000, &rng, reader_ms);
+		mailboxes_run(&writer, 1000, &rng, writer_ms);
+		poll_all(reader_ms);
+	}
 }
 
-static void test_a_peer_in_tomorrow_has_a_wrong_clock(void **state)
+static void test_both_devices_name_a_wrong_date(void **state)
 {
+	static const struct {
+		int64_t reader_ms, writer_ms; /* from MIDNIGHT */
+		bool reader_knows, writer_knows;
+	} rows[] = {
+		{-12 * HOUR_MS, 12 * HOUR_MS, true, true},
+		{-2 * HOUR_MS, 2 * HOUR_MS, true, true},
+		{-23 * HOUR_MS, 23 * HOUR_MS, true, true},
+		{-HOUR_MS, 2 * HOUR_MS, true, false}, /* Their dates agree within an hour. */
+		{-MINUTE_MS, MINUTE_MS, false, false},
+		{-12 * HOUR_MS, -12 * HOUR_MS, false, false},
+		{-12 * HOUR_MS, -3 * HOUR_MS, false, false}, /* They connect. */
+	};
+
 	(void)state;
-	assert_true(is_found_ahead(MIDNIGHT - 12 * HOUR_MS, MIDNIGHT + 12 * HOUR_MS));
-	assert_true(is_found_ahead(MIDNIGHT - HOUR_MS, MIDNIGHT + 2 * HOUR_MS));
-	assert_false(is_found_ahead(MIDNIGHT - MINUTE_MS, MIDNIGHT + MINUTE_MS));
-	assert_false(is_found_ahead(MIDNIGHT - 12 * HOUR_MS, MIDNIGHT - 12 * HOUR_MS));
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		const int64_t reader_ms = MIDNIGHT + rows[i].reader_ms;
+
+		start(MIDNIGHT + rows[i].writer_ms);
+		mailboxes_publish(&reader, &(struct rendezvous_record){.nonce = 8}, &rng,
+				  reader_ms);
+		check_clocks(reader_ms, MIDNIGHT + rows[i].writer_ms);
+		assert_int_equal(mailboxes_has_wrong_clock(&reader), rows[i].reader_knows);
+		assert_int_equal(mailboxes_has_wrong_clock(&writer), rows[i].writer_knows);
+		assert_int_equal(writer.unread.nonce, rows[i].writer_knows ? 0 : 8);
+		mailboxes_fini(&writer);
+		mailboxes_fini(&reader);
+		assert_int_equal(count_open(), 0);
+	}
+}
+
+static void test_a_late_peer_is_checked_until_its_clock_is_right(void **state)
+{
+	const int64_t slow_ms = MIDNIGHT - 12 * HOUR_MS, right_ms = MIDNIGHT + 12 * HOUR_MS;
+
+	(void)state;
+	start(right_ms);
+	mailboxes_withdraw(&writer);
+	mailboxes_publish(&reader, &(struct rendezvous_record){.nonce = 8}, &rng, slow_ms);
+	check_clocks(slow_ms, right_ms);
+	assert_false(mailboxes_has_wrong_clock(&reader));
+	mailboxes_publish(&writer, &(struct rendezvous_record){.nonce = 7}, &rng, right_ms);
+	check_clocks(slow_ms, right_ms);
+	assert_true(mailboxes_has_wrong_clock(&reader) && mailboxes_has_wrong_clock(&writer));
+	check_clocks(right_ms, right_ms);
+	assert_false(mailboxes_has_wrong_clock(&reader) || mailboxes_has_wrong_clock(&writer));
+	assert_int_equal(writer.unread.nonce, 8);
 }
 
 int main(void)
@@ -163,7 +206,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_clocks_may_differ_by_an_hour),
 		cmocka_unit_test(test_a_record_follows_the_days_until_it_is_withdrawn),
-		cmocka_unit_test(test_a_peer_in_tomorrow_has_a_wrong_clock)};
+		cmocka_unit_test(test_both_devices_name_a_wrong_date),
+		cmocka_unit_test(test_a_late_peer_is_checked_until_its_clock_is_right)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
