@@ -6,6 +6,7 @@
 
 static const char pair_label[] = "peerfs reach pair";
 static const char invitation_label[] = "peerfs reach invitation";
+static const uint8_t local_mark[] = {'p', 'a', 'i', 'r'}; /* 224 random bits remain */
 
 static_assert(REACH_SECRET_LEN == HASH_LEN, "a secret is a hash");
 
@@ -41,4 +42,14 @@ void reach_secret_of_invitation(const uint8_t secret[KEY_LEN], uint8_t ret[REACH
 {
 	derive(secret, (struct bytes){(const uint8_t *)invitation_label, sizeof(invitation_label)},
 	       ret);
+}
+
+void reach_secret_mark_local(uint8_t secret[KEY_LEN])
+{
+	memcpy(secret, local_mark, sizeof(local_mark));
+}
+
+bool reach_secret_is_local(const uint8_t secret[KEY_LEN])
+{
+	return sodium_memcmp(secret, local_mark, sizeof(local_mark)) == 0;
 }

@@ -20,4 +20,9 @@ MUST_USE enum err reach_secret_of_pair(const struct device_id *own, const uint8_
 /* Derive the secret of an issuer and the holders of its invitation. */
 void reach_secret_of_invitation(const uint8_t secret[KEY_LEN], uint8_t ret[REACH_SECRET_LEN]);
 
+/* Mark the random secret of an invitation that must never be searched for in the DHT.  The issuer
+ * and the holder both recognize the mark, also after a restart. */
+void reach_secret_mark_local(uint8_t secret[KEY_LEN]);
+bool reach_secret_is_local(const uint8_t secret[KEY_LEN]);
+
 #endif

@@ -8,6 +8,7 @@
  * dial this device.  Nothing ends the wait early while a search in the DHT can still succeed.
  */
 #include "daemon/join_wait.h"
+#include "codec/reach_secret.h"
 #include "folder/loop/loop_reach.h"
 #include "os/clock.h"
 #include "os/nets.h"
@@ -30,7 +31,8 @@ void join_wait_init(struct join_wait *w, struct loop *loop, const struct invitat
 {
 	*w = (struct join_wait){.loop = loop, .patient = patient};
 	loop_addrs(loop, w->own);
-	w->uses_dht = loop_reach_self(loop).program != REACH_PROGRAM_OFF;
+	if (!reach_secret_is_local(i->secret))
+		w->uses_dht = loop_reach_self(loop).program != REACH_PROGRAM_OFF;
 	/* A rented server may not know its public address. */
 	w->awaits_dial =
 		i->role == ROLE_HELPER || (has_public_ipv4(w->own) && !has_public_ipv4(i->addr));

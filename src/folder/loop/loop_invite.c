@@ -6,8 +6,8 @@
  * handshake which device has answered, and the first release ignores any but the inviter.  The
  * format therefore stays the same, and a relay needs no key in it: it is not trusted anyway.
  */
+#include "codec/reach_secret.h"
 #include "folder/loop/loop_impl.h"
-#include "folder/loop/loop_reach.h"
 #include "net/dial_log.h"
 #include "os/nets.h"
 #include "os/rand.h"
@@ -165,9 +165,9 @@ enum err loop_invite(struct loop *l, struct folder *f, const struct loop_terms *
 	if (e)
 		return e;
 	rand_seed(i.secret);
-	memcpy(ev.invite.secret, i.secret, sizeof(i.secret));
 	if (t->is_local)
-		loop_reach_keep_local(l, i.secret);
+		reach_secret_mark_local(i.secret);
+	memcpy(ev.invite.secret, i.secret, sizeof(i.secret));
 	e = host_step(f->host, &ev);
 	if (!e)
 		e = loop_review_circuits(l);

@@ -12,7 +12,6 @@
  */
 #include "folder/loop/loop_reach.h"
 #include "base/cleanup.h"
-#include "base/hash.h"
 #include "base/ratelimit.h"
 #include "codec/reach_secret.h"
 #include "folder/loop/loop_impl.h"
@@ -23,7 +22,6 @@
 
 #define REVIEW_EVERY_MS 30000 /* during a search; invitations expire, and stalls end */
 #define HEAD_START_MS 500 /* for the dials of a join, so that a local one sends no query */
-#define LOCAL_TOKENS 256 /* as many as one pairing can issue */
 #define SAVES_BURST 16 /* A member must not be able to keep the disk busy. */
 #define SAVE_EVERY_MS 60000
 #define GUESTS_MAX 32 /* invitations that are published at one time */
@@ -41,8 +39,6 @@ struct loop_reach {
 	struct map *consents;
 	struct map *members; /* device -> struct sought */
 	struct loop_reach_self self;
-	struct hash local_tokens[LOCAL_TOKENS]; /* Other threads also write these two. */
-	size_t local_count;
 };
 
 struct sought {
@@ -107,19 +103,6 @@ static void add_wish(struct review *v, const struct reach_wish *wish)
 		v->wishes[v->count++] = *wish;
 }
 
-static bool is_local(struct loop_reach *r, const uint8_t secret[KEY_LEN])
-{
-	struct hash token;
-	bool found = false;
-
-	hash_blake((struct bytes){secret, KEY_LEN}, &token);
-	loop_lock(r->loop);
-	for (size_t k = 0; k < MIN(r->local_count, (size_t)LOCAL_TOKENS) && !found; k++)
-		found = memcmp(&r->local_tokens[k], &token, sizeof(token)) == 0;
-	loop_unlock(r->loop);
-	return found;
-}
-
 static void gather_guests(struct review *v, struct folder *f)
 {
 	const int64_t now_ms = host_wall_ms(f->host);
@@ -132,7 +115,9 @@ static void gather_guests(struct review *v, struct folder *f)
 		struct reach_wish wish = {
 			.kind = REACH_WISH_GUEST, .folder = f->no, .priority = REACH_PRIORITY_OWN};
 
-		if (v->guests == GUESTS_MAX || is_local(v->reach, list.at + at))
+		if (v->guests == GUESTS_MAX)
+			break;
+		if (reach_secret_is_local(list.at + at))
 			continue;
 		v->guests++;
 		reach_secret_of_invitation(list.at + at, wish.secret);
@@ -142,20 +127,22 @@ static void gather_guests(struct review *v, struct folder *f)
 		explicit_bzero(list.at, list.len);
 }
 
-/* Returns false if the folder is not being joined. */
+/* Returns false unless the folder is being joined with a printed invitation. */
 static bool describe_inviter(struct folder *f, struct reach_wish *ret)
 {
 	uint8_t secret[KEY_LEN];
 
 	if (!host_joining(f->host, secret))
 		return false;
+	const bool is_local = reach_secret_is_local(secret);
+
 	*ret = (struct reach_wish){.kind = REACH_WISH_INVITER,
 				   .peer = f->admin,
 				   .folder = f->no,
 				   .priority = REACH_PRIORITY_OWN};
 	reach_secret_of_invitation(secret, ret->secret);
 	explicit_bzero(secret, sizeof(secret));
-	return true;
+	return !is_local;
 }
 
 static void gather_inviter(struct review *v, const struct folder *f, const struct reach_wish *wish)
@@ -583,18 +570,6 @@ uint32_t loop_reach_test(struct loop *l)
 	struct testing t = {l->reach, 0};
 
 	return loop_call(l, test_job, &t) ? 0 : t.id;
-}
-
-void loop_reach_keep_local(struct loop *l, const uint8_t secret[KEY_LEN])
-{
-	struct loop_reach *r = l->reach;
-
-	if (!r)
-		return;
-	loop_lock(l);
-	hash_blake((struct bytes){secret, KEY_LEN},
-		   &r->local_tokens[r->local_count++ % LOCAL_TOKENS]);
-	loop_unlock(l);
 }
 
 struct loop_reach_self loop_reach_self(struct loop *l)

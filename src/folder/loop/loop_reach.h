@@ -21,9 +21,6 @@ uint32_t loop_reach_test(struct loop *l);
 
 /* ---- for any thread ---- */
 
-/* Never publish the invitation that has this secret. */
-void loop_reach_keep_local(struct loop *l, const uint8_t secret[KEY_LEN]);
-
 struct loop_reach_self {
 	enum reach_program_state program;
 	struct reach_self report;

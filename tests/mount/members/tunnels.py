@@ -201,6 +201,29 @@ def keeper_without_the_dht(make):
     eventually(lambda: read(nas.path("news")) == b"text")
 
 
+def invite_as_for_a_code(device):
+    with connect(device) as client:
+        terms = {"name": "docs", "role": "writer", "seconds": 600, "local": True}
+        client.sendall(json.dumps({"method": "invite", "parameters": terms}).encode() + b"\0")
+        return json.loads(client.recv(4096).rstrip(b"\0"))["parameters"]["invitation"]
+
+
+@pytest.mark.slow(1)
+def pairing_stays_local(make):
+    """Neither side searches with the invitation of a code, even after a restart."""
+    _, cafe, reach, ann, bob = homes(make, "ann", "bob")
+    cafe.admit(bob, 20)
+    turn("yes", ann, bob)
+    ann.run("create", "docs", ann.dir, "--keep")
+    abandoned = invite_as_for_a_code(ann)
+    ann.run("daemon", "restart")
+    ann.invite()
+    eventually(lambda: reach[ann].targets)
+    bob.run("join", abandoned, bob.dir, code=7)
+    assert "with a printed invitation" in bob.error
+    assert len(set(reach[ann].secrets)) == 1 and not reach[bob].secrets
+
+
 @pytest.mark.slow(1)
 def invitation_between_homes(make):
     _, cafe, reach, ann, bob = homes(make, "ann", "bob")
@@ -214,10 +237,7 @@ def invitation_between_homes(make):
     ann.run("invite", "docs", "--revoke")
     eventually(lambda: not reach[ann].targets)
 
-    with connect(ann) as client:  # as a pairing does
-        terms = {"name": "docs", "role": "writer", "seconds": 600, "local": True}
-        client.sendall(json.dumps({"method": "invite", "parameters": terms}).encode() + b"\0")
-        assert b'"invitation"' in client.recv(4096)
+    invite_as_for_a_code(ann)
     invitation = ann.invite()
     reach.script(fake_reach.BOTH_SYMMETRIC)
     bob.run("join", invitation, bob.dir, code=None)
