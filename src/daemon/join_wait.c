@@ -17,6 +17,7 @@
 #define SEARCH_USEC UINT64_C(50000000) /* instead, if the search is promising */
 #define OTHER_PATHS_USEC UINT64_C(1500000)
 #define BEACON_USEC UINT64_C(1000000)
+#define NO_ANSWER "cannot join: no answer from the inviting device"
 
 /* A public IPv6 address does not count: most laptops have one, behind a firewall. */
 static bool has_public_ipv4(const char *list)
@@ -218,70 +219,82 @@ static const char *describe(enum circuit_reason reason, bool patient)
 	return NULL;
 }
 
-/* Return the words that follow "no answer from the inviting device". */
+/* Return the lines that follow "no answer from the inviting device". */
 static const char *describe_search(const struct join_wait *w)
 {
 	if (!w->has_search)
-		return "peerfs-reach, which searches the DHT, is not running here. Run: peerfs "
-		       "doctor";
+		return "peerfs-reach, which searches the DHT, is not running here.\n"
+		       "Run: peerfs doctor";
 	switch (w->search) {
 	case REACH_NO_DHT:
-		return "This device cannot use the DHT on this network. Run: peerfs doctor";
+		return "This device cannot use the DHT on this network.\nRun: peerfs doctor";
 	case REACH_BOTH_SYMMETRIC:
-		return "Both networks have a symmetric NAT. Move one of the two devices to another "
-		       "network.";
+		return "Both networks have a symmetric NAT.\n"
+		       "Move one of the two devices to another network.";
 	case REACH_WRONG_CLOCK:
-		return "The clock of one of the two devices is wrong. Set it, and join again.";
+		return "The clock of one of the two devices is wrong.\nSet it, and join again.";
 	case REACH_RECORD_SEEN:
 	case REACH_CONNECTED:
 	case REACH_NO_PATH:
-		return "It was found in the DHT, but no connection came up. Join again, or try "
-		       "another network.";
+		return "It was found in the DHT, but no connection came up.\n"
+		       "Join again, or try another network.";
 	case REACH_SEARCHING:
 	case REACH_NO_RECORD:
 	case REACH_NO_ANSWER:
 		break;
 	}
-	return "It was not found in the DHT. Check that it is running, and that the invitation is "
-	       "unused. Run there: peerfs config set device.dht yes";
+	return "It was not found in the DHT.\n"
+	       "Check that it is running, and that the invitation is unused.\n"
+	       "\"Away from home\" must be on at both ends.\n"
+	       "Run there: peerfs config set device.dht yes";
+}
+
+/* Write the lines about an inviter that is behind a router on another network. */
+static void advise_other_network(const struct join_wait *w, const struct invitation *i, char *text,
+				 size_t size)
+{
+	char address[WIRE_ADDR_MAX];
+
+	if (nets_first_public(w->own, address, sizeof(address))) {
+		(void)snprintf(text, size,
+			       "On another network, let it connect to this device%s.\n"
+			       "Run there: peerfs peers add %s",
+			       w->patient || w->awaits_dial ? "" : " while you join with --wait",
+			       address);
+		return;
+	}
+	(void)snprintf(
+		text, size,
+		"On another network, turn on \"Away from home\" at both ends, and join %s.\n"
+		"It uses the BitTorrent DHT, which some workplaces forbid.\n"
+		"Run on each device: peerfs config set device.dht yes\n"
+		"Otherwise the folder needs a running helper with a public address, and "
+		"you a new invitation.\n"
+		"To add another folder's helper, run there: peerfs invite FOLDER --to HELPER",
+		reach_secret_is_local(i->secret) ? "with a printed invitation" : "again");
 }
 
 void join_wait_explain(const struct join_wait *w, const struct invitation *i, char *text,
 		       size_t size)
 {
 	const char *answer = describe(w->reason, w->patient);
-	char address[WIRE_ADDR_MAX], advice[2 * WIRE_ADDR_MAX];
+	char advice[2 * WIRE_ADDR_MAX];
 
 	if (answer) {
-		(void)snprintf(
-			text, size,
-			"cannot join: no answer from the inviting device. The relay at %s %s",
-			w->relay, answer);
+		(void)snprintf(text, size, NO_ANSWER ". The relay at %s %s", w->relay, answer);
 		return;
 	}
 	if (w->uses_dht) {
-		(void)snprintf(text, size,
-			       "cannot join: no answer from the inviting device at %s. %s", i->addr,
-			       describe_search(w));
+		(void)snprintf(text, size, NO_ANSWER " at %s.\n%s", i->addr, describe_search(w));
 		return;
 	}
-	if (nets_first_public(w->own, address, sizeof(address)))
-		(void)snprintf(advice, sizeof(advice),
-			       "let it connect to this device%s. Run there: peerfs peers add %s",
-			       w->patient || w->awaits_dial ? "" : " while you join with --wait",
-			       address);
-	else
-		(void)snprintf(
-			advice, sizeof(advice),
-			"turn device.dht on at both ends. Otherwise "
-			"the folder needs a running helper with a public address. To add the "
-			"helper of another folder, run there: peerfs invite FOLDER --to HELPER. "
-			"Once that has joined, an offer works, but you need a new printed "
-			"invitation. See also: peerfs help invite");
+	advise_other_network(w, i, advice, sizeof(advice));
 	(void)snprintf(text, size,
-		       "cannot join: no answer from the inviting device at %s. Check that its "
-		       "daemon is running%s. A firewall there must allow that TCP port. "
-		       "If it has another address, add --at "
-		       "HOST. If it is behind a router on another network, %s",
-		       i->addr, w->patient ? "" : " and join again, or add --wait", advice);
+		       NO_ANSWER
+		       " at %s.\n"
+		       "It may be on another network, switched off, or behind a firewall.\n"
+		       "%s\n"
+		       "On this network, check its daemon and its firewall%s.\n"
+		       "If it has another address, add --at HOST.",
+		       i->addr, advice, w->patient ? "" : ". Then join again, or add --wait");
 }

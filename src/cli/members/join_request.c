@@ -35,11 +35,15 @@ static enum exits request(json_t *parameters, struct ctl *c, json_t **ret)
 		const enum err e = ask_to_join(parameters, c, &answer);
 		const json_t *failure = json_object_get(answer, "parameters");
 
-		if (e || !field_flag(parameters, "wait") ||
-		    field_number(failure, "exit") != EXIT_TIME)
+		if (e || field_number(failure, "exit") != EXIT_TIME)
 			return client_result(e, answer, ret);
+		if (!field_flag(parameters, "wait")) {
+			output_error_lines(EXIT_TIME, field_text(failure, "text"));
+			json_decref(answer);
+			return EXIT_TIME;
+		}
 		if (!warned) {
-			output_warn("%s", field_text(failure, "text"));
+			output_error_lines(EXIT_DONE, field_text(failure, "text"));
 			firewall_warn();
 			output_warn("waiting for the inviting device until the invitation expires");
 		}

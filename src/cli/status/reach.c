@@ -135,21 +135,56 @@ static void mark_devices(json_t *folder, const json_t *members)
 	}
 }
 
-/* Return a member with device.dht that is a keeper or a helper, or that can use this one; or NULL.
- */
+static bool stores_for_others(const json_t *member)
+{
+	return field_flag(member, "keeper") || field_is(member, "role", "helper");
+}
+
+/* Return true for a member that is a keeper or a helper, or that can use this device as one. */
+static bool is_partner(const json_t *folder, const json_t *member)
+{
+	if (field_flag(folder, "keeps") || field_is(folder, "role", "helper"))
+		return true;
+	return stores_for_others(member);
+}
+
+/* Return a partner with device.dht, or NULL. */
 static const json_t *find_dht_partner(const json_t *folder, const json_t *members)
 {
-	const bool keeps = field_flag(folder, "keeps") || field_is(folder, "role", "helper");
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+
+		if (field_is(member, "dht", "yes") && is_partner(folder, member))
+			return member;
+	}
+	return NULL;
+}
+
+/* Return a partner to name as lacking device.dht, or NULL.  A keeper helps most. */
+static const json_t *choose_partner(const json_t *folder, const json_t *members)
+{
+	const json_t *first = NULL;
 
 	for (size_t i = 0; i < json_array_size(members); i++) {
 		const json_t *member = json_array_get(members, i);
 
-		if (!field_is(member, "dht", "yes"))
-			continue;
-		if (keeps || field_flag(member, "keeper") || field_is(member, "role", "helper"))
+		if (stores_for_others(member))
 			return member;
+		if (!first && is_partner(folder, member))
+			first = member;
 	}
-	return NULL;
+	return first;
+}
+
+/* Report that the DHT is on here, but on no partner. */
+static void report_half_on(json_t *problems, json_t *folder, const json_t *partner, bool is_cut_off)
+{
+	json_t *p = problem_add(problems, is_cut_off ? PROBLEM_OUT_OF_REACH : PROBLEM_LOCAL_ONLY,
+				"away from home, " ONLY_LOCAL_FILES);
+
+	problem_explain(p, "The DHT is on here, but not on %s.", wording_member(partner));
+	problem_fix(p, "Run there", "peerfs config set device.dht yes");
+	field_set_text(folder, "dht_missing_on", wording_member(partner));
 }
 
 /* Explain why members are not found in the DHT.  Returns true if that needs no other note. */
@@ -179,15 +214,18 @@ static void report_without_address(json_t *problems, json_t *folder, const json_
 		field_set_flag(folder, "outside_by_dht", true);
 		return;
 	}
+	const json_t *lacking = dht_notes_is_running(dht) ? choose_partner(folder, members) : NULL;
+
+	field_set_text(folder, "outside", "no");
+	if (lacking) {
+		report_half_on(problems, folder, lacking, is_cut_off);
+		return;
+	}
 	json_t *p = report_local(problems, best, is_cut_off);
 
-	if (dht_notes_is_running(dht))
-		problem_fix(p, "Or run on the other devices too",
-			    "peerfs config set device.dht yes");
-	else if (partner && field_is(dht, "state", "off"))
+	if (partner && field_is(dht, "state", "off"))
 		problem_fix(p, "Or use the BitTorrent DHT here too",
 			    "peerfs config set device.dht yes");
-	field_set_text(folder, "outside", "no");
 }
 
 void reach_diagnose(json_t *problems, json_t *folder, const json_t *members)
@@ -205,7 +243,7 @@ void reach_diagnose(json_t *problems, json_t *folder, const json_t *members)
 	for (size_t i = 0; i < json_array_size(members); i++) {
 		const json_t *member = json_array_get(members, i);
 
-		if (!field_flag(member, "keeper") && !field_is(member, "role", "helper"))
+		if (!stores_for_others(member))
 			continue;
 		consider(&best, member, field_text(member, "addresses"));
 		has_keeper |= field_flag(member, "keeper");
@@ -244,12 +282,15 @@ json_t *reach_sum_up(const json_t *folders)
 	json_t *names = json_object_get(cut_off, "folders");
 	size_t reachable = 0;
 	bool needs_dht = false;
+	const char *lacking = NULL;
 
 	for (size_t i = 0; i < json_array_size(folders); i++) {
 		const json_t *folder = json_array_get(folders, i);
 
 		reachable += field_is(folder, "outside", "yes");
 		needs_dht |= field_flag(folder, "outside_by_dht");
+		if (!lacking)
+			lacking = json_string_value(json_object_get(folder, "dht_missing_on"));
 		if (field_is(folder, "outside", "no"))
 			(void)json_array_append(names, json_object_get(folder, "name"));
 	}
@@ -262,10 +303,10 @@ json_t *reach_sum_up(const json_t *folders)
 				"Away from home, members are found through the BitTorrent DHT"));
 	if (!json_array_size(names))
 		return outside("yes", json_string("Away from home, a keeper can be reached"));
-	if (!reachable)
-		return outside("no", json_string("Away from home, " ONLY_LOCAL_FILES));
-	json_t *text = digest_prefix(cut_off);
+	json_t *text = reachable ? digest_prefix(cut_off) : json_string("");
 
-	wording_append(text, "away from home, " ONLY_LOCAL_FILES);
-	return outside("some", text);
+	wording_append(text, "%s from home, " ONLY_LOCAL_FILES, reachable ? "away" : "Away");
+	if (lacking)
+		wording_append(text, ". Turn on device.dht on %s too", lacking);
+	return outside(reachable ? "some" : "no", text);
 }

@@ -74,6 +74,8 @@ static void print_peer(const json_t *member)
 		output_say("%s, this device", role);
 	else if (field_flag(member, "sheet"))
 		output_say("%s, %s", role, name_key(member));
+	else if (connected && dht_notes_describe(member)) /* Its session is stalled. */
+		output_say("%s, no longer answers", role);
 	else if (field_is(member, "route", "relayed"))
 		output_say("%s, %s through %s", role, connected ? "connected" : "reachable",
 			   field_text(member, "through"));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* output.c - the results, warnings and errors of a command, as text or as JSON */
 #include "cli/term/output.h"
+#include "base/cleanup.h"
 #include "base/escape.h"
 #include "cli/term/terminal.h"
 #include "os/field.h"
@@ -184,6 +185,39 @@ void output_warn(const char *format, ...)
 void output_verror(enum exits code, const char *format, va_list args)
 {
 	emit(code ? LINE_ERROR : LINE_WARNING, format, args);
+}
+
+/* Return lines as sentences, or NULL without memory.  A command has no full stop of its own. */
+static char *join_lines(const char *text)
+{
+	char *joined = malloc(2 * strlen(text) + 1), *to = joined;
+
+	if (!joined)
+		return NULL;
+	for (const char *at = text; *at; at++) {
+		if (*at != '\n')
+			*to++ = *at;
+		else
+			to = stpcpy(to, at > text && at[-1] == '.' ? " " : ". ");
+	}
+	*to = '\0';
+	return joined;
+}
+
+void output_error_lines(enum exits code, const char *text)
+{
+	auto_free char *joined = join_lines(text);
+	auto_free char *first = strndup(text, strcspn(text, "\n"));
+
+	if (out.json)
+		append(code ? "errors" : "warnings", joined ? joined : text);
+	print_line(code ? LINE_ERROR : LINE_WARNING, first ? first : "out of memory");
+	for (const char *at = strchr(text, '\n'); at; at = strchr(at, '\n')) {
+		at++;
+		(void)fputs("        ", stderr);
+		output_escaped(stderr, (struct bytes){(const uint8_t *)at, strcspn(at, "\n")});
+		(void)fputc('\n', stderr);
+	}
 }
 
 enum exits output_finish(enum exits code)

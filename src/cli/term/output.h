@@ -35,6 +35,9 @@ void output_warn(const char *format, ...) OUTPUT_PRINTF(1, 2);
 /* Print an error on standard error.  A code of EXIT_DONE makes it a warning. */
 void output_verror(enum exits code, const char *format, va_list args) OUTPUT_PRINTF(2, 0);
 
+/* Do the same for a text of several lines.  JSON gets them as the sentences of one string. */
+void output_error_lines(enum exits code, const char *text);
+
 /* Return text as a new JSON string.  Bytes that are not UTF-8 are escaped. */
 json_t *output_text(const char *text);
 json_t *output_vtext(const char *format, va_list args) OUTPUT_PRINTF(1, 0);

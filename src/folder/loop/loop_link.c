@@ -362,7 +362,8 @@ static void on_message(void *arg, uint64_t id, struct bytes message)
 		loop_unlock(l);
 		loop_offers_note_session(l);
 		if (s->is_unnamed)
-			report(s->log_level, "%s: the device at %s is %s", s->folder->name,
+			report(s->log_level, "%s: the device %s %s is %s", s->folder->name,
+			       s->shown.path == LINK_TUNNEL ? "connected through" : "at",
 			       s->shown.addr, name_of(s->folder, &s->who).text);
 		loop_note_seen(l, s, 0);
 		loop_reach_note_consent(l, &s->who, s->features);
@@ -388,7 +389,8 @@ static void on_down(void *arg, uint64_t id, enum err why)
 		return;
 	struct folder *f = s->folder;
 
-	report(s->log_level, "%s: connection with %s (%s) ended: %s", f->name, s->shown.addr,
+	report(s->log_level, "%s: connection %s %s (%s) ended: %s", f->name,
+	       s->shown.path == LINK_TUNNEL ? "through" : "with", s->shown.addr,
 	       name_of(f, &s->who).text, err_text(why));
 	if (why == ERR_MALFORMED && is_member(f, &s->who)) {
 		struct conduct c = loop_conduct(l, f, &s->who);

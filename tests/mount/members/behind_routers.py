@@ -133,6 +133,9 @@ def commands_explain_a_missing_path(make):
     joining = Terminal(team.server, "join", north.invite("--role", "helper"), "--wait")
     south.run("join", invitation, south.dir, code=TIMED_OUT)
     assert "needs a running helper with a public address" in south.error
+    lines = [line.strip() for line in south.error.splitlines()]
+    assert "Run on each device: peerfs config set device.dht yes" in lines[:5]
+    assert '"Away from home" at both ends' in lines[2] and max(map(len, lines[1:7])) <= 100
     joining.expect(f"Run there: peerfs peers add {SERVER}:27182")
     north.run("peers", "add", SERVER)
     joining.finish()

@@ -69,7 +69,10 @@ def leave_and_return(make):
     home, cafe, reach, nas, laptop = homes(make, "nas", "laptop")
     share(nas, laptop)
     assert not reach[nas].kinds and not reach[laptop].kinds
-    turn("yes", nas, laptop)
+    turn("yes", laptop)
+    eventually(lambda: "The DHT is on here, but not on nas." in laptop.run("status", "--verbose"))
+    assert "Turn on device.dht on nas too" in laptop.run("status")
+    turn("yes", nas)
     await_member(laptop, nas, dht="yes", route="direct")
     assert "Away from home, members are found through the BitTorrent DHT" in laptop.run("status")
     assert not reach[nas].secrets and not reach[laptop].secrets
@@ -83,6 +86,7 @@ def leave_and_return(make):
     reach.script(fake_reach.NO_PATH)
     eventually(lambda: notes(laptop))
     assert member(laptop, nas)["connected"], "the note has waited for the end of the old session"
+    assert "connected at" not in laptop.run("peers")
     reach.script(fake_reach.SEARCHING)
     laptop.run("daemon", "restart")
     await_member(laptop, nas, dht="yes", search="searching")
@@ -246,7 +250,8 @@ def invitation_between_homes(make):
     bob.join(invitation)
     eventually(lambda: len(set(reach[ann].secrets)) == 3 and len(reach[ann].targets) == 1)
     assert set(reach[ann].targets.values()) != {reach[bob].secrets[0]}
-    eventually(lambda: bob.log_text().count("connected through a tunnel") == 2)  # now the pair's
+    eventually(lambda: bob.log_text().count(": connected through a tunnel") == 2)  # the pair's
+    assert "connection through a tunnel (ann) ended" in bob.log_text()
     await_member(bob, ann, route="tunnel")
     contents = absent_file(ann, bob, "file")
     assert read(bob.path("file")) == contents

@@ -141,6 +141,7 @@ static void advice_about_keepers(void **state)
 #define PUBLIC OTHERS(KEEPER("nas", HERE AT("11.0.0.1")))
 #define PRIVATE OTHERS(KEEPER("nas", HERE AT("192.168.1.2")))
 #define UNANSWERED OTHERS(KEEPER("nas", AT("11.0.0.1")))
+#define DHT_ONLY_HERE "'dht':{'state':'idle'}," PRIVATE
 #define NO_KEEPER OTHERS(MEMBER("desk", HERE AT("11.0.0.1")))
 
 static void reaching_keepers_from_outside(void **state)
@@ -149,6 +150,9 @@ static void reaching_keepers_from_outside(void **state)
 		{PUBLIC, PUBLIC, "yes", "Away from home, a keeper can be reached"},
 		{PRIVATE, PRIVATE, "no", "Away from home, nothing syncs"},
 		{PUBLIC, PRIVATE, "some", "f: away from home, nothing syncs"},
+		{DHT_ONLY_HERE, PRIVATE, "no",
+		 "Away from home, nothing syncs, and only the files on this computer can be used. "
+		 "Turn on device.dht on nas too"},
 		{UNANSWERED, NO_KEEPER, "unknown", ""},
 	};
 
