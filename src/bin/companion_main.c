@@ -62,15 +62,26 @@ static enum exits serve_in_foreground(const char *dir)
 	return EXIT_DONE;
 }
 
+static void limit_log(int fd)
+{
+	struct stat file;
+
+	if (fstat(fd, &file) < 0)
+		return;
+	if (file.st_size <= LOG_MAX)
+		return;
+	if (ftruncate(fd, 0) < 0)
+		(void)unlink(LOG_FILE);
+}
+
 /* Release the caller's terminal or pipes.  A full disk must not prevent the start. */
 static void redirect_output(void)
 {
 	auto_fd null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	auto_fd log = open(LOG_FILE, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0600);
-	struct stat file;
 
-	if (log >= 0 && fstat(log, &file) == 0 && file.st_size > LOG_MAX && ftruncate(log, 0) < 0)
-		(void)unlink(LOG_FILE);
+	if (log >= 0)
+		limit_log(log);
 	(void)dup2(null, STDIN_FILENO);
 	(void)dup2(null, STDOUT_FILENO);
 	(void)dup2(log >= 0 ? log : null, STDERR_FILENO);
@@ -142,7 +153,9 @@ int companion_main(const struct supervisor_program *own, const char *summary, in
 		if (option == 'v')
 			return printf("%s " PEERFS_VERSION "\n", program->name) < 0 ? EXIT_FAILED
 										    : EXIT_DONE;
-		if (option == '?' || (mode && mode != option))
+		if (option == '?')
+			return (int)usage(stderr, summary, EXIT_USAGE);
+		if (mode && mode != option) /* both --foreground and --stop */
 			return (int)usage(stderr, summary, EXIT_USAGE);
 		mode = option;
 	}

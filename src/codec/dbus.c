@@ -147,7 +147,11 @@ static enum err read_head(struct bytes message, struct decoder *ret)
 	const uint64_t fields_end = DBUS_HEAD_BYTES + (uint64_t)read_number(&d);
 	const uint64_t bytes = fields_end + padding(fields_end, 8) + body;
 
-	if (d.r.bad || (order != 'l' && order != 'B') || version != VERSION_1)
+	if (d.r.bad)
+		return fail(ERR_MALFORMED);
+	if (order != 'l' && order != 'B')
+		return fail(ERR_MALFORMED);
+	if (version != VERSION_1)
 		return fail(ERR_MALFORMED);
 	if (bytes > MESSAGE_BYTES_MAX)
 		return fail(ERR_MALFORMED);
@@ -201,13 +205,19 @@ enum err dbus_decode_reply(struct bytes message, struct dbus_reply *ret)
 		return fail(ERR_MALFORMED);
 	while (!d.r.bad && offset_of(&d) < d.fields_end)
 		read_field(&d, &reply.serial, &has_variant);
-	if (d.r.bad || offset_of(&d) != d.fields_end || reply.serial == 0)
+	if (d.r.bad)
+		return fail(ERR_MALFORMED);
+	if (offset_of(&d) != d.fields_end) /* The last field overlaps the body. */
+		return fail(ERR_MALFORMED);
+	if (reply.serial == 0) /* It answers no call. */
 		return fail(ERR_MALFORMED);
 	skip_padding(&d, 8);
 	reply.has_number = d.kind == DBUS_RETURN && has_variant && read_type(&d) == 'u';
 	if (reply.has_number)
 		reply.number = read_number(&d);
-	if (d.r.bad || (reply.has_number && !rd_done(&d.r)))
+	if (d.r.bad)
+		return fail(ERR_MALFORMED);
+	if (reply.has_number && !rd_done(&d.r))
 		return fail(ERR_MALFORMED);
 	*ret = reply;
 	return ERR_OK;

@@ -16,8 +16,23 @@
 
 static bool has_id(enum reach_type type)
 {
-	return type != REACH_START && type != REACH_MAPPED && type != REACH_MOVED &&
-	       type != REACH_SELF;
+	switch (type) {
+	case REACH_START:
+	case REACH_MAPPED:
+	case REACH_MOVED:
+	case REACH_SELF:
+		return false;
+	case REACH_FIND:
+	case REACH_FORGET:
+	case REACH_OPEN:
+	case REACH_ACCEPT:
+	case REACH_HURRY:
+	case REACH_TEST:
+	case REACH_TARGET:
+	case REACH_INCOMING:
+		break;
+	}
+	return true;
 }
 
 static void put_address(struct wr *w, const struct reach_address *address)
@@ -141,7 +156,9 @@ enum err reach_protocol_decode(struct bytes from, struct reach_message *ret)
 	m.type = (enum reach_type)rd_u8(&r);
 	m.id = rd_u32(&r);
 	get_body(&r, &m);
-	if (!rd_done(&r) || has_id(m.type) != (m.id != 0))
+	if (!rd_done(&r))
+		return fail(ERR_MALFORMED);
+	if (has_id(m.type) != (m.id != 0))
 		return fail(ERR_MALFORMED);
 	*ret = m;
 	return ERR_OK;

@@ -146,8 +146,20 @@ static bool may_search_succeed(const struct join_wait *w)
 {
 	if (!w->has_search)
 		return w->uses_dht;
-	return w->search != REACH_NO_DHT && w->search != REACH_BOTH_SYMMETRIC &&
-	       w->search != REACH_WRONG_CLOCK;
+	switch (w->search) {
+	case REACH_NO_DHT:
+	case REACH_BOTH_SYMMETRIC:
+	case REACH_WRONG_CLOCK:
+		return false;
+	case REACH_SEARCHING:
+	case REACH_RECORD_SEEN:
+	case REACH_CONNECTED:
+	case REACH_NO_RECORD:
+	case REACH_NO_ANSWER:
+	case REACH_NO_PATH:
+		break;
+	}
+	return true;
 }
 
 static uint64_t duration(const struct join_wait *w)
@@ -160,8 +172,13 @@ static uint64_t duration(const struct join_wait *w)
 /* Return the time at which evidence from since_usec takes effect, or UINT64_MAX. */
 static uint64_t due(const struct join_wait *w, uint64_t since_usec, uint64_t delay_usec)
 {
-	return since_usec && !w->patient && !may_search_succeed(w) ? since_usec + delay_usec
-								   : UINT64_MAX;
+	if (!since_usec) /* There is none. */
+		return UINT64_MAX;
+	if (w->patient)
+		return UINT64_MAX;
+	if (may_search_succeed(w))
+		return UINT64_MAX;
+	return since_usec + delay_usec;
 }
 
 enum err join_wait_run(struct join_wait *w, struct folder *f)

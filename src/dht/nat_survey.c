@@ -180,7 +180,12 @@ void nat_survey_reply(struct nat_survey *survey, const struct query *query,
 	}
 	if (survey->mute_replies < MUTE_REPLIES_MAX)
 		survey->mute_replies++;
-	if (query->purpose == FOR_SURVEY && probe && !reply->is_error &&
-	    query->method == step_methods[probe->step])
+	if (query->purpose != FOR_SURVEY)
+		return;
+	if (!probe) /* It belongs to an earlier round. */
+		return;
+	if (reply->is_error)
+		return;
+	if (query->method == step_methods[probe->step])
 		advance(survey, probe, reply, now_ms);
 }

@@ -65,27 +65,35 @@ static const struct cause {
 
 bool dht_notes_is_running(const json_t *dht)
 {
-	return dht && !field_is(dht, "state", "off") && !field_is(dht, "state", "no_program") &&
-	       !field_is(dht, "state", "other_version");
+	if (!dht) /* The daemon is older. */
+		return false;
+	if (field_is(dht, "state", "off"))
+		return false;
+	if (field_is(dht, "state", "no_program"))
+		return false;
+	return !field_is(dht, "state", "other_version");
 }
 
 bool dht_notes_check_program(json_t *problems, const json_t *dht)
 {
 	char path[PATHS_MAX];
 
-	if (!dht || field_is(dht, "state", "off") || dht_notes_is_running(dht))
+	if (!dht || field_is(dht, "state", "off"))
 		return false;
-	const bool is_installed = program_find(REACH_PROGRAM, path);
-	json_t *p = problem_add(problems, PROBLEM_DHT_PROGRAM, CANNOT_SEARCH REACH_PROGRAM " %s",
-				!is_installed                          ? "is not installed"
-				: field_is(dht, "state", "no_program") ? "is not running"
-								       : "is of another version");
-
-	if (is_installed)
-		problem_fix(p, "Run", "peerfs daemon restart");
-	else
-		problem_fix(p, "Install the package " REACH_PROGRAM ", and run",
+	if (dht_notes_is_running(dht))
+		return false;
+	if (!program_find(REACH_PROGRAM, path)) {
+		problem_fix(problem_add(problems, PROBLEM_DHT_PROGRAM,
+					CANNOT_SEARCH REACH_PROGRAM " is not installed"),
+			    "Install the package " REACH_PROGRAM ", and run",
 			    "peerfs daemon restart");
+		return true;
+	}
+	json_t *p = problem_add(problems, PROBLEM_DHT_PROGRAM, CANNOT_SEARCH REACH_PROGRAM " %s",
+				field_is(dht, "state", "no_program") ? "is not running"
+								     : "is of another version");
+
+	problem_fix(p, "Run", "peerfs daemon restart");
 	return true;
 }
 
@@ -126,11 +134,15 @@ bool dht_notes_is_reachable(const json_t *member)
 
 static bool is_worth_a_note(const struct cause *cause, const json_t *member, bool is_cut_off)
 {
-	if (!field_is(member, "search", cause->id) || dht_notes_is_reachable(member))
+	if (!field_is(member, "search", cause->id))
+		return false;
+	if (dht_notes_is_reachable(member))
 		return false;
 	if (cause->is_online)
 		return true;
-	return is_cut_off && (field_flag(member, "keeper") || field_is(member, "role", "helper"));
+	if (!is_cut_off) /* The member is probably just switched off. */
+		return false;
+	return field_flag(member, "keeper") || field_is(member, "role", "helper");
 }
 
 /* Add one note for all members that have a cause. */

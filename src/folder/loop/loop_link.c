@@ -423,15 +423,25 @@ static void on_instance(void *arg, uint64_t id, uint32_t instance)
 		loop_note_instance(l, s, instance);
 }
 
+/* Store a session's features, and return it.  Returns NULL if it has ended. */
+static struct session *set_features(struct loop *l, uint64_t id, uint64_t features)
+{
+	struct session *s = session_of(l, id);
+
+	if (!s)
+		return NULL;
+	loop_lock(l);
+	s->features = features;
+	loop_unlock(l);
+	return s;
+}
+
 static void on_features(void *arg, uint64_t id, uint64_t features)
 {
-	struct session *s = session_of(arg, id);
+	struct session *s = set_features(arg, id, features);
 
 	if (!s)
 		return;
-	loop_lock(arg);
-	s->features = features;
-	loop_unlock(arg);
 	s->knows_features = true;
 	loop_reach_review(arg); /* The peer may be a relay. */
 	if (!tell_stop(arg, s))
@@ -444,14 +454,9 @@ static void on_features(void *arg, uint64_t id, uint64_t features)
 
 static void on_features_changed(void *arg, uint64_t id, uint64_t features)
 {
-	struct session *s = session_of(arg, id);
+	const struct session *s = set_features(arg, id, features);
 
-	if (!s)
-		return;
-	loop_lock(arg);
-	s->features = features;
-	loop_unlock(arg);
-	if (s->member)
+	if (s && s->member)
 		loop_reach_note_consent(arg, &s->who, features);
 }
 
