@@ -8,6 +8,7 @@ import concurrent.futures
 import errno
 import json
 import os
+import re
 
 import pytest
 
@@ -18,6 +19,7 @@ from findings import examine
 from network import Machine, switch
 from released import Released060
 from routers import Gateway
+from terminal import Terminal
 from watching import connect
 
 
@@ -226,6 +228,23 @@ def pairing_stays_local(make):
     bob.run("join", abandoned, bob.dir, code=7)
     assert "with a printed invitation" in bob.error
     assert len(set(reach[ann].secrets)) == 1 and not reach[bob].secrets
+
+
+@pytest.mark.slow(1)
+def code_is_not_published(make):
+    """Its invitation is open while the guest reads the plan."""
+    _, _, reach, ann, bob = homes(make, "ann", "bob")
+    turn("yes", ann)
+    ann.run("create", "docs", ann.dir, "--keep")
+    command = re.compile(r"join (\d+-\S+)\s")
+    inviting = Terminal(ann, "invite", "docs", "--role", "writer").expect(command.search)
+    joining = Terminal(bob, "join", command.search(inviting.text)[1], bob.dir)
+    inviting.answer("y").finish()
+    joining.plan()
+    ann.invite()
+    eventually(lambda: reach[ann].secrets)
+    assert len(set(reach[ann].secrets)) == 1
+    joining.accept_defaults().finish()
 
 
 @pytest.mark.slow(1)

@@ -259,10 +259,13 @@ static void test_an_absent_peer_costs_one_call_and_is_found_later(void **state)
 	(void)state;
 	start(LAX, LAX, 1);
 	follower->is_off = true;
+	assert_false(search_is_unanswered(&leader->search, now));
 	run(20 * SECOND);
 	assert_int_equal(search_report(&leader->search, now), REACH_SEARCHING);
 	assert_true(search_is_eager(&leader->search, now));
+	assert_true(search_is_unanswered(&leader->search, now));
 	run(DAY);
+	assert_true(search_is_unanswered(&leader->search, now));
 	assert_int_equal(search_report(&leader->search, now), REACH_NO_RECORD);
 	assert_false(search_is_eager(&leader->search, now));
 	assert_int_equal(leader->writes, 1);
@@ -273,6 +276,7 @@ static void test_an_absent_peer_costs_one_call_and_is_found_later(void **state)
 	start_side(follower);
 	run(10 * SECOND);
 	assert_reports(REACH_CONNECTED);
+	assert_false(search_is_unanswered(&leader->search, now));
 }
 
 static void test_a_stale_record_gets_only_short_probes(void **state)
