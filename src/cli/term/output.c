@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* output.c - the results, warnings and errors of a command, as text or as JSON */
 #include "cli/term/output.h"
-#include "base/cleanup.h"
 #include "base/escape.h"
 #include "cli/term/terminal.h"
 #include "os/field.h"
@@ -206,12 +205,14 @@ static char *join_lines(const char *text)
 
 void output_error_lines(enum exits code, const char *text)
 {
-	auto_free char *joined = join_lines(text);
-	auto_free char *first = strndup(text, strcspn(text, "\n"));
+	char *joined = join_lines(text);
+	char *first = strndup(text, strcspn(text, "\n"));
 
 	if (out.json)
 		append(code ? "errors" : "warnings", joined ? joined : text);
 	print_line(code ? LINE_ERROR : LINE_WARNING, first ? first : "out of memory");
+	free(joined);
+	free(first);
 	for (const char *at = strchr(text, '\n'); at; at = strchr(at, '\n')) {
 		at++;
 		(void)fputs("        ", stderr);
