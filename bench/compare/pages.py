@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Measure what the versions of a file cost if only some of its pages change.
+"""Measure the traffic and space of each version of a file when only some of its pages change.
 
 Each trace of page_traces.py is replayed on a laptop, and the NAS receives every measured version.
 """
@@ -22,7 +22,7 @@ COLD_READS = 3
 
 
 class PromptSyncthing(SyncthingHousehold):
-    """It is told of each change, and pulls at once.  That saves time, and changes no traffic."""
+    """Syncthing without its delays for scans and pulls.  It is quicker, with the same traffic."""
 
     def share(self) -> None:
         super().share()
@@ -59,12 +59,15 @@ def replay(one: Household, name: str, versions: list[Pages], expected: Path) -> 
         write_pages(expected / name, pages)
         with one.laptop.running():
             write_pages(one.folder(one.laptop) / name, pages)
-        if not isinstance(one, SshfsHousehold):  # its fsync has waited for the NAS
+        if not isinstance(one, SshfsHousehold):  # With sshfs, fsync has already waited for the NAS.
             one.wait_for_nas(expected, name)
 
 
 def prepare(one: Household, trace: Trace, expected: Path) -> None:
-    """Write the first version, and the warm-up.  Only peerfs depends on how a file was written."""
+    """Write the first version and the warm-up versions.
+
+    Only the results of peerfs depend on earlier versions, so the other tools get them as one.
+    """
     (expected / trace.name).write_bytes(trace.first)
     with one.laptop.running():
         (one.folder(one.laptop) / trace.name).write_bytes(trace.first)
@@ -103,13 +106,16 @@ def time_read(path: Path) -> float:
 
 
 def count_blocks(device: Peerfs) -> int:
-    """Count the fetched blocks.  Each takes the same space in the index, whose files are sized in
-    steps that are too large to show that."""
+    """Count the fetched blocks, as a measure of the index's size.
+
+    Each block takes the same space in the index.  The index files grow in steps that are too large
+    for their sizes to show the difference.
+    """
     return int(json.loads(device.peerfs("status", "--json"))["folders"][0]["pieces"])
 
 
 def measure_fragmentation(one: PeerfsHousehold, trace: Trace, expected: Path) -> None:
-    """Compare a file that was overwritten everywhere with one that was written at once."""
+    """Compare a file with many scattered overwrites to a file that was written in one pass."""
     prepare(one, trace, expected)
     prepare(one, Trace("fresh", os.urandom(len(trace.first)), [], []), expected)
     for name in trace.name, "fresh":

@@ -237,7 +237,13 @@ static bool is_settled(struct host *h)
 
 	node_keeping(host_node(h), &keeping);
 	host_unlock(h);
-	return idle && !keeping.fetching && !keeping.lacking && !keeping.has_postponed;
+	if (!idle) /* Some writes are not in packs yet. */
+		return false;
+	if (keeping.fetching)
+		return false;
+	if (keeping.has_postponed) /* Downloads wait for an unmetered connection. */
+		return false;
+	return !keeping.lacking;
 }
 
 static bool are_transfers_over(void *arg)

@@ -401,11 +401,16 @@ static bool has_all_changes(const struct spot_of *p)
 	return p->heard == p->connected;
 }
 
+/* Return true if kept or pinned files are being fetched, or wait for an unmetered connection. */
+static bool has_downloads(const struct spot_of *p)
+{
+	return p->keeping.fetching || p->keeping.has_postponed;
+}
+
 static enum exits test_pulled(struct wait *w, struct folders_say *say)
 {
 	const struct spot_of *p = w->spot;
-	const bool lacks_contents =
-		p->keeping.fetching || p->keeping.lacking || p->keeping.has_postponed;
+	const bool lacks_contents = has_downloads(p) || p->keeping.lacking;
 
 	if (lacks_contents && p->keeping.no_room)
 		return folders_failed(say, EXIT_FALSE,
@@ -421,7 +426,11 @@ static void give_up_lost_files(struct wait *w)
 {
 	const struct spot_of *p = w->spot;
 
-	if (p->loading || p->keeping.fetching || p->keeping.has_postponed || !has_all_changes(p))
+	if (p->loading) /* The list of files is not complete. */
+		return;
+	if (has_downloads(p))
+		return;
+	if (!has_all_changes(p))
 		return;
 	if (!p->keeping.lacking || !has_removed_device(p)) /* This saves the walk. */
 		return;
