@@ -264,6 +264,7 @@ static void dial_list(struct link *l, struct keep *k, const char *at, bool its_o
 static void round_start(struct link *l, struct keep *k)
 {
 	k->again = false;
+	dial_log_begin_round(l, k);
 	if (l->hooks)
 		l->hooks->round(l, k);
 	k->tries++; /* of this loop, lest a dial that fails at once ends the round */

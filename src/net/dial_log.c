@@ -9,6 +9,7 @@
 struct dial_error {
 	struct dial_error *next;
 	char addr[LINK_ADDR_TEXT], text[64];
+	bool is_old; /* the address has not been dialled in the current round */
 };
 
 void dial_log_error(struct link *l, struct keep *k, const char *addr, const char *text)
@@ -17,6 +18,8 @@ void dial_log_error(struct link *l, struct keep *k, const char *addr, const char
 
 	for (int count = 1; *at && count < ERRORS_MAX && strcmp((*at)->addr, addr) != 0; count++)
 		at = &(*at)->next;
+	if (*at)
+		(*at)->is_old = false;
 	if (*at && !text)
 		return;
 	pthread_mutex_lock(&l->lock);
@@ -26,6 +29,21 @@ void dial_log_error(struct link *l, struct keep *k, const char *addr, const char
 		(void)snprintf((*at)->addr, sizeof((*at)->addr), "%s", addr);
 		(void)snprintf((*at)->text, sizeof((*at)->text), "%s",
 			       text ? text : "no answer yet");
+	}
+	pthread_mutex_unlock(&l->lock);
+}
+
+void dial_log_begin_round(struct link *l, struct keep *k)
+{
+	pthread_mutex_lock(&l->lock);
+	for (struct dial_error **at = &k->errors, *e; (e = *at);) {
+		if (e->is_old) {
+			*at = e->next;
+			free(e);
+		} else {
+			e->is_old = true;
+			at = &e->next;
+		}
 	}
 	pthread_mutex_unlock(&l->lock);
 }

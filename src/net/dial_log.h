@@ -16,8 +16,12 @@ void dial_log_error(struct link *l, struct keep *k, const char *addr, const char
 void dial_log_clear(struct link *l, struct keep *k);
 void dial_log_resolved(struct link *l, const char *name, const struct sockaddr *to);
 
-/* Show the last error of each address at which a device was dialled since its last session.  show
- * runs under the link's lock. */
+/* Forget the addresses that the last round of dials has not tried, such as one that a beacon once
+ * named.  This is for the loop's thread. */
+void dial_log_begin_round(struct link *l, struct keep *k);
+
+/* Show the last error of each address at which a device was dialled lately, and since its last
+ * session.  show runs under the link's lock. */
 void dial_log_each(struct link *l, uint32_t folder, const struct device_id *who,
 		   void (*show)(void *arg, const char *addr, const char *text), void *arg);
 

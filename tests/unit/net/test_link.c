@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_link.c - two honest devices on loopback: sessions, messages, threads, time, addresses */
 #include "linkworld.h"
+#include "net/dial_log.h"
 #include "net/link_impl.h"
 #include <netdb.h>
 #include <pthread.h>
@@ -112,6 +113,43 @@ static void test_wrong_device(void **state)
 	assert_int_equal(w->b.asked + w->a.ups + w->b.ups, 0);
 	link_forget(w->a.link, FOLDER_A, &other.pub);
 	world_pair(w);
+	world_free(w);
+}
+
+static void count_error(void *count, const char *addr, const char *text)
+{
+	(void)addr, (void)text;
+	++*(unsigned *)count;
+}
+
+static unsigned count_errors(struct world *w, const struct device_id *who)
+{
+	unsigned count = 0;
+
+	dial_log_each(w->a.link, FOLDER_A, who, count_error, &count);
+	return count;
+}
+
+/* A beacon names a second address once.  Its error must not be shown for ever. */
+static void test_old_errors_are_forgotten(void **state)
+{
+	struct world *w = world_new();
+	const struct device_id other = {{9}};
+	struct sockaddr_in found;
+	char addr[64];
+
+	(void)state;
+	(void)snprintf(addr, sizeof(addr), "127.0.0.1:%u", w->b.port);
+	assert_int_equal(link_keep(w->a.link, FOLDER_A, &other, addr, false), ERR_OK);
+	UNTIL(w, w->a.failures >= 1);
+	assert_int_equal(uv_ip4_addr("127.0.0.2", w->b.port, &found), 0);
+	dial_found(w->a.link, FOLDER_A, &other, (struct sockaddr *)&found);
+	assert_int_equal(count_errors(w, &other), 2);
+	UNTIL(w, count_errors(w, &other) == 1);
+	const int failures = w->a.failures;
+
+	UNTIL(w, w->a.failures >= failures + 3 || count_errors(w, &other) != 1);
+	assert_int_equal(count_errors(w, &other), 1);
 	world_free(w);
 }
 
@@ -430,6 +468,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_up_both_ways),
+		cmocka_unit_test(test_old_errors_are_forgotten),
 		cmocka_unit_test(test_features_precede_messages),
 		cmocka_unit_test(test_simultaneous_dial),
 		cmocka_unit_test(test_wrong_device),
