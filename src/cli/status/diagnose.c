@@ -885,7 +885,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		show_offers_diagnose(problems, folder);
 		show_owner_diagnose(problems, folder);
 		show_paper_diagnose(problems, folder);
-		show_checkpoints_diagnose(problems, folder);
+		show_checkpoints_diagnose(problems, folder, members);
 		show_ignore_diagnose(problems, folder);
 		show_purge_diagnose(problems, folder);
 		skew_diagnose(problems, folder);

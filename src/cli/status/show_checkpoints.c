@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: MIT
 /* show_checkpoints.c - see show_checkpoints.h */
 #include "cli/status/show_checkpoints.h"
+#include "base/duration.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
+#include "os/clock.h"
 #include "os/field.h"
+
+#define LONG_ABSENCE_MS (7 * DAY_MS)
 
 static const char *device_of(const json_t *member)
 {
@@ -58,8 +62,27 @@ static void add_wait_for_members(json_t *problems, const char *folder)
 	fix_offer(p, "To see who is connected, run", FIX_DEVICES_OF, folder);
 }
 
-static void add_wait_for_history(json_t *problems, const char *folder)
+static bool misses_a_member_for_long(const json_t *members)
 {
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+		const int64_t heard_ms = (int64_t)field_number(member, "heard_ms");
+
+		if (wording_is_reachable(member) || !heard_ms)
+			continue;
+		if (clock_wall_ms() - heard_ms > LONG_ABSENCE_MS)
+			return true;
+	}
+	return false;
+}
+
+static void add_wait_for_history(json_t *problems, const char *folder, const json_t *members)
+{
+	if (!misses_a_member_for_long(members)) { /* This is normal for a while after a join. */
+		(void)problem_add(problems, PROBLEM_WAITING,
+				  "the history is still being collected from the other members");
+		return;
+	}
 	json_t *p = problem_add(problems, PROBLEM_WAITING,
 				"the history is incomplete until a member that has it connects");
 
@@ -71,7 +94,8 @@ static void add_wait_for_history(json_t *problems, const char *folder)
 	problem_mark_last_resort(p);
 }
 
-static void add_aftermath(json_t *problems, const json_t *checkpoints, const char *folder)
+static void add_aftermath(json_t *problems, const json_t *checkpoints, const char *folder,
+			  const json_t *members)
 {
 	json_t *p;
 
@@ -82,7 +106,7 @@ static void add_aftermath(json_t *problems, const json_t *checkpoints, const cha
 	if (field_is(checkpoints, "history", "fetching"))
 		(void)problem_add(problems, PROBLEM_WAITING, "the history is still being fetched");
 	if (field_is(checkpoints, "history", "waiting"))
-		add_wait_for_history(problems, folder);
+		add_wait_for_history(problems, folder, members);
 	if (field_flag(checkpoints, "awaits_members"))
 		add_wait_for_members(problems, folder);
 	if (!field_flag(checkpoints, "saved_edits_blocked"))
@@ -96,7 +120,7 @@ static void add_aftermath(json_t *problems, const json_t *checkpoints, const cha
 		    output_quote(folder));
 }
 
-void show_checkpoints_diagnose(json_t *problems, const json_t *folder)
+void show_checkpoints_diagnose(json_t *problems, const json_t *folder, const json_t *members)
 {
 	const json_t *checkpoints = json_object_get(folder, "checkpoints"), *member;
 	size_t i;
@@ -104,7 +128,7 @@ void show_checkpoints_diagnose(json_t *problems, const json_t *folder)
 	if (field_flag(checkpoints, "loading"))
 		add_loading(problems, checkpoints, field_text(folder, "name"));
 	else
-		add_aftermath(problems, checkpoints, field_text(folder, "name"));
+		add_aftermath(problems, checkpoints, field_text(folder, "name"), members);
 	json_array_foreach(json_object_get(checkpoints, "blockers"), i, member)
 	{
 		if (field_is(member, "why", "mismatch"))

@@ -6,7 +6,7 @@
 #include <jansson.h>
 
 /* Add the problems of loading a checkpoint, and one for each device that reports a mismatch. */
-void show_checkpoints_diagnose(json_t *problems, const json_t *folder);
+void show_checkpoints_diagnose(json_t *problems, const json_t *folder, const json_t *members);
 
 /* Return a new string that describes the log of changes, or NULL if there is nothing to say. */
 json_t *show_checkpoints_summary(const json_t *folder);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* test_show_checkpoints.c - status reports the states of checkpoints that mounts rarely show */
+#include "base/duration.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/show_checkpoints.h"
 #include "cli/status/show_space.h"
+#include "os/clock.h"
 #include "os/field.h"
 #include <fcntl.h>
 #include <setjmp.h>
@@ -93,9 +95,37 @@ static void test_the_wait_for_members_after_a_load(void **state)
 	      "until all members have confirmed");
 }
 
-static void test_the_wait_for_history_has_a_remedy(void **state)
+/* Diagnose a folder that waits for its history, and has a member like this. */
+static json_t *awaiting_history(bool is_connected, int64_t heard_ms)
 {
 	json_t *folder = diagnosed("{\"history\": \"waiting\"}");
+	json_auto_t *members = json_pack("[{s:s, s:b, s:I}]", "name", "nas", "connected",
+					 is_connected, "heard_ms", (json_int_t)heard_ms);
+
+	diagnose_folder(folder, members);
+	return folder;
+}
+
+static void test_no_member_is_given_up_after_a_join(void **state)
+{
+	const int64_t now_ms = clock_wall_ms();
+	json_auto_t *folders =
+		json_pack("[o, o, o]", awaiting_history(true, now_ms - 8 * DAY_MS),
+			  awaiting_history(false, now_ms - 6 * DAY_MS), awaiting_history(false, 0));
+
+	(void)state;
+	for (size_t i = 0; i < json_array_size(folders); i++) {
+		const json_t *problems = json_object_get(json_array_get(folders, i), "problems");
+		const json_t *problem = json_array_get(problems, 0);
+
+		assert_non_null(strstr(field_text(problem, "text"), "still being collected"));
+		assert_int_equal(json_array_size(json_object_get(problem, "fixes")), 0);
+	}
+}
+
+static void test_the_wait_for_history_has_a_remedy(void **state)
+{
+	json_t *folder = awaiting_history(false, clock_wall_ms() - 8 * DAY_MS);
 	const json_t *problem = json_array_get(json_object_get(folder, "problems"), 0);
 	const json_t *fixes = json_object_get(problem, "fixes");
 
@@ -146,6 +176,7 @@ int main(void)
 		cmocka_unit_test(test_a_loading_folder_is_not_up_to_date),
 		cmocka_unit_test(test_edits_that_cannot_be_written),
 		cmocka_unit_test(test_the_wait_for_members_after_a_load),
+		cmocka_unit_test(test_no_member_is_given_up_after_a_join),
 		cmocka_unit_test(test_the_wait_for_history_has_a_remedy),
 	};
 
