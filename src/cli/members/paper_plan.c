@@ -53,6 +53,15 @@ enum exits paper_plan_propose(struct paper_plan *plan, const struct invite_join 
 	return EXIT_DONE;
 }
 
+bool paper_plan_is_left_out(const struct invite_join *given)
+{
+	struct paper_plan typed = {0};
+
+	if (given->paper) /* It has got the paper. */
+		return false;
+	return !paper_plan_propose(&typed, given, true, false) && typed.is_used;
+}
+
 enum exits paper_plan_apply(const struct paper_plan *plan, const char *folder)
 {
 	if (!plan->is_used)

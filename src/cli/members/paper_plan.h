@@ -19,6 +19,9 @@ struct paper_plan { /* zeroed: the folder gets no key, and the plan has no line 
 enum exits paper_plan_propose(struct paper_plan *plan, const struct invite_join *given,
 			      bool is_typed, bool is_for_others);
 
+/* Return true if the folder would have got the paper, had a person typed the command. */
+bool paper_plan_is_left_out(const struct invite_join *given);
+
 /* Give the paper to the folder that has just been created, if the plan says so.  Call it before
  * any invitation is made.  Errors are reported. */
 enum exits paper_plan_apply(const struct paper_plan *plan, const char *folder);

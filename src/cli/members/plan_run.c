@@ -332,6 +332,27 @@ static void advise_new_folder(const struct plan *p)
 	}
 }
 
+/* Name the defaults that only a typed command has.  In a subshell, under a wrapper program, or
+ * with its errors in a pipe, a person's command looks like a script's. */
+static void advise_script(const struct plan *p)
+{
+	const char *name = p->folders->name;
+	const bool is_for_others = p->given->offer_to && !offering_are_own(p->computers);
+	json_auto_t *own = p->given->offer_to ? NULL : offering_own_computers();
+
+	if (!is_for_others && paper_plan_is_left_out(p->given))
+		output_warn("your paper does not cover \"%s\", because create did not run directly "
+			    "at a terminal. To add it, run: peerfs recovery --paper %s",
+			    name, output_quote(name));
+	for (size_t k = 0; k < json_array_size(own); k++) {
+		const char *computer = field_text(json_array_get(own, k), "name");
+
+		output_warn("\"%s\" was not offered to your computer \"%s\". To offer it, run: "
+			    "peerfs invite %s --to %s",
+			    name, computer, output_quote(name), output_quote(computer));
+	}
+}
+
 /* ready is one of the folders that have been set up. */
 static enum exits set_up_computer(const struct plan *p, const struct plan_folder *ready)
 {
@@ -354,6 +375,8 @@ static enum exits set_up_computer(const struct plan *p, const struct plan_folder
 		has_failed |= send_offers(p) != EXIT_DONE;
 	if (p->kind == PLAN_CREATE && p->is_typed)
 		advise_new_folder(p);
+	else if (p->kind == PLAN_CREATE && !output_is_json())
+		advise_script(p);
 	return has_failed ? EXIT_PARTLY : EXIT_DONE;
 }
 

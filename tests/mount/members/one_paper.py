@@ -47,6 +47,24 @@ def a_script_gets_the_paper_only_if_it_asks(make):
     assert set(owners(desk).values()) == {key}
 
 
+@pytest.mark.slow(2)
+def a_script_is_told_what_a_typed_command_would_add(make):
+    desk, lap = make("desk"), make("lap")
+    create(desk, "docs")
+    assert "paper" not in desk.error
+    key = name_of(desk.run("recovery", "--print", "--paper"))
+    share(desk, lap, "docs", "admin")
+    make_own(desk, lap)
+    create(desk, "team", "--no-paper", "--to", "none")
+    assert "paper" not in desk.error and "offer" not in desk.error
+    create(desk, "pics")
+    advice = re.findall(r"To (?:add|offer) it, run: peerfs (.*)", desk.error)
+    assert advice == ["recovery --paper pics", "invite pics --to lap"]
+    for command in advice:
+        text = desk.run(*command.split())
+    assert owners(desk)["pics"] == key and "to lap as an admin" in text
+
+
 @pytest.mark.slow(3)
 def the_plan_says_whose_paper_owns_the_folder(make):
     desk, ann = make("desk"), make("ann")
