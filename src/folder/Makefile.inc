@@ -26,5 +26,6 @@ libsys_a_SOURCES += \
 	src/folder/outgoing.c src/folder/outgoing.h \
 	src/folder/plain.c src/folder/plain.h \
 	src/folder/plain_journal.c src/folder/plain_journal.h \
+	src/folder/missing.c src/folder/missing.h \
 	src/folder/residency.c src/folder/residency.h \
 	src/folder/tour.c src/folder/tour.h

@@ -16,6 +16,7 @@
 #include "cli/members/setup.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/show.h"
+#include "cli/status/show_lost.h"
 #include "cli/status/show_space.h"
 #include "cli/status/wording.h"
 #include "cli/term/confirm.h"
@@ -316,6 +317,8 @@ static enum exits start_scrub_bar(const char *name, struct progress *ret)
 static enum exits scrub(const char *name, json_t *sum)
 {
 	static const char *const counts[] = {"pieces", "bytes", "found"};
+	static const char *const of_files[] = {"damaged", "damaged_paths", "missing",
+					       "missing_paths"};
 	json_t *o = NULL;
 	struct progress bar;
 	enum exits x = start_scrub_bar(name, &bar);
@@ -344,10 +347,9 @@ static enum exits scrub(const char *name, json_t *sum)
 	progress_end(&bar);
 	(void)json_object_set(sum, "store_damaged", json_object_get(o, "store_damaged"));
 	(void)json_object_set(sum, "left", json_object_get(o, "left"));
-	(void)json_object_set(sum, "damaged",
-			      json_object_get(json_object_get(o, "files"), "damaged"));
-	(void)json_object_set(sum, "damaged_paths",
-			      json_object_get(json_object_get(o, "files"), "damaged_paths"));
+	for (size_t k = 0; k < ARRAY_LEN(of_files); k++)
+		(void)json_object_set(sum, of_files[k],
+				      json_object_get(json_object_get(o, "files"), of_files[k]));
 	json_decref(o);
 	return EXIT_DONE;
 }
@@ -372,6 +374,12 @@ static enum exits scrub_outcome(const json_t *folders)
 				"the contents of %s are lost, and there is no other member. "
 				"Restore from a backup, or remove the files above.",
 				format_count((uint64_t)number(f, "damaged"), "file", "files").text);
+		if (number(f, "missing"))
+			x = client_fail(
+				EXIT_PARTLY, SHOW_LOST_UNEXPLAINED "peerfs status %s",
+				format_count(field_number(f, "missing"), "file lacks", "files lack")
+					.text,
+				output_quote(field_text(f, "name")));
 		if (number(f, "left"))
 			x = client_fail(
 				EXIT_PARTLY,

@@ -190,7 +190,8 @@ void check_folder_members(struct check *c)
 	check_folder_diagnose(c, TOPIC_MEMBERS);
 	versions_check_helpers(c->problems, c->folder);
 	if (!count)
-		check_ok(c, "the folder has no other members yet");
+		check_ok(c, "the folder has no other members %s",
+			 field_number(c->folder, "former_members") ? "any more" : "yet");
 	else if (reachable)
 		check_ok(c, "%s of %s %s reachable", format_number(reachable).text,
 			 format_count(count, "other member", "other members").text,

@@ -15,6 +15,7 @@
 #include "cli/client/request.h"
 #include "cli/client/stream.h"
 #include "cli/copy/copy_out.h"
+#include "cli/status/problem.h"
 #include "cli/status/show.h"
 #include "cli/status/show_lost.h"
 #include "cli/status/wording.h"
@@ -633,18 +634,25 @@ static enum exits report_unchecked(const json_t *answer)
 static enum exits report_lost(const json_t *answer, uint64_t count)
 {
 	json_auto_t *deletions = show_lost_describe_deletions(answer);
+	const struct phrase files = format_count(count, "unreadable file", "unreadable files");
 
 	if (json_string_length(deletions))
-		output_say("%s", json_string_value(deletions));
+		problem_print_wrapped(0, json_string_value(deletions));
 	show_lost_print_fixes(answer, "  ");
+	if (field_flag(answer, "alone"))
+		return client_fail(
+			EXIT_PARTLY,
+			"cannot restore %s, such as %s: this device has no earlier version, "
+			"and no other member is left. If the device that wrote the file is "
+			"lost, remove the file.",
+			files.text, output_quote(field_text(answer, "first_failed")));
 	return client_fail(
 		EXIT_PARTLY,
 		"cannot restore %s, such as %s: no connected device has an earlier version "
 		"that this one knows of. A keeper may know more, so try there too. "
 		"If no keeper has a version, and the device that wrote the file is lost, "
 		"remove the file.",
-		format_count(count, "unreadable file", "unreadable files").text,
-		output_quote(field_text(answer, "first_failed")));
+		files.text, output_quote(field_text(answer, "first_failed")));
 }
 
 enum exits undo_restore_unreadable(const char *path)

@@ -149,12 +149,12 @@ void problem_group(json_t *problem, const char *format, ...)
 	va_end(args);
 }
 
-/* Print text at column INDENT and end the line.  Lines are wrapped on a terminal only, so that a
- * script finds each sentence on one line. */
-static void print_wrapped(const char *text)
+/* Print text from the current column, which is indent, and end the line.  Lines are wrapped on a
+ * terminal only, so that a script finds each sentence on one line. */
+static void print_wrapped(int indent, const char *text)
 {
 	const size_t columns = MIN(MAX(terminal_width(stdout), 40U), (unsigned)WIDTH_MAX);
-	const size_t width = terminal_is_smart(stdout) ? columns - INDENT : SIZE_MAX;
+	const size_t width = terminal_is_smart(stdout) ? columns - (size_t)indent : SIZE_MAX;
 
 	while (strlen(text) > width) {
 		const char *space = memrchr(text, ' ', width + 1);
@@ -164,17 +164,24 @@ static void print_wrapped(const char *text)
 			break;
 		output_escaped(stdout,
 			       (struct bytes){(const uint8_t *)text, (size_t)(space - text)});
-		(void)printf("\n%*s", INDENT, "");
+		(void)printf("\n%*s", indent, "");
 		text = space + 1;
 	}
 	output_say("%s", text);
+}
+
+void problem_print_wrapped(int indent, const char *text)
+{
+	assert(indent >= 0 && indent <= INDENT);
+	(void)printf("%*s", indent, "");
+	print_wrapped(indent, text);
 }
 
 void problem_print_line(const char *label, enum colour colour, const char *text)
 {
 	(void)printf("  %s%s:%s%*s", terminal_colour(stdout, colour), label,
 		     terminal_colour(stdout, COLOUR_NONE), INDENT - 3 - (int)strlen(label), "");
-	print_wrapped(text);
+	print_wrapped(INDENT, text);
 }
 
 static void print_problem(const json_t *problem, const json_t *next)
@@ -185,10 +192,8 @@ static void print_problem(const json_t *problem, const json_t *next)
 
 	problem_print_line(field_text(problem, "severity"), problem_colour(problem),
 			   field_text(problem, "text"));
-	if (field_text(problem, "detail")[0]) {
-		(void)printf("%*s", INDENT, "");
-		print_wrapped(field_text(problem, "detail"));
-	}
+	if (field_text(problem, "detail")[0])
+		problem_print_wrapped(INDENT, field_text(problem, "detail"));
 	if (json_equal(fixes, json_object_get(next, "fixes")))
 		return; /* they are printed once, after the last problem that they fix */
 	json_array_foreach(fixes, i, fix)

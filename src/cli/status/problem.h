@@ -86,6 +86,9 @@ const char *problem_verdict(const json_t *problem);
 /* Return the colour of a problem's severity. */
 enum colour problem_colour(const json_t *problem);
 
+/* Print an indented paragraph.  On a terminal, it is wrapped like the text of a problem. */
+void problem_print_wrapped(int indent, const char *text);
+
 /* Print a line that is laid out like a problem, with label in place of the severity. */
 void problem_print_line(const char *label, enum colour colour, const char *text);
 

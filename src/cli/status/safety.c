@@ -184,6 +184,26 @@ static bool needs_lapsed_keeper(const json_t *folder, const json_t *members)
 	return keepers < 2 && json_array_size(json_object_get(safety, "only_on")) > 0;
 }
 
+static void offer_for_lost_files(json_t *problem, const json_t *folder)
+{
+	const json_t *safety = json_object_get(folder, "safety");
+	const char *name = field_text(folder, "name");
+
+	if (field_number(folder, "connected"))
+		fix_offer(problem, "To ask the connected members", FIX_FETCH, name);
+	else if (field_number(folder, "members") > 1)
+		fix_offer(problem, "Another member may have read them. To see who is absent",
+			  FIX_DEVICES_OF, name);
+	show_lost_offer_fixes(problem, safety);
+	if (show_lost_may_restore(safety))
+		safety_offer_restore(problem, name);
+	if (field_text(safety, "git_command")[0])
+		problem_fix(problem, "To get that state of the repository", "%s",
+			    field_text(safety, "git_command"));
+	if (!json_array_size(json_object_get(problem, "fixes")))
+		fix_offer(problem, "To list the lost files", FIX_SCRUB, name);
+}
+
 static void offer_fixes(json_t *problem, const json_t *folder, const json_t *members)
 {
 	const json_t *safety = json_object_get(folder, "safety");
@@ -191,9 +211,7 @@ static void offer_fixes(json_t *problem, const json_t *folder, const json_t *mem
 	const uint64_t keepers = count_living_keepers(folder, members);
 
 	if (problem_kind_of(problem) == PROBLEM_NO_HOLDER) {
-		fix_offer(problem, "To ask the connected members", FIX_FETCH, name);
-		show_lost_offer_fixes(problem, safety);
-		safety_offer_restore(problem, name);
+		offer_for_lost_files(problem, folder);
 		return;
 	}
 	if (!field_flag(safety, "whole"))
@@ -208,8 +226,7 @@ static void offer_fixes(json_t *problem, const json_t *folder, const json_t *mem
 
 static void name_lost_files(json_t *problem, const json_t *safety, uint64_t count)
 {
-	json_auto_t *text =
-		show_lost_describe(safety, json_object_get(safety, "no_holder_paths"), count);
+	json_auto_t *text = show_lost_describe(safety, count);
 	const char *detail = field_text(problem, "detail");
 
 	if (text)
@@ -259,11 +276,15 @@ static bool check_classes(json_t *problems, const json_t *folder, const json_t *
 			problem_group(p, "%s", classes[i].plural);
 			set_sum(p, sum, field_flag(safety, "whole"));
 		}
-		if (strcmp(classes[i].key, "not_here") == 0 && field_number(folder, "members") < 2)
+		if (strcmp(classes[i].key, "not_here") == 0 &&
+		    field_number(folder, "members") < 2) {
+			problem_explain(p, "No other member is left. Restore such files from a "
+					   "backup, or remove them.");
 			fix_offer(p, "To list the lost files", FIX_SCRUB,
 				  field_text(folder, "name"));
-		else
+		} else {
 			offer_fixes(p, folder, members);
+		}
 		if (strcmp(classes[i].key, "unconfirmed") == 0)
 			field_set_flag(p, "lapsed", true);
 		if (strcmp(classes[i].key, "not_here") == 0 && misses_a_member(members))

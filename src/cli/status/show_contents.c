@@ -2,9 +2,11 @@
 /* show_contents.c - the text about paths: status PATH, why, holders, du, pin, evict, keep, scrub */
 #include "cli/status/causes.h"
 #include "cli/status/diagnose.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/safety.h"
 #include "cli/status/show.h"
+#include "cli/status/show_lost.h"
 #include "cli/status/show_metered.h"
 #include "cli/status/show_originals.h"
 #include "cli/status/show_space.h"
@@ -132,6 +134,10 @@ static void add_obstacle(json_t *problems, const json_t *block, const json_t *an
 					field_text(block, "who"), obstacles[i].after);
 		const char *key = obstacles[i].argument == PATH ? "path" : "folder";
 
+		if (obstacles[i].kind == PROBLEM_UNAVAILABLE && !show_lost_may_restore(answer)) {
+			fix_offer(p, "For advice, run", FIX_STATUS, field_text(answer, "folder"));
+			continue;
+		}
 		if (obstacles[i].argument == NOTHING)
 			problem_fix(p, "Run", "peerfs %s", obstacles[i].command);
 		else
@@ -443,6 +449,8 @@ void show_nearby(const json_t *answer, const char *command, bool local)
 static void print_scrubbed(const json_t *folder)
 {
 	const uint64_t found = field_number(folder, "found"), left = field_number(folder, "left");
+	const bool lacks_contents =
+		field_number(folder, "damaged") || field_number(folder, "missing");
 	const json_t *file;
 	size_t i;
 
@@ -451,7 +459,7 @@ static void print_scrubbed(const json_t *folder)
 		   found || left
 			   ? format_count(MAX(found, left), "damaged block", "damaged blocks").text
 		   : field_flag(folder, "store_damaged") ? "the journal is damaged"
-		   : field_number(folder, "damaged")     ? "contents are missing"
+		   : lacks_contents                      ? "contents are missing"
 							 : "no damage found",
 		   found && !left ? ", repaired" : "");
 	if (left)
@@ -464,6 +472,10 @@ static void print_scrubbed(const json_t *folder)
 	json_array_foreach(json_object_get(folder, "damaged_paths"), i, file)
 	{
 		output_say("  damaged: %s", field_text(file, "path"));
+	}
+	json_array_foreach(json_object_get(folder, "missing_paths"), i, file)
+	{
+		output_say("  incomplete: %s", field_text(file, "path"));
 	}
 }
 

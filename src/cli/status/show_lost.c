@@ -54,24 +54,54 @@ json_t *show_lost_describe_deletions(const json_t *answer)
 	return text;
 }
 
-json_t *show_lost_describe(const json_t *answer, const json_t *paths, uint64_t count)
+static json_t *describe_files(const json_t *paths, uint64_t count)
 {
-	const size_t listed = json_array_size(paths);
-	json_auto_t *deletions = listed ? show_lost_describe_deletions(answer) : NULL;
-	json_t *text = deletions ? json_string("Not readable here:") : NULL;
+	json_t *text = json_string("Not readable here:");
+
+	for (size_t i = 0; i < json_array_size(paths); i++)
+		wording_append(text, "%s %s", i ? "," : "",
+			       output_quote(field_text(json_array_get(paths, i), "path")));
+	append_rest(text, count, json_array_size(paths));
+	wording_append(text, ".");
+	return text;
+}
+
+bool show_lost_may_restore(const json_t *answer)
+{
+	return !json_is_false(json_object_get(answer, "restorable"));
+}
+
+static void append_last_step(json_t *text, const json_t *safety)
+{
+	const char *repository = field_text(safety, "git_directory");
+
+	if (show_lost_may_restore(safety)) {
+		wording_append(text, " Otherwise restore an earlier version, or if there is none, "
+				     "remove the file.");
+		return;
+	}
+	wording_append(text, " No earlier version can be restored, so otherwise remove the file.");
+	if (repository[0])
+		wording_append(text, " Instead of removing git's objects, replace %s with %s.",
+			       output_quote(repository),
+			       field_text(safety, "git_command")[0]
+				       ? "its last complete state, which lacks the later commits"
+				       : "that of a new clone");
+}
+
+json_t *show_lost_describe(const json_t *safety, uint64_t count)
+{
+	const json_t *paths = json_object_get(safety, "no_holder_paths");
+	json_t *text = json_array_size(paths) ? describe_files(paths, count) : NULL;
+	json_auto_t *deletions = show_lost_describe_deletions(safety);
 
 	if (!text)
 		return NULL;
-	for (size_t i = 0; i < listed; i++)
-		wording_append(text, "%s %s", i ? "," : "",
-			       output_quote(field_text(json_array_get(paths, i), "path")));
-	append_rest(text, count, listed);
-	wording_append(text, ". ");
 	if (json_string_length(deletions)) /* I1 */
-		wording_append(text, "%s ", json_string_value(deletions));
-	wording_append(text, "If no member has a file, copy it from the device that wrote it, or "
-			     "invite that device again if it was retired. Otherwise restore an "
-			     "earlier version, if there is one, or remove the file.");
+		wording_append(text, " %s", json_string_value(deletions));
+	wording_append(text, " If the device that wrote a file turns up, copy the file from it, or "
+			     "invite that device again if it was retired.");
+	append_last_step(text, safety);
 	return text;
 }
 
@@ -118,4 +148,27 @@ void show_lost_print_fixes(const json_t *answer, const char *indent)
 	{
 		output_say("%s%s: %s", indent, field_text(fix, "text"), field_text(fix, "command"));
 	}
+}
+
+void show_lost_print_stranded(const json_t *folder)
+{
+	const json_t *paths = json_object_get(folder, "stranded_paths");
+
+	if (!json_array_size(paths)) /* An older daemon names none. */
+		return;
+	json_auto_t *files = describe_files(paths, field_number(folder, "stranded_files"));
+	json_auto_t *deletions = show_lost_describe_deletions(folder);
+
+	if (files)
+		problem_print_wrapped(4, json_string_value(files));
+	if (json_string_length(deletions))
+		problem_print_wrapped(4, json_string_value(deletions));
+	show_lost_print_fixes(folder, "    ");
+	if (!field_is(folder, "former_role", "helper"))
+		output_say("    If you still have that device, copy the files from it.");
+	if (field_number(folder, "connected"))
+		output_say("    To ask the connected members: peerfs fetch %s",
+			   output_quote(field_text(folder, "name")));
+	output_say("    To see what else can be done: peerfs status %s",
+		   output_quote(field_text(folder, "name")));
 }

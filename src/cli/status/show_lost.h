@@ -4,7 +4,14 @@
 #define SHOW_LOST_H
 
 #include <jansson.h>
+#include <stdbool.h>
 #include <stdint.h>
+
+/* The format of the error of "fsck" and "scrub" for MISSING_UNEXPLAINED.  It takes "N files lack",
+ * and a command must follow it. */
+#define SHOW_LOST_UNEXPLAINED                                                                      \
+	"%s contents, and no other member is left. The store cannot tell whether they never "      \
+	"arrived, were evicted, or vanished from its disk. For advice, run: "
 
 /* In these functions, answer is an object that may have "last_deletions". */
 
@@ -12,16 +19,22 @@
  * if they have deleted nothing. */
 json_t *show_lost_describe_deletions(const json_t *answer);
 
+/* Return false if the daemon has found that "restore --unreadable" would change nothing. */
+bool show_lost_may_restore(const json_t *answer);
+
 /*
- * Return a new string that names files which no member may have, and says what to do about them.
- * paths lists the first of count files.  Returns NULL if it is empty, as from an older daemon.
+ * Return a new string that names the count files of a folder's "safety" which no member may have,
+ * and says what to do about them.  Returns NULL if none is named, as by an older daemon.
  */
-json_t *show_lost_describe(const json_t *answer, const json_t *paths, uint64_t count);
+json_t *show_lost_describe(const json_t *safety, uint64_t count);
 
 /* Add the commands that bring deleted originals back, and that list all last changes. */
 void show_lost_offer_fixes(json_t *problem, const json_t *answer);
 
 /* Print the same commands, each on a line. */
 void show_lost_print_fixes(const json_t *answer, const char *indent);
+
+/* Name the files that only a member had which has just been removed from a folder, and advise. */
+void show_lost_print_stranded(const json_t *folder);
 
 #endif

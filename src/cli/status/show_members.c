@@ -160,20 +160,11 @@ static void print_exposure(const json_t *folder)
 {
 	const uint64_t stranded = field_number(folder, "stranded_files");
 	const bool was_helper = field_is(folder, "former_role", "helper");
-	json_t *lost =
-		show_lost_describe(folder, json_object_get(folder, "stranded_paths"), stranded);
 
 	if (stranded)
-		output_say("  It may have the only copy of %s neither here nor on a keeper.%s",
-			   format_count(stranded, "file that is", "files that are").text,
-			   was_helper ? "" : " Copy from it what you need.");
-	if (lost) {
-		output_say("    %s", json_string_value(lost));
-		output_say("    To ask the connected members: peerfs fetch %s",
-			   output_quote(field_text(folder, "name")));
-		show_lost_print_fixes(folder, "    ");
-	}
-	json_decref(lost);
+		output_say("  It may have the only copy of %s neither here nor on a keeper.",
+			   format_count(stranded, "file that is", "files that are").text);
+	show_lost_print_stranded(folder);
 	if (field_flag(folder, "undecided"))
 		output_say("  It may have the only copy of its quarantined changes. To get them, "
 			   "invite it again before you accept them.");

@@ -3,6 +3,7 @@
 #include "cli/store/fsck.h"
 #include "base/format.h"
 #include "cli/client/client.h"
+#include "cli/status/show_lost.h"
 #include "cli/store/file_bar.h"
 #include "cli/store/offline.h"
 #include "cli/store/store_repair.h"
@@ -10,11 +11,11 @@
 #include "cli/term/terminal.h"
 #include "config/conf.h"
 #include "config/device.h"
+#include "folder/missing.h"
 #include "folder/open/hostsalvage.h"
 #include "folder/open/hoststart.h"
 #include "os/fdio.h"
 #include "os/program.h"
-#include "replica/parts/repair/node_salvage.h"
 #include "store/aside.h"
 #include "store/journal.h"
 #include <fcntl.h>
@@ -26,7 +27,7 @@ struct checking {
 	json_t *damaged_paths;
 	uint8_t *buf;
 	uint64_t entries, whole, absent, damaged;
-	bool is_alone; /* no member can supply missing contents */
+	enum missing_meaning missing;
 	bool name_absent; /* pieces are damaged: what lacks some may lack those */
 };
 
@@ -51,7 +52,7 @@ static void check_entry(void *arg, const struct tour_item *e)
 	enum err r = offline_read_file(c->store, e, c->buf, NULL, NULL);
 
 	file_bar_advance(&c->store->bar, e, bytes_before);
-	r = r == ERR_UNREACHABLE && c->is_alone ? ERR_DAMAGED : r;
+	r = r == ERR_UNREACHABLE && c->missing == MISSING_DAMAGE ? ERR_DAMAGED : r;
 	c->whole += !r;
 	c->absent += r == ERR_UNREACHABLE;
 	if (r == ERR_UNREACHABLE && c->name_absent)
@@ -59,6 +60,8 @@ static void check_entry(void *arg, const struct tour_item *e)
 			EXIT_FAILED,
 			"/%s may be damaged: some of its contents are missing on this device",
 			e->path);
+	else if (r == ERR_UNREACHABLE && c->missing == MISSING_UNEXPLAINED)
+		output_warn("/%s is incomplete on this device", e->path);
 	if (!r || r == ERR_UNREACHABLE)
 		return;
 	c->damaged++;
@@ -227,10 +230,11 @@ static void report_files(const struct checking *c, uint64_t skipped)
 	set_result("files_absent", json_integer((json_int_t)c->absent));
 	set_result("files_damaged", json_integer((json_int_t)c->damaged));
 	set_result("skipped", json_integer((json_int_t)skipped));
-	output_say(
-		"files: %s complete on this device, %s partly or only on other devices, %s damaged",
-		format_number(c->whole).text, format_number(c->absent).text,
-		format_number(c->damaged).text);
+	output_say("files: %s complete on this device, %s %s, %s damaged",
+		   format_number(c->whole).text, format_number(c->absent).text,
+		   c->missing == MISSING_UNEXPLAINED ? "incomplete"
+						     : "partly or only on other devices",
+		   format_number(c->damaged).text);
 }
 
 static enum exits report_damage(const struct checking *c, uint64_t damaged_bytes)
@@ -243,15 +247,26 @@ static enum exits report_damage(const struct checking *c, uint64_t damaged_bytes
 		return EXIT_DONE;
 	if (suggests_scrub)
 		return client_fail(EXIT_FAILED,
-				   "the store %s is damaged. To repair it from other devices, run: "
+				   "the store %s is damaged. To %s, run: "
 				   "peerfs daemon start && peerfs scrub",
-				   s->path);
+				   s->path,
+				   c->missing == MISSING_NORMAL ? "repair it from other devices"
+								: "see which files are lost");
 	if (c->damaged)
 		return client_fail(EXIT_PARTLY, "the contents of the files above are lost. Restore "
 						"them from a backup, or remove them.");
-	if (!c->is_alone)
+	if (c->missing == MISSING_NORMAL)
 		output_say("Members supply the damaged contents once the daemon runs.");
 	return EXIT_DONE;
+}
+
+static enum exits report_unexplained(const struct checking *c)
+{
+	if (c->missing != MISSING_UNEXPLAINED || !c->absent)
+		return EXIT_DONE;
+	return client_fail(EXIT_PARTLY,
+			   SHOW_LOST_UNEXPLAINED "peerfs daemon start && peerfs status",
+			   format_count(c->absent, "file lacks", "files lack").text);
 }
 
 static enum exits check_contents(struct store *s, uint64_t durable)
@@ -263,7 +278,7 @@ static enum exits check_contents(struct store *s, uint64_t durable)
 	enum err e = c.buf ? check_packs(s, durable, &damaged) : fail(ERR_NOMEM);
 
 	host_lock(s->host);
-	c.is_alone = node_salvage_is_alone(host_node(s->host));
+	c.missing = s->is_ignored_part ? MISSING_DAMAGE : missing_judge(host_node(s->host));
 	host_unlock(s->host);
 	c.name_absent = damaged > 0;
 	if (!e)
@@ -276,10 +291,11 @@ static enum exits check_contents(struct store *s, uint64_t durable)
 		return client_fail(EXIT_FAILED, "cannot read the store %s: %s", s->path,
 				   err_text(e));
 	report_files(&c, skipped);
+	const enum exits unexplained = report_unexplained(&c);
 	const enum exits x = report_damage(&c, damaged);
 
-	if (x)
-		return x;
+	if (x || unexplained)
+		return x ? x : unexplained;
 	return skipped ? EXIT_PARTLY : EXIT_DONE;
 }
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """What peerfs says after a computer is lost: about its paper, its files and its deletions."""
 
+import glob
 import os
 import re
 import shutil
@@ -8,7 +9,9 @@ import shutil
 import pytest
 
 from devices import eventually, helper, read, write
-from findings import apply_fix, expect_problem, problems_in
+from findings import apply_fix, examine, expect_problem, problems_in
+from freedesktop import meet
+from git_workload import git
 from terminal import Terminal
 from webpage import Browser, Server
 
@@ -148,10 +151,12 @@ def the_advice_finds_the_originals_in_another_folder(make):
         laptop.run("wait", folder, "--pushed")
     laptop.stop()
 
-    said = [desktop.run("retire", "laptop"), desktop.run("status"),
+    retired = desktop.run("retire", "laptop")
+    said = [desktop.run("status"),
             desktop.run("restore", "--unreadable", "pics", code=PARTLY) + desktop.error]
     listing = (f"last deletions: '{desktop.path('our trip')}'/ (in \"docs\"), "
                f"{desktop.path('junk')} (in \"docs\").")
+    assert 0 <= retired.find(listing) < retired.find("peerfs status pics"), retired
     for text in (" ".join(text.split()) for text in said):
         assert 0 <= text.find(listing) < text.find("remove the file"), text
     fixes = {fix["command"].split()[1]: fix
@@ -159,6 +164,92 @@ def the_advice_finds_the_originals_in_another_folder(make):
     apply_fix(desktop, fixes["changes"])
     apply_fix(desktop, fixes["restore"])
     assert read(desktop.path("our trip/2.jpg")) == photo + b"our trip/2.jpg"
+
+
+@helper
+def lose_work(make, new_files):
+    """Return a NAS, after the loss of a laptop with an edit, a commit and some new files."""
+    nas, laptop = make("nas"), make("laptop")
+    nas.run("config", "set", "folder.docs.working_set", "0")
+    nas.create()
+    laptop.join(nas.invite())
+    git(laptop.dir, "init", "--template=", "repo")
+    git(laptop.path("repo"), "commit", "--allow-empty", "-m", "older")
+    write(laptop.path("thesis"), os.urandom(50_000))
+    for _ in range(2):
+        write(laptop.path("draft"), b"x")
+        meet(laptop, nas)
+        os.remove(laptop.path("draft"))
+    read(nas.path("thesis"))
+    for name in "thesis", "repo/code", *new_files:
+        write(laptop.path(name), os.urandom(50_000))
+    git(laptop.path("repo"), "add", "code")
+    git(laptop.path("repo"), "commit", "-m", "newer")
+    meet(laptop, nas)
+    laptop.stop()
+    return nas
+
+
+@helper
+def commands(device):
+    return [fix["command"] for fix in problems(device)["no_holder"]["fixes"]]
+
+
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("count", [1, 11])
+def the_last_member_reaches_a_clean_status(make, count):
+    new_files = [f"photo-{number}" for number in range(count)]
+    nas = lose_work(make, new_files)
+    text = nas.run("revoke", "laptop")
+    assert f"last deletions: {nas.path('draft')} (in \"docs\").\n" in text, text
+    assert "peerfs fetch" not in text and "If you still have that device" in text, text
+    assert "no other members any more" in nas.run("doctor", code=None)
+    restore = "peerfs restore --unreadable docs"
+    assert commands(nas)[1:] == [restore]
+    nas.run(*restore.split()[1:], code=PARTLY)
+    assert "keeper" not in nas.error
+
+    assert "--unreadable" not in nas.run("status") + nas.run("why", nas.path("photo-0"))
+    copy = os.path.join(nas.home, "copy")
+    os.mkdir(copy)
+    apply_fix(nas, problems(nas)["no_holder"]["fixes"][-1], **{"$(mktemp -d)": copy})
+    shutil.rmtree(nas.path("repo/.git"))
+    shutil.move(copy + "/.git", nas.path("repo"))
+    git(nas.path("repo"), "fsck")
+    for name in "repo/code", *new_files:
+        os.remove(nas.path(name))
+    await_end(nas, "no_holder")
+    assert "no_holder" not in examine(nas) and "no damage found" in nas.run("scrub")
+
+
+@pytest.mark.slow(2)
+def contents_that_never_arrived_are_no_damage(make):
+    nas, laptop = make("nas"), make("laptop")
+    nas.run("config", "set", "folder.docs.working_set", "0")
+    nas.create()
+    laptop.join(nas.invite())
+    for name in "arrived", "late":
+        write(laptop.path(name), os.urandom(50_000))
+    meet(laptop, nas)
+    read(nas.path("arrived"))
+    laptop.stop()
+    nas.run("revoke", "laptop")
+    store = nas.status()["store"]
+    text = nas.run("scrub", code=PARTLY) + nas.error
+    nas.stop()
+    text += nas.run("fsck", "docs", code=PARTLY) + nas.error
+    assert text.count("cannot tell whether they never arrived") == 2, text
+    assert "damaged" not in text.replace("1 incomplete, 0 damaged", ""), text
+
+    pack = max(glob.glob(store + "/packs/*"), key=os.path.getsize)
+    data = bytearray(read(pack))
+    data[len(data) // 2] ^= 1
+    write(pack, data)
+    nas.run("fsck", "docs", code=1)
+    assert "/arrived may be damaged" in nas.error and "is damaged. To see which" in nas.error
+    nas.start()
+    text = nas.run("scrub", code=PARTLY)
+    assert "damaged: arrived" in text and "incomplete: late" in text, text
 
 
 @pytest.mark.slow(2)

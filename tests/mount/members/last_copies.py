@@ -46,9 +46,12 @@ def a_removal_warns_about_a_device_that_is_no_keeper(make, command):
 @pytest.mark.parametrize("command", ["revoke", "retire --force"])
 def a_removal_and_status_name_the_files(make, command):
     a = with_one_file_only_on_beta(make)
+    c = make("gamma")
+    c.join(a.invite())
+    eventually(lambda: a.connected() == 2, what="the third device")
     words = "Not readable here: absent.", "invite that device again", "peerfs fetch docs"
     text = a.run(*command.split(), "beta")
-    assert all(part in text for part in words), text
+    assert all(part in text for part in (words[0], words[2], "peerfs status docs")), text
     eventually(lambda: all(part in a.run("status") for part in words), what="the file's name")
 
 

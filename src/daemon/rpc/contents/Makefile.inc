@@ -15,6 +15,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/contents/shortage.c src/daemon/rpc/contents/shortage.h \
 	src/daemon/rpc/contents/uploads.c \
 	src/daemon/rpc/contents/pin_evict.c \
+	src/daemon/rpc/contents/remedies.c src/daemon/rpc/contents/remedies.h \
 	src/daemon/rpc/contents/resident.c src/daemon/rpc/contents/resident.h \
 	src/daemon/rpc/contents/backlog_methods.c \
 	src/daemon/rpc/contents/ignore_methods.c src/daemon/rpc/contents/ignore_methods.h

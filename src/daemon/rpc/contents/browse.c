@@ -128,7 +128,7 @@ static json_t *entry_json(struct host *h, const struct shown *entry, const char 
 		return NULL;
 	if (!is_brief)
 		(void)!survey(h, entry, &sums); /* an error leaves "whole" false */
-	json_decref(sums.damaged_paths);
+	survey_fini(&sums);
 	json_t *o = json_pack(
 		"{s:s, s:I, s:s, s:b, s:b, s:b, s:I, s:I, s:I, s:i, s:o}", "type",
 		tell_type(entry->type), "modified_ms", (json_int_t)MAX(st.mtime_ns / 1000000, 0),

@@ -3,6 +3,7 @@
 #include "daemon/rpc/contents/resident.h"
 #include "base/cleanup.h"
 #include "daemon/rpc/claims/claim_list.h"
+#include "daemon/rpc/contents/remedies.h"
 #include "daemon/rpc/contents/silence.h"
 #include "daemon/rpc/contents/space.h"
 #include "daemon/rpc/contents/spot.h"
@@ -273,6 +274,15 @@ static void add_older_version(const struct spot_of *p, const char *path, json_t 
 		tell_put(o, "older_version_command", command);
 }
 
+static void add_remedies(const struct spot_of *p, json_t *o)
+{
+	const json_t *lost = json_object_get(json_object_get(o, "unkept"), "no_holder");
+	const uint64_t absent = number_in(json_object_get(o, "absent"), "files");
+
+	if (absent && number_in(lost, "files") == absent)
+		remedies_add(p->f->host, &(struct remedies_request){.top = &p->s}, o);
+}
+
 static void add_faulty(struct daemon *d, const struct spot_of *p, json_t *blocks)
 {
 	for (const struct node_member *m = p->members; m < p->members + p->count; m++) {
@@ -337,6 +347,7 @@ static enum exits on_why(struct asked *a)
 		add_why(p, a->result);
 		add_cache_limit(a->d, p, a->result);
 		add_older_version(p, a->path, a->result);
+		add_remedies(p, a->result);
 		add_faulty(a->d, p, json_object_get(a->result, "blocks"));
 		field_set(a->result, "health", health_json(a->d, p->f));
 	}

@@ -3,17 +3,18 @@
 #include "daemon/rpc/contents/survey.h"
 #include "daemon/rpc/tell.h"
 #include "folder/bucket/hostbucket.h"
+#include "folder/missing.h"
 #include "os/clock.h"
 #include "os/field.h"
 #include "replica/parts/keeping/node_evict.h"
 #include "replica/parts/keeping/node_stores.h"
-#include "replica/parts/repair/node_salvage.h"
 
 struct surveying {
 	struct host *h;
 	struct survey *s;
 	struct node_keeping folder;
-	bool has_bucket, is_alone;
+	enum missing_meaning missing;
+	bool has_bucket;
 };
 
 static bool is_damaged(struct host *h, struct inode_id inode)
@@ -37,15 +38,25 @@ static bool is_over_limit(const struct survey *s, uint64_t files)
 	       (s->until_usec && clock_usec() > s->until_usec);
 }
 
-static void note_damaged(struct survey *s, const char *path)
+static void note_file(struct survey_files *files, const char *path)
 {
-	if (s->damaged++ >= SURVEY_PATHS_MAX)
+	if (files->count++ >= SURVEY_PATHS_MAX)
 		return;
 	json_t *o = json_object();
 
-	s->damaged_paths = s->damaged_paths ? s->damaged_paths : json_array();
+	files->paths = files->paths ? files->paths : json_array();
 	tell_put(o, "path", path);
-	(void)json_array_append_new(s->damaged_paths, o);
+	(void)json_array_append_new(files->paths, o);
+}
+
+static void check_contents(struct surveying *v, const struct tally_file *f)
+{
+	const enum missing_meaning missing = f->local < f->size ? v->missing : MISSING_NORMAL;
+
+	if (missing == MISSING_DAMAGE || (v->folder.damaged && is_damaged(v->h, f->shown)))
+		note_file(&v->s->damaged, f->path);
+	else if (missing == MISSING_UNEXPLAINED)
+		note_file(&v->s->unexplained, f->path);
 }
 
 /* This and the next function run under the lock that gave the verdict. */
@@ -108,8 +119,7 @@ static enum err step(struct surveying *v, struct tally *t)
 		return e == ERR_AGAIN ? ERR_OK : e;
 	if (v->has_bucket && f.local && !hostbucket_remote_bytes(v->h, f.shown, &remote) && remote)
 		tally_add(&v->s->in_bucket, MIN(remote, f.local));
-	if ((v->is_alone && f.local < f.size) || (v->folder.damaged && is_damaged(v->h, f.shown)))
-		note_damaged(v->s, f.path);
+	check_contents(v, &f);
 	return ERR_OK;
 }
 
@@ -121,7 +131,7 @@ enum err survey(struct host *h, const struct shown *from, struct survey *s)
 
 	host_lock(h);
 	node_keeping(host_node(h), &v.folder);
-	v.is_alone = node_salvage_is_alone(host_node(h));
+	v.missing = missing_judge(host_node(h));
 	s->is_unverified = node_evict_lacked_copies(host_node(h));
 	struct tally *t = tally_new(host_node(h), from);
 
@@ -134,6 +144,12 @@ enum err survey(struct host *h, const struct shown *from, struct survey *s)
 	s->totals = *tally_totals(t);
 	tally_free(t);
 	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+void survey_fini(struct survey *s)
+{
+	json_decref(s->damaged.paths);
+	json_decref(s->unexplained.paths);
 }
 
 uint64_t survey_local(const struct survey *s)
@@ -196,8 +212,8 @@ json_t *survey_json(struct survey *s)
 		(int)t->promised, "keepers", (int)t->assigned, "absent", survey_sum_json(t->absent),
 		"only_here", survey_sum_json(t->only_here), "held", survey_sum_json(s->held),
 		"pinned", survey_sum_json(s->pinned), "kept", survey_sum_json(s->kept), "open",
-		survey_sum_json(s->open), "damaged", (json_int_t)s->damaged, "damaged_paths",
-		s->damaged_paths ? s->damaged_paths : json_array(), "unkept",
+		survey_sum_json(s->open), "damaged", (json_int_t)s->damaged.count, "damaged_paths",
+		s->damaged.paths ? s->damaged.paths : json_array(), "unkept",
 		survey_unkept_json(t));
 
 	field_set_number(o, "data_size", t->data.bytes);
@@ -205,6 +221,10 @@ json_t *survey_json(struct survey *s)
 	field_set(o, "single_copy", survey_sum_json(t->by_verdict[VERDICT_ONE_KEEPER]));
 	field_set(o, "deferred", survey_sum_json(s->deferred));
 	field_set_flag(o, "unverified", s->is_unverified);
+	if (s->unexplained.count) {
+		field_set_number(o, "missing", s->unexplained.count);
+		field_set(o, "missing_paths", s->unexplained.paths);
+	}
 	if (s->unchecked)
 		field_set(o, "unchecked", unchecked_json(s));
 	if (s->in_bucket.files)

@@ -7,8 +7,13 @@
 #include "replica/parts/copies/tally.h"
 #include <jansson.h>
 
-#define SURVEY_PATHS_MAX 100 /* of damaged files */
+#define SURVEY_PATHS_MAX 100 /* of damaged files, and of unexplained ones */
 #define SURVEY_LOST_MAX 10 /* listed files that no member may have */
+
+struct survey_files {
+	uint64_t count;
+	json_t *paths; /* owned; NULL: none */
+};
 
 struct survey { /* zeroed, except for the request */
 	/* The request: */
@@ -27,12 +32,13 @@ struct survey { /* zeroed, except for the request */
 	struct tally_sum kept, pinned, held, open;
 	struct tally_sum deferred; /* the bytes here whose eviction waits for a keeper */
 	bool is_unverified; /* node_evict_lacked_copies() */
-	uint64_t damaged; /* files */
-	json_t *damaged_paths; /* owned; NULL: none */
+	struct survey_files damaged;
+	struct survey_files unexplained; /* incomplete with MISSING_UNEXPLAINED, and not damaged */
 };
 /* from: an entry that is shown.  Errors of tally_next(). */
 enum err survey(struct host *h, const struct shown *from, struct survey *s) MUST_USE;
 json_t *survey_json(struct survey *take_s);
+void survey_fini(struct survey *s); /* instead of survey_json() */
 
 /* Return the bytes that are on this device's own disk. */
 uint64_t survey_local(const struct survey *s);

@@ -91,6 +91,16 @@ static bool is_deletion(const struct change_item *item)
 	return !item->event.is_auxiliary;
 }
 
+/* Return true if unreadable files may be copies of a deleted entry. */
+static bool may_be_original(const struct change_item *item)
+{
+	if (!is_deletion(item))
+		return false;
+	if (strstr(item->path, "/.git/")) /* git deletes its own files all the time. */
+		return false;
+	return item->event.type == TYPE_FILE || item->event.type == TYPE_DIR;
+}
+
 static bool has_key(const struct map *m, struct bytes key)
 {
 	return map_get(m, key, &(struct bytes){NULL, 0});
@@ -114,13 +124,14 @@ static void add_deletion(const struct search *s, const struct folder *f,
 	(void)json_array_append_new(list, entry);
 }
 
-/* Add the deletions of a list, except those inside a deleted directory.  Returns ERR_NOMEM. */
+/* Add the deletions of a list, each path once, except those inside a deleted directory.  Returns
+ * ERR_NOMEM. */
 static enum err add_deletions(const struct search *s, const struct folder *f,
 			      const struct change_list *list, struct findings *found)
 {
 	const struct change_item *const end = list->items + list->count;
-	struct map *directories = map_new();
-	enum err e = directories ? ERR_OK : fail(ERR_NOMEM);
+	struct map *directories = map_new(), *added = map_new();
+	enum err e = directories && added ? ERR_OK : fail(ERR_NOMEM);
 
 	for (const struct change_item *item = list->items; !e && item < end; item++)
 		if (is_deletion(item) && item->event.type == TYPE_DIR)
@@ -132,9 +143,14 @@ static enum err add_deletions(const struct search *s, const struct folder *f,
 		const struct bytes parent = {(const uint8_t *)item->path,
 					     (size_t)(slash - item->path)};
 
-		if (is_deletion(item) && !has_key(directories, parent))
-			add_deletion(s, f, item, slash + 1, found);
+		if (!may_be_original(item) || has_key(directories, parent))
+			continue;
+		if (has_key(added, bytes_text(item->path)))
+			continue;
+		add_deletion(s, f, item, slash + 1, found);
+		e = map_put(added, bytes_text(item->path), bytes_text(""));
 	}
+	map_free(added);
 	map_free(directories);
 	return e;
 }

@@ -11,6 +11,7 @@
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/tour.h"
+#include "replica/parts/repair/node_salvage.h"
 #include "replica/plans/past_path.h"
 #include "replica/plans/unreadable_plan.h"
 
@@ -185,6 +186,9 @@ static enum exits on_restore_unreadable(struct asked *a)
 	if (job.unfinished)
 		field_set_number(a->result, "unfinished", job.unfinished);
 	field_set_flag(a->result, "author_failed", job.has_author_failed);
+	host_lock(job.host);
+	field_set_flag(a->result, "alone", node_salvage_is_alone(host_node(job.host)));
+	host_unlock(job.host);
 	if (!inode_none(job.repository))
 		add_git_command(a, job.repository);
 	last_deletions_add(a->d, a->folder, job.lost, counts[UNREADABLE_LOST], a->result);

@@ -187,20 +187,26 @@ static json_t *describe_result(const struct member_change *c)
 	struct host *h = c->f->host;
 	json_t *unaware = json_array();
 	struct node_counts counts;
+	json_int_t connected = 0;
 
 	host_lock(h);
 	node_counts(host_node(h), &counts);
 	const bool is_exposed = node_key_exposed(host_node(h));
 	const enum role role = node_role(host_node(h), &c->subject.device);
 
-	for (const struct node_member *m = c->members; m < c->members + c->count; m++)
-		if (!m->self && !m->sheet && !m->connected &&
-		    node_role(host_node(h), &m->device) != ROLE_NONE)
+	for (const struct node_member *m = c->members; m < c->members + c->count; m++) {
+		if (m->self || m->sheet || node_role(host_node(h), &m->device) == ROLE_NONE)
+			continue;
+		if (m->connected)
+			connected++;
+		else
 			(void)json_array_append_new(unaware, tell_text(m->name));
+	}
 	host_unlock(h);
-	return json_pack("{s:o, s:s, s:I, s:b, s:o}", "name", tell_text(c->f->name), "role",
+	return json_pack("{s:o, s:s, s:I, s:b, s:o, s:I}", "name", tell_text(c->f->name), "role",
 			 role_text(role), "files", (json_int_t)counts.files, "new_key",
-			 role == ROLE_NONE && !is_exposed, "unaware", unaware);
+			 role == ROLE_NONE && !is_exposed, "unaware", unaware, "connected",
+			 connected);
 }
 
 /* ---- refusals ---- */

@@ -234,7 +234,7 @@ static void measure(struct daemon *d, struct sent_offer *offer)
 	if (!survey(f->host, &root, &s) && s.totals.is_whole)
 		offer->entry.size = MIN(s.totals.data.bytes, (uint64_t)INT64_MAX);
 	offer->is_measured = true;
-	json_decref(s.damaged_paths);
+	survey_fini(&s);
 	loop_put(d->loop, f);
 }
 
