@@ -313,13 +313,14 @@ class Trial:
         show("memory" + self.suffix, self.peak_kib / 1024, "MiB")
 
     def crash(self) -> None:
-        """Add a pack, and then lose the daemon and all caches while the index lacks a change."""
+        """Receive a pack, and then lose the daemon and all caches while the index lacks a change."""
         self.boot()
         packs = self.nas.home / STORE / "packs"
         last = max(packs.iterdir())
-        shutil.move(self.new_photos("before-crash"), self.nas.mount)
+        self.desktop.start()
+        self.send(self.new_photos("before-crash"))
+        self.desktop.stop()
         wait_for("a new pack", lambda: max(packs.iterdir()) != last, seconds=600, pause=0.5)
-        self.idle_disk_seconds()
         (self.nas.mount / f"committed{self.suffix}").write_bytes(b"so that no photo is replayed")
         self.idle_disk_seconds()
         (self.nas.mount / f"last{self.suffix}").write_bytes(b"last")
