@@ -122,17 +122,26 @@ static bool has_outside_address(const json_t *device)
 	return best.scope >= SCOPE_VPN;
 }
 
+static bool can_search(const json_t *dht)
+{
+	json_auto_t *unused = json_array();
+
+	return dht_notes_is_running(dht) && !dht_notes_check_device(unused, dht);
+}
+
 static void mark_devices(json_t *folder, const json_t *members)
 {
-	const bool searches = dht_notes_is_running(json_object_get(folder, "dht"));
+	const bool searches = can_search(json_object_get(folder, "dht"));
+	bool is_sought = false;
 
-	field_set_flag(folder, "self_outside", searches || has_outside_address(folder));
 	for (size_t i = 0; i < json_array_size(members); i++) {
 		json_t *member = json_array_get(members, i);
+		const bool both_search = searches && field_is(member, "dht", "yes");
 
-		field_set_flag(member, "outside",
-			       field_is(member, "dht", "yes") || has_outside_address(member));
+		field_set_flag(member, "outside", both_search || has_outside_address(member));
+		is_sought |= both_search;
 	}
+	field_set_flag(folder, "self_outside", is_sought || has_outside_address(folder));
 }
 
 static bool stores_for_others(const json_t *member)
@@ -208,6 +217,8 @@ static void report_without_address(json_t *problems, json_t *folder, const json_
 	const json_t *partner = find_dht_partner(folder, members);
 
 	if (partner && dht_notes_is_running(dht)) {
+		if (dht_notes_check_device(problems, dht)) /* Its next network may be better. */
+			return;
 		(void)problem_add(problems, PROBLEM_REMOTE_ADDRESS,
 				  "away from home, members are found through the BitTorrent DHT");
 		field_set_text(folder, "outside", is_cut_off ? "unknown" : "yes");

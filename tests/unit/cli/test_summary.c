@@ -168,6 +168,30 @@ static void reaching_keepers_from_outside(void **state)
 	}
 }
 
+static void the_dht_needs_two_working_ends(void **state)
+{
+#define DHT(here, there)                                                                           \
+	"'dht':{" here "}," OTHERS(KEEPER("nas", HERE AT("192.168.1.2") ",'dht':'" there "'"))
+	static const char *const rows[][2] = {
+		{DHT("'state':'idle'", "yes"), "yes"},
+		{DHT("'state':'idle'", "unknown"), "no"},
+		{DHT("'state':'off'", "yes"), "no"},
+		{DHT("'state':'udp_blocked'", "yes"), "unknown"},
+		{DHT("'state':'idle','wrong_clock':true", "yes"), "unknown"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		json_auto_t *folder = diagnosed(rows[i][0]);
+		const json_t *nas = json_array_get(json_object_get(folder, "other_members"), 0);
+		const bool works = strcmp(rows[i][1], "yes") == 0;
+
+		assert_string_equal(field_text(folder, "outside"), rows[i][1]);
+		assert_int_equal(field_flag(folder, "self_outside"), works);
+		assert_int_equal(field_flag(nas, "outside"), works);
+	}
+}
+
 #define NEW_YEAR_MS (365 * INT64_C(86400000)) /* of 1971 */
 
 int64_t __wrap_clock_wall_ms(void);
@@ -192,6 +216,7 @@ int main(void)
 		cmocka_unit_test(what_is_unsent),
 		cmocka_unit_test(advice_about_keepers),
 		cmocka_unit_test(reaching_keepers_from_outside),
+		cmocka_unit_test(the_dht_needs_two_working_ends),
 		cmocka_unit_test(times_are_for_reading),
 	};
 
