@@ -74,6 +74,41 @@ const struct roster_member *roster_owner_next_rival(const struct roster *r, uint
 	return NULL;
 }
 
+static bool has_rival_admin(const struct roster *r)
+{
+	const struct roster_member *m;
+	struct owner_key unused;
+
+	for (uint32_t cursor = 0; (m = roster_owner_next_rival(r, &cursor, &unused));)
+		if (m->role == ROLE_ADMIN)
+			return true;
+	return false;
+}
+
+static bool can_change_roles(uint8_t kind)
+{
+	return ancestry_is_decision(kind) || kind == MEMBER_OWNER || kind == MEMBER_RECOVER ||
+	       kind == MEMBER_PIN;
+}
+
+bool roster_owner_defers_new_key(const struct roster *r, uint32_t epoch)
+{
+	const struct epoch_records *list = roster_find_epoch(r, epoch);
+
+	assert(list);
+	if (!has_rival_admin(r))
+		return false;
+	/* The maker of the key must have known of every change, whoever wrote the key's records. */
+	for (uint32_t k = 0; k < r->count; k++) {
+		if (!can_change_roles(r->ancestry.at[k].kind))
+			continue;
+		for (uint32_t n = list->first; n != SEATS_NONE; n = r->at[n].next_of_epoch)
+			if (!ancestry_precedes(&r->ancestry, k, n))
+				return false;
+	}
+	return true;
+}
+
 const struct roster_member *roster_owner_next_recovery_key(const struct roster *r, uint32_t *cursor)
 {
 	while (*cursor < r->now.members) {

@@ -25,6 +25,13 @@ int64_t roster_owner_since_ms(const struct roster *r);
 const struct roster_member *roster_owner_next_rival(const struct roster *r, uint32_t *cursor,
 						    struct owner_key *ret);
 
+/*
+ * Return true if replacing an exposed folder key would be useless.  An admin that trusts another
+ * owner key lists other members, and gives each new key to them too.  So the key changes only once
+ * for each change of members, until that admin agrees or is removed.
+ */
+bool roster_owner_defers_new_key(const struct roster *r, uint32_t epoch);
+
 /* Get the next recovery key that is an admin, or NULL.  *cursor starts at 0. */
 const struct roster_member *roster_owner_next_recovery_key(const struct roster *r,
 							   uint32_t *cursor);

@@ -476,10 +476,11 @@ static enum err new_key(const struct device_id *self, uint32_t epoch, struct rng
 static bool key_due(struct roster *r, const struct device_id *self, struct member_record *ret)
 {
 	const uint32_t epoch = roster_role(r, self) == ROLE_ADMIN ? roster_epoch(r) : 0;
-	const bool exposed = epoch && roster_exposed(r, epoch);
+	const bool is_stale =
+		epoch && roster_exposed(r, epoch) && !roster_owner_defers_new_key(r, epoch);
 
 	*ret = (struct member_record){.kind = MEMBER_KEYS, .subject = *self};
-	return exposed || roster_key_owed(r, &ret->subject, &ret->epoch);
+	return is_stale || roster_key_owed(r, &ret->subject, &ret->epoch);
 }
 
 bool admit_keys_due(struct roster *r, const struct device_id *self)

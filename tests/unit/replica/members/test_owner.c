@@ -7,6 +7,8 @@
 #include "replica/members/roster_owner.h"
 #include "replica/members/roster_recovery.h"
 #include "replica/members/roster_warning.h"
+#include "replica/members/seats.h"
+#include "replica/parts/peers/admit.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -838,6 +840,86 @@ static void only_an_owner_key_cannot_be_cancelled(void **state)
 	assert_int_equal(roster_recovery_cover(all[LAP].roster), RECOVERY_NO_KEY);
 }
 
+/* ---- folder keys while two admins trust different owner keys ---- */
+
+static bool write_due_keys(enum name admin, struct rng *rng)
+{
+	struct step step = {.rng = rng, .wall_ms = 1};
+	const bool is_due = admit_keys_due(all[admin].roster, id(admin));
+
+	while (admit_keys_due(all[admin].roster, id(admin))) {
+		auto_wr record = {0};
+
+		assert_int_equal(admit_key(&step, all[admin].roster, id(admin), &record), ERR_OK);
+		(void)add(admin, wr_view(&record));
+	}
+	return is_due;
+}
+
+/* Let DESK and LAP exchange keys until neither has one to write.  Returns DESK's epoch. */
+static uint32_t settle_keys(struct rng *rng)
+{
+	bool is_busy = true;
+
+	for (unsigned round = 0; is_busy; round++) {
+		assert_in_range(round, 0, 5);
+		is_busy = write_due_keys(DESK, rng);
+		tell(DESK, LAP);
+		is_busy |= write_due_keys(LAP, rng);
+		tell(LAP, DESK);
+		is_busy |= admit_keys_due(all[DESK].roster, id(DESK));
+	}
+	return roster_epoch(all[DESK].roster);
+}
+
+static bool has_key(enum name device, uint32_t epoch)
+{
+	uint8_t key[KEY_LEN];
+
+	tell(DESK, device);
+	return roster_key(all[device].roster, epoch, key);
+}
+
+static void rival_admins_change_the_folder_key_once_for_each_decision(void **state)
+{
+	static const uint8_t bytes[32] = {1};
+	auto_wr box = {0};
+	struct rng rng;
+
+	(void)state;
+	rng_init(&rng, bytes);
+	assert_int_equal(seats_key_box(ROSTER_FIRST_EPOCH, bytes, id(DESK), bytes, &box), ERR_OK);
+	(void)say(DESK, (struct member_record){.kind = MEMBER_KEYS,
+					       .subject = *id(DESK),
+					       .epoch = ROSTER_FIRST_EPOCH,
+					       .box = wr_view(&box)});
+	(void)make_key(DESK, OWNER_FIRST, KEY);
+	tell(DESK, LAP);
+	struct owner_key first;
+
+	assert_true(roster_owner_key(all[LAP].roster, &first));
+	trust(LAP, &first.record);
+	assert_int_equal(settle_keys(&rng), ROSTER_FIRST_EPOCH);
+
+	const struct hash second = make_key(DESK, OWNER_REPLACE, SECOND_KEY);
+
+	trust(DESK, &second);
+	const uint32_t disputed = settle_keys(&rng);
+
+	assert_true(has_key(KEY, disputed) && has_key(NAS, disputed));
+
+	(void)decide(DESK, MEMBER_REMOVE, NAS, ROLE_NONE);
+	assert_true(admit_keys_due(all[DESK].roster, id(DESK)));
+	assert_false(has_key(NAS, settle_keys(&rng)));
+
+	trust(LAP, &second);
+	tell(LAP, DESK);
+	const uint32_t agreed = settle_keys(&rng);
+
+	assert_true(has_key(SECOND_KEY, agreed));
+	assert_false(has_key(KEY, agreed));
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
@@ -868,6 +950,7 @@ int main(void)
 		CASE(a_thiefs_successor_inherits_the_doubt),
 		CASE(a_recovery_key_is_no_second_admin),
 		CASE(only_an_owner_key_cannot_be_cancelled),
+		CASE(rival_admins_change_the_folder_key_once_for_each_decision),
 		CASE(landmarks_tell_the_ancestors),
 		CASE(any_records_are_accepted_by_all_and_survive_a_restart),
 	};
