@@ -259,7 +259,7 @@ static void check_keys(json_t *problems, const json_t *facts, const char *folder
 		problem_explain(p, "It receives the key when it connects to an admin's device.");
 		fix_offer(p, "To see who is connected", FIX_DEVICES);
 	}
-	if (field_flag(facts, "key_exposed")) {
+	if (field_flag(facts, "key_exposed") && !show_owner_has_replaced_key(facts)) {
 		p = problem_add(problems, PROBLEM_KEY_EXPOSED,
 				"a former member still has the folder's current key");
 		problem_explain(p, "The key is replaced when an admin's device learns of this.");

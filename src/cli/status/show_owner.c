@@ -13,16 +13,37 @@ static void add_disagreement(json_t *problems, const json_t *folder, const json_
 				"%s trusts the owner key %s, and this device trusts %s",
 				field_text(theirs, "trusted_by"), field_text(theirs, "name"),
 				ours ? field_text(ours, "name") : "none");
-	char id[17];
+	const bool is_replaced = field_flag(theirs, "replaced");
+	char id[17], label[128];
 
+	(void)snprintf(id, sizeof(id), "%.16s", field_text(is_replaced ? ours : theirs, "id"));
+	(void)snprintf(label, sizeof(label), "Only if the owner confirms the ID %s, run%s", id,
+		       is_replaced ? " there" : "");
+	if (is_replaced) { /* Trusting the old key here would give the folder back to its words. */
+		problem_explain(p,
+				"%s has replaced that key. Its words can still read the folder, "
+				"until every device trusts the new one.",
+				field_text(ours, "by"));
+		problem_fix(p, label, "peerfs recovery --trust %s %s", id,
+			    output_quote(field_text(folder, "name")));
+		return;
+	}
 	problem_explain(p,
 			"%s has made that key. The two devices may list different members and show "
 			"different files. Whoever has an owner key controls the folder, so ask the "
 			"folder's owner which ID is right.",
 			field_text(theirs, "by"));
-	(void)snprintf(id, sizeof(id), "%.16s", field_text(theirs, "id"));
-	fix_offer(p, "Only if the owner confirms this ID, run", FIX_TRUST_OWNER_KEY, id,
-		  field_text(folder, "name"));
+	fix_offer(p, label, FIX_TRUST_OWNER_KEY, id, field_text(folder, "name"));
+}
+
+bool show_owner_has_replaced_key(const json_t *folder)
+{
+	const json_t *keys = json_object_get(folder, "other_owner_keys");
+
+	for (size_t i = 0; i < json_array_size(keys); i++)
+		if (field_flag(json_array_get(keys, i), "replaced"))
+			return true;
+	return false;
 }
 
 static enum paper_verdict paper_of(const json_t *folder)
@@ -54,10 +75,14 @@ static void check_doubt(json_t *problems, const json_t *folder)
 		  FIX_CONFIRM_PAPER, id, name);
 	if (paper_of(folder) == PAPER_FORMER_OWNS) /* PROBLEM_FORMER_PAPER has the command. */
 		return;
+	const char *otherwise = json_array_size(json_object_get(folder, "other_owner_keys"))
+					? "Otherwise trust the other owner key, or run"
+					: "Otherwise, run";
+
 	if (paper_of(folder) == PAPER_OWNS) /* The same words open the user's other folders. */
-		fix_offer(p, "Otherwise, run", FIX_REPLACE_PAPER);
+		fix_offer(p, otherwise, FIX_REPLACE_PAPER);
 	else
-		fix_offer(p, "Otherwise, run", FIX_REPLACE_OWNER_KEY, name);
+		fix_offer(p, otherwise, FIX_REPLACE_OWNER_KEY, name);
 }
 
 static void check_revocable_keys(json_t *problems, const json_t *folder)

@@ -30,6 +30,7 @@ static json_t *rivals_json(const struct roster *r)
 		json_t *o = key_json(&theirs);
 
 		field_set_text(o, "trusted_by", member->name);
+		field_set_flag(o, "replaced", roster_owner_has_replaced(r, &theirs));
 		(void)json_array_append_new(list, o);
 	}
 	return list;

@@ -74,6 +74,18 @@ const struct roster_member *roster_owner_next_rival(const struct roster *r, uint
 	return NULL;
 }
 
+bool roster_owner_has_replaced(const struct roster *r, const struct owner_key *other)
+{
+	const struct ancestry *a = &r->ancestry;
+	const uint32_t record = roster_number(r->by_hash, other->record.b);
+
+	assert(record != SEATS_NONE);
+	for (uint32_t k = r->rule.pin; k != ANCESTRY_NONE; k = a->at[k].under)
+		if (a->at[k].under == record)
+			return true;
+	return false;
+}
+
 static bool has_rival_admin(const struct roster *r)
 {
 	const struct roster_member *m;

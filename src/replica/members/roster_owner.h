@@ -25,6 +25,9 @@ int64_t roster_owner_since_ms(const struct roster *r);
 const struct roster_member *roster_owner_next_rival(const struct roster *r, uint32_t *cursor,
 						    struct owner_key *ret);
 
+/* Return true if the trusted owner key has replaced this one, directly or not. */
+bool roster_owner_has_replaced(const struct roster *r, const struct owner_key *other);
+
 /*
  * Return true if replacing an exposed folder key would be useless.  An admin that trusts another
  * owner key lists other members, and gives each new key to them too.  So the key changes only once

@@ -227,7 +227,12 @@ def each_device_replaces_a_lost_key(make):
     problem = expect_problem(nas, "other_owner_key", notifications=False)
     assert problem["text"] == (f"desk trusts the owner key {name_of(paper)}, "
                                f"and this device trusts {name_of(lost)}")
-    assert "other_owner_key" in problems_in(desk.json("status"))
+    assert f"ID {desk.status()['owner_key']['id'][:16]}," in problem["fixes"][0]["text"]
+    # The device that has replaced the key must not advise going back to the lost one.
+    [fix] = expect_problem(desk, "other_owner_key", notifications=False)["fixes"]
+    assert fix["command"] == problem["fixes"][0]["command"] and "action" not in fix
+    eventually(lambda: desk.status()["key_exposed"], what="lap to give the lost key its key")
+    assert "key_exposed" not in problems_in(desk.json("status"))
     tablet = make("tablet")
     tablet.join(desk.invite())
     assert owner_of(tablet) == name_of(paper)
@@ -240,6 +245,7 @@ def each_device_replaces_a_lost_key(make):
     for device in desk, lap, nas:
         eventually(lambda d=device: not d.status()["other_owner_keys"], what="agreement")
         assert owner_of(device) == name_of(paper) and roles(device)[name_of(lost)] == "none"
+    eventually(lambda: not desk.status()["key_exposed"], what="a new key")
     spare = make("spare")
     restore(spare, nas, paper)
     assert owner_of(spare) == name_of(paper)
