@@ -52,6 +52,16 @@ def lose_an_edit(desk, lap, *others):
 
 
 @helper
+def fail_to_download(desk, nas, *how):
+    """Let desk want all files, and ask a keeper that lacks the last changes too."""
+    nas.run("keep", "docs", "all", code=None)
+    desk.await_keeper()
+    desk.run(*how, code=None)
+    eventually(lambda: any("this device" in p["text"] and "cannot fetch" in p["text"]
+                           for p in desk.status()["problems"]), what="the failed download")
+
+
+@helper
 def come_back(desk, lap, *options):
     lap.run("resume")
     eventually(lambda: lap.status()["retired"], what="the news")
@@ -293,9 +303,24 @@ def a_half_written_git_object_is_not_restored(make):
     eventually(lambda: all(read(desk.path(path)) == NEW for path in objects), what="the objects")
 
 
+@pytest.mark.data_loss
 @pytest.mark.slow(2)
-def the_advice_for_a_lost_commit_gives_a_valid_repository(make):
-    desk, lap = household(make)
+@pytest.mark.parametrize("how", [("keep", "docs", "all"), ("pin", "docs")], ids=["keep", "pin"])
+def a_save_keeps_an_edit_that_the_connected_keeper_lacks(make, how):
+    desk, lap, nas = household(make, "nas")
+    write(lap.path("dir/book"), NEW)
+    switch_off(desk, lap, nas)
+    fail_to_download(desk, nas, *how)
+    write(desk.path("dir/saved"), LATER)
+    subprocess.run(["mv", "saved", "book"], cwd=desk.path("dir"), check=True)  # It reads nothing.
+    lap.run("resume")
+    expect([("dir/book", LATER), ("dir/book (lap)", NEW)], desk, lap)
+
+
+@pytest.mark.slow(2)
+@pytest.mark.parametrize("keepers", [(), ("nas",)], ids=["alone", "with_a_keeper"])
+def the_advice_for_a_lost_commit_gives_a_valid_repository(make, keepers):
+    desk, lap, *others = household(make, *keepers)
     here, there = desk.path("dir"), lap.path("dir")
     git(here, "init", "--template=", "-b", "main")
     git(here, "add", ".")
@@ -309,7 +334,9 @@ def the_advice_for_a_lost_commit_gives_a_valid_repository(make):
     meet(lap, desk)
     desk.run("restore", "--unreadable", desk.path("dir/new"))
     assert "did not check 1 file" in desk.error
-    switch_off(desk, lap)
+    switch_off(desk, lap, *others)
+    for nas in others:
+        fail_to_download(desk, nas, "keep", "docs", "all")
     desk.run("restore", "--unreadable", "docs", code=3)
     path, time = re.search(r"peerfs restore (\S+) --at (\S+) --to", desk.error).groups()
     copy = os.path.join(desk.home, "copy")

@@ -82,6 +82,10 @@ static bool has_source(struct node *n, struct inode_id file, const struct view_a
 
 	if (duty_has_failed(working_set_duty(n->working_set), file)) /* The others were asked. */
 		return sources.has_direct_author;
+	/* So they were for a kept or pinned file.  Its download also fails for lack of space, and a
+	 * read can then still stream it from a keeper. */
+	if (node_misses(n, file, &n->config.device.pub))
+		return sources.has_direct_author || sources.has_keeper;
 	return sources.has_author || sources.has_candidate;
 }
 
