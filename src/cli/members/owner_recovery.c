@@ -23,6 +23,7 @@ struct owner_candidate {
 	char name[MEMBER_NAME_MAX + 1], id[2 * sizeof(struct device_id) + 1];
 	enum role role; /* that it has if it is kept */
 	bool is_member, is_kept;
+	bool is_key; /* a recovery key, which never connects */
 	bool is_needed; /* the recovery cannot do without it */
 	bool is_decided;
 };
@@ -59,6 +60,7 @@ static struct owner_candidate candidate_of(const struct roster *roster,
 	memcpy(c.name, m->name, sizeof(c.name));
 	ids_hex(BYTES_OF(m->device.b), c.id);
 	c.role = c.is_member ? m->role : roster_owner_restorable_role(roster, &m->device);
+	c.is_key = m->sheet;
 	c.is_needed = c.is_decided = is_needed;
 	c.is_kept = c.is_member || is_needed;
 	return c;
@@ -286,4 +288,69 @@ enum exits owner_recovery_sign(const struct owner_recovery *r, struct host *host
 			output_say("%s %s%s", c->is_kept ? "brought back" : "revoked", c->name,
 				   scope.text);
 	return EXIT_DONE;
+}
+
+/* ---- delivering ---- */
+
+static bool changes_members(const struct owner_recovery *r)
+{
+	for (const struct owner_candidate *c = r->at; c < r->at + r->count; c++)
+		if (c->is_kept != c->is_member)
+			return true;
+	return false;
+}
+
+static bool awaits_list(const struct owner_candidate *c, struct host *host)
+{
+	if (!c->is_kept || c->is_key)
+		return false;
+	if (c->is_needed) /* The recovery fails if this computer or the source lacks the list. */
+		return false;
+	host_lock(host);
+	const bool has_list = node_owner_is_in_step(host_node(host), &c->device);
+
+	host_unlock(host);
+	return !has_list;
+}
+
+/* Count the devices that lack a list which changes the members.  *ret_last is one of them. */
+static uint32_t count_undelivered(const struct owner_recovery *r, struct host *host,
+				  const struct owner_candidate **ret_last)
+{
+	uint32_t count = 0;
+
+	if (!changes_members(r))
+		return 0;
+	for (const struct owner_candidate *c = r->at; c < r->at + r->count; c++) {
+		if (!awaits_list(c, host))
+			continue;
+		*ret_last = c;
+		count++;
+	}
+	return count;
+}
+
+bool owner_recovery_is_delivered(const struct owner_recovery *r, struct host *host)
+{
+	const struct owner_candidate *last;
+
+	return count_undelivered(r, host, &last) == 0;
+}
+
+void owner_recovery_report_undelivered(const struct owner_recovery *r, struct host *host)
+{
+	const struct owner_candidate *last;
+	const uint32_t count = count_undelivered(r, host, &last);
+	struct scope scope = {.folders = 0};
+
+	add_to_scope(&scope, r);
+	if (count == 1)
+		output_warn("%s has not received the list of members%s. If it is on and does not "
+			    "connect, run this command again, with its address after --at.",
+			    last->name, scope.text);
+	else if (count)
+		output_warn("%u devices, such as %s, have not received the list of members%s. If "
+			    "one is on and does not connect, run this command again, with its "
+			    "address after --at.",
+			    count, last->name, scope.text);
 }

@@ -36,6 +36,12 @@ enum exits owner_recovery_decide(struct owner_recovery *all, size_t count,
 /* Revoke the members that are not kept, and sign the list.  host may be a later replica. */
 enum exits owner_recovery_sign(const struct owner_recovery *r, struct host *host);
 
+/* Return true if the signed list changes nothing, or every other device on it has received it. */
+bool owner_recovery_is_delivered(const struct owner_recovery *r, struct host *host);
+
+/* Warn about the devices for which owner_recovery_is_delivered() waits. */
+void owner_recovery_report_undelivered(const struct owner_recovery *r, struct host *host);
+
 void owner_recovery_fini(struct owner_recovery *r);
 
 #endif

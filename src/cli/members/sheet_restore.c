@@ -32,6 +32,8 @@
 #include <signal.h>
 #include <unistd.h>
 
+#define DELIVERY_MS 5000 /* for the other members of a folder, which may be switched off */
+
 struct target { /* a folder that a key can recover */
 	struct folder_id id;
 	size_t key; /* its position on the page */
@@ -397,15 +399,29 @@ static enum exits promote(struct sheet_session *s, const struct device_id *devic
 	return EXIT_DONE;
 }
 
+static bool is_delivered(struct sheet_session *s)
+{
+	const struct restoring *r = s->arg;
+
+	return owner_recovery_is_delivered(&r->recoveries[r->index], s->f->host);
+}
+
+/* A member that obeys a thief refuses the devices that the thief has revoked, so they cannot pass
+ * the list on to it.  The owner key's own session can, because nobody can revoke that key. */
 static enum exits sign(struct sheet_session *s, const struct owner_recovery *recovery)
 {
 	enum exits x = await_roster(s);
 
 	if (!x)
 		x = owner_recovery_sign(recovery, s->f->host);
-	if (x || sheet_session_await(s, sheet_session_is_in_step))
+	if (x)
 		return x;
-	return client_fail(EXIT_TIME, "%s has not confirmed the list of members. Try again", s->at);
+	if (!sheet_session_await(s, sheet_session_is_in_step))
+		return client_fail(EXIT_TIME, "%s has not confirmed the list of members. Try again",
+				   s->at);
+	if (!sheet_session_await_for(s, is_delivered, DELIVERY_MS))
+		owner_recovery_report_undelivered(recovery, s->f->host);
+	return EXIT_DONE;
 }
 
 static enum exits commit_folder(struct sheet_session *s)

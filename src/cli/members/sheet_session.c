@@ -10,9 +10,10 @@
 #define LOOK_NS 10000000
 
 /* Some conditions concern the daemon, which signals nothing to this process. */
-bool sheet_session_await(struct sheet_session *s, bool (*is_so)(struct sheet_session *s))
+bool sheet_session_await_for(struct sheet_session *s, bool (*is_so)(struct sheet_session *s),
+			     uint64_t ms)
 {
-	const uint64_t until = clock_usec() + SHEET_SESSION_WAIT_MS * UINT64_C(1000);
+	const uint64_t until = clock_usec() + ms * 1000;
 
 	while (!s->is_interrupted && clock_usec() < until) {
 		if (is_so(s))
@@ -22,10 +23,15 @@ bool sheet_session_await(struct sheet_session *s, bool (*is_so)(struct sheet_ses
 	return false;
 }
 
+bool sheet_session_await(struct sheet_session *s, bool (*is_so)(struct sheet_session *s))
+{
+	return sheet_session_await_for(s, is_so, SHEET_SESSION_WAIT_MS);
+}
+
 bool sheet_session_is_in_step(struct sheet_session *s)
 {
 	host_lock(s->f->host);
-	const bool is = node_owner_is_in_step(host_node(s->f->host));
+	const bool is = node_owner_is_in_step(host_node(s->f->host), NULL);
 
 	host_unlock(s->f->host);
 	return is;

@@ -33,7 +33,11 @@ struct sheet_session {
  */
 enum exits sheet_session_run(struct sheet_session *s);
 
-/* Wait for a condition.  Returns false after SHEET_SESSION_WAIT_MS, or after a signal. */
+/* Wait for a condition.  Returns false after ms, or after a signal. */
+bool sheet_session_await_for(struct sheet_session *s, bool (*is_so)(struct sheet_session *s),
+			     uint64_t ms);
+
+/* Wait for a condition for up to SHEET_SESSION_WAIT_MS. */
 bool sheet_session_await(struct sheet_session *s, bool (*is_so)(struct sheet_session *s));
 
 /* Return true if the survivor has the same roster. */

@@ -5,10 +5,12 @@ import glob
 import json
 import os
 import re
+import signal
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from devices import eventually, helper, read, same, write
+from devices import eventually, freeze, helper, read, same, write
 from findings import apply_fix, expect_problem, problems_in
 from released import Released050
 from terminal import Terminal
@@ -322,3 +324,48 @@ def a_revoked_device_is_told_to_use_the_paper(make):
     assert "recovery --restore --at" in expect_problem(desk, "revoked")["fixes"][0]["command"]
     restore(desk, desk, paper, "--without", "lap")
     assert roles(desk)["desk"] == "admin" and roles(desk)["lap"] == "none"
+
+
+@helper
+def revoked_household(make):
+    """A thief has revoked desk and then the NAS, which therefore refuses desk."""
+    desk, lap, nas, paper = household(make)
+    lap.run("revoke", "desk", "--yes")
+    for device in desk, nas:
+        await_role(device, "desk", "none")
+    lap.run("revoke", "nas", "--yes")
+    await_role(nas, "nas", "none")
+    return desk, nas, paper
+
+
+@helper
+def expect_recovered(desk, nas, paper):
+    assert roles(nas) == {"desk": "admin", "lap": "none", "nas": "writer", name_of(paper): "admin"}
+    shares(desk, nas, "secret")
+
+
+@pytest.mark.slow(3)
+def a_recovery_waits_for_a_slow_member(make):
+    desk, nas, paper = revoked_household(make)
+    pid = nas.pid()
+    with ThreadPoolExecutor() as pool:
+        freeze(pid)
+        try:
+            recovery = pool.submit(restore, desk, desk, paper, "--without", "lap")
+            await_role(desk, "desk", "admin")
+        finally:
+            os.kill(pid, signal.SIGCONT)
+        recovery.result()
+    expect_recovered(desk, nas, paper)
+
+
+@pytest.mark.slow(3)
+def a_recovery_names_the_member_that_it_has_not_reached(make):
+    desk, nas, paper = revoked_household(make)
+    nas.stop()
+    restore(desk, desk, paper, "--without", "lap")
+    assert "nas has not received the list of members" in desk.error
+    nas.start()
+    restore(desk, nas, paper, "--without", "lap")
+    assert "has not received" not in desk.error
+    expect_recovered(desk, nas, paper)

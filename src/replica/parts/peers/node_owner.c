@@ -13,15 +13,17 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_roster.h"
 
-bool node_owner_is_in_step(struct node *n)
+bool node_owner_is_in_step(struct node *n, const struct device_id *device)
 {
 	struct hash mine;
 
 	roster_digest(n->roster, &mine);
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
-		const struct peer_roster *theirs = &spread_at(n->spread, k)->roster;
+		const struct peer *p = spread_at(n->spread, k);
 
-		if (theirs->has_digest && memcmp(&theirs->digest, &mine, sizeof(mine)) == 0)
+		if (device && !device_equal(&p->device, device))
+			continue;
+		if (p->roster.has_digest && memcmp(&p->roster.digest, &mine, sizeof(mine)) == 0)
 			return true;
 	}
 	return false;

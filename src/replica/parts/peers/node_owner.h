@@ -19,7 +19,8 @@ enum err node_owner_on_request(struct node *n, struct event *ev) MUST_USE;
 /* If this device trusts a new owner key, record and announce that. */
 enum err node_owner_state_pin(struct node *n) MUST_USE;
 
-/* Return true if a connected device has reported the same roster as this one. */
-bool node_owner_is_in_step(struct node *n);
+/* Return true if a device is connected, and has reported the same roster as this one.  NULL stands
+ * for any device. */
+bool node_owner_is_in_step(struct node *n, const struct device_id *device);
 
 #endif
