@@ -74,8 +74,10 @@ static enum merge_refusal examine(struct merge_plan *p, struct node *n)
 static enum merge_refusal find_base(struct merge_plan *p, struct view *v)
 {
 	struct past_conflict *c = &p->sides;
-	struct lineage lineage = {
-		&c->other, {c->mine.dot, c->theirs.dot}, c->base.inode, c->base.dot};
+	struct lineage lineage = {.file = &c->other,
+				  .sides = {c->mine.dot, c->theirs.dot},
+				  .base_file = c->base.inode,
+				  .base = c->base.dot};
 	const bool is_safe = lineage_check(v, &lineage);
 
 	if (!c->base.content && past_content(v, lineage.base_file, lineage.base, &c->base))

@@ -94,6 +94,19 @@ def each_way_to_save(make):
     expect({"plan": THEIRS}, "4", a, b)
 
 
+def the_copy_of_a_save_by_rename_can_be_merged(make):
+    a, b = pair(make)
+    write(a.path("plan"), b"1\n2\n3\n4\n")
+    with open(a.path("plan"), "r+b"):
+        same(a, b)
+        write(b.path("plan"), b"theirs\n2\n3\n4\n")
+        same(a, b)
+        write(a.path("new"), b"1\n2\n3\nmine\n")
+        os.rename(a.path("new"), a.path("plan"))
+    a.run("resolve", a.path("plan"), "--merge")
+    expect({"plan": b"theirs\n2\n3\nmine\n"}, "", a, b)
+
+
 def a_reload_from_the_page_cache(make):
     a, b = pair(make)
     editor = overtake(a, b, "dir")

@@ -13,7 +13,8 @@
  * 4. No side is a version that remains although its author has saved over it.
  *
  * A version that was written directly on the base through an old descriptor has seen nothing of the
- * other devices' versions, even if they had arrived.
+ * other devices' versions, even if they had arrived.  Neither has a stale save: one that has turned
+ * the version before it into a conflict copy (content/overtaken.c).
  */
 #include "replica/tree/query/lineage.h"
 #include "base/text.h"
@@ -60,7 +61,8 @@ static bool add(struct view *v, const struct lineage *c, struct branches *b, con
 	struct origin before[HISTORY_FOLLOWS_MAX];
 	const bool is_on_base = history_follows(v, c->base_file, o, before) == 1 &&
 				dot_compare(before[0].dot, c->base) == 0;
-	const uint32_t seen = extend(v, b, o, is_on_base);
+	const bool is_stale = o->dot.inc == c->stale_save.inc && o->dot.op <= c->stale_save.op;
+	const uint32_t seen = extend(v, b, o, is_on_base || is_stale);
 
 	for (size_t i = 0; i < 2; i++) {
 		if (dot_compare(o->dot, c->sides[i]) == 0)
@@ -154,6 +156,47 @@ static void find_base(struct view *v, struct lineage *c, const struct past_versi
 	}
 }
 
+/* Return the only version that a device can have loaded before it saved, or NULL if there are
+ * several.  The list is newest first.  An own save has replaced all versions before it. */
+static const struct past_version *only_loadable(const struct past_version *first,
+						const struct past_version *end, uint64_t saver)
+{
+	for (const struct past_version *p = first; p < end; p++) {
+		if (!manifest_equal(past_bytes(p), past_bytes(first)))
+			return NULL;
+		if (p->dot.inc == saver)
+			break;
+	}
+	return first < end ? first : NULL;
+}
+
+/* The records of a stale save do not name the version that its program had loaded, unless both are
+ * in one inode.  A guess could drop an edit, so take a base only if there is no other. */
+static void find_base_of_stale_save(struct view *v, struct lineage *c)
+{
+	const struct past_dir dir = {1, {c->file->at}};
+	auto_past old = {0}, overtaken = {0}, saved = {0};
+	struct past_versions l = {0};
+	uint32_t k = 1;
+
+	if (past_shown_versions(v, &dir, (struct bytes){c->file->name, c->file->name_len}, &l))
+		past_versions_fini(&l);
+	while (k < l.count && dot_compare(l.at[k].dot, c->sides[0]) != 0)
+		k++;
+	const struct past_version *base =
+		k < l.count ? only_loadable(&l.at[k + 1], l.at + l.count, l.at[k - 1].dot.inc)
+			    : NULL;
+
+	if (base && load(v, base, &old) && load(v, &l.at[k], &overtaken) &&
+	    load(v, &l.at[k - 1], &saved) && saved.h.o.dot.inc != overtaken.h.o.dot.inc &&
+	    reg_saw(v, &overtaken.h.o, &old.h.o) && reg_saw(v, &saved.h.o, &overtaken.h.o)) {
+		c->base_file = base->inode;
+		c->base = base->dot;
+		c->stale_save = saved.h.o.dot;
+	}
+	past_versions_fini(&l);
+}
+
 static int oldest_first(const void *a, const void *b)
 {
 	return u64_compare(((const struct past_version *)a)->t,
@@ -178,6 +221,8 @@ bool lineage_check(struct view *v, struct lineage *c)
 		qsort(list.at, list.count, sizeof(*list.at), oldest_first);
 		if (inode_none(c->base_file))
 			find_base(v, c, &list);
+		if (inode_none(c->base_file))
+			find_base_of_stale_save(v, c);
 		e = obeys_rules(v, c, &list) ? ERR_OK : ERR_STALE;
 	}
 	past_versions_fini(&list);

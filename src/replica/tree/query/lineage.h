@@ -8,13 +8,14 @@
 
 struct lineage {
 	const struct shown *file; /* the side that has the name */
-	struct dot sides[2];
+	struct dot sides[2]; /* the copy, and then the file */
 	struct inode_id base_file; /* or none, if the tree knows no common ancestor */
 	struct dot base;
+	struct dot stale_save; /* used by lineage_check() */
 };
 
 /* Return false if both sides may have had an edit that the base lacks.  If c has no base, it gets
- * the version that both sides replaced with a new file, if there is one. */
+ * the version that both sides replaced with a new file, or that a stale save must have loaded. */
 bool lineage_check(struct view *v, struct lineage *c);
 
 /* Return true if both sides of a conflict are saves of one document, whether the programs wrote in

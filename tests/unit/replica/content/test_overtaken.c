@@ -10,6 +10,7 @@
 #include "replica/content/content_impl.h"
 #include "replica/content/overtaken.h"
 #include "replica/node_impl.h"
+#include "replica/tree/query/lineage.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -695,6 +696,69 @@ static void test_a_save_is_judged_after_its_program_has_exited(void **state)
 	expect(MINE "(" THEIRS ")");
 }
 
+/* Return the version from which a merge of the only copy would start, or zeros if there is none. */
+static struct dot merge_base(struct side *s)
+{
+	struct view *v = node_view(s->node);
+	struct past_conflict c;
+	struct shown copy;
+
+	OK(view_next(v, dir, bytes_text(doc), &copy));
+	OK(past_conflict(v, &copy, &c));
+	struct lineage l = {.file = &c.other,
+			    .sides = {c.mine.dot, c.theirs.dot},
+			    .base_file = c.base.inode,
+			    .base = c.base.dot};
+	const bool is_safe = lineage_check(v, &l);
+
+	past_conflict_fini(&c);
+	return is_safe ? l.base : (struct dot){0};
+}
+
+enum history { ONE_ARRIVAL, OWN_SAVE, ARRIVAL_BEFORE_LOAD, TWO_ARRIVALS, LATER_SAVES, HISTORIES };
+
+static void check_merge_base(enum way theirs, enum way mine, enum history history)
+{
+	struct view_attr loaded;
+
+	(void)snprintf(label, sizeof(label), "theirs %d, mine %d, history %d", theirs, mine,
+		       history);
+	begin();
+	if (history == OWN_SAVE || history == ARRIVAL_BEFORE_LOAD)
+		arrive(theirs, "first");
+	if (history == OWN_SAVE)
+		save(&p.a, mine, "second");
+	pair_run(&p);
+	pair_wait(&p, LATE_USEC);
+	read_as(painter);
+	OK(view_stat(node_view(p.a.node), id_of(&p.a, doc), &loaded));
+	if (history == TWO_ARRIVALS)
+		arrive(theirs, "first");
+	arrive(theirs, THEIRS);
+	save_as(painter, mine, MINE);
+	if (history == LATER_SAVES) {
+		save_as(painter, mine, "more");
+		save_as(painter, mine, MINE);
+	}
+	expect(MINE "(" THEIRS ")");
+	const struct dot base = merge_base(&p.a);
+	/* A known limit: this merge is refused, although only one base is possible. */
+	const bool is_missed = history == OWN_SAVE && theirs == RENAME_OVER && mine == TWO_RENAMES;
+	const bool is_certain = history == ONE_ARRIVAL || (history == OWN_SAVE && !is_missed);
+
+	if (dot_compare(base, loaded.version) != 0 && (is_certain || base.inc))
+		assert_string_equal(label, base.inc ? "the loaded version as base" : "a base");
+	assert_int_equal(dot_compare(merge_base(&p.b), base), 0);
+}
+
+static void test_a_merge_starts_from_the_loaded_version_or_is_refused(void **state)
+{
+	(void)state;
+	for (unsigned cell = 0; cell < 2 * WAYS * HISTORIES; cell++)
+		check_merge_base(cell % 2 ? RENAME_OVER : TRUNCATE, cell / 2 % WAYS,
+				 cell / 2 / WAYS);
+}
+
 static void test_hidden_paths_are_exempt(void **state)
 {
 	(void)state;
@@ -930,6 +994,7 @@ int main(void)
 		TEST(test_other_closes_do_not_push_an_editor_out),
 		TEST(test_what_the_program_has_read_decides),
 		TEST(test_a_save_is_judged_after_its_program_has_exited),
+		TEST(test_a_merge_starts_from_the_loaded_version_or_is_refused),
 		TEST(test_hidden_paths_are_exempt),
 		TEST(test_one_load_causes_three_copies),
 		TEST(test_identical_contents_make_no_copy),
