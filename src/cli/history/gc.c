@@ -209,7 +209,8 @@ static enum exits ask_before_erasing(const char *name, int64_t older_than_ms, bo
 		return EXIT_DONE;
 	return client_fail(
 		EXIT_LAST_COPY,
-		"nothing was erased in \"%s\". Connect the other devices. If one is gone for good, "
+		"nothing was erased in \"%s\". The replacements arrive when their devices are "
+		"connected, and a keeper has space for them. If a device is gone for good, "
 		"run: peerfs restore --unreadable %s",
 		name, output_quote(name));
 }

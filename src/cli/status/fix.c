@@ -65,6 +65,15 @@ void fix_offer_list(json_t *problem, const char *label, enum fix_kind kind, ...)
 					      operands));
 }
 
+void fix_offer_elsewhere(json_t *problem, const char *label, const char *folder,
+			 const char *command)
+{
+	json_auto_t *text = json_sprintf("%s, with its own name for \"%s\"", label, folder);
+
+	assert(strstr(command, " FOLDER"));
+	problem_fix(problem, text ? json_string_value(text) : label, "%s", command);
+}
+
 /* Return the word at *rest as a new string, and advance.  The operands that it uses are removed. */
 static json_t *take_word(const char **rest, json_t *operands)
 {

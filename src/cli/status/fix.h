@@ -40,6 +40,12 @@ struct fix_row {
 void fix_offer_list(json_t *problem, const char *label, enum fix_kind kind, ...)
 	__attribute__((sentinel));
 
+/* Add a command that gives up data of a folder on another device.  Each device names its folders
+ * itself, so this device's name may mean another person's folder there.  The command must therefore
+ * have the word FOLDER instead.  The label gets the explanation of that word. */
+void fix_offer_elsewhere(json_t *problem, const char *label, const char *folder,
+			 const char *command);
+
 /* Return the row of a fix's "action", or NULL if that is NULL. */
 const struct fix_row *fix_row_of(const json_t *action);
 

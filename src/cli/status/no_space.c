@@ -143,38 +143,45 @@ static bool can_resign(const json_t *folder)
 
 void no_space_offer_on_demand(json_t *problem, const json_t *folder)
 {
-	if (can_resign(folder))
-		fix_offer(problem, "If another device keeps the files, fetch them on demand here",
-			  FIX_KEEP_NONE, field_text(folder, "name"));
+	const uint64_t others = field_number(folder, "keepers");
+
+	if (!can_resign(folder))
+		return;
+	if (!others) /* Nothing could be evicted. */
+		return;
+	fix_offer(problem,
+		  others >= SAFE_KEEPERS
+			  ? "If other devices keep the files, fetch them on demand here"
+			  : "If one full copy is enough, fetch the files on demand here",
+		  FIX_KEEP_NONE, field_text(folder, "name"));
 }
 
-/* Offer gc if a folder's history would make room for half or more of what the keeper lacks. */
-static void offer_gc(json_t *problem, const json_t *folder, const json_t *keeper)
+/* Return the history that would make room for half or more of what a keeper lacks, or NULL. */
+static const json_t *useful_history(const json_t *folder, const json_t *keeper)
 {
 	const json_t *history = find_about(json_object_get(folder, "erasable"), keeper);
-	const uint64_t bytes = field_number(history, "bytes"),
-		       lacks = lacking_bytes(folder, keeper);
-	const bool is_held = field_number(history, "held") > bytes / 2;
+	const uint64_t bytes = field_number(history, "bytes");
+	const uint64_t lacks = lacking_bytes(folder, keeper);
+
+	return bytes && lacks && bytes >= lacks / 2 ? history : NULL;
+}
+
+static void offer_gc(json_t *problem, const json_t *folder)
+{
+	const json_t *history = useful_history(folder, NULL);
+	const struct show_space_history sizes = {.bytes = field_number(history, "bytes"),
+						 .held = field_number(history, "held"),
+						 .held_recent =
+							 field_number(history, "held_recent")};
 	const char *name = field_text(history, "folder");
 	char label[LABEL_MAX];
 
-	if (!bytes || !lacks || bytes < lacks / 2)
+	if (!history)
 		return;
 	(void)snprintf(label, sizeof(label),
-		       "Removed files and old versions in %s take %s%s%s. To erase them for good, "
-		       "run%s",
-		       name, keeper ? "about " : "", format_bytes(bytes).text,
-		       is_held ? ", and their replacements may be lost" : "",
-		       keeper ? " there" : "");
-	if (keeper)
-		problem_fix(problem, label, "peerfs gc %s %s", output_quote(name),
-			    is_held ? "--force" : "--older-than=0");
-	else if (is_held)
-		fix_offer(problem, label, FIX_ERASE_UNDELIVERED, name);
-	else
-		fix_offer(problem, label, FIX_ERASE_HISTORY, name, "0");
-	if (is_held)
-		problem_mark_last_resort(problem);
+		       "Removed files and old versions in %s take %s. To erase them for good", name,
+		       format_bytes(sizes.bytes).text);
+	show_space_offer_erasure(problem, label, sizes, name);
 }
 
 /* ---- this device ---- */
@@ -185,6 +192,7 @@ void no_space_check_disk(json_t *problems, const json_t *folder)
 		return;
 	if (field_flag(folder, "outgrown")) /* Its note says all that matters. */
 		return;
+	const json_t *space = json_object_get(folder, "space");
 	const bool has_reserve = field_flag(folder, "keeps") && !json_object_get(folder, "bucket");
 	json_t *p = problem_add(problems, PROBLEM_LOW_SPACE,
 				"the store's disk has no free space beyond %s",
@@ -194,6 +202,10 @@ void no_space_check_disk(json_t *problems, const json_t *folder)
 	fix_offer(p, "Free some space, or run", FIX_KEEP_FREE, field_text(folder, "name"));
 	show_space_offer_move(p, folder);
 	no_space_offer_on_demand(p, folder);
+	/* A former keeper still has the history.  A keeper gets this advice from offer_gc(). */
+	if (!field_flag(folder, "keeps") &&
+	    field_number(space, "history") > field_number(space, "total") / 2)
+		show_space_offer_gc(p, space, field_text(folder, "name"));
 }
 
 static void note_outgrown(json_t *problems, const json_t *folder)
@@ -233,7 +245,7 @@ static void report_this_keeper(json_t *problems, const json_t *folder)
 	if (field_flag(folder, "no_room"))
 		fix_offer(p, "To leave less space free, run", FIX_KEEP_FREE, name);
 	no_space_offer_on_demand(p, folder);
-	offer_gc(p, folder, NULL);
+	offer_gc(p, folder);
 }
 
 /* ---- other keepers ---- */
@@ -269,10 +281,12 @@ static json_t *add_other_keeper(json_t *problems, const json_t *folder, const js
 	return p;
 }
 
+/* The commands that give up data come from "status" on the keeper.  Only that device knows which
+ * options they need, and its own names for the folders: ours may mean another person's there. */
 static void report_other_keeper(json_t *problems, const json_t *folder, const json_t *keeper,
 				const json_t *members)
 {
-	const char *name = field_text(folder, "name");
+	const json_t *history = useful_history(folder, keeper);
 	const bool can_go = !field_is(keeper, "role", "helper") &&
 			    !single_copies(folder, keeper).files &&
 			    has_enough_keepers(folder, members);
@@ -282,17 +296,26 @@ static void report_other_keeper(json_t *problems, const json_t *folder, const js
 	if (can_go) {
 		problem_make_note(p);
 		(void)snprintf(label, sizeof(label),
-			       "Other keepers have the files. To fetch them on demand, run on %s",
+			       "Other keepers have the files. To see how to fetch them on demand, "
+			       "run on %s",
 			       wording_member(keeper));
-		problem_fix(p, label, "peerfs keep %s none", output_quote(name));
+		problem_fix(p, label, "peerfs status");
 		return;
 	}
-	(void)snprintf(label, sizeof(label), "Free some space there. To see its limits, run on %s",
-		       wording_member(keeper));
-	problem_fix(p, label, "peerfs status %s", output_quote(name));
+	if (history)
+		(void)snprintf(label, sizeof(label),
+			       "Removed files and old versions in %s take about %s. To see how gc "
+			       "can erase them, run on %s",
+			       field_text(history, "folder"),
+			       format_bytes(field_number(history, "bytes")).text,
+			       wording_member(keeper));
+	else
+		(void)snprintf(label, sizeof(label),
+			       "Free some space there. To see its limits, run on %s",
+			       wording_member(keeper));
+	problem_fix(p, label, "peerfs status");
 	problem_fix(p, "To use a larger disk, run there", "peerfs store move %s DIR",
-		    output_quote(name));
-	offer_gc(p, folder, keeper);
+		    output_quote(field_text(folder, "name")));
 }
 
 void no_space_check_keepers(json_t *problems, const json_t *folder, const json_t *members)

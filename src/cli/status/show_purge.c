@@ -150,15 +150,16 @@ static void add_older_member(json_t *problems, const json_t *plan, const json_t 
 			days ? " If it is named again, use --older-than 0." : "",
 			field_flag(member, "too_old") ? " First upgrade peerfs there." : "");
 	advise_retention(p, plan);
-	char age[24];
+	char age[24], command[64];
 
 	(void)snprintf(age, sizeof(age), "%" PRIu64 "%s", days, days ? "d" : "");
+	(void)snprintf(command, sizeof(command), "peerfs gc FOLDER --older-than %s", age);
 	if (field_flag(member, "self"))
 		fix_offer(p, "To drop them, run here", FIX_ERASE_HISTORY,
 			  field_text(plan, "folder"), age);
 	else
-		problem_fix(p, "To drop them, run on that device", "peerfs gc %s --older-than %s",
-			    output_quote(field_text(plan, "folder")), age);
+		fix_offer_elsewhere(p, "To drop them, run on that device",
+				    field_text(plan, "folder"), command);
 }
 
 void show_purge_add_older_history(json_t *problems, const json_t *plan)
@@ -405,12 +406,13 @@ static void add_blocker(json_t *problems, const json_t *member, const char *fold
 				      wording_member(member)),
 			  "Run", FIX_STATUS, folder);
 	else if (field_flag(member, "delays_purge"))
-		problem_fix(problem_add(problems, PROBLEM_PURGE,
-					"a purge waits for %s, a keeper that delays large purges "
-					"for seven days",
-					wording_member(member)),
-			    "To erase the history for good now, run on that device",
-			    "peerfs purge %s --allow", output_quote(folder));
+		fix_offer_elsewhere(
+			problem_add(problems, PROBLEM_PURGE,
+				    "a purge waits for %s, a keeper that delays large purges "
+				    "for seven days",
+				    wording_member(member)),
+			"To erase the history for good now, run on that device", folder,
+			"peerfs purge FOLDER --allow");
 	else if (is_absent)
 		add_absent(problems, member, folder);
 }

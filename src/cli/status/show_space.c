@@ -163,17 +163,46 @@ static const json_t *erasure_blocker(const json_t *space)
 	return NULL;
 }
 
+void show_space_offer_erasure(json_t *problem, const char *label, struct show_space_history history,
+			      const char *folder)
+{
+	const bool needs_force = history.held + history.held_recent > history.bytes / 2;
+	char text[512];
+
+	(void)snprintf(text, sizeof(text), "%s%s, run", label,
+		       needs_force
+			       ? ", although their replacements may have no second copy or be lost"
+			       : "");
+	if (!needs_force) {
+		fix_offer(problem, text, FIX_ERASE_HISTORY, folder, "0");
+		return;
+	}
+	if (history.held > history.bytes / 2) /* The recent versions can stay. */
+		fix_offer(problem, text, FIX_ERASE_UNDELIVERED, folder);
+	else
+		fix_offer(problem, text, FIX_ERASE_ALL_HISTORY, folder);
+	problem_mark_last_resort(problem);
+}
+
 void show_space_offer_gc(json_t *problem, const json_t *space, const char *folder)
 {
 	const json_t *blocker = erasure_blocker(space);
-	char label[200] = "To erase removed files and old versions for good, run";
+	const json_t *retained = json_object_get(space, "retained");
+	const struct show_space_history history = {.bytes = field_number(space, "history"),
+						   .held = field_number(retained, "undelivered") +
+							   field_number(retained, "last_deletions"),
+						   .held_recent =
+							   field_number(retained, "held_recent")};
+	char label[200] = "To erase removed files and old versions for good";
 
-	if (blocker)
-		(void)snprintf(
-			label, sizeof(label),
-			"To erase removed files and old versions for good, connect %s first, "
-			"then run",
-			wording_member(blocker));
+	if (!blocker) {
+		show_space_offer_erasure(problem, label, history, folder);
+		return;
+	}
+	(void)snprintf(
+		label, sizeof(label),
+		"To erase removed files and old versions for good, connect %s first, then run",
+		wording_member(blocker));
 	fix_offer(problem, label, FIX_ERASE_HISTORY, folder, "0");
 }
 

@@ -19,8 +19,19 @@ void show_space_diagnose(json_t *problems, const json_t *folder);
 /* Print the result of gc for one folder.  shortens_history is true if --older-than was given. */
 void show_space_collected(const json_t *folder, bool shortens_history);
 
-/* Add "peerfs gc --older-than 0" to a problem's fixes, and name an absent member that would block
- * it.  space may be NULL. */
+struct show_space_history { /* in bytes */
+	uint64_t bytes;
+	/* The parts that gc erases only by force, because their replacements have not arrived: */
+	uint64_t held; /* expired */
+	uint64_t held_recent; /* not yet expired */
+};
+
+/* Add the gc command that erases most of a history.  The label is continued by ", run". */
+void show_space_offer_erasure(json_t *problem, const char *label, struct show_space_history history,
+			      const char *folder);
+
+/* Do that for the "space" of a folder, which may be NULL.  Name an absent member that would block
+ * the command. */
 void show_space_offer_gc(json_t *problem, const json_t *space, const char *folder);
 
 /* Return true if the history takes a considerable part of cache_size. */

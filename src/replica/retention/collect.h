@@ -79,6 +79,8 @@ struct collect_result {
 	bool lacked_receipts; /* history stays that would have gone if others had verified it */
 	bool has_held; /* a hold keeps an expired version, stored here or not */
 	uint64_t releasable_size; /* of the expired versions that only holds keep, here or not */
+	uint64_t recent_held_size; /* of the stored versions that a hold will keep once they expire
+				    */
 	struct hold_lack lack, helpers_lack; /* hold_survey.h */
 	bool lacks_history; /* so blocks that unknown versions may need count as COLLECT_UNREAD */
 	bool unpublished; /* a version is unstable because its end is not published yet */

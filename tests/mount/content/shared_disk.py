@@ -125,12 +125,26 @@ def the_message_names_the_deleted_files_that_would_make_room(make):
         os.unlink(desk.path("backup"))
         add_films(desk, 14 * MIB)
         await_stop(nas)
-        for device in desk, nas:
-            eventually(lambda d=device: "peerfs gc docs --older-than" in shown(d),
-                       what="the advice")
-        fix = space_problems(desk, "films")["keeper_full"]["fixes"][-1]
-        assert "in docs take about 14." in fix["text"]
+        eventually(lambda: "in docs take about 14." in shown(desk), what="the hint")
+        assert "peerfs gc" not in shown(desk)  # "docs" may be another person's folder there.
+        eventually(lambda: "peerfs gc docs --older-than" in shown(nas), what="the advice")
+        fix = space_problems(nas, "films")["not_copying"]["fixes"][-1]
+        assert "--force" not in fix["command"]
         apply_fix(nas, fix)
+        await_copy(desk, "films")
+
+
+@pytest.mark.slow(5)
+def the_advised_gc_works_while_new_files_wait_for_the_space(make):
+    desk, nas = make("desk"), make("nas")
+    with small_disk(nas, "tmpfs"), two_folders(desk, nas):
+        write(films_dir(desk) + "/old", os.urandom(14 * MIB))
+        await_copy(desk, "films")
+        add_films(desk, 14 * MIB)
+        await_stop(nas)
+        os.unlink(films_dir(desk) + "/old")
+        eventually(lambda: "peerfs gc films --older-than 0" in shown(nas), what="the advice")
+        apply_fix(nas, space_problems(nas, "films")["not_copying"]["fixes"][-1])
         await_copy(desk, "films")
 
 
@@ -141,7 +155,7 @@ def an_outgrown_laptop_gets_one_note(make):
         add_films(desk, 36 * MIB)
         eventually(lambda: list(space_problems(laptop, "films")) == ["outgrown"], what="the note")
         assert "warning:" not in shown(laptop) and "error:" not in shown(laptop)
-        eventually(lambda: "peerfs keep films none" in shown(desk), what="the note on the desktop")
+        eventually(lambda: "on demand, run on laptop" in shown(desk), what="the note on the desktop")
         assert "warning:" not in shown(desk)
         assert laptop.status("films")["keeps"]
         [fix] = space_problems(laptop, "films")["outgrown"]["fixes"]

@@ -808,7 +808,7 @@ def check_names_beta(text):
     text = " ".join(text.split())
     assert "beta may have versions from before" in text, text
     assert "on an admin that has the longer history" in text, text
-    assert "peerfs gc docs --older-than 0" in text and "purged on all" not in text, text
+    assert "peerfs gc FOLDER --older-than 0" in text and "purged on all" not in text, text
 
 
 @helper

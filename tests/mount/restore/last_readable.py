@@ -231,7 +231,7 @@ def the_only_last_readable_version_does_not_leave(make, by_rename):
     nas.run("keep", "docs", "none")
     meet(desk, nas)
     nas.run("leave", "docs", code=13)
-    assert "version of book" in nas.error and "peerfs restore --unreadable docs" in nas.error
+    assert "version of book" in nas.error and "peerfs restore --unreadable FOLDER" in nas.error
     desk.run("restore", "--unreadable", "docs")
     nas.run("leave", "docs")
     assert read(desk.path("book")) == second

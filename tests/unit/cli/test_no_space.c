@@ -23,10 +23,16 @@
 #define HERE_COMMANDS                                                                              \
 	"peerfs status --verbose films;peerfs store move films DIR;"                               \
 	"peerfs config set folder.films.keep_free SIZE;peerfs keep films none;"
-#define THERE_COMMANDS "peerfs status films;peerfs store move films DIR;"
+/* On the other device, "films" may be the name of somebody else's folder. */
+#define THERE_COMMANDS "peerfs status;peerfs store move films DIR;"
+#define HISTORY(held) ",'space':{'total':1000,'history':900,'retained':{" held "}}"
+#define LOW_CACHE MEMBERS(KEEPER("desk", "")) ",'keepers':1,'no_room':true" SAFETY("'copies':2")
+#define LOW_COMMANDS "peerfs config set folder.films.keep_free SIZE;peerfs store move films DIR;"
 
 static const struct {
-	const char *facts, *outline, *text, *commands;
+	const char *facts, *outline;
+	const char *text; /* a part of the first message, or of the label of one of its fixes */
+	const char *commands;
 } cases[] = {
 	{MEMBERS(FULL_NAS) ",'keeps':true" ONLY_HERE, "keeper_full warning;",
 	 "the keeper nas is full, and the folder does not fit: 2 files (1000 bytes) have no second "
@@ -34,19 +40,43 @@ static const struct {
 	 THERE_COMMANDS},
 	{MEMBERS(FULL_NAS) SAFETY("'unkept':{'this_device_only':{" SUM "}}")
 		 ERASABLE("'device':'nas','bytes':500"),
-	 "keeper_full warning;", "have no second copy",
-	 THERE_COMMANDS "peerfs gc 'old films' --older-than=0;"},
+	 "keeper_full warning;", "in old films take about 500 bytes", THERE_COMMANDS},
+	{MEMBERS(FULL_NAS) ",'keeps':true" ONLY_HERE ERASABLE(
+		 "'device':'nas','bytes':500,'held':500"),
+	 "keeper_full warning;", "in old films take about 500 bytes", THERE_COMMANDS},
 	{MEMBERS(FULL_NAS) ",'keeps':true" ONLY_HERE ERASABLE("'device':'nas','bytes':499"),
-	 "keeper_full warning;", "have no second copy", THERE_COMMANDS},
+	 "keeper_full warning;", "Free some space there", THERE_COMMANDS},
 	{MEMBERS(FULL_NAS) SAFETY("'unkept':{'unconfirmed':{" SUM "}}"),
 	 "keeper_full warning;no_keeper warning;", "nas is full, and has stopped copying",
 	 THERE_COMMANDS},
 	{MEMBERS(FULL_NAS "," KEEPER("desk", "")) ",'keeps':true" SAFETY("'copies':1"),
-	 "keeper_full note;", "nas is full, and has stopped copying", "peerfs keep films none;"},
+	 "keeper_full note;", "nas is full, and has stopped copying", "peerfs status;"},
 	{MEMBERS(KEEPER("desk", "")) STOPPED ONLY_ON_DESK, "not_copying error;",
 	 "The folder does not fit: 2 files", HERE_COMMANDS},
 	{MEMBERS(KEEPER("desk", "")) STOPPED ONLY_ON_DESK ERASABLE("'bytes':900,'held':800"),
 	 "not_copying error;", "no second copy", HERE_COMMANDS "peerfs gc 'old films' --force;"},
+	{MEMBERS(KEEPER("desk", "")) STOPPED ONLY_ON_DESK ERASABLE("'bytes':900,'held_recent':450"),
+	 "not_copying error;", "take 900 bytes. To erase",
+	 HERE_COMMANDS "peerfs gc 'old films' --older-than 0;"},
+	{MEMBERS(KEEPER("desk", ""))
+		 STOPPED ONLY_ON_DESK ERASABLE("'bytes':900,'held':51,'held_recent':400"),
+	 "not_copying error;", "replacements may have no second copy",
+	 HERE_COMMANDS "peerfs gc 'old films' --older-than 0 --force;"},
+	{MEMBERS(KEEPER("desk", "")) ",'keepers':1,'disk_full':true" SAFETY("'copies':2")
+		 HISTORY("'held_recent':900"),
+	 "disk_full error;", "replacements may have no second copy",
+	 "peerfs evict PATH;df -h '';peerfs store move films DIR;"
+	 "peerfs gc films --older-than 0 --force;"},
+	{LOW_CACHE, "low_space warning;", "no free space beyond keep_free", LOW_COMMANDS},
+	{LOW_CACHE HISTORY(""), "low_space warning;", "To erase removed files",
+	 LOW_COMMANDS "peerfs gc films --older-than 0;"},
+	{MEMBERS("") STOPPED ",'keepers':0", "not_copying error;", "stopped copying",
+	 "peerfs status --verbose films;peerfs store move films DIR;"
+	 "peerfs config set folder.films.keep_free SIZE;"},
+	{MEMBERS(KEEPER("desk", "")) STOPPED ONLY_ON_DESK, "not_copying error;",
+	 "If one full copy is enough", HERE_COMMANDS},
+	{MEMBERS(KEEPER("desk", "")) STOPPED ",'keepers':2" ONLY_ON_DESK, "not_copying error;",
+	 "If other devices keep the files", HERE_COMMANDS},
 	{MEMBERS(KEEPER("desk", "")) STOPPED ",'outgrown':true" SAFETY("'copies':2"),
 	 "outgrown note;", "no longer fits on this device", "peerfs keep films none;"},
 };
@@ -77,20 +107,23 @@ static void each_case_has_its_messages(void **state)
 		json_auto_t *messages = digest_of_status(status);
 		json_auto_t *outline = json_string(""), *commands = json_string("");
 		const json_t *first = json_array_get(messages, 0);
+		json_auto_t *words = json_sprintf("%s;%s", field_text(first, "text"),
+						  field_text(first, "detail"));
 		const json_t *fixes = json_object_get(first, "fixes");
 
 		for (size_t k = 0; k < json_array_size(messages); k++)
 			wording_append(outline, "%s %s;",
 				       field_text(json_array_get(messages, k), "id"),
 				       field_text(json_array_get(messages, k), "severity"));
-		for (size_t k = 0; k < json_array_size(fixes); k++)
+		for (size_t k = 0; k < json_array_size(fixes); k++) {
 			wording_append(commands, "%s;",
 				       field_text(json_array_get(fixes, k), "command"));
+			wording_append(words, ";%s", field_text(json_array_get(fixes, k), "text"));
+		}
 		assert_string_equal(json_string_value(outline), cases[i].outline);
 		assert_string_equal(json_string_value(commands), cases[i].commands);
-		if (!strstr(field_text(first, "text"), cases[i].text) &&
-		    !strstr(field_text(first, "detail"), cases[i].text))
-			fail_msg("case %zu: %s", i, field_text(first, "text"));
+		if (!strstr(json_string_value(words), cases[i].text))
+			fail_msg("case %zu: %s", i, json_string_value(words));
 	}
 }
 

@@ -82,7 +82,7 @@ static void test_members_with_older_history_are_named(void **state)
 	assert_non_null(strstr(field_text(note, "detail"), "First upgrade"));
 	assert_string_equal(
 		field_text(json_array_get(json_object_get(note, "fixes"), 0), "command"),
-		"peerfs gc docs --older-than 6d");
+		"peerfs gc FOLDER --older-than 6d");
 	json_decref(problems);
 	json_decref(plan);
 }

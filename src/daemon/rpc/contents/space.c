@@ -173,6 +173,11 @@ static json_t *retained_json(struct node *n, const struct collect_result *result
 	field_set_number(object, "unacknowledged", bytes[COLLECT_UNSTABLE]);
 	field_set_number(object, "undelivered", bytes[COLLECT_UNDELIVERED]);
 	field_set_number(object, "last_deletions", bytes[COLLECT_LAST_DELETED]);
+	/* Versions may share blocks, so their sizes can exceed the space that they take. */
+	field_set_number(
+		object, "held_recent",
+		MIN(result->recent_held_size,
+		    bytes[COLLECT_RETAINED] + bytes[COLLECT_SUPERSEDED] + bytes[COLLECT_ALERT]));
 	field_set_number(object, "clock", bytes[COLLECT_CLOCK]);
 	field_set_number(object, "conflicts", bytes[COLLECT_BASE]);
 	field_set_number(object, "held_changes", bytes[COLLECT_HELD]);

@@ -201,7 +201,8 @@ static enum exits refuse_files(const struct leave *l, enum loss_kind kind)
 			"only this device has the last readable version of %s. Adding --force "
 			"deletes it" AND_THE_REST
 			". Connect or invite the device that wrote the file. If that "
-			"is gone for good, run on a writer: peerfs restore --unreadable %s",
+			"is gone for good, run on a writer, with its own name for \"%s\": peerfs "
+			"restore --unreadable FOLDER",
 			file, name);
 	return refuse(l,
 		      "%s on no other connected member, or damaged there, for example %s. Adding "

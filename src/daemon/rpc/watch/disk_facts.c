@@ -86,6 +86,7 @@ static json_t *largest_history(const json_t *survey, const json_t *folder, const
 	field_set_number(history, "held",
 			 field_number(retained, "undelivered") +
 				 field_number(retained, "last_deletions"));
+	field_set_number(history, "held_recent", field_number(retained, "held_recent"));
 	return history;
 }
 
