@@ -240,5 +240,8 @@ void check_folder_sync(struct check *c)
 	}
 	field_set(c->folder, "adoptions", adoption_peek(field_text(c->folder, "name")));
 	check_folder_diagnose(c, TOPIC_SYNC);
-	check_ok(c, "nothing on this device blocks changes");
+	if (field_flag(c->folder, "disk_full"))
+		check_skip(c, "changes may wait until the disk has free space");
+	else
+		check_ok(c, "nothing on this device blocks changes");
 }

@@ -567,18 +567,19 @@ static void check_working_set(json_t *problems, const json_t *folder)
 {
 	const uint64_t unavailable = field_number(folder, "working_set_unavailable");
 	const uint64_t no_space = field_number(folder, "working_set_no_space");
-	static const char one[] = "recently used file has", many[] = "recently used files have";
+	static const char one[] = "recently used file", many[] = "recently used files";
 	json_t *p;
 
+	/* Such a file has changed, or has been evicted. */
 	if (unavailable) {
 		p = problem_add(problems, PROBLEM_UNAVAILABLE,
-				"%s changed, and no connected device has the new contents",
+				"no connected device has the current contents of %s",
 				format_count(unavailable, one, many).text);
 		fix_offer(p, "To see who is connected", FIX_DEVICES);
 	}
 	if (no_space) {
 		p = problem_add(problems, PROBLEM_CACHE_FULL,
-				"%s changed, and the new contents do not fit on this device",
+				"the current contents of %s do not fit on this device",
 				format_count(no_space, one, many).text);
 		problem_explain(p, "They cannot be read offline. See cache_size and keep_free.");
 		fix_offer(p, "To see what takes the space", FIX_COUNT, field_text(folder, "name"));

@@ -121,7 +121,8 @@ static void offer_other_keeper(json_t *problem, const json_t *folder, const json
 		return;
 	}
 	if (count == 1)
-		(void)snprintf(label, sizeof(label), "For a second copy, run on %s",
+		(void)snprintf(label, sizeof(label),
+			       "For a second copy, if it has the space, run on %s",
 			       wording_member(candidate));
 	problem_fix(problem, label, "peerfs keep %s all", output_quote(field_text(folder, "name")));
 }

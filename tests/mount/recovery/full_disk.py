@@ -61,6 +61,7 @@ def filled_by_another_program(make, kind, greedy):
 
         assert verdict(a) == "disk_full"
         assert "peerfs gc docs --older-than 0" in a.run("why", a.dir)
+        assert "blocks changes" not in a.run("doctor", "--verbose", code=4)
         for name, data in files.items():
             assert read(a.path(name)) == data
         os.truncate(a.path("cut"), 0)

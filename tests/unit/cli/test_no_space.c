@@ -67,6 +67,9 @@ static const struct {
 	 "disk_full error;", "replacements may have no second copy",
 	 "peerfs evict PATH;df -h '';peerfs store move films DIR;"
 	 "peerfs gc films --older-than 0 --force;"},
+	{MEMBERS(KEEPER("desk", "")) ",'working_set_no_space':2" SAFETY("'copies':2"),
+	 "cache_full note;", "the current contents of 2 recently used files do not fit",
+	 "peerfs du films;"},
 	{LOW_CACHE, "low_space warning;", "no free space beyond keep_free", LOW_COMMANDS},
 	{LOW_CACHE HISTORY(""), "low_space warning;", "To erase removed files",
 	 LOW_COMMANDS "peerfs gc films --older-than 0;"},
