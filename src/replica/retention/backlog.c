@@ -241,6 +241,11 @@ bool backlog_is_express(uint32_t lane)
 	return lanes[lane].is_express;
 }
 
+bool backlog_is_small(uint32_t lane)
+{
+	return lanes[lane].size_class == 0;
+}
+
 uint32_t backlog_window(uint32_t lane)
 {
 	return lanes[lane].is_express ? EXPRESS_WINDOW : WINDOW;

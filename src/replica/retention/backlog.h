@@ -47,6 +47,7 @@ bool backlog_is_pending(const struct backlog *b, struct inode_id file);
 /* ---- lanes ---- */
 
 bool backlog_is_express(uint32_t lane);
+bool backlog_is_small(uint32_t lane); /* for files of up to 512 KiB */
 /* Return how many blocks of a lane should be awaited at a time. */
 uint32_t backlog_window(uint32_t lane);
 /* Return when a file can be taken from a lane, or UINT64_MAX. */

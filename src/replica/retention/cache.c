@@ -15,6 +15,8 @@
  *     to cache_size.
  * I4  A round that fell short is not repeated until something has changed.
  * I5  A keeper treats the space that it must leave to others (disk_reserve.h) like keep_free.
+ * I6  Its small files may take twice as much as they leave, so that a large file which has stopped
+ *     the keeper does not cost them their copy.
  */
 #include "replica/retention/cache.h"
 #include "base/duration.h"
@@ -48,6 +50,13 @@ static int64_t trusted_disk_room(const struct cache *cache)
 	const int64_t room = disk_room(&cache->policy);
 
 	return cache->refused_usec ? MIN(room, (int64_t)0) : room;
+}
+
+static int64_t small_file_room(const struct cache *cache)
+{
+	if (!cache->is_keeper || cache->refused_usec)
+		return trusted_disk_room(cache);
+	return disk_room(&cache->policy) + amount(cache->taken) / 2; /* I6 */
 }
 
 static int64_t room_of(const struct cache_policy *policy)
@@ -158,6 +167,11 @@ bool cache_disk_is_low(const struct cache *cache)
 	return trusted_disk_room(cache) < CACHE_BLOCK_BYTES;
 }
 
+bool cache_has_room_for_small_files(const struct cache *cache)
+{
+	return small_file_room(cache) >= CACHE_BLOCK_BYTES;
+}
+
 bool cache_keeper_has_stopped(const struct cache *cache)
 {
 	return cache->is_keeper && !cache->policy.backlog && cache_disk_is_low(cache);
@@ -193,6 +207,8 @@ static bool fits(const struct cache *cache, enum fetch_use use, int64_t bytes, i
 		return !cache->refused_usec;
 	if (use == FETCH_TO_HOLD)
 		return bytes <= trusted_disk_room(cache);
+	if (use == FETCH_TO_KEEP_SMALL)
+		return bytes <= small_file_room(cache);
 	return bytes <= trusted_disk_room(cache) - GAP_BYTES &&
 	       bytes <= size_room(&cache->policy) + slack;
 }
@@ -202,7 +218,7 @@ enum fetch_verdict cache_admit(const struct cache *cache, enum fetch_use use, ui
 {
 	if (fits(cache, use, amount(in_flight) + bytes, 0))
 		return FETCH_NOW;
-	if (use == FETCH_TO_HOLD || fits(cache, use, bytes, 0))
+	if (use == FETCH_TO_HOLD || use == FETCH_TO_KEEP_SMALL || fits(cache, use, bytes, 0))
 		return FETCH_LATER;
 	if (use != FETCH_TO_CACHE)
 		return FETCH_NO_SPACE;

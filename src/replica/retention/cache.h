@@ -75,7 +75,10 @@ void cache_refused(struct cache *cache, uint64_t now);
 /* Return true if background downloads must wait for free space on the disk. */
 bool cache_disk_is_low(const struct cache *cache);
 
-/* Return true if that has stopped a keeper whose contents stay on the disk. */
+/* Return true if a keeper can store a block of a small file.  That may hold on a low disk, too. */
+bool cache_has_room_for_small_files(const struct cache *cache);
+
+/* Return true if a low disk has stopped a keeper whose contents stay on the disk. */
 bool cache_keeper_has_stopped(const struct cache *cache);
 
 /* Return how much more this folder could store as a keeper. */

@@ -293,6 +293,14 @@ void duty_settled(struct duty *d, struct step *s, uint64_t waiter, enum err err)
 	slot_leave(d, s, k);
 }
 
+bool duty_waits_for_small(const struct duty *d, uint64_t waiter)
+{
+	const uint32_t k = (uint32_t)(waiter >> 8);
+
+	assert(d->backlog && k < d->slots_count);
+	return backlog_is_small(d->slots[k].ticket.lane);
+}
+
 static bool has_files_to_retry(const struct duty *d)
 {
 	return map_count(d->failed) || map_count(d->postponed);
@@ -487,6 +495,8 @@ static bool may_look(const struct duty *d)
 static uint64_t lane_deadline(const struct duty *d, uint32_t k)
 {
 	if (d->lanes[k].rests)
+		return UINT64_MAX;
+	if (d->c.takes_only_small && !backlog_is_small(k) && d->c.takes_only_small(d->c.arg))
 		return UINT64_MAX;
 	if (has_file(&d->lanes[k]))
 		return 0;

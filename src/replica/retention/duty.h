@@ -39,6 +39,8 @@ struct duty_config {
 	bool (*covers_all)(void *arg);
 	/* For a keeper, with has_lanes.  A file that its promise covers is skipped. */
 	enum backlog_cover (*cover)(void *arg, struct inode_id file);
+	/* Optional, with has_lanes: return true while only the lanes of small files may work. */
+	bool (*takes_only_small)(void *arg);
 	/* Optional: list the versions to fetch, in place of holding_file(). */
 	enum err (*versions)(void *arg, struct inode_id id, struct holding_file *ret);
 };
@@ -66,6 +68,8 @@ struct backlog *duty_backlog(const struct duty *d);
 bool duty_next_awaited(const struct duty *d, uint64_t *position, struct inode_id *ret);
 void duty_forget(struct duty *d, struct inode_id id); /* Do not retry the file. */
 void duty_settled(struct duty *d, struct step *s, uint64_t waiter, enum err err); /* WAITER_DUTY */
+/* Return true if a waiter of a duty with lanes wants a block of a small file. */
+bool duty_waits_for_small(const struct duty *d, uint64_t waiter);
 void duty_retry(struct duty *d); /* somebody new may have what nobody had */
 void duty_resume(struct duty *d); /* like duty_retry(), but only if files are postponed */
 enum err duty_work(struct duty *d, struct step *s) MUST_USE;

@@ -111,8 +111,13 @@ def documents_get_their_copy_beside_films_that_cannot_fit(make, kind, release):
             text = shown(device)
             assert text.count("warning:") + text.count("error:") == 1
             assert "folder does not fit" in text and " gc " not in text
+        subtitles = os.urandom(20_000)  # a small file in the folder that has stopped
+        write(films_dir(desk) + "/subtitles", subtitles)
+        eventually(lambda: os.path.exists(films_dir(nas) + "/subtitles"), what="the name")
+        await_copy(desk, films_dir(desk) + "/subtitles")
         thesis = read(desk.path("thesis"))
         desk.stop()
+        assert read(films_dir(nas) + "/subtitles") == subtitles
         assert read(nas.path("thesis")) == thesis
 
 
@@ -155,7 +160,7 @@ def an_outgrown_laptop_gets_one_note(make):
         add_films(desk, 36 * MIB)
         eventually(lambda: list(space_problems(laptop, "films")) == ["outgrown"], what="the note")
         assert "warning:" not in shown(laptop) and "error:" not in shown(laptop)
-        eventually(lambda: "on demand, run on laptop" in shown(desk), what="the note on the desktop")
+        eventually(lambda: "on demand, run on laptop" in shown(desk), what="the desktop's note")
         assert "warning:" not in shown(desk)
         assert laptop.status("films")["keeps"]
         [fix] = space_problems(laptop, "films")["outgrown"]["fixes"]

@@ -61,6 +61,7 @@ static struct cache_demand demand_of(const struct node *n)
 	return (struct cache_demand){.read = fetch_bytes(n->fetch, FETCH_TO_READ),
 				     .fetched = fetch_bytes(n->fetch, FETCH_TO_CACHE),
 				     .held = fetch_bytes(n->fetch, FETCH_TO_HOLD) +
+					     fetch_bytes(n->fetch, FETCH_TO_KEEP_SMALL) +
 					     fetch_bytes(n->fetch, FETCH_REQUIRED),
 				     .scanned = reads_scanned_size(n->reads),
 				     .can_evict = reaches_keeper(n)};
@@ -114,13 +115,16 @@ struct working_set_policy node_cache_limit_working_set(const struct node *n,
 
 /* ---- blocks ---- */
 
-static enum fetch_use use_of_duty(size_t number)
+static enum fetch_use use_of_duty(const struct node *n, uint64_t waiter)
 {
+	const size_t number = waiter & 0xff;
 	static const enum fetch_use uses[] = {
 		[DUTY_ERRANDS] = FETCH_TO_CACHE, [DUTY_PINS] = FETCH_TO_HOLD,
 		[DUTY_KEEPS] = FETCH_TO_HOLD,    [DUTY_DAEMON] = FETCH_REQUIRED,
 		[DUTY_HISTORY] = FETCH_TO_HOLD,  [DUTIES] = FETCH_TO_REFRESH};
 
+	if (number == DUTY_KEEPS && duty_waits_for_small(n->keep->duties[DUTY_KEEPS], waiter))
+		return FETCH_TO_KEEP_SMALL;
 	return uses[number];
 }
 
@@ -129,7 +133,7 @@ static enum fetch_use use_of(void *node, struct waiter waiter)
 	struct node *n = node;
 
 	if (waiter.kind == WAITER_DUTY)
-		return use_of_duty(waiter.id & 0xff);
+		return use_of_duty(n, waiter.id);
 	if (waiter.kind == WAITER_PEER)
 		return FETCH_TO_FORWARD;
 	if (waiter.kind == WAITER_PAGE)
@@ -164,6 +168,13 @@ static enum fetch_verdict admit_on_helper(struct node *n, enum fetch_use use, ui
 	return verdict;
 }
 
+bool node_cache_takes_only_small(void *node)
+{
+	const struct node *n = node;
+
+	return n->cache->no_room && cache_has_room_for_small_files(&n->cache->limits);
+}
+
 static enum fetch_verdict admit(void *node, enum fetch_use use, uint32_t bytes, uint64_t in_flight)
 {
 	struct node *n = node;
@@ -175,6 +186,8 @@ static enum fetch_verdict admit(void *node, enum fetch_use use, uint32_t bytes, 
 		return admit_on_helper(n, use, bytes, in_flight);
 	/* Their duties ask again when there is space.  Until then they would block the queue. */
 	if (use == FETCH_TO_HOLD && n->cache->no_room)
+		return FETCH_CANCEL;
+	if (use == FETCH_TO_KEEP_SMALL && n->cache->no_room && !node_cache_takes_only_small(n))
 		return FETCH_CANCEL;
 	return cache_admit(&n->cache->limits, use, bytes, in_flight);
 }

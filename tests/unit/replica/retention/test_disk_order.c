@@ -74,6 +74,26 @@ static void test_each_folder_leaves_as_much_as_it_takes(void **state)
 	}
 }
 
+static void test_small_files_take_twice_as_much_as_they_leave(void **state)
+{
+	struct cache folder = new_keeper(0, GIB), refused;
+
+	(void)state;
+	(void)download_all(&folder);
+	assert_int_equal(cache_admit(&folder, FETCH_TO_HOLD, CACHE_BLOCK_BYTES, 0), FETCH_LATER);
+	refused = folder;
+	cache_refused(&refused, 0);
+	assert_false(cache_has_room_for_small_files(&refused));
+	while (cache_has_room_for_small_files(&folder)) {
+		assert_int_equal(cache_admit(&folder, FETCH_TO_KEEP_SMALL, CACHE_BLOCK_BYTES, 0),
+				 FETCH_NOW);
+		cache_stored(&folder, BLOCK);
+	}
+	assert_int_equal(cache_admit(&folder, FETCH_TO_KEEP_SMALL, CACHE_BLOCK_BYTES, 0),
+			 FETCH_LATER);
+	assert_near(folder.policy.usage.available, KEEP_FREE + disk_reserve_size(KEEP_FREE) / 3);
+}
+
 static void test_a_folder_that_is_no_keeper_has_no_reserve(void **state)
 {
 	struct cache folder = new_keeper(0, GIB);
@@ -216,6 +236,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_the_sizes_have_upper_limits),
 		cmocka_unit_test(test_each_folder_leaves_as_much_as_it_takes),
+		cmocka_unit_test(test_small_files_take_twice_as_much_as_they_leave),
 		cmocka_unit_test(test_a_folder_that_is_no_keeper_has_no_reserve),
 		cmocka_unit_test(test_the_forecasts_come_true),
 		cmocka_unit_test(test_freed_space_is_given_back),
