@@ -44,8 +44,7 @@ KINDS = {
     # It answers strangers itself, so a packet that arrives early takes the port away.
     "lax": (MASQUERADE, "", ""),
     # It changes the port, but equally for all destinations (RFC 4787).
-    "carrier": ("meta l4proto { tcp, udp } masquerade to : jhash ip saddr . th sport mod 65536 "
-                "seed 7", "", DROP_STRANGERS),
+    "carrier": ("meta l4proto { tcp, udp } masquerade to : th sport ^ 0x1555", "", DROP_STRANGERS),
     # It picks a random port for each destination.
     "symmetric": (RANDOM_PORTS, "", DROP_STRANGERS),
     # It is also so far from its computers that a packet with a small TTL does not open it.

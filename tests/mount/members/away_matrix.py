@@ -63,7 +63,7 @@ def impossible_pair_is_explained(make, at_home, away, cause, words):
     site(internet, away).admit(laptop)
     eventually(lambda: member(laptop, home.nas)["search"] == cause, what=cause)
     eventually(lambda: words in laptop.run("status", code=None), what="the cause in the status")
-    assert route(laptop, home.nas) is None
+    eventually(lambda: route(laptop, home.nas) is None, what="the end of the session from home")
     leave(home, laptop, site(internet, "plain"))
 
 
