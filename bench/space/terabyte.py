@@ -313,7 +313,7 @@ class Trial:
         show("memory" + self.suffix, self.peak_kib / 1024, "MiB")
 
     def crash(self) -> None:
-        """Receive a pack, and then lose the daemon and all caches while the index lacks a change."""
+        """Receive a pack, then lose the daemon and all caches while the index lacks a change."""
         self.boot()
         packs = self.nas.home / STORE / "packs"
         last = max(packs.iterdir())
