@@ -689,7 +689,8 @@ def follow_advice(admin, *members):
     for name, problem in zip(named, result["problems"], strict=True):
         for fix in problem["fixes"]:
             device = admin if fix["text"].endswith("here") else devices[name]
-            device.run(*shlex.split(fix["command"])[1:])
+            assert ("FOLDER" in fix["command"]) == (device is not admin)
+            device.run(*shlex.split(fix["command"].replace("FOLDER", "docs"))[1:])
             ran_on.append(device.name)
         eventually(lambda: f"{name} may have versions" not in admin.run(
             "purge", admin.path(NAME), "--dry-run", code=None), what="the report")
