@@ -103,7 +103,8 @@ def the_inviter_is_trusted_only_after_a_yes(make):
         inviting.finish()
         assert sorted(own_computers(joiner))[:1] == expected
     assert sorted(own_computers(a)) == ["beta, as admin", "gamma, as admin"]
-    assert "offered" not in as_script(a, "create", "script", a.dir + "-script", "--keep").finish()
+    said = as_script(a, "create", "script", a.dir + "-script", "--keep").finish()
+    assert said.count("offered") == said.count("was not offered") == 2
     creating = Terminal(a, "create", "pics", a.dir + "-pics").change("beta").answer("")
     assert "gamma" in (said := creating.finish().split("[Y/n]")[-1]) and "beta" not in said, said
 

@@ -300,7 +300,8 @@ def a_transient_line_becomes_the_progress_of_a_dialog(make):
 @pytest.mark.slow(3)
 def destructive_fixes_ask_first(make):
     a, b = pair(make)
-    b.run("keep", "docs", "all")
+    for keeper in a, b:
+        keeper.run("keep", "docs", "all")
     b.run("config", "set", "folder.docs.keep_free", "1000T")
     write(a.path("large"), os.urandom(1 << 20))
     os.mkdir(b.path("docs"))  # The fix means the folder of that name.
@@ -523,7 +524,9 @@ def buttons_and_settings_in_the_browser(make):
         go("Turn on autostart", "Done")
         assert starts_at_login(a)
         browser.until("!$('main').innerText.includes('next login')")
-        a.run("keep", "docs", "all")
+        for keeper in a, b:  # The only keeper is not advised to stop.
+            keeper.run("keep", "docs", "all")
+        a.await_keeper()
         a.run("config", "set", "folder.docs.keep_free", "1000T")
         write(b.path("large"), os.urandom(1 << 20))
         browser.wait_for("Reserve less")
