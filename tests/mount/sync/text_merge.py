@@ -293,7 +293,7 @@ def saves_that_move_the_old_file_away(make):
         offers = a.run("conflicts").count("It can be merged")
         a.run("resolve", a.dir, "--all", "--merge", code=3)
         assert [name for name in files if read(a.path(name)) != texts[2]] == [], a.error
-        assert f"{a.path('gone')}: the history has no version" in a.error
+        assert f"{a.path('gone')}: the history does not show which version" in a.error
         assert offers == len(files)
 
 
