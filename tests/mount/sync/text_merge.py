@@ -103,7 +103,7 @@ def clean_merges_and_refusals(make):
         "middle": (b"1\n2\n", b"1\na\n2\n", b"1\nb\n2\n", "the edits overlap"),
         "binary": (*(t.replace(b"2", b"222\0") for t in edits[:3]), "it is a binary file"),
         "large": (*(t + b"\n" for t in clean["largest"][:3]), "it is larger than 1 MiB"),
-        "new": (None, b"a\n", b"b\n", "the history has no version"),
+        "new": (None, b"a\n", b"b\n", "the history does not show which version"),
         "encodings": (b"1\n", b"1\n\xe9\n", b"1\n\xc3\xa9\n", "the sides have different character"),
     }
     a, b = pair(make)
