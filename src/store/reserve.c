@@ -190,6 +190,8 @@ bool reserve_admits_contents(struct reserve *r)
 void reserve_begin(struct reserve *r)
 {
 	(void)pthread_mutex_lock(&r->lock);
+	if (r->has_quota) /* Space may have come back, and I2 would still refuse the work. */
+		refill(r);
 	r->users++;
 	(void)pthread_mutex_unlock(&r->lock);
 }
