@@ -277,7 +277,7 @@ static void allow_copy_if_unseen(struct act *a, const struct leaf *replaced)
 
 	if (!replaced)
 		return;
-	if (node_absent_is_unreadable(node, replaced->s.id))
+	if (node_absent_may_be_unreadable(node, replaced->s.id))
 		a->inode = replaced->s.id;
 	if (!view_stat(node_view(node), replaced->s.id, &attr) &&
 	    (!outbox_is_own(node->outbox, attr.version.inc) ||

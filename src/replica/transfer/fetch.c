@@ -750,6 +750,7 @@ void fetch_no(struct fetch *f, struct step *s, uint64_t peer, const struct hash 
 		source_answered(by, &w->ask, s->now);
 	by->lacks_until = s->now + SOURCE_LACKS_USEC;
 	by->gave_at = s->now;
+	by->has_timed_out = false;
 	refused(f, s, w, by);
 }
 
@@ -1017,6 +1018,7 @@ static void late(struct fetch *f, struct step *s, struct want *w)
 	const uint64_t silent = MAX(from->gave_at, w->ask.at) + FETCH_ASK_USEC;
 	const uint64_t stays = choice_stays_until(&f->sources, from, w->reason, w->ask.at, s->now);
 
+	from->has_timed_out |= silent <= s->now;
 	if (s->now < stays && is_patient(f, w, s->now)) {
 		w->due = limit_wait(f, w, MIN(stays, s->now + FETCH_LATE_USEC), s->now);
 		list_join(&f->asked, w, false);

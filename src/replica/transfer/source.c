@@ -120,6 +120,15 @@ bool source_doubt(const struct source *s, uint64_t now)
 	return now < s->stalls_until || now < s->lacks_until || s->is_silent;
 }
 
+bool source_is_unresponsive(const struct source *s, uint64_t now)
+{
+	if (s->has_timed_out)
+		return true;
+	if (!s->debt)
+		return false;
+	return now >= MAX(s->busy_since, s->gave_at) + SOURCE_UNRESPONSIVE_USEC;
+}
+
 struct source_ask source_ask(struct source *s, uint32_t bytes, bool urgent, uint64_t now)
 {
 	const struct source_ask a = {
@@ -147,6 +156,7 @@ void source_gave(struct source *s, const struct source_ask *a, uint64_t now)
 	s->given += a->bytes;
 	s->gave_at = now;
 	s->stalls_until = 0;
+	s->has_timed_out = false;
 	if (a->pushed)
 		return;
 	const uint64_t rate = rate_since(a, s->given, now);

@@ -18,6 +18,7 @@
 #define SOURCE_SLACK_USEC 10000 /* on top of the round trip: both sides have other work */
 #define SOURCE_LACKS_USEC 2000000 /* others are asked first for so long after its NO */
 #define SOURCE_STALLS_USEC 5000000 /* and after it was late; one so long idle is tried again */
+#define SOURCE_UNRESPONSIVE_USEC 2000000 /* without an answer to any request for a block */
 #define SOURCE_NEAR_USEC 8000 /* the longest round trip to a nearby peer */
 
 struct source {
@@ -33,6 +34,7 @@ struct source {
 	bool is_silent; /* it has not answered since it missed an inquiry */
 	bool owes_answer; /* it has not answered since it got an inquiry */
 	uint64_t owes_since; /* the time of the first such inquiry */
+	bool has_timed_out; /* it has not answered since a request for a block was given up */
 	uint32_t absences; /* its answers to inquiries that were WIRE_BLOCK_ABSENT, in a row */
 	uint64_t inquired_at; /* last */
 	uint32_t path_rtt; /* of the handshake, so without any queue or block; 0: unknown */
@@ -91,6 +93,8 @@ uint64_t source_average_rate(const struct source *s);
 bool source_has_room(const struct source *s, bool urgent, uint32_t partners);
 /* Return true if it recently lacked a block, was late or missed an inquiry. */
 bool source_doubt(const struct source *s, uint64_t now);
+/* Return true if it leaves requests for blocks unanswered, although its session is still up. */
+bool source_is_unresponsive(const struct source *s, uint64_t now);
 
 struct source_ask source_ask(struct source *s, uint32_t bytes, bool urgent, uint64_t now);
 void source_gave(struct source *s, const struct source_ask *a, uint64_t now);

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """A version that a restore has replaced unread comes back with the device that has it."""
 
+import contextlib
 import json
 import os
 import random
@@ -52,13 +53,18 @@ def lose_an_edit(desk, lap, *others):
 
 
 @helper
+def await_failed_download(desk):
+    eventually(lambda: any("this device" in p["text"] and "cannot fetch" in p["text"]
+                           for p in desk.status()["problems"]), what="the failed download")
+
+
+@helper
 def fail_to_download(desk, nas, *how):
     """Let desk want all files, and ask a keeper that lacks the last changes too."""
     nas.run("keep", "docs", "all", code=None)
     desk.await_keeper()
     desk.run(*how, code=None)
-    eventually(lambda: any("this device" in p["text"] and "cannot fetch" in p["text"]
-                           for p in desk.status()["problems"]), what="the failed download")
+    await_failed_download(desk)
 
 
 @helper
@@ -303,6 +309,24 @@ def a_half_written_git_object_is_not_restored(make):
     eventually(lambda: all(read(desk.path(path)) == NEW for path in objects), what="the objects")
 
 
+@helper
+def save_unread(device):
+    write(device.path("dir/saved"), LATER)
+    subprocess.run(["mv", "saved", "book"], cwd=device.path("dir"), check=True)  # It reads nothing.
+
+
+@helper
+@contextlib.contextmanager
+def unresponsive(device):
+    """Let a device stop answering, while its connections stay open."""
+    pid = device.pid()
+    freeze(pid)
+    try:
+        yield
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
 @pytest.mark.data_loss
 @pytest.mark.slow(2)
 @pytest.mark.parametrize("how", [("keep", "docs", "all"), ("pin", "docs")], ids=["keep", "pin"])
@@ -311,10 +335,45 @@ def a_save_keeps_an_edit_that_the_connected_keeper_lacks(make, how):
     write(lap.path("dir/book"), NEW)
     switch_off(desk, lap, nas)
     fail_to_download(desk, nas, *how)
-    write(desk.path("dir/saved"), LATER)
-    subprocess.run(["mv", "saved", "book"], cwd=desk.path("dir"), check=True)  # It reads nothing.
+    save_unread(desk)
     lap.run("resume")
     expect([("dir/book", LATER), ("dir/book (lap)", NEW)], desk, lap)
+
+
+@pytest.mark.data_loss
+@pytest.mark.slow(2)
+def a_save_keeps_an_edit_before_the_keeper_has_said_that_it_lacks_it(make):
+    desk, lap, nas = household(make, "nas")
+    write(lap.path("dir/book"), NEW)
+    switch_off(desk, lap, nas)
+    nas.run("keep", "docs", "all", code=None)
+    desk.await_keeper()
+    save_unread(desk)
+    lap.run("resume")
+    expect([("dir/book", LATER), ("dir/book (lap)", NEW)], desk, lap)
+
+
+@pytest.mark.data_loss
+@pytest.mark.slow(12)
+def a_save_keeps_the_edit_of_a_lost_device_that_seems_connected(make):
+    desk, lap = household(make)
+    write(lap.path("dir/book"), NEW)
+    meet(lap, desk)
+    with unresponsive(lap):
+        desk.run("keep", "docs", "all", code=None)
+        await_failed_download(desk)
+        save_unread(desk)
+    expect([("dir/book", LATER), ("dir/book (lap)", NEW)], desk, lap)
+
+
+@pytest.mark.slow(2)
+def a_save_replaces_an_edit_that_its_author_can_supply(make):
+    desk, lap = household(make)
+    write(lap.path("dir/book"), NEW)
+    meet(lap, desk)
+    save_unread(desk)
+    meet(desk, lap)
+    expect([("dir/book", LATER)], desk, lap)
 
 
 @pytest.mark.slow(2)
@@ -353,10 +412,6 @@ def a_lost_device_that_seems_connected_is_no_success(make):
     desk, lap = household(make)
     put(lap, "added", "dir/book", data=NEW)
     meet(lap, desk)
-    pid = lap.pid()
-    freeze(pid)
-    try:
+    with unresponsive(lap):
         answer = json.loads(desk.run("restore", "--unreadable", "--json", "docs", code=3))
-    finally:
-        os.kill(pid, signal.SIGCONT)
     assert answer["restored"] == answer["unchecked"] + answer["failed"] == 1

@@ -204,8 +204,12 @@ struct verdict_sources verdict_sources(struct node *n, struct inode_id file, str
 
 	for (uint32_t i = 0; i < spread_count(n->spread); i++) {
 		const struct device_id *peer = &spread_at(n->spread, i)->device;
+		const struct source *source =
+			fetch_source(n->fetch, spread_at(n->spread, i)->session);
 
 		s.has_direct_author |= device_equal(peer, &author);
+		if (source && device_equal(peer, &author))
+			s.is_author_unresponsive = source_is_unresponsive(source, n->now);
 		s.has_candidate = s.has_candidate || node_role(n, peer) == ROLE_HELPER ||
 				  node_distrust_has(n, peer) ||
 				  grade_of(n, file, peer) != COPY_NONE;

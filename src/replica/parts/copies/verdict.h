@@ -69,6 +69,7 @@ struct verdict verdict_of(struct node *n, const struct verdict_scope *scope,
 struct verdict_sources {
 	bool has_author; /* its author is reachable */
 	bool has_direct_author; /* without a relay */
+	bool is_author_unresponsive; /* source_is_unresponsive() */
 	bool has_keeper; /* a keeper whose copy counts is reachable */
 	bool has_candidate; /* a helper, a keeper of the file or a distrusted member is connected */
 	const struct device_id *absent_keeper; /* unreachable, at least COPY_PROBABLE; or NULL */

@@ -89,13 +89,41 @@ static bool has_source(struct node *n, struct inode_id file, const struct view_a
 	return sources.has_author || sources.has_candidate;
 }
 
+/* Return true if another device wrote the visible version of a regular file. */
+static bool is_foreign(struct node *n, struct inode_id file, struct view_attr *ret)
+{
+	if (view_stat(n->view, file, ret) || ret->type != TYPE_FILE)
+		return false;
+	return ret->version.inc && !log_is_own(n->log, ret->version.inc, &n->config.device.pub);
+}
+
 bool node_absent_is_unreadable(struct node *n, struct inode_id file)
 {
 	struct view_attr attr;
 
-	return !view_stat(n->view, file, &attr) && attr.type == TYPE_FILE && attr.version.inc &&
-	       !log_is_own(n->log, attr.version.inc, &n->config.device.pub) &&
-	       !has_source(n, file, &attr) && is_absent(n, file);
+	return is_foreign(n, file, &attr) && !has_source(n, file, &attr) && is_absent(n, file);
+}
+
+/* Return true if a working device is known to have the version.  The session of a lost device lasts
+ * for most of a minute, and a keeper that has not promised the version may lack it too. */
+static bool has_certain_source(struct node *n, struct inode_id file, struct dot version)
+{
+	const struct verdict_sources sources = verdict_sources(n, file, version);
+
+	if (sources.has_keeper)
+		return true;
+	return sources.has_author && !sources.is_author_unresponsive;
+}
+
+bool node_absent_may_be_unreadable(struct node *n, struct inode_id file)
+{
+	struct view_attr attr;
+
+	if (!is_foreign(n, file, &attr))
+		return false;
+	if (has_source(n, file, &attr) && has_certain_source(n, file, attr.version))
+		return false;
+	return is_absent(n, file);
 }
 
 struct older {
@@ -215,14 +243,14 @@ int64_t node_absent_state_before(struct node *n, struct dot version, int64_t ms)
 
 /* ---- unread versions ---- */
 
-/* Return true if the file is unreadable, and this device has an earlier version of the location.
+/* Return true if the file may be unreadable, and this device has an earlier version of the place.
  * git merges its own files, and keeps nothing of value in those that it overwrites unread. */
 static bool is_unread(struct node *n, struct inode_id file, const struct place *at,
 		      struct older *ret)
 {
 	struct inode_id repository;
 
-	if (!node_absent_is_unreadable(n, file) ||
+	if (!node_absent_may_be_unreadable(n, file) ||
 	    gitdir_enclosing(n->view, at->parent, &repository))
 		return false;
 	/* Every device has an empty version, whether or not anybody here has opened it. */
@@ -263,7 +291,7 @@ bool node_absent_spares_base(void *node, struct inode_id file, struct dot *ret_b
 	struct shown entry;
 
 	if (failed_reads_is_empty(reads_failed_versions(n->reads)) &&
-	    !node_absent_is_unreadable(n, file))
+	    !node_absent_may_be_unreadable(n, file))
 		return false;
 	if (view_find(n->view, file, &entry))
 		return false;

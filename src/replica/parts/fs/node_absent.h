@@ -20,6 +20,8 @@ bool node_absent_older_version(struct node *n, struct inode_id file, int64_t *re
  * connected device can be expected to supply it.  Writes that are no version yet do not count.
  */
 bool node_absent_is_unreadable(struct node *n, struct inode_id file);
+/* Return true if that is so, or may turn out to be.  A save cannot wait for the answer. */
+bool node_absent_may_be_unreadable(struct node *n, struct inode_id file);
 
 /* Return true if no block of a version is missing on this device. */
 bool node_absent_is_stored(struct node *n, struct bytes manifest);

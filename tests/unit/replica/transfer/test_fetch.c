@@ -363,6 +363,44 @@ static void test_fetch_expects_only_the_requested_range(void **state)
 	assert_int_equal(range_after_detour(FETCH_DEMAND), 4096);
 }
 
+static bool is_unresponsive(const struct world *o)
+{
+	return source_is_unresponsive(fetch_source(o->f, 5), o->s.now);
+}
+
+static void test_fetch_notes_an_unresponsive_peer(void **state)
+{
+	const struct missing second = piece(2, 0);
+	struct world o;
+
+	(void)state;
+	for (int refuses = 0; refuses < 2; refuses++) {
+		world_init(&o);
+		up(&o, 5);
+		o.s.now += FETCH_ASK_USEC;
+		assert_false(is_unresponsive(&o)); /* It was not asked. */
+		want(&o, 1, false, 0);
+		assert_int_equal(pump(&o, 5, NULL), 1);
+		o.s.now += SOURCE_UNRESPONSIVE_USEC - 1;
+		assert_false(is_unresponsive(&o));
+		o.s.now++;
+		assert_true(is_unresponsive(&o));
+		o.s.now += FETCH_ASK_USEC;
+		assert_int_equal(pump(&o, 5, NULL), 0);
+		assert_int_equal(fetch_count(o.f), 0);
+		assert_true(is_unresponsive(&o)); /* The request was given up. */
+		want(&o, 2, false, 0);
+		assert_int_equal(pump(&o, 5, NULL), 1);
+		assert_true(is_unresponsive(&o));
+		if (refuses)
+			fetch_no(o.f, &o.s, 5, &second.name);
+		else
+			(void)fetch_arrived(o.f, &o.s, 5, &second.name);
+		assert_false(is_unresponsive(&o));
+		world_fini(&o);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -370,6 +408,7 @@ int main(void)
 		cmocka_unit_test(test_fetch_readers_take_turns),
 		cmocka_unit_test(test_fetch_goes_round),
 		cmocka_unit_test(test_fetch_leaves_the_silent),
+		cmocka_unit_test(test_fetch_notes_an_unresponsive_peer),
 		cmocka_unit_test(test_fetch_waits_for_the_slow),
 		cmocka_unit_test(test_fetch_demand_first_and_bounded),
 		cmocka_unit_test(test_fetch_leave),
