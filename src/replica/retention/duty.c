@@ -12,7 +12,8 @@
  *
  * With lanes, a file goes from todo into a backlog (backlog.h).  Each lane has its own file in hand
  * and its own limit on awaited blocks, so large files cannot keep small ones from being examined.
- * Other duties use only the first lane.
+ * Other duties use only the first lane.  Without space, a lane still finishes the files that are
+ * complete, so that a keeper can promise them.  It stops at the first missing block.
  *
  * I1  a slot is in use while pieces are awaited for it, or its file is in hand
  */
@@ -43,6 +44,7 @@ struct lane {
 	uint32_t slot;
 	uint32_t awaited, window;
 	bool rests; /* too much is awaited */
+	bool lacks_space; /* for the block at off */
 };
 struct duty {
 	struct duty_config c;
@@ -322,6 +324,11 @@ void duty_resume(struct duty *d)
 
 /* ---- looking ---- */
 
+static bool has_space(const struct duty *d, uint32_t lane)
+{
+	return !d->c.has_space || d->c.has_space(d->c.arg, backlog_is_small(lane));
+}
+
 static enum err look_at_piece(void *lane, const struct missing *m)
 {
 	struct lane *l = lane;
@@ -335,6 +342,9 @@ static enum err look_at_piece(void *lane, const struct missing *m)
 		d->c.relies(d->c.arg, &m->name);
 	if (e != ERR_NOENT)
 		return e;
+	l->lacks_space = !has_space(d, l->ticket.lane);
+	if (l->lacks_space)
+		return ERR_BUSY;
 	e = slot_take(d, l);
 	if (e)
 		return e;
@@ -365,6 +375,7 @@ static enum err go_on_in_file(struct duty *d, struct lane *l, struct step *s, ui
 	struct manifest m;
 	enum err e = manifest_decode(version, &m);
 
+	l->lacks_space = false;
 	if (!e) {
 		l->version_bytes = m.size;
 		e = mapping_walk(d->c.kv, &m, &w);
@@ -443,19 +454,36 @@ static enum err take_in_hand(struct duty *d, const struct backlog_ticket *ticket
 	return read_versions(d, ticket->file, &l->file);
 }
 
+/* Free the lanes that wait for space for a file whose tickets are void. */
+static void release_lanes(struct duty *d, const struct step *s, struct inode_id id)
+{
+	for (struct lane *l = d->lanes; l < d->lanes + LANES; l++) {
+		if (!l->lacks_space || !inode_equal(l->ticket.file, id))
+			continue;
+		l->lacks_space = false;
+		wr_reset(&l->file.versions);
+		l->version = l->off = 0;
+		if (l->slot != NO_SLOT)
+			slot_leave(d, s, l->slot);
+		l->slot = NO_SLOT;
+	}
+}
+
 static enum err look_at(struct duty *d, const struct step *s, struct inode_id id)
 {
 	if (!d->backlog)
 		return take_in_hand(d, &(struct backlog_ticket){.file = id});
-	const enum err e = read_versions(d, id, &d->added);
+	enum err e = read_versions(d, id, &d->added);
 
 	if (e)
 		return e;
 	const bool asks = d->c.cover && d->added.versions.len;
 
 	duty_forget(d, id);
-	return backlog_add(d->backlog, &d->added,
-			   asks ? d->c.cover(d->c.arg, id) : BACKLOG_UNCOVERED, s->now);
+	e = backlog_add(d->backlog, &d->added, asks ? d->c.cover(d->c.arg, id) : BACKLOG_UNCOVERED,
+			s->now);
+	release_lanes(d, s, id);
+	return e;
 }
 
 static enum err go_on_in_dir(struct duty *d, const struct step *s)
@@ -496,7 +524,7 @@ static uint64_t lane_deadline(const struct duty *d, uint32_t k)
 {
 	if (d->lanes[k].rests)
 		return UINT64_MAX;
-	if (d->c.takes_only_small && !backlog_is_small(k) && d->c.takes_only_small(d->c.arg))
+	if (d->lanes[k].lacks_space && !has_space(d, k))
 		return UINT64_MAX;
 	if (has_file(&d->lanes[k]))
 		return 0;

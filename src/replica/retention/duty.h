@@ -39,8 +39,8 @@ struct duty_config {
 	bool (*covers_all)(void *arg);
 	/* For a keeper, with has_lanes.  A file that its promise covers is skipped. */
 	enum backlog_cover (*cover)(void *arg, struct inode_id file);
-	/* Optional, with has_lanes: return true while only the lanes of small files may work. */
-	bool (*takes_only_small)(void *arg);
+	/* Optional, with has_lanes: return true if blocks of such a file may be requested now. */
+	bool (*has_space)(void *arg, bool is_small_file);
 	/* Optional: list the versions to fetch, in place of holding_file(). */
 	enum err (*versions)(void *arg, struct inode_id id, struct holding_file *ret);
 };

@@ -121,6 +121,29 @@ def documents_get_their_copy_beside_films_that_cannot_fit(make, kind, release):
         assert read(nas.path("thesis")) == thesis
 
 
+@pytest.mark.slow(3)
+def a_keeper_without_space_confirms_the_files_that_it_has(make):
+    desk, laptop = pair(make)
+    for device in desk, laptop:
+        device.run("keep", "docs", "all")
+    desk.await_keeper()
+    laptop.run("config", "set", "folder.docs.keep_free", "1000T")
+    eventually(lambda: laptop.status()["no_room"], what="the stop")
+
+    def check_own_file(name):
+        write(laptop.path(name), os.urandom(FILM))
+        eventually(lambda: os.path.exists(desk.path(name)), what="the name")
+        await_copy(desk, "docs")
+        eventually(lambda: "no second copy" not in shown(desk), what="the count")
+
+    check_own_file("first")
+    write(desk.path("missing"), os.urandom(FILM))
+    eventually(lambda: "has no second copy" in shown(laptop), what="the missing file")
+    assert laptop.json("du", laptop.path("missing"))["local"] == 0
+    os.unlink(desk.path("missing"))
+    check_own_file("second")
+
+
 @pytest.mark.slow(5)
 def the_message_names_the_deleted_files_that_would_make_room(make):
     desk, nas = make("desk"), make("nas")

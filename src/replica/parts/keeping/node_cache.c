@@ -168,11 +168,13 @@ static enum fetch_verdict admit_on_helper(struct node *n, enum fetch_use use, ui
 	return verdict;
 }
 
-bool node_cache_takes_only_small(void *node)
+bool node_cache_can_keep(void *node, bool is_small_file)
 {
 	const struct node *n = node;
 
-	return n->cache->no_room && cache_has_room_for_small_files(&n->cache->limits);
+	if (!n->cache->no_room)
+		return true;
+	return is_small_file && cache_has_room_for_small_files(&n->cache->limits);
 }
 
 static enum fetch_verdict admit(void *node, enum fetch_use use, uint32_t bytes, uint64_t in_flight)
@@ -187,7 +189,7 @@ static enum fetch_verdict admit(void *node, enum fetch_use use, uint32_t bytes, 
 	/* Their duties ask again when there is space.  Until then they would block the queue. */
 	if (use == FETCH_TO_HOLD && n->cache->no_room)
 		return FETCH_CANCEL;
-	if (use == FETCH_TO_KEEP_SMALL && n->cache->no_room && !node_cache_takes_only_small(n))
+	if (use == FETCH_TO_KEEP_SMALL && !node_cache_can_keep(n, true))
 		return FETCH_CANCEL;
 	return cache_admit(&n->cache->limits, use, bytes, in_flight);
 }

@@ -43,8 +43,8 @@ bool node_cache_fetches(void *node, struct inode_id id);
 /* Do the same for a file that the daemon needs itself.  It does not become exempt. */
 bool node_cache_daemon_fetches(void *node, struct inode_id id);
 
-/* Return true if this keeper has stopped, except for its small files.  For struct duty_config. */
-bool node_cache_takes_only_small(void *node);
+/* Return true if this keeper has space for more blocks of such a file.  For struct duty_config. */
+bool node_cache_can_keep(void *node, bool is_small_file);
 
 /* Return true if the running round must leave a file alone, although it could be evicted. */
 bool node_cache_spares(struct node *n, struct inode_id file);
