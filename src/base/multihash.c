@@ -346,9 +346,25 @@ enum multihash_method multihash_supported(void)
 	return MULTIHASH_EIGHT_AVX512;
 }
 
+/* Processors with AVX-512 that are older than VBMI2, such as Skylake, lower their clock so much
+ * after instructions on 512 bits that the other work loses more than the hashes gain. */
+static enum multihash_method best_method(void)
+{
+	const enum multihash_method supported = multihash_supported();
+
+	if (supported == MULTIHASH_EIGHT_AVX512 && !__builtin_cpu_supports("avx512vbmi2"))
+		return MULTIHASH_FOUR_AVX512;
+	return supported;
+}
+
 #else
 
 enum multihash_method multihash_supported(void)
+{
+	return MULTIHASH_PORTABLE;
+}
+
+static enum multihash_method best_method(void)
 {
 	return MULTIHASH_PORTABLE;
 }
@@ -424,7 +440,7 @@ void multihash_blake(const uint8_t *key, const struct bytes *messages, size_t co
 	for (size_t k = 0; k < count;) {
 		const size_t longest = tasks[k].message.len;
 		const enum multihash_method method =
-			multihash_choose(multihash_supported(), longest, total);
+			multihash_choose(best_method(), longest, total);
 		/* Lanes may be worthwhile for the messages after a very long one. */
 		const size_t taken = method == MULTIHASH_PORTABLE ? 1 : count - k;
 

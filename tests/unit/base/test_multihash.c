@@ -115,6 +115,8 @@ static void test_the_choice_of_a_method(void **state)
 				 MULTIHASH_PORTABLE);
 		assert_int_equal(multihash_choose(MULTIHASH_FOUR_AVX2, longest, total),
 				 rows[k].with_avx2);
+		assert_int_equal(multihash_choose(MULTIHASH_FOUR_AVX512, longest, total),
+				 MIN(rows[k].with_avx512, MULTIHASH_FOUR_AVX512));
 		assert_int_equal(multihash_choose(MULTIHASH_EIGHT_AVX512, longest, total),
 				 rows[k].with_avx512);
 	}
