@@ -8,7 +8,6 @@ from functools import partial
 from pathlib import Path, PurePosixPath
 
 from filesystems import INODES, MIB
-from large_files import touch_memory
 from workstation import GIT, Contenders, Round, shell
 
 
@@ -52,9 +51,8 @@ def measure(contenders: Contenders, home: Path, step: int, rounds: int) -> None:
     for number in range(rounds):
         current = Round(contenders, home, number, inodes=INODES + 3 * files)
         current.settle()
-        touch_memory(2 * mib * len(current.disks))
         for work, command in commands.items():
-            costs = current.measure(f"linux-{work}", partial(shell, command))
+            costs = current.measure(f"linux-{work}", partial(shell, command), 4 * mib)
             for name in contenders.builds:
                 for who, cpu in ("daemon", costs[name].daemons), ("keeper", costs[name].receiver):
                     print(f"{name}-linux-{work}-{who} {cpu / files * 1e6:.4g} us/file", flush=True)

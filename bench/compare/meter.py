@@ -113,6 +113,7 @@ class Turn:
     job: Callable[[], object]
     daemons: Daemons
     receiver: Daemons = field(default_factory=Daemons)
+    prepare: Callable[[], object] = lambda: None  # runs right before the job, and is not counted
 
 
 @dataclass
@@ -139,6 +140,7 @@ def run_round(turns: Sequence[Turn]) -> dict[str, Cost]:
     at_start = {group: group.cpu() for group in groups}
     timings, end = [], 0.0
     for turn in turns:
+        turn.prepare()
         daemons, program, started = turn.daemons.cpu(), own_cpu(), time.monotonic()
         turn.job()
         timings.append((time.monotonic() - started, own_cpu() - program,

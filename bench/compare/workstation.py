@@ -154,7 +154,7 @@ class Round:
             for laptop in self.laptops.values()))
         settle([device.daemons for device in (*self.laptops.values(), *self.keepers.values())])
 
-    def prepare(self, work: str, job: Job, mib: int) -> None:
+    def prepare(self, work: str, job: Job) -> None:
         for system in self.systems.values():
             if work == "status":
                 job(system.mount)
@@ -163,13 +163,14 @@ class Round:
                 system.make_cold()
         if work in ("status", "read"):
             self.settle()
-        if work in ("write", "read"):
-            touch_memory(10 * mib)
 
-    def measure(self, work: str, job: Job) -> dict[str, Cost]:
+    def measure(self, work: str, job: Job, memory_mib: int = 0) -> dict[str, Cost]:
+        """Give each contender a turn, which may fill that much of the page cache."""
         before = {name: self.disks[name].flushes() for name in self.order}
         turns = [Turn(name, partial(job, self.systems[name].mount), self.systems[name].daemons)
                  for name in self.order]
+        for turn in turns if memory_mib else ():
+            turn.prepare = partial(touch_memory, memory_mib)
         for name, keeper in self.keepers.items():
             turns[self.order.index(name)].receiver = keeper.daemons
         runs = STATUS_RUNS if work == "status" else 1
@@ -205,8 +206,8 @@ def measure(contenders: Contenders, home: Path, files: int, mib: int, rounds: in
         current.add_project(home / "project")
         current.settle()
         for work, job in jobs.items():
-            current.prepare(work, job, mib)
-            current.measure(work, job)
+            current.prepare(work, job)
+            current.measure(work, job, 10 * mib if work in ("write", "read") else 0)
         current.measure_delay("single", 1)
         current.measure_delay("steady", 100 + 15 * number)  # end at different points of a batch
         current.stop()
@@ -218,6 +219,5 @@ def measure_copy(contenders: Contenders, home: Path, mib: int, rounds: int) -> N
     for number in range(rounds):
         current = Round(contenders, home, number)
         current.settle()
-        touch_memory(10 * mib)
-        current.measure("copy", lambda mount: write_file(mount / "large", blocks))
+        current.measure("copy", lambda mount: write_file(mount / "large", blocks), 10 * mib)
         current.stop()
