@@ -145,6 +145,17 @@ static void supply_nodes(struct simnode *n)
 	}
 }
 
+/* note_promise() also marks the blocks that were not flushed, and so belong to no promise.
+ * helping.c checks that no member counts on such a block. */
+static void unmark_unflushed(struct simnode *helper)
+{
+	const struct block_list *all = blocks_all(helper->w);
+
+	for (uint32_t k = 0; k < all->count; k++)
+		if (all->at[k]->promised && !blocks_is_durable_on(helper, all->at[k]))
+			all->at[k]->promised = false;
+}
+
 /* After a start, an earlier jump cannot be told from a pause. */
 void needed_started(struct simnode *n)
 {
@@ -153,6 +164,8 @@ void needed_started(struct simnode *n)
 	o->clocks_mislead |= o->jumpers != 0;
 	if (n->restored && n->w->p->chunk)
 		supply_nodes(n);
+	if (n->role == ROLE_HELPER && !n->liar)
+		unmark_unflushed(n);
 	needed_check(n);
 }
 
