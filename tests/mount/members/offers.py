@@ -342,6 +342,8 @@ def both_sides_of_an_offer_are_worded_plainly(make):
     assert "pics: offered, not accepted yet" in text and "peerfs invite" not in text
     assert "The offer waits for laptop. To accept it, run there: peerfs join --offer pics" in text
     assert "note:    desktop offers the folder" in laptop.run("status")
+    desktop.run("wait", "pics", "--copies", "1", code=4)
+    assert 'no device has accepted the offer of "pics" yet' in desktop.error
 
 
 def own_computers_know_each_other_through_a_confirmed_one(make):

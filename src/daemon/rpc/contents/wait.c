@@ -22,6 +22,7 @@
 #include "daemon/rpc/databases.h"
 #include "daemon/rpc/health/guard.h"
 #include "daemon/rpc/health/health.h"
+#include "daemon/rpc/offers/sent_offers.h"
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
 #include "os/field.h"
@@ -80,6 +81,19 @@ static bool has_removed_device(const struct spot_of *p)
 	return false;
 }
 
+static bool has_open_offer(struct daemon *d, const struct folder *f)
+{
+	struct sent_offers sent = {NULL, 0};
+	bool found = false;
+
+	if (sent_offers_list(d, &sent))
+		return false;
+	for (size_t k = 0; k < sent.count && !found; k++)
+		found = strcmp(sent.at[k].folder, f->name) == 0;
+	free(sent.at);
+	return found;
+}
+
 static enum exits refuse_alone(const struct wait *w, struct folders_say *say)
 {
 	const struct spot_of *p = w->spot;
@@ -89,6 +103,11 @@ static enum exits refuse_alone(const struct wait *w, struct folders_say *say)
 	    lost_files_find(w->asked->d, p->f, true, &lost))
 		return folders_failed(say, EXIT_FALSE,
 				      "%sNo other member is left. Run: peerfs status", lost.text);
+	if (has_open_offer(w->asked->d, p->f))
+		return folders_failed(say, EXIT_FALSE,
+				      "nothing to wait for: no device has accepted the offer of "
+				      "\"%s\" yet. Run: peerfs status %s",
+				      p->f->name, p->f->name);
 	return folders_failed(
 		say, EXIT_FALSE,
 		"nothing to wait for: \"%s\" has no other member. Run: peerfs invite %s",
