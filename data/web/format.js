@@ -45,3 +45,6 @@ export function age(ms) {
 
 // Capitalize a sentence of our own. Do not use it on one that may start with a name.
 export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
+
+// Capitalize a line of a command's output, unless its first word looks like a file or host name.
+export const sentence = (text) => (/^[a-z]+([\s,:]|\.?$)/.test(text) ? capital(text) : text);

@@ -6,7 +6,7 @@ import { withoutCommands } from "./advice.js";
 import { call } from "./api.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
-import { capital } from "./format.js";
+import { capital, sentence } from "./format.js";
 import { hex } from "./paths.js";
 import { absolute, directoryField } from "./picker.js";
 import { planView, sheetView } from "./plan.js";
@@ -29,8 +29,8 @@ export function outputView(lines, hasFailed) {
   const error = hasFailed && blocks.findLast((block) => block.warning);
   return blocks.map((block) => {
     if (block === error) return failure(block.text);
-    if (block.warning) return el("ul", {}, problem({ severity: "warning", text: capital(block.text) }));
-    return block.isAligned ? el("pre", { class: "output" }, block.text) : el("p", {}, capital(withoutCommands(block.text.trim())));
+    if (block.warning) return el("ul", {}, problem({ severity: "warning", text: sentence(block.text) }));
+    return block.isAligned ? el("pre", { class: "output" }, block.text) : el("p", {}, sentence(withoutCommands(block.text.trim())));
   });
 }
 

@@ -3,7 +3,7 @@
 
 import { withoutCommands } from "./advice.js";
 import { el, svg } from "./dom.js";
-import { capital } from "./format.js";
+import { sentence } from "./format.js";
 
 const ICONS = {
   dir: "M2 4.5h4l1.5 1.5H14v7H2z",
@@ -59,7 +59,7 @@ export const empty = (kind, title, ...children) =>
   el("div", { class: "empty" }, icon(kind), el("h2", {}, title), children);
 
 export const failure = (text) =>
-  el("p", { class: "failure", role: "alert" }, icon("error"), el("span", {}, capital(withoutCommands(text))));
+  el("p", { class: "failure", role: "alert" }, icon("error"), el("span", {}, sentence(withoutCommands(text))));
 
 // Show a command or an invitation with a button that copies it.
 export function copyable(text) {

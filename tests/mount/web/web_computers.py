@@ -277,6 +277,9 @@ def commands_become_buttons(browser):
     assert rewritten([text for text, _ in ADVICE]) == [text for _, text in ADVICE]
     assert browser.run("""return import("/advice.js").then(({ instruction }) =>
         arguments[0].map((fix) => instruction(...fix)))""", FIXES) == [fix[2] for fix in FIXES]
+    assert browser.run("""return import("/format.js").then(({ sentence }) =>
+        ["done", "cannot open a", "plan.txt is open", "lap-2 has left"].map(sentence))""") == [
+        "Done", "Cannot open a", "plan.txt is open", "lap-2 has left"]
     commands = {command for _, command in actions()}
     assert {"revoke", "retire", "evict"} <= commands
     advice = [f"Run: peerfs {command} {FORMS.get(command, 'docs')}" for command in commands]
