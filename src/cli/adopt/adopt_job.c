@@ -7,7 +7,6 @@
 #include <sys/resource.h>
 
 #define IO_ERRORS_MAX 20 /* a folder that has stopped on an error fails every call */
-#define LABEL "Adopting"
 
 static struct {
 	sighandler_t on_sigio;
@@ -37,10 +36,11 @@ static void restore_process(void)
 static bool show_wait(void *arg, const char *label)
 {
 	struct adopt_job *job = arg;
+	const char *usual = job->bar.label;
 
-	job->bar.label = label ? label : LABEL;
+	job->bar.label = label ? label : usual;
 	progress_draw(&job->bar);
-	job->bar.label = LABEL;
+	job->bar.label = usual;
 	return !interrupt_is_pending();
 }
 
@@ -60,7 +60,7 @@ struct adopt_job *adopt_job_new(const char *source)
 	if (!job)
 		return NULL;
 	job->source = job->report.source = source;
-	job->bar = progress_start(LABEL);
+	job->bar = progress_start("Adopting");
 	job->target.waiting = show_wait;
 	job->io.advance = show_bytes;
 	job->target.arg = job->io.arg = job;

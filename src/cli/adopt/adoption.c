@@ -324,6 +324,7 @@ static enum exits run_removal(const struct setting *s, struct adopt_job *job)
 	char boot_id[BOOT_ID_SIZE];
 
 	read_boot_id(boot_id);
+	job->bar.label = "Checking the originals";
 	job->bar.total_files = r->files;
 	job->bar.total_bytes = r->bytes;
 	adopt_late_saves(s, job, boot_id);
