@@ -172,7 +172,7 @@ static uint64_t duration(const struct join_wait *w)
 /* Return the time at which evidence from since_usec takes effect, or UINT64_MAX. */
 static uint64_t due(const struct join_wait *w, uint64_t since_usec, uint64_t delay_usec)
 {
-	if (!since_usec) /* There is none. */
+	if (!since_usec) /* No such evidence has been seen. */
 		return UINT64_MAX;
 	if (w->patient)
 		return UINT64_MAX;

@@ -163,7 +163,11 @@ static const json_t *useful_history(const json_t *folder, const json_t *keeper)
 	const uint64_t bytes = field_number(history, "bytes");
 	const uint64_t lacks = lacking_bytes(folder, keeper);
 
-	return bytes && lacks && bytes >= lacks / 2 ? history : NULL;
+	if (!bytes) /* Nothing can be erased. */
+		return NULL;
+	if (!lacks) /* No space is needed. */
+		return NULL;
+	return bytes >= lacks / 2 ? history : NULL;
 }
 
 static void offer_gc(json_t *problem, const json_t *folder)

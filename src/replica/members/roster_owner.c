@@ -110,7 +110,8 @@ bool roster_owner_defers_new_key(const struct roster *r, uint32_t epoch)
 	assert(list);
 	if (!has_rival_admin(r))
 		return false;
-	/* The maker of the key must have known of every change, whoever wrote the key's records. */
+	/* The maker of the key must have known of every change, regardless of who wrote its
+	 * records. */
 	for (uint32_t k = 0; k < r->count; k++) {
 		if (!can_change_roles(r->ancestry.at[k].kind))
 			continue;

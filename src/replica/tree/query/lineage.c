@@ -170,12 +170,27 @@ static const struct past_version *only_loadable(const struct past_version *first
 	return first < end ? first : NULL;
 }
 
+/* Return true if each of three versions, oldest first, has seen the one before it, and the last two
+ * are from different devices. */
+static bool is_stale_save(struct view *v, const struct past_version *base,
+			  const struct past_version *middle, const struct past_version *last)
+{
+	auto_past old = {0}, overtaken = {0}, saved = {0};
+
+	if (!load(v, base, &old) || !load(v, middle, &overtaken) || !load(v, last, &saved))
+		return false;
+	if (saved.h.o.dot.inc == overtaken.h.o.dot.inc)
+		return false;
+	if (!reg_saw(v, &overtaken.h.o, &old.h.o))
+		return false;
+	return reg_saw(v, &saved.h.o, &overtaken.h.o);
+}
+
 /* The records of a stale save do not name the version that its program had loaded, unless both are
  * in one inode.  A guess could drop an edit, so take a base only if there is no other. */
 static void find_base_of_stale_save(struct view *v, struct lineage *c)
 {
 	const struct past_dir dir = {1, {c->file->at}};
-	auto_past old = {0}, overtaken = {0}, saved = {0};
 	struct past_versions l = {0};
 	uint32_t k = 1;
 
@@ -187,12 +202,10 @@ static void find_base_of_stale_save(struct view *v, struct lineage *c)
 		k < l.count ? only_loadable(&l.at[k + 1], l.at + l.count, l.at[k - 1].dot.inc)
 			    : NULL;
 
-	if (base && load(v, base, &old) && load(v, &l.at[k], &overtaken) &&
-	    load(v, &l.at[k - 1], &saved) && saved.h.o.dot.inc != overtaken.h.o.dot.inc &&
-	    reg_saw(v, &overtaken.h.o, &old.h.o) && reg_saw(v, &saved.h.o, &overtaken.h.o)) {
+	if (base && is_stale_save(v, base, &l.at[k], &l.at[k - 1])) {
 		c->base_file = base->inode;
 		c->base = base->dot;
-		c->stale_save = saved.h.o.dot;
+		c->stale_save = l.at[k - 1].dot;
 	}
 	past_versions_fini(&l);
 }
