@@ -21,6 +21,7 @@
 #include "folder/host_impl.h"
 #include "os/clock.h"
 #include "replica/parts/floor/node_floor.h"
+#include "replica/parts/gc/node_collect.h"
 #include "replica/parts/replay/node_compact.h"
 #include "store/aside.h"
 #include "store/journal.h"
@@ -36,12 +37,12 @@
 #define DEAD_SHARE 16 /* an old segment is rewritten if this part of it is dead */
 #define SPARE_BYTES (UINT64_C(2) << 20) /* of journal space that a snapshot leaves to steps */
 
-enum review { REVIEW_IF_DUE, REVIEW_THOROUGH, REVIEW_EVERY_BYTE }; /* of the older segments */
-
 struct host_journal { /* under the lock */
 	uint64_t seen_end, seen_usec; /* the journal's end, and since when it has been there */
 	uint64_t done_end; /* the journal's end after the last snapshot */
 	uint64_t done_inodes; /* the number of inodes then */
+	bool has_reviewed; /* the blocks of all segments have been looked up since the start */
+	uint64_t reviewed_rounds; /* the collector's productive rounds before that was last done */
 };
 
 struct run { /* one compaction */
@@ -51,6 +52,8 @@ struct run { /* one compaction */
 	struct compact *compact;
 	uint64_t horizon; /* offset of the snapshot's frame */
 	uint64_t floor_at; /* offset of a floor that no compaction has completed, or 0 */
+	bool has_lookups; /* hostjournal_needs_lookups() */
+	uint64_t rounds; /* the collector's productive rounds at the snapshot */
 	struct segments_writer *writer; /* NULL while only counting */
 	struct wr kept; /* entries from the filter: offset, kind, length, body */
 	uint64_t next; /* offset after the last payload that was filtered */
@@ -87,6 +90,39 @@ static enum err may_have_row(void *host, struct bytes key)
 	return index_may_have(((struct host *)host)->index, key);
 }
 
+bool hostjournal_needs_lookups(const struct hostjournal_facts *facts)
+{
+	if (facts->review == REVIEW_EVERY_BYTE) /* A purge may leave nothing behind. */
+		return true;
+	if (!facts->index_fits_memory) /* Each lookup would be a seek. */
+		return false;
+	if (facts->review == REVIEW_THOROUGH) /* Somebody waits for the space. */
+		return true;
+	if (facts->has_new_floor)
+		return true;
+	/* A lookup can cost the decompression of an index page, and finds only collected blocks. */
+	return facts->may_have_collected;
+}
+
+/* Call it under the folder lock, after append_snapshot(). */
+static void choose_lookups(struct run *run, enum review review)
+{
+	struct host *h = run->host;
+	const struct host_journal *state = jobs_state(h->jobs, JOB_COMPACT);
+	struct collect_report report;
+
+	node_collect_report(h->node, &report);
+	run->rounds = report.productive_rounds;
+	run->has_lookups = hostjournal_needs_lookups(&(struct hostjournal_facts){
+		.review = review,
+		.index_fits_memory = index_fits_memory(h->index),
+		.has_new_floor = run->floor_at != 0,
+		.may_have_collected =
+			!state->has_reviewed || state->reviewed_rounds != run->rounds});
+	if (!run->has_lookups)
+		node_compact_avoid_lookups(run->compact, may_have_row, h);
+}
+
 static enum err begin(struct run *run, enum review review)
 {
 	struct host *h = run->host;
@@ -95,8 +131,8 @@ static enum err begin(struct run *run, enum review review)
 	host_lock(h);
 	const enum err e = append_snapshot(run, &snapshot);
 
-	if (!e && review != REVIEW_EVERY_BYTE && !index_fits_memory(h->index))
-		node_compact_avoid_lookups(run->compact, may_have_row, h);
+	if (!e)
+		choose_lookups(run, review);
 	host_unlock(h);
 	wr_fini(&snapshot);
 	return e ? e : files_sync(h->files);
@@ -208,6 +244,16 @@ static enum err compact_frames(struct run *run)
 	return e;
 }
 
+static void note_review(const struct run *run)
+{
+	struct host_journal *state = jobs_state(run->host->jobs, JOB_COMPACT);
+
+	host_lock(run->host);
+	state->has_reviewed = true;
+	state->reviewed_rounds = run->rounds;
+	host_unlock(run->host);
+}
+
 /* Rewrite the segments before an offset in which more than 1/share is dead. */
 static enum err review_segments(struct run *run, uint64_t before, uint64_t share)
 {
@@ -223,6 +269,8 @@ static enum err review_segments(struct run *run, uint64_t before, uint64_t share
 		if (!e && run->bytes_in - run->bytes_out > run->bytes_in / share)
 			e = rewrite(run, absorb_from(run, from, from + run->bytes_out), to);
 	}
+	if (!e && run->has_lookups)
+		note_review(run);
 	return e;
 }
 

@@ -633,6 +633,27 @@ static void test_a_large_index_is_searched_only_for_a_purge(void **state)
 	is_memory_small = false;
 }
 
+static void test_the_choice_of_lookups(void **state)
+{
+	/* The columns: a large index; nothing has changed; a new floor; collected blocks; both. */
+	static const char *const rows[] = {[REVIEW_IF_DUE] = "nnyyy",
+					   [REVIEW_THOROUGH] = "nyyyy",
+					   [REVIEW_EVERY_BYTE] = "yyyyy"};
+
+	(void)state;
+	for (enum review review = 0; review < ARRAY_LEN(rows); review++) {
+		for (unsigned bits = 0; bits < 8; bits++) {
+			const struct hostjournal_facts facts = {.review = review,
+								.index_fits_memory = bits & 4,
+								.has_new_floor = bits & 1,
+								.may_have_collected = bits & 2};
+
+			assert_int_equal(hostjournal_needs_lookups(&facts),
+					 rows[review][bits < 4 ? 0 : bits - 3] == 'y');
+		}
+	}
+}
+
 static enum err compare_with_block(void *arg, struct bytes key, struct bytes value)
 {
 	const struct node_io *io = &host->node->config.io;
@@ -832,6 +853,7 @@ int main(void)
 		cmocka_unit_test(test_the_journal_of_ignored_files_follows_them),
 		cmocka_unit_test(test_collected_blocks_do_not_come_back),
 		cmocka_unit_test(test_a_large_index_is_searched_only_for_a_purge),
+		cmocka_unit_test(test_the_choice_of_lookups),
 		cmocka_unit_test(test_a_manifest_node_can_be_read_from_its_pack),
 		cmocka_unit_test(test_a_waiting_job_does_not_compact_again),
 		cmocka_unit_test(test_space_for_a_large_step_is_given_back),

@@ -33,7 +33,7 @@ typedef enum err compact_sink(void *arg, const struct compact_entry *entry);
 enum err node_compact_begin(struct node *n, struct wr *snapshot, struct compact **ret) MUST_USE;
 void node_compact_end(struct compact *c); /* accepts NULL */
 /*
- * Look up no stored block in this compaction, because each lookup would be a seek.  may_have() then
+ * Look up no stored block in this compaction, because lookups are expensive.  may_have() then
  * decides about manifest nodes; it returns ERR_NOENT only for an absent row.  All fingerprints
  * stay, at 12 bytes for each chunk.  Dead entries remain that way, so a purge must not use this.
  */
