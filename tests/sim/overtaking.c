@@ -302,6 +302,8 @@ static void painter_save(struct simnode *n, enum way way)
 	if (!size || size == n->loaded_size ||
 	    log_is_own(n->node->log, attr.version.inc, &n->config.device.pub))
 		return;
+	if (content_is_written(n->node->content, entry.id)) /* Those contents are being replaced. */
+		return;
 	wr_bytes(&contents, attr.content);
 	if (was_written_here(n, &entry, wr_view(&contents)))
 		return;
