@@ -388,10 +388,17 @@ static bool has_copy(struct node *n, const struct shown *entry)
 
 	if (!cells_inode(n->view, entry->id, &inode))
 		return false;
-	while (reg_next_place(n->view, &links, &inode, &row))
-		if (name_id_compare(row.n, entry->n) != 0 &&
-		    names_is_dated((struct bytes){row.name, row.name_len}))
+	while (reg_next_place(n->view, &links, &inode, &row)) {
+		const struct bytes name = {row.name, row.name_len};
+
+		if (name_id_compare(row.n, entry->n) == 0)
+			continue;
+		/* Two devices can make the same copy.  Both links are then one entry. */
+		if (bytes_equal(name, (struct bytes){entry->nominal, entry->nominal_len}))
+			continue;
+		if (names_is_dated(name))
 			return true;
+	}
 	return false;
 }
 
