@@ -113,7 +113,8 @@ class Turn:
     job: Callable[[], object]
     daemons: Daemons
     receiver: Daemons = field(default_factory=Daemons)
-    prepare: Callable[[], object] = lambda: None  # runs right before the job, and is not counted
+    # This runs right before the job, and is not counted.
+    prepare: Callable[[], object] = field(default=lambda: None, kw_only=True)
 
 
 @dataclass

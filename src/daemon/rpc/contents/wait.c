@@ -22,7 +22,6 @@
 #include "daemon/rpc/databases.h"
 #include "daemon/rpc/health/guard.h"
 #include "daemon/rpc/health/health.h"
-#include "daemon/rpc/offers/sent_offers.h"
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
 #include "os/field.h"
@@ -30,6 +29,7 @@
 #include "replica/parts/copies/loss_scan.h"
 #include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_stores.h"
+#include "replica/parts/peers/node_people.h"
 #include "store/reclaim.h"
 
 #define REQUEST_MS 500
@@ -81,16 +81,16 @@ static bool has_removed_device(const struct spot_of *p)
 	return false;
 }
 
-static bool has_open_offer(struct daemon *d, const struct folder *f)
+static bool has_open_offer(struct host *h)
 {
-	struct sent_offers sent = {NULL, 0};
-	bool found = false;
+	const int64_t now_ms = host_wall_ms(h);
+	struct node_people_offer offer;
+	uint32_t cursor = 0;
 
-	if (sent_offers_list(d, &sent))
-		return false;
-	for (size_t k = 0; k < sent.count && !found; k++)
-		found = strcmp(sent.at[k].folder, f->name) == 0;
-	free(sent.at);
+	host_lock(h);
+	const bool found = node_people_next_offer(host_node(h), now_ms, &cursor, &offer);
+
+	host_unlock(h);
 	return found;
 }
 
@@ -103,7 +103,7 @@ static enum exits refuse_alone(const struct wait *w, struct folders_say *say)
 	    lost_files_find(w->asked->d, p->f, true, &lost))
 		return folders_failed(say, EXIT_FALSE,
 				      "%sNo other member is left. Run: peerfs status", lost.text);
-	if (has_open_offer(w->asked->d, p->f))
+	if (has_open_offer(p->f->host))
 		return folders_failed(say, EXIT_FALSE,
 				      "nothing to wait for: no device has accepted the offer of "
 				      "\"%s\" yet. Run: peerfs status %s",
