@@ -11,6 +11,7 @@
  */
 #include "base/multihash.h"
 #include "base/hash.h"
+#include <stdlib.h>
 
 /* Some processors lower their clock for a while after instructions on 512 bits. */
 #define EIGHT_LANES_BYTES_MIN (256u << 10)
