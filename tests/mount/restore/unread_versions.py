@@ -1,20 +1,19 @@
 # SPDX-License-Identifier: MIT
 """A version that a restore has replaced unread comes back with the device that has it."""
 
-import contextlib
 import json
 import os
 import random
 import re
 import shutil
-import signal
 import subprocess
 
 import pytest
 
-from devices import eventually, freeze, helper, read, write
+from devices import eventually, helper, read, write
 from freedesktop import files, meet, put, trash
 from git_workload import git, tips
+from hangs import stopped
 from released import Released040
 from shims import imitate
 
@@ -315,18 +314,6 @@ def save_unread(device):
     subprocess.run(["mv", "saved", "book"], cwd=device.path("dir"), check=True)  # It reads nothing.
 
 
-@helper
-@contextlib.contextmanager
-def unresponsive(device):
-    """Let a device stop answering, while its connections stay open."""
-    pid = device.pid()
-    freeze(pid)
-    try:
-        yield
-    finally:
-        os.kill(pid, signal.SIGCONT)
-
-
 @pytest.mark.data_loss
 @pytest.mark.slow(2)
 @pytest.mark.parametrize("how", [("keep", "docs", "all"), ("pin", "docs")], ids=["keep", "pin"])
@@ -359,7 +346,7 @@ def a_save_keeps_the_edit_of_a_lost_device_that_seems_connected(make):
     desk, lap = household(make)
     write(lap.path("dir/book"), NEW)
     meet(lap, desk)
-    with unresponsive(lap):
+    with stopped(lap):
         desk.run("keep", "docs", "all", code=None)
         await_failed_download(desk)
         save_unread(desk)
@@ -412,6 +399,6 @@ def a_lost_device_that_seems_connected_is_no_success(make):
     desk, lap = household(make)
     put(lap, "added", "dir/book", data=NEW)
     meet(lap, desk)
-    with unresponsive(lap):
+    with stopped(lap):
         answer = json.loads(desk.run("restore", "--unreadable", "--json", "docs", code=3))
     assert answer["restored"] == answer["unchecked"] + answer["failed"] == 1
