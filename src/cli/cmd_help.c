@@ -9,7 +9,7 @@ static enum exits run_help(const struct call *call)
 {
 	if (call->count > 0)
 		return help_topic(call->args[0], command_arg(call, 1));
-	help_overview();
+	help_list(command_flag(call, "all") ? HELP_ALL : HELP_BY_TASK);
 	return EXIT_DONE;
 }
 
@@ -21,12 +21,18 @@ static enum exits run_version(const struct call *call)
 	return EXIT_DONE;
 }
 
+static const struct command_option help_options[] = {
+	{"all", NULL, "Also list the commands for teams, servers, scripts and repairs"},
+	{0},
+};
+
 const struct command cmd_help_commands[] = {
 	{
 		.name = "help",
 		.arguments = "[COMMAND] [SUBCOMMAND]",
 		.summary = "List the commands, or explain one",
 		.example = "peerfs help restore",
+		.options = help_options,
 		.run = run_help,
 	},
 	{

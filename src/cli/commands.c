@@ -3,7 +3,7 @@
 #include "cli/commands.h"
 #include "cli/families.h"
 
-/* "peerfs help" prints the families in this order, so the rarely needed ones come last. */
+/* "peerfs help --all" prints the families in this order; rarely needed ones come last. */
 const struct command_family commands_families[] = {
 	{"Start sharing", cmd_share_commands},
 	{"See the state", cmd_status_commands},

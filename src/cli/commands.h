@@ -5,7 +5,7 @@
 
 #include "cli/client/command.h"
 
-/* The families in the order of "peerfs help".  A NULL title ends the table. */
+/* The families in the order of "peerfs help --all".  A NULL title ends the table. */
 extern const struct command_family commands_families[];
 
 /* Return the command after previous, the first one for NULL, or NULL after the last. */

@@ -191,10 +191,7 @@ enum exits dispatch_parse(int count, char **words, struct call *ret)
 		word = "version";
 	if (!word) {
 		wants_help |= count > 0 && is_help_option(words[0]);
-		if (output_is_json())
-			help_overview();
-		else
-			help_everyday();
+		help_list(HELP_EVERYDAY);
 		return wants_help ? EXIT_DONE : EXIT_USAGE;
 	}
 	const char *subword = pull_word(count, words, 1);

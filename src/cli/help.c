@@ -101,40 +101,94 @@ static void print_introduction(void)
 		   "usage: peerfs COMMAND [ARGUMENTS] [OPTIONS]");
 }
 
-void help_everyday(void)
+static const struct command *find_by_name(const char *name)
 {
-	static const char *const names[] = {"create",  "invite", "join",     "status",  "keep",
-					    "pin",     "evict",  "versions", "restore", "conflicts",
-					    "resolve", "web",    "doctor"};
+	const struct command *command = commands_next(NULL);
 
-	print_introduction();
-	print_heading("Everyday commands");
-	for (size_t i = 0; i < ARRAY_LEN(names); i++)
-		print_summary(commands_find(names[i], NULL));
-	(void)puts(
-		"\n\"peerfs help\" lists all commands, and \"peerfs help COMMAND\" explains one.");
+	while (command && strcmp(command->name, name) != 0)
+		command = commands_next(command);
+	assert(command);
+	return command;
 }
 
-void help_overview(void)
+/* Print the summaries of a list of commands, which ends with NULL. */
+static void print_list(const char *heading, const char *const *names)
 {
-	if (output_is_json()) {
-		json_t *list = json_array();
+	print_heading(heading);
+	for (; *names; names++)
+		print_summary(find_by_name(*names));
+}
 
-		for (const struct command *c = commands_next(NULL); c; c = commands_next(c))
-			(void)json_array_append_new(list, describe(c));
-		output_set("commands", list);
-		return;
-	}
-	print_introduction();
+static void list_as_json(void)
+{
+	json_t *list = json_array();
+
+	for (const struct command *c = commands_next(NULL); c; c = commands_next(c))
+		(void)json_array_append_new(list, describe(c));
+	output_set("commands", list);
+}
+
+static void list_everyday(void)
+{
+	static const char *const names[] = {"create", "invite",   "join",    "status",    "pin",
+					    "evict",  "versions", "restore", "conflicts", "resolve",
+					    "web",    "doctor",   NULL};
+
+	print_list("Everyday commands", names);
+	(void)puts(
+		"\n\"peerfs help\" lists more commands, and \"peerfs help COMMAND\" explains one.");
+}
+
+static void list_by_task(void)
+{
+	static const struct {
+		const char *task;
+		const char *names[7];
+	} tasks[] = {
+		{"Start sharing", {"create", "invite", "join"}},
+		{"See the state", {"status", "web", "why", "du", "doctor"}},
+		{"Choose what is on this device", {"pin", "unpin", "evict", "keep", "wait", "gc"}},
+		{"Get work back", {"versions", "restore", "changes", "conflicts", "resolve"}},
+		{"Replace or lose a device", {"devices", "leave", "retire", "revoke", "recovery"}},
+		{"Settings", {"config set", "autostart", "pause", "resume", "mount", "umount"}},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(tasks); i++)
+		print_list(tasks[i].task, tasks[i].names);
+	(void)puts(
+		"\nTo begin, run \"peerfs create ~/Documents\" and \"peerfs invite\".\n"
+		"\"peerfs help COMMAND\" explains a command, and \"peerfs help --all\" also lists\n"
+		"those for teams, servers and repairs. The manual is peerfs(1).");
+}
+
+static void list_all(void)
+{
 	for (const struct command_family *f = commands_families; f->title; f++) {
 		print_heading(f->title);
 		for (const struct command *c = f->commands; c->name; c++)
 			print_summary(c);
 	}
-	(void)puts(
-		"\nTo begin, run \"peerfs create NAME DIR\" and \"peerfs invite NAME\" here, and\n"
-		"\"peerfs join\" on the other device. \"peerfs COMMAND --help\" shows a command's\n"
-		"options and an example. The manual is peerfs(1).");
+	(void)puts("\n\"peerfs help COMMAND\" explains a command. The manual is peerfs(1).");
+}
+
+void help_list(enum help_extent extent)
+{
+	if (output_is_json()) {
+		list_as_json();
+		return;
+	}
+	print_introduction();
+	switch (extent) {
+	case HELP_EVERYDAY:
+		list_everyday();
+		break;
+	case HELP_BY_TASK:
+		list_by_task();
+		break;
+	case HELP_ALL:
+		list_all();
+		break;
+	}
 }
 
 static bool has_subcommands(const char *word)
@@ -201,7 +255,7 @@ static enum exits unknown_subcommand(const char *word, const char *subword)
 /* Words that users try, and the command that does the job. */
 static const char *const synonyms[][2] = {
 	{"share", "create"}, {"folders", "status"}, {"list", "ls"},          {"members", "devices"},
-	{"pair", "invite"},  {"sync", "wait"},      {"history", "versions"},
+	{"pair", "invite"},  {"sync", "wait"},      {"history", "versions"}, {"free", "evict"},
 };
 
 /* Words that users try, and that need more than one command as an answer. */
@@ -210,6 +264,11 @@ static const char *const hints[][2] = {
 		 "status reports, run: peerfs reject DEVICE"},
 	{"trash", "To list the deleted files, run: peerfs versions DIR. To get one back, run: "
 		  "peerfs restore PATH"},
+	{"add", "To add a folder, run: peerfs create DIR. To add a device, run: peerfs invite"},
+	{"remove", "To remove a folder from this device, run: peerfs leave FOLDER. To remove a "
+		   "lost device, run: peerfs revoke DEVICE"},
+	{"paper", "To make a recovery paper, run: peerfs recovery --print --paper. To use one, "
+		  "run: peerfs recovery --restore --at HOST"},
 };
 
 enum exits help_unknown(const char *word, const char *subword)

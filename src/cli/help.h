@@ -5,11 +5,14 @@
 
 #include "cli/client/command.h"
 
-/* List the commands that most users need. */
-void help_everyday(void);
+enum help_extent {
+	HELP_EVERYDAY, /* the dozen commands that most users need */
+	HELP_BY_TASK, /* those that a household needs */
+	HELP_ALL, /* every command, by family */
+};
 
-/* List all commands by family. */
-void help_overview(void);
+/* List commands.  With --json, the list is always complete, because programs read it. */
+void help_list(enum help_extent extent);
 
 /* Explain the command "word subword", the command "word", or all commands that begin with word.
  * subword may be NULL.  Fails as help_unknown() does if there is no such command. */

@@ -87,6 +87,10 @@ def mistakes_are_explained(make):
             ("daemon starrt", 'Did you mean "peerfs daemon start"?'),
             ("undo", "To get a file back, run: peerfs restore PATH"),
             ("trash", "run: peerfs versions DIR"),
+            ("add", "To add a device, run: peerfs invite"),
+            ("remove docs", "run: peerfs leave FOLDER"),
+            ("paper", "run: peerfs recovery --print --paper"),
+            ("free", 'Did you mean "peerfs evict"?'),
             ("restore a b --id 1.1:1.1", "only one PATH"),
             ("frobnicate", 'Run "peerfs help"'),
             ("config", "needs a subcommand: "),
@@ -106,15 +110,16 @@ def mistakes_are_explained(make):
 def help_covers_every_command(make):
     """One line each in the overview; options and an example that parses in each command's help."""
     a = make("alpha")
-    overview = a.run("help")
+    overview, by_task = a.run("help", "--all"), a.run("help")
     everyday = a.run(code=2)
     assert everyday == a.run("--help") and len(everyday.splitlines()) < 24
-    assert a.json("--help") == a.json("help")
-    assert len(re.findall(r"^  [a-z]+ ", everyday, re.M)) == 13 and '"peerfs help"' in everyday
-    assert "\n  keep " in everyday
+    assert a.json("--help") == a.json("help") == a.json("help", "--all")
+    assert len(re.findall(r"^  [a-z]+ ", everyday, re.M)) == 12 and '"peerfs help"' in everyday
+    assert len(re.findall(r"^  [a-z]+ ", by_task, re.M)) == 30 and "help --all" in by_task
     assert overview.index("\n  doctor ") < overview.index("\n  daemon hook ")
-    assert all(line in overview for line in everyday.splitlines() if line.startswith(" "))
-    assert max(map(len, overview.splitlines())) < 80
+    for shorter, longer in (everyday, by_task), (by_task, overview):
+        assert all(line in longer for line in shorter.splitlines() if line.startswith(" "))
+        assert max(map(len, longer.splitlines())) < 80
     for command in commands(a):
         name = command["name"]
         assert re.search(rf"^  {name} +{re.escape(command['summary'])}$", overview, re.M), name
