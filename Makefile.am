@@ -25,9 +25,6 @@ EXTRA_DIST += debian/changelog debian/control debian/copyright debian/peerfs.pos
 	tests/install/run.py
 EXTRA_DIST += .dockerignore packaging/Containerfile packaging/compose.yaml packaging/install
 CLEANFILES = tsan-suppressions
-dist_doc_DATA = NEWS docs/architecture.md docs/guide.md docs/servers.md docs/performance.md \
-	docs/performance.svg docs/troubleshooting.md docs/web.png docs/web-files.png docs/nautilus.png \
-	docs/install.md docs/keeping.md
 
 include src/Makefile.inc
 include data/Makefile.inc
@@ -43,6 +40,7 @@ include tests/mount/Makefile.inc
 include tests/stores/Makefile.inc
 include tests/mutate/Makefile.inc
 include scripts/Makefile.inc
+include docs/Makefile.inc
 include man/Makefile.inc
 include bench/Makefile.inc
 

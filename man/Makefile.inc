@@ -3,16 +3,9 @@ dist_man_MANS = \
 	man/peerfs.1 \
 	man/peerfs-json.5 \
 	man/peerfsd.8 \
-	man/peerfs-bucket.5 \
-	man/peerfs-checkpoint.5 \
-	man/peerfs-control.5 \
-	man/peerfs-merge.7 \
 	man/peerfs-poke.8 \
 	man/peerfs-security.7 \
 	man/peerfs-semantics.7 \
-	man/peerfs-snapshot.5 \
-	man/peerfs-store.5 \
-	man/peerfs-wire.5 \
 	man/peerfs.conf.5
 if CURL
 dist_man_MANS += man/peerfs-s3.8

@@ -13,7 +13,7 @@ import os
 import re
 from collections import namedtuple
 
-PAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../man/peerfs-merge.7")
+PAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../docs/internals/peerfs-merge.7")
 SECTION = "CONCURRENT CHANGES"
 LISTED = "listed as a conflict"
 
