@@ -154,6 +154,9 @@ static enum exits conclude(const char *folder, json_t *answer)
 	if (field_flag(answer, "cancels_purge"))
 		output_warn("this device's waiting purge is cancelled, so the members still have "
 			    "that data. On an admin, run: peerfs purge PATH");
+	if (field_flag(answer, "shares_key"))
+		output_say("the other machine with this device's key is still a member. If it is "
+			   "gone too, run on an admin's device: peerfs retire DEVICE");
 	json_decref(answer);
 	if (!heard)
 		output_say("no member has heard of it. On an admin's device, run: peerfs retire "

@@ -34,3 +34,8 @@ bool duplicates_is_raised(const struct duplicates *d, uint64_t now)
 {
 	return now < d->until_usec;
 }
+
+bool duplicates_was_raised(const struct duplicates *d)
+{
+	return d->until_usec != 0;
+}

@@ -38,5 +38,6 @@ bool duplicates_note(struct duplicates *d, uint32_t instance, const char *addres
 void duplicates_raise(struct duplicates *d, const char *addresses, uint64_t now);
 
 bool duplicates_is_raised(const struct duplicates *d, uint64_t now);
+bool duplicates_was_raised(const struct duplicates *d); /* at any time */
 
 #endif

@@ -185,4 +185,8 @@ int64_t loop_last_seen(struct loop *l, const struct folder *f, const struct devi
 bool loop_is_duplicate(struct loop *l, const struct folder *f, const struct device_id *d,
 		       char addresses[DUPLICATES_TEXT]);
 
+/* Return true if another machine has used this device's key since the folder was opened.  That
+ * machine may be asleep now. */
+bool loop_shares_key(struct loop *l, const struct folder *f);
+
 #endif

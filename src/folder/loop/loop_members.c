@@ -214,6 +214,15 @@ bool loop_is_duplicate(struct loop *l, const struct folder *f, const struct devi
 	return duplicates_is_raised(&state, clock_usec());
 }
 
+bool loop_shares_key(struct loop *l, const struct folder *f)
+{
+	loop_lock(l);
+	const struct duplicates state = presence_duplicates(f->presence, &l->c.device->pub);
+
+	loop_unlock(l);
+	return duplicates_was_raised(&state);
+}
+
 void loop_take_notice(struct loop *l, const struct session *s, struct bytes message)
 {
 	struct wire_message m;

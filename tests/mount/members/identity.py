@@ -144,7 +144,8 @@ def removed(make):
 
 
 def cloned(make):
-    """Restarts and reconnections raise no alarm.  A clone does, on all three machines."""
+    """Restarts and reconnections raise no alarm.  A clone does, on all three machines.  Leaving on
+    one of the two machines does not retire the other."""
     a, b = pair(make)
     for command in (("daemon", "restart"), ("pause",), ("resume",), ("daemon", "restart")):
         b.run(*command)
@@ -164,10 +165,19 @@ def cloned(make):
         assert (key["name"], key["self"], len(key["addresses"])) == ("beta", device is not a, 2)
         assert key["device"] == members(a)["beta"]["device"]
         assert read(device.log).count(b"runs on two machines") == 1
+    halt(c)
     if FULL:
-        halt(c)
         eventually(lambda: not any(d.status()["duplicate_keys"] for d in (a, b)), pause=0.5,
                    what="the end of the warnings")
+    write(b.path("last"), b"from the old machine")
+    b.run("leave", "docs", code=9)
+    assert "peerfs wait docs --pushed && peerfs leave docs --force" in b.error
+    b.run("wait", "docs", "--pushed")
+    assert "is still a member" in b.run("leave", "docs", "--force")
+    assert members(a)["beta"]["role"] == "writer" and read(a.path("last"))
+    c.start()
+    write(c.path("later"), b"from the new machine")
+    eventually(lambda: os.path.exists(a.path("later")), what="the other machine's file")
 
 
 def last_seen(make):

@@ -30,6 +30,7 @@ struct leave {
 	struct loss_call call;
 	/* From read_members(): */
 	enum role role;
+	bool shares_key; /* with another machine, which stays a member */
 	uint32_t others, connected, other_admins;
 	struct node_keeping keeping;
 	struct purge_status purge;
@@ -47,6 +48,7 @@ static void read_members(struct leave *l)
 	node_keeping(host_node(h), &l->keeping);
 	node_purge_status(host_node(h), &l->purge);
 	host_unlock(h);
+	l->shares_key = l->role != ROLE_NONE && loop_shares_key(l->a->d->loop, l->f);
 	l->others = l->connected = l->other_admins = 0;
 	for (const struct node_member *m = l->members; m < l->members + count; m++) {
 		if (m->self || m->sheet || m->role == ROLE_NONE)
@@ -152,7 +154,7 @@ static json_t *losses_json(const struct leave *l)
 	field_set_flag(losses, "ignored", l->call.has_ignored);
 	field_set_flag(losses, "keeper", l->others && l->keeping.keeps);
 	field_set_flag(losses, "last_admin",
-		       l->others && l->role == ROLE_ADMIN && !l->other_admins);
+		       l->others && l->role == ROLE_ADMIN && !l->other_admins && !l->shares_key);
 	host_lock(l->f->host);
 	field_set_flag(losses, "quarantined", loss_has_undecided(host_node(l->f->host), NULL));
 	host_unlock(l->f->host);
@@ -274,6 +276,20 @@ static enum exits refuse_removed(const struct leave *l, enum removal removal)
 		      l->a->name, l->keep_files ? " --keep-files" : "");
 }
 
+/* The other checks would mislead: their advice, such as "keep none", changes both machines. */
+static enum exits refuse_shared_key(const struct leave *l)
+{
+	const char *name = l->a->name;
+
+	(void)refuse(l,
+		     "another machine uses this device's key, so both would stop being members. "
+		     "Adding --force drops only this copy%s. Run: peerfs wait %s --pushed && "
+		     "peerfs leave %s --force%s",
+		     l->call.has_ignored ? ", and deletes its ignored files" : "", name, name,
+		     l->keep_files ? " --keep-files" : "");
+	return EXIT_REFUSED;
+}
+
 static enum exits refuse_unsettled(const struct leave *l)
 {
 	return refuse(l, "the folder changed during the check. Close the programs that use it, and "
@@ -343,6 +359,8 @@ static enum exits check(struct leave *l, bool is_preview)
 		field_set(a->result, "losses", losses_json(l));
 	if (x || l->force)
 		return x;
+	if (l->shares_key)
+		return refuse_shared_key(l);
 	(void)host_settle(l->f->host, 0); /* the check waits for the result */
 	const enum err e = is_preview ? loss_check_preview(a, l->f, &l->call)
 				      : loss_check_finish(a, l->f, &l->call);
@@ -382,6 +400,8 @@ static bool announce(struct leave *l)
 		return true;
 	if (l->role == ROLE_NONE || loop_own_removal(d->loop, l->f)) /* It is no member. */
 		return true;
+	if (l->shares_key) /* The record would retire the other machine too. */
+		return true;
 	if (!l->connected) /* The record would be deleted with the store. */
 		return false;
 	if (host_step(l->f->host, &ev))
@@ -418,6 +438,7 @@ static enum exits remove_store(struct leave *l)
 	assert(permit == (l->force ? PERMIT_FORCED : PERMIT_CHECKED));
 	host_set_leaving(l->f->host, true);
 	field_set_flag(a->result, "heard", announce(l));
+	field_set_flag(a->result, "shares_key", l->shares_key);
 	return folders_remove(a->d, l->f, permit, &a->say);
 }
 
