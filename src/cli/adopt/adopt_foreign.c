@@ -32,19 +32,24 @@ static const struct {
 
 void adopt_foreign_warn(const char *dir)
 {
+	static const char rules_advice[] =
+		" peerfs shares the files that it ignored, unless " RULES_SHARED " or " RULES_LOCAL
+		" lists them.";
 	auto_fd root = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	const struct adopt_fd_path path = adopt_file_path(root); /* it has no wildcards */
 
 	for (size_t i = 0; i < ARRAY_LEN(markers); i++) {
 		auto_free char *pattern = adopt_walk_join(path.text, markers[i].pattern);
 		glob_t found = {0};
+		/* A person is asked about Syncthing's rules next. */
+		const bool are_rules_offered =
+			i == 0 && confirm_is_typed() && adopt_foreign_has_rules(dir);
 
 		if (pattern && glob(pattern, GLOB_BRACE, NULL, &found) == 0)
-			output_warn(
-				"%s has %s from %s. Stop that program from syncing the directory. "
-				"peerfs shares the files that it ignored, unless " RULES_SHARED
-				" or " RULES_LOCAL " lists them.",
-				dir, found.gl_pathv[0] + strlen(path.text) + 1, markers[i].program);
+			output_warn("%s has %s from %s. Stop that program from syncing the "
+				    "directory.%s",
+				    dir, found.gl_pathv[0] + strlen(path.text) + 1,
+				    markers[i].program, are_rules_offered ? "" : rules_advice);
 		globfree(&found);
 	}
 }

@@ -82,7 +82,7 @@ struct plan {
 	bool can_linger, lingers; /* run without a login */
 	bool can_use_dht, can_open_port;
 	bool works_away; /* the user has turned on those of the two that the plan offers */
-	bool is_away_chosen; /* the user has changed that line, perhaps back */
+	bool is_away_chosen; /* the user has confirmed a plan, and with it that line */
 	struct paper_plan paper;
 
 	json_t *computers; /* to which a new folder can be offered, as in offering.h */

@@ -313,7 +313,6 @@ static void add_offers(const struct plan *p)
 
 static void add_paper(const struct plan *p)
 {
-	static const char effect[] = "Devices with peerfs 0.5.0 or older then cannot join.";
 	const struct paper_plan *paper = &p->paper;
 
 	if (!paper->has_choice)
@@ -323,15 +322,13 @@ static void add_paper(const struct plan *p)
 				      .is_on = paper->is_used,
 				      .text = TEXT("is %s", paper->description),
 				      .off_text = "is not your paper, as for a team's folder",
-				      .note = paper->doubt || !paper->is_used ? paper->doubt
-									      : effect});
+				      .note = paper->doubt});
 	if (!paper->is_used && p->is_typed)
 		add(ITEM_OWN_KEY,
 		    (struct form_line){.label = "The folder",
 				       .is_on = paper->prints_own_key,
 				       .text = "gets its own paper, which is shown next",
-				       .off_text = "gets no paper of its own",
-				       .note = paper->prints_own_key ? effect : NULL});
+				       .off_text = "gets no paper of its own"});
 }
 
 static void add_trust(const struct plan *p)
@@ -367,8 +364,8 @@ static void add_away(const struct plan *p)
 {
 	static const char dht[] = "Turn it on to sync from other networks without a server "
 				  "(experimental).\n" DHT_OFFER_CAUTION;
-	static const char port[] =
-		"It also opens a port on the router, which exposes peerfs to the internet.";
+	static const char port[] = "Turning it on also opens a port on the router, which exposes "
+				   "peerfs to the internet.";
 	const bool had_open_line = view.has_open_line, has_port = plan_offers_port(p);
 	const char *note = has_port ? TEXT("%s\n%s", dht, port) : dht;
 
@@ -382,7 +379,7 @@ static void add_away(const struct plan *p)
 			       .checkbox = p->can_use_dht ? "Sync away from home"
 							  : "Open a port on the router",
 			       .note = p->can_use_dht ? note : SETUP_PORT_EFFECTS});
-	if (!has_port) /* A command with all its options has never asked.  It gets the note. */
+	if (!has_port) /* A command with all its options has never asked. */
 		view.has_open_line = had_open_line;
 }
 
@@ -557,7 +554,6 @@ static enum exits change(struct plan *p, const struct form_answer *answer)
 		break;
 	case ITEM_AWAY:
 		p->works_away = is_on;
-		p->is_away_chosen = true;
 		break;
 	default:
 		change_folder(p, answer);
@@ -575,6 +571,7 @@ static enum exits ask(struct plan *p)
 		form_ask(&view.form, &answer);
 		if (answer.verdict == FORM_YES) {
 			accept_proposals(p);
+			p->is_away_chosen = true; /* "Is off" is an answer too. */
 			return EXIT_DONE;
 		}
 		if (answer.verdict == FORM_CHANGE)

@@ -45,13 +45,13 @@ def only_its_line_turns_it_on(make):
     plan = creating.plan()
     assert "Away from home is off" in plan and "router" not in plan
     assert all(words in plan for words in ("other networks", "BitTorrent", "workplaces forbid"))
-    creating.accept_defaults().finish()
+    creating.answer("n").finish(1)
     create(a, "cancelled").change("Away from home").answer("n").finish(1)
     assert "BitTorrent" not in a.run("create", "piped", a.dir + "-piped") + a.error
     assert "BitTorrent" not in Terminal(a, "create", "json", a.dir + "-json", "--json").finish()
     assert choice(a) == "undecided" and b"dht =" not in read(a.home + "/peerfs.conf")
 
-    create(a, "declined").change("Away from home").change("Away from home").answer("").finish()
+    create(a, "declined").accept_defaults().finish()
     assert choice(a) == "no"
     assert "Away from home" not in create(a, "later").accept_defaults().finish()
     a.run("config", "unset", "device.dht")

@@ -76,7 +76,7 @@ def the_plan_says_whose_paper_owns_the_folder(make):
         return Terminal(desk, "create", name, f"{desk.dir}-{name}", *options)
 
     run = plan("pics")
-    assert f"is your paper {key}" in run.plan() and "0.5.0 or older then cannot" in run.plan()
+    assert f"is your paper {key}" in run.plan() and "0.5.0" not in run.plan()
     assert run.answer("").finish().count("[Y/n]") == 1
     plan("none").change("owner key").answer("").finish()
     run = plan("team", "--to", "ann")
