@@ -180,32 +180,51 @@ static void print_members(const json_t *folder)
 	}
 }
 
+/* Print how many of the other devices in a list of folders are connected. */
+static void print_connected(const json_t *folders)
+{
+	json_auto_t *all = json_object(), *connected = json_object();
+
+	for (size_t i = 0; i < json_array_size(folders); i++) {
+		const json_t *members =
+			json_object_get(json_array_get(folders, i), "other_members");
+
+		for (size_t k = 0; k < json_array_size(members); k++) {
+			const json_t *member = json_array_get(members, k);
+
+			field_set_flag(all, field_text(member, "device"), true);
+			if (wording_is_reachable(member))
+				field_set_flag(connected, field_text(member, "device"), true);
+		}
+	}
+	if (!json_object_size(all))
+		return;
+	print_label("Members");
+	output_say("%zu of %s connected", json_object_size(connected),
+		   format_count(json_object_size(all), "other device", "other devices").text);
+}
+
 /* Print one line, unless a healthy folder would then take more than eight. */
 static void print_member_count(const json_t *folder, const json_t *problems, bool has_outside)
 {
-	const json_t *members = json_object_get(folder, "other_members"), *member;
+	json_auto_t *folders = json_pack("[O]", folder);
 	const size_t optional_lines = 2 * json_array_size(problems) + has_outside +
 				      (json_object_get(folder, "bucket") != NULL) +
 				      (field_number(folder, "ignored_files") > 0);
-	size_t i, reachable = 0;
 
-	if (!json_array_size(members) || optional_lines > 3)
-		return;
-	json_array_foreach(members, i, member) reachable += wording_is_reachable(member);
-	print_label("Members");
-	output_say("%zu of %s connected", reachable,
-		   format_count(json_array_size(members), "other device", "other devices").text);
+	if (optional_lines <= 3)
+		print_connected(folders);
 }
 
 static void print_outside(const char *sentence)
 {
 	if (!sentence[0])
 		return;
-	print_label("");
+	print_label("Network");
 	output_say("%s", sentence);
 }
 
-static void print_facts(const json_t *folder, const char *outside, bool verbose)
+static void print_facts(const json_t *folder, bool verbose)
 {
 	if (field_text(folder, "mount")[0]) {
 		print_label("Mount");
@@ -213,22 +232,11 @@ static void print_facts(const json_t *folder, const char *outside, bool verbose)
 	}
 	print_files(folder);
 	print_copies(folder, verbose);
-	print_outside(outside);
 	if (verbose)
 		print_store(folder);
 	print_bucket(json_object_get(folder, "bucket"));
 	if (verbose && wording_is_member(folder))
 		print_log(folder);
-}
-
-static void drop_verbose_notes(json_t *problems)
-{
-	for (size_t i = json_array_size(problems); i-- > 0;) {
-		const enum problem_kind kind = problem_kind_of(json_array_get(problems, i));
-
-		if (kind == PROBLEM_LOCAL_ONLY || kind == PROBLEM_REMOTE_ADDRESS)
-			(void)json_array_remove(problems, i);
-	}
 }
 
 /* Return the sentence about reaching the keepers from outside, or "" if a message has it. */
@@ -251,11 +259,12 @@ static void print_folder(const json_t *folder, const json_t *problems, const cha
 		return;
 	if (!is_fine)
 		(void)putchar('\n');
-	print_facts(folder, outside, verbose);
+	print_facts(folder, verbose);
 	if (verbose || !is_fine)
 		print_members(folder);
 	else
 		print_member_count(folder, problems, outside[0] != 0);
+	print_outside(outside);
 }
 
 /* ---- several folders ---- */
@@ -373,7 +382,6 @@ static void print_folders(const json_t *status, bool verbose)
 		}
 		return;
 	}
-	json_array_foreach(open, i, folder) drop_verbose_notes(json_object_get(folder, "problems"));
 	json_auto_t *messages = digest_of_status(status);
 	const char *outside = outside_sentence(status, messages);
 
@@ -384,19 +392,16 @@ static void print_folders(const json_t *status, bool verbose)
 		(void)putchar('\n');
 		digest_print(messages, json_array_size(all));
 		print_shared_keepers(open);
+		print_connected(open);
 		print_outside(outside);
 	}
 }
 
-/* By default, they appear only while some folder would not sync away from home. */
-static void print_device_notes(const json_t *status, bool verbose)
+static void print_device_notes(const json_t *status)
 {
 	const json_t *notes = json_object_get(status, "device_problems");
-	const json_t *outside = json_object_get(status, "outside");
 
 	if (!json_array_size(notes))
-		return;
-	if (!verbose && !field_is(outside, "state", "no") && !field_is(outside, "state", "some"))
 		return;
 	(void)putchar('\n');
 	problem_print_all(notes);
@@ -418,9 +423,9 @@ static void print_everything(const json_t *status, bool verbose)
 		output_say("  To share a directory: peerfs create NAME DIR");
 		output_say("  To join a folder: peerfs join INVITATION DIR");
 	}
-	print_device_notes(status, verbose);
 	if (!verbose)
 		return;
+	print_device_notes(status);
 	(void)putchar('\n');
 	print_label("Device");
 	output_say("%s (%.16s), %s%s", field_text(status, "name"), field_text(status, "device"),

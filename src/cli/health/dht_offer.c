@@ -3,6 +3,7 @@
 #include "cli/health/dht_offer.h"
 #include "base/cleanup.h"
 #include "cli/bucket/reach_program.h"
+#include "cli/status/digest.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
@@ -69,6 +70,7 @@ void dht_offer_assess(json_t *status)
 		problem_explain(p, DHT_OFFER_CAUTION " Each computer needs it.");
 		fix_offer(p, "To turn it on", FIX_DHT_ON);
 		fix_offer(p, "To leave it off", FIX_DHT_OFF);
+		digest_make_quiet(p); /* A computer that is away gets this advice from reach.c. */
 	}
 	field_set_text(status, "dht_choice", texts[choice]);
 	field_set(status, "device_problems", problems);

@@ -237,6 +237,17 @@ void digest_collect(json_t *items, const json_t *problems, const char *folder)
 	}
 }
 
+void digest_make_quiet(json_t *note)
+{
+	assert(!note || field_is(note, "severity", "note"));
+	field_set_flag(note, "quiet", true);
+}
+
+bool digest_is_quiet(const json_t *problem)
+{
+	return field_flag(problem, "quiet");
+}
+
 json_t *digest_of_status(const json_t *status)
 {
 	json_auto_t *folders = json_array();
@@ -251,6 +262,9 @@ json_t *digest_of_status(const json_t *status)
 		digest_collect(items, json_object_get(folder, "problems"),
 			       field_text(folder, "name"));
 	}
+	for (size_t i = json_array_size(items); i-- > 0;)
+		if (digest_is_quiet(json_array_get(items, i)))
+			(void)json_array_remove(items, i);
 	json_t *messages = digest_merge(items);
 
 	sort(messages, by_rank);

@@ -4,6 +4,7 @@
 #define DIGEST_H
 
 #include <jansson.h>
+#include <stdbool.h>
 
 /* Sort a list of folders by their names. */
 void digest_sort_folders(json_t *folders);
@@ -18,7 +19,13 @@ void digest_collect(json_t *items, const json_t *problems, const char *folder);
  */
 json_t *digest_merge(const json_t *items);
 
-/* Return the messages for all folders of an assessed status, worst first. */
+/* Mark a note that calls for no action now.  It stays in JSON, metrics, "doctor" and --verbose, but
+ * not in the usual text of "status", on the page or in notifications. */
+void digest_make_quiet(json_t *note);
+
+bool digest_is_quiet(const json_t *problem);
+
+/* Return the messages for all folders of an assessed status, worst first, without quiet notes. */
 json_t *digest_of_status(const json_t *status);
 
 /* Return a new string with a message's folders, such as "docs, pics: ".  It may be empty. */

@@ -77,10 +77,47 @@ static void check_removal(json_t *problems, const json_t *mapping)
 				  field_text(mapping, "address"));
 }
 
-static json_t *report_local(json_t *problems, const struct best *best, bool is_cut_off)
+/* Return true if a list has another host of the same /24 as an IPv4 address.  An equal address
+ * proves nothing: every computer with Docker has 172.17.0.1. */
+static bool has_neighbour(const char *list, const char *address)
+{
+	const size_t host_len = strcspn(address, ":, ");
+	const char *dot = memrchr(address, '.', host_len);
+
+	for (const char *at = list; dot && *(at += strspn(at, ", ")); at += strcspn(at, ", ")) {
+		if (strncmp(at, address, host_len + 1) == 0)
+			continue;
+		if (strncmp(at, address, (size_t)(dot - address) + 1) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Return true if this device is on the network on which it last met a member.  If none answers,
+ * they are then switched off or away, and advice would reach the wrong computer. */
+static bool is_at_home(const json_t *folder, const json_t *members)
+{
+	for (const char *at = field_text(folder, "addresses"); *(at += strspn(at, ", "));
+	     at += strcspn(at, ", "))
+		for (size_t i = 0; i < json_array_size(members); i++)
+			if (has_neighbour(field_text(json_array_get(members, i), "addresses"), at))
+				return true;
+	return false;
+}
+
+/* Add the note that nothing syncs from other networks.  It is quiet unless that matters now. */
+static json_t *add_local_note(json_t *problems, bool is_cut_off, bool is_home)
 {
 	json_t *p = problem_add(problems, is_cut_off ? PROBLEM_OUT_OF_REACH : PROBLEM_LOCAL_ONLY,
 				"away from home, " ONLY_LOCAL_FILES);
+
+	if (!is_cut_off || is_home)
+		digest_make_quiet(p);
+	return p;
+}
+
+static void advise_address(json_t *p, const struct best *best, const json_t *dht)
+{
 
 	problem_explain(p, "No keeper has a public%s, mapped or VPN address.%s",
 			best->scope == SCOPE_IPV6 ? " IPv4" : "",
@@ -88,8 +125,9 @@ static json_t *report_local(json_t *problems, const struct best *best, bool is_c
 				? " Their IPv6 addresses work only from networks with "
 				  "IPv6, and if the router lets connections in."
 				: "");
-	fix_offer(p, "Use device.dht or a VPN, or run on a keeper", FIX_MAP_PORT);
-	return p;
+	fix_offer(p, "Use a VPN, or run on a keeper", FIX_MAP_PORT);
+	if (field_is(dht, "state", "off"))
+		fix_offer(p, "Or let each computer find the others through BitTorrent", FIX_DHT_ON);
 }
 
 static void report_remote(json_t *problems, const struct best *best, bool is_cut_off)
@@ -103,6 +141,7 @@ static void report_remote(json_t *problems, const struct best *best, bool is_cut
 
 	if (!is_cut_off) {
 		problem_fix(p, "To see whether it works, run on another network", "peerfs peers");
+		digest_make_quiet(p);
 		return;
 	}
 	problem_explain(p, "It may be switched off or behind a firewall, or %s.",
@@ -185,12 +224,9 @@ static const json_t *choose_partner(const json_t *folder, const json_t *members)
 	return first;
 }
 
-/* Report that the DHT is on here, but on no partner. */
-static void report_half_on(json_t *problems, json_t *folder, const json_t *partner, bool is_cut_off)
+/* Explain that the DHT is on here, but on no partner. */
+static void advise_half_on(json_t *p, json_t *folder, const json_t *partner)
 {
-	json_t *p = problem_add(problems, is_cut_off ? PROBLEM_OUT_OF_REACH : PROBLEM_LOCAL_ONLY,
-				"away from home, " ONLY_LOCAL_FILES);
-
 	problem_explain(p, "The DHT is on here, but not on %s.", wording_member(partner));
 	problem_fix(p, "Run there", "peerfs config set device.dht yes");
 	field_set_text(folder, "dht_missing_on", wording_member(partner));
@@ -219,24 +255,21 @@ static void report_without_address(json_t *problems, json_t *folder, const json_
 	if (partner && dht_notes_is_running(dht)) {
 		if (dht_notes_check_device(problems, dht)) /* Its next network may be better. */
 			return;
-		(void)problem_add(problems, PROBLEM_REMOTE_ADDRESS,
-				  "away from home, members are found through the BitTorrent DHT");
+		digest_make_quiet(problem_add(
+			problems, PROBLEM_REMOTE_ADDRESS,
+			"away from home, members are found through the BitTorrent DHT"));
 		field_set_text(folder, "outside", is_cut_off ? "unknown" : "yes");
 		field_set_flag(folder, "outside_by_dht", true);
 		return;
 	}
 	const json_t *lacking = dht_notes_is_running(dht) ? choose_partner(folder, members) : NULL;
+	json_t *p = add_local_note(problems, is_cut_off, is_at_home(folder, members));
 
 	field_set_text(folder, "outside", "no");
-	if (lacking) {
-		report_half_on(problems, folder, lacking, is_cut_off);
-		return;
-	}
-	json_t *p = report_local(problems, best, is_cut_off);
-
-	if (partner && field_is(dht, "state", "off"))
-		problem_fix(p, "Or use the BitTorrent DHT here too",
-			    "peerfs config set device.dht yes");
+	if (lacking)
+		advise_half_on(p, folder, lacking);
+	else
+		advise_address(p, best, dht);
 }
 
 void reach_diagnose(json_t *problems, json_t *folder, const json_t *members)

@@ -92,8 +92,6 @@ static void offer_new_device(json_t *problem, const json_t *folder)
 		fix_offer(problem, "To add another device", FIX_INVITE, name);
 	else
 		fix_offer(problem, "To add another device, run on an admin", FIX_INVITE, name);
-	problem_fix(problem, "If it then stores files on demand, run there", "peerfs keep %s all",
-		    output_quote(name));
 }
 
 /* Advise one more keeper.  A device that is a keeper already is no candidate. */

@@ -408,7 +408,7 @@ static void print_usage(const json_t *answer, bool local)
 	if (local)
 		return;
 	safety_print(answer, "  ");
-	show_originals_usage(json_object_get(answer, "originals"));
+	show_originals_usage(answer);
 	show_space_usage(answer);
 }
 

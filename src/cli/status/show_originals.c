@@ -2,6 +2,7 @@
 /* show_originals.c - name the originals that adoptions have left beside a folder */
 #include "cli/status/show_originals.h"
 #include "base/format.h"
+#include "cli/status/digest.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "os/field.h"
@@ -61,8 +62,13 @@ static void add_note(json_t *folder, const json_t *originals)
 
 	if (!show_originals_may_go(folder)) {
 		problem_explain(p, "Keep them until the folder is safe.");
+		digest_make_quiet(p);
 		return;
 	}
+	problem_group(p, "originals that the folders no longer need");
+	field_set_number(p, "files", field_number(originals, "files"));
+	field_set_number(p, "bytes", field_number(originals, "bytes"));
+	field_set_flag(p, "at_least", false);
 	fix_offer(p, "To remove those that the folder has, run", FIX_REMOVE_ORIGINALS,
 		  field_text(folder, "name"));
 }
@@ -125,12 +131,17 @@ void show_originals_diagnose(json_t *folder)
 	show_originals_offer(folder, folder);
 }
 
-void show_originals_usage(const json_t *originals)
+void show_originals_usage(const json_t *answer)
 {
+	const json_t *originals = json_object_get(answer, "originals");
+
 	for (size_t i = 0; i < json_array_size(originals); i++) {
 		const json_t *item = json_array_get(originals, i);
 
 		output_say("  the originals in %s take another %s", field_text(item, "source"),
 			   size_of(item).text);
 	}
+	if (json_array_size(originals))
+		output_say("  to remove them, run: peerfs mount %s --remove-originals",
+			   output_quote(field_text(answer, "folder")));
 }

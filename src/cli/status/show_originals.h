@@ -17,7 +17,7 @@ void show_originals_offer(const json_t *folder, const json_t *owner);
 /* Add a note for each item in a folder's "originals", and offer them as above for its own space. */
 void show_originals_diagnose(json_t *folder);
 
-/* Print a line of "du" for each item of such a list. */
-void show_originals_usage(const json_t *originals);
+/* Print the lines of "du" about the "originals" in its answer. */
+void show_originals_usage(const json_t *answer);
 
 #endif

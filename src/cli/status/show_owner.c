@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* show_owner.c - the problems about a folder's owner key, and its other ways to recover */
 #include "cli/status/show_owner.h"
+#include "cli/status/digest.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "os/field.h"
@@ -121,9 +122,24 @@ static void check_second_admin(json_t *problems, const json_t *folder)
 		    output_quote(field_text(folder, "name")));
 }
 
+static void check_new_key(json_t *problems, const json_t *folder)
+{
+	const json_t *owner = json_object_get(folder, "owner_key");
+
+	if (!field_flag(owner, "new"))
+		return;
+	json_t *p = problem_add(problems, PROBLEM_NEW_OWNER_KEY,
+				"%s has made %s the folder's owner key", field_text(owner, "by"),
+				field_text(owner, "name"));
+
+	problem_explain(p, "No device can revoke it. Its ID is %.16s.", field_text(owner, "id"));
+	if (paper_of(folder) == PAPER_OWNS) /* The user has made it on one of their computers. */
+		digest_make_quiet(p);
+}
+
 void show_owner_diagnose(json_t *problems, const json_t *folder)
 {
-	const json_t *owner = json_object_get(folder, "owner_key"), *theirs;
+	const json_t *theirs;
 	json_auto_t *seen = json_object();
 	size_t i;
 
@@ -132,12 +148,7 @@ void show_owner_diagnose(json_t *problems, const json_t *folder)
 		check_revocable_keys(problems, folder);
 		check_second_admin(problems, folder);
 	}
-	if (field_flag(owner, "new"))
-		problem_explain(problem_add(problems, PROBLEM_NEW_OWNER_KEY,
-					    "%s has made %s the folder's owner key",
-					    field_text(owner, "by"), field_text(owner, "name")),
-				"No device can revoke it. Its ID is %.16s.",
-				field_text(owner, "id"));
+	check_new_key(problems, folder);
 	json_array_foreach(json_object_get(folder, "other_owner_keys"), i, theirs)
 	{
 		if (!field_flag(seen, field_text(theirs, "id")))

@@ -6,9 +6,9 @@
  * says when it is due.  It is announced if it is still there GRACE_MS later, which hides the
  * problems that end by themselves after a start or a resume.
  *
- * A command that notifies speaks once for each cause.  It skips consequences, and a problem whose
- * group was already notified for another folder or keeper.  While no member is connected, the
- * weekly reminders come together, a week after the latest notification.
+ * A command that notifies speaks once for each cause.  It skips quiet notes, consequences, and a
+ * problem whose group was already notified for another folder or keeper.  While no member is
+ * connected, the weekly reminders come together, a week after the latest notification.
  *
  * An accident has a record of its own, so it is notified once even if it began before a login.
  *
@@ -21,6 +21,7 @@
 #include "base/values.h"
 #include "cli/status/absence.h"
 #include "cli/status/causes.h"
+#include "cli/status/digest.h"
 #include "cli/status/problem.h"
 #include "cli/watch/event_text.h"
 #include "os/clock.h"
@@ -191,6 +192,18 @@ static void keep_records(const struct reminders *r, struct update *u, const char
 	}
 }
 
+static bool is_worth_announcing(const struct reminders *r, const struct update *u,
+				const json_t *problems, const json_t *problem)
+{
+	if (!r->notifies) /* A script gets every event. */
+		return true;
+	if (digest_is_quiet(problem))
+		return false;
+	const json_t *cause = causes_find(problems, problem);
+
+	return !cause || !is_announced(problem_kind_of(cause), u->mute);
+}
+
 static void update_folder(struct reminders *r, struct update *u, const json_t *folder)
 {
 	const json_t *problems = json_object_get(folder, "problems");
@@ -204,9 +217,7 @@ static void update_folder(struct reminders *r, struct update *u, const json_t *f
 		keep_records(r, u, field_text(folder, "name"));
 	json_array_foreach(problems, i, problem)
 	{
-		const json_t *cause = r->notifies ? causes_find(problems, problem) : NULL;
-
-		if (!cause || !is_announced(problem_kind_of(cause), u->mute))
+		if (is_worth_announcing(r, u, problems, problem))
 			(void)json_array_append(same_kind, problem);
 		if (field_is(json_array_get(problems, i + 1), "id", field_text(problem, "id")))
 			continue;

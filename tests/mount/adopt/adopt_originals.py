@@ -47,13 +47,16 @@ def they_are_named_until_they_are_removed(make):
     [listed] = a.status()["originals"]
     assert (listed["source"], listed["files"]) == (aside(a), 18) and 1.1 < listed["bytes"] / MIB < 2
     assert a.json("du", a.dir)["originals"] == [listed]
-    assert all(f"{aside(a)} take" in a.run(*words) for words in [["status"], ["du", a.dir]])
+    assert all(f"{aside(a)} take" in a.run(*words) for words in [["status", "--verbose"],
+                                                                 ["du", a.dir]])
+    assert "originals" not in a.run("status") and "--remove-originals" in a.run("du", a.dir)
     assert not note(a)["fixes"]
     a.run(*REMOVE, code=9)
     assert_tree(aside(a), before)
 
     make_safe(a, b)
     expect_problem(a, "originals", notifications=False)
+    assert f"{aside(a)} take" in a.run("status")
     with Server(a) as page:
         overview = page.call("overview")
         assert [m["folded"] for m in overview["digest"] if m["id"] == "originals"] == [False]

@@ -96,7 +96,8 @@ def the_same_line_opens_the_router(make):
         for key in "device.dht", "device.port_mapping":
             assert device.run("config", "get", key).strip() == value
     laptop.join(nas.invite())
-    eventually(lambda: "BitTorrent" in laptop.run("status"))
+    eventually(lambda: "from home" in laptop.run("status"))
+    assert laptop.run("status").count("from home") == 1
 
 
 def a_note_offers_it_until_the_user_chooses(make):
@@ -109,6 +110,7 @@ def a_note_offers_it_until_the_user_chooses(make):
         note, = notes(device)
         assert (note["id"], note["severity"]) == ("dht_offer", "note")
         assert "workplaces forbid" in device.run("status", "--verbose")
+        assert "BitTorrent" not in device.run("status")
         apply_fix(device, note["fixes"][fix])
         assert choice(device) == value and not notes(device)
 
@@ -123,10 +125,8 @@ def the_page_has_a_switch(make):
             browser.until(f"$('.settings [role=switch]')?.ariaChecked === '{state}'")
 
         browser.open(server.url)
-        assert all(note["folded"] for note in server.call("overview")["device_problems"]
-                   if note["id"] == "dht_offer")
         browser.until("$('.notes button')?.click() ?? $('.notes .problems')")
-        browser.wait_for("workplaces forbid", ".notes")
+        assert "BitTorrent" not in browser.texts("main")[0]
         browser.activate("Devices")
         browser.activate("Sync away from home")
         browser.wait_for("BitTorrent", "dialog")

@@ -92,7 +92,8 @@ def a_folder_alone(make):
     expect(a, "not shared yet", "0 files", "this device, an admin")
     write(a.path("f"), b"x")
     text = expect(a, "not shared yet, and not safe", "1 file (1 byte) is only on this computer",
-                  "peerfs invite docs", "peerfs keep docs all")
+                  "peerfs invite docs")
+    assert "peerfs keep" not in text, "the plan of the new device proposes the full copy"
     assert "other:" not in text and "\033" not in text
     assert [f["name"] for f in a.json("status", "docs")["folders"]] == ["docs"]
     assert a.json("status", a.dir)["type"] == "dir"

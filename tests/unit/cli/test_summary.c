@@ -2,6 +2,8 @@
 /* test_summary.c - "can I leave now?": what is here, what is unsent, and which keepers matter */
 #include "base/bytes.h"
 #include "cli/status/diagnose.h"
+#include "cli/status/digest.h"
+#include "cli/status/problem.h"
 #include "cli/status/reach.h"
 #include "cli/status/wording.h"
 #include "os/clock.h"
@@ -144,6 +146,52 @@ static void advice_about_keepers(void **state)
 #define DHT_ONLY_HERE "'dht':{'state':'idle'}," PRIVATE
 #define NO_KEEPER OTHERS(MEMBER("desk", HERE AT("11.0.0.1")))
 
+#define OWN_ADDRESS(list) "'dht':{'state':'off'},'addresses':'" list ":27182',"
+#define SWITCHED_OFF OTHERS(KEEPER("nas", AT("172.17.0.1:27182,192.168.1.2")))
+#define NEW_KEY(paper) "'paper':'" paper "','owner_key':{'new':true}," PRIVATE
+
+/* Return true if a person is shown a note, which the folder must have. */
+static bool is_shown(const char *facts, enum problem_kind kind)
+{
+	json_auto_t *status = json_pack("{s:[o]}", "folders", diagnosed(facts));
+	json_auto_t *messages = digest_of_status(status);
+	const json_t *folder = json_array_get(json_object_get(status, "folders"), 0);
+	const json_t *problems = json_object_get(folder, "problems");
+	size_t listed = 0, shown = 0;
+
+	for (size_t i = 0; i < json_array_size(problems); i++)
+		listed += problem_kind_of(json_array_get(problems, i)) == kind;
+	for (size_t i = 0; i < json_array_size(messages); i++)
+		shown += problem_kind_of(json_array_get(messages, i)) == kind;
+	assert_int_equal(listed, 1);
+	return shown > 0;
+}
+
+static void notes_that_call_for_no_action_are_quiet(void **state)
+{
+	static const struct {
+		const char *facts;
+		enum problem_kind kind;
+		bool is_shown;
+	} rows[] = {
+		{PUBLIC, PROBLEM_REMOTE_ADDRESS, false},
+		{UNANSWERED, PROBLEM_OUT_OF_REACH, true},
+		{OWN_ADDRESS("192.168.1.20") PRIVATE, PROBLEM_LOCAL_ONLY, false},
+		{OWN_ADDRESS("192.168.1.20") SWITCHED_OFF, PROBLEM_OUT_OF_REACH, false},
+		{OWN_ADDRESS("[fd00::1]:27182,192.168.1.3") SWITCHED_OFF, PROBLEM_OUT_OF_REACH,
+		 false},
+		{OWN_ADDRESS("192.168.10.2") SWITCHED_OFF, PROBLEM_OUT_OF_REACH, true},
+		{OWN_ADDRESS("172.17.0.1:27182,10.0.0.7") SWITCHED_OFF, PROBLEM_OUT_OF_REACH, true},
+		{NEW_KEY("owns"), PROBLEM_NEW_OWNER_KEY, false},
+		{NEW_KEY("other_key"), PROBLEM_NEW_OWNER_KEY, true},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+		if (is_shown(rows[i].facts, rows[i].kind) != rows[i].is_shown)
+			fail_msg("row %zu", i);
+}
+
 static void reaching_keepers_from_outside(void **state)
 {
 	static const char *const rows[][4] = {
@@ -216,6 +264,7 @@ int main(void)
 		cmocka_unit_test(what_is_unsent),
 		cmocka_unit_test(advice_about_keepers),
 		cmocka_unit_test(reaching_keepers_from_outside),
+		cmocka_unit_test(notes_that_call_for_no_action_are_quiet),
 		cmocka_unit_test(the_dht_needs_two_working_ends),
 		cmocka_unit_test(times_are_for_reading),
 	};
