@@ -167,6 +167,19 @@ static enum exits in_bucket_failure(const char *command, const char *path, const
 		count_of(o, "in_bucket", "file is", "files are").text, output_quote(folder));
 }
 
+/* Let a person watch the download of a path that has just been pinned, unless it has to wait. */
+static enum exits follow_pin(const char *path)
+{
+	json_auto_t *why = NULL;
+	const enum exits x = client_once(false, "why", with_path(path, json_object()), &why);
+
+	if (x || !files(why, "absent") || files(why, "in_bucket"))
+		return x;
+	if (json_array_size(json_object_get(why, "blocks")))
+		return EXIT_DONE;
+	return act("fetch", path);
+}
+
 static enum exits outcome(const char *command, const char *path, const json_t *o)
 {
 	if (strcmp(command, "fetch") == 0 && files(o, "absent"))
@@ -183,6 +196,8 @@ static enum exits one(const char *command, const char *path, const struct nearby
 	json_t *o;
 	enum exits x = act(command, path);
 
+	if (!x && strcmp(command, "pin") == 0 && confirm_is_typed())
+		x = follow_pin(path);
 	if (!x)
 		x = client_once(
 			false, why ? "why" : "survey",
