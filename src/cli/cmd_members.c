@@ -445,7 +445,7 @@ static enum exits run_leave(const struct call *call)
 		if (!confirm("Leave \"%s\"?", folder))
 			return cancelled();
 	}
-	return keeps_files ? leaving_keep_files(folder, force) : leaving_leave(folder, force);
+	return leaving_leave(folder, keeps_files, force);
 }
 
 static enum exits run_peers_add(const struct call *call)

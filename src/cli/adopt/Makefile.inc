@@ -23,4 +23,5 @@ libcli_a_SOURCES += \
 	src/cli/adopt/adopt_walk.c src/cli/adopt/adopt_walk.h \
 	src/cli/adopt/adoption.c src/cli/adopt/adoption.h \
 	src/cli/adopt/plain_copy.c src/cli/adopt/plain_copy.h \
+	src/cli/adopt/remains.c src/cli/adopt/remains.h \
 	src/cli/adopt/stray.c src/cli/adopt/stray.h

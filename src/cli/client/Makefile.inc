@@ -12,6 +12,7 @@ libcli_a_SOURCES += \
 	src/cli/client/prompt.c src/cli/client/prompt.h \
 	src/cli/client/request.c src/cli/client/request.h \
 	src/cli/client/settings.c src/cli/client/settings.h \
+	src/cli/client/stop_keeping.c src/cli/client/stop_keeping.h \
 	src/cli/client/stream.c src/cli/client/stream.h \
 	src/cli/client/unlock.c src/cli/client/unlock.h \
 	src/cli/client/waiting.c src/cli/client/waiting.h \

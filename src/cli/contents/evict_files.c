@@ -1,17 +1,23 @@
 // SPDX-License-Identifier: MIT
 /* evict_files.c - peerfs evict.  The replica decides what goes; this only reports it. */
 #include "cli/contents/evict_files.h"
+#include "base/cleanup.h"
 #include "base/format.h"
 #include "cli/client/client.h"
 #include "cli/client/request.h"
+#include "cli/client/stop_keeping.h"
 #include "cli/client/waiting.h"
+#include "cli/members/full_copy.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/show.h"
 #include "cli/status/wording.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "codec/manifest.h"
+#include "os/clock.h"
 #include "os/field.h"
+
+#define KEEPERS_USEC 20000000
 
 static uint64_t files(const json_t *survey, const char *key)
 {
@@ -162,6 +168,48 @@ static enum exits evict_and_wait(const char *path, bool force)
 	return x ? x : waiting_for(WAITING_EVICTED, path, 0, UINT64_MAX);
 }
 
+static bool may_stop_keeping(const json_t *survey)
+{
+	if (!files(survey, "kept") || !confirm_is_typed())
+		return false;
+	if (!full_copy_keepers(survey)) /* Nothing could be evicted afterwards. */
+		return false;
+	return !has_bucket(field_text(survey, "folder")); /* Its disk is only a cache. */
+}
+
+/* The other keepers' copies count only once they know that this device is no keeper.  If one does
+ * not answer, the eviction reports that. */
+static enum exits await_keepers(const char *path, const json_t *survey)
+{
+	const uint64_t copies =
+		MIN(field_number(survey, "copies_wanted"), full_copy_keepers(survey));
+	const enum exits x =
+		waiting_for(WAITING_COPIES, path, (unsigned)copies, clock_usec() + KEEPERS_USEC);
+
+	return x == EXIT_TIME ? EXIT_DONE : x;
+}
+
+/* Ask a person at a keeper to store a path on demand.  After a yes, *survey is a new one. */
+static enum exits offer_on_demand(const char *path, bool checks, json_t **survey)
+{
+	auto_free char *question = NULL;
+
+	if (!may_stop_keeping(*survey) ||
+	    asprintf(&question, "Store %s on demand instead?", path) < 0)
+		return EXIT_DONE;
+	enum exits x = stop_keeping_confirm(full_copy_keepers(*survey), question);
+
+	if (!x)
+		x = stop_keeping_set(path, false);
+	if (!x)
+		x = await_keepers(path, *survey);
+	if (x)
+		return x;
+	json_decref(*survey);
+	*survey = NULL;
+	return take_survey(path, checks, survey);
+}
+
 enum exits evict_files(const char *path, enum evict_files_mode mode)
 {
 	const bool force = mode == EVICT_FILES_FORCE;
@@ -169,6 +217,8 @@ enum exits evict_files(const char *path, enum evict_files_mode mode)
 	json_auto_t *after = NULL;
 	enum exits x = take_survey(path, !force, &before);
 
+	if (!x)
+		x = offer_on_demand(path, !force, &before);
 	if (!x && !force)
 		x = report_unchecked(path, before, mode);
 	if (x)

@@ -5,18 +5,23 @@
 #include "bucket/s3_process.h"
 #include "bucket/s3_settings.h"
 #include "cli/adopt/plain_copy.h"
+#include "cli/adopt/remains.h"
 #include "cli/bucket/bucket_programs.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/client/mount_state.h"
 #include "cli/client/point.h"
+#include "cli/client/stop_keeping.h"
+#include "cli/client/waiting.h"
+#include "cli/members/full_copy.h"
 #include "cli/members/last_copies.h"
 #include "cli/members/store_place.h"
 #include "cli/mounts/mounting.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/show.h"
 #include "cli/status/wording.h"
+#include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
@@ -31,6 +36,7 @@
 struct departure {
 	const char *folder;
 	bool force, keep_files;
+	bool can_stop_keeping; /* the daemon then answers "is_keeper" instead of refusing */
 	uint64_t edit_mark; /* from the daemon's first check, or 0 */
 };
 
@@ -74,13 +80,13 @@ static enum exits ask_to_leave(const struct departure *d, bool check, json_t **r
 
 	do {
 		json_decref(answer);
-		const enum exits x =
-			client_once(check, "leave",
-				    json_pack("{s:s, s:b, s:b, s:b, s:I, s:I}", "name", d->folder,
-					      "check", check, "force", d->force, "keep_files",
-					      d->keep_files, "edit_mark", (json_int_t)d->edit_mark,
-					      "ticket", last_copies_ticket()),
-				    &answer);
+		const enum exits x = client_once(
+			check, "leave",
+			json_pack("{s:s, s:b, s:b, s:b, s:b, s:I, s:I}", "name", d->folder,
+				  "can_stop_keeping", d->can_stop_keeping, "check", check, "force",
+				  d->force, "keep_files", d->keep_files, "edit_mark",
+				  (json_int_t)d->edit_mark, "ticket", last_copies_ticket()),
+			&answer);
 
 		if (x)
 			return x;
@@ -216,7 +222,7 @@ enum exits leaving_warn(const char *folder, bool keep_files)
 
 /* The daemon checks twice: first so that a refusal leaves the mount alone, and again because
  * programs can write until the mount is gone. */
-enum exits leaving_leave(const char *folder, bool force)
+static enum exits leave_and_delete(const char *folder, bool force)
 {
 	const struct departure d = {.folder = folder, .force = force};
 	json_t *answer;
@@ -235,10 +241,13 @@ enum exits leaving_leave(const char *folder, bool force)
 		restore_mount(folder);
 	if (x)
 		return x;
+	json_auto_t *remains = remains_list(folder, false);
+
 	if (store_missing && dialog_is_open()) { /* The page cannot configure another place. */
 		output_say("stopped waiting for the store of \"%s\". No member has heard of it. "
 			   "Join again with a new invitation, or have an admin remove this device.",
 			   folder);
+		remains_report(remains);
 		json_decref(answer);
 		x = forget_mount_point(folder);
 		return x ? x : store_place_forget(folder);
@@ -247,10 +256,13 @@ enum exits leaving_leave(const char *folder, bool force)
 		output_say("stopped waiting for the store of \"%s\". Before you create or join it "
 			   "again, run: peerfs daemon stop; peerfs daemon start",
 			   folder);
+	else if (json_array_size(remains))
+		output_say("left \"%s\", and deleted its store", folder);
 	else
 		output_say("left \"%s\": its files and their earlier versions are gone from this "
 			   "device",
 			   folder);
+	remains_report(remains);
 	return conclude(folder, answer);
 }
 
@@ -290,7 +302,7 @@ static enum exits find_dirs(struct conversion *c, struct ctl *daemon)
 				name);
 	else
 		x = client_absolute(field_text(folder, "last_mount"), c->dir);
-	(void)snprintf(c->copy, sizeof(c->copy), "%s.incomplete-%.8s", c->dir,
+	(void)snprintf(c->copy, sizeof(c->copy), "%s" REMAINS_COPY_SUFFIX "%.8s", c->dir,
 		       field_text(folder, "id"));
 	json_decref(folder);
 	return x;
@@ -347,9 +359,12 @@ static enum exits leave_converted(const struct conversion *c, int parent)
 				   "%s is a plain directory with your files, but this device may "
 				   "not have left \"%s\". Run: peerfs status",
 				   c->dir, folder);
-	output_say("left \"%s\": %s is now a plain directory with %s. Earlier versions are gone "
-		   "from this device.",
-		   folder, c->dir, format_count(c->files, "file", "files").text);
+	json_auto_t *remains = remains_list(folder, true);
+
+	output_say("left \"%s\": %s is now a plain directory with %s.%s", folder, c->dir,
+		   format_count(c->files, "file", "files").text,
+		   json_array_size(remains) ? "" : " Earlier versions are gone from this device.");
+	remains_report(remains);
 	output_set_text("directory", c->dir);
 	output_set("files", json_integer((json_int_t)c->files));
 	return conclude(folder, answer);
@@ -387,7 +402,7 @@ static enum exits convert(struct conversion *c)
 			   folder);
 }
 
-enum exits leaving_keep_files(const char *folder, bool force)
+static enum exits leave_and_keep(const char *folder, bool force)
 {
 	static struct conversion c; /* too large for the stack */
 	struct ctl daemon;
@@ -401,4 +416,68 @@ enum exits leaving_keep_files(const char *folder, bool force)
 	x = find_dirs(&c, &daemon);
 	ctl_close(&daemon);
 	return x ? x : convert(&c);
+}
+
+/* ---- a keeper ---- */
+
+/* Ask a keeper's user, wait until another keeper has everything, and stop keeping.  If that was
+ * done, *ret is the survey of the folder from before. */
+static enum exits stop_keeping_first(const char *folder, bool keep_files, json_t **ret)
+{
+	const struct departure d = {
+		.folder = folder, .keep_files = keep_files, .can_stop_keeping = true};
+	json_auto_t *answer = NULL, *survey = NULL;
+	enum exits x = ask_to_leave(&d, true, &answer);
+
+	if (x || !field_flag(answer, "is_keeper"))
+		return x;
+	x = client_once(false, "survey", json_pack("{s:s}", "path", folder), &survey);
+	if (x)
+		return x;
+	if (!field_number(survey, "keepers"))
+		return client_fail(EXIT_LAST_COPY,
+				   "cannot leave \"%s\": no other device keeps a full copy. "
+				   "On one that stays, run: peerfs keep %s all",
+				   folder, output_quote(folder));
+	if (!field_number(answer, "keepers_reachable") || !full_copy_keepers(survey))
+		return client_fail(
+			EXIT_LAST_COPY,
+			"cannot leave \"%s\": no other device with a full copy "
+			"can confirm it now. Switch one on. To see why, run: peerfs status",
+			folder);
+	x = stop_keeping_confirm(full_copy_keepers(survey), "Give up this full copy, and leave?");
+	if (!x)
+		x = waiting_for(WAITING_COPIES, folder, 1, UINT64_MAX);
+	if (!x)
+		x = stop_keeping_set(folder, false);
+	if (!x)
+		*ret = json_incref(survey);
+	return x;
+}
+
+/* A device that stays must not silently be a full copy less. */
+static void keep_again(const char *folder, const json_t *survey)
+{
+	const bool kept_all = field_number(json_object_get(survey, "kept"), "files") ==
+			      field_number(survey, "files");
+
+	if (kept_all && !stop_keeping_set(folder, true))
+		return;
+	output_warn(
+		"this device now stores files on demand. For a full copy, run: peerfs keep %s all",
+		output_quote(folder));
+}
+
+enum exits leaving_leave(const char *folder, bool keep_files, bool force)
+{
+	json_auto_t *kept = NULL;
+	enum exits x = !force && confirm_is_typed() ? stop_keeping_first(folder, keep_files, &kept)
+						    : EXIT_DONE;
+
+	if (x)
+		return x;
+	x = keep_files ? leave_and_keep(folder, force) : leave_and_delete(folder, force);
+	if (x && x != EXIT_PARTLY && kept)
+		keep_again(folder, kept);
+	return x;
 }

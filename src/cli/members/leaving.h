@@ -9,12 +9,14 @@
 /* Print everything that leaving by force would give up.  This changes nothing. */
 enum exits leaving_warn(const char *folder, bool keep_files);
 
-/* Unmount a folder, end this device's membership and delete the store.  Without force, it fails
- * with EXIT_LAST_COPY if that would lose anything.  Errors are reported. */
-enum exits leaving_leave(const char *folder, bool force);
-
-/* Do the same, but first replace the mount by a plain directory with all files.  force overrides
- * the checks for the other members' sake, but never an incomplete copy. */
-enum exits leaving_keep_files(const char *folder, bool force);
+/*
+ * Unmount a folder, end this device's membership and delete the store.  Without force, it fails
+ * with EXIT_LAST_COPY if that would lose anything.  A person at a keeper is asked whether to give
+ * up the full copy first.  Errors are reported.
+ *
+ * keep_files first replaces the mount by a plain directory with all files.  force then overrides
+ * the checks for the other members' sake, but never an incomplete copy.
+ */
+enum exits leaving_leave(const char *folder, bool keep_files, bool force);
 
 #endif

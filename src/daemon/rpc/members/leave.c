@@ -290,6 +290,15 @@ static enum exits refuse_shared_key(const struct leave *l)
 	return EXIT_REFUSED;
 }
 
+static enum exits refuse_last_admin(const struct leave *l)
+{
+	(void)refuse(l,
+		     "the other devices would be without an admin computer, which adds and removes "
+		     "members. Run: peerfs role DEVICE admin, or: peerfs invite %s --role admin",
+		     l->a->name);
+	return EXIT_REFUSED;
+}
+
 static enum exits refuse_unsettled(const struct leave *l)
 {
 	return refuse(l, "the folder changed during the check. Close the programs that use it, and "
@@ -321,11 +330,7 @@ static enum exits explain_refusal(const struct leave *l)
 			      "--copies 1",
 			      name, name);
 	case LOSS_LAST_ADMIN:
-		(void)refuse(l,
-			     "the folder would be without an admin. Run: peerfs role DEVICE admin, "
-			     "or: peerfs invite %s --role admin",
-			     name);
-		return EXIT_REFUSED;
+		return refuse_last_admin(l);
 	default:
 		return refuse_unsettled(l);
 	}
@@ -341,6 +346,28 @@ static enum exits check_edit_mark(const struct leave *l)
 		return EXIT_DONE;
 	return refuse(l, "files were changed while they were being copied. Close the programs that "
 			 "use the folder, and try again.");
+}
+
+/* Return true if the caller has asked to be told, not refused, that this device is a keeper. */
+static bool can_stop_keeping(const struct leave *l)
+{
+	if (!field_flag(l->a->parameters, "can_stop_keeping"))
+		return false;
+	if (l->call.report.outcome != LOSS_IS_KEEPER)
+		return false;
+	if (l->role < ROLE_WRITER) /* Only an admin can change what a helper keeps. */
+		return false;
+	return loop_own_removal(l->a->d->loop, l->f) == REMOVAL_NONE;
+}
+
+static enum exits report_keeper(const struct leave *l)
+{
+	if (l->role == ROLE_ADMIN && !l->other_admins) /* The user would stop keeping in vain. */
+		return refuse_last_admin(l);
+	field_set_flag(l->a->result, "is_keeper", true);
+	field_set_number(l->a->result, "keepers_reachable",
+			 l->keeping.keepers - l->keeping.unreachable);
+	return EXIT_DONE;
 }
 
 static enum exits check(struct leave *l, bool is_preview)
@@ -369,7 +396,7 @@ static enum exits check(struct leave *l, bool is_preview)
 		return loss_check_failed(a, l->f, "leave", e);
 	if (l->call.report.outcome > LOSS_ACCEPTABLE) {
 		loss_check_forget(l->f, &l->call);
-		return explain_refusal(l);
+		return is_preview && can_stop_keeping(l) ? report_keeper(l) : explain_refusal(l);
 	}
 	loss_check_put_progress(&l->call, a->result);
 	field_set_number(a->result, "lost_versions", l->call.report.losses.count[LOSS_HISTORY]);
