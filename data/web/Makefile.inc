@@ -23,11 +23,13 @@ WEB_FILES = \
 	data/web/folder.js \
 	data/web/format.js \
 	data/web/formats.js \
+	data/web/help.js \
 	data/web/invite.js \
 	data/web/login.js \
 	data/web/main.js \
 	data/web/map.js \
 	data/web/overview.js \
+	data/web/paper.js \
 	data/web/paths.js \
 	data/web/picker.js \
 	data/web/plan.js \

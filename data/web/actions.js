@@ -6,7 +6,7 @@ import { call } from "./api.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el, patch } from "./dom.js";
 import { refresh } from "./store.js";
-import { button, icon } from "./widgets.js";
+import { button, folded, icon } from "./widgets.js";
 
 const notice = document.getElementById("notice");
 
@@ -14,14 +14,25 @@ export function clearNotice() {
   patch(notice);
 }
 
-export function showNotice(tone, title, lines = [], control) {
+const lineView = (line) => el("p", { class: "line" }, typeof line === "string" ? withoutCommands(line) : line);
+
+export function showNotice(tone, title, lines = [], control, details = []) {
   patch(notice, el("div", { class: `notice ${tone}` },
     icon(tone),
     el("div", {},
       el("p", { class: "summary" }, title),
-      lines.map((line) => el("p", { class: "line" }, typeof line === "string" ? withoutCommands(line) : line))),
+      lines.map(lineView), details.length > 0 && el("div", { "data-key": details.join() }, folded(details.map(lineView)))),
     control,
     button("×", clearNotice, { class: "plain", "aria-label": "Dismiss" })));
+}
+
+// A command begins by saying where a path is. Its row says that too, and stays up to date.
+const RESIDENCY = /: (local|partial|remote) \(.*\)$/;
+
+// Show the warnings of a command that has succeeded. Its output is folded, unless it is one sentence.
+export function showSuccess(title, { output = [], errors = [] }) {
+  if (output.length === 1 && !RESIDENCY.test(output[0])) showNotice("good", title, [...output, ...errors]);
+  else showNotice("good", title, errors, undefined, output.filter((line) => !RESIDENCY.test(line)));
 }
 
 // Return the lines that explain why an action failed, or undefined if it succeeded.
@@ -39,7 +50,7 @@ export async function act(label, operation, parameters) {
   const errors = errorsOf(result);
   if (errors) showNotice("error", [label, ": failed"], errors);
   else if (result.left_out) showNotice("good", [label, ": done"], ["Entries that were removed earlier stay in “Removed files”."]);
-  else showNotice("good", [label, ": done"], [...result.output ?? [], ...result.errors ?? []]);
+  else showSuccess([label, ": done"], result);
   refresh({ afterAction: true });
   return !errors;
 }

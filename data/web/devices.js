@@ -12,6 +12,7 @@ import { offerButton, offeredTo } from "./invite.js";
 import { deviceMap } from "./map.js";
 import { addComputerButton } from "./overview.js";
 import { hex } from "./paths.js";
+import { fixButton } from "./problems.js";
 import { runJob } from "./questions.js";
 import { retire, revoke, revokeInFolder } from "./removal.js";
 import { link } from "./route.js";
@@ -163,7 +164,7 @@ function former(overview) {
       muted("is a former member of ", name(computer.members.map(({ folder }) => folder).join(", ")))))));
 }
 
-function awaySetting({ dht_choice: choice }) {
+function dhtSetting({ dht_choice: choice }) {
   if (!["undecided", "no", "yes"].includes(choice)) return undefined;
   const isOn = choice === "yes";
   const turnOff = () => act("Stop syncing away from home", "dht_set", { answer: hex("no") });
@@ -172,11 +173,16 @@ function awaySetting({ dht_choice: choice }) {
     effect: "This computer then uses the BitTorrent network, which some workplaces forbid. Turn it on at your other computers too.",
     verb: "Turn it on",
   }, "dht_set", { answer: hex("yes") });
-  return el("ul", { class: "card flush settings", "data-key": "away" },
-    setting("Away from home",
-      "Sync from other networks without a server (experimental). peerfs then finds your computers through BitTorrent, which some workplaces forbid.",
-      button(isOn ? "On" : "Off", isOn ? turnOff : turnOn,
-        { role: "switch", "aria-checked": String(isOn), "aria-label": "Sync away from home" })));
+  return setting("Away from home",
+    "Sync from other networks without a server (experimental). peerfs then finds your computers through BitTorrent, which some workplaces forbid.",
+    button(isOn ? "On" : "Off", isOn ? turnOff : turnOn,
+      { role: "switch", "aria-checked": String(isOn), "aria-label": "Sync away from home" }));
+}
+
+function awaySettings(overview) {
+  const dht = dhtSetting(overview), openPort = fixButton(overview, "MAP_PORT");
+  return (dht || openPort) && el("ul", { class: "card flush settings", "data-key": "away" }, dht,
+    openPort && setting("Reach this computer from outside", "If it stays at home, your other computers can connect through the router.", openPort));
 }
 
 export function devicesView({ overview, route }) {
@@ -188,7 +194,7 @@ export function devicesView({ overview, route }) {
       el("h2", { class: "page-title" }, "Computers"),
       addComputerButton(overview, "primary") || muted("Only an admin can add and remove computers.")),
     el("ul", { class: "card flush" }, all.map((computer) => computerRow(overview, computer, all))),
-    awaySetting(overview),
+    awaySettings(overview),
     keys(overview),
     former(overview),
     all.length > 1 && all[0].self && titled("Connections", el("div", { class: "card" }, deviceMap(all[0], all.slice(1)))),

@@ -40,6 +40,7 @@ const VIEWS = new Map([
     waiting: (folder) => folder.conflicts ?? 0,
     load: async () => (await import("./conflicts.js")).conflictsView,
   }],
+  ["help", { title: "Help", under: "help", load: async () => (await import("./help.js")).helpView }],
 ]);
 
 const header = document.getElementById("header");
@@ -68,7 +69,8 @@ function navigation(overview, route) {
   return el("div", { class: "top" },
     el("span", { class: "brand" }, "peerfs"),
     el("nav", { "aria-label": "Views" }, tabs.map((one) => tab(folders, route, one))),
-    overview?.name && el("span", { class: "this-device muted" }, icon("device"), name(overview.name)));
+    el("span", { class: "this-device muted" }, overview?.name && [icon("device"), name(overview.name)],
+      el("a", { class: "help", href: link("help"), "aria-current": route.view === "help" && "page" }, "Help")));
 }
 
 function folderChoice(folders, route) {
@@ -103,7 +105,7 @@ function body(overview, route) {
   if (overview.error) return failure(overview.error);
   if (!overview.files_only) recordRates(overview);
   const { folders } = overview;
-  if (route.view === "overview" || !folders.length) return overviewView({ overview });
+  if (route.view === "overview" || (!folders.length && route.view !== "help")) return overviewView({ overview });
   const view = VIEWS.get(route.view);
   if (!view.ofFolder || (route.view === "space" && !route.folder)) return renderView(view, { overview, route });
   const folder = folders.find((one) => one.name === route.folder) ?? folders[0];

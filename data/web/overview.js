@@ -93,7 +93,8 @@ export function overviewView({ overview }) {
   const { folders, headline, jobs, outside, unopened = [] } = overview;
   const pending = el("ul", { class: "problems jobs" }, jobs.map(pendingJob));
   if (!folders.length && !unopened.length) return [pending, welcome(overview)];
-  const messages = [...withConflictsMerged(overview), ...overview.device_problems];
+  const messages = [...withConflictsMerged(overview), ...overview.device_problems.filter(({ quiet }) => !quiet)];
+  const reach = messages.some(({ id }) => id === "out_of_reach") ? "" : outside?.text;
   const isAlone = computersOf(overview).length === 1;
   return [
     el("h2", { class: `headline ${headline.tone}` }, icon(headline.tone), headline.text),
@@ -105,7 +106,7 @@ export function overviewView({ overview }) {
       [unopened.map((folder) => folderLine(folder, false)), folders.map((folder) => folderLine(folder, true))]),
     overview.peers.length > 0 &&
       section("computers", "Computers", addComputerButton(overview, isAlone ? "small primary" : "small"), computerLines(overview),
-        isAlone ? "Add a second computer, so that your files survive the loss of this one." : outside?.text || undefined),
+        isAlone ? "Add a second computer, so that your files survive the loss of this one." : reach || undefined),
     noteList(overview, messages.filter((message) => message.folded)),
   ];
 }

@@ -4,6 +4,7 @@
 
 import { el } from "./dom.js";
 import { capital } from "./format.js";
+import { paperView } from "./paper.js";
 import { hex } from "./paths.js";
 import { absolute, directoryField } from "./picker.js";
 import { query, redraw } from "./store.js";
@@ -72,7 +73,7 @@ export function planView(question, view, answer, cancel) {
 // Show a recovery page. Its keys count only after the user has typed some of the words.
 // After a wrong answer, complaint is the command's output.
 export const sheetView = (question, answer, complaint) => [
-  el("pre", { class: "output sheet", translate: "no" }, question.sheet.join("\n")),
+  paperView(question.sheet),
   el("div", { class: "question", "data-key": `sheet ${question.number}` },
     el("div", { class: "buttons" },
       button("Print", () => window.print(), { "data-focus": !complaint }), muted("Print it or write it down. It is shown only now.")),

@@ -102,6 +102,12 @@ function fixesOf(overview, message) {
   });
 }
 
+// Make the button of a fix of this kind in a view that lists no problems, if the server offers one.
+export function fixButton(overview, kind, folder) {
+  const fix = overview.buttons.find((one) => one.action.kind === kind && (!folder || one.folder === folder));
+  return fix && control(overview, { text: "" }, fix);
+}
+
 function foldersOf({ folders: all, unopened = [] }, message) {
   const { folders = [] } = message;
   return !isOffer(message) && all.length + unopened.length > 1 && folders.length > 0 &&

@@ -11,10 +11,20 @@ import { hex } from "./paths.js";
 import { absolute, directoryField } from "./picker.js";
 import { planView, sheetView } from "./plan.js";
 import { query, redraw, refresh } from "./store.js";
-import { button, failure, field, form, loading, muted, problem } from "./widgets.js";
+import { button, failure, field, folded, form, loading, muted, problem } from "./widgets.js";
 
 const POLL_MS = 300;
 const EXIT_PARTLY = 3;
+
+const SUCCESS = {
+  create: "The folder is ready.",
+  join: "This computer has joined.",
+  recover: "Your folders are back on this computer.",
+  pair: "The computer has joined.",
+  keep: "This computer keeps a full copy.",
+  leave: "This computer has left the folder.",
+};
+const REPORT = /^(Show|Check) /; // the label of a fix whose output is what the user wants
 
 const buttons = (...children) => el("div", { class: "buttons end" }, children);
 
@@ -32,6 +42,17 @@ export function outputView(lines, hasFailed) {
     if (block.warning) return el("ul", {}, problem({ severity: "warning", text: sentence(block.text) }));
     return block.isAligned ? el("pre", { class: "output" }, block.text) : el("p", {}, sentence(withoutCommands(block.text.trim())));
   });
+}
+
+// Show success as one sentence. Warnings, and lines that leave something to do, stay in view.
+function successView(output, success = "Finished.") {
+  const lines = output.filter((line) => line.text);
+  const matters = ({ text, warning }) => warning || /: peerfs [a-z]/.test(text);
+  const rest = lines.filter((line) => !matters(line));
+  return el("div", { class: "transcript" },
+    rest.length === 1 ? outputView(rest) : el("p", {}, success),
+    outputView(lines.filter(matters)),
+    rest.length > 1 && folded(el("div", { class: "transcript" }, outputView(rest))));
 }
 
 function inputView({ text, input }, answer) {
@@ -68,7 +89,7 @@ export function jobView(started) {
   const lines = el("div", { class: "transcript" }, outputView(output, Boolean(exit) && !cancelled));
   if (hasFailed) return [lines, (cancelled || !output.length) && failure("the command was stopped")];
   if (exit !== undefined) {
-    return [lines, !output.length && el("p", {}, "Finished."),
+    return [exit || (started.isReport && output.length) ? lines : successView(output, started.success),
       buttons(button("Done", closeDialog, { class: "primary", "data-focus": true, "data-key": "done" }))];
   }
   const cancel = button("Cancel", () => {
@@ -94,7 +115,7 @@ export function jobView(started) {
 
 // Start an action that may ask. Return an object for jobView(), which the reply fills in.
 export function startJob(title, operation, parameters) {
-  const started = {};
+  const started = { success: SUCCESS[operation] };
   call(operation, { ...parameters, questions: true, title }).then((reply) => {
     Object.assign(started, reply);
     redraw();
@@ -113,7 +134,7 @@ export function runFix({ id, label, folder }, about) {
     if (answer === false) return closeDialog();
     started = {};
     redraw();
-    started = await call("fix", { id, answer });
+    started = { ...await call("fix", { id, answer }), isReport: REPORT.test(label) };
     return redraw();
   }
   openDialog(folder ? `${folder}: ${label}` : label, () => (started.question

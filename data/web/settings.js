@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 // The settings of a folder: its full copy, cache size, ignore rules and recovery key, and leaving it.
 
-import { act, confirmAct, errorsOf, showNotice } from "./actions.js";
+import { act, confirmAct, errorsOf, showNotice, showSuccess } from "./actions.js";
 import { call } from "./api.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { folderPage } from "./folder.js";
 import { count, exactBytes } from "./format.js";
+import { paperView } from "./paper.js";
 import { hex, unhex } from "./paths.js";
 import { jobView, runJob, startJob, stateOf } from "./questions.js";
 import { applyProposals, findMistakes } from "./rules.js";
@@ -27,7 +28,7 @@ function openCache({ name }) {
     errors = errorsOf(result);
     if (errors) return redraw();
     closeDialog();
-    showNotice("good", [title, ": saved"], [...result.output ?? [], ...result.errors ?? []]);
+    showSuccess([title, ": saved"], result);
     return refresh({ afterAction: true });
   }
   openDialog(title, () => {
@@ -118,7 +119,7 @@ function ownerProposal(folder, lines) {
     return [
       form("Make it the owner key", submit,
         el("p", {}, "A stolen admin computer can revoke this key, unless you make it the folder's owner key. ",
-          "Computers with peerfs 0.5.0 or older then cannot join. To do so, type three words from your paper."),
+          "To do so, type three words from your paper."),
         OWNER_WORDS.map(([line, column]) => el("label", { class: "field" }, `Line ${line}, word ${column}`,
           el("input", { name: `line${line}`, required: true, autocomplete: "off", spellcheck: "false" })))),
       isWrong && failure("Those are not the words on the paper."),
@@ -146,8 +147,8 @@ export function openRecovery({ name, owner_key_possible: canBeOwner }) {
     if (!result) return loading();
     return errorsOf(result)?.map(failure) ?? [
       el("p", {}, "Print it now, because it is shown only once. If that fails, revoke it under “Computers”."),
-      buttons(button("Done", closeDialog), button("Print", () => window.print(), { class: "primary" })),
-      el("pre", { class: "output sheet", translate: "no" }, result.output.join("\n")),
+      buttons(button("Done", closeDialog), button("Print", () => window.print(), { class: "primary", "data-focus": true })),
+      paperView(result.output),
       proposal?.(),
     ];
   }, "wide");
@@ -174,13 +175,13 @@ export function openKeyReplacement({ name, paper }) {
     return errorsOf(result)?.map(failure) ?? [
       el("p", {}, "Print it now, because it is shown only once."),
       el("p", {}, "Then choose “Trust that owner key” in the overview of every other computer, and remove any computer that you do not know."),
-      buttons(button("Done", closeDialog), button("Print", () => window.print(), { class: "primary" })),
-      el("pre", { class: "output sheet", translate: "no" }, result.output.join("\n")),
+      buttons(button("Done", closeDialog), button("Print", () => window.print(), { class: "primary", "data-focus": true })),
+      paperView(result.output),
     ];
   }, "wide");
 }
 
-export function openLeave({ name, role, keeps, other_members: others = [] }) {
+export function openLeave({ name, role }) {
   const title = `Leave ${name}`;
   let started, keepsFiles;
   function leave(force) {
@@ -204,7 +205,6 @@ export function openLeave({ name, role, keeps, other_members: others = [] }) {
     return [
       jobView(started),
       [EXIT_REFUSED, EXIT_LAST_COPY].includes(stateOf(started).exit) && [
-        keeps && canRead && others.length > 0 && el("p", {}, "To stop keeping a full copy, choose “Store on demand” in the folder's settings."),
         buttons(button("Leave anyway…", () => leave(true), { class: "danger", "data-key": "force" }),
           button("Stay", closeDialog, { class: "primary", "data-focus": true, "data-key": "stay" })),
       ],
@@ -212,7 +212,7 @@ export function openLeave({ name, role, keeps, other_members: others = [] }) {
   });
 }
 
-function copySetting({ name, keeps, mount_hex: path }) {
+export function copySetting({ name, keeps, mount_hex: path }) {
   const parameters = (what) => ({ path, what: hex(what) });
   const keep = () => runJob(`Keep all of ${name} here`, "keep", parameters("all"));
   const onDemand = () => confirmAct({

@@ -4,8 +4,11 @@
 import { el, svg } from "./dom.js";
 import { folderHead, folderPage } from "./folder.js";
 import { bytes } from "./format.js";
+import { fixButton } from "./problems.js";
 import { ratesPanel } from "./rates.js";
-import { muted } from "./widgets.js";
+import { link } from "./route.js";
+import { copySetting } from "./settings.js";
+import { muted, name, setting } from "./widgets.js";
 
 const PARTS = {
   current: "Current files",
@@ -65,14 +68,32 @@ function spacePanel({ space, store_free: free }) {
     el("p", { class: "muted remark" }, parts.flatMap(({ key }) => MEANINGS[key] ?? []).join(" ")));
 }
 
-const panels = (folder) => el("div", { class: "panels" }, spacePanel(folder), ratesPanel(folder));
+function originalsSetting(overview, folder) {
+  const { originals = [] } = folder;
+  const total = originals.reduce((sum, one) => sum + one.bytes, 0);
+  const remove = fixButton(overview, "REMOVE_ORIGINALS", folder.name);
+  return originals.length > 0 && setting(`The originals take another ${bytes(total)}`,
+    ["They are in ", name(originals.map(({ source }) => source).join(", ")), ".", !remove && " Keep them until the folder is safe."], remove);
+}
+
+function freeingSetting(folder) {
+  if (!folder.mount) return undefined;
+  if (folder.keeps) return folder.allowed.edits && copySetting(folder);
+  return setting("This computer stores files on demand", "To free space now, choose “Free Space” in the details of a file or directory.",
+    el("a", { class: "button", href: link("files", { folder: folder.name }) }, "Choose files"));
+}
+
+const panels = (overview, folder) => [
+  el("div", { class: "panels" }, spacePanel(folder), ratesPanel(folder)),
+  el("ul", { class: "settings freeing" }, originalsSetting(overview, folder), freeingSetting(folder)),
+];
 
 // Without a folder, show all of them.
 export function spaceView(context) {
-  if (context.folder) return folderPage(context, panels(context.folder));
+  if (context.folder) return folderPage(context, panels(context.overview, context.folder));
   return [
     el("h2", { class: "page-title" }, "Space and transfers"),
     context.overview.folders.map((folder) =>
-      el("section", { class: "card flush", "data-key": folder.name }, folderHead(folder), panels(folder))),
+      el("section", { class: "card flush", "data-key": folder.name }, folderHead(folder), panels(context.overview, folder))),
   ];
 }

@@ -61,6 +61,10 @@ export const empty = (kind, title, ...children) =>
 export const failure = (text) =>
   el("p", { class: "failure", role: "alert" }, icon("error"), el("span", {}, sentence(withoutCommands(text))));
 
+// Fold a command's output away. It stays open while the page is drawn again.
+export const folded = (...children) =>
+  el("details", { class: "folded", "data-fixed": true }, el("summary", {}, "Details"), children);
+
 // Show a command or an invitation with a button that copies it.
 export function copyable(text) {
   const copy = async ({ target }) => {

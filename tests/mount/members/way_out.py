@@ -8,6 +8,8 @@ import pytest
 from adopting import aside, put
 from devices import eventually, helper, mounted, read, write
 from terminal import Terminal
+from web_layout import look
+from webpage import Browser, Server
 
 LETTER = os.urandom(300000)
 
@@ -101,3 +103,37 @@ def every_directory_that_stays_is_named(make, options):
     assert all(path in lap.error for path in result["left_behind"])
     assert "gone" not in " ".join(result["messages"])
     assert read(aside(lap) + "/diary") == b"my diary"
+
+
+@pytest.mark.slow(6)
+def the_page_frees_space_and_leaves(make):
+    desk, lap = make("desk"), make("lap")
+    desk.create()
+    desk.run("keep", "docs", "all")
+    put(lap.dir, {"letter": LETTER})
+    lap.run("join", desk.invite(), lap.dir, "--adopt", "--keep")
+    with Server(lap) as server, Browser() as browser:
+        browser.open(server.url)
+        browser.activate("Help")
+        browser.wait_for("hand down or sell")
+        look(browser, "help")
+        browser.activate("Space")
+        browser.wait_for(f"They are in {aside(lap)}.")
+        browser.wait_for("Remove the originals")
+        look(browser, "space")
+        browser.activate("Store on demand")
+        browser.activate("Stop keeping")
+        browser.wait_for("on demand: done", "#notice")
+        assert "on this device" not in browser.texts("#notice")[0]
+        browser.wait_for("Choose files")
+        look(browser, "on-demand")
+
+        lap.run("keep", "docs", "all")
+        for label in "Help", "Settings", "Leave the folder", "Leave":
+            browser.activate(label)
+        browser.wait_for("Give up this full copy", ".question")
+        look(browser, "leaving")
+        browser.answer("Give up this full copy", "Yes")
+        browser.wait_for(f"{aside(lap)} is still on this device", "dialog .problem")
+        look(browser, "left")
+    assert not mounted(lap.dir) and read(lap.path("letter")) == read(desk.path("letter")) == LETTER

@@ -542,10 +542,10 @@ def buttons_and_settings_in_the_browser(make):
 
         browser.run("document.querySelector('.notes button').click()")
         go("Print a recovery key", "Create a key")
-        browser.wait_for("Recovery key sheet-", "pre")
+        browser.wait_for("Recovery key sheet-", ".sheet")
         look_twice(browser, "recovery")
         browser.devtools("Emulation.setEmulatedMedia", media="print")
-        assert browser.texts("body")[0].strip() == browser.texts("pre")[0]
+        assert browser.texts("body")[0].strip() == browser.texts(".sheet")[0]
         browser.devtools("Emulation.setEmulatedMedia", media="")
         close(browser)
 

@@ -251,8 +251,10 @@ def set_up(first, second, a, b):
     look(first, "create")
     first.answer("Create the folder")
     first.wait_for("Done", "dialog")
-    first.wait_for("keeps a full copy", "dialog")
+    assert first.texts("dialog > .transcript")[0].split() == "The folder is ready. Details".split()
     look(first, "created")
+    first.run("document.querySelector('dialog summary').click()")
+    first.wait_for("keeps a full copy", "dialog")
     for label in ("Done", "Devices"):
         first.activate(label)
     assert a.status()["keeps"]
