@@ -1,9 +1,36 @@
 // SPDX-License-Identifier: MIT
 /* cmd_mount.c - the commands that mount and unmount folders */
+#include "cli/adopt/adoption.h"
 #include "cli/client/client.h"
+#include "cli/client/peek.h"
+#include "cli/client/setup_record.h"
 #include "cli/families.h"
+#include "cli/members/setup_resume.h"
 #include "cli/mounts/service.h"
 #include "cli/mounts/unmounting.h"
+#include "os/field.h"
+
+/* Mount a folder, and finish the plan of a "create" or "join" that was interrupted. */
+static enum exits mount_one(const struct paths *p, const struct mount_request *r)
+{
+	if (!setup_record_may_exist())
+		return service_mount(p, r);
+	json_auto_t *folder = service_is_running(p) ? peek_folder(r->name) : NULL;
+	const bool has_work = r->dir || r->adopt || r->removes_originals;
+	const bool only_resumes =
+		!has_work && field_text(folder, "mount")[0] && setup_resume_is_due(r->name);
+	const enum exits x = only_resumes ? EXIT_DONE : service_mount(p, r);
+
+	if (x && x != EXIT_PARTLY)
+		return x;
+	json_auto_t *adoptions = r->adopt ? NULL : adoption_peek(r->name);
+
+	if (adoptions) /* An offer states the folder's size, so it waits for all files. */
+		return x;
+	const enum exits resumed = setup_resume(r->name, SETUP_UNDECIDED);
+
+	return x ? x : resumed;
+}
 
 static enum exits run_mount(const struct call *call)
 {
@@ -29,11 +56,11 @@ static enum exits run_mount(const struct call *call)
 	if (all)
 		return service_start_with(
 			&p, &(struct mount_selection){.unmounted_too = true, .adopt = adopt});
-	return service_mount(&p, &(struct mount_request){.name = call->args[0],
-							 .dir = command_arg(call, 1),
-							 .adopt = adopt,
-							 .removes_originals = removes,
-							 .force = force});
+	return mount_one(&p, &(struct mount_request){.name = call->args[0],
+						     .dir = command_arg(call, 1),
+						     .adopt = adopt,
+						     .removes_originals = removes,
+						     .force = force});
 }
 
 static enum exits run_umount(const struct call *call)

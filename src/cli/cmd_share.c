@@ -141,20 +141,33 @@ static const char *find_conflict_with_offer(const struct call *call)
 	return NULL;
 }
 
-static enum exits invite(const struct call *call, json_t *folders, enum inviting_owner owner)
+static enum exits print_invitation(const struct call *call, struct inviting *i)
 {
-	const struct inviting i = {.folders = folders,
-				   .is_all = command_flag(call, "all"),
-				   .is_unnamed = owner == INVITING_OWNER_SELF && !call->count &&
-						 !command_flag(call, "all") &&
-						 json_array_size(folders) > 1,
-				   .owner = owner,
-				   .role = command_value(call, "role"),
-				   .expires = command_value(call, "expires"),
-				   .uses = command_value(call, "uses"),
-				   .person = command_value(call, "for"),
-				   .out = command_value(call, "out"),
-				   .qr = command_flag(call, "qr")};
+	enum exits x = EXIT_DONE;
+
+	if (i->owner == OWN_ASK)
+		i->owner = inviting_ask_for_owner(false);
+	if (i->person || i->owner == OWN_NO)
+		x = confirm_all(call, i->folders, i->person ? i->person : "it");
+	return x ? x : inviting_issue(i);
+}
+
+static enum exits invite(const struct call *call, json_t *folders, enum own_verdict owner)
+{
+	struct inviting i = {.folders = folders,
+			     .is_all = command_flag(call, "all"),
+			     .is_unnamed = owner == OWN_YES && !call->count &&
+					   !command_flag(call, "all") &&
+					   json_array_size(folders) > 1,
+			     .is_implied = !call->count && !command_flag(call, "all") &&
+					   json_array_size(folders) == 1,
+			     .owner = owner,
+			     .role = command_value(call, "role"),
+			     .expires = command_value(call, "expires"),
+			     .uses = command_value(call, "uses"),
+			     .person = command_value(call, "for"),
+			     .out = command_value(call, "out"),
+			     .qr = command_flag(call, "qr")};
 	const bool print = command_flag(call, "print");
 
 	if (command_flag(call, "list") || command_flag(call, "revoke") ||
@@ -170,11 +183,8 @@ static enum exits invite(const struct call *call, json_t *folders, enum inviting
 		return offer(call, folders);
 	if (print && i.out)
 		return command_misuse(call->command, "--print and --out cannot be combined");
-	if (print || i.out || i.qr) {
-		const enum exits x = i.person ? confirm_all(call, folders, i.person) : EXIT_DONE;
-
-		return x ? x : inviting_issue(&i);
-	}
+	if (print || i.out || i.qr)
+		return print_invitation(call, &i);
 	if (i.expires || i.uses)
 		return command_misuse(call->command,
 				      "--expires and --uses need --print, --out or --qr");
@@ -182,7 +192,7 @@ static enum exits invite(const struct call *call, json_t *folders, enum inviting
 }
 
 /* Several folders are selected without being named only for the user's own computer. */
-static enum exits select_folders(const struct call *call, enum inviting_owner *owner, json_t **ret)
+static enum exits select_folders(const struct call *call, enum own_verdict *owner, json_t **ret)
 {
 	const bool all = command_flag(call, "all");
 	struct located only;
@@ -193,18 +203,36 @@ static enum exits select_folders(const struct call *call, enum inviting_owner *o
 		return inviting_select(call->args, call->count, ret);
 	if (locate_only(&only))
 		return inviting_select((char *[]){only.name}, 1, ret);
-	if (*owner == INVITING_OWNER_SELF)
+	if (*owner == OWN_YES)
 		return inviting_select(NULL, 0, ret);
-	if (!shows_code(call) || !confirm_is_typed())
+	if (!confirm_is_typed() || (!shows_code(call) && *owner != OWN_ASK))
 		return command_misuse(call->command, "give either FOLDER or --all");
-	return inviting_ask_for_folders(command_flag(call, "role") ? NULL : owner, ret);
+	return inviting_ask_for_folders(shows_code(call), owner, ret);
+}
+
+static enum own_verdict decide_owner(const struct call *call)
+{
+	const char *role = command_value(call, "role");
+	struct own_facts facts = {.door = shows_code(call) ? OWN_SHOWS_CODE : OWN_PRINTS,
+				  .audience = audience_find(),
+				  .has_option = command_flag(call, "own"),
+				  .is_for_others =
+					  command_flag(call, "for") || command_flag(call, "uses"),
+				  .is_piped = !command_flag(call, "out") && audience_is_piped()};
+
+	if (!shows_code(call) && !prints_text(call)) /* Nothing else could carry the answer. */
+		return OWN_NOTHING;
+	if (role &&
+	    (!role_parse(role, &facts.role) || facts.role == ROLE_NONE)) /* Inviting fails. */
+		return OWN_NOTHING;
+	return own_question_decide(&facts).verdict;
 }
 
 static enum exits run_invite(const struct call *call)
 {
 	json_auto_t *folders = NULL;
 	const bool is_own = command_flag(call, "own");
-	enum inviting_owner owner = is_own ? INVITING_OWNER_SELF : INVITING_OWNER_UNKNOWN;
+	enum own_verdict owner = decide_owner(call);
 
 	if (is_own && (command_flag(call, "role") || command_flag(call, "uses")))
 		return command_misuse(call->command, OWN_MISUSE);
@@ -228,7 +256,7 @@ static enum exits join(const struct call *call, const struct join_input *input)
 				      .at = command_value(call, "at"),
 				      .inviter = input->sender[0] ? input->sender : NULL,
 				      .hint = input->list.count ? input->list.at : NULL,
-				      .is_marked_own = input->list.is_marked_own,
+				      .is_claimed = input->list.is_marked_own,
 				      .choice = choice_of(call),
 				      .no_mount = command_flag(call, "no-mount"),
 				      .wait = command_flag(call, "wait"),

@@ -205,9 +205,11 @@ static void read_hints(struct bytes rest, struct offers *list)
 		k++;
 }
 
-/* Return true if the text after the last invitation has the mark of an own computer. */
-static bool has_own_mark(struct bytes rest)
+/* Read the mark of an own computer after the last invitation, and a single folder's hint after
+ * that.  *end moves past the hint, so that a wrapped one is not taken for a directory. */
+static bool read_own_mark(struct bytes text, size_t *end, struct offers *list)
 {
+	struct bytes rest = text_after(text, *end);
 	char c = take_char(&rest);
 
 	while (c == PASTED_COUNT_MARK || (c >= '0' && c <= '9'))
@@ -215,6 +217,8 @@ static bool has_own_mark(struct bytes rest)
 	for (const char *mark = PASTED_OWN_MARK; *mark; mark++, c = take_char(&rest))
 		if (c != *mark)
 			return false;
+	if (list->count == 1 && c == '/' && read_hint(&rest, list->at))
+		*end = text.len - rest.len;
 	return true;
 }
 
@@ -304,7 +308,7 @@ enum pasted_result pasted_find_invitations(struct bytes text, struct offers *lis
 		best = list->count < expected ? PASTED_PARTIAL : check_rest(text, list, &next);
 	if (best == PASTED_FOUND)
 		read_hints(text_after(text, first_end), list);
-	list->is_marked_own = best == PASTED_FOUND && has_own_mark(text_after(text, *ret_end));
+	list->is_marked_own = best == PASTED_FOUND && read_own_mark(text, ret_end, list);
 	explicit_bzero(&next, sizeof(next));
 	return best;
 }

@@ -12,7 +12,7 @@
 #define PASTED_HINT_MAX (24 + 3 * sizeof(((struct offer *)0)->place)) /* for one folder */
 
 /* The whole line ends with this if the joiner is its issuer's own computer.  Older releases skip
- * it. */
+ * it.  The hint of a single folder follows it, because they would take that for a count. */
 #define PASTED_OWN_MARK "+own"
 
 /* Write those hints, and return their end.  out has PASTED_HINT_MAX bytes for each offer. */

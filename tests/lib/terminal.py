@@ -98,6 +98,8 @@ class Terminal:
                 self.change("peerfs starts")
             elif "Go ahead, and" in question:
                 self.answer("n" if "share your files" in question else "y")
+            elif "your own computer?" in question:
+                self.answer("y")
             elif RECOVERY_OFFER in question:
                 self.answer("n")
             else:

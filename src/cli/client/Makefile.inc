@@ -8,6 +8,8 @@ libcli_a_SOURCES += \
 	src/cli/client/locate.c src/cli/client/locate.h \
 	src/cli/client/mount_state.c src/cli/client/mount_state.h \
 	src/cli/client/nesting.c src/cli/client/nesting.h \
+	src/cli/client/peek.c src/cli/client/peek.h \
+	src/cli/client/setup_record.c src/cli/client/setup_record.h \
 	src/cli/client/point.c src/cli/client/point.h \
 	src/cli/client/prompt.c src/cli/client/prompt.h \
 	src/cli/client/request.c src/cli/client/request.h \

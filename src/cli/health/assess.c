@@ -3,6 +3,7 @@
 #include "cli/health/assess.h"
 #include "cli/adopt/adopt_originals.h"
 #include "cli/adopt/adoption.h"
+#include "cli/client/setup_record.h"
 #include "cli/health/dht_offer.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/reach.h"
@@ -32,6 +33,7 @@ static void assess(json_t *status, const json_t *peers, bool may_write)
 			field_set(folder, "other_members", diagnose_other_members(peers, name));
 		field_set(folder, "adoptions",
 			  may_write ? adoption_status(name) : adoption_peek(name));
+		field_set(folder, "unfinished_setup", setup_record_load(folder));
 		field_set(folder, "originals", adopt_originals_list(name, may_write));
 		diagnose_folder(folder, json_object_get(folder, "other_members"));
 	}

@@ -21,9 +21,11 @@ libcli_a_SOURCES += \
 	src/cli/members/offer_keeper.c src/cli/members/offer_keeper.h \
 	src/cli/members/offering.c src/cli/members/offering.h \
 	src/cli/members/own_folders.c src/cli/members/own_folders.h \
+	src/cli/members/own_question.c src/cli/members/own_question.h \
+	src/cli/members/setup_resume.c src/cli/members/setup_resume.h \
 	src/cli/members/namesakes.c src/cli/members/namesakes.h \
 	src/cli/members/pair.c src/cli/members/pair.h \
-	src/cli/members/location.c src/cli/members/location.h \
+	src/cli/members/place.c src/cli/members/place.h \
 	src/cli/members/plan.c src/cli/members/plan.h \
 	src/cli/members/plan_form.c src/cli/members/plan_form.h \
 	src/cli/members/plan_run.c src/cli/members/plan_run.h \

@@ -7,6 +7,7 @@
 #include "cli/client/locate.h"
 #include "cli/client/nesting.h"
 #include "cli/client/point.h"
+#include "cli/members/setup_resume.h"
 #include "cli/mounts/mounting.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
@@ -71,6 +72,8 @@ static enum exits resume(const struct paths *p, struct adopt_record *r,
 					      .name = r->folder, .dir = r->dir, .adopt = true});
 	if (!x && !has_source && r->state != ADOPT_PLANNED)
 		output_say("the files of %s have been adopted already", r->dir);
+	if (!x && setup_resume_is_due(r->folder))
+		return setup_resume(r->folder, wanted->choice);
 	if (x || !r->keep)
 		return x;
 	return setup_finish(&(struct setup){

@@ -22,6 +22,7 @@
 #include "cli/client/catch_up.h"
 #include "cli/client/point.h"
 #include "cli/client/settings.h"
+#include "cli/members/place.h"
 #include "cli/members/plan.h"
 #include "cli/members/setup.h"
 #include "cli/members/sheet_words.h"
@@ -94,6 +95,14 @@ static enum exits prepare_dir(struct recovering *r)
 	if (r->parent) {
 		(void)mkdir(r->parent, 0777); /* A failure is reported for the mount point. */
 		(void)snprintf(path, sizeof(path), "%s/%s", r->parent, r->name);
+		auto_free char *parent = confirm_is_typed() ? realpath(r->parent, NULL) : NULL;
+		const struct place_facts facts = {.is_own = true,
+						  .parent = parent,
+						  .name = r->name,
+						  .inspect = place_inspect};
+
+		if (parent) /* A script gets an error if the directory is in use. */
+			(void)place_choose(&facts, path);
 		return point_prepare(path, r->dir, &r->made_dir);
 	}
 	return point_prepare(r->given->dir ? r->given->dir : r->name, r->dir, &r->made_dir);
@@ -370,6 +379,11 @@ static enum exits fill_spool(struct recovering *r)
 
 /* ---- creating the folder ---- */
 
+static bool is_name_free(void *recovering, const char *name)
+{
+	return !find_folder(recovering, "name", name);
+}
+
 static enum exits choose_name(struct recovering *r)
 {
 	const char *name = r->given->name ? r->given->name : r->found.folder_name;
@@ -380,6 +394,9 @@ static enum exits choose_name(struct recovering *r)
 			"cannot recover: \"%s\" is not a valid folder name on this device. "
 			"Add --name NAME.",
 			name);
+	if (!r->given->name && confirm_is_typed() &&
+	    place_find_name(name, is_name_free, r, r->name))
+		return EXIT_DONE;
 	if (find_folder(r, "name", name))
 		return client_fail(
 			EXIT_FAILED,

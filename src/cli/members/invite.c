@@ -10,14 +10,16 @@
 #include "cli/client/client.h"
 #include "cli/client/prompt.h"
 #include "cli/members/address.h"
-#include "cli/members/offering.h"
 #include "cli/members/pair.h"
+#include "cli/members/place.h"
 #include "cli/members/plan_form.h"
 #include "cli/members/plan_run.h"
+#include "cli/members/setup_resume.h"
 #include "cli/mounts/service.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "mount/attach.h"
+#include <unistd.h>
 
 struct joining {
 	struct invite_join given; /* with what a pairing has added */
@@ -31,26 +33,6 @@ struct joining {
 
 static struct plan plan; /* too large for the stack */
 
-/* Anybody can print an invitation that calls the joiner their own, so its word alone lets this
- * device only keep the issuer's later folders, and only if it is to keep this one. */
-static enum exits heed_own_mark(const struct plan_folder *f)
-{
-	const bool keeps = plan.given->choice == SETUP_KEEP;
-
-	if (offering_is_own(&f->invitation.admin))
-		return EXIT_DONE;
-	if (plan.is_typed) {
-		if (!offering_ask_about_inviter(&f->invitation))
-			return EXIT_DONE;
-	} else if (keeps) {
-		offering_note_served_inviter(&f->invitation);
-	}
-	if (!keeps || offering_keeps())
-		return EXIT_DONE;
-	output_say("your later folders are kept in %s", plan.new_folders_dir);
-	return offering_keep_in(plan.new_folders_dir);
-}
-
 static enum exits confirm_and_run(const struct offers *offers)
 {
 	enum exits x = plan_propose(&plan, offers);
@@ -61,9 +43,12 @@ static enum exits confirm_and_run(const struct offers *offers)
 		plan.given->confirmed();
 	if (!x)
 		x = plan_run(&plan);
-	if (!x && plan.given->is_marked_own && plan.folders->is_ready)
-		x = heed_own_mark(plan.folders);
 	return x;
+}
+
+static bool is_repeated(const char *folder)
+{
+	return confirm_is_typed() && setup_resume_is_due(folder);
 }
 
 enum exits invite_create(const struct invite_join *given)
@@ -76,7 +61,7 @@ enum exits invite_create(const struct invite_join *given)
 						.choice = given->choice};
 	enum exits x;
 
-	if (given->adopt && adopt_start_resume(&unfinished, &x))
+	if ((given->adopt || is_repeated(unfinished.folder)) && adopt_start_resume(&unfinished, &x))
 		return x;
 	x = plan_init(&plan, PLAN_CREATE, given);
 	if (!x)
@@ -87,15 +72,43 @@ enum exits invite_create(const struct invite_join *given)
 	return x;
 }
 
-enum exits invite_join_list(const struct invite_join *given, const struct offers *offers)
+/* If a typed DIR means one folder of a list, put that first, and the others beside it. */
+static void apply_dir(struct invite_join *given, struct offers *list)
 {
-	if (given->name || given->adopt)
+	static char dir[PATHS_MAX], parent[PATHS_MAX];
+
+	if (!given->dir || given->admit || !confirm_is_typed() || client_absolute(given->dir, dir))
+		return;
+	const char *slash = strrchr(dir, '/');
+	const struct offer *meant = place_match(list, slash + 1);
+
+	if (!meant)
+		return;
+	struct offer first = *meant;
+
+	list->at[meant - list->at] = list->at[0];
+	list->at[0] = first;
+	explicit_bzero(&first, sizeof(first));
+	(void)snprintf(parent, sizeof(parent), "%.*s/", (int)(slash - dir), dir);
+	given->first_dir = dir;
+	given->dir = access(parent, W_OK) == 0 ? parent : plan_home();
+}
+
+enum exits invite_join_list(const struct invite_join *options, const struct offers *offers)
+{
+	static struct offers list; /* too large for the stack */
+	struct invite_join given = *options;
+
+	if (given.name || given.adopt)
 		return client_fail(EXIT_USAGE, "--name and --adopt need a single folder");
-	enum exits x = plan_init(&plan, PLAN_JOIN_LIST, given);
+	list = *offers;
+	apply_dir(&given, &list);
+	enum exits x = plan_init(&plan, PLAN_JOIN_LIST, &given);
 
 	if (!x)
-		x = confirm_and_run(offers);
+		x = confirm_and_run(&list);
 	plan_fini(&plan);
+	explicit_bzero(&list, sizeof(list));
 	return x;
 }
 
@@ -141,7 +154,7 @@ static enum exits pair(struct joining *j)
 			      "cannot join: this device has no name. Run: peerfs init --name NAME");
 	json_decref(status);
 	j->given.inviter = j->hint.inviter[0] ? j->hint.inviter : NULL;
-	j->given.is_paired_as_own = j->given.inviter && j->hint.is_own;
+	j->given.is_claimed = j->given.inviter && j->hint.is_own;
 	j->given.hint = &j->hint.folder;
 	return x ? x : parse(j, j->text);
 }

@@ -12,8 +12,9 @@ enum exits invite_create(const struct invite_join *given);
 /* Join with given->key.  A code may bring a list of folders. */
 enum exits invite_join(const struct invite_join *given);
 
-/* Join the folders, or finish their set-up.  given->dir and given->store are parent directories.
- * Returns EXIT_PARTLY if only some folders have failed. */
-enum exits invite_join_list(const struct invite_join *given, const struct offers *offers);
+/* Join the folders, or finish their set-up.  options->dir and options->store are parent
+ * directories, unless a typed dir names one of the folders.  Returns EXIT_PARTLY if only some
+ * folders have failed. */
+enum exits invite_join_list(const struct invite_join *options, const struct offers *offers);
 
 #endif

@@ -6,6 +6,7 @@
 #include "cli/bucket/bucket_progress.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
+#include "cli/client/peek.h"
 #include "cli/members/full_copy.h"
 #include "cli/members/namesakes.h"
 #include "cli/members/offering.h"
@@ -14,7 +15,6 @@
 #include "cli/members/person.h"
 #include "cli/members/qr.h"
 #include "cli/members/recovery_offer.h"
-#include "cli/members/setup.h"
 #include "cli/status/dht_notes.h"
 #include "cli/status/firewall.h"
 #include "cli/term/confirm.h"
@@ -44,10 +44,9 @@ struct terms {
 	uint64_t seconds, uses;
 	const json_t *before; /* for a pairing: the first folder's status when it began */
 	const char *person; /* or NULL */
-	bool is_own; /* a printed invitation says that the joiner is the user's own */
-	/* The rest is for a pairing. */
-	bool is_answered; /* the user says whose computer it is, so a no is recorded */
+	enum own_verdict owner;
 	json_t *choice; /* from own_folders_propose(), or NULL */
+	/* The rest is for a pairing. */
 	bool is_unnamed; /* the choice is for the invitation, and not for later offers */
 	const json_t *members_before;
 };
@@ -116,12 +115,14 @@ enum exits inviting_select(char *const *names, int count, json_t **ret)
 	return x;
 }
 
-static enum inviting_owner ask_for_owner(void)
+enum own_verdict inviting_ask_for_owner(bool by_code)
 {
-	confirm_explain("Your own computer gets your folders, and becomes an admin, so it can\n"
-			"take over if this one is lost. For any other, you choose the folders.");
-	return confirm_ask(CONFIRM_NO_DEFAULT, "Is it your own computer?") ? INVITING_OWNER_SELF
-									   : INVITING_OWNER_OTHER;
+	confirm_explain(
+		by_code ? "Your own computer gets your folders, and becomes an admin, so it can\n"
+			  "take over if this one is lost. For any other, you choose the folders."
+			: "Your own computer is offered your other folders too, including later "
+			  "ones.");
+	return own_question_ask("it");
 }
 
 enum exits inviting_confirm_each(json_t *folders, const char *recipient)
@@ -137,15 +138,15 @@ enum exits inviting_confirm_each(json_t *folders, const char *recipient)
 	return EXIT_DONE;
 }
 
-enum exits inviting_ask_for_folders(enum inviting_owner *ret_owner, json_t **ret)
+enum exits inviting_ask_for_folders(bool by_code, enum own_verdict *owner, json_t **ret)
 {
 	const enum exits x = inviting_select(NULL, 0, ret);
 
 	if (x && x != EXIT_PARTLY)
 		return x;
-	if (ret_owner)
-		*ret_owner = ask_for_owner();
-	if (ret_owner && *ret_owner == INVITING_OWNER_SELF)
+	if (*owner == OWN_ASK)
+		*owner = inviting_ask_for_owner(by_code);
+	if (*owner == OWN_YES)
 		return x;
 	const enum exits chosen = inviting_confirm_each(*ret, "it");
 
@@ -170,7 +171,8 @@ static enum exits parse_terms(const struct inviting *options, struct terms *ret)
 			      .role = ROLE_WRITER,
 			      .seconds = DEFAULT_SECONDS,
 			      .uses = 1,
-			      .person = options->person};
+			      .person = options->person,
+			      .owner = options->owner};
 	if (options->person && person_check_name(options->person))
 		return EXIT_USAGE;
 	if (options->role && (!role_parse(options->role, &ret->role) || ret->role == ROLE_NONE))
@@ -211,9 +213,9 @@ static size_t cancel_unused(const struct terms *t, size_t first, bool names_each
 
 	for (size_t k = first; k < issued.count; k++) {
 		const char *folder = name_at(t->folders, k);
-		json_auto_t *answer = setup_peek("uninvite_one",
-						 json_pack("{s:s, s:s}", "name", folder,
-							   "invitation", issued.at[k].invitation));
+		json_auto_t *answer = peek_daemon("uninvite_one",
+						  json_pack("{s:s, s:s}", "name", folder,
+							    "invitation", issued.at[k].invitation));
 
 		if (!answer)
 			output_warn("the running daemon cannot cancel a single invitation. If it "
@@ -230,7 +232,7 @@ static size_t cancel_unused(const struct terms *t, size_t first, bool names_each
 
 static void describe(const char *name, struct offer *ret)
 {
-	json_auto_t *survey = setup_peek("survey", json_pack("{s:s}", "path", name));
+	json_auto_t *survey = peek_daemon("survey", json_pack("{s:s}", "path", name));
 	struct located folder;
 	const char *slash = locate_by_name(name, &folder) ? strrchr(folder.dir, '/') : NULL;
 
@@ -246,7 +248,9 @@ static void describe(const char *name, struct offer *ret)
 static enum exits issue_line(const struct terms *terms, bool with_count, char *line)
 {
 	const size_t count = json_array_size(terms->folders);
-	const bool has_hints = with_count && count > 1 && terms->role != ROLE_HELPER;
+	const bool is_own = terms->owner == OWN_YES;
+	const bool has_hints = with_count && (count > 1 || is_own) && terms->role != ROLE_HELPER;
+	json_auto_t *offered = own_folders_chosen(terms->choice);
 	char suffix[COUNT_TEXT_MAX] = "";
 	enum exits x = EXIT_DONE;
 
@@ -258,13 +262,17 @@ static enum exits issue_line(const struct terms *terms, bool with_count, char *l
 		x = issue(terms, terms->role, false);
 		line = stpcpy(stpcpy(line, k ? " " : ""), issued.at[k].invitation);
 		line = stpcpy(line, suffix);
-		if (has_hints && k == 0)
+		if (has_hints && count > 1 && k == 0)
 			line = pasted_print_hints(issued.at, count, line);
-		if (!x && terms->is_own)
-			offering_note_own_joiner(issued.at[k].invitation, NULL);
+		if (!x && is_own)
+			offering_note_own_joiner(issued.at[k].invitation, k ? NULL : offered);
+		else if (!x && terms->owner == OWN_NO)
+			offering_note_foreign_joiner(issued.at[k].invitation);
 	}
-	if (terms->is_own)
-		(void)stpcpy(line, PASTED_OWN_MARK);
+	if (is_own)
+		line = stpcpy(line, PASTED_OWN_MARK);
+	if (has_hints && count == 1)
+		(void)pasted_print_hints(issued.at, count, line);
 	return x;
 }
 
@@ -324,7 +332,7 @@ static void warn_if_local(const char *text)
 	    !conf_get(p.config, "device.peers", peers, sizeof(peers), why, sizeof(why)) &&
 	    nets_first_public(peers, address, sizeof(address)))
 		return; /* the daemon dials that address, where the joiner may be */
-	json_auto_t *status = setup_peek("dht", NULL);
+	json_auto_t *status = peek_daemon("dht", NULL);
 	const json_t *dht = json_object_get(status, "dht");
 
 	if (dht_notes_is_running(dht)) {
@@ -354,7 +362,7 @@ static size_t count_admins(const json_t *members, const char *folder)
 /* Unlike a pairing, a printed invitation leads to no second admin and no recovery page. */
 static void warn_if_only_admin(const json_t *folders)
 {
-	json_auto_t *peers = setup_peek("peers", NULL);
+	json_auto_t *peers = peek_daemon("peers", NULL);
 
 	for (size_t k = 0; k < json_array_size(folders); k++) {
 		const char *name = name_at(folders, k);
@@ -386,6 +394,21 @@ static bool keep_proposed(json_t *folders)
 	return json_array_size(folders) > 0;
 }
 
+/* Return the other folders that a printed invitation's joiner is to be offered, or NULL. */
+static json_t *choose_others(const struct inviting *options)
+{
+	if (options->owner != OWN_YES || options->is_unnamed || !confirm_is_typed())
+		return NULL;
+	if (!options->out && audience_is_piped())
+		return NULL;
+	json_auto_t *choice = own_folders_propose(options->folders);
+	json_auto_t *names = own_folders_chosen(choice);
+
+	if (json_array_size(names) && confirm_or(true, "Also offer it %s?", quote_names(names)))
+		return json_incref(choice);
+	return NULL;
+}
+
 enum exits inviting_issue(const struct inviting *options)
 {
 	static char text[OFFERS_MAX * (INVITATION_TEXT_MAX + COUNT_TEXT_MAX + PASTED_HINT_MAX) +
@@ -403,10 +426,12 @@ enum exits inviting_issue(const struct inviting *options)
 				   "cannot print an invitation for an admin: anybody who saw it "
 				   "could take over the folder. Invite with a code, or invite a "
 				   "writer and then run: peerfs role DEVICE admin");
-	terms.is_own = options->owner == INVITING_OWNER_SELF;
-	if (terms.is_own && options->is_unnamed && !keep_proposed(terms.folders))
+	if (options->is_unnamed && !keep_proposed(terms.folders))
 		return client_fail(EXIT_USAGE, "cannot choose the folders: each has other people. "
 					       "Name those that the computer is to get.");
+	json_auto_t *others = choose_others(options);
+
+	terms.choice = others;
 	x = options->out ? issue_to_file(&terms, options->out, text)
 			 : issue_to_output(&terms, text);
 	if (x)
@@ -527,7 +552,7 @@ static enum exits issue_for_pairing(const void *terms, bool as_admin, char ret[I
 
 	if (!x && as_admin)
 		offering_note_own_joiner(next->invitation, offered);
-	else if (!x && t->is_answered)
+	else if (!x && t->owner != OWN_NOTHING)
 		offering_note_foreign_joiner(next->invitation);
 	memcpy(ret, issued.at[0].invitation, INVITATION_TEXT_MAX);
 	return x;
@@ -554,23 +579,12 @@ static enum exits check_folder(const char *name, json_t **ret)
 
 static void make_hint(const struct terms *t, struct pairing_hint *ret)
 {
-	json_auto_t *status = setup_peek("status", json_pack("{s:b}", "quick", true));
+	json_auto_t *status = peek_status();
 
 	*ret = (struct pairing_hint){0};
 	(void)snprintf(ret->inviter, sizeof(ret->inviter), "%s", field_text(status, "name"));
 	if (t->role != ROLE_HELPER)
 		describe(name_at(t->folders, 0), &ret->folder);
-}
-
-/* Return true if the user has said, or will be asked, whose computer it is. */
-static bool is_answered(const struct inviting *options, enum role role)
-{
-	if (options->owner != INVITING_OWNER_UNKNOWN)
-		return true;
-	if (!options->role)
-		return setup_is_interactive();
-	/* The page gives these roles to "somebody else's" computer. */
-	return dialog_is_open() && role != ROLE_HELPER;
 }
 
 /* Return the choice of folders for the user's own computer, or NULL.  The page has its own, and a
@@ -594,7 +608,6 @@ enum exits inviting_pair(const struct inviting *options)
 
 	terms.choice = choice;
 	terms.is_unnamed = choice && options->is_unnamed;
-	terms.is_answered = is_answered(options, terms.role);
 	for (size_t k = 0; !x && k < json_array_size(terms.folders); k++) {
 		const char *name = name_at(terms.folders, k);
 		json_auto_t *other = NULL;
@@ -607,8 +620,6 @@ enum exits inviting_pair(const struct inviting *options)
 	}
 	if (x)
 		return x;
-	const bool is_role_open = !options->role && options->owner == INVITING_OWNER_UNKNOWN;
-
 	const bool is_first_pairing = recovery_offer_is_alone();
 	json_auto_t *members = namesakes_list_members();
 	struct pairing_hint hint;
@@ -622,8 +633,9 @@ enum exits inviting_pair(const struct inviting *options)
 					     .count = json_array_size(terms.folders),
 					     .offers = is_list ? &issued : NULL,
 					     .hint = &hint,
-					     .asks_owner = is_role_open && setup_is_interactive(),
-					     .is_own = options->owner == INVITING_OWNER_SELF,
+					     .asks_owner = options->owner == OWN_ASK,
+					     .asks_once = options->is_implied && confirm_is_typed(),
+					     .is_own = options->owner == OWN_YES,
 					     .choose = choice ? choose_folders : NULL,
 					     .make = issue_for_pairing,
 					     .joining = report_joining,

@@ -8,12 +8,10 @@
 #ifndef INVITING_H
 #define INVITING_H
 
+#include "cli/members/own_question.h"
 #include "config/exits.h"
 #include <jansson.h>
 #include <stdbool.h>
-
-/* Whose computer the new device is.  Pairing asks if that is unknown. */
-enum inviting_owner { INVITING_OWNER_UNKNOWN, INVITING_OWNER_SELF, INVITING_OWNER_OTHER };
 
 struct inviting { /* options as typed; NULL if not given */
 	json_t *folders; /* from inviting_select(); a pairing may change them */
@@ -22,7 +20,8 @@ struct inviting { /* options as typed; NULL if not given */
 	const char *role, *expires, *uses, *person;
 	const char *out; /* the file to create; NULL for standard output */
 	bool qr;
-	enum inviting_owner owner;
+	bool is_implied; /* the user has named none, and there is only one */
+	enum own_verdict owner; /* of the new device.  Only a pairing can still ask. */
 };
 
 /* Make an array of the given folder names or, if count is 0, of the folders that this device
@@ -33,11 +32,13 @@ enum exits inviting_select(char *const *names, int count, json_t **ret);
  * Fails if none remains. */
 enum exits inviting_confirm_each(json_t *folders, const char *recipient);
 
-/* Make an array of folders by asking.  For the user's own computer they are all that this device
- * administers, and the choice follows at the pairing.  Any other gets only those that the user says
- * yes to.  If ret_owner is NULL, the device counts as another person's.  The results are as for
- * inviting_select(). */
-enum exits inviting_ask_for_folders(enum inviting_owner *ret_owner, json_t **ret);
+/* Ask whose computer the new device is. */
+enum own_verdict inviting_ask_for_owner(bool by_code);
+
+/* Make an array of folders by asking, after that question if *owner is OWN_ASK.  For the user's own
+ * computer they are all that this device administers, and the choice follows.  Any other gets only
+ * those that the user says yes to.  The results are as for inviting_select(). */
+enum exits inviting_ask_for_folders(bool by_code, enum own_verdict *owner, json_t **ret);
 
 /* Issue an invitation that works for anybody who has its text.  It can say that the joiner is the
  * user's own computer. */

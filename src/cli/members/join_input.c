@@ -11,7 +11,6 @@
 #include "cli/client/client.h"
 #include "cli/client/prompt.h"
 #include "cli/members/offering.h"
-#include "cli/members/setup.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "codec/pasted.h"
@@ -39,9 +38,6 @@ static enum pasted_result find_invitation(struct bytes text, struct join_input *
 	const enum pasted_result result = pasted_find_invitations(text, &ret->list, end);
 
 	memcpy(ret->key, ret->list.at[0].invitation, sizeof(ret->key));
-	/* Scripts rely on directories that have the names of the folders. */
-	for (size_t k = 0; k < ret->list.count && !setup_is_interactive(); k++)
-		ret->list.at[k].place[0] = 0;
 	return result;
 }
 
@@ -260,9 +256,5 @@ enum exits join_input_read_offer(const struct call *call, const char *which, str
 		return command_misuse(call->command,
 				      "give either an invitation or --offer, not both");
 	ret->dir = command_arg(call, 0);
-	const enum exits x = join_input_take_offer(which, ret);
-
-	if (!setup_is_interactive()) /* as for a pasted invitation */
-		ret->list.at[0].place[0] = 0;
-	return x;
+	return join_input_take_offer(which, ret);
 }

@@ -15,6 +15,9 @@ struct invite_join { /* texts are as typed, or NULL */
 	const char *key; /* a code or an invitation, from join_input_read() */
 	const char *file; /* with a recovery key; "-": standard input */
 	const char *dir, *name, *store;
+	/* The absolute mount point, the name and the store of the first folder of a list.  dir and
+	 * store are then the parents of the others. */
+	const char *first_dir, *first_name, *first_store;
 	const char *at; /* HOST or HOST:PORT of the device that invites */
 	enum setup_choice choice;
 	bool adopt; /* the files in dir, which is given then */
@@ -26,8 +29,8 @@ struct invite_join { /* texts are as typed, or NULL */
 	const char *offer_to; /* devices, separated by commas, or "none" */
 	const char *inviter; /* the device's name, if a pairing or an offer has told it */
 	const struct offer *hint; /* the place and size of a single folder, or NULL */
-	bool is_by_code, is_paired_as_own; /* these two are set by invite_join() */
-	bool is_marked_own; /* the printed invitation says that this is its issuer's own computer */
+	bool is_by_code; /* set by invite_join() */
+	bool is_claimed; /* the pairing or the invitation calls this the inviter's own computer */
 	/* If set, it is called once the plan is confirmed, before anything is carried out. */
 	void (*confirmed)(void);
 	/* If set, it replaces join_request(), and an invitation only describes its folder. */

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MIT
 /* namesakes.c - notice that a newly paired computer has the name of an absent member */
 #include "cli/members/namesakes.h"
+#include "cli/client/peek.h"
 #include "cli/members/offering.h"
-#include "cli/members/setup.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "os/field.h"
 
 json_t *namesakes_list_members(void)
 {
-	json_auto_t *peers = setup_peek("peers", NULL);
+	json_auto_t *peers = peek_daemon("peers", NULL);
 	json_t *members = json_object_get(peers, "peers");
 
 	return members ? json_incref(members) : json_array();

@@ -6,10 +6,10 @@
  * and tells the daemon why, for "status".
  *
  * I1  Only an offer that the daemon calls "own" is taken.
- * I2  A folder gets a name and a directory that do not exist yet.  Nothing is adopted or replaced,
- *     and the sender's text cannot lead out of the chosen directory.
- * I3  A folder that was joined is also kept, even after a crash: its ID is in a marker file from
- *     before the join until then.
+ * I2  A folder gets a name that is free, and a directory that is new or empty.  Nothing is adopted
+ *     or replaced, and the sender's text cannot lead out of the chosen directory.
+ * I3  A folder that was joined is also kept, even after a crash: its ID and the name of its
+ *     directory are in a marker file from before the join until then.
  */
 #include "cli/members/offer_keeper.h"
 #include "base/cleanup.h"
@@ -20,6 +20,8 @@
 #include "cli/client/mount_state.h"
 #include "cli/members/full_copy.h"
 #include "cli/members/join_request.h"
+#include "cli/members/offering.h"
+#include "cli/members/place.h"
 #include "cli/members/store_place.h"
 #include "cli/mounts/mounting.h"
 #include "cli/mounts/offer_hook.h"
@@ -34,7 +36,6 @@
 #include <sys/stat.h>
 
 #define MARKER "keeping-offer"
-#define NAMES_MAX 9 /* that are tried: NAME, NAME-2, and so on */
 #define RETRY_FIRST_MS 5000
 #define RETRY_LAST_MS 1800000
 #define RETRY_MARKED_MS 60000
@@ -49,7 +50,11 @@ struct keeper {
 };
 
 struct destination {
+	const struct keeper *keeper;
+	const json_t *status;
+	struct place_facts facts;
 	char name[CONF_FOLDER_NAME_MAX + 1];
+	char dir[PATHS_MAX]; /* the mount point, or "" */
 	char store[PATHS_MAX];
 	bool needs_setting; /* for the store */
 };
@@ -72,16 +77,6 @@ static bool path_in(const char *dir, const char *prefix, const char *name, char 
 }
 
 /* ---- the place ---- */
-
-static bool exists_in_dir(const struct keeper *k, const char *name)
-{
-	char path[PATHS_MAX];
-	struct stat st;
-
-	if (!k->dir[0])
-		return false;
-	return !path_in(k->dir, "", name, path) || lstat(path, &st) == 0 || errno != ENOENT;
-}
 
 static bool is_on_other_disk(const char *a, const char *b)
 {
@@ -120,26 +115,34 @@ static bool is_listed(const json_t *folders, const char *name)
 	return false;
 }
 
-static bool choose_place(struct keeper *k, const json_t *status, const char *name,
+static bool is_free(void *destination, const char *name)
+{
+	struct destination *p = destination;
+
+	if (is_listed(json_object_get(p->status, "folders"), name) ||
+	    is_listed(json_object_get(p->status, "unopened"), name))
+		return false;
+	if (p->keeper->dir[0] && !place_choose(&p->facts, p->dir))
+		return false;
+	return choose_store(p->keeper, p);
+}
+
+static bool choose_place(struct keeper *k, const json_t *offer, const struct invitation *i,
 			 struct destination *p)
 {
-	if (!conf_folder_name_ok(name)) /* I2: this excludes slashes and a leading dot. */
+	if (!conf_folder_name_ok(i->folder_name)) /* I2: this excludes slashes and a leading dot. */
 		return refuse(k, "its name is not valid on this device");
 	if (k->dir[0] && access(k->dir, W_OK | X_OK) < 0)
 		return refuse(k, "cannot write to %s: %s", k->dir, strerror(errno));
-	for (int n = 1; n <= NAMES_MAX; n++) {
-		const int len = n == 1 ? snprintf(p->name, sizeof(p->name), "%s", name)
-				       : snprintf(p->name, sizeof(p->name), "%s-%d", name, n);
-
-		if (len > CONF_FOLDER_NAME_MAX)
-			break;
-		if (is_listed(json_object_get(status, "folders"), p->name) ||
-		    is_listed(json_object_get(status, "unopened"), p->name))
-			continue;
-		if (!exists_in_dir(k, p->name) && choose_store(k, p))
-			return true;
-	}
-	return refuse(k, "its name is in use");
+	p->facts = (struct place_facts){.is_unattended = true,
+					.is_own = offering_is_own(&i->admin),
+					.parent = k->dir,
+					.name = p->name,
+					.sent = field_text(offer, "place"),
+					.search_path = getenv("PATH"),
+					.inspect = place_inspect};
+	return place_find_name(i->folder_name, is_free, p, p->name) ||
+	       refuse(k, "its name is in use");
 }
 
 static bool fits(struct keeper *k, const json_t *offer, const struct destination *p)
@@ -186,14 +189,16 @@ static enum exits keep(const struct keeper *k, const json_t *folder)
 	return x;
 }
 
-static void mount_once(const struct keeper *k, const json_t *folder)
+static void mount_once(const struct keeper *k, const json_t *folder, const char *place)
 {
 	const char *name = field_text(folder, "name");
 	char dir[PATHS_MAX];
 
 	if (field_text(folder, "last_mount")[0])
 		return;
-	if (k->dir[0] && mount_is_possible() && path_in(k->dir, "", name, dir))
+	if (!place_is_valid_name(place))
+		place = name;
+	if (k->dir[0] && mount_is_possible() && path_in(k->dir, "", place, dir))
 		(void)mounting_mount(k->paths, &(struct mount_request){.name = name, .dir = dir});
 	else
 		(void)mount_state_save(k->paths, name,
@@ -209,9 +214,9 @@ static bool finish_marked(const struct keeper *k)
 	struct folder_id id;
 	size_t len = 0;
 
-	if (fdio_slurp(data, MARKER, sizeof(id.b), &marked, &len) || len != sizeof(id.b))
+	if (fdio_slurp(data, MARKER, PATHS_MAX, &marked, &len) || len < sizeof(id.b))
 		return true;
-	memcpy(id.b, marked, len);
+	memcpy(id.b, marked, sizeof(id.b));
 	json_auto_t *status = client_status(k->paths);
 	const json_t *folder = join_request_find(status, &id);
 
@@ -220,7 +225,7 @@ static bool finish_marked(const struct keeper *k)
 	if (join_request_is_member(folder) && !field_is(folder, "role", "helper")) {
 		if (keep(k, folder))
 			return false;
-		mount_once(k, folder);
+		mount_once(k, folder, marked + sizeof(id.b));
 		output_warn("this device keeps the offered folder \"%s\"",
 			    field_text(folder, "name"));
 	}
@@ -233,11 +238,16 @@ static bool join(struct keeper *k, const struct invitation *i, const struct dest
 {
 	static struct store_place store; /* too large for the stack */
 	auto_fd data = open_data(k);
+	const char *slash = strrchr(p->dir, '/');
+	auto_wr marker = {0};
 	struct joined joined;
 
 	if (p->needs_setting && store_place_choose(&store, p->name, NULL, p->store))
 		return refuse(k, "cannot store it in %s", p->store);
-	const enum err e = fdio_replace(data, MARKER, BYTES_OF(i->folder.b), 0600); /* I3 */
+	wr_bytes(&marker, BYTES_OF(i->folder.b)); /* I3 */
+	wr_bytes(&marker, bytes_text(slash ? slash + 1 : ""));
+	const enum err e =
+		marker.bad ? fail(ERR_NOMEM) : fdio_replace(data, MARKER, wr_view(&marker), 0600);
 
 	if (e)
 		return refuse(k, "cannot write to %s: %s", k->paths->data, err_text(e));
@@ -254,7 +264,7 @@ static bool take(struct keeper *k, const json_t *offer)
 {
 	json_auto_t *status = client_status(k->paths);
 	struct invitation i;
-	struct destination place;
+	struct destination place = {.keeper = k, .status = status};
 
 	assert(field_flag(offer, "own")); /* I1 */
 	if (!status || invitation_parse(field_text(offer, "invitation"), &i))
@@ -263,8 +273,7 @@ static bool take(struct keeper *k, const json_t *offer)
 		return refuse(k, "this device was removed from it");
 	if (!finish_marked(k))
 		return refuse(k, "the previous folder could not be set up");
-	return choose_place(k, status, i.folder_name, &place) && fits(k, offer, &place) &&
-	       join(k, &i, &place);
+	return choose_place(k, offer, &i, &place) && fits(k, offer, &place) && join(k, &i, &place);
 }
 
 /* ---- waiting ---- */

@@ -3,11 +3,13 @@
 #include "cli/members/offering.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
+#include "cli/client/peek.h"
 #include "cli/client/settings.h"
 #include "cli/mounts/offer_hook.h"
 #include "cli/status/show_offers.h"
 #include "cli/status/wording.h"
 #include "cli/term/confirm.h"
+#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "os/field.h"
 #include <sys/stat.h>
@@ -60,14 +62,8 @@ bool offering_are_own(const json_t *computers)
 /* The pairing has worked even if this fails. */
 static void note_answer(bool is_own, json_t *take_parameters)
 {
-	json_auto_t *parameters = take_parameters;
-	struct ctl c;
+	json_auto_t *answer = peek_daemon("own", take_parameters);
 
-	if (client_paths(&paths) || client_connect(&paths, false, &c))
-		return;
-	json_auto_t *answer = client_peek(&c, "own", json_incref(parameters));
-
-	ctl_close(&c);
 	if (!answer)
 		output_warn(
 			"cannot record that the other computer is %syours. After it has joined, "
@@ -103,25 +99,17 @@ void offering_note_served_inviter(const struct invitation *invitation)
 	note_inviter("served_inviter", invitation);
 }
 
-bool offering_ask_about_inviter(const struct invitation *invitation)
+void offering_note_foreign_inviter(const struct invitation *invitation)
 {
 	char id[2 * sizeof(invitation->admin.b) + 1];
-	json_auto_t *inviter = NULL;
 
 	ids_hex(BYTES_OF(invitation->admin.b), id);
-	if (client_once(true, "computer", json_pack("{s:s}", "device", id), &inviter))
-		return false;
-	confirm_explain(
-		"The invitation says that both computers are yours. If so, your new folders\n"
-		"are offered to the other one, as admin.");
-	const bool is_own = confirm_ask(CONFIRM_NO_DEFAULT, "Is \"%s\" your own computer?",
-					field_text(inviter, "name"));
+	offering_note_member(id, false);
+}
 
-	if (is_own)
-		offering_note_own_inviter(invitation);
-	else if (!confirm_has_ended())
-		note_answer(false, json_pack("{s:s, s:b}", "device", id, "value", false));
-	return is_own;
+void offering_note_member(const char *id, bool is_own)
+{
+	note_answer(is_own, json_pack("{s:s, s:b}", "device", id, "value", is_own));
 }
 
 enum exits offering_list_own(void)
@@ -208,6 +196,46 @@ enum exits offering_find(const char *typed, const char *role, json_t *computers)
 	}
 }
 
+void offering_add_servers(json_t *computers)
+{
+	json_auto_t *peers = peek_daemon("peers", NULL);
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(json_object_get(peers, "peers"), i, member)
+	{
+		const char *id = field_text(member, "device");
+
+		if (!field_is(member, "role", "helper") || !field_flag(member, "keeper"))
+			continue;
+		json_auto_t *folder = peek_folder(field_text(member, "folder"));
+
+		if (!field_is(folder, "for_own_computer", "included")) /* It may be a team's. */
+			continue;
+		/* The daemon refuses a device that is revoked in another folder. */
+		json_auto_t *server = peek_daemon("computer", json_pack("{s:s}", "device", id));
+
+		if (!server || offering_lists(computers, id))
+			continue;
+		field_set_text(server, "role", "helper");
+		(void)json_array_append(computers, server);
+	}
+}
+
+/* No helper becomes a keeper by itself, and "keep" needs a member. */
+static void advise_helper(const char *name, const char *id, const char *folder)
+{
+	if (dialog_is_open()) {
+		output_say("for a full copy on %s, accept the offer there, and then make it a "
+			   "keeper here",
+			   name);
+		return;
+	}
+	output_say("for a full copy on %s, run there: peerfs join --offer %s", name,
+		   output_quote(folder));
+	output_say("then run here: peerfs keep %s all --helper id/%.16s", output_quote(folder), id);
+}
+
 static void say_offered(const json_t *answer)
 {
 	const char *name = field_text(answer, "name"), *folder = field_text(answer, "folder");
@@ -219,6 +247,9 @@ static void say_offered(const json_t *answer)
 		output_say("offered \"%s\" to %s as %s%s", folder, name, role,
 			   field_flag(answer, "connected") ? ""
 							   : "; the offer waits until it connects");
+	if (field_is(answer, "role", "helper") && !field_flag(answer, "member") &&
+	    confirm_is_typed())
+		advise_helper(name, field_text(answer, "device"), folder);
 }
 
 /* Offer one folder, and append the answers to a list.  Returns the last error. */
@@ -389,10 +420,13 @@ enum exits offering_keep_in(const char *dir)
 		return x;
 	if (mkdir(absolute, 0755) < 0 && errno != EEXIST)
 		return client_fail(EXIT_FAILED, "cannot create %s: %s", absolute, strerror(errno));
-	x = settings_set(&paths, OFFER_HOOK_KEY, absolute);
-	if (!x)
+	return settings_set(&paths, OFFER_HOOK_KEY, absolute);
+}
+
+void offering_start_keeping(void)
+{
+	if (!client_paths(&paths))
 		offer_hook_start(&paths);
-	return x;
 }
 
 bool offering_keeps(void)

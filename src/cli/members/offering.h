@@ -39,9 +39,11 @@ void offering_note_own_inviter(const struct invitation *invitation);
 /* Record only that this device may keep the issuer's folders: nobody has been asked here. */
 void offering_note_served_inviter(const struct invitation *invitation);
 
-/* Ask whether the issuer is the user's own computer, and record the answer.  Returns true for a
- * yes. */
-bool offering_ask_about_inviter(const struct invitation *invitation);
+/* Record that the issuer is not the user's. */
+void offering_note_foreign_inviter(const struct invitation *invitation);
+
+/* Record an answer about a member, given by its ID in hexadecimal. */
+void offering_note_member(const char *id, bool is_own);
 
 /* Run "own" without arguments, and with them. */
 enum exits offering_list_own(void);
@@ -51,6 +53,9 @@ enum exits offering_set_own(const char *device, bool is_own);
 
 /* Append the devices of a comma-separated list to an array of computers.  role may be NULL. */
 enum exits offering_find(const char *typed, const char *role, json_t *computers);
+
+/* Append the helpers that keep one of the user's private folders, each in the role of a helper. */
+void offering_add_servers(json_t *computers);
 
 /* Offer a folder to each of the computers, and say so.  An offer states the folder's size, so an
  * adoption must come first. */
@@ -70,8 +75,10 @@ enum exits offering_choose(const char *which, struct offers *ret,
 
 enum exits offering_decline(const char *which);
 
-/* Keep the new folders of the user's own computers in a directory from now on, unasked. */
+/* Keep the new folders of the user's own computers in a directory from now on, unasked.  That
+ * begins with offering_start_keeping(), or with the next daemon. */
 enum exits offering_keep_in(const char *dir);
+void offering_start_keeping(void);
 
 /* Return true if this device does that. */
 bool offering_keeps(void);

@@ -2,7 +2,7 @@
 /* own_folders.c - let the user choose which existing folders their new computer gets */
 #include "cli/members/own_folders.h"
 #include "base/bytes.h"
-#include "cli/members/setup.h"
+#include "cli/client/peek.h"
 #include "cli/term/output.h"
 #include "codec/pairing.h"
 #include "os/field.h"
@@ -18,7 +18,7 @@ static bool has_name(const json_t *names, const char *name)
 
 json_t *own_folders_propose(const json_t *except)
 {
-	json_auto_t *status = setup_peek("status", json_pack("{s:b}", "quick", true));
+	json_auto_t *status = peek_status();
 	json_t *list = json_array(), *folder;
 	size_t i;
 

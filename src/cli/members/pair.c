@@ -6,7 +6,7 @@
  */
 #include "cli/members/pair.h"
 #include "cli/client/client.h"
-#include "cli/members/setup.h"
+#include "cli/client/peek.h"
 #include "cli/status/firewall.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
@@ -219,11 +219,18 @@ static int insist(struct end *e, const char *question, bool defaults_to_no, uint
 	}
 }
 
-static int ask_owner(struct end *e, uint64_t until_ms)
+static int ask_owner(struct end *e, const struct pair_offer *o, uint64_t until_ms)
 {
-	(void)fputs("If the device is yours, it becomes an admin, so it can take over if this one "
-		    "is lost.\n",
-		    screen());
+	if (o->asks_once)
+		(void)fprintf(screen(),
+			      "If it shows these words and is yours, it joins %s as admin, so it "
+			      "can take over\nif this one is lost.\n",
+			      o->quoted);
+	else
+		(void)fputs("If the device is yours, it becomes an admin, so it can take over if "
+			    "this one "
+			    "is lost.\n",
+			    screen());
 	return insist(e, "Is it your own computer?", false, until_ms);
 }
 
@@ -301,12 +308,12 @@ static enum exits ask_person(struct end *e, struct pair_offer *o, uint64_t until
 	int answer = o->is_own ? 'y' : 'n';
 
 	if (o->asks_owner)
-		answer = ask_owner(e, until_ms);
+		answer = ask_owner(e, o, until_ms);
 	const bool as_admin = answer == 'y';
 
 	if (as_admin && o->choose)
 		answer = ask_to_admit_own(e, o, until_ms);
-	else if (answer > 0)
+	else if (answer > 0 && !(as_admin && o->asks_once))
 		answer = ask_to_admit(e, o->quoted, as_admin ? "admin" : o->role, until_ms);
 	output_set_text("device", e->p.name);
 	if (answer == NO_ANSWER)
@@ -344,7 +351,7 @@ static enum exits ask_person(struct end *e, struct pair_offer *o, uint64_t until
 /* Show the command with this device's first address, and with each of its VPN addresses. */
 static void show_addresses(const char *code)
 {
-	json_auto_t *status = setup_peek("status", json_pack("{s:b}", "quick", true));
+	json_auto_t *status = peek_status();
 	char list[WIRE_ADDR_MAX], *rest;
 
 	(void)snprintf(list, sizeof(list), "%s", field_text(status, "addresses"));

@@ -21,6 +21,7 @@ struct pair_offer {
 	struct offers *offers; /* for a list of folders, which make() fills; otherwise NULL */
 	struct pairing_hint *hint; /* pairing adds is_own */
 	bool asks_owner; /* ask whether the device is the user's own, and if so make it an admin */
+	bool asks_once; /* a yes to that question also admits the device */
 	bool is_own; /* the user has said so already */
 	/* If the device is the user's own, this lists the folders that it can get, and updates
 	 * quoted and count.  line is NULL at first, and then an answer that is neither yes nor no.

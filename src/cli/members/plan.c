@@ -4,11 +4,12 @@
 #include "base/cleanup.h"
 #include "cli/adopt/adopt_aside.h"
 #include "cli/client/locate.h"
+#include "cli/client/peek.h"
 #include "cli/client/point.h"
 #include "cli/health/dht_offer.h"
 #include "cli/members/full_copy.h"
-#include "cli/members/location.h"
 #include "cli/members/offering.h"
+#include "cli/members/place.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
@@ -51,6 +52,13 @@ static bool is_helper(const struct plan_folder *f)
 	return f->invitation.role == ROLE_HELPER;
 }
 
+static enum audience audience_of(const struct plan *p)
+{
+	if (p->is_typed)
+		return audience_find();
+	return p->asks ? AUDIENCE_SCRIPT_ON_TERMINAL : AUDIENCE_SCRIPT;
+}
+
 /* ---- names ---- */
 
 static bool is_name_taken(const struct plan *p, const struct plan_folder *folder, const char *name)
@@ -71,21 +79,25 @@ static enum exits refuse_name(const char *name)
 			   "this device already has a folder \"%s\". Choose another name.", name);
 }
 
-/* Choose a valid name that no other folder has. */
-static void propose_free_name(const struct plan *p, struct plan_folder *f)
+/* The plan's last folder is being named. */
+static bool is_name_free(void *plan, const char *name)
+{
+	const struct plan *p = plan;
+
+	return p->end[-1].known || !is_name_taken(p, p->end - 1, name);
+}
+
+/* Choose a valid name that no other folder has.  If there is none, the daemon says so. */
+static void propose_free_name(struct plan *p, struct plan_folder *f)
 {
 	const char *name = f->known ? field_text(f->known, "name") : f->invitation.folder_name;
 
-	if (!conf_folder_name_ok(name))
-		name = "folder";
-	(void)snprintf(f->own_name, sizeof(f->own_name), "%.*s", CONF_FOLDER_NAME_MAX, name);
-	for (unsigned n = 2; !f->known && is_name_taken(p, f, f->own_name); n++)
-		(void)snprintf(f->own_name, sizeof(f->own_name), "%.*s-%u",
-			       CONF_FOLDER_NAME_MAX - 11, name, n);
+	(void)place_find_name(conf_folder_name_ok(name) ? name : "folder", is_name_free, p,
+			      f->own_name);
 	f->name = f->own_name;
 }
 
-static void propose_name(const struct plan *p, struct plan_folder *f)
+static void propose_name(struct plan *p, struct plan_folder *f)
 {
 	f->name = p->given->name ? p->given->name : f->invitation.folder_name;
 	if (p->kind == PLAN_JOIN_LIST)
@@ -100,38 +112,31 @@ static void propose_name(const struct plan *p, struct plan_folder *f)
 
 /* ---- directories ---- */
 
-enum occupancy { PLACE_VACANT, PLACE_HAS_FILES, PLACE_UNUSABLE };
-
-static bool overlaps_other_folder(const struct plan *p, const struct plan_folder *folder,
-				  const char *dir)
+/* The other folders of the plan are not mounted yet, but their directories are taken. */
+static enum place_state inspect(const struct place_facts *facts, const char *dir)
 {
+	const struct plan *p = facts->arg;
+
 	for (const struct plan_folder *f = p->folders; f < p->end; f++) {
-		if (f == folder || !f->dir[0])
+		if (f->name == facts->name || !f->dir[0])
 			continue;
 		if (paths_is_within(dir, f->dir) || paths_is_within(f->dir, dir))
-			return true;
+			return PLACE_UNUSABLE;
 	}
-	return false;
+	return place_inspect(facts, dir);
 }
 
-static enum occupancy inspect(const struct plan *p, const struct plan_folder *f, const char *dir)
+static struct place_facts facts_of(const struct plan *p, const struct plan_folder *f)
 {
-	struct located other;
-	struct stat st;
-
-	if (overlaps_other_folder(p, f, dir))
-		return PLACE_UNUSABLE;
-	if (locate_by_path(dir, &other) && strcmp(other.name, f->name) != 0)
-		return PLACE_UNUSABLE;
-	if (lstat(dir, &st) < 0)
-		return errno == ENOENT ? PLACE_VACANT : PLACE_UNUSABLE;
-	if (!S_ISDIR(st.st_mode))
-		return PLACE_UNUSABLE;
-	const enum adopt_occupant occupant = adopt_aside_inspect(dir);
-
-	if (occupant == ADOPT_DIR_HAS_FILES)
-		return PLACE_HAS_FILES;
-	return occupant == ADOPT_DIR_VACANT ? PLACE_VACANT : PLACE_UNUSABLE;
+	return (struct place_facts){.audience = audience_of(p),
+				    .is_by_code = p->given->is_by_code,
+				    .is_known = f->known != NULL,
+				    .can_merge = true,
+				    .parent = p->parent,
+				    .name = f->name,
+				    .search_path = getenv("PATH"),
+				    .inspect = inspect,
+				    .arg = p};
 }
 
 static bool is_inviter_own(const struct plan *p)
@@ -154,7 +159,8 @@ static enum plan_consent propose_adoption(const struct plan *p)
 /* Make an absolute path the wanted directory.  Returns false if it cannot be mounted on. */
 static bool want_dir(const struct plan *p, struct plan_folder *f, const char *dir)
 {
-	const enum occupancy place = inspect(p, f, dir);
+	const struct place_facts facts = facts_of(p, f);
+	const enum place_state place = inspect(&facts, dir);
 	const bool can_write = p->kind == PLAN_CREATE || f->invitation.role >= ROLE_WRITER;
 	struct adopt_start found = {0};
 
@@ -173,17 +179,10 @@ static bool want_dir(const struct plan *p, struct plan_folder *f, const char *di
 	return true;
 }
 
-/* Find a vacant directory whose name is that of another, with a number. */
-static enum exits find_dir_beside(const struct plan *p, const struct plan_folder *f,
-				  const char *other, char ret[PATHS_MAX])
+static enum exits lacks_place(const struct plan_folder *f)
 {
-	for (int n = 2; n <= 2 * OFFERS_MAX; n++)
-		if (snprintf(ret, PATHS_MAX, "%s-%d", other, n) < PATHS_MAX &&
-		    inspect(p, f, ret) == PLACE_VACANT)
-			return EXIT_DONE;
-	return client_fail(EXIT_FAILED,
-			   "cannot find a place for \"%s\" beside %s. Name another directory.",
-			   f->name, other);
+	return client_fail(EXIT_FAILED, "cannot find a place for \"%s\". Name another directory.",
+			   f->name);
 }
 
 const char *plan_home(void)
@@ -227,19 +226,9 @@ static enum exits find_parent(struct plan *p)
 	return EXIT_DONE;
 }
 
-/* Choose the name of a folder's directory (I1, I5). */
-static const char *choose_place(const struct plan *p, const struct plan_folder *f, bool is_foreign)
-{
-	const char *place = p->given->name ? p->given->name : f->place;
-
-	if (!is_foreign && location_is_valid_name(place))
-		return place;
-	return conf_folder_name_ok(f->name) ? f->name : "folder";
-}
-
 static enum exits propose_dir(struct plan *p, struct plan_folder *f)
 {
-	const bool is_foreign = p->is_typed && !p->given->name && !is_inviter_own(p);
+	struct place_facts facts = facts_of(p, f);
 	char dir[PATHS_MAX];
 
 	assert(!f->is_finished); /* I2 */
@@ -247,27 +236,31 @@ static enum exits propose_dir(struct plan *p, struct plan_folder *f)
 
 	if (x)
 		return x;
-	if (snprintf(dir, sizeof(dir), "%s/%s", p->parent, choose_place(p, f, is_foreign)) >=
-	    PATHS_MAX)
-		return client_fail(EXIT_USAGE, "%.60s...: the path is too long", dir);
-	const bool exists = !f->known && access(dir, F_OK) == 0;
-	const bool is_vacant = inspect(p, f, dir) == PLACE_VACANT; /* Files get a question (I1). */
-	const bool is_reserved =
-		is_foreign && location_is_reserved(dir, exists && is_vacant, getenv("PATH"));
-
+	facts.is_own = is_inviter_own(p);
+	facts.typed = f == p->folders && p->given->first_name ? f->name : p->given->name;
+	facts.sent = f->place;
 	f->is_dir_proposed = true;
-	if (!is_reserved && (strcmp(dir, f->wanted_dir) == 0 || want_dir(p, f, dir)))
+	if (place_choose(&facts, dir) && (strcmp(dir, f->wanted_dir) == 0 || want_dir(p, f, dir)))
 		return EXIT_DONE;
-	adopt_start_fini(&f->adoption);
-	f->adoption = (struct adopt_start){0};
-	f->adopts = f->moves = PLAN_OFF;
-	return find_dir_beside(p, f, dir, f->wanted_dir);
+	facts.can_merge = false; /* The files there cannot be adopted. */
+	return place_choose(&facts, dir) && want_dir(p, f, dir) ? EXIT_DONE : lacks_place(f);
+}
+
+static enum exits take_dir(const struct plan *p, struct plan_folder *f, const char *dir)
+{
+	if (!want_dir(p, f, dir))
+		return client_fail(
+			EXIT_USAGE,
+			"cannot use %s. Name a new or empty directory outside the other folders.",
+			dir);
+	f->is_dir_proposed = false;
+	return EXIT_DONE;
 }
 
 /* Find the status of a mounted folder.  *status holds the result, and must be released. */
 static const json_t *find_mounted(const char *key, const char *value, json_t **status)
 {
-	*status = setup_peek("status", NULL);
+	*status = peek_daemon("status", NULL);
 	const json_t *folders = json_object_get(*status, "folders");
 
 	for (size_t k = 0; k < json_array_size(folders); k++) {
@@ -369,6 +362,8 @@ static enum exits choose_dir(struct plan *p, struct plan_folder *f)
 	}
 	if (is_helper(f) || f->is_finished)
 		return EXIT_DONE;
+	if (f == p->folders && given->first_dir)
+		return take_dir(p, f, given->first_dir);
 	if (!given->dir && (given->no_mount || !mount_is_possible()))
 		return EXIT_DONE;
 	if (p->kind == PLAN_JOIN && !p->is_typed)
@@ -388,6 +383,8 @@ static enum exits propose_store(struct plan *p, struct plan_folder *f)
 		(void)snprintf(in_parent, sizeof(in_parent), "%s/%s", given, name);
 		given = f->known ? NULL : in_parent;
 	}
+	if (f == p->folders && p->given->first_store && !f->known)
+		given = p->given->first_store;
 	const enum exits x = store_place_propose(&f->store, name, dir, given);
 
 	if (!x && !f->known && p->data_disk[0])
@@ -399,14 +396,13 @@ static enum exits propose_store(struct plan *p, struct plan_folder *f)
  * or if is_forced is set. */
 static enum exits update_place(struct plan *p, struct plan_folder *f, bool is_forced)
 {
+	const struct place_facts facts = facts_of(p, f);
 	char dir[PATHS_MAX];
-	enum exits x = EXIT_DONE;
 
 	memcpy(dir, f->wanted_dir, sizeof(dir));
-	if (f->adoption.has_files && f->adopts == PLAN_OFF)
-		x = find_dir_beside(p, f, f->wanted_dir, dir);
-	if (x)
-		return x;
+	if (f->adoption.has_files && f->adopts == PLAN_OFF &&
+	    !place_find_beside(&facts, f->wanted_dir, dir))
+		return lacks_place(f);
 	if (strcmp(dir, f->dir) == 0)
 		return is_forced ? propose_store(p, f) : EXIT_DONE;
 	point_unmake(f->dir, f->made_dir);
@@ -630,7 +626,7 @@ static enum exits resolve_typed(const struct plan *p, const struct plan_folder *
 	const char *home = getenv("HOME");
 	char path[PATHS_MAX];
 
-	if (!location_parse_typed(typed, home, path))
+	if (!place_parse_typed(typed, home, path))
 		return client_fail(
 			EXIT_USAGE,
 			"cannot read the path %.200s. Close its quotes, and use \"~\" only "
@@ -642,12 +638,12 @@ static enum exits resolve_typed(const struct plan *p, const struct plan_folder *
 
 	if (!real_home || strcmp(real, real_home) != 0)
 		return x;
-	if (snprintf(path, PATHS_MAX, "%s/%s", real, choose_place(p, f, true)) >= PATHS_MAX)
-		return client_fail(EXIT_USAGE, "%.60s...: the path is too long", real);
-	if (p->kind != PLAN_CREATE && location_is_reserved(path, false, getenv("PATH"))) /* I5 */
-		return find_dir_beside(p, f, path, ret);
-	memcpy(ret, path, PATHS_MAX);
-	return EXIT_DONE;
+	struct place_facts facts = facts_of(p, f);
+
+	facts.parent = real;
+	facts.is_known = true; /* The user has asked for the home, with its standard directories. */
+	facts.is_own = p->kind == PLAN_CREATE;
+	return place_choose(&facts, ret) ? EXIT_DONE : lacks_place(f);
 }
 
 enum exits plan_set_dir(struct plan *p, struct plan_folder *f, const char *typed)
@@ -655,15 +651,7 @@ enum exits plan_set_dir(struct plan *p, struct plan_folder *f, const char *typed
 	char dir[PATHS_MAX];
 	const enum exits x = resolve_typed(p, f, typed, dir);
 
-	if (x)
-		return x;
-	if (!want_dir(p, f, dir))
-		return client_fail(
-			EXIT_USAGE,
-			"cannot use %s. Name a new or empty directory outside the other folders.",
-			dir);
-	f->is_dir_proposed = false;
-	return EXIT_DONE;
+	return x ? x : take_dir(p, f, dir);
 }
 
 /* Note what an earlier command has done for a folder that this device has (I2, I3). */
@@ -689,20 +677,33 @@ static void recall(const struct plan *p, struct plan_folder *f)
 
 static void propose_trust(struct plan *p)
 {
-	/* The inviter's word counts for nothing by itself: it is only a reason to ask (I4). */
-	p->can_trust_inviter =
-		p->given->is_paired_as_own && !offering_is_own(&p->folders->invitation.admin);
-	p->can_keep_new = p->can_trust_inviter && !offering_keeps();
-	p->keeps_new = p->given->choice == SETUP_KEEP; /* as on a NAS */
-	if (!p->can_trust_inviter)
+	const struct invite_join *given = p->given;
+	const struct own_facts facts = {
+		.door = given->is_by_code ? OWN_ENTERS_CODE : OWN_ENTERS_INVITATION,
+		.audience = audience_of(p),
+		.is_known = given->is_claimed && offering_is_own(&p->folders->invitation.admin),
+		.is_claimed = given->is_claimed,
+		.keeps = given->choice == SETUP_KEEP};
+	char name[MEMBER_NAME_MAX + 64] = "the computer that printed this";
+
+	p->inviter = own_question_decide(&facts).verdict;
+	p->can_trust_inviter = p->inviter == OWN_ASK;
+	p->can_keep_new = p->inviter != OWN_NOTHING && !offering_keeps();
+	p->keeps_new = facts.keeps; /* as on a NAS */
+	if (p->inviter != OWN_ASK)
 		return;
-	if (!dialog_is_open()) /* A terminal asks about that and the plan at once. */
-		p->trusts_inviter = PLAN_PROPOSED;
-	else if (confirm_ask(CONFIRM_NO_DEFAULT,
-			     "Is \"%s\" your own computer? If so, the folders that you create here "
-			     "are offered to it, as admin.",
-			     p->given->inviter))
-		p->trusts_inviter = PLAN_ON;
+	/* The user has just compared its words, so a terminal asks that and the plan at once. */
+	if (given->is_by_code && facts.audience == AUDIENCE_TERMINAL) {
+		p->trusts_inviter = PLAN_PROPOSED; /* I4 */
+		return;
+	}
+	if (given->inviter)
+		(void)snprintf(name, sizeof(name), "\"%s\"", given->inviter);
+	confirm_explain(
+		"The inviter says that both computers are yours. If so, the folders that you\n"
+		"create here are offered to it, as admin.");
+	p->inviter = own_question_ask(name);
+	p->trusts_inviter = p->inviter == OWN_YES ? PLAN_ON : PLAN_OFF;
 }
 
 /* Add the next folder.  offer is NULL for PLAN_CREATE. */
@@ -720,6 +721,9 @@ static enum exits propose_folder(struct plan *p, const struct offer *offer)
 	if (p->kind == PLAN_JOIN && f->known && !p->is_typed) /* 0.4.0 asked a script nothing. */
 		p->asks = false;
 	propose_name(p, f);
+	if (f == p->folders && p->given->first_name && !f->known &&
+	    plan_set_name(p, f, p->given->first_name))
+		return EXIT_USAGE;
 	if (p->kind == PLAN_CREATE && is_name_taken(p, f, f->name)) /* Say so before asking. */
 		return refuse_name(f->name);
 	f->has_size = !offer || offer->has_size;
@@ -729,7 +733,7 @@ static enum exits propose_folder(struct plan *p, const struct offer *offer)
 		f->choice = SETUP_NONE;
 	f->is_choice_final = f->choice != SETUP_UNDECIDED;
 	f->place = offer ? offer->place : "";
-	if (f == p->folders && offer && p->is_typed) /* The directories depend on the answer. */
+	if (f == p->folders && offer) /* The directories depend on the answer. */
 		propose_trust(p);
 	const enum exits x = choose_dir(p, f);
 
@@ -745,6 +749,8 @@ static enum exits propose_offers(struct plan *p)
 
 	/* A script offers nothing unless it is told to. */
 	p->computers = !to && p->is_typed ? offering_own_computers() : json_array();
+	if (!to && p->is_typed)
+		offering_add_servers(p->computers);
 	if (to && strcmp(to, "none") != 0)
 		x = offering_find(to, NULL, p->computers);
 	if (!x && to && json_array_size(p->computers) > PLAN_COMPUTERS_MAX)

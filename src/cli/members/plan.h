@@ -6,8 +6,7 @@
  * plan_form.c shows it and applies the user's changes, and plan_run.c carries it out.  Without a
  * terminal or a page, the plan has only what the options say.  Errors are reported.
  *
- * I1  Names come from the inviter.  So a proposed directory is directly in the parent, and is not
- *     hidden.  Files that are there already go into a joined folder only after an explicit yes.
+ * I1  Files that are in a directory already go into a joined folder only after an explicit yes.
  * I2  In a list, mounting a folder, or noting that it stays unmounted, is its last step.  A later
  *     run finishes the folders that lack it, and leaves the user's choices for the others alone.
  * I3  A removal ends a full copy, so a device that returns chooses again.  Its mount stays.
@@ -22,6 +21,7 @@
 
 #include "cli/members/adopt_start.h"
 #include "cli/members/join_request.h"
+#include "cli/members/own_question.h"
 #include "cli/members/paper_plan.h"
 #include "cli/members/store_place.h"
 
@@ -87,7 +87,8 @@ struct plan {
 
 	json_t *computers; /* to which a new folder can be offered, as in offering.h */
 	bool is_offered[PLAN_COMPUTERS_MAX];
-	bool can_trust_inviter; /* as the user's own computer */
+	enum own_verdict inviter; /* whose computer it is; OWN_ASK: the plan has that question */
+	bool can_trust_inviter; /* the user is or was asked about that */
 	enum plan_consent trusts_inviter;
 	bool can_keep_new, keeps_new; /* the later folders of the user's computers */
 	char new_folders_dir[PATHS_MAX]; /* for those, without a final slash */

@@ -333,10 +333,12 @@ static void add_paper(const struct plan *p)
 
 static void add_trust(const struct plan *p)
 {
+	const char *name = p->given->inviter;
+
 	if (!p->can_trust_inviter)
 		return;
-	add_switch(ITEM_TRUST, dialog_is_open(), /* The page has asked before. */
-		   (struct form_line){.label = TEXT("\"%s\"", p->given->inviter),
+	add_switch(ITEM_TRUST, p->inviter != OWN_ASK, /* It was asked before the plan. */
+		   (struct form_line){.label = name ? TEXT("\"%s\"", name) : "The inviter",
 				      .is_on = p->trusts_inviter != PLAN_OFF,
 				      .text = "is your own computer: your new folders are offered "
 					      "to it, as admin",

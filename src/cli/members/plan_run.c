@@ -2,19 +2,22 @@
 /*
  * plan_run.c - carry out the plan of "create" or "join"
  *
- * All folders are created or joined first, because an inviter may be waiting.  Each is then set up,
- * and the choices for the whole computer come last, except the DHT, which a join may need.  A
- * folder that fails does not stop the others.
+ * All folders are created or joined first, because an inviter may be waiting.  The user's answers
+ * are stored next, so that an interruption loses none.  Each folder is then set up, which may take
+ * hours.  A folder that fails does not stop the others.
  */
 #include "cli/members/plan_run.h"
 #include "base/format.h"
 #include "cli/bucket/dht_switch.h"
 #include "cli/client/catch_up.h"
+#include "cli/client/peek.h"
 #include "cli/client/point.h"
 #include "cli/client/settings.h"
+#include "cli/client/setup_record.h"
 #include "cli/members/offering.h"
 #include "cli/members/pair.h"
 #include "cli/members/recovery_offer.h"
+#include "cli/members/setup_resume.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "os/field.h"
@@ -135,6 +138,71 @@ static void enter_all(struct plan *p)
 	for (struct plan_folder *f = p->folders; f < p->end; f++)
 		if (!f->is_member || strcmp(f->store.folder, f->name) != 0)
 			store_place_undo(&f->store);
+}
+
+/* ---- storing the answers ---- */
+
+static json_t *chosen_computers(const struct plan *p)
+{
+	json_t *chosen = json_array();
+
+	for (size_t k = 0; k < json_array_size(p->computers); k++)
+		if (p->is_offered[k])
+			(void)json_array_append(chosen, json_array_get(p->computers, k));
+	return chosen;
+}
+
+static void save_record(const struct plan *p, const struct plan_folder *f)
+{
+	if (!p->is_typed || !f->dir[0] || f->is_finished || f->choice == SETUP_NONE)
+		return;
+	json_auto_t *folder = peek_folder(f->name);
+	json_auto_t *record = json_pack("{s:o, s:b, s:b, s:o}", "dir", output_text(f->dir), "keep",
+					f->choice == SETUP_KEEP, "measure", plan_must_measure(p, f),
+					"offers", chosen_computers(p));
+
+	setup_record_save(folder, record);
+}
+
+static bool keeps_new_folders(const struct plan *p)
+{
+	if (p->trusts_inviter != PLAN_ON && p->inviter != OWN_SERVED)
+		return false;
+	return p->can_keep_new && p->keeps_new;
+}
+
+static enum exits store_answers(const struct plan *p)
+{
+	const struct plan_folder *entered = NULL;
+	json_auto_t *names = json_object();
+	bool has_failed = false;
+
+	for (const struct plan_folder *f = p->folders; f < p->end; f++) {
+		if (!f->is_member || f->is_skipped)
+			continue;
+		entered = f;
+		field_set_flag(names, f->name, true);
+		save_record(p, f);
+	}
+	if (!entered)
+		return EXIT_DONE;
+	assert(p->trusts_inviter != PLAN_PROPOSED); /* I4 in plan.h */
+	if (p->trusts_inviter == PLAN_ON)
+		offering_note_own_inviter(&entered->invitation);
+	else if (p->inviter == OWN_SERVED)
+		offering_note_served_inviter(&entered->invitation);
+	else if (p->inviter == OWN_NO)
+		offering_note_foreign_inviter(&entered->invitation);
+	if (p->given->admit) /* Only now does this computer know the members. */
+		own_question_ask_members(names);
+	if (p->autostart)
+		has_failed |= setup_autostart(true, p->lingers) != EXIT_DONE;
+	if (plan_offers_port(p) && p->works_away)
+		setup_open_port(true);
+	/* This follows autostart, whose new daemon would take offers at once. */
+	if (keeps_new_folders(p))
+		has_failed |= offering_keep_in(p->new_folders_dir) != EXIT_DONE;
+	return has_failed ? EXIT_PARTLY : EXIT_DONE;
 }
 
 /* ---- setting up a folder ---- */
@@ -280,7 +348,7 @@ static enum exits set_up_listed(const struct plan *p, struct plan_folder *f, str
 		return x;
 	if (!is_returning)
 		output_say("\"%s\" is already set up", f->name);
-	return x;
+	return x ? x : setup_resume(f->name, p->given->choice);
 }
 
 static void set_up(const struct plan *p, struct plan_folder *f)
@@ -299,11 +367,7 @@ static void set_up(const struct plan *p, struct plan_folder *f)
 
 static enum exits send_offers(const struct plan *p)
 {
-	json_auto_t *chosen = json_array();
-
-	for (size_t k = 0; k < json_array_size(p->computers); k++)
-		if (p->is_offered[k])
-			(void)json_array_append(chosen, json_array_get(p->computers, k));
+	json_auto_t *chosen = chosen_computers(p);
 	const enum exits x = offering_send(p->folders->name, chosen);
 
 	if (p->is_typed && !p->paper.has_choice && !plan_offers(p, role_text(ROLE_ADMIN)))
@@ -353,26 +417,29 @@ static void advise_script(const struct plan *p)
 	}
 }
 
-/* ready is one of the folders that have been set up. */
-static enum exits set_up_computer(const struct plan *p, const struct plan_folder *ready)
+/* Do what had to wait until a folder was set up. */
+static enum exits set_up_computer(const struct plan *p)
 {
 	bool has_failed = false, is_keeper = false;
 
-	for (const struct plan_folder *f = p->folders; f < p->end; f++)
-		is_keeper |= f->is_ready && f->choice == SETUP_KEEP;
-	if (plan_offers_port(p) && (is_keeper || p->works_away))
-		setup_open_port(p->works_away);
-	assert(p->trusts_inviter != PLAN_PROPOSED); /* I4 in plan.h */
-	if (p->trusts_inviter == PLAN_ON)
-		offering_note_own_inviter(&ready->invitation);
-	if (p->trusts_inviter == PLAN_ON && p->can_keep_new && p->keeps_new)
-		has_failed |= offering_keep_in(p->new_folders_dir) != EXIT_DONE;
-	if (p->asks)
-		has_failed |= setup_autostart(p->autostart, p->lingers) != EXIT_DONE;
-	if (p->paper.prints_own_key && !p->paper.is_used)
-		recovery_offer_own_key(p->folders->name);
 	if (plan_offers(p, NULL))
 		has_failed |= send_offers(p) != EXIT_DONE;
+	for (const struct plan_folder *f = p->folders; f < p->end; f++) {
+		json_auto_t *folder = f->is_ready && p->is_typed ? peek_folder(f->name) : NULL;
+
+		is_keeper |= f->is_ready && f->choice == SETUP_KEEP;
+		setup_record_delete(folder);
+	}
+	if (plan_offers_port(p) && is_keeper && !p->works_away)
+		setup_open_port(false);
+	if (keeps_new_folders(p) && p->inviter == OWN_SERVED)
+		output_say("your later folders are kept in %s", p->new_folders_dir);
+	if (keeps_new_folders(p)) /* They get only the space that these folders have left. */
+		offering_start_keeping();
+	if (p->asks && !p->autostart)
+		has_failed |= setup_autostart(false, false) != EXIT_DONE;
+	if (p->paper.prints_own_key && !p->paper.is_used)
+		recovery_offer_own_key(p->folders->name);
 	if (p->kind == PLAN_CREATE && p->is_typed)
 		advise_new_folder(p);
 	else if (p->kind == PLAN_CREATE && !output_is_json())
@@ -443,7 +510,7 @@ static enum exits report_list(const struct plan *p)
 enum exits plan_run(struct plan *p)
 {
 	const bool is_list = p->kind == PLAN_JOIN_LIST;
-	const struct plan_folder *ready = NULL;
+	bool has_ready = false;
 	enum exits x = is_list ? check_stores(p) : EXIT_DONE;
 
 	assert(p->is_away_chosen || !p->works_away); /* I4 in plan.h */
@@ -452,16 +519,19 @@ enum exits plan_run(struct plan *p)
 	if (x)
 		return x;
 	enter_all(p);
+	const enum exits stored = store_answers(p);
+
 	for (struct plan_folder *f = p->folders; f < p->end; f++) {
 		if (f->is_member && !f->is_skipped)
 			set_up(p, f);
-		if (f->is_ready)
-			ready = f;
+		has_ready |= f->is_ready;
 	}
 	x = is_list ? report_list(p) : p->folders->exit;
-	const enum exits finished = ready ? set_up_computer(p, ready) : EXIT_DONE;
+	const enum exits finished = has_ready ? set_up_computer(p) : EXIT_DONE;
 
 	advise_backups(p);
 	conclude(p);
-	return x ? x : finished;
+	if (x)
+		return x;
+	return stored ? stored : finished;
 }

@@ -3,7 +3,9 @@
 #include "cli/members/setup.h"
 #include "base/format.h"
 #include "base/text.h"
+#include "cli/client/catch_up.h"
 #include "cli/client/client.h"
+#include "cli/client/peek.h"
 #include "cli/client/settings.h"
 #include "cli/members/full_copy.h"
 #include "cli/mounts/autostart.h"
@@ -40,15 +42,7 @@ static bool connect_daemon(struct ctl *ret)
 
 json_t *setup_peek(const char *method, json_t *take_parameters)
 {
-	json_auto_t *parameters = take_parameters;
-	struct ctl c;
-
-	if (!connect_daemon(&c))
-		return NULL;
-	json_t *answer = client_peek(&c, method, json_incref(parameters));
-
-	ctl_close(&c);
-	return answer;
+	return peek_daemon(method, take_parameters);
 }
 
 /* Replace each run of characters that a folder's name cannot have by a dash. */
@@ -98,21 +92,9 @@ static uint64_t absent_bytes(struct ctl *c, const struct setup *s)
 	return bytes;
 }
 
-/* Return the quick status of a folder, to be released, or NULL. */
-static json_t *peek_status(const char *name)
-{
-	json_auto_t *status = setup_peek("status", json_pack("{s:b}", "quick", true));
-	const json_t *folders = json_object_get(status, "folders");
-
-	for (size_t i = 0; i < json_array_size(folders); i++)
-		if (field_is(json_array_get(folders, i), "name", name))
-			return json_incref(json_array_get(folders, i));
-	return NULL;
-}
-
 bool setup_note_old_store(const char *name)
 {
-	json_auto_t *folder = peek_status(name);
+	json_auto_t *folder = peek_folder(name);
 	struct aside_path ignored;
 
 	if (!folder)
@@ -125,7 +107,7 @@ bool setup_note_old_store(const char *name)
 
 uint64_t setup_pending_bytes(const struct disk *disk, const char *except)
 {
-	json_auto_t *status = setup_peek("status", json_pack("{s:b}", "quick", true));
+	json_auto_t *status = peek_status();
 	const json_t *folders = json_object_get(status, "folders");
 	uint64_t sum = 0;
 
@@ -141,7 +123,7 @@ uint64_t setup_pending_bytes(const struct disk *disk, const char *except)
 		disk_find(field_text(folder, "store"), &other);
 		if (other.device != disk->device)
 			continue;
-		json_auto_t *survey = setup_peek("survey", json_pack("{s:s}", "path", name));
+		json_auto_t *survey = peek_daemon("survey", json_pack("{s:s}", "path", name));
 
 		sum += MIN(full_copy_absent(survey), INT64_MAX - sum);
 	}
@@ -160,6 +142,21 @@ static struct full_copy measure_copy(const json_t *folder, const json_t *survey)
 				  .free_bytes = field_number(folder, "store_free"),
 				  .disk_bytes = disk.total_bytes,
 				  .keepers = full_copy_keepers(survey)};
+}
+
+bool setup_copy_fits(const char *name)
+{
+	struct ctl c;
+
+	if (!connect_daemon(&c))
+		return false;
+	const enum exits x = catch_up(&c, name);
+	json_auto_t *survey = client_peek(&c, "survey", json_pack("{s:s}", "path", name));
+	json_auto_t *folder = peek_folder(name);
+	const struct full_copy copy = measure_copy(folder, survey);
+
+	ctl_close(&c);
+	return !x && full_copy_is_proposed(&copy);
 }
 
 static bool ask_to_keep(const struct full_copy *copy)
@@ -186,7 +183,7 @@ enum exits setup_confirm_keep(const char *path)
 
 	if (x)
 		return x;
-	json_auto_t *folder = peek_status(field_text(survey, "folder"));
+	json_auto_t *folder = peek_folder(field_text(survey, "folder"));
 
 	if (json_object_get(folder, "bucket")) /* The contents do not stay on the disk. */
 		return EXIT_DONE;
@@ -211,7 +208,7 @@ bool setup_can_open_port(void)
 	nets_name(&own.any, address);
 	if (!nets_is_private(address))
 		return false;
-	json_auto_t *status = setup_peek("status", json_pack("{s:b}", "quick", true));
+	json_auto_t *status = peek_status();
 
 	if (!json_object_get(status, "port_mapping")) /* An older daemon would refuse the key. */
 		return false;
@@ -234,7 +231,7 @@ enum exits setup_await_router(void)
 	do {
 		(void)poll(NULL, 0, ROUTER_POLL_MS); /* No control method waits for this. */
 		json_decref(status);
-		status = setup_peek("status", json_pack("{s:b}", "quick", true));
+		status = peek_status();
 		mapping = json_object_get(json_object_get(status, "port_mapping"), "ipv4");
 	} while (field_is(mapping, "state", "asking") && clock_usec() < deadline);
 	progress_end(&bar);

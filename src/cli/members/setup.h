@@ -42,6 +42,9 @@ bool setup_note_old_store(const char *name);
 /* Add up what the kept folders on a disk have yet to download, except for the named one. */
 uint64_t setup_pending_bytes(const struct disk *disk, const char *except);
 
+/* Wait for a folder's list of files.  Returns true if set-up would propose a full copy. */
+bool setup_copy_fits(const char *name);
+
 /* Before a typed "keep PATH all", ask if set-up would not propose that copy. */
 enum exits setup_confirm_keep(const char *path);
 

@@ -14,6 +14,7 @@
 #include "cli/members/join_input.h"
 #include "cli/members/offer_keeper.h"
 #include "cli/members/offering.h"
+#include "cli/members/own_question.h"
 #include "cli/mounts/service.h"
 #include "cli/status/problem.h"
 #include "cli/term/output.h"
@@ -53,6 +54,8 @@ static json_t *find_folder(const struct invitation *invitation)
 
 static enum exits join_and_keep(const struct call *call, const char *key)
 {
+	const struct own_facts facts = {.door = OWN_ENTERS_INVITATION,
+					.has_option = command_flag(call, "keep-offers")};
 	struct invitation invitation;
 	enum exits x = EXIT_DONE;
 
@@ -70,7 +73,7 @@ static enum exits join_and_keep(const struct call *call, const char *key)
 						      .no_mount = true,
 						      .wait = true});
 		folder = find_folder(&invitation);
-		if (folder && command_flag(call, "keep-offers"))
+		if (folder && own_question_decide(&facts).verdict == OWN_YES)
 			offering_note_own_inviter(&invitation);
 	}
 	if (!folder || field_flag(folder, "keeps") || field_is(folder, "role", "helper"))

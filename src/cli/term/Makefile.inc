@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcli_a_SOURCES += \
 	src/cli/term/yes_no.c src/cli/term/yes_no.h \
+	src/cli/term/audience.c src/cli/term/audience.h \
 	src/cli/term/confirm.c src/cli/term/confirm.h \
 	src/cli/term/dialog.c src/cli/term/dialog.h \
 	src/cli/term/form.c src/cli/term/form.h \

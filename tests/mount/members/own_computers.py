@@ -190,9 +190,8 @@ def a_typed_join_asks_about_the_printer_of_such_an_invitation(make, answer):
     desktop.create()
     invitation = desktop.run("invite", "--own", "--print").strip()
     joining = Terminal(laptop, "join", invitation, laptop.dir)
-    while 'Is "desktop" your own computer?' not in joining.question():
-        joining.answer("n" if "autostart" in joining.question() else "")
-    joining.answer(answer).finish()
+    assert "Is the computer that printed this your own computer? [y/n]" in joining.question()
+    joining.answer(answer).accept_defaults().finish()
     assert own(laptop) == ["desktop"] * (answer == "y")
     eventually(lambda: own(desktop) == ["laptop"] * (answer == "y"), what="the laptop's answer")
 

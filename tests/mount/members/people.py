@@ -182,7 +182,8 @@ def the_only_admin_is_warned_when_it_invites(make):
     ann, pc = make("ann"), make("pc")
 
     def warns(*options):
-        return "the only admin of" in Terminal(ann, "invite", "docs", "--print", *options).finish()
+        inviting = Terminal(ann, "invite", "docs", "--print", *options)
+        return "the only admin of" in inviting.answer(*([] if options else ["n"])).finish()
 
     ann.create()
     assert warns() and warns("--role", "reader") and not warns("--role", "helper")

@@ -236,6 +236,27 @@ static void test_hints_survive_wrapping(void **state)
 	wr_fini(&text);
 }
 
+static void test_a_single_hint_follows_the_own_mark(void **state)
+{
+	static const char tail[] = PASTED_OWN_MARK "/12,My%20Files/";
+	static char one[INVITATION_TEXT_MAX], text[2 * INVITATION_TEXT_MAX];
+	size_t end = 0;
+
+	(void)state;
+	make_invitation(1, one);
+	for (int cut = 0; cut < (int)strlen(tail); cut++) {
+		(void)snprintf(text, sizeof(text), "%s%.*s %s /dir/", one, cut, tail, tail + cut);
+		assert_int_equal(pasted_find_invitations(bytes_text(text), &found, &end),
+				 PASTED_FOUND);
+		assert_true(found.is_marked_own && found.at[0].size == 12);
+		assert_string_equal(found.at[0].place, "My Files");
+		assert_string_equal(text + end, " /dir/");
+	}
+	(void)snprintf(text, sizeof(text), "%s" PASTED_OWN_MARK " /dir/", one);
+	assert_int_equal(pasted_find_invitations(bytes_text(text), &found, &end), PASTED_FOUND);
+	assert_true(found.is_marked_own && !found.at[0].place[0] && end == strlen(one));
+}
+
 static void test_a_list_without_a_count(void **state)
 {
 	struct wr list = {0}, mail = {0};
@@ -283,6 +304,7 @@ int main(void)
 		cmocka_unit_test(test_other_invitations),
 		cmocka_unit_test(test_every_cut_of_a_list),
 		cmocka_unit_test(test_hints_survive_wrapping),
+		cmocka_unit_test(test_a_single_hint_follows_the_own_mark),
 		cmocka_unit_test(test_a_list_without_a_count),
 		cmocka_unit_test(test_codes),
 	};

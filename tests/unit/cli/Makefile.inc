@@ -6,8 +6,9 @@ UNIT_TESTS += \
 	tests/unit/cli/test_fix \
 	tests/unit/cli/test_full_copy \
 	tests/unit/cli/test_http \
+	tests/unit/cli/test_own_question \
 	tests/unit/cli/test_output \
-	tests/unit/cli/test_location \
+	tests/unit/cli/test_place \
 	tests/unit/cli/test_show_checkpoints \
 	tests/unit/cli/test_show_purge \
 	tests/unit/cli/test_summary \
@@ -22,8 +23,9 @@ tests_unit_cli_test_digest_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_usec,--wrap=
 tests_unit_cli_test_fix_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_full_copy_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_http_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_own_question_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_output_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
-tests_unit_cli_test_location_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_place_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_checkpoints_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_purge_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_summary_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
