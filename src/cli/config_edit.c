@@ -239,6 +239,8 @@ enum exits config_edit_set(const char *key, const char *value)
 
 	if (conf_validate(key, value, normal, why, sizeof(why)))
 		return client_fail(EXIT_USAGE, "%s", why);
+	if (strcmp(key, "device.total_cache_size") == 0 && !normal[0]) /* "none" */
+		return change(key, NULL);
 	return change(key, normal);
 }
 

@@ -120,6 +120,9 @@ static void store(struct parse *p, const struct conf_key *k, void *base, const c
 	if (normal.lacks_unit)
 		warn(p, "%s = %s has no unit, so it is read as bytes. Add a unit, as in %sM or %sG",
 		     k->name, value, normal.text, normal.text);
+	if (normal.is_misleading && strcmp(value, "0") != 0) /* Releases wrote 0 for "any". */
+		warn(p, "%s = %.40s means no limit. Write \"any\" for that, or a size such as 100M",
+		     k->name, value);
 	if (k->kind == NUMBER || k->kind == CHOICE)
 		memcpy(field, &normal.number, sizeof(normal.number));
 	else

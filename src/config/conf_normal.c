@@ -169,17 +169,24 @@ static bool set_size(struct conf_normal *n, const struct conf_key *key, const ch
 {
 	static const char *const units[] = {"", "K", "M", "G", "T"};
 	const size_t digits = strspn(value, "0123456789");
+	const struct bytes word = text_trim(bytes_text(value));
 	const char *why = NULL;
 	uint64_t size = 0, count = 0;
 	size_t unit = 0;
 
 	if (!value[0])
 		return true;
+	if (key->none_unsets && text_is_one_of(word, "none"))
+		return true;
 	if (key->kind == RATE ? !values_rate(value, &size, &why)
 			      : !values_is_unlimited(value) && !values_size(value, &size, &why))
 		return refuse(n, "%s", why);
 	if (size > INT64_MAX)
 		return refuse(n, "the number is too large");
+	if (!size && key->limits_cache) {
+		n->is_misleading = !text_is_one_of(word, "any unlimited");
+		return set_text(n, "any", "", CONF_SCHEMA_TEXT);
+	}
 	if (size && size < key->min)
 		return refuse(n,
 			      "the lowest limit is %s/s (%" PRIu32 "K). Write \"any\" for no limit",
@@ -258,12 +265,20 @@ static bool set_number(struct conf_normal *n, const struct conf_key *key, const 
 	return true;
 }
 
+static bool offers_yes(const struct conf_key *key)
+{
+	for (size_t k = 0; key->choices[k]; k++)
+		if (strcmp(key->choices[k], "yes") == 0)
+			return true;
+	return false;
+}
+
 static bool set_choice(struct conf_normal *n, const struct conf_key *key, const char *value)
 {
 	const char *why = NULL;
 	bool yes = false;
 
-	if (strcmp(key->choices[1], "yes") == 0) {
+	if (offers_yes(key)) {
 		if (values_boolean(value, &yes, &why))
 			value = yes ? "yes" : "no";
 		else if (!key->choices[2])

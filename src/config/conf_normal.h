@@ -4,7 +4,8 @@
  *
  * The normal form is what "config get" prints and "config set" writes: "yes" for "on", "1536M" for
  * "1.5 GiB", "14" for "2w", an absolute path for "~/x".  Scripts therefore see one syntax, and a
- * daemon of version 0.1 that is still running can read the file.
+ * daemon of version 0.1 that is still running can read the file.  The exception is a cache without
+ * a limit, which is "any": 0 would read as its opposite.
  */
 #ifndef CONF_NORMAL_H
 #define CONF_NORMAL_H
@@ -16,6 +17,7 @@ struct conf_normal {
 	char text[PATHS_MAX];
 	uint32_t number; /* of a NUMBER or CHOICE */
 	bool lacks_unit; /* a size so small that its unit was probably forgotten */
+	bool is_misleading; /* it means no limit, but reads as "no cache" */
 	char reason[200]; /* why the value was refused */
 };
 

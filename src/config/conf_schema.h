@@ -32,6 +32,9 @@ struct conf_key {
 	uint32_t min, max; /* NUMBER; RATE: min, but for 0 */
 	uint64_t unit_ms; /* of a NUMBER that is a duration */
 	bool zero_is_plain; /* 0 does not mean "unlimited" or "never", so those words are refused */
+	bool limits_cache; /* a SIZE whose 0 would read as "no cache", so no limit is written "any"
+			    */
+	bool none_unsets; /* a SIZE whose default is called "none" */
 	const char *hint; /* of a NUMBER: a sentence that follows a refusal; may be NULL */
 	enum conf_applies applies;
 	const char *const *choices; /* CHOICE */

@@ -304,6 +304,14 @@ enum err conf_validate(const char *key, const char *value, char ret[PATHS_MAX], 
 		(void)snprintf(why, why_len, "cannot set %s: the value contains a line break", key);
 		return fail(ERR_INVAL);
 	}
+	if (normal.is_misleading) {
+		(void)snprintf(
+			why, why_len,
+			"cannot set %s to \"%.40s\": the cache cannot be turned off. Write a "
+			"small size such as 100M, or \"any\" for no limit",
+			key, value);
+		return fail(ERR_INVAL);
+	}
 	if (normal.lacks_unit) {
 		(void)snprintf(why, why_len,
 			       "cannot set %s to %.12s: the unit is missing. Write %.12sM or "

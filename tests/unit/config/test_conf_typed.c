@@ -75,7 +75,8 @@ static void set(const char *key, const char *value)
 /* Save one key of the device or of the folder "a", and check how it is read. */
 static void reads(const char *name, const char *written, const char *expected, unsigned warnings)
 {
-	const bool of_device = text_is_one_of(bytes_text(name), "name peers");
+	const bool of_device =
+		text_is_one_of(bytes_text(name), "name peers metered total_cache_size");
 	char text[500], key[50];
 
 	(void)snprintf(text, sizeof(text), "[%s]\n%s =%s\n", of_device ? "device" : "folder a",
@@ -131,13 +132,41 @@ static void test_normal_forms(void **state)
 	reads("cache_size", " 1.5 GiB", "1536M", 0);
 	reads("cache_size", " 20 GB", "20000000000", 0);
 	reads("cache_size", " 2 TB", "1953125000K", 0);
-	reads("cache_size", " any", "0", 0);
+	reads("cache_size", " any", "any", 0);
+	reads("cache_size", " 0", "any", 0); /* as releases wrote it */
+	reads("cache_size", " off", "any", 1);
+	reads("total_cache_size", " 0", "any", 0);
+	reads("total_cache_size", " None", "", 0);
+	reads("keep_free", " none", "0", 0);
+	reads("metered", " True", "yes", 0);
+	reads("metered", " off", "no", 0);
+	reads("metered", " Auto", "auto", 0);
 	reads("cache_size", " 20 bytes", "20B", 0);
 	reads("cache_size", " 20", "20", 1);
 	reads("up", " 10 Mbit/s", "1250000", 0);
 	reads("limit_hours", " 08:00-18:00, 22:00-02:00", "8-18,22-2", 0);
 	reads("limit_hours", " any", "", 0);
 	reads("peers", " a:1 ," NO_BREAK_SPACE "b:2", "a:1, b:2", 0);
+}
+
+static void test_no_cache_size_means_its_opposite(void **state)
+{
+	static const char *const keys[] = {"folder.a.cache_size", "device.total_cache_size"};
+	static const char *const refused[] = {"0", "0 GB", "00", "off", " OFF", "none"};
+	char normal[PATHS_MAX], why[CONF_WHY];
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(keys); k++) {
+		for (size_t i = 0; i < ARRAY_LEN(refused) - k; i++) { /* "none" unsets the total */
+			assert_int_equal(
+				conf_validate(keys[k], refused[i], normal, why, sizeof(why)),
+				ERR_INVAL);
+			assert_non_null(strstr(why, "\"any\" for no limit"));
+		}
+		save("", utf8);
+		set(keys[k], "Unlimited");
+		value_is(keys[k], "any", 0);
+	}
 }
 
 /* Check a path in the scratch directory, after making another one there. */
@@ -281,10 +310,16 @@ static void test_long_lines(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_doubtful_comments),   cmocka_unit_test(test_long_lines),
-		cmocka_unit_test(test_comments_and_quotes), cmocka_unit_test(test_normal_forms),
-		cmocka_unit_test(test_released_files),      cmocka_unit_test(test_encodings),
-		cmocka_unit_test(test_set_reads_back),      cmocka_unit_test(test_relay_keys),
+		cmocka_unit_test(test_doubtful_comments),
+		cmocka_unit_test(test_long_lines),
+		cmocka_unit_test(test_comments_and_quotes),
+		cmocka_unit_test(test_normal_forms),
+		cmocka_unit_test(test_comments_and_quotes),
+		cmocka_unit_test(test_no_cache_size_means_its_opposite),
+		cmocka_unit_test(test_released_files),
+		cmocka_unit_test(test_encodings),
+		cmocka_unit_test(test_set_reads_back),
+		cmocka_unit_test(test_relay_keys),
 	};
 
 	return cmocka_run_group_tests(tests, setup, scratch_remove);
