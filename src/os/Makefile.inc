@@ -18,6 +18,7 @@ libsys_a_SOURCES += \
 	src/os/owner.c src/os/owner.h \
 	src/os/paths.c src/os/paths.h \
 	src/os/program.c src/os/program.h \
+	src/os/quota.c src/os/quota.h \
 	src/os/rand.c src/os/rand.h \
 	src/os/range_lock.h \
 	src/os/readers.c src/os/readers.h \

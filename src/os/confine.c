@@ -9,6 +9,7 @@
 #include "os/confine.h"
 #include "base/bytes.h"
 #include "os/fdio.h"
+#include "os/quota.h"
 #include "os/resolver.h"
 #include <fcntl.h>
 #include <limits.h>
@@ -276,6 +277,10 @@ static int add_rules(scmp_filter_ctx f)
 	if (!r)
 		r = refuse_when(f, SCMP_SYS(clone),
 				SCMP_A0(SCMP_CMP_MASKED_EQ, CLONE_NEWUSER, CLONE_NEWUSER));
+	const int quotactl_fd = seccomp_syscall_resolve_name("quotactl_fd");
+
+	if (!r && quotactl_fd != __NR_SCMP_ERROR) /* It may only read the user's quota. */
+		r = refuse_when(f, quotactl_fd, SCMP_A1(SCMP_CMP_NE, QUOTA_READ_COMMAND, 0));
 	/* Its flags cannot be seen; the C library then takes the other. */
 	return r ? r : seccomp_rule_add(f, SCMP_ACT_ERRNO(ENOSYS), SCMP_SYS(clone3), 0);
 }

@@ -5,6 +5,7 @@
 #include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/mountinfo.h"
+#include "os/quota.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -13,10 +14,13 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#define POOL_TOLERANCE 64 /* the free space of a pool changes between two measurements */
+
 struct search {
 	const char *path;
 	struct disk *disk;
 	char source[PATHS_MAX];
+	unsigned number; /* of struct mountinfo */
 };
 
 static void note_mount(void *search, const struct mountinfo *mount)
@@ -28,6 +32,56 @@ static void note_mount(void *search, const struct mountinfo *mount)
 	(void)snprintf(s->disk->dir, sizeof(s->disk->dir), "%s", mount->on);
 	(void)snprintf(s->disk->type, sizeof(s->disk->type), "%s", mount->type);
 	(void)snprintf(s->source, sizeof(s->source), "%s", mount->source);
+	s->number = mount->number;
+}
+
+struct pool {
+	const char *dataset; /* one of its datasets */
+	size_t top_len; /* of the shortest name among those that are mounted */
+	char top_dir[PATHS_MAX];
+	unsigned top_number;
+};
+
+static void note_dataset(void *pool, const struct mountinfo *mount)
+{
+	struct pool *p = pool;
+	const size_t len = strcspn(p->dataset, "/");
+
+	if (strcmp(mount->type, "zfs") != 0 || strlen(mount->source) >= p->top_len)
+		return;
+	if (strcspn(mount->source, "/") != len || strncmp(mount->source, p->dataset, len) != 0)
+		return;
+	p->top_len = strlen(mount->source);
+	p->top_number = mount->number;
+	(void)snprintf(p->top_dir, sizeof(p->top_dir), "%s", mount->on);
+}
+
+/* The topmost mounted dataset represents its pool.  One with less free space has a quota. */
+static dev_t space_of_dataset(const struct search *s)
+{
+	struct pool pool = {.dataset = s->source, .top_len = SIZE_MAX};
+	struct statvfs top;
+
+	mountinfo_each(note_dataset, &pool);
+	if (statvfs(pool.top_dir, &top) < 0)
+		return makedev(0, s->number);
+	const uint64_t pool_free = (uint64_t)top.f_bavail * top.f_frsize;
+
+	if (s->disk->free_bytes < pool_free - pool_free / POOL_TOLERANCE)
+		return makedev(0, s->number);
+	return makedev(0, pool.top_number);
+}
+
+static dev_t space_of(const struct search *s, const char *existing, bool has_quota)
+{
+	struct stat st;
+
+	if (strcmp(s->disk->type, "zfs") == 0)
+		return space_of_dataset(s);
+	/* Each subvolume has its own st_dev, but the mount table has one number for all. */
+	if (strcmp(s->disk->type, "btrfs") == 0 && !has_quota)
+		return makedev(0, s->number);
+	return stat(existing, &st) == 0 ? st.st_dev : 0;
 }
 
 void disk_find(const char *path, struct disk *ret)
@@ -49,8 +103,21 @@ void disk_find(const char *path, struct disk *ret)
 		ret->device = st.st_dev;
 	if (statvfs(existing, &fs) < 0)
 		return;
+	auto_fd dir = open(existing, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const bool has_quota = dir >= 0 && quota_limit_space(dir, &fs) > 0;
+
 	ret->free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
 	ret->total_bytes = (uint64_t)fs.f_blocks * fs.f_frsize;
+	ret->space = space_of(&s, existing, has_quota);
+}
+
+bool disk_shares_space(const char *a, const char *b)
+{
+	struct disk of_a, of_b;
+
+	disk_find(a, &of_a);
+	disk_find(b, &of_b);
+	return of_a.space && of_a.space == of_b.space;
 }
 
 static bool attribute_starts_with(const char *device, const char *name, const char *prefix)

@@ -10,10 +10,16 @@
 struct disk {
 	char dir[PATHS_MAX], type[32]; /* of its mount; "" if unknown */
 	dev_t device; /* the same for all subvolumes of a btrfs */
-	uint64_t free_bytes, total_bytes;
+	dev_t space; /* equal for paths that take their free space from each other; 0 if unknown */
+	uint64_t free_bytes, total_bytes; /* within the quota */
 };
 
+/* Describe the disk.  The subvolumes of a btrfs and the datasets of a ZFS pool are one space,
+ * except those whose own quota leaves less room. */
 void disk_find(const char *path, struct disk *ret);
+
+/* Return true if two paths have the same "space". */
+bool disk_shares_space(const char *a, const char *b);
 
 /* Return true for USB disks, removable media, and disks that a desktop mounts at login. */
 bool disk_is_removable(const char *path);

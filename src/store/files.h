@@ -166,13 +166,16 @@ enum err files_pack_walk(struct files *f, uint64_t from,
 enum err files_pack_verify(struct files *f, const struct pack_watch *watch, uint64_t *sound,
 			   uint64_t *damaged) MUST_USE;
 
+#define FILES_UNEXPLAINED_FREE_BYTES (UINT64_C(64) << 20) /* with more, a quota has refused */
+
 struct files_space {
-	uint64_t block, blocks, free, avail; /* statvfs of the store */
+	uint64_t block, blocks, free, avail; /* statvfs of the store, within its quota */
+	uint64_t quota; /* bytes, if one leaves less room than the disk does; otherwise 0 */
 	uint64_t journal_bytes, data_bytes, pack_bytes, plain_bytes;
 };
 enum err files_space(struct files *f, struct files_space *ret) MUST_USE;
-/* Make files_space() report a disk that the store fills as it is now, for a quota.  Returns false
- * and does nothing if the disk itself is nearly full. */
+/* Make files_space() report a disk that the store fills as it is now, for a quota that cannot be
+ * read.  Returns false and does nothing if the disk itself is nearly full. */
 bool files_limit_to_store(struct files *f);
 bool files_is_limited(const struct files *f);
 void files_end_limit(struct files *f);

@@ -64,16 +64,22 @@ static uint32_t cache_limit(const struct simnode *n)
 	return n->w->p->nodes[n->no].cache;
 }
 
-/* Give a keeper's disk a reserve, in which it stops at half of its limit.  In every other such
- * world, another folder waits on that disk until the user makes room. */
-static void share_disk(const struct simnode *n, struct cache_policy *cache)
+/* Give a keeper's disk a reserve, in which it stops at half of its limit. */
+static void add_reserve(const struct simnode *n, struct cache_policy *cache)
 {
-	const uint64_t limit = cache_limit(n), lacks = limit / 8;
-
-	cache->reserve = limit + CACHE_BLOCK_BYTES;
+	cache->reserve = cache_limit(n) + CACHE_BLOCK_BYTES;
 	cache->usage.available += CACHE_BLOCK_BYTES;
-	if (n->w->p->seed % 4 == 3 && !n->w->healed)
-		cache->disk.others = (struct disk_claim){lacks, lacks, {lacks, lacks}, 0};
+}
+
+/* Describe another folder that waits on the disk.  A cache leaves it half of the limit. */
+static struct disk_claim waiting_folder(const struct simnode *n)
+{
+	const uint64_t lacks = cache_limit(n) / 8;
+
+	return (struct disk_claim){.lacks = lacks,
+				   .room = lacks,
+				   .for_all = {lacks, lacks},
+				   .goal = KEEP_FREE + cache_limit(n) / 2};
 }
 
 /* On nodes with an even number the limit is the disk's, and otherwise it is cache_size. */
@@ -92,7 +98,9 @@ static struct cache_policy measure(const struct simnode *n)
 	cache.keep_free = KEEP_FREE;
 	cache.usage.available = KEEP_FREE + limit - MIN(cache.usage.stored, KEEP_FREE + limit);
 	if (n->has_kept && n->w->p->seed % 2)
-		share_disk(n, &cache);
+		add_reserve(n, &cache);
+	if (n->w->p->seed % 4 == 3 && !n->w->healed)
+		cache.disk.others = waiting_folder(n);
 	if (n->w->healed) /* the user has made room, so that keepers can finish */
 		cache.usage.available += UINT64_C(1) << 30;
 	return cache;

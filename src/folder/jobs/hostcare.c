@@ -14,11 +14,11 @@
 #include "folder/jobs/hostplain.h"
 #include "folder/metering.h"
 #include "os/clock.h"
+#include "os/disk.h"
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/keeping/node_cache.h"
 #include "replica/parts/keeping/node_share.h"
 #include "replica/retention/disk_reserve.h"
-#include <sys/stat.h>
 #include <time.h>
 
 #define CARE_USEC (600 * SECOND_USEC) /* others fill the disk, too */
@@ -32,8 +32,9 @@ struct care {
 	bool dial; /* it was paused */
 	uint64_t awaited_until; /* host_await_downloads() */
 	struct disk_share share;
-	struct disk_claim claim; /* after the last tick; under the lock */
-	dev_t disk; /* of the store; 0: not known */
+	struct disk_claim told; /* to the other folders on the disk; under the lock */
+	dev_t disk; /* "space" of the store's struct disk */
+	bool has_quota; /* when that was found */
 };
 
 static struct care *state_of(const struct host *h)
@@ -85,12 +86,12 @@ static void stepped(struct host *h, const struct event *ev, const struct actions
 		jobs_schedule(h->jobs, JOB_CARE, 0);
 	} else if (ev->kind == EV_SEALED && h->policy.cache_size) {
 		jobs_schedule(h->jobs, JOB_CARE, ev->now_usec + SECOND_USEC);
-	} else if (ev->kind == EV_TICK) {
+	} else if (ev->kind == EV_TICK || ev->kind == EV_POLICY) {
 		const struct disk_claim claim = node_collect_claim(h->node);
 
-		if (disk_share_is_news(&state_of(h)->claim, &claim))
+		if (disk_share_is_news(&state_of(h)->told, &claim))
 			jobs_schedule(h->jobs, JOB_CARE, 0);
-		state_of(h)->claim = claim;
+		state_of(h)->told = claim;
 	}
 }
 
@@ -126,21 +127,31 @@ static void look_soon(void *host)
 	host_unlock(h);
 }
 
+/* A quota can give the store a space of its own, so the disk is found again when one appears. */
+static void find_disk(struct host *h, bool has_quota)
+{
+	struct care *c = state_of(h);
+	struct disk disk;
+
+	if (c->share.changed && c->has_quota == has_quota)
+		return;
+	if (!c->share.changed)
+		c->share = (struct disk_share){.changed = look_soon, .arg = h};
+	disk_find(h->store, &disk);
+	c->disk = disk.space;
+	c->has_quota = has_quota;
+}
+
 /* Exchange the usage with the other folders on the store's disk. */
 static struct cache_disk share_disk(struct host *h, const struct cache_usage *usage,
 				    bool has_default_cache)
 {
 	struct care *c = state_of(h);
-	struct stat store;
-
-	if (!c->share.changed) {
-		c->disk = stat(h->store, &store) == 0 ? store.st_dev : 0;
-		c->share = (struct disk_share){.changed = look_soon, .arg = h};
-	}
 	struct disk_share_usage own = {.disk = c->disk, .available = usage->available};
 
 	host_lock(h);
 	own.claim = node_collect_claim(h->node);
+	c->told = own.claim;
 	if (has_default_cache && node_share_can_evict(h->node)) {
 		own.stored = usage->stored;
 		own.evictable = node_share_evictable(h->node);
@@ -149,6 +160,15 @@ static struct cache_disk share_disk(struct host *h, const struct cache_usage *us
 	const struct cache_disk disk = disk_share_update(&c->share, &own);
 
 	return has_default_cache ? disk : (struct cache_disk){.others = disk.others};
+}
+
+/* The reserve is for the other folders.  Without them, a keep_free that the user has set is the
+ * limit.  By default there is a reserve all the same, for the next folder. */
+static uint64_t reserve_of(struct host *h, const struct host_policy *p, uint64_t keep_free)
+{
+	if (p->keep_free != HOST_KEEP_FREE_AUTO && disk_share_is_alone(&state_of(h)->share))
+		return 0;
+	return disk_reserve_size(keep_free);
 }
 
 /* Put the limits and the usage into an EV_POLICY.  The store of ignored files has no cache. */
@@ -173,11 +193,14 @@ static void measure(struct host *h, const struct host_policy *p, uint64_t write_
 	cache->keep_free = s.blocks ? h->keep_free + MAX(h->unsealed, write_bytes) : 0;
 	cache->usage = host_usage_of(h, &s);
 	hostbucket_apply_policy(h, ev);
+	find_disk(h, s.quota > 0);
 	if (s.blocks && !cache->backlog) {
-		cache->reserve = disk_reserve_size(keep_free);
 		cache->disk = share_disk(h, &cache->usage, p->has_default_cache);
-	} else {
-		disk_share_leave(&state_of(h)->share);
+		cache->reserve = reserve_of(h, p, keep_free);
+	} else { /* It claims nothing and gives nothing, but the others leave room for it. */
+		const struct disk_share_usage present = {.disk = state_of(h)->disk};
+
+		(void)disk_share_update(&state_of(h)->share, &present);
 	}
 	ev->policy.working_set.free_bytes = cache_room(cache);
 	ev->policy.working_set.total_bytes = cache_capacity(cache);

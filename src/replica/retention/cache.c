@@ -17,6 +17,8 @@
  * I5  A keeper treats the space that it must leave to others (disk_reserve.h) like keep_free.
  * I6  Its small files may take twice as much as they leave, so that a large file which has stopped
  *     the keeper does not cost them their copy.
+ * I7  The user's own fetches and pins may use that space.  It causes a round only while it is in
+ *     the way of a read or a keeper.
  */
 #include "replica/retention/cache.h"
 #include "base/duration.h"
@@ -50,6 +52,14 @@ static int64_t trusted_disk_room(const struct cache *cache)
 	const int64_t room = disk_room(&cache->policy);
 
 	return cache->refused_usec ? MIN(room, (int64_t)0) : room;
+}
+
+/* Return the free space that a fetch or a pin may use (I7). */
+static int64_t requested_room(const struct cache *cache)
+{
+	if (cache->is_helper || cache->refused_usec)
+		return trusted_disk_room(cache);
+	return disk_room(&cache->policy) + amount(cache->policy.withheld);
 }
 
 static int64_t small_file_room(const struct cache *cache)
@@ -92,7 +102,7 @@ static void update_withheld(struct cache *cache)
 	cache->taken = disk_reserve_limit_taken(policy->reserve, room, cache->taken);
 	if (room >= policy->reserve)
 		cache->has_started_over = false;
-	policy->withheld = cache->is_keeper ? cache->taken + cache->leaves : 0;
+	policy->withheld = (cache->is_keeper ? cache->taken : 0) + cache->leaves;
 }
 
 void cache_measured(struct cache *cache, const struct cache_usage *usage)
@@ -167,6 +177,11 @@ bool cache_disk_is_low(const struct cache *cache)
 	return trusted_disk_room(cache) < CACHE_BLOCK_BYTES;
 }
 
+bool cache_is_at_keep_free(const struct cache *cache)
+{
+	return requested_room(cache) < CACHE_BLOCK_BYTES;
+}
+
 bool cache_has_room_for_small_files(const struct cache *cache)
 {
 	return small_file_room(cache) >= CACHE_BLOCK_BYTES;
@@ -206,11 +221,15 @@ static bool fits(const struct cache *cache, enum fetch_use use, int64_t bytes, i
 	if (use == FETCH_REQUIRED) /* I1 */
 		return !cache->refused_usec;
 	if (use == FETCH_TO_HOLD)
+		return bytes <= requested_room(cache);
+	if (use == FETCH_TO_KEEP)
 		return bytes <= trusted_disk_room(cache);
 	if (use == FETCH_TO_KEEP_SMALL)
 		return bytes <= small_file_room(cache);
-	return bytes <= trusted_disk_room(cache) - GAP_BYTES &&
-	       bytes <= size_room(&cache->policy) + slack;
+	const int64_t disk =
+		use == FETCH_TO_CACHE ? requested_room(cache) : trusted_disk_room(cache);
+
+	return bytes <= disk - GAP_BYTES && bytes <= size_room(&cache->policy) + slack;
 }
 
 enum fetch_verdict cache_admit(const struct cache *cache, enum fetch_use use, uint32_t bytes,
@@ -218,7 +237,9 @@ enum fetch_verdict cache_admit(const struct cache *cache, enum fetch_use use, ui
 {
 	if (fits(cache, use, amount(in_flight) + bytes, 0))
 		return FETCH_NOW;
-	if (use == FETCH_TO_HOLD || use == FETCH_TO_KEEP_SMALL || fits(cache, use, bytes, 0))
+	if (use == FETCH_TO_KEEP || use == FETCH_TO_KEEP_SMALL || use == FETCH_TO_HOLD)
+		return FETCH_LATER;
+	if (fits(cache, use, bytes, 0))
 		return FETCH_LATER;
 	if (use != FETCH_TO_CACHE)
 		return FETCH_NO_SPACE;
@@ -248,19 +269,31 @@ bool cache_place(struct cache *cache, const struct cache_demand *demand, enum fe
 
 /* ---- rounds ---- */
 
+/* Return the free space by which a round is planned (I7). */
+static int64_t room_for_demand(const struct cache *cache, const struct cache_demand *demand)
+{
+	if (demand->kept || demand->keeper_waits || cache->leaves)
+		return trusted_disk_room(cache);
+	if (demand->read || cache->overflowed)
+		return trusted_disk_room(cache);
+	return requested_room(cache);
+}
+
 uint64_t cache_excess(const struct cache *cache, const struct cache_demand *demand)
 {
 	const struct cache_policy *policy = &cache->policy;
 	const int64_t freeing = amount(policy->usage.freeing);
-	const int64_t size = size_room(policy) + freeing, disk = trusted_disk_room(cache) + freeing;
+	const int64_t size = size_room(policy) + freeing;
+	const int64_t disk = room_for_demand(cache, demand) + freeing;
+	const int64_t held = amount(demand->held) + amount(demand->kept);
 	const int64_t headroom = amount(cache_headroom(policy));
 	/* A request does not displace most of the cache before any of it has arrived. */
 	const int64_t max_cached = amount(cache_capacity(policy)) / 2 + CACHE_BLOCK_BYTES;
 	const int64_t read = is_scan(cache, demand) ? 0 : amount(demand->read);
 	const int64_t wanted = MIN(read + amount(demand->fetched), max_cached);
-	const int64_t left = MIN(size - wanted, disk - GAP_BYTES - wanted - amount(demand->held));
+	const int64_t left = MIN(size - wanted, disk - GAP_BYTES - wanted - held);
 	const bool is_over = size < 0 || disk < CACHE_BLOCK_BYTES;
-	const bool is_filling = wanted || demand->held || cache->overflowed;
+	const bool is_filling = wanted || held || cache->overflowed;
 
 	if (policy->backlog)
 		return 0;

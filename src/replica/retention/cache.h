@@ -23,7 +23,10 @@ enum cache_streaming {
 struct cache { /* zeroed: there are no limits */
 	struct cache_policy policy;
 	bool is_keeper; /* so the reserve applies */
-	uint64_t leaves; /* to a folder that goes first */
+	bool is_helper; /* so its FETCH_TO_CACHE is no user's request, and the reserve applies */
+	uint64_t leaves; /* to a keeper that goes first */
+	uint64_t evictable; /* an estimate, for disk_order.h */
+	bool can_yield; /* and an eviction of that much may succeed now */
 	/* These two must survive a restart: */
 	uint64_t taken; /* of the reserve, as a keeper */
 	bool has_started_over; /* since the reserve was last free */
@@ -39,7 +42,8 @@ struct cache { /* zeroed: there are no limits */
 
 struct cache_demand { /* what is about to be stored, and whether room can be made for it */
 	uint64_t read, fetched; /* bytes that are requested for reads, and for "peerfs fetch" */
-	uint64_t held; /* bytes that are requested for pins, keeper duty and edits */
+	uint64_t held, kept; /* bytes that are requested for pins and edits, and for keeper duty */
+	bool keeper_waits; /* for space to request more */
 	uint64_t scanned; /* the size of the file that is being read sequentially, or 0 */
 	bool can_evict; /* there is another keeper */
 };
@@ -72,8 +76,11 @@ void cache_start_over(struct cache *cache);
 void cache_stored(struct cache *cache, uint32_t bytes);
 void cache_refused(struct cache *cache, uint64_t now);
 
-/* Return true if background downloads must wait for free space on the disk. */
+/* Return true if a keeper's downloads must wait for free space on the disk. */
 bool cache_disk_is_low(const struct cache *cache);
+
+/* Return true if pins must wait, too. */
+bool cache_is_at_keep_free(const struct cache *cache);
 
 /* Return true if a keeper can store a block of a small file.  That may hold on a low disk, too. */
 bool cache_has_room_for_small_files(const struct cache *cache);

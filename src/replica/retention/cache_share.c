@@ -17,12 +17,14 @@ uint64_t cache_share_reclaimable(const struct cache_share *share, uint64_t store
 	return stored - MIN(stored, share->held + unconfirmed);
 }
 
-uint64_t cache_share_size(const struct cache_share *share, const struct cache_policy *policy)
+uint64_t cache_share_size(const struct cache_share *share, const struct cache_policy *policy,
+			  uint64_t free_goal)
 {
 	const struct cache_disk *disk = &policy->disk;
 	const uint64_t own = MIN(cache_share_counted(share), policy->usage.stored);
 	const uint64_t otherwise_free = policy->usage.available + own + disk->others_evictable;
-	const uint64_t all = otherwise_free / 2 - otherwise_free / TOLERANCE;
+	const uint64_t left = MAX(otherwise_free / 2, free_goal) + otherwise_free / TOLERANCE;
+	const uint64_t all = otherwise_free - MIN(otherwise_free, left);
 
 	assert(disk->folders > 0);
 	/* A folder may use what the others leave, and may always claim an equal part.  If that

@@ -26,8 +26,10 @@ uint64_t cache_share_counted(const struct cache_share *share);
 /* Return how much of the stored bytes a full disk could evict.  In doubt it is more. */
 uint64_t cache_share_reclaimable(const struct cache_share *share, uint64_t stored);
 
-/* Return the cache_size that has the effect of the limit at present. */
-uint64_t cache_share_size(const struct cache_share *share, const struct cache_policy *policy);
+/* Return the cache_size that has the effect of the limit at present, and that leaves at least
+ * free_goal bytes free (disk_order.h). */
+uint64_t cache_share_size(const struct cache_share *share, const struct cache_policy *policy,
+			  uint64_t free_goal);
 
 /* Return true if the estimate may be hiding an excess, so that the collector should count. */
 bool cache_share_needs_count(const struct cache_share *share, const struct cache_policy *policy);

@@ -35,7 +35,7 @@ struct collect_config {
 	bool has_age; /* the user has chosen the cutoff */
 	enum hold_release release;
 	bool measures_lack; /* struct hold_survey_config */
-	bool yields_own_history; /* YIELD_OWN_HISTORY of disk_order.h */
+	bool yields_own_history; /* disk_order.h wants it */
 	enum keepers_state keeper_state; /* of the keepers whose copies may be relied on */
 	bool is_purging; /* the history lacks purged versions whose blocks may still be stored */
 	bool may_edit_purged; /* a member has not acknowledged the end of such a version */
@@ -78,6 +78,7 @@ struct collect_result {
 	bool has_fallbacks; /* a version is spared as the last readable one of its file */
 	bool lacked_receipts; /* history stays that would have gone if others had verified it */
 	bool has_held; /* a hold keeps an expired version, stored here or not */
+	uint64_t own_history_bytes; /* stored only for versions that this keeper has ended */
 	uint64_t releasable_size; /* of the expired versions that only holds keep, here or not */
 	uint64_t recent_held_size; /* of the stored versions that a hold will keep once they expire
 				    */

@@ -6,13 +6,17 @@
  * still arrive.  Each folder describes itself in a struct disk_claim, and gets the sum of the
  * others' claims.  The order is:
  *
- * 1. A keeper leaves room for the others (disk_reserve.h).  Caches yield by their own limits.
- * 2. While a folder waits, each keeper drops the history that it has ended itself, on receipts.
- * 3. Expired holds go, after a warning, if that completes a waiting folder or fetches a file of the
- *    hold's own folder.  An author of the missing files must be reachable.
- * 4. Freed space goes first to the stopped folder that lacks least.
+ * 1. A keeper leaves room for the others (disk_reserve.h).
+ * 2. Caches shrink, if that completes a waiting folder.  Nothing else yields then.  The target is
+ *    an amount of free space, so an outdated claim is not served twice.
+ * 3. A keeper drops the history that it has ended itself, on receipts, if that covers a tenth of a
+ *    waiting folder's shortfall, or fetches a file of its own folder.
+ * 4. Expired holds go, after a warning, if that completes a waiting folder or fetches a file of the
+ *    hold's own folder.
+ * 5. Freed space goes first to the stopped folder that lacks least.
  *
- * I1  Nothing yields unless a folder waits.
+ * I1  Nothing yields unless a folder waits.  Caches and holds yield only while an author of its
+ *     missing files is reachable.
  * I2  Unexpired history that another device has ended never yields.  A keeper cannot tell deleted
  *     films from the work of ransomware, and whoever destroys files can also fill the disk.
  *
@@ -23,9 +27,8 @@
 
 #include "replica/step/event.h"
 
-enum disk_yield { /* each includes those before it */
+enum disk_yield { /* of holds; each includes those before it */
 		  YIELD_NOTHING,
-		  YIELD_OWN_HISTORY,
 		  YIELD_HOLDS_LATER, /* the warning period runs, but no author is reachable */
 		  YIELD_HOLDS /* expired ones, after that period */
 };
@@ -33,11 +36,15 @@ enum disk_yield { /* each includes those before it */
 struct disk_need { /* of the folder that decides */
 	struct disk_claim claim;
 	struct disk_shortfall for_file; /* to get its smallest missing file */
+	uint64_t available; /* on the disk */
+	uint64_t evictable; /* its cache, even if claim.cached does not promise that */
+	uint64_t history; /* that this keeper has ended itself */
 };
 
 struct disk_order {
+	uint64_t free_goal; /* its cache shrinks until so much of the disk is free; or 0 */
+	uint64_t wanted; /* the bytes of its own history that the folder tries to drop; or 0 */
 	enum disk_yield yield;
-	uint64_t wanted; /* the bytes of its own history that the folder tries to drop */
 	uint64_t leaves; /* free bytes that it leaves to a folder that goes first */
 	bool goes_first; /* before all waiting folders: see cache_start_over() */
 };

@@ -5,7 +5,7 @@
  * The reserve is the space just above keep_free.  A keeper takes only as much of it as it leaves.
  * A folder that cannot fit therefore stops with half of the reserve free, and the next folder may
  * take half of the rest.  The rule needs no forecast, and no knowledge of the other folders.
- * Small files get somewhat more; see I6 in cache.c.
+ * Small files get somewhat more, and the user's own requests all of it; see I6 and I7 in cache.c.
  *
  * All amounts are bytes.  "room" is the free space above keep_free, and "taken" is the part of the
  * reserve that the folder has used.  This module only calculates.

@@ -520,11 +520,24 @@ static bool may_look(const struct duty *d)
 	return d->backlog || (!has_file(d->lanes) && !d->lanes[0].rests);
 }
 
+static bool lane_waits_for_space(const struct duty *d, uint32_t k)
+{
+	return d->lanes[k].lacks_space && !has_space(d, k);
+}
+
+bool duty_waits_for_space(const struct duty *d)
+{
+	for (uint32_t k = 0; k < LANES; k++)
+		if (lane_waits_for_space(d, k))
+			return true;
+	return false;
+}
+
 static uint64_t lane_deadline(const struct duty *d, uint32_t k)
 {
 	if (d->lanes[k].rests)
 		return UINT64_MAX;
-	if (d->lanes[k].lacks_space && !has_space(d, k))
+	if (lane_waits_for_space(d, k))
 		return UINT64_MAX;
 	if (has_file(&d->lanes[k]))
 		return 0;

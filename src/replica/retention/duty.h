@@ -86,5 +86,7 @@ struct duty_state {
 struct duty_state duty_state(const struct duty *d);
 /* Return true if files may be missing besides those that have failed. */
 bool duty_is_unfinished(const struct duty *d);
+/* Return true if a missing block is not requested, because has_space() refuses it. */
+bool duty_waits_for_space(const struct duty *d);
 
 #endif

@@ -210,25 +210,39 @@ enum err reachable_list(struct reachable *r)
 
 /* ---- marking ---- */
 
+enum grip { UNREACHED, REACHED, OWN_HISTORY, RELIED_ON }; /* three flags in two bits */
+
+static unsigned grip_of(struct reach m)
+{
+	if (m.relied_on)
+		return RELIED_ON;
+	if (m.is_own_history)
+		return OWN_HISTORY;
+	return m.reached ? REACHED : UNREACHED;
+}
+
 static uint16_t pack(struct reach m)
 {
-	return (uint16_t)(m.class | m.youth << 4 | m.reached << 7 | m.relied_on << 8 |
-			  m.complete << 9);
+	return (uint16_t)((unsigned)(m.class | m.youth << 4 | m.complete << 9) | grip_of(m) << 7);
 }
 
 static struct reach unpack(unsigned bits)
 {
+	const unsigned grip = bits >> 7 & 3;
+
 	return (struct reach){.class = bits & 15,
 			      .youth = bits >> 4 & 7,
-			      .reached = bits >> 7 & 1,
-			      .relied_on = bits >> 8 & 1,
+			      .reached = grip != UNREACHED,
+			      .relied_on = grip == RELIED_ON,
+			      .is_own_history = grip == OWN_HISTORY,
 			      .complete = bits >> 9 & 1};
 }
 
 /* Return the packed mark that covers two packed marks. */
 static uint16_t join(unsigned a, unsigned b)
 {
-	return (uint16_t)(MAX(a & 15, b & 15) | MAX(a & 0x70, b & 0x70) | ((a | b) & 0x380));
+	return (uint16_t)(MAX(a & 15, b & 15) | MAX(a & 0x70, b & 0x70) |
+			  MAX(a & 0x180, b & 0x180) | ((a | b) & 0x200));
 }
 
 static int compare_prefix(const void *name, const void *slot)

@@ -17,6 +17,7 @@ struct reach {
 	unsigned youth : 3; /* how recently the version ended; the highest counts */
 	unsigned reached : 1;
 	unsigned relied_on : 1; /* it stays here even if others have it */
+	unsigned is_own_history : 1; /* the same, unless that yields; relied_on overrides it */
 	unsigned complete : 1; /* manifest nodes that are not here must be reported */
 	unsigned is_batched : 1; /* leaf nodes wait for reachable_next_batched(); is not stored */
 	struct dot version; /* for the hook unread(), or zeros; is not stored */

@@ -51,6 +51,9 @@ struct disk_claim { /* bytes, of one folder or of several: retention/disk_order.
 	uint64_t room; /* above keep_free, that this keeper needs to catch up */
 	struct disk_shortfall for_all; /* to catch up; of several, the least */
 	uint64_t held; /* expired history that only holds keep */
+	uint64_t goal; /* the free space at which a waiting keeper catches up; of several, the least
+			*/
+	uint64_t cached; /* that caches can be expected to evict for it */
 };
 struct cache_disk { /* the folders that share the default limit: retention/cache_share.h */
 	uint32_t folders; /* including this one; 0: that limit does not apply */

@@ -60,8 +60,9 @@ enum fetch_use { /* why a block is wanted, which decides the space that it may t
 		 FETCH_TO_REFRESH, /* the working set: only room that is free */
 		 FETCH_TO_READ, /* the cache, or else the stream buffer */
 		 FETCH_TO_CACHE, /* "peerfs fetch": it waits for an eviction */
-		 FETCH_TO_HOLD, /* pins and keepers: limited by keep_free alone */
+		 FETCH_TO_KEEP, /* a keeper: limited by keep_free and the reserve */
 		 FETCH_TO_KEEP_SMALL, /* a keeper's small files, which get more of the reserve */
+		 FETCH_TO_HOLD, /* pins and restores: limited by keep_free alone */
 		 FETCH_REQUIRED, /* such as the base of an edit: limited by the disk alone */
 		 FETCH_USES
 };

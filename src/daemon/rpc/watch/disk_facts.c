@@ -5,22 +5,37 @@
  * Keepers do not report their usage.  The history on this device stands for that on another keeper,
  * and all folders of that keeper are assumed to share a disk.
  *
- * An entry of the survey has "facts", "disk", and "keepers".  That maps the ID of each keeper, or
+ * An entry of the survey has "facts", "store", and "keepers".  That maps the ID of each keeper, or
  * SELF, to whether it is full.
  */
 #include "daemon/rpc/watch/disk_facts.h"
+#include "os/disk.h"
 #include "os/field.h"
 #include "replica/parts/keeping/node_cache.h"
-#include <sys/stat.h>
 
 #define SELF "self"
+
+/* A quota that cannot be read shows only in that the disk refuses writes while it has room. */
+static void add_quota(struct folder *f, json_t *facts, bool has_refused)
+{
+	struct files_space space;
+
+	if (host_space(f->host, &space))
+		return;
+	const bool has_room =
+		space.avail * space.block >= FILES_UNEXPLAINED_FREE_BYTES + space.data_bytes;
+
+	if (space.quota)
+		field_set_number(facts, "store_quota", space.quota);
+	else if (has_refused && has_room)
+		field_set_flag(facts, "hidden_quota", true);
+}
 
 void disk_facts_add(struct folder *f, json_t *facts, const struct node_member *members,
 		    uint32_t count, json_t *survey)
 {
 	json_t *keepers = json_object(), *entry = json_object();
 	struct cache_usage usage;
-	struct stat store;
 
 	const bool is_measured = host_cache_usage(f->host, &usage);
 
@@ -29,6 +44,7 @@ void disk_facts_add(struct folder *f, json_t *facts, const struct node_member *m
 
 	field_set_flag(facts, "outgrown", node_cache_is_outgrown(host_node(f->host)));
 	host_unlock(f->host);
+	add_quota(f, facts, limits.refused_usec || host_lacks_space(f->host));
 	if (is_measured && limits.policy.keep_free) {
 		cache_measured(&limits, &usage);
 		field_set_number(facts, "keep_room", cache_keeper_room(&limits));
@@ -44,7 +60,7 @@ void disk_facts_add(struct folder *f, json_t *facts, const struct node_member *m
 	}
 	field_set(entry, "facts", json_incref(facts));
 	field_set(entry, "keepers", keepers);
-	field_set_number(entry, "disk", stat(f->store, &store) == 0 ? store.st_dev : 0);
+	field_set(entry, "store", json_string_nocheck(f->store));
 	(void)json_array_append_new(survey, entry);
 }
 
@@ -54,7 +70,7 @@ static bool shares_disk(const json_t *a, const json_t *b, const char *keeper)
 		return json_object_get(json_object_get(b, "keepers"), keeper) != NULL;
 	if (json_object_get(json_object_get(b, "facts"), "bucket"))
 		return false;
-	return field_number(a, "disk") == field_number(b, "disk");
+	return disk_shares_space(field_text(a, "store"), field_text(b, "store"));
 }
 
 /* Describe the largest history on the disk of a folder's keeper.  Returns NULL if there is none. */

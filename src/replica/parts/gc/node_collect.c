@@ -93,7 +93,7 @@ struct node_collect {
 	bool touched; /* a file, in the running step */
 	bool has_held; /* node_collect_has_held() */
 	bool is_full; /* a keeper on this disk had stopped, after the last step */
-	enum disk_yield yield; /* by the order, after the last step */
+	struct disk_order order; /* after the last step */
 	/* Jobs that wait: */
 	enum hold_release release;
 	bool has_request, has_listing;
@@ -637,7 +637,7 @@ static bool yields_own_history(const struct node *n)
 
 	if (!limits->is_keeper || limits->policy.backlog)
 		return false;
-	return node_collect_order(n).yield >= YIELD_OWN_HISTORY;
+	return node_collect_order(n).wanted > 0;
 }
 
 static enum err begin_job(struct node *n)
@@ -982,13 +982,15 @@ static void schedule_if_full(struct node *n, const struct event *ev)
 {
 	struct node_collect *c = n->collect;
 	const bool was_full = c->is_full;
-	const enum disk_yield before = c->yield;
+	const struct disk_order before = c->order;
 
 	c->is_full = disk_is_full(n);
-	c->yield = c->is_full ? node_collect_order(n).yield : YIELD_NOTHING;
+	c->order = c->is_full ? node_collect_order(n) : (struct disk_order){0};
+	const bool has_new_order =
+		c->order.yield != before.yield || (c->order.wanted > 0) != (before.wanted > 0);
 	const bool has_news = c->is_full && (ev->kind == EV_UP || c->touched);
 
-	if (c->is_full != was_full || c->yield != before || has_news)
+	if (c->is_full != was_full || has_new_order || has_news)
 		schedule(n, MIN(delay_usec(n), START_USEC));
 }
 

@@ -30,7 +30,14 @@ struct disk_need node_full_need(const struct node *n, const struct collect_resul
 	const struct hold_lack *lack = &last->lack;
 	const uint64_t stored =
 		last->bytes[COLLECT_UNDELIVERED] + last->bytes[COLLECT_LAST_DELETED];
-	struct disk_need need = {.claim.held = MIN(last->releasable_size, stored)};
+	const struct cache_usage *usage = &limits->policy.usage;
+	/* Evicted contents count until their space has come back. */
+	const uint64_t evictable = limits->evictable + usage->freeing;
+	struct disk_need need = {.claim.held = MIN(last->releasable_size, stored),
+				 .claim.cached = limits->can_yield ? evictable : 0,
+				 .available = usage->available,
+				 .evictable = evictable,
+				 .history = last->own_history_bytes};
 
 	if (limits->policy.backlog) /* Erasing blocks in a bucket makes no room on the disk. */
 		return (struct disk_need){0};
@@ -40,6 +47,7 @@ struct disk_need node_full_need(const struct node *n, const struct collect_resul
 	need.claim.room = cache_room_for(limits, lack->all);
 	if (!cache_keeper_has_stopped(limits)) /* It is catching up. */
 		return need;
+	need.claim.goal = limits->policy.keep_free + limits->leaves + need.claim.room;
 	need.claim.for_all.any = shortfall(limits, lack->all);
 	need.claim.for_all.supplied = lack->least_supplied ? need.claim.for_all.any : 0;
 	need.for_file.any = shortfall(limits, lack->least);
@@ -77,7 +85,7 @@ static void review_keeper(struct node *n, const struct device_id *keeper, enum d
 	const int64_t warning_ms = MIN(WARNING_MS, n->config.keep_ms);
 	int64_t since_ms = node_heard_get_row(n, keeper, CONTACT_FULL);
 
-	if (yield < YIELD_HOLDS_LATER) {
+	if (yield == YIELD_NOTHING) {
 		if (since_ms)
 			node_heard_set_row(n, keeper, CONTACT_FULL, 0);
 		return;

@@ -86,7 +86,8 @@ struct node_cache { /* written by node_cache.c */
 	uint64_t collects_usec; /* when the round asked it */
 	uint64_t waits_usec; /* of the last step, if it ended waiting for receipts; or 0 */
 	int64_t fetch_began_ms; /* of the running "peerfs fetch" */
-	bool no_room; /* the disk is too full for pinned and kept files */
+	uint64_t free_goal; /* of struct disk_order */
+	bool no_room; /* the disk is at keep_free, or a keeper's file waits at the reserve */
 	bool is_outgrown; /* node_cache_is_outgrown() */
 	struct helper_cache helper;
 	bool has_skipped; /* this helper had no room for a block that it was offered */

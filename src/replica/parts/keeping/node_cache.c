@@ -25,6 +25,7 @@
  * I3  it evicts a second copy only while the folder is known not to be safe
  * I4  a round goes beyond it only on a fresh measurement of the disk
  * I5  a restart grants a keeper no further part of the reserve
+ * I6  the reserve is not reported, here or to members, unless a kept file waits for it
  *
  * Row: STATE_CONTACT self 't' -> taken * 2 + has_started_over, of struct cache
  */
@@ -56,13 +57,26 @@ static bool reaches_keeper(const struct node *n)
 	return keepers_in_state(n->keepers, KEEPERS_REACHABLE) > 0;
 }
 
+static bool keeper_waits(const struct node *n)
+{
+	return duty_waits_for_space(n->keep->duties[DUTY_KEEPS]);
+}
+
+/* I6 */
+static bool lacks_room(const struct node *n)
+{
+	return cache_is_at_keep_free(&n->cache->limits) || keeper_waits(n);
+}
+
 static struct cache_demand demand_of(const struct node *n)
 {
 	return (struct cache_demand){.read = fetch_bytes(n->fetch, FETCH_TO_READ),
 				     .fetched = fetch_bytes(n->fetch, FETCH_TO_CACHE),
 				     .held = fetch_bytes(n->fetch, FETCH_TO_HOLD) +
-					     fetch_bytes(n->fetch, FETCH_TO_KEEP_SMALL) +
 					     fetch_bytes(n->fetch, FETCH_REQUIRED),
+				     .kept = fetch_bytes(n->fetch, FETCH_TO_KEEP) +
+					     fetch_bytes(n->fetch, FETCH_TO_KEEP_SMALL),
+				     .keeper_waits = keeper_waits(n),
 				     .scanned = reads_scanned_size(n->reads),
 				     .can_evict = reaches_keeper(n)};
 }
@@ -81,13 +95,14 @@ static bool has_default_size(const struct node *n)
 
 static void update_default_size(struct node *n)
 {
-	struct cache_policy *policy = &n->cache->limits.policy;
+	struct node_cache *c = n->cache;
+	struct cache_policy *policy = &c->limits.policy;
 
 	if (!has_default_size(n))
 		return;
 	const bool applies = node_share_can_evict(n) && !is_fetching(n);
 
-	policy->size = applies ? cache_share_size(&n->cache->share.estimate, policy) : 0;
+	policy->size = applies ? cache_share_size(&c->share.estimate, policy, c->free_goal) : 0;
 }
 
 /* Return the bytes that must be freed even without the default limit. */
@@ -120,8 +135,8 @@ static enum fetch_use use_of_duty(const struct node *n, uint64_t waiter)
 	const size_t number = waiter & 0xff;
 	static const enum fetch_use uses[] = {
 		[DUTY_ERRANDS] = FETCH_TO_CACHE, [DUTY_PINS] = FETCH_TO_HOLD,
-		[DUTY_KEEPS] = FETCH_TO_HOLD,    [DUTY_DAEMON] = FETCH_REQUIRED,
-		[DUTY_HISTORY] = FETCH_TO_HOLD,  [DUTIES] = FETCH_TO_REFRESH};
+		[DUTY_KEEPS] = FETCH_TO_KEEP,    [DUTY_DAEMON] = FETCH_REQUIRED,
+		[DUTY_HISTORY] = FETCH_TO_KEEP,  [DUTIES] = FETCH_TO_REFRESH};
 
 	if (number == DUTY_KEEPS && duty_waits_for_small(n->keep->duties[DUTY_KEEPS], waiter))
 		return FETCH_TO_KEEP_SMALL;
@@ -172,7 +187,7 @@ bool node_cache_can_keep(void *node, bool is_small_file)
 {
 	const struct node *n = node;
 
-	if (!n->cache->no_room)
+	if (!cache_disk_is_low(&n->cache->limits))
 		return true;
 	return is_small_file && cache_has_room_for_small_files(&n->cache->limits);
 }
@@ -187,7 +202,9 @@ static enum fetch_verdict admit(void *node, enum fetch_use use, uint32_t bytes, 
 	if (mirror_is_helper(&n->mirror))
 		return admit_on_helper(n, use, bytes, in_flight);
 	/* Their duties ask again when there is space.  Until then they would block the queue. */
-	if (use == FETCH_TO_HOLD && n->cache->no_room)
+	if (use == FETCH_TO_HOLD && cache_is_at_keep_free(&n->cache->limits))
+		return FETCH_CANCEL;
+	if (use == FETCH_TO_KEEP && !node_cache_can_keep(n, false))
 		return FETCH_CANCEL;
 	if (use == FETCH_TO_KEEP_SMALL && !node_cache_can_keep(n, true))
 		return FETCH_CANCEL;
@@ -294,8 +311,13 @@ enum cache_streaming node_cache_streaming(const struct node *n)
 
 	if (has_default_size(n) && cache_streaming(limits) == CACHE_STREAMS_SIZE)
 		return CACHE_STORES; /* the user has set nothing, and need not act */
-	if (!mirror_is_helper(&n->mirror))
-		return cache_streaming(limits);
+	if (!mirror_is_helper(&n->mirror)) {
+		struct cache reported = *limits;
+
+		if (!n->cache->no_room) /* I6 */
+			reported.policy.withheld = 0;
+		return cache_streaming(&reported);
+	}
 	if (cache_admit(limits, FETCH_TO_CACHE, FETCH_GUESSED_BYTES, 0) != FETCH_NO_SPACE)
 		return CACHE_STORES;
 	return policy->size && policy->usage.stored + FETCH_GUESSED_BYTES > policy->size
@@ -683,7 +705,37 @@ static bool is_outgrown(struct node *n)
 
 bool node_cache_is_outgrown(const struct node *n)
 {
-	return n->cache->is_outgrown;
+	return n->cache->is_outgrown && n->cache->no_room; /* I6 */
+}
+
+/* Tell the order of the disk what this cache could give. */
+static void update_evictable(struct node *n)
+{
+	struct cache *limits = &n->cache->limits;
+
+	limits->evictable = 0;
+	limits->can_yield = false;
+	if (!node_share_can_evict(n))
+		return;
+	const struct cache_demand demand = demand_of(n);
+	const bool has_failed = limits->fell_short && cache_excess(limits, &demand) > 0;
+
+	limits->evictable = MIN(node_share_evictable(n), limits->policy.usage.stored);
+	limits->can_yield = demand.can_evict && !has_failed;
+}
+
+/* Return the space above keep_free that this folder leaves to a keeper on its disk. */
+static uint64_t space_to_leave(const struct node *n, const struct disk_order *order)
+{
+	const uint64_t keep_free = n->cache->limits.policy.keep_free;
+
+	if (n->cache->limits.is_keeper)
+		return order->leaves;
+	if (has_default_size(n)) /* That limit shrinks instead, which spares the exempt files. */
+		return 0;
+	if (!node_share_can_evict(n))
+		return 0;
+	return order->free_goal - MIN(order->free_goal, keep_free);
 }
 
 void node_cache_configure(struct node *n, const struct cache_policy *policy)
@@ -694,9 +746,11 @@ void node_cache_configure(struct node *n, const struct cache_policy *policy)
 	cache_configure(&c->limits, policy, n->now);
 	if (is_first) /* I5 */
 		load_taken(n);
+	update_evictable(n);
 	const struct disk_order order = node_collect_order(n);
 
-	cache_set_leaves(&c->limits, order.leaves);
+	c->free_goal = order.free_goal;
+	cache_set_leaves(&c->limits, space_to_leave(n, &order));
 	if (order.goes_first)
 		cache_start_over(&c->limits);
 	c->is_outgrown = is_outgrown(n);
@@ -767,9 +821,11 @@ static void node_cache_begin_step(struct node *n, const struct event *ev)
 static void node_cache_end_step(struct node *n)
 {
 	struct cache *limits = &n->cache->limits;
-	const bool no_room = cache_disk_is_low(limits);
+	const bool no_room = lacks_room(n);
 
 	update_default_size(n);
+	if (limits->policy.disk.others.goal) /* Otherwise each EV_POLICY is often enough. */
+		update_evictable(n);
 	if (has_default_size(n))
 		limits->is_stale |=
 			cache_share_has_moved(&n->cache->share.estimate, &limits->policy);
@@ -816,11 +872,12 @@ static bool is_full(const struct node *n)
 
 	if (mirror_is_helper(&n->mirror))
 		return node_cache_streaming(n) != CACHE_STORES;
-	return cache_disk_is_low(limits) && (limits->fell_short || limits->policy.backlog);
+	return lacks_room(n) && (limits->fell_short || limits->policy.backlog);
 }
 
 static void note_step(struct node *n, const struct event *ev)
 {
+	n->cache->limits.is_helper = mirror_is_helper(&n->mirror);
 	if (n->cache->limits.is_keeper != n->keep->keeps)
 		cache_set_keeper(&n->cache->limits, n->keep->keeps);
 	node_stores_end_step(n, ev, n->keep->keeps && is_full(n));

@@ -209,7 +209,7 @@ static bool has_files_to_queue(const struct node *n)
 
 bool node_keep_history_is_busy(const struct node *n)
 {
-	return n->keep->keeps && !n->cache->no_room && fetch_peers(n->fetch) &&
+	return n->keep->keeps && !cache_disk_is_low(&n->cache->limits) && fetch_peers(n->fetch) &&
 	       (has_files_to_queue(n) || duty_state(n->keep->duties[DUTY_HISTORY]).busy) &&
 	       !mirror_is_helper(&n->mirror);
 }

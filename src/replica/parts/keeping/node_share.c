@@ -49,7 +49,7 @@ static void note_download(struct node *n, const struct event *ev)
 	const enum fetch_use use = fetch_use_of(n->fetch, &ev->piece.name);
 
 	s->estimate.moved += ev->piece.stored;
-	if (use == FETCH_TO_HOLD || use == FETCH_TO_KEEP_SMALL) {
+	if (use == FETCH_TO_KEEP || use == FETCH_TO_KEEP_SMALL || use == FETCH_TO_HOLD) {
 		s->estimate.held += ev->piece.stored;
 		s->since_round.held += ev->piece.stored;
 	}

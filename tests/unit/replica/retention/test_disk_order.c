@@ -80,7 +80,7 @@ static void test_small_files_take_twice_as_much_as_they_leave(void **state)
 
 	(void)state;
 	(void)download_all(&folder);
-	assert_int_equal(cache_admit(&folder, FETCH_TO_HOLD, CACHE_BLOCK_BYTES, 0), FETCH_LATER);
+	assert_int_equal(cache_admit(&folder, FETCH_TO_KEEP, CACHE_BLOCK_BYTES, 0), FETCH_LATER);
 	refused = folder;
 	cache_refused(&refused, 0);
 	assert_false(cache_has_room_for_small_files(&refused));
@@ -92,6 +92,26 @@ static void test_small_files_take_twice_as_much_as_they_leave(void **state)
 	assert_int_equal(cache_admit(&folder, FETCH_TO_KEEP_SMALL, CACHE_BLOCK_BYTES, 0),
 			 FETCH_LATER);
 	assert_near(folder.policy.usage.available, KEEP_FREE + disk_reserve_size(KEEP_FREE) / 3);
+}
+
+static void test_fetches_and_pins_may_use_the_reserve(void **state)
+{
+	struct cache folder = new_keeper(0, GIB), helper;
+
+	(void)state;
+	(void)download_all(&folder);
+	helper = folder;
+	helper.is_helper = true;
+	assert_int_not_equal(cache_admit(&helper, FETCH_TO_CACHE, BLOCK, 0), FETCH_NOW);
+	assert_int_equal(cache_admit(&folder, FETCH_TO_CACHE, BLOCK, 0), FETCH_NOW);
+	assert_int_equal(cache_excess(&folder, &(struct cache_demand){.fetched = MIB}), 0);
+	assert_true(cache_excess(&folder, &(struct cache_demand){.keeper_waits = true}) > 0);
+	assert_false(cache_place(&folder, &(struct cache_demand){0}, FETCH_TO_READ, BLOCK));
+	while (!cache_is_at_keep_free(&folder)) {
+		assert_int_equal(cache_admit(&folder, FETCH_TO_HOLD, BLOCK, 0), FETCH_NOW);
+		cache_stored(&folder, BLOCK);
+	}
+	assert_near(folder.policy.usage.available, KEEP_FREE);
 }
 
 static void test_a_folder_that_is_no_keeper_has_no_reserve(void **state)
@@ -156,6 +176,8 @@ static void test_a_folder_starts_over_once_until_the_reserve_is_free(void **stat
 #define WAITS(bytes) .lacks = (bytes), .room = 2 * (bytes), .for_all = {(bytes), (bytes)}
 #define SLEEPS(bytes) .lacks = (bytes), .room = 2 * (bytes), .for_all = {(bytes), 0}
 #define CATCHES_UP(bytes) .lacks = (bytes), .room = 2 * (bytes)
+#define CACHES(bytes) .claim.cached = (bytes), .evictable = (bytes)
+#define FIRST .goes_first = true
 
 static const struct {
 	const char *name;
@@ -163,54 +185,103 @@ static const struct {
 	struct disk_claim others[2];
 	struct disk_order expected;
 } rows[] = {
-	{"nobody waits", {.claim.held = 50}, {{.held = 50}}, {YIELD_NOTHING, 0, 0, false}},
-	{"another only catches up",
-	 {.claim.held = 50},
-	 {{CATCHES_UP(5)}},
-	 {YIELD_NOTHING, 0, 0, false}},
-	{"it has no holds",
-	 {.claim.held = 0},
-	 {{WAITS(10), .held = 50}},
-	 {YIELD_OWN_HISTORY, 10, 0, true}},
+	{"nobody waits", {.claim.held = 50, .history = 50, CACHES(50)}, {{.held = 50}}, {0}},
+	{"another only catches up", {.claim.held = 50, .history = 50}, {{CATCHES_UP(5)}}, {0}},
+
+	{"its cache completes another",
+	 {CACHES(10), .available = 100},
+	 {{WAITS(10), .goal = 110}},
+	 {.free_goal = 110, FIRST}},
+	{"its cache falls short",
+	 {CACHES(9), .available = 100},
+	 {{WAITS(10), .goal = 110}},
+	 {FIRST}},
+	{"all caches together suffice",
+	 {CACHES(4), .available = 100},
+	 {{WAITS(10), .goal = 110}, {.cached = 6}},
+	 {.free_goal = 110, FIRST}},
+	{"evictions do not move the goal",
+	 {CACHES(2), .available = 108},
+	 {{WAITS(10), .goal = 110}},
+	 {.free_goal = 110, FIRST}},
+	{"a cache that has failed tries again",
+	 {.evictable = 10, .available = 100},
+	 {{WAITS(10), .goal = 110}},
+	 {.free_goal = 110, FIRST}},
+	{"a cache stays while the author sleeps",
+	 {CACHES(10), .available = 100},
+	 {{SLEEPS(10), .goal = 110}},
+	 {FIRST}},
+	{"caches go before history and holds",
+	 {{WAITS(10), .goal = 110, .held = 10}, .available = 100, .history = 10},
+	 {{.cached = 10}},
+	 {0}},
+	{"history goes if caches fall short",
+	 {{WAITS(10), .goal = 110}, .available = 100, .history = 10},
+	 {{.cached = 9}},
+	 {.wanted = 10}},
+	{"caches cannot help at a hidden quota",
+	 {{WAITS(10), .goal = 110}, .available = 900, .history = 10},
+	 {{.cached = 50}},
+	 {.wanted = 10}},
+
+	{"its history covers a tenth", {.history = 90}, {{WAITS(900)}}, {.wanted = 900, FIRST}},
+	{"it covers less", {.history = 89}, {{WAITS(900)}}, {FIRST}},
+	{"it fetches one of its files",
+	 {{WAITS(900)}, {5, 5}, .history = 5},
+	 {{0}},
+	 {.wanted = 900}},
+	{"it fetches none", {{WAITS(900)}, {5, 5}, .history = 4}, {{0}}, {0}},
+	{"with its holds it fetches one",
+	 {{WAITS(900), .held = 1}, {5, 5}, .history = 4},
+	 {{0}},
+	 {.wanted = 900}},
+	{"with all holds it completes a folder",
+	 {.history = 1},
+	 {{WAITS(900), .held = 899}},
+	 {.wanted = 900, FIRST}},
+	{"the holds suffice without it", {.history = 1}, {{WAITS(900), .held = 900}}, {FIRST}},
+
 	{"its holds complete another",
 	 {.claim.held = 10},
 	 {{WAITS(10)}},
-	 {YIELD_HOLDS, 10, 0, true}},
-	{"they fall short", {.claim.held = 9}, {{WAITS(10)}}, {YIELD_OWN_HISTORY, 10, 0, true}},
+	 {.yield = YIELD_HOLDS, FIRST}},
+	{"they fall short", {.claim.held = 9}, {{WAITS(10)}}, {FIRST}},
 	{"all holds together suffice",
 	 {.claim.held = 4},
 	 {{WAITS(10), .held = 3}, {.held = 3}},
-	 {YIELD_HOLDS, 10, 0, true}},
-	{"the author sleeps", {.claim.held = 10}, {{SLEEPS(10)}}, {YIELD_HOLDS_LATER, 10, 0, true}},
+	 {.yield = YIELD_HOLDS, FIRST}},
+	{"the author sleeps",
+	 {.claim.held = 10},
+	 {{SLEEPS(10)}},
+	 {.yield = YIELD_HOLDS_LATER, FIRST}},
 	{"a sleeping author blocks no other folder",
 	 {.claim.held = 20},
 	 {{SLEEPS(10)}, {WAITS(20)}},
-	 {YIELD_HOLDS, 10, 0, true}},
+	 {.yield = YIELD_HOLDS, FIRST}},
 	{"only a folder that cannot fit has its author",
 	 {.claim.held = 20},
 	 {{SLEEPS(10)}, {WAITS(21)}},
-	 {YIELD_HOLDS_LATER, 10, 0, true}},
+	 {.yield = YIELD_HOLDS_LATER, FIRST}},
 	{"its holds fetch one of its files",
-	 {{WAITS(900), .held = 5}, {5, 5}},
+	 {.claim = {WAITS(900), .held = 5}, .for_file = {5, 5}},
 	 {{0}},
-	 {YIELD_HOLDS, 900, 0, false}},
+	 {.yield = YIELD_HOLDS}},
 	{"only a file of a sleeping author",
-	 {{WAITS(900), .held = 5}, {5, 6}},
+	 {.claim = {WAITS(900), .held = 5}, .for_file = {5, 6}},
 	 {{0}},
-	 {YIELD_HOLDS_LATER, 900, 0, false}},
+	 {.yield = YIELD_HOLDS_LATER}},
 	{"one file gets no holds of other folders",
-	 {{WAITS(900), .held = 4}, {5, 5}},
+	 {.claim = {WAITS(900), .held = 4}, .for_file = {5, 5}},
 	 {{.held = 100}},
-	 {YIELD_OWN_HISTORY, 900, 0, false}},
+	 {0}},
+
 	{"the folder that lacks least goes first",
-	 {{WAITS(900)}, {5, 5}},
+	 {.claim = {WAITS(900)}, .history = 3},
 	 {{WAITS(30)}, {CATCHES_UP(10)}},
-	 {YIELD_OWN_HISTORY, 30, 20, false}},
-	{"it lacks least", {{WAITS(10)}, {5, 5}}, {{WAITS(30)}}, {YIELD_OWN_HISTORY, 10, 0, true}},
-	{"equal folders do not wait for each other",
-	 {{WAITS(10)}, {5, 5}},
-	 {{WAITS(10)}},
-	 {YIELD_OWN_HISTORY, 10, 0, false}},
+	 {.wanted = 30, .leaves = 20}},
+	{"it lacks least", {.claim = {WAITS(10)}}, {{WAITS(30)}}, {FIRST}},
+	{"equal folders do not wait for each other", {.claim = {WAITS(10)}}, {{WAITS(10)}}, {0}},
 };
 
 static void test_the_order_follows_the_table(void **state)
@@ -225,8 +296,9 @@ static void test_the_order_follows_the_table(void **state)
 		disk_order_add(&others, &rows[row].others[1 - first]);
 		const struct disk_order order = disk_order_decide(&rows[row].own, &others);
 
-		if (order.yield != expected.yield || order.wanted != expected.wanted ||
-		    order.leaves != expected.leaves || order.goes_first != expected.goes_first)
+		if (order.free_goal != expected.free_goal || order.yield != expected.yield ||
+		    order.wanted != expected.wanted || order.leaves != expected.leaves ||
+		    order.goes_first != expected.goes_first)
 			fail_msg("%s", rows[row].name);
 	}
 }
@@ -237,6 +309,7 @@ int main(void)
 		cmocka_unit_test(test_the_sizes_have_upper_limits),
 		cmocka_unit_test(test_each_folder_leaves_as_much_as_it_takes),
 		cmocka_unit_test(test_small_files_take_twice_as_much_as_they_leave),
+		cmocka_unit_test(test_fetches_and_pins_may_use_the_reserve),
 		cmocka_unit_test(test_a_folder_that_is_no_keeper_has_no_reserve),
 		cmocka_unit_test(test_the_forecasts_come_true),
 		cmocka_unit_test(test_freed_space_is_given_back),

@@ -20,7 +20,8 @@
 #define KEEP_FREE (UINT64_C(1) << 30)
 #define RESERVE (4 * KEEP_FREE)
 #define ROOMY (100 * KEEP_FREE)
-#define WAITS(bytes) ((struct disk_claim){(bytes), (bytes), {(bytes), (bytes)}, 0})
+#define WAITS(bytes)                                                                               \
+	((struct disk_claim){.lacks = (bytes), .room = (bytes), .for_all = {(bytes), (bytes)}})
 #define NOBODY ((struct disk_claim){0})
 
 static struct pair p;
@@ -142,6 +143,65 @@ static void test_only_own_history_yields_and_only_to_a_waiting_folder(void **sta
 		assert_int_equal(has_film(&p.a), how > ITSELF_WAITS);
 		assert_true(has_film(&p.b));
 		pair_fini(&p);
+	}
+}
+
+static void test_own_history_yields_only_for_a_real_gain(void **state)
+{
+	struct collect_report report;
+	struct disk_claim served_by_caches = WAITS(FILE_BYTES);
+
+	(void)state;
+	begin(true);
+	OK(pair_unlink_name(&p.a, "film"));
+	set_disk(ROOMY, WAITS(ROOMY));
+	settle();
+	node_collect_report(p.a.node, &report);
+	const uint64_t history = report.last.own_history_bytes;
+
+	assert_in_range(history, FILE_BYTES, 2 * FILE_BYTES);
+	set_disk(ROOMY, WAITS(10 * history + 1));
+	settle();
+	assert_true(has_film(&p.a));
+	served_by_caches.goal = ROOMY + FILE_BYTES;
+	served_by_caches.cached = FILE_BYTES;
+	set_disk(ROOMY, served_by_caches);
+	settle();
+	assert_true(has_film(&p.a));
+	set_disk(ROOMY, WAITS(10 * history));
+	settle();
+	assert_false(has_film(&p.a));
+	assert_int_equal(node_collect_order(p.a.node).wanted, 0);
+}
+
+static void test_the_reserve_is_silent_until_a_file_waits(void **state)
+{
+	struct cache_policy policy = {.reserve = RESERVE, .usage.available = KEEP_FREE + RESERVE};
+	struct node_keeping keeping;
+
+	(void)state;
+	begin(false);
+	configure(policy);
+	policy.usage =
+		(struct cache_usage){.stored = RESERVE / 2, .available = KEEP_FREE + RESERVE / 2};
+	for (int waits = 0; waits < 2; waits++) {
+		if (waits) /* Small files may take more, and have done so. */
+			policy.usage = (struct cache_usage){.stored = RESERVE / 4 * 3,
+							    .available = KEEP_FREE + RESERVE / 4};
+		configure(policy);
+		if (waits)
+			(void)pair_put(&p.b, "letter", fresh());
+		for (int k = 0; k < 2; k++) { /* A round makes room only after a second look. */
+			settle();
+			configure(policy);
+		}
+		settle();
+		node_keeping(p.a.node, &keeping);
+		assert_true(cache_keeper_has_stopped(node_cache_limits(p.a.node)));
+		assert_int_equal(keeping.no_room, waits);
+		assert_int_equal(keeping.streaming, waits ? CACHE_STREAMS_DISK : CACHE_STORES);
+		assert_int_equal(keepers_contact(p.b.node->keepers, &p.a.config.device.pub)->store,
+				 waits ? STORE_FULL : STORE_WORKS);
 	}
 }
 
@@ -292,6 +352,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_only_own_history_yields_and_only_to_a_waiting_folder),
+		PAIR_STEPS_TEST(test_own_history_yields_only_for_a_real_gain, &p),
+		PAIR_STEPS_TEST(test_the_reserve_is_silent_until_a_file_waits, &p),
 		cmocka_unit_test(test_only_history_that_has_yielded_is_not_fetched),
 		PAIR_STEPS_TEST(
 			test_a_lost_device_s_hold_goes_after_two_days_if_it_completes_a_folder, &p),
