@@ -24,6 +24,7 @@ import shlex
 import statistics
 import subprocess
 import sys
+import textwrap
 import time
 import tomllib
 from dataclasses import dataclass, field
@@ -36,6 +37,7 @@ TOP = Path(__file__).resolve().parent.parent
 TABLES, DATA = Path("bench/tables.toml"), Path("bench/figures.json")
 README, PAGE, CHART = "README.md", "docs/performance.md", "docs/performance.svg"
 OVERLAP = ", ranges overlap"
+WIDTH = 80
 MIN_ROUNDS = 3
 TIMEOUT_SECONDS = 600
 STOPPED_SECONDS = 600.0  # the value of a measurement that was stopped
@@ -253,17 +255,29 @@ def format_ratio(ours: Series, theirs: Series) -> str:
     return f"{factor}× {above if value > 1 else below}" + (OVERLAP if overlap else "")
 
 
+def text_block(lines: list[str]) -> str:
+    return "```text\n" + "".join(line.rstrip() + "\n" for line in lines) + "```\n"
+
+
 def render_table(rows: list[Row], data: Data) -> str:
-    lines = [["Figure", "peerfs", "Reference", "Ratio"], ["---"] * 4]
+    """Return a table for a terminal: each figure's label, and then one line for each contender."""
+    entries: list[tuple[str, list[tuple[str, str, str]]]] = []
     for row in rows:
-        if found := data.figures(row):
-            ours, others = found
-            lines.append([row.label, format_series(ours),
-                          "<br>".join(f"{name}: {format_series(others[name])}" for name in others),
-                          "<br>".join(format_ratio(ours, theirs) for theirs in others.values())])
-        else:
-            lines.append([row.label, "not measured", "<br>".join(row.references()), "–"])
-    return "".join(f"| {' | '.join(line)} |\n" for line in lines) + render_commits(rows, data)
+        if not (found := data.figures(row)):
+            entries.append((row.label, [("peerfs", "not measured", "")]))
+            continue
+        ours, others = found
+        entries.append((row.label, [("peerfs", format_series(ours), "")] + [
+            (name, format_series(theirs), "peerfs: " + format_ratio(ours, theirs))
+            for name, theirs in others.items()]))
+    results = [result for _, group in entries for result in group]
+    names, values = (max((len(result[n]) for result in results), default=0) for n in (0, 1))
+    lines = []
+    for label, group in entries:
+        lines += textwrap.wrap(label.replace("`", ""), WIDTH)
+        lines += [f"  {name:{names}}  {value:{values}}  {factor.replace(OVERLAP, '*')}"
+                  for name, value, factor in group]
+    return text_block(lines) + render_commits(rows, data)
 
 
 def render_headlines(rows: list[Row], data: Data) -> str:
@@ -294,12 +308,16 @@ def render_commits(rows: list[Row], data: Data) -> str:
 
 
 def render_runs(data: Data) -> str:
-    machines = dict.fromkeys(run.machine for run in data.runs.values())
-    return "\n".join(
-        f"{machine}:\n\n| Command | Commit | Load before | Duration |\n| --- | --- | --- | --- |\n"
-        + "".join(f"| `{run.command}` | {run.commit} | {run.load} | {run.seconds} s |\n"
-                  for run in data.runs.values() if run.machine == machine)
-        for machine in machines) or "Nothing is recorded.\n"
+    blocks = []
+    for machine in dict.fromkeys(run.machine for run in data.runs.values()):
+        lines = []
+        for run in data.runs.values():
+            if run.machine == machine:
+                lines += textwrap.wrap(run.command, WIDTH, subsequent_indent="  ",
+                                       break_on_hyphens=False)
+                lines.append(f"    commit {run.commit}, load {run.load} before, {run.seconds} s")
+        blocks.append(f"{machine}:\n\n{text_block(lines)}")
+    return "\n".join(blocks) or "Nothing is recorded.\n"
 
 
 def chart_bars(row: Row, data: Data) -> list[chart.Bar]:

@@ -10,6 +10,8 @@ data/peerfs.service: data/peerfs.service.in Makefile
 # updatedb has no directory for additions: this is for root to link, as peerfs(1) says.
 dist_pkgdata_DATA = data/plocate-updatedb.conf
 
+dist_pkgdata_DATA += data/prometheus-alerts.yml
+
 # Firewall profiles.  ufw reads only /etc, where the Debian package puts a copy.
 firewallddir = $(prefix)/lib/firewalld/services
 dist_firewalld_DATA = data/firewall/peerfs.xml

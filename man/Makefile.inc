@@ -1,6 +1,11 @@
 # SPDX-License-Identifier: MIT
 dist_man_MANS = \
 	man/peerfs.1 \
+	man/peerfs-admin.1 \
+	man/peerfs-files.1 \
+	man/peerfs-history.1 \
+	man/peerfs-members.1 \
+	man/peerfs-share.1 \
 	man/peerfs-json.5 \
 	man/peerfsd.8 \
 	man/peerfs-poke.8 \

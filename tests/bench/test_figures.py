@@ -35,9 +35,9 @@ main = [
 WRITE = "# a comment\nwrite 1 ms\nwrite 90 ms\nwrite 3e+03 us\n" + "disk 0.0015 s\n" * 3
 PEAK = "many 12.34 MiB\nfew 4 MiB\n" * 3
 READ = "a 4000 /s\nb 1000 /s\n" * 3
-ROWS = ["| Write | 3 ms (1–90) | disk: 1.5 ms (1.5–1.5) | 2× slower, ranges overlap |",
-        "| Peak | 12.3 MiB (12.3–12.3) | few: 4 MiB (4–4) | 3.1× more |",
-        "| Read | 4,000/s (4,000–4,000) | &: 1,000/s (1,000–1,000) | 4× faster |"]
+ROWS = ["Write | peerfs 3 ms (1–90) | disk 1.5 ms (1.5–1.5) peerfs: 2× slower*",
+        "Peak | peerfs 12.3 MiB (12.3–12.3) | few 4 MiB (4–4) peerfs: 3.1× more",
+        "Read | peerfs 4,000/s (4,000–4,000) | & 1,000/s (1,000–1,000) peerfs: 4× faster"]
 
 
 def markers(*names):
@@ -47,6 +47,10 @@ def markers(*names):
 class Project(unittest.TestCase):
     def test_the_pages_match_the_data(self):
         figures.check(TOP)
+
+    def test_the_tables_fit_a_terminal(self):
+        tables = re.findall(r"(?s)```text\n(.*?)```", (TOP / figures.PAGE).read_text("utf-8"))
+        self.assertLessEqual(max(map(len, "".join(tables).splitlines())), 80)
 
     def test_each_benchmark_exists(self):
         for file in figures.TABLES, "bench/README.md":
@@ -87,7 +91,9 @@ class Tool(unittest.TestCase):
         (self.top / "bench" / name).chmod(0o755)
 
     def rows(self, page=figures.PAGE):
-        return re.findall(r"^\| (?:Write|Peak|Read) .*", self.read(page), re.M)
+        """Return each figure as one string, with bars between its lines."""
+        found = re.findall(r"^(?:Write|Peak|Read)\n(?:  .*\n)+", self.read(page), re.M)
+        return [" | ".join(" ".join(line.split()) for line in row.splitlines()) for row in found]
 
     def assert_fails(self, message, function, *args):
         before = self.read(figures.DATA), self.read(figures.PAGE)
@@ -102,7 +108,7 @@ class Tool(unittest.TestCase):
         self.program("two", "", status=1)
         figures.record(self.top, [])
         self.assertEqual(self.rows(),
-                         [*ROWS[:2], "| Read | stopped after 10 minutes | &: 2 s | – |"])
+                         [*ROWS[:2], "Read | peerfs stopped after 10 minutes | & 2 s peerfs: –"])
         self.assertIn("another machine", self.read(figures.PAGE))
 
     def test_tables_show_medians_ranges_and_ratios(self):
@@ -111,14 +117,14 @@ class Tool(unittest.TestCase):
                       "| ------ | ------- | ---------- | --------- |\n"
                       "| R      | 4,000/s | &: 1,000/s | 4× faster |\n\n",
                       self.read(figures.README))
-        self.assertIn("| `bench/one` |", self.read(figures.PAGE))
+        self.assertIn("\nbench/one\n    commit ", self.read(figures.PAGE))
         figures.check(self.top)
 
     def test_a_failure_keeps_the_finished_rows_and_no_old_ones(self):
         self.program("one", WRITE + "many 1 MiB\nfew 1 MiB\n" * 2, status=1)
         with self.assertRaisesRegex(figures.Error, r"did not finish: one\."):
             figures.record(self.top, [])
-        self.assertEqual(self.rows(), [ROWS[0], "| Peak | not measured | few | – |", ROWS[2]])
+        self.assertEqual(self.rows(), [ROWS[0], "Peak | peerfs not measured", ROWS[2]])
         self.program("one", WRITE + PEAK)
         figures.record(self.top, ["one"])
         self.assertEqual(self.rows(), ROWS)
@@ -135,8 +141,9 @@ class Tool(unittest.TestCase):
         self.assert_fails("did not finish", figures.record, ["two"])
         self.program("two", "a 2 s\nb 4 s\nc 1 s\n" * 3)
         figures.record(self.top, ["two"])
-        self.assertEqual(self.rows()[2], "| Read | 2 s (2–2) | plain disk: 1 s (1–1)<br>"
-                                         "&: 4 s (4–4) | 2× slower<br>2× faster |")
+        self.assertEqual(self.rows()[2], "Read | peerfs 2 s (2–2)"
+                                         " | plain disk 1 s (1–1) peerfs: 2× slower"
+                                         " | & 4 s (4–4) peerfs: 2× faster")
         self.assertIn("| R      | 2 s    | plain disk: 1 s | 2× slower |\n"
                       "|        |        | &: 4 s          | 2× faster |\n",
                       self.read(figures.README))
@@ -147,8 +154,8 @@ class Tool(unittest.TestCase):
         self.assert_fails("did not finish", figures.record, ["two"])
         self.program("two", "a 2 MiB\nb 4 MiB\nc 1 MiB\n" * 3)
         figures.record(self.top, ["two"])
-        self.assertEqual(self.rows()[2], "| Read | 2 MiB (2–2) | &: 4 MiB (4–4)<br>"
-                                         "x: 1 MiB (1–1) | 2× less<br>2× more |")
+        self.assertEqual(self.rows()[2], "Read | peerfs 2 MiB (2–2) | & 4 MiB (4–4) peerfs: 2× less"
+                                         " | x 1 MiB (1–1) peerfs: 2× more")
 
     def test_a_value_without_its_reference_is_not_recorded(self):
         self.program("two", "a 1 /s\n" * 3)

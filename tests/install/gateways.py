@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Follow the Samba and WebDAV recipes of docs/servers.md, with a clean system's own servers.
+"""Follow the Samba and WebDAV recipes of docs/gateways.md, with a clean system's own servers.
 
 alice is the gateway.  bob is the other member of the folder "team".
 """

@@ -191,7 +191,7 @@ def package_command(version):
 def check_contents(system):
     pages = [f"/usr/share/man/man{page.name[-1]}/{page.name}.gz"
              for page in TOP.glob("man/*.[1-8]") if page.stem not in ("peerfs-reach", "peerfs-s3")]
-    guides = [f"/usr/share/doc/peerfs/{name}" for name in ("NEWS", "guide.md")]
+    guides = [f"/usr/share/doc/peerfs/{name}" for name in ("NEWS", "start.md")]
     completions = ["/usr/share/bash-completion/completions/peerfs",
                    "/usr/share/zsh/vendor-completions/_peerfs",
                    "/usr/share/fish/vendor_completions.d/peerfs.fish"]

@@ -19,7 +19,7 @@ ADDRESSES = {"desktop": "192.168.1.10", "laptop": "192.168.1.11", "nas": "192.16
              "spare": "192.168.1.14"}
 # The team has a public server, and two computers that are each behind a router.
 TEAM = {"vps": "198.51.100.10", "north": "192.168.1.2", "south": "192.168.2.2"}
-SETUP_COMMAND = re.compile(r"peerfs (create|invite|join) ?")
+TYPED_COMMAND = re.compile(r"peerfs (create|invite|join|evict|pin|leave|recovery|revoke)\b")
 VAULT = "vault"  # the keeper with a bucket; tests/mount/bucket/bucket_guide.py plays it
 HOSTS = f"""{ADDRESSES["desktop"]} home.example.org
 {TEAM["vps"]} vps.example.org
@@ -75,7 +75,7 @@ class Computer:
     def start(self, line):
         """Start a command line on a terminal."""
         program, *args = shlex.split(line) if line.startswith("sudo ") else ["bash", "-c", line]
-        if SETUP_COMMAND.match(line):  # A typed command leads a process group, unlike a script's.
+        if TYPED_COMMAND.match(line):  # A typed command leads a process group, unlike a script's.
             program, args = "setsid", ["--wait", program, *args]
         return Terminal(self, *args, program=program)
 

@@ -16,10 +16,10 @@ import re
 
 from devices import SOURCE
 
-# These run in system/ (gateways.py, webdav.py, helper_unit.py), web/web_listen.py and
-# members/people.py.
+# These run in system/ (gateways.py, webdav.py, helper_unit.py), web/web_listen.py,
+# members/people.py and watch/watch_problems.py.
 RECIPE = re.compile(r"```\w+\n((?:\[team]|\[Service]|restrict,|location "
-                    r"|Listen |mkdir |socat |peerfs (?:create|join|wait) )[^`]*)```")
+                    r"|\[Unit]|#!/bin/sh|mkdir |socat |peerfs (?:create|join|wait) )[^`]*)```")
 PROMPT = re.compile(r"([a-z]+)\$ (.+)")
 TIME = r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(?:\.\d{3})?"
 SIZE = r"[\d.]+ [KMGT]iB"
@@ -36,10 +36,11 @@ VARYING = {
     "paper": r"(?:^ [1-9]  [a-z.].*\n)+",
     "asked": r"line \d word \d",
     "typed": r"(?<=to make no keys: ).+",
+    "both_folders": r'"Documents", "Pictures"|"Pictures", "Documents"',
     "process": r"(?<=, process )\d+",
     "free_space": SIZE + r"(?= free$| free[);]| are free)",
     # Each folder has its own chunk boundaries, and changes are batched by time.
-    "store_size": rf"(?:(?<=Store    )|(?<=store of \"docs\" \()|(?<=journal: intact, )){SIZE}",
+    "store_size": rf"(?:(?<=Store    )|(?<=store of \"Documents\" \()|(?<=journal: intact, )){SIZE}",
     # The parts of a store depend on when background work ran.
     "store_parts": r"(?:^ +[\d.]+ (?:bytes?|[KMGT]iB)  [a-z].*\n)+",
     "freed": rf"(?:(?<=: freed )|(?<=the store takes )){SIZE}",
@@ -84,17 +85,16 @@ def read_page(page):
     return pathlib.Path(SOURCE, page).read_text(encoding="utf-8")
 
 
-def server_steps():
-    """Return the commands of servers.md.  Its last section has screens and rules, not sessions."""
-    page = "docs/servers.md"
-    sessions, monitoring = read_page(page).split("\n## Monitoring\n")
-    assert "```console" not in monitoring and "\n## " not in monitoring
-    return read_steps(RECIPE.sub(lambda block: "\n" * block[0].count("\n"), sessions), page)
+def page_steps(page):
+    """Return the commands of a page's sessions, without its recipes, which other tests run."""
+    text = RECIPE.sub(lambda block: "\n" * block[0].count("\n"), read_page(page))
+    return read_steps(text, page)
 
 
 def recipe(start):
-    """Return the block of settings in servers.md that starts like this."""
-    (block,) = (b for b in RECIPE.findall(read_page("docs/servers.md")) if b.startswith(start))
+    """Return the recipe that starts like this."""
+    text = read_page("docs/teams.md") + read_page("docs/gateways.md")
+    (block,) = (b for b in RECIPE.findall(text) if b.startswith(start))
     return block
 
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* prometheus.c - see prometheus.h.  docs/servers.md lists the metrics. */
+/* prometheus.c - see prometheus.h.  peerfs-json(5) lists the metrics. */
 #include "cli/watch/prometheus.h"
 #include "base/escape.h"
 #include "cli/health/assess.h"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The commands about buckets in docs/servers.md work, and print what the page shows."""
+"""The commands about buckets in docs/buckets.md work, and print what the page shows."""
 
 import os
 import re
@@ -21,8 +21,8 @@ def sessions(make):
     real = {"https://s3.example.org": server.endpoint, "s3://studio": "s3://" + server.bucket,
             "/home/alice/Documents": vault.dir, "~/Documents": vault.dir}
     path = os.path.dirname(PEERFS) + os.pathsep + os.environ["PATH"]
-    steps = [step for step in transcript.server_steps() if step.computer == computers.VAULT]
-    assert steps
+    steps = transcript.page_steps("docs/buckets.md")
+    assert {step.computer for step in steps} == {computers.VAULT}
     for step in steps:
         command, shown = step.command, step.output
         for example, value in real.items():

@@ -57,7 +57,8 @@ def answers_match_the_recordings(make):
     operations = find_in_sources(r'(?m)^\t{"(\w+)",', "src/cli/web/web_query.c",
                                  "src/cli/web/web_action.c")
     assert operations ^ scenario.operations == set(EXEMPT_OPERATIONS)
-    assert find_in_sources(r"\.It Li user\.peerfs\.(\w+)", "man/peerfs.1") == set(ATTRIBUTES)
+    assert find_in_sources(r"\.It Li user\.peerfs\.(\w+)",
+                           "man/peerfs-files.1") == set(ATTRIBUTES)
 
 
 @pytest.mark.slow(20)

@@ -25,28 +25,20 @@ from network import Machine, switch
 from routers import Gateway
 from terminal import Terminal
 
-GUIDE, TROUBLESHOOTING = "docs/guide.md", "docs/troubleshooting.md"
-PAGES = {page: transcript.read_page(page)
-         for page in ("README.md", GUIDE, TROUBLESHOOTING, "docs/servers.md")}
+START, EVERYDAY, ACCIDENTS = "docs/start.md", "docs/everyday.md", "docs/accidents.md"
+PAGES = {page: transcript.read_page(page) for page in [
+    "README.md", *(f"docs/{path.name}" for path in pathlib.Path(SOURCE).glob("docs/*.md"))]}
 README = PAGES["README.md"]
 
-NOT_RUN = {
-    "scripts/install": "a build takes minutes; tests/install/run.py runs it",
-    "sudo apt-get remove peerfs": "it needs that build; tests/install/run.py runs it",
-}
-EXIT_STATUS = {"cat ~/Documents/photos/hills.jpg > /dev/null": 1,
-               "peerfs join peerfs1:Ac4xE2kJ4iF2i... ~/team < /dev/null": 7}
-REPEATABLE = re.compile(r"(cat|ls|peerfs (changes|conflicts|devices|doctor|du|evict|fetch|keep|pin|"
+EXIT_STATUS = {"cat ~/Documents/photos/hills.jpg > /dev/null": 1}
+REPEATABLE = re.compile(r"(cat|ls|peerfs (changes|conflicts|devices|doctor|du|fetch|keep|pin|"
                         r"status|versions|wait|why))\b")
 # These changes must reach so many other keepers before a later command, which runs only once.
 COPIES_AFTER = {"touch ~/Documents/main.o": 2,  # tar fails if the directory changes
                 "rm -r ~/Documents/mail": 2,  # reject counts the removals
-                "peerfs reject laptop --yes | head -n 3": 1}  # fsck counts the files
-WAITS_FOR_NEXT_COMMAND = {"peerfs invite docs"}
-# Sections of the guide that run on computers of their own.
-MORE_FOLDERS, LEAVING_HOME = "### More folders", "### Open a port"
+                "peerfs reject laptop --yes | head -n 1": 1}  # fsck counts the files
+WAITS_FOR_NEXT_COMMAND = {"peerfs invite"}
 QUESTION = re.compile(r"\[[yY]/[nN]\] (.+)")
-FIRST_SESSION = "## Share between two devices"
 PAPER = "/mnt/usb/paper.txt"
 
 
@@ -100,20 +92,27 @@ class Reader:
         inviter.expect(lambda text: "<code>" in transcript.masked(transcript.as_displayed(text)))
         self.values.learn(invite.output, transcript.as_displayed(inviter.text))
         joiner = self.start(join)
-        *pairing, wants_paper = QUESTION.findall(invite.output)
-        inviter.answer(*pairing)
+        answers = QUESTION.findall(invite.output)
+        inviter.answer(*answers[:2])
         answer_questions(join, joiner)
         difference = self.finish(join, joiner)  # Members are listed in the order of admission.
-        inviter.answer(wants_paper)
-        write_down_paper(inviter, self.machines[invite.computer].root + PAPER)
+        if wants_paper := answers[2:]:
+            inviter.answer(*wants_paper)
+            write_down_paper(inviter, self.machines[invite.computer].root + PAPER)
         difference += self.finish(invite, inviter)
         assert not difference, difference
+
+    def await_offer(self, computer):
+        eventually(lambda: "--offer" in self.machines[computer].start("peerfs status").finish(None))
 
     def follow(self, steps):
         remaining = iter(steps)
         for step in remaining:
             if step.command in WAITS_FOR_NEXT_COMMAND:
                 self.pair(step, next(remaining))
+            elif step.command == "peerfs join":
+                self.await_offer(step.computer)
+                self.run(step)
             else:
                 self.run(step)
 
@@ -132,51 +131,34 @@ def write_down_paper(terminal, path):
     terminal.type(" ".join(lines[line].split()[int(word) - 1] for line, word in asked) + "\n")
 
 
-def section_steps(heading):
-    """Return the guide's commands between this heading and the next."""
-    lines = PAGES[GUIDE].splitlines()
-    first = lines.index(heading)
-    end = next(n for n in range(first + 1, len(lines)) if lines[n].startswith("##"))
-    return [step for step in transcript.read_steps(PAGES[GUIDE], GUIDE) if first < step.line < end]
+def split_steps(page, heading):
+    """Return the commands of a page before a heading, and those after it."""
+    line, steps = PAGES[page].splitlines().index(heading), transcript.page_steps(page)
+    return [s for s in steps if s.line < line], [s for s in steps if s.line > line]
 
 
-def all_steps():
-    """Return the commands of all pages.  Alice's troubles come before she stops using peerfs."""
-    guide, troubles = (transcript.read_steps(PAGES[page], page)
-                       for page in (GUIDE, TROUBLESHOOTING))
-    end = PAGES[GUIDE].splitlines().index("## Stop using peerfs")
-    count = sum(step.line < end for step in guide)
-    return guide[:count] + troubles + guide[count:] + transcript.server_steps()
+def household_steps():
+    """Return alice's commands.  She loses her laptop and gives up her desktop last."""
+    daily, leaving = split_steps(EVERYDAY, "## Replace, hand down or sell a computer")
+    losses, mishaps = split_steps(ACCIDENTS, "## A removed computer turns up")
+    return transcript.page_steps(START) + daily + mishaps + losses + leaving
 
 
 @pytest.mark.slow(15)
 def sessions():
-    """The commands on alice's computers, except those in NOT_RUN, give the output that is shown."""
-    steps = all_steps()
-    assert {*NOT_RUN, *EXIT_STATUS, *COPIES_AFTER} <= {step.command for step in steps}
-    assert {step.computer for step in steps} <= {*computers.ADDRESSES, *computers.TEAM,
-                                                 computers.VAULT}
-    separate = section_steps(MORE_FOLDERS) + section_steps(LEAVING_HOME)
-    remaining = (step for step in steps if step not in separate
-                 and step.command not in NOT_RUN and step.computer in computers.ADDRESSES)
-    with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, computers.network(disk) as machines:
-        machines["desktop"].add_documents()
-        Reader(machines).follow(remaining)
-
-
-@pytest.mark.slow(5)
-def more_folders():
-    """The section continues the first one.  Later sections show only the first folder."""
-    steps = section_steps(FIRST_SESSION) + section_steps(MORE_FOLDERS)
+    """The commands on alice's computers give the output that is shown."""
+    steps = household_steps()
+    assert {*EXIT_STATUS, *COPIES_AFTER} <= {step.command for step in steps}
     with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, computers.network(disk) as machines:
         machines["desktop"].add_documents()
         Reader(machines).follow(steps)
-        laptop = machines["laptop"]
-        eventually(lambda: "--offer" in laptop.start("peerfs status").finish(code=None))
-        laptop.start("peerfs join").answer("").finish()
-        laptop.start("ls -d Documents/.peerfs Pictures/.peerfs").finish()
-        papers = re.findall(r"(sheet-\w+) \(the owner key", laptop.start("peerfs devices").finish())
-        assert len(papers) == 2 and papers[0] == papers[1]
+
+
+@pytest.mark.no_mount
+def every_session_is_run():
+    """tests/mount/bucket/bucket_guide.py runs that of the buckets."""
+    assert {page for page, text in PAGES.items() if "```console" in text} == {
+        "README.md", START, EVERYDAY, ACCIDENTS, "docs/away.md", "docs/teams.md", "docs/buckets.md"}
 
 
 @pytest.mark.slow(5)
@@ -189,10 +171,10 @@ def readme_session():
 
         machines["desktop"].add_documents()
         run("desktop", "head -c 200M /dev/urandom >Documents/photos/wedding.mp4")
-        run("desktop", "peerfs create docs ~/Documents --adopt --move --keep")
+        run("desktop", "peerfs create ~/Documents --adopt --move --keep")
         run("desktop", "peerfs recovery --print --paper")
         for name, option in ("nas", "--keep"), ("laptop", "--on-demand"):
-            invitation = run("desktop", "peerfs invite docs --print")
+            invitation = run("desktop", "peerfs invite --print")
             run(name, f"peerfs join {invitation} ~/Documents {option}")
         run("desktop", "peerfs wait --copies 1")
         run("laptop", "peerfs config set device.dht no")  # or status would offer it
@@ -208,7 +190,7 @@ class Traveller(Machine):
 
 
 def leaving_home(make):
-    """The section's last command runs behind another router."""
+    """The page's last command runs behind another router."""
     internet = switch()
     home, hotspot = Gateway(internet, 1), Gateway(internet, 2)
     nas, laptop = home.admit(make("nas", Traveller), 12), home.admit(make("laptop", Traveller), 11)
@@ -218,7 +200,7 @@ def leaving_home(make):
     write(nas.path("photos/beach.jpg"), os.urandom(3 << 20))
     laptop.join(nas.invite())
     reader = Reader({"nas": nas, "laptop": laptop})
-    *at_home, away = section_steps(LEAVING_HOME)
+    *at_home, away = transcript.page_steps("docs/away.md")
     for step in at_home:
         reader.run(step)
     hotspot.admit(laptop, 11)
@@ -229,7 +211,7 @@ def team_sessions():
     """The team's commands work with two masquerading routers and a public server."""
     if not shutil.which("nft"):
         skip("needs nft")
-    steps = [step for step in all_steps() if step.computer in computers.TEAM]
+    steps = transcript.page_steps("docs/teams.md")
     assert steps
     with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, computers.internet(disk) as machines:
         reader = Reader(machines)

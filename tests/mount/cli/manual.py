@@ -1,15 +1,21 @@
 # SPDX-License-Identifier: MIT
-"""peerfs.conf(5) describes exactly the keys that the program has."""
+"""The manual describes the keys, commands and options that the program has, and stays short."""
 
+import json
 import pathlib
 import re
+import shutil
+import subprocess
 
 import pytest
 
-from devices import SOURCE
+from devices import PEERFS, SOURCE, skip
 
 pytestmark = pytest.mark.no_mount
 PAGE = pathlib.Path(SOURCE, "man/peerfs.conf.5").read_text(encoding="utf-8")
+TOP = pathlib.Path(SOURCE)
+MANUAL_PAGES = sorted(TOP.glob("man/*.[1-8]"))
+GUIDES = [TOP / "NEWS", *sorted(TOP.glob("docs/*.md"))]
 
 
 def keys_of_the_program():
@@ -40,3 +46,38 @@ def test_each_key_is_described_in_its_section():
         for keys in re.findall(r"(?m)^\.It Ic (.*?) No =", text):
             described |= {(section, key) for key in keys.split(" , ")}
     assert described == set(keys_of_the_program())
+
+
+def test_each_command_and_option_is_described():
+    text = "".join(page.read_text("utf-8") for page in MANUAL_PAGES if page.suffix == ".1")
+    headings = re.findall(r"(?m)^\.It Cm (.*)", text)
+    for command in json.loads(subprocess.check_output([PEERFS, "help", "--json"]))["commands"]:
+        name = re.compile(rf"(?:^|\| (?:Cm )?){command['name']}\b")
+        assert any(map(name.search, headings)), command["name"]
+        for option in command["options"]:
+            assert re.search(rf"(?:Fl |[|,] |-)-{option['name']}(?![\w-])", text), option
+
+
+def test_installed_pages_refer_only_to_installed_pages():
+    installed = set(re.findall(r"(?:docs|man)/([\w.-]+)(?=\s)", (
+        TOP / "docs/Makefile.inc").read_text() + (TOP / "man/Makefile.inc").read_text()))
+    assert {page.name for page in GUIDES[1:] + MANUAL_PAGES} <= installed
+    for page in GUIDES + MANUAL_PAGES:
+        text = page.read_text("utf-8")
+        named = {".".join(found) for pattern in (r"\.Xr (peerfs\S*) (\d)",
+                                                 r"\b(peerfs[\w.-]*)\((\d)\)",
+                                                 r"\.Pa (\S+)\.(md)\b")
+                 for found in re.findall(pattern, text)}
+        assert named | set(re.findall(r"\]\(([^#):]+)[#)]", text)) <= installed, page
+
+
+def test_the_manual_can_be_read_in_an_evening():
+    if not shutil.which("mandoc"):
+        skip("needs mandoc")
+    texts = {page.name: page.read_text("utf-8") for page in [TOP / "README.md", *GUIDES]}
+    texts |= {page.name: subprocess.check_output(["mandoc", "-Tutf8", page], encoding="utf-8")
+              for page in MANUAL_PAGES}
+    del texts["peerfs-json.5"], texts["performance.md"]
+    words = {name: len(text.split()) for name, text in texts.items()}
+    assert sum(words.values()) <= 36000, words
+    assert words["start.md"] <= 1100

@@ -315,7 +315,7 @@ def a_later_admin_is_found_on_the_local_network(make):
 
 
 def follow(device, start, **variables):
-    """Run a recipe of docs/servers.md in a home directory, and return that directory."""
+    """Run a recipe of docs/teams.md in a home directory, and return that directory."""
     home = device.dir + "-home"
     os.makedirs(home, exist_ok=True)
     path = os.path.dirname(PEERFS) + ":" + os.environ["PATH"]

@@ -15,7 +15,7 @@ from machine import User, sh, tmpfs
 from syscalls import mode
 from terminal import Terminal
 
-RECIPES = re.findall(r"`(cd ~/Documents && .*?)`", transcript.read_page("docs/guide.md"))
+RECIPES = re.findall(r"`(cd ~/Documents && .*?)`", transcript.read_page("docs/everyday.md"))
 
 
 def is_closed(user):

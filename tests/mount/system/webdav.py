@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The WebDAV recipe in docs/servers.md: an ordinary user's unit, under a real systemd."""
+"""The WebDAV recipe in docs/gateways.md: an ordinary user's unit, under a real systemd."""
 
 import base64
 import contextlib
@@ -85,12 +85,6 @@ def unit(user, key):
 def restart(user):
     user.shell(f"systemctl --user restart {UNIT}")
     await_port(PORT)
-
-
-@pytest.mark.no_mount
-def the_manual_shows_the_shipped_configuration():
-    shipped = read(CONFIGURATION).decode().split("\n\n", 1)[1]
-    assert recipe("Listen ").split("\n", 5)[5] == shipped
 
 
 def check_login(alice):

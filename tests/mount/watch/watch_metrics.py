@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""peerfs metrics: what Prometheus reads, and the alert rules of docs/servers.md."""
+"""peerfs metrics: what Prometheus reads, and the installed alert rules."""
 
 import http.client
 import json
@@ -12,7 +12,7 @@ import subprocess
 from devices import PATIENCE, PEERFS, SOURCE, eventually, freeze, pair, read, skip, write
 from watching import HOSTILE, Follower, make_conflicts
 
-GUIDE = read(SOURCE + "/docs/servers.md").decode()
+MANUAL = read(SOURCE + "/man/peerfs-json.5").decode().split(".Sh METRICS")[1]
 PROMTOOL = os.environ.get("PEERFS_PROMTOOL", os.path.dirname(PEERFS) + "/promtool")
 
 
@@ -60,7 +60,7 @@ def figures_and_hostile_names(make):
     label = 'device="<b>\\"x\\" & \\\\074 $(id)"'
     assert sum(s.startswith("peerfs_member_connected") and label in s for s in samples) == 2
     names = set(re.findall(r"^# TYPE (\w+)", text, re.M))
-    assert names == set(re.findall(r"\bpeerfs_\w+", GUIDE))
+    assert names == set(re.findall(r"\bpeerfs_\w+", MANUAL))
     promtool("check", "metrics", text=text)
 
 
@@ -119,7 +119,7 @@ RULES = {
 
 def alert_rules(make):
     a = make("alpha")
-    rules = re.search(r"```yaml\n(groups:.*?)```", GUIDE, re.S)[1]
+    rules = read(SOURCE + "/data/prometheus-alerts.yml").decode()
     assert re.findall(r"alert: (\w+)", rules) == list(RULES)
     tests = [{"interval": "1m",
               "input_series": [{"series": s, "values": v} for s, v in series.items()],

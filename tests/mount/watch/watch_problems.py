@@ -139,7 +139,7 @@ def with_an_older_daemon(make):
 
 
 def mail_and_push(make):
-    """The scripts of docs/servers.md, with a stand-in for mail(1) and a service on loopback."""
+    """The scripts of docs/teams.md, with a stand-in for mail(1) and a service on loopback."""
     if not shutil.which("curl"):
         skip("no curl")
     posts = []
@@ -153,7 +153,7 @@ def mail_and_push(make):
 
     a = with_silent_keeper(make)
     a.run("events", "--notify-with", "mail -s", code=2)
-    guide = read(SOURCE + "/docs/servers.md").decode().split("### Mail and push")[1]
+    guide = read(SOURCE + "/docs/teams.md").decode().split("### Mail and push")[1]
     mail, push = re.findall(r"```sh\n(.*?)```", guide, re.S)[:2]
     words = re.search(r"^ExecStart=peerfs (.*) \S+$", guide, re.M)[1].split()
     script(a, "mail", '#!/bin/sh\n{ echo "$2"; cat; } >"$0.new" && mv "$0.new" "$0.sent"\n')

@@ -175,7 +175,7 @@ def the_nginx_recipe(make):
         skip("no nginx: run scripts/fetch-nettools")
     a, port = with_file(make), free_port()
     tls, log = certificate(a), os.path.join(a.home, "log")
-    guide = read(os.path.join(os.path.dirname(__file__), "../../../docs/servers.md")).decode()
+    guide = read(os.path.join(os.path.dirname(__file__), "../../../docs/gateways.md")).decode()
     recipe = re.search(r"location /.*?}", guide, re.S)[0]
     with open(log, "w") as errors, Listener(a, *PROXY, "--uploads", "--trust", "127.0.0.0/31",
                                             stderr=errors) as server:
