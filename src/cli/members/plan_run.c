@@ -451,6 +451,8 @@ static bool is_newly_mounted(const struct plan *p, const struct plan_folder *f)
 {
 	if (f->adoption.is_mounted) /* A backup has covered these files so far. */
 		return true;
+	if (json_array_size(json_object_get(p->status, "folders"))) /* The user has been told. */
+		return false;
 	return p->asks && f->is_ready && !f->exit && f->dir[0] && !f->is_finished;
 }
 
@@ -464,7 +466,8 @@ static void advise_backups(const struct plan *p)
 		if (is_newly_mounted(p, f) && !count++)
 			first = f;
 	if (first)
-		output_say("backups may skip %s%s. Add %s by name, and run them as this user.",
+		output_say("backups may skip %s%s. List %s in your backup program, and run that as "
+			   "this user.",
 			   first->dir, count > 1 ? " and the other folders" : "",
 			   count > 1 ? "them" : "it");
 }

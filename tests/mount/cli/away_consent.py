@@ -53,7 +53,8 @@ def only_its_line_turns_it_on(make):
 
     create(a, "declined").accept_defaults().finish()
     assert choice(a) == "no"
-    assert "Away from home" not in create(a, "later").accept_defaults().finish()
+    later = create(a, "later").accept_defaults().finish()
+    assert "Away from home" not in later and "backups" not in later
     a.run("config", "unset", "device.dht")
     creating = create(a, "accepted").change("Away from home")
     assert "Away from home is on" in creating.plan()
