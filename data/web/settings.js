@@ -102,7 +102,7 @@ function openRules({ name: folder, mount_hex: mount }, local) {
   });
 }
 
-const OWNER_WORDS = [[10, 2], [13, 4], [16, 1]]; // line and column, in the key's secret half
+const OWNER_WORDS = [[5, 6], [7, 4], [8, 5]]; // line and column, in the key's secret half
 
 // Offer to make a printed key the owner key. The user shows that the words are on paper.
 function ownerProposal(folder, lines) {
@@ -110,7 +110,8 @@ function ownerProposal(folder, lines) {
   const rows = lines.filter((line) => !line.startsWith("#")).map((line) => line.trim().split(/\s+/));
   let isWrong, result;
   async function submit(typed) {
-    isWrong = OWNER_WORDS.some(([line, column]) => rows[line - 1][column] !== typed[`line${line}`].trim().toLowerCase());
+    isWrong = OWNER_WORDS.some(([line, column]) =>
+      rows[line - 1][column].slice(0, 3) !== typed[`line${line}`].trim().toLowerCase().slice(0, 3));
     if (!isWrong) result = await call("owner_key", { folder: hex(folder), key: hex(key) });
     redraw();
   }

@@ -543,7 +543,8 @@ static enum exits check_owner_options(const struct call *call)
 static enum exits run_paper(const struct call *call)
 {
 	const struct paper_options options = {command_value(call, "file"),
-					      command_flag(call, "replace")};
+					      command_flag(call, "replace"),
+					      command_flag(call, "short")};
 	struct located folder;
 
 	if (command_flag(call, "owner") || command_value(call, "at") ||
@@ -598,6 +599,8 @@ static enum exits run_recovery(const struct call *call)
 	const struct owner_choice choice = {command_value(call, "with"),
 					    command_value(call, "without")};
 
+	if (command_flag(call, "short") && !(j.paper && command_flag(call, "print")))
+		return command_misuse(call->command, "--short needs --print and --paper");
 	if (command_value(call, "trust") || command_value(call, "make-owner"))
 		return run_owner_decision(call);
 	if (j.paper && !command_flag(call, "restore"))
@@ -615,8 +618,9 @@ static enum exits run_recovery(const struct call *call)
 	if (has_bucket_options(call))
 		return command_misuse(call->command, "these options need --bucket");
 	if (command_flag(call, "restore"))
-		return j.at ? sheet_restore_run(&j, &choice)
-			    : command_misuse(call->command, "--restore needs --at or --bucket");
+		return j.at || confirm_is_typed()
+			       ? sheet_restore_run(&j, &choice)
+			       : command_misuse(call->command, "--restore needs --at or --bucket");
 	return run_print(call);
 }
 
@@ -656,13 +660,15 @@ static const struct command_option leave_options[] = {
 static const struct command_option recovery_options[] = {
 	{"print", NULL, "Create a recovery key for FOLDER and print it"},
 	{"paper", NULL,
-	 "Make one key the owner key of all your folders, also of later ones: a new key with "
-	 "--print, and otherwise the one that you have"},
+	 "Let one recovery paper cover all your folders, also later ones: a new one with --print, "
+	 "and otherwise the one that you have"},
+	{"short", NULL, "With --print --paper: 24 words instead of 68, as on a terminal"},
 	{"all", NULL, "With --print: one page for all folders of which this device is an admin"},
 	{"owner", NULL, "With --print: make it the owner key, which no device can revoke"},
 	{"replace", NULL, "With --owner or --paper: replace an owner key whose words are lost"},
 	{"make-owner", "KEY", "Make a recovery key, such as sheet-1a2b, the owner key of FOLDER"},
-	{"trust", "ID", "Trust a new paper, or another owner key of FOLDER, on this device"},
+	{"trust", "ID",
+	 "Trust a new recovery paper, or another owner key of FOLDER, on this device"},
 	{"restore", NULL, "Join the folders of a recovery key, and mount them on or in DIR"},
 	{"at", "HOST[:PORT]", "With --restore: the address of a member or helper"},
 	{"file", "FILE", "Read the key from FILE instead of standard input"},
@@ -776,11 +782,11 @@ const struct command cmd_members_commands[] = {
 	{
 		.name = "recovery",
 		.arguments = "[FOLDER|DIR]",
-		.summary = "Print or use a recovery key",
-		.details = "A recovery key is a list of words. It makes a new device an admin when "
-			   "all admins' devices are lost. With a bucket, it restores the folder "
-			   "even if "
-			   "no device is left.",
+		.summary = "Print or use the recovery paper",
+		.details =
+			"The recovery paper is a list of words. It gets your folders back on a new "
+			"computer when the others are lost or stolen. A device or a bucket that "
+			"has the files must be left.",
 		.example = "peerfs recovery --print --paper\n"
 			   "peerfs recovery --restore ~/Documents --at nas.example.org\n"
 			   "peerfs recovery --restore ~/Documents --bucket s3://files/docs "

@@ -3,6 +3,7 @@
 #include "base/values.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
+#include "cli/client/peek.h"
 #include "cli/client/whole_folder.h"
 #include "cli/families.h"
 #include "cli/members/create.h"
@@ -11,6 +12,7 @@
 #include "cli/members/inviting.h"
 #include "cli/members/join_input.h"
 #include "cli/members/offering.h"
+#include "cli/members/paper_folders.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 
@@ -241,9 +243,12 @@ static enum exits run_invite(const struct call *call)
 	if (find_conflict_with_offer(call))
 		return command_misuse(call->command, "--to and --%s cannot be combined",
 				      find_conflict_with_offer(call));
+	json_auto_t *paper_before = peek_daemon("paper", NULL);
 	const enum exits x = select_folders(call, &owner, &folders);
 	const enum exits invited = x && x != EXIT_PARTLY ? x : invite(call, folders, owner);
 
+	if (!invited || invited == EXIT_PARTLY)
+		paper_folders_mention_shared(paper_before);
 	return invited ? invited : x;
 }
 
@@ -306,8 +311,8 @@ static const struct command_option create_options[] = {
 	{"to", "DEVICE,...|none",
 	 "Offer the folder to these devices (default: on a terminal, your own computers)"},
 	{"paper", NULL,
-	 "Make your paper the owner key (the default on a terminal, if you have one)"},
-	{"no-paper", NULL, "Do not make your paper the owner key, as for a team's folder"},
+	 "Let your recovery paper cover it (the default on a terminal, if you have one)"},
+	{"no-paper", NULL, "Do not let your recovery paper cover it, as for a team's folder"},
 	{"compatible", NULL,
 	 "Keep the merge rules of peerfs 0.1.0, so that a device that runs it can always join"},
 	{0},

@@ -4,41 +4,40 @@
  *
  * A typist leaves out headings and numbers, and a mail program wraps lines, so the layout cannot
  * say where a key begins.  Its checksum does.  The words of all lines that are not prose form one
- * sequence, and any RECOVERY_KEY_WORDS in a row that have the right checksum are a key.  A mistake
+ * sequence, and any words in a row that have the right length and checksum are a key.  A mistake
  * therefore costs only its own key.
  *
- * The words that are left over are flawed keys.  Headings serve only to separate and name those.
+ * The words that are left over are keys with a slip, which is corrected, or else flawed keys.
+ * Headings serve only to separate and name those.
+ *
+ * I1  The work is bounded: each search adds a key to the page, and a page has at most OFFERS_MAX.
  */
 #include "codec/recovery_page.h"
-#include "base/hash.h"
 #include "base/text.h"
 #include "codec/words.h"
 #include <stdlib.h>
 
-#define SUMMED (HASH_LEN + 32)
-#define WORDS_MAX ((size_t)2 * OFFERS_MAX * RECOVERY_KEY_WORDS)
+#define WORDS_MAX ((size_t)2 * OFFERS_MAX * RECOVERY_LONG_WORDS)
 #define CHANCE_WORDS 2 /* a line of prose may have this many words of the list */
 
 struct word {
 	struct bytes text;
 	struct bytes folder; /* from a heading before this word */
 	size_t line;
-	uint8_t value;
-	bool is_known;
+	int value; /* or RECOVERY_NO_WORD */
 };
 
 struct sequence {
 	struct word at[WORDS_MAX];
+	int values[WORDS_MAX]; /* of those words */
 	size_t count;
 };
 
-void recovery_page_set_checksum(uint8_t key[RECOVERY_KEY_WORDS])
-{
-	struct hash h;
-
-	hash_blake((struct bytes){key, SUMMED}, &h);
-	memcpy(key + SUMMED, h.b, RECOVERY_KEY_WORDS - SUMMED);
-}
+struct run { /* a part of the sequence */
+	const struct word *at;
+	const int *values;
+	size_t count;
+};
 
 /* ---- from lines to words ---- */
 
@@ -61,35 +60,45 @@ static bool next_word(struct bytes *rest, struct word *ret)
 			text.len--;
 		if (!text.len)
 			continue;
-		*ret = (struct word){.text = text};
-		ret->is_known = words_find(text, &ret->value);
+		uint8_t value;
+		const bool is_known = words_find_by_start(text, &value);
+
+		*ret = (struct word){.text = text, .value = is_known ? value : RECOVERY_NO_WORD};
 		return true;
 	}
 	return false;
 }
 
-struct bytes recovery_page_unknown_word(struct bytes line)
+size_t recovery_page_count_unknown(struct bytes line, struct bytes *ret_last)
 {
 	struct bytes rest = before_comment(line);
+	size_t count = 0;
 
-	for (struct word w; next_word(&rest, &w);)
-		if (!w.is_known)
-			return w.text;
-	return (struct bytes){0};
+	for (struct word w; next_word(&rest, &w);) {
+		if (w.value != RECOVERY_NO_WORD)
+			continue;
+		*ret_last = w.text;
+		count++;
+	}
+	return count;
 }
 
 /* Return true if a line is not part of a key.  previous is the last line's number of key words. */
 static bool is_prose(struct bytes line, size_t previous)
 {
-	size_t known = 0, unknown = 0;
+	size_t all = 0, known = 0, exact = 0;
+	uint8_t unused;
 
-	for (struct word w; next_word(&line, &w);) {
-		known += w.is_known;
-		unknown += !w.is_known;
+	for (struct word w; next_word(&line, &w); all++) {
+		known += w.value != RECOVERY_NO_WORD;
+		exact += words_find(w.text, &unused);
 	}
-	if (known + unknown == 1 && previous == 1) /* a key with one word on each line */
+	if (all == 1 && previous == 1) /* a key with one word on each line */
 		return false;
-	return known <= CHANCE_WORDS && known < unknown;
+	/* Many English words begin like one of the list, so a few of those prove nothing. */
+	if (4 * known >= 3 * all)
+		return false;
+	return exact <= CHANCE_WORDS && 2 * exact < all;
 }
 
 /* Return the word in the last pair of quotation marks, or an empty text. */
@@ -112,6 +121,14 @@ static struct bytes quoted_name(struct bytes text)
 	return name;
 }
 
+static bool has_paper_title(struct bytes text)
+{
+	for (; text.len; text = text_after(text, 1))
+		if (bytes_prefix(text, bytes_text(RECOVERY_PAPER_TITLE)))
+			return true;
+	return false;
+}
+
 static enum err read_words(struct bytes text, struct sequence *ret)
 {
 	struct bytes line, folder = {0};
@@ -131,6 +148,7 @@ static enum err read_words(struct bytes text, struct sequence *ret)
 				return fail(ERR_FBIG);
 			w.line = number;
 			w.folder = folder;
+			ret->values[ret->count] = w.value;
 			ret->at[ret->count++] = w;
 			folder.len = 0;
 		}
@@ -140,21 +158,16 @@ static enum err read_words(struct bytes text, struct sequence *ret)
 
 /* ---- from words to keys ---- */
 
-/* Return true if the first RECOVERY_KEY_WORDS of count words are a valid key. */
-static bool starts_with_key(const struct word *words, size_t count)
+static struct run run_after(struct run run, size_t count)
 {
-	uint8_t key[RECOVERY_KEY_WORDS];
-	bool is_valid = true;
+	assert(count <= run.count);
+	return (struct run){run.at + count, run.values + count, run.count - count};
+}
 
-	if (count < RECOVERY_KEY_WORDS)
-		return false;
-	for (size_t k = 0; k < SUMMED; k++)
-		key[k] = words[k].value;
-	recovery_page_set_checksum(key);
-	for (size_t k = 0; k < RECOVERY_KEY_WORDS; k++)
-		is_valid &= words[k].is_known && words[k].value == key[k];
-	explicit_bzero(key, sizeof(key));
-	return is_valid;
+static struct run run_of_first(struct run run, size_t count)
+{
+	assert(count <= run.count);
+	return (struct run){run.at, run.values, count};
 }
 
 /* Copy as much of text as fits into a zeroed string. */
@@ -164,84 +177,179 @@ static void copy_text(struct bytes text, char *to, size_t size)
 		memcpy(to, text.at, MIN(text.len, size - 1));
 }
 
-static enum recovery_flaw examine(const struct word *words, size_t count, struct recovery_key *key)
+/* Append a key that stands for all words of a run.  Returns NULL if the page is full. */
+static struct recovery_key *add_key(struct recovery_page *page, struct run run)
 {
-	for (size_t k = 0; k < count; k++) {
-		if (words[k].is_known)
-			continue;
-		key->unknown_at = k + 1;
-		copy_text(words[k].text, key->unknown, sizeof(key->unknown));
-		return RECOVERY_UNKNOWN_WORD;
-	}
-	if (count != RECOVERY_KEY_WORDS)
-		return RECOVERY_WRONG_LENGTH;
-	if (!starts_with_key(words, count))
-		return RECOVERY_WRONG_CHECKSUM;
-	for (size_t k = 0; k < count; k++)
-		key->bytes[k] = words[k].value;
-	return RECOVERY_VALID;
-}
-
-static enum err add_key(struct recovery_page *page, const struct word *words, size_t count)
-{
-	assert(count > 0);
+	assert(run.count > 0);
 	if (page->count == OFFERS_MAX)
-		return fail(ERR_FBIG);
+		return NULL;
 	struct recovery_key *key = &page->keys[page->count++];
 
-	key->line = words[0].line;
-	key->words = count;
-	copy_text(words[0].folder, key->folder, sizeof(key->folder));
-	key->flaw = examine(words, count, key);
-	return ERR_OK;
+	key->line = run.at[0].line;
+	key->typed = run.count;
+	copy_text(run.at[0].folder, key->folder, sizeof(key->folder));
+	return key;
 }
 
-/* Return how many of the words that are left over belong to the first flawed key. */
-static size_t flawed_length(const struct word *words, size_t count)
+static void note_slip(struct recovery_key *key, struct run run, struct recovery_slip slip)
+{
+	key->slip = slip;
+	if (slip.kind == SLIP_WRONG || slip.kind == SLIP_EXTRA)
+		copy_text(run.at[slip.at].text, key->mistake, sizeof(key->mistake));
+}
+
+static enum recovery_flaw examine(struct run run, struct recovery_key *key)
+{
+	for (size_t k = 0; k < run.count; k++) {
+		if (run.values[k] != RECOVERY_NO_WORD)
+			continue;
+		key->unknown_at = k + 1;
+		copy_text(run.at[k].text, key->mistake, sizeof(key->mistake));
+		return RECOVERY_UNKNOWN_WORD;
+	}
+	if (run.count == RECOVERY_LONG_WORDS || run.count == RECOVERY_SHORT_WORDS)
+		return RECOVERY_WRONG_CHECKSUM;
+	return RECOVERY_WRONG_LENGTH;
+}
+
+/* Return true if a run starts with a key that has one slip, and no other key fits.  More words may
+ * follow it. */
+static bool search_start(struct run run, struct recovery_search *search)
+{
+	static const size_t lengths[] = {RECOVERY_LONG_WORDS,      RECOVERY_LONG_WORDS + 1,
+					 RECOVERY_LONG_WORDS - 1,  RECOVERY_SHORT_WORDS,
+					 RECOVERY_SHORT_WORDS + 1, RECOVERY_SHORT_WORDS - 1};
+
+	*search = (struct recovery_search){.is_found = false};
+	/* A slip near the end fits several lengths.  That of the whole run describes it best. */
+	recovery_words_search(run.values, run.count, search);
+	for (size_t k = 0; k < ARRAY_LEN(lengths); k++)
+		if (lengths[k] < run.count)
+			recovery_words_search(run.values, lengths[k], search);
+	return search->is_found && !search->is_ambiguous;
+}
+
+/* Return the length of a heading such as "family", which has only words of the list; or 0. */
+static size_t heading_length(struct run run)
+{
+	for (size_t k = 1; k <= CHANCE_WORDS && k < run.count; k++)
+		if (run.at[k].line != run.at[0].line)
+			return k;
+	return 0;
+}
+
+/* Correct the key at the start of a run.  Returns the number of words that it takes, or 0. */
+static size_t correct(struct run run, struct recovery_key *key)
+{
+	struct recovery_search search;
+	bool is_corrected = search_start(run, &search);
+	const size_t heading = search.is_found ? 0 : heading_length(run);
+
+	if (heading)
+		is_corrected = search_start(run_after(run, heading), &search);
+	if (is_corrected) {
+		key->words = search.words;
+		key->typed = search.typed;
+		note_slip(key, run_after(run, heading), search.slip);
+	}
+	explicit_bzero(&search, sizeof(search));
+	return is_corrected ? heading + key->typed : 0;
+}
+
+/* Return the words before the next heading with a folder's name. */
+static struct run first_section(struct run run)
 {
 	size_t len = 1;
 
-	while (len < count && !words[len].folder.len)
+	while (len < run.count && !run.at[len].folder.len)
 		len++;
-	return len < RECOVERY_KEY_WORDS * 3 / 2 ? len : RECOVERY_KEY_WORDS;
+	return run_of_first(run, len);
+}
+
+/* Return the words of a section that belong to its first key, if that is flawed. */
+static struct run first_flawed(struct run section)
+{
+	if (section.count < RECOVERY_LONG_WORDS * 3 / 2)
+		return section;
+	return run_of_first(section, RECOVERY_LONG_WORDS);
+}
+
+static size_t count_known(struct run run)
+{
+	size_t known = 0;
+
+	for (size_t k = 0; k < run.count; k++)
+		known += run.values[k] != RECOVERY_NO_WORD;
+	return known;
 }
 
 /* Add the words between two valid keys.  A few words, such as the heading "family", are no key. */
-static enum err add_flawed(struct recovery_page *page, const struct word *words, size_t count)
+static enum err add_leftovers(struct recovery_page *page, struct run run)
 {
-	while (count) {
-		const size_t len = flawed_length(words, count);
-		size_t known = 0;
+	page->trailing_words = run.count;
+	while (run.count) {
+		const struct run section = first_section(run), flawed = first_flawed(section);
 
-		for (size_t k = 0; k < len; k++)
-			known += words[k].is_known;
-		const enum err e = known > CHANCE_WORDS ? add_key(page, words, len) : ERR_OK;
+		if (count_known(flawed) <= CHANCE_WORDS) {
+			run = run_after(run, flawed.count);
+			continue;
+		}
+		struct recovery_key *key = add_key(page, flawed); /* I1 */
 
-		if (e)
-			return e;
-		words += len;
-		count -= len;
+		if (!key)
+			return fail(ERR_FBIG);
+		const size_t corrected = correct(section, key);
+
+		run = run_after(run, corrected ? corrected : flawed.count);
+		if (corrected)
+			page->trailing_words = run.count;
+		else
+			key->flaw = examine(flawed, key);
 	}
 	return ERR_OK;
 }
 
-static enum err find_keys(const struct sequence *s, struct recovery_page *page)
+/* An extra word before or after the only key leaves that key valid, but is a slip all the same. */
+static void note_outer_word(struct recovery_page *page, struct run all)
 {
-	size_t used = 0;
+	struct recovery_key *key = page->keys;
+	struct recovery_words unused;
 
-	for (size_t k = 0; k < s->count; k++) {
-		if (k < used || !starts_with_key(s->at + k, s->count - k))
+	if (page->count != 1 || key->flaw || key->slip.kind != SLIP_NONE)
+		return;
+	if (all.count != key->typed + 1)
+		return;
+	const bool is_last = recovery_words_read(all.values, all.count, &unused);
+
+	explicit_bzero(&unused, sizeof(unused));
+	note_slip(key, all, (struct recovery_slip){SLIP_EXTRA, is_last ? key->typed : 0});
+	key->typed++;
+	page->trailing_words = 0;
+}
+
+static enum err find_keys(struct run rest, struct recovery_page *page, struct recovery_words *found)
+{
+	size_t start = 0;
+
+	while (start < rest.count) {
+		if (!recovery_words_read(rest.values + start, rest.count - start, found)) {
+			start++;
 			continue;
-		enum err e = add_flawed(page, s->at + used, k - used);
+		}
+		const enum err e = add_leftovers(page, run_of_first(rest, start));
 
-		if (!e)
-			e = add_key(page, s->at + k, RECOVERY_KEY_WORDS);
 		if (e)
 			return e;
-		used = k + RECOVERY_KEY_WORDS;
+		rest = run_after(rest, start);
+		struct recovery_key *key = add_key(page, run_of_first(rest, found->count));
+
+		if (!key)
+			return fail(ERR_FBIG);
+		key->words = *found;
+		rest = run_after(rest, found->count);
+		start = 0;
 	}
-	page->trailing_words = s->count - used;
-	return add_flawed(page, s->at + used, s->count - used);
+	return add_leftovers(page, rest);
 }
 
 enum err recovery_page_parse(struct bytes text, struct recovery_page *ret)
@@ -252,10 +360,17 @@ enum err recovery_page_parse(struct bytes text, struct recovery_page *ret)
 	if (!s)
 		return fail(ERR_NOMEM);
 	enum err e = read_words(text, s);
+	const struct run all = {s->at, s->values, s->count};
+	struct recovery_words scratch;
 
+	ret->has_paper_title = has_paper_title(text);
 	if (!e)
-		e = find_keys(s, ret);
+		e = find_keys(all, ret, &scratch);
+	if (!e)
+		note_outer_word(ret, all);
+	explicit_bzero(&scratch, sizeof(scratch));
 	explicit_bzero(s->at, s->count * sizeof(s->at[0]));
+	explicit_bzero(s->values, s->count * sizeof(s->values[0]));
 	free(s);
 	return e;
 }

@@ -4,40 +4,40 @@
 #define PEERFS_RECOVERY_PAGE_H
 
 #include "codec/pairing.h"
+#include "codec/recovery_words.h"
 
-/* A key has a word for each byte of the folder's id, a seed and a checksum. */
-#define RECOVERY_KEY_WORDS (32 + 32 + 4)
+/* The title of a recovery paper has this text.  Keys from releases before 0.7.0 lack it. */
+#define RECOVERY_PAPER_TITLE "of all your peerfs folders"
 
-enum recovery_flaw {
-	RECOVERY_VALID,
-	RECOVERY_UNKNOWN_WORD,
-	RECOVERY_WRONG_LENGTH,
-	RECOVERY_WRONG_CHECKSUM,
+enum recovery_flaw { /* what is wrong with a key that could not be corrected */
+		     RECOVERY_VALID,
+		     RECOVERY_UNKNOWN_WORD,
+		     RECOVERY_WRONG_LENGTH,
+		     RECOVERY_WRONG_CHECKSUM,
 };
 
 struct recovery_key {
 	enum recovery_flaw flaw;
-	uint8_t bytes[RECOVERY_KEY_WORDS]; /* if it is valid */
+	struct recovery_words words; /* if it is valid */
+	struct recovery_slip slip; /* that was corrected */
 	char folder[MEMBER_NAME_MAX + 1]; /* from its heading, or "" */
-	size_t line, words; /* its first line, from 1; its length */
-	size_t unknown_at; /* the first unknown word, from 1 */
-	char unknown[32];
+	size_t line, typed; /* its first line, from 1; its number of words on the page */
+	size_t unknown_at; /* of a flawed key: the first unknown word, from 1 */
+	char mistake[32]; /* that word, or the wrong or extra word of the slip */
 };
 
 struct recovery_page {
 	size_t count;
 	struct recovery_key keys[OFFERS_MAX];
 	size_t trailing_words; /* after the last valid key */
+	bool has_paper_title;
 };
 
-/* Set the checksum at the end of a key. */
-void recovery_page_set_checksum(uint8_t key[RECOVERY_KEY_WORDS]);
+/* Count the unknown words of a line, and get the last one.  Comments and numbers are skipped. */
+size_t recovery_page_count_unknown(struct bytes line, struct bytes *ret_last);
 
-/* Return the first unknown word of a line, or an empty text.  Comments and numbers are skipped. */
-struct bytes recovery_page_unknown_word(struct bytes line);
-
-/* List the valid and the flawed keys in text, in their order.  Returns ERR_FBIG if there are more
- * than OFFERS_MAX, or ERR_NOMEM.  The caller erases *ret. */
+/* List the valid and the flawed keys in text, in their order.  One slip in each key is corrected.
+ * Returns ERR_FBIG if there are more than OFFERS_MAX, or ERR_NOMEM.  The caller erases *ret. */
 enum err recovery_page_parse(struct bytes text, struct recovery_page *ret) MUST_USE;
 
 #endif

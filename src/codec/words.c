@@ -109,6 +109,23 @@ bool words_find(struct bytes word, uint8_t *ret)
 	return false;
 }
 
+bool words_find_by_start(struct bytes word, uint8_t *ret)
+{
+	uint8_t start[WORDS_DISTINCT];
+
+	if (word.len < sizeof(start))
+		return false;
+	for (size_t k = 0; k < sizeof(start); k++)
+		start[k] = text_lower(word.at[k]);
+	for (size_t k = 0; k < ARRAY_LEN(words); k++) {
+		if (memcmp(start, words[k], sizeof(start)) != 0)
+			continue;
+		*ret = (uint8_t)k;
+		return true;
+	}
+	return false;
+}
+
 enum err words_code_parse(const char *text, struct words_code *ret, struct bytes *unknown)
 {
 	struct bytes rest = bytes_text(text);

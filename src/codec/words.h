@@ -12,6 +12,7 @@
 #include "base/err.h"
 
 #define WORDS_LEN_MAX 8
+#define WORDS_DISTINCT 3 /* No two words share this many first letters. */
 #define WORDS_NUMBER_MAX 99
 #define WORDS_RANDOM 6
 #define WORDS_CODE_TEXT (3 + 2 * (1 + WORDS_LEN_MAX) + 1)
@@ -19,6 +20,9 @@
 const char *words_at(uint8_t k);
 bool words_find(struct bytes word, uint8_t *ret); /* its k; capitals do not matter */
 const char *words_complete(struct bytes begun); /* the word that begins so; NULL: none or several */
+
+/* Find a word by its first WORDS_DISTINCT letters, in either case.  The others do not matter. */
+bool words_find_by_start(struct bytes word, uint8_t *ret);
 
 /* Remove the next word from *text, skipping blanks, dashes, quotation marks and punctuation.  The
  * result is empty at the end of the text. */

@@ -5,5 +5,6 @@ libcore_a_SOURCES += \
 	src/person/mine_answers.c src/person/mine_answers.h \
 	src/person/paper.c src/person/paper.h \
 	src/person/paper_mine.c src/person/paper_mine.h \
+	src/person/recovery.c src/person/recovery.h \
 	src/person/revocations.c src/person/revocations.h \
 	src/person/coverage.c src/person/coverage.h

@@ -21,18 +21,31 @@ static void try_invitation(struct bytes text)
 	}
 }
 
+static void check_valid_key(const struct recovery_key *key)
+{
+	const enum recovery_slip_kind kind = key->slip.kind;
+	int typed[RECOVERY_LONG_WORDS];
+	struct recovery_words again;
+
+	for (size_t k = 0; k < key->words.count; k++)
+		typed[k] = key->words.at[k];
+	assert(recovery_words_read(typed, key->words.count, &again));
+	assert(again.count == key->words.count);
+	assert(key->typed + (kind == SLIP_MISSING) == key->words.count + (kind == SLIP_EXTRA));
+	assert(key->slip.at + (kind == SLIP_SWAPPED) < key->words.count + (kind == SLIP_EXTRA));
+}
+
 static void try_recovery_page(struct bytes text)
 {
 	static struct recovery_page page;
 
 	if (recovery_page_parse(text, &page))
 		return;
-	for (size_t k = 0; k < page.count; k++) {
-		struct recovery_key key = page.keys[k];
-
-		recovery_page_set_checksum(key.bytes);
-		assert(key.flaw || memcmp(key.bytes, page.keys[k].bytes, sizeof(key.bytes)) == 0);
-		assert(key.unknown_at <= key.words && strlen(key.folder) < sizeof(key.folder));
+	for (const struct recovery_key *key = page.keys; key < page.keys + page.count; key++) {
+		if (!key->flaw)
+			check_valid_key(key);
+		assert(key->unknown_at <= key->typed && strlen(key->folder) < sizeof(key->folder));
+		assert(strlen(key->mistake) < sizeof(key->mistake));
 	}
 }
 

@@ -41,7 +41,7 @@ def make_own(one, other):
     other.run("own", one.name, "yes")
 
 
-def restoring(device, at, paper):
+def restoring(device, at, paper, place=None):
     write(device.home + "/paper", paper.encode())
-    return ("recovery", "--restore", device.dir, "--at", f"127.0.0.1:{at.port}", "--file",
-            device.home + "/paper")
+    return ("recovery", "--restore", place or device.dir, "--at", f"127.0.0.1:{at.port}",
+            "--file", device.home + "/paper")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The table of set-up, and its steps: a pairing on terminals, the recovery page, and a switch of
+"""The table of set-up, and its steps: a pairing on terminals, the recovery paper, and a switch of
 the page's plan.  tests/mount/cli/setup_table.py and answers.py run the rows."""
 
 import re
@@ -7,6 +7,7 @@ import re
 from terminal import Terminal
 
 CODE = re.compile(r"\d+-[a-z]+-[a-z]+(?=\s)")
+ASKS_FOR_WORDS = "to cancel: "
 # Each was once taken for a yes or a no.
 UNCLEAR_ANSWERS = ["ok", "keep", "Yes.", "yy", "no problem", "x" * 79 + "y"]
 # An offered folder's name and its directory on the sender.  Then the place that is proposed if the
@@ -52,12 +53,21 @@ def start_pairing(inviter, joiner, invite_words, join_words, own=True, **options
 
 
 def recovery_words(text):
-    """Return the words that the question in this text asks for, from the page before it."""
-    lines = {}
-    for folder, rows in re.findall(r'# Recovery key \S+ of .* "(.*)"\n((?: ?\d+ .*\n)+)', text):
-        lines[folder] = [row.split() for row in rows.splitlines()]
-    return " ".join(lines[folder][int(line) - 1][int(word)]
-                    for folder, line, word in re.findall(r"(\S+) line (\d+) word (\d+)", text))
+    """Return the words that the last question in this text asks for, from the page before it."""
+    keys = {}
+    for line in text.splitlines():
+        if title := re.search(r'Recovery \w+ sheet-\w+ of .* "(.*)"$', line):
+            rows = keys[title[1]] = []
+        elif keys and re.fullmatch(r" ?\d( +[a-z]+)+", line):
+            rows.append(line.split())
+    asked = re.findall(r"(\S+) line (\d+) word (\d+)", re.split("Type these|Now type", text)[-1])
+    return " ".join(keys.get(folder, rows)[int(line) - 1][int(word)]
+                    for folder, line, word in asked)
+
+
+def page_in(text):
+    """Return the page of recovery keys that a terminal has shown."""
+    return text[re.search("(?m)^# ", text).start():text.index("Copy or print this page")]
 
 
 def switch(browser, name, on):

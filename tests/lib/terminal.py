@@ -14,7 +14,7 @@ from devices import PATIENCE, PEERFS
 
 QUESTION = re.compile(r"\[[yY]/[nN]\] ")
 PLAN_LINE = re.compile(r"(?m)^ +(\d+) (.*)")
-RECOVERY_OFFER = "Show the recovery page now?"
+RECOVERY_OFFER = "Show the recovery paper now?"
 
 
 class Terminal:
@@ -108,7 +108,7 @@ class Terminal:
 
     def finish(self, code=0):
         """Wait for the command to end with this exit code (None: any), and return its output.
-        The recovery page that ends a first pairing is declined."""
+        The recovery paper that ends a first pairing is declined."""
         deadline = time.monotonic() + PATIENCE
         while True:
             if self.text.endswith(RECOVERY_OFFER + " [Y/n] ") and (

@@ -35,7 +35,7 @@ VARYING = {
     "recovery_id": r"(?<=sheet-)[0-9a-f]{4}",
     "paper": r"(?:^ [1-9]  [a-z.].*\n)+",
     "asked": r"line \d word \d",
-    "typed": r"(?<=to make no keys: ).+",
+    "typed": r"(?<=to cancel: ).+",
     "both_folders": r'"Documents", "Pictures"|"Pictures", "Documents"',
     "process": r"(?<=, process )\d+",
     "free_space": SIZE + r"(?= free$| free[);]| are free)",

@@ -14,6 +14,7 @@ libcli_a_SOURCES += \
 	src/cli/members/paper_ask.c src/cli/members/paper_ask.h \
 	src/cli/members/paper_command.c src/cli/members/paper_command.h \
 	src/cli/members/paper_folders.c src/cli/members/paper_folders.h \
+	src/cli/members/paper_print.c src/cli/members/paper_print.h \
 	src/cli/members/paper_plan.c src/cli/members/paper_plan.h \
 	src/cli/members/person.c src/cli/members/person.h \
 	src/cli/members/leftovers.c src/cli/members/leftovers.h \

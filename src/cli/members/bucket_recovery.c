@@ -56,7 +56,7 @@ struct recovering {
 	struct folder_id folder;
 	char id[2 * HASH_LEN + 1];
 	struct sign_pair key;
-	const struct recovery_page *page;
+	struct recovery_page *page; /* empty until the user has typed the words */
 	/* Gets the folders below a prefix that holds none itself; NULL in such a folder. */
 	struct wr *below;
 	const char *parent; /* of a mount point that is named after the folder, or NULL */
@@ -212,9 +212,11 @@ static enum err try_key(struct recovering *r, struct objects *o, const struct re
 {
 	char problem[OBJECTS_PROBLEM_MAX];
 
-	sign_pair_init(&r->key, key->bytes + HASH_LEN);
-	if (bucket_format_open_keys(keys_object, &r->key, &r->folder))
-		memcpy(r->folder.b, key->bytes, sizeof(r->folder.b));
+	recovery_words_pair(&key->words, &r->key);
+	if (!bucket_format_open_keys(keys_object, &r->key, &r->folder))
+		return bucket_claim_identify(o, &r->folder, problem);
+	if (!recovery_words_folder(&key->words, &r->folder)) /* No marker has this ID. */
+		r->folder = (struct folder_id){{0}};
 	return bucket_claim_identify(o, &r->folder, problem);
 }
 
@@ -225,9 +227,10 @@ static bool opens(const struct recovery_page *page, struct bytes keys_object)
 	bool is_open = false;
 
 	for (size_t k = 0; k < page->count && !is_open; k++) {
-		sign_pair_init(&pair, page->keys[k].bytes + HASH_LEN);
-		is_open = !page->keys[k].flaw &&
-			  !bucket_format_open_keys(keys_object, &pair, &unused);
+		if (page->keys[k].flaw)
+			continue;
+		recovery_words_pair(&page->keys[k].words, &pair);
+		is_open = !bucket_format_open_keys(keys_object, &pair, &unused);
 	}
 	explicit_bzero(&pair, sizeof(pair));
 	return is_open;
@@ -266,6 +269,12 @@ static enum exits identify(struct recovering *r, struct objects *o)
 			e = try_key(r, o, &r->page->keys[k], wr_view(&keys_object));
 	if (e == ERR_EXIST && listed && listed != ERR_NOENT)
 		return cannot_read(r, o, listed);
+	if (e == ERR_EXIST && listed && r->page->keys->words.count == RECOVERY_SHORT_WORDS)
+		return client_fail(
+			EXIT_REFUSED,
+			"cannot recover from %s: it lacks log/keys, which a recovery paper "
+			"of %d words needs. Releases before 0.7.0 do not write that object.",
+			r->url, RECOVERY_SHORT_WORDS);
 	if (e == ERR_EXIST)
 		return client_fail(EXIT_REFUSED,
 				   "cannot recover from %s: it holds another folder than those of "
@@ -301,11 +310,29 @@ static enum exits download(struct recovering *r, struct objects *o)
 	return x;
 }
 
+/* Have the words typed only if the bucket can be read. */
+static enum exits ask_for_words(struct recovering *r, struct objects *o)
+{
+	char problem[OBJECTS_PROBLEM_MAX];
+	auto_wr dirs = {0};
+	enum err e = bucket_claim_identify(o, &(struct folder_id){{0}}, problem);
+
+	if (e == ERR_NOENT) /* The marker may be lost, or the folders may be further down. */
+		e = bucket_keys_list_dirs(o, &dirs);
+	if (e && e != ERR_EXIST)
+		return cannot_read(r, o, e);
+	if (!e && !dirs.len)
+		output_warn("found no folder at %s. If the prefix is wrong, press Ctrl-C", r->url);
+	return sheet_words_read(r->given->file, false, r->page);
+}
+
 /* Identify the folder, and download it unless an earlier run has created it. */
 static enum exits read_bucket(struct recovering *r, struct objects *o)
 {
-	enum exits x = identify(r, o);
+	enum exits x = r->page->count ? EXIT_DONE : ask_for_words(r, o);
 
+	if (!x)
+		x = identify(r, o);
 	ids_hex(BYTES_OF(r->folder.b), r->id);
 	if (x || has_folders_below(r) || find_folder(r, "id", r->id))
 		return x;
@@ -601,7 +628,7 @@ static enum exits recover(struct recovering *r)
 
 /* Recover the folder at a prefix.  below and parent are as in struct recovering. */
 static enum exits recover_at(const struct bucket_recovery *given,
-			     const struct s3_settings *settings, const struct recovery_page *page,
+			     const struct s3_settings *settings, struct recovery_page *page,
 			     struct wr *below, const char *parent)
 {
 	static struct recovering r; /* too large for the stack */
@@ -624,9 +651,8 @@ static enum exits recover_at(const struct bucket_recovery *given,
 
 /* Recover the folders in dirs, each on a directory of its name in parent. */
 static enum exits recover_below(const struct bucket_recovery *given,
-				const struct s3_settings *settings,
-				const struct recovery_page *page, struct bytes dirs,
-				const char *parent)
+				const struct s3_settings *settings, struct recovery_page *page,
+				struct bytes dirs, const char *parent)
 {
 	static struct s3_settings inner;
 	struct bucket_recovery each = *given;
@@ -681,7 +707,9 @@ enum exits bucket_recovery_run(const struct bucket_recovery *given)
 	if (e)
 		return client_fail(e == ERR_INVAL ? EXIT_USAGE : EXIT_FAILED, "%s", why);
 	const char *usual = !given->dir && confirm_is_typed() ? plan_recovery_home() : NULL;
-	enum exits x = sheet_words_read(given->file, false, &page);
+	enum exits x = sheet_words_are_typed(given->file)
+			       ? EXIT_DONE
+			       : sheet_words_read(given->file, false, &page);
 
 	if (!x)
 		x = recover_at(given, &settings, &page, &below, usual);

@@ -7,16 +7,10 @@
  */
 #include "cli/members/owner_key.h"
 #include "cli/client/client.h"
+#include "cli/members/paper_print.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
-#include "codec/words.h"
 #include "os/field.h"
-#include "os/rand.h"
-#include <strings.h>
-#include <unistd.h>
-
-#define WORDS_ASKED 3
-#define ATTEMPTS 3 /* for each word */
 
 static bool unhex_field(const json_t *answer, const char *key, uint8_t ret[HASH_LEN])
 {
@@ -46,16 +40,11 @@ static json_t *status_of(const char *folder)
 	return NULL;
 }
 
-/* Words that go to a file need no typing, but then only --owner makes an owner key. */
-static bool shows_words(void)
-{
-	return confirm_is_typed() && isatty(STDOUT_FILENO);
-}
-
-/* Choose the kind of key for a user who has not asked for an owner key. */
+/* Choose the kind of key for a user who has not asked for an owner key.  Words that go to a file
+ * need no typing, but then only --owner makes an owner key. */
 static enum exits propose(struct owner_plan *plan)
 {
-	json_auto_t *status = shows_words() ? status_of(plan->folder) : NULL;
+	json_auto_t *status = paper_print_is_watched() ? status_of(plan->folder) : NULL;
 
 	if (!json_object_get(status, "owner_key_possible")) /* a script, or an older daemon */
 		return EXIT_DONE;
@@ -133,48 +122,6 @@ enum exits owner_key_plan(const char *folder, const struct owner_options *option
 	return ask_daemon(folder, ret->action, NULL);
 }
 
-static bool types_word(const char *word, size_t line, size_t column)
-{
-	char typed[64];
-	bool matches = false;
-
-	for (int attempt = 0; attempt < ATTEMPTS && !matches; attempt++) {
-		(void)fprintf(stderr,
-			      "%sLine %zu, word %zu: ", attempt ? "That is not the word. " : "",
-			      line, column);
-		if (!fgets(typed, sizeof(typed), stdin) || typed[0] == '\n')
-			break;
-		char *start = typed + strspn(typed, " \t");
-
-		start[strcspn(start, " \t\r\n")] = '\0';
-		matches = strcasecmp(start, word) == 0;
-	}
-	explicit_bzero(typed, sizeof(typed));
-	return matches;
-}
-
-/* Ask for one word from each part of the secret half.  The first half is the folder's ID. */
-static bool types_words(const uint8_t words[SHEET_BYTES], size_t per_line)
-{
-	const size_t part = (SHEET_BYTES - HASH_LEN) / WORDS_ASKED;
-	uint8_t chance[32];
-
-	rand_seed(chance);
-	confirm_explain("Put the words on paper now. Then type three of them from that paper.");
-	for (size_t k = 0; k < WORDS_ASKED; k++) {
-		const size_t at = HASH_LEN + k * part + chance[k] % part;
-
-		if (!types_word(words_at(words[at]), at / per_line + 1, at % per_line + 1))
-			return false;
-	}
-	return true;
-}
-
-bool owner_key_is_written_down(const uint8_t words[SHEET_BYTES], size_t words_per_line)
-{
-	return !shows_words() || types_words(words, words_per_line);
-}
-
 static json_t *request_for(const struct owner_plan *plan, const struct device_id *key)
 {
 	struct owner_record record = {.under = plan->under, .key = *key};
@@ -193,13 +140,13 @@ static json_t *request_for(const struct owner_plan *plan, const struct device_id
 
 /* Standard output may be the file with the words, so the messages go to standard error. */
 enum exits owner_key_finish(const struct owner_plan *plan, const struct device_id *key,
-			    const uint8_t words[SHEET_BYTES], size_t words_per_line)
+			    bool is_copied)
 {
 	char name[MEMBER_NAME_MAX + 1];
 	json_auto_t *answer = NULL;
 
 	member_sheet_name(key, name);
-	if (!owner_key_is_written_down(words, words_per_line))
+	if (!is_copied)
 		return client_fail(
 			plan->is_required ? EXIT_PARTLY : EXIT_DONE,
 			"%s is only an ordinary recovery key, because its words were not "

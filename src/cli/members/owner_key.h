@@ -26,12 +26,10 @@ struct owner_plan {
 enum exits owner_key_plan(const char *folder, const struct owner_options *options,
 			  struct owner_plan *ret);
 
-/* Carry out a plan for a key whose words have been printed.  Errors are reported. */
+/* Carry out a plan for a key whose words have been printed.  is_copied is false if the user has not
+ * typed them back when asked.  Errors are reported. */
 enum exits owner_key_finish(const struct owner_plan *plan, const struct device_id *key,
-			    const uint8_t words[SHEET_BYTES], size_t words_per_line);
-
-/* On a terminal, ask for three of the words that were printed.  Elsewhere, return true. */
-bool owner_key_is_written_down(const uint8_t words[SHEET_BYTES], size_t words_per_line);
+			    bool is_copied);
 
 /* If the page has the words of a folder's owner key, let that key appoint a recovery key of the
  * folder as its successor.  Errors are reported. */

@@ -2,13 +2,13 @@
 /*
  * owner_recovery.c - choose the members that a recovery with the owner key keeps, and sign the list
  *
- * The list starts as the present members.  This computer and the device that has supplied the
- * roster are always on it, because a thief may have revoked both.  A record that arrives while the
- * user answers does not change the list.
+ * person/recovery.h has the rules.  A record that arrives while the user answers does not change
+ * the list.
  */
 #include "cli/members/owner_recovery.h"
 #include "base/cleanup.h"
 #include "cli/client/client.h"
+#include "cli/status/wording.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "replica/parts/peers/node_net.h"
@@ -17,16 +17,6 @@
 
 #define ID_DIGITS_MIN 8
 #define FOLDERS_NAMED 4 /* in a question */
-
-struct owner_candidate {
-	struct device_id device;
-	char name[MEMBER_NAME_MAX + 1], id[2 * sizeof(struct device_id) + 1];
-	enum role role; /* that it has if it is kept */
-	bool is_member, is_kept;
-	bool is_key; /* a recovery key, which never connects */
-	bool is_needed; /* the recovery cannot do without it */
-	bool is_decided;
-};
 
 struct folders {
 	struct owner_recovery *at, *end;
@@ -52,64 +42,56 @@ static void add_to_scope(struct scope *scope, const struct owner_recovery *r)
 
 /* ---- listing ---- */
 
-static struct owner_candidate candidate_of(const struct roster *roster,
-					   const struct roster_member *m, bool is_needed)
-{
-	struct owner_candidate c = {.device = m->device, .is_member = m->role != ROLE_NONE};
-
-	memcpy(c.name, m->name, sizeof(c.name));
-	ids_hex(BYTES_OF(m->device.b), c.id);
-	c.role = c.is_member ? m->role : roster_owner_restorable_role(roster, &m->device);
-	c.is_key = m->sheet;
-	c.is_needed = c.is_decided = is_needed;
-	c.is_kept = c.is_member || is_needed;
-	return c;
-}
-
 enum exits owner_recovery_list(struct owner_recovery *r, struct host *host,
 			       const struct device_id *key, const struct device_id *local)
 {
 	struct device_id source = {{0}};
 
-	assert(!r->at && !r->count);
+	assert(!r->members.at && !r->members.count);
 	host_lock(host);
-	const struct roster *roster = node_people_roster(host_node(host));
 	const bool is_connected = node_net_first_peer(host_node(host), &source);
-	const bool can_return = roster_role(roster, &source) != ROLE_NONE ||
-				roster_owner_restorable_role(roster, &source) != ROLE_NONE;
+	const struct device_id needed[] = {*key, *local, source};
+	const enum err e = recovery_list(node_people_roster(host_node(host)), needed,
+					 ARRAY_LEN(needed), &r->members);
 
-	r->at = calloc(roster_count(roster), sizeof(*r->at));
-	for (uint32_t k = 0; r->at && k < roster_count(roster); k++) {
-		const struct roster_member *m = roster_at(roster, k);
-		const bool is_needed = device_equal(&m->device, key) ||
-				       device_equal(&m->device, local) ||
-				       device_equal(&m->device, &source);
-
-		r->at[r->count] = candidate_of(roster, m, is_needed);
-		r->count += r->at[r->count].role != ROLE_NONE;
-	}
 	host_unlock(host);
-	if (!r->at)
+	if (e)
 		return client_fail(EXIT_FAILED, "out of memory");
+	const struct recovery_member *survivor = recovery_find(&r->members, &source);
+
 	if (!is_connected)
 		return client_fail(EXIT_TIME, "the connection has ended. Run the command again");
-	if (!can_return)
+	if (!survivor)
 		return client_fail(
 			EXIT_REFUSED,
 			"that device was removed before the folder had an owner key. Give "
 			"the address of another one");
+	r->local = *local;
+	memcpy(r->survivor, survivor->name, sizeof(r->survivor));
 	return EXIT_DONE;
 }
 
 void owner_recovery_fini(struct owner_recovery *r)
 {
-	free(r->at);
-	*r = (struct owner_recovery){.at = NULL};
+	free(r->members.at);
+	*r = (struct owner_recovery){.folder = ""};
 }
 
 /* ---- options ---- */
 
-static bool is_named(const struct owner_candidate *c, struct bytes word)
+struct id_text {
+	char text[2 * sizeof(struct device_id) + 1];
+};
+
+static struct id_text id_of(const struct recovery_member *m)
+{
+	struct id_text id;
+
+	ids_hex(BYTES_OF(m->device.b), id.text);
+	return id;
+}
+
+static bool is_named(const struct recovery_member *c, struct bytes word)
 {
 	static const char prefix[] = "id/";
 
@@ -117,27 +99,28 @@ static bool is_named(const struct owner_candidate *c, struct bytes word)
 		return true;
 	if (word.len > strlen(prefix) && memcmp(word.at, prefix, strlen(prefix)) == 0)
 		word = (struct bytes){word.at + strlen(prefix), word.len - strlen(prefix)};
-	return word.len >= ID_DIGITS_MIN && word.len <= strlen(c->id) &&
-	       memcmp(word.at, c->id, word.len) == 0;
+	return word.len >= ID_DIGITS_MIN && bytes_prefix(bytes_text(id_of(c).text), word);
 }
 
 /* Find the one device, in any folder, that a word names. */
 static enum exits find_named(struct folders all, struct bytes word, struct device_id *ret)
 {
-	const struct owner_candidate *found = NULL;
+	const struct recovery_member *found = NULL;
 	const char *text = (const char *)word.at;
 	const int len = (int)word.len;
 
 	for (const struct owner_recovery *r = all.at; r < all.end; r++) {
-		for (uint32_t k = 0; k < r->count; k++) {
-			if (!is_named(&r->at[k], word))
+		for (uint32_t k = 0; k < r->members.count; k++) {
+			const struct recovery_member *c = &r->members.at[k];
+
+			if (!is_named(c, word))
 				continue;
-			if (found && !device_equal(&found->device, &r->at[k].device))
+			if (found && !device_equal(&found->device, &c->device))
 				return client_fail(EXIT_USAGE,
 						   "several devices are named \"%.*s\": %.16s and "
 						   "%.16s. Give an ID",
-						   len, text, found->id, r->at[k].id);
-			found = &r->at[k];
+						   len, text, id_of(found).text, id_of(c).text);
+			found = c;
 		}
 	}
 	if (!found)
@@ -148,29 +131,20 @@ static enum exits find_named(struct folders all, struct bytes word, struct devic
 	return EXIT_DONE;
 }
 
-static struct owner_candidate *find(const struct owner_recovery *r, const struct device_id *device)
-{
-	for (uint32_t k = 0; k < r->count; k++)
-		if (device_equal(&r->at[k].device, device))
-			return &r->at[k];
-	return NULL;
-}
-
 static enum exits decide_named(struct folders all, struct bytes word, bool keeps)
 {
 	struct device_id device;
 	const enum exits x = find_named(all, word, &device);
 
 	for (const struct owner_recovery *r = all.at; !x && r < all.end; r++) {
-		struct owner_candidate *c = find(r, &device);
+		struct recovery_member *c = recovery_find(&r->members, &device);
 
 		if (!c)
 			continue;
 		if (c->is_needed && !keeps)
 			return client_fail(EXIT_USAGE, "cannot omit \"%s\": this recovery uses it",
 					   c->name);
-		c->is_kept = keeps;
-		c->is_decided = true;
+		c->answer = keeps ? RECOVERY_KEEP : RECOVERY_DROP;
 	}
 	return x;
 }
@@ -190,16 +164,21 @@ static enum exits decide_listed(struct folders all, const char *list, bool keeps
 
 /* ---- questions ---- */
 
-/* Ask about a device once for all folders in which it has this candidate's standing. */
-static void ask_about(struct folders all, const struct owner_candidate asked)
+static bool is_undecided(const struct recovery_member *m)
+{
+	return !m->is_needed && m->answer == RECOVERY_UNASKED;
+}
+
+/* Ask about a device once for all folders in which it has this entry's standing. */
+static void ask_about(struct folders all, const struct recovery_member asked)
 {
 	struct scope scope = {.folders = 0};
 	enum role role = ROLE_NONE;
 
 	for (const struct owner_recovery *r = all.at; r < all.end; r++) {
-		const struct owner_candidate *c = find(r, &asked.device);
+		const struct recovery_member *c = recovery_find(&r->members, &asked.device);
 
-		if (!c || c->is_decided || c->is_member != asked.is_member)
+		if (!c || !is_undecided(c) || c->is_member != asked.is_member)
 			continue;
 		add_to_scope(&scope, r);
 		role = MAX(role, c->role);
@@ -207,34 +186,32 @@ static void ask_about(struct folders all, const struct owner_candidate asked)
 	const bool keeps =
 		confirm_ask(asked.is_member ? CONFIRM_NO_DEFAULT : CONFIRM_NO,
 			    "%s %s (%.16s, %s)%s?", asked.is_member ? "Keep" : "Bring back",
-			    asked.name, asked.id, role_text(role), scope.text);
+			    asked.name, id_of(&asked).text, role_text(role), scope.text);
 
-	for (const struct owner_recovery *r = all.at; r < all.end; r++) {
-		struct owner_candidate *c = find(r, &asked.device);
-
-		/* A no also settles the folders that the device has left. */
-		if (!c || c->is_decided || (keeps && c->is_member != asked.is_member))
-			continue;
-		c->is_kept = keeps;
-		c->is_decided = true;
-	}
+	for (struct owner_recovery *r = all.at; r < all.end; r++)
+		recovery_answer(&r->members, &asked.device, asked.is_member, keeps);
 }
 
 /* Return an undecided present member, or former member, of any folder; or NULL. */
-static const struct owner_candidate *find_undecided(struct folders all, bool is_member)
+static const struct recovery_member *find_undecided(struct folders all, bool is_member)
 {
 	for (const struct owner_recovery *r = all.at; r < all.end; r++)
-		for (uint32_t k = 0; k < r->count; k++)
-			if (!r->at[k].is_decided && r->at[k].is_member == is_member)
-				return &r->at[k];
+		for (uint32_t k = 0; k < r->members.count; k++)
+			if (is_undecided(&r->members.at[k]) &&
+			    r->members.at[k].is_member == is_member)
+				return &r->members.at[k];
 	return NULL;
 }
 
 static enum exits ask(struct folders all)
 {
-	const struct owner_candidate *c;
+	const struct recovery_member *c;
 
-	clearerr(stdin); /* The words may have ended with Ctrl-D. */
+	if (find_undecided(all, true))
+		confirm_explain(
+			"Answer no for a computer that may be stolen. That also removes any\n"
+			"member who has joined without the surviving computer hearing of it.\n"
+			"If a computer is only broken, you can keep it, and retire it later.");
 	while ((c = find_undecided(all, true)))
 		ask_about(all, *c);
 	const bool brings_back =
@@ -262,14 +239,54 @@ enum exits owner_recovery_decide(struct owner_recovery *all, size_t count,
 
 /* ---- signing ---- */
 
+void owner_recovery_show(const struct owner_recovery *r)
+{
+	json_auto_t *names = json_string("");
+	struct scope scope = {.folders = 0};
+
+	if (!recovery_needs_list(&r->members))
+		return;
+	for (uint32_t k = 0; k < r->members.count; k++) {
+		const struct recovery_member *m = &r->members.at[k];
+
+		if (recovery_keeps(m) && !m->is_key && !device_equal(&m->device, &r->local))
+			wording_append(names, "%s, ", m->name);
+	}
+	add_to_scope(&scope, r);
+	output_say("only these will be members%s: %sthis computer. Any other is removed, also one "
+		   "that %s has not heard of.",
+		   scope.text, names ? json_string_value(names) : "", r->survivor);
+}
+
+/* Name the members that have become known only after the questions, which the list removes too. */
+static void name_latecomers(const struct owner_recovery *r, struct host *host, const char *scope)
+{
+	host_lock(host);
+	const struct roster *roster = node_people_roster(host_node(host));
+
+	for (uint32_t k = 0; k < roster_count(roster); k++) {
+		const struct roster_member *m = roster_at(roster, k);
+
+		if (m->role != ROLE_NONE && !recovery_find(&r->members, &m->device))
+			output_warn("removing %s%s too, which %s had not heard of. If it belongs "
+				    "there, invite it again.",
+				    m->name, scope, r->survivor);
+	}
+	host_unlock(host);
+}
+
 enum exits owner_recovery_sign(const struct owner_recovery *r, struct host *host)
 {
+	const struct recovery_member *const all = r->members.at, *const end =
+									 all + r->members.count;
 	struct owner_request request = {.action = OWNER_RECOVER};
 	struct scope scope = {.folders = 0};
 	auto_wr members = {0};
 
-	for (const struct owner_candidate *c = r->at; c < r->at + r->count; c++)
-		if (c->is_kept)
+	if (!recovery_needs_list(&r->members))
+		return EXIT_DONE;
+	for (const struct recovery_member *c = all; c < end; c++)
+		if (recovery_keeps(c))
 			owner_record_add_member(&members, &c->device, c->role);
 	if (members.len > MEMBERS_MAX * OWNER_ENTRY_LEN)
 		return client_fail(EXIT_USAGE, "a folder can have at most %d members", MEMBERS_MAX);
@@ -277,32 +294,25 @@ enum exits owner_recovery_sign(const struct owner_recovery *r, struct host *host
 	request.record.members = wr_view(&members);
 	enum err e = members.bad ? fail(ERR_NOMEM) : ERR_OK;
 
+	add_to_scope(&scope, r);
+	name_latecomers(r, host, scope.text);
 	while (!e && !request.is_done)
 		e = host_step(host, &(struct event){.kind = EV_OWNER, .owner = &request});
-	add_to_scope(&scope, r);
 	if (e)
 		return client_fail(exits_of(e), "cannot sign the list of members%s: %s", scope.text,
 				   err_text(e));
-	for (const struct owner_candidate *c = r->at; c < r->at + r->count; c++)
-		if (c->is_kept != c->is_member)
-			output_say("%s %s%s", c->is_kept ? "brought back" : "revoked", c->name,
+	for (const struct recovery_member *c = all; c < end; c++)
+		if (recovery_keeps(c) != c->is_member)
+			output_say("%s %s%s", c->is_member ? "revoked" : "brought back", c->name,
 				   scope.text);
 	return EXIT_DONE;
 }
 
 /* ---- delivering ---- */
 
-static bool changes_members(const struct owner_recovery *r)
+static bool awaits_list(const struct recovery_member *c, struct host *host)
 {
-	for (const struct owner_candidate *c = r->at; c < r->at + r->count; c++)
-		if (c->is_kept != c->is_member)
-			return true;
-	return false;
-}
-
-static bool awaits_list(const struct owner_candidate *c, struct host *host)
-{
-	if (!c->is_kept || c->is_key)
+	if (!recovery_keeps(c) || c->is_key)
 		return false;
 	if (c->is_needed) /* The recovery fails if this computer or the source lacks the list. */
 		return false;
@@ -313,18 +323,18 @@ static bool awaits_list(const struct owner_candidate *c, struct host *host)
 	return !has_list;
 }
 
-/* Count the devices that lack a list which changes the members.  *ret_last is one of them. */
+/* Count the devices that lack the list.  *ret_last is one of them. */
 static uint32_t count_undelivered(const struct owner_recovery *r, struct host *host,
-				  const struct owner_candidate **ret_last)
+				  const struct recovery_member **ret_last)
 {
 	uint32_t count = 0;
 
-	if (!changes_members(r))
+	if (!recovery_needs_list(&r->members))
 		return 0;
-	for (const struct owner_candidate *c = r->at; c < r->at + r->count; c++) {
-		if (!awaits_list(c, host))
+	for (uint32_t k = 0; k < r->members.count; k++) {
+		if (!awaits_list(&r->members.at[k], host))
 			continue;
-		*ret_last = c;
+		*ret_last = &r->members.at[k];
 		count++;
 	}
 	return count;
@@ -332,14 +342,14 @@ static uint32_t count_undelivered(const struct owner_recovery *r, struct host *h
 
 bool owner_recovery_is_delivered(const struct owner_recovery *r, struct host *host)
 {
-	const struct owner_candidate *last;
+	const struct recovery_member *last;
 
 	return count_undelivered(r, host, &last) == 0;
 }
 
 void owner_recovery_report_undelivered(const struct owner_recovery *r, struct host *host)
 {
-	const struct owner_candidate *last;
+	const struct recovery_member *last;
 	const uint32_t count = count_undelivered(r, host, &last);
 	struct scope scope = {.folders = 0};
 

@@ -10,6 +10,7 @@
 
 #include "config/exits.h"
 #include "folder/host.h"
+#include "person/recovery.h"
 
 struct owner_choice { /* names or IDs of devices, separated by commas; or NULL */
 	const char *with, *without;
@@ -17,8 +18,9 @@ struct owner_choice { /* names or IDs of devices, separated by commas; or NULL *
 
 struct owner_recovery { /* of one folder; zeroed if the key is not its owner key */
 	char folder[MEMBER_NAME_MAX + 1]; /* its name, if several folders are restored; or "" */
-	struct owner_candidate *at;
-	uint32_t count;
+	struct device_id local;
+	char survivor[MEMBER_NAME_MAX + 1];
+	struct recovery_folder members;
 };
 
 /*
@@ -33,10 +35,14 @@ enum exits owner_recovery_list(struct owner_recovery *r, struct host *host,
 enum exits owner_recovery_decide(struct owner_recovery *all, size_t count,
 				 const struct owner_choice *choice);
 
-/* Revoke the members that are not kept, and sign the list.  host may be a later replica. */
+/* If the folder gets a list, say who is on it, and that it removes everybody else. */
+void owner_recovery_show(const struct owner_recovery *r);
+
+/* If the folder gets a list, revoke the members that are not kept, and sign it.  host may be a
+ * later replica. */
 enum exits owner_recovery_sign(const struct owner_recovery *r, struct host *host);
 
-/* Return true if the signed list changes nothing, or every other device on it has received it. */
+/* Return true if there is no list, or every other device on it has received it. */
 bool owner_recovery_is_delivered(const struct owner_recovery *r, struct host *host);
 
 /* Warn about the devices for which owner_recovery_is_delivered() waits. */

@@ -7,16 +7,13 @@
  */
 #include "cli/members/paper_command.h"
 #include "cli/client/client.h"
+#include "cli/client/peek.h"
 #include "cli/members/owner_key.h"
 #include "cli/members/paper_folders.h"
-#include "cli/members/setup.h"
+#include "cli/members/paper_print.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
-#include "os/disk.h"
 #include "os/field.h"
-#include <unistd.h>
-
-#define WORDS_PER_LINE 4
 
 struct job {
 	json_t *survey; /* the answer to "paper" */
@@ -24,7 +21,7 @@ struct job {
 	json_t *swapped; /* those where it only takes the old paper's place as an ordinary key */
 	struct paper_grant grant;
 	struct recovery_page words;
-	uint8_t paper[SHEET_BYTES];
+	struct new_key paper;
 };
 
 static struct job job; /* too large for the stack */
@@ -37,19 +34,6 @@ static const json_t *folders_of(const struct job *j)
 static const json_t *paper_of(const struct job *j)
 {
 	return json_object_get(j->survey, "paper");
-}
-
-static json_t *find_folder(const json_t *survey, const char *name)
-{
-	json_t *folder;
-	size_t i;
-
-	json_array_foreach(json_object_get(survey, "folders"), i, folder)
-	{
-		if (field_is(folder, "name", name))
-			return folder;
-	}
-	return NULL;
 }
 
 static enum exits survey(struct job *j)
@@ -121,16 +105,15 @@ static enum exits grant_all(struct job *j)
 static enum exits read_old_paper(struct job *j, const char *file)
 {
 	if (!file && confirm_is_possible())
-		confirm_explain(
-			"You have a paper, which must appoint its successor. If its words are\n"
-			"lost, run the command again with --replace.");
+		confirm_explain("Replacing your recovery paper needs its words. If they are\n"
+				"lost, run the command again with --replace.");
 	const enum exits x = sheet_words_read(file, false, &j->words);
 
 	if (!x && has_words_of(j, field_text(paper_of(j), "key")))
 		return EXIT_DONE;
 	return client_fail(x ? x : EXIT_REFUSED,
-			   "cannot print a new paper: that needs the words of the present one, %s. "
-			   "Give them with --file. If they are lost, add --replace",
+			   "cannot print a new recovery paper: that needs the words of the present "
+			   "one, %s. Give them with --file. If they are lost, add --replace",
 			   field_text(paper_of(j), "name"));
 }
 
@@ -148,25 +131,22 @@ static json_t *list_for_printing(const struct job *j, const json_t *folder)
 	return paper_folders_confirm(folder) ? j->granted : NULL;
 }
 
-static enum exits print_paper(struct job *j, const json_t *first)
+static enum exits print_paper(struct job *j, const json_t *first, bool wants_short)
 {
-	char name[MEMBER_NAME_MAX + 1];
-	struct folder_id id;
+	json_auto_t *folders = json_copy(j->granted);
 
-	if (!ids_unhex(field_text(first, "id"), id.b, sizeof(id.b)))
+	(void)json_array_extend(folders, j->swapped);
+	paper_print_new_key(KEY_PAPER, paper_folders_count_words(folders, folders && wants_short),
+			    field_text(first, "name"), &j->paper);
+	if (!paper_print_set_folder(&j->paper, field_text(first, "id")))
 		return client_fail(EXIT_FAILED, "the daemon has not named the folder");
-	sheet_words_generate(&id, j->paper, &j->grant.key);
-	member_sheet_name(&j->grant.key, name);
-	if (output_is_json()) {
-		sheet_words_print_json(j->paper, name, field_text(first, "name"));
-	} else {
-		sheet_words_print_paper_title(stdout, name, field_text(first, "name"));
-		(void)fputs(SHEET_PAGE_HEAD SHEET_PAPER_ADVICE, stdout);
-		sheet_words_print(stdout, j->paper, WORDS_PER_LINE);
-	}
-	if (fflush(stdout) != 0 || ferror(stdout) || disk_flush(STDOUT_FILENO))
-		return client_fail(EXIT_FAILED, "cannot print the paper, so nothing was changed");
-	if (!owner_key_is_written_down(j->paper, WORDS_PER_LINE))
+	j->grant.key = j->paper.id;
+	const enum paper_shown shown = paper_print_show(&j->paper, 1, true);
+
+	if (shown == SHOWN_FAILED)
+		return client_fail(EXIT_FAILED,
+				   "cannot print the recovery paper, so nothing was changed");
+	if (shown == SHOWN_UNCONFIRMED)
 		return client_fail(EXIT_FAILED,
 				   "the words were not confirmed, so nothing was changed. Cross "
 				   "them out.");
@@ -191,10 +171,11 @@ static enum exits swap_all(struct job *j)
 		if (!field_flag(folder, "has_paper"))
 			continue;
 		if (!field_flag(folder, "admin")) {
-			x = client_fail(EXIT_PARTLY,
-					"the old paper still opens \"%s\". On an admin of that "
-					"folder, run: peerfs recovery --paper %s",
-					name, output_quote(name));
+			x = client_fail(
+				EXIT_PARTLY,
+				"the old recovery paper still opens \"%s\". On an admin of that "
+				"folder, run: peerfs recovery --paper %s",
+				name, output_quote(name));
 			continue;
 		}
 		if (paper_folders_verdict(folder) == PAPER_OWNS) /* Its successor removes it. */
@@ -217,7 +198,6 @@ static enum exits print(struct job *j, const struct paper_options *options)
 
 	if (x)
 		return x;
-	clearerr(stdin); /* The words may have ended with Ctrl-D. */
 	json_array_foreach(folders_of(j), i, folder)
 	{
 		(void)json_array_append(list_for_printing(j, folder), folder);
@@ -227,12 +207,13 @@ static enum exits print(struct job *j, const struct paper_options *options)
 
 	x = check_answered();
 	if (!x && !first)
-		x = client_fail(EXIT_REFUSED,
-				"no paper was printed, because it would own no folder. For a key "
-				"of one folder, run: peerfs recovery --print --owner FOLDER");
+		x = client_fail(
+			EXIT_REFUSED,
+			"no recovery paper was printed, because it would own no folder. For a key "
+			"of one folder, run: peerfs recovery --print --owner FOLDER");
 	j->grant.is_new = j->grant.uses_stderr = true;
 	if (!x)
-		x = print_paper(j, first);
+		x = print_paper(j, first, options->is_short || confirm_is_typed());
 	if (!x)
 		x = paper_folders_remember(&j->grant);
 	if (x)
@@ -243,7 +224,7 @@ static enum exits print(struct job *j, const struct paper_options *options)
 	if (paper_of(j))
 		paper_folders_say(
 			&j->grant,
-			"A folder that is not on this computer keeps the old paper. Check "
+			"A folder that is not on this computer keeps the old recovery paper. Check "
 			"\"peerfs status\" on your other computers.");
 	return x ? x : swapped;
 }
@@ -309,7 +290,7 @@ static enum exits settle_key(struct job *j)
 	if (!id || !ids_unhex(id, j->grant.key.b, sizeof(j->grant.key.b)))
 		return client_fail(EXIT_REFUSED,
 				   "these words are not the owner key of any folder here. To print "
-				   "a new paper, run: peerfs recovery --print --paper");
+				   "a new recovery paper, run: peerfs recovery --print --paper");
 	member_sheet_name(&j->grant.key, name);
 	output_set_text("name", name);
 	if (!has_words_of(j, id)) { /* The daemon must remember where the paper has come from. */
@@ -321,7 +302,7 @@ static enum exits settle_key(struct job *j)
 
 	if (x || is_trusted)
 		return x;
-	output_say("%s is now your paper, and the owner key of the folders that you create", name);
+	output_say("%s is now your recovery paper, and covers the folders that you create", name);
 	return survey(j);
 }
 
@@ -338,7 +319,7 @@ static bool is_granted(const json_t *folder, const char *only)
 
 static enum exits use(struct job *j, const char *only, const struct paper_options *options)
 {
-	json_t *folder = only ? find_folder(j->survey, only) : NULL;
+	json_t *folder = only ? paper_folders_find(j->survey, only) : NULL;
 	enum exits x = EXIT_DONE;
 	size_t i;
 
@@ -353,14 +334,13 @@ static enum exits use(struct job *j, const char *only, const struct paper_option
 		x = settle_key(j);
 	if (x)
 		return x;
-	clearerr(stdin);
 	json_array_foreach(folders_of(j), i, folder)
 	{
 		if (is_granted(folder, only))
 			(void)json_array_append(j->granted, folder);
 		else if (paper_folders_verdict(folder) == PAPER_OWNS)
-			output_say("%s is the owner key of \"%s\"", field_text(paper_of(j), "name"),
-				   field_text(folder, "name"));
+			output_say("the recovery paper %s covers \"%s\"",
+				   field_text(paper_of(j), "name"), field_text(folder, "name"));
 	}
 	x = check_answered();
 	return x ? x : grant_all(j);
@@ -387,23 +367,24 @@ enum exits paper_command_trust(const char *id)
 	json_array_foreach(json_object_get(answer, "folders"), i, folder)
 	{
 		if (json_object_get(folder, "failed"))
-			x = client_fail(EXIT_PARTLY, "cannot trust the paper in \"%s\": %s",
+			x = client_fail(EXIT_PARTLY,
+					"cannot trust the recovery paper in \"%s\": %s",
 					field_text(folder, "name"), field_text(folder, "failed"));
 		else
-			output_say("this device now trusts the paper in \"%s\"",
+			output_say("this device now trusts the recovery paper in \"%s\"",
 				   field_text(folder, "name"));
 	}
-	json_auto_t *after = setup_peek("paper", NULL);
+	json_auto_t *after = peek_daemon("paper", NULL);
 
 	json_array_foreach(json_object_get(after, "folders"), i, folder)
 	{
 		if (paper_folders_verdict(folder) == PAPER_FORMER_OWNS)
-			x = client_fail(
-				EXIT_PARTLY,
-				"the old paper still owns \"%s\". If the other computer has "
-				"that folder, let it connect and try again. If not, run: "
-				"peerfs recovery --paper --replace",
-				field_text(folder, "name"));
+			x = client_fail(EXIT_PARTLY,
+					"the old recovery paper still owns \"%s\". If the other "
+					"computer has "
+					"that folder, let it connect and try again. If not, run: "
+					"peerfs recovery --paper --replace",
+					field_text(folder, "name"));
 	}
 	return x;
 }
@@ -416,43 +397,45 @@ static bool prefers_paper(const json_t *paper, bool is_for_all)
 	const char *name = field_text(paper, "name"), *from = field_text(paper, "from");
 
 	if (from[0]) /* That computer's thief may have printed it. */
-		return confirm_or(true,
-				  "Use the paper %s, which \"%s\" has passed on, instead of "
-				  "printing a key?",
-				  name, from);
+		return confirm_or(
+			true,
+			"Use the recovery paper %s, which \"%s\" has passed on, instead of "
+			"printing a key?",
+			name, from);
 	if (is_for_all)
 		return true;
 	if (paper)
-		return confirm_or(true, "Use your paper %s instead of printing a key?", name);
-	return confirm_or(true, "Print one paper for all your folders?");
+		return confirm_or(true, "Use your recovery paper %s instead of printing a key?",
+				  name);
+	return confirm_or(true, "Print one recovery paper for all your folders?");
 }
 
 bool paper_command_offer(const char *folder, enum exits *ret)
 {
-	static const struct paper_options defaults = {NULL, false};
+	static const struct paper_options defaults = {.file = NULL};
 
-	if (!confirm_is_typed() || !isatty(STDOUT_FILENO))
+	if (!paper_print_is_watched())
 		return false;
 	if (client_once(true, "status", json_pack("{s:b}", "quick", true), NULL))
 		return false;
-	json_auto_t *answer = setup_peek("paper", NULL);
+	json_auto_t *answer = peek_daemon("paper", NULL);
 	const json_t *paper = json_object_get(answer, "paper");
 
 	if (!answer) /* an older daemon */
 		return false;
-	if (folder && paper_folders_verdict(find_folder(answer, folder)) != PAPER_DUE)
+	if (folder && paper_folders_verdict(paper_folders_find(answer, folder)) != PAPER_DUE)
 		return false;
 	if (folder && paper && !field_flag(paper, "trusted"))
 		return false;
 	if (!paper)
 		confirm_explain(
-			"One paper can be the owner key of all your folders, including later\n"
-			"ones. Even a stolen admin device cannot revoke it. Devices with peerfs\n"
-			"0.5.0 or older cannot join a folder that has an owner key.");
+			"One recovery paper covers all your folders, including later ones.\n"
+			"Even the thief of one of your computers cannot cancel it.");
 	if (!prefers_paper(paper, !folder))
 		return false;
 	if (paper && !folder)
-		output_say("you have the paper %s. To replace it, run: peerfs recovery --print "
+		output_say("you have the recovery paper %s. To replace it, run: peerfs recovery "
+			   "--print "
 			   "--paper",
 			   field_text(paper, "name"));
 	*ret = paper ? paper_command_use(folder, &defaults) : paper_command_print(&defaults);

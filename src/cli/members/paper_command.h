@@ -9,6 +9,7 @@
 struct paper_options {
 	const char *file; /* with the words of present owner keys; NULL: standard input */
 	bool replace; /* those words are lost */
+	bool is_short; /* A script asks for the short form, which is the default for a person. */
 };
 
 /* Print the first paper, or one that replaces the present paper in all folders. */

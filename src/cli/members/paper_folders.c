@@ -7,8 +7,8 @@
  */
 #include "cli/members/paper_folders.h"
 #include "cli/client/client.h"
+#include "cli/client/peek.h"
 #include "cli/members/owner_key.h"
-#include "cli/members/setup.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "os/field.h"
@@ -43,6 +43,19 @@ void paper_folders_say(const struct paper_grant *grant, const char *format, ...)
 	(void)fputc('\n', stderr);
 }
 
+json_t *paper_folders_find(const json_t *survey, const char *name)
+{
+	json_t *folder;
+	size_t i;
+
+	json_array_foreach(json_object_get(survey, "folders"), i, folder)
+	{
+		if (field_is(folder, "name", name))
+			return folder;
+	}
+	return NULL;
+}
+
 enum paper_verdict paper_folders_verdict(const json_t *folder)
 {
 	return paper_verdict_parse(field_text(folder, "paper"));
@@ -53,11 +66,13 @@ bool paper_folders_confirm(const json_t *folder)
 	static const struct {
 		const char *reason, *question;
 	} texts[PAPER_VERDICTS] = {
-		[PAPER_OTHER_KEY] = {"has another owner key", "Add your paper to it?"},
-		[PAPER_OTHER_PEOPLE] = {"has members that are not your computers",
-					"Make your paper its owner key, which they cannot revoke?"},
-		[PAPER_OLD_MEMBER] = {"must work with releases before 0.6.0",
-				      "Add your paper as a key that any admin can revoke?"},
+		[PAPER_OTHER_KEY] = {"has another owner key", "Add your recovery paper to it?"},
+		[PAPER_OTHER_PEOPLE] =
+			{"has members that are not your computers",
+			 "Let your recovery paper own it, which they cannot revoke?"},
+		[PAPER_OLD_MEMBER] =
+			{"must work with releases before 0.6.0",
+			 "Add your recovery paper as a key that any admin can revoke?"},
 	};
 	const enum paper_verdict verdict = paper_folders_verdict(folder);
 	const char *name = field_text(folder, "name");
@@ -66,10 +81,29 @@ bool paper_folders_confirm(const json_t *folder)
 	if (confirm_is_typed())
 		return confirm_ask(CONFIRM_NO_DEFAULT, "\"%s\" %s. %s", name, texts[verdict].reason,
 				   texts[verdict].question);
-	output_warn("left out \"%s\", which %s. To add your paper to it, run: peerfs recovery "
-		    "--paper %s",
+	output_warn("left out \"%s\", which %s. To add your recovery paper to it, run: peerfs "
+		    "recovery --paper %s",
 		    name, texts[verdict].reason, output_quote(name));
 	return false;
+}
+
+size_t paper_folders_count_words(const json_t *folders, bool wants_short)
+{
+	const json_t *folder;
+	size_t i;
+
+	if (!wants_short)
+		return RECOVERY_LONG_WORDS;
+	json_array_foreach(folders, i, folder)
+	{
+		if (field_flag(folder, "takes_short_paper"))
+			continue;
+		output_warn("the recovery paper has %d words instead of %d, because a member of "
+			    "\"%s\" may run a release before 0.7.0",
+			    RECOVERY_LONG_WORDS, RECOVERY_SHORT_WORDS, field_text(folder, "name"));
+		return RECOVERY_LONG_WORDS;
+	}
+	return RECOVERY_SHORT_WORDS;
 }
 
 enum exits paper_folders_remember(struct paper_grant *grant)
@@ -101,14 +135,14 @@ static bool make_first(const struct paper_grant *grant, const json_t *folder)
 {
 	const char *name = field_text(folder, "name");
 	const struct key_text key = text_of(&grant->key);
-	json_auto_t *answer = setup_peek("owner_key", json_pack("{s:s, s:s, s:s}", "name", name,
-								"action", "first", "key", key.id));
+	json_auto_t *answer = peek_daemon("owner_key", json_pack("{s:s, s:s, s:s}", "name", name,
+								 "action", "first", "key", key.id));
 
 	if (answer)
 		return true;
 	/* The daemon's own review may have been faster. */
-	answer =
-		setup_peek("owner_key", json_pack("{s:s, s:s}", "name", name, "action", "replace"));
+	answer = peek_daemon("owner_key",
+			     json_pack("{s:s, s:s}", "name", name, "action", "replace"));
 	if (field_is(answer, "key", key.id))
 		return true;
 	if (paper_folders_verdict(folder) == PAPER_DUE)
@@ -159,7 +193,30 @@ enum exits paper_folders_grant(struct paper_grant *grant, const json_t *folder)
 	else if (!make_first(grant, folder))
 		return EXIT_DONE;
 	if (!x)
-		paper_folders_say(grant, "%s is now the owner key of \"%s\"",
+		paper_folders_say(grant, "the recovery paper %s now covers \"%s\"",
 				  text_of(&grant->key).name, field_text(folder, "name"));
 	return x;
+}
+
+void paper_folders_mention_shared(const json_t *before)
+{
+	json_auto_t *survey = peek_daemon("paper", NULL);
+	const char *paper = field_text(json_object_get(survey, "paper"), "name");
+	const json_t *folder;
+	size_t i;
+
+	json_array_foreach(json_object_get(survey, "folders"), i, folder)
+	{
+		const char *name = field_text(folder, "name");
+
+		if (paper_folders_verdict(folder) != PAPER_OWNS ||
+		    !field_flag(folder, "other_people"))
+			continue;
+		if (field_flag(paper_folders_find(before, name), "other_people"))
+			continue;
+		output_warn("your recovery paper %s owns \"%s\": its words can read the folder and "
+			    "remove any member, even after you have left. To give the folder a key "
+			    "of its own, run: peerfs recovery --print --owner %s",
+			    paper, name, output_quote(name));
+	}
 }

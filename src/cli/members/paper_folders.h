@@ -22,10 +22,17 @@ struct paper_grant {
 	char trust_id[2 * HASH_LEN + 1]; /* set by paper_folders_remember() */
 };
 
+/* Find a folder in an answer to "paper".  Returns NULL if it is not there. */
+json_t *paper_folders_find(const json_t *survey, const char *name);
+
 enum paper_verdict paper_folders_verdict(const json_t *folder);
 
 /* Say why a folder changes only after a yes, and ask for it if a person has typed the command. */
 bool paper_folders_confirm(const json_t *folder);
+
+/* Return the number of words of a new paper for a list of folders.  It is short only if wanted, and
+ * if every member can find a short paper's folders. */
+size_t paper_folders_count_words(const json_t *folders, bool wants_short);
 
 /* Make grant->key this computer's paper. */
 enum exits paper_folders_remember(struct paper_grant *grant);
@@ -35,6 +42,10 @@ enum exits paper_folders_admit(const struct paper_grant *grant, const json_t *fo
 
 /* Admit the key, make it the owner key if the folder allows that, and say which it has become. */
 enum exits paper_folders_grant(struct paper_grant *grant, const json_t *folder);
+
+/* Say whose paper owns each folder that has got its first other person, as a member or by an
+ * invitation.  before is the earlier answer to "paper", or NULL if no daemon was running. */
+void paper_folders_mention_shared(const json_t *before);
 
 /* Print a line of the result. */
 void paper_folders_say(const struct paper_grant *grant, const char *format, ...)

@@ -2,6 +2,7 @@
 /* paper_plan.c - which owner key "create" gives a new folder */
 #include "cli/members/paper_plan.h"
 #include "cli/client/client.h"
+#include "cli/client/peek.h"
 #include "cli/members/paper_folders.h"
 #include "cli/term/output.h"
 #include "os/field.h"
@@ -12,9 +13,10 @@ static void describe(struct paper_plan *plan, const json_t *paper)
 
 	if (from[0])
 		(void)snprintf(plan->description, sizeof(plan->description),
-			       "your paper %s, which \"%s\" has passed on", name, from);
+			       "your recovery paper %s, which \"%s\" has passed on", name, from);
 	else
-		(void)snprintf(plan->description, sizeof(plan->description), "your paper %s", name);
+		(void)snprintf(plan->description, sizeof(plan->description),
+			       "your recovery paper %s", name);
 }
 
 enum exits paper_plan_propose(struct paper_plan *plan, const struct invite_join *given,
@@ -27,7 +29,7 @@ enum exits paper_plan_propose(struct paper_plan *plan, const struct invite_join 
 	if (!given->paper && !is_typed) /* A script may expect 0.5.0 to join. */
 		return EXIT_DONE;
 	if (!given->paper)
-		answer = setup_peek("paper", NULL);
+		answer = peek_daemon("paper", NULL);
 	const enum exits x = given->paper ? client_once(true, "paper", NULL, &answer) : EXIT_DONE;
 	const json_t *paper = json_object_get(answer, "paper");
 
@@ -35,20 +37,24 @@ enum exits paper_plan_propose(struct paper_plan *plan, const struct invite_join 
 		return x;
 	plan->has_choice = ids_unhex(field_text(paper, "key"), plan->key.b, sizeof(plan->key.b));
 	if (given->paper && !plan->has_choice)
-		return client_fail(EXIT_NO_SUCH, "cannot use your paper: this computer has none. "
-						 "Run: peerfs recovery --print --paper");
+		return client_fail(EXIT_NO_SUCH,
+				   "cannot use your recovery paper: this computer has none. "
+				   "Run: peerfs recovery --print --paper");
 	if (given->paper && !field_flag(paper, "trusted"))
-		return client_fail(EXIT_REFUSED,
-				   "cannot use the paper %s: it was replaced, or may be somebody "
-				   "else's. With the words of your paper, run: peerfs recovery "
-				   "--paper",
-				   field_text(paper, "name"));
+		return client_fail(
+			EXIT_REFUSED,
+			"cannot use the recovery paper %s: it was replaced, or may be somebody "
+			"else's. With the words of yours, run: peerfs recovery "
+			"--paper",
+			field_text(paper, "name"));
 	if (!plan->has_choice)
 		return EXIT_DONE;
 	describe(plan, paper);
 	if (!field_flag(paper, "trusted"))
-		plan->doubt = "This paper was replaced, or may be somebody else's. To confirm "
-			      "it, run: peerfs recovery --paper";
+		plan->doubt =
+			"This recovery paper was replaced, or may be somebody else's, as on a "
+			"computer that was handed down. If it is yours, run: peerfs recovery "
+			"--paper";
 	plan->is_used = given->paper || (!plan->doubt && !is_for_others);
 	return EXIT_DONE;
 }
@@ -73,6 +79,7 @@ enum exits paper_plan_apply(const struct paper_plan *plan, const char *folder)
 	assert(plan->has_choice);
 	if (!paper_folders_grant(&grant, entry))
 		return EXIT_DONE;
-	return client_fail(EXIT_PARTLY, "to add your paper later, run: peerfs recovery --paper %s",
+	return client_fail(EXIT_PARTLY,
+			   "to add your recovery paper later, run: peerfs recovery --paper %s",
 			   output_quote(folder));
 }

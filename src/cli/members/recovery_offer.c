@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * recovery_offer.c - offer a recovery page during set-up
+ * recovery_offer.c - offer the recovery paper during set-up
  *
  * The user has not asked for a key, and may press Enter without reading.  A key that nobody has
  * written down would make "status" call the folder recoverable.  So the keys become members only
@@ -11,44 +11,25 @@
  * people gets a key of its own, which the user can leave with them.
  */
 #include "cli/members/recovery_offer.h"
-#include "base/text.h"
 #include "cli/client/client.h"
+#include "cli/client/peek.h"
 #include "cli/members/paper_folders.h"
-#include "cli/members/setup.h"
-#include "cli/members/sheet_words.h"
+#include "cli/members/paper_print.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
-#include "codec/pairing.h"
-#include "codec/words.h"
 #include "os/field.h"
-#include "os/rand.h"
-#include <strings.h>
-#include <unistd.h>
-
-#define WORDS_PER_LINE 8
-#define WORDS_ASKED_MIN 3 /* and at least one of each key */
-#define ATTEMPTS 3
-
-struct key {
-	const char *folder;
-	uint8_t words[SHEET_BYTES];
-	struct device_id id;
-	char name[MEMBER_NAME_MAX + 1];
-};
 
 struct page {
-	struct key keys[OFFERS_MAX];
+	const json_t *folders[OFFERS_MAX]; /* the first one of each key */
+	struct new_key keys[OFFERS_MAX];
 	size_t count;
-	bool has_owner_key;
 	bool has_paper; /* as its first key */
-	size_t asked[OFFERS_MAX], asked_count; /* word asked[k] is one of key k % count */
-	char text[OFFERS_MAX * 1024], question[OFFERS_MAX * 128];
 };
 
 bool recovery_offer_is_alone(void)
 {
-	json_auto_t *status = setup_peek("status", json_pack("{s:b}", "quick", true));
+	json_auto_t *status = peek_status();
 	const json_t *folders = json_object_get(status, "folders");
 
 	for (size_t k = 0; k < json_array_size(folders); k++)
@@ -71,7 +52,7 @@ static bool has_key(const json_t *members, const char *folder)
 
 bool recovery_offer_is_left_out(const char *folder)
 {
-	json_auto_t *status = setup_peek("status", json_pack("{s:b}", "quick", true));
+	json_auto_t *status = peek_status();
 	const json_t *folders = json_object_get(status, "folders");
 
 	for (size_t k = 0; k < json_array_size(folders); k++)
@@ -85,23 +66,10 @@ static bool lacks_key(const json_t *peers, const json_t *folder)
 	return !has_key(json_object_get(peers, "peers"), field_text(folder, "name"));
 }
 
-static void add_key(struct page *page, const json_t *folder)
-{
-	struct key *key = &page->keys[page->count];
-	struct folder_id id;
-
-	if (page->count == OFFERS_MAX || !ids_unhex(field_text(folder, "id"), id.b, sizeof(id.b)))
-		return;
-	key->folder = field_text(folder, "name");
-	sheet_words_generate(&id, key->words, &key->id);
-	member_sheet_name(&key->id, key->name);
-	page->count++;
-}
-
 /* Return the folders that a first paper would own, or none if this computer has a paper. */
 static json_t *list_private_folders(void)
 {
-	json_auto_t *survey = setup_peek("paper", NULL);
+	json_auto_t *survey = peek_daemon("paper", NULL);
 	json_t *list = json_array(), *folder;
 	size_t i;
 
@@ -123,19 +91,19 @@ static bool is_listed(const json_t *folders, const char *name)
 	return false;
 }
 
-static void make_keys(struct page *page, const json_t *folders, const json_t *private_folders,
-		      const char *only)
+static void choose_folders(struct page *page, const json_t *folders, const json_t *private_folders,
+			   const char *only)
 {
-	json_auto_t *peers = setup_peek("peers", NULL);
+	json_auto_t *peers = peek_daemon("peers", NULL);
 	const json_t *folder;
 	size_t i;
 
 	json_array_foreach(private_folders, i, folder)
 	{
 		if (!page->count && lacks_key(peers, folder))
-			add_key(page, folder);
+			page->folders[page->count++] = folder;
 	}
-	page->has_owner_key = page->has_paper = page->count > 0;
+	page->has_paper = page->count > 0;
 	json_array_foreach(folders, i, folder)
 	{
 		if (only && !field_is(folder, "name", only))
@@ -144,108 +112,47 @@ static void make_keys(struct page *page, const json_t *folders, const json_t *pr
 			continue;
 		if (is_listed(private_folders, field_text(folder, "name")))
 			continue;
-		add_key(page, folder);
-		page->has_owner_key |= field_flag(folder, "owner_key_possible");
+		if (page->count < OFFERS_MAX)
+			page->folders[page->count++] = folder;
 	}
 }
 
-/* Write the page, and choose the words to ask for.  They are in the secret half of a key. */
-static bool write_page(struct page *page)
+/* Ask the daemon again: the first computer may have joined during the question. */
+static size_t count_paper_words(const json_t *private_folders)
 {
-	FILE *text = fmemopen(page->text, sizeof(page->text) - 1, "w");
-	uint8_t chance[32];
+	json_auto_t *survey = peek_daemon("paper", NULL), *folders = json_array();
+	json_t *folder;
+	size_t i;
 
-	if (!text)
-		return false;
-	(void)setvbuf(text, NULL, _IONBF, 0); /* so that no buffer keeps the words */
-	(void)fputs(SHEET_PAGE_HEAD
-		    "# If they are lost or seen by others, see \"recovery\" in: man peerfs\n",
-		    text);
-	for (const struct key *key = page->keys; key < page->keys + page->count; key++) {
-		if (page->has_paper && key == page->keys)
-			sheet_words_print_paper_title(text, key->name, key->folder);
+	json_array_foreach(json_object_get(survey, "folders"), i, folder)
+	{
+		if (is_listed(private_folders, field_text(folder, "name")))
+			(void)json_array_append(folders, folder);
+	}
+	return paper_folders_count_words(folders, json_array_size(folders) > 0);
+}
+
+static bool make_keys(struct page *page, const json_t *private_folders)
+{
+	for (size_t k = 0; k < page->count; k++) {
+		const json_t *folder = page->folders[k];
+		const char *name = field_text(folder, "name");
+		const bool can_own = field_flag(folder, "owner_key_possible");
+		struct new_key *key = &page->keys[k];
+
+		if (k == 0 && page->has_paper)
+			paper_print_new_key(KEY_PAPER, count_paper_words(private_folders), name,
+					    key);
 		else
-			sheet_words_print_title(text, key->name, key->folder);
-		sheet_words_print(text, key->words, WORDS_PER_LINE);
-	}
-	rand_seed(chance);
-	page->asked_count = MAX(page->count, (size_t)WORDS_ASKED_MIN);
-	char *end = stpcpy(page->question, "Type these words from your paper:");
-
-	for (size_t k = 0; k < page->asked_count; k++) {
-		const size_t part = (SHEET_BYTES - HASH_LEN) / WORDS_ASKED_MIN;
-		const size_t at =
-			HASH_LEN + k % WORDS_ASKED_MIN * part + chance[k % sizeof(chance)] % part;
-
-		page->asked[k] = at;
-		end += snprintf(end, 112, "%s %.64s line %zu word %zu", k ? "," : "",
-				page->keys[k % page->count].folder, at / WORDS_PER_LINE + 1,
-				at % WORDS_PER_LINE + 1);
-	}
-	return fclose(text) == 0;
-}
-
-static bool matches(const struct page *page, char *typed)
-{
-	static const char separators[] = " ,\t\r\n";
-	char *rest;
-	const char *word = strtok_r(typed, separators, &rest);
-
-	for (size_t k = 0; k < page->asked_count; k++) {
-		const struct key *key = &page->keys[k % page->count];
-
-		if (!word || strcasecmp(word, words_at(key->words[page->asked[k]])) != 0)
+			paper_print_new_key(can_own ? KEY_OWNER : KEY_ORDINARY, RECOVERY_LONG_WORDS,
+					    name, key);
+		if (!paper_print_set_folder(key, field_text(folder, "id")))
 			return false;
-		word = strtok_r(NULL, separators, &rest);
 	}
-	return !word;
+	return true;
 }
 
-/* The server would escape a line break, as it does in all text. */
-static json_t *lines_of(const struct page *page)
-{
-	json_t *lines = json_array();
-
-	for (struct bytes rest = bytes_text(page->text), line; text_next_line(&rest, &line);)
-		(void)json_array_append_new(lines, json_stringn((const char *)line.at, line.len));
-	return lines;
-}
-
-/* Ask for the words.  Returns false if the user gives up. */
-static bool read_words(const struct page *page, char *ret, size_t size)
-{
-	if (dialog_is_open()) { /* The words stay out of the job's output, which the server keeps.
-				 */
-		(void)dialog_ask(json_pack("{s:s, s:s, s:o}", "text", page->question, "input",
-					   "WORDS", "sheet", lines_of(page)));
-		dialog_read_answer(ret, size);
-		return strcmp(ret, "-") != 0;
-	}
-	(void)fprintf(stderr, "%s.\nWords, or Enter to make no keys: ", page->question);
-	return fgets(ret, (int)size, stdin) && ret[0] != '\n';
-}
-
-static bool is_written_down(const struct page *page)
-{
-	char typed[1024];
-	bool is_right = false;
-
-	if (!dialog_is_open()) {
-		(void)printf("\n%s\nPut this page on paper now.\n", page->text);
-		(void)fflush(stdout);
-	}
-	for (int attempt = 0; attempt < ATTEMPTS && !is_right; attempt++) {
-		if (!read_words(page, typed, sizeof(typed)))
-			break;
-		is_right = matches(page, typed);
-		if (!is_right)
-			output_warn("these are not the words");
-	}
-	explicit_bzero(typed, sizeof(typed));
-	return is_right;
-}
-
-static void register_key(const struct key *key)
+static void register_key(const struct new_key *key)
 {
 	char id[2 * HASH_LEN + 1];
 
@@ -257,14 +164,14 @@ static void register_key(const struct key *key)
 	}
 	/* The daemon refuses if a member is too old, or if another admin has to do this. */
 	json_auto_t *owner =
-		setup_peek("owner_key", json_pack("{s:s, s:s, s:s}", "name", key->folder, "action",
-						  "first", "key", id));
+		peek_daemon("owner_key", json_pack("{s:s, s:s, s:s}", "name", key->folder, "action",
+						   "first", "key", id));
 
 	output_say("%s is now %s of \"%s\"", key->name, owner ? "the owner key" : "a recovery key",
 		   key->folder);
 }
 
-static void register_paper(const struct key *key, const json_t *folders)
+static void register_paper(const struct new_key *key, const json_t *folders)
 {
 	struct paper_grant grant = {.key = key->id, .is_new = true};
 	const json_t *folder;
@@ -282,39 +189,37 @@ static bool is_wanted(const struct page *page, const char *reason)
 {
 	if (reason)
 		confirm_explain(reason);
-	confirm_explain("A recovery page is words on paper. If your admin computers are lost or\n"
-			"stolen, it gets your folders back from a device that still has them.");
+	confirm_explain("If your computers are lost or stolen, the words on a recovery paper get\n"
+			"your folders back from a device that still has them.");
 	if (page->has_paper)
 		confirm_explain("It also covers the folders that you create later.");
-	if (page->has_owner_key)
-		confirm_explain(
-			"Once the page is made, new devices need peerfs 0.6.0 or later to join.");
-	return confirm_or(true, "Show the recovery page now?");
+	return confirm_or(true, "Show the recovery paper now?");
 }
 
 static void offer(const char *reason, const char *only)
 {
 	static struct page page; /* too large for the stack */
 
-	if (!confirm_is_typed())
+	if (!paper_print_is_watched()) /* The words would end up in a file. */
 		return;
-	if (!dialog_is_open() && !isatty(STDOUT_FILENO)) /* The words would end up in a file. */
-		return;
-	json_auto_t *status = setup_peek("status", NULL);
+	json_auto_t *status = peek_daemon("status", NULL);
 	json_auto_t *private_folders = only ? NULL : list_private_folders();
 
-	make_keys(&page, json_object_get(status, "folders"), private_folders, only);
+	choose_folders(&page, json_object_get(status, "folders"), private_folders, only);
 	const bool is_confirmed = page.count && (only || is_wanted(&page, reason)) &&
-				  write_page(&page) && is_written_down(&page);
+				  make_keys(&page, private_folders) &&
+				  paper_print_show(page.keys, page.count, true) == SHOWN_DONE;
 
 	if (is_confirmed && page.has_paper)
 		register_paper(page.keys, private_folders);
 	for (size_t k = page.has_paper; is_confirmed && k < page.count; k++)
 		register_key(&page.keys[k]);
 	if (page.count && !is_confirmed)
-		output_say(
-			"no recovery key was made%s",
-			dialog_advice(". To make one later, run: peerfs recovery --print FOLDER"));
+		output_say("no recovery paper was made%s",
+			   dialog_advice(page.has_paper ? ". To make one later, run: peerfs "
+							  "recovery --print --paper"
+							: ". To make one later, run: peerfs "
+							  "recovery --print FOLDER"));
 	explicit_bzero(&page, sizeof(page));
 }
 

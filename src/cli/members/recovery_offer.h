@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* recovery_offer.h - offer a recovery page during set-up */
+/* recovery_offer.h - offer the recovery paper during set-up */
 #ifndef PEERFS_RECOVERY_OFFER_H
 #define PEERFS_RECOVERY_OFFER_H
 

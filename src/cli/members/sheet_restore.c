@@ -2,10 +2,11 @@
 /*
  * sheet_restore.c - "peerfs recovery --restore --at": get folders back with words on paper
  *
- * 1. Find: ask the survivor which folders each key can recover, and read their rosters.
+ * 1. Find: check the address, ask the survivor which folders each key can recover, and read their
+ * rosters.
  * 2. Ask: which devices stay, and then the plan of "join".
- * 3. Commit: an owner key signs each folder's list of members.  If the daemon has the folder, it
- *    becomes an admin.
+ * 3. Commit: an owner key signs a list of members where person/recovery.h says so.  If the daemon
+ *    has the folder, it becomes an admin.
  * 4. Join: the key invites the daemon to the other folders, on loopback.
  *
  * Steps 1, 3 and 4 have a session of their own for each folder, so none is open during a question.
@@ -15,7 +16,10 @@
  *     device that the user has dropped.
  */
 #include "cli/members/sheet_restore.h"
+#include "cli/adopt/adopt_aside.h"
 #include "cli/client/client.h"
+#include "cli/client/locate.h"
+#include "cli/client/peek.h"
 #include "cli/members/address.h"
 #include "cli/members/invite.h"
 #include "cli/members/paper_ask.h"
@@ -29,7 +33,9 @@
 #include "replica/parts/peers/node_net.h"
 #include "replica/parts/peers/node_owner.h"
 #include "replica/parts/peers/node_people.h"
+#include <libgen.h>
 #include <signal.h>
+#include <strings.h>
 #include <unistd.h>
 
 #define DELIVERY_MS 5000 /* for the other members of a folder, which may be switched off */
@@ -52,8 +58,12 @@ static struct restoring {
 	struct target targets[OFFERS_MAX];
 	struct owner_recovery recoveries[OFFERS_MAX];
 	struct offers offers; /* Their invitations only describe the folders. */
+	enum exits key_errors[OFFERS_MAX]; /* why a key's first folder was not found */
+	bool is_key_done[OFFERS_MAX]; /* That folder was found, with whichever key. */
+	bool is_list; /* DIR may be a parent. */
+	bool can_ask; /* for another address */
 	bool can_list; /* The survivor has announced FEATURE_PAPER. */
-	enum exits missed; /* the error of a folder that was not found */
+	enum exits missed; /* the error of any other folder */
 	bool wants_paper; /* The owner key is to become this computer's paper. */
 	bool is_committed, is_admin;
 	size_t index; /* of the target of the session */
@@ -69,7 +79,7 @@ static enum exits run_session(struct restoring *r, size_t index,
 	r->index = index;
 	r->session.id = t->id;
 	r->session.work = work;
-	sign_pair_init(&r->session.key, r->page.keys[t->key].bytes + HASH_LEN);
+	recovery_words_pair(&r->page.keys[t->key].words, &r->session.key);
 	return sheet_session_run(&r->session);
 }
 
@@ -78,6 +88,17 @@ static size_t find_target(const struct restoring *r, const struct folder_id *id)
 	size_t k = 0;
 
 	while (k < r->count && memcmp(&r->targets[k].id, id, sizeof(*id)) != 0)
+		k++;
+	return k;
+}
+
+/* Find the first folder of a valid key.  Returns r->count if it is no target. */
+static size_t find_first(const struct restoring *r, size_t key)
+{
+	size_t k = 0;
+
+	while (k < r->count &&
+	       !recovery_words_is_first(&r->page.keys[key].words, &r->targets[k].id))
 		k++;
 	return k;
 }
@@ -224,7 +245,7 @@ static bool ask_for_list(const struct restoring *r, size_t key, struct paper_wir
 {
 	struct sign_pair pair;
 
-	sign_pair_init(&pair, r->page.keys[key].bytes + HASH_LEN);
+	recovery_words_pair(&r->page.keys[key].words, &pair);
 	const bool has_list = paper_ask_folders(r->at, &pair, ret);
 
 	explicit_bzero(&pair, sizeof(pair));
@@ -234,7 +255,7 @@ static bool ask_for_list(const struct restoring *r, size_t key, struct paper_wir
 /* The folders that this computer lacks come first, so that a repeated command gets further. */
 static void add_listed(struct restoring *r, size_t key, const struct paper_wire_folders *list)
 {
-	json_auto_t *status = setup_peek("status", json_pack("{s:b}", "quick", true));
+	json_auto_t *status = peek_status();
 
 	for (size_t k = 0; k < 2 * list->count && !r->session.is_interrupted; k++) {
 		const struct folder_id *id = &list->at[k % list->count];
@@ -247,24 +268,35 @@ static void add_listed(struct restoring *r, size_t key, const struct paper_wire_
 	}
 }
 
-static void find_folders(struct restoring *r, size_t key)
+static enum exits explain_short_paper(const struct restoring *r)
+{
+	const enum paper_probe probe = paper_ask_probe(r->at);
+
+	if (probe != PROBE_OPEN)
+		return paper_ask_report(EXIT_TIME, probe, r->at);
+	return client_fail(EXIT_TIME,
+			   "the device at %s does not accept these words. It needs their folders, "
+			   "and peerfs 0.7.0 or later. Upgrade it, or try another one.",
+			   r->at);
+}
+
+/* Find the folders of a key that has got no list. */
+static void find_unlisted(struct restoring *r, size_t key)
 {
 	static struct paper_wire_folders list;
 	struct folder_id first;
 
-	memcpy(first.b, r->page.keys[key].bytes, sizeof(first.b));
-	if (ask_for_list(r, key, &list)) {
-		add_listed(r, key, &list);
+	if (find_first(r, key) < r->count) /* Another key of the page has replaced this one. */
+		return;
+	if (!recovery_words_folder(&r->page.keys[key].words, &first)) {
+		r->key_errors[key] = explain_short_paper(r);
 		return;
 	}
 	/* The words name one folder, which every release can serve.  A session also waits for a
 	 * survivor that is still starting. */
-	const enum exits x = add_target(r, key, &first);
-
-	if (x) {
-		r->missed = x;
+	r->key_errors[key] = add_target(r, key, &first);
+	if (r->key_errors[key])
 		return;
-	}
 	if (r->can_list && ask_for_list(r, key, &list))
 		add_listed(r, key, &list);
 	else if (r->can_list)
@@ -275,6 +307,81 @@ static void find_folders(struct restoring *r, size_t key)
 			"%s runs a release before 0.7.0, which finds only a key's first folder. "
 			"If the key has others, upgrade peerfs there and run this command again.",
 			r->at);
+}
+
+static bool has_folder_of(const struct restoring *r, size_t key)
+{
+	if (!r->page.keys[key].flaw)
+		return find_first(r, key) < r->count;
+	for (size_t k = 0; k < r->count; k++)
+		if (strcmp(r->page.keys[key].folder, r->recoveries[k].folder) == 0)
+			return true;
+	return false;
+}
+
+/* Ask for the lists of all keys first, because a page may have keys that were replaced. */
+static void find_folders(struct restoring *r)
+{
+	static struct paper_wire_folders list;
+	bool is_listed[OFFERS_MAX] = {false};
+
+	r->missed = EXIT_DONE;
+	memset(r->key_errors, 0, sizeof(r->key_errors));
+	for (size_t k = 0; k < r->page.count && !r->session.is_interrupted; k++) {
+		is_listed[k] = !r->page.keys[k].flaw && ask_for_list(r, k, &list);
+		if (is_listed[k])
+			add_listed(r, k, &list);
+	}
+	for (size_t k = 0; k < r->page.count && !r->session.is_interrupted; k++)
+		if (!r->page.keys[k].flaw && !is_listed[k])
+			find_unlisted(r, k);
+	for (size_t k = 0; k < r->page.count; k++)
+		r->is_key_done[k] = has_folder_of(r, k);
+	r->is_list = r->count > 1 || r->page.count > 1;
+}
+
+/* Ask until something answers at an address.  Returns false if the user gives up. */
+static bool ask_for_address(struct restoring *r)
+{
+	char line[WIRE_ADDR_MAX];
+
+	for (;;) {
+		(void)fputs("Address of a computer that has your folders, or Enter to stop: ",
+			    stderr);
+		if (!fgets(line, sizeof(line), stdin))
+			return false;
+		char *typed = line + strspn(line, " \t");
+
+		typed[strcspn(typed, " \t\r\n")] = '\0';
+		if (!typed[0])
+			return false;
+		if (address_normalize(typed, r->at))
+			continue;
+		const enum paper_probe probe = paper_ask_probe(r->at);
+
+		if (probe == PROBE_OPEN)
+			return true;
+		(void)paper_ask_report(EXIT_DONE, probe, r->at);
+	}
+}
+
+/* Check the address before the words are read.  A script's survivor may still be starting. */
+static enum exits check_address(struct restoring *r, const struct invite_join *j)
+{
+	if (!j->at)
+		return r->can_ask && ask_for_address(r)
+			       ? EXIT_DONE
+			       : client_fail(EXIT_USAGE, "--restore needs --at or --bucket");
+	const enum exits x = address_normalize(j->at, r->at);
+
+	if (x || !(r->can_ask || sheet_words_are_typed(j->file)))
+		return x;
+	const enum paper_probe probe = paper_ask_probe(r->at);
+
+	if (probe == PROBE_OPEN)
+		return EXIT_DONE;
+	(void)paper_ask_report(EXIT_TIME, probe, r->at);
+	return r->can_ask && ask_for_address(r) ? EXIT_DONE : EXIT_TIME;
 }
 
 /* ---- step 2: asking ---- */
@@ -296,7 +403,10 @@ static size_t find_paper(const struct restoring *r, struct device_id *ret)
 		if (owned[t->key] > owned[best])
 			best = t->key;
 	}
-	sign_pair_init(&pair, r->page.keys[best].bytes + HASH_LEN);
+	*ret = (struct device_id){{0}};
+	if (!owned[best])
+		return 0;
+	recovery_words_pair(&r->page.keys[best].words, &pair);
 	*ret = pair.pub;
 	explicit_bzero(&pair, sizeof(pair));
 	return owned[best];
@@ -304,7 +414,7 @@ static size_t find_paper(const struct restoring *r, struct device_id *ret)
 
 static bool lacks_paper(void)
 {
-	json_auto_t *survey = setup_peek("paper", NULL);
+	json_auto_t *survey = peek_daemon("paper", NULL);
 
 	return survey && !json_object_get(survey, "paper");
 }
@@ -320,9 +430,10 @@ static void ask_about_paper(struct restoring *r)
 	if (find_paper(r, &key) < 2 || !lacks_paper()) /* Most keys of one folder are no paper. */
 		return;
 	member_sheet_name(&key, name);
-	r->wants_paper = confirm_or(
-		true, "Is %s your own paper, which is also to own the folders that you create?",
-		name);
+	r->wants_paper = confirm_or(true,
+				    "Is %s your own recovery paper, which is also to cover the "
+				    "folders that you create?",
+				    name);
 }
 
 static bool owns_any(const struct restoring *r, size_t key)
@@ -355,6 +466,47 @@ static enum exits check_choice(struct restoring *r)
 	return EXIT_DONE;
 }
 
+static bool is_left_out(const struct restoring *r, size_t index)
+{
+	const struct recovery_folder *of_key[OFFERS_MAX];
+	size_t count = 0, place = 0;
+
+	for (size_t k = 0; k < r->count; k++) {
+		if (k == index)
+			place = count;
+		if (r->targets[k].key == r->targets[index].key)
+			of_key[count++] = &r->recoveries[k].members;
+	}
+	return recovery_leaves_out(of_key, count, place);
+}
+
+static void leave_out(struct restoring *r, size_t index)
+{
+	struct owner_recovery *recovery = &r->recoveries[index];
+	const struct recovery_member *unwanted = recovery_find_unwanted(&recovery->members);
+	const size_t after = --r->count - index;
+
+	output_warn("left out \"%s\", because %s has removed %s from it. Nobody is revoked there. "
+		    "If it is still yours, recover it from one of its members, or add: --with %s",
+		    recovery->folder,
+		    recovery_find(&recovery->members, &unwanted->removed_by)->name, unwanted->name,
+		    output_quote(unwanted->name));
+	owner_recovery_fini(recovery);
+	memmove(recovery, recovery + 1, after * sizeof(*recovery));
+	memmove(&r->targets[index], &r->targets[index + 1], after * sizeof(r->targets[0]));
+	memmove(&r->offers.at[index], &r->offers.at[index + 1], after * sizeof(r->offers.at[0]));
+}
+
+static void apply_answers(struct restoring *r)
+{
+	for (size_t k = r->count; k-- > 0;)
+		if (is_left_out(r, k))
+			leave_out(r, k);
+	assert(r->count > 0);
+	for (size_t k = 0; k < r->count; k++)
+		owner_recovery_show(&r->recoveries[k]);
+}
+
 static enum exits decide(struct restoring *r)
 {
 	static const int signals[] = {SIGHUP, SIGINT, SIGTERM};
@@ -364,14 +516,16 @@ static enum exits decide(struct restoring *r)
 
 	if (refused)
 		return refused;
-	if (r->count == 1 && r->page.count == 1)
+	if (!r->is_list)
 		r->recoveries[0].folder[0] = '\0';
 	for (size_t k = 0; k < ARRAY_LEN(signals); k++)
 		(void)sigaction(signals[k], &action, &before[k]);
 	const enum exits x = owner_recovery_decide(r->recoveries, r->count, &r->choice);
 
-	if (!x)
+	if (!x) {
+		apply_answers(r);
 		ask_about_paper(r);
+	}
 	for (size_t k = 0; k < ARRAY_LEN(signals); k++)
 		(void)sigaction(signals[k], &before[k], NULL);
 	return x;
@@ -457,8 +611,10 @@ static void commit(void)
 
 static enum exits invite_daemon(struct sheet_session *s)
 {
-	const struct loop_terms terms = {
-		ROLE_ADMIN, 2 * SHEET_SESSION_WAIT_MS / 1000, 1, NULL, NULL, true};
+	const struct loop_terms terms = {.role = ROLE_ADMIN,
+					 .seconds = 2 * SHEET_SESSION_WAIT_MS / 1000,
+					 .uses = 1,
+					 .is_local = true};
 	struct restoring *r = s->arg;
 	char text[INVITATION_TEXT_MAX];
 	struct invitation invitation;
@@ -508,15 +664,83 @@ static enum exits admit(const struct folder_id *folder, const char *name, struct
 	return run_session(r, index, invite_daemon);
 }
 
+/* Find the folder that is mounted on an absolute path, or is named like it.  Returns r->count if
+ * there is none. */
+static size_t find_folder_of_dir(struct restoring *r, const char *dir)
+{
+	struct located mounted;
+	const bool is_mounted = locate_by_path(dir, &mounted) && strcmp(mounted.dir, dir) == 0;
+
+	for (size_t k = 0; k < r->count; k++) {
+		r->session.id = r->targets[k].id;
+		if (is_mounted ? strcmp(mounted.name, standing_of(&r->session).name) == 0
+			       : strcasecmp(strrchr(dir, '/') + 1, r->recoveries[k].folder) == 0)
+			return k;
+	}
+	return r->count;
+}
+
+/* Find the folder that the options mean.  Returns r->count if they name parents. */
+static size_t find_meant(struct restoring *r, const char *name, const char *dir, const char *store)
+{
+	const size_t first = find_first(r, 0), of_dir = dir ? find_folder_of_dir(r, dir) : r->count;
+	const char *place = dir ? dir : store;
+	const enum recovery_meaning meaning = recovery_interpret(&(struct recovery_options){
+		.is_typed = confirm_is_typed(),
+		.has_paper_title = r->page.has_paper_title,
+		.has_name = name != NULL,
+		.is_dir_of_folder = of_dir < r->count,
+		.is_occupied = place && adopt_aside_inspect(place) != ADOPT_DIR_VACANT,
+		.lacks_first = first == r->count,
+		.is_first_here = first < r->count && r->targets[first].is_here});
+
+	if (meaning == MEANS_PARENT)
+		return r->count;
+	return meaning == MEANS_FIRST_FOLDER ? first : of_dir;
+}
+
+/* If DIR, --name and --store mean one of a key's folders, put the others beside it. */
+static enum exits place_folders(struct restoring *r, struct invite_join *j)
+{
+	static char dir[PATHS_MAX], store[PATHS_MAX], parents[2][PATHS_MAX];
+	enum exits x = j->dir ? client_absolute(j->dir, dir) : EXIT_DONE;
+
+	if (!x && j->store)
+		x = client_absolute(j->store, store);
+	if (x)
+		return x;
+	const size_t meant = find_meant(r, j->name, j->dir ? dir : NULL, j->store ? store : NULL);
+
+	if (meant == r->count)
+		return EXIT_DONE;
+	const struct offer offer = r->offers.at[meant];
+
+	memmove(r->offers.at + 1, r->offers.at, meant * sizeof(offer));
+	r->offers.at[0] = offer;
+	j->first_name = j->name;
+	j->name = NULL;
+	if (j->dir) {
+		j->first_dir = dir;
+		j->dir = dirname(memcpy(parents[0], dir, PATHS_MAX));
+	}
+	if (j->store) {
+		j->first_store = store;
+		j->store = dirname(memcpy(parents[1], store, PATHS_MAX));
+	}
+	return EXIT_DONE;
+}
+
 static enum exits commit_and_join(struct restoring *r, struct invite_join j)
 {
-	enum exits x = EXIT_DONE;
+	enum exits x = r->is_list && r->page.count == 1 ? place_folders(r, &j) : EXIT_DONE;
 
+	if (x)
+		return x;
 	r->offers.count = r->count;
 	j.key = r->offers.at[0].invitation;
 	j.confirmed = commit;
 	j.admit = admit;
-	if (r->count > 1 || r->page.count > 1)
+	if (r->is_list)
 		x = invite_join_list(&j, &r->offers);
 	else if (!r->targets[0].is_here)
 		x = invite_join(&j);
@@ -538,16 +762,14 @@ static enum exits report_missed(const struct restoring *r)
 	for (size_t k = 0; k < r->page.count; k++) {
 		const struct recovery_key *key = &r->page.keys[k];
 		const char *name = key->folder[0] ? key->folder : "a folder";
-		struct folder_id first;
+		const enum exits error = key->flaw ? EXIT_USAGE : r->key_errors[k];
 
-		memcpy(first.b, key->bytes, sizeof(first.b));
-		if (!key->flaw && find_target(r, &first) < r->count)
+		if (r->is_key_done[k])
 			continue;
-		if (key->flaw && !missed)
-			missed = EXIT_USAGE;
+		missed = missed ? missed : error;
 		/* Without an error, it is a paper's first folder, which may be long gone. */
 		if (r->page.count > 1 || r->count)
-			(void)client_fail(missed,
+			(void)client_fail(error,
 					  "%s (key %zu) was not restored. Run the command again "
 					  "with %s.",
 					  name, k + 1,
@@ -559,7 +781,7 @@ static enum exits report_missed(const struct restoring *r)
 
 static bool is_present_paper(const struct device_id *key)
 {
-	json_auto_t *survey = setup_peek("paper", NULL);
+	json_auto_t *survey = peek_daemon("paper", NULL);
 	struct device_id paper;
 
 	return ids_unhex(field_text(json_object_get(survey, "paper"), "key"), paper.b,
@@ -574,33 +796,54 @@ static enum exits settle_paper(const struct restoring *r)
 
 	if (r->wants_paper && !owned)
 		return client_fail(EXIT_PARTLY,
-				   "these words are no owner key, so they are not your "
-				   "paper. Run: peerfs recovery --print --paper");
+				   "these words own no folder, so they are not your "
+				   "recovery paper. Run: peerfs recovery --print --paper");
 	if (r->wants_paper || is_present_paper(&grant.key)) /* Its words confirm it. */
 		return paper_folders_remember(&grant);
 	if (owned && !dialog_is_open() && lacks_paper())
-		output_say("to make this key the owner key of your later folders too, run: peerfs "
+		output_say("to let these words cover your later folders too, run: peerfs "
 			   "recovery --paper");
 	return EXIT_DONE;
 }
 
-static enum exits restore(struct restoring *r, const struct invite_join *j)
+/* Say what is left to do about the lost computers. */
+static void advise(const struct restoring *r)
 {
-	for (size_t k = 0; k < r->page.count && !r->session.is_interrupted; k++)
-		if (!r->page.keys[k].flaw)
-			find_folders(r, k);
-	if (r->session.is_interrupted)
-		return r->missed ? r->missed : EXIT_FAILED;
-	enum exits x = r->count ? decide(r) : EXIT_DONE;
+	bool is_signed = false, is_owned = false, has_unowned = false;
 
-	if (!x && r->count)
-		x = commit_and_join(r, *j);
-	if (r->is_admin)
+	for (size_t k = 0; k < r->count; k++) {
+		is_signed |= recovery_needs_list(&r->recoveries[k].members);
+		is_owned |= r->targets[k].is_owner_key;
+		has_unowned |= !r->targets[k].is_owner_key;
+	}
+	if (!has_unowned)
+		output_say("this device is now an admin.");
+	else
 		output_say("this device is now an admin. %s",
 			   dialog_is_open()
 				   ? "Remove the lost members under \"Computers\"."
 				   : "List the members with \"peerfs devices\", and remove "
 				     "the lost ones with \"peerfs revoke\".");
+	if (!is_owned || is_signed)
+		return;
+	output_say("no member was removed. If a computer was stolen, %s",
+		   dialog_is_open() ? "recover again, and do not keep it."
+				    : "run this command again with: --without DEVICE");
+}
+
+static enum exits restore(struct restoring *r, const struct invite_join *j)
+{
+	do
+		find_folders(r);
+	while (!r->count && !r->session.is_interrupted && r->can_ask && ask_for_address(r));
+	if (r->session.is_interrupted)
+		return r->missed ? r->missed : EXIT_TIME;
+	enum exits x = r->count ? decide(r) : EXIT_DONE;
+
+	if (!x && r->count)
+		x = commit_and_join(r, *j);
+	if (r->is_admin)
+		advise(r);
 	const enum exits settled = r->is_admin ? settle_paper(r) : EXIT_DONE;
 	const enum exits missed = report_missed(r);
 
@@ -612,8 +855,14 @@ static enum exits restore(struct restoring *r, const struct invite_join *j)
 enum exits sheet_restore_run(const struct invite_join *j, const struct owner_choice *choice)
 {
 	struct restoring *r = &restoring;
-	enum exits x = address_normalize(j->at, r->at);
 
+	/* A complete command on a terminal may be a script's, and has no typed words to lose. */
+	r->can_ask = confirm_is_typed() && !dialog_is_open() && !(j->at && j->file);
+	char dir[PATHS_MAX];
+	enum exits x = r->can_ask && j->dir ? client_absolute(j->dir, dir) : EXIT_DONE;
+
+	if (!x)
+		x = check_address(r, j);
 	r->choice = *choice;
 	r->wants_paper = j->paper;
 	r->session.paths = &r->paths;

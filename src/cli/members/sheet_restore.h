@@ -7,7 +7,8 @@
 #include "cli/members/owner_recovery.h"
 
 /* Become an admin of every folder at j->at that the keys in j->file can recover.  If j->file is
- * NULL, the words are read from standard input.  Errors are reported. */
+ * NULL, the words are read from standard input.  On a terminal, j->at may be NULL too.
+ * Errors are reported. */
 enum exits sheet_restore_run(const struct invite_join *j, const struct owner_choice *choice);
 
 #endif

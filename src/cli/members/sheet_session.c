@@ -2,6 +2,7 @@
 /* sheet_session.c - act for a moment as the device that a recovery key stands for */
 #include "cli/members/sheet_session.h"
 #include "cli/client/client.h"
+#include "cli/members/paper_ask.h"
 #include "os/clock.h"
 #include "replica/parts/peers/node_owner.h"
 #include <errno.h>
@@ -70,11 +71,9 @@ static enum exits connect_and_work(struct sheet_session *s)
 		return cannot_use(e);
 	if (sheet_session_await(s, is_admin))
 		return s->work(s);
-	return client_fail(
-		EXIT_TIME,
-		"no device at %s accepted the recovery key. Check that a member or helper "
-		"of the folder is running there, and that the key was not revoked.",
-		s->at);
+	if (s->is_interrupted)
+		return client_fail(EXIT_TIME, "the recovery was interrupted");
+	return paper_ask_report(EXIT_TIME, paper_ask_probe(s->at), s->at);
 }
 
 static void *run_thread(void *arg)

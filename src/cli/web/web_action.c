@@ -61,7 +61,7 @@ static const struct action {
 	/* This is no job, so the key is only in one reply. */
 	{"recovery", {"recovery", "--print", "--", "$folder"}, NULL},
 	{"replace_key", {"recovery", "--print", "--owner", "--replace", "--", "$folder"}, NULL},
-	{"replace_paper", {"recovery", "--print", "--paper", "--replace", "--"}, NULL},
+	{"replace_paper", {"recovery", "--print", "--paper", "--short", "--replace", "--"}, NULL},
 	{"owner_key", {"recovery", "--make-owner=$key", "--", "$folder"}, NULL},
 	{"dht_set", {"config", "set", "--", "device.dht", "$answer"}, NULL},
 	{"cache_get", {"config", "--json", "get", "--", "folder.$folder.cache_size"}, NULL},

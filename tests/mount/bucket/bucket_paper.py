@@ -44,7 +44,7 @@ def one_bucket_gives_all_its_folders_back(make):
     keeper = make("keeper", Keeper)
     keeper.environ |= server.env
     keeper.run("create", "docs", f"{keeper.dir}-docs", "--keep")
-    paper = keeper.run("recovery", "--print", "--paper")
+    paper = keeper.run("recovery", "--print", "--paper", "--short")
     keeper.run("create", "pics", f"{keeper.dir}-pics", "--keep", "--paper")
     keeper.run("create", "team", f"{keeper.dir}-team", "--keep")
     keeper.run("recovery", "--print", "--owner", "team")

@@ -123,8 +123,8 @@ def answer_questions(step, terminal):
 
 def write_down_paper(terminal, path):
     """Copy the page from the screen to a file, and type the words that are asked for."""
-    screen = transcript.as_displayed(terminal.expect("to make no keys: ").text)
-    write(path, screen[screen.index("# Anybody"):screen.index("Put this page")].encode())
+    screen = transcript.as_displayed(terminal.expect("to cancel: ").text)
+    write(path, screen[screen.index("# Recovery"):screen.index("Copy or print")].encode())
     os.chown(path, computers.UID, computers.UID)
     lines = dict(re.findall(r"(?m)^ (\d)  (.+)", screen))
     asked = re.findall(r"line (\d) word (\d)", screen)

@@ -48,7 +48,7 @@ def on_terminals():
             start(desktop, f"peerfs create {words}").accept_defaults(autostart="").finish()
         inviting = pair(laptop, "")
         assert RECOVERY_OFFER in inviting.question()
-        inviting.answer("").expect("Enter to make no keys: ")
+        inviting.answer("").expect("to cancel: ")
         assert inviting.type(recovery_words(inviting.text) + "\n").finish().count("owner key") == 2
         assert RECOVERY_OFFER not in pair(nas, "--keep").finish()
         questions = sum(terminal.answered for terminal in terminals) + 1  # and the words
@@ -135,7 +135,7 @@ def in_the_browser(make):
         assert second.texts(".plan [name=adopt]:checked") and not second.texts(".plan .primary")
         confirm(second, 'Join 2 folders from "desktop"', "join")
         first.answer(RECOVERY_OFFER)
-        first.wait_for("Recovery key", ".sheet")
+        first.wait_for("Recovery paper", ".sheet")
         look(first, "recovery-page")
         first.fill("[name=words]", recovery_words(first.texts("dialog[open]")[0]) + ENTER)
         finish(first, "paired")

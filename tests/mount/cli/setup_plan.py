@@ -9,7 +9,7 @@ import pytest
 
 from adopting import aside, put
 from devices import eventually, helper, read
-from setting_up import recovery_words, start_pairing
+from setting_up import ASKS_FOR_WORDS, page_in, recovery_words, start_pairing
 from terminal import RECOVERY_OFFER, Terminal
 
 
@@ -119,9 +119,9 @@ def the_first_pairing_offers_the_recovery_page(make, has_paper):
     inviting, joining = start_pairing(a, b, ["--all"], [b.dir])
     joining.accept_defaults().finish()
     assert RECOVERY_OFFER in inviting.question()
-    page = inviting.answer("").expect("Enter to make no keys: ").text
+    page = inviting.answer("").expect(ASKS_FOR_WORDS).text
     inviting.type("wrong\n").expect("not the words")
-    inviting.type((recovery_words(page) if has_paper else "") + "\n").finish()
+    inviting.type((recovery_words(page) if has_paper else "no") + "\n").finish()
     keys = [member["folder"] for member in a.json("devices")["peers"] if member["sheet"]]
     assert sorted(keys) == (["docs", "pics"] if has_paper else [])
     if not has_paper:
@@ -131,7 +131,8 @@ def the_first_pairing_offers_the_recovery_page(make, has_paper):
         return
     assert all("owner_key" in folder for folder in a.json("status")["folders"])
     c.run("recovery", "--restore", "--at", f"127.0.0.1:{a.port}", c.dir,
-          typed=page[page.index("# Anybody"):page.index("Put this page")])
+          typed=page_in(page))
+    assert len(re.findall("[a-z]+", re.sub("#.*", "", page_in(page)))) == 24
     assert [folder["role"] for folder in c.json("status")["folders"]] == ["admin", "admin"]
 
 
@@ -141,7 +142,7 @@ def ctrl_c_ends_the_offer_of_the_page(make):
     a.create()
     inviting, joining = start_pairing(a, b, ["--all"], [b.dir])
     joining.accept_defaults().finish()
-    inviting.answer("").expect("Enter to make no keys: ").type("\x03").finish(-signal.SIGINT)
+    inviting.answer("").expect(ASKS_FOR_WORDS).type("\x03").finish(-signal.SIGINT)
 
 
 @pytest.mark.slow(2)
@@ -149,8 +150,8 @@ def the_page_may_be_confirmed_before_the_plan(make):
     a, b = make("alpha"), make("beta")
     a.create()
     inviting, joining = start_pairing(a, b, ["docs"], [b.dir])
-    inviting.answer("").expect("Enter to make no keys: ")
-    assert "the owner key" in inviting.type(recovery_words(inviting.text) + "\n").finish()
+    inviting.answer("").expect(ASKS_FOR_WORDS)
+    assert 'now covers "docs"' in inviting.type(recovery_words(inviting.text) + "\n").finish()
     joining.accept_defaults().finish()
     eventually(lambda: b.status()["role"] == "admin" and "owner_key" in b.status())
 

@@ -260,11 +260,12 @@ def one_recovery_page(make):
     Terminal(nas, "join", a.run("invite", "docs", "music", "--print"),
              nas.dir).accept_defaults().finish()
     restore = "recovery", "--restore", "--at"
-    typist.run(*restore, f"127.0.0.1:{a.port}", typed=re.sub(r"\n 9 +\w+", "\n", page), code=2)
-    assert typist.error.count("it has 67 words") == 3, typist.error
+    typist.run(*restore, f"127.0.0.1:{a.port}", code=2,
+               typed=re.sub(r"\n 5 +\w+ +\w+", "\n", page))
+    assert typist.error.count("found 66 words") == 3, typist.error
     typist.run(*restore, f"127.0.0.1:{a.port}", typist.dir, code=3,
-               typed="My keys\n" + re.sub(r'(?<="lonely"\n 1) +\w+', "", page))
-    assert "key 2 (lonely, from line 18): it has 67 words" in typist.error, typist.error
+               typed="My keys\n" + re.sub(r'(?<="lonely"\n 1) +\w+ +\w+', "", page))
+    assert "key 2 (lonely, from line 21): found 66 words" in typist.error, typist.error
     assert set(folders_of(typist)) == {"docs", "music"}
     Terminal(typist, *restore, f"127.0.0.1:{a.port}",
              typist.dir).type(page + "\n").accept_defaults().finish()

@@ -76,12 +76,12 @@ def the_plan_says_whose_paper_owns_the_folder(make):
         return Terminal(desk, "create", name, f"{desk.dir}-{name}", *options)
 
     run = plan("pics")
-    assert f"is your paper {key}" in run.plan() and "0.5.0" not in run.plan()
+    assert f"is your recovery paper {key}" in run.plan() and "0.5.0" not in run.plan()
     assert run.answer("").finish().count("[Y/n]") == 1
     plan("none").change("owner key").answer("").finish()
     run = plan("team", "--to", "ann")
     assert "is not your paper" in run.plan()
-    run.change("no paper of its own").answer("").expect("Enter to make no keys: ")
+    run.change("no paper of its own").answer("").expect("to cancel: ")
     own = re.search(r'(sheet-\w+) is now the owner key of "team"',
                     run.type(recovery_words(run.text) + "\n").finish())[1]
     assert own != key == paper_of(desk)
@@ -127,7 +127,7 @@ def an_owner_key_becomes_the_paper_with_its_words(make):
 def unconfirmed_words_change_nothing(make):
     desk = make("desk")
     create(desk, "docs")
-    Terminal(desk, "recovery", "--print", "--all").expect(", word ").type("\n").finish(1)
+    Terminal(desk, "recovery", "--print", "--all").expect("to cancel: ").type("no\n").finish(1)
     assert members(desk, "docs") == {"desk"} and not paper_of(desk)
 
 
@@ -144,14 +144,15 @@ def a_helper_gives_all_folders_back(make):
     desk.stop()
     lap.stop()
     spare = make("spare")
+    os.mkdir(spare.dir)
     before = vps.json("devices")["peers"]
 
     def answer_until_the_plan():
-        run = Terminal(spare, *restoring(spare, vps, paper))
+        run = Terminal(spare, *restoring(spare, vps, paper, spare.path("docs")))
         for name in "desk", "lap":
             assert re.match(rf'Keep {name} .* in "docs", "pics"\?', run.question())
             run.answer("n")
-        assert "your own paper" in run.question()
+        assert "your own recovery paper" in run.question()
         assert "Join 2 folders" in run.answer("").plan()
         return run
 

@@ -247,7 +247,7 @@ def a_household_takes_seven_commands_and_ten_questions(make):
         return inviting
 
     run(desktop, "create", "docs", desktop.dir + "/docs").answer("").finish()
-    inviting = invite(laptop).answer("").expect("Enter to make no keys: ")
+    inviting = invite(laptop).answer("").expect("to cancel: ")
     inviting.type(recovery_words(inviting.text) + "\n").finish()
     invite(nas, "--keep").finish()
     run(desktop, "create", "pics", desktop.dir + "/pics").answer("").finish()

@@ -13,6 +13,7 @@ import pytest
 from devices import eventually, freeze, helper, read, same, write
 from findings import apply_fix, expect_problem, problems_in
 from released import Released050
+from setting_up import recovery_words
 from terminal import Terminal
 from webpage import Server, hexed
 
@@ -74,8 +75,8 @@ def restore(device, at, paper, *options, code=0):
 
 
 @helper
-def word_at(text, line, column):
-    return re.search(rf"^ ?{line} (.*)", text, re.MULTILINE)[1].split()[column - 1]
+def asked(times):
+    return lambda text: text.count("to cancel: ") == times
 
 
 def no_device_removes_the_owner_key(make):
@@ -186,16 +187,16 @@ def the_words_are_typed_back(make):
     nas.join(desk.invite())
     run = Terminal(desk, "recovery", "--print", "docs").answer("")
     assert "0.5.0 or older cannot join" in run.text
-    assert "only an ordinary recovery key" in run.expect("word ").expect(": ").type("\n").finish()
+    assert "only an ordinary recovery key" in run.expect("cancel: ").type("no\n").finish()
     assert not owner_of(desk)
 
     run = Terminal(desk, "recovery", "--print", "docs").answer("")
-    asked = re.compile(r"Line (\d+), word (\d): ")
-    run.expect(asked.search).type("wrong\n")
-    for count in 2, 3, 4:
-        run.expect(lambda text, count=count: len(asked.findall(text)) == count)
+    run.expect("to cancel: ").type("wrong\n").expect("not the words")
+    run.type("\n").expect("valid only after")
+    for count, word in enumerate(recovery_words(run.expect(asked(3)).text).split(), 3):
+        run.expect(asked(count))
         assert not owner_of(desk)
-        run.type(word_at(run.text, *map(int, asked.findall(run.text)[-1])) + "\n")
+        run.type(word[:3].upper() + "\n")
     key = name_of(run.finish())
     assert owner_of(desk) == key
     announcement = expect_problem(nas, "new_owner_key")

@@ -326,9 +326,9 @@ def all_devices_are_lost(make):
     restore = ("recovery", "--restore", new.dir, "--at", f"127.0.0.1:{helper.port}")
     lines = sheet.splitlines()
     new.run(*restore, typed="\n".join(lines[:-2] + lines[:-3:-1]), code=2)
-    assert "checksum mismatch" in new.error
-    new.run(*restore, typed=sheet.replace("\n 3 ", "\n 3 xyzzy "), code=2)
-    assert "word 9" in new.error
+    assert "more than one word is wrong" in new.error
+    new.run(*restore, typed=sheet.replace("\n 3 ", "\n 3 xyzzy xyzzy "), code=2)
+    assert "word 17" in new.error
     new.run(*restore, typed=sheet.upper())
     eventually(lambda: tree(new.dir) == want, what="the tree")
     assert roles(new)["new"] == "admin" and new.status()["members"] == 3

@@ -366,8 +366,8 @@ def a_new_user_and_a_reader(make):
 @helper
 def confirm_the_recovery_page(browser):
     """Return its words as a person would type them: without the comments and the numbers."""
-    browser.answer("Show the recovery page")
-    browser.wait_for("Recovery key", ".sheet")
+    browser.answer("Show the recovery paper")
+    browser.wait_for("Recovery paper", ".sheet")
     page, = browser.texts(".sheet")
     browser.fill("[name=words]", "apple apple apple" + ENTER)
     browser.wait_for("not the words", ".question")
@@ -400,7 +400,7 @@ def recover_without_the_desktop(browser, words, survivor):
     browser.fill("[name=code]", words)
     browser.fill("[name=at]", f"127.0.0.1:{survivor.port}" + ENTER)
     browser.answer("Keep desktop", "No")
-    browser.answer("your own paper", "Yes")
+    browser.answer("your own recovery paper", "Yes")
     browser.wait_for("Join 2 folders", ".plan")
     if browser.texts(".plan [name=autostart]:checked"):
         switch(browser, "autostart", False)

@@ -601,6 +601,6 @@ def buttons_and_settings_in_the_browser(make):
         for name, text in [("code", "apple"), ("at", f"127.0.0.1:{b.port}"), ("path", "~/new")]:
             browser.fill(f"[name={name}]", text)
         go("Continue")
-        browser.wait_for("Invalid recovery key", "dialog")
+        browser.wait_for("Invalid recovery paper", "dialog")
         look_twice(browser, "recover")
         assert not (complaints := browser.complaints()), complaints

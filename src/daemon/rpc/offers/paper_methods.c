@@ -125,8 +125,13 @@ static enum exits on_paper(struct asked *a)
 		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
 	json_t *folders = json_array();
 
-	for (size_t k = 0; k < s->count; k++)
-		(void)json_array_append_new(folders, folder_json(s, k));
+	for (size_t k = 0; k < s->count; k++) {
+		const struct membership *members = person_view_folder(view, s->names[k]);
+		json_t *o = folder_json(s, k);
+
+		field_set_flag(o, "takes_short_paper", own_paper_may_be_short(a->d, members));
+		(void)json_array_append_new(folders, o);
+	}
 	a->result = json_pack("{s:o, s:o*}", "folders", folders, "paper",
 			      s->paper.exists ? paper_json(s) : NULL);
 	if (s->paper.exists)
