@@ -56,7 +56,8 @@ static enum exits run_stop(const struct call *call)
 	return client_fail(EXIT_NO_DAEMON, "the daemon is not running");
 }
 
-/* Return a new object whose keys are the folders that the daemon could not open. */
+/* Return a new object whose keys are the folders that the daemon could not open, and the mounted
+ * ones whose store was replaced or moved.  Their open files may not fit the store any more. */
 static json_t *list_unopened(const struct paths *p)
 {
 	json_auto_t *status = client_status(p);
@@ -66,6 +67,13 @@ static json_t *list_unopened(const struct paths *p)
 	json_array_foreach(json_object_get(status, "unopened"), i, folder)
 	{
 		field_set_flag(names, field_text(folder, "name"), true);
+	}
+	json_array_foreach(json_object_get(status, "folders"), i, folder)
+	{
+		const json_t *stopped = json_object_get(folder, "stopped");
+
+		if (field_text(stopped, "store")[0] && field_text(folder, "mount")[0])
+			field_set_flag(names, field_text(folder, "name"), true);
 	}
 	return names;
 }

@@ -216,7 +216,19 @@ enum err host_fsync(struct host *h)
 		(void)!files_journal_room(h->files, 0); /* the sync reports a failure */
 		host_unlock(h);
 	}
-	return files_sync(h->files);
+	const enum err e = files_sync(h->files);
+
+	if (e && hosthealth_check_present(h))
+		return fail(ERR_IO);
+	/* A restore may have replaced the folder's store, and not yet that of its ignored files. */
+	return !e && h->parent ? hosthealth_check_present(h->parent) : e;
+}
+
+bool host_is_own(struct host *h, uint64_t incarnation)
+{
+	const struct device_id author = node_author_device(h->node, incarnation);
+
+	return device_equal(&author, &h->c.device->pub);
 }
 
 enum err host_space(struct host *h, struct files_space *ret)

@@ -230,6 +230,8 @@ uint64_t host_erase_unsealed(struct host *h);
  * ends, the owner's timer is due.  Any thread. */
 bool host_lacks_space(struct host *h);
 enum err host_fsync(struct host *h) MUST_USE; /* data log and journal, group commit */
+/* Return true if an incarnation is one of this device.  Call it under the lock. */
+bool host_is_own(struct host *h, uint64_t incarnation);
 enum err host_space(struct host *h, struct files_space *ret) MUST_USE;
 
 void host_set_policy(struct host *h, const struct host_policy *p);
@@ -267,7 +269,9 @@ enum host_stop {
 	HOST_STOP_INDEX, /* the index could not be read or rebuilt */
 	HOST_STOP_MEMORY,
 	HOST_STOP_UNREADABLE, /* nothing can be read from the disk */
-	HOST_STOP_GONE, /* the store, or a pack of it, has disappeared */
+	HOST_STOP_GONE, /* a pack of the store, or a disk of its pool, has disappeared */
+	HOST_STOP_MISSING, /* the store is no longer at its path */
+	HOST_STOP_REPLACED, /* other files have taken the place of the open ones */
 };
 
 struct host_health {
@@ -282,8 +286,8 @@ struct host_health {
 
 /* Find out why the folder has stopped, or refuses or delays writes.  Call it without the lock. */
 struct host_health host_health(struct host *h);
-/* Stop the host and return ERR_IO if its store has been deleted or unmounted.  Open files would go
- * on accepting writes.  Call it without the lock. */
+/* Stop the host and return ERR_IO if its store has been replaced, moved, deleted or unmounted.
+ * Open files would go on accepting writes.  Call it without the lock. */
 enum err hosthealth_check_present(struct host *h) MUST_USE;
 
 /* Return STORE_WORKS, or what to tell the members about a stop.  After a failed flush, the replica
@@ -291,7 +295,8 @@ enum err hosthealth_check_present(struct host *h) MUST_USE;
 enum store_state host_store_state(struct host *h, bool *serves);
 
 /* Describe why a folder has stopped, for the log and for status. */
-const char *host_stop_text(enum host_stop stop);
+#define HOST_STOP_TEXT 160
+void hosthealth_describe_stop(enum host_stop stop, enum err e, char ret[HOST_STOP_TEXT]);
 
 /* The owner's timer, on the loop's thread: milliseconds until host_tick() is due; -1: never.  The
  * loop asks again after each host_tick() and when sooner() tells it to. */

@@ -7,13 +7,14 @@
 #include "os/watchers.h"
 #include "replica/parts/query/node_open_files.h"
 #include "store/aside.h"
+#include "store/journal.h"
 #include "store/storefs.h"
 
 #define LARGE_WRITE (1U << 20) /* the disk is full when a write of this size would be refused */
 #define REFUSAL_USEC (60 * UINT64_C(1000000)) /* a refusal for lack of space counts this long */
 #define MOMENT_USEC (30 * UINT64_C(1000000)) /* an acknowledgement may be this late unreported */
 
-const char *host_stop_text(enum host_stop stop)
+static const char *stop_text(enum host_stop stop)
 {
 	static const char *const texts[] = {
 		[HOST_RUNNING] = "it is running",
@@ -22,25 +23,55 @@ const char *host_stop_text(enum host_stop stop)
 		[HOST_STOP_MEMORY] = "the daemon cannot allocate memory",
 		[HOST_STOP_UNREADABLE] = "the store's disk cannot be read",
 		[HOST_STOP_GONE] = "files of the store have disappeared",
+		[HOST_STOP_MISSING] = "the store was moved or deleted, or its disk was unmounted",
+		[HOST_STOP_REPLACED] = "the store's files were replaced, for example from a backup",
 	};
 
 	return texts[stop];
 }
 
+static bool is_displacement(enum host_stop stop)
+{
+	return stop == HOST_STOP_MISSING || stop == HOST_STOP_REPLACED;
+}
+
+/* Return the cause of a failure, which its finder may have taken for a failing disk. */
+static enum host_stop true_cause(struct host *h, enum host_stop assumed)
+{
+	const enum journal_place place = journal_place(files_journal(h->files));
+
+	if (place == JOURNAL_MISSING)
+		return HOST_STOP_MISSING;
+	return place == JOURNAL_REPLACED ? HOST_STOP_REPLACED : assumed;
+}
+
+void hosthealth_describe_stop(enum host_stop stop, enum err e, char ret[HOST_STOP_TEXT])
+{
+	if (is_displacement(stop)) /* No system call has failed. */
+		(void)snprintf(ret, HOST_STOP_TEXT, "%s", stop_text(stop));
+	else
+		(void)snprintf(ret, HOST_STOP_TEXT, "%s (%s)", stop_text(stop), err_text(e));
+}
+
 void hosthealth_stop(struct host *h, enum host_stop stop, enum err e)
 {
+	char cause[HOST_STOP_TEXT];
+
 	if (h->dead)
 		return;
 	h->dead = true;
 	jobs_stop(h->jobs);
 	index_abandon(h->index);
 	eventcount_signal(&h->changes);
-	h->health.stop = e == ERR_NOMEM ? HOST_STOP_MEMORY : stop;
+	h->health.stop = true_cause(h, e == ERR_NOMEM ? HOST_STOP_MEMORY : stop);
 	h->health.stop_error = e;
 	if (h->parent)
 		h->parent->health.private_error = e;
-	report(REPORT_ERROR, "%s: stopped because %s (%s). Run: peerfs daemon restart", h->store,
-	       host_stop_text(h->health.stop), err_text(e));
+	if (h->parent && is_displacement(h->health.stop))
+		journal_displace(files_journal(h->parent->files),
+				 journal_place(files_journal(h->files)));
+	hosthealth_describe_stop(h->health.stop, e, cause);
+	report(REPORT_ERROR, "%s: stopped because %s. Run: peerfs daemon restart", h->store, cause);
 	if (h->health.stop != HOST_STOP_MEMORY)
 		storefs_note_failure();
 	watchers_signal();
@@ -51,11 +82,9 @@ void hosthealth_stop(struct host *h, enum host_stop stop, enum err e)
 enum err hosthealth_check_present(struct host *h)
 {
 	auto_fd dir = aside_open_dir(h->store, ".");
+	const bool is_in_place = journal_check_place(files_journal(h->files)) == JOURNAL_IN_PLACE;
 
-	const bool has_journal =
-		(dir >= 0 && !faccessat(dir, "journal", F_OK, 0)) || errno != ENOENT;
-
-	if (has_journal && storefs_has_all_disks(dir))
+	if (is_in_place && storefs_has_all_disks(dir))
 		return ERR_OK;
 	host_lock(h);
 	hosthealth_stop(h, HOST_STOP_GONE, ERR_NOENT);
@@ -65,12 +94,14 @@ enum err hosthealth_check_present(struct host *h)
 
 enum store_state host_store_state(struct host *h, bool *serves)
 {
-	const enum host_stop stop = h->health.stop;
+	const enum host_stop stop = true_cause(h, h->health.stop);
 	const uint64_t hung_usec = h->health.hung_usec;
 
 	*serves = !stop;
-	if (stop == HOST_STOP_GONE)
+	if (stop == HOST_STOP_GONE || stop == HOST_STOP_MISSING)
 		return STORE_GONE;
+	if (stop == HOST_STOP_REPLACED) /* The disk works, and a restart repairs the rest. */
+		return STORE_STOPPED;
 	if (stop == HOST_STOP_DISK || stop == HOST_STOP_UNREADABLE || files_broken(h->files) ||
 	    (hung_usec && hung_usec <= clock_usec()))
 		return STORE_DISK_FAILED;
@@ -153,6 +184,8 @@ struct host_health host_health(struct host *h)
 	struct host_health ret = {.private_error = h->health.private_error,
 				  .index_error = index_error(h->index)};
 
+	if (journal_check_place(files_journal(h->files)) != JOURNAL_IN_PLACE)
+		(void)!hosthealth_check_present(h);
 	host_lock(h);
 	ret.stop = h->health.stop;
 	ret.stop_error = h->health.stop_error;
@@ -161,6 +194,8 @@ struct host_health host_health(struct host *h)
 	if (h->health.seal_error && node_work_size(h->node, h->health.seal_work))
 		ret.seal_error = h->health.seal_error;
 	host_unlock(h);
+	if (is_displacement(ret.stop)) /* That explains every other failure. */
+		return (struct host_health){.stop = ret.stop, .stop_error = ret.stop_error};
 	if (!ret.stop && files_broken(h->files)) {
 		ret.stop = HOST_STOP_DISK;
 		ret.stop_error = ERR_IO;

@@ -280,6 +280,8 @@ static enum err open_store(const char *store, bool look, struct files **ret)
 		e = read_local(f->dirfd, &f->local); /* its last owner may just have replaced it */
 	if (!e)
 		e = open_parts(f);
+	if (!e && !look)
+		e = journal_watch(f->journal, store);
 	f->reserve = reserve_open(f->dirfd);
 	if (!e && !f->reserve)
 		e = fail(ERR_NOMEM);

@@ -22,6 +22,10 @@
  * that gives the offset and the position of its first frame.  There is always only this one file to
  * append to and to sync: its rest is copied to a new file, which is renamed over it.
  *
+ * Restoring a home directory replaces the file under a running daemon, which could go on writing
+ * to the deleted one.  So each sync looks the store's path up again.  Each append looks at the open
+ * file, because it would hide that the file was overwritten with a shorter one.
+ *
  * I1  [first, end) is whole frames once the journal has been walked; the file ends at offset end
  * I2  blocks of [end, ahead) are reserved
  * I3  a power cut takes any of the pages that were not synced: so from offset doubted on the first
@@ -41,6 +45,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #define WINDOW (1u << 20)
 #define BLOCK 4096
@@ -59,6 +64,8 @@ struct journal {
 	bool walked, look, from_disk;
 	uint64_t doubted; /* from here on: journal_doubt() */
 	atomic_bool *broken;
+	char *path; /* journal_watch(), or NULL */
+	_Atomic enum journal_place place;
 	_Atomic uint64_t end;
 	uint64_t ahead;
 	_Atomic uint64_t synced; /* [0, synced) is durable; under the caller's lock of syncs */
@@ -472,6 +479,7 @@ void journal_close(struct journal *j)
 		(void)close(j->fd);
 	readers_fini(&j->readers);
 	(void)pthread_mutex_destroy(&j->sync_lock);
+	free(j->path);
 	free(j);
 }
 
@@ -492,6 +500,84 @@ void journal_bypass_cache(struct journal *j)
 {
 	j->from_disk = true;
 	segments_drop_cache(j->segments);
+}
+
+enum err journal_watch(struct journal *j, const char *store)
+{
+	char *path;
+
+	assert(!j->path && !j->look);
+	if (asprintf(&path, "%s/journal", store) < 0)
+		return fail(ERR_NOMEM);
+	j->path = path;
+	return ERR_OK;
+}
+
+enum journal_place journal_place(const struct journal *j)
+{
+	return atomic_load(&j->place);
+}
+
+void journal_displace(struct journal *j, enum journal_place place)
+{
+	enum journal_place before = JOURNAL_IN_PLACE;
+
+	assert(place != JOURNAL_IN_PLACE);
+	(void)atomic_compare_exchange_strong(&j->place, &before, place);
+	atomic_store(j->broken, true);
+}
+
+/* Compare the open file with the one at the path.  The caller keeps switch_file() out. */
+static enum journal_place find_place(const struct journal *j, bool excludes_appends)
+{
+	const uint64_t size = atomic_load(&j->end) - j->shift;
+	struct stat named, opened;
+
+	if (stat(j->path, &named) < 0) /* Any other error proves nothing. */
+		return errno == ENOENT || errno == ENOTDIR ? JOURNAL_MISSING : JOURNAL_IN_PLACE;
+	if (fstat(j->fd, &opened) < 0)
+		return JOURNAL_IN_PLACE;
+	if (named.st_dev != opened.st_dev || named.st_ino != opened.st_ino)
+		return JOURNAL_REPLACED;
+	if (atomic_load(j->broken)) /* A failed write leaves any size. */
+		return JOURNAL_IN_PLACE;
+	if ((uint64_t)opened.st_size < size) /* I1 */
+		return JOURNAL_REPLACED;
+	if ((uint64_t)opened.st_size > size && excludes_appends)
+		return JOURNAL_REPLACED;
+	return JOURNAL_IN_PLACE;
+}
+
+static enum err check_place(struct journal *j, bool excludes_appends)
+{
+	const enum journal_place place =
+		j->path ? find_place(j, excludes_appends) : JOURNAL_IN_PLACE;
+
+	if (place != JOURNAL_IN_PLACE)
+		journal_displace(j, place);
+	return journal_place(j) == JOURNAL_IN_PLACE ? ERR_OK : fail(ERR_IO);
+}
+
+enum journal_place journal_check_place(struct journal *j)
+{
+	readers_enter(&j->readers);
+	(void)!check_place(j, false);
+	readers_leave(&j->readers);
+	return journal_place(j);
+}
+
+/* Check the place if the open file has lost its name or changed its size.  That test is cheap: it
+ * needs no lookup, and asks no network or FUSE file system. */
+static enum err check_before_append(struct journal *j)
+{
+	const unsigned wanted = STATX_NLINK | STATX_SIZE;
+	struct statx st;
+
+	if (!j->path || statx(j->fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, wanted, &st) < 0)
+		return ERR_OK;
+	if (st.stx_nlink > 0 && st.stx_size == atomic_load(&j->end) - j->shift)
+		return ERR_OK;
+	return check_place(j, true);
 }
 
 static enum err reserve(struct journal *j, size_t len)
@@ -539,7 +625,9 @@ static enum err append(struct journal *j, struct bytes payload, uint64_t *at)
 	assert(j->walked); /* I1 */
 	if (atomic_load(j->broken))
 		return fail(ERR_IO);
-	enum err e = reserve(j, len);
+	enum err e = check_before_append(j);
+	if (!e)
+		e = reserve(j, len);
 	if (e)
 		return e;
 	journal_head(head, end, payload);
@@ -593,7 +681,7 @@ enum err journal_sync(struct journal *j, uint64_t end)
 	const enum err e = sync_file(j, end);
 
 	(void)pthread_mutex_unlock(&j->sync_lock);
-	return e;
+	return journal_check_place(j) == JOURNAL_IN_PLACE ? e : fail(ERR_IO);
 }
 
 bool journal_is_synced(const struct journal *j, uint64_t end)
@@ -703,6 +791,8 @@ static enum err switch_file(struct journal *j, struct copy *c)
 		return e;
 	readers_exclude(&j->readers);
 	e = atomic_load(j->broken) ? fail(ERR_IO) : catch_up(j, c, j->asked);
+	if (!e) /* The rename would put this journal over a restored one. */
+		e = check_place(j, true);
 	if (!e && renameat(j->dirfd, JOURNAL_NEW, j->dirfd, "journal") < 0)
 		e = fail(fdio_errno(errno));
 	if (!e) {

@@ -43,6 +43,24 @@ enum err journal_sync(struct journal *j, uint64_t end) MUST_USE;
 bool journal_is_synced(const struct journal *j, uint64_t end); /* any thread: up to offset end */
 uint64_t journal_end(const struct journal *j);
 
+/* ---- other programs that replace or remove the file ---- */
+
+enum journal_place {
+	JOURNAL_IN_PLACE,
+	JOURNAL_REPLACED, /* the store's path leads to another journal, or it was overwritten */
+	JOURNAL_MISSING, /* the store's path leads to no journal */
+};
+
+/* Make appends and syncs fail once the next start would not find this file in the store at that
+ * path.  The store is broken from then on. */
+enum err journal_watch(struct journal *j, const char *store) MUST_USE;
+/* Look for the file now.  The first result other than JOURNAL_IN_PLACE is final.  Any thread. */
+enum journal_place journal_check_place(struct journal *j);
+/* Return the last result, without a system call. */
+enum journal_place journal_place(const struct journal *j);
+/* Set the result, because another part of the same store has been displaced. */
+void journal_displace(struct journal *j, enum journal_place place);
+
 /* ---- compaction; one thread at a time ---- */
 
 #define JOURNAL_NEW "journal.new"

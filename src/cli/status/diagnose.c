@@ -78,6 +78,15 @@ static bool report_full_index(json_t *problems, const json_t *facts)
 	return true;
 }
 
+static const char *restart_label(const json_t *stopped)
+{
+	if (field_is(stopped, "store", "replaced"))
+		return "When all files have been restored, run";
+	if (field_is(stopped, "store", "missing"))
+		return "Put the store back if you can, then run";
+	return "Remove the cause, then run";
+}
+
 static void check_store(json_t *problems, const json_t *facts)
 {
 	const json_t *stopped = json_object_get(facts, "stopped");
@@ -89,7 +98,7 @@ static void check_store(json_t *problems, const json_t *facts)
 				field_text(stopped, "text"));
 		problem_explain(p, "Nothing can be saved or synced, and reads may fail.");
 		refer_to_log(p, facts);
-		fix_offer(p, "Remove the cause, then run", FIX_RESTART);
+		fix_offer(p, restart_label(stopped), FIX_RESTART);
 	}
 	if (field_flag(facts, "disk_full") && !report_full_index(problems, facts)) {
 		p = problem_add(problems, PROBLEM_DISK_FULL,

@@ -429,6 +429,18 @@ static void offer_retirement(json_t *p, const json_t *folder, const json_t *memb
 	problem_mark_last_resort(p);
 }
 
+/* A restart repairs a store that was moved or restored, and the keeper's own status says how.  So
+ * unless its disk has failed, it must have been unreachable for a day too. */
+static bool may_be_gone_for_good(const json_t *stopped_keeper)
+{
+	const uint64_t seen_ms = MAX(field_number(stopped_keeper, "last_seen_ms"),
+				     field_number(stopped_keeper, "heard_ms"));
+
+	if (field_is(stopped_keeper, "store_problem", "disk_failed"))
+		return true;
+	return clock_wall_ms() - (int64_t)seen_ms >= DAY_MS;
+}
+
 /* Returns true if the keeper has stopped. */
 static bool check_keeper_store(json_t *problems, const json_t *folder, const json_t *member,
 			       const json_t *members)
@@ -461,7 +473,7 @@ static bool check_keeper_store(json_t *problems, const json_t *folder, const jso
 			       wording_member(member));
 		problem_fix(p, label, "peerfs %s %s", states[i].command,
 			    output_quote(field_text(folder, "name")));
-		if (has_stopped)
+		if (has_stopped && may_be_gone_for_good(member))
 			offer_retirement(p, folder, member, members);
 		return has_stopped;
 	}

@@ -70,6 +70,42 @@ def store_is_deleted(house, computer):
         shutil.rmtree(f"{computer.store_disk.dir}/{folder}", ignore_errors=True)
 
 
+def stores_of(computer):
+    disk = computer.store_disk
+    top = disk.dir if computer.kind == "nas" else disk.dir + "/.local/share/peerfs/folders"
+    return [f"{top}/{folder}" for folder in FOLDERS]
+
+
+@accident("nas", "desktop", "laptop")
+def backup_is_restored(house, computer):
+    """The daemon keeps running.  The restore itself destroys what only this computer had."""
+    backup = computer.home + "-run/stores"
+    words = " ".join(stores_of(computer))
+    house.judge.survey()
+    in_backup = set(house.judge.stored[computer])
+    computer.shell(f"rm -rf {backup}; mkdir {backup}; cp -a {words} {backup}")
+    work_near(house, computer)
+    house.clock.run(MINUTE // 2)
+    house.judge.before_destruction(computer)
+    computer.trouble = Trouble("was restored from a backup", BROKEN, on_disk=in_backup)
+    computer.type(f"rsync -a {backup}/ {os.path.dirname(stores_of(computer)[0])}", check=True)
+    work_near(house, computer)
+
+
+@accident("nas", "desktop", "laptop")
+def store_is_moved(house, computer):
+    """The daemon keeps running, and the user later moves the store back."""
+    def move(old, new):
+        for store in stores_of(computer):
+            os.rename(store + old, store + new)
+
+    house.judge.survey()
+    computer.trouble = Trouble("had its store moved", BROKEN, lambda: move(".moved", ""), set())
+    move("", ".moved")
+    work_near(house, computer)
+    user.attend(house)
+
+
 @accident("nas", "desktop", "laptop")
 def flush_fails(house, computer):
     disk = computer.store_disk
@@ -95,7 +131,7 @@ def disk_fills(house, computer):
 @accident("nas", "desktop")
 def sector_goes_bad(house, computer):
     disk = computer.store_disk
-    stores = disk.dir if computer.kind == "nas" else disk.dir + "/.local/share/peerfs/folders"
+    stores = os.path.dirname(stores_of(computer)[0])
     pattern = house.plot.choice(["packs/*", "packs/*", "journal", "index/data.mdb"])
     path = max(glob.glob(f"{stores}/*/{pattern}"), key=os.path.getsize)
     house.judge.before_bad_sector(computer)

@@ -43,3 +43,12 @@ def any_accidents(make, seed):
 def an_accident_on_the_nas(make, accident, seed):
     """The first two accidents test rule 1, and the third tests rule 3."""
     story.live(make, seed, [(accident, "nas")])
+
+
+@pytest.mark.slow(20)
+@pytest.mark.parametrize("accident, kind", [
+    (accidents.backup_is_restored, "laptop"),
+    pytest.param(accidents.backup_is_restored, "nas", marks=pytest.mark.full),
+    pytest.param(accidents.store_is_moved, "desktop", marks=pytest.mark.full)])
+def a_store_is_displaced(make, accident, kind):
+    story.live(make, 1, [(accident, kind)])

@@ -25,15 +25,21 @@ static void put_error(json_t *object, const char *key, enum err e)
 
 static json_t *stop_json(const struct host_health *health)
 {
-	static const char *const causes[] = {[HOST_STOP_DISK] = "disk",
-					     [HOST_STOP_UNREADABLE] = "disk",
-					     [HOST_STOP_GONE] = "disk",
-					     [HOST_STOP_INDEX] = "index",
-					     [HOST_STOP_MEMORY] = "memory"};
+	static const char *const causes[] = {
+		[HOST_STOP_DISK] = "disk",     [HOST_STOP_UNREADABLE] = "disk",
+		[HOST_STOP_GONE] = "disk",     [HOST_STOP_MISSING] = "disk",
+		[HOST_STOP_REPLACED] = "disk", [HOST_STOP_INDEX] = "index",
+		[HOST_STOP_MEMORY] = "memory"};
+	char text[HOST_STOP_TEXT];
 
-	return json_pack("{s:s, s:o}", "why", causes[health->stop], "text",
-			 json_sprintf("%s (%s)", host_stop_text(health->stop),
-				      err_text(health->stop_error)));
+	hosthealth_describe_stop(health->stop, health->stop_error, text);
+	json_t *stop = json_pack("{s:s, s:s}", "why", causes[health->stop], "text", text);
+
+	if (health->stop == HOST_STOP_MISSING)
+		field_set_text(stop, "store", "missing");
+	if (health->stop == HOST_STOP_REPLACED)
+		field_set_text(stop, "store", "replaced");
+	return stop;
 }
 
 static bool purge_waits_for_writes(struct host *host, enum hosterase_stage stage)
@@ -201,11 +207,12 @@ bool health_index_is_damaged(struct folder *f)
 enum exits health_require(struct folder *f, struct folders_say *say)
 {
 	const struct host_health health = host_health(f->host);
+	char cause[HOST_STOP_TEXT];
 
 	if (!health.stop)
 		return EXIT_DONE;
-	return folders_failed(
-		say, EXIT_FAILED,
-		"folder \"%s\" has stopped because %s (%s). Run: peerfs daemon restart", f->name,
-		host_stop_text(health.stop), err_text(health.stop_error));
+	hosthealth_describe_stop(health.stop, health.stop_error, cause);
+	return folders_failed(say, EXIT_FAILED,
+			      "folder \"%s\" has stopped because %s. Run: peerfs daemon restart",
+			      f->name, cause);
 }
