@@ -91,13 +91,19 @@ static void set_locale(void)
 	(void)setenv("LC_ALL", "C.UTF-8", 1); /* the encoding of the arguments */
 }
 
+/* Plasma keeps no history for a sender without a desktop file, and plain servers have none at all.
+ * There, a notification that expires is lost.  -1 leaves the time to the server. */
+static const char *expiry_option(const struct desktop_message *m)
+{
+	return m->stays ? "--expire-time=0" : "--expire-time=-1";
+}
+
 /* Return true if the notification was delivered. */
-static bool send_with_action(const char *program, const char *summary, const char *body)
+static bool send_with_action(const char *program, const struct desktop_message *m)
 {
 	static const char action[] = "--action=" ACTION "=Open";
-	const char *argv[] = {program,      APP_NAME, "--icon=peerfs",
-			      "--print-id", action,   "--",
-			      summary,      body,     NULL};
+	const char *argv[] = {program, APP_NAME, "--icon=peerfs", expiry_option(m), "--print-id",
+			      action,  "--",     m->summary,      m->body,          NULL};
 	FILE *output = fdopen(posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC), "r");
 	char name[64], line[64];
 
@@ -117,9 +123,10 @@ static bool send_with_action(const char *program, const char *summary, const cha
 	return true;
 }
 
-static bool send_plain(const char *program, const char *summary, const char *body)
+static bool send_plain(const char *program, const struct desktop_message *m)
 {
-	const char *argv[] = {program, APP_NAME, "--icon=peerfs", "--", summary, body, NULL};
+	const char *argv[] = {program, APP_NAME,   "--icon=peerfs", expiry_option(m),
+			      "--",    m->summary, m->body,         NULL};
 
 	return program_wait(program_start(argv, (int[]){-1, -1, STDERR_FILENO}, set_locale)) == 0;
 }
@@ -138,14 +145,14 @@ static void detach(void)
 	(void)sigprocmask(SIG_SETMASK, &none, NULL);
 }
 
-pid_t desktop_notify(const char *program, const char *summary, const char *body)
+pid_t desktop_notify(const char *program, const struct desktop_message *message)
 {
 	const pid_t child = fork();
 
 	if (child != 0)
 		return child;
 	detach();
-	if (send_with_action(program, summary, body) || send_plain(program, summary, body))
+	if (send_with_action(program, message) || send_plain(program, message))
 		_exit(EXIT_SUCCESS);
 	_exit(EXIT_FAILURE);
 }

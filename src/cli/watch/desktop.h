@@ -3,13 +3,19 @@
 #ifndef DESKTOP_H
 #define DESKTOP_H
 
+#include <stdbool.h>
 #include <sys/types.h>
+
+struct desktop_message {
+	const char *summary, *body;
+	bool stays; /* until the user closes it; otherwise the desktop may let it expire */
+};
 
 /*
  * Start a child that shows a notification with the notify-send at `program`.  The child exits as
  * soon as the outcome is known, with 0 if the notification was delivered.  Returns -1 and sets
  * errno on failure.  The caller must have no other threads.
  */
-pid_t desktop_notify(const char *program, const char *summary, const char *body);
+pid_t desktop_notify(const char *program, const struct desktop_message *message);
 
 #endif

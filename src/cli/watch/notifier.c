@@ -8,6 +8,7 @@
  * Another program gets the summary and the body as plain text, with control characters escaped.
  *
  * I1  Alerts come first, and are not merged, shortened or crowded out by other events.
+ * I2  A notification stays until it is closed, unless it has only notes.
  */
 #include "cli/watch/notifier.h"
 #include "base/escape.h"
@@ -58,6 +59,7 @@ static const struct {
 struct notification {
 	struct wr summary, body;
 	uint64_t lines, messages; /* in the body, and in all */
+	bool stays; /* I2 */
 };
 
 static enum exits find_program(struct notifier *n, const char *program)
@@ -152,6 +154,11 @@ static void add_line(const struct notifier *n, struct notification *out, const j
 		wr_bytes(&out->body, bytes_text(". Run: peerfs status"));
 }
 
+static bool is_note(const json_t *event)
+{
+	return field_is(event, "severity", "note") || field_is(event, "type", "locked");
+}
+
 /* Add the events of one type to the summary and the body. */
 static void add_type(const struct notifier *n, struct notification *out, size_t type)
 {
@@ -172,6 +179,8 @@ static void add_type(const struct notifier *n, struct notification *out, size_t 
 					    .text));
 	}
 	out->messages += count;
+	for (size_t i = 0; i < json_array_size(n->events[type]); i++)
+		out->stays |= !is_note(json_array_get(n->events[type], i));
 }
 
 static void compose(const struct notifier *n, struct notification *out)
@@ -210,7 +219,8 @@ static pid_t start_program(const struct notifier *n, const struct notification *
 	const char *summary = (const char *)out->summary.at, *body = (const char *)out->body.at;
 
 	if (n->is_desktop)
-		return desktop_notify(n->program, summary, body);
+		return desktop_notify(n->program,
+				      &(struct desktop_message){summary, body, out->stays});
 	return program_start((const char *[]){n->program, summary, body, NULL},
 			     (int[]){STDIN_FILENO, STDERR_FILENO, STDERR_FILENO}, prepare_program);
 }

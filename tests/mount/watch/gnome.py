@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Notifications on GNOME, which groups those of an installed application."""
+"""Notifications stay until they are seen.  GNOME groups those of an installed application."""
 # Not in the default check: a notification takes several seconds.
 
 import contextlib
@@ -22,7 +22,8 @@ DESKTOP_FILE = pathlib.Path(__file__).parents[3] / "data/desktop/peerfs.desktop"
 
 @pytest.mark.slow(8)
 def no_notification_names_the_desktop_file(make):
-    """GNOME empties such a group when its first sender exits.  Both ways of sending are tried."""
+    """GNOME empties such a group when its first sender exits.  Both ways of sending are tried.
+    Other desktops then keep no history, so an error must not expire."""
     a, b = pair(make)
     script(b, "notify-send", f"#!{sys.executable}\nimport json, sys\n"
            "print(json.dumps(sys.argv[1:]), file=open(sys.argv[0] + '.calls', 'a'))\n"
@@ -34,6 +35,7 @@ def no_notification_names_the_desktop_file(make):
     for arguments in map(json.loads, read(calls).splitlines()[:2]):
         options = dict(word.partition("=")[::2] for word in arguments[:arguments.index("--")])
         assert options["--app-name"].lower() != DESKTOP_FILE.stem and "--hint" not in options
+        assert options["--expire-time"] == "0"
 
 
 @contextlib.contextmanager

@@ -267,8 +267,8 @@ def notifications(make):
         stream.process.send_signal(signal.SIGCONT)
         eventually(lambda: read(calls).endswith(b"\n"), what="a notification")
     *options, summary, body = json.loads(read(calls))
-    assert options == ["--app-name=peerfs folders", "--icon=peerfs", "--print-id",
-                       "--action=default=Open", "--"]
+    assert options == ["--app-name=peerfs folders", "--icon=peerfs", "--expire-time=0",
+                       "--print-id", "--action=default=Open", "--"]
     assert summary == "peerfs: 9 conflicts"
     assert body.count("\n") == 4 and body.endswith("\nand 5 more")
     assert body.count(" &lt;i&gt;&amp;\\\\074\\\\u000a$(id)") == 4
