@@ -11,6 +11,7 @@
 #include "cli/term/terminal.h"
 #include "config/conf.h"
 #include "config/device.h"
+#include "folder/jobs/hostprobe.h"
 #include "folder/missing.h"
 #include "folder/open/hostsalvage.h"
 #include "folder/open/hoststart.h"
@@ -29,6 +30,7 @@ struct checking {
 	uint64_t entries, whole, absent, damaged;
 	enum missing_meaning missing;
 	bool name_absent; /* pieces are damaged: what lacks some may lack those */
+	bool has_all_blocks; /* the daemon's index is usable, and shows no loss */
 };
 
 static json_t *ignored_results; /* while the ignored files are checked */
@@ -39,6 +41,25 @@ static void set_result(const char *key, json_t *take_value)
 		(void)json_object_set_new(ignored_results, key, take_value);
 	else
 		output_set(key, take_value);
+}
+
+/* Return true if the disk may have lost the missing contents of a file, which no member can supply.
+ * A rebuilt index has no trace of a lost pack, but a device has had what it wrote or keeps. */
+static bool may_be_lost_by_disk(const struct checking *c, const struct tour_item *file)
+{
+	struct host *h = c->store->host;
+	struct node_holding holding;
+
+	if (c->missing != MISSING_UNEXPLAINED)
+		return false;
+	if (c->name_absent || !c->has_all_blocks)
+		return true;
+	host_lock(h);
+	const bool is_own = host_is_own(h, file->a.version.inc);
+
+	node_holding(host_node(h), file->file, &holding);
+	host_unlock(h);
+	return is_own || holding.kept || holding.pinned;
 }
 
 static void check_entry(void *arg, const struct tour_item *e)
@@ -53,25 +74,29 @@ static void check_entry(void *arg, const struct tour_item *e)
 
 	file_bar_advance(&c->store->bar, e, bytes_before);
 	r = r == ERR_UNREACHABLE && c->missing == MISSING_DAMAGE ? ERR_DAMAGED : r;
+	const bool is_lost = r == ERR_UNREACHABLE && may_be_lost_by_disk(c, e);
+
 	c->whole += !r;
-	c->absent += r == ERR_UNREACHABLE;
-	if (r == ERR_UNREACHABLE && c->name_absent)
+	c->absent += r == ERR_UNREACHABLE && !is_lost;
+	if (is_lost || (r == ERR_UNREACHABLE && c->name_absent))
 		(void)client_fail(
 			EXIT_FAILED,
 			"/%s may be damaged: some of its contents are missing on this device",
 			e->path);
 	else if (r == ERR_UNREACHABLE && c->missing == MISSING_UNEXPLAINED)
 		output_warn("/%s is incomplete on this device", e->path);
-	if (!r || r == ERR_UNREACHABLE)
+	if (!r || (r == ERR_UNREACHABLE && !is_lost))
 		return;
 	c->damaged++;
 	offline_add_path(c->damaged_paths, e->path);
-	(void)client_fail(EXIT_FAILED, "cannot read /%s: %s", e->path, err_text(r));
+	if (!is_lost)
+		(void)client_fail(EXIT_FAILED, "cannot read /%s: %s", e->path, err_text(r));
 }
 
 struct summary {
 	struct hash tree;
 	struct files_space space; /* without what was taken for torn */
+	bool has_all_blocks;
 };
 
 static enum err digest(struct host *h, struct summary *ret)
@@ -98,6 +123,7 @@ static int tell_digest(void *arg)
 		return EXIT_NO_SUCH;
 	if (hostsalvage_check_open_index(s->host)) /* The tree is only a small part of it. */
 		return EXIT_FAILED;
+	job->result.has_all_blocks = !hostprobe_has_lost_blocks(s->host);
 	return digest(s->host, &job->result) ? EXIT_FAILED : EXIT_DONE;
 }
 
@@ -269,18 +295,19 @@ static enum exits report_unexplained(const struct checking *c)
 			   format_count(c->absent, "file lacks", "files lack").text);
 }
 
-static enum exits check_contents(struct store *s, uint64_t durable)
+static enum exits check_contents(struct store *s, const struct summary *indexed)
 {
 	struct checking c = {.store = s, .buf = malloc(READ_BYTES), .damaged_paths = json_array()};
 	const struct tour_visitor v = {
 		.skipped = offline_tell_skipped, .arg = &c, .entry = check_entry};
 	uint64_t damaged = 0, skipped = 0;
-	enum err e = c.buf ? check_packs(s, durable, &damaged) : fail(ERR_NOMEM);
+	enum err e = c.buf ? check_packs(s, indexed->space.pack_bytes, &damaged) : fail(ERR_NOMEM);
 
 	host_lock(s->host);
 	c.missing = s->is_ignored_part ? MISSING_DAMAGE : missing_judge(host_node(s->host));
 	host_unlock(s->host);
 	c.name_absent = damaged > 0;
+	c.has_all_blocks = indexed->has_all_blocks;
 	if (!e)
 		e = file_bar_start(s->host, "Checking files", &s->bar);
 	if (!e)
@@ -318,7 +345,7 @@ static enum exits check_store(struct store *s, bool rebuild)
 	set_result("journal_bytes", json_integer((json_int_t)bytes));
 	output_say("journal: intact, %s", format_bytes(bytes).text);
 	x = check_index(s, usable, &shown.tree); /* first: reading files goes on from there */
-	enum exits contents = check_contents(s, shown.space.pack_bytes);
+	enum exits contents = check_contents(s, &shown);
 	offline_close_store(s);
 	x = x ? x : contents;
 	if (!x && aside_state(s->path) == ASIDE_INCOMPLETE)

@@ -6,7 +6,7 @@ libsys_a_SOURCES += \
 	src/folder/jobs/hostjournal.c src/folder/jobs/hostjournal.h \
 	src/folder/jobs/hosterase.c src/folder/jobs/hosterase.h \
 	src/folder/jobs/hostscrub.c \
-	src/folder/jobs/hostprobe.c \
+	src/folder/jobs/hostprobe.c src/folder/jobs/hostprobe.h \
 	src/folder/jobs/hostplain.c src/folder/jobs/hostplain.h \
 	src/folder/jobs/hostcare.c \
 	src/folder/jobs/hosttime.c \

@@ -14,6 +14,7 @@
  * "wait --copies" does not wait for ten million rows after each start.  Any other device only marks
  * the lost blocks as damaged, and keeps running.
  */
+#include "folder/jobs/hostprobe.h"
 #include "base/cleanup.h"
 #include "folder/bucket/hostbucket.h"
 #include "folder/host_impl.h"
@@ -104,6 +105,17 @@ static bool next_lost_block(struct host *h, const struct short_pack *shrunk, str
 	}
 	host_unlock(h);
 	return found;
+}
+
+bool hostprobe_has_lost_blocks(struct host *h)
+{
+	uint32_t pack;
+
+	host_lock(h);
+	const bool has_damage = node_damaged_packs(h->node, &pack, 1) > 0;
+
+	host_unlock(h);
+	return has_damage || next_lost_block(h, NULL, &(struct pack_piece){0});
 }
 
 /* A rewrite also shortens and removes packs, but only after it has moved their blocks. */

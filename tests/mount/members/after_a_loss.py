@@ -2,6 +2,7 @@
 """What peerfs says after a computer is lost: about its paper, its files and its deletions."""
 
 import glob
+import json
 import os
 import re
 import shutil
@@ -220,6 +221,28 @@ def the_last_member_reaches_a_clean_status(make, count):
         os.remove(nas.path(name))
     await_end(nas, "no_holder")
     assert "no_holder" not in examine(nas) and "no damage found" in nas.run("scrub")
+
+
+@pytest.mark.parametrize("evidence", ["written", "kept", "index"])
+def the_last_member_lists_what_its_disk_has_lost(make, evidence):
+    """The first two need no index, which is rebuilt when the daemon of a keeper finds a loss."""
+    nas, laptop = make("nas"), make("laptop")
+    nas.create()
+    laptop.join(nas.invite())
+    if evidence == "kept":
+        nas.run("keep", "docs", "all")
+    write((nas if evidence == "written" else laptop).path("photo"), os.urandom(50_000))
+    meet(laptop, nas)
+    read(nas.path("photo"))
+    laptop.stop()
+    nas.run("revoke", "laptop")
+    store = nas.status()["store"]
+    nas.stop()
+    os.unlink(max(glob.glob(store + "/packs/*"), key=os.path.getsize))
+    options = [] if evidence == "index" else ["--rebuild"]
+    answer = json.loads(nas.run("fsck", "docs", "--json", *options, code=1))
+    assert answer["damaged_paths"] == [{"path": "photo"}]
+    assert (answer["files_damaged"], answer["files_absent"]) == (1, 0)
 
 
 @pytest.mark.slow(2)
