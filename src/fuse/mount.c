@@ -782,6 +782,8 @@ const char *mount_dir(const struct mount *m)
 void mount_why(struct mount *m, struct bytes path, struct mount_why *ret)
 {
 	ret->exists = unionfs_explain(m->fs, path, &ret->entry, &ret->ruling);
+	ret->is_orphaned = ret->entry.private && !ret->ruling.ignored &&
+			   unionfs_rules_may_be_removed(m->fs, path);
 }
 
 struct unionfs *mount_hold_files(struct mount *m)

@@ -48,6 +48,7 @@ struct mount_why {
 	bool exists;
 	struct trees_entry entry; /* zeroed if not */
 	struct ruling ruling;
+	bool is_orphaned; /* it is ignored, and another device may have removed its rule */
 };
 /* Whether a path is ignored, and by what.  path: as trees_path() gives one. */
 void mount_why(struct mount *m, struct bytes path, struct mount_why *ret);

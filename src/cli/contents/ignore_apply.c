@@ -82,6 +82,8 @@ static enum exits move_all(const json_t *plan, bool shares, bool unshares)
 		output_say("Unshared entries stay in the history. To get its own copy, run on "
 			   "another device:");
 		output_say("  peerfs restore PATH && peerfs ignore apply PATH");
+		output_say("For a secret, change it, and erase its history on an admin:");
+		output_say("  peerfs purge PATH");
 	}
 	if (!first && ((shares && shared < field_number(plan, "share")) ||
 		       (unshares && unshared < field_number(plan, "unshare"))))

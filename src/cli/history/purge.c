@@ -11,6 +11,7 @@
 #include "os/field.h"
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 
 #define TIMEOUT_MS 600000
 #define SILENT_USEC UINT64_C(10000000) /* a longer wait is announced */
@@ -95,6 +96,15 @@ static enum exits wait_for_members(json_t *result, uint64_t deadline_usec)
 	return EXIT_DONE;
 }
 
+/* After "ignore apply", the purged path is that of the user's own copy, which is not shared. */
+static bool is_ignored(const char *path)
+{
+	char state[16] = "";
+
+	(void)lgetxattr(path, "user.peerfs.state", state, sizeof(state) - 1);
+	return strcmp(state, "ignored") == 0;
+}
+
 static bool exists(const char *path)
 {
 	struct paths p;
@@ -102,7 +112,7 @@ static bool exists(const char *path)
 	struct ctl c;
 
 	if (path[0] == '/')
-		return lstat(path, &st) == 0;
+		return lstat(path, &st) == 0 && !is_ignored(path);
 	if (client_paths(&p) || client_connect(&p, false, &c))
 		return false;
 	json_auto_t *entry = client_peek(&c, "status", client_path(json_object(), "path", path));

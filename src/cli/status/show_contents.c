@@ -284,6 +284,8 @@ static void print_ignored(const json_t *ignored, const char *path)
 			   " (it is older than the rule, or from another device)");
 	else if (matches)
 		print_rule("it would be ignored by", ignored, "");
+	else if (field_flag(ignored, "orphaned"))
+		output_say("  no rule matches it now. Another device may have removed its rule.");
 	else if (stays_here)
 		output_say("  no rule matches it now. To share it, run: peerfs ignore apply %s",
 			   output_quote(path));

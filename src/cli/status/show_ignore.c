@@ -10,20 +10,57 @@
 #include "os/field.h"
 #include "os/paths.h"
 
+enum { SHARE, UNSHARE, ORPHANED, LOCAL, FOREIGN, GROUPS };
+
 static const struct group {
-	const char *key, *state, *label;
-} groups[] = {
-	{"share", "on this device only, although no rule ignores",
-	 "Change the rules, or share with all members"},
-	{"unshare", "shared, although a rule ignores",
-	 "Change the rules, or delete from all other devices"},
-	{"local", "shared, although a rule for this device ignores", NULL},
+	const char *action;
+	const char *flag; /* of the entries for which the action is not advised, or NULL */
+	const char *state;
+	const char *advice; /* the label of the fix; with a flag, the reason why there is none */
+} groups[GROUPS] = {
+	[SHARE] = {"share", NULL, "on this device only, although no rule ignores",
+		   "Change the rules, or share with all members"},
+	[UNSHARE] = {"unshare", NULL, "shared, although a rule ignores",
+		     "Change the rules, or delete from all other devices"},
+	[ORPHANED] = {"share", "orphaned", "on this device only, although no rule ignores",
+		      "Another device may have removed the rule. Nothing is shared because of "
+		      "that. To keep such "
+		      "a file here, name it in .peerfsignore.local in the top directory."},
+	[LOCAL] = {"unshare", "local", "shared, although a rule for this device ignores",
+		   "Such a rule only keeps new files on this device, without a second copy."},
+	[FOREIGN] = {"unshare", "foreign", "shared, although a rule ignores",
+		     "Another device wrote files there, and would lose them if this device stopped "
+		     "sharing them. "
+		     "Leave that to their author."},
 };
 
-static bool is_in_group(const json_t *entry, const struct group *g)
+static const struct group *group_of(const json_t *entry)
 {
-	return strcmp(field_flag(entry, "local") ? "local" : field_text(entry, "action"), g->key) ==
-	       0;
+	for (const struct group *g = groups; g < groups + GROUPS; g++)
+		if (g->flag && field_flag(entry, g->flag))
+			return g;
+	return &groups[field_is(entry, "action", "share") ? SHARE : UNSHARE];
+}
+
+/* The count of an action includes the entries with flags. */
+static uint64_t count_of(const json_t *found, const struct group *g)
+{
+	if (g->flag)
+		return field_number(found, g->flag);
+	uint64_t count = field_number(found, g->action);
+
+	for (const struct group *other = groups; other < groups + GROUPS; other++)
+		if (other->flag && strcmp(other->action, g->action) == 0)
+			count -= field_number(found, other->flag);
+	return count;
+}
+
+static bool is_all_advised(const json_t *found)
+{
+	for (const struct group *g = groups; g < groups + GROUPS; g++)
+		if (g->flag && count_of(found, g))
+			return false;
+	return true;
 }
 
 static void offer_apply(json_t *problem, const char *label, const json_t *folder, const char *entry)
@@ -44,21 +81,20 @@ static void offer_group(json_t *problem, const json_t *folder, const struct grou
 
 	if (field_flag(found, "complete") &&
 	    count == field_number(found, "share") + field_number(found, "unshare")) {
-		offer_apply(problem, g->label, folder, "");
+		offer_apply(problem, g->advice, folder, "");
 		return;
 	}
 	json_array_foreach(json_object_get(found, "entries"), i, entry)
 	{
-		if (is_in_group(entry, g))
-			offer_apply(problem, g->label, folder, field_text(entry, "path"));
+		if (group_of(entry) == g)
+			offer_apply(problem, g->advice, folder, field_text(entry, "path"));
 	}
 }
 
 static void check_group(json_t *problems, const json_t *folder, const struct group *g)
 {
 	const json_t *found = json_object_get(folder, "ignore_mismatches"), *entry;
-	const uint64_t count = field_number(found, g->key) -
-			       (strcmp(g->key, "unshare") == 0 ? field_number(found, "local") : 0);
+	const uint64_t count = count_of(found, g);
 	struct wr names = {0};
 	size_t i, named = 0;
 
@@ -66,7 +102,7 @@ static void check_group(json_t *problems, const json_t *folder, const struct gro
 		return;
 	json_array_foreach(json_object_get(found, "entries"), i, entry)
 	{
-		if (!is_in_group(entry, g))
+		if (group_of(entry) != g)
 			continue;
 		wr_bytes(&names, bytes_text(named++ ? ", " : ": "));
 		wr_bytes(&names, bytes_text(field_text(entry, "path")));
@@ -78,16 +114,59 @@ static void check_group(json_t *problems, const json_t *folder, const struct gro
 			    names.at ? (const char *)names.at : "", named < count ? ", ..." : "");
 
 	wr_fini(&names);
-	if (!g->label) {
-		problem_explain(
-			p,
-			"Such a rule only keeps new files on this device, without a second copy.");
+	if (g->flag)
+		problem_explain(p, "%s", g->advice);
+	if (g == &groups[LOCAL])
 		fix_offer(p, "To save space instead, remove the rule and run", FIX_EVICT);
-	}
-	if (!g->label || field_is(folder, "role", "reader"))
+	if (g->flag || field_is(folder, "role", "reader")) {
 		problem_make_note(p);
+		return;
+	}
+	offer_group(p, folder, g, count);
+	if (g == &groups[UNSHARE])
+		problem_fix(p, "For a secret, then change it, and erase its history on an admin",
+			    "peerfs purge PATH");
+}
+
+static void check_misplaced(json_t *problems, const json_t *folder)
+{
+	const json_t *file;
+	size_t i;
+
+	json_array_foreach(json_object_get(folder, "misplaced_ignore"), i, file)
+	{
+		json_t *p = problem_add(problems, PROBLEM_IGNORE_MISMATCH, "%s has no effect",
+					field_text(file, "path"));
+
+		problem_explain(p, "Only the .peerfsignore.local in the top directory is read, so "
+				   "the files that this one names are shared. Its author should "
+				   "move the rules there.");
+		if (field_flag(file, "foreign"))
+			problem_make_note(p);
+	}
+}
+
+static void check_repository(json_t *problems, const json_t *folder, const json_t *entry)
+{
+	const char *repository = field_text(entry, "repository");
+	const struct group *g = group_of(entry);
+	json_t *p = problem_add(problems, PROBLEM_SPLIT_REPOSITORY,
+				"the repository %s is partly ignored", repository);
+
+	problem_explain(p, "Other devices lack some of its files. Do not use it there until it is "
+			   "repaired.");
+	if (g == &groups[LOCAL])
+		problem_explain(p, "%s Remove its rule from .peerfsignore.local.",
+				field_text(p, "detail"));
+	else if (g == &groups[FOREIGN])
+		problem_explain(p, "%s Remove its rule, because other devices have written to it.",
+				field_text(p, "detail"));
+	else if (g == &groups[UNSHARE])
+		offer_apply(p, "To delete it from all other devices", folder, repository);
+	else if (is_all_advised(json_object_get(folder, "ignore_mismatches")))
+		offer_apply(p, "Run", folder, repository);
 	else
-		offer_group(p, folder, g, count);
+		offer_apply(p, "Run", folder, field_text(entry, "path"));
 }
 
 static void check_nested(json_t *problems, const json_t *folder)
@@ -170,23 +249,12 @@ void show_ignore_diagnose(json_t *problems, const json_t *folder)
 		if (!field_text(entry, "repository")[0] || field_is(entry, "repository", last))
 			continue;
 		last = field_text(entry, "repository");
-		p = problem_add(problems, PROBLEM_SPLIT_REPOSITORY,
-				"the repository %s is partly ignored", last);
-		problem_explain(p, "Other devices lack some of its files. Do not use it there "
-				   "until it is repaired.");
-		if (field_flag(entry, "local"))
-			problem_explain(p, "%s Remove its rule from .peerfsignore.local.",
-					field_text(p, "detail"));
-		else if (field_is(entry, "action", "unshare"))
-			offer_apply(p, "To delete it from all other devices", folder, last);
-		else
-			offer_apply(p, "Run", folder,
-				    field_number(found, "local") ? field_text(entry, "path")
-								 : last);
+		check_repository(problems, folder, entry);
 	}
 	for (size_t k = 0; k < ARRAY_LEN(groups); k++)
 		check_group(problems, folder, &groups[k]);
 	check_nested(problems, folder);
+	check_misplaced(problems, folder);
 	if (!found || field_flag(found, "complete"))
 		return;
 	p = problem_add(problems, PROBLEM_IGNORE_UNCHECKED,

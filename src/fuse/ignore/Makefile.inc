@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libfront_a_SOURCES += \
+	src/fuse/ignore/authors.c src/fuse/ignore/authors.h \
 	src/fuse/ignore/builtin.c src/fuse/ignore/builtin.h \
 	src/fuse/ignore/nested.c src/fuse/ignore/nested.h \
 	src/fuse/ignore/pathwalk.c src/fuse/ignore/pathwalk.h \

@@ -18,6 +18,7 @@
 #include "base/duration.h"
 #include "base/hashtable.h"
 #include "base/room.h"
+#include "fuse/ignore/authors.h"
 #include "fuse/ignore/rulecache.h"
 #include "os/clock.h"
 #include "replica/special/trash_path.h"
@@ -26,6 +27,7 @@
 #define FILE_OVERHEAD 256 /* bytes that each file counts towards NESTED_BYTES_MAX */
 #define BUCKETS 1024
 #define WATCH_WORDS 1024
+#define MISPLACED_MAX 10
 #define ANNOUNCE_MS (30 * DAY_MS) /* for users who never run "status" */
 
 struct nested_file {
@@ -56,6 +58,9 @@ struct nested {
 	uint32_t depth, room;
 	struct trees_stamp stamp;
 	bool has_added; /* the table has got a file since */
+
+	struct inode_id misplaced[MISPLACED_MAX]; /* directories that had a TREES_OWN_NAME */
+	uint32_t misplaced_count;
 
 	struct wr scan_cursor;
 	bool is_scanned, scan_has_found;
@@ -159,11 +164,11 @@ static void watch(struct nested *n, struct inode_id inode)
 }
 
 /* Write the path of a file with slashes and a NUL.  Returns false if it is in the trash or gone. */
-static bool path_of(struct nested *n, const struct nested_file *f, struct wr *ret)
+static bool path_in(struct nested *n, struct inode_id dir, const char *name, struct wr *ret)
 {
 	wr_reset(ret);
 	trees_lock(n->trees);
-	const enum err e = trees_path(n->trees, f->dir, ret);
+	const enum err e = trees_path(n->trees, dir, ret);
 
 	trees_unlock(n->trees);
 	if (e || trash_path_level(wr_view(ret)) != TRASH_OUTSIDE)
@@ -171,8 +176,13 @@ static bool path_of(struct nested *n, const struct nested_file *f, struct wr *re
 	for (size_t i = 0; i < ret->len; i++)
 		if (!ret->at[i])
 			ret->at[i] = '/';
-	wr_raw(ret, IGNORE_FILE_NAME, sizeof(IGNORE_FILE_NAME));
+	wr_raw(ret, name, strlen(name) + 1);
 	return !ret->bad;
+}
+
+static bool path_of(struct nested *n, const struct nested_file *f, struct wr *ret)
+{
+	return path_in(n, f->dir, IGNORE_FILE_NAME, ret);
 }
 
 /* Forget the directories of the last path that end after len bytes. */
@@ -320,6 +330,50 @@ struct nested_rules nested_rules_for(struct nested *n, struct bytes path, struct
 	return result;
 }
 
+/* ---- files of local rules in the wrong directory ---- */
+
+static bool find_misplaced(struct nested *n, struct inode_id dir, struct shown *ret)
+{
+	trees_lock(n->trees);
+	const enum err e = trees_lookup(n->trees, dir, bytes_text(TREES_OWN_NAME), ret);
+
+	trees_unlock(n->trees);
+	return !e;
+}
+
+static void note_misplaced(struct nested *n, struct inode_id dir)
+{
+	struct shown file;
+
+	for (uint32_t i = 0; i < n->misplaced_count; i++)
+		if (inode_equal(n->misplaced[i], dir))
+			return;
+	if (n->misplaced_count < MISPLACED_MAX && find_misplaced(n, dir, &file))
+		n->misplaced[n->misplaced_count++] = dir;
+}
+
+void nested_each_misplaced(struct nested *n,
+			   void (*visit)(void *arg, const char *path, bool is_foreign), void *arg)
+{
+	auto_wr path = {0};
+	uint32_t left = 0;
+
+	for (uint32_t i = 0; i < n->misplaced_count; i++) {
+		const struct inode_id dir = n->misplaced[i];
+		struct shown file;
+
+		if (!find_misplaced(n, dir, &file))
+			continue;
+		n->misplaced[left++] = dir;
+		if (path_in(n, dir, TREES_OWN_NAME, &path))
+			visit(arg, (const char *)path.at,
+			      authors_has_foreign_file(n->trees, &file, &(uint64_t){0}));
+	}
+	if (n->misplaced_count == MISPLACED_MAX && left < MISPLACED_MAX) /* There may be more. */
+		nested_restart_scan(n);
+	n->misplaced_count = left;
+}
+
 /* ---- all files ---- */
 
 /* Update the entry of a directory that no decision is about.  Returns the entry, or NULL. */
@@ -347,8 +401,10 @@ void nested_look(struct nested *n, struct inode_id inode)
 	trees_unlock(n->trees);
 	const struct inode_id dir = !is_shown ? inode : s.type == TYPE_DIR ? s.id : s.at;
 
-	if (!inode_equal(dir, INODE_ROOT))
-		(void)visit_dir(n, dir);
+	if (inode_equal(dir, INODE_ROOT))
+		return;
+	(void)visit_dir(n, dir);
+	note_misplaced(n, dir);
 }
 
 bool nested_scan(struct nested *n, uint64_t max)
@@ -359,14 +415,16 @@ bool nested_scan(struct nested *n, uint64_t max)
 
 	if (n->is_scanned)
 		return true;
-	for (uint64_t i = 0; i < max && !e; i++) {
+	for (uint64_t i = 0; i < max; i++) {
 		struct inode_id dir;
 
 		host_lock(shared);
 		e = holding_next_dir(node_view(host_node(shared)), &n->scan_cursor, &dir);
 		host_unlock(shared);
-		if (!e)
-			(void)visit_dir(n, dir);
+		if (e)
+			break;
+		(void)visit_dir(n, dir);
+		note_misplaced(n, dir);
 	}
 	n->scan_has_found |= n->files.count > before;
 	if (!e)

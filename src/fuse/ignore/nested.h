@@ -75,6 +75,10 @@ struct nested_entry {
 void nested_each(struct nested *n, void (*visit)(void *arg, const struct nested_entry *entry),
 		 void *arg);
 
+/* See rules_each_misplaced().  nested_look() and nested_scan() find those files. */
+void nested_each_misplaced(struct nested *n,
+			   void (*visit)(void *arg, const char *path, bool is_foreign), void *arg);
+
 /* Note that the user has been told of the file at a path with slashes. */
 void nested_announced(struct nested *n, const char *path);
 

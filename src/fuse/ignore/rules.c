@@ -194,6 +194,14 @@ uint64_t rules_list_nested(struct rules *r, struct wr *unannounced)
 	return listing.count;
 }
 
+void rules_each_misplaced(struct rules *r,
+			  void (*visit)(void *arg, const char *path, bool is_foreign), void *arg)
+{
+	pthread_mutex_lock(&r->lock);
+	nested_each_misplaced(r->nested, visit, arg);
+	pthread_mutex_unlock(&r->lock);
+}
+
 /* ---- rulings ---- */
 
 struct fetch_wait { /* a file that cannot be read, at the last attempt */
@@ -469,7 +477,11 @@ static bool is_from_others(const struct change *c)
 
 static void entry_changed(struct rules *r, const struct change *c)
 {
-	if (!bytes_equal((struct bytes){c->name, c->name_len}, bytes_text(RULES_SHARED)))
+	const struct bytes name = {c->name, c->name_len};
+
+	if (bytes_equal(name, bytes_text(RULES_LOCAL)) && !inode_equal(c->inode, INODE_ROOT))
+		add_notice(r, &c->inode);
+	if (!bytes_equal(name, bytes_text(RULES_SHARED)))
 		return;
 	if (inode_equal(c->inode, INODE_ROOT)) {
 		wake(r, false);

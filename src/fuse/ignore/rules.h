@@ -38,6 +38,11 @@ uint64_t rules_list_nested(struct rules *r, struct wr *unannounced);
 /* Note that the user has been told of one of them. */
 void rules_announced(struct rules *r, const char *path);
 
+/* Visit the first few files that are named RULES_LOCAL below the top directory, where that name has
+ * no effect.  The paths have slashes. */
+void rules_each_misplaced(struct rules *r,
+			  void (*visit)(void *arg, const char *path, bool is_foreign), void *arg);
+
 struct ruling {
 	bool ignored;
 	bool fixed; /* it is one of the two top files or a built-in name, whatever the rules say */

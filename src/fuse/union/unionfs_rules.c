@@ -7,6 +7,7 @@
  */
 #include "fuse/union/unionfs_rules.h"
 #include "base/cleanup.h"
+#include "fuse/ignore/authors.h"
 #include "fuse/ignore/builtin.h"
 #include "fuse/ignore/pathwalk.h"
 #include "fuse/ignore/repository.h"
@@ -31,6 +32,7 @@ struct pass {
 	struct pathwalk walk;
 	struct mismatches found;
 	uint64_t visited, pause_at;
+	uint64_t author_visits; /* further entries that were examined, without a pause */
 	bool is_behind; /* the last verdict is by an earlier version of a rule file */
 	bool is_local_rule; /* a rule for this device only gave the last verdict */
 };
@@ -191,27 +193,48 @@ static size_t split_repository(struct pass *p, enum verdict verdict)
 	return is_split ? repo.end : 0;
 }
 
+static enum mismatch_kind classify(struct pass *p, const struct shown *s, enum verdict verdict,
+				   size_t repository)
+{
+	struct trees *t = p->u->trees;
+
+	if (verdict == SHARE && repository) /* The rest of that repository is shared already. */
+		return MISMATCH_SHARE;
+	if (verdict == SHARE)
+		return authors_may_have_removed_rule(t, wr_view(&p->walk.path)) ? MISMATCH_ORPHANED
+										: MISMATCH_SHARE;
+	assert(verdict == UNSHARE);
+	if (p->is_local_rule)
+		return MISMATCH_LOCAL;
+	return authors_has_foreign_file(t, s, &p->author_visits) ? MISMATCH_FOREIGN
+								 : MISMATCH_UNSHARE;
+}
+
+static void add_mismatch(struct pass *p, const struct shown *s, enum verdict verdict)
+{
+	const size_t repository = split_repository(p, verdict);
+	const enum mismatch_kind kind = classify(p, s, verdict, repository);
+	struct wr *to = &p->found.entries;
+
+	p->found.counts[kind]++;
+	if (to->len >= LIST_BYTES_MAX)
+		return;
+	wr_u8(to, (uint8_t)kind);
+	put_path(to, &p->walk.path, p->walk.path.len);
+	put_path(to, &p->walk.path, repository);
+}
+
 static enum err list_entry(void *arg, const struct shown *s)
 {
 	struct pass *p = arg;
-	struct wr *to = &p->found.entries;
 	enum verdict verdict = AGREES;
 	enum err e = judge(p, s, &verdict);
 
 	if (verdict == LOOK_BELOW)
 		e = pathwalk_enter(&p->walk, s->id);
-	p->found.to_share += verdict == SHARE;
-	p->found.to_unshare += verdict == UNSHARE;
-	p->found.by_local_rule += verdict == UNSHARE && p->is_local_rule;
-	if ((verdict == SHARE || verdict == UNSHARE) && to->len < LIST_BYTES_MAX) {
-		wr_bytes(to, bytes_text(verdict == SHARE   ? "share"
-					: p->is_local_rule ? "local"
-							   : "unshare"));
-		wr_u8(to, 0);
-		put_path(to, &p->walk.path, p->walk.path.len);
-		put_path(to, &p->walk.path, split_repository(p, verdict));
-	}
-	if (e || to->bad)
+	if (verdict == SHARE || verdict == UNSHARE)
+		add_mismatch(p, s, verdict);
+	if (e || p->found.entries.bad)
 		return e ? e : fail(ERR_NOMEM);
 	return ++p->visited == p->pause_at ? ERR_AGAIN : ERR_OK;
 }
@@ -264,8 +287,10 @@ static enum err advance_survey(struct unionfs *u, uint64_t max, uint64_t stamp)
 	wr_fini(&s->last.entries);
 	s->last = p->found;
 	s->last.is_complete = !e;
-	if (p->visited > SURVEY_CHEAP)
-		s->rest_until_usec = clock_usec() + p->visited * SURVEY_REST_USEC;
+	const uint64_t cost = p->visited + p->author_visits;
+
+	if (cost > SURVEY_CHEAP)
+		s->rest_until_usec = clock_usec() + cost * SURVEY_REST_USEC;
 	p->found.entries = (struct wr){0};
 	reset_pass(p);
 	return e;
@@ -479,6 +504,18 @@ uint64_t unionfs_rules_list_nested(struct unionfs *u, struct wr *unannounced)
 void unionfs_rules_announced(struct unionfs *u, const char *path)
 {
 	rules_announced(u->rules, path);
+}
+
+void unionfs_rules_each_misplaced(struct unionfs *u,
+				  void (*visit)(void *arg, const char *path, bool is_foreign),
+				  void *arg)
+{
+	rules_each_misplaced(u->rules, visit, arg);
+}
+
+bool unionfs_rules_may_be_removed(struct unionfs *u, struct bytes path)
+{
+	return authors_may_have_removed_rule(u->trees, path);
 }
 
 /* ---- life cycle ---- */

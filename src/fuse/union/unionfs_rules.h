@@ -31,14 +31,28 @@ void unionfs_rules_stop(struct unionfs *u);
 uint64_t unionfs_rules_list_nested(struct unionfs *u, struct wr *unannounced);
 void unionfs_rules_announced(struct unionfs *u, const char *path);
 
+/* As rules_each_misplaced() and authors_may_have_removed_rule(). */
+void unionfs_rules_each_misplaced(struct unionfs *u,
+				  void (*visit)(void *arg, const char *path, bool is_foreign),
+				  void *arg);
+bool unionfs_rules_may_be_removed(struct unionfs *u, struct bytes path);
+
+/* unionfs_rules_apply() moves all kinds, but only the first two may be advised. */
+enum mismatch_kind {
+	MISMATCH_SHARE,
+	MISMATCH_UNSHARE,
+	MISMATCH_ORPHANED, /* to share, but another device may have removed its rule */
+	MISMATCH_LOCAL, /* to unshare, but only a rule for this device ignores it */
+	MISMATCH_FOREIGN, /* to unshare, but another device would lose its work */
+	MISMATCH_KINDS
+};
+
 struct mismatches { /* a directory counts once, whatever is below it */
-	uint64_t to_share, to_unshare;
-	uint64_t by_local_rule; /* those of to_unshare that a rule for this device only ignores */
+	uint64_t counts[MISMATCH_KINDS];
 	uint64_t edition; /* of the rules */
 	bool is_complete; /* all entries have been compared */
-	/* For each of the first entries, three strings with their NULs: "share", "unshare" or, for
-	 * a local rule, "local", the path, and the repository that it splits or "".  The caller
-	 * frees it, also on error. */
+	/* For each of the first entries, its kind in one byte, and two strings with their NULs: the
+	 * path, and the repository that it splits or "".  The caller frees it, also on error. */
 	struct wr entries;
 };
 

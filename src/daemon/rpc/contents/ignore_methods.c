@@ -21,36 +21,59 @@ static const char *take_text(const char **at)
 	return text;
 }
 
-/* Describe at most max entries of each kind.  Frees m->entries. */
-static json_t *mismatches_json(struct mismatches *m, size_t max)
+static const struct {
+	const char *action;
+	const char
+		*flag; /* it marks an entry whose action is not advised, and counts them; or NULL */
+} kinds[MISMATCH_KINDS] = {
+	[MISMATCH_SHARE] = {"share", NULL},          [MISMATCH_UNSHARE] = {"unshare", NULL},
+	[MISMATCH_ORPHANED] = {"share", "orphaned"}, [MISMATCH_LOCAL] = {"unshare", "local"},
+	[MISMATCH_FOREIGN] = {"unshare", "foreign"},
+};
+
+/* Describe at most max entries of each kind. */
+static json_t *entries_json(const struct mismatches *m, size_t max)
 {
 	const char *start = (const char *)m->entries.at, *last_repository = "";
 	json_t *entries = json_array();
-	size_t actions[3] = {0}, repositories = 0;
+	size_t named[MISMATCH_KINDS] = {0}, repositories = 0;
 
 	for (const char *at = start; at && at < start + m->entries.len;) {
-		const char *action = take_text(&at), *path = take_text(&at),
-			   *repository = take_text(&at);
+		const uint8_t kind = (uint8_t)*at++;
+		const char *path = take_text(&at), *repository = take_text(&at);
 		const bool is_new = repository[0] && strcmp(repository, last_repository) != 0;
-		const bool is_local = strcmp(action, "local") == 0;
 
+		assert(kind < MISMATCH_KINDS);
 		last_repository = repository;
-		if (++actions[is_local ? 2 : strcmp(action, "share") == 0] > max &&
-		    (!is_new || ++repositories > max))
+		if (++named[kind] > max && (!is_new || ++repositories > max))
 			continue;
-		json_t *entry = json_pack("{s:s}", "action", is_local ? "unshare" : action);
+		json_t *entry = json_pack("{s:s}", "action", kinds[kind].action);
 
-		if (is_local)
-			field_set_flag(entry, "local", true);
+		if (kinds[kind].flag)
+			field_set_flag(entry, kinds[kind].flag, true);
 		tell_put(entry, "path", path);
 		if (repository[0])
 			tell_put(entry, "repository", repository);
 		(void)json_array_append_new(entries, entry);
 	}
+	return entries;
+}
+
+/* Frees m->entries. */
+static json_t *mismatches_json(struct mismatches *m, size_t max)
+{
+	json_t *o = json_pack("{s:b, s:o}", "complete", m->is_complete, "entries",
+			      entries_json(m, max));
+
+	for (size_t kind = 0; kind < MISMATCH_KINDS; kind++) {
+		const char *action = kinds[kind].action;
+
+		field_set_number(o, action, field_number(o, action) + m->counts[kind]);
+		if (kinds[kind].flag)
+			field_set_number(o, kinds[kind].flag, m->counts[kind]);
+	}
 	wr_fini(&m->entries);
-	return json_pack("{s:I, s:I, s:I, s:b, s:o}", "share", (json_int_t)m->to_share, "unshare",
-			 (json_int_t)m->to_unshare, "local", (json_int_t)m->by_local_rule,
-			 "complete", m->is_complete, "entries", entries);
+	return o;
 }
 
 /* Return the names of the connected writers whose release reads only the top rule file. */
@@ -94,6 +117,16 @@ static void add_nested(struct daemon *d, struct folder *f, struct unionfs *files
 			    "older_members", older_writers_json(d, f)));
 }
 
+static void add_misplaced(void *folder, const char *path, bool is_foreign)
+{
+	json_t *file = json_pack("{s:b}", "foreign", is_foreign);
+
+	tell_put(file, "path", path);
+	if (!json_object_get(folder, "misplaced_ignore"))
+		field_set(folder, "misplaced_ignore", json_array());
+	(void)json_array_append_new(json_object_get(folder, "misplaced_ignore"), file);
+}
+
 void ignore_methods_add_status(struct daemon *d, struct folder *f, json_t *folder, bool quick,
 			       uint64_t stamp)
 {
@@ -105,8 +138,9 @@ void ignore_methods_add_status(struct daemon *d, struct folder *f, json_t *folde
 		return;
 	unionfs_rules_survey(files, quick ? QUICK_VISITS : STATUS_VISITS, stamp, &m);
 	add_nested(d, f, files, folder);
+	unionfs_rules_each_misplaced(files, add_misplaced, folder);
 	unionfs_rules_end(files);
-	if (m.to_share || m.to_unshare || !m.is_complete)
+	if (m.entries.len || !m.is_complete)
 		field_set(folder, "ignore_mismatches", mismatches_json(&m, STATUS_ENTRIES));
 	wr_fini(&m.entries);
 }

@@ -315,6 +315,8 @@ static json_t *ignored_json(const struct mount_why *w, const char *rest)
 			      w->entry.private, "hides", w->entry.hides, "matches", r->ignored,
 			      "rules_behind", r->behind);
 
+	if (w->is_orphaned)
+		field_set_flag(o, "orphaned", true);
 	if (r->file) {
 		put_rule_file(o, r, rest);
 		field_set_number(o, "line", r->line);
