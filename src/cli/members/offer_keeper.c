@@ -78,15 +78,6 @@ static bool path_in(const char *dir, const char *prefix, const char *name, char 
 
 /* ---- the place ---- */
 
-static bool is_on_other_disk(const char *a, const char *b)
-{
-	struct disk of_a, of_b;
-
-	disk_find(a, &of_a);
-	disk_find(b, &of_b);
-	return of_a.device != of_b.device;
-}
-
 /* Find the store for p->name.  Returns false if that name is in use. */
 static bool choose_store(const struct keeper *k, struct destination *p)
 {
@@ -100,7 +91,7 @@ static bool choose_store(const struct keeper *k, struct destination *p)
 	p->needs_setting = false;
 	if (strcmp(p->store, standard) != 0) /* Only an earlier attempt may have set it. */
 		return strcmp(p->store, in_dir) == 0;
-	if (!k->is_hook || !is_on_other_disk(k->dir, standard))
+	if (!k->is_hook || disk_shares_space(k->dir, standard))
 		return true;
 	p->needs_setting = true;
 	memcpy(p->store, in_dir, sizeof(in_dir));

@@ -121,7 +121,7 @@ uint64_t setup_pending_bytes(const struct disk *disk, const char *except)
 		if (json_object_get(folder, "bucket")) /* The contents do not stay on the disk. */
 			continue;
 		disk_find(field_text(folder, "store"), &other);
-		if (other.device != disk->device)
+		if (other.space != disk->space)
 			continue;
 		json_auto_t *survey = peek_daemon("survey", json_pack("{s:s}", "path", name));
 

@@ -111,9 +111,9 @@ static void propose_beside(struct store_place *s, const char *dir)
 	disk_find(s->usual, &usual);
 	disk_find(dir, &named);
 	disk_find(s->path, &beside);
-	if (usual.device == named.device || strcmp(named.type, "fuse.peerfs") == 0)
+	if (usual.space == named.space || strcmp(named.type, "fuse.peerfs") == 0)
 		return;
-	const bool has_place_on_disk = len < PATHS_MAX && beside.device == named.device;
+	const bool has_place_on_disk = len < PATHS_MAX && beside.space == named.space;
 
 	if (setup_is_interactive() && has_place_on_disk) {
 		const char *obstacle = find_obstacle(s, dir);
