@@ -130,9 +130,12 @@ static void print_store(const json_t *folder)
 
 	if (!json_object_get(folder, "store_free"))
 		return;
+	const uint64_t quota = field_number(folder, "store_quota");
+
 	print_label("Store");
-	output_say("%s in %s; %s free", format_bytes(used).text, field_text(folder, "store"),
-		   format_bytes(field_number(folder, "store_free")).text);
+	output_say("%s in %s; %s free%s%s", format_bytes(used).text, field_text(folder, "store"),
+		   format_bytes(field_number(folder, "store_free")).text,
+		   quota ? " in a quota of " : "", quota ? format_bytes(quota).text : "");
 	show_space_parts(space, "           ");
 }
 

@@ -5,7 +5,7 @@
  * After a write was refused for lack of space, a job looks for space once a second.  It gives back
  * the data log and refills the reserve, and it ends the waits that the full disk has caused.
  *
- * statvfs() does not show a quota.  So if a write is refused on a disk with free space, a device
+ * Not every quota can be read (os/quota.h).  If a write is refused on a disk with room, a device
  * that can evict takes the size of its store for the size of the disk.  It drops that assumption
  * after a day, and whenever the assumption itself would stop a write or a download.
  *

@@ -14,6 +14,7 @@
 #include "base/rd.h"
 #include "os/fdio.h"
 #include "os/paths.h"
+#include "os/quota.h"
 #include "store/aside.h"
 #include "store/datalog.h"
 #include "store/journal.h"
@@ -30,8 +31,6 @@
 #include <sys/vfs.h>
 
 #define LOCAL_BYTES_MAX 65536
-
-#define UNEXPLAINED_FREE_BYTES (UINT64_C(64) << 20) /* with more, a refusal is due to a quota */
 
 struct files {
 	int dirfd, lock_fd;
@@ -745,7 +744,10 @@ static enum err measure_disk(struct files *f, struct files_space *ret)
 		return report_sys("read the free space of the store", NULL);
 	if (f->on_btrfs)
 		sv.f_bavail -= MIN(sv.f_bavail, datalog_unsynced(f->data) / sv.f_frsize);
+	const uint64_t quota = quota_limit_space(f->dirfd, &sv);
+
 	*ret = (struct files_space){
+		.quota = quota,
 		.block = sv.f_frsize,
 		.blocks = sv.f_blocks,
 		.free = sv.f_bfree,
@@ -772,6 +774,8 @@ enum err files_space(struct files *f, struct files_space *ret)
 		return e;
 	const uint64_t left = (limit - MIN(limit, store_bytes(ret))) / ret->block;
 
+	if (left < ret->avail)
+		ret->quota = limit;
 	ret->blocks = MIN(ret->blocks, limit / ret->block + 1);
 	ret->free = MIN(ret->free, left);
 	ret->avail = MIN(ret->avail, left);
@@ -782,7 +786,7 @@ bool files_limit_to_store(struct files *f)
 {
 	struct files_space s = {0};
 
-	if (measure_disk(f, &s) || s.avail * s.block < UNEXPLAINED_FREE_BYTES)
+	if (measure_disk(f, &s) || s.avail * s.block < FILES_UNEXPLAINED_FREE_BYTES)
 		return false;
 	f->size_limit = MAX(store_bytes(&s), (uint64_t)1);
 	return true;

@@ -104,6 +104,35 @@ def small_disk(device, kind):
         subprocess.call(["umount", "-l", disk.dir])
 
 
+def btrfs(*words):
+    return subprocess.check_output(["btrfs", *words], text=True)
+
+
+@contextlib.contextmanager
+def home_with_quota(device, is_hidden=False):
+    """Put the device's home on btrfs.  Yield a function that sets its quota: by default, to the
+    bytes in use.  A hidden quota is that of a parent qgroup, which peerfs cannot read."""
+    Image.need("btrfs")
+    image = Image(os.path.dirname(device.home), "btrfs")
+    home = image.dir + "/home"
+    btrfs("quota", "enable", image.dir)
+    btrfs("qgroup", "create", "1/0", image.dir)
+    btrfs("subvolume", "create", "-i", "1/0", home)
+    shutil.copytree(device.home, home, dirs_exist_ok=True)
+    subprocess.check_call(["mount", "--bind", home, device.home])
+
+    def limit(size=None):
+        row = btrfs("qgroup", "show", "--sync", "--raw", "-f", home).splitlines()[-1]
+        btrfs("qgroup", "limit", size or row.split()[1], *["1/0"] * is_hidden, home)
+
+    try:
+        yield limit
+    finally:
+        device.close()
+        print(device.log_text())  # the usual report comes too late for it
+        subprocess.call(["umount", "-l", device.home, image.dir])
+
+
 def is_refused(action, *args):
     try:
         action(*args)

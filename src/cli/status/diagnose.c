@@ -112,8 +112,9 @@ static void check_store(json_t *problems, const json_t *facts)
 			no_space_offer_on_demand(p, facts);
 		if (can_evict(facts))
 			fix_offer(p, "To free contents that keepers have, run", FIX_EVICT);
-		problem_fix(p, "Free other space on the disk shown by", "df -h %s",
-			    output_quote(field_text(facts, "store")));
+		if (!no_space_name_quota(p, facts)) /* df does not show it. */
+			problem_fix(p, "Free other space on the disk shown by", "df -h %s",
+				    output_quote(field_text(facts, "store")));
 		show_space_offer_move(p, facts);
 		show_space_offer_gc(p, json_object_get(facts, "space"), field_text(facts, "name"));
 	}

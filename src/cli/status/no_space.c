@@ -190,6 +190,22 @@ static void offer_gc(json_t *problem, const json_t *folder)
 
 /* ---- this device ---- */
 
+bool no_space_name_quota(json_t *problem, const json_t *folder)
+{
+	const uint64_t quota = field_number(folder, "store_quota");
+	const char *rest = field_text(problem, "detail");
+
+	if (quota)
+		problem_explain(problem, "A quota limits the store's disk to %s. %s",
+				format_bytes(quota).text, rest);
+	else if (field_flag(folder, "hidden_quota"))
+		problem_explain(problem,
+				"The disk has free space but refuses writes, probably because of a "
+				"quota. %s",
+				rest);
+	return quota || field_flag(folder, "hidden_quota");
+}
+
 void no_space_check_disk(json_t *problems, const json_t *folder)
 {
 	if (!field_flag(folder, "no_room") || field_flag(folder, "disk_full"))
@@ -203,6 +219,7 @@ void no_space_check_disk(json_t *problems, const json_t *folder)
 				has_reserve ? "keep_free and the reserve" : "keep_free");
 
 	problem_explain(p, "Pinned and kept files are not fetched until there is more.");
+	(void)no_space_name_quota(p, folder);
 	fix_offer(p, "Free some space, or run", FIX_KEEP_FREE, field_text(folder, "name"));
 	show_space_offer_move(p, folder);
 	no_space_offer_on_demand(p, folder);
@@ -218,6 +235,7 @@ static void note_outgrown(json_t *problems, const json_t *folder)
 				"the folder no longer fits on this device; other keepers have it");
 
 	problem_explain(p, "This device has stopped copying. " RELEASE_WARNING);
+	(void)no_space_name_quota(p, folder);
 	fix_offer(p, "To fetch its files on demand instead, run", FIX_KEEP_NONE,
 		  field_text(folder, "name"));
 }
@@ -244,6 +262,7 @@ static void report_this_keeper(json_t *problems, const json_t *folder)
 		problem_explain(p, "The %s. " RELEASE_WARNING, json_string_value(cost));
 	else
 		problem_explain(p, RELEASE_WARNING);
+	(void)no_space_name_quota(p, folder);
 	fix_offer(p, "Free some space. To see what the store holds, run", FIX_STORE_USAGE, name);
 	show_space_offer_move(p, folder);
 	if (field_flag(folder, "no_room"))

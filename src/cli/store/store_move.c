@@ -22,6 +22,7 @@
 #include "cli/term/output.h"
 #include "daemon/unopened.h"
 #include "mount/letgo.h"
+#include "os/disk.h"
 #include "os/fdio.h"
 #include "store/files.h"
 #include "store/footprint.h"
@@ -148,22 +149,24 @@ static enum exits check_space(struct move *m)
 {
 	char existing[PATHS_MAX];
 	struct stat from, to;
-	struct statvfs disk;
+	struct disk disk;
 	const enum exits x = store_copy_measure(m->from, &m->size);
 
 	if (x)
 		return x;
 	paths_nearest(m->to, existing);
-	if (stat(m->from, &from) < 0 || stat(existing, &to) < 0 || statvfs(existing, &disk) < 0)
+	if (stat(m->from, &from) < 0 || stat(existing, &to) < 0)
 		return client_fail(EXIT_FAILED, "cannot examine %s: %s", existing, strerror(errno));
+	if (from.st_dev == to.st_dev) /* It is only renamed. */
+		return EXIT_DONE;
 	const uint64_t needed = m->size.disk_bytes + SPARE_BYTES;
-	const uint64_t available = (uint64_t)disk.f_bavail * disk.f_frsize;
 
-	if (from.st_dev == to.st_dev || available >= needed)
+	disk_find(existing, &disk);
+	if (disk.free_bytes >= needed)
 		return EXIT_DONE;
 	return client_fail(EXIT_NO_SPACE,
 			   "cannot move the store to %s: it needs %s, and %s is free", m->to,
-			   format_bytes(needed).text, format_bytes(available).text);
+			   format_bytes(needed).text, format_bytes(disk.free_bytes).text);
 }
 
 static enum exits make_copy(const struct move *m)

@@ -1,20 +1,16 @@
 # SPDX-License-Identifier: MIT
 """The cache of a device with default settings: what it keeps, and the space that it reports."""
 
-import contextlib
 import os
-import shutil
-import subprocess
 
 import pytest
 
 import keeping
 from devices import Device, eventually, helper, read, write
 from findings import expect_problem
-from harness import Image
 from released import Released040, Released050
 from reports import problems
-from small_disks import MIB, fill, free_bytes, is_refused, small_store
+from small_disks import MIB, fill, free_bytes, home_with_quota, is_refused, small_store
 
 
 @helper
@@ -142,35 +138,6 @@ def success_of_evict_means_free_space(make):
 
 
 @helper
-def btrfs(*words):
-    return subprocess.check_output(["btrfs", *words], text=True)
-
-
-@helper
-@contextlib.contextmanager
-def home_with_quota(device):
-    """Put the device's home on btrfs.  Yield a function that sets its quota: by default, to the
-    bytes in use."""
-    image = Image(os.path.dirname(device.home), "btrfs")
-    home = image.dir + "/home"
-    btrfs("quota", "enable", image.dir)
-    btrfs("subvolume", "create", home)
-    shutil.copytree(device.home, home, dirs_exist_ok=True)
-    subprocess.check_call(["mount", "--bind", home, device.home])
-
-    def limit(size=None):
-        row = btrfs("qgroup", "show", "--sync", "--raw", "-f", home).splitlines()[-1]
-        btrfs("qgroup", "limit", size or row.split()[1], home)
-
-    try:
-        yield limit
-    finally:
-        device.close()
-        print(device.log_text())  # the usual report comes too late for it
-        subprocess.call(["umount", "-l", device.home, image.dir])
-
-
-@helper
 def expect_save(laptop, nas, size):
     report = os.urandom(size)
     eventually(lambda: not is_refused(write, laptop.path("report"), report), what="the save",
@@ -179,11 +146,13 @@ def expect_save(laptop, nas, size):
 
 
 @pytest.mark.slow(8)
-@pytest.mark.parametrize("cause", ["reading", "other files"])
-def the_cache_yields_to_a_quota(make, cause):
-    Image.need("btrfs")
+@pytest.mark.parametrize("cause, is_hidden", [
+    ("reading", False), ("other files", True),
+    pytest.param("reading", True, marks=pytest.mark.full),
+    pytest.param("other files", False, marks=pytest.mark.full)])
+def the_cache_yields_to_a_quota(make, cause, is_hidden):
     nas, laptop = make("nas"), make("laptop")
-    with home_with_quota(laptop) as limit:
+    with home_with_quota(laptop, is_hidden) as limit:
         films = connect(nas, laptop, {f"film{k}": 4 * MIB for k in range(14)})
         if cause == "reading":
             limit("48M")
@@ -199,7 +168,6 @@ def the_cache_yields_to_a_quota(make, cause):
 @pytest.mark.slow(4)
 def a_futile_rewrite_leaves_room_to_free_space(make):
     """btrfs frees only whole extents, and each of these has more live bytes than the reserve."""
-    Image.need("btrfs")
     nas, laptop = make("nas"), make("laptop")
     with home_with_quota(laptop) as limit:
         names = connect(nas, laptop, {f"photo{k:02}": MIB // 2 for k in range(16)})

@@ -9,12 +9,12 @@ import subprocess
 
 import pytest
 
+import keeping
 from buckets import Keeper, start_server
 from devices import Device, eventually, helper, pair, read, write
 from findings import apply_fix
-from harness import Image
 from released import Released060
-from small_disks import MIB, free_bytes, small_disk
+from small_disks import MIB, btrfs, free_bytes, home_with_quota, small_disk
 from webpage import Browser, Server
 
 FILM = 2 * MIB
@@ -241,26 +241,102 @@ def a_folder_in_a_bucket_may_use_the_reserve(make):
         eventually(lambda: not space_problems(nas, "docs"), what="the end of the upload")
 
 
-@pytest.mark.slow(10)
-@pytest.mark.full
-def a_keeper_stops_at_a_quota_and_continues_when_it_is_raised(make):
-    Image.need("btrfs")
+@pytest.mark.slow(6)
+@pytest.mark.parametrize("is_hidden", [False, pytest.param(True, marks=pytest.mark.full)])
+def a_keeper_stops_at_a_quota_and_continues_when_it_is_raised(make, is_hidden):
     desk, nas = make("desk"), make("nas")
-    image = Image(os.path.dirname(nas.home), "btrfs")
-    home = image.dir + "/home"
-    for words in ("quota", "enable", image.dir), ("subvolume", "create", home):
-        subprocess.check_call(["btrfs", *words])
-    shutil.copytree(nas.home, home, dirs_exist_ok=True)
-    subprocess.check_call(["mount", "--bind", home, nas.home])
-    try:
-        with two_folders(desk, nas):
-            subprocess.check_call(["btrfs", "qgroup", "limit", "40M", home])
-            add_films(desk, 44 * MIB)
-            eventually(lambda: space_problems(nas, "films"), what="the problem")
-            assert free_bytes(nas.home) > 20 * MIB  # The quota is invisible, so it has no reserve.
-            subprocess.check_call(["btrfs", "qgroup", "limit", "none", home])
-            await_copy(desk, "films")
+    with home_with_quota(nas, is_hidden) as limit, two_folders(desk, nas):
+        limit("48M")
+        add_films(desk, 48 * MIB)
+        if is_hidden:
+            eventually(lambda: "because of a quota" in shown(nas), what="the problem")
+        else:
+            await_stop(nas)
+            eventually(lambda: "A quota limits the store's disk to 48.0 MiB" in shown(nas),
+                       what="the problem")
+            assert free_bytes(nas.home) > 64 * MIB > nas.status("docs")["store_free"] > 4 * MIB
             check_new_document(desk)
-    finally:
-        nas.close()
-        subprocess.call(["umount", "-l", nas.home, image.dir])
+        assert "df -h" not in shown(nas)
+        limit("none")
+        await_copy(desk, "films")
+        check_new_document(desk)
+
+
+@helper
+def hurry_collector(device, folder):
+    """Without history, a keeper counts what it lacks after a second instead of 30."""
+    device.run("config", "set", f"folder.{folder}.keep_versions", "0")
+
+
+@pytest.mark.slow(5)
+@pytest.mark.parametrize("kind, cache_size", [
+    ("tmpfs", None), ("tmpfs", "any"), pytest.param("btrfs", None, marks=pytest.mark.full)])
+def a_cache_yields_to_a_waiting_keeper(make, kind, cache_size):
+    desk, nas, laptop = make("desk"), make("nas"), make("laptop")
+    with small_disk(laptop, kind) as disk:
+        if kind == "btrfs":  # Subvolumes share their space.
+            btrfs("subvolume", "create", laptop.home + "/films")
+            laptop.run("config", "set", "folder.films.store", laptop.home + "/films/store")
+        if cache_size:
+            laptop.run("config", "set", "folder.films.cache_size", cache_size)
+        with two_folders(desk, nas, laptop):
+            laptop.run("keep", "films", "none")
+            hurry_collector(laptop, "docs")
+            add_films(desk, 10 * MIB)
+            desk.run("wait", "films", "--copies", "1")
+            eventually(lambda: laptop.status("films")["safety"]["copies"] == 2, what="the films")
+            for name in os.listdir(films_dir(laptop)):
+                read(f"{films_dir(laptop)}/{name}")
+            assert laptop.json("du", "films")["local"] == 10 * MIB
+            size = laptop.status("docs")["keep_room"] + 2 * MIB
+            assert size < disk.free()
+            if kind == "btrfs":  # It shows new contents late, so the keeper would overshoot.
+                btrfs("filesystem", "sync", laptop.home)
+                laptop.run("config", "set", "folder.docs.keep_free", str(disk.free()))
+                eventually(lambda: laptop.status("docs")["no_room"], what="the stop")
+                size = MIB
+            write(desk.path("scans"), os.urandom(size))
+            eventually(lambda: laptop.json("du", "docs")["local"] == size, what="the documents")
+            assert 0 < laptop.json("du", "films")["local"] < 10 * MIB
+
+
+@pytest.mark.slow(3)
+def the_reserve_is_silent_and_open_to_the_user(make):
+    desk, laptop = make("desk"), make("laptop")
+    with small_disk(laptop, "tmpfs") as disk:
+        desk.run("create", "docs", desk.dir, "--keep")
+        laptop.join(desk.invite())
+        os.mkdir(laptop.path("own"))
+        laptop.run("keep", laptop.path("own"), "all")
+        files = keeping.put(desk, laptop, {"fetched": MIB // 4, "pinned": MIB // 4})
+        take = disk.free() - shutil.disk_usage(disk.dir).total // 4  # down to the reserve
+        write(laptop.home + "/programs", bytes(take))
+        for number in range(9):  # A file needs twice its size until it is sealed.
+            write(laptop.path(f"own/{number}"), os.urandom(MIB // 2))
+            laptop.run("wait", "docs", "--copies", "1")
+            laptop.run("gc", "docs")
+        eventually(lambda: laptop.status()["keep_room"] < MIB // 4, what="the reserve")
+        laptop.run("fetch", laptop.path("fetched"))
+        laptop.run("pin", laptop.path("pinned"))
+        laptop.run("wait", "docs", "--pulled")
+        for device in desk, laptop:
+            assert not space_problems(device, "docs") and not device.status()["streaming"]
+        desk.stop()
+        assert {name: read(laptop.path(name)) for name in files} == files
+
+
+@pytest.mark.slow(3)
+def an_explicit_keep_free_is_the_limit_of_a_lone_folder(make):
+    desk, nas = make("desk"), make("nas")
+    with small_disk(nas, "tmpfs") as disk:
+        nas.run("config", "set", "folder.docs.keep_free", "8M")
+        desk.create()
+        nas.run("join", desk.invite(), nas.dir, "--keep")
+        size = disk.free() - 12 * MIB
+        write(desk.path("backup"), os.urandom(size))
+        eventually(lambda: nas.json("du", "docs")["local"] == size, what="the copy")
+        alone = nas.status()["keep_room"]
+        assert alone > 2 * MIB
+        nas.run("create", "films", films_dir(nas))
+        nas.run("umount", "films")
+        eventually(lambda: nas.status("docs")["keep_room"] <= alone // 2, what="the reserve")
