@@ -18,7 +18,7 @@ USUAL_CELLS = """
     small-small-desktop_off roomy-enough-laptop_full small-enough-from_0.4.0
     enough-enough-from_0.5.0 small-enough-from_0.6.0 enough-small-quiet small-roomy-reading
     enough-enough-films_at_once roomy-enough-films_slowly
-    tight-enough-grown_offer roomy-roomy-deleted_at_once
+    tight-enough-grown_offer roomy-roomy-deleted_at_once enough-enough-from_0.7.0
 """.split()
 
 
