@@ -92,6 +92,12 @@ static enum exits report_reason(const char *path, const json_t *o, bool force)
 			"days, so this may be the last copy. Connect the keeper. Run: peerfs "
 			"holders %s",
 			count_of(o, "held", "file", "files").text, path, output_quote(path));
+	if (show_is_renewing(o))
+		return client_fail(
+			EXIT_LAST_COPY,
+			"cannot evict %s in %s yet: a keeper must confirm its copy again. "
+			"Connect the keeper. Run: peerfs holders %s",
+			count_of(o, "held", "file", "files").text, path, output_quote(path));
 	if (files(o, "held"))
 		return client_fail(EXIT_LAST_COPY,
 				   "cannot evict %s in %s: too few keepers have a copy. Run: "
@@ -147,8 +153,8 @@ static enum exits report_outcome(const char *path, const json_t *before, const j
 	if (!x && evictable_bytes(after) && field_flag(after, "unverified"))
 		x = client_fail(
 			EXIT_LAST_COPY,
-			"cannot evict all of %s: too few keepers could verify their copy. They "
-			"fetch damaged contents again. Try again after: peerfs wait %s --copies %u",
+			"cannot evict all of %s: too few keepers have confirmed their copy. "
+			"Try again after: peerfs wait %s --copies %u",
 			path, output_quote(path), (unsigned)field_number(after, "copies_wanted"));
 	if (files(after, "deferred"))
 		return report_deferral(path, json_object_get(after, "deferred"), x);

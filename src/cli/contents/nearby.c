@@ -193,6 +193,8 @@ static enum exits one(const char *command, const char *path, const struct nearby
 {
 	const bool why = strcmp(command, "why") == 0 || strcmp(command, "holders") == 0 ||
 			 (strcmp(command, "pin") == 0 && !output_is_json());
+	/* The other keepers renew their promises after "keep none", and a check waits for that. */
+	const bool checks = strcmp(command, "keep") == 0 && strcmp(a->paths[1], "none") == 0;
 	json_t *o;
 	enum exits x = act(command, path);
 
@@ -201,7 +203,8 @@ static enum exits one(const char *command, const char *path, const struct nearby
 	if (!x)
 		x = client_once(
 			false, why ? "why" : "survey",
-			with_path(path, json_pack("{s:b}", "space", strcmp(command, "du") == 0)),
+			with_path(path, json_pack("{s:b, s:b}", "space", strcmp(command, "du") == 0,
+						  "check", checks)),
 			&o);
 	if (x)
 		return x;

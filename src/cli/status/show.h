@@ -8,6 +8,9 @@
 /* Print the answer of "status" for a path. */
 void show_path(const json_t *answer);
 
+/* Return true if a survey has held files, and keepers only have to confirm them again. */
+bool show_is_renewing(const json_t *survey);
+
 /* Print the answer of "survey" or "why" as the result of a command.  local is du's option. */
 void show_nearby(const json_t *answer, const char *command, bool local);
 

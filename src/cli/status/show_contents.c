@@ -414,6 +414,14 @@ static void print_usage(const json_t *answer, bool local)
 	show_space_usage(answer);
 }
 
+bool show_is_renewing(const json_t *survey)
+{
+	const json_t *renewing = json_object_get(json_object_get(survey, "unkept"), "renewing");
+	const uint64_t held = field_number(json_object_get(survey, "held"), "files");
+
+	return held && held <= field_number(renewing, "files");
+}
+
 void show_nearby(const json_t *answer, const char *command, bool local)
 {
 	const json_t *ignored = json_object_get(answer, "ignored");
@@ -439,8 +447,11 @@ void show_nearby(const json_t *answer, const char *command, bool local)
 	if (strcmp(command, "pin") == 0)
 		print_fetching(answer);
 	if (evicts || strcmp(command, "keep") == 0)
-		print_sum(answer, "held", "not evicted until enough keepers have a copy", "holders",
-			  "");
+		print_sum(answer, "held",
+			  show_is_renewing(answer)
+				  ? "not evicted until a keeper has confirmed its copy again"
+				  : "not evicted until enough keepers have a copy",
+			  "holders", "");
 	if (!evicts)
 		return;
 	print_sum(answer, "pinned", "pinned", "unpin", "");

@@ -123,6 +123,24 @@ def a_single_admin_is_a_note(make):
     eventually(lambda: "only admin" not in b.run("status"), what="the recovery key")
 
 
+def promises_on_their_way_are_no_missing_copies(make):
+    a, b = with_receiver(make, "keeper")
+    a.run("keep", "docs", "all")
+    put(a, "photo")
+    a.run("wait", "--copies", "1")
+    assert "enough keepers" not in a.run("keep", "docs", "none")
+    put(a, "letter")
+    a.run("evict", a.path("letter"))
+    assert a.json("du", a.path("letter"))["local"] == 0
+    a.run("keep", "docs", "all")
+    a.run("wait", "--pulled")
+    a.run("wait", "--copies", "1")
+    b.stop()
+    assert "enough keepers" not in a.run("keep", "docs", "none")
+    a.run("evict", "docs", code=13)
+    assert "must confirm its copy again" in a.error
+
+
 def a_full_keeper_says_how_to_go_on_demand(make):
     a, b = with_receiver(make, "keeper")
     a.run("keep", "docs", "all")

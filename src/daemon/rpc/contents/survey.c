@@ -9,12 +9,15 @@
 #include "replica/parts/keeping/node_evict.h"
 #include "replica/parts/keeping/node_stores.h"
 
+#define PROMISES_MS 5000 /* after a save, or a change of the roster */
+
 struct surveying {
 	struct host *h;
 	struct survey *s;
 	struct node_keeping folder;
 	enum missing_meaning missing;
 	bool has_bucket;
+	struct inode_id awaited; /* the last held file whose promises are expected, or zeros */
 };
 
 static bool is_damaged(struct host *h, struct inode_id inode)
@@ -93,6 +96,8 @@ static void add_reason_to_stay(struct surveying *v, const struct tally_file *f)
 		tally_add(&s->pinned, f->local);
 	} else if (f->verdict.promised < v->folder.wanted) {
 		tally_add(&s->held, f->local);
+		if (s->unchecked && node_evict_expects_promises(host_node(v->h), f->file))
+			v->awaited = f->file;
 	} else {
 		if (here.busy)
 			tally_add(&s->open, f->local);
@@ -123,15 +128,16 @@ static enum err step(struct surveying *v, struct tally *t)
 	return ERR_OK;
 }
 
-enum err survey(struct host *h, const struct shown *from, struct survey *s)
+static enum err walk(struct surveying *v, const struct shown *from)
 {
-	struct surveying v = {
-		.h = h, .s = s, .has_bucket = hostbucket_status(h).state != HOSTBUCKET_NONE};
+	struct host *h = v->h;
+	struct survey *s = v->s;
 	enum err e;
 
+	v->awaited = (struct inode_id){0, 0};
 	host_lock(h);
-	node_keeping(host_node(h), &v.folder);
-	v.missing = missing_judge(host_node(h));
+	node_keeping(host_node(h), &v->folder);
+	v->missing = missing_judge(host_node(h));
 	s->is_unverified = node_evict_lacked_copies(host_node(h));
 	struct tally *t = tally_new(host_node(h), from);
 
@@ -139,11 +145,46 @@ enum err survey(struct host *h, const struct shown *from, struct survey *s)
 	if (!t)
 		return fail(ERR_NOMEM);
 	do
-		e = step(&v, t);
+		e = step(v, t);
 	while (!e && !is_over_limit(s, tally_totals(t)->all.files));
 	s->totals = *tally_totals(t);
 	tally_free(t);
 	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+static bool has_promises(void *surveying)
+{
+	const struct surveying *v = surveying;
+
+	host_lock(v->h);
+	const bool is_expected = node_evict_expects_promises(host_node(v->h), v->awaited);
+
+	host_unlock(v->h);
+	return !is_expected;
+}
+
+enum err survey(struct host *h, const struct shown *from, struct survey *s)
+{
+	const uint64_t until_usec = clock_usec() + PROMISES_MS * UINT64_C(1000);
+	const struct survey request = *s;
+	struct surveying v = {
+		.h = h, .s = s, .has_bucket = hostbucket_status(h).state != HOSTBUCKET_NONE};
+
+	for (;;) {
+		const enum err e = walk(&v, from);
+		const uint64_t now = clock_usec();
+
+		if (e || inode_none(v.awaited) || now >= until_usec)
+			return e;
+		const struct eventcount_limits limits = {.timeout_ms =
+								 (until_usec - now) / 1000 + 1};
+
+		if (!host_wait(h, limits, has_promises, &v))
+			return ERR_OK;
+		survey_fini(s);
+		*s = request;
+		memset(s->unchecked, 0, s->member_count * sizeof(*s->unchecked));
+	}
 }
 
 void survey_fini(struct survey *s)

@@ -20,7 +20,8 @@ struct survey { /* zeroed, except for the request */
 	uint64_t until_usec; /* monotonic; 0: no limit */
 	uint64_t files_max; /* stop after more files than this; 0: no limit */
 	/* NULL, or a zeroed sum for each member.  It gets the evictable files that depend on that
-	 * member although it has not passed the last silence_check_keepers(). */
+	 * member although it has not passed the last silence_check_keepers().  Such a survey also
+	 * waits a few seconds for the promises that are on their way. */
 	struct tally_sum *unchecked;
 	const struct node_member *members;
 	uint32_t member_count;

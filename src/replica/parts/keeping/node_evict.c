@@ -79,20 +79,26 @@ static bool will_promise(struct node *n, const struct device_id *keeper, struct 
 	return contact->store < STORE_FULL && !keepers_misses(n->keepers, keeper, file);
 }
 
-/* Return true if a file stays only until promises arrive that can be expected. */
-static bool awaits_promises(struct node *n, struct inode_id file)
+bool node_evict_expects_promises(struct node *n, struct inode_id file)
 {
 	const struct device_id *keeper;
-	struct dot version;
 	uint32_t expected = 0;
 
-	if (content_busy(n->content, file) || node_keep_is_held(n, file))
-		return false;
 	if (has_enough_promises(n, file, KEEPERS_REACHABLE))
 		return false;
 	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));)
 		expected += will_promise(n, keeper, file);
-	return expected >= keepers_wanted(n->keepers) && has_chunks(n, file, &version);
+	return expected >= keepers_wanted(n->keepers);
+}
+
+/* Return true if a file stays only until promises arrive that can be expected. */
+static bool awaits_promises(struct node *n, struct inode_id file)
+{
+	struct dot version;
+
+	if (content_busy(n->content, file) || node_keep_is_held(n, file))
+		return false;
+	return node_evict_expects_promises(n, file) && has_chunks(n, file, &version);
 }
 
 enum room_outlook node_evict_outlook(struct node *n)

@@ -15,6 +15,9 @@ bool node_evict_is_deferred(struct node *n, struct inode_id file);
 /* Return true if there is such a file.  Only the start of a long list is examined. */
 bool node_evict_has_deferred(struct node *n);
 
+/* Return true if a file lacks promises that reachable keepers can be expected to give. */
+bool node_evict_expects_promises(struct node *n, struct inode_id file);
+
 /* Return true if a running eviction waits for receipts, or briefly for a version to be sealed. */
 bool node_evict_is_waiting(const struct node *n);
 
