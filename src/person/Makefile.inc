@@ -4,6 +4,7 @@ libcore_a_SOURCES += \
 	src/person/mine.c src/person/mine.h \
 	src/person/mine_answers.c src/person/mine_answers.h \
 	src/person/paper.c src/person/paper.h \
+	src/person/paper_need.c src/person/paper_need.h \
 	src/person/paper_mine.c src/person/paper_mine.h \
 	src/person/recovery.c src/person/recovery.h \
 	src/person/revocations.c src/person/revocations.h \

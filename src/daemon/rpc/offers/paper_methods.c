@@ -13,6 +13,7 @@
 #include "daemon/rpc/offers/offer_exchange.h"
 #include "daemon/rpc/offers/own_paper.h"
 #include "daemon/rpc/paper_state.h"
+#include "person/paper_need.h"
 #include "replica/parts/peers/node_people.h"
 
 #define TRUST_ID_BYTES 10
@@ -64,6 +65,11 @@ static const char *verdict_of(const struct own_paper_survey *s, size_t index)
 	return paper_verdict_name(paper_judge(&s->paper, &s->folders[index]));
 }
 
+static const char *need_of(const struct own_paper_survey *s, size_t index)
+{
+	return paper_need_name(paper_need_judge(&s->paper, s->folders, s->count, index));
+}
+
 static json_t *folder_json(const struct own_paper_survey *s, size_t index)
 {
 	const struct paper_folder *f = &s->folders[index];
@@ -72,6 +78,7 @@ static json_t *folder_json(const struct own_paper_survey *s, size_t index)
 	field_set_text(o, "name", s->names[index]);
 	set_hex(o, "id", BYTES_OF(s->ids[index].b));
 	field_set_text(o, "paper", verdict_of(s, index));
+	field_set_text(o, "paper_need", need_of(s, index));
 	field_set_flag(o, "admin", f->is_admin);
 	field_set_flag(o, "has_paper", f->has_paper);
 	field_set_flag(o, "other_people", f->has_other_people);
@@ -82,20 +89,23 @@ static json_t *folder_json(const struct own_paper_survey *s, size_t index)
 
 void paper_methods_add_status(struct daemon *d, const struct person_view *view, json_t *status)
 {
-	if (!paper_state_get(&d->paths).exists)
-		return;
 	auto_free struct own_paper_survey *s = own_paper_survey(d, view);
 	json_t *folder;
 	size_t i;
 
 	if (!s)
 		return;
-	field_set(status, "paper", paper_json(s));
+	if (s->paper.exists)
+		field_set(status, "paper", paper_json(s));
 	json_array_foreach(json_object_get(status, "folders"), i, folder)
 	{
-		for (size_t k = 0; k < s->count; k++)
-			if (field_is(folder, "name", s->names[k]))
+		for (size_t k = 0; k < s->count; k++) {
+			if (!field_is(folder, "name", s->names[k]))
+				continue;
+			field_set_text(folder, "paper_need", need_of(s, k));
+			if (s->paper.exists)
 				field_set_text(folder, "paper", verdict_of(s, k));
+		}
 	}
 }
 

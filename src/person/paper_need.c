@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: MIT
+/* paper_need.c - what the user must do so that her one paper covers a private folder */
+#include "person/paper_need.h"
+
+static const char *const names[PAPER_NEEDS] = {
+	[PAPER_NEEDS_NOTHING] = "nothing",
+	[PAPER_NEEDS_PRINTING] = "printing",
+	[PAPER_NEEDS_ADDING] = "adding",
+	[PAPER_NEEDS_WORDS] = "words",
+};
+
+static bool is_private(const struct paper_folder *folder)
+{
+	return !folder->is_removed && !folder->has_other_people;
+}
+
+enum paper_need paper_need_judge(const struct paper *paper, const struct paper_folder *folders,
+				 size_t count, size_t index)
+{
+	assert(index < count);
+	if (!is_private(&folders[index]) || folders[index].has_owner_key)
+		return PAPER_NEEDS_NOTHING;
+	if (folders[index].has_old_member) /* It cannot have an owner key. */
+		return PAPER_NEEDS_NOTHING;
+	if (paper->exists)
+		return PAPER_NEEDS_ADDING;
+	/* A paper is passed only to admins, and a recovery may not have known that it used one. */
+	for (size_t k = 0; k < count; k++)
+		if (is_private(&folders[k]) && folders[k].has_owner_key)
+			return PAPER_NEEDS_WORDS;
+	return PAPER_NEEDS_PRINTING;
+}
+
+const char *paper_need_name(enum paper_need need)
+{
+	assert(need < PAPER_NEEDS);
+	return names[need];
+}
+
+enum paper_need paper_need_parse(const char *name)
+{
+	for (size_t k = 0; k < PAPER_NEEDS; k++)
+		if (strcmp(name, names[k]) == 0)
+			return (enum paper_need)k;
+	return PAPER_NEEDS_NOTHING;
+}
