@@ -402,6 +402,25 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 	no_space_check_disk(problems, facts);
 }
 
+/* Returns true if it has reported a plan of "create" or "join" that was interrupted. */
+static bool check_setup(json_t *problems, const json_t *folder)
+{
+	const json_t *record = json_object_get(folder, "unfinished_setup");
+	const char *name = field_text(folder, "name");
+
+	if (!record || json_object_get(folder, "adoptions")) /* That command finishes both. */
+		return false;
+	json_t *p = problem_add(
+		problems, field_text(folder, "mount")[0] ? PROBLEM_ADOPTION : PROBLEM_NOT_MOUNTED,
+		"the set-up of this folder was interrupted");
+
+	if (field_text(folder, "last_mount")[0])
+		fix_offer(p, "To finish it", FIX_MOUNT, name);
+	else
+		fix_offer(p, "To finish it", FIX_MOUNT_ON, name, field_text(record, "dir"));
+	return true;
+}
+
 static void check_mount(json_t *problems, const json_t *folder)
 {
 	if (field_text(folder, "mount")[0] || field_is(folder, "role", "helper") ||
@@ -871,7 +890,8 @@ void diagnose_folder(json_t *folder, const json_t *members)
 	size_t i;
 
 	diagnose_health(problems, folder, name);
-	check_mount(problems, folder);
+	if (!check_setup(problems, folder))
+		check_mount(problems, folder);
 	json_array_foreach(json_object_get(folder, "adoptions"), i, adoption)
 	{
 		check_adoption(problems, adoption, name);
