@@ -109,8 +109,12 @@
 #define FEATURE_DHT_UNDECIDED (1ULL << 37)
 #define FEATURES_DHT (FEATURE_DHT | FEATURE_DHT_UNDECIDED)
 
+/* The device believes an admin that admits it with another admin's offer.  It also refuses members
+ * whose access has ended (replica/members/access_date.h). */
+#define FEATURE_TEAMS (1ULL << 38)
+
 #define FEATURES_ANNOUNCED                                                                         \
 	(FEATURES_SUPPORTED | FEATURE_FOLDER_OFFERS | FEATURE_ANSWERS | FEATURE_PAPER |            \
-	 FEATURE_NESTED_IGNORE)
+	 FEATURE_NESTED_IGNORE | FEATURE_TEAMS)
 
 #endif

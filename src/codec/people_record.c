@@ -9,6 +9,7 @@
  *	LABEL		device 32, person
  *	APPROVE		hash of a record 32
  *	SUPPORT		nothing
+ *	UNTIL		token or device 32, date u64
  */
 #include "codec/people_record.h"
 #include "base/hash.h"
@@ -67,6 +68,11 @@ enum err people_record_decode(struct bytes from, struct people_record *ret)
 		rd_copy(&r, p.device.b, sizeof(p.device.b));
 		read_person(&r, &p);
 		break;
+	case PEOPLE_UNTIL:
+		rd_copy(&r, p.id.b, sizeof(p.id.b));
+		p.until_ms = (int64_t)rd_u64(&r);
+		r.bad |= p.until_ms < 0;
+		break;
 	case PEOPLE_SUPPORT:
 		break;
 	default:
@@ -102,6 +108,11 @@ void people_record_encode(struct wr *w, const struct people_record *p)
 	case PEOPLE_LABEL:
 		wr_bytes(w, BYTES_OF(p->device.b));
 		wr_bytes(w, bytes_text(p->person));
+		break;
+	case PEOPLE_UNTIL:
+		assert(p->until_ms >= 0);
+		wr_bytes(w, BYTES_OF(p->id.b));
+		wr_u64(w, (uint64_t)p->until_ms);
 		break;
 	case PEOPLE_SUPPORT:
 		break;

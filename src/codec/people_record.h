@@ -18,11 +18,13 @@ enum people_action {
 	PEOPLE_LABEL = 3, /* a device belongs to a person, or to nobody */
 	PEOPLE_APPROVE = 4, /* an admin has dismissed a warning about a member */
 	PEOPLE_SUPPORT = 5, /* the author's version reads these records */
+	PEOPLE_UNTIL = 6, /* the access of a device, or of an invitation's users, has a date */
 };
 
 struct people_record {
 	enum people_action action;
-	struct hash id; /* INVITE, CANCEL: the hash of the secret */
+	struct hash id; /* INVITE, CANCEL: the hash of the secret; UNTIL: that, or a device */
+	int64_t until_ms; /* UNTIL: the last moment of access, or 0 for no end */
 	struct hash approved; /* APPROVE: the hash of the record that the warning is about */
 	struct device_id device; /* LABEL */
 	char person[MEMBER_NAME_MAX + 1]; /* INVITE, LABEL; it may be empty */
@@ -32,7 +34,7 @@ struct people_record {
 	int64_t expires_ms;
 	uint32_t uses; /* 1 to 65,536 */
 	bool is_late; /* an older version issued it, at an unknown point before this record */
-	bool is_offer; /* only the device with that key can use it, and only at the issuer */
+	bool is_offer; /* only the device with that key can use it */
 };
 
 /* Decode a body.  Returns ERR_MALFORMED if it is invalid or has an unknown action. */

@@ -96,8 +96,10 @@ enum refuse_code {
 	REFUSE_ROLE,
 	REFUSE_VERSION, /* the joiner lacks a tree rule on which the history depends */
 	REFUSE_REVOKED,
-	REFUSE_DUPLICATE /* a warning to a member that its key runs elsewhere; the session goes on
-			  */
+	/* A warning to a member that its key runs elsewhere.  The session goes on. */
+	REFUSE_DUPLICATE,
+	REFUSE_STRANGER, /* a stand-in shares no folder with the device that an offer names */
+	REFUSE_ENDED /* the date of the receiver's access has passed */
 };
 
 /* The state of a block on the sender. */

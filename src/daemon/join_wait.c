@@ -118,7 +118,17 @@ static void on_search_changed(void *arg, enum reach_target_state state)
 	(void)pthread_mutex_unlock(&w->mutex);
 }
 
-const struct loop_join_ops join_wait_ops = {.relay_answered = on_relay_answered,
+static void on_offer_refused(void *arg)
+{
+	struct join_wait *w = arg;
+
+	(void)pthread_mutex_lock(&w->mutex);
+	w->is_stranger = true;
+	(void)pthread_mutex_unlock(&w->mutex);
+}
+
+const struct loop_join_ops join_wait_ops = {.offer_refused = on_offer_refused,
+					    .relay_answered = on_relay_answered,
 					    .inviter_missed = on_inviter_missed,
 					    .other_version = on_other_version,
 					    .search_changed = on_search_changed};
@@ -297,6 +307,14 @@ void join_wait_explain(const struct join_wait *w, const struct invitation *i, ch
 	const char *answer = describe(w->reason, w->patient);
 	char advice[2 * WIRE_ADDR_MAX];
 
+	if (w->is_stranger) {
+		(void)snprintf(
+			text, size,
+			"cannot join: the admin that answered cannot check the offer, because "
+			"it shares no other folder with this device. Join again when the "
+			"sender is running, or ask an admin for an invitation.");
+		return;
+	}
 	if (answer) {
 		(void)snprintf(text, size, NO_ANSWER ". The relay at %s %s", w->relay, answer);
 		return;

@@ -21,6 +21,7 @@ struct join_wait {
 	uint64_t offline_usec; /* since when relays report the inviter as offline, or 0 */
 	uint64_t missed_usec; /* when all dials had failed, or 0 */
 	uint8_t relay_version; /* of a relay that speaks another protocol version, or 0 */
+	bool is_stranger; /* to an admin that was asked in place of an offer's sender */
 	bool uses_dht;
 	bool has_search; /* peerfs-reach has reported search */
 	bool has_seen_record; /* of the inviter, in the DHT */

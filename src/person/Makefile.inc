@@ -3,6 +3,7 @@ libcore_a_SOURCES += \
 	src/person/membership.c src/person/membership.h \
 	src/person/mine.c src/person/mine.h \
 	src/person/mine_answers.c src/person/mine_answers.h \
+	src/person/offer_rule.c src/person/offer_rule.h \
 	src/person/paper.c src/person/paper.h \
 	src/person/paper_need.c src/person/paper_need.h \
 	src/person/paper_mine.c src/person/paper_mine.h \

@@ -7,6 +7,7 @@
 #include "replica/parts/agree/node_base.h"
 #include "replica/parts/agree/node_checkpoint.h"
 #include "replica/parts/copies/node_loss.h"
+#include "replica/parts/core/node_dates.h"
 #include "replica/parts/floor/node_floor.h"
 #include "replica/parts/fs/node_changes.h"
 #include "replica/parts/fs/node_git.h"
@@ -40,7 +41,7 @@ const struct part *const node_parts[] = {
 	&node_local_part, &node_git_part, &node_keep_history_part, &node_keep_part,
 	&node_rules_part, &node_people_part, &node_distrust_part, &node_loss_part,
 	/* Changes are reported first.  The clock sets the time before other parts begin a step. */
-	&node_changes_part, &node_clock_part,
+	&node_changes_part, &node_clock_part, &node_dates_part,
 	/* Peers get roster records before the cards and bundles that depend on them. */
 	&node_net_roster_part, &node_cards_part, &node_net_part, &node_start_part,
 	&node_publish_part,

@@ -21,6 +21,8 @@ json_t *show_offers_describe(const json_t *offer)
 
 static void add_received(json_t *problems, const json_t *offer, size_t hidden)
 {
+	const bool needs_sender =
+		!field_flag(offer, "connected") && field_is(offer, "role", "admin");
 	json_auto_t *text = show_offers_describe(offer), *detail = json_string("");
 	json_t *p = problem_add(problems, PROBLEM_OFFER, "%s", text ? json_string_value(text) : "");
 
@@ -29,14 +31,17 @@ static void add_received(json_t *problems, const json_t *offer, size_t hidden)
 	if (field_text(offer, "obstacle")[0])
 		wording_append(detail, " It was not kept automatically: %s.",
 			       field_text(offer, "obstacle"));
-	if (!field_flag(offer, "connected"))
+	if (needs_sender)
 		wording_append(detail, " You can accept it when the sender is connected.");
+	else if (!field_flag(offer, "connected"))
+		wording_append(detail,
+			       " The sender or another admin of that folder must be running.");
 	if (hidden)
 		wording_append(detail, " %s not shown.",
 			       format_count(hidden, "more offer is", "more offers are").text);
 	if (json_string_length(detail))
 		problem_explain(p, "%s", json_string_value(detail) + 1);
-	if (field_flag(offer, "connected"))
+	if (!needs_sender)
 		fix_offer(p, "To accept it", FIX_ACCEPT_OFFER, field_text(offer, "id"));
 	fix_offer(p, "To decline it", FIX_DECLINE_OFFER, field_text(offer, "id"));
 }

@@ -5,6 +5,7 @@
 #include "person/revocations.h"
 #include "replica/members/roster_owner.h"
 #include "replica/members/roster_warning.h"
+#include "replica/parts/core/node_dates.h"
 #include "replica/parts/peers/node_people.h"
 
 struct locked_folder {
@@ -53,6 +54,22 @@ void people_status_add_owner(const struct folder *f, const struct device_id *dev
 		return;
 	field_set_text(member, "person", label.person);
 	field_set(member, "labelled_by", hex_json(BYTES_OF(label.author.b)));
+}
+
+void people_status_add_date(const struct folder *f, const struct device_id *device, json_t *to)
+{
+	static const char *const states[ACCESS_STATES] = {
+		[ACCESS_LIMITED] = "limited", [ACCESS_ENDING] = "ending", [ACCESS_ENDED] = "ended"};
+
+	host_lock(f->host);
+	const enum access_state state = node_dates_state(host_node(f->host), device);
+	const int64_t until_ms = node_dates_until(host_node(f->host), device);
+
+	host_unlock(f->host);
+	if (state == ACCESS_UNLIMITED)
+		return;
+	field_set_signed(to, "until_ms", until_ms);
+	field_set_text(to, "access", states[state]);
 }
 
 /* ---- ways into the folder ---- */
@@ -278,6 +295,13 @@ void people_status_add_removal(struct daemon *d, const struct folder *f, json_t 
 		field_set_text(to, "removed_by", origin.author);
 	if (origin.refused_by[0])
 		field_set_text(to, "refused_by", origin.refused_by);
+	const struct locked_folder l = lock_folder(f);
+	const struct device_id *refuser = node_dates_refuser(l.node);
+	const struct roster_member *m = refuser ? roster_find(l.roster, refuser) : NULL;
+
+	if (m)
+		field_set_text(to, "access_ended_by", m->name);
+	host_unlock(f->host);
 }
 
 bool people_status_needs_admin(const struct node_member *author)

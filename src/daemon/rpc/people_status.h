@@ -12,6 +12,9 @@
 void people_status_add_owner(const struct folder *f, const struct device_id *device,
 			     json_t *member);
 
+/* Add "until_ms" and "access" if a member has a date. */
+void people_status_add_date(const struct folder *f, const struct device_id *device, json_t *to);
+
 /*
  * Add the open "invitations" and the "other_admins".  If revoked is not NULL, also add that
  * device's "ended_invitations", "recovery_keys" and "admitted".  Returns false if there is no
@@ -19,7 +22,8 @@ void people_status_add_owner(const struct folder *f, const struct device_id *dev
  */
 bool people_status_add_access(const struct folder *f, const struct device_id *revoked, json_t *to);
 
-/* Add "removed_by" if another device has removed this one, and "refused_by" if that is disputed. */
+/* Add "removed_by" if another device has removed this one, and "refused_by" if that is disputed.
+ * Add "access_ended_by" if a member says that this device's date has passed. */
 void people_status_add_removal(struct daemon *d, const struct folder *f, json_t *to);
 
 /* Return true if "revoke" applies to a device that is not a member. */

@@ -461,6 +461,7 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 	field_set_flag(o, "revoked", removal == REMOVAL_REVOKED);
 	field_set_flag(o, "retired", removal == REMOVAL_RETIRED);
 	people_status_add_removal(d, f, o);
+	people_status_add_date(f, &d->device.pub, o);
 	add_space(o, f->host);
 	rule_status_add(f, o);
 	owner_status_add(f, o);
@@ -587,6 +588,7 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 	field_set_flag(o, "owner_key", m->sheet && owner_status_is_key(f, &m->device));
 	field_set_flag(o, "left", m->left != ROLE_NONE);
 	people_status_add_owner(f, &m->device, o);
+	people_status_add_date(f, &m->device, o);
 	field_set_flag(o, "self", m->self);
 	field_set_flag(o, "keeper", m->keeps);
 	field_set_flag(o, "silent", m->is_silent);
@@ -622,6 +624,8 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 		field_set_number(o, "sent_bytes", s.sent);
 		field_set_number(o, "received_bytes", s.received);
 		field_set_number(o, "round_trip_usec", s.rtt_usec);
+		field_set_flag(o, "ignores_dates",
+			       loop_session_lacks(d->loop, m->peer, FEATURE_TEAMS));
 	}
 	return o;
 }

@@ -27,6 +27,7 @@ struct loop_join_ops {
 	 */
 	void (*other_version)(void *arg, bool is_inviter, uint8_t version);
 	void (*search_changed)(void *arg, enum reach_target_state state); /* for the inviter */
+	void (*offer_refused)(void *arg); /* another admin has answered with REFUSE_STRANGER */
 };
 
 struct loop;
@@ -127,6 +128,7 @@ struct loop_terms {
 	const char *person; /* a valid name, or NULL */
 	const struct device_id *only_for; /* the one device that can use it, or NULL */
 	bool is_local; /* it is not printed, so nobody looks for it in the DHT */
+	int64_t until_ms; /* when the access of its users ends, or 0 */
 };
 /* Give out an invitation.  ERR_REFUSED: this device is no admin; ERR_UNREACHABLE: it does not
  * listen and knows no relay; and those of host_step(). */

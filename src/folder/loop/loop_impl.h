@@ -59,6 +59,8 @@ struct loop {
 
 struct folder *loop_folder_no(struct loop *l, uint32_t no); /* as loop_get() */
 enum err loop_review_circuits(struct loop *l) MUST_USE; /* circuit_review(), from any thread */
+/* Return true if a member's date has passed. */
+bool loop_access_has_ended(const struct folder *f, const struct device_id *d);
 void loop_announce_name(struct loop *l, struct folder *f);
 void loop_run_jobs(struct loop *l); /* those of loop_call() */
 void loop_look_around(struct loop *l, bool routes_changed); /* announce new addresses */
@@ -96,8 +98,10 @@ void loop_refresh_seen(struct loop *l, struct folder *f);
 void loop_offers_note_session(struct loop *l);
 /* Report if the folder's roster has grown since the last call. */
 void loop_offers_note_roster(struct loop *l, struct folder *f);
-/* Return true if a message is a JOIN with an offer that must not be honoured. */
+/* If a message is a JOIN with an offer that must not be honoured, refuse it and return true. */
 bool loop_offers_bars(struct loop *l, const struct session *s, struct bytes message);
+/* Tell a waiting join if a message says that an admin cannot check its offer. */
+void loop_offers_note_refusal(const struct session *s, struct bytes message);
 /* Act on a member's message if it is a list of offers. */
 void loop_offers_take(struct loop *l, struct session *s, struct bytes message);
 

@@ -6,6 +6,7 @@
  * handshake which device has answered, and the first release ignores any but the inviter.  The
  * format therefore stays the same, and a relay needs no key in it: it is not trusted anyway.
  */
+#include "codec/people_record.h"
 #include "codec/reach_secret.h"
 #include "folder/loop/loop_impl.h"
 #include "net/dial_log.h"
@@ -149,10 +150,22 @@ enum err loop_invite_address(struct loop *l, struct folder *f, bool with_admins,
 	return i->addr[0] ? ERR_OK : fail(ERR_UNREACHABLE);
 }
 
+/* The date precedes its invitation in the roster, so no admin can know the invitation alone. */
+static enum err record_date(struct folder *f, const struct invitation *i, int64_t until_ms)
+{
+	struct people_record date = {.action = PEOPLE_UNTIL, .until_ms = until_ms};
+
+	assert(i->role != ROLE_ADMIN && i->expires_ms <= until_ms);
+	hash_blake(BYTES_OF(i->secret), &date.id);
+	return host_step(f->host, &(struct event){.kind = EV_INVITE, .invite.record = &date});
+}
+
 enum err loop_invite(struct loop *l, struct folder *f, const struct loop_terms *t,
 		     char text[INVITATION_TEXT_MAX])
 {
-	struct invitation i = {.expires_ms = host_wall_ms(f->host) + t->seconds * 1000,
+	const int64_t expires_ms = host_wall_ms(f->host) + t->seconds * 1000;
+	struct invitation i = {.expires_ms =
+				       t->until_ms ? MIN(expires_ms, t->until_ms) : expires_ms,
 			       .role = (uint8_t)t->role};
 	struct event ev = {.kind = EV_INVITE,
 			   .invite = {.role = t->role,
@@ -160,7 +173,7 @@ enum err loop_invite(struct loop *l, struct folder *f, const struct loop_terms *
 				      .more = (uint16_t)(t->uses - 1),
 				      .person = t->person,
 				      .only_for = t->only_for}};
-	enum err e = loop_invite_address(l, f, t->role != ROLE_ADMIN && !t->only_for, &i);
+	enum err e = loop_invite_address(l, f, t->role != ROLE_ADMIN, &i);
 
 	if (e)
 		return e;
@@ -168,7 +181,10 @@ enum err loop_invite(struct loop *l, struct folder *f, const struct loop_terms *
 	if (t->is_local)
 		reach_secret_mark_local(i.secret);
 	memcpy(ev.invite.secret, i.secret, sizeof(i.secret));
-	e = host_step(f->host, &ev);
+	if (t->until_ms)
+		e = record_date(f, &i, t->until_ms);
+	if (!e)
+		e = host_step(f->host, &ev);
 	if (!e)
 		e = loop_review_circuits(l);
 	return e ? e : invitation_print(&i, text);

@@ -12,6 +12,7 @@
 #include "os/clock.h"
 #include "os/nets.h"
 #include "replica/oplog/spread.h"
+#include "replica/parts/core/node_dates.h"
 
 #define BURST_WINDOWS UINT64_C(4)
 
@@ -44,6 +45,23 @@ static bool is_or_was_member(struct folder *f, const struct device_id *d)
 
 	host_unlock(f->host);
 	return known;
+}
+
+bool loop_access_has_ended(const struct folder *f, const struct device_id *d)
+{
+	host_lock(f->host);
+	const bool has_ended = node_dates_has_ended(host_node(f->host), d);
+
+	host_unlock(f->host);
+	return has_ended;
+}
+
+/* Such a session is refused at every dial, which would fill the logs. */
+static bool expects_refusal(struct loop *l, struct folder *f, const struct device_id *peer)
+{
+	if (loop_own_removal(l, f) != REMOVAL_NONE)
+		return true;
+	return loop_access_has_ended(f, peer) || loop_access_has_ended(f, &l->c.device->pub);
 }
 
 struct device_name {
@@ -201,8 +219,7 @@ static void on_up(void *arg, const struct link_up *up)
 		loop_put(l, f);
 		return;
 	}
-	/* A removed device is dismissed at every dial, which would fill its log. */
-	const bool removed = loop_own_removal(l, f) != REMOVAL_NONE;
+	const bool is_refused = expects_refusal(l, f, &up->who);
 	const bool is_unnamed = !is_or_was_member(f, &up->who);
 
 	loop_lock(l);
@@ -211,7 +228,7 @@ static void on_up(void *arg, const struct link_up *up)
 	*s = (struct session){
 		.id = up->session, .folder = f, .who = up->who, .joining = up->joining};
 	s->introduction = up->introduction;
-	s->log_level = removed || up->introduction ? REPORT_DEBUG : REPORT_INFO;
+	s->log_level = is_refused || up->introduction ? REPORT_DEBUG : REPORT_INFO;
 	s->is_unnamed = is_unnamed;
 	s->shown.dialled = up->dialled;
 	s->shown.path = up->path;
@@ -340,10 +357,9 @@ static void on_message(void *arg, uint64_t id, struct bytes message)
 	s->knows_features = true;
 	if (!tell_stop(l, s))
 		return;
-	if (loop_offers_bars(l, s, message)) {
-		link_close(l->link, id, ERR_REFUSED);
+	if (loop_offers_bars(l, s, message))
 		return;
-	}
+	loop_offers_note_refusal(s, message);
 	const struct inbox_told t = inbox_message(s->folder->host, id, message);
 
 	if (t.no_space)
@@ -356,7 +372,8 @@ static void on_message(void *arg, uint64_t id, struct bytes message)
 		dial_if_unlisted(l, s->folder, &s->who, s->shown.addr);
 		return;
 	}
-	if (!s->member && is_member(s->folder, &s->who)) {
+	if (!s->member && is_member(s->folder, &s->who) &&
+	    !loop_access_has_ended(s->folder, &s->who)) {
 		loop_lock(l);
 		s->member = true;
 		loop_unlock(l);
@@ -566,10 +583,11 @@ static enum role on_role(void *arg, uint32_t no, const struct device_id *who)
 		return ROLE_NONE;
 	host_lock(f->host);
 	const enum role role = node_role(host_node(f->host), who);
+	const bool has_ended = node_dates_has_ended(host_node(f->host), who);
 
 	host_unlock(f->host);
 	loop_put(arg, f);
-	return role;
+	return has_ended ? ROLE_NONE : role;
 }
 
 static bool on_relays(void *arg, uint32_t no, uint64_t *rate)

@@ -55,13 +55,74 @@ void loop_offers_note_roster(struct loop *l, struct folder *f)
 	l->offers->changed();
 }
 
+/* Get the facts about an offer.  Returns false unless the token is that of one for the peer. */
+static bool find_offer(const struct loop *l, const struct session *s, const struct hash *token,
+		       struct offer_facts *ret)
+{
+	host_lock(s->folder->host);
+	const struct people *people = node_people_get(host_node(s->folder->host));
+	const struct people_invitation *i =
+		people ? roster_people_find_invitation(people, token) : NULL;
+	const bool is_found = i && i->terms.is_offer && device_equal(&i->terms.key, &s->who);
+
+	*ret = (struct offer_facts){.is_sender =
+					    is_found && device_equal(&i->issuer, &l->c.device->pub),
+				    .joiner_takes_stand_in = s->features & FEATURE_TEAMS};
+	host_unlock(s->folder->host);
+	return is_found;
+}
+
+static void refuse(struct loop *l, const struct session *s, enum offer_verdict verdict)
+{
+	static const struct {
+		enum refuse_code code;
+		const char *text;
+	} refusals[OFFER_VERDICTS] = {
+		[OFFER_NEEDS_SENDER] =
+			{REFUSE_UNKNOWN,
+			 "this version of peerfs can use an offer only at its sender"},
+		[OFFER_STRANGER] = {REFUSE_STRANGER,
+				    "the device shares no other folder with this admin"},
+		[OFFER_REVOKED] = {REFUSE_REVOKED, "the device was revoked in another folder"},
+	};
+	struct wr w = {0};
+
+	assert(refusals[verdict].text);
+	report(REPORT_WARN, "%s: refused a device that asked to join with an offer: %s",
+	       s->folder->name, refusals[verdict].text);
+	wire_encode(&w, &(struct wire_message){.type = WIRE_REFUSE,
+					       .refuse = {(uint8_t)refusals[verdict].code,
+							  bytes_text(refusals[verdict].text)}});
+	loop_send(l, s->id, &w);
+	if (s->member) /* A joiner hangs up by itself, and the link limits its bytes. */
+		link_close(l->link, s->id, ERR_REFUSED);
+}
+
 bool loop_offers_bars(struct loop *l, const struct session *s, struct bytes message)
 {
+	struct offer_facts facts;
 	struct wire_message m;
 
 	if (!l->offers || message.at[0] != WIRE_JOIN || wire_decode(message, &m))
 		return false;
-	return l->offers->bars(s->folder, &s->who, &m.join.token);
+	if (!find_offer(l, s, &m.join.token, &facts))
+		return false;
+	const enum offer_verdict verdict = l->offers->judge(&s->who, facts);
+
+	if (verdict != OFFER_GOOD)
+		refuse(l, s, verdict);
+	return verdict != OFFER_GOOD;
+}
+
+void loop_offers_note_refusal(const struct session *s, struct bytes message)
+{
+	const struct folder *f = s->folder;
+	struct wire_message m;
+
+	if (!f->join_ops || message.at[0] != WIRE_REFUSE || wire_decode(message, &m))
+		return;
+	if (m.refuse.code == REFUSE_STRANGER)
+		f->join_ops->offer_refused(f->join_arg);
 }
 
 void loop_offers_take(struct loop *l, struct session *s, struct bytes message)

@@ -9,6 +9,7 @@
 #define PEERFS_LOOP_OFFERS_H
 
 #include "folder/loop/loop.h"
+#include "person/offer_rule.h"
 
 /* These are called on the loop's thread, without a lock. */
 struct loop_offers_ops {
@@ -16,8 +17,8 @@ struct loop_offers_ops {
 	void (*changed)(void);
 	/* A member has sent a valid message of codec/offer_wire.h. */
 	void (*received)(const struct device_id *from, struct bytes message);
-	/* Return true if a device must not join with a token, whatever the folder says. */
-	bool (*bars)(struct folder *f, const struct device_id *joiner, const struct hash *token);
+	/* Decide whether the device that an offer names may still use it. */
+	enum offer_verdict (*judge)(const struct device_id *joiner, struct offer_facts facts);
 };
 
 struct loop_offers_session {

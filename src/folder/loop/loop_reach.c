@@ -216,6 +216,7 @@ static void gather_members(struct review *v, struct folder *f)
 		if (m->self)
 			continue;
 		facts.is_member &= m->role != ROLE_NONE && !m->sheet; /* I2 */
+		facts.is_member &= !loop_access_has_ended(f, &m->device);
 		facts.path = reach_link_path(r->link, f->no, &m->device);
 		facts.consent = consents_get(r->consents, &m->device).theirs;
 		facts.peer_keeps = stores_for_others(m);

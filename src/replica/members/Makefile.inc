@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
+	src/replica/members/access_date.c src/replica/members/access_date.h \
 	src/replica/members/ancestry.c src/replica/members/ancestry.h \
 	src/replica/members/owner_pin.c src/replica/members/owner_pin.h \
 	src/replica/members/owner_rule.c src/replica/members/owner_rule.h \
@@ -8,6 +9,7 @@ libcore_a_SOURCES += \
 	src/replica/members/roster.c src/replica/members/roster.h \
 	src/replica/members/roster_addresses.c \
 	src/replica/members/roster_ask.c \
+	src/replica/members/roster_dates.c src/replica/members/roster_dates.h \
 	src/replica/members/roster_impl.h \
 	src/replica/members/roster_keys.c \
 	src/replica/members/roster_names.c \

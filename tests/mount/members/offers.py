@@ -17,7 +17,7 @@ from devices import PATIENCE, eventually, helper, mounted, read, write
 from findings import apply_fix, examine, expect_problem
 from logins import login_with_folder
 from machine import User, tmpfs
-from released import Released, Released050
+from released import Released, Released050, Released070
 from terminal import Terminal
 from webpage import Server, hexed
 
@@ -617,3 +617,63 @@ def mistakes_are_refused(make):
     write(desktop.home + "/data/offers.json", b'{"own": ')
     desktop.start()
     assert not own(desktop) and "offers.json" in desktop.log_text()
+
+
+def offer_and_leave(sender, nas, *devices):
+    """Offer "pics", of which the NAS is an admin, and stop the sender."""
+    write(create(sender, "pics") + "/photo", b"photo")
+    nas.run("join", sender.run("invite", "pics", "--print").strip(), nas.dir + "-pics")
+    sender.run("role", "nas", "admin", "pics")
+    eventually(lambda: all(p["addresses"] for p in sender.json("peers")["peers"]),
+               what="the addresses")
+    for device in devices:
+        sender.run("invite", "pics", "--to", device.name)
+        await_offer(device, "pics")
+    eventually(lambda: len(nas.json("invite", "pics", "--list")["folders"][0]["invitations"])
+               == len(devices), what="the offers on the NAS")
+    eventually(lambda: read(nas.dir + "-pics/photo") == b"photo", what="the photo")
+    sender.stop()
+
+
+def members_of(device, folder):
+    return {p["name"] for p in device.json("devices")["peers"] if p["folder"] == folder}
+
+
+@pytest.mark.slow(3)
+def another_admin_honours_an_offer_with_the_senders_checks(make):
+    sender, nas, bob, rae = team(make, "sender", "nas", "bob", "rae")
+    sender.run("role", "nas", "admin", "docs")
+    eventually(lambda: nas.status()["role"] == "admin", what="the role")
+    stranger = make("stranger")
+    create(sender, "other")
+    stranger.run("join", sender.run("invite", "other", "--print").strip(), "--no-mount")
+    offer_and_leave(sender, nas, bob, rae, stranger)
+    rae.run("pause", "docs")
+    eventually(lambda: not rae.connected(), what="the pause")
+    nas.run("revoke", "rae", "docs")
+
+    rae.run("join", "--offer", "pics", "--no-mount", code=REFUSED)
+    assert "revoked" in rae.error
+    stranger.run("join", "--offer", "pics", "--no-mount", code=None)
+    assert "shares no other folder" in stranger.error and received(stranger)
+    eventually(lambda: not received(bob)[0]["connected"], what="the sender's absence")
+    assert "peerfs join --offer" in bob.run("status", code=None)
+    bob.run("join", "--offer", "pics", bob.dir + "-pics")
+    eventually(lambda: read(bob.dir + "-pics/photo") == b"photo", what="the photo")
+    assert members_of(nas, "pics") == {"sender", "nas", "bob"}
+
+
+@pytest.mark.slow(3)
+def an_older_device_keeps_its_offer_for_the_sender(make):
+    sender, nas = team(make, "sender", "nas")
+    old = make("old", Released070)
+    old.join(sender.invite())
+    eventually(lambda: "old" in members_of(nas, "docs"), what="the new member")
+    offer_and_leave(sender, nas, old)
+    old.run("join", "--offer", "pics", "--no-mount", code=None)
+    assert old.code and "only at its sender" in nas.log_text()
+    assert members_of(nas, "pics") == {"sender", "nas"}
+    sender.run("daemon", "start")
+    await_offer(old, "pics")
+    old.run("join", "--offer", "pics", old.dir + "-pics")
+    eventually(lambda: read(old.dir + "-pics/photo") == b"photo", what="the photo")

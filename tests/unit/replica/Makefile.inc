@@ -32,6 +32,7 @@ UNIT_TESTS += \
 	tests/unit/replica/members/test_growth \
 	tests/unit/replica/members/test_owner \
 	tests/unit/replica/members/test_people \
+	tests/unit/replica/members/test_dates \
 	tests/unit/replica/members/test_void \
 	tests/unit/replica/members/test_identity \
 	tests/unit/replica/members/test_keys \

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* invite_methods.c - the control methods that let others into a folder */
 #include "base/cleanup.h"
+#include "daemon/rpc/members/date_methods.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/people_status.h"
 #include "replica/parts/peers/node_people.h"
@@ -29,13 +30,19 @@ static enum exits on_invite(struct asked *a)
 		return method_lacks(a, "uses");
 	if (person && !member_name_ok(bytes_text(person)))
 		return method_lacks(a, "person");
+	int64_t until_ms;
+	enum exits x = date_methods_read_terms(a, role, &until_ms);
+
+	if (x)
+		return x;
 	const struct loop_terms terms = {.role = role,
+					 .until_ms = until_ms,
 					 .seconds = seconds,
 					 .uses = uses ? (uint32_t)uses : 1,
 					 .person = person,
 					 .is_local = field_flag(a->parameters, "local")};
-	enum exits x = folders_invite(a->d, a->name, &terms, text, &a->say);
 
+	x = folders_invite(a->d, a->name, &terms, text, &a->say);
 	if (!x)
 		a->result = json_pack("{s:s}", "invitation", text);
 	return x;
@@ -164,8 +171,9 @@ static enum exits on_sheet(struct asked *a)
 
 const struct method invite_methods[] = {
 	{"invite", WITH_NAME, on_invite, KEEPS_DATA},
-	/* An older daemon would ignore the parameter "person" of "invite". */
+	/* An older daemon would ignore the parameters "person" and "until_ms" of "invite". */
 	{"invite_for", WITH_NAME, on_invite, KEEPS_DATA},
+	{"invite_until", WITH_NAME, on_invite, KEEPS_DATA},
 	{"invitations", BY_NAME, on_invitations, KEEPS_DATA},
 	{"uninvite", BY_NAME, on_uninvite, KEEPS_DATA},
 	{"uninvite_one", BY_NAME, on_uninvite_one, KEEPS_DATA},

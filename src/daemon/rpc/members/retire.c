@@ -21,6 +21,7 @@
 #include "os/clock.h"
 #include "replica/parts/copies/grade.h"
 #include "replica/parts/copies/loss_estimate.h"
+#include "replica/parts/core/node_dates.h"
 #include "replica/parts/keeping/node_contact.h"
 
 #define PREVIEW_USEC 1000000 /* for the estimate before a revocation, which must not wait */
@@ -37,7 +38,7 @@ struct member_change {
 	struct folder *f;
 	struct node_member subject; /* zeros if it is unknown there */
 	bool is_admin, has_other_admin; /* a recovery key does not count */
-	bool is_reachable, is_keeping_helper;
+	bool is_reachable, is_keeping_helper, has_date;
 	uint32_t count;
 	struct node_member members[MEMBERS_MAX];
 };
@@ -54,6 +55,7 @@ static void read_folder(struct member_change *c, struct folder *f)
 
 	c->count = node_members(n, c->members, MEMBERS_MAX);
 	c->is_admin = node_role(n, &c->a->d->device.pub) == ROLE_ADMIN;
+	c->has_date = node_dates_until(n, device) != ACCESS_DATE_NEVER;
 	c->is_reachable = grade_is_reachable(n, device);
 	c->is_keeping_helper =
 		node_role(n, device) == ROLE_HELPER && node_was_keeping_helper(n, device);
@@ -308,6 +310,12 @@ static enum exits check_rights(const struct member_change *c)
 			"encrypted data. Run peerfs leave on it, then invite it with the "
 			"new role",
 			c->f->name);
+	if (c->role == ROLE_ADMIN && c->has_date)
+		return folders_failed(
+			say, EXIT_REFUSED,
+			"cannot make %s an admin of \"%s\": its access has a date, which "
+			"an admin could remove. First run: peerfs until DEVICE never",
+			c->subject.name, c->f->name);
 	const bool demotes_itself = c->subject.self && c->role != ROLE_ADMIN;
 
 	if (demotes_itself && !c->has_other_admin)

@@ -199,9 +199,12 @@ static void on_received(const struct device_id *from, struct bytes message)
 	offer_exchange_wake();
 }
 
-static bool on_join(struct folder *f, const struct device_id *joiner, const struct hash *token)
+static enum offer_verdict on_join(const struct device_id *joiner, struct offer_facts facts)
 {
-	return sent_offers_bars(this_daemon, f, joiner, token);
+	auto_view view = person_view_take(this_daemon);
+
+	facts.standing = view ? mine_describe(view->mine, joiner).standing : STANDING_UNKNOWN;
+	return offer_rule_judge(facts);
 }
 
 enum err offer_exchange_start(struct daemon *d)

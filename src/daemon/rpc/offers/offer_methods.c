@@ -2,6 +2,7 @@
 /* offer_methods.c - the control methods for offers and for the user's own computers */
 #include "daemon/rpc/offers/offer_methods.h"
 #include "base/cleanup.h"
+#include "daemon/rpc/members/date_methods.h"
 #include "daemon/rpc/members/decide.h"
 #include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/offers/offer_exchange.h"
@@ -257,9 +258,14 @@ static enum exits on_offer(struct asked *a)
 
 	if (!role_name || !role_parse(role_name, &role) || role == ROLE_NONE)
 		return method_lacks(a, "role");
-	auto_view view = person_view_take(a->d);
-	enum exits x = find_receiver(a, view, &to);
+	int64_t until_ms;
+	enum exits x = date_methods_read_terms(a, role, &until_ms);
 
+	if (x)
+		return x;
+	auto_view view = person_view_take(a->d);
+
+	x = find_receiver(a, view, &to);
 	if (x)
 		return x;
 	host_lock(a->folder->host);
@@ -272,6 +278,11 @@ static enum exits on_offer(struct asked *a)
 	tell_put(a->result, "folder", a->name);
 	field_set_flag(a->result, "member", present != ROLE_NONE);
 	field_set_flag(a->result, "connected", contact != CONTACT_NONE);
+	if (present != ROLE_NONE && until_ms)
+		return folders_failed(&a->say, EXIT_REFUSED,
+				      "%s is already a member of \"%s\". To end its access, run: "
+				      "peerfs until DEVICE DATE FOLDER",
+				      to.name, a->name);
 	if (present != ROLE_NONE)
 		return EXIT_DONE;
 	if (contact == CONTACT_TOO_OLD)
@@ -279,7 +290,7 @@ static enum exits on_offer(struct asked *a)
 				      "cannot offer \"%s\" to %s: its version of peerfs takes no "
 				      "offers. Upgrade it, or use a code: peerfs invite %s",
 				      a->name, to.name, a->name);
-	x = sent_offers_make(a->d, a->name, &to.device, role, &a->say);
+	x = sent_offers_make(a->d, a->name, &to.device, role, until_ms, &a->say);
 	offer_exchange_wake();
 	return x;
 }
@@ -431,6 +442,8 @@ const struct method offer_methods[] = {
 	{"offers", 0, on_offers, KEEPS_DATA},
 	{"computer", 0, on_computer, KEEPS_DATA},
 	{"offer", BY_NAME, on_offer, KEEPS_DATA},
+	/* An older daemon would ignore the parameter "until_ms" of "offer". */
+	{"offer_until", BY_NAME, on_offer, KEEPS_DATA},
 	{"decline", 0, on_decline, KEEPS_DATA},
 	{"offer_obstacle", 0, on_offer_obstacle, KEEPS_DATA},
 	{"own", 0, on_own, KEEPS_DATA},

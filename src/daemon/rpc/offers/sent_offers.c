@@ -64,7 +64,9 @@ enum err sent_offers_list(struct daemon *d, struct sent_offers *ret)
 	for (uint32_t i = 0; (f = loop_at(d->loop, i)); loop_put(d->loop, f), i++) {
 		for (uint32_t cursor = 0; next_offer(f, &cursor, &offer);) {
 			/* Without an address the offer is listed, but not sent. */
-			(void)!loop_invite_address(d->loop, f, false, &offer.entry.invitation);
+			(void)!loop_invite_address(d->loop, f,
+						   offer.entry.invitation.role != ROLE_ADMIN,
+						   &offer.entry.invitation);
 			find_place(d, f, offer.entry.place);
 			wr_raw(&list, &offer, sizeof(offer));
 		}
@@ -88,9 +90,9 @@ static enum exits cancel(struct daemon *d, const struct sent_offer *offer, struc
 }
 
 enum exits sent_offers_make(struct daemon *d, const char *folder, const struct device_id *to,
-			    enum role role, struct folders_say *say)
+			    enum role role, int64_t until_ms, struct folders_say *say)
 {
-	const struct loop_terms terms = {role, VALID_SECONDS, 1, NULL, to, true};
+	const struct loop_terms terms = {role, VALID_SECONDS, 1, NULL, to, true, until_ms};
 	char unused[INVITATION_TEXT_MAX];
 	struct sent_offers list;
 	enum exits x = EXIT_DONE;
@@ -129,7 +131,7 @@ static bool keep_promise(struct daemon *d, const struct mine *m,
 
 	if (verdict != COVERAGE_DUE)
 		return verdict == COVERAGE_VOID;
-	if (sent_offers_make(d, terms.folder->name, &promise->device, terms.role, &say))
+	if (sent_offers_make(d, terms.folder->name, &promise->device, terms.role, 0, &say))
 		report(REPORT_WARN, "%s: %s", terms.folder->name, say.text);
 	return true;
 }
@@ -202,22 +204,6 @@ void sent_offers_cancel_ended(struct daemon *d, struct sent_offers *list)
 			list->at[kept++] = *offer;
 	}
 	list->count = kept;
-}
-
-bool sent_offers_bars(struct daemon *d, struct folder *f, const struct device_id *joiner,
-		      const struct hash *token)
-{
-	struct sent_offer offer;
-
-	for (uint32_t cursor = 0; next_offer(f, &cursor, &offer);) {
-		if (memcmp(&offer.token, token, sizeof(*token)) != 0 ||
-		    !device_equal(&offer.to, joiner))
-			continue;
-		auto_view view = person_view_take(d);
-
-		return !view || mine_describe(view->mine, joiner).standing != STANDING_MEMBER;
-	}
-	return false;
 }
 
 /* ---- the message ---- */

@@ -25,7 +25,7 @@ enum err sent_offers_list(struct daemon *d, struct sent_offers *ret) MUST_USE;
 
 /* Offer a folder to a device, in place of an earlier offer. */
 enum exits sent_offers_make(struct daemon *d, const char *folder, const struct device_id *to,
-			    enum role role, struct folders_say *say);
+			    enum role role, int64_t until_ms, struct folders_say *say);
 
 /* Offer the folders that the user has chosen at pairings that have been completed since. */
 void sent_offers_make_due(struct daemon *d);
@@ -33,10 +33,6 @@ void sent_offers_make_due(struct daemon *d);
 /* Cancel the offers that were declined, and those whose devices must not or need not join, and take
  * them off the list. */
 void sent_offers_cancel_ended(struct daemon *d, struct sent_offers *list);
-
-/* Return true if a token is that of an open offer, and the joiner has lost its standing. */
-bool sent_offers_bars(struct daemon *d, struct folder *f, const struct device_id *joiner,
-		      const struct hash *token);
 
 /* Append the offers to a device (codec/offer_wire.h).  with_sizes makes it walk their folders, if
  * it has not yet; otherwise the sizes are left out. */

@@ -81,6 +81,7 @@ struct node {
 	/* The private states. */
 	struct node_keys_held *keys;
 	struct node_clock *clock;
+	struct node_dates *dates;
 	struct node_floor *floor;
 	struct node_purge *purge;
 	struct node_accept *accept;

@@ -16,6 +16,7 @@
 #include "base/room.h"
 #include "replica/content/reads.h"
 #include "replica/parts/core/core.h"
+#include "replica/parts/core/node_dates.h"
 #include "replica/parts/keeping/keeping_impl.h"
 #include "replica/retention/working_set.h"
 
@@ -110,6 +111,11 @@ static void choose(struct node *n)
 	n->dial->choose_usec = due == UINT64_MAX ? 0 : due;
 }
 
+static bool may_dial(const struct node *n, const struct roster_member *m)
+{
+	return m->role != ROLE_NONE && !node_dates_has_ended(n, &m->device);
+}
+
 static enum err read_members(struct node *n)
 {
 	struct neighbour *all = calloc(roster_count(n->roster) + 1, sizeof(*all));
@@ -120,7 +126,7 @@ static enum err read_members(struct node *n)
 	for (uint32_t k = 0; k < roster_count(n->roster); k++) {
 		const struct roster_member *m = roster_at(n->roster, k);
 
-		if (core_is_other_member(n, m))
+		if (core_is_other_member(n, m) && may_dial(n, m))
 			all[count++] = (struct neighbour){.device = m->device,
 							  .is_helper = m->role == ROLE_HELPER};
 	}
@@ -153,7 +159,7 @@ void node_dial_all(struct node *n)
 		if (device_equal(&m->device, &n->config.device.pub))
 			continue;
 		if (!known || known->chosen || known->dialled)
-			keep(n, m, known ? known->chosen : m->role != ROLE_NONE);
+			keep(n, m, known ? known->chosen : may_dial(n, m));
 		if (known)
 			known->dialled = known->chosen;
 	}

@@ -340,9 +340,9 @@ static enum err check_signature(const struct admit_history *history, const struc
 
 	if (!i || i->terms.role == ROLE_ADMIN) /* those are never printed */
 		return ERR_NOENT;
-	if (i->terms.is_offer) /* Its issuer checks the device's standing in other folders. */
-		return ERR_NOENT;
-	if (!people_record_verify(&i->terms.key, from->hash, &from->device, join->signature))
+	/* An offer names a device, which the handshake has proved: see is_offered_to_another(). */
+	if (!i->terms.is_offer &&
+	    !people_record_verify(&i->terms.key, from->hash, &from->device, join->signature))
 		return ERR_NOENT;
 	*ret = (struct token){.role = i->terms.role,
 			      .issued_ms = i->issued_ms,

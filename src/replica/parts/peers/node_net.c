@@ -8,6 +8,7 @@
  * I1  a former member has no session in which it is treated as a member, except with the owner key
  * I2  until a stand-in is verified, it is treated as a stranger, and none of its records is taken
  * I3  only a member can deliver a new record of a former member, which can backdate its records
+ * I4  after a step, a member whose access has ended has no session as a member
  */
 #include "replica/parts/peers/node_net.h"
 #include "base/cleanup.h"
@@ -21,6 +22,7 @@
 #include "replica/parts/accept/node_start.h"
 #include "replica/parts/copies/node_loss.h"
 #include "replica/parts/core/core.h"
+#include "replica/parts/core/node_dates.h"
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/keeping/node_dial.h"
 #include "replica/parts/keeping/node_keep.h"
@@ -137,6 +139,37 @@ static enum err part_with_strangers(struct node *n)
 	return e;
 }
 
+/* Tell a member that its access has ended, and end the session.  It gets no roster records, because
+ * they may hold new keys for it. */
+static enum err refuse_ended(struct node *n, struct peer *p)
+{
+	static const char text[] =
+		"this device's access has ended. An admin can extend it: peerfs until DEVICE DATE";
+	const enum err e =
+		step_send(&n->step, p->session,
+			  &(struct wire_message){.type = WIRE_REFUSE,
+						 .refuse = {REFUSE_ENDED, bytes_text(text)}});
+
+	return e ? e : node_net_part_with(n, p, ERR_REFUSED);
+}
+
+static bool outlasts_access(const struct node *n, const struct peer *p)
+{
+	return !p->joining && !p->we_join && node_dates_has_ended(n, &p->device);
+}
+
+static enum err part_with_ended(struct node *n) /* I4 */
+{
+	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
+		struct peer *p = spread_at(n->spread, k);
+		const enum err e = outlasts_access(n, p) ? refuse_ended(n, p) : ERR_OK;
+
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
 /* As many of the records as are due, up to most; whether any was written.  A failure does not undo
  * what made them due, and is tried again when the roster grows.  Void grants are undone first, and
  * in the step that brings them: this device must not build on the changes that they let in. */
@@ -213,6 +246,8 @@ static enum err roster_grew(struct node *n, const struct peer *from)
 		if (p->we_join && !had && node_roster_admits(n))
 			e = end_join(n, p);
 	}
+	if (!e)
+		e = part_with_ended(n);
 	if (!e)
 		e = roster_sync_push(&n->net->roster_sync, &n->step, from);
 	if (!e)
@@ -368,6 +403,8 @@ enum err node_net_join(struct node *n, struct event *ev, uint32_t needed_rules)
 
 	if (!from || !from->joining || from->is_unverified)
 		return fail(ERR_MALFORMED);
+	if (node_dates_has_ended(n, &from->device)) /* Any invitation lets a member in again. */
+		return refuse_ended(n, from);
 	struct people *people = n->config.shares_invitations ? node_people_get(n) : NULL;
 	if (!people && n->config.shares_invitations)
 		return fail(ERR_NOMEM);
@@ -432,6 +469,9 @@ enum err node_net_on_admit(struct node *n, struct event *ev)
 
 	if (m.kind == MEMBER_ADD)
 		return on_sheet(n, &m.subject);
+	if (m.kind == MEMBER_ROLE && m.role == ROLE_ADMIN &&
+	    node_dates_until(n, &m.subject) != ACCESS_DATE_NEVER)
+		return fail(ERR_INVAL);
 	const bool is_outside = needs_placeholder(n, &m);
 
 	if (!is_outside && !roster_find(n->roster, &m.subject))
@@ -548,6 +588,8 @@ enum err node_net_on_up(struct node *n, struct event *ev)
 	/* The device may have been removed since the handshake authorized it. */
 	if (is_former_member(n, &p->device))
 		return node_net_part_with(n, p, ERR_REFUSED);
+	if (node_dates_has_ended(n, &p->device))
+		return refuse_ended(n, p);
 	node_pieces_up(n, p);
 	return spread_greet(n->spread, &n->step, p);
 }
@@ -600,6 +642,7 @@ static enum err take_vector(struct node *n, struct peer *p, const struct vector_
 	const bool roster_changed =
 		memcmp(&theirs->roster, &take->roster, sizeof(take->roster)) != 0;
 
+	node_dates_set_refuser(n, NULL);
 	vector_delta_base_fini(&p->received);
 	p->received = *take;
 	log_ended_bind(n->log, theirs->vector);
@@ -840,6 +883,8 @@ enum err node_net_on_refuse(struct node *n, struct event *ev)
 			return ERR_OK;
 		text = bytes_text(why);
 	} else if (!p->we_join) {
+		if (ev->refuse.code == REFUSE_ENDED && !p->joining)
+			node_dates_set_refuser(n, &p->device);
 		return ERR_OK;
 	}
 	struct action *a = step_act(&n->step, ACT_REFUSED);
@@ -934,10 +979,20 @@ static enum err replay(struct node *n, const struct compact_entry *entry)
 				       : admit_replay(&n->step, entry->body);
 }
 
+static enum err follow_dates(struct node *n)
+{
+	if (!node_dates_has_changed(n))
+		return ERR_OK;
+	node_dial_all(n);
+	return part_with_ended(n);
+}
+
 static enum err send_roster(struct node *n, const struct event *ev)
 {
+	const enum err e = follow_dates(n);
+
 	(void)ev;
-	return roster_sync_pump(&n->net->roster_sync, &n->step);
+	return e ? e : roster_sync_pump(&n->net->roster_sync, &n->step);
 }
 
 static enum err send_bundles(struct node *n, const struct event *ev)
@@ -991,6 +1046,7 @@ static void check(struct node *n)
 		assert(p->joining || p->we_join || !is_former_member(n, &p->device) ||
 		       is_owners_source(n, p)); /* I1 */
 		assert(!p->is_unverified || (p->joining && !p->we_join)); /* I2 */
+		assert(!outlasts_access(n, p)); /* I4 */
 	}
 }
 

@@ -12,6 +12,7 @@
  */
 #include "replica/parts/peers/node_people.h"
 #include "base/cleanup.h"
+#include "replica/members/access_date.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/peers/admit.h"
@@ -177,8 +178,23 @@ static enum err approve(struct node *n, const struct people_record *approval)
 	return write_record(n, approval);
 }
 
+static enum err write_date(struct node *n, const struct people_record *date)
+{
+	struct device_id device;
+
+	memcpy(device.b, date->id.b, sizeof(device.b));
+	if (core_own_role(n) != ROLE_ADMIN)
+		return fail(ERR_REFUSED);
+	if (access_date_check((struct access_facts){roster_role(n->roster, &device), date->until_ms,
+						    n->step.wall_ms}))
+		return fail(ERR_INVAL);
+	return write_record(n, date);
+}
+
 enum err node_people_on_invite(struct node *n, struct event *ev)
 {
+	if (ev->invite.record && ev->invite.record->action == PEOPLE_UNTIL)
+		return write_date(n, ev->invite.record);
 	if (ev->invite.record && ev->invite.record->action == PEOPLE_APPROVE)
 		return approve(n, ev->invite.record);
 	if (ev->invite.record)

@@ -41,7 +41,9 @@ static bool is_verified(const struct stand_in *s, struct people *people, const s
 	hash_blake(BYTES_OF(from->secret), &token);
 	const struct people_invitation *i = roster_people_find_invitation(people, &token);
 
-	if (!i || !device_equal(&i->terms.key, &key))
+	if (!i)
+		return false;
+	if (!i->terms.is_offer && !device_equal(&i->terms.key, &key)) /* An offer has no key. */
 		return false;
 	if (!device_equal(&i->issuer, &s->issuer)) /* a former admin can copy the token and key */
 		return false;
@@ -90,6 +92,8 @@ const char *stand_in_refusal_text(uint8_t code)
 		return "the folder needs a newer version of peerfs on this device";
 	case REFUSE_REVOKED:
 		return "this invitation was revoked, or is older than this device's revocation";
+	case REFUSE_ENDED:
+		return "this device's access has ended";
 	default:
 		return NULL;
 	}

@@ -67,11 +67,12 @@ static void team_init(struct team *t, bool third_is_new)
 	meet_all(t);
 }
 
-static struct ticket invite_only(struct side *by, uint32_t uses, const struct device_id *only_for)
+static struct ticket invite_as(struct side *by, enum role role, uint32_t uses,
+			       const struct device_id *only_for)
 {
 	struct ticket ticket = {.issuer = by, .secret = "....the secret"};
 	struct event ev = {.kind = EV_INVITE,
-			   .invite = {.role = ROLE_WRITER,
+			   .invite = {.role = role,
 				      .expires_ms = INT64_MAX,
 				      .more = (uint16_t)(uses - 1),
 				      .only_for = only_for}};
@@ -82,6 +83,11 @@ static struct ticket invite_only(struct side *by, uint32_t uses, const struct de
 	hash_blake(BYTES_OF(ticket.secret), &ticket.token);
 	assert_int_equal(pair_step(by, &ev), ERR_OK);
 	return ticket;
+}
+
+static struct ticket invite_only(struct side *by, uint32_t uses, const struct device_id *only_for)
+{
+	return invite_as(by, ROLE_WRITER, uses, only_for);
 }
 
 static struct ticket invite(struct side *by, uint32_t uses)
@@ -173,7 +179,7 @@ static void test_only_a_later_invitation_readmits(void **state)
 	pair_fini(&t.pair);
 }
 
-static void test_an_offer_admits_one_device_at_its_issuer(void **state)
+static void test_an_offer_admits_one_device_at_any_admin(void **state)
 {
 	struct node_people_offer listed;
 	struct team t;
@@ -190,12 +196,41 @@ static void test_an_offer_admits_one_device_at_its_issuer(void **state)
 	assert_memory_equal(listed.secret, offer.secret, KEY_LEN);
 	assert_false(node_people_next_offer(bob->node, 0, &(uint32_t){0}, &listed));
 	assert_int_equal(join(t.hires[1], ann, &offer), REFUSE_UNKNOWN);
-	for (int k = 1; k < ADMINS; k++) {
+	for (int k = 1; k < ADMINS; k++)
 		assert_int_equal(join(t.hires[1], t.admins[k], &offer), NO_VERDICT);
-		assert_int_equal(join(laptop, t.admins[k], &offer), NO_VERDICT);
-	}
-	assert_int_equal(join(laptop, ann, &offer), ADMITTED);
+	assert_int_equal(join(laptop, t.admins[2], &offer), NO_VERDICT); /* It runs 0.4.0. */
+	assert_int_equal(join(laptop, bob, &offer), ADMITTED);
+	meet_all(&t);
 	assert_false(node_people_next_offer(ann->node, 0, &(uint32_t){0}, &listed));
+	pair_fini(&t.pair);
+}
+
+static void test_another_admin_keeps_the_limits_of_an_offer(void **state)
+{
+	struct team t;
+
+	(void)state;
+	team_init(&t, true);
+	struct side *ann = t.admins[0], *bob = t.admins[1], *later = t.admins[2];
+
+	set_role(ann, later, ROLE_WRITER);
+	meet_all(&t);
+	const struct ticket withdrawn = invite_only(ann, 1, id_of(t.hires[0])),
+			    of_bob = invite_only(bob, 1, id_of(t.hires[0])),
+			    as_admin = invite_as(ann, ROLE_ADMIN, 1, id_of(t.hires[1])),
+			    good = invite_only(ann, 1, id_of(t.hires[2]));
+
+	cancel(ann, &withdrawn);
+	meet_all(&t);
+	set_role(ann, bob, ROLE_WRITER);
+	set_role(ann, later, ROLE_ADMIN);
+	meet_all(&t);
+	assert_int_equal(join(t.hires[0], later, &withdrawn), REFUSE_REVOKED);
+	assert_int_equal(join(t.hires[0], later, &of_bob), REFUSE_ROLE);
+	assert_int_equal(join(t.hires[1], later, &as_admin), NO_VERDICT);
+	assert_int_equal(node_role(later->node, id_of(t.hires[1])), ROLE_NONE);
+	assert_int_equal(join(t.hires[2], later, &good), ADMITTED);
+	assert_int_equal(join(t.hires[1], ann, &as_admin), ADMITTED);
 	pair_fini(&t.pair);
 }
 
@@ -525,7 +560,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_only_a_later_invitation_readmits),
-		cmocka_unit_test(test_an_offer_admits_one_device_at_its_issuer),
+		cmocka_unit_test(test_an_offer_admits_one_device_at_any_admin),
+		cmocka_unit_test(test_another_admin_keeps_the_limits_of_an_offer),
 		cmocka_unit_test(test_invitations_end_with_the_role),
 		cmocka_unit_test(test_a_signature_fits_one_session),
 		cmocka_unit_test(test_the_joiner_verifies_the_issuer),

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: MIT
+/* offer_rule.c - see offer_rule.h */
+#include "person/offer_rule.h"
+
+enum offer_verdict offer_rule_judge(struct offer_facts facts)
+{
+	if (facts.standing == STANDING_REVOKED)
+		return OFFER_REVOKED;
+	/* An older release would not believe the admission, and its offer would be used up. */
+	if (!facts.is_sender && !facts.joiner_takes_stand_in)
+		return OFFER_NEEDS_SENDER;
+	/* Without a shared folder, this admin would not have heard of a revocation. */
+	if (facts.standing != STANDING_MEMBER)
+		return OFFER_STRANGER;
+	return OFFER_GOOD;
+}
