@@ -8,6 +8,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/checkpointing.c tests/sim/checkpointing.h \
 	tests/sim/commands.c tests/sim/commands.h \
 	tests/sim/compacting.c tests/sim/compacting.h \
+	tests/sim/dates.c tests/sim/dates.h \
 	tests/sim/deaths.c tests/sim/deaths.h \
 	tests/sim/theft.c tests/sim/theft.h \
 	tests/sim/last_days.c tests/sim/last_days.h \

@@ -8,6 +8,7 @@
 #include "faults.h"
 #include "aging.h"
 #include "checkpointing.h"
+#include "dates.h"
 #include "deaths.h"
 #include "deciding.h"
 #include "helping.h"
@@ -247,7 +248,9 @@ static void stop_or_start(struct simnode *n, const struct item *i)
 
 static void dispatch_by_range(struct simnode *n, const struct item *i)
 {
-	if (i->kind >= ITEM_OWN)
+	if (i->kind == ITEM_UNTIL)
+		dates_item(n, i);
+	else if (i->kind >= ITEM_OWN)
 		theft_item(n, i);
 	else if (i->kind >= ITEM_SAVE)
 		deaths_item(n, i);

@@ -3,6 +3,7 @@
 #include "plan.h"
 #include "base/duration.h"
 #include "codec/features.h"
+#include "dates.h"
 #include "deaths.h"
 #include "deciding.h"
 #include "liar.h"
@@ -80,7 +81,8 @@ static const char *const kinds[ITEM_KINDS] = {[ITEM_MAKE] = "make",
 					      [ITEM_OWN] = "own",
 					      [ITEM_USURP] = "usurp",
 					      [ITEM_DISOWN] = "disown",
-					      [ITEM_RECOVER] = "recover"};
+					      [ITEM_RECOVER] = "recover",
+					      [ITEM_UNTIL] = "until"};
 
 const char *plan_kind_text(enum item_kind k)
 {
@@ -716,6 +718,10 @@ void plan_draw(struct plan *p, const struct options *order)
 	}
 	if (o->theft) {
 		theft_draw(p);
+		return;
+	}
+	if (o->dates) {
+		dates_draw(p);
 		return;
 	}
 	p->races = true;

@@ -32,6 +32,7 @@ struct options {
 	bool checkpoints; /* devices make checkpoints and truncate their logs */
 	bool deaths; /* devices die for good: deaths.h */
 	bool theft; /* an admin's device is stolen from a folder with an owner key: theft.h */
+	bool dates; /* the access of members ends on dates: dates.h */
 	bool hands_over; /* daemons restart while files stay open */
 };
 
@@ -113,6 +114,8 @@ enum item_kind {
 	ITEM_USURP, /* the thief or its guest signs the deed with the number len */
 	ITEM_DISOWN, /* an admin revokes both */
 	ITEM_RECOVER, /* the owner key is used at this device */
+	/* worlds with dates */
+	ITEM_UNTIL, /* an admin sets or removes a date, which is half of len ahead */
 	ITEM_KINDS
 };
 struct item {

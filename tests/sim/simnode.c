@@ -14,6 +14,7 @@
 #include "checkpointing.h"
 #include "commands.h"
 #include "compacting.h"
+#include "dates.h"
 #include "deaths.h"
 #include "drafts.h"
 #include "file_states.h"
@@ -391,6 +392,7 @@ enum err simnode_step(struct simnode *n, struct event *ev)
 		check_files(n);
 	}
 	checkpointing_stepped(n, ev);
+	dates_step(n);
 	if (!dying)
 		conclude(n, ev, strikes(n));
 	if (!n->dying && !n->liar && !order_step(&n->order, n->node, ev, &n->acts, n->full_until))

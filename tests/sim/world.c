@@ -14,6 +14,7 @@
 #include "aging.h"
 #include "blocks.h"
 #include "checkpointing.h"
+#include "dates.h"
 #include "deciding.h"
 #include "excuses.h"
 #include "fake_suite.h"
@@ -539,6 +540,7 @@ static void end(struct world *w)
 	free(w->nodes);
 	wr_fini(&w->scratch);
 	wr_fini(&w->purged);
+	wr_fini(&w->dates);
 	wr_fini(&w->saves);
 	wr_fini(&w->replaced);
 	oracle_fini(w);
@@ -902,6 +904,8 @@ enum world_answer world_run(const struct plan *p, bool verbose, struct world_sum
 		join(w);
 	if (!w->failed)
 		safety(w);
+	if (!w->failed && plan_has(p, ITEM_UNTIL, ITEM_UNTIL))
+		dates_lift(w);
 	if (plan_has(p, ITEM_SAVE, ITEM_BURY)) /* such a world cannot heal */
 		(void)run(w, EXPIRY_WORK, NULL);
 	else if (plan_has(p, ITEM_OWN, ITEM_OWN))

@@ -101,6 +101,7 @@ struct simnode {
 	bool limited; /* an admin changed its role, or sent it away, at some time */
 	bool rejected; /* some of what it did was, by a member */
 	bool knows_theft; /* it has seen the stolen device of theft.c as a former member */
+	uint64_t ended_members; /* of dates.c: the set whose dates had passed at its last step */
 	bool has_kept; /* it was made a keeper at some time */
 	bool has_forced; /* an eviction */
 	bool ran_first_release;
@@ -235,6 +236,7 @@ struct world {
 	struct checkpointing *checkpointing; /* NULL in a world without checkpoints */
 	uint64_t counts[WORLD_COUNTS];
 	struct inode_id secret; /* the marked file of purging.h; or {0, 0} */
+	struct wr dates; /* of dates.c */
 	struct wr saves; /* of deaths.c */
 	struct wr replaced; /* of last_days.c */
 	struct wr purged; /* struct inode_id */
