@@ -7,7 +7,7 @@ import {
 } from "./computers.js";
 import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
-import { bytes, capital, count } from "./format.js";
+import { bytes, capital, count, time } from "./format.js";
 import { offerButton, offeredTo } from "./invite.js";
 import { deviceMap } from "./map.js";
 import { addComputerButton } from "./overview.js";
@@ -17,7 +17,7 @@ import { runJob } from "./questions.js";
 import { retire, revoke, revokeInFolder } from "./removal.js";
 import { link } from "./route.js";
 import { query, UNTIL_ACTION } from "./store.js";
-import { badge, button, failure, forScreenReaders, muted, name, setting, table } from "./widgets.js";
+import { badge, button, failure, field, form, forScreenReaders, muted, name, setting, table } from "./widgets.js";
 
 const ROLES = {
   reader: "only reads files",
@@ -42,6 +42,23 @@ function chooseRole(member) {
       muted(meaning))));
 }
 
+function chooseDate(member) {
+  const title = ["Change the access of ", name(member.name), " to ", name(member.folder)];
+  const setDate = ({ date }) => act(title, "until", { ...target(member), date: hex(date) });
+  openDialog(title, () => [
+    el("p", {}, "After its last day, nothing syncs with that computer. Nothing is deleted, and a later date undoes it."),
+    form("Set the date", setDate, field("Last day, such as 2027-03-31, Friday or 2w", { name: "date" })),
+    member.until_ms !== undefined && button("Remove the date", () => setDate({ date: "never" }), { class: "link" }),
+  ]);
+}
+
+const accessOf = ({ access, until_ms: ms }) => `${access === "ended" ? "access ended" : "until"} ${time(ms)}`;
+
+function dateBadge({ members }) {
+  const [first] = members.filter(({ access }) => access).sort((a, b) => a.until_ms - b.until_ms);
+  return first && badge(accessOf(first), first.access === "limited" ? "" : "warning");
+}
+
 // Say what a keeper lacks, as the daemon has counted it.
 function lackOf(member, { lacking, lacking_known: isKnown } = {}) {
   if (!lacking || member.self) return undefined;
@@ -64,11 +81,13 @@ function folderRow(overview, member) {
     key: member.folder,
     cells: [
       el("a", { href: link("files", { folder: member.folder }) }, name(member.folder)),
-      el("span", { title: ROLES[member.role] }, capital(member.role)),
+      el("span", { title: ROLES[member.role] }, capital(member.role), member.access && muted(` · ${accessOf(member)}`)),
       copyOf(member, folder),
       canManage(overview, member) && el("div", { class: "buttons end" },
         member.role !== "helper" && button("Change role", () => chooseRole(member),
           { class: "link quiet", "aria-label": `Change role of ${member.name} in ${member.folder}` }),
+        member.role !== "admin" && button("End date", () => chooseDate(member),
+          { class: "link quiet", "aria-label": `End date of ${member.name} in ${member.folder}` }),
         button("Stop sharing", () => revokeInFolder(member),
           { class: "link quiet", "aria-label": `Stop sharing ${member.folder} with ${member.name}` })),
     ],
@@ -98,7 +117,7 @@ const computerHead = (overview, computer, title) => el("div", { class: "computer
   computerIcon(computer),
   el("div", {},
     el("div", { class: "tags" }, el("h2", {}, title), presenceOf(computer),
-      computer.person && badge(["belongs to ", name(computer.person)])),
+      computer.person && badge(["belongs to ", name(computer.person)]), dateBadge(computer)),
     muted(rolesOf(computer), " · ", copiesKeptBy(computer, overview), removalsOf(overview, computer))),
   el("div", { class: "buttons" }, offerButton(overview, computer), removalButtons(overview, computer)));
 

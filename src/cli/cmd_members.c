@@ -4,6 +4,7 @@
 #include "cli/bucket/bucket_options.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
+#include "cli/client/peek.h"
 #include "cli/client/request.h"
 #include "cli/client/whole_folder.h"
 #include "cli/families.h"
@@ -17,6 +18,7 @@
 #include "cli/members/setup.h"
 #include "cli/members/sheet.h"
 #include "cli/members/sheet_restore.h"
+#include "cli/members/until.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/show.h"
 #include "cli/status/show_alerts.h"
@@ -175,6 +177,13 @@ static enum exits run_label(const struct call *call)
 	return person_label(call->args[0], call->args[1], command_arg(call, 2));
 }
 
+static enum exits run_until(const struct call *call)
+{
+	const enum exits x = whole_folder_confirm(call, 2);
+
+	return x ? x : until_set(call->args[0], call->args[1], command_arg(call, 2));
+}
+
 static void print_approval(const json_t *answer)
 {
 	const json_t *folder;
@@ -289,6 +298,32 @@ static enum exits run_revoke(const struct call *call)
 	return x ? x : change_member(call, NULL, command_arg(call, 1), false);
 }
 
+/* Nothing can be fetched from a device that is off, or whose access has ended.  Returns true if the
+ * user gives up the files that only it has, or if there are none. */
+static bool confirm_loss(const char *device, const char *folder)
+{
+	json_auto_t *answer = peek_daemon(
+		"stranded", json_pack("{s:s, s:s*}", "device", device, "folder", folder));
+	const json_t *result;
+	bool may_lose = false;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "folders"), i, result)
+	{
+		if (field_flag(result, "reachable")) /* The retirement fetches the files. */
+			continue;
+		warn_about_folder(field_text(answer, "name"), result);
+		may_lose |=
+			field_number(result, "stranded_files") || !field_flag(result, "complete");
+	}
+	if (!may_lose)
+		return true;
+	confirm_explain(
+		"It is not connected, so nothing can be fetched. To keep the files, answer\n"
+		"no and switch it on. If its access has ended, give it more time.");
+	return confirm("Retire \"%s\", and give up those files?", field_text(answer, "name"));
+}
+
 static enum exits run_retire(const struct call *call)
 {
 	const char *folder = command_arg(call, 1);
@@ -297,6 +332,8 @@ static enum exits run_retire(const struct call *call)
 	(void)whole_folder_warn(call, 1);
 	if (command_flag(call, "force"))
 		return change_member(call, NULL, folder, false);
+	if (confirm_is_typed() && !confirm_loss(call->args[0], folder))
+		return cancelled();
 	const enum exits x = last_copies_fetch(call->args[0], folder, &has_begun);
 
 	return x ? x : change_member(call, NULL, folder, has_begun);
@@ -701,6 +738,18 @@ const struct command cmd_members_commands[] = {
 		.details = "A label grants nothing. An empty PERSON removes it.",
 		.example = "peerfs label thinkpad cat",
 		.run = run_label,
+	},
+	{
+		.name = "until",
+		.arguments = "DEVICE DATE|never [FOLDER]",
+		.summary = "Set the last day of a device's access",
+		.details = "After that day, members exchange nothing with the device. Nothing is "
+			   "revoked, so a later date undoes it. Without FOLDER, the date applies "
+			   "to the "
+			   "folders in which the device has one, or else to all.",
+		.example = "peerfs until thinkpad 2027-03-31\n"
+			   "peerfs until thinkpad 2w docs",
+		.run = run_until,
 	},
 	{
 		.name = "approve",

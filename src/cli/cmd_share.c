@@ -13,8 +13,10 @@
 #include "cli/members/join_input.h"
 #include "cli/members/offering.h"
 #include "cli/members/paper_folders.h"
+#include "cli/members/until.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
+#include "os/field.h"
 
 #define MOVE_HELP                                                                                  \
 	"With --adopt, remove each original once its copy is verified and safely stored. This "    \
@@ -90,6 +92,8 @@ static enum exits manage_invitations(const struct call *call, const json_t *fold
 	if (lists + (id != NULL) + command_flag(call, "revoke") + command_flag(call, "for") > 1)
 		return command_misuse(call->command,
 				      "--list, --cancel, --revoke and --for cannot be combined");
+	if (command_flag(call, "until"))
+		return command_misuse(call->command, "--until needs a new invitation");
 	return lists ? invitations_list(folders) : invitations_cancel(folders, id);
 }
 
@@ -120,7 +124,7 @@ static enum exits confirm_all(const struct call *call, json_t *folders, const ch
 	return inviting_confirm_each(folders, recipient);
 }
 
-static enum exits offer(const struct call *call, json_t *folders)
+static enum exits offer(const struct call *call, json_t *folders, int64_t until_ms)
 {
 	json_auto_t *computers = json_array();
 	const char *to = command_value(call, "to");
@@ -128,7 +132,14 @@ static enum exits offer(const struct call *call, json_t *folders)
 
 	if (!x && !offering_are_own(computers))
 		x = confirm_all(call, folders, to);
-	return x ? x : offering_send_all(folders, computers);
+	if (x)
+		return x;
+	for (size_t i = 0; i < json_array_size(computers); i++)
+		field_set_signed(json_array_get(computers, i), "until_ms", until_ms);
+	x = offering_send_all(folders, computers);
+	if (!x)
+		until_announce(folders, until_ms);
+	return x;
 }
 
 /* Return an option that makes no sense beside --to, or NULL. */
@@ -154,9 +165,11 @@ static enum exits print_invitation(const struct call *call, struct inviting *i)
 	return x ? x : inviting_issue(i);
 }
 
-static enum exits invite(const struct call *call, json_t *folders, enum own_verdict owner)
+static enum exits invite(const struct call *call, json_t *folders, enum own_verdict owner,
+			 int64_t until_ms)
 {
 	struct inviting i = {.folders = folders,
+			     .until_ms = until_ms,
 			     .is_all = command_flag(call, "all"),
 			     .is_unnamed = owner == OWN_YES && !call->count &&
 					   !command_flag(call, "all") &&
@@ -182,7 +195,7 @@ static enum exits invite(const struct call *call, json_t *folders, enum own_verd
 			return x;
 	}
 	if (command_flag(call, "to"))
-		return offer(call, folders);
+		return offer(call, folders, until_ms);
 	if (print && i.out)
 		return command_misuse(call->command, "--print and --out cannot be combined");
 	if (print || i.out || i.qr)
@@ -235,7 +248,14 @@ static enum exits run_invite(const struct call *call)
 	json_auto_t *folders = NULL;
 	const bool is_own = command_flag(call, "own");
 	enum own_verdict owner = decide_owner(call);
+	int64_t until_ms;
 
+	if (until_parse(command_value(call, "until"), &until_ms))
+		return EXIT_USAGE;
+	if (is_own && until_ms)
+		return command_misuse(call->command, "--own and --until cannot be combined");
+	if (until_ms) /* The user's own computers become admins, which have no date. */
+		owner = OWN_NO;
 	if (is_own && (command_flag(call, "role") || command_flag(call, "uses")))
 		return command_misuse(call->command, OWN_MISUSE);
 	if (is_own && !shows_code(call) && !prints_text(call))
@@ -245,7 +265,8 @@ static enum exits run_invite(const struct call *call)
 				      find_conflict_with_offer(call));
 	json_auto_t *paper_before = peek_daemon("paper", NULL);
 	const enum exits x = select_folders(call, &owner, &folders);
-	const enum exits invited = x && x != EXIT_PARTLY ? x : invite(call, folders, owner);
+	const enum exits invited =
+		x && x != EXIT_PARTLY ? x : invite(call, folders, owner, until_ms);
 
 	if (!invited || invited == EXIT_PARTLY)
 		paper_folders_mention_shared(paper_before);
@@ -334,6 +355,7 @@ static const struct command_option invite_options[] = {
 	{"qr", NULL, "Also show the invitation as a QR code"},
 	{"uses", "N", "How many devices may use the invitation (default: 1)"},
 	{"expires", "DURATION", "How long the invitation is valid (default: 24h)"},
+	{"until", "DATE", "The last day of the new device's access, such as 2027-03-31 or 2w"},
 	{"for", "NAME", "Label the devices that join as this person's"},
 	{"list", NULL, "List the open invitations of all admins"},
 	{"cancel", "ID", "Cancel one of them"},

@@ -13,6 +13,10 @@
 
 static const char expected[] =
 	"expected a time such as \"2 hours ago\", yesterday, 14:03 or \"2026-11-25 14:03\"";
+static const char expected_future[] =
+	"expected a date such as 2027-03-31, \"31 March\", Friday, tomorrow or 2w";
+static const char ambiguous_order[] = "the order of day and month differs between countries. Write "
+				      "the year first, as in 2026-11-25";
 static const char too_early[] = "it is before 1970";
 
 struct moment {
@@ -214,19 +218,29 @@ static const char *parse_calendar(struct bytes rest, int64_t now_ms, const struc
 	return to_ms(&m, ret_ms);
 }
 
-static const char *parse_ago(struct bytes text, int64_t now_ms, int64_t *ret_ms)
+static const char *parse_duration(struct bytes text, uint64_t *ret_ms)
 {
 	const char *reason = NULL;
 	char duration[100];
+
+	if (text.len >= sizeof(duration))
+		return expected;
+	(void)snprintf(duration, sizeof(duration), "%.*s", (int)text.len, (const char *)text.at);
+	if (!values_duration(duration, VALUES_NO_UNIT, ret_ms, &reason))
+		return text_starts_with_digit(text) ? reason : expected;
+	return NULL;
+}
+
+static const char *parse_ago(struct bytes text, int64_t now_ms, int64_t *ret_ms)
+{
 	uint64_t ms = 0;
 
 	if (text.len > 3 && text_is_one_of(text_after(text, text.len - 3), "ago"))
 		text.len -= 3;
-	if (text.len >= sizeof(duration))
-		return expected;
-	(void)snprintf(duration, sizeof(duration), "%.*s", (int)text.len, (const char *)text.at);
-	if (!values_duration(duration, VALUES_NO_UNIT, &ms, &reason))
-		return text_starts_with_digit(text) ? reason : expected;
+	const char *reason = parse_duration(text, &ms);
+
+	if (reason)
+		return reason;
 	*ret_ms = now_ms - (int64_t)ms;
 	return *ret_ms > 0 ? NULL : too_early;
 }
@@ -276,8 +290,7 @@ static const char *parse(const char *typed, int64_t now_ms, const struct moment 
 	if (text_take(&text, '@'))
 		return parse_epoch((const char *)text.at, defaults, ret_ms);
 	if (has_year_last(text))
-		return "the order of day and month differs between countries. Write the year "
-		       "first, as in 2026-11-25";
+		return ambiguous_order;
 	return is_calendar_form(text) ? parse_calendar(text, now_ms, defaults, ret_ms)
 				      : parse_ago(text, now_ms, ret_ms);
 }
@@ -302,4 +315,140 @@ const char *when_refusal(const char *text, int64_t now_ms)
 const char *when_parse_start(const char *text, int64_t now_ms, int64_t *ret_ms)
 {
 	return parse(text, now_ms, &period_start, ret_ms);
+}
+
+/* ---- times that are to come ---- */
+
+/* Take one of the names, each of which is a list of words.  Returns its index, or -1. */
+static int take_name(struct bytes *rest, const char *const *names, int count)
+{
+	for (int k = 0; k < count; k++)
+		if (text_take_one_of(rest, names[k]))
+			return k;
+	return -1;
+}
+
+static int take_month(struct bytes *rest)
+{
+	static const char *const months[] = {"jan january", "feb february", "mar march",
+					     "apr april",   "may",          "jun june",
+					     "jul july",    "aug august",   "sep sept september",
+					     "oct october", "nov november", "dec december"};
+	const int month = take_name(rest, months, ARRAY_LEN(months));
+
+	if (month >= 0 && text_take(rest, '.'))
+		*rest = text_skip_blanks(*rest);
+	return month;
+}
+
+/* Take "31 March" or "March 31st", and a year.  Without one, tm_year is -1. */
+static bool take_named_date(struct bytes *rest, struct tm *tm)
+{
+	struct bytes text = *rest;
+	int month = take_month(&text), day = 0, year = 0;
+
+	if (!take_digits(&text, 1, 2, &day) || text_starts_with_digit(text))
+		return false;
+	(void)(text_take(&text, '.') || text_take_one_of(&text, "st nd rd th"));
+	if (month < 0)
+		month = take_month(&text);
+	if (month < 0)
+		return false;
+	(void)text_take(&text, ',');
+	*rest = text = text_skip_blanks(text);
+	tm->tm_mon = month;
+	tm->tm_mday = day;
+	tm->tm_year = -1;
+	if (take_digits(&text, 4, 4, &year)) {
+		tm->tm_year = MAX(year - 1900, 0);
+		*rest = text;
+	}
+	return true;
+}
+
+/* Take the name of a day, and return how many days it is ahead, or -1. */
+static int take_day_ahead(struct bytes *rest, const struct tm *today)
+{
+	static const char *const near[] = {"today", "tomorrow"};
+	static const char *const weekdays[] = {
+		"sun sunday",         "mon monday", "tue tues tuesday", "wed wednesday",
+		"thu thurs thursday", "fri friday", "sat saturday"};
+	const int weekday = take_name(rest, weekdays, ARRAY_LEN(weekdays));
+
+	if (weekday < 0)
+		return take_name(rest, near, ARRAY_LEN(near));
+	return 1 + (weekday - today->tm_wday + 6) % 7;
+}
+
+static const char *parse_dated(struct bytes rest, struct moment *m, const struct tm *today,
+			       int64_t *ret_ms)
+{
+	struct tm *tm = &m->tm;
+
+	if (tm->tm_year == -1) {
+		const bool has_passed = tm->tm_mon != today->tm_mon ? tm->tm_mon < today->tm_mon
+								    : tm->tm_mday < today->tm_mday;
+
+		tm->tm_year = today->tm_year + has_passed;
+	}
+	const char *reason = parse_clock_and_zone(rest, m);
+
+	return reason ? reason : to_ms(m, ret_ms);
+}
+
+/* Parse a time of day.  If days is -1, it means the next time that the clock shows it. */
+static const char *parse_clock_ahead(struct bytes rest, int days, int64_t now_ms, int64_t *ret_ms)
+{
+	struct moment m = period_end;
+	const char *reason = parse_clock_and_zone(rest, &m);
+
+	if (reason)
+		return reason;
+	set_day(&m, now_ms, -MAX(days, 0));
+	reason = to_ms(&m, ret_ms);
+	if (reason || days >= 0 || *ret_ms > now_ms)
+		return reason;
+	set_day(&m, now_ms, -1);
+	return to_ms(&m, ret_ms);
+}
+
+static const char *parse_future(struct bytes text, int64_t now_ms, int64_t *ret_ms)
+{
+	const time_t now = (time_t)(now_ms / 1000);
+	struct moment m = period_end;
+	struct tm today = {0};
+	uint64_t ms = 0;
+
+	tzset();
+	(void)localtime_r(&now, &today);
+	if (text_take(&text, '@'))
+		return parse_epoch((const char *)text.at, &period_end, ret_ms);
+	if (has_year_last(text))
+		return ambiguous_order;
+	if (take_date(&text, &m.tm) || take_named_date(&text, &m.tm))
+		return parse_dated(text, &m, &today, ret_ms);
+	const int days = take_day_ahead(&text, &today);
+
+	if (days >= 0 || is_calendar_form(text))
+		return parse_clock_ahead(text, days, now_ms, ret_ms);
+	(void)(text_take(&text, '+') || text_take_one_of(&text, "in"));
+	const char *reason = parse_duration(text, &ms);
+
+	*ret_ms = now_ms + (int64_t)ms;
+	return reason;
+}
+
+const char *when_parse_future(const char *text, int64_t now_ms, int64_t *ret_ms)
+{
+	int64_t ms = 0;
+	const char *reason = parse_future(text_trim(bytes_text(text)), now_ms, &ms);
+
+	if (reason && when_parse(text, now_ms, &ms)) /* such as "yesterday" */
+		reason = NULL;
+	if (reason)
+		return reason == expected ? expected_future : reason;
+	if (ms <= now_ms)
+		return "it is in the past";
+	*ret_ms = ms;
+	return NULL;
 }

@@ -27,4 +27,16 @@ const char *when_refusal(const char *text, int64_t now_ms);
  * or second.  Returns NULL, or the reason for the refusal. */
 const char *when_parse_start(const char *text, int64_t now_ms, int64_t *ret_ms);
 
+/*
+ * Parse a time that is to come.  The forms are those of when_parse() that can be, and these:
+ *
+ *	2w, 10 days, in 2 weeks, +2w		from now
+ *	tomorrow, Friday, Friday 17:00		the next such day after today
+ *	14:03, 2pm				the next time that the clock shows it
+ *	31 March, Mar 31st 2027			without a year, the next such day
+ *
+ * Returns NULL, or the reason for the refusal.  The result is always after now_ms.
+ */
+const char *when_parse_future(const char *text, int64_t now_ms, int64_t *ret_ms);
+
 #endif

@@ -43,6 +43,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	assert(values_hours(text, &hours, &why[4]) == (hours != 0));
 	assert(hours <= VALUES_ALL_HOURS && !why[4] == (hours != 0));
 	assert(when_parse(text, NOW, &time_ms) == !when_refusal(text, NOW) && time_ms >= 0);
+	time_ms = 0;
+	assert(when_parse_future(text, NOW, &time_ms) ? time_ms == 0 : time_ms > NOW);
 	free(text);
 	return 0;
 }

@@ -12,6 +12,7 @@
 #include "cli/status/absence.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/show_alerts.h"
+#include "cli/status/show_dates.h"
 #include "cli/status/versions.h"
 #include "cli/status/wording.h"
 #include "mount/attach.h"
@@ -196,10 +197,12 @@ void check_folder_members(struct check *c)
 		check_ok(c, "%s of %s %s reachable", format_number(reachable).text,
 			 format_count(count, "other member", "other members").text,
 			 reachable == 1 ? "is" : "are");
-	if (field_flag(c->folder, "paused"))
+	if (field_flag(c->folder, "paused") || show_dates_is_cut_off(c->folder))
 		return;
 	json_array_foreach(members, i, member)
 	{
+		if (show_dates_has_ended(member))
+			continue;
 		if (!wording_is_reachable(member) && !field_number(member, "other_wire_version"))
 			report_absent(c, member);
 	}

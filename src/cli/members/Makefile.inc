@@ -16,6 +16,7 @@ libcli_a_SOURCES += \
 	src/cli/members/paper_folders.c src/cli/members/paper_folders.h \
 	src/cli/members/paper_print.c src/cli/members/paper_print.h \
 	src/cli/members/paper_plan.c src/cli/members/paper_plan.h \
+	src/cli/members/until.c src/cli/members/until.h \
 	src/cli/members/person.c src/cli/members/person.h \
 	src/cli/members/leftovers.c src/cli/members/leftovers.h \
 	src/cli/members/invitations.c src/cli/members/invitations.h \

@@ -15,6 +15,7 @@
 #include "cli/members/person.h"
 #include "cli/members/qr.h"
 #include "cli/members/recovery_offer.h"
+#include "cli/members/until.h"
 #include "cli/status/dht_notes.h"
 #include "cli/status/firewall.h"
 #include "cli/term/confirm.h"
@@ -42,6 +43,7 @@ struct terms {
 	json_t *folders;
 	enum role role;
 	uint64_t seconds, uses;
+	int64_t until_ms; /* or 0 */
 	const json_t *before; /* for a pairing: the first folder's status when it began */
 	const char *person; /* or NULL */
 	enum own_verdict owner;
@@ -52,6 +54,7 @@ struct terms {
 };
 
 static struct offers issued; /* in the order of the folders */
+static bool is_foreign; /* The pairing's device is another person's. */
 
 static const char *name_at(const json_t *folders, size_t index)
 {
@@ -171,6 +174,7 @@ static enum exits parse_terms(const struct inviting *options, struct terms *ret)
 			      .role = ROLE_WRITER,
 			      .seconds = DEFAULT_SECONDS,
 			      .uses = 1,
+			      .until_ms = options->until_ms,
 			      .person = options->person,
 			      .owner = options->owner};
 	if (options->person && person_check_name(options->person))
@@ -179,23 +183,33 @@ static enum exits parse_terms(const struct inviting *options, struct terms *ret)
 		return client_fail(EXIT_USAGE,
 				   "invalid role \"%s\": use reader, writer, admin or helper",
 				   options->role);
+	if (ret->role == ROLE_ADMIN && ret->until_ms)
+		return client_fail(EXIT_USAGE,
+				   "cannot set a date for an admin: it could remove the "
+				   "date itself. Invite a writer or a reader.");
 	if (options->uses && (!values_count(options->uses, &ret->uses, NULL) || !ret->uses ||
 			      ret->uses > MEMBERS_MAX))
 		return client_fail(EXIT_USAGE, "invalid --uses \"%s\": use a number from 1 to %d",
 				   options->uses, MEMBERS_MAX);
-	return options->expires ? parse_expiry(options->expires, &ret->seconds) : EXIT_DONE;
+	if (options->expires && parse_expiry(options->expires, &ret->seconds))
+		return EXIT_USAGE;
+	if (ret->until_ms) /* The invitation ends with the access. */
+		ret->seconds = MIN(ret->seconds,
+				   (uint64_t)MAX(ret->until_ms - clock_wall_ms(), 0) / 1000 + 1);
+	return EXIT_DONE;
 }
 
 /* Issue the invitation for the next folder. */
 static enum exits issue(const struct terms *t, enum role role, bool is_for_pairing)
 {
+	const char *method = t->person ? "invite_for" : "invite";
 	json_auto_t *answer = NULL;
 	const enum exits x = client_once(
-		true, t->person ? "invite_for" : "invite",
-		json_pack("{s:s, s:s, s:I, s:I, s:s*, s:b}", "name",
+		true, t->until_ms ? "invite_until" : method,
+		json_pack("{s:s, s:s, s:I, s:I, s:s*, s:b, s:I}", "name",
 			  name_at(t->folders, issued.count), "role", role_text(role), "seconds",
 			  (json_int_t)t->seconds, "uses", (json_int_t)t->uses, "person", t->person,
-			  "local", is_for_pairing),
+			  "local", is_for_pairing, "until_ms", (json_int_t)t->until_ms),
 		&answer);
 
 	if (x)
@@ -409,6 +423,12 @@ static json_t *choose_others(const struct inviting *options)
 	return NULL;
 }
 
+/* "revoke --person" finds only the computers that have a label. */
+static bool lacks_label(const struct terms *t)
+{
+	return !t->person && t->role != ROLE_HELPER && confirm_is_typed() && !dialog_is_open();
+}
+
 enum exits inviting_issue(const struct inviting *options)
 {
 	static char text[OFFERS_MAX * (INVITATION_TEXT_MAX + COUNT_TEXT_MAX + PASTED_HINT_MAX) +
@@ -448,6 +468,10 @@ enum exits inviting_issue(const struct inviting *options)
 		output_warn("this invitation is for %s", quote_names(terms.folders));
 	if (terms.role != ROLE_HELPER && confirm_is_typed())
 		warn_if_only_admin(terms.folders);
+	if (terms.owner == OWN_NO && lacks_label(&terms))
+		output_warn("after it has joined, record whose computer it is: peerfs label DEVICE "
+			    "PERSON");
+	until_announce(terms.folders, terms.until_ms);
 	firewall_warn();
 	output_set_text("role", role_text(terms.role));
 	output_set("uses", json_integer((json_int_t)terms.uses));
@@ -515,6 +539,9 @@ static enum exits report_joining(const void *terms, const char *device, bool too
 	const struct terms *t = terms;
 	const enum exits x = report_result(t, device, took_list);
 
+	if (!x && is_foreign && lacks_label(t))
+		output_say("To record whose computer it is, run: peerfs label %s PERSON",
+			   output_quote(device));
 	if (x || !namesakes_exist(t->members_before, device))
 		return x;
 	if (took_list || !await_refusal(t, device))
@@ -550,9 +577,10 @@ static enum exits issue_for_pairing(const void *terms, bool as_admin, char ret[I
 		describe(name_at(t->folders, issued.count), next);
 	const enum exits x = issue(t, as_admin ? ROLE_ADMIN : t->role, true);
 
+	is_foreign = !as_admin && t->owner != OWN_NOTHING;
 	if (!x && as_admin)
 		offering_note_own_joiner(next->invitation, offered);
-	else if (!x && t->owner != OWN_NOTHING)
+	else if (!x && is_foreign)
 		offering_note_foreign_joiner(next->invitation);
 	memcpy(ret, issued.at[0].invitation, INVITATION_TEXT_MAX);
 	return x;
@@ -624,6 +652,7 @@ enum exits inviting_pair(const struct inviting *options)
 	json_auto_t *members = namesakes_list_members();
 	struct pairing_hint hint;
 
+	until_announce(terms.folders, terms.until_ms);
 	make_hint(&terms, &hint);
 	terms.before = first;
 	terms.members_before = members;

@@ -19,6 +19,7 @@ struct inviting { /* options as typed; NULL if not given */
 	bool is_unnamed; /* the user has named none, so these are all that it administers */
 	const char *role, *expires, *uses, *person;
 	const char *out; /* the file to create; NULL for standard output */
+	int64_t until_ms; /* when the new device's access ends, or 0 */
 	bool qr;
 	bool is_implied; /* the user has named none, and there is only one */
 	enum own_verdict owner; /* of the new device.  Only a pairing can still ask. */

@@ -261,12 +261,14 @@ static enum exits send_folder(const char *folder, const json_t *computers, json_
 
 	json_array_foreach(computers, i, computer)
 	{
+		const json_int_t until_ms = (json_int_t)field_number(computer, "until_ms");
 		json_auto_t *answer = NULL;
-		const enum exits x = client_once(true, "offer",
-						 json_pack("{s:s, s:s, s:s}", "name", folder,
-							   "device", field_text(computer, "device"),
-							   "role", field_text(computer, "role")),
-						 &answer);
+		const enum exits x =
+			client_once(true, until_ms ? "offer_until" : "offer",
+				    json_pack("{s:s, s:s, s:s, s:I}", "name", folder, "device",
+					      field_text(computer, "device"), "role",
+					      field_text(computer, "role"), "until_ms", until_ms),
+				    &answer);
 
 		if (x) {
 			failure = x;

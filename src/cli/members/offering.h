@@ -3,7 +3,8 @@
  * offering.h - the user's own computers, and offers of folders
  *
  * An offer is an invitation that only one device can use, and that the daemon delivers
- * (daemon/rpc/offers).  A "computer" below is a JSON object with "device", "name" and "role".
+ * (daemon/rpc/offers).  A "computer" below is a JSON object with "device", "name" and "role",
+ * and "until_ms" if its access is to end.
  * These functions report their errors.  With an older daemon, the queries find nothing.
  */
 #ifndef PEERFS_OFFERING_H

@@ -12,7 +12,9 @@
 #include "cli/client/client.h"
 #include "cli/client/request.h"
 #include "cli/members/invitations.h"
+#include "cli/members/offering.h"
 #include "cli/status/show.h"
+#include "cli/status/wording.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "codec/member.h"
@@ -323,6 +325,43 @@ static enum exits check_result(const struct plan *p)
 	return x;
 }
 
+/* The person may have used any member without a label, except the user's own computers. */
+static bool is_unlabelled(const struct plan *p, const json_t *member, const json_t *own)
+{
+	if (!is_in_scope(p, member) || field_is(member, "role", "none"))
+		return false;
+	if (field_flag(member, "self") || offering_lists(own, field_text(member, "device")))
+		return false;
+	if (field_flag(member, "sheet")) /* Those of the person's devices are named anyway. */
+		return false;
+	return !field_text(member, "person")[0] && owner_of(p, member) == OWNER_OTHER;
+}
+
+static void name_unlabelled(const struct plan *p)
+{
+	json_auto_t *own = offering_own_computers(), *seen = json_object(),
+		    *names = json_string("");
+	json_t *unlabelled = json_array(), *member;
+	size_t i;
+
+	json_array_foreach(p->members, i, member)
+	{
+		if (!is_unlabelled(p, member, own))
+			continue;
+		(void)json_array_append(unlabelled, member);
+		if (!field_flag(seen, field_text(member, "device")))
+			wording_append(names, "%s%s", json_object_size(seen) ? ", " : "",
+				       wording_member_word(member, p->members).text);
+		field_set_flag(seen, field_text(member, "device"), true);
+	}
+	output_set("unlabelled", unlabelled);
+	if (json_string_length(names))
+		output_warn(
+			"these members stay, and their person is unknown: %s. If one belongs to "
+			"%s, run: peerfs revoke DEVICE",
+			json_string_value(names), p->how->person);
+}
+
 enum exits person_revoke(const struct person_removal *how)
 {
 	json_auto_t *peers = NULL, *targets = json_array(), *invitations = json_array();
@@ -344,5 +383,6 @@ enum exits person_revoke(const struct person_removal *how)
 	x = run_plan(&plan);
 	const enum exits checked = check_result(&plan);
 
+	name_unlabelled(&plan);
 	return x ? x : checked;
 }

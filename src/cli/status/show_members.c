@@ -2,6 +2,7 @@
 /* show_members.c - the text of peers, devices, role, revoke and retire */
 #include "cli/status/dht_notes.h"
 #include "cli/status/show.h"
+#include "cli/status/show_dates.h"
 #include "cli/status/show_lost.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
@@ -74,6 +75,8 @@ static void print_peer(const json_t *member)
 		output_say("%s, this device", role);
 	else if (field_flag(member, "sheet"))
 		output_say("%s, %s", role, name_key(member));
+	else if (show_dates_has_ended(member))
+		output_say("%s, its access has ended", role);
 	else if (connected && dht_notes_describe(member)) /* Its session is stalled. */
 		output_say("%s, no longer answers", role);
 	else if (field_is(member, "route", "relayed"))
@@ -98,6 +101,18 @@ static void print_peer(const json_t *member)
 	print_conduct(member);
 }
 
+/* Return a remark that starts with a comma, or "". */
+static struct phrase describe_date(const json_t *member)
+{
+	struct phrase ret = {""};
+
+	if (field_number(member, "until_ms"))
+		(void)snprintf(ret.text, sizeof(ret.text), ", %s %.32s",
+			       show_dates_has_ended(member) ? "access ended on" : "until",
+			       show_dates_format(field_number(member, "until_ms")).text);
+	return ret;
+}
+
 static void print_device(const json_t *member)
 {
 	char remark[32] = "";
@@ -105,7 +120,7 @@ static void print_device(const json_t *member)
 
 	if (field_flag(member, "sheet"))
 		(void)snprintf(remark, sizeof(remark), " (%s)", name_key(member));
-	output_say("  %.16s  %-7s %s%s%s%s%s", field_text(member, "device"),
+	output_say("  %.16s  %-7s %s%s%s%s%s%s", field_text(member, "device"),
 		   field_is(member, "role", "none") ? "former" : field_text(member, "role"),
 		   field_text(member, "name"),
 		   field_flag(member, "self") ? " (this device)" : remark,
@@ -113,7 +128,7 @@ static void print_device(const json_t *member)
 		   : field_flag(member, "silent")   ? ", keeper (silent)"
 		   : field_flag(member, "keeper")   ? ", keeper"
 						    : "",
-		   person[0] ? ", belongs to " : "", person);
+		   person[0] ? ", belongs to " : "", person, describe_date(member).text);
 }
 
 static void print_by_folder(const json_t *answer, void (*print)(const json_t *member))

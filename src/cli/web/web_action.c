@@ -39,6 +39,7 @@ static const struct action {
 	{"uninvite", {"invite", "--revoke", "--", "$folder..."}, NULL},
 	{"offer", {"invite", "--to=id/$device", "--", "$folder..."}, NULL},
 	{"role", {"role", "--", "$device", "$role", "$folder"}, NULL},
+	{"until", {"until", "--", "$device", "$date", "$folder"}, NULL},
 	{"own_get", {"own", "--json", "--"}, NULL},
 	{"own_set", {"own", "--", "$device", "$answer"}, NULL},
 	{"revoke", {"revoke", "--yes", "--", "$device", "$folder"}, NULL},

@@ -184,6 +184,7 @@ def json_everywhere(make):
     ask(a, "evict", "docs", code=13)
     ask(a, "resolve", a.path("missing"), "--keep", "mine", code=10)
     for words, code in [("accept beta", 4), ("reject beta", 4), ("retire nobody", 10),
+                        ("until beta 2w", 0),
                         ("label beta cat", 0), ("approve beta", 4), ("own beta yes", 0),
                         ("revoke beta", 0), ("unlock", 4), ("lock", 4), ("daemon stop", 0),
                         ("fsck docs", 0), (f"export docs {a.home}/out", 0),

@@ -185,6 +185,63 @@ static void test_when_start_of_period(void **state)
 	assert_non_null(when_parse_start("some day", NOW, &ms));
 }
 
+static void comes_at(const char *text, int64_t want)
+{
+	int64_t ms = 77;
+
+	assert_null(when_parse_future(text, NOW, &ms));
+	assert_int_equal(ms, want);
+}
+
+static void never_comes(const char *text, const char *reason)
+{
+	int64_t ms = 77;
+
+	assert_non_null(strstr(when_parse_future(text, NOW, &ms), reason));
+	assert_int_equal(ms, 77);
+}
+
+/* NOW is a Wednesday. */
+static void test_when_future(void **state)
+{
+	const int64_t hour = 3600000, day = 24 * hour, tonight = NOW + 10 * hour - 1;
+	const char *const march[] = {"2027-03-31",     "2027/3/31",      "31 March",
+				     "31 mar 2027",    "31. March 2027", "March 31st, 2027",
+				     " Mar. 31 2027 ", "31st MARCH"};
+
+	(void)state;
+	zone("UTC");
+	for (size_t k = 0; k < ARRAY_LEN(march); k++)
+		comes_at(march[k], tonight + 126 * day);
+	comes_at("2w", NOW + 14 * day);
+	comes_at("+2w", NOW + 14 * day);
+	comes_at("in 2 weeks", NOW + 14 * day);
+	comes_at("today", tonight);
+	comes_at("2026-11-25", tonight);
+	comes_at("25 November", tonight);
+	comes_at("24 November", tonight + 364 * day);
+	comes_at("tomorrow", tonight + day);
+	comes_at("Friday", tonight + 2 * day);
+	comes_at("wed", tonight + 7 * day);
+	comes_at("Friday at 5pm", NOW + 2 * day + 3 * hour + 59999);
+	comes_at("Nov 26 14:00", NOW + day + 59999);
+	comes_at("15:00", NOW + hour + 59999);
+	comes_at("13:00", NOW + 23 * hour + 59999);
+	never_comes("2026-11-24", "past");
+	never_comes("24 Nov 2026", "past");
+	never_comes("today 13:00", "past");
+	never_comes("yesterday", "past");
+	never_comes("2 hours ago", "past");
+	never_comes("0s", "past");
+	never_comes("31 February", "no such day");
+	never_comes("01/02/2027", "year first");
+	never_comes("3 months", "days or weeks");
+	never_comes("", "expected a date");
+	never_comes("soon", "expected a date");
+	zone("CET-1CEST,M3.5.0,M10.5.0/3");
+	comes_at("2027-03-31", tonight + 126 * day - 2 * hour);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -195,6 +252,7 @@ int main(void)
 		cmocka_unit_test(test_when_ambiguous),
 		cmocka_unit_test(test_when_round_trip),
 		cmocka_unit_test(test_when_start_of_period),
+		cmocka_unit_test(test_when_future),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
