@@ -11,10 +11,12 @@
  * I2  Only members get headers, which they could also read from the blocks.
  */
 #include "folder/hostseed.h"
+#include "base/cleanup.h"
 #include "codec/features.h"
 #include "folder/host_impl.h"
 #include "os/fdio.h"
 #include "replica/transfer/mapping.h"
+#include "replica/tree/query/past.h"
 #include <stdlib.h>
 
 #define ANSWER_MS 10000
@@ -304,19 +306,32 @@ static enum err seed_from(struct seeding *s, uint64_t session)
 	return ERR_OK;
 }
 
+/* Set the window's "differs" for a chunk or a part of a hole. */
+static enum err compare_chunk(struct seeding *s, const struct chunk *c)
+{
+	const size_t len = c->entry.len;
+	const enum err e = read_chunk(s, c);
+	struct hash id;
+
+	assert(len > 0 && len <= sizeof(s->plain));
+	if (e)
+		return e;
+	if (c->entry.kind == ENTRY_HOLE) {
+		s->window->differs = s->plain[0] || memcmp(s->plain, s->plain + 1, len - 1) != 0;
+		return ERR_OK;
+	}
+	hash_keyed(s->keys.id_key, (struct bytes){s->plain, len}, &id);
+	s->window->differs = memcmp(&id, &c->entry.id, sizeof(id)) != 0;
+	return ERR_OK;
+}
+
 static enum err compare_missing(struct seeding *s)
 {
-	for (uint32_t i = 0; i < s->count && !s->window->differs; i++) {
-		const struct chunk *c = &s->missing[i];
-		const enum err e = read_chunk(s, c);
-		struct hash id;
+	enum err e = ERR_OK;
 
-		if (e)
-			return e;
-		hash_keyed(s->keys.id_key, (struct bytes){s->plain, c->entry.len}, &id);
-		s->window->differs = memcmp(&id, &c->entry.id, sizeof(id)) != 0;
-	}
-	return ERR_OK;
+	for (uint32_t i = 0; !e && i < s->count && !s->window->differs; i++)
+		e = compare_chunk(s, &s->missing[i]);
+	return e;
 }
 
 /* Ask the peers in turn, starting with the one that completed the last window. */
@@ -356,5 +371,81 @@ enum err hostseed_store(struct host *h, struct inode_id file, struct hostseed_wi
 	if (!e && !window->differs)
 		e = seed_from_peers(s);
 	free(s);
+	return e;
+}
+
+/* ---- comparing with a version ---- */
+
+static enum err compare_inline(struct seeding *s, struct bytes data)
+{
+	struct hostseed_window *w = s->window;
+
+	w->next = data.len;
+	w->differs = w->range.off != 0 || w->range.len != data.len;
+	if (w->differs)
+		return ERR_OK;
+	const enum err e = fdio_read(w->fd, s->plain, data.len, 0);
+
+	w->differs = e || !bytes_equal(data, (struct bytes){s->plain, data.len});
+	return e;
+}
+
+static enum err compare_tree(struct seeding *s, const struct manifest *m)
+{
+	struct hostseed_window *w = s->window;
+	const uint64_t end = w->range.off + w->range.len;
+
+	while (!w->differs && w->next < MIN(end, m->size)) {
+		struct chunk c = {.start = w->next - w->range.off};
+		struct missing node;
+		uint64_t start;
+
+		host_lock(s->host);
+		enum err e =
+			mapping_find(index_kv(s->host->index), m, w->next, &c.entry, &start, &node);
+
+		host_unlock(s->host);
+		if (e)
+			return e;
+		if (c.entry.kind == ENTRY_HOLE)
+			c.entry.len =
+				MIN(MIN(start + c.entry.len, end) - w->next, sizeof(s->plain));
+		else if (start != w->next || c.entry.len > sizeof(s->plain))
+			return fail(ERR_INVAL);
+		if (c.entry.len > end - w->next) /* The next window has the whole chunk. */
+			break;
+		e = compare_chunk(s, &c);
+		if (e)
+			return e;
+		w->next += c.entry.len;
+	}
+	return ERR_OK;
+}
+
+enum err hostseed_compare(struct host *h, struct inode_id file, struct dot version,
+			  struct hostseed_window *window)
+{
+	auto_free struct seeding *s = malloc(sizeof(*s));
+	struct past_version found = {0};
+	struct manifest m;
+
+	if (!s)
+		return fail(ERR_NOMEM);
+	s->host = h;
+	s->window = window;
+	window->next = window->range.off;
+	window->differs = false;
+	host_lock(h);
+	node_keys(h->node, &s->keys);
+	enum err e = s->keys.have ? past_content(node_view(h->node), file, version, &found)
+				  : fail(ERR_NOENT);
+
+	host_unlock(h);
+	if (!e)
+		e = manifest_decode(past_bytes(&found), &m);
+	if (!e)
+		e = m.is_inline ? compare_inline(s, m.data) : compare_tree(s, &m);
+	explicit_bzero(&s->keys, sizeof(s->keys));
+	past_version_fini(&found);
 	return e;
 }

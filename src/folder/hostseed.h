@@ -21,6 +21,13 @@ struct hostseed_window {
 enum err hostseed_store(struct host *h, struct inode_id file,
 			struct hostseed_window *window) MUST_USE;
 
+/*
+ * Compare a window with a version of a file, by the hashes in its manifest.  No chunk is read or
+ * fetched.  Errors and threads are as for hostseed_store().
+ */
+enum err hostseed_compare(struct host *h, struct inode_id file, struct dot version,
+			  struct hostseed_window *window) MUST_USE;
+
 /* Handle WIRE_HEADER_ASK or WIRE_HEADERS, on the loop's thread. */
 void hostseed_message(struct host *h, uint64_t session, const struct wire_message *m);
 

@@ -10,7 +10,7 @@ import shutil
 import stat
 import subprocess
 
-from devices import PEERFS, Device, write
+from devices import PATIENCE, PEERFS, Device, eventually, read, write
 from harness import in_child, open_device
 
 HOLDING = ".peerfs-adopt-removing"
@@ -24,6 +24,28 @@ def put(top, files):
     for name, data in files.items():
         os.makedirs(os.path.dirname(os.path.join(top, name)), exist_ok=True)
         write(os.path.join(top, name), data)
+
+
+def contents(top):
+    return {os.path.relpath(os.path.join(parent, name), top): read(os.path.join(parent, name))
+            for parent, _, names in os.walk(top) for name in names
+            if not os.path.islink(os.path.join(parent, name))}
+
+
+def seal(device):
+    eventually(lambda: not device.status()["files_unsealed"], what="the versions")
+
+
+def git(directory, *words):
+    return subprocess.check_output(
+        ["git", "-C", directory, "-c", "user.name=n", "-c", "user.email=n@example.org", *words],
+        text=True, timeout=PATIENCE)
+
+
+def commit(directory, text):
+    write(directory + "/source", text.encode())
+    git(directory, "add", "source")
+    git(directory, "commit", "-qm", text)
 
 
 def varied_tree(top):

@@ -18,8 +18,10 @@ libcli_a_SOURCES += \
 	src/cli/adopt/adopt_rules.c src/cli/adopt/adopt_rules.h \
 	src/cli/adopt/adopt_seed.c src/cli/adopt/adopt_seed.h \
 	src/cli/adopt/adopt_space.c src/cli/adopt/adopt_space.h \
+	src/cli/adopt/adopt_survey.c src/cli/adopt/adopt_survey.h \
 	src/cli/adopt/adopt_target.c src/cli/adopt/adopt_target.h \
 	src/cli/adopt/adopt_tree.c src/cli/adopt/adopt_tree.h \
+	src/cli/adopt/adopt_verdict.c src/cli/adopt/adopt_verdict.h \
 	src/cli/adopt/adopt_walk.c src/cli/adopt/adopt_walk.h \
 	src/cli/adopt/adoption.c src/cli/adopt/adoption.h \
 	src/cli/adopt/plain_copy.c src/cli/adopt/plain_copy.h \

@@ -120,7 +120,7 @@ static int create_variant(struct adopt_job *job, struct adopt_dir *dir, int pare
 		dir->fresh = true;
 		if (dir->item.variant > 0)
 			adopt_dirs_report_renamed(job, dir->parent, basename(dir->path), name,
-						  dir->item.mtime);
+						  &dir->item);
 	} else if (errno == EEXIST) {
 		dir->item.created = false;
 	} else {
@@ -191,6 +191,24 @@ static bool was_taken_away(struct adopt_job *job, struct adopt_dir *dir)
 	return gone;
 }
 
+/* Use the place to which the folder has moved an outdated directory.  Everything below it keeps its
+ * relative path, so that the ignore rules in it still apply. */
+static void follow_move(struct adopt_job *job, struct adopt_dir *dir)
+{
+	const char *path = adopt_outdated_current(job, dir->path);
+	struct stat st;
+
+	for (const struct adopt_dir *above = dir->parent; above; above = above->parent)
+		if (above->moved_to)
+			return;
+	auto_fd moved = path ? adopt_dirs_open_path(job, path) : -1;
+
+	if (moved < 0 || fstat(moved, &st) < 0 || !S_ISDIR(st.st_mode))
+		return;
+	dir->copy = fcntl(moved, F_DUPFD_CLOEXEC, 0);
+	dir->moved_to = dir->copy < 0 ? NULL : path;
+}
+
 /* Removing originals changes a directory's times, so they are logged when it is first seen. */
 static int start(struct adopt_job *job, struct adopt_dir *dir, const struct adopt_entry *e)
 {
@@ -200,6 +218,11 @@ static int start(struct adopt_job *job, struct adopt_dir *dir, const struct adop
 	adopt_remove_restore_dir(dir->source, dir->item.mode);
 	if (dir->item.stage >= ADOPT_PLACED)
 		return 0;
+	dir->is_outdated = adopt_outdated_is(job, e->path, VERDICT_LEFT_OUT);
+	if (dir->is_outdated && dir->parent) {
+		follow_move(job, dir);
+		return 0;
+	}
 	if (dir->parent)
 		return was_taken_away(job, dir) ? save(job, dir, ADOPT_PLACED)
 						: create_copy(job, dir);
@@ -323,22 +346,30 @@ char *adopt_dirs_copy_path(const struct adopt_job *job, const struct adopt_dir *
 		char component[NAME_MAX + 1], *rest = path;
 
 		copy_name(job, dir, component);
-		path = adopt_walk_join(component, rest);
+		path = adopt_walk_join(dir->moved_to ? dir->moved_to : component, rest);
 		free(rest);
+		if (dir->moved_to)
+			break;
 	}
 	return path;
 }
 
 void adopt_dirs_report_renamed(struct adopt_job *job, struct adopt_dir *dir, const char *name,
-			       const char *new_name, struct timespec mtime)
+			       const char *new_name, const struct adopt_item *original)
 {
+	const struct timespec mtime = original->mtime;
 	char *path = adopt_dirs_copy_path(job, dir, name);
 	char *new_path = adopt_dirs_copy_path(job, dir, new_name);
 	const char *newer = "";
 	struct stat st;
 
-	if (fstatat(adopt_dirs_find_copy(job, dir), name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
-	    !adopt_file_same_time(mtime, st.st_mtim)) {
+	/* The time of a directory says nothing about the work in it. */
+	const bool are_files =
+		!S_ISDIR(original->mode) &&
+		fstatat(adopt_dirs_find_copy(job, dir), name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+		!S_ISDIR(st.st_mode);
+
+	if (are_files && !adopt_file_same_time(mtime, st.st_mtim)) {
 		const bool is_later = mtime.tv_sec == st.st_mtim.tv_sec
 					      ? mtime.tv_nsec > st.st_mtim.tv_nsec
 					      : mtime.tv_sec > st.st_mtim.tv_sec;

@@ -5,6 +5,9 @@
  * The folder is other members' work, so no symbolic link in it is followed and nothing in it is
  * replaced.  A copy is created writable, and gets its mode and times when the last reference to it
  * is released.
+ *
+ * An outdated directory (adopt_outdated.h) gets no copy until an entry needs one.  If the folder
+ * has moved it, the moved directory is its copy.
  */
 #ifndef ADOPT_DIRS_H
 #define ADOPT_DIRS_H
@@ -19,11 +22,13 @@ struct adopt_dir {
 	struct adopt_dir *parent;
 	char *path; /* relative to the source */
 	int source;
+	bool is_outdated;
 	bool fresh; /* this run has created the copy, so it is almost certainly empty */
 
 	unsigned references; /* the remaining fields are private */
 	struct adopt_item item;
 	bool has_refs; /* git takes the names in it for those of refs */
+	const char *moved_to; /* the path of the copy, if that is not below the parent's; or NULL */
 	int copy; /* -1 until it is needed */
 	bool reopened; /* entries are being added to a copy that an earlier run made */
 	mode_t copy_mode; /* if so, the copy gets this mode and time back */
@@ -58,9 +63,9 @@ char *adopt_dirs_copy_path(const struct adopt_job *job, const struct adopt_dir *
 int adopt_dirs_keep_ignored(struct adopt_job *job, const struct adopt_dir *dir, const char *path,
 			    const char *new_name, bool is_dir);
 
-/* List an entry of dir whose copy had to get another name.  mtime is that of the original. */
+/* List an entry of dir whose copy had to get another name. */
 void adopt_dirs_report_renamed(struct adopt_job *job, struct adopt_dir *dir, const char *name,
-			       const char *new_name, struct timespec mtime);
+			       const char *new_name, const struct adopt_item *original);
 
 /* Open such a path with O_PATH.  Returns -1 and errno on failure. */
 int adopt_dirs_open_path(const struct adopt_job *job, const char *path);

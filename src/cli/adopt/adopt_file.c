@@ -236,17 +236,24 @@ int adopt_file_compare(struct adopt_io *io, int original, int copy, uint64_t *ch
 	return compare_files(io, original, &st, copy, checksum);
 }
 
-static bool has_checksum(struct adopt_io *io, int fd, const struct stat *st, uint64_t checksum)
+int adopt_file_checksum(struct adopt_io *io, int dir, const char *name, const struct stat *st,
+			uint64_t *ret)
 {
-	uint64_t end = 0;
+	auto_fd fd = adopt_walk_open(dir, name, 0);
+	uint64_t end = 0, checksum = 0;
 
+	if (fd < 0)
+		return errno;
 	for (struct span block; (block = next_block(fd, st, end)).len;) {
-		if (read_block(fd, io->original, block))
-			return false;
+		const int error = read_block(fd, io->original, block);
+
+		if (error)
+			return error;
 		checksum ^= block_checksum(io->original, block);
 		end = block.off + block.len;
 	}
-	return checksum == 0;
+	*ret = checksum;
+	return 0;
 }
 
 bool adopt_file_is_unchanged(struct adopt_io *io, int dir, const char *name, const struct stat *st,
@@ -262,9 +269,9 @@ bool adopt_file_is_unchanged(struct adopt_io *io, int dir, const char *name, con
 		return true;
 	if (st->st_ino == item->inode && adopt_file_same_time(st->st_ctim, item->ctime))
 		return true;
-	auto_fd fd = adopt_walk_open(dir, name, 0);
+	uint64_t checksum = 0;
 
-	return fd >= 0 && has_checksum(io, fd, st, item->checksum);
+	return adopt_file_checksum(io, dir, name, st, &checksum) == 0 && checksum == item->checksum;
 }
 
 /* ---- attributes ---- */

@@ -44,6 +44,10 @@ int adopt_file_copy(struct adopt_io *io, int original, const struct stat *st, in
 /* Compare the type and contents of two entries.  checksum receives that of the original. */
 int adopt_file_compare(struct adopt_io *io, int original, int copy, uint64_t *checksum);
 
+/* Read a regular file for its checksum. */
+int adopt_file_checksum(struct adopt_io *io, int dir, const char *name, const struct stat *st,
+			uint64_t *ret);
+
 /* Return true if the entry still is the original that an item describes.  If only its ctime has
  * changed, as it does when another hard link is removed, the contents decide. */
 bool adopt_file_is_unchanged(struct adopt_io *io, int dir, const char *name, const struct stat *st,

@@ -256,7 +256,7 @@ static bool examine(struct search *s, const struct adopt_entry *dir)
 {
 	if (strcmp(dir->name, REPO_DOT_GIT) == 0)
 		return false;
-	if (adopt_rules_ignore_dir(&s->rules, s->root, dir->path))
+	if (adopt_rules_ignore(&s->rules, s->root, dir->path, true))
 		return false;
 	switch (classify(s, dir)) {
 	case IGNORED_BY_NAME:
@@ -351,7 +351,7 @@ static void put_rules(int root, const struct adopt_proposal *p, enum adopt_ignor
 		adopt_rules_put_dir(lines, entry);
 	/* An exception must not cancel a rule that was added since the search. */
 	for (const char *path = NULL; (path = next_entry(&p->kept.text, path));) {
-		if (adopt_rules_ignore_dir(&rules, root, path + 1))
+		if (adopt_rules_ignore(&rules, root, path + 1, true))
 			continue;
 		wr_u8(lines, '!');
 		adopt_rules_put_dir(lines, path);

@@ -32,7 +32,7 @@ struct adopt_job {
 	enum adopt_root root;
 	struct adopt_target target;
 	struct adopt_log *log;
-	struct map *outdated; /* written by adopt_outdated.c; NULL if there was no survey */
+	struct map *outdated; /* see adopt_outdated.h; NULL if there was no survey */
 	struct adopt_rules rules;
 	struct adopt_report report;
 	struct progress bar;

@@ -2,11 +2,11 @@
 /* adopt_match.c - compare an original with the entries that have had its path in the folder */
 #include "cli/adopt/adopt_match.h"
 #include "base/cleanup.h"
+#include "cli/adopt/adopt_seed.h"
 #include "cli/client/client.h"
 #include "cli/client/stream.h"
 #include "os/fdio.h"
 #include "os/field.h"
-#include <limits.h>
 #include <sys/socket.h>
 
 #define LABEL "Comparing with the history"
@@ -48,54 +48,88 @@ static bool has_bytes_of(struct adopt_job *job, int stream, int file, uint64_t s
 	return false;
 }
 
-static bool equals_version(struct adopt_job *job, const struct adopt_entry *e, const json_t *match)
+static bool reads_equal(struct adopt_job *job, int original, off_t size, const json_t *version)
 {
-	auto_fd original = adopt_walk_open(e->dir, e->name, 0);
+	json_t *request = json_pack("{s:s, s:s}", "inode", field_text(version, "inode"), "version",
+				    field_text(version, "version"));
 	int stream;
-
-	if (original < 0)
-		return false;
-	json_t *request = json_pack("{s:s, s:s}", "inode", field_text(match, "inode"), "version",
-				    field_text(match, "version"));
 
 	if (stream_start(job->target.daemon, "past_read",
 			 client_path(request, "path", job->target.dir), &stream))
 		return false;
-	const bool is_equal = has_bytes_of(job, stream, original, (uint64_t)e->st.st_size);
+	const bool is_equal = has_bytes_of(job, stream, original, (uint64_t)size);
 
 	(void)close(stream);
 	stream_abandon(job->target.daemon); /* a stream that has failed is too short */
 	return is_equal;
 }
 
-static bool has_equal(struct adopt_job *job, const struct adopt_entry *e, const json_t *matches,
-		      bool is_current, bool may_read)
+static bool equals_version(struct adopt_job *job, const struct adopt_entry *e,
+			   const json_t *version)
 {
-	for (size_t i = 0; i < json_array_size(matches); i++) {
-		const json_t *match = json_array_get(matches, i);
+	auto_fd original = adopt_walk_open(e->dir, e->name, 0);
 
-		if (field_flag(match, "current") != is_current)
-			continue;
-		if (!json_object_get(match, "version"))
-			return true;
-		if (may_read && equals_version(job, e, match))
-			return true;
-	}
-	return false;
+	if (original < 0)
+		return false;
+	if (job->root == ADOPT_ROOT_MOUNT_POINT)
+		return reads_equal(job, original, e->st.st_size, version);
+	return adopt_seed_equals(job, original, e->st.st_size, version);
 }
 
-enum adopt_match adopt_match(struct adopt_job *job, const struct adopt_entry *e, bool reads_current)
+/* A daemon older than 0.8.0 sends only "current". */
+static enum adopt_fate fate_of(const json_t *entry)
+{
+	if (field_flag(entry, "current"))
+		return FATE_IN_PLACE;
+	if (json_object_get(entry, "moved_to"))
+		return FATE_MOVED;
+	return field_flag(entry, "exists") ? FATE_EDITED : FATE_DELETED;
+}
+
+/* Return the first of the daemon's entries that has a fate and equals the original, or NULL. */
+static const json_t *find_equal(struct adopt_job *job, const struct adopt_entry *e,
+				const json_t *entries, enum adopt_fate fate, bool may_compare)
+{
+	for (size_t i = 0; i < json_array_size(entries); i++) {
+		const json_t *entry = json_array_get(entries, i);
+
+		if (fate_of(entry) != fate)
+			continue;
+		if (!json_object_get(entry, "version")) /* It has no contents. */
+			return entry;
+		if (may_compare && equals_version(job, e, entry))
+			return entry;
+	}
+	return NULL;
+}
+
+void adopt_match(struct adopt_job *job, const struct adopt_entry *e, bool compares_current,
+		 struct adopt_match *ret)
 {
 	auto_free char *path = adopt_walk_join(job->target.dir, e->path);
 	json_t *request = path && may_go_on(job) ? describe(e) : NULL;
 
+	ret->fate = FATE_UNKNOWN;
+	ret->moved_to[0] = 0;
 	if (!request)
-		return ADOPT_MATCH_NONE;
+		return;
 	json_auto_t *answer = client_peek(job->target.daemon, "former_entries",
 					  client_path(request, "path", path));
-	const json_t *matches = json_object_get(answer, "entries");
+	const json_t *entries = json_object_get(answer, "entries");
 
-	if (has_equal(job, e, matches, true, reads_current))
-		return ADOPT_MATCH_CURRENT;
-	return has_equal(job, e, matches, false, true) ? ADOPT_MATCH_FORMER : ADOPT_MATCH_NONE;
+	if (find_equal(job, e, entries, FATE_IN_PLACE, compares_current)) {
+		const bool is_replaced =
+			S_ISDIR(e->st.st_mode) && find_equal(job, e, entries, FATE_MOVED, false);
+
+		ret->fate = is_replaced ? FATE_MOVED : FATE_IN_PLACE;
+		return;
+	}
+	const json_t *moved = find_equal(job, e, entries, FATE_MOVED, true);
+
+	if (moved && client_read_path(moved, "moved_to", ret->moved_to, sizeof(ret->moved_to)))
+		ret->fate = FATE_MOVED;
+	else if (find_equal(job, e, entries, FATE_EDITED, true))
+		ret->fate = FATE_EDITED;
+	else if (find_equal(job, e, entries, FATE_DELETED, true))
+		ret->fate = FATE_DELETED;
 }

@@ -4,21 +4,25 @@
 #define ADOPT_MATCH_H
 
 #include "cli/adopt/adopt_job.h"
+#include "cli/adopt/adopt_verdict.h"
 #include "cli/adopt/adopt_walk.h"
+#include <limits.h>
 
-enum adopt_match {
-	ADOPT_MATCH_NONE,
-	ADOPT_MATCH_CURRENT, /* the folder has an equal entry at the path */
-	ADOPT_MATCH_FORMER, /* an equal entry had the path, and was replaced, moved or removed */
+struct adopt_match {
+	enum adopt_fate fate;
+	char moved_to[PATH_MAX]; /* FATE_MOVED: the path from the folder's root, or "" */
 };
 
 /*
- * Find an entry that equals an original.  A version of a file counts only if all its bytes could be
- * read just now, so any failure gives ADOPT_MATCH_NONE.  Directories are equal whatever is in them.
+ * Find an entry that equals an original.  Any failure gives FATE_UNKNOWN.
  *
- * The current version is not read unless reads_current is set.
+ * Files are compared by the hashes of their chunks, which downloads no contents.  But the user is
+ * told to delete what is left of a restored backup, so there a version counts only if all its bytes
+ * could be read just now.  The current version is skipped unless compares_current is set.
+ *
+ * A directory has moved even if another one has its name now.  moved_to is then "".
  */
-enum adopt_match adopt_match(struct adopt_job *job, const struct adopt_entry *e,
-			     bool reads_current);
+void adopt_match(struct adopt_job *job, const struct adopt_entry *e, bool compares_current,
+		 struct adopt_match *ret);
 
 #endif

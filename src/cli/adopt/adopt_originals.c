@@ -102,6 +102,8 @@ json_t *adopt_originals_list(const char *folder, bool may_write)
 
 		field_set_number(item, "files", r.files);
 		field_set_number(item, "bytes", r.bytes);
+		if (r.superseded)
+			field_set_number(item, "superseded", r.superseded);
 		if (!list)
 			list = json_array();
 		(void)json_array_append_new(list, item);

@@ -13,6 +13,7 @@
  */
 #include "cli/adopt/adopt_place.h"
 #include "base/cleanup.h"
+#include "cli/adopt/adopt_outdated.h"
 #include "cli/adopt/adopt_seed.h"
 #include "codec/sqlite.h"
 #include "os/fdio.h"
@@ -474,8 +475,11 @@ int adopt_place_start(struct adopt_job *job, struct adopt_dir *dir, const struct
 	struct adopt_placement *p = ret;
 	uint8_t variant = 0;
 
-	*p = (struct adopt_placement){
-		.dir = dir, .original = *e, .key = adopt_log_path_key(e->path), .unnamed = -1};
+	*p = (struct adopt_placement){.dir = dir,
+				      .original = *e,
+				      .key = adopt_log_path_key(e->path),
+				      .unnamed = -1,
+				      .current_dir = -1};
 	p->original.dir = dir->source;
 	p->item = adopt_log_get(job->log, p->key, NULL);
 	int error = follow_database(job, p, &variant);
@@ -490,6 +494,45 @@ int adopt_place_start(struct adopt_job *job, struct adopt_dir *dir, const struct
 	p->item = adopt_log_describe(&e->st);
 	p->item.variant = variant;
 	return 0;
+}
+
+int adopt_place_outdated(struct adopt_job *job, struct adopt_dir *dir, const struct adopt_entry *e,
+			 const char *current, struct adopt_placement *ret)
+{
+	const char *name = basename(current);
+	auto_free char *parent = strndup(current, (size_t)(name - current));
+	struct adopt_placement *p = ret;
+
+	*p = (struct adopt_placement){.dir = dir, .original = *e, .unnamed = -1, .current_dir = -1};
+	p->original.dir = dir->source;
+	p->item = adopt_log_describe(&e->st);
+	p->item.stage = ADOPT_PLACED;
+	(void)snprintf(p->name, sizeof(p->name), "%s", name);
+	if (!parent)
+		return ENOMEM;
+	p->current_dir = adopt_dirs_open_path(job, parent);
+	if (!job->move || e->st.st_nlink < 2 ||
+	    adopt_log_get(job->log, link_key(p), NULL).stage != ADOPT_UNSEEN)
+		return 0;
+	/* The removal notes the ctime of the other hard links in this item.  It offers no copy. */
+	return adopt_log_put(job->log, link_key(p), &p->item, "");
+}
+
+int adopt_place_seed(struct adopt_job *job, const struct adopt_placement *p)
+{
+	const struct adopt_entry *e = &p->original;
+	struct stat is;
+
+	if (fstatat(p->current_dir, p->name, &is, AT_SYMLINK_NOFOLLOW) < 0)
+		return 0;
+	if (!S_ISREG(is.st_mode) || is.st_size != e->st.st_size)
+		return 0;
+	auto_fd original = adopt_walk_open(e->dir, e->name, 0);
+	auto_fd current = adopt_walk_open(p->current_dir, p->name, 0);
+
+	if (original < 0 || current < 0)
+		return 0;
+	return adopt_seed(job, original, current) == EINTR ? EINTR : 0;
 }
 
 uint64_t adopt_place_bytes(const struct adopt_job *job, const struct adopt_placement *p)
@@ -549,8 +592,9 @@ int adopt_place_publish(struct adopt_job *job, struct adopt_placement *p)
 	if (error)
 		return error;
 	job->report.copied++;
+	job->report.brought_back += adopt_outdated_is(job, p->original.path, VERDICT_BROUGHT_BACK);
 	if (p->item.variant > 0)
-		adopt_dirs_report_renamed(job, p->dir, p->original.name, p->name, p->item.mtime);
+		adopt_dirs_report_renamed(job, p->dir, p->original.name, p->name, &p->item);
 	if (p->lost && !job->move)
 		adopt_report_problem(&job->report, ADOPT_INEXACT, p->original.path,
 				     "its copy does not have its %s", p->lost);

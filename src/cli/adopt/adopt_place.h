@@ -19,6 +19,7 @@ struct adopt_placement {
 	size_t suffix_len; /* of the name of a database's journal, or 0 */
 	uint64_t earlier_copy; /* the inode that an earlier run made of it, or 0 */
 	int unnamed; /* the copy until it has its name, or -1 */
+	int current_dir; /* adopt_place_outdated(): the directory of the equal file; otherwise -1 */
 	const char *lost; /* an attribute that the copy lacks, or NULL */
 };
 
@@ -26,6 +27,15 @@ struct adopt_placement {
  * run has placed this version of the entry, whatever has become of the copy since. */
 int adopt_place_start(struct adopt_job *job, struct adopt_dir *dir, const struct adopt_entry *e,
 		      struct adopt_placement *ret);
+
+/* Start a placement for an outdated file that equals the folder's file at the path current.  Its
+ * stage is ADOPT_PLACED, and it is not logged.  The caller closes ret->current_dir, which is -1 if
+ * the directory is gone. */
+int adopt_place_outdated(struct adopt_job *job, struct adopt_dir *dir, const struct adopt_entry *e,
+			 const char *current, struct adopt_placement *ret);
+
+/* Give the daemon the contents of such a file, so that it need not download them. */
+int adopt_place_seed(struct adopt_job *job, const struct adopt_placement *p);
 
 /* Return the number of bytes that placing the entry will write. */
 uint64_t adopt_place_bytes(const struct adopt_job *job, const struct adopt_placement *p);

@@ -90,6 +90,7 @@ static bool unpack(json_t *object, struct adopt_record *r)
 	r->new_folder = new_folder;
 	r->files = field_number(object, "files");
 	r->bytes = field_number(object, "bytes");
+	r->superseded = field_number(object, "superseded");
 	for (size_t i = 0; i < ARRAY_LEN(state_names); i++) {
 		r->state = (enum adopt_state)i;
 		if (strcmp(state, state_names[i]) == 0)
@@ -142,6 +143,7 @@ enum err adopt_record_save(struct adopt_record *r)
 
 	field_set_number(object, "files", r->files);
 	field_set_number(object, "bytes", r->bytes);
+	field_set_number(object, "superseded", r->superseded);
 	char *text = json_dumps(object, JSON_INDENT(2));
 
 	if (!text)

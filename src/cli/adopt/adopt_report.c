@@ -2,11 +2,15 @@
 /* adopt_report.c - count what an adoption has done, list its problems, and print the result */
 #include "cli/adopt/adopt_report.h"
 #include "base/format.h"
+#include "base/text.h"
 #include "cli/client/client.h"
+#include "fuse/union/clutter.h"
 #include "os/field.h"
+#include "replica/special/repo.h"
 
 #define INEXACT_LINES_MAX 20
 #define JSON_PROBLEMS_MAX 1000
+#define DOUBLED_MAX 2000 /* more than the folder remembers */
 
 static const struct {
 	const char *name, *verb;
@@ -53,6 +57,15 @@ void adopt_report_problem(struct adopt_report *r, enum adopt_problem kind, const
 	(void)json_array_append_new(r->list, client_path(item, "path", path));
 }
 
+/* Return false for a repository's own data and a file manager's thumbnails. */
+static bool is_worth_comparing(const char *path)
+{
+	for (const char *slash; (slash = strchr(path, '/')); path = slash + 1)
+		if (repo_system_of((struct bytes){(const uint8_t *)path, (size_t)(slash - path)}))
+			return false;
+	return !text_is_one_of(bytes_text(path), CLUTTER_NAMES);
+}
+
 void adopt_report_renamed(struct adopt_report *r, const char *path, const char *copy,
 			  const char *newer)
 {
@@ -62,6 +75,29 @@ void adopt_report_renamed(struct adopt_report *r, const char *path, const char *
 	(void)json_array_append_new(r->differing,
 				    json_pack("{s:o, s:o, s:s}", "path", output_text(path), "copy",
 					      output_text(copy), "newer", newer));
+	if (!is_worth_comparing(path) || json_array_size(r->doubled) == DOUBLED_MAX)
+		return;
+	if (!r->doubled)
+		r->doubled = json_array();
+	(void)json_array_append_new(
+		r->doubled, client_path(client_path(json_object(), "path", path), "copy", copy));
+}
+
+void adopt_report_whole(struct adopt_report *r, const char *path)
+{
+	json_t *text = output_text(path);
+	const size_t len = json_string_length(text);
+
+	if (!r->whole)
+		r->whole = json_array();
+	for (size_t i = json_array_size(r->whole); text && i-- > 0;) {
+		const char *earlier = json_string_value(json_array_get(r->whole, i));
+
+		if (strncmp(earlier, json_string_value(text), len) != 0 || earlier[len] != '/')
+			break;
+		(void)json_array_remove(r->whole, i);
+	}
+	(void)json_array_append_new(r->whole, text);
 }
 
 bool adopt_report_is_unfinished(const struct adopt_report *r)
@@ -89,6 +125,7 @@ static void add_json(const struct adopt_report *r, bool finished)
 		{"renamed", r->renamed},
 		{"removed", r->removed},
 		{"outdated", r->outdated},
+		{"brought_back", r->brought_back},
 		{"left_out", n[ADOPT_LEFT_OUT] + n[ADOPT_MOUNT_POINT]},
 		{"kept", n[ADOPT_KEPT] + n[ADOPT_KEPT_FOR_NOW]},
 		{"inexact", n[ADOPT_INEXACT]},
@@ -117,6 +154,13 @@ void adopt_report_print(const struct adopt_report *r, const char *device, bool f
 	else if (r->copied || !r->removed)
 		output_say("adopted %s, %s", format_count(r->copied, "file", "files").text,
 			   format_bytes(r->bytes).text);
+	if (r->brought_back)
+		output_say("brought back %s that the folder had deleted%s",
+			   format_count(r->brought_back, "file", "files").text,
+			   r->whole ? " or moved" : "");
+	for (size_t i = 0; r->brought_back && i < json_array_size(r->whole); i++)
+		output_say("  %s/ was added whole, because this copy has new work in it",
+			   json_string_value(json_array_get(r->whole, i)));
 	if (r->renamed)
 		output_say("%s from what the folder has under the same name, and got \"(from %s)\" "
 			   "added to the name:",
@@ -143,4 +187,6 @@ void adopt_report_free(struct adopt_report *r)
 	map_free(r->paths);
 	json_decref(r->list);
 	json_decref(r->differing);
+	json_decref(r->whole);
+	json_decref(r->doubled);
 }

@@ -18,10 +18,13 @@ enum adopt_problem {
 /* Start with a struct in which only "source" is set. */
 struct adopt_report {
 	const char *source;
-	uint64_t copied, bytes, present, renamed, removed, outdated;
+	uint64_t copied, bytes, present, renamed, removed, brought_back;
+	uint64_t outdated,
+		superseded; /* files left out; those of them that no current file equals */
 	uint64_t problems[ADOPT_PROBLEM_KINDS];
 	struct map *paths; /* that have a problem */
-	json_t *list, *differing;
+	json_t *list, *differing, *whole;
+	json_t *doubled; /* the pairs for the method "note_doubled" */
 };
 
 /* List the problem of an entry, unless it has one already.  path is relative to the source. */
@@ -29,9 +32,12 @@ void adopt_report_problem(struct adopt_report *r, enum adopt_problem kind, const
 			  const char *format, ...) OUTPUT_PRINTF(4, 5);
 
 /* List an entry that was adopted as copy, because the folder has other contents at path.  newer is
- * "path", "copy", or "" if their modification times are equal. */
+ * "path", "copy", or "" if that is not known. */
 void adopt_report_renamed(struct adopt_report *r, const char *path, const char *copy,
 			  const char *newer);
+
+/* List a moved or deleted directory that is added whole, in place of those below it. */
+void adopt_report_whole(struct adopt_report *r, const char *path);
 
 bool adopt_report_has_problem(const struct adopt_report *r, const char *path);
 

@@ -213,9 +213,9 @@ void adopt_rules_put_dir(struct wr *lines, const char *path)
 	wr_bytes(lines, bytes_text("/\n"));
 }
 
-bool adopt_rules_ignore_dir(struct adopt_rules *r, int root, const char *path)
+bool adopt_rules_ignore(struct adopt_rules *r, int root, const char *path, bool is_dir)
 {
-	return match(r, root, path, true) > 0;
+	return match(r, root, path, is_dir) > 0;
 }
 
 bool adopt_rules_protect(struct adopt_rules *r, int root, const char *path, const char *new_path,

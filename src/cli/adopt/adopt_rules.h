@@ -27,8 +27,8 @@ bool adopt_rules_append(int root, const char *name, const struct wr *lines);
 /* Append a line to *lines that matches the directory at "/PATH", or all that are called "NAME". */
 void adopt_rules_put_dir(struct wr *lines, const char *path);
 
-/* Return true if the rules ignore a directory. */
-bool adopt_rules_ignore_dir(struct adopt_rules *r, int root, const char *path);
+/* Return true if the rules ignore an entry. */
+bool adopt_rules_ignore(struct adopt_rules *r, int root, const char *path, bool is_dir);
 
 /* Repeat the rules that begin with the path of a directory for its new path. */
 bool adopt_rules_repeat(struct adopt_rules *r, int root, const char *path, const char *new_path);

@@ -12,4 +12,8 @@
  */
 int adopt_seed(struct adopt_job *job, int original, int copy);
 
+/* Return true if a file of this size equals a version in an answer to "former_entries".  The daemon
+ * compares hashes, and downloads no contents. */
+bool adopt_seed_equals(struct adopt_job *job, int original, off_t size, const json_t *version);
+
 #endif

@@ -14,7 +14,7 @@
 #include "cli/client/client.h"
 #include "cli/term/dialog.h"
 #include "cli/term/progress.h"
-#include <sys/vfs.h>
+#include "os/disk.h"
 #include <unistd.h>
 
 #define MIB (UINT64_C(1) << 20)
@@ -126,35 +126,21 @@ static enum exits find_store(const char *folder, char ret[PATHS_MAX])
 	return EXIT_DONE;
 }
 
-/* The subvolumes of one btrfs share their space, but not their st_dev. */
-static bool share_space(const char *a, const char *b)
-{
-	struct statfs disk_a, disk_b;
-	struct stat st_a, st_b;
-
-	if (stat(a, &st_a) < 0 || stat(b, &st_b) < 0 || statfs(a, &disk_a) < 0 ||
-	    statfs(b, &disk_b) < 0)
-		return false;
-	return st_a.st_dev == st_b.st_dev ||
-	       (disk_a.f_type == disk_b.f_type && disk_a.f_blocks == disk_b.f_blocks &&
-		disk_a.f_bfree == disk_b.f_bfree);
-}
-
 struct adopt_need adopt_space_need(const char *dir, const struct adopt_size *size,
 				   const char *store)
 {
 	struct adopt_need need = {.available = UINT64_MAX};
-	struct statfs disk;
+	struct disk disk;
 
 	paths_nearest(store, need.store);
-	if (statfs(need.store, &disk) < 0 || disk.f_blocks == 0)
+	disk_find(need.store, &disk);
+	if (disk.total_bytes == 0)
 		return need;
-	const uint64_t block = (uint64_t)disk.f_frsize;
-
-	need.available = disk.f_bavail * block;
-	need.reserve = adopt_space_reserve(disk.f_blocks * block, size->largest);
+	need.available = disk.free_bytes;
+	need.reserve = adopt_space_reserve(disk.total_bytes, size->largest);
 	need.to_copy = size->to_copy + need.reserve;
-	need.to_move = share_space(dir, need.store) ? size->to_move + need.reserve : need.to_copy;
+	need.to_move =
+		disk_shares_space(dir, need.store) ? size->to_move + need.reserve : need.to_copy;
 	return need;
 }
 
@@ -192,7 +178,8 @@ enum exits adopt_space_require(const struct adopt_need *need, bool moves, const 
 			     "\"peerfs store move\".";
 
 	if (need->to_move <= available)
-		advice = "Add --move to remove each original once its copy is safe.";
+		advice = "Add --move to remove each original as soon as the folder has it on this "
+			 "disk.";
 	if (dialog_is_open()) /* The page has no options. */
 		advice = "Free some space, and try again.";
 	return client_fail(

@@ -6,6 +6,9 @@
  * names and, with --move, removes the originals.  The second pass lists the originals that have
  * changed or appeared meanwhile and, with --move, removes the empty directories.
  *
+ * An outdated file is not copied.  If the folder has an equal file at another path, that one counts
+ * as its copy: it gets its contents from the original, and adopt_remove.c verifies it.
+ *
  * A live source may never stop changing, so it gets no second pass.  Instead the first pass is
  * repeated, to add the entries that a rename took to a place that the walk had passed.
  */
@@ -16,6 +19,7 @@
 #include "cli/term/output.h"
 #include "codec/sqlite.h"
 #include "os/clock.h"
+#include "os/fdio.h"
 #include <fcntl.h>
 #include <sys/resource.h>
 
@@ -66,7 +70,8 @@ static void remove_originals(struct pass *s)
 	for (const struct adopt_placement *p = s->batch; p < s->batch + s->count; p++) {
 		if (p->item.stage != ADOPT_PLACED)
 			continue;
-		const int copy_dir = adopt_dirs_find_copy(s->job, p->dir);
+		const int copy_dir =
+			p->current_dir >= 0 ? p->current_dir : adopt_dirs_find_copy(s->job, p->dir);
 
 		if (copy_dir < 0 && adopt_job_stop_if_fatal(s->job, errno))
 			return;
@@ -99,6 +104,7 @@ static void flush(struct pass *s)
 		remove_originals(s);
 	for (size_t i = 0; i < s->count; i++) {
 		adopt_dirs_release(job, s->batch[i].dir);
+		fdio_cleanup(&s->batch[i].current_dir);
 		free(s->paths[i]);
 	}
 	s->count = 0;
@@ -179,6 +185,45 @@ static bool may_copy(struct pass *s, const struct adopt_entry *e)
 	       adopt_job_require(s->job, ADOPT_BAD_RULES);
 }
 
+/* Use an outdated file that equals the folder's file at the path current. */
+static int use_outdated(struct pass *s, const struct adopt_entry *e, const char *current)
+{
+	const uint64_t bytes = adopt_file_data_bytes(&e->st);
+	struct adopt_job *job = s->job;
+	struct adopt_placement p;
+	int error = adopt_place_outdated(job, s->dir, e, current, &p);
+
+	if (!error && !job->copies_nothing && !adopt_target_take_space(&job->target, bytes))
+		error = make_room(s, &p, bytes);
+	p.item.stage = ADOPT_PLACED; /* make_room() describes it again */
+	if (!error)
+		error = job->move ? add_to_batch(s, &p, bytes) : adopt_place_seed(job, &p);
+	if (error || !job->move)
+		fdio_cleanup(&p.current_dir);
+	return error == ENOSPC && !job->move ? 0 : error; /* Seeding only saves a download. */
+}
+
+static void pass_outdated(struct pass *s, const struct adopt_entry *e)
+{
+	struct adopt_job *job = s->job;
+	const char *current = adopt_outdated_current(job, e->path);
+	const int error = current && adopt_outdated_are_used(job) ? use_outdated(s, e, current) : 0;
+
+	if (error)
+		adopt_job_fail(job, e->path, error);
+	job->bar.bytes += adopt_file_data_bytes(&e->st);
+	job->bar.files++;
+	progress_draw(&job->bar);
+}
+
+/* Return true for an entry that has appeared or changed in an outdated directory since the survey.
+ * It may need the whole directory, so the second pass lists it for the next run. */
+static bool has_missed_survey(const struct pass *s, const struct adopt_entry *e)
+{
+	return s->dir && s->dir->is_outdated &&
+	       !adopt_outdated_is(s->job, e->path, VERDICT_FOLLOWS);
+}
+
 static void adopt_file(void *arg, const struct adopt_entry *e)
 {
 	struct pass *s = arg;
@@ -189,10 +234,11 @@ static void adopt_file(void *arg, const struct adopt_entry *e)
 	if (!may_copy(s, e))
 		return;
 	if (adopt_outdated_has(job, e)) {
-		job->bar.bytes += adopt_file_data_bytes(&e->st);
-		job->bar.files++;
+		pass_outdated(s, e);
 		return;
 	}
+	if (has_missed_survey(s, e))
+		return;
 	if (sqlite_kind_of(bytes_text(e->name), NULL)) /* its database must have its name first */
 		flush(s);
 	int error = adopt_place_start(job, s->dir, e, &p);
@@ -227,10 +273,11 @@ static bool is_placed_dir(const struct adopt_job *job, const struct adopt_entry 
 static bool enter_dir(void *arg, const struct adopt_entry *e)
 {
 	struct pass *s = arg;
+	const bool is_outdated = adopt_outdated_has(s->job, e);
 
-	if (adopt_outdated_has(s->job, e))
+	if (!is_outdated && has_missed_survey(s, e))
 		return false;
-	if (s->job->copies_nothing && !is_placed_dir(s->job, e)) {
+	if (!is_outdated && s->job->copies_nothing && !is_placed_dir(s->job, e)) {
 		adopt_job_fail(s->job, e->path, ADOPT_NOT_PLACED);
 		return false;
 	}

@@ -25,6 +25,7 @@
 #include "cli/adopt/adopt_git.h"
 #include "cli/adopt/adopt_originals.h"
 #include "cli/adopt/adopt_outdated.h"
+#include "cli/adopt/adopt_survey.h"
 #include "cli/adopt/adopt_tree.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
@@ -117,16 +118,52 @@ static enum exits explain_stop(const struct setting *s, int error)
 }
 
 /* The command removes nothing unless another run has found only outdated files left. */
-static void explain_outdated(const struct adopt_record *r, const struct adopt_job *job)
+static void explain_backup(const struct adopt_record *r, const struct adopt_job *job)
 {
 	const uint64_t count = job->report.outdated;
 
 	output_say("left out %s that the folder had before, as after a restore from a backup. %s "
 		   "edited, moved or deleted since, and old versions expire:",
 		   format_count(count, "file", "files").text, count == 1 ? "It was" : "They were");
-	adopt_outdated_print(job);
+	adopt_outdated_print(job, false);
 	output_say("To delete %s, run: peerfs mount %s --adopt && rm -rf %s",
 		   count == 1 ? "it" : "them", r->folder, output_quote(r->source));
+}
+
+static void explain_outdated(const struct adopt_record *r, const struct adopt_job *job)
+{
+	const uint64_t superseded = job->report.superseded;
+
+	if (!job->report.outdated)
+		return;
+	if (!adopt_outdated_are_used(job)) {
+		explain_backup(r, job);
+		return;
+	}
+	if (!job->copies_nothing) {
+		output_say("left out %s that the folder has since edited, moved or deleted:",
+			   format_count(job->report.outdated, "file", "files").text);
+		adopt_outdated_print(job, false);
+	}
+	if (!job->move || !superseded)
+		return;
+	output_say("%s in %s, because no current file equals %s. Delete %s yourself if you do not "
+		   "need %s%s",
+		   format_count(superseded, "old version stays", "old versions stay").text,
+		   r->source, superseded == 1 ? "it" : "them", superseded == 1 ? "it" : "them",
+		   superseded == 1 ? "it" : "them", job->copies_nothing ? ":" : ".");
+	if (job->copies_nothing)
+		adopt_outdated_print(job, true);
+}
+
+/* Let "status" on all members list the entries that got a second name. */
+static void note_doubled(const struct adopt_job *job)
+{
+	if (!job->report.doubled)
+		return;
+	json_decref(client_peek(
+		job->target.daemon, "note_doubled",
+		json_pack("{s:s, s:O}", "name", job->target.folder, "pairs", job->report.doubled)));
 }
 
 static enum exits conclude(const struct setting *s, const struct adopt_job *job)
@@ -137,8 +174,7 @@ static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 	adopt_report_print(&job->report, s->device, finished);
 	if (job->stopped)
 		return explain_stop(s, job->stopped);
-	if (job->report.outdated)
-		explain_outdated(r, job);
+	explain_outdated(r, job);
 	if (r->keep &&
 	    client_ask(s->daemon, "hold",
 		       json_pack("{s:s, s:s, s:i}", "path", s->dir, "what", "keep", "value", 1), -1,
@@ -170,10 +206,10 @@ static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 				   "their copies are good enough.",
 				   r->source);
 	if (!r->move && s->is_repeat)
-		output_say(
-			"all originals have been adopted. To remove them once the folder is safe, "
-			"run: peerfs mount %s --remove-originals",
-			r->folder);
+		output_say("all %soriginals have been adopted. To remove them once the folder is "
+			   "safe, "
+			   "run: peerfs mount %s --remove-originals",
+			   job->report.outdated ? "other " : "", r->folder);
 	else if (!r->move)
 		output_say("the originals stay in %s until the folder is safe and you remove them",
 			   r->source);
@@ -197,13 +233,6 @@ static enum exits check_start(const struct setting *s, const struct adopt_job *j
 	return x ? x : adopt_foreign_offer_rules(r->source, false);
 }
 
-/* Only files that appear in the folder's own mount point can be a restored backup of it.  Any other
- * directory has its own past: that the folder has deleted an equal file says nothing about it. */
-static bool may_be_backup(const struct adopt_record *r)
-{
-	return adopt_record_is_stray(r);
-}
-
 static enum exits run_job(const struct setting *s, struct adopt_job *job)
 {
 	struct adopt_record *r = s->record;
@@ -218,8 +247,7 @@ static enum exits run_job(const struct setting *s, struct adopt_job *job)
 	/* A later run has less to copy, and it stops in time if the disk gets full. */
 	const bool is_first = adopt_log_is_empty(job->log);
 
-	if (may_be_backup(r))
-		adopt_outdated_find(job);
+	adopt_survey(job);
 	if (adopt_job_is_stopped(job))
 		return explain_stop(s, job->stopped);
 	if (!s->size && (is_first || job->bar.visible))
@@ -233,6 +261,7 @@ static enum exits run_job(const struct setting *s, struct adopt_job *job)
 		return explain_stop(s, error);
 	r->state = ADOPT_STARTED;
 	r->has_outdated |= job->report.outdated > 0;
+	r->superseded = job->report.superseded;
 	const enum err e = adopt_record_save(r);
 
 	if (e)
@@ -240,6 +269,7 @@ static enum exits run_job(const struct setting *s, struct adopt_job *job)
 	job->bar.total_files = (s->size ? s->size : &measured)->files;
 	job->bar.total_bytes = (s->size ? s->size : &measured)->bytes;
 	adopt_tree(job);
+	note_doubled(job);
 	return conclude(s, job);
 }
 
@@ -255,10 +285,10 @@ static void adopt_late_saves(const struct setting *s, struct adopt_job *job, con
 		(void)adopt_job_require(job, NOT_BEGUN);
 		return;
 	}
-	if (may_be_backup(s->record))
-		adopt_outdated_find(job);
+	adopt_survey(job);
 	if (!adopt_job_is_stopped(job) && adopt_job_require(job, adopt_outdated_save(job)))
 		adopt_tree(job);
+	note_doubled(job);
 }
 
 /* Step 2.  Returns false if the folder is not safe.  Any other failure stops the job. */
@@ -283,6 +313,8 @@ static void remove_placed(const struct setting *s, struct adopt_job *job, const 
 	if (!adopt_job_require(
 		    job, adopt_log_load(s->log, field_text(s->folder, "id"), boot_id, &job->log)))
 		return;
+	if (!job->outdated) /* The disk was too full for step 1. */
+		adopt_survey(job);
 	job->move = job->copies_nothing = true;
 	job->bar.files = job->bar.bytes = 0;
 	adopt_tree(job);
@@ -300,17 +332,22 @@ static enum exits conclude_removal(const struct setting *s, const struct adopt_j
 	}
 	adopt_originals_measure(r);
 	r->has_outdated |= job->report.outdated > 0;
+	if (!job->stopped)
+		r->superseded = job->report.superseded;
 	(void)!adopt_record_save(r); /* the state has not changed, and the disk may be full */
 	if (job->stopped)
 		return explain_stop(s, job->stopped);
-	if (job->report.outdated)
-		explain_outdated(r, job);
+	explain_outdated(r, job);
 	if (!finished)
 		return client_fail(
 			EXIT_PARTLY,
 			"the files listed above stay in %s. Resolve their problems, then "
 			"run: peerfs mount %s --remove-originals",
 			r->source, r->folder);
+	/* Old versions that were left out are no failure.  A backup has always ended with one. */
+	if (job->report.superseded && adopt_report_is_complete(&job->report) &&
+	    !adopt_record_is_stray(r))
+		return EXIT_DONE;
 	return client_fail(
 		EXIT_PARTLY,
 		"the files listed above stay in %s, because the folder does not have them "

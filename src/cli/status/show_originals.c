@@ -5,9 +5,9 @@
 #include "cli/status/digest.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
+#include "os/disk.h"
 #include "os/field.h"
 #include <assert.h>
-#include <sys/statvfs.h>
 
 static struct phrase size_of(const json_t *originals)
 {
@@ -54,12 +54,25 @@ bool show_originals_may_go(const json_t *folder)
 	return field_number(safety, "copies") > 0 && field_flag(folder, "has_everything");
 }
 
+/* Return true if only old versions are left, which peerfs does not remove. */
+static bool are_superseded(const json_t *originals)
+{
+	const uint64_t count = field_number(originals, "superseded");
+
+	return count > 0 && field_number(originals, "files") <= count;
+}
+
 static void add_note(json_t *folder, const json_t *originals)
 {
 	json_t *p = problem_add(json_object_get(folder, "problems"), PROBLEM_ORIGINALS,
 				"the originals in %s take %s", field_text(originals, "source"),
 				size_of(originals).text);
 
+	if (are_superseded(originals)) {
+		problem_explain(p, "They are old versions. Delete them if you do not need them.");
+		digest_make_quiet(p);
+		return;
+	}
 	if (!show_originals_may_go(folder)) {
 		problem_explain(p, "Keep them until the folder is safe.");
 		digest_make_quiet(p);
@@ -94,16 +107,6 @@ static void offer_first(json_t *problem, const json_t *folder, const json_t *ori
 		(void)json_array_remove(fixes, last + 1);
 }
 
-/* The subvolumes of one btrfs share their space, but not their st_dev. */
-static bool may_share_disk(const char *a, const char *b)
-{
-	struct statvfs disk_a, disk_b;
-
-	if (statvfs(a, &disk_a) < 0 || statvfs(b, &disk_b) < 0)
-		return false;
-	return disk_a.f_blocks == disk_b.f_blocks && disk_a.f_frsize == disk_b.f_frsize;
-}
-
 void show_originals_offer(const json_t *folder, const json_t *owner)
 {
 	const json_t *problems = json_object_get(folder, "problems");
@@ -115,8 +118,8 @@ void show_originals_offer(const json_t *folder, const json_t *owner)
 		for (size_t k = 0; is_lack_of_space(problem) && k < json_array_size(list); k++) {
 			const json_t *originals = json_array_get(list, k);
 
-			if (may_share_disk(field_text(originals, "source"),
-					   field_text(folder, "store")))
+			if (disk_shares_space(field_text(originals, "source"),
+					      field_text(folder, "store")))
 				offer_first(problem, owner, originals);
 		}
 	}

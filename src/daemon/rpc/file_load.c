@@ -34,8 +34,13 @@ enum err file_load(struct host *h, uint64_t file, bool nodes_only, struct eventc
 
 bool file_load_nodes(struct host *h, struct inode_id inode)
 {
+	return file_load_version_nodes(h, inode, (struct dot){0});
+}
+
+bool file_load_version_nodes(struct host *h, struct inode_id inode, struct dot version)
+{
 	const struct eventcount_limits limits = {.timeout_ms = NODES_WAIT_MS, .rest_ms = 1};
-	struct event open = {.kind = EV_OPEN, .open.inode = inode};
+	struct event open = {.kind = EV_OPEN, .open = {.inode = inode, .version = version}};
 
 	if (host_step(h, &open))
 		return false;

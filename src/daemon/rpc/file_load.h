@@ -13,4 +13,7 @@ enum err file_load(struct host *h, uint64_t file, bool nodes_only,
 /* Fetch the manifest nodes of a file.  Return true if all of them are here afterwards. */
 bool file_load_nodes(struct host *h, struct inode_id inode);
 
+/* Do the same for one version of a file, which may be in the history. */
+bool file_load_version_nodes(struct host *h, struct inode_id inode, struct dot version);
+
 #endif

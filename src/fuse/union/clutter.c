@@ -9,7 +9,6 @@
 #include "base/text.h"
 #include "fuse/union/route.h"
 
-#define NAMES ".ds_store thumbs.db desktop.ini" /* in any case */
 #define ENTRIES_MAX 10000 /* that are listed under the lock */
 
 /* I1 */
@@ -21,7 +20,7 @@ static bool is_clutter(struct trees *t, const struct shown *entry)
 		return trees_partner(t, entry->id, &partner) && !inode_none(partner);
 	if (entry->type != TYPE_FILE)
 		return false;
-	return text_is_one_of((struct bytes){entry->name, entry->name_len}, NAMES);
+	return text_is_one_of((struct bytes){entry->name, entry->name_len}, CLUTTER_NAMES);
 }
 
 static size_t count_of(const struct wr *list)

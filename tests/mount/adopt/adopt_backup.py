@@ -4,26 +4,15 @@
 import os
 import shutil
 import sqlite3
-import subprocess
 
 import pytest
 
-from adopting import aside, describe, put
-from devices import PATIENCE, eventually, pair, read, write
+from adopting import aside, commit, contents, describe, git, put, seal
+from devices import pair, read, write
 from findings import apply_fix
 from freedesktop import meet
 from saving import save_by_rename
 from setting_up import start_pairing
-
-
-def contents(top):
-    return {os.path.relpath(os.path.join(parent, name), top): read(os.path.join(parent, name))
-            for parent, _, names in os.walk(top) for name in names
-            if not os.path.islink(os.path.join(parent, name))}
-
-
-def seal(device):
-    eventually(lambda: not device.status()["files_unsealed"], what="the versions")
 
 
 def back_up(device):
@@ -40,18 +29,6 @@ def restore(device, backup):
     return device.dir + ".unmounted-files"
 
 
-def git(directory, *words):
-    return subprocess.check_output(
-        ["git", "-C", directory, "-c", "user.name=n", "-c", "user.email=n@example.org", *words],
-        text=True, timeout=PATIENCE)
-
-
-def commit(directory, text):
-    write(directory + "/source", text.encode())
-    git(directory, "add", "source")
-    git(directory, "commit", "-qm", text)
-
-
 def only_new_work_is_adopted(make):
     a = make("alpha")
     a.dir += " it's"
@@ -59,7 +36,7 @@ def only_new_work_is_adopted(make):
     old = {name: os.urandom(3000) for name in (
         "deleted", "edited", "replaced", "moved", "renamed/sub/photo", "reused/photo", "gone/old")}
     old |= {"small": b"x", "empty": b""}
-    put(a.dir, {**old, "same": b"same", "lookalike": bytes(2 << 20)})
+    put(a.dir, {**old, "revived/old": b"old", "same": b"same", "lookalike": bytes(2 << 20)})
     os.symlink("same", a.path("link"))
     os.symlink("same", a.path("other link"))
     os.mkdir(a.path("hollow"))
@@ -69,7 +46,7 @@ def only_new_work_is_adopted(make):
     shutil.copystat(a.path("lookalike"), backup + "/lookalike")
     os.unlink(backup + "/other link")
     os.symlink("elsewhere", backup + "/other link")
-    put(backup, {"gone/new": b"new", "duplicate": old["deleted"]})
+    put(backup, {"revived/new": b"new", "duplicate": old["deleted"]})
 
     for name in "deleted", "small", "empty", "lookalike", "link", "other link":
         os.unlink(a.path(name))
@@ -78,7 +55,8 @@ def only_new_work_is_adopted(make):
     for name in "moved", "renamed", "reused":
         os.rename(a.path(name), a.path(name + " away"))
     os.mkdir(a.path("reused"))
-    shutil.rmtree(a.path("gone"))
+    for name in "gone", "revived":
+        shutil.rmtree(a.path(name))
     os.rmdir(a.path("hollow"))
     before = set(describe(a.dir))
     source = restore(a, backup)
@@ -86,14 +64,14 @@ def only_new_work_is_adopted(make):
     out = a.run("mount", "docs", "--adopt")
     assert "left out 10 files" in out and contents(source) == old, out
     assert all(f"\n  {name}\n" in out for name in [*old, "link"]), out
-    added = {"gone", "gone/new", "duplicate", "lookalike", "other link"}
+    added = {"revived", "revived/new", "revived/old", "duplicate", "lookalike", "other link"}
     assert set(describe(a.dir)) == before | added and not a.status().get("adoptions")
     assert a.json("mount", "docs", "--adopt")["adopted"][0]["outdated"] == 10
 
     put(source, {"renamed/sub/late": b"late", "deleted": b"edited meanwhile"})
     apply_fix(a, {"text": "", "command": out.partition("To delete them, run: ")[2].strip()})
     assert not os.path.exists(source) and read(a.path("deleted")) == b"edited meanwhile"
-    added |= {"deleted", "renamed", "renamed/sub", "renamed/sub/late"}
+    added |= {"deleted", "renamed", "renamed/sub", "renamed/sub/late", "renamed/sub/photo"}
     assert set(describe(a.dir)) == before | added
 
 
@@ -168,7 +146,7 @@ def new_work_keeps_its_repository_or_database_whole(make):
 @pytest.mark.data_loss
 @pytest.mark.parametrize("command", ["join", "pairing", "mount"])
 def another_directory_is_no_backup(make, command):
-    """Whatever the folder's history has, it gets each file that it does not show now."""
+    """The folder gets its deleted files back, but not those that it has edited or moved."""
     a, b = make("alpha"), make("beta")
     a.create()
     files = {name: os.urandom(3000) for name in ("thesis/deleted", "edited", "moved", "same")}
@@ -178,7 +156,7 @@ def another_directory_is_no_backup(make, command):
     os.rename(a.path("moved"), a.path("moved away"))
     write(a.path("edited"), b"later")
     seal(a)
-    expected = files | contents(a.dir) | {"edited (from beta)": files["edited"], "new": b"new"}
+    expected = contents(a.dir) | {"thesis/deleted": files["thesis/deleted"], "new": b"new"}
     put(b.dir, {**files, "new": b"new"})
     if command == "join":
         b.run("join", a.invite(), b.dir, "--adopt")

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 UNIT_TESTS += \
 	tests/unit/cli/test_yes_no \
+	tests/unit/cli/test_adopt_verdict \
 	tests/unit/cli/test_digest \
 	tests/unit/cli/test_no_space \
 	tests/unit/cli/test_fix \
@@ -17,6 +18,7 @@ UNIT_TESTS += \
 	tests/unit/cli/test_when
 
 tests_unit_cli_test_yes_no_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_adopt_verdict_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_no_space_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_digest_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_digest_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_usec,--wrap=desktop_notify

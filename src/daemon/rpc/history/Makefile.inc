@@ -8,6 +8,8 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/history/last_deletions.c src/daemon/rpc/history/last_deletions.h \
 	src/daemon/rpc/history/meter.c src/daemon/rpc/history/meter.h \
 	src/daemon/rpc/history/file_read.c \
+	src/daemon/rpc/history/doubled_list.c src/daemon/rpc/history/doubled_list.h \
+	src/daemon/rpc/history/seed_methods.c \
 	src/daemon/rpc/history/restore_method.c src/daemon/rpc/history/restore_method.h \
 	src/daemon/rpc/history/restore_unreadable.c \
 	src/daemon/rpc/history/git_tips.c src/daemon/rpc/history/git_tips.h \

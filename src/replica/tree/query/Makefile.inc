@@ -2,6 +2,7 @@
 libcore_a_SOURCES += \
 	src/replica/tree/query/emptied.c src/replica/tree/query/emptied.h \
 	src/replica/tree/query/holding.c src/replica/tree/query/holding.h \
+	src/replica/tree/query/doubled.c src/replica/tree/query/doubled.h \
 	src/replica/tree/query/former.c src/replica/tree/query/former.h \
 	src/replica/tree/query/gitdir.c src/replica/tree/query/gitdir.h \
 	src/replica/tree/query/superseded.c src/replica/tree/query/superseded.h \

@@ -4,6 +4,9 @@
 #include "codec/manifest.h"
 #include "replica/tree/history/history.h"
 #include "replica/tree/rows.h"
+#include "replica/tree/view/trash.h"
+
+#define PATH_BYTES 4096
 
 struct search {
 	struct view *v;
@@ -13,6 +16,7 @@ struct search {
 	struct past_dir parents; /* the directories that have or had the path of its parent */
 	struct bytes name;
 	struct inode_id current; /* the entry at the path now, or zeros */
+	char moved_to[PATH_BYTES];
 };
 
 static enum err unless_absent(enum err e)
@@ -91,8 +95,63 @@ static enum err find_place(struct search *s)
 	return ERR_NOENT;
 }
 
-/* Visit an entry if it matches without contents, as a file does that was never written. */
-static enum err match_entry(struct search *s, struct inode_id inode)
+/* ---- what has become of an entry ---- */
+
+enum whereabouts { IS_GONE, IS_IN_TRASH, IS_IN_FOLDER };
+
+static enum whereabouts locate(struct view *v, struct inode_id inode, struct shown *ret)
+{
+	if (view_find(v, inode, ret))
+		return IS_GONE;
+	const struct inode_id dir = ret->type == TYPE_DIR ? ret->id : ret->at;
+
+	return trash_locate(v, dir, NULL) == TRASH_OUTSIDE ? IS_IN_FOLDER : IS_IN_TRASH;
+}
+
+/* Return true if a directory is in the folder, and has a file or link of the wanted name. */
+static bool has_name_now(struct search *s, struct inode_id dir)
+{
+	struct shown parent, entry;
+
+	if (s->query->type == TYPE_DIR) /* Only a save replaces an entry with its next version. */
+		return false;
+	if (locate(s->v, dir, &parent) != IS_IN_FOLDER)
+		return false;
+	return !view_lookup(s->v, parent.id, s->name, &entry) && entry.type == s->query->type;
+}
+
+/* Return true if an entry has the contents of a manifest.  An empty manifest stands for none. */
+static bool has_contents(struct view *v, struct inode_id inode, struct bytes manifest)
+{
+	struct view_attr now;
+
+	if (inode_none(inode) || view_stat(v, inode, &now))
+		return false;
+	return manifest.len ? manifest_equal(manifest, now.content) : !now.content.len;
+}
+
+/* Complete a match and visit it.  has_successor says that a later file with its name exists. */
+static void report(struct search *s, struct former_match match, struct bytes manifest,
+		   bool has_successor)
+{
+	struct shown now;
+	const enum whereabouts where = locate(s->v, match.inode, &now);
+
+	match.still_exists = where == IS_GONE ? has_successor : where == IS_IN_FOLDER;
+	if (where == IS_IN_FOLDER && now.type == TYPE_DIR) /* It may be merged with another one. */
+		match.is_current = inode_equal(now.id, s->current);
+	const bool is_elsewhere = where == IS_IN_FOLDER && !match.is_current;
+
+	if (is_elsewhere && has_contents(s->v, now.id, manifest) &&
+	    !view_path(s->v, now.id, s->moved_to, sizeof(s->moved_to)))
+		match.moved_to = s->moved_to + 1; /* without the leading slash */
+	s->visit(s->arg, &match);
+}
+
+/* ---- matches ---- */
+
+/* Visit an entry of dir if it matches without contents, as a file does that was never written. */
+static enum err match_entry(struct search *s, struct inode_id dir, struct inode_id inode)
 {
 	struct past_version version = {0};
 	struct view_attr attr;
@@ -108,8 +167,10 @@ static enum err match_entry(struct search *s, struct inode_id inode)
 		if (e != ERR_NOENT)
 			return e == ERR_NODATA ? ERR_OK : e;
 	}
-	s->visit(s->arg, &(struct former_match){.inode = inode,
-						.is_current = inode_equal(inode, s->current)});
+	const struct former_match match = {.inode = inode,
+					   .is_current = inode_equal(inode, s->current)};
+
+	report(s, match, (struct bytes){0}, has_name_now(s, dir));
 	return ERR_OK;
 }
 
@@ -124,9 +185,9 @@ static enum err match_entries(struct search *s)
 		enum err e = past_lookup(s->v, &parent, s->name, PAST_NOW, &entry);
 
 		if (!e && !entry.ended)
-			e = match_entry(s, entry.inode);
+			e = match_entry(s, parent.at[0], entry.inode);
 		while (!e && history_names_next(s->v, &w, &h))
-			e = match_entry(s, h.inode);
+			e = match_entry(s, parent.at[0], h.inode);
 		if (s->v->bad)
 			return s->v->bad;
 		if (unless_absent(e))
@@ -139,20 +200,24 @@ static enum err match_entries(struct search *s)
 static enum err match_versions(struct search *s, struct inode_id dir)
 {
 	struct past_versions list = {0};
-	struct view_attr now = {0};
-	enum err e = past_versions(s->v, &(struct past_dir){1, {dir}}, s->name, &list);
+	const enum err e = past_versions(s->v, &(struct past_dir){1, {dir}}, s->name, &list);
+	bool has_successor = !e && has_name_now(s, dir);
+	struct shown unused;
 
-	if (!e && !inode_none(s->current))
-		e = view_stat(s->v, s->current, &now);
-	for (uint32_t k = 0; !e && k < list.count; k++) {
-		const struct bytes manifest = past_bytes(&list.at[k]);
-		const struct former_match match = {
-			.inode = list.at[k].inode,
-			.version = s->query->size ? list.at[k].dot : (struct dot){0},
-			.is_current = manifest_equal(manifest, now.content)};
+	for (uint32_t k = 0; !e && k < list.count; k++) { /* the latest first */
+		const struct past_version *version = &list.at[k];
+		const struct bytes manifest = past_bytes(version);
 
 		if (manifest_size(manifest) == s->query->size)
-			s->visit(s->arg, &match);
+			report(s,
+			       (struct former_match){
+				       .inode = version->inode,
+				       .version = s->query->size ? version->dot : (struct dot){0},
+				       .is_current = has_contents(s->v, s->current, manifest)},
+			       manifest, has_successor);
+		/* A file may have been saved by a rename, and then moved. */
+		if (!has_successor)
+			has_successor = locate(s->v, version->inode, &unused) == IS_IN_FOLDER;
 	}
 	past_versions_fini(&list);
 	return unless_absent(e);

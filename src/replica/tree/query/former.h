@@ -22,6 +22,10 @@ struct former_match {
 	struct dot
 		version; /* to be compared; zeros if the entry has no contents, and so is equal */
 	bool is_current; /* the path shows the same now */
+	/* The entry is in the folder, perhaps edited or moved, or a later file with its name is.
+	 * The trash does not count. */
+	bool still_exists;
+	const char *moved_to; /* its path from the root, if only that has changed; or NULL */
 };
 
 typedef void former_visit(void *arg, const struct former_match *match);

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 /* seed_methods.c - the control methods with which an adoption avoids downloads and old files */
 #include "daemon/rpc/file_load.h"
+#include "daemon/rpc/history/doubled_list.h"
+#include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hostseed.h"
 #include "replica/tree/query/former.h"
 #include <fcntl.h>
-#include <inttypes.h>
 #include <sys/stat.h>
 
 static enum err store(struct host *h, const char *path, struct hostseed_window *window)
@@ -26,8 +27,8 @@ static enum err store(struct host *h, const char *path, struct hostseed_window *
 					   : fail(ERR_UNREACHABLE);
 }
 
-/* Store missing chunks of the file at path.  fd is a memfd with its contents from offset on. */
-static enum exits on_seed(struct asked *a)
+/* Read the window of a request.  Its fd is a memfd with a local copy's contents from offset on. */
+static enum exits take_window(struct asked *a, struct hostseed_window *ret)
 {
 	const json_int_t offset = method_integer(a, "offset");
 	struct stat st;
@@ -37,16 +38,60 @@ static enum exits on_seed(struct asked *a)
 	/* Any other file might be under a peerfs mount, which the daemon must not touch. */
 	if (fcntl(a->fd, F_GET_SEALS) < 0 || fstat(a->fd, &st) < 0)
 		return folders_failed(&a->say, EXIT_USAGE, "the request has no memfd");
-	struct hostseed_window window = {.fd = a->fd,
-					 .range = {(uint64_t)offset, (uint64_t)st.st_size}};
+	ret->fd = a->fd;
+	ret->range = (struct span){(uint64_t)offset, (uint64_t)st.st_size};
+	return EXIT_DONE;
+}
 
+static json_t *window_json(const struct hostseed_window *w)
+{
+	return json_pack("{s:I, s:b}", "next", (json_int_t)w->next, "differs", w->differs);
+}
+
+/* Store missing chunks of the file at path. */
+static enum exits on_seed(struct asked *a)
+{
+	struct hostseed_window window = {0};
+	const enum exits x = take_window(a, &window);
+
+	if (x)
+		return x;
 	const enum err e = store(a->folder->host, a->rest, &window);
 
 	if (e)
 		return folders_failed(&a->say, exits_of(e), "cannot store %s: %s", a->path,
 				      err_text(e));
-	a->result =
-		json_pack("{s:I, s:b}", "next", (json_int_t)window.next, "differs", window.differs);
+	a->result = window_json(&window);
+	return EXIT_DONE;
+}
+
+/* Compare a local copy with a version, without fetching its chunks. */
+static enum exits on_compare_version(struct asked *a)
+{
+	struct hostseed_window window = {0};
+	struct host *h = a->folder->host;
+	struct inode_id file;
+	struct dot version;
+
+	if (!version_request_parse_id(method_text(a, "inode"), &file.inc, &file.op))
+		return method_lacks(a, "inode");
+	if (!version_request_parse_id(method_text(a, "version"), &version.inc, &version.op))
+		return method_lacks(a, "version");
+	const enum exits x = take_window(a, &window);
+
+	if (x)
+		return x;
+	enum err e = hostseed_compare(h, file, version, &window);
+
+	if (e == ERR_AGAIN)
+		e = file_load_version_nodes(h, file, version)
+			    ? hostseed_compare(h, file, version, &window)
+			    : fail(ERR_UNREACHABLE);
+	if (e)
+		return folders_failed(&a->say, exits_of(e),
+				      "cannot compare a version in \"%s\": %s", a->name,
+				      err_text(e));
+	a->result = window_json(&window);
 	return EXIT_DONE;
 }
 
@@ -62,14 +107,14 @@ static enum exits on_sync_blocks(struct asked *a)
 
 static void add_match(void *list, const struct former_match *match)
 {
-	json_t *o = json_pack("{s:b}", "current", match->is_current);
+	json_t *o = json_pack("{s:b, s:b}", "current", match->is_current, "exists",
+			      match->still_exists);
 
+	if (match->moved_to)
+		tell_put(o, "moved_to", match->moved_to);
 	if (match->version.inc) {
-		field_set(o, "inode",
-			  json_sprintf("%" PRIx64 ".%" PRIx64, match->inode.inc, match->inode.op));
-		field_set(o, "version",
-			  json_sprintf("%" PRIx64 ".%" PRIx64, match->version.inc,
-				       match->version.op));
+		field_set(o, "inode", version_request_id(match->inode.inc, match->inode.op));
+		field_set(o, "version", version_request_id(match->version.inc, match->version.op));
 	}
 	(void)json_array_append_new(list, o);
 }
@@ -104,7 +149,9 @@ static enum exits on_former_entries(struct asked *a)
 }
 
 const struct method seed_methods[] = {
+	{"compare_version", BY_NAME, on_compare_version, KEEPS_DATA},
 	{"former_entries", BY_PATH, on_former_entries, KEEPS_DATA},
+	{"note_doubled", BY_NAME, doubled_list_note, KEEPS_DATA},
 	{"seed", BY_PATH, on_seed, KEEPS_DATA},
 	{"sync_blocks", BY_NAME, on_sync_blocks, KEEPS_DATA},
 	{0},
