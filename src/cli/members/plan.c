@@ -433,7 +433,7 @@ static struct adopt_need find_need(const struct plan *p, const struct plan_folde
 
 	disk_find(need.store, &disk);
 	for (const struct plan_folder *f = p->folders; f < folder; f++) {
-		if (f->is_skipped || f->adopts == PLAN_OFF || f->disk.device != disk.device)
+		if (f->is_skipped || f->adopts == PLAN_OFF || f->disk.space != disk.space)
 			continue;
 		const struct adopt_need other = adopt_space_need(f->wanted_dir, &f->adoption.size,
 								 store_place_path(&f->store));
@@ -449,6 +449,7 @@ static struct adopt_need find_need(const struct plan *p, const struct plan_folde
 static enum exits update_originals(struct plan *p, struct plan_folder *f)
 {
 	f->moves = PLAN_OFF;
+	f->moves_for_copy = false;
 	if (!p->is_typed || f->is_skipped || f->adopts == PLAN_OFF)
 		return EXIT_DONE;
 	const struct adopt_need need = find_need(p, f);
@@ -475,7 +476,7 @@ uint64_t plan_other_bytes(const struct plan *p, const struct plan_folder *folder
 	uint64_t sum = folder->pending_bytes;
 
 	for (const struct plan_folder *f = p->folders; f < p->end; f++) {
-		if (f == folder || f->is_skipped || f->disk.device != folder->disk.device)
+		if (f == folder || f->is_skipped || f->disk.space != folder->disk.space)
 			continue;
 		if (f > folder && !f->is_choice_final) /* Earlier folders get the space first. */
 			continue;
@@ -495,6 +496,27 @@ static bool is_copy_proposed(const struct plan *p, const struct plan_folder *f, 
 				    .free_bytes = f->disk.free_bytes + freed,
 				    .disk_bytes = f->disk.total_bytes,
 				    .keepers = keepers});
+}
+
+/* Propose to remove the originals if only they keep a full copy from fitting. */
+static void make_room_for_copy(const struct plan *p, struct plan_folder *f)
+{
+	if (!p->is_typed || f->is_skipped || f->adopts == PLAN_OFF)
+		return;
+	if (removes_originals(f) || f->is_move_refused)
+		return;
+	if (f->is_choice_final && f->choice != SETUP_KEEP)
+		return;
+	if (is_copy_proposed(p, f, 0))
+		return;
+	const struct adopt_need need = find_need(p, f);
+
+	if (need.to_move == need.to_copy) /* They are on another disk. */
+		return;
+	f->moves = PLAN_PROPOSED; /* I4 */
+	f->moves_for_copy = is_copy_proposed(p, f, 0);
+	if (!f->moves_for_copy)
+		f->moves = PLAN_OFF;
 }
 
 static enum setup_choice propose_copy(const struct plan *p, const struct plan_folder *f)
@@ -588,9 +610,11 @@ enum exits plan_update(struct plan *p)
 		disk_find(store_place_path(&f->store), &f->disk);
 		f->pending_bytes = setup_pending_bytes(&f->disk, f->name);
 	}
-	for (struct plan_folder *f = p->folders; p->asks && f < p->end; f++)
+	for (struct plan_folder *f = p->folders; p->asks && f < p->end; f++) {
+		make_room_for_copy(p, f);
 		if (!f->is_choice_final)
 			f->choice = propose_copy(p, f);
+	}
 	propose_new_folders_dir(p);
 	return EXIT_DONE;
 }

@@ -49,7 +49,9 @@ struct plan_folder {
 	const char *place; /* the name of its directory on the inviting device, or "" */
 	struct adopt_start adoption; /* of the files in wanted_dir */
 	enum plan_consent adopts;
-	enum plan_consent moves; /* the originals, because they cannot stay */
+	enum plan_consent moves; /* the originals, because their space is needed */
+	bool moves_for_copy; /* only the full copy needs it, so the user may refuse */
+	bool is_move_refused;
 	char dir[PATHS_MAX]; /* wanted_dir, or a place beside it if its files are not adopted */
 	bool is_prepared, made_dir; /* by point_prepare() */
 	enum exits dir_error; /* the folder is joined without a mount, to save the code */

@@ -108,6 +108,32 @@ static const char *members_of(const struct plan_folder *f)
 	return TEXT("all members of \"%s\"", f->name);
 }
 
+static void add_originals(const struct plan_folder *f)
+{
+	const struct plan *p = view.plan;
+	const bool is_space_needed = f->moves != PLAN_OFF;
+	const bool must_move = is_space_needed && !f->moves_for_copy;
+	const bool stay = !f->adoption.record.move && !is_space_needed;
+	const char *note =
+		TEXT("Leaving the folder with your files will need %s of free space again.",
+		     format_bytes(f->adoption.size.bytes).text);
+
+	if (must_move)
+		note = TEXT("The disk has too little free space to keep them too.\n%s", note);
+	else if (is_space_needed)
+		note = TEXT("A full copy needs their space.\n%s", note);
+	/* A script's --adopt has always left the originals without a question. */
+	add_switch(
+		ITEM_MOVE, p->given->move || !p->is_typed || must_move,
+		(struct form_line){
+			.label = "The originals",
+			.is_on = stay,
+			.text = TEXT("stay in %s", f->adoption.record.source),
+			.off_text =
+				"are removed as they are copied, without waiting for a second copy",
+			.note = stay ? NULL : note});
+}
+
 static void add_adoption(const struct plan_folder *f)
 {
 	const struct plan *p = view.plan;
@@ -127,20 +153,8 @@ static void add_adoption(const struct plan_folder *f)
 					      : TEXT("Share the files in %s with %s (%s)",
 						     f->wanted_dir, members_of(f), amount),
 			   .off_note = TEXT("They stay private in %s.", f->wanted_dir)});
-	if (f->adopts == PLAN_OFF)
-		return;
-	const bool must_move = f->moves != PLAN_OFF;
-
-	/* A script's --adopt has always left the originals without a question. */
-	add_switch(ITEM_MOVE, p->given->move || !p->is_typed || must_move,
-		   (struct form_line){
-			   .label = "The originals",
-			   .is_on = !a->record.move && !must_move,
-			   .text = TEXT("stay in %s", a->record.source),
-			   .off_text = "are removed, each when its copy is safe",
-			   .note = must_move
-					   ? "The disk has too little free space to keep them too."
-					   : NULL});
+	if (f->adopts != PLAN_OFF)
+		add_originals(f);
 }
 
 static const char *list_paths(const struct adopt_paths *paths, uint64_t limit)
@@ -482,11 +496,25 @@ static enum exits cancel(const struct plan *p)
 			   p->kind == PLAN_CREATE ? "created" : "joined");
 }
 
+/* Keep the originals that only a full copy wanted gone.  Returns true if there were any. */
+static bool refuse_optional_moves(struct plan *p)
+{
+	bool has_any = false;
+
+	for (struct plan_folder *f = p->folders; f < p->end; f++) {
+		f->is_move_refused |= f->moves_for_copy;
+		has_any |= f->moves_for_copy;
+	}
+	return has_any;
+}
+
 /* Take those steps out of the plan, or cancel a command that is pointless without them. */
 static enum exits refuse_proposals(struct plan *p)
 {
 	const bool must_adopt = p->kind == PLAN_CREATE || p->given->adopt;
 
+	if (refuse_optional_moves(p)) /* The next question has the other steps. */
+		return EXIT_DONE;
 	for (struct plan_folder *f = p->folders; f < p->end; f++) {
 		if (f->moves == PLAN_PROPOSED && must_adopt)
 			return cancel(p);
@@ -513,8 +541,10 @@ static void change_folder(struct plan *p, const struct form_answer *answer)
 		(void)plan_set_dir(p, f, answer->value);
 	if (item == ITEM_ADOPT)
 		f->adopts = is_on ? PLAN_ON : PLAN_OFF;
-	if (item == ITEM_MOVE)
+	if (item == ITEM_MOVE) {
 		a->record.move = !is_on;
+		f->is_move_refused = is_on;
+	}
 	if (item == ITEM_STIGNORE)
 		a->copies_stignore = is_on;
 	if (item == ITEM_IGNORE_TOOLS)

@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from adopting import put
+from adopting import put, seal
 from devices import eventually, helper, pair, read, write
 from setting_up import CREATED_PLACES, PROPOSED_PLACES, SPACE, TYPED_PLACES, start_pairing
 from small_disks import MIB
@@ -34,9 +34,9 @@ def ending(text):
 
 
 @helper
-def small_disk(device):
+def small_disk(device, mib=32):
     os.mkdir(disk := device.home + "-disk")
-    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=32m,mode=700", "tmpfs", disk])
+    subprocess.check_call(["mount", "-t", "tmpfs", "-o", f"size={mib}m,mode=700", "tmpfs", disk])
     return disk
 
 
@@ -161,6 +161,30 @@ def a_plan_that_is_shown_fits(make, command, files, outcome):
         assert len(lines) <= 6 and lines[-1].endswith("peerfs invite docs"), lines
         assert len(os.listdir(place + ".before-peerfs")) == len(files)
     assert is_untouched()
+
+
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("command, answers", [("create", "y"), ("join", "y"), ("join", "ny")])
+def the_originals_make_room_for_a_full_copy(make, command, answers):
+    a = make("alpha")
+    disk = small_disk(a, 160)
+    write(disk + "/other data", bytes(110 * MIB))
+    pictures = {f"{number}.jpg": os.urandom(MIB) for number in range(16)}
+    put(place := disk + "/Pictures", pictures)
+    what = "docs"
+    if command == "join":
+        (b := make("beta")).create()
+        put(b.dir, pictures)
+        seal(b)
+        what = b.invite()
+    asking = Terminal(a, command, what, place, "--store", disk + "/store")
+    plan = asking.plan()
+    assert "A full copy needs their space" in plan and "will need 16.0 MiB" in plan, plan
+    assert "remove the originals" in asking.question()
+    asking.answer(*answers).finish()
+    assert a.status()["mount"] == place
+    assert all(read(f"{place}/{name}") == data for name, data in pictures.items())
+    assert a.status()["keeps"] == (answers == "y") != os.path.exists(place + ".before-peerfs")
 
 
 @pytest.mark.slow(3)
