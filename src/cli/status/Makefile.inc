@@ -17,6 +17,7 @@ libcli_a_SOURCES += \
 	src/cli/status/safety.c src/cli/status/safety.h \
 	src/cli/status/show_checkpoints.c src/cli/status/show_checkpoints.h \
 	src/cli/status/show_ignore.c src/cli/status/show_ignore.h \
+	src/cli/status/show_doubled.c src/cli/status/show_doubled.h \
 	src/cli/status/show_originals.c src/cli/status/show_originals.h \
 	src/cli/status/show_purge.c src/cli/status/show_purge.h \
 	src/cli/status/show_space.c src/cli/status/show_space.h \

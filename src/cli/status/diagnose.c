@@ -14,6 +14,7 @@
 #include "cli/status/safety.h"
 #include "cli/status/show_alerts.h"
 #include "cli/status/show_checkpoints.h"
+#include "cli/status/show_doubled.h"
 #include "cli/status/show_ignore.h"
 #include "cli/status/show_metered.h"
 #include "cli/status/show_offers.h"
@@ -918,6 +919,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		show_paper_diagnose(problems, folder);
 		show_checkpoints_diagnose(problems, folder, members);
 		show_ignore_diagnose(problems, folder);
+		show_doubled_diagnose(problems, folder);
 		show_purge_diagnose(problems, folder);
 		skew_diagnose(problems, folder);
 		show_space_diagnose(problems, folder);

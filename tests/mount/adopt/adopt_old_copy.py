@@ -8,9 +8,9 @@ import shutil
 import pytest
 
 from adopting import aside, commit, contents, git, put, seal
-from devices import helper, read, write
-from findings import problems_in
-from freedesktop import TRASH, trash
+from devices import eventually, helper, read, write
+from findings import expect_problem, problems_in
+from freedesktop import TRASH, meet, trash
 from reports import is_ignored
 from saving import save_by_rename
 
@@ -157,3 +157,26 @@ def repositories_stay_clean(make):
     expected = contents(b.dir)
     b.run(*REMOVE, code=3)
     assert contents(b.dir) == expected
+
+
+@pytest.mark.slow(2)
+def every_member_lists_the_doubled_files(make):
+    a, b = share(make, files_named("dir/one.txt", "two", "three", "Thumbs.db"))
+    os.unlink(b.path("three"))
+    put(b.dir, files_named("dir/one.txt", "two", "three/file", "Thumbs.db"))
+    assert join(a, b)["renamed"] == 4
+    os.rename(b.path("dir"), b.path("moved"))
+    save_by_rename(b.path("two (from beta)"), b"still unsettled")
+    meet(a, b)
+    pairs = [("moved/one.txt", "moved/one (from beta).txt"), ("three", "three (from beta)"),
+             ("two", "two (from beta)")]
+    expect_problem(a, "doubled", notifications=False)
+    for device in a, b:
+        assert sorted((p["path"], p["copy"]) for p in device.status()["doubled"]) == pairs
+        text = " ".join(device.run("status").split())
+        assert all(f'"{path}" and "{copy}"' in text for path, copy in pairs), text
+    os.unlink(a.path("three"))
+    os.rename(a.path("two (from beta)"), a.path("two"))
+    assert len(a.status()["doubled"]) == 1
+    trash(a, "moved")
+    eventually(lambda: "doubled" not in problems_in(b.json("status")), what="the end of the note")
