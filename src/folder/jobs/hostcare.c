@@ -206,7 +206,7 @@ static void measure(struct host *h, const struct host_policy *p, uint64_t write_
 	ev->policy.working_set.total_bytes = cache_capacity(cache);
 	/* Dead space must come back before the limit is reached, or live files would go instead. */
 	reclaim_set_limits(h->reclaim, cache->size - MIN(cache->size, cache_headroom(cache) / 2),
-			   cache->keep_free + CACHE_BLOCK_BYTES);
+			   MAX(cache->keep_free + CACHE_BLOCK_BYTES, cache->disk.others.goal));
 }
 
 static enum err look(struct host *h)

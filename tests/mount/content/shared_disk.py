@@ -296,8 +296,10 @@ def a_cache_yields_to_a_waiting_keeper(make, kind, cache_size):
                 eventually(lambda: laptop.status("docs")["no_room"], what="the stop")
                 size = MIB
             write(desk.path("scans"), os.urandom(size))
-            eventually(lambda: laptop.json("du", "docs")["local"] == size, what="the documents")
-            assert 0 < laptop.json("du", "films")["local"] < 10 * MIB
+            eventually(lambda: laptop.json("du", "films")["local"] < 10 * MIB, what="the eviction")
+            if kind != "btrfs":  # It takes several commits to free such small extents.
+                eventually(lambda: laptop.json("du", "docs")["local"] == size, what="the copy")
+            assert laptop.json("du", "films")["local"] > 0
 
 
 @pytest.mark.slow(3)

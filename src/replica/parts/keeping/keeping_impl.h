@@ -86,7 +86,8 @@ struct node_cache { /* written by node_cache.c */
 	uint64_t collects_usec; /* when the round asked it */
 	uint64_t waits_usec; /* of the last step, if it ended waiting for receipts; or 0 */
 	int64_t fetch_began_ms; /* of the running "peerfs fetch" */
-	uint64_t free_goal; /* of struct disk_order */
+	uint64_t free_goal; /* of struct disk_order, until a round begins to serve it */
+	uint64_t served_until_usec; /* no further goal is accepted before this; or 0 */
 	bool no_room; /* the disk is at keep_free, or a keeper's file waits at the reserve */
 	bool is_outgrown; /* node_cache_is_outgrown() */
 	struct helper_cache helper;

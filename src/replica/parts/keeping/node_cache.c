@@ -26,6 +26,9 @@
  * I4  a round goes beyond it only on a fresh measurement of the disk
  * I5  a restart grants a keeper no further part of the reserve
  * I6  the reserve is not reported, here or to members, unless a kept file waits for it
+ * I7  after a round for a waiting keeper, another follows only once that keeper has continued, or
+ *     after SERVED_USEC: btrfs and ZFS show freed space late, and the whole cache would go
+ *meanwhile
  *
  * Row: STATE_CONTACT self 't' -> taken * 2 + has_started_over, of struct cache
  */
@@ -50,6 +53,7 @@
 
 #define COLLECTOR_WAIT_USEC (UINT64_C(2) * 1000 * 1000) /* while it waits for something itself */
 #define SAFE_KEEPERS 2 /* so many survive the loss of one */
+#define SERVED_USEC (UINT64_C(45) * 1000 * 1000) /* btrfs commits every 30 s */
 #define FRESH_USEC (UINT64_C(2) * 1000 * 1000) /* for a measurement of the disk */
 
 static bool reaches_keeper(const struct node *n)
@@ -523,6 +527,10 @@ static void begin_round(struct node *n)
 		c->unused_bytes = 0;
 	else
 		cache_round_began(&c->limits, n->now);
+	if (c->free_goal && !c->spares_used) { /* I7 */
+		c->served_until_usec = n->now + SERVED_USEC;
+		c->free_goal = 0;
+	}
 	node_contact_dial(n);
 }
 
@@ -632,6 +640,10 @@ enum err node_cache_tick(struct node *n)
 	enum err e = ERR_OK;
 
 	streambuf_tick(fetch_stream(n->fetch), n->now);
+	if (c->served_until_usec && c->served_until_usec <= n->now) {
+		c->served_until_usec = 0;
+		c->limits.is_stale = true;
+	}
 	if (c->round == ROUND_IDLE && round_due(n) <= n->now && needs_measurement(n))
 		c->limits.is_stale = true; /* That postpones the round. */
 	if (c->round == ROUND_IDLE && !evict_is_busy(evict) && round_due(n) <= n->now) {
@@ -656,15 +668,17 @@ enum err node_cache_tick(struct node *n)
 
 uint64_t node_cache_deadline(const struct node *n)
 {
-	const uint64_t stream_due = streambuf_deadline(fetch_stream(n->fetch));
+	const uint64_t served_usec = n->cache->served_until_usec;
+	const uint64_t timer_due = MIN(streambuf_deadline(fetch_stream(n->fetch)),
+				       served_usec ? served_usec : UINT64_MAX);
 
 	if (evict_is_busy(n->evict))
-		return evict_has_work(n->evict) ? 0 : stream_due;
+		return evict_has_work(n->evict) ? 0 : timer_due;
 	if (n->cache->round == ROUND_SEARCHES)
 		return 0;
 	if (n->cache->round == ROUND_EVICTS)
-		return receipts_is_waiting(n->cache->helper.batch) ? stream_due : 0;
-	return MIN(n->cache->round == ROUND_IDLE ? round_due(n) : collected_at(n), stream_due);
+		return receipts_is_waiting(n->cache->helper.batch) ? timer_due : 0;
+	return MIN(n->cache->round == ROUND_IDLE ? round_due(n) : collected_at(n), timer_due);
 }
 
 bool node_cache_is_busy(const struct node *n)
@@ -718,10 +732,10 @@ static void update_evictable(struct node *n)
 	if (!node_share_can_evict(n))
 		return;
 	const struct cache_demand demand = demand_of(n);
-	const bool has_failed = limits->fell_short && cache_excess(limits, &demand) > 0;
+	const bool is_asked = n->cache->served_until_usec || cache_excess(limits, &demand) > 0;
 
 	limits->evictable = MIN(node_share_evictable(n), limits->policy.usage.stored);
-	limits->can_yield = demand.can_evict && !has_failed;
+	limits->can_yield = demand.can_evict && !(is_asked && limits->fell_short);
 }
 
 /* Return the space above keep_free that this folder leaves to a keeper on its disk. */
@@ -735,7 +749,7 @@ static uint64_t space_to_leave(const struct node *n, const struct disk_order *or
 		return 0;
 	if (!node_share_can_evict(n))
 		return 0;
-	return order->free_goal - MIN(order->free_goal, keep_free);
+	return n->cache->free_goal - MIN(n->cache->free_goal, keep_free);
 }
 
 void node_cache_configure(struct node *n, const struct cache_policy *policy)
@@ -749,7 +763,9 @@ void node_cache_configure(struct node *n, const struct cache_policy *policy)
 	update_evictable(n);
 	const struct disk_order order = node_collect_order(n);
 
-	c->free_goal = order.free_goal;
+	if (!policy->disk.others.goal)
+		c->served_until_usec = 0;
+	c->free_goal = c->served_until_usec ? 0 : order.free_goal; /* I7 */
 	cache_set_leaves(&c->limits, space_to_leave(n, &order));
 	if (order.goes_first)
 		cache_start_over(&c->limits);

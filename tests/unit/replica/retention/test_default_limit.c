@@ -4,6 +4,7 @@
 #include "base/duration.h"
 #include "brakefix.h"
 #include "replica/node_impl.h"
+#include "replica/parts/gc/node_collect.h"
 #include "replica/parts/keeping/keeping_impl.h"
 #include "replica/parts/keeping/node_evict.h"
 #include "replica/parts/keeping/node_share.h"
@@ -18,6 +19,8 @@ static struct pair p;
 static struct side *const nas = &p.a, *const laptop = &p.b;
 static uint64_t disk_bytes, keep_free; /* the laptop's store and free space together; its setting */
 static uint32_t files_made;
+static uint64_t shown_free; /* the most free space that the disk shows, as btrfs before a commit */
+static struct disk_claim others;
 
 static struct bytes new_contents(void)
 {
@@ -59,8 +62,9 @@ static void rest(void)
 		ev.policy.cache = (struct cache_policy){
 			.keep_free = keep_free,
 			.usage = {.stored = stored,
-				  .available = disk_bytes - MIN(disk_bytes, stored)},
-			.disk.folders = 1};
+				  .available =
+					  MIN(disk_bytes - MIN(disk_bytes, stored), shown_free)},
+			.disk = {.folders = 1, .others = others}};
 		ev.policy.working_set = (struct working_set_policy){.window_ms = 30 * DAY_MS};
 		assert_int_equal(pair_step(laptop, &ev), ERR_OK);
 		pair_run(&p);
@@ -90,6 +94,8 @@ static int start(void **state)
 	pair_init(&p, ROLE_WRITER);
 	disk_bytes = ROOMY;
 	keep_free = files_made = 0;
+	shown_free = UINT64_MAX;
+	others = (struct disk_claim){0};
 	hold(nas, EV_KEEP, INODE_ROOT, true);
 	return 0;
 }
@@ -317,6 +323,56 @@ static void a_low_disk_takes_exempt_files_last_and_says_so(void **state)
 	assert_true(node_evict_has_undone_fetch(laptop->node));
 }
 
+static void let_keeper_wait(uint64_t bytes)
+{
+	const uint64_t available = disk_bytes - stored_bytes();
+
+	others = (struct disk_claim){.lacks = bytes,
+				     .room = bytes,
+				     .for_all = {bytes, bytes},
+				     .goal = available + bytes};
+	for (int k = 0; k < 4; k++)
+		rest();
+}
+
+static void a_waiting_keeper_gets_what_it_needs_and_no_more(void **state)
+{
+	struct inode_id read[COUNT];
+
+	(void)state;
+	put(nas, read, COUNT);
+	read_files(read, COUNT);
+	make_unsafe();
+	leave_free(2 * COUNT * FILE_BYTES);
+	let_keeper_wait((COUNT + 1) * FILE_BYTES);
+	assert_int_equal(count_local(read, COUNT), COUNT);
+	shown_free = disk_bytes - stored_bytes();
+	let_keeper_wait(FILE_BYTES);
+	const uint32_t left = count_local(read, COUNT);
+
+	assert_in_range(left, COUNT - 3, COUNT - 1);
+	/* The keeper needs more, and has not continued in between. */
+	shown_free = UINT64_MAX;
+	let_keeper_wait(FILE_BYTES);
+	for (int k = 0; k < 4; k++)
+		rest();
+	assert_in_range(count_local(read, COUNT), left - 3, left - 1);
+}
+
+static void a_safe_folder_stays_safe_while_a_keeper_waits(void **state)
+{
+	struct inode_id read[COUNT];
+
+	(void)state;
+	put(nas, read, COUNT);
+	read_files(read, COUNT);
+	leave_free(2 * COUNT * FILE_BYTES);
+	assert_true(node_collect_claim(laptop->node).cached >= COUNT * FILE_BYTES);
+	let_keeper_wait(FILE_BYTES);
+	assert_int_equal(count_local(read, COUNT), COUNT);
+	assert_int_equal(node_collect_claim(laptop->node).cached, 0); /* so history may yield */
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, start, stop)
 
 int main(void)
@@ -331,6 +387,8 @@ int main(void)
 		CASE(own_files_that_are_read_back_go),
 		CASE(fetched_files_stay_for_a_day),
 		CASE(a_low_disk_takes_exempt_files_last_and_says_so),
+		CASE(a_waiting_keeper_gets_what_it_needs_and_no_more),
+		CASE(a_safe_folder_stays_safe_while_a_keeper_waits),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
