@@ -13,6 +13,7 @@
 #include "cli/members/join_input.h"
 #include "cli/members/offering.h"
 #include "cli/members/paper_folders.h"
+#include "cli/members/recovery_offer.h"
 #include "cli/members/until.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
@@ -82,6 +83,12 @@ static enum exits run_compatible(const struct call *call)
 	output_set_text("folder", folder);
 	output_set("compatible", json_boolean(value));
 	return EXIT_DONE;
+}
+
+static bool manages_invitations(const struct call *call)
+{
+	return command_flag(call, "list") || command_flag(call, "revoke") ||
+	       command_flag(call, "cancel");
 }
 
 static enum exits manage_invitations(const struct call *call, const json_t *folders)
@@ -185,8 +192,7 @@ static enum exits invite(const struct call *call, json_t *folders, enum own_verd
 			     .qr = command_flag(call, "qr")};
 	const bool print = command_flag(call, "print");
 
-	if (command_flag(call, "list") || command_flag(call, "revoke") ||
-	    command_flag(call, "cancel"))
+	if (manages_invitations(call))
 		return manage_invitations(call, folders);
 	for (int k = 0; k < call->count; k++) {
 		const enum exits x = whole_folder_confirm(call, k);
@@ -270,6 +276,8 @@ static enum exits run_invite(const struct call *call)
 
 	if (!invited || invited == EXIT_PARTLY)
 		paper_folders_mention_shared(paper_before);
+	if (!invited && !manages_invitations(call))
+		recovery_offer_if_due(folders);
 	return invited ? invited : x;
 }
 

@@ -38,7 +38,7 @@ class Terminal:
         """Everything that the command has printed so far, with escape sequences."""
         return self.received.decode(errors="replace").replace("\r\n", "\n")
 
-    def _read(self, deadline):
+    def read(self, deadline):
         """Wait for more output.  Returns False once the command has closed the terminal."""
         if not select.select([self.master], [], [], max(0, deadline - time.monotonic()))[0]:
             self.process.kill()
@@ -54,7 +54,7 @@ class Terminal:
         """Wait until the output contains a string, or until a function of it returns true."""
         deadline = time.monotonic() + PATIENCE
         while not (wanted(self.text) if callable(wanted) else wanted in self.text):
-            assert self._read(deadline), f"{wanted!r} is missing in {self.text!r}"
+            assert self.read(deadline), f"{wanted!r} is missing in {self.text!r}"
         return self
 
     def type(self, keys):
@@ -73,7 +73,7 @@ class Terminal:
         """Wait for the next question, and return its line.  Returns None if the command ends."""
         deadline = time.monotonic() + PATIENCE
         while len(found := list(QUESTION.finditer(self.text))) <= self.answered:
-            if not self._read(deadline):
+            if not self.read(deadline):
                 return None
         return self.text[:found[self.answered].end()].split("\n")[-1]
 
@@ -114,7 +114,7 @@ class Terminal:
             if self.text.endswith(RECOVERY_OFFER + " [Y/n] ") and (
                     len(QUESTION.findall(self.text)) > self.answered):
                 self.answer("n")
-            if not self._read(deadline):
+            if not self.read(deadline):
                 break
         os.close(self.master)
         status = self.process.wait(PATIENCE)

@@ -14,7 +14,6 @@
 #include "cli/members/pair.h"
 #include "cli/members/person.h"
 #include "cli/members/qr.h"
-#include "cli/members/recovery_offer.h"
 #include "cli/members/until.h"
 #include "cli/status/dht_notes.h"
 #include "cli/status/firewall.h"
@@ -360,36 +359,6 @@ static void warn_if_local(const char *text)
 		    "BitTorrent DHT; see: peerfs help invite");
 }
 
-/* A recovery key counts as an admin. */
-static size_t count_admins(const json_t *members, const char *folder)
-{
-	const json_t *member;
-	size_t i, count = 0;
-
-	json_array_foreach(members, i, member)
-	{
-		count += field_is(member, "folder", folder) && field_is(member, "role", "admin");
-	}
-	return count;
-}
-
-/* Unlike a pairing, a printed invitation leads to no second admin and no recovery page. */
-static void warn_if_only_admin(const json_t *folders)
-{
-	json_auto_t *peers = peek_daemon("peers", NULL);
-
-	for (size_t k = 0; k < json_array_size(folders); k++) {
-		const char *name = name_at(folders, k);
-
-		if (count_admins(json_object_get(peers, "peers"), name) == 1)
-			output_warn(
-				"this device is the only admin of \"%s\", so nobody could revoke "
-				"it if it were stolen. Add a second admin, or run: peerfs "
-				"recovery --print %s",
-				name, output_quote(name));
-	}
-}
-
 static void replace_names(json_t *folders, const json_t *choice)
 {
 	json_auto_t *chosen = own_folders_chosen(choice);
@@ -466,8 +435,6 @@ enum exits inviting_issue(const struct inviting *options)
 		return x;
 	if (options->is_all || options->is_unnamed)
 		output_warn("this invitation is for %s", quote_names(terms.folders));
-	if (terms.role != ROLE_HELPER && confirm_is_typed())
-		warn_if_only_admin(terms.folders);
 	if (terms.owner == OWN_NO && lacks_label(&terms))
 		output_warn("after it has joined, record whose computer it is: peerfs label DEVICE "
 			    "PERSON");
@@ -648,7 +615,6 @@ enum exits inviting_pair(const struct inviting *options)
 	}
 	if (x)
 		return x;
-	const bool is_first_pairing = recovery_offer_is_alone();
 	json_auto_t *members = namesakes_list_members();
 	struct pairing_hint hint;
 
@@ -671,7 +637,5 @@ enum exits inviting_pair(const struct inviting *options)
 					     .arg = &terms});
 	(void)cancel_unused(&terms, 0, true); /* none are left after report_joining() */
 	pair_restore_signals();
-	if (!x && is_first_pairing)
-		recovery_offer(NULL);
 	return x;
 }

@@ -368,11 +368,18 @@ static void set_up(const struct plan *p, struct plan_folder *f)
 static enum exits send_offers(const struct plan *p)
 {
 	json_auto_t *chosen = chosen_computers(p);
-	const enum exits x = offering_send(p->folders->name, chosen);
 
-	if (p->is_typed && !p->paper.has_choice && !plan_offers(p, role_text(ROLE_ADMIN)))
-		recovery_offer("This computer is the folder's only admin.");
-	return x;
+	return offering_send(p->folders->name, chosen);
+}
+
+static bool has_other_devices(const struct plan *p)
+{
+	const json_t *folders = json_object_get(p->status, "folders");
+
+	for (size_t k = 0; k < json_array_size(folders); k++)
+		if (field_number(json_array_get(folders, k), "members") > 1)
+			return true;
+	return false;
 }
 
 /* Say what a new folder lacks that the user's other folders have. */
@@ -382,18 +389,20 @@ static void advise_new_folder(const struct plan *p)
 	const bool knows_none = !p->given->offer_to && !json_array_size(p->computers);
 	char advice[512];
 
-	if (knows_none && !recovery_offer_is_alone()) {
+	if (knows_none && has_other_devices(p)) {
 		(void)snprintf(advice, sizeof(advice),
 			       ". To offer it, run: peerfs invite %s --to DEVICE",
 			       output_quote(name));
 		output_say("\"%s\" was not offered, because no other computer is known as yours%s",
 			   name, dialog_advice(advice));
 	}
-	if (recovery_offer_is_left_out(name)) {
-		(void)snprintf(advice, sizeof(advice),
-			       ". To add one, run: peerfs recovery --print %s", output_quote(name));
-		output_say("your recovery keys do not cover \"%s\"%s", name, dialog_advice(advice));
-	}
+	json_auto_t *folder = peek_folder(name), *names = json_pack("[s]", name);
+
+	if (paper_need_parse(field_text(folder, "paper_need")) == PAPER_NEEDS_WORDS)
+		output_say("your recovery paper does not cover \"%s\"%s", name,
+			   dialog_advice(". With its words, run: peerfs recovery --paper"));
+	if (plan_offers(p, NULL) && !p->paper.has_choice) /* Otherwise the plan has asked. */
+		recovery_offer_if_due(names);
 }
 
 /* Name the defaults that only a typed command has.  In a subshell, under a wrapper program, or

@@ -19,6 +19,8 @@
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "os/field.h"
+#include <sys/stat.h>
+#include <unistd.h>
 
 struct page {
 	const json_t *folders[OFFERS_MAX]; /* the first one of each key */
@@ -27,60 +29,36 @@ struct page {
 	bool has_paper; /* as its first key */
 };
 
-bool recovery_offer_is_alone(void)
-{
-	json_auto_t *status = peek_status();
-	const json_t *folders = json_object_get(status, "folders");
+#define BECAUSE(verdict, reason) ((struct recovery_decision){verdict, reason})
 
-	for (size_t k = 0; k < json_array_size(folders); k++)
-		if (field_number(json_array_get(folders, k), "members") > 1)
-			return false;
-	return json_array_size(folders) > 0;
+struct recovery_decision recovery_offer_decide(const struct recovery_facts *f)
+{
+	if (!f->is_watched)
+		return BECAUSE(RECOVERY_NOTHING, "nobody would copy the words");
+	if (!f->is_admin || f->has_key)
+		return BECAUSE(RECOVERY_NOTHING, "it cannot get a key, or has one");
+	if (f->need == PAPER_NEEDS_PRINTING && !f->was_paper_offered)
+		return BECAUSE(RECOVERY_PAPER, "it is private");
+	if (f->need != PAPER_NEEDS_NOTHING)
+		return BECAUSE(RECOVERY_NOTHING, "she has a paper, or has declined it");
+	if (!f->is_given || f->was_offered)
+		return BECAUSE(RECOVERY_NOTHING, "this is not the time to ask");
+	if (f->is_run_by_team)
+		return BECAUSE(RECOVERY_NOTHING, "another admin can take over");
+	return BECAUSE(RECOVERY_KEY, "her paper is not for this folder");
 }
 
-static bool has_key(const json_t *members, const char *folder)
+/* An empty file records each offer that was declined.  Returns its path, which the next call
+ * overwrites. */
+static const char *mark_of(const json_t *folder, enum recovery_verdict verdict)
 {
-	for (size_t k = 0; k < json_array_size(members); k++) {
-		const json_t *member = json_array_get(members, k);
+	static char path[2 * PATHS_MAX];
+	static struct paths paths;
 
-		if (field_is(member, "folder", folder) && field_flag(member, "sheet") &&
-		    field_is(member, "role", "admin"))
-			return true;
-	}
-	return false;
-}
-
-bool recovery_offer_is_left_out(const char *folder)
-{
-	json_auto_t *status = peek_status();
-	const json_t *folders = json_object_get(status, "folders");
-
-	for (size_t k = 0; k < json_array_size(folders); k++)
-		if (field_is(json_array_get(folders, k), "name", folder))
-			return field_flag(json_array_get(folders, k), "recovery_key_missing");
-	return false;
-}
-
-static bool lacks_key(const json_t *peers, const json_t *folder)
-{
-	return !has_key(json_object_get(peers, "peers"), field_text(folder, "name"));
-}
-
-/* Return the folders that a first paper would own, or none if this computer has a paper. */
-static json_t *list_private_folders(void)
-{
-	json_auto_t *survey = peek_daemon("paper", NULL);
-	json_t *list = json_array(), *folder;
-	size_t i;
-
-	if (json_object_get(survey, "paper"))
-		return list;
-	json_array_foreach(json_object_get(survey, "folders"), i, folder)
-	{
-		if (paper_folders_verdict(folder) == PAPER_DUE)
-			(void)json_array_append(list, folder);
-	}
-	return list;
+	(void)client_paths(&paths);
+	(void)snprintf(path, sizeof(path), "%s/offered-%s-%.16s", paths.data,
+		       verdict == RECOVERY_PAPER ? "paper" : "key", field_text(folder, "id"));
+	return path;
 }
 
 static bool is_listed(const json_t *folders, const char *name)
@@ -91,30 +69,27 @@ static bool is_listed(const json_t *folders, const char *name)
 	return false;
 }
 
-static void choose_folders(struct page *page, const json_t *folders, const json_t *private_folders,
-			   const char *only)
+/* entry is the folder in the answer to "paper", and folder in that to "status". */
+static void consider(struct page *page, struct recovery_facts facts, json_t *entry, json_t *folder)
 {
-	json_auto_t *peers = peek_daemon("peers", NULL);
-	const json_t *folder;
-	size_t i;
+	facts.is_admin = field_flag(entry, "admin");
+	facts.has_key = field_flag(folder, "recovery_key");
+	facts.need = paper_need_parse(field_text(entry, "paper_need"));
+	facts.was_offered = access(mark_of(entry, RECOVERY_KEY), F_OK) == 0;
+	facts.is_run_by_team = field_flag(entry, "other_people") &&
+			       field_number(json_object_get(folder, "safety"), "admins") > 1;
+	const enum recovery_verdict verdict = recovery_offer_decide(&facts).verdict;
 
-	json_array_foreach(private_folders, i, folder)
-	{
-		if (!page->count && lacks_key(peers, folder))
-			page->folders[page->count++] = folder;
-	}
-	page->has_paper = page->count > 0;
-	json_array_foreach(folders, i, folder)
-	{
-		if (only && !field_is(folder, "name", only))
-			continue;
-		if (!field_is(folder, "role", "admin") || !lacks_key(peers, folder))
-			continue;
-		if (is_listed(private_folders, field_text(folder, "name")))
-			continue;
-		if (page->count < OFFERS_MAX)
-			page->folders[page->count++] = folder;
-	}
+	if (verdict == RECOVERY_NOTHING || page->count == OFFERS_MAX)
+		return;
+	if (verdict == RECOVERY_PAPER && page->has_paper)
+		return;
+	page->folders[page->count++] = folder;
+	if (verdict == RECOVERY_KEY)
+		return;
+	page->folders[page->count - 1] = page->folders[0];
+	page->folders[0] = folder;
+	page->has_paper = true;
 }
 
 /* Ask the daemon again: the first computer may have joined during the question. */
@@ -185,10 +160,8 @@ static void register_paper(const struct new_key *key, const json_t *folders)
 	}
 }
 
-static bool is_wanted(const struct page *page, const char *reason)
+static bool is_wanted(const struct page *page)
 {
-	if (reason)
-		confirm_explain(reason);
 	confirm_explain("If your computers are lost or stolen, the words on a recovery paper get\n"
 			"your folders back from a device that still has them.");
 	if (page->has_paper)
@@ -196,39 +169,69 @@ static bool is_wanted(const struct page *page, const char *reason)
 	return confirm_or(true, "Show the recovery paper now?");
 }
 
-static void offer(const char *reason, const char *only)
+/* Show the page if the user wants it, and erase it.  private_folders are those of its paper. */
+static void show(struct page *page, bool is_asked_for, const json_t *private_folders)
+{
+	const bool is_confirmed = is_asked_for && make_keys(page, private_folders) &&
+				  paper_print_show(page->keys, page->count, true) == SHOWN_DONE;
+
+	if (is_confirmed && page->has_paper)
+		register_paper(page->keys, private_folders);
+	for (size_t k = page->has_paper; is_confirmed && k < page->count; k++)
+		register_key(&page->keys[k]);
+	for (size_t k = 0; !is_confirmed && k < page->count; k++) {
+		const bool is_paper = k == 0 && page->has_paper;
+		const char *mark =
+			mark_of(page->folders[k], is_paper ? RECOVERY_PAPER : RECOVERY_KEY);
+
+		(void)mknod(mark, S_IFREG | 0600, 0); /* After a failure it is offered again. */
+	}
+	if (!is_confirmed)
+		output_say("no recovery paper was made%s",
+			   dialog_advice(page->has_paper ? ". To make one later, run: peerfs "
+							   "recovery --print --paper"
+							 : ". To make one later, run: peerfs "
+							   "recovery --print FOLDER"));
+	explicit_bzero(page, sizeof(*page));
+}
+
+void recovery_offer_if_due(const json_t *given)
 {
 	static struct page page; /* too large for the stack */
+	struct recovery_facts facts = {.is_watched = paper_print_is_watched()};
+	json_auto_t *survey = facts.is_watched ? peek_daemon("paper", NULL) : NULL;
+	json_auto_t *folders = json_array(), *private_folders = json_array();
+	json_t *entry;
+	size_t i;
 
-	if (!paper_print_is_watched()) /* The words would end up in a file. */
+	json_array_foreach(json_object_get(survey, "folders"), i, entry)
+	{
+		facts.was_paper_offered |= access(mark_of(entry, RECOVERY_PAPER), F_OK) == 0;
+		if (paper_folders_verdict(entry) == PAPER_DUE)
+			(void)json_array_append(private_folders, entry);
+	}
+	json_array_foreach(json_object_get(survey, "folders"), i, entry)
+	{
+		json_t *folder = peek_folder(field_text(entry, "name"));
+
+		facts.is_given = false;
+		for (size_t k = 0; k < json_array_size(given); k++)
+			facts.is_given |= json_equal(json_array_get(given, k),
+						     json_object_get(entry, "name"));
+		if (json_array_append_new(folders, folder) == 0)
+			consider(&page, facts, entry, folder);
+	}
+	if (page.count)
+		show(&page, is_wanted(&page), private_folders);
+}
+
+void recovery_offer_own_key(const char *name)
+{
+	static struct page page; /* too large for the stack */
+	json_auto_t *folder = paper_print_is_watched() ? peek_folder(name) : NULL;
+
+	if (!folder)
 		return;
-	json_auto_t *status = peek_daemon("status", NULL);
-	json_auto_t *private_folders = only ? NULL : list_private_folders();
-
-	choose_folders(&page, json_object_get(status, "folders"), private_folders, only);
-	const bool is_confirmed = page.count && (only || is_wanted(&page, reason)) &&
-				  make_keys(&page, private_folders) &&
-				  paper_print_show(page.keys, page.count, true) == SHOWN_DONE;
-
-	if (is_confirmed && page.has_paper)
-		register_paper(page.keys, private_folders);
-	for (size_t k = page.has_paper; is_confirmed && k < page.count; k++)
-		register_key(&page.keys[k]);
-	if (page.count && !is_confirmed)
-		output_say("no recovery paper was made%s",
-			   dialog_advice(page.has_paper ? ". To make one later, run: peerfs "
-							  "recovery --print --paper"
-							: ". To make one later, run: peerfs "
-							  "recovery --print FOLDER"));
-	explicit_bzero(&page, sizeof(page));
-}
-
-void recovery_offer(const char *reason)
-{
-	offer(reason, NULL);
-}
-
-void recovery_offer_own_key(const char *folder)
-{
-	offer(NULL, folder);
+	page.folders[page.count++] = folder;
+	show(&page, true, NULL);
 }

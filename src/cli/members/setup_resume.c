@@ -4,6 +4,7 @@
 #include "cli/client/peek.h"
 #include "cli/client/setup_record.h"
 #include "cli/members/offering.h"
+#include "cli/members/recovery_offer.h"
 #include "os/field.h"
 
 bool setup_resume_is_due(const char *name)
@@ -36,5 +37,7 @@ enum exits setup_resume(const char *name, enum setup_choice choice)
 	offering_start_keeping();
 	if (!field_flag(folder, "keeps"))
 		setup_report_choice(&setup);
+	if (json_array_size(computers))
+		recovery_offer_if_due(NULL);
 	return x ? EXIT_PARTLY : EXIT_DONE;
 }

@@ -142,6 +142,8 @@ static bool has_same_cause(const json_t *message, const json_t *item)
 {
 	static const char *const keys[] = {"id", "severity", "device", "group"};
 
+	if (field_text(item, "paper_need")[0]) /* Its kind depends on the number of admins. */
+		return agree(message, item, "paper_need");
 	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
 		if (!agree(message, item, keys[i]))
 			return false;

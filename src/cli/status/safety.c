@@ -13,6 +13,7 @@
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/show_lost.h"
+#include "cli/status/show_paper.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "codec/manifest.h"
@@ -525,16 +526,29 @@ static void check_member(json_t *problems, const json_t *folder, const json_t *m
 	offer_retirement(p, folder, member, members);
 }
 
+/* All private folders share one note (digest.c), because one command covers them all. */
+static void advise_key(json_t *problem, const char *label, const json_t *folder)
+{
+	if (!show_paper_is_needed(folder)) {
+		fix_offer(problem, label, FIX_RECOVERY, field_text(folder, "name"));
+		return;
+	}
+	field_set_text(problem, "paper_need", field_text(folder, "paper_need"));
+	problem_group(problem, "not covered by a recovery paper");
+	show_paper_advise(problem, folder);
+}
+
 static void check_admins(json_t *problems, const json_t *folder, const json_t *members)
 {
 	const char *admin = field_is(folder, "role", "admin") ? "this device" : NULL;
 	const bool has_one_admin = field_number(json_object_get(folder, "safety"), "admins") == 1;
+	const bool lacks_paper =
+		admin && show_paper_is_needed(folder) && !field_flag(folder, "recovery_key");
 
-	if (field_flag(folder, "recovery_key_missing") && !has_one_admin) {
-		json_t *p = problem_add(problems, PROBLEM_NO_RECOVERY_KEY,
-					"not covered by your recovery keys");
-
-		fix_offer(p, "To add a key", FIX_RECOVERY, field_text(folder, "name"));
+	if ((lacks_paper || field_flag(folder, "recovery_key_missing")) && !has_one_admin) {
+		advise_key(problem_add(problems, PROBLEM_NO_RECOVERY_KEY, "not covered by %s",
+				       lacks_paper ? "a recovery paper" : "your recovery keys"),
+			   "To add a key", folder);
 		return;
 	}
 	for (size_t i = 0; !admin && i < json_array_size(members); i++) {
@@ -548,10 +562,10 @@ static void check_admins(json_t *problems, const json_t *folder, const json_t *m
 	json_t *p = problem_add(problems, PROBLEM_SINGLE_ADMIN,
 				"%s is the only admin, and there is no recovery key", admin);
 
-	fix_offer(p,
-		  field_is(folder, "role", "admin") ? "Add a second admin, or run"
-						    : "Add a second admin, or run there",
-		  FIX_RECOVERY, field_text(folder, "name"));
+	advise_key(p,
+		   field_is(folder, "role", "admin") ? "Add a second admin, or run"
+						     : "Add a second admin, or run there",
+		   folder);
 }
 
 static void check_outdated_databases(json_t *problems, const json_t *facts)

@@ -4,6 +4,7 @@
 #include "cli/status/digest.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
+#include "cli/status/show_paper.h"
 #include "os/field.h"
 #include "person/paper.h"
 
@@ -94,9 +95,8 @@ static void check_revocable_keys(json_t *problems, const json_t *folder)
 		problem_add(problems, PROBLEM_REVOCABLE_KEY,
 			    "a stolen admin could cancel the recovery key, which is no owner key");
 
-	if (paper_of(folder) == PAPER_DUE)
-		fix_offer(p, "To make your paper the owner key, run", FIX_USE_PAPER,
-			  field_text(folder, "name"));
+	if (show_paper_is_needed(folder))
+		show_paper_advise(p, folder);
 	else if (field_flag(folder, "owner_key_possible"))
 		fix_offer(p, "To make a key that no device can cancel, run", FIX_OWNER_KEY,
 			  field_text(folder, "name"));

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MIT
-/* show_paper.c - the problem of a folder that a replaced paper still owns */
+/* show_paper.c - the problems of a folder that the user's paper does not own */
 #include "cli/status/show_paper.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "os/field.h"
-#include "person/paper.h"
+#include "person/paper_need.h"
 
 void show_paper_diagnose(json_t *problems, const json_t *folder)
 {
@@ -16,4 +17,31 @@ void show_paper_diagnose(json_t *problems, const json_t *folder)
 	problem_explain(p, "Its words control this folder, and your new paper may not open it.");
 	problem_fix(p, "With the old words, run", "peerfs recovery --paper");
 	problem_fix(p, "If they are lost, run", "peerfs recovery --paper --replace");
+}
+
+bool show_paper_is_needed(const json_t *folder)
+{
+	return paper_need_parse(field_text(folder, "paper_need")) != PAPER_NEEDS_NOTHING;
+}
+
+void show_paper_advise(json_t *problem, const json_t *folder)
+{
+	const enum paper_need need = paper_need_parse(field_text(folder, "paper_need"));
+	const bool is_admin = field_is(folder, "role", "admin");
+
+	assert(need != PAPER_NEEDS_NOTHING);
+	if (need == PAPER_NEEDS_PRINTING)
+		fix_offer(problem,
+			  is_admin
+				  ? "For one paper that recovers all your folders, run"
+				  : "For one paper that recovers all your folders, run on an admin",
+			  FIX_PRINT_PAPER);
+	else if (need == PAPER_NEEDS_ADDING && is_admin)
+		fix_offer(problem, "To make your paper the owner key, run", FIX_USE_PAPER,
+			  field_text(folder, "name"));
+	else
+		problem_fix(problem,
+			    is_admin ? "With the words of your paper, run"
+				     : "To add your paper, run on an admin",
+			    "peerfs recovery --paper");
 }

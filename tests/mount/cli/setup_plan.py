@@ -159,7 +159,7 @@ def the_page_may_be_confirmed_before_the_plan(make):
 @pytest.mark.slow(2)
 def a_later_folder_says_what_it_lacks(make):
     a, b = make("alpha"), make("beta")
-    not_offered, not_covered = "was not offered", "recovery keys do not cover"
+    not_offered = "was not offered"
 
     def create(name, *options):
         return Terminal(a, "create", name, f"{a.dir}-{name}", *options).answer("")
@@ -167,11 +167,10 @@ def a_later_folder_says_what_it_lacks(make):
     assert not_offered not in create("docs").finish()
     b.join(a.invite())
     text = create("pics").finish()
-    assert not_offered in text and not_covered not in text and "invite pics --to" in text
+    assert not_offered in text and "invite pics --to" in text
     a.run("recovery", "--print", "docs")
     creating = create("music", "--to", "beta")
-    assert RECOVERY_OFFER in creating.question() and "only admin" in creating.text
+    assert RECOVERY_OFFER in creating.question()
     text = creating.answer("n").finish()
-    assert not_offered not in text and f'{not_covered} "music"' in text
-    assert "peerfs recovery --print music" in text
+    assert not_offered not in text and "peerfs recovery --print --paper" in text
     eventually(lambda: [offer["role"] for offer in b.status()["offers"]] == ["writer"])

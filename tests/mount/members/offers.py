@@ -310,7 +310,7 @@ def later_folders_lack_a_recovery_key_until_they_get_one(make):
     desktop.run("recovery", "--print", "docs")
     for text in desktop.run("status"), desktop.run("doctor", code=None):
         assert text.count("not covered by your recovery keys") == text.count("only admin") == 1
-        assert "peerfs recovery --print pics" in text and "peerfs recovery --print music" in text
+        assert "peerfs recovery --print pics" in text and "peerfs recovery --print --paper" in text
     assert problem_of(desktop, "pics", "no_recovery_key")
     assert problem_of(desktop, "music", "single_admin")
     fix, = expect_problem(laptop, "no_recovery_key", notifications=False)["fixes"]

@@ -15,7 +15,7 @@ from devices import PEERFS, eventually, free_port, read, skip, write
 from findings import apply_fix, problems_in
 from network import Machine, Router, put_at_home, switch
 from released import Released, Released020, Released030, Released040
-from terminal import Terminal
+from terminal import RECOVERY_OFFER, Terminal
 from transcript import recipe
 
 SERVER = "198.51.100.10"
@@ -178,22 +178,19 @@ def all_folders_reach_another_person_only_after_a_question(make):
     assert sorted(named.split(", ")) == ['"diary"', '"docs"', '"plans"']
 
 
-def the_only_admin_is_warned_when_it_invites(make):
+def the_only_admin_is_offered_a_key_when_it_invites(make):
     ann, pc = make("ann"), make("pc")
 
-    def warns(*options):
-        inviting = Terminal(ann, "invite", "docs", "--print", *options)
-        return "the only admin of" in inviting.answer(*([] if options else ["n"])).finish()
+    def is_offered():
+        inviting = Terminal(ann, "invite", "docs", "--print", "--role", "reader")
+        return RECOVERY_OFFER in inviting.finish()
 
     ann.create()
-    assert warns() and warns("--role", "reader") and not warns("--role", "helper")
     pc.join(ann.invite())
     promote(ann, pc)
-    assert not warns()
+    assert not is_offered()
     ann.run("role", "pc", "writer", "docs")
-    assert warns()
-    ann.run("recovery", "--print", "docs")
-    assert not warns()
+    assert is_offered() and not is_offered()
 
 
 def an_invalid_request_to_invite_names_the_parameter(make):

@@ -10,6 +10,7 @@ UNIT_TESTS += \
 	tests/unit/cli/test_own_question \
 	tests/unit/cli/test_output \
 	tests/unit/cli/test_place \
+	tests/unit/cli/test_recovery_offer \
 	tests/unit/cli/test_show_checkpoints \
 	tests/unit/cli/test_show_purge \
 	tests/unit/cli/test_summary \
@@ -28,6 +29,7 @@ tests_unit_cli_test_http_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_own_question_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_output_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_place_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_recovery_offer_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_checkpoints_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_purge_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_summary_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
