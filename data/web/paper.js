@@ -25,5 +25,5 @@ export function paperView(lines) {
     else blocks.push({ kind, text });
   }
   return el("article", { class: "sheet", translate: "no" }, blocks.map(({ kind, text }) =>
-    el(kind, {}, kind !== "pre" && el("span", { class: "marker", "aria-hidden": "true" }, "# "), text)));
+    el(kind, { class: text.endsWith(" here:") && "blank" }, kind !== "pre" && el("span", { class: "marker", "aria-hidden": "true" }, "# "), text)));
 }

@@ -8,7 +8,6 @@
  * file.
  */
 #include "cli/adopt/remains.h"
-#include "base/cleanup.h"
 #include "cli/adopt/adopt_aside.h"
 #include "cli/client/locate.h"
 #include "cli/term/output.h"
@@ -42,11 +41,11 @@ static bool is_made_for(const char *name, const char *mount_name)
 static void add_neighbours(json_t *list, const char *mount_point)
 {
 	const char *slash = strrchr(mount_point, '/');
-	auto_free char *parent =
-		slash ? strndup(mount_point, (size_t)(slash + 1 - mount_point)) : NULL;
+	char parent[PATHS_MAX];
 
-	if (!parent)
+	if (!slash)
 		return;
+	(void)snprintf(parent, sizeof(parent), "%.*s", (int)(slash + 1 - mount_point), mount_point);
 	auto_dirlist entries = dirlist_open(AT_FDCWD, parent);
 
 	while (dirlist_next(&entries)) {
