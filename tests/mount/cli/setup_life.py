@@ -1,82 +1,24 @@
 # SPDX-License-Identifier: MIT
-# Not in the default check: it boots three computers, or starts Chromium.
-"""Three computers, two folders, the recovery page and a later folder, with few questions."""
+# Not in the default check: it starts Chromium.
+"""Three computers, two folders, the recovery paper and a later folder, with few questions."""
 
 import contextlib
 import os
-import tempfile
 
 import pytest
 
-import machine
 from adopting import put
-from computers import Computer
 from devices import eventually, read
-from setting_up import CODE, recovery_words, switch
+from setting_up import recovery_words, switch
 from terminal import RECOVERY_OFFER
 from web_layout import PHONE, look
 from webpage import ENTER, Browser, Server
 
 
-@pytest.mark.slow(10)
-def on_terminals():
-    """The set-up takes at most 8 commands and 10 questions."""
-    terminals = []
-
-    def start(computer, line):
-        terminals.append(computer.start(line))
-        return terminals[-1]
-
-    def pair(joiner, options):
-        inviting = start(desktop, "peerfs invite --all").expect(CODE.search)
-        joining = start(joiner, f"peerfs join {CODE.search(inviting.text)[0]} {options}")
-        inviting.answer("y", "y")
-        print(joining.accept_defaults(autostart="").finish())
-        return inviting
-
-    def output_of(computer, line):
-        return computer.start(line).finish(None)
-
-    machine.sh(*"ip link add lan up type bridge".split())
-    with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, contextlib.ExitStack() as stack:
-        desktop, laptop, nas = (
-            Computer(name, stack.enter_context(machine.booted(systemd=True)), disk)
-            for name in ("desktop", "laptop", "nas"))
-        desktop.start("for p in Documents Pictures; do mkdir $p; echo $p >$p/file; done").finish()
-        laptop.start("mkdir Music; echo Music >Music/file").finish()
-        for words in "docs Documents", "pics Pictures":
-            start(desktop, f"peerfs create {words}").accept_defaults(autostart="").finish()
-        inviting = pair(laptop, "")
-        assert RECOVERY_OFFER in inviting.question()
-        inviting.answer("").expect("to cancel: ")
-        assert inviting.type(recovery_words(inviting.text) + "\n").finish().count("owner key") == 2
-        assert RECOVERY_OFFER not in pair(nas, "--keep").finish()
-        questions = sum(terminal.answered for terminal in terminals) + 1  # and the words
-        assert len(terminals) <= 8 and questions <= 10, (len(terminals), questions)
-        for computer in desktop, nas:
-            assert "no" in output_of(computer, "peerfs config get device.port_mapping").split()
-
-        desktop.start("mkdir Videos; echo Videos >Videos/file").finish()
-        text = desktop.start("peerfs create videos Videos").answer("").finish()
-        assert text.count("[Y/n]") == 1 and 'the owner key of "videos"' in text
-        eventually(lambda: "is safe" in output_of(
-            desktop, "peerfs wait videos --copies 1 --timeout 2s && echo is safe"))
-        creating = laptop.start("peerfs create music Music")
-        assert "Offered to desktop, as admin" in creating.plan() and "router" not in creating.text
-        creating.answer("n").finish(1)
-        laptop.start("peerfs config unset device.port_mapping").finish()
-        laptop.start("peerfs config set device.dht_nodes 127.0.0.1:1").finish()
-        laptop.start("peerfs create music Music").change("Away from home").answer("").finish()
-        assert "yes" in output_of(laptop, "peerfs config get device.port_mapping").split()
-        machine.sh("ip", "link", "delete", "desktop")
-        assert output_of(laptop, "cat Documents/file Pictures/file") == "Documents\nPictures\n"
-        assert "Videos\n" in output_of(nas, "cat [Vv]ideos/file")
-
-
 @pytest.mark.slow(25)
 @pytest.mark.full
 def in_the_browser(make):
-    """The same life needs no terminal, and shows no command."""
+    """The page needs no terminal, and shows no command.  household_life.py uses terminals."""
     def finish(browser, step):
         browser.wait_for("Done", "dialog")
         look(browser, step)
