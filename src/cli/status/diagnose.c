@@ -12,8 +12,10 @@
 #include "cli/status/problem.h"
 #include "cli/status/reach.h"
 #include "cli/status/safety.h"
+#include "cli/status/second_admin.h"
 #include "cli/status/show_alerts.h"
 #include "cli/status/show_checkpoints.h"
+#include "cli/status/show_dates.h"
 #include "cli/status/show_doubled.h"
 #include "cli/status/show_ignore.h"
 #include "cli/status/show_metered.h"
@@ -379,6 +381,7 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 	damage_diagnose(problems, facts);
 	bucket_facts_diagnose(problems, facts, folder);
 	check_membership(problems, facts, folder);
+	show_dates_check_end(problems, facts);
 	check_keys(problems, facts, folder);
 	check_waiting_edit(problems, facts, folder);
 	check_open_files(problems, facts);
@@ -886,6 +889,8 @@ void diagnose_folder(json_t *folder, const json_t *members)
 {
 	const char *name = field_text(folder, "name");
 	const bool is_member = wording_is_member(folder);
+	/* A member whose access has ended needs no advice about connections. */
+	json_auto_t *current = show_dates_select_current(members);
 	json_t *problems = json_array();
 	const json_t *adoption;
 	size_t i;
@@ -903,19 +908,23 @@ void diagnose_folder(json_t *folder, const json_t *members)
 	show_metered_check(problems, folder);
 	diagnose_claims(problems, json_object_get(folder, "claims"));
 	check_delays(problems, folder);
+	if (is_member)
+		show_dates_diagnose(problems, folder, members);
 	/* A former member can do nothing about the other devices. */
-	if (is_member) {
+	if (is_member && !show_dates_is_cut_off(folder)) {
 		diagnose_quarantine(problems, json_object_get(folder, "set_aside"), name, members,
 				    true);
 		check_alerts(problems, folder, members);
 		check_own_changes(problems, folder);
-		check_connections(problems, folder, members);
-		reach_diagnose(problems, folder, members);
+		if (json_array_size(current) || !json_array_size(members))
+			check_connections(problems, folder, current);
+		reach_diagnose(problems, folder, current);
 		versions_check_folder(problems, folder);
 		versions_check_protocols(problems, members);
 		doubts_diagnose(problems, folder, members);
 		show_offers_diagnose(problems, folder);
 		show_owner_diagnose(problems, folder);
+		second_admin_diagnose(problems, folder, members);
 		show_paper_diagnose(problems, folder);
 		show_checkpoints_diagnose(problems, folder, members);
 		show_ignore_diagnose(problems, folder);
@@ -923,7 +932,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		show_purge_diagnose(problems, folder);
 		skew_diagnose(problems, folder);
 		show_space_diagnose(problems, folder);
-		check_eviction(problems, folder, members);
+		check_eviction(problems, folder, current);
 		safety_check_folder(problems, folder, members);
 		no_space_check_keepers(problems, folder, members);
 	}

@@ -12,6 +12,8 @@
 #include "cli/status/doubts.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
+#include "cli/status/second_admin.h"
+#include "cli/status/show_dates.h"
 #include "cli/status/show_lost.h"
 #include "cli/status/show_paper.h"
 #include "cli/status/wording.h"
@@ -105,7 +107,7 @@ static void offer_other_keeper(json_t *problem, const json_t *folder, const json
 	json_array_foreach(members, i, member)
 	{
 		if (!may_keep(member) || field_flag(member, "keeper") ||
-		    doubts_is_revoked(folder, member))
+		    doubts_is_revoked(folder, member) || show_dates_has_ended(member))
 			continue;
 		count++;
 		candidate = member;
@@ -500,6 +502,8 @@ static void check_member(json_t *problems, const json_t *folder, const json_t *m
 
 	if (doubts_is_revoked(folder, member)) /* Nobody should switch it on or repair it. */
 		return;
+	if (show_dates_has_ended(member)) /* Its problem has the two commands that help. */
+		return;
 	if (check_keeper_store(problems, folder, member, members))
 		return;
 	if (has_lapsed && needs_lapsed_keeper(folder, members)) {
@@ -566,6 +570,8 @@ static void check_admins(json_t *problems, const json_t *folder, const json_t *m
 		   field_is(folder, "role", "admin") ? "Add a second admin, or run"
 						     : "Add a second admin, or run there",
 		   folder);
+	if (field_is(folder, "role", "admin") && field_flag(folder, "lacks_second_admin"))
+		(void)second_admin_offer_keeper(p, folder, members);
 }
 
 static void check_outdated_databases(json_t *problems, const json_t *facts)

@@ -75,8 +75,12 @@ static void offer_more_time_there(json_t *p, const json_t *folder)
 		    output_quote(field_text(folder, "name")));
 }
 
-static void check_own_end(json_t *problems, const json_t *folder)
+void show_dates_check_end(json_t *problems, const json_t *folder)
 {
+	if (!wording_is_member(folder))
+		return;
+	if (!show_dates_has_ended(folder) && !show_dates_is_cut_off(folder))
+		return;
 	json_auto_t *detail = describe_own_files(folder);
 	json_t *p = show_dates_has_ended(folder)
 			    ? problem_add(problems, PROBLEM_REFUSED,
@@ -162,9 +166,7 @@ void show_dates_diagnose(json_t *problems, const json_t *folder, const json_t *m
 	const json_t *member;
 	size_t i;
 
-	if (show_dates_has_ended(folder) || show_dates_is_cut_off(folder))
-		check_own_end(problems, folder);
-	else if (field_is(folder, "access", "ending"))
+	if (field_is(folder, "access", "ending") && !show_dates_is_cut_off(folder))
 		check_own_notice(problems, folder);
 	if (!field_is(folder, "role", "admin"))
 		return;

@@ -19,6 +19,10 @@ bool show_dates_is_cut_off(const json_t *folder);
 /* Return a new array of the members whose access has not ended. */
 json_t *show_dates_select_current(const json_t *members);
 
+/* Report that this device's access has ended.  The folder's health is enough for that. */
+void show_dates_check_end(json_t *problems, const json_t *folder);
+
+/* Report the dates of the coming week and, on an admin, those of others that have passed. */
 void show_dates_diagnose(json_t *problems, const json_t *folder, const json_t *members);
 
 #endif

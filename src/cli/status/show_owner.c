@@ -107,21 +107,6 @@ static void check_revocable_keys(json_t *problems, const json_t *folder)
 			output_quote(field_text(folder, "name")));
 }
 
-static void check_second_admin(json_t *problems, const json_t *folder)
-{
-	if (!field_flag(folder, "lacks_second_admin"))
-		return;
-	if (!field_flag(folder, "recovery_key")) /* PROBLEM_SINGLE_ADMIN gives the same advice. */
-		return;
-	json_t *p =
-		problem_add(problems, PROBLEM_ONE_ADMIN_COMPUTER, "no other computer is an admin");
-
-	problem_explain(p, "While this one is away, nobody can join or be revoked without the "
-			   "recovery key. A team should have two admins.");
-	problem_fix(p, "To appoint a second admin, run", "peerfs role DEVICE admin %s",
-		    output_quote(field_text(folder, "name")));
-}
-
 static void check_new_key(json_t *problems, const json_t *folder)
 {
 	const json_t *owner = json_object_get(folder, "owner_key");
@@ -144,10 +129,8 @@ void show_owner_diagnose(json_t *problems, const json_t *folder)
 	size_t i;
 
 	check_doubt(problems, folder);
-	if (field_is(folder, "role", "admin")) { /* Other members can do nothing about these. */
+	if (field_is(folder, "role", "admin")) /* Other members can do nothing about these. */
 		check_revocable_keys(problems, folder);
-		check_second_admin(problems, folder);
-	}
 	check_new_key(problems, folder);
 	json_array_foreach(json_object_get(folder, "other_owner_keys"), i, theirs)
 	{

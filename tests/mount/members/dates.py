@@ -52,6 +52,66 @@ def office(make, *options):
     return ann, cat
 
 
+@pytest.mark.slow(2)
+def a_date_pauses_one_folder_and_more_time_loses_nothing(make):
+    ann, cat = office(make, "--until", "90d")
+    ann.run("create", "other", ann.dir + "-other")
+    cat.run("join", ann.run("invite", "other", "--print").strip(), cat.dir + "-other")
+    assert member(ann, "cat")["access"] == "limited" and "access_ending" not in problems(ann)
+    end_access(ann, "cat")
+    eventually(lambda: "refused" in problems(cat), what="her problem")
+    write(ann.path("secret"), b"new")
+    write(cat.path("late"), b"x" * 5000)
+    write(ann.dir + "-other/news", b"news")
+    eventually(lambda: read(cat.dir + "-other/news") == b"news", what="the other folder")
+    eventually(lambda: "1 file (4.8 KiB) is only on this" in problems(cat)["refused"]["detail"],
+               what="the count of her files")
+    assert not os.path.exists(cat.path("secret")) and not os.path.exists(ann.path("late"))
+    assert "the access of this computer ended" in cat.run("why", cat.path("late"), code=None)
+    assert "cat, access ended on" in ann.run("devices")
+    for device in ann, cat:
+        assert not ABOUT_ADDRESSES & (problems(device).keys() | examine(device).keys())
+
+    assert 'still has no date in "other"' in ann.run("until", "cat", "2w")
+    assert "until_ms" not in member(ann, "cat", "other")
+    eventually(lambda: read(ann.path("late")) == b"x" * 5000, what="her work")
+    eventually(lambda: read(cat.path("secret")) == b"new", what="the new file")
+    assert not {"refused", "access_ended"} & (problems(ann).keys() | problems(cat).keys())
+
+
+@pytest.mark.slow(20)
+def both_sides_are_told_and_retire_asks(make):
+    ann, cat = office(make)
+    write(cat.path("draft"), os.urandom(3_000_000))
+    eventually(lambda: os.path.getsize(ann.path("draft")) == 3_000_000, what="its name")
+    ann.run("until", "cat", "3d")
+    assert "may be only on cat" in expect_problem(ann, "access_ending")["detail"]
+    eventually(lambda: "only on this computer" in problems(cat)["access_ending"]["detail"]
+               if "access_ending" in problems(cat) else False, what="her notice")
+
+    end_access(ann, "cat")
+    ended = expect_problem(ann, "access_ended")
+    assert [fix["command"] for fix in ended["fixes"]] == [
+        "peerfs until cat DATE docs", "peerfs retire cat docs"]
+    terminal = Terminal(ann, "retire", "cat")
+    terminal.answer("n")
+    assert "only copy of 1 file" in terminal.finish(FAILED)
+    apply_fix(ann, ended["fixes"][0], DATE="never")
+    eventually(lambda: len(read(ann.path("draft"))) == 3_000_000, what="the draft")
+    assert "until_ms" not in member(ann, "cat")
+
+
+def a_device_that_missed_its_date_is_told(make):
+    ann, cat = office(make)
+    cat.stop()
+    end_access(ann, "cat")
+    ann.stop()
+    ann.start()
+    cat.start()
+    eventually(lambda: "refused" in problems(cat), what="her problem")
+    assert problems(cat)["refused"]["text"].startswith("ann says that the access")
+
+
 def dates_are_checked(make):
     ann, cat = office(make)
     day = datetime.date.today() + datetime.timedelta(days=40)

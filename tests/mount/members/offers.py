@@ -677,3 +677,24 @@ def an_older_device_keeps_its_offer_for_the_sender(make):
     await_offer(old, "pics")
     old.run("join", "--offer", "pics", old.dir + "-pics")
     eventually(lambda: read(old.dir + "-pics/photo") == b"photo", what="the photo")
+
+
+@pytest.mark.slow(2)
+def a_keeper_is_advised_as_the_second_admin(make):
+    boss, nas, bob, _ = team(make, "boss", "nas", "bob", "eve")
+    bob.run("keep", "docs", "all")
+    boss.run("label", "bob", "robert")
+    nas.run("keep", "docs", "all")
+    eventually(lambda: boss.status()["keepers"] == 2, what="the keepers")
+    advice = ["peerfs role nas admin docs"]
+
+    def commands(key):
+        return [fix["command"] for fix in problem_of(boss, "docs", key)["fixes"]]
+
+    eventually(lambda: commands("single_admin")[1:] == advice, what="the advice")
+    boss.run("recovery", "--print", "docs")
+    assert commands("one_admin_computer") == advice
+    boss.run("role", "eve", "admin")
+    assert commands("one_admin_computer") == advice
+    boss.run("role", "nas", "admin")
+    assert not problem_of(boss, "docs", "one_admin_computer")

@@ -183,7 +183,8 @@ json_t *health_json(struct daemon *d, struct folder *f)
 {
 	static const char *const keys[] = {
 		"name",           "store",        "role",   "revoked",           "retired",
-		"duplicate_keys", "ignore_error", "slowed", "freshness_unknown", "mount"};
+		"duplicate_keys", "ignore_error", "slowed", "freshness_unknown", "mount",
+		"connected",      "until_ms",     "access", "access_ended_by"};
 	json_t *folder = tell_folder(d, f->name), *object = json_object();
 	struct node_keeping keeping;
 
