@@ -9,6 +9,7 @@
 #include <netdb.h>
 #include <stdio.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #define TIMEOUT_SECONDS 5 /* for connecting, and for each part of the answer */
 
@@ -21,14 +22,16 @@ static bool receive(int fd, uint8_t *to, size_t len)
 static int connect_to(const struct addrinfo *to)
 {
 	const struct timeval timeout = {.tv_sec = TIMEOUT_SECONDS};
-	int fd = socket(to->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	const int fd = socket(to->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	if (fd < 0)
 		return -1;
 	if (setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) < 0 ||
 	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) < 0 ||
-	    connect(fd, to->ai_addr, to->ai_addrlen) < 0)
-		fdio_cleanup(&fd);
+	    connect(fd, to->ai_addr, to->ai_addrlen) < 0) {
+		(void)close(fd);
+		return -1;
+	}
 	return fd;
 }
 
