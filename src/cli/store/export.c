@@ -14,8 +14,10 @@
 #include "os/caller.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"
+#include "replica/members/roster_departures.h"
 #include "replica/parts/accept/node_accept.h"
 #include "replica/parts/core/node_roster.h"
+#include "replica/parts/peers/node_people.h"
 #include "replica/tree/write/recreate.h"
 #include "store/aside.h"
 #include <fcntl.h>
@@ -31,6 +33,7 @@ struct export
 	enum err read_error; /* of that entry */
 	uint8_t *buf;
 	struct map *unreadable; /* the paths of skipped files, if older versions may exist */
+	struct device_id writer; /* the device whose store it is; zeros if that is unknown */
 	uint64_t done, absent, failed;
 	uint64_t files, bytes; /* regular files among the entries that are done */
 	json_t *skipped_paths;
@@ -149,14 +152,33 @@ static const char *advice_for_absent(const struct export *x)
 	       "FOLDER";
 }
 
+static bool was_helper(const struct roster *roster, const struct device_id *device)
+{
+	const struct roster_member *m = roster_find(roster, device);
+
+	if (!m)
+		return false;
+	if (m->role != ROLE_NONE)
+		return m->role == ROLE_HELPER;
+	return roster_departures_admission(roster, m)->role == ROLE_HELPER;
+}
+
 /* Report work that is in the store but not in its tree. */
 static enum exits check_hidden_work(const struct export *x)
 {
 	host_lock(x->host);
 	const bool has_keys = node_roster_has_keys(host_node(x->host));
 	const bool is_undecided = node_is_undecided(host_node(x->host), NULL);
+	const bool is_helpers =
+		!x->done && was_helper(node_people_roster(host_node(x->host)), &x->writer);
 
 	host_unlock(x->host);
+	if (is_helpers)
+		return client_fail(
+			EXIT_PARTLY,
+			"cannot export the files from a helper's store. Keep the store, "
+			"and start peerfs on the helper. Then, on another computer, run: "
+			"peerfs recovery --restore --at HELPER");
 	if (!has_keys)
 		return client_fail(EXIT_PARTLY,
 				   "cannot export the files: this device has no key to them. Run "
@@ -282,9 +304,11 @@ static NOINLINE enum exits export_store(struct store *s, const char *dir)
 	if (done)
 		return done;
 	enum err e = offline_check_journal(s, s->path);
+	const bool has_local = !files_read_local(s->path, &local);
 
-	if (!e && !files_read_local(s->path, &local) &&
-	    !device_equal(&local.device, &s->device.pub))
+	if (has_local)
+		x.writer = local.device;
+	if (!e && has_local && !device_equal(&local.device, &s->device.pub))
 		e = ERR_REFUSED;
 	if (!e)
 		e = offline_look_at_store(s);
