@@ -120,9 +120,11 @@ static enum exits ask_about_device(const struct call *call, const char *verb, co
 
 static enum leftovers_choice leftovers_choice_of(const struct call *call)
 {
+	const bool asks = must_ask(call) && confirm_is_typed();
+
 	if (command_flag(call, "cancel-invitations"))
-		return LEFTOVERS_CANCEL;
-	return must_ask(call) && confirm_is_typed() ? LEFTOVERS_ASK : LEFTOVERS_NAME;
+		return asks ? LEFTOVERS_CANCEL_AND_ASK : LEFTOVERS_CANCEL;
+	return asks ? LEFTOVERS_ASK : LEFTOVERS_NAME;
 }
 
 static enum exits settle_leftovers(const struct call *call, const json_t *answer)
@@ -130,6 +132,9 @@ static enum exits settle_leftovers(const struct call *call, const json_t *answer
 	json_auto_t *by_folder = json_object();
 
 	leftovers_collect(by_folder, answer);
+	if (strcmp(call->command->name, "retire") == 0)
+		return leftovers_settle_owner_keys(by_folder, confirm_is_typed() ? LEFTOVERS_ASK
+										 : LEFTOVERS_NAME);
 	return leftovers_settle(by_folder, leftovers_choice_of(call));
 }
 
@@ -153,7 +158,7 @@ static enum exits change_member(const struct call *call, const char *role, const
 		return x;
 	request_print(answer, show_membership_change);
 	leftovers_name_offers(offers, answer);
-	if (revokes)
+	if (!role)
 		x = settle_leftovers(call, answer);
 	leftovers_name_unconfirmed(own, answer);
 	json_array_foreach(json_object_get(answer, "folders"), i, result)
@@ -482,6 +487,8 @@ static enum exits run_leave(const struct call *call)
 		if (!confirm("Leave \"%s\"?", folder))
 			return cancelled();
 	}
+	if (must_ask(call) && confirm_is_typed())
+		leftovers_ask_about_staying(folder);
 	return leaving_leave(folder, keeps_files, force);
 }
 

@@ -118,6 +118,15 @@ bool paper_is_superseded(const struct paper *paper, const struct paper_folder *f
 	return is_dropped;
 }
 
+bool paper_warns_of_retirement(const struct paper_retirement *r)
+{
+	if (!r->is_admin) /* It can neither confirm nor replace the key. */
+		return false;
+	if (r->speaks_for_others)
+		return true;
+	return !r->is_own_paper && !r->was_own_computer;
+}
+
 static const char *const verdict_names[PAPER_VERDICTS] = {
 	[PAPER_OWNS] = "owns",
 	[PAPER_FORMER_OWNS] = "former_owns",

@@ -13,6 +13,7 @@
  * I4  A folder with other people, another owner key or an old member changes only after a yes.
  * I5  A daemon gives the paper no access by itself.  It only promotes a key that is an admin.
  * I6  A computer passes on only a paper that it trusts.  Only the user can confirm one.
+ * I7  A computer that may have been handed down gives the paper no new folder.
  */
 #ifndef PEERFS_PAPER_H
 #define PEERFS_PAPER_H
@@ -28,6 +29,7 @@ struct paper { /* zeroed: this computer has none */
 	struct device_id source;
 	bool has_former;
 	struct device_id former; /* the paper that this one has replaced */
+	bool has_left_folder; /* This computer has left one since it got or confirmed the paper. */
 };
 
 struct paper_peer { /* another computer */
@@ -99,6 +101,17 @@ bool paper_is_promoted(const struct paper *paper, bool is_source_revoked,
  * same holds if this computer has been removed from all that it owns, and may have a new user. */
 bool paper_is_superseded(const struct paper *paper, const struct paper_folder *folders,
 			 size_t count);
+
+struct paper_retirement { /* The maker of a folder's owner key has retired, and has no heir. */
+	bool is_admin; /* this computer */
+	bool is_own_paper; /* The key is this computer's paper. */
+	bool was_own_computer; /* The user has called the maker their own. */
+	bool speaks_for_others; /* The user can still answer for the folder's other people. */
+};
+
+/* Return true if the user is told of such a retirement.  A computer that has the paper is silent,
+ * but does not answer for it unasked: it may be an office's NAS. */
+bool paper_warns_of_retirement(const struct paper_retirement *r);
 
 /* Return the name of a verdict in JSON. */
 const char *paper_verdict_name(enum paper_verdict verdict);

@@ -132,17 +132,27 @@ static bool is_relayed_from_thief(const struct mine *m, const struct paper *pape
 	return is_admitted ? is_admitted_by_thief : has_lost_computer(m, paper);
 }
 
-static bool is_disowned(const struct mine *m, const struct device_id *device)
+/* Return true if a device has parted from this computer before a no.  It may have been handed down,
+ * so that no concerns its next user. */
+static bool has_parted_before(const struct mine *m, const struct device_id *device, uint64_t no_ms)
 {
 	for (size_t k = 0; k < m->facts.endings_count; k++) {
 		const struct mine_ending *e = &m->facts.endings[k];
 
-		/* It may have been handed down, so a later no concerns its next user. */
 		if (e->cause == MINE_PARTED && device_equal(&e->device, device) &&
-		    mine_is_disowned_since(m, device, (int64_t)e->removal.time_ms))
-			return false;
+		    e->removal.time_ms < no_ms)
+			return true;
 	}
-	return mine_is_disowned_since(m, device, INT64_MIN);
+	return false;
+}
+
+static bool is_disowned(const struct mine *m, const struct device_id *device)
+{
+	const struct mine_answer *answer = mine_find_answer(m, device);
+
+	if (!answer || answer->role != ROLE_NONE)
+		return false;
+	return !has_parted_before(m, device, answer->stamp_ms);
 }
 
 bool paper_mine_is_source_revoked(const struct mine *m, const struct paper *paper)
@@ -154,4 +164,96 @@ bool paper_mine_is_source_revoked(const struct mine *m, const struct paper *pape
 	if (is_disowned(m, &paper->source))
 		return true;
 	return is_relayed_from_thief(m, paper);
+}
+
+/* ---- a computer that is handed down ---- */
+
+/* Return true if a device has said that this computer is not its user's. */
+static bool disowns_self(const struct mine *m, const struct device_id *device)
+{
+	const struct mine_answer *answer = mine_find_answer(m, device);
+
+	for (size_t k = 0; k < m->facts.reports_count; k++) {
+		const struct mine_report *r = &m->facts.reports[k];
+
+		if (!device_equal(&r->from, device) || !device_equal(&r->device, &m->facts.self))
+			continue;
+		if (r->role != ROLE_NONE)
+			return false;
+		if (answer && answer->role != ROLE_NONE && answer->stamp_ms >= r->stamp_ms) /* R1 */
+			return false;
+		return !has_parted_before(m, device, r->stamp_ms);
+	}
+	return false;
+}
+
+/* Return true if either side has said no.  A revoked computer may be a thief's. */
+static bool is_estranged(const struct mine *m, const struct device_id *device)
+{
+	if (mine_describe(m, device).standing == STANDING_REVOKED)
+		return false;
+	return is_disowned(m, device) || disowns_self(m, device);
+}
+
+/* Return true if a device is in each folder of the paper that this computer still has. */
+static bool has_all_folders(const struct mine *m, const struct paper *paper,
+			    const struct device_id *device)
+{
+	for (size_t k = 0; k < m->facts.folders_count; k++) {
+		const struct membership *folder = &m->facts.folders[k];
+
+		if (folder->own_role == ROLE_NONE)
+			continue;
+		if (membership_role(folder, &paper->key) != ROLE_ADMIN)
+			continue;
+		if (membership_role(folder, device) == ROLE_NONE)
+			return false;
+	}
+	return true;
+}
+
+static bool is_former_users(const struct mine *m, const struct paper *paper,
+			    const struct device_id *device)
+{
+	return is_estranged(m, device) && has_all_folders(m, paper, device);
+}
+
+bool paper_mine_is_handed_down(const struct mine *m, const struct paper *paper)
+{
+	if (paper->is_received && is_estranged(m, &paper->source))
+		return true;
+	/* A no does not say which of two computers has changed hands, and this one may have printed
+	 * the paper.  It is the one that has given up folders, and has kept only shared ones. */
+	if (!paper->has_left_folder)
+		return false;
+	for (size_t k = 0; k < m->facts.answers_count; k++)
+		if (is_former_users(m, paper, &m->facts.answers[k].device))
+			return true;
+	for (size_t k = 0; k < m->facts.reports_count; k++) {
+		const struct mine_report *r = &m->facts.reports[k];
+
+		if (device_equal(&r->device, &m->facts.self) && is_former_users(m, paper, &r->from))
+			return true;
+	}
+	return false;
+}
+
+/* ---- a computer that leaves ---- */
+
+const struct membership_seat *paper_mine_find_heir(const struct mine *m,
+						   const struct membership *folder)
+{
+	const struct membership_seat *heir = NULL;
+
+	if (folder->own_role != ROLE_ADMIN || !coverage_has_other_people(m, folder))
+		return NULL;
+	for (size_t k = 0; k < folder->seats_count; k++) {
+		const struct membership_seat *seat = &folder->seats[k];
+
+		if (device_equal(&seat->device, &m->facts.self) || !mine_includes(m, &seat->device))
+			continue;
+		if (seat->role >= ROLE_READER && (!heir || seat->role > heir->role))
+			heir = seat;
+	}
+	return heir;
 }

@@ -16,4 +16,12 @@ bool paper_mine_has_other_people(const struct mine *m, const struct paper *paper
  * recovery with the paper does not change that, because a thief who has printed it can make one. */
 bool paper_mine_is_source_revoked(const struct mine *m, const struct paper *paper);
 
+/* Return true if this computer may have a new user, who does not have the paper's words (I7). */
+bool paper_mine_is_handed_down(const struct mine *m, const struct paper *paper);
+
+/* Return one of the user's computers that stays in a folder with other people when this one leaves,
+ * an admin if possible.  Returns NULL if there is none, or if nobody else would wonder. */
+const struct membership_seat *paper_mine_find_heir(const struct mine *m,
+						   const struct membership *folder);
+
 #endif

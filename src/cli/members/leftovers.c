@@ -10,6 +10,7 @@
 #include "cli/client/locate.h"
 #include "cli/members/invitations.h"
 #include "cli/members/offering.h"
+#include "cli/members/paper_folders.h"
 #include "cli/status/wording.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
@@ -184,7 +185,7 @@ static void advise_replacement(const char *key, const json_t *folders)
 }
 
 /* Only the admin knows who has the paper, so no option answers this question. */
-static bool settle_owner_key(const json_t *folders)
+static bool settle_owner_key(const json_t *folders, bool can_ask)
 {
 	const json_t *key = json_object_get(json_array_get(folders, 0), "doubtful_owner_key");
 	json_auto_t *names = json_string("");
@@ -198,8 +199,6 @@ static bool settle_owner_key(const json_t *folders)
 		    "can still read and control %s.",
 		    field_text(key, "by"), field_text(key, "name"),
 		    names ? json_string_value(names) : "its folders");
-	const bool can_ask = confirm_is_typed();
-
 	if (can_ask &&
 	    confirm("Do you have the paper with %s, and does nobody else have its words?",
 		    field_text(key, "name")))
@@ -211,8 +210,9 @@ static bool settle_owner_key(const json_t *folders)
 	return true;
 }
 
-static bool settle_owner_keys(json_t *by_folder)
+enum exits leftovers_settle_owner_keys(json_t *by_folder, enum leftovers_choice choice)
 {
+	const bool can_ask = choice == LEFTOVERS_ASK || choice == LEFTOVERS_CANCEL_AND_ASK;
 	json_auto_t *by_key = group_by_owner_key(by_folder);
 	const json_t *folders;
 	bool is_done = true;
@@ -220,9 +220,29 @@ static bool settle_owner_keys(json_t *by_folder)
 
 	json_object_foreach(by_key, key, folders)
 	{
-		is_done &= settle_owner_key(folders);
+		is_done &= settle_owner_key(folders, can_ask);
 	}
-	return is_done;
+	return is_done ? EXIT_DONE : EXIT_PARTLY;
+}
+
+void leftovers_ask_about_staying(const char *folder)
+{
+	json_auto_t *survey = locate_ask_daemon("paper");
+	const json_t *heir = json_object_get(paper_folders_find(survey, folder), "heir");
+	char id[sizeof("id/") + 16];
+
+	if (!heir)
+		return;
+	confirm_explain("Your recovery paper owns this folder. Its other admins are warned about\n"
+			"that when this computer leaves, unless you stay.");
+	if (!confirm("Do you have the paper, and do you stay in \"%s\" with %s?", folder,
+		     field_text(heir, "name")))
+		return;
+	(void)snprintf(id, sizeof(id), "id/%.16s", field_text(heir, "device"));
+	if (client_once(false, "approve",
+			json_pack("{s:s, s:s, s:b}", "device", id, "folder", folder, "heir", true),
+			NULL))
+		output_warn("the other admins of \"%s\" will be warned", folder);
 }
 
 enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice)
@@ -254,7 +274,7 @@ enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice)
 		}
 		invitations_warn_of_old_admins(folder);
 	}
-	is_done &= settle_owner_keys(by_folder);
+	is_done &= leftovers_settle_owner_keys(by_folder, choice) == EXIT_DONE;
 	return is_done ? EXIT_DONE : EXIT_PARTLY;
 }
 

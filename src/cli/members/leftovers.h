@@ -11,6 +11,7 @@ enum leftovers_choice {
 	LEFTOVERS_NAME, /* only name them */
 	LEFTOVERS_ASK,
 	LEFTOVERS_CANCEL, /* cancel the invitations, and name the recovery keys */
+	LEFTOVERS_CANCEL_AND_ASK, /* the same, but ask about a doubtful owner key */
 };
 
 /* Add the leftovers in an answer of "revoke" to an object that has an entry for each folder. */
@@ -23,9 +24,15 @@ bool leftovers_settle_key(const char *folder, const json_t *key, enum leftovers_
  * user's paper, new folders get it again.  Returns false if that fails. */
 bool leftovers_trust_paper(const char *key);
 
-/* Name the leftovers, and end them as chosen.  Whatever the choice, a user who can answer is asked
- * about a doubtful owner key.  Returns EXIT_PARTLY if something fails. */
+/* Name the leftovers, and end them as chosen.  Returns EXIT_PARTLY if something fails. */
 enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice);
+
+/* Do that only for the doubtful owner keys, as after a retirement. */
+enum exits leftovers_settle_owner_keys(json_t *by_folder, enum leftovers_choice choice);
+
+/* Before this computer leaves a folder with other people, ask whether its user stays there with the
+ * owner key's words, and tell the members if so.  A failure is a warning. */
+void leftovers_ask_about_staying(const char *folder);
 
 /* Return the offers that this device has received, or NULL.  Ask before a revocation, which ends
  * those of the revoked device. */

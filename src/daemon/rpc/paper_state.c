@@ -2,8 +2,8 @@
 /*
  * paper_state.c - the public key of the user's paper, in the file paper.json
  *
- * The file has the hexadecimal strings "key", "source" and "former".  It holds no secret.  Without
- * it, the folders keep their owner key, and only later folders lack one.
+ * The file has the hexadecimal strings "key", "source" and "former", and the flag "left".  It holds
+ * no secret.  Without it, the folders keep their owner key, and only later folders lack one.
  */
 #include "daemon/rpc/paper_state.h"
 #include "base/cleanup.h"
@@ -49,9 +49,11 @@ static void load(const struct paths *paths)
 	if (state.exists) {
 		state.is_received = get_id(file, "source", &state.source);
 		state.has_former = get_id(file, "former", &state.former);
+		state.has_left_folder = field_flag(file, "left");
 	} else if (e != ERR_NOENT) {
 		report(REPORT_WARN,
-		       "cannot read %s/" FILE_NAME ", so new folders do not get your paper. Run: "
+		       "cannot read %s/" FILE_NAME
+		       ", so new folders do not get your recovery paper. Run: "
 		       "peerfs recovery --paper",
 		       paths->data);
 	}
@@ -67,7 +69,8 @@ static enum err save(const struct paths *paths, const struct paper *paper)
 		set_id(file, "source", &paper->source);
 	if (paper->has_former)
 		set_id(file, "former", &paper->former);
-	const size_t fields = (size_t)1 + paper->is_received + paper->has_former;
+	field_set_flag(file, "left", paper->has_left_folder);
+	const size_t fields = (size_t)2 + paper->is_received + paper->has_former;
 	auto_free char *text =
 		json_object_size(file) == fields ? json_dumps(file, JSON_INDENT(1)) : NULL;
 
@@ -112,6 +115,18 @@ enum err paper_state_hear(const struct paths *paths, const struct paper_report *
 
 	(void)pthread_mutex_unlock(&mutex);
 	return e;
+}
+
+void paper_state_note_leaving(const struct paths *paths)
+{
+	(void)pthread_mutex_lock(&mutex);
+	load(paths);
+	state.has_left_folder = state.exists; /* even if it cannot be saved */
+	const enum err e = state.exists ? save(paths, &state) : ERR_OK;
+
+	(void)pthread_mutex_unlock(&mutex);
+	if (e)
+		report(REPORT_WARN, "cannot write %s/" FILE_NAME ": %s", paths->data, err_text(e));
 }
 
 void paper_state_forget(const struct paths *paths)

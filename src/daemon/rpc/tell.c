@@ -464,7 +464,7 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 	people_status_add_date(f, &d->device.pub, o);
 	add_space(o, f->host);
 	rule_status_add(f, o);
-	owner_status_add(f, o);
+	owner_status_add(d, f, o);
 	json_t *checkpoints = checkpoint_status_json(f->host);
 
 	/* A full disk may refuse even the announcement of a checkpoint. */

@@ -8,11 +8,18 @@
  * can therefore end a doubt: this device, or another computer that was an admin when the maker was
  * revoked.
  *
+ * A retired maker needs an heir: a witness that has the paper, or the computer that the maker has
+ * named before it left.  An heir that goes needs one in turn.
+ *
  * I1  an approval names the key's record and the revocation, so it cannot be written in advance
  * I2  a key that a doubtful key has appointed inherits the doubt, unless a witness has made it
+ * I3  a named heir counts only if its namer has left by itself, so it never answers a revocation
  */
 #include "replica/members/roster_recovery.h"
+#include "replica/members/roster_departures.h"
 #include "replica/members/roster_impl.h"
+
+#define HEIRS_MAX 32 /* that are followed from one maker */
 
 enum recovery_cover roster_recovery_cover(const struct roster *r)
 {
@@ -91,61 +98,197 @@ static bool is_superseded(struct roster *r, uint32_t owner, uint32_t revocation)
 	return false;
 }
 
-/* Judge one maker of an OWNER record, which is the trusted one or has appointed it. */
-static bool doubts_maker(struct roster *r, const struct people *p, uint32_t owner, uint32_t maker,
-			 struct owner_doubt *ret)
+/* Return the record that has removed a former member, or SEATS_NONE.  A revocation comes first. */
+static uint32_t find_departure(const struct roster *r, const struct people *p, uint32_t device,
+			       bool *ret_is_revocation)
 {
-	const struct ancestry *a = &r->ancestry;
-	struct hash record, approval;
+	const struct device_id *id = &r->ancestry.devices[device].id;
+	const struct member_record *m;
+	uint32_t last = SEATS_NONE;
+	struct hash record;
 
-	if (maker == ROSTER_SELF) /* A revoked device has nothing to decide. */
-		return false;
-	if (!roster_people_is_revoked(p, &a->devices[maker].id, &record))
-		return false;
-	const uint32_t revocation = roster_number(r->by_hash, record.b);
-
-	assert(revocation != SEATS_NONE);
-	if (a->at[revocation].author == a->at[owner].subject) /* A recovery has shown the paper. */
-		return false;
-	if (is_superseded(r, owner, revocation))
-		return false;
-	const struct bytes parts[] = {BYTES_OF(r->at[r->rule.pin].hash.b), BYTES_OF(record.b)};
-
-	hash_blake_all(parts, ARRAY_LEN(parts), &approval); /* I1 */
-	if (is_approved(r, &approval, revocation))
-		return false;
-	*ret = (struct owner_doubt){find_member(r, a->at[r->rule.pin].subject),
-				    find_member(r, maker), approval};
-	return ret->key && ret->maker;
+	*ret_is_revocation = roster_people_is_revoked(p, id, &record);
+	if (*ret_is_revocation)
+		return roster_number(r->by_hash, record.b);
+	for (uint32_t cursor = 0; (m = roster_departures_next(r, &cursor, &record));)
+		if (m->kind == MEMBER_RETIRE && device_equal(&m->subject, id))
+			last = roster_number(r->by_hash, record.b);
+	return last;
 }
 
-static bool doubts_key(struct roster *r, const struct people *p, uint32_t owner,
-		       struct owner_doubt *ret)
+static void approval_of(const struct roster *r, uint32_t owner, uint32_t departure,
+			struct hash *ret)
 {
-	const struct ancestry *a = &r->ancestry;
+	const struct bytes parts[] = {BYTES_OF(r->at[owner].hash.b),
+				      BYTES_OF(r->at[departure].hash.b)};
 
-	if (doubts_maker(r, p, owner, a->at[owner].author, ret))
-		return true;
-	for (uint32_t k = a->devices[a->at[owner].subject].last_decision; k != ANCESTRY_NONE;
-	     k = a->at[k].earlier) {
-		if (a->at[k].kind != MEMBER_ADD || !ancestry_precedes(a, k, owner))
-			continue;
-		if (doubts_maker(r, p, owner, a->at[k].author, ret))
-			return true;
+	hash_blake_all(parts, ARRAY_LEN(parts), ret); /* I1 */
+}
+
+void roster_recovery_name_heir(const struct device_id *leaver, const struct device_id *heir,
+			       struct hash *ret)
+{
+	const struct bytes parts[] = {bytes_text("peerfs heir"), BYTES_OF(leaver->b),
+				      BYTES_OF(heir->b)};
+
+	hash_blake_all(parts, ARRAY_LEN(parts), ret);
+}
+
+/* Return the device that a leaver's approval names as its heir, or SEATS_NONE. */
+static uint32_t find_named_heir(const struct roster *r, const struct device_id *leaver,
+				const struct hash *approved)
+{
+	struct hash named;
+
+	for (uint32_t k = 0; k < roster_count(r); k++) {
+		const struct roster_member *m = roster_at(r, k);
+
+		roster_recovery_name_heir(leaver, &m->device, &named);
+		if (!m->sheet && memcmp(&named, approved, sizeof(named)) == 0)
+			return roster_device(r, &m->device);
 	}
-	return false;
+	return SEATS_NONE;
 }
 
-bool roster_recovery_find_doubt(struct roster *r, const struct people *p, struct owner_doubt *ret)
+struct succession { /* of a retired maker */
+	uint32_t owner; /* the OWNER record */
+	uint32_t devices[HEIRS_MAX], count; /* the maker, and its heirs that are gone */
+	bool has_heir, is_self_heir;
+	bool is_self_named; /* which proves nothing here: the leaver may be another person */
+};
+
+static void add_heir(const struct roster *r, struct succession *s, uint32_t heir)
+{
+	if (r->now.at[heir].role != ROLE_NONE) {
+		s->has_heir = true;
+		s->is_self_heir |= heir == ROSTER_SELF;
+		return;
+	}
+	for (uint32_t k = 0; k < s->count; k++)
+		if (s->devices[k] == heir)
+			return;
+	if (s->count < HEIRS_MAX)
+		s->devices[s->count++] = heir;
+}
+
+static void add_heirs(struct roster *r, struct succession *s, uint32_t departure)
+{
+	const struct member_record *gone = &r->at[departure].m, *m;
+	const bool has_left =
+		gone->kind == MEMBER_RETIRE && device_equal(&gone->author, &gone->subject);
+	struct hash approval, approved;
+
+	approval_of(r, s->owner, departure, &approval);
+	for (uint32_t cursor = 0; (m = roster_departures_next_approval(r, &cursor, &approved));) {
+		const uint32_t author = roster_device(r, &m->author);
+		uint32_t heir = SEATS_NONE;
+
+		if (memcmp(&approved, &approval, sizeof(approval)) == 0)
+			heir = is_witness(r, author, departure) ? author : SEATS_NONE;
+		else if (has_left && device_equal(&m->author, &gone->subject)) /* I3 */
+			heir = find_named_heir(r, &gone->subject, &approved);
+		if (heir == SEATS_NONE)
+			continue;
+		if (heir == ROSTER_SELF && author != ROSTER_SELF)
+			s->is_self_named = true;
+		else
+			add_heir(r, s, heir);
+	}
+}
+
+static enum doubt_cause judge_retirement(struct roster *r, const struct people *p, uint32_t owner,
+					 uint32_t maker, struct hash *ret_approval)
 {
 	const struct ancestry *a = &r->ancestry;
+	struct succession s = {.owner = owner, .devices = {maker}, .count = 1};
+	bool is_revocation;
+
+	for (uint32_t k = 0; k < s.count; k++) {
+		const uint32_t departure = find_departure(r, p, s.devices[k], &is_revocation);
+
+		if (departure == SEATS_NONE)
+			continue;
+		if (a->at[departure].author == a->at[owner].subject) /* a recovery, as below */
+			return DOUBT_NONE;
+		approval_of(r, owner, departure, ret_approval);
+		add_heirs(r, &s, departure);
+	}
+	if (s.is_self_heir)
+		return DOUBT_IF_SELF_LEAVES;
+	if (s.has_heir)
+		return DOUBT_NONE;
+	return s.is_self_named ? DOUBT_RETIRED_FOR_SELF : DOUBT_RETIRED;
+}
+
+/* Judge one maker of an OWNER record, which is the trusted one or has appointed it. */
+static enum doubt_cause judge_maker(struct roster *r, const struct people *p, uint32_t owner,
+				    uint32_t maker, struct hash *ret_approval)
+{
+	const struct ancestry *a = &r->ancestry;
+	const bool is_member = r->now.at[maker].role != ROLE_NONE;
+	bool is_revocation;
+
+	if (maker == ROSTER_SELF) /* A removed device has nothing to decide. */
+		return is_member ? DOUBT_IF_SELF_LEAVES : DOUBT_NONE;
+	if (is_member)
+		return DOUBT_NONE;
+	const uint32_t departure = find_departure(r, p, maker, &is_revocation);
+
+	if (departure == SEATS_NONE)
+		return DOUBT_NONE;
+	if (a->at[departure].author == a->at[owner].subject) /* A recovery has shown the paper. */
+		return DOUBT_NONE;
+	if (is_superseded(r, owner, departure))
+		return DOUBT_NONE;
+	if (!is_revocation)
+		return judge_retirement(r, p, owner, maker, ret_approval);
+	approval_of(r, r->rule.pin, departure, ret_approval);
+	return is_approved(r, ret_approval, departure) ? DOUBT_NONE : DOUBT_REVOKED;
+}
+
+struct strongest {
+	enum doubt_cause cause;
+	struct owner_doubt doubt;
+};
+
+static void consider_maker(struct roster *r, const struct people *p, uint32_t owner, uint32_t maker,
+			   struct strongest *s)
+{
+	struct owner_doubt doubt = {.key = find_member(r, r->ancestry.at[r->rule.pin].subject),
+				    .maker = find_member(r, maker)};
+
+	if (!doubt.key || !doubt.maker)
+		return;
+	const enum doubt_cause cause = judge_maker(r, p, owner, maker, &doubt.approval);
+
+	if (cause > s->cause)
+		*s = (struct strongest){cause, doubt};
+}
+
+static void consider_key(struct roster *r, const struct people *p, uint32_t owner,
+			 struct strongest *s)
+{
+	const struct ancestry *a = &r->ancestry;
+
+	consider_maker(r, p, owner, a->at[owner].author, s);
+	for (uint32_t k = a->devices[a->at[owner].subject].last_decision; k != ANCESTRY_NONE;
+	     k = a->at[k].earlier)
+		if (a->at[k].kind == MEMBER_ADD && ancestry_precedes(a, k, owner))
+			consider_maker(r, p, owner, a->at[k].author, s);
+}
+
+enum doubt_cause roster_recovery_find_doubt(struct roster *r, const struct people *p,
+					    struct owner_doubt *ret)
+{
+	const struct ancestry *a = &r->ancestry;
+	struct strongest s = {.cause = DOUBT_NONE};
 
 	assert(roster_people_is_current(p));
 	for (uint32_t owner = r->rule.pin; owner != ANCESTRY_NONE; owner = a->at[owner].under) {
-		if (doubts_key(r, p, owner, ret))
-			return true;
+		consider_key(r, p, owner, &s);
 		if (!a->at[owner].is_appointed) /* It owes nothing to the key before it. */
 			break;
 	}
-	return false;
+	*ret = s.doubt;
+	return s.cause;
 }

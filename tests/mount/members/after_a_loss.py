@@ -64,7 +64,7 @@ def assert_shut_out(make, paper, desktop, nas):
 @pytest.mark.slow(4)
 def the_manual_shuts_a_thiefs_words_out(make):
     desktop, nas, paper = stolen_founder(make)
-    revoking = Terminal(desktop, "revoke", "laptop", "--yes")
+    revoking = Terminal(desktop, "revoke", "laptop").answer("y")
     assert f"Do you have the paper with {name_of(paper)}" in revoking.question()
     replace = re.search(r"peerfs recovery .*", revoking.answer("").finish())[0]
     assert name_of(paper) in expect_problem(nas, WARNING, notifications=False)["text"]
@@ -333,7 +333,7 @@ def one_question_covers_all_folders_of_a_paper(make, has_paper):
     eventually(lambda: [f.get("paper") for f in desktop.json("status")["folders"]] == ["owns"] * 2,
                what="the paper")
     laptop.stop()
-    said = Terminal(desktop, "revoke", "laptop", "--yes").answer("y" if has_paper else "n").finish()
+    said = Terminal(desktop, "revoke", "laptop").answer("y", "y" if has_paper else "n").finish()
     assert 'control "docs", "pics"' in said
     assert desktop.json("status")["paper"]["trusted"] == has_paper
     if not has_paper:

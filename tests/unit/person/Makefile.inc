@@ -3,7 +3,8 @@ UNIT_TESTS += \
 	tests/unit/person/test_households \
 	tests/unit/person/test_mine \
 	tests/unit/person/test_paper \
-	tests/unit/person/test_paper_mine
+	tests/unit/person/test_paper_mine \
+	tests/unit/person/test_recovery
 
 HOME_FIXTURE = tests/unit/person/home.c tests/unit/person/home.h
 tests_unit_person_test_households_SOURCES = tests/unit/person/test_households.c $(HOME_FIXTURE) \

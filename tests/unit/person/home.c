@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "person/mine_answers.h"
 #include "person/paper_mine.h"
+#include "person/recovery.h"
 #include "replica/members/roster_owner.h"
 #include <stdio.h>
 
@@ -231,6 +232,7 @@ void home_leave(struct computer *c, size_t folder)
 		if (to != c && to->is_awake && to->replicas[folder].roster)
 			(void)copy_records(c, folder, to);
 	home_drop(c, folder);
+	c->paper.has_left_folder = c->paper.exists;
 	for (size_t k = 0; k < h->folders_count; k++)
 		if (c->replicas[k].roster)
 			return;
@@ -416,7 +418,8 @@ static bool is_source_revoked(struct computer *c)
 
 bool home_trusts_paper(struct computer *c)
 {
-	return paper_is_trusted(&c->paper, is_source_revoked(c));
+	return paper_is_trusted(&c->paper, is_source_revoked(c)) &&
+	       !paper_mine_is_handed_down(c->mine, &c->paper);
 }
 
 static void make_owner(struct computer *admin, size_t folder, const struct device_id *paper)
@@ -440,27 +443,84 @@ void home_give_paper(struct computer *admin, size_t folder, const struct device_
 	make_owner(admin, folder, paper);
 }
 
-void home_recover(struct computer *paper, size_t folder, struct computer *at, uint32_t kept)
+/* Revoke all who are not on a list, sign it, and give it to a member. */
+static void sign_list(struct computer *paper, size_t folder, struct computer *at,
+		      struct wr *members)
 {
 	struct home *h = paper->home;
-	auto_wr members = {0};
 	auto_wr record = {0};
 
-	(void)copy_records(at, folder, paper);
-	owner_record_add_member(&members, &paper->key.pub, ROLE_ADMIN);
-	for (struct computer *c = h->devices; c < h->devices + h->devices_count; c++) {
-		if (kept & (1U << home_number(c)))
-			owner_record_add_member(&members, &c->key.pub, ROLE_ADMIN);
-		else if (c != paper && home_role(paper, folder, c) != ROLE_NONE)
+	owner_record_sort(members);
+	for (struct computer *c = h->devices; c < h->devices + h->devices_count; c++)
+		if (home_role(paper, folder, c) &&
+		    !owner_record_role(wr_view(members), &c->key.pub))
 			home_remove(paper, folder, c, MEMBER_REMOVE);
-	}
-	owner_record_sort(&members);
 	const enum err e = roster_owner_write_recovery(paper->replicas[folder].roster,
-						       wr_view(&members), next_time_ms(h), &record);
+						       wr_view(members), next_time_ms(h), &record);
 
 	assert(!e);
 	(void)add_record(paper, folder, wr_view(&record));
 	(void)copy_records(paper, folder, at);
+}
+
+void home_recover(struct computer *paper, size_t folder, struct computer *at, uint32_t kept)
+{
+	struct home *h = paper->home;
+	auto_wr members = {0};
+
+	(void)copy_records(at, folder, paper);
+	for (struct computer *c = h->devices; c < h->devices + h->devices_count; c++)
+		if (c == paper || kept & (1U << home_number(c)))
+			owner_record_add_member(&members, &c->key.pub, ROLE_ADMIN);
+	sign_list(paper, folder, at, &members);
+}
+
+/* Read a folder as a new session of the paper does.  Returns false if the paper does not own it. */
+static bool list_for_restore(struct computer *paper, size_t folder, struct computer *at,
+			     struct recovery_folder *ret)
+{
+	const struct device_id needed[] = {paper->key.pub, at->key.pub};
+
+	if (!at->replicas[folder].roster || !roster_owner_is(at->replicas[folder].roster, needed))
+		return false;
+	home_drop(paper, folder);
+	(void)copy_records(at, folder, paper);
+	const enum err e = recovery_list(paper->replicas[folder].roster, needed, 2, ret);
+
+	assert(!e);
+	return true;
+}
+
+uint32_t home_restore(struct computer *paper, struct computer *at, const struct computer *dropped)
+{
+	struct recovery_folder lists[HOME_FOLDERS_MAX];
+	const struct recovery_folder *all[HOME_FOLDERS_MAX];
+	size_t numbers[HOME_FOLDERS_MAX], count = 0;
+	uint32_t signed_folders = 0;
+
+	for (size_t k = 0; k < paper->home->folders_count; k++) {
+		if (!list_for_restore(paper, k, at, &lists[count]))
+			continue;
+		if (dropped)
+			recovery_answer(&lists[count], &dropped->key.pub, true, false);
+		all[count] = &lists[count];
+		numbers[count++] = k;
+	}
+	for (size_t k = 0; k < count; k++) {
+		auto_wr members = {0};
+
+		if (recovery_leaves_out(all, count, k) || !recovery_needs_list(all[k]))
+			continue;
+		for (const struct recovery_member *m = lists[k].at;
+		     m < lists[k].at + lists[k].count; m++)
+			if (recovery_keeps(m))
+				owner_record_add_member(&members, &m->device, m->role);
+		sign_list(paper, numbers[k], at, &members);
+		signed_folders |= 1U << numbers[k];
+	}
+	for (size_t k = 0; k < count; k++)
+		free(lists[k].at);
+	return signed_folders;
 }
 
 static struct paper_peer describe_peer(struct computer *on, const struct computer *other)

@@ -105,6 +105,10 @@ void home_give_paper(struct computer *admin, size_t folder, const struct device_
 /* Use a paper at a member, so that only it and the computers in kept remain, as admins. */
 void home_recover(struct computer *paper, size_t folder, struct computer *at, uint32_t kept);
 
+/* Use a paper at a survivor for all its folders, by the rules of person/recovery.h.  The user says
+ * no only to dropped, which may be NULL.  Returns the set of folders that have got a list. */
+uint32_t home_restore(struct computer *paper, struct computer *at, const struct computer *dropped);
+
 /* Let the computers that are awake meet until nothing changes. */
 void home_settle(struct home *h);
 

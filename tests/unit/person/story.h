@@ -11,6 +11,8 @@
  * C4  A stolen computer that has been revoked counts in no folder, on any computer of its user's.
  * C5  A person's computers know each other, and a pairing gives a new one all private folders.
  * C6  A new folder gets no paper by default except its user's.
+ * C7  A recovery at an outdated survivor ejects nobody from a team in which it drops nobody.
+ * C8  One no defeats a thief in every folder, whatever the survivor has missed.
  *
  * The first folder of each person has that person's number.  The team has the next two.
  */

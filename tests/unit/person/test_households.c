@@ -91,6 +91,8 @@ static void step_pair_nas(struct story *s, enum person p)
 	story_wake_all(s);
 	s->uses_nas[p] = true;
 	story_pair_own(s, pick(s, p, NULL), p, s->nas);
+	if (s->uses_nas[!p] && has_inherited(s->nas)) /* See "Limits" in src/person/README.md. */
+		story_introduce_by_hand(s, (enum person) !p);
 }
 
 static void step_print(struct story *s, enum person p)
@@ -113,6 +115,8 @@ static void step_share(struct story *s, enum person p)
 	TELL(s, "%zu shares folder %zu, %s", home_number(founder), folder,
 	     is_asked ? "asked" : "unasked");
 	s->folder_owner[folder] = p;
+	if (home_trusts_paper(founder) && story_chance(s, 2))
+		home_give_paper(founder, folder, &founder->paper.key);
 	EACH (c, s) {
 		if (c == founder || story_owner_of(s, c) > BOTH || (c == s->nas && !s->uses_nas[p]))
 			continue;
@@ -385,6 +389,39 @@ static void step_give_away(struct story *s, enum person p)
 	story_introduce_by_hand(s, p);
 }
 
+/* A computer goes to a child.  It keeps the shared folders, and one of the two sides says no. */
+static void step_give_to_child(struct story *s, enum person p)
+{
+	if (!can_lose_one(s, p))
+		return;
+	struct computer *given = pick(s, p, NULL), *other = pick(s, p, given);
+	const bool is_from_given = device_equal(&other->paper.source, &given->key.pub);
+	const bool must_trust = home_trusts_paper(other) && !is_from_given;
+	const bool child_says_no = story_chance(s, 2);
+
+	TELL(s, "%zu goes to a child, and %zu says no", home_number(given),
+	     home_number(child_says_no ? given : other));
+	home_answer(child_says_no ? given : other, child_says_no ? other : given, ROLE_NONE,
+		    MINE_TYPED);
+	home_settle(s->home);
+	s->owner[home_number(given)] = NOBODY;
+	for (int leaves_all = 0; leaves_all < 2; leaves_all++) {
+		for (size_t k = 0; k < s->home->folders_count; k++) {
+			if (!given->replicas[k].roster)
+				continue;
+			appoint_successor(given, k, other);
+			if (leaves_all || s->is_private[k])
+				home_leave(given, k);
+		}
+		home_settle(s->home);
+		story_check(s, !home_trusts_paper(given),
+			    "C6: the child's folders get the paper of", given, home_number(other));
+		story_check(s, !must_trust || home_trusts_paper(other),
+			    "C2: the paper is lost by giving away", other, home_number(given));
+	}
+	story_introduce_by_hand(s, p);
+}
+
 /* A person sits at the NAS, and pairs a new computer there. */
 static void step_pair_at_nas(struct story *s, enum person p)
 {
@@ -421,6 +458,97 @@ static void step_sleep(struct story *s, enum person p)
 
 /* ---- the story ---- */
 
+/* Found a folder that a person's paper owns, with two of her computers and the boss as admins. */
+static size_t found_firm(struct story *s, enum person p, struct computer *founder,
+			 struct computer *other)
+{
+	const size_t folder = home_create(founder);
+
+	s->folder_owner[folder] = BOSS;
+	home_give_paper(founder, folder, &s->paper[p]->key.pub);
+	home_admit(founder, folder, other, ROLE_ADMIN);
+	home_admit(founder, folder, s->boss, ROLE_ADMIN);
+	story_wake_all(s);
+	return folder;
+}
+
+/* The firm hires somebody while the survivor is off.  She may have left the firm before that. */
+static void check_outdated_accident(struct story *s, enum person p, struct computer *lost,
+				    struct computer *survivor)
+{
+	const size_t firm = found_firm(s, p, lost, survivor);
+	const uint64_t retired = rng_below(&s->rng, 3);
+	struct computer *hire = story_add_computer(s, BOSS);
+
+	TELL(s, "%zu breaks, and %" PRIu64 " computers have left", home_number(lost), retired);
+	if (retired > 0)
+		home_remove(s->boss, firm, lost, MEMBER_RETIRE);
+	if (retired > 1)
+		home_remove(s->boss, firm, survivor, MEMBER_RETIRE);
+	home_settle(s->home);
+	survivor->is_awake = lost->is_awake = false;
+	s->owner[home_number(lost)] = NOBODY;
+	home_admit(s->boss, firm, hire, ROLE_WRITER);
+	/* While the broken computer is in the firm, she must keep it to spare the newcomer. */
+	const uint32_t lists = home_restore(s->paper[p], survivor, retired ? lost : NULL);
+
+	story_wake_all(s);
+	story_check(s, home_role(s->boss, firm, hire), "C7: the firm has lost", s->boss,
+		    home_number(hire));
+	story_check(s, retired < 2 || !home_role(s->boss, firm, survivor),
+		    "C7: the firm has got back", s->boss, home_number(survivor));
+	story_check(s, lists >> p & 1 ? retired : !lists, "C7: the wrong lists are signed at",
+		    survivor, lists);
+}
+
+/* The thief revokes the boss, and only the survivor misses that. */
+static void check_outdated_theft(struct story *s, enum person p, struct computer *stolen,
+				 struct computer *survivor)
+{
+	const size_t firm = found_firm(s, p, stolen, survivor);
+	struct computer *accomplice = story_add_computer(s, THIEF);
+	const uint64_t seen = rng_below(&s->rng, 3);
+
+	TELL(s, "%zu is stolen, and %zu sees move %" PRIu64, home_number(stolen),
+	     home_number(survivor), seen);
+	accomplice->is_awake = false;
+	s->owner[home_number(stolen)] = THIEF;
+	if (seen == 1)
+		home_remove(stolen, firm, survivor, MEMBER_REMOVE);
+	home_settle(s->home);
+	survivor->is_awake = false;
+	if (seen == 2) /* She has revoked it there already. */
+		home_remove(survivor, firm, stolen, MEMBER_REMOVE);
+	home_admit(stolen, firm, accomplice, ROLE_ADMIN);
+	home_remove(stolen, firm, s->boss, MEMBER_REMOVE);
+	home_settle(s->home);
+	(void)home_restore(s->paper[p], survivor, stolen);
+	story_wake_all(s);
+	story_check(s, home_role(survivor, firm, s->boss) && home_role(survivor, firm, survivor),
+		    "C8: the thief's removals count in folder", survivor, firm);
+	for (size_t k = 0; k < s->home->folders_count; k++)
+		if (k == firm || story_is_private_of(s, k, p))
+			story_check(s,
+				    !home_role(survivor, k, stolen) &&
+					    !home_role(survivor, k, accomplice),
+				    "C8: the thief stays in folder", survivor, k);
+}
+
+static void check_outdated_survivor(struct story *s, enum person p)
+{
+	if (s->home->folders_count == HOME_FOLDERS_MAX ||
+	    s->home->devices_count == HOME_DEVICES_MAX)
+		return;
+	if (!can_lose_one(s, p))
+		return;
+	struct computer *lost = pick(s, p, NULL), *survivor = pick(s, p, lost);
+
+	if (story_chance(s, 2))
+		check_outdated_accident(s, p, lost, survivor);
+	else
+		check_outdated_theft(s, p, lost, survivor);
+}
+
 /* After a fire, a new computer uses the paper at the one computer that is left. */
 static void check_fire(struct story *s, enum person p)
 {
@@ -440,10 +568,11 @@ static void check_fire(struct story *s, enum person p)
 static void run(uint64_t seed, bool is_told)
 {
 	static void (*const steps[])(struct story * s, enum person p) = {
-		step_create,    step_pair,        step_pair,        step_pair_nas,
-		step_print,     step_share,       step_team,        step_replace,
-		step_hand_down, step_theft,       step_sleep,       step_stop_sharing,
-		step_give_away, step_pair_at_nas, step_early_theft, step_type_paper_at_nas};
+		step_create,       step_pair,        step_pair,        step_pair_nas,
+		step_print,        step_share,       step_team,        step_replace,
+		step_hand_down,    step_theft,       step_sleep,       step_stop_sharing,
+		step_give_away,    step_pair_at_nas, step_early_theft, step_type_paper_at_nas,
+		step_give_to_child};
 	struct story s;
 
 	if (seed <= SEEDS_SCRIPTED)
@@ -457,6 +586,7 @@ static void run(uint64_t seed, bool is_told)
 			story_check_all(&s);
 	}
 	story_check_all(&s);
+	check_outdated_survivor(&s, (enum person)rng_below(&s.rng, PEOPLE));
 	for (enum person p = ALICE; p < PEOPLE; p++)
 		check_fire(&s, p);
 	home_free(s.home);

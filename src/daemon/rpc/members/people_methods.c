@@ -6,6 +6,7 @@
 #include "daemon/rpc/owner_status.h"
 #include "daemon/rpc/paper_state.h"
 #include "daemon/rpc/people_status.h"
+#include "replica/members/roster_recovery.h"
 
 /* Find the request's device, and begin the answer. */
 static enum exits find_target(struct asked *a, bool or_former, struct device_id *ret)
@@ -158,7 +159,7 @@ static enum exits confirm_owner_key(struct asked *a, const struct device_id *key
 	for (uint32_t i = 0; !x && (f = loop_at(a->d->loop, i)); loop_put(a->d->loop, f), i++) {
 		if (!is_selected(a, f->name))
 			continue;
-		/* Each revoked maker needs a record. */
+		/* Each removed maker needs a record. */
 		for (uint32_t k = 0; !x && k < MEMBERS_MAX; k++) {
 			if (!owner_status_find_doubt(f, key, &approval.approved))
 				break;
@@ -174,11 +175,25 @@ static enum exits confirm_owner_key(struct asked *a, const struct device_id *key
 	return x;
 }
 
+/* Record that this computer's user stays in a folder, on another computer. */
+static enum exits name_heir(struct asked *a, const struct device_id *heir)
+{
+	struct people_record approval = {.action = PEOPLE_APPROVE};
+	const char *folder = method_text(a, "folder");
+
+	if (!folder)
+		return method_lacks(a, "folder");
+	roster_recovery_name_heir(&a->d->device.pub, heir, &approval.approved);
+	return write_record(a, folder, &approval);
+}
+
 static enum exits on_approve(struct asked *a)
 {
 	struct device_id device;
 	enum exits x = find_target(a, true, &device);
 
+	if (!x && field_flag(a->parameters, "heir"))
+		return name_heir(a, &device);
 	if (!x)
 		x = confirm_owner_key(a, &device);
 	if (x)

@@ -117,6 +117,7 @@ struct own_paper_survey *own_paper_survey(struct daemon *d, const struct person_
 		ret->ids[ret->count++] = f->id;
 	}
 	ret->is_trusted = paper_is_trusted(&ret->paper, ret->is_source_revoked) &&
+			  !paper_mine_is_handed_down(view->mine, &ret->paper) &&
 			  !paper_is_superseded(&ret->paper, ret->folders, ret->count);
 	return ret;
 }
@@ -187,8 +188,8 @@ static void promote(struct daemon *d, const struct own_paper_survey *survey, siz
 	const enum err e = is_same ? owner_methods_run(f, &request) : ERR_OK;
 
 	if (e && e != ERR_REFUSED) /* The roster has changed since the survey. */
-		report(REPORT_WARN, "%s: cannot make your paper the owner key: %s", f->name,
-		       err_text(e));
+		report(REPORT_WARN, "%s: cannot make your recovery paper the owner key: %s",
+		       f->name, err_text(e));
 	loop_put(d->loop, f);
 }
 

@@ -12,6 +12,7 @@
 #include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/offers/offer_exchange.h"
 #include "daemon/rpc/offers/own_paper.h"
+#include "daemon/rpc/owner_status.h"
 #include "daemon/rpc/paper_state.h"
 #include "person/paper_need.h"
 #include "replica/parts/peers/node_people.h"
@@ -137,9 +138,14 @@ static enum exits on_paper(struct asked *a)
 
 	for (size_t k = 0; k < s->count; k++) {
 		const struct membership *members = person_view_folder(view, s->names[k]);
+		struct folder *f = loop_get(a->d->loop, s->names[k]);
 		json_t *o = folder_json(s, k);
 
 		field_set_flag(o, "takes_short_paper", own_paper_may_be_short(a->d, members));
+		if (f) {
+			owner_status_add_heir(view, f, o);
+			loop_put(a->d->loop, f);
+		}
 		(void)json_array_append_new(folders, o);
 	}
 	a->result = json_pack("{s:o, s:o*}", "folders", folders, "paper",
@@ -156,7 +162,8 @@ static enum exits choose(struct asked *a, const struct device_id *key)
 	const enum err e = paper_state_choose(&a->d->paths, key);
 
 	if (e)
-		return folders_failed(&a->say, exits_of(e), "cannot remember the paper in %s: %s",
+		return folders_failed(&a->say, exits_of(e),
+				      "cannot remember the recovery paper in %s: %s",
 				      a->d->paths.data, err_text(e));
 	offer_exchange_wake();
 	return EXIT_DONE;
@@ -239,10 +246,11 @@ static enum exits on_trust_paper(struct asked *a)
 	struct folder *f;
 
 	if (!text || !ids_unhex(text, id, sizeof(id)))
-		return folders_failed(&a->say, EXIT_USAGE,
-				      "the ID of a paper has %d hexadecimal digits. To trust the "
-				      "owner key of one folder, add that folder",
-				      2 * TRUST_ID_BYTES);
+		return folders_failed(
+			&a->say, EXIT_USAGE,
+			"the ID of a recovery paper has %d hexadecimal digits. To trust the "
+			"owner key of one folder, add that folder",
+			2 * TRUST_ID_BYTES);
 	for (uint32_t i = 0; !x && (f = loop_at(a->d->loop, i)); loop_put(a->d->loop, f), i++)
 		if (find_replacement(f, id, &paper, &found))
 			x = trust(a, f, &found, results);
@@ -251,8 +259,8 @@ static enum exits on_trust_paper(struct asked *a)
 	if (!json_array_size(results))
 		return folders_failed(
 			&a->say, EXIT_NO_SUCH,
-			"this device has not heard of the paper %s. Connect it to the "
-			"computer that printed the paper, and try again",
+			"this device has not heard of the recovery paper %s. Connect it to the "
+			"computer that printed the recovery paper, and try again",
 			text);
 	a->result = json_pack("{s:O}", "folders", results);
 	return EXIT_DONE;

@@ -96,13 +96,18 @@ static enum name pin_of(enum name device)
 	return key;
 }
 
-static bool find_doubt(enum name on, struct owner_doubt *ret)
+static enum doubt_cause find_cause(enum name on, struct owner_doubt *ret)
 {
 	struct people *people = roster_people_new(all[on].roster);
-	const bool is_found = roster_recovery_find_doubt(all[on].roster, people, ret);
+	const enum doubt_cause cause = roster_recovery_find_doubt(all[on].roster, people, ret);
 
 	roster_people_free(people);
-	return is_found;
+	return cause;
+}
+
+static bool find_doubt(enum name on, struct owner_doubt *ret)
+{
+	return find_cause(on, ret) >= DOUBT_RETIRED_FOR_SELF;
 }
 
 /* DESK and LAP are admins, NAS is a writer, and both keys are ordinary ones. */
@@ -666,7 +671,7 @@ static void any_records_are_accepted_by_all_and_survive_a_restart(void **state)
 
 /* ---- an owner key that a thief may have ---- */
 
-/* Return the revoked maker of the owner key that a device doubts, or NAMES. */
+/* Return the removed maker of the owner key that a device doubts, or NAMES. */
 static enum name doubt_of(enum name on)
 {
 	struct owner_doubt doubt;
@@ -680,17 +685,23 @@ static enum name doubt_of(enum name on)
 	return maker;
 }
 
-static void confirm_paper(enum name author)
+static void approve_hash(enum name author, struct hash approved)
 {
-	struct owner_doubt doubt;
 	auto_wr body = {0};
 
-	assert_true(find_doubt(author, &doubt));
-	people_record_encode(&body, &(struct people_record){.action = PEOPLE_APPROVE,
-							    .approved = doubt.approval});
+	people_record_encode(
+		&body, &(struct people_record){.action = PEOPLE_APPROVE, .approved = approved});
 	(void)say(author, (struct member_record){.kind = MEMBER_PEOPLE,
 						 .subject = *id(author),
 						 .unknown = wr_view(&body)});
+}
+
+static void confirm_paper(enum name author)
+{
+	struct owner_doubt doubt;
+
+	assert_true(find_doubt(author, &doubt));
+	approve_hash(author, doubt.approval);
 }
 
 /* DESK makes the owner key, and is revoked by LAP. */
@@ -747,18 +758,81 @@ static void a_confirmation_covers_one_revocation(void **state)
 	assert_int_equal(doubt_of(LAP), DESK);
 }
 
-static void a_retirement_or_a_recovery_raises_no_doubt(void **state)
+static void a_recovery_raises_no_doubt(void **state)
 {
 	(void)state;
 	(void)make_key(DESK, OWNER_FIRST, KEY);
 	tell(DESK, LAP);
 	tell(DESK, KEY);
-	(void)decide(LAP, MEMBER_RETIRE, DESK, ROLE_NONE);
-	assert_int_equal(doubt_of(LAP), NAMES);
 	(void)decide(KEY, MEMBER_REMOVE, DESK, ROLE_NONE);
 	tell(KEY, NAS);
 	assert_int_equal(roster_role(all[NAS].roster, id(DESK)), ROLE_NONE);
 	assert_int_equal(doubt_of(NAS), NAMES);
+}
+
+static enum doubt_cause cause_on(enum name on)
+{
+	struct owner_doubt unused;
+
+	return find_cause(on, &unused);
+}
+
+/* Return what the NAS thinks after it has heard from a device. */
+static enum doubt_cause cause_after(enum name from)
+{
+	tell(from, NAS);
+	return cause_on(NAS);
+}
+
+static void a_retired_maker_needs_an_heir_that_stays(void **state)
+{
+	(void)state;
+	(void)make_key(DESK, OWNER_FIRST, KEY);
+	assert_int_equal(cause_on(DESK), DOUBT_IF_SELF_LEAVES);
+	tell(DESK, LAP);
+	(void)decide(LAP, MEMBER_RETIRE, DESK, ROLE_NONE);
+	(void)decide(LAP, MEMBER_ADD, GUEST, ROLE_ADMIN);
+	tell(LAP, GUEST);
+	confirm_paper(GUEST); /* The words could have admitted it. */
+	assert_int_equal(cause_after(GUEST), DOUBT_RETIRED);
+	confirm_paper(LAP);
+	assert_int_equal(cause_on(LAP), DOUBT_IF_SELF_LEAVES);
+	assert_int_equal(cause_after(LAP), DOUBT_NONE);
+}
+
+static void an_heir_has_an_heir_in_turn(void **state)
+{
+	(void)state;
+	(void)make_key(DESK, OWNER_FIRST, KEY);
+	tell(DESK, LAP);
+	(void)decide(LAP, MEMBER_RETIRE, DESK, ROLE_NONE);
+	confirm_paper(LAP);
+	(void)decide(LAP, MEMBER_ADD, GUEST, ROLE_ADMIN);
+	tell(LAP, GUEST);
+	(void)decide(GUEST, MEMBER_RETIRE, LAP, ROLE_NONE);
+	assert_int_equal(cause_after(GUEST), DOUBT_RETIRED);
+	confirm_paper(GUEST);
+	assert_int_equal(cause_after(GUEST), DOUBT_NONE);
+}
+
+static void a_named_heir_counts_only_after_leaving(void **state)
+{
+	struct hash named;
+
+	(void)state;
+	(void)make_key(DESK, OWNER_FIRST, KEY);
+	roster_recovery_name_heir(id(DESK), id(LAP), &named);
+	approve_hash(DESK, named);
+	tell(DESK, LAP);
+	tell(DESK, SECOND_KEY);
+	(void)decide(SECOND_KEY, MEMBER_RETIRE, DESK, ROLE_NONE);
+	assert_int_equal(cause_on(SECOND_KEY), DOUBT_RETIRED);
+	(void)decide(DESK, MEMBER_RETIRE, DESK, ROLE_NONE);
+	assert_int_equal(cause_after(DESK), DOUBT_NONE);
+	tell(DESK, LAP);
+	assert_int_equal(cause_on(LAP), DOUBT_RETIRED_FOR_SELF);
+	(void)decide(LAP, MEMBER_REMOVE, DESK, ROLE_NONE);
+	assert_int_equal(cause_after(LAP), DOUBT_REVOKED);
 }
 
 static void the_admin_that_printed_the_key_is_a_maker(void **state)
@@ -943,7 +1017,10 @@ int main(void)
 		CASE(a_later_list_keeps_the_quarantine_of_an_approved_guest),
 		CASE(only_an_earlier_admin_confirms_the_paper),
 		CASE(a_confirmation_covers_one_revocation),
-		CASE(a_retirement_or_a_recovery_raises_no_doubt),
+		CASE(a_recovery_raises_no_doubt),
+		CASE(a_retired_maker_needs_an_heir_that_stays),
+		CASE(an_heir_has_an_heir_in_turn),
+		CASE(a_named_heir_counts_only_after_leaving),
 		CASE(the_admin_that_printed_the_key_is_a_maker),
 		CASE(a_replacement_ends_the_doubt_where_it_is_trusted),
 		CASE(the_owners_successor_ends_the_doubt),
