@@ -6,8 +6,8 @@
  * while old handles are open, gets ESTALE: the kernel then looks the name up again, finds the new
  * node, and opens that.
  *
- * Nothing here waits for the network; reads of absent bytes are parked, and so are writes that lack
- * space.
+ * Nothing here waits for the network; reads of absent bytes are parked, and so are the opens that
+ * probe for them, and writes that lack space.
  */
 #include "fuse/handles.h"
 #include "fuse/answer.h"
@@ -247,16 +247,44 @@ static bool note_access(struct mount *m, struct handle *h, const struct fuse_fil
 	       atime_read(m, h->is.inode);
 }
 
+/* Close a handle that the kernel has not got, so that no release will come.  Any thread. */
+static void close_unanswered(struct mount *m, struct handle *h)
+{
+	const enum context_lock_mode had = context_lock(&m->turns, CONTEXT_SHARED);
+
+	handles_close(m, h);
+	(void)context_lock(&m->turns, had);
+}
+
 void handles_opened(fuse_req_t req, const struct fuse_file_info *fi)
 {
 	struct mount *m = fuse_req_userdata(req);
 	struct handle *h = handles_of(m, fi);
 
-	if (!fuse_reply_open(req, fi))
+	if (fuse_reply_open(req, fi)) /* The opener is gone. */
+		close_unanswered(m, h);
+}
+
+/* See parked_open_end. */
+static void end_open_for_reading(fuse_req_t req, const struct fuse_file_info *fi, enum err e)
+{
+	struct mount *m = fuse_req_userdata(req);
+	struct handle *h = handles_of(m, fi);
+
+	if (e) {
+		if (!fi->keep_cache) /* After a failed open, the kernel still has its old pages. */
+			nodes_doubt_pages(m->nodes, &h->is);
+		close_unanswered(m, h);
+		answer_error(req, e);
 		return;
-	const enum context_lock_mode had = context_lock(&m->turns, CONTEXT_SHARED);
-	handles_close(m, h); /* the opener is gone; no release will come */
-	(void)context_lock(&m->turns, had);
+	}
+	const uint64_t now = clock_usec();
+	const uint64_t turn = callers_turn(m->callers, fuse_req_ctx(req)->pid, now);
+
+	if (turn > now)
+		paced_open(m->paced, req, fi, turn);
+	else
+		handles_opened(req, fi);
 }
 
 /* Invalidate the ctime that answer.c adjusts for tar. */
@@ -306,15 +334,14 @@ void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 		notify_attr_now(m->notify, nodeid);
 	if (!e && !h->write && callers_is_tar(caller.program, fuse_req_ctx(req)->uid))
 		note_tar_open(m, h);
-	const uint64_t now = clock_usec();
-	const uint64_t turn =
-		e || h->write ? now : callers_turn(m->callers, fuse_req_ctx(req)->pid, now);
 	if (e)
 		answer_error(req, e);
-	else if (turn > now)
-		paced_open(m->paced, req, fi, turn);
-	else
+	else if (h->write)
 		handles_opened(req, fi);
+	else if (unionfs_is_shared(m->fs, k.inode))
+		parked_open(m->parked, req, h, fi, end_open_for_reading);
+	else
+		end_open_for_reading(req, fi, ERR_OK);
 }
 
 /* The name is there although the kernel thought it was not: it must look, and check permissions. */

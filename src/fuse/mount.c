@@ -656,6 +656,7 @@ static void stop_requests(struct mount *m)
 	poke_stop(m->poke);
 	notify_stop(m->notify);
 	crew_stop(m->crew);
+	parked_halt(m->parked); /* an open that passes its probe may then be paced */
 	paced_stop(m->paced);
 	if (m->ledger) /* what follows empties it */
 		ledger_head(m->ledger)->begin_len = 0;

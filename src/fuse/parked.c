@@ -21,6 +21,8 @@
  * A process that waits for a page cannot be frozen, which would abort a suspend.  So no read waits
  * before a suspend.  Our thread looks for it only as long as the table has rows.
  *
+ * An open that needs a probe is a row too.  Its file is open, and only its answer waits.
+ *
  * I1  a row leaves the table under the lock, by the one who then answers its request
  * I2  only a PARKED or READY row is taken by an interrupt; a BUSY one is marked, its thread answers
  *
@@ -35,6 +37,7 @@
 #include "os/machine.h"
 #include "os/report.h"
 #include "replica/parts/fs/node_absent.h"
+#include "replica/parts/fs/node_probe.h"
 #include "store/suspect.h"
 #include <fcntl.h>
 #include <linux/fuse.h>
@@ -48,6 +51,13 @@
 #define USER_BACKGROUND "/sys/module/fuse/parameters/max_user_bgreq"
 
 enum state { BUSY, PARKED, READY };
+struct probe {
+	parked_open_end *end; /* NULL: the row is a read */
+	struct fuse_file_info fi;
+	enum read_purpose purpose;
+	uint64_t offsets[NODE_PROBE_READS];
+	uint32_t passed; /* of the offsets */
+};
 struct row {
 	struct hashtable_link by_tag;
 	struct row *next; /* READY, FAILED: queue */
@@ -55,7 +65,8 @@ struct row {
 	uint64_t failed_at;
 	struct caller_read shown;
 	fuse_req_t req;
-	struct parked_read r;
+	struct parked_read r; /* of a probe, only the file */
+	struct probe probe;
 	uint8_t request[PARKED_REQUEST];
 	enum state state;
 	bool canceled; /* BUSY: interrupted; READY: the host still has its tag */
@@ -136,6 +147,11 @@ static void row_fail(struct parked *p, struct row *w, enum err e, bool waited)
 {
 	fuse_req_t req = w->req;
 
+	if (w->probe.end) {
+		w->probe.end(req, &w->probe.fi, e);
+		free(w);
+		return;
+	}
 	if (waited && !w->r.direct && (e == ERR_TIMEDOUT || e == ERR_UNREACHABLE)) {
 		pthread_mutex_lock(&p->lock); /* before the answer, which brings the echo */
 		w->err = e;
@@ -194,8 +210,41 @@ static enum verdict row_decide(struct parked *p, struct row *w, enum err *e)
 	return v;
 }
 
-/* Ask the host for a BUSY row of ours until it is answered or parked. */
-static void row_run(struct parked *p, struct row *w, bool polite)
+static enum err probe_rest(struct parked *p, struct row *w)
+{
+	for (struct probe *probe = &w->probe; probe->passed < NODE_PROBE_READS; probe->passed++) {
+		struct event ev = {.kind = EV_READ,
+				   .read = {.file = w->r.file,
+					    .off = probe->offsets[probe->passed],
+					    .len = 1,
+					    .tag = w->tag,
+					    .purpose = (uint8_t)probe->purpose}};
+		const enum err e = host_step(p->m->host, &ev);
+
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
+static void probe_run(struct parked *p, struct row *w)
+{
+	enum verdict v;
+	enum err e;
+
+	do {
+		e = probe_rest(p, w);
+		v = row_decide(p, w, &e);
+	} while (v == ASK);
+	if (v == WAIT)
+		return;
+	if (v == CANCEL)
+		cancel(p, w->tag);
+	w->probe.end(w->req, &w->probe.fi, v == CANCEL ? ERR_CANCELED : e);
+	free(w);
+}
+
+static void read_run(struct parked *p, struct row *w, bool polite)
 {
 	enum verdict v = ASK;
 
@@ -218,6 +267,15 @@ static void row_run(struct parked *p, struct row *w, bool polite)
 		if (buf)
 			buffer_give(p, buf, r.len);
 	}
+}
+
+/* Ask the host for a BUSY row of ours until it is answered or parked. */
+static void row_run(struct parked *p, struct row *w, bool polite)
+{
+	if (w->probe.end)
+		probe_run(p, w);
+	else
+		read_run(p, w, polite);
 }
 
 static void row_ready(struct parked *p, struct row *w)
@@ -277,8 +335,7 @@ static void interrupted(fuse_req_t req, void *data)
 	if (!w)
 		return;
 	cancel(p, tag);
-	answer_error(w->req, ERR_CANCELED);
-	free(w);
+	row_fail(p, w, ERR_CANCELED, false);
 }
 
 /* Whether the caller is polite; if not, the file counts against it, once. */
@@ -290,18 +347,11 @@ static bool note_caller(struct parked *p, fuse_req_t req, struct handle *h, stru
 	return who->polite;
 }
 
-static void park(struct parked *p, fuse_req_t req, struct handle *h, const struct parked_read *r)
+/* Put a new row into the table, and run it. */
+static void row_start(struct parked *p, struct row *w, fuse_req_t req, struct handle *h)
 {
-	struct row *w = calloc(1, sizeof(*w));
-
-	if (!w) {
-		answer_error(req, ERR_NOMEM);
-		return;
-	}
 	w->req = req;
-	w->r = *r;
 	w->nodeid = h->is.nodeid;
-	memcpy(w->request, context_request(), sizeof(w->request));
 	w->state = BUSY;
 	w->shown.file = h->is.inode;
 	w->shown.since_usec = clock_usec();
@@ -314,6 +364,73 @@ static void park(struct parked *p, fuse_req_t req, struct handle *h, const struc
 	pthread_mutex_unlock(&p->lock);
 	fuse_req_interrupt_func(req, interrupted, (void *)(uintptr_t)w->tag);
 	row_run(p, w, polite);
+}
+
+static void park(struct parked *p, fuse_req_t req, struct handle *h, const struct parked_read *r)
+{
+	struct row *w = calloc(1, sizeof(*w));
+
+	if (!w) {
+		answer_error(req, ERR_NOMEM);
+		return;
+	}
+	w->r = *r;
+	memcpy(w->request, context_request(), sizeof(w->request));
+	row_start(p, w, req, h);
+}
+
+/* Return the kind of probe for a program's open, or READ_CONTENTS if only its reads may fail. */
+static enum read_purpose probe_for(const struct caller *who)
+{
+	if (who->polite) /* It must start no download. */
+		return READ_CONTENTS;
+	/* A copy within the folder needs no bytes, and the open does not show where the copy goes.
+	 */
+	if (strcmp(who->name, "cp") == 0)
+		return READ_CONTENTS;
+	if (strcmp(who->name, "peerfs") == 0) /* It explains a failed read itself. */
+		return READ_CONTENTS;
+	/* It opens the file that it is about to replace, and does without it.  Its calls are those
+	 * of a program that saves its defaults, whose save must keep the unread version. */
+	if (strcmp(who->name, "rsync") == 0)
+		return READ_OPTIONAL_PROBE;
+	return READ_PROBE;
+}
+
+static bool needs_probe(struct parked *p, fuse_req_t req, uint64_t file, struct probe *probe)
+{
+	struct caller who;
+
+	host_lock(p->m->host);
+	const bool is_doubtful = node_probe_offsets(host_node(p->m->host), file, probe->offsets);
+
+	host_unlock(p->m->host);
+	if (!is_doubtful)
+		return false;
+	callers_find(p->m->callers, fuse_req_ctx(req)->pid, &who);
+	probe->purpose = probe_for(&who);
+	return probe->purpose != READ_CONTENTS;
+}
+
+void parked_open(struct parked *p, fuse_req_t req, struct handle *h,
+		 const struct fuse_file_info *fi, parked_open_end *end)
+{
+	struct probe probe = {.end = end, .fi = *fi};
+
+	assert(!h->write);
+	if (!needs_probe(p, req, h->file, &probe)) {
+		end(req, fi, ERR_OK);
+		return;
+	}
+	struct row *w = calloc(1, sizeof(*w));
+
+	if (!w) {
+		end(req, fi, ERR_NOMEM);
+		return;
+	}
+	w->r.file = h->file;
+	w->probe = probe;
+	row_start(p, w, req, h);
 }
 
 void parked_read(struct parked *p, fuse_req_t req, struct handle *h, const struct parked_read *r)
@@ -495,16 +612,45 @@ enum err parked_new(struct mount *m, struct parked **ret)
 static_assert(PARKED_REQUEST == sizeof(struct fuse_in_header) + sizeof(struct fuse_read_in),
 	      "the kernel's");
 
-/* to NULL: who waits gets an error. */
-static void stop(struct parked *p, struct wr *to)
+/* Take an open that waits out of the table, or return NULL. */
+static struct row *take_open(struct parked *p, struct hashtable_cursor *cursor)
+{
+	pthread_mutex_lock(&p->lock); /* The host still calls parked_again(). */
+	struct row *w = hashtable_next(&p->rows, cursor);
+
+	while (w && !w->probe.end)
+		w = hashtable_next(&p->rows, cursor);
+	if (w && w->state == READY)
+		row_unready(p, w);
+	if (w)
+		hashtable_remove(&p->rows, w, w->tag);
+	pthread_mutex_unlock(&p->lock);
+	return w;
+}
+
+void parked_halt(struct parked *p)
 {
 	struct hashtable_cursor cursor = {0};
 
+	if (!p || p->stop)
+		return;
 	pthread_mutex_lock(&p->lock);
 	p->stop = true;
 	pthread_cond_signal(&p->cond);
 	pthread_mutex_unlock(&p->lock);
 	pthread_join(p->thread, NULL);
+	for (struct row *w; (w = take_open(p, &cursor));) {
+		cancel(p, w->tag);
+		row_fail(p, w, ERR_STALE, false);
+	}
+}
+
+/* to NULL: who waits gets an error. */
+static void stop(struct parked *p, struct wr *to)
+{
+	struct hashtable_cursor cursor = {0};
+
+	parked_halt(p);
 	/* The request threads are gone too: every row left is PARKED or READY and ours. */
 	for (struct row *w; (w = hashtable_next(&p->rows, &cursor));) {
 		hashtable_remove(&p->rows, w, w->tag);

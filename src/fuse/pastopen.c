@@ -124,6 +124,25 @@ static enum err open_version(struct mount *m, struct open_node *o)
 	return parked_admit(m, ev.open.file);
 }
 
+/* See parked_open_end. */
+static void end_open_of_version(fuse_req_t req, const struct fuse_file_info *fi, enum err e)
+{
+	struct mount *m = fuse_req_userdata(req);
+
+	if (e) {
+		close_node(m, find(m, fi->fh));
+		answer_error(req, e);
+		return;
+	}
+	const uint64_t now = clock_usec();
+	const uint64_t turn = callers_turn(m->callers, fuse_req_ctx(req)->pid, now);
+
+	if (turn > now)
+		paced_open(m->past.open->paced, req, fi, turn);
+	else
+		reply_open(req, fi);
+}
+
 void pastopen_open(fuse_req_t req, uint64_t id, const struct pastnode *node)
 {
 	struct mount *m = fuse_req_userdata(req);
@@ -149,11 +168,9 @@ void pastopen_open(fuse_req_t req, uint64_t id, const struct pastnode *node)
 	pasttimes_use(m->past.times, node->asked_ms, 1, now);
 	const struct fuse_file_info fi = {.fh = p->prefix | o->handle.number,
 					  .keep_cache = node->type == TYPE_FILE};
-	const uint64_t turn =
-		o->handle.file ? callers_turn(m->callers, fuse_req_ctx(req)->pid, now) : now;
 
-	if (turn > now)
-		paced_open(p->paced, req, &fi, turn);
+	if (o->handle.file)
+		parked_open(m->parked, req, &o->handle, &fi, end_open_of_version);
 	else
 		reply_open(req, &fi);
 }

@@ -142,6 +142,8 @@ struct nodes_opened {
 	bool has_old_size; /* result: a version has arrived since the kernel last got the size */
 };
 bool nodes_keep_pages(struct nodes *t, const struct known *k, struct nodes_opened *o);
+/* Make the next open drop the pages, because one that was to drop them has failed. */
+void nodes_doubt_pages(struct nodes *t, const struct known *k);
 void nodes_data_changed(struct nodes *t, struct inode_id inode); /* not by writes of this mount */
 /* Note that the kernel is about to get the current size.  Return true if it had an old one. */
 bool nodes_size_told(struct nodes *t, struct inode_id inode);

@@ -137,6 +137,16 @@ bool nodes_keep_pages(struct nodes *t, const struct known *is, struct nodes_open
 	return ((same || ours) && !dropping) || writers;
 }
 
+void nodes_doubt_pages(struct nodes *t, const struct known *is)
+{
+	pthread_mutex_lock(&t->lock);
+	struct memo *m = nodes_memo(t, is);
+
+	m->version = (struct dot){0}; /* that of no file with contents */
+	m->changed = true;
+	pthread_mutex_unlock(&t->lock);
+}
+
 void nodes_data_changed(struct nodes *t, struct inode_id inode)
 {
 	const struct known plain = {ids_ino(inode), inode};

@@ -63,6 +63,14 @@ enum err content_open_version(struct content *c, const struct past_version *v,
 			      uint64_t *file) MUST_USE;
 /* Whether something is written into inode that is no version yet. */
 bool content_is_written(struct content *c, struct inode_id inode);
+struct content_opened {
+	struct inode_id inode;
+	struct dot version;
+	struct bytes manifest; /* of that version, until the next step; empty: it has none */
+	bool is_written; /* it is open for writing, or has a draft */
+};
+/* Describe a file number of EV_OPEN.  The result is zeroed if there is no such file. */
+struct content_opened content_describe_open(struct content *c, uint64_t file);
 enum err content_release(struct content *c, struct step *s, struct event *ev) MUST_USE;
 enum err content_write(struct content *c, struct step *s, struct event *ev) MUST_USE;
 enum err content_truncate(struct content *c, struct step *s, struct event *ev) MUST_USE;

@@ -79,6 +79,18 @@ static enum err stat_sidecar(struct content *c, struct inode_id inode, struct vi
 	return ERR_OK;
 }
 
+struct content_opened content_describe_open(struct content *c, uint64_t file)
+{
+	const struct file *f = content_file(c, file);
+
+	if (!f)
+		return (struct content_opened){0};
+	return (struct content_opened){.inode = f->inode,
+				       .version = f->version,
+				       .manifest = wr_view(&f->manifest),
+				       .is_written = f->writers || f->active || f->sealing};
+}
+
 enum err content_stat(struct content *c, struct inode_id inode, uint64_t file,
 		      struct node_stat *ret)
 {

@@ -20,6 +20,7 @@ struct parked {
 	uint32_t lacks;
 	uint32_t refused; /* of those blocks, the ones that wait for a search */
 	bool damaged; /* some of it was here */
+	enum read_purpose purpose;
 	struct parked *prev, *next;
 };
 struct failure {
@@ -114,6 +115,8 @@ static void note_failure(struct reads *r, const struct step *s, const struct par
 {
 	r->failures[r->failures_next++ % READS_FAILURES] =
 		(struct failure){p->inode, e, s->wall_ms};
+	if (p->purpose == READ_OPTIONAL_PROBE) /* Its program will not save defaults. */
+		return;
 	failed_reads_note_failure(&r->failed_versions, p->version);
 	loads_note_miss(content_loads(r->content), p->file);
 }
@@ -207,6 +210,7 @@ static enum err park(struct reads *r, struct step *s, const struct event *ev,
 	if (!p)
 		return fail(ERR_FULL);
 	p->tag = ev->read.tag;
+	p->purpose = ev->read.purpose;
 	p->file = range->file;
 	p->inode = range->inode;
 	p->version = range->version;
@@ -325,8 +329,28 @@ static void note_streamed(const struct sink *sink, uint64_t now)
 	}
 }
 
+/* A probe that succeeds is no read of the version, and says nothing about what is read next. */
+static enum err probe(struct reads *r, struct step *s, const struct event *ev)
+{
+	struct content_range range = {
+		.file = ev->read.file, .off = ev->read.off, .len = ev->read.len};
+	struct sink sink = {.pieces = r->ahead,
+			    .max = NODE_PIECES_MAX,
+			    .missing = r->missing,
+			    .missing_max = NODE_PIECES_MAX,
+			    .stream = fetch_stream(r->fetch)};
+	const enum err e = content_map(r->content, &range, &sink);
+
+	assert(ev->read.tag && !ev->read.polite);
+	if (e || !sink.missing_count)
+		return e;
+	return find(r, ev->read.tag) ? ERR_AGAIN : park(r, s, ev, &range, &sink);
+}
+
 enum err reads_read(struct reads *r, struct step *s, struct event *ev)
 {
+	if (ev->read.purpose != READ_CONTENTS)
+		return probe(r, s, ev);
 	struct content_range range = {
 		.file = ev->read.file, .off = ev->read.off, .len = ev->read.len};
 	struct sink sink = {.pieces = ev->read.pieces,
@@ -376,6 +400,8 @@ void reads_cancel(struct reads *r, uint64_t tag)
 
 	if (!p)
 		return;
+	if (p->purpose == READ_PROBE) /* The open fails, so its program has loaded nothing. */
+		loads_note_miss(content_loads(r->content), p->file);
 	fetch_leave(r->fetch, (struct waiter){WAITER_READ, tag});
 	unpark(r, p);
 }

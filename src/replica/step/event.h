@@ -223,6 +223,14 @@ struct process_id { /* of a process that uses the mount; zeros: unknown */
 	uint32_t pid, parent;
 };
 
+enum read_purpose {
+	READ_CONTENTS,
+	READ_PROBE, /* for an open (parts/fs/node_probe.h): no pieces, and no program sees the bytes
+		     */
+	READ_OPTIONAL_PROBE, /* the same, for a program that does not mistake a failure for no file
+			      */
+};
+
 struct event {
 	enum event_kind kind;
 	uint64_t now_usec; /* monotonic */
@@ -348,6 +356,7 @@ struct event {
 						    do not park, fail with ERR_AGAIN */
 			uint32_t len;
 			bool polite; /* absent bytes: ERR_UNREACHABLE at once */
+			uint8_t purpose; /* enum read_purpose */
 			struct piece *pieces; /* room for NODE_PIECES_MAX */
 			uint32_t count; /* result, with len: the bytes mapped, short only at the end
 					   of file or when more is set */

@@ -165,8 +165,8 @@ def the_older_version_is_one_command_away(make):
     names = ["it's a $dir/a \"b\"\n*", "saved by the editor"]
     _, b, first = outdated(make, names)
     for name in names:
-        with open(b.path(name), "rb") as f:
-            assert fails_to_read(f.fileno(), 1, 0)
+        with pytest.raises(OSError, match=os.strerror(errno.EHOSTUNREACH)):
+            read(b.path(name))
         command = re.search("To open it, run: (.*)", b.run("why", b.path(name)))[1]
         eventually(lambda c=command: f"To open it, run: {c}\n" in b.log_text(), what="the log")
         out = os.path.join(b.home, "out")

@@ -121,9 +121,12 @@ def holder_killed(make):
     """With nobody connected, read_timeout is not waited for."""
     a, b = pair(make, read_timeout=HOUR)
     paths = far(a, b, 3, 20_000)
-    a.kill()
-    eventually(lambda: b.connected() == 0, what="solitude")
-    waits_once(b, paths, errno.EHOSTUNREACH)
+    with contextlib.ExitStack() as writers:
+        for path in paths:  # or the opens would fail, and not the reads
+            writers.enter_context(open(path, "r+b"))
+        a.kill()
+        eventually(lambda: b.connected() == 0, what="solitude")
+        waits_once(b, paths, errno.EHOSTUNREACH)
     life_goes_on(b, 0)
 
 

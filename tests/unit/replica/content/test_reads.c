@@ -3,6 +3,7 @@
 #include "fake_suite.h"
 #include "pair.h"
 #include "replica/content/reads.h"
+#include "replica/parts/fs/node_probe.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -565,6 +566,30 @@ static void test_one_round_trip(void **state)
 	pair_fini(&p);
 }
 
+static void test_which_opens_need_a_probe(void **state)
+{
+	const uint64_t most = NODE_PROBE_SNIFFED_BYTES;
+	const struct {
+		struct probe_facts facts;
+		enum probe_need need;
+	} rows[] = {
+		{{.lacks_block = true}, PROBE_NEEDED},
+		{{.lacks_block = true, .bytes_here = most}, PROBE_NEEDED},
+		{{.lacks_block = true, .has_failed = true}, PROBE_NEEDED},
+		{{.lacks_block = true, .has_source = true, .has_failed = true}, PROBE_NEEDED},
+		{{.lacks_block = true, .has_source = true}, PROBE_SPARES_SUPPLIED},
+		{{.lacks_block = true, .bytes_here = most + 1, .has_failed = true},
+		 PROBE_SPARES_PARTIAL},
+		{{.lacks_block = true, .is_written = true, .has_failed = true},
+		 PROBE_SPARES_WRITTEN},
+		{{.has_failed = true}, PROBE_SPARES_COMPLETE},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+		assert_int_equal(node_probe_decide(&rows[i].facts), rows[i].need);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -583,6 +608,7 @@ int main(void)
 		cmocka_unit_test(test_refused_read_waits_for_a_search),
 		cmocka_unit_test(test_one_round_trip),
 		cmocka_unit_test(test_who_does_not_wait),
+		cmocka_unit_test(test_which_opens_need_a_probe),
 		cmocka_unit_test(test_no_read_delays_another),
 		cmocka_unit_test(test_read_ahead),
 		cmocka_unit_test(test_read_ahead_grows),

@@ -1,0 +1,220 @@
+# SPDX-License-Identifier: MIT
+"""A file that cannot be read fails at its open, before a program has truncated its destination."""
+
+import errno
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import zipfile
+
+import pytest
+
+from daemons import sync
+from devices import PATIENCE, eventually, freeze, helper, pair, read, skip, write
+
+pytestmark = pytest.mark.devices
+MIB = 1 << 20
+NAMES = ["letter1.pdf", "letter2.pdf"]
+
+
+@helper
+def away(make, size=300_000):
+    """Return a keeper, a paused laptop that lacks the keeper's files, and their contents."""
+    desk, laptop = pair(make, working_set="0")
+    desk.run("keep", "docs", "all")
+    files = {name: os.urandom(size) for name in NAMES}
+    for name, data in files.items():
+        write(desk.path(name), data)
+    sync(desk, laptop)
+    laptop.run("pause")
+    return desk, laptop, files
+
+
+def come_home(laptop):
+    laptop.run("resume")
+    eventually(laptop.connected, what="the connection")
+
+
+def open_error(path):
+    try:
+        os.close(os.open(path, os.O_RDONLY))
+    except OSError as e:
+        return e.errno
+    return 0
+
+
+def files_in(directory):
+    return {name: read(os.path.join(directory, name)) for name in os.listdir(directory)}
+
+
+def archived(directory):
+    with zipfile.ZipFile(directory + "/all.zip") as archive:
+        return {name: archive.read(name) for name in archive.namelist()}
+
+
+def shell(device, script, target):
+    """Run a script in the folder, with the target as $1.  Return its exit code."""
+    if not shutil.which(script.split()[0]):
+        skip("no " + script.split()[0])
+    return subprocess.run(["sh", "-c", script, "sh", target], cwd=device.dir, check=False,
+                          env={"PATH": os.environ["PATH"], "HOME": device.home},
+                          timeout=PATIENCE).returncode
+
+
+COPY_TREE = "import shutil, sys; shutil.copytree('.', sys.argv[1], dirs_exist_ok=True)"
+BACKUPS = {
+    "zip": ('zip -q "$1/all.zip" *.pdf', archived),
+    "gio": ('gio copy *.pdf "$1"', files_in),
+    "rclone": ('rclone copy --ignore-times --retries 1 --low-level-retries 1 . "$1"', files_in),
+    "rsync": ('rsync --inplace --ignore-times *.pdf "$1"', files_in),
+    "python": (f'{sys.executable} -c "{COPY_TREE}" "$1"', files_in),
+}
+
+
+@pytest.mark.parametrize("tool", BACKUPS)
+def a_good_copy_stays_whole(make, tool):
+    script, contents_of = BACKUPS[tool]
+    desk, laptop, files = away(make)
+    stick = laptop.home + "-stick"
+    os.mkdir(stick)
+    assert shell(desk, script, stick) == 0
+    assert shell(laptop, script, stick) != 0
+    assert contents_of(stick) == files
+    files[NAMES[0]] = os.urandom(200_000)
+    write(desk.path(NAMES[0]), files[NAMES[0]])
+    come_home(laptop)
+    sync(desk, laptop)
+    assert shell(laptop, script, stick) == 0
+    assert contents_of(stick) == files
+
+
+@pytest.mark.slow(4)
+def the_next_backup_at_home_is_complete(make):
+    """After a failed read, duplicity stores an empty file, and never looks at it again."""
+    _, laptop, files = away(make)
+    top, duplicity = laptop.home + "-backup", 'duplicity --no-encryption --archive-dir "$1/cache"'
+    shell(laptop, f'{duplicity} . "file://$1/volumes"', top)
+    come_home(laptop)
+    assert shell(laptop, f'{duplicity} . "file://$1/volumes"', top) == 0
+    assert shell(laptop, f'{duplicity} restore "file://$1/volumes" "$1/restored"', top) == 0
+    assert files_in(top + "/restored") == files
+
+
+def work_that_needs_no_bytes_goes_on(make):
+    desk, laptop, files = away(make)
+    first, second = NAMES
+    write(laptop.home + "/" + second, b"newer")
+    assert shell(laptop, f'rsync "$1/{second}" . && cp {first} copy && mv {first} moved && '
+                 "cp copy other && rm other && ls -l", laptop.home) == 0
+    assert open_error(laptop.path("moved")) == errno.EHOSTUNREACH
+    assert open_error(laptop.path(".peerfs/at/now/moved")) == errno.EHOSTUNREACH
+    come_home(laptop)
+    sync(laptop, desk)
+    assert files_in(desk.dir) == {"moved": files[first], "copy": files[first], second: b"newer"}
+
+
+def a_program_that_saves_its_defaults_hides_nothing(make):
+    desk, laptop, files = away(make)
+    assert open_error(laptop.path(NAMES[0])) == errno.EHOSTUNREACH
+    write(laptop.path("new"), b"defaults")
+    os.rename(laptop.path("new"), laptop.path(NAMES[0]))
+    come_home(laptop)
+    sync(laptop, desk)
+    assert sorted(files_in(desk.dir).values()) == sorted([b"defaults", *files.values()])
+
+
+@pytest.mark.slow(2)
+def a_half_watched_film_plays(make):
+    """A file of which only the head is here does not count as one."""
+    desk, laptop = pair(make, working_set="0")
+    film = os.urandom(40 * MIB)
+    write(desk.path("film"), film)
+    write(desk.path("sniffed"), film[:19 * MIB:-1])
+    sync(desk, laptop)
+    with open(laptop.path("film"), "rb", buffering=0) as file:
+        assert file.read(2 * MIB) == film[:2 * MIB]
+    fd = os.open(laptop.path("sniffed"), os.O_RDONLY)
+    os.posix_fadvise(fd, 0, 0, os.POSIX_FADV_RANDOM)
+    os.read(fd, 100)
+    os.close(fd)
+    laptop.run("pause")
+    assert 0 < laptop.json("du", laptop.path("sniffed"))["local"] <= MIB
+    assert open_error(laptop.path("sniffed")) == errno.EHOSTUNREACH
+    with open(laptop.path("film"), "rb", buffering=0) as file:
+        assert file.read(2 * MIB) == film[:2 * MIB]
+        with pytest.raises(OSError):
+            file.read()
+
+
+def a_failed_open_leaves_no_outdated_pages(make):
+    """The kernel drops the pages of the previous version only when an open succeeds."""
+    desk, laptop = pair(make, working_set="0")
+    for data in os.urandom(30_000), os.urandom(30_000):
+        with open(desk.path("file"), "r+b" if os.listdir(desk.dir) else "wb") as file:
+            file.write(data)
+        sync(desk, laptop)
+        laptop.run("pause")
+        assert open_error(laptop.path("file")) == errno.EHOSTUNREACH
+        come_home(laptop)
+        assert read(laptop.path("file")) == data
+
+
+@helper
+def beside_a_cache(make, read_timeout):
+    """Return a laptop, the only device that it can reach, and a file that only this one has."""
+    desk, laptop = pair(make, working_set="0", read_timeout=read_timeout)
+    mate, data = make("mate"), os.urandom(300_000)
+    mate.join(desk.invite())
+    write(desk.path("letter"), data)
+    write(laptop.path("own"), b"local")
+    for device in laptop, mate:
+        sync(desk, device)
+    assert read(mate.path("letter")) == data
+    eventually(lambda: laptop.connected() == 2, what="both connections")
+    desk.stop()
+    eventually(lambda: laptop.connected() == 1, what="the end of one")
+    return laptop, mate, data
+
+
+def opener(path):
+    return subprocess.Popen(["sh", "-c", 'exec <"$1" && echo opened && exec cat', "sh", path],
+                            stdout=subprocess.PIPE)
+
+
+@pytest.mark.slow(2)
+def opens_that_wait_delay_nothing(make):
+    """They are more than the request threads, and can be interrupted."""
+    laptop, mate, data = beside_a_cache(make, "10m")
+    pid = mate.pid()
+    freeze(pid)
+    try:
+        openers = [opener(laptop.path("letter")) for _ in range(40)]
+        eventually(lambda: laptop.status()["reads_waiting"] == 40, what="the opens")
+        assert read(laptop.path("own")) == b"local"
+        write(laptop.path("new"), b"saved")
+        for process in openers[2:]:
+            process.terminate()
+            assert process.communicate(timeout=PATIENCE)[0] == b""
+        assert laptop.status()["reads_waiting"] == 2
+    finally:
+        os.kill(pid, signal.SIGCONT)
+    for process in openers[:2]:
+        assert process.communicate(timeout=PATIENCE)[0] == b"opened\n" + data
+
+
+def an_open_has_the_deadline_of_a_read(make):
+    """A restart makes the kernel repeat an open that waits.  It must not just let it pass."""
+    laptop, mate, _ = beside_a_cache(make, "2s")
+    pid = mate.pid()
+    freeze(pid)
+    try:
+        assert open_error(laptop.path("letter")) == errno.ETIMEDOUT
+        process = opener(laptop.path("letter"))
+        eventually(lambda: laptop.status()["reads_waiting"] or process.poll(), what="the open")
+        laptop.run("daemon", "restart")
+        assert process.communicate(timeout=PATIENCE)[0] == b"" and process.returncode
+        assert read(laptop.path("own")) == b"local"
+    finally:
+        os.kill(pid, signal.SIGCONT)
