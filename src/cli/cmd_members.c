@@ -87,7 +87,7 @@ static enum exits describe_scope(const char *device, const char *folder, char *r
 static json_t *name_of_id(const char *argument)
 {
 	const char *id = strncmp(argument, "id/", 3) == 0 ? argument + 3 : argument;
-	json_auto_t *answer = strlen(id) >= 16 ? setup_peek("peers", NULL) : NULL;
+	json_auto_t *answer = strlen(id) >= 16 ? peek_daemon("peers", NULL) : NULL;
 	const json_t *member;
 	size_t i;
 
@@ -389,7 +389,7 @@ static enum exits find_saved_edits(const struct call *call, bool *ret)
 static bool names_only_an_offer(const char *word)
 {
 	json_auto_t *offers = leftovers_list_offers();
-	json_auto_t *members = json_array_size(offers) ? setup_peek("peers", NULL) : NULL;
+	json_auto_t *members = json_array_size(offers) ? peek_daemon("peers", NULL) : NULL;
 	const json_t *entry;
 	size_t i;
 

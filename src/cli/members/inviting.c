@@ -354,6 +354,11 @@ static void warn_if_local(const char *text)
 			"The other device must first run: peerfs config set device.dht yes");
 		return;
 	}
+	if (confirm_is_typed()) { /* The other computer is usually here, so this is no warning. */
+		confirm_explain(
+			"It works on this network. For other networks, see: peerfs help invite");
+		return;
+	}
 	output_warn("this invitation works only on the local network, because this device has no "
 		    "public address and no helper. For other networks, both devices can use the "
 		    "BitTorrent DHT; see: peerfs help invite");

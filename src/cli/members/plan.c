@@ -25,7 +25,7 @@ enum exits plan_init(struct plan *p, enum plan_kind kind, const struct invite_jo
 	memset(p, 0, sizeof(*p));
 	p->kind = kind;
 	p->given = given;
-	p->asks = setup_is_interactive() && given->choice != SETUP_NONE;
+	p->asks = audience_find() != AUDIENCE_SCRIPT && given->choice != SETUP_NONE;
 	p->is_typed = p->asks && confirm_is_typed();
 	p->end = p->folders;
 	return client_paths(&p->paths);

@@ -12,6 +12,7 @@
 #include "cli/mounts/system_unit.h"
 #include "cli/status/firewall.h"
 #include "cli/status/reach.h"
+#include "cli/term/audience.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
@@ -30,19 +31,9 @@
 
 static struct paths paths; /* too large for the stack */
 
-bool setup_is_interactive(void)
-{
-	return confirm_is_possible() && !output_is_json();
-}
-
 static bool connect_daemon(struct ctl *ret)
 {
 	return !client_paths(&paths) && !client_connect(&paths, false, ret);
-}
-
-json_t *setup_peek(const char *method, json_t *take_parameters)
-{
-	return peek_daemon(method, take_parameters);
 }
 
 /* Replace each run of characters that a folder's name cannot have by a dash. */
@@ -263,7 +254,7 @@ void setup_open_port(bool wanted)
 
 void setup_offer_port_mapping(void)
 {
-	if (!setup_is_interactive() || !setup_can_open_port())
+	if (audience_find() == AUDIENCE_SCRIPT || !setup_can_open_port())
 		return;
 	setup_open_port(confirm("Open a port on the router? " SETUP_PORT_EFFECTS));
 }
@@ -373,7 +364,7 @@ enum exits setup_offer_autostart(void)
 {
 	bool can_linger;
 
-	if (!setup_is_interactive())
+	if (audience_find() == AUDIENCE_SCRIPT)
 		return EXIT_DONE;
 	if (setup_can_autostart(&can_linger) &&
 	    confirm_or(true, "Turn on autostart, to mount the folder at every login?"))
@@ -416,7 +407,8 @@ void setup_download(const struct setup *s)
 
 	if (dialog_is_open()) /* The overview shows the download. */
 		return;
-	if (s->is_new || s->choice != SETUP_KEEP || !setup_is_interactive() || !connect_daemon(&c))
+	if (s->is_new || s->choice != SETUP_KEEP || audience_find() == AUDIENCE_SCRIPT ||
+	    !connect_daemon(&c))
 		return;
 	(void)fflush(stdout);
 	if (!await_download(&c, s))

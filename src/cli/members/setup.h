@@ -29,9 +29,6 @@ struct setup {
 	bool is_listed; /* it is one of several folders */
 };
 
-/* Return true if questions can be asked: there is a terminal or a dialog, and no --json. */
-bool setup_is_interactive(void);
-
 /* If a typed name is invalid and a similar one is valid, store that and return true. */
 bool setup_correct_name(const char *typed, char ret[CONF_FOLDER_NAME_MAX + 1]);
 
@@ -82,8 +79,5 @@ enum exits setup_offer_autostart(void);
 
 /* On a terminal, wait for the full copy. */
 void setup_download(const struct setup *s);
-
-/* Call a control method.  Returns the answer, to be released, or NULL. */
-json_t *setup_peek(const char *method, json_t *take_parameters);
 
 #endif

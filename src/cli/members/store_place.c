@@ -15,10 +15,10 @@
 #include "cli/client/locate.h"
 #include "cli/client/mount_state.h"
 #include "cli/client/settings.h"
-#include "cli/members/setup.h"
 #include "cli/mounts/late_disk.h"
 #include "cli/mounts/service.h"
 #include "cli/status/disk_pool.h"
+#include "cli/term/audience.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "daemon/unopened.h"
@@ -115,7 +115,7 @@ static void propose_beside(struct store_place *s, const char *dir)
 		return;
 	const bool has_place_on_disk = len < PATHS_MAX && beside.space == named.space;
 
-	if (setup_is_interactive() && has_place_on_disk) {
+	if (audience_find() != AUDIENCE_SCRIPT && has_place_on_disk) {
 		const char *obstacle = find_obstacle(s, dir);
 
 		if (!obstacle) {
