@@ -20,7 +20,7 @@ const SUCCESS = {
   create: "The folder is ready.",
   join: "This computer has joined.",
   recover: "Your folders are back on this computer.",
-  pair: "The computer has joined.",
+  pair: "The other computer has been admitted.",
   keep: "This computer keeps a full copy.",
   leave: "This computer has left the folder.",
 };

@@ -488,7 +488,10 @@ def the_recovery_key_is_only_in_one_reply(make):
     with Server(c) as server:
         job = start(server, "recover", {"code": "\n".join(lines)}, path=c.dir,
                     at=f"127.0.0.1:{a.port}")
-        confirm_plan(server, job)
+        reply(server, job, "folder", hexed("yes"))
+        for _ in a, b:
+            reply(server, job, "your own computer?", True)
+        assert pause_of(server, job).get("exit") == 0
         assert lines[-2] not in output_of(server, job)
     assert c.status()["role"] == "admin"
 
