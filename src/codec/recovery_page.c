@@ -19,12 +19,14 @@
 
 #define WORDS_MAX ((size_t)2 * OFFERS_MAX * RECOVERY_LONG_WORDS)
 #define CHANCE_WORDS 2 /* a line of prose may have this many words of the list */
+#define CHANCE_STARTS 8 /* and some prose has this many that only begin like one */
 
 struct word {
 	struct bytes text;
 	struct bytes folder; /* from a heading before this word */
 	size_t line;
 	int value; /* or RECOVERY_NO_WORD */
+	bool is_exact; /* It is spelled as on the list. */
 };
 
 struct sequence {
@@ -64,6 +66,7 @@ static bool next_word(struct bytes *rest, struct word *ret)
 		const bool is_known = words_find_by_start(text, &value);
 
 		*ret = (struct word){.text = text, .value = is_known ? value : RECOVERY_NO_WORD};
+		ret->is_exact = is_known && words_find(text, &value);
 		return true;
 	}
 	return false;
@@ -87,11 +90,10 @@ size_t recovery_page_count_unknown(struct bytes line, struct bytes *ret_last)
 static bool is_prose(struct bytes line, size_t previous)
 {
 	size_t all = 0, known = 0, exact = 0;
-	uint8_t unused;
 
 	for (struct word w; next_word(&line, &w); all++) {
 		known += w.value != RECOVERY_NO_WORD;
-		exact += words_find(w.text, &unused);
+		exact += w.is_exact;
 	}
 	if (all == 1 && previous == 1) /* a key with one word on each line */
 		return false;
@@ -274,13 +276,15 @@ static struct run first_flawed(struct run section)
 	return run_of_first(section, RECOVERY_LONG_WORDS);
 }
 
-static size_t count_known(struct run run)
+static bool may_be_key(struct run run)
 {
-	size_t known = 0;
+	size_t known = 0, exact = 0;
 
-	for (size_t k = 0; k < run.count; k++)
+	for (size_t k = 0; k < run.count; k++) {
 		known += run.values[k] != RECOVERY_NO_WORD;
-	return known;
+		exact += run.at[k].is_exact;
+	}
+	return exact > CHANCE_WORDS || known > CHANCE_STARTS;
 }
 
 /* Add the words between two valid keys.  A few words, such as the heading "family", are no key. */
@@ -290,7 +294,7 @@ static enum err add_leftovers(struct recovery_page *page, struct run run)
 	while (run.count) {
 		const struct run section = first_section(run), flawed = first_flawed(section);
 
-		if (count_known(flawed) <= CHANCE_WORDS) {
+		if (!may_be_key(flawed)) {
 			run = run_after(run, flawed.count);
 			continue;
 		}

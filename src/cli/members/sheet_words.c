@@ -65,6 +65,8 @@ static bool may_be_complete(const struct typing *t)
 {
 	const size_t words = t->page->trailing_words;
 
+	if (t->page->count && !words) /* Only the last word is missing. */
+		return true;
 	return !t->has_blank_lines && words + 2 >= RECOVERY_SHORT_WORDS &&
 	       words <= RECOVERY_SHORT_WORDS + 2;
 }

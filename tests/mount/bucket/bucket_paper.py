@@ -8,6 +8,7 @@ import pytest
 
 from buckets import Keeper, Spare, check_files, put, start_server
 from devices import read, write
+from terminal import Terminal
 
 pytestmark = pytest.mark.devices
 REFUSED = 9
@@ -56,8 +57,13 @@ def one_bucket_gives_all_its_folders_back(make):
     keeper.stop()
 
     spare = make("spare", Spare).prepare(server, paper)
-    spare.words[spare.words.index("--bucket") + 1] = f"s3://{server.bucket}"
-    spare.recover()
+    place, file = spare.words.index("--bucket") + 1, spare.words.index("--file")
+    spare.words[place] = "s3://no-such-bucket"
+    spare.words[file + 1] = "-"
+    assert "Line 1" not in Terminal(spare, *spare.words, "--take-over").finish(None)
+    spare.words[place] = f"s3://{server.bucket}"
+    typing = Terminal(spare, *spare.words, "--take-over").expect("Line 1 of the recovery paper")
+    typing.type(paper).accept_defaults().finish()
     assert sorted(os.listdir(spare.dir)) == ["docs", "pics"]
     for name in "docs", "pics":
         assert read(spare.path(name, "file")) == name.encode() * 10_000

@@ -122,7 +122,8 @@ static void test_one_mistake(void **state)
 
 static void test_headings_with_words_of_the_list(void **state)
 {
-	static const char *const headings[] = {"family\n", "Office laptop:\n", "Key: "};
+	static const char *const headings[] = {"family\n", "Office laptop:\n",
+					       "Key: ", "Recovery sheet docs\n"};
 
 	(void)state;
 	for (size_t k = 0; k < ARRAY_LEN(headings); k++) {
@@ -131,7 +132,7 @@ static void test_headings_with_words_of_the_list(void **state)
 		assert_int_equal(page.count, 2);
 		expect_valid(0);
 		expect_valid(1);
-		if (strchr(headings[k], '\n')) {
+		if (k < 2) { /* A slip after a short heading is corrected too. */
 			assert_int_equal(
 				parse(&(struct layout){headings[k], "\n", "", 8}, 1, 40, ""),
 				ERR_OK);
