@@ -10,7 +10,7 @@ const IN_SETTINGS = "in the folder's settings";
 const CONTROLS = [
   [/^recovery --print .*--replace\b/, "choose “Replace the owner key” in the overview"],
   [/^recovery --print\b/, `choose “Print a recovery key” ${IN_SETTINGS}`],
-  [/^recovery --restore (DIR )?--at HOST$/, "choose “Join a folder”, then “Use a recovery key instead”"],
+  [/^recovery --restore (DIR )?--at HOST$/, "choose “Join a folder”, then “Use a recovery paper instead”"],
   [/^recovery --trust\b/, "choose “Trust that owner key” in the overview"],
   [/^resolve\b/, "open “Conflicts”"],
   [/^join --offer\b/, "choose “Accept” in the overview"],

@@ -48,7 +48,7 @@ const welcome = (overview) => el("section", { class: "welcome" },
       "Choose a directory, such as Documents. Then add your other computers to it.", createButton(overview, "primary")),
     start("device", "I already use peerfs",
       "Choose “Add a computer” on the other computer. It shows a code, which you enter here.", joinButton(overview))),
-  el("p", { class: "muted" }, "To use a printed recovery key, choose “Join a folder”."));
+  el("p", { class: "muted" }, "To use your recovery paper, choose “Join a folder”."));
 
 // The link in the title covers the whole line.
 const line = (key, kind, href, title, ...cells) => el("li", { class: "line", "data-key": key },

@@ -31,7 +31,7 @@ export const openCreate = (home) => openSetup("Create", home, () => [
 ]);
 
 const openRecover = (home) => openSetup("Recover", home, () => [
-  el("label", { class: "field" }, "The words of a recovery key, or of all keys on a recovery page",
+  el("label", { class: "field" }, "All words on your recovery paper",
     el("textarea", { name: "code", rows: 6, required: true, spellcheck: "false", autocomplete: "off", autocapitalize: "none" })),
   field("Name or address of a computer that still has the files", { name: "at" }),
   directoryField("Directory, if not the usual one", "path", home, { required: false, placeholder: "" }),
@@ -42,5 +42,5 @@ export const openJoin = (home) => openSetup("Join", home, () => [
     { name: "code", placeholder: "7-apple-zebra", autocomplete: "off" }),
   field("Its address, if it is on another network", { name: "at", required: false }),
   directoryField("Directory, if not one in your home directory", "path", home, { required: false, placeholder: "" }),
-  el("p", {}, button("Use a recovery key instead", () => openRecover(home), { type: "button", class: "link" })),
+  el("p", {}, button("Use a recovery paper instead", () => openRecover(home), { type: "button", class: "link" })),
 ]);

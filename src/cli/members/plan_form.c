@@ -331,18 +331,19 @@ static void add_paper(const struct plan *p)
 
 	if (!paper->has_choice)
 		return;
-	add_switch(ITEM_PAPER, p->given->paper,
-		   (struct form_line){.label = "The owner key",
-				      .is_on = paper->is_used,
-				      .text = TEXT("is %s", paper->description),
-				      .off_text = "is not your paper, as for a team's folder",
-				      .note = paper->doubt});
+	add_switch(
+		ITEM_PAPER, p->given->paper,
+		(struct form_line){.label = "The owner key",
+				   .is_on = paper->is_used,
+				   .text = TEXT("is %s", paper->description),
+				   .off_text = "is not your recovery paper, as for a team's folder",
+				   .note = paper->doubt});
 	if (!paper->is_used && p->is_typed)
 		add(ITEM_OWN_KEY,
 		    (struct form_line){.label = "The folder",
 				       .is_on = paper->prints_own_key,
-				       .text = "gets its own paper, which is shown next",
-				       .off_text = "gets no paper of its own"});
+				       .text = "gets its own recovery paper, which is shown next",
+				       .off_text = "gets no recovery paper of its own"});
 }
 
 static void add_trust(const struct plan *p)

@@ -414,7 +414,8 @@ static void advise_script(const struct plan *p)
 	json_auto_t *own = p->given->offer_to ? NULL : offering_own_computers();
 
 	if (!is_for_others && paper_plan_is_left_out(p->given))
-		output_warn("your paper does not cover \"%s\", because create did not run directly "
+		output_warn("your recovery paper does not cover \"%s\", because create did not run "
+			    "directly "
 			    "at a terminal. To add it, run: peerfs recovery --paper %s",
 			    name, output_quote(name));
 	for (size_t k = 0; k < json_array_size(own); k++) {

@@ -10,11 +10,12 @@ void show_paper_diagnose(json_t *problems, const json_t *folder)
 {
 	if (paper_verdict_parse(field_text(folder, "paper")) != PAPER_FORMER_OWNS)
 		return;
-	json_t *p = problem_add(problems, PROBLEM_FORMER_PAPER,
-				"the owner key is still %s, the paper that you have replaced",
-				field_text(json_object_get(folder, "owner_key"), "name"));
+	json_t *p =
+		problem_add(problems, PROBLEM_FORMER_PAPER,
+			    "the owner key is still %s, the recovery paper that you have replaced",
+			    field_text(json_object_get(folder, "owner_key"), "name"));
 
-	problem_explain(p, "Its words control this folder, and your new paper may not open it.");
+	problem_explain(p, "Its words control this folder, and your new one may not open it.");
 	problem_fix(p, "With the old words, run", "peerfs recovery --paper");
 	problem_fix(p, "If they are lost, run", "peerfs recovery --paper --replace");
 }
@@ -37,11 +38,11 @@ void show_paper_advise(json_t *problem, const json_t *folder)
 				  : "For one paper that recovers all your folders, run on an admin",
 			  FIX_PRINT_PAPER);
 	else if (need == PAPER_NEEDS_ADDING && is_admin)
-		fix_offer(problem, "To make your paper the owner key, run", FIX_USE_PAPER,
+		fix_offer(problem, "To let your recovery paper own the folder, run", FIX_USE_PAPER,
 			  field_text(folder, "name"));
 	else
 		problem_fix(problem,
-			    is_admin ? "With the words of your paper, run"
-				     : "To add your paper, run on an admin",
+			    is_admin ? "With the words of your recovery paper, run"
+				     : "To add your recovery paper, run on an admin",
 			    "peerfs recovery --paper");
 }

@@ -80,8 +80,8 @@ def the_plan_says_whose_paper_owns_the_folder(make):
     assert run.answer("").finish().count("[Y/n]") == 1
     plan("none").change("owner key").answer("").finish()
     run = plan("team", "--to", "ann")
-    assert "is not your paper" in run.plan()
-    run.change("no paper of its own").answer("").expect("to cancel: ")
+    assert "is not your recovery paper" in run.plan()
+    run.change("no recovery paper of its own").answer("").expect("to cancel: ")
     own = re.search(r'(sheet-\w+) is now the owner key of "team"',
                     run.type(recovery_words(run.text) + "\n").finish())[1]
     assert own != key == paper_of(desk)
@@ -221,7 +221,7 @@ def one_trust_replaces_a_lost_paper(make):
     assert owners(vps) == {"docs": new, "pics": new} and not paper_of(vps)
     lap.run(*trust, code=PARTLY)
     assert 'still owns "notes"' in lap.error and paper_of(lap) == new
-    assert "the paper that you have replaced" in " ".join(lap.run("status", code=None).split())
+    assert "the recovery paper that you have replaced" in " ".join(lap.run("status", code=None).split())
     lap.run("recovery", "--paper", "--replace")
     assert set(owners(lap).values()) == {new}
 

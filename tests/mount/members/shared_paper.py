@@ -64,7 +64,7 @@ def the_others_are_warned_unless_she_stays(make, command, stays):
     assert (WARNING in problems(bob)) != stays
     bob.run("retire", "desk", "--force")
     assert "made the owner key" in bob.error
-    assert WARNING in problems(bob) and bob.status("family")[WARNING]["retired"]
+    assert "and was retired" in problems(bob)[WARNING]["text"]
 
 
 @pytest.mark.slow(2)

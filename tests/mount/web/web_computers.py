@@ -396,7 +396,7 @@ def confirm_a_later_key(browser, folder):
 
 @helper
 def recover_without_the_desktop(browser, words, survivor):
-    go(browser, "Join a folder", "Use a recovery key")
+    go(browser, "Join a folder", "Use a recovery paper")
     browser.fill("[name=code]", words)
     browser.fill("[name=at]", f"127.0.0.1:{survivor.port}" + ENTER)
     browser.answer("Keep desktop", "No")
@@ -405,6 +405,7 @@ def recover_without_the_desktop(browser, words, survivor):
     if browser.texts(".plan [name=autostart]:checked"):
         switch(browser, "autostart", False)
     browser.activate("Join")
+    browser.answer("your own computer", "Yes")
     browser.wait_for("Done", "dialog")
     assert '"peerfs' not in browser.texts("dialog[open]")[0]
     browser.activate("Done")

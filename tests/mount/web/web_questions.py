@@ -600,7 +600,7 @@ def buttons_and_settings_in_the_browser(make):
         browser.wait_for("my first computer")
         assert read(a.path("large")) == read(b.path("large"))
         a.run("daemon", "stop")
-        go("Start peerfs", "Done", "Join a folder", "Use a recovery key")
+        go("Start peerfs", "Done", "Join a folder", "Use a recovery paper")
         for name, text in [("code", "apple"), ("at", f"127.0.0.1:{b.port}"), ("path", "~/new")]:
             browser.fill(f"[name={name}]", text)
         go("Continue")
