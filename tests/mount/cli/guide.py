@@ -93,10 +93,10 @@ class Reader:
         self.values.learn(invite.output, transcript.as_displayed(inviter.text))
         joiner = self.start(join)
         answers = QUESTION.findall(invite.output)
-        inviter.answer(*answers[:2])
+        inviter.answer(*answers[:1])
         answer_questions(join, joiner)
         difference = self.finish(join, joiner)  # Members are listed in the order of admission.
-        if wants_paper := answers[2:]:
+        if wants_paper := answers[1:]:
             inviter.answer(*wants_paper)
             write_down_paper(inviter, self.machines[invite.computer].root + PAPER)
         difference += self.finish(invite, inviter)
@@ -104,6 +104,11 @@ class Reader:
 
     def await_offer(self, computer):
         eventually(lambda: "--offer" in self.machines[computer].start("peerfs status").finish(None))
+
+    def confirm_as_own(self, new, *others):
+        for other in map(self.machines.get, others):
+            eventually(lambda: other.start("peerfs devices").finish().count(new) == 2)
+            other.start(f"peerfs own {new} yes").finish()
 
     def follow(self, steps):
         remaining = iter(steps)
@@ -115,6 +120,8 @@ class Reader:
                 self.run(step)
             else:
                 self.run(step)
+            if step.command.startswith("peerfs recovery --restore"):
+                self.confirm_as_own(step.computer, "desktop", "nas")
 
 
 def answer_questions(step, terminal):

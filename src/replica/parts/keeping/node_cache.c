@@ -27,8 +27,7 @@
  * I5  a restart grants a keeper no further part of the reserve
  * I6  the reserve is not reported, here or to members, unless a kept file waits for it
  * I7  after a round for a waiting keeper, another follows only once that keeper has continued, or
- *     after SERVED_USEC: btrfs and ZFS show freed space late, and the whole cache would go
- *meanwhile
+ *     after SERVED_USEC.  btrfs and ZFS show freed space late, so the whole cache could go.
  *
  * Row: STATE_CONTACT self 't' -> taken * 2 + has_started_over, of struct cache
  */
