@@ -434,8 +434,13 @@ static const char *parse_future(struct bytes text, int64_t now_ms, int64_t *ret_
 	(void)(text_take(&text, '+') || text_take_one_of(&text, "in"));
 	const char *reason = parse_duration(text, &ms);
 
+	if (reason)
+		return reason;
+	/* "2w" names a day, which lasts to its end, but "48h" does not. */
+	if (ms && ms % VALUES_DAY == 0 && !memchr(text.at, 'h', text.len))
+		return parse_clock_ahead(bytes_text(""), (int)(ms / VALUES_DAY), now_ms, ret_ms);
 	*ret_ms = now_ms + (int64_t)ms;
-	return reason;
+	return NULL;
 }
 
 const char *when_parse_future(const char *text, int64_t now_ms, int64_t *ret_ms)

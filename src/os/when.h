@@ -30,7 +30,8 @@ const char *when_parse_start(const char *text, int64_t now_ms, int64_t *ret_ms);
 /*
  * Parse a time that is to come.  The forms are those of when_parse() that can be, and these:
  *
- *	2w, 10 days, in 2 weeks, +2w		from now
+ *	2w, 10 days, in 2 weeks, +2w		the end of that day
+ *	48h, 90m				from now
  *	tomorrow, Friday, Friday 17:00		the next such day after today
  *	14:03, 2pm				the next time that the clock shows it
  *	31 March, Mar 31st 2027			without a year, the next such day

@@ -94,7 +94,8 @@ void until_announce(const json_t *folders, int64_t until_ms)
 {
 	if (!until_ms)
 		return;
-	output_warn("its access will end on %s", show_dates_format((uint64_t)until_ms).text);
+	output_warn("the new device's access will end on %s",
+		    show_dates_format((uint64_t)until_ms).text);
 	warn_about_servers(folders, "");
 }
 

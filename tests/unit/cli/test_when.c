@@ -213,9 +213,10 @@ static void test_when_future(void **state)
 	zone("UTC");
 	for (size_t k = 0; k < ARRAY_LEN(march); k++)
 		comes_at(march[k], tonight + 126 * day);
-	comes_at("2w", NOW + 14 * day);
-	comes_at("+2w", NOW + 14 * day);
-	comes_at("in 2 weeks", NOW + 14 * day);
+	comes_at("2w", tonight + 14 * day);
+	comes_at("+2w", tonight + 14 * day);
+	comes_at("in 2 weeks", tonight + 14 * day);
+	comes_at("48h", NOW + 2 * day);
 	comes_at("today", tonight);
 	comes_at("2026-11-25", tonight);
 	comes_at("25 November", tonight);
