@@ -52,6 +52,9 @@ function chooseDate(member) {
   ]);
 }
 
+export const openDate = ({ peers }, { device, folder }) =>
+  chooseDate(peers.find((member) => member.device === device && member.folder === folder));
+
 const accessOf = ({ access, until_ms: ms }) => `${access === "ended" ? "access ended" : "until"} ${time(ms)}`;
 
 function dateBadge({ members }) {

@@ -18,6 +18,7 @@ export const FIX_VIEWS = {
   leave: { open: async ({ folder }) => (await import("./settings.js")).openLeave(folder) },
   recovery: { open: async ({ folder }) => (await import("./settings.js")).openRecovery(folder) },
   replace_key: { open: async ({ folder }) => (await import("./settings.js")).openKeyReplacement(folder) },
+  date: { open: async ({ overview, fix }) => (await import("./devices.js")).openDate(overview, fix) },
   keep: { open: decide("accept") },
   undo: { open: decide("reject") },
   conflicts: { isShared: true },
@@ -32,7 +33,7 @@ const REMOVALS = {
   RETIRE: async ({ overview, fix }) => (await import("./removal.js")).retire(overview, fix.device),
 };
 // These concern the membership of one folder, and the device may belong in others.
-const ROSTER_DOUBTS = ["void_grant", "doubtful_join", "doubtful_removal"];
+const ROSTER_DOUBTS = ["access_ended", "void_grant", "doubtful_join", "doubtful_removal"];
 
 const revealed = new Set(); // the commands that the user has asked for
 let showsNotes = false;

@@ -59,8 +59,6 @@ struct loop {
 
 struct folder *loop_folder_no(struct loop *l, uint32_t no); /* as loop_get() */
 enum err loop_review_circuits(struct loop *l) MUST_USE; /* circuit_review(), from any thread */
-/* Return true if a member's date has passed. */
-bool loop_access_has_ended(const struct folder *f, const struct device_id *d);
 void loop_announce_name(struct loop *l, struct folder *f);
 void loop_run_jobs(struct loop *l); /* those of loop_call() */
 void loop_look_around(struct loop *l, bool routes_changed); /* announce new addresses */
@@ -76,6 +74,9 @@ void loop_link_catch_up(struct loop *l, const struct folder *f);
 void loop_traffic_end(struct loop *l, struct session *s);
 
 /* ---- loop_members.c ---- */
+
+/* Return true if a member's date has passed. */
+bool loop_access_has_ended(const struct folder *f, const struct device_id *d);
 
 /* The rest is for the loop's thread. */
 

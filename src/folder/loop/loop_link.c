@@ -47,15 +47,6 @@ static bool is_or_was_member(struct folder *f, const struct device_id *d)
 	return known;
 }
 
-bool loop_access_has_ended(const struct folder *f, const struct device_id *d)
-{
-	host_lock(f->host);
-	const bool has_ended = node_dates_has_ended(host_node(f->host), d);
-
-	host_unlock(f->host);
-	return has_ended;
-}
-
 /* Such a session is refused at every dial, which would fill the logs. */
 static bool expects_refusal(struct loop *l, struct folder *f, const struct device_id *peer)
 {

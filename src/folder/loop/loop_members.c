@@ -10,6 +10,7 @@
 #include "folder/loop/loop_impl.h"
 #include "folder/loop/presence.h"
 #include "os/clock.h"
+#include "replica/parts/core/node_dates.h"
 #include "replica/parts/peers/node_people.h"
 
 #define SEEN_EVERY_USEC (UINT64_C(600) * 1000 * 1000)
@@ -62,6 +63,15 @@ bool loop_dismiss(struct loop *l, struct folder *f, const struct link_up *up)
 	wr_fini(&notice);
 	link_close(l->link, up->session, ERR_REFUSED);
 	return true;
+}
+
+bool loop_access_has_ended(const struct folder *f, const struct device_id *d)
+{
+	host_lock(f->host);
+	const bool has_ended = node_dates_has_ended(host_node(f->host), d);
+
+	host_unlock(f->host);
+	return has_ended;
 }
 
 static enum removal verify_removal(struct folder *f, struct bytes notice)

@@ -189,9 +189,9 @@ def a_code_carries_a_date_and_no_computer_is_missed(make):
     assert "their person is unknown: thinkpad." in ann.error
 
 
-@pytest.mark.slow(6)
+@pytest.mark.slow(10)
 def the_page_shows_and_changes_the_date(make):
-    ann, _ = office(make, "--until", "2099-03-30")
+    ann, cat = office(make, "--until", "2099-03-30")
     with Server(ann) as server, Browser() as browser:
         browser.open(server.url)
         browser.activate("Devices")
@@ -204,4 +204,19 @@ def the_page_shows_and_changes_the_date(make):
         browser.activate("End date")
         browser.activate("Remove the date")
         eventually(lambda: "until_ms" not in member(ann, "cat"), what="the removal")
+
+        # The warning's buttons concern only its folder.
+        ann.run("create", "other", ann.dir + "-other")
+        cat.run("join", ann.run("invite", "other", "--print").strip(), "--no-mount")
+        end_access(ann, "cat")
+        browser.activate("Overview")
+        browser.activate("Give it more time")
+        browser.fill("dialog input", "30d")
+        browser.activate("Set the date")
+        eventually(lambda: member(ann, "cat")["access"] == "limited", what="more time")
+        end_access(ann, "cat")
+        browser.activate("No longer used")
+        browser.answer("stops being a member", "Yes")
+        eventually(lambda: member(ann, "cat")["role"] == "none", what="the retirement")
+        assert member(ann, "cat", "other")["role"] == "writer"
         assert not (complaints := browser.complaints()), complaints

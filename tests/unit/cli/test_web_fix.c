@@ -20,8 +20,9 @@ static const char *const kinds[] = {
 /* The states of a folder, and the commands that fail or wait in vain in each.  These lists come
  * from the manual, not from fixes.def. */
 #define ADMIN_COMMANDS                                                                             \
-	" compatible invite retire revoke role APPROVE DISMISS REPEAT_GRANT RECOVERY "             \
-	"COLLECT_ON_ADMIN CONFIRM_PAPER OWNER_KEY REPLACE_OWNER_KEY REPLACE_PAPER USE_PAPER "
+	" compatible invite retire revoke role until APPROVE DISMISS REPEAT_GRANT RECOVERY "       \
+	"COLLECT_ON_ADMIN CONFIRM_PAPER OWNER_KEY PRINT_PAPER REPLACE_OWNER_KEY REPLACE_PAPER "    \
+	"USE_PAPER "
 #define WRITER_COMMANDS                                                                            \
 	" accept keep reject resolve restore ADOPT ADOPT_AT REMOVE_ORIGINALS "                     \
 	"REMOVE_ORIGINALS_BY_FORCE "
