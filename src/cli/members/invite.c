@@ -81,8 +81,9 @@ static void apply_dir(struct invite_join *given, struct offers *list)
 		return;
 	const char *slash = strrchr(dir, '/');
 	const struct offer *meant = place_match(list, slash + 1);
+	auto_free char *real = meant ? realpath(dir, NULL) : NULL;
 
-	if (!meant)
+	if (!meant || (real && adopt_aside_inspect(real) == ADOPT_DIR_MOUNT_POINT)) /* a disk */
 		return;
 	struct offer first = *meant;
 
@@ -90,6 +91,8 @@ static void apply_dir(struct invite_join *given, struct offers *list)
 	list->at[0] = first;
 	explicit_bzero(&first, sizeof(first));
 	(void)snprintf(parent, sizeof(parent), "%.*s/", (int)(slash - dir), dir);
+	if (real) /* It may be a link. */
+		(void)snprintf(dir, sizeof(dir), "%s", real);
 	given->first_dir = dir;
 	given->dir = access(parent, W_OK) == 0 ? parent : plan_home();
 }

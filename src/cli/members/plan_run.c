@@ -164,6 +164,13 @@ static void save_record(const struct plan *p, const struct plan_folder *f)
 	setup_record_save(folder, record);
 }
 
+static void delete_record(const struct plan *p, const struct plan_folder *f)
+{
+	json_auto_t *folder = p->is_typed ? peek_folder(f->name) : NULL;
+
+	setup_record_delete(folder);
+}
+
 static bool keeps_new_folders(const struct plan *p)
 {
 	if (p->trusts_inviter != PLAN_ON && p->inviter != OWN_SERVED)
@@ -193,8 +200,6 @@ static enum exits store_answers(const struct plan *p)
 		offering_note_served_inviter(&entered->invitation);
 	else if (p->inviter == OWN_NO)
 		offering_note_foreign_inviter(&entered->invitation);
-	if (p->given->admit) /* Only now does this computer know the members. */
-		own_question_ask_members(names);
 	if (p->autostart)
 		has_failed |= setup_autostart(true, p->lingers) != EXIT_DONE;
 	if (plan_offers_port(p) && p->works_away)
@@ -202,6 +207,8 @@ static enum exits store_answers(const struct plan *p)
 	/* This follows autostart, whose new daemon would take offers at once. */
 	if (keeps_new_folders(p))
 		has_failed |= offering_keep_in(p->new_folders_dir) != EXIT_DONE;
+	if (p->given->admit) /* Only now does this computer know the members. */
+		own_question_ask_members(names);
 	return has_failed ? EXIT_PARTLY : EXIT_DONE;
 }
 
@@ -361,6 +368,8 @@ static void set_up(const struct plan *p, struct plan_folder *f)
 		ctl_close(&c);
 	}
 	f->exit = f->exit ? f->exit : x;
+	if (f->is_ready && !plan_offers(p, NULL))
+		delete_record(p, f);
 }
 
 /* ---- the whole computer ---- */
@@ -368,8 +377,10 @@ static void set_up(const struct plan *p, struct plan_folder *f)
 static enum exits send_offers(const struct plan *p)
 {
 	json_auto_t *chosen = chosen_computers(p);
+	const enum exits x = offering_send(p->folders->name, chosen);
 
-	return offering_send(p->folders->name, chosen);
+	delete_record(p, p->folders);
+	return x;
 }
 
 static bool has_other_devices(const struct plan *p)
@@ -434,12 +445,8 @@ static enum exits set_up_computer(const struct plan *p)
 
 	if (plan_offers(p, NULL))
 		has_failed |= send_offers(p) != EXIT_DONE;
-	for (const struct plan_folder *f = p->folders; f < p->end; f++) {
-		json_auto_t *folder = f->is_ready && p->is_typed ? peek_folder(f->name) : NULL;
-
+	for (const struct plan_folder *f = p->folders; f < p->end; f++)
 		is_keeper |= f->is_ready && f->choice == SETUP_KEEP;
-		setup_record_delete(folder);
-	}
 	if (plan_offers_port(p) && is_keeper && !p->works_away)
 		setup_open_port(false);
 	if (keeps_new_folders(p) && p->inviter == OWN_SERVED)

@@ -15,6 +15,7 @@ from buckets import (MIB, Keeper, Spare, check_files, disk_usage, keeper_and_lap
 from devices import PATIENCE, eventually, helper, read, same, tree, write
 from moments import mark, past
 from stepped import Stepped
+from terminal import Terminal
 from traces import Search, bucket_files, check_purged
 
 pytestmark = pytest.mark.devices
@@ -497,3 +498,20 @@ def an_interrupted_recovery_is_repeated(make):
     assert len(server.list("docs/owner/")) == 1
     assert all(b"/folders/docs/" in read(f"/proc/{pid}/cmdline") for pid in spare.programs())
     assert not os.path.exists(spare.data("recovery"))
+
+
+@pytest.mark.slow(3)
+def a_typed_recovery_numbers_a_name_and_a_place_that_are_taken(make):
+    server = start_server(make)
+    keeper = lone_keeper(make, server)
+    key = print_key(keeper)
+    keeper.upload()
+    lose(keeper)
+    spare = spare_for(make, server, key)
+    spare.run("create", "docs", spare.dir + "-other")
+    os.makedirs(spare.path("docs-2", "private"))
+    words = [word for word in spare.words if word != spare.dir]
+    spare.run(*words, "--take-over", code=1)  # A script must name them.
+    Terminal(spare, *words, "--take-over", environ={"HOME": spare.dir},
+             cwd=spare.dir).accept_defaults().finish()
+    assert spare.status("docs-2")["mount"] == spare.path("docs-2-2")

@@ -9,10 +9,13 @@ import contextlib
 import os
 import re
 import shlex
+import tempfile
 
 import pytest
 
+from computers import Computer
 from devices import eventually, helper, mounted, read, write
+import machine
 from callers import (INVITATION, Job, Script, Typed, await_code, close_at_next_output, finish,
                      give_home, papers_offered)
 from terminal import RECOVERY_OFFER, Terminal
@@ -310,13 +313,29 @@ def an_interrupted_create_still_makes_its_offers(make, finishes_with):
     assert laptop.status("pics")["keeps"] and "unfinished_setup" not in laptop.status("pics")
 
 
+@pytest.mark.slow(4)
+def autostart_is_on_before_the_adoption():
+    machine.sh(*"ip link add lan up type bridge".split())
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, machine.booted(systemd=True) as init:
+        laptop = Computer("laptop", init, disk)
+        laptop.start("mkdir Pictures; echo photo >Pictures/photo").finish()
+        creating = laptop.start("peerfs create ~/Pictures")
+        assert "starts automatically" in creating.plan()
+        creating.type("\x13y\n")  # After Ctrl-S, it blocks before it adopts the first file.
+        eventually(lambda: "enabled" in laptop.start(
+            "systemctl --user is-enabled peerfs").finish(None).split())
+        assert "adopted 1 file" in creating.type("\x11").finish()
+
+
 @pytest.mark.slow(2)
 def a_directory_with_a_folders_place_means_that_folder(make):
     laptop, desktop, nas = (give_home(make(name)) for name in ("laptop", "desktop", "nas"))
     for name, place in ("Music", "Music"), ("docs", "Documents"):
         laptop.run("create", name, laptop.path(place))
+    os.mkdir(desktop.path("data"))
+    os.symlink("data", desktop.path("Documents"))
     finish(Typed(desktop, "join", laptop.run("invite", "--all", "--own", "--print").strip(),
                  desktop.path("Documents")))
-    assert mounted(desktop.path("Documents")) and mounted(desktop.path("Music"))
+    assert desktop.status()["mount"] == desktop.path("data") and mounted(desktop.path("Music"))
     nas.run("join", laptop.run("invite", "--all", "--print").strip(), nas.path("Music"))
     assert sorted(os.listdir(nas.path("Music"))) == ["Music", "docs"]  # A script's DIR is a parent.
