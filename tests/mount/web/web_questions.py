@@ -489,7 +489,7 @@ def the_recovery_key_is_only_in_one_reply(make):
         job = start(server, "recover", {"code": "\n".join(lines)}, path=c.dir,
                     at=f"127.0.0.1:{a.port}")
         reply(server, job, "folder", hexed("yes"))
-        for _ in a, b:
+        for _ in "alpha", "beta":
             reply(server, job, "your own computer?", True)
         assert pause_of(server, job).get("exit") == 0
         assert lines[-2] not in output_of(server, job)
