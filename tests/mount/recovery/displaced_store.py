@@ -10,6 +10,7 @@ import pytest
 
 from devices import eventually, helper, pair, read, skip, write
 from findings import await_problem
+from terminal import Terminal
 
 pytestmark = pytest.mark.devices
 RESTORES = {
@@ -80,8 +81,9 @@ def a_restore_stops_the_folder(make, tool):
     a, b, _ = displaced(make, RESTORES[tool])
     if tool != "tar":  # The daemon may have noticed while the journal was missing.
         check_advice(a, b, "files were replaced", "When all files have been restored")
-    if tool != "swap":  # That directory is outside the sandbox.  See comeback.py.
-        check_recovery(a, b)
+    if tool == "swap":  # A restart keeps the sandbox, unless it is typed on a terminal.
+        Terminal(b, "daemon", "restart").finish()
+    check_recovery(a, b)
 
 
 @pytest.mark.parametrize("tool", REMOVALS)
