@@ -91,15 +91,20 @@ static void set_locale(void)
 	(void)setenv("LC_ALL", "C.UTF-8", 1); /* the encoding of the arguments */
 }
 
+struct message {
+	const char *summary, *body;
+	bool stays;
+};
+
 /* Plasma keeps no history for a sender without a desktop file, and plain servers have none at all.
  * There, a notification that expires is lost.  -1 leaves the time to the server. */
-static const char *expiry_option(const struct desktop_message *m)
+static const char *expiry_option(const struct message *m)
 {
 	return m->stays ? "--expire-time=0" : "--expire-time=-1";
 }
 
 /* Return true if the notification was delivered. */
-static bool send_with_action(const char *program, const struct desktop_message *m)
+static bool send_with_action(const char *program, const struct message *m)
 {
 	static const char action[] = "--action=" ACTION "=Open";
 	const char *argv[] = {program, APP_NAME, "--icon=peerfs", expiry_option(m), "--print-id",
@@ -123,7 +128,7 @@ static bool send_with_action(const char *program, const struct desktop_message *
 	return true;
 }
 
-static bool send_plain(const char *program, const struct desktop_message *m)
+static bool send_plain(const char *program, const struct message *m)
 {
 	const char *argv[] = {program, APP_NAME,   "--icon=peerfs", expiry_option(m),
 			      "--",    m->summary, m->body,         NULL};
@@ -145,14 +150,15 @@ static void detach(void)
 	(void)sigprocmask(SIG_SETMASK, &none, NULL);
 }
 
-pid_t desktop_notify(const char *program, const struct desktop_message *message)
+pid_t desktop_notify(const char *program, const char *summary, const char *body, bool stays)
 {
+	const struct message message = {summary, body, stays};
 	const pid_t child = fork();
 
 	if (child != 0)
 		return child;
 	detach();
-	if (send_with_action(program, message) || send_plain(program, message))
+	if (send_with_action(program, &message) || send_plain(program, &message))
 		_exit(EXIT_SUCCESS);
 	_exit(EXIT_FAILURE);
 }

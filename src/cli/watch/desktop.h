@@ -6,16 +6,12 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-struct desktop_message {
-	const char *summary, *body;
-	bool stays; /* until the user closes it; otherwise the desktop may let it expire */
-};
-
 /*
  * Start a child that shows a notification with the notify-send at `program`.  The child exits as
  * soon as the outcome is known, with 0 if the notification was delivered.  Returns -1 and sets
- * errno on failure.  The caller must have no other threads.
+ * errno on failure.  The caller must have no other threads.  Unless stays is set, the desktop may
+ * let the notification expire.
  */
-pid_t desktop_notify(const char *program, const struct desktop_message *message);
+pid_t desktop_notify(const char *program, const char *summary, const char *body, bool stays);
 
 #endif

@@ -219,8 +219,7 @@ static pid_t start_program(const struct notifier *n, const struct notification *
 	const char *summary = (const char *)out->summary.at, *body = (const char *)out->body.at;
 
 	if (n->is_desktop)
-		return desktop_notify(n->program,
-				      &(struct desktop_message){summary, body, out->stays});
+		return desktop_notify(n->program, summary, body, out->stays);
 	return program_start((const char *[]){n->program, summary, body, NULL},
 			     (int[]){STDIN_FILENO, STDERR_FILENO, STDERR_FILENO}, prepare_program);
 }

@@ -236,11 +236,13 @@ static void add_events(struct notifier *n, const char *type, const char *text)
 }
 
 static char shown[4096];
+static bool shown_stays;
 
-pid_t __wrap_desktop_notify(const char *program, const char *summary, const char *body);
-pid_t __wrap_desktop_notify(const char *program, const char *summary, const char *body)
+pid_t __wrap_desktop_notify(const char *program, const char *summary, const char *body, bool stays);
+pid_t __wrap_desktop_notify(const char *program, const char *summary, const char *body, bool stays)
 {
 	(void)snprintf(shown, sizeof(shown), "%s\n%s", summary, body);
+	shown_stays = stays;
 	return program_start((const char *[]){program, NULL}, (int[]){-1, -1, -1}, NULL);
 }
 
@@ -266,6 +268,35 @@ static void alerts_come_first_and_whole(void **state)
 	notifier_fini(&n);
 }
 
+/* Send a burst of a note and one more event, and return whether its notification stays. */
+static bool stays_with(const char *type, const char *severity)
+{
+	static struct notifier n;
+	json_auto_t *note = json_pack("{s:s, s:s}", "type", "problem", "severity", "note");
+	json_auto_t *event = json_pack("{s:s, s:s*}", "type", type, "severity", severity);
+
+	assert_int_equal(notifier_init(&n, "true"), EXIT_DONE);
+	n.is_desktop = true;
+	notifier_add(&n, note);
+	notifier_add(&n, event);
+	a_minute_passes();
+	(void)notifier_work(&n, false);
+	assert_int_equal(program_wait(n.child), 0);
+	notifier_fini(&n);
+	return shown_stays;
+}
+
+static void only_notes_expire(void **state)
+{
+	(void)state;
+	assert_true(stays_with("alert", NULL));
+	assert_false(stays_with("problem", "note"));
+	assert_true(stays_with("problem", "warning"));
+	assert_false(stays_with("locked", NULL));
+	assert_true(stays_with("problem", "error"));
+	assert_true(stays_with("conflict", NULL));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -275,6 +306,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(at_home_each_keeper_is_a_cause, start, finish),
 		cmocka_unit_test_setup_teardown(an_accident_is_delivered_once, start, finish),
 		cmocka_unit_test(alerts_come_first_and_whole),
+		cmocka_unit_test(only_notes_expire),
 	};
 
 	(void)setenv("TZ", "UTC", 1);

@@ -4,6 +4,7 @@
 #include "codec/seal.h"
 #include "scratch.h"
 #include "store/files.h"
+#include "store/journal.h"
 #include <fcntl.h>
 #include <pthread.h>
 #include <sched.h>
@@ -832,6 +833,32 @@ static void test_version_rises_on_a_full_disk(void **state)
 	free(dir);
 }
 
+/* Compaction replaces the journal too.  That is no restore, and must not undo one. */
+static void test_compaction_and_a_restore(void **state)
+{
+	char *path = path_of("restored", "journal"), *backup = path_of("backup", "journal");
+	struct stat restored, after;
+
+	(void)state;
+	make("restored");
+	make("backup");
+	struct files *f = open_store("restored");
+	struct journal *j = files_journal(f);
+
+	OK(journal_release(j, true));
+	OK(files_sync(f));
+	assert_int_equal(stat(backup, &restored), 0);
+	assert_int_equal(rename(backup, path), 0);
+	assert_int_equal(journal_release(j, true), ERR_IO);
+	assert_int_equal(stat(path, &after), 0);
+	assert_int_equal(after.st_ino, restored.st_ino);
+	assert_int_equal(journal_place(j), JOURNAL_REPLACED);
+	assert_int_equal(files_sync(f), ERR_IO);
+	files_close(f);
+	free(path);
+	free(backup);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -853,6 +880,7 @@ int main(void)
 		cmocka_unit_test(test_version_rises_on_a_full_disk),
 		cmocka_unit_test(test_late_frame),
 		cmocka_unit_test(test_tail_behind_an_offset),
+		cmocka_unit_test(test_compaction_and_a_restore),
 	};
 
 	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);
