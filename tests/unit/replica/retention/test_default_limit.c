@@ -373,6 +373,25 @@ static void a_safe_folder_stays_safe_while_a_keeper_waits(void **state)
 	assert_int_equal(node_collect_claim(laptop->node).cached, 0); /* so history may yield */
 }
 
+static void a_cache_that_cannot_evict_promises_nothing(void **state)
+{
+	struct inode_id read[COUNT];
+	uint64_t handles[COUNT];
+
+	(void)state;
+	put(nas, read, COUNT);
+	read_files(read, COUNT);
+	make_unsafe();
+	leave_free(2 * COUNT * FILE_BYTES);
+	for (uint32_t k = 0; k < COUNT; k++)
+		handles[k] = pair_open(laptop, read[k], false);
+	let_keeper_wait(FILE_BYTES);
+	assert_true(node_share_evictable(laptop->node) > 0);
+	assert_int_equal(node_collect_claim(laptop->node).cached, 0);
+	for (uint32_t k = 0; k < COUNT; k++)
+		assert_int_equal(pair_close(laptop, handles[k], false), ERR_OK);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, start, stop)
 
 int main(void)
@@ -389,6 +408,7 @@ int main(void)
 		CASE(a_low_disk_takes_exempt_files_last_and_says_so),
 		CASE(a_waiting_keeper_gets_what_it_needs_and_no_more),
 		CASE(a_safe_folder_stays_safe_while_a_keeper_waits),
+		CASE(a_cache_that_cannot_evict_promises_nothing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
