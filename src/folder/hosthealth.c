@@ -110,6 +110,10 @@ enum store_state host_store_state(struct host *h, bool *serves)
 
 void hosthealth_stepped(struct host *h, const struct event *ev)
 {
+	const enum host_stop displacement = true_cause(h, HOST_RUNNING);
+
+	if (displacement) /* A flush in the background has found it. */
+		hosthealth_stop(h, displacement, ERR_NOENT);
 	if (!node_open_files_withhold(h->node))
 		h->health.withheld_usec = 0;
 	else if (!h->health.withheld_usec)

@@ -342,7 +342,6 @@ static bool send_durably(struct host *h, struct outgoing *list)
 		put_back(h, &h->out->bundles, list);
 	} else { /* the store is broken and has said so: nothing is published any more */
 		free_list(list);
-		(void)!hosthealth_check_present(h);
 	}
 	done(h, &h->out->bundles);
 	return e != ERR_NOSPC;
