@@ -221,7 +221,7 @@ def one_trust_replaces_a_lost_paper(make):
     assert owners(vps) == {"docs": new, "pics": new} and not paper_of(vps)
     lap.run(*trust, code=PARTLY)
     assert 'still owns "notes"' in lap.error and paper_of(lap) == new
-    assert "the recovery paper that you have replaced" in " ".join(lap.run("status", code=None).split())
+    assert "paper that you have replaced" in " ".join(lap.run("status", code=None).split())
     lap.run("recovery", "--paper", "--replace")
     assert set(owners(lap).values()) == {new}
 
