@@ -332,10 +332,10 @@ class Scenario(Observer):
             self.do(nas, "approve spare", fails=True)
         if self.since("0.6.0"):
             self.do(nas, "own spare yes", "own")
+        self.do(nas, "role spare writer")
         if self.since("0.8.0"):
             self.do(nas, "until spare 2w")
             self.act("until", device="spare", date="never", folder="docs")
-        self.do(nas, "role spare writer")
         self.settle()
         self.act("role", device="spare", role="reader", folder="docs")
         self.settle()
