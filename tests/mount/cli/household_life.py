@@ -143,7 +143,8 @@ class Household:
             self.await_health(name, {*names} - {name})
 
     def notes(self, name):
-        return re.findall(r"(?m)^  (?:error|warning|note): +(.*)", self.shell(name, "peerfs status"))
+        status = self.shell(name, "peerfs status")
+        return re.findall(r"(?m)^  (?:error|warning|note): +(.*)", status)
 
 
 @helper
