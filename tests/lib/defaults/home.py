@@ -113,7 +113,7 @@ class Home:
         self.said[desktop] = desktop.start_readme_command("create").accept_defaults().finish()
         inviting = desktop.start_readme_command("invite").expect(CODE.search)
         joining = laptop.start_readme_command("join", CODE.search(inviting.text)[0])
-        inviting.answer("y", "y")
+        inviting.answer("y")
         self.said[laptop] = joining.accept_defaults().finish()
         inviting.finish()
         print(*self.said.values(), sep="\n")
