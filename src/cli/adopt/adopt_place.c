@@ -500,7 +500,7 @@ int adopt_place_outdated(struct adopt_job *job, struct adopt_dir *dir, const str
 			 const char *current, struct adopt_placement *ret)
 {
 	const char *name = basename(current);
-	auto_free char *parent = strndup(current, (size_t)(name - current));
+	char parent[PATH_MAX];
 	struct adopt_placement *p = ret;
 
 	*p = (struct adopt_placement){.dir = dir, .original = *e, .unnamed = -1, .current_dir = -1};
@@ -508,8 +508,7 @@ int adopt_place_outdated(struct adopt_job *job, struct adopt_dir *dir, const str
 	p->item = adopt_log_describe(&e->st);
 	p->item.stage = ADOPT_PLACED;
 	(void)snprintf(p->name, sizeof(p->name), "%s", name);
-	if (!parent)
-		return ENOMEM;
+	(void)snprintf(parent, sizeof(parent), "%.*s", (int)(name - current), current);
 	p->current_dir = adopt_dirs_open_path(job, parent);
 	if (!job->move || e->st.st_nlink < 2 ||
 	    adopt_log_get(job->log, link_key(p), NULL).stage != ADOPT_UNSEEN)

@@ -148,9 +148,13 @@ static enum adopt_kind find_kind(const struct adopt_job *job, const struct adopt
 	if (!sqlite_kind_of(bytes_text(e->name), &database))
 		return has_journal_with_changes(e) ? KIND_BUSY_DATABASE : KIND_FILE;
 	const size_t dir_len = strlen(e->path) - strlen(e->name);
-	auto_free char *path = strndup(e->path, dir_len + database.len);
+	auto_wr text = {0};
 
-	if (!path || fstatat(e->dir, path + dir_len, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
+	wr_raw(&text, e->path, dir_len + database.len);
+	wr_u8(&text, 0);
+	const char *path = (const char *)text.at;
+
+	if (text.bad || fstatat(e->dir, path + dir_len, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
 	    !S_ISREG(st.st_mode))
 		return KIND_FILE;
 	/* The walk passes a database before it reaches the journals. */

@@ -20,6 +20,9 @@
 #define SPACE_POLL_MS 200
 #define SAFETY_POLL_MS 500
 #define SPACE_PATIENCE_USEC 90000000 /* the data log is freed about 40 seconds after sealing */
+#define HISTORY_POLL_MS 50
+#define HISTORY_START_USEC 20000000 /* for a member to begin sending it */
+#define HISTORY_PATIENCE_USEC 900000000
 #define CREDIT_MAX (UINT64_C(1) << 30) /* other programs fill the disk too */
 
 /* The daemon does not announce what is waited for here, so it has to be polled. */
@@ -251,6 +254,31 @@ int adopt_target_wait_safe(const struct adopt_target *t, uint64_t deadline)
 		if (clock_usec() > deadline)
 			return ETIMEDOUT;
 		if (!pause_for(t, "Waiting for the second copy", SAFETY_POLL_MS))
+			return EINTR;
+	}
+}
+
+int adopt_target_wait_history(const struct adopt_target *t)
+{
+	const uint64_t started = clock_usec();
+	uint64_t last_fetching = started;
+
+	for (;;) {
+		json_auto_t *folder =
+			client_peek(t->daemon, "folder", json_pack("{s:s}", "name", t->folder));
+		const json_t *checkpoints = json_object_get(folder, "checkpoints");
+		const uint64_t now = clock_usec();
+
+		if (field_is(checkpoints, "history", "fetching"))
+			last_fetching = now;
+		else if (!field_is(checkpoints, "history", "waiting"))
+			return 0;
+		if (!field_number(folder, "connected"))
+			return ETIMEDOUT;
+		if (now - last_fetching > HISTORY_START_USEC ||
+		    now - started > HISTORY_PATIENCE_USEC)
+			return ETIMEDOUT;
+		if (!pause_for(t, "Fetching the history", HISTORY_POLL_MS))
 			return EINTR;
 	}
 }

@@ -60,6 +60,10 @@ int adopt_target_wait_for_space(struct adopt_target *t, uint64_t bytes);
  * at the deadline, or if nothing is connected that could take a copy. */
 int adopt_target_wait_safe(const struct adopt_target *t, uint64_t deadline);
 
+/* Wait for the history, which a device that has loaded a checkpoint fetches afterwards.  Returns
+ * ETIMEDOUT if no member sends it. */
+int adopt_target_wait_history(const struct adopt_target *t);
+
 /* Return true if the history has a version of this inode at a path relative to the root. */
 bool adopt_target_remembers(const struct adopt_target *t, const char *path, uint64_t inode);
 

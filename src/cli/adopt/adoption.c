@@ -247,6 +247,10 @@ static enum exits run_job(const struct setting *s, struct adopt_job *job)
 	/* A later run has less to copy, and it stops in time if the disk gets full. */
 	const bool is_first = adopt_log_is_empty(job->log);
 
+	if (is_first && adopt_target_wait_history(&job->target) == ETIMEDOUT)
+		output_warn("the history of \"%s\" has not arrived, so files that were edited or "
+			    "moved there are added again",
+			    r->folder);
 	adopt_survey(job);
 	if (adopt_job_is_stopped(job))
 		return explain_stop(s, job->stopped);

@@ -13,6 +13,7 @@ from findings import expect_problem, problems_in
 from freedesktop import TRASH, meet, trash
 from reports import is_ignored
 from saving import save_by_rename
+from stepped import Stepped
 
 MIB = 1 << 20
 REMOVE = "mount", "docs", "--remove-originals", "--force"
@@ -117,15 +118,54 @@ def moved_files_are_neither_downloaded_nor_kept_twice(make):
     assert all(read(b.path(name)) == data for name, data in changed.items())
 
 
+@pytest.mark.slow(3)
+def a_join_from_a_checkpoint_waits_for_the_history(make):
+    files = {f"inbox/{n}": b"%d" % n for n in range(300)}
+    a, b = share(make, files)
+    assert a.json("gc", "docs", "--older-than", "0")["folders"][0]["checkpoints"]["log_truncated"]
+    for name in files:
+        os.rename(a.path(name), a.path(name + " sorted"))
+    assert a.json("gc", "docs")["folders"][0]["checkpoints"]["made"]
+    assert counts(join(a, b)) == [0, 300, 0, 0]
+
+
+@pytest.mark.data_loss
+def files_stay_out_when_the_history_has_expired(make):
+    a, b = share(make, files_named("inbox/photo", "letter"))
+    os.rename(a.path("inbox"), a.path("summer"))
+    write(a.path("letter"), b"later")
+    assert counts(join(a, b)) == [0, 2, 0, 0]
+    b.run("gc", "docs", "--older-than", "0")
+    assert len(b.json("versions", b.path("letter"))["versions"]) == 1
+    b.run(*REMOVE)
+    assert contents(b.dir) == contents(a.dir) and list(contents(aside(b))) == ["letter"]
+
+
+@pytest.mark.data_loss
+def a_save_after_the_comparison_tears_no_directory(make):
+    files = files_named("project/source")
+    a, b = share(make, files)
+    os.rename(a.path("project"), a.path("archive"))
+    command = Stepped(b, "join", a.invite(), b.dir, "--adopt")
+    log = b.home + "/data/adoptions/docs/1.log"  # Its first items are the verdicts.
+    command.until(lambda: os.path.exists(log) and os.path.getsize(log) > 100)
+    put(aside(b), {"project/late": b"late"})
+    command.finish(3)
+    assert sorted(contents(b.dir)) == ["archive/source"]
+    b.run("mount", "docs", "--adopt")
+    assert contents(b.path("project")) == {"source": files["project/source"], "late": b"late"}
+
+
 def ignored_files_follow_a_moved_directory(make):
     rules = {".peerfsignore": b"/app/secret\n", "app/.peerfsignore": b"cache/\n"}
-    a, b = share(make, rules | files_named("app/source", "app/img/logo"))
+    a, b = share(make, rules | files_named("app/source", "app/img/logo", "app/lib/source"))
+    os.rename(a.path("app/lib"), a.path("lib"))  # out of the reach of its rules
     os.renames(a.path("app"), a.path("archive/app"))
-    extra = files_named("app/secret", "app/cache/object", "app/img/Thumbs.db")
+    extra = files_named("app/secret", "app/lib/cache/object", "app/img/Thumbs.db")
     put(b.dir, extra)
     expected = contents(a.dir) | {"archive/" + name: data for name, data in extra.items()}
-    assert counts(join(a, b)) == [3, 2, 0, 0]
-    assert all(is_ignored(b, "archive/app/" + name) for name in ("secret", "cache/object"))
+    assert counts(join(a, b)) == [3, 3, 0, 0]
+    assert all(is_ignored(b, "archive/app/" + name) for name in ("secret", "lib/cache/object"))
     b.run(*REMOVE)
     assert not os.path.exists(aside(b)) and not os.path.exists(b.path("app"))
     assert contents(b.dir) == expected | {".peerfsignore.local": b"/archive/app/secret\n"}
