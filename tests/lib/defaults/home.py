@@ -27,11 +27,16 @@ DISKS = {
 }
 # A desktop on which the originals cannot stay.  Without them, it is "enough".
 TIGHT_DESKTOP = (80, 20)
+OLDER_README = """
+    peerfs create docs ~/Documents --adopt
+    peerfs invite docs
+    peerfs join 85-barrel-arctic ~/Documents
+"""
 
 
-def readme_words(name):
-    """Return the arguments of a command in the README."""
-    readme = read(os.path.join(SOURCE, "README.md")).decode()
+def readme_words(name, is_older):
+    """Return the arguments of a command in the README, or in that of the older releases."""
+    readme = OLDER_README if is_older else read(os.path.join(SOURCE, "README.md")).decode()
     return re.search(rf"^    peerfs ({name} [^#\n]*)", readme, re.MULTILINE)[1].split()
 
 
@@ -51,6 +56,8 @@ def computer(release, size):
             subprocess.check_call(["mount", "-t", "tmpfs", "-o", f"size={size}m,mode=700", "tmpfs",
                                    self.home])
             self.dir, self.films = self.home + "/Documents", self.home + "/Films"
+            self.folder_name = "docs" if release else "Documents"
+            self.environ["HOME"] = self.home  # "join" chooses a place there.
             super().init(listen)
 
         def use_clock(self, clock):
@@ -63,7 +70,7 @@ def computer(release, size):
 
         def start_readme_command(self, name, code=None):
             words = [self.dir if word == "~/Documents" else code if CODE.match(word + " ") else word
-                     for word in readme_words(name)]
+                     for word in readme_words(name, release is not None)]
             return Terminal(self, *words, program=self.program)
 
         def unmount(self):
@@ -113,8 +120,10 @@ class Home:
         self.said[desktop] = desktop.start_readme_command("create").accept_defaults().finish()
         inviting = desktop.start_readme_command("invite").expect(CODE.search)
         joining = laptop.start_readme_command("join", CODE.search(inviting.text)[0])
-        inviting.answer("y")
+        inviting.answer(*["y"] * (2 if self.is_older else 1))
         self.said[laptop] = joining.accept_defaults().finish()
+        while inviting.question():  # the offer of a recovery paper
+            inviting.answer("n")
         inviting.finish()
         print(*self.said.values(), sep="\n")
         self.write(laptop, "letter")

@@ -132,11 +132,11 @@ def outgrow_laptop(home, is_slow):
     home.settle()
     if home.fits_twice:  # The cell then expects the documents to become safe.
         for device in home.computers:
-            blame = {"keeper_full", "not_copying", "low_space"} & problem_ids(device, "docs")
+            blame = {"keeper_full", "not_copying", "low_space"} & problem_ids(device)
             assert not blame, (free_bytes(laptop.home), device.run("status"))
 
 
-def problem_ids(device, folder):
+def problem_ids(device, folder=None):
     return {problem["id"] for problem in device.status(folder)["problems"]}
 
 
