@@ -180,6 +180,17 @@ void callers_find(const struct callers *c, pid_t thread, struct caller *ret)
 	ret->polite |= is_kde_thumbnailer(c, ret);
 }
 
+/* Return true if a process has the name of its parent, as the workers of a server have.  Programs
+ * that a shell has started are unrelated, even if they share an interpreter. */
+static bool is_worker(const struct callers *c, const struct caller *who)
+{
+	struct caller parent = {.pid = 0};
+
+	if (!who->parent || !look_up(c, who->parent, &parent))
+		return false;
+	return strcmp(parent.name, who->name) == 0;
+}
+
 /* Return what is known about a thread's program, from the cache if that is recent. */
 static struct named name_of(struct callers *c, pid_t thread, uint64_t now)
 {
@@ -194,7 +205,7 @@ static struct named name_of(struct callers *c, pid_t thread, uint64_t now)
 		slot->name_hash = hash_xxh(bytes_text(who.name), 0);
 		slot->is_scanner = who.is_scanner;
 		slot->pid = who.pid;
-		slot->parent = who.parent;
+		slot->parent = is_worker(c, &who) ? who.parent : 0;
 		/* A new process may be about to execute another program. */
 		slot->until = now + MIN((now - slot->since) / 4, NAME_CACHE_USEC);
 	}

@@ -51,7 +51,7 @@ void callers_find(const struct callers *c, pid_t thread, struct caller *ret);
 /* Return a number, never 0, for the program that a thread belongs to.  The sandbox hides the
  * executable, so a program is a user's processes of one name. */
 uint64_t callers_program(struct callers *c, pid_t thread, uid_t user, uint64_t now);
-/* Return that number together with the thread's process. */
+/* Return that number with the thread's process.  The parent is 0 unless it has the same name. */
 struct process_id callers_process(struct callers *c, pid_t thread, uid_t user, uint64_t now);
 /* Return is_scanner of a thread's process.  This is cheaper than callers_find(). */
 bool callers_is_scanner(struct callers *c, pid_t thread, uint64_t now);

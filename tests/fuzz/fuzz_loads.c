@@ -11,7 +11,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	assert(l);
 	if (!loads_decode(l, &from)) {
+		struct rd saves = from;
+
 		loads_encode(l, &again);
+		if (!loads_decode_saves(l, &saves)) {
+			loads_encode_saves(l, &again);
+			from = saves;
+		}
 		assert(bytes_equal(wr_view(&again), (struct bytes){data, size - rd_left(&from)}));
 		(void)loads_note_open(l,
 				      &(struct loads_open){.by = {1, 2, 3}, .place = 4, .file = 5});

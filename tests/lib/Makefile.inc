@@ -19,6 +19,7 @@ libtest_a_SOURCES = tests/lib/acceptfix.h tests/lib/brakefix.h tests/lib/contest
 	tests/lib/members.c tests/lib/members.h \
 	tests/lib/pair.c tests/lib/pair.h tests/lib/pairhands.c tests/lib/recode.c \
 	tests/lib/pair_steps.c tests/lib/pair_steps.h tests/lib/planfix.h \
+	tests/lib/savefix.h \
 	tests/lib/recode.h tests/lib/sample.c tests/lib/sample.h tests/lib/scratch.h \
 	tests/lib/snapshotfix.h tests/lib/vectorfix.h \
 	tests/lib/viewfix.h tests/lib/walfix.h tests/lib/witness.c tests/lib/witness.h

@@ -46,6 +46,17 @@ def overwrite(text, name="doc"):
 def replace(text, name="doc"):
     overwrite(text, name + ".new")
     os.rename(name + ".new", name)
+def worker(line):
+    # Start a process that runs the line, and that stays until this one ends.
+    (done, tell), (wait, alive) = os.pipe(), os.pipe()
+    if not os.fork():
+        os.close(alive)
+        exec(line)
+        os.write(tell, b".")
+        os.read(wait, 1)
+        os._exit(0)
+    os.close(tell)
+    assert os.read(done, 1)
 for line in sys.stdin:
     exec(line)
     print(flush=True)
@@ -134,6 +145,11 @@ def preview(scene):
     scene.shell("cat doc >/dev/null")
 
 
+def reformat(scene):
+    """Rewrite the file with another program.  Only an edit of b stays as it is."""
+    scene.shell("sed -i 's/^[0-9]/ &/' doc")
+
+
 def fill_table(scene):
     """Let many processes open files, until the table of what they have read is full."""
     scene.shell("for n in $(seq 110); do echo $n >$n.other; done; "
@@ -167,16 +183,18 @@ def commands_in_turns(script):
     return row
 
 
-def two_workers(reloads):
-    """One process of a server reads, and another one saves."""
-    def row(scene):
-        with scene.program() as first, scene.program() as second:
-            first("load()")
-            scene.edit()
-            if reloads:
-                second("load()")
-            (first if reloads else second)("replace('mine')")
-    return row
+def namesakes(scene):
+    """A shell has started two scripts with the same interpreter.  One reads, and one builds."""
+    python = f"{sys.executable} -c"
+    with scene.running("sh", stdout=subprocess.PIPE) as shell:
+        def run(line):
+            shell.stdin.write(line.encode() + b"\n")
+            assert shell.stdout.readline() == b"\n", line
+        run(f"mkfifo {scene.a.home}/end; {python} 'import sys; open(\"doc\").read(); "
+            f"print(flush=True); open(sys.argv[1])' {scene.a.home}/end &")
+        scene.edit()
+        run(f"{python} 'open(\"doc\", \"w\").write(\"built\")'; : >{scene.a.home}/end; echo")
+    assert read(scene.dir + "/doc") == b"built"
 
 
 def successor(scene):
@@ -187,7 +205,8 @@ def successor(scene):
 
 def ignored_temporary_file(scene):
     scene.shell("echo '*.ignored' >../.peerfsignore")
-    story("load()", edit, "overwrite('mine', 'x.ignored'); os.rename('x.ignored', 'doc')")(scene)
+    save = "overwrite(str(os.urandom(8)), 'x.ignored'); os.rename('x.ignored', 'doc')"
+    story("load()", edit, save, save, "os.unlink('doc'); " + save, save)(scene)
 
 
 def vim_reloads(scene):
@@ -250,8 +269,11 @@ KEPT_EDITS = {
                             prefix=["unshare", "--pid", "--kill-child"]), 1),
     "upload": (story("upload = open('.tmp', 'w')", edit,
                      "upload.write('mine'); upload.close(); os.rename('.tmp', 'doc')"), 1),
-    "another-worker": (two_workers(reloads=False), 1),
+    "another-worker": (story("worker('load()')", edit, """worker("replace('mine')")"""), 1),
     "state-with-a-visible-name": (rewrite_in_turns("doc", "load()"), 3),
+    "formatter": (story("load()", edit, reformat, "overwrite('mine')"), 1),
+    "autosaves": (story("load()", edit, "for n in range(9): overwrite(str(n)); replace(str(-n))",
+                        restart, "os.unlink('doc'); overwrite('a')", "replace('b')"), 1),
     "ignored-temporary-file": (ignored_temporary_file, 1),
 }
 NO_FALSE_COPIES = {
@@ -265,7 +287,11 @@ NO_FALSE_COPIES = {
     "shell": commands_in_turns("read line <doc; echo $line >>doc; echo $line >doc"),
     "reload": story("load()", edit, "replace(load() + 'mine')"),
     "reload-after-a-preview": story("load()", edit, preview, "replace(load() + 'mine')"),
-    "reload-by-another-worker": two_workers(reloads=True),
+    "reload-by-another-worker": story("worker('load()')", edit, "worker('load()')",
+                                      """worker("replace('mine')")"""),
+    "namesakes": namesakes,
+    "formatter": story("load()", "overwrite('1')", reformat, "replace('2')", reformat,
+                       "overwrite('3')"),
     "successor": successor,
     "prepared-file": story("overwrite('mine', 'new')", edit, "os.rename('new', 'doc')"),
     "watcher-output": rewrite_in_turns("doc"),

@@ -8,6 +8,9 @@
  *
  * The same holds for the *painter*, a program that reads a file, closes it, and later saves it.  A
  * hand-over may come between, but after a crash nothing is promised.
+ *
+ * Another program on the painter's device may rewrite the file: a formatter after that version has
+ * arrived, or a merge after the painter has saved over it.  The painter must not hide that either.
  */
 #include "overtaking.h"
 #include "codec/manifest.h"
@@ -28,6 +31,7 @@ enum { /* Further values for the len of an item. */
        PAINTER_CREATE,
        PAINTER_LOAD,
        PAINTER_SAVE, /* plus a way that replaces the file */
+       LOCAL_REWRITE = PAINTER_SAVE + WAYS,
 };
 
 static const struct process_id painter = {.program = 1, .pid = 2, .parent = 1};
@@ -39,6 +43,11 @@ static struct item *add(struct plan *p, uint64_t at, enum item_kind kind, uint32
 
 	*i = (struct item){.at = at, .kind = kind, .node = node, .arg = arg};
 	return i;
+}
+
+static uint64_t draw_painter_save(struct dice *d)
+{
+	return PAINTER_SAVE + RENAME_OVER + dice_below(d, WAYS - RENAME_OVER);
 }
 
 /* Add an episode in which the painter's document is created, loaded, edited elsewhere and saved. */
@@ -54,8 +63,13 @@ static void draw_painting(struct plan *p, struct dice *d, uint64_t at)
 	at += dice_duration(d, 16, 21);
 	add(p, at, ITEM_SAVE_OVER, other, choice)->len = RIVAL_EDIT;
 	at += dice_duration(d, 20, 24);
-	add(p, at, ITEM_SAVE_OVER, editor, choice)->len =
-		PAINTER_SAVE + RENAME_OVER + dice_below(d, WAYS - RENAME_OVER);
+	if (dice_below(d, 2)) {
+		add(p, at, ITEM_SAVE_OVER, editor, choice)->len = draw_painter_save(d);
+		at += dice_duration(d, 18, 22);
+	}
+	add(p, at, ITEM_SAVE_OVER, editor, dice_u64(d))->len = LOCAL_REWRITE;
+	at += dice_duration(d, 18, 22);
+	add(p, at, ITEM_SAVE_OVER, editor, choice)->len = draw_painter_save(d);
 }
 
 void overtaking_draw(struct plan *p)
@@ -116,10 +130,11 @@ static bool step(struct simnode *n, struct event *ev)
 	return !simnode_step(n, ev) && n->node && !n->w->failed;
 }
 
-static bool create(struct simnode *n, struct inode_id dir, struct bytes name)
+static bool create(struct simnode *n, struct process_id by, struct inode_id dir, struct bytes name)
 {
 	struct event ev = {
 		.kind = EV_MAKE,
+		.caller = by,
 		.make = {.dir = dir, .name = name, .what = {.type = TYPE_FILE, .mode = 0644}}};
 
 	if (!step(n, &ev))
@@ -149,13 +164,13 @@ static bool replace(struct simnode *n, struct process_id by, const struct shown 
 	const struct inode_id dir = entry->at;
 
 	if (way == RENAME_OVER)
-		return create(n, dir, new) && move(n, by, dir, new, name);
+		return create(n, by, dir, new) && move(n, by, dir, new, name);
 	if (way == TWO_RENAMES)
-		return create(n, dir, new) && move(n, by, dir, name, old) &&
+		return create(n, by, dir, new) && move(n, by, dir, name, old) &&
 		       move(n, by, dir, new, name) && erase(n, by, dir, old);
 	if (way == UNLINK_CREATE)
-		return erase(n, by, dir, name) && create(n, dir, name);
-	return move(n, by, dir, name, old) && create(n, dir, name) && erase(n, by, dir, old);
+		return erase(n, by, dir, name) && create(n, by, dir, name);
+	return move(n, by, dir, name, old) && create(n, by, dir, name) && erase(n, by, dir, old);
 }
 
 static void edit_held_files(struct simnode *n)
@@ -254,6 +269,8 @@ static void painter_load(struct simnode *n, uint64_t choice)
 	uint64_t size = 0;
 
 	n->loaded_size = 0;
+	n->missed = (struct dot){0};
+	n->is_rewritten = false;
 	for (uint32_t i = 0; t && !size && i < t->count; i++) {
 		const struct leaf *l = &t->at[(choice % t->count + i) % t->count];
 
@@ -271,48 +288,92 @@ static void painter_load(struct simnode *n, uint64_t choice)
 		n->loaded_size = size;
 }
 
-/* Return true if this device has written a version with these contents at an entry's name. */
-static bool was_written_here(struct simnode *n, const struct shown *entry, struct bytes manifest)
+static bool is_own(struct simnode *n, struct dot version)
 {
-	const struct past_dir dir = {.count = 1, .at = {entry->at}};
-	struct past_versions list = {0};
-	bool found = past_versions(node_view(n->node), &dir,
-				   (struct bytes){entry->name, entry->name_len}, &list) != ERR_OK;
-
-	for (uint32_t i = 0; !found && i < list.count; i++)
-		found = log_is_own(n->node->log, list.at[i].dot.inc, &n->config.device.pub) &&
-			manifest_equal(past_bytes(&list.at[i]), manifest);
-	past_versions_fini(&list);
-	return found;
+	return log_is_own(n->node->log, version.inc, &n->config.device.pub);
 }
 
-/* Save the loaded document, if it now has another device's contents of another size. */
-static void painter_save(struct simnode *n, enum way way)
+struct document { /* the painter's, as it is now */
+	struct shown entry;
+	struct dot version;
+	bool is_repeated; /* another version of this device has had the same contents */
+	bool remembers_missed; /* its history has simnode.missed */
+};
+
+/* Find the painter's document.  Returns false unless it has contents that it cannot have loaded. */
+static bool find_changed_document(struct simnode *n, struct document *ret)
 {
+	struct view *v = node_view(n->node);
+	struct past_versions list = {0};
+	const struct shown *entry = &ret->entry;
 	auto_wr contents = {0};
 	struct view_attr attr;
-	struct shown entry;
 	char path[TREE_PATH_MAX];
 
-	if (!find_loaded(n, n, &entry) || !inode_equal(entry.at, n->loaded.at) ||
-	    view_stat(node_view(n->node), entry.id, &attr))
-		return;
+	*ret = (struct document){0};
+	if (!find_loaded(n, n, &ret->entry) || !inode_equal(entry->at, n->loaded.at))
+		return false;
+	if (view_path(v, entry->at, path, sizeof(path)) || strstr(path, "/."))
+		return false;
+	if (content_is_written(n->node->content, entry->id)) /* Its contents are being replaced. */
+		return false;
+	if (view_stat(v, entry->id, &attr))
+		return false;
 	const uint64_t size = manifest_size(attr.content);
 
-	if (!size || size == n->loaded_size ||
-	    log_is_own(n->node->log, attr.version.inc, &n->config.device.pub))
-		return;
-	if (content_is_written(n->node->content, entry.id)) /* Those contents are being replaced. */
-		return;
+	ret->version = attr.version;
 	wr_bytes(&contents, attr.content);
-	if (was_written_here(n, &entry, wr_view(&contents)))
+	const enum err e = past_versions(v, &(struct past_dir){.count = 1, .at = {entry->at}},
+					 (struct bytes){entry->name, entry->name_len}, &list);
+
+	for (const struct past_version *p = list.at; p < list.at + list.count; p++) {
+		ret->remembers_missed |= dot_compare(p->dot, n->missed) == 0;
+		if (is_own(n, p->dot) && dot_compare(p->dot, ret->version) != 0)
+			ret->is_repeated |= manifest_equal(past_bytes(p), wr_view(&contents));
+	}
+	past_versions_fini(&list);
+	return !e && size && size != n->loaded_size && !ret->is_repeated;
+}
+
+/* Let another program rewrite the document, if the painter lacks another device's edit of it. */
+static void rewrite_locally(struct simnode *n, bool by_rename)
+{
+	struct document doc;
+
+	if (!find_changed_document(n, &doc) || content_busy(n->node->content, doc.entry.id))
 		return;
-	if (view_path(node_view(n->node), entry.at, path, sizeof(path)) || strstr(path, "/."))
+	if (!is_own(n, doc.version))
+		n->missed = doc.version;
+	if (!n->missed.inc)
 		return;
-	n->loaded_size = 0;
-	world_say(n->w, "node %u: the painter saves over %s, in way %d", n->no,
-		  (const char *)entry.name, way);
-	replace_and_check(n, painter, &entry, way);
+	if (by_rename)
+		(void)replace(n, (struct process_id){0}, &doc.entry, RENAME_OVER);
+	else
+		simfile_write(n, doc.entry.id);
+	n->is_rewritten = true;
+}
+
+/* Return true if the document has another device's edit that the painter lacks, or may have it. */
+static bool is_unseen(struct simnode *n, const struct document *doc)
+{
+	if (!is_own(n, doc->version))
+		return true;
+	return n->is_rewritten && doc->remembers_missed;
+}
+
+static void painter_save(struct simnode *n, enum way way)
+{
+	struct document doc;
+
+	if (!find_changed_document(n, &doc) || !is_unseen(n, &doc))
+		return;
+	world_say(n->w, "node %u: the painter saves over %s%s, in way %d", n->no,
+		  is_own(n, doc.version) ? "the rewritten " : "", (const char *)doc.entry.name,
+		  way);
+	if (n->missed.inc) /* The story ends, so that it stays within the limit of copies. */
+		n->loaded_size = 0;
+	n->missed = doc.version;
+	replace_and_check(n, painter, &doc.entry, way);
 }
 
 static void save_held_file(struct simnode *n, enum way way)
@@ -341,9 +402,11 @@ void overtaking_save(struct simnode *n, const struct item *item)
 		edit_held_files(n);
 		edit_loaded_files(n, item->arg % 2);
 	} else if (item->len == PAINTER_CREATE) {
-		(void)create(n, INODE_ROOT, bytes_text(DRAWING));
+		(void)create(n, (struct process_id){0}, INODE_ROOT, bytes_text(DRAWING));
 	} else if (item->len == PAINTER_LOAD) {
 		painter_load(n, item->arg);
+	} else if (item->len == LOCAL_REWRITE) {
+		rewrite_locally(n, item->arg % 2);
 	} else {
 		painter_save(
 			n, (enum way)MAX((item->len - PAINTER_SAVE) % WAYS, (uint64_t)RENAME_OVER));

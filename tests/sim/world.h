@@ -121,6 +121,8 @@ struct simnode {
 	struct inode_id last_read; /* by simfile_read() */
 	struct shown loaded; /* the document that overtaking.c's program has read and closed */
 	uint64_t loaded_size; /* 0: there is none */
+	struct dot missed; /* another device's version of it that the program lacks, or zeros */
+	bool is_rewritten; /* since then, by another program of this device */
 	bool erases; /* a TIMER_ERASE is set */
 	uint32_t forges_in; /* it forges this page of those that it seals next, from 1; or 0 */
 	bool has_objected; /* it has falsely reported a mismatch, at some time */

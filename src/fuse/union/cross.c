@@ -310,7 +310,8 @@ static enum err give_name(struct crossing *c)
 
 	route_begin(c->u);
 	enum err e = route_dir(c->u, c->at.parent, cross_to_private(c), &dir);
-	struct event link = {.kind = EV_LINK, .link = {c->to.inode, dir, c->at.name}};
+	struct event link = {
+		.kind = EV_LINK, .caller = c->caller, .link = {c->to.inode, dir, c->at.name}};
 	struct event over = {.kind = EV_RENAME,
 			     .caller = c->caller,
 			     .rename = {dir, dir, interim, c->at.name, c->flags}};

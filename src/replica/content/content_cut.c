@@ -682,13 +682,16 @@ void content_set_base_hook(struct content *c, content_base_hook *hook, void *arg
 	c->spares_base_arg = arg;
 }
 
+/* Return true if a draft shows no byte of its base. */
+static bool covers_base(const struct work *w)
+{
+	return !w->base_limit || w->sum.written + w->sum.zeros >= w->size;
+}
+
 /* Return true if the draft shows no byte of the visible version. */
 static bool overwrites_all(const struct file *f, const struct view_attr *visible)
 {
-	const struct work *w = f->active;
-
-	return !w->base_limit || w->sum.written + w->sum.zeros >= w->size ||
-	       !manifest_equal(visible->content, wr_view(&f->manifest));
+	return covers_base(f->active) || !manifest_equal(visible->content, wr_view(&f->manifest));
 }
 
 /* Return true if nobody here has seen the visible version, which then stays as a conflict copy. */
@@ -874,6 +877,7 @@ static enum err start_ingestion(struct content *c, struct step *s, struct file *
 	struct work *w = f->active;
 
 	mark_version(c, s, f);
+	overtaken_note_commit(c, f, covers_base(w));
 	w->cut = true;
 	f->sealing = w;
 	f->opened = c->opened;

@@ -23,7 +23,8 @@
  * The table of loads.h comes last, if it is not empty, as one more such file with IS_CLOSED and the
  * inode {0, 0}.  In place of a manifest it has loads_encode(), and then for each file that is being
  * written: its number u64, and its writer's program u64, pid u32 and parent u32.  Daemons before
- * 0.7.0 take it for the close of a file that does not exist.
+ * 0.7.0 take it for the close of a file that does not exist.  Daemons before 0.8.0 do the same with
+ * the file that follows it, which has the inode SAVES_INODE and loads_encode_saves().
  */
 #include "base/cleanup.h"
 #include "replica/content/content_impl.h"
@@ -40,6 +41,7 @@ enum {
 	IS_KEPT = 128
 };
 
+#define SAVES_INODE ((struct inode_id){0, UINT64_MAX}) /* no file has this id */
 #define EXTENDED 0 /* no file has this number */
 enum {
 	WAS_REMOVED = 1,
@@ -167,8 +169,6 @@ static void put_overtaken(struct content *c, struct wr *to)
 
 static void put_loads(struct content *c, struct wr *to)
 {
-	if (loads_is_empty(c->loads) || !content_has_room(c))
-		return;
 	struct file table = unused_file(c, (struct inode_id){0, 0});
 
 	loads_encode(c->loads, &table.manifest);
@@ -185,12 +185,25 @@ static void put_loads(struct content *c, struct wr *to)
 	wr_fini(&table.manifest);
 }
 
+static void put_saves(struct content *c, struct wr *to)
+{
+	struct file table = unused_file(c, SAVES_INODE);
+
+	loads_encode_saves(c->loads, &table.manifest);
+	to->bad |= table.manifest.bad;
+	put_file(&table, IS_CLOSED, to);
+	wr_fini(&table.manifest);
+}
+
 void content_hand_over(struct content *c, struct wr *to)
 {
 	auto_wr entries = {0}, loads = {0};
 
 	put_overtaken(c, &entries);
-	put_loads(c, &loads);
+	if (!loads_is_empty(c->loads) && content_has_room(c)) {
+		put_loads(c, &loads);
+		put_saves(c, &loads);
+	}
 	to->bad |= entries.bad || loads.bad;
 	wr_u64(to, c->next_file);
 	wr_bytes(to, wr_view(&entries));
@@ -299,6 +312,17 @@ static enum err take_loads(struct content *c, struct file *table)
 	return r.bad ? fail(ERR_DAMAGED) : ERR_OK;
 }
 
+/* Read the file that put_saves() has written, and free it. */
+static enum err take_saves(struct content *c, struct file *table)
+{
+	struct rd r = rd_of(wr_view(&table->manifest));
+
+	if (table->opens || loads_decode_saves(c->loads, &r) || rd_left(&r))
+		return fail(ERR_DAMAGED);
+	content_settle(c, table);
+	return ERR_OK;
+}
+
 /* Turn a file that put_overtaken() has written back into its entry, and free it. */
 static enum err take_overtaken(struct content *c, struct file *f, uint8_t flags)
 {
@@ -373,9 +397,12 @@ static enum err take_one(struct content *c, struct rd *r)
 		e = content_file_base(f, manifest, version);
 	if (e || !(extension & (IS_CLOSED | IS_VACANCY)))
 		return e;
-	/* 0.6.0 passes the table on as a close without contents. */
-	return inode_none(inode) && manifest.len ? take_loads(c, f)
-						 : take_overtaken(c, f, extension);
+	/* An older daemon passes a table that it does not know on as a close without contents. */
+	if (inode_none(inode) && manifest.len)
+		return take_loads(c, f);
+	if (inode_equal(inode, SAVES_INODE) && manifest.len)
+		return take_saves(c, f);
+	return take_overtaken(c, f, extension);
 }
 
 enum err content_take_over(struct content *c, struct bytes files)

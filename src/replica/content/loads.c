@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: MIT
 /*
- * loads.c - the table of the versions that running programs have read
+ * loads.c - the table of the versions that running programs have read and saved
  *
  * Most programs read a document, close it, and save it hours later.  A *load* is the version that a
- * process has last read at a place.  overtaken.c compares it with the version that a save replaces.
+ * process has last read at a place, together with its last save there since.  overtaken.c compares
+ * it with the version that a save replaces.
  *
- * A *program* is the running processes that have one name and one parent, because the workers of a
- * server take turns.  The latest load of any of them counts for all.
+ * A *program* is one process, or the running workers of a server, because these take turns.
+ * Workers have one parent, and its name (fuse/callers.c).  The latest load of any counts for all.
  *
  * The daemon does not see reads from the page cache, so a program's first open of a place counts as
  * a load.  An open of another version proves nothing, because many programs open a file just before
@@ -34,10 +35,9 @@ struct load {
 	uint64_t place;
 	uint64_t file; /* of the last open */
 	struct loads_version opened; /* the version of that file */
-	struct loads_version read;
+	uint64_t opened_t; /* as in struct loads_open */
 	uint64_t read_order; /* 0: the process has only opened the file */
-	struct dot copied; /* the last version that was charged */
-	uint8_t copies;
+	struct loads_state state;
 };
 
 struct process {
@@ -164,7 +164,7 @@ static bool is_running_sibling(const struct process *p, struct process_id who)
 {
 	if (p->has_exited || p->id.pid == who.pid)
 		return false;
-	/* The parent is unknown if it is in another PID namespace. */
+	/* Only a worker has a parent. */
 	return p->id.program == who.program && p->id.parent == who.parent && who.parent != 0;
 }
 
@@ -264,13 +264,18 @@ static struct load *find_latest_load(const struct loads *l, struct process_id wh
 	return latest;
 }
 
-static void set_read(struct loads *l, struct load *load, struct loads_version version)
+struct loads_version loads_base(const struct loads_state *load)
 {
-	if (dot_compare(load->read.dot, version.dot) != 0) {
-		load->copies = 0;
-		load->copied = (struct dot){0};
-	}
-	load->read = version;
+	return load->saved.dot.inc ? load->saved : load->read;
+}
+
+static void set_read(struct loads *l, struct load *load, struct loads_version version, uint64_t t)
+{
+	if (dot_compare(load->state.read.dot, version.dot) != 0)
+		load->state = (struct loads_state){0};
+	load->state.read = version;
+	load->state.saved = (struct loads_version){0};
+	load->state.since_t = t;
 	load->read_order = ++l->order;
 }
 
@@ -304,17 +309,22 @@ struct loads_requests loads_note_open(struct loads *l, const struct loads_open *
 	p->id = open->by; /* The parent may have changed. */
 	p->open_order = ++l->order;
 	const struct load *latest = find_latest_load(l, open->by, open->place);
-	const bool has_other = latest && dot_compare(latest->read.dot, open->version.dot) != 0;
+	const struct dot base = latest ? loads_base(&latest->state).dot : (struct dot){0};
+
+	if (base.inc && dot_compare(base, open->next) == 0) /* It opens what it has just saved. */
+		return requests;
+	const bool has_other = latest && dot_compare(base, open->version.dot) != 0;
 	struct load *load = take_load(l, p, open->place);
 
 	if (!load)
 		return requests;
 	load->file = open->file;
 	load->opened = open->version;
+	load->opened_t = open->t;
 	attach(l, load);
 	requests.reads = has_other && !open->needs_no_proof;
 	if (!requests.reads)
-		set_read(l, load, open->version);
+		set_read(l, load, open->version, open->t);
 	return requests;
 }
 
@@ -324,7 +334,7 @@ void loads_note_read(struct loads *l, uint64_t file)
 	for (struct load *load = hashtable_chain(&l->by_file, hash_of_file(file)); load;
 	     load = load->by_file.next)
 		if (load->file == file)
-			set_read(l, load, load->opened);
+			set_read(l, load, load->opened, load->opened_t);
 }
 
 void loads_note_miss(struct loads *l, uint64_t file)
@@ -332,31 +342,60 @@ void loads_note_miss(struct loads *l, uint64_t file)
 	for (struct load *load = hashtable_chain(&l->by_file, hash_of_file(file)); load;
 	     load = load->by_file.next)
 		if (load->file == file)
-			set_read(l, load, (struct loads_version){0});
+			set_read(l, load, (struct loads_version){0}, load->opened_t);
 }
 
-bool loads_find(const struct loads *l, struct process_id who, uint64_t place,
-		struct loads_version *ret)
+void loads_note_save(struct loads *l, struct process_id who, uint64_t place,
+		     struct loads_version version, uint64_t t)
+{
+	assert(version.dot.inc && t);
+	for (struct load *load = hashtable_chain(&l->by_place, place); load;
+	     load = load->by_place.next) {
+		if (load->place != place)
+			continue;
+		if (!is_process(load->process, who) && !is_running_sibling(load->process, who))
+			continue;
+		load->state.saved = version;
+		if (!load->state.since_t)
+			load->state.since_t = t;
+		/* A late read of the file that it had opened must not take the load back. */
+		load->opened = version;
+		load->opened_t = t;
+	}
+}
+
+const struct loads_state *loads_find(const struct loads *l, struct process_id who, uint64_t place)
 {
 	const struct load *load = find_latest_load(l, who, place);
 
-	if (load)
-		*ret = load->read;
-	return load != NULL;
+	return load ? &load->state : NULL;
 }
 
-bool loads_charge_copy(struct loads *l, struct process_id who, uint64_t place, struct dot copied)
+void loads_note_equal(struct loads *l, struct process_id who, uint64_t place,
+		      struct loads_version version)
+{
+	struct load *load = find_latest_load(l, who, place);
+
+	assert(load);
+	load->state.read = version;
+	load->state.saved = (struct loads_version){0};
+}
+
+void loads_charge_copy(struct loads *l, struct process_id who, uint64_t place, struct dot copied,
+		       bool is_local)
 {
 	struct load *load = find_latest_load(l, who, place);
 
 	assert(load && copied.inc);
-	if (dot_compare(load->copied, copied) == 0) /* A save may be judged at each of its steps. */
-		return true;
-	if (load->copies >= LOADS_COPIES_MAX)
-		return false;
-	load->copies++;
-	load->copied = copied;
-	return true;
+	struct loads_state *state = &load->state;
+	uint8_t *count = is_local ? &state->local_copies : &state->copies;
+
+	if (dot_compare(state->copied, copied) == 0) /* Each step of a save may be judged. */
+		return;
+	if (*count >= LOADS_COPIES_MAX)
+		state->copies = state->local_copies = 0;
+	++*count;
+	state->copied = copied;
 }
 
 /*
@@ -365,6 +404,8 @@ bool loads_charge_copy(struct loads *l, struct process_id who, uint64_t place, s
  * table:   order u64, count of processes u32, the processes
  * process: program u64, pid u32, parent u32, has_exited u8, open_order u64, count u32, the loads
  * load:    place u64, file u64, opened, read, read_order u64, copied dot, copies u8
+ *
+ * saves:   for each load in that order: saved, since_t u64, opened_t u64, local_copies u8
  */
 
 static void put_dot(struct wr *to, struct dot dot)
@@ -405,10 +446,10 @@ static void put_process(struct wr *to, const struct process *p)
 		wr_u64(to, load->place);
 		wr_u64(to, load->file);
 		put_version(to, load->opened);
-		put_version(to, load->read);
+		put_version(to, load->state.read);
 		wr_u64(to, load->read_order);
-		put_dot(to, load->copied);
-		wr_u8(to, load->copies);
+		put_dot(to, load->state.copied);
+		wr_u8(to, load->state.copies);
 	}
 }
 
@@ -432,10 +473,10 @@ static enum err get_load(struct loads *l, struct process *p, struct rd *from)
 	row.place = rd_u64(from);
 	row.file = rd_u64(from);
 	row.opened = get_version(from);
-	row.read = get_version(from);
+	row.state.read = get_version(from);
 	row.read_order = rd_u64(from);
-	row.copied = get_dot(from);
-	row.copies = rd_u8(from);
+	row.state.copied = get_dot(from);
+	row.state.copies = rd_u8(from);
 	if (from->bad || l->by_place.count == LOADS_MAX || find_own_load(l, p, row.place))
 		return fail(ERR_DAMAGED);
 	struct load *load = malloc(sizeof(*load));
@@ -487,4 +528,29 @@ enum err loads_decode(struct loads *l, struct rd *from)
 			return e;
 	}
 	return ERR_OK;
+}
+
+void loads_encode_saves(const struct loads *l, struct wr *to)
+{
+	for (const struct process *p = l->processes; p < l->processes + LOADS_PROCESSES_MAX; p++) {
+		for (const struct load *load = p->oldest; load; load = load->newer) {
+			put_version(to, load->state.saved);
+			wr_u64(to, load->state.since_t);
+			wr_u64(to, load->opened_t);
+			wr_u8(to, load->state.local_copies);
+		}
+	}
+}
+
+enum err loads_decode_saves(struct loads *l, struct rd *from)
+{
+	for (struct process *p = l->processes; p < l->processes + LOADS_PROCESSES_MAX; p++) {
+		for (struct load *load = p->oldest; load; load = load->newer) {
+			load->state.saved = get_version(from);
+			load->state.since_t = rd_u64(from);
+			load->opened_t = rd_u64(from);
+			load->state.local_copies = rd_u8(from);
+		}
+	}
+	return from->bad ? fail(ERR_DAMAGED) : ERR_OK;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* loads.h - the table of the versions that running programs have read */
+/* loads.h - the table of the versions that running programs have read and saved */
 #ifndef PEERFS_LOADS_H
 #define PEERFS_LOADS_H
 
@@ -7,7 +7,7 @@
 
 #define LOADS_MAX 4096
 #define LOADS_PROCESSES_MAX 128
-#define LOADS_COPIES_MAX 3 /* that one load may cause */
+#define LOADS_COPIES_MAX 3 /* for one load: of other devices' versions, and again of local ones */
 #define LOADS_CHECK_INTERVAL 16 /* new processes between two searches for exited ones */
 
 struct loads;
@@ -22,7 +22,18 @@ struct loads_open { /* an open that allows reading */
 	uint64_t place; /* a hash of the directory and the name */
 	uint64_t file; /* the open file, which several processes may share */
 	struct loads_version version;
+	struct dot next; /* of the version that is being made from the file's draft, or zeros */
+	uint64_t t; /* the clock, or 0 if the file also shows a draft */
 	bool needs_no_proof; /* the open counts as a read, even of another version */
+};
+
+struct loads_state { /* what a program has of the file at a place */
+	struct loads_version read; /* last */
+	struct loads_version saved; /* its last save since, or zeros */
+	/* The clock at that read.  0: the program may have later versions of this device, too. */
+	uint64_t since_t;
+	struct dot copied; /* the last version that was charged */
+	uint8_t copies, local_copies; /* charged: of other devices' versions, and of this one's */
 };
 
 struct loads_requests { /* what the table needs to be told after an open */
@@ -41,12 +52,23 @@ void loads_note_read(struct loads *l, uint64_t file);
 /* Note that a read of an open file has not got its bytes. */
 void loads_note_miss(struct loads *l, uint64_t file);
 
-/* Find the version that a process's program has last read at a place.  Returns false if none. */
-bool loads_find(const struct loads *l, struct process_id who, uint64_t place,
-		struct loads_version *ret);
-/* Count a conflict copy of a version against the load that loads_find() has found.  Returns false
- * if the load has caused LOADS_COPIES_MAX copies of other versions. */
-bool loads_charge_copy(struct loads *l, struct process_id who, uint64_t place, struct dot copied);
+/* Note that a program has saved a version.  Nothing is noted unless it has a load at the place. */
+void loads_note_save(struct loads *l, struct process_id who, uint64_t place,
+		     struct loads_version version, uint64_t t);
+
+/* Return the load that a process's program has last read at a place, or NULL.  It is valid until
+ * the next change of the table. */
+const struct loads_state *loads_find(const struct loads *l, struct process_id who, uint64_t place);
+/* Return the version from which the program's next save starts. */
+struct loads_version loads_base(const struct loads_state *load);
+
+/* These change the load that loads_find() has found. */
+/* Note that a version has the same contents as its base. */
+void loads_note_equal(struct loads *l, struct process_id who, uint64_t place,
+		      struct loads_version version);
+/* Count a conflict copy of a version.  The count starts again if it has reached its limit. */
+void loads_charge_copy(struct loads *l, struct process_id who, uint64_t place, struct dot copied,
+		       bool is_local);
 
 /* List the processes that are believed to run.  If sibling is not NULL, list only the other
  * processes of its program.  Returns their count. */
@@ -60,6 +82,10 @@ void loads_note_running(struct loads *l, struct process_id who);
 void loads_encode(const struct loads *l, struct wr *to);
 /* Fill an empty table from loads_encode().  Returns ERR_DAMAGED or ERR_NOMEM. */
 enum err loads_decode(struct loads *l, struct rd *from) MUST_USE;
+/* Append what 0.7.0 does not know of the loads. */
+void loads_encode_saves(const struct loads *l, struct wr *to);
+/* Add that to the table that loads_decode() has just filled.  Returns ERR_DAMAGED. */
+enum err loads_decode_saves(struct loads *l, struct rd *from) MUST_USE;
 bool loads_is_empty(const struct loads *l);
 
 #endif

@@ -4,8 +4,8 @@
  *
  * Word and similar programs keep a document open, but save it through another descriptor or by
  * rename.  The records of that save have seen every version that has arrived, although the user has
- * not.  Such a version is *overtaken*.  This module recognizes it, and parts/fs/node_absent.c and
- * content_cut.c keep it as a conflict copy.
+ * not.  Such a version is *overtaken*.  This module gathers the facts, protection.c decides, and
+ * parts/fs/node_absent.c and content_cut.c keep the version as a conflict copy.
  *
  * An *editor* is a file that is open for writing, or was closed within the grace period.  Another
  * device's visible version is overtaken if an editor has other contents of the same document, and:
@@ -18,9 +18,13 @@
  * proves nothing, and neither does a read-only one: previews and scanners do that, too.
  *
  * Most other programs read a document and close it (loads.c).  Another device's version is also
- * overtaken if the program that replaces all of it has last read other contents at that name.  Two
- * limits protect from programs that rewrite their state all day: hidden paths are exempt, and one
- * load causes at most LOADS_COPIES_MAX copies.
+ * overtaken if the program that replaces all of it has last read or saved other contents at that
+ * name.  So is a version of this device, if the name has had another device's version or a conflict
+ * copy since: a merge or a formatter may have carried that edit into it.
+ *
+ * Two limits protect from programs that rewrite their state all day: hidden paths are exempt, and a
+ * load causes at most LOADS_COPIES_MAX copies until somebody resolves one.  Local versions have a
+ * count of their own, so that a formatter cannot use up that of other devices' versions.
  *
  * A server may receive an upload into a new file without reading the old one.  A version is
  * therefore also overtaken if it has arrived while its replacement was being filled, unless the
@@ -36,20 +40,25 @@
 #include "base/hash.h"
 #include "replica/content/content_impl.h"
 #include "replica/content/outdated.h"
+#include "replica/content/protection.h"
 #include "replica/special/toolfile.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/gitdir.h"
+#include "replica/tree/query/stale_base.h"
 
 struct save { /* over the visible version of a file */
 	struct inode_id file, replacement;
 	struct place at;
 	struct process_id saver; /* zeros: unknown, or it replaces only a part */
 	uint64_t begun_usec;
+	/* Set by gather(): */
 	struct dot version; /* the visible one */
-	bool is_concurrent; /* that version has arrived while the replacement was being filled */
 	struct wr manifest; /* of that version */
 	struct past_versions history; /* of the location */
+	const struct loads_state *load; /* of the saver, or NULL */
+	struct overtaken_editor editor; /* if the facts have an outdated one */
+	struct protection_facts facts;
 };
 
 static void save_fini(struct save *save)
@@ -145,38 +154,89 @@ static uint64_t hash_of_place(const struct place *at)
 	return rd_u64(&r);
 }
 
-/* Return true if no save needs a copy of the version that a file shows. */
-static bool is_dispensable(struct content *c, const struct file *f)
+static const struct loads_state *find_load(struct content *c, const struct place *at,
+					   struct process_id who)
 {
-	return content_size(f) == 0 || !f->version.inc ||
-	       outbox_is_own(c->k.outbox, f->version.inc);
+	if (!who.pid || loads_is_empty(c->loads))
+		return NULL;
+	return loads_find(c->loads, who, hash_of_place(at));
 }
 
-void overtaken_note_open(struct content *c, struct event *ev)
+/* Return the clock.  It is never 0. */
+static uint64_t clock_of(const struct content *c)
 {
-	struct file *f = content_file(c, ev->open.file);
+	uint64_t op, t;
+
+	outbox_clock(c->k.outbox, &op, &t);
+	return MAX(t, UINT64_C(1));
+}
+
+/* Return the dot of the version that is being made from a file's committed draft, or zeros. */
+static struct dot next_version(const struct file *f)
+{
+	return f && f->sealing ? f->sealing->at.dot : (struct dot){0};
+}
+
+void overtaken_note_commit(struct content *c, const struct file *f, bool is_whole)
+{
 	struct shown entry;
 
-	assert(f);
-	if (ev->open.write && !f->active)
-		f->writer = ev->caller;
-	if (!ev->caller.pid || !ev->open.may_load || outdated_is_database(f))
+	assert(f->active && f->active->at.dot.inc);
+	if (!f->writer.pid || loads_is_empty(c->loads) || view_find(c->k.view, f->inode, &entry))
 		return;
-	if (view_find(c->k.view, f->inode, &entry))
-		return;
-	const struct loads_open open = {
-		.by = ev->caller,
-		.place = hash_of_place(&(struct place){entry.at, {entry.name, entry.name_len}}),
-		.file = f->no,
-		.version = {f->inode, f->version},
-		.needs_no_proof = is_dispensable(c, f)};
-	const struct loads_requests requests = loads_note_open(c->loads, &open);
+	const struct place at = {entry.at, {entry.name, entry.name_len}};
+	const struct loads_state *load = find_load(c, &at, f->writer);
 
-	ev->open.needs_reads = requests.reads;
-	ev->open.needs_exits = requests.exits;
+	if (!load)
+		return;
+	/* A program that adds to a version without having read it does not know the result. */
+	if (!is_whole && dot_compare(loads_base(load).dot, f->version) != 0)
+		return;
+	loads_note_save(c->loads, f->writer, hash_of_place(&at),
+			(struct loads_version){f->inode, f->active->at.dot}, clock_of(c));
 }
 
-/* ---- the decision ---- */
+void overtaken_note_name(struct content *c, const struct place *at, struct process_id by)
+{
+	const struct loads_state *load = find_load(c, at, by);
+	struct view_attr attr;
+	struct shown entry;
+
+	if (!load || view_lookup(c->k.view, at->parent, at->name, &entry))
+		return;
+	if (view_stat(c->k.view, entry.id, &attr) || attr.type != TYPE_FILE)
+		return;
+	struct file *f = content_current(c, entry.id);
+	const struct dot version = next_version(f).inc ? next_version(f) : attr.version;
+
+	if (f && f->active) /* The save is noted when it is committed. */
+		f->writer = by;
+	if (!version.inc || !outbox_is_own(c->k.outbox, version.inc))
+		return;
+	if (dot_compare(version, load->copied) == 0) /* It has put back what it had moved aside. */
+		return;
+	loads_note_save(c->loads, by, hash_of_place(at), (struct loads_version){entry.id, version},
+			clock_of(c));
+}
+
+uint64_t overtaken_base_timestamp(struct content *c, const struct place *at, struct dot overtaken,
+				  struct process_id saver)
+{
+	const struct loads_state *load = find_load(c, at, saver);
+	auto_past version = {0};
+
+	if (!load || !load->since_t)
+		return 0;
+	const struct loads_version base = loads_base(load);
+
+	if (dot_compare(base.dot, overtaken) == 0) /* The save may be that of an open editor. */
+		return 0;
+	if (!ancestor_version(c->k.view, base.inode, base.dot, &version))
+		return STALE_BASE_EXPIRED;
+	return version.h.o.t;
+}
+
+/* ---- the facts ---- */
 
 static bool has_editors(const struct content *c, uint64_t begun_usec)
 {
@@ -195,19 +255,6 @@ static bool is_tool_file(struct bytes name, uint64_t size)
 	const struct toolfile *row = toolfile_find(name, TOOLFILE_SCRATCH | TOOLFILE_OFFICE_LOCK);
 
 	return row && size <= row->max_size;
-}
-
-static bool find_load(struct content *c, const struct save *save, struct loads_version *ret)
-{
-	return save->saver.pid && loads_find(c->loads, save->saver, hash_of_place(&save->at), ret);
-}
-
-/* Return true if the saver has last read another version than the visible one. */
-static bool has_other_load(struct content *c, const struct save *save)
-{
-	struct loads_version loaded;
-
-	return find_load(c, save, &loaded) && dot_compare(loaded.dot, save->version) != 0;
 }
 
 /* Return true if this device had a version when it gave a file its present name. */
@@ -242,34 +289,6 @@ static bool arrived_during_save(struct content *c, const struct save *save)
 	return !view_stat(v, save->replacement, &attr) &&
 	       ancestor_version(v, save->replacement, attr.version, &written) &&
 	       reg_saw(v, &written.h.o, &arrived.h.o);
-}
-
-/* Fill in the visible version and the history.  Return false if that version needs no copy. */
-static bool load_save(struct content *c, struct save *save)
-{
-	const struct past_dir dir = {.count = 1, .at = {save->at.parent}};
-	struct inode_id repository;
-	struct view_attr attr;
-
-	if (view_stat(c->k.view, save->file, &attr) || attr.type != TYPE_FILE || !attr.version.inc)
-		return false;
-	if (outbox_is_own(c->k.outbox, attr.version.inc)) /* It has not arrived from elsewhere. */
-		return false;
-	const uint64_t size = manifest_size(attr.content);
-
-	if (size == 0 || is_tool_file(save->at.name, size)) /* It holds nobody's work. */
-		return false;
-	save->version = attr.version;
-	wr_bytes(&save->manifest, attr.content);
-	save->is_concurrent = arrived_during_save(c, save);
-	if (!save->is_concurrent && !has_other_load(c, save) && !has_editors(c, save->begun_usec))
-		return false;
-	if (gitdir_enclosing(c->k.view, save->at.parent, &repository)) /* git merges its files. */
-		return false;
-	/* Without the history, only the editors of the same inode are found. */
-	if (past_versions(c->k.view, &dir, save->at.name, &save->history))
-		past_versions_fini(&save->history);
-	return true;
 }
 
 static bool has_same_document(const struct save *save, const struct overtaken_editor *editor)
@@ -352,61 +371,11 @@ static bool is_hidden(struct content *c, const struct place *at)
 	return false;
 }
 
-/* Return true if the visible version only repeats the last one that this device saved before it. */
-static bool repeats_own_save(struct content *c, const struct save *save)
-{
-	bool is_earlier = false;
-
-	for (uint32_t i = 0; i < save->history.count; i++) {
-		const struct past_version *v = &save->history.at[i];
-
-		if (is_earlier && outbox_is_own(c->k.outbox, v->dot.inc))
-			return manifest_equal(past_bytes(v), wr_view(&save->manifest));
-		is_earlier |= dot_compare(v->dot, save->version) == 0;
-	}
-	return false;
-}
-
-/* Return true if the saver has loaded other contents, and charge the copy to that load. */
-static bool has_outdated_load(struct content *c, const struct save *save,
-			      struct overtaken_editor *ret)
-{
-	struct loads_version loaded;
-
-	if (!find_load(c, save, &loaded)) /* It replaces the file blindly, as cp and builds do. */
-		return false;
-	*ret = (struct overtaken_editor){.inode = loaded.inode, .version = loaded.dot};
-	if (has_same_contents(c, save, ret))
-		return false;
-	if (repeats_own_save(c, save)) /* The other device has added nothing. */
-		return false;
-	if (is_hidden(c, &save->at)) /* Programs keep their state there. */
-		return false;
-	return loads_charge_copy(c->loads, save->saver, hash_of_place(&save->at), save->version);
-}
-
-/* Return true for a save that began before the visible version arrived, and has read nothing. */
-static bool is_blind_upload(struct content *c, const struct save *save)
-{
-	struct loads_version loaded;
-
-	if (!save->is_concurrent)
-		return false;
-	if (find_load(c, save, &loaded)) /* has_outdated_load() decides. */
-		return false;
-	return !is_hidden(c, &save->at);
-}
-
-/* Find the editor whose save would replace a version that it has not seen. */
-static bool find_editor(struct content *c, struct save *save, struct overtaken_editor *ret)
+/* Find an editor that has not seen the visible version. */
+static bool find_editor(struct content *c, const struct save *save, struct overtaken_editor *ret)
 {
 	bool is_reloaded = false;
 
-	if (!load_save(c, save))
-		return false;
-	*ret = (struct overtaken_editor){0};
-	if (has_outdated_load(c, save, ret) || is_blind_upload(c, save))
-		return true;
 	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {
 		if (!f->writers || !is_document(f))
 			continue;
@@ -414,10 +383,195 @@ static bool find_editor(struct content *c, struct save *save, struct overtaken_e
 		if (!has_same_document(save, ret))
 			continue;
 		if (!has_same_contents(c, save, ret))
-			return true; /* Whatever others have read, the save may be this editor's. */
+			return true;
 		is_reloaded |= ret->was_read;
 	}
 	return !is_reloaded && find_closed_editor(c, save, ret);
+}
+
+/* Return true if the saver has read or saved the visible version itself. */
+static bool has_version(const struct save *save)
+{
+	const struct loads_version saved = save->load->saved;
+
+	if (dot_compare(save->load->read.dot, save->version) == 0)
+		return true;
+	if (dot_compare(saved.dot, save->version) == 0)
+		return true;
+	if (save->facts.is_local && !save->load->since_t) /* It may have read it as a draft. */
+		return true;
+	/* Its last save in place is not visible until it has been ingested. */
+	return inode_equal(saved.inode, save->file) && saved.dot.inc == save->version.inc &&
+	       saved.dot.op > save->version.op;
+}
+
+static enum protection_load compare_load(struct content *c, const struct save *save)
+{
+	if (!save->load)
+		return PROTECTION_NO_LOAD;
+	if (has_version(save))
+		return PROTECTION_LOAD_CURRENT;
+	const struct loads_version base = loads_base(save->load);
+	const struct overtaken_editor saver = {.inode = base.inode, .version = base.dot};
+
+	return has_same_contents(c, save, &saver) ? PROTECTION_LOAD_CURRENT : PROTECTION_LOAD_STALE;
+}
+
+/* Return true if another device's version has come to the location after the saver's base. */
+static bool has_missed_arrival(struct content *c, const struct save *save)
+{
+	const struct dot base = loads_base(save->load).dot;
+
+	for (uint32_t i = 0; i < save->history.count; i++) {
+		const struct dot version = save->history.at[i].dot;
+
+		if (dot_compare(version, base) == 0)
+			return false;
+		if (!outbox_is_own(c->k.outbox, version.inc))
+			return true;
+	}
+	return false;
+}
+
+struct copy_counts { /* of the conflict copies of one file */
+	uint32_t open, resolved;
+};
+
+/* Count the copies beside a location, and those that have been resolved after a timestamp. */
+static struct copy_counts count_copies(struct view *v, const struct place *at, uint64_t since_t)
+{
+	const struct past_dir dir = {.count = 1, .at = {at->parent}};
+	const struct stamp now = {PAST_NOW, 0};
+	struct copy_counts counts = {0, 0};
+	uint8_t name[NAME_BYTES_MAX];
+
+	for (size_t len = 0; !past_next_conflict_name(v, &dir, at->name, name, &len);) {
+		const struct bytes copy = {name, len};
+		struct past_entry ended;
+		struct shown entry;
+
+		if (!view_lookup(v, at->parent, copy, &entry))
+			counts.open++;
+		else if (!past_before(v, &dir, copy, now, &ended) && ended.until.t > since_t)
+			counts.resolved++;
+	}
+	return counts;
+}
+
+static bool is_at_limit(const struct save *save, uint32_t open_copies)
+{
+	const struct loads_state *load = save->load;
+
+	if (dot_compare(load->copied, save->version) == 0) /* An earlier step has counted it. */
+		return false;
+	if ((save->facts.is_local ? load->local_copies : load->copies) < LOADS_COPIES_MAX)
+		return false;
+	return open_copies >= (uint32_t)load->copies + load->local_copies;
+}
+
+static void gather_about_stale_load(struct content *c, struct save *save)
+{
+	const struct copy_counts copies = count_copies(c->k.view, &save->at, save->load->since_t);
+
+	save->facts.missed_arrival = has_missed_arrival(c, save);
+	save->facts.missed_conflict = copies.open > 0 || copies.resolved > 0;
+	save->facts.is_at_limit = is_at_limit(save, copies.open);
+}
+
+/* Fill in the facts.  The expensive ones stay false if nobody can have missed the version. */
+static void gather(struct content *c, struct save *save)
+{
+	const struct past_dir dir = {.count = 1, .at = {save->at.parent}};
+	struct protection_facts *facts = &save->facts;
+	struct inode_id repository;
+	struct view_attr attr;
+
+	if (view_stat(c->k.view, save->file, &attr) || attr.type != TYPE_FILE || !attr.version.inc)
+		return;
+	const uint64_t size = manifest_size(attr.content);
+
+	save->version = attr.version;
+	wr_bytes(&save->manifest, attr.content);
+	save->load = find_load(c, &save->at, save->saver);
+	facts->is_work = size > 0 && !is_tool_file(save->at.name, size);
+	facts->is_local = outbox_is_own(c->k.outbox, attr.version.inc);
+	facts->load = compare_load(c, save);
+	facts->arrived_during_save = !facts->is_local && arrived_during_save(c, save);
+	const bool is_stale = facts->load == PROTECTION_LOAD_STALE;
+	const bool may_have_editor = !facts->is_local && has_editors(c, save->begun_usec);
+
+	if (!is_stale && !facts->arrived_during_save && !may_have_editor)
+		return;
+	if (gitdir_enclosing(c->k.view, save->at.parent, &repository)) /* git merges its files. */
+		facts->is_work = false;
+	if (!facts->is_work)
+		return;
+	/* Without the history, only the editors of the same inode are found. */
+	if (past_versions(c->k.view, &dir, save->at.name, &save->history))
+		past_versions_fini(&save->history);
+	facts->is_hidden = is_hidden(c, &save->at);
+	facts->has_outdated_editor = may_have_editor && find_editor(c, save, &save->editor);
+	if (is_stale)
+		gather_about_stale_load(c, save);
+}
+
+/* ---- opens and saves ---- */
+
+/* Return true if an open of a file must not count as a read.  Proof costs its page cache. */
+static bool needs_proof(struct content *c, const struct file *f, const struct place *at,
+			struct process_id by)
+{
+	if (content_size(f) == 0 || !f->version.inc)
+		return false;
+	if (!outbox_is_own(c->k.outbox, f->version.inc))
+		return true;
+	if (!find_load(c, at, by))
+		return false;
+	auto_save save = {.file = f->inode, .at = *at, .saver = by};
+
+	gather(c, &save);
+	return protection_keeps(protection_decide(&save.facts));
+}
+
+void overtaken_note_open(struct content *c, struct event *ev)
+{
+	struct file *f = content_file(c, ev->open.file);
+	struct shown entry;
+
+	assert(f);
+	if (ev->open.write && !f->active)
+		f->writer = ev->caller;
+	if (!ev->caller.pid || !ev->open.may_load || outdated_is_database(f))
+		return;
+	if (view_find(c->k.view, f->inode, &entry))
+		return;
+	const struct place at = {entry.at, {entry.name, entry.name_len}};
+	const struct loads_open open = {.by = ev->caller,
+					.place = hash_of_place(&at),
+					.file = f->no,
+					.version = {f->inode, f->version},
+					.next = next_version(f),
+					.t = f->active || f->sealing ? 0 : clock_of(c),
+					.needs_no_proof = !needs_proof(c, f, &at, ev->caller)};
+	const struct loads_requests requests = loads_note_open(c->loads, &open);
+
+	ev->open.needs_reads = requests.reads;
+	ev->open.needs_exits = requests.exits;
+}
+
+/* Decide about a step of a save, and note the result in the saver's load for the next step. */
+static enum protection judge(struct content *c, struct save *save)
+{
+	gather(c, save);
+	const enum protection decision = protection_decide(&save->facts);
+
+	if (protection_is_by_load(decision))
+		loads_charge_copy(c->loads, save->saver, hash_of_place(&save->at), save->version,
+				  save->facts.is_local);
+	else if (decision == PROTECTION_SEEN && !has_version(save))
+		loads_note_equal(c->loads, save->saver, hash_of_place(&save->at),
+				 (struct loads_version){save->file, save->version});
+	return decision;
 }
 
 bool overtaken_is_at(struct content *c, struct inode_id file, const struct place *at,
@@ -428,9 +582,22 @@ bool overtaken_is_at(struct content *c, struct inode_id file, const struct place
 			  .at = *at,
 			  .saver = saver,
 			  .begun_usec = c->overtaken.now_usec};
-	struct overtaken_editor editor;
 
-	return find_editor(c, &save, &editor);
+	return protection_keeps(judge(c, &save));
+}
+
+/* Return the version from which a save in place has started, or zeros if that is not certain. */
+static struct dot base_of(const struct save *save, enum protection decision)
+{
+	if (protection_is_by_load(decision)) {
+		const struct loads_version base = loads_base(save->load);
+
+		if (save->load->since_t || inode_equal(base.inode, save->file))
+			return base.dot;
+	}
+	if (decision == PROTECTION_OPEN_EDITOR && inode_equal(save->editor.inode, save->file))
+		return save->editor.version;
+	return (struct dot){0};
 }
 
 /* Return true if the active draft leaves every byte of its base as it is. */
@@ -449,11 +616,10 @@ static bool only_appends(struct content *c, const struct file *f)
 bool overtaken_spares_base(struct content *c, const struct file *f, bool overwrites_all,
 			   struct dot *ret_base)
 {
-	struct overtaken_editor editor;
 	struct shown entry;
 
 	assert(f->active);
-	if (!is_document(f) || outbox_is_own(c->k.outbox, f->version.inc))
+	if (!is_document(f))
 		return false;
 	if (!overwrites_all && only_appends(c, f)) /* A log loses nothing. */
 		return false;
@@ -466,9 +632,11 @@ bool overtaken_spares_base(struct content *c, const struct file *f, bool overwri
 			  .saver = overwrites_all ? f->writer : (struct process_id){0},
 			  .begun_usec = f->active->first_usec};
 
-	if (!find_editor(c, &save, &editor))
+	const enum protection decision = judge(c, &save);
+
+	if (!protection_keeps(decision))
 		return false;
-	*ret_base = inode_equal(editor.inode, f->inode) ? editor.version : (struct dot){0};
+	*ret_base = base_of(&save, decision);
 	return true;
 }
 

@@ -15,6 +15,10 @@ void overtaken_begin_step(struct content *c, uint64_t now_usec);
 void overtaken_note_open(struct content *c, struct event *ev);
 /* Note that a program has read from an open file. */
 void overtaken_note_read(struct content *c, uint64_t file);
+/* Note that the active draft of f has got its dot.  is_whole: it shows no byte of its base. */
+void overtaken_note_commit(struct content *c, const struct file *f, bool is_whole);
+/* Note that a program has created, renamed or linked a file, which is now at a location. */
+void overtaken_note_name(struct content *c, const struct place *at, struct process_id by);
 /* Note that a record of another device is about to change a name of an inode. */
 void overtaken_note_link(struct content *c, struct inode_id inode);
 /* Note an EV_RELEASE, before it commits the file's draft. */
@@ -29,10 +33,15 @@ bool overtaken_is_at(struct content *c, struct inode_id file, const struct place
 		     struct inode_id replacement, struct process_id saver);
 /*
  * Return true if the active draft of f is a save over an overtaken version.  *ret_base receives the
- * version that the editor had, or zeros if that was one of another inode.
+ * version that the editor had, or zeros if that is not known.  It may be one of another inode.
  */
 bool overtaken_spares_base(struct content *c, const struct file *f, bool overwrites_all,
 			   struct dot *ret_base);
+
+/* Return the timestamp of the version from which a program's save over an overtaken one starts.
+ * Returns 0 if that is not known, and STALE_BASE_EXPIRED if the history lacks it. */
+uint64_t overtaken_base_timestamp(struct content *c, const struct place *at, struct dot overtaken,
+				  struct process_id saver);
 
 /* Note that a file with an overtaken version is about to leave a location. */
 void overtaken_note_vacancy(struct content *c, struct inode_id file, const struct place *at);

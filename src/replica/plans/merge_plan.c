@@ -74,19 +74,24 @@ static enum merge_refusal examine(struct merge_plan *p, struct node *n)
 static enum merge_refusal find_base(struct merge_plan *p, struct view *v)
 {
 	struct past_conflict *c = &p->sides;
-	struct lineage lineage = {.file = &c->other,
+	struct lineage lineage = {.copy = &p->copy,
+				  .file = &c->other,
 				  .sides = {c->mine.dot, c->theirs.dot},
 				  .base_file = c->base.inode,
 				  .base = c->base.dot};
-	const bool is_safe = lineage_check(v, &lineage);
+	const enum lineage_verdict verdict = lineage_check(v, &lineage);
 
-	if (!c->base.content && past_content(v, lineage.base_file, lineage.base, &c->base))
+	past_version_fini(&c->base);
+	if (verdict == LINEAGE_NO_BASE ||
+	    past_content(v, lineage.base_file, lineage.base, &c->base))
 		return MERGE_NO_BASE;
 	if (manifest_size(past_bytes(&c->mine)) > TEXT_BYTES_MAX ||
 	    manifest_size(past_bytes(&c->theirs)) > TEXT_BYTES_MAX ||
 	    manifest_size(past_bytes(&c->base)) > TEXT_BYTES_MAX)
 		return MERGE_TOO_LARGE;
-	return is_safe ? MERGE_NOT_REFUSED : MERGE_OVERLAPS;
+	if (verdict == LINEAGE_SHARED_EDIT)
+		return MERGE_SHARED_EDIT;
+	return verdict == LINEAGE_SAFE ? MERGE_NOT_REFUSED : MERGE_OVERLAPS;
 }
 
 /* Modes have no history, so one that was set after the base may be a side's own change.  If it is

@@ -31,6 +31,7 @@ enum merge_refusal {
 	MERGE_NO_BASE,
 	MERGE_TOO_LARGE,
 	MERGE_OVERLAPS, /* an earlier conflict, so deleted text could come back */
+	MERGE_SHARED_EDIT, /* that the base lacks, so deleted text could come back */
 	MERGE_XATTRS_DIFFER,
 	MERGE_CLAIMED, /* by another device */
 	MERGE_FAILED, /* see merge_plan.error */

@@ -8,7 +8,7 @@ saving; these cases add real processes, the page cache and the restart of a daem
 import pytest
 
 from devices import eventually, helper, pair, read, write
-from released import Released050, Released060
+from released import Released050, Released060, Released070
 from saving import (APPLICATIONS, KEPT_EDITS, NO_FALSE_COPIES, OFFLINE, START, THEIRS, Scene, edit,
                     fill_table, restart, story)
 
@@ -33,6 +33,35 @@ def other_saves_make_no_copies(make):
     a, b = pair(make)
     for name, row in NO_FALSE_COPIES.items():
         assert run_row(a, b, name, row) == [], name
+
+
+@pytest.mark.data_loss
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("save, is_offline", [("overwrite", False), ("replace", True)])
+def a_merge_survives_the_next_save(make, save, is_offline):
+    """The program never reads the file again.  Each of its saves can be merged on either device."""
+    a, b = pair(make)
+    scene = Scene(a, b, "dir")
+    theirs = START + b"theirs\n"
+    with scene.program() as run:
+        run(f"text = '0\\n' + load(); {save}(text)")
+        scene.sync()
+        if is_offline:
+            a.run("pause")
+            write(b.path("dir/doc"), b"0\n" + theirs)
+        else:
+            scene.edit(b"0\n" + theirs)
+        lines = b"0\n"
+        for number, merger in enumerate((a, a, b), 1):
+            run(f"open('doc').close(); text = '{number}\\n' + text; {save}(text)")
+            a.run("resume")
+            eventually(lambda: len(scene.copies()) == 1, what="the copy")
+            merger.run("resolve", merger.path("dir/doc"), "--merge")
+            lines = b"%d\n" % number + lines
+            eventually(lambda: read(a.path("dir/doc")) == lines + theirs, what="the merge")
+            if number == 1:
+                restart(scene)
+    assert scene.copies() == []
 
 
 @pytest.mark.data_loss
@@ -77,7 +106,7 @@ def a_failed_read_of_an_own_evicted_file(make):
 
 
 @pytest.mark.slow(2)
-@pytest.mark.parametrize("release", [Released050, Released060])
+@pytest.mark.parametrize("release", [Released050, Released060, Released070])
 def an_older_daemon_takes_over_despite_the_table(make, release):
     def downgrade(_):
         a.install(release.build)

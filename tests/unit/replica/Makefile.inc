@@ -85,8 +85,10 @@ UNIT_TESTS += \
 	tests/unit/replica/content/test_loads \
 	tests/unit/replica/content/test_overtaken \
 	tests/unit/replica/content/test_pattern \
+	tests/unit/replica/content/test_protection \
 	tests/unit/replica/content/test_ranges \
 	tests/unit/replica/content/test_reads \
+	tests/unit/replica/content/test_stale_saves \
 	tests/unit/replica/content/test_work \
 	tests/unit/replica/retention/test_collect \
 	tests/unit/replica/retention/test_fragments \

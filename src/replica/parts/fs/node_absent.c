@@ -331,9 +331,10 @@ static uint64_t timestamp_of(struct node *n, struct inode_id file, struct dot do
 	return t;
 }
 
-/* Give the file a name beside a location.  The link is a pin, so it counts as a conflict. */
+/* Give the file a name beside a location.  The link is a pin, so it counts as a conflict.  If the
+ * saver is known, the id of that name tells where its save has started (query/stale_base.c). */
 static enum err link_as_copy(struct node *n, const struct emitter *emitter, struct inode_id file,
-			     const struct place *beside)
+			     const struct place *beside, struct process_id saver)
 {
 	char author[MEMBER_NAME_MAX + 1];
 	auto_showing entry = {0};
@@ -345,6 +346,7 @@ static enum err link_as_copy(struct node *n, const struct emitter *emitter, stru
 	if (e)
 		return e;
 	const uint64_t version_t = timestamp_of(n, file, attr.version);
+	const uint64_t base_t = overtaken_base_timestamp(n->content, beside, attr.version, saver);
 	struct op op = pin_begin(n->view, emitter);
 
 	e = place_find(n->view, file, &entry);
@@ -360,7 +362,7 @@ static enum err link_as_copy(struct node *n, const struct emitter *emitter, stru
 	if (e)
 		return e;
 	emitter->next(emitter->arg, &dot, &t);
-	pin_put(&op, (struct name_id){t, dot.inc, 0}, file, &at, NULL, true);
+	pin_put(&op, (struct name_id){t, dot.inc, base_t}, file, &at, NULL, true);
 	if (!pin_ok(&op))
 		return op.bad;
 	equal_copies_note_copy(n->content, beside, at.name, attr.version);
@@ -416,7 +418,8 @@ static void note_departure(struct node *n, const struct event *ev, const struct 
 /* Preserve the overtaken version that has just left a free location.  incoming is the file that is
  * about to be put there, or {0, 0} for a new one. */
 static enum err preserve_departed(struct node *n, const struct emitter *emitter,
-				  const struct place *at, struct inode_id incoming)
+				  const struct place *at, struct inode_id incoming,
+				  struct process_id saver)
 {
 	struct inode_id departed;
 	struct view_attr attr;
@@ -433,7 +436,7 @@ static enum err preserve_departed(struct node *n, const struct emitter *emitter,
 	if (view_stat(n->view, departed, &attr) ||
 	    !attr.version.inc) /* A rebuild has dropped it. */
 		return ERR_OK;
-	return link_as_copy(n, emitter, departed, at);
+	return link_as_copy(n, emitter, departed, at, saver);
 }
 
 static enum err before_rename(struct node *n, const struct emitter *emitter, const struct event *ev)
@@ -450,7 +453,7 @@ static enum err before_rename(struct node *n, const struct emitter *emitter, con
 		if (ev->by_daemon)
 			return ERR_OK;
 		note_departure(n, ev, &source);
-		return preserve_departed(n, emitter, &to, source.id);
+		return preserve_departed(n, emitter, &to, source.id, ev->caller);
 	}
 	if (ev->rename.flags || target.type == TYPE_DIR) /* The rename will fail. */
 		return ERR_OK;
@@ -463,10 +466,10 @@ static enum err before_rename(struct node *n, const struct emitter *emitter, con
 	const struct place at = place_of(&target);
 
 	if (is_unread(n, target.id, &at, &older))
-		return link_as_copy(n, emitter, target.id, &at);
+		return link_as_copy(n, emitter, target.id, &at, ev->caller);
 	if (ev->by_daemon || !is_unseen(n, ev, target.id, &at, source.id))
 		return ERR_OK;
-	return has_copy(n, &target) ? ERR_OK : link_as_copy(n, emitter, target.id, &at);
+	return has_copy(n, &target) ? ERR_OK : link_as_copy(n, emitter, target.id, &at, ev->caller);
 }
 
 static enum err before_unlink(struct node *n, const struct emitter *emitter, const struct event *ev)
@@ -480,10 +483,11 @@ static enum err before_unlink(struct node *n, const struct emitter *emitter, con
 		return ERR_OK;
 	if (view_stat(n->view, entry.id, &attr) || attr.type != TYPE_FILE)
 		return ERR_OK;
-	if (log_is_own(n->log, attr.version.inc, &n->config.device.pub) &&
-	    !has_failed_read(n, entry.id, entry.at))
-		return ERR_OK;
-	if (!find_heir(n, emitter, &removed, &heir)) {
+	/* A backup of a local version was judged when it was moved aside. */
+	const bool is_judged = log_is_own(n->log, attr.version.inc, &n->config.device.pub) &&
+			       !has_failed_read(n, entry.id, entry.at);
+
+	if (is_judged || !find_heir(n, emitter, &removed, &heir)) {
 		note_departure(n, ev, &entry);
 		return ERR_OK;
 	}
@@ -491,9 +495,10 @@ static enum err before_unlink(struct node *n, const struct emitter *emitter, con
 		return ERR_OK;
 	const struct place at = place_of(&heir);
 
-	if (is_unread(n, entry.id, &at, &older) || is_unseen(n, ev, entry.id, &at, heir.id))
-		return link_as_copy(n, emitter, entry.id, &at);
-	return ERR_OK;
+	if (!is_unread(n, entry.id, &at, &older) && !is_unseen(n, ev, entry.id, &at, heir.id))
+		return ERR_OK;
+	/* The new file has already become the program's base. */
+	return link_as_copy(n, emitter, entry.id, &at, (struct process_id){0});
 }
 
 enum err node_absent_preserve(struct node *n, const struct emitter *emitter, const struct event *ev)
@@ -506,10 +511,10 @@ enum err node_absent_preserve(struct node *n, const struct emitter *emitter, con
 		return before_unlink(n, emitter, ev);
 	if (ev->kind == EV_LINK)
 		return preserve_departed(n, emitter, &(struct place){ev->link.dir, ev->link.name},
-					 ev->link.inode);
+					 ev->link.inode, ev->caller);
 	if (ev->kind == EV_MAKE && ev->make.what.type == TYPE_FILE && !ev->make.what.unnamed)
 		return preserve_departed(n, emitter, &(struct place){ev->make.dir, ev->make.name},
-					 (struct inode_id){0, 0});
+					 (struct inode_id){0, 0}, ev->caller);
 	return ERR_OK;
 }
 

@@ -227,6 +227,22 @@ static enum err (*const emitters[])(struct node *, const struct emitter *, struc
 	[EV_REDO] = emit_redo,
 };
 
+/* Tell overtaken.c about the file that an operation has put at a name, which may be a save. */
+static void note_new_name(struct node *n, const struct event *ev)
+{
+	struct place at;
+
+	if (ev->kind == EV_MAKE)
+		at = (struct place){ev->make.dir, ev->make.name};
+	else if (ev->kind == EV_RENAME)
+		at = (struct place){ev->rename.to_dir, ev->rename.to};
+	else if (ev->kind == EV_LINK)
+		at = (struct place){ev->link.dir, ev->link.name};
+	else
+		return;
+	overtaken_note_name(n->content, &at, ev->caller);
+}
+
 /* Run an operation on the tree.  The records that its emitter writes form one group. */
 enum err node_local_on_tree(struct node *n, struct event *ev)
 {
@@ -272,7 +288,10 @@ enum err node_local_on_tree(struct node *n, struct event *ev)
 		e = content_made(n->content, &n->step, ev);
 	if (!e && ev->kind == EV_LINK) /* it may have had no name until now */
 		content_wake(n->content, &n->step, ev->link.inode);
-	return e ? e : node_keep_tree_changed(n, ev);
+	if (e)
+		return e;
+	note_new_name(n, ev);
+	return node_keep_tree_changed(n, ev);
 }
 
 /* Of a version that is named, past ones too. */

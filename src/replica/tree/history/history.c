@@ -792,12 +792,13 @@ bool history_was_accepted_copy(struct view *v, const struct history_version *h)
 	return next_accepted(v, &w);
 }
 
-uint32_t history_follows(struct view *v, struct inode_id inode, const struct origin *o,
-			 struct origin ret[HISTORY_FOLLOWS_MAX])
+/* Read the row that history_followed() has written.  Returns the number of its bases. */
+static uint32_t read_bases(struct view *v, struct inode_id inode, const struct origin *o,
+			   struct origin ret[HISTORY_FOLLOWS_MAX])
 {
 	struct rkey k = key_version(ROW_FOLLOWS, inode, o);
 	auto_wr w = {0};
-	uint32_t count = 0, known = 0;
+	uint32_t count = 0;
 
 	if (!rows_get(v, &k, &w))
 		return 0;
@@ -805,7 +806,27 @@ uint32_t history_follows(struct view *v, struct inode_id inode, const struct ori
 	(void)rd_u64(&r);
 	while (count < HISTORY_FOLLOWS_MAX && rd_left(&r))
 		ret[count++] = cells_get_origin(&r);
-	if (damaged(v, &r))
+	return damaged(v, &r) ? 0 : count;
+}
+
+bool history_sole_base(struct view *v, struct inode_id inode, const struct origin *o,
+		       struct dot *ret)
+{
+	struct origin bases[HISTORY_FOLLOWS_MAX];
+
+	if (read_bases(v, inode, o, bases) != 1)
+		return false;
+	*ret = bases[0].dot;
+	return true;
+}
+
+uint32_t history_follows(struct view *v, struct inode_id inode, const struct origin *o,
+			 struct origin ret[HISTORY_FOLLOWS_MAX])
+{
+	const uint32_t count = read_bases(v, inode, o, ret);
+	uint32_t known = 0;
+
+	if (!count)
 		return 0;
 	complete_origins(v, inode, o->t, ret, count);
 	if (inode_derived(inode)) /* a liar may have dated its first version later */

@@ -154,6 +154,10 @@ bool history_origin(struct view *v, struct inode_id id, struct inode_id *file, s
  * author had seen. */
 uint32_t history_follows(struct view *v, struct inode_id inode, const struct origin *o,
 			 struct origin ret[HISTORY_FOLLOWS_MAX]);
+/* Find the base of a version that has named exactly one, which may be unknown in its inode.  That
+ * is recorded only if other versions were beside it. */
+bool history_sole_base(struct view *v, struct inode_id inode, const struct origin *o,
+		       struct dot *ret);
 /* Let the row of a version name the bundle that an imported row for the same version names. */
 void history_take_bundle(struct view *v, const struct history_version *imported);
 /* Mark a stored version as skipped if the imported one is, and the tree has neither its record nor

@@ -14,13 +14,15 @@
  *
  * A version that was written directly on the base through an old descriptor has seen nothing of the
  * other devices' versions, even if they had arrived.  Neither has a stale save: one that has turned
- * the version before it into a conflict copy (content/overtaken.c).
+ * the version before it into a conflict copy (stale_base.c).  For rule 3, the fork is then that
+ * save, because its side had no way to merge anything earlier.
  */
 #include "replica/tree/query/lineage.h"
 #include "base/text.h"
 #include "codec/manifest.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/query/ancestor.h"
+#include "replica/tree/query/stale_base.h"
 #include "replica/tree/rows.h"
 #include <stdlib.h>
 
@@ -28,9 +30,28 @@
 #define SEARCHED_MAX 100 /* the latest versions, among which a missing base is sought */
 
 struct branches {
-	uint32_t count, of_side[2];
+	uint32_t count, of_side[2], of_stale_save;
 	struct origin first[ANCESTOR_LINES_MAX], last[ANCESTOR_LINES_MAX];
 };
+
+/* Start a branch.  Returns its bit, or 0 if there are too many. */
+static uint32_t start_branch(struct branches *b, const struct origin *o)
+{
+	if (b->count == ANCESTOR_LINES_MAX)
+		return 0;
+	b->first[b->count] = b->last[b->count] = *o;
+	return 1u << b->count++;
+}
+
+/* Add a version of a stale save, which has a branch of its own.  Returns its bit, or 0. */
+static uint32_t extend_stale_save(struct branches *b, const struct origin *o)
+{
+	if (b->of_stale_save)
+		b->last[__builtin_ctz(b->of_stale_save)] = *o;
+	else
+		b->of_stale_save = start_branch(b, o);
+	return b->of_stale_save;
+}
 
 /* Add a version to each branch whose start it has seen, or start a branch.  Returns these branches
  * as bits, or 0 if one of them forks. */
@@ -49,20 +70,17 @@ static uint32_t extend(struct view *v, struct branches *b, const struct origin *
 		b->last[i] = *o;
 		found |= 1u << i;
 	}
-	if (found || b->count == ANCESTOR_LINES_MAX)
-		return found;
-	b->first[b->count] = b->last[b->count] = *o;
-	return 1u << b->count++;
+	return found ? found : start_branch(b, o);
 }
 
 /* Add a version after the base.  Returns false if it breaks rule 1 or 4. */
-static bool add(struct view *v, const struct lineage *c, struct branches *b, const struct origin *o)
+static bool add(struct view *v, const struct lineage *c, struct branches *b, const struct origin *o,
+		bool is_stale)
 {
 	struct origin before[HISTORY_FOLLOWS_MAX];
 	const bool is_on_base = history_follows(v, c->base_file, o, before) == 1 &&
 				dot_compare(before[0].dot, c->base) == 0;
-	const bool is_stale = o->dot.inc == c->stale_save.inc && o->dot.op <= c->stale_save.op;
-	const uint32_t seen = extend(v, b, o, is_on_base || is_stale);
+	const uint32_t seen = is_stale ? extend_stale_save(b, o) : extend(v, b, o, is_on_base);
 
 	for (size_t i = 0; i < 2; i++) {
 		if (dot_compare(o->dot, c->sides[i]) == 0)
@@ -78,23 +96,34 @@ static bool load(struct view *v, const struct past_version *p, struct history_ve
 	return ancestor_version_at(v, p->inode, p->dot, p->t, ret);
 }
 
-static bool obeys_rules(struct view *v, const struct lineage *c, const struct past_versions *l)
+static enum lineage_verdict check_rules(struct view *v, const struct lineage *c,
+					const struct stale_base *stale,
+					const struct past_versions *l)
 {
 	int64_t fork_ms = INT64_MAX, ended_ms = 0;
 	auto_past base = {0}, later = {0};
 	struct branches branches = {0};
-	bool obeys = ancestor_version(v, c->base_file, c->base, &base) && l->at[0].t <= base.h.o.t;
 
+	if (!ancestor_version(v, c->base_file, c->base, &base) || l->at[0].t > base.h.o.t)
+		return LINEAGE_NO_BASE;
 	for (const struct past_version *p = l->at; p < l->at + l->count; p++) {
-		if (p->t > base.h.o.t && load(v, p, &later) && reg_saw(v, &later.h.o, &base.h.o)) {
-			obeys = obeys && add(v, c, &branches, &later.h.o) &&
-				!inode_equal(hash_copy_id(p->inode, p->dot), c->file->id);
-			fork_ms = MIN(fork_ms, p->written_ms);
-		} else if (!manifest_equal(past_bytes(p), base.h.content)) {
-			ended_ms = MAX(ended_ms, p->until_ms);
+		if (p->t <= base.h.o.t || !load(v, p, &later) ||
+		    !reg_saw(v, &later.h.o, &base.h.o)) {
+			if (!manifest_equal(past_bytes(p), base.h.content))
+				ended_ms = MAX(ended_ms, p->until_ms);
+			continue;
 		}
+		if (inode_equal(hash_copy_id(p->inode, p->dot), c->file->id)) /* rule 2 */
+			return LINEAGE_EARLIER_CONFLICT;
+		if (!add(v, c, &branches, &later.h.o, stale_base_has_version(stale, p)))
+			return LINEAGE_SHARED_EDIT;
+		fork_ms = MIN(fork_ms, p->written_ms);
 	}
-	return !v->bad && obeys && ended_ms < fork_ms;
+	if (v->bad)
+		return LINEAGE_NO_BASE;
+	if (ended_ms >= MAX(fork_ms, stale->saved_ms)) /* rule 3 */
+		return LINEAGE_EARLIER_CONFLICT;
+	return LINEAGE_SAFE;
 }
 
 /* Find the version that a device put under the name right after it took the base away.  Returns the
@@ -156,90 +185,74 @@ static void find_base(struct view *v, struct lineage *c, const struct past_versi
 	}
 }
 
-/* Return the only version that a device can have loaded before it saved, or NULL if there are
- * several.  The list is newest first.  An own save has replaced all versions before it. */
-static const struct past_version *only_loadable(const struct past_version *first,
-						const struct past_version *end, uint64_t saver)
-{
-	for (const struct past_version *p = first; p < end; p++) {
-		if (!manifest_equal(past_bytes(p), past_bytes(first)))
-			return NULL;
-		if (p->dot.inc == saver)
-			break;
-	}
-	return first < end ? first : NULL;
-}
-
-/* Return true if each of three versions, oldest first, has seen the one before it, and the last two
- * are from different devices. */
-static bool is_stale_save(struct view *v, const struct past_version *base,
-			  const struct past_version *middle, const struct past_version *last)
-{
-	auto_past old = {0}, overtaken = {0}, saved = {0};
-
-	if (!load(v, base, &old) || !load(v, middle, &overtaken) || !load(v, last, &saved))
-		return false;
-	if (saved.h.o.dot.inc == overtaken.h.o.dot.inc)
-		return false;
-	if (!reg_saw(v, &overtaken.h.o, &old.h.o))
-		return false;
-	return reg_saw(v, &saved.h.o, &overtaken.h.o);
-}
-
-/* The records of a stale save do not name the version that its program had loaded, unless both are
- * in one inode.  A guess could drop an edit, so take a base only if there is no other. */
-static void find_base_of_stale_save(struct view *v, struct lineage *c)
-{
-	const struct past_dir dir = {1, {c->file->at}};
-	struct past_versions l = {0};
-	uint32_t k = 1;
-
-	if (past_shown_versions(v, &dir, (struct bytes){c->file->name, c->file->name_len}, &l))
-		past_versions_fini(&l);
-	while (k < l.count && dot_compare(l.at[k].dot, c->sides[0]) != 0)
-		k++;
-	const struct past_version *base =
-		k < l.count ? only_loadable(&l.at[k + 1], l.at + l.count, l.at[k - 1].dot.inc)
-			    : NULL;
-
-	if (base && is_stale_save(v, base, &l.at[k], &l.at[k - 1])) {
-		c->base_file = base->inode;
-		c->base = base->dot;
-		c->stale_save = l.at[k - 1].dot;
-	}
-	past_versions_fini(&l);
-}
-
 static int oldest_first(const void *a, const void *b)
 {
 	return u64_compare(((const struct past_version *)a)->t,
 			   ((const struct past_version *)b)->t);
 }
 
-bool lineage_check(struct view *v, struct lineage *c)
+/* Add the versions at the conflict names of a file to a list. */
+static enum err list_copies(struct view *v, const struct shown *file, struct past_versions *list)
 {
-	const struct past_dir dir = {1, {c->file->at}};
-	const struct bytes name = {c->file->name, c->file->name_len};
-	struct past_versions list = {0};
+	const struct past_dir dir = {1, {file->at}};
+	const struct bytes name = {file->name, file->name_len};
 	uint8_t copy[NAME_BYTES_MAX];
-	enum err e = v->bad;
 
-	/* A version is listed once, and a losing side has ended under its conflict name. */
-	for (size_t len = 0;
-	     (!e || e == ERR_NOENT) && !past_next_conflict_name(v, &dir, name, copy, &len);)
-		e = past_versions(v, &dir, (struct bytes){copy, len}, &list);
-	if (!e || e == ERR_NOENT)
-		e = past_versions(v, &dir, name, &list);
-	if (!e) {
-		qsort(list.at, list.count, sizeof(*list.at), oldest_first);
-		if (inode_none(c->base_file))
-			find_base(v, c, &list);
-		if (inode_none(c->base_file))
-			find_base_of_stale_save(v, c);
-		e = obeys_rules(v, c, &list) ? ERR_OK : ERR_STALE;
+	for (size_t len = 0; !past_next_conflict_name(v, &dir, name, copy, &len);) {
+		const enum err e = past_versions(v, &dir, (struct bytes){copy, len}, list);
+
+		if (e && e != ERR_NOENT)
+			return e;
 	}
-	past_versions_fini(&list);
-	return !e;
+	return ERR_OK;
+}
+
+/* List all versions of a file, oldest first.  A version is listed once, and a losing side has ended
+ * under its conflict name. */
+static enum err list_all(struct view *v, const struct shown *file, struct past_versions *list)
+{
+	const struct past_dir dir = {1, {file->at}};
+	enum err e = list_copies(v, file, list);
+
+	if (!e)
+		e = past_versions(v, &dir, (struct bytes){file->name, file->name_len}, list);
+	if (!e)
+		qsort(list->at, list->count, sizeof(*list->at), oldest_first);
+	return e;
+}
+
+static enum lineage_verdict choose_and_check(struct view *v, struct lineage *c,
+					     const struct stale_conflict *conflict)
+{
+	struct stale_base stale = {0};
+	const enum stale_record record = stale_base_read(v, conflict, &stale);
+
+	if (record == STALE_RECORD_UNSHARED)
+		stale = (struct stale_base){0};
+	if (!stale.dot.inc && inode_none(c->base_file))
+		find_base(v, c, conflict->all);
+	if (record == STALE_RECORD_NONE && inode_none(c->base_file))
+		(void)stale_base_guess(v, conflict, &stale);
+	if (stale.dot.inc) {
+		c->base_file = stale.inode;
+		c->base = stale.dot;
+	}
+	if (record == STALE_RECORD_DOUBTFUL)
+		return LINEAGE_NO_BASE;
+	return check_rules(v, c, &stale, conflict->all);
+}
+
+enum lineage_verdict lineage_check(struct view *v, struct lineage *c)
+{
+	struct past_versions copies = {0}, all = {0};
+	const struct stale_conflict conflict = {c->copy, c->file, c->sides[0], &copies, &all};
+	enum lineage_verdict verdict = LINEAGE_NO_BASE;
+
+	if (!v->bad && !list_copies(v, c->file, &copies) && !list_all(v, c->file, &all))
+		verdict = choose_and_check(v, c, &conflict);
+	past_versions_fini(&copies);
+	past_versions_fini(&all);
+	return verdict;
 }
 
 /* Return true if an entry has the name that an editor gives to the backup of a file. */
@@ -253,7 +266,9 @@ static bool is_backup_of(const struct shown *entry, const struct shown *file)
 
 static bool are_saves(struct view *v, const struct conflict *c, const struct past_conflict *sides)
 {
-	struct lineage l = {.file = &sides->other, .sides = {sides->mine.dot, sides->theirs.dot}};
+	struct lineage l = {.copy = &c->s,
+			    .file = &sides->other,
+			    .sides = {sides->mine.dot, sides->theirs.dot}};
 
 	if (!sides->mine.content_len || !sides->theirs.content_len)
 		return false;

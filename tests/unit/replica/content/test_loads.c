@@ -27,9 +27,14 @@ static struct loads_requests open_at(struct process_id who, uint64_t place, uint
 
 static uint64_t loaded(struct process_id who, uint64_t place)
 {
-	struct loads_version version;
+	const struct loads_state *load = loads_find(table, who, place);
 
-	return loads_find(table, who, place, &version) ? version.dot.op : NOTHING;
+	return load ? loads_base(load).dot.op : NOTHING;
+}
+
+static void save_at(struct process_id who, uint64_t place, uint64_t version)
+{
+	loads_note_save(table, who, place, (struct loads_version){.dot = {1, version}}, version);
 }
 
 static struct process_id stranger(uint32_t number)
@@ -79,17 +84,40 @@ static void a_program_is_its_running_siblings(void **state)
 	assert_int_equal(loaded(worker, DOC), NOTHING);
 }
 
-static void a_load_causes_three_copies(void **state)
+static void a_save_becomes_the_base(void **state)
+{
+	(void)state;
+	save_at(editor, DOC, 1);
+	assert_int_equal(loaded(editor, DOC), NOTHING); /* It has read nothing. */
+	(void)open_at(editor, DOC, 1);
+	(void)open_at(worker, DOC, 1);
+	(void)open_at(stranger(0), DOC, 1);
+	save_at(worker, DOC, 2);
+	loads_note_read(table, last_file - 1); /* a late read of the first version */
+	loads_note_exit(table, worker.pid);
+	assert_int_equal(loaded(editor, DOC), 2);
+	assert_int_equal(loaded(worker, DOC), 2);
+	assert_int_equal(loaded(stranger(0), DOC), 1);
+	assert_false(open_at(editor, DOC, 2).reads);
+	assert_true(open_at(editor, DOC, 3).reads);
+	loads_note_read(table, last_file);
+	assert_int_equal(loaded(editor, DOC), 3);
+}
+
+static void copies_are_counted_until_the_next_read(void **state)
 {
 	(void)state;
 	for (uint64_t load = 1; load <= 2; load++) {
 		(void)open_at(editor, DOC, load);
 		loads_note_read(table, last_file);
 		for (uint64_t i = 0; i < 10; i++) /* Each version is charged twice. */
-			assert_int_equal(
-				loads_charge_copy(table, editor, DOC, (struct dot){2, i / 2}),
-				i / 2 < 3);
+			loads_charge_copy(table, editor, DOC, (struct dot){2, i / 2}, i < 4);
+		assert_int_equal(loads_find(table, editor, DOC)->local_copies, 2);
+		assert_int_equal(loads_find(table, editor, DOC)->copies, LOADS_COPIES_MAX);
 	}
+	loads_charge_copy(table, editor, DOC, (struct dot){2, 5}, false);
+	assert_int_equal(loads_find(table, editor, DOC)->local_copies, 0);
+	assert_int_equal(loads_find(table, editor, DOC)->copies, 1);
 }
 
 static void a_search_does_not_push_an_editor_out(void **state)
@@ -144,17 +172,23 @@ static void only_the_whole_encoding_is_accepted(void **state)
 	(void)state;
 	(void)open_at(editor, DOC, 1);
 	(void)open_at(worker, DOC, 2);
+	(void)open_at(stranger(0), DOC, 1);
+	save_at(stranger(0), DOC, 3);
 	loads_encode(table, &encoded);
+	loads_encode_saves(table, &encoded);
 	for (size_t len = 0; len <= encoded.len; len++) {
 		struct rd from = rd_of((struct bytes){encoded.at, len});
 
 		loads_free(table);
 		table = loads_new();
-		assert_int_equal(loads_decode(table, &from),
+		const enum err e = loads_decode(table, &from);
+
+		assert_int_equal(e ? e : loads_decode_saves(table, &from),
 				 len == encoded.len ? ERR_OK : ERR_DAMAGED);
 	}
+	assert_int_equal(loaded(stranger(0), DOC), 3);
 	assert_int_equal(loaded(worker, DOC), 1);
-	loads_note_read(table, last_file);
+	loads_note_read(table, last_file - 1);
 	assert_int_equal(loaded(editor, DOC), 2);
 }
 
@@ -193,7 +227,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(only_a_read_replaces_a_load),
 		TEST(a_program_is_its_running_siblings),
-		TEST(a_load_causes_three_copies),
+		TEST(a_save_becomes_the_base),
+		TEST(copies_are_counted_until_the_next_read),
 		TEST(a_search_does_not_push_an_editor_out),
 		TEST(a_build_does_not_push_an_editor_out),
 		TEST(the_idlest_of_too_many_processes_is_forgotten),

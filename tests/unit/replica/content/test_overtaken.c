@@ -6,37 +6,17 @@
  * of all visible files, on both devices.
  */
 #include "base/cleanup.h"
-#include "pair_steps.h"
 #include "replica/content/content_impl.h"
-#include "replica/content/overtaken.h"
 #include "replica/node_impl.h"
-#include "replica/tree/query/lineage.h"
 #include <setjmp.h>
 #include <stdarg.h>
-#include <stdio.h>
 /* cmocka wants the above first */
 #include <cmocka.h>
 #undef fail
+#include "savefix.h"
 
-#define OK(call) assert_int_equal((call), ERR_OK)
-#define LATE_USEC (OVERTAKEN_GRACE_USEC + 1)
 #define SQLITE_PAGE 512
 
-/* The saved text is the shortest, so a save without truncation leaves the end of the other. */
-#define START "start"
-#define THEIRS "theirs"
-#define MINE "mine"
-
-enum way {
-	TRUNCATE,
-	OVERWRITE, /* and then truncate */
-	RENAME_OVER,
-	TWO_RENAMES, /* Word */
-	UNLINK_CREATE,
-	BACKUP_RENAME, /* vim */
-	UNLINK_LINK, /* a rename from an ignored name */
-	WAYS
-};
 enum timing {
 	BEFORE_OPEN,
 	STILL_OPEN, /* it arrives while the document is open, and so does the save */
@@ -46,196 +26,6 @@ enum timing {
 	TIMINGS
 };
 enum look { NO_LOOK, PREVIEW, OPEN_UNREAD, RELOAD, LOOKS };
-
-static struct pair p;
-static struct inode_id dir; /* of the document */
-static const char *doc;
-static bool restarts; /* A is restarted between the steps */
-static struct process_id caller; /* of the steps on A; zeros: unknown */
-static char label[80];
-
-static void step(struct side *s, struct event ev)
-{
-	if (s == &p.a)
-		ev.caller = caller;
-	OK(pair_step(s, &ev));
-}
-
-static struct inode_id id_of(struct side *s, const char *name)
-{
-	struct shown entry;
-
-	OK(view_lookup(node_view(s->node), dir, bytes_text(name), &entry));
-	return entry.id;
-}
-
-static uint64_t open_document(struct side *s, bool write)
-{
-	struct event ev = {.kind = EV_OPEN,
-			   .caller = s == &p.a ? caller : (struct process_id){0},
-			   .open = {.inode = id_of(s, doc), .write = write, .may_load = !write}};
-
-	OK(pair_step(s, &ev));
-	return ev.open.file;
-}
-
-static void write_and_close(struct side *s, uint64_t file, const char *text)
-{
-	OK(pair_write(s, file, 0, bytes_text(text)));
-	OK(pair_truncate(s, file, strlen(text)));
-	OK(pair_close(s, file, true));
-}
-
-static void create(struct side *s, const char *name, const char *text)
-{
-	struct event ev = {.kind = EV_MAKE,
-			   .make = {dir,
-				    bytes_text(name),
-				    {.type = TYPE_FILE, .mode = 0644},
-				    .open = true,
-				    .write = true}};
-
-	OK(pair_step(s, &ev));
-	write_and_close(s, ev.make.file, text);
-}
-
-static void move(struct side *s, const char *from, const char *to)
-{
-	step(s, (struct event){.kind = EV_RENAME,
-			       .rename = {dir, dir, bytes_text(from), bytes_text(to), 0}});
-}
-
-static void erase(struct side *s, const char *name)
-{
-	step(s, (struct event){.kind = EV_UNLINK, .name = {dir, bytes_text(name)}});
-}
-
-/* A restart takes longer than the grace period. */
-static void pause_between_steps(struct side *s)
-{
-	if (!restarts || s != &p.a)
-		return;
-	auto_wr files = {0};
-
-	pair_unlink(&p);
-	node_hand_over(s->node, &files);
-	s->files = wr_view(&files);
-	pair_stop(s);
-	p.now += LATE_USEC;
-	pair_start(s);
-	pair_link(&p);
-}
-
-static void save_in_place(struct side *s, bool truncates, const char *text)
-{
-	const uint64_t file = open_document(s, true);
-
-	if (truncates)
-		OK(pair_truncate(s, file, 0));
-	pause_between_steps(s);
-	write_and_close(s, file, text);
-}
-
-static void save(struct side *s, enum way way, const char *text)
-{
-	if (way == TRUNCATE || way == OVERWRITE) {
-		save_in_place(s, way == TRUNCATE, text);
-		return;
-	}
-	const bool has_backup = way == TWO_RENAMES || way == BACKUP_RENAME;
-
-	if (way != UNLINK_CREATE && way != BACKUP_RENAME)
-		create(s, "new", text);
-	if (has_backup)
-		move(s, doc, "old");
-	else if (way != RENAME_OVER)
-		erase(s, doc);
-	pause_between_steps(s);
-	if (way == UNLINK_CREATE || way == BACKUP_RENAME) {
-		create(s, doc, text);
-	} else if (way == UNLINK_LINK) {
-		step(s, (struct event){.kind = EV_LINK,
-				       .link = {id_of(s, "new"), dir, bytes_text(doc)}});
-		erase(s, "new");
-	} else {
-		move(s, "new", doc);
-	}
-	if (has_backup)
-		erase(s, "old");
-}
-
-static void arrive(enum way way, const char *text)
-{
-	save(&p.b, way, text);
-	step(&p.b, (struct event){.kind = EV_CUT}); /* B may have the document open, too. */
-	pair_run(&p);
-}
-
-static void read_start(struct side *s, uint64_t file, struct wr *ret)
-{
-	OK(pair_read(s, file, 0, 20, 0, ret));
-}
-
-/* Open the document and read it. */
-static uint64_t load(struct side *s, bool write)
-{
-	const uint64_t file = open_document(s, write);
-	auto_wr text = {0};
-
-	read_start(s, file, &text);
-	return file;
-}
-
-static void begin_in(const char *dir_name, const char *name)
-{
-	pair_fini(&p);
-	pair_init(&p, ROLE_WRITER);
-	OK(pair_mkdir(&p.a, dir_name, &dir));
-	doc = name;
-	caller = (struct process_id){0};
-	create(&p.a, doc, START);
-	pair_run(&p);
-}
-
-static void begin(void)
-{
-	begin_in("office", "plan");
-}
-
-/* Describe the files in the order of their names, as "TEXT" or, for conflict copies, "(TEXT)". */
-static void describe(struct side *s, struct wr *ret)
-{
-	struct shown entry = {0};
-
-	for (struct shown last = entry;
-	     !view_next(node_view(s->node), dir, (struct bytes){last.name, last.name_len}, &entry);
-	     last = entry) {
-		const bool is_copy = strstr((const char *)entry.name, "(conflict ") != NULL;
-		const uint64_t file = pair_open(s, entry.id, false);
-
-		wr_bytes(ret, bytes_text(is_copy ? "(" : last.name_len ? " " : ""));
-		read_start(s, file, ret);
-		wr_bytes(ret, bytes_text(is_copy ? ")" : ""));
-		OK(pair_close(s, file, false));
-	}
-	wr_u8(ret, 0);
-}
-
-static void expect(const char *wanted)
-{
-	auto_wr found = {0};
-	uint32_t copies = 0;
-
-	pair_run(&p);
-	pair_same(&p);
-	describe(&p.a, &found);
-	if (strcmp((const char *)found.at, wanted) != 0)
-		print_error("%s\n", label);
-	assert_string_equal((const char *)found.at, wanted);
-	for (const char *c = wanted; *c; c++)
-		copies += *c == '(';
-	assert_int_equal(pair_conflicts(&p.b), copies);
-}
 
 static void take_a_look(enum look look)
 {
@@ -398,14 +188,6 @@ static void test_two_editors_take_turns(void **state)
 	}
 }
 
-static bool shows(struct side *s, const char *text)
-{
-	auto_wr found = {0};
-
-	describe(s, &found);
-	return strstr((const char *)found.at, text) != NULL;
-}
-
 static void test_two_devices_save_over_a_third(void **state)
 {
 	(void)state;
@@ -531,13 +313,6 @@ static void test_a_long_save_in_place(void **state)
 	expect(MINE "(" THEIRS ")");
 }
 
-static void write_at(struct side *s, uint64_t file, uint64_t off, const char *text)
-{
-	OK(pair_write(s, file, off, bytes_text(text)));
-	OK(pair_close(s, file, true));
-	pair_run(&p);
-}
-
 static void test_a_partial_write_is_a_save_unless_it_has_read(void **state)
 {
 	(void)state;
@@ -612,26 +387,7 @@ static void test_other_closes_do_not_push_an_editor_out(void **state)
 
 /* ---- programs that close what they have read ---- */
 
-static const struct process_id painter = {.program = 1, .pid = 10, .parent = 2};
 static const struct process_id worker = {.program = 1, .pid = 11, .parent = 2};
-static const struct process_id viewer = {.program = 2, .pid = 12, .parent = 2};
-
-static void read_as(struct process_id who)
-{
-	caller = who;
-	OK(pair_close(&p.a, load(&p.a, false), false));
-}
-
-static void exit_of(struct process_id who)
-{
-	step(&p.a, (struct event){.kind = EV_EXITED, .exited = {&who.pid, 1}});
-}
-
-static void save_as(struct process_id who, enum way way, const char *text)
-{
-	caller = who;
-	save(&p.a, way, text);
-}
 
 enum story {
 	KEEPS_IT_LOADED,
@@ -694,69 +450,6 @@ static void test_a_save_is_judged_after_its_program_has_exited(void **state)
 	caller = (struct process_id){0};
 	write_and_close(&p.a, file, MINE);
 	expect(MINE "(" THEIRS ")");
-}
-
-/* Return the version from which a merge of the only copy would start, or zeros if there is none. */
-static struct dot merge_base(struct side *s)
-{
-	struct view *v = node_view(s->node);
-	struct past_conflict c;
-	struct shown copy;
-
-	OK(view_next(v, dir, bytes_text(doc), &copy));
-	OK(past_conflict(v, &copy, &c));
-	struct lineage l = {.file = &c.other,
-			    .sides = {c.mine.dot, c.theirs.dot},
-			    .base_file = c.base.inode,
-			    .base = c.base.dot};
-	const bool is_safe = lineage_check(v, &l);
-
-	past_conflict_fini(&c);
-	return is_safe ? l.base : (struct dot){0};
-}
-
-enum history { ONE_ARRIVAL, OWN_SAVE, ARRIVAL_BEFORE_LOAD, TWO_ARRIVALS, LATER_SAVES, HISTORIES };
-
-static void check_merge_base(enum way theirs, enum way mine, enum history history)
-{
-	struct view_attr loaded;
-
-	(void)snprintf(label, sizeof(label), "theirs %d, mine %d, history %d", theirs, mine,
-		       history);
-	begin();
-	if (history == OWN_SAVE || history == ARRIVAL_BEFORE_LOAD)
-		arrive(theirs, "first");
-	if (history == OWN_SAVE)
-		save(&p.a, mine, "second");
-	pair_run(&p);
-	pair_wait(&p, LATE_USEC);
-	read_as(painter);
-	OK(view_stat(node_view(p.a.node), id_of(&p.a, doc), &loaded));
-	if (history == TWO_ARRIVALS)
-		arrive(theirs, "first");
-	arrive(theirs, THEIRS);
-	save_as(painter, mine, MINE);
-	if (history == LATER_SAVES) {
-		save_as(painter, mine, "more");
-		save_as(painter, mine, MINE);
-	}
-	expect(MINE "(" THEIRS ")");
-	const struct dot base = merge_base(&p.a);
-	/* A known limit: this merge is refused, although only one base is possible. */
-	const bool is_missed = history == OWN_SAVE && theirs == RENAME_OVER && mine == TWO_RENAMES;
-	const bool is_certain = history == ONE_ARRIVAL || (history == OWN_SAVE && !is_missed);
-
-	if (dot_compare(base, loaded.version) != 0 && (is_certain || base.inc))
-		assert_string_equal(label, base.inc ? "the loaded version as base" : "a base");
-	assert_int_equal(dot_compare(merge_base(&p.b), base), 0);
-}
-
-static void test_a_merge_starts_from_the_loaded_version_or_is_refused(void **state)
-{
-	(void)state;
-	for (unsigned cell = 0; cell < 2 * WAYS * HISTORIES; cell++)
-		check_merge_base(cell % 2 ? RENAME_OVER : TRUNCATE, cell / 2 % WAYS,
-				 cell / 2 / WAYS);
 }
 
 static void test_hidden_paths_are_exempt(void **state)
@@ -957,17 +650,6 @@ static void test_a_save_after_a_failed_read(void **state)
 			run_failure(story, way);
 }
 
-static int reset(void **state)
-{
-	(void)state;
-	restarts = false;
-	label[0] = 0;
-	pair_init(&p, ROLE_NONE);
-	return 0;
-}
-
-#define TEST(name) cmocka_unit_test_prestate_setup_teardown(name, reset, pair_steps_teardown, &p)
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -994,7 +676,6 @@ int main(void)
 		TEST(test_other_closes_do_not_push_an_editor_out),
 		TEST(test_what_the_program_has_read_decides),
 		TEST(test_a_save_is_judged_after_its_program_has_exited),
-		TEST(test_a_merge_starts_from_the_loaded_version_or_is_refused),
 		TEST(test_hidden_paths_are_exempt),
 		TEST(test_one_load_causes_three_copies),
 		TEST(test_identical_contents_make_no_copy),

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * protection.h - decide whether a save may replace a version, or must keep it as a conflict copy
+ *
+ * The *saver* is the program that saves, and its *load* is what it has last read or saved at that
+ * name (loads.c).  overtaken.c gathers the facts, and explains them.
+ */
+#ifndef PEERFS_PROTECTION_H
+#define PEERFS_PROTECTION_H
+
+#include <stdbool.h>
+
+enum protection_load {
+	PROTECTION_NO_LOAD, /* the saver is unknown, or has never read the file */
+	PROTECTION_LOAD_CURRENT, /* it has read or saved these contents */
+	PROTECTION_LOAD_STALE,
+};
+
+struct protection_facts { /* about the visible version, and a save over it */
+	bool is_work; /* it is not empty, a lock or swap file, or in a git directory */
+	bool is_local; /* this device has written it */
+	bool is_hidden; /* a name in its path starts with a dot */
+	bool arrived_during_save;
+	bool has_outdated_editor; /* other contents are open for writing, or were just now */
+	enum protection_load load;
+	/* Only about a stale load: */
+	bool missed_arrival; /* another device's version has had the name since */
+	bool missed_conflict; /* the file has had a conflict copy since */
+	bool is_at_limit; /* the load has caused enough copies, and nobody has resolved them */
+};
+
+enum protection {
+	/* The save replaces the version: */
+	PROTECTION_NO_WORK,
+	PROTECTION_BLIND, /* as by cp or a build, which mean to replace whatever is there */
+	PROTECTION_SEEN,
+	PROTECTION_ONLY_LOCAL, /* it can hold nothing but the work of this device's programs */
+	PROTECTION_HIDDEN,
+	PROTECTION_AT_LIMIT,
+	/* The version stays as a conflict copy: */
+	PROTECTION_UNREAD,
+	PROTECTION_MAY_BE_MERGE, /* it is local, but may hold an edit that the saver lacks */
+	PROTECTION_DURING_UPLOAD,
+	PROTECTION_OPEN_EDITOR,
+};
+
+enum protection protection_decide(const struct protection_facts *facts);
+/* Return true if the version stays as a conflict copy. */
+bool protection_keeps(enum protection decision);
+/* Return true if it stays because of the saver's load. */
+bool protection_is_by_load(enum protection decision);
+
+#endif
