@@ -37,6 +37,16 @@ TRIALS = (
      [("A", "create", "/f", "0"), "sync", ("A", "rename", "/f", "/old"), "sync", ("B", "create", "/f", "b"), "sync",
       ("A", "unlink", "/old"), ("C", "write", "/old", "c"), "sync"],
      {"/f": "b", "/old": "c"}, [("kept: edited while deleted", "/old")]),
+    *((f"a program that removes a file and renames {tmp} to it has made no backup: an edit stays at the file's name",
+       [("A", "create", tmp, "0"), ("A", "tick", writing), ("A", "rename", tmp, doc), "sync", ("A", "tick", 9000),
+        ("A", "create", tmp, "a"), ("A", "unlink", doc), ("B", "write", doc, "b"), ("A", "unlink", tmp), "sync"],
+       {doc: "b"}, [("kept: edited while deleted", doc)])
+      for doc, tmp, writing in [("/f", "/.f", 20000), ("/f", "/f.part", 20000), ("/.f", "/.f.tmp", 20000), ("/f", "/x7", 10)]),
+    *((f"a slow save of a new file, with the backup {backup}: an edit stays at the file's name",
+       [("A", "create", "/f", "0"), "sync", ("A", "tick", pause), ("A", "rename", "/f", backup), ("A", "create", "/f", "a"),
+        ("A", "tick", 9000), ("A", "unlink", backup), ("B", "tick", 90000), ("B", "write", "/f", "b"), "sync"],
+       {"/f": "b", "/f~A": "a"}, [("a copy", "/f~A")])
+      for backup, pause in [("/f.bak", 10), ("/.f", 10), ("/x7", 20000)]),
     ("two files that changed places, one of which goes: the other was saved over it",
      [("A", "create", "/f", "0"), "sync", ("A", "create", "/new", "a"), ("A", "exchange", "/new", "/f"), ("A", "unlink", "/new"),
       ("B", "tick", 5000), ("B", "write", "/f", "b"), "sync"],

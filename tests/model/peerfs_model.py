@@ -790,7 +790,23 @@ class Replica:
         if not o or o.kind != "link" or o.kept or o.name != o.nominal or o.type != s.type or o.ino == s.ino:
             return None
         mine = self.place_of(o.ino, o.n)
-        return o if mine.dev == self.dev and o.n != s.n and not self.place_of(o.ino, s.n) else None
+        if mine.dev != self.dev or o.n == s.n or self.place_of(o.ino, s.n):
+            return None
+        return o if self.is_backup(s, h, mine) else None
+
+    def is_backup(self, s, moved, successor):
+        """Tell a file that was moved aside from a temporary file that was moved into place."""
+        def look(name):
+            is_auxiliary = name.endswith(("~", ".tmp", ".temp", ".part", ".new", ".bak", ".old", ".orig"))
+            return 2 if is_auxiliary else int(name.startswith("."))
+
+        born, author = self.inodes[s.ino].born
+        before, now = look(moved.val.prev[1]), look(moved.val.place[1])
+        if author != self.dev:
+            return True
+        if before != now:
+            return now > before
+        return bool(successor.val.prev) or (moved.t >> 16) - (born >> 16) >= (self.next_t() >> 16) - (moved.t >> 16)
 
     def remove(self, s, but=(), prev=None):
         """Take away one shown non-directory, but being about to move over it."""

@@ -5,9 +5,11 @@ The rows are in tests/lib/saving.py.  tests/unit/replica/content/test_overtaken.
 saving; these cases add real processes, the page cache and the restart of a daemon.
 """
 
+import os
+
 import pytest
 
-from devices import eventually, helper, pair, read, write
+from devices import eventually, helper, pair, read, same, write
 from released import Released050, Released060, Released070
 from saving import (APPLICATIONS, KEPT_EDITS, NO_FALSE_COPIES, OFFLINE, START, THEIRS, Scene, edit,
                     fill_table, restart, story)
@@ -62,6 +64,25 @@ def a_merge_survives_the_next_save(make, save, is_offline):
             if number == 1:
                 restart(scene)
     assert scene.copies() == []
+
+
+def an_edit_does_not_follow_a_temporary_name(make):
+    def save(text):
+        write(a.path(".notes.tmp"), text)
+        os.unlink(a.path("notes"))
+        os.rename(a.path(".notes.tmp"), a.path("notes"))
+
+    a, b = pair(make)
+    write(a.path("notes"), b"0")
+    save(b"1")
+    same(a, b)
+    b.run("pause")
+    write(b.path("notes"), b"edit")
+    save(b"2")
+    b.run("resume")
+    eventually(lambda: len(os.listdir(a.dir)) == 2, what="the conflict")
+    assert all(name.startswith("notes") for name in os.listdir(a.dir))
+    assert {read(a.path(name)) for name in os.listdir(a.dir)} == {b"2", b"edit"}
 
 
 @pytest.mark.data_loss

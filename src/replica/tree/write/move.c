@@ -6,9 +6,11 @@
  * emitted first, would change what the others are shown as.
  */
 #include "replica/tree/write/move.h"
+#include "base/text.h"
 #include "codec/hlc.h"
 #include "replica/tree/rows.h"
 #include "replica/tree/times.h"
+#include "replica/tree/view/facts.h"
 #include <stdlib.h>
 
 /* An editor that moved the old file out of the way removes it by then; in units of stamps. */
@@ -102,10 +104,50 @@ static bool is_recent(const struct view *v, const struct link_head *h, uint64_t 
 	return MAX(now, then) - MIN(now, then) <= SAVING_MAX;
 }
 
+enum name_look { LOOKS_ORDINARY, LOOKS_HIDDEN, LOOKS_AUXILIARY };
+
+static enum name_look look_of(struct bytes name)
+{
+	size_t stem = name.len - 1;
+
+	while (stem > 0 && name.at[stem] != '.')
+		stem--;
+	if (name.at[name.len - 1] == '~')
+		return LOOKS_AUXILIARY;
+	if (text_is_one_of(text_after(name, stem), ".tmp .temp .part .new .bak .old .orig"))
+		return LOOKS_AUXILIARY;
+	return name.at[0] == '.' ? LOOKS_HIDDEN : LOOKS_ORDINARY;
+}
+
+/*
+ * Return true if the link head has moved s aside as a backup, and false if it has moved a temporary
+ * file into place.  Both ways of saving repeat the same three steps:
+ *
+ *	vim		rename doc doc~		create doc	remove doc~
+ *	Syncthing	rename .tmp doc		create .tmp	remove doc
+ *
+ * Only the names and the pauses differ.  t is the timestamp of the removal.
+ */
+static bool is_backup(struct op *op, const struct showing *s, const struct link_head *moved,
+		      const struct link_head *successor, uint64_t t)
+{
+	const enum name_look before = look_of(moved->prev.name), now = look_of(moved->place.name);
+	struct stamp born;
+
+	if (facts_born(op->v, s->s.id, &born) || born.inc != moved->o.dot.inc)
+		return true; /* A program renames only its own temporary files. */
+	if (before != now)
+		return now > before;
+	if (successor->has_prev) /* A temporary file is created under its name. */
+		return true;
+	/* The pause between two saves is longer than a save. */
+	return hlc_ms(moved->o.t) - hlc_ms(born.t) >= hlc_ms(t) - hlc_ms(moved->o.t);
+}
+
 bool move_heir(struct op *op, const struct showing *s, struct showing *ret)
 {
 	auto_link old = {0}, new = {0};
-	const struct link_head *h;
+	const struct link_head *h, *successor;
 	struct dot dot;
 	uint64_t t;
 
@@ -114,8 +156,9 @@ bool move_heir(struct op *op, const struct showing *s, struct showing *ret)
 	    place_lookup(op->v, h->prev.parent, h->prev.name, ret) != ERR_OK)
 		return false;
 	return inode_equal(ret->s.at, h->prev.parent) && ret->s.type == s->s.type &&
-	       !ret->s.suffixed && own_head(op, ret, dot.inc, &new, &h) &&
-	       !has_place(op, ret->s.id, s->s.n); /* as s itself has */
+	       !ret->s.suffixed && own_head(op, ret, dot.inc, &new, &successor) &&
+	       !has_place(op, ret->s.id, s->s.n) && /* as s itself has */
+	       is_backup(op, s, h, successor, t);
 }
 
 /* Nothing is left that hangs on s standing where it does, under its name id. */
