@@ -118,3 +118,15 @@ def the_ignored_files_stop_with_the_folder(make):
         os.rename(shutil.copy(store + "/journal", store + "/new"), store + "/journal")
         with pytest.raises(OSError):
             os.fsync(file.fileno())
+
+
+def no_flush_succeeds_in_a_moved_store(make):
+    """The open journal is unchanged, so only its path shows the move."""
+    a = make("alpha")
+    a.create()
+    store = a.status()["store"]
+    with open(a.path("open"), "wb", buffering=0) as file:
+        os.rename(store, store + ".old")
+        with pytest.raises(OSError):
+            file.write(b"text")
+            os.fsync(file.fileno())

@@ -9,12 +9,12 @@
 
 enum probe_need node_probe_decide(const struct probe_facts *facts)
 {
+	if (facts->bytes_here > NODE_PROBE_SNIFFED_BYTES) /* A half-watched film plays offline. */
+		return PROBE_SPARES_PARTIAL;
 	if (!facts->lacks_block)
 		return PROBE_SPARES_COMPLETE;
 	if (facts->is_written) /* What was appended here can be read back. */
 		return PROBE_SPARES_WRITTEN;
-	if (facts->bytes_here > NODE_PROBE_SNIFFED_BYTES) /* A half-watched film plays offline. */
-		return PROBE_SPARES_PARTIAL;
 	if (facts->has_source && !facts->has_failed) /* A probe would only cost time. */
 		return PROBE_SPARES_SUPPLIED;
 	return PROBE_NEEDED;
