@@ -209,21 +209,6 @@ enum err host_find_plain(struct host *h, uint64_t file, struct plain_id *ret)
 	return e;
 }
 
-enum err host_fsync(struct host *h)
-{
-	if (files_journal_is_deferred(h->files)) {
-		host_lock(h);
-		(void)!files_journal_room(h->files, 0); /* the sync reports a failure */
-		host_unlock(h);
-	}
-	const enum err e = files_sync(h->files);
-
-	if (e && hosthealth_check_present(h))
-		return fail(ERR_IO);
-	/* A restore may have replaced the folder's store, and not yet that of its ignored files. */
-	return !e && h->parent ? hosthealth_check_present(h->parent) : e;
-}
-
 bool host_is_own(struct host *h, uint64_t incarnation)
 {
 	const struct device_id author = node_author_device(h->node, incarnation);

@@ -92,6 +92,21 @@ enum err hosthealth_check_present(struct host *h)
 	return fail(ERR_IO);
 }
 
+enum err host_fsync(struct host *h)
+{
+	if (files_journal_is_deferred(h->files)) {
+		host_lock(h);
+		(void)!files_journal_room(h->files, 0); /* the sync reports a failure */
+		host_unlock(h);
+	}
+	const enum err e = files_sync(h->files);
+
+	if (e && hosthealth_check_present(h))
+		return fail(ERR_IO);
+	/* A restore may have replaced the folder's store, and not yet that of its ignored files. */
+	return !e && h->parent ? hosthealth_check_present(h->parent) : e;
+}
+
 enum store_state host_store_state(struct host *h, bool *serves)
 {
 	const enum host_stop stop = true_cause(h, h->health.stop);

@@ -151,10 +151,11 @@ def a_half_watched_film_plays(make):
 def a_failed_open_leaves_no_outdated_pages(make):
     """The kernel drops the pages of the previous version only when an open succeeds.
 
-    Each read has a process of its own, because one that reloads a file never gets cached pages.
+    Each read has a program of its own, because one that reloads a file never gets cached pages.
     """
     desk, laptop = pair(make, working_set="0")
-    for data in os.urandom(30_000), os.urandom(30_000):
+    for reader in ["cat"], ["head", "-c1M"]:
+        data = os.urandom(30_000)
         with open(desk.path("file"), "r+b" if os.listdir(desk.dir) else "wb") as file:
             file.write(data)
         os.utime(desk.path("file"), (1e9, 1e9))
@@ -162,7 +163,7 @@ def a_failed_open_leaves_no_outdated_pages(make):
         laptop.run("pause")
         assert open_error(laptop.path("file")) == errno.EHOSTUNREACH
         come_home(laptop)
-        assert subprocess.check_output(["cat", laptop.path("file")]) == data
+        assert subprocess.check_output([*reader, laptop.path("file")]) == data
 
 
 @helper
