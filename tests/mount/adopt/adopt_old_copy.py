@@ -119,7 +119,7 @@ def moved_files_are_neither_downloaded_nor_kept_twice(make):
 
 
 @pytest.mark.slow(3)
-def a_join_from_a_checkpoint_waits_for_the_history(make):
+def a_join_from_a_checkpoint_keeps_the_tidying(make):
     files = {f"inbox/{n}": b"%d" % n for n in range(300)}
     a, b = share(make, files)
     assert a.json("gc", "docs", "--older-than", "0")["folders"][0]["checkpoints"]["log_truncated"]
