@@ -152,8 +152,9 @@ def a_failed_open_leaves_no_outdated_pages(make):
     """The kernel drops the pages of the previous version only when an open succeeds.
 
     Each read has a program of its own, because one that reloads a file never gets cached pages.
+    The replay of a change for inotify would drop them too.
     """
-    desk, laptop = pair(make, working_set="0")
+    desk, laptop = pair(make, working_set="0", inotify="no")
     for reader in ["cat"], ["head", "-c1M"]:
         data = os.urandom(30_000)
         with open(desk.path("file"), "r+b" if os.listdir(desk.dir) else "wb") as file:
