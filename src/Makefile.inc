@@ -99,6 +99,13 @@ include src/cli/adopt/Makefile.inc
 include src/cli/health/Makefile.inc
 include src/cli/mounts/Makefile.inc
 include src/cli/members/Makefile.inc
+include src/cli/members/paper/Makefile.inc
+include src/cli/members/invite/Makefile.inc
+include src/cli/members/plan/Makefile.inc
+include src/cli/members/join/Makefile.inc
+include src/cli/members/create/Makefile.inc
+include src/cli/members/recovery/Makefile.inc
+include src/cli/members/leave/Makefile.inc
 include src/cli/copy/Makefile.inc
 include src/cli/contents/Makefile.inc
 include src/cli/conflicts/Makefile.inc

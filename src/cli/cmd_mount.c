@@ -5,7 +5,7 @@
 #include "cli/client/peek.h"
 #include "cli/client/setup_record.h"
 #include "cli/families.h"
-#include "cli/members/setup_resume.h"
+#include "cli/members/plan/setup_resume.h"
 #include "cli/mounts/service.h"
 #include "cli/mounts/unmounting.h"
 #include "os/field.h"

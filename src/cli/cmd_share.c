@@ -6,15 +6,15 @@
 #include "cli/client/peek.h"
 #include "cli/client/whole_folder.h"
 #include "cli/families.h"
-#include "cli/members/create.h"
-#include "cli/members/invitations.h"
-#include "cli/members/invite.h"
-#include "cli/members/inviting.h"
-#include "cli/members/join_input.h"
+#include "cli/members/create/create.h"
+#include "cli/members/invite/invitations.h"
+#include "cli/members/invite/invite.h"
+#include "cli/members/invite/until.h"
+#include "cli/members/join/join.h"
+#include "cli/members/join/join_input.h"
 #include "cli/members/offering.h"
-#include "cli/members/paper_folders.h"
-#include "cli/members/recovery_offer.h"
-#include "cli/members/until.h"
+#include "cli/members/paper/paper_folders.h"
+#include "cli/members/paper/recovery_offer.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "os/field.h"
@@ -128,7 +128,7 @@ static enum exits confirm_all(const struct call *call, json_t *folders, const ch
 {
 	if (!command_flag(call, "all") || !confirm_is_typed())
 		return EXIT_DONE;
-	return inviting_confirm_each(folders, recipient);
+	return invite_confirm_each(folders, recipient);
 }
 
 static enum exits offer(const struct call *call, json_t *folders, int64_t until_ms)
@@ -166,10 +166,10 @@ static enum exits print_invitation(const struct call *call, struct inviting *i)
 	enum exits x = EXIT_DONE;
 
 	if (i->owner == OWN_ASK)
-		i->owner = inviting_ask_for_owner(false);
+		i->owner = invite_ask_for_owner(false);
 	if (i->person || i->owner == OWN_NO)
 		x = confirm_all(call, i->folders, i->person ? i->person : "it");
-	return x ? x : inviting_issue(i);
+	return x ? x : invite_issue(i);
 }
 
 static enum exits invite(const struct call *call, json_t *folders, enum own_verdict owner,
@@ -209,7 +209,7 @@ static enum exits invite(const struct call *call, json_t *folders, enum own_verd
 	if (i.expires || i.uses)
 		return command_misuse(call->command,
 				      "--expires and --uses need --print, --out or --qr");
-	return inviting_pair(&i);
+	return invite_pair(&i);
 }
 
 /* Several folders are selected without being named only for the user's own computer. */
@@ -221,14 +221,14 @@ static enum exits select_folders(const struct call *call, enum own_verdict *owne
 	if (all && call->count)
 		return command_misuse(call->command, "FOLDER and --all cannot be combined");
 	if (all || call->count)
-		return inviting_select(call->args, call->count, ret);
+		return invite_select(call->args, call->count, ret);
 	if (locate_only(&only))
-		return inviting_select((char *[]){only.name}, 1, ret);
+		return invite_select((char *[]){only.name}, 1, ret);
 	if (*owner == OWN_YES)
-		return inviting_select(NULL, 0, ret);
+		return invite_select(NULL, 0, ret);
 	if (!confirm_is_typed() || (!shows_code(call) && *owner != OWN_ASK))
 		return command_misuse(call->command, "give either FOLDER or --all");
-	return inviting_ask_for_folders(shows_code(call), owner, ret);
+	return invite_ask_for_folders(shows_code(call), owner, ret);
 }
 
 static enum own_verdict decide_owner(const struct call *call)
@@ -303,7 +303,7 @@ static enum exits join(const struct call *call, const struct join_input *input)
 		return command_misuse(call->command, "--no-mount takes no directory");
 	if (j.move && !j.adopt)
 		return command_misuse(call->command, "--move needs --adopt");
-	return input->list.count > 1 ? invite_join_list(&j, &input->list) : invite_join(&j);
+	return input->list.count > 1 ? join_list(&j, &input->list) : join_run(&j);
 }
 
 static enum exits run_join(const struct call *call)

@@ -2,7 +2,7 @@
 /* fuzz_command.c - parse a command line, one word on each line, without running the command */
 #include "cli/dispatch.h"
 #include "cli/members/address.h"
-#include "cli/members/place.h"
+#include "cli/members/folder_place.h"
 #include "cli/term/form.h"
 #include "cli/term/output.h"
 #include <assert.h>
@@ -49,7 +49,7 @@ static void try_place(const char *text)
 {
 	char path[PATHS_MAX];
 
-	if (!place_parse_typed(text, "/home", path))
+	if (!folder_place_parse_typed(text, "/home", path))
 		return;
 	assert(path[0] != '~');
 	assert(strpbrk(text, "~'\"\\") || strcmp(path, text) == 0);

@@ -3,7 +3,7 @@
  * offer_hook.h - start the process that keeps offered folders unasked
  *
  * The confined daemon can neither mount a folder nor change the configuration, so "peerfs daemon
- * hook offers" runs beside it (cli/members/offer_keeper.h).
+ * hook offers" runs beside it (cli/members/join/offer_keeper.h).
  */
 #ifndef PEERFS_OFFER_HOOK_H
 #define PEERFS_OFFER_HOOK_H

@@ -10,7 +10,7 @@
 #include "bucket/s3_process.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
-#include "cli/members/sheet.h"
+#include "cli/members/recovery/sheet.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/store/file_bar.h"
 #include "cli/store/store_repair.h"

@@ -9,7 +9,7 @@ UNIT_TESTS += \
 	tests/unit/cli/test_http \
 	tests/unit/cli/test_own_question \
 	tests/unit/cli/test_output \
-	tests/unit/cli/test_place \
+	tests/unit/cli/test_folder_place \
 	tests/unit/cli/test_recovery_offer \
 	tests/unit/cli/test_show_checkpoints \
 	tests/unit/cli/test_show_purge \
@@ -28,7 +28,7 @@ tests_unit_cli_test_full_copy_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_http_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_own_question_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_output_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
-tests_unit_cli_test_place_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_folder_place_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_recovery_offer_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_checkpoints_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_purge_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_recovery_offer.c - which folders need the paper, and when set-up offers it */
-#include "cli/members/recovery_offer.h"
+#include "cli/members/paper/recovery_offer.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka wants the above first */

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: MIT
+/* invitations.c - list and cancel the open invitations of folders */
+#include "cli/members/invite/invitations.h"
+#include "cli/client/client.h"
+#include "cli/status/wording.h"
+#include "cli/term/output.h"
+#include "os/field.h"
+
+void invitations_print(const json_t *list)
+{
+	const json_t *entry;
+	size_t i;
+
+	json_array_foreach(list, i, entry)
+	{
+		const uint64_t left = field_number(entry, "uses") - field_number(entry, "used");
+		const char *person = field_text(entry, "person");
+
+		if (field_text(entry, "only_for")[0]) {
+			output_say("  %s  %s, offered to id/%.16s, from %s",
+				   field_text(entry, "id"), field_text(entry, "role"),
+				   field_text(entry, "only_for"), field_text(entry, "issuer"));
+			continue;
+		}
+		output_say("  %s  %s%s%s, from %s, %s left, until %s", field_text(entry, "id"),
+			   field_text(entry, "role"), person[0] ? ", for " : "", person,
+			   field_text(entry, "issuer"), format_count(left, "use", "uses").text,
+			   wording_time(field_number(entry, "expires_ms")).text);
+	}
+}
+
+void invitations_warn_of_old_admins(const json_t *folder)
+{
+	const json_t *admin;
+	size_t i;
+
+	json_array_foreach(json_object_get(folder, "other_admins"), i, admin)
+	{
+		if (field_flag(admin, "shares_invitations"))
+			continue;
+		output_warn(
+			"the admin %s %s an older version of peerfs. Its invitations are not "
+			"listed here, and can readmit a revoked device. Upgrade it, or run there: "
+			"peerfs invite %s --revoke",
+			field_text(admin, "name"),
+			field_flag(admin, "connected") ? "runs" : "may run",
+			output_quote(field_text(folder, "name")));
+	}
+}
+
+static void warn_of_absent_admins(const json_t *folder)
+{
+	const json_t *admin;
+	size_t i;
+
+	json_array_foreach(json_object_get(folder, "other_admins"), i, admin)
+	{
+		if (field_flag(admin, "shares_invitations") && !field_flag(admin, "connected"))
+			output_warn(
+				"the admin %s is not connected, and can admit devices to \"%s\" "
+				"until it learns of this",
+				field_text(admin, "name"), field_text(folder, "name"));
+	}
+}
+
+static void print_folder(const json_t *folder)
+{
+	const json_t *list = json_object_get(folder, "invitations");
+
+	output_say("%s: %s", field_text(folder, "name"),
+		   format_count(json_array_size(list), "open invitation", "open invitations").text);
+	invitations_print(list);
+}
+
+enum exits invitations_list(const json_t *folders)
+{
+	json_auto_t *results = json_array();
+	json_t *name;
+	size_t i;
+
+	json_array_foreach(folders, i, name)
+	{
+		json_auto_t *folder = NULL;
+		const enum exits x =
+			client_once(true, "invitations", json_pack("{s:O}", "name", name), &folder);
+
+		if (x)
+			return x;
+		if (!output_is_json())
+			print_folder(folder);
+		invitations_warn_of_old_admins(folder);
+		(void)json_array_append(results, folder);
+	}
+	output_set("folders", json_incref(results));
+	return EXIT_DONE;
+}
+
+static enum exits request_cancel(const char *folder, const char *id, json_t **ret)
+{
+	return client_once(true, id ? "uninvite_one" : "uninvite",
+			   json_pack("{s:s, s:s*}", "name", folder, "id", id), ret);
+}
+
+enum exits invitations_cancel_entry(const char *folder, const json_t *invitation)
+{
+	json_auto_t *answer = NULL;
+	const char *id = field_text(invitation, "id");
+	const enum exits x = request_cancel(folder, id, &answer);
+
+	if (x)
+		return x;
+	if (!field_number(answer, "revoked")) {
+		output_warn("the invitation %s has ended meanwhile. To see whether a device "
+			    "has used it, run: peerfs devices",
+			    id);
+		return EXIT_DONE;
+	}
+	output_say("cancelled the invitation %s to \"%s\"", id, folder);
+	warn_of_absent_admins(answer);
+	return EXIT_DONE;
+}
+
+enum exits invitations_cancel(const json_t *folders, const char *id)
+{
+	uint64_t count = 0;
+	const json_t *name;
+	size_t i;
+
+	json_array_foreach(folders, i, name)
+	{
+		json_auto_t *folder = NULL;
+		const enum exits x = request_cancel(json_string_value(name), id, &folder);
+
+		if (x)
+			return x;
+		count += field_number(folder, "revoked");
+		if (field_number(folder, "revoked"))
+			warn_of_absent_admins(folder);
+		if (id)
+			continue;
+		invitations_warn_of_old_admins(folder);
+		if (json_array_size(json_object_get(folder, "invitations")))
+			output_warn(
+				"\"%s\" still has open invitations, which only an admin can cancel",
+				json_string_value(name));
+	}
+	if (id && !count)
+		return client_fail(
+			EXIT_NO_SUCH,
+			"no open invitation has that ID. To see them, run: peerfs invite "
+			"--all --list");
+	output_say("%s %s", id ? "cancelled" : "revoked",
+		   format_count(count, "invitation", "invitations").text);
+	output_set("revoked", json_integer((json_int_t)count));
+	return EXIT_DONE;
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: MIT
+/* own_folders.c - let the user choose which existing folders their new computer gets */
+#include "cli/members/invite/own_folders.h"
+#include "base/bytes.h"
+#include "cli/client/peek.h"
+#include "cli/term/output.h"
+#include "codec/pairing.h"
+#include "os/field.h"
+#include <stdlib.h>
+
+static bool has_name(const json_t *names, const char *name)
+{
+	for (size_t k = 0; k < json_array_size(names); k++)
+		if (strcmp(json_string_value(json_array_get(names, k)), name) == 0)
+			return true;
+	return false;
+}
+
+json_t *own_folders_propose(const json_t *except)
+{
+	json_auto_t *status = peek_status();
+	json_t *list = json_array(), *folder;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "folders"), i, folder)
+	{
+		const char *proposal = field_text(folder, "for_own_computer");
+
+		if (!proposal[0]) /* An older daemon could not offer the folder afterwards. */
+			continue;
+		if (strcmp(proposal, "not_admin") == 0 ||
+		    field_flag(json_object_get(folder, "bucket"), "read_only"))
+			continue;
+		if (has_name(except, field_text(folder, "name")) ||
+		    json_array_size(list) == OFFERS_MAX)
+			continue;
+		(void)json_array_append_new(list, json_pack("{s:s, s:s, s:b}", "name",
+							    field_text(folder, "name"), "proposal",
+							    proposal, "chosen",
+							    strcmp(proposal, "included") == 0));
+	}
+	return list;
+}
+
+static const char *remark_on(const json_t *folder)
+{
+	if (field_is(folder, "proposal", "other_people"))
+		return "; it has other people";
+	if (field_is(folder, "proposal", "shared_computer"))
+		return "; it was created on another computer";
+	return "";
+}
+
+void own_folders_show(const json_t *list, const char *verb, FILE *to)
+{
+	const json_t *folder;
+	size_t i;
+
+	json_array_foreach(list, i, folder)
+	{
+		(void)fprintf(to, "%3zu  \"", i + 1);
+		output_escaped(to, bytes_text(field_text(folder, "name")));
+		(void)fprintf(to, "\" is %s%s\n", field_flag(folder, "chosen") ? verb : "left out",
+			      remark_on(folder));
+	}
+}
+
+bool own_folders_toggle(json_t *list, const char *line)
+{
+	char *end;
+	const unsigned long number = strtoul(line, &end, 10);
+	json_t *folder = number ? json_array_get(list, number - 1) : NULL;
+
+	if (!folder || end[strspn(end, " \t\r\n")])
+		return false;
+	field_set_flag(folder, "chosen", !field_flag(folder, "chosen"));
+	return true;
+}
+
+json_t *own_folders_chosen(const json_t *list)
+{
+	json_t *names = json_array(), *folder;
+	size_t i;
+
+	json_array_foreach(list, i, folder)
+	{
+		if (field_flag(folder, "chosen"))
+			(void)json_array_append(names, json_object_get(folder, "name"));
+	}
+	return names;
+}

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: MIT
+/*
+ * until.c - see until.h
+ *
+ * Only members obey a date, and only those whose release knows dates.  A device shows its release
+ * only in a session, and its bucket not at all, so only this device's bucket can be named.
+ */
+#include "cli/members/invite/until.h"
+#include "base/text.h"
+#include "cli/bucket/bucket_progress.h"
+#include "cli/client/client.h"
+#include "cli/client/locate.h"
+#include "cli/client/request.h"
+#include "cli/status/diagnose.h"
+#include "cli/status/show_dates.h"
+#include "cli/status/wording.h"
+#include "cli/term/output.h"
+#include "os/clock.h"
+#include "os/field.h"
+#include "os/when.h"
+
+enum exits until_parse(const char *text, int64_t *ret_ms)
+{
+	*ret_ms = 0;
+	if (!text || text_is_one_of(text_trim(bytes_text(text)), "never"))
+		return EXIT_DONE;
+	const char *reason = when_parse_future(text, clock_wall_ms(), ret_ms);
+
+	return reason ? client_fail(EXIT_USAGE, "invalid date \"%s\": %s", text, reason)
+		      : EXIT_DONE;
+}
+
+/* ---- who would still serve the device ---- */
+
+static bool ignores_dates(const json_t *member)
+{
+	return field_flag(member, "ignores_dates");
+}
+
+static bool has_unknown_release(const json_t *member)
+{
+	return !json_object_get(member, "ignores_dates") && !show_dates_has_ended(member);
+}
+
+/* Return the names of the matching members, except one device, as a new string. */
+static json_t *list_names(const json_t *members, const char *except,
+			  bool (*matches)(const json_t *member))
+{
+	json_t *names = json_string("");
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(members, i, member)
+	{
+		if (!field_is(member, "device", except) && matches(member))
+			wording_append(names, "%s%s", json_string_length(names) ? ", " : "",
+				       wording_member(member));
+	}
+	return names;
+}
+
+static void warn_about_folder(const json_t *peers, const char *folder, const char *device)
+{
+	json_auto_t *members = diagnose_other_members(peers, folder), *facts = json_object();
+	json_auto_t *older = list_names(members, device, ignores_dates);
+	json_auto_t *unknown = list_names(members, device, has_unknown_release);
+	const json_t *bucket = bucket_progress_add(facts, folder);
+
+	if (json_string_length(older))
+		output_warn("these members of \"%s\" ignore the date until they are upgraded: %s",
+			    folder, json_string_value(older));
+	if (json_string_length(unknown))
+		output_warn(
+			"these members of \"%s\" are not connected, and obey the date once they "
+			"have it, unless they are older than 0.8.0: %s",
+			folder, json_string_value(unknown));
+	if (bucket)
+		output_warn(
+			"the bucket %s ignores the date. If that device has its credentials, it "
+			"can read \"%s\" there until it is retired",
+			field_text(bucket, "url"), folder);
+}
+
+/* device is an ID, or "" for one that has yet to join. */
+static void warn_about_servers(const json_t *folders, const char *device)
+{
+	json_auto_t *peers = locate_ask_daemon("peers");
+
+	for (size_t i = 0; i < json_array_size(folders); i++)
+		warn_about_folder(peers, json_string_value(json_array_get(folders, i)), device);
+}
+
+void until_announce(const json_t *folders, int64_t until_ms)
+{
+	if (!until_ms)
+		return;
+	output_warn("the new device's access will end on %s",
+		    show_dates_format((uint64_t)until_ms).text);
+	warn_about_servers(folders, "");
+}
+
+/* ---- the command ---- */
+
+static void print_dates(const json_t *answer)
+{
+	const uint64_t until_ms = field_number(answer, "until_ms");
+	const char *name = field_text(answer, "name");
+	const json_t *folder;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "folders"), i, folder)
+	{
+		if (until_ms)
+			output_say("%s has access to \"%s\" until %s", name,
+				   json_string_value(folder), show_dates_format(until_ms).text);
+		else
+			output_say("%s has access to \"%s\" without an end", name,
+				   json_string_value(folder));
+	}
+	json_array_foreach(json_object_get(answer, "unchanged"), i, folder)
+	{
+		if (until_ms)
+			output_say("%s still has no date in \"%s\". To set one, name that folder.",
+				   name, json_string_value(folder));
+	}
+}
+
+enum exits until_set(const char *device, const char *date, const char *folder)
+{
+	json_auto_t *answer = NULL;
+	const json_t *failure;
+	int64_t until_ms;
+	size_t i;
+	enum exits x = until_parse(date, &until_ms);
+
+	if (x)
+		return x;
+	x = client_once(false, "until",
+			json_pack("{s:o, s:I, s:s*}", "device", output_text(device), "until_ms",
+				  (json_int_t)until_ms, "folder", folder),
+			&answer);
+	if (x)
+		return x;
+	request_print(answer, print_dates);
+	if (until_ms)
+		warn_about_servers(json_object_get(answer, "folders"),
+				   field_text(answer, "device"));
+	json_array_foreach(json_object_get(answer, "failed"), i, failure)
+	{
+		x = client_fail(EXIT_PARTLY, "%s", json_string_value(failure));
+	}
+	return x;
+}
