@@ -136,14 +136,15 @@ static bool is_relayed_from_thief(const struct mine *m, const struct paper *pape
  * so that no concerns its next user. */
 static bool has_parted_before(const struct mine *m, const struct device_id *device, uint64_t no_ms)
 {
+	uint64_t parted_ms = 0; /* Of several removals, the last has parted them. */
+
 	for (size_t k = 0; k < m->facts.endings_count; k++) {
 		const struct mine_ending *e = &m->facts.endings[k];
 
-		if (e->cause == MINE_PARTED && device_equal(&e->device, device) &&
-		    e->removal.time_ms < no_ms)
-			return true;
+		if (e->cause == MINE_PARTED && device_equal(&e->device, device))
+			parted_ms = MAX(parted_ms, e->removal.time_ms);
 	}
-	return false;
+	return parted_ms && parted_ms < no_ms;
 }
 
 static bool is_disowned(const struct mine *m, const struct device_id *device)
@@ -187,17 +188,31 @@ static bool disowns_self(const struct mine *m, const struct device_id *device)
 	return false;
 }
 
+/* Return true if the user has revoked a device.  Another person's revocation says nothing. */
+static bool is_revoked_by_user(const struct mine *m, const struct device_id *device)
+{
+	for (size_t k = 0; k < m->facts.endings_count; k++) {
+		const struct mine_ending *e = &m->facts.endings[k];
+
+		if (e->cause == MINE_REVOKED && device_equal(&e->device, device) &&
+		    e->removal.is_in_force)
+			return true;
+	}
+	return false;
+}
+
 /* Return true if either side has said no.  A revoked computer may be a thief's. */
 static bool is_estranged(const struct mine *m, const struct device_id *device)
 {
-	if (mine_describe(m, device).standing == STANDING_REVOKED)
+	if (is_revoked_by_user(m, device))
 		return false;
 	return is_disowned(m, device) || disowns_self(m, device);
 }
 
-/* Return true if a device is in each folder of the paper that this computer still has. */
-static bool has_all_folders(const struct mine *m, const struct paper *paper,
-			    const struct device_id *device)
+/* Return true if this computer has a folder of the paper that a device lacks.  If device is NULL,
+ * any folder of the paper counts. */
+static bool has_folder_without(const struct mine *m, const struct paper *paper,
+			       const struct device_id *device)
 {
 	for (size_t k = 0; k < m->facts.folders_count; k++) {
 		const struct membership *folder = &m->facts.folders[k];
@@ -206,16 +221,16 @@ static bool has_all_folders(const struct mine *m, const struct paper *paper,
 			continue;
 		if (membership_role(folder, &paper->key) != ROLE_ADMIN)
 			continue;
-		if (membership_role(folder, device) == ROLE_NONE)
-			return false;
+		if (!device || membership_role(folder, device) == ROLE_NONE)
+			return true;
 	}
-	return true;
+	return false;
 }
 
 static bool is_former_users(const struct mine *m, const struct paper *paper,
 			    const struct device_id *device)
 {
-	return is_estranged(m, device) && has_all_folders(m, paper, device);
+	return is_estranged(m, device) && !has_folder_without(m, paper, device);
 }
 
 bool paper_mine_is_handed_down(const struct mine *m, const struct paper *paper)
@@ -226,6 +241,9 @@ bool paper_mine_is_handed_down(const struct mine *m, const struct paper *paper)
 	 * the paper.  It is the one that has given up folders, and has kept only shared ones. */
 	if (!paper->has_left_folder)
 		return false;
+	/* A no is forgotten with the last folder that the two share. */
+	if (!m->facts.lacks_folders && !has_folder_without(m, paper, NULL))
+		return true;
 	for (size_t k = 0; k < m->facts.answers_count; k++)
 		if (is_former_users(m, paper, &m->facts.answers[k].device))
 			return true;

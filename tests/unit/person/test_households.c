@@ -91,8 +91,6 @@ static void step_pair_nas(struct story *s, enum person p)
 	story_wake_all(s);
 	s->uses_nas[p] = true;
 	story_pair_own(s, pick(s, p, NULL), p, s->nas);
-	if (s->uses_nas[!p] && has_inherited(s->nas)) /* See "Limits" in src/person/README.md. */
-		story_introduce_by_hand(s, (enum person) !p);
 }
 
 static void step_print(struct story *s, enum person p)
@@ -115,7 +113,7 @@ static void step_share(struct story *s, enum person p)
 	TELL(s, "%zu shares folder %zu, %s", home_number(founder), folder,
 	     is_asked ? "asked" : "unasked");
 	s->folder_owner[folder] = p;
-	if (home_trusts_paper(founder) && story_chance(s, 2))
+	if (home_trusts_paper(founder) && folder % 2)
 		home_give_paper(founder, folder, &founder->paper.key);
 	EACH (c, s) {
 		if (c == founder || story_owner_of(s, c) > BOTH || (c == s->nas && !s->uses_nas[p]))
@@ -568,11 +566,10 @@ static void check_fire(struct story *s, enum person p)
 static void run(uint64_t seed, bool is_told)
 {
 	static void (*const steps[])(struct story * s, enum person p) = {
-		step_create,       step_pair,        step_pair,        step_pair_nas,
-		step_print,        step_share,       step_team,        step_replace,
-		step_hand_down,    step_theft,       step_sleep,       step_stop_sharing,
-		step_give_away,    step_pair_at_nas, step_early_theft, step_type_paper_at_nas,
-		step_give_to_child};
+		step_create,    step_pair,        step_pair,        step_pair_nas,
+		step_print,     step_share,       step_team,        step_replace,
+		step_hand_down, step_theft,       step_sleep,       step_stop_sharing,
+		step_give_away, step_pair_at_nas, step_early_theft, step_type_paper_at_nas};
 	struct story s;
 
 	if (seed <= SEEDS_SCRIPTED)
@@ -585,6 +582,10 @@ static void run(uint64_t seed, bool is_told)
 		if (story_chance(&s, 3))
 			story_check_all(&s);
 	}
+	story_check_all(&s);
+	for (enum person p = ALICE; p < PEOPLE; p++)
+		if (story_chance(&s, 2))
+			step_give_to_child(&s, p);
 	story_check_all(&s);
 	check_outdated_survivor(&s, (enum person)rng_below(&s.rng, PEOPLE));
 	for (enum person p = ALICE; p < PEOPLE; p++)

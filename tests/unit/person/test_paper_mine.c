@@ -146,6 +146,16 @@ static void a_revoked_computers_no_counts_for_nothing(void **state)
 	assert_true(home_trusts_paper(lap));
 }
 
+static void leaving_all_its_folders_ends_the_trust_in_a_paper(void **state)
+{
+	(void)state;
+	print_on(lap);
+	home_admit(bob, home_create(bob), lap, ROLE_WRITER);
+	home_leave(lap, docs);
+	assert_true(lap->paper.exists);
+	assert_false(home_trusts_paper(lap));
+}
+
 static void only_an_own_computer_among_other_people_is_an_heir(void **state)
 {
 	(void)state;
@@ -173,6 +183,7 @@ int main(void)
 		STORY(the_sources_no_ends_the_trust_until_it_is_taken_back),
 		STORY(the_words_confirm_a_paper_after_a_no),
 		STORY(a_revoked_computers_no_counts_for_nothing),
+		STORY(leaving_all_its_folders_ends_the_trust_in_a_paper),
 		STORY(only_an_own_computer_among_other_people_is_an_heir),
 	};
 
