@@ -40,7 +40,7 @@ VARYING = {
     "process": r"(?<=, process )\d+",
     "free_space": SIZE + r"(?= free$| free[);]| are free)",
     # Each folder has its own chunk boundaries, and changes are batched by time.
-    "store_size": rf"(?:(?<=Store    )|(?<=store of \"Documents\" \()|(?<=journal: intact, )){SIZE}",
+    "store_size": r'(?:(?<=Store    )|(?<=store of "Documents" \()|(?<=journal: intact, ))' + SIZE,
     # The parts of a store depend on when background work ran.
     "store_parts": r"(?:^ +[\d.]+ (?:bytes?|[KMGT]iB)  [a-z].*\n)+",
     "freed": rf"(?:(?<=: freed )|(?<=the store takes )){SIZE}",

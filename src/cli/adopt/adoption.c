@@ -207,8 +207,7 @@ static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 				   r->source);
 	if (!r->move && s->is_repeat)
 		output_say("all %soriginals have been adopted. To remove them once the folder is "
-			   "safe, "
-			   "run: peerfs mount %s --remove-originals",
+			   "safe, run: peerfs mount %s --remove-originals",
 			   job->report.outdated ? "other " : "", r->folder);
 	else if (!r->move)
 		output_say("the originals stay in %s until the folder is safe and you remove them",

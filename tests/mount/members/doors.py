@@ -132,8 +132,9 @@ class Household:
         buttons = []
 
         def shows_button():
+            action = {"kind": "ACCEPT_OFFER", "operands": [offer["id"]]}
             buttons[:] = [button["id"] for button in page.call("overview")["buttons"]
-                          if button["action"] == {"kind": "ACCEPT_OFFER", "operands": [offer["id"]]}]
+                          if button["action"] == action]
             return buttons
 
         eventually(shows_button)

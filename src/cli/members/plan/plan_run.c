@@ -427,8 +427,7 @@ static void advise_script(const struct plan *p)
 
 	if (!is_for_others && paper_plan_is_left_out(p->given))
 		output_warn("your recovery paper does not cover \"%s\", because create did not run "
-			    "directly "
-			    "at a terminal. To add it, run: peerfs recovery --paper %s",
+			    "directly at a terminal. To add it, run: peerfs recovery --paper %s",
 			    name, output_quote(name));
 	for (size_t k = 0; k < json_array_size(own); k++) {
 		const char *computer = field_text(json_array_get(own, k), "name");
