@@ -392,6 +392,7 @@ static bool find_editor(struct content *c, const struct save *save, struct overt
 /* Return true if the saver has read or saved the visible version itself. */
 static bool has_version(const struct save *save)
 {
+	assert(save->load);
 	const struct loads_version saved = save->load->saved;
 
 	if (dot_compare(save->load->read.dot, save->version) == 0)

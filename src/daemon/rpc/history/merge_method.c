@@ -15,8 +15,8 @@ static const char *const refusal_texts[MERGE_FAILED] = {
 	[MERGE_NO_BASE] = "the history does not show which version both sides started from",
 	[MERGE_TOO_LARGE] = "it is larger than 1 MiB",
 	[MERGE_OVERLAPS] = "it overlaps an earlier conflict, so deleted text could come back",
-	[MERGE_SHARED_EDIT] = "both sides may have had an edit that their common version lacks, so "
-			      "deleted text could come back",
+	[MERGE_SHARED_EDIT] =
+		"both sides may share an edit that their base lacks, so deleted text could return",
 	[MERGE_XATTRS_DIFFER] =
 		"an ACL or extended attribute differs between the sides. Make it equal first",
 	[MERGE_CLAIMED] = "another device has claimed it",
