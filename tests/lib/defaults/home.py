@@ -132,11 +132,15 @@ class Home:
             self.remove_originals()
         self.clock.run(STEP)
 
+    def excuse_empty_store(self):
+        """Give the laptop the space that the store of a second folder takes."""
+        programs = self.laptop.home + "/programs"
+        os.truncate(programs, os.path.getsize(programs) - EMPTY_STORE)
+
     def add_films(self):
         """Share an empty second folder.  The desktop stores it on a large disk of its own."""
         desktop, laptop = self.computers
-        programs = laptop.home + "/programs"
-        os.truncate(programs, os.path.getsize(programs) - EMPTY_STORE)
+        self.excuse_empty_store()
         creating = Terminal(desktop, "create", "films", desktop.films,
                             "--store", desktop.home + "-films")
         print(creating.accept_defaults().finish())

@@ -103,6 +103,7 @@ def grown_offer(home):
     home.until(lambda: not desktop.status("films")["files_unsealed"], "the films")
     Terminal(laptop, "join", "--offer", "films", laptop.home + "/Films").accept_defaults().finish()
     assert not laptop.status("films")["keeps"]
+    home.excuse_empty_store()
     home.write(desktop, "new")
     yield from ()
 

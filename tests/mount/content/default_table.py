@@ -24,6 +24,8 @@ USUAL_CELLS = """
 
 def cells():
     for desktop, laptop, life in itertools.product([*DISKS, "tight"], DISKS, LIVES):
+        if desktop == "tight" and life in ("from_0.4.0", "from_0.5.0", "from_0.6.0"):
+            continue  # These releases refuse to adopt the files there.
         name = f"{desktop}-{laptop}-{life}"
         marks = [pytest.mark.slow(6), *(() if name in USUAL_CELLS else [pytest.mark.full])]
         yield pytest.param((desktop, laptop), life, id=name, marks=marks)
