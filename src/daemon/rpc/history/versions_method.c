@@ -10,12 +10,14 @@
 #include "os/ctl.h"
 #include "replica/plans/past_path.h"
 #include "replica/special/trash_path.h"
+#include "replica/transfer/mapping.h"
 #include "replica/tree/query/saves.h"
 #include "replica/tree/write/recreate.h"
 #include <stdlib.h>
 
 #define PAGE_NAMES 256 /* looked at under one lock */
 #define LISTED_MAX 10000 /* names of one directory in an answer */
+#define COUNTED_MAX 65536 /* chunks of one version; the rest is estimated from them */
 
 struct page {
 	const char *after;
@@ -47,10 +49,32 @@ static const char *state_text(enum past_state s)
 	return (unsigned)s < ARRAY_LEN(names) ? names[s] : "";
 }
 
-static json_t *version_json(struct node *n, const struct past_version *p)
+/* Count the bytes of a version that are on this device.  Yields the lock before each step. */
+static enum err count_local(struct host *h, struct bytes manifest, uint64_t *ret)
 {
+	const uint64_t size = manifest_size(manifest);
+	struct mapping_count count = {0};
+	enum err e;
+
+	do {
+		host_yield(h);
+		e = node_count_local(host_node(h), manifest, &count);
+	} while (e == ERR_AGAIN && count.chunks < COUNTED_MAX);
+	if (e != ERR_AGAIN) {
+		*ret = count.here;
+		return e;
+	}
+	*ret = count.here >= count.off ? size : size / count.off * count.here;
+	return ERR_OK;
+}
+
+/* Describe a version.  Yields the lock. */
+static json_t *version_json(struct host *h, const struct past_version *p)
+{
+	uint64_t local;
+	const bool is_counted = !count_local(h, past_bytes(p), &local);
+	struct node *n = host_node(h);
 	json_t *o = json_object();
-	uint64_t size = manifest_size(past_bytes(p)), local;
 
 	add_ms(o, "time_ms", p->shown_ms);
 	add_ms(o, "written_ms", p->written_ms);
@@ -59,8 +83,8 @@ static json_t *version_json(struct node *n, const struct past_version *p)
 	field_set_flag(o, "restorable", p->state != PAST_CURRENT && p->state != PAST_COPY);
 	if (p->is_unfinished)
 		field_set_flag(o, "unfinished", true);
-	field_set_number(o, "size", size);
-	if (!node_local_bytes(n, past_bytes(p), &local))
+	field_set_number(o, "size", manifest_size(past_bytes(p)));
+	if (is_counted)
 		field_set_number(o, "local", local);
 	add_ms(o, "mtime_ms", p->mtime_ns / 1000000);
 	if (p->until_ms)
@@ -305,14 +329,14 @@ static json_t *list_others(struct node *n, const struct past_dir *parent, struct
 }
 
 /* Put a version of a conflict name into the list of its file, unless it is there already. */
-static void add_conflict_version(struct node *n, json_t *list, struct past_version p,
+static void add_conflict_version(struct host *h, json_t *list, struct past_version p,
 				 struct bytes name)
 {
 	if (p.state == PAST_CURRENT)
 		p.state = PAST_COPY;
 	if (p.state == PAST_REMOVED)
 		p.state = PAST_DROPPED;
-	json_t *new = version_json(n, &p), *old;
+	json_t *new = version_json(h, &p), *old;
 	size_t i, position = 0;
 
 	json_array_foreach(list, i, old)
@@ -328,8 +352,8 @@ static void add_conflict_version(struct node *n, json_t *list, struct past_versi
 	(void)json_array_insert_new(list, position, new);
 }
 
-/* Add the versions of the other files that have competed for a name.  Call it under the lock. */
-static enum err add_conflict_versions(struct node *n, const struct past_dir *parent,
+/* Add the versions of the other files that have competed for a name.  Yields the lock. */
+static enum err add_conflict_versions(struct host *h, const struct past_dir *parent,
 				      struct bytes name, json_t *list)
 {
 	uint8_t buffer[NAME_BYTES_MAX];
@@ -339,14 +363,17 @@ static enum err add_conflict_versions(struct node *n, const struct past_dir *par
 	for (uint32_t names = 0; !e && names < PAST_VERSIONS_MAX; names++) {
 		struct past_versions l = {0};
 
-		e = past_next_conflict_name(node_view(n), parent, name, buffer, &other.len);
+		host_yield(h);
+		struct view *v = node_view(host_node(h));
+
+		e = past_next_conflict_name(v, parent, name, buffer, &other.len);
 		if (e)
 			break;
 		if (memmem(other.at, other.len, SAVES_MERGING, strlen(SAVES_MERGING)))
 			continue;
-		e = past_versions(node_view(n), parent, other, &l);
+		e = past_versions(v, parent, other, &l);
 		for (uint32_t i = 0; !e && i < l.count; i++)
-			add_conflict_version(n, list, l.at[i], other);
+			add_conflict_version(h, list, l.at[i], other);
 		past_versions_fini(&l);
 		while (json_array_size(list) > PAST_VERSIONS_MAX)
 			(void)json_array_remove(list, PAST_VERSIONS_MAX);
@@ -357,9 +384,10 @@ static enum err add_conflict_versions(struct node *n, const struct past_dir *par
 }
 
 /* Under the lock: what is or was last at a path goes into o, and the versions of a file; dir: where
- * to list what ended in it. */
-static enum err add_versions(struct node *n, const char *rest, json_t *o, struct past_dir *dir)
+ * to list what ended in it.  The lock is yielded after the file's versions have been copied. */
+static enum err add_versions(struct host *h, const char *rest, json_t *o, struct past_dir *dir)
 {
+	struct node *n = host_node(h);
 	struct past_versions l = {0};
 	struct past_entry x = {.type = TYPE_DIR}, in;
 	struct past_dir parent;
@@ -381,16 +409,16 @@ static enum err add_versions(struct node *n, const char *rest, json_t *o, struct
 	if (x.type == TYPE_DIR)
 		return ERR_OK;
 	dir->count = 0;
-	json_t *list = json_array();
+	json_t *list = json_array(), *others = list_others(n, &parent, name);
 
 	e = past_shown_versions(node_view(n), &parent, name, &l);
 	for (uint32_t i = 0; i < l.count && !e; i++)
-		(void)json_array_append_new(list, version_json(n, &l.at[i]));
+		(void)json_array_append_new(list, version_json(h, &l.at[i]));
 	past_versions_fini(&l);
 	if (!e)
-		e = add_conflict_versions(n, &parent, name, list);
+		e = add_conflict_versions(h, &parent, name, list);
 	field_set(o, "versions", list);
-	field_set(o, "ended", list_others(n, &parent, name));
+	field_set(o, "ended", others);
 	return e == ERR_NOENT && x.type != TYPE_FILE ? ERR_OK : e;
 }
 
@@ -407,7 +435,7 @@ static enum exits on_versions(struct asked *a)
 	field_set(o, "folder", tell_text(a->folder->name));
 	field_set(o, "mount", json_stringn(a->path, (size_t)(a->rest - a->path)));
 	host_lock(a->folder->host);
-	enum err e = add_versions(host_node(a->folder->host), a->rest, o, &dir);
+	enum err e = add_versions(a->folder->host, a->rest, o, &dir);
 	const bool awaits_history = checkpoint_status_awaits_history(host_node(a->folder->host));
 
 	host_unlock(a->folder->host);
