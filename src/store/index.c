@@ -1052,7 +1052,9 @@ static enum err merge_if_large(struct index *x, unsigned part, bool is_forced)
 	/* The estimate also counts rows that were replaced or deleted since. */
 	if (is_forced ? !young && !x->runs.runs[part]
 		      : young < runset_young_limit(&x->runs, part) / 2) {
+		lock_node(x);
 		x->runs.young_bytes[part] = young;
+		unlock_node(x);
 		return ERR_OK;
 	}
 	auto_fd dir = open_directory(x);
@@ -1466,10 +1468,28 @@ static enum err rewrite_runs(struct index *x)
 	return parts ? force_merges(x, parts) : ERR_OK;
 }
 
+/* Rewrite the runs that may have many deleted rows, and then compact LMDB if that halves it. */
+static enum err shrink(struct index *x)
+{
+	enum err e = flush_once(x, COMPACT_IF_SPARSE);
+
+	if (e)
+		return e;
+	x->lock(x->lock_arg);
+	/* A merge that is due would postpone the compaction. */
+	const uint32_t parts = runset_outdated_parts(&x->runs) | due_parts(x);
+
+	x->unlock(x->lock_arg);
+	const enum err merged = parts ? force_merges(x, parts) : ERR_OK;
+
+	e = flush_once(x, COMPACT_IF_HALVED);
+	return e ? e : merged;
+}
+
 enum err index_compact(struct index *x, bool always)
 {
 	if (!always)
-		return flush_once(x, COMPACT_IF_HALVED);
+		return shrink(x);
 	const enum err e = rewrite_runs(x);
 
 	return e ? e : flush_once(x, COMPACT_ALWAYS);

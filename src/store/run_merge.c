@@ -89,7 +89,7 @@ static int scan_next(struct source *s, struct run_merge_scan *scan, struct block
 		memcpy(scan->key, ret->key.at, ret->key.len);
 		scan->key_len = ret->key.len;
 		if (!is_part || runset_takes(ret->key)) {
-			scan->bytes += ret->key.len + ret->value.len;
+			scan->bytes += runset_young_weight(ret->key, ret->value);
 			return 0;
 		}
 	}

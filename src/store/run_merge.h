@@ -21,7 +21,7 @@
 struct run_merge_scan { /* set part, and zero the rest */
 	unsigned part;
 	bool is_done;
-	uint64_t bytes; /* of the rows so far */
+	uint64_t bytes; /* of the rows so far, by runset_young_weight() */
 	size_t key_len;
 	uint8_t key[KV_KEY_MAX]; /* the scan continues after it */
 };

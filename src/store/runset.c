@@ -11,6 +11,7 @@
  */
 #include "store/runset.h"
 #include "base/hash.h"
+#include "codec/manifest.h"
 #include "replica/db/schema.h"
 #include "store/run_files.h"
 
@@ -19,6 +20,8 @@
 #define PART_WIDTH (256 / RUNSET_PARTS) /* values of the first byte of a hash */
 #define YOUNG_BYTES_MIN (UINT64_C(256) << 10)
 #define YOUNG_SCALE (UINT64_C(32) << 10) /* see runset_young_limit() */
+#define NODE_BYTES_TYPICAL ((uint64_t)(MANIFEST_NODE_MASK + 1) * ENTRY_BYTES)
+#define OUTDATED_SHARE 8 /* young rows of an eighth of a run's size are worth its rewriting */
 
 static_assert(TABLE_NODE < TABLE_PIECE && TABLE_PIECE < TABLE_KNOWN, "the order of the tables");
 
@@ -168,6 +171,27 @@ uint64_t runset_young_limit(const struct runset *set, unsigned part)
 	return MAX(YOUNG_BYTES_MIN, square_root(run_bytes(set->runs[part]) * YOUNG_SCALE));
 }
 
+uint64_t runset_young_weight(struct bytes key, struct bytes value)
+{
+	/* The rows of the other hashed tables are not much longer than their keys. */
+	if (!value.len && key.at[0] == TABLE_NODE)
+		return key.len + NODE_BYTES_TYPICAL;
+	return key.len + value.len;
+}
+
+uint32_t runset_outdated_parts(const struct runset *set)
+{
+	uint32_t parts = 0;
+
+	for (unsigned part = 0; part < RUNSET_PARTS; part++) {
+		const struct run *run = set->runs[part];
+
+		if (run && set->young_bytes[part] > run_bytes(run) / OUTDATED_SHARE)
+			parts |= UINT32_C(1) << part;
+	}
+	return parts;
+}
+
 /* Count one change, and add it to *tombstones if it needs one (I2). */
 static int note_change(struct runset *set, struct block_row change, struct map **tombstones)
 {
@@ -177,12 +201,12 @@ static int note_change(struct runset *set, struct block_row change, struct map *
 
 	if (shelf_puts(change.value, &value)) {
 		assert(value.len > 0);
-		set->young_bytes[part] += change.key.len + value.len;
+		set->young_bytes[part] += runset_young_weight(change.key, value);
 		return 0;
 	}
 	if (!run_may_have(set->runs[part], change.key))
 		return 0;
-	set->young_bytes[part] += change.key.len;
+	set->young_bytes[part] += runset_young_weight(change.key, bytes_text(""));
 	if (!*tombstones)
 		*tombstones = map_new();
 	return !*tombstones || map_put(*tombstones, change.key, BYTES_OF(put_empty)) ? ENOMEM : 0;

@@ -50,6 +50,10 @@ enum err runset_remove_others(const struct runset *set, int dir);
 uint64_t runset_bytes(const struct runset *set); /* of all its files */
 /* Return the size of a part's young rows at which a merge is due. */
 uint64_t runset_young_limit(const struct runset *set, unsigned part);
+/* Return what a young row adds to that size.  A tombstone also counts for the row that it hides. */
+uint64_t runset_young_weight(struct bytes key, struct bytes value);
+/* Return the parts whose runs a merge could shrink noticeably, as bits. */
+uint32_t runset_outdated_parts(const struct runset *set);
 
 /* Apply changes like shelf_change(), but leave tombstones, and count the young rows. */
 int runset_change(struct runset *set, const struct shelf *db, MDB_txn *txn,

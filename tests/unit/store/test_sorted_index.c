@@ -22,6 +22,7 @@
 #define OK(call) assert_int_equal((call), ERR_OK)
 #define LAYOUT 3
 #define VALUE_MAX 9000 /* more than a block */
+#define NODE_BYTES 5000
 #define DUE_ROWS 300 /* of 1,000 bytes each make a merge due */
 
 static pthread_mutex_t node_lock = PTHREAD_ERRORCHECK_MUTEX_INITIALIZER_NP;
@@ -442,7 +443,7 @@ static void test_a_compaction_erases_deleted_rows(void **state)
 	put(BYTES_OF(secret.b), VALUE_MAX); /* so that it is also the bound of a block */
 	OK(index_merge(x));
 	del(BYTES_OF(secret.b));
-	OK(index_compact(x, false));
+	OK(index_flush(x));
 	assert_true(files_contain(trace));
 	OK(index_compact(x, true));
 	assert_false(files_contain(trace));
@@ -461,6 +462,60 @@ static void test_a_compaction_erases_deleted_rows(void **state)
 	assert_true(files_contain(trace));
 	OK(index_compact(x, true));
 	assert_false(files_contain(trace));
+}
+
+/* Put nodes of a usual size into one run, and delete the first of them. */
+static void delete_merged_nodes(unsigned count, unsigned deleted)
+{
+	for (unsigned n = 0; n < count; n++) {
+		const struct key key = key_of(TABLE_NODE, n, 1);
+
+		put(BYTES_OF(key.b), NODE_BYTES);
+	}
+	OK(index_merge(x));
+	merges = 0;
+	for (unsigned n = 0; n < deleted; n++) {
+		const struct key key = key_of(TABLE_NODE, n, 1);
+
+		del(BYTES_OF(key.b));
+	}
+}
+
+static void expect_nodes_in_run(unsigned count)
+{
+	struct aside_path path;
+	struct stat st;
+
+	assert_int_equal(count_runs(&path), 1);
+	assert_int_equal(stat(path.text, &st), 0);
+	assert_int_equal(st.st_size / NODE_BYTES, count);
+	OK(compare_all());
+}
+
+static void test_many_deleted_nodes_are_freed_unasked(void **state)
+{
+	(void)state;
+	delete_merged_nodes(100, 90);
+	OK(index_flush(x));
+	expect_nodes_in_run(10);
+}
+
+static void test_a_compaction_frees_deleted_nodes(void **state)
+{
+	(void)state;
+	delete_merged_nodes(20, 10);
+	OK(index_flush(x));
+	expect_nodes_in_run(20);
+	OK(index_compact(x, false));
+	expect_nodes_in_run(10);
+}
+
+static void test_a_compaction_leaves_a_run_with_few_deletions(void **state)
+{
+	(void)state;
+	delete_merged_nodes(20, 1);
+	OK(index_compact(x, false));
+	assert_int_equal(merges, 0);
 }
 
 /* Open the index after damage.  It must report that, at once or during a scan, and remove itself.
@@ -629,6 +684,9 @@ int main(void)
 		TEST(test_an_older_index_is_converted),
 		TEST(test_a_merge_waits_for_space),
 		TEST(test_a_compaction_erases_deleted_rows),
+		TEST(test_many_deleted_nodes_are_freed_unasked),
+		TEST(test_a_compaction_frees_deleted_nodes),
+		TEST(test_a_compaction_leaves_a_run_with_few_deletions),
 		TEST(test_all_damage_is_reported),
 		TEST(test_a_missing_list_is_damage),
 		TEST(test_an_older_run_is_damage),
