@@ -4,6 +4,7 @@
 Each trace of page_traces.py is replayed on a laptop, and the NAS receives every measured version.
 """
 
+import contextlib
 import filecmp
 import json
 import os
@@ -49,9 +50,14 @@ def write_pages(path: Path, pages: Pages) -> None:
         os.fsync(file)
 
 
-def pack_bytes(device: Peerfs) -> int:
-    packs = device.storage / "data/folders" / FOLDER / "packs"
-    return sum(path.stat().st_size for path in packs.iterdir())
+def store_bytes(device: Peerfs) -> int:
+    """Return the size of the whole store.  A version also adds to the journal and the index."""
+    total = 0
+    for directory, _, names in os.walk(device.storage / "data/folders" / FOLDER):
+        for name in names:
+            with contextlib.suppress(FileNotFoundError):  # The daemon is running.
+                total += os.lstat(os.path.join(directory, name)).st_size
+    return total
 
 
 def replay(one: Household, name: str, versions: list[Pages], expected: Path) -> None:
@@ -87,7 +93,8 @@ def measure_trace(one: Household, trace: Trace, expected: Path) -> None:
     def counters() -> dict[str, float]:
         mib = {"traffic": one.network.traffic()}
         if isinstance(one, PeerfsHousehold):
-            mib |= {"laptop": pack_bytes(one.first) / MIB, "keeper": pack_bytes(one.keeper) / MIB}
+            mib["laptop"] = store_bytes(one.first) / MIB
+            mib["keeper"] = store_bytes(one.keeper) / MIB
         return mib
 
     prepare(one, trace, expected)
