@@ -107,7 +107,9 @@ void answer_fill(const struct mount *m, uint64_t ino, const struct node_stat *s,
 	ret->st_rdev = a->rdev;
 	ret->st_size = a->type == TYPE_SYMLINK ? (off_t)a->target.len : (off_t)s->size;
 	ret->st_blocks = (blkcnt_t)s->blocks;
-	ret->st_blksize = MOUNT_BLOCK;
+	/* cp(1) sizes its buffer by the new file.  A reader with such a buffer would download more.
+	 */
+	ret->st_blksize = a->type == TYPE_FILE && !s->size ? MOUNT_WRITE_MAX : MOUNT_BLOCK;
 	ret->st_mtim = from_ns(s->mtime_ns);
 	ret->st_ctim = from_ns(s->ctime_ns);
 	ret->st_atim = from_ns(s->atime_ns);

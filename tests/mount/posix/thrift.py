@@ -44,6 +44,15 @@ def contents(make):
     assert read(a.path("copy")) == data
 
 
+def buffers(make):
+    """Programs get a large buffer for a new file, but not for one that they might download."""
+    a = alone(make)
+    with open(a.path("f"), "wb", buffering=0) as f:
+        assert os.fstat(f.fileno()).st_blksize == 1 << 20
+        f.write(b"text")
+    assert os.stat(a.path("f")).st_blksize == 128 << 10
+
+
 def names(make):
     """Attributes come with the names, the kernel keeps both and what is not there; open files take no
     descriptors."""
