@@ -22,6 +22,7 @@
 #include "folder/plain_journal.h"
 #include "replica/content/extents.h"
 #include "replica/parts/fs/node_plain.h"
+#include "store/writeback.h"
 #include <pthread.h>
 
 #define MUTEXES 64
@@ -469,6 +470,9 @@ enum err plain_write(struct plain *p, struct inode_id inode, struct bytes data, 
 {
 	struct target t = {.id.inode = inode, .file = ev->write.file};
 
+	if (writeback_must_sync(plaindir_unsynced_bytes(p->dir), data.len))
+		(void)!files_sync(
+			p->c.files); /* The write itself reports a full or broken store. */
 	(void)pthread_mutex_lock(mutex_of(p, inode));
 	const enum err e = write_locked(p, &t, data, ev);
 

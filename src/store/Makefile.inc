@@ -33,4 +33,5 @@ libsys_a_SOURCES += \
 	src/store/storefs.c src/store/storefs.h \
 	src/store/suspect.c src/store/suspect.h \
 	src/store/tablefile.c src/store/tablefile.h \
-	src/store/usage.c src/store/usage.h
+	src/store/usage.c src/store/usage.h \
+	src/store/writeback.c src/store/writeback.h

@@ -20,6 +20,7 @@
 #include "os/pagecache.h"
 #include "os/report.h"
 #include "store/fdcache.h"
+#include "store/writeback.h"
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -245,6 +246,8 @@ enum err datalog_write(struct datalog *d, struct bytes data, uint64_t *addr)
 	/* const is cast away for struct iovec alone, which serves readv() too */
 	struct iovec all = {.iov_base = (void *)(uintptr_t)data.at, .iov_len = data.len};
 	enum err e = fdio_write(range.fd, &all, 1, range.used);
+	if (!e)
+		writeback_start(range.fd, range.used, data.len);
 	write_done(d, &range, (uint32_t)data.len, e);
 	if (e && e != ERR_NOSPC) {
 		atomic_store(d->broken, true);

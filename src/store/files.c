@@ -22,6 +22,7 @@
 #include "store/plaindir.h"
 #include "store/size_record.h"
 #include "store/storefs.h"
+#include "store/writeback.h"
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <pthread.h>
@@ -654,6 +655,8 @@ enum err files_data_write(struct files *f, struct bytes data, uint64_t *addr)
 {
 	if (!reserve_admits_contents(f->reserve))
 		return fail(ERR_NOSPC);
+	if (writeback_must_sync(datalog_unsynced(f->data), data.len))
+		(void)!files_sync(f); /* The write itself reports a full or broken store. */
 	return datalog_write(f->data, data, addr);
 }
 

@@ -24,6 +24,7 @@
 #include "os/fdio.h"
 #include "os/pagecache.h"
 #include "os/report.h"
+#include "store/writeback.h"
 #include <fcntl.h>
 #include <inttypes.h>
 #include <pthread.h>
@@ -51,6 +52,7 @@ struct plaindir {
 	int store_fd;
 	_Atomic int fd; /* -1: the directory does not exist yet */
 	atomic_bool *broken;
+	_Atomic uint64_t unsynced_bytes;
 	pthread_mutex_t lock; /* protects the rest */
 	struct map *entries; /* key_of() -> pointer to the entry */
 	struct map *unsynced; /* range_key_of() -> struct range */
@@ -481,9 +483,16 @@ enum err plaindir_write(struct plaindir *d, struct plain_id id, uint64_t size, u
 			struct bytes data)
 {
 	auto_fd fd = open_file(d, id, O_WRONLY);
-	const enum err e = fd < 0 ? file_error(errno) : check_length(d, fd, size, off > size);
+	enum err e = fd < 0 ? file_error(errno) : check_length(d, fd, size, off > size);
 
-	return e ? e : changed(d, id, fd, write_bytes(fd, off, data));
+	if (e)
+		return e;
+	e = changed(d, id, fd, write_bytes(fd, off, data));
+	if (e)
+		return e;
+	d->unsynced_bytes += data.len;
+	writeback_start(fd, off, data.len);
+	return ERR_OK;
 }
 
 enum err plaindir_resize(struct plaindir *d, struct plain_id id, uint64_t size, uint64_t new_size)
@@ -652,8 +661,15 @@ static enum err flush_file(struct plaindir *d, struct plain_id id)
 	return fdio_sync(fd, "contents of an ignored file", d->broken);
 }
 
+uint64_t plaindir_unsynced_bytes(struct plaindir *d)
+{
+	return d->unsynced_bytes;
+}
+
 enum err plaindir_flush(struct plaindir *d, uint64_t journal_end)
 {
+	const uint64_t flushed_bytes = d->unsynced_bytes;
+
 	(void)pthread_mutex_lock(&d->lock);
 	struct entry *list = d->dirty;
 	const bool has_new_names = d->has_new_names;
@@ -680,6 +696,7 @@ enum err plaindir_flush(struct plaindir *d, uint64_t journal_end)
 		d->has_new_names |= e && has_new_names;
 		(void)pthread_mutex_unlock(&d->lock);
 	}
+	d->unsynced_bytes -= flushed_bytes;
 	return e || !has_new_names ? e : fdio_sync_dir(d->fd, PLAINDIR_NAME, d->broken);
 }
 

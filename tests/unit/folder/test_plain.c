@@ -4,6 +4,7 @@
 #include "folder/plain_journal.h"
 #include "hostfix.h"
 #include "store/journal.h"
+#include "store/writeback.h"
 #include <setjmp.h>
 #include <stdarg.h>
 // cmocka wants the headers above
@@ -173,11 +174,37 @@ static void test_recovery_of_an_overwrite(void **state)
 	}
 }
 
+static void test_a_large_writer_limits_unsynced_data(void **state)
+{
+	static const uint8_t data[128 << 10] = {1};
+	const struct inode_id inode = put_large_file(bytes_text("film"));
+	struct event open = {.kind = EV_OPEN, .open = {.inode = inode, .write = true}};
+	struct plaindir *dir = files_plain(host->files);
+	uint64_t most = 0;
+
+	(void)state;
+	assert_int_equal(host_step(host, &open), ERR_OK);
+	for (uint64_t off = 0; off < WRITEBACK_UNSYNCED_MAX * 5 / 4; off += sizeof(data)) {
+		struct event write = {.kind = EV_WRITE,
+				      .write = {.file = open.open.file, .off = off}};
+
+		assert_int_equal(host_write(host, inode, BYTES_OF(data), &write), ERR_OK);
+		const uint64_t unsynced = plaindir_unsynced_bytes(dir);
+
+		most = MAX(most, unsynced);
+	}
+	assert_in_range(most, sizeof(data), WRITEBACK_UNSYNCED_MAX + sizeof(data));
+	assert_int_equal(host_release(host, open.open.file, true), ERR_OK);
+	assert_int_equal(host_fsync(host), ERR_OK);
+	assert_int_equal(plaindir_unsynced_bytes(dir), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_refused_open_does_not_keep_a_removed_file),
 		cmocka_unit_test(test_recovery_of_an_overwrite),
+		cmocka_unit_test(test_a_large_writer_limits_unsynced_data),
 	};
 
 	return cmocka_run_group_tests(tests, hostfix_open_private, hostfix_close);

@@ -5,6 +5,7 @@
 #include "scratch.h"
 #include "store/files.h"
 #include "store/journal.h"
+#include "store/writeback.h"
 #include <fcntl.h>
 #include <pthread.h>
 #include <sched.h>
@@ -681,6 +682,34 @@ static void test_data_roll(void **state)
 	free(b);
 }
 
+/* Write that many bytes in parts of len bytes.  Returns true if that has synced the store. */
+static bool writes_sync(struct files *f, uint64_t bytes, size_t len)
+{
+	static uint8_t data[1 << 20];
+	const unsigned before = syncs;
+	uint64_t at;
+
+	for (uint64_t done = 0; done < bytes; done += len)
+		OK(files_data_write(f, (struct bytes){data, len}, &at));
+	return syncs != before;
+}
+
+static void test_writers_limit_unsynced_data(void **state)
+{
+	const size_t large = 1 << 20, small = 16 << 10;
+
+	(void)state;
+	make("paced");
+	struct files *f = open_store("paced");
+
+	assert_false(writes_sync(f, WRITEBACK_UNSYNCED_MAX, large));
+	assert_false(writes_sync(f, small, small)); /* a save during the copy */
+	assert_true(writes_sync(f, large, large));
+	assert_false(writes_sync(f, 2 * WRITEBACK_UNSYNCED_MAX - large, small));
+	assert_true(writes_sync(f, small, small));
+	files_close(f);
+}
+
 /* ---- a full disk ---- */
 
 static void fill_up(struct files *f, struct seen *frames, struct seen *pieces)
@@ -875,6 +904,7 @@ int main(void)
 		cmocka_unit_test(test_failed_sync),
 		cmocka_unit_test(test_data_trim),
 		cmocka_unit_test(test_data_roll),
+		cmocka_unit_test(test_writers_limit_unsynced_data),
 		cmocka_unit_test(test_full_disk),
 		cmocka_unit_test(test_appends_raise_the_version),
 		cmocka_unit_test(test_version_rises_on_a_full_disk),
