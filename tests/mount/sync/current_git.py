@@ -3,6 +3,7 @@
 
 import glob
 import os
+import re
 import subprocess
 
 import pytest
@@ -59,6 +60,46 @@ def refreshed_index_loses(make):
     eventually(lambda: conflict_paths(a) == conflict_paths(b) == ["/staged/.git"])
     for name in "small", "large":
         assert git(a.path(name), "status", "--short") == ""
+
+
+@pytest.mark.slow(2)
+def the_untracked_cache_notices_remote_changes(make):
+    """With core.untrackedCache, git reads a directory only if its times have changed."""
+    a, b = pair(make)
+    init(a, "r")
+    os.makedirs(a.path("r/d/e"))
+    commit(a.path("r"), "d/e/tracked")
+    git(a.path("r"), "config", "core.untrackedCache", "true")
+    same(a, b)
+
+    def untracked():
+        return git(b.path("r"), "status", "--short").replace("?? ", "").split()
+
+    def directories_read():
+        trace = os.path.join(b.home, "trace")
+        write(trace, b"")
+        subprocess.run(["git", "-C", b.path("r"), "status"], check=True, capture_output=True,
+                       env=ENVIRONMENT | {"GIT_TRACE2_PERF": trace})
+        return int(re.search(rb"opendir: ?(\d+)", read(trace))[1])
+
+    def change(expected, act, *paths):
+        eventually(lambda: directories_read() == 0, what="a cache that git trusts")
+        act(*(a.path("r", path) for path in paths))
+        same(a, b)
+        eventually(lambda: untracked() == expected, what=f"the untracked files {expected}")
+
+    change(["d/e/new"], os.mknod, "d/e/new")
+    change(["d/e/renamed"], os.rename, "d/e/new", "d/e/renamed")
+    change(["d/moved"], os.rename, "d/e/renamed", "d/moved")
+    change([], os.unlink, "d/moved")
+
+    # This file arrives late, with a time before the directory's last change.
+    with apart(a, b):
+        write(a.path("r/d/early"), b"")
+        write(b.path("r/d/late"), b"")
+        eventually(lambda: directories_read() == 0, what="a cache that git trusts")
+        assert untracked() == ["d/late"]
+    eventually(lambda: untracked() == ["d/early", "d/late"], what="the late arrival")
 
 
 @pytest.mark.slow(4)
