@@ -64,7 +64,7 @@ static void check_doubt(json_t *problems, const json_t *folder)
 	json_t *p = problem_add(problems, PROBLEM_DOUBTFUL_OWNER_KEY,
 				"%s made the owner key %s, and was %s", field_text(key, "by"),
 				field_text(key, "name"),
-				field_flag(key, "retired") ? "retired" : "revoked");
+				field_flag(key, "retired") ? "removed" : "revoked");
 
 	problem_explain(p, "Anybody who has its words can still read all files and remove all "
 			   "members. No device can revoke that key.");

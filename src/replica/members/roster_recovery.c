@@ -9,7 +9,8 @@
  * revoked.
  *
  * A retired maker needs an heir: a witness that has the paper, or the computer that the maker has
- * named before it left.  An heir that goes needs one in turn.
+ * named before it left.  If a recovery has removed the maker, the computers that the key has then
+ * made admins are its heirs.  An heir that goes needs one in turn.
  *
  * I1  an approval names the key's record and the revocation, so it cannot be written in advance
  * I2  a key that a doubtful key has appointed inherits the doubt, unless a witness has made it
@@ -150,7 +151,7 @@ static uint32_t find_named_heir(const struct roster *r, const struct device_id *
 	return SEATS_NONE;
 }
 
-struct succession { /* of a retired maker */
+struct succession { /* of a maker that is retired, or that a recovery has removed */
 	uint32_t owner; /* the OWNER record */
 	uint32_t devices[HEIRS_MAX], count; /* the maker, and its heirs that are gone */
 	bool has_heir, is_self_heir;
@@ -196,7 +197,26 @@ static void add_heirs(struct roster *r, struct succession *s, uint32_t departure
 	}
 }
 
-static enum doubt_cause judge_retirement(struct roster *r, const struct people *p, uint32_t owner,
+/* Add the computers that the key has admitted or promoted since it removed a device.  Returns false
+ * if there is none, as after a recovery on a computer that was an admin already. */
+static bool add_recovered(const struct roster *r, struct succession *s, uint32_t departure)
+{
+	const struct ancestry *a = &r->ancestry;
+	bool is_found = false;
+
+	for (uint32_t k = departure + 1; k < r->count; k++) {
+		if (a->at[k].kind != MEMBER_ADD && a->at[k].kind != MEMBER_ROLE)
+			continue;
+		if (a->at[k].author != a->at[departure].author ||
+		    !ancestry_precedes(a, departure, k))
+			continue;
+		add_heir(r, s, a->at[k].subject);
+		is_found = true;
+	}
+	return is_found;
+}
+
+static enum doubt_cause judge_succession(struct roster *r, const struct people *p, uint32_t owner,
 					 uint32_t maker, struct hash *ret_approval)
 {
 	const struct ancestry *a = &r->ancestry;
@@ -208,7 +228,9 @@ static enum doubt_cause judge_retirement(struct roster *r, const struct people *
 
 		if (departure == SEATS_NONE)
 			continue;
-		if (a->at[departure].author == a->at[owner].subject) /* a recovery, as below */
+		const bool is_recovery = a->at[departure].author == a->at[owner].subject;
+
+		if (is_recovery && !add_recovered(r, &s, departure)) /* It has shown the paper. */
 			return DOUBT_NONE;
 		approval_of(r, owner, departure, ret_approval);
 		add_heirs(r, &s, departure);
@@ -236,12 +258,10 @@ static enum doubt_cause judge_maker(struct roster *r, const struct people *p, ui
 
 	if (departure == SEATS_NONE)
 		return DOUBT_NONE;
-	if (a->at[departure].author == a->at[owner].subject) /* A recovery has shown the paper. */
-		return DOUBT_NONE;
 	if (is_superseded(r, owner, departure))
 		return DOUBT_NONE;
-	if (!is_revocation)
-		return judge_retirement(r, p, owner, maker, ret_approval);
+	if (!is_revocation || a->at[departure].author == a->at[owner].subject)
+		return judge_succession(r, p, owner, maker, ret_approval);
 	approval_of(r, r->rule.pin, departure, ret_approval);
 	return is_approved(r, ret_approval, departure) ? DOUBT_NONE : DOUBT_REVOKED;
 }

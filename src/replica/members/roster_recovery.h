@@ -25,13 +25,13 @@ enum recovery_cover roster_recovery_cover(const struct roster *r);
  * members, of which two can read.  Recovery keys are not counted. */
 bool roster_recovery_lacks_second_admin(const struct roster *r);
 
-enum doubt_cause { /* If several apply, the last counts. */
-		   DOUBT_NONE,
-		   DOUBT_IF_SELF_LEAVES, /* This device is the maker, or has taken its place. */
-		   DOUBT_RETIRED_FOR_SELF, /* It has named this device, which satisfies only the
-					      others. */
-		   DOUBT_RETIRED,
-		   DOUBT_REVOKED,
+/* If several apply, the last counts. */
+enum doubt_cause {
+	DOUBT_NONE,
+	DOUBT_IF_SELF_LEAVES, /* This device is the maker, or has taken its place. */
+	DOUBT_RETIRED_FOR_SELF, /* It has named this device, which satisfies only the others. */
+	DOUBT_RETIRED,
+	DOUBT_REVOKED,
 };
 
 struct owner_doubt { /* from DOUBT_RETIRED_FOR_SELF on */

@@ -815,6 +815,21 @@ static void an_heir_has_an_heir_in_turn(void **state)
 	assert_int_equal(cause_after(GUEST), DOUBT_NONE);
 }
 
+static void a_recovered_computer_is_an_heir(void **state)
+{
+	(void)state;
+	(void)make_key(DESK, OWNER_FIRST, KEY);
+	tell(DESK, KEY);
+	(void)decide(KEY, MEMBER_REMOVE, DESK, ROLE_NONE);
+	(void)decide(KEY, MEMBER_ADD, GUEST, ROLE_ADMIN);
+	assert_int_equal(cause_after(KEY), DOUBT_NONE);
+	tell(KEY, LAP);
+	(void)decide(LAP, MEMBER_RETIRE, GUEST, ROLE_NONE);
+	assert_int_equal(cause_after(LAP), DOUBT_RETIRED);
+	confirm_paper(LAP);
+	assert_int_equal(cause_after(LAP), DOUBT_NONE);
+}
+
 static void a_named_heir_counts_only_after_leaving(void **state)
 {
 	struct hash named;
@@ -1020,6 +1035,7 @@ int main(void)
 		CASE(a_recovery_raises_no_doubt),
 		CASE(a_retired_maker_needs_an_heir_that_stays),
 		CASE(an_heir_has_an_heir_in_turn),
+		CASE(a_recovered_computer_is_an_heir),
 		CASE(a_named_heir_counts_only_after_leaving),
 		CASE(the_admin_that_printed_the_key_is_a_maker),
 		CASE(a_replacement_ends_the_doubt_where_it_is_trusted),
