@@ -29,7 +29,8 @@ struct paper { /* zeroed: this computer has none */
 	struct device_id source;
 	bool has_former;
 	struct device_id former; /* the paper that this one has replaced */
-	bool has_left_folder; /* This computer has left one since it got or confirmed the paper. */
+	bool has_left_folder; /* This computer has left one of the paper's since it got the paper.
+			       */
 };
 
 struct paper_peer { /* another computer */

@@ -16,7 +16,7 @@ struct paper paper_state_get(const struct paths *paths);
 enum err paper_state_choose(const struct paths *paths, const struct device_id *key) MUST_USE;
 enum err paper_state_hear(const struct paths *paths, const struct paper_report *report) MUST_USE;
 
-/* Remember that this computer has left a folder.  A failure is logged. */
+/* Remember that this computer has left a folder of the paper.  A failure is logged. */
 void paper_state_note_leaving(const struct paths *paths);
 
 /* Forget the paper, because the computer's next user may be somebody else.  A failure is logged. */

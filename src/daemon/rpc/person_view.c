@@ -239,7 +239,6 @@ void person_view_note_leaving(struct daemon *d)
 {
 	struct folder *f = loop_at(d->loop, 0);
 
-	paper_state_note_leaving(&d->paths);
 	if (f) {
 		loop_put(d->loop, f);
 		return;

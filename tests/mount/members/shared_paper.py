@@ -64,7 +64,7 @@ def the_others_are_warned_unless_she_stays(make, command, stays):
     assert (WARNING in problems(bob)) != stays
     bob.run("retire", "desk", "--force")
     assert "made the owner key" in bob.error
-    assert "and was retired" in problems(bob)[WARNING]["text"]
+    assert "and was removed" in problems(bob)[WARNING]["text"]
 
 
 @pytest.mark.slow(2)
@@ -88,3 +88,14 @@ def a_handed_down_computer_stops_proposing_the_paper(make, has_printed):
     plan.answer("").finish()
     assert "owner_key" not in given.status("diary")
     assert has_printed or kept.json("status")["paper"]["trusted"]
+
+
+def leaving_another_folder_does_not_cost_the_paper(make):
+    ann, bob = make("ann"), make("bob")
+    create(ann, "family")
+    ann.run("recovery", "--print", "--paper")
+    share(ann, bob, "family")
+    ann.run("own", "bob", "no")
+    create(ann, "trial")
+    ann.run("leave", "trial", "--force")
+    assert ann.json("status")["paper"]["trusted"]

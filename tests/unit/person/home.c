@@ -231,8 +231,9 @@ void home_leave(struct computer *c, size_t folder)
 	for (struct computer *to = h->devices; to < h->devices + h->devices_count; to++)
 		if (to != c && to->is_awake && to->replicas[folder].roster)
 			(void)copy_records(c, folder, to);
+	if (c->paper.exists && roster_role(c->replicas[folder].roster, &c->paper.key) == ROLE_ADMIN)
+		c->paper.has_left_folder = true;
 	home_drop(c, folder);
-	c->paper.has_left_folder = c->paper.exists;
 	for (size_t k = 0; k < h->folders_count; k++)
 		if (c->replicas[k].roster)
 			return;

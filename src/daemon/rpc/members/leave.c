@@ -12,6 +12,7 @@
 #include "daemon/rpc/databases.h"
 #include "daemon/rpc/health/health.h"
 #include "daemon/rpc/members/loss_check.h"
+#include "daemon/rpc/paper_state.h"
 #include "daemon/rpc/person_view.h"
 #include "daemon/rpc/tell.h"
 #include "daemon/unopened.h"
@@ -491,6 +492,17 @@ static bool leave_lost(const struct leave *l, bool is_preview)
 	return true;
 }
 
+static bool has_paper(const struct leave *l)
+{
+	const struct paper paper = paper_state_get(&l->a->d->paths);
+
+	host_lock(l->f->host);
+	const enum role role = node_role(host_node(l->f->host), &paper.key);
+
+	host_unlock(l->f->host);
+	return paper.exists && role == ROLE_ADMIN;
+}
+
 static enum exits check_and_leave(struct leave *l, bool is_preview)
 {
 	struct asked *a = l->a;
@@ -504,6 +516,7 @@ static enum exits check_and_leave(struct leave *l, bool is_preview)
 	if (!is_open)
 		return folders_none(a->d, a->name, &a->say);
 	enum exits x = check(l, is_preview);
+	const bool is_of_paper = has_paper(l);
 
 	loop_put(a->d->loop, l->f); /* the mutex comes before a reference */
 	if (x || is_preview)
@@ -511,6 +524,8 @@ static enum exits check_and_leave(struct leave *l, bool is_preview)
 	(void)pthread_mutex_lock(&a->d->mutex);
 	x = remove_store(l);
 	(void)pthread_mutex_unlock(&a->d->mutex);
+	if (!x && is_of_paper)
+		paper_state_note_leaving(&a->d->paths);
 	return x;
 }
 
