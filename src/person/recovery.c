@@ -120,6 +120,22 @@ const struct recovery_member *recovery_find_unwanted(const struct recovery_folde
 	return NULL;
 }
 
+const struct recovery_member *recovery_find_retired(const struct recovery_folder *folder)
+{
+	for (uint32_t k = 0; k < folder->count; k++) {
+		const struct recovery_member *m = &folder->at[k];
+
+		if (m->is_needed && !m->is_member && m->is_retired && m->answer != RECOVERY_KEEP)
+			return m;
+	}
+	return NULL;
+}
+
+bool recovery_drops(const struct recovery_member *m)
+{
+	return m->answer == RECOVERY_DROP || m->answer == RECOVERY_DROP_ELSEWHERE;
+}
+
 bool recovery_leaves_out(const struct recovery_folder *const *folders, size_t count, size_t index)
 {
 	assert(index < count);

@@ -68,6 +68,13 @@ bool recovery_needs_list(const struct recovery_folder *folder);
  * user overrides that by naming the device. */
 const struct recovery_member *recovery_find_unwanted(const struct recovery_folder *folder);
 
+/* Return the survivor or this computer if it was retired and the user has not named it, or NULL.
+ * The user or a thief may have done that, so only the user can say whether it returns. */
+const struct recovery_member *recovery_find_retired(const struct recovery_folder *folder);
+
+/* Return true if the user has said no to a device. */
+bool recovery_drops(const struct recovery_member *m);
+
 /* Return true if one of the count folders of a key is left out (I3). */
 bool recovery_leaves_out(const struct recovery_folder *const *folders, size_t count, size_t index);
 

@@ -163,3 +163,55 @@ def a_recovery_at_home_leaves_the_firm_alone(make, has_left):
     if not has_left:
         eventually(lambda: "new" in members(bob, "pics"), what="the recovered computer")
     assert "dan" in members(bob, "pics")
+
+
+@helper
+def firm(make):
+    """Her desktop and NAS have both folders, and Bob is an admin of "pics"."""
+    desk, paper = two_folders(make)
+    nas, bob, new = make("nas"), make("bob"), make("new")
+    for folder in "docs", "pics":
+        share(desk, nas, folder)
+    share(desk, bob, "pics", "admin")
+    eventually(lambda: "bob" in members(nas, "pics"))
+    os.mkdir(new.dir)
+    return desk, nas, bob, new, restoring(new, nas, paper, new.path("docs"))
+
+
+@pytest.mark.slow(3)
+def the_advice_for_a_left_out_folder_repeats_her_no(make):
+    desk, nas, bob, new, command = firm(make)
+    desk.stop()
+    bob.run("retire", "nas", "--force")
+    eventually(lambda: "nas" not in members(nas, "pics"))
+    bob.stop()
+    run = Terminal(new, *command)
+    for _ in desk, bob:
+        run.answer("n" if "Keep desk" in run.question() else "y")
+    advice = re.search(r"or add: ([-\w ]+)", run.accept_defaults().finish())[1]
+    Terminal(new, *command, *advice.split()).accept_defaults().finish()
+    assert {"bob", "nas", "new"} <= members(new, "pics") and "desk" not in members(new, "pics")
+
+
+@pytest.mark.slow(3)
+def a_retired_survivor_returns_only_after_a_yes(make):
+    desk, nas, bob, new, command = firm(make)
+    desk.run("retire", "nas", "pics", "--force")
+    eventually(lambda: "nas" not in members(nas, "pics"))
+    desk.stop()
+    bob.stop()
+    run = Terminal(new, *command, "--without", "desk")
+    assert "nas was retired from pics" in run.question() and 'in "pics": nas, bob' in run.text
+    run.answer("n").accept_defaults().finish()
+    assert set(owners(new)) == {"docs"} and "nas" not in members(nas, "pics")
+
+
+@pytest.mark.slow(3)
+def a_recovered_founder_does_not_leave_silently(make):
+    desk, nas, bob, new, command = firm(make)
+    desk.stop()
+    new.run(*command, "--without", "desk")
+    eventually(lambda: "new" in members(bob, "pics"))
+    assert not bob.status("pics")["doubtful_owner_key"]
+    bob.run("retire", "new", "--force")
+    assert bob.status("pics")["doubtful_owner_key"]["by"] == "desk"

@@ -436,6 +436,7 @@ def my_own_computer_gets_all_folders_with_one_code(make):
         assert roles_of(desktop, "laptop") == {"Documents": "admin", "Music": "admin"}
         browser.activate("Continue")
         words = confirm_the_recovery_page(browser)
+        assert len(words.split()) == 24
         for name in "Documents", "Music":
             eventually(lambda name=name: "owner_key" in laptop.status(name), what="the owner key")
         desktop.run("create", "Taxes", f"{desktop.dir}-Taxes")

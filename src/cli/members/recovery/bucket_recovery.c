@@ -269,12 +269,16 @@ static enum exits identify(struct recovering *r, struct objects *o)
 			e = try_key(r, o, &r->page->keys[k], wr_view(&keys_object));
 	if (e == ERR_EXIST && listed && listed != ERR_NOENT)
 		return cannot_read(r, o, listed);
-	if (e == ERR_EXIST && listed && r->page->keys->words.count == RECOVERY_SHORT_WORDS)
+	if (e == ERR_EXIST && r->page->keys->words.count == RECOVERY_SHORT_WORDS)
 		return client_fail(
 			EXIT_REFUSED,
-			"cannot recover from %s: it lacks log/keys, which a recovery paper "
-			"of %d words needs. Releases before 0.7.0 do not write that object.",
-			r->url, RECOVERY_SHORT_WORDS);
+			"cannot recover from %s: %s. A recovery paper of %d words needs "
+			"that object, which releases before 0.7.0 do not write. Check the "
+			"prefix, or restore the object from a backup.",
+			r->url,
+			listed ? "log/keys is missing"
+			       : "log/keys is damaged, or is another folder's",
+			RECOVERY_SHORT_WORDS);
 	if (e == ERR_EXIST)
 		return client_fail(EXIT_REFUSED,
 				   "cannot recover from %s: it holds another folder than those of "

@@ -237,6 +237,25 @@ enum exits owner_recovery_decide(struct owner_recovery *all, size_t count,
 	return x ? x : decide_listed(folders, choice->without, false);
 }
 
+json_t *owner_recovery_repeat_noes(const struct owner_recovery *all, size_t count)
+{
+	json_t *option = json_string("");
+
+	for (const struct owner_recovery *r = all; option && r < all + count; r++) {
+		for (uint32_t k = 0; k < r->members.count; k++) {
+			struct id_text id = id_of(&r->members.at[k]);
+
+			id.text[16] = '\0';
+			if (!recovery_drops(&r->members.at[k]) ||
+			    strstr(json_string_value(option), id.text))
+				continue;
+			wording_append(option, "%s%s",
+				       json_string_length(option) ? "," : " --without ", id.text);
+		}
+	}
+	return option;
+}
+
 /* ---- signing ---- */
 
 void owner_recovery_show(const struct owner_recovery *r)

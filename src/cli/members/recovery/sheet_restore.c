@@ -61,6 +61,7 @@ static struct restoring {
 	enum exits key_errors[OFFERS_MAX]; /* why a key's first folder was not found */
 	bool is_key_done[OFFERS_MAX]; /* That folder was found, with whichever key. */
 	bool is_list; /* DIR may be a parent. */
+	bool has_dropped; /* The user has said no to some device. */
 	bool can_ask; /* for another address */
 	bool can_list; /* The survivor has announced FEATURE_PAPER. */
 	enum exits missed; /* the error of any other folder */
@@ -483,28 +484,64 @@ static bool is_left_out(const struct restoring *r, size_t index)
 static void leave_out(struct restoring *r, size_t index)
 {
 	struct owner_recovery *recovery = &r->recoveries[index];
-	const struct recovery_member *unwanted = recovery_find_unwanted(&recovery->members);
 	const size_t after = --r->count - index;
 
-	output_warn("left out \"%s\", because %s has removed %s from it. Nobody is revoked there. "
-		    "If it is still yours, recover it from one of its members, or add: --with %s",
-		    recovery->folder,
-		    recovery_find(&recovery->members, &unwanted->removed_by)->name, unwanted->name,
-		    output_quote(unwanted->name));
 	owner_recovery_fini(recovery);
 	memmove(recovery, recovery + 1, after * sizeof(*recovery));
 	memmove(&r->targets[index], &r->targets[index + 1], after * sizeof(r->targets[0]));
 	memmove(&r->offers.at[index], &r->offers.at[index + 1], after * sizeof(r->offers.at[0]));
 }
 
-static void apply_answers(struct restoring *r)
+/* --with suppresses the questions, so the advice repeats the noes. */
+static void explain_left_out(const struct owner_recovery *recovery, const char *noes)
 {
-	for (size_t k = r->count; k-- > 0;)
-		if (is_left_out(r, k))
-			leave_out(r, k);
+	const struct recovery_member *unwanted = recovery_find_unwanted(&recovery->members);
+
+	output_warn("left out \"%s\", because %s has removed %s from it. Nobody is revoked there. "
+		    "If it is still yours, recover it from one of its members, or add: --with %s%s",
+		    recovery->folder,
+		    recovery_find(&recovery->members, &unwanted->removed_by)->name, unwanted->name,
+		    output_quote(unwanted->name), noes);
+}
+
+/* Show who stays in a folder.  Returns false if the user does not want a retired computer back. */
+static bool is_wanted(const struct owner_recovery *recovery)
+{
+	const struct recovery_member *retired = recovery_find_retired(&recovery->members);
+
+	owner_recovery_show(recovery);
+	if (!retired || !confirm_is_typed())
+		return true;
+	confirm_explain("A folder that you have left may have new members, who would be removed.\n"
+			"Answer yes only if the folder is still yours.");
+	return confirm_ask(CONFIRM_NO_DEFAULT, "%s was retired from %s. Recover it anyway?",
+			   retired->name, recovery->folder[0] ? recovery->folder : "the folder");
+}
+
+static enum exits apply_answers(struct restoring *r)
+{
+	json_auto_t *noes = owner_recovery_repeat_noes(r->recoveries, r->count);
+
+	if (!noes)
+		return client_fail(EXIT_FAILED, "out of memory");
+	r->has_dropped = json_string_length(noes) > 0;
+	for (size_t k = r->count; k-- > 0;) {
+		if (!is_left_out(r, k))
+			continue;
+		explain_left_out(&r->recoveries[k], json_string_value(noes));
+		leave_out(r, k);
+	}
 	assert(r->count > 0);
-	for (size_t k = 0; k < r->count; k++)
-		owner_recovery_show(&r->recoveries[k]);
+	for (size_t k = 0; k < r->count;) {
+		if (is_wanted(&r->recoveries[k])) {
+			k++;
+			continue;
+		}
+		if (r->count == 1 || (!dialog_is_open() && confirm_has_ended()))
+			return client_fail(EXIT_FAILED, "cancelled; nothing was changed");
+		leave_out(r, k);
+	}
+	return EXIT_DONE;
 }
 
 static enum exits decide(struct restoring *r)
@@ -520,12 +557,12 @@ static enum exits decide(struct restoring *r)
 		r->recoveries[0].folder[0] = '\0';
 	for (size_t k = 0; k < ARRAY_LEN(signals); k++)
 		(void)sigaction(signals[k], &action, &before[k]);
-	const enum exits x = owner_recovery_decide(r->recoveries, r->count, &r->choice);
+	enum exits x = owner_recovery_decide(r->recoveries, r->count, &r->choice);
 
-	if (!x) {
-		apply_answers(r);
+	if (!x)
+		x = apply_answers(r);
+	if (!x)
 		ask_about_paper(r);
-	}
 	for (size_t k = 0; k < ARRAY_LEN(signals); k++)
 		(void)sigaction(signals[k], &before[k], NULL);
 	return x;
@@ -809,10 +846,9 @@ static enum exits settle_paper(const struct restoring *r)
 /* Say what is left to do about the lost computers. */
 static void advise(const struct restoring *r)
 {
-	bool is_signed = false, is_owned = false, has_unowned = false;
+	bool is_owned = false, has_unowned = false;
 
 	for (size_t k = 0; k < r->count; k++) {
-		is_signed |= recovery_needs_list(&r->recoveries[k].members);
 		is_owned |= r->targets[k].is_owner_key;
 		has_unowned |= !r->targets[k].is_owner_key;
 	}
@@ -824,7 +860,7 @@ static void advise(const struct restoring *r)
 				   ? "Remove the lost members under \"Computers\"."
 				   : "List the members with \"peerfs devices\", and remove "
 				     "the lost ones with \"peerfs revoke\".");
-	if (!is_owned || is_signed)
+	if (!is_owned || r->has_dropped)
 		return;
 	output_say("no member was removed. If a computer was stolen, %s",
 		   dialog_is_open() ? "recover again, and do not keep it."
