@@ -13,7 +13,7 @@
 #include <sys/file.h>
 
 #define NAME_SIZE (2 * sizeof(struct folder_id) + sizeof(".json"))
-#define READ_FLAGS (O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
+#define READ_FLAGS (O_RDONLY | O_NOFOLLOW | O_NONBLOCK)
 
 static int open_dir(bool create)
 {
@@ -53,7 +53,7 @@ void setup_record_save(const json_t *folder, const json_t *record)
 			    field_text(folder, "name"));
 		return;
 	}
-	const int lock = openat(dir, name, READ_FLAGS); /* It stays open. */
+	const int lock = openat(dir, name, READ_FLAGS | O_CLOEXEC); /* It stays open. */
 
 	if (lock >= 0)
 		(void)flock(lock, LOCK_EX);
@@ -63,7 +63,7 @@ json_t *setup_record_load(const json_t *folder)
 {
 	char name[NAME_SIZE];
 	auto_fd dir = open_records(folder, false, name);
-	auto_fd fd = dir < 0 ? -1 : openat(dir, name, READ_FLAGS);
+	auto_fd fd = dir < 0 ? -1 : openat(dir, name, READ_FLAGS | O_CLOEXEC);
 
 	if (fd < 0)
 		return NULL;

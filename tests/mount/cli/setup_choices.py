@@ -30,10 +30,10 @@ def readme_command(name):
 def pair_as_in_readme(inviter, joiner):
     inviting = inviter.start(readme_command("invite")).expect(CODE.search)
     joining = joiner.start(CODE.sub(CODE.search(inviting.text)[0], readme_command("join")))
-    inviting.answer("y", "y")
+    inviting.answer("y")
     joining.accept_defaults(autostart="").finish()
     assert "autostart is on" in joiner.start("peerfs autostart").finish()
-    assert "your own computer? [y/n] y" in inviting.finish() and "as admin?" in inviting.text
+    assert "your own computer? [y/n] y" in inviting.finish() and "as admin" in inviting.text
 
 
 def lose_one_of_two(lost, survivor):

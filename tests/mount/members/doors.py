@@ -129,7 +129,7 @@ class Household:
 
     def accept_on_page(self, offer):
         page = self.pages[self.desktop]
-        buttons = []
+        buttons, action = [], {"kind": "ACCEPT_OFFER", "operands": [offer["id"]]}
 
         def shows_button():
             action = {"kind": "ACCEPT_OFFER", "operands": [offer["id"]]}
