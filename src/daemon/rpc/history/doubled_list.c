@@ -60,10 +60,12 @@ enum exits doubled_list_note(struct asked *a)
 
 static void put_path(json_t *o, const char *key, const char *dir, struct bytes name)
 {
-	char path[PATHS_ENTRY_MAX + NAME_BYTES_MAX + 2];
+	auto_free char *path = NULL;
 
-	(void)snprintf(path, sizeof(path), "%s/%.*s", dir, (int)name.len, (const char *)name.at);
-	tell_put(o, key, path + strspn(path, "/"));
+	if (asprintf(&path, "%s/%.*s", dir, (int)name.len, (const char *)name.at) < 0)
+		path = NULL; /* asprintf() leaves it undefined. */
+	else
+		tell_put(o, key, path + strspn(path, "/"));
 }
 
 json_t *doubled_list_json(struct host *h)
