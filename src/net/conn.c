@@ -744,6 +744,8 @@ static void hear(struct conn *c)
 	l->corked--;
 	if (!e && exceeds_allowance(c, 0)) /* with an incomplete frame */
 		e = fail(ERR_FULL);
+	if (!e)
+		probe_heard(c);
 	if (!e && is_paused(c)) {
 		(void)uv_read_stop((uv_stream_t *)&c->tcp);
 		c->held = true;

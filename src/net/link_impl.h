@@ -16,6 +16,7 @@
 #include "net/flow.h"
 #include "net/hello.h"
 #include "net/link.h"
+#include "net/probe.h"
 #include "os/nets.h"
 #include <pthread.h>
 #include <stdatomic.h>
@@ -57,6 +58,7 @@ struct probe { /* of a session; a time of 0 means never */
 	uint64_t ping_ms; /* when to send a PING, unless the download continues */
 	uint64_t since_ms, check_ms; /* when the check began, and when to ask the kernel next */
 	uint64_t lost_ms; /* since when this device is on a network without the session's address */
+	uint64_t progress_ms, progress_bytes; /* the last report, and conn.received at that time */
 	bool expects; /* blocks were requested or have arrived since the last such PING */
 	bool stalled;
 };
@@ -237,6 +239,7 @@ struct link {
 	struct circuits *circuits;
 	const struct link_reach_hooks *reach_hooks; /* NULL without reach_link_new() */
 	struct reach_link *reach;
+	probe_progress_fn *progress; /* NULL without probe_report_progress() */
 	uint16_t port; /* of the first listener */
 	unsigned count, half_open, handles; /* conns in slots; of those; of libuv */
 	unsigned corked; /* > 0: flush at the end of the batch */
@@ -350,6 +353,7 @@ enum err meet_first_frame(struct conn *c, size_t at, size_t len) MUST_USE;
 /* ---- probe.c: s is a session ---- */
 void probe_sent(struct conn *s); /* Check later that the bytes being written have arrived. */
 void probe_expect(struct conn *s); /* Note that blocks were requested or are arriving. */
+void probe_heard(struct conn *c); /* Report progress, after any connection has parsed its input. */
 /* Return true if this device has moved to a network on which it lacks the session's address. */
 bool probe_has_lost_address(const struct conn *s);
 void probe_note_address(struct conn *s, bool is_lost); /* Act on that result. */

@@ -20,7 +20,7 @@
  * A session is stalled at once if this device has joined a network without the session's local
  * address.  It then ends after LINK_RESUME_MS (conn.c), unless the address returns.
  *
- * Loop thread only.  No function makes a callback.
+ * Loop thread only.  Only probe_heard() makes a callback.
  */
 #include "net/link_impl.h"
 #include "os/addresses.h"
@@ -111,6 +111,28 @@ void probe_note_address(struct conn *s, bool is_lost)
 static bool is_receiving(const struct conn *c)
 {
 	return c && (c->read_len || c->in.part[LINK_BULK].open);
+}
+
+void probe_report_progress(struct link *l, probe_progress_fn *progress)
+{
+	l->progress = progress;
+}
+
+void probe_heard(struct conn *c)
+{
+	const struct link *l = c->link;
+	struct conn *s = conn_session(c);
+	const uint64_t now = uv_now(l->loop);
+
+	if (!l->progress || c->state != CONN_UP || !s->announced)
+		return;
+	if (!is_receiving(c) || now < s->probe.progress_ms + PROBE_PROGRESS_MS)
+		return;
+	const uint64_t bytes = s->received - s->probe.progress_bytes;
+
+	s->probe.progress_ms = now;
+	s->probe.progress_bytes += bytes;
+	l->progress(l->ops.arg, s->id, bytes);
 }
 
 bool probe_wants_ping(struct conn *s, uint64_t now)

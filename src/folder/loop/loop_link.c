@@ -13,6 +13,7 @@
 #include "os/nets.h"
 #include "replica/oplog/spread.h"
 #include "replica/parts/core/node_dates.h"
+#include "replica/parts/keeping/node_pieces.h"
 
 #define BURST_WINDOWS UINT64_C(4)
 
@@ -420,6 +421,17 @@ static void on_down(void *arg, uint64_t id, enum err why)
 		loop_offers_note_session(l);
 	loop_reach_review(l);
 	loop_put(l, f);
+}
+
+void loop_link_progress(void *loop, uint64_t session, uint64_t bytes)
+{
+	const struct session *s = session_of(loop, session);
+
+	if (!s || !s->member)
+		return;
+	host_lock(s->folder->host);
+	node_pieces_note_progress(host_node(s->folder->host), session, bytes, clock_usec());
+	host_unlock(s->folder->host);
 }
 
 static void on_instance(void *arg, uint64_t id, uint32_t instance)

@@ -5,16 +5,21 @@
  * I1  a parked read waits for at least one piece, and has a deadline
  * I2  the parked reads are a list in order of their coming; with one timeout, the first is due
  * first but for those parked while nobody was connected, so all deadlines are looked at
+ * I3  the bytes that extend a read are limited, so a peer cannot hold it by sending other things
  */
 #include "replica/content/reads.h"
+#include "base/duration.h"
 #include "replica/content/loads.h"
 #include "replica/content/overtaken.h"
+#include "replica/transfer/fetch_progress.h"
 
 #define SCAN_NEAR_BYTES (8u << 20)
 
 struct parked {
 	uint64_t tag, deadline, file;
 	uint64_t limit; /* the end of its read_timeout */
+	uint64_t report; /* the number of the last report of progress that it has counted */
+	uint64_t received, owed; /* bytes in those reports; the largest debt of their peers */
 	struct inode_id inode;
 	struct dot version;
 	uint32_t lacks;
@@ -33,6 +38,7 @@ struct reads {
 	struct fetch *fetch;
 	struct ahead *siblings;
 	uint64_t timeout_usec, due;
+	uint64_t reports; /* calls of reads_note_progress() */
 	uint64_t alone_deadline, outage_until; /* the former is valid until the latter */
 	bool is_searching; /* reads_set_searching() */
 	uint64_t ahead_max, scanned_size; /* bytes */
@@ -474,6 +480,43 @@ void reads_peer_came(struct reads *r, struct step *s)
 		if (!p->lacks)
 			wake(r, s, p, ERR_OK);
 	}
+}
+
+struct progress {
+	struct reads *reads;
+	uint64_t bytes, debt, now;
+};
+
+static void extend(void *arg, uint64_t tag)
+{
+	const struct progress *progress = arg;
+	const struct reads *r = progress->reads;
+	struct parked *p = find(r, tag);
+
+	if (!p || p->report == r->reports)
+		return;
+	p->report = r->reports;
+	p->owed = MAX(p->owed, progress->debt);
+	/* I3: all requested blocks may come first, from two peers, after one that was on its way.
+	 */
+	if (p->received > 2 * p->owed + ENTRY_STORED_MAX)
+		return;
+	p->received += progress->bytes;
+	const uint64_t earned = progress->bytes * SECOND_USEC / READS_SLOWEST_RATE;
+
+	p->limit = MIN(p->limit + earned, progress->now + r->timeout_usec);
+	p->deadline = p->limit;
+}
+
+void reads_note_progress(struct reads *r, uint64_t peer, uint64_t bytes, uint64_t now)
+{
+	const struct source *from = fetch_source(r->fetch, peer);
+
+	if (!from)
+		return;
+	r->reports++;
+	fetch_note_progress(r->fetch, peer, now, extend,
+			    &(struct progress){r, bytes, from->debt, now});
 }
 
 void reads_tick(struct reads *r, struct step *s)

@@ -6,6 +6,9 @@
  * them, READS_ALONE_USEC when none is (peerfs-semantics(7)).  The latter wait is shared: after
  * it, reads fail at once.  While a search for a member is promising, they wait as if it were
  * connected.  Thousands may wait; none of them delays anything else.
+ *
+ * A slow line is not a silent peer.  Each READS_SLOWEST_RATE bytes from a peer that owes one of a
+ * read's blocks give the read another second, but never more than read_timeout ahead.
  */
 #ifndef READS_H
 #define READS_H
@@ -16,6 +19,7 @@
 
 #define READS_ALONE_USEC (900u * 1000)
 #define READS_OUTAGE_USEC (UINT64_C(60) * 1000 * 1000) /* without reads; then one waits again */
+#define READS_SLOWEST_RATE 4000 /* bytes a second: 64 kbit/s, of which half may be lost */
 #define READS_PARKED_MAX 65536
 #define READS_SAY_MAX 10 /* lines about failed reads, in so long */
 #define READS_SAY_USEC (10u * 1000 * 1000)
@@ -49,6 +53,8 @@ void reads_set_searching(struct reads *r, struct step *s, bool is_promising);
 bool reads_await_search(struct reads *r, uint64_t tag);
 /* Let those reads ask again, because a device has connected. */
 void reads_peer_came(struct reads *r, struct step *s);
+/* Extend the reads that wait for a peer, because so many bytes have arrived from it. */
+void reads_note_progress(struct reads *r, uint64_t peer, uint64_t bytes, uint64_t now);
 void reads_tick(struct reads *r, struct step *s);
 uint64_t reads_deadline(const struct reads *r);
 uint32_t reads_count(const struct reads *r);

@@ -29,6 +29,7 @@
 #include "base/hashtable.h"
 #include "base/room.h"
 #include "replica/transfer/choice.h"
+#include "replica/transfer/fetch_progress.h"
 
 #define BUCKETS 16384
 #define BLOCKED_MAX 64 /* wants that are passed over at the head of a queue */
@@ -699,6 +700,30 @@ void fetch_streamed(struct fetch *f, struct step *s, uint64_t peer, const struct
 	note_arrival(w, peer, s->now);
 	f->inquirer.cannot_store |= w->use != FETCH_TO_FORWARD;
 	settle(f, s, w, STREAMED);
+}
+
+/* Return true if a source has a request for a block, and has not answered it. */
+static bool owes(const struct source *s, const struct want *w)
+{
+	if (w->from == s)
+		return true;
+	return source_set_has(&w->late, s) && !source_set_has(&w->refused, s);
+}
+
+void fetch_note_progress(struct fetch *f, uint64_t peer, uint64_t now,
+			 void (*on_read)(void *arg, uint64_t tag), void *arg)
+{
+	struct source *from = connected(f, peer);
+
+	assert(from);
+	from->gave_at = now;
+	for (const struct want *w = f->asked.first; w; w = w->next) {
+		if (!owes(from, w))
+			continue;
+		for (uint32_t k = 0; k < w->waiters_count; k++)
+			if (w->waiters[k].kind == WAITER_READ)
+				on_read(arg, w->waiters[k].id);
+	}
 }
 
 /* Begin the second round if this device wants the block and has a relay.  Otherwise it has failed.

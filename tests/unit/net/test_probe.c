@@ -113,6 +113,37 @@ static void test_busy_peer_is_kept(void **state)
 	world_free(w);
 }
 
+static struct {
+	uint64_t session, bytes;
+} progress;
+
+static void on_progress(void *side, uint64_t session, uint64_t bytes)
+{
+	(void)side;
+	progress.session = session;
+	progress.bytes += bytes;
+}
+
+static void test_only_an_incomplete_message_is_progress(void **state)
+{
+	struct world *w = patient_world();
+	const size_t len = 1 << 20;
+
+	(void)state;
+	w->a.link->bulk_max = 0;
+	world_dial(&w->a, &w->b, false);
+	await_greetings(w);
+	probe_report_progress(w->a.link, on_progress);
+	world_send(&w->b, LINK_CONTROL, 100, 10);
+	UNTIL(w, w->a.messages == 1);
+	assert_int_equal(progress.bytes, 0);
+	world_send(&w->b, LINK_BULK, 100, len);
+	UNTIL(w, w->a.messages == 2);
+	assert_int_equal(progress.session, w->a.session);
+	assert_in_range(progress.bytes, 1, session_of(&w->a)->received);
+	world_free(w);
+}
+
 static void test_unchanged_network_sends_nothing(void **state)
 {
 	struct world *w = patient_world();
@@ -235,6 +266,7 @@ int main(void)
 		cmocka_unit_test(test_stopped_download_is_probed),
 		cmocka_unit_test(test_reset_in_use_is_redialled_at_once),
 		cmocka_unit_test(test_busy_peer_is_kept),
+		cmocka_unit_test(test_only_an_incomplete_message_is_progress),
 		cmocka_unit_test(test_unchanged_network_sends_nothing),
 		cmocka_unit_test(test_resume),
 		cmocka_unit_test(test_session_without_its_address_ends),

@@ -220,6 +220,11 @@ enum err node_pieces_streamed(struct node *n, struct event *ev)
 	return e == ERR_FULL ? ERR_OK : e;
 }
 
+void node_pieces_note_progress(struct node *n, uint64_t peer, uint64_t bytes, uint64_t now)
+{
+	reads_note_progress(n->reads, peer, bytes, now);
+}
+
 /* One that is here has only come twice. */
 enum err node_pieces_wrong(struct node *n, struct event *ev)
 {

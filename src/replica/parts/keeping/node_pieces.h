@@ -15,6 +15,9 @@ enum err node_pieces_came(struct node *n, struct event *ev) MUST_USE; /* EV_PIEC
 enum err node_pieces_streamed(struct node *n, struct event *ev) MUST_USE; /* EV_STREAMED */
 enum err node_pieces_wrong(struct node *n, struct event *ev) MUST_USE;
 enum err node_pieces_sealed(struct node *n, const struct event *ev) MUST_USE; /* behind EV_SEALED */
+/* Note that a session has received more bytes, and is in the middle of a message.  This only
+ * postpones deadlines, so it needs no step.  now is on the clock of events. */
+void node_pieces_note_progress(struct node *n, uint64_t peer, uint64_t bytes, uint64_t now);
 /* Pass the result of a request to its waiter.  This is for struct fetch_hooks. */
 void node_pieces_settled(void *arg, struct step *s, struct waiter w, const struct hash *name,
 			 enum err err);

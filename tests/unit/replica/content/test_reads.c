@@ -4,6 +4,7 @@
 #include "pair.h"
 #include "replica/content/reads.h"
 #include "replica/parts/fs/node_probe.h"
+#include "replica/parts/keeping/node_pieces.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -188,6 +189,84 @@ static void test_silent_peer(void **state)
 	}
 	assert_int_equal(read_chunk(&p, f, 3, 30), ERR_OK);
 	pair_fini(&p);
+}
+
+/* Report bytes from A every second, until the read ends or the time is up.  Return the seconds. */
+static unsigned receive_slowly(struct pair *p, uint64_t rate, unsigned seconds)
+{
+	unsigned passed = 0;
+
+	for (; passed < seconds && parked(p); passed++) {
+		pair_wait(p, 1000 * 1000);
+		node_pieces_note_progress(p->b.node, p->session, rate, p->now);
+	}
+	return passed;
+}
+
+static uint32_t queued_requests(const struct pair *p)
+{
+	uint32_t count = 0;
+
+	for (uint32_t k = 0; k < p->queue_count; k++)
+		count += p->queue[k].at[0] == WIRE_NEED;
+	return count;
+}
+
+/* At 64 kbit/s, the largest block takes over a minute.  It is requested only once. */
+static void test_read_lasts_while_bytes_arrive(void **state)
+{
+	struct pair p;
+	struct inode_id i;
+
+	(void)state;
+	const uint64_t f = begin(&p, &i);
+
+	assert_int_equal(read_chunk(&p, f, 3, 1), ERR_AGAIN);
+	assert_int_equal(receive_slowly(&p, 8000, 66), 66);
+	assert_int_equal(queued_requests(&p), 1);
+	pair_run(&p);
+	assert_int_equal(p.b.woken_count, 1);
+	assert_int_equal(p.b.woken[0].err, ERR_OK);
+	pair_fini(&p);
+}
+
+static void test_slow_read_fails_one_timeout_after_its_last_bytes(void **state)
+{
+	struct pair p;
+	struct inode_id i;
+
+	(void)state;
+	const uint64_t f = begin(&p, &i);
+
+	assert_int_equal(read_chunk(&p, f, 3, 1), ERR_AGAIN);
+	assert_int_equal(receive_slowly(&p, 8000, 30), 30);
+	pair_wait(&p, (uint64_t)p.b.config.read_timeout_ms * 1000 - 1);
+	assert_int_equal(p.b.woken_count, 0);
+	pair_wait(&p, 1);
+	assert_int_equal(p.b.woken_count, 1);
+	assert_int_equal(p.b.woken[0].err, ERR_TIMEDOUT);
+	pair_fini(&p);
+}
+
+/* The peer trickles, or sends only other things.  The timeout is two seconds. */
+static void test_peer_cannot_hold_a_read(void **state)
+{
+	static const struct {
+		uint64_t rate;
+		unsigned least, most; /* seconds */
+	} rows[] = {{100, 2, 3}, {2000, 3, 4}, {8000, 66, 150}, {10000000, 2, 3}};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		struct pair p;
+		struct inode_id i;
+		const uint64_t f = begin(&p, &i);
+
+		assert_int_equal(read_chunk(&p, f, 3, 1), ERR_AGAIN);
+		assert_in_range(receive_slowly(&p, rows[k].rate, 200), rows[k].least, rows[k].most);
+		assert_int_equal(p.b.woken[0].err, ERR_TIMEDOUT);
+		pair_fini(&p);
+	}
 }
 
 /* The peer goes away while it is asked: what waits fails at the latest in its time. */
@@ -601,6 +680,9 @@ int main(void)
 		cmocka_unit_test(test_two_places_in_a_file),
 		cmocka_unit_test(test_somebody_comes),
 		cmocka_unit_test(test_silent_peer),
+		cmocka_unit_test(test_read_lasts_while_bytes_arrive),
+		cmocka_unit_test(test_slow_read_fails_one_timeout_after_its_last_bytes),
+		cmocka_unit_test(test_peer_cannot_hold_a_read),
 		cmocka_unit_test(test_the_peer_goes),
 		cmocka_unit_test(test_nobody_holds_it),
 		cmocka_unit_test(test_read_waits_for_a_search),
