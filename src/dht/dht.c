@@ -12,8 +12,7 @@
 
 #define SEARCHES_MAX 4
 #define SILENT_QUERIES 8 /* this many dead nodes in a row are no coincidence */
-#define BOOTSTRAP_BACKOFF_MS 4000
-#define BOOTSTRAP_DOUBLINGS 6 /* about four minutes */
+#define BOOTSTRAP_FIRST_RETRY_MS 4000
 #define SURVEY_AFTER_WRITE_MS 30000
 
 /* A look-up in progress. */
@@ -166,9 +165,8 @@ static uint64_t run_bootstrap(struct dht *dht, uint64_t now_ms)
 	if (bootstrap->count == 0 || !needs_first_nodes(dht))
 		return DHT_NEVER;
 	if (now_ms >= bootstrap->next_round_ms) {
-		const unsigned doublings = MIN(bootstrap->rounds, BOOTSTRAP_DOUBLINGS);
-
-		bootstrap->next_round_ms = now_ms + ((uint64_t)BOOTSTRAP_BACKOFF_MS << doublings);
+		bootstrap->next_round_ms =
+			now_ms + (bootstrap->rounds == 0 ? BOOTSTRAP_FIRST_RETRY_MS : DHT_RETRY_MS);
 		bootstrap->rounds++;
 		bootstrap->due = bootstrap->count;
 	}

@@ -4,7 +4,6 @@
 #include "base/ratelimit.h"
 
 #define ROUND_MS 4000
-#define BACKOFF_DOUBLINGS 4 /* so a round follows within about a minute */
 #define KEEPALIVE_MS 20000 /* many routers forget a flow after 30 seconds */
 #define EXPIRY_MS 40000
 #define DOUBT_BURST 4
@@ -54,13 +53,11 @@ static size_t take_round(struct nat_survey *survey, uint64_t now_ms)
 
 static void start_round(struct nat_survey *survey, size_t size, uint64_t now_ms)
 {
-	const unsigned doublings = MIN(survey->fruitless_rounds, BACKOFF_DOUBLINGS);
-
 	survey->round_size = size;
 	survey->probe_count = 0;
 	survey->is_in_doubt = false;
 	survey->round_ends_ms = now_ms + ROUND_MS;
-	survey->next_round_ms = now_ms + ((uint64_t)ROUND_MS << doublings);
+	survey->next_round_ms = now_ms + (survey->fruitless_rounds == 0 ? ROUND_MS : DHT_RETRY_MS);
 	survey->fruitless_rounds += !is_known(survey);
 }
 

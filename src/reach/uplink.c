@@ -18,8 +18,6 @@
 #define NODES_FILE "nodes"
 #define SAVE_FIRST_MS 3000 /* after the first answer */
 #define SAVE_MS (30 * 60000)
-#define RESOLVE_PAUSE_MIN_MS 5000
-#define RESOLVE_PAUSE_MAX_MS (15 * 60000)
 #define CHECK_ROUTE_MS 5000
 
 static void on_send(void *arg, enum dht_socket which, struct endpoint to, struct bytes datagram)
@@ -94,7 +92,7 @@ void uplink_renew(struct uplink *u, uint64_t now_ms)
 
 void uplink_moved(struct uplink *u, uint64_t now_ms)
 {
-	u->resolve_at_ms = u->resolve_pause_ms = 0;
+	u->resolve_at_ms = 0;
 	u->has_resolving_failed = false;
 	uplink_renew(u, now_ms);
 }
@@ -129,9 +127,7 @@ bool uplink_read_resolver(struct uplink *u, uint64_t now_ms)
 		dht_set_first_nodes(u->dht, nodes, (size_t)count);
 	u->is_resolving = false;
 	u->has_resolving_failed = count == 0;
-	u->resolve_pause_ms =
-		MIN(MAX(2 * u->resolve_pause_ms, RESOLVE_PAUSE_MIN_MS), RESOLVE_PAUSE_MAX_MS);
-	u->resolve_at_ms = now_ms + u->resolve_pause_ms;
+	u->resolve_at_ms = now_ms + DHT_RETRY_MS;
 	return true;
 }
 

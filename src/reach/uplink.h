@@ -23,7 +23,7 @@ struct uplink {
 
 	int resolver_fd;
 	bool is_resolving, has_resolving_failed;
-	uint64_t resolve_at_ms, resolve_pause_ms;
+	uint64_t resolve_at_ms;
 
 	int nodes_fd; /* of the file of remembered nodes, or -1 */
 	struct hash list_hash; /* of the first nodes from which those were learnt */

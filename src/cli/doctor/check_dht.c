@@ -13,7 +13,8 @@
 static const struct step {
 	const char *id, *text, *detail;
 } steps[] = {
-	{"contact", "no DHT node answers", "This network may block UDP or BitTorrent."},
+	{"contact", "no DHT node answers",
+	 "This network may have a login page, or block UDP or BitTorrent."},
 	{"address", "DHT nodes answer, but do not agree on this device's outside address",
 	 "This network may have several outside addresses, or too few nodes answer."},
 	{"write", "DHT nodes answer, but none stores a record",

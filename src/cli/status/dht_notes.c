@@ -100,10 +100,13 @@ bool dht_notes_check_program(json_t *problems, const json_t *dht)
 bool dht_notes_check_device(json_t *problems, const json_t *dht)
 {
 	static const char *const rows[][3] = {
-		{"no_network", "this device has no route to the internet", "Check its network."},
+		{"no_network", "this device has no IPv4 route to the internet",
+		 "Check its network. The DHT does not work over IPv6 alone."},
 		{"no_names", "the names of the first DHT nodes cannot be looked up",
-		 "Check the name server of this network, and device.dht_nodes."},
-		{"udp_blocked", "no DHT node answers, so this network probably blocks UDP",
+		 "If this network has a login page, open it in a browser. Otherwise check its name "
+		 "server, and device.dht_nodes."},
+		{"udp_blocked",
+		 "no DHT node answers, so this network probably blocks UDP or has a login page",
 		 OTHER_WAYS}};
 
 	if (field_flag(dht, "wrong_clock")) {

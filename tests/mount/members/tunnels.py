@@ -136,7 +136,8 @@ def causes(make):
         assert notes(nas) == [f"cannot reach laptop: {text}"] * is_alarm
     reach.script(fake_reach.NO_DHT, dht=fake_reach.UDP_BLOCKED, step=fake_reach.CONTACT)
     eventually(lambda: notes(laptop) == ["cannot find members away from home: no DHT node answers, "
-                                         "so this network probably blocks UDP"])
+                                         "so this network probably blocks UDP or has a "
+                                         "login page"])
     assert examine(laptop)["dht_blocked"]["severity"] == "warning"
     reach.script(fake_reach.NO_RECORD, step=fake_reach.WRITE)
     assert "none stores a record" in examine(laptop)["dht_blocked"]["text"]

@@ -361,11 +361,11 @@ static void test_blocked_udp(void **state)
 		assert_int_equal(dht_facts(client->dht).health, DHT_SILENT);
 		assert_true(dht_facts(client->dht).needs_first_nodes);
 		fake_dht_run(HOUR);
-		assert_in_range(client->sent, 60, 600);
+		assert_in_range(client->sent, 60, 10 * HOUR / DHT_RETRY_MS);
 		assert_int_equal(dht_save(client->dht, saved), len);
 
 		client->is_blocked = false;
-		fake_dht_run(70 * SECOND);
+		fake_dht_run(12 * SECOND);
 		assert_int_equal(dht_facts(client->dht).health, DHT_WORKING);
 		assert_int_equal(dht_mailbox_facts(mailbox).copies, 8);
 	}
@@ -388,7 +388,11 @@ static void test_nobody_to_ask(void **state)
 	dht_set_first_nodes(client->dht, &fake.router.node.endpoint, 1);
 	fake_dht_run(HOUR);
 	assert_int_equal(dht_facts(client->dht).health, DHT_SILENT);
-	assert_in_range(fake.router.queries, 10, 20);
+	assert_in_range(fake.router.queries, 10, HOUR / DHT_RETRY_MS + 2);
+
+	fake.router.manner = FAKE_HONEST; /* as after a hotel's login */
+	fake_dht_run(10 * SECOND);
+	assert_int_equal(dht_facts(client->dht).nat, DHT_NAT_CONE);
 }
 
 static void test_private_addresses_are_not_asked(void **state)
