@@ -119,7 +119,8 @@ def a_failed_read_of_an_own_evicted_file(make):
     a.run("wait", "--copies", "1")
     a.run("evict", a.path("dir"))
     a.run("pause")
-    scene.shell("perl -pi -e s/a/b/ renamed; cat overwritten || echo new >overwritten")
+    scene.shell("cat renamed || { echo new >next && mv next renamed; }")
+    scene.shell("cat overwritten || echo new >overwritten")
     a.run("resume")
     eventually(lambda: a.connected() == 1)
     assert sorted(scene.copies()) == [b"overwritten" * 500, b"renamed" * 500]
