@@ -5,7 +5,7 @@
  *	every message	version u8, type u8, id u32
  *	START		the list of nodes, in printable ASCII
  *	MAPPED		address
- *	FIND		secret 32, leader u8, priority u8
+ *	FIND		secret 32, leader u8, polling u8
  *	SELF		dht u8, nat u8, address, ipv6 u8, wrong clock u8, confined u8,
  *			test id u32, test step u8, test failed u8
  *	TARGET		state u8, address
@@ -68,7 +68,7 @@ void reach_protocol_encode(struct wr *w, const struct reach_message *m)
 	} else if (m->type == REACH_FIND) {
 		wr_raw(w, m->find.secret, sizeof(m->find.secret));
 		wr_u8(w, m->find.is_leader);
-		wr_u8(w, (uint8_t)m->find.priority);
+		wr_u8(w, (uint8_t)m->find.polling);
 	} else if (m->type == REACH_SELF) {
 		put_self(w, &m->self);
 	} else if (m->type == REACH_TARGET) {
@@ -125,7 +125,7 @@ static void get_body(struct rd *r, struct reach_message *m)
 	case REACH_FIND:
 		rd_copy(r, m->find.secret, sizeof(m->find.secret));
 		m->find.is_leader = get_at_most(r, true);
-		m->find.priority = (enum reach_priority)get_at_most(r, REACH_PRIORITY_OWN);
+		m->find.polling = (enum reach_polling)get_at_most(r, REACH_POLL_OFTEN);
 		return;
 	case REACH_SELF:
 		get_self(r, &m->self);

@@ -31,7 +31,7 @@ enum reach_type {
 	/* From the daemon. */
 	REACH_START = 1, /* The first message.  A later one with other nodes ends the connection. */
 	REACH_MAPPED, /* Publish this TCP address, which the router has mapped. */
-	REACH_FIND, /* Find a target and keep a tunnel to it.  Repeat it to change the priority. */
+	REACH_FIND, /* Find a target and keep a tunnel to it.  Repeat it to change the polling. */
 	REACH_FORGET, /* Stop searching.  The tunnel ends when its open streams have ended. */
 	REACH_OPEN, /* Connect the attached socket to a new stream, or close it without a tunnel. */
 	REACH_ACCEPT, /* Connect the attached socket to the oldest stream of a REACH_INCOMING. */
@@ -45,10 +45,10 @@ enum reach_type {
 	REACH_INCOMING, /* The target has opened a stream.  Answer with REACH_ACCEPT. */
 };
 
-/* The order in which targets share the device's budget of queries. */
-enum reach_priority {
-	REACH_PRIORITY_OTHER,
-	REACH_PRIORITY_OWN, /* a computer of the same person, a keeper, or an open invitation */
+/* How often to look for a target's call, while no call of this device is under way. */
+enum reach_polling {
+	REACH_POLL_RARELY,
+	REACH_POLL_OFTEN,
 };
 
 enum reach_target_state {
@@ -97,7 +97,7 @@ struct reach_address {
 struct reach_find {
 	uint8_t secret[REACH_SECRET_LEN]; /* the same on both devices */
 	bool is_leader; /* on exactly one of them: the lower device id, or an invitation's issuer */
-	enum reach_priority priority;
+	enum reach_polling polling;
 };
 
 struct reach_self {

@@ -3,7 +3,7 @@
  * dht.c - see dht.h
  *
  * This file passes each reply to the module that asked, and shares the limits among the mailboxes.
- * dht_run() serves writes and fast polls first, then look-ups, and idle polls last.
+ * dht_run() serves writes and polls first, and then look-ups.
  */
 #include "dht/dht.h"
 #include "dht/dht_mailbox.h"
@@ -43,7 +43,6 @@ struct dht {
 	bool is_stranded; /* the last look-up found too few nodes */
 	bool has_written; /* since the last dht_run() */
 	uint64_t survey_until_ms;
-	uint64_t next_idle_poll_ms;
 	uint64_t deadline_ms; /* the result of dht_run(), or 0 if something has changed since */
 
 	size_t mailbox_end; /* no mailbox from this index on was ever open */
@@ -172,7 +171,6 @@ static uint64_t run_bootstrap(struct dht *dht, uint64_t now_ms)
 	}
 	for (; bootstrap->due > 0; bootstrap->due--) {
 		const struct query query = {.purpose = FOR_BOOTSTRAP,
-					    .budget = BUDGET_UPKEEP,
 					    .socket = DHT_SOCKET_LOOKUP,
 					    .to = bootstrap->nodes[bootstrap->due - 1]};
 
@@ -210,11 +208,10 @@ static void end_search(struct dht *dht, struct search *search)
 	search->mailbox = NULL;
 }
 
-static void start_search(struct dht *dht, struct search *search, struct dht_mailbox *mailbox,
-			 bool is_urgent)
+static void start_search(struct dht *dht, struct search *search, struct dht_mailbox *mailbox)
 {
 	search->mailbox = mailbox;
-	lookup_start(&search->lookup, &mailbox->target, is_urgent ? BUDGET_NONE : BUDGET_UPKEEP);
+	lookup_start(&search->lookup, &mailbox->target);
 	for (size_t i = 0; i < mailbox->holder_count; i++)
 		if (mailbox->holders[i].failures == 0)
 			lookup_add(&search->lookup, &mailbox->holders[i].node, true);
@@ -226,10 +223,8 @@ static void start_search(struct dht *dht, struct search *search, struct dht_mail
 /* Return true if one need should be served before another. */
 static bool precedes(const struct lookup_need *a, const struct lookup_need *b)
 {
-	if (a->is_urgent != b->is_urgent)
-		return a->is_urgent;
-	if (a->waits_for_budget != b->waits_for_budget)
-		return b->waits_for_budget;
+	if (a->urgency != b->urgency)
+		return a->urgency > b->urgency;
 	return a->due_ms < b->due_ms;
 }
 
@@ -237,7 +232,6 @@ static bool precedes(const struct lookup_need *a, const struct lookup_need *b)
 static bool start_next_search(struct dht *dht, struct search *search, uint64_t now_ms,
 			      uint64_t *deadline_ms)
 {
-	const uint64_t budget_ms = queries_budget_ready(&dht->queries, BUDGET_UPKEEP, now_ms);
 	struct dht_mailbox *best = NULL;
 	struct lookup_need best_need = {0};
 
@@ -247,19 +241,18 @@ static bool start_next_search(struct dht *dht, struct search *search, uint64_t n
 	for (size_t i = 0; i < dht->mailbox_end; i++) {
 		struct dht_mailbox *mailbox = &dht->mailboxes[i];
 		const struct lookup_need need = dht_mailbox_lookup_need(mailbox, now_ms);
-		const uint64_t due_ms = MAX(need.due_ms, need.waits_for_budget ? budget_ms : 0);
 
 		if (find_search(dht, mailbox))
 			continue;
-		if (due_ms > now_ms) {
-			*deadline_ms = MIN(*deadline_ms, due_ms);
+		if (need.due_ms > now_ms) {
+			*deadline_ms = MIN(*deadline_ms, need.due_ms);
 		} else if (!best || precedes(&need, &best_need)) {
 			best = mailbox;
 			best_need = need;
 		}
 	}
 	if (best)
-		start_search(dht, search, best, best_need.is_urgent);
+		start_search(dht, search, best);
 	return best != NULL;
 }
 
@@ -373,41 +366,6 @@ void dht_close(struct dht *dht, struct dht_mailbox *mailbox)
 	dht->deadline_ms = 0;
 }
 
-/* Return true if mailbox a has waited for a larger multiple of its interval than b. */
-static bool is_more_overdue(const struct dht_mailbox *a, const struct dht_mailbox *b,
-			    uint64_t now_ms)
-{
-	const uint64_t waited_a = MIN(now_ms - a->polled_ms, UINT32_MAX);
-	const uint64_t waited_b = MIN(now_ms - b->polled_ms, UINT32_MAX);
-
-	return waited_a * b->interval_ms > waited_b * a->interval_ms;
-}
-
-static uint64_t run_idle_polls(struct dht *dht, uint64_t now_ms)
-{
-	const uint64_t ready_ms = MAX(dht->next_idle_poll_ms,
-				      queries_budget_ready(&dht->queries, BUDGET_POLLS, now_ms));
-	struct dht_mailbox *best = NULL;
-	uint64_t due_ms = DHT_NEVER;
-
-	for (size_t i = 0; i < dht->mailbox_end; i++) {
-		struct dht_mailbox *mailbox = &dht->mailboxes[i];
-
-		if (!dht_mailbox_is_polled_idly(mailbox))
-			continue;
-		due_ms = MIN(due_ms, mailbox->polled_ms + mailbox->interval_ms);
-		if (!best || is_more_overdue(mailbox, best, now_ms))
-			best = mailbox;
-	}
-	due_ms = MAX(due_ms, ready_ms);
-	if (!best || now_ms < due_ms)
-		return due_ms;
-	if (!dht_mailbox_poll(best, &dht->queries, now_ms))
-		return DHT_NEVER;
-	dht->next_idle_poll_ms = now_ms + DHT_IDLE_POLL_MS;
-	return dht->next_idle_poll_ms;
-}
-
 /* ---- events ---- */
 
 /* End all backoffs after a silence.  Failures stay, because dead holders may have been its cause.
@@ -455,11 +413,29 @@ static struct dht_mailbox *tell_owner(struct dht *dht, const struct query *query
 	return NULL;
 }
 
+static void take_failure(struct dht *dht, const struct query *query, uint64_t now_ms)
+{
+	dht_contacts_failed(&dht->contacts, query->to);
+	(void)tell_owner(dht, query, NULL, now_ms);
+}
+
+/* Some nodes claim an id next to every target, and store nothing. */
+static bool has_invented_id(const struct query *query, const struct krpc_reply *reply)
+{
+	if (query->purpose != FOR_LOOKUP || reply->is_error)
+		return false;
+	return memcmp(&reply->id, &query->id, sizeof(reply->id)) != 0;
+}
+
 static void take_reply(struct dht *dht, const struct query *query, const struct krpc_reply *reply,
 		       uint64_t now_ms)
 {
 	if (query->purpose == FOR_BOOTSTRAP) {
 		take_bootstrap_reply(dht, reply);
+		return;
+	}
+	if (has_invented_id(query, reply)) {
+		take_failure(dht, query, now_ms);
 		return;
 	}
 	if (!reply->is_error)
@@ -484,7 +460,7 @@ bool dht_receive(struct dht *dht, enum dht_socket socket, struct endpoint from,
 		return false;
 	struct query query = {.socket = socket, .to = from, .transaction = reply.transaction};
 
-	if (!queries_match(&dht->queries, &query, datagram.len, now_ms))
+	if (!queries_match(&dht->queries, &query))
 		return false;
 	dht->deadline_ms = 0;
 	dht->has_reply = true;
@@ -503,8 +479,7 @@ static void expire_queries(struct dht *dht, uint64_t now_ms)
 		if (query.purpose == FOR_BOOTSTRAP &&
 		    query.number > dht->queries.sent_at_last_reply)
 			dht->bootstrap.is_unanswered = true;
-		dht_contacts_failed(&dht->contacts, query.to);
-		(void)tell_owner(dht, &query, NULL, now_ms);
+		take_failure(dht, &query, now_ms);
 	}
 }
 
@@ -546,7 +521,6 @@ uint64_t dht_run(struct dht *dht, uint64_t now_ms)
 			      dht_mailbox_run(&dht->mailboxes[i], &dht->queries, now_ms));
 	} while (run_searches(dht, now_ms, &deadline_ms));
 
-	lower(&deadline_ms, run_idle_polls(dht, now_ms));
 	lower(&deadline_ms, queries_deadline(&dht->queries, now_ms));
 	assert(deadline_ms > now_ms);
 	dht->deadline_ms = deadline_ms;

@@ -11,8 +11,7 @@
  * dht_run() after any other call and at the time that it last returned.  Only dht_run() sends.
  * Times are milliseconds of a monotonic clock.
  *
- * The client is silent unless a mailbox is written or polled.  Idle polls, and the upkeep of
- * mailboxes, stay within DHT_IDLE_BYTES_PER_DAY however many mailboxes there are.
+ * The client is silent unless a mailbox is written or polled.
  */
 #ifndef DHT_H
 #define DHT_H
@@ -73,9 +72,8 @@ struct dht_mailbox *dht_watch(struct dht *dht, const uint8_t key[DHT_KEY_LEN], u
  * Set the time between two polls of a watched mailbox.  Each poll asks the next of its nodes.  0
  * stops the polls, but keeps the nodes.
  *
- * Intervals of DHT_IDLE_POLL_MS or more are idle.  Idle polls of all mailboxes together are at
- * least that far apart, and the intervals stretch in proportion.  Shorter intervals are outside the
- * daily budget, so use them only for a limited time.  A change to one asks all nodes at once.
+ * An interval below DHT_IDLE_POLL_MS means that somebody waits.  A change to one asks all nodes at
+ * once, and repeats the look-up a few times.
  */
 void dht_set_interval(struct dht *dht, struct dht_mailbox *mailbox, uint32_t interval_ms);
 
@@ -83,9 +81,8 @@ void dht_set_interval(struct dht *dht, struct dht_mailbox *mailbox, uint32_t int
 struct dht_mailbox *dht_open(struct dht *dht, const uint8_t seed[DHT_KEY_LEN]);
 
 /*
- * Store a value of 1 to DHT_VALUE_MAX bytes now, and again every half hour as the budget allows.
- * Each call costs about 5 kB outside the budget.  An empty value stops the repetition, but keeps
- * the nodes.
+ * Store a value of 1 to DHT_VALUE_MAX bytes now, and again every half hour.  An empty
+ * value stops the repetition, but keeps the nodes.
  *
  * The sequence number exceeds all that the nodes hold, and is at least min_seq.  Pass the Unix time
  * in seconds, so that it also exceeds a number that only a reader remembers.

@@ -14,16 +14,12 @@
 #define URGENT_MS MINUTE_MS
 #define LOOKUP_BACKOFF_MS 1000
 #define LOOKUP_DOUBLINGS 10
-#define FREE_LOOKUPS 2 /* the first look-ups of an idle mailbox do not wait for the budget */
+#define REPEAT_MS 10000 /* between two look-ups while somebody waits */
+#define REPEATS_MAX 3
 
 static bool is_polled_fast(const struct dht_mailbox *mailbox)
 {
 	return mailbox->interval_ms > 0 && mailbox->interval_ms < DHT_IDLE_POLL_MS;
-}
-
-bool dht_mailbox_is_polled_idly(const struct dht_mailbox *mailbox)
-{
-	return mailbox->interval_ms >= DHT_IDLE_POLL_MS && mailbox->holder_count > 0;
 }
 
 bool dht_mailbox_is_active(const struct dht_mailbox *mailbox)
@@ -93,7 +89,7 @@ void dht_mailbox_write(struct dht_mailbox *mailbox, struct bytes value, int64_t 
 		memcpy(mailbox->item.value, value.at, value.len);
 	mailbox->next_seq = MAX(mailbox->next_seq, min_seq);
 	mailbox->conflicts = 0;
-	mailbox->budget = BUDGET_NONE;
+	mailbox->is_renewal = false;
 	store_again(mailbox);
 	dht_mailbox_hurry(mailbox);
 }
@@ -112,36 +108,33 @@ void dht_mailbox_retry(struct dht_mailbox *mailbox)
 
 /* ---- look-ups ---- */
 
-static bool is_urgent(const struct dht_mailbox *mailbox, uint64_t now_ms)
+static enum lookup_urgency urgency_of(const struct dht_mailbox *mailbox, uint64_t now_ms)
 {
 	if (mailbox->kind == MAILBOX_WATCHED)
-		return is_polled_fast(mailbox);
-	if (mailbox->budget != BUDGET_NONE)
-		return false;
-	return !mailbox->is_signed || now_ms < mailbox->signed_ms + URGENT_MS;
+		return is_polled_fast(mailbox) ? LOOKUP_FOR_FAST_POLL : LOOKUP_UPKEEP;
+	if (mailbox->is_renewal)
+		return LOOKUP_UPKEEP;
+	if (mailbox->is_signed && now_ms >= mailbox->signed_ms + URGENT_MS)
+		return LOOKUP_UPKEEP;
+	return LOOKUP_FOR_WRITE;
 }
 
 struct lookup_need dht_mailbox_lookup_need(const struct dht_mailbox *mailbox, uint64_t now_ms)
 {
-	const bool urgent = is_urgent(mailbox, now_ms);
+	const enum lookup_urgency urgency = urgency_of(mailbox, now_ms);
+	const uint64_t earliest_ms = mailbox->next_lookup_ms;
 
 	if (!dht_mailbox_is_active(mailbox))
 		return (struct lookup_need){.due_ms = DHT_NEVER};
-	if (mailbox->holder_count == 0) {
-		/* A program that opens many mailboxes each day must not exceed the budget. */
-		const bool is_free = mailbox->lookups < FREE_LOOKUPS;
+	if (dht_mailbox_facts(mailbox).nodes < DHT_MAILBOX_HOLDERS_MIN)
+		return (struct lookup_need){earliest_ms, urgency};
+	if (urgency != LOOKUP_UPKEEP && now_ms >= mailbox->located_ms + STALE_MS)
+		return (struct lookup_need){earliest_ms, urgency};
+	/* Somebody still waits, perhaps because the other side has found other nodes. */
+	const bool repeats = urgency != LOOKUP_UPKEEP && mailbox->lookups <= REPEATS_MAX;
+	const uint64_t due_ms = mailbox->located_ms + (repeats ? REPEAT_MS : UPKEEP_MS);
 
-		return (struct lookup_need){.due_ms = mailbox->next_lookup_ms,
-					    .waits_for_budget =
-						    !is_free && !is_polled_fast(mailbox),
-					    .is_urgent = is_polled_fast(mailbox)};
-	}
-	struct lookup_need need = {mailbox->next_lookup_ms, !urgent, urgent};
-
-	if (dht_mailbox_facts(mailbox).nodes >= DHT_MAILBOX_HOLDERS_MIN)
-		need.due_ms =
-			MAX(need.due_ms, mailbox->located_ms + (urgent ? STALE_MS : UPKEEP_MS));
-	return need;
+	return (struct lookup_need){MAX(earliest_ms, due_ms), LOOKUP_UPKEEP};
 }
 
 size_t dht_mailbox_located(struct dht_mailbox *mailbox, const struct lookup *lookup,
@@ -173,7 +166,7 @@ size_t dht_mailbox_located(struct dht_mailbox *mailbox, const struct lookup *loo
 	mailbox->polled_ms = now_ms; /* the look-up has asked them all */
 
 	if (mailbox->is_signed && now_ms >= mailbox->signed_ms + STALE_MS) {
-		mailbox->budget = BUDGET_UPKEEP;
+		mailbox->is_renewal = true;
 		store_again(mailbox);
 	}
 	return count;
@@ -189,7 +182,6 @@ static bool send_poll(struct dht_mailbox *mailbox, const struct holder *holder,
 					   .item = mailbox->item.len > 0 ? &mailbox->item : NULL};
 	const struct query query = {.purpose = FOR_MAILBOX,
 				    .owner = mailbox,
-				    .budget = is_polled_fast(mailbox) ? BUDGET_NONE : BUDGET_POLLS,
 				    .socket = DHT_SOCKET_PUNCH,
 				    .to = holder->node.endpoint};
 
@@ -199,7 +191,7 @@ static bool send_poll(struct dht_mailbox *mailbox, const struct holder *holder,
 	return true;
 }
 
-bool dht_mailbox_poll(struct dht_mailbox *mailbox, struct queries *queries, uint64_t now_ms)
+static bool poll_next_holder(struct dht_mailbox *mailbox, struct queries *queries, uint64_t now_ms)
 {
 	const bool has_living = dht_mailbox_facts(mailbox).nodes > 0;
 	const struct holder *holder;
@@ -211,7 +203,7 @@ bool dht_mailbox_poll(struct dht_mailbox *mailbox, struct queries *queries, uint
 	return send_poll(mailbox, holder, queries, now_ms);
 }
 
-static uint64_t poll_fast(struct dht_mailbox *mailbox, struct queries *queries, uint64_t now_ms)
+static uint64_t run_polls(struct dht_mailbox *mailbox, struct queries *queries, uint64_t now_ms)
 {
 	for (size_t i = 0; i < mailbox->holder_count; i++) {
 		struct holder *holder = &mailbox->holders[i];
@@ -220,7 +212,7 @@ static uint64_t poll_fast(struct dht_mailbox *mailbox, struct queries *queries, 
 			holder->is_poll_due = !send_poll(mailbox, holder, queries, now_ms);
 	}
 	if (now_ms >= mailbox->polled_ms + mailbox->interval_ms &&
-	    !dht_mailbox_poll(mailbox, queries, now_ms))
+	    !poll_next_holder(mailbox, queries, now_ms))
 		return DHT_NEVER;
 	return mailbox->polled_ms + mailbox->interval_ms;
 }
@@ -244,7 +236,6 @@ static void try_store(struct dht_mailbox *mailbox, struct holder *holder, struct
 	const struct krpc_query get = {.method = KRPC_GET, .target = mailbox->target};
 	const struct query query = {.purpose = FOR_MAILBOX,
 				    .owner = mailbox,
-				    .budget = mailbox->budget,
 				    .socket = DHT_SOCKET_LOOKUP,
 				    .to = holder->node.endpoint};
 
@@ -281,7 +272,7 @@ uint64_t dht_mailbox_run(struct dht_mailbox *mailbox, struct queries *queries, u
 		return DHT_NEVER;
 	if (mailbox->kind == MAILBOX_WRITTEN)
 		return store(mailbox, queries, now_ms);
-	return is_polled_fast(mailbox) ? poll_fast(mailbox, queries, now_ms) : DHT_NEVER;
+	return run_polls(mailbox, queries, now_ms);
 }
 
 /* ---- replies ---- */

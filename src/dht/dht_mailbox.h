@@ -56,14 +56,20 @@ struct dht_mailbox {
 	int64_t next_seq;
 	unsigned conflicts;
 	uint64_t signed_ms;
-	enum query_budget budget; /* BUDGET_NONE from a write until its first renewal */
+	bool is_renewal; /* the last write is only being repeated */
+};
+
+/* A look-up of a later kind starts first. */
+enum lookup_urgency {
+	LOOKUP_UPKEEP,
+	LOOKUP_FOR_FAST_POLL,
+	LOOKUP_FOR_WRITE, /* the other side can do nothing before it has the value */
 };
 
 /* When a mailbox needs a look-up. */
 struct lookup_need {
 	uint64_t due_ms; /* or DHT_NEVER */
-	bool waits_for_budget;
-	bool is_urgent; /* somebody waits for it, so it comes first and is not charged */
+	enum lookup_urgency urgency;
 };
 
 void dht_mailbox_set_interval(struct dht_mailbox *mailbox, uint32_t interval_ms);
@@ -76,7 +82,6 @@ void dht_mailbox_hurry(struct dht_mailbox *mailbox);
 void dht_mailbox_retry(struct dht_mailbox *mailbox);
 
 bool dht_mailbox_is_active(const struct dht_mailbox *mailbox);
-bool dht_mailbox_is_polled_idly(const struct dht_mailbox *mailbox);
 
 struct lookup_need dht_mailbox_lookup_need(const struct dht_mailbox *mailbox, uint64_t now_ms);
 
@@ -84,11 +89,8 @@ struct lookup_need dht_mailbox_lookup_need(const struct dht_mailbox *mailbox, ui
 size_t dht_mailbox_located(struct dht_mailbox *mailbox, const struct lookup *lookup,
 			   uint64_t now_ms);
 
-/* Send the writes and fast polls that are due.  Return when to call again. */
+/* Send the writes and polls that are due.  Return when to call again. */
 uint64_t dht_mailbox_run(struct dht_mailbox *mailbox, struct queries *queries, uint64_t now_ms);
-
-/* Ask the next holder.  Return false if a rate limit forbids it. */
-bool dht_mailbox_poll(struct dht_mailbox *mailbox, struct queries *queries, uint64_t now_ms);
 
 /* Take the reply to one of the mailbox's queries, or NULL for a timeout. */
 void dht_mailbox_reply(struct dht_mailbox *mailbox, const struct query *query,

@@ -12,7 +12,6 @@
 #define DHT_DATAGRAM_MAX 1500 /* longer datagrams are neither sent nor accepted */
 #define DHT_SAVED_MAX 2048
 #define DHT_IDLE_POLL_MS 2500
-#define DHT_IDLE_BYTES_PER_DAY 21000000 /* both directions, with IP and UDP headers */
 /* Between two attempts while nothing answers.  It does not grow, because no event shows that the
  * user has passed a login page. */
 #define DHT_RETRY_MS 8000

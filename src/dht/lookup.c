@@ -2,7 +2,7 @@
 /* lookup.c - see lookup.h */
 #include "dht/lookup.h"
 
-#define PARALLEL 4
+#define PARALLEL 10 /* about half of the nodes that others name are dead */
 #define SLOW_MS 700
 
 static bool is_asked(const struct candidate *candidate)
@@ -28,14 +28,6 @@ static struct candidate *find_in_network(struct lookup *lookup, struct endpoint 
 	return NULL;
 }
 
-static void take_out(struct lookup *lookup, struct candidate *candidate)
-{
-	const size_t index = (size_t)(candidate - lookup->at);
-
-	lookup->count--;
-	memmove(candidate, candidate + 1, (lookup->count - index) * sizeof(*candidate));
-}
-
 /* Insert a candidate in order.  A full list loses its farthest one. */
 static void insert(struct lookup *lookup, const struct candidate *new)
 {
@@ -53,10 +45,9 @@ static void insert(struct lookup *lookup, const struct candidate *new)
 	lookup->at[index] = *new;
 }
 
-void lookup_start(struct lookup *lookup, const struct dht_id *target, enum query_budget budget)
+void lookup_start(struct lookup *lookup, const struct dht_id *target)
 {
 	lookup->target = *target;
-	lookup->budget = budget;
 	lookup->queries_sent = 0;
 	lookup->count = 0;
 }
@@ -75,9 +66,9 @@ static bool ask(struct lookup *lookup, struct candidate *candidate, struct queri
 					   .target = lookup->target};
 	const struct query query = {.purpose = FOR_LOOKUP,
 				    .owner = lookup,
-				    .budget = lookup->budget,
 				    .socket = DHT_SOCKET_LOOKUP,
-				    .to = candidate->node.endpoint};
+				    .to = candidate->node.endpoint,
+				    .id = candidate->node.id};
 
 	if (!queries_send(queries, query, &message, now_ms))
 		return false;
@@ -133,15 +124,9 @@ void lookup_reply(struct lookup *lookup, const struct query *query, const struct
 		return;
 
 	if (query->method == KRPC_GET) {
-		struct candidate answered = *candidate;
-
-		/* The node may have another id than a third party said. */
-		answered.node.id = reply->id;
-		answered.token = reply->token;
+		candidate->token = reply->token;
 		if (reply->node_count == 0)
-			answered.state = CANDIDATE_NAMED_NOBODY;
-		take_out(lookup, candidate);
-		insert(lookup, &answered);
+			candidate->state = CANDIDATE_NAMED_NOBODY;
 	}
 	for (size_t i = 0; i < reply->node_count; i++)
 		lookup_add(lookup, &reply->nodes[i], false);

@@ -34,13 +34,12 @@ struct candidate {
 
 struct lookup {
 	struct dht_id target;
-	enum query_budget budget;
 	unsigned queries_sent;
 	size_t count;
 	struct candidate at[LOOKUP_CANDIDATES_MAX]; /* the closest first */
 };
 
-void lookup_start(struct lookup *lookup, const struct dht_id *target, enum query_budget budget);
+void lookup_start(struct lookup *lookup, const struct dht_id *target);
 void lookup_add(struct lookup *lookup, const struct krpc_node *node, bool is_trusted);
 
 /* Send the queries that are due, and lower *deadline_ms.  Return true if the look-up has ended. */

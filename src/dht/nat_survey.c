@@ -93,10 +93,8 @@ static void send_probe(struct survey_probe *probe, struct queries *queries, uint
 {
 	const struct krpc_query message = {
 		.method = step_methods[probe->step], .target = probe->hash, .token = &probe->token};
-	const struct query query = {.purpose = FOR_SURVEY,
-				    .budget = BUDGET_POLLS,
-				    .socket = DHT_SOCKET_PUNCH,
-				    .to = probe->node};
+	const struct query query = {
+		.purpose = FOR_SURVEY, .socket = DHT_SOCKET_PUNCH, .to = probe->node};
 
 	probe->is_due = !queries_send(queries, query, &message, now_ms);
 }

@@ -4,40 +4,6 @@
 #include "base/ratelimit.h"
 
 #define RETRY_MS 100
-#define HEADERS_LEN 28 /* IPv4 and UDP */
-#define POLL_BYTES_PER_SECOND 160
-#define UPKEEP_BYTES_PER_SECOND 80
-
-static_assert((POLL_BYTES_PER_SECOND + UPKEEP_BYTES_PER_SECOND) * 86400 < DHT_IDLE_BYTES_PER_DAY,
-	      "the budgets keep the promise of dht.h");
-
-static const struct {
-	uint32_t burst;
-	uint64_t rate;
-} budgets[BUDGET_COUNT] = {
-	[BUDGET_POLLS] = {8 << 10, POLL_BYTES_PER_SECOND},
-	[BUDGET_UPKEEP] = {128 << 10, UPKEEP_BYTES_PER_SECOND},
-};
-
-static void charge(struct queries *queries, enum query_budget budget, size_t len, uint64_t now_ms)
-{
-	if (budget == BUDGET_NONE)
-		return;
-	(void)ratelimit_charge(&queries->budget_full_usec[budget], (uint32_t)len + HEADERS_LEN,
-			       budgets[budget].burst, budgets[budget].rate, now_ms * 1000);
-}
-
-uint64_t queries_budget_ready(const struct queries *queries, enum query_budget budget,
-			      uint64_t now_ms)
-{
-	uint64_t full_usec = queries->budget_full_usec[budget];
-
-	assert(budget != BUDGET_NONE);
-	const uint64_t wait_usec = ratelimit_charge(&full_usec, 0, budgets[budget].burst,
-						    budgets[budget].rate, now_ms * 1000);
-
-	return now_ms + (wait_usec + 999) / 1000;
-}
 
 /* Return the limit of an address.  Return NULL if all entries are needed for other addresses. */
 static struct node_limit *find_node_limit(struct queries *queries, uint32_t ip, uint64_t now_ms)
@@ -107,7 +73,6 @@ bool queries_send(struct queries *queries, struct query query, const struct krpc
 	const struct bytes datagram =
 		krpc_encode(message, &queries->own_id, query.transaction, buffer);
 
-	charge(queries, query.budget, datagram.len, now_ms);
 	queries->send(queries->arg, query.socket, query.to, datagram);
 	return true;
 }
@@ -120,7 +85,7 @@ static struct query take_out(struct queries *queries, size_t index)
 	return query;
 }
 
-bool queries_match(struct queries *queries, struct query *key, size_t reply_len, uint64_t now_ms)
+bool queries_match(struct queries *queries, struct query *key)
 {
 	for (size_t i = 0; i < queries->count; i++) {
 		const struct query *query = &queries->at[i];
@@ -129,7 +94,6 @@ bool queries_match(struct queries *queries, struct query *key, size_t reply_len,
 		    !endpoint_equal(query->to, key->to))
 			continue;
 		*key = take_out(queries, i);
-		charge(queries, key->budget, reply_len, now_ms);
 		queries->replies++;
 		queries->sent_at_last_reply = queries->sent;
 		queries->unanswered = 0;

@@ -23,18 +23,15 @@
 #define QUERIES_TOTAL_INTERVAL_MS 40
 #define QUERIES_NODES_TRACKED 128
 
-/* The daily budgets.  Traffic is charged when it happens, and idle work waits for the debt. */
-enum query_budget { BUDGET_NONE, BUDGET_POLLS, BUDGET_UPKEEP, BUDGET_COUNT };
-
 /* The module that gets the reply. */
 enum query_purpose { FOR_BOOTSTRAP, FOR_SURVEY, FOR_LOOKUP, FOR_MAILBOX };
 
 struct query {
 	enum query_purpose purpose;
 	void *owner; /* NULL after queries_disown() */
-	enum query_budget budget;
 	enum dht_socket socket;
 	struct endpoint to;
+	struct dht_id id; /* FOR_LOOKUP: the id under which that node is known */
 
 	/* Set by queries_send(). */
 	enum krpc_method method;
@@ -59,14 +56,13 @@ struct queries {
 	} node_limits[QUERIES_NODES_TRACKED];
 	uint64_t total_full_ms;
 	uint64_t retry_ms; /* when to try again after the last refusal */
-	uint64_t budget_full_usec[BUDGET_COUNT];
 
 	uint64_t sent, replies;
 	uint64_t sent_at_last_reply;
 	unsigned unanswered; /* queries that were sent after the last reply, and have expired */
 };
 
-/* Forget the queries in flight, and choose a new id.  The limits and budgets stay. */
+/* Forget the queries in flight, and choose a new id.  The limits stay. */
 void queries_restart(struct queries *queries);
 
 /* Send a query.  Return false if a limit forbids it now; queries_deadline() then covers a retry. */
@@ -75,16 +71,12 @@ bool queries_send(struct queries *queries, struct query query, const struct krpc
 
 /* Remove the query that a reply answers.  key has the socket, sender and transaction id.  Return
  * false if there is none. */
-bool queries_match(struct queries *queries, struct query *key, size_t reply_len, uint64_t now_ms);
+bool queries_match(struct queries *queries, struct query *key);
 
 /* Remove one query that has timed out.  Return false if there is none. */
 bool queries_expire(struct queries *queries, struct query *ret, uint64_t now_ms);
 
 void queries_disown(struct queries *queries, const void *owner);
-
-/* Return the time, now or later, at which a budget is out of debt. */
-uint64_t queries_budget_ready(const struct queries *queries, enum query_budget budget,
-			      uint64_t now_ms);
 
 /* Return the time of the next timeout or retry, or DHT_NEVER. */
 uint64_t queries_deadline(const struct queries *queries, uint64_t now_ms);

@@ -143,7 +143,7 @@ static void send_find(struct reach_link *r, const struct target *t)
 	const struct hello_self *self = &r->link->self;
 	struct reach_message m = {.type = REACH_FIND, .id = t->id};
 
-	m.find.priority = t->wish.priority;
+	m.find.polling = t->wish.polling;
 	if (t->wish.kind == REACH_WISH_MEMBER) {
 		if (reach_secret_of_pair(&self->device, self->noise.secret, &t->wish.peer,
 					 m.find.secret))
@@ -457,7 +457,7 @@ void reach_link_configure(struct reach_link *r, enum reach_consent consent, cons
 	}
 }
 
-/* Compare all except the priority. */
+/* Compare all except the polling. */
 static bool is_same_wish(const struct reach_wish *a, const struct reach_wish *b)
 {
 	return a->kind == b->kind && a->folder == b->folder && device_equal(&a->peer, &b->peer) &&
@@ -531,7 +531,7 @@ void reach_link_wish(struct reach_link *r, const struct reach_wish *wishes, size
 
 		if (k == r->count)
 			r->targets[r->count++] = (struct target){.id = ++r->last_id};
-		else if (r->targets[k].wish.priority == wish->priority)
+		else if (r->targets[k].wish.polling == wish->polling)
 			continue;
 		r->targets[k].wish = *wish;
 		send_find(r, &r->targets[k]);

@@ -33,7 +33,7 @@ struct reach_wish { /* The fields that a kind does not use are zero. */
 	struct device_id peer;
 	uint32_t folder;
 	uint8_t secret[REACH_SECRET_LEN]; /* from reach_secret_of_invitation() */
-	enum reach_priority priority;
+	enum reach_polling polling;
 };
 
 struct reach_progress {

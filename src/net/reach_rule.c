@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* reach_rule.c - see reach_rule.h */
 #include "net/reach_rule.h"
+#include "base/duration.h"
+
+#define LONG_ABSENCE_MS (21 * DAY_MS)
 #include "codec/features.h"
 
 static bool is_served(const struct reach_facts *f)
@@ -38,6 +41,13 @@ enum reach_verdict reach_rule_decide(const struct reach_facts *f)
 	if (f->consent == REACH_CONSENT_UNKNOWN)
 		return REACH_FIND_UNDECIDED;
 	return rank(f);
+}
+
+enum reach_polling reach_rule_polling(int64_t absent_ms, bool is_metered)
+{
+	if (is_metered)
+		return REACH_POLL_RARELY;
+	return absent_ms >= LONG_ABSENCE_MS ? REACH_POLL_RARELY : REACH_POLL_OFTEN;
 }
 
 bool reach_rule_is_promising(enum reach_verdict verdict, enum reach_target_state state)

@@ -57,6 +57,9 @@ static inline bool reach_rule_searches(enum reach_verdict verdict)
 	return verdict >= REACH_FIND_UNDECIDED;
 }
 
+/* Decide how often to poll for a member that nobody has heard of for so long. */
+enum reach_polling reach_rule_polling(int64_t absent_ms, bool is_metered);
+
 /* Return true if a read should wait for a device with that verdict and that state. */
 bool reach_rule_is_promising(enum reach_verdict verdict, enum reach_target_state state);
 

@@ -3,9 +3,8 @@
  * finder.c - see finder.h
  *
  * F1  One port search runs at a time.
- * F2  Eager targets share a rate of polls.  With many of them, the interval becomes an idle one,
- * and the DHT client caps those for the whole device.  Other people's computers together take at
- *     most half of that cap, so that they do not delay the user's own.
+ * F2  Targets that are polled alike share a rate of polls.  With many of them, each is polled less
+ *     often.
  * F3  After a failed path, the published sockets are replaced, but not while another search is
  *     using them.  A move replaces them at once.
  */
@@ -13,11 +12,18 @@
 #include "os/clock.h"
 #include "os/fdio.h"
 
-#define EAGER_INTERVAL_MIN_MS 1000
-#define EAGER_POLL_MS 250 /* between two eager polls of one priority */
-#define OWN_INTERVAL_MS 10000
-#define OTHER_INTERVAL_MS 20000
 #define EARLIEST_DATE_MS INT64_C(1767225600000) /* 2026-01-01 */
+
+struct pace {
+	uint32_t interval_ms; /* between two polls for one target, at least */
+	uint32_t spacing_ms; /* between two polls for any, on average */
+};
+
+static const struct pace eager_pace = {1000, 125};
+static const struct pace idle_paces[] = {
+	[REACH_POLL_RARELY] = {10000, 5000},
+	[REACH_POLL_OFTEN] = {4000, 400},
+};
 
 bool finder_init(struct finder *f, const char *first_nodes)
 {
@@ -201,8 +207,8 @@ static void renew_sockets(struct finder *f, uint64_t now_usec)
 }
 
 struct demand {
-	uint32_t eager_own, eager_all;
-	uint32_t others; /* targets of REACH_PRIORITY_OTHER that are polled */
+	uint32_t eager; /* targets */
+	uint32_t looking[ARRAY_LEN(idle_paces)];
 	bool is_searching_ports;
 };
 
@@ -211,29 +217,25 @@ static struct demand count_demand(const struct finder *f, uint64_t now_usec)
 	struct demand demand = {0};
 
 	for (const struct target *t = f->targets; t; t = t->next) {
-		const bool is_own = t->priority == REACH_PRIORITY_OWN;
-		const bool is_eager = target_is_eager(t, now_usec);
-
-		demand.eager_all += is_eager;
-		demand.eager_own += is_eager && is_own;
-		demand.others += target_is_looking(t) && !is_own;
+		demand.eager += target_is_eager(t, now_usec);
+		demand.looking[t->polling] += target_is_looking(t);
 		demand.is_searching_ports |= t->search.ports != SEARCH_PORTS_NONE;
 	}
 	return demand;
 }
 
-static struct target_share share_of(const struct demand *demand, enum reach_priority priority)
+static uint32_t interval_of(struct pace pace, uint32_t targets) /* F2 */
 {
-	const bool is_own = priority == REACH_PRIORITY_OWN;
-	const uint32_t eager_ms = (is_own ? demand->eager_own : demand->eager_all) * EAGER_POLL_MS;
-	const uint32_t other_ms = MAX(demand->others * 2 * DHT_IDLE_POLL_MS, OTHER_INTERVAL_MS);
-	struct target_share share = {.may_search_ports = !demand->is_searching_ports, /* F1 */
-				     .eager_interval_ms = MAX(eager_ms, EAGER_INTERVAL_MIN_MS),
-				     .idle_interval_ms = is_own ? OWN_INTERVAL_MS : other_ms};
+	return MAX(pace.interval_ms, targets * pace.spacing_ms);
+}
 
-	if (eager_ms >= DHT_IDLE_POLL_MS) /* F2 */
-		share.eager_interval_ms = is_own ? DHT_IDLE_POLL_MS : other_ms;
-	return share;
+static struct target_share share_of(const struct demand *demand, enum reach_polling polling)
+{
+	return (struct target_share){
+		.may_search_ports = !demand->is_searching_ports, /* F1 */
+		.eager_interval_ms = interval_of(eager_pace, demand->eager),
+		.idle_interval_ms = interval_of(idle_paces[polling], demand->looking[polling]),
+	};
 }
 
 static uint64_t run_targets(struct finder *f, uint64_t now_usec)
@@ -242,7 +244,7 @@ static uint64_t run_targets(struct finder *f, uint64_t now_usec)
 	uint64_t next = UINT64_MAX;
 
 	for (struct target *t = f->targets; t; t = t->next) {
-		const uint64_t target_at = target_run(t, share_of(&demand, t->priority), now_usec);
+		const uint64_t target_at = target_run(t, share_of(&demand, t->polling), now_usec);
 
 		next = MIN(next, target_at);
 		demand.is_searching_ports |= t->search.ports != SEARCH_PORTS_NONE;

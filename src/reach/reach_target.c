@@ -48,7 +48,7 @@ void target_free(struct target *t, uint64_t now_usec)
 void target_find(struct target *t, const struct reach_message *find)
 {
 	t->id = find->id;
-	t->priority = find->find.priority;
+	t->polling = find->find.polling;
 	t->is_reported = false;
 	if (t->tunnel)
 		tunnel_set_draining(t->tunnel, false);
@@ -196,9 +196,9 @@ static uint32_t poll_interval(const struct target *t, struct target_share share,
 /* Returns the milliseconds until the next call. */
 static int64_t run_mailboxes(struct target *t, struct target_share share, uint64_t now_usec)
 {
-	/* The check costs look-ups, which is too much for each absent member of a large team. */
-	const bool checks_clock = t->priority == REACH_PRIORITY_OWN &&
-				  search_is_unanswered(&t->search, ms_of(now_usec));
+	/* The check costs look-ups. */
+	const bool checks_clock =
+		t->polling == REACH_POLL_OFTEN && search_is_unanswered(&t->search, ms_of(now_usec));
 	const int64_t wall_ms = clock_wall_ms();
 
 	if (t->published != t->search.edition && t->search.own.nonce != 0) {

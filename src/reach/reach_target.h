@@ -11,7 +11,7 @@
 struct target {
 	struct target *next;
 	uint32_t id; /* 0 once the daemon has forgotten the target */
-	enum reach_priority priority;
+	enum reach_polling polling;
 	struct uplink *uplink;
 	struct search search;
 	struct mailboxes mailboxes;

@@ -15,6 +15,7 @@
 #include "base/ratelimit.h"
 #include "codec/reach_secret.h"
 #include "folder/loop/loop_impl.h"
+#include "folder/metering.h"
 #include "os/clock.h"
 #include "os/watchers.h"
 #include "replica/parts/keeping/node_dial.h"
@@ -43,6 +44,7 @@ struct loop_reach {
 
 struct sought {
 	enum reach_verdict verdict;
+	int64_t heard_ms; /* the latest in any folder */
 	bool is_absent;
 	struct reach_progress progress;
 };
@@ -113,7 +115,7 @@ static void gather_guests(struct review *v, struct folder *f)
 	host_unlock(f->host);
 	for (size_t at = 0; !list.bad && at < list.len; at += KEY_LEN) {
 		struct reach_wish wish = {
-			.kind = REACH_WISH_GUEST, .folder = f->no, .priority = REACH_PRIORITY_OWN};
+			.kind = REACH_WISH_GUEST, .folder = f->no, .polling = REACH_POLL_OFTEN};
 
 		if (v->guests == GUESTS_MAX)
 			break;
@@ -139,7 +141,7 @@ static bool describe_inviter(struct folder *f, struct reach_wish *ret)
 	*ret = (struct reach_wish){.kind = REACH_WISH_INVITER,
 				   .peer = f->admin,
 				   .folder = f->no,
-				   .priority = REACH_PRIORITY_OWN};
+				   .polling = REACH_POLL_OFTEN};
 	reach_secret_of_invitation(secret, ret->secret);
 	explicit_bzero(secret, sizeof(secret));
 	return !is_local;
@@ -200,6 +202,18 @@ static bool is_same_person(struct folder *f, const struct device_id *a, const st
 	return is_same;
 }
 
+/* Combine a folder's verdict with those of the other folders. */
+static void note_verdict(struct review *v, const struct candidate *c, int64_t heard_ms)
+{
+	struct sought s = find_sought(v->verdicts, &c->device);
+
+	if (c->verdict == REACH_SKIP_NOT_MEMBER)
+		return;
+	s.verdict = MAX(s.verdict, c->verdict);
+	s.heard_ms = MAX(s.heard_ms, heard_ms);
+	put_sought(v->verdicts, &c->device, &s);
+}
+
 static void gather_members(struct review *v, struct folder *f)
 {
 	const struct loop_reach *r = v->reach;
@@ -223,8 +237,7 @@ static void gather_members(struct review *v, struct folder *f)
 		facts.is_own = is_same_person(f, &r->loop->c.device->pub, &m->device);
 		const struct candidate c = {f->no, m->device, reach_rule_decide(&facts)};
 
-		if (c.verdict > find_sought(v->verdicts, &c.device).verdict)
-			put_sought(v->verdicts, &c.device, &(struct sought){.verdict = c.verdict});
+		note_verdict(v, &c, MAX(m->heard_ms, loop_last_seen(r->loop, f, &m->device)));
 		if (reach_rule_searches(c.verdict) &&
 		    !reach_link_has_session(r->link, f->no, &c.device))
 			wr_raw(&v->candidates, &c, sizeof(c));
@@ -257,13 +270,18 @@ static bool next_device(const struct map *all, struct device_id *device)
 
 static void wish_members(struct review *v, enum reach_verdict verdict)
 {
-	struct reach_wish wish = {.kind = REACH_WISH_MEMBER,
-				  .priority = verdict == REACH_FIND_FIRST ? REACH_PRIORITY_OWN
-									  : REACH_PRIORITY_OTHER};
+	const bool is_metered = metering_cause() != METERING_OFF;
+	const int64_t wall_ms = clock_wall_ms();
+	struct reach_wish wish = {.kind = REACH_WISH_MEMBER};
 
-	while (next_device(v->verdicts, &wish.peer))
-		if (find_sought(v->verdicts, &wish.peer).verdict == verdict)
-			add_wish(v, &wish);
+	while (next_device(v->verdicts, &wish.peer)) {
+		const struct sought s = find_sought(v->verdicts, &wish.peer);
+
+		if (s.verdict != verdict)
+			continue;
+		wish.polling = reach_rule_polling(wall_ms - s.heard_ms, is_metered);
+		add_wish(v, &wish);
+	}
 }
 
 /* ---- telling ---- */

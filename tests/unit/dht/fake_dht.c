@@ -195,6 +195,8 @@ static bool answer_put(const struct request *request)
 	assert(bep44_is_signed_by(&item, &key));
 	if (request->node->manner == FAKE_REFUSES_PUT)
 		return false;
+	if (request->node->manner == FAKE_INVENTS_ID)
+		return true;
 	if (!bytes_equal(argument(request, "token"), token_of(request)))
 		return false;
 	if (old && old->seq == item.seq)
@@ -262,8 +264,11 @@ static size_t encode_reply(const struct request *request, struct bytes transacti
 {
 	struct wr out = wr_start_in(to, DHT_DATAGRAM_MAX);
 	struct endpoint seen_as = request->from;
+	struct dht_id id = request->node->node.id;
 	uint8_t compact[ENDPOINT_LEN];
 
+	if (request->node->manner == FAKE_INVENTS_ID)
+		id = invented_id(&request->target, request->node->node.endpoint.ip);
 	if (request->node->manner == FAKE_WRONG_ADDRESS)
 		seen_as = node_endpoint(15, (size_t)rng_below(&rng, 60000));
 	endpoint_encode(seen_as, compact);
@@ -273,7 +278,7 @@ static size_t encode_reply(const struct request *request, struct bytes transacti
 		bencode_put_string(&out, BYTES_OF(compact));
 	}
 	bencode_put_raw(&out, "1:rd2:id");
-	bencode_put_string(&out, BYTES_OF(request->node->node.id.b));
+	bencode_put_string(&out, BYTES_OF(id.b));
 	const bool is_success = answer(&out, request);
 
 	bencode_put_raw(&out, "e1:t");

@@ -158,7 +158,8 @@ static void test_two_writers_come_to_rest(void **state)
 	dht_write(first->dht, mailbox, bytes_text("last"), 0);
 	fake_dht_run(10 * MINUTE);
 	assert_string_equal(reader->value, "last");
-	assert_in_range(first->puts + second->puts, 24, 64);
+	/* Each of the three writes may outrank the other writer three times. */
+	assert_in_range(first->puts + second->puts, 3 * 8, 3 * 4 * 8);
 }
 
 static void test_forged_and_old_values_are_ignored(void **state)
@@ -290,7 +291,7 @@ static void test_fast_interval_asks_all_nodes(void **state)
 	client->sent = 0;
 	dht_set_interval(client->dht, mailbox, FAST);
 	fake_dht_run(1);
-	assert_int_equal(client->sent, 8);
+	assert_int_equal(client->sent, 8 + 8); /* a poll and the start of a look-up for each */
 }
 
 /* Start a client that remembers the nodes of an earlier one, and polls. */
@@ -533,23 +534,80 @@ static void test_rate_limits(void **state)
 	(void)state;
 }
 
-static void test_idle_traffic_is_capped(void **state)
+static void test_caller_is_heard_in_a_team(void **state)
 {
+	const uint32_t interval_ms = 5000;
+
 	(void)state;
 	fake_dht_reset(48);
 	struct fake_client *client = fake_dht_add_client();
 	struct fake_client *returning = fake_dht_add_client();
 
-	wait_for_members(client, 50, 6 * IDLE);
-	watch(client, IDLE);
-	fake_dht_run(HOUR);
+	wait_for_members(client, 11, interval_ms);
+	watch(client, interval_ms);
+	fake_dht_run(10 * MINUTE);
 	client->bytes = 0;
-	fake_dht_run(4 * HOUR);
-	assert_in_range(client->bytes * 6, DHT_IDLE_BYTES_PER_DAY / 3, DHT_IDLE_BYTES_PER_DAY);
+	fake_dht_run(HOUR);
+	assert_in_range(client->bytes * 24, 50000000, 150000000);
 
-	publish(returning, "back", 0); /* its shorter interval gets a larger share */
-	fake_dht_run(35 * SECOND);
-	assert_string_equal(client->value, "back");
+	struct dht_mailbox *mailbox = publish(returning, "first", 0);
+
+	fake_dht_run(interval_ms + SECOND);
+	assert_string_equal(client->value, "first");
+	dht_write(returning->dht, mailbox, bytes_text("second"), 0);
+	fake_dht_run(interval_ms + SECOND);
+	assert_string_equal(client->value, "second");
+}
+
+/* A device that has just started calls all members.  The first one must not wait for the rest. */
+static void test_first_call_precedes_other_lookups(void **state)
+{
+	(void)state;
+	fake_dht_reset(200);
+	struct fake_client *client = fake_dht_add_client();
+
+	for (uint8_t i = 0; i < 20; i++)
+		dht_watch(client->dht, (const uint8_t[DHT_KEY_LEN]){2, i}, 2 * FAST, client);
+	const struct dht_mailbox *mailbox = publish(client, "one", 0);
+
+	fake_dht_run(3 * SECOND);
+	assert_int_equal(dht_mailbox_facts(mailbox).copies, 8);
+}
+
+static void test_invented_ids_are_ignored(void **state)
+{
+	(void)state;
+	fake_dht_reset(200);
+	fake_dht_set_manner(FAKE_INVENTS_ID, 2);
+	const struct dht_mailbox *mailbox = publish(fake_dht_add_client(), "one", 1);
+	unsigned copies = 0;
+
+	fake_dht_run(MINUTE); /* Later look-ups start from the remembered nodes. */
+	for (size_t i = 0; i < fake.node_count; i++)
+		copies += fake.nodes[i].items[0].item.len > 0;
+	assert_in_range(copies, 8, 16);
+	assert_int_equal(dht_mailbox_facts(mailbox).copies, 8);
+}
+
+/* The closest nodes were out of reach while the caller looked them up. */
+static void test_caller_looks_up_again(void **state)
+{
+	(void)state;
+	fake_dht_reset(48);
+	struct fake_client *caller = fake_dht_add_client();
+	struct fake_client *reader = fake_dht_add_client();
+
+	watch(reader, IDLE);
+	fake_dht_run(SECOND);
+	for (size_t rank = 0; rank < 8; rank++)
+		fake_dht_closest(key, rank)->manner = FAKE_FORGOTTEN;
+	publish(caller, "one", 0);
+	fake_dht_run(SECOND);
+	fake_dht_set_manner(FAKE_HONEST, 1);
+	fake_dht_run(IDLE - SECOND);
+	assert_int_equal(reader->values, 0);
+	fake_dht_run(IDLE);
+	assert_string_equal(reader->value, "one");
 }
 
 int main(void)
@@ -580,7 +638,10 @@ int main(void)
 		cmocka_unit_test(test_reply_must_match_its_query),
 		cmocka_unit_test(test_callback_may_close_its_mailbox),
 		cmocka_unit_test(test_rate_limits),
-		cmocka_unit_test(test_idle_traffic_is_capped),
+		cmocka_unit_test(test_caller_is_heard_in_a_team),
+		cmocka_unit_test(test_first_call_precedes_other_lookups),
+		cmocka_unit_test(test_invented_ids_are_ignored),
+		cmocka_unit_test(test_caller_looks_up_again),
 	};
 
 	dht_public_key(seed, key);

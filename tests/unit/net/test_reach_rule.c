@@ -149,9 +149,21 @@ static void test_only_a_pair_shares_its_secret(void **state)
 	assert_memory_equal(other, "\x27\x0f\xfb\x2d\x64\x65\x48\x0d", 8);
 }
 
+static void test_polling(void **state)
+{
+	const int64_t day_ms = 86400000;
+
+	(void)state;
+	assert_int_equal(reach_rule_polling(-day_ms, false), REACH_POLL_OFTEN);
+	assert_int_equal(reach_rule_polling(20 * day_ms, false), REACH_POLL_OFTEN);
+	assert_int_equal(reach_rule_polling(21 * day_ms, false), REACH_POLL_RARELY);
+	assert_int_equal(reach_rule_polling(0, true), REACH_POLL_RARELY);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_polling),
 		cmocka_unit_test(test_examples),
 		cmocka_unit_test(test_whole_table),
 		cmocka_unit_test(test_waiting_and_blame),
