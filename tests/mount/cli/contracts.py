@@ -72,6 +72,8 @@ def the_released_command_works_with_this_daemon(make, release):
         def install(self, build):
             super().install(os.path.dirname(PEERFS))
             shutil.copy(os.path.join(build, "peerfs"), self.program)
+            if release is Released070:  # Its status offers the DHT only if this is installed.
+                shutil.copy(os.path.join(os.path.dirname(PEERFS), "peerfs-reach"), self.programs)
 
     recorded = load_recordings(release.version)
     # That command cannot know that the blocks go later, and rightly says that no space was freed.
