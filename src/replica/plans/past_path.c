@@ -119,20 +119,27 @@ uint64_t past_path_moment(struct view *v, const struct past_dir *dir, struct byt
 	return past_just_before(last.until.t);
 }
 
+enum err past_path_step(struct view *v, const struct past_dir *dir, struct bytes after, uint64_t at,
+			struct past_entry *ret, uint64_t *changed)
+{
+	struct past_entry last;
+	const enum err e = past_step(v, dir, after, at, ret, changed);
+
+	if (e)
+		return e;
+	const uint64_t moment = past_path_moment(v, dir, past_name(ret), at);
+
+	if (moment != at && !past_lookup(v, dir, past_name(ret), moment, &last))
+		*ret = last;
+	return ERR_OK;
+}
+
 enum err past_path_next(struct view *v, const struct past_dir *dir, struct bytes after, uint64_t at,
 			struct past_entry *ret, uint64_t *changed)
 {
-	for (;; after = past_name(ret)) {
-		struct past_entry last;
-		const enum err e = past_step(v, dir, after, at, ret, changed);
+	enum err e = past_path_step(v, dir, after, at, ret, changed);
 
-		if (e)
-			return e;
-		const uint64_t moment = past_path_moment(v, dir, past_name(ret), at);
-
-		if (moment != at && !past_lookup(v, dir, past_name(ret), moment, &last))
-			*ret = last;
-		if (ret->type)
-			return ERR_OK;
-	}
+	while (!e && !ret->type)
+		e = past_path_step(v, dir, past_name(ret), at, ret, changed);
+	return e;
 }

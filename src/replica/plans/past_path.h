@@ -48,7 +48,9 @@ void past_path_include_merged(struct view *v, const struct past_dir *dir, struct
 uint64_t past_path_moment(struct view *v, const struct past_dir *dir, struct bytes name,
 			  uint64_t at);
 
-/* Work as past_next(), with that moment for each name. */
+/* Work as past_step() and past_next(), with that moment for each name. */
+enum err past_path_step(struct view *v, const struct past_dir *dir, struct bytes after, uint64_t at,
+			struct past_entry *ret, uint64_t *changed) MUST_USE;
 enum err past_path_next(struct view *v, const struct past_dir *dir, struct bytes after, uint64_t at,
 			struct past_entry *ret, uint64_t *changed) MUST_USE;
 

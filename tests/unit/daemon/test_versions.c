@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: MIT
-/* test_versions.c - listing a file's versions lets other requests have the folder's lock */
+/* test_versions.c - reading the history lets other requests have the folder's lock */
 #include "base/rng.h"
+#include "codec/hlc.h"
 #include "daemon/rpc/method.h"
 #include "hostfix.h"
 #include "replica/db/schema.h"
+#include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka wants the above first */
@@ -13,15 +15,16 @@
 #define OK(call) assert_int_equal((call), ERR_OK)
 #define VERSIONS 3
 #define CHUNKS 700 /* of the file, with a hole after each */
+#define NAMES 300
 #define PAGE 4096
 #define STRIDE (UINT64_C(1) << 20)
 #define FILE_BYTES ((CHUNKS - 1) * STRIDE + PAGE)
 
 static struct rng rng;
 
-/* The lookups of chunks by this thread.  A turn lasts while it keeps the lock. */
-static _Thread_local struct {
-	bool is_on;
+/* The lookups by this thread.  A turn lasts while it keeps the lock. */
+static _Thread_local struct lookups {
+	bool is_on, counts_only_chunks;
 	uint64_t turn;
 	unsigned in_turn, most_in_turn, total;
 } lookups;
@@ -29,7 +32,7 @@ static _Thread_local struct {
 __typeof__(kv_get) __real_kv_get, __wrap_kv_get;
 enum err __wrap_kv_get(struct kv *kv, struct bytes key, struct bytes *ret)
 {
-	if (lookups.is_on && key.at[0] == TABLE_PIECE) {
+	if (lookups.is_on && (!lookups.counts_only_chunks || key.at[0] == TABLE_PIECE)) {
 		lookups.in_turn = lookups.turn == host->went ? lookups.in_turn + 1 : 1;
 		lookups.turn = host->went;
 		lookups.most_in_turn = MAX(lookups.most_in_turn, lookups.in_turn);
@@ -83,7 +86,7 @@ static void one_turn_looks_at_part_of_one_version(void **state)
 
 	request.rest = strchr(request.path, '/');
 	assert_string_equal(versions_methods[0].name, "versions");
-	lookups.is_on = true;
+	lookups = (struct lookups){.is_on = true, .counts_only_chunks = true};
 	assert_int_equal(versions_methods[0].run(&request), EXIT_DONE);
 	lookups.is_on = false;
 
@@ -99,9 +102,59 @@ static void one_turn_looks_at_part_of_one_version(void **state)
 	assert_in_range(lookups.most_in_turn, 1, CHUNKS - 1);
 }
 
+static struct inode_id make_directory(struct inode_id parent, const char *name)
+{
+	struct event make = {.kind = EV_MAKE,
+			     .make = {.dir = parent,
+				      .name = bytes_text(name),
+				      .what = {.type = TYPE_DIR, .mode = 0755}}};
+
+	OK(host_step(host, &make));
+	return make.make.inode;
+}
+
+static void one_turn_skips_few_later_names(void **state)
+{
+	const struct inode_id dir = make_directory(INODE_ROOT, "d");
+	struct folder folder = {.name = "test", .host = host};
+	struct asked request = {.path = "test/d", .folder = &folder};
+	char name[16];
+
+	(void)state;
+	(void)make_directory(dir, "old");
+	const uint64_t moment = hlc_last_of_ms(host_wall_ms(host));
+
+	while (hlc_last_of_ms(host_wall_ms(host)) == moment)
+		(void)sched_yield();
+	for (unsigned k = 0; k < NAMES; k++) {
+		(void)snprintf(name, sizeof(name), "new%u", k);
+		(void)make_directory(dir, name);
+	}
+
+	request.rest = strchr(request.path, '/');
+	request.parameters = json_pack("{s:I}", "at", (json_int_t)moment);
+	assert_string_equal(versions_methods[1].name, "past");
+	lookups = (struct lookups){.is_on = true};
+	assert_int_equal(versions_methods[1].run(&request), EXIT_DONE);
+	lookups.is_on = false;
+
+	const json_t *entries = json_object_get(request.result, "entries");
+
+	assert_int_equal(json_array_size(entries), 1);
+	assert_string_equal(field_text(json_array_get(entries, 0), "name"), "old");
+	assert_false(field_flag(request.result, "more"));
+	json_decref(request.result);
+	json_decref(request.parameters);
+	assert_true(lookups.total >= NAMES);
+	assert_in_range(lookups.most_in_turn, 1, NAMES / 4);
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(one_turn_looks_at_part_of_one_version)};
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(one_turn_looks_at_part_of_one_version),
+		cmocka_unit_test(one_turn_skips_few_later_names),
+	};
 
 	return cmocka_run_group_tests(tests, hostfix_open, hostfix_close);
 }

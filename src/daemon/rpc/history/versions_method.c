@@ -15,7 +15,7 @@
 #include "replica/tree/write/recreate.h"
 #include <stdlib.h>
 
-#define PAGE_NAMES 256 /* looked at under one lock */
+#define PAGE_NAMES 256 /* in one answer */
 #define LISTED_MAX 10000 /* names of one directory in an answer */
 #define COUNTED_MAX 65536 /* chunks of one version; the rest is estimated from them */
 
@@ -497,8 +497,9 @@ static enum err add_attributes(struct view *v, struct inode_id id, const struct 
 	return e;
 }
 
-/* A page of names, and when the directory was changed, as far as that is known by now. */
-static enum err add_children(struct view *v, const struct version_choice *c, const struct page *p,
+/* A page of names, and when the directory was changed, as far as that is known by now.  Yields the
+ * lock, because any number of names may not have existed at the moment. */
+static enum err add_children(struct host *h, const struct version_choice *c, const struct page *p,
 			     json_t *o)
 {
 	json_t *list = json_array();
@@ -509,22 +510,27 @@ static enum err add_children(struct view *v, const struct version_choice *c, con
 	enum err e = ERR_OK;
 
 	memcpy(name, p->after ? p->after : "", len);
-	for (uint32_t i = 0; i < PAGE_NAMES && !e; i++) {
-		e = past_path_next(v, &c->entry.dir, (struct bytes){name, len}, c->at, &x,
-				   &changed);
+	for (uint32_t listed = 0; listed < PAGE_NAMES;) {
+		host_yield(h);
+		e = past_path_step(node_view(host_node(h)), &c->entry.dir,
+				   (struct bytes){name, len}, c->at, &x, &changed);
 		if (e)
 			break;
-		json_t *one = json_object();
-
 		len = x.name_len;
 		memcpy(name, x.name, len);
+		if (!x.type)
+			continue;
+		json_t *one = json_object();
+
+		listed++;
 		add_name(one, (struct bytes){name, len});
 		(void)json_array_append_new(list, one);
 	}
 	field_set(o, "entries", list);
 	field_set_flag(o, "more", !e);
 	field_set_number(o, "changed", changed);
-	field_set_signed(o, "mtime_ns", past_dir_mtime(v, c->entry.inode, c->at, changed));
+	field_set_signed(o, "mtime_ns",
+			 past_dir_mtime(node_view(host_node(h)), c->entry.inode, c->at, changed));
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
@@ -549,7 +555,7 @@ static enum exits on_past(struct asked *a)
 	if (!e)
 		e = add_attributes(v, c.entry.inode, &attr, o);
 	if (!e && c.entry.type == TYPE_DIR)
-		e = add_children(v, &c, &p, o);
+		e = add_children(h, &c, &p, o);
 	host_unlock(h);
 	if (!e) {
 		const int64_t ns = past_file_mtime(&attr, &c.version);
