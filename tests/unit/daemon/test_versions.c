@@ -54,7 +54,7 @@ static bool is_saved(void *inode)
 static void save(struct inode_id inode, unsigned pages)
 {
 	struct event open = {.kind = EV_OPEN, .open = {.inode = inode, .write = true}};
-	uint8_t page[PAGE];
+	static uint8_t page[PAGE];
 
 	OK(host_step(host, &open));
 	for (unsigned k = 0; k < pages; k++) {
