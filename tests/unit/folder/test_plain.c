@@ -15,6 +15,8 @@
 
 static bool refuse_opens, refuse_writes;
 static _Thread_local unsigned syncs;
+static _Thread_local bool is_writer;
+static atomic_bool only_writer_syncs; /* The index thread would sync too, at any time. */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of ld --wrap */
 __typeof__(admission_check) __real_admission_check, __wrap_admission_check;
@@ -31,6 +33,8 @@ __typeof__(plaindir_commit) __wrap_plaindir_commit;
 
 enum err __wrap_files_sync(struct files *f)
 {
+	if (only_writer_syncs && !is_writer)
+		return ERR_OK;
 	syncs++;
 	return __real_files_sync(f);
 }
@@ -184,6 +188,7 @@ static void test_a_large_writer_limits_unsynced_data(void **state)
 
 	(void)state;
 	assert_int_equal(host_step(host, &open), ERR_OK);
+	only_writer_syncs = is_writer = true;
 	for (uint64_t off = 0; off < WRITEBACK_UNSYNCED_MAX * 5 / 4; off += sizeof(data)) {
 		struct event write = {.kind = EV_WRITE,
 				      .write = {.file = open.open.file, .off = off}};
@@ -193,7 +198,8 @@ static void test_a_large_writer_limits_unsynced_data(void **state)
 
 		most = MAX(most, unsynced);
 	}
-	assert_in_range(most, sizeof(data), WRITEBACK_UNSYNCED_MAX + sizeof(data));
+	only_writer_syncs = false;
+	assert_in_range(most, WRITEBACK_UNSYNCED_MAX, WRITEBACK_UNSYNCED_MAX + sizeof(data));
 	assert_int_equal(host_release(host, open.open.file, true), ERR_OK);
 	assert_int_equal(host_fsync(host), ERR_OK);
 	assert_int_equal(plaindir_unsynced_bytes(dir), 0);
