@@ -132,7 +132,6 @@ class Household:
         buttons, action = [], {"kind": "ACCEPT_OFFER", "operands": [offer["id"]]}
 
         def shows_button():
-            action = {"kind": "ACCEPT_OFFER", "operands": [offer["id"]]}
             buttons[:] = [button["id"] for button in page.call("overview")["buttons"]
                           if button["action"] == action]
             return buttons

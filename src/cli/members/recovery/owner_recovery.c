@@ -237,7 +237,7 @@ enum exits owner_recovery_decide(struct owner_recovery *all, size_t count,
 	return x ? x : decide_listed(folders, choice->without, false);
 }
 
-json_t *owner_recovery_repeat_noes(const struct owner_recovery *all, size_t count)
+json_t *owner_recovery_repeat_drops(const struct owner_recovery *all, size_t count)
 {
 	json_t *option = json_string("");
 

@@ -36,9 +36,9 @@ enum exits owner_recovery_list(struct owner_recovery *r, struct host *host,
 enum exits owner_recovery_decide(struct owner_recovery *all, size_t count,
 				 const struct owner_choice *choice);
 
-/* Return the option that repeats the user's noes, such as " --without ID,ID", or "" if there are
+/* Return the option that repeats the drops, such as " --without ID,ID", or "" if there are
  * none.  The result is a new JSON string, or NULL without memory. */
-json_t *owner_recovery_repeat_noes(const struct owner_recovery *all, size_t count);
+json_t *owner_recovery_repeat_drops(const struct owner_recovery *all, size_t count);
 
 /* If the folder gets a list, say who is on it, and that it removes everybody else. */
 void owner_recovery_show(const struct owner_recovery *r);

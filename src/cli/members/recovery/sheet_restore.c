@@ -492,8 +492,8 @@ static void leave_out(struct restoring *r, size_t index)
 	memmove(&r->offers.at[index], &r->offers.at[index + 1], after * sizeof(r->offers.at[0]));
 }
 
-/* --with suppresses the questions, so the advice repeats the noes. */
-static void explain_left_out(const struct owner_recovery *recovery, const char *noes)
+/* --with suppresses the questions, so the advice repeats the drops. */
+static void explain_left_out(const struct owner_recovery *recovery, const char *drops)
 {
 	const struct recovery_member *unwanted = recovery_find_unwanted(&recovery->members);
 
@@ -501,7 +501,7 @@ static void explain_left_out(const struct owner_recovery *recovery, const char *
 		    "If it is still yours, recover it from one of its members, or add: --with %s%s",
 		    recovery->folder,
 		    recovery_find(&recovery->members, &unwanted->removed_by)->name, unwanted->name,
-		    output_quote(unwanted->name), noes);
+		    output_quote(unwanted->name), drops);
 }
 
 /* Show who stays in a folder.  Returns false if the user does not want a retired computer back. */
@@ -520,15 +520,15 @@ static bool is_wanted(const struct owner_recovery *recovery)
 
 static enum exits apply_answers(struct restoring *r)
 {
-	json_auto_t *noes = owner_recovery_repeat_noes(r->recoveries, r->count);
+	json_auto_t *drops = owner_recovery_repeat_drops(r->recoveries, r->count);
 
-	if (!noes)
+	if (!drops)
 		return client_fail(EXIT_FAILED, "out of memory");
-	r->has_dropped = json_string_length(noes) > 0;
+	r->has_dropped = json_string_length(drops) > 0;
 	for (size_t k = r->count; k-- > 0;) {
 		if (!is_left_out(r, k))
 			continue;
-		explain_left_out(&r->recoveries[k], json_string_value(noes));
+		explain_left_out(&r->recoveries[k], json_string_value(drops));
 		leave_out(r, k);
 	}
 	assert(r->count > 0);
