@@ -210,6 +210,25 @@ def opens_that_wait_delay_nothing(make):
         assert process.communicate(timeout=PATIENCE)[0] == b"opened\n" + data
 
 
+@pytest.mark.data_loss
+def a_keeper_that_has_fallen_silent_is_not_relied_on(make):
+    """Its connection still looks alive, so the first file is opened.  The next one is not."""
+    desk, laptop = pair(make, working_set="0", read_timeout="3s")
+    desk.run("keep", "docs", "all")
+    for name in NAMES:
+        write(desk.path(name), os.urandom(300_000))
+    sync(desk, laptop)
+    laptop.run("wait", "--copies", "1")
+    pid = desk.pid()
+    freeze(pid)
+    try:
+        with pytest.raises(OSError):
+            read(laptop.path(NAMES[0]))
+        assert open_error(laptop.path(NAMES[1])) in (errno.ETIMEDOUT, errno.EHOSTUNREACH)
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
 def an_open_has_the_deadline_of_a_read(make):
     """A restart makes the kernel repeat an open that waits.  It must not just let it pass."""
     laptop, mate, _ = beside_a_cache(make, "2s")

@@ -197,19 +197,28 @@ struct verdict verdict_of(struct node *n, const struct verdict_scope *scope,
 	return v;
 }
 
+static bool is_unresponsive(struct node *n, const struct device_id *device)
+{
+	for (uint32_t i = 0; i < spread_count(n->spread); i++) {
+		const struct source *source =
+			fetch_source(n->fetch, spread_at(n->spread, i)->session);
+
+		if (source && device_equal(&spread_at(n->spread, i)->device, device))
+			return source_is_unresponsive(source, n->now);
+	}
+	return false;
+}
+
 struct verdict_sources verdict_sources(struct node *n, struct inode_id file, struct dot version)
 {
 	const struct device_id author = node_author_device(n, version.inc), *keeper;
 	struct verdict_sources s = {.has_author = grade_is_reachable(n, &author)};
 
+	s.is_author_unresponsive = is_unresponsive(n, &author);
 	for (uint32_t i = 0; i < spread_count(n->spread); i++) {
 		const struct device_id *peer = &spread_at(n->spread, i)->device;
-		const struct source *source =
-			fetch_source(n->fetch, spread_at(n->spread, i)->session);
 
 		s.has_direct_author |= device_equal(peer, &author);
-		if (source && device_equal(peer, &author))
-			s.is_author_unresponsive = source_is_unresponsive(source, n->now);
 		s.has_candidate = s.has_candidate || node_role(n, peer) == ROLE_HELPER ||
 				  node_distrust_has(n, peer) ||
 				  grade_of(n, file, peer) != COPY_NONE;
@@ -217,12 +226,16 @@ struct verdict_sources verdict_sources(struct node *n, struct inode_id file, str
 	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));) {
 		const enum copy_grade grade = grade_of(n, file, keeper);
 
-		if (grade_is_reachable(n, keeper))
-			s.has_keeper |= grade >= COPY_PROMISED;
-		else if (grade >= COPY_PROBABLE)
+		if (grade_is_reachable(n, keeper)) {
+			if (grade < COPY_PROMISED)
+				continue;
+			s.has_keeper = true;
+			s.has_answering_keeper |= !is_unresponsive(n, keeper);
+		} else if (grade >= COPY_PROBABLE) {
 			s.absent_keeper = keeper;
-		else if (grade != COPY_NONE && !device_equal(keeper, &author))
+		} else if (grade != COPY_NONE && !device_equal(keeper, &author)) {
 			s.unasked_keeper = keeper;
+		}
 	}
 	return s;
 }

@@ -71,6 +71,7 @@ struct verdict_sources {
 	bool has_direct_author; /* without a relay */
 	bool is_author_unresponsive; /* source_is_unresponsive() */
 	bool has_keeper; /* a keeper whose copy counts is reachable */
+	bool has_answering_keeper; /* and it is not known to be unresponsive */
 	bool has_candidate; /* a helper, a keeper of the file or a distrusted member is connected */
 	const struct device_id *absent_keeper; /* unreachable, at least COPY_PROBABLE; or NULL */
 	const struct device_id *unasked_keeper; /* unreachable, a lower grade, not the author */

@@ -55,7 +55,9 @@ static bool has_source(struct node *n, const struct content_opened *file)
 {
 	const struct verdict_sources sources = verdict_sources(n, file->inode, file->version);
 
-	return sources.has_keeper || (sources.has_author && !sources.is_author_unresponsive);
+	if (sources.has_answering_keeper)
+		return true;
+	return sources.has_author && !sources.is_author_unresponsive;
 }
 
 bool node_probe_offsets(struct node *n, uint64_t file, uint64_t ret[NODE_PROBE_READS])
