@@ -2,9 +2,9 @@
 /* reach_rule.c - see reach_rule.h */
 #include "net/reach_rule.h"
 #include "base/duration.h"
+#include "codec/features.h"
 
 #define LONG_ABSENCE_MS (21 * DAY_MS)
-#include "codec/features.h"
 
 static bool is_served(const struct reach_facts *f)
 {
