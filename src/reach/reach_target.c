@@ -5,8 +5,10 @@
  * The leader chooses the path: it starts the tunnel where the first valid probe came from.  The
  * other side answers each valid probe, and accepts the tunnel on any of its sockets.
  *
- * A target has a tunnel exactly while search_has_tunnel() is true.  While the tunnel is stalled,
- * the peer's mailbox is polled already, because a peer that has moved calls at once.
+ * While a tunnel is stalled, the peer's mailbox is polled already, because a peer that has moved
+ * calls at once.  That call, or a longer silence, starts a search for another path.  The old tunnel
+ * stays until one is found, and ends the search if it recovers first.  So a target can have a
+ * tunnel although search_has_tunnel() is false.
  */
 #include "reach/reach_target.h"
 #include "os/clock.h"
@@ -84,10 +86,12 @@ bool target_is_eager(const struct target *t, uint64_t now_usec)
 
 static void set_tunnel(struct target *t, struct tunnel *tunnel, uint64_t now_usec)
 {
-	assert(!t->tunnel);
+	assert(!search_has_tunnel(&t->search));
+	if (!tunnel)
+		return;
+	tunnel_free(t->tunnel, now_usec);
 	t->tunnel = tunnel;
-	if (tunnel)
-		search_tunnel_started(&t->search, ms_of(now_usec));
+	search_tunnel_started(&t->search, ms_of(now_usec));
 }
 
 bool target_receive(struct target *t, const struct tunnel_path *path, struct bytes datagram,
@@ -95,16 +99,18 @@ bool target_receive(struct target *t, const struct tunnel_path *path, struct byt
 {
 	const struct rendezvous_keys *keys = &t->search.keys;
 
-	if (!search_expects_packets(&t->search) || (t->id == 0 && !t->tunnel))
+	if (t->tunnel && tunnel_owns(t->tunnel, datagram)) {
+		tunnel_receive(t->tunnel, path, datagram, now_usec);
+		return true;
+	}
+	if (t->id == 0 || search_has_tunnel(&t->search) || !search_expects_packets(&t->search))
 		return false;
 	if (rendezvous_is_for_tunnel(keys, datagram)) {
-		if (t->tunnel)
-			tunnel_receive(t->tunnel, path, datagram, now_usec);
-		else if (!t->search.is_leader)
+		if (!t->search.is_leader)
 			set_tunnel(t, tunnel_accept(path, keys, datagram, now_usec), now_usec);
 		return true;
 	}
-	if (t->tunnel || !rendezvous_is_probe(keys, datagram))
+	if (!rendezvous_is_probe(keys, datagram))
 		return false;
 	if (t->search.is_leader)
 		set_tunnel(t, tunnel_connect(path, keys, now_usec), now_usec);
@@ -136,14 +142,12 @@ static void send_probe(void *arg, const struct search_probe *probe)
 
 /* ---- running ---- */
 
-static void drop_tunnel(struct target *t, uint64_t now_usec)
+/* Return true if the search counts on a tunnel that has failed. */
+static bool has_lost_tunnel(const struct target *t)
 {
-	const struct udp_socket *socket = tunnel_path(t->tunnel)->socket;
-
-	t->has_spent_socket |=
-		t->id != 0 && (socket == t->uplink->punch || socket == t->uplink->ipv6);
-	tunnel_free(t->tunnel, now_usec);
-	t->tunnel = NULL;
+	if (!search_has_tunnel(&t->search))
+		return false;
+	return tunnel_state(t->tunnel) == TUNNEL_SILENT || tunnel_state(t->tunnel) == TUNNEL_ENDED;
 }
 
 void target_update(struct target *t, uint64_t now_usec)
@@ -156,14 +160,21 @@ void target_update(struct target *t, uint64_t now_usec)
 	if (!t->tunnel)
 		return;
 	const enum tunnel_state state = tunnel_state(t->tunnel);
+	const struct udp_socket *socket = tunnel_path(t->tunnel)->socket;
 
-	if (state == TUNNEL_ENDED && search_has_tunnel(&t->search))
+	if (has_lost_tunnel(t))
 		search_tunnel_ended(&t->search, now_ms);
-	if (!search_has_tunnel(&t->search)) {
-		drop_tunnel(t, now_usec);
-	} else if (state != TUNNEL_HANDSHAKE && t->search.state == SEARCH_CONNECTING) {
+	if (state == TUNNEL_UP && t->search.state != SEARCH_CONNECTED) {
 		search_tunnel_up(&t->search, now_ms);
 		mailboxes_withdraw(&t->mailboxes);
+	}
+	if (search_has_tunnel(&t->search))
+		return;
+	t->has_spent_socket |=
+		t->id != 0 && (socket == t->uplink->punch || socket == t->uplink->ipv6);
+	if (state == TUNNEL_HANDSHAKE || state == TUNNEL_ENDED) {
+		tunnel_free(t->tunnel, now_usec);
+		t->tunnel = NULL;
 	}
 }
 
@@ -215,8 +226,8 @@ uint64_t target_run(struct target *t, struct target_share share, uint64_t now_us
 	const uint64_t now_ms = ms_of(now_usec);
 	const uint64_t tunnel_at = t->tunnel ? tunnel_run(t->tunnel, now_usec) : UINT64_MAX;
 
-	assert(!t->tunnel == !search_has_tunnel(&t->search));
-	if (t->tunnel && tunnel_state(t->tunnel) == TUNNEL_ENDED)
+	assert(t->tunnel || !search_has_tunnel(&t->search));
+	if (t->tunnel && (tunnel_state(t->tunnel) == TUNNEL_ENDED || has_lost_tunnel(t)))
 		return now_usec;
 	if (t->id == 0)
 		return tunnel_at;
@@ -235,8 +246,12 @@ static enum reach_target_state decide_state(const struct target *t, const struct
 
 	if (state == REACH_CONNECTED)
 		return state;
-	if (self->dht == REACH_DHT_NO_NETWORK || self->dht == REACH_DHT_NO_NAMES ||
-	    self->dht == REACH_DHT_UDP_BLOCKED)
+	if (self->dht == REACH_DHT_NO_NETWORK)
+		return REACH_NO_DHT;
+	/* A gap in reception looks like a blocked network, and must not fail the waiting reads. */
+	if (reach_protocol_is_promising(state))
+		return state;
+	if (self->dht == REACH_DHT_NO_NAMES || self->dht == REACH_DHT_UDP_BLOCKED)
 		return REACH_NO_DHT;
 	if (state != REACH_NO_RECORD && state != REACH_NO_ANSWER)
 		return state;

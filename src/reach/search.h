@@ -77,8 +77,8 @@ void search_init(struct search *s, const struct reach_find *find, uint64_t now_m
 /* Send the probes that are due, and return when to call again, or SEARCH_NEVER. */
 uint64_t search_run(struct search *s, const struct search_context *context);
 
-/* Take the peer's latest record.  If the state is SEARCH_CALLING afterwards, the peer has given up
- * any tunnel. */
+/* Take the peer's latest record.  If the state is SEARCH_CALLING afterwards, the peer is looking
+ * for a new path. */
 void search_read(struct search *s, const struct rendezvous_record *record, uint64_t now_ms);
 
 /* Start again, because this computer has changed its network or has woken up.  A search that has a
@@ -88,7 +88,8 @@ void search_moved(struct search *s, uint64_t now_ms);
 /* Look sooner, because a read is waiting. */
 void search_hurry(struct search *s, uint64_t now_ms);
 
-/* Report that a tunnel was started, has completed its handshake, or has ended. */
+/* Report that a tunnel was started, works, or has failed.  One that has failed may work again,
+ * which ends the search for another. */
 void search_tunnel_started(struct search *s, uint64_t now_ms);
 void search_tunnel_up(struct search *s, uint64_t now_ms);
 void search_tunnel_ended(struct search *s, uint64_t now_ms);

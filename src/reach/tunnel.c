@@ -7,7 +7,7 @@
  *
  * Liveness.  An idle tunnel sends a ping every KEEPALIVE, which also keeps the routers open.  While
  * any packet is unanswered, it pings every REPEAT_PING.  After STALL it counts as stalled, and
- * after SILENCE_MAX it ends.
+ * after SILENCE_MAX as silent.  Any packet revives it, until it ends after IDLE_TIMEOUT.
  *
  * Streams end only with FIN.  If the daemon has closed a socket, the peer's further bytes are
  * discarded until its daemon has noticed and closes too.
@@ -26,8 +26,8 @@
 #define STALL (3 * SECOND_USEC / 2)
 #define REPEAT_PING (SECOND_USEC / 2)
 #define SILENCE_MAX (6 * SECOND_USEC)
-#define DOUBT_MAX (3 * SECOND_USEC) /* replaces SILENCE_MAX after tunnel_doubt() */
-#define IDLE_TIMEOUT (30 * SECOND_USEC) /* ends a tunnel that only forged packets keep alive */
+#define DOUBT_MAX (3 * SECOND_USEC) /* of silence that ends a tunnel after tunnel_doubt() */
+#define IDLE_TIMEOUT (30 * SECOND_USEC) /* ngtcp2 counts it, so forged packets do not extend it */
 #define NEVER UINT64_MAX
 
 #define STREAM_WINDOW (2 << 20) /* allows 400 Mbit/s at a round trip of 40 ms */
@@ -313,7 +313,7 @@ static void set_keepalive(struct tunnel *t)
 
 void tunnel_doubt(struct tunnel *t, uint64_t now_usec)
 {
-	if (t->state != TUNNEL_UP && t->state != TUNNEL_STALLED)
+	if (t->state == TUNNEL_HANDSHAKE || t->state == TUNNEL_ENDED)
 		return;
 	t->is_doubted = true;
 	t->waiting_since = MIN(t->waiting_since, now_usec);
@@ -321,7 +321,7 @@ void tunnel_doubt(struct tunnel *t, uint64_t now_usec)
 	set_keepalive(t);
 }
 
-/* Stall or end a silent tunnel.  Returns the time of the next check. */
+/* Change the state of a tunnel that gets no answer.  Returns the time of the next check. */
 static uint64_t check_silence(struct tunnel *t, uint64_t now_usec)
 {
 	ngtcp2_conn_info info;
@@ -333,13 +333,17 @@ static uint64_t check_silence(struct tunnel *t, uint64_t now_usec)
 	if (t->waiting_since == NEVER)
 		return NEVER;
 	const uint64_t stall_at = t->waiting_since + STALL;
-	const uint64_t end_at = t->waiting_since + (t->is_doubted ? DOUBT_MAX : SILENCE_MAX);
+	const uint64_t silent_at = t->waiting_since + (t->is_doubted ? DOUBT_MAX : SILENCE_MAX);
 
-	if (now_usec >= end_at)
-		t->state = TUNNEL_ENDED;
-	else if (now_usec >= stall_at && t->state == TUNNEL_UP)
+	if (now_usec >= silent_at) {
+		const bool may_recover = t->state != TUNNEL_HANDSHAKE && !t->is_doubted;
+
+		t->state = may_recover ? TUNNEL_SILENT : TUNNEL_ENDED;
+		return NEVER;
+	}
+	if (now_usec >= stall_at && t->state == TUNNEL_UP)
 		t->state = TUNNEL_STALLED;
-	return t->state == TUNNEL_UP ? stall_at : end_at;
+	return t->state == TUNNEL_UP ? stall_at : silent_at;
 }
 
 void tunnel_set_draining(struct tunnel *t, bool is_draining)
@@ -394,6 +398,11 @@ uint64_t tunnel_run(struct tunnel *t, uint64_t now_usec)
 	const uint64_t quic_at = ngtcp2_conn_get_expiry(t->quic) / NGTCP2_MICROSECONDS + 1;
 
 	return MIN(MIN(silence_at, drained_at), quic_at);
+}
+
+bool tunnel_owns(const struct tunnel *t, struct bytes datagram)
+{
+	return rendezvous_is_for_tunnel(&t->keys, datagram);
 }
 
 void tunnel_receive(struct tunnel *t, const struct tunnel_path *path, struct bytes packet,

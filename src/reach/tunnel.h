@@ -3,7 +3,7 @@
  * tunnel.h - a QUIC connection on one UDP path, whose streams are joined to the daemon's sockets
  *
  * The leader is the client.  TLS uses a pre-shared key, and no certificate.  The path never
- * changes: a tunnel that stops working ends, and a new search finds the next path.
+ * changes: if a tunnel stops working, a new search finds the next path.
  *
  * Call tunnel_run() after any other call, after an event on a stream's socket, and at the time that
  * it last returned.  Times are microseconds of a monotonic clock.
@@ -19,6 +19,7 @@ enum tunnel_state {
 	TUNNEL_HANDSHAKE,
 	TUNNEL_UP,
 	TUNNEL_STALLED, /* It was up, but an answer is overdue. */
+	TUNNEL_SILENT, /* It has been stalled so long that another path should be sought. */
 	TUNNEL_ENDED,
 };
 
@@ -46,6 +47,8 @@ const struct tunnel_path *tunnel_path(const struct tunnel *tunnel);
 /* Return the list of streams.  The caller polls their sockets. */
 struct tunnel_stream *tunnel_streams(const struct tunnel *tunnel);
 
+/* Return true if a datagram has the tag of this tunnel. */
+bool tunnel_owns(const struct tunnel *tunnel, struct bytes datagram);
 /* Take a packet.  It is ignored unless it came by the tunnel's path. */
 void tunnel_receive(struct tunnel *tunnel, const struct tunnel_path *path, struct bytes packet,
 		    uint64_t now_usec);

@@ -103,7 +103,33 @@ def the_worker_is_confined_and_comes_back(make):
     eventually(lambda: (first.own["dht"], first.states.get(1)) == ("UDP blocked", "no DHT"))
 
 
+@pytest.mark.slow(10)
+def a_silent_tunnel_stays_until_it_is_replaced(make):
+    internet = Internet()
+    dht = Dht(internet, dead=0)
+    train = Site(internet)
+    house = Site(internet)
+    home, away = Computer(house), Computer(train)
+    first, second = home.connect(dht.first_nodes), away.connect(dht.first_nodes)
+    ours, theirs = connect_pair(first, second)
+    train.call("nft", """table inet gap {
+        chain cut { type filter hook forward priority -10; policy drop; }
+    }""")
+    ours.sendall(b"there")
+    theirs.sendall(b"back")
+    eventually(lambda: "connected" not in (first.states[1], second.states[1]))
+    train.call("nft", "delete table inet gap")
+    assert (theirs.recv(100), ours.recv(100)) == (b"there", b"back")
+    eventually(lambda: first.states[1] == second.states[1] == "connected")
+
+    train.renumber()
+    ours.sendall(b"lost")
+    assert theirs.recv(1) == b""
+    connect_pair(first, second)
+
+
 def each_obstacle_has_its_name(make):
+    """Only the lack of a route ends a search early."""
     internet = Internet()
     for site, node, expected in ((None, "11.1.1.1", "no network"),
                                  (Site(internet), "no..name", "no names"),
@@ -111,4 +137,5 @@ def each_obstacle_has_its_name(make):
         computer = Computer(site)
         client = computer.connect([node])
         client.find(1, SECRET, is_leader=True)
-        eventually(lambda: (client.own["dht"], client.states.get(1)) == (expected, "no DHT"))
+        state = "searching" if site else "no DHT"
+        eventually(lambda: (client.own["dht"], client.states.get(1)) == (expected, state))

@@ -301,9 +301,29 @@ static void test_a_dead_path_takes_little_data_and_ends_the_tunnel(void **state)
 	assert_int_equal(tunnel_state(world.tunnels[CLIENT]), TUNNEL_STALLED);
 	assert_in_range(stream.written, 1, 8 * TUNNEL_STREAM_CHUNK);
 	run(9 * SECOND_USEC / 2);
-	assert_int_equal(tunnel_state(world.tunnels[CLIENT]), TUNNEL_ENDED);
-	run(11 * SECOND_USEC); /* The idle end notices at its next keepalive. */
+	assert_int_equal(tunnel_state(world.tunnels[CLIENT]), TUNNEL_SILENT);
+	run(35 * SECOND_USEC); /* The idle end notices at its next keepalive. */
 	assert_state(TUNNEL_ENDED);
+	close_stream(&stream);
+}
+
+static void test_a_transfer_survives_a_gap_in_reception(void **state)
+{
+	struct stream stream = open_stream(SERVER);
+
+	(void)state;
+	for (unsigned i = 0; stream.read < MIB; i++) {
+		const bool is_in_gap = i >= 5 && i < 5 + 1000; /* ten seconds */
+
+		assert_true(i < 2000); /* As in TCP, the delay of a retransmission doubles. */
+		world.loss_percent = is_in_gap ? 100 : 0;
+		fill(&stream, MIB);
+		run(SECOND_USEC / 100);
+		drain(&stream);
+		if (i == 1000)
+			assert_int_equal(tunnel_state(world.tunnels[SERVER]), TUNNEL_SILENT);
+	}
+	assert_state(TUNNEL_UP);
 	close_stream(&stream);
 }
 
@@ -374,6 +394,7 @@ int main(void)
 		CONNECTED(test_closed_streams_make_room_for_new_ones),
 		CONNECTED(test_a_stream_that_is_not_read_stops_only_itself),
 		CONNECTED(test_a_dead_path_takes_little_data_and_ends_the_tunnel),
+		CONNECTED(test_a_transfer_survives_a_gap_in_reception),
 		CONNECTED(test_an_idle_tunnel_is_cheap_and_survives_a_short_outage),
 		CONNECTED(test_doubt_ends_only_a_dead_tunnel),
 		CONNECTED(test_a_draining_tunnel_refuses_streams_and_ends_after_ours),
