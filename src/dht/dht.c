@@ -13,6 +13,7 @@
 #define SEARCHES_MAX 4
 #define SILENT_QUERIES 8 /* this many dead nodes in a row are no coincidence */
 #define BOOTSTRAP_FIRST_RETRY_MS 4000
+#define SUSPICIOUS_PREFIX_LEN 2 /* bytes that a new id shares with the target */
 #define SURVEY_AFTER_WRITE_MS 30000
 
 /* A look-up in progress. */
@@ -419,12 +420,15 @@ static void take_failure(struct dht *dht, const struct query *query, uint64_t no
 	(void)tell_owner(dht, query, NULL, now_ms);
 }
 
-/* Some nodes claim an id next to every target, and store nothing. */
+/* Some nodes claim an id next to every target, and store nothing.  An honest node can have a new
+ * id too, as after learning its address (BEP 42), but that lies anywhere. */
 static bool has_invented_id(const struct query *query, const struct krpc_reply *reply)
 {
 	if (query->purpose != FOR_LOOKUP || reply->is_error)
 		return false;
-	return memcmp(&reply->id, &query->id, sizeof(reply->id)) != 0;
+	if (memcmp(&reply->id, &query->id, sizeof(reply->id)) == 0)
+		return false;
+	return memcmp(&reply->id, &query->target, SUSPICIOUS_PREFIX_LEN) == 0;
 }
 
 static void take_reply(struct dht *dht, const struct query *query, const struct krpc_reply *reply,

@@ -28,6 +28,14 @@ static struct candidate *find_in_network(struct lookup *lookup, struct endpoint 
 	return NULL;
 }
 
+static void take_out(struct lookup *lookup, struct candidate *candidate)
+{
+	const size_t index = (size_t)(candidate - lookup->at);
+
+	lookup->count--;
+	memmove(candidate, candidate + 1, (lookup->count - index) * sizeof(*candidate));
+}
+
 /* Insert a candidate in order.  A full list loses its farthest one. */
 static void insert(struct lookup *lookup, const struct candidate *new)
 {
@@ -68,6 +76,7 @@ static bool ask(struct lookup *lookup, struct candidate *candidate, struct queri
 				    .owner = lookup,
 				    .socket = DHT_SOCKET_LOOKUP,
 				    .to = candidate->node.endpoint,
+				    .target = lookup->target,
 				    .id = candidate->node.id};
 
 	if (!queries_send(queries, query, &message, now_ms))
@@ -124,9 +133,15 @@ void lookup_reply(struct lookup *lookup, const struct query *query, const struct
 		return;
 
 	if (query->method == KRPC_GET) {
-		candidate->token = reply->token;
+		struct candidate answered = *candidate;
+
+		/* The node may have another id than a third party said. */
+		answered.node.id = reply->id;
+		answered.token = reply->token;
 		if (reply->node_count == 0)
-			candidate->state = CANDIDATE_NAMED_NOBODY;
+			answered.state = CANDIDATE_NAMED_NOBODY;
+		take_out(lookup, candidate);
+		insert(lookup, &answered);
 	}
 	for (size_t i = 0; i < reply->node_count; i++)
 		lookup_add(lookup, &reply->nodes[i], false);

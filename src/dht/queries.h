@@ -31,7 +31,7 @@ struct query {
 	void *owner; /* NULL after queries_disown() */
 	enum dht_socket socket;
 	struct endpoint to;
-	struct dht_id id; /* FOR_LOOKUP: the id under which that node is known */
+	struct dht_id target, id; /* FOR_LOOKUP; id is the one under which the node is known */
 
 	/* Set by queries_send(). */
 	enum krpc_method method;

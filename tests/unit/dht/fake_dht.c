@@ -267,6 +267,8 @@ static size_t encode_reply(const struct request *request, struct bytes transacti
 	struct dht_id id = request->node->node.id;
 	uint8_t compact[ENDPOINT_LEN];
 
+	if (request->node->manner == FAKE_NEW_ID)
+		id.b[0] ^= 0x55;
 	if (request->node->manner == FAKE_INVENTS_ID)
 		id = invented_id(&request->target, request->node->node.endpoint.ip);
 	if (request->node->manner == FAKE_WRONG_ADDRESS)

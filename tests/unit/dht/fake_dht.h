@@ -26,6 +26,7 @@ enum fake_manner {
 	FAKE_WRONG_ADDRESS, /* reports another address each time */
 	FAKE_FORGES, /* changes the item's value, and raises its sequence number */
 	FAKE_NAMES_PRIVATE, /* names only private addresses and low ports */
+	FAKE_NEW_ID, /* has another id than the one under which others name it */
 	FAKE_INVENTS_ID, /* answers with an id next to the target, and stores nothing */
 	FAKE_ENDLESS, /* names ever closer nodes, which do the same */
 };

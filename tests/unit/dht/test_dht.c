@@ -589,6 +589,14 @@ static void test_invented_ids_are_ignored(void **state)
 	assert_int_equal(dht_mailbox_facts(mailbox).copies, 8);
 }
 
+static void test_exchange_among_nodes_with_new_ids(void **state)
+{
+	(void)state;
+	fake_dht_reset(8);
+	fake_dht_set_manner(FAKE_NEW_ID, 1);
+	check_exchange(4 * SECOND, 2 * SECOND);
+}
+
 /* The closest nodes were out of reach while the caller looked them up. */
 static void test_caller_looks_up_again(void **state)
 {
@@ -641,6 +649,7 @@ int main(void)
 		cmocka_unit_test(test_caller_is_heard_in_a_team),
 		cmocka_unit_test(test_first_call_precedes_other_lookups),
 		cmocka_unit_test(test_invented_ids_are_ignored),
+		cmocka_unit_test(test_exchange_among_nodes_with_new_ids),
 		cmocka_unit_test(test_caller_looks_up_again),
 	};
 
