@@ -311,7 +311,7 @@ OFFLINE = {
     "mv": ("seq 3 >new; mv new doc", 0),
     "rsync": ("seq 3 >new; rsync new doc", 0),
     "redirection": ("seq 3 >doc", 0),
-    "perl": ("perl -pi -e s/a/b/ doc", 1),
+    "perl": ("perl -pi -e s/a/b/ doc", 0),  # It stops at the open.
     "two-processes": ("sort doc >new || :; mv new doc", 1),
     "in-place": ("text=$(cat doc) || :; echo $text >doc", 1),
 }

@@ -30,7 +30,8 @@ def write_image(path, distance):
 
 def data_ranges(path):
     ranges, end = [], 0
-    with open(path, "rb", buffering=0) as f:
+    # An open for reading would fail while nobody can supply the contents.
+    with open(os.open(path, os.O_WRONLY), "wb", buffering=0) as f:
         try:
             while True:
                 start = f.seek(end, os.SEEK_DATA)
