@@ -21,4 +21,4 @@ libsys_a_SOURCES += \
 	src/net/reach_rule.c src/net/reach_rule.h \
 	src/net/router.c src/net/router.h \
 	src/net/upnp.c \
-	src/net/probe.c src/net/probe.h
+	src/net/probe.c

@@ -609,3 +609,8 @@ bool link_stats(struct link *l, uint64_t session, struct link_stats *ret)
 	pthread_mutex_unlock(&l->lock);
 	return c != NULL;
 }
+
+void link_report_progress(struct link *l, link_progress_fn *progress)
+{
+	l->progress = progress;
+}

@@ -170,4 +170,13 @@ struct link_times {
 };
 bool link_stats(struct link *l, uint64_t session, struct link_stats *ret);
 
+#define LINK_PROGRESS_MS 250 /* between two reports on one session */
+
+/* Take the number of bytes that a session has received since the last report.  arg is that of
+ * struct link_ops.  This must not call the link. */
+typedef void link_progress_fn(void *arg, uint64_t session, uint64_t bytes);
+
+/* Report from now on whenever bytes arrive that leave a message incomplete.  Loop thread only. */
+void link_report_progress(struct link *l, link_progress_fn *progress);
+
 #endif

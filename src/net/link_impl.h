@@ -16,7 +16,6 @@
 #include "net/flow.h"
 #include "net/hello.h"
 #include "net/link.h"
-#include "net/probe.h"
 #include "os/nets.h"
 #include <pthread.h>
 #include <stdatomic.h>
@@ -239,7 +238,7 @@ struct link {
 	struct circuits *circuits;
 	const struct link_reach_hooks *reach_hooks; /* NULL without reach_link_new() */
 	struct reach_link *reach;
-	probe_progress_fn *progress; /* NULL without probe_report_progress() */
+	link_progress_fn *progress; /* NULL without link_report_progress() */
 	uint16_t port; /* of the first listener */
 	unsigned count, half_open, handles; /* conns in slots; of those; of libuv */
 	unsigned corked; /* > 0: flush at the end of the batch */

@@ -113,11 +113,6 @@ static bool is_receiving(const struct conn *c)
 	return c && (c->read_len || c->in.part[LINK_BULK].open);
 }
 
-void probe_report_progress(struct link *l, probe_progress_fn *progress)
-{
-	l->progress = progress;
-}
-
 void probe_heard(struct conn *c)
 {
 	const struct link *l = c->link;
@@ -126,7 +121,7 @@ void probe_heard(struct conn *c)
 
 	if (!l->progress || c->state != CONN_UP || !s->announced)
 		return;
-	if (!is_receiving(c) || now < s->probe.progress_ms + PROBE_PROGRESS_MS)
+	if (!is_receiving(c) || now < s->probe.progress_ms + LINK_PROGRESS_MS)
 		return;
 	const uint64_t bytes = s->received - s->probe.progress_bytes;
 

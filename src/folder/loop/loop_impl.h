@@ -64,7 +64,7 @@ void loop_run_jobs(struct loop *l); /* those of loop_call() */
 void loop_look_around(struct loop *l, bool routes_changed); /* announce new addresses */
 void loop_announce_changes(struct loop *l);
 struct link_ops loop_link_ops(struct loop *l);
-void loop_link_progress(void *loop, uint64_t session, uint64_t bytes); /* see net/probe.h */
+void loop_link_progress(void *loop, uint64_t session, uint64_t bytes); /* a link_progress_fn */
 enum err loop_link_enable_circuits(struct loop *l) MUST_USE;
 /* If a folder has stopped, tell its peers why, and end the sessions that would mislead them. */
 void loop_link_tell_stop(struct loop *l, const struct folder *f);

@@ -2,7 +2,6 @@
 /* loop_run.c - create, run and end the loop; its timer and its signals */
 #include "folder/loop/loop_impl.h"
 #include "folder/loop/loop_reach.h"
-#include "net/probe.h"
 #include <signal.h>
 #include <unistd.h>
 
@@ -123,7 +122,7 @@ enum err loop_new(const struct loop_config *c, struct loop **ret)
 		e = loop_link_enable_circuits(l);
 	if (e)
 		return e; /* the program ends; half a loop cannot be taken down without running */
-	probe_report_progress(l->link, loop_link_progress);
+	link_report_progress(l->link, loop_link_progress);
 	*ret = l;
 	return ERR_OK;
 }

@@ -11,7 +11,6 @@
 #include "base/duration.h"
 #include "replica/content/loads.h"
 #include "replica/content/overtaken.h"
-#include "replica/transfer/fetch_progress.h"
 
 #define SCAN_NEAR_BYTES (8u << 20)
 

@@ -2,7 +2,6 @@
 libcore_a_SOURCES += \
 	src/replica/transfer/choice.c src/replica/transfer/choice.h \
 	src/replica/transfer/fetch.c src/replica/transfer/fetch.h \
-	src/replica/transfer/fetch_progress.h \
 	src/replica/transfer/gate.c src/replica/transfer/gate.h \
 	src/replica/transfer/lanes.c src/replica/transfer/lanes.h \
 	src/replica/transfer/mapping.c src/replica/transfer/mapping.h \

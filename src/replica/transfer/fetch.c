@@ -29,7 +29,6 @@
 #include "base/hashtable.h"
 #include "base/room.h"
 #include "replica/transfer/choice.h"
-#include "replica/transfer/fetch_progress.h"
 
 #define BUCKETS 16384
 #define BLOCKED_MAX 64 /* wants that are passed over at the head of a queue */

@@ -143,6 +143,13 @@ enum fetch_class fetch_arrived(struct fetch *f, struct step *s, uint64_t peer,
 /* It came from that peer, and is not stored.  Waiters that need it stored get ERR_NOSPC, or, if
  * they are duties, ERR_CANCELED. */
 void fetch_streamed(struct fetch *f, struct step *s, uint64_t peer, const struct hash *name);
+/*
+ * Note that a part of a message has arrived from a connected peer.  The peer is therefore not
+ * silent, and no request to it is repeated or given up.  Call on_read() with the tag of each read
+ * that waits for the peer, once for each of its blocks.  on_read() must not call this module.
+ */
+void fetch_note_progress(struct fetch *f, uint64_t peer, uint64_t now,
+			 void (*on_read)(void *arg, uint64_t tag), void *arg);
 bool fetch_takes_streamed(struct waiter waiter);
 bool fetch_may_stream(const struct fetch *f, const struct hash *name); /* a read wants it */
 enum fetch_use fetch_use_of(const struct fetch *f, const struct hash *name);

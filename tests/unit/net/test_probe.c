@@ -133,7 +133,7 @@ static void test_only_an_incomplete_message_is_progress(void **state)
 	w->a.link->bulk_max = 0;
 	world_dial(&w->a, &w->b, false);
 	await_greetings(w);
-	probe_report_progress(w->a.link, on_progress);
+	link_report_progress(w->a.link, on_progress);
 	world_send(&w->b, LINK_CONTROL, 100, 10);
 	UNTIL(w, w->a.messages == 1);
 	assert_int_equal(progress.bytes, 0);
