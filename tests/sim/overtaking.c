@@ -335,6 +335,17 @@ static bool find_changed_document(struct simnode *n, struct document *ret)
 	return !e && size && size != n->loaded_size && !ret->is_repeated;
 }
 
+static bool has_new_contents(struct simnode *n, const struct document *doc)
+{
+	struct view_attr attr;
+
+	if (!n->node || view_stat(node_view(n->node), doc->entry.id, &attr))
+		return false;
+	if (content_busy(n->node->content, doc->entry.id))
+		return true;
+	return dot_compare(attr.version, doc->version) != 0;
+}
+
 /* Let another program rewrite the document, if the painter lacks another device's edit of it. */
 static void rewrite_locally(struct simnode *n, bool by_rename)
 {
@@ -346,11 +357,13 @@ static void rewrite_locally(struct simnode *n, bool by_rename)
 		n->missed = doc.version;
 	if (!n->missed.inc)
 		return;
-	if (by_rename)
-		(void)replace(n, (struct process_id){0}, &doc.entry, RENAME_OVER);
-	else
-		simfile_write(n, doc.entry.id);
-	n->is_rewritten = true;
+	/* A full disk may refuse it. */
+	if (by_rename) {
+		n->is_rewritten |= replace(n, (struct process_id){0}, &doc.entry, RENAME_OVER);
+		return;
+	}
+	simfile_write(n, doc.entry.id);
+	n->is_rewritten |= has_new_contents(n, &doc);
 }
 
 /* Return true if the document has another device's edit that the painter lacks, or may have it. */

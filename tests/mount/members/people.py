@@ -165,6 +165,9 @@ def all_folders_reach_another_person_only_after_a_question(make):
             (["--print"], None, {"docs", "diary", "plans"})]:
         typed = Terminal(ann, "invite", "--all", *options)
         while question := typed.question():
+            if "Show the recovery paper now?" in question:
+                typed.answer("n")
+                continue
             assert question.endswith(f" with {recipient}? [y/N] ")
             typed.answer("y" if '"plans"' in question else "")
         typed.finish()
