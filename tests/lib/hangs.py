@@ -9,6 +9,7 @@ import subprocess
 import sys
 
 from devices import PATIENCE, eventually, freeze, read, write
+from processes import expect
 
 HOUR = "3600"
 NEAR = os.urandom(300_000)
@@ -16,7 +17,7 @@ NEAR = os.urandom(300_000)
 READER = """
 import mmap, os, resource, sys, threading
 resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
-how, *paths = sys.argv[1:]
+how, is_held, *paths = sys.argv[1:]
 def one(fd):
     try:
         if how == "mapped":
@@ -26,7 +27,11 @@ def one(fd):
     except OSError as e:
         os.write(1, b"%d\\n" % e.errno)
 threading.stack_size(1 << 18)
-for fd in [os.open(path, os.O_DIRECT * (how == "direct")) for path in paths]:
+fds = [os.open(path, os.O_DIRECT * (how == "direct")) for path in paths]
+if is_held:
+    os.write(1, b"opened\\n")
+    os.read(0, 1)
+for fd in fds:
     threading.Thread(target=one, args=[fd]).start()
 """
 
@@ -42,7 +47,20 @@ def program(*args):
 
 
 def readers(how, *paths):
-    return program(sys.executable, "-c", READER, how, *paths)
+    return program(sys.executable, "-c", READER, how, "", *paths)
+
+
+@contextlib.contextmanager
+def held_readers(how, *paths):
+    """Open the files now, and read them after release().  Once the peer is known to be silent,
+    the opens themselves would wait, one after another."""
+    with program(sys.executable, "-c", READER, how, "held", *paths) as p:
+        expect(p.stdout, "opened\n")
+        yield p
+
+
+def release(p):
+    os.write(p.stdin.fileno(), b".")
 
 
 def errors(p):

@@ -13,7 +13,8 @@ import subprocess
 import sys
 
 from devices import PATIENCE, eventually, pair, read, write
-from hangs import HOUR, NEAR, errors, far, life_goes_on, program, readers, stopped, waiting
+from hangs import (HOUR, NEAR, errors, far, held_readers, life_goes_on, program, readers, release,
+                   stopped, waiting)
 from network import Machine, switch
 from processes import expect
 
@@ -40,10 +41,12 @@ def a_thousand_parked(make):
     # The session with the stopped peer lasts 45 seconds, and ThreadSanitizer would need longer.
     paths = far(a, b, 102 if b"libtsan" in read(f"/proc/{b.pid()}/maps") else 1002)
     with contextlib.ExitStack() as ends:
+        crowd = ends.enter_context(held_readers("plain", *paths[2:]))
+        others = [ends.enter_context(held_readers(how, path))
+                  for how, path in zip(("direct", "mapped"), paths)]
         with stopped(a):
-            crowd = ends.enter_context(readers("plain", *paths[2:]))
-            others = [ends.enter_context(readers(how, path))
-                      for how, path in zip(("direct", "mapped"), paths)]
+            for p in crowd, *others:
+                release(p)
             life_goes_on(b, len(paths))
             for p in crowd, *others:
                 killed(p)
@@ -93,8 +96,12 @@ def cable_pulled(make):
 
 def waits_once(b, paths, error):
     """The kernel asks again for a page whose read-ahead has failed, for each who waits for it."""
-    with readers("plain", *[paths[0]] * 3) as plain, readers("direct", paths[1]) as direct, \
-            readers("mapped", paths[2]) as mapped:
+    with contextlib.ExitStack() as ends:
+        for path in paths:  # or the opens could fail, and not the reads
+            ends.enter_context(open(path, "r+b"))
+        plain = ends.enter_context(readers("plain", *[paths[0]] * 3))
+        direct = ends.enter_context(readers("direct", paths[1]))
+        mapped = ends.enter_context(readers("mapped", paths[2]))
         assert errors(plain) == [error] * 3 and errors(direct) == [error]
         assert mapped.wait(PATIENCE) == -signal.SIGBUS
     lines = [os.path.basename(path).encode() + b" failed" for path in paths]
@@ -121,12 +128,9 @@ def holder_killed(make):
     """With nobody connected, read_timeout is not waited for."""
     a, b = pair(make, read_timeout=HOUR)
     paths = far(a, b, 3, 20_000)
-    with contextlib.ExitStack() as writers:
-        for path in paths:  # or the opens would fail, and not the reads
-            writers.enter_context(open(path, "r+b"))
-        a.kill()
-        eventually(lambda: b.connected() == 0, what="solitude")
-        waits_once(b, paths, errno.EHOSTUNREACH)
+    a.kill()
+    eventually(lambda: b.connected() == 0, what="solitude")
+    waits_once(b, paths, errno.EHOSTUNREACH)
     life_goes_on(b, 0)
 
 
