@@ -203,6 +203,8 @@ bool setup_can_open_port(void)
 
 	if (!json_object_get(status, "port_mapping")) /* An older daemon would refuse the key. */
 		return false;
+	if (client_paths(&paths))
+		return false;
 	const bool is_undecided = !conf_load(paths.config, &conf, why, sizeof(why)) &&
 				  conf_lookup(&conf, SETUP_PORT_KEY, &setting, why, sizeof(why)) &&
 				  !setting.is_given;
