@@ -284,6 +284,11 @@ class Device:
     def connected(self):
         return self.status()["connected"]
 
+    def go_offline(self):
+        """Pause, and wait until the folder knows that its sessions have ended."""
+        self.run("pause")
+        eventually(lambda: not self.connected(), what="the end of all sessions")
+
     def await_keeper(self):
         """Wait for the news that another device is a keeper.  Until then, "wait --copies" fails."""
         eventually(lambda: self.status()["safety"]["keepers"], what="a keeper")

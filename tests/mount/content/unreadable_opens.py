@@ -28,7 +28,7 @@ def away(make, size=300_000):
     for name, data in files.items():
         write(desk.path(name), data)
     sync(desk, laptop)
-    laptop.run("pause")
+    laptop.go_offline()
     return desk, laptop, files
 
 
@@ -139,7 +139,7 @@ def a_half_watched_film_plays(make):
     os.posix_fadvise(fd, 0, 0, os.POSIX_FADV_RANDOM)
     os.read(fd, 100)
     os.close(fd)
-    laptop.run("pause")
+    laptop.go_offline()
     assert 0 < laptop.json("du", laptop.path("sniffed"))["local"] <= MIB
     assert open_error(laptop.path("sniffed")) == errno.EHOSTUNREACH
     with open(laptop.path("film"), "rb", buffering=0) as file:
@@ -161,7 +161,7 @@ def a_failed_open_leaves_no_outdated_pages(make):
             file.write(data)
         os.utime(desk.path("file"), (1e9, 1e9))
         sync(desk, laptop)
-        laptop.run("pause")
+        laptop.go_offline()
         assert open_error(laptop.path("file")) == errno.EHOSTUNREACH
         come_home(laptop)
         assert subprocess.check_output([*reader, laptop.path("file")]) == data

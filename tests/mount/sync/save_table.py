@@ -100,7 +100,7 @@ def real_applications(make, name):
 def saves_after_failed_reads(make):
     a, b = pair(make)
     scenes = {name: Scene(a, b, name) for name in OFFLINE}
-    a.run("pause")
+    a.go_offline()
     for name, (script, _) in OFFLINE.items():
         scenes[name].shell(script)
     a.run("resume")
