@@ -167,9 +167,12 @@ def all_folders_reach_another_person_only_after_a_question(make):
         while question := typed.question():
             if "Show the recovery paper now?" in question:
                 typed.answer("n")
-                continue
-            assert question.endswith(f" with {recipient}? [y/N] ")
-            typed.answer("y" if '"plans"' in question else "")
+            elif options == ["--print"]:
+                assert question == "Is it your own computer? [y/n] "
+                typed.answer("y")
+            else:
+                assert question.endswith(f" with {recipient}? [y/N] ")
+                typed.answer("y" if '"plans"' in question else "")
         typed.finish()
         listed = ann.json("invite", "--all", "--list")["folders"]
         assert {f["name"] for f in listed if f["invitations"]} == expected, options
