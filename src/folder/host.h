@@ -56,6 +56,7 @@ struct host_policy { /* what may change while it runs; zeroed: no limit, and no 
 	uint32_t scrub_days;
 	uint32_t working_set_days; /* 0: off */
 	bool paused; /* nobody is dialled; loop_set_policy() sees to the rest */
+	bool dials_no_member; /* only the addresses that the caller gives to link_keep() */
 };
 struct host_config {
 	const char *store;

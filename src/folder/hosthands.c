@@ -141,7 +141,7 @@ static enum err keep_told(struct host *h)
 {
 	(void)pthread_mutex_lock(&h->small);
 	struct kept **first = jobs_state(h->jobs, JOB_DIAL), *list = *first;
-	const bool paused = h->policy.paused;
+	const bool is_passive = h->policy.paused || h->policy.dials_no_member;
 
 	*first = NULL;
 	(void)pthread_mutex_unlock(&h->small);
@@ -151,7 +151,7 @@ static enum err keep_told(struct host *h)
 		enum err e = ERR_OK;
 		const bool dials = h->c.link && !is_inviter(h, &list->device);
 
-		if (dials && list->addr[0] && !paused)
+		if (dials && list->addr[0] && !is_passive)
 			e = link_keep(h->c.link, h->c.folder_no, &list->device, list->addr, false);
 		else if (dials)
 			link_forget(h->c.link, h->c.folder_no, &list->device);

@@ -361,6 +361,16 @@ def a_recovery_waits_for_a_slow_member(make):
 
 
 @pytest.mark.slow(3)
+def a_recovery_hears_only_the_survivor_before_its_questions(make):
+    """Otherwise the thief's laptop would decide, by chance, whether the NAS is still a member."""
+    desk, nas, paper = revoked_household(make)
+    for _ in range(20):
+        restore(desk, desk, paper, "--without", "nobody", code=NO_SUCH)
+    assert roles(desk)["nas"] == "writer"
+    assert f"({name_of(paper)})" not in nas.log_text()
+
+
+@pytest.mark.slow(3)
 def a_recovery_names_the_member_that_it_has_not_reached(make):
     desk, nas, paper = revoked_household(make)
     nas.stop()

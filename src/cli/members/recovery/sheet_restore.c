@@ -14,6 +14,8 @@
  * I1  No record is written before the last question has been answered.
  * I2  The daemon joins a folder only after the list is signed, so it never shares a key with a
  *     device that the user has dropped.
+ * I3  Before step 3, only the survivor is heard.  A thief's computer that happens to answer quickly
+ *     does not change the questions or their defaults.
  */
 #include "cli/members/recovery/sheet_restore.h"
 #include "cli/adopt/adopt_aside.h"
@@ -80,6 +82,7 @@ static enum exits run_session(struct restoring *r, size_t index,
 	r->index = index;
 	r->session.id = t->id;
 	r->session.work = work;
+	r->session.hears_survivor_only = !r->is_committed; /* I3 */
 	recovery_words_pair(&r->page.keys[t->key].words, &r->session.key);
 	return sheet_session_run(&r->session);
 }

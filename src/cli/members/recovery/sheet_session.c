@@ -98,7 +98,8 @@ static enum err run_in(struct sheet_session *s, const char *store)
 {
 	const struct loop_config c = {
 		.device = &s->key, .device_name = "sheet", .signalled = on_signal, .arg = s};
-	const struct loop_folder f = {.name = "sheet", .store = store};
+	const struct loop_folder f = {
+		.name = "sheet", .store = store, .policy.dials_no_member = s->hears_survivor_only};
 	pthread_t thread;
 	enum err e = host_prepare(store, &s->key, &s->id, f.name);
 

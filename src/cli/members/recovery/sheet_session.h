@@ -22,6 +22,7 @@ struct sheet_session {
 	/* Runs on a thread of its own, once the survivor has accepted the key as an admin. */
 	enum exits (*work)(struct sheet_session *s);
 	void *arg;
+	bool hears_survivor_only; /* Otherwise it also connects to the other members. */
 
 	struct loop *loop; /* these two are valid during work() */
 	struct folder *f;
