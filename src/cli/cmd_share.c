@@ -175,14 +175,13 @@ static enum exits print_invitation(const struct call *call, struct inviting *i)
 static enum exits invite(const struct call *call, json_t *folders, enum own_verdict owner,
 			 int64_t until_ms)
 {
+	const bool names_none = !call->count && !command_flag(call, "all");
+	const size_t count = json_array_size(folders);
 	struct inviting i = {.folders = folders,
 			     .until_ms = until_ms,
 			     .is_all = command_flag(call, "all"),
-			     .is_unnamed = owner == OWN_YES && !call->count &&
-					   !command_flag(call, "all") &&
-					   json_array_size(folders) > 1,
-			     .is_implied = !call->count && !command_flag(call, "all") &&
-					   json_array_size(folders) == 1,
+			     .is_unnamed = names_none && count > 1 && owner == OWN_YES,
+			     .is_implied = names_none && count == 1,
 			     .owner = owner,
 			     .role = command_value(call, "role"),
 			     .expires = command_value(call, "expires"),

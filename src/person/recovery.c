@@ -107,14 +107,22 @@ bool recovery_needs_list(const struct recovery_folder *folder)
 	return false;
 }
 
+/* Return true for the survivor or this computer if it was removed and the user has not named it. */
+static bool returns_unasked(const struct recovery_member *m)
+{
+	if (!m->is_needed)
+		return false;
+	if (m->is_member)
+		return false;
+	return m->answer != RECOVERY_KEEP;
+}
+
 const struct recovery_member *recovery_find_unwanted(const struct recovery_folder *folder)
 {
 	for (uint32_t k = 0; k < folder->count; k++) {
 		const struct recovery_member *m = &folder->at[k];
 
-		if (!m->is_needed || m->is_member || m->answer == RECOVERY_KEEP)
-			continue;
-		if (is_removed_by_kept_member(folder, m))
+		if (returns_unasked(m) && is_removed_by_kept_member(folder, m))
 			return m;
 	}
 	return NULL;
@@ -125,7 +133,7 @@ const struct recovery_member *recovery_find_retired(const struct recovery_folder
 	for (uint32_t k = 0; k < folder->count; k++) {
 		const struct recovery_member *m = &folder->at[k];
 
-		if (m->is_needed && !m->is_member && m->is_retired && m->answer != RECOVERY_KEEP)
+		if (returns_unasked(m) && m->is_retired)
 			return m;
 	}
 	return NULL;

@@ -409,8 +409,11 @@ void setup_download(const struct setup *s)
 
 	if (dialog_is_open()) /* The overview shows the download. */
 		return;
-	if (s->is_new || s->choice != SETUP_KEEP || audience_find() == AUDIENCE_SCRIPT ||
-	    !connect_daemon(&c))
+	if (s->is_new || s->choice != SETUP_KEEP) /* There is nothing to download. */
+		return;
+	if (audience_find() == AUDIENCE_SCRIPT)
+		return;
+	if (!connect_daemon(&c))
 		return;
 	(void)fflush(stdout);
 	if (!await_download(&c, s))

@@ -400,7 +400,13 @@ static json_t *choose_others(const struct inviting *options)
 /* "revoke --person" finds only the computers that have a label. */
 static bool lacks_label(const struct terms *t)
 {
-	return !t->person && t->role != ROLE_HELPER && confirm_is_typed() && !dialog_is_open();
+	if (t->person)
+		return false;
+	if (t->role == ROLE_HELPER) /* A rented server belongs to no person. */
+		return false;
+	if (dialog_is_open()) /* The advice is a command. */
+		return false;
+	return confirm_is_typed();
 }
 
 enum exits invite_issue(const struct inviting *options)

@@ -36,7 +36,13 @@ static void apply_dir(struct invite_join *given, struct offers *list)
 {
 	static char dir[PATHS_MAX], parent[PATHS_MAX];
 
-	if (!given->dir || given->admit || !confirm_is_typed() || client_absolute(given->dir, dir))
+	if (!given->dir)
+		return;
+	if (given->admit) /* A recovery has placed its folders already. */
+		return;
+	if (!confirm_is_typed()) /* For a script, DIR is always the parent. */
+		return;
+	if (client_absolute(given->dir, dir))
 		return;
 	const char *slash = strrchr(dir, '/');
 	const struct offer *meant = folder_place_match(list, slash + 1);

@@ -155,7 +155,11 @@ static json_t *chosen_computers(const struct plan *p)
 
 static void save_record(const struct plan *p, const struct plan_folder *f)
 {
-	if (!p->is_typed || !f->dir[0] || f->is_finished || f->choice == SETUP_NONE)
+	if (!p->is_typed) /* A script repeats its own options. */
+		return;
+	if (f->is_finished)
+		return;
+	if (!f->dir[0] || f->choice == SETUP_NONE) /* Nothing was promised. */
 		return;
 	json_auto_t *folder = peek_folder(f->name);
 	json_auto_t *record = json_pack("{s:o, s:b, s:b, s:o}", "dir", output_text(f->dir), "keep",
