@@ -11,5 +11,4 @@ libcore_a_SOURCES += \
 	src/dht/lookup.c src/dht/lookup.h \
 	src/dht/outside.c src/dht/outside.h \
 	src/dht/queries.c src/dht/queries.h \
-	src/dht/sha1.c src/dht/sha1.h \
 	src/dht/nat_survey.c src/dht/nat_survey.h

@@ -19,14 +19,6 @@ static struct bytes signed_bytes(const struct bep44_item *item, uint8_t buffer[S
 	return wr_view(&out);
 }
 
-struct dht_id bep44_target(const struct device_id *key)
-{
-	struct dht_id target;
-
-	sha1_short(BYTES_OF(key->b), target.b);
-	return target;
-}
-
 void bep44_sign(struct bep44_item *item, const struct sign_pair *pair)
 {
 	uint8_t buffer[SIGNED_MAX];

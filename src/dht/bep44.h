@@ -5,12 +5,6 @@
 
 #include "codec/seal.h"
 #include "dht/dht_types.h"
-#include "dht/sha1.h"
-
-/* A point in the key space: the id of a node, or the target of a look-up. */
-struct dht_id {
-	uint8_t b[SHA1_LEN];
-};
 
 struct bep44_item {
 	int64_t seq;
@@ -23,9 +17,6 @@ static inline struct bytes bep44_value(const struct bep44_item *item)
 {
 	return (struct bytes){item->value, item->len};
 }
-
-/* Return the id near which the items of a key are stored. */
-struct dht_id bep44_target(const struct device_id *key);
 
 void bep44_sign(struct bep44_item *item, const struct sign_pair *pair);
 bool bep44_is_signed_by(const struct bep44_item *item, const struct device_id *key);

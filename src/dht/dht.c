@@ -121,8 +121,6 @@ struct dht_facts dht_facts(const struct dht *dht)
 		.needs_first_nodes = needs_first_nodes(dht),
 		.nat = dht->survey.outside.nat,
 		.outside = dht->survey.outside.endpoint,
-		.nodes = (unsigned)dht_contacts_count(&dht->contacts, CONTACT_GOOD),
-		.queries = dht->queries.sent,
 		.replies = dht->queries.replies,
 	};
 }
@@ -321,7 +319,7 @@ struct dht_mailbox *dht_watch(struct dht *dht, const uint8_t key[DHT_KEY_LEN], u
 	if (!mailbox)
 		return NULL;
 	memcpy(mailbox->keys.pub.b, key, DHT_KEY_LEN);
-	mailbox->target = bep44_target(&mailbox->keys.pub);
+	mailbox->target = dht->callbacks.sha1(mailbox->keys.pub.b);
 	mailbox->tag = tag;
 	dht_set_interval(dht, mailbox, interval_ms);
 	return mailbox;
@@ -342,7 +340,7 @@ struct dht_mailbox *dht_open(struct dht *dht, const uint8_t seed[DHT_KEY_LEN])
 	if (!mailbox)
 		return NULL;
 	sign_pair_init(&mailbox->keys, seed);
-	mailbox->target = bep44_target(&mailbox->keys.pub);
+	mailbox->target = dht->callbacks.sha1(mailbox->keys.pub.b);
 	return mailbox;
 }
 

@@ -28,6 +28,8 @@ struct dht_callbacks {
 	 * and differs from it.  tag is that of dht_watch().  This may call any function except
 	 * dht_free().  The value is valid until it returns. */
 	void (*value)(void *arg, void *tag, struct bytes value);
+	/* Return the SHA-1 of a key, near which its items are stored. */
+	struct dht_id (*sha1)(const uint8_t key[DHT_KEY_LEN]);
 	void *arg;
 };
 
@@ -109,8 +111,7 @@ struct dht_facts {
 	/* DHT_SOCKET_PUNCH as others see it.  The address is 0 while nat is DHT_NAT_UNKNOWN, and
 	 * the port is 0 unless it is DHT_NAT_CONE. */
 	struct endpoint outside;
-	unsigned nodes; /* remembered nodes that answered their last query */
-	uint64_t queries, replies; /* since dht_new() */
+	uint64_t replies; /* since dht_new() */
 };
 
 struct dht_facts dht_facts(const struct dht *dht);

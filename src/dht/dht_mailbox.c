@@ -42,7 +42,7 @@ static struct holder *find_holder(struct dht_mailbox *mailbox, struct endpoint e
 
 struct dht_mailbox_facts dht_mailbox_facts(const struct dht_mailbox *mailbox)
 {
-	struct dht_mailbox_facts facts = {.is_located = mailbox->holder_count > 0};
+	struct dht_mailbox_facts facts = {0};
 
 	for (size_t i = 0; i < mailbox->holder_count; i++) {
 		facts.nodes += is_alive(&mailbox->holders[i]);

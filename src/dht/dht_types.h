@@ -6,6 +6,7 @@
 #include "dht/endpoint.h"
 
 #define DHT_KEY_LEN 32
+#define DHT_ID_LEN 20
 #define DHT_VALUE_MAX 512
 #define DHT_MAILBOXES_MAX 512
 #define DHT_FIRST_NODES_MAX 16
@@ -16,6 +17,11 @@
  * user has passed a login page. */
 #define DHT_RETRY_MS 8000
 #define DHT_NEVER UINT64_MAX
+
+/* A point in the key space: the id of a node, or the target of a look-up. */
+struct dht_id {
+	uint8_t b[DHT_ID_LEN];
+};
 
 enum dht_socket {
 	/* The socket that punches holes.  Polls use it, which reveals its mapping and keeps it. */
@@ -31,7 +37,6 @@ enum dht_nat {
 };
 
 struct dht_mailbox_facts {
-	bool is_located; /* a look-up has ended, so an empty mailbox is known to be empty */
 	unsigned nodes; /* nodes that are responsible for the mailbox, and answer */
 	unsigned copies; /* of those, how many confirmed the value of the last dht_write() */
 };

@@ -5,7 +5,7 @@
 
 #include "dht/bep44.h"
 
-#define KRPC_NODE_LEN (SHA1_LEN + ENDPOINT_LEN)
+#define KRPC_NODE_LEN (DHT_ID_LEN + ENDPOINT_LEN)
 #define KRPC_NODES_MAX 16 /* further nodes of one reply are ignored */
 #define KRPC_TOKEN_MAX 40
 

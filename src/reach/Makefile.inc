@@ -19,4 +19,5 @@ libreach_a_SOURCES += \
 endif
 # ngtcp2 has fields with the name "rand", which base/banned.h forbids.
 src/reach/tunnel.o: AM_CPPFLAGS += $(NGTCP2_CFLAGS) -DBANNED_H
+src/reach/uplink.o: AM_CPPFLAGS += $(NGTCP2_CFLAGS)
 EXTRA_DIST += src/reach/.clang-tidy

@@ -14,6 +14,7 @@
 #include "reach/first_nodes.h"
 #include "reach/mailboxes.h"
 #include <fcntl.h>
+#include <gnutls/crypto.h>
 
 #define NODES_FILE "nodes"
 #define SAVE_FIRST_MS 3000 /* after the first answer */
@@ -34,6 +35,15 @@ static void on_value(void *arg, void *slot, struct bytes value)
 {
 	(void)arg;
 	mailboxes_deliver(slot, value, clock_wall_ms());
+}
+
+static struct dht_id sha1(const uint8_t key[DHT_KEY_LEN])
+{
+	struct dht_id digest;
+	const int error = gnutls_hash_fast(GNUTLS_DIG_SHA1, key, DHT_KEY_LEN, digest.b);
+
+	assert(!error);
+	return digest;
 }
 
 static void load_nodes(struct uplink *u)
@@ -59,7 +69,7 @@ static void save_nodes(const struct uplink *u)
 
 bool uplink_init(struct uplink *u, const char *first_nodes)
 {
-	const struct dht_callbacks callbacks = {.send = on_send, .value = on_value, .arg = u};
+	const struct dht_callbacks callbacks = {on_send, on_value, sha1, u};
 	uint8_t seed[32];
 
 	*u = (struct uplink){.resolver_fd = first_nodes_start(first_nodes), .has_route = true};

@@ -60,6 +60,15 @@ static void on_value(void *arg, void *tag, struct bytes value)
 	assert(!"a value without a valid signature was accepted");
 }
 
+/* Stand in for SHA-1, which needs GnuTLS.  The first bytes of a key are as random. */
+static struct dht_id target_of(const uint8_t key[DHT_KEY_LEN])
+{
+	struct dht_id target;
+
+	memcpy(target.b, key, sizeof(target.b));
+	return target;
+}
+
 /* Return the part at *at, and advance to the next one, or back to the first. */
 static struct bytes next_part(struct bytes input, size_t *at)
 {
@@ -94,7 +103,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	try_datagram(input);
 	if (size == 0)
 		return 0;
-	struct dht *dht = dht_new(&(struct dht_callbacks){on_send, on_value, &network}, seed);
+	struct dht *dht =
+		dht_new(&(struct dht_callbacks){on_send, on_value, target_of, &network}, seed);
 
 	assert(dht);
 	if (dht_load(dht, input) != ERR_OK)

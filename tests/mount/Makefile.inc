@@ -38,9 +38,13 @@ tests_mount_s3_driver_SOURCES = tests/mount/s3_driver.c
 tests_mount_s3_driver_LDADD = libsys.a $(CORE_LIBS)
 
 # The DHT client, without the rest of peerfs-reach.
+if REACH
 check_PROGRAMS += tests/mount/dht_driver
+DHT_DRIVER = tests/mount/dht_driver
+endif
 tests_mount_dht_driver_SOURCES = tests/mount/dht_driver.c
-tests_mount_dht_driver_LDADD = libsys.a $(CORE_LIBS)
+tests_mount_dht_driver_CPPFLAGS = $(AM_CPPFLAGS) $(NGTCP2_CFLAGS)
+tests_mount_dht_driver_LDADD = libsys.a $(CORE_LIBS) $(NGTCP2_LIBS)
 
 # The shim is preloaded into other programs too, so it is built without sanitizers.
 check_PROGRAMS += tests/mount/shim.so
@@ -54,5 +58,5 @@ tests_mount_shim_so_LDADD = -ldl
 mount-programs: peerfs $(sbin_PROGRAMS) data/peerfs@.service data/peerfs-helper.service \
 	data/peerfs-web@.service tests/mount/onenode tests/mount/s3_driver tests/mount/store_keys \
 	tests/mount/merge_index tests/mount/rogue tests/mount/shim.so bench/space/timeshift.so \
-	tests/mount/dht_driver
+	$(DHT_DRIVER)
 .PHONY: mount-programs

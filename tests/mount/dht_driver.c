@@ -11,6 +11,7 @@
 #include "os/clock.h"
 #include "os/rand.h"
 #include <arpa/inet.h>
+#include <gnutls/crypto.h>
 #include <poll.h>
 #include <stdio.h>
 
@@ -40,6 +41,15 @@ static void on_value(void *arg, void *tag, struct bytes value)
 
 	(void)tag;
 	driver->is_done = bytes_equal(value, driver->value);
+}
+
+static struct dht_id sha1(const uint8_t key[DHT_KEY_LEN])
+{
+	struct dht_id digest;
+	const int error = gnutls_hash_fast(GNUTLS_DIG_SHA1, key, DHT_KEY_LEN, digest.b);
+
+	assert(!error);
+	return digest;
 }
 
 static void receive(struct dht *dht, const struct driver *driver, enum dht_socket socket)
@@ -83,7 +93,7 @@ int main(int argc, char **argv)
 	for (size_t i = 0; i < ARRAY_LEN(driver.sockets); i++)
 		driver.sockets[i] = (struct pollfd){socket(AF_INET, SOCK_DGRAM, 0), POLLIN, 0};
 	rand_seed(seed);
-	struct dht *dht = dht_new(&(struct dht_callbacks){on_send, on_value, &driver}, seed);
+	struct dht *dht = dht_new(&(struct dht_callbacks){on_send, on_value, sha1, &driver}, seed);
 
 	if (!dht)
 		return 1;

@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from devices import PATIENCE, eventually, helper
+from devices import PATIENCE, eventually, helper, skip
 from internet import BUILD, Dht, Internet, Site
 from network import Host, Machine
 from routers import socket_on
@@ -15,6 +15,8 @@ from routers import socket_on
 
 @helper
 def drive(machine, dht, *arguments):
+    if not (BUILD / "peerfs-reach").exists():
+        skip("peerfs was built without GnuTLS")
     command = machine.command(BUILD / "tests/mount/dht_driver", dht.first_nodes[0], *arguments)
     return subprocess.check_output(command, text=True, timeout=PATIENCE).split()
 

@@ -51,7 +51,7 @@ void fake_dht_reset(size_t nodes)
 	invented = 0;
 	rng_init_number(&rng, nodes);
 	for (size_t i = 0; i < nodes; i++) {
-		rng_bytes(&rng, fake.nodes[i].node.id.b, SHA1_LEN);
+		rng_bytes(&rng, fake.nodes[i].node.id.b, DHT_ID_LEN);
 		fake.nodes[i].node.endpoint = node_endpoint(11, i);
 	}
 }
@@ -67,11 +67,19 @@ uint16_t fake_dht_port(enum dht_socket socket)
 	return socket == DHT_SOCKET_PUNCH ? 40000 : 50000;
 }
 
-struct fake_node *fake_dht_closest(const uint8_t key[DHT_KEY_LEN], size_t rank)
+/* Stand in for SHA-1, which needs GnuTLS.  The first bytes of a key are as random. */
+static struct dht_id target_of(const uint8_t key[DHT_KEY_LEN])
 {
 	struct dht_id target;
 
-	sha1_short((struct bytes){key, DHT_KEY_LEN}, target.b);
+	memcpy(target.b, key, sizeof(target.b));
+	return target;
+}
+
+struct fake_node *fake_dht_closest(const uint8_t key[DHT_KEY_LEN], size_t rank)
+{
+	const struct dht_id target = target_of(key);
+
 	for (size_t i = 0;; i++) {
 		size_t closer = 0;
 
@@ -189,7 +197,7 @@ static bool answer_put(const struct request *request)
 	memcpy(item.value, argument(request, "v").at, item.len);
 	memcpy(item.signature, argument(request, "sig").at, SIG_LEN);
 	memcpy(key.b, argument(request, "k").at, DHT_KEY_LEN);
-	const struct dht_id target = bep44_target(&key);
+	const struct dht_id target = target_of(key.b);
 	struct bep44_item *old = find_item(request->node, &target);
 
 	assert(bep44_is_signed_by(&item, &key));
@@ -330,7 +338,7 @@ static void on_send(void *arg, enum dht_socket socket, struct endpoint to, struc
 	if (target.len == 0)
 		target = argument(&request, "info_hash");
 	if (target.len > 0)
-		memcpy(request.target.b, target.at, SHA1_LEN);
+		memcpy(request.target.b, target.at, DHT_ID_LEN);
 	if (client->is_symmetric)
 		request.from.port += (uint16_t)(to.ip >> 8 & 0xfff);
 	request.node = find_node(to, &request.target);
@@ -379,7 +387,7 @@ struct fake_client *fake_dht_add_client(void)
 	assert(fake.client_count <= FAKE_CLIENTS_MAX);
 	rng_bytes(&rng, seed, sizeof(seed));
 	client->ip = node_endpoint(16, fake.client_count).ip;
-	client->dht = dht_new(&(struct dht_callbacks){on_send, on_value, client}, seed);
+	client->dht = dht_new(&(struct dht_callbacks){on_send, on_value, target_of, client}, seed);
 	assert(client->dht);
 	dht_set_first_nodes(client->dht, &fake.router.node.endpoint, 1);
 	return client;

@@ -97,9 +97,9 @@ static void test_value_goes_to_the_closest_nodes(void **state)
 	fake_dht_reset(FAKE_NODES_MAX);
 	const struct dht_mailbox *mailbox = publish(fake_dht_add_client(), "one", 77);
 
-	assert_false(dht_mailbox_facts(mailbox).is_located);
+	assert_int_equal(dht_mailbox_facts(mailbox).nodes, 0);
 	fake_dht_run(SECOND);
-	assert_true(dht_mailbox_facts(mailbox).is_located);
+	assert_int_equal(dht_mailbox_facts(mailbox).nodes, 8);
 	assert_int_equal(dht_mailbox_facts(mailbox).copies, 8);
 	for (size_t rank = 0; rank <= 8; rank++)
 		assert_int_equal(fake_dht_closest(key, rank)->items[0].item.seq, rank < 8 ? 77 : 0);
@@ -154,7 +154,7 @@ static void test_two_writers_come_to_rest(void **state)
 
 	publish(second, "second", 500);
 	watch(reader, FAST);
-	fake_dht_run(10 * SECOND);
+	fake_dht_run(2 * MINUTE); /* Until then, both repeat their look-ups. */
 	dht_write(first->dht, mailbox, bytes_text("last"), 0);
 	fake_dht_run(10 * MINUTE);
 	assert_string_equal(reader->value, "last");
@@ -413,7 +413,7 @@ static void test_endless_lookup_ends(void **state)
 	const struct dht_mailbox *mailbox = watch(client, IDLE);
 
 	fake_dht_run(8 * SECOND);
-	assert_true(dht_mailbox_facts(mailbox).is_located);
+	assert_int_equal(dht_mailbox_facts(mailbox).nodes, 8);
 	assert_in_range(client->sent, LOOKUP_QUERIES_MAX, LOOKUP_QUERIES_MAX + 10);
 }
 

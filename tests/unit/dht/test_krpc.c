@@ -19,40 +19,17 @@ static void from_hex(const char *hex, uint8_t *to)
 		*to++ = (uint8_t)strtoul((const char[]){hex[0], hex[1], '\0'}, NULL, 16);
 }
 
-static void check_sha1(struct bytes input, const char *hex)
-{
-	uint8_t expected[SHA1_LEN];
-	uint8_t digest[SHA1_LEN];
-
-	from_hex(hex, expected);
-	sha1_short(input, digest);
-	assert_memory_equal(digest, expected, SHA1_LEN);
-}
-
-static void test_sha1(void **state)
-{
-	(void)state;
-	check_sha1(TEXT("abc"), "a9993e364706816aba3e25717850c26c9cd0d89d"); /* RFC 3174 */
-	check_sha1(TEXT("12:Hello World!"),
-		   "e5f96f6f38320f0f33959cb4d3d656452117aadb"); /* BEP 44 */
-}
-
 /* The first vector of BEP 44.  The second has a salt, which mailboxes do not use. */
 static void test_bep44_vector(void **state)
 {
 	struct bep44_item item = {.seq = 1, .len = 12, .value = "Hello World!"};
 	struct device_id key;
-	struct dht_id target;
 
 	(void)state;
 	from_hex("77ff84905a91936367c01360803104f92432fcd904a43511876df5cdf3e7e548", key.b);
 	from_hex("305ac8aeb6c9c151fa120f120ea2cfb923564e11552d06a5d856091e5e853cff"
 		 "1260d3f39e4999684aa92eb73ffd136e6f4f3ecbfda0ce53a1608ecd7ae21f01",
 		 item.signature);
-	from_hex("4a533d47ec9c7d95b1ad75f576cffc641853b750", target.b);
-	const struct dht_id computed = bep44_target(&key);
-
-	assert_memory_equal(computed.b, target.b, SHA1_LEN);
 	assert_true(bep44_is_signed_by(&item, &key));
 	item.seq++;
 	assert_false(bep44_is_signed_by(&item, &key));
@@ -102,7 +79,7 @@ static void check_query(const struct krpc_query *query, struct bytes expected)
 	uint8_t buffer[DHT_DATAGRAM_MAX];
 	struct dht_id sender;
 
-	memcpy(sender.b, TEN TEN, SHA1_LEN);
+	memcpy(sender.b, TEN TEN, DHT_ID_LEN);
 	const struct bytes datagram =
 		krpc_encode(query, &sender, bytes_get_u32(TEXT("abcd").at), buffer);
 
@@ -120,7 +97,7 @@ static void test_queries(void **state)
 		.token = &(struct krpc_token){2, "tk"}, .key = &key, .item = &item};
 
 	(void)state;
-	memcpy(query.target.b, TEN TEN, SHA1_LEN);
+	memcpy(query.target.b, TEN TEN, DHT_ID_LEN);
 	memcpy(key.b, TEN TEN TEN TEN, sizeof(key.b));
 	memcpy(item.signature, TEN TEN TEN TEN TEN TEN TEN, SIG_LEN);
 	check_query(&query, QUERY("", "4:ping"));
@@ -186,9 +163,9 @@ static void test_public_addresses(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_sha1),    cmocka_unit_test(test_bep44_vector),
-		cmocka_unit_test(test_bencode), cmocka_unit_test(test_queries),
-		cmocka_unit_test(test_replies), cmocka_unit_test(test_public_addresses),
+		cmocka_unit_test(test_bep44_vector),     cmocka_unit_test(test_bencode),
+		cmocka_unit_test(test_queries),          cmocka_unit_test(test_replies),
+		cmocka_unit_test(test_public_addresses),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

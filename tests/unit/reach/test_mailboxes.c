@@ -9,7 +9,7 @@
 #define MIDNIGHT (20454 * DAY_MS)
 
 struct dht_mailbox {
-	bool is_open, is_renewed, is_located;
+	bool is_open, is_renewed;
 	uint8_t key[DHT_KEY_LEN];
 	void *tag; /* NULL for writing */
 	uint8_t value[RENDEZVOUS_RECORD_LEN];
@@ -63,13 +63,13 @@ void dht_close(struct dht *dht, struct dht_mailbox *mailbox)
 
 struct dht_mailbox_facts dht_mailbox_facts(const struct dht_mailbox *mailbox)
 {
-	return (struct dht_mailbox_facts){.is_located = mailbox->is_located};
+	(void)mailbox;
+	return (struct dht_mailbox_facts){0};
 }
 
 static void poll_all(int64_t wall_ms)
 {
 	for (struct dht_mailbox *reader = table; reader < table + table_len; reader++) {
-		reader->is_located = true;
 		for (const struct dht_mailbox *writer = table; writer < table + table_len; writer++)
 			if (reader->is_open && reader->tag && writer->is_renewed &&
 			    memcmp(reader->key, writer->key, DHT_KEY_LEN) == 0)
