@@ -4,6 +4,8 @@
 
 #define PARALLEL 10 /* about half of the nodes that others name are dead */
 #define SLOW_MS 700
+#define ASKED_PER_RESULT 3 /* of the living nodes, many cannot store items */
+#define WANTED ((size_t)LOOKUP_WIDTH * ASKED_PER_RESULT)
 
 static bool is_asked(const struct candidate *candidate)
 {
@@ -91,14 +93,14 @@ bool lookup_run(struct lookup *lookup, struct queries *queries, uint64_t now_ms,
 		uint64_t *deadline_ms)
 {
 	size_t awaited = 0;
-	size_t width = 0; /* the candidates passed so far that may be results */
+	size_t expected = 0; /* results among the candidates passed, times ASKED_PER_RESULT */
 	bool is_settled = true;
 	bool has_slow = false;
 
 	for (size_t i = 0; i < lookup->count; i++)
 		awaited += is_awaited(&lookup->at[i], now_ms);
 
-	for (size_t i = 0; i < lookup->count && width < LOOKUP_WIDTH; i++) {
+	for (size_t i = 0; i < lookup->count && expected < WANTED; i++) {
 		struct candidate *candidate = &lookup->at[i];
 		const bool is_due =
 			needs_query(candidate) && lookup->queries_sent < LOOKUP_QUERIES_MAX;
@@ -107,9 +109,9 @@ bool lookup_run(struct lookup *lookup, struct queries *queries, uint64_t now_ms,
 			awaited += ask(lookup, candidate, queries, now_ms);
 		if (is_due || is_awaited(candidate, now_ms)) {
 			is_settled = false;
-			width++;
+			expected += candidate->is_trusted ? ASKED_PER_RESULT : 1;
 		} else if (candidate->token.len > 0) {
-			width++;
+			expected += ASKED_PER_RESULT;
 		} else if (is_asked(candidate)) {
 			has_slow = true;
 		}
@@ -119,7 +121,7 @@ bool lookup_run(struct lookup *lookup, struct queries *queries, uint64_t now_ms,
 			*deadline_ms = MIN(*deadline_ms, lookup->at[i].slow_ms);
 
 	/* On a slow line all nodes are slow, so wait for them while results are missing. */
-	return is_settled && (width == LOOKUP_WIDTH || !has_slow);
+	return is_settled && (expected == WANTED || !has_slow);
 }
 
 void lookup_reply(struct lookup *lookup, const struct query *query, const struct krpc_reply *reply)

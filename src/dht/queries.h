@@ -19,7 +19,7 @@
 #define QUERIES_NODE_BURST 10
 #define QUERIES_NODE_INTERVAL_MS 1000
 /* Each new destination also takes an entry in the router's table. */
-#define QUERIES_TOTAL_BURST 64
+#define QUERIES_TOTAL_BURST 128
 #define QUERIES_TOTAL_INTERVAL_MS 40
 #define QUERIES_NODES_TRACKED 128
 

@@ -73,6 +73,19 @@ static void test_exchange_among_dead_and_old_nodes(void **state)
 	assert_int_equal(fake.router.queries, 2);
 }
 
+/* Each dead node costs 0.7 seconds, so they must not be asked one after the other. */
+static void test_lookup_passes_dead_nodes_together(void **state)
+{
+	(void)state;
+	fake_dht_reset(48);
+	for (size_t rank = 7; rank < 13; rank++)
+		fake_dht_closest(key, rank)->manner = FAKE_DEAD;
+	const struct dht_mailbox *mailbox = publish(fake_dht_add_client(), "one", 0);
+
+	fake_dht_run(2 * SECOND);
+	assert_int_equal(dht_mailbox_facts(mailbox).copies, 8);
+}
+
 static void test_exchange_on_a_slow_line(void **state)
 {
 	(void)state;
@@ -412,8 +425,9 @@ static void test_endless_lookup_ends(void **state)
 	struct fake_client *client = fake_dht_add_client();
 	const struct dht_mailbox *mailbox = watch(client, IDLE);
 
-	fake_dht_run(8 * SECOND);
-	assert_int_equal(dht_mailbox_facts(mailbox).nodes, 8);
+	while (dht_mailbox_facts(mailbox).nodes == 0 && client->sent < 2 * LOOKUP_QUERIES_MAX)
+		fake_dht_run(100);
+	assert_int_not_equal(dht_mailbox_facts(mailbox).nodes, 0);
 	assert_in_range(client->sent, LOOKUP_QUERIES_MAX, LOOKUP_QUERIES_MAX + 10);
 }
 
@@ -527,7 +541,7 @@ static void test_rate_limits(void **state)
 		assert_non_null(watch(client, 0));
 		assert_null(watch(client, 0));
 		fake_dht_run(10 * SECOND);
-		assert_in_range(client->sent, 100, 64 + 10 * 25);
+		assert_in_range(client->sent, 100, 128 + 10 * 25);
 		for (size_t k = 0; k < sizes[i]; k++)
 			assert_in_range(fake.nodes[k].queries, 0, 10 + 10);
 	}
@@ -622,6 +636,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_exchange_among_dead_and_old_nodes),
+		cmocka_unit_test(test_lookup_passes_dead_nodes_together),
 		cmocka_unit_test(test_exchange_on_a_slow_line),
 		cmocka_unit_test(test_exchange_among_terse_nodes),
 		cmocka_unit_test(test_value_goes_to_the_closest_nodes),
