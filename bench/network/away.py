@@ -2,11 +2,12 @@
 # SPDX-License-Identifier: MIT
 """Measure a laptop that is away from home: time to connect, idle traffic, speed and memory.
 
-All parts run in a closed internet, with 48 libtorrent nodes of which 12 are dead.  Needs root,
-/dev/fuse, nft, python3-libtorrent, and in BUILD the programs and bench/network/delay.
+All parts run in a closed internet, with the simulated DHT of tests/lib/large_dht_nodes.py.  Needs
+root, /dev/fuse, nft, and in BUILD the programs, bench/network/delay and tests/mount/shim.so.
 """
 
 import argparse
+import math
 import os
 import statistics
 import sys
@@ -21,23 +22,37 @@ sys.path[1:1] = [str(Path(__file__).resolve().parents[1] / name)
 import hosts as untyped_hosts  # noqa: E402
 import internet as untyped_internet  # noqa: E402
 import network  # noqa: E402
+import reach_pairs as untyped_reach_pairs  # noqa: E402
+import shifts as untyped_shifts  # noqa: E402
 import travel as untyped_travel  # noqa: E402
 from pair import show  # noqa: E402
 
 hosts: Any = untyped_hosts
 internet: Any = untyped_internet
+reach_pairs: Any = untyped_reach_pairs
+shifts: Any = untyped_shifts
 travel: Any = untyped_travel
 
 CALM_SECONDS = 75  # after this, a device polls for an absent member at its idle rate
+SETTLE_SECONDS = 180  # after this, the first look-ups for all absent members have ended
 DAY_SECONDS = 86400
 MBIT, ROUND_TRIP_MS = 50, 40
+GIVE_UP_SECONDS = 180
+READ_TIMEOUT_SECONDS = 20
+# The settings of the DHT, and whether colleagues are absent too.
+CALLS: dict[str, tuple[dict[str, float], bool]] = {
+    "defaults": ({}, False),
+    "team": ({}, True),
+    "no-bep44": ({"no_bep44": 0.7}, False),
+    "invented-ids": ({"invented_id": 0.15}, False),
+}
 
 
 class World:
     def __init__(self, options: argparse.Namespace, top: Path) -> None:
         self.options, self.top = options, top
         self.internet = internet.Internet()
-        self.dht = internet.Dht(self.internet, 48, 12)
+        self.dht = internet.LargeDht(self.internet, seed=options.seed)
         self.machines: list[Any] = []
 
     def make(self, name: str, kind: Any) -> Any:
@@ -53,6 +68,41 @@ class World:
     def close(self) -> None:
         while self.machines:
             self.machines.pop().close()
+
+
+def call_time(pair: Any, number: int, other_absent: int) -> float:
+    """Return the seconds from a laptop's call until it has a tunnel, or infinity."""
+    time.sleep(3 * number)  # The programs of one site share the limits of the first nodes.
+    pair.wait_at_home(other_absent)
+    time.sleep(SETTLE_SECONDS + number / 2)  # Each call meets another phase of the polls.
+    begun = time.monotonic()
+    pair.call()
+    while not pair.is_connected():
+        if time.monotonic() > begun + GIVE_UP_SECONDS:
+            return math.inf
+        time.sleep(0.1)
+    return time.monotonic() - begun
+
+
+def measure_calling(world: World) -> None:
+    """All pairs run at the same time, because they mostly wait."""
+    options = world.options
+    dhts, calls = [], []
+    for name, (settings, is_team) in CALLS.items():
+        dhts.append(internet.LargeDht(world.internet, seed=options.seed, **settings))
+        sites = [reach_pairs.Callers(world.internet, dhts[-1], options.build) for _ in range(2)]
+        world.machines += sites
+        calls += [(name, reach_pairs.Pair(*sites, nas_leads=number % 2), number,
+                   options.absent if is_team else 0) for number in range(options.pairs)]
+    with ThreadPoolExecutor(len(calls)) as threads:
+        results = list(threads.map(lambda call: call_time(*call[1:]), calls))
+    for name in CALLS:
+        times = [seconds for call, seconds in zip(calls, results) if call[0] == name]
+        in_time = sum(seconds <= READ_TIMEOUT_SECONDS for seconds in times)
+        show(f"call-{name}-median", statistics.median(times), "s")
+        show(f"call-{name}-worst", max(times), "s")
+        show(f"call-{name}-within-20-s", 100 * in_time / len(times), "%")
+    show("call-busiest-node", max(dht.check_load() for dht in dhts), "queries/10s")
 
 
 def travel_times(home: Any, laptop: Any, first: Any, second: Any) -> dict[str, float]:
@@ -109,12 +159,13 @@ def measure_idle(world: World) -> None:
     laptop = world.site("symmetric").admit(connected.add_laptop())
     internet.exchange(laptop, connected.nas)
     subjects = {"connected": laptop}
-    for count in 1, world.options.absent:
+    for count, days in (1, 1), (world.options.absent, 1), (world.options.absent, 30):
         home = world.home()
         for number in range(count):
             home.add_laptop(f"absent{number}-").close()
-        subjects[f"absent-{count}"] = home.nas
-    time.sleep(CALM_SECONDS)
+        shifts.boot(home.nas, days * DAY_SECONDS)
+        subjects[f"absent-{count}-days-{days}"] = home.nas
+    time.sleep(SETTLE_SECONDS)
     meters = {name: internet.Meter(machine) for name, machine in subjects.items()}
     time.sleep(world.options.seconds)
     for name, meter in meters.items():
@@ -162,16 +213,20 @@ def measure_reading(world: World) -> None:
         world.close()
 
 
-PARTS = {"connect": measure_connecting, "idle": measure_idle, "read": measure_reading}
+PARTS = {"call": measure_calling, "connect": measure_connecting, "idle": measure_idle,
+         "read": measure_reading}
 
 
 def measure(options: argparse.Namespace, top: Path) -> None:
     network.Machine.program = str(options.build / "peerfs")
+    shifts.SHIM = str(options.build / "tests/mount/shim.so")
     network.ip("link set lo up")  # type: ignore[no-untyped-call]
     world = World(options, top)
     for part in options.parts:
         PARTS[part](world)
         world.close()
+    if options.parts != ["call"]:  # That part has DHTs of its own.
+        show("busiest-node", world.dht.check_load(), "queries/10s")
 
 
 def main() -> None:
@@ -180,6 +235,8 @@ def main() -> None:
     parser.add_argument("build", type=lambda name: Path(name).resolve(),
                         help="the directory in which peerfs was built")
     parser.add_argument("--parts", nargs="+", choices=PARTS, default=list(PARTS))
+    parser.add_argument("--pairs", type=int, default=20, help="calls in each DHT (default: 20)")
+    parser.add_argument("--seed", type=int, default=1, help="of the DHT (default: 1)")
     parser.add_argument("--absent", type=int, default=12, help="absent members (default: 12)")
     parser.add_argument("--seconds", type=int, default=1800,
                         help="how long idle traffic is counted (default: 1800)")

@@ -3,6 +3,7 @@
 
 The caller's network namespace becomes the backbone, so it must be empty.  Sites are 11.0.N.2 and
 DHT nodes 11.1.N.1, because miniupnpd refuses the ranges that are reserved for documentation.
+A LargeDht has a whole network, from 21.0.0.0/8 on.
 
     internet = Internet()
     dht = Dht(internet)
@@ -21,6 +22,7 @@ import os
 import pathlib
 import shutil
 import subprocess
+import sys
 
 from devices import PATIENCE, PEERFS, eventually, read, skip, write
 from network import Host, Router, has_six, ip, switch
@@ -32,6 +34,7 @@ SYSTEM_PYTHON = "/usr/bin/python3"
 BITTORRENT_DHT = pathlib.Path(os.environ.get("PEERFS_BITTORRENT_DHT", BUILD / "bittorrent-dht"))
 PEERFS_PORT = 27182
 NODE_PORT = 6881
+BANNING_QUERIES = 50  # libtorrent bans an address that sends so many within ten seconds
 HOPS = 8  # between two sites: a packet with a smaller TTL leaves its router, but arrives nowhere
 
 MASQUERADE = "masquerade"
@@ -89,7 +92,7 @@ class Internet:
                                "may lead outside. Run it in a new one, as bench/isolated does.")
         if not shutil.which("nft"):
             skip("needs nft")
-        self.numbers = itertools.count(1)
+        self.numbers, self.dht_numbers = itertools.count(1), itertools.count(1)
         write("/proc/sys/net/ipv4/ip_forward", b"1")
         if has_six():
             write("/proc/sys/net/ipv6/conf/all/forwarding", b"1")
@@ -211,7 +214,20 @@ def node_command(implementation):
     return ["node", HERE / "dht_nodes.mjs", BITTORRENT_DHT]
 
 
-class Dht(Host):
+class DhtHost(Host):
+    """A host with all nodes of a DHT.  first_nodes has the addresses to start from."""
+
+    def first_nodes_setting(self):
+        return ",".join(f"{node}:{NODE_PORT}" for node in self.first_nodes)
+
+    def opt_in(self, *machines):
+        """Let computers use this DHT."""
+        for machine in machines:
+            machine.run("config", "set", "device.dht_nodes", self.first_nodes_setting())
+            machine.run("config", "set", "device.dht", "yes")
+
+
+class Dht(DhtHost):
     """Unmodified DHT nodes, of which the last ones die once the others know them.
 
     The implementations, "libtorrent" and "bittorrent-dht", share the nodes equally.
@@ -249,12 +265,35 @@ class Dht(Host):
         if nodes:
             self.call("nft", f"add element ip churn dead {{ {', '.join(nodes)} }}")
 
-    def opt_in(self, *machines):
-        """Let computers use this DHT."""
-        first_nodes = ",".join(f"{node}:{NODE_PORT}" for node in self.first_nodes)
-        for machine in machines:
-            machine.run("config", "set", "device.dht_nodes", first_nodes)
-            machine.run("config", "set", "device.dht", "yes")
+
+class LargeDht(DhtHost):
+    """Four million simulated nodes with delays and faults; see Settings in large_dht_nodes.py.
+
+    One of the two first nodes is dead.
+    """
+
+    def __init__(self, internet, **settings):
+        super().__init__()
+        n = next(internet.dht_numbers)
+        octet = 20 + n
+        self.first_nodes = [f"{octet}.0.0.2", f"{octet}.0.0.3"]
+        batch([f"link set {self.cable} up", f"addr add 11.3.{n}.1/24 dev {self.cable}",
+               f"route add {octet}.0.0.0/8 via 11.3.{n}.2"])
+        batch(["link set eth0 up", f"addr add 11.3.{n}.2/24 dev eth0",
+               f"route add default via 11.3.{n}.1", f"route add local {octet}.0.0.0/8 dev lo"],
+              *self.command())
+        self.process = subprocess.Popen(
+            self.command(sys.executable, "-B", HERE / "large_dht_nodes.py", str(octet),
+                         json.dumps(settings)),
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
+        assert self.process.stdout.readline() == b"ready\n", "the DHT nodes did not start"
+
+    def check_load(self):
+        """Return the most queries that a node has had from one address within ten seconds."""
+        self.process.stdin.write(b"\n")
+        highest = int(self.process.stdout.readline())
+        assert 0 < highest < BANNING_QUERIES, f"a node had {highest} queries within ten seconds"
+        return highest
 
 
 def exchange(*machines, seconds=PATIENCE):

@@ -1,0 +1,43 @@
+# SPDX-License-Identifier: MIT
+# Not in the default check: it needs nft, and waits for slow nodes.
+"""peerfs-reach finds its peer among millions of DHT nodes, most of which are dead or faulty."""
+
+import pytest
+
+from devices import eventually, helper
+from internet import Internet, LargeDht
+from reach_pairs import Callers, Pair
+from released import Released070
+
+
+@helper
+def connect(pairs):
+    for pair in pairs:
+        pair.wait_at_home()
+    eventually(lambda: all(pair.nas.own.get("nat") == "stable" for pair in pairs))
+    for pair in pairs:
+        pair.call()
+    eventually(lambda: all(pair.is_connected() for pair in pairs))
+    for pair in pairs:
+        ours = pair.laptop.open(1)
+        ours.sendall(b"hello")
+        assert pair.nas.incoming.get().recv(100) == b"hello"
+
+
+@pytest.mark.slow(30)
+def pairs_connect_and_overload_no_node(make):
+    internet = Internet()
+    dht = LargeDht(internet, invented_id=0.05)
+    home, away = Callers(internet, dht), Callers(internet, dht)
+    connect([Pair(home, away, nas_leads) for nas_leads in (True, False, True)])
+    dht.check_load()
+
+
+@pytest.mark.slow(15)
+def the_previous_release_connects(make):
+    """The DHT is healthy, because 0.7.0 copes badly with faults."""
+    internet = Internet()
+    dht = LargeDht(internet, dead=0, no_bep44=0, selective=0, wrong_address=0, loss=0)
+    old, new = Callers(internet, dht, Released070.build), Callers(internet, dht)
+    connect([Pair(*sites, nas_leads)
+             for sites in ((old, new), (new, old)) for nas_leads in (True, False)])
