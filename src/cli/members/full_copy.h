@@ -20,7 +20,7 @@ bool full_copy_is_proposed(const struct full_copy *copy);
  * its data, unless the daemon is older than 0.6.0. */
 uint64_t full_copy_size(const json_t *survey);
 uint64_t full_copy_absent(const json_t *survey);
-/* Count the other keepers that are not silent. */
+/* Count the other keepers that are neither silent nor stopped, as by a failed disk. */
 uint64_t full_copy_keepers(const json_t *survey);
 
 #endif

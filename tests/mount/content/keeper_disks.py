@@ -90,6 +90,24 @@ def a_dead_disk_counts_in_no_folder(make, writer):
     assert not laptop.status()["safety"]["safe"]
 
 
+@pytest.mark.slow(2)
+def enter_gives_up_no_full_copy_for_a_dead_disk(make):
+    laptop, _, disk = household(make)
+    desk = make("desk")
+    desk.run("join", laptop.invite(), desk.dir, "--keep")
+    desk.run("wait", "docs", "--copies", "1")
+    disk.shut_down()
+    laptop.run("keep", "docs", "all")
+    write(laptop.path("new"), os.urandom(5000))
+    eventually(lambda: "keeper_stopped" in problems(desk), what="the failure")
+    eventually(lambda: desk.json("du", desk.dir)["keepers"] == 2, what="both other keepers")
+    for command in "evict", "leave":
+        terminal = Terminal(desk, command, "docs")
+        assert terminal.question().endswith("[y/N] ") and "on 1 other device" in terminal.text
+        terminal.answer("").finish(1)
+    assert desk.status()["keeps"]
+
+
 def no_wait_succeeds_without_the_disk(make):
     _, nas, disk = household(make)
     nas.stop()

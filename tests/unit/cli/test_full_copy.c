@@ -58,6 +58,10 @@ static void reads_new_and_old_surveys(void **state)
 	assert_int_equal(json_object_set_new(survey, "absent_data", json_integer(0)), 0);
 	assert_int_equal(full_copy_size(survey), 9);
 	assert_int_equal(full_copy_absent(survey), 0);
+	assert_int_equal(json_object_set_new(survey, "keepers_stopped", json_integer(1)), 0);
+	assert_int_equal(full_copy_keepers(survey), 0);
+	assert_int_equal(json_object_set_new(survey, "keepers", json_integer(1)), 0);
+	assert_int_equal(full_copy_keepers(survey), 0);
 	assert_int_equal(full_copy_keepers(NULL), 0);
 }
 
