@@ -591,7 +591,8 @@ int adopt_place_publish(struct adopt_job *job, struct adopt_placement *p)
 	if (error)
 		return error;
 	job->report.copied++;
-	job->report.brought_back += adopt_outdated_is(job, p->original.path, VERDICT_BROUGHT_BACK);
+	if (adopt_outdated_is(job, p->original.path, VERDICT_BROUGHT_BACK))
+		adopt_report_brought_back(&job->report, p->original.path);
 	if (p->item.variant > 0)
 		adopt_dirs_report_renamed(job, p->dir, p->original.name, p->name, &p->item);
 	if (p->lost && !job->move)

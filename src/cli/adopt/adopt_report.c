@@ -9,6 +9,7 @@
 #include "replica/special/repo.h"
 
 #define INEXACT_LINES_MAX 20
+#define RETURNED_LINES_MAX 20
 #define JSON_PROBLEMS_MAX 1000
 #define DOUBLED_MAX 2000 /* more than the folder remembers */
 
@@ -83,21 +84,42 @@ void adopt_report_renamed(struct adopt_report *r, const char *path, const char *
 		r->doubled, client_path(client_path(json_object(), "path", path), "copy", copy));
 }
 
+static bool is_below(const json_t *path, const json_t *dir)
+{
+	const char *text = json_string_value(path);
+	const size_t len = json_string_length(dir);
+
+	return strncmp(text, json_string_value(dir), len) == 0 && text[len] == '/';
+}
+
 void adopt_report_whole(struct adopt_report *r, const char *path)
 {
 	json_t *text = output_text(path);
-	const size_t len = json_string_length(text);
 
 	if (!r->whole)
 		r->whole = json_array();
 	for (size_t i = json_array_size(r->whole); text && i-- > 0;) {
-		const char *earlier = json_string_value(json_array_get(r->whole, i));
-
-		if (strncmp(earlier, json_string_value(text), len) != 0 || earlier[len] != '/')
+		if (!is_below(json_array_get(r->whole, i), text))
 			break;
 		(void)json_array_remove(r->whole, i);
 	}
 	(void)json_array_append_new(r->whole, text);
+}
+
+void adopt_report_brought_back(struct adopt_report *r, const char *path)
+{
+	json_auto_t *text = output_text(path);
+
+	r->brought_back++;
+	for (size_t i = 0; text && i < json_array_size(r->whole); i++)
+		if (is_below(text, json_array_get(r->whole, i)))
+			return;
+	if (!r->returned)
+		r->returned = json_array();
+	if (json_array_size(r->returned) < RETURNED_LINES_MAX)
+		(void)json_array_append(r->returned, text);
+	else
+		r->more_returned++;
 }
 
 bool adopt_report_is_unfinished(const struct adopt_report *r)
@@ -142,6 +164,20 @@ static void add_json(const struct adopt_report *r, bool finished)
 	output_set("adopted", json_incref(all));
 }
 
+static void print_brought_back(const struct adopt_report *r)
+{
+	output_say("brought back %s that the folder had deleted%s:",
+		   format_count(r->brought_back, "file", "files").text,
+		   r->whole ? " or moved" : "");
+	for (size_t i = 0; i < json_array_size(r->whole); i++)
+		output_say("  %s/ was added whole, because this copy has new work in it",
+			   json_string_value(json_array_get(r->whole, i)));
+	for (size_t i = 0; i < json_array_size(r->returned); i++)
+		output_say("  %s", json_string_value(json_array_get(r->returned, i)));
+	if (r->more_returned)
+		output_say("  and %s", format_count(r->more_returned, "more", "more").text);
+}
+
 void adopt_report_print(const struct adopt_report *r, const char *device, bool finished)
 {
 	const uint64_t inexact = r->problems[ADOPT_INEXACT];
@@ -155,12 +191,7 @@ void adopt_report_print(const struct adopt_report *r, const char *device, bool f
 		output_say("adopted %s, %s", format_count(r->copied, "file", "files").text,
 			   format_bytes(r->bytes).text);
 	if (r->brought_back)
-		output_say("brought back %s that the folder had deleted%s",
-			   format_count(r->brought_back, "file", "files").text,
-			   r->whole ? " or moved" : "");
-	for (size_t i = 0; r->brought_back && i < json_array_size(r->whole); i++)
-		output_say("  %s/ was added whole, because this copy has new work in it",
-			   json_string_value(json_array_get(r->whole, i)));
+		print_brought_back(r);
 	if (r->renamed)
 		output_say("%s from what the folder has under the same name, and got \"(from %s)\" "
 			   "added to the name:",
@@ -188,5 +219,6 @@ void adopt_report_free(struct adopt_report *r)
 	json_decref(r->list);
 	json_decref(r->differing);
 	json_decref(r->whole);
+	json_decref(r->returned);
 	json_decref(r->doubled);
 }

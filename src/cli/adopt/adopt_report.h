@@ -24,6 +24,8 @@ struct adopt_report {
 	uint64_t problems[ADOPT_PROBLEM_KINDS];
 	struct map *paths; /* that have a problem */
 	json_t *list, *differing, *whole;
+	json_t *returned; /* the first files that were brought back outside those of whole */
+	uint64_t more_returned; /* the number of the others */
 	json_t *doubled; /* the pairs for the method "note_doubled" */
 };
 
@@ -38,6 +40,10 @@ void adopt_report_renamed(struct adopt_report *r, const char *path, const char *
 
 /* List a moved or deleted directory that is added whole, in place of those below it. */
 void adopt_report_whole(struct adopt_report *r, const char *path);
+
+/* Count a file that was copied although the folder had deleted or moved it.  It is listed unless it
+ * is below a directory that is added whole. */
+void adopt_report_brought_back(struct adopt_report *r, const char *path);
 
 bool adopt_report_has_problem(const struct adopt_report *r, const char *path);
 

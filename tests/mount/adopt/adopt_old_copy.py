@@ -88,6 +88,24 @@ def tidying_stays_and_deleted_files_return(make):
     assert "old versions" in problems_in(b.json("status"))["originals"]["detail"]
 
 
+@pytest.mark.parametrize("count", [1, 23])
+def the_files_that_come_back_are_named(make, count):
+    deleted = sorted(f"site{n:02}" for n in range(count))
+    a, b = share(make, files_named("site/index", *deleted))
+    os.rename(a.path("site"), a.path("web"))
+    for name in deleted:
+        os.unlink(a.path(name))
+    put(b.dir, files_named("site/logo"))
+    seal(a)
+
+    text = b.run("join", a.invite(), b.dir, "--adopt")
+    lines = text.split(f"brought back {count + 1} files")[1].splitlines()
+    whole, *names = [line.strip() for line in lines if line.startswith("  ")]
+    assert whole.startswith("site/ was added whole"), text
+    assert len(set(names[:20]) & set(deleted)) == min(count, 20), text
+    assert names[min(count, 20):] == (["and 3 more"] if count > 20 else []), text
+
+
 @pytest.mark.slow(2)
 @pytest.mark.data_loss
 def moved_files_are_neither_downloaded_nor_kept_twice(make):
