@@ -33,7 +33,7 @@ struct adopt_record {
 	bool new_folder; /* the root of the folder gets the attributes of source */
 	bool has_outdated; /* a run has left outdated files in source (adopt_outdated.h) */
 	uint64_t files, bytes; /* in source after the last run; no files means unknown */
-	uint64_t superseded; /* outdated files among them that cannot be removed */
+	uint64_t superseded; /* files among them that peerfs cannot remove */
 	bool ran_to_end; /* not saved: the last run tried every entry, even if some failed */
 };
 

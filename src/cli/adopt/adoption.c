@@ -335,7 +335,9 @@ static enum exits conclude_removal(const struct setting *s, const struct adopt_j
 	}
 	adopt_originals_measure(r);
 	r->has_outdated |= job->report.outdated > 0;
-	if (!job->stopped)
+	if (finished) /* Another removal would leave the same files. */
+		r->superseded = r->files;
+	else if (!job->stopped)
 		r->superseded = job->report.superseded;
 	(void)!adopt_record_save(r); /* the state has not changed, and the disk may be full */
 	if (job->stopped)

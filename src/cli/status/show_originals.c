@@ -54,7 +54,7 @@ bool show_originals_may_go(const json_t *folder)
 	return field_number(safety, "copies") > 0 && field_flag(folder, "has_everything");
 }
 
-/* Return true if only old versions are left, which peerfs does not remove. */
+/* Return true if only files are left that peerfs does not remove, such as old versions. */
 static bool are_superseded(const json_t *originals)
 {
 	const uint64_t count = field_number(originals, "superseded");
@@ -69,7 +69,9 @@ static void add_note(json_t *folder, const json_t *originals)
 				size_of(originals).text);
 
 	if (are_superseded(originals)) {
-		problem_explain(p, "They are old versions. Delete them if you do not need them.");
+		problem_explain(p,
+				"They are old versions, or the folder does not have them as they "
+				"are. Delete them if you do not need them.");
 		digest_make_quiet(p);
 		return;
 	}

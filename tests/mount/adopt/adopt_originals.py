@@ -68,6 +68,21 @@ def they_are_named_until_they_are_removed(make):
     eventually(lambda: "has no originals" in a.run(*REMOVE))
 
 
+def a_removal_that_cannot_succeed_is_not_advised_again(make):
+    a, b = make("alpha"), make("beta")
+    adopt(a, {"edited": b"first", "moved": b"moved", "busy": b"busy"})
+    write(a.path("edited"), b"second")
+    os.rename(a.path("moved"), a.path("sorted"))
+    make_safe(a, b)
+    with open(aside(a) + "/busy", "ab"):
+        a.run(*REMOVE, "--force", code=3)
+    eventually(lambda: note(a)["fixes"], what="the advice to try again")
+    a.run(*REMOVE, "--force", code=3)
+    assert contents(aside(a)) == {"edited": b"first", "moved": b"moved"}
+    assert not note(a)["fixes"] and "Delete them if you do not need them" in note(a)["detail"]
+    assert "originals" not in a.run("status")
+
+
 @pytest.mark.slow(2)
 def a_large_tree_of_an_older_release_is_measured_once(make):
     a = make("alpha")
