@@ -469,6 +469,7 @@ static enum err write_locked(struct plain *p, struct target *t, struct bytes dat
 enum err plain_write(struct plain *p, struct inode_id inode, struct bytes data, struct event *ev)
 {
 	struct target t = {.id.inode = inode, .file = ev->write.file};
+	const uint64_t off = ev->write.off;
 
 	if (writeback_must_sync(plaindir_unsynced_bytes(p->dir), data.len))
 		(void)!files_sync(
@@ -477,6 +478,7 @@ enum err plain_write(struct plain *p, struct inode_id inode, struct bytes data, 
 	const enum err e = write_locked(p, &t, data, ev);
 
 	(void)pthread_mutex_unlock(mutex_of(p, inode));
+	files_yield(p->c.files, off, data.len);
 	return e;
 }
 

@@ -247,7 +247,7 @@ enum err datalog_write(struct datalog *d, struct bytes data, uint64_t *addr)
 	struct iovec all = {.iov_base = (void *)(uintptr_t)data.at, .iov_len = data.len};
 	enum err e = fdio_write(range.fd, &all, 1, range.used);
 	if (!e)
-		writeback_start(range.fd, range.used, data.len);
+		writeback_pace(range.fd, range.used, data.len);
 	write_done(d, &range, (uint32_t)data.len, e);
 	if (e && e != ERR_NOSPC) {
 		atomic_store(d->broken, true);

@@ -651,13 +651,25 @@ bool files_is_synced(const struct files *f, uint64_t end)
 	return journal_is_synced(f->journal, end);
 }
 
+void files_yield(struct files *f, uint64_t off, size_t len)
+{
+	if (!writeback_completes_window(off, len))
+		return;
+	(void)pthread_mutex_lock(&f->sync_lock);
+	(void)pthread_mutex_unlock(&f->sync_lock);
+}
+
 enum err files_data_write(struct files *f, struct bytes data, uint64_t *addr)
 {
 	if (!reserve_admits_contents(f->reserve))
 		return fail(ERR_NOSPC);
 	if (writeback_must_sync(datalog_unsynced(f->data), data.len))
 		(void)!files_sync(f); /* The write itself reports a full or broken store. */
-	return datalog_write(f->data, data, addr);
+	const enum err e = datalog_write(f->data, data, addr);
+
+	if (!e)
+		files_yield(f, *addr, data.len);
+	return e;
 }
 
 enum err files_data_read(struct files *f, uint64_t addr, void *to, size_t len)
@@ -697,7 +709,11 @@ enum err files_pack_write(struct files *f, uint8_t kind, const struct hash *name
 {
 	if (!reserve_fill(f->reserve))
 		return fail(ERR_NOSPC);
-	return packs_write(f->packs, kind, name, sealed, addr);
+	const enum err e = packs_write(f->packs, kind, name, sealed, addr);
+
+	if (!e)
+		files_yield(f, *addr, sealed.len);
+	return e;
 }
 
 enum err files_pack_read(struct files *f, uint64_t addr, void *to, size_t len)

@@ -31,13 +31,13 @@
 #include "os/report.h"
 #include "store/fdcache.h"
 #include "store/size_record.h"
+#include "store/writeback.h"
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
 #define BLOCK 4096 /* of the file system, as a rule */
-#define WRITE_BACK_BYTES (4u << 20) /* the disk is set going after so many */
 #define SEARCH_BYTES (256u << 10)
 #define SMALL_PACKS 32 /* a small pack is this part of all packs */
 
@@ -294,13 +294,15 @@ enum err packs_write(struct packs *p, uint8_t kind, const struct hash *name, str
 		e = append(p, head, sealed, addr);
 	if (e == ERR_DAMAGED && !(e = roll(p, 0)))
 		e = append(p, head, sealed, addr);
-	/* Or all would wait in roll() for a whole pack to be written. */
-	const uint64_t end = p->used / WRITE_BACK_BYTES * WRITE_BACK_BYTES;
-	auto_fd fd = !e && p->used - PACK_HEAD - sealed.len < end ? fcntl(p->fd, F_DUPFD_CLOEXEC, 0)
-								  : -1;
+	const size_t len = PACK_HEAD + sealed.len;
+	const uint64_t start = p->used - len;
+	const bool is_due = !e && writeback_completes_window(start, len);
+	/* Another thread may close the pack during the wait. */
+	auto_fd fd = is_due ? fcntl(p->fd, F_DUPFD_CLOEXEC, 0) : -1;
+
 	(void)pthread_mutex_unlock(&p->lock);
-	if (fd >= 0) /* without waiting it takes no error away from the next sync */
-		(void)sync_file_range(fd, 0, (off_t)end, SYNC_FILE_RANGE_WRITE);
+	if (fd >= 0)
+		writeback_pace(fd, start, len);
 	return e;
 }
 

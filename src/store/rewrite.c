@@ -253,6 +253,7 @@ static enum err move_blocks(struct rewrite *w, uint32_t first, uint64_t *copied)
 		if (!b->copy)
 			continue;
 		marks_wrote(w->f->marks, b->copy + b->piece.len);
+		files_yield(w->f->files, b->copy, b->piece.len);
 		*copied += PACK_HEAD + b->piece.len;
 	}
 	enum err e = packs_sync(w->packs);

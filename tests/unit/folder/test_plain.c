@@ -14,7 +14,7 @@
 #define PATIENCE_MS 120000
 
 static bool refuse_opens, refuse_writes;
-static _Thread_local unsigned syncs;
+static _Thread_local unsigned syncs, yields;
 static _Thread_local bool is_writer;
 static atomic_bool only_writer_syncs; /* The index thread would sync too, at any time. */
 
@@ -28,6 +28,7 @@ enum err __wrap_admission_check(struct files *f, struct index *x, enum event_kin
 }
 
 __typeof__(files_sync) __real_files_sync, __wrap_files_sync;
+__typeof__(files_yield) __real_files_yield, __wrap_files_yield;
 __typeof__(plaindir_write) __real_plaindir_write, __wrap_plaindir_write;
 __typeof__(plaindir_commit) __wrap_plaindir_commit;
 
@@ -37,6 +38,12 @@ enum err __wrap_files_sync(struct files *f)
 		return ERR_OK;
 	syncs++;
 	return __real_files_sync(f);
+}
+
+void __wrap_files_yield(struct files *f, uint64_t off, size_t len)
+{
+	yields += writeback_completes_window(off, len);
+	__real_files_yield(f, off, len);
 }
 
 enum err __wrap_plaindir_write(struct plaindir *d, struct plain_id id, uint64_t size, uint64_t off,
@@ -189,6 +196,7 @@ static void test_a_large_writer_limits_unsynced_data(void **state)
 	(void)state;
 	assert_int_equal(host_step(host, &open), ERR_OK);
 	only_writer_syncs = is_writer = true;
+	yields = 0;
 	for (uint64_t off = 0; off < WRITEBACK_UNSYNCED_MAX * 5 / 4; off += sizeof(data)) {
 		struct event write = {.kind = EV_WRITE,
 				      .write = {.file = open.open.file, .off = off}};
@@ -200,6 +208,7 @@ static void test_a_large_writer_limits_unsynced_data(void **state)
 	}
 	only_writer_syncs = false;
 	assert_in_range(most, WRITEBACK_UNSYNCED_MAX, WRITEBACK_UNSYNCED_MAX + sizeof(data));
+	assert_int_equal(yields, WRITEBACK_UNSYNCED_MAX * 5 / 4 / WRITEBACK_WINDOW);
 	assert_int_equal(host_release(host, open.open.file, true), ERR_OK);
 	assert_int_equal(host_fsync(host), ERR_OK);
 	assert_int_equal(plaindir_unsynced_bytes(dir), 0);

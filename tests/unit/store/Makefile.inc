@@ -10,7 +10,8 @@ UNIT_TESTS += \
 	tests/unit/store/test_pool \
 	tests/unit/store/test_reader \
 	tests/unit/store/test_sorted_index \
-	tests/unit/store/test_voids
+	tests/unit/store/test_voids \
+	tests/unit/store/test_writeback
 
 tests_unit_store_test_aside_LDADD = $(TEST_SYS_LIBS)
 tests_unit_store_test_aside_LDFLAGS = $(AM_LDFLAGS) \
@@ -34,3 +35,6 @@ tests_unit_store_test_sorted_index_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=preadv64v2,--wrap=fstatvfs64,--wrap=run_merge_write,--wrap=run_merge_warm \
 	-Wl,--wrap=mdb_txn_commit
 tests_unit_store_test_voids_LDADD = $(TEST_SYS_LIBS)
+tests_unit_store_test_writeback_LDADD = $(TEST_SYS_LIBS)
+tests_unit_store_test_writeback_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=sync_file_range,--wrap=fdatasync,--wrap=pthread_mutex_lock
