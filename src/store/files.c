@@ -651,12 +651,16 @@ bool files_is_synced(const struct files *f, uint64_t end)
 	return journal_is_synced(f->journal, end);
 }
 
-void files_yield(struct files *f, uint64_t off, size_t len)
+void files_await_sync(struct files *f)
 {
-	if (!writeback_completes_window(off, len))
-		return;
 	(void)pthread_mutex_lock(&f->sync_lock);
 	(void)pthread_mutex_unlock(&f->sync_lock);
+}
+
+void files_yield(struct files *f, uint64_t off, size_t len)
+{
+	if (writeback_completes_window(off, len))
+		files_await_sync(f);
 }
 
 enum err files_data_write(struct files *f, struct bytes data, uint64_t *addr)

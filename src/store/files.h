@@ -122,9 +122,9 @@ uint64_t files_journal_end(const struct files *f);
 enum err files_sync(struct files *f) MUST_USE;
 /* Whether the journal is durable up to offset end, and the data that it refers to.  Any thread. */
 bool files_is_synced(const struct files *f, uint64_t end);
-/* Call this after writing contents at an offset or address.  If they complete a window
- * (store/writeback.h), it waits for a running files_sync().  Any thread, without the folder lock.
- */
+/* Wait for a running files_sync(), which further writes would delay.  Any thread. */
+void files_await_sync(struct files *f);
+/* Do that if the contents just written at an offset or address complete a window (writeback.h). */
 void files_yield(struct files *f, uint64_t off, size_t len);
 
 /* ---- data log ---- addresses are (segment number * DATA_SEGMENT_BYTES + offset), never 0 */

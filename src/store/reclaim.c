@@ -41,6 +41,8 @@
 #define FIRST_COUNT_USEC (60000 * MS)
 #define LOW_DISK_BYTES (UINT64_C(4) << 20) /* even if keep_free is less */
 #define HOLE_BLOCK_MIN 8192 /* a block of this length always covers a disk block */
+#define HOLE_BATCH_RUNS 8 /* with one flush; or more within the following distance */
+#define HOLE_BATCH_SPAN (UINT64_C(16) << 20)
 #define GAIN_MIN (UINT64_C(16) << 10) /* for ending the pack that is being written */
 #define PACK_MIN (UINT64_C(8) << 20)
 #define PACK_MIN_CACHE (UINT64_C(256) << 10)
@@ -126,6 +128,40 @@ static bool is_over_limit(struct reclaim *r)
 
 /* ---- holes ---- */
 
+/*
+ * Return how many of these sorted blocks are freed with one flush.  Each run of adjacent blocks
+ * costs a hard disk a seek, unless the runs are close together, and a save waits for all of them.
+ */
+static size_t hole_batch(const struct pack_piece *blocks, size_t count)
+{
+	size_t runs = 1;
+
+	for (size_t k = 1; k < count; k++) {
+		if (blocks[k].addr == blocks[k - 1].addr + blocks[k - 1].len + PACK_HEAD)
+			continue;
+		if (++runs <= HOLE_BATCH_RUNS)
+			continue;
+		if (blocks[k].addr - blocks[0].addr >= HOLE_BATCH_SPAN)
+			return k;
+	}
+	return count;
+}
+
+static enum err free_blocks(struct reclaim *r, struct pack_piece *blocks, size_t count,
+			    uint64_t walked)
+{
+	qsort(blocks, count, sizeof(*blocks), packs_compare);
+	for (size_t done = 0, batch; done < count; done += batch) {
+		batch = hole_batch(blocks + done, count - done);
+		files_await_sync(r->c.folder.files);
+		const enum err e = packs_free(r->packs, blocks + done, batch, walked);
+
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
 static enum err punch_holes(struct reclaim *r)
 {
 	uint64_t journal, pack;
@@ -147,8 +183,7 @@ static enum err punch_holes(struct reclaim *r)
 	wr_bytes(&scratch, wr_view(&list));
 	index_position(r->c.folder.index, &journal, &pack);
 	if (!e && !scratch.bad)
-		e = packs_free(r->packs, (void *)scratch.at, list.len / sizeof(struct pack_piece),
-			       pack);
+		e = free_blocks(r, (void *)scratch.at, list.len / sizeof(struct pack_piece), pack);
 	(void)pthread_mutex_lock(&r->mutex);
 	if (e == ERR_NOSPC)
 		wr_bytes(&r->dropped, wr_view(&list));

@@ -887,6 +887,38 @@ static void test_full_disk_loses_nothing(void **state)
 	assert_true(is_complete());
 }
 
+/* Store 40 blocks, drop every step-th, and return the number of flushes that free them. */
+static size_t flushes_to_free(uint32_t len, unsigned step)
+{
+	const unsigned first = block_count;
+
+	OK(packs_roll(files_packs(host->files)));
+	for (unsigned k = 0; k < 40; k++)
+		(void)put(len);
+	OK(packs_roll(files_packs(host->files))); /* The last pack has other flushes too. */
+	char flush[64];
+
+	(void)snprintf(flush, sizeof(flush), "sync packs/%08x",
+		       (unsigned)(blocks[first].addr >> 32));
+	reopen(false);
+	reclaim_stop(host->reclaim); /* so that it takes all blocks at once */
+	const size_t before = count_calls(flush);
+
+	for (unsigned k = first; k < block_count; k += step)
+		drop(k, true);
+	OK(reclaim_drain(host->reclaim));
+	return count_calls(flush) - before;
+}
+
+/* A save waits for a running flush, in which each distant header costs a hard disk a seek. */
+static void test_scattered_blocks_are_freed_in_batches(void **state)
+{
+	(void)state;
+	assert_int_equal(flushes_to_free(1 << 20, 2), 3);
+	assert_int_equal(flushes_to_free(1 << 20, 1), 1);
+	assert_int_equal(flushes_to_free(10000, 2), 1);
+}
+
 static int setup(void **state)
 {
 	(void)state;
@@ -936,6 +968,7 @@ int main(void)
 		TEST(test_damaged_block_stays),
 		TEST(test_block_in_flight_stays),
 		TEST(test_void_is_not_cut),
+		TEST(test_scattered_blocks_are_freed_in_batches),
 		TEST(test_full_disk_loses_nothing),
 	};
 
