@@ -308,11 +308,11 @@ bool host_older_command(struct host *h, struct inode_id file, const char *path, 
 	struct tm tm;
 	struct view_attr attr;
 
-	host_lock(h);
+	hosthistory_lock(h);
 	const bool is_dir = !view_stat(node_view(h->node), file, &attr) && attr.type == TYPE_DIR;
 	const bool has_older = !is_dir && node_absent_older_version(h->node, file, &ms);
 
-	host_unlock(h);
+	hosthistory_unlock(h);
 	const bool found = is_dir ? hosthistory_find_stored(h, file, &ms) : has_older;
 	const time_t seconds = (time_t)(ms / 1000);
 

@@ -10,14 +10,17 @@
 #include "folder/hosthistory.h"
 #include "base/treewalk.h"
 #include "codec/hlc.h"
+#include "codec/manifest.h"
 #include "folder/host_impl.h"
 #include "os/clock.h"
 #include "replica/parts/fs/node_absent.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/retention/history_gap.h"
+#include "replica/transfer/mapping.h"
 #include "replica/tree/notes.h"
 #include "replica/tree/query/holding.h"
 #include "replica/tree/view/thin.h"
+#include "replica/tree/yield.h"
 
 /* ---- expiry ---- */
 
@@ -74,6 +77,63 @@ void hosthistory_note_retention(struct host *h, int64_t keep_ms)
 
 /* ---- searches of the replica ---- */
 
+#define TURN_ROWS 16 /* between two yields */
+#define COUNTED_MAX 65536 /* chunks of one version; the rest is estimated from them */
+
+/* This belongs to the thread, because the steps that run during a yield pass yield points too. */
+static _Thread_local struct reader {
+	struct host *host; /* NULL: this thread does not yield */
+	uint32_t rows; /* read since the last yield */
+} reader;
+
+static void on_yield_point(void *host, uint32_t rows)
+{
+	if (reader.host != host)
+		return;
+	reader.rows += rows;
+	if (reader.rows < TURN_ROWS)
+		return;
+	reader.rows = 0;
+	host_yield(host);
+}
+
+void hosthistory_set_yielding(struct host *h, bool is_yielding)
+{
+	assert(!reader.host || (reader.host == h && !is_yielding));
+	reader = (struct reader){.host = is_yielding ? h : NULL};
+	yield_set_hook(node_view(host_node(h)), on_yield_point, h);
+}
+
+void hosthistory_lock(struct host *h)
+{
+	host_lock(h);
+	hosthistory_set_yielding(h, true);
+}
+
+void hosthistory_unlock(struct host *h)
+{
+	hosthistory_set_yielding(h, false);
+	host_unlock(h);
+}
+
+enum err hosthistory_count_local(struct host *h, struct bytes manifest, uint64_t *ret)
+{
+	const uint64_t size = manifest_size(manifest);
+	struct mapping_count count = {0};
+	enum err e;
+
+	do {
+		host_yield(h);
+		e = node_count_local(host_node(h), manifest, &count);
+	} while (e == ERR_AGAIN && count.chunks < COUNTED_MAX);
+	if (e != ERR_AGAIN) {
+		*ret = count.here;
+		return e;
+	}
+	*ret = count.here >= count.off ? size : size / count.off * count.here;
+	return ERR_OK;
+}
+
 static void yield(void *host)
 {
 	host_yield(host);
@@ -88,10 +148,10 @@ enum err hosthistory_find_gap(struct host *h, const struct past_dir *dir, uint64
 {
 	const struct plan_context cx = hosthistory_context(h);
 
-	host_lock(h);
+	hosthistory_lock(h);
 	const enum err e = thinned_time_find_gap(&cx, dir, moment);
 
-	host_unlock(h);
+	hosthistory_unlock(h);
 	return e;
 }
 
@@ -151,7 +211,7 @@ bool hosthistory_find_stored(struct host *h, struct inode_id dir, int64_t *ret_m
 
 	if (e)
 		return false;
-	host_lock(h);
+	hosthistory_lock(h);
 	while (top.count < PAST_PARTS_MAX &&
 	       holding_part(node_view(host_node(h)), dir, top.count, &top.at[top.count]))
 		top.count++;
@@ -161,7 +221,7 @@ bool hosthistory_find_stored(struct host *h, struct inode_id dir, int64_t *ret_m
 		(void)treewalk_enter(&walk, &top);
 		e = treewalk_run(&walk, &(struct treewalk_visitor){.arg = &s, .next = stored_next});
 	}
-	host_unlock(h);
+	hosthistory_unlock(h);
 	treewalk_free(&walk);
 	*ret_ms = hlc_ms(s.moment);
 	return !e && s.files && s.moment != PAST_LATEST && *ret_ms >= start_ms;

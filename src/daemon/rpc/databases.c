@@ -24,31 +24,44 @@ static void path_of(struct node *n, struct inode_id id, char *path, size_t size)
 		memmove(path, path + 1, strlen(path)); /* without the leading slash */
 }
 
-json_t *databases_json(struct host *h)
+/* Append a database to a list, unless that is full. */
+static void add_database(struct node *n, struct inode_id id, const char *state, json_t *list)
 {
-	static const char *const states[] = {[DATABASE_PENDING] = "pending",
-					     [DATABASE_PUBLISHED] = "published",
-					     [DATABASE_STUCK] = "stuck"};
-	static const enum database_state worst_first[] = {DATABASE_STUCK, DATABASE_PENDING,
-							  DATABASE_PUBLISHED};
-	struct node *n = host_node(h);
-	json_t *list = json_array();
 	char path[PATH_MAX];
 
-	host_lock(h);
-	for (size_t i = 0; i < ARRAY_LEN(worst_first); i++) {
-		for (struct inode_id id = {0};
-		     json_array_size(list) < LISTED_MAX && node_next_database(n, &id);) {
-			if (node_database(n, id) != worst_first[i])
-				continue;
-			path_of(n, id, path, sizeof(path));
-			json_t *entry = json_pack("{s:s}", "state", states[worst_first[i]]);
+	if (json_array_size(list) == LISTED_MAX)
+		return;
+	json_t *entry = json_pack("{s:s}", "state", state);
 
-			tell_put(entry, "path", path);
-			(void)json_array_append_new(list, entry);
-		}
+	path_of(n, id, path, sizeof(path));
+	tell_put(entry, "path", path);
+	(void)json_array_append_new(list, entry);
+}
+
+json_t *databases_json(struct host *h)
+{
+	json_auto_t *pending = json_array();
+	json_auto_t *published = json_array();
+	json_t *list = json_array(); /* the worst come first */
+	struct node *n = host_node(h);
+
+	/* There is only one pass, because a database may change its state at each yield. */
+	host_lock(h);
+	for (struct inode_id id = {0}; node_next_database(n, &id); host_yield(h)) {
+		const enum database_state state = node_database(n, id);
+
+		if (state == DATABASE_STUCK)
+			add_database(n, id, "stuck", list);
+		else if (state == DATABASE_PENDING)
+			add_database(n, id, "pending", pending);
+		else
+			add_database(n, id, "published", published);
 	}
 	host_unlock(h);
+	(void)json_array_extend(list, pending);
+	(void)json_array_extend(list, published);
+	while (json_array_size(list) > LISTED_MAX)
+		(void)json_array_remove(list, json_array_size(list) - 1);
 	return list;
 }
 

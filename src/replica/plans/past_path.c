@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* past_path.c - see past_path.h */
 #include "replica/plans/past_path.h"
+#include "replica/tree/yield.h"
 
 struct bytes past_path_component(const char **rest)
 {
@@ -139,7 +140,9 @@ enum err past_path_next(struct view *v, const struct past_dir *dir, struct bytes
 {
 	enum err e = past_path_step(v, dir, after, at, ret, changed);
 
-	while (!e && !ret->type)
+	while (!e && !ret->type) {
+		yield_point(v, 1);
 		e = past_path_step(v, dir, past_name(ret), at, ret, changed);
+	}
 	return e;
 }

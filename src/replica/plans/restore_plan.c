@@ -253,7 +253,8 @@ enum restore_refusal restore_plan_begin(struct restore_plan *p, struct view *v,
 {
 	assert(request->choice->entry.type);
 
-	*p = (struct restore_plan){.staged.advance = advance, .request = *request};
+	*p = (struct restore_plan){.staged = {.advance = advance, .may_yield = true},
+				   .request = *request};
 	if (request->target)
 		return begin_in_target(p, v);
 	past_root(&p->parent);

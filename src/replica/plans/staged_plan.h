@@ -17,6 +17,7 @@ struct staged_plan {
 	 * Return false if the plan has ended. */
 	bool (*advance)(struct staged_plan *self, const struct plan_context *cx);
 	struct plan_actions actions;
+	bool may_yield; /* advance() can bear changes at the yield points of tree/yield.h */
 };
 
 /* Call advance().  The previous list must have run to its end or to a failure. */

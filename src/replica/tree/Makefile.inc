@@ -11,4 +11,5 @@ libcore_a_SOURCES += \
 	src/replica/tree/rows_trial.c \
 	src/replica/tree/shown.h \
 	src/replica/tree/times.c src/replica/tree/times.h \
-	src/replica/tree/view_impl.h
+	src/replica/tree/view_impl.h \
+	src/replica/tree/yield.c src/replica/tree/yield.h

@@ -111,6 +111,10 @@ struct view {
 		struct map *dirs; /* directory -> time; NULL: changes are not tracked */
 		int64_t start_ms, latest_ms;
 	} recent;
+	struct { /* tree/yield */
+		void (*hook)(void *arg, uint32_t rows);
+		void *arg;
+	} yield;
 	struct inode_id outside_git; /* see gitdir_enclosing() */
 	bool has_outside_git;
 	/* what borrowed results point into */

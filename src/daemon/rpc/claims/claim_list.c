@@ -70,6 +70,7 @@ json_t *claim_list_folder(struct daemon *d, struct folder *f)
 
 		if (claims_counts(n, c) || (c->is_mine && c->is_forced))
 			(void)json_array_append_new(all, claim_list_describe(n, &list, c));
+		host_yield(f->host); /* Each claim is compared with all others. */
 	}
 	host_unlock(f->host);
 	for (size_t i = 0; i < json_array_size(all); i++) {

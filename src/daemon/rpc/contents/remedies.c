@@ -112,12 +112,12 @@ void remedies_add(struct host *h, const struct remedies_request *request, json_t
 	struct findings found = {0};
 
 	assert(request->files || !request->count);
-	host_lock(h);
+	hosthistory_lock(h);
 	const bool is_known = request->files || search(&cx, request->top, &found);
 
 	for (size_t i = 0; i < request->count && !found.is_restorable; i++)
 		examine(&cx, request->files[i], &found);
-	host_unlock(h);
+	hosthistory_unlock(h);
 	if (!is_known)
 		return;
 	if (!found.is_restorable && !inode_none(found.repository)) {

@@ -11,6 +11,7 @@
 #include "daemon/rpc/contents/deposit.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
+#include "folder/hosthistory.h"
 #include "folder/tour.h"
 #include "os/clock.h"
 #include "replica/parts/copies/verdict.h"
@@ -160,7 +161,7 @@ static enum err find_files(struct scan *s, const char *path)
 	struct shown top;
 	uint64_t skipped = 0;
 
-	host_lock(s->host);
+	hosthistory_lock(s->host);
 	struct view *v = node_view(host_node(s->host));
 	enum err e = tell_walk(v, path, &top);
 	/* The tour knows a united directory by only one of its ids. */
@@ -168,7 +169,7 @@ static enum err find_files(struct scan *s, const char *path)
 		e || !s->until_ms || dirs_any_union(v) ? NULL : recent_dirs(v, s->since_ms);
 	const bool is_idle = node_idle(host_node(s->host));
 
-	host_unlock(s->host);
+	hosthistory_unlock(s->host);
 	if (e)
 		return e;
 	if (!is_idle && s->is_connected)

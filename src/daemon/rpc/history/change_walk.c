@@ -212,12 +212,12 @@ static enum exits walk_folder(struct search *s, struct folder *f, const char *pa
 	s->host = f->host;
 	s->history_start_ms = MAX(s->history_start_ms, start_ms);
 	if (!e) {
-		host_lock(f->host);
+		hosthistory_lock(f->host);
 		s->changed_dirs = recent_dirs(node_view(host_node(f->host)), s->request->since_ms);
 		e = start_walk(s, &walk, path, rest);
 		if (!e)
 			e = treewalk_run(&walk, &(struct treewalk_visitor){s, visit_next, NULL});
-		host_unlock(f->host);
+		hosthistory_unlock(f->host);
 		map_free(s->changed_dirs);
 		treewalk_free(&walk);
 	}

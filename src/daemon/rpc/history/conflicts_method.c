@@ -11,6 +11,7 @@
 #include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
+#include "folder/hosthistory.h"
 #include "os/ctl.h"
 #include "replica/plans/conflict_set.h"
 #include "replica/tree/query/emptied.h"
@@ -117,6 +118,7 @@ struct listing {
 	size_t bytes;
 	uint64_t left_out; /* the conflicts that did not fit */
 	const char *folder;
+	struct host *host; /* of that folder */
 	char *path; /* scratch space */
 	struct git_conflict *repos; /* of the folder */
 	json_t *repo_entries; /* an array for each of them */
@@ -134,6 +136,16 @@ static bool list_add(struct listing *l, json_t *take)
 	l->bytes += bytes;
 	(void)json_array_append_new(l->list, take);
 	return true;
+}
+
+/* Yields the lock, because the answer may depend on all versions of the file. */
+static bool is_edited_twice(struct host *h, const struct conflict *c)
+{
+	hosthistory_set_yielding(h, true);
+	const bool result = lineage_is_edited_twice(node_view(host_node(h)), c);
+
+	hosthistory_set_yielding(h, false);
+	return result;
 }
 
 static bool list_conflict(void *arg, struct node *n, const struct conflict *c)
@@ -155,14 +167,14 @@ static bool list_conflict(void *arg, struct node *n, const struct conflict *c)
 	tell_put(o, "path", l->path);
 	field_set_text(o, "kind", kinds[c->kind].kind);
 	field_set_text(o, "what", kinds[c->kind].text);
-	if (lineage_is_edited_twice(node_view(n), c))
-		field_set_flag(o, "edited_twice", true);
 	const struct inode_id unit = conflict_set_find_unit(node_view(n), c->s, INODE_ROOT);
 
 	if (!inode_none(unit) && !view_path(node_view(n), unit, l->path, PATH_BYTES))
 		tell_put(o, "repository", l->path);
 	add_emptied(o, n, &c->s);
 	l->bad = add_versions(o, n, &c->s, l->path);
+	if (is_edited_twice(l->host, c))
+		field_set_flag(o, "edited_twice", true);
 	json_t *entries = repo ? json_array_get(l->repo_entries, repo->number) : NULL;
 
 	if (repo && json_array_size(entries) < REPO_ENTRIES_MAX)
@@ -237,6 +249,7 @@ static enum exits on_conflicts(struct asked *a)
 		host_unlock(f->host);
 		field_set(names, f->name, tell_text(name));
 		l.folder = f->name;
+		l.host = f->host;
 		l.bad = ERR_OK;
 		if (!l.path || host_conflicts(f->host, list_conflict, &l) || l.bad)
 			report(REPORT_WARN,

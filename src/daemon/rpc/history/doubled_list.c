@@ -3,6 +3,7 @@
 #include "daemon/rpc/history/doubled_list.h"
 #include "base/cleanup.h"
 #include "daemon/rpc/tell.h"
+#include "folder/hosthistory.h"
 #include "replica/tree/query/doubled.h"
 
 /* Append a pair of a request, unless it is not in the shared tree or does not fit. */
@@ -75,11 +76,12 @@ json_t *doubled_list_json(struct host *h)
 	struct doubled_pair pair;
 	auto_wr pairs = {0};
 
-	host_lock(h);
+	hosthistory_lock(h);
 	struct view *v = node_view(host_node(h));
 
 	(void)!doubled_load_all(v, &pairs); /* status reports an index that cannot be read */
 	for (struct rd r = rd_of(wr_view(&pairs)); doubled_next(&r, &pair);) {
+		host_yield(h);
 		if (view_path(v, pair.dir, dir, sizeof(dir)))
 			continue;
 		json_t *item = json_object();
@@ -88,6 +90,6 @@ json_t *doubled_list_json(struct host *h)
 		put_path(item, "copy", dir, pair.copy);
 		(void)json_array_append_new(list, item);
 	}
-	host_unlock(h);
+	hosthistory_unlock(h);
 	return json_array_size(list) ? json_incref(list) : NULL;
 }

@@ -3,6 +3,7 @@
 #include "daemon/rpc/history/meter.h"
 #include "base/treewalk.h"
 #include "codec/manifest.h"
+#include "folder/hosthistory.h"
 #include "os/clock.h"
 #include "os/ctl.h"
 #include <fcntl.h>
@@ -43,13 +44,13 @@ static enum err count_next(void *arg, struct treewalk *walk, void *dir)
 	struct past_version version = {0};
 	struct past_entry entry;
 
-	host_lock(t->host);
+	hosthistory_lock(t->host);
 	struct view *v = node_view(host_node(t->host));
 	const bool found = !past_next(v, dir, treewalk_position(walk), t->moment, &entry, NULL);
 
 	if (found && entry.type == TYPE_FILE && !past_version(v, entry.inode, t->moment, &version))
 		add_size(&t->meter->total_bytes, past_bytes(&version));
-	host_unlock(t->host);
+	hosthistory_unlock(t->host);
 	past_version_fini(&version);
 	if (!found)
 		return ERR_NOENT;

@@ -128,9 +128,10 @@ bool plan_runner_step(struct host *h, struct staged_plan *plan)
 	const struct plan_context cx = hosthistory_context(h);
 
 	host_lock(h);
+	hosthistory_set_yielding(h, plan->may_yield);
 	const bool has_actions = staged_plan_advance(plan, &cx);
 
-	host_unlock(h);
+	hosthistory_unlock(h);
 	if (has_actions)
 		plan_runner_run_actions(h, &plan->actions);
 	return has_actions;

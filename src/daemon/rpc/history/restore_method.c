@@ -85,7 +85,7 @@ static uint64_t bytes_elsewhere(struct host *h, struct bytes manifest)
 	uint64_t local = 0;
 
 	host_lock(h);
-	const enum err e = node_local_bytes(host_node(h), manifest, &local);
+	const enum err e = hosthistory_count_local(h, manifest, &local);
 
 	host_unlock(h);
 	return e ? 0 : manifest_size(manifest) - MIN(local, manifest_size(manifest));

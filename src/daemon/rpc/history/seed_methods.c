@@ -5,6 +5,7 @@
 #include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
+#include "folder/hosthistory.h"
 #include "folder/hostseed.h"
 #include "replica/tree/query/former.h"
 #include <fcntl.h>
@@ -137,11 +138,11 @@ static enum exits on_former_entries(struct asked *a)
 		return method_lacks(a, "size");
 	}
 	a->result = json_pack("{s:[]}", "entries");
-	host_lock(a->folder->host);
+	hosthistory_lock(a->folder->host);
 	const enum err e = former_find(node_view(host_node(a->folder->host)), &query, add_match,
 				       json_object_get(a->result, "entries"));
 
-	host_unlock(a->folder->host);
+	hosthistory_unlock(a->folder->host);
 	if (e)
 		return folders_failed(&a->say, exits_of(e), "cannot read the history of %s: %s",
 				      a->path, err_text(e));

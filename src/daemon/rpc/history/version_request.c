@@ -99,9 +99,9 @@ static bool try_choose(void *attempt)
 	const struct plan_context cx = hosthistory_context(a->host);
 
 	a->query.now_ms = clock_wall_ms();
-	host_lock(a->host);
+	hosthistory_lock(a->host);
 	a->verdict = version_choice_by_path(&cx, &a->query, a->choice);
-	host_unlock(a->host);
+	hosthistory_unlock(a->host);
 	return a->verdict != VERSION_BEING_WRITTEN;
 }
 

@@ -6,18 +6,17 @@
 #include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
+#include "folder/hosthistory.h"
 #include "folder/tour.h"
 #include "os/ctl.h"
 #include "replica/plans/past_path.h"
 #include "replica/special/trash_path.h"
-#include "replica/transfer/mapping.h"
 #include "replica/tree/query/saves.h"
 #include "replica/tree/write/recreate.h"
 #include <stdlib.h>
 
 #define PAGE_NAMES 256 /* in one answer */
 #define LISTED_MAX 10000 /* names of one directory in an answer */
-#define COUNTED_MAX 65536 /* chunks of one version; the rest is estimated from them */
 
 struct page {
 	const char *after;
@@ -49,30 +48,11 @@ static const char *state_text(enum past_state s)
 	return (unsigned)s < ARRAY_LEN(names) ? names[s] : "";
 }
 
-/* Count the bytes of a version that are on this device.  Yields the lock before each step. */
-static enum err count_local(struct host *h, struct bytes manifest, uint64_t *ret)
-{
-	const uint64_t size = manifest_size(manifest);
-	struct mapping_count count = {0};
-	enum err e;
-
-	do {
-		host_yield(h);
-		e = node_count_local(host_node(h), manifest, &count);
-	} while (e == ERR_AGAIN && count.chunks < COUNTED_MAX);
-	if (e != ERR_AGAIN) {
-		*ret = count.here;
-		return e;
-	}
-	*ret = count.here >= count.off ? size : size / count.off * count.here;
-	return ERR_OK;
-}
-
 /* Describe a version.  Yields the lock. */
 static json_t *version_json(struct host *h, const struct past_version *p)
 {
 	uint64_t local;
-	const bool is_counted = !count_local(h, past_bytes(p), &local);
+	const bool is_counted = !hosthistory_count_local(h, past_bytes(p), &local);
 	struct node *n = host_node(h);
 	json_t *o = json_object();
 
@@ -210,12 +190,12 @@ static NOINLINE struct map *find_emptied(struct host *h)
 	if (!moves)
 		return NULL;
 	past_root(&root);
-	host_lock(h);
+	hosthistory_lock(h);
 	add_trashes(h, &root, root_path, prefix, moves);
 	if (!past_enter(node_view(host_node(h)), &root, prefix, &shared))
 		add_trashes(h, &shared.dir, trash_path_append(root_path, prefix), bytes_text(""),
 			    moves);
-	host_unlock(h);
+	hosthistory_unlock(h);
 	return moves;
 }
 
@@ -226,7 +206,7 @@ static enum err list_ended(struct folder *f, const struct past_dir *dir, const c
 	struct past_entry x = {.name_len = 0};
 	enum err e = ERR_OK;
 
-	host_lock(f->host);
+	hosthistory_lock(f->host);
 	while (!e && json_array_size(list) < LISTED_MAX) {
 		struct node *n = host_node(f->host);
 		uint8_t name[NAME_BYTES_MAX];
@@ -244,7 +224,7 @@ static enum err list_ended(struct folder *f, const struct past_dir *dir, const c
 			add_ended(n, dir, &x, subdirectory, list);
 		host_yield(f->host);
 	}
-	host_unlock(f->host);
+	hosthistory_unlock(f->host);
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
@@ -269,11 +249,11 @@ static void list_subdirectory(void *removals, const struct tour_item *item)
 	r->is_incomplete = asprintf(&path, "%s/%s/.", r->top, item->path) < 0;
 	if (r->is_incomplete)
 		return;
-	host_lock(r->folder->host);
+	hosthistory_lock(r->folder->host);
 	const enum err e =
 		past_path_parent(node_view(host_node(r->folder->host)), path, &dir, &name);
 
-	host_unlock(r->folder->host);
+	hosthistory_unlock(r->folder->host);
 	free(path);
 	r->is_incomplete = e || list_ended(r->folder, &dir, item->path, r->emptied, r->list) ||
 			   json_array_size(r->list) >= LISTED_MAX;
@@ -434,11 +414,11 @@ static enum exits on_versions(struct asked *a)
 	tell_put(o, "path", a->path);
 	field_set(o, "folder", tell_text(a->folder->name));
 	field_set(o, "mount", json_stringn(a->path, (size_t)(a->rest - a->path)));
-	host_lock(a->folder->host);
+	hosthistory_lock(a->folder->host);
 	enum err e = add_versions(a->folder->host, a->rest, o, &dir);
 	const bool awaits_history = checkpoint_status_awaits_history(host_node(a->folder->host));
 
-	host_unlock(a->folder->host);
+	hosthistory_unlock(a->folder->host);
 	field_set_flag(o, "awaits_history", awaits_history);
 	if (!e && dir.count) {
 		json_t *list = json_array();
@@ -548,7 +528,7 @@ static enum exits on_past(struct asked *a)
 	json_t *o = json_object();
 	struct host *h = a->folder->host;
 
-	host_lock(h);
+	hosthistory_lock(h);
 	struct view *v = node_view(host_node(h));
 	enum err e = past_stat(v, c.entry.inode, &attr);
 
@@ -556,7 +536,7 @@ static enum exits on_past(struct asked *a)
 		e = add_attributes(v, c.entry.inode, &attr, o);
 	if (!e && c.entry.type == TYPE_DIR)
 		e = add_children(h, &c, &p, o);
-	host_unlock(h);
+	hosthistory_unlock(h);
 	if (!e) {
 		const int64_t ns = past_file_mtime(&attr, &c.version);
 

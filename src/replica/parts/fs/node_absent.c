@@ -37,8 +37,10 @@
 #include "replica/tree/times.h"
 #include "replica/tree/write/move.h"
 #include "replica/tree/write/recreate.h"
+#include "replica/tree/yield.h"
 
 #define CHECKED_CHUNKS 65536 /* of all versions, in one query */
+#define SLICE_CHUNKS 512 /* between two yield points */
 #define CHECKED_BUNDLES 256
 
 static enum err require_block(void *kv, const struct missing *block)
@@ -49,15 +51,23 @@ static enum err require_block(void *kv, const struct missing *block)
 /* Return true if no block of a version is missing, among the first *budget, which counts down. */
 static bool is_stored(struct node *n, struct bytes manifest, uint32_t *budget)
 {
-	struct mapping_walk walk = {.show = require_block, .arg = n->kv, .looks = *budget};
+	struct mapping_walk walk = {.show = require_block, .arg = n->kv};
 	struct manifest m;
 
 	if (!*budget || manifest_decode(manifest, &m))
 		return false;
-	const enum err e = mapping_walk(n->kv, &m, &walk);
+	do {
+		const uint32_t looks = MIN(*budget, (uint32_t)SLICE_CHUNKS);
 
-	*budget = walk.looks;
-	return !e && !walk.blind;
+		walk.looks = looks;
+		const enum err e = mapping_walk(n->kv, &m, &walk);
+
+		*budget -= looks - walk.looks;
+		yield_point(n->view, 1 + looks - walk.looks);
+		if (e)
+			return false;
+	} while (*budget && !walk.looks);
+	return !walk.blind;
 }
 
 bool node_absent_is_stored(struct node *n, struct bytes manifest)

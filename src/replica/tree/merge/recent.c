@@ -15,6 +15,7 @@
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/rows.h"
 #include "replica/tree/times.h"
+#include "replica/tree/yield.h"
 
 void recent_stop(struct view *v)
 {
@@ -80,21 +81,40 @@ static void add_with_ancestors(struct view *v, struct map *set, struct inode_id 
 	}
 }
 
-struct map *recent_dirs(struct view *v, int64_t since_ms)
+static bool is_tracked_since(const struct view *v, int64_t since_ms)
 {
-	struct map *set = v->recent.dirs && since_ms > v->recent.start_ms ? map_new() : NULL;
+	return v->recent.dirs && since_ms > v->recent.start_ms;
+}
+
+/* Fill the set of recent_dirs().  Returns false if the table does not reach back to since_ms. */
+static bool add_changed(struct view *v, int64_t since_ms, struct map *set)
+{
+	uint8_t last[INODE_ID_LEN];
 	struct bytes key = bytes_text(""), value;
 
-	v->bad = ERR_OK;
-	while (set && map_next(v->recent.dirs, key, true, &key, &value)) {
+	/* At a yield point, tracking may stop or start again. */
+	while (is_tracked_since(v, since_ms)) {
+		if (!map_next(v->recent.dirs, key, true, &key, &value))
+			return true;
 		struct rd id = rd_of(key);
+		const struct inode_id dir = ids_rd_key_inode(&id);
 		int64_t time_ms;
 
 		memcpy(&time_ms, value.at, sizeof(time_ms));
 		if (time_ms >= since_ms)
-			add_with_ancestors(v, set, ids_rd_key_inode(&id));
+			add_with_ancestors(v, set, dir);
+		key = ids_key(last, dir);
+		yield_point(v, 1);
 	}
-	if (!v->bad)
+	return false;
+}
+
+struct map *recent_dirs(struct view *v, int64_t since_ms)
+{
+	struct map *set = map_new();
+
+	v->bad = ERR_OK;
+	if (set && add_changed(v, since_ms, set) && !v->bad)
 		return set;
 	map_free(set);
 	return NULL;

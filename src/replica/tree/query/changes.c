@@ -14,6 +14,7 @@
 #include "replica/tree/rows.h"
 #include "replica/tree/view/arrival.h"
 #include "replica/tree/view/thin.h"
+#include "replica/tree/yield.h"
 
 #define FIRST_VERSION_MS 60000 /* a first version that comes later is a change of its own */
 
@@ -69,11 +70,13 @@ static void report_versions(struct view *v, const struct changes_query *q, const
 	for (uint32_t i = 0; i < inode->heads_count; i++)
 		take_version(q, s, &inode->heads[i].o, &oldest);
 	while (history_versions_next(v, &walk, &old) && old.h.o.t >= s->start.stamp.t &&
-	       !precedes(old.h.o.t, old.h.o.time_ms, q->since_ms))
+	       !precedes(old.h.o.t, old.h.o.time_ms, q->since_ms)) {
 		if (saves_is_unfinished(v, &old))
 			unfinished_t = old.h.o.t;
 		else if (!thin_is_thinned(v, &old))
 			take_version(q, s, &old.h.o, &oldest);
+		yield_point(v, 1);
+	}
 	/* old is now the last row that was read, which precedes the stay if any does.  A program
 	 * may rename a new file over an old one before it closes the new one. */
 	const bool is_creation =
@@ -201,6 +204,7 @@ static void report_ended(struct view *v, const struct changes_query *q, struct w
 
 	while (history_names_next(v, &walk, &row) &&
 	       !precedes(row.until.t, row.until_ms, q->since_ms)) {
+		yield_point(v, 1);
 		/* A file from O_TMPFILE has a name that no user ever sees. */
 		if (bytes_prefix((struct bytes){row.name, row.name_len},
 				 bytes_text(NAME_UNNAMED_PREFIX)))
@@ -289,6 +293,7 @@ enum err changes_next_removed_dir(struct view *v, const struct past_dir *dir, st
 		while (history_names_next(v, &walk, &row) &&
 		       !precedes(row.until.t, row.until_ms, since_ms) &&
 		       stamp_compare(row.until, latest) > 0) {
+			yield_point(v, 1);
 			if (row.type != TYPE_DIR || row.moved ||
 			    stamp_compare(row.until, *before) >= 0 || dirs_live(v, row.inode))
 				continue;

@@ -3,6 +3,7 @@
 #include "replica/tree/query/doubled.h"
 #include "base/cleanup.h"
 #include "replica/tree/view/trash.h"
+#include "replica/tree/yield.h"
 
 static void encode_name(struct wr *to, struct bytes name)
 {
@@ -48,9 +49,11 @@ enum err doubled_load(struct view *v, const char *key, struct wr *to)
 	if (e)
 		return e;
 	wr_bytes(&value, borrowed);
-	for (struct rd r = rd_of(wr_view(&value)); doubled_next(&r, &pair);)
+	for (struct rd r = rd_of(wr_view(&value)); doubled_next(&r, &pair);) {
 		if (!is_settled(v, &pair))
 			doubled_encode(to, &pair);
+		yield_point(v, 1);
+	}
 	return value.bad || to->bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 

@@ -5,6 +5,7 @@
 #include "replica/tree/history/history.h"
 #include "replica/tree/rows.h"
 #include "replica/tree/view/trash.h"
+#include "replica/tree/yield.h"
 
 #define PATH_BYTES 4096
 
@@ -54,9 +55,11 @@ static enum err descend(struct search *s)
 	for (uint32_t k = 0; k < s->parents.count; k++) {
 		struct walk w = history_names(s->parents.at[k], s->name);
 
-		while (history_names_next(s->v, &w, &h))
+		while (history_names_next(s->v, &w, &h)) {
 			if (h.type == TYPE_DIR)
 				add_dir(&entry.dir, h.inode);
+			yield_point(s->v, 1);
+		}
 	}
 	s->parents = entry.dir;
 	return s->v->bad;
@@ -186,8 +189,10 @@ static enum err match_entries(struct search *s)
 
 		if (!e && !entry.ended)
 			e = match_entry(s, parent.at[0], entry.inode);
-		while (!e && history_names_next(s->v, &w, &h))
+		while (!e && history_names_next(s->v, &w, &h)) {
 			e = match_entry(s, parent.at[0], h.inode);
+			yield_point(s->v, 1);
+		}
 		if (s->v->bad)
 			return s->v->bad;
 		if (unless_absent(e))
@@ -218,6 +223,7 @@ static enum err match_versions(struct search *s, struct inode_id dir)
 		/* A file may have been saved by a rename, and then moved. */
 		if (!has_successor)
 			has_successor = locate(s->v, version->inode, &unused) == IS_IN_FOLDER;
+		yield_point(s->v, 1);
 	}
 	past_versions_fini(&list);
 	return unless_absent(e);

@@ -24,6 +24,7 @@
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/stale_base.h"
 #include "replica/tree/rows.h"
+#include "replica/tree/yield.h"
 #include <stdlib.h>
 
 #define SAVE_MS 60000 /* how long a save may leave the name without a file */
@@ -169,6 +170,7 @@ static void find_base(struct view *v, struct lineage *c, const struct past_versi
 		uint32_t all = 0;
 
 		while (history_names_next(v, &w, &left) && left.until.t > p->t) {
+			yield_point(v, 1);
 			if (!inode_equal(left.inode, p->inode) || left.until.inc == first)
 				continue;
 			const uint32_t sides = sides_after(v, c, &left, p, l->at + l->count);

@@ -21,6 +21,7 @@
 #include "replica/tree/view/arrival.h"
 #include "replica/tree/view/facts.h"
 #include "replica/tree/view/thin.h"
+#include "replica/tree/yield.h"
 #include <stdlib.h>
 
 /* A call begins: failures of the one before are over. */
@@ -169,12 +170,16 @@ static enum err lookup(struct view *v, const struct past_dir *dir, struct bytes 
 	}
 	e.name_len = (uint16_t)name.len;
 	memcpy(e.name, name.at, name.len);
-	for (uint32_t k = 0; k < dir->count; k++) {
+	/* The history cannot improve on a present entry, and a yield could make that one stale. */
+	const uint32_t parts = any && t == PAST_NOW ? 0 : dir->count;
+
+	for (uint32_t k = 0; k < parts; k++) {
 		struct walk w = history_names(dir->at[k], name);
 
 		while (history_names_next(v, &w, &h)) {
 			bool stood = t != PAST_NOW && stood_at(v, &h, t);
 
+			yield_point(v, 1);
 			if (h.type == TYPE_DIR && stood)
 				dir_add(&dirs, h.inode);
 			if ((stood || t == PAST_NOW) && better(&e, any, &h, t)) {
@@ -226,6 +231,7 @@ enum err past_enter(struct view *v, const struct past_dir *dir, struct bytes nam
 		struct walk w = history_names(dir->at[k], name);
 
 		while (history_names_next(v, &w, &h)) {
+			yield_point(v, 1);
 			if (h.type != TYPE_DIR) {
 				other = true;
 				continue;
@@ -298,6 +304,7 @@ enum err past_next_conflict_name(struct view *v, const struct past_dir *dir, str
 		if (!next_name(v, dir, (struct bytes){after, *len}, found, len) ||
 		    !bytes_prefix((struct bytes){found, *len}, start))
 			return absent(v);
+		yield_point(v, 1);
 	} while (!names_original((struct bytes){found, *len}, original, &original_len) ||
 		 !bytes_equal((struct bytes){original, original_len}, name));
 	return ERR_OK;
@@ -311,12 +318,15 @@ enum err past_before(struct view *v, const struct past_dir *dir, struct bytes na
 
 	begin(v);
 	for (uint32_t k = 0; k < dir->count && name.len <= NAME_BYTES_MAX; k++) {
-		struct walk w = history_names(dir->at[k], name);
+		struct walk w = history_names_until(dir->at[k], name, before.t);
 
-		while (history_names_next(v, &w, &h))
+		/* The rows are sorted by their timestamps, the latest first. */
+		while (history_names_next(v, &w, &h) && h.until.t >= e.until.t) {
+			yield_point(v, 1);
 			if (stamp_compare(h.until, before) < 0 &&
 			    (!e.type || stamp_compare(h.until, e.until) > 0))
 				take_ended(&e, &h);
+		}
 	}
 	if (!e.type || v->bad)
 		return absent(v);
@@ -339,6 +349,7 @@ static void note_changes(struct view *v, const struct past_dir *dir, struct byte
 		struct walk w = history_names(dir->at[k], name);
 
 		while (history_names_next(v, &w, &h)) {
+			yield_point(v, 1);
 			if (past_reached(t, h.from_t, h.from_ms))
 				*latest = MAX(*latest, times_as_stamp(h.from_t, h.from_ms));
 			if (past_reached(t, h.until.t, h.until_ms))
@@ -373,8 +384,10 @@ enum err past_next(struct view *v, const struct past_dir *dir, struct bytes afte
 	struct past_entry entry;
 	enum err e = past_step(v, dir, after, t, &entry, changed);
 
-	while (!e && !entry.type)
+	while (!e && !entry.type) {
+		yield_point(v, 1);
 		e = past_step(v, dir, past_name(&entry), t, &entry, changed);
+	}
 	if (!e)
 		*ret = entry;
 	return e;
@@ -464,6 +477,7 @@ bool past_skip_temporary(struct view *v, const struct past_dir *dir, struct past
 		struct walk w = history_names(dir->at[k], past_name(entry));
 
 		for (uint32_t n = 0; n < PAST_VERSIONS_MAX && history_names_next(v, &w, &h); n++) {
+			yield_point(v, 1);
 			if (saves_is_temporary(v, &h))
 				continue;
 			if (!found || stamp_compare(h.until, entry->until) > 0)
@@ -649,6 +663,7 @@ static bool version_at(struct view *v, struct inode_id inode, uint64_t t,
 		if (!history_versions_next(v, &w, &old) ||
 		    (any && stamp_compare(reg_stamp(&old.h.o), reg_stamp(&ret->h.o)) < 0))
 			return any;
+		yield_point(v, 1);
 	} while (!is_written(t, &old.h));
 	history_version_fini(ret);
 	*ret = old;
@@ -668,6 +683,7 @@ static bool version_after(struct view *v, struct inode_id inode, uint64_t t,
 	if (any)
 		history_head(v, &i, 0, ret);
 	while (history_versions_next(v, &w, &old) && !is_written(t, &old.h)) {
+		yield_point(v, 1);
 		if (thin_is_thinned(v, &old))
 			continue;
 		history_version_fini(ret);
@@ -862,9 +878,12 @@ static void list_skipped(struct view *v, struct past_versions *l, const struct s
 	auto_past h = {0};
 
 	for (uint32_t k = 0;
-	     k < PAST_VERSIONS_MAX && history_versions_next(v, &w, &h) && h.h.o.t > s->until_t; k++)
+	     k < PAST_VERSIONS_MAX && history_versions_next(v, &w, &h) && h.h.o.t > s->until_t;
+	     k++) {
 		if (history_is_skipped(&h))
 			list_add(v, l, &h, s, PAST_REMOVED);
+		yield_point(v, 1);
+	}
 }
 
 /* The versions that one inode had while it was at the name, and before. */
@@ -892,8 +911,10 @@ static void list_stay(struct view *v, struct past_versions *l, const struct stay
 		list_add(v, l, &h, s, state);
 	}
 	const uint32_t before = l->count;
-	while (l->count - before < PAST_VERSIONS_MAX && history_versions_next(v, &w, &h))
+	while (l->count - before < PAST_VERSIONS_MAX && history_versions_next(v, &w, &h)) {
 		list_add(v, l, &h, s, state_of(v, &h));
+		yield_point(v, 1);
+	}
 	if (s->gone && !s->gone->moved)
 		list_skipped(v, l, s);
 }
@@ -946,6 +967,7 @@ static void list_with_past(struct view *v, struct past_versions *l, struct stay 
 			before.from_ms = file[1].until_ms;
 		}
 		list_stay(v, l, &before);
+		yield_point(v, 1);
 	}
 	free(earlier.at);
 }
@@ -988,6 +1010,7 @@ static enum err list_versions(struct view *v, const struct past_dir *dir, struct
 					  &(struct stay){h.inode, h.from_t, h.until.t, h.from_ms,
 							 &h, only_shown, h.from_t},
 					  ret);
+			yield_point(v, 1);
 		}
 	}
 	if (v->bad || !ret->count)

@@ -23,6 +23,7 @@
 #include "replica/tree/rows.h"
 #include "replica/tree/times.h"
 #include "replica/tree/view/thin.h"
+#include "replica/tree/yield.h"
 #include <stdlib.h>
 
 #define IDLE_MS 1900 /* an open file gets a version after two idle seconds */
@@ -292,6 +293,7 @@ void saves_list_predecessors(struct view *v, struct name_id n, struct inode_id h
 	while (history_formers_next(v, &w, &id)) {
 		struct saves_predecessor file;
 
+		yield_point(v, 1);
 		if (inode_equal(id, heir))
 			continue;
 		if (!find_removal(v, id, &file) || file.until.t >= before_t)
