@@ -592,6 +592,7 @@ void pair_unlink(struct pair *p)
 uint64_t pair_connect(struct side *x, struct side *y)
 {
 	struct pair_extra *extra = extra_of(x->pair, 0);
+	const bool is_far = x->is_far && y->is_far;
 
 	assert(extra);
 	*extra = (struct pair_extra){++x->pair->sessions, {x, y}};
@@ -599,6 +600,7 @@ uint64_t pair_connect(struct side *x, struct side *y)
 		const struct side *other = extra->ends[!k];
 		struct event up = {.kind = EV_UP,
 				   .peer = extra->session,
+				   .up.far = is_far,
 				   .up.device = other->config.device.pub};
 		struct event features = {.kind = EV_FEATURES,
 					 .peer = extra->session,

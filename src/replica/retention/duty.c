@@ -349,9 +349,11 @@ static enum err look_at_piece(void *lane, const struct missing *m)
 	if (e)
 		return e;
 	struct slot *slot = &d->slots[l->slot];
+	const struct inode_id file = d->c.versions ? (struct inode_id){0, 0} : l->ticket.file;
+
 	e = fetch_want_for(d->c.fetch, m, d->c.class + l->ticket.lane,
 			   (struct waiter){WAITER_DUTY, (uint64_t)l->slot << 8 | d->c.number},
-			   (struct metered_request){d->c.purpose, l->version_bytes});
+			   (struct metered_request){d->c.purpose, l->version_bytes, file});
 	slot->users += !e;
 	d->awaited += !e;
 	l->awaited += !e;

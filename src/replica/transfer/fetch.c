@@ -42,6 +42,7 @@ struct want {
 	enum fetch_class class;
 	enum fetch_use use;
 	struct metered_request request; /* of all that have wanted it */
+	bool is_copied; /* other keepers had the request's file when a source was last chosen */
 	bool streams; /* a read wants it, so it is requested even if it does not fit */
 	bool for_peer; /* the same holds if another member wants it */
 	bool forwarding; /* all peers lack it, and the relays are asked */
@@ -83,6 +84,8 @@ struct fetch {
 	struct inquirer inquirer;
 	uint64_t read_timeout;
 	struct metered_policy metered;
+	bool (*is_copied)(void *arg, struct inode_id file);
+	void *copied_arg;
 	struct ratelimit pace[RATELIMIT_CLASSES];
 	bool stirred; /* something has changed since the last pump */
 	uint64_t late_at, paced_at; /* no want is late, or let go by a limit or inquiry, before */
@@ -125,6 +128,13 @@ bool fetch_set_metered(struct fetch *f, const struct metered_policy *policy)
 		return true;
 	return policy->is_metered && (old.command_waits != policy->command_waits ||
 				      old.large_bytes != policy->large_bytes);
+}
+
+void fetch_set_copied(struct fetch *f, bool (*is_copied)(void *arg, struct inode_id file),
+		      void *arg)
+{
+	f->is_copied = is_copied;
+	f->copied_arg = arg;
 }
 
 void fetch_set_space(struct fetch *f, const struct fetch_space *space)
@@ -382,7 +392,7 @@ static enum metered_path path_of(const struct want *w, const struct source *s)
 
 static bool is_barred(const struct fetch *f, const struct want *w, const struct source *s)
 {
-	return !metered_allows(&f->metered, w->request, path_of(w, s));
+	return !metered_allows(&f->metered, w->request, path_of(w, s), w->is_copied);
 }
 
 /* Whether there is one that has not said NO, and is neither that one nor (fresh) late with it or
@@ -853,6 +863,16 @@ static uint64_t limit_wait(const struct fetch *f, struct want *w, uint64_t until
 	return MIN(until, w->patience_until);
 }
 
+/* Ask anew before each request, so that a download stops once another keeper has the file. */
+static void note_copies(const struct fetch *f, struct want *w)
+{
+	if (w->request.purpose != METERED_HELD)
+		return;
+	if (metered_allows(&f->metered, w->request, METERED_FAR, true)) /* They do not matter. */
+		return;
+	w->is_copied = f->is_copied(f->copied_arg, w->request.file);
+}
+
 static struct choice choose(struct fetch *f, const struct want *w, uint64_t now)
 {
 	struct source_set excluded = w->refused;
@@ -997,6 +1017,7 @@ static enum err pump_queue(struct fetch *f, struct step *s, struct want_list *l,
 		f->awaits_space |= verdict == FETCH_LATER;
 		if (verdict == FETCH_LATER)
 			break;
+		note_copies(f, w);
 		const struct choice choice = choose(f, w, s->now);
 		next = w->next;
 		if (verdict != FETCH_NOW || !choice.source) {

@@ -88,6 +88,9 @@ void fetch_limit(struct fetch *f, enum ratelimit_class c,
 void fetch_set_read_timeout(struct fetch *f, uint64_t usec);
 /* Set the policy for a metered connection.  Returns true if it has changed. */
 bool fetch_set_metered(struct fetch *f, const struct metered_policy *policy);
+/* Set the hook that tells metered_allows() whether other keepers have a file. */
+void fetch_set_copied(struct fetch *f, bool (*is_copied)(void *arg, struct inode_id file),
+		      void *arg);
 /* Set the hooks that limit requests by space.  Without them, there is no limit. */
 void fetch_set_space(struct fetch *f, const struct fetch_space *space);
 struct streambuf *

@@ -135,6 +135,40 @@ def by_network_manager(make):
     eventually(lambda: not reporters())
 
 
+@pytest.mark.slow(4)
+def large_kept_files_wait_on_a_direct_path(make):
+    """The server has a public address, and nobody uses the DHT."""
+    nas, laptop = on_a_hotspot(make)
+    manager = NetworkManager(laptop)
+    manager.start()
+    manager.connect()
+    laptop.run("join", nas.invite(), laptop.dir, "--keep")
+    await_cause(laptop, "network")
+
+    def save_film(device, name):
+        write(device.path(name), os.urandom(MIB) * 16 + b"!")
+
+    def is_here(device, name):
+        return os.path.exists(device.path(name)) and device.about(name)["local"] == 16 * MIB + 1
+
+    save_film(nas, "awaited")
+    problem = await_problem(laptop, "metered", "note")
+    assert problem["text"].startswith("1 kept or pinned file over 16 MiB waits")
+    save_film(laptop, "sent")
+    save(nas, "small")
+    eventually(lambda: is_here(nas, "sent") and is_local(laptop, "small"))
+    assert laptop.about("awaited")["local"] == 0
+    apply_fix(laptop, problem["fixes"][0])
+    assert is_here(laptop, "awaited")
+
+    laptop.run("daemon", "restart")  # It ends the command's exception.
+    await_cause(laptop, "network")
+    save_film(nas, "unkept")
+    await_problem(laptop, "metered", "note")
+    nas.run("keep", nas.dir, "none")
+    eventually(lambda: is_here(laptop, "unkept"))
+
+
 @pytest.mark.slow(15)
 def large_kept_files_wait_in_a_tunnel(make):
     """They are no copy meanwhile, and travel while a command waits or once the laptop is home."""

@@ -13,6 +13,7 @@ libcore_a_SOURCES += \
 	src/replica/parts/keeping/node_stores.c src/replica/parts/keeping/node_stores.h \
 	src/replica/parts/keeping/node_complete.c src/replica/parts/keeping/node_complete.h \
 	src/replica/parts/keeping/node_contact.c src/replica/parts/keeping/node_contact.h \
+	src/replica/parts/keeping/node_copied.c src/replica/parts/keeping/node_copied.h \
 	src/replica/parts/keeping/node_cache.c src/replica/parts/keeping/node_cache.h \
 	src/replica/parts/keeping/node_keep_history.c src/replica/parts/keeping/node_keep_history.h \
 	src/replica/parts/keeping/node_helpers.c src/replica/parts/keeping/node_helpers.h \

@@ -24,34 +24,50 @@ static void the_table(void **state)
 {
 	/* For each request, the paths are near, far and tunnel. */
 	static const struct {
-		struct metered_request request;
-		bool allowed[3], allowed_for_command[3];
+		enum metered_purpose purpose;
+		uint64_t file_bytes;
+		bool allowed[2][3]; /* if no other keeper has the file, and if one has */
+		bool allowed_for_command[3];
 	} rows[] = {
-		{{METERED_NEEDED, PLENTY}, {1, 1, 1}, {1, 1, 1}},
-		{{METERED_HELD, LARGE}, {1, 1, 1}, {1, 1, 1}},
-		{{METERED_HELD, LARGE + 1}, {1, 1, 0}, {1, 1, 1}},
-		{{METERED_PREFETCH, 1}, {1, 0, 0}, {1, 0, 0}},
+		{METERED_NEEDED, PLENTY, {{1, 1, 1}, {1, 1, 1}}, {1, 1, 1}},
+		{METERED_HELD, LARGE, {{1, 1, 1}, {1, 1, 1}}, {1, 1, 1}},
+		{METERED_HELD, LARGE + 1, {{1, 1, 0}, {1, 0, 0}}, {1, 1, 1}},
+		{METERED_PREFETCH, 1, {{1, 0, 0}, {1, 0, 0}}, {1, 0, 0}},
 	};
 	const struct metered_policy off = {false, false, LARGE}, on = {true, false, LARGE},
 				    awaited = {true, true, LARGE};
 
 	(void)state;
-	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
-		for (enum metered_path path = METERED_NEAR; path <= METERED_TUNNEL; path++) {
-			const struct metered_request request = rows[k].request;
+	for (size_t cell = 0; cell < ARRAY_LEN(rows) * 6; cell++) {
+		const size_t k = cell / 6;
+		const enum metered_path path = cell % 3;
+		const bool is_copied = cell / 3 % 2;
+		const struct metered_request request = {rows[k].purpose, rows[k].file_bytes, {0}};
+		const bool allowed = rows[k].allowed[is_copied][path];
 
-			assert_true(metered_allows(&off, request, path));
-			assert_int_equal(metered_allows(&on, request, path), rows[k].allowed[path]);
-			assert_int_equal(metered_allows(&awaited, request, path),
-					 rows[k].allowed_for_command[path]);
-			for (size_t i = 0; i < ARRAY_LEN(rows); i++)
-				assert_int_equal(
-					metered_allows(&on,
-						       metered_combine(request, rows[i].request),
-						       path),
-					rows[k].allowed[path] || rows[i].allowed[path]);
+		assert_true(metered_allows(&off, request, path, is_copied));
+		assert_int_equal(metered_allows(&on, request, path, is_copied), allowed);
+		assert_int_equal(metered_allows(&awaited, request, path, is_copied),
+				 rows[k].allowed_for_command[path]);
+		for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+			const struct metered_request both = metered_combine(
+				request,
+				(struct metered_request){rows[i].purpose, rows[i].file_bytes, {0}});
+
+			assert_int_equal(metered_allows(&on, both, path, is_copied),
+					 allowed || rows[i].allowed[is_copied][path]);
 		}
 	}
+}
+
+static void a_current_file_decides_for_a_shared_block(void **state)
+{
+	const struct metered_request old = {METERED_HELD, LARGE + 1, {0, 0}},
+				     current = {METERED_HELD, PLENTY, {1, 2}};
+
+	(void)state;
+	assert_true(inode_equal(metered_combine(old, current).file, current.file));
+	assert_true(inode_equal(metered_combine(current, old).file, current.file));
 }
 
 /* Run until nothing is due at once. */
@@ -73,14 +89,19 @@ static void pass(unsigned seconds)
 	}
 }
 
-static void set_policy(bool is_metered, bool command_waits)
+static void set_policy_of(struct side *side, bool is_metered, bool command_waits)
 {
 	struct event ev = {.kind = EV_POLICY};
 
 	ev.policy.working_set = (struct working_set_policy){14 * DAY_MS, PLENTY, PLENTY, PLENTY};
 	ev.policy.metered = (struct metered_policy){is_metered, command_waits, LARGE};
-	OK(pair_step(laptop, &ev));
+	OK(pair_step(side, &ev));
 	run();
+}
+
+static void set_policy(bool is_metered, bool command_waits)
+{
+	set_policy_of(laptop, is_metered, command_waits);
 }
 
 static void connect_over(enum metered_path path)
@@ -365,12 +386,148 @@ static void large_old_versions_follow_later(void **state)
 	assert_true(counts[2].piece_bytes - counts[1].piece_bytes > LARGE);
 }
 
+/* ---- paths other than a tunnel ---- */
+
+static void keep_on_both(void)
+{
+	connect_over(METERED_FAR);
+	hold(nas, EV_KEEP, INODE_ROOT, true);
+	hold(laptop, EV_KEEP, INODE_ROOT, true);
+	pass(5);
+}
+
+static uint64_t stored_bytes(struct side *side)
+{
+	struct node_counts counts;
+
+	node_counts(side->node, &counts);
+	return counts.piece_bytes;
+}
+
+static struct side *add_desktop(void)
+{
+	struct side *desktop = pair_add(&pair, "desktop");
+
+	pair_let_in(nas, desktop, ROLE_WRITER);
+	desktop->rtt_usec = nas->rtt_usec = laptop->rtt_usec;
+	desktop->is_far = nas->is_far = true;
+	return desktop;
+}
+
+static void a_file_of_another_keeper_waits(void **state)
+{
+	enum { COMMAND, HOME, MORE_COPIES, KEEPER_STOPS, REASONS };
+
+	(void)state;
+	for (unsigned reason = 0; reason < REASONS; reason++) {
+		const char name[] = {(char)('a' + reason), 0};
+
+		set_policy(true, false);
+		keep_on_both();
+		const uint64_t before = stored_bytes(laptop);
+		const struct inode_id film = save(nas, name, LARGE + 1);
+
+		pass(20);
+		check_waiting(film);
+		assert_int_equal(stored_bytes(laptop), before);
+		if (reason == COMMAND)
+			set_policy(true, true);
+		if (reason == HOME)
+			connect_over(METERED_NEAR);
+		if (reason == MORE_COPIES)
+			OK(pair_step(nas, &(struct event){.kind = EV_COPIES, .hold.copies = 2}));
+		if (reason == KEEPER_STOPS)
+			hold(nas, EV_KEEP, INODE_ROOT, false);
+		run();
+		check_arrived(film);
+		OK(pair_step(nas, &(struct event){.kind = EV_COPIES, .hold.copies = 1}));
+	}
+}
+
+static void the_only_keeper_does_not_wait(void **state)
+{
+	(void)state;
+	connect_over(METERED_FAR);
+	hold(laptop, EV_KEEP, INODE_ROOT, true);
+	check_arrived(save(nas, "film", LARGE + 1));
+}
+
+/* The NAS is connected, and keeps the folder too, but hears nothing. */
+static void a_file_that_no_keeper_has_does_not_wait(void **state)
+{
+	(void)state;
+	keep_on_both();
+	struct side *desktop = add_desktop();
+
+	(void)pair_connect(laptop, desktop);
+	connect_over(METERED_FAR);
+	nas->deaf = true;
+	const struct inode_id film = save(desktop, "film", LARGE + 1);
+
+	pass(5);
+	check_arrived(film);
+}
+
+/* The laptop has begun to download before the NAS has the file. */
+static void a_promise_stops_the_download(void **state)
+{
+	struct event slow = {.kind = EV_POLICY, .policy.metered = {true, false, LARGE}};
+
+	(void)state;
+	keep_on_both();
+	struct side *desktop = add_desktop();
+
+	(void)pair_connect(laptop, desktop);
+	connect_over(METERED_FAR);
+	slow.policy.down[RATELIMIT_WAN] = PAIR_CHUNK / 4;
+	OK(pair_step(laptop, &slow));
+	const struct inode_id film = save(desktop, "film", LARGE + 1);
+
+	assert_true(keeping(laptop).fetching);
+	(void)pair_connect(nas, desktop);
+	pass(60);
+	check_waiting(film);
+}
+
+static void two_keepers_do_not_wait_for_each_other(void **state)
+{
+	(void)state;
+	keep_on_both();
+	struct side *desktop = add_desktop();
+
+	pair_meet(nas, desktop);
+	(void)pair_connect(laptop, desktop);
+	connect_over(METERED_FAR);
+	set_policy_of(nas, true, false);
+	pass(5);
+	const struct inode_id film = save(desktop, "film", LARGE + 1);
+
+	pass(5);
+	assert_true(has(laptop, film) || has(nas, film));
+}
+
+static void a_removed_file_is_not_fetched_as_an_old_version(void **state)
+{
+	(void)state;
+	keep_on_both();
+	const uint64_t before = stored_bytes(laptop);
+
+	(void)save(nas, "film", LARGE + 1);
+	pass(5);
+	OK(pair_unlink_name(nas, "film"));
+	pass(5);
+	assert_int_equal(stored_bytes(laptop), before);
+	set_policy(false, false);
+	assert_true(stored_bytes(laptop) - before > LARGE);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_table),
+		cmocka_unit_test(a_current_file_decides_for_a_shared_block),
 		TEST(a_waiting_file_is_no_copy),
 		TEST(a_restart_does_not_forget_it),
 		TEST(each_reason_ends_the_wait_at_once),
@@ -379,6 +536,12 @@ int main(void)
 		TEST(reading_fetches_no_other_files),
 		TEST(changes_are_sent),
 		TEST(large_old_versions_follow_later),
+		TEST(a_file_of_another_keeper_waits),
+		TEST(the_only_keeper_does_not_wait),
+		TEST(a_file_that_no_keeper_has_does_not_wait),
+		TEST(a_promise_stops_the_download),
+		TEST(two_keepers_do_not_wait_for_each_other),
+		TEST(a_removed_file_is_not_fetched_as_an_old_version),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
