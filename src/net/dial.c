@@ -8,6 +8,9 @@
  * end before they have said who we are.  When all have failed, the next round comes after a wait
  * that doubles, jittered by half, so that a folder's devices do not dial in step.
  *
+ * A login page changes no address or route, so only a dial shows that it is gone.  The wait stays
+ * short for an hour after a change, while no session shows that the internet can be reached.
+ *
  * Each round also asks the machine's links for the folder (discover.c); whoever is heard there is
  * dialled at once, beside the rounds.
  *
@@ -19,10 +22,13 @@
 #include "base/ratelimit.h"
 #include "net/dial_log.h"
 #include "net/link_impl.h"
+#include "os/nets.h"
 #include "os/resolver.h"
 #include <stdlib.h>
 
 #define SAME_HOST_BURST 3
+#define EAGER_MS 3600000
+#define EAGER_DIVISOR 6 /* of the longest wait: 10 seconds */
 
 enum err dial_split(const char *text, size_t len, char host[LINK_ADDR_TEXT], char port[8])
 {
@@ -57,16 +63,38 @@ static struct keep *find(struct link *l, uint32_t folder, const struct device_id
 	return NULL;
 }
 
+uint32_t dial_longest_wait_ms(const struct link_times *times, uint64_t since_change_ms,
+			      bool reaches_internet)
+{
+	if (reaches_internet) /* The network works, so the device is absent. */
+		return times->retry_max_ms;
+	if (since_change_ms >= EAGER_MS)
+		return times->retry_max_ms;
+	return MAX(times->retry_max_ms / EAGER_DIVISOR, times->retry_min_ms);
+}
+
+static bool reaches_internet(const struct link *l)
+{
+	for (const struct conn *c = l->conns; c; c = c->next) {
+		if (c->state != CONN_UP || c->session || c->probe.stalled)
+			continue;
+		if (c->route.path == LINK_TUNNEL || !nets_is_private(c->addr))
+			return true;
+	}
+	return false;
+}
+
 /* Half to the whole of the wait, and the next is twice as long. */
 static void back_off(struct link *l, struct keep *k)
 {
-	const struct link_times *t = &l->times;
+	const uint64_t longest_ms = dial_longest_wait_ms(&l->times, uv_now(l->loop) - k->changed_ms,
+							 reaches_internet(l));
 	const struct conn *s = conn_find(l, k->folder, &k->who);
 	uint64_t half = k->wait_ms / 2;
 
 	k->next_ms = uv_now(l->loop) + half + rng_below(&l->rng, half + 1);
 	if (!s || !s->probe.stalled) /* reads may be waiting on a stalled session */
-		k->wait_ms = MIN(k->wait_ms * 2, (uint64_t)t->retry_max_ms);
+		k->wait_ms = MIN(k->wait_ms * 2, longest_ms);
 	link_arm(l, k->next_ms);
 }
 
@@ -98,6 +126,7 @@ void dial_over(struct link *l, struct keep *k, const char *addr, enum err why)
 static void soon(struct link *l, struct keep *k)
 {
 	k->wait_ms = l->times.retry_min_ms;
+	k->changed_ms = uv_now(l->loop);
 	k->next_ms = 0;
 	k->again = true;
 	dial_log_clear(l, k); /* the addresses or the network have changed */
@@ -114,8 +143,10 @@ void dial_lost(const struct conn *s)
 	if (!k)
 		return;
 	dial_log_clear(l, k);
-	if (lasted)
+	if (lasted) {
 		k->wait_ms = l->times.retry_min_ms;
+		k->changed_ms = uv_now(l->loop);
+	}
 	k->found_ms = k->next_ms = 0;
 	if (lasted && s->probe.check_ms) /* it was in use, and a waiting read has little time */
 		soon(l, k);

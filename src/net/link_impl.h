@@ -163,6 +163,7 @@ struct keep { /* a device we want a session with */
 	bool again; /* things have changed since its last round began */
 	unsigned tries; /* dials and look-ups under way */
 	uint64_t next_ms, wait_ms; /* when to dial next; the back-off */
+	uint64_t changed_ms; /* when the back-off was last reset */
 	uint64_t found_ms; /* a bucket, for dials because of beacons */
 	uint64_t others_ms; /* the same for a joiner's dials to other members */
 	uint64_t same_host_ms; /* the rate limit of dial_same_host() */
@@ -372,6 +373,9 @@ void dial_lost(const struct conn *s); /* that session has ended */
 /* A beacon says that the device is there: it is dialled, if it is wanted. */
 void dial_found(struct link *l, uint32_t folder, const struct device_id *who,
 		const struct sockaddr *at);
+/* Return the limit of the back-off.  since_change_ms: since it was reset. */
+uint32_t dial_longest_wait_ms(const struct link_times *times, uint64_t since_change_ms,
+			      bool reaches_internet);
 /* Reset the back-off of one device, or of all. */
 void dial_soon(struct link *l, uint32_t folder, const struct device_id *who);
 void dial_same_host(const struct conn *s);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_probe.c - a session on a broken path is replaced, and one on a working path is not */
+#include "base/duration.h"
 #include "linkworld.h"
 #include "net/link_impl.h"
 #include <netinet/in.h>
@@ -91,6 +92,44 @@ static void test_reset_in_use_is_redialled_at_once(void **state)
 	conn_end(session_of(&w->b), ERR_CLOSED);
 	world_send(&w->a, LINK_CONTROL, 100, 10);
 	UNTIL(w, w->a.ups == 2);
+	world_free(w);
+}
+
+static void test_longest_waits(void **state)
+{
+	const struct link_times t = {.retry_min_ms = LINK_RETRY_MIN_MS,
+				     .retry_max_ms = LINK_RETRY_MAX_MS};
+
+	(void)state;
+	assert_int_equal(dial_longest_wait_ms(&t, 0, false), 10000);
+	assert_int_equal(dial_longest_wait_ms(&t, HOUR_MS - 1, false), 10000);
+	assert_int_equal(dial_longest_wait_ms(&t, HOUR_MS, false), 60000);
+	assert_int_equal(dial_longest_wait_ms(&t, 0, true), 60000);
+}
+
+static uint64_t wait_after_ten_dials(struct world *w)
+{
+	const int failures = w->a.failures;
+
+	UNTIL(w, w->a.failures >= failures + 10);
+	return w->a.link->keeps->wait_ms;
+}
+
+/* B refuses every dial, as a login page does. */
+static void test_dials_stay_frequent_after_a_change(void **state)
+{
+	struct world *w = patient_world();
+
+	(void)state;
+	w->a.link->times.retry_min_ms = 2;
+	w->a.link->times.retry_max_ms = 60;
+	w->b.refuse = true;
+	world_dial(&w->a, &w->b, false);
+	assert_int_equal(wait_after_ten_dials(w), 10);
+	w->a.link->keeps->changed_ms -= HOUR_MS;
+	assert_int_equal(wait_after_ten_dials(w), 60);
+	dial_restart(w->a.link);
+	assert_int_equal(wait_after_ten_dials(w), 10);
 	world_free(w);
 }
 
@@ -266,6 +305,8 @@ int main(void)
 		cmocka_unit_test(test_stopped_download_is_probed),
 		cmocka_unit_test(test_reset_in_use_is_redialled_at_once),
 		cmocka_unit_test(test_busy_peer_is_kept),
+		cmocka_unit_test(test_longest_waits),
+		cmocka_unit_test(test_dials_stay_frequent_after_a_change),
 		cmocka_unit_test(test_only_an_incomplete_message_is_progress),
 		cmocka_unit_test(test_unchanged_network_sends_nothing),
 		cmocka_unit_test(test_resume),
