@@ -21,6 +21,7 @@ SELF, TARGET, INCOMING = range(64, 67)
 (SEARCHING, RECORD_SEEN, CONNECTED, NO_DHT, NO_RECORD, NO_ANSWER, NO_PATH, BOTH_SYMMETRIC,
  WRONG_CLOCK) = range(9)
 ONLINE, NO_NETWORK, NO_NAMES, UDP_BLOCKED = range(2, 6)
+RARELY, OFTEN = range(2)
 CONTACT, ADDRESS, WRITE, READ, PASSED = range(1, 6)
 
 
@@ -50,6 +51,7 @@ class Daemon:
     kinds: list = dataclasses.field(default_factory=list)  # of all its messages
     incoming: list = dataclasses.field(default_factory=list)
     test: int = 0
+    polling: int = None  # of its latest search
 
     def send(self, kind, number=0, body=b""):
         with contextlib.suppress(OSError):
@@ -131,6 +133,7 @@ class FakeReach:
         if kind == FIND:
             daemon.targets[number] = message[6:38]
             daemon.secrets.append(message[6:38])
+            daemon.polling = message[39]
         elif kind == FORGET:
             del daemon.targets[number]
         elif kind == TEST:

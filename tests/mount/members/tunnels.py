@@ -19,6 +19,7 @@ from findings import examine
 from network import Machine, switch
 from released import Released060
 from routers import Gateway
+from shifts import DAY, boot
 from terminal import Terminal
 from watching import connect
 
@@ -146,6 +147,27 @@ def causes(make):
     turn("no", laptop)
     eventually(lambda: not reach[laptop].connection)
     assert "DHT nodes" not in laptop.run("doctor", code=None)
+
+
+@pytest.mark.slow(1)
+def polling_is_rare_if_metered_or_long_absent(make):
+    _, _, reach, nas, laptop = homes(make, "nas", "laptop")
+    share(nas, laptop)
+    turn("yes", nas, laptop)
+    await_member(nas, laptop, dht="yes")
+    laptop.stop()
+
+    def await_polling(expected):
+        eventually(lambda: reach[nas].polling == expected)
+
+    await_polling(fake_reach.OFTEN)
+    nas.run("config", "set", "device.metered", "yes")
+    await_polling(fake_reach.RARELY)
+    nas.run("config", "set", "device.metered", "no")
+    boot(nas, 20 * DAY)
+    await_polling(fake_reach.OFTEN)
+    boot(nas, 22 * DAY)
+    await_polling(fake_reach.RARELY)
 
 
 @pytest.mark.slow(1)
