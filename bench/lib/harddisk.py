@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # mypy: allow-untyped-calls
-"""An ext4 file system on the modelled hard disk of bench/machine/spindle.c.  Needs root."""
+"""An ext4 file system on the modelled disk of bench/machine/spindle.c.  Needs root."""
 
 import mmap
 import os
@@ -15,6 +15,16 @@ COUNTERS = struct.Struct("3q")
 SECTOR = 512
 
 
+class Speed(NamedTuple):
+    mb_per_second: int
+    seek_usec: int
+    flush_usec: int
+
+
+HARD_DISK = Speed(150, 8000, 8000)
+SATA_SSD = Speed(400, 100, 1000)
+
+
 class Counts(NamedTuple):
     seconds: float
     seeks: int
@@ -25,7 +35,7 @@ class Counts(NamedTuple):
 class HardDisk:
     """A disk that is mounted on a new directory.  Use it with contextlib.closing()."""
 
-    def __init__(self, build: Path, directory: Path) -> None:
+    def __init__(self, build: Path, directory: Path, speed: Speed = HARD_DISK) -> None:
         self.dir = directory
         self.image, self.device, counters = (directory.with_suffix(suffix)
                                              for suffix in (".img", ".dev", ".counters"))
@@ -37,7 +47,7 @@ class HardDisk:
         subprocess.run(["mkfs.ext4", "-q", "-E", "lazy_itable_init=1,lazy_journal_init=1",
                         self.image, "40G"], check=True, stdout=subprocess.DEVNULL)
         self.model = subprocess.Popen([build / "bench/machine/spindle", self.device, self.image,
-                                       counters])
+                                       counters, *map(str, speed)])
         wait_for("the disk model", lambda: self.device.stat().st_size)
         self.remount()
 
@@ -53,6 +63,9 @@ class HardDisk:
     def set_sleeping(self, sleeps: bool) -> None:
         """Make requests take their time, for work whose batching depends on the disk's speed."""
         struct.pack_into("q", self.counters, 0, sleeps)
+
+    def busy_seconds(self) -> float:
+        return float(COUNTERS.unpack(self.counters)[1] / 1e6)
 
     def counts(self) -> Counts:
         _, busy_usec, seeks = COUNTERS.unpack(self.counters)
