@@ -55,6 +55,7 @@ struct probe {
 	parked_open_end *end; /* NULL: the row is a read */
 	struct fuse_file_info fi;
 	enum read_purpose purpose;
+	bool needs_disk_error; /* see skips_only_disk_errors() */
 	uint64_t offsets[NODE_PROBE_READS];
 	uint32_t passed; /* of the offsets */
 };
@@ -142,14 +143,22 @@ static void forget_failed(struct parked *p, uint64_t now)
 	}
 }
 
+static void probe_end(struct row *w, enum err e)
+{
+	const bool is_network_error = e == ERR_UNREACHABLE || e == ERR_TIMEDOUT;
+
+	w->probe.end(w->req, &w->probe.fi,
+		     is_network_error && w->probe.needs_disk_error ? ERR_IO : e);
+	free(w);
+}
+
 /* Answer a row that has left the table with an error; it is taken. */
 static void row_fail(struct parked *p, struct row *w, enum err e, bool waited)
 {
 	fuse_req_t req = w->req;
 
 	if (w->probe.end) {
-		w->probe.end(req, &w->probe.fi, e);
-		free(w);
+		probe_end(w, e);
 		return;
 	}
 	if (waited && !w->r.direct && (e == ERR_TIMEDOUT || e == ERR_UNREACHABLE)) {
@@ -240,8 +249,7 @@ static void probe_run(struct parked *p, struct row *w)
 		return;
 	if (v == CANCEL)
 		cancel(p, w->tag);
-	w->probe.end(w->req, &w->probe.fi, v == CANCEL ? ERR_CANCELED : e);
-	free(w);
+	probe_end(w, v == CANCEL ? ERR_CANCELED : e);
 }
 
 static void read_run(struct parked *p, struct row *w, bool polite)
@@ -397,6 +405,13 @@ static enum read_purpose probe_for(const struct caller *who)
 	return READ_PROBE;
 }
 
+/* Return true if a program goes on to its next file after an open has failed with EIO, but gives up
+ * after an error of the network.  A backup would then lack the files that are only here. */
+static bool skips_only_disk_errors(const struct caller *who)
+{
+	return strcmp(who->name, "duplicity") == 0;
+}
+
 static bool needs_probe(struct parked *p, fuse_req_t req, uint64_t file, struct probe *probe)
 {
 	struct caller who;
@@ -409,6 +424,7 @@ static bool needs_probe(struct parked *p, fuse_req_t req, uint64_t file, struct 
 		return false;
 	callers_find(p->m->callers, fuse_req_ctx(req)->pid, &who);
 	probe->purpose = probe_for(&who);
+	probe->needs_disk_error = skips_only_disk_errors(&who);
 	return probe->purpose != READ_CONTENTS;
 }
 

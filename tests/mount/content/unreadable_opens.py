@@ -92,14 +92,23 @@ def a_good_copy_stays_whole(make, tool):
 
 @pytest.mark.slow(4)
 def the_next_backup_at_home_is_complete(make):
-    """After a failed read, duplicity stores an empty file, and never looks at it again."""
+    """After a failed read, duplicity stores an empty file, and never looks at it again.
+
+    After a failed open it goes on, but only if it knows the error.
+    """
     _, laptop, files = away(make)
     top, duplicity = laptop.home + "-backup", 'duplicity --no-encryption --archive-dir "$1/cache"'
-    shell(laptop, f'{duplicity} . "file://$1/volumes"', top)
+    own = {"written-away": b"the only copy"}
+
+    def back_up_and_restore(name):
+        assert shell(laptop, f'{duplicity} . "file://$1/volumes"', top) == 0
+        assert shell(laptop, f'{duplicity} restore "file://$1/volumes" "$1/{name}"', top) == 0
+        return files_in(f"{top}/{name}")
+
+    write(laptop.path("written-away"), own["written-away"])
+    assert back_up_and_restore("away") == own
     come_home(laptop)
-    assert shell(laptop, f'{duplicity} . "file://$1/volumes"', top) == 0
-    assert shell(laptop, f'{duplicity} restore "file://$1/volumes" "$1/restored"', top) == 0
-    assert files_in(top + "/restored") == files
+    assert back_up_and_restore("home") == files | own
 
 
 def work_that_needs_no_bytes_goes_on(make):
@@ -241,5 +250,20 @@ def an_open_has_the_deadline_of_a_read(make):
         laptop.run("daemon", "restart")
         assert process.communicate(timeout=PATIENCE)[0] == b"" and process.returncode
         assert read(laptop.path("own")) == b"local"
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
+@pytest.mark.slow(2)
+def duplicity_gets_an_error_that_it_knows_after_a_timeout(make):
+    laptop, mate, _ = beside_a_cache(make, "2s")
+    program = laptop.home + "/duplicity"
+    os.symlink(sys.executable, program)
+    script = "import sys\ntry: open(sys.argv[1])\nexcept OSError as e: sys.exit(e.errno)"
+    pid = mate.pid()
+    freeze(pid)
+    try:
+        assert subprocess.call([program, "-c", script, laptop.path("letter")],
+                               timeout=PATIENCE) == errno.EIO
     finally:
         os.kill(pid, signal.SIGCONT)
