@@ -162,6 +162,20 @@ def an_older_member_is_named_and_carries_the_date(make):
     eventually(lambda: member(nas, "cat")["until_ms"] == until_ms, what="the date")
 
 
+@pytest.mark.slow(3)
+def status_names_an_older_member_that_joined_after_the_date_was_set(make):
+    ann, cat = office(make, "--until", "3d")
+    assert "nothing syncs with it" in problems(ann)["access_ending"]["detail"]
+    old = make("old", Released070)
+    old.join(ann.invite())
+    leak = "syncs through the members that ignore the date until they are upgraded: old."
+    eventually(lambda: leak in problems(ann)["access_ending"]["detail"], what="the warning")
+    shares(cat, old, "before")
+    end_access(ann, "cat")
+    detail = problems(ann)["access_ended"]["detail"]
+    assert leak in detail and "only if it gets more time" not in detail
+
+
 @helper
 def pair_by_code(admin, device, *options):
     """Say no if asked whose computer it is, and admit it.  Return the admin's output."""

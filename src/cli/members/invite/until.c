@@ -13,7 +13,6 @@
 #include "cli/client/request.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/show_dates.h"
-#include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "os/clock.h"
 #include "os/field.h"
@@ -32,38 +31,16 @@ enum exits until_parse(const char *text, int64_t *ret_ms)
 
 /* ---- who would still serve the device ---- */
 
-static bool ignores_dates(const json_t *member)
-{
-	return field_flag(member, "ignores_dates");
-}
-
 static bool has_unknown_release(const json_t *member)
 {
 	return !json_object_get(member, "ignores_dates") && !show_dates_has_ended(member);
 }
 
-/* Return the names of the matching members, except one device, as a new string. */
-static json_t *list_names(const json_t *members, const char *except,
-			  bool (*matches)(const json_t *member))
-{
-	json_t *names = json_string("");
-	const json_t *member;
-	size_t i;
-
-	json_array_foreach(members, i, member)
-	{
-		if (!field_is(member, "device", except) && matches(member))
-			wording_append(names, "%s%s", json_string_length(names) ? ", " : "",
-				       wording_member(member));
-	}
-	return names;
-}
-
 static void warn_about_folder(const json_t *peers, const char *folder, const char *device)
 {
 	json_auto_t *members = diagnose_other_members(peers, folder), *facts = json_object();
-	json_auto_t *older = list_names(members, device, ignores_dates);
-	json_auto_t *unknown = list_names(members, device, has_unknown_release);
+	json_auto_t *older = show_dates_name_members(members, device, show_dates_is_ignored_by);
+	json_auto_t *unknown = show_dates_name_members(members, device, has_unknown_release);
 	const json_t *bucket = bucket_progress_add(facts, folder);
 
 	if (json_string_length(older))
