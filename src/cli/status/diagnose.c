@@ -90,6 +90,18 @@ static const char *restart_label(const json_t *stopped)
 	return "Remove the cause, then run";
 }
 
+/* A restore of the home directory writes into the mount too, and destroys the changes that were not
+ * sent yet.  tar makes the store look deleted for a moment, so both causes get the warning. */
+static const char *describe_cut_off_restore(const json_t *stopped)
+{
+	if (!field_is(stopped, "store", "replaced") && !field_is(stopped, "store", "missing"))
+		return "";
+	return " If a backup was unpacked into the mounted folder, it has changed the files on "
+	       "every computer, and the last ones may be missing or incomplete. After the restart, "
+	       "find its time with \"peerfs changes\", and undo it with \"peerfs restore DIR --at "
+	       "TIME\".";
+}
+
 static void check_store(json_t *problems, const json_t *facts)
 {
 	const json_t *stopped = json_object_get(facts, "stopped");
@@ -99,7 +111,8 @@ static void check_store(json_t *problems, const json_t *facts)
 	if (stopped && !field_text(facts, "index_error")[0]) {
 		p = problem_add(problems, PROBLEM_STOPPED, "the folder has stopped: %s",
 				field_text(stopped, "text"));
-		problem_explain(p, "Nothing can be saved or synced, and reads may fail.");
+		problem_explain(p, "Nothing can be saved or synced, and reads may fail.%s",
+				describe_cut_off_restore(stopped));
 		refer_to_log(p, facts);
 		fix_offer(p, restart_label(stopped), FIX_RESTART);
 	}

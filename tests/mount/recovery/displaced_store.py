@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: MIT
 """A store that is replaced, moved or deleted under its daemon stops at once."""
 
+import datetime
 import errno
 import os
+import re
 import shutil
 import subprocess
 
@@ -84,6 +86,31 @@ def a_restore_stops_the_folder(make, tool):
     if tool == "swap":  # A restart keeps the sandbox, unless it is typed on a terminal.
         Terminal(b, "daemon", "restart").finish()
     check_recovery(a, b)
+
+
+@pytest.mark.slow(2)
+def a_restore_that_is_cut_off_in_the_mount_can_be_undone(make):
+    """tar has deleted a file, and replaces the store before the file's successor is sent."""
+    a, b = pair(make)
+    a.run("keep", "docs", "all")
+    data = os.urandom(5000)
+    save(b.path("pack"), data)
+    b.run("wait", "docs", "--copies", "1")
+    store, backup = b.status()["store"], b.home + "-backup"
+    shutil.copytree(store, backup, symlinks=True)
+    before = datetime.datetime.now().isoformat(" ", "milliseconds")
+    b.run("wait", "docs", "--pushed")
+    os.unlink(b.path("pack"))
+    eventually(lambda: not os.listdir(a.dir), what="the removal")
+    subprocess.run(["sh", "-c", RESTORES["tar"], "sh", store, backup], check=True)
+    with pytest.raises(OSError):
+        save(b.path("pack"), data)
+    [detail] = [p["detail"] for p in b.status()["problems"] if p["id"] == "stopped"]
+    assert "may be missing" in detail and "peerfs restore DIR --at TIME" in detail
+    b.run("daemon", "restart")
+    eventually(lambda: re.search("removed .*/pack", b.run("changes", "docs")), what="the change")
+    b.run("restore", b.dir, "--at", before)
+    eventually(lambda: read(a.path("pack")) == data, what="the file")
 
 
 @pytest.mark.parametrize("tool", REMOVALS)
