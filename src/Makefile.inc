@@ -94,6 +94,7 @@ include src/cli/term/Makefile.inc
 include src/cli/client/Makefile.inc
 include src/cli/http/Makefile.inc
 include src/cli/status/Makefile.inc
+include src/cli/companions/Makefile.inc
 include src/cli/bucket/Makefile.inc
 include src/cli/adopt/Makefile.inc
 include src/cli/health/Makefile.inc

@@ -1,20 +1,169 @@
 // SPDX-License-Identifier: MIT
-/* companion_main.c - see companion_main.h */
+/*
+ * companion_main.c - see companion_main.h
+ *
+ * A confined worker can neither read new settings nor start afresh.  So the main process owns the
+ * lock and the socket, and forks one worker after another; callers wait meanwhile instead of
+ * failing.  It never reads from the socket or the network.
+ */
 #include "bin/companion_main.h"
+#include "base/duration.h"
 #include "base/escape.h"
 #include "config/exits.h"
+#include "os/clock.h"
 #include "os/fdio.h"
 #include "os/rand.h"
+#include "os/report.h"
 #include <fcntl.h>
 #include <getopt.h>
 #include <peerfs_version.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/inotify.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/signalfd.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 
 #define LOG_FILE "log"
 #define LOG_MAX (1 << 20)
+#define PAUSE_FIRST (SECOND_USEC / 20)
+#define PAUSE_MAX (10 * SECOND_USEC)
+#define STABLE_AFTER (60 * SECOND_USEC) /* a crash after this long is not part of a series */
 
-static const struct supervisor_program *program;
+struct server {
+	const char *dir;
+	int lock_fd, listener, signal_fd, watch_fd;
+	pid_t worker; /* or 0 */
+	uint64_t started_at, restart_at, pause; /* microseconds */
+};
+
+static const struct companion_program *program;
+
+/* ---- the worker ---- */
+
+static enum err open_server(struct server *s, const char *dir, char why[COMPANION_WHY])
+{
+	const struct companion_place place = {program->name, dir, program->socket,
+					      program->socket_type};
+	sigset_t signals;
+
+	(void)signal(SIGPIPE, SIG_IGN);
+	(void)signal(SIGCHLD, SIG_DFL);
+	(void)sigemptyset(&signals);
+	(void)sigaddset(&signals, SIGTERM);
+	(void)sigaddset(&signals, SIGINT);
+	(void)sigaddset(&signals, SIGCHLD);
+	(void)sigprocmask(SIG_SETMASK, &signals, NULL);
+	*s = (struct server){.dir = dir,
+			     .signal_fd = signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC)};
+	if (s->signal_fd < 0) {
+		(void)snprintf(why, COMPANION_WHY, "cannot serve %s: %s", dir, strerror(errno));
+		return fail(ERR_IO);
+	}
+	enum err e = program->prepare(dir, why);
+
+	if (e || (e = companion_listen(&place, &s->lock_fd, &s->listener, why)))
+		return e;
+	/* Without inotify, the removal is noticed when the worker exits. */
+	s->watch_fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+	(void)inotify_add_watch(s->watch_fd, ".", IN_DELETE | IN_MOVED_FROM);
+	return ERR_OK;
+}
+
+static void delay_restart(struct server *s)
+{
+	const uint64_t now = clock_usec();
+
+	s->pause = now - s->started_at > STABLE_AFTER
+			   ? 0
+			   : MIN(MAX(2 * s->pause, PAUSE_FIRST), PAUSE_MAX);
+	s->restart_at = now + s->pause;
+}
+
+static _Noreturn void become_worker(const struct server *s, pid_t parent)
+{
+	sigset_t none;
+
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != parent)
+		_exit(EXIT_FAILURE);
+	(void)close(s->lock_fd);
+	(void)close(s->signal_fd);
+	fdio_cleanup(&s->watch_fd);
+	(void)sigemptyset(&none);
+	(void)sigprocmask(SIG_SETMASK, &none, NULL);
+	program->run_worker(s->listener, s->dir);
+	_exit(EXIT_FAILURE);
+}
+
+static void start_worker(struct server *s)
+{
+	const pid_t self = getpid(), pid = fork();
+
+	if (pid == 0)
+		become_worker(s, self);
+	s->started_at = clock_usec();
+	s->worker = MAX(pid, 0);
+	if (pid > 0)
+		return;
+	report(REPORT_ERROR, "cannot start a worker: %s", strerror(errno));
+	delay_restart(s);
+}
+
+static void reap_worker(struct server *s)
+{
+	int status;
+
+	if (!s->worker || waitpid(s->worker, &status, WNOHANG) <= 0)
+		return;
+	s->worker = 0;
+	if (WIFEXITED(status) && WEXITSTATUS(status) == COMPANION_EXIT_RESTART)
+		return;
+	if (WIFSIGNALED(status))
+		report(REPORT_ERROR, "the worker was killed by signal %d", WTERMSIG(status));
+	else
+		report(REPORT_ERROR, "the worker exited with status %d", WEXITSTATUS(status));
+	delay_restart(s);
+}
+
+/* Wait for the next event.  Returns false if it is a request to stop. */
+static bool await_event(const struct server *s)
+{
+	struct pollfd fds[] = {{.fd = s->signal_fd, .events = POLLIN},
+			       {.fd = s->watch_fd, .events = POLLIN}};
+	const uint64_t now = clock_usec(), pause = s->restart_at > now ? s->restart_at - now : 0;
+	struct signalfd_siginfo info;
+	char events[4096];
+
+	(void)poll(fds, ARRAY_LEN(fds), s->worker ? -1 : (int)(pause / 1000 + 1));
+	while (read(s->watch_fd, events, sizeof(events)) > 0)
+		continue;
+	while (read(s->signal_fd, &info, sizeof(info)) == sizeof(info))
+		if (info.ssi_signo != SIGCHLD)
+			return false;
+	return true;
+}
+
+/* Serve until SIGTERM or SIGINT arrives, or the needed file is removed. */
+static void serve(struct server *s)
+{
+	do {
+		companion_hold_changes(s->lock_fd, true);
+		if (access(program->needed_file, F_OK) < 0 && errno == ENOENT)
+			break;
+		companion_hold_changes(s->lock_fd, false);
+		reap_worker(s);
+		if (!s->worker && clock_usec() >= s->restart_at)
+			start_worker(s);
+	} while (await_event(s));
+	companion_hold_changes(s->lock_fd, true); /* The exit releases it. */
+	(void)unlink(program->socket);
+	if (s->worker && kill(s->worker, SIGKILL) == 0)
+		(void)waitpid(s->worker, NULL, 0);
+}
+
+/* ---- the command line ---- */
 
 static enum exits complain(const char *why)
 {
@@ -53,12 +202,12 @@ static enum exits stop(const char *dir)
 
 static enum exits serve_in_foreground(const char *dir)
 {
-	struct supervisor s;
+	struct server s;
 	char why[COMPANION_WHY];
 
-	if (supervisor_open(&s, program, dir, why))
+	if (open_server(&s, dir, why))
 		return complain(why);
-	supervisor_run(&s);
+	serve(&s);
 	return EXIT_DONE;
 }
 
@@ -90,11 +239,11 @@ static void redirect_output(void)
 /* The child writes one byte to ready_fd if it, or another process, serves the directory. */
 static enum exits serve_as_child(const char *dir, int ready_fd)
 {
-	struct supervisor s;
+	struct server s;
 	char why[COMPANION_WHY];
 
 	(void)setsid();
-	const enum err e = supervisor_open(&s, program, dir, why);
+	const enum err e = open_server(&s, dir, why);
 
 	if (e && e != ERR_BUSY)
 		return complain(why);
@@ -104,7 +253,7 @@ static enum exits serve_as_child(const char *dir, int ready_fd)
 
 	(void)close(ready_fd);
 	if (!e)
-		supervisor_run(&s);
+		serve(&s);
 	return is_awaited ? EXIT_DONE : EXIT_FAILED;
 }
 
@@ -137,7 +286,7 @@ static void prepare(void)
 	rand_init();
 }
 
-int companion_main(const struct supervisor_program *own, const char *summary, int argc, char **argv)
+int companion_main(const struct companion_program *own, const char *summary, int argc, char **argv)
 {
 	static const struct option options[] = {{"foreground", no_argument, NULL, 'f'},
 						{"stop", no_argument, NULL, 's'},

@@ -19,12 +19,12 @@ static enum err create_directory(const char *dir, char why[COMPANION_WHY])
 
 int main(int argc, char **argv)
 {
-	static const struct supervisor_program program = {.name = REACH_PROGRAM,
-							  .socket = REACH_SOCKET,
-							  .socket_type = SOCK_SEQPACKET,
-							  .needed_file = REACH_SOCKET,
-							  .prepare = create_directory,
-							  .run_worker = reach_worker_run};
+	static const struct companion_program program = {.name = REACH_PROGRAM,
+							 .socket = REACH_SOCKET,
+							 .socket_type = SOCK_SEQPACKET,
+							 .needed_file = REACH_SOCKET,
+							 .prepare = create_directory,
+							 .run_worker = reach_worker_run};
 
 	return companion_main(&program, "Finds and connects devices that are behind routers.", argc,
 			      argv);

@@ -19,12 +19,12 @@ static enum err check_settings(const char *dir, char why[COMPANION_WHY])
 
 int main(int argc, char **argv)
 {
-	static const struct supervisor_program program = {.name = "peerfs-s3",
-							  .socket = S3_PROTOCOL_SOCKET,
-							  .socket_type = SOCK_STREAM,
-							  .needed_file = S3_SETTINGS_FILE,
-							  .prepare = check_settings,
-							  .run_worker = worker_run};
+	static const struct companion_program program = {.name = "peerfs-s3",
+							 .socket = S3_PROTOCOL_SOCKET,
+							 .socket_type = SOCK_STREAM,
+							 .needed_file = S3_SETTINGS_FILE,
+							 .prepare = check_settings,
+							 .run_worker = worker_run};
 
 	return companion_main(&program,
 			      "Connects the daemon to the bucket that DIR/settings describes.",

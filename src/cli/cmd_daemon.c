@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* cmd_daemon.c - the commands that start and stop the daemon */
-#include "cli/bucket/bucket_programs.h"
-#include "cli/bucket/bucket_supervisor.h"
 #include "cli/client/client.h"
 #include "cli/client/unlock.h"
+#include "cli/companions/supervisor.h"
 #include "cli/families.h"
 #include "cli/members/join/offer_keeper.h"
 #include "cli/members/join/unattended.h"
@@ -104,7 +103,7 @@ static enum exits run_restart(const struct call *call)
 	x = client_restart(&p);
 	if (x)
 		return x;
-	bucket_programs_restart(&p);
+	service_restart_companions(&p);
 	json_auto_t *status = client_status(&p);
 	const json_t *unopened = json_object_get(status, "unopened");
 
@@ -169,17 +168,6 @@ static enum exits run_status(const struct call *call)
 	return running ? EXIT_DONE : client_not_running(&p);
 }
 
-/* This process is about to become the daemon, so it starts the other programs beforehand. */
-static void start_bucket_programs(const struct paths *p)
-{
-	char process[24];
-
-	(void)snprintf(process, sizeof(process), "%ld", (long)getpid());
-	(void)setenv(BUCKET_SUPERVISOR_DAEMON, process, 1);
-	bucket_programs_start(p);
-	(void)unsetenv(BUCKET_SUPERVISOR_DAEMON);
-}
-
 static enum exits run_foreground(const struct call *call)
 {
 	struct paths p;
@@ -189,7 +177,8 @@ static enum exits run_foreground(const struct call *call)
 	if (x)
 		return x;
 	(void)service_stop_marked(&p);
-	start_bucket_programs(&p);
+	if (!letgo_process(&p)) /* or the new daemon will fail */
+		supervisor_start(&p);
 	client_watch_metering(&p);
 	return client_become();
 }
@@ -332,7 +321,7 @@ const struct command cmd_daemon_commands[] = {
 	},
 	{
 		.name = "daemon hook",
-		.arguments = "started|stopping|stopped|disks|buckets",
+		.arguments = "started|stopping|stopped|disks|companions",
 		.summary = "Do the work that the confined daemon cannot do",
 		.details = "The daemon cannot mount or run programs, so its units run this "
 			   "command. See "

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* config_edit.c - "peerfs config set" and "unset" */
 #include "cli/config_edit.h"
-#include "cli/bucket/bucket_programs.h"
 #include "cli/client/client.h"
 #include "cli/client/settings.h"
+#include "cli/companions/supervisor.h"
 #include "cli/members/rename.h"
 #include "cli/mounts/offer_hook.h"
 #include "cli/term/output.h"
@@ -151,7 +151,7 @@ static enum exits update_daemon(const struct change *c, const struct conf *after
 	if (!x && strcmp(c->key, OFFER_HOOK_KEY) == 0)
 		offer_hook_start(c->paths);
 	if (!x && strcmp(c->key, CONF_DHT_KEY) == 0)
-		bucket_programs_apply_dht(c->paths);
+		supervisor_wake(c->paths);
 	/* An older daemon cannot even restart while the file has a key that it does not know. */
 	if (x == EXIT_USAGE && c->value && !c->old.is_given &&
 	    !settings_set(c->paths, c->key, NULL))

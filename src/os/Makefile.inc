@@ -24,7 +24,6 @@ libsys_a_SOURCES += \
 	src/os/readers.c src/os/readers.h \
 	src/os/report.c src/os/report.h \
 	src/os/resolver.c src/os/resolver.h \
-	src/os/supervisor.c src/os/supervisor.h \
 	src/os/tcp.c src/os/tcp.h \
 	src/os/warnings.c src/os/warnings.h \
 	src/os/watchers.c src/os/watchers.h \

@@ -7,11 +7,83 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
 
 #define STOP_WAIT_MS 10000
 #define ENVIRONMENT_MAX 32
+#define BACKLOG 128
+#define LOCK_FILE "lock"
+
+enum lock_byte { LOCK_RUNNING, LOCK_CHANGING };
+
+void companion_hold_changes(int lock_fd, bool hold)
+{
+	struct flock range = {
+		.l_type = hold ? F_WRLCK : F_UNLCK, .l_start = LOCK_CHANGING, .l_len = 1};
+
+	(void)TEMP_FAILURE_RETRY(fcntl(lock_fd, F_SETLKW, &range));
+}
+
+static enum err cannot(const char *action, const char *dir, char *why)
+{
+	const int error = errno;
+
+	(void)snprintf(why, COMPANION_WHY, "cannot %s %s: %s", action, dir, strerror(error));
+	return fdio_errno(error);
+}
+
+static enum err enter(const char *dir, char *why)
+{
+	struct stat st;
+
+	if (chdir(dir) < 0 || stat(".", &st) < 0)
+		return cannot("open", dir, why);
+	/* Its owner could not use a socket of another user. */
+	if (st.st_uid != geteuid()) {
+		(void)snprintf(why, COMPANION_WHY,
+			       "cannot serve %s: it belongs to another user. Run the command as "
+			       "that user.",
+			       dir);
+		return fail(ERR_REFUSED);
+	}
+	if (st.st_mode & 077 && chmod(".", 0700) < 0)
+		return cannot("protect", dir, why);
+	return ERR_OK;
+}
+
+enum err companion_listen(const struct companion_place *place, int *ret_lock, int *ret_listener,
+			  char why[COMPANION_WHY])
+{
+	struct flock running = {.l_type = F_WRLCK, .l_start = LOCK_RUNNING, .l_len = 1};
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	const enum err e = enter(place->dir, why);
+
+	if (e)
+		return e;
+	(void)umask(077);
+	*ret_lock = open(LOCK_FILE, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (*ret_lock < 0)
+		return cannot("lock", place->dir, why);
+	companion_hold_changes(*ret_lock, true);
+	if (fcntl(*ret_lock, F_SETLK, &running) < 0) {
+		if (errno != EAGAIN && errno != EACCES)
+			return cannot("lock", place->dir, why);
+		(void)snprintf(why, COMPANION_WHY, "another %s is serving %s", place->name,
+			       place->dir);
+		return fail(ERR_BUSY);
+	}
+	(void)snprintf(address.sun_path, sizeof(address.sun_path), "%s", place->socket);
+	(void)unlink(place->socket);
+	*ret_listener = socket(AF_UNIX, place->socket_type | SOCK_CLOEXEC, 0);
+	if (*ret_listener < 0 ||
+	    bind(*ret_listener, (const struct sockaddr *)&address, sizeof(address)) < 0 ||
+	    listen(*ret_listener, BACKLOG) < 0)
+		return cannot("create a socket in", place->dir, why);
+	companion_hold_changes(*ret_lock, false);
+	return ERR_OK;
+}
 
 /* Select the variables that the program needs.  The others may hold the user's secrets. */
 static void select_environment(void)
@@ -47,7 +119,7 @@ static int open_lock(const char *dir)
 {
 	auto_fd dir_fd = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
 
-	return dir_fd < 0 ? -1 : openat(dir_fd, COMPANION_LOCK_FILE, O_RDONLY | O_CLOEXEC);
+	return dir_fd < 0 ? -1 : openat(dir_fd, LOCK_FILE, O_RDONLY | O_CLOEXEC);
 }
 
 /* Return the process id, 0 if it is in another PID namespace, or -1 if it is not running. */
@@ -60,11 +132,16 @@ static pid_t find_holder(int lock_fd)
 	return MAX(lock.l_pid, 0);
 }
 
-bool companion_is_running(const char *dir)
+pid_t companion_process(const char *dir)
 {
 	auto_fd lock_fd = open_lock(dir);
 
-	return find_holder(lock_fd) >= 0;
+	return find_holder(lock_fd);
+}
+
+bool companion_is_running(const char *dir)
+{
+	return companion_process(dir) >= 0;
 }
 
 /* Send a signal, and return true when the process has ended.  Otherwise errno is set. */
@@ -78,14 +155,6 @@ static bool end_with(int pid_fd, int signal_number)
 		return true;
 	errno = ETIMEDOUT;
 	return false;
-}
-
-int companion_open(const char *dir)
-{
-	auto_fd lock_fd = open_lock(dir);
-	const pid_t pid = find_holder(lock_fd);
-
-	return pid > 0 ? (int)syscall(SYS_pidfd_open, pid, 0) : -1;
 }
 
 enum err companion_stop(const char *name, const char *dir, char why[COMPANION_WHY])

@@ -14,9 +14,29 @@
 
 #include "base/err.h"
 #include <stdbool.h>
+#include <sys/types.h>
 
 #define COMPANION_WHY 512
-#define COMPANION_LOCK_FILE "lock"
+#define COMPANION_EXIT_RESTART 75 /* the exit status of a worker that wants to be replaced */
+
+struct companion_place {
+	const char *name; /* of the program, for messages */
+	const char *dir;
+	const char *socket; /* the name in dir */
+	int socket_type;
+};
+
+/* In the background process, change to the directory, lock it and listen.  ERR_BUSY: another
+ * process is serving it.  After a failure, the process must exit. */
+MUST_USE enum err companion_listen(const struct companion_place *place, int *ret_lock,
+				   int *ret_listener, char why[COMPANION_WHY]);
+
+/*
+ * Take or release the lock under which a companion starts, and decides to end.  A process that
+ * holds it and finds the companion running therefore knows that it listens, and will not end for
+ * an earlier reason.
+ */
+void companion_hold_changes(int lock_fd, bool hold);
 
 /* Start the program at path for dir unless it is running, and wait until it listens. */
 MUST_USE enum err companion_start(const char *path, const char *dir, char why[COMPANION_WHY]);
@@ -27,8 +47,8 @@ MUST_USE enum err companion_stop(const char *name, const char *dir, char why[COM
 
 bool companion_is_running(const char *dir);
 
-/* Return a pidfd of the companion of dir, or -1. */
-int companion_open(const char *dir);
+/* Return the process ID, 0 if it is in another PID namespace, or -1 if it is not running. */
+pid_t companion_process(const char *dir);
 
 /* Connect a Unix socket to the one with that name in dir, whose path may be of any length.  The
  * daemon may call this.  Returns an errno value. */

@@ -4,16 +4,16 @@
  *
  * The worker reads the daemon's first message, starts the resolver and opens the file of nodes.
  * Then it gives up everything except UDP sockets, before it reads a packet or a secret.  It exits
- * with the connection, so no secret outlives that, and the supervisor starts the next worker.
+ * with the connection, so no secret outlives that, and the main process starts the next worker.
  *
  * There is one thread.  Each turn of the loop builds its list of descriptors again.
  */
 #include "reach/reach_worker.h"
 #include "os/clock.h"
+#include "os/companion.h"
 #include "os/confine.h"
 #include "os/fdio.h"
 #include "os/report.h"
-#include "os/supervisor.h"
 #include "reach/finder.h"
 #include <signal.h>
 #include <sys/resource.h>
@@ -41,7 +41,7 @@ static _Noreturn void fail_to(const char *action)
 static _Noreturn void finish(struct worker *w)
 {
 	finder_close(&w->finder, clock_usec());
-	_exit(SUPERVISOR_EXIT_RESTART);
+	_exit(COMPANION_EXIT_RESTART);
 }
 
 /* ---- the daemon ---- */

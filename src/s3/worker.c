@@ -4,16 +4,16 @@
  *
  * The worker reads its settings once, and then gives up access to all files except the system's.
  * Before each call it checks whether the settings file is still the same.  If not, it exits; the
- * supervisor starts another, and the callers send their calls again.  So a call that begins after a
- * change never uses the old settings.
+ * main process starts another, and the callers send their calls again.  So a call that begins after
+ * a change never uses the old settings.
  *
  * Each connection has a thread.  An idle worker has no timer.
  */
 #include "s3/worker.h"
+#include "os/companion.h"
 #include "os/confine.h"
 #include "os/fdio.h"
 #include "os/report.h"
-#include "os/supervisor.h"
 #include "s3/responder.h"
 #include "s3/sha256.h"
 #include <fcntl.h>
@@ -44,7 +44,7 @@ static bool settings_are_current(void)
 static struct operation_target *find_target(const char **why)
 {
 	if (!settings_are_current())
-		_exit(SUPERVISOR_EXIT_RESTART);
+		_exit(COMPANION_EXIT_RESTART);
 	*why = worker.why;
 	return worker.target.settings ? &worker.target : NULL;
 }

@@ -110,7 +110,7 @@ class WithBucket:
 
     def supervisors(self):
         mine = {f"PEERFS_HOME={self.home}", f"HOME={self.home}"}
-        return processes(lambda words, environment: words[1:4] == ["daemon", "hook", "buckets"]
+        return processes(lambda words, environment: words[1:4] == ["daemon", "hook", "companions"]
                          and mine & set(environment))
 
     def answer(self, *words, code=None):

@@ -19,7 +19,7 @@
  * SHIM_REFUSE_BUNDLE while this file exists, the disk has no space for the device's own bundles
  * SHIM_BAD_FILE      writes to the file that this symbolic link names fail with EIO
  * SHIM_MOUNTS        this file replaces /proc/self/mountinfo
- * SHIM_SOCKETS       listen() connects to these Unix sockets and logs the results
+ * SHIM_SOCKETS       the daemon's listen() connects to these Unix sockets and logs the results
  * SHIM_CLOCK         the daemon's wall clock is ahead by the seconds in this symbolic link
  * SHIM_CLOCK_COMMAND so is that of the command
  * SHIM_SLOW_REQUEST  a thread that has received this text loses a second between clock readings
@@ -257,7 +257,10 @@ ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t offset)
 
 int listen(int fd, int backlog)
 {
-	for (const char *at = getenv("SHIM_SOCKETS"); at && *at; at += strspn(at, " ")) {
+	const bool is_daemon = strcmp(program_invocation_short_name, "peerfsd") == 0;
+
+	for (const char *at = getenv("SHIM_SOCKETS"); is_daemon && at && *at;
+	     at += strspn(at, " ")) {
 		struct sockaddr_un to = {.sun_family = AF_UNIX};
 		const int len = (int)strcspn(at, " ");
 		const int client = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);

@@ -12,11 +12,12 @@
 #include "bucket/s3_client.h"
 #include "bucket/s3_process.h"
 #include "cli/bucket/bucket_probe.h"
-#include "cli/bucket/bucket_programs.h"
 #include "cli/bucket/bucket_progress.h"
 #include "cli/bucket/bucket_unset.h"
 #include "cli/client/client.h"
 #include "cli/client/mount_state.h"
+#include "cli/companions/companions.h"
+#include "cli/companions/supervisor.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/term/output.h"
 #include "os/field.h"
@@ -126,12 +127,10 @@ static enum exits list_prefix(const struct change *c, const char *dir)
 	return EXIT_DONE;
 }
 
-static enum exits save_and_start(struct change *c, const char *dir)
+static enum exits save(struct change *c, const char *dir)
 {
-	enum err e = s3_settings_save(dir, c->new, c->why);
+	const enum err e = s3_settings_save(dir, c->new, c->why);
 
-	if (!e)
-		e = s3_process_start(dir, c->why);
 	return e ? client_fail(e == ERR_NOSPC ? EXIT_NO_SPACE : EXIT_FAILED, "%s", c->why)
 		 : EXIT_DONE;
 }
@@ -141,7 +140,10 @@ static enum exits try_settings(struct change *c)
 	char dir[PATHS_MAX + 16];
 
 	(void)snprintf(dir, sizeof(dir), "%s/" TRIAL_DIR, c->paths.data);
-	enum exits x = save_and_start(c, dir);
+	enum exits x = save(c, dir);
+
+	if (!x && s3_process_start(dir, c->why))
+		x = client_fail(EXIT_FAILED, "%s", c->why);
 	const sigset_t mask = defer_signals();
 
 	if (!x)
@@ -181,12 +183,12 @@ static void roll_back(struct change *c)
 
 static enum exits apply(struct change *c, json_t **ret)
 {
-	enum exits x = save_and_start(c, c->dir);
+	enum exits x = save(c, c->dir);
 
-	/* The supervisor must not inherit them. */
+	/* A new supervisor must not inherit them. */
 	(void)unsetenv("AWS_SECRET_ACCESS_KEY");
 	(void)unsetenv("AWS_SESSION_TOKEN");
-	bucket_programs_supervise(&c->paths);
+	supervisor_wake_locked(&c->paths);
 	const sigset_t mask = defer_signals();
 
 	if (!x)
@@ -228,7 +230,7 @@ static void report(const struct change *c, json_t *facts)
 
 static enum exits change_locked(struct change *c, const struct s3_options *options)
 {
-	auto_lock lock = bucket_programs_lock(&c->paths);
+	auto_lock lock = companions_lock(&c->paths);
 	json_auto_t *facts = NULL;
 	enum exits x = examine_folder(c);
 
@@ -268,7 +270,7 @@ enum exits bucket_set_attach(const char *folder, const struct s3_settings *setti
 
 	if (x)
 		return x;
-	auto_lock lock = bucket_programs_lock(&c.paths);
+	auto_lock lock = companions_lock(&c.paths);
 
 	c.folder = folder;
 	c.new = settings;

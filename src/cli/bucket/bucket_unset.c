@@ -3,11 +3,12 @@
 #include "cli/bucket/bucket_unset.h"
 #include "bucket/s3_process.h"
 #include "bucket/s3_settings.h"
-#include "cli/bucket/bucket_programs.h"
 #include "cli/bucket/bucket_progress.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/client/mount_state.h"
+#include "cli/companions/companions.h"
+#include "cli/companions/supervisor.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
@@ -21,7 +22,7 @@ static int open_dir(const char *dir)
 	return open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
-bool bucket_unset_is_pending(const char *dir)
+static bool is_pending(const char *dir)
 {
 	auto_fd fd = open_dir(dir);
 
@@ -45,8 +46,10 @@ enum exits bucket_unset_erase(const char *dir)
 	return EXIT_DONE;
 }
 
-bool bucket_unset_try_finish(const char *folder, const char *dir)
+bool bucket_unset_continue(const char *folder, const char *dir)
 {
+	if (!is_pending(dir))
+		return false;
 	json_t *answer = locate_ask_daemon("bucket_status"), *entry;
 	bool is_unused = false;
 	size_t i;
@@ -57,20 +60,20 @@ bool bucket_unset_try_finish(const char *folder, const char *dir)
 		is_unused |= json_is_string(entry) && strcmp(json_string_value(entry), folder) == 0;
 	}
 	json_decref(answer);
-	return is_unused && !bucket_unset_erase(dir);
+	return !is_unused || bucket_unset_erase(dir) != EXIT_DONE;
 }
 
 /* Make the daemon bring the contents back. */
 static enum exits request_return(const struct paths *p, const char *folder, const char *dir)
 {
 	auto_fd fd = open_dir(dir);
-	const bool was_pending = bucket_unset_is_pending(dir);
+	const bool was_pending = is_pending(dir);
 	const enum err e =
 		fd < 0 ? fdio_errno(errno) : fdio_replace(fd, MARKER, bytes_text(""), 0600);
 
 	if (e)
 		return client_fail(exits_of(e), "cannot write to %s: %s", dir, err_text(e));
-	bucket_programs_supervise(p);
+	supervisor_wake_locked(p);
 	const enum exits x =
 		client_once(false, "bucket_unset", json_pack("{s:s}", "name", folder), NULL);
 
@@ -82,7 +85,7 @@ static enum exits request_return(const struct paths *p, const char *folder, cons
 static enum exits begin(const struct paths *p, const char *folder, char ret_dir[PATHS_MAX],
 			bool *ret_retains)
 {
-	auto_lock lock = bucket_programs_lock(p);
+	auto_lock lock = companions_lock(p);
 	json_t *facts;
 	const enum exits x = bucket_progress_ask(folder, &facts);
 
@@ -107,7 +110,7 @@ static enum exits begin(const struct paths *p, const char *folder, char ret_dir[
 
 static enum exits finish(const struct paths *p, const char *folder, const char *dir)
 {
-	auto_lock lock = bucket_programs_lock(p);
+	auto_lock lock = companions_lock(p);
 	json_t *facts;
 	const enum exits x = bucket_progress_ask(folder, &facts);
 
@@ -133,7 +136,7 @@ enum exits bucket_unset(const char *folder)
 
 	if (x)
 		return x;
-	bucket_programs_start(&p);
+	supervisor_wake(&p);
 	x = begin(&p, folder, dir, &retains);
 	if (x)
 		return x;

@@ -14,17 +14,14 @@
 /* Run the command. */
 enum exits bucket_unset(const char *folder);
 
-/* In the following, dir holds the folder's settings, and the caller has bucket_programs_lock(). */
-
-/* Return true if the marker exists. */
-bool bucket_unset_is_pending(const char *dir);
+/* In the following, dir holds the folder's settings, and the caller has companions_lock(). */
 
 /* Remove the marker. */
 void bucket_unset_cancel(const char *dir);
 
-/* Call bucket_unset_erase() if the daemon no longer uses the bucket.  Returns true if that worked.
- */
-bool bucket_unset_try_finish(const char *folder, const char *dir);
+/* If the marker exists and the daemon no longer uses the bucket, call bucket_unset_erase().
+ * Returns true if the marker remains. */
+bool bucket_unset_continue(const char *folder, const char *dir);
 
 /* Delete the credentials, stop peerfs-s3 and remove dir.  Errors are reported. */
 enum exits bucket_unset_erase(const char *dir);

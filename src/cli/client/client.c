@@ -113,9 +113,9 @@ static int open_log(const struct paths *p)
 	return open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
 }
 
-/* Run one of our programs in a session of its own, with standard error going to log.  Only ready,
- * if it is not -1, is passed on to it. */
-static void detach(char *const argv[], int log, int ready)
+/* Run one of our programs in a session of its own, with standard output and error going to out
+ * and log.  Only ready is passed on to it.  Each of the three may be -1. */
+static void detach(char *const argv[], int out, int log, int ready)
 {
 	const pid_t child = fork();
 
@@ -131,7 +131,7 @@ static void detach(char *const argv[], int log, int ready)
 	(void)sigemptyset(&none);
 	(void)sigprocmask(SIG_SETMASK, &none, NULL);
 	(void)dup2(null, 0);
-	(void)dup2(null, 1);
+	(void)dup2(out >= 0 ? out : null, 1);
 	(void)dup2(log >= 0 ? log : null, 2);
 	(void)fcntl(ready, F_SETFD, 0);
 	(void)unsetenv("NOTIFY_SOCKET"); /* it belongs to the service that ran this command */
@@ -146,7 +146,20 @@ void client_detach(const struct paths *p, char *const argv[])
 {
 	auto_fd log = open_log(p);
 
-	detach(argv, log, -1);
+	detach(argv, -1, log, -1);
+}
+
+void client_detach_and_wait(const struct paths *p, char *const argv[])
+{
+	auto_fd log = open_log(p);
+	int out[2];
+
+	if (pipe2(out, O_CLOEXEC) < 0)
+		return;
+	detach(argv, out[1], log, -1);
+	(void)close(out[1]);
+	(void)poll(&(struct pollfd){.fd = out[0], .events = POLLIN}, 1, SLOW_START_MS);
+	(void)close(out[0]);
 }
 
 void client_watch_metering(const struct paths *p)
@@ -213,7 +226,7 @@ enum exits client_start(const struct paths *p, bool replace)
 	if (pipe2(ready, O_CLOEXEC) < 0)
 		return client_fail(EXIT_FAILED, "cannot create a pipe: %s", strerror(errno));
 	(void)snprintf(number, sizeof(number), "%d", ready[1]);
-	detach(argv, log, ready[1]);
+	detach(argv, -1, log, ready[1]);
 	(void)close(ready[1]);
 	enum exits x = hear(p, ready[0], replace ? "the new daemon" : "the daemon");
 
@@ -229,7 +242,7 @@ void client_poke(const char *name, const char *dir)
 	char program[] = "peerfs-poke", *argv[] = {program, strdup(name), strdup(dir), NULL};
 
 	if (argv[1] && argv[2])
-		detach(argv, -1, -1);
+		detach(argv, -1, -1, -1);
 	free(argv[1]);
 	free(argv[2]);
 }

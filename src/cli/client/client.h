@@ -53,6 +53,8 @@ json_t *client_peek(struct ctl *c, const char *method, json_t *take_parameters);
 json_t *client_status(const struct paths *p);
 /* Run one of our programs in the background, with its messages going to the daemon's log. */
 void client_detach(const struct paths *p, char *const argv[]);
+/* Do the same, and wait until the program closes its standard output. */
+void client_detach_and_wait(const struct paths *p, char *const argv[]);
 /* ctl_connect(), but waits for a daemon that begins, ends, becomes another, or is about to be
  * started again. */
 enum err client_connect_soon(const struct paths *p, struct ctl *ret) MUST_USE;

@@ -2,13 +2,14 @@
 /* dht_offer.c - offer the BitTorrent DHT until the user of this computer has chosen either way */
 #include "cli/health/dht_offer.h"
 #include "base/cleanup.h"
-#include "cli/bucket/reach_program.h"
 #include "cli/status/digest.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
+#include "codec/reach_protocol.h"
 #include "config/conf.h"
 #include "os/field.h"
+#include "os/program.h"
 
 static enum dht_choice read_choice(void)
 {
@@ -31,13 +32,15 @@ static enum dht_choice read_choice(void)
 
 enum dht_choice dht_offer_choice(const json_t *status)
 {
+	char path[PATHS_MAX];
+
 	if (!json_object_get(status, "dht")) /* An older daemon would refuse the key. */
 		return DHT_UNAVAILABLE;
 	const enum dht_choice choice = read_choice();
 
 	if (choice == DHT_ACCEPTED) /* It can always be turned off. */
 		return choice;
-	return reach_program_is_installed() ? choice : DHT_UNAVAILABLE;
+	return program_find(REACH_PROGRAM, path) ? choice : DHT_UNAVAILABLE;
 }
 
 static bool has_other_member(const json_t *status)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* autostart.c - run the daemon from the systemd user unit peerfs.service */
 #include "cli/mounts/autostart.h"
-#include "cli/bucket/bucket_programs.h"
 #include "cli/client/client.h"
+#include "cli/companions/supervisor.h"
 #include "cli/mounts/account.h"
 #include "cli/mounts/system_unit.h"
 #include "cli/mounts/systemctl.h"
@@ -319,7 +319,7 @@ static enum exits remove_unit(const struct paths *p)
 		if (x)
 			return x;
 		client_poke_all(p);
-		bucket_programs_start(p);
+		supervisor_start(p);
 	}
 	if (!systemctl(&output, "disable", "--quiet", UNIT_NAME, (char *)NULL))
 		return client_fail(EXIT_FAILED, "cannot disable " UNIT_NAME ": %s", output.text);

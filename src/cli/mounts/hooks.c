@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MIT
 /* hooks.c - the work that the confined daemon cannot do, at the events of its life */
 #include "cli/mounts/hooks.h"
-#include "cli/bucket/bucket_programs.h"
-#include "cli/bucket/bucket_supervisor.h"
+#include "cli/bucket/bucket_unset.h"
 #include "cli/client/client.h"
 #include "cli/client/mount_state.h"
 #include "cli/client/uploading.h"
+#include "cli/companions/supervisor.h"
 #include "cli/mounts/late_disk.h"
 #include "cli/mounts/metered_hook.h"
 #include "cli/mounts/mounting.h"
@@ -16,7 +16,7 @@ static enum exits on_started(const struct paths *p)
 {
 	client_watch_metering(p);
 	client_poke_all(p);
-	bucket_programs_start(p);
+	supervisor_start(p);
 	return mounting_restore(p, &(struct mount_selection){0});
 }
 
@@ -57,9 +57,9 @@ static enum exits on_disks(const struct paths *p)
 	return EXIT_DONE;
 }
 
-static enum exits on_buckets(const struct paths *p)
+static enum exits on_companions(const struct paths *p)
 {
-	bucket_supervisor_run(p);
+	supervisor_run(p, bucket_unset_continue);
 	return EXIT_DONE;
 }
 
@@ -70,7 +70,8 @@ hook *hooks_find(const char *event)
 		hook *run;
 	} hooks[] = {{"started", on_started},       {"stopping", on_stopping},
 		     {"stopped", on_stopped},       {"disks", on_disks},
-		     {"metered", metered_hook_run}, {"buckets", on_buckets}};
+		     {"metered", metered_hook_run}, {"companions", on_companions},
+		     {"buckets", on_companions} /* until 0.7.0 */};
 
 	for (size_t i = 0; i < ARRAY_LEN(hooks); i++)
 		if (strcmp(hooks[i].event, event) == 0)

@@ -8,9 +8,9 @@
  * one (daemon/transfer.h).
  */
 #include "cli/mounts/late_disk.h"
-#include "cli/bucket/bucket_programs.h"
 #include "cli/client/client.h"
 #include "cli/client/mount_state.h"
+#include "cli/companions/supervisor.h"
 #include "os/fdio.h"
 #include "os/field.h"
 #include "os/mountinfo.h"
@@ -65,11 +65,12 @@ static enum exits renew_in_unit(const struct paths *p, const json_t *status)
 
 enum exits late_disk_renew(const struct paths *p, const json_t *status)
 {
-	const enum exits x =
-		field_flag(status, "systemd") ? renew_in_unit(p, status) : client_start(p, true);
+	const bool is_in_unit = field_flag(status, "systemd");
+	const enum exits x = is_in_unit ? renew_in_unit(p, status) : client_start(p, true);
 
 	client_poke_all(p);
-	bucket_programs_start(p);
+	if (!x && !is_in_unit)
+		supervisor_start(p);
 	return x;
 }
 

@@ -1,18 +1,23 @@
 // SPDX-License-Identifier: MIT
 /* service.c - start and stop the daemon together with its mounts */
 #include "cli/mounts/service.h"
+#include "base/cleanup.h"
 #include "cli/adopt/stray.h"
-#include "cli/bucket/bucket_programs.h"
 #include "cli/client/client.h"
 #include "cli/client/mount_state.h"
 #include "cli/client/point.h"
 #include "cli/client/uploading.h"
+#include "cli/companions/supervisor.h"
 #include "cli/mounts/autostart.h"
+#include "cli/mounts/late_disk.h"
+#include "cli/mounts/system_unit.h"
+#include "cli/mounts/unit_file.h"
 #include "cli/mounts/unmounting.h"
 #include "config/conf.h"
 #include "mount/letgo.h"
 #include "os/fdio.h"
 #include "os/field.h"
+#include "os/program.h"
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -20,6 +25,8 @@
 
 #define UNLOCK_MS 60000
 #define UNLOCK_POLL_MS 10
+#define RENEW_MS 60000
+#define RENEW_POLL_MS 50
 
 bool service_is_running(const struct paths *p)
 {
@@ -39,6 +46,8 @@ static enum exits start_daemon(const struct paths *p)
 		return EXIT_DONE;
 	const enum exits x = client_start(p, false);
 
+	if (!x)
+		supervisor_start(p);
 	return x && service_is_running(p) ? EXIT_DONE : x; /* another command was faster */
 }
 
@@ -54,7 +63,7 @@ enum exits service_start_with(const struct paths *p, const struct mount_selectio
 		x = start_daemon(p);
 	if (x)
 		return x;
-	bucket_programs_start(p);
+	supervisor_wake(p);
 	return mounting_restore(p, selection);
 }
 
@@ -83,6 +92,54 @@ enum exits service_mount(const struct paths *p, const struct mount_request *requ
 	if (!request->adopt && conf_folder_name_ok(request->name))
 		stray_remind(request->name);
 	return x && x != EXIT_PARTLY ? x : mounting_mount(p, request);
+}
+
+/* ---- restarting ---- */
+
+/* Return true if the daemon's unit would start the peerfsd that belongs to this command. */
+static bool is_unit_ours(const struct paths *p)
+{
+	char unit[SYSTEM_UNIT_MAX], file[PATHS_MAX], ours[PATHS_MAX];
+	struct autostart_state state;
+
+	if (system_unit_of(letgo_process(p), unit)) {
+		if (!system_unit_file(unit,
+				      file)) /* Without D-Bus, assume a single installation. */
+			return true;
+		unit_file_program(file, state.program);
+	} else {
+		autostart_query(p, &state);
+	}
+	if (!program_find("peerfsd", ours))
+		return false;
+	auto_free char *real = realpath(ours, NULL);
+	auto_free char *units = realpath(state.program, NULL);
+
+	return real && units && strcmp(real, units) == 0;
+}
+
+/* Only systemd can start a process in the unit, and it starts a supervisor with each daemon. */
+static bool renew_unit(const struct paths *p)
+{
+	auto_lock lock = mount_state_lock(p);
+	json_auto_t *status = client_status(p);
+
+	if (!field_flag(status, "systemd"))
+		return false;
+	if (!is_unit_ours(p)) /* It might start an older daemon. */
+		return false;
+	return late_disk_renew(p, status) == EXIT_DONE;
+}
+
+void service_restart_companions(const struct paths *p)
+{
+	if (supervisor_restart(p))
+		return;
+	if (!renew_unit(p))
+		return;
+	for (int ms = 0; ms < RENEW_MS && !supervisor_is_in_unit(p); ms += RENEW_POLL_MS)
+		(void)poll(NULL, 0, RENEW_POLL_MS);
+	supervisor_wake(p);
 }
 
 /* ---- stopping ---- */
@@ -181,7 +238,7 @@ enum exits service_stop(const struct paths *p, enum service_busy busy)
 	if (!x)
 		unmounting_dead();
 	if (!letgo_process(p))
-		bucket_programs_stop(p);
+		supervisor_stop(p);
 	return x;
 }
 

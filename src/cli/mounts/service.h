@@ -26,6 +26,9 @@ enum exits service_start_with(const struct paths *p, const struct mount_selectio
 /* Mount one folder.  If that starts the daemon, the other folders are mounted too. */
 enum exits service_mount(const struct paths *p, const struct mount_request *request);
 
+/* After the daemon has become the installed program, replace its supervisor and companions. */
+void service_restart_companions(const struct paths *p);
+
 enum service_busy {
 	SERVICE_DETACH, /* name a busy mount and detach it lazily; give uploads time to finish */
 	SERVICE_REFUSE, /* fail, and leave the daemon running and its folders mounted */

@@ -46,6 +46,13 @@ bool system_unit_has_failed(const char *unit)
 	       strcmp(said, "failed") == 0;
 }
 
+bool system_unit_file(const char *unit, char ret[PATHS_MAX])
+{
+	const char *argv[] = {"systemctl", "show", "--value", "-p", "FragmentPath", unit, NULL};
+
+	return program_run(argv, NULL, NULL, ret, PATHS_MAX) == 0;
+}
+
 /* Copy the unit's name from a line such as "0::/system.slice/peerfs-helper.service". */
 static bool parse_cgroup(const char *line, char ret[SYSTEM_UNIT_MAX])
 {

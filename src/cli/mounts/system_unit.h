@@ -2,11 +2,12 @@
 /*
  * system_unit.h - the system units peerfs@USER and peerfs-helper, which only root can control
  *
- * These functions print nothing.  All except system_unit_has_failed() work without D-Bus.
+ * These functions print nothing.  Only system_unit_has_failed() and system_unit_file() need D-Bus.
  */
 #ifndef SYSTEM_UNIT_H
 #define SYSTEM_UNIT_H
 
+#include "os/paths.h"
 #include <stdbool.h>
 
 #define SYSTEM_UNIT_MAX 256 /* bytes of a name without ".service", including the NUL */
@@ -21,6 +22,9 @@ bool system_unit_enabled(char ret[SYSTEM_UNIT_MAX]);
 
 /* Return true if systemd reports that the unit has failed. */
 bool system_unit_has_failed(const char *unit);
+
+/* Find the path of the unit's file. */
+bool system_unit_file(const char *unit, char ret[PATHS_MAX]);
 
 /* Find the system unit in which a process runs. */
 bool system_unit_of(long process, char ret[SYSTEM_UNIT_MAX]);

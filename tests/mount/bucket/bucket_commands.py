@@ -41,7 +41,7 @@ def a_failed_set_changes_nothing(make):
     assert "AWS_ACCESS_KEY_ID" in keeper.error
     keeper.use(server, credentials=WRONG_KEY, code=9)
     keeper.run("bucket", "set", "docs", "ftp://x", code=2)
-    assert keeper.bucket() is None and has_no_processes(keeper) and not server.list()
+    assert keeper.bucket() is None and not keeper.programs() and not server.list()
     assert not os.path.exists(keeper.store("s3"))
 
     keeper.use(server)
@@ -106,7 +106,7 @@ def one_device_for_each_prefix(make):
     laptop.use(server, code=9)
     assert "another device uses this prefix" in laptop.error
     assert laptop.bucket() is None and not files_with_the_secret(laptop)
-    eventually(lambda: has_no_processes(laptop), what="the end of the programs")
+    eventually(lambda: not laptop.programs(), what="the end of the programs")
     stranger = make("stranger", Keeper)
     stranger.create()
     stranger.run("keep", "docs", "all")
@@ -121,7 +121,7 @@ def one_device_for_each_prefix(make):
     laptop.drop_cache()
     keeper.run("leave", "docs", "--force")
     assert "were not deleted" in keeper.error and not files_with_the_secret(keeper)
-    eventually(lambda: has_no_processes(keeper), what="the end of the programs")
+    eventually(lambda: not keeper.programs(), what="the end of the programs")
     check_files(laptop, files)
 
 
@@ -145,7 +145,8 @@ def unset_brings_everything_back(make):
     keeper.stop()
     server.start()
     keeper.start()
-    eventually(lambda: has_no_processes(keeper), what="the end of the programs")
+    eventually(lambda: not os.path.exists(keeper.store("s3")), what="the removal of the settings")
+    assert not keeper.programs()
     assert keeper.bucket() is None and not server.list() and not files_with_the_secret(keeper)
     server.kill()
     check_files(keeper, files)
@@ -171,7 +172,7 @@ def the_program_follows_the_daemon(make):
     assert first != second != check_works()
 
     keeper.stop()
-    assert not keeper.programs()
+    assert has_no_processes(keeper)
     keeper.start()
     check_works()
     keeper.kill()

@@ -76,7 +76,8 @@ def it_keeps_and_mounts_when_it_can(make):
     box.inside(PEERFS, "daemon", "restart")
     assert box.inside("cat", box.path("docs/copy")) == b"contents" * 1000
     box.inside(PEERFS, "umount", "docs")
-    eventually(lambda: len(children(box.first)) == 1, what="no child or zombie but the daemon")
+    eventually(lambda: len(children(box.first)) == 2, what="only the daemon and the supervisor")
+    assert len(children(box.first, "-f", "daemon hook companions")) == 1
     box.run("daemon", "stop")
     assert box.process.wait(PATIENCE) == 0
 

@@ -9,6 +9,7 @@
 #include "cli/members/join/unattended.h"
 #include "base/cleanup.h"
 #include "cli/client/client.h"
+#include "cli/companions/supervisor.h"
 #include "cli/health/assess.h"
 #include "cli/members/join/join.h"
 #include "cli/members/join/join_input.h"
@@ -215,6 +216,7 @@ static enum exits serve(const struct call *call)
 
 	if (x)
 		return x;
+	supervisor_start(&paths);
 	const long daemon = letgo_process(&paths);
 	pid_t setup = fork();
 

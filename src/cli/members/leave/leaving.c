@@ -6,7 +6,6 @@
 #include "bucket/s3_settings.h"
 #include "cli/adopt/plain_copy.h"
 #include "cli/adopt/remains.h"
-#include "cli/bucket/bucket_programs.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
@@ -14,6 +13,8 @@
 #include "cli/client/point.h"
 #include "cli/client/stop_keeping.h"
 #include "cli/client/waiting.h"
+#include "cli/companions/companions.h"
+#include "cli/companions/supervisor.h"
 #include "cli/members/full_copy.h"
 #include "cli/members/leave/last_copies.h"
 #include "cli/members/store_place.h"
@@ -108,7 +109,7 @@ static enum exits leave_with_bucket(const struct departure *d, const char *dir, 
 
 	if (x)
 		return x;
-	auto_lock lock = bucket_programs_lock(&p);
+	auto_lock lock = companions_lock(&p);
 
 	if (!s3_settings_load(dir, &settings, why)) {
 		s3_settings_url(&settings, url);
@@ -117,7 +118,8 @@ static enum exits leave_with_bucket(const struct departure *d, const char *dir, 
 	if (s3_process_stop(dir, why))
 		return client_fail(EXIT_FAILED, "%s", why);
 	x = ask_to_leave(d, false, ret);
-	bucket_programs_supervise(&p); /* after a refusal, it starts the program again */
+	if (x)
+		supervisor_wake_locked(&p);
 	if (!x)
 		output_warn("the objects in %s were not deleted. Delete them with an S3 client "
 			    "only if no other device uses them or will take them over.",

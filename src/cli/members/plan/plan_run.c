@@ -8,12 +8,12 @@
  */
 #include "cli/members/plan/plan_run.h"
 #include "base/format.h"
-#include "cli/bucket/dht_switch.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/peek.h"
 #include "cli/client/point.h"
 #include "cli/client/settings.h"
 #include "cli/client/setup_record.h"
+#include "cli/companions/dht_switch.h"
 #include "cli/members/invite/pair.h"
 #include "cli/members/offering.h"
 #include "cli/members/paper/recovery_offer.h"

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* dht_switch.c - see dht_switch.h */
-#include "cli/bucket/dht_switch.h"
-#include "cli/bucket/bucket_programs.h"
+#include "cli/companions/dht_switch.h"
 #include "cli/client/client.h"
 #include "cli/client/settings.h"
+#include "cli/companions/supervisor.h"
 #include "config/conf.h"
 
 enum exits dht_switch_set(const struct paths *p, bool on)
@@ -19,6 +19,6 @@ enum exits dht_switch_set(const struct paths *p, bool on)
 
 	if (x || !status)
 		return x;
-	bucket_programs_apply_dht(p);
+	supervisor_wake(p);
 	return client_once(false, "reload", NULL, NULL);
 }

@@ -1,0 +1,161 @@
+# SPDX-License-Identifier: MIT
+"""The supervisor and its companions stay in the daemon's unit, whichever session runs a command.
+
+The machine has a real systemd, and only loopback.
+"""
+
+# Not in the default check: it boots a machine, and ngtcp2 is optional.
+
+import os
+import shutil
+
+import pytest
+
+from buckets import parent_of, processes
+from devices import eventually, helper, read, skip, write
+from logins import Login, login_with_folder, with_folder
+from machine import BUILD, INSTALLED, SANITIZERS, UNITS, sh
+from released import Released070
+
+pytestmark = pytest.mark.machine(systemd=True)
+
+
+def supervisors():
+    return processes(lambda words, _: words[1:] in (["daemon", "hook", "companions", ""],
+                                                    ["daemon", "hook", "buckets", ""]))
+
+
+def companions():
+    """Return the processes of peerfs-reach, except those that another of them has forked."""
+    found = processes(lambda words, _: words[0].endswith("/peerfs-reach"))
+    return [pid for pid in found if parent_of(pid) not in found]
+
+
+def run_and_log_out(user, command):
+    """Run a command in a unit of its own.  systemd then kills all that it has left behind."""
+    write(UNITS + "/session.service",
+          f"[Service]\nType=oneshot\nUser={user.name}\nKillSignal=SIGKILL\n"
+          f"Environment=ASAN_OPTIONS={SANITIZERS}\nExecStart={INSTALLED} {command}\n".encode())
+    sh("systemctl", "daemon-reload")
+    sh("systemctl", "start", "session")
+
+
+def install(build):
+    """Replace the machine's programs, as dpkg does."""
+    if not os.access(build + "/peerfs-reach", os.X_OK):
+        skip("no peerfs-reach in " + build)
+    for path in ("bin/peerfs", "sbin/peerfsd", "sbin/peerfs-poke", "sbin/peerfs-reach"):
+        shutil.copy(os.path.join(build, os.path.basename(path)), "/usr/local/new")
+        os.rename("/usr/local/new", "/usr/local/" + path)
+
+
+def check_in_unit(user, unit, dht):
+    """Wait for exactly one supervisor and companion, which run the installed programs."""
+    def places():
+        return [(os.readlink(f"/proc/{pid}/exe"),
+                 read(f"/proc/{pid}/cgroup").decode().strip().rpartition("/")[2])
+                for pid in supervisors() + companions()]
+
+    expected = [(INSTALLED, unit)] + [("/usr/local/sbin/peerfs-reach", unit)] * dht
+    eventually(lambda: places() == expected)
+    eventually(lambda: user.json("status")["dht"]["state"] == ("idle" if dht else "off"))
+    assert user.shell("cat docs/f") == "text"
+
+
+@helper
+def user_in_unit(make, kind):
+    """Return a user whose daemon runs in a unit, and that unit's name."""
+    if not shutil.which("peerfs-reach"):
+        skip("peerfs-reach was not built")
+    user = login_with_folder(make) if kind == "user" else with_folder(make)
+    user.run("config", "set", "device.dht_nodes", "127.0.0.1:9")
+    if isinstance(user, Login):
+        user.run("autostart", "on")
+        return user, "peerfs.service"
+    user.run("daemon", "stop")
+    sh("systemctl", "start", "peerfs@" + user.name)
+    return user, f"peerfs@{user.name}.service"
+
+
+def sleeps_for_ever(pid):
+    call = read(f"/proc/{pid}/syscall").split()
+    return b"poll" in read(f"/proc/{pid}/wchan") and int(call[3], 16) & 0xffffffff in (0, 2**32 - 1)
+
+
+@pytest.mark.slow(3)
+def a_logout_ends_nothing(make):
+    user, unit = user_in_unit(make, "user")
+    check_in_unit(user, unit, dht=False)
+    daemon, (supervisor,) = user.pid(), supervisors()
+    eventually(lambda: sleeps_for_ever(supervisor))
+
+    user.run("config", "set", "device.dht", "yes")
+    check_in_unit(user, unit, dht=True)
+    for command in "config set device.dht no", "config set device.dht yes", "daemon restart":
+        before = companions()
+        install(BUILD)
+        run_and_log_out(user, command)
+        assert not set(before) & set(companions())
+    check_in_unit(user, unit, dht=True)
+    assert (user.pid(), supervisors()) == (daemon, [supervisor])
+    eventually(lambda: sleeps_for_ever(supervisor))
+
+    user.run("autostart", "off")
+    check_in_unit(user, read("/proc/self/cgroup").decode().strip().rpartition("/")[2], dht=True)
+    run_and_log_out(user, "autostart on")
+    check_in_unit(user, unit, dht=True)
+    user.shell("systemctl --user stop peerfs")
+    eventually(lambda: not supervisors() + companions())
+
+
+@pytest.mark.slow(3)
+def crashes(make):
+    user, unit = user_in_unit(make, "system")
+    run_and_log_out(user, "config set device.dht yes")
+    check_in_unit(user, unit, dht=True)
+
+    user.kill(*companions())
+    check_in_unit(user, unit, dht=True)
+
+    survivors = companions()
+    user.kill(*supervisors())
+    user.run("daemon", "start")
+    assert len(supervisors()) == 1 and companions() == survivors
+    run_and_log_out(user, "daemon restart")
+    check_in_unit(user, unit, dht=True)
+
+    crashed = supervisors()
+    user.kill()
+    eventually(lambda: sh("systemctl", "show", "--value", "-p", "SubState", unit) == "running"
+               and supervisors() not in ([], crashed))
+    check_in_unit(user, unit, dht=True)
+
+
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("kind, dht, by", [
+    ("user", False, "restart"), ("user", True, "restart"), ("system", True, "reload"),
+    pytest.param("system", False, "restart", marks=pytest.mark.full),
+    pytest.param("user", False, "reload", marks=pytest.mark.full)])
+def an_upgrade(make, kind, dht, by):
+    install(Released070.build)
+    user, unit = user_in_unit(make, kind)
+    if dht:
+        user.run("config", "set", "device.dht", "yes")
+        eventually(lambda: len(supervisors()) == len(companions()) == 1)
+    finish_write = user.hold(user.path("open"))
+    install(BUILD)
+    old = supervisors(), companions()
+    if dht:
+        user.run("daemon", "start")
+        assert (supervisors(), companions()) == old
+
+    if by == "restart":
+        run_and_log_out(user, "daemon restart")
+    elif kind == "user":
+        user.shell("systemctl --user reload peerfs")
+    else:
+        sh("systemctl", "reload", unit)
+    check_in_unit(user, unit, dht)
+    assert finish_write("word") and user.shell("cat docs/open") == "word"
+    run_and_log_out(user, "config set device.dht yes")
+    check_in_unit(user, unit, dht=True)
