@@ -326,13 +326,21 @@ static enum exits remove_unit(const struct paths *p)
 	return EXIT_DONE;
 }
 
+/* Return false if autostart is known to be off without asking the user's service manager. */
+static bool may_be_on(const char *unit_path)
+{
+	if (access("/run/systemd/system", F_OK) == 0) /* systemd has booted this machine. */
+		return true;
+	return access(unit_path, F_OK) == 0;
+}
+
 enum exits autostart_disable(const struct paths *p)
 {
 	char path[PATHS_MAX];
 	struct unit unit;
 
 	unit_file_path(p, path);
-	if (!query_unit(p, &unit))
+	if (!query_unit(p, &unit) && may_be_on(path))
 		return client_fail(EXIT_FAILED,
 				   "cannot turn autostart off: no systemd user manager answers "
 				   "(%s). Log in as this user and try again.",

@@ -239,3 +239,10 @@ def a_nested_mount_needs_access_for_others(make):
     user.run("create", "inner", user.path("private"))
     assert mounted(user.path("private"))
     user.run("daemon", "stop")
+
+
+def autostart_is_off_without_systemd(make):
+    user = make("user", User)
+    assert user.json("autostart", "off")["autostart"] is False
+    user.shell("mkdir -p .config/peerfs; touch .config/peerfs/peerfs.service")
+    user.run("autostart", "off", code=1)
