@@ -5,7 +5,7 @@
 #define PCP_PORT 5351
 #define RESPONSE 0x80 /* in an opcode */
 
-enum { PCP_VERSION = 2, PCP_MAP = 1, PCP_NETWORK_FAILURE = 7 };
+enum { PCP_VERSION = 2, PCP_MAP = 1, PCP_NETWORK_FAILURE = 7, PCP_NO_RESOURCES = 8 };
 enum { NATPMP_ADDRESS = 0, NATPMP_MAP_TCP = 2, NATPMP_NETWORK_FAILURE = 3 };
 
 struct pcp_packet { /* RFC 6887, sections 7.1, 7.2 and 11.1 */
@@ -56,6 +56,8 @@ enum router_result pcp_map(const struct router *r, struct lease *lease)
 		return ROUTER_SILENT;
 	if (!answers(&reply, &request))
 		return ROUTER_SILENT;
+	if (reply.result == PCP_NO_RESOURCES && !lease->seconds) /* miniupnpd's "no such mapping" */
+		return ROUTER_ABSENT;
 	if (reply.result)
 		return reply.result == PCP_NETWORK_FAILURE ? ROUTER_NO_ADDRESS : ROUTER_REFUSED;
 	lease->address = reply.address;

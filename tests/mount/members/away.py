@@ -139,8 +139,8 @@ def second_nat(make, protocol):
     assert "100.64" not in nas.json("status")["addresses"]
 
 
-def ipv6(make):
-    """PCP opens the router's firewall for the announced address, and closes it again."""
+@helper
+def at_home_with_ipv6(make):
     if not has_six():
         skip("needs IPv6")
     _, home, nas = at_home(make)
@@ -150,6 +150,23 @@ def ipv6(make):
     nas.ip("route add default via fe80::1 dev eth0")
     home.boot()
     start_mapping(nas)
+    return home, nas
+
+
+def a_rebooted_router_has_nothing_to_remove(make):
+    home, nas = at_home_with_ipv6(make)
+    await_state(nas, "mapped", "ipv6")
+    nas.stop()
+    home.boot()
+    turn(nas, "no")
+    nas.run("daemon", "start")
+    await_state(nas, "off", "ipv6")
+    await_state(nas, "off")
+
+
+def ipv6(make):
+    """PCP opens the router's firewall for the announced address, and closes it again."""
+    home, nas = at_home_with_ipv6(make)
     assert await_state(nas, "mapped", "ipv6")["address"] == "[2001:db8:1::10]:27182"
     await_state(nas, "mapped")
     assert home.chain("miniupnpd").count("accept") == 2
