@@ -10,6 +10,7 @@
 #include "base/room.h"
 #include "base/treewalk.h"
 #include "replica/plans/past_path.h"
+#include "replica/tree/yield.h"
 #include <stdlib.h>
 
 #define INTERRUPTION_MAX_MS (15 * 60000) /* within one deletion */
@@ -92,10 +93,11 @@ static enum err visit(void *arg, struct treewalk *walk, void *dir)
 	return add_removal(s, dir, &entry);
 }
 
-static int latest_first(const void *a, const void *b)
+static int latest_first(const void *a, const void *b, void *view)
 {
 	const struct removed *x = a, *y = b;
 
+	yield_point(view, 1);
 	return u64_compare(y->t, x->t);
 }
 
@@ -113,7 +115,7 @@ static enum err list_removals(struct search *s)
 	e = treewalk_run(&walk, &(struct treewalk_visitor){.arg = s, .next = visit});
 	treewalk_free(&walk);
 	if (s->count)
-		qsort(s->at, s->count, sizeof(*s->at), latest_first);
+		qsort_r(s->at, s->count, sizeof(*s->at), latest_first, plan_context_view(s->cx));
 	return e == ERR_CANCELED ? ERR_OK : e;
 }
 

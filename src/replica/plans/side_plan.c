@@ -19,6 +19,7 @@
 #include "base/room.h"
 #include "replica/claims.h"
 #include "replica/plans/put_plan.h"
+#include "replica/tree/yield.h"
 #include <stdlib.h>
 
 #define LISTING_BYTES_MAX (1u << 30)
@@ -93,6 +94,7 @@ static enum err check_claims(const struct side_plan *p, struct node *n)
 	struct place at;
 
 	for (struct bytes path = bytes_text(""); side_plan_next_item(p, &path, &item);) {
+		yield_point(node_view(n), 1);
 		if (item.is_same && !item.is_contested)
 			continue;
 		if (!locate(p, node_view(n), path, &at) && claims_protect(n, at))
@@ -378,6 +380,7 @@ static bool begin_pass(struct side_plan *p, struct node *n)
 		return end_uncompared(p, e);
 	p->later = 0;
 	for (struct bytes path = bytes_text(""); side_plan_next_item(p, &path, &item);) {
+		yield_point(node_view(n), 1);
 		changed += !item.is_same;
 		p->later += !item.is_same && item.is_later;
 	}
@@ -489,6 +492,8 @@ void side_plan_begin(struct side_plan *p, const struct side_request *request)
 {
 	memset(p, 0, offsetof(struct side_plan, group));
 	p->staged.advance = advance;
+	/* A plan that removes entries must come from one state of the tree. */
+	p->staged.may_yield = request->is_dry_run;
 	p->request = *request;
 }
 

@@ -3,9 +3,11 @@
 #include "codec/hlc.h"
 #include "daemon/rpc/claims/claim_list.h"
 #include "daemon/rpc/history/doubled_list.h"
+#include "daemon/rpc/history/plan_runner.h"
 #include "daemon/rpc/method.h"
 #include "folder/hosthistory.h"
 #include "hostfix.h"
+#include "replica/plans/side_plan.h"
 #include "replica/tree/merge/recent.h"
 #include "replica/tree/query/doubled.h"
 #include "replica/tree/view_impl.h"
@@ -300,6 +302,30 @@ static void doubled_files_are_checked_in_turns(void **state)
 	assert_in_range(reads.most_in_turn, 1, TURN_READS_MAX);
 }
 
+static void compare_sides(bool is_dry_run)
+{
+	static struct side_plan plan;
+
+	side_plan_begin(&plan, &(struct side_request){.dir = INODE_ROOT,
+						      .keep = "mine",
+						      .is_dry_run = is_dry_run});
+	start_counting(NULL);
+	plan_runner_run(host, &plan.staged);
+	stop_counting();
+	assert_int_equal(plan.outcome, SIDE_NO_SIDES);
+	assert_true(reads.total >= ROWS);
+	side_plan_fini(&plan);
+}
+
+static void only_a_dry_run_compares_sides_in_turns(void **state)
+{
+	(void)state;
+	compare_sides(true);
+	assert_in_range(reads.most_in_turn, 1, TURN_READS_MAX);
+	compare_sides(false);
+	assert_int_equal(reads.yields, 0);
+}
+
 /* ---- changes between two turns ---- */
 
 static unsigned saves_left;
@@ -435,6 +461,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(no_method_reads_a_history_in_one_turn),
+		cmocka_unit_test(only_a_dry_run_compares_sides_in_turns),
 		cmocka_unit_test(each_claim_has_its_own_turn),
 		cmocka_unit_test(doubled_files_are_checked_in_turns),
 		cmocka_unit_test(saves_meanwhile_neither_hide_nor_repeat_a_version),

@@ -38,6 +38,7 @@
 #include "replica/tree/rows.h"
 #include "replica/tree/undo/unchanged.h"
 #include "replica/tree/view/arrival.h"
+#include "replica/tree/yield.h"
 
 #define SIDES_MAX 64
 #define RAW(object) ((struct bytes){(const uint8_t *)&(object), sizeof(object)})
@@ -204,6 +205,7 @@ static struct origin origin_of(struct sides *s, struct dot dot, uint64_t t)
 
 static void note_side(struct sides *s, const struct origin *o)
 {
+	yield_point(s->v, 1);
 	if (count_knowing(s, o))
 		return;
 	for (uint32_t k = s->count; k-- > 0;)
@@ -318,6 +320,7 @@ static bool find_version(struct sides *s, const struct inode_row *file, struct s
 	while (history_versions_next(s->v, &w, &old) && old.h.o.t > ret->t) {
 		const struct origin end = {.dot = old.ender, .t = old.until_t, .in = old.ender_in};
 
+		yield_point(s->v, 1);
 		if (history_is_lost(s->v, old.h.o.dot) || !version_stays(s, file->id, &old.h))
 			continue;
 		*ret = (struct sides_entry){TYPE_FILE, file->id, old.h.o.dot, old.h.o.t};
@@ -340,6 +343,7 @@ static void want(struct sides *s, struct inode_id id)
 	auto_inode i = {0};
 	struct bytes known;
 
+	yield_point(s->v, 1);
 	if (!load_inode(s, id, &i) || (i.type == TYPE_FILE && !find_version(s, &i, &entry))) {
 		rows_fail(s->v, s->is_dry || is_volatile(s) ? ERR_OK : ERR_NODATA);
 		return;
@@ -366,6 +370,7 @@ static bool next_ended(struct sides *s, struct walk *w, struct history_name *h, 
 
 	if (!history_names_next(s->v, w, h))
 		return false;
+	yield_point(s->v, 1);
 	*end = origin_of(s, history_writer_of(s->v, &w->at, bytes_text("")), h->until.t);
 	for (uint32_t k = cells_link(s->v, h->inode, h->n, &l) ? l.count : 0; k-- > 0;)
 		if (!dot_compare(l.heads[k].o.dot, end->dot))
@@ -657,6 +662,7 @@ static void scan_tree(struct sides *s, struct inode_id top)
 		     last = e.s) {
 			set_path(s, path, gitscan_name_of(&e.s));
 			scan_entry(s, path, &e);
+			yield_point(s->v, 1);
 		}
 	} while (!s->v->bad && map_next(s->plan, path, true, &path, &value));
 }
@@ -744,6 +750,7 @@ static bool want_listed_entry(struct sides *s, struct rd *r)
 	entry.type = i.type;
 	item.wanted = entry;
 	put_item(s, &item);
+	yield_point(s->v, 1);
 	return i.type != TYPE_FILE || ancestor_version(s->v, entry.inode, entry.version, &version);
 }
 
@@ -872,6 +879,7 @@ static bool has_common_conflict(struct sides *s)
 
 	for (struct bytes at = bytes_text(""), value; map_next(s->plan, at, true, &at, &value);) {
 		memcpy(&item, value.at, sizeof(item));
+		yield_point(s->v, 1);
 		if (item.is_conflict && is_common(s, &item.present))
 			return true;
 	}
@@ -952,6 +960,7 @@ static void make_plan(struct sides *s, const struct parts *top)
 
 		compare(s, &item);
 		put_item(s, &item);
+		yield_point(s->v, 1);
 	}
 }
 

@@ -21,6 +21,7 @@
 #include "replica/tree/rows.h"
 #include "replica/tree/undo/unchanged.h"
 #include "replica/tree/view/facts.h"
+#include "replica/tree/yield.h"
 
 struct reader {
 	struct timeline *l;
@@ -54,10 +55,12 @@ bool timeline_saw(const struct timeline *l, const struct origin *a, const struct
 
 const struct timeline_change *timeline_last_fork(const struct timeline *l)
 {
-	for (uint32_t k = 0; k + 1 < l->count; k++)
+	for (uint32_t k = 0; k + 1 < l->count; k++) {
 		if (!timeline_same_device(l, &l->at[k].o, &l->at[k + 1].o) &&
 		    !timeline_saw(l, &l->at[k].o, &l->at[k + 1].o))
 			return &l->at[k];
+		yield_point(l->n->view, 1);
+	}
 	return NULL;
 }
 
@@ -193,6 +196,7 @@ static void read_versions(struct reader *r, struct inode_id file, struct origin 
 			next = old.end == HISTORY_REPLACED ? end_of(&old) : (struct origin){0};
 		if (!history_is_lost(r->v, old.h.o.dot))
 			read_version(r, file, &old.h, next);
+		yield_point(r->v, 1);
 	}
 	if (r->l->count > first)
 		check_copy(r, file, &r->l->at[r->l->count - 1].o);
@@ -245,6 +249,7 @@ static void read_ended(struct reader *r)
 		const bool is_used = (h.moved || is_taken) && !names_is_dated(r->at.name);
 		const uint32_t first = r->l->count;
 
+		yield_point(r->v, 1);
 		(void)log_dots_find(r->l->n->log, end.dot, &end.in);
 		read_versions(r, h.inode, is_used ? end : (struct origin){0});
 		if (h.moved)
@@ -264,11 +269,13 @@ static void read_directory(struct reader *r, struct inode_id dir)
 	auto_showing e = {0};
 	struct bytes value;
 
+	yield_point(r->v, 1);
 	r->is_in_unit = map_get(r->dirs, ids_key(key, dir), &value) && value.at[0];
 	r->l->has_git |= gitdir_is_repo(r->v, dir);
 	for (r->at = (struct place){dir, {name, 0}}; !place_next(r->v, dir, r->at.name, &e);) {
 		r->at.name.len = e.s.name_len;
 		memcpy(name, e.s.name, e.s.name_len);
+		yield_point(r->v, 1);
 		if (is_ignored(r) || e.s.kind == SHOWN_COPY)
 			continue;
 		read_links(r, e.s.id);
@@ -286,16 +293,17 @@ static void read_directory(struct reader *r, struct inode_id dir)
 	r->at.name = bytes_text("");
 }
 
-static int latest_first(const void *a, const void *b)
+static int latest_first(const void *a, const void *b, void *view)
 {
+	yield_point(view, 1);
 	return stamp_compare(reg_stamp(&((const struct timeline_change *)b)->o),
 			     reg_stamp(&((const struct timeline_change *)a)->o));
 }
 
-static void sort(struct timeline *l)
+static void sort(struct view *v, struct timeline *l)
 {
 	if (l->count)
-		qsort(l->at, l->count, sizeof(*l->at), latest_first);
+		qsort_r(l->at, l->count, sizeof(*l->at), latest_first, v);
 }
 
 /*
@@ -308,7 +316,7 @@ static void add_missed_removal(struct reader *r)
 	struct timeline *l = r->l;
 	uint32_t best = l->count;
 
-	sort(&r->removals);
+	sort(r->v, &r->removals);
 	for (uint32_t k = 0; k < r->removals.count; k++) {
 		const struct origin *removal = &r->removals.at[k].o;
 		uint32_t first = 0, last = best;
@@ -328,7 +336,7 @@ static void add_missed_removal(struct reader *r)
 	}
 	if (l->removal.t)
 		add(r, l, l->removal, (struct origin){0});
-	sort(l);
+	sort(r->v, l);
 }
 
 void timeline_read(struct timeline *l, struct inode_id dir)
@@ -346,7 +354,7 @@ void timeline_read(struct timeline *l, struct inode_id dir)
 		read_directory(&r, r.queue.at[k]);
 	map_free(r.dirs);
 	rows_ids_fini(&r.queue);
-	sort(l);
+	sort(r.v, l);
 	l->unaware_t = r.missed_t - 1;
 	for (uint32_t k = l->count; k-- > 0 && l->at[k].o.t < r.missed_t;)
 		if (l->at[k].o.t >= r.base_t && timeline_same_device(l, &l->at[k].o, &l->unaware))
