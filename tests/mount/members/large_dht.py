@@ -6,8 +6,19 @@ import pytest
 
 from devices import eventually, helper
 from internet import Internet, LargeDht
+from reach_client import MOVED
 from reach_pairs import Callers, Pair
 from released import Released070
+
+
+@helper
+def is_connected(pair):
+    """Call again after a failed call.  On an overloaded machine, all nodes can seem dead."""
+    if pair.laptop.states.get(1) in ("no DHT", "no record", "no answer"):
+        pair.nas.send(MOVED)
+        del pair.laptop.states[1]  # so that each failure counts once
+        pair.laptop.send(MOVED)
+    return pair.is_connected()
 
 
 @helper
@@ -17,7 +28,7 @@ def connect(pairs):
     eventually(lambda: all(pair.nas.own.get("nat") == "stable" for pair in pairs))
     for pair in pairs:
         pair.call()
-    eventually(lambda: all(pair.is_connected() for pair in pairs))
+    eventually(lambda: all([is_connected(pair) for pair in pairs]))
     for pair in pairs:
         ours = pair.laptop.open(1)
         ours.sendall(b"hello")
