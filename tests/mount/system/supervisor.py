@@ -6,12 +6,13 @@ The machine has a real systemd, and only loopback.
 
 # Not in the default check: it boots a machine, and ngtcp2 is optional.
 
+import contextlib
 import os
 import shutil
 
 import pytest
 
-from buckets import parent_of, processes
+from buckets import processes
 from devices import eventually, helper, read, skip, write
 from logins import Login, login_with_folder, with_folder
 from machine import BUILD, INSTALLED, SANITIZERS, UNITS, sh
@@ -26,9 +27,13 @@ def supervisors():
 
 
 def companions():
-    """Return the processes of peerfs-reach, except those that another of them has forked."""
-    found = processes(lambda words, _: words[0].endswith("/peerfs-reach"))
-    return [pid for pid in found if parent_of(pid) not in found]
+    """Return the main processes of peerfs-reach.  Each leads a session."""
+    found = []
+    for pid in processes(lambda words, _: words[0].endswith("/peerfs-reach")):
+        with contextlib.suppress(ProcessLookupError):
+            if os.getsid(pid) == pid:
+                found.append(pid)
+    return found
 
 
 def run_and_log_out(user, command):
@@ -126,8 +131,8 @@ def crashes(make):
 
     crashed = supervisors()
     user.kill()
-    eventually(lambda: sh("systemctl", "show", "--value", "-p", "SubState", unit) == "running"
-               and supervisors() not in ([], crashed))
+    eventually(lambda: supervisors() not in ([], crashed))
+    eventually(lambda: sh("systemctl", "show", "--value", "-p", "SubState", unit) == "running")
     check_in_unit(user, unit, dht=True)
 
 
