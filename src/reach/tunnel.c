@@ -8,6 +8,7 @@
  * Liveness.  An idle tunnel sends a ping every KEEPALIVE, which also keeps the routers open.  While
  * any packet is unanswered, it pings every REPEAT_PING.  After STALL it counts as stalled, and
  * after SILENCE_MAX as silent.  Any packet revives it, until it ends after IDLE_TIMEOUT.
+ * QUIC's clock runs slowly meanwhile, or its doubling delays would outlast a gap in reception.
  *
  * Streams end only with FIN.  If the daemon has closed a socket, the peer's further bytes are
  * discarded until its daemon has noticed and closes too.
@@ -27,7 +28,8 @@
 #define REPEAT_PING (SECOND_USEC / 2)
 #define SILENCE_MAX (6 * SECOND_USEC)
 #define DOUBT_MAX (3 * SECOND_USEC) /* of silence that ends a tunnel after tunnel_doubt() */
-#define IDLE_TIMEOUT (30 * SECOND_USEC) /* ngtcp2 counts it, so forged packets do not extend it */
+#define IDLE_TIMEOUT (30 * SECOND_USEC) /* ngtcp2 counts it too, and ignores forged packets */
+#define SLOWDOWN 32 /* of QUIC's clock in a stalled tunnel */
 #define NEVER UINT64_MAX
 
 #define STREAM_WINDOW (2 << 20) /* allows 400 Mbit/s at a round trip of 40 ms */
@@ -61,6 +63,8 @@ struct tunnel {
 	bool is_doubted;
 	uint64_t drained_at; /* when a draining tunnel's last stream was closed here, or NEVER */
 
+	uint64_t clock_usec; /* when QUIC's clock was last read */
+	ngtcp2_tstamp quic_now;
 	ngtcp2_conn *quic;
 	ngtcp2_crypto_conn_ref reference;
 	gnutls_session_t tls;
@@ -73,6 +77,18 @@ static gnutls_psk_server_credentials_t server_credentials;
 static ngtcp2_tstamp nanoseconds(uint64_t usec)
 {
 	return usec * NGTCP2_MICROSECONDS;
+}
+
+static uint64_t slowdown(const struct tunnel *t)
+{
+	return t->state == TUNNEL_STALLED || t->state == TUNNEL_SILENT ? SLOWDOWN : 1;
+}
+
+static ngtcp2_tstamp quic_time(struct tunnel *t, uint64_t now_usec)
+{
+	t->quic_now += nanoseconds(now_usec - t->clock_usec) / slowdown(t);
+	t->clock_usec = now_usec;
+	return t->quic_now;
 }
 
 /* QUIC sees the same two made-up addresses on every path, because it never migrates. */
@@ -245,7 +261,7 @@ static ngtcp2_ssize write_stream(struct tunnel *t, struct tunnel_stream *stream,
 	ngtcp2_ssize taken = -1;
 	const ngtcp2_ssize result =
 		ngtcp2_conn_write_stream(t->quic, NULL, NULL, packet, PACKET_MAX, &taken, flags,
-					 stream->id, data.at, data.len, nanoseconds(now_usec));
+					 stream->id, data.at, data.len, quic_time(t, now_usec));
 
 	if (result == NGTCP2_ERR_STREAM_SHUT_WR || result == NGTCP2_ERR_STREAM_NOT_FOUND) {
 		stream->has_sent_end = stream->has_local_end = true; /* The peer has reset it. */
@@ -273,7 +289,7 @@ static ngtcp2_ssize write_packet(struct tunnel *t, uint8_t packet[PACKET_MAX], u
 			return result;
 	}
 	return ngtcp2_conn_write_pkt(t->quic, NULL, NULL, packet, PACKET_MAX,
-				     nanoseconds(now_usec));
+				     quic_time(t, now_usec));
 }
 
 /* Send bursts while pacing allows.  After a late wake-up, several are due.  Returns false on a
@@ -293,7 +309,7 @@ static bool send_packets(struct tunnel *t, uint64_t now_usec)
 				 0);
 		if (len > 0 && sent % burst != 0)
 			continue;
-		ngtcp2_conn_update_pkt_tx_time(t->quic, nanoseconds(now_usec));
+		ngtcp2_conn_update_pkt_tx_time(t->quic, quic_time(t, now_usec));
 		if (len == 0 || sent >= PACKETS_PER_RUN)
 			return true;
 	}
@@ -308,7 +324,7 @@ static void set_keepalive(struct tunnel *t)
 
 	if (t->waiting_since != NEVER && t->state != TUNNEL_HANDSHAKE)
 		interval = MAX(nanoseconds(REPEAT_PING), ngtcp2_conn_get_pto(t->quic));
-	ngtcp2_conn_set_keep_alive_timeout(t->quic, interval);
+	ngtcp2_conn_set_keep_alive_timeout(t->quic, interval / slowdown(t));
 }
 
 void tunnel_doubt(struct tunnel *t, uint64_t now_usec)
@@ -329,7 +345,6 @@ static uint64_t check_silence(struct tunnel *t, uint64_t now_usec)
 	ngtcp2_conn_get_conn_info(t->quic, &info);
 	if (info.bytes_in_flight > 0)
 		t->waiting_since = MIN(t->waiting_since, now_usec);
-	set_keepalive(t);
 	if (t->waiting_since == NEVER)
 		return NEVER;
 	const uint64_t stall_at = t->waiting_since + STALL;
@@ -337,9 +352,10 @@ static uint64_t check_silence(struct tunnel *t, uint64_t now_usec)
 
 	if (now_usec >= silent_at) {
 		const bool may_recover = t->state != TUNNEL_HANDSHAKE && !t->is_doubted;
+		const uint64_t end_at = may_recover ? t->waiting_since + IDLE_TIMEOUT : silent_at;
 
-		t->state = may_recover ? TUNNEL_SILENT : TUNNEL_ENDED;
-		return NEVER;
+		t->state = now_usec < end_at ? TUNNEL_SILENT : TUNNEL_ENDED;
+		return now_usec < end_at ? end_at : NEVER;
 	}
 	if (now_usec >= stall_at && t->state == TUNNEL_UP)
 		t->state = TUNNEL_STALLED;
@@ -359,7 +375,7 @@ static void send_close(struct tunnel *t, uint64_t now_usec)
 
 	ngtcp2_ccerr_default(&no_error);
 	const ngtcp2_ssize len = ngtcp2_conn_write_connection_close(
-		t->quic, NULL, NULL, packet, sizeof(packet), &no_error, nanoseconds(now_usec));
+		t->quic, NULL, NULL, packet, sizeof(packet), &no_error, quic_time(t, now_usec));
 
 	if (len > 0)
 		udp_send(t->path.socket, &t->path.peer, (struct bytes){packet, (size_t)len}, 0);
@@ -383,7 +399,7 @@ static uint64_t check_drained(struct tunnel *t, uint64_t now_usec)
 
 uint64_t tunnel_run(struct tunnel *t, uint64_t now_usec)
 {
-	const ngtcp2_tstamp now = nanoseconds(now_usec);
+	const ngtcp2_tstamp now = quic_time(t, now_usec);
 
 	if (t->state == TUNNEL_ENDED)
 		return NEVER;
@@ -395,9 +411,11 @@ uint64_t tunnel_run(struct tunnel *t, uint64_t now_usec)
 	}
 	const uint64_t silence_at = check_silence(t, now_usec);
 	const uint64_t drained_at = check_drained(t, now_usec);
-	const uint64_t quic_at = ngtcp2_conn_get_expiry(t->quic) / NGTCP2_MICROSECONDS + 1;
 
-	return MIN(MIN(silence_at, drained_at), quic_at);
+	set_keepalive(t);
+	const uint64_t left_usec = (MAX(ngtcp2_conn_get_expiry(t->quic), now) - now) / 1000 + 1;
+
+	return MIN(MIN(silence_at, drained_at), now_usec + left_usec * slowdown(t));
 }
 
 bool tunnel_owns(const struct tunnel *t, struct bytes datagram)
@@ -413,8 +431,12 @@ void tunnel_receive(struct tunnel *t, const struct tunnel_path *path, struct byt
 	if (t->state == TUNNEL_ENDED || path->socket != t->path.socket ||
 	    !reach_address_equal(&path->peer, &t->path.peer))
 		return;
+	/* No round trip may seem too short.  With a full window, make a retransmission due. */
+	if (slowdown(t) > 1)
+		t->quic_now += ngtcp2_conn_get_pto(t->quic) +
+			       (ngtcp2_conn_get_cwnd_left(t->quic) ? 0 : nanoseconds(2 * STALL));
 	if (ngtcp2_conn_read_pkt(t->quic, &fixed, &(ngtcp2_pkt_info){0}, packet.at, packet.len,
-				 nanoseconds(now_usec)) != 0) {
+				 quic_time(t, now_usec)) != 0) {
 		flush_streams(t); /* The peer's last bytes may have come just before its close. */
 		t->state = TUNNEL_ENDED;
 		return;
@@ -553,7 +575,7 @@ static bool start_quic(struct tunnel *t, const ngtcp2_pkt_hd *first, uint64_t no
 	ngtcp2_settings settings;
 
 	ngtcp2_settings_default(&settings);
-	settings.initial_ts = nanoseconds(now_usec);
+	settings.initial_ts = quic_time(t, now_usec);
 	settings.cc_algo = NGTCP2_CC_ALGO_BBR; /* The default, CUBIC, collapses at 1% loss. */
 	settings.handshake_timeout = nanoseconds(SILENCE_MAX);
 	settings.max_tx_udp_payload_size = PACKET_MAX;

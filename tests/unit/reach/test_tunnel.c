@@ -307,24 +307,39 @@ static void test_a_dead_path_takes_little_data_and_ends_the_tunnel(void **state)
 	close_stream(&stream);
 }
 
-static void test_a_transfer_survives_a_gap_in_reception(void **state)
+static void transfer_for(struct stream *stream, unsigned hundredths)
 {
-	struct stream stream = open_stream(SERVER);
-
-	(void)state;
-	for (unsigned i = 0; stream.read < MIB; i++) {
-		const bool is_in_gap = i >= 5 && i < 5 + 1000; /* ten seconds */
-
-		assert_true(i < 2000); /* As in TCP, the delay of a retransmission doubles. */
-		world.loss_percent = is_in_gap ? 100 : 0;
-		fill(&stream, MIB);
+	while (hundredths--) {
+		fill(stream, SIZE_MAX);
 		run(SECOND_USEC / 100);
-		drain(&stream);
-		if (i == 1000)
-			assert_int_equal(tunnel_state(world.tunnels[SERVER]), TUNNEL_SILENT);
+		drain(stream);
 	}
-	assert_state(TUNNEL_UP);
-	close_stream(&stream);
+}
+
+/* A read waits for 20 seconds, so the doubled delays of retransmissions must not add much. */
+static void test_a_transfer_resumes_soon_after_a_gap_in_reception(void **state)
+{
+	(void)state;
+	for (unsigned seconds = 10; seconds <= 18; seconds += 2) {
+		const size_t sender = seconds / 2 % 2;
+		struct stream stream = open_stream(sender);
+
+		transfer_for(&stream, 30);
+		world.loss_percent = 100;
+		transfer_for(&stream, 100 * seconds);
+		assert_int_equal(tunnel_state(world.tunnels[sender]), TUNNEL_SILENT);
+		const size_t before = stream.read;
+
+		world.loss_percent = 0;
+		transfer_for(&stream, 190);
+		assert_true(stream.read > before);
+		assert_state(TUNNEL_UP);
+		for (unsigned i = 0; stream.read < before + MIB; i++) {
+			assert_true(i < 10);
+			transfer_for(&stream, 100);
+		}
+		close_stream(&stream);
+	}
 }
 
 static void test_an_idle_tunnel_is_cheap_and_survives_a_short_outage(void **state)
@@ -394,7 +409,7 @@ int main(void)
 		CONNECTED(test_closed_streams_make_room_for_new_ones),
 		CONNECTED(test_a_stream_that_is_not_read_stops_only_itself),
 		CONNECTED(test_a_dead_path_takes_little_data_and_ends_the_tunnel),
-		CONNECTED(test_a_transfer_survives_a_gap_in_reception),
+		CONNECTED(test_a_transfer_resumes_soon_after_a_gap_in_reception),
 		CONNECTED(test_an_idle_tunnel_is_cheap_and_survives_a_short_outage),
 		CONNECTED(test_doubt_ends_only_a_dead_tunnel),
 		CONNECTED(test_a_draining_tunnel_refuses_streams_and_ends_after_ours),
