@@ -489,6 +489,35 @@ static void a_promise_stops_the_download(void **state)
 	check_waiting(film);
 }
 
+static void a_keeper_counts_as_the_author_before_its_promise(void **state)
+{
+	(void)state;
+	keep_on_both();
+	(void)save(nas, "first", LARGE + 1);
+	const struct inode_id film = save(nas, "film", LARGE + 1);
+
+	assert_int_equal(node_holds(laptop->node, film, &nas->config.device.pub), COPY_ASSIGNED);
+	assert_true(node_downloads_is_postponed(laptop->node, film));
+}
+
+/* The desktop has a copy, and the NAS is gone before it has confirmed its own file. */
+static void an_absent_author_does_not_count(void **state)
+{
+	(void)state;
+	keep_on_both();
+	struct side *desktop = add_desktop();
+
+	hold(desktop, EV_PIN, INODE_ROOT, true);
+	pass(5);
+	const struct inode_id film = save(nas, "film", LARGE + 1);
+
+	assert_true(has(desktop, film));
+	pair_meet(desktop, laptop);
+	pass(5);
+	assert_int_equal(node_holds(laptop->node, film, &nas->config.device.pub), COPY_ASSIGNED);
+	check_arrived(film);
+}
+
 static void two_keepers_do_not_wait_for_each_other(void **state)
 {
 	(void)state;
@@ -540,6 +569,8 @@ int main(void)
 		TEST(the_only_keeper_does_not_wait),
 		TEST(a_file_that_no_keeper_has_does_not_wait),
 		TEST(a_promise_stops_the_download),
+		TEST(a_keeper_counts_as_the_author_before_its_promise),
+		TEST(an_absent_author_does_not_count),
 		TEST(two_keepers_do_not_wait_for_each_other),
 		TEST(a_removed_file_is_not_fetched_as_an_old_version),
 	};
