@@ -28,7 +28,7 @@
 
 #define SAME_HOST_BURST 3
 #define EAGER_MS 3600000
-#define EAGER_DIVISOR 6 /* of the longest wait: 10 seconds */
+#define EAGER_WAIT_MS 10000u
 
 enum err dial_split(const char *text, size_t len, char host[LINK_ADDR_TEXT], char port[8])
 {
@@ -70,7 +70,9 @@ uint32_t dial_longest_wait_ms(const struct link_times *times, uint64_t since_cha
 		return times->retry_max_ms;
 	if (since_change_ms >= EAGER_MS)
 		return times->retry_max_ms;
-	return MAX(times->retry_max_ms / EAGER_DIVISOR, times->retry_min_ms);
+	const uint32_t eager_ms = MIN(times->retry_max_ms, EAGER_WAIT_MS);
+
+	return MAX(eager_ms, times->retry_min_ms);
 }
 
 static bool reaches_internet(const struct link *l)

@@ -107,11 +107,9 @@ static void test_longest_waits(void **state)
 	assert_int_equal(dial_longest_wait_ms(&t, 0, true), 60000);
 }
 
-static uint64_t wait_after_ten_dials(struct world *w)
+static uint64_t wait_after_dials(struct world *w, int failures)
 {
-	const int failures = w->a.failures;
-
-	UNTIL(w, w->a.failures >= failures + 10);
+	UNTIL(w, w->a.failures >= failures && !w->a.link->keeps->tries);
 	return w->a.link->keeps->wait_ms;
 }
 
@@ -119,17 +117,20 @@ static uint64_t wait_after_ten_dials(struct world *w)
 static void test_dials_stay_frequent_after_a_change(void **state)
 {
 	struct world *w = patient_world();
+	struct link *l = w->a.link;
 
 	(void)state;
-	w->a.link->times.retry_min_ms = 2;
-	w->a.link->times.retry_max_ms = 60;
+	l->times.retry_min_ms = 8000;
+	l->times.retry_max_ms = 16000;
 	w->b.refuse = true;
 	world_dial(&w->a, &w->b, false);
-	assert_int_equal(wait_after_ten_dials(w), 10);
-	w->a.link->keeps->changed_ms -= HOUR_MS;
-	assert_int_equal(wait_after_ten_dials(w), 60);
-	dial_restart(w->a.link);
-	assert_int_equal(wait_after_ten_dials(w), 10);
+	assert_int_equal(wait_after_dials(w, 1), 10000);
+	l->keeps->changed_ms -= HOUR_MS;
+	l->keeps->next_ms = 0;
+	link_arm(l, 0);
+	assert_int_equal(wait_after_dials(w, w->a.failures + 1), 16000);
+	dial_restart(l);
+	assert_int_equal(wait_after_dials(w, w->a.failures + 1), 10000);
 	world_free(w);
 }
 
