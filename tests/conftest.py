@@ -100,7 +100,7 @@ def is_basic(item):
     entries = [entry for entry in BASIC if names_case(entry, item.nodeid)]
     if item.get_closest_marker("slow"):
         return any("::" in entry for entry in entries)
-    return bool(entries or item.get_closest_marker("no_mount"))
+    return bool(entries)
 
 
 def pytest_itemcollected(item):

@@ -3,7 +3,6 @@
 
 Each seed has a directory of its own in one folder.  SEED is the first of them.
 """
-# Not in the default check: adopt_old_copy.py has a fixed example of each rule.
 
 import os
 import pathlib

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: MIT
-# Not in the default check: it needs an S3 server.
 """The paper finds a later folder in a bucket, although its words name only the first."""
 
 import os

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: MIT
-# Not in the default check: it boots four computers.
 """A household's whole life, as an ordinary user, with the commands of the manual.
 
 alice presses Enter wherever a question has a default, except as DECISIONS says.  After each step,

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 """Which folders "peerfs invite" shares if none is named."""
-# Not in the default check: each case pairs two devices, which is slow.
 
 import os
 import re

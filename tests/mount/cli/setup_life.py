@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: MIT
-# Not in the default check: it starts Chromium.
 """Three computers, two folders, the recovery paper and a later folder, with few questions."""
 
 import contextlib

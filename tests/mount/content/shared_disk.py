@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 """Two folders on one small disk: the one that cannot fit costs the other no copy."""
-# Not in the default check: each case fills a disk, and test_full_keeper covers the rules.
 
 import contextlib
 import os

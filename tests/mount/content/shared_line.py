@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: MIT
 """The computers of an office read the file of a distant author."""
 
-# Not in the default check: it needs six daemons, and test_sites covers the same rules.
 
 import concurrent.futures
 import os

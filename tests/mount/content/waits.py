@@ -17,7 +17,6 @@ from disks import Disk
 from terminal import Terminal
 from watching import connect
 
-# Not in the default check: each case waits for seconds.
 
 POINTLESS, TIMED_OUT = 4, 7
 # Seconds.  This is shorter than the 20 for which a daemon waits for a keeper or helper.

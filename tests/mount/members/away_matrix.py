@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: MIT
-# Not in the default check: it needs python3-libtorrent, which only CI installs.
 """Real daemons find each other through the DHT, behind each pair of routers."""
 
 import os

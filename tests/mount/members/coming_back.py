@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 """A removal ends a device's full copy, so it chooses again, in whichever way it comes back."""
-# Not in the default check: each cell of the table joins two folders twice.
 
 import pytest
 

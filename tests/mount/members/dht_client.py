@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: MIT
-# Not in the default check: it needs python3-libtorrent, which only CI installs.
 """The DHT client against other implementations, and the network in which that is tested."""
 
 import socket

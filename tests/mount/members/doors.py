@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: MIT
-# Not in the default check: each case sets up a household.
 """Every way into a folder gives the same household.
 
 The laptop has "docs" on ~/Documents, and "Music".  The desktop has both directories, empty.

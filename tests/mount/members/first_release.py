@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 """The first release as a peer: mixed folders, upgrades, refusals and compatible folders."""
-# Not in the default check: each case needs the build of a release.
 
 import os
 import re

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 """A folder with more members than a full mesh allows."""
-# Not in the default check: its only case runs 36 daemons.
 
 import os
 

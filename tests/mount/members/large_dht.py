@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: MIT
-# Not in the default check: it needs nft, and waits for slow nodes.
 """peerfs-reach finds its peer among millions of DHT nodes, most of which are dead or faulty."""
 
 import pytest

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: MIT
-# Not in the default check: it needs python3-libtorrent, which only CI installs.
 """peerfs-reach without a daemon: silence, confinement, crashes, first nodes and its self-test."""
 
 import os

@@ -3,7 +3,6 @@
 
 tests/stores/older.py opens a store and a bucket that each wrote.
 """
-# Not in the default check: each case needs the build of a release.
 
 import os
 

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: MIT
-# Not in the default check: cli/index_place.py also runs with sorted runs.
 """Commands, restarts and other releases deal with an index that has sorted runs."""
 
 import json

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: MIT
 """restore prefers a finished version to a fragment.  test_fragments.c has all kinds of writers."""
 
-# Not in the default check: each fragment takes a pause of two seconds.
 
 import os
 import random

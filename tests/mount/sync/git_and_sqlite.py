@@ -5,8 +5,6 @@ Each round partitions the devices, lets them work, reunites them and checks the 
 a series of episodes, each in a new folder.  SEED is the seed of the first episode, and ROUNDS the
 total number of rounds.  A failure prints the seed of its episode and what each device did.
 """
-# Not in the default check: its only case is expensive.
-# See git_repositories.py and sqlite_databases.py.
 
 import os
 import random

@@ -13,7 +13,6 @@ cases are those that tests/model/matrix.py plays on the core.
 With PEERFS_FULL=1 either device is A, a third one does one of the two acts as well, and the other
 act is done above, below and beside the object, too.
 """
-# Not in the default check: its only case is expensive.  two-conflicts.py has cheaper ones.
 
 import itertools
 import os

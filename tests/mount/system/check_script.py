@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 """scripts/check on a tiny project: kept builds are never stale, and --failed misses nothing."""
-# Not in the default check: it tests the check itself, and configures a project twice.
 
 import os
 import pathlib

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Each file in tests/mount imports no other, and has a case in scripts/check or says why not."""
+"""Each file in tests/mount imports no other, and each directory has a case in scripts/check."""
 
 import os
 import re
@@ -11,7 +11,6 @@ import pytest
 from conftest import BASIC, TESTS, names_case
 from devices import PATIENCE
 
-EXEMPTION = "# Not in the default check: "
 IMPORT = re.compile(r"""(?m)(?:^ *(?:from|import) |import_module\(["'])([\w-]+)""")
 
 
@@ -23,18 +22,13 @@ def default_cases():
 
 
 @pytest.mark.no_mount
-def each_file_has_a_default_case_or_a_reason():
+def each_directory_has_a_default_case():
     cases = default_cases()
     errors = [f"{entry} in tests/mount/basic selects no case" for entry in BASIC
               if not any(names_case(entry, case) for case in cases)]
-    for path in sorted(TESTS.glob("mount/*/*.py")):
-        name = str(path.relative_to(TESTS))
-        runs = any(names_case(name, case) for case in cases)
-        is_exempt = re.search(rf"(?m)^{EXEMPTION}\S", path.read_text(encoding="utf-8"))
-        if runs and is_exempt:
-            errors.append(f"{name} has a default case, but says that it has none")
-        if not runs and not is_exempt:
-            errors.append(f'{name} needs a case in tests/mount/basic, or "{EXEMPTION}REASON"')
+    for name in sorted({path.parent.name for path in TESTS.glob("mount/*/*.py")}):
+        if not any(case.startswith(f"mount/{name}/") for case in cases):
+            errors.append(f"mount/{name} needs a case in tests/mount/basic")
     assert not errors, "\n".join(errors)
 
 

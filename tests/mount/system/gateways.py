@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 """The recipes for Samba and SFTP in docs/gateways.md, with real servers on loopback."""
-# Not in the default check: it needs Samba and an SSH server, which only --full installs.
 
 import os
 import re

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 """With others = root, a user's mount admits root and nobody else."""
-# Not in the default check: it needs a machine with several users.
 
 import os
 import shutil

@@ -4,7 +4,6 @@
 The machine has only loopback.  A socket of the test is the first node of the DHT.
 """
 
-# Not in the default check: it boots a machine, and ngtcp2 is optional.
 
 import contextlib
 import os

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 """Many folders on a kernel that gives a process 39 address bits, as that of a Raspberry Pi does."""
-# Not in the default check: its only case creates 50 folders, which is expensive.
 
 import re
 import resource

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 """Samba's own tests get the same results from the manual's share on a mount as on ext4."""
-# Not in the default check: it takes minutes, and needs Samba, which only --full installs.
 
 import contextlib
 import os

@@ -4,7 +4,6 @@
 The machine has a real systemd, and only loopback.
 """
 
-# Not in the default check: it boots a machine, and ngtcp2 is optional.
 
 import contextlib
 import os

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: MIT
-# Not in the default check: it needs Apache and a real systemd.
 """The WebDAV recipe in docs/gateways.md: an ordinary user's unit, under a real systemd."""
 
 import base64

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 """Notifications stay until they are seen.  GNOME groups those of an installed application."""
-# Not in the default check: a notification takes several seconds.
 
 import contextlib
 import json

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: MIT
-# Not in the default check: each case takes more than ten CPU-seconds.
 """A household lives for a month, and every notification on its three devices is checked.
 
 The devices are switched off at night, so each morning is also a login.  The laptop goes on a trip

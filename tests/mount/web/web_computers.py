@@ -4,7 +4,6 @@
 If PEERFS_SCREENSHOTS names a directory, each screen leaves a picture there.  1280-laptop.png is
 the one in the manual.
 """
-# Not in the default check: the cases need Chromium, which only CI installs, or are slow.
 
 import json
 import os

@@ -4,7 +4,6 @@
 Starting the browser is expensive, so each case does many tasks.  PEERFS_SCREENSHOTS works as in
 web_tasks.py.  Its web-files.png is the picture in the manual.
 """
-# Not in the default check: each case needs Chromium, which only CI installs.
 
 import base64
 import json

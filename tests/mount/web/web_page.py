@@ -3,7 +3,6 @@
 
 Starting the browser is expensive, so one case goes through all views.
 """
-# Not in the default check: each case needs Chromium, which only CI installs.
 
 import os
 import shutil

@@ -3,7 +3,6 @@
 
 If PEERFS_SCREENSHOTS names a directory, each step leaves a picture there.
 """
-# Not in the default check: each case needs Chromium, which only CI installs.
 
 import os
 import subprocess
