@@ -8,6 +8,7 @@ import signal
 
 import pytest
 from devices import eventually, freeze, read, skip, write
+from findings import await_problem
 from network import Machine, RandomRouter, ReleasedMachine, Router, put_at_home, switch
 from terminal import Terminal
 
@@ -84,6 +85,23 @@ def relay_carries_on_with_random_ports(make):
 
     team.server.run("config", "set", "folder.docs.relay", "no")
     await_route(north, south, None)
+
+
+@pytest.mark.slow(2)
+@pytest.mark.parametrize("router, path", [(Router, "direct"), (RandomRouter, "server")])
+def a_metered_connection_is_spared(make, router, path):
+    team = Team(make, router).add_helper()
+    north, south = team.admin, team.add_member("south")
+    north.run("keep", north.dir, "all")
+    await_route(north, south, path)
+    south.await_keeper()
+    south.run("config", "set", "device.metered", "yes")
+    south.run("keep", south.dir, "all")
+    write(north.path("film"), os.urandom(1 << 20) * 17)
+    await_problem(south, "metered", "note")
+    assert south.about("film")["local"] == 0
+    south.run("wait", "--pulled")
+    assert south.about("film")["local"] == 17 << 20
 
 
 def revocation_ends_circuits(make):
