@@ -51,10 +51,13 @@ def write_pages(path: Path, pages: Pages) -> None:
 
 
 def store_bytes(device: Peerfs) -> int:
-    """Return the size of the whole store.  A version also adds to the journal and the index."""
+    """Return the size of the whole store.  A version also adds to the journal and the index.
+
+    The reserve for a full disk does not count: it is limited, and follows earlier files late.
+    """
     total = 0
     for directory, _, names in os.walk(device.storage / "data/folders" / FOLDER):
-        for name in names:
+        for name in set(names) - {"reserve"}:
             with contextlib.suppress(FileNotFoundError):  # The daemon is running.
                 total += os.lstat(os.path.join(directory, name)).st_size
     return total
