@@ -244,6 +244,17 @@ bool autostart_serves_others(const json_t *folders)
 	return false;
 }
 
+static bool ask_about_lingering(const struct paths *p)
+{
+	if (!confirm_is_possible() || output_is_json())
+		return false;
+	json_auto_t *status = client_status(p);
+
+	if (!autostart_serves_others(json_object_get(status, "folders")))
+		return false;
+	return confirm_or(true, "Other devices rely on this one. Run peerfs without a login too?");
+}
+
 static void enable_lingering(const struct paths *p, enum autostart_start start)
 {
 	const char *argv[] = {"loginctl", "--no-ask-password", "enable-linger", account_name(),
@@ -252,14 +263,8 @@ static void enable_lingering(const struct paths *p, enum autostart_start start)
 
 	if (start == AUTOSTART_AT_LOGIN || is_lingering())
 		return;
-	if (start == AUTOSTART_ASK && (!confirm_is_possible() || output_is_json()))
-		return;
-	json_auto_t *status = client_status(p);
-
-	if (!autostart_serves_others(json_object_get(status, "folders")))
-		return;
-	if (start == AUTOSTART_ASK &&
-	    !confirm_or(true, "Other devices rely on this one. Run peerfs without a login too?"))
+	/* A plan has decided already, and may not have made this device a keeper yet. */
+	if (start == AUTOSTART_ASK && !ask_about_lingering(p))
 		return;
 	if (program_run(argv, NULL, NULL, said, sizeof(said)) != 0)
 		output_warn(

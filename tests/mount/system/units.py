@@ -9,9 +9,10 @@ import tempfile
 import pytest
 
 import machine
-from devices import eventually, mounted
+from devices import eventually, mounted, write
 from logins import Login, login_with_folder
 from machine import User, sh
+from terminal import Terminal
 
 SURVIVES_CRASH = tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) >= (6, 16)
 pytestmark = pytest.mark.machine(systemd=True)
@@ -42,6 +43,23 @@ def autostart(make):
     user.log_out()
     user.log_in()
     assert user.unit("ActiveState") == "inactive" and not user.json("autostart")["autostart"]
+
+
+@pytest.mark.parametrize("options, is_refused, lingers", [
+    ([], False, True), ([], True, False), (["--on-demand"], False, False)])
+def the_plan_decides_about_lingering(make, options, is_refused, lingers):
+    """The plan sets up autostart before the device becomes a keeper."""
+    write("/usr/local/bin/loginctl", b'#!/bin/sh\necho "$@" >"$HOME/loginctl"\n')
+    os.chmod("/usr/local/bin/loginctl", 0o755)
+    user = make("alice", Login)
+    os.symlink("pts/ptmx", "/dev/ptmx")
+    terminal = Terminal(user, "create", user.dir, *options)
+    assert ("also without a login" in terminal.plan()) == (not options)
+    if is_refused:
+        terminal.change("peerfs runs").plan()
+    terminal.answer("").finish()
+    assert user.in_unit()
+    assert ("enable-linger " + user.name in user.shell("cat loginctl || true")) == lingers
 
 
 @pytest.mark.slow(5)

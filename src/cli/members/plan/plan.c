@@ -10,6 +10,7 @@
 #include "cli/members/folder_place.h"
 #include "cli/members/full_copy.h"
 #include "cli/members/offering.h"
+#include "cli/mounts/autostart.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
@@ -573,6 +574,24 @@ bool plan_makes_keeper(const struct plan *p)
 			return true;
 	}
 	return false;
+}
+
+static bool serves_others(const struct plan *p)
+{
+	for (const struct plan_folder *f = p->folders; f < p->end; f++)
+		if (!f->is_skipped && f->invitation.role == ROLE_HELPER)
+			return true;
+	return plan_makes_keeper(p) ||
+	       autostart_serves_others(json_object_get(p->status, "folders"));
+}
+
+bool plan_offers_lingering(const struct plan *p)
+{
+	if (!p->autostart)
+		return false;
+	if (!p->can_linger)
+		return false;
+	return serves_others(p);
 }
 
 bool plan_offers_port(const struct plan *p)

@@ -141,6 +141,9 @@ bool plan_is_returning(const struct plan_folder *f);
 /* Return true if the plan may make this device a keeper, on which other devices rely. */
 bool plan_makes_keeper(const struct plan *p);
 
+/* Return true if the plan has the line about running without a login. */
+bool plan_offers_lingering(const struct plan *p);
+
 /* Return true if the line "Away from home" includes the router's port. */
 bool plan_offers_port(const struct plan *p);
 

@@ -9,7 +9,6 @@
 #include "base/format.h"
 #include "cli/client/client.h"
 #include "cli/health/dht_offer.h"
-#include "cli/mounts/autostart.h"
 #include "cli/term/dialog.h"
 #include "cli/term/form.h"
 #include "os/field.h"
@@ -367,15 +366,6 @@ static void add_trust(const struct plan *p)
 				       .off_text = "wait until you accept them"});
 }
 
-static bool serves_others(const struct plan *p)
-{
-	for (const struct plan_folder *f = p->folders; f < p->end; f++)
-		if (!f->is_skipped && f->invitation.role == ROLE_HELPER)
-			return true;
-	return plan_makes_keeper(p) ||
-	       autostart_serves_others(json_object_get(p->status, "folders"));
-}
-
 /* One switch covers the DHT and the router's port. */
 static void add_away(const struct plan *p)
 {
@@ -415,7 +405,7 @@ static void add_computer(const struct plan *p)
 				       .checkbox = "Automatically",
 				       .off_note =
 					       "Until you start peerfs, the folder is closed."});
-	if (p->autostart && p->can_linger && serves_others(p))
+	if (plan_offers_lingering(p))
 		add(ITEM_LINGER,
 		    (struct form_line){
 			    .label = "peerfs runs",

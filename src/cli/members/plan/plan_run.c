@@ -205,8 +205,10 @@ static enum exits store_answers(const struct plan *p)
 		offering_note_served_inviter(&entered->invitation);
 	else if (p->inviter == OWN_NO)
 		offering_note_foreign_inviter(&entered->invitation);
+	const bool lingers = plan_offers_lingering(p) && p->lingers;
+
 	if (p->autostart)
-		has_failed |= setup_autostart(true, p->lingers) != EXIT_DONE;
+		has_failed |= setup_autostart(true, lingers) != EXIT_DONE;
 	if (plan_offers_port(p) && p->works_away)
 		setup_open_port(true);
 	/* This follows autostart, whose new daemon would take offers at once. */
