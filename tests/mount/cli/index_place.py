@@ -19,7 +19,7 @@ MISMATCH = "does not match its store"
 
 
 class Split:
-    """A running device with one file, and with its index and sorted runs on a disk of its own."""
+    """A running device with two files, and its index and sorted runs on a disk of its own."""
 
     def __init__(self, device):
         self.device = device
@@ -27,6 +27,7 @@ class Split:
         if isinstance(device, Released030):
             device.upgrade()
         write(device.path("photo"), random.randbytes(200_000))
+        write(device.path("kept"), random.randbytes(20_000))  # "gc" removes a run without live rows
         self.store = Path(device.status()["store"])
         self.local = self.store / "index/data.mdb"
         device.stop()
@@ -40,7 +41,7 @@ class Split:
         return self.local.stat().st_size < 4096 < self.file.stat().st_size
 
     def change(self):
-        """Replace the file and free its old blocks.  Return the tree."""
+        """Replace one file and free its old blocks.  Return the tree."""
         write(self.device.path("photo"), random.randbytes(200_000))
         self.device.run("gc", "docs", "--older-than", "0")
         return tree(self.device.dir)
