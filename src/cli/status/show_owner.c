@@ -62,7 +62,7 @@ static void check_doubt(json_t *problems, const json_t *folder)
 	if (!json_is_object(key))
 		return;
 	json_t *p = problem_add(problems, PROBLEM_DOUBTFUL_OWNER_KEY,
-				"%s made the owner key %s, and was %s", field_text(key, "by"),
+				"%s made %s the owner key, and was %s", field_text(key, "by"),
 				field_text(key, "name"),
 				field_flag(key, "retired") ? "removed" : "revoked");
 

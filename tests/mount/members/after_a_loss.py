@@ -86,7 +86,7 @@ def the_admin_has_the_paper(make, asked):
         Terminal(desktop, "revoke", "laptop").answer("y", "y").finish()
     else:
         desktop.run("revoke", "laptop", "--yes")
-        assert f"made the owner key {name_of(paper)}" in desktop.error
+        assert f"made {name_of(paper)} the owner key" in desktop.error
         eventually(lambda: WARNING in problems(nas), what="the warning")
         nas.run("approve", name_of(paper), code=9)
         apply_fix(desktop, problems(desktop)[WARNING]["fixes"][0])
@@ -287,6 +287,30 @@ def the_files_of_a_retired_author_are_not_safe(make):
     laptop.run("retire", "desktop")
     assert laptop.status()["copies_verdict"] == "not_safe"
     assert "1 file" in problems(laptop)["this_device_only"]["text"]
+
+
+@pytest.mark.slow(3)
+def a_keeper_counts_no_cached_copy_of_a_retired_authors_file(make):
+    """Only the laptop knows of its cached copy, so the NAS warns until there is another keeper."""
+    laptop, desktop, nas = make("laptop"), make("desktop"), make("nas")
+    laptop.create()
+    for device in desktop, nas:
+        device.join(laptop.invite())
+    nas.run("keep", "docs", "all")
+    thesis = os.urandom(50_000)
+    write(desktop.path("thesis"), thesis)
+    desktop.await_keeper()
+    desktop.run("wait", "docs", "--copies", "1")
+    eventually(lambda: read(laptop.path("thesis")) == thesis, what="the cached copy")
+    desktop.stop()
+    laptop.run("retire", "desktop", "--force")
+    eventually(lambda: nas.status()["former_members"], what="the retirement")
+    eventually(lambda: laptop.status()["safety"]["safe"], what="the laptop's verdict")
+    nas.run("wait", "--pushed")
+    assert nas.status()["copies_verdict"] == "not_safe"
+    assert "do not report what they have read" in problems(nas)["this_device_only"]["detail"]
+    laptop.run("keep", "docs", "all")
+    eventually(lambda: nas.status()["copies_verdict"] == "safe", what="the second keeper")
 
 
 @pytest.mark.slow(3)

@@ -63,8 +63,25 @@ def the_others_are_warned_unless_she_stays(make, command, stays):
     assert WARNING not in problems(desk)
     assert (WARNING in problems(bob)) != stays
     bob.run("retire", "desk", "--force")
-    assert "made the owner key" in bob.error
+    assert "the owner key, and may have seen its words" in bob.error
     assert "and was removed" in problems(bob)[WARNING]["text"]
+
+
+@pytest.mark.slow(2)
+def a_folders_creator_is_not_said_to_have_made_the_paper(make):
+    desk, laptop = make("desk"), make("laptop")
+    create(desk, "docs")
+    key = name_of(desk.run("recovery", "--print", "--paper"))
+    share(desk, laptop, "docs", "admin")
+    make_own(desk, laptop)
+    eventually(lambda: paper_of(laptop) == key, what="the paper")
+    create(laptop, "pics", "--paper")
+    share(laptop, desk, "pics", "admin")
+    laptop.stop()
+    desk.run("revoke", "laptop", "--yes", "--force")
+    assert f"laptop made {key} the owner key, and may have seen its words" in desk.error
+    assert 'control "pics".' in desk.error
+    assert f"laptop made {key} the owner key" in problems(desk)[WARNING]["text"]
 
 
 @pytest.mark.slow(2)

@@ -195,8 +195,9 @@ static bool settle_owner_key(const json_t *folders, bool can_ask)
 		wording_append(names, "%s\"%s\"", k ? ", " : "",
 			       field_text(json_array_get(folders, k), "name"));
 	(void)snprintf(id, sizeof(id), "id/%.16s", field_text(key, "device"));
-	output_warn("%s made the owner key %s, which cannot be revoked. Anybody who has its words "
-		    "can still read and control %s.",
+	/* The roster shows who has installed the key, but not where its words were made. */
+	output_warn("%s made %s the owner key, and may have seen its words. That key cannot be "
+		    "revoked. Anybody who has its words can still read and control %s.",
 		    field_text(key, "by"), field_text(key, "name"),
 		    names ? json_string_value(names) : "its folders");
 	if (can_ask &&
