@@ -4,22 +4,29 @@
 #include "base/format.h"
 #include "cli/client/client.h"
 #include "cli/term/confirm.h"
-#include <assert.h>
 
 #define SAFE_COPIES 2
 
-enum exits stop_keeping_confirm(uint64_t others, const char *question)
+static void explain(uint64_t copies)
 {
-	const bool stays_safe = others >= SAFE_COPIES;
 	char text[256];
 
-	assert(others > 0);
+	if (copies == 0) {
+		confirm_explain("This device keeps a full copy. No other device has confirmed "
+				"all the files yet.");
+		return;
+	}
 	(void)snprintf(text, sizeof(text),
 		       "This device keeps a full copy. Without it, the files are kept on %s.%s",
-		       format_count(others, "other device", "other devices").text,
-		       stays_safe ? "" : "\nThey are then lost if that device fails.");
+		       format_count(copies, "other device", "other devices").text,
+		       copies >= SAFE_COPIES ? "" : "\nThey are then lost if that device fails.");
 	confirm_explain(text);
-	if (confirm_or(stays_safe, "%s", question))
+}
+
+enum exits stop_keeping_confirm(uint64_t copies, const char *question)
+{
+	explain(copies);
+	if (confirm_or(copies >= SAFE_COPIES, "%s", question))
 		return EXIT_DONE;
 	return client_fail(EXIT_FAILED, "cancelled; nothing was changed");
 }

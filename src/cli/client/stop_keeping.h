@@ -7,10 +7,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Say how many other devices keep the files, which must be at least one, and ask a question.  Enter
- * counts as yes only if there are two.  Returns an error, which is reported, unless the user
- * agrees. */
-enum exits stop_keeping_confirm(uint64_t others, const char *question);
+/* Say how many other devices have confirmed the files, and ask a question.  Enter counts as yes
+ * only if there are two.  Returns an error, which is reported, unless the user agrees. */
+enum exits stop_keeping_confirm(uint64_t copies, const char *question);
 
 /* Run "keep PATH all" or "keep PATH none", but print only errors. */
 enum exits stop_keeping_set(const char *path, bool keeps);

@@ -203,7 +203,7 @@ static enum exits offer_on_demand(const char *path, bool checks, json_t **survey
 	if (!may_stop_keeping(*survey) ||
 	    asprintf(&question, "Store %s on demand instead?", path) < 0)
 		return EXIT_DONE;
-	enum exits x = stop_keeping_confirm(full_copy_keepers(*survey), question);
+	enum exits x = stop_keeping_confirm(full_copy_confirmed(*survey), question);
 
 	if (!x)
 		x = stop_keeping_set(path, false);

@@ -41,8 +41,12 @@ uint64_t full_copy_absent(const json_t *survey)
 uint64_t full_copy_keepers(const json_t *survey)
 {
 	const uint64_t keepers = field_number(survey, "keepers");
-	const uint64_t doubtful =
-		field_number(survey, "keepers_silent") + field_number(survey, "keepers_stopped");
 
-	return keepers - MIN(keepers, doubtful);
+	return keepers - MIN(keepers, field_number(survey, "keepers_silent"));
+}
+
+uint64_t full_copy_confirmed(const json_t *survey)
+{
+	/* Without files, "copies" counts silent keepers too. */
+	return MIN(field_number(survey, "copies"), full_copy_keepers(survey));
 }

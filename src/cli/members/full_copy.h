@@ -11,16 +11,19 @@ struct full_copy {
 	uint64_t bytes; /* that the copy still needs */
 	uint64_t planned_bytes; /* that the other full copies on its disk still need */
 	uint64_t free_bytes, disk_bytes;
-	uint64_t keepers; /* on other devices; 0 if that is unknown */
+	uint64_t keepers; /* confirmed copies on other devices; 0 if that is unknown */
 };
 
 bool full_copy_is_proposed(const struct full_copy *copy);
 
-/* The next three functions read an answer to "survey", which may be NULL.  A sparse file counts by
+/* The next four functions read an answer to "survey", which may be NULL.  A sparse file counts by
  * its data, unless the daemon is older than 0.6.0. */
 uint64_t full_copy_size(const json_t *survey);
 uint64_t full_copy_absent(const json_t *survey);
-/* Count the other keepers that are neither silent nor stopped, as by a failed disk. */
+/* Count the other keepers that are not silent. */
 uint64_t full_copy_keepers(const json_t *survey);
+/* Return the lowest number of those that have confirmed a file.  A default answer relies only on
+ * this number, because a keeper may be full, stopped or still downloading. */
+uint64_t full_copy_confirmed(const json_t *survey);
 
 #endif

@@ -132,7 +132,7 @@ static struct full_copy measure_copy(const json_t *folder, const json_t *survey)
 					  setup_pending_bytes(&disk, field_text(folder, "name")),
 				  .free_bytes = field_number(folder, "store_free"),
 				  .disk_bytes = disk.total_bytes,
-				  .keepers = full_copy_keepers(survey)};
+				  .keepers = full_copy_confirmed(survey)};
 }
 
 bool setup_copy_fits(const char *name)

@@ -91,21 +91,41 @@ def a_dead_disk_counts_in_no_folder(make, writer):
 
 
 @pytest.mark.slow(2)
-def enter_gives_up_no_full_copy_for_a_dead_disk(make):
-    laptop, _, disk = household(make)
+@pytest.mark.parametrize("trouble", ["keeper_stopped", "keeper_full"])
+def enter_gives_up_no_full_copy_for_a_keeper_in_trouble(make, trouble):
+    laptop, nas, disk = household(make)
     desk = make("desk")
     desk.run("join", laptop.invite(), desk.dir, "--keep")
     desk.run("wait", "docs", "--copies", "1")
-    disk.shut_down()
+    if trouble == "keeper_stopped":
+        disk.shut_down()
+    else:
+        nas.run("config", "set", "folder.docs.keep_free", "1G")
     laptop.run("keep", "docs", "all")
-    write(laptop.path("new"), os.urandom(5000))
-    eventually(lambda: "keeper_stopped" in problems(desk), what="the failure")
+    contents = os.urandom(5000)
+    write(laptop.path("new"), contents)
+    eventually(lambda: read(desk.path("new")) == contents, what="the new file")
+    eventually(lambda: trouble in problems(desk), what="the trouble")
     eventually(lambda: desk.json("du", desk.dir)["keepers"] == 2, what="both other keepers")
+    desk.run("wait", "docs", "--copies", "1")
     for command in "evict", "leave":
         terminal = Terminal(desk, command, "docs")
         assert terminal.question().endswith("[y/N] ") and "on 1 other device" in terminal.text
         terminal.answer("").finish(1)
     assert desk.status()["keeps"]
+
+
+@pytest.mark.slow(2)
+def enter_gives_up_no_copy_that_nobody_has_confirmed(make):
+    laptop, nas, _ = household(make)
+    nas.run("config", "set", "folder.docs.keep_free", "1G")
+    laptop.run("keep", "docs", "all")
+    write(laptop.path("new"), os.urandom(5000))
+    await_problem(laptop, "keeper_full", "warning")
+    terminal = Terminal(laptop, "evict", "docs")
+    assert terminal.question().endswith("[y/N] ") and "No other device has" in terminal.text
+    terminal.answer("").finish(1)
+    assert laptop.status()["keeps"]
 
 
 def no_wait_succeeds_without_the_disk(make):

@@ -58,11 +58,26 @@ static void reads_new_and_old_surveys(void **state)
 	assert_int_equal(json_object_set_new(survey, "absent_data", json_integer(0)), 0);
 	assert_int_equal(full_copy_size(survey), 9);
 	assert_int_equal(full_copy_absent(survey), 0);
-	assert_int_equal(json_object_set_new(survey, "keepers_stopped", json_integer(1)), 0);
-	assert_int_equal(full_copy_keepers(survey), 0);
-	assert_int_equal(json_object_set_new(survey, "keepers", json_integer(1)), 0);
-	assert_int_equal(full_copy_keepers(survey), 0);
 	assert_int_equal(full_copy_keepers(NULL), 0);
+}
+
+static void counts_only_confirmed_copies(void **state)
+{
+	static const struct {
+		int keepers, silent, copies;
+		uint64_t confirmed;
+	} rows[] = {{2, 0, 2, 2}, {2, 0, 1, 1}, {2, 0, 0, 0},
+		    {2, 1, 1, 1}, {2, 1, 2, 1}, {1, 2, 1, 0}};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		json_auto_t *survey =
+			json_pack("{s:i, s:i, s:i}", "keepers", rows[i].keepers, "keepers_silent",
+				  rows[i].silent, "copies", rows[i].copies);
+
+		assert_int_equal(full_copy_confirmed(survey), rows[i].confirmed);
+	}
+	assert_int_equal(full_copy_confirmed(NULL), 0);
 }
 
 int main(void)
@@ -70,6 +85,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(follows_the_table),
 		cmocka_unit_test(reads_new_and_old_surveys),
+		cmocka_unit_test(counts_only_confirmed_copies),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -447,7 +447,7 @@ static enum exits stop_keeping_first(const char *folder, bool keep_files, json_t
 			"cannot leave \"%s\": no other device with a full copy "
 			"can confirm it now. Switch one on. To see why, run: peerfs status",
 			folder);
-	x = stop_keeping_confirm(full_copy_keepers(survey), "Give up this full copy, and leave?");
+	x = stop_keeping_confirm(full_copy_confirmed(survey), "Give up this full copy, and leave?");
 	if (!x)
 		x = waiting_for(WAITING_COPIES, folder, 1, UINT64_MAX);
 	if (!x)

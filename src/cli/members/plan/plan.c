@@ -548,7 +548,7 @@ void plan_decide_copy(const struct plan *p, struct plan_folder *f, const json_t 
 	f->size = MIN(full_copy_absent(survey), SIZE_MAX_BYTES);
 	f->has_size = true;
 	f->choice =
-		is_copy_proposed(p, f, full_copy_keepers(survey)) ? SETUP_KEEP : SETUP_ON_DEMAND;
+		is_copy_proposed(p, f, full_copy_confirmed(survey)) ? SETUP_KEEP : SETUP_ON_DEMAND;
 }
 
 /* Return false if a list leaves the full copy of this folder as it is. */

@@ -27,19 +27,6 @@
 
 /* ---- du, holders, why ---- */
 
-/* A distrusted keeper is not counted, because "keepers" leaves it out too. */
-static uint64_t count_stopped_keepers(const struct spot_of *p)
-{
-	uint64_t count = 0;
-
-	for (const struct node_member *m = p->members; m < p->members + p->count; m++) {
-		if (m->self || m->is_distrusted)
-			continue;
-		count += m->store >= STORE_STOPPED;
-	}
-	return count;
-}
-
 /* unchecked is NULL, or as in struct survey.  In that case the keepers check their stores first. */
 static enum exits survey_of(struct asked *a, struct spot_of *p, struct tally_sum *unchecked,
 			    json_t **ret)
@@ -68,7 +55,6 @@ static enum exits survey_of(struct asked *a, struct spot_of *p, struct tally_sum
 	tell_put(o, "type", tell_type(p->s.type));
 	field_set_number(o, "copies_wanted", p->keeping.wanted);
 	field_set_number(o, "keepers_silent", p->keeping.silent);
-	field_set_number(o, "keepers_stopped", count_stopped_keepers(p));
 	*ret = o;
 	return EXIT_DONE;
 }
