@@ -458,7 +458,8 @@ def a_nas_under_systemd_restarts_its_daemon_for_the_disk(make):
     eventually(nas.in_unit, what="the unit")
     desktop.shell("peerfs create pics pics && echo text >pics/f && peerfs invite pics --to nas")
     eventually(lambda: mounted(disk + "/pics"), what="the mount")
-    assert nas.in_unit() and nas.status("pics")["store"] == disk + "/.peerfs-pics"
+    eventually(nas.in_unit, what="the unit")  # It is "activating" until its hook has ended.
+    assert nas.status("pics")["store"] == disk + "/.peerfs-pics"
     eventually(lambda: nas.shell("cat disk/pics/f || :") == "text", what="the file")
     assert nas.status("pics")["keeps"] and nas.shell("cat docs/f") == "text"
 
