@@ -5,6 +5,7 @@ import glob
 import os
 import re
 import subprocess
+import time
 
 import pytest
 
@@ -64,7 +65,12 @@ def refreshed_index_loses(make):
 
 @pytest.mark.slow(2)
 def the_untracked_cache_notices_remote_changes(make):
-    """With core.untrackedCache, git reads a directory only if its times have changed."""
+    """With core.untrackedCache, git reads a directory only if its times have changed.
+
+    It compares whole seconds, and a work tree shows the authors' times.  So it misses a change that
+    was made later in the second of the previous one, and arrives after the directory was read.
+    The manual therefore advises against the setting.
+    """
     a, b = pair(make)
     init(a, "r")
     os.makedirs(a.path("r/d/e"))
@@ -96,6 +102,9 @@ def the_untracked_cache_notices_remote_changes(make):
     # This file arrives late, with a time before the directory's last change.
     with apart(a, b):
         write(a.path("r/d/early"), b"")
+        eventually(lambda: not a.status()["files_unsealed"])
+        second = int(time.time())
+        eventually(lambda: int(time.time()) > second)
         write(b.path("r/d/late"), b"")
         eventually(lambda: directories_read() == 0, what="a cache that git trusts")
         assert untracked() == ["d/late"]
