@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
+# mypy: allow-untyped-calls
 """Measure the worst uncached lookup during each request and command that only reads.
 
 One folder has files with many versions, and another has many files.  Prints lines
