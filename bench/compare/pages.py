@@ -35,7 +35,10 @@ class PromptSyncthing(SyncthingHousehold):
     def wait_for_nas(self, expected: Path, changed: str) -> None:
         def has_arrived() -> bool:
             filecmp.clear_cache()
-            return copy.exists() and filecmp.cmp(copy, expected / changed, shallow=False)
+            try:
+                return filecmp.cmp(copy, expected / changed, shallow=False)
+            except FileNotFoundError:  # Syncthing removes the old file before it renames the new.
+                return False
 
         copy = self.folder(self.nas) / changed
         with self.network.entered():
