@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: MIT
 """Imitate other kernels and file systems with tests/mount/shim.c."""
 
+import contextlib
 import os
 
-from devices import PEERFS
+from devices import PEERFS, eventually, read, write
 
 SHIM = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so")
 NFS, SMB2, FAT, EXFAT = "6969", "fe534d42", "4d44", "2011bab0"
@@ -16,3 +17,20 @@ def imitate(device, **switches):
     device.environ.update({"SHIM_" + name.upper(): value for name, value in switches.items()},
                           LD_PRELOAD=SHIM, ASAN_OPTIONS=sanitizer)
     return device
+
+
+@contextlib.contextmanager
+def slow_save(device, name):
+    """Save a file whose ingestion lasts until the end of the block.  Yields its contents.
+
+    The daemon must have been started with hold_read.
+    """
+    flag = device.environ["SHIM_HOLD_READ"]
+    contents = os.urandom(50000) + flag.encode() + os.urandom(50000)
+    write(flag, b"")
+    try:
+        write(device.path(name), contents)
+        eventually(lambda: b"shim: holding a read" in read(device.log), what="the ingestion")
+        yield contents
+    finally:
+        os.unlink(flag)

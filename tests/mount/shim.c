@@ -10,6 +10,7 @@
  * SHIM_KEEP_NEGATIVE a dentry cannot be expired, as on Linux 6.19 to 7.1
  * SHIM_DROP_STATX    libfuse never answers STATX, as 3.18 built without HAVE_STATX
  * SHIM_SLOW_OPEN     a thread that serves an open is preempted whenever it releases a lock
+ * SHIM_LATE_CLOSE    the daemon learns of each last close this many milliseconds late
  * SHIM_HOLD_NOTIFY   while this file exists, background invalidations of attributes wait
  * SHIM_HOLD_OPEN     while this file exists, the reply to an open with O_RDWR waits
  * SHIM_HOLD_READ     while this file exists, a pread() of data that contains its path waits
@@ -161,7 +162,10 @@ void fuse_session_process_buf(struct fuse_session *session, const struct fuse_bu
 {
 	void (*real)(struct fuse_session *, const struct fuse_buf *) = dlsym(RTLD_NEXT, __func__);
 	const struct fuse_in_header *header = buf->mem;
+	const char *late_ms = getenv("SHIM_LATE_CLOSE");
 
+	if (late_ms && header->opcode == FUSE_RELEASE)
+		usleep((useconds_t)strtoul(late_ms, NULL, 10) * 1000); /* an injected delay */
 	serves_requests = true;
 	preempted = header->opcode == FUSE_OPEN && getenv("SHIM_SLOW_OPEN");
 	if (header->opcode != OPCODE_STATX || !getenv("SHIM_DROP_STATX"))

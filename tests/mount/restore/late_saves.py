@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Commands that go back in time wait for a save that is still being ingested, and only for that."""
 
-import contextlib
 import os
 import shutil
 from concurrent.futures import ThreadPoolExecutor, wait
@@ -9,25 +8,11 @@ from concurrent.futures import ThreadPoolExecutor, wait
 import pytest
 
 from daemons import restart
-from devices import eventually, read, write
+from devices import eventually, read
 from freedesktop import files, meet, put
 from mass_changes import names
 from shifts import HOUR, advance, pair_with_clock
-from shims import SHIM
-
-
-@contextlib.contextmanager
-def slow_save(device, name):
-    """Save a file whose ingestion lasts until the end of the block.  Yields its contents."""
-    flag = device.environ["SHIM_HOLD_READ"]
-    contents = os.urandom(50000) + flag.encode() + os.urandom(50000)
-    write(flag, b"")
-    try:
-        write(device.path(name), contents)
-        eventually(lambda: b"shim: holding a read" in read(device.log), what="the ingestion")
-        yield contents
-    finally:
-        os.unlink(flag)
+from shims import SHIM, slow_save
 
 
 @pytest.fixture

@@ -3,11 +3,14 @@
 
 import base64
 import contextlib
+import functools
 import json
 import os
 import random
 import re
 import subprocess
+import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -249,6 +252,26 @@ def ask(d, **parameters):
     return json.loads(answer[:-1])["parameters"]
 
 
+@contextlib.contextmanager
+def being_appended(path, data):
+    """Append data, and keep rewriting it.  After a pause, it would become a version."""
+    done = threading.Event()
+    with open(path, "r+b", buffering=0) as file, ThreadPoolExecutor() as pool:
+        write_once = functools.partial(os.pwrite, file.fileno(), data, file.seek(0, os.SEEK_END))
+
+        def keep_writing():
+            while not done.wait(0.01):
+                write_once()
+
+        write_once()
+        writer = pool.submit(keep_writing)
+        try:
+            yield
+        finally:
+            done.set()
+        writer.result()
+
+
 def a_side_that_changes_is_refused(make):
     """The result is not stored if a side was saved since it was read, is open, or is claimed."""
     a, b = pair(make)
@@ -264,8 +287,7 @@ def a_side_that_changes_is_refused(make):
         seal(a)
         answer = ask(a, path=copy, versions=versions, text=base64.b64encode(b"old").decode())
         assert answer == {"exit": 8, "text": "a side has changed in the meantime"}, answer
-        with open(a.path(name), "ab", buffering=0) as f:
-            f.write(b"open\n")
+        with being_appended(a.path(name), b"open\n"):
             a.run("resolve", a.path(name), "--merge", code=8)
             assert "being written" in a.error
         seal(a)

@@ -7,6 +7,9 @@
 #define WRITE_BYTES (1u << 20)
 /* The wait for the next block of a fetch, and for a saved file to become a version. */
 #define STORE_WAIT ((struct eventcount_limits){.timeout_ms = 20000, .rest_ms = 20})
+/* The wait for the kernel to report a close.  A file that is really open is refused after it. */
+#define CLOSE_WAIT                                                                                 \
+	((struct eventcount_limits){.timeout_ms = 2000, .rest_ms = 20, .expensive = true})
 
 struct run {
 	struct host *host;
@@ -141,6 +144,33 @@ void plan_runner_run(struct host *h, struct staged_plan *plan)
 {
 	while (plan_runner_step(h, plan))
 		continue;
+}
+
+struct closed_files {
+	struct host *host;
+	int64_t until_ms; /* later saves are not awaited */
+};
+
+static bool are_stored(void *arg)
+{
+	const struct closed_files *files = arg;
+
+	host_lock(files->host);
+	const bool is_ingesting = node_is_ingesting_until(host_node(files->host), files->until_ms);
+
+	host_unlock(files->host);
+	return !is_ingesting;
+}
+
+void plan_runner_retry_after_saves(struct host *h, bool (*attempt)(void *arg), void *arg)
+{
+	if (host_wait(h, CLOSE_WAIT, attempt, arg))
+		return;
+	/* A large file or a slow disk needs longer. */
+	struct closed_files files = {h, host_wall_ms(h)};
+
+	(void)host_wait(h, PLAN_RUNNER_WRITTEN_WAIT, are_stored, &files);
+	(void)attempt(arg);
 }
 
 enum err plan_runner_fetch(struct host *h, struct inode_id file, struct dot version)

@@ -19,6 +19,15 @@ bool plan_runner_step(struct host *h, struct staged_plan *plan);
 /* Run a plan to its end. */
 void plan_runner_run(struct host *h, struct staged_plan *plan);
 
+/*
+ * Call attempt(), and repeat it for a short time while it returns false.  It returns false if it
+ * has changed nothing because a file is being written.
+ *
+ * That file may be closed already: close() returns before the daemon learns of it, and the version
+ * is stored later still.
+ */
+void plan_runner_retry_after_saves(struct host *h, bool (*attempt)(void *arg), void *arg);
+
 /* Store a version's missing blocks durably. */
 enum err plan_runner_fetch(struct host *h, struct inode_id file, struct dot version) MUST_USE;
 

@@ -177,6 +177,12 @@ static json_t *answer_json(const struct job *job)
 	return o;
 }
 
+/* Return true if a plan itself has found a file being written.  An action has waited already. */
+static bool is_refused_as_written(const struct staged_plan *plan, enum err e)
+{
+	return e == ERR_BUSY && !plan->actions.error;
+}
+
 /* ---- one side of a directory ---- */
 
 /* List the first entries that a plan would change. */
@@ -242,6 +248,19 @@ static void note_side(struct job *job, const struct side_plan *plan)
 	note_failure(job, path, resolve_reason_side(&job->reason, plan, absence));
 }
 
+/* Run the job's side plan from its start. */
+static bool try_side(void *arg)
+{
+	struct job *job = arg;
+	struct side_plan *plan = &job->side_plan;
+	const struct side_request request = plan->request;
+
+	side_plan_fini(plan);
+	side_plan_begin(plan, &request);
+	plan_runner_run(job->folder->host, &plan->staged);
+	return plan->has_begun || !is_refused_as_written(&plan->staged, plan->error);
+}
+
 static void resolve_side(struct job *job, struct inode_id dir)
 {
 	const struct request *request = &job->request;
@@ -256,7 +275,7 @@ static void resolve_side(struct job *job, struct inode_id dir)
 						     .is_repeated = request->is_repeated,
 						     .is_dry_run = request->is_dry_run,
 						     .may_undo_later = request->may_undo_later});
-	plan_runner_run(h, &plan->staged);
+	plan_runner_retry_after_saves(h, try_side, job);
 	note_side(job, plan);
 	side_plan_fini(plan);
 }
@@ -301,27 +320,49 @@ static void note_group(struct job *job, const struct resolve_plan *plan)
 	note_if_hidden(job, &g->listed);
 }
 
-static void resolve_group(struct job *job, struct conflict_range group)
+struct group_attempt {
+	struct job *job;
+	struct resolve_request request;
+	bool has_work; /* the job's group plan has run */
+};
+
+static bool try_group(void *arg)
 {
-	const struct resolve_request request = {.set = &job->set,
-						.group = group,
-						.keep = job->request.keep,
-						.is_recursive = job->request.is_recursive,
-						.is_mounted = is_mounted(job),
-						.runs_git = job->request.runs_git};
+	struct group_attempt *attempt = arg;
+	struct job *job = attempt->job;
 	struct resolve_plan *plan = &job->group_plan;
 	struct host *h = job->folder->host;
 
+	if (attempt->has_work)
+		resolve_plan_fini(plan);
 	host_lock(h);
-	const bool has_work = resolve_plan_begin(plan, host_node(h), &request);
-
+	attempt->has_work = resolve_plan_begin(plan, host_node(h), &attempt->request);
 	host_unlock(h);
-	if (has_work) {
-		set_path_of_entry(job, &plan->group.members[0].entry);
-		plan_runner_run(h, &plan->staged);
-		note_group(job, plan);
-	}
-	resolve_plan_fini(plan);
+	if (!attempt->has_work)
+		return true;
+	set_path_of_entry(job, &plan->group.members[0].entry);
+	plan_runner_run(h, &plan->staged);
+	if (plan->group.listed
+		    .repo) /* A failure has marked the repository, and must be reported. */
+		return true;
+	return plan->refusal != RESOLVE_FAILED ||
+	       !is_refused_as_written(&plan->staged, plan->error);
+}
+
+static void resolve_group(struct job *job, struct conflict_range group)
+{
+	struct group_attempt attempt = {.job = job,
+					.request = {.set = &job->set,
+						    .group = group,
+						    .keep = job->request.keep,
+						    .is_recursive = job->request.is_recursive,
+						    .is_mounted = is_mounted(job),
+						    .runs_git = job->request.runs_git}};
+
+	plan_runner_retry_after_saves(job->folder->host, try_group, &attempt);
+	if (attempt.has_work)
+		note_group(job, &job->group_plan);
+	resolve_plan_fini(&job->group_plan);
 }
 
 static void note_repositories(struct job *job)
