@@ -12,9 +12,9 @@ from xml.etree import ElementTree
 from devices import PATIENCE, SOURCE, eventually, write
 
 SAMPLE = '''
-import os, signal, subprocess
+import os, subprocess
 import pytest
-from devices import helper, skip, write
+from devices import freeze, helper, skip, write
 
 @helper
 def mounted(make):
@@ -48,7 +48,7 @@ def sanitizer_reports(make):
 @pytest.mark.time_limit(2)
 def hangs_in_the_mount(make):
     a = mounted(make)
-    os.kill(a.pid(), signal.SIGSTOP)
+    freeze(a.pid())
     write(a.path("f"), b"")
 
 def exits(make):
