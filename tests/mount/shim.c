@@ -13,7 +13,7 @@
  * SHIM_LATE_CLOSE    the daemon learns of each last close this many milliseconds late
  * SHIM_HOLD_NOTIFY   while this file exists, background invalidations of attributes wait
  * SHIM_HOLD_OPEN     while this file exists, the reply to an open with O_RDWR waits
- * SHIM_HOLD_READ     while this file exists, a pread() of data that contains its path waits
+ * SHIM_HOLD_READ     while this file exists, a background pread() of data with its path waits
  * SHIM_FS_TYPE       statfs() returns this hexadecimal type for paths that contain "/foreign"
  * SHIM_NO_FALLOCATE  fallocate() is not supported, as on exFAT
  * SHIM_ZFS           fallocate() allocates nothing, and fstat() does not count new blocks yet
@@ -202,7 +202,7 @@ int fuse_reply_open(fuse_req_t req, const struct fuse_file_info *fi)
 ssize_t pread64(int fd, void *to, size_t len, off64_t offset)
 {
 	ssize_t (*real)(int, void *, size_t, off64_t) = dlsym(RTLD_NEXT, __func__);
-	const char *path = getenv("SHIM_HOLD_READ");
+	const char *path = serves_requests ? NULL : getenv("SHIM_HOLD_READ");
 	const ssize_t result = real(fd, to, len, offset);
 
 	if (path && result > 0 && memmem(to, (size_t)result, path, strlen(path))) {

@@ -140,7 +140,7 @@ static enum err check_put(struct plan_actions *list, struct node *n)
 	struct shown now;
 
 	/* Another device may have made the same restore meanwhile. */
-	if (!view_lookup(node_view(n), at.parent, at.name, &now) &&
+	if (!view_lookup(node_view(n), at.parent, at.name, &now) && !node_is_written(n, now.id) &&
 	    recreate_is_same(node_view(n), &now, &list->source.what)) {
 		list->inode = now.id;
 		list->is_unchanged = true;

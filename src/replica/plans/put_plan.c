@@ -37,6 +37,8 @@ static bool needs_fetch(struct node *n, const struct past_version *version)
 		return false;
 	if (!node_may_write(n)) /* The step will fail anyway. */
 		return false;
+	if (node_is_written(n, version->inode)) /* No version of it stays current. */
+		return true;
 	/* No device drops the blocks of a current version. */
 	if (!view_is_shown(node_view(n), version->inode) ||
 	    view_stat(node_view(n), version->inode, &attr))
@@ -59,8 +61,10 @@ static void add_actions(struct plan_actions *list, struct node *n,
 {
 	struct shown now;
 	const bool exists = !view_lookup(node_view(n), request->at.parent, request->at.name, &now);
+	/* The tree lacks a save until it is a version.  The action waits for that. */
+	const bool replaces_save = exists && !request->is_exclusive && node_is_written(n, now.id);
 
-	if (exists && recreate_is_same(node_view(n), &now, &list->source.what)) {
+	if (exists && !replaces_save && recreate_is_same(node_view(n), &now, &list->source.what)) {
 		list->inode = now.id;
 		list->is_unchanged = true;
 		return;

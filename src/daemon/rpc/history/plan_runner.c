@@ -162,14 +162,18 @@ static bool are_stored(void *arg)
 	return !is_ingesting;
 }
 
+void plan_runner_await_saves(struct host *h)
+{
+	struct closed_files files = {h, host_wall_ms(h)};
+
+	(void)host_wait(h, PLAN_RUNNER_WRITTEN_WAIT, are_stored, &files);
+}
+
 void plan_runner_retry_after_saves(struct host *h, bool (*attempt)(void *arg), void *arg)
 {
 	if (host_wait(h, CLOSE_WAIT, attempt, arg))
 		return;
-	/* A large file or a slow disk needs longer. */
-	struct closed_files files = {h, host_wall_ms(h)};
-
-	(void)host_wait(h, PLAN_RUNNER_WRITTEN_WAIT, are_stored, &files);
+	plan_runner_await_saves(h); /* A large file or a slow disk needs longer. */
 	(void)attempt(arg);
 }
 

@@ -19,6 +19,9 @@ bool plan_runner_step(struct host *h, struct staged_plan *plan);
 /* Run a plan to its end. */
 void plan_runner_run(struct host *h, struct staged_plan *plan);
 
+/* Wait, for a limited time, until the files that have been closed are versions. */
+void plan_runner_await_saves(struct host *h);
+
 /*
  * Call attempt(), and repeat it for a short time while it returns false.  It returns false if it
  * has changed nothing because a file is being written.

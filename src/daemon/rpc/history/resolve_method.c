@@ -400,6 +400,19 @@ static enum err load_set(struct job *job)
 	return e;
 }
 
+/* The plan for a repository reads HEAD, the index and the refs, and sees only their versions. */
+static enum err load_set_after_saves(struct job *job)
+{
+	const enum err e = load_set(job);
+
+	if (e || !job->set.repos)
+		return e;
+	plan_runner_await_saves(job->folder->host);
+	conflict_set_fini(&job->set);
+	job->set = (struct conflict_set){0};
+	return load_set(job);
+}
+
 static enum err select_in_set(struct job *job, const struct conflict_query *query, bool *ret_any)
 {
 	host_lock(job->folder->host);
@@ -534,7 +547,7 @@ static void resolve_in_folder(struct job *job, uint32_t first)
 	job->cx = hosthistory_context(job->folder->host);
 	job->mount_len = (size_t)(rest - path);
 	memcpy(job->path, path, job->mount_len);
-	const enum err e = load_set(job);
+	const enum err e = load_set_after_saves(job);
 
 	if (e) {
 		note_error(job, path, e);
