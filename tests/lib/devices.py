@@ -289,9 +289,9 @@ class Device:
         self.run("pause")
         eventually(lambda: not self.connected(), what="the end of all sessions")
 
-    def await_keeper(self):
-        """Wait for the news that another device is a keeper.  Until then, "wait --copies" fails."""
-        eventually(lambda: self.status()["safety"]["keepers"], what="a keeper")
+    def await_keeper(self, count=1, folder=None):
+        """Wait for the news that other devices are keepers.  Until then, "wait --copies" fails."""
+        eventually(lambda: self.status(folder)["safety"]["keepers"] >= count, what="the keepers")
 
     def settled(self):
         s = self.status()

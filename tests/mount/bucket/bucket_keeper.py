@@ -56,6 +56,7 @@ def members_read_through_the_keeper(make):
         device.configure(read_timeout="120s")
     laptop.join(keeper.invite())
     files |= put(laptop, after=20 * MIB) | put_marked(laptop)
+    laptop.await_keeper()
     laptop.run("wait", "docs", "--copies", "1")
     keeper.upload()
     assert stored(server) >= 41 * MIB
@@ -216,6 +217,7 @@ def a_small_disk_keeps_a_large_folder(make):
     keeper.run("keep", "docs", "all")
     keeper.use(server)
     files = put(laptop, **{f"film{k}": 30 * MIB for k in range(6)})
+    laptop.await_keeper()
     laptop.run("wait", "docs", "--copies", "1")
 
     server.kill()

@@ -240,6 +240,8 @@ def only_the_data_disk_is_left(make):
     page, disk = new.home + "/page", nas.dir + "-disk"
     write(page, a.run("recovery", "--print", "--all").encode())
     nas.run("join", a.run("invite", "--all", "--print"), nas.dir, "--keep", "--store", disk)
+    for folder in "docs", "music":
+        a.await_keeper(folder=folder)
     a.run("wait", "--copies", "1")
     nas.stop()
     new.run("export", disk, new.home + "/out", "--recovery-key", page, code=10)

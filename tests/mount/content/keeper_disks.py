@@ -96,6 +96,7 @@ def enter_gives_up_no_full_copy_for_a_keeper_in_trouble(make, trouble):
     laptop, nas, disk = household(make)
     desk = make("desk")
     desk.run("join", laptop.invite(), desk.dir, "--keep")
+    desk.await_keeper()
     desk.run("wait", "docs", "--copies", "1")
     if trouble == "keeper_stopped":
         disk.shut_down()
@@ -294,6 +295,7 @@ def enough_checked_keepers_need_no_question(make):
     desktop.join(laptop.invite())
     desktop.run("keep", "docs", "all")
     laptop.run("copies", "docs", "2")
+    laptop.await_keeper(2)
     laptop.run("wait", "docs", "--copies", "2")
     nas.stop()
     eventually(lambda: laptop.connected() == desktop.connected() == 1)
@@ -368,6 +370,7 @@ def retiring_checks_the_other_keeper(make):
     old = make("old")
     old.join(laptop.invite())
     old.run("keep", "docs", "all")
+    laptop.await_keeper(2)
     laptop.run("wait", "docs", "--copies", "2")
     laptop.run("evict", laptop.path("photo"))
     os.unlink(pack(disk))

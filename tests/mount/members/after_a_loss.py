@@ -282,6 +282,7 @@ def the_files_of_a_retired_author_are_not_safe(make):
     desktop.join(laptop.invite())
     laptop.run("keep", "docs", "all")
     write(desktop.path("thesis"), os.urandom(50_000))
+    desktop.await_keeper()
     desktop.run("wait", "docs", "--copies", "1")
     desktop.stop()
     laptop.run("retire", "desktop")
@@ -324,6 +325,7 @@ def nothing_relies_on_a_keeper_that_was_revoked_elsewhere(make):
                 "--on-demand")
     path, photo = desktop.dir + "-pics/photo", os.urandom(300_000)
     write(path, photo)
+    desktop.await_keeper(folder="pics")
     desktop.run("wait", "pics", "--copies", "1")
     assert desktop.status("pics")["safety"]["safe"]
     desktop.run("revoke", "laptop", "docs", "--yes")

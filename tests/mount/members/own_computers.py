@@ -158,6 +158,7 @@ def my_revocation_still_counts_after_i_leave_its_folder(make):
     desktop.run("join", laptop.run("invite", "pics", "--print").strip(), desktop.dir + "-pics",
                 "--on-demand")
     write(desktop.dir + "-pics/photo", b"x" * 100000)
+    desktop.await_keeper(folder="pics")
     desktop.run("wait", "pics", "--copies", "1")
     desktop.run("revoke", "laptop", "docs")
     desktop.run("leave", "docs", "--force", "--yes")

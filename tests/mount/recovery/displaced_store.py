@@ -43,6 +43,7 @@ def displaced(make, script):
     write(b.path(".peerfsignore"), b"*.o\n")
     save(b.path("old.o"), b"ignored")
     store, backup = b.status()["store"], b.home + "-backup"
+    b.await_keeper()
     b.run("wait", "docs", "--copies", "1")
     shutil.copytree(store, backup, symlinks=True)
     save(b.path("later"), b"after the backup")
@@ -95,6 +96,7 @@ def a_restore_that_is_cut_off_in_the_mount_can_be_undone(make):
     a.run("keep", "docs", "all")
     data = os.urandom(5000)
     save(b.path("pack"), data)
+    b.await_keeper()
     b.run("wait", "docs", "--copies", "1")
     store, backup = b.status()["store"], b.home + "-backup"
     shutil.copytree(store, backup, symlinks=True)

@@ -57,6 +57,7 @@ def git_status_downloads_and_rewrites_nothing(make):
         git(a.path("r"), "add", ".")
         git(a.path("r"), "commit", "-qm", "first")
     a.run("keep", a.dir, "all")
+    b.await_keeper()
     b.run("wait", "--copies", "1")
     b.run("evict", b.path("r/sub/large"))
     index = read(b.path("r/.git/index"))

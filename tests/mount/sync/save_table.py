@@ -116,6 +116,7 @@ def a_failed_read_of_an_own_evicted_file(make):
     scene = Scene(a, b, "dir")
     for name in ("renamed", "overwritten"):
         write(a.path("dir", name), name.encode() * 500)
+    a.await_keeper()
     a.run("wait", "--copies", "1")
     a.run("evict", a.path("dir"))
     a.run("pause")

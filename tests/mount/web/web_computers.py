@@ -80,6 +80,8 @@ def share(make, folders, *others):
     for device in devices:
         device.run("join", "--file", "-", device.dir, "--keep",
                    typed=desktop.run("invite", "--all", "--print"))
+    for folder in desktop.json("status")["folders"]:
+        desktop.await_keeper(len(devices), folder["name"])
     desktop.run("wait", "--copies", str(len(devices)))
     return desktop, *devices
 

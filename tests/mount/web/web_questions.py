@@ -384,6 +384,7 @@ def leaving_by_force_names_every_loss(make):
             reply(server, job, 'Leave "docs"?', False)
     a.run("role", "beta", "admin")
     b.run("keep", "docs", "all")
+    a.await_keeper()
     a.run("wait", "docs", "--copies", "1")
     assert named(asked(a)) == losses[1::2]
 
