@@ -89,6 +89,18 @@ static bool is_barred(struct loop *l, const struct folder *f, const struct devic
 	return conduct_is_barred(&c, clock_usec());
 }
 
+static bool admits_while_joining(struct loop *l, struct folder *f, const struct device_id *who,
+				 bool joining)
+{
+	if (!device_equal(&f->admin, who))
+		return false;
+	if (joining)
+		return true;
+	/* The inviter dials a member by itself.  That session would replace this device's own dial,
+	 * and never carry its request to join again. */
+	return !is_member(f, &l->c.device->pub);
+}
+
 static bool on_authorise(void *arg, uint32_t no, const struct device_id *who, bool joining)
 {
 	struct loop *l = arg;
@@ -98,7 +110,7 @@ static bool on_authorise(void *arg, uint32_t no, const struct device_id *who, bo
 	if (!f)
 		return false;
 	const bool ok = host_joining(f->host, secret)
-				? device_equal(&f->admin, who)
+				? admits_while_joining(l, f, who, joining)
 				: (joining || is_or_was_member(f, who)) && !is_barred(l, f, who);
 
 	loop_put(l, f);
