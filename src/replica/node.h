@@ -253,7 +253,9 @@ enum removal node_own_removal(struct node *n, struct bytes notice);
 bool node_is_written(struct node *n, struct inode_id inode);
 /* Return true if a committed draft of a file will soon be a version. */
 bool node_is_ingesting(struct node *n, struct inode_id inode);
-/* Return true if that is so, and the file has not changed after a time. */
+/* Return true if that is so for an open file, and EV_COPY cannot share its blocks until then. */
+bool node_copy_awaits_version(struct node *n, struct inode_id inode, uint64_t file);
+/* Return true if node_is_ingesting() is, and the file has not changed after a time. */
 bool node_is_ingesting_save(struct node *n, struct inode_id inode, int64_t until_ms);
 /* Return true if node_is_ingesting_save() is true for any file. */
 bool node_is_ingesting_until(struct node *n, int64_t until_ms);

@@ -10,6 +10,7 @@
  * SHIM_KEEP_NEGATIVE a dentry cannot be expired, as on Linux 6.19 to 7.1
  * SHIM_DROP_STATX    libfuse never answers STATX, as 3.18 built without HAVE_STATX
  * SHIM_SLOW_OPEN     a thread that serves an open is preempted whenever it releases a lock
+ * SHIM_SLOW_WORKERS  so is each thread that serves no requests
  * SHIM_LATE_CLOSE    the daemon learns of each last close this many milliseconds late
  * SHIM_HOLD_NOTIFY   while this file exists, background invalidations of attributes wait
  * SHIM_HOLD_OPEN     while this file exists, the reply to an open with O_RDWR waits
@@ -153,7 +154,7 @@ int pthread_mutex_unlock(pthread_mutex_t *mutex)
 	if (!real)
 		real = dlsym(RTLD_NEXT, __func__);
 	const int result = real(mutex);
-	if (preempted)
+	if (preempted || (!serves_requests && getenv("SHIM_SLOW_WORKERS")))
 		usleep(1000); /* an injected delay */
 	return result;
 }

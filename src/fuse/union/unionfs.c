@@ -7,6 +7,7 @@
  */
 #include "fuse/union/unionfs.h"
 #include "folder/hostseek.h"
+#include "folder/hostsleep.h"
 #include "folder/hostspace.h"
 #include "fuse/union/cross.h"
 #include "fuse/union/relocate.h"
@@ -303,11 +304,37 @@ enum err unionfs_import(struct unionfs *u, struct nodes_file to, struct bytes pa
 	return host_import(u->host, to.file, size);
 }
 
+#define SOURCE_WAIT ((struct eventcount_limits){.timeout_ms = 5000, .rest_ms = 1})
+
+struct copy_source {
+	struct host *host;
+	struct inode_id inode;
+	uint64_t file;
+};
+
+static bool is_source_ready(void *arg)
+{
+	const struct copy_source *s = arg;
+
+	host_lock(s->host);
+	const bool must_wait = node_copy_awaits_version(host_node(s->host), s->inode, s->file);
+
+	host_unlock(s->host);
+	return !must_wait;
+}
+
 enum err unionfs_copy(struct unionfs *u, struct inode_id from, struct inode_id to, struct event *ev)
 {
 	struct host *host = trees_host(u->trees, to);
 
-	return host == trees_host(u->trees, from) ? unionfs_step(u, to, ev) : fail(ERR_NOTSUP);
+	if (host != trees_host(u->trees, from))
+		return fail(ERR_NOTSUP);
+	/* The source may be a new copy of an absent file.  Reading its bytes would need the
+	 * network, and its version comes sooner. */
+	if (host == u->host)
+		(void)hostsleep_wait(host, SOURCE_WAIT, is_source_ready,
+				     &(struct copy_source){host, from, ev->copy.from});
+	return unionfs_step(u, to, ev);
 }
 
 enum err unionfs_reserve(struct unionfs *u, struct nodes_file f, uint64_t off, uint64_t len)

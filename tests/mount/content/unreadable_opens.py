@@ -11,8 +11,9 @@ import zipfile
 
 import pytest
 
-from daemons import sync
+from daemons import restart, sync
 from devices import PATIENCE, eventually, freeze, helper, pair, read, skip, write
+from shims import imitate
 
 pytestmark = pytest.mark.devices
 MIB = 1 << 20
@@ -111,8 +112,12 @@ def the_next_backup_at_home_is_complete(make):
     assert back_up_and_restore("home") == files | own
 
 
-def work_that_needs_no_bytes_goes_on(make):
+@pytest.mark.parametrize("is_busy", [False, True])
+def work_that_needs_no_bytes_goes_on(make, is_busy):
+    """On a busy computer, a copy is not a version yet when it is copied again."""
     desk, laptop, files = away(make)
+    if is_busy:
+        restart(imitate(laptop, slow_workers="1"))
     first, second = NAMES
     write(laptop.home + "/" + second, b"newer")
     assert shell(laptop, f'rsync "$1/{second}" . && cp {first} copy && mv {first} moved && '

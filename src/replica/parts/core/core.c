@@ -59,6 +59,11 @@ bool node_is_ingesting(struct node *n, struct inode_id inode)
 	return draft && !work_is_stalled(draft);
 }
 
+bool node_copy_awaits_version(struct node *n, struct inode_id inode, uint64_t file)
+{
+	return node_is_ingesting(n, inode) && content_is_outdated(n->content, file);
+}
+
 bool node_is_ingesting_save(struct node *n, struct inode_id inode, int64_t until_ms)
 {
 	return barrier_is_ingesting_file(n->content, inode, until_ms);
