@@ -81,8 +81,12 @@ class Scene:
     def edit(self, contents=THEIRS, name="doc"):
         """Let b write a file, and wait until a shows that version."""
         self.sync()
-        write(path := self.b.path(self.name, name), contents)
+        write(self.b.path(self.name, name), contents)
         self.b.run("wait", "--pushed")
+        self.await_same_time(name)
+
+    def await_same_time(self, name):
+        path = self.b.path(self.name, name)
         eventually(lambda: os.stat(f"{self.dir}/{name}").st_mtime_ns == os.stat(path).st_mtime_ns)
 
     def shell(self, script):
@@ -168,6 +172,7 @@ def rewrite_in_turns(name, *first):
             for line in first:
                 run(line)
             for _ in range(5):
+                scene.await_same_time(name)  # or b's kernel may still open the previous version
                 scene.edit(name=name)
                 run(f"replace(str(os.urandom(8)), {name!r})")
     return row
@@ -272,7 +277,9 @@ KEPT_EDITS = {
     "another-worker": (story("worker('load()')", edit, """worker("replace('mine')")"""), 1),
     "state-with-a-visible-name": (rewrite_in_turns("doc", "load()"), 3),
     "formatter": (story("load()", edit, reformat, "overwrite('mine')"), 1),
-    "autosaves": (story("load()", edit, "for n in range(9): overwrite(str(n)); replace(str(-n))",
+    # The first save must be a version.  Until then, a save by rename still meets the edit of b.
+    "autosaves": (story("load()", edit, "overwrite('first')", Scene.sync,
+                        "for n in range(9): replace(str(-n)); overwrite(str(n))",
                         restart, "os.unlink('doc'); overwrite('a')", "replace('b')"), 1),
     "ignored-temporary-file": (ignored_temporary_file, 1),
 }
