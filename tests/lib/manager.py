@@ -13,7 +13,7 @@ import socket
 import subprocess
 import sys
 
-from devices import PATIENCE, PEERFS, Device
+from devices import PATIENCE, PEERFS, Device, eventually, freeze, thread_states
 
 
 class Manager:
@@ -50,6 +50,22 @@ class Manager:
             self.hear()
 
     def kill(self):
+        """Kill the daemon at a moment when none of its threads is blocked in the kernel.
+
+        Such a thread may wait for a program that waits for the daemon.  The daemon could then not
+        exit, and only aborting the mount would help: see peerfsd(8).
+        """
+        def is_stopped():
+            freeze(self.process)
+            try:
+                if thread_states(self.process) == {"T"}:
+                    return True
+            except OSError:  # A thread has just ended.
+                pass
+            os.kill(self.process, signal.SIGCONT)
+            return False
+
+        eventually(is_stopped, what="a moment to kill the daemon")
         os.kill(self.process, signal.SIGKILL)
         os.waitpid(self.process, 0)
         self.process = None
