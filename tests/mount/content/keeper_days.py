@@ -8,7 +8,7 @@ import signal
 import pytest
 
 from buckets import disk_usage
-from devices import PEERFS, eventually, helper, read, same, skip, write
+from devices import PEERFS, eventually, freeze, helper, read, same, skip, write
 from disks import Disk
 from findings import await_problem
 from household.clock import DAY, Clock
@@ -79,7 +79,7 @@ def a_hanging_disk_does_not_count(make):
         clock.jump_while_busy(16)
         return not desk.status()["safety"]["safe"]
 
-    os.kill(disk.server, signal.SIGSTOP)
+    freeze(disk.server)
     try:
         clock.jump_while_busy(DAY)
         eventually(is_unsafe, what="the keeper's report")

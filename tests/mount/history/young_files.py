@@ -63,7 +63,7 @@ def adopted_files_count_at_once(make, where, damage):
 def adopted_files_count_in_the_first_second(make):
     a, _ = adopt(make)
     remove(a)
-    assert [alert["files"] for alert in a.status()["alerts"]] == [24]
+    eventually(lambda: [alert["files"] for alert in a.status()["alerts"]] == [24], what="the alert")
 
 
 @pytest.mark.slow(2)

@@ -8,7 +8,6 @@ import subprocess
 import pytest
 
 from adopting import put
-from daemons import restart
 from devices import FULL, eventually, pair, read, write
 from released import Released060
 from reports import is_ignored
@@ -178,9 +177,11 @@ def a_plan_ends_when_others_change_the_rules(make, changed):
 
 def change_while_unmounted(a, b, files):
     """Let b learn of new files without their contents, and mount it offline."""
+    ends = b.log_text().count("unmounted from")
     b.run("umount", b.dir)
-    restart(b)  # The thread that fetches rules ends a little after the mount.
-    eventually(lambda: a.connected() and b.connected(), what="the connection")
+    # The thread that fetches rules ends after this message.  A new setting waits for that.
+    eventually(lambda: b.log_text().count("unmounted from") > ends, what="the end of the mount")
+    b.run("config", "set", "folder.docs.working_set", "0")
     put(a.dir, files)
     a.run("wait", "--pushed")
     a.stop()

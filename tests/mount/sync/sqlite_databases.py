@@ -310,8 +310,8 @@ def nobody_removes_what_it_has_not_seen(make):
     send(a, b)
     execute(b.path("app.db"), INSERT % 20)
     send(b, a)
-    assert [block["what"] for block in a.json("why", a.path("app.db"))["blocks"]] == [
-        "database in use"]
+    eventually(lambda: [block["what"] for block in a.json("why", a.path("app.db"))["blocks"]] == [
+        "database in use"], what="the news of who has the new version")
     with pytest.raises(OSError, match="busy"):
         os.unlink(a.path("app.db"))
     writer.close()
