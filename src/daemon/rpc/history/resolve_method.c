@@ -342,8 +342,8 @@ static bool try_group(void *arg)
 		return true;
 	set_path_of_entry(job, &plan->group.members[0].entry);
 	plan_runner_run(h, &plan->staged);
-	if (plan->group.listed
-		    .repo) /* A failure has marked the repository, and must be reported. */
+	/* A failure has marked its repository, so another attempt would find no work. */
+	if (plan->group.listed.repo)
 		return true;
 	return plan->refusal != RESOLVE_FAILED ||
 	       !is_refused_as_written(&plan->staged, plan->error);
