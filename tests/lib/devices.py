@@ -289,6 +289,11 @@ class Device:
         self.run("pause")
         eventually(lambda: not self.connected(), what="the end of all sessions")
 
+    def run_umount(self):
+        """Run "peerfs umount", and wait until the daemon has noticed the end of the mount."""
+        self.run("umount", self.folder_name)
+        eventually(lambda: not self.status().get("mount"), what="the end of the mount")
+
     def await_keeper(self, count=1, folder=None):
         """Wait for the news that other devices are keepers.  Until then, "wait --copies" fails."""
         eventually(lambda: self.status(folder)["safety"]["keepers"] >= count, what="the keepers")

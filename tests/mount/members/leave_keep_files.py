@@ -39,7 +39,7 @@ def one_after_the_other(make):
     tree = describe(a.dir)
     a.run("keep", "docs", "all")
     a.run("recovery", "--print", "docs")  # a recovery key is not another member
-    a.run("umount", "docs")
+    a.run_umount()
     a.run(*LEAVE)
     assert_has_left(a, tree)
     assert os.stat(a.path("sparse")).st_blocks * 512 < 1 << 20

@@ -368,7 +368,7 @@ def the_printed_command_works_for_any_name(make):
 def merging_needs_no_mount(make):
     a, b = pair(make)
     diverge(a, b, {"f": (LINES, TOP, BOTTOM)})
-    b.run("umount", b.dir)
+    b.run_umount()
     assert "It can be merged: peerfs resolve docs/f --merge" in b.run("conflicts")
     b.run("resolve", "docs/f", "--merge")
     eventually(lambda: read(a.path("f")) == BOTH, what="the merge")
