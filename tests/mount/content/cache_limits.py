@@ -9,6 +9,7 @@ import pytest
 import keeping
 from devices import eventually, pair, read, write
 from keeping import publish
+from reports import is_ignored
 from small_disks import fill, free_bytes, small_store
 
 pytestmark = pytest.mark.devices
@@ -72,7 +73,11 @@ def pins_exceed_the_cache_and_reads_are_streamed(make):
     assert read(b.path("other")) == files["other"]
     assert keeping.local(b, "other") == 0 and keeping.local(b, "pinned") == 3 * MIB
     write(a.path(".peerfsignore"), b"#" + b"-" * 3000 + b"\n*.tmp\n")
-    eventually(lambda: keeping.local(b, ".peerfsignore") > 3000, what="the ignore rules")
+    # The full cache soon evicts their blocks again, so the store keeps the text.
+    kept = b.status()["store"] + "/rules"
+    eventually(lambda: read(kept) == read(a.path(".peerfsignore")), what="the ignore rules")
+    write(b.path("new.tmp"), b"")
+    assert is_ignored(b, "new.tmp")
 
 
 def a_full_disk_stops_pins_but_not_reads(make):
