@@ -107,7 +107,7 @@ def pytest_itemcollected(item):
     parameters = item.callspec.params.values() if hasattr(item, "callspec") else ()
     releases = (released.versions_among(parameters)
                 or released.versions_among(globals_used(item.function)))
-    # CI also builds 0.3.0 to 0.6.0, for the rules about a member that lacks a later feature.
+    # CI also builds 0.3.0 to 0.7.0, for the rules about a member that lacks a later feature.
     if releases & {released.Released.version, released.Released020.version}:
         item.add_marker("old_release")
     if not releases and is_basic(item):

@@ -85,6 +85,12 @@ class Released070(Released):
     version, build = "0.7.0", find_build("PEERFS_RELEASED_070", "0.7.0")
 
 
+class Released080(Released):
+    """A device with 0.8.0."""
+
+    version, build = "0.8.0", find_build("PEERFS_RELEASED_080", "0.8.0")
+
+
 def versions_among(values):
     """Return the versions of the classes of released devices among some values."""
     return {v.version for v in values if isinstance(v, type) and issubclass(v, Released)}

@@ -13,7 +13,7 @@ import pytest
 from contract import Observer, json_facts, load_recordings
 from contract_scenario import ATTRIBUTES, EXEMPT_COMMANDS, EXEMPT_OPERATIONS, Scenario
 from devices import PEERFS, SOURCE, read, skip
-from released import Released040, Released050, Released060, Released070
+from released import Released040, Released050, Released060, Released070, Released080
 
 # A recorded result that was wrong: (step, the recorded fact, the fact that replaces it).
 # NEWS lists each as a corrected result.
@@ -62,17 +62,17 @@ def answers_match_the_recordings(make):
 
 
 @pytest.mark.slow(20)
-@pytest.mark.parametrize("release", [Released070,
-                                     pytest.param(Released040, marks=pytest.mark.old_release),
-                                     pytest.param(Released050, marks=pytest.mark.old_release),
-                                     pytest.param(Released060, marks=pytest.mark.old_release)])
+@pytest.mark.parametrize("release", [
+    Released080, *(pytest.param(release, marks=pytest.mark.old_release)
+                   for release in (Released040, Released050, Released060, Released070))])
 def the_released_command_works_with_this_daemon(make, release):
     """The command uses the control methods as they were released."""
     class Mixed(release):
         def install(self, build):
             super().install(os.path.dirname(PEERFS))
             shutil.copy(os.path.join(build, "peerfs"), self.program)
-            if release is Released070:  # Its status offers the DHT only if this is installed.
+            # Their status offers the DHT only if this is installed.
+            if release in (Released070, Released080):
                 shutil.copy(os.path.join(os.path.dirname(PEERFS), "peerfs-reach"), self.programs)
 
     recorded = load_recordings(release.version)

@@ -19,6 +19,7 @@ USUAL_CELLS = """
     enough-enough-from_0.5.0 small-enough-from_0.6.0 enough-small-quiet small-roomy-reading
     enough-enough-films_at_once roomy-enough-films_slowly
     tight-enough-grown_offer roomy-roomy-deleted_at_once enough-enough-from_0.7.0
+    enough-roomy-from_0.8.0
 """.split()
 
 

@@ -13,13 +13,14 @@ from buckets import MIB, Keeper, check_files, put, start_server
 from busy_programs import go_on_over, works
 from devices import eventually, same, tree, write
 from git_workload import apart
-from released import Released020, Released030, Released040, Released050, Released060, Released070
+from released import (Released020, Released030, Released040, Released050, Released060, Released070,
+                      Released080)
 
 pytestmark = [pytest.mark.devices, pytest.mark.slow(10)]
 each_release = pytest.mark.parametrize("release", [
     Released020, *(pytest.param(release, marks=pytest.mark.old_release)
-                   for release in (Released030, Released040, Released050, Released060)),
-    Released070])
+                   for release in (Released030, Released040, Released050, Released060, Released070)),
+    Released080])
 
 
 def daemon_version(device):
