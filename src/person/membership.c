@@ -13,7 +13,8 @@ static int compare_devices(const void *a, const void *b)
 	return memcmp(a, b, sizeof(struct device_id));
 }
 
-static void *find(const struct device_id *device, const void *sorted, size_t count, size_t size)
+static const void *find(const struct device_id *device, const void *sorted, size_t count,
+			size_t size)
 {
 	return count ? bsearch(device, sorted, count, size, compare_devices) : NULL;
 }

@@ -120,7 +120,7 @@ static int start(void **state)
 	return (int)x;
 }
 
-static int stop(void **state)
+static int tear_down(void **state)
 {
 	http_stop(*state);
 	return 0;
@@ -135,5 +135,5 @@ int main(void)
 		cmocka_unit_test(test_port_in_use),
 	};
 
-	return cmocka_run_group_tests(tests, start, stop);
+	return cmocka_run_group_tests(tests, start, tear_down);
 }

@@ -147,7 +147,7 @@ static int start_connected(void **state)
 	return 0;
 }
 
-static int stop(void **state)
+static int tear_down(void **state)
 {
 	(void)state;
 	tunnel_free(world.tunnels[CLIENT], world.now);
@@ -403,7 +403,7 @@ static void test_another_key_gets_no_tunnel(void **state)
 
 int main(void)
 {
-#define CONNECTED(test) cmocka_unit_test_setup_teardown(test, start_connected, stop)
+#define CONNECTED(test) cmocka_unit_test_setup_teardown(test, start_connected, tear_down)
 	const struct CMUnitTest tests[] = {
 		CONNECTED(test_streams_survive_loss_and_end_in_order),
 		CONNECTED(test_closed_streams_make_room_for_new_ones),
@@ -413,7 +413,7 @@ int main(void)
 		CONNECTED(test_an_idle_tunnel_is_cheap_and_survives_a_short_outage),
 		CONNECTED(test_doubt_ends_only_a_dead_tunnel),
 		CONNECTED(test_a_draining_tunnel_refuses_streams_and_ends_after_ours),
-		cmocka_unit_test_setup_teardown(test_another_key_gets_no_tunnel, start, stop)};
+		cmocka_unit_test_setup_teardown(test_another_key_gets_no_tunnel, start, tear_down)};
 
 	for (size_t i = 0; i < sizeof(pattern); i++)
 		pattern[i] = (uint8_t)(i % 251);

@@ -27,7 +27,7 @@ static void expect_address(struct s3_route r, const struct s3_settings *s, const
 	wr_bytes(&text, bytes_text(host));
 	s3_route_path(&r, s, "a", &text);
 	wr_u8(&text, 0);
-	assert_string_equal(text.at, expected);
+	assert_string_equal((const char *)text.at, expected);
 	wr_fini(&text);
 }
 

@@ -55,7 +55,7 @@ static void test_encoding(void **state)
 	sigv4_encode(&out, BYTES_OF("aZ9-._~/ +*\xc3\xa9"), true);
 	sigv4_encode(&out, bytes_text("/="), false);
 	wr_u8(&out, 0);
-	assert_string_equal(out.at, "aZ9-._~/%20%2B%2A%C3%A9%00%2F%3D");
+	assert_string_equal((const char *)out.at, "aZ9-._~/%20%2B%2A%C3%A9%00%2F%3D");
 	wr_fini(&out);
 }
 

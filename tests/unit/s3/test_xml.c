@@ -25,7 +25,7 @@ static void expect(const char *document, const char *expected)
 	assert_int_equal(xml_read(bytes_text(document), "r", collect, &seen), expected != NULL);
 	wr_u8(&seen, 0);
 	if (expected)
-		assert_string_equal(seen.at, expected);
+		assert_string_equal((const char *)seen.at, expected);
 	wr_fini(&seen);
 }
 

@@ -118,7 +118,7 @@ static void start(void)
 	OK(index_start(x));
 }
 
-static void stop(void)
+static void close_index(void)
 {
 	index_close(x);
 	x = NULL;
@@ -304,7 +304,7 @@ static void test_same_as_a_map(void **state)
 		} else if (choice == 6) {
 			OK(index_compact(x, true));
 		} else if (choice == 7) {
-			stop();
+			close_index();
 			start();
 		}
 		OK(compare_all());
@@ -335,7 +335,7 @@ static void test_rows_change_during_a_merge(void **state)
 	(void)sem_post(&resumed);
 	assert_int_equal(pthread_join(thread, NULL), 0);
 	OK(e);
-	stop();
+	close_index();
 	start();
 	OK(compare_all());
 	OK(compare_get(BYTES_OF(deleted.b)));
@@ -401,7 +401,7 @@ static void test_an_older_index_is_converted(void **state)
 	lock(&node_lock);
 	index_at(x, 7, 8);
 	unlock(&node_lock);
-	stop();
+	close_index();
 	remove_list();
 	const uint64_t before = lmdb_bytes();
 
@@ -411,7 +411,7 @@ static void test_an_older_index_is_converted(void **state)
 	while (lmdb_bytes() > before / 4)
 		OK(index_flush(x));
 	assert_in_range(count_runs(NULL), RUNSET_PARTS * 3 / 4, RUNSET_PARTS);
-	stop();
+	close_index();
 	start();
 	index_position(x, &journal, &pack);
 	assert_true(journal == 7 && pack == 8);
@@ -531,7 +531,7 @@ static void expect_damage(void)
 	if (!e)
 		e = compare_all();
 	assert_int_equal(e, ERR_DAMAGED);
-	stop();
+	close_index();
 	assert_false(aside_has(dir, "data.mdb"));
 	assert_int_equal(rename(saved.text, data.text), 0);
 }
@@ -553,7 +553,7 @@ static void test_all_damage_is_reported(void **state)
 	(void)state;
 	put_many(9, 1, 1000); /* in two blocks */
 	OK(index_merge(x));
-	stop();
+	close_index();
 	assert_int_equal(count_runs(&run), 1);
 	auto_fd fd = open(run.text, O_RDWR | O_CLOEXEC);
 
@@ -565,7 +565,7 @@ static void test_all_damage_is_reported(void **state)
 	}
 	start();
 	OK(compare_all());
-	stop();
+	close_index();
 	for (; size > 0; size = size > 200 ? size / 2 : size - 1) {
 		assert_int_equal(ftruncate(fd, (off_t)size - 1), 0);
 		expect_damage();
@@ -579,7 +579,7 @@ static void test_a_missing_list_is_damage(void **state)
 	(void)state;
 	put_many(10, 1, 20);
 	OK(index_merge(x));
-	stop();
+	close_index();
 	remove_list();
 	expect_damage();
 }
@@ -596,7 +596,7 @@ static void test_an_older_run_is_damage(void **state)
 	assert_int_equal(link(run.text, aside_join(&older, dir, "older")), 0);
 	put_many(10, 1, 20);
 	OK(index_merge(x));
-	stop();
+	close_index();
 	assert_int_equal(count_runs(&run), 1);
 	assert_int_equal(rename(older.text, run.text), 0);
 	expect_damage();
@@ -616,7 +616,7 @@ static void test_a_merge_does_not_copy_damage(void **state)
 	assert_int_equal(index_merge(x), ERR_IO);
 	assert_int_equal(index_error(x), ERR_DAMAGED);
 	assert_false(aside_has(dir, "data.mdb"));
-	stop();
+	close_index();
 	start();
 	assert_int_equal(count_runs(NULL), 0);
 }
@@ -663,7 +663,7 @@ static int teardown(void **state)
 	is_disk_full = is_disk_slow = loses_commit_result = false;
 	if (has_lock) /* An assertion has failed. */
 		unlock(&node_lock);
-	stop();
+	close_index();
 	kv_free_map(model);
 	return 0;
 }

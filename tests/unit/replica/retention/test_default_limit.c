@@ -100,7 +100,7 @@ static int start(void **state)
 	return 0;
 }
 
-static int stop(void **state)
+static int tear_down(void **state)
 {
 	(void)state;
 	pair_fini(&p);
@@ -392,7 +392,7 @@ static void a_cache_that_cannot_evict_promises_nothing(void **state)
 		assert_int_equal(pair_close(laptop, handles[k], false), ERR_OK);
 }
 
-#define CASE(name) cmocka_unit_test_setup_teardown(name, start, stop)
+#define CASE(name) cmocka_unit_test_setup_teardown(name, start, tear_down)
 
 int main(void)
 {
