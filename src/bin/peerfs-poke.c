@@ -37,6 +37,9 @@
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
 
+#ifndef LANDLOCK_ACCESS_FS_REFER
+#define LANDLOCK_ACCESS_FS_REFER (UINT64_C(1) << 13) /* in the headers since Linux 5.19 */
+#endif
 #ifndef STATX_MNT_ID_UNIQUE
 #define STATX_MNT_ID_UNIQUE 0x4000U /* newer than our headers: a number never given again */
 #endif

@@ -10,6 +10,11 @@
 #include "base/advice.h"
 #include "mount/abandon.h"
 #include "mount/remount.h"
+#include <linux/magic.h>
+
+#ifndef FUSE_SUPER_MAGIC
+#define FUSE_SUPER_MAGIC 0x65735546 /* in the headers since Linux 5.17 */
+#endif
 
 struct attach_options {
 	bool allow_other; /* needs root, or user_allow_other in fuse.conf */
