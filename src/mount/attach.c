@@ -157,9 +157,11 @@ enum err mount_diagnose_system(const struct attach_options *o, struct advice *re
 		(void)snprintf(cause, sizeof(cause), "cannot open /dev/fuse: %s", strerror(errno));
 		return needs_root(ret, ERR_REFUSED, cause, "chmod 666 /dev/fuse");
 	}
-	if (!in_path("fusermount3"))
-		return needs_root(ret, ERR_NOENT, "cannot mount: fusermount3 is not installed",
-				  "apt-get install fuse3");
+	if (!in_path("fusermount3")) {
+		*ret = (struct advice){.cause = "cannot mount: fusermount3 is not installed",
+				       .detail = "Install the package fuse3."};
+		return fail(ERR_NOENT);
+	}
 	if (o->allow_other && !conf_allows_others())
 		return needs_root(
 			ret, ERR_PERM,
@@ -324,7 +326,7 @@ static enum err run_fusermount(const char *dir, bool lazy, const struct text *t)
 	const int code = program_run(argv, NULL, NULL, said, sizeof(said));
 
 	if (code < 0)
-		return say(t, ERR_NOENT, "%s. Run as root: apt-get install fuse3", said);
+		return say(t, ERR_NOENT, "%s. Install the package fuse3.", said);
 	if (code == 0)
 		return ERR_OK;
 	if (strstr(said, "busy"))

@@ -85,8 +85,8 @@ enum exits notifier_init(struct notifier *n, const char *program)
 	if (program_find("notify-send", n->program))
 		return EXIT_DONE;
 	return client_fail(EXIT_FAILED,
-			   "cannot send notifications: notify-send is not installed. On Debian, "
-			   "run: apt install libnotify-bin");
+			   "cannot send notifications: notify-send is not installed. Install the "
+			   "package libnotify (Debian and Ubuntu: libnotify-bin).");
 }
 
 static unsigned lines_max(const struct notifier *n)

@@ -47,7 +47,8 @@ def fuse_and_its_permissions(make):
     shutil.copyfile("/usr/bin/fusermount3", "/run/fusermount3")
     os.chmod("/run/fusermount3", 0o777)
     sh("mount", "--bind", "/run/fusermount3", "/usr/bin/fusermount3")
-    assert "chmod" not in examine(user)["fuse"]["fixes"][0]["command"]
+    finding = examine(user)["fuse"]
+    assert finding["detail"] == "Reinstall the package fuse3." and not finding["fixes"]
     os.chmod("/run/fusermount3", 0o755)
     assert "not setuid root" in cure(user, "fuse", "error")["text"]
 
