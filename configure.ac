@@ -6,6 +6,18 @@ AC_CONFIG_AUX_DIR([build-aux])
 AM_INIT_AUTOMAKE([1.16 foreign subdir-objects dist-xz no-dist-gzip])
 AM_SILENT_RULES([yes])
 AC_CONFIG_MACRO_DIR([m4])
+
+# PEERFS_ADVICE(GROUPS): set $advice to the command that installs the missing packages, if any.
+# A library that is installed but too old has no such command.
+AC_DEFUN([PEERFS_ADVICE], [advice=$("$srcdir/scripts/packages" $1)
+advice=${advice:+"
+  To install what is missing, run:
+    $advice"}])
+
+AC_CHECK_PROGS([any_compiler], [gcc cc clang])
+AS_IF([test -z "$CC$any_compiler"],
+	[PEERFS_ADVICE([build optional])
+	AC_MSG_ERROR([there is no C compiler.$advice])])
 AC_USE_SYSTEM_EXTENSIONS
 AC_PROG_CC
 # without "u": binutils built for reproducible archives ignores it, and says so each time
@@ -13,64 +25,60 @@ AC_SUBST([ARFLAGS], [cr])
 AM_PROG_AR
 AC_PROG_RANLIB
 AC_PROG_MKDIR_P
-m4_ifdef([PKG_PROG_PKG_CONFIG], [PKG_PROG_PKG_CONFIG([0.29])],
-	[m4_fatal([pkg-config is needed: apt-get install pkg-config])])
+# The second argument keeps newer versions of this macro from stopping without our advice.
+m4_ifdef([PKG_PROG_PKG_CONFIG], [PKG_PROG_PKG_CONFIG([0.29], [:])],
+	[m4_fatal([pkg-config is missing. To see the command that installs it, run: scripts/packages])])
 
-missing= modules=
-AS_IF([test -z "$PKG_CONFIG"], [missing=" pkg-config" modules=", pkg-config"])
-# PEERFS_NEED(VARIABLE, MODULE, DEBIAN PACKAGE): gather what is missing, to tell it all at once
+missing=
+AS_IF([test -z "$PKG_CONFIG"], [missing=", pkg-config"])
+# PEERFS_NEED(VARIABLE, MODULE): gather what is missing, to tell it all at once
 AC_DEFUN([PEERFS_NEED], [PKG_CHECK_MODULES([$1], [$2],
-	[$1_CFLAGS=$(AS_ECHO(["$$1_CFLAGS"]) | sed 's/-I/-isystem /g')], [missing="$missing $3" modules="$modules, $2"])])
-PEERFS_NEED([FUSE], [fuse3 >= 3.14], [libfuse3-dev])
-PEERFS_NEED([SODIUM], [libsodium >= 1.0.18], [libsodium-dev])
-PEERFS_NEED([XXHASH], [libxxhash >= 0.8], [libxxhash-dev])
-PEERFS_NEED([INIH], [inih], [libinih-dev])
-PEERFS_NEED([LMDB], [lmdb >= 0.9.24], [liblmdb-dev])
-PEERFS_NEED([ZSTD], [libzstd >= 1.4.8], [libzstd-dev])
-PEERFS_NEED([JANSSON], [jansson >= 2.13], [libjansson-dev])
-PEERFS_NEED([UV], [libuv >= 1.40], [libuv1-dev])
-PEERFS_NEED([SECCOMP], [libseccomp >= 2.5], [libseccomp-dev])
-PEERFS_NEED([MICROHTTPD], [libmicrohttpd >= 0.9.72], [libmicrohttpd-dev])
-PEERFS_NEED([EXPAT], [expat >= 2.2], [libexpat1-dev])
-AC_CHECK_LIB([unistring], [u8_casefold], [:],
-	[missing="$missing libunistring-dev" modules="$modules, libunistring"])
-AS_IF([test -n "$missing"], [AC_MSG_ERROR([
-  missing or too old: ${modules@%:@, }
-  Install their development packages, or use the portable tarball (docs/install.md). On Debian, run:
-    apt-get install$missing])])
+	[$1_CFLAGS=$(AS_ECHO(["$$1_CFLAGS"]) | sed 's/-I/-isystem /g')], [missing="$missing, $2"])])
+PEERFS_NEED([FUSE], [fuse3 >= 3.14])
+PEERFS_NEED([SODIUM], [libsodium >= 1.0.18])
+PEERFS_NEED([XXHASH], [libxxhash >= 0.8])
+PEERFS_NEED([INIH], [inih])
+PEERFS_NEED([LMDB], [lmdb >= 0.9.24])
+PEERFS_NEED([ZSTD], [libzstd >= 1.4.8])
+PEERFS_NEED([JANSSON], [jansson >= 2.13])
+PEERFS_NEED([UV], [libuv >= 1.40])
+PEERFS_NEED([SECCOMP], [libseccomp >= 2.5])
+PEERFS_NEED([MICROHTTPD], [libmicrohttpd >= 0.9.72])
+PEERFS_NEED([EXPAT], [expat >= 2.2])
+AC_CHECK_LIB([unistring], [u8_casefold], [:], [missing="$missing, libunistring"])
+AS_IF([test -n "$missing"], [PEERFS_ADVICE([build optional])
+	AC_MSG_ERROR([
+  missing or too old: ${missing@%:@, }$advice
+  If your distribution's are too old, use the portable tarball (docs/install.md).])])
+
+# gcc cannot follow xxHash's demands for inlining at -Og, and no macro tells xxHash of that level.
+AS_CASE([" $CFLAGS "], [*" -Og "*], [XXHASH_CFLAGS="$XXHASH_CFLAGS -DXXH_NO_INLINE_HINTS=1"])
 
 PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5], [have_cmocka=yes], [have_cmocka=no])
 AM_CONDITIONAL([CMOCKA], [test "$have_cmocka" = yes])
+# cmocka 2 deprecates assert_in_range(), but 1.1 lacks its replacement.
+PKG_CHECK_EXISTS([cmocka >= 2], [CMOCKA_CFLAGS="$CMOCKA_CFLAGS -DCMOCKA_DISABLE_DEPRECATION_WARNINGS"])
 
-AC_ARG_WITH([qrencode], [AS_HELP_STRING([--without-qrencode], [no peerfs invite --qr])], [],
-	[with_qrencode=check])
-AS_IF([test "$with_qrencode" != no], [PKG_CHECK_MODULES([QRENCODE], [libqrencode], [with_qrencode=yes],
-	[AS_IF([test "$with_qrencode" = yes], [AC_MSG_ERROR([apt-get install libqrencode-dev])])])])
+omitted=
+# PEERFS_OPTIONAL(OPTION, VARIABLE, MODULES, PART): $with_OPTION becomes "yes" if PART can be built.
+# Missing modules are an error only after --with-OPTION.
+AC_DEFUN([PEERFS_OPTIONAL], [
+AC_ARG_WITH([$1], [AS_HELP_STRING([--without-$1], [build without $4])], [], [with_$1=check])
+AS_IF([test "$with_$1" != no], [PKG_CHECK_MODULES([$2], [$3], [with_$1=yes],
+	[AS_IF([test "$with_$1" = yes], [PEERFS_ADVICE([optional])
+		AC_MSG_ERROR([--with-$1 needs $3.$advice])])
+	omitted="$omitted
+  building without $4: it needs $3"])])])
+PEERFS_OPTIONAL([qrencode], [QRENCODE], [libqrencode], [QR codes for invitations])
+PEERFS_OPTIONAL([gcrypt], [GCRYPT], [libgcrypt >= 1.9], [the faster encryption])
+PEERFS_OPTIONAL([curl], [CURL], [libcurl >= 7.87], [peerfs-s3 (S3 buckets)])
+PEERFS_OPTIONAL([reach], [NGTCP2], [libngtcp2 >= 0.12 libngtcp2_crypto_gnutls gnutls >= 3.7.2],
+	[peerfs-reach (device.dht)])
 AM_CONDITIONAL([QRENCODE], [test "$with_qrencode" = yes])
-
-AC_ARG_WITH([gcrypt], [AS_HELP_STRING([--without-gcrypt],
-	[encrypt with libsodium only, which is slower])], [], [with_gcrypt=check])
-AS_IF([test "$with_gcrypt" != no], [PKG_CHECK_MODULES([GCRYPT], [libgcrypt >= 1.9], [with_gcrypt=yes],
-	[AS_IF([test "$with_gcrypt" = yes], [AC_MSG_ERROR([apt-get install libgcrypt20-dev])],
-		[AC_MSG_WARN([no libgcrypt, so reading will be slower: apt-get install libgcrypt20-dev])])])])
+AM_CONDITIONAL([CURL], [test "$with_curl" = yes])
+AM_CONDITIONAL([REACH], [test "$with_reach" = yes])
 AS_IF([test "$with_gcrypt" = yes], [have_gcrypt=1], [have_gcrypt=0])
 AC_SUBST([have_gcrypt])
-
-AC_ARG_WITH([curl], [AS_HELP_STRING([--without-curl],
-	[do not build peerfs-s3, which S3 buckets need])], [], [with_curl=check])
-AS_IF([test "$with_curl" != no], [PKG_CHECK_MODULES([CURL], [libcurl >= 7.87], [with_curl=yes],
-	[AS_IF([test "$with_curl" = yes], [AC_MSG_ERROR([apt-get install libcurl4-openssl-dev])],
-		[AC_MSG_WARN([no libcurl, so S3 buckets cannot be used: apt-get install libcurl4-openssl-dev])])])])
-AM_CONDITIONAL([CURL], [test "$with_curl" = yes])
-
-AC_ARG_WITH([reach], [AS_HELP_STRING([--without-reach],
-	[do not build peerfs-reach, which connects devices away from home])], [], [with_reach=check])
-reach_packages='libngtcp2-dev libngtcp2-crypto-gnutls-dev libgnutls28-dev'
-AS_IF([test "$with_reach" != no], [PKG_CHECK_MODULES([NGTCP2],
-	[libngtcp2 >= 0.12 libngtcp2_crypto_gnutls gnutls >= 3.7.2], [with_reach=yes],
-	[AS_IF([test "$with_reach" = yes], [AC_MSG_ERROR([apt-get install $reach_packages])],
-		[AC_MSG_WARN([no ngtcp2, so device.dht cannot be used: apt-get install $reach_packages])])])])
-AM_CONDITIONAL([REACH], [test "$with_reach" = yes])
 
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors])])
 AC_ARG_ENABLE([sanitize], [AS_HELP_STRING([--enable-sanitize@<:@=address,undefined|thread@:>@],
@@ -132,7 +140,7 @@ AS_IF([test "$enable_sanitize" = no], [
 	save_CFLAGS=$CFLAGS
 	CFLAGS="$CFLAGS -fsanitize=$enable_sanitize"
 	AC_LINK_IFELSE([AC_LANG_PROGRAM()], [AC_MSG_RESULT([yes])], [AC_MSG_RESULT([no])
-		AC_MSG_ERROR([$CC cannot; for clang on Debian 12: apt-get install libclang-rt-dev])])
+		AC_MSG_ERROR([$CC lacks the sanitizer's library. For clang, Debian has it in libclang-rt-dev.])])
 	CFLAGS=$save_CFLAGS
 ])
 AS_IF([test "$enable_fuzz" = yes], [
@@ -151,8 +159,11 @@ AC_SUBST([HARDEN_CFLAGS])
 AC_SUBST([HARDEN_LDFLAGS])
 AC_SUBST([FUZZ_LDFLAGS])
 AM_CONDITIONAL([FUZZ], [test "$enable_fuzz" = yes])
+# Below a home directory, systemd does not look in lib/.
+AS_CASE([$prefix], [*/.local | */.local/], [user_units='${datadir}/systemd/user'],
+	[user_units='${prefix}/lib/systemd/user'])
 AC_ARG_WITH([systemduserunitdir], [AS_HELP_STRING([--with-systemduserunitdir=DIR],
-	[where the user unit goes])], [], [with_systemduserunitdir='${prefix}/lib/systemd/user'])
+	[where the user unit goes])], [], [with_systemduserunitdir=$user_units])
 AC_SUBST([systemduserunitdir], [$with_systemduserunitdir])
 AC_ARG_WITH([systemdsystemunitdir], [AS_HELP_STRING([--with-systemdsystemunitdir=DIR],
 	[where the system unit goes])], [], [with_systemdsystemunitdir='${prefix}/lib/systemd/system'])
@@ -161,3 +172,6 @@ AC_SUBST([systemdsystemunitdir], [$with_systemdsystemunitdir])
 AC_CONFIG_FILES([Makefile peerfs_version.h:data/peerfs_version.h.in
 	peerfs_options.h:data/peerfs_options.h.in])
 AC_OUTPUT
+
+AS_IF([test -n "$omitted"], [PEERFS_ADVICE([optional])
+	AC_MSG_WARN([optional libraries are missing or too old:$omitted$advice])])

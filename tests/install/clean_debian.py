@@ -8,6 +8,7 @@ that install packages run with online=True, in the host's network.
 
 import contextlib
 import os
+import shlex
 import shutil
 import stat
 import subprocess
@@ -32,6 +33,10 @@ APT_SETTINGS = """APT::Get::Assume-Yes "true";
 APT::Install-Recommends "false";
 DPkg::Options { "--force-unsafe-io"; };
 """
+ONLINE_APT = """#!/bin/sh
+[ "$(id -u)" = 0 ] || exec /usr/bin/apt-get "$@"
+exec nsenter --net=/run/host-network /usr/bin/apt-get "$@"
+"""
 
 
 class System:
@@ -52,6 +57,18 @@ class System:
     def power_off(self):
         """Kill every process, as a power cut does."""
         self.power.close()
+
+    def connect_apt(self):
+        """Give apt-get alone the host's network, for scripts that also start daemons."""
+        self.run("root", "touch /run/host-network; "
+                         "mount --bind /proc/self/ns/net /run/host-network; "
+                         f"printf %s {shlex.quote(ONLINE_APT)} >/usr/local/bin/apt-get; "
+                         "chmod 755 /usr/local/bin/apt-get", online=True)
+
+    def allow_user_namespaces(self):
+        """Let users mount /proc in a namespace, which needs a mount of it that nothing covers."""
+        self.run("root", "mkdir -p /run/hidden/proc; chmod 700 /run/hidden; "
+                         "mount -t proc proc /run/hidden/proc")
 
     def start(self, user, script, online=False, **options):
         """Start a shell script in the user's home directory.  The options are those of Popen."""
@@ -98,7 +115,7 @@ def configure(root):
     proxies = sh("apt-config", "dump", "Acquire::http::Proxy", "Acquire::https::Proxy")
     write(root + "/etc/apt/apt.conf.d/90check", f"{APT_SETTINGS}{proxies}\n".encode())
     write(root + "/etc/sudoers.d/check",
-          b"alice ALL=(ALL) NOPASSWD: ALL\n")
+          b'Defaults env_keep += "CCACHE_*"\nalice ALL=(ALL) NOPASSWD: ALL\n')
     for unit in "timers.target", "systemd-journald-audit.socket":
         os.symlink("/dev/null", f"{root}/etc/systemd/system/{unit}")
     # The users have no real login, so logind would stop their units after any short session.

@@ -8,8 +8,11 @@ The parts run in this order.  Each has a new system, and leaves its products in 
 
     clone     Clones these sources from a git URL and runs the README's command.  Then makes the
               tarball, builds the package from it, runs lintian, and upgrades to a later version.
-    tarball   Builds, installs and uninstalls the tarball as HACKING.md says.
+    tarball   Builds, installs and uninstalls the tarball as docs/install.md says.
     package   Installs the package without a compiler.  Then upgrades, removes and purges it.
+    readme    Runs scripts/quickstart, scripts/check and scripts/install as a user with sudo.
+    older     Runs the last two with old optional libraries, and without user namespaces.
+    home      Follows the scripts' advice without apt-get, and installs into a home directory.
     released  Installs the packages of scripts/release as docs/install.md says.
     recipes   Follows the recipes for Samba and WebDAV with those packages.
     portable  Installs, upgrades and removes the portable tarball without root.
@@ -54,6 +57,17 @@ log_driver = "k8s-file"
 runtime = "crun"
 """
 AS_HELPER = "sudo -Hu peerfs "
+OLD_CURL_PACKAGE = """Package: libcurl4-openssl-dev
+Version: 7.81
+Architecture: all
+Maintainer: nobody
+Description: an old version
+"""
+OLD_CURL_MODULE = "Name: libcurl\nDescription: an old version\nVersion: 7.81\n"
+HIDDEN_PACKAGES = """Package: libcurl4-openssl-dev libngtcp2*
+Pin: release o=Debian
+Pin-Priority: -1
+"""
 
 
 def documented(page, heading):
@@ -161,10 +175,15 @@ def clone(system, exchange):
     assert daemon_version(system, "alice") == LATER
 
 
+def build_dependencies():
+    return sh(TOP / "scripts/packages", "--debian", "build", "optional").split()
+
+
 def tarball(system, _exchange):
-    dependencies, build = documented("HACKING.md", "Installing without the package")
+    build = documented("docs/install.md", "Other distributions")[0].split(" && ", 1)[1]
     enter = f"cd peerfs-{VERSION}; "
-    system.run("alice", "sudo apt-get update; " + dependencies, online=True)
+    names = [name for name in build_dependencies() if not name.startswith("auto")]
+    system.run("root", "apt-get update; apt-get install xz-utils " + " ".join(names), online=True)
     assert not system.succeeds("alice", "command -v autoconf"), "a tarball must not need autoconf"
     system.run("alice", f"tar -xf {EXCHANGE}/peerfs-{VERSION}.tar.xz; {enter}{build}")
     share(system)
@@ -296,6 +315,79 @@ def package(system, _exchange):
     check_own_daemon(system)
 
 
+def unpack_sources(system, exchange, *users):
+    """Give the users the sources in ~/peerfs, without git."""
+    shutil.rmtree(exchange + "/sources", ignore_errors=True)
+    sh(TOP / "scripts/copy-sources", exchange + "/sources")
+    for user in users:
+        system.run(user, f"cp -r {EXCHANGE}/sources peerfs")
+
+
+def run_quickstart(system, user):
+    said = system.run(user, "cd peerfs; scripts/quickstart; scripts/quickstart --clean")
+    assert "up to date and safe" in said
+
+
+def readme(system, exchange):
+    unpack_sources(system, exchange, "alice")
+    system.connect_apt()
+    system.allow_user_namespaces()
+    run_quickstart(system, "alice")
+    said = system.run("alice", "cd peerfs; scripts/check")
+    assert "NOT TESTED" not in said and "it needs" not in said
+    assert "Built without" not in system.run("alice", "cd peerfs; scripts/install")
+    main_job(system)
+
+
+def older(system, exchange):
+    """As on Ubuntu 22.04, libcurl is too old.  ngtcp2 is missing.  As on 24.04, the mount tests
+    need root."""
+    unpack_sources(system, exchange, "alice")
+    system.connect_apt()
+    system.run("root", f"""mkdir -p old/DEBIAN old/usr/share/pkgconfig
+        printf %s {shlex.quote(OLD_CURL_PACKAGE)} >old/DEBIAN/control
+        printf %s {shlex.quote(OLD_CURL_MODULE)} >old/usr/share/pkgconfig/libcurl.pc
+        printf %s {shlex.quote(HIDDEN_PACKAGES)} >/etc/apt/preferences
+        dpkg-deb --build old; dpkg --install old.deb""")
+    said = system.run("alice", "cd peerfs; scripts/check")
+    assert "skipped: peerfs-s3" in said and "skipped: peerfs-reach" in said
+    assert "forbids user namespaces" in said
+    command = re.search(r"The mount tests were skipped\. To run them, run: (.*)", said)[1]
+    assert "NOT TESTED" not in system.run("alice", "cd peerfs; " + command)
+
+    said = system.run("alice", "cd peerfs; scripts/install")
+    assert sorted(re.findall(r"Built without (\S+)", said)) == ["peerfs-reach", "peerfs-s3"]
+    assert system.run("alice", "cd peerfs; ls *.deb | cut -d _ -f 1 | sort").split() == [
+        "peerfs", "peerfs-nautilus"]
+    share(system)
+
+
+def home(system, exchange):
+    """The system seems to have dnf in place of apt-get.  bob may not use sudo."""
+    unpack_sources(system, exchange, "alice", "bob")
+    system.run("root", "mv /usr/bin/apt-get /root; ln -s false /usr/bin/dnf")
+    for script in "quickstart", "check", "install":
+        said = system.run("alice", f"cd peerfs; scripts/{script} && exit 1; :")
+        (command,) = re.findall(r"sudo dnf install .*", said)
+        assert " autoconf " in command and " 'pkgconfig(fuse3)' " in command
+        assert "apt-get" not in said and "not found" not in said
+    system.run("root", "./apt-get update; ./apt-get install " + " ".join(build_dependencies()),
+               online=True)
+
+    system.run("bob", "cd peerfs; " + documented("docs/install.md", "Other distributions")[1])
+    run_quickstart(system, "bob")  # The sources now contain a build.
+    said = system.run("alice", "cd peerfs; scripts/install")
+    share(system)
+    system.run("alice", "peerfs daemon stop; cd peerfs; " + re.search(".*make uninstall", said)[0])
+    assert system.run("root", "find /usr/local -type f") == ""
+
+    system.run("bob", "peerfs autostart on; systemctl --user cat peerfs-web >/dev/null")
+    system.power_off()
+    system.power_on()
+    expect_text(system, "bob", "first", "from alice")
+    system.run("bob", "systemctl --user is-active peerfs")
+
+
 def release(exchange, kind, arch):
     """Return the name of a directory that scripts/release has written.  Run it if necessary."""
     name, builder = f"{kind}-{arch}", "debian12" if kind == "portable" else kind
@@ -376,7 +468,7 @@ def install_portable(system, exchange, *users):
     system.run("root", "apt-get update; apt-get install fuse3", online=True)
     for user in users:
         system.run(user, f"cp {EXCHANGE}/{directory}/* .; "
-                   + documented("docs/install.md", "Other distributions")[0])
+                   + documented("docs/install.md", "The portable tarball")[0])
 
 
 def portable(system, exchange):
@@ -409,8 +501,7 @@ def build_image(system, exchange):
     subprocess.run([TOP / "scripts/distro-tree", "make", "bookworm", "ccache"], check=True,
                    env=dict(os.environ, PEERFS_TREES=CACHE + "/base"))
     sh("tar", "-cf", exchange + "/base.tar", "-C", CACHE + "/base/bookworm", ".")
-    shutil.rmtree(exchange + "/sources", ignore_errors=True)
-    sh(TOP / "scripts/copy-sources", exchange + "/sources")
+    unpack_sources(system, exchange)
     settings = shlex.join(f"--env={name}={value}" for name, value in
                           {**BUILD_SETTINGS, "PATH": PATH + ":/usr/sbin"}.items())
     system.run("root", f"""apt-get install buildah crun podman docker-compose
@@ -489,8 +580,8 @@ def arm64(system, exchange):
         pi.run("peerfs daemon stop; peerfs fsck docs")
 
 
-PARTS = {part.__name__: part for part in (clone, tarball, package, released, recipes, portable,
-                                          container, arm64)}
+PARTS = {part.__name__: part for part in (clone, tarball, package, readme, older, home, released,
+                                          recipes, portable, container, arm64)}
 
 
 def main():

@@ -34,7 +34,7 @@ def missing_for_mounts():
     if os.path.exists("/dev/fuse") and not os.access("/dev/fuse", os.W_OK):
         return "no permission to open /dev/fuse"
     if os.path.exists("/dev/fuse") and os.geteuid() != 0:
-        return "needs root or a user namespace"
+        return "needs root, because this system forbids user namespaces"
     return devices.why_not()
 
 

@@ -44,7 +44,7 @@ def lacking(programs):
         return "needs root, for namespaces of its own"
     for program in programs:
         if not shutil.which(program):
-            return f"no {program}(8); on Debian: apt-get install iproute2 nftables util-linux"
+            return f"no {program}(8); install iproute2, nftables and util-linux"
     done = subprocess.run(NAMESPACES + ["nft", "list", "ruleset"], stdout=subprocess.DEVNULL,
                           stderr=subprocess.PIPE, text=True, check=False)
     return done.returncode and ("no namespaces with nftables here: " + done.stderr.strip()) or None

@@ -39,7 +39,7 @@ def make_project(changes):
     top = pathlib.Path(tempfile.mkdtemp())
     for name, text in {**PROJECT, **changes}.items():
         write_old(top / name, text)
-    for name in ("check", "check-workspace"):
+    for name in ("check", "check-workspace", "copy-sources", "packages"):
         shutil.copy(f"{SOURCE}/scripts/{name}", top / "scripts")
     return top
 
