@@ -34,7 +34,7 @@ AS_IF([test -z "$PKG_CONFIG"], [missing=", pkg-config"])
 # PEERFS_NEED(VARIABLE, MODULE): gather what is missing, to tell it all at once
 AC_DEFUN([PEERFS_NEED], [PKG_CHECK_MODULES([$1], [$2],
 	[$1_CFLAGS=$(AS_ECHO(["$$1_CFLAGS"]) | sed 's/-I/-isystem /g')], [missing="$missing, $2"])])
-PEERFS_NEED([FUSE], [fuse3 >= 3.14])
+PEERFS_NEED([FUSE], [fuse3 >= 3.10])
 PEERFS_NEED([SODIUM], [libsodium >= 1.0.18])
 PEERFS_NEED([XXHASH], [libxxhash >= 0.8])
 PEERFS_NEED([INIH], [inih])

@@ -27,5 +27,6 @@ libfront_a_SOURCES += \
 	src/fuse/poked.c src/fuse/poked.h \
 	src/fuse/pokes.c src/fuse/pokes.h \
 	src/fuse/pokewire.c src/fuse/pokewire.h \
+	src/fuse/session.c src/fuse/session.h \
 	src/fuse/spacewait.c src/fuse/spacewait.h \
 	src/fuse/revive.c src/fuse/revive.h

@@ -9,6 +9,7 @@
  */
 #include "fuse/answer.h"
 #include "fuse/callers.h"
+#include "fuse/loadwait.h"
 #include "os/clock.h"
 #include "replica/content/sidecars.h"
 #include <linux/fuse.h>
@@ -17,14 +18,14 @@
 
 void answer_error(fuse_req_t req, enum err e)
 {
-	(void)fuse_reply_err(req, err_errno(e)); /* fails when the asker is gone: nothing to do */
+	(void)loadwait_reply(req, err_errno(e)); /* fails when the asker is gone: nothing to do */
 }
 
 void answer_changed(fuse_req_t req, enum err e, uint64_t dir_nodeid, uint64_t other_nodeid)
 {
 	struct mount *m = fuse_req_userdata(req);
 
-	if (fuse_reply_err(req, err_errno(e)) == 0 || e)
+	if (loadwait_reply(req, err_errno(e)) == 0 || e)
 		return;
 	lists_changed(m->lists, dir_nodeid);
 	lists_changed(m->lists, other_nodeid);

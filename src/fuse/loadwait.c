@@ -43,12 +43,21 @@ void loadwait_process(struct mount *m, const struct fuse_buf *request,
 	}
 }
 
-bool loadwait_withholds(struct mount *m, const struct fuse_out_header *reply)
+/* libfuse does not show a request's number, but a thread has only one change in progress. */
+static bool is_current(fuse_req_t req)
 {
-	if (reply->error != -EROFS || !attempt.request || reply->unique != attempt.request->unique)
-		return false;
-	attempt.is_withheld = hostload_has_interfered(m->host, attempt.period);
-	return attempt.is_withheld;
+	return attempt.request && attempt.request->pid == (uint32_t)fuse_req_ctx(req)->pid;
+}
+
+int loadwait_reply(fuse_req_t req, int error)
+{
+	const struct mount *m = fuse_req_userdata(req);
+
+	if (error != EROFS || !is_current(req) || !hostload_has_interfered(m->host, attempt.period))
+		return fuse_reply_err(req, error);
+	attempt.is_withheld = true;
+	fuse_reply_none(req);
+	return 0;
 }
 
 void loadwait_stop(struct mount *m)

@@ -10,14 +10,12 @@
 
 #include "fuse/mount_impl.h"
 
-struct fuse_out_header;
-
 /* Call process() for the thread's current request until its reply has not been withheld. */
 void loadwait_process(struct mount *m, const struct fuse_buf *request,
 		      void (*process)(struct mount *m, const struct fuse_buf *request));
 
-/* Return true if a reply that the calling thread is about to write must be withheld. */
-bool loadwait_withholds(struct mount *m, const struct fuse_out_header *reply);
+/* Call fuse_reply_err(), unless the reply must be withheld.  Either way, req is freed. */
+int loadwait_reply(fuse_req_t req, int error);
 
 /* Let the waiting requests fail, so that the mount can stop.  Call this without any lock. */
 void loadwait_stop(struct mount *m);

@@ -5,13 +5,9 @@
  * The crew's threads carry each request to its answer.  None of them ever waits for the network,
  * so a few serve any number of parked reads.
  *
- * The reply to INIT passes through our hands, because this version of libfuse does not pass on all
- * that the kernel offers: parallel lookups in a directory, leaving set-id bits to us (or else the
- * kernel asks for a capability before each write), and whether an access control list takes one.
- *
  * A mount can outlive its daemon.  The next one begins a session of its own on the connection by
  * carrying the same INIT request again, whose answer the kernel does not get; so both agree on what
- * was agreed, and no more.
+ * was agreed, and no more (session.h).
  */
 #include "fuse/mount.h"
 #include "fuse/atime.h"
@@ -31,33 +27,17 @@
 #include "fuse/poke.h"
 #include "fuse/poked.h"
 #include "fuse/revive.h"
+#include "fuse/session.h"
 #include "fuse/spacewait.h"
 #include "fuse/union/unionfs_rules.h"
 #include "os/clock.h"
 #include "os/report.h"
 #include <fcntl.h>
 #include <linux/fuse.h>
-#include <stdatomic.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #define READAHEAD (1u << 20)
-
-/*
- * O_TMPFILE, of which this libfuse knows nothing, has the body and the answer of a create: it is
- * passed on as one, with the name that the kernel gives it, a slash.
- */
-#define OPCODE_TMPFILE 51
-
-/*
- * libfuse 3.18.0 to 3.18.2 never answer STATX if they were built without it.  Every version answers
- * an unknown request with ENOSYS, after which the kernel uses GETATTR.
- */
-#define OPCODE_STATX 52
-#define OPCODE_UNKNOWN 0
-
-/* The INIT request ends after its flags before protocol 7.36 (Linux 5.17). */
-#define INIT_MIN (sizeof(struct fuse_in_header) + offsetof(struct fuse_init_in, flags2))
 
 #define EXPIRE_ONLY 1 /* <linux/fuse.h> of Linux 6.2, protocol 7.38 */
 #define DIRECT_WRITE_MINOR 39 /* Linux 6.6 */
@@ -65,15 +45,7 @@
 #define INIT_MAX LEDGER_INIT_MAX
 
 struct mount_session {
-	_Atomic uint64_t init_unique; /* of the INIT request; 0: answered */
-	uint32_t init_flags; /* that the kernel offered */
-	/* The request; once answered it offers what was taken. */
-	_Alignas(8) uint8_t init[INIT_MAX];
-	uint32_t init_len;
-	bool again; /* it was answered by the daemon before */
-	/* Written answers.  What the kernel asks because of one comes after it, and so does all
-	 * that is done then, such as to free a node: thus race detectors see it, too. */
-	_Atomic uint64_t answers;
+	struct session_terms terms;
 	void (*gone)(void *arg, struct mount *m);
 	void *gone_arg;
 };
@@ -96,6 +68,15 @@ static void on_request(void *arg, const struct fuse_buf *buf)
 	loadwait_process(arg, buf, process_request);
 }
 
+static void on_received(void *arg, const struct fuse_buf *received)
+{
+	const struct mount *m = arg;
+	struct fuse_buf request = *received;
+
+	session_translate(&m->link->terms, &request);
+	on_request(arg, &request);
+}
+
 enum { PRESERVE_OWNER = 1, PRIVILEGED = 2, EVENTS = 4, HAS_PRIVATE = 8, ONLY_ROOT = 16 };
 
 /* Options and INIT request: see put_state(). */
@@ -106,8 +87,8 @@ static void put_begin(const struct mount *m, bool has_private, struct wr *to)
 			    (has_private ? HAS_PRIVATE : 0) | (m->only_root ? ONLY_ROOT : 0)));
 	wr_u32(to, m->uid);
 	wr_u32(to, m->gid);
-	wr_u32(to, m->link->init_len);
-	wr_raw(to, m->link->init, m->link->init_len);
+	wr_u32(to, m->link->terms.len);
+	wr_raw(to, m->link->terms.init, m->link->terms.len);
 }
 
 /* From now on the ledger has all that the next daemon needs. */
@@ -120,86 +101,6 @@ static void note_begun(const struct mount *m)
 	struct wr to = {.at = h->begin, .room = sizeof(h->begin)};
 	put_begin(m, false, &to);
 	__atomic_store_n(&h->begin_len, (uint32_t)to.len, __ATOMIC_RELEASE);
-}
-
-static void note_init(struct mount_session *s, const void *buf, size_t len)
-{
-	const struct fuse_in_header *h = (const void *)s->init;
-	const struct fuse_init_in *in = (const void *)(h + 1);
-
-	s->init_len = (uint32_t)MIN(len, INIT_MAX); /* no library reads more of it */
-	memcpy(s->init, buf, s->init_len);
-	s->init_flags = in->flags;
-	s->init_unique = h->unique;
-}
-
-/* What was offered and not taken is not offered to the next daemon. */
-static void note_taken(struct mount_session *s, const struct fuse_init_out *out, size_t len)
-{
-	struct fuse_init_in *in = (void *)(s->init + sizeof(struct fuse_in_header));
-	const bool extended = out->flags & FUSE_INIT_EXT && len >= sizeof(*out);
-
-	in->flags &= out->flags;
-	in->flags2 &= extended ? out->flags2 : 0;
-}
-
-/* The longer form of a setxattr is made the one that libfuse reads; its flags stand in the other's.
- */
-static ssize_t shorten_setxattr(const struct mount *m, struct fuse_in_header *h, ssize_t n)
-{
-	struct fuse_setxattr_in *in = (void *)(h + 1);
-	uint8_t *rest = (uint8_t *)in + FUSE_COMPAT_SETXATTR_IN_SIZE;
-	size_t gone = sizeof(*in) - FUSE_COMPAT_SETXATTR_IN_SIZE;
-
-	if (!(m->link->init_flags & FUSE_SETXATTR_EXT) || n < (ssize_t)(sizeof(*h) + sizeof(*in)))
-		return n;
-	if (in->setxattr_flags & FUSE_SETXATTR_ACL_KILL_SGID)
-		in->flags |= ATTRS_KILL_SGID;
-	memmove(rest, in + 1, (size_t)n - sizeof(*h) - sizeof(*in));
-	h->len -= (uint32_t)gone;
-	return n - (ssize_t)gone;
-}
-
-static ssize_t io_read(int fd, void *buf, size_t len, void *arg)
-{
-	struct mount *m = arg;
-	ssize_t n = read(fd, buf, len);
-	struct fuse_in_header *h = buf;
-
-	(void)atomic_load_explicit(&m->link->answers, memory_order_acquire);
-	context_set(n >= (ssize_t)sizeof(*h) ? buf : NULL);
-	if (n >= (ssize_t)INIT_MIN && h->opcode == FUSE_INIT)
-		note_init(m->link, buf, (size_t)n); /* the first request, and alone */
-	if (n >= (ssize_t)sizeof(*h) && h->opcode == OPCODE_TMPFILE)
-		h->opcode = FUSE_CREATE;
-	if (n >= (ssize_t)sizeof(*h) && h->opcode == OPCODE_STATX)
-		h->opcode = OPCODE_UNKNOWN;
-	if (n >= (ssize_t)sizeof(*h) && h->opcode == FUSE_SETXATTR)
-		n = shorten_setxattr(m, h, n);
-	return n;
-}
-
-static ssize_t io_writev(int fd, struct iovec *iov, int count, void *arg)
-{
-	struct mount *m = arg;
-	const struct fuse_out_header *h = iov[0].iov_base;
-
-	if (loadwait_withholds(m, h))
-		return (ssize_t)h->len;
-	(void)atomic_fetch_add_explicit(&m->link->answers, 1, memory_order_release);
-	if (m->link->init_unique && h->unique == m->link->init_unique && !h->error && count > 1 &&
-	    iov[1].iov_len >= offsetof(struct fuse_init_out, max_background)) {
-		struct fuse_init_out *out = iov[1].iov_base;
-		out->flags |= m->link->init_flags &
-			      (FUSE_PARALLEL_DIROPS | (uint32_t)FUSE_HANDLE_KILLPRIV_V2 |
-			       (uint32_t)FUSE_SETXATTR_EXT);
-		m->link->init_unique = 0;
-		if (m->link->again)
-			return (ssize_t)h->len;
-		note_taken(m->link, out, iov[1].iov_len);
-		note_begun(m);
-	}
-	return writev(fd, iov, count);
 }
 
 /* ---- what the kernel is asked for ---- */
@@ -404,7 +305,7 @@ static int expire(void *arg, uint64_t nodeid, const char *name, size_t len)
 		{&h, sizeof(h)}, {&out, sizeof(out)}, {(void *)(uintptr_t)name, len + 1}};
 
 	memcpy((uint8_t *)(&out + 1) - sizeof(flags), &flags, sizeof(flags));
-	return io_writev(fuse_session_fd(m->session), iov, ARRAY_LEN(iov), m) < 0 ? -errno : 0;
+	return writev(fuse_session_fd(m->session), iov, ARRAY_LEN(iov)) < 0 ? -errno : 0;
 }
 
 void mount_wait_told(struct mount *m)
@@ -459,23 +360,6 @@ static void mount_free(struct mount *m)
 	free(m->link);
 	free(m->dir);
 	free(m);
-}
-
-/* The session takes fd only if this succeeds. */
-static enum err new_session(struct mount *m, int fd)
-{
-	/* With this option, libfuse refuses the requests of all users except the owner and root. */
-	char name[] = "peerfs", only_root[] = "-oallow_root";
-	char *argv[] = {name, m->only_root ? only_root : NULL, NULL};
-	struct fuse_args args = FUSE_ARGS_INIT(m->only_root ? 2 : 1, argv);
-	const struct fuse_custom_io io = {.read = io_read, .writev = io_writev};
-
-	m->session = fuse_session_new(&args, &ops, sizeof(ops), m);
-	fuse_opt_free_args(&args);
-	if (!m->session)
-		return fail(ERR_NOMEM);
-	int n = fuse_session_custom_io(m->session, &io, fd);
-	return n ? fail(n == -ENOMEM ? ERR_NOMEM : ERR_INVAL) : ERR_OK;
 }
 
 /* Those that no other replica has opened again. */
@@ -607,17 +491,24 @@ static const struct {
 		  FUSE_EXPORT_SUPPORT | FUSE_POSIX_ACL | FUSE_DONT_MASK | FUSE_MAX_PAGES},
 };
 
-static enum err take_state(struct mount *m, struct bytes begin, struct rd *r)
+/* resumed: the state of a mount that goes on, or NULL for a new one. */
+static enum err start_session(struct mount *m, int fd, const struct begun *resumed)
 {
-	if (!begin.len)
-		begin = (struct bytes){(const uint8_t *)&unrecorded_init, sizeof(unrecorded_init)};
-	if (r->bad || begin.len > INIT_MAX || begin.len < INIT_MIN)
+	const struct session_config config = {
+		.device = fd, .ops = &ops, .userdata = m, .only_root = m->only_root};
+	const struct bytes unrecorded = {(const uint8_t *)&unrecorded_init,
+					 sizeof(unrecorded_init)};
+
+	if (!resumed)
+		return session_begin(&config, &m->link->terms, &m->session);
+	if (resumed->rest.bad || resumed->init.len > INIT_MAX)
 		return fail(ERR_DAMAGED);
-	note_init(m->link, begin.at, begin.len);
-	m->link->again = true;
-	carry(m, begin);
-	if (m->link->init_unique) /* not answered, or with an error */
-		return fail(ERR_VERSION);
+	return session_resume(&config, resumed->init.len ? resumed->init : unrecorded,
+			      &m->link->terms, &m->session);
+}
+
+static enum err take_state(struct mount *m, struct rd *r)
+{
 	if (m->ledger && ledger_head(m->ledger)->begin_len)
 		return revive_mount(m);
 	enum err e = nodes_take_over(m->nodes, r, &m->open);
@@ -722,7 +613,7 @@ static enum err serve(struct mount *m, const struct mount_options *o, struct beg
 					 .changed = o->events ? on_changed : NULL};
 	const struct crew_config crew = {.write_max = MOUNT_WRITE_MAX,
 					 .session = m->session,
-					 .carry = on_request,
+					 .carry = on_received,
 					 .ended = on_ended,
 					 .rested = on_rested,
 					 .has_writers = has_writers,
@@ -730,9 +621,11 @@ static enum err serve(struct mount *m, const struct mount_options *o, struct beg
 
 	enum err e = new_parts(m, o, b->private);
 	if (!e && o->state.len)
-		e = take_state(m, b->init, &b->rest);
+		e = take_state(m, &b->rest);
 	if (e)
 		return e;
+	if (!o->state.len)
+		note_begun(m);
 	host_set_front(m->host, &front);
 	e = unionfs_rules_start(m->fs);
 	if (e)
@@ -754,10 +647,9 @@ enum err mount_serve(struct host *h, int take_fd, const char *dir, const struct 
 	if (use.state.len)
 		take_options(&state, &use);
 	struct mount *m = new_mount(h, dir, &use);
-	enum err e = m ? new_session(m, take_fd) : fail(ERR_NOMEM);
-	if (e) {
-		close(take_fd);
-	} else {
+	enum err e = m ? start_session(m, take_fd, use.state.len ? &state : NULL) : fail(ERR_NOMEM);
+	(void)close(take_fd);
+	if (!e) {
 		m->link->gone = gone;
 		m->link->gone_arg = arg;
 		e = serve(m, &use, &state);

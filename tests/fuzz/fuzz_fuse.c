@@ -25,7 +25,7 @@
 static struct kernel {
 	struct rd in;
 	int fd;
-	struct fuse_session *session;
+	struct crew_config crew;
 	struct fuse_buf buf;
 	uint64_t unique;
 	uint32_t uid;
@@ -41,13 +41,13 @@ static struct kernel {
 enum err __wrap_crew_start(const struct crew_config *c, struct crew **ret);
 enum err __wrap_crew_start(const struct crew_config *c, struct crew **ret)
 {
-	k.session = c->session;
+	k.crew = *c;
 	*ret = NULL;
 	return ERR_OK;
 }
 
-/* The body of the answer; NULL: an error.  Takes the request's body. */
-static const void *ask(uint32_t opcode, uint64_t nodeid, struct wr *body)
+/* Takes the request's body. */
+static void send_request(uint32_t opcode, uint64_t nodeid, struct wr *body)
 {
 	struct fuse_in_header h = {.len = (uint32_t)(sizeof(h) + body->len),
 				   .opcode = opcode,
@@ -56,20 +56,34 @@ static const void *ask(uint32_t opcode, uint64_t nodeid, struct wr *body)
 				   .uid = k.uid,
 				   .gid = k.uid};
 	const struct iovec parts[] = {{&h, sizeof(h)}, {body->at, body->len}};
-	const struct fuse_out_header *out = (const void *)k.answer;
-	ssize_t n = writev(k.fd, parts, 2);
 
-	wr_fini(body);
-	if (n < 0 || fuse_session_receive_buf(k.session, &k.buf) <= 0)
+	if (writev(k.fd, parts, 2) < 0)
 		abort();
-	fuse_session_process_buf(k.session, &k.buf);
+	wr_fini(body);
+}
+
+/* The body of the answer to the last request; NULL: an error. */
+static const void *receive_answer(uint32_t opcode)
+{
+	const struct fuse_out_header *out = (const void *)k.answer;
+	ssize_t n;
+
 	do /* what has no number tells the kernel to forget */
 		n = recv(k.fd, k.answer, sizeof(k.answer), MSG_DONTWAIT);
 	while (n > 0 && out->unique == 0);
 	assert((n < 0) == (opcode == FUSE_FORGET));
-	assert(n < 0 || (out->unique == h.unique && out->len == (size_t)n));
+	assert(n < 0 || (out->unique == k.unique && out->len == (size_t)n));
 	assert(n < 0 || (out->error != -EIO && out->error != -ENOMEM));
 	return n < 0 || out->error ? NULL : out + 1;
+}
+
+static const void *ask(uint32_t opcode, uint64_t nodeid, struct wr *body)
+{
+	send_request(opcode, nodeid, body);
+	if (fuse_session_receive_buf(k.crew.session, &k.buf) <= 0)
+		abort();
+	k.crew.carry(k.crew.arg, &k.buf);
+	return receive_answer(opcode);
 }
 
 #define PUT(w, ...) wr_raw((w), &(__VA_ARGS__), sizeof(__VA_ARGS__))
@@ -303,10 +317,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		abort();
 	(void)signal(SIGPIPE, SIG_IGN);
 	k.fd = ends[1];
-	OK(mount_serve(h, ends[0], "/m", &o, NULL, NULL, &m));
 	PUT(&w, (struct fuse_init_in){.major = 7, .minor = 38, .flags = 0x0fffffff});
-	learn(ask(FUSE_INIT, 0, &w) ? &(struct fuse_entry_out){.nodeid = 1, .attr.mode = S_IFDIR}
-				    : NULL);
+	send_request(FUSE_INIT, 0, &w);
+	OK(mount_serve(h, ends[0], "/m", &o, NULL, NULL, &m));
+	if (receive_answer(FUSE_INIT))
+		learn(&(struct fuse_entry_out){.nodeid = 1, .attr.mode = S_IFDIR});
 	assert(k.count);
 	for (int n = 0; n < 100 && rd_left(&k.in); n++)
 		instruction();

@@ -9,6 +9,8 @@
  * SHIM_RELEASE       uname() returns this release
  * SHIM_KEEP_NEGATIVE a dentry cannot be expired, as on Linux 6.19 to 7.1
  * SHIM_DROP_STATX    libfuse never answers STATX, as 3.18 built without HAVE_STATX
+ * SHIM_NO_CUSTOM_IO  while this file exists, libfuse refuses custom I/O, as 3.18.3 does
+ * SHIM_NO_SESSION    while this file exists, libfuse refuses to start a session
  * SHIM_SLOW_OPEN     a thread that serves an open is preempted whenever it releases a lock
  * SHIM_SLOW_WORKERS  so is each thread that serves no requests
  * SHIM_LATE_CLOSE    the daemon learns of each last close this many milliseconds late
@@ -51,15 +53,15 @@
 #define OPCODE_STATX 52
 #define FRAME_HEAD 12 /* see peerfs-store(5) */
 #define OWN_BUNDLE 9
-#define FUSE_BUFFER_MIN (1u << 20) /* only requests are read into a buffer as large as this */
+#define FLAGS_OF_5_15 ((1u << 30) - 1)
 
 static ssize_t shorten_init(struct fuse_in_header *header)
 {
 	struct fuse_init_in *in = (void *)(header + 1);
 
 	in->minor = 34;
-	in->flags &= FUSE_INIT_EXT - 1;
-	header->len = sizeof(*header) + offsetof(struct fuse_init_in, flags2);
+	in->flags &= FLAGS_OF_5_15;
+	header->len = sizeof(*header) + offsetof(struct fuse_init_in, flags) + sizeof(in->flags);
 	return header->len;
 }
 
@@ -76,7 +78,7 @@ ssize_t read(int fd, void *buf, size_t size)
 	const ssize_t len = syscall(SYS_read, fd, buf, size);
 	struct fuse_in_header *header = buf;
 
-	if (size <= FUSE_BUFFER_MIN || len < (ssize_t)sizeof(*header) || header->len != len)
+	if (size < FUSE_MIN_READ_BUFFER || len < (ssize_t)sizeof(*header) || header->len != len)
 		return len;
 	if (header->opcode == FUSE_INIT && getenv("SHIM_SHORT_INIT"))
 		return shorten_init(header);
@@ -172,6 +174,35 @@ void fuse_session_process_buf(struct fuse_session *session, const struct fuse_bu
 	if (header->opcode != OPCODE_STATX || !getenv("SHIM_DROP_STATX"))
 		real(session, buf);
 	preempted = false;
+}
+
+static bool is_flag_set(const char *variable)
+{
+	const char *flag = getenv(variable);
+
+	return flag && access(flag, F_OK) == 0;
+}
+
+/* Each version of libfuse has its own name for this function.  Some ignore the last argument. */
+#define CUSTOM_IO(name)                                                                            \
+	int shim_##name(void *session, const void *io, size_t third, int last) __asm__(#name);     \
+	int shim_##name(void *session, const void *io, size_t third, int last)                     \
+	{                                                                                          \
+		int (*real)(void *, const void *, size_t, int) = dlsym(RTLD_NEXT, #name);          \
+                                                                                                   \
+		if (is_flag_set("SHIM_NO_CUSTOM_IO"))                                              \
+			return -ENOTSUP;                                                           \
+		return real(session, io, third, last);                                             \
+	}
+CUSTOM_IO(fuse_session_custom_io)
+CUSTOM_IO(fuse_session_custom_io_30)
+CUSTOM_IO(fuse_session_custom_io_317)
+
+int fuse_session_mount(struct fuse_session *session, const char *point)
+{
+	int (*real)(struct fuse_session *, const char *) = dlsym(RTLD_NEXT, __func__);
+
+	return is_flag_set("SHIM_NO_SESSION") ? -1 : real(session, point);
 }
 
 static void wait_for_removal(const char *path)

@@ -18,4 +18,5 @@ EXTRA_DIST += tests/stores/older.py tests/stores/make.py \
 	tests/stores/26d3823.json tests/stores/26d3823.tar.xz \
 	tests/stores/82668a1.json tests/stores/82668a1.tar.xz \
 	tests/stores/c52849a.json tests/stores/c52849a.tar.xz \
-	tests/stores/5074432.json tests/stores/5074432.tar.xz
+	tests/stores/5074432.json tests/stores/5074432.tar.xz \
+	tests/stores/ff6a0d4.json tests/stores/ff6a0d4.tar.xz

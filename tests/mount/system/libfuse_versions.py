@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: MIT
+"""Mounts with a libfuse that refuses custom I/O, also when it replaces another under a daemon."""
+
+import os
+
+from busy_programs import go_on_over, works
+from devices import eventually, helper, read, write
+from released import Released080
+from shims import imitate
+
+
+@helper
+def with_switch(device, name):
+    """Return a function that turns an imitation on.  It does not need a new environment."""
+    flag = os.path.join(device.home, name)
+    imitate(device, **{name: flag})
+    return lambda: write(flag, b"")
+
+
+def devices_sync_without_custom_io(make):
+    a, b = make("alpha"), make("beta")
+    for device in a, b:
+        with_switch(device, "no_custom_io")()
+    a.create()
+    b.join(a.invite())
+    for writer, reader in (a, b), (b, a):
+        write(writer.path(writer.name), b"text")
+        eventually(lambda w=writer, r=reader: read(r.path(w.name)) == b"text")
+
+
+def open_files_survive_an_upgrade_together_with_libfuse(make):
+    a = make("alpha", Released080)
+    replace_library = with_switch(a, "no_custom_io")
+    a.create()
+    replace_library()
+    go_on_over(a, works(a), a.upgrade, 1)
