@@ -10,14 +10,23 @@ import shutil
 import stat
 import subprocess
 
-from devices import PATIENCE, PEERFS, Device, eventually, read, write
+from devices import PATIENCE, PEERFS, Device, eventually, mount_options, read, write
 from harness import in_child, open_device
+from stepped import Stepped
 
 HOLDING = ".peerfs-adopt-removing"
 
 
 def aside(device):
     return device.dir + ".before-peerfs"
+
+
+def begin_adoption(device, *options):
+    """Return a "create --adopt" that is stopped as soon as the daemon serves the mount."""
+    device.run("daemon", "start")
+    command = Stepped(device, "create", "docs", device.dir, "--adopt", *options)
+    command.until(lambda: os.path.exists(aside(device)))
+    return command.until(lambda: mount_options(device.dir) and device.status()["mount"])
 
 
 def put(top, files):

@@ -47,7 +47,7 @@ void adopt_foreign_warn(const char *dir)
 
 		if (pattern && glob(pattern, GLOB_BRACE, NULL, &found) == 0)
 			output_warn("%s has %s from %s. Stop that program from syncing the "
-				    "directory.%s",
+				    "directory, at least until this command has finished.%s",
 				    dir, found.gl_pathv[0] + strlen(path.text) + 1,
 				    markers[i].program, are_rules_offered ? "" : rules_advice);
 		globfree(&found);

@@ -30,6 +30,16 @@ bool adopt_report_has_problem(const struct adopt_report *r, const char *path)
 	return r->paths && map_get(r->paths, bytes_text(path), &unused);
 }
 
+bool adopt_report_has_left_out(const struct adopt_report *r, struct bytes dir)
+{
+	struct bytes path = dir, kind;
+
+	while (r->paths && map_next(r->paths, path, true, &path, &kind) && bytes_prefix(path, dir))
+		if (kind.at[0] == ADOPT_LEFT_OUT || kind.at[0] == ADOPT_MOUNT_POINT)
+			return true;
+	return false;
+}
+
 void adopt_report_problem(struct adopt_report *r, enum adopt_problem kind, const char *path,
 			  const char *format, ...)
 {
@@ -48,7 +58,7 @@ void adopt_report_problem(struct adopt_report *r, enum adopt_problem kind, const
 	if (!r->paths)
 		r->paths = map_new();
 	if (r->paths && kind != ADOPT_INEXACT)
-		(void)!map_put(r->paths, bytes_text(path), (struct bytes){0});
+		(void)!map_put(r->paths, bytes_text(path), (struct bytes){&(uint8_t){kind}, 1});
 	if (!r->list)
 		r->list = json_array();
 	if (json_array_size(r->list) >= JSON_PROBLEMS_MAX)

@@ -22,7 +22,7 @@ struct adopt_report {
 	uint64_t outdated,
 		superseded; /* files left out; those of them that no current file equals */
 	uint64_t problems[ADOPT_PROBLEM_KINDS];
-	struct map *paths; /* that have a problem */
+	struct map *paths; /* that have a problem; the value is one byte, its kind */
 	json_t *list, *differing, *whole;
 	json_t *returned; /* the first files that were brought back outside those of whole */
 	uint64_t more_returned; /* the number of the others */
@@ -46,6 +46,9 @@ void adopt_report_whole(struct adopt_report *r, const char *path);
 void adopt_report_brought_back(struct adopt_report *r, const char *path);
 
 bool adopt_report_has_problem(const struct adopt_report *r, const char *path);
+
+/* Return true if an entry below a directory was left out.  dir is "" or ends with a slash. */
+bool adopt_report_has_left_out(const struct adopt_report *r, struct bytes dir);
 
 /* Return true if another run may get further. */
 bool adopt_report_is_unfinished(const struct adopt_report *r);

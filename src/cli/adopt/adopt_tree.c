@@ -185,6 +185,31 @@ static bool may_copy(struct pass *s, const struct adopt_entry *e)
 	       adopt_job_require(s->job, ADOPT_BAD_RULES);
 }
 
+/* Once Syncthing sees its marker, it takes each missing file for a deleted one, and deletes it on
+ * its other devices.  So the marker waits until the rest of its directory is on the disk.  Returns
+ * true for any other entry. */
+static bool may_copy_marker(struct pass *s, const struct adopt_entry *e)
+{
+	struct adopt_job *job = s->job;
+
+	if (!e->path[0] || strcmp(e->name, ADOPT_SYNCTHING_MARKER) != 0)
+		return true;
+	if (adopt_log_get(job->log, adopt_log_path_key(e->path), NULL).stage >= ADOPT_PLACED)
+		return true;
+	flush(s);
+	commit(job);
+	if (adopt_job_is_stopped(job))
+		return false;
+	const struct bytes dir = {(const uint8_t *)e->path, strlen(e->path) - strlen(e->name)};
+
+	if (!adopt_report_has_left_out(&job->report, dir))
+		return true;
+	adopt_report_problem(&job->report, ADOPT_LEFT_OUT, e->path,
+			     "Syncthing would delete the other entries that were left out from all "
+			     "its devices");
+	return false;
+}
+
 /* Use an outdated file that equals the folder's file at the path current. */
 static int use_outdated(struct pass *s, const struct adopt_entry *e, const char *current)
 {
@@ -239,6 +264,8 @@ static void adopt_file(void *arg, const struct adopt_entry *e)
 	}
 	if (has_missed_survey(s, e))
 		return;
+	if (!may_copy_marker(s, e))
+		return;
 	if (sqlite_kind_of(bytes_text(e->name), NULL)) /* its database must have its name first */
 		flush(s);
 	int error = adopt_place_start(job, s->dir, e, &p);
@@ -281,6 +308,8 @@ static bool enter_dir(void *arg, const struct adopt_entry *e)
 		adopt_job_fail(s->job, e->path, ADOPT_NOT_PLACED);
 		return false;
 	}
+	if (!is_outdated && !may_copy_marker(s, e))
+		return false;
 	struct adopt_dir *dir = may_copy(s, e) ? adopt_dirs_enter(s->job, s->dir, e) : NULL;
 
 	if (dir)

@@ -62,6 +62,16 @@ static bool is_mount_root(int fd)
 	       (st.stx_attributes & STATX_ATTR_MOUNT_ROOT);
 }
 
+/* Return a byte that sorts a name before or after its siblings. */
+static char rank_of(const char *name, bool is_root)
+{
+	if (is_root ? adopt_walk_is_rules(name) : strcmp(name, RULES_SHARED) == 0)
+		return '0';
+	if (strcmp(name, ADOPT_SYNCTHING_MARKER) == 0)
+		return '2';
+	return '1';
+}
+
 /* Read the names in a directory into the keys of a map.  Each key has a byte for its rank, the name
  * and a NUL.  Returns 0 or an errno value. */
 static int list_names(int dir, bool is_root, struct map *names)
@@ -73,9 +83,7 @@ static int list_names(int dir, bool is_root, struct map *names)
 
 		if (strcmp(list.name, ADOPT_HOLDING_DIR) == 0)
 			continue;
-		const bool is_rules = is_root ? adopt_walk_is_rules(list.name)
-					      : strcmp(list.name, RULES_SHARED) == 0;
-		const char rank = is_rules ? '0' : '1';
+		const char rank = rank_of(list.name, is_root);
 
 		if (snprintf(key, sizeof(key), "%c%s", rank, list.name) >= (int)sizeof(key))
 			return ENAMETOOLONG;

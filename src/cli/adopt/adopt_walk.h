@@ -3,7 +3,8 @@
  * adopt_walk.h - visit a directory tree by descriptors, without crossing mount points
  *
  * Paths may be longer than PATH_MAX.  Symbolic links are not followed.  The entries of a directory
- * come in the order of their names, except that its ignore rules come first.
+ * come in the order of their names, except that its ignore rules come first, and Syncthing's marker
+ * comes last.
  */
 #ifndef ADOPT_WALK_H
 #define ADOPT_WALK_H
@@ -14,6 +15,9 @@
 
 /* A directory with this name is not visited: see adopt_remove.c. */
 #define ADOPT_HOLDING_DIR ".peerfs-adopt-removing"
+
+/* Syncthing waits while this entry is missing from the top of its folder. */
+#define ADOPT_SYNCTHING_MARKER ".stfolder"
 
 struct adopt_entry {
 	int dir; /* the directory that contains it; AT_FDCWD for the root */

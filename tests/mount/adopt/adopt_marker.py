@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: MIT
+"""Syncthing's marker enters a folder only after everything else in its directory.
+
+With the marker in place, a running Syncthing deletes each missing file on its other devices.
+"""
+
+import os
+
+import pytest
+
+from adopting import aside, begin_adoption, contents, mounted, put
+
+# These names sort before and after the marker.
+FILES = {"!first": b"1", "phone/!first": b"2", "phone/camera/photo": b"3" * 5000,
+         "phone/zebra": b"4", "zebra": b"5"}
+MARKERS = (".stfolder", "phone/.stfolder")
+
+
+def fill(device, as_files=False):
+    put(device.dir, FILES)
+    for marker in MARKERS:
+        if as_files:  # as old versions of Syncthing made it
+            put(device.dir, {marker: b""})
+        else:
+            os.mkdir(device.path(marker))
+
+
+def files_in(top):
+    return {name: data for name, data in contents(top).items() if ".stfolder" not in name}
+
+
+@pytest.mark.parametrize("as_files", [False, True])
+@pytest.mark.parametrize("options", [(), ("--move",)])
+def each_marker_goes_in_last(make, options, as_files):
+    """The command stops at the system call that makes each marker visible."""
+    nas = make("nas")
+    fill(nas, as_files)
+    command = begin_adoption(nas, *options)
+    command.until(lambda: os.path.exists(nas.path("phone/.stfolder")))
+    assert sorted(files_in(nas.path("phone"))) == ["!first", "camera/photo", "zebra"]
+    command.until(lambda: os.path.exists(nas.path(".stfolder")))
+    assert files_in(nas.dir) == FILES
+    command.finish()
+
+
+def an_interrupted_adoption_has_no_marker(make):
+    nas = make("nas")
+    fill(nas)
+    begin_adoption(nas).until(lambda: os.path.exists(nas.path("phone/camera"))).kill()
+    assert not any(os.path.exists(nas.path(marker)) for marker in MARKERS)
+    nas.run("mount", "docs", "--adopt")
+    assert all(os.path.isdir(nas.path(marker)) for marker in MARKERS)
+    assert files_in(nas.dir) == FILES
+
+
+def a_marker_waits_for_an_entry_that_was_left_out(make):
+    """The marker of another directory does not."""
+    nas = make("nas")
+    fill(nas)
+    put(nas.dir, {"phone2/.stfolder/id": b""})
+    with mounted(nas.path("phone/card"), "-t", "tmpfs", "tmpfs"):
+        nas.run("create", "docs", nas.dir, "--adopt", code=3)
+    assert f"{aside(nas)}/phone/.stfolder is left out: Syncthing would delete" in nas.error
+    assert not any(os.path.exists(nas.path(marker)) for marker in MARKERS)
+    assert os.path.isdir(nas.path("phone2/.stfolder"))
+    nas.run("mount", "docs", "--adopt")
+    assert all(os.path.isdir(nas.path(marker)) for marker in MARKERS)
