@@ -9,9 +9,9 @@
 #include "cli/mounts/account.h"
 #include "cli/mounts/autostart.h"
 #include "cli/mounts/hooks.h"
+#include "cli/mounts/restart.h"
 #include "cli/mounts/service.h"
 #include "cli/mounts/unmounting.h"
-#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "mount/letgo.h"
 #include "os/field.h"
@@ -55,65 +55,13 @@ static enum exits run_stop(const struct call *call)
 	return client_fail(EXIT_NO_DAEMON, "the daemon is not running");
 }
 
-/* Return a new object whose keys are the folders that the daemon could not open, and the mounted
- * ones whose store was replaced or moved.  Their open files may not fit the store any more. */
-static json_t *list_unopened(const struct paths *p)
-{
-	json_auto_t *status = client_status(p);
-	json_t *names = json_object(), *folder;
-	size_t i;
-
-	json_array_foreach(json_object_get(status, "unopened"), i, folder)
-	{
-		field_set_flag(names, field_text(folder, "name"), true);
-	}
-	json_array_foreach(json_object_get(status, "folders"), i, folder)
-	{
-		const json_t *stopped = json_object_get(folder, "stopped");
-
-		if (field_text(stopped, "store")[0] && field_text(folder, "mount")[0])
-			field_set_flag(names, field_text(folder, "name"), true);
-	}
-	return names;
-}
-
-/* Mount the folders that only the new daemon could open, and leave their names in the object. */
-static void mount_reopened(const struct paths *p, json_t *names, const json_t *still_unopened)
-{
-	for (size_t i = 0; i < json_array_size(still_unopened); i++)
-		(void)json_object_del(names, field_text(json_array_get(still_unopened, i), "name"));
-	if (!json_object_size(names))
-		return;
-	if (getenv("MAINPID")) /* ExecReload= runs in the unit's sandbox, which cannot mount. */
-		return;
-	/* It reports its failures, and the restart itself has succeeded. */
-	(void)mounting_restore(p, &(struct mount_selection){.quiet = true, .only = names});
-}
-
 static enum exits run_restart(const struct call *call)
 {
 	struct paths p;
-	enum exits x = client_paths(&p);
+	const enum exits x = client_paths(&p);
 
 	(void)call;
-	if (x)
-		return x;
-	json_auto_t *unopened_before = list_unopened(&p);
-
-	x = client_restart(&p);
-	if (x)
-		return x;
-	service_restart_companions(&p);
-	json_auto_t *status = client_status(&p);
-	const json_t *unopened = json_object_get(status, "unopened");
-
-	/* A restart keeps the sandbox, which lacks a disk that was attached again. */
-	if (json_array_size(unopened) && confirm_is_typed())
-		return start_and_mount(&p);
-	mount_reopened(&p, unopened_before, unopened);
-	for (size_t i = 0; i < json_array_size(unopened); i++)
-		output_warn("%s", field_text(json_array_get(unopened, i), "text"));
-	return EXIT_DONE;
+	return x ? x : restart_daemon(&p);
 }
 
 static void show_daemon(const json_t *status)

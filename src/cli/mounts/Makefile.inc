@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcli_a_SOURCES += \
 	src/cli/mounts/account.c src/cli/mounts/account.h \
+	src/cli/mounts/restart.c src/cli/mounts/restart.h \
 	src/cli/mounts/root_command.c src/cli/mounts/root_command.h \
 	src/cli/mounts/autostart.c src/cli/mounts/autostart.h \
 	src/cli/mounts/fstab.c src/cli/mounts/fstab.h \

@@ -113,8 +113,8 @@ def a_restart_replaces_the_mount_that_an_earlier_one_lost(make):
     with pytest.raises(OSError), open(a.path("new"), "wb", buffering=0) as file:
         file.write(b"work")
         os.fsync(file.fileno())
-    a.run("daemon", "restart")
-    assert "cannot open" in a.error
+    a.run("daemon", "restart", code=3)
+    assert "cannot open" in a.error and "lost the mount" in a.error
     disk.accept_writes()
     a.run("daemon", "restart")
     assert read(a.path("file")) == data

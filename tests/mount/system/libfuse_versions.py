@@ -7,6 +7,7 @@ from busy_programs import go_on_over, works
 from devices import eventually, helper, read, write
 from released import Released080
 from shims import imitate
+from storage import beside
 
 
 @helper
@@ -34,3 +35,24 @@ def open_files_survive_an_upgrade_together_with_libfuse(make):
     a.create()
     replace_library()
     go_on_over(a, works(a), a.upgrade, 1)
+
+
+def a_restart_names_each_mount_that_it_loses(make):
+    a = make("alpha")
+    break_library = with_switch(a, "no_session")
+    a.create()
+    write(a.path("file"), b"text")
+    other, unmounted = beside(a, "other"), beside(a, "unmounted")
+    a.run("create", "other", other)
+    a.run("create", "unmounted", unmounted)
+    a.run("umount", "unmounted")
+    eventually(lambda: not a.status("unmounted")["mount"])
+    break_library()
+    a.run("daemon", "restart", code=3)
+    for name, path in ("docs", a.dir), ("other", other):
+        assert f'lost the mount of "{name}" on {path}' in a.error
+        assert f"peerfs mount {name}" in a.error
+    assert "unmounted" not in a.error
+    os.unlink(a.environ["SHIM_NO_SESSION"])
+    a.run("mount", "docs")
+    assert read(a.path("file")) == b"text"
