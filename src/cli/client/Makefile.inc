@@ -5,6 +5,7 @@ libcli_a_SOURCES += \
 	src/cli/client/client.c src/cli/client/client.h \
 	src/cli/client/whole_folder.c src/cli/client/whole_folder.h \
 	src/cli/client/command.c src/cli/client/command.h \
+	src/cli/client/delegate.c src/cli/client/delegate.h \
 	src/cli/client/locate.c src/cli/client/locate.h \
 	src/cli/client/mount_state.c src/cli/client/mount_state.h \
 	src/cli/client/nesting.c src/cli/client/nesting.h \

@@ -446,7 +446,7 @@ void client_poke_all(const struct paths *p)
 		const char *name = json_string_value(json_object_get(f, "name"));
 		const char *dir = json_string_value(json_object_get(f, "mount"));
 
-		if (name && dir && *dir)
+		if (name && dir && *dir && !field_flag(f, "inotify"))
 			client_poke(name, dir);
 	}
 	json_decref(status);
@@ -475,14 +475,9 @@ enum exits client_restart(const struct paths *p)
 				"%s does not start, or cannot take over from the running daemon, "
 				"which keeps running",
 				program);
-	const bool asked = !x;
-	if (asked)
+	if (!x)
 		x = become(&c, p, program);
 	ctl_close(&c);
-	if (!x)
-		client_watch_metering(p);
-	if (asked) /* also if the old one has taken its own place */
-		client_poke_all(p);
 	return x;
 }
 

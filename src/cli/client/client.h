@@ -66,7 +66,8 @@ void client_poke_all(const struct paths *p);
 void client_watch_metering(const struct paths *p);
 /* Replace this program by the daemon in the foreground; returns only on error. */
 enum exits client_become(void);
-/* The daemon becomes the peerfsd that belongs to this program; mounts and open files go on. */
+/* The daemon becomes the peerfsd that belongs to this program; mounts and open files go on.  Each
+ * peerfs-poke may end, even after a failure. */
 enum exits client_restart(const struct paths *p);
 /* Wait for a daemon that was asked to stop.  pidfd refers to its process, or is -1. */
 enum exits client_wait_exit(int pidfd, long process);

@@ -5,6 +5,7 @@
  * The command mounts, and hands the /dev/fuse descriptor to the daemon, which needs no right to.
  */
 #include "cli/client/point.h"
+#include "cli/client/delegate.h"
 #include "cli/client/locate.h"
 #include "cli/client/nesting.h"
 #include "cli/term/dialog.h"
@@ -250,7 +251,7 @@ static enum exits attach(struct ctl *c, const struct paths *p, const char *name,
 		remember(p, name, dir);
 	if (!x)
 		virtual_look_up(dir);
-	if (!x && !is_set(p, name, "inotify", "no"))
+	if (!x && !is_set(p, name, "inotify", "no") && !delegate_try(p, DELEGATE_POKES))
 		client_poke(name, dir);
 	if (x && mount_detach(dir, true, text, sizeof(text)))
 		(void)client_fail(x, "%s", text);

@@ -10,10 +10,14 @@
  *     command holds it for its own request, so the supervisor never waits for it.
  * S2  The supervisor starts and ends under that lock, so it answers each request.
  * S3  A request names no program, because the confined daemon can send one too.
+ *
+ * The jobs of cli/client/delegate.h change no companion, so their requests need no lock.  One is
+ * lost only if the supervisor is ending, and whoever starts the next one starts the jobs again.
  */
 #include "cli/companions/supervisor.h"
 #include "base/cleanup.h"
 #include "cli/client/client.h"
+#include "cli/client/delegate.h"
 #include "cli/client/mount_state.h"
 #include "cli/companions/companions.h"
 #include "mount/letgo.h"
@@ -25,11 +29,9 @@
 #include <signal.h>
 #include <sys/file.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
 
 #define NAME "the supervisor"
-#define SOCKET "wake.sock"
 #define STARTING_PID "PEERFS_STARTING_PID" /* the process that is about to become the daemon */
 #define OLD_FIFO "buckets.fifo" /* in the data directory; the supervisor of 0.7.0 reads it */
 
@@ -39,7 +41,7 @@
 #define CHORE_MS 1000
 #define FAILED_MS 30000 /* before another attempt to start a companion */
 
-enum request { UPDATE = 'u', EXECUTE = 'x' };
+enum request { UPDATE = 'u', EXECUTE = 'x' }; /* and each enum delegate_job */
 
 static char *const *command_line(void)
 {
@@ -50,31 +52,12 @@ static char *const *command_line(void)
 	return argv;
 }
 
-/* The result is valid until the next call. */
-static const char *directory(const struct paths *p)
-{
-	static char dir[PATHS_MAX + 16];
-
-	(void)snprintf(dir, sizeof(dir), "%s/supervisor", p->run);
-	return dir;
-}
-
 /* ---- the commands' side ---- */
 
 /* Send a request and wait for its end.  Returns false if no supervisor is listening. */
 static bool ask(const struct paths *p, enum request request)
 {
-	const struct timeval limit = {.tv_sec = ANSWER_SECONDS};
-	auto_fd fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	char byte = (char)request;
-
-	(void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
-	(void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));
-	if (companion_connect(fd, directory(p), SOCKET))
-		return false;
-	if (send(fd, &byte, 1, MSG_NOSIGNAL) == 1)
-		(void)!TEMP_FAILURE_RETRY(read(fd, &byte, 1));
-	return true;
+	return delegate_ask(p, (char)request, ANSWER_SECONDS);
 }
 
 static bool wake_old_supervisor(const struct paths *p)
@@ -121,8 +104,8 @@ static void end(const struct paths *p)
 	char why[COMPANION_WHY];
 
 	/* One in another container cannot be stopped, but ends with that container. */
-	(void)!companion_stop(NAME, directory(p), why);
-	paths_remove(directory(p));
+	(void)!companion_stop(NAME, delegate_directory(p), why);
+	paths_remove(delegate_directory(p));
 	end_old_supervisor(p);
 }
 
@@ -153,7 +136,7 @@ void supervisor_start(const struct paths *p)
 	auto_lock lock = companions_lock(p);
 
 	/* They are in the unit or session of the previous daemon. */
-	if (companion_is_running(directory(p)))
+	if (companion_is_running(delegate_directory(p)))
 		companions_stop(p);
 	end(p);
 	(void)snprintf(process, sizeof(process), "%ld", (long)getpid());
@@ -178,23 +161,11 @@ bool supervisor_is_in_unit(const struct paths *p)
 {
 	char own[2048], daemons[2048];
 
-	if (!companion_is_running(directory(p)))
+	if (!companion_is_running(delegate_directory(p)))
 		return false;
-	read_cgroup(companion_process(directory(p)), own, sizeof(own));
+	read_cgroup(companion_process(delegate_directory(p)), own, sizeof(own));
 	read_cgroup(letgo_process(p), daemons, sizeof(daemons));
 	return strcmp(own, daemons) == 0;
-}
-
-/* Return true if the supervisor would start the companions of another installation. */
-static bool is_other_program(const struct paths *p)
-{
-	struct stat own, running;
-	char path[64];
-
-	(void)snprintf(path, sizeof(path), "/proc/%ld/exe", (long)companion_process(directory(p)));
-	if (stat(path, &running) < 0 || stat("/proc/self/exe", &own) < 0)
-		return false;
-	return own.st_dev != running.st_dev || own.st_ino != running.st_ino;
 }
 
 bool supervisor_restart(const struct paths *p)
@@ -203,12 +174,15 @@ bool supervisor_restart(const struct paths *p)
 
 	companions_stop(p);
 	(void)ask(p, EXECUTE);
-	if (!supervisor_is_in_unit(p) || is_other_program(p))
+	if (!supervisor_is_in_unit(p) || delegate_is_other_program(p))
 		end(p);
 	end_old_supervisor(p);
+	if (!companion_is_running(delegate_directory(p)))
+		client_detach_and_wait(p, command_line());
+	delegate_start(p, DELEGATE_POKES); /* first, because events are missing until then */
 	supervisor_wake_locked(p);
 	/* If none can start, as on a full disk, it would not in the unit either. */
-	return !companion_is_running(directory(p)) || supervisor_is_in_unit(p);
+	return !companion_is_running(delegate_directory(p)) || supervisor_is_in_unit(p);
 }
 
 void supervisor_stop(const struct paths *p)
@@ -304,8 +278,10 @@ static void serve_command(struct supervisor *s)
 		return;
 	if (request == EXECUTE)
 		execute(caller);
-	else
+	else if (request == UPDATE)
 		companions_update(s->paths, s->failed);
+	else
+		delegate_start_here(s->paths, (enum delegate_job)request);
 }
 
 static void await_event(struct supervisor *s)
@@ -336,7 +312,7 @@ static bool step(struct supervisor *s)
 		return true;
 	}
 	if (!has_daemon(s)) {
-		(void)unlink(SOCKET); /* S2: the exit releases the lock */
+		(void)unlink(DELEGATE_SOCKET); /* S2: the exit releases the lock */
 		companions_stop(s->paths);
 		return false;
 	}
@@ -352,6 +328,7 @@ void supervisor_run(const struct paths *p, supervisor_chore *chore)
 	char why[COMPANION_WHY], path[PATHS_MAX + 16];
 
 	closefrom(STDERR_FILENO + 1);
+	client_log_to_stderr(); /* Its jobs share its log. */
 	(void)snprintf(path, sizeof(path), "%s/" COMPANIONS_LOCK_FILE, p->data);
 	s = (struct supervisor){.paths = p,
 				.chore = chore,
@@ -362,8 +339,9 @@ void supervisor_run(const struct paths *p, supervisor_chore *chore)
 	s.events[LISTENER].events = s.events[DAEMON].events = POLLIN;
 	s.events[DAEMON].fd = open_process(starting ? strtol(starting, NULL, 10) : 0);
 	(void)unsetenv(STARTING_PID);
-	(void)!paths_make(directory(p));
-	const struct companion_place place = {NAME, directory(p), SOCKET, SOCK_STREAM};
+	(void)!paths_make(delegate_directory(p));
+	const struct companion_place place = {NAME, delegate_directory(p), DELEGATE_SOCKET,
+					      SOCK_STREAM};
 	const enum err e = companion_listen(&place, &s.own_lock, &s.events[LISTENER].fd, why);
 
 	if (e && e != ERR_BUSY)

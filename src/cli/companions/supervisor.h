@@ -4,7 +4,8 @@
  *
  * The daemon runs no other program (I9), and a program that a command starts ends with that
  * command's login session.  So the command or unit that starts a daemon also starts a supervisor,
- * and all other commands only wake it.
+ * and all other commands only wake it.  It also starts peerfs-poke and the hooks for them
+ * (cli/client/delegate.h).
  *
  * The functions print their failures as warnings.  They take companions_lock() themselves, except
  * for supervisor_wake_locked().
@@ -22,8 +23,8 @@ void supervisor_start(const struct paths *p);
 void supervisor_wake(const struct paths *p);
 void supervisor_wake_locked(const struct paths *p);
 
-/* Replace the supervisor and the companions by the installed programs.  Returns false if that
- * leaves a supervisor outside the unit. */
+/* Replace the supervisor and the companions by the installed programs, and start peerfs-poke.
+ * Returns false if that leaves a supervisor outside the unit. */
 bool supervisor_restart(const struct paths *p);
 
 /* Return true if the supervisor runs in the daemon's control group.  It may not after its own

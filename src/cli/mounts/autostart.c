@@ -2,6 +2,7 @@
 /* autostart.c - run the daemon from the systemd user unit peerfs.service */
 #include "cli/mounts/autostart.h"
 #include "cli/client/client.h"
+#include "cli/client/delegate.h"
 #include "cli/companions/supervisor.h"
 #include "cli/mounts/account.h"
 #include "cli/mounts/system_unit.h"
@@ -166,7 +167,12 @@ static enum exits upgrade_daemon(const struct paths *p)
 	json_auto_t *status = client_status(p);
 	const bool old = status && !json_object_get(status, "systemd");
 
-	return old ? client_restart(p) : EXIT_DONE;
+	if (!old)
+		return EXIT_DONE;
+	const enum exits x = client_restart(p);
+
+	delegate_start(p, DELEGATE_POKES);
+	return x;
 }
 
 static bool is_locked(const struct paths *p)

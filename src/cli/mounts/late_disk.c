@@ -9,6 +9,7 @@
  */
 #include "cli/mounts/late_disk.h"
 #include "cli/client/client.h"
+#include "cli/client/delegate.h"
 #include "cli/client/mount_state.h"
 #include "cli/companions/supervisor.h"
 #include "os/fdio.h"
@@ -68,10 +69,13 @@ enum exits late_disk_renew(const struct paths *p, const json_t *status)
 	const bool is_in_unit = field_flag(status, "systemd");
 	const enum exits x = is_in_unit ? renew_in_unit(p, status) : client_start(p, true);
 
+	if (x || is_in_unit) {
+		delegate_start(p, DELEGATE_POKES);
+		return x;
+	}
 	client_poke_all(p);
-	if (!x && !is_in_unit)
-		supervisor_start(p);
-	return x;
+	supervisor_start(p);
+	return EXIT_DONE;
 }
 
 enum exits late_disk_open_stores(const struct paths *p)
@@ -115,12 +119,11 @@ static void add_waiting(const struct paths *p, const json_t *status, json_t *wai
 
 void late_disk_watch(const struct paths *p)
 {
-	char program[] = "peerfs", family[] = "daemon", command[] = "hook", event[] = "disks";
 	json_t *status = client_status(p), *waiting = json_object();
 
 	add_waiting(p, status, waiting);
 	if (json_object_size(waiting))
-		client_detach(p, (char *[]){program, family, command, event, NULL});
+		delegate_start(p, DELEGATE_DISKS);
 	json_decref(waiting);
 	json_decref(status);
 }
@@ -218,9 +221,10 @@ static bool wait_once(const struct paths *p, late_disk_mounter *mount, json_t *t
 
 void late_disk_wait(const struct paths *p, late_disk_mounter *mount)
 {
+	delegate_note_daemon(p);
 	auto_lock lock = take_over(p);
 	json_auto_t *tried = json_object();
 
-	while (wait_once(p, mount, tried))
+	while (!delegate_is_replaced(p) && wait_once(p, mount, tried))
 		continue;
 }

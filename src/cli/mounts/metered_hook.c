@@ -4,10 +4,11 @@
  *
  * The confined daemon may not use the system bus.  This process sleeps until NetworkManager sends a
  * signal.  It stays connected to the daemon, whose knowledge ends with that connection, and follows
- * it across a restart.
+ * it across a restart, but not into a systemd unit (cli/client/delegate.h).
  */
 #include "cli/mounts/metered_hook.h"
 #include "cli/client/client.h"
+#include "cli/client/delegate.h"
 #include "cli/term/output.h"
 #include "os/fdio.h"
 #include "os/network_manager.h"
@@ -16,7 +17,7 @@
 #define START_TRIES 100 /* "peerfs daemon run" starts this process before the daemon */
 #define START_PAUSE_MS 50
 
-enum outcome { DAEMON_GONE, DAEMON_REFUSES, BUS_GONE };
+enum outcome { DAEMON_GONE, DAEMON_REFUSES, BUS_GONE, REPLACED };
 
 static enum err await_first_answer(struct network_manager *m)
 {
@@ -77,6 +78,7 @@ enum exits metered_hook_run(const struct paths *p)
 	enum outcome outcome;
 	struct ctl daemon;
 
+	delegate_note_daemon(p);
 	if (network_manager_open(&manager))
 		return EXIT_DONE;
 	auto_fd bus = manager.fd;
@@ -88,7 +90,7 @@ enum exits metered_hook_run(const struct paths *p)
 	if (!await_daemon(p, &daemon))
 		return EXIT_DONE;
 	do {
-		outcome = follow(&manager, &daemon);
+		outcome = delegate_is_replaced(p) ? REPLACED : follow(&manager, &daemon);
 		ctl_close(&daemon);
 	} while (outcome == DAEMON_GONE && !client_connect_soon(p, &daemon));
 	if (outcome == BUS_GONE)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* offer_hook.c - start the process that keeps offered folders unasked */
 #include "cli/mounts/offer_hook.h"
-#include "cli/client/client.h"
+#include "cli/client/delegate.h"
 #include "config/conf.h"
 
 bool offer_hook_dir(const struct paths *p, char ret[PATHS_MAX])
@@ -13,9 +13,8 @@ bool offer_hook_dir(const struct paths *p, char ret[PATHS_MAX])
 
 void offer_hook_start(const struct paths *p)
 {
-	char program[] = "peerfs", family[] = "daemon", command[] = "hook", event[] = "offers";
 	char dir[PATHS_MAX];
 
 	if (offer_hook_dir(p, dir))
-		client_detach(p, (char *[]){program, family, command, event, NULL});
+		delegate_start(p, DELEGATE_OFFERS);
 }

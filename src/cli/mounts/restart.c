@@ -2,6 +2,9 @@
 /* restart.c - see restart.h */
 #include "cli/mounts/restart.h"
 #include "cli/client/client.h"
+#include "cli/client/delegate.h"
+#include "cli/mounts/late_disk.h"
+#include "cli/mounts/offer_hook.h"
 #include "cli/mounts/service.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
@@ -102,12 +105,22 @@ static enum exits report_lost(const struct paths *p, const json_t *before, const
 	return x;
 }
 
+/* A hook follows the daemon, but gives up if the start takes long. */
+static void start_hooks(const struct paths *p)
+{
+	delegate_start(p, DELEGATE_METERED);
+	late_disk_watch(p);
+	offer_hook_start(p);
+}
+
 enum exits restart_daemon(const struct paths *p)
 {
 	json_auto_t *before = client_status(p);
 	enum exits x = client_restart(p);
 
-	if (!x)
+	if (x) /* The old daemon may have taken its own place. */
+		delegate_start(p, DELEGATE_POKES);
+	else
 		service_restart_companions(p);
 	json_auto_t *after = client_status(p);
 
@@ -117,5 +130,7 @@ enum exits restart_daemon(const struct paths *p)
 		x = reopen(p, before, after);
 	const enum exits lost = report_lost(p, before, after);
 
+	if (after)
+		start_hooks(p);
 	return x ? x : lost;
 }

@@ -4,6 +4,7 @@
 #include "base/cleanup.h"
 #include "cli/adopt/stray.h"
 #include "cli/client/client.h"
+#include "cli/client/delegate.h"
 #include "cli/client/mount_state.h"
 #include "cli/client/point.h"
 #include "cli/client/uploading.h"
@@ -58,7 +59,7 @@ enum exits service_start_with(const struct paths *p, const struct mount_selectio
 	if (x)
 		return x;
 	if (service_is_running(p))
-		client_poke_all(p);
+		delegate_start(p, DELEGATE_POKES);
 	else
 		x = start_daemon(p);
 	if (x)

@@ -8,6 +8,7 @@ The machine has a real systemd, and only loopback.
 import contextlib
 import os
 import shutil
+import subprocess
 
 import pytest
 
@@ -15,7 +16,7 @@ from buckets import processes
 from devices import eventually, helper, read, skip, write
 from logins import Login, login_with_folder, with_folder
 from machine import BUILD, INSTALLED, SANITIZERS, UNITS, sh
-from released import Released070
+from released import Released070, Released080
 
 pytestmark = pytest.mark.machine(systemd=True)
 
@@ -79,6 +80,39 @@ def user_in_unit(make, kind):
     user.run("daemon", "stop")
     sh("systemctl", "start", "peerfs@" + user.name)
     return user, f"peerfs@{user.name}.service"
+
+
+def check_jobs(user, unit, expected):
+    """Wait until these hooks and a peerfs-poke for each of these mounts run, all in the unit."""
+    def is_job(words, _):
+        return words[0] == "peerfs-poke" or (words[1:3] == ["daemon", "hook"]
+                                             and words[3] in ("disks", "metered", "offers"))
+
+    def jobs():
+        return {(os.path.basename(read(f"/proc/{pid}/cmdline").decode().split("\0")[-2]),
+                 read(f"/proc/{pid}/cgroup").decode().strip().rpartition("/")[2])
+                for pid in processes(is_job)}
+
+    eventually(lambda: jobs() == {(name, unit) for name in expected})
+    eventually(lambda: all(f["inotify"] for f in user.json("status")["folders"]))
+
+
+@contextlib.contextmanager
+def bus_without_network_manager(user):
+    """Give the user a system bus on which the hook "metered" waits for NetworkManager."""
+    if not shutil.which("dbus-daemon"):
+        skip("no dbus-daemon")
+    os.makedirs("/etc/NetworkManager", exist_ok=True)
+    address = f"unix:path={user.home}/bus"
+    words = user.command("dbus-daemon", "--session", "--print-address", "--address=" + address)
+    with subprocess.Popen(words, stdout=subprocess.PIPE) as bus:
+        try:
+            assert bus.stdout.readline()
+            user.environ["DBUS_SYSTEM_BUS_ADDRESS"] = address
+            user.shell("systemctl --user import-environment DBUS_SYSTEM_BUS_ADDRESS")
+            yield
+        finally:
+            bus.kill()
 
 
 def sleeps_for_ever(pid):
@@ -163,3 +197,40 @@ def an_upgrade(make, kind, dht, by):
     assert finish_write("word") and user.shell("cat docs/open") == "word"
     run_and_log_out(user, "config set device.dht yes")
     check_in_unit(user, unit, dht=True)
+
+
+@pytest.mark.slow(3)
+def pokes_and_hooks_are_in_the_unit(make):
+    """The unit replaces those of a session, and commands leave none in theirs."""
+    user = make("user", Login)
+    with bus_without_network_manager(user):
+        user.shell("mkdir disk")
+        user.run("create", "away", user.home + "/away", "--store", user.home + "/disk/store")
+        user.run("daemon", "stop")
+        user.shell("mv disk unplugged")
+        user.run("config", "set", "device.keep_offers", user.home)
+        user.create()
+        jobs = {"docs", "disks", "metered", "offers"}
+        check_jobs(user, read("/proc/self/cgroup").decode().strip().rpartition("/")[2], jobs)
+        user.run("autostart", "on")
+        check_jobs(user, "peerfs.service", jobs)
+
+        for hook in processes(lambda words, _: words[1:3] == ["daemon", "hook"]):
+            if hook not in supervisors():
+                user.kill(hook)
+        install(BUILD)
+        run_and_log_out(user, "daemon restart")
+        check_jobs(user, "peerfs.service", jobs)
+        run_and_log_out(user, f"create notes {user.home}/notes")
+        check_jobs(user, "peerfs.service", jobs | {"notes"})
+
+
+@pytest.mark.slow(3)
+def an_upgrade_leaves_peerfs_poke_in_the_unit(make):
+    install(Released080.build)
+    user, unit = user_in_unit(make, "system")
+    install(BUILD)
+    user.run("create", "notes", user.home + "/notes")  # The old supervisor cannot start one.
+    eventually(lambda: user.status("notes")["inotify"])
+    run_and_log_out(user, "daemon restart")
+    check_jobs(user, unit, {"docs", "notes"})

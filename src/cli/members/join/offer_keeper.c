@@ -16,6 +16,7 @@
 #include "base/format.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
+#include "cli/client/delegate.h"
 #include "cli/client/locate.h"
 #include "cli/client/mount_state.h"
 #include "cli/members/folder_place.h"
@@ -356,6 +357,8 @@ static void run(struct keeper *k)
 	for (uint64_t reviews = 0, wait_ms = 0;;) {
 		json_auto_t *answer = await_offers(k, reviews, wait_ms);
 
+		if (k->is_hook && delegate_is_replaced(k->paths))
+			break;
 		if (!answer || (k->is_hook && !offer_hook_dir(k->paths, k->dir)))
 			break;
 		reviews = field_number(answer, "reviews");
@@ -366,6 +369,7 @@ static void run(struct keeper *k)
 
 enum exits offer_keeper_hook(const struct paths *p)
 {
+	delegate_note_daemon(p);
 	run(&(struct keeper){.paths = p, .is_hook = true});
 	return EXIT_DONE;
 }
