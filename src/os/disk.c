@@ -179,7 +179,7 @@ bool disk_is_removable(const char *path)
 	return any_layer(disk.device, is_removable);
 }
 
-bool disk_is_encrypted(const char *path)
+enum disk_encryption disk_encryption(const char *path)
 {
 	char existing[PATHS_MAX];
 	struct disk disk;
@@ -187,9 +187,16 @@ bool disk_is_encrypted(const char *path)
 
 	paths_nearest(path, existing);
 	if (statx(AT_FDCWD, existing, 0, 0, &st) == 0 && st.stx_attributes & STATX_ATTR_ENCRYPTED)
-		return true;
+		return DISK_FSCRYPT;
 	disk_find(path, &disk);
-	return strcmp(disk.type, "ecryptfs") == 0 || any_layer(disk.device, is_encrypted);
+	if (strcmp(disk.type, "ecryptfs") == 0)
+		return DISK_ECRYPTFS;
+	return any_layer(disk.device, is_encrypted) ? DISK_DM_CRYPT : DISK_PLAIN;
+}
+
+bool disk_is_encrypted(const char *path)
+{
+	return disk_encryption(path) != DISK_PLAIN;
 }
 
 int disk_flush(int fd)

@@ -24,7 +24,12 @@ bool disk_shares_space(const char *a, const char *b);
 /* Return true for USB disks, removable media, and disks that a desktop mounts at login. */
 bool disk_is_removable(const char *path);
 
-/* Return true for dm-crypt, fscrypt and eCryptfs. */
+enum disk_encryption { DISK_PLAIN, DISK_DM_CRYPT, DISK_FSCRYPT, DISK_ECRYPTFS };
+
+/* Return the topmost encryption of a path. */
+enum disk_encryption disk_encryption(const char *path);
+
+/* Return true if that is not DISK_PLAIN. */
 bool disk_is_encrypted(const char *path);
 
 /* Flush the file system of a file or directory.  Returns 0, also for a pipe or terminal, or the

@@ -146,13 +146,26 @@ static void check_system_unit(struct check *c, const char *unit)
 		    output_quote(unit));
 }
 
+static void report_harmful_lingering(struct check *c)
+{
+	json_t *p = problem_add(c->problems, PROBLEM_UNIT_BROKEN, LINGERING_HARM);
+
+	problem_explain(p, "systemd looks for your units at boot, and not again at login.");
+	problem_fix(p, "Run", "loginctl disable-linger %s", account_name());
+	if (!c->inputs->status)
+		problem_fix(p, "Then run", "peerfs daemon start");
+}
+
 static void check_user_unit(struct check *c, const struct autostart_state *state)
 {
 	const json_t *status = c->inputs->status;
 	json_t *p;
 
-	check_ok(c, "autostart is on: peerfs starts %s",
-		 state->lingering ? "at boot" : "when you log in");
+	if (state->lingering == LINGERING_HARMS)
+		report_harmful_lingering(c);
+	else
+		check_ok(c, "autostart is on: peerfs starts %s",
+			 state->lingering == LINGERING_WORKS ? "at boot" : "when you log in");
 	if (state->program[0] && access(state->program, X_OK) < 0) {
 		p = problem_add(c->problems, PROBLEM_UNIT_BROKEN,
 				"autostart cannot work: its unit runs %s, which is missing",
@@ -166,7 +179,7 @@ static void check_user_unit(struct check *c, const struct autostart_state *state
 	} else if (status && !field_flag(status, "systemd")) {
 		problem_fix(report_outside(c, "peerfs"), "Run", "peerfs autostart on");
 	}
-	if (state->lingering || !autostart_serves_others(c->inputs->folders))
+	if (state->lingering != LINGERING_AVAILABLE || !autostart_serves_others(c->inputs->folders))
 		return;
 	p = problem_add(c->problems, PROBLEM_NO_LINGERING,
 			"other devices rely on this one, but peerfs stops when you log out");

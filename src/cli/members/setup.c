@@ -343,7 +343,7 @@ bool setup_can_autostart(bool *ret_can_linger)
 	struct autostart_state state;
 	const bool can = !starts_by_itself(&state) && state.has_manager && !state.taken;
 
-	*ret_can_linger = can && !state.lingering;
+	*ret_can_linger = can && state.lingering == LINGERING_AVAILABLE;
 	return can;
 }
 

@@ -55,7 +55,7 @@ void setup_report_choice(const struct setup *s);
  * a terminal, also offer autostart and wait for the full copy. */
 enum exits setup_finish(const struct setup *s);
 
-/* Return true if autostart is off and can be turned on.  Then also tell whether lingering is off.
+/* Return true if autostart is off and can be turned on.  Then also tell whether lingering can be.
  */
 bool setup_can_autostart(bool *ret_can_linger);
 

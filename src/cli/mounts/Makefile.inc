@@ -17,4 +17,5 @@ libcli_a_SOURCES += \
 	src/cli/mounts/unit_file.c src/cli/mounts/unit_file.h \
 	src/cli/mounts/unmounting.c src/cli/mounts/unmounting.h \
 	src/cli/mounts/volume.c src/cli/mounts/volume.h \
+	src/cli/mounts/lingering.c src/cli/mounts/lingering.h \
 	src/cli/mounts/mappings.c src/cli/mounts/mappings.h

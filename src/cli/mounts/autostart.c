@@ -75,14 +75,6 @@ bool autostart_start_unit(const struct paths *p)
 	return is_on(p) && start_unit(p);
 }
 
-static bool is_lingering(void)
-{
-	char path[PATHS_MAX];
-
-	(void)snprintf(path, sizeof(path), "/var/lib/systemd/linger/%s", account_name());
-	return access(path, F_OK) == 0;
-}
-
 static bool is_taken(const struct unit *unit)
 {
 	return unit->enabled && !unit->ours && access(unit->file.text, F_OK) == 0;
@@ -97,27 +89,34 @@ void autostart_query(const struct paths *p, struct autostart_state *ret)
 	ret->on = unit.enabled && unit.ours;
 	ret->taken = is_taken(&unit);
 	ret->failed = ret->on && systemctl(&output, "is-failed", UNIT_NAME, (char *)NULL);
-	ret->lingering = is_lingering();
+	ret->lingering = lingering_query();
 	unit_file_program(ret->on ? unit.file.text : "", ret->program);
+}
+
+static void explain_start(enum lingering lingering)
+{
+	if (lingering == LINGERING_WORKS) {
+		output_say("autostart is on: peerfs starts at boot, because lingering is enabled");
+		return;
+	}
+	output_say("autostart is on: peerfs starts when you log in and stops when you log out");
+	if (lingering == LINGERING_AVAILABLE && !dialog_is_open())
+		output_say("To start it at boot and keep it running, enable lingering. Run: "
+			   "loginctl enable-linger %s",
+			   account_name());
 }
 
 static void explain_on(const struct paths *p, bool is_planned)
 {
-	const bool lingering = is_lingering();
+	const enum lingering lingering = lingering_query();
 
 	output_set("autostart", json_true());
-	output_set("lingering", json_boolean(lingering));
-	if (!is_planned && lingering) {
-		output_say("autostart is on: peerfs starts at boot, because lingering is enabled");
-	} else if (!is_planned) {
-		output_say("autostart is on: peerfs starts when you log in and stops when you log "
-			   "out");
-		if (!dialog_is_open())
-			output_say(
-				"To start it at boot and keep it running, enable lingering. Run: "
-				"loginctl enable-linger %s",
-				account_name());
-	}
+	output_set("lingering",
+		   json_boolean(lingering == LINGERING_WORKS || lingering == LINGERING_HARMS));
+	if (lingering == LINGERING_HARMS)
+		output_warn(LINGERING_HARM ". Run: loginctl disable-linger %s", account_name());
+	else if (!is_planned)
+		explain_start(lingering);
 	if (device_has_passphrase(p))
 		output_say(
 			"This device's key has a passphrase. After each boot, run: peerfs unlock");
@@ -267,7 +266,7 @@ static void enable_lingering(const struct paths *p, enum autostart_start start)
 			      NULL};
 	char said[256];
 
-	if (start == AUTOSTART_AT_LOGIN || is_lingering())
+	if (start == AUTOSTART_AT_LOGIN || lingering_query() != LINGERING_AVAILABLE)
 		return;
 	/* A plan has decided already, and may not have made this device a keeper yet. */
 	if (start == AUTOSTART_ASK && !ask_about_lingering(p))
@@ -276,6 +275,25 @@ static void enable_lingering(const struct paths *p, enum autostart_start start)
 		output_warn(
 			"cannot run without a login: %s. Run as root: loginctl enable-linger %s",
 			said, account_name());
+}
+
+static bool has_booted_with_systemd(void)
+{
+	return access("/run/systemd/system", F_OK) == 0;
+}
+
+static enum exits fail_without_manager(const struct unit *unit)
+{
+	if (!has_booted_with_systemd())
+		return client_fail(
+			EXIT_FAILED,
+			"cannot turn autostart on: this computer does not run systemd. After "
+			"each boot, run: peerfs daemon start");
+	return client_fail(
+		EXIT_FAILED,
+		"cannot turn autostart on: no systemd user manager answers (%s). Log in as "
+		"this user and try again, or run as root: systemctl enable --now peerfs@%s",
+		unit->file.text, account_name());
 }
 
 enum exits autostart_enable(const struct paths *p)
@@ -288,11 +306,7 @@ enum exits autostart_enable_as(const struct paths *p, enum autostart_start start
 	struct unit unit;
 
 	if (!query_unit(p, &unit))
-		return client_fail(
-			EXIT_FAILED,
-			"cannot turn autostart on: no systemd user manager answers (%s). Log in as "
-			"this user and try again, or run as root: systemctl enable --now peerfs@%s",
-			unit.file.text, account_name());
+		return fail_without_manager(&unit);
 	if (is_taken(&unit))
 		return client_fail(EXIT_REFUSED,
 				   "cannot turn autostart on: %s already starts a device with "
@@ -340,9 +354,7 @@ static enum exits remove_unit(const struct paths *p)
 /* Return false if autostart is known to be off without asking the user's service manager. */
 static bool may_be_on(const char *unit_path)
 {
-	if (access("/run/systemd/system", F_OK) == 0) /* systemd has booted this machine. */
-		return true;
-	return access(unit_path, F_OK) == 0;
+	return has_booted_with_systemd() || access(unit_path, F_OK) == 0;
 }
 
 enum exits autostart_disable(const struct paths *p)

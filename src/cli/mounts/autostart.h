@@ -3,6 +3,7 @@
 #ifndef AUTOSTART_H
 #define AUTOSTART_H
 
+#include "cli/mounts/lingering.h"
 #include "config/exits.h"
 #include "os/paths.h"
 #include <jansson.h>
@@ -23,7 +24,7 @@ struct autostart_state {
 	bool on;
 	bool taken; /* the unit starts another device of this user */
 	bool failed; /* it is on, and systemd has given up on it */
-	bool lingering;
+	enum lingering lingering;
 	char program[PATHS_MAX]; /* the daemon that the unit runs, or "" */
 };
 

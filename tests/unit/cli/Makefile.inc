@@ -7,6 +7,7 @@ UNIT_TESTS += \
 	tests/unit/cli/test_fix \
 	tests/unit/cli/test_full_copy \
 	tests/unit/cli/test_http \
+	tests/unit/cli/test_lingering \
 	tests/unit/cli/test_own_question \
 	tests/unit/cli/test_output \
 	tests/unit/cli/test_folder_place \
@@ -26,6 +27,7 @@ tests_unit_cli_test_digest_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_usec,--wrap=
 tests_unit_cli_test_fix_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_full_copy_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_http_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_lingering_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_own_question_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_output_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_folder_place_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
