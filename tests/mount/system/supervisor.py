@@ -234,3 +234,10 @@ def an_upgrade_leaves_peerfs_poke_in_the_unit(make):
     eventually(lambda: user.status("notes")["inotify"])
     run_and_log_out(user, "daemon restart")
     check_jobs(user, unit, {"docs", "notes"})
+
+
+def a_mount_that_the_supervisor_cannot_see_has_events(make):
+    user = with_folder(make)
+    create = user.command(INSTALLED, "create", "notes", user.home + "/notes")
+    subprocess.run(["unshare", "--mount", *create], env=user.environ, check=True)
+    eventually(lambda: user.status("notes")["inotify"])
