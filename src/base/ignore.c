@@ -256,6 +256,14 @@ bool ignore_is_empty(const struct ignore *l)
 	return !l || !l->count;
 }
 
+bool ignore_pattern_at(const struct ignore *l, uint32_t index, struct bytes *ret)
+{
+	if (!l || index >= l->count)
+		return false;
+	*ret = l->at[index].written;
+	return true;
+}
+
 static const char *behind(const char *part)
 {
 	return part + strlen(part) + 1;

@@ -18,6 +18,9 @@ const char *ignore_problem(const struct ignore *l);
 void ignore_free(struct ignore *l); /* accepts NULL */
 bool ignore_is_empty(const struct ignore *l); /* accepts NULL */
 
+/* Get the pattern with this index as it is written, borrowed from l.  Returns false at the end. */
+bool ignore_pattern_at(const struct ignore *l, uint32_t index, struct bytes *ret);
+
 struct ignore_match { /* the line that decides */
 	uint32_t layer, line; /* from 0; from 1, and 0 if none does */
 	struct bytes pattern; /* as written; borrowed from its list */

@@ -291,6 +291,10 @@ static void print_ignored(const json_t *ignored, const char *path)
 			   output_quote(path));
 	else if (field_text(ignored, "file")[0])
 		print_rule("not ignored, because of", ignored, "");
+	if (field_text(ignored, "conflict_copy")[0])
+		output_say(
+			"  that holds until the conflict of %s is resolved. Run: peerfs conflicts",
+			field_text(ignored, "conflict_copy"));
 	if (field_flag(ignored, "hides"))
 		output_say(
 			"  it hides a shared entry of the same name. Rename it to see that entry.");

@@ -261,6 +261,23 @@ static void print_plan(const json_t *plan)
 			   format_count(later, "entry", "entries").text);
 }
 
+static void print_ended_rules(const json_t *file)
+{
+	const json_t *lines = json_object_get(file, "lines");
+	const char *path = output_quote(field_text(file, "path"));
+
+	if (json_array_size(lines))
+		output_say("%s: these ignore rules no longer apply. Add those that you still need:",
+			   path);
+	for (size_t i = 0; i < json_array_size(lines); i++)
+		output_say("  %s", json_string_value(json_array_get(lines, i)));
+	if (!field_flag(file, "complete"))
+		output_say(
+			"%s: ignore rules that are not listed here may have ended. To compare the "
+			"versions, run: peerfs versions %s",
+			path, path);
+}
+
 void show_resolved(const json_t *answer)
 {
 	const uint64_t resolved = field_number(answer, "resolved");
@@ -285,6 +302,10 @@ void show_resolved(const json_t *answer)
 		output_say("%s: an ignored copy on this device hides the result. Rename or remove "
 			   "it to see the shared file.",
 			   output_quote(json_string_value(path)));
+	}
+	json_array_foreach(json_object_get(answer, "ended_rules"), listed, path)
+	{
+		print_ended_rules(path);
 	}
 	for (size_t i = 0; i < json_array_size(dropped); i++)
 		print_tip("dropped ", json_array_get(dropped, i));

@@ -6,6 +6,7 @@ libfront_a_SOURCES += \
 	src/fuse/ignore/pathwalk.c src/fuse/ignore/pathwalk.h \
 	src/fuse/ignore/repository.c src/fuse/ignore/repository.h \
 	src/fuse/ignore/rulecache.c src/fuse/ignore/rulecache.h \
+	src/fuse/ignore/rulecopies.c src/fuse/ignore/rulecopies.h \
 	src/fuse/ignore/rulefile.c src/fuse/ignore/rulefile.h \
 	src/fuse/ignore/rules.c src/fuse/ignore/rules.h \
 	src/fuse/ignore/trees.c src/fuse/ignore/trees.h

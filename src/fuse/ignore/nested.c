@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: MIT
 /*
- * nested.c - the files of ignore rules below the top directory
+ * nested.c - the files of ignore rules below the top directory, and the conflict copies of any
  *
- * A table holds the files by the inode of their directory, so they follow renames.  It is filled
- * in two ways:
+ * A table holds the files by the inode of their directory, so they follow renames.  It holds a
+ * conflict copy by its own id.  It is filled in two ways:
  *
  * - A decision looks into the directories of its path.  It therefore never misses a file.  The
  *   directories of the last path are remembered, so the cost does not grow with the depth.
@@ -12,6 +12,7 @@
  *
  * I1  levels[k] is the directory at the first levels[k].end bytes of path, as of the stamp.
  * I2  A file beyond NESTED_BYTES_MAX stays in the table only while its directory is one of those.
+ *     Such a copy stays only until the next decision.
  */
 #include "fuse/ignore/nested.h"
 #include "base/cleanup.h"
@@ -20,6 +21,7 @@
 #include "base/room.h"
 #include "fuse/ignore/authors.h"
 #include "fuse/ignore/rulecache.h"
+#include "fuse/ignore/rulecopies.h"
 #include "os/clock.h"
 #include "replica/special/trash_path.h"
 #include "replica/tree/query/holding.h"
@@ -32,16 +34,17 @@
 
 struct nested_file {
 	struct hashtable_link link;
-	struct inode_id dir;
+	struct inode_id key; /* its directory, or for a copy its own id */
 	struct rulefile file;
 	int64_t announce_until_ms;
 	bool is_extra; /* I2 */
+	bool is_copy; /* false until a file from the store has been found in the tree */
 };
 
 struct level {
 	struct inode_id dir;
 	size_t end;
-	bool has_file;
+	bool has_file, may_have_copies;
 };
 
 struct nested {
@@ -58,6 +61,8 @@ struct nested {
 	uint32_t depth, room;
 	struct trees_stamp stamp;
 	bool has_added; /* the table has got a file since */
+	bool top_may_have_copies;
+	struct wr copies; /* the struct nested_copy for that path */
 
 	struct inode_id misplaced[MISPLACED_MAX]; /* directories that had a TREES_OWN_NAME */
 	uint32_t misplaced_count;
@@ -88,26 +93,26 @@ static uint64_t hash_of(struct inode_id id)
 	return hash_xxh(ids_key(key, id), 0);
 }
 
-static struct nested_file *find(const struct nested *n, struct inode_id dir)
+static struct nested_file *find(const struct nested *n, struct inode_id key)
 {
-	struct nested_file *f = hashtable_chain(&n->files, hash_of(dir));
+	struct nested_file *f = hashtable_chain(&n->files, hash_of(key));
 
-	while (f && !inode_equal(f->dir, dir))
+	while (f && !inode_equal(f->key, key))
 		f = f->link.next;
 	return f;
 }
 
 /* Returns NULL if there is no memory. */
-static struct nested_file *add(struct nested *n, struct inode_id dir)
+static struct nested_file *add(struct nested *n, struct inode_id key)
 {
 	struct nested_file *f = calloc(1, sizeof(*f));
 
-	assert(!find(n, dir));
+	assert(!find(n, key));
 	if (!f)
 		return NULL;
-	f->dir = dir;
+	f->key = key;
 	f->announce_until_ms = n->is_upgrade ? clock_wall_ms() + ANNOUNCE_MS : 0;
-	hashtable_insert(&n->files, f, hash_of(dir));
+	hashtable_insert(&n->files, f, hash_of(key));
 	n->bytes += FILE_OVERHEAD;
 	n->has_added = true;
 	return f;
@@ -118,7 +123,8 @@ static void drop(struct nested *n, struct nested_file *f)
 	assert(n->bytes >= FILE_OVERHEAD + f->file.text.len);
 	n->bytes -= FILE_OVERHEAD + f->file.text.len;
 	n->is_unsaved |= !f->is_extra;
-	hashtable_remove(&n->files, f, hash_of(f->dir));
+	n->revision += f->is_copy && !f->is_extra;
+	hashtable_remove(&n->files, f, hash_of(f->key));
 	rulefile_fini(&f->file);
 	free(f);
 }
@@ -134,6 +140,7 @@ void nested_free(struct nested *n)
 	assert(n->bytes == 0);
 	hashtable_free(&n->files);
 	wr_fini(&n->path);
+	wr_fini(&n->copies);
 	wr_fini(&n->scan_cursor);
 	free(n->levels);
 	free(n);
@@ -163,6 +170,23 @@ static void watch(struct nested *n, struct inode_id inode)
 	n->watched[hash / 64 % WATCH_WORDS] |= UINT64_C(1) << hash % 64;
 }
 
+/* The caller holds the lock of the trees. */
+static struct view *shared_view(struct nested *n)
+{
+	return trees_view(n->trees, INODE_ROOT);
+}
+
+/* Step to the next copy in a directory, as rulecopies_next() does. */
+static bool next_copy(struct nested *n, struct inode_id dir, struct shown *copy)
+{
+	trees_lock(n->trees);
+	const bool is_found =
+		!trees_is_private(n->trees, dir) && rulecopies_next(shared_view(n), dir, copy);
+
+	trees_unlock(n->trees);
+	return is_found;
+}
+
 /* Write the path of a file with slashes and a NUL.  Returns false if it is in the trash or gone. */
 static bool path_in(struct nested *n, struct inode_id dir, const char *name, struct wr *ret)
 {
@@ -182,7 +206,15 @@ static bool path_in(struct nested *n, struct inode_id dir, const char *name, str
 
 static bool path_of(struct nested *n, const struct nested_file *f, struct wr *ret)
 {
-	return path_in(n, f->dir, IGNORE_FILE_NAME, ret);
+	struct shown copy;
+
+	if (!f->is_copy)
+		return path_in(n, f->key, IGNORE_FILE_NAME, ret);
+	trees_lock(n->trees);
+	const bool is_found = rulecopies_find(shared_view(n), f->key, &copy);
+
+	trees_unlock(n->trees);
+	return is_found && path_in(n, copy.at, (const char *)copy.name, ret);
 }
 
 /* Forget the directories of the last path that end after len bytes. */
@@ -212,23 +244,30 @@ static void read_file(struct nested *n, struct nested_file *f, const struct rule
 		n->revision++;
 	if (is_new || change == RULEFILE_NEW_TEXT)
 		f->is_extra = n->bytes > NESTED_BYTES_MAX;
+	if (is_new && f->is_copy && !f->is_extra)
+		n->revision++;
 	if (is_new || change != RULEFILE_SAME)
 		n->is_unsaved |= !f->is_extra;
 	if (rulefile_take_problem(&f->file, problem) && path_of(n, f, &path))
 		rulefile_log(n->trees, (const char *)path.at, problem);
 }
 
-/* Bring the entry of a directory up to date.  *ret is NULL if it has no file. */
-static enum err update(struct nested *n, struct inode_id dir, struct nested_file **ret)
+/* Bring the entry of a directory or a copy up to date.  *ret is NULL if there is no such file. */
+static enum err update(struct nested *n, struct inode_id key, struct nested_file **ret)
 {
 	struct rulefile_version v = {0};
-	struct nested_file *f = find(n, dir);
+	struct nested_file *f = find(n, key);
 	const bool is_new = !f;
+	struct shown copy;
 
 	*ret = NULL;
 	trees_lock(n->trees);
-	if (trees_is_itself(n->trees, dir))
-		v = rulefile_find(n->trees, dir, IGNORE_FILE_NAME);
+	const bool is_dir = trees_is_itself(n->trees, key);
+
+	if (is_dir)
+		v = rulefile_find(n->trees, key, IGNORE_FILE_NAME);
+	else if (rulecopies_find(shared_view(n), key, &copy))
+		v = rulefile_version_of(n->trees, &copy);
 	if (rulefile_exists(&v))
 		watch(n, v.file); /* under the lock, so that no change is missed */
 	trees_unlock(n->trees);
@@ -237,8 +276,9 @@ static enum err update(struct nested *n, struct inode_id dir, struct nested_file
 			drop(n, f);
 		return ERR_OK;
 	}
-	if (is_new && !(f = add(n, dir)))
+	if (is_new && !(f = add(n, key)))
 		return fail(ERR_NOMEM);
+	f->is_copy = !is_dir;
 	read_file(n, f, &v, is_new);
 	*ret = f;
 	return ERR_OK;
@@ -285,8 +325,76 @@ static enum err extend_levels(struct nested *n, struct bytes path)
 		wr_raw(&n->path, name.at, name.len + 1);
 		if (n->path.bad)
 			return fail(ERR_NOMEM);
-		n->levels[n->depth++] = (struct level){dir.id, end, .has_file = !e};
+		n->levels[n->depth++] = (struct level){
+			dir.id, end, .has_file = !e,
+			.may_have_copies = !trees_is_private(n->trees, dir.id) &&
+					   rulecopies_may_exist(shared_view(n), dir.id)};
 	}
+}
+
+static void note_if_behind(struct nested_rules *result, const struct rulefile *file,
+			   struct inode_id dir, const char *name)
+{
+	if (!file->error)
+		return;
+	if (result->behind && file->wait_until_usec <= result->behind->wait_until_usec)
+		return;
+	result->behind = file;
+	result->behind_dir = dir;
+	(void)snprintf(result->behind_name, sizeof(result->behind_name), "%s", name);
+}
+
+/* Empty the list of the last path's copies. */
+static void forget_copies(struct nested *n)
+{
+	const struct nested_copy *copies = (const void *)n->copies.at;
+
+	for (size_t k = 0; k < n->copies.len / sizeof(*copies); k++) {
+		struct nested_file *f = find(n, copies[k].id);
+
+		if (f && f->is_extra) /* I2 */
+			drop(n, f);
+	}
+	wr_reset(&n->copies);
+}
+
+/* List the copies in the directory of the last layer. */
+static enum err list_copies(struct nested *n, struct inode_id dir, const struct wr *layers,
+			    struct nested_rules *result)
+{
+	if (layers->bad)
+		return fail(ERR_NOMEM);
+	const uint32_t layer = (uint32_t)(layers->len / sizeof(struct ignore_layer)) - 1;
+
+	for (struct shown entry = {0}; next_copy(n, dir, &entry);) {
+		struct nested_copy copy = {.layer = layer, .id = entry.id};
+		struct nested_file *f;
+		const enum err e = update(n, entry.id, &f);
+
+		if (e)
+			return e;
+		if (!f) /* It has just been resolved. */
+			continue;
+		memcpy(copy.name, entry.name, entry.name_len);
+		wr_raw(&n->copies, &copy, sizeof(copy));
+		note_if_behind(result, &f->file, dir, copy.name);
+	}
+	return n->copies.bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+static enum err add_layer(struct nested *n, const struct level *level, struct wr *layers,
+			  struct nested_rules *result)
+{
+	struct nested_file *f = NULL;
+	const enum err e = level->has_file ? update(n, level->dir, &f) : ERR_OK;
+
+	if (e || (!f && !level->may_have_copies))
+		return e;
+	wr_raw(layers, &(struct ignore_layer){f ? f->file.list : NULL, level->end},
+	       sizeof(struct ignore_layer));
+	if (f)
+		note_if_behind(result, &f->file, level->dir, IGNORE_FILE_NAME);
+	return level->may_have_copies ? list_copies(n, level->dir, layers, result) : ERR_OK;
 }
 
 struct nested_rules nested_rules_for(struct nested *n, struct bytes path, struct wr *layers)
@@ -295,29 +403,20 @@ struct nested_rules nested_rules_for(struct nested *n, struct bytes path, struct
 
 	if (!path.len)
 		return result;
+	forget_copies(n);
 	trees_lock(n->trees);
+	if (!trees_keeps_rule_files(n->trees, &n->stamp, (struct bytes){path.at, 0}))
+		n->top_may_have_copies = rulecopies_may_exist(shared_view(n), INODE_ROOT);
 	result.unchanged = valid_prefix(n, path);
 	cut_levels(n, result.unchanged);
 	enum err e = extend_levels(n, path);
 
 	n->stamp = trees_stamp_now(n->trees);
 	trees_unlock(n->trees);
-	for (uint32_t k = 0; k < n->depth && !e; k++) {
-		const struct level *level = &n->levels[k];
-		struct nested_file *f = NULL;
-
-		if (level->has_file)
-			e = update(n, level->dir, &f);
-		if (!f)
-			continue;
-		wr_raw(layers, &(struct ignore_layer){f->file.list, level->end},
-		       sizeof(struct ignore_layer));
-		if (f->file.error &&
-		    (!result.behind || f->file.wait_until_usec > result.behind->wait_until_usec)) {
-			result.behind = &f->file;
-			result.behind_dir = f->dir;
-		}
-	}
+	if (!e && n->top_may_have_copies)
+		e = list_copies(n, INODE_ROOT, layers, &result);
+	for (uint32_t k = 0; k < n->depth && !e; k++)
+		e = add_layer(n, &n->levels[k], layers, &result);
 	if (e) {
 		cut_levels(n, 0);
 		wr_reset(&n->path);
@@ -327,7 +426,16 @@ struct nested_rules nested_rules_for(struct nested *n, struct bytes path, struct
 	if (n->has_added)
 		result.unchanged = 0;
 	n->has_added = false;
+	result.copies = (const void *)n->copies.at;
+	result.copy_count = (uint32_t)(n->copies.len / sizeof(*result.copies));
 	return result;
+}
+
+struct ignore *nested_list_of(const struct nested *n, const struct nested_copy *copy)
+{
+	const struct nested_file *f = find(n, copy->id);
+
+	return f ? f->file.list : NULL;
 }
 
 /* ---- files of local rules in the wrong directory ---- */
@@ -376,19 +484,29 @@ void nested_each_misplaced(struct nested *n,
 
 /* ---- all files ---- */
 
-/* Update the entry of a directory that no decision is about.  Returns the entry, or NULL. */
-static struct nested_file *visit_dir(struct nested *n, struct inode_id dir)
+/* Update an entry that no decision is about.  Returns the entry, or NULL. */
+static struct nested_file *visit_file(struct nested *n, struct inode_id key)
 {
 	struct nested_file *f;
 
-	if (!find(n, dir) && n->bytes + FILE_OVERHEAD > NESTED_BYTES_MAX)
+	if (!find(n, key) && n->bytes + FILE_OVERHEAD > NESTED_BYTES_MAX)
 		return NULL;
-	if (update(n, dir, &f) || !f)
+	if (update(n, key, &f) || !f)
 		return NULL;
 	if (!f->is_extra)
 		return f;
 	drop(n, f); /* I2 */
 	return NULL;
+}
+
+static void visit_dir(struct nested *n, struct inode_id dir)
+{
+	for (struct shown copy = {0}; next_copy(n, dir, &copy);)
+		(void)visit_file(n, copy.id);
+	if (inode_equal(dir, INODE_ROOT)) /* rules.c has its files. */
+		return;
+	(void)visit_file(n, dir);
+	note_misplaced(n, dir);
 }
 
 void nested_look(struct nested *n, struct inode_id inode)
@@ -399,12 +517,10 @@ void nested_look(struct nested *n, struct inode_id inode)
 	const bool is_shown = !trees_find(n->trees, inode, 0, &s);
 
 	trees_unlock(n->trees);
-	const struct inode_id dir = !is_shown ? inode : s.type == TYPE_DIR ? s.id : s.at;
-
-	if (inode_equal(dir, INODE_ROOT))
-		return;
-	(void)visit_dir(n, dir);
-	note_misplaced(n, dir);
+	if (is_shown)
+		visit_dir(n, s.type == TYPE_DIR ? s.id : s.at);
+	else
+		(void)visit_file(n, inode);
 }
 
 bool nested_scan(struct nested *n, uint64_t max)
@@ -415,6 +531,8 @@ bool nested_scan(struct nested *n, uint64_t max)
 
 	if (n->is_scanned)
 		return true;
+	if (!n->scan_cursor.len)
+		visit_dir(n, INODE_ROOT);
 	for (uint64_t i = 0; i < max; i++) {
 		struct inode_id dir;
 
@@ -423,8 +541,7 @@ bool nested_scan(struct nested *n, uint64_t max)
 		host_unlock(shared);
 		if (e)
 			break;
-		(void)visit_dir(n, dir);
-		note_misplaced(n, dir);
+		visit_dir(n, dir);
 	}
 	n->scan_has_found |= n->files.count > before;
 	if (!e)
@@ -449,7 +566,7 @@ void nested_refresh(struct nested *n)
 	struct hashtable_cursor cursor = {0};
 
 	for (struct nested_file *f; (f = hashtable_next(&n->files, &cursor));)
-		(void)visit_dir(n, f->dir);
+		(void)visit_file(n, f->key);
 }
 
 bool nested_retry(struct nested *n, bool fetch)
@@ -458,7 +575,8 @@ bool nested_retry(struct nested *n, bool fetch)
 	bool is_complete = true;
 
 	for (struct nested_file *f; (f = hashtable_next(&n->files, &cursor));) {
-		f = f->file.error ? visit_dir(n, f->dir) : NULL;
+		/* A notice does not say which copy has gone. */
+		f = f->file.error || f->is_copy ? visit_file(n, f->key) : NULL;
 		if (!f || !f->file.error)
 			continue;
 		is_complete = false;
@@ -477,8 +595,9 @@ void nested_each(struct nested *n, void (*visit)(void *arg, const struct nested_
 
 	for (const struct nested_file *f; (f = hashtable_next(&n->files, &cursor));)
 		if (path_of(n, f, &path))
-			visit(arg, &(struct nested_entry){(const char *)path.at, &f->file,
-							  now_ms < f->announce_until_ms});
+			visit(arg,
+			      &(struct nested_entry){(const char *)path.at, &f->file,
+						     now_ms < f->announce_until_ms, f->is_copy});
 }
 
 void nested_announced(struct nested *n, const char *path)
@@ -535,7 +654,7 @@ void nested_encode(struct nested *n, struct wr *to)
 
 	for (const struct nested_file *f; (f = hashtable_next(&n->files, &cursor));) {
 		const struct rulefile_version *v = &f->file.read;
-		struct rulecache_entry entry = {.dir = f->dir,
+		struct rulecache_entry entry = {.dir = f->key,
 						.version = v->dot,
 						.announce_until_ms = f->announce_until_ms,
 						.text = wr_view(&f->file.text)};

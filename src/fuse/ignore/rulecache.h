@@ -8,7 +8,7 @@
 #include "base/wr.h"
 
 struct rulecache_entry {
-	struct inode_id dir;
+	struct inode_id dir; /* for a conflict copy, its own id */
 	struct inode_id inode; /* of the file; {0, 0} if the text is of no particular version */
 	struct dot version;
 	int64_t announce_until_ms; /* "status" names the file until this time; or 0 */

@@ -19,17 +19,23 @@ void rulefile_fini(struct rulefile *f)
 	*f = (struct rulefile){0};
 }
 
-struct rulefile_version rulefile_find(struct trees *t, struct inode_id dir, const char *name)
+struct rulefile_version rulefile_version_of(struct trees *t, const struct shown *s)
 {
 	struct node_stat st;
+
+	if (s->type != TYPE_FILE || node_stat(trees_node(t, s->id), s->id, 0, &st))
+		return (struct rulefile_version){.is_no_file = s->type != TYPE_FILE};
+	return (struct rulefile_version){
+		.inode = s->id, .file = s->file, .dot = st.a.version, .is_unsealed = st.unsealed};
+}
+
+struct rulefile_version rulefile_find(struct trees *t, struct inode_id dir, const char *name)
+{
 	struct shown s;
 
 	if (trees_lookup(t, dir, bytes_text(name), &s))
 		return (struct rulefile_version){0};
-	if (s.type != TYPE_FILE || node_stat(trees_node(t, s.id), s.id, 0, &st))
-		return (struct rulefile_version){.is_no_file = s.type != TYPE_FILE};
-	return (struct rulefile_version){
-		.inode = s.id, .file = s.file, .dot = st.a.version, .is_unsealed = st.unsealed};
+	return rulefile_version_of(t, &s);
 }
 
 bool rulefile_exists(const struct rulefile_version *v)
@@ -62,7 +68,7 @@ enum err rulefile_set(struct rulefile *f, struct bytes text, const struct rulefi
 	return ERR_OK;
 }
 
-static enum err read_text(struct host *h, struct inode_id inode, uint8_t *buf, uint32_t *len)
+enum err rulefile_read(struct host *h, struct inode_id inode, uint8_t *buf, uint32_t *len)
 {
 	struct event ev = {.kind = EV_OPEN, .open.inode = inode};
 	enum err e = host_step(h, &ev);
@@ -98,8 +104,9 @@ static enum err load(struct rulefile *f, struct trees *t, const struct rulefile_
 
 	if (!buf)
 		return fail(ERR_NOMEM);
-	enum err e = inode_none(v->inode) ? ERR_OK
-					  : read_text(trees_host(t, v->inode), v->inode, buf, &len);
+	enum err e = inode_none(v->inode)
+			     ? ERR_OK
+			     : rulefile_read(trees_host(t, v->inode), v->inode, buf, &len);
 
 	if (!e)
 		e = take_text(f, (struct bytes){buf, len}, v, ret);

@@ -43,8 +43,13 @@ void rulefile_fini(struct rulefile *f);
 
 /* Find the file that a directory shows under a name.  The caller holds the lock of the trees. */
 struct rulefile_version rulefile_find(struct trees *t, struct inode_id dir, const char *name);
+/* Describe an entry.  The caller holds the lock of the trees. */
+struct rulefile_version rulefile_version_of(struct trees *t, const struct shown *s);
 
 bool rulefile_exists(const struct rulefile_version *v);
+
+/* Read up to RULEFILE_READ_MAX bytes of a file.  Returns ERR_AGAIN if they are not all here. */
+enum err rulefile_read(struct host *h, struct inode_id inode, uint8_t *buf, uint32_t *len) MUST_USE;
 
 /* Replace the rules.  On ERR_NOMEM they stay as they were. */
 enum err rulefile_set(struct rulefile *f, struct bytes text,

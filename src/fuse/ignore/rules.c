@@ -8,6 +8,11 @@
  *
  * As in git, the file of a deeper directory takes precedence, and nothing is shared below an
  * ignored directory.  The local file comes after all others.
+ *
+ * While a file has conflict copies, nobody has decided which side is right.  An entry that is new
+ * or ignored is therefore also judged with each copy in the place of that file, and one verdict to
+ * ignore it is enough.  A shared entry is not, so a copy never unshares.  Joining the texts instead
+ * would let one side's "!" cancel the other side's lines.
  */
 #include "fuse/ignore/rules.h"
 #include "base/cleanup.h"
@@ -15,6 +20,7 @@
 #include "fuse/ignore/builtin.h"
 #include "fuse/ignore/nested.h"
 #include "fuse/ignore/repository.h"
+#include "fuse/ignore/rulecopies.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/machine.h"
@@ -53,6 +59,8 @@ struct rules {
 	uint64_t kept; /* hash of what the store has */
 	struct nested *nested;
 	struct wr layers; /* the struct ignore_layer for the last path; bad: they are unknown */
+	const struct nested_copy *copies; /* of their files */
+	uint32_t copy_count;
 	struct wr clear; /* the path of a directory that they do not ignore */
 	uint64_t clear_edition;
 
@@ -179,6 +187,8 @@ static void list_file(void *listing, const struct nested_entry *entry)
 {
 	struct listing *l = listing;
 
+	if (entry->is_copy)
+		return;
 	l->count++;
 	if (entry->is_unannounced)
 		wr_raw(l->unannounced, entry->path, strlen(entry->path) + 1);
@@ -207,6 +217,7 @@ void rules_each_misplaced(struct rules *r,
 struct fetch_wait { /* a file that cannot be read, at the last attempt */
 	struct rules *rules;
 	struct inode_id dir;
+	char name[NAME_BYTES_MAX + 1];
 	struct rulefile_version version;
 	uint64_t until_usec;
 	uint64_t local_bytes;
@@ -221,7 +232,7 @@ static bool has_advanced(void *arg)
 	struct host_residency here;
 
 	trees_lock(r->trees);
-	const struct rulefile_version now = rulefile_find(r->trees, wait->dir, RULES_SHARED);
+	const struct rulefile_version now = rulefile_find(r->trees, wait->dir, wait->name);
 
 	trees_unlock(r->trees);
 	if (!inode_equal(now.inode, wait->version.inode) ||
@@ -252,14 +263,18 @@ static bool gather_layers(struct rules *r, struct bytes path, struct fetch_wait 
 	struct nested_rules found = nested_rules_for(r->nested, path, &r->layers);
 
 	add_top_layer(r, LOCAL);
+	r->copies = found.copies;
+	r->copy_count = found.copy_count;
 	r->clear.len = MIN(r->clear.len, found.unchanged);
 	if (top->error && (!found.behind || top->wait_until_usec > found.behind->wait_until_usec)) {
 		found.behind = top;
 		found.behind_dir = INODE_ROOT;
+		memcpy(found.behind_name, RULES_SHARED, sizeof(RULES_SHARED));
 	}
 	if (!found.behind)
 		return true;
 	wait->dir = found.behind_dir;
+	memcpy(wait->name, found.behind_name, sizeof(wait->name));
 	wait->version = found.behind->absent;
 	wait->until_usec = found.behind->wait_until_usec;
 	return false;
@@ -277,13 +292,13 @@ static void begin_ruling(struct rules *r, struct bytes path, struct ruling *ret)
 	for (uint64_t now; ret->behind && (now = clock_usec()) < MIN(wait.until_usec, deadline);) {
 		const struct eventcount_limits limits = {.timeout_ms = (deadline - now) / 1000 + 1,
 							 .rest_ms = LOOK_MS};
-		const struct inode_id awaited = wait.dir;
+		const struct inode_id awaited = wait.version.inode;
 
 		pthread_mutex_unlock(&r->lock);
 		(void)hostsleep_wait(r->shared, limits, has_advanced, &wait);
 		pthread_mutex_lock(&r->lock);
 		ret->behind = !gather_layers(r, path, &wait);
-		if (!inode_equal(wait.dir, awaited))
+		if (!inode_equal(wait.version.inode, awaited))
 			wait.local_bytes = UINT64_MAX;
 		if (machine_is_suspending())
 			break;
@@ -340,8 +355,12 @@ static bool is_in_whole_repository(struct rules *r, struct bytes path, enum subj
 static bool is_about_rule_file(struct bytes path, bool is_dir, const struct ignore_match *m)
 {
 	assert(path.at && m->name_at < path.len);
-	return !is_dir &&
-	       is_list((struct bytes){path.at + m->name_at, path.len - m->name_at}, SHARED);
+	const struct bytes rest = {path.at + m->name_at, path.len - m->name_at};
+	const struct bytes name = bytes_text((const char *)rest.at);
+
+	if (is_dir || name.len + 1 < rest.len)
+		return false;
+	return is_list(rest, SHARED) || rulecopies_is_name(name);
 }
 
 static void match_lists(struct rules *r, struct bytes path, bool is_dir, enum subject subject,
@@ -378,11 +397,57 @@ static void match_lists(struct rules *r, struct bytes path, bool is_dir, enum su
 		       (const char *)m.pattern.at);
 }
 
+static bool is_in_ignored_tree(struct trees *t, struct bytes path)
+{
+	struct trees_entry entry;
+
+	trees_lock(t);
+	const bool is_ignored = !trees_walk(t, path, &entry) && entry.private;
+
+	trees_unlock(t);
+	return is_ignored;
+}
+
+/* Match with a conflict copy in the place of its file.  *ret changes only if that ignores the path.
+ */
+static void match_copy(struct rules *r, struct bytes path, bool is_dir, enum subject subject,
+		       const struct nested_copy *copy, struct ruling *ret)
+{
+	assert(copy->layer + 1 < layers_of(r).count); /* The last one is the local file. */
+	struct ignore_layer *layer = (struct ignore_layer *)(void *)r->layers.at + copy->layer;
+	struct ignore *const own = layer->list;
+	struct ruling other = *ret;
+
+	layer->list = nested_list_of(r->nested, copy);
+	wr_reset(&r->clear); /* It is right only for the files themselves. */
+	match_lists(r, path, is_dir, subject, &other);
+	wr_reset(&r->clear);
+	layer->list = own;
+	if (!other.ignored)
+		return;
+	*ret = other;
+	memcpy(ret->copy, copy->name, sizeof(ret->copy));
+	ret->copy_dir_len = layer->dir_len;
+	ret->is_line_of_copy = ret->file == names[SHARED] && ret->file_dir_len == layer->dir_len;
+}
+
+static void match_copies(struct rules *r, struct bytes path, bool is_dir, enum subject subject,
+			 struct ruling *ret)
+{
+	if (!r->copy_count || ret->ignored || ret->fixed)
+		return;
+	if (subject == EXISTING && !is_in_ignored_tree(r->trees, path)) /* It never unshares. */
+		return;
+	for (uint32_t k = 0; k < r->copy_count && !ret->ignored; k++)
+		match_copy(r, path, is_dir, subject, &r->copies[k], ret);
+}
+
 /* The lists come first, so that "peerfs ignore apply" can unshare a tree that a line names. */
 static void match(struct rules *r, struct bytes path, bool is_dir, enum subject subject,
 		  struct ruling *ret)
 {
 	match_lists(r, path, is_dir, subject, ret);
+	match_copies(r, path, is_dir, subject, ret);
 	if (ret->ignored)
 		return;
 	ret->builtin = builtin_tree_rule(r->trees, path, is_dir);
@@ -480,6 +545,8 @@ static void entry_changed(struct rules *r, const struct change *c)
 	const struct bytes name = {c->name, c->name_len};
 
 	if (bytes_equal(name, bytes_text(RULES_LOCAL)) && !inode_equal(c->inode, INODE_ROOT))
+		add_notice(r, &c->inode);
+	if (rulecopies_is_name(name))
 		add_notice(r, &c->inode);
 	if (!bytes_equal(name, bytes_text(RULES_SHARED)))
 		return;

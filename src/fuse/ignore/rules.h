@@ -55,6 +55,10 @@ struct ruling {
 	size_t file_dir_len; /* its directory is at this many bytes of the path */
 	uint32_t line;
 	char pattern[NAME_BYTES_MAX + 1]; /* cut if longer */
+	/* If it is ignored only with a conflict copy in the place of a file, the copy's name. */
+	char copy[NAME_BYTES_MAX + 1];
+	size_t copy_dir_len; /* as file_dir_len */
+	bool is_line_of_copy; /* Otherwise the copy only lacks an exception to that line. */
 };
 /* Where a new name in dir goes; name.len 0: of dir itself.  ERR_NOENT: dir is not shown; ERR_NOMEM.
  */

@@ -113,7 +113,8 @@ static enum err judge(struct pass *p, const struct shown *s, enum verdict *ret)
 		return p->u->is_stopping ? ERR_CANCELED : ERR_STALE;
 	p->is_behind = r.behind;
 	p->is_local_rule = r.file && strcmp(r.file, RULES_LOCAL) == 0;
-	if (r.fixed || trash_path_level(path) != TRASH_OUTSIDE || sidecars_is_id(s->id))
+	if (r.fixed || r.copy[0] || trash_path_level(path) != TRASH_OUTSIDE ||
+	    sidecars_is_id(s->id))
 		*ret = AGREES;
 	else if (r.ignored)
 		*ret = !is_private(p->u, s) || find_hidden(p->u, s, &hidden) ? UNSHARE : AGREES;

@@ -293,19 +293,20 @@ static void add_faulty(struct daemon *d, const struct spot_of *p, json_t *blocks
 	}
 }
 
-/* Put the path of the rule file that decides for the entry at rest. */
-static void put_rule_file(json_t *o, const struct ruling *r, const char *rest)
+/* Put the path of a rule file, whose directory is at dir_len bytes of the path rest. */
+static void put_rule_file(json_t *o, const char *key, const char *name, size_t dir_len,
+			  const char *rest)
 {
 	auto_wr path = {0};
 
-	while (path.len < r->file_dir_len && !path.bad) {
+	while (path.len < dir_len && !path.bad) {
 		rest += strspn(rest, "/");
 		wr_raw(&path, rest, strcspn(rest, "/"));
 		wr_u8(&path, '/');
 		rest += strcspn(rest, "/");
 	}
-	wr_raw(&path, r->file, strlen(r->file) + 1);
-	tell_put(o, "file", path.bad ? r->file : (const char *)path.at);
+	wr_raw(&path, name, strlen(name) + 1);
+	tell_put(o, key, path.bad ? name : (const char *)path.at);
 }
 
 static json_t *ignored_json(const struct mount_why *w, const char *rest)
@@ -317,8 +318,11 @@ static json_t *ignored_json(const struct mount_why *w, const char *rest)
 
 	if (w->is_orphaned)
 		field_set_flag(o, "orphaned", true);
+	if (r->copy[0])
+		put_rule_file(o, "conflict_copy", r->copy, r->copy_dir_len, rest);
 	if (r->file) {
-		put_rule_file(o, r, rest);
+		put_rule_file(o, "file", r->is_line_of_copy ? r->copy : r->file, r->file_dir_len,
+			      rest);
 		field_set_number(o, "line", r->line);
 		tell_put(o, "pattern", r->pattern);
 	}

@@ -14,6 +14,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/history/restore_unreadable.c \
 	src/daemon/rpc/history/git_tips.c src/daemon/rpc/history/git_tips.h \
 	src/daemon/rpc/history/conflicts_method.c src/daemon/rpc/history/conflicts_method.h \
+	src/daemon/rpc/history/ended_rules.c src/daemon/rpc/history/ended_rules.h \
 	src/daemon/rpc/history/resolve_reason.c src/daemon/rpc/history/resolve_reason.h \
 	src/daemon/rpc/history/resolve_method.c \
 	src/daemon/rpc/history/merge_method.c

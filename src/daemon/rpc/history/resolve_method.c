@@ -7,6 +7,7 @@
  * The request succeeds if any conflict has ended, and the answer then lists those that have not.
  */
 #include "base/cleanup.h"
+#include "daemon/rpc/history/ended_rules.h"
 #include "daemon/rpc/history/git_tips.h"
 #include "daemon/rpc/history/plan_runner.h"
 #include "daemon/rpc/history/resolve_reason.h"
@@ -56,6 +57,7 @@ struct job { /* it is too large for the stack */
 	json_t *directories; /* of which one side was kept */
 	json_t *plans; /* for the directories that were left unchanged */
 	json_t *repositories; /* that the client finishes */
+	json_t *ended_rules;
 };
 
 /* ---- the answer ---- */
@@ -172,6 +174,8 @@ static json_t *answer_json(const struct job *job)
 		(void)json_object_set(o, "plans", job->plans);
 	if (json_array_size(job->hidden))
 		(void)json_object_set(o, "hidden", job->hidden);
+	if (json_array_size(job->ended_rules))
+		(void)json_object_set(o, "ended_rules", job->ended_rules);
 	if (job->request.runs_git)
 		(void)json_object_set(o, "repositories", job->repositories);
 	return o;
@@ -548,7 +552,9 @@ static void resolve_in_folder(struct job *job, uint32_t first)
 	job->mount_len = (size_t)(rest - path);
 	memcpy(job->path, path, job->mount_len);
 	const enum err e = load_set_after_saves(job);
+	struct wr rules = {0};
 
+	ended_rules_begin(job->folder->host, &job->set, &rules);
 	if (e) {
 		note_error(job, path, e);
 	} else if (job->request.is_whole) {
@@ -557,6 +563,8 @@ static void resolve_in_folder(struct job *job, uint32_t first)
 		select_paths(job, first);
 		resolve_selected(job);
 	}
+	ended_rules_finish(job->folder->host, &rules,
+			   (struct bytes){(const uint8_t *)path, job->mount_len}, job->ended_rules);
 	conflict_set_fini(&job->set);
 	loop_put(job->asked->d->loop, job->folder);
 }
@@ -568,7 +576,8 @@ static enum exits resolve(struct asked *a, const struct request *request)
 	if (!job)
 		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
 	json_t **const lists[] = {&job->failed,      &job->hidden, &job->dropped,
-				  &job->directories, &job->plans,  &job->repositories};
+				  &job->directories, &job->plans,  &job->repositories,
+				  &job->ended_rules};
 
 	job->asked = a;
 	job->request = *request;

@@ -159,6 +159,18 @@ static enum conflict_kind kind_of(struct view *v, const struct showing *e)
 	return place_renamed(v, s, &other, &moved) ? CONFLICT_RENAMED : CONFLICT_NONE;
 }
 
+bool conflicts_is_copy(struct view *v, const struct shown *entry)
+{
+	auto_showing s = {0};
+
+	v->bad = ERR_OK;
+	if (place_lookup(v, entry->at, (struct bytes){entry->name, entry->name_len}, &s))
+		return false;
+	const enum conflict_kind kind = kind_of(v, &s);
+
+	return kind == CONFLICT_CONTENT || kind == CONFLICT_NAME || kind == CONFLICT_COPY;
+}
+
 /* ---- steps; true: *ret is a conflict ---- */
 
 /* The derived entries of the shown directory that id is part of come next. */

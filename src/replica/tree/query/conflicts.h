@@ -20,5 +20,7 @@ void conflicts_free(struct conflicts *c); /* accepts NULL */
 /* One step, of a bounded cost.  ERR_OK: *ret is the next; ERR_AGAIN: not found yet; ERR_NOENT: that
  * was the last.  In any order, but the same on all members.  ERR_NOMEM, ERR_IO. */
 enum err conflicts_next(struct view *v, struct conflicts *c, struct conflict *ret) MUST_USE;
+/* Return true if an entry is a conflict copy that nobody has resolved yet. */
+bool conflicts_is_copy(struct view *v, const struct shown *entry);
 
 #endif

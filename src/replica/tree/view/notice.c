@@ -374,8 +374,9 @@ static void tell(struct view *v, const struct notice *n)
 		c.was_known = w.known;
 		c.was_type = w.type;
 		c.was = w.id;
-		if (bytes_equal(spot_name(s), bytes_text(IGNORE_FILE_NAME)))
-			generation_note_name(v, spot_name(s));
+		if (bytes_prefix(spot_name(s),
+				 bytes_text(IGNORE_FILE_NAME))) /* or a conflict copy */
+			generation_note_name(v, bytes_text(IGNORE_FILE_NAME));
 		v->hooks.changed(v->hooks.arg, &c);
 	}
 	for (uint32_t k = 0; k < v->news_count; k++) {
