@@ -17,6 +17,7 @@
 #include "daemon/rpc/tell.h"
 #include "daemon/unopened.h"
 #include "folder/bucket/hostbucket.h"
+#include "replica/parts/accept/node_start.h"
 #include "replica/parts/core/node_roster.h"
 #include "replica/parts/floor/node_purge.h"
 #include <stdlib.h>
@@ -48,8 +49,10 @@ static void read_members(struct leave *l)
 	l->role = node_role(host_node(h), &l->a->d->device.pub);
 	node_keeping(host_node(h), &l->keeping);
 	node_purge_status(host_node(h), &l->purge);
+	const bool has_copy = node_start_has_successor(host_node(h));
+
 	host_unlock(h);
-	l->shares_key = l->role != ROLE_NONE && loop_shares_key(l->a->d->loop, l->f);
+	l->shares_key = l->role != ROLE_NONE && (has_copy || loop_shares_key(l->a->d->loop, l->f));
 	l->others = l->connected = l->other_admins = 0;
 	for (const struct node_member *m = l->members; m < l->members + count; m++) {
 		if (m->self || m->sheet || m->role == ROLE_NONE)

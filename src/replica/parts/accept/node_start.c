@@ -144,6 +144,20 @@ static enum err node_begin_incarnation(struct node *n)
 	return begin_incarnation(n, false);
 }
 
+bool node_start_has_successor(const struct node *n)
+{
+	const uint64_t current = log_current(n->log);
+
+	for (uint32_t k = 0; current && k < log_incs(n->log); k++) {
+		const struct log_inc *other = log_inc_at(n->log, k);
+
+		if (device_equal(&other->device, &n->config.device.pub) &&
+		    log_followed(n->log, other->inc, current))
+			return true;
+	}
+	return false;
+}
+
 /* Whether the clock went another way than time did, since it was last asked. */
 static bool leapt(struct node *n)
 {

@@ -14,6 +14,9 @@ enum err node_start_over(struct node *n) MUST_USE; /* what could not begin then 
  * one is due; node_accept_told() begins it. */
 bool node_accept_outlived(const struct node *n, uint64_t seq);
 enum err node_accept_told(struct node *n, uint64_t seq) MUST_USE;
+/* Return true if another incarnation of this device goes on from the current one.  A copy of this
+ * store has then written to the folder. */
+bool node_start_has_successor(const struct node *n);
 
 extern const struct part node_start_part;
 
