@@ -6,6 +6,8 @@ enum offer_verdict offer_rule_judge(struct offer_facts facts)
 {
 	if (facts.standing == STANDING_REVOKED)
 		return OFFER_REVOKED;
+	if (facts.has_ended) /* The offer stays open, in case the device gets a later date. */
+		return OFFER_ENDED;
 	/* An older release would not believe the admission, and its offer would be used up. */
 	if (!facts.is_sender && !facts.joiner_takes_stand_in)
 		return OFFER_NEEDS_SENDER;

@@ -14,6 +14,7 @@ struct offer_facts {
 	bool is_sender; /* the admin that decides has made the offer */
 	bool joiner_takes_stand_in; /* it has announced FEATURE_TEAMS */
 	enum mine_standing standing; /* of the joiner, in the admin's folders */
+	bool has_ended; /* its access has, in every folder that it shares with the admin */
 };
 
 enum offer_verdict {
@@ -21,6 +22,7 @@ enum offer_verdict {
 	OFFER_NEEDS_SENDER,
 	OFFER_STRANGER,
 	OFFER_REVOKED,
+	OFFER_ENDED,
 	OFFER_VERDICTS
 };
 

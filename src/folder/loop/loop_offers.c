@@ -84,6 +84,8 @@ static void refuse(struct loop *l, const struct session *s, enum offer_verdict v
 		[OFFER_STRANGER] = {REFUSE_STRANGER,
 				    "the device shares no other folder with this admin"},
 		[OFFER_REVOKED] = {REFUSE_REVOKED, "the device was revoked in another folder"},
+		[OFFER_ENDED] = {REFUSE_ENDED, "the device's access has ended in every folder that "
+					       "it shares with this admin"},
 	};
 	struct wr w = {0};
 

@@ -442,7 +442,7 @@ static bool holds(struct keepers *k, struct keeper *one, struct inode_id id, enu
 	if (one->contact.is_distrusted)
 		return false;
 	if (how == COPY_PROMISED)
-		return p && one->contact.store < STORE_STOPPED &&
+		return p && one->contact.store < STORE_STOPPED && !one->contact.has_ended &&
 		       one->contact.check != CHECK_OVERDUE && cover_of(k, one, p, id);
 	return !device_equal(&one->device, k->c.self) && holding_is_under(k->c.view, id, &rule);
 }

@@ -58,6 +58,7 @@ struct keepers_contact { /* node_contact.c fills it in after each keepers_read()
 	bool is_online; /* this device or one of its peers has a session with the keeper */
 	bool is_replaced; /* another device has answered at its address since the last contact */
 	bool is_distrusted; /* it is silent, and counts as a keeper of no file */
+	bool has_ended; /* its access has; it is silent, and its promise does not count */
 	int64_t last_ms; /* of the last contact; 0: unknown */
 	enum store_state store;
 	enum { CHECK_NONE, CHECK_ASKED, CHECK_OVERDUE, CHECK_PASSED } check; /* of its store */

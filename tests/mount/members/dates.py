@@ -112,6 +112,67 @@ def a_device_that_missed_its_date_is_told(make):
     assert problems(cat)["refused"]["text"].startswith("ann says that the access")
 
 
+@pytest.mark.data_loss
+def a_keeper_is_no_copy_while_its_access_has_ended(make):
+    ann, cat = office(make)
+    for device in cat, ann:
+        device.run("keep", "docs", "all")
+    write(ann.path("logo"), os.urandom(50_000))
+    ann.await_keeper()
+    ann.run("wait", "--copies", "1")
+    end_access(ann, "cat")
+    eventually(lambda: not ann.status()["safety"]["safe"], what="the end of safety")
+    ann.run("wait", "--copies", "1", "--timeout", "1", code=None)
+    assert ann.code != 0
+    assert "access_ended" in problems(ann) and not ABOUT_ADDRESSES & problems(ann).keys()
+    ann.run("keep", "docs", "none")
+    ann.run("evict", "--force", ann.path("logo"), code=None)
+    assert ann.about("logo")["local"] == 50_000
+    ann.run("until", "cat", "never")
+    ann.run("wait", "--copies", "1")
+
+
+@pytest.mark.slow(3)
+def an_offer_admits_nobody_whose_access_has_ended_everywhere(make):
+    ann, cat = office(make)
+    for folder in "pay", "logo":
+        ann.run("create", folder, f"{ann.dir}-{folder}")
+        ann.run("invite", folder, "--to", "cat")
+    eventually(lambda: len(cat.status()["offers"]) == 2, what="the offers")
+    end_access(ann, "cat")
+    cat.run("join", "--offer", "logo", cat.dir + "-logo", code=REFUSED)
+    assert "access has ended in every folder" in cat.error
+
+    ann.run("until", "cat", "2w")
+    cat.run("join", "--offer", "logo", cat.dir + "-logo")
+    end_access(ann, "cat")  # She stays in "logo".
+    cat.run("join", "--offer", "pay", cat.dir + "-pay")
+
+
+def until_gives_the_command_that_cancels_an_offer(make):
+    ann, _ = office(make)
+    ann.run("create", "pay", ann.dir + "-pay")
+    ann.run("invite", "pay", "--to", "cat")
+    ann.run("invite", "pay", "--print")
+    ann.run("until", "cat", "2w")
+    command, = re.findall(r"run: peerfs (invite .*)", ann.error)
+    ann.run(*command.split())
+    assert ann.json("until", "cat", "2w")["offers"] == []
+
+
+def a_typed_m_is_ambiguous(make):
+    ann, _ = office(make)
+    for words in (["until", "cat", "3m"], ["until", "cat", "in 1.5 m"], ["until", "cat", "+12m"],
+                  ["invite", "docs", "--print", "--until", "6m"]):
+        assert "minutes or months" in Terminal(ann, *words).finish(USAGE)
+    assert "until_ms" not in member(ann, "cat")
+    for date in "30min", "1h30m", "tomorrow 5pm":
+        Terminal(ann, "until", "cat", date).finish()
+    before = time.time()
+    assert before + 179 < ann.json("until", "cat", "3m")["until_ms"] / 1000 < time.time() + 181
+    ann.run("until", "cat", "3m")
+
+
 def dates_are_checked(make):
     ann, cat = office(make)
     day = datetime.date.today() + datetime.timedelta(days=40)

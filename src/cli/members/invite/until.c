@@ -13,10 +13,22 @@
 #include "cli/client/request.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/show_dates.h"
+#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "os/clock.h"
 #include "os/field.h"
 #include "os/when.h"
+
+/* Return true for a duration whose only unit is "m".  Beside 2w and 90d, that reads as months. */
+static bool may_mean_months(const char *text)
+{
+	struct bytes rest = text_trim(bytes_text(text));
+
+	(void)(text_take(&rest, '+') || text_take_one_of(&rest, "in"));
+	while (rest.len && strchr("0123456789., ", rest.at[0]))
+		rest = text_after(rest, 1);
+	return bytes_equal(rest, bytes_text("m"));
+}
 
 enum exits until_parse(const char *text, int64_t *ret_ms)
 {
@@ -25,6 +37,9 @@ enum exits until_parse(const char *text, int64_t *ret_ms)
 		return EXIT_DONE;
 	const char *reason = when_parse_future(text, clock_wall_ms(), ret_ms);
 
+	if (!reason && may_mean_months(text) && confirm_is_typed())
+		reason = "m could mean minutes or months. Write min for minutes, or give days or "
+			 "weeks, as in 90d";
 	return reason ? client_fail(EXIT_USAGE, "invalid date \"%s\": %s", text, reason)
 		      : EXIT_DONE;
 }
@@ -102,6 +117,23 @@ static void print_dates(const json_t *answer)
 	}
 }
 
+static void warn_about_offers(const json_t *answer)
+{
+	const json_t *offer;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "offers"), i, offer)
+	{
+		const char *folder = field_text(offer, "folder");
+
+		output_warn(
+			"%s can still accept an offer of \"%s\", where this date does not apply. "
+			"To cancel the offer, run: peerfs invite %s --cancel %s",
+			field_text(answer, "name"), folder, output_quote(folder),
+			field_text(offer, "id"));
+	}
+}
+
 enum exits until_set(const char *device, const char *date, const char *folder)
 {
 	json_auto_t *answer = NULL;
@@ -119,9 +151,11 @@ enum exits until_set(const char *device, const char *date, const char *folder)
 	if (x)
 		return x;
 	request_print(answer, print_dates);
-	if (until_ms)
+	if (until_ms) {
+		warn_about_offers(answer);
 		warn_about_servers(json_object_get(answer, "folders"),
 				   field_text(answer, "device"));
+	}
 	json_array_foreach(json_object_get(answer, "failed"), i, failure)
 	{
 		x = client_fail(EXIT_PARTLY, "%s", json_string_value(failure));

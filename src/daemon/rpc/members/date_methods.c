@@ -8,8 +8,10 @@
 #include "daemon/rpc/members/date_methods.h"
 #include "codec/people_record.h"
 #include "daemon/rpc/members/decide.h"
+#include "daemon/rpc/people_status.h"
 #include "daemon/rpc/tell.h"
 #include "replica/parts/core/node_dates.h"
+#include "replica/parts/peers/node_people.h"
 
 struct access {
 	enum role role;
@@ -84,6 +86,26 @@ static bool has_any_date(struct daemon *d, const struct device_id *device)
 	return has_date;
 }
 
+bool date_methods_has_ended_everywhere(struct daemon *d, const struct device_id *device)
+{
+	bool has_ended = false, has_access = false;
+	struct folder *f;
+
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); loop_put(d->loop, f), i++) {
+		const struct access theirs = access_in(f, device);
+		const struct access_facts facts = {theirs.role, theirs.until_ms,
+						   host_wall_ms(f->host)};
+
+		if (theirs.role == ROLE_NONE || access_in(f, &d->device.pub).role == ROLE_NONE)
+			continue;
+		if (access_date_judge(facts) == ACCESS_ENDED)
+			has_ended = true;
+		else
+			has_access = true;
+	}
+	return has_ended && !has_access;
+}
+
 static enum exits write_date(struct asked *a, const struct folder *f,
 			     const struct device_id *device, int64_t until_ms)
 {
@@ -99,6 +121,29 @@ static enum exits write_date(struct asked *a, const struct folder *f,
 static void append(struct asked *a, const char *list, const char *text)
 {
 	(void)json_array_append_new(json_object_get(a->result, list), tell_text(text));
+}
+
+/* Append the open offers of a folder to a device, by any admin.  They have dates of their own. */
+static void append_offers(struct asked *a, const struct folder *f, const struct device_id *device)
+{
+	const int64_t now_ms = host_wall_ms(f->host);
+	char id[2 * PEOPLE_STATUS_ID_BYTES + 1];
+	const struct people_invitation *i;
+
+	host_lock(f->host);
+	const struct people *people = node_people_get(host_node(f->host));
+
+	for (uint32_t k = 0; people && (i = roster_people_invitation_at(people, k)); k++) {
+		if (!i->terms.is_offer || !device_equal(&i->terms.key, device))
+			continue;
+		if (i->bar != BAR_NONE || now_ms > i->terms.expires_ms)
+			continue;
+		ids_hex((struct bytes){i->terms.id.b, PEOPLE_STATUS_ID_BYTES}, id);
+		(void)json_array_append_new(
+			json_object_get(a->result, "offers"),
+			json_pack("{s:o, s:s}", "folder", tell_text(f->name), "id", id));
+	}
+	host_unlock(f->host);
 }
 
 static enum exits on_until(struct asked *a)
@@ -118,12 +163,14 @@ static enum exits on_until(struct asked *a)
 	const bool needs_date = !only && has_any_date(a->d, device);
 
 	ids_hex(BYTES_OF(device->b), id);
-	a->result = json_pack("{s:o, s:s, s:I, s:[], s:[], s:[]}", "name",
+	a->result = json_pack("{s:o, s:s, s:I, s:[], s:[], s:[], s:[]}", "name",
 			      tell_text(target.member.name), "device", id, "until_ms",
-			      (json_int_t)until_ms, "folders", "unchanged", "failed");
+			      (json_int_t)until_ms, "folders", "unchanged", "failed", "offers");
 	for (uint32_t i = 0; (f = loop_at(a->d->loop, i)); loop_put(a->d->loop, f), i++) {
 		const struct access before = access_in(f, device);
 
+		if (before.role == ROLE_NONE)
+			append_offers(a, f, device);
 		if (before.role == ROLE_NONE || (only && strcmp(f->name, only) != 0))
 			continue;
 		if (needs_date && before.until_ms == ACCESS_DATE_NEVER) {

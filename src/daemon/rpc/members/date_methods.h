@@ -10,4 +10,7 @@ enum exits date_methods_read_terms(struct asked *a, enum role role, int64_t *ret
 
 extern const struct method date_methods[];
 
+/* Return true if a device shares folders with this one, and its access has ended in all of them. */
+bool date_methods_has_ended_everywhere(struct daemon *d, const struct device_id *device);
+
 #endif

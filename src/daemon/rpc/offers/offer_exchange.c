@@ -10,6 +10,7 @@
  */
 #include "daemon/rpc/offers/offer_exchange.h"
 #include "base/cleanup.h"
+#include "daemon/rpc/members/date_methods.h"
 #include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/offers/own_paper.h"
 #include "daemon/rpc/offers/received_offers.h"
@@ -204,6 +205,7 @@ static enum offer_verdict on_join(const struct device_id *joiner, struct offer_f
 	auto_view view = person_view_take(this_daemon);
 
 	facts.standing = view ? mine_describe(view->mine, joiner).standing : STANDING_UNKNOWN;
+	facts.has_ended = date_methods_has_ended_everywhere(this_daemon, joiner);
 	return offer_rule_judge(facts);
 }
 

@@ -120,10 +120,17 @@ static void test_which_admin_honours_an_offer(void **state)
 	(void)state;
 	for (enum mine_standing s = STANDING_UNKNOWN; s <= STANDING_REVOKED; s++)
 		for (int is_new = 0; is_new < 2; is_new++) {
-			assert_int_equal(offer_rule_judge((struct offer_facts){true, is_new, s}),
-					 table[s][0]);
-			assert_int_equal(offer_rule_judge((struct offer_facts){false, is_new, s}),
-					 table[s][1 + is_new]);
+			assert_int_equal(
+				offer_rule_judge((struct offer_facts){true, is_new, s, false}),
+				table[s][0]);
+			assert_int_equal(
+				offer_rule_judge((struct offer_facts){false, is_new, s, false}),
+				table[s][1 + is_new]);
+			for (int is_sender = 0; is_sender < 2; is_sender++)
+				assert_int_equal(
+					offer_rule_judge(
+						(struct offer_facts){is_sender, is_new, s, true}),
+					s == STANDING_REVOKED ? OFFER_REVOKED : OFFER_ENDED);
 		}
 }
 
