@@ -4,6 +4,9 @@
  *
  * Each transfer runs alone in a multi handle.  Unlike curl_easy_perform(), that lets one poll()
  * watch the server, the caller and the deadlines.
+ *
+ * The multi handle keeps the connections, and each transfer gets a new easy handle.  One that was
+ * only reset carries state over: after a failed name lookup, libcurl 7.88 refuses its options.
  */
 #include "s3/exchange.h"
 #include "bucket/s3_settings.h"
@@ -19,12 +22,13 @@
 
 struct exchange {
 	CURLM *multi;
-	CURL *easy;
+	CURL *easy; /* only during exchange_run() */
 	const struct exchange_request *request;
 	struct response *response;
 	size_t sent;
 	uint64_t progress_at;
 	bool is_declined;
+	bool is_resolving; /* a name lookup has begun, and no socket was opened since */
 	char detail[CURL_ERROR_SIZE];
 };
 
@@ -40,9 +44,7 @@ struct exchange *exchange_new(void)
 	if (!x)
 		return NULL;
 	x->multi = curl_multi_init();
-	x->easy = curl_easy_init();
-	if (x->multi && x->easy &&
-	    !curl_multi_setopt(x->multi, CURLMOPT_MAXCONNECTS, CONNECTIONS_MAX))
+	if (x->multi && !curl_multi_setopt(x->multi, CURLMOPT_MAXCONNECTS, CONNECTIONS_MAX))
 		return x;
 	exchange_free(x);
 	return NULL;
@@ -52,7 +54,6 @@ void exchange_free(struct exchange *x)
 {
 	if (!x)
 		return;
-	curl_easy_cleanup(x->easy);
 	(void)curl_multi_cleanup(x->multi);
 	free(x);
 }
@@ -99,7 +100,36 @@ static int on_rewind(void *arg, curl_off_t offset, int origin)
 	return CURL_SEEKFUNC_OK;
 }
 
-#define SET(option, value) (curl_easy_setopt(x->easy, CURLOPT_##option, value) == CURLE_OK)
+static int on_lookup(void *resolver, void *reserved, void *arg)
+{
+	struct exchange *x = arg;
+
+	(void)resolver;
+	(void)reserved;
+	x->is_resolving = true;
+	return 0;
+}
+
+static int on_socket(void *arg, curl_socket_t fd, curlsocktype purpose)
+{
+	struct exchange *x = arg;
+
+	(void)fd;
+	(void)purpose;
+	x->is_resolving = false;
+	return CURL_SOCKOPT_OK;
+}
+
+/* Return true if an option was accepted.  Otherwise note the reason. */
+static bool is_set(struct exchange *x, const char *option, CURLcode code)
+{
+	if (code)
+		(void)snprintf(x->detail, sizeof(x->detail), "CURLOPT_%s: %s", option,
+			       curl_easy_strerror(code));
+	return code == CURLE_OK;
+}
+
+#define SET(option, value) is_set(x, #option, curl_easy_setopt(x->easy, CURLOPT_##option, value))
 
 static bool set_general_options(struct exchange *x)
 {
@@ -111,7 +141,9 @@ static bool set_general_options(struct exchange *x)
 	       SET(BUFFERSIZE, BUFFER_SIZE) && SET(UPLOAD_BUFFERSIZE, BUFFER_SIZE) &&
 	       SET(HEADERFUNCTION, on_header) && SET(HEADERDATA, x) &&
 	       SET(WRITEFUNCTION, on_body) && SET(WRITEDATA, x) && SET(READFUNCTION, on_upload) &&
-	       SET(READDATA, x) && SET(SEEKFUNCTION, on_rewind) && SET(SEEKDATA, x);
+	       SET(READDATA, x) && SET(SEEKFUNCTION, on_rewind) && SET(SEEKDATA, x) &&
+	       SET(RESOLVER_START_FUNCTION, on_lookup) && SET(RESOLVER_START_DATA, x) &&
+	       SET(SOCKOPTFUNCTION, on_socket) && SET(SOCKOPTDATA, x);
 }
 
 static bool set_request(struct exchange *x, struct curl_slist *headers)
@@ -201,6 +233,12 @@ static enum exchange_end classify(struct exchange *x, CURLcode code)
 	return EXCHANGE_BROKEN;
 }
 
+static enum exchange_end classify_multi(struct exchange *x, CURLMcode code)
+{
+	(void)snprintf(x->detail, sizeof(x->detail), "%s", curl_multi_strerror(code));
+	return code == CURLM_OUT_OF_MEMORY ? EXCHANGE_NO_MEMORY : EXCHANGE_LIBRARY_ERROR;
+}
+
 static enum exchange_end transfer(struct exchange *x)
 {
 	const struct exchange_request *r = x->request;
@@ -208,9 +246,10 @@ static enum exchange_end transfer(struct exchange *x)
 	for (;;) {
 		struct curl_waitfd cancel = {.fd = r->cancel_fd, .events = CURL_WAIT_POLLIN};
 		int count;
+		CURLMcode code = curl_multi_perform(x->multi, &count);
 
-		if (curl_multi_perform(x->multi, &count))
-			return EXCHANGE_NO_MEMORY;
+		if (code)
+			return classify_multi(x, code);
 		const CURLMsg *done = curl_multi_info_read(x->multi, &count);
 
 		if (done)
@@ -218,11 +257,14 @@ static enum exchange_end transfer(struct exchange *x)
 		const uint64_t now = clock_usec();
 		const uint64_t until = MIN(*r->deadline, x->progress_at + r->stall_usec);
 
+		if (now >= until && x->is_resolving)
+			return EXCHANGE_LOOKUP_STALLED;
 		if (now >= until)
 			return now >= *r->deadline ? EXCHANGE_DEADLINE : EXCHANGE_STALLED;
-		if (curl_multi_poll(x->multi, &cancel, 1,
-				    (int)MIN((until - now) / 1000 + 1, POLL_MS_MAX), NULL))
-			return EXCHANGE_NO_MEMORY;
+		code = curl_multi_poll(x->multi, &cancel, 1,
+				       (int)MIN((until - now) / 1000 + 1, POLL_MS_MAX), NULL);
+		if (code)
+			return classify_multi(x, code);
 		if (cancel.revents)
 			return EXCHANGE_ABANDONED;
 	}
@@ -230,15 +272,19 @@ static enum exchange_end transfer(struct exchange *x)
 
 static enum exchange_end run(struct exchange *x, struct curl_slist *headers)
 {
-	if (!headers || !set_general_options(x) || !set_request(x, headers) || !trust_system(x))
+	if (!x->easy || !headers)
 		return EXCHANGE_NO_MEMORY;
+	if (!set_general_options(x) || !set_request(x, headers) || !trust_system(x))
+		return EXCHANGE_LIBRARY_ERROR;
 	if (x->request->ca && !trust_only(x, x->request->ca)) {
 		(void)snprintf(x->detail, sizeof(x->detail),
 			       "this libcurl is not built with OpenSSL");
 		return EXCHANGE_BAD_CA;
 	}
-	if (curl_multi_add_handle(x->multi, x->easy))
-		return EXCHANGE_NO_MEMORY;
+	const CURLMcode code = curl_multi_add_handle(x->multi, x->easy);
+
+	if (code)
+		return classify_multi(x, code);
 	const enum exchange_end end = transfer(x);
 
 	(void)curl_multi_remove_handle(x->multi, x->easy);
@@ -254,11 +300,13 @@ enum exchange_end exchange_run(struct exchange *x, const struct exchange_request
 	x->response = response;
 	x->sent = 0;
 	x->progress_at = clock_usec();
-	x->is_declined = false;
+	x->is_declined = x->is_resolving = false;
 	x->detail[0] = 0;
+	x->easy = curl_easy_init();
 	const enum exchange_end end = run(x, headers);
 
-	curl_easy_reset(x->easy);
+	curl_easy_cleanup(x->easy);
+	x->easy = NULL;
 	curl_slist_free_all(headers);
 	response_finish(response);
 	return end;

@@ -12,12 +12,14 @@ enum exchange_end {
 	EXCHANGE_ABANDONED, /* cancel_fd became readable */
 	EXCHANGE_DEADLINE,
 	EXCHANGE_STALLED,
+	EXCHANGE_LOOKUP_STALLED, /* either time limit has passed during a name lookup */
 	EXCHANGE_NO_ADDRESS,
 	EXCHANGE_NO_CONNECTION,
 	EXCHANGE_NO_TLS, /* the handshake failed */
 	EXCHANGE_UNTRUSTED, /* the certificate was refused */
 	EXCHANGE_BAD_CA,
 	EXCHANGE_BROKEN,
+	EXCHANGE_LIBRARY_ERROR, /* libcurl has refused a call */
 	EXCHANGE_NO_MEMORY,
 };
 

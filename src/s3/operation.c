@@ -289,14 +289,15 @@ static struct verdict repeat(struct attempts *a)
 		if (!v.result && !object_name(op->call))
 			v = deliver_page(a);
 		/* The last retry may have had too little time to fail in the usual way. */
-		if (v.result == ERR_TIMEDOUT && end == EXCHANGE_DEADLINE && previous.is_transient)
+		if (v.result == ERR_TIMEDOUT && clock_usec() >= *op->deadline &&
+		    previous.is_transient)
 			return previous;
 		a->is_confirmed = !v.problem[0];
 		if (v.result == ERR_REFUSED && correct(a, &v) && a->corrections++ < CORRECTIONS_MAX)
 			continue;
 		if (!v.is_transient || !back_off(a))
 			return v;
-		if (end == EXCHANGE_STALLED)
+		if (end == EXCHANGE_STALLED || end == EXCHANGE_LOOKUP_STALLED)
 			a->stall_usec *= 2;
 		previous = v;
 	}

@@ -52,6 +52,11 @@ static struct verdict of_failed_exchange(const struct outcome *o)
 			ERR_TIMEDOUT,
 			SERVER " did not answer in time. Check the server and the network.",
 			server));
+	case EXCHANGE_LOOKUP_STALLED:
+		return transient(s3_verdict_final(ERR_TIMEDOUT,
+						  "the name lookup for " SERVER " got no answer in "
+						  "time. Check the name server and the network.",
+						  server));
 	case EXCHANGE_NO_ADDRESS:
 		return RETRY("cannot reach the bucket: " DETAIL
 			     ". Check the endpoint and the network.",
@@ -80,6 +85,9 @@ static struct verdict of_failed_exchange(const struct outcome *o)
 		return REFUSE("cannot load the CA certificates: " DETAIL
 			      ". Check the file, and " SET_AGAIN " with --ca-file.",
 			      o->detail);
+	case EXCHANGE_LIBRARY_ERROR:
+		return RETRY("libcurl cannot make the request: " DETAIL ". Check its version.",
+			     o->detail);
 	case EXCHANGE_NO_MEMORY:
 		return s3_verdict_final(ERR_NOMEM, "peerfs-s3 is out of memory");
 	case EXCHANGE_COMPLETE:
