@@ -16,6 +16,7 @@
 #include <sys/quota.h>
 #include <sys/syscall.h>
 #include <sys/vfs.h>
+#include <time.h>
 #include <unistd.h>
 
 #define BASIC_BLOCK 512 /* the unit of struct fs_disk_quota */
@@ -37,6 +38,15 @@ static struct quota tighter(struct quota a, struct quota b)
 	return room_of(a) <= room_of(b) ? a : b;
 }
 
+/* Return true if the user has been above the soft limit for longer than its grace period. */
+static bool is_past_grace(const struct fs_disk_quota *q)
+{
+	const int64_t high = q->d_fieldmask & FS_DQ_BIGTIME ? q->d_btimer_hi : 0; /* from 2038 on */
+	const int64_t end = high * (INT64_C(1) << 32) + (uint32_t)q->d_btimer;
+
+	return end != 0 && end <= time(NULL);
+}
+
 /* Read the user's quota.  Q_XGETQUOTA works on all file systems, and unlike Q_GETQUOTA it does not
  * wait for one that is frozen. */
 static struct quota user_quota(int dirfd)
@@ -45,11 +55,10 @@ static struct quota user_quota(int dirfd)
 
 	if (syscall(SYS_quotactl_fd, dirfd, QUOTA_READ_COMMAND, geteuid(), &q) < 0)
 		return (struct quota){0};
-	/* A soft limit refuses writes too, after its grace period. */
 	const struct quota soft = {q.d_blk_softlimit * BASIC_BLOCK, q.d_bcount * BASIC_BLOCK};
 	const struct quota hard = {q.d_blk_hardlimit * BASIC_BLOCK, q.d_bcount * BASIC_BLOCK};
 
-	return tighter(hard, soft);
+	return is_past_grace(&q) ? tighter(hard, soft) : hard;
 }
 
 /* Open the directory in sysfs that describes the qgroup of a subvolume.  Returns -1 without one. */

@@ -8,6 +8,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <sys/syscall.h>
+#include <time.h>
 #include <unistd.h>
 /* cmocka wants the above first */
 #include <cmocka.h>
@@ -18,9 +19,14 @@
 static const struct row {
 	uint64_t soft, hard, used; /* MiB, on a disk of 1,000 with 500 free */
 	uint64_t quota, available;
+	int64_t grace_days; /* until the grace period ends; 0: it has not begun */
 } rows[] = {
-	{0, 0, 70, 0, 500},  {0, 100, 70, 100, 30}, {80, 100, 70, 80, 10},
-	{80, 0, 70, 80, 10}, {0, 100, 120, 100, 0}, {0, 900, 70, 0, 500},
+	{0, 0, 70, 0, 500, 0},         {0, 100, 70, 100, 30, 0},
+	{0, 100, 120, 100, 0, 0},      {0, 900, 70, 0, 500, 0},
+	{80, 100, 70, 100, 30, 0}, /* A save may cross the soft limit. */
+	{80, 0, 70, 0, 500, 0},        {80, 100, 90, 100, 10, 6},
+	{80, 100, 90, 100, 10, 50000}, /* The time needs more than 32 bits. */
+	{80, 100, 90, 80, 0, -1},      {80, 0, 90, 80, 0, -1},
 };
 static const struct row *row;
 
@@ -28,6 +34,7 @@ long __wrap_syscall(long number, ...); // NOLINT: the linker chooses the name
 
 long __wrap_syscall(long number, ...) // NOLINT
 {
+	const int64_t end = row->grace_days ? time(NULL) + row->grace_days * 86400 : 0;
 	va_list args;
 
 	assert_int_equal(number, SYS_quotactl_fd);
@@ -38,7 +45,10 @@ long __wrap_syscall(long number, ...) // NOLINT
 	*va_arg(args, struct fs_disk_quota *) =
 		(struct fs_disk_quota){.d_blk_softlimit = row->soft * MIB / 512,
 				       .d_blk_hardlimit = row->hard * MIB / 512,
-				       .d_bcount = row->used * MIB / 512};
+				       .d_bcount = row->used * MIB / 512,
+				       .d_fieldmask = end > INT32_MAX ? FS_DQ_BIGTIME : 0,
+				       .d_btimer = (int32_t)(uint32_t)end,
+				       .d_btimer_hi = (int8_t)(end >> 32)};
 	va_end(args);
 	return 0;
 }
