@@ -78,14 +78,14 @@ bool recovery_drops(const struct recovery_member *m);
 /* Return true if one of the count folders of a key is left out (I3). */
 bool recovery_leaves_out(const struct recovery_folder *const *folders, size_t count, size_t index);
 
-/* ---- DIR, --name and --store, if one key has several folders ---- */
+/* ---- DIR and --name, if one key has several folders ---- */
 
 struct recovery_options {
 	bool is_typed; /* by a person */
 	bool has_paper_title; /* The words come with the title that 0.7.0 and later print. */
 	bool has_name;
 	bool is_dir_of_folder; /* DIR is named like one of the folders, or is its mount point. */
-	bool is_occupied; /* DIR has files.  Without DIR, the directory of --store has. */
+	bool is_occupied; /* DIR has files. */
 	bool lacks_first; /* The key's first folder is not being recovered. */
 	bool is_first_here; /* This computer has that folder already. */
 };

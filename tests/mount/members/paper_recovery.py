@@ -68,6 +68,18 @@ def dir_may_be_a_parent_or_another_folder(make, has_title, given, expected):
 
 
 @pytest.mark.slow(2)
+def without_a_name_store_is_the_parent_of_all_stores(make):
+    desk, paper = two_folders(make)
+    new = make("new")
+    os.mkdir(new.dir)
+    disk = new.home + "-disk"
+    new.run(*restoring(new, desk, " ".join(words_of(paper)), new.path("Letters")), "--store", disk)
+    assert places(new) == {"docs": "Letters", "pics": "pics"}
+    assert [new.status(name)["store"] for name in ("docs", "pics")] == [
+        disk + "/docs", disk + "/pics"]
+
+
+@pytest.mark.slow(2)
 def the_words_are_typed_once(make):
     desk, paper = two_folders(make)
     new, stranger = make("new"), make("stranger")

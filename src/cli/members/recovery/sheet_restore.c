@@ -721,16 +721,15 @@ static size_t find_folder_of_dir(struct restoring *r, const char *dir)
 }
 
 /* Find the folder that the options mean.  Returns r->count if they name parents. */
-static size_t find_meant(struct restoring *r, const char *name, const char *dir, const char *store)
+static size_t find_meant(struct restoring *r, const char *name, const char *dir)
 {
 	const size_t first = find_first(r, 0), of_dir = dir ? find_folder_of_dir(r, dir) : r->count;
-	const char *place = dir ? dir : store;
 	const enum recovery_meaning meaning = recovery_interpret(&(struct recovery_options){
 		.is_typed = confirm_is_typed(),
 		.has_paper_title = r->page.has_paper_title,
 		.has_name = name != NULL,
 		.is_dir_of_folder = of_dir < r->count,
-		.is_occupied = place && adopt_aside_inspect(place) != ADOPT_DIR_VACANT,
+		.is_occupied = dir && adopt_aside_inspect(dir) != ADOPT_DIR_VACANT,
 		.lacks_first = first == r->count,
 		.is_first_here = first < r->count && r->targets[first].is_here});
 
@@ -739,7 +738,8 @@ static size_t find_meant(struct restoring *r, const char *name, const char *dir,
 	return meaning == MEANS_FIRST_FOLDER ? first : of_dir;
 }
 
-/* If DIR, --name and --store mean one of a key's folders, put the others beside it. */
+/* If DIR and --name mean one of a key's folders, put the others beside it.  --store is the parent
+ * of all stores, unless --name is given. */
 static enum exits place_folders(struct restoring *r, struct invite_join *j)
 {
 	static char dir[PATHS_MAX], store[PATHS_MAX], parents[2][PATHS_MAX];
@@ -749,7 +749,7 @@ static enum exits place_folders(struct restoring *r, struct invite_join *j)
 		x = client_absolute(j->store, store);
 	if (x)
 		return x;
-	const size_t meant = find_meant(r, j->name, j->dir ? dir : NULL, j->store ? store : NULL);
+	const size_t meant = find_meant(r, j->name, j->dir ? dir : NULL);
 
 	if (meant == r->count)
 		return EXIT_DONE;
@@ -763,7 +763,7 @@ static enum exits place_folders(struct restoring *r, struct invite_join *j)
 		j->first_dir = dir;
 		j->dir = dirname(memcpy(parents[0], dir, PATHS_MAX));
 	}
-	if (j->store) {
+	if (j->store && j->first_name) {
 		j->first_store = store;
 		j->store = dirname(memcpy(parents[1], store, PATHS_MAX));
 	}
