@@ -126,6 +126,8 @@ bool conf_lookup(const struct conf *c, const char *key, struct conf_setting *ret
  * Returns ERR_NOENT for an unknown key and ERR_INVAL for an invalid value, and sets why. */
 enum err conf_validate(const char *key, const char *value, char ret[PATHS_MAX], char *why,
 		       size_t why_len) MUST_USE;
+/* Return true for a valid value that means no limit for a cache, but reads as "no cache". */
+bool conf_is_misleading(const char *key, const char *value);
 
 /* The value in force, as text.  ERR_NOENT: no such key or folder; why says so. */
 enum err conf_get(const char *file, const char *key, char *value, size_t len, char *why,

@@ -304,14 +304,6 @@ enum err conf_validate(const char *key, const char *value, char ret[PATHS_MAX], 
 		(void)snprintf(why, why_len, "cannot set %s: the value contains a line break", key);
 		return fail(ERR_INVAL);
 	}
-	if (normal.is_misleading) {
-		(void)snprintf(
-			why, why_len,
-			"cannot set %s to \"%.40s\": the cache cannot be turned off. Write a "
-			"small size such as 100M, or \"any\" for no limit",
-			key, value);
-		return fail(ERR_INVAL);
-	}
 	if (normal.lacks_unit) {
 		(void)snprintf(why, why_len,
 			       "cannot set %s to %.12s: the unit is missing. Write %.12sM or "
@@ -321,6 +313,15 @@ enum err conf_validate(const char *key, const char *value, char ret[PATHS_MAX], 
 	}
 	memcpy(ret, normal.text, strlen(normal.text) + 1);
 	return ERR_OK;
+}
+
+bool conf_is_misleading(const char *key, const char *value)
+{
+	struct conf_address a;
+	struct conf_normal normal;
+
+	return !conf_address(key, &a) && conf_normal_form(&conf_keys[a.no], value, &normal) &&
+	       normal.is_misleading;
 }
 
 static enum err address_of(const char *key, const char *value, struct conf_address *ret)

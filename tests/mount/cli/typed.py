@@ -25,6 +25,17 @@ def settings(device):
     return {s["key"]: (s["value"], s["default"]) for s in device.json("config", "list")["settings"]}
 
 
+def only_a_script_can_write_zero_for_no_cache_limit(make):
+    a = make("alpha")
+    for key, value in (("folder.docs.cache_size", "0"), ("folder.docs.cache_size", "off"),
+                       ("folder.docs.cache_size", "none"), ("device.total_cache_size", "0")):
+        a.run("config", "set", key, "1G")
+        assert "cannot be turned off" in Terminal(a, "config", "set", key, value).finish(USAGE)
+        assert settings(a)[key][0] == "1G"
+        a.run("config", "set", key, value)
+        assert "means no limit" in a.error and settings(a)[key][0] == "any"
+
+
 def a_refused_retention_names_values_that_work(make):
     a = make("alpha")
     key = "folder.docs.keep_versions"

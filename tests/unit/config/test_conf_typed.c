@@ -152,17 +152,13 @@ static void test_normal_forms(void **state)
 static void test_no_cache_size_means_its_opposite(void **state)
 {
 	static const char *const keys[] = {"folder.a.cache_size", "device.total_cache_size"};
-	static const char *const refused[] = {"0", "0 GB", "00", "off", " OFF", "none"};
-	char normal[PATHS_MAX], why[CONF_WHY];
+	static const char *const misleading[] = {"0", "0 GB", "00", "off", " OFF", "none"};
 
 	(void)state;
 	for (size_t k = 0; k < ARRAY_LEN(keys); k++) {
-		for (size_t i = 0; i < ARRAY_LEN(refused) - k; i++) { /* "none" unsets the total */
-			assert_int_equal(
-				conf_validate(keys[k], refused[i], normal, why, sizeof(why)),
-				ERR_INVAL);
-			assert_non_null(strstr(why, "\"any\" for no limit"));
-		}
+		for (size_t i = 0; i < ARRAY_LEN(misleading) - k; i++) /* "none" unsets the total */
+			assert_true(conf_is_misleading(keys[k], misleading[i]));
+		assert_false(conf_is_misleading(keys[k], "any"));
 		save("", utf8);
 		set(keys[k], "Unlimited");
 		value_is(keys[k], "any", 0);
