@@ -43,7 +43,8 @@ void content_free(struct content *c); /* accepts NULL */
  * it returns true, that one stays as a conflict copy, and the base is *ret_base, or none if that is
  * zero.
  */
-typedef bool content_base_hook(void *arg, struct inode_id file, struct dot *ret_base);
+typedef bool content_base_hook(void *arg, struct inode_id file, struct process_id saver,
+			       struct dot *ret_base);
 void content_set_base_hook(struct content *c, content_base_hook *hook, void *arg);
 enum err content_load(struct content *c) MUST_USE;
 enum err content_start(struct content *c, struct step *s) MUST_USE; /* cut what a crash left */

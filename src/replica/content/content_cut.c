@@ -700,7 +700,8 @@ static bool spares_base(struct content *c, const struct file *f, bool is_whole,
 {
 	if (overtaken_spares_base(c, f, is_whole, ret_base))
 		return true;
-	return is_whole && c->spares_base && c->spares_base(c->spares_base_arg, f->inode, ret_base);
+	return is_whole && c->spares_base &&
+	       c->spares_base(c->spares_base_arg, f->inode, f->writer, ret_base);
 }
 
 /* What the new version replaces: the version the file stands on, and what hides behind it. */

@@ -162,6 +162,11 @@ static const struct loads_state *find_load(struct content *c, const struct place
 	return loads_find(c->loads, who, hash_of_place(at));
 }
 
+bool overtaken_has_opened(struct content *c, const struct place *at, struct process_id who)
+{
+	return find_load(c, at, who) != NULL;
+}
+
 /* Return the clock.  It is never 0. */
 static uint64_t clock_of(const struct content *c)
 {

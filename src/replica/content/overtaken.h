@@ -59,4 +59,7 @@ uint64_t overtaken_horizon(const struct content *c);
 void overtaken_take_close(struct content *c, const struct overtaken_editor *editor);
 void overtaken_take_vacancy(struct content *c, struct inode_id file, const struct place *at);
 
+/* Return true if a program has opened the name at a place for reading, successfully or not. */
+bool overtaken_has_opened(struct content *c, const struct place *at, struct process_id who);
+
 #endif

@@ -122,7 +122,7 @@ static void note_failure(struct reads *r, const struct step *s, const struct par
 		(struct failure){p->inode, e, s->wall_ms};
 	if (p->purpose == READ_OPTIONAL_PROBE) /* Its program will not save defaults. */
 		return;
-	failed_reads_note_failure(&r->failed_versions, p->version);
+	failed_reads_note_failure(&r->failed_versions, p->version, s->now);
 	loads_note_miss(content_loads(r->content), p->file);
 }
 

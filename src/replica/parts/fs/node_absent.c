@@ -286,15 +286,37 @@ static bool has_failed_read(struct node *n, struct inode_id file, struct inode_i
 	return !gitdir_enclosing(n->view, dir, &repository); /* git checks for errors. */
 }
 
+static enum failed_read_saver classify_saver(struct node *n, const struct place *at,
+					     struct process_id saver)
+{
+	if (!saver.pid)
+		return FAILED_READ_SAVER_UNKNOWN;
+	return overtaken_has_opened(n->content, at, saver) ? FAILED_READ_SAVER_HAS_OPENED
+							   : FAILED_READ_SAVER_HAS_NOT_OPENED;
+}
+
+/* Return true if a program's save over the visible version may be the result of a failed read. */
+static bool follows_failed_read(struct node *n, struct inode_id file, const struct place *at,
+				struct process_id saver)
+{
+	struct view_attr attr;
+
+	if (!has_failed_read(n, file, at->parent) || view_stat(n->view, file, &attr))
+		return false;
+	return failed_reads_counts_against(reads_failed_versions(n->reads), attr.version,
+					   classify_saver(n, at, saver), n->now);
+}
+
 /* Return true if the event's program may save over a version of the file that it has not seen. */
 static bool is_unseen(struct node *n, const struct event *ev, struct inode_id file,
 		      const struct place *at, struct inode_id replacement)
 {
-	return has_failed_read(n, file, at->parent) ||
+	return follows_failed_read(n, file, at, ev->caller) ||
 	       overtaken_is_at(n->content, file, at, replacement, ev->caller);
 }
 
-bool node_absent_spares_base(void *node, struct inode_id file, struct dot *ret_base)
+bool node_absent_spares_base(void *node, struct inode_id file, struct process_id saver,
+			     struct dot *ret_base)
 {
 	struct node *n = node;
 	struct older older;
@@ -311,7 +333,7 @@ bool node_absent_spares_base(void *node, struct inode_id file, struct dot *ret_b
 		*ret_base = older.base;
 		return true;
 	}
-	if (!has_failed_read(n, file, at.parent))
+	if (!follows_failed_read(n, file, &at, saver))
 		return false;
 	*ret_base = (struct dot){0};
 	return true;

@@ -39,7 +39,8 @@ bool node_absent_was_prefetched(struct node *n, struct inode_id file);
 /* Return true if a save would now keep the file's visible version (content/overtaken.h). */
 bool node_absent_is_overtaken(struct node *n, struct inode_id file);
 
-bool node_absent_spares_base(void *node, struct inode_id file, struct dot *ret_base);
+bool node_absent_spares_base(void *node, struct inode_id file, struct process_id saver,
+			     struct dot *ret_base);
 /* Call this before the records of an operation on the tree.  If that saves over a version which
  * nobody here has seen, link its file under a conflict name. */
 enum err node_absent_preserve(struct node *n, const struct emitter *emitter,

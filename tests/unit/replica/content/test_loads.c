@@ -198,7 +198,7 @@ static void the_oldest_failed_read_makes_room(void **state)
 
 	(void)state;
 	for (uint64_t i = 0; i < 2 * (FAILED_READS_MAX + 1); i++)
-		failed_reads_note_failure(&f, (struct dot){1, i / 2});
+		failed_reads_note_failure(&f, (struct dot){1, i / 2}, 0);
 	failed_reads_note_success(&f, (struct dot){1, 2});
 	assert_int_equal(failed_reads_find(&f, (struct dot){1, 0}), FAILED_READ_NONE);
 	assert_int_equal(failed_reads_find(&f, (struct dot){1, 1}), FAILED_READ_LAST);

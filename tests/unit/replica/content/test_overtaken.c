@@ -7,6 +7,7 @@
  */
 #include "base/cleanup.h"
 #include "replica/content/content_impl.h"
+#include "replica/content/failed_reads.h"
 #include "replica/node_impl.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -650,6 +651,37 @@ static void test_a_save_after_a_failed_read(void **state)
 			run_failure(story, way);
 }
 
+static void test_an_old_failure_counts_only_against_its_program(void **state)
+{
+	const uint64_t late = FAILED_READS_ANY_SAVER_USEC;
+	const struct {
+		struct process_id saver;
+		uint64_t wait_usec;
+		bool fails_again;
+		uint32_t copies;
+	} rows[] = {
+		{viewer, late - 2 * LATE_USEC, false, 1},
+		{viewer, late, false, 0},
+		{viewer, late, true, 1},
+		{painter, 10 * late, false, 1},
+		{{0}, late, false, 1},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		for (enum way way = 0; way < WAYS; way++) {
+			(void)snprintf(label, sizeof(label), "row %zu, way %d", k, way);
+			begin_offline();
+			read_absent(painter, false);
+			pair_wait(&p, rows[k].wait_usec);
+			if (rows[k].fails_again)
+				read_absent(painter, false);
+			save_as(rows[k].saver, way, MINE);
+			expect_copies(rows[k].copies);
+		}
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -682,6 +714,7 @@ int main(void)
 		TEST(test_a_duplicate_is_removed_when_the_disk_has_room),
 		TEST(test_an_arrival_during_an_upload),
 		TEST(test_a_save_after_a_failed_read),
+		TEST(test_an_old_failure_counts_only_against_its_program),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
