@@ -13,12 +13,14 @@
 #ifndef NODE_PROBE_H
 #define NODE_PROBE_H
 
+#include "replica/content/pattern.h"
 #include <stdbool.h>
 #include <stdint.h>
 
 #define NODE_PROBE_READS 2
-/* An indexer or a preview leaves at most this much of a file here.  More is a part in use. */
-#define NODE_PROBE_SNIFFED_BYTES (1u << 20)
+/* A scan of tags or a preview reads about the first read-ahead window.  The windows that it opens,
+ * and the chunks at their ends, leave at most this much of a file here.  More is a part in use. */
+#define NODE_PROBE_SNIFFED_BYTES (8 * PATTERN_NEAR)
 
 struct node;
 

@@ -669,6 +669,25 @@ static void test_which_opens_need_a_probe(void **state)
 		assert_int_equal(node_probe_decide(&rows[i].facts), rows[i].need);
 }
 
+static void test_the_read_ahead_of_a_scan_is_no_part_in_use(void **state)
+{
+	const uint64_t request = 128u << 10; /* of the kernel, which also reads one ahead */
+	struct span spans[PATTERN_STRIDES_MAX];
+	struct pattern pattern = {0};
+	uint64_t end = 0;
+
+	(void)state;
+	for (uint64_t off = 0; off < PATTERN_NEAR + request; off += request)
+		if (pattern_read(&pattern, (struct span){off, request}, 100u << 20, spans))
+			end = spans[0].off + spans[0].len;
+	/* One chunk reaches beyond the window, and another has the tags at the end of the file. */
+	const struct probe_facts facts = {.lacks_block = true,
+					  .bytes_here = end + 2 * (uint64_t)CHUNK_BYTES_MAX};
+
+	assert_true(end > PATTERN_NEAR);
+	assert_int_equal(node_probe_decide(&facts), PROBE_NEEDED);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -691,6 +710,7 @@ int main(void)
 		cmocka_unit_test(test_one_round_trip),
 		cmocka_unit_test(test_who_does_not_wait),
 		cmocka_unit_test(test_which_opens_need_a_probe),
+		cmocka_unit_test(test_the_read_ahead_of_a_scan_is_no_part_in_use),
 		cmocka_unit_test(test_no_read_delays_another),
 		cmocka_unit_test(test_read_ahead),
 		cmocka_unit_test(test_read_ahead_grows),
