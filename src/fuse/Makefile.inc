@@ -5,6 +5,7 @@ libfront_a_SOURCES += \
 	src/fuse/atime.c src/fuse/atime.h \
 	src/fuse/attrs.c src/fuse/attrs.h \
 	src/fuse/busypoll.c src/fuse/busypoll.h \
+	src/fuse/programs.c src/fuse/programs.h \
 	src/fuse/callers.c src/fuse/callers.h \
 	src/fuse/checkouts.c src/fuse/checkouts.h \
 	src/fuse/crew.c src/fuse/crew.h \

@@ -7,7 +7,6 @@
  */
 #include "fuse/callers.h"
 #include "base/bytes.h"
-#include "base/hash.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"
 #include "replica/step/event.h"
@@ -19,21 +18,6 @@
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <unistd.h>
-
-/*
- * Programs that read whole trees of contents that nobody asked for; peerfs.conf(5) has the list.
- */
-static const char built_in[] =
-	"updatedb,updatedb.plocate,updatedb.mlocate,baloo_file,baloo_file_extractor,recollindex,"
-	"tracker-extract-3,tracker-miner-fs-3,localsearch-3,localsearch-extractor-3,"
-	"tumblerd,ffmpegthumbnailer";
-
-/*
- * ClamAV ignores a failed read, and calls the file clean.  A scanner is therefore refused when it
- * opens an absent file.  Its reads may download, in case it was given the descriptor or a block has
- * turned out to be damaged.
- */
-static const char scanners[] = "clamscan,clamd,clamdscan,clamonacc";
 
 #define KDE_THUMBNAILER_NICE 5 /* which it adds to its nice value */
 
@@ -82,29 +66,6 @@ void callers_free(struct callers *c)
 	free(c);
 }
 
-static bool is_listed(const char *list, const char *name)
-{
-	for (const char *at = list; *(at += strspn(at, ", \t")); at += strcspn(at, ",")) {
-		size_t len = strcspn(at, ",");
-		while (at[len - 1] == ' ' || at[len - 1] == '\t')
-			len--;
-		len = MIN(len, (size_t)CALLERS_NAME - 1);
-		if (strlen(name) == len && memcmp(at, name, len) == 0)
-			return true;
-	}
-	return false;
-}
-
-/* Return true for a name such as X-thumbnailer or X-thumbnail-font, which the kernel may have cut.
- */
-static bool is_thumbnailer(const char *name)
-{
-	const char *at = strstr(name, "-thu");
-
-	return strstr(name, "-thumbnail") || (at && strlen(name) == CALLERS_NAME - 1 &&
-					      strncmp(at, "-thumbnail", strlen(at)) == 0);
-}
-
 /* The name of a thread, and the number of its process; false: it is not there. */
 static bool look_up(const struct callers *c, pid_t thread, struct caller *ret)
 {
@@ -125,10 +86,12 @@ static bool look_up(const struct callers *c, pid_t thread, struct caller *ret)
 	ret->parent = number ? (pid_t)strtol(number + strlen(parent), NULL, 10) : 0;
 	text[strcspn(text, "\n")] = 0;
 	(void)snprintf(ret->name, sizeof(ret->name), "%.*s", CALLERS_NAME - 1, text + strlen(name));
-	const bool is_configured = is_listed(c->polite, ret->name); /* It may be a scanner. */
+	/* A program that the user has listed may be a scanner. */
+	const bool is_configured = programs_is_listed(c->polite, ret->name);
 
-	ret->polite |= is_configured || is_thumbnailer(ret->name) || is_listed(built_in, ret->name);
-	ret->is_scanner |= is_configured || is_listed(scanners, ret->name);
+	ret->rule = programs_rule_of(ret->name);
+	ret->polite |= is_configured || ret->rule == PROGRAM_NO_FETCH;
+	ret->is_scanner |= is_configured || ret->rule == PROGRAM_SCANNER;
 	return true;
 }
 
@@ -154,7 +117,7 @@ static bool is_kde_thumbnailer(const struct callers *c, const struct caller *who
 {
 	char path[32];
 
-	if (!is_listed("kioslave5,kioworker", who->name))
+	if (who->rule != PROGRAM_KDE_WORKER)
 		return false;
 	if (is_nicer_by(who, KDE_THUMBNAILER_NICE))
 		return true;
@@ -165,7 +128,7 @@ static bool is_kde_thumbnailer(const struct callers *c, const struct caller *who
 		struct caller thread = {.pid = 0};
 
 		if (look_up(c, (pid_t)strtol(threads.name, NULL, 10), &thread) &&
-		    is_listed("QXcbEventQueue,WaylandEventThread", thread.name))
+		    thread.rule == PROGRAM_DISPLAY_THREAD)
 			return true;
 	}
 	return false;
@@ -188,7 +151,7 @@ static bool is_worker(const struct callers *c, const struct caller *who)
 
 	if (!who->parent || !look_up(c, who->parent, &parent))
 		return false;
-	return strcmp(parent.name, who->name) == 0;
+	return programs_hash(parent.name) == programs_hash(who->name);
 }
 
 /* Return what is known about a thread's program, from the cache if that is recent. */
@@ -202,7 +165,7 @@ static struct named name_of(struct callers *c, pid_t thread, uint64_t now)
 		*slot = (struct named){.thread = thread, .since = now};
 	if (now >= slot->until) {
 		callers_find(c, thread, &who);
-		slot->name_hash = hash_xxh(bytes_text(who.name), 0);
+		slot->name_hash = programs_hash(who.name);
 		slot->is_scanner = who.is_scanner;
 		slot->pid = who.pid;
 		slot->parent = is_worker(c, &who) ? who.parent : 0;
@@ -236,7 +199,7 @@ bool callers_is_scanner(struct callers *c, pid_t thread, uint64_t now)
 
 bool callers_is_tar(uint64_t program, uid_t user)
 {
-	return program == hash_xxh(bytes_text("tar"), 0) + user;
+	return programs_hash_has_rule(program - user, PROGRAM_ARRIVAL_CTIME);
 }
 
 static uint64_t files_of(const struct counted *row, uint64_t now)

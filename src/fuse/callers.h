@@ -9,11 +9,12 @@
 #define CALLERS_H
 
 #include "base/ids.h"
+#include "fuse/programs.h"
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
-#define CALLERS_NAME 16 /* the kernel keeps 15 bytes of a program's name */
+#define CALLERS_NAME (PROGRAMS_NAME_MAX + 1)
 #define CALLERS_MAX 64 /* processes that are counted at a time; the one with fewest makes room */
 #define CALLERS_MINUTE_USEC UINT64_C(60000000)
 
@@ -21,6 +22,7 @@ struct caller {
 	pid_t pid; /* of the process; 0: unknown */
 	pid_t parent; /* 0: unknown */
 	char name[CALLERS_NAME];
+	enum program_rule rule; /* for that name */
 	bool polite; /* its reads of absent bytes fail at once instead of fetching */
 	bool is_scanner; /* it cannot open a file that has absent bytes */
 	uint64_t files; /* callers_slowed(): since the minute began in which it read too many */

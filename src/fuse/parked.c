@@ -55,7 +55,7 @@ struct probe {
 	parked_open_end *end; /* NULL: the row is a read */
 	struct fuse_file_info fi;
 	enum read_purpose purpose;
-	bool needs_disk_error; /* see skips_only_disk_errors() */
+	bool needs_disk_error; /* PROGRAM_NEEDS_EIO */
 	uint64_t offsets[NODE_PROBE_READS];
 	uint32_t passed; /* of the offsets */
 };
@@ -392,24 +392,9 @@ static enum read_purpose probe_for(const struct caller *who)
 {
 	if (who->polite) /* It must start no download. */
 		return READ_CONTENTS;
-	/* A copy within the folder needs no bytes, and the open does not show where the copy goes.
-	 */
-	if (strcmp(who->name, "cp") == 0)
+	if (who->rule == PROGRAM_NO_PROBE)
 		return READ_CONTENTS;
-	if (strcmp(who->name, "peerfs") == 0) /* It explains a failed read itself. */
-		return READ_CONTENTS;
-	/* It opens the file that it is about to replace, and does without it.  Its calls are those
-	 * of a program that saves its defaults, whose save must keep the unread version. */
-	if (strcmp(who->name, "rsync") == 0)
-		return READ_OPTIONAL_PROBE;
-	return READ_PROBE;
-}
-
-/* Return true if a program goes on to its next file after an open has failed with EIO, but gives up
- * after an error of the network.  A backup would then lack the files that are only here. */
-static bool skips_only_disk_errors(const struct caller *who)
-{
-	return strcmp(who->name, "duplicity") == 0;
+	return who->rule == PROGRAM_OPTIONAL_PROBE ? READ_OPTIONAL_PROBE : READ_PROBE;
 }
 
 static bool needs_probe(struct parked *p, fuse_req_t req, uint64_t file, struct probe *probe)
@@ -424,7 +409,7 @@ static bool needs_probe(struct parked *p, fuse_req_t req, uint64_t file, struct 
 		return false;
 	callers_find(p->m->callers, fuse_req_ctx(req)->pid, &who);
 	probe->purpose = probe_for(&who);
-	probe->needs_disk_error = skips_only_disk_errors(&who);
+	probe->needs_disk_error = who.rule == PROGRAM_NEEDS_EIO;
 	return probe->purpose != READ_CONTENTS;
 }
 

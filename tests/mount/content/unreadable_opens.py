@@ -129,6 +129,17 @@ def work_that_needs_no_bytes_goes_on(make, is_busy):
     assert files_in(desk.dir) == {"moved": files[first], "copy": files[first], second: b"newer"}
 
 
+def borg_can_open_the_files_that_it_need_not_read(make):
+    """It leaves a file out of the archive if the open fails, even an unchanged one."""
+    _, laptop, _ = away(make)
+    program = laptop.home + "/borg"
+    os.symlink(sys.executable, program)
+    script = ("import sys\nfile = open(sys.argv[1])\n"
+              "try: file.read()\nexcept OSError as e: sys.exit(e.errno)")
+    assert subprocess.call([program, "-c", script, laptop.path(NAMES[0])],
+                           timeout=PATIENCE) == errno.EHOSTUNREACH
+
+
 def a_program_that_saves_its_defaults_hides_nothing(make):
     desk, laptop, files = away(make)
     assert open_error(laptop.path(NAMES[0])) == errno.EHOSTUNREACH
@@ -148,16 +159,16 @@ def a_half_watched_film_plays(make):
     write(desk.path("sniffed"), film[:19 * MIB:-1])
     sync(desk, laptop)
     with open(laptop.path("film"), "rb", buffering=0) as file:
-        assert file.read(2 * MIB) == film[:2 * MIB]
+        assert file.read(5 * MIB) == film[:5 * MIB]
     fd = os.open(laptop.path("sniffed"), os.O_RDONLY)
     os.posix_fadvise(fd, 0, 0, os.POSIX_FADV_RANDOM)
-    os.read(fd, 100)
+    os.read(fd, 1_100_000)  # as much as a scan of tags with its read-ahead
     os.close(fd)
     laptop.go_offline()
-    assert 0 < laptop.json("du", laptop.path("sniffed"))["local"] <= MIB
+    assert MIB < laptop.json("du", laptop.path("sniffed"))["local"] <= 4 * MIB
     assert open_error(laptop.path("sniffed")) == errno.EHOSTUNREACH
     with open(laptop.path("film"), "rb", buffering=0) as file:
-        assert file.read(2 * MIB) == film[:2 * MIB]
+        assert file.read(5 * MIB) == film[:5 * MIB]
         with pytest.raises(OSError):
             file.read()
 
