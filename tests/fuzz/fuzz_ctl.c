@@ -3,13 +3,15 @@
  * fuzz_ctl.c - a daemon with a folder, and a client of its control socket that says anything
  *
  * Each request gets one answer, of the form that os/ctl.h gives.  The daemon stays from one input
- * to the next, for it takes long to start; its mount is a socket on which no kernel ever speaks.
+ * to the next, for it takes long to start; its mount is a socket on which the kernel sends only
+ * INIT.
  */
 #include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/server/serve.h"
 #include "os/ctl.h"
 #include "site.h"
 #include <fcntl.h>
+#include <linux/fuse.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -62,13 +64,32 @@ static void *run(void *barrier)
 	return NULL;
 }
 
+/* Send INIT, and discard all that the mount writes until it ends. */
+static void *be_kernel(void *socket)
+{
+	const struct {
+		struct fuse_in_header header;
+		struct fuse_init_in in;
+	} init = {{.len = sizeof(init), .opcode = FUSE_INIT, .unique = 2},
+		  {.major = 7, .minor = 31}};
+	const int fd = (int)(intptr_t)socket;
+	char byte;
+
+	if (write(fd, &init, sizeof(init)) < 0)
+		abort();
+	while (TEMP_FAILURE_RETRY(read(fd, &byte, 1)) > 0)
+		continue;
+	(void)close(fd);
+	return NULL;
+}
+
 static void make_folder(void)
 {
 	struct event ev = {.kind = EV_UNLINK, .name = {INODE_ROOT, bytes_text("gone")}};
 	static struct folders_say say;
-	static int ends[2] = {-1, -1};
+	pthread_t kernel;
+	int ends[2];
 
-	(void)close(ends[1]);
 	if (folders_create(&d, "docs", false, &say) ||
 	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
 		abort();
@@ -78,6 +99,9 @@ static void make_folder(void)
 	(void)site_file(f->host, "file", 5000);
 	OK(host_step(f->host, &ev));
 	loop_put(d.loop, f);
+	if (pthread_create(&kernel, NULL, be_kernel, (void *)(intptr_t)ends[1]) ||
+	    pthread_detach(kernel))
+		abort();
 	if (folders_mount(&d, "docs", "/m", ends[0], 0, &say))
 		abort();
 }
