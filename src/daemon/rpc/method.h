@@ -37,6 +37,11 @@ enum method_flags {
 	BY_PATH = 1 << 4, /* require a path, and find its folder */
 	OR_ALL = 1 << 5, /* the name or path is optional; without it, the folder is NULL */
 	NAMES_SKIPPED = 1 << 6, /* an answer about all folders names those that are not open */
+
+	/* Every method declares with one of these whether it comes after earlier saves. */
+	AT_ONCE = 1 << 7, /* it needs no version of a saved file, or reports the file as pending */
+	AFTER_SAVES = 1 << 8, /* the server first waits for those at the path, or in the folder */
+	OWN_WAIT = 1 << 9, /* it has several paths or a deadline, and so does its own waiting */
 };
 
 /* Every method declares whether it can destroy data.  Zero is a missing declaration. */

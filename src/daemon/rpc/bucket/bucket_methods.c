@@ -308,10 +308,10 @@ static enum exits on_bucket_retry(struct asked *a)
 }
 
 const struct method bucket_methods[] = {
-	{"bucket_status", BY_NAME | OR_ALL | NAMES_SKIPPED, on_bucket_status, KEEPS_DATA},
-	{"bucket_set", BY_NAME, on_bucket_set, MAY_DESTROY},
-	{"bucket_unset", BY_NAME, on_bucket_unset, MAY_DESTROY},
-	{"bucket_wait", BY_NAME, on_bucket_wait, KEEPS_DATA},
-	{"bucket_retry", 0, on_bucket_retry, KEEPS_DATA},
+	{"bucket_status", BY_NAME | OR_ALL | NAMES_SKIPPED | AT_ONCE, on_bucket_status, KEEPS_DATA},
+	{"bucket_set", BY_NAME | AT_ONCE, on_bucket_set, MAY_DESTROY},
+	{"bucket_unset", BY_NAME | AT_ONCE, on_bucket_unset, MAY_DESTROY},
+	{"bucket_wait", BY_NAME | OWN_WAIT, on_bucket_wait, KEEPS_DATA},
+	{"bucket_retry", AT_ONCE, on_bucket_retry, KEEPS_DATA},
 	{0},
 };

@@ -384,9 +384,9 @@ static enum exits on_claims(struct asked *a)
 }
 
 const struct method claim_methods[] = {
-	{"claim", BY_PATH, on_claim, KEEPS_DATA},
-	{"claim_end", BY_PATH, on_claim, KEEPS_DATA},
-	{"release", BY_PATH, on_claim, KEEPS_DATA},
-	{"claims", BY_NAME | OR_ALL, on_claims, KEEPS_DATA},
+	{"claim", BY_PATH | OWN_WAIT, on_claim, KEEPS_DATA},
+	{"claim_end", BY_PATH | OWN_WAIT, on_claim, KEEPS_DATA},
+	{"release", BY_PATH | OWN_WAIT, on_claim, KEEPS_DATA},
+	{"claims", BY_NAME | OR_ALL | AT_ONCE, on_claims, KEEPS_DATA},
 	{0},
 };

@@ -206,6 +206,6 @@ static enum exits on_progress(struct asked *a)
 }
 
 const struct method backlog_methods[] = {
-	{"progress", BY_PATH | OR_ALL, on_progress, KEEPS_DATA},
+	{"progress", BY_PATH | OR_ALL | AT_ONCE, on_progress, KEEPS_DATA},
 	{0},
 };

@@ -268,9 +268,9 @@ static enum exits on_search(struct asked *a)
 }
 
 const struct method browse_methods[] = {
-	{"list", BY_PATH, on_list, KEEPS_DATA},
-	{"list_sorted", BY_PATH, on_list_sorted, KEEPS_DATA},
-	{"list_entry", BY_PATH, on_list_entry, KEEPS_DATA},
-	{"search", BY_PATH, on_search, KEEPS_DATA},
+	{"list", BY_PATH | AT_ONCE, on_list, KEEPS_DATA},
+	{"list_sorted", BY_PATH | AT_ONCE, on_list_sorted, KEEPS_DATA},
+	{"list_entry", BY_PATH | AT_ONCE, on_list_entry, KEEPS_DATA},
+	{"search", BY_PATH | AT_ONCE, on_search, KEEPS_DATA},
 	{0},
 };

@@ -244,8 +244,8 @@ static enum exits on_ignore_announced(struct asked *a)
 
 /* These may take long, so they hold the mount instead of the folder. */
 const struct method ignore_methods[] = {
-	{"ignore_list", WITH_PATH, on_ignore_list, KEEPS_DATA},
-	{"ignore_apply", WITH_PATH, on_ignore_apply, MAY_DESTROY},
-	{"ignore_announced", WITH_PATH, on_ignore_announced, KEEPS_DATA},
+	{"ignore_list", WITH_PATH | AT_ONCE, on_ignore_list, KEEPS_DATA},
+	{"ignore_apply", WITH_PATH | AT_ONCE, on_ignore_apply, MAY_DESTROY},
+	{"ignore_announced", WITH_PATH | AT_ONCE, on_ignore_announced, KEEPS_DATA},
 	{0},
 };

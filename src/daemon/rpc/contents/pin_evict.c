@@ -161,6 +161,6 @@ static enum exits on_hold(struct asked *a)
 }
 
 const struct method pin_evict_methods[] = {
-	{"hold", BY_PATH, on_hold, MAY_DESTROY},
+	{"hold", BY_PATH | AT_ONCE, on_hold, MAY_DESTROY},
 	{0},
 };

@@ -444,8 +444,8 @@ enum exits resident_status(struct asked *a)
 }
 
 const struct method resident_methods[] = {
-	{"survey", BY_PATH, on_survey, KEEPS_DATA},
-	{"why", BY_PATH, on_why, KEEPS_DATA},
-	{"scrub", BY_NAME, on_scrub, MAY_DESTROY},
+	{"survey", BY_PATH | AT_ONCE, on_survey, KEEPS_DATA},
+	{"why", BY_PATH | AT_ONCE, on_why, KEEPS_DATA},
+	{"scrub", BY_NAME | AT_ONCE, on_scrub, MAY_DESTROY},
 	{0},
 };

@@ -875,6 +875,6 @@ static enum exits on_gc(struct asked *a)
 }
 
 const struct method space_methods[] = {
-	{"gc", BY_NAME, on_gc, MAY_DESTROY},
+	{"gc", BY_NAME | AFTER_SAVES, on_gc, MAY_DESTROY},
 	{0},
 };

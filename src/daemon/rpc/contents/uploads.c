@@ -305,6 +305,6 @@ static enum exits on_uploads(struct asked *a)
 }
 
 const struct method uploads_methods[] = {
-	{"uploads", BY_PATH | OR_ALL, on_uploads, KEEPS_DATA},
+	{"uploads", BY_PATH | OR_ALL | OWN_WAIT, on_uploads, KEEPS_DATA},
 	{0},
 };

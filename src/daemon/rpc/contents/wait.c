@@ -595,6 +595,6 @@ static enum exits on_wait(struct asked *a)
 }
 
 const struct method wait_methods[] = {
-	{"wait", BY_PATH | OR_ALL | NAMES_SKIPPED, on_wait, KEEPS_DATA},
+	{"wait", BY_PATH | OR_ALL | NAMES_SKIPPED | OWN_WAIT, on_wait, KEEPS_DATA},
 	{0},
 };

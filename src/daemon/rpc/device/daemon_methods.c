@@ -65,12 +65,12 @@ static enum exits on_renew(struct asked *a)
 }
 
 const struct method daemon_methods[] = {
-	{"reload", 0, on_reload, MAY_DESTROY},
-	{"look", 0, on_look, KEEPS_DATA},
-	{"dht", 0, on_dht, KEEPS_DATA},
-	{"stop", 0, on_stop, KEEPS_DATA},
-	{"restart", WITH_FD, on_restart, KEEPS_DATA},
-	{"yield", WITH_FD, on_yield, KEEPS_DATA},
-	{"renew", 0, on_renew, KEEPS_DATA},
+	{"reload", AT_ONCE, on_reload, MAY_DESTROY},
+	{"look", AT_ONCE, on_look, KEEPS_DATA},
+	{"dht", AT_ONCE, on_dht, KEEPS_DATA},
+	{"stop", AT_ONCE, on_stop, KEEPS_DATA},
+	{"restart", WITH_FD | AT_ONCE, on_restart, KEEPS_DATA},
+	{"yield", WITH_FD | AT_ONCE, on_yield, KEEPS_DATA},
+	{"renew", AT_ONCE, on_renew, KEEPS_DATA},
 	{0},
 };

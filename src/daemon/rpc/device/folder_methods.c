@@ -94,14 +94,14 @@ static enum exits on_poke(struct asked *a)
 }
 
 const struct method folder_methods[] = {
-	{"create", WITH_NAME, on_create, KEEPS_DATA},
-	{"create_compatible", WITH_NAME, on_create, KEEPS_DATA},
-	{"compatible", WITH_NAME, on_compatible, KEEPS_DATA},
-	{"join", 0, on_join, KEEPS_DATA},
-	{"recover", WITH_NAME | WITH_FD, on_recover, MAY_DESTROY},
-	{"recover_read_only", WITH_NAME | WITH_FD, on_recover, KEEPS_DATA},
-	{"mount", WITH_NAME | WITH_FD, on_mount, KEEPS_DATA},
-	{"end_mount", WITH_NAME, on_end_mount, KEEPS_DATA},
-	{"poke", WITH_NAME | WITH_FD, on_poke, KEEPS_DATA},
+	{"create", WITH_NAME | AT_ONCE, on_create, KEEPS_DATA},
+	{"create_compatible", WITH_NAME | AT_ONCE, on_create, KEEPS_DATA},
+	{"compatible", WITH_NAME | AT_ONCE, on_compatible, KEEPS_DATA},
+	{"join", AT_ONCE, on_join, KEEPS_DATA},
+	{"recover", WITH_NAME | WITH_FD | AT_ONCE, on_recover, MAY_DESTROY},
+	{"recover_read_only", WITH_NAME | WITH_FD | AT_ONCE, on_recover, KEEPS_DATA},
+	{"mount", WITH_NAME | WITH_FD | AT_ONCE, on_mount, KEEPS_DATA},
+	{"end_mount", WITH_NAME | AT_ONCE, on_end_mount, KEEPS_DATA},
+	{"poke", WITH_NAME | WITH_FD | AT_ONCE, on_poke, KEEPS_DATA},
 	{0},
 };

@@ -340,7 +340,7 @@ static enum exits on_upload(struct asked *a)
 }
 
 const struct method file_store_methods[] = {
-	{"upload_check", BY_PATH, on_upload_check, KEEPS_DATA},
-	{"upload", BY_PATH | WITH_FD, on_upload, KEEPS_DATA},
+	{"upload_check", BY_PATH | AT_ONCE, on_upload_check, KEEPS_DATA},
+	{"upload", BY_PATH | WITH_FD | AFTER_SAVES, on_upload, KEEPS_DATA},
 	{0},
 };

@@ -272,9 +272,9 @@ static enum exits on_put_back(struct asked *a)
 }
 
 const struct method tidy_methods[] = {
-	{"mkdir", BY_PATH, on_mkdir, KEEPS_DATA},
-	{"rename", BY_PATH, on_rename, KEEPS_DATA},
-	{"delete", BY_PATH, on_delete, KEEPS_DATA},
-	{"put_back", BY_PATH, on_put_back, KEEPS_DATA},
+	{"mkdir", BY_PATH | AT_ONCE, on_mkdir, KEEPS_DATA},
+	{"rename", BY_PATH | AT_ONCE, on_rename, KEEPS_DATA},
+	{"delete", BY_PATH | AFTER_SAVES, on_delete, KEEPS_DATA},
+	{"put_back", BY_PATH | AFTER_SAVES, on_put_back, KEEPS_DATA},
 	{0},
 };

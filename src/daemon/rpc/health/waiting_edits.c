@@ -122,6 +122,6 @@ static enum exits on_discard_edit(struct asked *a)
 }
 
 const struct method waiting_edits_methods[] = {
-	{"discard_edit", BY_NAME | WITH_PATH, on_discard_edit, MAY_DESTROY},
+	{"discard_edit", BY_NAME | WITH_PATH | AT_ONCE, on_discard_edit, MAY_DESTROY},
 	{0},
 };

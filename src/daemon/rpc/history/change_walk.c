@@ -380,6 +380,6 @@ static enum exits on_changes(struct asked *a)
 }
 
 const struct method change_walk_methods[] = {
-	{"changes", BY_PATH | OR_ALL | NAMES_SKIPPED, on_changes, KEEPS_DATA},
+	{"changes", BY_PATH | OR_ALL | NAMES_SKIPPED | AFTER_SAVES, on_changes, KEEPS_DATA},
 	{0},
 };

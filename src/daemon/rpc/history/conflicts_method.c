@@ -272,6 +272,6 @@ static enum exits on_conflicts(struct asked *a)
 }
 
 const struct method conflicts_methods[] = {
-	{"conflicts", BY_NAME | OR_ALL | NAMES_SKIPPED, on_conflicts, KEEPS_DATA},
+	{"conflicts", BY_NAME | OR_ALL | NAMES_SKIPPED | AT_ONCE, on_conflicts, KEEPS_DATA},
 	{0},
 };

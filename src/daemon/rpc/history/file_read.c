@@ -245,7 +245,7 @@ static enum exits on_past_read(struct asked *a)
 }
 
 const struct method file_read_methods[] = {
-	{"file_info", BY_PATH, on_file_info, KEEPS_DATA},
-	{"past_read", BY_PATH | WITH_FD, on_past_read, KEEPS_DATA},
+	{"file_info", BY_PATH | AFTER_SAVES, on_file_info, KEEPS_DATA},
+	{"past_read", BY_PATH | WITH_FD | AT_ONCE, on_past_read, KEEPS_DATA},
 	{0},
 };

@@ -110,6 +110,6 @@ static enum exits on_merge(struct asked *a)
 }
 
 const struct method merge_methods[] = {
-	{"merge", BY_PATH, on_merge, KEEPS_DATA},
+	{"merge", BY_PATH | AFTER_SAVES, on_merge, KEEPS_DATA},
 	{0},
 };

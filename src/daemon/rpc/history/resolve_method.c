@@ -634,8 +634,8 @@ static enum exits on_resolve(struct asked *a)
 }
 
 const struct method resolve_methods[] = {
-	{"resolve", 0, on_resolve, KEEPS_DATA},
-	{"resolve_plan", 0, on_resolve, KEEPS_DATA},
-	{"resolve_whole", 0, on_resolve, KEEPS_DATA},
+	{"resolve", OWN_WAIT, on_resolve, KEEPS_DATA},
+	{"resolve_plan", OWN_WAIT, on_resolve, KEEPS_DATA},
+	{"resolve_whole", OWN_WAIT, on_resolve, KEEPS_DATA},
 	{0},
 };

@@ -171,6 +171,6 @@ enum exits restore_method_answer(struct asked *a)
 }
 
 const struct method restore_methods[] = {
-	{"restore", BY_PATH, restore_method_answer, KEEPS_DATA},
+	{"restore", BY_PATH | AFTER_SAVES, restore_method_answer, KEEPS_DATA},
 	{0},
 };

@@ -200,6 +200,6 @@ static enum exits on_restore_unreadable(struct asked *a)
 }
 
 const struct method restore_unreadable_methods[] = {
-	{"restore_unreadable", BY_PATH, on_restore_unreadable, MAY_DESTROY},
+	{"restore_unreadable", BY_PATH | AFTER_SAVES, on_restore_unreadable, MAY_DESTROY},
 	{0},
 };

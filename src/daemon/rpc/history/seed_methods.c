@@ -150,10 +150,10 @@ static enum exits on_former_entries(struct asked *a)
 }
 
 const struct method seed_methods[] = {
-	{"compare_version", BY_NAME, on_compare_version, KEEPS_DATA},
-	{"former_entries", BY_PATH, on_former_entries, KEEPS_DATA},
-	{"note_doubled", BY_NAME, doubled_list_note, KEEPS_DATA},
-	{"seed", BY_PATH, on_seed, KEEPS_DATA},
-	{"sync_blocks", BY_NAME, on_sync_blocks, KEEPS_DATA},
+	{"compare_version", BY_NAME | AT_ONCE, on_compare_version, KEEPS_DATA},
+	{"former_entries", BY_PATH | AT_ONCE, on_former_entries, KEEPS_DATA},
+	{"note_doubled", BY_NAME | AT_ONCE, doubled_list_note, KEEPS_DATA},
+	{"seed", BY_PATH | AT_ONCE, on_seed, KEEPS_DATA},
+	{"sync_blocks", BY_NAME | AT_ONCE, on_sync_blocks, KEEPS_DATA},
 	{0},
 };

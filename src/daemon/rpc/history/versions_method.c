@@ -555,7 +555,7 @@ static enum exits on_past(struct asked *a)
 }
 
 const struct method versions_methods[] = {
-	{"versions", BY_PATH, on_versions, KEEPS_DATA},
-	{"past", BY_PATH, on_past, KEEPS_DATA},
+	{"versions", BY_PATH | AFTER_SAVES, on_versions, KEEPS_DATA},
+	{"past", BY_PATH | AFTER_SAVES, on_past, KEEPS_DATA},
 	{0},
 };

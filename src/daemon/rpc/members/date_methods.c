@@ -184,6 +184,6 @@ static enum exits on_until(struct asked *a)
 }
 
 const struct method date_methods[] = {
-	{"until", NAMES_SKIPPED, on_until, KEEPS_DATA},
+	{"until", NAMES_SKIPPED | AT_ONCE, on_until, KEEPS_DATA},
 	{0},
 };

@@ -170,13 +170,13 @@ static enum exits on_sheet(struct asked *a)
 }
 
 const struct method invite_methods[] = {
-	{"invite", WITH_NAME, on_invite, KEEPS_DATA},
+	{"invite", WITH_NAME | AT_ONCE, on_invite, KEEPS_DATA},
 	/* An older daemon would ignore the parameters "person" and "until_ms" of "invite". */
-	{"invite_for", WITH_NAME, on_invite, KEEPS_DATA},
-	{"invite_until", WITH_NAME, on_invite, KEEPS_DATA},
-	{"invitations", BY_NAME, on_invitations, KEEPS_DATA},
-	{"uninvite", BY_NAME, on_uninvite, KEEPS_DATA},
-	{"uninvite_one", BY_NAME, on_uninvite_one, KEEPS_DATA},
-	{"sheet", WITH_NAME, on_sheet, KEEPS_DATA},
+	{"invite_for", WITH_NAME | AT_ONCE, on_invite, KEEPS_DATA},
+	{"invite_until", WITH_NAME | AT_ONCE, on_invite, KEEPS_DATA},
+	{"invitations", BY_NAME | AT_ONCE, on_invitations, KEEPS_DATA},
+	{"uninvite", BY_NAME | AT_ONCE, on_uninvite, KEEPS_DATA},
+	{"uninvite_one", BY_NAME | AT_ONCE, on_uninvite_one, KEEPS_DATA},
+	{"sheet", WITH_NAME | AT_ONCE, on_sheet, KEEPS_DATA},
 	{0},
 };

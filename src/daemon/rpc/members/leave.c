@@ -550,6 +550,6 @@ static enum exits on_leave(struct asked *a)
 }
 
 const struct method leave_methods[] = {
-	{"leave", WITH_NAME, on_leave, MAY_DESTROY},
+	{"leave", WITH_NAME | OWN_WAIT, on_leave, MAY_DESTROY},
 	{0},
 };

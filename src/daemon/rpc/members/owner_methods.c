@@ -171,7 +171,7 @@ static enum exits on_trust_owner_key(struct asked *a)
 }
 
 const struct method owner_methods[] = {
-	{"owner_key", BY_NAME, on_owner_key, KEEPS_DATA},
-	{"trust_owner_key", BY_NAME, on_trust_owner_key, KEEPS_DATA},
+	{"owner_key", BY_NAME | AT_ONCE, on_owner_key, KEEPS_DATA},
+	{"trust_owner_key", BY_NAME | AT_ONCE, on_trust_owner_key, KEEPS_DATA},
 	{0},
 };

@@ -220,7 +220,7 @@ static enum exits on_approve(struct asked *a)
 }
 
 const struct method people_methods[] = {
-	{"label", NAMES_SKIPPED, on_label, KEEPS_DATA},
-	{"approve", NAMES_SKIPPED, on_approve, KEEPS_DATA},
+	{"label", NAMES_SKIPPED | AT_ONCE, on_label, KEEPS_DATA},
+	{"approve", NAMES_SKIPPED | AT_ONCE, on_approve, KEEPS_DATA},
 	{0},
 };

@@ -529,9 +529,9 @@ static enum exits on_stranded(struct asked *a)
 }
 
 const struct method retire_methods[] = {
-	{"role", NAMES_SKIPPED, on_role, MAY_DESTROY},
-	{"revoke", NAMES_SKIPPED, on_revoke, MAY_DESTROY},
-	{"retire", NAMES_SKIPPED, on_retire, MAY_DESTROY},
-	{"stranded", 0, on_stranded, KEEPS_DATA},
+	{"role", NAMES_SKIPPED | AT_ONCE, on_role, MAY_DESTROY},
+	{"revoke", NAMES_SKIPPED | AT_ONCE, on_revoke, MAY_DESTROY},
+	{"retire", NAMES_SKIPPED | AT_ONCE, on_retire, MAY_DESTROY},
+	{"stranded", AT_ONCE, on_stranded, KEEPS_DATA},
 	{0},
 };

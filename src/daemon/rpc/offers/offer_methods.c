@@ -439,13 +439,13 @@ static enum exits on_own(struct asked *a)
 }
 
 const struct method offer_methods[] = {
-	{"offers", 0, on_offers, KEEPS_DATA},
-	{"computer", 0, on_computer, KEEPS_DATA},
-	{"offer", BY_NAME, on_offer, KEEPS_DATA},
+	{"offers", AT_ONCE, on_offers, KEEPS_DATA},
+	{"computer", AT_ONCE, on_computer, KEEPS_DATA},
+	{"offer", BY_NAME | AT_ONCE, on_offer, KEEPS_DATA},
 	/* An older daemon would ignore the parameter "until_ms" of "offer". */
-	{"offer_until", BY_NAME, on_offer, KEEPS_DATA},
-	{"decline", 0, on_decline, KEEPS_DATA},
-	{"offer_obstacle", 0, on_offer_obstacle, KEEPS_DATA},
-	{"own", 0, on_own, KEEPS_DATA},
+	{"offer_until", BY_NAME | AT_ONCE, on_offer, KEEPS_DATA},
+	{"decline", AT_ONCE, on_decline, KEEPS_DATA},
+	{"offer_obstacle", AT_ONCE, on_offer_obstacle, KEEPS_DATA},
+	{"own", AT_ONCE, on_own, KEEPS_DATA},
 	{0},
 };

@@ -267,8 +267,8 @@ static enum exits on_trust_paper(struct asked *a)
 }
 
 const struct method paper_methods[] = {
-	{"paper", 0, on_paper, KEEPS_DATA},
-	{"set_paper", 0, on_set_paper, KEEPS_DATA},
-	{"trust_paper", 0, on_trust_paper, KEEPS_DATA},
+	{"paper", AT_ONCE, on_paper, KEEPS_DATA},
+	{"set_paper", AT_ONCE, on_set_paper, KEEPS_DATA},
+	{"trust_paper", AT_ONCE, on_trust_paper, KEEPS_DATA},
 	{0},
 };

@@ -588,8 +588,8 @@ static enum exits on_purge_allow(struct asked *a)
 }
 
 const struct method purge_methods[] = {
-	{"purge", BY_PATH, on_purge, MAY_DESTROY},
-	{"purge_allow", BY_NAME, on_purge_allow, MAY_DESTROY},
-	{"purge_wait", BY_NAME, on_purge_wait, KEEPS_DATA},
+	{"purge", BY_PATH | AFTER_SAVES, on_purge, MAY_DESTROY},
+	{"purge_allow", BY_NAME | AT_ONCE, on_purge_allow, MAY_DESTROY},
+	{"purge_wait", BY_NAME | AT_ONCE, on_purge_wait, KEEPS_DATA},
 	{0},
 };

@@ -172,6 +172,6 @@ static enum exits on_activity(struct asked *a)
 }
 
 const struct method activity_methods[] = {
-	{"activity", 0, on_activity, KEEPS_DATA},
+	{"activity", AT_ONCE, on_activity, KEEPS_DATA},
 	{0},
 };

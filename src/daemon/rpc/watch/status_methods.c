@@ -93,9 +93,9 @@ static enum exits on_metrics(struct asked *a)
 }
 
 const struct method status_methods[] = {
-	{"status", BY_PATH | OR_ALL, on_status, KEEPS_DATA},
-	{"folder", BY_NAME, on_folder, KEEPS_DATA},
-	{"peers", BY_NAME | OR_ALL | NAMES_SKIPPED, on_peers, KEEPS_DATA},
-	{"metrics", 0, on_metrics, KEEPS_DATA},
+	{"status", BY_PATH | OR_ALL | AT_ONCE, on_status, KEEPS_DATA},
+	{"folder", BY_NAME | AT_ONCE, on_folder, KEEPS_DATA},
+	{"peers", BY_NAME | OR_ALL | NAMES_SKIPPED | AT_ONCE, on_peers, KEEPS_DATA},
+	{"metrics", AT_ONCE, on_metrics, KEEPS_DATA},
 	{0},
 };
