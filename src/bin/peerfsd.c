@@ -29,6 +29,7 @@
 #include "os/fdio.h"
 #include "os/owner.h"
 #include "os/rand.h"
+#include "os/thread.h"
 #include <fcntl.h>
 #include <getopt.h>
 #include <libgen.h>
@@ -110,6 +111,7 @@ static void *stop_thread(void *arg)
 {
 	struct serving *s = arg;
 
+	thread_name("stop");
 	if (s->left < 0)
 		manager_tell("STOPPING=1");
 	if (s->left >= 0 && s->next[0])

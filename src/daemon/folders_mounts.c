@@ -10,6 +10,7 @@
 #include "mount/letgo.h"
 #include "os/clock.h"
 #include "os/mountinfo.h"
+#include "os/thread.h"
 #include <pthread.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -167,6 +168,7 @@ static void *reap(void *arg)
 	struct reaping *r = arg;
 	struct mounted *mine = NULL;
 
+	thread_name("unmount");
 	(void)pthread_mutex_lock(&r->d->mutex);
 	struct folder *f = r->d->closed ? NULL : loop_get(r->d->loop, r->name);
 

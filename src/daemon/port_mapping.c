@@ -17,6 +17,7 @@
 #include "os/fdio.h"
 #include "os/machine.h"
 #include "os/rand.h"
+#include "os/thread.h"
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/eventfd.h>
@@ -223,6 +224,7 @@ static void *run(void *unused)
 {
 	auto_fd routes = -1;
 
+	thread_name("port-mapping");
 	if (machine_watch(MACHINE_ADDRS, &routes))
 		routes = -1;
 	while (!is_stopping(0)) {

@@ -84,7 +84,7 @@ static bool start_job(struct host *h)
 	if (!r->job || !r->may_serve || r->restarts >= NODE_REBUILD_RESTARTS || is_short(h) ||
 	    !node_rebuild_may_interleave(h->node))
 		return false;
-	if (!r->thread && pool_new(1, &r->thread))
+	if (!r->thread && pool_new("rebuild", 1, &r->thread))
 		return false;
 	r->is_running = !pool_submit(r->thread, r->job, h);
 	return r->is_running;

@@ -37,6 +37,7 @@
 #include "fuse/crew.h"
 #include "fuse/busypoll.h"
 #include "os/clock.h"
+#include "os/thread.h"
 #include "store/suspect.h"
 #include <fcntl.h>
 #include <linux/fuse.h>
@@ -239,6 +240,7 @@ static void *crew_thread(void *arg)
 	struct fuse_buf buf = {.mem = NULL};
 	sigset_t call;
 
+	thread_name("fuse");
 	sigemptyset(&call);
 	sigaddset(&call, CALL);
 	pthread_sigmask(SIG_UNBLOCK, &call, NULL);
@@ -318,6 +320,7 @@ static void *watch_thread(void *arg)
 	struct crew *c = arg;
 	uint64_t seen = 0;
 
+	thread_name("fuse-watch");
 	pthread_mutex_lock(&c->lock);
 	while (!c->ended && !c->stopping) {
 		bool idle = c->taken == seen;

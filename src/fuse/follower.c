@@ -3,6 +3,7 @@
 #include "fuse/follower.h"
 #include "fuse/poke.h"
 #include "os/clock.h"
+#include "os/thread.h"
 #include "store/suspect.h"
 
 #define RETRY_MS 2000 /* after a block could not be fetched */
@@ -107,6 +108,7 @@ static void *follower_thread(void *arg)
 	struct nodes_file file;
 	bool retry = false;
 
+	thread_name("growing-files");
 	while (!is_stopping(f)) {
 		if (!nodes_take_recheck(f->m->nodes, &file)) {
 			if (wait_for_work(f, retry ? &retry_at : NULL)) {

@@ -9,6 +9,7 @@
 #include "folder/hostsleep.h"
 #include "os/clock.h"
 #include "os/machine.h"
+#include "os/thread.h"
 #include "store/suspect.h"
 
 struct held {
@@ -54,6 +55,7 @@ static void *paced_thread(void *arg)
 {
 	struct paced *p = arg;
 
+	thread_name("paced-opens");
 	pthread_mutex_lock(&p->lock);
 	while (!p->stop || p->all) {
 		struct held **at = first_due(p), *h = at ? *at : NULL;

@@ -36,6 +36,7 @@
 #include "os/fdio.h"
 #include "os/machine.h"
 #include "os/report.h"
+#include "os/thread.h"
 #include "replica/parts/fs/node_absent.h"
 #include "replica/parts/fs/node_probe.h"
 #include "store/suspect.h"
@@ -553,6 +554,7 @@ static void *parked_thread(void *arg)
 {
 	struct parked *p = arg;
 
+	thread_name("parked-reads");
 	pthread_mutex_lock(&p->lock);
 	while (!p->stop) {
 		struct row *w = p->first;

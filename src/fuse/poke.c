@@ -26,6 +26,7 @@
 #include "os/clock.h"
 #include "os/rand.h"
 #include "os/report.h"
+#include "os/thread.h"
 #include "store/suspect.h"
 #include <poll.h>
 #include <pthread.h>
@@ -648,6 +649,7 @@ static void *poke_thread(void *arg)
 	struct poke *p = arg;
 	bool stop = false;
 
+	thread_name("inotify");
 	while (!stop) {
 		pthread_mutex_lock(&p->lock);
 		struct pollfd f[2] = {{.fd = p->wake, .events = POLLIN},

@@ -12,6 +12,7 @@
 #include "fuse/spacewait.h"
 #include "folder/hostspace.h"
 #include "os/machine.h"
+#include "os/thread.h"
 #include "store/suspect.h"
 #include <errno.h>
 #include <linux/fuse.h>
@@ -115,6 +116,7 @@ static void *serve(void *spacewait)
 {
 	struct spacewait *s = spacewait;
 
+	thread_name("space-wait");
 	has_waited = true;
 	while (await_request(s))
 		if (host_wait(s->mount->host, HOSTSPACE_WAIT_LIMITS, find_over, s))

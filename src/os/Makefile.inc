@@ -25,6 +25,7 @@ libsys_a_SOURCES += \
 	src/os/report.c src/os/report.h \
 	src/os/resolver.c src/os/resolver.h \
 	src/os/tcp.c src/os/tcp.h \
+	src/os/thread.h \
 	src/os/warnings.c src/os/warnings.h \
 	src/os/watchers.c src/os/watchers.h \
 	src/os/when.c src/os/when.h \

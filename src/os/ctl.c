@@ -13,6 +13,7 @@
 #include "codec/base64.h"
 #include "os/fdio.h"
 #include "os/report.h"
+#include "os/thread.h"
 #include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
@@ -346,6 +347,7 @@ static void *client_thread(void *arg)
 	struct ctl_server *s = k->s;
 	enum err e = ERR_OK;
 
+	thread_name("control");
 	while (!e) {
 		json_t *request;
 
@@ -406,6 +408,7 @@ static void *accept_thread(void *arg)
 	struct pollfd p[2] = {{.fd = s->fd, .events = POLLIN},
 			      {.fd = s->stop[0], .events = POLLIN}};
 
+	thread_name("control-accept");
 	for (;;) {
 		int n = poll(p, 2, -1);
 

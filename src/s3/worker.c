@@ -14,6 +14,7 @@
 #include "os/confine.h"
 #include "os/fdio.h"
 #include "os/report.h"
+#include "os/thread.h"
 #include "s3/responder.h"
 #include "s3/sha256.h"
 #include <fcntl.h>
@@ -90,6 +91,7 @@ static void *serve(void *arg)
 {
 	const int fd = (int)(intptr_t)arg;
 
+	thread_name("request");
 	responder_run(fd, find_target);
 	(void)close(fd);
 	(void)sem_post(&worker.free_connections);

@@ -50,6 +50,7 @@
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/machine.h"
+#include "os/thread.h"
 #include "store/empty_ranges.h"
 #include "store/index_place.h"
 #include "store/preload.h"
@@ -1384,6 +1385,7 @@ static void *run(void *arg)
 {
 	struct index *x = arg;
 
+	thread_name("index");
 	(void)pthread_mutex_lock(&x->m);
 	for (;;) {
 		wait_for_work(x);

@@ -15,6 +15,7 @@
 #include "store/pool.h"
 #include "codec/aead.h"
 #include "os/clock.h"
+#include "os/thread.h"
 #include "store/suspect.h"
 #include <errno.h>
 #include <pthread.h>
@@ -301,6 +302,7 @@ struct job {
 	void *arg;
 };
 struct pool {
+	const char *name;
 	pthread_mutex_t mutex;
 	pthread_cond_t more;
 	struct job *first, **last;
@@ -334,6 +336,7 @@ static void *pool_thread(void *arg)
 	struct worker *w = arg;
 	struct pool *p = w->pool;
 
+	thread_name(p->name);
 	(void)pthread_mutex_lock(&p->mutex);
 	while (await_job(p)) {
 		struct job *j = p->first;
@@ -371,7 +374,7 @@ static bool add_thread(struct pool *p)
 	return w->is_running;
 }
 
-enum err pool_new(unsigned threads, struct pool **ret)
+enum err pool_new(const char *name, unsigned threads, struct pool **ret)
 {
 	assert(threads > 0 && threads <= POOL_THREADS_MAX);
 	struct pool *p = calloc(1, sizeof(*p));
@@ -381,6 +384,7 @@ enum err pool_new(unsigned threads, struct pool **ret)
 	p->last = &p->first;
 	(void)pthread_mutex_init(&p->mutex, NULL);
 	clock_cond_init(&p->more);
+	p->name = name;
 	p->threads_max = threads;
 	(void)pthread_mutex_lock(&p->mutex);
 	const bool started = add_thread(p);

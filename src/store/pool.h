@@ -32,7 +32,8 @@ void pool_forget(void); /* free what those calls keep for the next; any thread *
 
 /* Up to a number of threads that run jobs in order of submission.  An idle pool has one. */
 struct pool;
-enum err pool_new(unsigned threads, struct pool **ret) MUST_USE;
+/* The name is for thread_name(), and is borrowed. */
+enum err pool_new(const char *name, unsigned threads, struct pool **ret) MUST_USE;
 /* ERR_NOMEM; ERR_CLOSED while pool_free() runs. */
 enum err pool_submit(struct pool *p, void (*job)(void *arg), void *arg) MUST_USE;
 /* The same, but before all that wait. */

@@ -22,6 +22,7 @@
  */
 #include "store/reclaim.h"
 #include "os/clock.h"
+#include "os/thread.h"
 #include <stdlib.h>
 
 #define MS UINT64_C(1000)
@@ -523,6 +524,7 @@ static void *run(void *arg)
 {
 	struct reclaim *r = arg;
 
+	thread_name("reclaim");
 	(void)pthread_mutex_lock(&r->mutex);
 	while (!r->stopping) {
 		const uint64_t due = pass_due(r);

@@ -1267,7 +1267,7 @@ enum err sealer_new(const struct sealer_config *c, struct sealer **ret)
 	(void)pthread_mutex_init(&s->mutex, NULL);
 	clock_cond_init(&s->closed);
 	eventcount_init(&s->ended);
-	enum err e = pool_new(SEALER_THREADS, &s->pool);
+	enum err e = pool_new("ingest", SEALER_THREADS, &s->pool);
 
 	if (e) {
 		sealer_free(s);

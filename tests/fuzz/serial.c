@@ -81,8 +81,9 @@ void serial_run_jobs(void)
 	}
 }
 
-WRAP(enum err, pool_new, unsigned threads, struct pool **ret)
+WRAP(enum err, pool_new, const char *name, unsigned threads, struct pool **ret)
 {
+	(void)name;
 	(void)threads;
 	*ret = (struct pool *)jobs;
 	return ERR_OK;

@@ -20,6 +20,7 @@
 #include "os/fdio.h"
 #include "os/field.h"
 #include "os/paths.h"
+#include "os/thread.h"
 #include <assert.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -305,6 +306,7 @@ static void *serve_call(void *connection)
 	auto_free struct connection *c = connection;
 	json_auto_t *request = NULL;
 
+	thread_name("gate");
 	if (!ctl_receive(&c->ctl, -1, &request)) {
 		json_auto_t *answer = json_pack("{s:o}", "parameters", answer_call(c, request));
 

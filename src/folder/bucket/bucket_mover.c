@@ -30,6 +30,7 @@
 #include "base/ratelimit.h"
 #include "os/clock.h"
 #include "os/rand.h"
+#include "os/thread.h"
 #include "store/reclaim.h"
 #include "store/remote/inspect.h"
 #include "store/remote/takeover.h"
@@ -961,6 +962,7 @@ static void *run(void *arg)
 {
 	struct bucket_mover *m = arg;
 
+	thread_name("bucket");
 	(void)!delete_unused(m, INT64_MIN, false); /* only measures them */
 	lock(m);
 	while (!m->r->stopping) {

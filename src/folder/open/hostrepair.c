@@ -24,6 +24,7 @@
 #include "folder/open/hoststart.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "os/thread.h"
 #include "os/watchers.h"
 #include "replica/parts/floor/node_floor.h"
 #include "replica/parts/peers/node_import.h"
@@ -570,6 +571,7 @@ static void *run(void *host)
 {
 	struct host *h = host;
 
+	thread_name("repair");
 	while (!h->repair.stop) {
 		(void)host_wait(h, (struct eventcount_limits){.timeout_ms = WAIT_MS}, has_news, h);
 		const uint64_t began = clock_usec();

@@ -657,7 +657,7 @@ static enum err start_hands(struct host *h)
 		e = hostbucket_open(h);
 	if (!e)
 		e = sealer_new(&sc, &h->sealer);
-	return e ? e : pool_new(POOL_THREADS, &h->pool);
+	return e ? e : pool_new("transfer", POOL_THREADS, &h->pool);
 }
 
 static struct jobs *make_jobs(struct host *h, const struct host_config *c)

@@ -27,6 +27,7 @@
  */
 #include "fuse/cache/notify.h"
 #include "os/clock.h"
+#include "os/thread.h"
 #include "store/suspect.h"
 #include <pthread.h>
 
@@ -369,6 +370,7 @@ static void *notify_thread(void *arg)
 	struct nodes_due d;
 	bool soon = false;
 
+	thread_name("invalidate");
 	while (wait_kick(n, soon)) {
 		if (n->c.prepare)
 			n->c.prepare(n->c.arg);

@@ -25,6 +25,7 @@
 #include "os/fdio.h"
 #include "os/machine.h"
 #include "os/report.h"
+#include "os/thread.h"
 #include "replica/special/trash_path.h"
 #include "store/suspect.h"
 #include <fcntl.h>
@@ -643,6 +644,7 @@ static void *rules_thread(void *arg)
 {
 	struct rules *r = arg;
 
+	thread_name("ignore-rules");
 	for (uint64_t ms = 0; thread_wait(r, &ms);)
 		ms = work(r, ms);
 	(void)save_nested(r, true);

@@ -12,6 +12,7 @@
 #include "fuse/ignore/trees.h"
 #include "base/ignore.h"
 #include "os/clock.h"
+#include "os/thread.h"
 #include "replica/tree/generation.h"
 #include "store/suspect.h"
 #include <pthread.h>
@@ -80,6 +81,7 @@ static void *timer_thread(void *arg)
 {
 	struct trees *t = arg;
 
+	thread_name("ignored-timer");
 	for (struct host *h = NULL; timer_wait(t, h ? host_timeout(h) : -1);) {
 		h = t->private;
 		if (h)

@@ -454,7 +454,7 @@ enum err downloads_new(const struct downloads_config *c, struct downloads **ret)
 {
 	struct downloads *d = calloc(1, sizeof(*d));
 
-	if (!d || pool_new(THREADS, &d->pool)) {
+	if (!d || pool_new("bucket-download", THREADS, &d->pool)) {
 		free(d);
 		return fail(ERR_NOMEM);
 	}

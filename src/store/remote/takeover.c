@@ -258,7 +258,7 @@ static enum err add_objects(struct remote *r, const struct inventory_object *obj
 	struct pool *pool = NULL;
 	enum err e = ERR_OK;
 
-	if (!jobs || pool_new(MIN(count, (uint32_t)PARALLEL), &pool)) {
+	if (!jobs || pool_new("bucket-takeover", MIN(count, (uint32_t)PARALLEL), &pool)) {
 		free(jobs);
 		return fail(ERR_NOMEM);
 	}

@@ -184,7 +184,7 @@ enum err upload_queue_new(const struct upload_queue_config *c, struct upload_que
 {
 	struct upload_queue *q = calloc(1, sizeof(*q));
 
-	if (!q || pool_new(UPLOADS, &q->pool)) {
+	if (!q || pool_new("bucket-upload", UPLOADS, &q->pool)) {
 		free(q);
 		return fail(ERR_NOMEM);
 	}

@@ -249,7 +249,7 @@ static void test_jobs(void **state)
 	struct pool *p;
 
 	(void)state;
-	assert_int_equal(pool_new(1, &p), ERR_OK);
+	assert_int_equal(pool_new("test", 1, &p), ERR_OK);
 	for (int i = 0; i < 100; i++) {
 		n[i] = (struct numbered){&o, i};
 		assert_int_equal(pool_submit(p, number_job, &n[i]), ERR_OK);

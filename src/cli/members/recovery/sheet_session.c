@@ -4,6 +4,7 @@
 #include "cli/client/client.h"
 #include "cli/members/recovery/paper_ask.h"
 #include "os/clock.h"
+#include "os/thread.h"
 #include "replica/parts/peers/node_owner.h"
 #include <errno.h>
 #include <stdlib.h>
@@ -80,6 +81,7 @@ static void *run_thread(void *arg)
 {
 	struct sheet_session *s = arg;
 
+	thread_name("recovery");
 	s->exit = connect_and_work(s);
 	loop_leave(s->loop, s->f);
 	loop_end(s->loop);

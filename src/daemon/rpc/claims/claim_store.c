@@ -6,6 +6,7 @@
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/range_lock.h"
+#include "os/thread.h"
 #include "store/suspect.h"
 #include <limits.h>
 
@@ -267,6 +268,7 @@ static void *watch(void *daemon)
 	unsigned pause_ms = CHECK_MS;
 	uint64_t active_usec = 0;
 
+	thread_name("claims");
 	(void)pthread_mutex_lock(&mutex);
 	while (watched && (is_due || pause_ms != NO_CHECK)) {
 		is_resting = !is_due && clock_usec() >= active_usec + ACTIVE_USEC;

@@ -17,6 +17,7 @@
 #include "daemon/rpc/offers/sent_offers.h"
 #include "folder/loop/loop_offers.h"
 #include "os/clock.h"
+#include "os/thread.h"
 #include "os/watchers.h"
 #include "person/mine_answers.h"
 #include "store/suspect.h"
@@ -147,6 +148,7 @@ static void review(void)
 
 static void *run(void *unused)
 {
+	thread_name("offers");
 	(void)unused;
 	(void)pthread_mutex_lock(&mutex);
 	while (is_running && is_due) {
