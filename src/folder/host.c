@@ -9,6 +9,19 @@
 
 #define CHORES_USEC 5000000
 #define BUSY_LOCKS 100 /* between two rounds of them */
+#define LOCKED_MAX 4 /* folder locks that one thread holds */
+
+/* The hosts that this thread has locked.  Unused slots are NULL. */
+static _Thread_local const struct host *locked[LOCKED_MAX];
+
+/* Find a host in that list, or a free slot for NULL.  Returns NULL if there is none. */
+static const struct host **find_locked(const struct host *h)
+{
+	for (size_t i = 0; i < LOCKED_MAX; i++)
+		if (locked[i] == h)
+			return &locked[i];
+	return NULL;
+}
 
 void host_want_chores(struct host *h, uint64_t now)
 {
@@ -33,6 +46,10 @@ static void enter(struct host *h)
 
 void host_lock(struct host *h)
 {
+	const struct host **slot = find_locked(NULL);
+
+	assert(slot && !find_locked(h));
+	*slot = h;
 	h->came++;
 	(void)pthread_mutex_lock(&h->lock);
 	enter(h);
@@ -54,6 +71,10 @@ void host_yield(struct host *h)
 
 void host_unlock(struct host *h)
 {
+	const struct host **slot = find_locked(h);
+
+	assert(slot);
+	*slot = NULL;
 	if (h->settling)
 		(void)pthread_cond_broadcast(&h->stepped);
 	(void)pthread_mutex_unlock(&h->lock);
@@ -119,6 +140,7 @@ struct host_policy host_policy(struct host *h)
 
 struct node *host_node(struct host *h)
 {
+	assert(find_locked(h));
 	return h->node;
 }
 

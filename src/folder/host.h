@@ -169,7 +169,7 @@ enum err host_stat(struct host *h, struct inode_id inode, uint64_t file,
 		   struct node_stat *ret) MUST_USE;
 /* Return true if an extended attribute is the store's own, and must not be copied with a file. */
 bool host_is_own_xattr(struct bytes key);
-struct node *host_node(struct host *h);
+struct node *host_node(struct host *h); /* asserts that the calling thread has the lock */
 const char *host_store(const struct host *h); /* its path */
 void host_set_front(struct host *h, const struct host_front *f); /* NULL: none */
 /* There is none until the next daemon has one for the same mount, which is told of all that was to

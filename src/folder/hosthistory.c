@@ -141,7 +141,7 @@ static void yield(void *host)
 
 struct plan_context hosthistory_context(struct host *h)
 {
-	return (struct plan_context){.node = host_node(h), .yield = yield, .arg = h};
+	return (struct plan_context){.node = h->node, .yield = yield, .arg = h};
 }
 
 enum err hosthistory_find_gap(struct host *h, const struct past_dir *dir, uint64_t moment)

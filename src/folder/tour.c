@@ -56,11 +56,11 @@ static enum err find_next(struct walk *w, struct treewalk *tree, const struct le
 /* The next entry of the deepest directory. */
 static enum err next(struct walk *w, struct treewalk *tree, const struct level *l)
 {
-	struct node *n = host_node(w->host);
 	struct node_stat st = {0};
 	struct shown s;
 
 	host_lock(w->host);
+	struct node *n = host_node(w->host);
 	enum err e = find_next(w, tree, l, &s);
 	if (!e)
 		e = node_stat(n, s.id, 0, &st);

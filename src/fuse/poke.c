@@ -485,11 +485,12 @@ static bool next_grown(struct poke *p, struct view *v, struct poke_current *ret)
 static bool next_order(struct poke *p, struct pokewire_order *wire)
 {
 	const struct pokes_view view = {p, shows, where, stands};
-	struct view *v = node_view(host_node(p->m->host));
 	struct poke_current c = {.stub = false};
 	bool have = false, more = true;
 
 	host_lock(p->m->host);
+	struct view *v = node_view(host_node(p->m->host));
+
 	while (!have && more) {
 		pthread_mutex_lock(&p->lock);
 		c.grown.nodeid = 0;

@@ -236,8 +236,8 @@ static struct hash digest(void)
 {
 	struct hash h;
 
-	node_check(host_node(w.host));
-	OK(view_digest(node_view(host_node(w.host)), &h));
+	node_check(w.composer.node);
+	OK(view_digest(node_view(w.composer.node), &h));
 	return h;
 }
 
@@ -255,7 +255,9 @@ static void open_device(struct setup *setup, uint32_t features)
 	w.peers[SECOND] =
 		(struct peer){.pair = &devices[DEVICE_SECOND], .features = FEATURES_SUPPORTED};
 	w.host = serial_open(&c);
+	host_lock(w.host);
 	w.composer = (struct composer){.in = &w.in, .node = host_node(w.host)};
+	host_unlock(w.host);
 	for (size_t k = 0; k < COMPOSE_DEVICES; k++)
 		w.composer.devices[k] = &devices[k];
 	OK(host_keys(w.host, 1, &w.keys));
@@ -291,13 +293,13 @@ static void prepare(struct setup *setup, enum role role, uint32_t features)
 			continue;
 		meet();
 		let_in(roles[k]);
-		assert(node_role(host_node(w.host), &p->pair->pub) == roles[k]);
+		assert(node_role(w.composer.node, &p->pair->pub) == roles[k]);
 		part(p);
 	}
 	OK(wire_decode(wr_view(&w.composer.heard[WIRE_ROSTER]), &m));
 	while (wire_roster_next(&m.roster.rest, &record))
 		hash_blake(record, &setup->head);
-	OK(node_pieces(host_node(w.host), &setup->piece, 1, &names));
+	OK(node_pieces(w.composer.node, &setup->piece, 1, &names));
 	wr_fini(&names);
 	setup->digest = digest();
 	close_device();

@@ -13,11 +13,12 @@
 
 static inline bool floorfix_is_idle(void *host)
 {
-	struct node *n = host_node(host);
 	struct checkpoint_status status;
 
 	host_tick(host);
 	host_lock(host);
+	struct node *n = host_node(host);
+
 	node_checkpoint_status(n, &status);
 	const bool is_idle = !status.has_request && status.activity == CHECKPOINT_IDLE &&
 			     !node_floor_is_busy(n) && node_settled(n);

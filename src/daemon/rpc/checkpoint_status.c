@@ -115,11 +115,12 @@ json_t *checkpoint_status_json(struct host *h)
 		[CHECKPOINT_AWAITS_DECISION] = "awaits_decision",
 		[CHECKPOINT_DELAYS_PURGE] = "delays_purge",
 		[CHECKPOINT_LOADING] = "loading"};
-	struct node *n = host_node(h);
 	struct node_rules_report rules;
 	struct checkpoint_status s;
 
 	host_lock(h);
+	struct node *n = host_node(h);
+
 	node_checkpoint_status(n, &s);
 	node_rules_report(n, clock_usec(), &rules);
 	const uint64_t floor = node_floor_number(n);
@@ -163,10 +164,11 @@ static struct delays count_delays(struct node *n, const struct checkpoint_status
 
 enum checkpoint_progress checkpoint_status_progress(struct host *h, uint32_t *ret_mark)
 {
-	struct node *n = host_node(h);
 	struct checkpoint_status s;
 
 	host_lock(h);
+	struct node *n = host_node(h);
+
 	node_checkpoint_status(n, &s);
 	const struct delays delays = count_delays(n, &s);
 	const bool is_truncating = node_floor_is_busy(n) || s.has_spare_rows;

@@ -43,10 +43,11 @@ json_t *databases_json(struct host *h)
 	json_auto_t *pending = json_array();
 	json_auto_t *published = json_array();
 	json_t *list = json_array(); /* the worst come first */
-	struct node *n = host_node(h);
 
 	/* There is only one pass, because a database may change its state at each yield. */
 	host_lock(h);
+	struct node *n = host_node(h);
+
 	for (struct inode_id id = {0}; node_next_database(n, &id); host_yield(h)) {
 		const enum database_state state = node_database(n, id);
 
@@ -118,10 +119,10 @@ const char *databases_block(struct host *h, const struct shown *file)
 bool databases_are_stuck(struct host *h, struct inode_id file, const char *action,
 			 struct folders_say *say)
 {
-	struct node *n = host_node(h);
 	char path[PATH_MAX];
 
 	host_lock(h);
+	struct node *n = host_node(h);
 	const bool stuck = inode_none(file) ? node_stuck_database(n, &file)
 					    : node_database(n, file) == DATABASE_STUCK;
 

@@ -48,10 +48,10 @@ struct doubt { /* a copy, which stays valid without the lock */
 static struct doubt find_doubt(const struct folder *f)
 {
 	struct doubt copy = {.cause = DOUBT_NONE};
-	struct node *n = host_node(f->host);
 	struct owner_doubt found;
 
 	host_lock(f->host);
+	struct node *n = host_node(f->host);
 	const struct people *people = node_people_get(n);
 
 	if (people)

@@ -48,13 +48,14 @@ static json_t *first_release_json(struct node *n)
 
 void rule_status_add(struct folder *f, json_t *object)
 {
-	struct node *n = host_node(f->host);
 	struct node_rules_report rules;
 	struct node_outdated member;
 	json_t *outdated = json_array();
 	uint32_t cursor = 0;
 
 	host_lock(f->host);
+	struct node *n = host_node(f->host);
+
 	node_rules_report(n, clock_usec(), &rules);
 	while (node_rules_next_outdated(n, &cursor, &member))
 		(void)json_array_append_new(outdated, outdated_json(&member, rules.needed));

@@ -733,10 +733,9 @@ struct about {
 
 static enum err about(struct folder *f, const char *rest, struct about *a)
 {
-	struct node *n = host_node(f->host);
-
 	memset(a, 0, sizeof(*a));
 	host_lock(f->host);
+	struct node *n = host_node(f->host);
 	enum err e = tell_walk(node_view(n), rest, &a->s);
 
 	if (!e)

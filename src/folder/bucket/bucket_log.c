@@ -142,7 +142,6 @@ static bool has_floor_moved(struct bucket_log *l)
 /* Copy the replica's floor.  If it has moved, the chain becomes obsolete. */
 static enum err follow_floor(struct bucket_log *l)
 {
-	struct node *n = host_node(l->host);
 	struct floor floor;
 
 	if (!has_floor_moved(l))
@@ -155,6 +154,8 @@ static enum err follow_floor(struct bucket_log *l)
 	}
 	wr_fini(&l->floor_head);
 	host_lock(l->host);
+	struct node *n = host_node(l->host);
+
 	wr_bytes(&l->floor_head, node_import_floor_head(n));
 	const enum err e =
 		l->floor_head.bad ? fail(ERR_NOMEM) : floor_copy(node_floor_get(n), &floor);

@@ -245,11 +245,11 @@ static enum err copy_contents(const struct crossing *c)
 static enum err copy_xattr(const struct crossing *c, struct wr *key)
 {
 	struct event ev = {.kind = EV_XATTR, .xattr.inode = c->to.inode};
-	struct view *v = node_view(host_node(c->from.host));
 	struct wr value = {0};
 	struct bytes b;
 
 	host_lock(c->from.host);
+	struct view *v = node_view(host_node(c->from.host));
 	enum err e = view_xattr_next(v, c->from.inode, wr_view(key), &b);
 	wr_reset(key);
 	if (!e) {

@@ -137,13 +137,13 @@ static enum err descend(struct unionfs *u, struct twins *in, struct bytes name, 
 {
 	struct inode_id *dir = private ? &in->private : &in->shared;
 	struct inode_id *other = private ? &in->shared : &in->private;
-	struct view *model = node_view(host_node(host_of(u, !private)));
 	struct event ev = {.kind = EV_MAKE, .by_daemon = true, .make = {.dir = *dir, .name = name}};
 	struct view_attr a;
 	struct shown s;
 
 	route_watch(u, in->shared, name);
 	trees_lock(u->trees);
+	struct view *model = node_view(host_node(host_of(u, !private)));
 	enum err e = view_lookup(model, *other, name, &s);
 	if (!e) {
 		*other = s.id;

@@ -146,7 +146,7 @@ static const char *sync_of(struct unionfs *u, struct inode_id inode)
 						       [SYNC_ABSENT] = "absent",
 						       [SYNC_UNSENT] = "unsent"};
 
-	if (trees_is_private(u->trees, inode))
+	if (trees_host(u->trees, inode) != u->host)
 		return "ignored";
 	host_lock(u->host);
 	const bool has_conflict = is_conflict(host_node(u->host), inode);

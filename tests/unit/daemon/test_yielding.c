@@ -433,11 +433,11 @@ static void *read_and_fail(void *unused)
 
 static void only_the_reader_yields_and_keeps_its_own_error(void **state)
 {
-	struct view *v = node_view(host_node(host));
-
 	(void)state;
 	start_counting(read_and_fail);
 	hosthistory_lock(host);
+	struct view *v = node_view(host_node(host));
+
 	v->bad = ERR_OK;
 	yield_point(v, ROWS);
 	const enum err after_yield = v->bad;

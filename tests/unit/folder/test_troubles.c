@@ -467,7 +467,9 @@ static struct inbox_told receive_large_bundle(struct host *h, const struct log_i
 	head.body = wr_view(&body);
 	wr_u8(&message, WIRE_BUNDLE);
 	bundle_encode(&message, &head);
+	host_lock(h);
 	bundle_sign(&message, 1, &host_node(h)->config.device);
+	host_unlock(h);
 	return inbox_message(h, 1, wr_view(&message));
 }
 

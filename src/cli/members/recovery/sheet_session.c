@@ -50,9 +50,8 @@ enum role sheet_session_role(struct sheet_session *s, const struct device_id *de
 
 static bool is_admin(struct sheet_session *s)
 {
-	struct node *n = host_node(s->f->host);
-
 	host_lock(s->f->host);
+	struct node *n = host_node(s->f->host);
 	const bool is = node_is_member(n) && node_role(n, &s->key.pub) == ROLE_ADMIN;
 
 	host_unlock(s->f->host);

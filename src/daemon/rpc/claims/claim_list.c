@@ -45,11 +45,12 @@ json_t *claim_list_describe(struct node *n, const struct claims *list, const str
 
 json_t *claim_list_at(struct host *h, struct inode_id dir, struct bytes name)
 {
-	struct node *n = host_node(h);
 	auto_claims list = {0};
 	json_t *o = NULL;
 
 	host_lock(h);
+	struct node *n = host_node(h);
+
 	if (!claims_load(n, &list))
 		o = claim_list_describe(n, &list, claims_find(n, &list, (struct place){dir, name}));
 	host_unlock(h);
@@ -58,12 +59,13 @@ json_t *claim_list_at(struct host *h, struct inode_id dir, struct bytes name)
 
 json_t *claim_list_folder(struct daemon *d, struct folder *f)
 {
-	struct node *n = host_node(f->host);
 	json_t *all = json_array();
 	struct folders_where where;
 	auto_claims list = {0};
 
 	host_lock(f->host);
+	struct node *n = host_node(f->host);
+
 	(void)!claims_load(n, &list); /* status reports an index that cannot be read */
 	for (uint32_t i = 0; i < list.count; i++) {
 		const struct claim *c = &list.at[i];

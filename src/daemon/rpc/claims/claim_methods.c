@@ -24,7 +24,6 @@ struct request {
 	struct daemon *daemon;
 	struct folder *folder;
 	struct host *host;
-	struct node *node;
 	const json_t *parameters;
 	struct claim claim;
 	struct shown file; /* the type is 0 if there is none */
@@ -55,7 +54,7 @@ static bool is_outdated(struct node *n, const struct node_member *m)
 /* Put the members that have not confirmed into the answer.  The caller holds the lock. */
 static enum witnesses count_witnesses(struct request *r)
 {
-	const uint32_t count = node_members(r->node, r->members, MEMBERS_MAX);
+	const uint32_t count = node_members(host_node(r->host), r->members, MEMBERS_MAX);
 	json_t *unconfirmed = json_array(), *absent = json_array(), *outdated = json_array();
 	enum witnesses result = WITNESSES_DONE;
 
@@ -66,9 +65,9 @@ static enum witnesses count_witnesses(struct request *r)
 					     : is_writer || (!r->is_strict &&
 							     m->role == ROLE_HELPER && is_present);
 
-		if (is_writer && is_outdated(r->node, m))
+		if (is_writer && is_outdated(host_node(r->host), m))
 			(void)json_array_append_new(outdated, tell_text(m->name));
-		if (!is_asked || claims_has_witness(r->node, m, &r->published))
+		if (!is_asked || claims_has_witness(host_node(r->host), m, &r->published))
 			continue;
 		(void)json_array_append_new(unconfirmed, tell_text(m->name));
 		if (!is_present)
@@ -81,7 +80,7 @@ static enum witnesses count_witnesses(struct request *r)
 	field_set(r->answer, "unconfirmed", unconfirmed);
 	field_set(r->answer, "disconnected", absent);
 	field_set(r->answer, "outdated", outdated);
-	field_set_flag(r->answer, "quarantine", claims_may_be_hidden(r->node));
+	field_set_flag(r->answer, "quarantine", claims_may_be_hidden(host_node(r->host)));
 	return result;
 }
 
@@ -91,7 +90,7 @@ static enum exits find_via(struct request *r, struct folders_say *say)
 	if (!r->candidates.argument)
 		return EXIT_DONE;
 	host_lock(r->host);
-	const uint32_t count = node_members(r->node, r->members, MEMBERS_MAX);
+	const uint32_t count = node_members(host_node(r->host), r->members, MEMBERS_MAX);
 
 	host_unlock(r->host);
 	for (const struct node_member *m = r->members; m < r->members + count; m++)
@@ -117,7 +116,7 @@ static bool find_own(struct request *r)
 		const bool is_users = !r->claim.is_command && !c->is_command && c->is_held;
 
 		if (!c->is_mine || c->is_lock || (c->id != r->claim.id && !is_users) ||
-		    !claims_overlap(r->node, c, &r->claim))
+		    !claims_overlap(host_node(r->host), c, &r->claim))
 			continue;
 		r->claim.slot = c->slot;
 		r->claim.id = c->is_forced ? r->claim.id : c->id;
@@ -143,11 +142,11 @@ static enum err write_claim(struct request *r, bool is_held)
 static bool advance(struct request *r)
 {
 	host_lock(r->host);
-	r->error = claims_load(r->node, &r->list);
+	r->error = claims_load(host_node(r->host), &r->list);
 	const bool is_stored = find_own(r);
 	const enum witnesses witnesses = count_witnesses(r);
-	const struct claim *rival = claims_rival(r->node, &r->list, &r->claim);
-	json_t *described = claim_list_describe(r->node, &r->list, rival);
+	const struct claim *rival = claims_rival(host_node(r->host), &r->list, &r->claim);
+	json_t *described = claim_list_describe(host_node(r->host), &r->list, rival);
 
 	host_unlock(r->host);
 	field_set(r->answer, "rival", described ? described : json_null());
@@ -213,7 +212,7 @@ static bool is_saved(void *request)
 		unionfs_rules_end(files);
 	field_set_flag(r->answer, "open", is_open);
 	host_lock(r->host);
-	const bool is_written = node_is_written(r->node, r->file.id);
+	const bool is_written = node_is_written(host_node(r->host), r->file.id);
 
 	host_unlock(r->host);
 	return !is_open && !is_written;
@@ -244,18 +243,19 @@ static uint32_t select_released(struct request *r, bool force)
 	uint32_t count = 0;
 
 	host_lock(r->host);
-	r->error = claims_load(r->node, &r->list);
+	r->error = claims_load(host_node(r->host), &r->list);
 	for (uint32_t i = 0; i < r->list.count; i++) {
 		const struct claim *c = &r->list.at[i];
 
-		if (!(claims_overlap(r->node, c, &r->claim) ||
+		if (!(claims_overlap(host_node(r->host), c, &r->claim) ||
 		      (force && locks_side_file(c, r->claim.path))) ||
-		    (!c->is_mine && !claims_counts(r->node, c)))
+		    (!c->is_mine && !claims_counts(host_node(r->host), c)))
 			continue;
 		if (force || (c->is_mine && !c->is_command && (!c->is_lock || c->is_forced)))
 			r->list.at[count++] = *c;
 		else
-			field_set(r->answer, "rival", claim_list_describe(r->node, &r->list, c));
+			field_set(r->answer, "rival",
+				  claim_list_describe(host_node(r->host), &r->list, c));
 	}
 	host_unlock(r->host);
 	return r->list.count = count;
@@ -321,11 +321,12 @@ static enum err locate(struct request *r, const char *rest, bool is_claim)
 			return fail(ERR_INVAL);
 	}
 	host_lock(r->host);
-	const enum err e = node_may_write(r->node)
-				   ? tell_walk(node_view(r->node), r->claim.path, &r->file)
-				   : fail(ERR_ROFS);
+	const enum err e =
+		node_may_write(host_node(r->host))
+			? tell_walk(node_view(host_node(r->host)), r->claim.path, &r->file)
+			: fail(ERR_ROFS);
 
-	r->claim.dir = claims_named_place(r->node, &r->claim).parent;
+	r->claim.dir = claims_named_place(host_node(r->host), &r->claim).parent;
 	host_unlock(r->host);
 	if (e)
 		r->file.type = 0;
@@ -356,7 +357,6 @@ static enum exits on_claim(struct asked *a)
 	r->folder = a->folder;
 	r->daemon = a->d;
 	r->host = r->folder->host;
-	r->node = host_node(r->host);
 	r->parameters = a->parameters;
 	r->claim = (struct claim){.device = a->d->device.pub, .is_mine = true};
 	r->claim.id = field_number(a->parameters, "id");

@@ -97,12 +97,12 @@ bool claim_store_save(struct host *h, int64_t until_ms)
 /* Return true if the claim is gone. */
 static bool end_claim(struct host *h, const struct claim *c)
 {
-	struct node *n = host_node(h);
 	auto_claims now = {0};
 	struct shown s;
 
 	(void)pthread_mutex_lock(&mutex);
 	host_lock(h);
+	struct node *n = host_node(h);
 	enum err e = claims_load(n, &now);
 
 	if (c->is_held && !tell_walk(node_view(n), c->path, &s) && node_is_written(n, s.id))
@@ -159,10 +159,10 @@ static bool claim_locked(struct daemon *d, struct host *h, const struct long_loc
 			  .is_held = true,
 			  .is_lock = true,
 			  .is_mine = true};
-	struct node *n = host_node(h);
 	auto_claims list = {0};
 
 	host_lock(h);
+	struct node *n = host_node(h);
 	const bool has_path = !view_path(node_view(n), lock->inode, c.path, sizeof(c.path)) &&
 			      !claims_load(n, &list);
 

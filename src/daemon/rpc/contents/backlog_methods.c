@@ -41,12 +41,12 @@ static void add(uint64_t *sum, uint64_t n)
 
 static void count_file(struct backlog *b, struct inode_id shown, struct inode_id file)
 {
-	struct node *n = host_node(b->host);
 	struct node_holding holding = {0};
 	struct host_residency residency;
 	struct node_stat st;
 
 	host_lock(b->host);
+	struct node *n = host_node(b->host);
 	const enum err e = node_stat(n, shown, 0, &st);
 	const bool pushed = b->goal == GOAL_PUSHED && node_is_pushed(n, file);
 
@@ -86,13 +86,13 @@ static void on_skipped(void *arg, const char *path)
 static enum err count_files(struct backlog *b, const char *path_in_folder)
 {
 	struct tour_visitor visitor = {.arg = b, .entry = on_entry, .skipped = on_skipped};
-	struct node *n = host_node(b->host);
 	struct node_keeping keeping;
 	struct node_counts counts;
 	struct shown top;
 	uint64_t skipped = 0;
 
 	host_lock(b->host);
+	struct node *n = host_node(b->host);
 	const enum err e = tell_walk(node_view(n), path_in_folder, &top);
 
 	node_keeping(n, &keeping);

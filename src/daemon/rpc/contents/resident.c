@@ -142,13 +142,14 @@ static void add_aside(struct spot_of *p, json_t *blocks)
 
 static void look_at_version(struct spot_of *p, struct version_of *v, json_t *o)
 {
-	struct node *n = host_node(p->f->host);
 	struct node_holding h;
 	struct node_stat st;
 	enum err failure = ERR_OK;
 	int64_t failed_ms = 0;
 
 	host_lock(p->f->host);
+	struct node *n = host_node(p->f->host);
+
 	node_holding(n, spot_inode(p), &h);
 	v->is = p->s.type == TYPE_FILE && !node_stat(n, p->s.id, 0, &st) && st.a.version.inc;
 	if (v->is) {

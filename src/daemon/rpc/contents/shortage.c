@@ -20,10 +20,10 @@ struct search {
 
 bool shortage_is_ruled_out(const struct shortage_query *query, struct node_keeping *ret)
 {
-	struct node *n = host_node(query->host);
-
 	/* Read both under one lock: a keeper that fails its check drops out of both counts. */
 	host_lock(query->host);
+	struct node *n = host_node(query->host);
+
 	node_keeping(n, ret);
 	const uint32_t failing = grade_count_failing(n, query->demand, query->silent);
 
@@ -34,9 +34,9 @@ bool shortage_is_ruled_out(const struct shortage_query *query, struct node_keepi
 static void examine(const struct shortage_query *query, struct inode_id file,
 		    struct shortage *result)
 {
+	host_lock(query->host);
 	struct node *n = host_node(query->host);
 
-	host_lock(query->host);
 	result->is_found =
 		grade_count_meeting(n, file, query->demand, query->silent) < query->copies;
 	if (result->is_found)

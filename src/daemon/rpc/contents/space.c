@@ -265,11 +265,11 @@ static void put_packs(json_t *object, const uint64_t *bytes, uint64_t stored, ui
 json_t *space_last_json(const struct daemon *d, struct folder *f)
 {
 	const struct footprint files = footprint_of_store(f->store);
-	struct node *n = host_node(f->host);
 	json_t *object = json_object();
 	struct collect_report report;
 
 	host_lock(f->host);
+	struct node *n = host_node(f->host);
 	const bool is_helper = node_role(n, &d->device.pub) == ROLE_HELPER;
 	const struct reclaim_usage packs = reclaim_usage(host_reclaimer(f->host));
 
@@ -342,10 +342,11 @@ static bool is_short_of_space(struct folder *f)
  * there is no history. */
 static json_t *measure_erasure(struct folder *f)
 {
-	struct node *n = host_node(f->host);
 	struct collect_report report;
 
 	host_lock(f->host);
+	struct node *n = host_node(f->host);
+
 	node_collect_report(n, &report);
 	host_unlock(f->host);
 	if (!history_bytes(report.last.bytes) || !run_dry_round(f, 0))

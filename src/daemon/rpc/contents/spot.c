@@ -11,11 +11,12 @@
 
 void spot_refresh(struct spot_of *p)
 {
-	struct node *n = host_node(p->f->host);
 	struct backfill_status history;
 
 	p->paused = host_policy(p->f->host).paused;
 	host_lock(p->f->host);
+	struct node *n = host_node(p->f->host);
+
 	node_keeping(n, &p->keeping);
 	node_counts(n, &p->counts);
 	p->count = node_members(n, p->members, MEMBERS_MAX);

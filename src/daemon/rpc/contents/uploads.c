@@ -105,10 +105,11 @@ static bool has_contents(struct scan *s, struct inode_id shown, struct inode_id 
 
 static void examine(struct scan *s, struct inode_id shown, struct inode_id file)
 {
-	struct node *n = host_node(s->host);
 	struct node_stat st;
 
 	host_lock(s->host);
+	struct node *n = host_node(s->host);
+
 	/* needs_upload depends neither on the scope nor on the local bytes. */
 	const struct verdict v =
 		verdict_of(n, &(struct verdict_scope){0}, (struct verdict_file){shown, file, true});

@@ -148,7 +148,6 @@ bool edit_is_protected(const struct asked *a, struct bytes name)
 
 static enum err follow_path(struct edit *edit)
 {
-	struct node *n = host_node(edit->host);
 	const char *rest = edit->path;
 	struct view_attr dir;
 	enum err e;
@@ -156,6 +155,8 @@ static enum err follow_path(struct edit *edit)
 	assert(rest[0] == '/');
 	edit->entry.id = INODE_ROOT;
 	host_lock(edit->host);
+	struct node *n = host_node(edit->host);
+
 	do {
 		rest++;
 		edit->at =

@@ -116,14 +116,13 @@ static enum err add_directory(struct deletion *d, struct node *n, struct inode_i
 
 static enum err list_tree(struct deletion *d)
 {
-	struct node *n = host_node(d->edit.host);
-
 	if (d->edit.holds_ignored && !edit_holds_only_clutter(&d->edit))
 		return edit_refuse(d->edit.a, ERR_REFUSED,
 				   "it holds ignored files, which have no history");
 	if (!d->edit.exists)
 		return ERR_NOENT;
 	host_lock(d->edit.host);
+	struct node *n = host_node(d->edit.host);
 	enum err e = edit_check_entry(&d->edit, n);
 
 	if (!e) /* The check has looked the name up again. */
@@ -227,10 +226,11 @@ static enum exits on_delete(struct asked *a)
 
 static enum err check_put_back(struct edit *edit)
 {
-	struct node *n = host_node(edit->host);
 	enum err e;
 
 	host_lock(edit->host);
+	struct node *n = host_node(edit->host);
+
 	if (field_flag(edit->a->parameters, "protect_settings"))
 		e = edit_check_entry(edit, n);
 	else /* Like the command, the local page also restores a read-only file. */

@@ -89,7 +89,6 @@ void guard_add_status(struct folder *f, json_t *status)
 {
 	struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
 	const json_t *holders = json_object_get(status, "set_aside_by");
-	struct node *n = host_node(f->host);
 	struct alert alert;
 
 	if (!members)
@@ -98,6 +97,7 @@ void guard_add_status(struct folder *f, json_t *status)
 	json_t *list = json_array();
 
 	host_lock(f->host);
+	struct node *n = host_node(f->host);
 	const uint32_t count = node_members(n, members, MEMBERS_MAX);
 
 	for (uint32_t cursor = 0; node_guard_next_alert(n, &cursor, &alert);)

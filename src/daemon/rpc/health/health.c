@@ -155,12 +155,11 @@ static void add_policy(struct host *host, json_t *object)
 
 void health_add(struct daemon *d, struct folder *f, json_t *object)
 {
-	struct node *n = host_node(f->host);
-
 	add_store(f->host, object);
 	add_policy(f->host, object);
 	bucket_methods_add_facts(f->host, object);
 	host_lock(f->host);
+	struct node *n = host_node(f->host);
 	const bool read_only = node_role(n, &d->device.pub) >= ROLE_WRITER && !node_may_write(n);
 	const bool is_new = !node_knows(n, &d->device.pub);
 	const bool missing_key = node_lacks_key(n);

@@ -220,12 +220,13 @@ static bool must_repeat(const json_t *answer)
 static enum err make_plan(struct job *job, bool finds_sharers)
 {
 	struct host *h = job->folder->host;
-	struct node *n = host_node(h);
 	struct purge_plan_config config = {.path = job->path,
 					   .listing = bytes_text(SIDES_FILE),
 					   .finds_sharers = finds_sharers};
 
 	host_lock(h);
+	struct node *n = host_node(h);
+
 	job->tag = tag_of(n, job->path);
 	node_purge_put_lists(n, &job->earlier);
 	config.earlier = wr_view(&job->earlier);

@@ -233,12 +233,13 @@ static void note_locks(struct scan *s)
 {
 	struct unionfs *files =
 		folders_hold_files(s->daemon, loop_get(s->daemon->loop, s->folder->name));
-	struct node *n = host_node(s->folder->host);
 	auto_claims list = {0};
 
 	if (!files)
 		return;
 	host_lock(s->folder->host);
+	struct node *n = host_node(s->folder->host);
+
 	(void)!claims_load(n, &list); /* status reports an index that cannot be read */
 	for (uint32_t i = 0; i < list.count; i++) {
 		const struct claim *c = &list.at[i];
