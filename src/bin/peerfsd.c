@@ -508,13 +508,22 @@ static void confine(const struct daemon *d)
 	       calls ? "yes" : "no");
 }
 
+/* The first client may ask to stop.  The mutex delays that until s->ctl is set. */
+static enum err listen_on(struct serving *s, int kept, const struct ctl_ops *ops)
+{
+	(void)pthread_mutex_lock(&s->mutex);
+	const enum err e = ctl_serve_kept(s->d.paths.socket, kept, ops, &s->ctl);
+
+	(void)pthread_mutex_unlock(&s->mutex);
+	return e;
+}
+
 /* On a full XFS, a new socket needs space from a store's reserve. */
 static enum err serve_socket(struct serving *s, const struct ctl_ops *ops)
 {
 	const char *kept = getenv(KEPT_SOCKET);
 	const long fd = kept ? strtol(kept, NULL, 10) : -1;
-	enum err e = ctl_serve_kept(s->d.paths.socket, fd > 0 && fd <= INT_MAX ? (int)fd : -1, ops,
-				    &s->ctl);
+	enum err e = listen_on(s, fd > 0 && fd <= INT_MAX ? (int)fd : -1, ops);
 	struct folder *f;
 
 	for (uint32_t i = 0; e == ERR_NOSPC && (f = loop_at(s->d.loop, i)); i++) {
@@ -522,7 +531,7 @@ static enum err serve_socket(struct serving *s, const struct ctl_ops *ops)
 
 		files_reserve_begin(files);
 		while (e == ERR_NOSPC && files_reserve_release(files))
-			e = ctl_serve(s->d.paths.socket, ops, &s->ctl);
+			e = listen_on(s, -1, ops);
 		files_reserve_end(files);
 		loop_put(s->d.loop, f);
 	}
