@@ -8,10 +8,12 @@
 #include "cli/mounts/service.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
+#include "mount/abandon.h"
 #include "os/field.h"
 #include <stdlib.h>
 
-/* Return a new object with the mount point of each mounted folder, by name. */
+/* Return a new object with the mount point of each mounted folder, by name.  The mount table must
+ * agree, because the daemon learns of an unmount only after umount(2) has returned. */
 static json_t *list_mounts(const json_t *status)
 {
 	json_t *mounts = json_object(), *folder;
@@ -19,9 +21,10 @@ static json_t *list_mounts(const json_t *status)
 
 	json_array_foreach(json_object_get(status, "folders"), i, folder)
 	{
-		if (field_text(folder, "mount")[0])
-			field_set_text(mounts, field_text(folder, "name"),
-				       field_text(folder, "mount"));
+		const char *dir = field_text(folder, "mount");
+
+		if (dir[0] && mount_connection(dir))
+			field_set_text(mounts, field_text(folder, "name"), dir);
 	}
 	return mounts;
 }
@@ -78,12 +81,12 @@ static enum exits reopen(const struct paths *p, const json_t *before, const json
 	return EXIT_DONE;
 }
 
-/* Name each mount that the new daemon has not taken over.  Call it after reopen(). */
-static enum exits report_lost(const struct paths *p, const json_t *before, const json_t *after)
+/* Name each old mount that the new daemon has not taken over.  Call it after reopen(). */
+static enum exits report_lost(const struct paths *p, json_t *old, const json_t *before,
+			      const json_t *after)
 {
 	json_auto_t *status = client_status(p), *was_stopped = list_unopened(before);
-	json_auto_t *old = list_mounts(before), *kept = list_mounts(after);
-	json_auto_t *current = list_mounts(status);
+	json_auto_t *kept = list_mounts(after), *current = list_mounts(status);
 	enum exits x = EXIT_DONE;
 	const char *name;
 	json_t *dir;
@@ -115,7 +118,7 @@ static void start_hooks(const struct paths *p)
 
 enum exits restart_daemon(const struct paths *p)
 {
-	json_auto_t *before = client_status(p);
+	json_auto_t *before = client_status(p), *mounts = list_mounts(before);
 	enum exits x = client_restart(p);
 
 	if (x) /* The old daemon may have taken its own place. */
@@ -128,7 +131,7 @@ enum exits restart_daemon(const struct paths *p)
 		return x;
 	if (!x)
 		x = reopen(p, before, after);
-	const enum exits lost = report_lost(p, before, after);
+	const enum exits lost = report_lost(p, mounts, before, after);
 
 	if (after)
 		start_hooks(p);

@@ -45,14 +45,16 @@ def a_restart_names_each_mount_that_it_loses(make):
     other, unmounted = beside(a, "other"), beside(a, "unmounted")
     a.run("create", "other", other)
     a.run("create", "unmounted", unmounted)
-    a.run("umount", "unmounted")
-    eventually(lambda: not a.status("unmounted")["mount"])
+    inside = os.open(unmounted, os.O_PATH)  # This keeps the daemon from noticing the unmount.
+    a.run("umount", "--lazy", "unmounted")
+    assert a.status("unmounted")["mount"]
     break_library()
     a.run("daemon", "restart", code=3)
     for name, path in ("docs", a.dir), ("other", other):
         assert f'lost the mount of "{name}" on {path}' in a.error
         assert f"peerfs mount {name}" in a.error
     assert "unmounted" not in a.error
+    os.close(inside)
     os.unlink(a.environ["SHIM_NO_SESSION"])
     a.run("mount", "docs")
     assert read(a.path("file")) == b"text"
