@@ -10,13 +10,19 @@ SHIM = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "shim.so")
 NFS, SMB2, FAT, EXFAT = "6969", "fe534d42", "4d44", "2011bab0"
 
 
+def preload(device, library):
+    """Add a library to those that the device's next daemon loads first."""
+    assert os.path.exists(library), f"{library} is not built"
+    others = [path for path in device.environ.get("LD_PRELOAD", "").split() if path != library]
+    sanitizer = device.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
+    device.environ.update(LD_PRELOAD=" ".join([*others, library]), ASAN_OPTIONS=sanitizer)
+    return device
+
+
 def imitate(device, **switches):
     """Preload the shim into the device's next daemon."""
-    assert os.path.exists(SHIM), f"{SHIM} is not built"
-    sanitizer = device.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
-    device.environ.update({"SHIM_" + name.upper(): value for name, value in switches.items()},
-                          LD_PRELOAD=SHIM, ASAN_OPTIONS=sanitizer)
-    return device
+    device.environ.update({"SHIM_" + name.upper(): value for name, value in switches.items()})
+    return preload(device, SHIM)
 
 
 @contextlib.contextmanager

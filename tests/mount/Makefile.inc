@@ -54,7 +54,16 @@ tests_mount_shim_so_CFLAGS = -std=gnu11 -fPIC $(WARN_CFLAGS) $(FUSE_CFLAGS)
 tests_mount_shim_so_LDFLAGS = -shared
 tests_mount_shim_so_LDADD = -ldl
 
+# The same holds for the library that makes a daemon's disk and threads slow.
+check_PROGRAMS += tests/mount/delay.so
+tests_mount_delay_so_SOURCES = tests/mount/delay.c
+tests_mount_delay_so_CPPFLAGS = -D_FILE_OFFSET_BITS=64 -U_FORTIFY_SOURCE
+tests_mount_delay_so_CFLAGS = -std=gnu11 -fPIC $(WARN_CFLAGS) $(FUSE_CFLAGS)
+tests_mount_delay_so_LDFLAGS = -shared
+tests_mount_delay_so_LDADD = -ldl
+
 # Everything that the Python tests run.
+mount-programs: tests/mount/delay.so
 mount-programs: peerfs $(sbin_PROGRAMS) data/peerfs@.service data/peerfs-helper.service \
 	data/peerfs-web@.service tests/mount/onenode tests/mount/s3_driver tests/mount/store_keys \
 	tests/mount/merge_index tests/mount/rogue tests/mount/shim.so bench/space/timeshift.so \

@@ -12,8 +12,6 @@
  * SHIM_NO_CUSTOM_IO  while this file exists, libfuse refuses custom I/O, as 3.18.3 does
  * SHIM_NO_SESSION    while this file exists, libfuse refuses to start a session
  * SHIM_SLOW_OPEN     a thread that serves an open is preempted whenever it releases a lock
- * SHIM_SLOW_WORKERS  so is each thread that serves no requests
- * SHIM_LATE_CLOSE    the daemon learns of each last close this many milliseconds late
  * SHIM_HOLD_NOTIFY   while this file exists, background invalidations of attributes wait
  * SHIM_HOLD_OPEN     while this file exists, the reply to an open with O_RDWR waits
  * SHIM_HOLD_READ     while this file exists, a background pread() of data with its path waits
@@ -156,7 +154,7 @@ int pthread_mutex_unlock(pthread_mutex_t *mutex)
 	if (!real)
 		real = dlsym(RTLD_NEXT, __func__);
 	const int result = real(mutex);
-	if (preempted || (!serves_requests && getenv("SHIM_SLOW_WORKERS")))
+	if (preempted)
 		usleep(1000); /* an injected delay */
 	return result;
 }
@@ -165,10 +163,7 @@ void fuse_session_process_buf(struct fuse_session *session, const struct fuse_bu
 {
 	void (*real)(struct fuse_session *, const struct fuse_buf *) = dlsym(RTLD_NEXT, __func__);
 	const struct fuse_in_header *header = buf->mem;
-	const char *late_ms = getenv("SHIM_LATE_CLOSE");
 
-	if (late_ms && header->opcode == FUSE_RELEASE)
-		usleep((useconds_t)strtoul(late_ms, NULL, 10) * 1000); /* an injected delay */
 	serves_requests = true;
 	preempted = header->opcode == FUSE_OPEN && getenv("SHIM_SLOW_OPEN");
 	if (header->opcode != OPCODE_STATX || !getenv("SHIM_DROP_STATX"))

@@ -12,8 +12,8 @@ import zipfile
 import pytest
 
 from daemons import restart, sync
+from delays import slow_down
 from devices import PATIENCE, eventually, freeze, helper, pair, read, skip, write
-from shims import imitate
 
 pytestmark = pytest.mark.devices
 MIB = 1 << 20
@@ -117,7 +117,7 @@ def work_that_needs_no_bytes_goes_on(make, is_busy):
     """On a busy computer, a copy is not a version yet when it is copied again."""
     desk, laptop, files = away(make)
     if is_busy:
-        restart(imitate(laptop, slow_workers="1"))
+        restart(slow_down(laptop, workers_ms=1))
     first, second = NAMES
     write(laptop.home + "/" + second, b"newer")
     assert shell(laptop, f'rsync "$1/{second}" . && cp {first} copy && mv {first} moved && '

@@ -10,6 +10,7 @@ import time
 
 import pytest
 
+from delays import slow_down
 from devices import PATIENCE, eventually, helper, read, same, write
 from git_workload import apart, git
 from shims import imitate, slow_save
@@ -24,7 +25,7 @@ pytestmark = pytest.mark.slow(3)
 def late_pair(make):
     """Return two devices.  The first learns late of closes."""
     a, b = make("alpha"), make("beta")
-    imitate(a, late_close="300", hold_read=a.home + "/data/hold")
+    slow_down(imitate(a, hold_read=a.home + "/data/hold"), close_ms=300)
     a.create()
     b.join(a.invite())
     return a, b
@@ -67,7 +68,6 @@ def a_side_is_kept(make):
 
 
 def a_slow_save_is_awaited(make):
-    """It lasts longer than the two seconds after which an open file is refused."""
     a, _ = conflict(make)
     with slow_save(a, "d/video") as video:
         resolve = start_waiting(a, 4, "resolve", a.path("d"), "--whole", "--keep", "mine")
