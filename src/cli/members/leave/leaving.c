@@ -51,7 +51,11 @@ static enum exits unmount(const char *folder, bool lazy)
 	if (x)
 		return x;
 	(void)json_unpack(answer, "{s:s}", "mount", &dir);
-	if (dir[0] && mount_detach(dir, lazy, why, sizeof(why)))
+	const enum err e = dir[0] ? mount_detach(dir, lazy, why, sizeof(why)) : ERR_OK;
+
+	if (e == ERR_INVAL && !lazy) /* It is unmounted, but the kernel has not told the daemon. */
+		x = client_once(false, "end_mount", json_pack("{s:s}", "name", folder), NULL);
+	else if (e && e != ERR_INVAL)
 		x = client_fail(EXIT_FAILED, "%s", why);
 	json_decref(answer);
 	return x;
