@@ -107,6 +107,8 @@ void folders_waiting_reads(struct daemon *d, struct folder *f, struct caller_rea
 /* mount_why() of a path behind the mount point.  ERR_NOENT: f is not mounted; ERR_NOMEM. */
 enum err folders_why(struct daemon *d, struct folder *f, const char *rest,
 		     struct mount_why *ret) MUST_USE;
+/* Call mount_await_closes(), if the folder is mounted. */
+void folders_await_closes(struct daemon *d, struct folder *f);
 /* Wait until programs on the mounts see what a request has changed: mount_wait_told(). */
 void folders_wait_told(struct daemon *d);
 /* Says why no folder of that name is open. */

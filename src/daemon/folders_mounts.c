@@ -377,6 +377,17 @@ static bool lock_unless_leaving(struct daemon *d, const struct folder *f)
 	return false;
 }
 
+void folders_await_closes(struct daemon *d, struct folder *f)
+{
+	if (!lock_unless_leaving(d, f))
+		return;
+	struct mount *mount = mount_of(d, f);
+
+	if (mount)
+		mount_await_closes(mount);
+	(void)pthread_mutex_unlock(&d->mutex);
+}
+
 enum err folders_why(struct daemon *d, struct folder *f, const char *rest, struct mount_why *ret)
 {
 	struct wr path = {0};

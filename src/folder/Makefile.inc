@@ -17,6 +17,7 @@ libsys_a_SOURCES += \
 	src/folder/hostreceipts.c src/folder/hostreceipts.h \
 	src/folder/hostseed.c src/folder/hostseed.h \
 	src/folder/hostseek.c src/folder/hostseek.h \
+	src/folder/hostsaves.c src/folder/hostsaves.h \
 	src/folder/hostsleep.c src/folder/hostsleep.h \
 	src/folder/hostspace.c src/folder/hostspace.h \
 	src/folder/hoststep.c \

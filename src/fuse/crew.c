@@ -36,6 +36,7 @@
  */
 #include "fuse/crew.h"
 #include "fuse/busypoll.h"
+#include "fuse/past/pastnodes.h"
 #include "os/clock.h"
 #include "os/thread.h"
 #include "store/suspect.h"
@@ -54,6 +55,8 @@
 #define LONG_READ 16384
 #define LONG_WRITE 65536
 #define BUFFER_READY 65536
+#define QUEUE_MAX 1024 /* requests that may be ahead of a RELEASE */
+#define DRAIN_USEC 200
 #define CALL SIGUSR1
 #define CALL_MS 1 /* once more, to whoever was called just before it began to read */
 
@@ -76,6 +79,7 @@ struct crew {
 	pthread_t watch;
 	unsigned running, waiting;
 	uint64_t taken; /* requests */
+	uint64_t ran_dry; /* reads that have found no request */
 	uint64_t closes_taken, closes_done; /* RELEASE requests of files open for writing */
 	uint32_t asker, in_a_row; /* the thread that asked last, and how often; up to COMPANY */
 	bool watching, resting; /* the watch runs; it sleeps until a request comes */
@@ -113,11 +117,11 @@ static bool closes_written_file(const struct fuse_in_header *h)
 	return h->opcode == FUSE_RELEASE && (in->flags & O_ACCMODE) != O_RDONLY;
 }
 
-/* Return true for the frequent requests that make no change. */
+/* Return true for the frequent requests that make no change, and fix no instant of the past. */
 static bool only_reads(const struct fuse_in_header *h)
 {
-	return h->opcode == FUSE_READ || h->opcode == FUSE_LOOKUP || h->opcode == FUSE_GETATTR ||
-	       h->opcode == FUSE_INTERRUPT;
+	return h->opcode == FUSE_READ || h->opcode == FUSE_GETATTR || h->opcode == FUSE_INTERRUPT ||
+	       (h->opcode == FUSE_LOOKUP && h->nodeid != PASTNODES_AT);
 }
 
 static bool more_are_there(void *crew)
@@ -157,6 +161,7 @@ static bool took(struct hand *h, const struct fuse_in_header *in, bool *alone)
 	h->waits = false;
 	bool none = --c->waiting == 0;
 	c->taken++;
+	c->ran_dry += !in;
 	h->after = in && c->closes_done < c->closes_taken && !only_reads(in) ? c->closes_taken : 0;
 	c->closes_taken += in && closes_written_file(in);
 	if (asker) {
@@ -354,6 +359,28 @@ static void call_in(struct crew *c)
 				pthread_kill(c->hand[k].thread, CALL);
 		(void)watch_for(c, CALL_MS);
 	}
+	pthread_mutex_unlock(&c->lock);
+}
+
+/* The kernel's queue is first in, first out, and a read is interrupted only if it is empty.  The
+ * first such read may have ended before this call, so it takes two. */
+void crew_await_closes(struct crew *c)
+{
+	pthread_mutex_lock(&c->lock);
+	const uint64_t dry = c->ran_dry + 2, enough = c->taken + QUEUE_MAX;
+
+	while (c->ran_dry < dry && c->taken < enough && !c->ended && !c->stopping &&
+	       c->c.has_writers(c->c.arg)) {
+		for (unsigned k = 0; k < THREADS; k++)
+			if (c->hand[k].waits) /* I2 */
+				pthread_kill(c->hand[k].thread, CALL);
+		pthread_mutex_unlock(&c->lock);
+		clock_sleep_until(clock_usec() +
+				  DRAIN_USEC); /* a signal can come before the read */
+		pthread_mutex_lock(&c->lock);
+	}
+	for (const uint64_t closes = c->closes_taken; c->closes_done < closes;)
+		pthread_cond_wait(&c->closed, &c->lock);
 	pthread_mutex_unlock(&c->lock);
 }
 

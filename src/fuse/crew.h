@@ -22,4 +22,7 @@ enum err crew_start(const struct crew_config *c, struct crew **ret) MUST_USE;
 /* Let requests in hand be answered, take no more, join all threads, free.  Accepts NULL. */
 void crew_stop(struct crew *c);
 
+/* Wait until each close() that has returned by now is carried out.  Not for a request's thread. */
+void crew_await_closes(struct crew *c);
+
 #endif

@@ -313,6 +313,11 @@ void mount_wait_told(struct mount *m)
 	notify_wait(m->notify);
 }
 
+void mount_await_closes(struct mount *m)
+{
+	crew_await_closes(m->crew);
+}
+
 static void on_ended(void *arg)
 {
 	struct mount *m = arg;

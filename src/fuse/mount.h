@@ -43,6 +43,7 @@ enum err mount_serve(struct host *h, int take_fd, const char *dir, const struct 
 enum err mount_reopen(void *ledger, struct node *n) MUST_USE;
 /* Wait, for NOTIFY_WAIT_MS at most, until programs see what the daemon has changed by now. */
 void mount_wait_told(struct mount *m);
+void mount_await_closes(struct mount *m); /* see crew_await_closes() */
 const char *mount_dir(const struct mount *m);
 struct mount_why {
 	bool exists;

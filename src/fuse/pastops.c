@@ -8,6 +8,7 @@
 #include "fuse/pastops.h"
 #include "base/escape.h"
 #include "codec/hlc.h"
+#include "folder/hostsaves.h"
 #include "fuse/answer.h"
 #include "fuse/attrs.h"
 #include "fuse/callers.h"
@@ -15,12 +16,14 @@
 #include "fuse/entries.h"
 #include "fuse/pastopen.h"
 #include "os/clock.h"
+#include "os/machine.h"
 #include "os/report.h"
 #include "os/when.h"
 #include <fcntl.h>
 #include <inttypes.h>
 
 #define CACHE_SECONDS 1.0
+#define SAVE_WAIT_USEC 20000000 /* an unmount or a restart waits for the request */
 #define WEEK_MS (INT64_C(7) * 24 * 3600 * 1000)
 #define TIME_XATTR "user.peerfs.time"
 
@@ -228,7 +231,7 @@ static void lookup_time(fuse_req_t req, const char *name)
 		refuse_time(req, name, ERR_NOENT, when_refusal(name, now_ms));
 		return;
 	}
-	const bool is_fixed = is_fixed_time(name, time_ms, now_ms);
+	const bool is_fixed = is_fixed_time(name, time_ms, now_ms), is_now = time_ms >= now_ms;
 
 	if (!is_fixed) {
 		const int64_t folder_ms = host_wall_ms(m->host);
@@ -245,6 +248,7 @@ static void lookup_time(fuse_req_t req, const char *name)
 	}
 	const enum err e = pasttree_root(&m->past.tree, bytes_text(name), time_ms, &root);
 
+	root.is_now = is_now;
 	pasttimes_use(m->past.times, time_ms, 0, clock_usec()); /* the search may have been long */
 	if (e == ERR_NODATA)
 		refuse_time(req, name, e,
@@ -254,6 +258,46 @@ static void lookup_time(fuse_req_t req, const char *name)
 		answer_error(req, e);
 	else
 		reply_entry(req, &root, is_fixed ? CACHE_SECONDS : 0);
+}
+
+struct lookup_limit {
+	fuse_req_t req;
+	uint64_t deadline_usec;
+};
+
+static bool may_wait(void *arg, const struct pending_save *save)
+{
+	const struct lookup_limit *w = arg;
+
+	(void)save;
+	return clock_usec() < w->deadline_usec && !machine_is_suspending() &&
+	       !fuse_req_interrupted(w->req);
+}
+
+/* Look a name up.  If it is a file that was saved by that time, wait until the save is a version.
+ */
+static enum err lookup_saved(fuse_req_t req, const struct pastnode *dir, struct bytes name,
+			     struct pastnode *ret)
+{
+	const struct mount *m = fuse_req_userdata(req);
+	const enum err e = pasttree_lookup(&m->past.tree, dir, name, ret);
+
+	if (e || ret->type != TYPE_FILE)
+		return e;
+	struct lookup_limit limit = {req, clock_usec() + SAVE_WAIT_USEC};
+	struct hostsaves_wait wait = {
+		{.inode = ret->inode, .until_ms = hlc_ms(dir->moment)}, may_wait, &limit};
+	const struct pending_save save = hostsaves_await(m->host, &wait);
+	char safe[NAME_BYTES_MAX + 1];
+
+	if (save.state == SAVE_NONE) /* It may have become a version since the first lookup. */
+		return pasttree_lookup(&m->past.tree, dir, name, ret);
+	(void)escape_text(name, safe, sizeof(safe));
+	report(REPORT_INFO,
+	       "cannot open %s in %s/" VIRTUAL_TOP "/" VIRTUAL_AT
+	       ": its last save is not stored yet. Run: peerfs status",
+	       safe, m->dir);
+	return fail(save.error);
 }
 
 static void lookup(fuse_req_t req, const struct pastnode *dir, const char *name)
@@ -277,7 +321,7 @@ static void lookup(fuse_req_t req, const struct pastnode *dir, const char *name)
 		e = strcmp(name, VIRTUAL_AT) == 0 && get_node(m, PASTNODES_AT, &node) ? ERR_OK
 										      : ERR_NOENT;
 	} else {
-		e = pasttree_lookup(&m->past.tree, dir, bytes, &node);
+		e = lookup_saved(req, dir, bytes, &node);
 	}
 	if (e)
 		answer_error(req, e);

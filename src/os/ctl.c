@@ -239,17 +239,30 @@ enum err ctl_receive(struct ctl *c, int timeout_ms, json_t **ret)
 	return ERR_OK;
 }
 
-enum err ctl_request(struct ctl *c, const char *method, json_t *take_parameters, int pass)
+static enum err send_request(struct ctl *c, const char *method, json_t *take_parameters, int pass,
+			     bool wants_progress)
 {
 	json_t *m = json_pack("{s:s, s:o}", "method", method, "parameters",
 			      take_parameters ? take_parameters : json_object());
 
 	if (!m)
 		return fail(ERR_NOMEM);
+	if (wants_progress)
+		(void)json_object_set_new(m, "more", json_true());
 	enum err e = ctl_send(c, m, pass);
 
 	json_decref(m);
 	return e;
+}
+
+enum err ctl_request(struct ctl *c, const char *method, json_t *take_parameters, int pass)
+{
+	return send_request(c, method, take_parameters, pass, false);
+}
+
+enum err ctl_request_progress(struct ctl *c, const char *method, json_t *take_parameters, int pass)
+{
+	return send_request(c, method, take_parameters, pass, true);
 }
 
 json_t *ctl_bytes(struct bytes data)
@@ -309,6 +322,21 @@ static bool client_ours(int fd)
 	return who.uid == geteuid() || who.uid == 0;
 }
 
+void ctl_send_progress(struct ctl *client, json_t *take_parameters)
+{
+	json_auto_t *message =
+		json_pack("{s:b, s:o}", "continues", true, "parameters", take_parameters);
+	struct pollfd p = {.fd = client->fd, .events = POLLOUT};
+
+	if (client->wants_progress && poll(&p, 1, 0) == 1 && p.revents == POLLOUT)
+		(void)!ctl_send(client, message, -1);
+}
+
+bool ctl_has_hung_up(const struct ctl *client)
+{
+	return poll(&(struct pollfd){.fd = client->fd}, 1, 0) == 1;
+}
+
 static enum err client_answer(struct client *k, json_t *request)
 {
 	const char *method = json_string_value(json_object_get(request, "method"));
@@ -320,7 +348,8 @@ static enum err client_answer(struct client *k, json_t *request)
 	if (k->s->ops.stream && k->s->ops.stream(k->s->ops.arg, method, parameters, &k->c))
 		return ERR_CLOSED;
 	k->c.passed = -1;
-	json_t *answer = k->s->ops.answer(k->s->ops.arg, method, parameters, passed);
+	k->c.wants_progress = json_is_true(json_object_get(request, "more"));
+	json_t *answer = k->s->ops.answer(k->s->ops.arg, method, parameters, passed, &k->c);
 
 	if (!answer)
 		return fail(ERR_NOMEM);

@@ -5,6 +5,8 @@
  * A request is {"method": NAME, "parameters": {...}}; its answer {"parameters": {...}} or
  * {"error": NAME, "parameters": {"exit": NUMBER, "text": TEXT}}.  Only the user who runs the
  * daemon (and root) may speak; a descriptor travels with the message by SCM_RIGHTS.
+ *
+ * If a request has "more": true, messages with "continues": true may precede its answer.
  */
 #ifndef CTL_H
 #define CTL_H
@@ -25,6 +27,7 @@ struct ctl {
 	size_t len, room;
 	int passed; /* a descriptor that came, or -1 */
 	bool is_server;
+	bool wants_progress; /* on the server's side: the current request has "more" */
 };
 /* ERR_CLOSED: nobody listens there. */
 enum err ctl_connect(const char *path, struct ctl *ret) MUST_USE;
@@ -43,6 +46,9 @@ enum err ctl_send_all(struct ctl *c, struct bytes batch) MUST_USE;
 enum err ctl_receive(struct ctl *c, int timeout_ms, json_t **ret) MUST_USE;
 /* Send a request.  ctl_receive() returns its answer. */
 enum err ctl_request(struct ctl *c, const char *method, json_t *take_parameters, int pass) MUST_USE;
+/* Do the same, and let the server report its progress before it answers. */
+enum err ctl_request_progress(struct ctl *c, const char *method, json_t *take_parameters,
+			      int pass) MUST_USE;
 /* Send a request and wait for its answer. */
 enum err ctl_ask(struct ctl *c, const char *method, json_t *take_parameters, int pass,
 		 json_t **ret) MUST_USE;
@@ -57,12 +63,18 @@ struct ctl_ops {
 	void *arg;
 	/* The answer to a request; fd: passed along (taken), or -1.  The server sends it and frees
 	 * it.  On a thread of the client. */
-	json_t *(*answer)(void *arg, const char *method, json_t *parameters, int take_fd);
+	json_t *(*answer)(void *arg, const char *method, json_t *parameters, int take_fd,
+			  struct ctl *client);
 	/* Serve a method that sends any number of messages, and return true; the connection is then
 	 * closed.  Return false for other methods.  It must end when c->fd becomes readable.  This
 	 * may be NULL. */
 	bool (*stream)(void *arg, const char *method, const json_t *parameters, struct ctl *c);
 };
+/* From answer(): report progress if the client wants that.  It is dropped unless the client reads.
+ */
+void ctl_send_progress(struct ctl *client, json_t *take_parameters);
+/* Return true if a client can no longer receive an answer. */
+bool ctl_has_hung_up(const struct ctl *client);
 /* ERR_BUSY: somebody listens there. */
 enum err ctl_serve(const char *path, const struct ctl_ops *ops, struct ctl_server **ret) MUST_USE;
 /* Make the socket outlive ctl_stop() and an exec.  Returns its descriptor, or -1. */

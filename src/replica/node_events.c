@@ -13,6 +13,7 @@
  * event on to one or more modules.
  */
 #include "replica/node_events.h"
+#include "replica/content/appends.h"
 #include "replica/content/flushed.h"
 #include "replica/content/follow.h"
 #include "replica/content/waiting_drafts.h"
@@ -112,6 +113,13 @@ static enum err on_cut(struct node *n, struct event *ev)
 {
 	(void)ev;
 	return node_publish_all(n);
+}
+
+static enum err on_flush_appends(struct node *n, struct event *ev)
+{
+	(void)ev;
+	appends_flush(n->appends, n->now);
+	return ERR_OK;
 }
 
 static enum err on_history(struct node *n, struct event *ev)
@@ -378,6 +386,7 @@ static const struct event_type types[] = {
 	/* requests of the daemon */
 	[EV_START] = {on_start, .room = ROOM_COMMIT},
 	[EV_CUT] = {on_cut, .room = ROOM_COMMIT},
+	[EV_FLUSH_APPENDS] = {on_flush_appends, .room = NEVER_WRITES},
 	[EV_REMIND] = {on_remind, .room = NEVER_WRITES},
 	[EV_INVITE] = {node_people_on_invite, .room = ROOM_ROSTER},
 	[EV_ADMIT] = {node_net_on_admit, .room = ROOM_ROSTER},

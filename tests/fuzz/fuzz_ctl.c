@@ -135,7 +135,7 @@ static void tidy(void)
 		json_t *ask = json_pack("{s:s, s:b}", "name", f->name, "force", true);
 
 		loop_put(d.loop, f);
-		json_decref(serve_answer(&d, "leave", ask, -1));
+		json_decref(serve_answer(&d, "leave", ask, -1, NULL));
 		json_decref(ask);
 	}
 	make_folder();
@@ -162,7 +162,7 @@ static void answer(json_t *request)
 	if (!method || strcmp(method, "mount") == 0) /* it would wait for the kernel for ever */
 		return;
 	json_t *a = serve_answer(&d, method, json_object_get(request, "parameters"),
-				 open("/dev/null", O_WRONLY | O_CLOEXEC));
+				 open("/dev/null", O_WRONLY | O_CLOEXEC), NULL);
 
 	assert(json_is_object(json_object_get(a, "parameters")));
 	if (json_object_get(a, "error")) {

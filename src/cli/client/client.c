@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "cli/client/locate.h"
+#include "cli/client/pending.h"
 #include "cli/term/output.h"
 #include "mount/letgo.h"
 #include "os/caller.h"
@@ -374,11 +375,23 @@ static void warn_skipped(const json_t *answer)
 	warned |= skipped != NULL;
 }
 
+/* Warn about a save that an answer lacks, once even if the command asks repeatedly. */
+static void warn_unstored(json_t *answer)
+{
+	static bool warned;
+	const char *text = field_text(answer, "unstored");
+
+	if (text[0] && !warned)
+		output_warn("%s", text);
+	warned |= text[0] != 0;
+	(void)json_object_del(answer, "unstored");
+}
+
 enum exits client_ask(struct ctl *c, const char *method, json_t *take_parameters, int fd,
 		      json_t **ret)
 {
 	json_t *answer = NULL;
-	const enum err e = ctl_ask(c, method, take_parameters, fd, &answer);
+	const enum err e = pending_ask(c, method, take_parameters, fd, &answer);
 
 	return client_result(e, answer, ret);
 }
@@ -402,6 +415,7 @@ enum exits client_result(enum err e, json_t *answer, json_t **ret)
 		return x;
 	}
 	warn_skipped(parameters);
+	warn_unstored(parameters);
 	if (ret)
 		*ret = json_incref(parameters);
 	json_decref(answer);

@@ -478,13 +478,15 @@ static void report_fragments(const json_t *answer, bool outside)
 			format_count(unfinished, "restored file was", "restored files were").text);
 }
 
-static enum exits run_restore(struct ctl *c, const char *path, const char *to, json_int_t at)
+static enum exits run_restore(struct ctl *c, const char *path, const char *to, json_int_t at,
+			      bool is_now)
 {
 	struct progress bar = progress_start("Restoring");
 	json_t *p = client_path(json_object(), "path", path), *answer;
 
 	if (at)
 		field_set_signed(p, "at", at);
+	field_set_flag(p, "now", is_now);
 	if (to)
 		(void)client_path(p, "to", to);
 	enum exits x = ask_restore(c, p, &bar, &answer);
@@ -559,7 +561,8 @@ enum exits undo_restore(const char *path, const char *at, const char *to)
 	char *from = connect_at(path, &c, &x);
 
 	if (from) {
-		x = run_restore(&c, from, dir, ms ? (json_int_t)hlc_last_of_ms(ms) : 0);
+		x = run_restore(&c, from, dir, ms ? (json_int_t)hlc_last_of_ms(ms) : 0,
+				ms == now_ms);
 		ctl_close(&c);
 	}
 	free(from);

@@ -11,6 +11,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/rule_status.c src/daemon/rpc/rule_status.h \
 	src/daemon/rpc/checkpoint_status.c src/daemon/rpc/checkpoint_status.h \
 	src/daemon/rpc/dht_status.c src/daemon/rpc/dht_status.h \
+	src/daemon/rpc/save_wait.c src/daemon/rpc/save_wait.h \
 	src/daemon/rpc/tell.c src/daemon/rpc/tell.h \
 	src/daemon/rpc/file_load.c src/daemon/rpc/file_load.h \
 	src/daemon/rpc/entry_stamp.h \

@@ -10,10 +10,17 @@
 #define METHOD_H
 
 #include "daemon/folders_impl.h"
+#include "os/ctl.h"
 #include "os/field.h"
+
+struct unstored { /* a save that is no version yet */
+	enum err error; /* the cause; ERR_OK if there is no such save */
+	char text[NAME_BYTES_MAX + 128]; /* names the file, the cause and the remedy */
+};
 
 struct asked {
 	struct daemon *d;
+	struct ctl *client; /* or NULL */
 	const char *method;
 	json_t *parameters;
 	int fd; /* passed along, or -1 */
@@ -22,6 +29,7 @@ struct asked {
 	const char *rest; /* the part of the path after the mount point or the folder's name */
 	json_t *result; /* sent on EXIT_DONE, and always freed; NULL: {} */
 	struct folders_say say; /* the message of a failure */
+	struct unstored unstored; /* set by save_wait_for() */
 	bool changes_tree; /* set it to delay the answer until the mounts show the change */
 	char *bytes[3]; /* paths that are not UTF-8 */
 	size_t bytes_count;

@@ -34,6 +34,7 @@ struct pastnode {
 	struct inode_id file; /* has the version; it differs for a conflict copy */
 	struct dot version; /* zeros for an entry without contents */
 	enum inode_type type;
+	bool is_now; /* that time was the present when it was looked up */
 	bool has_owner;
 	uint32_t mode, uid, gid, rdev;
 	uint64_t size, blocks;

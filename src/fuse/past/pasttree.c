@@ -6,6 +6,7 @@
 #include "folder/hosthistory.h"
 #include "os/clock.h"
 #include "os/when.h"
+#include "replica/tree/times.h"
 #include "replica/tree/view/thin.h"
 #include <time.h>
 
@@ -60,11 +61,25 @@ static enum err find_dir_mtime(const struct pasttree *t, struct pastnode *dir)
 	return e;
 }
 
+/*
+ * Return the moment whose version a file shows.  A save that queued behind another is dated when it
+ * was committed, so it may be missing from the time just after it.  Its ctime is not late, so "now"
+ * shows the latest version of a file that has not changed since.
+ */
+static uint64_t moment_of_version(const struct view_attr *attr, const struct pastnode *file)
+{
+	const int64_t changed_ms = attr->ctime_ns / 1000000;
+
+	if (!file->is_now || changed_ms > hlc_ms(file->moment))
+		return file->moment;
+	return MAX(file->moment, hlc_last_of_ms(MAX(changed_ms, 0) + TIMES_TOLERANCE_MS));
+}
+
 static enum err find_version(struct view *v, const struct view_attr *attr, struct pastnode *file)
 {
 	struct past_version version = {0};
 	struct manifest manifest = {0};
-	const enum err e = past_version(v, file->inode, file->moment, &version);
+	const enum err e = past_version(v, file->inode, moment_of_version(attr, file), &version);
 
 	if (e && e != ERR_NOENT) /* a file is empty until its first version */
 		return e;
@@ -151,6 +166,7 @@ enum err pasttree_lookup(const struct pasttree *t, const struct pastnode *dir, s
 					 .parent_ino = dir->ino,
 					 .asked_ms = dir->asked_ms,
 					 .moment = dir->moment,
+					 .is_now = dir->is_now,
 					 .inode = entry.inode,
 					 .dir = entry.dir};
 		e = describe(t, ret);

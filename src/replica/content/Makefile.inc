@@ -25,6 +25,7 @@ libcore_a_SOURCES += \
 	src/replica/content/loads.c src/replica/content/loads.h \
 	src/replica/content/overtaken.c src/replica/content/overtaken.h \
 	src/replica/content/pattern.c src/replica/content/pattern.h \
+	src/replica/content/pending_saves.c src/replica/content/pending_saves.h \
 	src/replica/content/protection.c src/replica/content/protection.h \
 	src/replica/content/quiet.h \
 	src/replica/content/reads.c src/replica/content/reads.h \

@@ -73,6 +73,12 @@ static void begin_flush(struct appends *a, uint64_t now)
 	a->flushing = true;
 }
 
+void appends_flush(struct appends *a, uint64_t now)
+{
+	if (a->delayed)
+		begin_flush(a, now);
+}
+
 void appends_closing(struct appends *a, struct content *c, const struct step *s,
 		     const struct event *ev)
 {

@@ -47,6 +47,9 @@ struct appends { /* a zeroed struct is valid */
 void appends_closing(struct appends *a, struct content *c, const struct step *s,
 		     const struct event *ev);
 
+/* Let appends_tick() commit the delayed drafts as soon as it can. */
+void appends_flush(struct appends *a, uint64_t now);
+
 /* Return when appends_tick() has work, or UINT64_MAX. */
 uint64_t appends_deadline(const struct appends *a, struct content *c);
 enum err appends_tick(struct appends *a, struct content *c, struct step *s) MUST_USE;

@@ -164,6 +164,7 @@ enum event_kind {
 	/* from the owner */
 	EV_START, /* once, after replay: opens an incarnation when needed, cuts what a crash left */
 	EV_CUT, /* cut everything now (clean stop, wait) */
+	EV_FLUSH_APPENDS, /* commit the drafts that content/appends.h delays: a command waits */
 	EV_REMIND, /* send each peer a message, so that it soon notices the loss of this device */
 	EV_INVITE, /* invite: remember a token */
 	EV_ADMIT, /* member: change a role, remove, retire (roster records by this device) */

@@ -5,7 +5,6 @@
 
 #include "daemon/rpc/method.h"
 
-#define EDIT_WRITTEN_WAIT ((struct eventcount_limits){.timeout_ms = 5000, .rest_ms = 20})
 #define EDIT_WRITTEN "a file is still being written. Try again later."
 
 struct edit { /* a name that a request changes */
@@ -43,6 +42,12 @@ enum err edit_make_parents(struct edit *edit) MUST_USE;
 /* Step an EV_MAKE that has a name and a type.  The other attributes come from the directory and the
  * request's "umask", or from the existing file if it is to be replaced. */
 enum err edit_make(struct edit *edit, struct event *ev, bool replaces) MUST_USE;
+
+/* Return why a file is no version although the request has waited for earlier saves. */
+static inline const char *edit_why_written(const struct asked *a)
+{
+	return a->unstored.error ? a->unstored.text : EDIT_WRITTEN;
+}
 
 /* Note the reason for a failure, and return e. */
 enum err edit_refuse(struct asked *a, enum err e, const char *reason);

@@ -11,6 +11,7 @@
 #include "daemon/rpc/edit/edit.h"
 #include "daemon/rpc/entry_stamp.h"
 #include "daemon/rpc/history/plan_runner.h"
+#include "daemon/rpc/save_wait.h"
 #include "folder/hostspace.h"
 #include "fuse/union/unionfs.h"
 #include "replica/tree/view/trash.h"
@@ -270,10 +271,8 @@ static enum err keep_both(const struct upload *u)
 }
 
 /* A replaced file reaches the history only once its writes are a version. */
-static bool is_saved(void *arg)
+static bool is_saved(const struct edit *edit)
 {
-	const struct edit *edit = arg;
-
 	host_lock(edit->host);
 	const bool is_written = node_is_written(host_node(edit->host), edit->entry.id);
 
@@ -294,8 +293,12 @@ static enum err give_name(struct upload *u)
 		return keep_both(u);
 	if (u->if_taken == TAKEN_FAIL || !u->edit.exists) /* A link never replaces an entry. */
 		return link_as(u, &u->edit, at.name);
-	if (!host_wait(u->edit.host, EDIT_WRITTEN_WAIT, is_saved, &u->edit))
-		return edit_refuse(u->edit.a, ERR_STALE, EDIT_WRITTEN);
+	/* The file may have been saved again during the upload. */
+	if (save_wait_for(u->edit.a, u->edit.a->folder,
+			  (struct saves_query){.inode = u->edit.entry.id}))
+		return fail(ERR_CLOSED);
+	if (!is_saved(&u->edit))
+		return edit_refuse(u->edit.a, ERR_STALE, edit_why_written(u->edit.a));
 	enum err e = link_as(u, &u->edit, temporary);
 
 	if (e)

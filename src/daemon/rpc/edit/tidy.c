@@ -135,9 +135,8 @@ static enum err list_tree(struct deletion *d)
 }
 
 /* A file reaches the history only once its writes are a version. */
-static bool is_saved(void *deletion)
+static bool is_saved(const struct deletion *d)
 {
-	const struct deletion *d = deletion;
 	uint32_t i = 0;
 
 	host_lock(d->edit.host);
@@ -187,8 +186,8 @@ static enum err remove_tree(struct asked *a, struct deletion *d)
 		return edit_refuse(a, ERR_STALE, ENTRY_STAMP_CHANGED);
 	if (!bytes_prefix(bytes_text(field_text(a->result, "stamp")), shown))
 		return edit_refuse(a, ERR_STALE, ENTRY_STAMP_CHANGED);
-	if (!host_wait(d->edit.host, EDIT_WRITTEN_WAIT, is_saved, d))
-		return edit_refuse(a, ERR_STALE, EDIT_WRITTEN);
+	if (!is_saved(d))
+		return edit_refuse(a, ERR_STALE, edit_why_written(a));
 	if (d->edit.holds_ignored) /* Everything else that goes can be restored. */
 		e = edit_remove_clutter(&d->edit, d->items[0].id);
 	a->changes_tree = true;

@@ -67,22 +67,6 @@ static enum exits answer(struct asked *a, const struct merge_plan *plan, bool in
 	return installs ? EXIT_DONE : answer_texts(a, plan);
 }
 
-struct attempt {
-	struct host *host;
-	const struct merge_request *request;
-	struct merge_plan *plan; /* zeroed, or that of the previous attempt */
-};
-
-static bool try_merge(void *arg)
-{
-	const struct attempt *attempt = arg;
-
-	merge_plan_fini(attempt->plan);
-	merge_plan_begin(attempt->plan, attempt->request);
-	plan_runner_run(attempt->host, &attempt->plan->staged);
-	return attempt->plan->refusal != MERGE_BEING_WRITTEN;
-}
-
 /* Read the texts of the conflict copy at path, or store their merge.  See peerfs-control(5). */
 static enum exits on_merge(struct asked *a)
 {
@@ -101,8 +85,8 @@ static enum exits on_merge(struct asked *a)
 		parse_versions(versions, request.versions);
 		request.text = wr_view(&text);
 	}
-	plan_runner_retry_after_saves(a->folder->host, try_merge,
-				      &(struct attempt){a->folder->host, &request, &plan});
+	merge_plan_begin(&plan, &request);
+	plan_runner_run(a->folder->host, &plan.staged);
 	const enum exits x = answer(a, &plan, request.installs);
 
 	merge_plan_fini(&plan);

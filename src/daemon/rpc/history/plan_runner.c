@@ -7,9 +7,6 @@
 #define WRITE_BYTES (1u << 20)
 /* The wait for the next block of a fetch, and for a saved file to become a version. */
 #define STORE_WAIT ((struct eventcount_limits){.timeout_ms = 20000, .rest_ms = 20})
-/* The wait for the kernel to report a close.  A file that is really open is refused after it. */
-#define CLOSE_WAIT                                                                                 \
-	((struct eventcount_limits){.timeout_ms = 2000, .rest_ms = 20, .expensive = true})
 
 struct run {
 	struct host *host;
@@ -95,6 +92,8 @@ static bool try_step(void *arg)
 
 	run->event = (struct event){.kind = EV_TICK}; /* prepare() writes the real one */
 	run->result = host_step_if(run->host, &run->event, prepare, run);
+	if (run->result == ERR_AGAIN && host_lacks_space(run->host))
+		run->result = fail(ERR_NOSPC); /* The file will not become a version. */
 	return run->result != ERR_AGAIN;
 }
 
@@ -109,7 +108,7 @@ static enum err run_action(struct run *run, const struct plan_action *action)
 					 action->version.size_max, &run->list->data);
 	if (action->kind == PLAN_SAVE)
 		return save(run, action);
-	if (!host_wait(run->host, PLAN_RUNNER_WRITTEN_WAIT, try_step, run))
+	if (!host_wait(run->host, PLAN_RUNNER_OPEN_WAIT, try_step, run))
 		return fail(ERR_BUSY);
 	return run->result;
 }
@@ -144,37 +143,6 @@ void plan_runner_run(struct host *h, struct staged_plan *plan)
 {
 	while (plan_runner_step(h, plan))
 		continue;
-}
-
-struct closed_files {
-	struct host *host;
-	int64_t until_ms; /* later saves are not awaited */
-};
-
-static bool are_stored(void *arg)
-{
-	const struct closed_files *files = arg;
-
-	host_lock(files->host);
-	const bool is_ingesting = node_is_ingesting_until(host_node(files->host), files->until_ms);
-
-	host_unlock(files->host);
-	return !is_ingesting;
-}
-
-void plan_runner_await_saves(struct host *h)
-{
-	struct closed_files files = {h, host_wall_ms(h)};
-
-	(void)host_wait(h, PLAN_RUNNER_WRITTEN_WAIT, are_stored, &files);
-}
-
-void plan_runner_retry_after_saves(struct host *h, bool (*attempt)(void *arg), void *arg)
-{
-	if (host_wait(h, CLOSE_WAIT, attempt, arg))
-		return;
-	plan_runner_await_saves(h); /* A large file or a slow disk needs longer. */
-	(void)attempt(arg);
 }
 
 enum err plan_runner_fetch(struct host *h, struct inode_id file, struct dot version)

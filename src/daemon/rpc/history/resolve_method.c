@@ -12,6 +12,7 @@
 #include "daemon/rpc/history/plan_runner.h"
 #include "daemon/rpc/history/resolve_reason.h"
 #include "daemon/rpc/method.h"
+#include "daemon/rpc/save_wait.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hosthistory.h"
 #include "replica/parts/fs/node_git.h"
@@ -181,12 +182,6 @@ static json_t *answer_json(const struct job *job)
 	return o;
 }
 
-/* Return true if a plan itself has found a file being written.  An action has waited already. */
-static bool is_refused_as_written(const struct staged_plan *plan, enum err e)
-{
-	return e == ERR_BUSY && !plan->actions.error;
-}
-
 /* ---- one side of a directory ---- */
 
 /* List the first entries that a plan would change. */
@@ -252,19 +247,6 @@ static void note_side(struct job *job, const struct side_plan *plan)
 	note_failure(job, path, resolve_reason_side(&job->reason, plan, absence));
 }
 
-/* Run the job's side plan from its start. */
-static bool try_side(void *arg)
-{
-	struct job *job = arg;
-	struct side_plan *plan = &job->side_plan;
-	const struct side_request request = plan->request;
-
-	side_plan_fini(plan);
-	side_plan_begin(plan, &request);
-	plan_runner_run(job->folder->host, &plan->staged);
-	return plan->has_begun || !is_refused_as_written(&plan->staged, plan->error);
-}
-
 static void resolve_side(struct job *job, struct inode_id dir)
 {
 	const struct request *request = &job->request;
@@ -279,7 +261,7 @@ static void resolve_side(struct job *job, struct inode_id dir)
 						     .is_repeated = request->is_repeated,
 						     .is_dry_run = request->is_dry_run,
 						     .may_undo_later = request->may_undo_later});
-	plan_runner_retry_after_saves(h, try_side, job);
+	plan_runner_run(h, &plan->staged);
 	note_side(job, plan);
 	side_plan_fini(plan);
 }
@@ -324,49 +306,27 @@ static void note_group(struct job *job, const struct resolve_plan *plan)
 	note_if_hidden(job, &g->listed);
 }
 
-struct group_attempt {
-	struct job *job;
-	struct resolve_request request;
-	bool has_work; /* the job's group plan has run */
-};
-
-static bool try_group(void *arg)
+static void resolve_group(struct job *job, struct conflict_range group)
 {
-	struct group_attempt *attempt = arg;
-	struct job *job = attempt->job;
+	const struct resolve_request request = {.set = &job->set,
+						.group = group,
+						.keep = job->request.keep,
+						.is_recursive = job->request.is_recursive,
+						.is_mounted = is_mounted(job),
+						.runs_git = job->request.runs_git};
 	struct resolve_plan *plan = &job->group_plan;
 	struct host *h = job->folder->host;
 
-	if (attempt->has_work)
-		resolve_plan_fini(plan);
 	host_lock(h);
-	attempt->has_work = resolve_plan_begin(plan, host_node(h), &attempt->request);
+	const bool has_work = resolve_plan_begin(plan, host_node(h), &request);
+
 	host_unlock(h);
-	if (!attempt->has_work)
-		return true;
-	set_path_of_entry(job, &plan->group.members[0].entry);
-	plan_runner_run(h, &plan->staged);
-	/* A failure has marked its repository, so another attempt would find no work. */
-	if (plan->group.listed.repo)
-		return true;
-	return plan->refusal != RESOLVE_FAILED ||
-	       !is_refused_as_written(&plan->staged, plan->error);
-}
-
-static void resolve_group(struct job *job, struct conflict_range group)
-{
-	struct group_attempt attempt = {.job = job,
-					.request = {.set = &job->set,
-						    .group = group,
-						    .keep = job->request.keep,
-						    .is_recursive = job->request.is_recursive,
-						    .is_mounted = is_mounted(job),
-						    .runs_git = job->request.runs_git}};
-
-	plan_runner_retry_after_saves(job->folder->host, try_group, &attempt);
-	if (attempt.has_work)
-		note_group(job, &job->group_plan);
-	resolve_plan_fini(&job->group_plan);
+	if (has_work) {
+		set_path_of_entry(job, &plan->group.members[0].entry);
+		plan_runner_run(h, &plan->staged);
+		note_group(job, plan);
+	}
+	resolve_plan_fini(plan);
 }
 
 static void note_repositories(struct job *job)
@@ -404,17 +364,43 @@ static enum err load_set(struct job *job)
 	return e;
 }
 
-/* The plan for a repository reads HEAD, the index and the refs, and sees only their versions. */
-static enum err load_set_after_saves(struct job *job)
+/* Return true if path k is still to be done, and is in the present folder, which is that of first.
+ */
+static bool is_in_folder(const struct job *job, uint32_t first, uint32_t k)
 {
-	const enum err e = load_set(job);
+	const char *path = job->request.paths[k];
 
+	if (!path || strncmp(path, job->path, job->mount_len) != 0)
+		return false;
+	return k == first || !path[job->mount_len] || path[job->mount_len] == '/';
+}
+
+/* Wait for the saves at a path of the present folder, and those of its conflict copies. */
+static enum err await_saves(struct job *job, const char *path)
+{
+	const struct saves_query query = {.path = bytes_text(path + job->mount_len)};
+
+	return save_wait_for(job->asked, job->folder, query) ? fail(ERR_CLOSED) : ERR_OK;
+}
+
+/* Load the conflicts after the saves that concern the paths from first on. */
+static enum err load_set_after_saves(struct job *job, uint32_t first)
+{
+	enum err e = ERR_OK;
+
+	for (uint32_t k = first; k < job->request.count && !e; k++)
+		if (is_in_folder(job, first, k))
+			e = await_saves(job, job->request.paths[k]);
+	if (!e)
+		e = load_set(job);
 	if (e || !job->set.repos)
 		return e;
-	plan_runner_await_saves(job->folder->host);
+	/* The plan for a repository reads HEAD, the index and the refs, wherever the path leads. */
+	for (const struct git_conflict *repo = job->set.repos; repo && !e; repo = repo->next)
+		e = await_saves(job, path_of_inode(job, repo->repo));
 	conflict_set_fini(&job->set);
 	job->set = (struct conflict_set){0};
-	return load_set(job);
+	return e ? e : load_set(job);
 }
 
 static enum err select_in_set(struct job *job, const struct conflict_query *query, bool *ret_any)
@@ -525,16 +511,11 @@ static void select_path(struct job *job, const char *path, const char *rest)
 static void select_paths(struct job *job, uint32_t first)
 {
 	const char **paths = job->request.paths;
-	const struct bytes mount = {(const uint8_t *)paths[first], job->mount_len};
 
 	for (uint32_t k = first; k < job->request.count; k++) {
-		if (!paths[k] || !bytes_prefix(bytes_text(paths[k]), mount))
+		if (!is_in_folder(job, first, k))
 			continue;
-		const char *rest = paths[k] + mount.len;
-
-		if (k != first && *rest && *rest != '/')
-			continue;
-		select_path(job, paths[k], rest);
+		select_path(job, paths[k], paths[k] + job->mount_len);
 		paths[k] = NULL;
 	}
 }
@@ -551,7 +532,7 @@ static void resolve_in_folder(struct job *job, uint32_t first)
 	job->cx = hosthistory_context(job->folder->host);
 	job->mount_len = (size_t)(rest - path);
 	memcpy(job->path, path, job->mount_len);
-	const enum err e = load_set_after_saves(job);
+	const enum err e = load_set_after_saves(job, first);
 	struct wr rules = {0};
 
 	ended_rules_begin(job->folder->host, &job->set, &rules);

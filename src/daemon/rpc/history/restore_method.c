@@ -7,6 +7,7 @@
 #include "daemon/rpc/history/meter.h"
 #include "daemon/rpc/history/plan_runner.h"
 #include "daemon/rpc/history/version_request.h"
+#include "daemon/rpc/save_wait.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hosthistory.h"
 #include "replica/plans/past_path.h"
@@ -44,17 +45,22 @@ static const char *advice_for(enum err e)
 
 static enum exits say_failed(struct asked *a, const struct restore_plan *plan)
 {
+	const struct saves_query below = {.path = bytes_text(a->rest)};
 	const enum err e = plan->error;
+	/* If a closed file is in the way, no program is to blame. */
+	const bool is_unstored = e == ERR_BUSY && save_wait_find(a->folder, below, &a->unstored);
+	const char *reason = is_unstored ? a->unstored.text : reason_of(e);
+	const char *advice = is_unstored ? "" : advice_for(e);
 
 	if (!plan->restored && !plan->unchanged)
 		return folders_failed(&a->say, exits_of(e), "cannot restore %s: %s%s", a->path,
-				      reason_of(e), advice_for(e));
+				      reason, advice);
 	return folders_failed(&a->say, EXIT_PARTLY,
 			      "cannot restore all of %s: %s restored, %s failed. The first "
 			      "failure was \"%s\": %s%s",
 			      a->path, format_count(plan->restored, "entry", "entries").text,
-			      format_number(MAX(plan->failed, 1u)).text, plan->first_failed,
-			      reason_of(e), advice_for(e));
+			      format_number(MAX(plan->failed, 1u)).text, plan->first_failed, reason,
+			      advice);
 }
 
 static enum exits say_refused(struct asked *a, enum restore_refusal refusal, enum err e)
@@ -143,9 +149,20 @@ static bool is_in_folder(struct asked *a, const char *dir, const char **ret_rest
 	return is_same;
 }
 
-enum exits restore_method_answer(struct asked *a)
+/* A save is dated when it is committed, which can be long after its close.  "now" is therefore the
+ * time after the wait for saves. */
+static uint64_t moment_of(struct asked *a)
 {
 	const uint64_t at = field_number(a->parameters, "at");
+
+	if (!field_flag(a->parameters, "now") || !past_is_time(at))
+		return at;
+	return MAX(at, hlc_last_of_ms(host_wall_ms(a->folder->host)));
+}
+
+enum exits restore_method_answer(struct asked *a)
+{
+	const uint64_t at = moment_of(a);
 	const char *to = method_path(a, "to"), *target = NULL;
 	auto_version_choice choice = {.at = 0};
 	enum exits x = version_request_choose(a, at, past_is_time(at), &choice);

@@ -2,6 +2,7 @@
 /* version_request.c - see version_request.h */
 #include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/history/plan_runner.h"
+#include "daemon/rpc/save_wait.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hosthistory.h"
 #include "os/clock.h"
@@ -49,11 +50,11 @@ enum exits version_request_refuse(struct asked *a, enum version_verdict verdict,
 	case VERSION_CHOSEN:
 		return EXIT_DONE;
 	case VERSION_BEING_WRITTEN:
-		return folders_failed(&a->say, exits_of(ERR_BUSY),
-				      "cannot read the history of %s: it is being written, or a "
-				      "recent save is still being stored. Close the file if it is "
-				      "open, and try again.",
-				      a->path);
+		return folders_failed(
+			&a->say, exits_of(ERR_BUSY),
+			"cannot read the history of %s: it is being written. Close the "
+			"file and try again.",
+			a->path);
 	case VERSION_UNKNOWN_PATH:
 		return say_absent(a, "no such file or directory, now or in the history");
 	case VERSION_NONE_EARLIER:
@@ -105,6 +106,20 @@ static bool try_choose(void *attempt)
 	return a->verdict != VERSION_BEING_WRITTEN;
 }
 
+/* Return true if a choice has failed, or is out of date, because of the save in a->unstored. */
+static bool lacks_save(struct asked *a, enum version_verdict verdict,
+		       const struct version_choice *c)
+{
+	const struct saves_query query = {.inode = c->entry.inode, .until_ms = c->at_ms};
+
+	if (verdict == VERSION_BEING_WRITTEN)
+		return save_wait_find(a->folder, (struct saves_query){.path = bytes_text(a->rest)},
+				      &a->unstored);
+	if (!a->unstored.error || c->entry.type != TYPE_FILE || !past_is_time(c->at))
+		return false;
+	return save_wait_find(a->folder, query, &a->unstored);
+}
+
 enum exits version_request_choose(struct asked *a, uint64_t at, bool may_go_back,
 				  struct version_choice *ret)
 {
@@ -121,7 +136,14 @@ enum exits version_request_choose(struct asked *a, uint64_t at, bool may_go_back
 				  .choice = ret,
 				  .verdict = VERSION_BEING_WRITTEN};
 
-	(void)host_wait(h, PLAN_RUNNER_WRITTEN_WAIT, try_choose, &attempt);
+	if (a->unstored.error) /* The wait would be in vain. */
+		(void)try_choose(&attempt);
+	else
+		(void)host_wait(h, PLAN_RUNNER_OPEN_WAIT, try_choose, &attempt);
+	if (lacks_save(a, attempt.verdict, ret))
+		return folders_failed(&a->say, exits_of(a->unstored.error),
+				      "cannot read the history of %s: %s", a->path,
+				      a->unstored.text);
 	return version_request_refuse(a, attempt.verdict, ret->error);
 }
 

@@ -14,6 +14,7 @@
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/purge/purge_other_paths.h"
 #include "daemon/rpc/purge/purge_status.h"
+#include "daemon/rpc/save_wait.h"
 #include "daemon/rpc/tell.h"
 #include "folder/bucket/hostbucket.h"
 #include "folder/hosthistory.h"
@@ -30,7 +31,6 @@
 #include <inttypes.h>
 
 #define LISTED_MAX 1000 /* files in an answer */
-#define SETTLE_MS 5000
 #define SAVE_MS 30000
 #define CALL_MS 500
 #define REST_MS 50
@@ -491,20 +491,66 @@ static bool decide(struct job *job, const struct purge_result *result, json_t *p
 	return job->is_for_remains;
 }
 
+static enum exits refuse_unstored(const char *path, const struct unstored *save,
+				  struct folders_say *say)
+{
+	return folders_failed(say, exits_of(save->error), "cannot purge %s: %s", path, save->text);
+}
+
+/*
+ * Make versions of all writes at the path, also of those to open files.  A plan spares the current
+ * version, so it would otherwise spare the one that those writes replace.
+ */
+static enum exits commit_writes(struct asked *a)
+{
+	const struct saves_query query = {.path = bytes_text(a->rest), .includes_open = true};
+	struct folder *f = a->folder;
+
+	/* A draft cannot be committed while the previous one is being ingested. */
+	if (save_wait_for(a, f, query))
+		return EXIT_FAILED;
+	const enum err e = host_step(f->host, &(struct event){.kind = EV_CUT});
+
+	if (save_wait_for(a, f, query))
+		return EXIT_FAILED;
+	if (health_require(f, &a->say))
+		return EXIT_FAILED;
+	if (a->unstored.error && save_wait_find(f, query, &a->unstored))
+		return refuse_unstored(a->path, &a->unstored, &a->say);
+	a->unstored.error = ERR_OK;
+	return e ? explain(a->path, e, &a->say) : EXIT_DONE;
+}
+
+/* Find a pending save of a file that was moved out of a directory, which the wait does not cover.
+ */
+static bool find_moved_save(struct folder *f, const struct purge_result *result,
+			    struct unstored *ret)
+{
+	for (uint32_t k = 0; k < result->item_count; k++) {
+		const struct purge_item *item = &result->items[k];
+
+		if (item->type == TYPE_FILE && item->state == PURGE_ITEM_MOVED &&
+		    save_wait_find(f, (struct saves_query){.inode = item->entry.inode}, ret))
+			return true;
+	}
+	return false;
+}
+
 static enum exits run_job(struct job *job, const struct purge_methods_request *request,
 			  json_t **ret, struct folders_say *say)
 {
 	static const struct purge_result nothing;
 	struct host *h = job->folder->host;
 	char digest[DIGEST_TEXT];
-
-	(void)host_settle(h, SETTLE_MS); /* what was just written must be a version */
+	struct unstored moved;
 	enum err e = make_plan(job, !request->expected);
 
 	if (e)
 		return explain(request->path, e, say);
 	const struct purge_result *result = job->plan ? purge_plan_result(job->plan) : &nothing;
 
+	if (find_moved_save(job->folder, result, &moved))
+		return refuse_unstored(request->path, &moved, say);
 	json_t *plan = plan_json(h, result);
 	const bool is_new = decide(job, result, plan);
 
@@ -544,6 +590,8 @@ static enum exits on_purge(struct asked *a)
 			  .mount_len = (size_t)(a->rest - a->path)};
 	enum exits x = check_folder(a->d, job.folder, a->path, &a->say);
 
+	if (!x)
+		x = commit_writes(a);
 	if (!x)
 		x = run_job(&job, &request, &a->result, &a->say);
 	purge_plan_free(job.plan);

@@ -5,6 +5,7 @@
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/offers/offer_methods.h"
 #include "daemon/rpc/offers/paper_methods.h"
+#include "daemon/rpc/save_wait.h"
 #include "daemon/rpc/tell.h"
 #include "daemon/rpc/watch/events.h"
 #include "daemon/rpc/watch/metered_stream.h"
@@ -90,8 +91,11 @@ static enum exits dispatch(struct asked *a)
 	assert(m->effect == KEEPS_DATA || m->effect == MAY_DESTROY);
 	enum exits x = prepare(a, m->flags);
 
+	if (!x && (m->flags & AFTER_SAVES))
+		x = save_wait_for_request(a);
 	if (!x)
 		x = m->run(a);
+	save_wait_mention(a, x);
 	if (a->folder)
 		loop_put(a->d->loop, a->folder);
 	if (a->changes_tree)
@@ -102,10 +106,15 @@ static enum exits dispatch(struct asked *a)
 	return x == EXIT_NO_SUCH ? explain_unopened(a) : x;
 }
 
-json_t *serve_answer(void *arg, const char *method, json_t *parameters, int take_fd)
+json_t *serve_answer(void *arg, const char *method, json_t *parameters, int take_fd,
+		     struct ctl *client)
 {
-	struct asked a = {
-		.d = arg, .method = method, .parameters = parameters, .fd = take_fd, .rest = ""};
+	struct asked a = {.d = arg,
+			  .client = client,
+			  .method = method,
+			  .parameters = parameters,
+			  .fd = take_fd,
+			  .rest = ""};
 	const enum exits x = dispatch(&a);
 
 	if (a.fd >= 0)

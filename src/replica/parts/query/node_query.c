@@ -460,6 +460,11 @@ const struct vector *node_vector(struct node *n)
 	return log_applied(n->log);
 }
 
+struct pending_save node_query_saves(struct node *n, struct saves_query *query, uint64_t now)
+{
+	return pending_saves_find(n->content, query, now);
+}
+
 void node_check(struct node *n)
 {
 	part_check_all(n);

@@ -6,6 +6,7 @@
 
 #include "replica/content/boundaries.h"
 #include "replica/content/content.h"
+#include "replica/content/pending_saves.h"
 #include "replica/node.h"
 
 /* Call content_ingest_import(). */
@@ -35,5 +36,8 @@ enum err node_query_entry(struct node *n, const struct manifest *root, uint64_t 
 /* Map the stored chunk that an open file shows at an offset, as far as the file shows it.  Returns
  * false if something else is there, or if the chunk is not here.  Nothing is fetched. */
 bool node_query_chunk(struct node *n, uint64_t file, uint64_t off, struct piece *ret);
+
+/* Call pending_saves_find(). */
+struct pending_save node_query_saves(struct node *n, struct saves_query *query, uint64_t now);
 
 #endif
