@@ -66,13 +66,18 @@ static bool copy_init(struct bytes init, struct session_terms *ret)
 static bool receive_init(int device, struct session_terms *ret)
 {
 	struct pollfd readable = {.fd = device, .events = POLLIN};
-	_Alignas(8) uint8_t request[FUSE_MIN_READ_BUFFER];
 
 	if (TEMP_FAILURE_RETRY(poll(&readable, 1, INIT_WAIT_MS)) != 1)
 		return false;
-	const ssize_t len = TEMP_FAILURE_RETRY(read(device, request, sizeof(request)));
+	uint8_t *request = malloc(FUSE_MIN_READ_BUFFER);
 
-	return len > 0 && copy_init((struct bytes){request, (size_t)len}, ret);
+	if (!request)
+		return false;
+	const ssize_t len = TEMP_FAILURE_RETRY(read(device, request, FUSE_MIN_READ_BUFFER));
+	const bool is_init = len > 0 && copy_init((struct bytes){request, (size_t)len}, ret);
+
+	free(request);
+	return is_init;
 }
 
 /* Return a session that owns fd, or NULL.  libfuse logs the reason. */
@@ -151,8 +156,8 @@ static void agree(struct session_terms *terms, struct init_reply *reply)
 enum err session_begin(const struct session_config *config, struct session_terms *ret_terms,
 		       struct fuse_session **ret)
 {
-	struct fuse_session *session;
-	struct init_reply reply;
+	struct fuse_session *session = NULL;
+	struct init_reply reply = {0};
 
 	if (!receive_init(config->device, ret_terms))
 		return fail(ERR_CLOSED);
