@@ -17,6 +17,7 @@
  */
 #include "config/device.h"
 #include "os/dirlist.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/rand.h"
 #include "store/index_place.h"
@@ -206,6 +207,21 @@ static enum err seal(const uint8_t seed[DEVICE_SEED], const char *passphrase, st
 	return ERR_OK;
 }
 
+/* A flush of the directory can fail after the new file has taken the name. */
+static void explain_failed_store(const char *path, const struct key_file *written, enum err e,
+				 char *why, size_t why_len)
+{
+	struct key_file found = {0};
+	const bool is_replaced = !file_read(path, &found, why, why_len) &&
+				 bytes_equal((struct bytes){found.at, found.len},
+					     (struct bytes){written->at, written->len});
+
+	explicit_bzero(&found, sizeof(found));
+	(void)snprintf(why, why_len, "cannot write %s: %s. %s", path, err_text(e),
+		       is_replaced ? "The change has taken effect, but a power cut may undo it."
+				   : "The key is unchanged.");
+}
+
 enum err device_store(const struct paths *p, const uint8_t seed[DEVICE_SEED],
 		      const char *passphrase, char *why, size_t why_len)
 {
@@ -221,10 +237,9 @@ enum err device_store(const struct paths *p, const uint8_t seed[DEVICE_SEED],
 	auto_fd dir = e ? -1 : open(p->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (!e)
 		e = fdio_replace(dir, strrchr(p->key, '/') + 1, (struct bytes){f.at, f.len}, 0600);
-	explicit_bzero(&f, sizeof(f));
 	if (e)
-		(void)snprintf(why, why_len, "cannot write %s: %s. The key is unchanged.", p->key,
-			       err_text(e));
+		explain_failed_store(p->key, &f, e, why, why_len);
+	explicit_bzero(&f, sizeof(f));
 	return e;
 }
 
@@ -240,6 +255,8 @@ static enum err key_make(const char *path, char *why, size_t why_len)
 	ok = fd >= 0 && write(fd, seed, sizeof(seed)) == (ssize_t)sizeof(seed) && fsync(fd) == 0;
 	explicit_bzero(seed, sizeof(seed));
 	if (ok && link(temp, path) < 0 && errno != EEXIST)
+		ok = false;
+	if (ok && dirsync_parent(path) < 0) /* No store can be opened without its key. */
 		ok = false;
 	if (!ok)
 		(void)snprintf(why, why_len, "cannot create the device key %s: %s", path,

@@ -7,6 +7,8 @@
  *
  * I1  a store with a ".new-" file is nobody's: no other device has accepted anything of it, or
  *     (a join that was cut short) what it accepted was only our key, or this device has left
+ * I2  the marker is durable before the store is created or removed.  Its removal is durable before
+ *     the folder can be used, or a power cut would have the next start delete the user's files
  */
 #include "base/format.h"
 #include "base/values.h"
@@ -22,6 +24,7 @@
 #include "net/circuit.h"
 #include "os/clock.h"
 #include "os/dirlist.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "store/aside.h"
 #include "store/index_place.h"
@@ -58,6 +61,16 @@ static enum err marker_path(const struct daemon *d, const char *name, char ret[P
 	return n < PATHS_MAX ? ERR_OK : fail(ERR_NAMETOOLONG);
 }
 
+static enum err marker_remove(struct daemon *d, const char *name)
+{
+	char path[PATHS_MAX];
+	const enum err e = marker_path(d, name, path);
+
+	if (e)
+		return e;
+	return dirsync_unlink(AT_FDCWD, path) < 0 ? report_sys("remove", path) : ERR_OK; /* I2 */
+}
+
 static enum exits marker_make(struct daemon *d, const char *name, struct folders_say *s)
 {
 	char path[PATHS_MAX + 16];
@@ -69,34 +82,45 @@ static enum exits marker_make(struct daemon *d, const char *name, struct folders
 		e = marker_path(d, name, path);
 	if (e)
 		return folders_failed(s, EXIT_FAILED, "cannot create %s: %s", path, err_text(e));
-	int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	auto_fd fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 
-	if (fd < 0)
-		return folders_failed(s, errno == ENOSPC ? EXIT_NO_SPACE : EXIT_FAILED,
-				      "cannot create %s: %s", path, strerror(errno));
-	(void)close(fd);
+	if (fd < 0 || dirsync_parent(path) < 0) { /* I2 */
+		const int error = errno;
+
+		(void)marker_remove(d, name);
+		return folders_failed(s, error == ENOSPC ? EXIT_NO_SPACE : EXIT_FAILED,
+				      "cannot create %s: %s", path, strerror(error));
+	}
 	/* Otherwise late_disk.c would take the new store for a missing one that has returned. */
 	unopened_drop(d->unopened, name);
 	return EXIT_DONE;
 }
 
-static void marker_remove(struct daemon *d, const char *name)
+/* Make a new folder durable, and remove its marker.  After an error, the caller must undo it. */
+static enum err commit_new(struct daemon *d, struct folder *f)
 {
-	char path[PATHS_MAX];
+	enum err e = host_fsync(f->host);
 
-	if (!marker_path(d, name, path) && unlink(path) < 0 && errno != ENOENT)
-		report(REPORT_WARN, "cannot remove %s: %s", path, strerror(errno));
+	if (!e)
+		e = marker_remove(d, f->name);
+	if (!e)
+		unopened_remember(&d->paths, f->name, f->store);
+	return e;
 }
 
-static NOINLINE void undo(struct daemon *d, const char *name, const char *store)
+/* Remove a store.  If that is not durable, the marker stays, and the next start tries again. */
+static NOINLINE enum err undo(struct daemon *d, const char *name, const char *store)
 {
 	char index[PATHS_MAX];
+	const enum err forgetting = unopened_forget(&d->paths, name);
 
-	unopened_forget(&d->paths, name);
 	if (index_place_get(store, index))
 		index_place_remove(index);
-	files_remove(store);
-	marker_remove(d, name);
+	const enum err e = files_remove(store);
+
+	if (e || forgetting)
+		return e ? e : forgetting;
+	return marker_remove(d, name);
 }
 
 static struct host_policy policy_of(const struct conf_folder *c)
@@ -261,7 +285,7 @@ static void open_one(struct daemon *d, const char *name, struct handover *from)
 	if (access(marker, F_OK) == 0) { /* I1 */
 		report(REPORT_WARN, "%s: removing the store of an unfinished create, join or leave",
 		       name);
-		undo(d, name, store);
+		(void)undo(d, name, store);
 		return;
 	}
 	if (!files_are_in(store))
@@ -395,15 +419,19 @@ static enum exits name_free(struct daemon *d, const char *name, struct folders_s
 	return EXIT_DONE;
 }
 
-/* Open a new folder.  It is made compatible before anything can be written to it. */
+/* Open and commit a new folder.  It is made compatible before anything can be written to it. */
 static enum err open_new(struct daemon *d, const struct loop_folder *lf, bool compatible,
 			 struct folder **ret)
 {
 	enum err e = loop_open(d->loop, lf, ret);
 
-	if (e || !compatible)
+	if (e)
 		return e;
-	e = host_step((*ret)->host, &(struct event){.kind = EV_COMPATIBLE, .compatible = true});
+	if (compatible)
+		e = host_step((*ret)->host,
+			      &(struct event){.kind = EV_COMPATIBLE, .compatible = true});
+	if (!e)
+		e = commit_new(d, *ret);
 	if (e)
 		loop_leave(d->loop, *ret);
 	return e;
@@ -429,12 +457,10 @@ static enum exits create(struct daemon *d, const char *name, bool compatible, st
 	if (!e)
 		e = open_new(d, &lf, compatible, &f);
 	if (e) {
-		undo(d, name, store);
+		(void)undo(d, name, store);
 		return folders_failed(s, e == ERR_NOSPC ? EXIT_NO_SPACE : EXIT_FAILED,
 				      "cannot create \"%s\" in %s: %s", name, store, err_text(e));
 	}
-	marker_remove(d, name);
-	unopened_remember(&d->paths, name, store);
 	loop_put(d->loop, f);
 	share_cache(d);
 	return EXIT_DONE;
@@ -466,8 +492,15 @@ enum exits folders_remove(struct daemon *d, struct folder *take_f, enum loss_per
 		return x;
 	}
 	loop_leave(d->loop, take_f);
-	undo(d, name, store);
+	const enum err e = undo(d, name, store);
+
 	share_cache(d);
+	if (e)
+		return folders_failed(
+			s, EXIT_FAILED,
+			"this device has left \"%s\", but cannot remove its store %s: "
+			"%s. Check the disk, then run: peerfs daemon restart",
+			name, store, err_text(e));
 	return EXIT_DONE;
 }
 
@@ -587,16 +620,16 @@ static enum exits join(struct daemon *d, const struct invitation *i, const char 
 		e = inherit(d, name, store, &f);
 	if (!e)
 		e = become_member(d, f, i);
+	if (!e)
+		e = commit_new(d, f);
 	enum exits x = EXIT_DONE;
 
 	if (e) {
 		if (f)
 			loop_leave(d->loop, f);
-		undo(d, name, lf.store);
+		(void)undo(d, name, lf.store);
 		x = join_failed(i, j, e, s);
 	} else {
-		marker_remove(d, name);
-		unopened_remember(&d->paths, name, store);
 		unopened_drop(d->unopened, name);
 		loop_put(d->loop, f);
 		share_cache(d);
@@ -829,16 +862,14 @@ static enum exits recover(struct daemon *d, const struct folders_recovery *how,
 		return x;
 	x = build_recovered(d, how, store, ret_missing, s);
 	settings(d, how->name, true, &lf);
-	const enum err e = x ? ERR_OK : loop_open(d->loop, &lf, &f);
+	const enum err e = x ? ERR_OK : open_new(d, &lf, false, &f);
 
 	if (x || e) {
-		undo(d, how->name, store);
+		(void)undo(d, how->name, store);
 		return x ? x
 			 : folders_failed(s, exits_of(e), "cannot open \"%s\" in %s: %s", how->name,
 					  store, err_text(e));
 	}
-	marker_remove(d, how->name);
-	unopened_remember(&d->paths, how->name, store);
 	loop_put(d->loop, f);
 	share_cache(d);
 	return EXIT_DONE;

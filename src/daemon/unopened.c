@@ -11,6 +11,7 @@
 #include "base/escape.h"
 #include "base/wr.h"
 #include "os/dirlist.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/field.h"
 #include "os/mountinfo.h"
@@ -51,9 +52,14 @@ static void save_record(const struct paths *p, const char *name, const char *sto
 
 	record_path(p, "", path);
 	auto_fd dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	char temp[CONF_FOLDER_NAME_MAX + 2];
+
+	/* A leftover NAME.new would count as the record of another folder. */
+	(void)snprintf(temp, sizeof(temp), ".%s", name);
 	/* Without the directory, start_records() will write the record. */
-	const enum err e =
-		text && dir >= 0 ? fdio_replace(dir, name, bytes_text(text), 0600) : ERR_OK;
+	const enum err e = text && dir >= 0
+				   ? fdio_replace_via(dir, name, temp, bytes_text(text), 0600)
+				   : ERR_OK;
 
 	if (e)
 		report(REPORT_WARN, "cannot write %s%s: %s", path, name, err_text(e));
@@ -75,12 +81,12 @@ bool unopened_index_dir(const struct paths *p, const char *name, char ret[PATHS_
 	return index_place_parse(bytes_text(field_text(record, "index")), ret);
 }
 
-void unopened_forget(const struct paths *p, const char *name)
+enum err unopened_forget(const struct paths *p, const char *name)
 {
 	char path[RECORD_PATH_MAX];
 
 	record_path(p, name, path);
-	(void)unlink(path);
+	return dirsync_unlink(AT_FDCWD, path) < 0 ? report_sys("remove", path) : ERR_OK;
 }
 
 bool unopened_may_have_store(const struct paths *p, const char *name)
@@ -316,7 +322,7 @@ static void check_folder(struct map *list, const struct paths *p, const char *na
 	else if (same_place && (disk[0] || configured[0] || is_link(store)))
 		add_missing(list, name, store, disk, unmounted);
 	else
-		unopened_forget(p, name); /* it was left, or is yet to be created */
+		(void)unopened_forget(p, name); /* it was left, or is yet to be created */
 }
 
 /* Create the directory of records.  If an earlier version has had folders here, every folder with a
@@ -326,7 +332,7 @@ static void start_records(const struct paths *p, const struct conf *conf)
 	char path[RECORD_PATH_MAX], usual[PATHS_MAX];
 
 	record_path(p, "", path);
-	if (mkdir(path, 0700) < 0 || paths_store(p, "", usual, sizeof(usual)) ||
+	if (dirsync_mkdir(path, 0700) < 0 || paths_store(p, "", usual, sizeof(usual)) ||
 	    access(usual, F_OK) < 0)
 		return;
 	for (size_t i = 0; i < conf->folder_count; i++) {

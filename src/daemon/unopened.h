@@ -40,7 +40,7 @@ void unopened_remember(const struct paths *p, const char *name, const char *stor
 bool unopened_index_dir(const struct paths *p, const char *name, char ret[PATHS_MAX]);
 
 /* Remove that record, because the folder has been removed from this device. */
-void unopened_forget(const struct paths *p, const char *name);
+enum err unopened_forget(const struct paths *p, const char *name);
 
 /* Return false if the records show that the folder has never been opened here, or was removed. */
 bool unopened_may_have_store(const struct paths *p, const char *name);

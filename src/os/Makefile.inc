@@ -7,6 +7,7 @@ libsys_a_SOURCES += \
 	src/os/confine.c src/os/confine.h \
 	src/os/ctl.c src/os/ctl.h \
 	src/os/dirlist.c src/os/dirlist.h \
+	src/os/dirsync.c src/os/dirsync.h \
 	src/os/disk.c src/os/disk.h \
 	src/os/eventcount.c src/os/eventcount.h \
 	src/os/fdio.c src/os/fdio.h \

@@ -7,6 +7,7 @@
 #include "os/fdio.h"
 #include "base/cleanup.h"
 #include "os/dirlist.h"
+#include "os/dirsync.h"
 #include "os/report.h"
 #include <fcntl.h>
 #include <linux/fiemap.h>
@@ -248,7 +249,7 @@ enum err fdio_sync_dir(int dirfd, const char *what, atomic_bool *broken)
 {
 	if (atomic_load(broken))
 		return fail(ERR_IO);
-	if (fsync(dirfd) == 0)
+	if (dirsync_fd(dirfd) == 0)
 		return ERR_OK;
 	atomic_store(broken, true);
 	report(REPORT_ERROR,
@@ -265,6 +266,12 @@ enum err fdio_replace(int dirfd, const char *name, struct bytes content, unsigne
 
 	if (n < 0 || (size_t)n >= sizeof(temp))
 		return fail(ERR_NAMETOOLONG);
+	return fdio_replace_via(dirfd, name, temp, content, mode);
+}
+
+enum err fdio_replace_via(int dirfd, const char *name, const char *temp, struct bytes content,
+			  unsigned mode)
+{
 	auto_fd fd = openat(dirfd, temp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW,
 			    (mode_t)mode);
 	if (fd < 0)
@@ -280,7 +287,7 @@ enum err fdio_replace(int dirfd, const char *name, struct bytes content, unsigne
 		(void)unlinkat(dirfd, temp, 0);
 		return e;
 	}
-	if (fsync(dirfd) < 0)
+	if (dirsync_fd(dirfd) < 0)
 		return fail(fdio_errno(errno));
 	return ERR_OK;
 }

@@ -52,6 +52,9 @@ enum err fdio_sync_dir(int dirfd, const char *what, atomic_bool *broken) MUST_US
 
 /* Replace the file name in dirfd: temporary file beside it, fsync, rename, fsync of the folder. */
 enum err fdio_replace(int dirfd, const char *name, struct bytes content, unsigned mode) MUST_USE;
+/* The same, with a temporary name other than NAME.new.  A crash may leave that file behind. */
+enum err fdio_replace_via(int dirfd, const char *name, const char *temp, struct bytes content,
+			  unsigned mode) MUST_USE;
 /* The whole file, malloc'd and with a NUL behind it; ERR_TOOBIG beyond limit, ERR_NOENT. */
 enum err fdio_slurp(int dirfd, const char *name, size_t limit, char **ret, size_t *len) MUST_USE;
 

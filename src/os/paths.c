@@ -6,6 +6,7 @@
  */
 #include "os/paths.h"
 #include "os/dirlist.h"
+#include "os/dirsync.h"
 #include "os/old_socket.h"
 #include "os/report.h"
 #include <ftw.h>
@@ -140,7 +141,7 @@ enum err paths_make(const char *path)
 			continue;
 		char was = part[k];
 		part[k] = 0;
-		if (mkdir(part, 0700) < 0 && errno != EEXIST)
+		if (dirsync_mkdir(part, 0700) < 0 && errno != EEXIST)
 			return fail(errno == ENOSPC ? ERR_NOSPC : ERR_IO);
 		part[k] = was;
 	}

@@ -38,7 +38,7 @@ void paths_link_socket(const struct paths *p);
 enum err paths_find(struct paths *ret, char *why, size_t why_len) MUST_USE;
 /* Where folder name keeps its store unless its "store" key says so: data/folders/NAME. */
 enum err paths_store(const struct paths *p, const char *name, char *ret, size_t len) MUST_USE;
-/* Make path and its missing parents, 0700 each. */
+/* Make path and its missing parents, 0700 each, durably. */
 enum err paths_make(const char *path) MUST_USE;
 void paths_nearest(const char *path, char ret[PATHS_MAX]); /* it, or the next above that there is */
 /* Return true if path is dir or lies below it.  Both are absolute; only their text is compared. */

@@ -11,6 +11,7 @@
 #include "store/aside.h"
 #include "os/clock.h"
 #include "os/dirlist.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/report.h"
 #include "store/journal.h"
@@ -103,7 +104,7 @@ static enum err duplicate(int from_dir, const char *from, int to_dir, const char
 			e = duplicate(list.fd, list.name, out, list.name);
 	if (list.error) /* I3 */
 		return report_sys("read", from);
-	return !e && fsync(out) < 0 ? report_sys("flush", to) : e;
+	return !e && dirsync_fd(out) < 0 ? report_sys("flush", to) : e;
 }
 
 static const char *numbered(const char *store, uint32_t number, struct aside_path *ret)
@@ -157,7 +158,7 @@ enum err aside_make(const char *store, unsigned flags, struct aside_path *ret)
 	auto_fd to = aside_open_dir(ret->text, ".");
 
 	e = fill(from, to, flags);
-	if (!e && (fsync(to) < 0 || fsync(parent) < 0 || fsync(from) < 0))
+	if (!e && (dirsync_fd(to) < 0 || dirsync_fd(parent) < 0 || dirsync_fd(from) < 0))
 		e = report_sys("flush", ret->text);
 	if (e)
 		paths_remove(ret->text);
@@ -207,7 +208,8 @@ enum err aside_finish(const char *store)
 		remove_in(store, "index");
 	remove_in(store, FOUND);
 	remove_in(store, ASIDE_NEW);
-	if (fsync(dir) < 0 || renameat(dir, ASIDE_DONE, dir, ASIDE_NEW) < 0 || fsync(dir) < 0)
+	if (dirsync_fd(dir) < 0 || renameat(dir, ASIDE_DONE, dir, ASIDE_NEW) < 0 ||
+	    dirsync_fd(dir) < 0)
 		return report_sys("complete the repair of", store);
 	remove_in(store, ASIDE_NEW); /* I2 */
 	return ERR_OK;
@@ -222,7 +224,8 @@ enum err aside_commit(const char *store, unsigned flags)
 
 	if (e)
 		return e;
-	if (fsync(new) < 0 || renameat(dir, ASIDE_NEW, dir, ASIDE_DONE) < 0 || fsync(dir) < 0)
+	if (dirsync_fd(new) < 0 || renameat(dir, ASIDE_NEW, dir, ASIDE_DONE) < 0 ||
+	    dirsync_fd(dir) < 0)
 		return report_sys("commit the repair of", store); /* I1 */
 	return aside_finish(store);
 }

@@ -12,6 +12,7 @@
  */
 #include "store/files.h"
 #include "base/rd.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/paths.h"
 #include "os/quota.h"
@@ -114,17 +115,6 @@ static enum err make_dir(int dirfd, const char *name)
 		       : ERR_OK;
 }
 
-/* The folder that holds the store, to make the new name in it durable.  A confined daemon may not
- * open that. */
-static enum err sync_parent(int dirfd, const char *store)
-{
-	auto_fd fd = openat(dirfd, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-	return (fd < 0 ? syncfs(dirfd) : fsync(fd)) < 0
-		       ? report_sys("flush the parent directory of", store)
-		       : ERR_OK;
-}
-
 /* local.db comes last: a store without one was never finished, and is finished by the next try. */
 enum err files_create(const char *store, const struct local_db *l)
 {
@@ -146,7 +136,9 @@ enum err files_create(const char *store, const struct local_db *l)
 		e = make_file(dirfd, FILES_NESTED_RULES);
 	if (!e)
 		e = write_local(dirfd, l);
-	return e ? e : sync_parent(dirfd, store);
+	if (!e && dirsync_parent(store) < 0)
+		e = report_sys("flush the parent directory of", store);
+	return e;
 }
 
 static const char *const entries[] = {
@@ -179,7 +171,7 @@ bool files_are_in(const char *store)
 }
 
 /* It may be a link, a disk's root, or a place that a confined daemon cannot make again. */
-void files_remove(const char *store)
+enum err files_remove(const char *store)
 {
 	auto_fd dir = aside_open_dir(store, ".");
 	char path[PATHS_MAX + 16];
@@ -189,8 +181,11 @@ void files_remove(const char *store)
 		(void)snprintf(path, sizeof(path), "%s/%s", store, entries[k]);
 		paths_remove(path);
 	}
-	(void)fsync(dir); /* or a power cut brings back a store that nothing refers to */
+	/* Otherwise a power cut could bring back a store that nothing refers to. */
+	if (dir >= 0 && dirsync_fd(dir) < 0)
+		return report_sys("flush", store);
 	(void)rmdir(store);
+	return ERR_OK;
 }
 
 enum err files_lock(const char *store, bool look, int *ret)

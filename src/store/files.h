@@ -46,8 +46,9 @@ enum err files_create(const char *store, const struct local_db *l) MUST_USE;
 /* Return true if a file of this name in the top directory of a store belongs to the store. */
 bool files_is_entry(const char *name);
 bool files_are_in(const char *store); /* anything of a store, whole or not */
-/* All of that, and nothing else; STORE itself if it can be.  What cannot be is reported. */
-void files_remove(const char *store);
+/* All of that, and nothing else; STORE itself if it can be.  What cannot be is reported.  Fails
+ * only if the removal cannot be flushed. */
+enum err files_remove(const char *store);
 /* ERR_BUSY: another daemon has it; ERR_VERSION: from a newer version (untouched); ERR_DAMAGED. */
 enum err files_open(const char *store, struct files **ret) MUST_USE;
 /* The same, but nothing is ever written: what a crash left at an end is passed over, not cut off.

@@ -15,6 +15,7 @@
  */
 #include "store/index_place.h"
 #include "base/cleanup.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/rand.h"
 #include "os/report.h"
@@ -134,7 +135,7 @@ static enum err copy_index(int from, int to)
 
 	if (!e)
 		e = aside_copy_file(from, DATA_FILE, to, COPY_FILE);
-	if (!e && (renameat(to, COPY_FILE, to, DATA_FILE) < 0 || fsync(to) < 0))
+	if (!e && (renameat(to, COPY_FILE, to, DATA_FILE) < 0 || dirsync_fd(to) < 0))
 		e = report_sys("move the index", NULL);
 	(void)unlinkat(to, COPY_FILE, 0);
 	if (e)
@@ -245,7 +246,7 @@ enum err index_place_recall(const char *store)
 	remove_files(lock); /* a later purge would not reach them */
 	if (!is_external(store, dir)) /* No stub is left. */
 		return ERR_OK;
-	if (unlinkat(local, DATA_FILE, 0) < 0 || fsync(local) < 0)
+	if (unlinkat(local, DATA_FILE, 0) < 0 || dirsync_fd(local) < 0)
 		return report_sys("remove the index of", store); /* I3 */
 	return ERR_OK;
 }
@@ -296,7 +297,7 @@ struct index_place *index_place_open(const char *store)
 
 	if (!index_place_get(store, place.dir))
 		return NULL;
-	(void)mkdir(aside_join(&path, store, "index"), 0700);
+	(void)dirsync_mkdir(aside_join(&path, store, "index"), 0700);
 	auto_fd local = aside_open_dir(store, "index");
 	struct index_place *p = malloc(sizeof(*p));
 
@@ -351,13 +352,13 @@ enum err index_place_set(const char *store, const char *parent)
 		return e;
 	if (index_place_get(store, old))
 		index_place_remove(old);
-	if ((unlinkat(top, PLACE_FILE, 0) < 0 && errno != ENOENT) || fsync(top) < 0)
+	if ((unlinkat(top, PLACE_FILE, 0) < 0 && errno != ENOENT) || dirsync_fd(top) < 0)
 		return report_sys("remove", PLACE_FILE);
 	if (!parent)
 		return ERR_OK;
 	auto_fd above = aside_open_dir(parent, ".");
 
-	if (!mkdtemp(dir) || fsync(above) < 0)
+	if (!mkdtemp(dir) || dirsync_fd(above) < 0)
 		return report_sys("create a directory in", parent);
 	e = fdio_replace(top, PLACE_FILE, bytes_text(dir), 0600);
 	struct index_place *p = e ? NULL : index_place_open(store);

@@ -12,6 +12,7 @@
  */
 #include "store/offload.h"
 #include "os/clock.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include <fcntl.h>
 #include <stdlib.h>
@@ -311,7 +312,7 @@ static enum err retire(struct offload *o, uint32_t no)
 
 	if (!find_remote(o, no, &p))
 		return ERR_NOENT;
-	if (!evict(o, no) || fsync(o->dirfd) < 0)
+	if (!evict(o, no) || dirsync_fd(o->dirfd) < 0)
 		return fail(fdio_errno(errno));
 	const enum err e = tablefile_retire(o->dirfd, &p);
 
@@ -340,7 +341,7 @@ static enum err restore(struct offload *o, uint32_t no, struct bytes contents)
 
 	if (e)
 		return e;
-	if (ftruncate(fd, (off_t)contents.len) < 0 || fsync(fd) < 0 || fsync(o->dirfd) < 0)
+	if (ftruncate(fd, (off_t)contents.len) < 0 || fsync(fd) < 0 || dirsync_fd(o->dirfd) < 0)
 		return fail(fdio_errno(errno));
 	e = tablefile_retire(o->dirfd, &p);
 	if (!e)

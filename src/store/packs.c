@@ -26,6 +26,7 @@
  */
 #include "store/packs.h"
 #include "base/format.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/pagecache.h"
 #include "os/report.h"
@@ -686,7 +687,7 @@ static enum err remove_local(struct packs *p, uint32_t no)
 	auto_fd dir = openat(p->dirfd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	if (dir >= 0)
-		(void)fsync(dir);
+		(void)dirsync_fd(dir);
 	usage_remove(p->usage, no);
 	return ERR_OK;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* size_record.c - see size_record.h */
 #include "store/size_record.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include <fcntl.h>
 
@@ -17,7 +18,7 @@ static void sync_name(const struct size_record *r)
 	auto_fd dir = openat(r->store, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	if (dir >= 0)
-		(void)fsync(dir);
+		(void)dirsync_fd(dir);
 }
 
 static int open_or_create(const struct size_record *r)

@@ -7,6 +7,7 @@
 #include "store/tablefile.h"
 #include "base/ids.h"
 #include "os/dirlist.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include <fcntl.h>
 #include <inttypes.h>
@@ -164,7 +165,7 @@ enum err tablefile_prepare(int dirfd, const struct pack_table *t)
 
 	if (e)
 		return e;
-	return fsync(fd) < 0 || fsync(dirfd) < 0 ? fail(fdio_errno(errno)) : ERR_OK;
+	return fsync(fd) < 0 || dirsync_fd(dirfd) < 0 ? fail(fdio_errno(errno)) : ERR_OK;
 }
 
 /* After a failure the file has its old name, as the caller assumes. */
@@ -172,7 +173,7 @@ static enum err rename_durably(int dirfd, const char *name, const char *new_name
 {
 	if (renameat(dirfd, name, dirfd, new_name) < 0)
 		return fail(fdio_errno(errno));
-	if (fsync(dirfd) == 0)
+	if (dirsync_fd(dirfd) == 0)
 		return ERR_OK;
 	const enum err e = fdio_errno(errno);
 
@@ -201,7 +202,8 @@ enum err tablefile_retire(int dirfd, const struct usage_pack *pack)
 	if (e && e != ERR_DAMAGED && e != ERR_NOENT)
 		return e;
 	if (e)
-		return (unlinkat(dirfd, name.text, 0) < 0 && errno != ENOENT) || fsync(dirfd) < 0
+		return (unlinkat(dirfd, name.text, 0) < 0 && errno != ENOENT) ||
+				       dirsync_fd(dirfd) < 0
 			       ? fail(fdio_errno(errno))
 			       : ERR_OK;
 	if (utimensat(dirfd, name.text, NULL, 0) < 0)

@@ -4,6 +4,8 @@
 The faults happen below the file system and the page cache, as with real hardware.  So they reach
 every program and system call, and cached pages hide them.  The loop device's backing file is a
 FUSE mount of one file, which a child process serves from a sparse image.
+
+RecordedDisk logs the requests instead, and then shows each state that a power cut could leave.
 """
 
 import contextlib
@@ -12,6 +14,7 @@ import errno
 import fcntl
 import mmap
 import os
+import random
 import signal
 import stat
 import struct
@@ -19,7 +22,7 @@ import subprocess
 import tempfile
 
 import sandbox
-from devices import eventually, skip
+from devices import eventually, skip, write
 from harness import Image
 
 SECTOR = 4096  # also the block size of the file system
@@ -27,9 +30,12 @@ MAX_WRITE = 1 << 20
 FIBMAP, FS_IOC_SHUTDOWN, SHUTDOWN_NOLOGFLUSH, MNT_DETACH = 1, 0x8004587D, 2, 2
 SYS_PROCESS_MADVISE, MADV_PAGEOUT = 440, 21
 # From <linux/fuse.h>.
-GETATTR, OPEN, READ, WRITE, INIT = 3, 14, 15, 16, 26
+GETATTR, OPEN, READ, WRITE, FSYNC, INIT = 3, 14, 15, 16, 20, 26
 FOPEN_DIRECT_IO, FUSE_BIG_WRITES, FUSE_MAX_PAGES = 1, 1 << 5, 1 << 22
 IN_HEADER, WRITE_IN = 40, 40
+BOOT_ID = "/proc/sys/kernel/random/boot_id"
+FILE_SYSTEMS = ("btrfs", "xfs", "ext4")
+LOG_ENTRY = struct.Struct("QQ")  # the offset and size of a write, or zeros for a flush
 # These options put the journal and all fixed metadata before the first data block.
 MKFS = ["mkfs.ext4", "-q", "-m0", f"-b{SECTOR}", "-N2048", "-Osparse_super2,^resize_inode",
         "-Epacked_meta_blocks=1,num_backup_sb=0,lazy_itable_init=0"]
@@ -63,6 +69,30 @@ class Drive(ctypes.Structure):
             self.bad_sectors[k] = 0
         return os.pwrite(image, data, offset)
 
+    def flush(self):
+        raise OSError(errno.ENOSYS, "each write is durable")
+
+
+class Recorder:
+    """A drive without faults that appends its writes and flushes to a log."""
+
+    def __init__(self, log):
+        self.log = log
+
+    def append(self, entry):
+        with open(self.log, "ab", buffering=0) as log:
+            log.write(entry)
+
+    def read(self, image, offset, size):
+        return os.pread(image, size, offset)
+
+    def write(self, image, offset, data):
+        self.append(LOG_ENTRY.pack(offset, len(data)) + data)
+        return os.pwrite(image, data, offset)
+
+    def flush(self):
+        self.append(LOG_ENTRY.pack(0, 0))
+
 
 def answer(drive, image, opcode, body):
     """Return the body of the reply to a FUSE request, or raise its error."""
@@ -74,6 +104,9 @@ def answer(drive, image, opcode, body):
                            stat.S_IFREG | 0o600, 1)
     if opcode == OPEN:
         return struct.pack("8xI4x", FOPEN_DIRECT_IO)
+    if opcode == FSYNC:
+        drive.flush()
+        return b""
     if opcode not in (READ, WRITE):
         raise OSError(errno.ENOSYS, "not needed")
     offset, size = struct.unpack_from("8xQI", body)
@@ -98,6 +131,35 @@ def serve(drive, path, fuse):
                 error, reply = e.errno, b""
             with contextlib.suppress(FileNotFoundError):  # the request takes no reply
                 os.writev(fuse, [struct.pack("IiQ", 16 + len(reply), -error, unique), reply])
+
+
+def mount_served(drive, image, directory, options):
+    """Mount an image whose requests go through a drive.  Return the process id of its server."""
+    fuse = os.open("/dev/fuse", os.O_RDWR)
+    with tempfile.NamedTemporaryFile() as backing:
+        connection = f"fd={fuse},rootmode={stat.S_IFREG:o},user_id=0,group_id=0,allow_other"
+        sandbox.libc("mount", b"disk", backing.name.encode(), b"fuse", ctypes.c_ulong(0),
+                     connection.encode())
+        server = sandbox.spawn(lambda: serve(drive, image, fuse))
+        os.close(fuse)
+        try:
+            subprocess.check_call(["mount", "-o", options, backing.name, directory])
+        finally:
+            sandbox.libc("umount2", backing.name.encode(), MNT_DETACH)
+    return server
+
+
+def unmount(directory):
+    eventually(lambda: sandbox.libc("umount2", directory.encode(), 0) is None,
+               what=f"the last user of {directory} to end")
+
+
+def reboot():
+    """Change the number that tells one start of the machine from another, in this namespace."""
+    if os.stat(BOOT_ID).st_dev == os.stat("/proc").st_dev:
+        with tempfile.NamedTemporaryFile() as file:
+            subprocess.check_call(["mount", "--bind", file.name, BOOT_ID])
+    write(BOOT_ID, b"%d\n" % random.getrandbits(64))
 
 
 def drop_pages(path):
@@ -149,18 +211,7 @@ class Disk:
 
     def plug(self):
         """Mount the disk with an empty page cache.  Descriptors from before unplug() stay dead."""
-        fuse = os.open("/dev/fuse", os.O_RDWR)
-        with tempfile.NamedTemporaryFile() as backing:
-            options = f"fd={fuse},rootmode={stat.S_IFREG:o},user_id=0,group_id=0,allow_other"
-            sandbox.libc("mount", b"disk", backing.name.encode(), b"fuse", ctypes.c_ulong(0),
-                         options.encode())
-            self.server = sandbox.spawn(lambda: serve(self.drive, self.image, fuse))
-            os.close(fuse)
-            try:
-                subprocess.check_call(["mount", "-t", "ext4", "-o", "loop,errors=remount-ro",
-                                       backing.name, self.dir])
-            finally:
-                sandbox.libc("umount2", backing.name.encode(), MNT_DETACH)
+        self.server = mount_served(self.drive, self.image, self.dir, "loop,errors=remount-ro")
 
     def die(self):
         """Fail all further reads and writes.  The mount stays, and cached pages stay readable."""
@@ -187,8 +238,7 @@ class Disk:
 
     def remount(self):
         """Unmount cleanly and mount again, which empties the page cache.  Stop the daemon first."""
-        eventually(lambda: sandbox.libc("umount2", self.dir.encode(), 0) is None,
-                   what=f"the last user of {self.dir} to end")
+        unmount(self.dir)
         self.die()
         self.plug()
 
@@ -252,3 +302,77 @@ class Disk:
         """Undo fill()."""
         os.unlink(self.filler)
         self.flush()
+
+
+class RecordedDisk:
+    """A new disk of any file system, mounted on a new directory, whose history can be replayed.
+
+    Call mark() before and after the work of interest, and end all programs that use the disk.
+    cuts() then mounts the states that a power cut between the marks could have left.
+    """
+
+    def __init__(self, directory, kind, size=1 << 30):
+        if sandbox.in_user_namespace():
+            skip("needs root to mount an image")
+        Image.need(kind)
+        os.mkdir(directory)
+        self.dir, self.marks = directory, []
+        self.image, self.replayed, self.log = (directory + s for s in (".image", ".base", ".log"))
+        with open(self.image, "wb") as file:
+            file.truncate(size)
+        lazy = ["-Elazy_itable_init=0,assume_storage_prezeroed=1"] if kind == "ext4" else []
+        subprocess.check_call(["mkfs." + kind, "-q", *lazy, self.image], stdout=subprocess.DEVNULL)
+        subprocess.check_call(["cp", "--sparse=always", self.image, self.replayed])
+        self.server = mount_served(Recorder(self.log), self.image, directory, "loop")
+
+    def flush(self):
+        subprocess.check_call(["sync", "-f", self.dir])
+
+    def mark(self):
+        self.marks.append(os.path.getsize(self.log))
+
+    def requests(self):
+        """Yield the end of each entry in the log, with its offset on the disk and its data."""
+        with open(self.log, "rb") as log:
+            while head := log.read(LOG_ENTRY.size):
+                offset, size = LOG_ENTRY.unpack(head)
+                data = log.read(size)
+                yield log.tell(), offset, data
+
+    def states(self):
+        """Return a sorted list of (end of a flush in the log, number of marks passed).
+
+        The last flush before a mark is all that is durable at the mark, so it has passed it.
+        """
+        flushes, is_dirty = [], False
+        for end, _, data in self.requests():
+            if is_dirty and not data and end <= self.marks[-1]:
+                flushes.append(end)
+            is_dirty = bool(data)
+        at_marks = [max(end for end in flushes if end <= mark) for mark in self.marks]
+        return [(end, sum(at <= end for at in at_marks)) for end in flushes if end >= at_marks[0]]
+
+    def cuts(self, inside=None):
+        """Mount each state after a reboot, and yield the number of marks that it has passed.
+
+        If inside is given, only the states at the later marks and so many others are shown.
+        """
+        unmount(self.dir)
+        states = self.states()
+        at_marks = {min(s for s in states if s[1] >= k + 1) for k in range(1, len(self.marks))}
+        others = [state for state in states if state not in at_marks]
+        if inside is not None:
+            others = random.sample(others, min(inside, len(others)))
+        chosen = dict([*at_marks, *others])
+        with open(self.replayed, "r+b", buffering=0) as replayed:
+            for end, offset, data in self.requests():
+                os.pwrite(replayed.fileno(), data, offset)
+                if end not in chosen:
+                    continue
+                print(f"cut {states.index((end, chosen[end])) + 1} of {len(states)}")
+                os.unlink(self.image)
+                subprocess.check_call(["cp", "--sparse=always", self.replayed, self.image])
+                subprocess.check_call(["mount", "-o", "loop", self.image, self.dir])
+                reboot()
+                yield chosen[end]
+                unmount(self.dir)

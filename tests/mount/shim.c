@@ -19,7 +19,7 @@
  * SHIM_NO_FALLOCATE  fallocate() is not supported, as on exFAT
  * SHIM_ZFS           fallocate() allocates nothing, and fstat() does not count new blocks yet
  * SHIM_REFUSE_BUNDLE while this file exists, the disk has no space for the device's own bundles
- * SHIM_BAD_FILE      writes to the file that this symbolic link names fail with EIO
+ * SHIM_BAD_FILE      writes and fsync() fail with EIO for the file that this symbolic link names
  * SHIM_MOUNTS        this file replaces /proc/self/mountinfo
  * SHIM_SOCKETS       the daemon's listen() connects to these Unix sockets and logs the results
  * SHIM_CLOCK         the daemon's wall clock is ahead by the seconds in this symbolic link
@@ -283,6 +283,14 @@ ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t offset)
 	    *(const uint8_t *)parts[1].iov_base != OWN_BUNDLE || access(flag, F_OK) < 0)
 		return real(fd, parts, count, offset);
 	errno = ENOSPC;
+	return -1;
+}
+
+int fsync(int fd)
+{
+	if (!is_bad_file(fd))
+		return (int)syscall(SYS_fsync, fd);
+	errno = EIO;
 	return -1;
 }
 

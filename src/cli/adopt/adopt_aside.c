@@ -6,6 +6,7 @@
 #include "config/device.h"
 #include "mount/bare.h"
 #include "os/dirlist.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/mountinfo.h"
 #include <fcntl.h>
@@ -107,6 +108,13 @@ int adopt_aside_rename(const struct adopt_record *r)
 		/* NFS lacks the flag.  A plain rename can replace only an empty directory. */
 		if (errno != EINVAL || rename(r->dir, r->source) < 0)
 			return errno;
+	}
+	/* If a power cut undid the rename, the record would name files that are not there. */
+	if (dirsync_parent(r->source) < 0) {
+		const int error = errno;
+
+		(void)rename(r->source, r->dir);
+		return error;
 	}
 	if (mkdir(r->dir, 0700) < 0)
 		return 0; /* mounting tries again, and reports the error */

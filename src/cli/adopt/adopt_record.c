@@ -2,6 +2,7 @@
 /* adopt_record.c - the directories whose files are to be adopted into a folder */
 #include "cli/adopt/adopt_record.h"
 #include "os/dirlist.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/field.h"
 #include <errno.h>
@@ -162,7 +163,7 @@ void adopt_record_delete(const struct adopt_record *r)
 
 	if (dir < 0)
 		return;
-	(void)unlinkat(dir, file_name(r->number, "json", name), 0);
+	(void)dirsync_unlink(dir, file_name(r->number, "json", name));
 	(void)unlinkat(dir, file_name(r->number, "log", name), 0);
 }
 

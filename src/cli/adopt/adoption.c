@@ -34,6 +34,7 @@
 #include "fuse/ignore/rules.h"
 #include "mount/attach.h"
 #include "os/clock.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/field.h"
 #include <fcntl.h>
@@ -457,7 +458,7 @@ static enum exits refuse_repository(const struct adopt_record *r, const char *di
 	char key[CONF_TEXT], why[CONF_WHY];
 	const bool is_back = !adopt_record_is_stray(r) && strcmp(dir, r->dir) == 0 &&
 			     !mount_detach(dir, true, why, sizeof(why)) &&
-			     rename(r->source, dir) == 0;
+			     rename(r->source, dir) == 0 && dirsync_parent(dir) == 0;
 
 	if (is_back) {
 		(void)snprintf(key, sizeof(key), "folder.%s.mount", r->folder);

@@ -14,6 +14,7 @@
 #include "cli/client/locate.h"
 #include "cli/term/output.h"
 #include "os/dirlist.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/mountinfo.h"
 #include <fcntl.h>
@@ -99,7 +100,8 @@ static enum exits move_entries(struct adopt_record *r, const char *suffix)
 	if (x)
 		return x;
 	(void)snprintf(stem, sizeof(stem), "%s/%s", p.data, r->folder);
-	if (!choose_source(r, stem, suffix) || adopt_record_save(r) || mkdir(r->source, 0700) < 0)
+	if (!choose_source(r, stem, suffix) || adopt_record_save(r) ||
+	    dirsync_mkdir(r->source, 0700) < 0)
 		return client_fail(EXIT_FAILED,
 				   "cannot mount \"%s\": %s has files, and they cannot be moved to "
 				   "%s. Move them away, then run: peerfs mount %s",

@@ -12,6 +12,7 @@
 #include "cli/status/bucket_facts.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
+#include "os/dirsync.h"
 #include "os/field.h"
 #include <fcntl.h>
 
@@ -33,7 +34,7 @@ void bucket_unset_cancel(const char *dir)
 {
 	auto_fd fd = open_dir(dir);
 
-	(void)unlinkat(fd, MARKER, 0);
+	(void)dirsync_unlink(fd, MARKER);
 }
 
 enum exits bucket_unset_erase(const char *dir)

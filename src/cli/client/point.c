@@ -14,6 +14,7 @@
 #include "mount/attach.h"
 #include "mount/bare.h"
 #include "mount/virtual.h"
+#include "os/dirsync.h"
 #include "os/field.h"
 #include "os/mountinfo.h"
 #include <errno.h>
@@ -62,7 +63,7 @@ enum exits point_prepare(const char *arg, char dir[PATHS_MAX], bool *made)
 	point_reserve(dir);
 	if (mount_is_dead(dir))
 		return EXIT_DONE; /* mount_attach() replaces it */
-	*made = mkdir(dir, 0755) == 0;
+	*made = dirsync_mkdir(dir, 0755) == 0;
 	if (!*made && errno == ENOENT)
 		return client_fail(
 			EXIT_FAILED,

@@ -6,6 +6,7 @@
 #include "cli/term/output.h"
 #include "config/conf.h"
 #include "os/dirlist.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/field.h"
 #include "os/paths.h"
@@ -44,11 +45,9 @@ void setup_record_save(const json_t *folder, const json_t *record)
 {
 	char name[NAME_SIZE];
 	auto_fd dir = open_records(folder, true, name);
-	auto_fd parent = dir < 0 ? -1 : openat(dir, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	auto_free char *text = json_dumps(record, JSON_INDENT(2));
 
-	if (parent < 0 || !text || fsync(parent) < 0 ||
-	    fdio_replace(dir, name, bytes_text(text), 0600)) {
+	if (dir < 0 || !text || fdio_replace(dir, name, bytes_text(text), 0600)) {
 		output_warn("cannot save the plan for \"%s\", so an interruption would lose it",
 			    field_text(folder, "name"));
 		return;
@@ -78,7 +77,7 @@ void setup_record_delete(const json_t *folder)
 	auto_fd dir = open_records(folder, false, name);
 
 	if (dir >= 0)
-		(void)unlinkat(dir, name, 0);
+		(void)dirsync_unlink(dir, name);
 }
 
 bool setup_record_may_exist(void)

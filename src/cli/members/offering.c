@@ -11,6 +11,7 @@
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
+#include "os/dirsync.h"
 #include "os/field.h"
 #include <sys/stat.h>
 
@@ -420,7 +421,7 @@ enum exits offering_keep_in(const char *dir)
 		x = client_absolute(dir, absolute);
 	if (x)
 		return x;
-	if (mkdir(absolute, 0755) < 0 && errno != EEXIST)
+	if (dirsync_mkdir(absolute, 0755) < 0 && errno != EEXIST)
 		return client_fail(EXIT_FAILED, "cannot create %s: %s", absolute, strerror(errno));
 	return settings_set(&paths, OFFER_HOOK_KEY, absolute);
 }

@@ -22,6 +22,7 @@
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "daemon/unopened.h"
+#include "os/dirsync.h"
 #include "os/disk.h"
 #include "os/fdio.h"
 #include "os/mountinfo.h"
@@ -295,7 +296,7 @@ enum exits store_place_set(struct store_place *s)
 		return EXIT_DONE;
 	}
 	assert(s->folder[0] && s->path[0]);
-	s->made = mkdir(s->path, 0700) == 0; /* I2 */
+	s->made = dirsync_mkdir(s->path, 0700) == 0; /* I2 */
 	if (!s->made && errno != EEXIST)
 		return client_fail(EXIT_FAILED, "cannot create %s: %s", s->path, strerror(errno));
 	disk_pool_warn(s->path);

@@ -22,6 +22,7 @@
 #include "cli/term/output.h"
 #include "daemon/unopened.h"
 #include "mount/letgo.h"
+#include "os/dirsync.h"
 #include "os/disk.h"
 #include "os/fdio.h"
 #include "store/files.h"
@@ -105,7 +106,7 @@ static void discard_copy(const struct move *m)
 {
 	auto_fd dir = open(m->to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	files_remove(m->to);
+	(void)files_remove(m->to);
 	(void)unlinkat(dir, MARKER, 0);
 }
 
@@ -181,7 +182,7 @@ static enum exits make_copy(const struct move *m)
 
 	if (x)
 		return x;
-	if (unlinkat(dir, MARKER, 0) < 0 || fsync(dir) < 0)
+	if (unlinkat(dir, MARKER, 0) < 0 || dirsync_fd(dir) < 0)
 		return client_fail(EXIT_FAILED, "cannot write to %s: %s", m->to, strerror(errno));
 	return EXIT_DONE;
 }
@@ -229,9 +230,10 @@ static enum exits transfer(struct move *m)
 	if (x)
 		return x;
 	unopened_remember(&m->paths, m->folder, m->to);
-	files_remove(m->from);
+	const enum err removing = files_remove(m->from);
+
 	(void)unlink(m->configured); /* succeeds only if it was a symbolic link to the store */
-	if (files_are_in(m->from))
+	if (removing || files_are_in(m->from))
 		return client_fail(EXIT_PARTLY,
 				   "the store is now in %s, but the old one could not be deleted. "
 				   "Delete %s yourself.",

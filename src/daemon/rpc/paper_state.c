@@ -7,6 +7,7 @@
  */
 #include "daemon/rpc/paper_state.h"
 #include "base/cleanup.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/field.h"
 #include "os/report.h"
@@ -136,7 +137,7 @@ void paper_state_forget(const struct paths *paths)
 	(void)pthread_mutex_lock(&mutex);
 	is_loaded = true;
 	state = (struct paper){.exists = false};
-	if (unlinkat(dir, FILE_NAME, 0) < 0 && errno != ENOENT)
+	if (dirsync_unlink(dir, FILE_NAME) < 0)
 		report(REPORT_WARN, "cannot remove %s/" FILE_NAME ": %s", paths->data,
 		       strerror(errno));
 	(void)pthread_mutex_unlock(&mutex);

@@ -18,6 +18,7 @@
 #include "folder/host_impl.h"
 #include "folder/hostspace.h"
 #include "folder/jobs/hostjournal.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/paths.h"
 #include "replica/parts/floor/node_purge.h"
@@ -192,7 +193,7 @@ static enum err sync_directories(const struct host *h)
 	for (size_t k = 0; k < ARRAY_LEN(names); k++) {
 		auto_fd dir = openat(store, names[k], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-		if (dir < 0 ? errno != ENOENT : fsync(dir) < 0)
+		if (dir < 0 ? errno != ENOENT : dirsync_fd(dir) < 0)
 			return fail(fdio_errno(errno));
 	}
 	return ERR_OK;

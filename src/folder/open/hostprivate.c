@@ -42,7 +42,7 @@ static enum err found(const struct host *of)
 {
 	char path[PATH_ROOM];
 
-	files_remove(path_in(of, FILES_PRIVATE_NEW, path));
+	(void)files_remove(path_in(of, FILES_PRIVATE_NEW, path));
 	const enum err e = host_found(path, of->c.device, of->c.device_name, FILES_PRIVATE);
 
 	return e ? e : rename_in(of, FILES_PRIVATE_NEW, FILES_PRIVATE);
@@ -94,7 +94,7 @@ void host_close_private(const struct host *of, struct host *take)
 
 	host_unlock(take);
 	host_close(take);
-	files_remove(path_in(of, FILES_PRIVATE_NEW, path));
+	(void)files_remove(path_in(of, FILES_PRIVATE_NEW, path));
 	if (empty && !rename_in(of, FILES_PRIVATE, FILES_PRIVATE_NEW))
-		files_remove(path);
+		(void)files_remove(path);
 }

@@ -23,6 +23,7 @@
 #include "folder/open/hostsalvage.h"
 #include "folder/open/hoststart.h"
 #include "os/clock.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/thread.h"
 #include "os/watchers.h"
@@ -33,6 +34,7 @@
 #include "store/footprint.h"
 #include "store/index_place.h"
 #include "store/suspect.h"
+#include <fcntl.h>
 
 #define SCRATCH ASIDE_NEW "/salvaged"
 #define WANTED_BYTES_MAX (1u << 30)
@@ -525,7 +527,7 @@ enum err hostrepair_continue(struct host *h, bool gives_up, struct repair_tally 
 		map_free(wanted.written);
 		if (!e)
 			e = host_fsync(h);
-		if (!e && unlink(aside_join(&file, aside.text, ASIDE_WANTED)) < 0)
+		if (!e && dirsync_unlink(AT_FDCWD, aside_join(&file, aside.text, ASIDE_WANTED)) < 0)
 			e = report_sys("remove", file.text);
 		if (e && e != ERR_AGAIN)
 			return e;

@@ -31,6 +31,7 @@
 #include "folder/plain_journal.h"
 #include "os/clock.h"
 #include "os/dirlist.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/rand.h"
 #include "replica/content/content.h"
@@ -814,7 +815,9 @@ static enum err install_index(const struct host *h)
 	struct aside_path path;
 
 	paths_remove(aside_join(&path, h->store, "index"));
-	return rename(h->index_dir, path.text) < 0 ? report_sys("replace", path.text) : ERR_OK;
+	if (rename(h->index_dir, path.text) < 0 || dirsync_path(h->store) < 0)
+		return report_sys("replace", path.text);
+	return ERR_OK;
 }
 
 enum err hoststart_rebuild_index(const struct host_config *c)

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
 """power - what fsync(2) acknowledged survives a loss of power, on real file systems
 
-The writer of crashes.py works in a mount whose store lies on an image of ext4, or of XFS.  At a random
-moment that is shut down without its log, so all that was not written out is gone.  The folder must
+The writer of crashes.py works in a mount whose store lies on an image of btrfs, XFS or ext4.  At a
+random moment that is shut down without its log, so all that was not written out is gone.  The folder must
 open again and be as it was at some moment since the last fsync.  CUTS sets their number, and
 SEED repeats a run.
 """
@@ -16,6 +16,7 @@ import uuid
 import pytest
 
 import crashes
+import disks
 import harness
 from devices import FULL, PATIENCE
 from syscalls import NO_LOG_FLUSH, SHUTDOWN
@@ -82,7 +83,7 @@ def only_fsync_before_the_cut_counts():
 
 
 @pytest.mark.time_limit(PATIENCE + 30 * CUTS)
-@pytest.mark.parametrize("kind", ["ext4", "xfs"])
+@pytest.mark.parametrize("kind", disks.FILE_SYSTEMS)
 def power_cuts(make, kind):
     harness.Image.need(kind)
     machine, seed = make(kind, Machine), crashes.SEED

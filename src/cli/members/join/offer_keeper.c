@@ -29,6 +29,7 @@
 #include "cli/term/output.h"
 #include "mount/attach.h"
 #include "os/clock.h"
+#include "os/dirsync.h"
 #include "os/disk.h"
 #include "os/fdio.h"
 #include "os/field.h"
@@ -221,7 +222,7 @@ static bool finish_marked(const struct keeper *k)
 		output_warn("this device keeps the offered folder \"%s\"",
 			    field_text(folder, "name"));
 	}
-	(void)unlinkat(data, MARKER, 0);
+	(void)dirsync_unlink(data, MARKER);
 	return true;
 }
 

@@ -22,6 +22,7 @@
 #include "mount/attach.h"
 #include "mount/letgo.h"
 #include "os/caller.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/field.h"
 #include <fcntl.h>
@@ -129,7 +130,7 @@ static enum exits set_up(const struct call *call)
 	if (!freopen("/dev/null", "r", stdin)) /* so that nothing asks a question */
 		return client_fail(EXIT_FAILED, "cannot open /dev/null: %s", strerror(errno));
 	if (parent)
-		(void)mkdir(parent, 0755);
+		(void)dirsync_mkdir(parent, 0755);
 	(void)service_start_with(&paths, &(struct mount_selection){0});
 	caller_use_rights(file && caller_owns(file));
 	const bool has_invitation = file && stat(file, &st) == 0 && st.st_size;

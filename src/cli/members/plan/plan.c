@@ -15,6 +15,7 @@
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "mount/attach.h"
+#include "os/dirsync.h"
 #include "os/field.h"
 #include <sys/stat.h>
 
@@ -219,7 +220,7 @@ static enum exits find_parent(struct plan *p)
 			"cannot put folders inside the folder \"%s\". Name another directory.",
 			folder.name);
 	auto_free char *real =
-		mkdir(dir, 0755) == 0 || errno == EEXIST ? realpath(dir, NULL) : NULL;
+		dirsync_mkdir(dir, 0755) == 0 || errno == EEXIST ? realpath(dir, NULL) : NULL;
 
 	if (!real)
 		return client_fail(EXIT_FAILED, "cannot use %s: %s", dir, strerror(errno));
@@ -838,7 +839,7 @@ enum exits plan_propose(struct plan *p, const struct offers *offers)
 	else if (offers)
 		p->status = client_status(&p->paths);
 	if (!x && is_list && given->store)
-		(void)mkdir(given->store, 0700); /* a failure is reported for the first store */
+		(void)dirsync_mkdir(given->store, 0700); /* the first store reports a failure */
 	if (may_use_data_disk(p))
 		store_place_find_data_disk(p->data_disk);
 	for (size_t k = 0; !x && k < (offers ? offers->count : 1); k++)

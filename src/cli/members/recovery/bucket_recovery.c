@@ -36,6 +36,7 @@
 #include "folder/bucket/bucket_claim.h"
 #include "folder/bucket/bucket_keys.h"
 #include "folder/bucket/recovery_fetch.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/field.h"
 #include <fcntl.h>
@@ -93,7 +94,7 @@ static enum exits prepare_dir(struct recovering *r)
 	if (r->dir[0] || r->is_mounted)
 		return EXIT_DONE;
 	if (r->parent) {
-		(void)mkdir(r->parent, 0777); /* A failure is reported for the mount point. */
+		(void)dirsync_mkdir(r->parent, 0777); /* The mount point reports a failure. */
 		(void)snprintf(path, sizeof(path), "%s/%s", r->parent, r->name);
 		auto_free char *parent = confirm_is_typed() ? realpath(r->parent, NULL) : NULL;
 		const struct place_facts facts = {.is_own = true,
