@@ -58,6 +58,11 @@ struct host_policy { /* what may change while it runs; zeroed: no limit, and no 
 	bool paused; /* nobody is dialled; loop_set_policy() sees to the rest */
 	bool dials_no_member; /* only the addresses that the caller gives to link_keep() */
 };
+struct host_tail { /* the part of a journal that a power cut may have damaged: open/tail.c */
+	bool is_known;
+	bool has_rebooted; /* since the last flush */
+	uint64_t start; /* the journal is durable up to this offset */
+};
 struct host_config {
 	const char *store;
 	const char *name; /* of the folder, for the log; may be NULL */
@@ -92,6 +97,7 @@ struct host_config {
 	/* Called with the bytes of packs and journal that opening has read so far; may be NULL. */
 	void (*on_replay)(void *arg, uint64_t bytes, uint64_t total);
 	void *on_replay_arg;
+	struct host_tail tail; /* of hoststart_find_tail(), for a replay into a new index */
 };
 /* Make the store of a new folder, founded by this device; name: the folder's, also locally. */
 enum err host_found(const char *store, const struct sign_pair *device, const char *device_name,

@@ -84,8 +84,10 @@ static bool has_later(const struct plain_recovery *r, const struct plain_entry *
 
 enum err plain_journal_begin(struct plain_recovery *r, uint64_t from)
 {
-	if (!r->is_doubted || !plaindir_exists(files_plain(r->files)))
+	if (!plaindir_exists(files_plain(r->files)))
 		return ERR_OK;
+	plaindir_forget_described(
+		files_plain(r->files)); /* An earlier replay may have gone further. */
 	r->later = map_new();
 	if (!r->later)
 		return fail(ERR_NOMEM);
@@ -147,7 +149,7 @@ enum err plain_journal_replay(const struct plain_recovery *r, uint64_t at, struc
 		return e == ERR_NOENT ? ERR_OK : e;
 	if (!r->is_read_only)
 		e = plaindir_redo_writes(dir, entry.id, entry.off, entry.len);
-	if (!e && r->is_doubted)
+	if (!e)
 		e = verify(r, &entry, at);
 	/* A killed daemon has not flushed it. */
 	return e ? e : plaindir_described(dir, entry.id, entry.off, entry.len, at - JOURNAL_HEAD);

@@ -36,7 +36,6 @@ void plain_journal_encode(const struct plain_entry *entry, struct wr *to);
 
 struct plain_recovery {
 	struct files *files;
-	bool is_doubted; /* writes may have been lost */
 	bool has_rebooted;
 	bool is_read_only;
 	struct map *later; /* private; starts as NULL */

@@ -48,6 +48,7 @@
 #include "base/rd.h"
 #include "base/wr.h"
 #include "os/clock.h"
+#include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/machine.h"
 #include "os/thread.h"
@@ -1261,12 +1262,9 @@ static enum err compact(struct index *x, enum compaction when)
 	return e;
 }
 
-/* After a power failure, the old file must not come back in place of later commits. */
-static enum err sync_directory(const struct index *x)
+enum err index_sync_names(const struct index *x)
 {
-	auto_fd dirfd = open_directory(x);
-
-	return dirfd >= 0 && fsync(dirfd) == 0 ? ERR_OK : fail(ERR_IO);
+	return dirsync_path(x->dir) < 0 || dirsync_parent(x->dir) < 0 ? fail(ERR_IO) : ERR_OK;
 }
 
 /* ---- the thread ---- */
@@ -1301,8 +1299,9 @@ static void tidy(void *arg)
 	if (x->is_tidying && r->when != COMPACT_ALWAYS)
 		return;
 	r->compacting = compact(x, r->when);
-	if (!r->compacting)
-		r->e = sync_directory(x);
+	/* After a power failure, the old file must not come back in place of later commits. */
+	if (!r->compacting && dirsync_path(x->dir) < 0)
+		r->e = fail(ERR_IO);
 }
 
 static void drain_and_tidy(void *arg)

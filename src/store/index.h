@@ -88,6 +88,8 @@ enum err index_merge(struct index *x) MUST_USE;
  * Until all present rows are committed, index_open() returns ERR_DAMAGED, so a start rebuilds them.
  * Call it like index_flush().  ERR_NOSPC: the file system cannot store the mark. */
 enum err index_mark_outdated(struct index *x) MUST_USE;
+/* Make the names of a new index's file and directory durable.  Any thread. */
+enum err index_sync_names(const struct index *x) MUST_USE;
 /* Return ERR_DAMAGED if a read has failed, or else the result of the last drain.  Any thread. */
 enum err index_error(struct index *x) MUST_USE;
 /* Any thread: the active map is overfull, and the thread has not come to it yet. */

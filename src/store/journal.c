@@ -62,6 +62,7 @@ struct journal {
 	uint64_t punched; /* bytes of the file that are a hole */
 	uint64_t asked; /* the largest offset that journal_room() has promised */
 	bool walked, look, from_disk;
+	int64_t changed_ms; /* journal_changed_ms() */
 	uint64_t doubted; /* from here on: journal_doubt() */
 	atomic_bool *broken;
 	char *path; /* journal_watch(), or NULL */
@@ -464,6 +465,10 @@ enum err journal_open(int dirfd, bool look, atomic_bool *broken, struct journal 
 		journal_close(j);
 		return e;
 	}
+	struct stat st;
+
+	if (fstat(j->fd, &st) == 0)
+		j->changed_ms = (int64_t)st.st_mtime * 1000;
 	j->doubted = UINT64_MAX;
 	j->synced = UINT64_MAX; /* a run that was killed may have left it unsynced */
 	*ret = j;
@@ -481,6 +486,11 @@ void journal_close(struct journal *j)
 	(void)pthread_mutex_destroy(&j->sync_lock);
 	free(j->path);
 	free(j);
+}
+
+int64_t journal_changed_ms(const struct journal *j)
+{
+	return j->changed_ms;
 }
 
 void journal_doubt(struct journal *j, uint64_t from)

@@ -27,6 +27,8 @@ enum err journal_review(struct journal *j, uint64_t from,
 /* Before the walk: what stands from that offset on may have met a power cut, what is before it is
  * durable. */
 void journal_doubt(struct journal *j, uint64_t from);
+/* Return the wall-clock time of the last change before the file was opened. */
+int64_t journal_changed_ms(const struct journal *j);
 /* Call pagecache_redo() for the header and for the frames from an offset on, before the walk. */
 enum err journal_redo_writes(struct journal *j, uint64_t from) MUST_USE;
 /* Make later scans read the disk and not the page cache. */

@@ -274,6 +274,7 @@ enum err journal_salvage_walk(const char *dir, salvage_visitor *visit, void *arg
 			    tail.first);
 	if (has_gaps && tail.position < file.len) /* an unreadable end is not a torn tail */
 		note_gap(&w, w.found.end, tail.first + file.len - tail.position);
+	w.found.is_unreadable = has_gaps;
 	wr_fini(&file);
 	w.covered = w.found.end;
 	if (has_start)

@@ -13,6 +13,7 @@ struct salvage { /* what a walk has found; all positions are journal offsets */
 	uint64_t horizon; /* for node_compact_set_horizon() */
 	uint32_t roster_records;
 	bool is_corrupt; /* a checksum has failed, so this is more than a copy of a running store */
+	bool is_unreadable; /* the disk cannot read a part of the newest file */
 	bool has_folder;
 	struct folder_id folder;
 };

@@ -607,6 +607,14 @@ enum err plaindir_described(struct plaindir *d, struct plain_id id, uint64_t off
 	return e;
 }
 
+void plaindir_forget_described(struct plaindir *d)
+{
+	(void)pthread_mutex_lock(&d->lock);
+	forget_ranges(d, UINT64_MAX);
+	d->described = 0;
+	(void)pthread_mutex_unlock(&d->lock);
+}
+
 bool plaindir_next_unsynced(struct plaindir *d, struct plain_id id, uint64_t off,
 			    uint64_t *ret_start, uint64_t *ret_end)
 {

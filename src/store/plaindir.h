@@ -66,6 +66,8 @@ enum err plaindir_seek(struct plaindir *d, struct plain_id id, uint64_t size, bo
  * The frame has the checksum of len bytes at off. */
 enum err plaindir_described(struct plaindir *d, struct plain_id id, uint64_t off, uint32_t len,
 			    uint64_t journal_at) MUST_USE;
+/* Take back all calls of plaindir_described(), before the journal is replayed. */
+void plaindir_forget_described(struct plaindir *d);
 /* Find the first range [*ret_start, *ret_end) that ends after off, and that a recovery could
  * compare with a checksum.  Returns false if there is none.  Changing it needs a new checksum. */
 bool plaindir_next_unsynced(struct plaindir *d, struct plain_id id, uint64_t off,

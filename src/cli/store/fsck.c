@@ -198,13 +198,19 @@ static NOINLINE void set_brake(const struct store *s, struct host_config *c)
 /* The index is replaced, and then completed by a start without any network. */
 static enum exits rebuild_index(struct store *s)
 {
-	struct host_config c = offline_config_with_bar(s, "Rebuilding");
+	const enum exits x = offline_make_scratch(s);
 	struct host *h;
 
+	if (x)
+		return x;
+	struct host_config c = offline_config_for_replay(s, "Rebuilding");
+
+	paths_remove(s->scratch);
 	set_brake(s, &c);
 	enum err e = hoststart_rebuild_index(&c);
 
 	c.on_replay = NULL;
+	c.tail.is_known = false; /* It belongs to the old index. */
 	if (!e)
 		e = host_open(&c, &h);
 	if (e)

@@ -4,7 +4,8 @@
  *
  * The store is opened to be looked at (host_look()): its journal is replayed into an index of its
  * own in a scratch directory.  So what is read does not depend on the index that the daemon keeps,
- * and that one can be compared with it.
+ * and that one can be compared with it.  That index only says which part of the journal a power
+ * cut may have damaged.
  */
 #include "cli/store/offline.h"
 #include "bucket/s3_process.h"
@@ -19,6 +20,7 @@
 #include "config/device.h"
 #include "folder/open/hoststart.h"
 #include "os/fdio.h"
+#include "os/program.h"
 #include "store/aside.h"
 #include <fcntl.h>
 #include <stdlib.h>
@@ -176,10 +178,38 @@ static void on_replay(void *arg, uint64_t bytes, uint64_t total)
 	progress_draw(bar);
 }
 
-struct host_config offline_config_with_bar(struct store *s, const char *label)
+struct tail_probe {
+	const char *store;
+	struct aside_path scratch;
+	struct host_tail tail;
+};
+
+static int probe_tail(void *tail_probe)
+{
+	struct tail_probe *p = tail_probe;
+
+	if (mkdir(p->scratch.text, 0700) < 0)
+		return EXIT_FAILED;
+	p->tail = hoststart_find_tail(p->store, p->scratch.text);
+	return EXIT_DONE;
+}
+
+/* Ask the store's own index.  That happens in a child process, which a damaged index may end. */
+static struct host_tail find_tail(const struct store *s)
+{
+	struct tail_probe probe = {.store = s->path};
+
+	(void)aside_join(&probe.scratch, s->scratch, "tail");
+	(void)program_call(probe_tail, &probe, sizeof(probe));
+	paths_remove(probe.scratch.text);
+	return probe.tail;
+}
+
+struct host_config offline_config_for_replay(struct store *s, const char *label)
 {
 	struct host_config c = offline_config_of(s);
 
+	c.tail = find_tail(s);
 	s->bar = progress_start(label);
 	c.on_replay = s->bar.visible ? on_replay : NULL;
 	c.on_replay_arg = &s->bar;
@@ -261,7 +291,7 @@ enum exits offline_check_journals(struct store *s)
 
 enum err offline_look_at_store(struct store *s)
 {
-	const struct host_config c = offline_config_with_bar(s, "Opening");
+	const struct host_config c = offline_config_for_replay(s, "Opening");
 	const enum err e = host_look(&c, s->scratch, false, &s->host);
 
 	progress_end(&s->bar);

@@ -33,8 +33,9 @@ enum exits offline_make_scratch(struct store *s);
 enum exits offline_cannot_open(const struct store *s, enum err e);
 enum exits offline_cannot_salvage(const struct store *s, enum err e);
 struct host_config offline_config_of(const struct store *s);
-/* Return offline_config_of(), with a new bar that follows the opening of the store. */
-struct host_config offline_config_with_bar(struct store *s, const char *label);
+/* Return offline_config_of(), with the journal's tail, and a new bar that follows the replay.  Call
+ * it after offline_make_scratch(), and while the process has no other threads. */
+struct host_config offline_config_for_replay(struct store *s, const char *label);
 void offline_stop_bucket_program(const struct store *s);
 enum exits offline_prepare_store(const char *name, struct store *s);
 /* Verify a store's journal as far as its index has read it.  Call it after offline_make_scratch().

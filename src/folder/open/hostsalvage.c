@@ -3,12 +3,14 @@
  * hostsalvage.c - see hostsalvage.h
  *
  * The tree starts from a copy of the index, or else from the floor, or else from nothing.  Later
- * entries are replayed as usual up to the first gap, and by force after it.
+ * entries are replayed as usual up to the first gap, and by force after it.  A journal that has
+ * only lost a part of its tail is not damaged, and ends where a start would end it (tail.c).
  */
 #include "folder/open/hostsalvage.h"
 #include "folder/host_impl.h"
 #include "folder/hostio.h"
 #include "folder/open/hoststart.h"
+#include "folder/open/tail.h"
 #include "os/rand.h"
 #include "replica/db/schema.h"
 #include "replica/parts/repair/node_salvage.h"
@@ -146,6 +148,55 @@ static enum err replay_entry(void *salvage, uint64_t at, struct bytes payload, u
 	return is_fatal(e) ? e : ERR_OK;
 }
 
+/* Return true if a start would accept the journal, and at most cut its tail. */
+static bool is_intact_before(const struct hostsalvage *s, struct host_tail tail)
+{
+	const struct salvage *journal = &s->journal;
+
+	if (!tail.is_known)
+		return false;
+	if (tail.start <= journal->horizon || tail.start > journal->end)
+		return false;
+	if (!journal->gap_end)
+		return true;
+	if (journal->gap_start < tail.start || journal->is_unreadable)
+		return false;
+	return !files_check_journal(s->from, tail.start);
+}
+
+struct tail_replay {
+	struct hostsalvage *salvage;
+	struct tail_check check;
+};
+
+static enum err replay_tail_entry(void *tail_replay, uint64_t at, struct bytes payload,
+				  uint64_t next)
+{
+	const struct tail_replay *r = tail_replay;
+	const enum err e = tail_check_frame(&r->check, at, payload);
+
+	return e ? e : replay_entry(r->salvage, at, payload, next);
+}
+
+static enum err replay_rest(struct hostsalvage *s)
+{
+	struct journal *journal = files_journal(s->host->files);
+	const struct host_tail tail = tail_of_index(s->host->index);
+	struct tail_replay r = {.salvage = s};
+
+	if (!is_intact_before(s, tail))
+		return journal_scan(journal, s->index_end, SALVAGE_END, replay_entry, s);
+	if (s->journal.gap_end)
+		s->journal.end = s->journal.gap_start;
+	s->journal.gap_start = s->journal.gap_end = 0;
+	enum err e = tail_check_begin(&r.check, s->host, tail, tail.start);
+
+	if (!e)
+		e = journal_scan(journal, tail.start, s->journal.end, replay_tail_entry, &r);
+	tail_check_end(&r.check);
+	return e == ERR_NODATA ? ERR_OK : e;
+}
+
 static enum err load(struct hostsalvage *s, enum start start)
 {
 	struct host *h = s->host;
@@ -168,8 +219,7 @@ static enum err load(struct hostsalvage *s, enum start start)
 	if (!e)
 		e = hoststart_load(h, pack, start == FROM_FLOOR);
 	if (!e)
-		e = journal_scan(files_journal(h->files), s->index_end, SALVAGE_END, replay_entry,
-				 s);
+		e = replay_rest(s);
 	if (e)
 		return e;
 	s->is_forced |= s->journal.gap_end > s->index_end;

@@ -9,9 +9,7 @@
  *
  * I1  where the store stands is noted when what begins anew there, if it was moved, is durable
  * I2  a power cut takes what was not synced, from its first loss on: the journal ends before the
- *     first frame that is not whole, or whose data are not.  The index's position says from where
- *     on to look: it is committed behind a sync.  Nothing that was published or acknowledged is
- *     lost so, as that leaves behind a sync, too
+ *     first frame of its tail that is not whole, or whose data are not (tail.c)
  * I3  what an earlier run left in the data log is compared with its sums before anybody reads it
  * I4  nothing is replayed that is only in the page cache.  A failed flush or an unplugged disk
  * loses pages without a reboot, so I2 applies to every start
@@ -27,14 +25,13 @@
 #include "folder/jobs/hosterase.h"
 #include "folder/jobs/hostplain.h"
 #include "folder/jobs/hostrebuild_job.h"
+#include "folder/open/tail.h"
 #include "folder/outgoing.h"
-#include "folder/plain_journal.h"
 #include "os/clock.h"
 #include "os/dirlist.h"
 #include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/rand.h"
-#include "replica/content/content.h"
 #include "replica/db/schema.h"
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/replay/node_floor_start.h"
@@ -49,7 +46,6 @@
 #include <unistd.h>
 
 #define POOL_THREADS 2
-#define SECTOR 512
 #define SETTLE_MS 10000
 
 /* Hash of the machine's id and the store's inode: a store that was copied is another's. */
@@ -147,8 +143,9 @@ enum err host_read_bundle(struct host *h, uint64_t at, uint32_t len, struct bund
 struct walking {
 	struct host *h;
 	uint64_t journal; /* where the replay begins */
-	bool doubted; /* a power cut may have taken what is behind */
-	struct plain_recovery plain;
+	struct tail_check check;
+	uint64_t lost; /* the offset of a frame with a lost write, or 0 */
+	bool is_salvage; /* hoststart_load(): the caller checks the frames */
 	bool is_refused; /* the replica cannot go on from the index's rows */
 	uint64_t bytes, total; /* for on_replay() */
 };
@@ -160,53 +157,10 @@ static void count_replayed(struct walking *w, uint64_t bytes)
 		w->h->c.on_replay(w->h->c.on_replay_arg, MIN(w->bytes, w->total), w->total);
 }
 
-/* Return true if the bytes, which start at addr, have only zeros within some sector. */
-static bool has_empty_sector(struct bytes data, uint64_t addr)
-{
-	static const uint8_t zeros[SECTOR];
-
-	for (size_t at = 0, len; at < data.len; at += len) {
-		len = MIN(data.len - at, SECTOR - (size_t)((addr + at) % SECTOR));
-		if (memcmp(data.at + at, zeros, len) == 0)
-			return true;
-	}
-	return false;
-}
-
-/* Verify a write.  Returns ERR_NODATA if it may never have reached the disk, and ERR_IO if its
- * bytes are corrupt or unreadable.  A lost write leaves zeros, but a power cut may leave anything.
- */
-static enum err look_at_data(struct host *h, const struct written *w)
-{
-	auto_free uint8_t *b = w->len <= DATA_SEGMENT_BYTES ? malloc((size_t)w->len + 1) : NULL;
-	const struct bytes data = {b, (size_t)w->len};
-	const enum err e = b ? files_data_read(h->files, w->addr, b, data.len) : fail(ERR_NOMEM);
-
-	if (e || hash_xxh(data, 0) == w->sum)
-		return e == ERR_DAMAGED ? ERR_NODATA : e;
-	return index_rebooted(h->index) || has_empty_sector(data, w->addr) ? ERR_NODATA : ERR_IO;
-}
-
-static enum err review_data(void *arg, const struct written *w)
-{
-	struct host *h = arg;
-
-	if (!node_segment_in_use(h->node, w->addr / DATA_SEGMENT_BYTES))
-		return ERR_OK;
-	enum err e = look_at_data(h, w);
-	return e == ERR_NODATA || e == ERR_IO ? files_data_condemn(h->files, w->addr, w->len) : e;
-}
-
-static enum err review_frame(void *arg, struct bytes payload)
-{
-	return content_written(payload, review_data, arg);
-}
-
 /* I3 */
 static enum err review(struct host *h)
 {
-	const uint64_t from = node_unsealed_since(h->node) - JOURNAL_HEAD;
-	enum err e = files_journal_review(h->files, from, review_frame, h);
+	const enum err e = tail_condemn_damaged_writes(h);
 
 	if (e != ERR_DAMAGED)
 		return e;
@@ -217,22 +171,12 @@ static enum err review(struct host *h)
 	return ERR_OK;
 }
 
-/* Return ERR_NODATA if a write was lost.  Damage does not show that.  Nor does a trimmed
- * segment, which only means that the index is an older copy.  review() handles both. */
-static enum err check_written(void *host, const struct written *w)
-{
-	struct host *h = host;
-	const enum err e = files_data_is_trimmed(h->files, w->addr) ? ERR_OK : look_at_data(h, w);
-
-	return e == ERR_IO ? ERR_OK : e;
-}
-
 /* I2 */
 static enum err check_frame(const struct walking *w, uint64_t at, struct bytes payload)
 {
-	const enum err e = w->doubted ? content_written(payload, check_written, w->h) : ERR_OK;
-
-	return e ? e : plain_journal_replay(&w->plain, at, payload);
+	if (w->lost && at > w->lost)
+		return ERR_NODATA;
+	return tail_check_frame(&w->check, at, payload);
 }
 
 static enum err replay_frame(void *arg, uint64_t at, struct bytes payload, uint64_t next)
@@ -252,7 +196,7 @@ static enum err replay_frame(void *arg, uint64_t at, struct bytes payload, uint6
 	host_unlock(h);
 	count_replayed(w, JOURNAL_HEAD + payload.len);
 	/* A new index does not know what was durable, so find the end of the journal now (I2). */
-	w->is_refused = e == ERR_DAMAGED && w->doubted;
+	w->is_refused = e == ERR_DAMAGED && index_is_complete(h->index);
 	if (w->is_refused)
 		return ERR_OK;
 	return e == ERR_NODATA ? fail(ERR_DAMAGED) : e;
@@ -261,7 +205,7 @@ static enum err replay_frame(void *arg, uint64_t at, struct bytes payload, uint6
 static enum err survey_frame(void *arg, uint64_t at, struct bytes payload, uint64_t next)
 {
 	const struct walking *w = arg;
-	const enum err e = w->doubted ? check_frame(w, at, payload) : ERR_OK;
+	const enum err e = w->is_salvage ? ERR_OK : check_frame(w, at, payload);
 
 	(void)next;
 	return e ? e : node_floor_start_survey(w->h->node, at, payload);
@@ -293,17 +237,13 @@ static enum err replay_journal(struct walking *w)
 	struct host *h = w->h;
 	uint64_t surveyed_cut = 0, cut = 0;
 
-	w->plain = (struct plain_recovery){.files = h->files,
-					   .is_doubted = w->doubted,
-					   .has_rebooted = index_rebooted(h->index),
-					   .is_read_only = h->looking};
-	enum err e = plain_journal_begin(&w->plain, w->journal);
+	enum err e = tail_check_begin(&w->check, h, h->c.tail, w->journal);
 
 	if (!e && !w->journal)
 		e = start_at_floor(w, &surveyed_cut);
 	if (!e)
 		e = files_journal_walk(h->files, w->journal, replay_frame, w, &cut);
-	plain_journal_end(&w->plain);
+	tail_check_end(&w->check);
 	if (e)
 		return e;
 	if (surveyed_cut + cut)
@@ -383,6 +323,10 @@ static enum err index_remove(const char *dir)
 		if (list.name[0] != '.' && unlinkat(list.fd, list.name, 0) < 0)
 			report(REPORT_WARN, "cannot remove %s/%s: %s", dir, list.name,
 			       strerror(errno));
+	/* It must not come back after the journal was cut.  But a store opens on a full disk too.
+	 */
+	if (dirsync_fd(list.fd) < 0 && fdio_errno(errno) != ERR_NOSPC)
+		return report_sys("flush", dir);
 	return ERR_OK;
 }
 
@@ -450,27 +394,44 @@ static enum err start_node(struct host *h)
 	return ERR_OK;
 }
 
-/* Rows up to the index's position, then packs and journal from there. */
-static enum err replay(struct host *h)
+/* Return true if the journal can be replayed from the position of an index. */
+static bool can_resume_at(const struct host *h, uint64_t position)
 {
-	struct walking w = {.h = h};
+	const uint64_t horizon = segments_state(journal_segments(files_journal(h->files))).horizon;
+
+	if (position > files_journal_end(h->files)) /* The index knows more than the journal. */
+		return false;
+	return !position || position > horizon; /* Otherwise entries that it needs are gone. */
+}
+
+/* Take the tail from the open index, or else keep that of the store's previous one (I2). */
+static void choose_tail(struct host *h)
+{
+	if (index_is_complete(h->index))
+		h->c.tail = tail_of_index(h->index);
+	if (!can_resume_at(h, h->c.tail.start))
+		h->c.tail = (struct host_tail){.is_known = false};
+	if (h->c.tail.is_known)
+		files_journal_doubt(h->files, h->c.tail.start);
+}
+
+/* Rows up to the index's position, then packs and journal from there, up to a lost write or 0. */
+static enum err replay(struct host *h, uint64_t lost)
+{
+	struct walking w = {.h = h, .lost = lost};
 	uint64_t pack, end = 0;
 	struct files_space space;
 
 	if (h->c.on_replay && !files_space(h->files, &space))
 		w.total = space.pack_bytes + space.journal_bytes;
 	index_position(h->index, &w.journal, &pack);
-	if (w.journal > files_journal_end(h->files))
-		return fail(ERR_DAMAGED); /* the index knows more than the journal */
+	if (!can_resume_at(h, w.journal))
+		return fail(ERR_DAMAGED);
 	const uint64_t horizon = segments_state(journal_segments(files_journal(h->files))).horizon;
 
-	if (w.journal && w.journal <= horizon)
-		return fail(ERR_DAMAGED); /* entries that the index needs are gone */
 	node_compact_set_horizon(h->node, horizon ? horizon + JOURNAL_HEAD : 0);
 	h->rebuild.may_serve = h->c.files.len && w.journal == files_journal_end(h->files);
-	w.doubted = index_is_complete(h->index);
-	if (w.doubted)
-		files_journal_doubt(h->files, w.journal);
+	choose_tail(h);
 	enum err e = files_redo_writes(h->files, w.journal, pack); /* I4 */
 
 	if (!e && w.journal > 0)
@@ -483,20 +444,29 @@ static enum err replay(struct host *h)
 	if (e)
 		return e;
 	marks_wrote(&h->marks, end);
-	e = replay_journal(&w);
-	if (e)
-		return e;
+	return replay_journal(&w);
+}
+
+/* Record that the index has reached the end of the journal.  I2 needs that position. */
+static void end_replay(struct host *h)
+{
 	host_lock(h);
 	const bool is_new = index_end_replay(h->index);
 
 	host_unlock(h);
-	if (is_new && index_flush(h->index)) /* I2 needs a position; the index has told */
+	if (!is_new)
+		return;
+	if (index_flush(h->index)) /* the index has told */
 		report(REPORT_DEBUG, "%s: the index is in memory only", h->store);
-	return ERR_OK;
+	else if (!h->looking && index_sync_names(h->index))
+		report(REPORT_WARN, "%s: cannot flush the directory of the new index", h->store);
 }
 
-/* *indexed is set to the position of the index in the journal, if that can be read. */
-static enum err rows(struct host *h, bool afresh, uint64_t *indexed)
+/*
+ * Open the index and replay.  *indexed is set to the index's position, if that can be read.
+ * If *lost is not 0 afterwards, nothing is open: the replay must be repeated up to that offset.
+ */
+static enum err try_rows(struct host *h, bool afresh, uint64_t *indexed, uint64_t *lost)
 {
 	enum err e = hostbucket_load(h);
 
@@ -507,16 +477,30 @@ static enum err rows(struct host *h, bool afresh, uint64_t *indexed)
 		e = start_node(h);
 	}
 	if (!e)
-		e = replay(h);
-	if (!e)
+		e = replay(h, *lost);
+	*lost = e || h->c.tail.is_known ? 0 : tail_find_lost_write(h);
+	if (!e && !*lost) {
+		end_replay(h);
 		e = review(h);
-	if (!e)
+	}
+	if (!e && !*lost)
 		return ERR_OK;
 	/* the thread of the index may be at work on the node's lock, never on the node */
 	index_close(h->index);
 	h->index = NULL;
 	node_free(h->node);
 	h->node = NULL;
+	return e;
+}
+
+/* *indexed is set to the position of the index in the journal, if that can be read. */
+static enum err rows(struct host *h, bool afresh, uint64_t *indexed)
+{
+	uint64_t lost = 0;
+	enum err e = try_rows(h, afresh, indexed, &lost);
+
+	while (lost) /* Each round shortens the journal. */
+		e = try_rows(h, true, indexed, &lost);
 	return e;
 }
 
@@ -794,6 +778,18 @@ enum err hoststart_copy_index(const char *store_dir, const char *to_dir)
 	}
 }
 
+struct host_tail hoststart_find_tail(const char *store, const char *scratch)
+{
+	struct host_tail tail = {.is_known = false};
+	struct index *index = NULL;
+
+	if (!hoststart_copy_index(store, scratch) &&
+	    !index_open(scratch, SCHEMA_VERSION, NULL, NULL, &index))
+		tail = tail_of_index(index);
+	index_close(index);
+	return tail;
+}
+
 enum err host_forget_index(const char *store)
 {
 	char dir[4096];
@@ -911,7 +907,7 @@ enum err hoststart_look(const struct host_config *c, struct files *take, const c
 
 enum err hoststart_load(struct host *h, uint64_t pack, bool with_floor)
 {
-	struct walking w = {.h = h};
+	struct walking w = {.h = h, .is_salvage = true};
 	uint64_t end;
 	enum err e = index_start(h->index);
 

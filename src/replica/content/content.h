@@ -139,6 +139,7 @@ enum err content_replay(struct content *c, const struct step *s, uint8_t kind,
  */
 struct written {
 	uint64_t addr, len, sum; /* sum: as it came with EV_WRITE */
+	int64_t mtime_ns;
 };
 enum err content_written(struct bytes payload, enum err (*look)(void *arg, const struct written *w),
 			 void *arg) MUST_USE;

@@ -249,7 +249,7 @@ enum err content_written(struct bytes payload, enum err (*look)(void *arg, const
 		(void)rd_span(&body, 16); /* work and offset */
 		w.len = rd_u64(&body);
 		w.addr = rd_u64(&body);
-		(void)rd_u64(&body); /* mtime */
+		w.mtime_ns = (int64_t)rd_u64(&body);
 		if (!rd_left(&body))
 			continue; /* an entry of before there were sums */
 		w.sum = rd_u64(&body);

@@ -128,7 +128,6 @@ enum kept { NOTHING, FIRST_WRITE, EVERYTHING };
 static enum kept recover(uint64_t from, uint64_t written, bool has_rebooted)
 {
 	struct recovery r = {.plain = {.files = host->files,
-				       .is_doubted = true,
 				       .has_rebooted = has_rebooted,
 				       .is_read_only = true}};
 

@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: MIT
+/*
+ * tail.c - decide where a journal ends after a power cut
+ *
+ * The tail is the part of the journal that may not have been flushed.  A frame there can reach the
+ * disk without the bytes that it describes.  Replaying it would make a flushed file unreadable, so
+ * the journal ends before it.  Nothing that was acknowledged or sent is lost that way, because both
+ * follow a flush.  Before the tail, missing bytes are damage, and nothing is cut.
+ *
+ * A start, fsck, a repair, a rebuild and an export all use these rules, and so show the same files.
+ *
+ * T1  The tail starts at the position of the store's own index, which is committed after a flush.
+ *     This also holds when the journal is replayed into another index.
+ * T2  Plain files record their own flushes (store/plaindir.c), so they are checked without an
+ * index. T3  Without an index, a write is in the tail if it was made just before the journal's last
+ *     change.  The data log is trimmed, so its absence there means a loss only if a draft still
+ *     needs it.  That is known after the replay, which must then be repeated.
+ */
+#include "folder/open/tail.h"
+#include "base/cleanup.h"
+#include "folder/host_impl.h"
+#include "replica/content/content.h"
+#include "store/journal.h"
+#include <stdlib.h>
+
+#define SECTOR 512
+#define RECENT_MS 60000 /* T3; the index has each write flushed after INDEX_DRAIN_MS */
+
+struct host_tail tail_of_index(struct index *index)
+{
+	struct host_tail tail = {.is_known = true, .has_rebooted = index_rebooted(index)};
+
+	if (!index_is_complete(index))
+		return (struct host_tail){.is_known = false};
+	index_position(index, &tail.start, &(uint64_t){0});
+	return tail;
+}
+
+/* Return true if the bytes, which start at addr, have only zeros within some sector. */
+static bool has_empty_sector(struct bytes data, uint64_t addr)
+{
+	static const uint8_t zeros[SECTOR];
+
+	for (size_t at = 0, len; at < data.len; at += len) {
+		len = MIN(data.len - at, SECTOR - (size_t)((addr + at) % SECTOR));
+		if (memcmp(data.at + at, zeros, len) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Verify a write.  Returns ERR_NODATA if it may never have reached the disk, and ERR_IO if its
+ * bytes are corrupt or unreadable.  A lost write leaves zeros, but a power cut may leave anything.
+ */
+static enum err verify(struct files *files, const struct written *w, bool has_rebooted)
+{
+	auto_free uint8_t *bytes = w->len <= DATA_SEGMENT_BYTES ? malloc((size_t)w->len + 1) : NULL;
+	const struct bytes data = {bytes, (size_t)w->len};
+
+	if (!bytes)
+		return fail(ERR_NOMEM);
+	const enum err e = files_data_read(files, w->addr, bytes, data.len);
+
+	if (e)
+		return e == ERR_DAMAGED ? ERR_NODATA : e;
+	if (hash_xxh(data, 0) == w->sum)
+		return ERR_OK;
+	return has_rebooted || has_empty_sector(data, w->addr) ? ERR_NODATA : ERR_IO;
+}
+
+/* ---- during the replay ---- */
+
+/* Return ERR_NODATA if a write was lost. */
+static enum err check_write(void *tail_check, const struct written *w)
+{
+	const struct tail_check *check = tail_check;
+
+	if (files_data_is_trimmed(check->files, w->addr)) /* The index is an older copy. */
+		return ERR_OK;
+	const enum err e = verify(check->files, w, check->tail.has_rebooted);
+
+	return e == ERR_IO ? ERR_OK : e; /* Damage costs only its own bytes. */
+}
+
+static uint64_t horizon_of(const struct host *h)
+{
+	return segments_state(journal_segments(files_journal(h->files))).horizon;
+}
+
+enum err tail_check_begin(struct tail_check *check, const struct host *h, struct host_tail tail,
+			  uint64_t from)
+{
+	*check = (struct tail_check){.files = h->files,
+				     .tail = tail,
+				     .plain = {.files = h->files,
+					       .has_rebooted = tail.has_rebooted,
+					       .is_read_only = h->looking}};
+	if (tail.is_known) /* T1 */
+		return plain_journal_begin(&check->plain, MAX(from, tail.start));
+	/* A compaction has flushed everything up to its horizon. */
+	check->tail.start = horizon_of(h) ? horizon_of(h) + JOURNAL_HEAD + 1 : 0;
+	return plain_journal_begin(&check->plain, from);
+}
+
+enum err tail_check_frame(const struct tail_check *check, uint64_t at, struct bytes payload)
+{
+	struct tail_check writes = *check;
+
+	if (at < check->tail.start)
+		return ERR_OK;
+	const enum err e =
+		check->tail.is_known ? content_written(payload, check_write, &writes) : ERR_OK;
+
+	return e ? e : plain_journal_replay(&check->plain, at, payload); /* T2 */
+}
+
+void tail_check_end(struct tail_check *check)
+{
+	plain_journal_end(&check->plain);
+}
+
+/* ---- after the replay ---- */
+
+static bool is_needed(struct host *h, const struct written *w)
+{
+	return node_segment_in_use(h->node, w->addr / DATA_SEGMENT_BYTES);
+}
+
+struct search {
+	struct host *h;
+	uint64_t horizon; /* the journal is durable up to the frame at this offset */
+	int64_t changed_ms; /* the journal's last change */
+	uint64_t frame; /* the offset of the last one that was searched */
+};
+
+/* T3 */
+static enum err search_write(void *search, const struct written *w)
+{
+	const struct search *s = search;
+
+	if (llabs(s->changed_ms - w->mtime_ns / 1000000) > RECENT_MS)
+		return ERR_OK;
+	if (!is_needed(s->h, w))
+		return ERR_OK;
+	return check_write(&(struct tail_check){.files = s->h->files}, w);
+}
+
+static enum err search_frame(void *search, uint64_t at, struct bytes payload, uint64_t next)
+{
+	struct search *s = search;
+
+	(void)next;
+	s->frame = at - JOURNAL_HEAD;
+	return s->frame > s->horizon ? content_written(payload, search_write, s) : ERR_OK;
+}
+
+uint64_t tail_find_lost_write(struct host *h)
+{
+	struct journal *journal = files_journal(h->files);
+	struct search s = {
+		.h = h, .horizon = horizon_of(h), .changed_ms = journal_changed_ms(journal)};
+	const uint64_t from = node_unsealed_since(h->node) - JOURNAL_HEAD;
+
+	/* tail_condemn_damaged_writes() meets any other error again. */
+	return journal_scan(journal, from, UINT64_MAX, search_frame, &s) == ERR_NODATA ? s.frame
+										       : 0;
+}
+
+static enum err review_write(void *host, const struct written *w)
+{
+	struct host *h = host;
+
+	if (!is_needed(h, w))
+		return ERR_OK;
+	const enum err e = verify(h->files, w, false);
+
+	return e == ERR_NODATA || e == ERR_IO ? files_data_condemn(h->files, w->addr, w->len) : e;
+}
+
+static enum err review_frame(void *host, struct bytes payload)
+{
+	return content_written(payload, review_write, host);
+}
+
+enum err tail_condemn_damaged_writes(struct host *h)
+{
+	const uint64_t from = node_unsealed_since(h->node) - JOURNAL_HEAD;
+
+	return files_journal_review(h->files, from, review_frame, h);
+}
