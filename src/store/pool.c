@@ -10,7 +10,7 @@
  *
  * I1  nothing inflates to more than its header said, and the header is checked against the
  *     caller's limit before a byte is inflated (or few bytes could fill the memory)
- * I2  jobs start in the order of their submission; pool_free() runs all of them
+ * I2  jobs start in the order of their submission; pool_stop() runs all of them
  */
 #include "store/pool.h"
 #include "codec/aead.h"
@@ -435,18 +435,27 @@ enum err pool_submit_first(struct pool *p, void (*job)(void *arg), void *arg)
 	return submit(p, job, arg, true);
 }
 
-void pool_free(struct pool *p)
+void pool_stop(struct pool *p)
 {
 	if (!p)
 		return;
 	(void)pthread_mutex_lock(&p->mutex);
+	const bool was_stopped = p->ending;
+
 	p->ending = true;
 	(void)pthread_cond_broadcast(&p->more);
 	(void)pthread_mutex_unlock(&p->mutex);
-	for (unsigned i = 0; i < p->threads_max; i++)
+	for (unsigned i = 0; !was_stopped && i < p->threads_max; i++)
 		if (p->workers[i].pool)
 			(void)pthread_join(p->workers[i].thread, NULL);
 	assert(!p->first); /* I2 */
+}
+
+void pool_free(struct pool *p)
+{
+	if (!p)
+		return;
+	pool_stop(p);
 	(void)pthread_cond_destroy(&p->more);
 	(void)pthread_mutex_destroy(&p->mutex);
 	free(p);

@@ -34,10 +34,11 @@ void pool_forget(void); /* free what those calls keep for the next; any thread *
 struct pool;
 /* The name is for thread_name(), and is borrowed. */
 enum err pool_new(const char *name, unsigned threads, struct pool **ret) MUST_USE;
-/* ERR_NOMEM; ERR_CLOSED while pool_free() runs. */
+/* ERR_NOMEM; ERR_CLOSED once pool_stop() has been called. */
 enum err pool_submit(struct pool *p, void (*job)(void *arg), void *arg) MUST_USE;
 /* The same, but before all that wait. */
 enum err pool_submit_first(struct pool *p, void (*job)(void *arg), void *arg) MUST_USE;
-void pool_free(struct pool *p); /* finishes what was submitted, joins; accepts NULL */
+void pool_stop(struct pool *p); /* finishes what was submitted, joins; accepts NULL */
+void pool_free(struct pool *p); /* stops it first; accepts NULL */
 
 #endif

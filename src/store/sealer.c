@@ -1277,12 +1277,20 @@ enum err sealer_new(const struct sealer_config *c, struct sealer **ret)
 	return ERR_OK;
 }
 
-void sealer_free(struct sealer *s)
+void sealer_stop(struct sealer *s)
 {
 	if (!s)
 		return;
 	atomic_store(&s->ending, true);
 	sealer_hurry(s);
+	pool_stop(s->pool);
+}
+
+void sealer_free(struct sealer *s)
+{
+	if (!s)
+		return;
+	sealer_stop(s);
 	pool_free(s->pool);
 	while (s->imports)
 		sealer_end_import(s, s->imports->file);

@@ -35,7 +35,10 @@ struct sealer_config {
 	enum err (*step)(void *arg, struct event *ev);
 };
 enum err sealer_new(const struct sealer_config *c, struct sealer **ret) MUST_USE;
-void sealer_free(struct sealer *s); /* ends what was submitted, long files unsealed; accepts NULL */
+/* End what was submitted, leaving long files unsealed, and refuse more.  Other threads may go on
+ * calling the sealer until it is freed.  Both functions accept NULL. */
+void sealer_stop(struct sealer *s);
+void sealer_free(struct sealer *s); /* stops it first */
 enum err sealer_submit(struct sealer *s,
 		       uint64_t work) MUST_USE; /* any thread; ERR_NOMEM, ERR_CLOSED */
 /* Start the submitted jobs without waiting for more.  Any thread may call this. */

@@ -704,6 +704,18 @@ static struct host *host_make(const struct host_config *c, const char *index_dir
 	return h;
 }
 
+/* The threads of the sealer and of the pool give each other work, so both end before either is
+ * freed. */
+static void end_workers(struct host *h)
+{
+	sealer_stop(h->sealer);
+	pool_stop(h->pool);
+	sealer_free(h->sealer);
+	h->sealer = NULL;
+	pool_free(h->pool);
+	h->pool = NULL;
+}
+
 /* Threads first, then what they use. */
 static void host_free(struct host *h)
 {
@@ -712,8 +724,7 @@ static void host_free(struct host *h)
 	hostrebuild_stop(h);
 	hostbucket_stop(h);
 	reclaim_stop(h->reclaim);
-	sealer_free(h->sealer);
-	pool_free(h->pool);
+	end_workers(h);
 	hostbucket_free(h);
 	reclaim_free(h->reclaim);
 	plain_free(h->plain);
@@ -1004,10 +1015,7 @@ static void close_all(struct host *h, struct wr *files)
 	host_lock(h);
 	jobs_stop(h->jobs);
 	host_unlock(h);
-	sealer_free(h->sealer); /* jobs end first: what they step is to be stored, too */
-	h->sealer = NULL;
-	pool_free(h->pool);
-	h->pool = NULL;
+	end_workers(h); /* jobs end first: what they step is to be stored, too */
 	if (files) {
 		hosthands_put_missed(h, files);
 		host_lock(h); /* the thread of the index runs */
