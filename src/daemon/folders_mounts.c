@@ -7,6 +7,7 @@
  * I2  f->mount is set and cleared under the loop's lock; whoever clears it stops the mount
  */
 #include "daemon/folders_impl.h"
+#include "folder/hostdrain.h"
 #include "mount/letgo.h"
 #include "os/clock.h"
 #include "os/mountinfo.h"
@@ -598,6 +599,12 @@ void folders_hand_over(struct daemon *d, int to)
 	struct folder *f;
 
 	(void)pthread_mutex_lock(&d->mutex);
+	const uint64_t drained_usec = clock_usec() + HOSTDRAIN_USEC;
+
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
+		hostdrain_finish(f->host, drained_usec);
+		loop_put(d->loop, f);
+	}
 	while ((f = loop_at(d->loop, 0)))
 		hand_over(d, f, to);
 	d->closed = true;

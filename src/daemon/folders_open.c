@@ -17,6 +17,7 @@
 #include "daemon/port_mapping.h"
 #include "daemon/unopened.h"
 #include "folder/bucket/hostbucket.h"
+#include "folder/hostdrain.h"
 #include "folder/loop/loop_reach.h"
 #include "folder/metering.h"
 #include "folder/open/hostrepair.h"
@@ -345,8 +346,11 @@ void folders_close_all(struct daemon *d)
 	struct folder *f;
 
 	(void)pthread_mutex_lock(&d->mutex);
+	const uint64_t drained_usec = clock_usec() + HOSTDRAIN_USEC;
+
 	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
 		folders_end_mount(d, f);
+		hostdrain_finish(f->host, drained_usec);
 		if (!host_settle(f->host, CLOSE_MS))
 			report(REPORT_INFO,
 			       "%s: some changes have not been sent yet; they will be after the "

@@ -6,6 +6,7 @@ libsys_a_SOURCES += \
 	src/folder/host.c src/folder/host.h \
 	src/folder/host_impl.h \
 	src/folder/hostcontent.c \
+	src/folder/hostdrain.c src/folder/hostdrain.h \
 	src/folder/hostdistrust.c src/folder/hostdistrust.h \
 	src/folder/hosthands.c \
 	src/folder/hosthealth.c \

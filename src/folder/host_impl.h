@@ -53,6 +53,7 @@ struct host_seed { /* hostseed.c; under the lock, except for the atomic field */
 struct host_faults { /* hosthealth.c; under the lock, except for the atomic fields */
 	_Atomic enum host_stop stop;
 	enum err stop_error;
+	atomic_bool is_draining; /* it has stopped, but still sends its changes: see hostdrain.c */
 	uint64_t seal_work; /* the last one that failed */
 	enum err seal_error;
 	uint64_t withheld_usec; /* since when files hold back the acknowledgement, or 0 */
@@ -111,7 +112,7 @@ struct host {
 	} offer; /* host_offer() */
 
 	/* hosthealth.c */
-	bool dead; /* the node must not be stepped any more; why has been reported */
+	bool dead; /* the node is not stepped any more, except to drain; why has been reported */
 	struct host_faults health;
 
 	/* hosthands.c, which also writes the join in c */
@@ -181,6 +182,8 @@ void hoststep_note_edit(struct host *h); /* for host_edit_mark(); any thread */
 /* hosthealth.c.  Stop the host for good, or note the result of a step; both under the lock. */
 void hosthealth_stop(struct host *h, enum host_stop stop, enum err e);
 void hosthealth_stepped(struct host *h, const struct event *ev);
+/* Return false if the host has stopped, and an event must be refused.  Under the lock. */
+bool hosthealth_admits(struct host *h, enum event_kind kind);
 /* Note the result of a write to the store.  Any thread. */
 void hosthealth_wrote(struct host *h, enum err e);
 void hosthealth_set_full(struct host *h, bool is_full); /* for host_lacks_space() */

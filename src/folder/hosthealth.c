@@ -42,7 +42,7 @@ static enum host_stop true_cause(struct host *h, enum host_stop assumed)
 
 	if (place == JOURNAL_MISSING)
 		return HOST_STOP_MISSING;
-	return place == JOURNAL_REPLACED ? HOST_STOP_REPLACED : assumed;
+	return place == JOURNAL_IN_PLACE ? assumed : HOST_STOP_REPLACED;
 }
 
 void hosthealth_describe_stop(enum host_stop stop, enum err e, char ret[HOST_STOP_TEXT])
@@ -53,16 +53,13 @@ void hosthealth_describe_stop(enum host_stop stop, enum err e, char ret[HOST_STO
 		(void)snprintf(ret, HOST_STOP_TEXT, "%s (%s)", stop_text(stop), err_text(e));
 }
 
-void hosthealth_stop(struct host *h, enum host_stop stop, enum err e)
+static void mark_stopped(struct host *h, enum host_stop stop, enum err e)
 {
 	char cause[HOST_STOP_TEXT];
 
-	if (h->dead)
-		return;
+	assert(!h->dead);
 	h->dead = true;
-	jobs_stop(h->jobs);
 	index_abandon(h->index);
-	eventcount_signal(&h->changes);
 	h->health.stop = true_cause(h, e == ERR_NOMEM ? HOST_STOP_MEMORY : stop);
 	h->health.stop_error = e;
 	if (h->parent)
@@ -75,16 +72,96 @@ void hosthealth_stop(struct host *h, enum host_stop stop, enum err e)
 	if (h->health.stop != HOST_STOP_MEMORY)
 		storefs_note_failure();
 	watchers_signal();
+}
+
+static void announce_stop(struct host *h)
+{
+	eventcount_signal(&h->changes);
 	if (h->c.sooner) /* the loop tells the members */
 		h->c.sooner(h->c.sooner_arg);
 }
 
+void hosthealth_stop(struct host *h, enum host_stop stop, enum err e)
+{
+	if (h->dead && !h->health.is_draining)
+		return;
+	h->health.is_draining = false;
+	jobs_stop(h->jobs);
+	if (!h->dead)
+		mark_stopped(h, stop, e);
+	announce_stop(h);
+}
+
+/* Stop or drain if any thread has found the store displaced.  Call it under the lock. */
+static void follow_displacement(struct host *h)
+{
+	const enum host_stop displacement = true_cause(h, HOST_RUNNING);
+
+	if (!displacement)
+		return;
+	if (!files_is_draining(h->files)) {
+		hosthealth_stop(h, displacement, ERR_NOENT);
+		return;
+	}
+	if (h->dead)
+		return;
+	h->health.is_draining = true;
+	jobs_stop_except(h->jobs, JOB_TICK);
+	mark_stopped(h, displacement, ERR_NOENT);
+	announce_stop(h);
+}
+
+/* Return true for the events that seal and send accepted changes, or keep the sessions going. */
+static bool serves_drain(enum event_kind kind)
+{
+	static const bool serves[EVENT_KINDS] = {
+		[EV_RELEASE] = true,
+		[EV_CUT] = true,
+		[EV_TICK] = true,
+		[EV_SEALED] = true,
+		[EV_BUNDLE_SEALED] = true,
+		[EV_PIECE] = true,
+		[EV_STREAMED] = true,
+		[EV_UP] = true,
+		[EV_FEATURES] = true,
+		[EV_DOWN] = true,
+		[EV_ROSTER] = true,
+		[EV_HEADS] = true,
+		[EV_VECTOR] = true,
+		[EV_GOSSIP] = true,
+		[EV_ACK] = true,
+		[EV_CLOCK] = true,
+		[EV_BLOCK_LIST] = true,
+		[EV_KEEP_MESSAGE] = true,
+		[EV_WANT] = true,
+		[EV_NEED] = true,
+		[EV_NO] = true,
+		[EV_CANCEL] = true,
+		[EV_LACK] = true,
+		[EV_FORWARD] = true,
+		[EV_BLOCK_STATE] = true,
+	};
+
+	return (size_t)kind < EVENT_KINDS && serves[kind];
+}
+
+bool hosthealth_admits(struct host *h, enum event_kind kind)
+{
+	follow_displacement(h);
+	return !h->dead || (h->health.is_draining && serves_drain(kind));
+}
+
 enum err hosthealth_check_present(struct host *h)
 {
+	if (journal_check_place(files_journal(h->files)) != JOURNAL_IN_PLACE) {
+		host_lock(h);
+		follow_displacement(h);
+		host_unlock(h);
+		return fail(ERR_IO);
+	}
 	auto_fd dir = aside_open_dir(h->store, ".");
-	const bool is_in_place = journal_check_place(files_journal(h->files)) == JOURNAL_IN_PLACE;
 
-	if (is_in_place && storefs_has_all_disks(dir))
+	if (storefs_has_all_disks(dir))
 		return ERR_OK;
 	host_lock(h);
 	hosthealth_stop(h, HOST_STOP_GONE, ERR_NOENT);
@@ -112,7 +189,9 @@ enum store_state host_store_state(struct host *h, bool *serves)
 	const enum host_stop stop = true_cause(h, h->health.stop);
 	const uint64_t hung_usec = h->health.hung_usec;
 
-	*serves = !stop;
+	/* The host may not have noticed yet that its store drains. */
+	*serves = !stop ||
+		  (files_is_draining(h->files) && (!h->health.stop || h->health.is_draining));
 	if (stop == HOST_STOP_GONE || stop == HOST_STOP_MISSING)
 		return STORE_GONE;
 	if (stop == HOST_STOP_REPLACED) /* The disk works, and a restart repairs the rest. */
@@ -125,10 +204,7 @@ enum store_state host_store_state(struct host *h, bool *serves)
 
 void hosthealth_stepped(struct host *h, const struct event *ev)
 {
-	const enum host_stop displacement = true_cause(h, HOST_RUNNING);
-
-	if (displacement) /* A flush in the background has found it. */
-		hosthealth_stop(h, displacement, ERR_NOENT);
+	follow_displacement(h); /* The step's append may have found it. */
 	if (!node_open_files_withhold(h->node))
 		h->health.withheld_usec = 0;
 	else if (!h->health.withheld_usec)

@@ -21,6 +21,7 @@
 #include "os/clock.h"
 #include "os/watchers.h"
 #include "replica/parts/accept/node_publish.h"
+#include "store/journal.h"
 
 #define REBUILD_REST_MS 10
 
@@ -111,7 +112,9 @@ static enum err step(struct host *h, struct event *ev, struct actions *a)
 
 	memset(a, 0, sizeof(*a));
 	h->staging -= ev->kind == EV_WRITE;
-	if (h->dead)
+	if (is_edit(ev->kind)) /* A draining store would send the edit, although it has failed. */
+		journal_check_open_file(files_journal(h->files));
+	if (!hosthealth_admits(h, ev->kind))
 		e = fail(ERR_IO);
 	else if (h->plain)
 		e = plain_before_step(h->plain, ev, &at_risk);

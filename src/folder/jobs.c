@@ -15,13 +15,13 @@ struct slot {
 	struct jobs *jobs;
 	void *state;
 	bool was_reset; /* since the last start */
+	bool is_stopped;
 };
 
 struct jobs {
 	struct jobs_config c;
 	struct slot slots[JOB_COUNT];
 	uint64_t timer_usec; /* when the owner comes with a tick, for all it knows */
-	bool is_stopped;
 };
 
 struct jobs *jobs_new(const struct jobs_config *c)
@@ -45,9 +45,15 @@ struct jobs *jobs_new(const struct jobs_config *c)
 	return jobs;
 }
 
+void jobs_stop_except(struct jobs *jobs, enum job_id kept)
+{
+	for (enum job_id id = 0; id < JOB_COUNT; id++)
+		jobs->slots[id].is_stopped |= id != kept;
+}
+
 void jobs_stop(struct jobs *jobs)
 {
-	jobs->is_stopped = true;
+	jobs_stop_except(jobs, JOB_COUNT);
 }
 
 void jobs_free(struct jobs *jobs)
@@ -79,7 +85,7 @@ bool jobs_is_idle(const struct jobs *jobs, enum job_id id)
 
 static uint64_t start_time(const struct slot *s)
 {
-	if (s->job.is_running || s->jobs->is_stopped) /* I1 */
+	if (s->job.is_running || s->is_stopped) /* I1 */
 		return JOB_NEVER;
 	const uint64_t deadline =
 		s->kind->deadline ? s->kind->deadline(s->jobs->c.host) : JOB_NEVER;

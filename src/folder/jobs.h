@@ -72,6 +72,7 @@ struct jobs_config {
 
 struct jobs *jobs_new(const struct jobs_config *c); /* NULL if memory runs out */
 void jobs_stop(struct jobs *jobs); /* nothing starts or sets the timer any more */
+void jobs_stop_except(struct jobs *jobs, enum job_id kept); /* the same, except for one job */
 void jobs_free(struct jobs *jobs); /* accepts NULL */
 
 void *jobs_state(const struct jobs *jobs, enum job_id id);

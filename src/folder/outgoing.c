@@ -163,6 +163,8 @@ enum err outgoing_read_block(struct host *h, struct pack_piece block, uint8_t *t
 
 		if (was_remote && e != ERR_DAMAGED)
 			return from_bucket(h, tried, e);
+		if (e && files_is_draining(h->files)) /* Its pack cannot be opened any more. */
+			return ERR_NOENT;
 		if (!e && packs_has(files_packs(h->files), &block))
 			return ERR_OK;
 		host_lock(h);
@@ -231,7 +233,8 @@ static bool outgoing_send(struct host *h, struct outgoing *o)
 		o->message = NULL; /* taken, also on error */
 	}
 	if (e == ERR_DAMAGED) { /* a bundle; a new connection would fail on it too */
-		(void)aside_set_found(h->store, true);
+		if (!files_is_draining(h->files))
+			(void)aside_set_found(h->store, true);
 		watchers_signal();
 	} else if (e && e != ERR_CLOSED) {
 		report(REPORT_WARN, "cannot send to another device: %s; reconnecting", err_text(e));
@@ -331,6 +334,29 @@ static void put_back(struct host *h, struct queue *q, struct outgoing *list)
 	(void)pthread_mutex_unlock(&h->out->mutex);
 }
 
+/* Return true if the store has lost its name, but its open files are durable for the list. */
+static bool can_drain(struct host *h, const struct outgoing *list)
+{
+	if (files_sync(h->files) != ERR_IO)
+		return false;
+	return files_is_synced(h->files, end_of(list)) && files_is_draining(h->files);
+}
+
+/* Drop the acknowledgements, receipts and reports of a list.  They all say what this device has
+ * stored, and members would also take a new signature for the end of its stop. */
+static struct outgoing *only_bundles(struct outgoing *list)
+{
+	for (struct outgoing **link = &list, *o; (o = *link);) {
+		if (o->kind == ACT_SEND_BUNDLE) {
+			link = &o->next;
+			continue;
+		}
+		*link = o->next;
+		outgoing_free(o);
+	}
+	return list;
+}
+
 /* Sync and send a list that was taken.  Return false if it must wait for disk space. */
 static bool send_durably(struct host *h, struct outgoing *list)
 {
@@ -340,6 +366,8 @@ static bool send_durably(struct host *h, struct outgoing *list)
 		send_list(h, list);
 	} else if (e == ERR_NOSPC) {
 		put_back(h, &h->out->bundles, list);
+	} else if (can_drain(h, list)) {
+		send_list(h, only_bundles(list));
 	} else { /* the store is broken and has said so: nothing is published any more */
 		free_list(list);
 	}

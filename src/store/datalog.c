@@ -180,6 +180,7 @@ static enum err roll(struct datalog *d)
 	if (fd < 0)
 		return fail(fdio_errno(errno));
 	d->last++;
+	fdcache_preopen(d->readers, d->last);
 	d->dir_dirty = true;
 	d->open[d->open_count++] = (struct segment){.no = d->last, .fd = fd};
 	close_done(d); /* the one before, if nothing holds it */

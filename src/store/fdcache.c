@@ -129,6 +129,14 @@ void fdcache_back(struct fdcache *c, int fd)
 		(void)close(fd);
 }
 
+void fdcache_preopen(struct fdcache *c, uint32_t no)
+{
+	int fd = -1;
+
+	if (!fdcache_borrow(c, no, &fd))
+		fdcache_back(c, fd);
+}
+
 void fdcache_forget(struct fdcache *c, uint32_t no)
 {
 	int fd = -1;

@@ -16,6 +16,8 @@ void fdcache_free(struct fdcache *c); /* accepts NULL; nothing may be borrowed *
 /* Borrow a descriptor of file no until fdcache_back(); any thread.  ERR_NOENT, ERR_IO. */
 enum err fdcache_borrow(struct fdcache *c, uint32_t no, int *fd) MUST_USE;
 void fdcache_back(struct fdcache *c, int fd);
+/* Open a new file ahead of its first read.  A draining store could not open it any more. */
+void fdcache_preopen(struct fdcache *c, uint32_t no);
 void fdcache_forget(struct fdcache *c, uint32_t no); /* the file has been removed */
 
 #endif

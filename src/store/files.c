@@ -9,6 +9,8 @@
  * I1  whoever has a struct files holds the lock of STORE/lock
  * I2  a store of a newer version is not touched: local.db is read before anything is opened
  *     for writing
+ * I3  a draining store uses no names: a restore keeps the directories, and fills them with its own
+ *     files
  */
 #include "store/files.h"
 #include "base/rd.h"
@@ -36,6 +38,7 @@
 
 struct files {
 	int dirfd, lock_fd;
+	int data_fd, packs_fd; /* directories, which the data log and the packs own */
 	int drafts_fd; /* files_look_apart() */
 	bool look; /* nothing is written */
 	bool in_pool;
@@ -223,17 +226,16 @@ static enum err open_dir(int dirfd, const char *name, int *ret)
 
 static enum err open_parts(struct files *f)
 {
-	int fd;
 	enum err e = journal_open(f->dirfd, f->look, &f->broken, &f->journal);
 
 	if (!e)
-		e = open_dir(f->dirfd, "data", &fd);
+		e = open_dir(f->dirfd, "data", &f->data_fd);
 	if (!e)
-		e = datalog_open(fd, DATA_SEGMENT_BYTES, &f->broken, &f->data);
+		e = datalog_open(f->data_fd, DATA_SEGMENT_BYTES, &f->broken, &f->data);
 	if (!e)
-		e = open_dir(f->dirfd, "packs", &fd);
+		e = open_dir(f->dirfd, "packs", &f->packs_fd);
 	if (!e)
-		e = packs_open(fd, PACK_SEGMENT_BYTES, f->look, &f->broken, &f->packs);
+		e = packs_open(f->packs_fd, PACK_SEGMENT_BYTES, f->look, &f->broken, &f->packs);
 	if (!e && !f->look)
 		packs_open_record(f->packs, f->dirfd);
 	return e ? e : plaindir_open(f->dirfd, &f->broken, &f->plain);
@@ -462,6 +464,39 @@ enum err files_raise_version(struct files *f)
 bool files_broken(const struct files *f)
 {
 	return atomic_load(&f->broken);
+}
+
+/*
+ * Make a directory's descriptor refer to the lock file.  Each later lookup of a name through it
+ * fails with ENOTDIR, in every part and thread, while the free space can still be measured.
+ */
+static void revoke_dir(struct files *f, int dir)
+{
+	if (dir >= 0 && dup3(f->lock_fd, dir, O_CLOEXEC) < 0)
+		f->broken = true;
+}
+
+/* I3 */
+static void revoke_names(void *files)
+{
+	struct files *f = files;
+
+	packs_keep_last(f->packs);
+	revoke_dir(f, f->dirfd);
+	revoke_dir(f, f->data_fd);
+	revoke_dir(f, f->packs_fd);
+	revoke_dir(f, segments_dir_fd(journal_segments(f->journal)));
+}
+
+void files_allow_drain(struct files *f)
+{
+	assert(!f->look && f->lock_fd >= 0);
+	journal_allow_drain(f->journal, revoke_names, f);
+}
+
+bool files_is_draining(const struct files *f)
+{
+	return journal_is_draining(f->journal);
 }
 
 struct reserve *files_reserve(struct files *f)

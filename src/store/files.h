@@ -73,6 +73,13 @@ enum err files_set_local(struct files *f,
  * files_journal_room() and the appends do this themselves, and fail if it fails. */
 enum err files_raise_version(struct files *f) MUST_USE;
 bool files_broken(const struct files *f);
+/*
+ * Let the store drain instead of breaking when its journal loses its name.  Its open files then
+ * still work, but nothing is opened, created or removed by name.  files_sync() flushes, and returns
+ * ERR_IO all the same.  Call it before other threads use the store, and not for ignored files.
+ */
+void files_allow_drain(struct files *f);
+bool files_is_draining(const struct files *f); /* any thread */
 
 /* ---- the reserve ---- store/reserve.h describes its use; any thread */
 struct reserve *files_reserve(struct files *f);

@@ -1291,6 +1291,9 @@ static void tidy(void *arg)
 	struct round *r = arg;
 	struct index *x = r->x;
 
+	x->is_tidying = false;
+	if (x->abandoned) /* Its directory may be a restored store's. */
+		return;
 	x->is_tidying = merge_step(x);
 	if (x->has_faulted) {
 		r->e = ERR_IO;

@@ -24,7 +24,8 @@
  *
  * Restoring a home directory replaces the file under a running daemon, which could go on writing
  * to the deleted one.  So each sync looks the store's path up again.  Each append looks at the open
- * file, because it would hide that the file was overwritten with a shorter one.
+ * file, because it would hide that the file was overwritten with a shorter one.  A file that has
+ * only lost its name is intact, and its owner may go on appending to finish its work.
  *
  * I1  [first, end) is whole frames once the journal has been walked; the file ends at offset end
  * I2  blocks of [end, ahead) are reserved
@@ -67,6 +68,8 @@ struct journal {
 	atomic_bool *broken;
 	char *path; /* journal_watch(), or NULL */
 	_Atomic enum journal_place place;
+	void (*on_displaced)(void *arg); /* journal_allow_drain(), or NULL */
+	void *displaced_arg;
 	_Atomic uint64_t end;
 	uint64_t ahead;
 	_Atomic uint64_t synced; /* [0, synced) is durable; under the caller's lock of syncs */
@@ -528,13 +531,28 @@ enum journal_place journal_place(const struct journal *j)
 	return atomic_load(&j->place);
 }
 
+void journal_allow_drain(struct journal *j, void (*on_displaced)(void *arg), void *arg)
+{
+	assert(j->path && journal_place(j) == JOURNAL_IN_PLACE);
+	j->on_displaced = on_displaced;
+	j->displaced_arg = arg;
+}
+
+bool journal_is_draining(const struct journal *j)
+{
+	return journal_place(j) != JOURNAL_IN_PLACE && !atomic_load(j->broken);
+}
+
 void journal_displace(struct journal *j, enum journal_place place)
 {
 	enum journal_place before = JOURNAL_IN_PLACE;
 
 	assert(place != JOURNAL_IN_PLACE);
+	if (j->on_displaced && journal_place(j) == JOURNAL_IN_PLACE)
+		j->on_displaced(j->displaced_arg);
 	(void)atomic_compare_exchange_strong(&j->place, &before, place);
-	atomic_store(j->broken, true);
+	if (!j->on_displaced || place == JOURNAL_OVERWRITTEN)
+		atomic_store(j->broken, true);
 }
 
 /* Compare the open file with the one at the path.  The caller keeps switch_file() out. */
@@ -542,18 +560,17 @@ static enum journal_place find_place(const struct journal *j, bool excludes_appe
 {
 	const uint64_t size = atomic_load(&j->end) - j->shift;
 	struct stat named, opened;
+	const bool is_open = fstat(j->fd, &opened) == 0;
 
+	if (is_open && !atomic_load(j->broken)) { /* A failed write leaves any size. */
+		if ((uint64_t)opened.st_size < size) /* I1 */
+			return JOURNAL_OVERWRITTEN;
+		if ((uint64_t)opened.st_size > size && excludes_appends)
+			return JOURNAL_OVERWRITTEN;
+	}
 	if (stat(j->path, &named) < 0) /* Any other error proves nothing. */
 		return errno == ENOENT || errno == ENOTDIR ? JOURNAL_MISSING : JOURNAL_IN_PLACE;
-	if (fstat(j->fd, &opened) < 0)
-		return JOURNAL_IN_PLACE;
-	if (named.st_dev != opened.st_dev || named.st_ino != opened.st_ino)
-		return JOURNAL_REPLACED;
-	if (atomic_load(j->broken)) /* A failed write leaves any size. */
-		return JOURNAL_IN_PLACE;
-	if ((uint64_t)opened.st_size < size) /* I1 */
-		return JOURNAL_REPLACED;
-	if ((uint64_t)opened.st_size > size && excludes_appends)
+	if (is_open && (named.st_dev != opened.st_dev || named.st_ino != opened.st_ino))
 		return JOURNAL_REPLACED;
 	return JOURNAL_IN_PLACE;
 }
@@ -578,16 +595,22 @@ enum journal_place journal_check_place(struct journal *j)
 
 /* Check the place if the open file has lost its name or changed its size.  That test is cheap: it
  * needs no lookup, and asks no network or FUSE file system. */
-static enum err check_before_append(struct journal *j)
+static void check_open_file(struct journal *j)
 {
 	const unsigned wanted = STATX_NLINK | STATX_SIZE;
 	struct statx st;
 
 	if (!j->path || statx(j->fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, wanted, &st) < 0)
-		return ERR_OK;
-	if (st.stx_nlink > 0 && st.stx_size == atomic_load(&j->end) - j->shift)
-		return ERR_OK;
-	return check_place(j, true);
+		return;
+	if (st.stx_nlink == 0 || st.stx_size != atomic_load(&j->end) - j->shift)
+		(void)!check_place(j, true);
+}
+
+void journal_check_open_file(struct journal *j)
+{
+	readers_enter(&j->readers);
+	check_open_file(j);
+	readers_leave(&j->readers);
 }
 
 static enum err reserve(struct journal *j, size_t len)
@@ -633,11 +656,10 @@ static enum err append(struct journal *j, struct bytes payload, uint64_t *at)
 
 	assert(payload.len >= 1 && payload.len <= JOURNAL_PAYLOAD_MAX);
 	assert(j->walked); /* I1 */
+	check_open_file(j);
 	if (atomic_load(j->broken))
 		return fail(ERR_IO);
-	enum err e = check_before_append(j);
-	if (!e)
-		e = reserve(j, len);
+	enum err e = reserve(j, len);
 	if (e)
 		return e;
 	journal_head(head, end, payload);

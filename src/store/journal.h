@@ -49,13 +49,22 @@ uint64_t journal_end(const struct journal *j);
 
 enum journal_place {
 	JOURNAL_IN_PLACE,
-	JOURNAL_REPLACED, /* the store's path leads to another journal, or it was overwritten */
+	JOURNAL_REPLACED, /* the store's path leads to another journal */
 	JOURNAL_MISSING, /* the store's path leads to no journal */
+	JOURNAL_OVERWRITTEN, /* the open file itself has been changed */
 };
 
 /* Make appends and syncs fail once the next start would not find this file in the store at that
  * path.  The store is broken from then on. */
 enum err journal_watch(struct journal *j, const char *store) MUST_USE;
+/* Let appends continue if the file has only lost its name.  Syncs then flush it, and still fail.
+ * Any thread that finds the journal displaced first calls on_displaced(), which must not block. */
+void journal_allow_drain(struct journal *j, void (*on_displaced)(void *arg), void *arg);
+/* Return true if the file has lost its name, and appends still work.  Any thread. */
+bool journal_is_draining(const struct journal *j);
+/* Look for the file only if it has been unlinked or resized, which is cheap to find out.  Call it
+ * where no append can run. */
+void journal_check_open_file(struct journal *j);
 /* Look for the file now.  The first result other than JOURNAL_IN_PLACE is final.  Any thread. */
 enum journal_place journal_check_place(struct journal *j);
 /* Return the last result, without a system call. */

@@ -59,6 +59,7 @@ struct packs {
 	struct offload *offload;
 	_Atomic uint32_t limit; /* packs_limit() */
 	_Atomic uint64_t small_min; /* packs_keep_small(); 0: not called */
+	atomic_bool keeps_last; /* packs_keep_last() */
 	atomic_bool no_holes; /* the file system has refused one */
 };
 
@@ -209,6 +210,7 @@ static enum err roll(struct packs *p, uint32_t skipped)
 		(void)close(p->fd);
 	p->fd = fd;
 	p->no = next;
+	fdcache_preopen(p->readers, next);
 	p->used = 0;
 	p->dir_dirty = true;
 	size_record_update(&p->record, usage_extent(p->usage));
@@ -271,6 +273,8 @@ static bool is_full(struct packs *p, size_t len)
 {
 	if (p->fd < 0 || p->used + PACK_HEAD + len > p->pack_bytes)
 		return true;
+	if (p->keeps_last)
+		return false;
 	if (p->limit)
 		return p->used && p->used + PACK_HEAD + len > p->limit;
 	return p->small_min && p->used >= MAX(packs_bytes(p) / SMALL_PACKS, p->small_min);
@@ -640,6 +644,11 @@ enum err packs_roll(struct packs *p)
 void packs_limit(struct packs *p, uint32_t bytes)
 {
 	p->limit = bytes;
+}
+
+void packs_keep_last(struct packs *p)
+{
+	p->keeps_last = true;
 }
 
 bool packs_can_punch(const struct packs *p)

@@ -80,6 +80,8 @@ void packs_limit(struct packs *p, uint32_t bytes);
 bool packs_can_punch(const struct packs *p); /* true until the file system has refused a hole */
 /* From now on, end each pack when it is a small part of all packs, and has min_bytes. */
 void packs_keep_small(struct packs *p, uint64_t min_bytes);
+/* Fill the last pack to its full size, whatever the limits, because no other can be created. */
+void packs_keep_last(struct packs *p);
 
 /* The next five take any pack except the last. */
 /* Show each block that matches its hash.  *damaged: the bytes that are neither that nor a void. */

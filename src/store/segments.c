@@ -33,7 +33,8 @@
 #define TEMPORARY "new"
 
 struct segments {
-	int store_fd, dir_fd; /* dir_fd is -1 while the directory does not exist */
+	int store_fd;
+	_Atomic int dir_fd; /* -1 while the directory does not exist */
 	atomic_bool *broken;
 	struct readers readers; /* I1 */
 	struct segment *list;
@@ -235,7 +236,7 @@ void segments_close(struct segments *s)
 	for (uint32_t k = 0; k < s->count; k++)
 		free(s->list[k].pages);
 	free(s->list);
-	fdio_cleanup(&s->dir_fd);
+	fdio_cleanup(&(int){s->dir_fd});
 	readers_fini(&s->readers);
 	free(s);
 }
@@ -306,6 +307,11 @@ static enum err walk_segment(const struct segments *s, struct walk *w,
 	for (; !e && low < segment->count && segment->pages[low].at < w->to; low++)
 		e = walk_page(w, fd, segment, low);
 	return e;
+}
+
+int segments_dir_fd(const struct segments *s)
+{
+	return s->dir_fd;
 }
 
 enum err segments_walk(struct segments *s, uint64_t *from, uint64_t to, segments_visitor *visit,

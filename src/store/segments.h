@@ -29,6 +29,7 @@ typedef enum err segments_visitor(void *arg, uint64_t at, struct bytes payload, 
 enum err segments_open(int store_fd, uint64_t needed, bool read_only, atomic_bool *broken,
 		       struct segments **ret) MUST_USE;
 void segments_close(struct segments *s); /* accepts NULL */
+int segments_dir_fd(const struct segments *s); /* borrowed; -1 if there is no directory yet */
 /* Return true if a segment starts at the journal file's first frame, and relies on a snapshot after
  * the file's end.  It is then no left-over: the file is an older copy. */
 bool segments_are_newer(int store_fd, uint64_t first, uint64_t end);

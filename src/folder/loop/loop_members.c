@@ -122,7 +122,8 @@ static void keep_notice(struct loop *l, struct folder *f, struct bytes notice)
 	loop_lock(l);
 	presence_set_notice(f->presence, notice);
 	loop_unlock(l);
-	presence_save_notice(f->presence);
+	if (!files_is_draining(host_files(f->host)))
+		presence_save_notice(f->presence);
 }
 
 /* Keep the notice of a member that obeys a removal which is not valid here. */

@@ -10,6 +10,7 @@
 #include "os/fdio.h"
 #include "os/paths.h"
 #include "store/aside.h"
+#include "store/journal.h"
 #include <fcntl.h>
 
 #define PATH_ROOM (PATHS_MAX + 16)
@@ -38,6 +39,12 @@ bool host_has_private(const struct host *of)
 	return files_are_in(path_in(of, FILES_PRIVATE, path));
 }
 
+/* Return false if the names in the folder's store may be those of a restored one. */
+static bool owns_names(const struct host *of)
+{
+	return journal_check_place(files_journal(of->files)) == JOURNAL_IN_PLACE;
+}
+
 static enum err found(const struct host *of)
 {
 	char path[PATH_ROOM];
@@ -53,6 +60,9 @@ enum err host_open_private(struct host *of, const struct host_config *c, bool ma
 {
 	char path[PATH_ROOM];
 	struct host_config use = *c;
+
+	if (!owns_names(of))
+		return fail(ERR_IO);
 	enum err e = make && !host_has_private(of) ? found(of) : ERR_OK;
 
 	use.store = path_in(of, FILES_PRIVATE, path);
@@ -94,6 +104,8 @@ void host_close_private(const struct host *of, struct host *take)
 
 	host_unlock(take);
 	host_close(take);
+	if (!owns_names(of))
+		return;
 	(void)files_remove(path_in(of, FILES_PRIVATE_NEW, path));
 	if (empty && !rename_in(of, FILES_PRIVATE, FILES_PRIVATE_NEW))
 		(void)files_remove(path);

@@ -960,6 +960,8 @@ enum err host_open(const struct host_config *c, struct host **ret)
 		return fail(ERR_NOMEM);
 	enum err e = files_open(h->store, &h->files);
 
+	if (!e && !h->c.is_private) /* Ignored files are never sent. */
+		files_allow_drain(h->files);
 	if (!e)
 		e = look_where(h, &ev.start.moved);
 	if (!e &&

@@ -7,6 +7,7 @@ UNIT_TESTS += \
 	tests/unit/folder/test_bucket_packs \
 	tests/unit/folder/test_compaction \
 	tests/unit/folder/test_crashes \
+	tests/unit/folder/test_drain \
 	tests/unit/folder/test_floor_crashes \
 	tests/unit/folder/test_host \
 	tests/unit/folder/test_ingest \
@@ -28,6 +29,8 @@ tests_unit_folder_test_bucket_packs_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_bucket_packs_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_crashes_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
+tests_unit_folder_test_drain_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_drain_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pool_submit,--wrap=link_send
 tests_unit_folder_test_floor_crashes_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_floor_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_host_LDADD = $(TEST_SYS_LIBS)
