@@ -17,6 +17,7 @@
 #include "replica/parts/replay/node_floor_start.h"
 #include "store/aside.h"
 #include "store/journal.h"
+#include <sys/stat.h>
 
 #define CHECKING "checking" /* is beside the copy of an index while that is first read */
 
@@ -178,26 +179,53 @@ static enum err replay_tail_entry(void *tail_replay, uint64_t at, struct bytes p
 	return e ? e : replay_entry(r->salvage, at, payload, next);
 }
 
-static enum err replay_rest(struct hostsalvage *s)
+/* Replay the entries from the index's position up to offset end, or to the first lost write. */
+static enum err replay_checked(struct hostsalvage *s, struct host_tail tail, uint64_t end)
 {
-	struct journal *journal = files_journal(s->host->files);
-	const struct host_tail tail = tail_of_index(s->host->index);
 	struct tail_replay r = {.salvage = s};
-
-	if (!is_intact_before(s, tail))
-		return journal_scan(journal, s->index_end, SALVAGE_END, replay_entry, s);
-	if (s->journal.gap_end)
-		s->journal.end = s->journal.gap_start;
-	s->journal.gap_start = s->journal.gap_end = 0;
-	enum err e = tail_check_begin(&r.check, s->host, tail, tail.start);
+	enum err e = tail_check_begin(&r.check, s->host, tail, s->index_end);
 
 	if (!e)
-		e = journal_scan(journal, tail.start, s->journal.end, replay_tail_entry, &r);
+		e = journal_scan(files_journal(s->host->files), s->index_end, end,
+				 replay_tail_entry, &r);
 	tail_check_end(&r.check);
 	return e == ERR_NODATA ? ERR_OK : e;
 }
 
-static enum err load(struct hostsalvage *s, enum start start)
+static enum err replay_after_index(struct hostsalvage *s)
+{
+	const struct host_tail tail = tail_of_index(s->host->index);
+
+	if (!is_intact_before(s, tail))
+		return journal_scan(files_journal(s->host->files), s->index_end, SALVAGE_END,
+				    replay_entry, s);
+	if (s->journal.gap_end)
+		s->journal.end = s->journal.gap_start;
+	s->journal.gap_start = s->journal.gap_end = 0;
+	return replay_checked(s, tail, s->journal.end);
+}
+
+/* Replay up to offset *end.  Returns ERR_AGAIN if that has to be repeated with a smaller *end. */
+static enum err replay_without_index(struct hostsalvage *s, uint64_t *end)
+{
+	const struct host_tail tail = tail_unknown(s->journal.horizon);
+	const enum err e = replay_checked(s, tail, *end);
+	struct aside_path journal;
+	struct stat st;
+
+	if (!aside_has(s->from, "data")) /* No power cut removes the data log. */
+		return e;
+	if (e || stat(aside_join(&journal, s->from, "journal"), &st) < 0)
+		return e;
+	const uint64_t lost = tail_find_lost_write(s->host, tail, (int64_t)st.st_mtime * 1000);
+
+	if (!lost || lost >= *end)
+		return ERR_OK;
+	*end = lost;
+	return ERR_AGAIN;
+}
+
+static enum err load(struct hostsalvage *s, enum start start, uint64_t *end)
 {
 	struct host *h = s->host;
 	uint64_t pack;
@@ -219,7 +247,7 @@ static enum err load(struct hostsalvage *s, enum start start)
 	if (!e)
 		e = hoststart_load(h, pack, start == FROM_FLOOR);
 	if (!e)
-		e = replay_rest(s);
+		e = start == FROM_INDEX ? replay_after_index(s) : replay_without_index(s, end);
 	if (e)
 		return e;
 	s->is_forced |= s->journal.gap_end > s->index_end;
@@ -229,7 +257,8 @@ static enum err load(struct hostsalvage *s, enum start start)
 }
 
 static enum err open_from(const struct host_config *c, struct hostsalvage *s,
-			  const struct local_db *local, const char *index, enum start start)
+			  const struct local_db *local, const char *index, enum start start,
+			  uint64_t *end)
 {
 	struct files *files;
 	enum err e = files_look_apart(c->store, s->from, s->scratch, local, &files);
@@ -240,7 +269,7 @@ static enum err open_from(const struct host_config *c, struct hostsalvage *s,
 	if (!e)
 		e = hoststart_look(c, files, index, &s->host);
 	if (!e)
-		e = load(s, start);
+		e = load(s, start, end);
 	if (e) {
 		host_close(s->host);
 		s->host = NULL;
@@ -266,10 +295,16 @@ static enum err open_tree(const struct host_config *c, struct hostsalvage *s)
 	if (e)
 		return e;
 	local.version = STORE_VERSION;
-	do
-		e = open_from(c, s, &local, index.text, start);
-	while (e && !is_fatal(e) && start++ != FROM_NOTHING);
-	return e;
+	for (uint64_t end = SALVAGE_END;;) {
+		const uint64_t tried_end = end;
+
+		e = open_from(c, s, &local, index.text, start, &end);
+		if (end < tried_end) /* It has found a lost write. */
+			continue;
+		if (!e || is_fatal(e) || start == FROM_NOTHING)
+			return e;
+		start++;
+	}
 }
 
 enum err hostsalvage_open(const struct host_config *c, struct hostsalvage *s)

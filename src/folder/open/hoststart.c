@@ -144,7 +144,7 @@ struct walking {
 	struct host *h;
 	uint64_t journal; /* where the replay begins */
 	struct tail_check check;
-	uint64_t lost; /* the offset of a frame with a lost write, or 0 */
+	uint64_t lost; /* the offset of a payload with a lost write, or 0 */
 	bool is_salvage; /* hoststart_load(): the caller checks the frames */
 	bool is_refused; /* the replica cannot go on from the index's rows */
 	uint64_t bytes, total; /* for on_replay() */
@@ -174,7 +174,7 @@ static enum err review(struct host *h)
 /* I2 */
 static enum err check_frame(const struct walking *w, uint64_t at, struct bytes payload)
 {
-	if (w->lost && at > w->lost)
+	if (w->lost && at >= w->lost)
 		return ERR_NODATA;
 	return tail_check_frame(&w->check, at, payload);
 }
@@ -405,14 +405,14 @@ static bool can_resume_at(const struct host *h, uint64_t position)
 }
 
 /* Take the tail from the open index, or else keep that of the store's previous one (I2). */
-static void choose_tail(struct host *h)
+static void choose_tail(struct host *h, uint64_t snapshot)
 {
 	if (index_is_complete(h->index))
 		h->c.tail = tail_of_index(h->index);
-	if (!can_resume_at(h, h->c.tail.start))
-		h->c.tail = (struct host_tail){.is_known = false};
-	if (h->c.tail.is_known)
+	if (h->c.tail.is_known && can_resume_at(h, h->c.tail.start))
 		files_journal_doubt(h->files, h->c.tail.start);
+	else
+		h->c.tail = tail_unknown(snapshot);
 }
 
 /* Rows up to the index's position, then packs and journal from there, up to a lost write or 0. */
@@ -428,10 +428,11 @@ static enum err replay(struct host *h, uint64_t lost)
 	if (!can_resume_at(h, w.journal))
 		return fail(ERR_DAMAGED);
 	const uint64_t horizon = segments_state(journal_segments(files_journal(h->files))).horizon;
+	const uint64_t snapshot = horizon ? horizon + JOURNAL_HEAD : 0;
 
-	node_compact_set_horizon(h->node, horizon ? horizon + JOURNAL_HEAD : 0);
+	node_compact_set_horizon(h->node, snapshot);
 	h->rebuild.may_serve = h->c.files.len && w.journal == files_journal_end(h->files);
-	choose_tail(h);
+	choose_tail(h, snapshot);
 	enum err e = files_redo_writes(h->files, w.journal, pack); /* I4 */
 
 	if (!e && w.journal > 0)
@@ -445,6 +446,15 @@ static enum err replay(struct host *h, uint64_t lost)
 		return e;
 	marks_wrote(&h->marks, end);
 	return replay_journal(&w);
+}
+
+static uint64_t find_lost_write(struct host *h)
+{
+	struct aside_path aside;
+
+	if (aside_next(h->store, &(uint32_t){0}, &aside)) /* A repair has removed the index. */
+		return 0;
+	return tail_find_lost_write(h, h->c.tail, journal_changed_ms(files_journal(h->files)));
 }
 
 /* Record that the index has reached the end of the journal.  I2 needs that position. */
@@ -478,7 +488,7 @@ static enum err try_rows(struct host *h, bool afresh, uint64_t *indexed, uint64_
 	}
 	if (!e)
 		e = replay(h, *lost);
-	*lost = e || h->c.tail.is_known ? 0 : tail_find_lost_write(h);
+	*lost = e ? 0 : find_lost_write(h);
 	if (!e && !*lost) {
 		end_replay(h);
 		e = review(h);

@@ -36,6 +36,11 @@ struct host_tail tail_of_index(struct index *index)
 	return tail;
 }
 
+struct host_tail tail_unknown(uint64_t snapshot)
+{
+	return (struct host_tail){.is_known = false, .start = snapshot + 1};
+}
+
 /* Return true if the bytes, which start at addr, have only zeros within some sector. */
 static bool has_empty_sector(struct bytes data, uint64_t addr)
 {
@@ -83,11 +88,6 @@ static enum err check_write(void *tail_check, const struct written *w)
 	return e == ERR_IO ? ERR_OK : e; /* Damage costs only its own bytes. */
 }
 
-static uint64_t horizon_of(const struct host *h)
-{
-	return segments_state(journal_segments(files_journal(h->files))).horizon;
-}
-
 enum err tail_check_begin(struct tail_check *check, const struct host *h, struct host_tail tail,
 			  uint64_t from)
 {
@@ -96,18 +96,14 @@ enum err tail_check_begin(struct tail_check *check, const struct host *h, struct
 				     .plain = {.files = h->files,
 					       .has_rebooted = tail.has_rebooted,
 					       .is_read_only = h->looking}};
-	if (tail.is_known) /* T1 */
-		return plain_journal_begin(&check->plain, MAX(from, tail.start));
-	/* A compaction has flushed everything up to its horizon. */
-	check->tail.start = horizon_of(h) ? horizon_of(h) + JOURNAL_HEAD + 1 : 0;
-	return plain_journal_begin(&check->plain, from);
+	return plain_journal_begin(&check->plain, tail.is_known ? MAX(from, tail.start) : from);
 }
 
 enum err tail_check_frame(const struct tail_check *check, uint64_t at, struct bytes payload)
 {
 	struct tail_check writes = *check;
 
-	if (at < check->tail.start)
+	if (at < check->tail.start) /* T1 */
 		return ERR_OK;
 	const enum err e =
 		check->tail.is_known ? content_written(payload, check_write, &writes) : ERR_OK;
@@ -129,9 +125,9 @@ static bool is_needed(struct host *h, const struct written *w)
 
 struct search {
 	struct host *h;
-	uint64_t horizon; /* the journal is durable up to the frame at this offset */
 	int64_t changed_ms; /* the journal's last change */
-	uint64_t frame; /* the offset of the last one that was searched */
+	uint64_t start; /* of the tail, at the earliest */
+	uint64_t at; /* the offset of the last payload that was searched */
 };
 
 /* T3 */
@@ -151,20 +147,21 @@ static enum err search_frame(void *search, uint64_t at, struct bytes payload, ui
 	struct search *s = search;
 
 	(void)next;
-	s->frame = at - JOURNAL_HEAD;
-	return s->frame > s->horizon ? content_written(payload, search_write, s) : ERR_OK;
+	s->at = at;
+	return at >= s->start ? content_written(payload, search_write, s) : ERR_OK;
 }
 
-uint64_t tail_find_lost_write(struct host *h)
+uint64_t tail_find_lost_write(struct host *h, struct host_tail tail, int64_t changed_ms)
 {
 	struct journal *journal = files_journal(h->files);
-	struct search s = {
-		.h = h, .horizon = horizon_of(h), .changed_ms = journal_changed_ms(journal)};
+	struct search s = {.h = h, .changed_ms = changed_ms, .start = tail.start};
+
+	if (tail.is_known) /* The replay has checked it. */
+		return 0;
 	const uint64_t from = node_unsealed_since(h->node) - JOURNAL_HEAD;
 
 	/* tail_condemn_damaged_writes() meets any other error again. */
-	return journal_scan(journal, from, UINT64_MAX, search_frame, &s) == ERR_NODATA ? s.frame
-										       : 0;
+	return journal_scan(journal, from, UINT64_MAX, search_frame, &s) == ERR_NODATA ? s.at : 0;
 }
 
 static enum err review_write(void *host, const struct written *w)

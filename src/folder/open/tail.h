@@ -9,6 +9,9 @@
 
 /* Return what an index knows about the tail.  A new or half-built index knows nothing. */
 struct host_tail tail_of_index(struct index *index);
+/* Return the tail of a journal without an index.  snapshot is the offset of the payload that the
+ * last compaction has flushed, or 0. */
+struct host_tail tail_unknown(uint64_t snapshot);
 
 struct tail_check { /* one replay of a journal; the fields are private */
 	struct files *files;
@@ -26,9 +29,10 @@ void tail_check_end(struct tail_check *check);
 
 /*
  * Search a replayed journal whose tail is unknown for a write that a power cut has taken (T3).
- * Returns the offset of the frame before which the journal must end, or 0 if there is none.
+ * changed_ms is the time of the journal's last change.  Returns the offset of the payload before
+ * whose frame the journal must end, or 0 if there is none.
  */
-uint64_t tail_find_lost_write(struct host *h);
+uint64_t tail_find_lost_write(struct host *h, struct host_tail tail, int64_t changed_ms);
 
 /* Verify the writes that the replica still needs, and make the damaged ones unreadable.  Returns
  * ERR_DAMAGED if the journal is damaged. */

@@ -158,31 +158,52 @@ def a_hole_in_the_tail_is_no_damage(make):
     assert c.opened_in_every_way() == {".peerfsignore": b"*.o\n", "accounts": OLD}
 
 
-def a_member_exports_the_same_files(make):
+@pytest.mark.parametrize("index", ["kept", "lost"])
+def a_member_exports_the_same_files(make, index):
     c, other = make("laptop", Computer), make("desktop")
     other.join(c.invite())
     other.stop()
     with_flushed_files(c, "accounts")
     c.cut_during(("accounts", 8192))
+    if index == "lost":
+        c.lose_index()
     assert c.exported(by=other) == c.started()
 
 
-def an_old_loss_is_damage_even_without_an_index(make):
-    """A draft has lost its bytes long before the journal's last change, so nothing is cut."""
-    c = make("laptop", Computer)
+def with_flushed_draft(c):
+    """Cut the power after a draft has been flushed, and a file has been saved after it."""
     with_flushed_files(c, "accounts")
     with contextlib.suppress(OSError), open(c.path("accounts"), "r+b", buffering=0) as draft:
         draft.write(PAGE)
         save(c.path("later"), b"flushed")
+        os.mkdir(c.path("directory"))
+        os.fsync(draft.fileno())
         c.lose_power()
     c.boot()
     c.lose_index()
+
+
+def an_old_loss_is_damage_even_without_an_index(make):
+    """The draft has lost its bytes long before the journal's last change, so nothing is cut."""
+    c = make("laptop", Computer)
+    with_flushed_draft(c)
     for segment in glob.glob(c.store + "/data/*"):
         write(segment, read(segment).replace(PAGE, bytes(len(PAGE))))
     changed = os.stat(c.store + "/journal").st_mtime + 3600
     os.utime(c.store + "/journal", (changed, changed))
     c.start()
     assert read(c.path("later")) == b"flushed"
+
+
+def a_lost_data_log_is_damage_even_without_an_index(make):
+    c = make("laptop", Computer)
+    with_flushed_draft(c)
+    shutil.rmtree(c.store + "/data")
+    c.run("export", c.store, c.top + "/exported", code=3)
+    assert os.path.isdir(c.top + "/exported/directory")
+    c.run("fsck", "docs", "--repair", code=None)
+    c.start()
+    assert os.path.isdir(c.path("directory"))
 
 
 def a_trimmed_write_is_no_loss_without_an_index(make):
