@@ -19,6 +19,7 @@
 #include "cli/members/recovery/sheet.h"
 #include "cli/members/recovery/sheet_restore.h"
 #include "cli/members/setup.h"
+#include "cli/members/sudo_guard.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/show.h"
 #include "cli/status/show_alerts.h"
@@ -657,6 +658,8 @@ static enum exits run_recovery(const struct call *call)
 		return command_misuse(call->command, "--all needs --print, and takes no folder");
 	if (keep && otherwise == SETUP_ON_DEMAND)
 		return command_misuse(call->command, "--keep and --on-demand cannot be combined");
+	if (command_flag(call, "restore") && sudo_guard_check(j.dir))
+		return EXIT_REFUSED;
 	if (command_value(call, "bucket"))
 		return run_bucket_recovery(call);
 	if (has_bucket_options(call))

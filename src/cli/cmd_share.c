@@ -15,6 +15,7 @@
 #include "cli/members/offering.h"
 #include "cli/members/paper/paper_folders.h"
 #include "cli/members/paper/recovery_offer.h"
+#include "cli/members/sudo_guard.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "os/field.h"
@@ -280,6 +281,15 @@ static enum exits run_invite(const struct call *call)
 	return invited ? invited : x;
 }
 
+static bool is_for_helper(const char *key)
+{
+	struct invitation i;
+	const bool is = !invitation_parse(key, &i) && i.role == ROLE_HELPER;
+
+	explicit_bzero(&i, sizeof(i));
+	return is;
+}
+
 static enum exits join(const struct call *call, const struct join_input *input)
 {
 	const struct invite_join j = {.key = input->key,
@@ -302,6 +312,8 @@ static enum exits join(const struct call *call, const struct join_input *input)
 		return command_misuse(call->command, "--no-mount takes no directory");
 	if (j.move && !j.adopt)
 		return command_misuse(call->command, "--move needs --adopt");
+	if (!j.no_mount && !is_for_helper(j.key) && sudo_guard_check(j.dir))
+		return EXIT_REFUSED;
 	return input->list.count > 1 ? join_list(&j, &input->list) : join_run(&j);
 }
 

@@ -8,6 +8,7 @@ libcli_a_SOURCES += \
 	src/cli/members/qr.h \
 	src/cli/members/rename.c src/cli/members/rename.h \
 	src/cli/members/setup.c src/cli/members/setup.h \
+	src/cli/members/sudo_guard.c src/cli/members/sudo_guard.h \
 	src/cli/members/store_place.c src/cli/members/store_place.h
 if QRENCODE
 libcli_a_SOURCES += src/cli/members/qr.c

@@ -7,6 +7,7 @@
 #include "cli/term/terminal.h"
 #include "cli/term/yes_no.h"
 #include "os/field.h"
+#include "os/job_control.h"
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -19,8 +20,7 @@ bool confirm_is_possible(void)
 
 bool confirm_is_typed(void)
 {
-	/* An interactive shell makes each command the leader of a process group. */
-	return !output_is_json() && confirm_is_possible() && getpgrp() == getpid();
+	return !output_is_json() && confirm_is_possible() && job_control_is_leader();
 }
 
 static bool ask_in_dialog(enum confirm_default by_default, const char *text)

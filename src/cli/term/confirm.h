@@ -10,8 +10,8 @@
  * standard error are terminals. */
 bool confirm_is_possible(void);
 
-/* Return true if the command was also typed, without --json.  Use this for a question that earlier
- * releases did not ask, at which a script must not stop. */
+/* Return true if the command was also typed, with or without sudo, and without --json.  Use this
+ * for a question that earlier releases did not ask, at which a script must not stop. */
 bool confirm_is_typed(void);
 
 enum confirm_default { CONFIRM_NO, CONFIRM_YES, CONFIRM_NO_DEFAULT };

@@ -12,6 +12,7 @@
 #include "cli/members/join/join_input.h"
 #include "cli/members/plan/plan_run.h"
 #include "cli/members/plan/setup_resume.h"
+#include "cli/members/sudo_guard.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "os/field.h"
@@ -154,9 +155,12 @@ enum exits create_run(const struct invite_join *options)
 {
 	char name[CONF_FOLDER_NAME_MAX + 1], dir[PATHS_MAX];
 	struct invite_join given = *options;
-	enum exits x = EXIT_DONE;
 
 	assert(options->name || options->dir);
+	enum exits x = sudo_guard_check(options->dir);
+
+	if (x)
+		return x;
 	if (!options->name) {
 		x = name_after_dir(options->dir, name);
 		given.name = name;
