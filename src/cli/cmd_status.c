@@ -120,8 +120,15 @@ static enum exits run_why(const struct call *call)
 
 static enum exits run_ls(const struct call *call)
 {
-	return list_files_run(call->count ? call->args[0] : ".");
+	const char *dir = call->count ? call->args[0] : ".";
+
+	return command_flag(call, "ignored") ? list_files_ignored(dir) : list_files_run(dir);
 }
+
+static const struct command_option ls_options[] = {
+	{"ignored", NULL, "List the ignored paths below PATH, which have no second copy"},
+	{0},
+};
 
 static const struct command_option status_options[] = {
 	{"verbose", NULL, "Show every problem, store and member, and the daemon"},
@@ -150,6 +157,7 @@ const struct command cmd_status_commands[] = {
 		.arguments = "[PATH]",
 		.summary = "List a directory, and what of it is on this device",
 		.example = "peerfs ls ~/Documents",
+		.options = ls_options,
 		.accepts_bytes = true,
 		.run = run_ls,
 	},

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* list_files.c - "peerfs ls" */
 #include "cli/contents/list_files.h"
+#include "base/cleanup.h"
 #include "base/format.h"
 #include "cli/client/client.h"
 #include "cli/term/output.h"
@@ -70,4 +71,32 @@ enum exits list_files_run(const char *dir)
 	output_set("entries", entries);
 	free(path);
 	return x;
+}
+
+enum exits list_files_ignored(const char *dir)
+{
+	json_auto_t *answer = NULL;
+	enum exits x;
+	auto_free char *path = client_entry(dir, &x);
+
+	if (!path)
+		return x;
+	x = client_once(false, "ignored_paths", client_path(json_object(), "path", path), &answer);
+	if (x)
+		return x;
+	const json_t *entries = json_object_get(answer, "ignored");
+	const uint64_t unlisted = field_number(answer, "count") - json_array_size(entries);
+
+	if (output_is_json())
+		output_document(answer);
+	for (size_t i = 0; !output_is_json() && i < json_array_size(entries); i++) {
+		const json_t *entry = json_array_get(entries, i);
+
+		output_say("%s%s", field_text(entry, "path"),
+			   field_flag(entry, "directory") ? "/" : "");
+	}
+	if (!unlisted)
+		return EXIT_DONE;
+	return client_fail(EXIT_PARTLY, "the list lacks %s. List each subdirectory separately.",
+			   format_count(unlisted, "more path", "more paths").text);
 }

@@ -8,4 +8,7 @@
 /* Print the shared entries of a directory with their state on this device.  Errors are reported. */
 enum exits list_files_run(const char *dir);
 
+/* Print the topmost ignored paths at or below a path, from the top of its folder. */
+enum exits list_files_ignored(const char *dir);
+
 #endif

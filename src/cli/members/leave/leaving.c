@@ -17,6 +17,7 @@
 #include "cli/companions/supervisor.h"
 #include "cli/members/full_copy.h"
 #include "cli/members/leave/last_copies.h"
+#include "cli/members/leave/leave_ignored.h"
 #include "cli/members/store_place.h"
 #include "cli/mounts/mounting.h"
 #include "cli/status/bucket_facts.h"
@@ -38,6 +39,7 @@ struct departure {
 	const char *folder;
 	bool force, keep_files;
 	bool can_stop_keeping; /* the daemon then answers "is_keeper" instead of refusing */
+	bool deletes_ignored; /* the user has agreed to that, as of edit_mark */
 	uint64_t edit_mark; /* from the daemon's first check, or 0 */
 };
 
@@ -87,9 +89,10 @@ static enum exits ask_to_leave(const struct departure *d, bool check, json_t **r
 		json_decref(answer);
 		const enum exits x = client_once(
 			check, "leave",
-			json_pack("{s:s, s:b, s:b, s:b, s:b, s:I, s:I}", "name", d->folder,
-				  "can_stop_keeping", d->can_stop_keeping, "check", check, "force",
-				  d->force, "keep_files", d->keep_files, "edit_mark",
+			json_pack("{s:s, s:b, s:b, s:b, s:b, s:b, s:I, s:I}", "name", d->folder,
+				  "deletes_ignored", d->deletes_ignored, "can_stop_keeping",
+				  d->can_stop_keeping, "check", check, "force", d->force,
+				  "keep_files", d->keep_files, "edit_mark",
 				  (json_int_t)d->edit_mark, "ticket", last_copies_ticket()),
 			&answer);
 
@@ -169,10 +172,14 @@ static enum exits conclude(const char *folder, json_t *answer)
 	if (field_flag(answer, "shares_key"))
 		output_say("the other machine with this device's key is still a member. If it is "
 			   "gone too, run on an admin's device: peerfs retire DEVICE");
-	json_decref(answer);
-	if (!heard)
+	if (field_flag(answer, "only_helpers"))
+		output_say("its helpers still store the folder, encrypted. To delete it there, run "
+			   "on each helper: peerfs leave %s --force",
+			   output_quote(folder));
+	else if (!heard)
 		output_say("no member has heard of it. On an admin's device, run: peerfs retire "
 			   "DEVICE");
+	json_decref(answer);
 	output_set_text("name", folder);
 	output_set("heard", json_boolean(heard));
 	return forget_mount_point(folder);
@@ -214,6 +221,8 @@ enum exits leaving_warn(const char *folder, bool keep_files)
 	if (!field_flag(losses, "counted"))
 		output_warn("cannot count the files that only this device has%s",
 			    field_flag(answer, "store_missing") ? ": its store is missing" : "");
+	if (field_flag(answer, "has_ignored"))
+		(void)leave_ignored_name(folder);
 	if (field_flag(losses, "ignored"))
 		output_warn("the ignored files are deleted, and no other device has them");
 	if (field_flag(losses, "quarantined"))
@@ -221,18 +230,18 @@ enum exits leaving_warn(const char *folder, bool keep_files)
 	if (field_flag(losses, "keeper"))
 		output_warn("this device is a keeper, so others may have freed their copies");
 	if (field_flag(losses, "last_admin"))
-		output_warn("this device is the only admin. Without a recovery key, nobody can "
+		output_warn("this device is the only admin. Without a recovery paper, nobody can "
 			    "invite or remove a device again.");
 	return EXIT_DONE;
 }
 
 /* The daemon checks twice: first so that a refusal leaves the mount alone, and again because
  * programs can write until the mount is gone. */
-static enum exits leave_and_delete(const char *folder, bool force)
+static enum exits leave_and_delete(const struct departure *d)
 {
-	const struct departure d = {.folder = folder, .force = force};
+	const char *folder = d->folder;
 	json_t *answer;
-	enum exits x = ask_to_leave(&d, true, &answer);
+	enum exits x = ask_to_leave(d, true, &answer);
 
 	if (x)
 		return x;
@@ -240,9 +249,9 @@ static enum exits leave_and_delete(const char *folder, bool force)
 
 	json_decref(answer);
 	if (!store_missing)
-		x = unmount(folder, force);
+		x = unmount(folder, d->force);
 	if (!x)
-		x = leave(&d, &answer);
+		x = leave(d, &answer);
 	if (x == EXIT_LAST_COPY || x == EXIT_REFUSED)
 		restore_mount(folder);
 	if (x)
@@ -408,13 +417,13 @@ static enum exits convert(struct conversion *c)
 			   folder);
 }
 
-static enum exits leave_and_keep(const char *folder, bool force)
+static enum exits leave_and_keep(const struct departure *d)
 {
 	static struct conversion c; /* too large for the stack */
 	struct ctl daemon;
 	enum exits x = client_paths(&c.paths);
 
-	c.departure = (struct departure){.folder = folder, .force = force, .keep_files = true};
+	c.departure = *d;
 	if (!x)
 		x = client_connect(&c.paths, true, &daemon);
 	if (x)
@@ -424,20 +433,61 @@ static enum exits leave_and_keep(const char *folder, bool force)
 	return x ? x : convert(&c);
 }
 
-/* ---- a keeper ---- */
+/* ---- the questions ---- */
+
+/* Run the daemon's check, but let a keeper pass. */
+static enum exits check_as_keeper(const struct departure *d, json_t **ret)
+{
+	struct departure keeper = *d;
+
+	keeper.can_stop_keeping = true;
+	return ask_to_leave(&keeper, true, ret);
+}
+
+/* Name the ignored files, and ask a person whether to delete them.  A yes is recorded in *d.
+ * Without one, the daemon refuses to leave. */
+static enum exits ask_about_ignored(struct departure *d)
+{
+	json_auto_t *preview = NULL;
+	enum exits x = ask_to_leave(&(struct departure){.folder = d->folder, .force = true}, true,
+				    &preview);
+
+	if (x || !field_flag(preview, "has_ignored"))
+		return x;
+	const uint64_t count = leave_ignored_name(d->folder);
+
+	if (!count || !confirm_is_typed())
+		return EXIT_DONE;
+	struct departure agreed = *d;
+
+	/* The mark is older than the list, so the answer covers no file that the user has missed.
+	 */
+	agreed.edit_mark = field_number(preview, "edit_mark");
+	agreed.deletes_ignored = true;
+	x = check_as_keeper(&agreed, NULL); /* Do not ask in vain. */
+	if (x)
+		return x;
+	if (!confirm("Delete %s for good, and leave?",
+		     format_count(count, "ignored path", "ignored paths").text))
+		return client_fail(EXIT_FAILED,
+				   "cancelled; nothing was changed. To leave and keep all files, "
+				   "run: peerfs leave %s --keep-files",
+				   output_quote(d->folder));
+	*d = agreed;
+	return EXIT_DONE;
+}
 
 /* Ask a keeper's user, wait until another keeper has everything, and stop keeping.  If that was
  * done, *ret is the survey of the folder from before. */
-static enum exits stop_keeping_first(const char *folder, bool keep_files, json_t **ret)
+static enum exits stop_keeping_first(const struct departure *d, json_t **ret)
 {
-	const struct departure d = {
-		.folder = folder, .keep_files = keep_files, .can_stop_keeping = true};
+	const char *folder = d->folder;
 	json_auto_t *answer = NULL, *survey = NULL;
-	enum exits x = ask_to_leave(&d, true, &answer);
+	enum exits x = check_as_keeper(d, &answer);
 
 	if (x || !field_flag(answer, "is_keeper"))
 		return x;
-	x = client_once(false, "survey", json_pack("{s:s}", "path", folder), &survey);
+	x = client_once(false, "why", json_pack("{s:s}", "path", folder), &survey);
 	if (x)
 		return x;
 	if (!field_number(survey, "keepers"))
@@ -464,10 +514,7 @@ static enum exits stop_keeping_first(const char *folder, bool keep_files, json_t
 /* A device that stays must not silently be a full copy less. */
 static void keep_again(const char *folder, const json_t *survey)
 {
-	const bool kept_all = field_number(json_object_get(survey, "kept"), "files") ==
-			      field_number(survey, "files");
-
-	if (kept_all && !stop_keeping_set(folder, true))
+	if (field_flag(survey, "kept_here") && !stop_keeping_set(folder, true))
 		return;
 	output_warn(
 		"this device now stores files on demand. For a full copy, run: peerfs keep %s all",
@@ -476,13 +523,15 @@ static void keep_again(const char *folder, const json_t *survey)
 
 enum exits leaving_leave(const char *folder, bool keep_files, bool force)
 {
+	struct departure d = {.folder = folder, .force = force, .keep_files = keep_files};
 	json_auto_t *kept = NULL;
-	enum exits x = !force && confirm_is_typed() ? stop_keeping_first(folder, keep_files, &kept)
-						    : EXIT_DONE;
+	enum exits x = force || keep_files ? EXIT_DONE : ask_about_ignored(&d);
 
+	if (!x && !force && confirm_is_typed())
+		x = stop_keeping_first(&d, &kept);
 	if (x)
 		return x;
-	x = keep_files ? leave_and_keep(folder, force) : leave_and_delete(folder, force);
+	x = keep_files ? leave_and_keep(&d) : leave_and_delete(&d);
 	if (x && x != EXIT_PARTLY && kept)
 		keep_again(folder, kept);
 	return x;

@@ -11,8 +11,8 @@ enum exits leaving_warn(const char *folder, bool keep_files);
 
 /*
  * Unmount a folder, end this device's membership and delete the store.  Without force, it fails
- * with EXIT_LAST_COPY if that would lose anything.  A person at a keeper is asked whether to give
- * up the full copy first.  Errors are reported.
+ * with EXIT_LAST_COPY if that would lose anything.  A person is first asked whether to delete the
+ * ignored files, and at a keeper whether to give up the full copy.  Errors are reported.
  *
  * keep_files first replaces the mount by a plain directory with all files.  force then overrides
  * the checks for the other members' sake, but never an incomplete copy.

@@ -17,4 +17,5 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/contents/remedies.c src/daemon/rpc/contents/remedies.h \
 	src/daemon/rpc/contents/resident.c src/daemon/rpc/contents/resident.h \
 	src/daemon/rpc/contents/backlog_methods.c \
+	src/daemon/rpc/contents/ignored_paths.c src/daemon/rpc/contents/ignored_paths.h \
 	src/daemon/rpc/contents/ignore_methods.c src/daemon/rpc/contents/ignore_methods.h

@@ -3,6 +3,7 @@
 #include "daemon/rpc/contents/ignore_methods.h"
 #include "base/cleanup.h"
 #include "codec/features.h"
+#include "daemon/rpc/contents/ignored_paths.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "fuse/union/unionfs_rules.h"
@@ -247,5 +248,6 @@ const struct method ignore_methods[] = {
 	{"ignore_list", WITH_PATH | AT_ONCE, on_ignore_list, KEEPS_DATA},
 	{"ignore_apply", WITH_PATH | AT_ONCE, on_ignore_apply, MAY_DESTROY},
 	{"ignore_announced", WITH_PATH | AT_ONCE, on_ignore_announced, KEEPS_DATA},
+	{"ignored_paths", WITH_PATH | AT_ONCE, ignored_paths_list, KEEPS_DATA},
 	{0},
 };

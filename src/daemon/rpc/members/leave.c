@@ -29,11 +29,12 @@ struct leave {
 	struct folder *f;
 	bool force;
 	bool keep_files; /* the caller copies all files out, including the ignored ones */
+	bool deletes_ignored; /* the user has agreed to that */
 	struct loss_call call;
 	/* From read_members(): */
 	enum role role;
 	bool shares_key; /* with another machine, which stays a member */
-	uint32_t others, connected, other_admins;
+	uint32_t others, connected, other_admins, other_helpers;
 	struct node_keeping keeping;
 	struct purge_status purge;
 	struct node_member members[MEMBERS_MAX];
@@ -53,18 +54,19 @@ static void read_members(struct leave *l)
 
 	host_unlock(h);
 	l->shares_key = l->role != ROLE_NONE && (has_copy || loop_shares_key(l->a->d->loop, l->f));
-	l->others = l->connected = l->other_admins = 0;
+	l->others = l->connected = l->other_admins = l->other_helpers = 0;
 	for (const struct node_member *m = l->members; m < l->members + count; m++) {
 		if (m->self || m->sheet || m->role == ROLE_NONE)
 			continue;
 		l->others++;
 		l->other_admins += m->role == ROLE_ADMIN;
+		l->other_helpers += m->role == ROLE_HELPER;
 		l->connected += m->connected;
 	}
 }
 
 /* A mount that ends removes its store of ignored files if that is empty. */
-static bool deletes_ignored(const struct leave *l)
+static bool would_delete_ignored(const struct leave *l)
 {
 	struct folders_where where;
 
@@ -74,9 +76,26 @@ static bool deletes_ignored(const struct leave *l)
 	return where.dir[0] ? where.counts.ignored_files > 0 : host_has_private(l->f->host);
 }
 
+static bool is_stopped_by_ignored(const struct leave *l)
+{
+	return !l->deletes_ignored && would_delete_ignored(l);
+}
+
+/* Return true if members stay, but none that can read the files. */
+static bool leaves_only_helpers(const struct leave *l)
+{
+	if (l->role < ROLE_READER) /* This device cannot read them either. */
+		return false;
+	if (l->shares_key) /* The other machine stays. */
+		return false;
+	if (hostbucket_is_read_only(l->f->host)) /* Such a copy is no member. */
+		return false;
+	return l->others && l->others == l->other_helpers;
+}
+
 static enum loss_command command_of(const struct leave *l)
 {
-	if (l->keep_files && !l->others)
+	if (l->keep_files && (!l->others || leaves_only_helpers(l)))
 		return LOSS_LEAVE_LAST;
 	return hostbucket_is_read_only(l->f->host) ? LOSS_LEAVE_READ_ONLY : LOSS_LEAVE;
 }
@@ -223,9 +242,9 @@ static enum exits refuse_loss(const struct leave *l, enum loss_kind kind)
 {
 	switch ((int)kind) {
 	case LOSS_IGNORED:
-		return refuse(l, "it has ignored files, which exist only on this device. Add "
-				 "--keep-files to keep all files, or move them out and try again. "
-				 "Adding --force deletes them" AND_THE_REST ".");
+		return refuse(l, "it has ignored files, which exist only on this device. Adding "
+				 "--force deletes them" AND_THE_REST
+				 ". To keep all files, add --keep-files.");
 	case LOSS_UNPUBLISHED:
 		if (databases_are_stuck(l->f->host, (struct inode_id){0, 0}, "leave", &l->a->say))
 			return EXIT_LAST_COPY;
@@ -289,7 +308,7 @@ static enum exits refuse_shared_key(const struct leave *l)
 		     "another machine uses this device's key, so both would stop being members. "
 		     "Adding --force drops only this copy%s. Run: peerfs wait %s --pushed && "
 		     "peerfs leave %s --force%s",
-		     l->call.has_ignored ? ", and deletes its ignored files" : "", name, name,
+		     would_delete_ignored(l) ? ", and deletes its ignored files" : "", name, name,
 		     l->keep_files ? " --keep-files" : "");
 	return EXIT_REFUSED;
 }
@@ -301,6 +320,18 @@ static enum exits refuse_last_admin(const struct leave *l)
 		     "members. Run: peerfs role DEVICE admin, or: peerfs invite %s --role admin",
 		     l->a->name);
 	return EXIT_REFUSED;
+}
+
+/* Whatever the helpers store, this device has the last key to it. */
+static enum exits refuse_last_reader(const struct leave *l)
+{
+	(void)refuse(l,
+		     "only helpers would stay, and they cannot read the files. Add another "
+		     "computer first. To leave and keep "
+		     "the files instead, run: peerfs leave %s --keep-files",
+		     l->a->name);
+	/* Scripts expect the code of the other reason, if there is one. */
+	return l->call.has_ignored || l->keeping.keeps ? EXIT_LAST_COPY : EXIT_REFUSED;
 }
 
 static enum exits refuse_unsettled(const struct leave *l)
@@ -348,6 +379,9 @@ static enum exits check_edit_mark(const struct leave *l)
 
 	if (!expected || expected == host_edit_mark(l->f->host))
 		return EXIT_DONE;
+	if (l->deletes_ignored)
+		return refuse(l, "files were changed after the ignored ones were listed. Close the "
+				 "programs that use the folder, and try again.");
 	return refuse(l, "files were changed while they were being copied. Close the programs that "
 			 "use the folder, and try again.");
 }
@@ -383,7 +417,9 @@ static enum exits check(struct leave *l, bool is_preview)
 			      l->purge.is_requested && l->others, "edit_mark",
 			      (json_int_t)host_edit_mark(l->f->host));
 	l->call = loss_check_of(a, command_of(l), &a->d->device.pub);
-	l->call.has_ignored = deletes_ignored(l);
+	l->call.has_ignored = is_stopped_by_ignored(l);
+	field_set_flag(a->result, "has_ignored", l->call.has_ignored);
+	field_set_flag(a->result, "only_helpers", leaves_only_helpers(l));
 	const enum exits x = check_edit_mark(l);
 
 	if (is_preview && field_flag(a->parameters, "losses"))
@@ -392,6 +428,8 @@ static enum exits check(struct leave *l, bool is_preview)
 		return x;
 	if (l->shares_key)
 		return refuse_shared_key(l);
+	if (leaves_only_helpers(l) && !l->keep_files)
+		return refuse_last_reader(l);
 	(void)host_settle(l->f->host, 0); /* the check waits for the result */
 	const enum err e = is_preview ? loss_check_preview(a, l->f, &l->call)
 				      : loss_check_finish(a, l->f, &l->call);
@@ -456,7 +494,7 @@ static enum exits remove_store(struct leave *l)
 
 	if (!get_folder(l, true))
 		return folders_none(a->d, a->name, &a->say);
-	l->call.has_ignored = deletes_ignored(l);
+	l->call.has_ignored = is_stopped_by_ignored(l);
 	const enum loss_permit permit = loss_check_permit(l->f, &l->call, l->force);
 	const enum exits x = permit == PERMIT_NONE ? refuse_unsettled(l) : check_edit_mark(l);
 
@@ -541,6 +579,9 @@ static enum exits on_leave(struct asked *a)
 	l->a = a;
 	l->force = field_flag(a->parameters, "force");
 	l->keep_files = field_flag(a->parameters, "keep_files");
+	/* Without a mark, the answer could cover files that the user has not seen. */
+	l->deletes_ignored =
+		field_flag(a->parameters, "deletes_ignored") && method_integer(a, "edit_mark");
 	const enum exits x = check_and_leave(l, field_flag(a->parameters, "check"));
 
 	if (!x)

@@ -20,7 +20,7 @@ enum loss_kind {
 
 enum loss_command {
 	LOSS_LEAVE,
-	LOSS_LEAVE_LAST, /* the only member leaves, and keeps a plain copy of the files */
+	LOSS_LEAVE_LAST, /* the last member with a key leaves, and keeps a plain copy */
 	LOSS_LEAVE_READ_ONLY, /* the store only shows another device's bucket */
 	LOSS_RETIRE, /* of a reachable device */
 	LOSS_REMOVE_HELPER, /* any other removal of a helper that is or was a keeper */

@@ -241,7 +241,7 @@ static enum err begin_round(struct node *n, struct check *c)
 	 */
 	if (!is_self(n, c))
 		losses->count[LOSS_QUARANTINED] = loss_has_undecided(n, &c->call.subject);
-	else if (core_is_alone(n))
+	else if (core_is_alone(n) || c->call.command == LOSS_LEAVE_LAST)
 		losses->count[LOSS_QUARANTINED] = loss_has_undecided(n, NULL);
 	if (finds_refusal(c))
 		return end_run(c, LOSS_UNACCEPTABLE);

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: MIT
+/* leave_ignored.c - name the ignored files that leaving a folder deletes */
+#include "cli/members/leave/leave_ignored.h"
+#include "base/format.h"
+#include "cli/client/client.h"
+#include "cli/term/output.h"
+#include "os/field.h"
+
+#define NAMED_MAX 20
+
+/* The page shows aligned lines as they are, so it never takes a name for a sentence. */
+static void print_entry(const json_t *entry)
+{
+	(void)fprintf(stderr, "  %-9s  ", field_flag(entry, "directory") ? "directory" : "file");
+	output_escaped(stderr, bytes_text(field_text(entry, "path")));
+	(void)fputc('\n', stderr);
+}
+
+uint64_t leave_ignored_name(const char *folder)
+{
+	json_auto_t *answer = NULL;
+
+	if (client_once(false, "ignored_paths",
+			json_pack("{s:s, s:i}", "path", folder, "limit", NAMED_MAX), &answer))
+		return 0;
+	const json_t *entries = json_object_get(answer, "ignored");
+	const uint64_t count = field_number(answer, "count");
+
+	if (!count)
+		return 0;
+	(void)fprintf(stderr, "Only this device has %s:\n",
+		      format_count(count, "ignored path", "ignored paths").text);
+	for (size_t i = 0; i < json_array_size(entries); i++)
+		print_entry(json_array_get(entries, i));
+	if (count > json_array_size(entries))
+		output_warn("%s not shown. To list all, run: peerfs ls --ignored %s",
+			    format_count(count - json_array_size(entries), "more path is",
+					 "more paths are")
+				    .text,
+			    output_quote(folder));
+	return count;
+}
