@@ -140,6 +140,41 @@ enum exits offering_list_own(void)
 	return EXIT_DONE;
 }
 
+/* Name the folders that a device can read, and those that it can still join. */
+static void warn_about_access(const char *id, const char *name)
+{
+	json_auto_t *peers = peek_daemon("peers", NULL), *sent = ask_for_list("sent");
+	const json_t *entry;
+	size_t i;
+
+	json_array_foreach(json_object_get(peers, "peers"), i, entry)
+	{
+		const char *folder = field_text(entry, "folder"), *role = field_text(entry, "role");
+
+		if (!field_is(entry, "device", id))
+			continue;
+		if (strcmp(role, "none") == 0 || strcmp(role, "helper") == 0)
+			continue;
+		json_auto_t *status = peek_folder(folder);
+
+		output_warn(
+			"%s can still read \"%s\", as %s. To end that, run%s: peerfs revoke %s %s",
+			name, folder, wording_role(role),
+			field_is(status, "role", "admin") ? "" : " on an admin",
+			output_quote(field_text(entry, "name")), output_quote(folder));
+	}
+	json_array_foreach(sent, i, entry)
+	{
+		const char *folder = field_text(entry, "folder");
+
+		if (field_is(entry, "device", id) && !field_is(entry, "role", "helper"))
+			output_warn(
+				"%s can still accept the offer of \"%s\". To end that, run: peerfs "
+				"invite %s --cancel %s",
+				name, folder, output_quote(folder), field_text(entry, "id"));
+	}
+}
+
 enum exits offering_set_own(const char *device, bool is_own)
 {
 	json_auto_t *answer = NULL;
@@ -151,11 +186,13 @@ enum exits offering_set_own(const char *device, bool is_own)
 		return x;
 	if (output_is_json())
 		output_document(answer);
-	if (is_own)
+	if (is_own) {
 		output_say("%s is your own computer. New folders are offered to it as %s.",
 			   field_text(answer, "name"), wording_role(field_text(answer, "role")));
-	else
-		output_say("%s is not your own computer", field_text(answer, "name"));
+		return EXIT_DONE;
+	}
+	output_say("%s is not your own computer", field_text(answer, "name"));
+	warn_about_access(field_text(answer, "device"), field_text(answer, "name"));
 	return EXIT_DONE;
 }
 
@@ -207,7 +244,7 @@ void offering_add_servers(json_t *computers)
 	{
 		const char *id = field_text(member, "device");
 
-		if (!field_is(member, "role", "helper") || !field_flag(member, "keeper"))
+		if (!field_is(member, "role", "helper"))
 			continue;
 		json_auto_t *folder = peek_folder(field_text(member, "folder"));
 

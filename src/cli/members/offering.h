@@ -55,7 +55,7 @@ enum exits offering_set_own(const char *device, bool is_own);
 /* Append the devices of a comma-separated list to an array of computers.  role may be NULL. */
 enum exits offering_find(const char *typed, const char *role, json_t *computers);
 
-/* Append the helpers that keep one of the user's private folders, each in the role of a helper. */
+/* Append the helpers of the user's private folders, each in the role of a helper. */
 void offering_add_servers(json_t *computers);
 
 /* Offer a folder to each of the computers, and say so.  An offer states the folder's size, so an

@@ -183,6 +183,9 @@ static void print_exposure(const json_t *folder)
 	if (field_flag(folder, "undecided"))
 		output_say("  It may have the only copy of its quarantined changes. To get them, "
 			   "invite it again before you accept them.");
+	if (field_flag(folder, "unchecked_changes"))
+		output_say("  It is not connected, so it may have work that it has not sent. Copy "
+			   "that out before you erase it, or invite it again.");
 	if (field_flag(folder, "unchecked_keeper") && !was_helper)
 		output_say("  A keeper could not be checked. Erase nothing until it works again.");
 	show_expiring_versions(folder);

@@ -159,6 +159,14 @@ static bool has_unchecked_keeper(const struct member_change *c)
 	return doubts > 0;
 }
 
+/* Return true if a retirement cannot ask the device for the changes that it has not sent. */
+static bool may_have_unsent(const struct member_change *c)
+{
+	if (command_of(c) != LOSS_RETIRE_UNCHECKED || c->is_reachable)
+		return false;
+	return has_store(c) && c->subject.role >= ROLE_WRITER;
+}
+
 static void put_warnings(const struct member_change *c, json_t *result)
 {
 	if (c->what == MEMBER_ROLE) {
@@ -174,6 +182,7 @@ static void put_warnings(const struct member_change *c, json_t *result)
 	field_set_flag(result, "undecided", has_undecided && warns(c, LOSS_QUARANTINED));
 	field_set_flag(result, "unchecked_ignored",
 		       c->subject.role != ROLE_HELPER && warns(c, LOSS_IGNORED));
+	field_set_flag(result, "unchecked_changes", may_have_unsent(c));
 	if (!has_store(c))
 		return;
 	if (warns(c, LOSS_CURRENT)) {
