@@ -51,6 +51,16 @@ chmod 755 /usr/local/bin/loginctl
 """
 
 
+# What peerfs-helper.service needs for its account, its own /tmp and its own /dev.
+SERVER_SETUP = """
+chmod 700 /home/alice
+mount -t tmpfs -o mode=755 tmpfs /var/lib
+mount -t tmpfs tmpfs /tmp
+mknod /dev/full c 1 7
+mknod /dev/ptmx c 5 2
+"""
+
+
 class Computer:
     """A running machine with one user.  All computers have the same disk on /mnt."""
 
@@ -63,10 +73,15 @@ class Computer:
         sh(*f"ip link set {name} master {lan} up".split())
         address = (ADDRESSES | TEAM)[name]
         sh(*self.enter, "sh", "-ec", SETUP, "setup", name, address, disk)
+        if name == "vps":
+            sh(*self.enter, "sh", "-ec", SERVER_SETUP)
         sh(*self.enter, "systemctl", "start", f"user@{UID}")
 
     def command(self, *words):
-        """Return the command that runs these words as the user, or as root after "sudo"."""
+        """Return the command that runs these words as the user, or as "sudo" would."""
+        if words[:2] == ("sudo", "-Hu"):
+            return [*self.enter, "env", "-C", HOME, "-u", "XDG_RUNTIME_DIR", "runuser", "-u",
+                    *words[2:3], "--", *words[3:]]
         if words[0] == "sudo":
             return [*self.enter, *words[1:]]
         return [*self.enter, "setpriv", f"--reuid={UID}", f"--regid={UID}", "--clear-groups",
@@ -99,6 +114,17 @@ def network(disk):
     with contextlib.ExitStack() as stack:
         yield {name: Computer(name, stack.enter_context(machine.booted(systemd=True)), disk)
                for name in ADDRESSES}
+
+
+@contextlib.contextmanager
+def rented_server(disk, household):
+    """Boot a server for the computers of network(), and yield it.  No broadcast finds it."""
+    with machine.booted(systemd=True) as init:
+        server = Computer("vps", init, disk)
+        sh(*server.enter, *"ip route add 192.168.1.0/24 dev eth0".split())
+        for computer in household:
+            sh(*computer.enter, *f"ip route add {TEAM['vps']} dev eth0".split())
+        yield server
 
 
 @contextlib.contextmanager

@@ -221,6 +221,8 @@ def team_sessions():
     steps = transcript.page_steps("docs/teams.md")
     assert steps
     with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, computers.internet(disk) as machines:
+        machines["north"].start("(peerfs create ~/Documents --keep; peerfs create ~/team --keep; "
+                                "peerfs recovery --print --paper) </dev/null").finish()
         reader = Reader(machines)
         for step in steps:
             reader.run(step)

@@ -206,6 +206,40 @@ def hand_down_the_desktop(home):
 
 
 @helper
+def add_a_rented_server(home):
+    """It gets the folders that she has, and a later one by the commands that "create" prints."""
+    def await_copies(name):
+        def kept():
+            return {folder for folder, status in home.folders(name).items()
+                    if ("vps", "helper", True) in [(one["name"], one["role"], one["keeper"])
+                                                   for one in status["other_members"]]}
+
+        eventually(lambda: kept() == set(home.files), what=f"the keeper on {name}", pause=0.3)
+        home.shell(name, "peerfs wait --copies 2")
+
+    steps = adapted(recipe("teams", "Add a rented server"), north="spare", team="Pictures")
+    steps += adapted([step for step in steps if "keep Pictures" in step.command], Pictures="Music")
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, \
+            computers.rented_server(disk, list(home.machines.values())) as server:
+        home.machines["vps"], invitation = server, ""
+        for step in steps:
+            command = re.sub(r"peerfs1:.*", invitation, step.command)
+            output = home.follow([dataclasses.replace(step, command=command)])
+            invitation = "".join(re.findall(r"(?m)^peerfs1:.*", output))
+        await_copies("nas")
+
+        home.save("spare", "Taxes", "receipt")
+        output = home.follow([transcript.Step(0, "spare", "peerfs create ~/Taxes")])
+        there, here = re.findall(r"run (?:there|here): (peerfs .*)", output)
+        eventually(lambda: "--offer" in server.start("sudo -Hu peerfs peerfs status").finish(None))
+        home.follow([transcript.Step(0, "vps", "sudo -Hu peerfs " + there),
+                     transcript.Step(0, "spare", here)])
+        for name in "spare", "nas":
+            await_copies(name)
+        del home.machines["vps"]
+
+
+@helper
 def stop_using_peerfs(home):
     leave, *_ = recipe("everyday", "Replace, hand down or sell a computer")
     leave = dataclasses.replace(leave, command=leave.command + " --keep-files")
@@ -221,5 +255,5 @@ def from_the_first_folder_to_the_last():
     with tempfile.TemporaryDirectory(dir="/var/tmp") as disk, computers.network(disk) as machines:
         home = Household(machines)
         for stage in (set_up, replace_the_laptop, recover_after_a_dead_disk, add_a_third_folder,
-                      hand_down_the_desktop, stop_using_peerfs):
+                      hand_down_the_desktop, add_a_rented_server, stop_using_peerfs):
             stage(home)
