@@ -423,8 +423,8 @@ static void print_everything(const json_t *status, bool verbose)
 			   format_count(unopened, "folder", "folders").text);
 	} else if (!any) {
 		output_say("no folders yet");
-		output_say("  To share a directory: peerfs create NAME DIR");
-		output_say("  To join a folder: peerfs join INVITATION DIR");
+		output_say("  To share a directory: peerfs create DIR");
+		output_say("  To join a folder: peerfs join CODE");
 	}
 	if (!verbose)
 		return;

@@ -329,8 +329,8 @@ enum exits client_not_running(const struct paths *p)
 	if (!locate_any())
 		return client_fail(
 			EXIT_NO_DAEMON, CLIENT_NO_DAEMON
-			", and this device has no folders yet. Run \"peerfs create NAME DIR\" to "
-			"share a directory, or \"peerfs join CODE DIR\" to join a folder.");
+			", and this device has no folders yet. Run \"peerfs create DIR\" to "
+			"share a directory, or \"peerfs join CODE\" to join a folder.");
 	return client_fail(EXIT_NO_DAEMON, CLIENT_NO_DAEMON ". Run: peerfs daemon start");
 }
 

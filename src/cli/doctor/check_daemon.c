@@ -27,8 +27,8 @@ void check_daemon_setup(struct check *c)
 		return;
 	json_t *p = problem_add(c->problems, PROBLEM_NO_FOLDERS, "this device has no folders yet");
 
-	problem_fix(p, "To share a directory", "peerfs create NAME DIR");
-	problem_fix(p, "To join a folder", "peerfs join INVITATION DIR");
+	problem_fix(p, "To share a directory", "peerfs create DIR");
+	problem_fix(p, "To join a folder", "peerfs join CODE");
 }
 
 static void report_absence(struct check *c)

@@ -43,7 +43,7 @@ def snapshot(top):
 def nothing_is_set_up(make):
     a = make("alpha")
     shutil.rmtree(a.home)
-    assert "peerfs create NAME DIR" in examine(a)["no_folders"]["fixes"][0]["command"]
+    assert "peerfs create DIR" in examine(a)["no_folders"]["fixes"][0]["command"]
     assert a.run("doctor").endswith("\nfound no problems\n") and not os.path.exists(a.home)
     for timeout in ("0", "soon", "2d"):
         a.run("doctor", "--timeout", timeout, code=2)
