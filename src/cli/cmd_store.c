@@ -117,7 +117,7 @@ static const struct command_option move_options[] = {
 };
 
 static const struct command_option export_options[] = {
-	{"recovery-key", "FILE", "Use the recovery key in FILE; - is standard input"},
+	{"recovery-key", "FILE", "Use the recovery paper in FILE; - is standard input"},
 	{0},
 };
 

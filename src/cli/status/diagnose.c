@@ -169,7 +169,7 @@ static void offer_owner_key(json_t *p, const json_t *facts)
 {
 	if (json_object_get(facts, "owner_key"))
 		problem_fix(
-			p, "If a stolen admin has done this, keep this copy, and use the owner key",
+			p, "If a stolen admin did this, keep this copy, and use the recovery paper",
 			"peerfs recovery --restore --at localhost");
 }
 

@@ -86,7 +86,7 @@ static void advise_new_folder(json_t *p, const struct doubt *d)
 {
 	problem_explain(p,
 			"It still gets all changes. Nobody can revoke it, because the folder has "
-			"no other admin and no recovery key.");
+			"no other admin and no recovery paper.");
 	if (field_is(d->facts, "role", "helper")) { /* It cannot read the files. */
 		fix_offer(p, "When a member has moved the files into a new folder, run",
 			  FIX_LEAVE_BY_FORCE, d->folder);
@@ -119,7 +119,7 @@ static void advise_removal(json_t *p, const struct doubt *d)
 		return;
 	}
 	problem_explain(p, "It still gets all changes, and no other device is an admin.");
-	problem_fix(p, "To become an admin with the folder's recovery key",
+	problem_fix(p, "To become an admin with the folder's recovery paper",
 		    "peerfs recovery --restore --at localhost");
 	problem_fix(p, "Then remove it", "peerfs revoke %s %s", d->id, output_quote(d->folder));
 }
@@ -229,7 +229,7 @@ static void check_refusal(json_t *problems, const json_t *folder)
 
 	problem_explain(p, "That member has not heard that %s is no longer an admin, and obeys it.",
 			field_text(folder, "removed_by"));
-	problem_fix(p, "Use the recovery key on a new device, and revoke it there",
+	problem_fix(p, "Use the recovery paper on a new device, and revoke it there",
 		    "peerfs recovery --restore DIR --at HOST");
 }
 

@@ -564,7 +564,7 @@ static void check_admins(json_t *problems, const json_t *folder, const json_t *m
 	if (!admin || !has_one_admin)
 		return;
 	json_t *p = problem_add(problems, PROBLEM_SINGLE_ADMIN,
-				"%s is the only admin, and there is no recovery key", admin);
+				"%s is the only admin, and there is no recovery paper", admin);
 
 	advise_key(p,
 		   field_is(folder, "role", "admin") ? "Add a second admin, or run"

@@ -76,7 +76,7 @@ static void check_one_admin(json_t *problems, const json_t *folder, const json_t
 		problem_add(problems, PROBLEM_ONE_ADMIN_COMPUTER, "no other computer is an admin");
 
 	problem_explain(p, "While this one is away, nobody can join or be revoked without the "
-			   "recovery key. A team should have two admins.");
+			   "recovery paper. A team should have two admins.");
 	if (!second_admin_offer_keeper(p, folder, members))
 		problem_fix(p, "To appoint a second admin, run", "peerfs role DEVICE admin %s",
 			    output_quote(field_text(folder, "name")));

@@ -12,6 +12,8 @@
 
 static const char *name_key(const json_t *member)
 {
+	if (field_flag(member, "paper"))
+		return "your recovery paper";
 	return field_flag(member, "owner_key") ? "the owner key" : "a recovery key";
 }
 

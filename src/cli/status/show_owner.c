@@ -61,10 +61,10 @@ static void check_doubt(json_t *problems, const json_t *folder)
 
 	if (!json_is_object(key))
 		return;
-	json_t *p = problem_add(problems, PROBLEM_DOUBTFUL_OWNER_KEY,
-				"%s made %s the owner key, and was %s", field_text(key, "by"),
-				field_text(key, "name"),
-				field_flag(key, "retired") ? "removed" : "revoked");
+	json_t *p = problem_add(
+		problems, PROBLEM_DOUBTFUL_OWNER_KEY, "%s made %s%s the owner key, and was %s",
+		field_text(key, "by"), paper_of(folder) == PAPER_OWNS ? "your recovery paper " : "",
+		field_text(key, "name"), field_flag(key, "retired") ? "removed" : "revoked");
 
 	problem_explain(p, "Anybody who has its words can still read all files and remove all "
 			   "members. No device can revoke that key.");
@@ -115,7 +115,8 @@ static void check_new_key(json_t *problems, const json_t *folder)
 	if (!field_flag(owner, "new"))
 		return;
 	json_t *p = problem_add(problems, PROBLEM_NEW_OWNER_KEY,
-				"%s has made %s the folder's owner key", field_text(owner, "by"),
+				"%s has made %s%s the folder's owner key", field_text(owner, "by"),
+				paper_of(folder) == PAPER_OWNS ? "your recovery paper " : "",
 				field_text(owner, "name"));
 
 	problem_explain(p, "No device can revoke it. Its ID is %.16s.", field_text(owner, "id"));

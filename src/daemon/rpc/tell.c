@@ -12,6 +12,7 @@
 #include "daemon/rpc/checkpoint_status.h"
 #include "daemon/rpc/dht_status.h"
 #include "daemon/rpc/owner_status.h"
+#include "daemon/rpc/paper_state.h"
 #include "daemon/rpc/people_status.h"
 #include "daemon/rpc/rule_status.h"
 #include "daemon/unopened.h"
@@ -571,6 +572,13 @@ static void add_dial_error(void *member, const char *addr, const char *text)
 		tell_put(member, "replaced_at", addr);
 }
 
+static bool is_paper(const struct daemon *d, const struct device_id *key)
+{
+	const struct paper paper = paper_state_get(&d->paths);
+
+	return paper.exists && device_equal(&paper.key, key);
+}
+
 static json_t *member_json(struct daemon *d, const struct folder *f, const struct picture *p,
 			   const struct node_member *m)
 {
@@ -586,6 +594,7 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 	field_set_text(o, "role", role_text(m->role));
 	field_set_flag(o, "sheet", m->sheet);
 	field_set_flag(o, "owner_key", m->sheet && owner_status_is_key(f, &m->device));
+	field_set_flag(o, "paper", m->sheet && is_paper(d, &m->device));
 	field_set_flag(o, "left", m->left != ROLE_NONE);
 	people_status_add_owner(f, &m->device, o);
 	people_status_add_date(f, &m->device, o);

@@ -65,7 +65,7 @@ def assert_shut_out(make, paper, desktop, nas):
 def the_manual_shuts_a_thiefs_words_out(make):
     desktop, nas, paper = stolen_founder(make)
     revoking = Terminal(desktop, "revoke", "laptop").answer("y")
-    assert f"Do you have the paper with {name_of(paper)}" in revoking.question()
+    assert f"Do you have the recovery paper {name_of(paper)}" in revoking.question()
     replace = re.search(r"peerfs recovery .*", revoking.answer("").finish())[0]
     assert name_of(paper) in expect_problem(nas, WARNING, notifications=False)["text"]
     assert problems(desktop)[WARNING]["fixes"][1]["command"] == replace
@@ -103,7 +103,7 @@ def the_page_asks_and_replaces_the_key(make):
         browser.activate("Devices")
         browser.activate("Revoke laptop")
         browser.answer("Revoke", "Yes")
-        browser.answer(f"paper with {name_of(paper)}", "No")
+        browser.answer(f"recovery paper {name_of(paper)}", "No")
         browser.activate("Done")
         browser.activate("Overview")
         browser.wait_for("I have that paper")

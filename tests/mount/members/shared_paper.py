@@ -81,7 +81,7 @@ def a_folders_creator_is_not_said_to_have_made_the_paper(make):
     desk.run("revoke", "laptop", "--yes", "--force")
     assert f"laptop made {key} the owner key, and may have seen its words" in desk.error
     assert 'control "pics".' in desk.error
-    assert f"laptop made {key} the owner key" in problems(desk)[WARNING]["text"]
+    assert f"laptop made your recovery paper {key} the owner key" in problems(desk)[WARNING]["text"]
 
 
 @pytest.mark.slow(2)

@@ -201,7 +201,7 @@ static bool settle_owner_key(const json_t *folders, bool can_ask)
 		    field_text(key, "by"), field_text(key, "name"),
 		    names ? json_string_value(names) : "its folders");
 	if (can_ask &&
-	    confirm("Do you have the paper with %s, and does nobody else have its words?",
+	    confirm("Do you have the recovery paper %s, and does nobody else have its words?",
 		    field_text(key, "name")))
 		return confirm_owner_key(id, folders) &&
 		       leftovers_trust_paper(field_text(key, "device"));

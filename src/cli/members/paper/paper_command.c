@@ -12,6 +12,7 @@
 #include "cli/members/paper/paper_folders.h"
 #include "cli/members/paper/paper_print.h"
 #include "cli/term/confirm.h"
+#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "os/field.h"
 
@@ -104,17 +105,19 @@ static enum exits grant_all(struct job *j)
 
 static enum exits read_old_paper(struct job *j, const char *file)
 {
-	if (!file && confirm_is_possible())
+	if (!file && sheet_words_are_typed(file))
 		confirm_explain("Replacing your recovery paper needs its words. If they are\n"
 				"lost, run the command again with --replace.");
 	const enum exits x = sheet_words_read(file, false, &j->words);
 
 	if (!x && has_words_of(j, field_text(paper_of(j), "key")))
 		return EXIT_DONE;
-	return client_fail(x ? x : EXIT_REFUSED,
-			   "cannot print a new recovery paper: that needs the words of the present "
-			   "one, %s. Give them with --file. If they are lost, add --replace",
-			   field_text(paper_of(j), "name"));
+	return client_fail(
+		x ? x : EXIT_REFUSED,
+		"cannot print a new recovery paper: that needs the words of the present "
+		"one, %s%s",
+		field_text(paper_of(j), "name"),
+		dialog_advice(". Give them with --file. If they are lost, add --replace"));
 }
 
 /* Return the list into which a folder goes when a paper is printed, or NULL. */

@@ -127,7 +127,8 @@ enum exits paper_folders_admit(const struct paper_grant *grant, const json_t *fo
 	if (!client_once(false, "sheet", json_pack("{s:s, s:s}", "name", name, "key", key.id),
 			 NULL))
 		return EXIT_DONE;
-	return client_fail(EXIT_PARTLY, "%s cannot recover \"%s\"", key.name, name);
+	return client_fail(EXIT_PARTLY, "the recovery paper %s cannot recover \"%s\"", key.name,
+			   name);
 }
 
 /* Return true if the daemon has accepted the key.  If not, it stays an ordinary one. */
@@ -147,12 +148,14 @@ static bool make_first(const struct paper_grant *grant, const json_t *folder)
 		return true;
 	if (paper_folders_verdict(folder) == PAPER_DUE)
 		paper_folders_say(grant,
-				  "%s can recover \"%s\", and becomes its owner key when the "
+				  "the recovery paper %s can recover \"%s\", and becomes its owner "
+				  "key when the "
 				  "longest-serving admin connects",
 				  key.name, name);
 	else
 		paper_folders_say(grant,
-				  "%s can recover \"%s\", but an admin can revoke it. To see what "
+				  "the recovery paper %s can recover \"%s\", but an admin can "
+				  "revoke it. To see what "
 				  "is in the way, run: peerfs recovery --make-owner %s %s",
 				  key.name, name, key.name, output_quote(name));
 	return false;
@@ -170,7 +173,8 @@ static enum exits displace(struct paper_grant *grant, const json_t *folder)
 		return x ? EXIT_PARTLY : EXIT_DONE;
 	if (!grant->replaces)
 		return client_fail(EXIT_PARTLY,
-				   "%s can recover \"%s\", but its owner key is still another one. "
+				   "the recovery paper %s can recover \"%s\", but its owner key is "
+				   "still another one. "
 				   "With the words of that key, run: peerfs recovery --paper %s",
 				   key.name, name, output_quote(name));
 	if (client_once(

@@ -153,7 +153,7 @@ static void register_paper(const struct new_key *key, const json_t *folders)
 	size_t i;
 
 	if (paper_folders_remember(&grant))
-		output_warn("later folders will not get %s", key->name);
+		output_warn("later folders will not get the recovery paper %s", key->name);
 	json_array_foreach(folders, i, folder)
 	{
 		(void)paper_folders_grant(&grant, folder);

@@ -187,22 +187,23 @@ static enum exits admit(const struct recovering *r, struct recovery_fetch *fetch
 	if (e == ERR_NOENT)
 		return client_fail(
 			EXIT_REFUSED,
-			"cannot recover from %s: this recovery key is newer than its last "
-			"change. Use an earlier key.",
+			"cannot recover from %s: this recovery paper is newer than its last "
+			"change. Use an earlier one.",
 			r->url);
 	if (e == ERR_REFUSED)
-		return client_fail(EXIT_REFUSED, "cannot recover: this recovery key was revoked or "
-						 "is no longer an admin. Use another key.");
+		return client_fail(EXIT_REFUSED,
+				   "cannot recover: this recovery paper was revoked or "
+				   "is no longer an admin. Use another one.");
 	if (e == ERR_PERM)
 		return client_fail(
 			EXIT_REFUSED,
 			"cannot make this device an admin: it is a helper, or was once admitted "
-			"under another owner key. Use the recovery key on another device or with "
+			"under another owner key. Use the recovery paper on another device or with "
 			"another PEERFS_HOME.");
 	if (e == ERR_VERSION)
 		return client_fail(EXIT_VERSION, "cannot recover: the folder needs a newer version "
 						 "of peerfs. Upgrade peerfs on this device.");
-	return client_fail(exits_of(e), "cannot admit this device with the recovery key: %s",
+	return client_fail(exits_of(e), "cannot admit this device with the recovery paper: %s",
 			   err_text(e));
 }
 
@@ -283,7 +284,7 @@ static enum exits identify(struct recovering *r, struct objects *o)
 	if (e == ERR_EXIST)
 		return client_fail(EXIT_REFUSED,
 				   "cannot recover from %s: it holds another folder than those of "
-				   "this recovery key. Check the prefix and the key.",
+				   "this recovery paper. Check the prefix and the words.",
 				   r->url);
 	if (e == ERR_NOENT && listed == ERR_NOENT && r->below)
 		e = search_below(r, o);

@@ -162,7 +162,7 @@ static bool is_informed(struct sheet_session *s)
 
 static enum exits cannot_admit(enum err e)
 {
-	return client_fail(exits_of(e), "cannot admit this device with the recovery key: %s",
+	return client_fail(exits_of(e), "cannot admit this device with the recovery paper: %s",
 			   err_text(e));
 }
 
@@ -212,7 +212,7 @@ static enum exits inspect(struct sheet_session *s)
 		return client_fail(
 			EXIT_REFUSED,
 			"cannot make this device an admin: it is a helper. Keep it running, and "
-			"use the recovery key on another device or with another PEERFS_HOME.");
+			"use the recovery paper on another device or with another PEERFS_HOME.");
 	t->is_here = role != ROLE_NONE;
 	enum err e = loop_invite_address(s->loop, s->f, false, &description);
 

@@ -60,7 +60,7 @@ static bool is_admin(struct sheet_session *s)
 
 static enum exits cannot_use(enum err e)
 {
-	return client_fail(exits_of(e), "cannot use the recovery key: %s", err_text(e));
+	return client_fail(exits_of(e), "cannot use the recovery paper: %s", err_text(e));
 }
 
 static enum exits connect_and_work(struct sheet_session *s)
