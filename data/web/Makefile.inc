@@ -33,6 +33,7 @@ WEB_FILES = \
 	data/web/paths.js \
 	data/web/picker.js \
 	data/web/plan.js \
+	data/web/recovery.js \
 	data/web/preview.js \
 	data/web/problems.js \
 	data/web/questions.js \

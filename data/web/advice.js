@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-// Messages are written for a terminal. Where one advises a command that has a button, name the
-// button instead. Only the wording changes: the text of a message never triggers an action.
+// Messages are written for a terminal. Where one advises a command that has a button in a fixed
+// form, name the button instead. Any other sentence stays as it is. Only the wording changes: the text
+// of a message never triggers an action.
 
 import { capital } from "./format.js";
 
@@ -8,12 +9,16 @@ const IN_SETTINGS = "in the folder's settings";
 // The first row that matches a command's arguments applies. A command with an option has a button
 // only if a row names that option.
 const CONTROLS = [
+  [/^recovery --print --paper --replace$/, "choose “Replace my recovery paper” under “Computers”"],
+  [/^recovery --print --paper$/, "see “Recovery” under “Computers”"],
   [/^recovery --print .*--replace\b/, "choose “Replace the owner key” in the overview"],
   [/^recovery --print\b/, `choose “Print a recovery key” ${IN_SETTINGS}`],
   [/^recovery --restore (DIR )?--at HOST$/, "choose “Join a folder”, then “Use a recovery paper instead”"],
   [/^recovery --trust\b/, "choose “Trust that owner key” in the overview"],
   [/^resolve\b/, "open “Conflicts”"],
   [/^join --offer\b/, "choose “Accept” in the overview"],
+  [/^keep .* all --helper \S+$/, "open that server under “Computers”, and choose “Keep a full copy”"],
+  [/^leave \S+ --keep-files$/, `choose “Leave the folder” ${IN_SETTINGS}, and “Keep the files”`],
   [/ --/, undefined],
   [/^(status|accept|reject|mount|autostart on|daemon start)\b/, "see the overview"],
   [/^(devices|peers)\b(?! add| remove)/, "open “Computers”"],
@@ -22,6 +27,7 @@ const CONTROLS = [
   [/^create\b/, "choose “Create a folder”"],
   [/^join\b/, "choose “Join a folder”"],
   [/^invite\b/, "choose “Add a computer”"],
+  [/^revoke \S+ \S+$/, "choose “Stop sharing” or “Lost or stolen” under “Computers”"],
   [/^revoke\b/, "choose “Lost or stolen” under “Computers”"],
   [/^retire\b/, "choose “No longer used” under “Computers”"],
   [/^role\b/, "choose “Change role” under “Computers”"],
@@ -43,33 +49,36 @@ const CONTROLS = [
 // Match an introduction and its command. The command extends to the end of the sentence, but a quoted
 // argument may contain a full stop.
 const ADVICE = /([^.:]*): (peerfs (?:'[^']*'|[^'.]|\.(?! |$))+)\.?/g;
+// Match one command and nothing else, and capture its arguments.
+const ONE_COMMAND = /^peerfs ((?:'[^']*'|[^',:;&|])*)$/;
+// Only two forms of introduction stay a correct sentence when a control takes the command's place. The
+// first ends in "run", and perhaps a place: "If it is yours, run there". The second only states a
+// purpose, and perhaps who can do it: "To undo it, on an admin".
+const RUN_FORM = /^(\s*|.*, |(?:.*\s)?(?:can|then|or|and|first) )run(?: here)?,?( there| on [^,]+)?$/i;
+const PURPOSE_FORM = /^(?:\s*|.*\. )To (?!.*\brun\b)[^,.]+(?:, on an? \w+)?$/;
 // Match an introduction that refers to another computer. That computer may have no screen, so the
 // message keeps the command too.
-const ELSEWHERE = /\bthere\b|\bon (an?|another|that|each|one|the other)\b/i;
-
-// Match the verb of an introduction, and capture the place that follows it, such as " on an admin".
-const RUN = /(?:^| )run\b(?: here)?(?:,?( there| on [^,]+)$)?/i;
+const ELSEWHERE = /\bthere\b|\bon (an?|another|that|each|every|one|the other)\b/i;
 // A message for several folders has the placeholder FOLDER at the end of the path.
 const SHOW_DISK = /^df -h (.*?)(?:FOLDER)?('?)$/;
 
 // Return the words for the control that does a command's job, or undefined if there is none.
 function controlFor(command) {
-  const [, words] = command.match(/^peerfs ([^;&|]*)$/) ?? [];
+  const [, words] = command.match(ONE_COMMAND) ?? [];
   return words && CONTROLS.find(([pattern]) => pattern.test(words))?.[1];
 }
 
 // Join the words that introduce a command with the name of its control. Return undefined if the
-// command has none.
+// command has none, or if the introduction has no fixed form.
 export function instruction(introduction, command) {
   if (SHOW_DISK.test(command) && introduction.endsWith(" shown by")) {
     return `${introduction.replace(/shown by$/, "that holds")} ${command.replace(SHOW_DISK, "$1$2")}.`;
   }
   const control = controlFor(command);
   if (!control) return undefined;
-  const [verb = "", place = ""] = introduction.match(RUN) ?? [];
-  const lead = capital(introduction.replace(verb, "").replace(/,$/, "").trim());
-  if (!lead) return `${capital(control)}${place}.`;
-  return `${lead}${/\b(can|then|or|and)$/i.test(lead) ? "" : ","} ${control}${place}.`;
+  if (PURPOSE_FORM.test(introduction)) return `${introduction}, ${control}.`;
+  const [isRun, lead, place = ""] = introduction.match(RUN_FORM) ?? [];
+  return isRun && `${lead}${lead.trim() ? control : capital(control)}${place}.`;
 }
 
 // The button "Undo" runs "peerfs reject", whose output says "rejected".
@@ -78,7 +87,6 @@ const withButtonVerbs = (text) => text.replace(/^rejected(?= the changes from)/,
 export const withoutCommands = (text) => withButtonVerbs(text).replace(ADVICE, (whole, introduction, command) => {
   const words = instruction(introduction, command);
   if (!words) return whole;
-  const [indent] = introduction.match(/^\s*/);
-  if (!ELSEWHERE.test(introduction)) return indent + words;
-  return `${indent}${words.slice(0, -1)}, or run${whole.slice(introduction.length)}`;
+  if (!ELSEWHERE.test(introduction)) return words;
+  return `${words.slice(0, -1)}, or run${whole.slice(introduction.length)}`;
 });

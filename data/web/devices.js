@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The computers, each with its folders; the recovery keys; and the map of connections.
+// The computers, each with its folders; the recovery paper and keys; and the map of connections.
 
 import { act, confirmAct, errorsOf } from "./actions.js";
 import {
@@ -14,6 +14,7 @@ import { addComputerButton } from "./overview.js";
 import { hex } from "./paths.js";
 import { fixButton } from "./problems.js";
 import { runJob } from "./questions.js";
+import { paperSetting } from "./recovery.js";
 import { retire, revoke, revokeInFolder } from "./removal.js";
 import { link } from "./route.js";
 import { query, UNTIL_ACTION } from "./store.js";
@@ -78,6 +79,14 @@ function copyOf(member, folder) {
   return ["Keeps a full copy", lack && muted(` · ${lack}`)];
 }
 
+// A helper has no page of its own, and only an admin can make it a keeper.
+function keepButton(overview, member) {
+  const label = `Keep a full copy of ${member.folder} on ${member.name}`;
+  const keep = () => act(label, "keep_helper", { device: hex(member.name), folder: hex(member.folder) });
+  return member.role === "helper" && !member.keeper && canManage(overview, member) &&
+    [" ", button("Keep a full copy", keep, { class: "small", "aria-label": label })];
+}
+
 function folderRow(overview, member) {
   const folder = overview.folders.find((one) => one.name === member.folder) ?? {};
   return {
@@ -85,7 +94,7 @@ function folderRow(overview, member) {
     cells: [
       el("a", { href: link("files", { folder: member.folder }) }, name(member.folder)),
       el("span", { title: ROLES[member.role] }, capital(member.role), member.access && muted(` · ${accessOf(member)}`)),
-      copyOf(member, folder),
+      [copyOf(member, folder), keepButton(overview, member)],
       canManage(overview, member) && el("div", { class: "buttons end" },
         member.role !== "helper" && button("Change role", () => chooseRole(member),
           { class: "link quiet", "aria-label": `Change role of ${member.name} in ${member.folder}` }),
@@ -127,7 +136,10 @@ const computerHead = (overview, computer, title) => el("div", { class: "computer
 const computerRow = (overview, computer, all) => el("li", { class: "computer", "data-key": computer.device },
   computerHead(overview, computer, el("a", { href: link("devices", { device: computer.device }) }, computerName(computer, all))));
 
-function ownSetting(computer) {
+const servesPrivateFolder = ({ folders }, { members }) => members.some((member) => member.role === "helper" &&
+  folders.some((folder) => folder.name === member.folder && folder.for_own_computer === "included"));
+
+function ownSetting(overview, computer) {
   const answer = query("own_get", {}, { once: UNTIL_ACTION });
   if (!answer || errorsOf(answer)) return answer && el("li", {}, errorsOf(answer).map(failure));
   const own = answer.printed.computers.find(({ device }) => device === computer.device);
@@ -136,6 +148,7 @@ function ownSetting(computer) {
     return setting("One of your own computers", `Your new folders are offered to it as ${own.role}.`,
       button("It is not mine", () => act(["Stop treating ", name(computer.name), " as your own"], "own_set", parameters("no"))));
   }
+  if (servesPrivateFolder(overview, computer)) return setting("Your server", "Your new private folders are offered to it, encrypted.");
   return setting("Not one of your own computers", "Your new folders are offered to it only if you share them.",
     button("It is mine", () => confirmAct({
       label: ["Treat ", name(computer.name), " as your own computer"],
@@ -154,10 +167,15 @@ function computerPage(overview, computer, all) {
         ...computer.members.map((member) => folderRow(overview, member)),
         ...offeredTo(overview, computer).map(offerRow),
       ])),
-    !computer.self && el("ul", { class: "card flush settings", "data-key": `own ${computer.device}` }, ownSetting(computer)),
+    !computer.self && el("ul", { class: "card flush settings", "data-key": `own ${computer.device}` }, ownSetting(overview, computer)),
     el("p", { class: "muted remark" }, `Its ID starts with ${shortId(computer)}.`,
       foreign.length > 0 && [" Only an admin can remove it from ", name(foreign.map(({ folder }) => folder).join(", ")), "."]),
   ];
+}
+
+function kindOf(key) {
+  if (key.paper) return "Your recovery paper";
+  return key.owner_key ? "The owner key" : "A recovery key";
 }
 
 const keyRow = (overview, key) => ({
@@ -165,7 +183,7 @@ const keyRow = (overview, key) => ({
   cells: [
     name(key.name),
     name(key.folder),
-    muted(key.owner_key ? "The owner key" : "A recovery key"),
+    muted(kindOf(key)),
     canManage(overview, key) && !key.owner_key && button("Revoke", () => runJob("Revoke a recovery key", "revoke", target(key)),
       { class: "small danger", "aria-label": `Revoke ${key.name}` }),
   ],
@@ -175,8 +193,10 @@ const titled = (title, ...children) => el("section", { class: "group" }, el("h2"
 
 function keys(overview) {
   const list = overview.peers.filter((peer) => peer.sheet && peer.role !== "none");
-  return list.length > 0 && titled("Recovery keys",
-    el("div", { class: "card flush" }, table("keys", KEY_COLUMNS, list.map((key) => keyRow(overview, key)))));
+  const paper = paperSetting(overview);
+  return (paper || list.length > 0) && titled("Recovery",
+    paper && el("ul", { class: "card flush settings" }, paper),
+    list.length > 0 && el("div", { class: "card flush" }, table("keys", KEY_COLUMNS, list.map((key) => keyRow(overview, key)))));
 }
 
 function former(overview) {

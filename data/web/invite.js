@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// Add a computer to folders, with a code, an invitation or an offer.
+// Add a computer to folders, with a code, an invitation or an offer. A rented server also needs its address.
 
 import { act, errorsOf } from "./actions.js";
 import { call } from "./api.js";
@@ -9,7 +9,7 @@ import { el, svg } from "./dom.js";
 import { hex } from "./paths.js";
 import { runJob } from "./questions.js";
 import { redraw } from "./store.js";
-import { button, copyable, failure, muted, name, problem } from "./widgets.js";
+import { button, copyable, failure, field, form, muted, name, problem } from "./widgets.js";
 
 const QUIET_ZONE = 4; // modules
 // Pairing makes the user's own computer an admin. An invitation makes it a writer.
@@ -32,14 +32,15 @@ function qrCode(rows) {
     svg("path", { d: squares.join("") }));
 }
 
-function invitation(folders, { output: [text], errors: warnings, qr }) {
+function invitation(folders, { output: [text], errors: warnings, qr }, isForServer) {
   const cancel = () => act("Cancel the invitations", "uninvite", { folder: folders });
   return el("div", { class: "invitation", "data-key": text },
-    qr && qrCode(qr),
-    el("p", {}, "On the new computer, choose “Join a folder”, and paste this:"),
-    copyable(text),
+    qr && !isForServer && qrCode(qr),
+    el("p", {}, isForServer ? "On the server, run this as the user of its daemon:" : "On the new computer, choose “Join a folder”, and paste this:"),
+    copyable(isForServer ? `peerfs join ${text}` : text),
     el("p", { class: "muted" },
       "It works once, within 24 hours, for anybody who has it. Send it privately."),
+    isForServer && el("p", {}, "Then open the server under “Computers”, and choose “Keep a full copy” for each folder."),
     el("ul", { class: "problems" },
       warnings.map((warning) => problem({ severity: "warning", text: warning }))),
     el("div", { class: "buttons end" }, button("Cancel all invitations", cancel)));
@@ -87,12 +88,13 @@ export function openInvite(overview, about) {
   const folders = administered(overview).map((folder) => folder.name);
   const remarks = Object.fromEntries(administered(overview).map((folder) => [folder.name, LEFT_OUT[folder.for_own_computer]]));
   let kind, chosen, result;
+  // Another person's computer gets several folders only with a click on each.
+  const getsOwnFolders = () => kind === "own" || kind === "helper";
 
   function choose(value) {
     const single = folders.length === 1 ? folders[0] : about?.name;
     kind = value;
-    // Only the user's own computer gets several folders without a click on each.
-    chosen = new Set(folders.filter((folder) => (kind === "own" && !remarks[folder]) || folder === single));
+    chosen = new Set(folders.filter((folder) => (getsOwnFolders() && !remarks[folder]) || folder === single));
     redraw();
   }
   const selected = () => [...chosen].map(hex);
@@ -101,18 +103,31 @@ export function openInvite(overview, about) {
     result = await call("invite", terms());
     redraw();
   }
+  // The server cannot reach a computer behind a router, so this one must know where to find it.
+  async function addServer({ address }) {
+    result = chosen.size ? await call("address_add", { address: hex(address.trim()) }) : { error: "choose a folder" };
+    return errorsOf(result) ? redraw() : create();
+  }
   const pair = () => runJob("Add a computer", "pair", terms());
   const choice = ([value, { title, meaning }]) => el("label", { class: "choice" },
     el("input", { type: "radio", name: "kind", value, checked: value === kind, onchange: () => choose(value) }),
     el("span", { class: "stacked" }, el("strong", {}, title), muted(meaning)));
 
   openDialog("Add a computer", () => {
-    if (result && !errorsOf(result)) return invitation(selected(), result);
+    if (result && !errorsOf(result)) return invitation(selected(), result, kind === "helper");
     const disabled = !chosen?.size;
-    return [
+    const choices = [
       el("fieldset", {}, el("legend", {}, "Whose computer is it?"), Object.entries(KINDS).map(choice)),
-      kind && folderChoices(folders, chosen, kind, kind === "own" ? remarks : {}),
+      kind && folderChoices(folders, chosen, kind, getsOwnFolders() ? remarks : {}),
       result && errorsOf(result).map(failure),
+    ];
+    if (kind === "helper") {
+      return [choices, form("Create invitation", addServer,
+        field("Its name or address", { name: "address", placeholder: "vps.example.org" }),
+        muted("The server must run peerfs, and accept connections on TCP port 27182."))];
+    }
+    return [
+      choices,
       el("p", {}, muted("A code works on this network. An invitation can be sent in a message",
         kind === "own" ? ", but the computer can then take over only after you make it an admin." : ".")),
       el("div", { class: "buttons end" },

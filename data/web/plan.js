@@ -80,5 +80,5 @@ export const sheetView = (question, answer, complaint) => [
     complaint,
     form("Confirm", ({ words }) => answer(hex(words)),
       field(capital(question.text), { name: "words", autocomplete: "off", "data-focus": Boolean(complaint) })),
-    el("div", { class: "buttons" }, button("Make no keys", () => answer(hex("-")), { class: "link" }))),
+    el("div", { class: "buttons" }, button("Make no paper", () => answer(hex("-")), { class: "link" }))),
 ];

@@ -22,6 +22,7 @@ const SUCCESS = {
   recover: "Your folders are back on this computer.",
   pair: "The other computer has been admitted.",
   keep: "This computer keeps a full copy.",
+  paper: "The new recovery paper is in use.",
   leave: "This computer has left the folder.",
 };
 const REPORT = /^(Show|Check) /; // the label of a fix whose output is what the user wants

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-// The settings of a folder: its full copy, cache size, ignore rules and recovery key, and leaving it.
+// The settings of a folder: its full copy, cache size, ignore rules and recovery, and leaving it.
 
 import { act, confirmAct, errorsOf, showNotice, showSuccess } from "./actions.js";
 import { call } from "./api.js";
@@ -10,6 +10,7 @@ import { count, exactBytes } from "./format.js";
 import { paperView } from "./paper.js";
 import { hex, unhex } from "./paths.js";
 import { jobView, runJob, startJob, stateOf } from "./questions.js";
+import { paperSetting } from "./recovery.js";
 import { applyProposals, findMistakes } from "./rules.js";
 import { query, redraw, refresh } from "./store.js";
 import { button, failure, field, form, loading, muted, problem, setting } from "./widgets.js";
@@ -165,11 +166,11 @@ export function openKeyReplacement({ name, paper }) {
     result = await (isPaper ? call("replace_paper", {}) : call("replace_key", { folder: hex(name) }));
     redraw();
   }
-  openDialog(`Replace the owner key of ${isPaper ? "all your folders" : name}`, () => {
+  openDialog(isPaper ? "Replace your recovery paper" : `Replace the owner key of ${name}`, () => {
     if (!isRequested) {
       return [
-        el("p", {}, "You get new words to print. The old words stop working on each computer that trusts the new key."),
-        buttons(button("Cancel", closeDialog), button("Replace the key", replace, { class: "primary danger" })),
+        el("p", {}, "You get new words to print. The old words stop working on each computer that trusts the new ones."),
+        buttons(button("Cancel", closeDialog), button(isPaper ? "Replace the paper" : "Replace the key", replace, { class: "primary danger" })),
       ];
     }
     if (!result) return loading();
@@ -234,10 +235,10 @@ function pauseSetting({ name, paused }) {
 }
 
 function recoverySetting({ overview, folder }) {
-  const keys = overview.peers.filter((peer) => peer.folder === folder.name && peer.sheet && peer.role !== "none");
+  const keys = overview.peers.filter((peer) => peer.folder === folder.name && peer.sheet && !peer.paper && peer.role !== "none");
   const names = keys.map((key) => key.name).join(", ");
-  return setting(keys.length ? `This folder has ${count(keys.length, "recovery key")}: ${names}` : "This folder has no recovery key",
-    "A printed key gets the folder back if your computers are lost.",
+  return setting(keys.length ? `This folder has ${count(keys.length, "recovery key")}: ${names}` : "This folder has no recovery key of its own",
+    "Such a key has 68 words, and gets only this folder back. It suits a team's folder.",
     folder.role === "admin" && button("Print a recovery key", () => openRecovery(folder)));
 }
 
@@ -250,6 +251,7 @@ export function settingsView(context) {
     Boolean(folder.mount) && setting("Ignored files", "Files that match a rule are not shared.",
       mayWrite && button("Rules for all computers", () => openRules(folder, false)),
       button("Rules for this computer", () => openRules(folder, true))),
+    folder.role === "admin" && paperSetting(context.overview),
     folder.role !== "helper" && recoverySetting(context),
     setting("Membership", "Stop sharing this folder on this computer. You can keep its files.",
       button("Leave the folder", () => openLeave(folder), { class: "danger" }))));

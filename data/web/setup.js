@@ -6,6 +6,7 @@ import { el } from "./dom.js";
 import { hex } from "./paths.js";
 import { absolute, directoryField } from "./picker.js";
 import { jobView, startJob, stateOf } from "./questions.js";
+import { paperWordsField } from "./recovery.js";
 import { redraw } from "./store.js";
 import { button, field, form } from "./widgets.js";
 
@@ -31,8 +32,7 @@ export const openCreate = (home) => openSetup("Create", home, () => [
 ]);
 
 const openRecover = (home) => openSetup("Recover", home, () => [
-  el("label", { class: "field" }, "All words on your recovery paper",
-    el("textarea", { name: "code", rows: 6, required: true, spellcheck: "false", autocomplete: "off", autocapitalize: "none" })),
+  paperWordsField("All words on your recovery paper"),
   field("Name or address of a computer that still has the files", { name: "at" }),
   directoryField("Directory, if not the usual one", "path", home, { required: false, placeholder: "" }),
 ]);

@@ -400,6 +400,11 @@ class Scenario(Observer):
             paper = "\n".join(self.act("replace_paper")["output"])
             owner = laptop.status("own")["owner_key"]["name"]
             assert owner in paper and owner not in key
+        if self.since("0.9.0"):
+            self.act("address_add", address="127.0.0.1:9")
+            self.call(self.page, "keep_helper", fails=True, **hexed_all(device="nas", folder="own"))
+            job = self.call(self.page, "paper", questions=True)
+            eventually(lambda: self.page.call("job", **job).get("exit"), what="the refusal")
         self.finish_job("start_daemon", self.call(self.page, "start_daemon", questions=True))
         self.page.act("pause", folder="own")
         button, = (one for one in self.page.call("overview")["buttons"]

@@ -44,6 +44,8 @@ static const struct action {
 	{"own_set", {"own", "--", "$device", "$answer"}, NULL},
 	{"revoke", {"revoke", "--yes", "--", "$device", "$folder"}, NULL},
 	{"keep", {"keep", "--", "$path", "$what"}, NULL},
+	{"keep_helper", {"keep", "--helper=$device", "--", "$folder", "all"}, NULL},
+	{"address_add", {"peers", "add", "--", "$address"}, NULL},
 	{"pause", {"pause", "--", "$folder"}, NULL},
 	{"resume", {"resume", "--", "$folder"}, NULL},
 	{"autostart", {"autostart", "--", "on"}, NULL},
@@ -75,6 +77,8 @@ static const struct action dialogs[] = {
 	{"create", {"create", "--", "$folder", "$path"}, NULL},
 	{"join", {"join", "--file=-", "?--at=$at", "--", "?$path"}, NULL},
 	{"recover", {"recovery", "--restore", "--at=$at", "--", "?$path"}, NULL},
+	/* Replacing a paper needs its words as input, or "replace". */
+	{"paper", {"recovery", "--print", "--paper", "?--replace", "--"}, NULL},
 	{"start_daemon", {"daemon", "start", "--"}, NULL},
 	{"pair", {"invite", "?--own", "?--role=$role", "--", "$folder..."}, NULL},
 	{"keep", {"keep", "--", "$path", "$what"}, NULL},

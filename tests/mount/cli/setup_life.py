@@ -92,7 +92,7 @@ def in_the_browser(make):
         confirm(second, 'Join the folder "Videos" from "desktop"', "offer")
         first.activate("Documents")
         first.activate("Settings")
-        first.wait_for("has 1 recovery key: sheet-", ".settings")
+        first.wait_for("You have a recovery paper: sheet-", ".settings")
     assert "desktop" in [one["name"] for one in laptop.json("own")["computers"]]
     eventually(lambda: read(desktop.path("Documents", "letter")) == b"from the laptop")
     assert all("owner_key" in desktop.status(name) for name in ("Documents", "Pictures"))
