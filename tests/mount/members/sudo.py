@@ -61,7 +61,8 @@ def a_person_is_refused_in_her_own_directories(make, pty):
                     typed(root, "create", root.dir, before=["env", "-u", "SUDO_UID"])):
         assert "Create the folder" in command.plan()
         command.answer("n").finish(1)
-    typed(root, "join", friend.invite("--role", "helper"), cwd=root.dir).finish()  # It has no mount.
+    # A helper mounts nothing.
+    typed(root, "join", friend.invite("--role", "helper"), cwd=root.dir).finish()
 
 
 def a_script_meets_no_question(make, pty):
