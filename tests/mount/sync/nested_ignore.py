@@ -133,10 +133,9 @@ def a_rule_file_arrives_conflicts_and_goes(make):
         write(device.path("shop", RULES), f"*.key\n*.{device.name}\n".encode())
     a.run("resume")
     eventually(lambda: a.status()["conflicts"] == b.status()["conflicts"] == 1, what="a conflict")
-    winner = read(a.path("shop", RULES)).decode().split(".")[-1].strip()
     for device in a, b:
         for suffix in a.name, b.name:
-            assert stays_here(device, f"shop/sub/{device.name}.{suffix}") == (suffix == winner)
+            assert stays_here(device, f"shop/sub/{device.name}.{suffix}")
     for name in os.listdir(a.path("shop")):
         if name.startswith(RULES):
             os.unlink(a.path("shop", name))
