@@ -85,6 +85,14 @@ struct census_report hostcensus_report(struct host *h, enum census_reason reason
 	return census_report(c, h->node, is_fresh);
 }
 
+struct census *hostcensus_of(struct host *h)
+{
+	struct census *c = &state_of(h)->census;
+
+	(void)census_request(c, h->node, CENSUS_GLANCE, clock_usec());
+	return c;
+}
+
 /* Call this and the next function under the lock, which they release while they work. */
 static bool may_be_in_bucket(struct host *h, struct inode_id shown)
 {

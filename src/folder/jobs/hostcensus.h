@@ -14,6 +14,9 @@
 struct census_report hostcensus_report(struct host *h, enum census_reason reason,
 				       uint64_t until_usec);
 
+/* Return the census, which has noted the current members.  Use it under the lock. */
+struct census *hostcensus_of(struct host *h);
+
 /* Return the sync state of a file or directory.  Call both functions without the lock. */
 enum sync_state hostcensus_sync_state(struct host *h, struct inode_id shown);
 

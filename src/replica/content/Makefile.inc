@@ -33,5 +33,6 @@ libcore_a_SOURCES += \
 	src/replica/content/sidecars.c src/replica/content/sidecars.h \
 	src/replica/content/streams.c src/replica/content/streams.h \
 	src/replica/content/open_files.c src/replica/content/open_files.h \
+	src/replica/content/unpublished.c src/replica/content/unpublished.h \
 	src/replica/content/waiting_drafts.c src/replica/content/waiting_drafts.h \
 	src/replica/content/work.c src/replica/content/work.h

@@ -722,6 +722,13 @@ bool outbox_concerns(const struct outbox *o, struct inode_id inode)
 	return false;
 }
 
+struct inode_id outbox_record_at(const struct outbox *o, uint32_t k, uint64_t *ret_t)
+{
+	assert(k < o->count);
+	*ret_t = o->items[k].t;
+	return o->items[k].inode;
+}
+
 bool outbox_busy(const struct outbox *o)
 {
 	return o->busy;

@@ -156,6 +156,8 @@ enum err outbox_bound(const struct outbox *o, const struct vector *oldest,
 
 uint32_t outbox_count(const struct outbox *o); /* records in no bundle yet */
 bool outbox_concerns(const struct outbox *o, struct inode_id inode); /* one of those does */
+/* Get the inode and the clock of the k-th of those records. */
+struct inode_id outbox_record_at(const struct outbox *o, uint32_t k, uint64_t *ret_t);
 bool outbox_busy(const struct outbox *o); /* a bundle is being sealed */
 
 #endif

@@ -12,6 +12,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/contents/lost_files.c src/daemon/rpc/contents/lost_files.h \
 	src/daemon/rpc/contents/silence.c src/daemon/rpc/contents/silence.h \
 	src/daemon/rpc/contents/shortage.c src/daemon/rpc/contents/shortage.h \
+	src/daemon/rpc/contents/pending.c src/daemon/rpc/contents/pending.h \
 	src/daemon/rpc/contents/uploads.c \
 	src/daemon/rpc/contents/pin_evict.c \
 	src/daemon/rpc/contents/remedies.c src/daemon/rpc/contents/remedies.h \

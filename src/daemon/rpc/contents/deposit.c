@@ -11,6 +11,7 @@
 #include "daemon/rpc/contents/deposit.h"
 #include "daemon/folders_impl.h"
 #include "folder/tour.h"
+#include "replica/parts/copies/unsent.h"
 #include <stdlib.h>
 
 #define MISSING_MAX 4096 /* blocks; a pass then ends, as the helper has enough to do */
@@ -79,7 +80,11 @@ static enum err add_blocks(struct pass *p, struct inode_id shown, struct inode_i
 
 	if (e)
 		return e;
-	if (!node_is_pushed_to(n, file, p->session) || /* I1 */
+	const bool is_known = p->file && p->file->ignores_draft
+				      ? unsent_is_known_to(n, file, p->session)
+				      : node_is_pushed_to(n, file, p->session);
+
+	if (!is_known || /* I1 */
 	    (*off && dot_compare(*version, st.a.version) != 0))
 		return ERR_AGAIN;
 	*version = st.a.version;

@@ -19,6 +19,7 @@ struct deposit_file {
 	uint64_t size;
 	int64_t mtime_ns;
 	uint64_t unconfirmed; /* 0 once a helper holds all of its blocks that are here */
+	bool ignores_draft; /* offer the visible version, even if the file has been written since */
 };
 
 /* Offer one helper the files that are unconfirmed, and update that field.  Returns false if the

@@ -7,11 +7,14 @@
  * for the keeper, only the silence of that member can be seen.
  */
 #include "daemon/rpc/contents/silence.h"
+#include "os/clock.h"
 #include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_stores.h"
+#include <poll.h>
 #include <stdlib.h>
 
 #define PING_MS 5000 /* for the answer to a PING */
+#define PAUSE_MAX_MS 50
 
 static void add(struct grade_silent *set, const struct device_id *keeper)
 {
@@ -105,4 +108,32 @@ enum err silence_check_keepers(struct loop *loop, struct folder *f)
 	await_or_time_out(s, loop, f);
 	free(s);
 	return ERR_OK;
+}
+
+bool silence_await_answer(struct loop *loop, const struct node_member *members, uint32_t count,
+			  uint64_t timeout_ms)
+{
+	const uint64_t deadline_usec = clock_usec() + timeout_ms * 1000;
+	uint64_t received[MEMBERS_MAX];
+	struct loop_session session;
+
+	assert(count <= MEMBERS_MAX);
+	for (uint32_t i = 0; i < count; i++) {
+		received[i] = UINT64_MAX;
+		if (!members[i].connected || !loop_session(loop, members[i].peer, &session))
+			continue;
+		received[i] = session.received;
+		loop_ping(loop, members[i].peer);
+	}
+	/* The link handles a PONG by itself, so there is no event to wait for. */
+	for (int pause_ms = 1; clock_usec() < deadline_usec;
+	     pause_ms = MIN(2 * pause_ms, PAUSE_MAX_MS)) {
+		(void)poll(NULL, 0, pause_ms);
+		for (uint32_t i = 0; i < count; i++)
+			if (received[i] != UINT64_MAX &&
+			    loop_session(loop, members[i].peer, &session) &&
+			    session.received > received[i])
+				return true;
+	}
+	return false;
 }

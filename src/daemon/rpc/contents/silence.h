@@ -31,4 +31,9 @@ void silence_update(struct silence *s, struct loop *loop, bool had_time);
  */
 enum err silence_check_keepers(struct loop *loop, struct folder *f) MUST_USE;
 
+/* Send a PING to each connected member of a list.  Returns true as soon as bytes arrive from one of
+ * them, or false after the timeout. */
+bool silence_await_answer(struct loop *loop, const struct node_member *members, uint32_t count,
+			  uint64_t timeout_ms);
+
 #endif

@@ -128,7 +128,7 @@ static void examine(struct scan *s, struct inode_id shown, struct inode_id file)
 		return;
 	}
 	s->files = files;
-	s->files[s->count++] = (struct deposit_file){shown, file, st.size, st.mtime_ns, 1};
+	s->files[s->count++] = (struct deposit_file){shown, file, st.size, st.mtime_ns, 1, false};
 	if (is_stuck) /* Waiting would not help. */
 		return;
 	const bool keeper_will_fetch = s->has_keeper && v.assigned;

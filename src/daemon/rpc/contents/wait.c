@@ -10,12 +10,16 @@
  * that check does not depend on the files.  It finds a dead disk and missing packs, but not every
  * bad sector: only the commands that delete data have each block read.  The check ends with
  * the client's timeout.  A keeper that has sent nothing by then counts as an absent one does.
+ *
+ * A session outlasts the loss of the network, so "pulled" and "ready" end with a PING, and need an
+ * answer to it.
  */
 #include "base/cleanup.h"
 #include "base/format.h"
 #include "codec/base64.h"
 #include "daemon/rpc/contents/deposit.h"
 #include "daemon/rpc/contents/lost_files.h"
+#include "daemon/rpc/contents/pending.h"
 #include "daemon/rpc/contents/shortage.h"
 #include "daemon/rpc/contents/silence.h"
 #include "daemon/rpc/contents/spot.h"
@@ -28,6 +32,7 @@
 #include "replica/parts/copies/grade.h"
 #include "replica/parts/copies/loss_scan.h"
 #include "replica/parts/keeping/node_contact.h"
+#include "replica/parts/keeping/node_missing.h"
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/peers/node_people.h"
 #include "store/reclaim.h"
@@ -44,6 +49,7 @@ struct wait { /* one request */
 	const struct goal *goal;
 	uint32_t copies;
 	uint64_t deadline_usec; /* of the client, or UINT64_MAX */
+	uint64_t began_usec; /* of the client's first request */
 	struct silence silence;
 	uint64_t awaited; /* blocks */
 	char checking[MEMBER_NAME_MAX + 1]; /* a keeper whose check has not finished, or "" */
@@ -69,6 +75,7 @@ struct goal {
 	bool needs_members;
 	bool downloads; /* it is about the kept and pinned files */
 	bool sends; /* it is about the changes of this device */
+	bool flushes; /* it is about those that were made before began_usec */
 };
 
 /* ---- waiting ---- */
@@ -440,6 +447,55 @@ static enum exits test_pulled(struct wait *w, struct folders_say *say)
 	return !lacks_contents && has_all_changes(p) ? EXIT_DONE : EXIT_TIME;
 }
 
+static enum exits confirm_answer(struct wait *w, struct folders_say *say)
+{
+	const struct spot_of *p = w->spot;
+
+	(void)say;
+	if (!p->others)
+		return EXIT_DONE;
+	if (!silence_await_answer(w->asked->d->loop, p->members, p->count,
+				  MIN(check_limit_ms(w), SILENCE_MS)))
+		return EXIT_TIME;
+	(void)is_over(w); /* The member may have announced changes before its answer. */
+	return w->result;
+}
+
+/* The command decides when waiting is pointless, because it knows the problems. */
+static enum exits test_ready(struct wait *w, struct folders_say *say)
+{
+	const struct spot_of *p = w->spot;
+
+	(void)say;
+	if (!p->others)
+		return EXIT_DONE;
+	if (!pending_is_flushed(p->f->host, w->began_usec))
+		return EXIT_TIME;
+	if (p->loading || !has_all_changes(p))
+		return EXIT_TIME;
+	host_lock(p->f->host);
+	const struct node_missing missing = node_missing_get(host_node(p->f->host));
+
+	host_unlock(p->f->host);
+	return node_missing_is_none(&missing) ? EXIT_DONE : EXIT_TIME;
+}
+
+static void scan_uploads(struct wait *w)
+{
+	const struct spot_of *p = w->spot;
+
+	if (p->connected && !pending_is_flushed(p->f->host, w->began_usec))
+		pending_scan(w->asked->d, p->f, p->members, p->count);
+}
+
+/* Ask the helpers once about the saved files.  This sends no open file. */
+static enum exits test_scanned(struct wait *w, struct folders_say *say)
+{
+	(void)say;
+	pending_scan(w->asked->d, w->spot->f, w->spot->members, w->spot->count);
+	return EXIT_DONE;
+}
+
 /* Give up on lost files, but only after all others have arrived: a backup may follow. */
 static void give_up_lost_files(struct wait *w)
 {
@@ -464,8 +520,11 @@ static void give_up_lost_files(struct wait *w)
 static const struct goal *find_goal(const char *name)
 {
 	static const struct goal goals[] = {
-		{"pulled", test_pulled, .stalled = give_up_lost_files, .needs_members = true,
+		{"pulled", test_pulled, confirm_answer, give_up_lost_files, .needs_members = true,
 		 .downloads = true},
+		{"ready", test_ready, confirm_answer, scan_uploads, .downloads = true,
+		 .flushes = true},
+		{"scanned", test_scanned, .needs_members = false},
 		{"pushed", test_pushed, .needs_members = true, .sends = true},
 		{"copies", test_copies, confirm_copies, .needs_members = true, .sends = true},
 		{"helper", test_helper, confirm_helper, .needs_members = true, .sends = true},
@@ -487,6 +546,8 @@ static enum exits wait_for_goal(struct wait *w, struct folders_say *say)
 		host_await_downloads(f->host);
 	if (w->goal->sends && !w->spot->idle)
 		(void)host_settle(f->host, 0);
+	if (w->goal->flushes && w->spot->others)
+		pending_flush(f->host, w->began_usec);
 	if (wait_until(w, is_over, REQUEST_MS))
 		return w->result || !w->goal->confirm ? w->result : w->goal->confirm(w, say);
 	if (health_require(f, say)) /* A folder that has stopped makes no progress. */
@@ -529,6 +590,14 @@ static uint64_t deadline_of(const struct asked *a)
 	return clock_usec() + (uint64_t)MIN(ms, INT32_MAX) * 1000;
 }
 
+/* The client passes "began_usec" from each reply to its next request. */
+static uint64_t beginning_of(const struct asked *a)
+{
+	const uint64_t given = field_number(a->parameters, "began_usec"), now = clock_usec();
+
+	return given ? MIN(given, now) : now;
+}
+
 /* The client passes "resume" from each reply to its next request.  It affects only the cost. */
 static void read_resume(struct wait *w)
 {
@@ -568,6 +637,10 @@ static enum exits wait_for_folders(struct wait *w)
 	a->result = json_pack("{s:b, s:I}", "done", !x, "pieces_awaited", (json_int_t)w->awaited);
 	if (w->checking[0])
 		tell_put(a->result, "checking", w->checking);
+	if (w->goal->flushes)
+		field_set_number(a->result, "began_usec", w->began_usec);
+	if (w->goal->flushes && a->folder)
+		tell_put(a->result, "folder", a->folder->name);
 	if (x == EXIT_TIME && w->has_searched)
 		write_resume(w, a->result);
 	return x == EXIT_TIME ? EXIT_DONE : x;
@@ -587,6 +660,7 @@ static enum exits on_wait(struct asked *a)
 	w->goal = find_goal(what);
 	w->copies = (uint8_t)method_integer(a, "copies");
 	w->deadline_usec = deadline_of(a);
+	w->began_usec = beginning_of(a);
 	read_resume(w);
 	const enum exits x = wait_for_folders(w);
 

@@ -37,6 +37,7 @@ static void clear_result(struct census_result *r)
 
 void census_fini(struct census *c)
 {
+	unsent_fini(&c->unsent);
 	tally_free(c->pass);
 	clear_result(&c->partial);
 	clear_result(&c->last);
@@ -133,6 +134,8 @@ static void compare_marks(struct census *c, struct node *n, uint64_t now)
 
 	if (members != c->members_mark || promises != c->promises_mark)
 		note_change(c, now);
+	if (members != c->members_mark)
+		unsent_reset(&c->unsent);
 	c->have_members_changed |= members != c->members_mark;
 	c->members_mark = members;
 	c->promises_mark = promises;
@@ -166,6 +169,7 @@ void census_note_step(struct census *c, struct node *n, const struct event *ev,
 				      ev->kind == EV_ADMIT || ev->kind == EV_KEEP_MESSAGE ||
 				      ev->kind == EV_DISTRUST;
 
+	unsent_note_step(&c->unsent, ev, a);
 	/* The operations of programs read no row here: their results may borrow one. */
 	if (ev->kind == EV_START || ev->kind == EV_BUNDLE || ev->kind == EV_BUNDLE_SEALED)
 		note_size(c, n);
@@ -270,6 +274,7 @@ bool census_request(struct census *c, struct node *n, enum census_reason reason,
 	if (c->pass)
 		tally_list_large(c->pass, census_walk_limit(c), &c->partial.large);
 	c->partial.edition = c->edition;
+	c->partial.unsent = unsent_count_begin(&c->unsent, n);
 	c->cost_usec = c->first_change_usec = 0;
 	c->have_members_changed = false;
 	return c->pass != NULL;
@@ -337,6 +342,7 @@ bool census_step(struct census *c, struct node *n, uint64_t now, struct tally_fi
 	if (e)
 		return false;
 	add_lacking(&c->partial_lacking, n, ret);
+	unsent_count_add(&r->unsent, &c->unsent, n, ret);
 	if (ret->verdict.kind == VERDICT_ONE_KEEPER)
 		add_to_keeper(&r->only_on, &ret->verdict.best_keeper, ret->size);
 	if (ret->verdict.kind == VERDICT_NO_HOLDER)
@@ -349,6 +355,11 @@ void census_charge(struct census *c, uint64_t usec, uint64_t in_bucket)
 	assert(c->pass || !in_bucket);
 	c->cost_usec += usec;
 	c->partial.in_bucket += in_bucket;
+}
+
+const struct unsent_count *census_unsent(const struct census *c)
+{
+	return c->has_last ? &c->last.unsent : NULL;
 }
 
 /* ---- large directories ---- */
@@ -417,26 +428,6 @@ static enum census_safety safety_of(struct node *n, const struct census_report *
 	return t->by_verdict[VERDICT_SAFE].files == t->all.files ? CENSUS_SAFE : CENSUS_UNKNOWN;
 }
 
-/* Return true if another member is known to have all applied bundles of a log. */
-static bool is_delivered(struct node *n, const struct log_inc *own)
-{
-	for (uint32_t i = 0; i < spread_count(n->spread); i++) {
-		const struct peer *p = spread_at(n->spread, i);
-
-		if (!node_distrust_has(n, &p->device) &&
-		    vector_get(p->theirs, own->inc) >= own->applied)
-			return true;
-	}
-	for (uint32_t i = 0; i < roster_count(n->roster); i++) {
-		const struct roster_member *m = roster_at(n->roster, i);
-
-		if (core_is_other_member(n, m) && !node_distrust_has(n, &m->device) &&
-		    vector_get(stable_known(n->stable, &m->device), own->inc) >= own->applied)
-			return true;
-	}
-	return false;
-}
-
 static bool has_unsent_changes(struct node *n)
 {
 	if (content_works(n->content) || outbox_count(n->outbox)) /* These are in no bundle yet. */
@@ -444,7 +435,8 @@ static bool has_unsent_changes(struct node *n)
 	for (uint32_t i = 0; i < log_incs(n->log); i++) {
 		const struct log_inc *inc = log_inc_at(n->log, i);
 
-		if (device_equal(&inc->device, &n->config.device.pub) && !is_delivered(n, inc))
+		if (device_equal(&inc->device, &n->config.device.pub) &&
+		    !unsent_is_delivered(n, inc->inc, inc->applied))
 			return true;
 	}
 	return false;

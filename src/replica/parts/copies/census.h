@@ -8,7 +8,7 @@
 #ifndef CENSUS_H
 #define CENSUS_H
 
-#include "replica/parts/copies/tally.h"
+#include "replica/parts/copies/unsent.h"
 
 #define CENSUS_SMALL_FILES 10000
 #define CENSUS_LOST_MAX 10
@@ -20,6 +20,7 @@ struct census_keeper {
 
 struct census_result {
 	struct tally_totals totals;
+	struct unsent_count unsent;
 	uint64_t in_bucket; /* bytes */
 	struct wr only_on; /* struct census_keeper: the files of VERDICT_ONE_KEEPER that it has */
 	struct wr large; /* struct tally_directory */
@@ -29,8 +30,9 @@ struct census_result {
 	uint64_t edition; /* of the folder when the pass began */
 };
 
-struct census { /* all fields but the first are private */
+struct census { /* all fields but the first two are private */
 	uint64_t small_files; /* tests: replaces CENSUS_SMALL_FILES; or 0 */
+	struct unsent unsent;
 
 	uint64_t edition; /* it rises whenever a verdict may have changed */
 	uint64_t members_mark, promises_mark; /* hashes of inputs that change without an action */
@@ -80,6 +82,9 @@ struct census_directory {
 	enum sync_state state;
 	bool is_current; /* it was recorded, and the folder has not changed since */
 } census_directory(const struct census *c, struct inode_id dir);
+
+/* Return the uploads that the last complete pass has found, or NULL. */
+const struct unsent_count *census_unsent(const struct census *c);
 
 /* Return a number that changes whenever a sync state may have changed, after census_request(). */
 uint64_t census_stamp(const struct census *c);
