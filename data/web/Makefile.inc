@@ -1,5 +1,13 @@
 # SPDX-License-Identifier: MIT
+STATE_ICONS = \
+	data/web/peerfs-off.svg \
+	data/web/peerfs-problem.svg \
+	data/web/peerfs-syncing.svg \
+	data/web/peerfs-stalled.svg \
+	data/web/peerfs-quiet.svg \
+	data/web/peerfs-ready.svg
 WEB_FILES = \
+	$(STATE_ICONS) \
 	data/web/base.css \
 	data/web/setup.css \
 	data/web/views.css \

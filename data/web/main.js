@@ -2,7 +2,7 @@
 // Navigation, and drawing the current view.
 
 import { clearNotice } from "./actions.js";
-import { logOut, needsLogin, takeToken } from "./api.js";
+import { call, logOut, needsLogin, takeToken } from "./api.js";
 import { closeDialog, drawDialog } from "./dialog.js";
 import { el, patch } from "./dom.js";
 import { number } from "./format.js";
@@ -17,6 +17,7 @@ const EXIT_NO_DAEMON = 5;
 const POLL_MS = 1000;
 const FILES_ONLY_POLL_MS = 10000;
 const HEARTBEAT_MS = 60000;
+const tabIcon = document.querySelector("link[rel=icon]");
 // The other views are loaded when they are first shown, so that the overview appears sooner.
 // A view has a tab, unless it is "under" another. "waiting" counts what a folder has for the user
 // there. A view "ofFolder" shows one folder.
@@ -113,6 +114,14 @@ function body(overview, route) {
   return [folderChoice(folders, context.route), renderView(view, context)];
 }
 
+// The tab's icon shows the verdict, or the plain logo if there is none.
+function drawTabIcon(overview, isOutdated) {
+  const isOff = isOutdated || overview?.unreachable || overview?.exit === EXIT_NO_DAEMON;
+  const state = isOff ? "off" : overview?.ready?.state;
+  const href = state ? `peerfs-${state}.svg` : "icon.svg";
+  if (tabIcon.getAttribute("href") !== href) tabIcon.setAttribute("href", href);
+}
+
 function draw() {
   const route = currentRoute();
   if (!VIEWS.has(route.view)) route.view = "overview";
@@ -122,6 +131,7 @@ function draw() {
   const focused = document.activeElement;
 
   document.title = `${title} – peerfs`;
+  drawTabIcon(overview, outage());
   patch(header, navigation(overview, route));
   patch(main, el("h1", { class: "unseen" }, title),
     el("div", { class: `view view-${route.view}`, "data-key": route.view }, body(overview, route)));
@@ -139,7 +149,7 @@ window.addEventListener("hashchange", () => {
   clearNotice();
   redraw();
 });
-// A hidden page makes no queries, but still counts as open for --idle.
-setInterval(() => document.hidden && fetch("icon.svg").catch(() => {}), HEARTBEAT_MS);
+// A hidden page asks only for its tab's icon. That also counts as open for --idle.
+setInterval(async () => document.hidden && drawTabIcon(await call("overview", {})), HEARTBEAT_MS);
 await takeToken();
 startDrawing(draw);

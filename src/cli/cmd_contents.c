@@ -54,6 +54,7 @@ static enum exits run_wait(const struct call *call)
 	const struct wait_command request = {.path = command_arg(call, 0),
 					     .copies = command_value(call, "copies"),
 					     .timeout = command_value(call, "timeout"),
+					     .ready = command_flag(call, "ready"),
 					     .pushed = command_flag(call, "pushed"),
 					     .pulled = command_flag(call, "pulled"),
 					     .helper = command_flag(call, "helper")};
@@ -78,6 +79,7 @@ static const struct command_option keep_options[] = {
 };
 
 static const struct command_option wait_options[] = {
+	{"ready", NULL, "Wait until you can close the lid: nothing is left to send or fetch"},
 	{"pushed", NULL, "Wait until another member has this device's changes"},
 	{"pulled", NULL,
 	 "Wait until this device has the others' changes, and all that it pins or "

@@ -208,10 +208,10 @@ static void print_connected(const json_t *folders)
 }
 
 /* Print one line, unless a healthy folder would then take more than eight. */
-static void print_member_count(const json_t *folder, const json_t *problems, bool has_outside)
+static void print_member_count(const json_t *folder, const json_t *problems, size_t more_lines)
 {
 	json_auto_t *folders = json_pack("[O]", folder);
-	const size_t optional_lines = 2 * json_array_size(problems) + has_outside +
+	const size_t optional_lines = 2 * json_array_size(problems) + more_lines +
 				      (json_object_get(folder, "bucket") != NULL) +
 				      (field_number(folder, "ignored_files") > 0);
 
@@ -225,6 +225,22 @@ static void print_outside(const char *sentence)
 		return;
 	print_label("Network");
 	output_say("%s", sentence);
+}
+
+/* Return true if the verdict on the remaining work adds to the lines above it. */
+static bool shows_ready(const json_t *ready, bool is_fine)
+{
+	if (field_is(ready, "state", "problem")) /* Its text is that of the first error. */
+		return false;
+	return !is_fine || !field_is(ready, "state", "ready");
+}
+
+static void print_ready(const json_t *ready, bool is_fine)
+{
+	if (!shows_ready(ready, is_fine))
+		return;
+	print_label("Sync");
+	output_say("%s", field_text(ready, "text"));
 }
 
 static void print_facts(const json_t *folder, bool verbose)
@@ -255,6 +271,7 @@ static void print_folder(const json_t *folder, const json_t *problems, const cha
 			 bool verbose)
 {
 	const bool is_fine = print_verdict(folder);
+	const json_t *ready = json_object_get(folder, "ready");
 
 	(void)putchar('\n');
 	problem_print_all(problems);
@@ -262,11 +279,13 @@ static void print_folder(const json_t *folder, const json_t *problems, const cha
 		return;
 	if (!is_fine)
 		(void)putchar('\n');
+	print_ready(ready, is_fine);
 	print_facts(folder, verbose);
 	if (verbose || !is_fine)
 		print_members(folder);
 	else
-		print_member_count(folder, problems, outside[0] != 0);
+		print_member_count(folder, problems,
+				   (size_t)(outside[0] != 0) + shows_ready(ready, is_fine));
 	print_outside(outside);
 }
 
@@ -394,6 +413,7 @@ static void print_folders(const json_t *status, bool verbose)
 		print_rows(all);
 		(void)putchar('\n');
 		digest_print(messages, json_array_size(all));
+		print_ready(json_object_get(status, "ready"), false);
 		print_shared_keepers(open);
 		print_connected(open);
 		print_outside(outside);

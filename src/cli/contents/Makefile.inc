@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcli_a_SOURCES += \
 	src/cli/contents/evict_files.c src/cli/contents/evict_files.h \
+	src/cli/contents/wait_ready.c src/cli/contents/wait_ready.h \
 	src/cli/contents/nearby.c src/cli/contents/nearby.h \
 	src/cli/contents/ignore_apply.c src/cli/contents/ignore_apply.h \
 	src/cli/contents/claiming.c src/cli/contents/claiming.h \

@@ -6,6 +6,7 @@
 #include "cli/client/uploading.h"
 #include "cli/client/waiting.h"
 #include "cli/contents/nearby.h"
+#include "cli/contents/wait_ready.h"
 #include "cli/term/output.h"
 #include "os/clock.h"
 #include <stdlib.h>
@@ -31,7 +32,7 @@ static enum exits report_timeout(const struct waiting_limit *limit, const char *
 static enum exits wait_for_goals(const struct wait_command *a, const char *path, unsigned copies,
 				 struct waiting_limit *limit)
 {
-	const bool is_plain = !a->pushed && !a->pulled && !a->copies && !a->helper;
+	const bool is_plain = !a->pushed && !a->pulled && !a->copies && !a->helper && !a->ready;
 	const struct {
 		bool wanted;
 		enum waiting_goal goal;
@@ -58,7 +59,7 @@ static enum exits wait_for_goals(const struct wait_command *a, const char *path,
 	}
 	if (is_plain)
 		uploading_finish(path, NULL, limit->deadline_usec);
-	return EXIT_DONE;
+	return a->ready ? wait_ready_run(path, limit) : EXIT_DONE;
 }
 
 /* A wait for all folders leaves out those that are not open. */

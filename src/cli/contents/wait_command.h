@@ -8,7 +8,7 @@
 
 struct wait_command { /* texts are as typed, or NULL */
 	const char *path, *copies, *timeout;
-	bool pushed, pulled, helper;
+	bool pushed, pulled, helper, ready;
 };
 
 /* Wait for each goal in turn.  Errors are reported. */

@@ -8,6 +8,7 @@
 #include "cli/status/diagnose.h"
 #include "cli/status/reach.h"
 #include "cli/status/show_originals.h"
+#include "cli/status/show_ready.h"
 #include "os/field.h"
 
 /* The originals of one folder take the space that another needs. */
@@ -45,6 +46,7 @@ static void assess(json_t *status, const json_t *peers, bool may_write)
 				      json_object_get(status, "systemd"));
 		diagnose_unopened(folder);
 	}
+	show_ready_set_computer(status);
 }
 
 void assess_status(json_t *status, const json_t *peers)

@@ -5,8 +5,8 @@
 
 #include <jansson.h>
 
-/* Add the problems, verdict, adoptions and other members to each folder in an answer of "status".
- * peers is the answer of "peers". */
+/* Add the problems, verdict, adoptions and other members to each folder in an answer of "status",
+ * and "ready" to the folders and the answer.  peers is the answer of "peers". */
 void assess_status(json_t *status, const json_t *peers);
 
 /* Do the same without deleting old records of adoptions, and return a new list of all folders, open

@@ -24,6 +24,7 @@
 #include "cli/status/show_owner.h"
 #include "cli/status/show_paper.h"
 #include "cli/status/show_purge.h"
+#include "cli/status/show_ready.h"
 #include "cli/status/show_space.h"
 #include "cli/status/skew.h"
 #include "cli/status/summary.h"
@@ -948,6 +949,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		check_eviction(problems, folder, current);
 		safety_check_folder(problems, folder, members);
 		no_space_check_keepers(problems, folder, members);
+		show_ready_diagnose(problems, folder, members);
 	}
 	causes_mark(problems);
 	if (absence_is_total(folder))

@@ -349,7 +349,7 @@ json_t *reach_sum_up(const json_t *folders)
 		return outside("yes", json_string("Away from home, a keeper can be reached"));
 	json_t *text = reachable ? digest_prefix(cut_off) : json_string("");
 
-	wording_append(text, "%s from home, " ONLY_LOCAL_FILES, reachable ? "away" : "Away");
+	wording_append(text, "%s on the home network only", reachable ? "syncs" : "Syncs");
 	if (lacking)
 		wording_append(text, ". Turn on device.dht on %s too", lacking);
 	return outside(reachable ? "some" : "no", text);

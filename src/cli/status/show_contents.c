@@ -9,6 +9,7 @@
 #include "cli/status/show_lost.h"
 #include "cli/status/show_metered.h"
 #include "cli/status/show_originals.h"
+#include "cli/status/show_ready.h"
 #include "cli/status/show_space.h"
 #include "cli/status/wording.h"
 #include "os/field.h"
@@ -358,13 +359,14 @@ static void print_why(const json_t *answer)
 	print_holders(answer);
 	print_last_failure(answer);
 	const bool names_keeper = refer_to_keeper(answer);
+	const bool awaits_copy = show_ready_explain_path(answer);
 
 	if (field_text(answer, "older_version_command")[0])
 		output_say("  an older %s is on this device. To open it, run: %s",
 			   field_is(answer, "type", "dir") ? "complete state" : "version",
 			   field_text(answer, "older_version_command"));
 	/* For a directory, the daemon does not look for the devices that have its files. */
-	if (!print_obstacles(answer) && !names_keeper &&
+	if (!print_obstacles(answer) && !names_keeper && !awaits_copy &&
 	    !(field_is(answer, "type", "dir") &&
 	      field_number(answer, "local") < field_number(answer, "size")))
 		output_say("  nothing blocks it");

@@ -11,6 +11,7 @@
 #include "cli/status/problem.h"
 #include "cli/status/safety.h"
 #include "cli/status/show_alerts.h"
+#include "cli/status/show_ready.h"
 #include "os/field.h"
 
 /* ---- the verdict ---- */
@@ -81,6 +82,9 @@ void summary_set_verdict(json_t *folder, json_t *take_problems, const json_t *me
 	const json_t *problem, *worst = NULL;
 	size_t i;
 
+	field_set(folder, "problems", json_incref(take_problems));
+	const struct readiness ready = show_ready_set_folder(folder, false);
+
 	json_array_foreach(take_problems, i, problem)
 	{
 		if (!worst && problem_verdict(problem))
@@ -94,13 +98,15 @@ void summary_set_verdict(json_t *folder, json_t *take_problems, const json_t *me
 		text = summary_describe_unshared(folder);
 	} else if (is_syncing(folder, members)) {
 		id = text = "syncing";
+	} else if (ready.reason == REASON_SENDING) { /* The ID is only about changes. */
+		text = "syncing";
 	}
 	const json_t *copies = json_object_get(folder, "safety");
 
 	field_set_text(folder, "copies_verdict", judge_copies(copies, take_problems));
 	json_auto_t *single = safety_describe_single(folder);
 	const bool has_accident = show_alerts_has_recent(take_problems);
-	const char *link = strcmp(id, "up_to_date") == 0 ? ", but " : ", and ";
+	const char *link = strcmp(text, "up to date") == 0 ? ", but " : ", and ";
 
 	if (field_is(folder, "copies_verdict", "not_safe") &&
 	    !field_is(worst, "severity", "error")) {
@@ -122,7 +128,7 @@ void summary_set_verdict(json_t *folder, json_t *take_problems, const json_t *me
 		  json_sprintf("%s%s%s", text, safety[0] ? link : "", safety));
 	if (has_accident)
 		show_alerts_extend_verdict(folder);
-	field_set(folder, "problems", take_problems);
+	json_decref(take_problems);
 }
 
 /* ---- what is here ---- */

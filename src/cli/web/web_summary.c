@@ -6,8 +6,8 @@
  * they are.
  *
  * I1  Computers that are switched off are an ordinary state, as long as their copies count.
- * I2  The headline is good only if no message is a warning or an error, and every folder that has
- *     files is safe.
+ * I2  The headline is good only if no message is a warning or an error, every folder that has
+ *     files is safe, and the computer is ready.
  */
 #include "cli/web/web_summary.h"
 #include "cli/status/problem.h"
@@ -74,6 +74,8 @@ static json_t *state_label(const json_t *folder)
 		return label("note", unsent);
 	if (is_alone)
 		return label("note", "no other computer connected");
+	if (field_is(json_object_get(folder, "ready"), "state", "syncing"))
+		return label("note", "syncing");
 	return label("note", field_is(folder, "verdict", "syncing") ? "syncing" : "up to date");
 }
 
@@ -173,7 +175,7 @@ static bool any_has(const json_t *list, const char *key, const char *value)
 	return false;
 }
 
-static json_t *headline(const json_t *digest, const json_t *folders)
+static json_t *safety_headline(const json_t *digest, const json_t *folders)
 {
 	json_auto_t *counted = json_array();
 	size_t safe = 0;
@@ -203,6 +205,27 @@ static json_t *headline(const json_t *digest, const json_t *folders)
 	return label("note", "Nothing needs attention.");
 }
 
+/* Put the verdict on the remaining work first.  While there is some, good news would mislead. */
+static json_t *headline(const json_t *ready, const json_t *digest, const json_t *folders)
+{
+	json_t *line = safety_headline(digest, folders);
+	const bool is_good = field_is(line, "tone", "good");
+	const bool has_work =
+		field_is(ready, "state", "syncing") || field_is(ready, "state", "stalled");
+
+	if (field_is(line, "tone", "error") || !json_array_size(folders))
+		return line;
+	if (has_work && !field_is(line, "tone", "warning"))
+		field_set(line, "text", json_sprintf("%s.", field_text(ready, "text")));
+	else
+		field_set(line, "text",
+			  json_sprintf("%s. %s", field_text(ready, "text"),
+				       field_text(line, "text")));
+	if (is_good && !field_is(ready, "state", "ready")) /* I2 */
+		field_set_text(line, "tone", "note");
+	return line;
+}
+
 void web_summary_add(json_t *status)
 {
 	const json_t *folders = json_object_get(status, "folders");
@@ -211,7 +234,7 @@ void web_summary_add(json_t *status)
 	label_folders(folders);
 	label_folders(json_object_get(status, "unopened"));
 	grade_messages(digest, folders);
-	field_set(status, "headline", headline(digest, folders));
+	field_set(status, "headline", headline(json_object_get(status, "ready"), digest, folders));
 }
 
 void web_summary_add_jobs(json_t *status, json_t *take_jobs)

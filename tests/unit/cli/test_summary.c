@@ -196,11 +196,10 @@ static void reaching_keepers_from_outside(void **state)
 {
 	static const char *const rows[][4] = {
 		{PUBLIC, PUBLIC, "yes", "Away from home, a keeper can be reached"},
-		{PRIVATE, PRIVATE, "no", "Away from home, nothing syncs"},
-		{PUBLIC, PRIVATE, "some", "f: away from home, nothing syncs"},
+		{PRIVATE, PRIVATE, "no", "Syncs on the home network only"},
+		{PUBLIC, PRIVATE, "some", "f: syncs on the home network only"},
 		{DHT_ONLY_HERE, PRIVATE, "no",
-		 "Away from home, nothing syncs, and only the files on this computer can be used. "
-		 "Turn on device.dht on nas too"},
+		 "Syncs on the home network only. Turn on device.dht on nas too"},
 		{UNANSWERED, NO_KEEPER, "unknown", ""},
 	};
 

@@ -112,6 +112,7 @@ static json_t *summary_of(const char *copies, enum problem_kind first, enum prob
 				   "files", 1, "copies_verdict", copies, "here", "state", "all",
 				   "problems", problems);
 
+	field_set(status, "ready", json_pack("{s:s, s:s}", "state", "ready", "text", "Up to date"));
 	web_fix_add_buttons(status, false);
 	web_summary_add(status);
 	return status;
@@ -171,6 +172,29 @@ static void only_a_safe_folder_is_called_safe(void **state)
 	}
 }
 
+static void the_headline_is_good_only_when_ready(void **state)
+{
+	static const char *const rows[][4] = {
+		{"safe", "ready", "good", "Text. Everything is safe."},
+		{"safe", "quiet", "note", "Text. Everything is safe."},
+		{"safe", "syncing", "note", "Text."},
+		{"safe", "stalled", "note", "Text."},
+		{"not_safe", "stalled", "warning", "Text. Some files are not safe yet."},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		json_auto_t *status = summary_of(rows[i][0], PROBLEM_KINDS, PROBLEM_KINDS);
+
+		field_set(status, "ready",
+			  json_pack("{s:s, s:s}", "state", rows[i][1], "text", "Text"));
+		web_summary_add(status);
+		assert_string_equal(tone_of(status, "headline"), rows[i][2]);
+		assert_string_equal(field_text(json_object_get(status, "headline"), "text"),
+				    rows[i][3]);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -179,6 +203,7 @@ int main(void)
 		cmocka_unit_test(each_problem_is_as_loud_as_its_row_except_an_absence),
 		cmocka_unit_test(an_absence_warns_once_copies_stop_counting),
 		cmocka_unit_test(only_a_safe_folder_is_called_safe),
+		cmocka_unit_test(the_headline_is_good_only_when_ready),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: MIT
+/*
+ * readiness.c - see readiness.h
+ *
+ * "status", the page, "wait --ready" and the tray show this decision, and make none of their own.
+ * Ignored files, the working set, other people's unpinned files and the number of copies are no
+ * work.
+ *
+ * I1  A folder is ready only if a member is connected, and no work is known or may be uncounted.
+ * I2  An absent member or an open file is never a problem, and never needs the user.
+ */
+#include "cli/status/readiness.h"
+#include <assert.h>
+
+static struct readiness verdict(enum readiness_state state, enum readiness_reason reason,
+				bool needs_user)
+{
+	return (struct readiness){state, reason, OBSTACLE_NONE, needs_user};
+}
+
+static struct readiness syncing(enum readiness_reason reason)
+{
+	return verdict(READINESS_SYNCING, reason, false);
+}
+
+static struct readiness stalled(enum readiness_reason reason, enum readiness_obstacle obstacle)
+{
+	const bool needs_user = obstacle == OBSTACLE_PAUSED || obstacle == OBSTACLE_NO_SPACE;
+
+	assert(obstacle != OBSTACLE_NONE);
+	return (struct readiness){READINESS_STALLED, reason, obstacle, needs_user};
+}
+
+static enum readiness_obstacle connection_obstacle(const struct readiness_facts *f)
+{
+	if (f->is_paused)
+		return OBSTACLE_PAUSED;
+	return f->is_connected ? OBSTACLE_NONE : OBSTACLE_OFFLINE;
+}
+
+static bool has_missing_files(const struct readiness_incoming *in)
+{
+	return in->requested || in->unavailable || in->postponed || in->lacks_space;
+}
+
+/* Return the work that moves now, or REASON_UP_TO_DATE if there is none. */
+static enum readiness_reason find_moving_work(const struct readiness_facts *f)
+{
+	const bool is_online = connection_obstacle(f) == OBSTACLE_NONE;
+
+	if (is_online && f->out.files && f->out.obstacle == OBSTACLE_NONE)
+		return REASON_SENDING;
+	if (is_online && f->in.requested && !f->in.lacks_space)
+		return REASON_FETCHING;
+	if (is_online && f->out.has_changes)
+		return REASON_SENDING;
+	if (is_online && (f->is_behind || f->is_loading))
+		return REASON_RECEIVING;
+	if (f->is_adopting)
+		return REASON_ADOPTING;
+	/* More counting is no news while some work is known to be stuck. */
+	if (f->hidden || f->out.has_changes || f->out.files || has_missing_files(&f->in))
+		return REASON_UP_TO_DATE;
+	if (f->out.is_uncounted || f->in.is_searching || f->is_loading)
+		return REASON_CHECKING;
+	return REASON_UP_TO_DATE;
+}
+
+static enum readiness_obstacle upload_obstacle(const struct readiness_facts *f)
+{
+	if (f->is_paused)
+		return OBSTACLE_PAUSED;
+	if (f->is_connected || f->out.obstacle == OBSTACLE_RECEIVER_ABSENT)
+		return f->out.obstacle;
+	return OBSTACLE_OFFLINE;
+}
+
+static enum readiness_obstacle download_obstacle(const struct readiness_facts *f)
+{
+	if (f->in.lacks_space)
+		return OBSTACLE_NO_SPACE;
+	if (connection_obstacle(f) != OBSTACLE_NONE)
+		return connection_obstacle(f);
+	return f->in.unavailable ? OBSTACLE_NO_SOURCE : OBSTACLE_METERED;
+}
+
+static struct readiness judge_shared(const struct readiness_facts *f)
+{
+	const enum readiness_reason moving = find_moving_work(f);
+	const bool is_online = connection_obstacle(f) == OBSTACLE_NONE;
+
+	if (moving != REASON_UP_TO_DATE)
+		return syncing(moving);
+	if (f->hidden)
+		return verdict(READINESS_STALLED, REASON_HIDDEN_WORK,
+			       f->hidden == HIDDEN_UNTIL_USER_ACTS);
+	if (f->out.files || f->out.has_changes)
+		return stalled(REASON_UNSENT, upload_obstacle(f));
+	if (has_missing_files(&f->in))
+		return stalled(REASON_MISSING, download_obstacle(f));
+	if (f->out.has_open_file && !is_online)
+		return stalled(REASON_UNSENT, upload_obstacle(f));
+	if (f->is_paused)
+		return verdict(READINESS_QUIET, REASON_PAUSED, true);
+	if (!f->is_connected) /* I2 */
+		return verdict(READINESS_QUIET, REASON_OFFLINE, false);
+	if (f->out.has_open_file) /* I2 */
+		return verdict(READINESS_QUIET, REASON_WRITING, false);
+	assert(!f->out.is_uncounted && !f->in.is_searching && !f->is_behind); /* I1 */
+	return verdict(READINESS_READY, REASON_UP_TO_DATE, false);
+}
+
+struct readiness readiness_judge(const struct readiness_facts *f)
+{
+	if (!f->has_daemon)
+		return verdict(READINESS_OFF, REASON_NO_DAEMON, true);
+	if (f->has_error)
+		return verdict(READINESS_PROBLEM, REASON_ERROR, true);
+	if (!f->is_shared)
+		return verdict(READINESS_QUIET, REASON_UNSHARED, true);
+	if (!f->is_reported)
+		return verdict(READINESS_QUIET, REASON_OLD_DAEMON, true);
+	if (f->out.unassigned)
+		return verdict(READINESS_QUIET, REASON_NO_KEEPER, !f->out.is_uncounted);
+	return judge_shared(f);
+}
+
+const char *readiness_state_name(enum readiness_state state)
+{
+	static const char *const names[] = {
+		[READINESS_OFF] = "off",         [READINESS_PROBLEM] = "problem",
+		[READINESS_SYNCING] = "syncing", [READINESS_STALLED] = "stalled",
+		[READINESS_QUIET] = "quiet",     [READINESS_READY] = "ready"};
+
+	return names[state];
+}
