@@ -9,6 +9,7 @@ dist_doc_DATA = NEWS NEWS.old \
 	docs/nautilus.png \
 	docs/performance.md \
 	docs/performance.svg \
+	docs/tray.png \
 	docs/start.md \
 	docs/teams.md \
 	docs/web-files.png \

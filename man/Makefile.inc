@@ -6,6 +6,7 @@ dist_man_MANS = \
 	man/peerfs-history.1 \
 	man/peerfs-members.1 \
 	man/peerfs-share.1 \
+	man/peerfs-tray.1 \
 	man/peerfs-json.5 \
 	man/peerfsd.8 \
 	man/peerfs-poke.8 \

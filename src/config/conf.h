@@ -73,6 +73,7 @@ struct conf {
 	uint32_t confine; /* enum conf_yes */
 	char total_cache_size[CONF_TEXT]; /* values_size(), or "" */
 	char mute[CONF_TEXT]; /* comma list of IDs from problems.def, or "" */
+	uint32_t tray; /* enum conf_yes */
 	char keep_offers[PATHS_MAX]; /* the directory for folders that are kept unasked, or "" */
 	uint32_t log_level; /* enum report_level */
 	struct conf_folder *folders; /* owned */

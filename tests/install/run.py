@@ -358,7 +358,7 @@ def older(system, exchange):
     said = system.run("alice", "cd peerfs; scripts/install")
     assert sorted(re.findall(r"Built without (\S+)", said)) == ["peerfs-reach", "peerfs-s3"]
     assert system.run("alice", "cd peerfs; ls *.deb | cut -d _ -f 1 | sort").split() == [
-        "peerfs", "peerfs-nautilus"]
+        "peerfs", "peerfs-nautilus", "peerfs-tray"]
     share(system)
 
 

@@ -9,6 +9,7 @@ libcli_a_SOURCES += \
 	src/cli/watch/log_journal.c src/cli/watch/log_journal.h \
 	src/cli/watch/log_lines.c src/cli/watch/log_lines.h \
 	src/cli/watch/log_show.c src/cli/watch/log_show.h \
+	src/cli/watch/tray.c src/cli/watch/tray.h \
 	src/cli/watch/notifier.c src/cli/watch/notifier.h \
 	src/cli/watch/prometheus.c src/cli/watch/prometheus.h \
 	src/cli/watch/reminders.c src/cli/watch/reminders.h \

@@ -162,3 +162,23 @@ pid_t desktop_notify(const char *program, const char *summary, const char *body,
 		_exit(EXIT_SUCCESS);
 	_exit(EXIT_FAILURE);
 }
+
+void desktop_run(const char *command)
+{
+	char peerfs[PATHS_MAX];
+	const pid_t child = fork();
+
+	if (child != 0) {
+		if (child > 0)
+			(void)program_wait(child);
+		return;
+	}
+	detach();
+	if (fork() != 0)
+		_exit(EXIT_SUCCESS);
+	if (!command)
+		open_page();
+	else if (program_find("peerfs", peerfs))
+		(void)program_start((const char *[]){peerfs, command, NULL}, discarded, NULL);
+	_exit(EXIT_SUCCESS);
+}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* desktop.h - show a desktop notification that opens the page when it is clicked */
+/* desktop.h - desktop notifications, and the commands that a click starts */
 #ifndef DESKTOP_H
 #define DESKTOP_H
 
@@ -13,5 +13,9 @@
  * let the notification expire.
  */
 pid_t desktop_notify(const char *program, const char *summary, const char *body, bool stays);
+
+/* Run a command of peerfs in the background, or open the page if command is NULL.  The caller must
+ * have no other threads. */
+void desktop_run(const char *command);
 
 #endif

@@ -8,6 +8,10 @@
  *
  * Problems are found here, as status finds them: after each round of the daemon, at a limited rate,
  * and whenever reminders.c asks for it.
+ *
+ * The tray shows the verdict of the same assessment.  Its tick must not outlast a save, so the
+ * rests are short while it is shown.  A daemon that hangs sends no rounds, so it is then asked once
+ * a minute.
  */
 #include "cli/watch/event_stream.h"
 #include "cli/client/client.h"
@@ -21,6 +25,7 @@
 #include "cli/watch/notifier.h"
 #include "cli/watch/reminders.h"
 #include "cli/watch/sample.h"
+#include "cli/watch/tray.h"
 #include "os/clock.h"
 #include "os/field.h"
 #include <poll.h>
@@ -31,6 +36,10 @@
 #define REST_FACTOR 200 /* the pause after an assessment, as a multiple of its duration */
 #define REST_MIN_MS 1000
 #define REST_MAX_MS 10000
+#define TICK_REST_FACTOR 20 /* the same while the tray shows the tick, up to REST_MIN_MS */
+#define QUIET_REST_MAX_MS 3000
+#define PROBE_MS 60000
+#define SCAN_TIMEOUT_MS 2000
 
 struct stream {
 	const struct event_options *options;
@@ -38,6 +47,8 @@ struct stream {
 	struct ctl daemon; /* fd -1: not connected */
 	int changes; /* of the socket's directory */
 	struct notifier notifier;
+	struct tray tray;
+	uint64_t probe_ms; /* monotonic: when to check that the daemon still answers */
 	struct reminders reminders;
 	char mute[CONF_TEXT]; /* the setting */
 	uint64_t rested_ms; /* monotonic: the end of the pause after an assessment */
@@ -248,17 +259,84 @@ static int time_to_assess(const struct stream *s)
 	return due_ms > now_ms ? (int)(due_ms - now_ms) : 0;
 }
 
+/* A helper that is no keeper says only on request that it holds the uploads. */
+static void ask_helpers(struct stream *s, const json_t *folders)
+{
+	const json_t *folder;
+	struct ctl c;
+	size_t i;
+
+	json_array_foreach(folders, i, folder)
+	{
+		const json_t *pending = json_object_get(folder, "pending");
+		json_t *answer = NULL;
+
+		if (!field_number(pending, "files") ||
+		    !field_is(json_object_get(pending, "receiver"), "state", "helper"))
+			continue;
+		if (ctl_connect_within(s->paths.socket, SCAN_TIMEOUT_MS, &c))
+			return;
+		if (!ctl_request(&c, "wait",
+				 json_pack("{s:s, s:s}", "what", "scanned", "path",
+					   field_text(folder, "name")),
+				 -1))
+			(void)!ctl_receive(&c, SCAN_TIMEOUT_MS, &answer);
+		json_decref(answer);
+		ctl_close(&c);
+	}
+}
+
+static void update_tray(struct stream *s, const json_t *status, uint64_t cost_usec)
+{
+	const uint64_t now_ms = clock_usec() / 1000;
+
+	tray_update(&s->tray, status);
+	(void)tray_work(&s->tray);
+	s->probe_ms = now_ms + PROBE_MS;
+	if (tray_has_state(&s->tray, "ready"))
+		s->rested_ms =
+			now_ms + MIN(cost_usec * TICK_REST_FACTOR / 1000, (uint64_t)REST_MIN_MS);
+	if (tray_has_state(&s->tray, "quiet")) /* It may say that nothing is unsent. */
+		s->rested_ms = MIN(s->rested_ms, now_ms + QUIET_REST_MAX_MS);
+	if (!tray_has_state(&s->tray, "syncing"))
+		return;
+	s->has_changed = true; /* An upload can stall without a round. */
+	ask_helpers(s, json_object_get(status, "folders"));
+}
+
+/* Returns the milliseconds until the next call, or -1. */
+static int probe_daemon(struct stream *s)
+{
+	const uint64_t now_ms = clock_usec() / 1000;
+	struct sample_failure failure;
+
+	if (!tray_has_state(&s->tray, "ready"))
+		return -1;
+	if (now_ms < s->probe_ms)
+		return (int)(s->probe_ms - now_ms);
+	json_auto_t *peers = sample_take("peers", ASSESS_TIMEOUT_MS, &failure);
+
+	s->probe_ms = now_ms + PROBE_MS;
+	if (!peers) {
+		tray_update(&s->tray, NULL);
+		s->has_changed = true;
+	}
+	return PROBE_MS;
+}
+
 static void assess(struct stream *s)
 {
 	const uint64_t began_usec = clock_usec();
 	struct sample_failure failure;
 	json_auto_t *facts = sample_take("metrics", ASSESS_TIMEOUT_MS, &failure);
-	const uint64_t rest_ms = (clock_usec() - began_usec) * REST_FACTOR / 1000;
+	const uint64_t cost_usec = clock_usec() - began_usec;
+	const uint64_t rest_ms = cost_usec * REST_FACTOR / 1000;
 	json_auto_t *folders = facts ? assess_unattended(facts, NULL) : NULL;
 	json_auto_t *events = reminders_update(&s->reminders, folders, s->mute);
 
 	s->rested_ms = clock_usec() / 1000 + MIN(REST_MIN_MS + rest_ms, (uint64_t)REST_MAX_MS);
 	s->has_changed = !facts || field_flag(facts, "outdated");
+	update_tray(s, facts, cost_usec);
 	for (size_t i = 0; i < json_array_size(events); i++)
 		emit(s, json_incref(json_array_get(events, i)));
 	(void)fflush(stdout);
@@ -283,6 +361,12 @@ static void notify_accidents(struct stream *s)
 	}
 }
 
+/* Return the earlier of two timeouts of poll(). */
+static int earlier(int a_ms, int b_ms)
+{
+	return a_ms < 0 || (b_ms >= 0 && b_ms < a_ms) ? b_ms : a_ms;
+}
+
 /* Assess and notify, if that is due.  Returns the milliseconds until the next call, or -1. */
 static int work(struct stream *s)
 {
@@ -296,9 +380,10 @@ static int work(struct stream *s)
 
 	if (outcome != NOTIFIER_BUSY)
 		reminders_confirm(&s->reminders, outcome == NOTIFIER_DELIVERED);
-	const int assess_ms = time_to_assess(s);
+	const int probe_ms = probe_daemon(s);
+	const int tray_ms = tray_work(&s->tray);
 
-	return notify_ms < 0 || (assess_ms >= 0 && assess_ms < notify_ms) ? assess_ms : notify_ms;
+	return earlier(earlier(notify_ms, time_to_assess(s)), earlier(probe_ms, tray_ms));
 }
 
 /* While the configuration is invalid, nothing is muted. */
@@ -310,6 +395,18 @@ static void read_mute(struct stream *s)
 		s->mute[0] = 0;
 }
 
+/* While the configuration is invalid, the tray stays as it is. */
+static void read_tray_setting(struct stream *s)
+{
+	char why[CONF_WHY], value[CONF_TEXT];
+
+	if (!s->notifier.is_desktop || s->options->folder || s->options->only_changes)
+		return;
+	if (conf_get(s->paths.config, "device.tray", value, sizeof(value), why, sizeof(why)))
+		return;
+	s->has_changed |= tray_enable(&s->tray, strcmp(value, "yes") == 0);
+}
+
 /* ---- the connection ---- */
 
 static void note_down(struct stream *s, const char *text)
@@ -317,6 +414,7 @@ static void note_down(struct stream *s, const char *text)
 	if (!s->was_down)
 		emit(s, event_text_plain("disconnected", "%s; waiting for it", text));
 	s->was_down = true;
+	tray_update(&s->tray, NULL);
 	(void)fflush(stdout);
 }
 
@@ -362,6 +460,7 @@ static enum exits follow(struct stream *s)
 {
 	for (;;) {
 		read_mute(s);
+		read_tray_setting(s);
 		const enum exits x = s->daemon.fd >= 0 ? receive(s) : EXIT_DONE;
 
 		if (x || fflush(stdout))
@@ -372,7 +471,8 @@ static enum exits follow(struct stream *s)
 		struct pollfd p[] = {
 			{.fd = STDOUT_FILENO},
 			{.fd = s->daemon.fd >= 0 ? s->daemon.fd : s->changes, .events = POLLIN},
-			{.fd = s->notifier.child_fd, .events = POLLIN}};
+			{.fd = s->notifier.child_fd, .events = POLLIN},
+			{.fd = s->tray.fd, .events = POLLIN}};
 
 		if (poll(p, ARRAY_LEN(p), timeout_ms) > 0 && p[0].revents)
 			return EXIT_DONE;
@@ -401,7 +501,7 @@ enum exits event_stream_run(const struct event_options *options)
 	static struct stream s; /* too large for the stack */
 
 	s.options = options;
-	s.daemon.fd = s.daemon.passed = s.notifier.child_fd = -1;
+	s.daemon.fd = s.daemon.passed = s.notifier.child_fd = s.tray.fd = -1;
 	s.known = json_object();
 	s.ended = json_object();
 	enum exits x = prepare(&s);
@@ -412,6 +512,7 @@ enum exits event_stream_run(const struct event_options *options)
 	}
 	ctl_close(&s.daemon);
 	notifier_fini(&s.notifier);
+	tray_fini(&s.tray);
 	reminders_fini(&s.reminders);
 	json_decref(s.known);
 	json_decref(s.ended);

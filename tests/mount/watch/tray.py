@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: MIT
+"""The notifier shows the verdict "ready" in the desktop's panel."""
+
+import contextlib
+import os
+import signal
+import subprocess
+
+import pytest
+
+import panel
+from devices import PATIENCE, PEERFS, eventually, freeze, helper, skip, write
+from notifications import Desktop
+from readiness import add_helper, busy_log, laptop_and_nas
+from watching import Follower
+
+pytestmark = pytest.mark.devices
+
+
+@contextlib.contextmanager
+def login(device):
+    """Start the notifier in a session, and yield the address of its bus."""
+    if not panel.is_available():
+        skip("needs dbus-daemon, busctl and python3-gi")
+    desktop = Desktop(device)
+    with panel.session_bus(device.home) as bus, Follower(
+            device, "events", "--notify",
+            environ={"PATH": device.home, "DBUS_SESSION_BUS_ADDRESS": bus}):
+        yield bus
+    assert not desktop.shown()
+
+
+def await_icon(icon, state):
+    eventually(lambda: icon.property("IconName") == f"peerfs-{state}", what=state, pause=0.2)
+
+
+@helper
+def await_label(icon, label):
+    eventually(lambda: label in icon.menu(), what=label, pause=0.2)
+
+
+@pytest.mark.slow(15)
+def the_icon_follows_the_daemon(make):
+    laptop, _ = laptop_and_nas(make)
+    with login(laptop) as bus:
+        with panel.panel(bus) as next_icon:
+            icon = next_icon()
+            await_icon(icon, "ready")
+            assert list(icon.menu()) == ["Up to date", "docs – Up to date", "Open peerfs",
+                                         "Pause syncing"]
+            with busy_log(laptop.path("<b>_\n.log")):
+                await_label(icon, "<b>__?.log is being written")
+                assert icon.property("ToolTip")[3] == "&lt;b&gt;_?.log is being written"
+            icon.click("Pause syncing")
+            await_label(icon, "Resume syncing")
+            assert laptop.status()["paused"]
+            icon.click("Resume syncing")
+            await_icon(icon, "ready")
+            laptop.run_umount()
+            await_label(icon, "Not mounted")
+        with panel.panel(bus) as next_icon:
+            pid = next_icon().pid()
+            laptop.run("config", "set", "device.tray", "no")
+            eventually(lambda: laptop.ended(pid), what="the end of the tray")
+            laptop.run("config", "set", "device.tray", "yes")
+            icon = next_icon()
+            laptop.kill()
+            await_icon(icon, "off")
+            pid = icon.pid()
+    eventually(lambda: laptop.ended(pid), what="the end of the tray")
+
+
+@pytest.mark.slow(10)
+def the_tick_returns_when_a_helper_holds_the_save(make):
+    laptop, nas = laptop_and_nas(make)
+    add_helper(make, laptop, nas)
+    write(laptop.path("report"), os.urandom(1 << 20))
+    with login(laptop) as bus, panel.panel(bus) as next_icon:
+        await_icon(next_icon(), "ready")
+
+
+@pytest.mark.full
+@pytest.mark.slow(80)
+def a_daemon_that_hangs_loses_the_tick(make):
+    laptop, _ = laptop_and_nas(make)
+    with login(laptop) as bus, panel.panel(bus) as next_icon:
+        icon, pid = next_icon(), laptop.pid()
+        await_icon(icon, "ready")
+        freeze(pid)
+        try:
+            await_icon(icon, "off")
+        finally:
+            os.kill(pid, signal.SIGCONT)
+        await_icon(icon, "ready")
+
+
+@pytest.mark.slow(2)
+def invalid_input_ends_the_tray(make):
+    if not panel.is_available():
+        skip("needs dbus-daemon, busctl and python3-gi")
+    with panel.session_bus(make("laptop").home) as bus:
+        for line in b"\xff", b"[]", b'{"state": "../x", "text": ""}', b'{"state": "ready"}':
+            tray = subprocess.run([PEERFS + "-tray"], input=line + b"\n", capture_output=True,
+                                  env={"DBUS_SESSION_BUS_ADDRESS": bus}, timeout=PATIENCE)
+            assert tray.returncode == 1 and b"cannot read the input" in tray.stderr, tray
