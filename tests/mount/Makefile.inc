@@ -64,7 +64,6 @@ tests_mount_delay_so_LDADD = -ldl
 
 # Everything that the Python tests run.
 mount-programs: tests/mount/delay.so
-mount-programs: peerfs $(sbin_PROGRAMS) data/peerfs@.service data/peerfs-helper.service \
 mount-programs: peerfs peerfs-tray $(sbin_PROGRAMS) data/peerfs@.service data/peerfs-helper.service \
 	data/peerfs-web@.service tests/mount/onenode tests/mount/s3_driver tests/mount/store_keys \
 	tests/mount/merge_index tests/mount/rogue tests/mount/shim.so bench/space/timeshift.so \
