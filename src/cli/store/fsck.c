@@ -210,7 +210,6 @@ static enum exits rebuild_index(struct store *s)
 	enum err e = hoststart_rebuild_index(&c);
 
 	c.on_replay = NULL;
-	c.tail.is_known = false; /* It belongs to the old index. */
 	if (!e)
 		e = host_open(&c, &h);
 	if (e)

@@ -99,13 +99,13 @@ def configuration(c, make):
 
 def create(c, make):
     c.run(*c.init_command)
-    for stage in record(c, "create", "docs", c.dir, saves=True):
+    for stage in record(c, "create", "docs", c.dir, "--compatible", saves=True):
         if not c.has_folder():
             assert stage == INSIDE
-            c.create()
+            c.run("create", "docs", c.dir, "--compatible")
         elif stage == INSIDE:
             c.run("mount", "docs", c.dir)
-        assert os.path.ismount(c.dir)
+        assert os.path.ismount(c.dir) and c.status()["compatible"]
         save(c.path("new"))
 
 
@@ -250,6 +250,7 @@ def no_folder_without_a_flush(make, directory):
     command = ["create", "docs", a.dir, "--store", a.home + "/big/docs"]
     a.run(*command, code=1)
     assert "Input/output error" in a.error and not os.path.ismount(a.dir)
+    assert directory != "store" or f"cannot create {a.home}/big/docs" in a.error
     assert not os.listdir(a.home + "/big") and not os.listdir(a.home + "/data/folders")
     fail_flushes(None)
     a.run(*command)
@@ -322,3 +323,22 @@ def no_rebuild_without_a_flush(make):
     fail_flushes(store)
     a.run("fsck", "docs", "--rebuild", code=1)
     assert "Input/output error" in a.error
+
+
+def no_new_index_while_the_old_one_may_return(make):
+    a, fail_flushes = failing(make)
+    a.create()
+    index = a.status()["store"] + "/index"
+    a.stop()
+    write(index + "/data.mdb", b"damaged" * 2000)
+    fail_flushes(index)
+    a.run("mount", "docs", code=None)
+    assert a.code and not os.path.ismount(a.dir)
+
+
+def a_new_passphrase_is_not_called_unchanged(make):
+    a, fail_flushes = failing(make)
+    before = read(a.home + "/data/device.key")
+    fail_flushes(a.home + "/data")
+    a.run("passphrase", typed="a long passphrase\n" * 2, code=1)
+    assert read(a.home + "/data/device.key") != before and "has taken effect" in a.error
