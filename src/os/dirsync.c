@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* dirsync.c - make changes to directories survive a power cut */
 #include "os/dirsync.h"
-#include "base/cleanup.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -35,14 +35,16 @@ int dirsync_path(const char *dir)
 
 static int flush_parent(int at, const char *path)
 {
-	auto_free char *copy = strdup(path);
+	char *copy = strdup(path);
+	const int result = copy ? open_and_flush(at, dirname(copy), dirsync_fd) : -1;
+	const int error = errno;
 
-	if (!copy)
-		return -1;
-	if (open_and_flush(at, dirname(copy), dirsync_fd) == 0)
-		return 0;
+	free(copy);
 	/* A confined daemon may use its store, but not the directory above it. */
-	return errno == EACCES ? open_and_flush(at, path, syncfs) : -1;
+	if (result < 0 && error == EACCES)
+		return open_and_flush(at, path, syncfs);
+	errno = error;
+	return result;
 }
 
 int dirsync_parent(const char *path)

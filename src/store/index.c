@@ -1264,7 +1264,9 @@ static enum err compact(struct index *x, enum compaction when)
 
 enum err index_sync_names(const struct index *x)
 {
-	return dirsync_path(x->dir) < 0 || dirsync_parent(x->dir) < 0 ? fail(ERR_IO) : ERR_OK;
+	if (dirsync_path(x->dir) < 0 || dirsync_parent(x->dir) < 0)
+		return report_sys("flush the new index", x->dir);
+	return ERR_OK;
 }
 
 /* ---- the thread ---- */

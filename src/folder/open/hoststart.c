@@ -458,18 +458,21 @@ static uint64_t find_lost_write(struct host *h)
 }
 
 /* Record that the index has reached the end of the journal.  I2 needs that position. */
-static void end_replay(struct host *h)
+static enum err end_replay(struct host *h)
 {
 	host_lock(h);
 	const bool is_new = index_end_replay(h->index);
 
 	host_unlock(h);
 	if (!is_new)
-		return;
-	if (index_flush(h->index)) /* the index has told */
+		return ERR_OK;
+	if (index_flush(h->index)) { /* the index has told */
 		report(REPORT_DEBUG, "%s: the index is in memory only", h->store);
-	else if (!h->looking && index_sync_names(h->index))
-		report(REPORT_WARN, "%s: cannot flush the directory of the new index", h->store);
+		return ERR_OK;
+	}
+	const enum err e = h->looking ? ERR_OK : index_sync_names(h->index);
+
+	return e == ERR_NOSPC ? ERR_OK : e; /* A store must open on a full disk too. */
 }
 
 /*
@@ -489,10 +492,10 @@ static enum err try_rows(struct host *h, bool afresh, uint64_t *indexed, uint64_
 	if (!e)
 		e = replay(h, *lost);
 	*lost = e ? 0 : find_lost_write(h);
-	if (!e && !*lost) {
-		end_replay(h);
+	if (!e && !*lost)
+		e = end_replay(h);
+	if (!e && !*lost)
 		e = review(h);
-	}
 	if (!e && !*lost)
 		return ERR_OK;
 	/* the thread of the index may be at work on the node's lock, never on the node */

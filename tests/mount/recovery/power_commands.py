@@ -334,6 +334,7 @@ def no_new_index_while_the_old_one_may_return(make):
     fail_flushes(index)
     a.run("mount", "docs", code=None)
     assert a.code and not os.path.ismount(a.dir)
+    assert f"cannot flush {index}:" in a.log_text()
 
 
 def a_new_passphrase_is_not_called_unchanged(make):

@@ -150,11 +150,11 @@ static void test_bundles_are_sent_but_no_acknowledgement(void **state)
 	struct host host = {.files = files, .out = outgoing_queues_new()};
 	struct action bundle = {.kind = ACT_SEND_BUNDLE,
 				.stored = {.addr = JOURNAL_HEAD, .len = 5}};
-	struct action ack = {.kind = ACT_SEND,
-			     .send = {.durable = true, .message = malloc(1), .len = 1}};
+	struct action ack = {.kind = ACT_SEND, .send = {.durable = true, .len = 1}};
 
 	(void)state;
 	host.c.link = (struct link *)&host; /* never dereferenced */
+	ack.send.message = malloc(1);
 	assert_non_null(ack.send.message);
 	ack.send.message[0] = WIRE_ACK;
 	replace("journal");
