@@ -35,6 +35,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define MARKER ".new-" /* followed by the folder's name */
 #define CLOSE_MS 5000
 #define INVITE_SETTLE_MS 5000 /* well below the silence that ends a pairing */
 #define REJOIN_SETTLE_MS 5000
@@ -57,7 +58,7 @@ static enum err store_path(const struct daemon *d, const char *name, char ret[PA
 /* The file that says that a store is not finished. */
 static enum err marker_path(const struct daemon *d, const char *name, char ret[PATHS_MAX])
 {
-	int n = snprintf(ret, PATHS_MAX, "%s/folders/.new-%s", d->paths.data, name);
+	int n = snprintf(ret, PATHS_MAX, "%s/folders/" MARKER "%s", d->paths.data, name);
 
 	return n < PATHS_MAX ? ERR_OK : fail(ERR_NAMETOOLONG);
 }
@@ -330,10 +331,13 @@ void folders_open_all(struct daemon *d, struct handover *from)
 	auto_dirlist list = dirlist_open(AT_FDCWD, path);
 
 	while (dirlist_next(&list)) {
-		const struct conf_folder *c = conf_folder(&d->conf, list.name);
+		/* A marker must not outlive its store, or it would condemn a restored one. */
+		const bool is_marker = bytes_prefix(bytes_text(list.name), bytes_text(MARKER));
+		const char *name = is_marker ? list.name + strlen(MARKER) : list.name;
+		const struct conf_folder *c = conf_folder(&d->conf, name);
 
-		if (conf_folder_name_ok(list.name) && !(c && c->store[0]))
-			open_one(d, list.name, from);
+		if (conf_folder_name_ok(name) && !(c && c->store[0]))
+			open_one(d, name, from);
 	}
 	for (size_t i = 0; i < d->conf.folder_count; i++)
 		if (d->conf.folders[i].store[0])

@@ -2,9 +2,9 @@
 """power - what fsync(2) acknowledged survives a loss of power, on real file systems
 
 The writer of crashes.py works in a mount whose store lies on an image of btrfs, XFS or ext4.  At a
-random moment that is shut down without its log, so all that was not written out is gone.  The folder must
-open again and be as it was at some moment since the last fsync.  CUTS sets their number, and
-SEED repeats a run.
+random moment that is shut down without its log, so all that was not written out is gone.  The
+folder must open again and be as it was at some moment since the last fsync.  CUTS sets their
+number, and SEED repeats a run.
 """
 
 import fcntl

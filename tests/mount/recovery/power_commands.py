@@ -224,6 +224,14 @@ def a_temporary_record_has_no_folders_name(make):
     assert read(a.home + "/data/disks/docs.new") == b"another folder's record"
 
 
+def a_marker_does_not_outlive_its_store(make):
+    a = make("alpha")
+    os.mkdir(a.home + "/data/folders", 0o700)
+    write(a.home + "/data/folders/.new-docs", b"")
+    a.run("daemon", "start")
+    assert not os.listdir(a.home + "/data/folders")
+
+
 def no_key_without_a_flush(make):
     a, fail_flushes = failing(make)
     os.unlink(a.home + "/data/device.key")
