@@ -9,8 +9,8 @@ struct view;
 
 /*
  * Return a number that grows whenever a directory appears, disappears or moves, whether by a local
- * or a remote record, a rebuild, or a trial that is undone.  So does it for an entry with the name
- * IGNORE_FILE_NAME, which generation_keeps_path() therefore treats like a directory.
+ * or a remote record, a rebuild, or a trial that is undone.  So does it for an entry whose name
+ * starts with IGNORE_FILE_NAME, which generation_keeps_path() therefore treats like a directory.
  */
 uint64_t generation_now(const struct view *v);
 

@@ -115,17 +115,16 @@ def a_device_that_missed_its_date_is_told(make):
 @pytest.mark.data_loss
 def a_keeper_is_no_copy_while_its_access_has_ended(make):
     ann, cat = office(make)
-    for device in cat, ann:
-        device.run("keep", "docs", "all")
+    cat.run("keep", "docs", "all")
     write(ann.path("logo"), os.urandom(50_000))
     ann.await_keeper()
     ann.run("wait", "--copies", "1")
+    eventually(lambda: ann.status()["safety"]["safe"], what="safety")
     end_access(ann, "cat")
     eventually(lambda: not ann.status()["safety"]["safe"], what="the end of safety")
     ann.run("wait", "--copies", "1", "--timeout", "1", code=None)
     assert ann.code != 0
     assert "access_ended" in problems(ann) and not ABOUT_ADDRESSES & problems(ann).keys()
-    ann.run("keep", "docs", "none")
     ann.run("evict", "--force", ann.path("logo"), code=None)
     assert ann.about("logo")["local"] == 50_000
     ann.run("until", "cat", "never")

@@ -90,6 +90,21 @@ def a_copy_applies_whatever_happens_to_its_file(make):
     assert not stays_here(bob, "store/4.env") and "3.env" in planned(bob)
 
 
+def a_copy_removes_no_file_that_an_ignored_one_hides(make):
+    ann, bob = pair(make)
+    put(ann.dir, {RULES: b"*.o\n"})
+    sync(ann, bob)
+    bob.go_offline()
+    put(ann.dir, {RULES: b"*.env\n"})
+    assert stays_here(ann, "prod.env")
+    await_versions(ann)
+    put(bob.dir, {RULES: b"build\n", "prod.env": b"shared"})
+    bob.run("resume")
+    eventually(lambda: ann.json("why", ann.path("prod.env"))["ignored"]["hides"], what="his file")
+    eventually(lambda: read(ann.path(RULES)) == b"build\n", what="his rules")
+    assert "prod.env" not in planned(ann)
+
+
 def a_copy_may_lack_an_exception(make):
     ann, bob = pair(make)
     put(ann.dir, {RULES: b"*.env\n", "shop/" + RULES: b"*.o\n"})

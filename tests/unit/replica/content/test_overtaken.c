@@ -568,12 +568,12 @@ static void test_an_arrival_during_an_upload(void **state)
 #define LARGE_SIZE (2 * INLINE_BYTES_MAX)
 
 /* Begin with a document that A has never had, and without a connection. */
-static void begin_offline(void)
+static void begin_offline(const char *name)
 {
 	char large[LARGE_SIZE + 1] = "";
 
 	begin();
-	doc = "list";
+	doc = name;
 	memset(large, 'x', LARGE_SIZE);
 	create(&p.b, doc, large);
 	pair_run(&p);
@@ -623,7 +623,7 @@ enum failure {
 static void run_failure(enum failure story, enum way way)
 {
 	(void)snprintf(label, sizeof(label), "failure %d, way %d", story, way);
-	begin_offline();
+	begin_offline("list");
 	if (story != NOBODY_READS)
 		read_absent(painter, false);
 	if (story == ARRIVES_LATER || story == ANOTHER_PROGRAM_READS_LATER ||
@@ -671,7 +671,7 @@ static void test_an_old_failure_counts_only_against_its_program(void **state)
 	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
 		for (enum way way = 0; way < WAYS; way++) {
 			(void)snprintf(label, sizeof(label), "row %zu, way %d", k, way);
-			begin_offline();
+			begin_offline(".list"); /* No other rule protects a hidden file. */
 			read_absent(painter, false);
 			pair_wait(&p, rows[k].wait_usec);
 			if (rows[k].fails_again)

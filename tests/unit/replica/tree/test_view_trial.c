@@ -325,6 +325,9 @@ static void test_paths_that_change(void **state)
 	put(&l, b, 0, a, NULL);
 	assert_false(
 		generation_keeps_path(v, since, (struct bytes){(const uint8_t *)"moved\0b", 8}));
+	since = generation_now(v);
+	(void)file(&l, a, ".peerfsignore (conflict ann 2027-01-02 030405)");
+	assert_false(generation_keeps_path(v, since, BYTES_OF(".peerfsignore")));
 	assert_int_equal(l.e, ERR_OK);
 
 	since = generation_now(v);
