@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Leaving names the ignored files that it deletes, and "ls --ignored" lists them."""
 
+import json
 import os
 
 import pytest
@@ -8,6 +9,7 @@ import pytest
 from adopting import put
 from devices import eventually, helper, mounted, pair, read, same, write
 from terminal import Terminal
+from watching import connect
 from web_layout import look
 from webpage import Browser, Server
 
@@ -106,6 +108,16 @@ def the_answer_waives_no_other_check(make):
     assert "no connected member" in leaving.answer("y").finish(LAST_COPY)
     assert_has_stayed(lap)
     assert Terminal(lap, "leave", "docs").question() is None  # It does not ask in vain.
+
+
+@pytest.mark.data_loss
+def the_daemon_takes_no_answer_without_a_mark(make):
+    _, lap = with_ignored_files(make)
+    request = {"method": "leave",
+               "parameters": {"name": "docs", "check": True, "deletes_ignored": True}}
+    with connect(lap) as client:
+        client.sendall(json.dumps(request).encode() + b"\0")
+        assert b"it has ignored files" in client.recv(1 << 16)
 
 
 @pytest.mark.slow(6)

@@ -55,8 +55,8 @@ def the_others_are_warned_unless_she_stays(make, command, stays):
     old, desk, bob = family(make)
     run = (Terminal(desk, "retire", "old", "--force") if command == "retire"
            else Terminal(old, "leave", "family"))
-    assert "have the paper" in run.question()
-    assert run.answer("y" if stays else "n").finish().count("have the paper") == 1
+    assert "have the recovery paper" in run.question()
+    assert run.answer("y" if stays else "n").finish().count("have the recovery paper") == 1
     eventually(lambda: "old" not in members(desk, "family"))
     desk.run("label", "desk", "ann", "family")  # It follows her answer in the roster.
     eventually(lambda: "ann" in bob.run("devices", "family"), what="the later record")

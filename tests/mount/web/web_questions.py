@@ -376,8 +376,10 @@ def leaving_by_force_names_every_loss(make):
     write(a.path(".peerfsignore.local"), b"*.o\n")
     write(a.path("thesis.pdf"), os.urandom(1 << 20))
     assert named(asked(a)) == losses and not named(asked(b))
+    a.run("leave", "docs", code=LAST_COPY)
+    assert "everything else" in a.error
     with Server(a) as server:
-        assert "everything else" in output_of(server, start(server, "leave", folder="docs"))
+        assert ".peerfsignore.local" in output_of(server, start(server, "leave", folder="docs"))
         for keeps_files, expected in (False, losses), (True, losses[:1] + losses[2:]):
             job = start(server, "leave", {"force": True, "keep-files": keeps_files}, folder="docs")
             assert named(output_of(server, job)) == expected

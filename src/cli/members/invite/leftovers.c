@@ -236,7 +236,7 @@ void leftovers_ask_about_staying(const char *folder)
 		return;
 	confirm_explain("Your recovery paper owns this folder. Its other admins are warned about\n"
 			"that when this computer leaves, unless you stay.");
-	if (!confirm("Do you have the paper, and do you stay in \"%s\" with %s?", folder,
+	if (!confirm("Do you have the recovery paper, and do you stay in \"%s\" with %s?", folder,
 		     field_text(heir, "name")))
 		return;
 	(void)snprintf(id, sizeof(id), "id/%.16s", field_text(heir, "device"));
