@@ -43,6 +43,7 @@ pytest.register_assert_rewrite(*(path.stem for path in TESTS.glob("lib/*.py")))
 # With this variable, pytest would compute the complete difference of two large files.
 os.environ.pop("CI", None)
 
+import delays  # noqa: E402
 import devices  # noqa: E402
 import harness  # noqa: E402
 import isolation  # noqa: E402
@@ -138,6 +139,9 @@ def pytest_collection_modifyitems(config, items):
     if not devices.FULL:
         config.hook.pytest_deselected(items=[i for i in items if i.get_closest_marker("full")])
         items[:] = [i for i in items if not i.get_closest_marker("full")]
+    if delays.SEED:
+        config.hook.pytest_deselected(items=[i for i in items if not delays.repeats(i)])
+        items[:] = filter(delays.repeats, items)
     if hasattr(config, "workerinput"):
         items[:] = slow_first(items)
 
@@ -182,6 +186,9 @@ def pytest_pyfunc_call(pyfuncitem):
 def pytest_runtest_makereport(item):
     report = (yield).get_result()
     if report.failed:
+        if delays.SEED:
+            settings = f"PEERFS_DELAYS={delays.SEED} PEERFS_DELAYS_SHARE=1"
+            report.sections.append(("delays", "repeat with " + settings))
         for device in getattr(item, "devices", []):
             tail = device.log_text().splitlines(keepends=True)[-30:]
             if tail:
@@ -206,6 +213,8 @@ def make(request):
 
     def make_device(name, kind=devices.Device, **options):
         made.append(kind(top, name, **options))
+        if delays.SEED:
+            delays.add_to_case(made[-1])
         return made[-1]
 
     yield make_device

@@ -24,7 +24,7 @@ def slow_down(device, **settings):
 
 def repeats(case):
     """Return true if the seed chooses a case."""
-    if not case.get_closest_marker("data_loss") or case.get_closest_marker("needs_speed"):
+    if not case.get_closest_marker("data_loss"):
         return False
     return random.Random(f"{SEED} {case.nodeid}").random() < SHARE
 
