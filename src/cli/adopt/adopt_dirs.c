@@ -50,6 +50,18 @@ static int save(struct adopt_job *job, struct adopt_dir *dir, enum adopt_stage s
 	return adopt_log_put(job->log, adopt_log_path_key(dir->path), &dir->item, "");
 }
 
+/* Log that the copy exists.  A second name is noted first, because no later run would do that. */
+static int save_placed(struct adopt_job *job, struct adopt_dir *dir)
+{
+	char name[NAME_MAX + 1];
+	int error = 0;
+
+	copy_name(job, dir, name);
+	if (dir->item.created && dir->item.variant > 0)
+		error = adopt_dirs_note_pair(job, dir->parent, basename(dir->path), name);
+	return error ? error : save(job, dir, ADOPT_PLACED);
+}
+
 int adopt_dirs_find_copy(struct adopt_job *job, struct adopt_dir *dir)
 {
 	char name[NAME_MAX + 1];
@@ -91,7 +103,7 @@ static int merge(struct adopt_job *job, struct adopt_dir *dir)
 {
 	if (dir->item.created || adopt_outdated_has_git_dir(job, dir->path) ||
 	    !adopt_git_differs(dir->source, dir->copy))
-		return save(job, dir, ADOPT_PLACED);
+		return save_placed(job, dir);
 	fdio_cleanup(&dir->copy);
 	dir->copy = -1;
 	return EEXIST;
@@ -352,6 +364,21 @@ char *adopt_dirs_copy_path(const struct adopt_job *job, const struct adopt_dir *
 			break;
 	}
 	return path;
+}
+
+int adopt_dirs_note_pair(struct adopt_job *job, const struct adopt_dir *dir, const char *name,
+			 const char *new_name)
+{
+	char *path = adopt_dirs_copy_path(job, dir, name);
+	char *new_path = adopt_dirs_copy_path(job, dir, new_name);
+	int error = ENOMEM;
+
+	if (path && new_path)
+		error = adopt_target_note_pair(&job->target, path, new_path,
+					       &job->report.conflicts);
+	free(path);
+	free(new_path);
+	return error;
 }
 
 void adopt_dirs_report_renamed(struct adopt_job *job, struct adopt_dir *dir, const char *name,

@@ -63,7 +63,12 @@ char *adopt_dirs_copy_path(const struct adopt_job *job, const struct adopt_dir *
 int adopt_dirs_keep_ignored(struct adopt_job *job, const struct adopt_dir *dir, const char *path,
 			    const char *new_name, bool is_dir);
 
-/* List an entry of dir whose copy had to get another name. */
+/* Tell all members about an entry of dir whose copy had to get another name.  Doing that twice does
+ * no harm.  Returns 0 or an errno value. */
+int adopt_dirs_note_pair(struct adopt_job *job, const struct adopt_dir *dir, const char *name,
+			 const char *new_name);
+
+/* List such an entry in this run's report. */
 void adopt_dirs_report_renamed(struct adopt_job *job, struct adopt_dir *dir, const char *name,
 			       const char *new_name, const struct adopt_item *original);
 

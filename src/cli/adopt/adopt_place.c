@@ -10,6 +10,8 @@
  *     can tell whether it got the name: it is there, or the folder's history has it.
  * I4  SQLite applies a journal to whichever database has its name.  So a database takes a name only
  *     if that suits its journals too, and the journals, which come later, follow it.
+ * I5  The folder knows that a copy has a second name before the log says that it is placed.  So no
+ *     crash leaves a differing file unreported.
  */
 #include "cli/adopt/adopt_place.h"
 #include "base/cleanup.h"
@@ -26,6 +28,16 @@ static int save(struct adopt_job *job, struct adopt_placement *p, enum adopt_sta
 {
 	p->item.stage = (uint8_t)stage;
 	return adopt_log_put(job->log, p->key, &p->item, "");
+}
+
+/* Log that the copy which this run or an earlier one has made has its name (I5). */
+static int save_named(struct adopt_job *job, struct adopt_placement *p)
+{
+	const int error = p->item.variant > 0
+				  ? adopt_dirs_note_pair(job, p->dir, p->original.name, p->name)
+				  : 0;
+
+	return error ? error : save(job, p, ADOPT_PLACED);
 }
 
 /* ---- hard links ---- */
@@ -441,14 +453,14 @@ static int recover(struct adopt_job *job, struct adopt_placement *p)
 	if (exists && is.st_mode == INCOMPLETE_MODE && !p->item.copy_inode) /* I2 */
 		return unlinkat(dir, p->name, 0) < 0 ? errno : 0;
 	if (exists && is.st_ino == p->item.copy_inode)
-		return save(job, p, ADOPT_PLACED);
+		return save_named(job, p);
 	if (exists && p->item.created && compare_existing(job, p, dir, &is) == 0) {
 		p->item.copy_inode = is.st_ino;
 		int error = complete_attributes(job, p, dir, &is);
 
 		if (!error)
 			error = offer_for_links(job, p);
-		return error ? error : save(job, p, ADOPT_PLACED);
+		return error ? error : save_named(job, p);
 	}
 	char *path = p->item.copy_inode ? adopt_dirs_copy_path(job, p->dir, p->name) : NULL;
 	const bool was_there =
@@ -469,6 +481,18 @@ static bool is_up_to_date(struct adopt_job *job, const struct adopt_placement *p
 	       !has_new_journal(job, p);
 }
 
+/* A copy that has won its conflict has the original's name now.  adopt_remove.c compares the two,
+ * so an original whose copy has lost stays. */
+static void follow_resolution(struct adopt_job *job, struct adopt_placement *p)
+{
+	struct stat st;
+
+	if (!job->move || p->item.variant == 0)
+		return;
+	if (fstatat(adopt_dirs_find_copy(job, p->dir), p->name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+		(void)snprintf(p->name, sizeof(p->name), "%s", p->original.name);
+}
+
 int adopt_place_start(struct adopt_job *job, struct adopt_dir *dir, const struct adopt_entry *e,
 		      struct adopt_placement *ret)
 {
@@ -487,9 +511,13 @@ int adopt_place_start(struct adopt_job *job, struct adopt_dir *dir, const struct
 	set_name(job, p);
 	if (!error && p->item.stage == ADOPT_INTENDED)
 		error = recover(job, p);
-	if (error || (p->item.stage == ADOPT_PLACED && is_up_to_date(job, p) &&
-		      (!p->suffix_len || p->item.variant == variant)))
+	if (error)
 		return error;
+	if (p->item.stage == ADOPT_PLACED && is_up_to_date(job, p) &&
+	    (!p->suffix_len || p->item.variant == variant)) {
+		follow_resolution(job, p);
+		return 0;
+	}
 	p->earlier_copy = p->item.created ? p->item.copy_inode : 0;
 	p->item = adopt_log_describe(&e->st);
 	p->item.variant = variant;
@@ -598,7 +626,7 @@ int adopt_place_publish(struct adopt_job *job, struct adopt_placement *p)
 	if (p->lost && !job->move)
 		adopt_report_problem(&job->report, ADOPT_INEXACT, p->original.path,
 				     "its copy does not have its %s", p->lost);
-	return save(job, p, ADOPT_PLACED);
+	return save_named(job, p);
 }
 
 void adopt_place_end(struct adopt_placement *p)

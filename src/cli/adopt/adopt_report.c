@@ -2,16 +2,12 @@
 /* adopt_report.c - count what an adoption has done, list its problems, and print the result */
 #include "cli/adopt/adopt_report.h"
 #include "base/format.h"
-#include "base/text.h"
 #include "cli/client/client.h"
-#include "fuse/union/clutter.h"
 #include "os/field.h"
-#include "replica/special/repo.h"
 
 #define INEXACT_LINES_MAX 20
 #define RETURNED_LINES_MAX 20
 #define JSON_PROBLEMS_MAX 1000
-#define DOUBLED_MAX 2000 /* more than the folder remembers */
 
 static const struct {
 	const char *name, *verb;
@@ -68,15 +64,6 @@ void adopt_report_problem(struct adopt_report *r, enum adopt_problem kind, const
 	(void)json_array_append_new(r->list, client_path(item, "path", path));
 }
 
-/* Return false for a repository's own data and a file manager's thumbnails. */
-static bool is_worth_comparing(const char *path)
-{
-	for (const char *slash; (slash = strchr(path, '/')); path = slash + 1)
-		if (repo_system_of((struct bytes){(const uint8_t *)path, (size_t)(slash - path)}))
-			return false;
-	return !text_is_one_of(bytes_text(path), CLUTTER_NAMES);
-}
-
 void adopt_report_renamed(struct adopt_report *r, const char *path, const char *copy,
 			  const char *newer)
 {
@@ -86,12 +73,6 @@ void adopt_report_renamed(struct adopt_report *r, const char *path, const char *
 	(void)json_array_append_new(r->differing,
 				    json_pack("{s:o, s:o, s:s}", "path", output_text(path), "copy",
 					      output_text(copy), "newer", newer));
-	if (!is_worth_comparing(path) || json_array_size(r->doubled) == DOUBLED_MAX)
-		return;
-	if (!r->doubled)
-		r->doubled = json_array();
-	(void)json_array_append_new(
-		r->doubled, client_path(client_path(json_object(), "path", path), "copy", copy));
 }
 
 static bool is_below(const json_t *path, const json_t *dir)
@@ -214,6 +195,8 @@ void adopt_report_print(const struct adopt_report *r, const char *device, bool f
 			   field_text(pair, "copy"),
 			   field_is(pair, "newer", "copy") ? " [newer]" : "");
 	}
+	if (r->conflicts)
+		output_say("to compare the versions and choose, run: peerfs conflicts");
 	if (r->removed)
 		output_say("removed %s", format_count(r->removed, "original", "originals").text);
 	if (inexact > INEXACT_LINES_MAX)
@@ -230,5 +213,4 @@ void adopt_report_free(struct adopt_report *r)
 	json_decref(r->differing);
 	json_decref(r->whole);
 	json_decref(r->returned);
-	json_decref(r->doubled);
 }

@@ -26,7 +26,7 @@ struct adopt_report {
 	json_t *list, *differing, *whole;
 	json_t *returned; /* the first files that were brought back outside those of whole */
 	uint64_t more_returned; /* the number of the others */
-	json_t *doubled; /* the pairs for the method "note_doubled" */
+	uint64_t conflicts; /* the renamed entries that have become conflicts */
 };
 
 /* List the problem of an entry, unless it has one already.  path is relative to the source. */

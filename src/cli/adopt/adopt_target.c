@@ -2,14 +2,17 @@
 /* adopt_target.c - the place that an adoption copies into, and what it guarantees */
 #include "cli/adopt/adopt_target.h"
 #include "base/ids.h"
+#include "base/text.h"
 #include "cli/adopt/adopt_space.h"
 #include "cli/adopt/adopt_walk.h"
 #include "cli/client/client.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/show_originals.h"
 #include "cli/term/output.h"
+#include "fuse/union/clutter.h"
 #include "os/clock.h"
 #include "os/field.h"
+#include "replica/special/repo.h"
 #include <fcntl.h>
 #include <sys/statvfs.h>
 #include <sys/xattr.h>
@@ -79,6 +82,36 @@ int adopt_target_sync_blocks(const struct adopt_target *t)
 		return code ? EIO : 0;
 	sync(); /* the daemon is too old for the request */
 	return 0;
+}
+
+/* Return false for a repository's own data and a file manager's thumbnails. */
+static bool is_worth_comparing(const char *path)
+{
+	for (const char *slash; (slash = strchr(path, '/')); path = slash + 1)
+		if (repo_system_of((struct bytes){(const uint8_t *)path, (size_t)(slash - path)}))
+			return false;
+	return !text_is_one_of(bytes_text(path), CLUTTER_NAMES);
+}
+
+int adopt_target_note_pair(const struct adopt_target *t, const char *path, const char *copy,
+			   uint64_t *conflicts)
+{
+	json_auto_t *answer = NULL;
+
+	if (!t->folder || !is_worth_comparing(path))
+		return 0;
+	json_t *pair = client_path(client_path(json_object(), "path", path), "copy", copy);
+
+	if (ctl_ask(t->daemon, "note_doubled",
+		    json_pack("{s:s, s:[o]}", "name", t->folder, "pairs", pair), -1, &answer))
+		return ENOTCONN;
+	const json_t *result = json_object_get(answer, "parameters");
+	const uint64_t code = field_number(result, "exit");
+
+	*conflicts += field_number(result, "conflicts");
+	if (!code || code == EXIT_VERSION) /* An old daemon lacks the method. */
+		return 0;
+	return code == EXIT_NO_SPACE ? ENOSPC : EIO;
 }
 
 static int read_xattr(int fd, const char *name, char *ret, size_t size)

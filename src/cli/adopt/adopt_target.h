@@ -39,6 +39,11 @@ int adopt_target_sync(const struct adopt_target *t);
 /* Make the contents durable that were downloaded or rebuilt, and not written. */
 int adopt_target_sync_blocks(const struct adopt_target *t);
 
+/* Tell all members that an entry was added as copy, because the folder has another one at path.
+ * Both paths are relative to the root.  Adds 1 to *conflicts if the pair has become a conflict. */
+int adopt_target_note_pair(const struct adopt_target *t, const char *path, const char *copy,
+			   uint64_t *conflicts);
+
 /* Return true if all contents of a regular file are stored on this device. */
 bool adopt_target_has_contents(const struct adopt_target *t, int fd);
 

@@ -157,16 +157,6 @@ static void explain_outdated(const struct adopt_record *r, const struct adopt_jo
 		adopt_outdated_print(job, true);
 }
 
-/* Let "status" on all members list the entries that got a second name. */
-static void note_doubled(const struct adopt_job *job)
-{
-	if (!job->report.doubled)
-		return;
-	json_decref(client_peek(
-		job->target.daemon, "note_doubled",
-		json_pack("{s:s, s:O}", "name", job->target.folder, "pairs", job->report.doubled)));
-}
-
 static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 {
 	struct adopt_record *r = s->record;
@@ -273,7 +263,6 @@ static enum exits run_job(const struct setting *s, struct adopt_job *job)
 	job->bar.total_files = (s->size ? s->size : &measured)->files;
 	job->bar.total_bytes = (s->size ? s->size : &measured)->bytes;
 	adopt_tree(job);
-	note_doubled(job);
 	return conclude(s, job);
 }
 
@@ -292,7 +281,6 @@ static void adopt_late_saves(const struct setting *s, struct adopt_job *job, con
 	adopt_survey(job);
 	if (!adopt_job_is_stopped(job) && adopt_job_require(job, adopt_outdated_save(job)))
 		adopt_tree(job);
-	note_doubled(job);
 }
 
 /* Step 2.  Returns false if the folder is not safe.  Any other failure stops the job. */

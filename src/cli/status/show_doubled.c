@@ -7,9 +7,23 @@
 
 #define PAIRS_SHOWN 20
 
+/* Return a new list of the pairs that are not reported as conflicts. */
+static json_t *list_noted(const json_t *folder)
+{
+	json_t *noted = json_array(), *pair;
+	size_t i;
+
+	json_array_foreach(json_object_get(folder, "doubled"), i, pair)
+	{
+		if (!field_flag(pair, "conflict"))
+			(void)json_array_append(noted, pair);
+	}
+	return noted;
+}
+
 void show_doubled_diagnose(json_t *problems, const json_t *folder)
 {
-	const json_t *pairs = json_object_get(folder, "doubled");
+	json_auto_t *pairs = list_noted(folder);
 	const size_t count = json_array_size(pairs);
 
 	if (!count)

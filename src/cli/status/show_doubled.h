@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-/* Add a note if a folder has the list "doubled". */
+/* Add a note for the pairs in a folder's list "doubled" that are no conflicts. */
 void show_doubled_diagnose(json_t *problems, const json_t *folder);
 
 #endif

@@ -3,6 +3,7 @@
 #include "replica/plans/conflict_group.h"
 #include "replica/claims.h"
 #include "replica/tree/query/ancestor.h"
+#include "replica/tree/query/doubled.h"
 #include "replica/tree/query/past.h"
 
 static struct conflict_author author_of(struct node *n, uint64_t writer)
@@ -28,6 +29,7 @@ static uint64_t timestamp_of(struct node *n, const struct conflict_member *membe
 static void add_member(struct conflict_group *g, struct node *n, const struct shown *entry)
 {
 	const struct bytes name = {entry->name, entry->name_len};
+	struct shown rival;
 
 	/* The view lists an entry once for each reason. */
 	for (uint32_t k = 0; k < g->count; k++)
@@ -46,6 +48,7 @@ static void add_member(struct conflict_group *g, struct node *n, const struct sh
 	member->author.is_own = git_conflict_author(n, name, writer, member->author.name);
 	member->device = node_author_device(n, writer);
 	member->t = timestamp_of(n, member);
+	member->is_adopted = doubled_is_conflict(node_view(n), entry, &rival);
 }
 
 static void add_listed(struct conflict_group *g, struct node *n, const struct listed_conflict *c)

@@ -19,6 +19,7 @@ struct conflict_member {
 	struct conflict_author author;
 	struct device_id device; /* that wrote its version; names need not be unique */
 	uint64_t t; /* the timestamp of that version, or 0 if it has none */
+	bool is_adopted; /* an adoption has added it beside the holder (doubled.h) */
 };
 
 struct conflict_group { /* it is too large for the stack */

@@ -7,6 +7,7 @@
 #include "replica/special/repo.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/conflicts.h"
+#include "replica/tree/query/doubled.h"
 #include "replica/tree/query/gitdir.h"
 #include <stdlib.h>
 
@@ -18,9 +19,10 @@ static struct bytes name_of(const struct shown *entry)
 /* ---- listing ---- */
 
 /* Return the name that an entry would have without the conflict. */
-static struct plan_name contested_name(const struct shown *entry)
+static struct plan_name contested_name(struct view *v, const struct shown *entry)
 {
 	uint8_t original[NAME_BYTES_MAX];
+	struct shown rival;
 	size_t len;
 
 	if (entry->type == TYPE_DIR) /* Directories are merged, so they contend with nothing. */
@@ -28,6 +30,8 @@ static struct plan_name contested_name(const struct shown *entry)
 	if (entry->kind != SHOWN_COPY && !entry->suffixed &&
 	    names_original(name_of(entry), original, &len))
 		return plan_name_of((struct bytes){original, len});
+	if (doubled_is_conflict(v, entry, &rival))
+		return plan_name_of(name_of(&rival));
 	return plan_name_of((struct bytes){entry->nominal, entry->nominal_len});
 }
 
@@ -60,7 +64,7 @@ static enum err add(struct conflict_set *set, struct view *v, const struct confl
 	struct listed_conflict *c = &at[set->count++];
 
 	*c = (struct listed_conflict){
-		.kind = found->kind, .entry = found->s, .name = contested_name(&found->s)};
+		.kind = found->kind, .entry = found->s, .name = contested_name(v, &found->s)};
 	const enum err e = git_conflict_add(&set->repos, v, &c->entry, &c->repo);
 
 	if (e || !c->repo)
@@ -122,10 +126,11 @@ struct inode_id conflict_set_find_unit(struct view *v, struct shown entry, struc
 
 /* ---- selecting ---- */
 
-/* Select the group of an entry.  Returns false if there is none. */
-static bool select_group(struct conflict_set *set, const struct shown *entry, struct inode_id unit)
+/* Select the group of an entry that contends for a name.  Returns false if there is none. */
+static bool select_group(struct conflict_set *set, const struct shown *entry, struct plan_name name,
+			 struct inode_id unit)
 {
-	const struct listed_conflict key = {.entry = *entry, .name = contested_name(entry)};
+	const struct listed_conflict key = {.entry = *entry, .name = name};
 	const uint32_t first = BISECT(k, set->count, compare_groups(&set->at[k], &key) < 0);
 	uint32_t end = first;
 
@@ -150,7 +155,9 @@ enum err conflict_set_select(struct conflict_set *set, const struct plan_context
 
 	if (e)
 		return e;
-	if (top.kind != SHOWN_ROOT && select_group(set, &top, (struct inode_id){0, 0}))
+	if (top.kind != SHOWN_ROOT &&
+	    select_group(set, &top, contested_name(plan_context_view(cx), &top),
+			 (struct inode_id){0, 0}))
 		*ret_any = true;
 	if (top.type != TYPE_DIR)
 		return ERR_OK;
@@ -195,7 +202,7 @@ bool conflict_set_inherit(struct conflict_set *set, const struct listed_conflict
 {
 	if (!old->is_selected)
 		return false;
-	bool is_left = select_group(set, &old->entry, old->unit);
+	bool is_left = select_group(set, &old->entry, old->name, old->unit);
 
 	if (!old->repo || old->repo->is_inherited)
 		return false;

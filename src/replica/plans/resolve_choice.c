@@ -5,9 +5,9 @@
  * I1  The name of an entry takes precedence over the name of a device.
  * I2  A file is removed only if --keep names the side that removed it, and cannot also mean the
  *     side that edited it.
- * I3  A side means its latest version.  If --keep matches versions of several devices, or several
- *     tips of a git ref, none is chosen.  Only a whole git repository has a rule for the former,
- *     because its files must all come from one side.
+ * I3  A side means its latest version.  If --keep matches versions of several devices, several tips
+ *     of a git ref, or an adopted file and another, none is chosen.  Only a whole git repository
+ * has a rule for the first, because its files must all come from one side.
  */
 #include "replica/plans/resolve_choice.h"
 
@@ -133,6 +133,8 @@ static bool are_successive(const struct conflict_group *g, const struct conflict
 			   const struct conflict_member *b)
 {
 	if (g->listed.is_ref) /* An earlier tip may have commits that the later one lacks. */
+		return false;
+	if (a->is_adopted || b->is_adopted) /* Neither file was made from the other. */
 		return false;
 	if (!device_equal(&a->device, &b->device))
 		return false;

@@ -218,23 +218,25 @@ def repositories_stay_clean(make):
 
 
 @pytest.mark.slow(2)
-def every_member_lists_the_doubled_files(make):
-    a, b = share(make, files_named("dir/one.txt", "two", "three", "Thumbs.db"))
-    os.unlink(b.path("three"))
-    put(b.dir, files_named("dir/one.txt", "two", "three/file", "Thumbs.db"))
+def every_member_lists_the_doubled_directories(make):
+    a, b = share(make, files_named("dir/one", "two", "three", "Thumbs.db"))
+    for name in "dir/one", "two", "three":
+        os.unlink(b.path(name))
+    put(b.dir, files_named("dir/one/file", "two/file", "three/file", "Thumbs.db"))
     assert join(a, b)["renamed"] == 4
     os.rename(b.path("dir"), b.path("moved"))
-    save_by_rename(b.path("two (from beta)"), b"still unsettled")
+    save_by_rename(b.path("two"), b"still unsettled")
     meet(a, b)
-    pairs = [("moved/one.txt", "moved/one (from beta).txt"), ("three", "three (from beta)"),
+    pairs = [("moved/one", "moved/one (from beta)"), ("three", "three (from beta)"),
              ("two", "two (from beta)")]
     expect_problem(a, "doubled", notifications=False)
     for device in a, b:
         assert sorted((p["path"], p["copy"]) for p in device.status()["doubled"]) == pairs
         text = " ".join(device.run("status").split())
         assert all(f'"{path}" and "{copy}"' in text for path, copy in pairs), text
+        assert not device.status()["conflicts"]
     os.unlink(a.path("three"))
-    os.rename(a.path("two (from beta)"), a.path("two"))
+    os.rename(a.path("two (from beta)"), a.path("four"))
     assert len(a.status()["doubled"]) == 1
     trash(a, "moved")
     eventually(lambda: "doubled" not in problems_in(b.json("status")), what="the end of the note")

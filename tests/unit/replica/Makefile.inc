@@ -6,6 +6,7 @@ UNIT_TESTS += \
 	tests/unit/replica/tree/test_conflicts \
 	tests/unit/replica/tree/test_cost \
 	tests/unit/replica/tree/test_discards \
+	tests/unit/replica/tree/test_doubled \
 	tests/unit/replica/tree/test_facts \
 	tests/unit/replica/tree/test_forget \
 	tests/unit/replica/tree/test_gitdir \

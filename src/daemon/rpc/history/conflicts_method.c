@@ -14,6 +14,7 @@
 #include "folder/hosthistory.h"
 #include "os/ctl.h"
 #include "replica/plans/conflict_set.h"
+#include "replica/tree/query/doubled.h"
 #include "replica/tree/query/emptied.h"
 #include "replica/tree/query/lineage.h"
 #include <stdlib.h>
@@ -99,6 +100,27 @@ static enum err add_versions(json_t *o, struct node *n, const struct shown *s, c
 	return ERR_OK;
 }
 
+static void set_file_time(json_t *side, struct view *v, struct inode_id file)
+{
+	struct view_attr attr;
+
+	if (!view_stat(v, file, &attr))
+		field_set_signed(side, "time_ms", attr.mtime_ns / 1000000);
+}
+
+/* Give a pair from an adoption the files' own dates.  The later adoption is not the later work. */
+static void add_adopted(json_t *o, struct view *v, const struct shown *copy)
+{
+	struct shown rival;
+
+	if (!doubled_is_conflict(v, copy, &rival))
+		return;
+	field_set_flag(o, "adopted", true);
+	field_set_text(o, "what", "two versions since an adoption; the dates are the files' own");
+	set_file_time(o, v, copy->id);
+	set_file_time(json_object_get(o, "with"), v, rival.id);
+}
+
 /* Name the device that moved a directory, and the one that emptied it. */
 static void add_emptied(json_t *o, struct node *n, const struct shown *dir)
 {
@@ -173,6 +195,7 @@ static bool list_conflict(void *arg, struct node *n, const struct conflict *c)
 		tell_put(o, "repository", l->path);
 	add_emptied(o, n, &c->s);
 	l->bad = add_versions(o, n, &c->s, l->path);
+	add_adopted(o, node_view(n), &c->s);
 	if (is_edited_twice(l->host, c))
 		field_set_flag(o, "edited_twice", true);
 	json_t *entries = repo ? json_array_get(l->repo_entries, repo->number) : NULL;

@@ -8,8 +8,8 @@
 /* Answer the method "note_doubled". */
 enum exits doubled_list_note(struct asked *a);
 
-/* Return a new list of the pairs that are not settled, or NULL if there are none.  Call it without
- * the lock. */
+/* Return a new list of the noted pairs that are not settled, and of the first 1,000 that are
+ * conflicts.  Returns NULL if there are none.  Call it without the lock. */
 json_t *doubled_list_json(struct host *h);
 
 #endif

@@ -14,6 +14,7 @@
 #include "base/map.h"
 #include "replica/tree/merge/place.h"
 #include "replica/tree/names.h"
+#include "replica/tree/query/doubled.h"
 #include "replica/tree/query/emptied.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/rows.h"
@@ -129,14 +130,26 @@ static bool is_pinned(const struct link_row *l)
 	return false;
 }
 
+/* Classify an entry whose name is pinned. */
+static enum conflict_kind kind_of_pin(struct view *v, const struct showing *e)
+{
+	uint8_t original[NAME_BYTES_MAX];
+	struct shown rival;
+	size_t len;
+
+	if (names_original(stands_shown_name(e), original, &len))
+		return CONFLICT_COPY;
+	if (doubled_original(stands_shown_name(e), original, &len))
+		return doubled_is_conflict(v, &e->s, &rival) ? CONFLICT_COPY : CONFLICT_NONE;
+	return CONFLICT_KEPT; /* untrash.c and outdated.c pin ordinary names */
+}
+
 static enum conflict_kind kind_of(struct view *v, const struct showing *e)
 {
 	const struct shown *s = &e->s;
 	auto_link l = {0};
 	struct origin moved;
 	struct shown other;
-	uint8_t original[NAME_BYTES_MAX];
-	size_t len;
 
 	if (s->kind == SHOWN_COPY)
 		return CONFLICT_CONTENT;
@@ -153,9 +166,8 @@ static enum conflict_kind kind_of(struct view *v, const struct showing *e)
 	if (reg_asked_twice(&l))
 		return CONFLICT_RENAMED_TWICE;
 	const int32_t k = reg_placed(&l);
-	if (k >= 0 && l.heads[k].pinned) /* untrash.c and outdated.c pin ordinary names */
-		return names_original(stands_shown_name(e), original, &len) ? CONFLICT_COPY
-									    : CONFLICT_KEPT;
+	if (k >= 0 && l.heads[k].pinned)
+		return kind_of_pin(v, e);
 	return place_renamed(v, s, &other, &moved) ? CONFLICT_RENAMED : CONFLICT_NONE;
 }
 

@@ -2,8 +2,79 @@
 /* doubled.c - the entries that an adoption has added under a second name: see doubled.h */
 #include "replica/tree/query/doubled.h"
 #include "base/cleanup.h"
+#include "replica/tree/merge/place.h"
 #include "replica/tree/view/trash.h"
 #include "replica/tree/yield.h"
+
+#define MARK " (from "
+
+/* ---- conflicts ---- */
+
+/* Return true if the bytes from an offset on are nothing, or one dot and no further one. */
+static bool is_extension(struct bytes name, size_t at)
+{
+	assert(at <= name.len);
+	return at == name.len || memrchr(name.at, '.', name.len) == name.at + at;
+}
+
+bool doubled_original(struct bytes name, uint8_t ret[NAME_BYTES_MAX], size_t *ret_len)
+{
+	size_t stem = 0;
+
+	assert(name.len <= NAME_BYTES_MAX);
+	for (size_t k = 1; k < name.len; k++)
+		if (bytes_prefix((struct bytes){name.at + k, name.len - k}, bytes_text(MARK)))
+			stem = k;
+	if (!stem)
+		return false;
+	/* Both the device and the extension may have parentheses.  The device is not empty. */
+	for (size_t end = stem + strlen(MARK) + 2; end <= name.len; end++) {
+		if (name.at[end - 1] != ')' || !is_extension(name, end))
+			continue;
+		memcpy(ret, name.at, stem);
+		memcpy(ret + stem, name.at + end, name.len - end);
+		*ret_len = stem + name.len - end;
+		return true;
+	}
+	return false;
+}
+
+bool doubled_find_rival(struct view *v, const struct shown *copy, struct shown *ret)
+{
+	uint8_t name[NAME_BYTES_MAX];
+	auto_showing rival = {0};
+	size_t len;
+
+	if (copy->type != TYPE_FILE || copy->kind != SHOWN_LINK || copy->suffixed)
+		return false;
+	if (!doubled_original((struct bytes){copy->name, copy->name_len}, name, &len))
+		return false;
+	if (place_lookup(v, copy->at, (struct bytes){name, len}, &rival))
+		return false;
+	if (rival.s.type != TYPE_FILE || inode_equal(rival.s.id, copy->id))
+		return false;
+	if (trash_locate(v, copy->at, NULL) != TRASH_OUTSIDE)
+		return false;
+	*ret = rival.s;
+	return true;
+}
+
+bool doubled_is_conflict(struct view *v, const struct shown *copy, struct shown *ret)
+{
+	auto_link link = {0};
+	struct shown rival;
+
+	if (!doubled_find_rival(v, copy, &rival) || !cells_link(v, copy->id, copy->n, &link))
+		return false;
+	const int32_t k = reg_placed(&link);
+
+	if (k < 0 || !link.heads[k].pinned)
+		return false;
+	*ret = rival;
+	return true;
+}
+
+/* ---- notes ---- */
 
 static void encode_name(struct wr *to, struct bytes name)
 {

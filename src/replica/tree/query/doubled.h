@@ -2,9 +2,13 @@
 /*
  * doubled.h - the entries that an adoption has added under a second name
  *
- * Each device lists its pairs of names in a hidden extended attribute of the root, so that all
- * members can show them (peerfs-merge(7), DOUBLED FILES).  A pair follows its directory, and is
- * settled when either name is gone.
+ * A pair of regular files is a conflict: the second name, "NAME (from DEVICE).EXT", is pinned.  A
+ * name alone proves nothing, because users give such names too.
+ *
+ * Any other pair is only noted, because "resolve" must not remove a directory.  Each device lists
+ * those in a hidden extended attribute of the root (peerfs-merge(7), DOUBLED FILES).
+ *
+ * Either kind follows its directory, and is settled when one of the two names is gone.
  */
 #ifndef PEERFS_DOUBLED_H
 #define PEERFS_DOUBLED_H
@@ -17,6 +21,21 @@ struct doubled_pair {
 	struct inode_id dir;
 	struct bytes name, copy; /* borrowed */
 };
+
+/* ---- conflicts ---- */
+
+/* Remove the last " (from DEVICE)" from a name.  Returns false if the name has no such mark at its
+ * end or before its extension. */
+bool doubled_original(struct bytes name, uint8_t ret[NAME_BYTES_MAX], size_t *ret_len);
+
+/* Return true if an entry is a file with such a mark, and a file beside it has the name without the
+ * mark.  That file is put into *ret.  Files in the trash are no pair. */
+bool doubled_find_rival(struct view *v, const struct shown *copy, struct shown *ret);
+
+/* Do the same, but only if the name is pinned, so that the two files are in conflict. */
+bool doubled_is_conflict(struct view *v, const struct shown *copy, struct shown *ret);
+
+/* ---- notes ---- */
 
 void doubled_encode(struct wr *to, const struct doubled_pair *pair);
 

@@ -15,6 +15,7 @@
 #include "replica/tree/history/holds.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
+#include "replica/tree/query/doubled.h"
 #include "replica/tree/query/saves.h"
 #include "replica/tree/rows.h"
 #include "replica/tree/times.h"
@@ -1063,6 +1064,8 @@ static bool other_of(struct view *v, const struct shown *s, struct shown *ret)
 	size_t len;
 	enum err e = ERR_NOENT;
 
+	if (doubled_is_conflict(v, s, ret))
+		return true;
 	if (s->kind == SHOWN_COPY)
 		e = place_find(v, s->file, &o);
 	else if (s->suffixed)

@@ -93,6 +93,18 @@ static void a_side_means_its_latest_version(void **state)
 	REFUSES("there", RESOLVE_NO_MATCH);
 }
 
+static void an_adopted_file_is_no_version_of_the_other(void **state)
+{
+	(void)state;
+	begin("copy", "here");
+	group.members[0].is_adopted = true;
+	add("f", "here");
+	REFUSES("mine", RESOLVE_SEVERAL_MATCH);
+	REFUSES("here", RESOLVE_NO_MATCH);
+	KEEPS("copy", 0);
+	KEEPS("f", 1);
+}
+
 static void several_devices_choose_nothing(void **state)
 {
 	(void)state;
@@ -252,6 +264,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(two_versions),
 		TEST(a_side_means_its_latest_version),
+		TEST(an_adopted_file_is_no_version_of_the_other),
 		TEST(several_devices_choose_nothing),
 		TEST(an_entry_takes_precedence_over_a_device),
 		TEST(a_location_has_no_sides),
