@@ -97,6 +97,22 @@ enum exits adopt_aside_check(const char *dir)
 	return EXIT_DONE;
 }
 
+bool adopt_aside_choose_source(struct adopt_record *r, const char *stem, const char *suffix)
+{
+	struct stat st;
+
+	for (unsigned n = 1;; n++) {
+		const int len =
+			n == 1 ? snprintf(r->source, sizeof(r->source), "%s%s", stem, suffix)
+			       : snprintf(r->source, sizeof(r->source), "%s%s-%u", stem, suffix, n);
+
+		if (len < 0 || (size_t)len >= sizeof(r->source))
+			return false;
+		if (lstat(r->source, &st) < 0)
+			return errno == ENOENT;
+	}
+}
+
 int adopt_aside_rename(const struct adopt_record *r)
 {
 	struct stat st;

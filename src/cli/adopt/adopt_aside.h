@@ -20,6 +20,10 @@ enum adopt_occupant adopt_aside_inspect(const char *dir);
  * of another folder.  The reason is printed. */
 enum exits adopt_aside_check(const char *dir);
 
+/* Set r->source to the first of "STEM.suffix", "STEM.suffix-2", ... that does not exist.  Returns
+ * false if that is too long or cannot be looked up. */
+bool adopt_aside_choose_source(struct adopt_record *r, const char *stem, const char *suffix);
+
 /* Rename r->dir to r->source durably, and make an empty r->dir with the same owner and mode.
  * Returns 0 or an errno value. */
 int adopt_aside_rename(const struct adopt_record *r);

@@ -20,23 +20,6 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-/* Set r->source to the first of "STEM.suffix", "STEM.suffix-2", ... that does not exist. */
-static bool choose_source(struct adopt_record *r, const char *stem, const char *suffix)
-{
-	struct stat st;
-
-	for (unsigned n = 1;; n++) {
-		const int len =
-			n == 1 ? snprintf(r->source, sizeof(r->source), "%s%s", stem, suffix)
-			       : snprintf(r->source, sizeof(r->source), "%s%s-%u", stem, suffix, n);
-
-		if (len < 0 || (size_t)len >= sizeof(r->source))
-			return false;
-		if (lstat(r->source, &st) < 0)
-			return errno == ENOENT;
-	}
-}
-
 /* Delete the records whose source is gone, because its name may be used again.  Returns true, and
  * the record in ret, if an adoption of dir stopped before it had renamed dir. */
 static bool prune_records(const char *folder, const char *dir, struct adopt_record *ret)
@@ -100,7 +83,7 @@ static enum exits move_entries(struct adopt_record *r, const char *suffix)
 	if (x)
 		return x;
 	(void)snprintf(stem, sizeof(stem), "%s/%s", p.data, r->folder);
-	if (!choose_source(r, stem, suffix) || adopt_record_save(r) ||
+	if (!adopt_aside_choose_source(r, stem, suffix) || adopt_record_save(r) ||
 	    dirsync_mkdir(r->source, 0700) < 0)
 		return client_fail(EXIT_FAILED,
 				   "cannot mount \"%s\": %s has files, and they cannot be moved to "
@@ -122,7 +105,7 @@ static enum exits move_entries(struct adopt_record *r, const char *suffix)
 
 static enum exits move_aside(struct adopt_record *r, const char *suffix)
 {
-	if (!r->number && !choose_source(r, r->dir, suffix))
+	if (!r->number && !adopt_aside_choose_source(r, r->dir, suffix))
 		return move_entries(r, suffix);
 	const enum err e = adopt_record_save(r);
 

@@ -41,7 +41,8 @@ static int open_records(const json_t *folder, bool create, char ret_name[NAME_SI
 	return open_dir(create);
 }
 
-void setup_record_save(const json_t *folder, const json_t *record)
+/* Returns a descriptor of the saved file, or -1. */
+static int save(const json_t *folder, const json_t *record)
 {
 	char name[NAME_SIZE];
 	auto_fd dir = open_records(folder, true, name);
@@ -50,12 +51,26 @@ void setup_record_save(const json_t *folder, const json_t *record)
 	if (dir < 0 || !text || fdio_replace(dir, name, bytes_text(text), 0600)) {
 		output_warn("cannot save the plan for \"%s\", so an interruption would lose it",
 			    field_text(folder, "name"));
-		return;
+		return -1;
 	}
-	const int lock = openat(dir, name, READ_FLAGS | O_CLOEXEC); /* It stays open. */
+	return openat(dir, name, READ_FLAGS | O_CLOEXEC);
+}
+
+void setup_record_save(const json_t *folder, const json_t *record)
+{
+	const int lock = save(folder, record); /* It stays open. */
 
 	if (lock >= 0)
 		(void)flock(lock, LOCK_EX);
+}
+
+void setup_record_save_occupied(const json_t *folder, const char *dir)
+{
+	json_auto_t *record = json_pack("{s:o, s:b, s:b}", "dir", output_text(dir), "has_files",
+					true, "keep", true);
+	const int fd = save(folder, record);
+
+	fdio_cleanup(&fd);
 }
 
 json_t *setup_record_load(const json_t *folder)

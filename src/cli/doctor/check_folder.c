@@ -9,6 +9,7 @@
 #include "cli/doctor/check_folder.h"
 #include "cli/adopt/adopt_originals.h"
 #include "cli/adopt/adoption.h"
+#include "cli/client/setup_record.h"
 #include "cli/status/absence.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/show_alerts.h"
@@ -85,6 +86,8 @@ void check_folder_diagnose(struct check *c, enum problem_topic topic)
 	if (topic == TOPIC_STORE)
 		field_set(c->folder, "originals",
 			  adopt_originals_list(field_text(c->folder, "name"), false));
+	if (topic == TOPIC_MOUNT && !field_text(c->folder, "last_mount")[0])
+		field_set(c->folder, "unfinished_setup", setup_record_load(c->folder));
 	diagnose_folder(c->folder, json_object_get(c->folder, "other_members"));
 	json_array_foreach(json_object_get(c->folder, "problems"), i, problem)
 	{

@@ -97,7 +97,6 @@ enum place_reason folder_place_choose(const struct place_facts *f, char ret[PATH
 	const char *name = conf_folder_name_ok(f->name) ? f->name : "folder";
 	char dir[PATHS_MAX];
 
-	assert(!f->is_unattended || !f->can_merge);
 	if (source != PLACE_AS_NAMED)
 		name = source == PLACE_AS_TYPED ? f->typed : f->sent;
 	const enum place_state state = look(f, name, dir);
@@ -119,6 +118,14 @@ bool folder_place_find_beside(const struct place_facts *f, const char *other, ch
 		    f->inspect(f, ret) <= PLACE_EMPTY)
 			return true;
 	return false;
+}
+
+void folder_place_without_number(const char *dir, char ret[PATHS_MAX])
+{
+	const char *dash = strrchr(dir, '-');
+
+	assert(dash);
+	(void)snprintf(ret, PATHS_MAX, "%.*s", (int)(dash - dir), dir);
 }
 
 bool folder_place_find_name(const char *name, bool (*is_free)(void *arg, const char *name),

@@ -49,6 +49,9 @@ enum place_reason folder_place_choose(const struct place_facts *facts, char ret[
 bool folder_place_find_beside(const struct place_facts *facts, const char *other,
 			      char ret[PATHS_MAX]);
 
+/* Return the path beside which folder_place_find_beside() has found dir. */
+void folder_place_without_number(const char *dir, char ret[PATHS_MAX]);
+
 /* Find the first of NAME, NAME-2, NAME-3 and so on that is free.  Returns false if none is. */
 bool folder_place_find_name(const char *name, bool (*is_free)(void *arg, const char *name),
 			    void *arg, char ret[CONF_FOLDER_NAME_MAX + 1]);

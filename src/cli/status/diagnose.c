@@ -420,6 +420,18 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 	no_space_check_disk(problems, facts);
 }
 
+static void report_occupied_place(json_t *problems, const char *name, const char *dir)
+{
+	json_t *p = problem_add(problems, PROBLEM_NOT_MOUNTED,
+				"the folder is kept here but not mounted, because %s had files "
+				"of its own",
+				dir);
+
+	problem_explain(p, "If you add them, all members get them.");
+	fix_offer(p, "To add them", FIX_ADOPT_AT, name, dir);
+	fix_offer(p, "To mount the folder elsewhere", FIX_MOUNT_AT, name);
+}
+
 /* Returns true if it has reported a plan of "create" or "join" that was interrupted. */
 static bool check_setup(json_t *problems, const json_t *folder)
 {
@@ -428,6 +440,10 @@ static bool check_setup(json_t *problems, const json_t *folder)
 
 	if (!record || json_object_get(folder, "adoptions")) /* That command finishes both. */
 		return false;
+	if (field_flag(record, "has_files") && !field_text(folder, "last_mount")[0]) {
+		report_occupied_place(problems, name, field_text(record, "dir"));
+		return true;
+	}
 	json_t *p = problem_add(
 		problems, field_text(folder, "mount")[0] ? PROBLEM_ADOPTION : PROBLEM_NOT_MOUNTED,
 		"the set-up of this folder was interrupted");

@@ -402,17 +402,23 @@ def a_nas_keeps_only_the_folders_of_its_owner(make):
     write(pics + "/photo", b"x" * 5000)
     assert not sent(desktop, "pics")  # A script offers nothing by itself.
     desktop.run("invite", "pics", "--to", "nas")
-    await_kept(nas, "pics-2")
-    eventually(lambda: read(shares + "/pics-2/photo") == b"x" * 5000, what="the mount")
+    await_kept(nas, "pics")
     eventually(lambda: folders(desktop)["pics"]["safety"]["safe"], what="a safe folder")
-    assert os.listdir(pics) == ["photo"] and os.listdir(shares + "/pics") == ["private"]
-    assert folders(nas)["pics-2"]["role"] == "admin"
+    merge, _ = expect_problem(nas, "not_mounted", notifications=False)["fixes"]
+    assert merge["command"] == f"peerfs mount pics {shares}/pics --adopt"
+    assert folders(nas)["pics"]["role"] == "admin"
 
     nas.stop()
     create(desktop, "music")
     desktop.run("invite", "music", "--to", "nas")
     nas.run("daemon", "start")
     await_kept(nas, "music")
+    nas.run("mount", "--all")
+    assert os.listdir(pics) == ["photo"] and os.listdir(shares + "/pics") == ["private"]
+    apply_fix(nas, merge)
+    eventually(lambda: read(pics + "/private") == b"on the NAS")
+    assert read(shares + "/pics/photo") == b"x" * 5000 and folders(nas)["pics"]["keeps"]
+    assert "unfinished_setup" not in folders(nas)["pics"]
     assert [o["folder"] for o in received(nas)] == ["films"]
 
 

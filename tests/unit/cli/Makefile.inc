@@ -3,6 +3,7 @@ UNIT_TESTS += \
 	tests/unit/cli/test_yes_no \
 	tests/unit/cli/test_adopt_verdict \
 	tests/unit/cli/test_digest \
+	tests/unit/cli/test_lone_folder \
 	tests/unit/cli/test_no_space \
 	tests/unit/cli/test_fix \
 	tests/unit/cli/test_full_copy \
@@ -23,6 +24,7 @@ UNIT_TESTS += \
 
 tests_unit_cli_test_yes_no_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_adopt_verdict_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_lone_folder_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_no_space_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_digest_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_digest_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_usec,--wrap=desktop_notify

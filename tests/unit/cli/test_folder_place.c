@@ -79,6 +79,8 @@ static const struct row {
 	{{NAS, .is_own = true, DOCS}, "e:Documents ", PLACE_AS_SENT, "Documents"},
 	{{NAS, .is_own = true, DOCS}, "f:Documents e:docs ", PLACE_AS_NAMED, "docs"},
 	{{NAS, .is_own = true, DOCS}, "f:docs ", PLACE_NONE, NULL},
+	{{NAS, .is_own = true, DOCS, .can_merge = true}, "f:docs ", PLACE_AS_NAMED, "docs"},
+	{{NAS, .name = "bin", .can_merge = true}, "f:bin ", PLACE_NONE, NULL},
 	{{NAS, DOCS}, "e:Documents ", PLACE_AS_NAMED, "docs"},
 	{{NAS, .name = "bin"}, "", PLACE_AS_NAMED, "bin"},
 	{{NAS, .name = "bin"}, "e:bin ", PLACE_NONE, NULL},

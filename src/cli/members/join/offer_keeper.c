@@ -6,19 +6,23 @@
  * and tells the daemon why, for "status".
  *
  * I1  Only an offer that the daemon calls "own" is taken.
- * I2  A folder gets a name that is free, and a directory that is new or empty.  Nothing is adopted
- *     or replaced, and the sender's text cannot lead out of the chosen directory.
- * I3  A folder that was joined is also kept, even after a crash: its ID and the name of its
- *     directory are in a marker file from before the join until then.
+ * I2  A folder gets a name that is free, and is mounted only on a directory that is new or empty.
+ *     Nothing is adopted or replaced, and the sender's text cannot lead out of the chosen
+ * directory. I3  A folder that was joined is also kept, even after a crash: its ID and the name of
+ * its directory are in a marker file from before the join until then. I4  A folder whose directory
+ * has files is kept but not mounted, and "status" says how to merge the two.  The directory is not
+ * saved as its mount point, or the next mount would move them aside.
  */
 #include "cli/members/join/offer_keeper.h"
 #include "base/cleanup.h"
 #include "base/format.h"
+#include "cli/adopt/adopt_aside.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
 #include "cli/client/delegate.h"
 #include "cli/client/locate.h"
 #include "cli/client/mount_state.h"
+#include "cli/client/setup_record.h"
 #include "cli/members/folder_place.h"
 #include "cli/members/full_copy.h"
 #include "cli/members/offering.h"
@@ -129,6 +133,7 @@ static bool choose_place(struct keeper *k, const json_t *offer, const struct inv
 		return refuse(k, "cannot write to %s: %s", k->dir, strerror(errno));
 	p->facts = (struct place_facts){.is_unattended = true,
 					.is_own = offering_is_own(&i->admin),
+					.can_merge = true, /* I4 */
 					.parent = k->dir,
 					.name = p->name,
 					.sent = field_text(offer, "place"),
@@ -191,11 +196,15 @@ static void mount_once(const struct keeper *k, const json_t *folder, const char 
 		return;
 	if (!folder_place_is_valid_name(place))
 		place = name;
-	if (k->dir[0] && mount_is_possible() && path_in(k->dir, "", place, dir))
+	const bool has_dir = k->dir[0] && mount_is_possible() && path_in(k->dir, "", place, dir);
+
+	if (has_dir && adopt_aside_inspect(dir) != ADOPT_DIR_HAS_FILES) {
 		(void)mounting_mount(k->paths, &(struct mount_request){.name = name, .dir = dir});
-	else
-		(void)mount_state_save(k->paths, name,
-				       &(struct mount_state){.origin = MOUNT_UNWANTED});
+		return;
+	}
+	(void)mount_state_save(k->paths, name, &(struct mount_state){.origin = MOUNT_UNWANTED});
+	if (has_dir) /* I4 */
+		setup_record_save_occupied(folder, dir);
 }
 
 /* Keep and mount the folder in the marker, if it was joined.  Returns false if that is still due.
@@ -247,6 +256,9 @@ static bool join(struct keeper *k, const struct invitation *i, const struct dest
 	const enum exits x = join_request(&(struct invite_join){0}, i, p->name, &joined);
 
 	(void)finish_marked(k);
+	if (joined.name[0] && strcmp(p->name, i->folder_name) != 0)
+		output_warn("\"%s\" is called \"%s\" here, because its name or its place is in use",
+			    i->folder_name, p->name);
 	if (joined.name[0])
 		return true;
 	return refuse(k, x == EXIT_TIME ? "this device cannot connect to the sender"

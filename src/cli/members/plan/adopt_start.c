@@ -167,6 +167,10 @@ enum exits adopt_start_check(const char *dir, bool move, struct adopt_start *ret
 	if (snprintf(r->source, sizeof(r->source), "%s" ADOPT_SUFFIX, r->dir) >=
 	    (int)sizeof(r->source))
 		return client_fail(EXIT_USAGE, "cannot adopt %s: the path is too long", r->dir);
+	/* A person sees the name in the plan, but a script relies on the usual one. */
+	if (confirm_is_typed() && !adopt_aside_choose_source(r, r->dir, ADOPT_SUFFIX))
+		return client_fail(EXIT_FAILED, "cannot adopt %s: cannot use the name %s", r->dir,
+				   r->source);
 	x = adopt_aside_check(r->dir);
 	if (!x)
 		x = check_mount(r->dir);

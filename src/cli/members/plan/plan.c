@@ -10,6 +10,7 @@
 #include "cli/members/folder_place.h"
 #include "cli/members/full_copy.h"
 #include "cli/members/offering.h"
+#include "cli/members/plan/lone_folder.h"
 #include "cli/mounts/autostart.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
@@ -97,6 +98,8 @@ static void propose_free_name(struct plan *p, struct plan_folder *f)
 	(void)folder_place_find_name(conf_folder_name_ok(name) ? name : "folder", is_name_free, p,
 				     f->own_name);
 	f->name = f->own_name;
+	if (conf_folder_name_ok(name) && strcmp(name, f->name) != 0)
+		f->taken_name = name;
 }
 
 static void propose_name(struct plan *p, struct plan_folder *f)
@@ -148,12 +151,14 @@ static bool is_inviter_own(const struct plan *p)
 	return p->trusts_inviter != PLAN_OFF || offering_is_own(&p->folders->invitation.admin);
 }
 
-static enum plan_consent propose_adoption(const struct plan *p)
+static enum plan_consent propose_adoption(const struct plan *p, const struct plan_folder *f)
 {
 	if (p->given->adopt)
 		return PLAN_ON;
 	if (p->kind == PLAN_CREATE) /* The folder has no other member yet. */
 		return PLAN_ON;
+	if (f->merged[0]) /* The user has asked for it, and confirms it once more. */
+		return PLAN_PROPOSED;
 	/* On the page, one click confirms the plan, so sharing with another person takes two. */
 	return dialog_is_open() && !is_inviter_own(p) ? PLAN_OFF : PLAN_PROPOSED; /* I1 */
 }
@@ -175,10 +180,39 @@ static bool want_dir(const struct plan *p, struct plan_folder *f, const char *di
 	}
 	adopt_start_fini(&f->adoption);
 	f->adoption = found;
-	f->adopts = found.has_files ? propose_adoption(p) : PLAN_OFF;
+	f->adopts = found.has_files ? propose_adoption(p, f) : PLAN_OFF;
 	f->moves = PLAN_OFF;
 	(void)snprintf(f->wanted_dir, sizeof(f->wanted_dir), "%s", dir);
 	return true;
+}
+
+static bool is_other_folder(const struct plan *p, const struct plan_folder *folder, const char *dir)
+{
+	struct located other;
+
+	for (const struct plan_folder *f = p->folders; f < p->end; f++)
+		if (f != folder && strcmp(f->dir, dir) == 0)
+			return true;
+	return locate_by_path(dir, &other);
+}
+
+/* Find out why folder_place_choose() has given dir a number, if it has (I7). */
+static enum plan_obstacle find_obstacle(const struct plan *p, const struct plan_folder *f,
+					enum place_reason reason, const char *dir)
+{
+	const struct place_facts facts = facts_of(p, f);
+	char usual[PATHS_MAX];
+
+	if (reason != PLACE_BESIDE)
+		return PLAN_NO_OBSTACLE;
+	folder_place_without_number(dir, usual);
+	const enum place_state state = inspect(&facts, usual);
+
+	if (state == PLACE_HAS_FILES)
+		return PLAN_HAS_FILES;
+	if (state != PLACE_UNUSABLE)
+		return PLAN_IS_RESERVED;
+	return is_other_folder(p, f, usual) ? PLAN_IS_FOLDER : PLAN_IS_UNUSABLE;
 }
 
 static enum exits lacks_place(const struct plan_folder *f)
@@ -242,14 +276,20 @@ static enum exits propose_dir(struct plan *p, struct plan_folder *f)
 	facts.typed = f == p->folders && p->given->first_name ? f->name : p->given->name;
 	facts.sent = f->place;
 	f->is_dir_proposed = true;
-	if (folder_place_choose(&facts, dir) &&
-	    (strcmp(dir, f->wanted_dir) == 0 || want_dir(p, f, dir)))
-		return EXIT_DONE;
-	facts.can_merge = false; /* The files there cannot be adopted. */
-	return folder_place_choose(&facts, dir) && want_dir(p, f, dir) ? EXIT_DONE : lacks_place(f);
+	enum place_reason reason = folder_place_choose(&facts, dir);
+
+	if (!reason || (strcmp(dir, f->wanted_dir) != 0 && !want_dir(p, f, dir))) {
+		facts.can_merge = false; /* The files there cannot be adopted. */
+		reason = folder_place_choose(&facts, dir);
+		if (!reason || !want_dir(p, f, dir))
+			return lacks_place(f);
+	}
+	f->obstacle = find_obstacle(p, f, reason, dir);
+	return EXIT_DONE;
 }
 
-static enum exits take_dir(const struct plan *p, struct plan_folder *f, const char *dir)
+static enum exits take_dir(const struct plan *p, struct plan_folder *f, const char *dir,
+			   enum plan_obstacle obstacle)
 {
 	if (!want_dir(p, f, dir))
 		return client_fail(
@@ -257,6 +297,7 @@ static enum exits take_dir(const struct plan *p, struct plan_folder *f, const ch
 			"cannot use %s. Name a new or empty directory outside the other folders.",
 			dir);
 	f->is_dir_proposed = false;
+	f->obstacle = obstacle;
 	return EXIT_DONE;
 }
 
@@ -317,22 +358,16 @@ static enum exits prepare_dir(const struct plan *p, struct plan_folder *f, const
 	return EXIT_DONE;
 }
 
-enum exits plan_check_dir(struct plan *p, const struct invitation *invitation)
+static enum exits check_given_dir(struct plan *p, bool can_write)
 {
-	const bool can_write = !invitation || invitation->role >= ROLE_WRITER;
 	const struct invite_join *given = p->given;
+	const bool may_propose = p->asks && can_write;
 	struct plan_folder *f = p->folders;
 	char dir[PATHS_MAX];
-
-	assert(p->kind != PLAN_JOIN_LIST && given->dir);
 	enum exits x = client_absolute(given->dir, dir);
 
 	if (x)
 		return x;
-	if (invitation)
-		f->invitation = *invitation;
-	const bool may_propose = p->asks && can_write;
-
 	if (given->adopt || (may_propose && adopt_aside_inspect(dir) == ADOPT_DIR_HAS_FILES))
 		x = adopt_start_check(dir, given->move, &f->adoption);
 	if (x || !f->adoption.has_files)
@@ -341,6 +376,47 @@ enum exits plan_check_dir(struct plan *p, const struct invitation *invitation)
 		adopt_start_propose_rules(&f->adoption);
 	memcpy(f->wanted_dir, dir, sizeof(dir));
 	return EXIT_DONE;
+}
+
+/* Offer to merge a folder that is mounted on dir.  After a yes, set f->merged and return true. */
+static bool ask_to_merge(const struct plan *p, struct plan_folder *f, const char *dir,
+			 struct lone_facts facts)
+{
+	char id[2 * sizeof(f->invitation.folder.b) + 1];
+	json_auto_t *status = NULL;
+
+	if (adopt_aside_inspect(dir) != ADOPT_DIR_FOLDER)
+		return false;
+	const json_t *folder = find_mounted("mount", dir, &status);
+
+	facts.is_typed = p->is_typed;
+	for (const struct plan_folder *joined = p->folders; joined <= f; joined++) {
+		ids_hex(BYTES_OF(joined->invitation.folder.b), id);
+		facts.is_joined |= field_is(folder, "id", id);
+	}
+	if (!lone_folder_ask(folder, facts, p->given->inviter))
+		return false;
+	(void)snprintf(f->merged, sizeof(f->merged), "%s", field_text(folder, "name"));
+	return true;
+}
+
+enum exits plan_check_dir(struct plan *p, const struct invitation *invitation)
+{
+	const bool can_write = !invitation || invitation->role >= ROLE_WRITER;
+	const struct lone_facts facts = {.can_write = can_write, .is_place_typed = true};
+	char dir[PATHS_MAX];
+
+	assert(p->kind != PLAN_JOIN_LIST && p->given->dir);
+	const enum exits x = client_absolute(p->given->dir, dir);
+
+	if (x)
+		return x;
+	if (invitation)
+		p->folders->invitation = *invitation;
+	/* The folder there is left only when the pairing has succeeded. */
+	if (p->kind == PLAN_JOIN && ask_to_merge(p, p->folders, dir, facts))
+		return EXIT_DONE;
+	return check_given_dir(p, can_write);
 }
 
 /* Scripts rely on a directory with the folder's name, and on an error if that is in use. */
@@ -360,13 +436,13 @@ static enum exits choose_dir(struct plan *p, struct plan_folder *f)
 	const struct invite_join *given = p->given;
 
 	if (p->kind != PLAN_JOIN_LIST && given->dir) { /* plan_check_dir() has taken it */
-		f->adopts = f->adoption.has_files ? propose_adoption(p) : PLAN_OFF;
+		f->adopts = f->adoption.has_files ? propose_adoption(p, f) : PLAN_OFF;
 		return EXIT_DONE;
 	}
 	if (is_helper(f) || f->is_finished)
 		return EXIT_DONE;
 	if (f == p->folders && given->first_dir)
-		return take_dir(p, f, given->first_dir);
+		return take_dir(p, f, given->first_dir, PLAN_NO_OBSTACLE);
 	if (!given->dir && (given->no_mount || !mount_is_possible()))
 		return EXIT_DONE;
 	if (p->kind == PLAN_JOIN && !p->is_typed)
@@ -649,6 +725,7 @@ enum exits plan_set_name(struct plan *p, struct plan_folder *f, const char *name
 		return refuse_name(name);
 	(void)snprintf(f->own_name, sizeof(f->own_name), "%s", name);
 	f->name = f->own_name;
+	f->taken_name = NULL;
 	return propose_store(p, f);
 }
 
@@ -666,7 +743,8 @@ enum exits plan_set_trust(struct plan *p, bool is_own)
 
 /* Make a typed directory absolute.  The home directory itself means a place in it. */
 static enum exits resolve_typed(const struct plan *p, const struct plan_folder *f,
-				const char *typed, char ret[PATHS_MAX])
+				const char *typed, char ret[PATHS_MAX],
+				enum plan_obstacle *ret_obstacle)
 {
 	const char *home = getenv("HOME");
 	char path[PATHS_MAX];
@@ -688,15 +766,19 @@ static enum exits resolve_typed(const struct plan *p, const struct plan_folder *
 	facts.parent = real;
 	facts.is_known = true; /* The user has asked for the home, with its standard directories. */
 	facts.is_own = p->kind == PLAN_CREATE;
-	return folder_place_choose(&facts, ret) ? EXIT_DONE : lacks_place(f);
+	const enum place_reason reason = folder_place_choose(&facts, ret);
+
+	*ret_obstacle = find_obstacle(p, f, reason, ret);
+	return reason ? EXIT_DONE : lacks_place(f);
 }
 
 enum exits plan_set_dir(struct plan *p, struct plan_folder *f, const char *typed)
 {
 	char dir[PATHS_MAX];
-	const enum exits x = resolve_typed(p, f, typed, dir);
+	enum plan_obstacle obstacle = PLAN_NO_OBSTACLE;
+	const enum exits x = resolve_typed(p, f, typed, dir, &obstacle);
 
-	return x ? x : take_dir(p, f, dir);
+	return x ? x : take_dir(p, f, dir, obstacle);
 }
 
 /* Note what an earlier command has done for a folder that this device has (I2, I3). */
@@ -751,6 +833,74 @@ static void propose_trust(struct plan *p)
 	p->trusts_inviter = p->inviter == OWN_YES ? PLAN_ON : PLAN_OFF;
 }
 
+/* ---- merging with a folder of this computer ---- */
+
+static enum place_state assume_absent(const struct place_facts *facts, const char *dir)
+{
+	(void)facts, (void)dir;
+	return PLACE_ABSENT;
+}
+
+/* Find the place that a folder from the user's own computer would get if nothing were in its way.
+ */
+static bool find_usual_dir(const struct plan *p, const struct plan_folder *f, char ret[PATHS_MAX])
+{
+	auto_free char *parent = realpath(p->given->dir ? p->given->dir : usual_parent(p), NULL);
+	struct place_facts facts = facts_of(p, f);
+
+	facts.is_own = true;
+	facts.parent = parent;
+	facts.name = f->invitation.folder_name;
+	facts.typed = p->given->name;
+	facts.sent = f->place;
+	facts.inspect = assume_absent;
+	return parent && folder_place_choose(&facts, ret);
+}
+
+/* Leave the folder f->merged, so that its name is free and its files can be adopted. */
+static enum exits convert_merged(struct plan *p, const struct plan_folder *f)
+{
+	json_t *folders = json_object_get(p->status, "folders");
+	const enum exits x = lone_folder_convert(f->merged);
+
+	for (size_t k = json_array_size(folders); !x && k-- > 0;)
+		if (field_is(json_array_get(folders, k), "name", f->merged))
+			(void)json_array_remove(folders, k);
+	return x;
+}
+
+/* Finish plan_check_dir(), which may have asked before the invitation was known. */
+static enum exits merge_at_given_dir(struct plan *p, struct plan_folder *f)
+{
+	const bool can_write = f->invitation.role >= ROLE_WRITER;
+
+	if (!f->merged[0])
+		return EXIT_DONE;
+	const enum exits x = can_write && !f->known ? convert_merged(p, f) : EXIT_DONE;
+
+	return x ? x : check_given_dir(p, can_write);
+}
+
+static enum exits propose_merge(struct plan *p, struct plan_folder *f)
+{
+	const char *typed = f == p->folders ? p->given->first_dir : NULL;
+	char usual[PATHS_MAX];
+
+	if (p->kind == PLAN_JOIN && p->given->dir)
+		return merge_at_given_dir(p, f);
+	if (f->known || p->given->no_mount) /* It needs no place. */
+		return EXIT_DONE;
+	if (!typed && !find_usual_dir(p, f, usual))
+		return EXIT_DONE;
+	const struct lone_facts facts = {.can_write = f->invitation.role >= ROLE_WRITER,
+					 .is_inviter_own = is_inviter_own(p),
+					 .is_place_typed = typed != NULL};
+
+	return ask_to_merge(p, f, typed ? typed : usual, facts) ? convert_merged(p, f) : EXIT_DONE;
+}
+
+/* ---- one folder ---- */
+
 /* Add the next folder.  offer is NULL for PLAN_CREATE. */
 static enum exits propose_folder(struct plan *p, const struct offer *offer)
 {
@@ -765,6 +915,13 @@ static enum exits propose_folder(struct plan *p, const struct offer *offer)
 		p->asks = p->is_typed = false;
 	if (p->kind == PLAN_JOIN && f->known && !p->is_typed) /* 0.4.0 asked a script nothing. */
 		p->asks = false;
+	f->place = offer ? offer->place : "";
+	if (f == p->folders && offer) /* The directories depend on the answer. */
+		propose_trust(p);
+	enum exits x = offer ? propose_merge(p, f) : EXIT_DONE;
+
+	if (x)
+		return x;
 	propose_name(p, f);
 	if (f == p->folders && p->given->first_name && !f->known &&
 	    plan_set_name(p, f, p->given->first_name))
@@ -777,11 +934,7 @@ static enum exits propose_folder(struct plan *p, const struct offer *offer)
 	if (p->kind == PLAN_JOIN_LIST && !may_choose_copy(p, f))
 		f->choice = SETUP_NONE;
 	f->is_choice_final = f->choice != SETUP_UNDECIDED;
-	f->place = offer ? offer->place : "";
-	if (f == p->folders && offer) /* The directories depend on the answer. */
-		propose_trust(p);
-	const enum exits x = choose_dir(p, f);
-
+	x = choose_dir(p, f);
 	return x ? x : update_place(p, f, true);
 }
 

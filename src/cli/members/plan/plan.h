@@ -6,6 +6,9 @@
  * plan_form.c shows it and applies the user's changes, and plan_run.c carries it out.  Without a
  * terminal or a page, the plan has only what the options say.  Errors are reported.
  *
+ * Only one step comes before the plan, after a question of its own: a folder that is merged becomes
+ * a plain directory, because the plan depends on its name being free and on its files.
+ *
  * I1  Files that are in a directory already go into a joined folder only after an explicit yes.
  * I2  In a list, mounting a folder, or noting that it stays unmounted, is its last step.  A later
  *     run finishes the folders that lack it, and leaves the user's choices for the others alone.
@@ -15,6 +18,7 @@
  * I5  Another person does not choose where their folder is proposed (folder_place.h).
  * I6  A plan that is shown fits the disk.  A full copy that it proposes is measured again after
  *     joining, because only members know the folder's present size.
+ * I7  A name or a place gets a number only together with its reason.
  */
 #ifndef PEERFS_PLAN_H
 #define PEERFS_PLAN_H
@@ -36,16 +40,29 @@ enum plan_kind {
 /* The state of a step that the user must confirm explicitly (I1, I4). */
 enum plan_consent { PLAN_OFF, PLAN_PROPOSED, PLAN_ON };
 
+/* Why a directory has a number (I7): what is true of the one without it. */
+enum plan_obstacle {
+	PLAN_NO_OBSTACLE,
+	PLAN_IS_FOLDER,
+	PLAN_HAS_FILES,
+	PLAN_IS_RESERVED, /* I5 */
+	PLAN_IS_UNUSABLE,
+};
+
 struct plan_folder {
 	struct invitation invitation; /* zero for PLAN_CREATE */
 	const json_t *known; /* the folder's status at the start, or NULL */
 	const char *name; /* on this device; the daemon refuses it if it is invalid */
 	char own_name[CONF_FOLDER_NAME_MAX + 1]; /* for a name that this command has chosen */
+	const char *taken_name; /* another folder has it, so name got a number; or NULL */
 	bool is_member, is_skipped;
 	bool is_finished; /* an earlier command has mounted it, or left it unmounted */
 
 	char wanted_dir[PATHS_MAX]; /* typed or proposed; "": no mount */
 	bool is_dir_proposed;
+	enum plan_obstacle obstacle; /* of wanted_dir */
+	char merged[CONF_FOLDER_NAME_MAX +
+		    1]; /* the folder that gives way (lone_folder.h), or "" */
 	const char *place; /* the name of its directory on the inviting device, or "" */
 	struct adopt_start adoption; /* of the files in wanted_dir */
 	enum plan_consent adopts;

@@ -9,6 +9,7 @@
 #include "base/format.h"
 #include "cli/client/client.h"
 #include "cli/health/dht_offer.h"
+#include "cli/members/folder_place.h"
 #include "cli/term/dialog.h"
 #include "cli/term/form.h"
 #include "os/field.h"
@@ -256,6 +257,32 @@ static void add_copy(const struct plan_folder *f)
 							  : TEXT("%s (%s)", on_demand, space)});
 }
 
+/* Say why a folder's name has a number (I7 in plan.h), or return NULL. */
+static const char *explain_name(const struct plan_folder *f)
+{
+	if (!f->taken_name)
+		return NULL;
+	return TEXT("Another folder is called \"%s\". The two stay separate.", f->taken_name);
+}
+
+/* Do the same for its place. */
+static const char *explain_place(const struct plan_folder *f)
+{
+	static const char *const reasons[] = {
+		[PLAN_IS_FOLDER] = "belongs to another folder, which stays separate",
+		[PLAN_HAS_FILES] = "has files, which stay out of the folder",
+		[PLAN_IS_RESERVED] = "is not for another person's folder, because programs use it",
+		[PLAN_IS_UNUSABLE] = "is taken, and cannot be a mount point"};
+	const bool keeps_files_out = strcmp(f->dir, f->wanted_dir) != 0;
+	const enum plan_obstacle obstacle = keeps_files_out ? PLAN_HAS_FILES : f->obstacle;
+	char usual[PATHS_MAX];
+
+	if (!obstacle)
+		return NULL;
+	folder_place_without_number(f->dir, usual);
+	return TEXT("%s %s.", usual, reasons[obstacle]);
+}
+
 static bool has_new_name(const struct plan_folder *f)
 {
 	const struct plan *p = view.plan;
@@ -284,17 +311,21 @@ static void add_folder(const struct plan_folder *f)
 						  .is_on = !f->is_skipped,
 						  .text = "is joined",
 						  .off_text = "is skipped",
-						  .checkbox = "Join this folder"});
+						  .checkbox = "Join this folder",
+						  .note = explain_name(f)});
 	if (f->is_skipped)
 		return;
 	if (has_new_name(f))
-		add(ITEM_NAME,
-		    (struct form_line){.kind = FORM_TEXT, .label = "Name", .text = f->name});
+		add(ITEM_NAME, (struct form_line){.kind = FORM_TEXT,
+						  .label = "Name",
+						  .text = f->name,
+						  .note = explain_name(f)});
 	if (f->dir[0] && !f->is_finished) {
 		add(ITEM_PLACE,
 		    (struct form_line){.kind = p->given->adopt ? FORM_FIXED : FORM_DIRECTORY,
 				       .label = "Place",
-				       .text = f->dir});
+				       .text = f->dir,
+				       .note = explain_place(f)});
 		view.has_open_line |= p->is_typed && !p->given->dir;
 	}
 	if (f->adoption.has_files)
@@ -610,10 +641,26 @@ static enum exits ask(struct plan *p)
 	}
 }
 
+/* A script sees no plan, so it gets the reasons for numbers as warnings. */
+static void warn_about_numbers(const struct plan *p)
+{
+	for (const struct plan_folder *f = p->folders; f < p->end; f++) {
+		const char *name = explain_name(f), *place = explain_place(f);
+
+		if (name)
+			output_warn("a folder gets the name \"%s\". %s", f->name, name);
+		if (place)
+			output_warn("\"%s\" gets the place %s. %s", f->name, f->dir, place);
+	}
+	form_clear(&view.form);
+}
+
 enum exits plan_form_confirm(struct plan *p)
 {
-	if (!p->asks)
+	if (!p->asks) {
+		warn_about_numbers(p);
 		return EXIT_DONE;
+	}
 	build_form(p);
 	const enum exits x = view.has_open_line ? ask(p) : EXIT_DONE;
 

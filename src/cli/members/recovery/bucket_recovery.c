@@ -102,8 +102,10 @@ static enum exits prepare_dir(struct recovering *r)
 						  .name = r->name,
 						  .inspect = folder_place_inspect};
 
-		if (parent) /* A script gets an error if the directory is in use. */
-			(void)folder_place_choose(&facts, path);
+		/* A script gets an error if the directory is in use. */
+		if (parent && folder_place_choose(&facts, path) == PLACE_BESIDE)
+			output_warn("%s/%s is in use, so the folder goes to %s", parent, r->name,
+				    path);
 		return point_prepare(path, r->dir, &r->made_dir);
 	}
 	return point_prepare(r->given->dir ? r->given->dir : r->name, r->dir, &r->made_dir);
@@ -428,8 +430,12 @@ static enum exits choose_name(struct recovering *r)
 			"Add --name NAME.",
 			name);
 	if (!r->given->name && confirm_is_typed() &&
-	    folder_place_find_name(name, is_name_free, r, r->name))
+	    folder_place_find_name(name, is_name_free, r, r->name)) {
+		if (strcmp(name, r->name) != 0)
+			output_warn("another folder is called \"%s\", so this one becomes \"%s\"",
+				    name, r->name);
 		return EXIT_DONE;
+	}
 	if (find_folder(r, "name", name))
 		return client_fail(
 			EXIT_FAILED,
