@@ -29,10 +29,16 @@ export function showNotice(tone, title, lines = [], control, details = []) {
 // A command begins by saying where a path is. Its row says that too, and stays up to date.
 const RESIDENCY = /: (local|partial|remote) \(.*\)$/;
 
-// Show the warnings of a command that has succeeded. Its output is folded, unless it is one sentence.
+// Return true if a line of output leaves the user something to do: it advises a command, or gives
+// advice in a second sentence.
+export const needsUser = (text) => /: peerfs [a-z]|\. [A-Z]/.test(text);
+
+// Show the warnings of a command that has succeeded. Its output is folded, unless it is one sentence
+// or needs the user.
 export function showSuccess(title, { output = [], errors = [] }) {
-  if (output.length === 1 && !RESIDENCY.test(output[0])) showNotice("good", title, [...output, ...errors]);
-  else showNotice("good", title, errors, undefined, output.filter((line) => !RESIDENCY.test(line)));
+  const lines = output.filter((line) => !RESIDENCY.test(line));
+  const isShown = (line) => output.length === 1 || needsUser(line);
+  showNotice("good", title, [...lines.filter(isShown), ...errors], undefined, lines.filter((line) => !isShown(line)));
 }
 
 // Return the lines that explain why an action failed, or undefined if it succeeded.

@@ -107,7 +107,7 @@ const repository = ({ tips = [] }, resolve) => [
 ];
 
 const titleOf = (conflict) =>
-  ((conflict.kind === "content" || conflict.kind === "name") && conflict.with?.path) || conflict.path;
+  ((conflict.kind === "content" || conflict.kind === "name" || conflict.adopted) && conflict.with?.path) || conflict.path;
 
 function conflictBody(folder, conflict, ownName) {
   const pathTo = (side) => ({ text: folder.mount + side.path, hex: folder.mount_hex + side.path_hex });
@@ -124,7 +124,7 @@ function conflictBody(folder, conflict, ownName) {
   return [
     el("div", { class: "sides" }, sides.map((side) => sideCard(side, pathTo(side.path ? side : conflict), resolve))),
     resolve && (isTwoEntries || !sides.some((side) => side.keep && !side.isBase)) && el("div", { class: "buttons" },
-      conflict.version && conflict.with?.version && !conflict.repository &&
+      conflict.version && conflict.with?.version && !conflict.repository && !conflict.adopted &&
         button("Merge…", merge, { class: "small" }),
       conflict.emptied_by &&
         button("Bring the files back", () => resolve(hex("base"), "the deleted files"), { class: "small" }),

@@ -2,6 +2,7 @@
 // The one dialog for commands: it shows their output, and each question with its default.
 // The page knows none of the questions. Closing the dialog answers nothing.
 
+import { needsUser } from "./actions.js";
 import { withoutCommands } from "./advice.js";
 import { call } from "./api.js";
 import { closeDialog, openDialog } from "./dialog.js";
@@ -29,11 +30,24 @@ const REPORT = /^(Show|Check) /; // the label of a fix whose output is what the 
 
 const buttons = (...children) => el("div", { class: "buttons end" }, children);
 
-// Show what a command has printed. Lines that are aligned with spaces stay together.
+// Drop the empty lines, and mark the lists of files: a heading that ends in a colon, and the indented
+// items below it.
+function withLists(output) {
+  const lines = output.filter((line) => line.text).map((line) => ({ ...line }));
+  lines.forEach((line, i) => {
+    const above = lines[i - 1];
+    if (line.warning || !/^ {2}\S/.test(line.text) || !(above?.isItem || above?.text.endsWith(":"))) return;
+    line.isItem = line.isInList = above.isInList = true;
+  });
+  return lines;
+}
+
+// Show what a command has printed. The items of a list, and lines that are aligned with spaces, stay
+// together and unchanged.
 export function outputView(lines, hasFailed) {
   const blocks = [];
-  for (const { text, warning } of lines.filter((line) => line.text)) {
-    const isAligned = !warning && text.trim().includes("  ");
+  for (const { text, warning, isItem } of withLists(lines)) {
+    const isAligned = isItem || (!warning && text.trim().includes("  "));
     if (isAligned && blocks.at(-1)?.isAligned) blocks.at(-1).text += `\n${text}`;
     else blocks.push({ text, warning, isAligned });
   }
@@ -41,14 +55,15 @@ export function outputView(lines, hasFailed) {
   return blocks.map((block) => {
     if (block === error) return failure(block.text);
     if (block.warning) return el("ul", {}, problem({ severity: "warning", text: sentence(block.text) }));
-    return block.isAligned ? el("pre", { class: "output" }, block.text) : el("p", {}, sentence(withoutCommands(block.text.trim())));
+    return block.isAligned ? el("pre", { class: "output", tabindex: 0 }, block.text) : el("p", {}, sentence(withoutCommands(block.text.trim())));
   });
 }
 
-// Show success as one sentence. Warnings, and lines that leave something to do, stay in view.
+// Show success as one sentence. Warnings, lists of files, and lines that leave something to do, stay
+// in view.
 function successView(output, success = "Finished.") {
-  const lines = output.filter((line) => line.text);
-  const matters = ({ text, warning }) => warning || /: peerfs [a-z]/.test(text);
+  const lines = withLists(output);
+  const matters = ({ text, warning, isInList }) => warning || isInList || needsUser(text);
   const rest = lines.filter((line) => !matters(line));
   return el("div", { class: "transcript" },
     rest.length === 1 ? outputView(rest) : el("p", {}, success),
