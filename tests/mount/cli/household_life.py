@@ -22,7 +22,8 @@ from devices import PATIENCE, eventually, helper, write
 from setting_up import ASKS_FOR_WORDS, CODE, page_in, recovery_words
 from terminal import RECOVERY_OFFER
 
-DECISIONS = {'Revoke "laptop"': "y", "Keep spare": "n", "Give up this full copy": "y"}
+DECISIONS = {'Revoke "laptop"': "y", "Keep spare": "n", "Give up this full copy": "y",
+             "ignored path": "y"}
 
 
 @helper
@@ -112,7 +113,8 @@ class Household:
         return {folder["name"]: folder for folder in status["folders"]}
 
     def has_files(self, name):
-        found = self.shell(name, f"grep -r '' {' '.join(self.files)} || true").splitlines()
+        search = f"grep -r --exclude='.*' --exclude='*.aux' '' {' '.join(self.files)} || true"
+        found = self.shell(name, search).splitlines()
         return sorted(found) == sorted(f"{folder}/{file}:private {file}"
                                        for folder, files in self.files.items() for file in files)
 
@@ -147,15 +149,46 @@ class Household:
 
 
 @helper
+def make_differing_copies(home):
+    """Another program has synced them, badly.  Only the laptop has the last thesis."""
+    for name in "desktop", "laptop", "nas":
+        home.save(name, "Documents", "letter")
+        home.save(name, "Documents", f"only-{name}")
+        home.save(name, "Pictures", "beach")
+        home.shell(name, f"echo 'old on {name}' >Documents/thesis")
+    home.save("laptop", "Documents", "thesis")
+    home.save("nas", "Pictures", "wedding")
+    home.shell("desktop", "echo '*.aux' >Documents/.stignore; echo local >Documents/thesis.aux")
+
+
+@helper
+def settle_the_differences(home):
+    """She follows the advice of "status".  Her copies that lost stay until she deletes them."""
+    advice = re.compile(r"peerfs mount Pictures \S+ --adopt")
+    eventually(lambda: advice.search(home.shell("nas", "peerfs status")), what="the NAS's advice")
+    home.follow([transcript.Step(0, "nas", advice.search(home.shell("nas", "peerfs status"))[0])])
+    eventually(lambda: "Documents: 2 conflicts need to be resolved" in home.notes("desktop"))
+    home.follow([transcript.Step(0, "desktop", "peerfs resolve Documents/thesis --keep laptop")])
+    home.check("desktop", "laptop", "nas")
+    for name in "laptop", "nas":
+        home.shell(name, "peerfs mount Pictures --remove-originals")
+        home.shell(name, "test ! -e Documents/thesis.aux")
+    home.shell("laptop", "peerfs mount Documents --remove-originals")
+    home.machines["nas"].start("peerfs mount Documents --remove-originals").finish(3)
+    assert home.shell("nas", "grep -r '' *.before-peerfs; rm -r *.before-peerfs") == (
+        "Documents.before-peerfs/thesis:old on nas\n")
+    home.shell("desktop", "rm Documents.before-peerfs/thesis")
+
+
+@helper
 def set_up(home):
-    home.save("desktop", "Documents", "letter")
-    home.save("desktop", "Pictures", "beach")
+    make_differing_copies(home)
     home.follow(recipe("start", "Create a folder", until="Check that the folders are safe"))
     assert len(home.commands) <= 8 and len(home.questions) <= 10, (home.commands, home.questions)
-    home.check("desktop", "laptop", "nas")
+    settle_the_differences(home)
     assert home.notes("laptop") == home.notes("nas") == []
     note, = home.notes("desktop")
-    assert note.startswith("2 files") and "originals" in note
+    assert note.startswith("6 files") and "originals" in note
     assert home.shell("laptop", "peerfs status").count("from home") == 1
     assert "is a folder" in home.machines["nas"].start("peerfs accept Pictures").finish(10)
     assert "2 of 2 other devices connected" in home.shell("nas", "peerfs status")
