@@ -3,6 +3,7 @@
 
 import contextlib
 import itertools
+import os
 import threading
 
 from devices import PATIENCE, Device, eventually
@@ -47,7 +48,7 @@ def add_helper(make, laptop, nas):
 
 
 @contextlib.contextmanager
-def busy_log(path):
+def busy_log(path, size=16384):
     """Append to an open file every few milliseconds.  Yields the bytes that it has at first."""
     def append():
         for number in itertools.count():
@@ -55,7 +56,7 @@ def busy_log(path):
             if is_over.wait(0.002):
                 return
 
-    first, is_over = bytes(range(256)) * 64, threading.Event()
+    first, is_over = os.urandom(size), threading.Event()
     with open(path, "ab", buffering=0) as log:
         log.write(first)
         writer = threading.Thread(target=append)

@@ -87,28 +87,36 @@ def a_busy_log_is_sent_and_then_disregarded(make, receiver):
     laptop, nas = laptop_and_nas(make)
     if receiver == "helper":
         add_helper(make, laptop, nas)
-    with busy_log(laptop.path("app.log")) as first:
+    write(laptop.path("app.log"), b"")
+    laptop.run(*WAIT_READY)
+    laptop.run("limit", "docs", "--lan-up", "1M")
+    with busy_log(laptop.path("app.log"), size=2 * MIB) as first:
         assert ready(laptop)[0] != "ready"
         laptop.run(*WAIT_READY)
-        await_ready(laptop, "quiet", "app.log is being written")
         laptop.go_offline()
         assert ready(laptop)[0] == "stalled"
-    if receiver == "helper":
-        nas.start()
-    eventually(lambda: read(nas.path("app.log")).startswith(first))
+        if receiver == "helper":
+            nas.start()
+        eventually(lambda: read(nas.path("app.log")).startswith(first))
+        laptop.run("resume")
+        await_ready(laptop, "quiet", "app.log is being written")
 
 
 def looking_sends_nothing(make):
-    """A flush would add a record.  So does a writer that stalls, so one clean attempt is enough."""
+    """A flush would add a change.  So does a writer that stalls, so one clean attempt is enough."""
     laptop, _ = laptop_and_nas(make)
     laptop.go_offline()
 
+    def changes():
+        folder = laptop.status()
+        return folder["records_held"], folder["bundles"]
+
     def has_only_looked():
         with busy_log(laptop.path("app.log")):
-            before = laptop.status()["records_held"]
+            before = changes()
             for command in "status", "metrics", "status":
                 laptop.run(command)
-            return laptop.status()["records_held"] == before
+            return changes() == before
 
     eventually(has_only_looked)
 
