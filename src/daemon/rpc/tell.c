@@ -25,6 +25,7 @@
 #include "replica/parts/time/node_clock.h"
 #include "replica/plans/past_path.h"
 #include "replica/rescue/salvage.h"
+#include "replica/tree/query/doubled.h"
 #include "replica/tree/query/gitdir.h"
 #include <peerfs_version.h>
 #include <stdlib.h>
@@ -724,8 +725,10 @@ struct looking { /* for one entry among the conflicts */
 static bool look(void *arg, struct node *n, const struct conflict *c)
 {
 	struct looking *l = arg;
+	struct shown rival;
 
-	(void)n;
+	l->seen |= doubled_is_conflict(node_view(n), &c->s, &rival) &&
+		   inode_equal(rival.id, l->only->id);
 	l->seen |= inode_equal(c->s.file, l->only->file) || inode_equal(c->s.id, l->only->id);
 	return !l->seen;
 }

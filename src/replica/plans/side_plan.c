@@ -19,6 +19,7 @@
 #include "base/room.h"
 #include "replica/claims.h"
 #include "replica/plans/put_plan.h"
+#include "replica/tree/query/doubled.h"
 #include "replica/tree/yield.h"
 #include <stdlib.h>
 
@@ -134,6 +135,10 @@ static enum err compare(struct side_plan *p, struct node *n, enum listing_use us
 
 static bool is_in_scope(const struct side_plan *p, struct view *v, const struct listed_conflict *c)
 {
+	struct shown rival;
+
+	if (doubled_is_conflict(v, &c->entry, &rival)) /* Both sides had both files. */
+		return false;
 	if (inode_equal(c->entry.id, p->request.dir))
 		return c->kind == CONFLICT_SURVIVORS || c->kind == CONFLICT_EMPTIED;
 	return conflict_set_is_below(v, &c->entry, p->request.dir);

@@ -57,6 +57,7 @@ def pairs_are_resolved_and_only_the_winning_originals_go(make):
     assert "3 conflicts" in expect_problem(a, "conflicts", notifications=False)["text"]
     assert "doubled" not in problems_in(a.json("status"))
     won, = (c for c in a.json("conflicts")["conflicts"] if c["with"]["path"] == "/won.txt")
+    assert a.about("won.txt")["conflict"] and a.about("won (from beta).txt")["conflict"]
     assert won["adopted"] and "base" not in won and "mergeable" not in won
     assert [(side["device"], side["time_ms"]) for side in (won, won["with"])] == [
         ("beta", 30 * YEAR_MS), ("alpha", 40 * YEAR_MS)]
@@ -130,6 +131,20 @@ def only_adopted_files_are_pairs(make):
                                if name != "list (from beta)" and "(conflict" not in name}
     assert sorted(p["path"] for p in a.status()["doubled"]) == [
         "bare.git/description", long, "plan"]
+
+
+@pytest.mark.slow(2)
+def choosing_a_side_of_a_later_split_leaves_the_pair(make):
+    a, b = make("alpha"), make("beta")
+    differing(a, b, ["dir/thesis"])
+    join(a, b)
+    b.go_offline()
+    for device in a, b:
+        write(device.path("dir/later"), device.name.encode())
+    b.run("resume")
+    meet(a, b)
+    a.run("resolve", a.path("dir"), "--whole", "--keep", "mine")
+    assert pairs(a) == {"dir/thesis (from beta)": "dir/thesis"}
 
 
 @pytest.mark.slow(2)

@@ -9,6 +9,7 @@
 #include "replica/tree/query/whereabouts.h"
 #include "replica/tree/history/history.h"
 #include "replica/tree/names.h"
+#include "replica/tree/query/doubled.h"
 
 #define ENDED_NAMES_MAX 16 /* the last ones at each name of the path */
 
@@ -83,7 +84,9 @@ static struct bytes original_of(struct bytes name, uint8_t buffer[NAME_BYTES_MAX
 {
 	size_t len;
 
-	if (name.len > NAME_BYTES_MAX || !names_original(name, buffer, &len))
+	if (name.len > NAME_BYTES_MAX)
+		return name;
+	if (!names_original(name, buffer, &len) && !doubled_original(name, buffer, &len))
 		return name;
 	return (struct bytes){buffer, len};
 }

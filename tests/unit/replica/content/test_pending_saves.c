@@ -80,6 +80,7 @@ static void a_save_concerns_its_present_and_last_paths(void **state)
 		{"/old/f.txt", true},
 		{"/draft", true},
 		{"/new/f (conflict b 2026-01-01 120000).txt", true},
+		{"/new/f (from b).txt", true},
 		{"/f.txt", false},
 		{"/ne", false},
 		{"/new/f", false},
