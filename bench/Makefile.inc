@@ -30,7 +30,7 @@ bench_local_passthrough_LDADD = libbench.a $(FUSE_LIBS)
 EXTRA_DIST += bench/local/local.py bench/local/localrows.py bench/local/places.py
 EXTRA_DIST += bench/local/lookups.py bench/local/old_copy.py
 EXTRA_DIST += bench/local/adopt.py bench/local/growth.py bench/local/watch.py bench/local/web.py
-EXTRA_DIST += bench/local/desktop.py
+EXTRA_DIST += bench/local/desktop.py bench/local/ignored_build.py
 EXTRA_DIST += bench/local/census.py bench/local/web_files.py bench/local/web_photos.py
 
 noinst_PROGRAMS += bench/space/timeshift.so
@@ -71,6 +71,7 @@ noinst_PROGRAMS += bench/space/photos
 bench_space_photos_LDADD = $(SYS_LIBS)
 EXTRA_DIST += bench/space/terabyte.py
 EXTRA_DIST += bench/space/bounded.py bench/space/collect.py bench/space/keeper.py
+EXTRA_DIST += bench/space/walk.py
 
 EXTRA_DIST += bench/bucket/bucket.py bench/bucket/recover.py bench/bucket/traffic.py
 

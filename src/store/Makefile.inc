@@ -6,6 +6,7 @@ libsys_a_SOURCES += \
 	src/store/empty_ranges.c src/store/empty_ranges.h \
 	src/store/fdcache.c src/store/fdcache.h \
 	src/store/files.c src/store/files.h \
+	src/store/fingerprints.c src/store/fingerprints.h \
 	src/store/footprint.c src/store/footprint.h \
 	src/store/holes.c src/store/holes.h \
 	src/store/index.c src/store/index.h \

@@ -121,6 +121,7 @@ struct index {
 	struct shelf_reader shelf;
 	struct runset runs; /* only the index thread changes them (I8) */
 	struct run_reader run_reader;
+	struct fingerprints fingerprints;
 	uint64_t run_bytes; /* of their files */
 	uint64_t memory; /* of the machine */
 	bool reading; /* read is a snapshot, not reset */
@@ -462,7 +463,8 @@ bool index_fits_memory(const struct index *x)
 	return x->run_reader.fits_memory;
 }
 
-enum err index_may_have(struct index *x, struct bytes key)
+/* Look for a hashed row outside the runs.  Returns ERR_AGAIN if they decide. */
+static enum err young_has(struct index *x, struct bytes key)
 {
 	struct bytes row;
 
@@ -472,8 +474,35 @@ enum err index_may_have(struct index *x, struct bytes key)
 	const enum err e = young_get(x, key, &row);
 
 	if (e == ERR_NOENT)
-		return run_may_have(x->runs.runs[runset_part_of(key)], key) ? ERR_OK : ERR_NOENT;
+		return ERR_AGAIN;
 	return !e && !row.len ? ERR_NOENT : e; /* a tombstone */
+}
+
+enum err index_may_have(struct index *x, struct bytes key)
+{
+	const enum err e = young_has(x, key);
+
+	if (e != ERR_AGAIN)
+		return e;
+	return run_may_have(x->runs.runs[runset_part_of(key)], key) ? ERR_OK : ERR_NOENT;
+}
+
+static enum err index_has(void *self, struct bytes key)
+{
+	struct index *x = self;
+	uint8_t copy[RUN_KEY_LEN];
+	struct bytes row;
+
+	if (!runset_takes(key))
+		return index_get(x, key, &row);
+	key.at = memcpy(copy, key.at, RUN_KEY_LEN); /* the caller may have borrowed it from a run */
+	const enum err e = young_has(x, key);
+
+	if (e != ERR_AGAIN)
+		return e;
+	const struct run *run = x->runs.runs[runset_part_of(key)];
+
+	return runs_err(x, run_has(run, &x->run_reader, &x->fingerprints, key));
 }
 
 /* The first row of a map from there on, if it is not behind *best, where that has a key.  Clears
@@ -618,6 +647,7 @@ static uint64_t index_disk_reads(void *self)
 }
 
 static const struct kv_ops index_ops = {.get = index_get,
+					.has = index_has,
 					.put = index_put,
 					.del = index_del,
 					.next = index_next,
@@ -1041,6 +1071,7 @@ static enum err merge(struct index *x, unsigned part, int dir)
 	}
 	lock_node(x);
 	publish(x, &c);
+	fingerprints_forget_run(&x->fingerprints, run_id(old));
 	unlock_node(x);
 	run_close(old);
 	return ERR_OK;
@@ -1610,10 +1641,9 @@ bool index_rest(struct index *x)
 	if (x->frozen || x->is_copying) /* I6; I2: no transaction without one */
 		return false;
 	read_close(x);
-	if (x->blocks_most <= BLOCKS_KEPT)
-		return true;
-	(void)use_mapping(x, reopen, x);
-	return true;
+	if (x->blocks_most > BLOCKS_KEPT)
+		(void)use_mapping(x, reopen, x);
+	return fingerprints_rest(&x->fingerprints);
 }
 
 /* ---- opening ---- */
@@ -1731,6 +1761,7 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 	(void)pthread_cond_init(&x->done, NULL);
 	x->active = map_new();
 	x->memory = machine_memory();
+	x->fingerprints.bytes_max = x->memory / 8;
 	x->preload = preload_new(x->path, x->memory);
 	suspect_init();
 	struct opening opening = {x, dirfd, ERR_OK};
@@ -1760,6 +1791,7 @@ void index_close(struct index *x)
 	}
 	read_close(x);
 	shelf_close(&x->db);
+	fingerprints_release(&x->fingerprints);
 	runset_close(&x->runs);
 	index_place_close(x->place);
 	preload_free(x->preload);

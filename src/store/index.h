@@ -95,7 +95,8 @@ enum err index_error(struct index *x) MUST_USE;
 /* Any thread: the active map is overfull, and the thread has not come to it yet. */
 bool index_is_behind(const struct index *x);
 /* Under the node's lock, when nothing is borrowed: the blocks that it keeps opened go, and the
- * pages that LMDB keeps for its next transaction.  False: a drain is under way, ask again. */
+ * pages that LMDB keeps for its next transaction.  False: a drain or a walk is under way, ask
+ * again. */
 bool index_rest(struct index *x);
 uint64_t index_commits(struct index *x); /* so far */
 /* Under the node's lock: with so many the rows are on disk as they are now, or later ones. */

@@ -23,6 +23,7 @@
 #include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/pagecache.h"
+#include "os/parallel.h"
 #include "os/report.h"
 #include "store/writeback.h"
 #include <fcntl.h>
@@ -39,13 +40,15 @@
 #define NAME_DIGITS 16 /* of each of the three numbers */
 #define STAT_BLOCK 512
 #define ZEROS_BYTES 65536
+#define FILES_PER_THREAD 2 /* of a flush */
 
 struct entry {
 	struct plain_id id;
 	uint64_t bytes; /* allocated */
 	uint64_t discarded_at; /* a journal offset; 0: the file is in use */
+	uint64_t unsynced_bytes; /* written since the last flush began */
 	bool is_dirty;
-	struct entry *next_dirty, *next_discarded;
+	struct entry *next_dirty, *next_flushed, *next_discarded;
 };
 
 struct plaindir {
@@ -203,6 +206,8 @@ void plaindir_discard(struct plaindir *d, struct plain_id id, uint64_t journal_e
 	struct entry *entry = find(d, id);
 
 	if (entry && !entry->discarded_at) {
+		d->unsynced_bytes -= entry->unsynced_bytes; /* No sync will write them. */
+		entry->unsynced_bytes = 0;
 		entry->discarded_at = journal_end;
 		entry->next_discarded = d->discarded;
 		d->discarded = entry;
@@ -479,6 +484,18 @@ enum err plaindir_redo_writes(struct plaindir *d, struct plain_id id, uint64_t o
 	return pagecache_redo(fd, off, off + len, d->broken);
 }
 
+static void count_unsynced(struct plaindir *d, struct plain_id id, size_t len)
+{
+	(void)pthread_mutex_lock(&d->lock);
+	struct entry *entry = find(d, id);
+
+	if (entry && entry->is_dirty) { /* Otherwise a flush has just taken these bytes. */
+		entry->unsynced_bytes += len;
+		d->unsynced_bytes += len;
+	}
+	(void)pthread_mutex_unlock(&d->lock);
+}
+
 enum err plaindir_write(struct plaindir *d, struct plain_id id, uint64_t size, uint64_t off,
 			struct bytes data)
 {
@@ -490,7 +507,7 @@ enum err plaindir_write(struct plaindir *d, struct plain_id id, uint64_t size, u
 	e = changed(d, id, fd, write_bytes(fd, off, data));
 	if (e)
 		return e;
-	d->unsynced_bytes += data.len;
+	count_unsynced(d, id, data.len);
 	writeback_start(fd, off, data.len);
 	return ERR_OK;
 }
@@ -642,16 +659,6 @@ bool plaindir_is_synced(struct plaindir *d, uint64_t journal_at)
 	return is;
 }
 
-/* Return true if the journal, once it is synced up to journal_end, does not refer to the file. */
-static bool is_unused(struct plaindir *d, const struct entry *entry, uint64_t journal_end)
-{
-	(void)pthread_mutex_lock(&d->lock);
-	const bool is = entry->discarded_at && entry->discarded_at <= journal_end;
-
-	(void)pthread_mutex_unlock(&d->lock);
-	return is;
-}
-
 static void start_writeback(struct plaindir *d, struct plain_id id)
 {
 	auto_fd fd = open_file(d, id, O_WRONLY);
@@ -674,38 +681,79 @@ uint64_t plaindir_unsynced_bytes(struct plaindir *d)
 	return d->unsynced_bytes;
 }
 
-enum err plaindir_flush(struct plaindir *d, uint64_t journal_end)
+struct flush {
+	struct plaindir *d;
+	struct entry *waiting; /* linked by next_flushed, and protected by the lock */
+	size_t count;
+	uint64_t bytes;
+	bool has_new_names;
+	enum err error; /* the first; protected by the lock */
+};
+
+/* Empty the dirty list.  Leave out the files that the journal up to journal_end does not use. */
+static struct flush begin_flush(struct plaindir *d, uint64_t journal_end)
 {
-	const uint64_t flushed_bytes = d->unsynced_bytes;
-
 	(void)pthread_mutex_lock(&d->lock);
-	struct entry *list = d->dirty;
-	const bool has_new_names = d->has_new_names;
-	enum err e = ERR_OK;
+	struct flush flush = {.d = d, .has_new_names = d->has_new_names};
 
+	for (struct entry *entry = d->dirty; entry; entry = entry->next_dirty) {
+		flush.bytes += entry->unsynced_bytes;
+		entry->unsynced_bytes = 0;
+		entry->is_dirty = false;
+		if (entry->discarded_at && entry->discarded_at <= journal_end)
+			continue;
+		entry->next_flushed = flush.waiting;
+		flush.waiting = entry;
+		flush.count++;
+	}
 	d->dirty = NULL;
 	d->has_new_names = false;
 	(void)pthread_mutex_unlock(&d->lock);
-	/* With all writes under way, one commit of the file system serves many files. */
-	for (const struct entry *entry = list; entry && list->next_dirty; entry = entry->next_dirty)
-		if (!is_unused(d, entry, journal_end))
-			start_writeback(d, entry->id);
-	while (list) {
-		struct entry *entry = list;
+	return flush;
+}
 
-		(void)pthread_mutex_lock(&d->lock);
-		list = entry->next_dirty;
-		entry->is_dirty = false;
+/* Flush waiting files until none is left.  After a failure, they go back to the dirty list. */
+static void flush_waiting(void *arg)
+{
+	struct flush *flush = arg;
+	struct plaindir *d = flush->d;
+
+	(void)pthread_mutex_lock(&d->lock);
+	while (flush->waiting) {
+		struct entry *entry = flush->waiting;
+		enum err e = flush->error;
+
+		flush->waiting = entry->next_flushed;
 		(void)pthread_mutex_unlock(&d->lock);
-		if (!e && !is_unused(d, entry, journal_end))
+		if (!e)
 			e = flush_file(d, entry->id);
 		(void)pthread_mutex_lock(&d->lock);
-		mark_dirty(d, e ? entry : NULL);
-		d->has_new_names |= e && has_new_names;
-		(void)pthread_mutex_unlock(&d->lock);
+		if (!e)
+			continue;
+		mark_dirty(d, entry);
+		d->has_new_names |= flush->has_new_names;
+		if (!flush->error)
+			flush->error = e;
 	}
-	d->unsynced_bytes -= flushed_bytes;
-	return e || !has_new_names ? e : fdio_sync_dir(d->fd, PLAINDIR_NAME, d->broken);
+	(void)pthread_mutex_unlock(&d->lock);
+}
+
+/*
+ * Every file needs its own fdatasync(2).  When all their writes are under way and the calls wait
+ * side by side, one commit of the file system and one flush of the disk serve many of them.
+ */
+enum err plaindir_flush(struct plaindir *d, uint64_t journal_end)
+{
+	struct flush flush = begin_flush(d, journal_end);
+
+	for (const struct entry *at = flush.waiting; at && flush.count > 1; at = at->next_flushed)
+		start_writeback(d, at->id);
+	parallel_run("flush", flush.count / FILES_PER_THREAD, flush_waiting, &flush);
+	assert(!flush.waiting && flush.bytes <= d->unsynced_bytes);
+	d->unsynced_bytes -= flush.bytes;
+	if (flush.error || !flush.has_new_names)
+		return flush.error;
+	return fdio_sync_dir(d->fd, PLAINDIR_NAME, d->broken);
 }
 
 /* Take the files that can be removed now out of the list of discarded ones (I3). */

@@ -74,7 +74,8 @@ bool plaindir_next_unsynced(struct plaindir *d, struct plain_id id, uint64_t off
 			    uint64_t *ret_start, uint64_t *ret_end);
 /* Return true if the file that such a frame describes is known to have been flushed since. */
 bool plaindir_is_synced(struct plaindir *d, uint64_t journal_at);
-/* Return the bytes that were written since the last finished flush began. */
+/* Return the bytes that were written since the last finished flush began, except to files that
+ * have been discarded. */
 uint64_t plaindir_unsynced_bytes(struct plaindir *d);
 /* Call the first before the journal is synced up to journal_end, and the second after that.  One
  * thread at a time. */

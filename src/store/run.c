@@ -341,6 +341,11 @@ static enum err load_block(const struct run *run, struct run_reader *reader, uin
 			   struct block **ret)
 {
 	static const uint8_t before_all[RUN_KEY_LEN];
+
+	if (!reader->cache)
+		reader->cache = calloc(1, sizeof(*reader->cache));
+	if (!reader->cache)
+		return fail(ERR_NOMEM);
 	struct run_cache *cache = reader->cache;
 	struct cached_block *slot = &cache->blocks[(run->id + number) % CACHED_BLOCKS];
 	const struct bytes high = high_at(run, number);
@@ -374,16 +379,32 @@ enum err run_next(const struct run *run, struct run_reader *reader, struct bytes
 
 	if (number == run->count)
 		return ERR_NOENT;
-	if (!reader->cache)
-		reader->cache = calloc(1, sizeof(*reader->cache));
-	if (!reader->cache)
-		return fail(ERR_NOMEM);
 	const enum err e = load_block(run, reader, number, &block);
 
 	if (e)
 		return e;
 	*ret = block_at(block, block_find(block, key, beyond)); /* I2: there is such a row */
 	return ERR_OK;
+}
+
+enum err run_has(const struct run *run, struct run_reader *reader, struct fingerprints *known,
+		 struct bytes key)
+{
+	struct block *block;
+
+	if (!run_may_have(run, key))
+		return ERR_NOENT;
+	const struct block_id id = {run->id, find_block(run, key, false)};
+	enum err e = fingerprints_find(known, id, key);
+
+	if (e != ERR_AGAIN)
+		return e;
+	e = load_block(run, reader, id.number, &block);
+	if (e)
+		return e;
+	fingerprints_add(known, id, block);
+	return bytes_equal(block_key(block, block_find(block, key, false)), key) ? ERR_OK
+										 : ERR_NOENT;
 }
 
 /* ---- writing ---- */

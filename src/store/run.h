@@ -11,6 +11,7 @@
 
 #include "base/ids.h"
 #include "store/block.h"
+#include "store/fingerprints.h"
 
 #define RUN_KEY_LEN (1 + HASH_LEN) /* the letter of a table, and a hash */
 
@@ -43,6 +44,13 @@ void run_reader_release(struct run_reader *reader); /* frees its memory; it rema
  */
 enum err run_next(const struct run *run, struct run_reader *reader, struct bytes key, bool beyond,
 		  struct block_row *ret) MUST_USE;
+
+/*
+ * Return ERR_OK if the run has the key, and ERR_NOENT if not.  It reads only a block that has no
+ * fingerprints yet, and then adds them.  The key and the failures are as for run_next().
+ */
+enum err run_has(const struct run *run, struct run_reader *reader, struct fingerprints *known,
+		 struct bytes key) MUST_USE;
 
 struct run_writer { /* set fd to an empty file and id to its id, and zero the rest */
 	int fd;

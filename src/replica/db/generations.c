@@ -54,6 +54,14 @@ static enum err set_get(void *self, struct bytes key, struct bytes *ret)
 	return set->below->ops->get(set->below->self, stored_key(set, key, copy), ret);
 }
 
+static enum err set_has(void *self, struct bytes key)
+{
+	const struct table_set *set = self;
+	uint8_t copy[KV_KEY_MAX];
+
+	return kv_has(set->below, stored_key(set, key, copy));
+}
+
 static enum err set_put(void *self, struct bytes key, struct bytes value)
 {
 	const struct table_set *set = self;
@@ -95,6 +103,7 @@ static uint64_t set_disk_reads(void *self)
 }
 
 static const struct kv_ops set_ops = {.get = set_get,
+				      .has = set_has,
 				      .put = set_put,
 				      .del = set_del,
 				      .next = set_next,

@@ -20,6 +20,14 @@ enum err kv_get(struct kv *kv, struct bytes key, struct bytes *ret)
 	return kv->ops->get(kv->self, key, ret);
 }
 
+enum err kv_has(struct kv *kv, struct bytes key)
+{
+	struct bytes value;
+
+	check_key(key);
+	return kv->ops->has ? kv->ops->has(kv->self, key) : kv->ops->get(kv->self, key, &value);
+}
+
 enum err kv_put(struct kv *kv, struct bytes key, struct bytes value)
 {
 	check_key(key);

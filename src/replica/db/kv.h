@@ -31,6 +31,7 @@ struct kv_ops {
 	enum err (*next)(void *self, const struct kv_from *from, struct bytes *key,
 			 struct bytes *value);
 	uint64_t (*disk_reads)(void *self); /* optional */
+	enum err (*has)(void *self, struct bytes key); /* optional */
 };
 struct kv {
 	const struct kv_ops *ops;
@@ -39,6 +40,8 @@ struct kv {
 
 /* ERR_NOENT if there is none; ERR_NOMEM, ERR_IO. */
 enum err kv_get(struct kv *kv, struct bytes key, struct bytes *ret) MUST_USE;
+/* The same without the value.  To spare the disk, it may compare only 64-bit fingerprints. */
+enum err kv_has(struct kv *kv, struct bytes key) MUST_USE;
 enum err kv_put(struct kv *kv, struct bytes key,
 		struct bytes value) MUST_USE; /* ERR_NOMEM, ERR_IO */
 enum err kv_del(struct kv *kv, struct bytes key) MUST_USE; /* absent is fine */

@@ -105,6 +105,14 @@ enum err mapping_piece(struct kv *kv, const struct hash *name, uint64_t *addr, u
 
 enum err mapping_has(struct kv *kv, const struct hash *name)
 {
+	struct step_key k;
+
+	name_key(&k, TABLE_PIECE, name);
+	return kv_has(kv, step_key_view(&k));
+}
+
+enum err mapping_has_row(struct kv *kv, const struct hash *name)
+{
 	uint64_t addr;
 	uint32_t stored;
 	uint8_t kind;
@@ -209,7 +217,7 @@ enum err mapping_known(struct kv *kv, const struct hash *id, struct entry *ret)
 	err = entry_decode(&r, &e);
 	if (err)
 		return fail(ERR_DAMAGED);
-	err = mapping_has(kv, &e.name);
+	err = mapping_has_row(kv, &e.name);
 	if (!err)
 		*ret = e;
 	return err;

@@ -72,6 +72,8 @@ enum err mapping_put_piece(struct kv *kv, const struct hash *name, uint8_t kind,
 enum err mapping_piece(struct kv *kv, const struct hash *name, uint64_t *addr, uint8_t *kind,
 		       uint32_t *stored) MUST_USE;
 enum err mapping_has(struct kv *kv, const struct hash *name) MUST_USE; /* likewise */
+/* Do the same without the shortcut of kv_has().  Call it before the only other copy is given up. */
+enum err mapping_has_row(struct kv *kv, const struct hash *name) MUST_USE;
 /* Change a block's address.  ERR_NOENT: it is not here, or not at the address from. */
 enum err mapping_move_piece(struct kv *kv, const struct hash *name, uint64_t from,
 			    uint64_t to) MUST_USE;

@@ -40,7 +40,8 @@ static enum err want(const struct mirror *m, const struct hash *name, uint64_t n
 
 static enum err has(const struct mirror *m, const struct hash *name)
 {
-	return memcmp(name, &WIRE_STAYS, sizeof(*name)) == 0 ? ERR_OK : mapping_has(m->kv, name);
+	return memcmp(name, &WIRE_STAYS, sizeof(*name)) == 0 ? ERR_OK
+							     : mapping_has_row(m->kv, name);
 }
 
 static bool writes(const struct mirror *m, const struct peer *p)

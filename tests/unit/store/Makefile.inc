@@ -4,8 +4,10 @@ UNIT_TESTS += \
 	tests/unit/store/test_bad_sectors \
 	tests/unit/store/test_empty_ranges \
 	tests/unit/store/test_files \
+	tests/unit/store/test_fingerprints \
 	tests/unit/store/test_index \
 	tests/unit/store/test_index_reopen \
+	tests/unit/store/test_plaindir \
 	tests/unit/store/test_preload \
 	tests/unit/store/test_pool \
 	tests/unit/store/test_reader \
@@ -23,6 +25,9 @@ tests_unit_store_test_empty_ranges_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=shelf_next
 tests_unit_store_test_files_LDADD = $(TEST_SYS_LIBS)
 # The test counts the calls of fdatasync() and makes them fail.
 tests_unit_store_test_files_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fdatasync
+tests_unit_store_test_fingerprints_LDADD = $(TEST_SYS_LIBS)
+tests_unit_store_test_plaindir_LDADD = $(TEST_SYS_LIBS)
+tests_unit_store_test_plaindir_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fdatasync
 tests_unit_store_test_preload_LDADD = $(TEST_SYS_LIBS)
 tests_unit_store_test_index_LDADD = $(TEST_SYS_LIBS)
 tests_unit_store_test_index_reopen_LDADD = $(TEST_SYS_LIBS)

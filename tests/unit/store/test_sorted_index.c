@@ -174,8 +174,11 @@ static enum err compare_get(struct bytes key)
 	struct bytes got, wanted;
 
 	lock(&node_lock);
+	const enum err has = kv_has(index_kv(x), key);
 	const enum err e = kv_get(index_kv(x), key, &got);
 
+	if (!has || has == ERR_NOENT)
+		assert_int_equal(has, kv_get(model, key, &wanted));
 	if (!e || e == ERR_NOENT)
 		assert_int_equal(e, kv_get(model, key, &wanted));
 	assert_true(e || bytes_equal(got, wanted));
@@ -376,6 +379,56 @@ static void test_absent_rows_are_not_read(void **state)
 	assert_in_range(block_reads, 0, 15);
 	OK(compare_all());
 	assert_true(block_reads > 30);
+}
+
+/* Ask for the first keys of put_many() with an empty cache of blocks, and return the reads. */
+static unsigned reads_of_walk(unsigned count, unsigned present)
+{
+	block_reads = 0;
+	for (unsigned n = 0; n < count; n++) {
+		const struct key key = key_of(TABLE_PIECE, n, 16);
+
+		lock(&node_lock);
+		assert_int_equal(kv_has(index_kv(x), BYTES_OF(key.b)),
+				 n < present ? ERR_OK : ERR_NOENT);
+		if (n < present)
+			assert_false(index_rest(x));
+		unlock(&node_lock);
+	}
+	return block_reads;
+}
+
+static void test_a_walk_reads_each_block_once(void **state)
+{
+	(void)state;
+	put_many(3000, 16, 100);
+	OK(index_merge(x));
+	const unsigned blocks = reads_of_walk(3000, 3000);
+
+	assert_in_range(blocks, 30, 60);
+	/* About 60 of the absent keys pass the Bloom filters. */
+	assert_int_equal(reads_of_walk(23000, 3000), 0);
+	lock(&node_lock);
+	(void)index_rest(x);
+	assert_true(index_rest(x));
+	unlock(&node_lock);
+	assert_int_equal(reads_of_walk(3000, 3000), blocks);
+}
+
+static void test_a_walk_sees_a_deletion_before_and_after_a_merge(void **state)
+{
+	const struct key last = key_of(TABLE_PIECE, 2999, 16);
+
+	(void)state;
+	put_many(3000, 16, 100);
+	OK(index_merge(x));
+	(void)reads_of_walk(3000, 3000);
+	del(BYTES_OF(last.b));
+	(void)reads_of_walk(3000, 2999);
+	OK(index_flush(x));
+	(void)reads_of_walk(3000, 2999);
+	OK(index_merge(x));
+	(void)reads_of_walk(3000, 2999);
 }
 
 /* Rewriting the same rows raises the estimate of the young rows past its limit. */
@@ -680,6 +733,8 @@ int main(void)
 		TEST(test_rows_change_during_a_merge),
 		TEST(test_commits_go_on_while_a_merge_seeks),
 		TEST(test_absent_rows_are_not_read),
+		TEST(test_a_walk_reads_each_block_once),
+		TEST(test_a_walk_sees_a_deletion_before_and_after_a_merge),
 		TEST(test_a_small_index_has_no_runs),
 		TEST(test_an_older_index_is_converted),
 		TEST(test_a_merge_waits_for_space),

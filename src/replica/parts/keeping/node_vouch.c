@@ -201,7 +201,7 @@ static bool may_vouch_for(struct node *n, const struct vouch_block *block)
 {
 	if (!block->is_intact) /* I1 */
 		return false;
-	if (mapping_has(n->kv, &block->name) != ERR_OK)
+	if (mapping_has_row(n->kv, &block->name) != ERR_OK)
 		return false;
 	return !receipts_is_giving_up(&n->receipts, &block->name); /* I2 */
 }
