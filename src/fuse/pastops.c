@@ -274,8 +274,8 @@ static bool may_wait(void *arg, const struct pending_save *save)
 	       !fuse_req_interrupted(w->req);
 }
 
-/* Look a name up.  If it is a file that was saved by that time, wait until the save is a version.
- */
+/* Look a name up.  If it is a file that was saved by that time, wait until the save is
+ * a version. */
 static enum err lookup_saved(fuse_req_t req, const struct pastnode *dir, struct bytes name,
 			     struct pastnode *ret)
 {

@@ -70,8 +70,8 @@ struct ctl_ops {
 	 * may be NULL. */
 	bool (*stream)(void *arg, const char *method, const json_t *parameters, struct ctl *c);
 };
-/* From answer(): report progress if the client wants that.  It is dropped unless the client reads.
- */
+/* From answer(): report progress if the client wants that.  It is dropped unless the
+ * client reads. */
 void ctl_send_progress(struct ctl *client, json_t *take_parameters);
 /* Return true if a client can no longer receive an answer. */
 bool ctl_has_hung_up(const struct ctl *client);

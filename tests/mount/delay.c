@@ -9,9 +9,10 @@
  * DELAY_WRITE_MBS   each pwrite() and pwritev() takes as long as at this many MB/s
  * DELAY_CLOSE_MS    the daemon learns this late of each last close of a written file
  * DELAY_WORKERS_MS  threads that serve no file system requests pause this long after each unlock
- * DELAY_SEED        chooses places at which threads pause.  A place is a thread's name together
- * with the code that unlocks, or that starts a thread.  The same seed and program give the same
- * places, so a failure usually comes again. DELAY_WHILE       pause only while this file exists
+ * DELAY_SEED        chooses places at which threads pause.  A place is a thread's name
+ *                   together with the code that unlocks, or that starts a thread.  The same seed
+ *                   and program give the same places, so a failure usually comes again.
+ * DELAY_WHILE       pause only while this file exists
  */
 #define FUSE_USE_VERSION 314
 #include <dlfcn.h>

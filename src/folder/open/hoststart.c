@@ -323,8 +323,8 @@ static enum err index_remove(const char *dir)
 		if (list.name[0] != '.' && unlinkat(list.fd, list.name, 0) < 0)
 			report(REPORT_WARN, "cannot remove %s/%s: %s", dir, list.name,
 			       strerror(errno));
-	/* It must not come back after the journal was cut.  But a store opens on a full disk too.
-	 */
+	/* It must not come back after the journal was cut.  But a store opens on a full
+	 * disk too. */
 	if (dirsync_fd(list.fd) < 0 && fdio_errno(errno) != ERR_NOSPC)
 		return report_sys("flush", dir);
 	return ERR_OK;

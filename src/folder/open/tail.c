@@ -11,8 +11,8 @@
  *
  * T1  The tail starts at the position of the store's own index, which is committed after a flush.
  *     This also holds when the journal is replayed into another index.
- * T2  Plain files record their own flushes (store/plaindir.c), so they are checked without an
- * index. T3  Without an index, a write is in the tail if it was made just before the journal's last
+ * T2  Plain files record their own flushes (store/plaindir.c), so their check needs no index.
+ * T3  Without an index, a write is in the tail if it was made just before the journal's last
  *     change.  The data log is trimmed, so its absence there means a loss only if a draft still
  *     needs it.  That is known after the replay, which must then be repeated.
  */

@@ -409,8 +409,8 @@ static bool is_in_ignored_tree(struct trees *t, struct bytes path)
 	return is_ignored;
 }
 
-/* Match with a conflict copy in the place of its file.  *ret changes only if that ignores the path.
- */
+/* Match with a conflict copy in the place of its file.  *ret changes only if that ignores
+ * the path. */
 static void match_copy(struct rules *r, struct bytes path, bool is_dir, enum subject subject,
 		       const struct nested_copy *copy, struct ruling *ret)
 {

@@ -15,10 +15,11 @@ enum failed_read {
 	FAILED_READ_EARLIER, /* some of its bytes have been read since a failure */
 };
 
-enum failed_read_saver { /* the program that saves over a version */
-			 FAILED_READ_SAVER_UNKNOWN, /* such as one in another PID namespace */
-			 FAILED_READ_SAVER_HAS_OPENED, /* that name, for reading */
-			 FAILED_READ_SAVER_HAS_NOT_OPENED,
+/* The program that saves over a version. */
+enum failed_read_saver {
+	FAILED_READ_SAVER_UNKNOWN, /* such as one in another PID namespace */
+	FAILED_READ_SAVER_HAS_OPENED, /* that name, for reading */
+	FAILED_READ_SAVER_HAS_NOT_OPENED,
 };
 
 struct failed_reads { /* a zeroed struct is empty */

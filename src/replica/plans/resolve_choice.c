@@ -7,7 +7,7 @@
  *     side that edited it.
  * I3  A side means its latest version.  If --keep matches versions of several devices, several tips
  *     of a git ref, or an adopted file and another, none is chosen.  Only a whole git repository
- * has a rule for the first, because its files must all come from one side.
+ *     has a rule for the first, because its files must all come from one side.
  */
 #include "replica/plans/resolve_choice.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-/* test_fingerprints.c - fingerprints belong to one block of one run, and their memory has a limit
- */
+/* test_fingerprints.c - fingerprints belong to one block of one run, and their memory has
+ * a limit */
 #include "base/cleanup.h"
 #include "store/fingerprints.h"
 #include <setjmp.h>

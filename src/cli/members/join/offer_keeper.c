@@ -8,10 +8,12 @@
  * I1  Only an offer that the daemon calls "own" is taken.
  * I2  A folder gets a name that is free, and is mounted only on a directory that is new or empty.
  *     Nothing is adopted or replaced, and the sender's text cannot lead out of the chosen
- * directory. I3  A folder that was joined is also kept, even after a crash: its ID and the name of
- * its directory are in a marker file from before the join until then. I4  A folder whose directory
- * has files is kept but not mounted, and "status" says how to merge the two.  The directory is not
- * saved as its mount point, or the next mount would move them aside.
+ *     directory.
+ * I3  A folder that was joined is also kept, even after a crash: its ID and the name of its
+ *     directory are in a marker file from before the join until then.
+ * I4  A folder whose directory has files is kept but not mounted, and "status" says how to merge
+ *     the two.  The directory is not saved as its mount point, or the next mount would move the
+ *     files aside.
  */
 #include "cli/members/join/offer_keeper.h"
 #include "base/cleanup.h"

@@ -460,8 +460,8 @@ static enum exits ask_about_ignored(struct departure *d)
 		return EXIT_DONE;
 	struct departure agreed = *d;
 
-	/* The mark is older than the list, so the answer covers no file that the user has missed.
-	 */
+	/* The mark is older than the list, so the answer covers no file that the user
+	 * has missed. */
 	agreed.edit_mark = field_number(preview, "edit_mark");
 	agreed.deletes_ignored = true;
 	x = check_as_keeper(&agreed, NULL); /* Do not ask in vain. */

@@ -841,8 +841,8 @@ static enum place_state assume_absent(const struct place_facts *facts, const cha
 	return PLACE_ABSENT;
 }
 
-/* Find the place that a folder from the user's own computer would get if nothing were in its way.
- */
+/* Find the place that a folder from the user's own computer would get if nothing were in
+ * its way. */
 static bool find_usual_dir(const struct plan *p, const struct plan_folder *f, char ret[PATHS_MAX])
 {
 	auto_free char *parent = realpath(p->given->dir ? p->given->dir : usual_parent(p), NULL);

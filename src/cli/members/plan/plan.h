@@ -61,8 +61,7 @@ struct plan_folder {
 	char wanted_dir[PATHS_MAX]; /* typed or proposed; "": no mount */
 	bool is_dir_proposed;
 	enum plan_obstacle obstacle; /* of wanted_dir */
-	char merged[CONF_FOLDER_NAME_MAX +
-		    1]; /* the folder that gives way (lone_folder.h), or "" */
+	char merged[CONF_FOLDER_NAME_MAX + 1]; /* the folder of lone_folder.h, or "" */
 	const char *place; /* the name of its directory on the inviting device, or "" */
 	struct adopt_start adoption; /* of the files in wanted_dir */
 	enum plan_consent adopts;

@@ -11,8 +11,8 @@
 #include "replica/plans/conflict_set.h"
 #include <jansson.h>
 
-/* Read the rules of each directory whose rule file has a conflict in the set, into an empty *ret.
- */
+/* Read the rules of each directory whose rule file has a conflict in the set, into an
+ * empty *ret. */
 void ended_rules_begin(struct host *h, const struct conflict_set *set, struct wr *ret);
 
 /* Read them again, and append an object to list for each file that has lost lines.  Its path starts

@@ -6,8 +6,8 @@
 #include "folder/host.h"
 #include "replica/plans/staged_plan.h"
 
-/* The wait until the writes to an open file become a version.  save_wait.h waits for closed files.
- */
+/* The wait until the writes to an open file become a version.  save_wait.h waits for
+ * closed files. */
 #define PLAN_RUNNER_OPEN_WAIT ((struct eventcount_limits){.timeout_ms = 15000, .rest_ms = 20})
 
 /* Run a list of actions.  Its error is ERR_BUSY if a file is still being written after that wait,

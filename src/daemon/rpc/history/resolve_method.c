@@ -364,8 +364,8 @@ static enum err load_set(struct job *job)
 	return e;
 }
 
-/* Return true if path k is still to be done, and is in the present folder, which is that of first.
- */
+/* Return true if path k is still to be done, and is in the present folder, which is that
+ * of first. */
 static bool is_in_folder(const struct job *job, uint32_t first, uint32_t k)
 {
 	const char *path = job->request.paths[k];

@@ -521,8 +521,8 @@ static enum exits commit_writes(struct asked *a)
 	return e ? explain(a->path, e, &a->say) : EXIT_DONE;
 }
 
-/* Find a pending save of a file that was moved out of a directory, which the wait does not cover.
- */
+/* Find a pending save of a file that was moved out of a directory, which the wait does
+ * not cover. */
 static bool find_moved_save(struct folder *f, const struct purge_result *result,
 			    struct unstored *ret)
 {

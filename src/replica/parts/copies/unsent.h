@@ -10,11 +10,12 @@
 
 #include "replica/parts/copies/tally.h"
 
-enum unsent_stage { /* of a flush: what it waits for */
-		    UNSENT_IDLE,
-		    UNSENT_DRAFTS, /* the earlier writes become versions */
-		    UNSENT_RECORDS, /* their records enter bundles */
-		    UNSENT_BUNDLES, /* those bundles and their contents leave */
+/* What a flush waits for. */
+enum unsent_stage {
+	UNSENT_IDLE,
+	UNSENT_DRAFTS, /* the earlier writes become versions */
+	UNSENT_RECORDS, /* their records enter bundles */
+	UNSENT_BUNDLES, /* those bundles and their contents leave */
 };
 
 struct unsent { /* zeroed at first; only unsent.c writes it */

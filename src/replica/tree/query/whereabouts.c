@@ -15,8 +15,8 @@
 
 struct search {
 	const struct whereabouts *w;
-	/* Inodes that may be at a beginning of the path.  At the whole path, they may be below it.
-	 */
+	/* Inodes that may be at a beginning of the path.  At the whole path, they may be
+	 * below it. */
 	struct whereabouts_list candidates;
 };
 
