@@ -52,7 +52,7 @@ static inline enum err failing_next(void *self, const struct kv_from *from, stru
 	return failing_due(k) ? ERR_IO : k->under->ops->next(k->under->self, from, key, value);
 }
 
-static const struct kv_ops failing_ops = {failing_get, failing_put, failing_del, failing_next,
-					  NULL};
+static const struct kv_ops failing_ops = {
+	.get = failing_get, .put = failing_put, .del = failing_del, .next = failing_next};
 
 #endif

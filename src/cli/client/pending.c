@@ -16,7 +16,7 @@ static void show(json_t *take_message)
 {
 	const json_t *figures = json_object_get(take_message, "parameters");
 	const struct progress bar = progress_start("");
-	char name[NAME_SHOWN], line[NAME_SHOWN + 100];
+	char name[NAME_SHOWN], line[NAME_SHOWN + 128];
 
 	(void)escape_text(bytes_text(field_text(figures, "saving")), name, sizeof(name));
 	(void)snprintf(line, sizeof(line), "Storing %s (%s) first, %" PRIu64 " s", name,

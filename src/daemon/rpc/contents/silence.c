@@ -7,6 +7,7 @@
  * for the keeper, only the silence of that member can be seen.
  */
 #include "daemon/rpc/contents/silence.h"
+#include "base/cleanup.h"
 #include "os/clock.h"
 #include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_stores.h"
@@ -114,10 +115,11 @@ bool silence_await_answer(struct loop *loop, const struct node_member *members, 
 			  uint64_t timeout_ms)
 {
 	const uint64_t deadline_usec = clock_usec() + timeout_ms * 1000;
-	uint64_t received[MEMBERS_MAX];
+	auto_free uint64_t *received = calloc(count, sizeof(*received));
 	struct loop_session session;
 
-	assert(count <= MEMBERS_MAX);
+	if (!received)
+		return false;
 	for (uint32_t i = 0; i < count; i++) {
 		received[i] = UINT64_MAX;
 		if (!members[i].connected || !loop_session(loop, members[i].peer, &session))

@@ -173,7 +173,8 @@ static enum err onward_next(void *self, const struct kv_from *from, struct bytes
  * or a file of many small writes would hold up all others when it is closed. */
 static void test_cut_goes_onward(void **state)
 {
-	const struct kv_ops ops = {failing_get, failing_put, failing_del, onward_next, NULL};
+	const struct kv_ops ops = {
+		.get = failing_get, .put = failing_put, .del = failing_del, .next = onward_next};
 	struct kv *kv = kv_new_map();
 	struct onward o = {.under = {.kv = {&failing_ops, &o}, .under = kv}};
 	struct extents *x = extents_new(&o.under.kv);
