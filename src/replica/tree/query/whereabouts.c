@@ -109,7 +109,7 @@ static void visit_place(struct search *s, size_t len, struct place at)
 }
 
 /* Visit the places of a candidate.  Returns false if none is known. */
-static bool visit(struct search *s, struct whereabouts_entry c)
+static NOINLINE bool visit(struct search *s, struct whereabouts_entry c)
 {
 	struct walk links = cells_links(c.inode);
 	auto_link link = {0};

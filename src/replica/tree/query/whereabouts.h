@@ -5,7 +5,7 @@
 
 #include "replica/tree/view/view.h"
 
-#define WHEREABOUTS_MAX 192 /* a list is on the stack */
+#define WHEREABOUTS_MAX 256
 
 struct whereabouts_list {
 	struct whereabouts_entry {
