@@ -4,6 +4,7 @@
 #include "replica/content/reads.h"
 #include "replica/parts/copies/verdict.h"
 #include "replica/parts/core/core.h"
+#include "replica/parts/keeping/node_keep.h"
 
 #define LOOKS_MAX 65536 /* blocks of one file; a part that is here beyond them is not noticed */
 
@@ -13,6 +14,8 @@ enum probe_need node_probe_decide(const struct probe_facts *facts)
 		return PROBE_SPARES_PARTIAL;
 	if (!facts->lacks_block)
 		return PROBE_SPARES_COMPLETE;
+	if (facts->is_damaged && facts->bytes_here > NODE_PROBE_REMNANT_BYTES)
+		return PROBE_SPARES_REMNANT;
 	if (facts->is_written) /* What was appended here can be read back. */
 		return PROBE_SPARES_WRITTEN;
 	if (facts->has_source && !facts->has_failed) /* A probe would only cost time. */
@@ -45,6 +48,7 @@ static bool scan_block(struct node *n, struct scan *s, struct probe_facts *facts
 		facts->bytes_here += block.len;
 	} else if ((e || is_chunk) && !facts->lacks_block) {
 		facts->lacks_block = true;
+		facts->is_damaged = is_chunk && node_keep_is_damaged(n, &block.name);
 		s->first_missing = s->off;
 	}
 	s->off = start + block.len;

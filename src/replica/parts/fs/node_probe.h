@@ -22,11 +22,15 @@
  * and the chunks at their ends, leave at most this much of a file here.  More is a part in use. */
 #define NODE_PROBE_SNIFFED_BYTES (8 * PATTERN_NEAR)
 
+/* A damaged file opens if more than this is left, so that its user can rescue the rest. */
+#define NODE_PROBE_REMNANT_BYTES (1u << 20)
+
 struct node;
 
 struct probe_facts {
 	bool is_written; /* it is open for writing, or has writes that are no version yet */
 	bool lacks_block; /* a missing block was found */
+	bool is_damaged; /* that block was here, and has been lost to damage */
 	uint64_t bytes_here; /* at least; holes do not count */
 	bool has_source; /* a keeper that has promised it, or its author, is reachable and answers
 			  */
@@ -38,6 +42,7 @@ enum probe_need {
 	PROBE_SPARES_COMPLETE,
 	PROBE_SPARES_WRITTEN,
 	PROBE_SPARES_PARTIAL,
+	PROBE_SPARES_REMNANT,
 	PROBE_SPARES_SUPPLIED,
 };
 

@@ -647,7 +647,7 @@ static void test_one_round_trip(void **state)
 
 static void test_which_opens_need_a_probe(void **state)
 {
-	const uint64_t most = NODE_PROBE_SNIFFED_BYTES;
+	const uint64_t most = NODE_PROBE_SNIFFED_BYTES, remnant = NODE_PROBE_REMNANT_BYTES;
 	const struct {
 		struct probe_facts facts;
 		enum probe_need need;
@@ -661,6 +661,9 @@ static void test_which_opens_need_a_probe(void **state)
 		 PROBE_SPARES_PARTIAL},
 		{{.lacks_block = true, .is_written = true, .has_failed = true},
 		 PROBE_SPARES_WRITTEN},
+		{{.lacks_block = true, .is_damaged = true, .bytes_here = remnant}, PROBE_NEEDED},
+		{{.lacks_block = true, .is_damaged = true, .bytes_here = remnant + 1},
+		 PROBE_SPARES_REMNANT},
 		{{.has_failed = true}, PROBE_SPARES_COMPLETE},
 	};
 
