@@ -29,8 +29,7 @@ static _Thread_local struct lookups {
 	unsigned in_turn, most_in_turn, total;
 } lookups;
 
-__typeof__(kv_get) __real_kv_get, __wrap_kv_get;
-enum err __wrap_kv_get(struct kv *kv, struct bytes key, struct bytes *ret)
+static void count_lookup(struct bytes key)
 {
 	if (lookups.is_on && (!lookups.counts_only_chunks || key.at[0] == TABLE_PIECE)) {
 		lookups.in_turn = lookups.turn == host->went ? lookups.in_turn + 1 : 1;
@@ -38,7 +37,20 @@ enum err __wrap_kv_get(struct kv *kv, struct bytes key, struct bytes *ret)
 		lookups.most_in_turn = MAX(lookups.most_in_turn, lookups.in_turn);
 		lookups.total++;
 	}
+}
+
+__typeof__(kv_get) __real_kv_get, __wrap_kv_get;
+enum err __wrap_kv_get(struct kv *kv, struct bytes key, struct bytes *ret)
+{
+	count_lookup(key);
 	return __real_kv_get(kv, key, ret);
+}
+
+__typeof__(kv_has) __real_kv_has, __wrap_kv_has;
+enum err __wrap_kv_has(struct kv *kv, struct bytes key)
+{
+	count_lookup(key);
+	return __real_kv_has(kv, key);
 }
 
 static bool is_saved(void *inode)

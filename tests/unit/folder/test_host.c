@@ -29,9 +29,7 @@ static void apply(struct record *r, uint64_t inc, uint64_t op)
 	r->dot = (struct dot){inc, op};
 	r->t = (UINT64_C(1000) << 16) + op;
 	r->in = (struct where){inc, op};
-	host_lock(host);
 	assert_int_equal(view_apply(node_view(host_node(host)), r), ERR_OK);
-	host_unlock(host);
 }
 
 /* Two devices make files of the same names. */
