@@ -256,6 +256,12 @@ int adopt_file_checksum(struct adopt_io *io, int dir, const char *name, const st
 	return 0;
 }
 
+/* Return true for the same time, also if a backup with tar has dropped its nanoseconds. */
+static bool is_same_or_restored(struct timespec now, struct timespec logged)
+{
+	return now.tv_sec == logged.tv_sec && (now.tv_nsec == logged.tv_nsec || now.tv_nsec == 0);
+}
+
 bool adopt_file_is_unchanged(struct adopt_io *io, int dir, const char *name, const struct stat *st,
 			     const struct adopt_item *item)
 {
@@ -263,7 +269,7 @@ bool adopt_file_is_unchanged(struct adopt_io *io, int dir, const char *name, con
 		return false;
 	if (!S_ISREG(st->st_mode) && !S_ISLNK(st->st_mode))
 		return true;
-	if ((uint64_t)st->st_size != item->size || !adopt_file_same_time(st->st_mtim, item->mtime))
+	if ((uint64_t)st->st_size != item->size || !is_same_or_restored(st->st_mtim, item->mtime))
 		return false;
 	if (S_ISLNK(st->st_mode))
 		return true;

@@ -3,9 +3,11 @@
 
 import os
 import shutil
+import subprocess
 
 import pytest
 
+from adopting import aside, contents, put
 from daemons import sync
 from devices import eventually, helper, pair, read, write
 
@@ -78,3 +80,23 @@ def a_restored_computer_can_leave(make):
     shares(laptop, desk, "after the restore")
     laptop.run("leave", "docs")
     eventually(lambda: not is_member(desk), what="the departure")
+
+
+@pytest.mark.data_loss
+def originals_from_tar_are_not_adopted_again(make):
+    """The usual format of tar has whole seconds."""
+    laptop = make("laptop")
+    put(laptop.dir, {"edited": b"first", "removed": b"old", "late": b"first"})
+    laptop.run("create", "docs", laptop.dir, "--adopt", "--keep")
+    write(laptop.path("edited"), b"second")
+    os.unlink(laptop.path("removed"))
+    late = aside(laptop) + "/late"
+    before = os.stat(late)
+    write(late, b"later")  # Only its contents tell.
+    os.utime(late, ns=(before.st_atime_ns, before.st_mtime_ns))
+    archive = subprocess.check_output(["tar", "--format=gnu", "-cC", aside(laptop), "."])
+    subprocess.run(["tar", "-xC", aside(laptop)], input=archive, check=True)
+    laptop.run("mount", "docs", "--adopt")
+    found = contents(laptop.dir)
+    assert found.pop("edited") == b"second"
+    assert b"later" in found.values() and all(name.startswith("late") for name in found)
