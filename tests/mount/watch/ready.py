@@ -68,6 +68,27 @@ def a_missing_pinned_file_is_named(make):
     assert expect_problem(laptop, "pinned_missing")["text"].endswith(": trip/map")
 
 
+def a_low_disk_matters_only_if_a_pinned_file_is_missing(make):
+    laptop, nas = laptop_and_nas(make)
+    os.mkdir(nas.path("trip"))
+    write(nas.path("trip/map"), os.urandom(MIB))
+    eventually(lambda: os.path.exists(laptop.path("trip/map")))
+    laptop.run("pin", laptop.path("trip"))
+    nas.run("wait")
+    laptop.run(*WAIT_READY)
+    laptop.run("config", "set", "folder.docs.keep_free", "1000T")
+    write(nas.path("unpinned"), os.urandom(MIB))
+    nas.run("wait")
+    laptop.run(*WAIT_READY)
+    laptop.run("wait", "--pulled")
+    write(nas.path("trip/ticket"), os.urandom(MIB))
+    await_ready(laptop, "stalled", "too little free space")
+    assert laptop.about("trip/ticket")["local"] == 0
+    laptop.run("config", "set", "folder.docs.keep_free", "1M")
+    eventually(lambda: laptop.about("trip/ticket")["local"] == MIB)
+    laptop.run(*WAIT_READY)
+
+
 @pytest.mark.parametrize("condition", ["--pulled", "--ready"])
 def a_wait_needs_a_fresh_answer(make, condition):
     laptop, nas = laptop_and_nas(make)

@@ -186,6 +186,14 @@ static enum fetch_verdict admit_on_helper(struct node *n, enum fetch_use use, ui
 	return verdict;
 }
 
+bool node_cache_can_pin(void *node, bool is_small_file)
+{
+	const struct node *n = node;
+
+	(void)is_small_file;
+	return !cache_is_at_keep_free(&n->cache->limits);
+}
+
 bool node_cache_can_keep(void *node, bool is_small_file)
 {
 	const struct node *n = node;

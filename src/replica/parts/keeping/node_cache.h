@@ -45,6 +45,7 @@ bool node_cache_daemon_fetches(void *node, struct inode_id id);
 
 /* Return true if this keeper has space for more blocks of such a file.  For struct duty_config. */
 bool node_cache_can_keep(void *node, bool is_small_file);
+bool node_cache_can_pin(void *node, bool is_small_file); /* the same for a pinned file */
 
 /* Return true if the running round must leave a file alone, although it could be evicted. */
 bool node_cache_spares(struct node *n, struct inode_id file);

@@ -7,11 +7,21 @@
 #include "replica/parts/keeping/node_downloads.h"
 #include "replica/parts/keeping/node_keep.h"
 
+/* Return true if a duty has found a missing block.  One that only looks may find none. */
+static bool wants_blocks(const struct duty *duty)
+{
+	const struct duty_state state = duty_state(duty);
+
+	return state.awaited || state.failed || duty_waits_for_space(duty);
+}
+
 struct node_missing node_missing_get(struct node *n)
 {
 	const struct duty_state pinned = duty_state(n->keep->duties[DUTY_PINS]);
 	const struct duty_state kept = duty_state(n->keep->duties[DUTY_KEEPS]);
 	const bool is_busy = pinned.busy || kept.busy;
+	const bool is_wanting = wants_blocks(n->keep->duties[DUTY_PINS]) ||
+				wants_blocks(n->keep->duties[DUTY_KEEPS]);
 
 	/* A file can be both pinned and kept, so the counts are not added. */
 	return (struct node_missing){.requested = MAX(pinned.files, kept.files),
@@ -19,8 +29,7 @@ struct node_missing node_missing_get(struct node *n)
 				     .postponed = node_downloads_count_postponed(n),
 				     .is_searching = is_busy || n->keep->recreated.len ||
 						     node_trust_waits(n, &node_keep_part),
-				     .lacks_space = n->cache->no_room &&
-						    (is_busy || pinned.failed || kept.failed)};
+				     .lacks_space = n->cache->no_room && is_wanting};
 }
 
 bool node_missing_is_none(const struct node_missing *m)
