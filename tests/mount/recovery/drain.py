@@ -56,22 +56,23 @@ def the_new_file_follows_the_removal(make):
     assert "may not have reached" not in laptop.log_text()
 
 
-@pytest.mark.parametrize("command", ["stop", "restart"])
+@pytest.mark.slow(6)
+@pytest.mark.parametrize("command", ["stop", "restart", "signal"])
 def the_daemon_waits_for_a_slow_keeper(make, command):
     laptop, keeper = laptop_and_keeper(make)
-    pid = keeper.pid()
-    freeze(pid)
-    try:
-        with restored(laptop) as contents:
-            pass
-        eventually(lambda: not laptop.status()["files_unsealed"], what="the version")
-        ending = subprocess.Popen([laptop.program, "daemon", command], env=laptop.environ)
-        with pytest.raises(subprocess.TimeoutExpired):
-            ending.wait(1)
-    finally:
-        os.kill(pid, signal.SIGCONT)
-    assert ending.wait() == 0
+    laptop.run("config", "set", "folder.docs.lan_up", "500K")
+    large = os.urandom(1_500_000)
+    write(laptop.path("large"), large)
+    with restored(laptop) as contents:
+        pass
+    if command == "signal":
+        pid = laptop.pid()
+        os.kill(pid, signal.SIGTERM)
+        eventually(lambda: laptop.ended(pid), what="the daemon's end")
+    else:
+        laptop.run("daemon", command)
     laptop.stop()
+    assert read(keeper.path("large")) == large
     assert read(keeper.path("scan")) == contents
 
 

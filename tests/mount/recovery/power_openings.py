@@ -195,6 +195,7 @@ def an_old_loss_is_damage_even_without_an_index(make):
     assert read(c.path("later")) == b"flushed"
 
 
+@pytest.mark.slow(35)
 def a_lost_data_log_is_damage_even_without_an_index(make):
     c = make("laptop", Computer)
     with_flushed_draft(c)
@@ -202,6 +203,7 @@ def a_lost_data_log_is_damage_even_without_an_index(make):
     c.run("export", c.store, c.top + "/exported", code=3)
     assert os.path.isdir(c.top + "/exported/directory")
     c.run("fsck", "docs", "--repair", code=None)
+    assert "cut off" not in c.error
     c.start()
     assert os.path.isdir(c.path("directory"))
 
