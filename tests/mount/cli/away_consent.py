@@ -97,8 +97,8 @@ def the_same_line_opens_the_router(make):
         for key in "device.dht", "device.port_mapping":
             assert device.run("config", "get", key).strip() == value
     laptop.join(nas.invite())
-    eventually(lambda: "from home" in laptop.run("status"))
-    assert laptop.run("status").count("from home") == 1
+    eventually(lambda: "home network only" in laptop.run("status"))
+    assert laptop.run("status").count("home network") == 1 and "from home" not in laptop.run("status")
 
 
 def a_note_offers_it_until_the_user_chooses(make):

@@ -189,7 +189,7 @@ def set_up(home):
     assert home.notes("laptop") == home.notes("nas") == []
     note, = home.notes("desktop")
     assert note.startswith("6 files") and "originals" in note
-    assert home.shell("laptop", "peerfs status").count("from home") == 1
+    assert home.shell("laptop", "peerfs status").count("home network only") == 1
     assert "is a folder" in home.machines["nas"].start("peerfs accept Pictures").finish(10)
     assert "2 of 2 other devices connected" in home.shell("nas", "peerfs status")
     home.follow(recipe("start", "Check that the folders are safe"))

@@ -282,11 +282,13 @@ def a_later_folder_is_offered_to_her_server(make):
             desk.run("keep", name, "all", "--helper", server.name)
     desk.run("create", "script", desk.path("script"))
     creating = Terminal(desk, "create", "pics", desk.path("pics"))
-    assert re.findall("Offered to (.*)", creating.plan()) == ["vps, as helper"]
+    assert sorted(re.findall("Offered to (.*)", creating.plan())) == [
+        "relay, as helper", "vps, as helper"]
     text = creating.accept_defaults().finish()
     eventually(lambda: [offer["folder"] for offer in vps.status()["offers"]] == ["pics"])
-    vps.run(*re.search("run there: peerfs (.*)", text)[1].split())
-    desk.run(*re.search("run here: peerfs (.*)", text)[1].split())
+    there, here = re.search("on vps, run there: peerfs (.*)\n.*run here: peerfs (.*)", text).groups()
+    vps.run(*there.split())
+    desk.run(*here.split())
     eventually(lambda: vps.status("pics")["keeps"])
     assert vps.status("pics")["role"] == "helper" and not desk.json("own")["computers"]
 
