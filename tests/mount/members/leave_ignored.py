@@ -111,6 +111,24 @@ def the_answer_waives_no_other_check(make):
 
 
 @pytest.mark.data_loss
+def the_last_member_keeps_a_hidden_file_too(make):
+    desk, lap = pair(make)
+    desk.run("keep", "docs", "all")
+    write(desk.path(RULES), b"/private\n")
+    put(desk.dir, {"private/diary": b"mine", "private/other": b"hides nothing"})
+    put(lap.dir, {"private/diary": b"theirs"})
+    lap.run("wait", "--copies", "1")
+    lap.run("leave", "docs")
+    desk.run("keep", "docs", "none")
+    desk.run("leave", "docs", "--keep-files", code=LAST_COPY)
+    assert named_in(desk.error) == ["private/diary"]
+    os.rename(desk.path("private/diary"), desk.path("private/mine"))
+    desk.run("leave", "docs", "--keep-files")
+    assert not mounted(desk.dir)
+    assert [read(desk.path("private", name)) for name in ("mine", "diary")] == [b"mine", b"theirs"]
+
+
+@pytest.mark.data_loss
 def the_daemon_takes_no_answer_without_a_mark(make):
     _, lap = with_ignored_files(make)
     request = {"method": "leave",

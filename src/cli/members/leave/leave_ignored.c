@@ -40,3 +40,33 @@ uint64_t leave_ignored_name(const char *folder)
 			    output_quote(folder));
 	return count;
 }
+
+enum exits leave_ignored_check_hidden(const char *folder, bool force)
+{
+	json_auto_t *answer = NULL;
+	const enum exits x = client_once(
+		false, "ignored_paths",
+		json_pack("{s:s, s:i, s:b}", "path", folder, "limit", NAMED_MAX, "hiding", true),
+		&answer);
+
+	if (x || !field_number(answer, "count"))
+		return x;
+	const json_t *entries = json_object_get(answer, "ignored");
+
+	(void)fprintf(stderr, "%s a shared entry of the same name:\n",
+		      format_count(field_number(answer, "count"), "ignored path hides",
+				   "ignored paths each hide")
+			      .text);
+	for (size_t i = 0; i < json_array_size(entries); i++)
+		print_entry(json_array_get(entries, i));
+	if (force) {
+		output_warn("the hidden entries are deleted, and no other computer has them");
+		return EXIT_DONE;
+	}
+	return client_fail(
+		EXIT_LAST_COPY,
+		"cannot leave \"%s\": the hidden entries would be deleted, and no other "
+		"computer has them. To keep both, rename the paths listed above, then run "
+		"the command again.",
+		folder);
+}

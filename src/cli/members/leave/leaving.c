@@ -343,12 +343,17 @@ static enum exits copy_and_unmount(struct conversion *c)
 
 	if (x)
 		return x;
+	const bool is_last = field_flag(answer, "is_last");
+
 	d->edit_mark = field_number(answer, "edit_mark");
 	json_decref(answer);
 	if (!d->edit_mark)
 		return client_fail(
 			EXIT_VERSION,
 			"the daemon is too old for --keep-files. Run: peerfs daemon restart");
+	x = is_last ? leave_ignored_check_hidden(d->folder, d->force) : EXIT_DONE;
+	if (x)
+		return x;
 	/* Find out before the long copy whether a program keeps the mount busy. */
 	if (unmount(d->folder, false) || !ensure_mounted(c))
 		return EXIT_FAILED;

@@ -23,6 +23,7 @@ struct walk {
 	const char *start;
 	json_t *queue; /* the paths of the shared directories to enter */
 	json_t *entries;
+	bool lists_only_hiding;
 	uint64_t count, limit;
 	size_t reply_bytes;
 	enum err error;
@@ -50,6 +51,8 @@ static enum err visit(struct walk *w, const char *path, bool is_dir)
 	if (!path[0] || (is_dir && is_shared_dir(w, path)))
 		return json_array_append_new(w->queue, json_string_nocheck(path)) ? fail(ERR_NOMEM)
 										  : ERR_OK;
+	if (w->lists_only_hiding && look_up(w->shared, path, &(struct shown){0}) == ERR_NOENT)
+		return ERR_OK;
 	w->count++;
 	w->reply_bytes += JSON_BYTES + ESCAPED_BYTES_MAX * strlen(path);
 	if (w->count > w->limit || w->reply_bytes > CTL_BYTES_MAX)
@@ -125,6 +128,7 @@ static enum exits list_in(struct asked *a, const struct folder *f, const char *r
 			 .start = strcmp(rest, "/") == 0 ? "" : rest,
 			 .queue = queue,
 			 .entries = entries,
+			 .lists_only_hiding = field_flag(a->parameters, "hiding"),
 			 .limit = limit > 0 ? (uint64_t)limit : UINT64_MAX};
 	const enum err e = walk_folder(f, &w);
 

@@ -420,6 +420,7 @@ static enum exits check(struct leave *l, bool is_preview)
 	l->call.has_ignored = is_stopped_by_ignored(l);
 	field_set_flag(a->result, "has_ignored", l->call.has_ignored);
 	field_set_flag(a->result, "only_helpers", leaves_only_helpers(l));
+	field_set_flag(a->result, "is_last", command_of(l) == LOSS_LEAVE_LAST);
 	const enum exits x = check_edit_mark(l);
 
 	if (is_preview && field_flag(a->parameters, "losses"))
