@@ -83,8 +83,8 @@ static void put_rule(struct wr *to, struct bytes flags, struct bytes pattern, co
 	wr_bytes(to, bytes_text(end));
 }
 
-/* Syntax that has no equivalent is copied, so that the folder reports it before any file is
- * adopted. In .stignore, a line also matches everything below its path, and an exception applies
+/* Syntax that has no equivalent is copied, so that find_untranslatable() sees it.
+ * In .stignore, a line also matches everything below its path, and an exception applies
  * inside an ignored directory.  Returns false for an exception that cannot do so here. */
 static bool translate_line(struct bytes line, bool has_exceptions, struct wr *to)
 {
@@ -148,13 +148,33 @@ bool adopt_foreign_translate(struct bytes text, struct wr *to)
 	return is_exact;
 }
 
-static bool take_over(int root)
+/* Return the number of the first line that the folder would not understand, or 0. */
+static unsigned find_untranslatable(struct bytes text)
 {
-	auto_wr text = {0}, rules = {0};
+	unsigned number = 0;
 
-	if (!adopt_rules_read(root, ".stignore", &text))
-		return false;
-	if (!adopt_foreign_translate(wr_view(&text), &rules))
+	for (struct bytes line; text_next_line(&text, &line);) {
+		auto_wr rules = {0};
+
+		number++;
+		wr_bytes(&rules,
+			 bytes_text("/.stignore\n")); /* as adopt_foreign_translate() does */
+		(void)translate_line(text_trim(line), false, &rules);
+		struct ignore *list = ignore_parse(wr_view(&rules));
+		const bool has_problem = ignore_problem(list)[0];
+
+		ignore_free(list);
+		if (has_problem)
+			return number;
+	}
+	return 0;
+}
+
+static bool take_over(int root, struct bytes text)
+{
+	auto_wr rules = {0};
+
+	if (!adopt_foreign_translate(text, &rules))
 		output_warn("unlike in Syncthing, a \"!\" rule without a leading \"/\" does not "
 			    "apply inside an ignored directory, and its \"/**/\" needs at "
 			    "least one directory. The files that it misses get no second copy.");
@@ -171,8 +191,18 @@ bool adopt_foreign_has_rules(const char *dir)
 enum exits adopt_foreign_copy_rules(const char *dir)
 {
 	auto_fd root = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	auto_wr text = {0};
+	const bool is_read = adopt_rules_read(root, ".stignore", &text);
+	const unsigned line = is_read ? find_untranslatable(wr_view(&text)) : 0;
 
-	if (take_over(root))
+	if (line) /* The adoption would stop halfway, with the files moved aside. */
+		return client_fail(
+			EXIT_FAILED,
+			"peerfs has no equivalent of line %u of %s/.stignore, so nothing "
+			"was adopted. Replace an #include by the included rules, and write "
+			"{a,b} as separate lines. Then run the command again.",
+			line, dir);
+	if (is_read && take_over(root, wr_view(&text)))
 		return EXIT_DONE;
 	return client_fail(
 		EXIT_FAILED,

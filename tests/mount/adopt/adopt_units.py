@@ -168,11 +168,17 @@ def the_rules_of_syncthing_are_offered(make, encoding, line_end):
     assert {name for name in names if is_ignored(a, name)} == local
 
 
-def rules_that_cannot_be_translated_share_nothing(make):
+@pytest.mark.parametrize("line", [b"#include more", b"{secret,key}"])
+def rules_that_cannot_be_translated_change_nothing(make, line):
     a = make("alpha")
-    put(a.dir, {".stignore": b"#include more\n", "more": b"secret\n", "secret": b"text"})
-    Terminal(a, "create", "docs", a.dir, "--adopt", "--keep").expect("[Y/n]").type("\n").finish(3)
-    assert os.listdir(a.dir) == [".peerfsignore.local"]
+    put(a.dir, {".stignore": b"// first\n\n!a\n" + line, "more": b"secret\n", "secret": b"text"})
+    creating = Terminal(a, "create", "docs", a.dir, "--adopt", "--keep")
+    assert "line 4 of" in creating.expect("[Y/n]").type("\n").finish(1)
+    assert sorted(os.listdir(a.dir)) == [".stignore", "more", "secret"]
+    assert not os.path.ismount(a.dir) and not os.path.exists(aside(a))
+    write(a.path(".stignore"), b"secret\n")
+    Terminal(a, "create", "docs", a.dir, "--adopt", "--keep").accept_defaults().finish()
+    assert is_ignored(a, "secret")
 
 
 def a_marker_is_named_without_a_terminal(make):
