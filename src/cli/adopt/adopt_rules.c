@@ -67,6 +67,41 @@ bool adopt_rules_append(int root, const char *name, const struct wr *lines)
 	return fsync(fd) == 0;
 }
 
+static bool exists(int dir, const char *name)
+{
+	return faccessat(dir, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+bool adopt_rules_differ(int source, int root)
+{
+	auto_free char *mine = NULL;
+	auto_free char *theirs = NULL;
+	size_t my_len, their_len;
+
+	if (exists(root, RULES_LOCAL)) /* The local rules would differ next. */
+		return false;
+	if (fdio_slurp(source, RULES_SHARED, IGNORE_BYTES_MAX, &mine, &my_len))
+		return false;
+	if (fdio_slurp(root, RULES_SHARED, IGNORE_BYTES_MAX, &theirs, &their_len))
+		return false;
+	return my_len != their_len || memcmp(mine, theirs, my_len) != 0;
+}
+
+bool adopt_rules_make_local(int source)
+{
+	auto_wr shared = {0}, local = {0};
+
+	if (!adopt_rules_read(source, RULES_SHARED, &shared) ||
+	    !adopt_rules_read(source, RULES_LOCAL, &local))
+		return false;
+	wr_bytes(&shared, wr_view(&local));
+	if (shared.bad || shared.len > IGNORE_BYTES_MAX)
+		return false;
+	if (fdio_replace(source, RULES_LOCAL, wr_view(&shared), 0644))
+		return false;
+	return unlinkat(source, RULES_SHARED, 0) == 0;
+}
+
 /* Escape a path for use in a pattern.  "?" stands for a byte that a line cannot have. */
 static void put_escaped(struct wr *to, const char *path)
 {

@@ -24,6 +24,13 @@ bool adopt_rules_read_open(int fd, struct wr *ret);
 /* Add lines to a file of rules, durably. */
 bool adopt_rules_append(int root, const char *name, const struct wr *lines);
 
+/* Return true if only the shared rules of a source keep its files out of the folder at root. */
+bool adopt_rules_differ(int source, int root);
+
+/* Move the shared rules of a source to the start of its local ones, so that the same files stay
+ * ignored. */
+bool adopt_rules_make_local(int source);
+
 /* Append a line to *lines that matches the directory at "/PATH", or all that are called "NAME". */
 void adopt_rules_put_dir(struct wr *lines, const char *path);
 

@@ -25,12 +25,14 @@
 #include "cli/adopt/adopt_git.h"
 #include "cli/adopt/adopt_originals.h"
 #include "cli/adopt/adopt_outdated.h"
+#include "cli/adopt/adopt_rules.h"
 #include "cli/adopt/adopt_survey.h"
 #include "cli/adopt/adopt_tree.h"
 #include "cli/client/catch_up.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/client/mount_state.h"
+#include "cli/term/confirm.h"
 #include "fuse/ignore/rules.h"
 #include "mount/attach.h"
 #include "os/clock.h"
@@ -93,9 +95,9 @@ static enum exits explain_stop(const struct setting *s, int error)
 			EXIT_PARTLY,
 			"nothing else is copied, because the folder has other ignore rules "
 			"than %s or those cannot be read. Add yours to " RULES_LOCAL
-			" in the folder, remove them from there, then run: peerfs mount %s "
+			" in the folder, delete their file in %s, then run: peerfs mount %s "
 			"--adopt",
-			r->source, r->folder);
+			r->source, r->source, r->folder);
 	if (error == ADOPT_BAD_RULES)
 		return client_fail(EXIT_PARTLY,
 				   "nothing else is copied from %s. Correct the ignore file in the "
@@ -223,6 +225,20 @@ static enum exits check_start(const struct setting *s, const struct adopt_job *j
 	return x ? x : adopt_foreign_offer_rules(r->source, false);
 }
 
+/* Other rules stop an adoption.  A person can have that solved; a script gets the error. */
+static void offer_local_rules(const struct adopt_job *job)
+{
+	auto_fd source = open(job->source, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (!confirm_is_typed() || !adopt_rules_differ(source, job->target.root))
+		return;
+	if (!confirm_or(true, "The folder has another " RULES_SHARED ". Keep your rules for this "
+			      "computer, in " RULES_LOCAL "?"))
+		return;
+	if (!adopt_rules_make_local(source))
+		output_warn("cannot move the rules of %s/" RULES_SHARED, job->source);
+}
+
 static enum exits run_job(const struct setting *s, struct adopt_job *job)
 {
 	struct adopt_record *r = s->record;
@@ -241,6 +257,8 @@ static enum exits run_job(const struct setting *s, struct adopt_job *job)
 		output_warn("the history of \"%s\" has not arrived, so files that were edited or "
 			    "moved there are added again",
 			    r->folder);
+	if (is_first)
+		offer_local_rules(job);
 	adopt_survey(job);
 	if (adopt_job_is_stopped(job))
 		return explain_stop(s, job->stopped);

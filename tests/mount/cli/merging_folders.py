@@ -62,6 +62,23 @@ def two_folders_become_one(make, how):
 
 @pytest.mark.data_loss
 @pytest.mark.slow(3)
+def folders_with_different_rules_become_one(make):
+    desk, lap = create_on_both(make)
+    put(desk.dir, {".peerfsignore": b"*.o\n"})
+    put(lap.dir, {".peerfsignore": b"*.key\n!wallet\n", ".peerfsignore.local": b"wallet\n"})
+    put(lap.dir, {"my.key": b"secret", "wallet": b"secret"})
+    seal(desk)
+    joining = Terminal(lap, "join", desk.invite(), lap.dir).answer("y", "y")
+    assert "Keep your rules for this computer" in joining.question()
+    joining.answer("").finish()
+    meet(desk, lap)
+    assert contents(desk.dir) == {".peerfsignore": b"*.o\n", "desk": b"own", "lap": b"own",
+                                  "thesis": b"desk", "thesis (from lap)": b"lap"}
+    assert read(lap.path("my.key")) == read(lap.path("wallet")) == b"secret"
+
+
+@pytest.mark.data_loss
+@pytest.mark.slow(3)
 @pytest.mark.parametrize("reason", ["declined", "foreign", "shared"])
 def two_folders_stay_separate(make, reason):
     desk, lap = create_on_both(make)
