@@ -69,7 +69,7 @@ def laptop_leaves(make, protocol):
     share(nas, laptop)
     warning = "away from home, nothing syncs, and only the files on this computer can be used"
     assert warning in laptop.run("doctor") and warning in laptop.run("status", "--verbose")
-    assert laptop.run("status").lower().count(warning) == 1
+    assert laptop.run("status").count("Syncs on the home network only") == 1
     assert "192.168.1.10" not in home.log.read_text(), "the router was asked by default"
     turn(nas, "yes")
     assert await_state(nas, "mapped")["protocol"] == protocol

@@ -136,7 +136,7 @@ def adopted(make):
     assert os.stat(a.path("only here")).st_mode & 0o777 == 0o550
     assert os.stat(a.path("only here", "n" * 255)).st_mtime_ns == 123
     assert not os.listdir(canary) and tree(b.dir + ".before-peerfs") == before
-    assert not a.json("conflicts")["conflicts"]
+    assert [c["path"] for c in a.json("conflicts")["conflicts"]] == ["/both/notes (from beta).txt"]
 
 
 def leaving(make):
