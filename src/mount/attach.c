@@ -140,6 +140,22 @@ static enum err needs_root(struct advice *ret, enum err e, const char *cause, co
 	return fail(e);
 }
 
+const char *mount_install_command(bool again)
+{
+	static const struct {
+		const char *program, *install, *reinstall;
+	} managers[] = {
+		{"/usr/bin/dnf", "dnf install fuse3", "dnf reinstall fuse3"},
+		{"/usr/bin/zypper", "zypper install fuse3", "zypper install --force fuse3"},
+		{"/usr/bin/pacman", "pacman -S fuse3", "pacman -S fuse3"},
+	};
+
+	for (size_t i = 0; access("/etc/debian_version", F_OK) < 0 && i < ARRAY_LEN(managers); i++)
+		if (access(managers[i].program, X_OK) == 0)
+			return again ? managers[i].reinstall : managers[i].install;
+	return again ? "apt-get install --reinstall fuse3" : "apt-get install fuse3";
+}
+
 /* What must be so before anybody can mount. */
 enum err mount_diagnose_system(const struct attach_options *o, struct advice *ret)
 {
@@ -157,11 +173,9 @@ enum err mount_diagnose_system(const struct attach_options *o, struct advice *re
 		(void)snprintf(cause, sizeof(cause), "cannot open /dev/fuse: %s", strerror(errno));
 		return needs_root(ret, ERR_REFUSED, cause, "chmod 666 /dev/fuse");
 	}
-	if (!in_path("fusermount3")) {
-		*ret = (struct advice){.cause = "cannot mount: fusermount3 is not installed",
-				       .detail = "Install the package fuse3."};
-		return fail(ERR_NOENT);
-	}
+	if (!in_path("fusermount3"))
+		return needs_root(ret, ERR_NOENT, "cannot mount: fusermount3 is not installed",
+				  mount_install_command(false));
 	if (o->allow_other && !conf_allows_others())
 		return needs_root(
 			ret, ERR_PERM,
@@ -326,7 +340,7 @@ static enum err run_fusermount(const char *dir, bool lazy, const struct text *t)
 	const int code = program_run(argv, NULL, NULL, said, sizeof(said));
 
 	if (code < 0)
-		return say(t, ERR_NOENT, "%s. Install the package fuse3.", said);
+		return say(t, ERR_NOENT, "%s. Run as root: %s", said, mount_install_command(false));
 	if (code == 0)
 		return ERR_OK;
 	if (strstr(said, "busy"))

@@ -16,6 +16,9 @@
 #define FUSE_SUPER_MAGIC 0x65735546 /* in the headers since Linux 5.17 */
 #endif
 
+/* Return this distribution's command that installs fusermount3, or installs it again. */
+const char *mount_install_command(bool again);
+
 struct attach_options {
 	bool allow_other; /* needs root, or user_allow_other in fuse.conf */
 	bool as_sshfs; /* use the type fuse.sshfs, which desktops treat as remote */

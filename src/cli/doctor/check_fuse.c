@@ -73,7 +73,7 @@ static void check_setuid(struct check *c)
 	if (st.st_uid == 0 && !(st.st_mode & (S_IWGRP | S_IWOTH)))
 		problem_fix(p, "Run as root", "chmod u+s %s", output_quote(path));
 	else
-		problem_explain(p, "Reinstall the package fuse3.");
+		problem_fix(p, "Run as root", "%s", mount_install_command(true));
 }
 
 static void check_privileges(struct check *c)

@@ -47,8 +47,7 @@ def fuse_and_its_permissions(make):
     shutil.copyfile("/usr/bin/fusermount3", "/run/fusermount3")
     os.chmod("/run/fusermount3", 0o777)
     sh("mount", "--bind", "/run/fusermount3", "/usr/bin/fusermount3")
-    finding = examine(user)["fuse"]
-    assert finding["detail"] == "Reinstall the package fuse3." and not finding["fixes"]
+    assert "chmod" not in examine(user)["fuse"]["fixes"][0]["command"]
     os.chmod("/run/fusermount3", 0o755)
     assert "not setuid root" in cure(user, "fuse", "error")["text"]
 
