@@ -83,7 +83,8 @@ def run(name: str, keeper: pair.Device, desk: pair.Device, fill: Path, photos: i
     (desk.mount / "first").write_bytes(os.urandom(4 * MIB))
     desk.cli("wait", desk.mount / "first", "--copies", "1")
     reads, _ = await_idle(keeper)
-    measure(name + "-keep", keeper, reads, lambda: keeper.cli("keep", keeper.mount / "000000", "none"))
+    album = keeper.mount / "000000"
+    measure(name + "-keep", keeper, reads, lambda: keeper.cli("keep", album, "none"))
     keeper.cli("keep", "bench", "all")
     reads, _ = await_idle(keeper)
     measure(name + "-purge", keeper, reads, lambda: purge(keeper))

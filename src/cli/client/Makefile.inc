@@ -11,7 +11,7 @@ libcli_a_SOURCES += \
 	src/cli/client/nesting.c src/cli/client/nesting.h \
 	src/cli/client/peek.c src/cli/client/peek.h \
 	src/cli/client/setup_record.c src/cli/client/setup_record.h \
-	src/cli/client/pending.c src/cli/client/pending.h \
+	src/cli/client/save_progress.c src/cli/client/save_progress.h \
 	src/cli/client/point.c src/cli/client/point.h \
 	src/cli/client/prompt.c src/cli/client/prompt.h \
 	src/cli/client/request.c src/cli/client/request.h \

@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "cli/client/locate.h"
-#include "cli/client/pending.h"
+#include "cli/client/save_progress.h"
 #include "cli/term/output.h"
 #include "mount/letgo.h"
 #include "os/caller.h"
@@ -391,7 +391,7 @@ enum exits client_ask(struct ctl *c, const char *method, json_t *take_parameters
 		      json_t **ret)
 {
 	json_t *answer = NULL;
-	const enum err e = pending_ask(c, method, take_parameters, fd, &answer);
+	const enum err e = save_progress_ask(c, method, take_parameters, fd, &answer);
 
 	return client_result(e, answer, ret);
 }

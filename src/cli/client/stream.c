@@ -2,7 +2,7 @@
 /* stream.c - a request for which the daemon writes to a socket before it answers */
 #include "cli/client/stream.h"
 #include "cli/client/client.h"
-#include "cli/client/pending.h"
+#include "cli/client/save_progress.h"
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -16,14 +16,14 @@ enum exits stream_start(struct ctl *c, const char *method, json_t *take_paramete
 		json_decref(take_parameters);
 		return client_fail(EXIT_FAILED, "cannot create a socket: %s", strerror(error));
 	}
-	const enum err e = pending_request(c, method, take_parameters, ends[1]);
+	const enum err e = save_progress_request(c, method, take_parameters, ends[1]);
 
 	(void)close(ends[1]);
 	if (e) {
 		(void)close(ends[0]);
 		return client_result(e, NULL, NULL);
 	}
-	pending_await_stream(c, ends[0]);
+	save_progress_await_stream(c, ends[0]);
 	*ret_fd = ends[0];
 	return EXIT_DONE;
 }
@@ -31,7 +31,7 @@ enum exits stream_start(struct ctl *c, const char *method, json_t *take_paramete
 enum exits stream_finish(struct ctl *c, json_t **ret)
 {
 	json_t *answer = NULL;
-	const enum err e = pending_receive(c, &answer);
+	const enum err e = save_progress_receive(c, &answer);
 
 	return client_result(e, answer, ret);
 }
@@ -40,6 +40,6 @@ void stream_abandon(struct ctl *c)
 {
 	json_t *answer;
 
-	if (!pending_receive(c, &answer))
+	if (!save_progress_receive(c, &answer))
 		json_decref(answer);
 }

@@ -3,7 +3,7 @@
 #include "cli/conflicts/merge_conflicts.h"
 #include "base/text.h"
 #include "cli/client/client.h"
-#include "cli/client/pending.h"
+#include "cli/client/save_progress.h"
 #include "cli/conflicts/merge_text.h"
 #include "cli/term/output.h"
 #include "os/field.h"
@@ -28,8 +28,8 @@ static enum exits ask(struct merge *m, json_t *take_parameters, json_t **ret)
 {
 	json_auto_t *answer = NULL;
 
-	if (pending_ask(&m->daemon, "merge", client_path(take_parameters, "path", m->copy), -1,
-			&answer))
+	if (save_progress_ask(&m->daemon, "merge", client_path(take_parameters, "path", m->copy),
+			      -1, &answer))
 		return refuse(m, EXIT_NO_DAEMON, "lost the connection to the daemon");
 	*ret = json_incref(json_object_get(answer, "parameters"));
 	if (!json_object_get(answer, "error"))

@@ -42,7 +42,8 @@ def comparisons_in(code):
 def each_row_has_a_reason_and_is_in_the_manual():
     manual = read(SOURCE + "/docs/internals/peerfs-rules.7").decode()
     section = re.search(r"\.Sh RULES BY A PROGRAM'S NAME\n(.*?)\n\.El", manual, re.S)[1]
-    items = re.findall(r"^\.It (.+)\n(?:.+\n)*?\.Bd -ragged -compact\n((?:.+\n)+?)\.Ed", section, re.M)
+    items = re.findall(r"^\.It (.+)\n(?:.+\n)*?\.Bd -ragged -compact\n((?:.+\n)+?)\.Ed",
+                       section, re.M)
     listed = [(name, HEADINGS[heading]) for heading, names in items
               for name in names.replace(",", " ").split()]
     assert sorted(listed) == sorted(row[:2] for row in rows())

@@ -19,7 +19,8 @@ from released import (Released020, Released030, Released040, Released050, Releas
 pytestmark = [pytest.mark.devices, pytest.mark.slow(10)]
 each_release = pytest.mark.parametrize("release", [
     Released020, *(pytest.param(release, marks=pytest.mark.old_release)
-                   for release in (Released030, Released040, Released050, Released060, Released070)),
+                   for release in (Released030, Released040, Released050, Released060,
+                                   Released070)),
     Released080])
 
 

@@ -32,7 +32,8 @@ def from_manual(page, pattern):
 
 
 def recipe_settings():
-    interval = from_manual("gateways.md", r"Set Full Rescan Interval to (\d+), and tick Ignore Perm")
+    interval = from_manual("gateways.md",
+                           r"Set Full Rescan Interval to (\d+), and tick Ignore Perm")
     return {"rescanIntervalS": interval, "ignorePerms": "true"}
 
 

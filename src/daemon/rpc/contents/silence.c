@@ -137,5 +137,6 @@ bool silence_await_answer(struct loop *loop, const struct node_member *members, 
 			    session.received > received[i])
 				return true;
 	}
+	/* It does not know auto_free.  NOLINTNEXTLINE(clang-analyzer-unix.Malloc) */
 	return false;
 }

@@ -23,11 +23,13 @@ struct dir_rules { /* of a rule file and its copies */
 
 static enum err add_lines(struct host *h, struct inode_id file, struct map *lines)
 {
+	if (!lines)
+		return fail(ERR_NOMEM);
 	auto_free uint8_t *text = malloc(RULEFILE_READ_MAX);
 	struct bytes pattern;
 	uint32_t len = 0;
 
-	if (!text || !lines)
+	if (!text)
 		return fail(ERR_NOMEM);
 	enum err e = rulefile_read(h, file, text, &len);
 
@@ -105,9 +107,11 @@ static bool list_lines(const struct dir_rules *before, const struct dir_rules *a
 	while (map_next(before->lines, line, true, &line, &unused)) {
 		if (map_get(after->lines, line, &unused))
 			continue;
+		if (line.len >= *room)
+			return false;
 		auto_free char *text = strndup((const char *)line.at, line.len);
 
-		if (!text || line.len >= *room)
+		if (!text)
 			return false;
 		*room -= line.len + 1;
 		(void)json_array_append_new(to, tell_text(text));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-/* pending.c - requests that show on a terminal for which save the daemon is waiting */
-#include "cli/client/pending.h"
+/* save_progress.c - show on a terminal for which save a request is waiting */
+#include "cli/client/save_progress.h"
 #include "base/escape.h"
 #include "base/format.h"
 #include "cli/term/progress.h"
@@ -37,14 +37,14 @@ static void erase(void)
 	is_shown = false;
 }
 
-enum err pending_request(struct ctl *c, const char *method, json_t *take_parameters, int pass)
+enum err save_progress_request(struct ctl *c, const char *method, json_t *take_parameters, int pass)
 {
 	if (progress_start("").visible)
 		return ctl_request_progress(c, method, take_parameters, pass);
 	return ctl_request(c, method, take_parameters, pass);
 }
 
-enum err pending_receive(struct ctl *c, json_t **ret)
+enum err save_progress_receive(struct ctl *c, json_t **ret)
 {
 	json_t *message = NULL;
 	enum err e;
@@ -57,15 +57,15 @@ enum err pending_receive(struct ctl *c, json_t **ret)
 	return e;
 }
 
-enum err pending_ask(struct ctl *c, const char *method, json_t *take_parameters, int pass,
-		     json_t **ret)
+enum err save_progress_ask(struct ctl *c, const char *method, json_t *take_parameters, int pass,
+			   json_t **ret)
 {
-	const enum err e = pending_request(c, method, take_parameters, pass);
+	const enum err e = save_progress_request(c, method, take_parameters, pass);
 
-	return e ? e : pending_receive(c, ret);
+	return e ? e : save_progress_receive(c, ret);
 }
 
-void pending_await_stream(struct ctl *c, int stream)
+void save_progress_await_stream(struct ctl *c, int stream)
 {
 	/* poll() looks at the stream last.  If that is still open, no answer had been sent. */
 	struct pollfd p[] = {{.fd = c->fd, .events = POLLIN}, {.fd = stream, .events = POLLIN}};
