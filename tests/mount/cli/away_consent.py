@@ -98,7 +98,8 @@ def the_same_line_opens_the_router(make):
             assert device.run("config", "get", key).strip() == value
     laptop.join(nas.invite())
     eventually(lambda: "home network only" in laptop.run("status"))
-    assert laptop.run("status").count("home network") == 1 and "from home" not in laptop.run("status")
+    status = laptop.run("status")
+    assert status.count("home network") == 1 and "from home" not in status
 
 
 def a_note_offers_it_until_the_user_chooses(make):

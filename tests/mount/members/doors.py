@@ -286,7 +286,8 @@ def a_later_folder_is_offered_to_her_server(make):
         "relay, as helper", "vps, as helper"]
     text = creating.accept_defaults().finish()
     eventually(lambda: [offer["folder"] for offer in vps.status()["offers"]] == ["pics"])
-    there, here = re.search("on vps, run there: peerfs (.*)\n.*run here: peerfs (.*)", text).groups()
+    advice = "on vps, run there: peerfs (.*)\n.*run here: peerfs (.*)"
+    there, here = re.search(advice, text).groups()
     vps.run(*there.split())
     desk.run(*here.split())
     eventually(lambda: vps.status("pics")["keeps"])
