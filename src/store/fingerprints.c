@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* fingerprints.c - remember which keys the blocks of sorted runs have: see fingerprints.h */
 #include "store/fingerprints.h"
-#include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/map.h"
 #include <stdlib.h>
@@ -50,13 +49,14 @@ void fingerprints_add(struct fingerprints *f, struct block_id id, const struct b
 		return;
 	if (!f->blocks)
 		f->blocks = map_new();
-	auto_free uint64_t *all = malloc(len);
+	uint64_t *all = f->blocks ? malloc(len) : NULL;
 
-	if (!f->blocks || !all)
+	if (!all)
 		return;
 	for (uint32_t k = 0; k < block->count; k++)
 		all[k] = hash_xxh(block_key(block, k), id.run_id);
 	(void)!map_put(f->blocks, BYTES_OF(key.at), (struct bytes){(const uint8_t *)all, len});
+	free(all);
 }
 
 void fingerprints_forget_run(struct fingerprints *f, uint64_t run_id)
