@@ -33,6 +33,11 @@ APT_SETTINGS = """APT::Get::Assume-Yes "true";
 APT::Install-Recommends "false";
 DPkg::Options { "--force-unsafe-io"; };
 """
+# The path of unstable's sudo lacks /usr/local, where connect_apt() puts its apt-get.
+SUDO_SETTINGS = f"""Defaults secure_path = "{machine.PATH}"
+Defaults env_keep += "CCACHE_*"
+alice ALL=(ALL) NOPASSWD: ALL
+"""
 ONLINE_APT = """#!/bin/sh
 [ "$(id -u)" = 0 ] || exec /usr/bin/apt-get "$@"
 exec nsenter --net=/run/host-network /usr/bin/apt-get "$@"
@@ -114,8 +119,7 @@ def configure(root):
     shutil.copyfile("/etc/resolv.conf", root + "/etc/resolv.conf")
     proxies = sh("apt-config", "dump", "Acquire::http::Proxy", "Acquire::https::Proxy")
     write(root + "/etc/apt/apt.conf.d/90check", f"{APT_SETTINGS}{proxies}\n".encode())
-    write(root + "/etc/sudoers.d/check",
-          b'Defaults env_keep += "CCACHE_*"\nalice ALL=(ALL) NOPASSWD: ALL\n')
+    write(root + "/etc/sudoers.d/check", SUDO_SETTINGS.encode())
     for unit in "timers.target", "systemd-journald-audit.socket":
         os.symlink("/dev/null", f"{root}/etc/systemd/system/{unit}")
     # The users have no real login, so logind would stop their units after any short session.
