@@ -11,8 +11,8 @@
  *    an amount of free space, so an outdated claim is not served twice.
  * 3. A keeper drops the history that it has ended itself, on receipts, if that covers a tenth of a
  *    waiting folder's shortfall, or fetches a file of its own folder.
- * 4. Expired holds go, after a warning, if that completes a waiting folder or fetches a file of the
- *    hold's own folder.
+ * 4. A keeper's expired holds go, after a warning, if that completes a waiting folder or fetches a
+ *    file of the hold's own folder.
  * 5. Freed space goes first to the stopped folder that lacks least.
  *
  * I1  Nothing yields unless a folder waits.  Caches and holds yield only while an author of its

@@ -33,15 +33,17 @@ struct disk_need node_full_need(const struct node *n, const struct collect_resul
 	const struct cache_usage *usage = &limits->policy.usage;
 	/* Evicted contents count until their space has come back. */
 	const uint64_t evictable = limits->evictable + usage->freeing;
-	struct disk_need need = {.claim.held = MIN(last->releasable_size, stored),
-				 .claim.cached = limits->can_yield ? evictable : 0,
+	struct disk_need need = {.claim.cached = limits->can_yield ? evictable : 0,
 				 .available = usage->available,
 				 .evictable = evictable,
 				 .history = last->own_history_bytes};
 
 	if (limits->policy.backlog) /* Erasing blocks in a bucket makes no room on the disk. */
 		return (struct disk_need){0};
-	if (!limits->is_keeper || !lack->all)
+	if (!limits->is_keeper) /* Its members get no warning, so only its cache yields. */
+		return need;
+	need.claim.held = MIN(last->releasable_size, stored);
+	if (!lack->all)
 		return need;
 	need.claim.lacks = lack->all;
 	need.claim.room = cache_room_for(limits, lack->all);

@@ -254,6 +254,18 @@ static void test_a_lost_device_s_hold_goes_after_two_days_if_it_completes_a_fold
 	assert_false(has_film(&p.a));
 }
 
+static void test_a_folder_that_is_not_kept_here_gives_up_no_hold(void **state)
+{
+	(void)state;
+	lose_author();
+	set_keeps(&p.a, false);
+	set_disk(ROOMY, WAITS(FILE_BYTES));
+	pass(10 * DAY_MS);
+	assert_true(has_film(&p.a));
+	/* The other folders must not spend their holds in the hope of this one. */
+	assert_int_equal(node_collect_claim(p.a.node).held, 0);
+}
+
 static void test_the_warning_runs_while_the_author_sleeps(void **state)
 {
 	(void)state;
@@ -357,6 +369,7 @@ int main(void)
 		cmocka_unit_test(test_only_history_that_has_yielded_is_not_fetched),
 		PAIR_STEPS_TEST(
 			test_a_lost_device_s_hold_goes_after_two_days_if_it_completes_a_folder, &p),
+		PAIR_STEPS_TEST(test_a_folder_that_is_not_kept_here_gives_up_no_hold, &p),
 		PAIR_STEPS_TEST(test_the_warning_runs_while_the_author_sleeps, &p),
 		PAIR_STEPS_TEST(test_a_stopped_keeper_claims_what_it_lacks_until_it_has_caught_up,
 				&p),
