@@ -114,7 +114,7 @@ static bool list_lines(const struct dir_rules *before, const struct dir_rules *a
 		if (!text)
 			return false;
 		*room -= line.len + 1;
-	/* It does not know auto_free.  NOLINTNEXTLINE(clang-analyzer-unix.Malloc) */
+		/* It does not know auto_free.  NOLINTNEXTLINE(clang-analyzer-unix.Malloc) */
 		(void)json_array_append_new(to, tell_text(text));
 	}
 	return before->is_complete;
