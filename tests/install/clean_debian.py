@@ -166,8 +166,8 @@ def booted(suite, root, exchange):
     cache = f"{TREES}/{suite}.cache"
     for directory in cache + "/apt/partial", cache + "/ccache":
         os.makedirs(directory, exist_ok=True)
-    for directory in exchange, cache + "/ccache":
-        os.chown(directory, USERS["alice"], USERS["alice"])
+    os.chown(exchange, USERS["alice"], USERS["alice"])
+    os.chmod(cache + "/ccache", 0o777)
     with contextlib.ExitStack() as stack:
         stack.callback(subprocess.check_call, ["rm", "-rf", "--one-file-system", root])
         subprocess.check_call(["cp", "-a", f"{TREES}/{suite}", root])
