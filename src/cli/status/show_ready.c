@@ -174,7 +174,8 @@ static json_t *describe(struct readiness r, const struct readiness_facts *f, con
 	case REASON_ERROR:
 		return describe_error(folder);
 	case REASON_OLD_DAEMON:
-		return json_string("The daemon is too old to tell, and needs a restart");
+		return json_string(
+			"The daemon is too old to tell, and needs \"peerfs daemon restart\"");
 	case REASON_UNSHARED:
 		return json_string("Only on this computer");
 	case REASON_NO_KEEPER:
