@@ -71,9 +71,14 @@ static void lengthen_copy(struct fuse_in_header *header)
 		in->len = INT64_MAX;
 }
 
+/* ThreadSanitizer must see this call and writev(), which order a reply before the next request. */
 ssize_t read(int fd, void *buf, size_t size)
 {
-	const ssize_t len = syscall(SYS_read, fd, buf, size);
+	static __typeof__(read) *_Atomic real;
+
+	if (!real)
+		real = dlsym(RTLD_NEXT, __func__);
+	const ssize_t len = real(fd, buf, size);
 	struct fuse_in_header *header = buf;
 
 	if (size < FUSE_MIN_READ_BUFFER || len < (ssize_t)sizeof(*header) || header->len != len)
@@ -97,11 +102,15 @@ static bool is_expiry(const struct iovec *parts, int count)
 
 ssize_t writev(int fd, const struct iovec *parts, int count)
 {
+	static __typeof__(writev) *_Atomic real;
+
+	if (!real)
+		real = dlsym(RTLD_NEXT, __func__);
 	if (getenv("SHIM_KEEP_NEGATIVE") && is_expiry(parts, count)) {
 		errno = ENOENT;
 		return -1;
 	}
-	return syscall(SYS_writev, fd, parts, count);
+	return real(fd, parts, count);
 }
 
 static _Thread_local time_t lost_seconds;

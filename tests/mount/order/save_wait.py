@@ -173,6 +173,7 @@ def each_thread_has_a_name(make):
     a.create()
     write(a.path("f"), os.urandom(50000))
     pid = a.pid()
-    eventually(lambda: thread_names(pid).count("peerfsd") == 1)
+    sanitizer_threads = b"libtsan" in read(f"/proc/{pid}/maps")
+    eventually(lambda: thread_names(pid).count("peerfsd") == 1 + sanitizer_threads)
     assert read(f"/proc/{pid}/comm") == b"peerfsd\n"
     assert {"fuse", "ingest", "index", "control-accept"} <= set(thread_names(pid))
