@@ -385,7 +385,7 @@ def home(system, exchange):
     system.power_off()
     system.power_on()
     expect_text(system, "bob", "first", "from alice")
-    system.run("bob", "systemctl --user is-active peerfs")
+    eventually(lambda: system.succeeds("bob", "systemctl --user is-active peerfs"), what="the unit")
 
 
 def release(exchange, kind, arch):
