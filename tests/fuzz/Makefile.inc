@@ -92,7 +92,8 @@ FUZZ_SITE = tests/fuzz/site.c tests/fuzz/site.h
 FUZZ_COMPOSE = tests/fuzz/compose.c tests/fuzz/compose.h
 FUZZ_SERIAL_WRAPS = -Wl,--wrap=clock_usec,--wrap=clock_wall_ms,--wrap=clock_slept_usec \
 	-Wl,--wrap=rand_seed,--wrap=pool_new,--wrap=pool_submit,--wrap=pool_submit_first \
-	-Wl,--wrap=pool_free,--wrap=host_settle,--wrap=pthread_create,--wrap=pthread_join \
+	-Wl,--wrap=pool_stop,--wrap=pool_free,--wrap=host_settle \
+	-Wl,--wrap=pthread_create,--wrap=pthread_join \
 	-Wl,--wrap=index_flush,--wrap=shelf_open,--wrap=shelf_close,--wrap=fallocate64
 tests_fuzz_fuzz_adopt_log_LDADD = $(FUZZ_MAIN) $(CLI_LIBS)
 tests_fuzz_fuzz_router_LDADD = $(FUZZ_MAIN_SLOW) $(SYS_LIBS)

@@ -103,10 +103,15 @@ WRAP(enum err, pool_submit_first, struct pool *p, void (*run)(void *arg), void *
 	return __wrap_pool_submit(p, run, arg);
 }
 
-WRAP(void, pool_free, struct pool *p)
+WRAP(void, pool_stop, struct pool *p)
 {
 	(void)p;
 	serial_run_jobs();
+}
+
+WRAP(void, pool_free, struct pool *p)
+{
+	__wrap_pool_stop(p);
 }
 
 /* The real function would wait for the jobs. */
