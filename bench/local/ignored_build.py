@@ -51,9 +51,10 @@ def measure(name: str, programs: Path, delay: Path, files: int) -> None:
         try:
             device.create()
             (device.mount / ".peerfsignore").write_text("target\n")
-            device.cli("wait", "bench")
             build(name + "-kept", device, files, is_temporary=False)
             build(name + "-temporary", device, files, is_temporary=True)
+            if device.status()["files"] > 1:
+                sys.exit("the files were not ignored")
         finally:
             device.stop()
 
