@@ -11,8 +11,9 @@
  * S2  The supervisor starts and ends under that lock, so it answers each request.
  * S3  A request names no program, because the confined daemon can send one too.
  *
- * The jobs of cli/client/delegate.h change no companion, so their requests need no lock.  One is
- * lost only if the supervisor is ending, and whoever starts the next one starts the jobs again.
+ * The jobs of cli/client/delegate.h change no companion, so their requests need no lock.  A
+ * request is lost only if the supervisor is ending.  The command that starts the next supervisor
+ * starts the jobs again.
  */
 #include "cli/companions/supervisor.h"
 #include "base/cleanup.h"

@@ -58,7 +58,7 @@ static enum readiness_reason find_moving_work(const struct readiness_facts *f)
 		return REASON_RECEIVING;
 	if (f->is_adopting)
 		return REASON_ADOPTING;
-	/* More counting is no news while some work is known to be stuck. */
+	/* Work that is known to be stuck is reported in place of an unfinished count. */
 	if (f->hidden || f->out.has_changes || f->out.files || has_missing_files(&f->in))
 		return REASON_UP_TO_DATE;
 	if (f->out.is_uncounted || f->in.is_searching || f->is_loading)

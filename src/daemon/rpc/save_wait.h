@@ -2,7 +2,7 @@
 /*
  * save_wait.h - let a request wait for the saves that came before it
  *
- * The wait has no time limit.  A client that has asked for it is told of the progress, and the
+ * The wait has no time limit.  It sends progress reports if the client wants them, and the
  * request ends unexecuted if the client hangs up.  A save that cannot be stored is not awaited: it
  * is noted in a->unstored, for the method to refuse or the server to mention.
  */

@@ -29,7 +29,11 @@ enum receiver_state { KEEPER, HELPER, FULL, FAILING, ABSENT, NO_RECEIVER };
 static enum receiver_state state_of(const struct node_member *m, bool keeps_uploads,
 				    const struct unsent *u)
 {
-	if (m->self || m->is_distrusted || (!keeps_uploads && m->role != ROLE_HELPER))
+	if (m->self)
+		return NO_RECEIVER;
+	if (m->is_distrusted) /* Its copies do not count. */
+		return NO_RECEIVER;
+	if (!keeps_uploads && m->role != ROLE_HELPER) /* It would not fetch the files. */
 		return NO_RECEIVER;
 	if (!m->connected && !(keeps_uploads && m->relayed))
 		return ABSENT;
