@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Run one pytest item in a sandbox: new mount, network and process namespaces.
+"""Run one pytest item in a sandbox: new mount, network and process namespaces, and an empty directory.
 
 The item's setup, call and teardown all run in a forked process, which returns pytest's reports in
 a file.  So a case may change its user, directory, environment, mounts and network freely, and the
@@ -86,6 +86,9 @@ def save(item, reports, file):
 def inside(item, file, scratch):
     os.chmod(scratch, 0o1777)
     os.environ["TMPDIR"] = tempfile.tempdir = scratch
+    # A command without a directory mounts below this one, so cases must not share it.
+    os.mkdir(scratch + "/cwd", 0o755)
+    os.chdir(scratch + "/cwd")
     devices.loopback_up()
     # A shell's background job ignores SIGINT, and the commands under test would inherit that.
     signal.signal(signal.SIGINT, signal.default_int_handler)

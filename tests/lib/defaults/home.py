@@ -10,6 +10,7 @@ import subprocess
 from devices import PEERFS, SOURCE, Device, eventually, read, skip, write
 from findings import apply_fix, problems_in
 from household.clock import DAY, STEP, Clock
+from household.computer import TIMESHIFT
 from small_disks import MIB, free_bytes
 from terminal import Terminal
 
@@ -61,7 +62,7 @@ def computer(release, size):
             super().init(listen)
 
         def use_clock(self, clock):
-            library = os.path.abspath("bench/space/timeshift.so")
+            library = TIMESHIFT
             path = clock.path
             if release:  # A restarting daemon is confined, but can read its program's directory.
                 library, path = shutil.copy(library, self.programs), self.programs + "/clock"

@@ -24,10 +24,12 @@ def mounted(make):
 
 def leaves_things_behind(make):
     mounted(make)
+    write("left", b"")
     subprocess.Popen(["tail", "-f", "/dev/null"], start_new_session=True)
     subprocess.check_call(["ip", "link", "add", "left", "type", "bridge"])
 
 def starts_afresh(make):
+    assert not os.listdir(".")
     assert "left" not in subprocess.check_output(["ip", "link"], text=True)
     assert "tail" not in [open(f"/proc/{p}/comm").read().strip()
                           for p in os.listdir("/proc") if p.isdigit()]
