@@ -18,6 +18,8 @@ import { button, failure, field, form, loading, muted, problem, setting } from "
 const EXIT_CONFLICT = 8;
 const EXIT_REFUSED = 9;
 const EXIT_LAST_COPY = 13;
+// cache_set takes these for "no limit", because older scripts rely on that. A person means the opposite.
+const MEANS_NO_CACHE = /^(0[0.]*\s*[a-z]*|off|none)$/i;
 
 const buttons = (...children) => el("div", { class: "buttons end" }, children);
 
@@ -25,6 +27,10 @@ function openCache({ name }) {
   const title = `Cache size of ${name}`, folder = hex(name);
   let errors;
   async function save({ size }) {
+    if (MEANS_NO_CACHE.test(size.trim())) {
+      errors = ['The cache cannot be turned off. Write a small size such as 100M, or "any" for no limit.'];
+      return redraw();
+    }
     const result = await call(size.trim() ? "cache_set" : "cache_unset", { folder, size: hex(size.trim()) });
     errors = errorsOf(result);
     if (errors) return redraw();

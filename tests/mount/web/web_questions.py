@@ -556,8 +556,11 @@ def buttons_and_settings_in_the_browser(make):
         close(browser)
 
         go("docs", "Settings", "Cache size")
-        browser.fill("[name=size]", "lots" + ENTER)
-        browser.wait_for("expected a size", "dialog")
+        for nothing in "0", "0 GB", "off", "None":
+            browser.fill("[name=size]", nothing + ENTER)
+            browser.wait_for("cannot be turned off", "dialog")
+            browser.fill("[name=size]", "lots" + ENTER)
+            browser.wait_for("expected a size", "dialog")
         browser.fill("[name=size]", "5 GB")
         look_twice(browser, "cache")
         go("Save")
