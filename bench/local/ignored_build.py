@@ -4,14 +4,19 @@
 # mypy: allow-untyped-calls
 """Write files of 400 kB to an ignored directory, as a build does, while each flush takes 10 ms.
 
+In "kept", a new process writes each file.  In "burst", one process writes them all without a pause,
+which is faster than most disks.  "temporary" does the same, and keeps only the last ten.
+
 The builds take turns.  Run this with bench/isolated.
 """
 
 import argparse
 import os
 import re
+import subprocess
 import sys
 import time
+from collections.abc import Callable
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "lib"))
@@ -26,16 +31,29 @@ def written_bytes(device: pair.Device) -> int:
     return int(io["write_bytes"]) - int(io["cancelled_write_bytes"])
 
 
-def build(name: str, device: pair.Device, files: int, is_temporary: bool) -> None:
+def write_in_a_process(target: Path, number: int) -> None:
+    with open(target / str(number), "wb") as file:
+        subprocess.check_call(["head", "-c", str(len(CONTENTS)), "/dev/urandom"], stdout=file)
+
+
+def write(target: Path, number: int) -> None:
+    (target / str(number)).write_bytes(CONTENTS)
+
+
+def write_and_remove(target: Path, number: int) -> None:
+    write(target, number)
+    if number >= 10:
+        (target / str(number - 10)).unlink()
+
+
+def build(name: str, device: pair.Device, files: int, step: Callable[[Path, int], None]) -> None:
     target = device.mount / "target" / name
     target.mkdir(parents=True)
     before, start, slowest = written_bytes(device), time.monotonic(), 0.0
     for number in range(files):
         began = time.monotonic()
-        (target / str(number)).write_bytes(CONTENTS)
+        step(target, number)
         slowest = max(slowest, time.monotonic() - began)
-        if is_temporary and number >= 10:
-            (target / str(number - 10)).unlink()
     pair.show(name + "-elapsed", time.monotonic() - start, "s")
     pair.show(name + "-slowest", slowest, "s")
     with open(target / "last", "wb") as last:
@@ -51,8 +69,9 @@ def measure(name: str, programs: Path, delay: Path, files: int) -> None:
         try:
             device.create()
             (device.mount / ".peerfsignore").write_text("target\n")
-            build(name + "-kept", device, files, is_temporary=False)
-            build(name + "-temporary", device, files, is_temporary=True)
+            build(name + "-kept", device, files, write_in_a_process)
+            build(name + "-burst", device, files, write)
+            build(name + "-temporary", device, files, write_and_remove)
             if device.status()["files"] > 1:
                 sys.exit("the files were not ignored")
         finally:
