@@ -230,7 +230,7 @@ def check_s3_package(system):
 
 
 def add_helper(system):
-    """Set up the helper's unit as peerfsd(8) does."""
+    """Set up the helper's unit as docs/teams.md does."""
     invitation = system.run("alice", "peerfs invite docs --print --role helper 2>/dev/null")
     system.run("root", "useradd --system -m -d /var/lib/peerfs peerfs; cd /; "
                        f"{AS_HELPER}peerfs init --name server; "
