@@ -90,6 +90,17 @@ static void test_a_failure_is_reported_and_forgets_no_file(void **state)
 		assert_int_equal(flushes[n], 1);
 }
 
+/* Without new names, no flush of the directory follows that could report the failure instead. */
+static void test_a_failure_after_an_overwrite_is_reported(void **state)
+{
+	(void)state;
+	OK(plaindir_flush(dir, 1));
+	failing = FILES / 2;
+	put(FILES / 2);
+	assert_int_equal(plaindir_flush(dir, 2), ERR_IO);
+	broken = false;
+}
+
 /* Otherwise a build's temporary files would force syncs, which write its other files early. */
 static void test_a_removed_file_does_not_count_as_unsynced(void **state)
 {
@@ -137,6 +148,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_each_file_is_flushed_once_and_many_at_a_time),
 		TEST(test_a_failure_is_reported_and_forgets_no_file),
+		TEST(test_a_failure_after_an_overwrite_is_reported),
 		TEST(test_a_removed_file_does_not_count_as_unsynced),
 	};
 

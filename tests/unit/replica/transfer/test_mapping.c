@@ -294,6 +294,31 @@ static void test_known(void **state)
 	kv_free_map(kv);
 }
 
+static enum err always_has(void *self, struct bytes key)
+{
+	(void)self, (void)key;
+	return ERR_OK;
+}
+
+/* A new version would otherwise refer to a chunk that no device has. */
+static void test_a_false_fingerprint_does_not_make_a_chunk_known(void **state)
+{
+	struct kv *map = kv_new_map();
+	struct kv_ops ops = *map->ops;
+	struct kv colliding = {&ops, map->self};
+	struct entry e = {.kind = ENTRY_CHUNK, .len = 9, .stored = 65}, got;
+
+	(void)state;
+	ops.has = always_has;
+	e.id = name_of(1);
+	e.name = name_of(2);
+	assert_int_equal(mapping_put_known(map, &e), ERR_OK);
+	assert_int_equal(mapping_has(&colliding, &e.name), ERR_OK);
+	assert_int_equal(mapping_has_row(&colliding, &e.name), ERR_NOENT);
+	assert_int_equal(mapping_known(&colliding, &e.id, &got), ERR_NOENT);
+	kv_free_map(map);
+}
+
 /* A row moves only from the address that it has, and keeps its other fields. */
 static void test_move_and_list_pieces(void **state)
 {
@@ -509,12 +534,18 @@ static void test_keys(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_ranges),      cmocka_unit_test(test_residency),
-		cmocka_unit_test(test_little_room), cmocka_unit_test(test_inline),
-		cmocka_unit_test(test_known),       cmocka_unit_test(test_move_and_list_pieces),
-		cmocka_unit_test(test_works),       cmocka_unit_test(test_works_in_the_journal),
-		cmocka_unit_test(test_entries),     cmocka_unit_test(test_actions),
+		cmocka_unit_test(test_ranges),
+		cmocka_unit_test(test_residency),
+		cmocka_unit_test(test_little_room),
+		cmocka_unit_test(test_inline),
+		cmocka_unit_test(test_known),
+		cmocka_unit_test(test_move_and_list_pieces),
+		cmocka_unit_test(test_works),
+		cmocka_unit_test(test_works_in_the_journal),
+		cmocka_unit_test(test_entries),
+		cmocka_unit_test(test_actions),
 		cmocka_unit_test(test_keys),
+		cmocka_unit_test(test_a_false_fingerprint_does_not_make_a_chunk_known),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
