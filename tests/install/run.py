@@ -208,8 +208,9 @@ def package_command(version):
 
 
 def check_contents(system):
+    other_packages = "peerfs-reach", "peerfs-s3", "peerfs-tray"
     pages = [f"/usr/share/man/man{page.name[-1]}/{page.name}.gz"
-             for page in TOP.glob("man/*.[1-8]") if page.stem not in ("peerfs-reach", "peerfs-s3")]
+             for page in TOP.glob("man/*.[1-8]") if page.stem not in other_packages]
     guides = [f"/usr/share/doc/peerfs/{name}" for name in ("NEWS", "start.md")]
     completions = ["/usr/share/bash-completion/completions/peerfs",
                    "/usr/share/zsh/vendor-completions/_peerfs",
@@ -218,6 +219,14 @@ def check_contents(system):
     system.run("root", "systemd-analyze verify --man=no peerfs@bob.service peerfs-helper.service")
     for query in "peerfs-helper", "peerfs@bob", "--global peerfs":
         assert system.run("root", f"systemctl is-enabled {query} || :") == "disabled"
+
+
+def check_tray_package(system):
+    """The optional package has the tray and its manual page, and gets the Python that it needs."""
+    assert not system.succeeds("root", "command -v peerfs-tray")
+    system.run("alice", f"sudo apt-get install {EXCHANGE}/peerfs-tray_{VERSION}_*.deb", online=True)
+    assert "is started by peerfs" in system.run("alice", "peerfs-tray --help 2>&1 || :")
+    system.run("root", "ls /usr/share/man/man1/peerfs-tray.1.gz; dpkg --purge peerfs-tray")
 
 
 def check_s3_package(system):
@@ -306,6 +315,7 @@ def package(system, _exchange):
     assert not system.succeeds("alice", "command -v gcc")
     check_contents(system)
     check_s3_package(system)
+    check_tray_package(system)
     share(system)
     system.run("alice", "peerfs autostart on; test ! -e .config/peerfs/peerfs.service")
     system.run("root", "systemctl enable --now peerfs@bob")
