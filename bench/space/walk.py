@@ -11,6 +11,7 @@ bench/isolated.  $TMPDIR must not be a tmpfs, on which each read of the index is
 import argparse
 import os
 import re
+import socket
 import subprocess
 import sys
 import time
@@ -25,18 +26,26 @@ IDLE_READS = 150
 MIB = 1 << 20
 
 
-def figure(device: pair.Device, file: str, key: str) -> int:
-    text = Path(f"/proc/{device.daemon_pid()}/{file}").read_text()
+def daemon_pid(device: pair.Device) -> int:
+    """Ask the control socket.  "peerfs status" would start another walk, to count the copies."""
+    with socket.socket(socket.AF_UNIX) as control:
+        control.connect(str(device.home / "run/ctl.sock"))
+        return control.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED)
+
+
+def figure(pid: int, file: str, key: str) -> int:
+    text = Path(f"/proc/{pid}/{file}").read_text()
     return int(re.findall(key + r":\s*(\d+)", text)[0])
 
 
 def await_idle(keeper: pair.Device) -> tuple[int, int]:
     """Return the daemon's reads so far, and its peak of anonymous memory meanwhile, in KiB."""
+    pid = daemon_pid(keeper)
     peak, reads = 0, -IDLE_READS - 1
-    while (now := figure(keeper, "io", "syscr")) - reads > IDLE_READS:
+    while (now := figure(pid, "io", "syscr")) - reads > IDLE_READS:
         reads = now
         for _ in range(IDLE_SECONDS * 2):
-            peak = max(peak, figure(keeper, "status", "RssAnon"))
+            peak = max(peak, figure(pid, "status", "RssAnon"))
             time.sleep(0.5)
     return now, peak
 
@@ -46,7 +55,8 @@ def measure(name: str, keeper: pair.Device, before: int, work: Callable[[], obje
     after, peak = await_idle(keeper)
     pair.show(name + "-reads", after - before, "reads")
     pair.show(name + "-peak", peak / 1024, "MiB")
-    pair.show(name + "-afterwards", figure(keeper, "status", "RssAnon") / 1024, "MiB")
+    afterwards = figure(daemon_pid(keeper), "status", "RssAnon")
+    pair.show(name + "-afterwards", afterwards / 1024, "MiB")
     return after
 
 
