@@ -483,7 +483,7 @@ def install_portable(system, exchange, *users):
 
 def portable(system, exchange):
     install_portable(system, exchange, "alice", "bob")
-    loaded = system.run("bob", "ldd .local/*bin/*")
+    loaded = system.run("bob", "test -x .local/bin/peerfs-tray; ldd .local/bin/peerfs .local/sbin/*")
     assert set(re.findall(r"lib(\S+)\.so\S* => (?!/home/bob)", loaded)) <= {
         "c", "m", "dl", "rt", "pthread", "resolv", "expat"}
     assert system.run("bob", ".local/sbin/peerfs-s3 --version") == "peerfs-s3 " + VERSION
