@@ -165,7 +165,7 @@ def clone(system, exchange):
                         f"autoreconf -fi; ./configure -q; make -s dist; cp *.tar.xz {EXCHANGE}")
     system.run("alice", f"tar -xf {EXCHANGE}/peerfs-{VERSION}.tar.xz; cd peerfs-{VERSION}; "
                         "diff -r debian ../peerfs/debian; dpkg-buildpackage --no-sign")
-    system.run("alice", f"cp peerfs{{,-s3}}_{VERSION}_*.deb {EXCHANGE}; "
+    system.run("alice", f"cp peerfs{{,-s3,-tray}}_{VERSION}_*.deb {EXCHANGE}; "
                         "lintian --no-override --display-info --fail-on error,warning *.changes")
 
     system.run("alice", f"cd peerfs; sed -i '/^AC_INIT/s/{VERSION}/{LATER}/' configure.ac; "
@@ -483,7 +483,8 @@ def install_portable(system, exchange, *users):
 
 def portable(system, exchange):
     install_portable(system, exchange, "alice", "bob")
-    loaded = system.run("bob", "test -x .local/bin/peerfs-tray; ldd .local/bin/peerfs .local/sbin/*")
+    system.run("bob", "test -x .local/bin/peerfs-tray")
+    loaded = system.run("bob", "ldd .local/bin/peerfs .local/sbin/*")
     assert set(re.findall(r"lib(\S+)\.so\S* => (?!/home/bob)", loaded)) <= {
         "c", "m", "dl", "rt", "pthread", "resolv", "expat"}
     assert system.run("bob", ".local/sbin/peerfs-s3 --version") == "peerfs-s3 " + VERSION
