@@ -89,6 +89,7 @@ def inside(item, file, scratch):
     # A command without a directory mounts below this one, so cases must not share it.
     os.mkdir(scratch + "/cwd", 0o755)
     os.chdir(scratch + "/cwd")
+    os.environ["PEERFS"] = devices.PEERFS  # for scripts, which would look in the working directory
     devices.loopback_up()
     # A shell's background job ignores SIGINT, and the commands under test would inherit that.
     signal.signal(signal.SIGINT, signal.default_int_handler)
