@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Run one pytest item in a sandbox: new mount, network and process namespaces, and an empty directory.
+"""Run one pytest item in an empty directory, with new mount, network and process namespaces.
 
 The item's setup, call and teardown all run in a forked process, which returns pytest's reports in
 a file.  So a case may change its user, directory, environment, mounts and network freely, and the
