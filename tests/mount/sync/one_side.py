@@ -7,6 +7,7 @@ import random
 import shlex
 import shutil
 import subprocess
+import time
 
 import pytest
 
@@ -192,6 +193,13 @@ def an_earlier_conflict_is_not_dropped(make):
             assert {name: data for name, (_, data) in tree(a.path(top)).items()} == wanted, top
 
 
+def await_next_millisecond():
+    """Two devices' changes within one millisecond have no fixed order, so a seed would not always
+    give the same history."""
+    end = time.time() + 0.001
+    eventually(lambda: time.time() > end, pause=0.001)
+
+
 @pytest.mark.slow(5)
 def random_work_after_a_missed_choice(make):
     a, b = pair(make)
@@ -207,8 +215,10 @@ def random_work_after_a_missed_choice(make):
             print(name, "works")
             for _ in range(10):
                 change(die, die.choice(devices).path(name))
+                await_next_millisecond()
             for d in devices:
                 write(d.path(name, d.name), die.randbytes(8))
+                await_next_millisecond()
 
     for name in dice:
         os.mkdir(a.path(name))
