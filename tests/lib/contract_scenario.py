@@ -390,6 +390,7 @@ class Scenario(Observer):
             key = laptop.json("recovery", "--print", "own")["name"]
             self.act("owner_key", folder="own", key=key)
             self.act("offer", device=self.nas.json("status")["device"], folder="own")
+            eventually(lambda: self.nas.status()["offers"], what="the offer")
             self.act("own_set", device=self.nas.json("status")["device"], answer="no")
             self.act("own_get")
             self.call(self.page, "retire", questions=True, device=hexed("nobody"))

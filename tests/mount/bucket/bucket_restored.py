@@ -68,7 +68,8 @@ def the_only_copy_is_found(make, role):
     before = packs(server)
     keeper.run("daemon", "start")
     keeper.upload()
-    assert keeper.bucket()["objects"] == len(packs(server))
+    # The laptop reconnects meanwhile, and its changes can cause another upload.
+    eventually(lambda: keeper.bucket()["objects"] == len(packs(server)), what="all objects")
     eventually(lambda: laptop.connected() == 1, what="a connection")
     files |= put(laptop, later=5000)
     laptop.run("wait", "docs", "--copies", "1")

@@ -128,6 +128,7 @@ def only_a_needed_copy_takes_most_of_the_disk(make, keepers):
     if keepers == 2:
         make("nas").run("join", a.invite(), "--no-mount", "--keep")
         a.await_keeper()
+        a.run("wait", "docs", "--copies", "1")  # A keeper that is still downloading does not count.
     with with_disk(make, 70) as b:
         Terminal(b, "join", a.invite(), b.dir).accept_defaults().finish()
         assert b.status()["keeps"] == (keepers == 1)

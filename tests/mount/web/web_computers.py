@@ -324,7 +324,9 @@ def conflicts_and_activity_cover_all_folders(make):
         eventually(lambda: set(browser.texts(".changes td:nth-child(2)")) == set(folders),
                    what="the changes of each folder")
         see(browser, "activity")
-        go(browser, "Overview", "Undo")
+        browser.activate("Overview")
+        browser.wait_for("Taxes", ".folders")  # The previous page has a button "Undo" too.
+        browser.activate("Undo")
         browser.wait_for("Undo the changes of nas in Taxes", "dialog")
         assert "1,101 files" in browser.texts("dialog[open]")[0]
         see(browser, "undo")
