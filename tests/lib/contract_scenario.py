@@ -390,7 +390,6 @@ class Scenario(Observer):
             key = laptop.json("recovery", "--print", "own")["name"]
             self.act("owner_key", folder="own", key=key)
             self.act("offer", device=self.nas.json("status")["device"], folder="own")
-            eventually(lambda: self.nas.status()["offers"], what="the offer")
             self.act("own_set", device=self.nas.json("status")["device"], answer="no")
             self.act("own_get")
             self.call(self.page, "retire", questions=True, device=hexed("nobody"))
@@ -417,7 +416,13 @@ class Scenario(Observer):
         self.page.call("job", question=1, answer=True, **job)
         self.finish_job("leave", job)
 
-    def bucket(self, nas, _):
+    def bucket(self, nas, laptop):
+        # The recorded status lists an offer.  That of "own" may have ended with its folder.
+        if self.since("0.6.0"):
+            laptop.run("create", "offered", os.path.abspath("offered"))
+            laptop.run("invite", "offered", "--to", "nas")
+            eventually(lambda: "offered" in [offer["folder"] for offer in nas.status()["offers"]],
+                       what="the offer")
         write("mnt-nas/big", random.randbytes(300_000))
         self.settle()
         with s3_mock.Mock() as server:
@@ -427,6 +432,8 @@ class Scenario(Observer):
             self.ask(nas, "bucket status", "status")
             self.metrics(nas)
             self.do(nas, "bucket unset docs")
+        if self.since("0.6.0"):
+            laptop.run("leave", "offered", "--force")
 
     def mass_change(self, nas, laptop):
         def remove_all():
