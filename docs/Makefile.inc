@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-dist_doc_DATA = NEWS NEWS.old \
+dist_doc_DATA = NEWS \
 	docs/accidents.md \
 	docs/away.md \
 	docs/buckets.md \
@@ -12,6 +12,7 @@ dist_doc_DATA = NEWS NEWS.old \
 	docs/tray.png \
 	docs/start.md \
 	docs/teams.md \
+	docs/upgrading.md \
 	docs/web-files.png \
 	docs/web.png
 

@@ -77,7 +77,7 @@ def test_the_manual_can_be_read_in_an_evening():
     texts = {page.name: page.read_text("utf-8") for page in [TOP / "README.md", *GUIDES]}
     texts |= {page.name: subprocess.check_output(["mandoc", "-Tutf8", page], encoding="utf-8")
               for page in MANUAL_PAGES}
-    del texts["NEWS"], texts["peerfs-json.5"], texts["performance.md"]
+    del texts["NEWS"], texts["peerfs-json.5"], texts["performance.md"], texts["upgrading.md"]
     words = {name: len(text.split()) for name, text in texts.items()}
     assert sum(words.values()) <= 38000, words
     assert words["start.md"] <= 1100
