@@ -9,4 +9,5 @@ libcore_a_SOURCES += \
 	src/person/paper_mine.c src/person/paper_mine.h \
 	src/person/recovery.c src/person/recovery.h \
 	src/person/revocations.c src/person/revocations.h \
+	src/person/colleagues.c src/person/colleagues.h \
 	src/person/coverage.c src/person/coverage.h

@@ -31,7 +31,8 @@ static void *take_sorted(struct wr *list, size_t size, size_t *ret_count)
 	return array;
 }
 
-static enum err read_seats(struct membership *folder, const struct roster *roster)
+static enum err read_seats(struct membership *folder, const struct roster *roster,
+			   const struct people *people)
 {
 	auto_wr list = {0};
 
@@ -41,7 +42,8 @@ static enum err read_seats(struct membership *folder, const struct roster *roste
 			.device = m->device,
 			.role = m->role,
 			.is_key = m->sheet,
-			.admitted_by = roster_departures_admission(roster, m)->author};
+			.admitted_by = roster_departures_admission(roster, m)->author,
+			.label = roster_people_label_of(people, &m->device)};
 
 		memcpy(seat.name, m->name, sizeof(seat.name));
 		wr_raw(&list, &seat, sizeof(seat));
@@ -114,7 +116,7 @@ enum err membership_read(struct membership *folder, const struct roster *roster,
 {
 	assert(!folder->seats && !folder->removals && !folder->approvals);
 
-	if (read_seats(folder, roster) || read_removals(folder, roster, people))
+	if (read_seats(folder, roster, people) || read_removals(folder, roster, people))
 		return fail(ERR_NOMEM);
 	return read_approvals(folder, roster);
 }

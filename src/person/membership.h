@@ -16,6 +16,7 @@ struct membership_seat { /* a present or former member */
 	enum role role; /* ROLE_NONE: it is a former member */
 	bool is_key; /* a recovery key, and no computer */
 	struct device_id admitted_by; /* most recently; the founder has admitted itself */
+	struct people_label label;
 };
 
 struct membership_removal { /* a revocation or retirement that no recovery has undone */

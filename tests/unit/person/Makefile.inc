@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 UNIT_TESTS += \
+	tests/unit/person/test_colleagues \
 	tests/unit/person/test_households \
 	tests/unit/person/test_mine \
 	tests/unit/person/test_paper \

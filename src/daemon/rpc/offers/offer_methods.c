@@ -11,6 +11,7 @@
 #include "daemon/rpc/people_status.h"
 #include "daemon/rpc/tell.h"
 #include "folder/loop/loop_offers.h"
+#include "person/colleagues.h"
 #include "person/coverage.h"
 
 #define AWAIT_MAX_MS 3600000
@@ -177,9 +178,10 @@ static void add_proposal(const struct person_view *view, json_t *folder)
 		[COVERAGE_SHARED_COMPUTER] = "shared_computer"};
 	const struct membership *known = person_view_folder(view, field_text(folder, "name"));
 
-	if (known)
-		field_set_text(folder, "for_own_computer",
-			       names[coverage_propose(view->mine, known)]);
+	if (!known)
+		return;
+	field_set_text(folder, "for_own_computer", names[coverage_propose(view->mine, known)]);
+	field_set_flag(folder, "has_colleagues", colleagues_are_in(view->mine, known));
 }
 
 void offer_methods_add_status(struct daemon *d, const struct person_view *view, json_t *status)

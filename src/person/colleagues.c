@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: MIT
+/* colleagues.c - which members of a folder are known to be somebody else's (R15) */
+#include "person/colleagues.h"
+#include <strings.h>
+
+/* Return true if a no separates a device from this computer. */
+static bool is_disowned(const struct mine *m, const struct device_id *device)
+{
+	const struct mine_answer *answer = mine_find_answer(m, device);
+
+	if (answer && answer->role == ROLE_NONE)
+		return true;
+	for (size_t k = 0; k < m->facts.reports_count; k++) {
+		const struct mine_report *r = &m->facts.reports[k];
+
+		if (r->role != ROLE_NONE)
+			continue;
+		if (device_equal(&r->device, device) && mine_includes(m, &r->from))
+			return true;
+		if (device_equal(&r->from, device) && mine_includes(m, &r->device))
+			return true;
+	}
+	return false;
+}
+
+/* Return true if one of the user's computers has this label in a folder. */
+static bool is_own_label(const struct mine *m, const struct membership *folder, const char *person)
+{
+	for (size_t k = 0; k < folder->seats_count; k++) {
+		const struct membership_seat *seat = &folder->seats[k];
+
+		if (strcasecmp(seat->label.person, person) == 0 && mine_includes(m, &seat->device))
+			return true;
+	}
+	return false;
+}
+
+/* Return true if a device has labelled this computer, as "invite --for" does. */
+static bool has_labelled_self(const struct mine *m, const struct membership *folder,
+			      const struct device_id *device)
+{
+	const struct membership_seat *self = membership_seat(folder, &m->facts.self);
+
+	return self && self->label.person[0] && device_equal(&self->label.author, device);
+}
+
+static bool is_colleague(const struct mine *m, const struct membership *folder,
+			 const struct membership_seat *seat)
+{
+	if (seat->is_key)
+		return false;
+	if (seat->role < ROLE_READER) /* A helper or a former member reads nothing. */
+		return false;
+	if (mine_includes(m, &seat->device))
+		return false;
+	if (is_disowned(m, &seat->device))
+		return true;
+	if (seat->label.person[0])
+		return !is_own_label(m, folder, seat->label.person);
+	return has_labelled_self(m, folder, &seat->device);
+}
+
+bool colleagues_are_in(const struct mine *m, const struct membership *folder)
+{
+	for (size_t k = 0; k < folder->seats_count; k++)
+		if (is_colleague(m, folder, &folder->seats[k]))
+			return true;
+	return false;
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * colleagues.h - which members of a folder are known to be somebody else's (R15)
+ *
+ * coverage_has_other_people() also counts the devices that nobody has answered for.  These
+ * functions do not, because such a device may be the user's own container.
+ */
+#ifndef PEERFS_COLLEAGUES_H
+#define PEERFS_COLLEAGUES_H
+
+#include "person/mine.h"
+
+/* Return true if a current reader, writer or admin of a folder is known to be somebody else's. */
+bool colleagues_are_in(const struct mine *m, const struct membership *folder);
+
+#endif

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: MIT
+/* test_colleagues.c - which members are known to be somebody else's (R15) */
+#include "person/colleagues.h"
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+/* cmocka needs the headers above. */
+#include <cmocka.h>
+
+/* The folder has this computer, the user's laptop, a stranger, and the member in question. */
+enum who { SELF, LAPTOP, STRANGER, MEMBER, SEATS };
+enum said { NOTHING, YES, NO };
+
+static const struct row {
+	const char *name;
+	bool expected;
+	enum role role;
+	enum said answer; /* about the member, on this computer */
+	struct {
+		enum who from, about;
+	} no; /* a report, unless it is from SELF */
+	const char *labels[SEATS];
+	enum who labeller;
+	bool is_key;
+} rows[] = {
+	{"unknown", false, .role = ROLE_WRITER},
+	{"own", false, ROLE_ADMIN, .answer = YES},
+	{"a no, reader", true, ROLE_READER, .answer = NO},
+	{"a no, writer", true, ROLE_WRITER, .answer = NO},
+	{"a no, admin", true, ROLE_ADMIN, .answer = NO},
+	{"a no, helper", false, ROLE_HELPER, .answer = NO},
+	{"a no, former member", false, ROLE_NONE, .answer = NO},
+	{"a no on the laptop", true, ROLE_WRITER, .no = {LAPTOP, MEMBER}},
+	{"a stranger's no", false, ROLE_WRITER, .no = {STRANGER, MEMBER}},
+	{"its no about this computer", true, ROLE_ADMIN, .no = {MEMBER, SELF}},
+	{"its no about a stranger", false, ROLE_ADMIN, .no = {MEMBER, STRANGER}},
+	{"a label", true, ROLE_WRITER, .labels = {[MEMBER] = "bob"}},
+	{"a label on a key", false, ROLE_ADMIN, .labels = {[MEMBER] = "bob"}, .is_key = true},
+	{"a label on an own computer", false, ROLE_WRITER, YES, .labels = {[MEMBER] = "ann"}},
+	{"another label", true, ROLE_WRITER, .labels = {[SELF] = "ann", [MEMBER] = "bob"}},
+	{"the same label", false, ROLE_WRITER, .labels = {[SELF] = "Ann", [MEMBER] = "ann"}},
+	{"the laptop's label", false, ROLE_WRITER, .labels = {[LAPTOP] = "ann", [MEMBER] = "ann"}},
+	{"only this computer has a label", false, ROLE_WRITER, .labels = {[SELF] = "ann"}},
+	{"it has labelled this computer", true, ROLE_ADMIN, .labels = {[SELF] = "bob"},
+	 .labeller = MEMBER},
+};
+
+static struct device_id id_of(enum who who)
+{
+	return (struct device_id){{(uint8_t)(who + 1)}};
+}
+
+static bool decide(const struct row *row)
+{
+	struct membership_seat seats[SEATS];
+
+	for (enum who k = SELF; k < SEATS; k++) {
+		seats[k] = (struct membership_seat){.device = id_of(k),
+						    .role = k == MEMBER ? row->role : ROLE_ADMIN,
+						    .is_key = k == MEMBER && row->is_key,
+						    .label.author = id_of(row->labeller)};
+		(void)snprintf(seats[k].label.person, sizeof(seats[k].label.person), "%s",
+			       row->labels[k] ? row->labels[k] : "");
+	}
+	const struct membership folder = {
+		.own_role = ROLE_ADMIN, .seats = seats, .seats_count = SEATS};
+	const struct mine_answer answers[] = {
+		{.device = id_of(LAPTOP), .role = ROLE_ADMIN},
+		{.device = id_of(MEMBER), .role = row->answer == YES ? row->role : ROLE_NONE}};
+	const struct mine_report report = {.from = id_of(row->no.from),
+					   .device = id_of(row->no.about)};
+	struct mine *m = mine_decide(&(struct mine_facts){.self = id_of(SELF),
+							  .folders = &folder,
+							  .folders_count = 1,
+							  .answers = answers,
+							  .answers_count = row->answer ? 2 : 1,
+							  .reports = &report,
+							  .reports_count = row->no.from != SELF});
+
+	assert_non_null(m);
+	const bool result = colleagues_are_in(m, &folder);
+
+	mine_free(m);
+	return result;
+}
+
+static void each_row_is_decided(void **state)
+{
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
+		if (decide(&rows[k]) != rows[k].expected)
+			fail_msg("%s", rows[k].name);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {cmocka_unit_test(each_row_is_decided)};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
