@@ -106,12 +106,9 @@ def is_basic(item):
 
 def pytest_itemcollected(item):
     parameters = item.callspec.params.values() if hasattr(item, "callspec") else ()
-    releases = (released.versions_among(parameters)
-                or released.versions_among(globals_used(item.function)))
-    # CI also builds 0.3.0 to 0.7.0, for the rules about a member that lacks a later feature.
-    if releases & {released.Released.version, released.Released020.version}:
-        item.add_marker("old_release")
-    if not releases and is_basic(item):
+    needs_release = any(isinstance(value, type) and issubclass(value, released.Released)
+                        for value in (*parameters, *globals_used(item.function)))
+    if not needs_release and is_basic(item):
         item.add_marker("basic")
     if item.path.name.startswith("two-"):
         item.add_marker("devices")

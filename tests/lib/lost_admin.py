@@ -7,9 +7,8 @@ revocation, and a kind of folder.  To add a kind, subclass Home and list it in H
 
 import os
 
-from devices import Device, eventually, read, same, write
+from devices import eventually, read, same, write
 from findings import apply_fix, problems_in
-from released import Released050
 
 REFUSED = 9
 
@@ -44,7 +43,6 @@ def each(command, *devices):
 class Home:
     """A folder with an ordinary recovery key, whose members all run this version."""
 
-    kinds = {}  # the class of each device that runs a release
     nas_role = "writer"
     has_owner = False
 
@@ -67,7 +65,7 @@ class Home:
         self.reaches_nas = True  # the NAS obeyed the laptop during the deed
 
     def new(self, name):
-        return self.make(name, self.kinds.get(name, Device))
+        return self.make(name)
 
     def admit(self, admin, name):
         device = self.new(name)
@@ -110,19 +108,10 @@ class Home:
         eventually(lambda: not self.desk.status()["doubtful_members"], what="the end of warnings")
 
 
-class OldNas(Home):
-    kinds = {"nas": Released050}
-
-
-class OldSecondAdmin(Home):
+class SecondAdmin(Home):
     """The order of hashes decides which devices are members and get the new key from the NAS."""
 
-    kinds = {"nas": Released050}
     nas_role = "admin"
-
-
-class OldLaptop(Home):
-    kinds = {"lap": Released050, "guest": Released050}
 
 
 class Owned(Home):
@@ -142,8 +131,7 @@ class Owned(Home):
                       "--without", "lap", typed=self.paper)
 
 
-HOMES = {"plain": Home, "old_nas": OldNas, "old_admin": OldSecondAdmin, "old_laptop": OldLaptop,
-         "owner": Owned}
+HOMES = {"plain": Home, "second_admin": SecondAdmin, "owner": Owned}
 
 
 # ---- when each member hears of the revocation ----
@@ -174,8 +162,7 @@ def nas_early(home, deed):
     home.lap.run("resume")
     deed.act(home)
     each("resume", home.desk, home.nas)
-    if "lap" not in home.kinds:  # 0.5.0 ignores the word of an admin that it has revoked.
-        eventually(lambda: home.lap.status().get("removed_by") == "desk", what="the dismissal")
+    eventually(lambda: home.lap.status().get("removed_by") == "desk", what="the dismissal")
 
 
 def desk_last(home, deed):

@@ -19,7 +19,7 @@ def exchange(*devices):
 
 def remove_on_both(editor, other, name):
     """One device edits and removes a file while the other removes it.  Return true if it stays
-    removed, as the newer rule demands.  The first release brings it back."""
+    removed."""
     write(editor.path(name), b"one")
     exchange(editor, other)
     other.run("pause")

@@ -9,7 +9,6 @@ import os
 import subprocess
 
 from devices import Device, eventually, write
-from released import Released
 
 numbers = itertools.count(1)
 
@@ -76,10 +75,6 @@ class Machine(Host, Device):
         Host.__init__(self)
         super(Host, self).__init__(top, name)
         write(os.path.join(self.home, "peerfs.conf"), f"[device]\nname = {name}\n".encode())
-
-
-class ReleasedMachine(Machine, Released):
-    """A machine that runs the first release."""
 
 
 class Router(Host):

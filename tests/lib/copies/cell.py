@@ -16,7 +16,7 @@ from copies.actions import ACTIONS
 from copies.folder import (CURRENT, EVICTED, EVICTED_HISTORY, EXPIRING, HALF_UPLOADED, HELD,
                            HISTORY, LAST_READABLE, ON_BOTH, ONLY_ON_LAPTOP, OPEN, PROMISED,
                            QUARANTINED, Folder)
-from copies.keepers import Bucket, Older
+from copies.keepers import Bucket
 from copies.states import STATES
 from devices import read
 
@@ -31,12 +31,9 @@ CHOSEN = {
 }
 
 
-def excused(folder, actions, state, is_late=False):
-    """Return the kinds of data that a cell may lose, at once or only after 35 days."""
+def excused(folder, actions, state):
+    """Return the kinds of data that a cell may lose."""
     kinds = set().union(*(CHOSEN.get(name, ()) for name in actions))
-    # The "gc" of an older release always erases what now needs --force.
-    if "gc_all" in actions and isinstance(folder.nas, Older) and not folder.laptop.is_serving:
-        kinds |= CHOSEN["gc_forced"]
     if state == "history_erased":
         kinds.add(EVICTED_HISTORY)
     # A helper keeps what the members list, and the only one that stays has erased its history.
@@ -45,13 +42,9 @@ def excused(folder, actions, state, is_late=False):
     # "leave" warns about history that no keeper will take, and proceeds.
     if state == "history_erased" and "no keeper was fetching" in "".join(folder.told.values()):
         kinds.add(HISTORY)
-    # A bucket answers from its listing, and an older release from its index.
-    if state == "corrupt" and isinstance(folder.nas, (Bucket, Older)):
+    # A bucket answers from its listing.
+    if state == "corrupt" and isinstance(folder.nas, Bucket):
         kinds |= ON_BOTH
-    # "leave" and "retire" say that an older keeper lets held versions expire.
-    if is_late and "Upgrade a keeper" in "".join(folder.told.values()):
-        assert isinstance(folder.nas, Older)
-        kinds.add(HELD)
     return kinds
 
 
@@ -114,7 +107,7 @@ def lose_each_member(folder, state):
     safe = set().union(*(called_safe(folder, device) for device in (folder.desk, folder.laptop)
                          if device.is_serving))
     # Until a scrub finds the damage, nobody can know of it.
-    if state == "corrupt" and isinstance(folder.nas, (Bucket, Older)):
+    if state == "corrupt" and isinstance(folder.nas, Bucket):
         safe -= ON_BOTH
     for lost in members:
         others = [device for device in members if device is not lost]
@@ -148,7 +141,7 @@ def run_cell(make, actions, state, keeper):
     check_disks(folder, expected, "after 16 days")
     check_reads(folder, expected & EXPIRING)
     folder.pass_days(16, 3)
-    expected -= EXPIRING | excused(folder, actions, state, is_late=True)
+    expected -= EXPIRING | excused(folder, actions, state)
     if state == "healthy" and actions == ["nothing"]:
         folder.until(lambda: HISTORY not in folder.judge.ranges(folder.laptop), "the expiry")
     check_disks(folder, expected, "after 35 days")

@@ -10,7 +10,6 @@ import subprocess
 
 from buckets import Keeper
 from devices import eventually, read
-from released import Released040
 from traces import store_of
 
 
@@ -117,8 +116,4 @@ class Bucket(Member):
     """A member whose contents are in a bucket, and not on its disk."""
 
 
-class Older(Member, Released040):
-    """A member with the last release that gives no receipts."""
-
-
-KEEPERS = {"member": Member, "helper": Helper, "bucket": Bucket, "0.4.0": Older}
+KEEPERS = {"member": Member, "helper": Helper, "bucket": Bucket}

@@ -29,16 +29,16 @@ DISKS = {
 # A desktop on which the originals cannot stay.  Without them, it is "enough".
 TIGHT_DESKTOP = (80, 20)
 OLDER_README = """
-    peerfs create docs ~/Documents --adopt
-    peerfs invite docs
-    peerfs join 85-barrel-arctic ~/Documents
+    peerfs create ~/Documents
+    peerfs invite
+    peerfs join 85-barrel-arctic
 """
 
 
 def readme_words(name, is_older):
-    """Return the arguments of a command in the README, or in that of the older releases."""
+    """Return the arguments of a command in the README, or in that of the previous release."""
     readme = OLDER_README if is_older else read(os.path.join(SOURCE, "README.md")).decode()
-    return re.search(rf"^    peerfs ({name} [^#\n]*)", readme, re.MULTILINE)[1].split()
+    return re.search(rf"^    peerfs ({name}\b[^#\n]*)", readme, re.MULTILINE)[1].split()
 
 
 def take_space(path, size):
@@ -102,7 +102,6 @@ class Home:
         self.desktop = make("desktop", computer(release, sizes[0][0]))
         self.laptop = make("laptop", computer(release, sizes[1][0]))
         self.computers = self.desktop, self.laptop
-        self.is_older = release is not None
         self.fits_twice = "small" not in disks
         self.clock = Clock(self.desktop.home + "-clock")
         self.files, self.authors = {}, {}  # by name
@@ -121,7 +120,7 @@ class Home:
         self.said[desktop] = desktop.start_readme_command("create").accept_defaults().finish()
         inviting = desktop.start_readme_command("invite").expect(CODE.search)
         joining = laptop.start_readme_command("join", CODE.search(inviting.text)[0])
-        inviting.answer(*["y"] * (2 if self.is_older else 1))
+        inviting.answer("y")
         self.said[laptop] = joining.accept_defaults().finish()
         while inviting.question():  # the offer of a recovery paper
             inviting.answer("n")
@@ -152,7 +151,7 @@ class Home:
     def remove_originals(self):
         """Follow the advice of "status".  Without a second copy it has none, so do it by hand."""
         desktop, originals = self.desktop, self.desktop.dir + ".before-peerfs"
-        if self.is_older or not self.fits_twice:
+        if not self.fits_twice:
             shutil.rmtree(originals)
             return
 

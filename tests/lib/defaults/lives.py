@@ -11,7 +11,7 @@ from typing import Callable, NamedTuple, Optional
 from buckets import check_files
 from defaults.home import take_space
 from devices import write
-from released import Released040, Released050, Released060, Released070, Released080
+from released import Released
 from small_disks import MIB, free_bytes
 from terminal import Terminal
 
@@ -171,8 +171,4 @@ def upgrade(home):
     yield from ()
 
 
-LIVES["from_0.4.0"] = Life(upgrade, Released040)
-LIVES["from_0.5.0"] = Life(upgrade, Released050)
-LIVES["from_0.6.0"] = Life(upgrade, Released060)
-LIVES["from_0.7.0"] = Life(upgrade, Released070)
-LIVES["from_0.8.0"] = Life(upgrade, Released080)
+LIVES["upgrade"] = Life(upgrade, Released)

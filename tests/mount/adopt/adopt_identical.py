@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: MIT
 """join --adopt, when both computers have the same files already"""
 
-import json
 import os
 import pathlib
 import random
@@ -9,7 +8,6 @@ import re
 
 from adopting import aside, mounted, put
 from devices import eventually, read
-from released import Released
 
 MIB = 1 << 20
 
@@ -112,22 +110,3 @@ def moving_below_keep_free(make):
         b.run("join", a.invite(), b.dir, "--adopt", "--move")
         assert not os.path.exists(aside(b))
         assert_has_offline(b, a, files)
-
-
-def a_streamed_file_keeps_its_original(make):
-    """An older peer sends no headers.  The original stays until the download has room."""
-    a, b = make("alpha", Released), make("beta")
-    files = {"file": random.randbytes(MIB)}
-    share(a, b, files)
-    a.stop()  # this version publishes nothing when it invites
-    a.start()
-    b.run("config", "set", "folder.docs.keep_free", "1000T")
-    answer = json.loads(b.run("join", a.invite(), b.dir, "--adopt", "--move", "--json", code=3))
-    assert [p["kind"] for p in answer["adopted"][0]["problems"]] == ["kept_for_now"], answer
-    assert read(aside(b) + "/file") == files["file"]
-    b.run("config", "set", "folder.docs.keep_free", "1M")
-    b.run("daemon", "restart")  # or the file would still be read from memory
-    eventually(b.connected)
-    b.run("mount", "docs", "--adopt")
-    assert not os.path.exists(aside(b))
-    assert_has_offline(b, a, files)

@@ -10,7 +10,7 @@ from adopting import aside, contents, git, put, seal
 from devices import eventually, helper, read, write
 from findings import expect_problem, problems_in
 from freedesktop import meet, trash
-from released import Released080
+from released import Released
 from stepped import Stepped
 
 PARTLY, CONFLICT, NO_SUCH = 3, 8, 10
@@ -205,7 +205,7 @@ def a_killed_join_forgets_no_pair(make):
 
 @pytest.mark.slow(2)
 def the_last_release_stays_a_member(make):
-    a, b = make("alpha", Released080), make("beta")
+    a, b = make("alpha", Released), make("beta")
     differing(a, b, ["one", "two"])
     join(a, b)
     assert contents(a.dir) == contents(b.dir) and len(pairs(a)) == 2

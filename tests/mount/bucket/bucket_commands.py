@@ -12,7 +12,6 @@ import s3
 from buckets import (MIB, Keeper, check_files, keeper_and_laptop, lone_keeper, processes, put,
                      start_server)
 from devices import PEERFS, eventually, read
-from released import Released
 
 pytestmark = pytest.mark.devices
 WRONG_KEY = {"AWS_ACCESS_KEY_ID": s3.ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": "0" * 64}
@@ -208,12 +207,3 @@ def a_missing_program_is_named(make):
     check_files(keeper, files)
     eventually(lambda: not keeper.bucket_problems(), what="the end of the problem")
     keeper.environ["PATH"] = os.environ["PATH"]
-
-
-def an_old_daemon_is_named(make):
-    old = make("old", Released)
-    old.create()
-    for words in ("set docs s3://bucket/docs", "status", "wait", "unset docs"):
-        done = subprocess.run([PEERFS, "bucket", *words.split()], env=old.environ, text=True,
-                              capture_output=True, check=False)
-        assert done.returncode == 12 and "peerfs daemon restart" in done.stderr, done

@@ -11,7 +11,6 @@ import pytest
 from devices import PEERFS, eventually, helper, read, skip
 from findings import apply_fix
 from network import Machine, switch
-from released import Released060
 from routers import Gateway
 from terminal import Terminal
 from webpage import Browser, Server
@@ -60,18 +59,6 @@ def only_its_line_turns_it_on(make):
     assert "Away from home is on" in creating.plan()
     creating.answer("").finish()
     assert choice(a) == "yes" and a.run("config", "get", "device.port_mapping").strip() == "no"
-
-
-@pytest.mark.slow(1)
-def an_upgrade_leaves_it_off(make):
-    """A mapped port is no consent to the DHT."""
-    old = make("old", Released060)
-    old.create()
-    old.run("config", "set", "device.port_mapping", "yes")
-    old.upgrade()
-    assert old.json("status")["dht"]["state"] == "off"
-    assert old.run("config", "get", "device.dht").strip() == "no"
-    assert b"dht" not in read(old.home + "/peerfs.conf")
 
 
 def it_is_on_before_a_join_needs_it(make):

@@ -6,14 +6,12 @@ tests/lib/contract_scenario.py has the steps, and tests/contracts the answers of
 
 import os
 import re
-import shutil
 
 import pytest
 
 from contract import Observer, json_facts, load_recordings
 from contract_scenario import ATTRIBUTES, EXEMPT_COMMANDS, EXEMPT_OPERATIONS, Scenario
 from devices import PEERFS, SOURCE, read, skip
-from released import Released040, Released050, Released060, Released070, Released080
 
 # A recorded result that was wrong: (step, the recorded fact, the fact that replaces it).
 # NEWS lists each as a corrected result.
@@ -59,27 +57,6 @@ def answers_match_the_recordings(make):
     assert operations ^ scenario.operations == set(EXEMPT_OPERATIONS)
     assert find_in_sources(r"\.It Li user\.peerfs\.(\w+)",
                            "man/peerfs-files.1") == set(ATTRIBUTES)
-
-
-@pytest.mark.slow(20)
-@pytest.mark.parametrize("release", [
-    Released080, *(pytest.param(release, marks=pytest.mark.old_release)
-                   for release in (Released040, Released050, Released060, Released070))])
-def the_released_command_works_with_this_daemon(make, release):
-    """The command uses the control methods as they were released."""
-    class Mixed(release):
-        def install(self, build):
-            super().install(os.path.dirname(PEERFS))
-            shutil.copy(os.path.join(build, "peerfs"), self.program)
-            # Their status offers the DHT only if this is installed.
-            if release in (Released070, Released080):
-                shutil.copy(os.path.join(os.path.dirname(PEERFS), "peerfs-reach"), self.programs)
-
-    recorded = load_recordings(release.version)
-    # That command cannot know that the blocks go later, and rightly says that no space was freed.
-    if release is Released040:
-        del recorded[DEFERRED_EVICTION]["exit", "0"]
-    play(lambda name: make(name, Mixed), recorded)
 
 
 @pytest.mark.no_mount

@@ -17,7 +17,6 @@ import shifts
 from devices import Device, eventually, freeze, pair, read, skip, write
 from findings import FOUND, apply_fix, await_problem, cure, examine, failures
 from keeping import enlist
-from released import Released
 from rogues import Rogue
 from shims import NFS, imitate
 from storage import beside, mounted
@@ -334,17 +333,6 @@ def another_protocol(make):
     problem = examine(a)["other_protocol"]
     assert problem["text"].startswith("rogue-writer uses protocol version 3")
     assert "on this device" in problem["fixes"][0]["text"] and problem["text"] in a.run("status")
-
-
-def the_first_release(make):
-    """An old member is a note, also if it is a helper.  An old daemon on this device is not."""
-    a, old = make("alpha"), make("old", Released)
-    a.create()
-    old.run("join", a.invite("--role", "helper"))
-    assert await_problem(a, "needs_upgrade", "note")["text"].startswith("old runs an older")
-    old.install(os.path.dirname(a.program))
-    cure(old, "daemon_version", "warning")
-    eventually(lambda: "needs_upgrade" not in examine(a), what="the upgrade")
 
 
 def a_helper_needs_no_fuse(make):

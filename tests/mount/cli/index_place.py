@@ -9,10 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from devices import PEERFS, eventually, read, tree, write
+from devices import eventually, read, tree, write
 from disks import Disk
 from findings import await_problem, cure, examine
-from released import Released030
 from storage import make_runs, runs_of
 
 MISMATCH = "does not match its store"
@@ -24,8 +23,6 @@ class Split:
     def __init__(self, device):
         self.device = device
         device.create()
-        if isinstance(device, Released030):
-            device.upgrade()
         write(device.path("photo"), random.randbytes(200_000))
         write(device.path("kept"), random.randbytes(20_000))  # "gc" removes a run without live rows
         self.store = Path(device.status()["store"])
@@ -169,19 +166,6 @@ def a_repair_uses_it(make):
     a.stop()
     os.truncate(s.store / "journal", 0)
     a.run("fsck", "docs", "--repair")
-    s.expect(files)
-
-
-@pytest.mark.slow(2)
-def an_older_release_revokes_it(make):
-    a = make("alpha", Released030)
-    s = Split(a)
-    a.stop()
-    a.install(a.build)
-    a.start()
-    files = s.change()
-    a.stop()
-    a.install(os.path.dirname(PEERFS))
     s.expect(files)
 
 

@@ -16,7 +16,7 @@ from adopting import mounted, put
 from computers import Computer
 from devices import PATIENCE, eventually, pair, read, same, skip, write
 from harness import Image
-from released import Released, Released020, Released030, Released040
+from released import Released
 from terminal import Terminal
 from watching import make_conflicts
 
@@ -172,7 +172,7 @@ def a_list_is_pasted_at_the_prompt(make):
     joining.type(f"> {line[:70]}\n> {line[70:middle]}\n> {line[middle:]}\n")
     assert "5 bytes needed" in joining.accept_defaults().finish()
     assert folders_of(b) == {"docs": ("docs", True), "music": ("music", True)}
-    for device in make("script"), make("old", Released040):
+    for device in make("script"), make("old", Released):
         device.run("join", *line.split(), device.dir)
         assert sorted(os.listdir(device.dir)) == ["docs", "music"]
 
@@ -207,30 +207,6 @@ def lists_take_a_folder(make):
     assert [len(a.json("conflicts", name)["conflicts"]) for name in (a.dir, "music")] == [1, 0]
     for command in "peers", "devices", "conflicts":
         a.run(command, "nothing", code=10)
-
-
-@pytest.mark.slow(2)
-@pytest.mark.parametrize("kind", [Released, Released020, Released030])
-def pairing_with_a_release(make, kind):
-    """A release gets the first folder of a list, and can invite this version."""
-    a, old = make("alpha"), make("old", kind)
-    for name in "docs", "music":
-        a.run("create", name, a.dir + name, "--compatible")
-    old.run("create", "theirs", old.dir + "theirs")
-    for inviter, joiner, folder, code in (a, old, "--all", 3), (old, a, "theirs", 0):
-        inviting = Terminal(inviter, "invite", folder, "--role", "writer", program=inviter.program)
-        inviting.expect(CODE.search)
-        store = ["--store", a.dir + "store"] if joiner is a else []
-        joining = Terminal(joiner, "join", CODE.search(inviting.text)[0], joiner.dir, *store,
-                           program=joiner.program)
-        inviting.answer("y")
-        joining.accept_defaults().finish()
-        inviting.finish(code)
-    assert old.status("docs")["members"] == a.status("theirs")["members"] == 2
-    assert a.json("invite", "music", "--revoke")["revoked"] == 0
-    Terminal(old, "create", "new", old.dir + "new",
-             "--store", old.dir + "store").accept_defaults().finish()
-    assert os.path.exists(old.dir + "store/journal")  # this command, with the old daemon
 
 
 @pytest.mark.slow(3)

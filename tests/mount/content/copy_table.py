@@ -19,7 +19,7 @@ from devices import SOURCE
 # The cells that run without PEERFS_FULL.
 USUAL_CELLS = """
     nothing-healthy-member nothing-full-helper
-    evict-healthy-0.4.0 evict-corrupt-member evict-booted_without_disk-member
+    evict-healthy-member evict-corrupt-member evict-booted_without_disk-member
     evict_checked-history_erased-member evict_forced-healthy-bucket
     evict_by_attribute-destroyed-helper
     shrink_cache-healthy-helper shrink_cache-restored-member shrink_cache-packs_lost-bucket
@@ -27,8 +27,8 @@ USUAL_CELLS = """
     end_retention-healthy-helper purge-healthy-member restore_unreadable-healthy-member
     discard_edit-healthy-member reject-healthy-member unshare-healthy-member
     leave-healthy-member leave-corrupt-helper leave-history_erased-member
-    leave-healthy-0.4.0 retire-healthy-0.4.0
-    leave_forced-healthy-member leave_with_files-store_lost-0.4.0
+    retire-healthy-member
+    leave_forced-healthy-member leave_with_files-store_lost-member
     retire-corrupt-member revoke-healthy-member retire_keeper-healthy-member
     revoke_keeper-healthy-helper demote_keeper-healthy-member stop_keeping-healthy-helper
     replace_keeper-healthy-member scrub-corrupt-member repair-healthy-member

@@ -8,7 +8,7 @@ import pytest
 import keeping
 from devices import Device, eventually, helper, read, write
 from findings import expect_problem
-from released import Released040, Released050
+from released import Released
 from reports import problems
 from small_disks import MIB, fill, free_bytes, home_with_quota, is_refused, small_store
 
@@ -38,8 +38,7 @@ def press(nas, laptop, disk, name):
     os.unlink(filler)
 
 
-@pytest.mark.parametrize("kind", [Device, pytest.param(Released050, marks=pytest.mark.slow(3)),
-                                  pytest.param(Released040, marks=pytest.mark.full)])
+@pytest.mark.parametrize("kind", [Device, pytest.param(Released, marks=pytest.mark.slow(3))])
 def fetched_and_own_files_stay(make, kind):
     """They outlast further fetches, and a restart or an upgrade."""
     nas, laptop = make("nas"), make("laptop", kind)
@@ -74,27 +73,6 @@ def a_full_disk_says_what_it_takes(make):
         eventually(lambda: not keeping.local(laptop), what="the eviction")
         assert "evicted_second_copy" in problems(laptop)
         expect_problem(laptop, "evicted_fetched")
-
-
-@pytest.mark.slow(4)
-def the_advice_after_an_upgrade_makes_the_folder_safe(make):
-    nas, laptop = make("nas"), make("laptop", Released050)
-    with small_store(laptop, "64m") as disk:
-        connect(nas, laptop, {})
-        files = keeping.put(laptop, nas, sizes_in("own", 12))
-        laptop.run("wait", "--copies", "1")
-        # The data log holds the files a second time, and would free its space after the filling.
-        eventually(lambda: free_bytes(disk) > 44 * MIB, what="the end of the data log")
-        fill(disk, 8 * MIB)
-        laptop.run("daemon", "restart")
-        eventually(lambda: keeping.local(laptop) < 12 * MIB, what="that release's eviction")
-        laptop.upgrade()
-        advice = [fix["command"] for problem in laptop.status()["problems"]
-                  if problem["id"] == "single_copy" for fix in problem["fixes"]]
-        laptop.run(*advice[0].split()[1:])
-        eventually(lambda: laptop.status()["safety"]["safe"], what="the second copy")
-        nas.stop()
-        assert all(keeping.uncached(laptop.path(name)) == data for name, data in files.items())
 
 
 @pytest.mark.slow(3)

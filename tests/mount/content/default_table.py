@@ -15,18 +15,15 @@ from defaults.lives import LIVES
 # The cells that run without PEERFS_FULL.
 USUAL_CELLS = """
     enough-roomy-quiet roomy-small-reading small-roomy-download roomy-roomy-laptop_off
-    small-small-desktop_off roomy-enough-laptop_full small-enough-from_0.4.0
-    enough-enough-from_0.5.0 small-enough-from_0.6.0 enough-small-quiet small-roomy-reading
+    small-small-desktop_off roomy-enough-laptop_full small-enough-upgrade
+    enough-small-quiet small-roomy-reading
     enough-enough-films_at_once roomy-enough-films_slowly
-    tight-enough-grown_offer roomy-roomy-deleted_at_once enough-enough-from_0.7.0
-    enough-roomy-from_0.8.0
+    tight-enough-grown_offer roomy-roomy-deleted_at_once enough-roomy-upgrade
 """.split()
 
 
 def cells():
     for desktop, laptop, life in itertools.product([*DISKS, "tight"], DISKS, LIVES):
-        if desktop == "tight" and life in ("from_0.4.0", "from_0.5.0", "from_0.6.0"):
-            continue  # These releases refuse to adopt the files there.
         name = f"{desktop}-{laptop}-{life}"
         marks = [pytest.mark.slow(6), *(() if name in USUAL_CELLS else [pytest.mark.full])]
         yield pytest.param((desktop, laptop), life, id=name, marks=marks)

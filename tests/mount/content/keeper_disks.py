@@ -13,7 +13,6 @@ from buckets import keeper_and_laptop, start_server
 from devices import PEERFS, eventually, helper, read, write
 from disks import Disk
 from findings import await_problem, expect_problem
-from released import Released030
 from reports import problems
 from terminal import Terminal
 from webpage import Browser, Server
@@ -438,22 +437,6 @@ def a_bad_block_is_only_damage(make):
     write(pack(disk), bytes(os.path.getsize(pack(disk))))
     nas.run("scrub", code=None)
     assert "nas" in await_problem(laptop, "keeper_damaged", "warning")["text"]
-
-
-def a_stopped_keeper_hangs_up_on_older_members(make):
-    laptop, nas, disk = household(make)
-    old = make("old", Released030)
-    old.join(laptop.invite())
-    eventually(lambda: old.connected() == 2, what="both sessions")
-    assert read(old.path("photo")) == PHOTO
-    disk.fail_writes()
-    write(laptop.path("new"), os.urandom(5000))
-    await_problem(laptop, "keeper_stopped", "error")
-    eventually(lambda: old.connected() == 1, what="the end of the session")
-    old.run("config", "set", "folder.docs.cache_size", "1M")
-    eventually(lambda: "while it cannot be reached" in " ".join(old.run("status").split()),
-               what="the refusal to evict")
-    assert local(old) == len(PHOTO)
 
 
 def a_full_keeper_is_named(make):

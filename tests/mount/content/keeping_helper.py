@@ -5,9 +5,8 @@ import glob
 import os
 import subprocess
 
-from devices import eventually, helper, read, same
+from devices import eventually, helper, read
 from keeping import enlist, local
-from released import Released
 from saving import put
 
 MIB = 1 << 20
@@ -149,30 +148,3 @@ def bad_requests_are_explained(make):
     assert "whole folder" in laptop.error
     laptop.run("keep", "docs", "all", "--helper", "laptop", code=10)
     assert "not a helper" in laptop.error
-    old = make("old", Released)
-    old.run("join", laptop.invite("--role", "helper"))
-    laptop.run("keep", "docs", "all", "--helper", "old", code=4)
-    assert "too old" in laptop.error
-
-
-def the_first_release_does_not_count_it(make):
-    laptop, server = team(make)
-    old = make("old", Released)
-    old.join(laptop.invite())
-    eventually(lambda: old.connected() == 2, what="all sessions")
-    ours, theirs = put(laptop, "ours", MIB), put(old, "theirs", MIB)
-    old.run("wait", old.path(), "--pushed")
-    eventually(lambda: os.path.exists(laptop.path("theirs")), what="the change")
-    laptop.run("wait", "docs", "--copies", "1")
-    laptop.run("evict", "docs")
-    assert local(laptop, "") == 0
-    assert old.json("du", old.path("theirs"))["copies"] == 0
-    old.run("evict", old.path(), code=13)
-    assert read(old.path("ours")) == ours and read(laptop.path("theirs")) == theirs
-
-    # Both versions still agree about ordinary keepers after a withdrawal.
-    laptop.run("keep", "docs", "none", "--helper", "server")
-    laptop.run("keep", "docs", "all")
-    eventually(lambda: old.json("du", old.path("theirs"))["copies"] == 1, what="the promise")
-    same(laptop, old)
-    assert old.connected() == 2

@@ -12,8 +12,7 @@ import pytest
 
 import hangs
 from daemons import sync
-from devices import PATIENCE, Device, eventually, helper, pair, read, same, skip, write
-from released import Released
+from devices import PATIENCE, eventually, helper, pair, read, same, skip, write
 from saving import save_by_rename, save_with_backup
 
 pytestmark = pytest.mark.devices
@@ -37,14 +36,13 @@ def fails_to_read(fd, size, offset):
 
 
 @helper
-def outdated(make, names, first_kind=Device):
+def outdated(make, names):
     """Return two devices and the first contents of some files.
 
     The second device has those contents and is offline.  It knows that the first has changed each
     file since, by rename if the name ends in "r".
     """
-    kinds = {"alpha": first_kind, "beta": Device}
-    a, b = pair(lambda name: make(name, kinds[name]), working_set="0")
+    a, b = pair(make, working_set="0")
     first = {name: os.urandom(SIZE) for name in names}
     for name, data in first.items():
         os.makedirs(os.path.dirname(b.path(name)), exist_ok=True)
@@ -222,21 +220,6 @@ def an_unread_version_becomes_a_conflict_copy(make):
         b.run("resolve", b.path(name), "--keep", "mine" if keeps_mine else "theirs")
         assert read(b.path(name)) == (first[name] + b"mine" if keeps_mine else theirs[name])
         assert not copies_of(b, name)
-
-
-def the_first_release_shows_the_same_copies(make):
-    ways = {way.__name__: way for way in (save_by_rename, write, save_with_backup)}
-    a, b, _ = outdated(make, ways, Released)
-    theirs = {name: read(a.path(name)) for name in ways}
-    for name, way in ways.items():
-        way(b.path(name), b"mine")
-    b.run("resume")
-    sync(b, a)
-    same(a, b)
-    for name in ways:
-        copy, = copies_of(a, name)
-        assert read(a.path(name)) == b"mine" and read(a.path(copy)) == theirs[name]
-    assert a.status()["conflicts"] == len(ways)
 
 
 def no_copy_while_connected_or_without_an_older_version(make):

@@ -11,7 +11,7 @@ import sqlite3
 import pytest
 
 from devices import Device, eventually, helper, pair, read, same, write
-from released import Released, Released060
+from released import Released
 
 PAGE, MIB = 4096, 1 << 20
 SIZE = 3 * MIB
@@ -73,7 +73,7 @@ def count_blocks(make, laptop, name):
     return reader.status()["pieces"]
 
 
-@pytest.mark.parametrize("kind", [Device, Released060, Released])
+@pytest.mark.parametrize("kind", [Device, Released])
 def hot_pages_cost_about_their_size(make, kind):
     laptop = fragmented(make)
     nas = add_keeper(make, laptop, kind)

@@ -18,7 +18,6 @@ import harness
 from busy_programs import Work, needs_resending
 from devices import FULL, eventually, helper, read, tree, write
 from manager import Unit
-from released import Released
 from small_disks import is_refused, on_each_disk, small_disk
 from sqlite_workload import sql
 from syscalls import NO_LOG_FLUSH, SHUTDOWN, error_of
@@ -329,23 +328,6 @@ def open_files_survive_a_restart(make):
 def open_files_survive_a_crash(make):
     one = create(make("one", Unit))
     expect_plain(one, stay_open(one, one.crash))
-
-
-def files_of_the_first_release_move_when_they_are_rewritten(make):
-    one = create(make("one", Released))
-    data = random.randbytes(2 * MIB)
-    write(one.path("large.o"), data)
-    write(one.path("small.o"), data[:KIB])
-    held = stay_open(one, one.upgrade)
-    assert not plain_files(one)
-    with open(one.path("small.o"), "ab") as f:
-        f.write(data[KIB:MIB])
-    assert read_uncached(one.path("large.o")) == data
-    write(one.path("large.o"), data[::-1])
-    expect_plain(one, data[:MIB], data[::-1])
-    crash(one)
-    assert [read(one.path(name)) for name in ("small.o", "large.o", "named.o")] == [
-        data[:MIB], data[::-1], held]
 
 
 @on_each_disk

@@ -7,7 +7,7 @@ import os
 import pytest
 
 from devices import Device, eventually, helper, read, same, write
-from released import Released030
+from released import Released
 
 PHOTO = os.urandom(3 << 20)
 TAGGED = b"holiday" + PHOTO
@@ -37,7 +37,7 @@ def save(laptop, name):
     return (stored(laptop) - before) / len(PHOTO)
 
 
-@pytest.mark.parametrize("name, kind", [("photo", Device), ("new", Released030)])
+@pytest.mark.parametrize("name, kind", [("photo", Device), ("new", Released)])
 def only_changed_chunks_are_stored(make, name, kind):
     nas, laptop = household(make, kind)
     assert save(laptop, name) < 0.3
@@ -47,9 +47,8 @@ def only_changed_chunks_are_stored(make, name, kind):
     assert stored(nas) < 1.4 * len(PHOTO) and read(nas.path("photo")) == TAGGED
 
 
-@pytest.mark.parametrize("kind", [Device, Released030])
-def a_keeper_gets_back_what_it_has_collected(make, kind):
-    nas, laptop = household(make, kind)
+def a_keeper_gets_back_what_it_has_collected(make):
+    nas, laptop = household(make)
     os.unlink(nas.path("photo"))
     same(nas, laptop)
 

@@ -10,9 +10,8 @@ import pytest
 
 import keeping
 from buckets import Keeper, start_server
-from devices import Device, eventually, helper, pair, read, write
+from devices import eventually, helper, pair, read, write
 from findings import apply_fix
-from released import Released060
 from small_disks import MIB, btrfs, free_bytes, home_with_quota, small_disk
 from webpage import Browser, Server
 
@@ -84,12 +83,10 @@ def shown(device):
 
 @pytest.mark.slow(6)
 @pytest.mark.data_loss
-@pytest.mark.parametrize("kind, release", [
-    ("tmpfs", Device),
-    *(pytest.param(kind, Device, marks=pytest.mark.full) for kind in ("ext4", "btrfs")),
-    pytest.param("tmpfs", Released060, marks=pytest.mark.full)])
-def documents_get_their_copy_beside_films_that_cannot_fit(make, kind, release):
-    desk, nas = make("desk", release), make("nas")
+@pytest.mark.parametrize("kind", [
+    "tmpfs", *(pytest.param(kind, marks=pytest.mark.full) for kind in ("ext4", "btrfs"))])
+def documents_get_their_copy_beside_films_that_cannot_fit(make, kind):
+    desk, nas = make("desk"), make("nas")
     with small_disk(nas, kind) as disk, two_folders(desk, nas):
         keep_free = shutil.disk_usage(disk.dir).total // 20
         add_films(desk, 44 * MIB)
@@ -105,7 +102,7 @@ def documents_get_their_copy_beside_films_that_cannot_fit(make, kind, release):
         eventually(lambda: list(space_problems(desk, "films")) == ["keeper_full"], what="a warning")
         assert list(space_problems(nas, "films")) == ["not_copying"]
         assert not space_problems(desk, "docs") and not space_problems(nas, "docs")
-        for device in [nas] if release is Released060 else [nas, desk]:
+        for device in nas, desk:
             eventually(lambda d=device: "have no second copy" in shown(d), what="the amount")
             text = shown(device)
             assert text.count("warning:") + text.count("error:") == 1
@@ -212,19 +209,6 @@ def du_and_the_page_name_held_history(make):
         browser.wait_for("docs", ".folders")
         browser.activate("Space and transfers")
         browser.wait_for(f"4.0 MiB of earlier versions are {reason} computer", ".space")
-
-
-@pytest.mark.slow(6)
-@pytest.mark.full
-def a_keeper_of_0_6_0_is_reported_alike(make):
-    desk, nas = make("desk"), make("nas", Released060)
-    with small_disk(nas, "tmpfs"), two_folders(desk, nas):
-        add_films(desk, 44 * MIB)
-        eventually(lambda: "nas is full, and the folder does not fit" in shown(desk),
-                   what="a warning")
-        nas.upgrade()
-        await_stop(nas)
-        assert len(space_problems(nas, "films")) == 1
 
 
 @pytest.mark.slow(10)

@@ -10,13 +10,8 @@ import signal
 import pytest
 from devices import eventually, freeze, read, skip, write
 from network import Host, Machine, switch
-from released import Released040
 
 SIZE = 6 << 20
-
-
-class OldMachine(Machine, Released040):
-    """A machine that runs 0.4.0."""
 
 
 class Office:
@@ -67,8 +62,8 @@ def readers_share_one_download(make):
 
 
 @pytest.mark.slow(10)
-def old_and_sleeping_computers_fail_no_read(make):
-    office = Office(make, [Machine, Machine, Machine, OldMachine])
+def a_sleeping_computer_fails_no_read(make):
+    office = Office(make, [Machine] * 4)
     sleeper = office.computers[0].pid()
     freeze(sleeper)
     try:

@@ -9,7 +9,6 @@ import pytest
 
 import keeping
 from devices import PATIENCE, eventually, freeze, helper, read, write
-from released import Released040
 from small_disks import fill, free_bytes, small_store
 from webpage import Server
 
@@ -68,18 +67,15 @@ def a_save_is_confirmed_during_an_upload(make, kind):
 
 
 @pytest.mark.slow(4)
-def a_restart_and_an_older_member_see_the_backlog(make):
-    laptop, nas, older = make("laptop"), make("nas"), make("older", Released040)
+def a_restart_keeps_the_backlog(make):
+    laptop, nas = make("laptop"), make("nas")
     connect(laptop, nas)
-    older.join(laptop.invite())
     save_during_upload(laptop)
     nas.run("daemon", "restart")
     write(laptop.path("later"), os.urandom(50_000))
     for name in "later", "work/thesis":
         laptop.run("wait", laptop.path(name), "--copies", "1")
-    eventually(lambda: os.path.exists(older.path("later")) and is_confirmed(older, "old"),
-               what="the base of the promise")
-    assert not is_confirmed(laptop, "video") and not is_confirmed(older, "video")
+    assert is_confirmed(laptop, "old") and not is_confirmed(laptop, "video")
 
 
 def a_crash_does_not_widen_an_old_promise(make):

@@ -9,8 +9,7 @@ import random
 import pytest
 
 import keeping
-from devices import eventually, helper, pair, read, same
-from released import Released050
+from devices import eventually, helper, pair
 
 KIB = 1 << 10
 ISLAND, COUNT = 16 * KIB, 40
@@ -116,23 +115,3 @@ def a_few_zeros_make_no_file_sparse(make):
     a.start()
     st = os.stat(a.path("file"))
     assert st.st_blocks * 512 == st.st_size and data_ranges(a.path("file")) == [range(st.st_size)]
-
-
-@pytest.mark.slow(3)
-def an_equal_image_from_the_last_release_is_no_conflict(make):
-    new, old = make("new"), make("old", Released050)
-    new.create()
-    old.join(new.invite())
-    with open(new.path("image"), "wb") as f:
-        f.write(b"start")
-    same(new, old)
-    new.run("pause", "docs")
-    for device in new, old:
-        write_image(device.path("image"), 256 * KIB)
-        eventually(lambda: not device.status()["files_unsealed"], what="the ingestion")
-    assert os.stat(new.path("image")).st_blocks < os.stat(old.path("image")).st_blocks / 4
-    expected = read(new.path("image"))
-    new.run("resume", "docs")
-    for device in new, old:
-        device.run("wait", "--pushed", *keeping.WAIT)
-    assert list(same(new, old)) == ["image"] and read(old.path("image")) == expected

@@ -8,7 +8,6 @@ import time
 
 from devices import PATIENCE, eventually, pair, read, write
 from keeping import attr, local, on_disk, packs, put, uncached
-from released import Released
 
 MIB = 1 << 20
 WAIT = ("--timeout", str(int(PATIENCE)))
@@ -226,12 +225,12 @@ def limits_and_pause(make):
 def lost_file(make):
     """A keeper confirms other files while one is lost, and that one when its author returns."""
     a, keeper = pair(make)
-    author, old = make("gamma"), make("old", Released)
-    for device in author, old:
+    author, other = make("gamma"), make("delta")
+    for device in author, other:
         device.join(a.invite())
     keeper.run("keep", keeper.dir, "all")
     keeper.run("pause")
-    files = put(author, old, {"lost": MIB})
+    files = put(author, other, {"lost": MIB})
     author.run("pause")
     keeper.run("resume")
     put(a, keeper, {"new": MIB})
@@ -242,10 +241,10 @@ def lost_file(make):
                        what="the name of the file")
     assert a.json("why", a.path("lost"))["unavailable_files"] == [{"device": "beta", "self": False, "path": "lost"}]
     assert not a.json("why", a.path("new"))["unavailable_files"]
-    assert [d.json("du", d.path("lost"))["copies"] for d in (a, old)] == [0, 0]
-    assert old.connected() == 2
+    assert [d.json("du", d.path("lost"))["copies"] for d in (a, other)] == [0, 0]
+    assert other.connected() == 2
     author.run("resume")
-    for device in a, old:
+    for device in a, other:
         device.run("wait", device.path("lost"), "--copies", "1", *WAIT)
     assert not a.status()["unavailable_files"]
     author.stop()

@@ -17,7 +17,6 @@ import pytest
 
 from buckets import Keeper, lone_keeper, start_server
 from devices import eventually, freeze, helper, pair, read, same, write
-from released import Released
 from shims import SHIM
 from terminal import Terminal
 from traces import Search, bucket_files, check_purged, files_of, store_of
@@ -496,25 +495,6 @@ def waits_for_a_program_that_has_the_file_open(make):
         assert held.read() == contents
     eventually(lambda: a.status()["purge"]["done"], what="the purge")
     check_no_traces(search, a)
-
-
-@pytest.mark.slow(20)
-def names_a_member_of_the_first_release(make):
-    a, old = make("alpha"), make("old", Released)
-    a.create()
-    search = Search(a, MARK)
-    old.join(a.invite())
-    save(a, NAME, marked(100000))
-    same(a, old)
-    os.unlink(a.path(NAME))
-    assert "waits for old, which runs an older version" in a.run(
-        "purge", a.path(NAME), "--yes", code=3)
-    assert "not truncated, because old runs an older version" in a.run(
-        "status", "--verbose", "docs")
-    assert "not truncated: old runs an older version" in a.run("gc", "docs")
-    old.upgrade()
-    eventually(lambda: a.status()["purge"]["done"], what="the purge")
-    check_no_traces(search, a, old)
 
 
 @pytest.mark.slow(20)

@@ -12,9 +12,8 @@ import threading
 
 import pytest
 
-from devices import FULL, PATIENCE, PEERFS, SOURCE, eventually, helper, read, skip, write
+from devices import FULL, PATIENCE, SOURCE, eventually, helper, read, skip, write
 from network import Machine, has_six, switch
-from released import Released030
 from routers import Gateway, enable_ufw, socket_on
 from terminal import Terminal
 
@@ -347,15 +346,6 @@ def renewal_reported_as_conflict(make):
     nas.ip("addr add 169.254.1.1/16 scope link dev eth0")  # the kernel lists this one first
     start_mapping(nas)
     assert await_state(nas, "mapped")["address"] == "11.0.0.1:27182"
-
-
-def key_is_not_left_for_an_older_daemon(make):
-    old = make("old", Released030)
-    old.run("daemon", "start")
-    old.program = PEERFS
-    old.run("config", "set", "device.port_mapping", "yes", code=2)
-    assert "First run: peerfs daemon restart" in old.error
-    assert old.run("config", "get", "device.port_mapping").strip() == "no"
 
 
 def bridges_come_last(make):

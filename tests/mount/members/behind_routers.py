@@ -9,7 +9,7 @@ import signal
 import pytest
 from devices import eventually, freeze, read, skip, write
 from findings import await_problem
-from network import Machine, RandomRouter, ReleasedMachine, Router, put_at_home, switch
+from network import Machine, RandomRouter, Router, put_at_home, switch
 from terminal import Terminal
 
 pytestmark = pytest.mark.devices
@@ -20,11 +20,11 @@ TIMED_OUT, REFUSED = 7, 9
 class Team:
     """An admin behind a router, and a helper with a public address."""
 
-    def __init__(self, make, router=Router, server=Machine):
+    def __init__(self, make, router=Router):
         if not shutil.which("nft"):
             skip("needs nft")
         self.make, self.router, self.internet, self.homes = make, router, switch(), 0
-        self.admin, self.server = self.at_home("north"), make("server", server)
+        self.admin, self.server = self.at_home("north"), make("server", Machine)
         self.server.plug(self.internet, SERVER)
         self.admin.create()
 
@@ -191,18 +191,3 @@ def public_writer_waits_to_be_dialled(make):
     joining.answer("").expect("Waiting for the inviting device")
     team.admin.run("peers", "add", SERVER)
     joining.accept_defaults().finish()
-
-
-def first_release_joins_as_helper(make):
-    team = Team(make, server=ReleasedMachine).add_helper()
-    eventually(lambda: team.server.connected() == 1, what="the session")
-
-
-def first_release_ignores_relays_in_an_invitation(make):
-    team = Team(make).add_helper()
-    old = make("old", ReleasedMachine)
-    old.plug(team.admin.router.lan, "192.168.1.3")
-    old.ip("route add default via 192.168.1.1")
-    old.join(team.admin.invite())
-    share_file(team.admin, old, "file")
-    assert not any(peer["lies"] for peer in old.json("peers")["peers"])

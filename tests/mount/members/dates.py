@@ -10,7 +10,6 @@ import pytest
 
 from devices import eventually, helper, read, write
 from findings import apply_fix, examine, expect_problem, problems_in
-from released import Released070
 from terminal import Terminal
 from webpage import Browser, Server
 
@@ -26,11 +25,6 @@ def member(admin, name, folder="docs"):
 
 def problems(device):
     return problems_in(device.json("status"))
-
-
-def shares(source, reader, name):
-    write(source.path(name), name.encode())
-    eventually(lambda: read(reader.path(name)) == name.encode(), what=name)
 
 
 @helper
@@ -199,41 +193,6 @@ def dates_are_checked(make):
     eventually(lambda: cat.status("docs")["offers"], what="the offer")
     cat.run("join", "--offer", "pics", "--no-mount")
     assert member(ann, "cat", "pics")["until_ms"] == end * 1000 - 1
-
-
-@pytest.mark.slow(3)
-def an_older_member_is_named_and_carries_the_date(make):
-    ann, cat = office(make)
-    old, nas = make("old", Released070), make("nas")
-    for device in old, nas:
-        device.join(ann.invite())
-        eventually(lambda d=device: member(ann, d.name)["connected"], what="the session")
-    ann.run("until", "cat", "2w")
-    assert "until they are upgraded: old\n" in ann.error and "nas" not in ann.error
-    shares(nas, old, "address")
-    nas.stop()
-    ann.run("until", "cat", "3w")
-    assert "are not connected" in ann.error or member(ann, "nas")["connected"]
-    shares(ann, old, "after")
-    until_ms = member(ann, "cat")["until_ms"]
-    ann.stop()
-    cat.stop()
-    nas.start()
-    eventually(lambda: member(nas, "cat")["until_ms"] == until_ms, what="the date")
-
-
-@pytest.mark.slow(3)
-def status_names_an_older_member_that_joined_after_the_date_was_set(make):
-    ann, cat = office(make, "--until", "3d")
-    assert "nothing syncs with it" in problems(ann)["access_ending"]["detail"]
-    old = make("old", Released070)
-    old.join(ann.invite())
-    leak = "syncs through the members that ignore the date until they are upgraded: old."
-    eventually(lambda: leak in problems(ann)["access_ending"]["detail"], what="the warning")
-    shares(cat, old, "before")
-    end_access(ann, "cat")
-    detail = problems(ann)["access_ended"]["detail"]
-    assert leak in detail and "only if it gets more time" not in detail
 
 
 @helper

@@ -1,14 +1,11 @@
 # SPDX-License-Identifier: MIT
 """Addresses outside the roster, and folders whose roster the first release has filled."""
 
-import json
 import os
-import socket
 
 import pytest
 
-from devices import FULL, eventually, free_port, helper, read, same, skip, write
-from released import Released
+from devices import eventually, free_port, helper, read, same, write
 
 pytestmark = pytest.mark.devices
 
@@ -27,8 +24,8 @@ def move(device):
 
 
 @helper
-def member(make, admin, name, *kind):
-    device = make(name, *kind)
+def member(make, admin, name):
+    device = make(name)
     device.run("config", "set", "device.beacons", "no")
     if admin:
         device.join(admin.invite())
@@ -58,66 +55,3 @@ def addresses_survive_a_restart(make):
     write(cards, read(cards)[:-1])
     alpha.start()
     assert address_of(alpha, "beta") == first
-
-
-def first_release_learns_a_new_address(make):
-    alpha = member(make, None, "alpha")
-    old = member(make, alpha, "old", Released)
-    address = move(alpha)
-    eventually(lambda: address_of(old, "alpha") == address, what="the new address")
-
-
-def first_release_joins_after_key_links(make):
-    alpha = member(make, None, "alpha")
-    for k in range(3):
-        guest = member(make, alpha, f"guest{k}")
-        write(guest.path(f"file{k}"), os.urandom(100000))
-        same(alpha, guest)
-        alpha.run("revoke", guest.name)
-        guest.stop()
-    same(alpha, member(make, alpha, "old", Released))
-
-
-def add_records(admin, count):
-    request = {"method": "hold", "parameters": {"path": admin.dir, "what": "copies", "value": 1}}
-    with socket.socket(socket.AF_UNIX) as control:
-        control.connect(os.path.join(admin.home, "run", "ctl.sock"))
-        for _ in range(count // 100):
-            control.sendall((json.dumps(request).encode() + b"\0") * 100)
-            answers = b""
-            while answers.count(b"\0") < 100:
-                answer = control.recv(65536)
-                assert answer, "the daemon closed the connection"
-                answers += answer
-            assert b'"error"' not in answers, answers
-
-
-def split_folder_heals_on_upgrade(make):
-    if not FULL:
-        skip("takes long; set PEERFS_FULL=1")
-    alpha = member(make, None, "alpha", Released)
-    lost, away = (member(make, alpha, name, Released) for name in ("lost", "away"))
-    alpha.run("pause")
-    add_records(alpha, 12200)
-    alpha.run("resume")
-    write(alpha.path("first"), b"1")
-    same(alpha, lost, away)
-    away.run("pause")
-    away.run("keep", away.dir, "all")
-    lost.run("pause")
-    for k in range(100):
-        lost.run("keep", lost.dir, ("all", "none")[k % 2], code=None)
-    assert lost.code != 0, "the roster is not full"
-    lost.run("resume")
-    write(lost.path("second"), b"2")
-    same(alpha, lost)
-    alpha.run("revoke", "lost")
-    write(alpha.path("from alpha"), b"3")
-    write(away.path("from away"), b"4")
-    away.run("resume")
-    eventually(away.connected, what="a session")
-    alpha.upgrade()
-    away.upgrade()
-    assert len(same(alpha, away)) == 4
-    eventually(lambda: not away.status()["needs_upgrade"], what="the feature statements")
-    away.run("keep", away.dir, "none")

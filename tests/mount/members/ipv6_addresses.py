@@ -3,18 +3,18 @@
 
 import pytest
 
-from devices import eventually, helper, same, skip, write
-from network import Machine, ReleasedMachine, has_six, switch
+from devices import eventually, helper, skip
+from network import Machine, has_six, switch
 
 pytestmark = pytest.mark.devices
 
 
 @helper
-def dual_stack(make, kind):
+def dual_stack(make):
     """Return two members that can reach each other only by IPv6."""
     if not has_six():
         skip("no IPv6")
-    alpha, beta, net = make("alpha", Machine), make("beta", kind), switch()
+    alpha, beta, net = make("alpha", Machine), make("beta", Machine), switch()
     for k, device in enumerate((alpha, beta), 1):
         device.run("config", "set", "device.beacons", "no")
         device.plug(net, f"192.168.{k}.2")
@@ -36,17 +36,8 @@ def announced(device):
     return hosts(next(p for p in device.json("peers")["peers"] if p["self"])["addresses"])
 
 
-def first_release_dials_ipv6(make):
-    alpha, beta, _ = dual_stack(make, ReleasedMachine)
-    write(alpha.path("file"), b"1")
-    same(alpha, beta)
-    beta.run("daemon", "restart")
-    write(alpha.path("file"), b"2")
-    same(alpha, beta)
-
-
 def only_stable_ipv6_is_listed(make):
-    alpha, _, _ = dual_stack(make, Machine)
+    alpha, _, _ = dual_stack(make)
     alpha.call("sh", "-c", "echo 2 >/proc/sys/net/ipv6/conf/eth0/use_tempaddr;"
                "echo 0 >/proc/sys/net/ipv6/conf/eth0/accept_dad")
     alpha.ip("addr add fe80::1/64 dev eth0 nodad")
@@ -63,7 +54,7 @@ def only_stable_ipv6_is_listed(make):
 
 def new_ipv6_prefix_is_announced(make):
     """Members learn of a new prefix and of a new IPv4 address, but not of going offline."""
-    alpha, beta, net = dual_stack(make, Machine)
+    alpha, beta, net = dual_stack(make)
     assert announced(alpha) == ["192.168.1.2", "[2001:db8::1]", "127.0.0.1"]
     beta.ip("addr add 2001:db8:7::2/64 dev eth0 nodad")
     alpha.ip("addr del 2001:db8::1/64 dev eth0")

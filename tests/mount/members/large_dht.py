@@ -7,7 +7,7 @@ from devices import eventually, helper
 from internet import Internet, LargeDht
 from reach_client import MOVED
 from reach_pairs import Callers, Pair
-from released import Released070
+from released import Released
 
 
 @helper
@@ -45,9 +45,8 @@ def pairs_connect_and_overload_no_node(make):
 
 @pytest.mark.slow(15)
 def the_previous_release_connects(make):
-    """The DHT is healthy, because 0.7.0 copes badly with faults."""
     internet = Internet()
     dht = LargeDht(internet, dead=0, no_bep44=0, selective=0, wrong_address=0, loss=0)
-    old, new = Callers(internet, dht, Released070.build), Callers(internet, dht)
+    old, new = Callers(internet, dht, Released.build), Callers(internet, dht)
     connect([Pair(*sites, nas_leads)
              for sites in ((old, new), (new, old)) for nas_leads in (True, False)])

@@ -6,8 +6,7 @@ import random
 
 import pytest
 
-from devices import PEERFS, eventually, helper, pair, read, same, write
-from released import Released
+from devices import eventually, helper, pair, read, same, write
 from shims import imitate
 from terminal import Terminal
 
@@ -108,15 +107,6 @@ def the_warning_says_how_to_save_the_files_of_a_person(make):
     a.run(*advice.split("run: peerfs ")[1].split())
     assert len(a.json("revoke", "--person", "bob")["devices"]) == 2
     assert len(read(a.path("absent"))) == MIB
-
-
-def an_older_daemon_revokes_only_after_the_answer(make):
-    a, b = make("alpha", Released), make("beta")
-    a.create()
-    b.join(a.invite())
-    a.install(os.path.dirname(PEERFS))
-    assert "the running daemon cannot count them" in question(a)
-    Terminal(a, "revoke", "beta").expect("[y/N]").type("y\n").finish()
 
 
 def a_removal_is_silent_if_everything_is_here(make):

@@ -9,17 +9,15 @@ import itertools
 import pytest
 
 from devices import eventually, read
-from findings import apply_fix, expect_problem
-from lost_admin import (DEEDS, HOMES, TIMINGS, Home, OldNas, await_problem, await_role, roles,
-                        run_cell, shares)
-from released import Released050
+from findings import expect_problem
+from lost_admin import DEEDS, HOMES, TIMINGS, Home, await_role, roles, run_cell, shares
 
 NO_SUCH = 10
 
 # The cells that run without PEERFS_FULL.
 USUAL_CELLS = """
-    edits-nas_early-plain admits-nas_late-old_admin promotes-desk_last-old_nas
-    prints_key-nas_late-old_laptop removes_key-before-plain removes_member-nas_late-plain
+    edits-nas_early-plain admits-nas_late-second_admin promotes-desk_last-plain
+    prints_key-nas_late-plain removes_key-before-plain removes_member-nas_late-plain
     removes_desk-nas_late-plain admits-desk_last-owner removes_desk-desk_last-owner
 """.split()
 
@@ -50,32 +48,6 @@ def the_usual_cells_cover_each_row_and_column():
 
 
 @pytest.mark.slow(3)
-def an_upgrade_only_reports_a_void_grant(make):
-    class OldHome(Home):
-        kinds = dict.fromkeys(("desk", "lap", "nas"), Released050)
-
-    home = OldHome(make)
-    home.desk.run("pause")
-    for number in range(20):  # The order of hashes now nearly always favours the laptop.
-        home.desk.run("label", "nas", f"p{number}")
-    home.revoke()
-    home.lap.run("role", "nas", "admin")
-    home.delivers("nas", "admin")
-    home.desk.run("resume")
-    await_role(home.nas, "lap", "none")
-    shares(home.nas, home.desk, "heard")
-    before = roles(home.desk)
-    home.desk.upgrade()
-    warning = await_problem(home.desk, "void_grant")
-    assert warning["text"] == "lap made nas an admin while it was losing the admin role"
-    shares(home.desk, home.nas, "upgraded")
-    assert roles(home.desk) == roles(home.nas) == before
-    apply_fix(home.desk, warning["fixes"][1])
-    home.expect_no_warning()
-    await_role(home.nas, "nas", "admin")
-
-
-@pytest.mark.slow(3)
 def an_invitation_gives_no_more_than_its_role(make):
     home = Home(make)
     line = home.desk.invite()
@@ -97,7 +69,7 @@ def an_invitation_gives_no_more_than_its_role(make):
 
 @pytest.mark.slow(2)
 def a_retired_device_can_be_revoked(make):
-    home = OldNas(make)
+    home = Home(make)
     home.lap.run("pause")
     home.desk.run("retire", "lap", "--force")
     await_role(home.nas, "lap", "none")
@@ -107,5 +79,5 @@ def a_retired_device_can_be_revoked(make):
     assert roles(home.nas) == roles(home.desk)
     home.desk.run("pause")
     home.lap.run("resume")
-    eventually(lambda: home.lap.status()["revoked"], what="the word of the older release")
+    eventually(lambda: home.lap.status()["revoked"], what="the revocation")
     assert read(home.lap.path("invoice")) == b"invoice"

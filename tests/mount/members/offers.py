@@ -17,11 +17,10 @@ from devices import PATIENCE, eventually, helper, mounted, read, write
 from findings import apply_fix, examine, expect_problem
 from logins import login_with_folder
 from machine import User, tmpfs
-from released import Released, Released050, Released070
 from terminal import Terminal
 from webpage import Server, hexed
 
-USAGE, REFUSED, NO_SUCH, VERSION = 2, 9, 10, 12
+USAGE, REFUSED, NO_SUCH = 2, 9, 10
 
 
 def folders(device):
@@ -541,41 +540,6 @@ def a_name_cannot_leave_the_directory(make):
     assert "join" not in methods and not os.listdir(nas.dir)
 
 
-def an_older_device_is_told_nothing(make):
-    desktop, old = make("desktop"), make("old", Released050)
-    desktop.create()
-    old.join(desktop.invite())
-    create(desktop, "pics")
-    eventually(lambda: desktop.connected() == 1, what="a connection")
-    desktop.run("invite", "pics", "--to", "old", code=VERSION)
-    assert "use a code" in desktop.error and not sent(desktop, "pics")
-
-    old.stop()
-    eventually(lambda: desktop.connected() == 0, what="its absence")
-    desktop.run("invite", "pics", "--to", "old")
-    old.start()
-    expect_problem(desktop, "offer_too_old", notifications=False)
-    write(desktop.path("file"), b"text")
-    eventually(lambda: read(old.path("file")) == b"text", what="the file")
-    old.upgrade()
-    await_offer(old, "pics")
-
-
-def the_first_release_is_not_sent_the_message(make):
-    """It would ban the sender."""
-    desktop, old = make("desktop"), make("old", Released)
-    desktop.create()
-    old.join(desktop.invite())
-    laptop = make("laptop")
-    laptop.join(desktop.invite())
-    create(desktop, "pics")
-    desktop.run("invite", "pics", "--to", "laptop")
-    await_offer(laptop, "pics")
-    write(desktop.path("file"), b"text")
-    eventually(lambda: read(old.path("file")) == b"text", what="the file")
-    assert "(old) ended" not in desktop.log_text()
-
-
 def a_full_disk_delays_only_the_saving(make):
     desktop, laptop = make("desktop"), make("laptop")
     data = laptop.home + "/data"
@@ -668,22 +632,6 @@ def another_admin_honours_an_offer_with_the_senders_checks(make):
     bob.run("join", "--offer", "pics", bob.dir + "-pics")
     eventually(lambda: read(bob.dir + "-pics/photo") == b"photo", what="the photo")
     assert members_of(nas, "pics") == {"sender", "nas", "bob"}
-
-
-@pytest.mark.slow(3)
-def an_older_device_keeps_its_offer_for_the_sender(make):
-    sender, nas = team(make, "sender", "nas")
-    old = make("old", Released070)
-    old.join(sender.invite())
-    eventually(lambda: "old" in members_of(nas, "docs"), what="the new member")
-    offer_and_leave(sender, nas, old)
-    old.run("join", "--offer", "pics", "--no-mount", code=None)
-    assert old.code and "only at its sender" in nas.log_text()
-    assert members_of(nas, "pics") == {"sender", "nas"}
-    sender.run("daemon", "start")
-    await_offer(old, "pics")
-    old.run("join", "--offer", "pics", old.dir + "-pics")
-    eventually(lambda: read(old.dir + "-pics/photo") == b"photo", what="the photo")
 
 
 @pytest.mark.slow(2)

@@ -8,7 +8,6 @@ import pytest
 
 from devices import eventually, helper, read, write
 from papers import create, make_own, members, name_of, owners, paper_of, restoring, share
-from released import Released050, Released060
 from setting_up import recovery_words
 from terminal import Terminal
 
@@ -90,25 +89,23 @@ def the_plan_says_whose_paper_owns_the_folder(make):
 
 @pytest.mark.slow(3)
 def shared_folders_change_only_after_a_yes(make):
-    desk, ann, old = make("desk"), make("ann"), make("old", Released050)
-    for name in "docs", "invited", "keyed", "old", "team":
+    desk, ann = make("desk"), make("ann")
+    for name in "docs", "invited", "keyed", "team":
         create(desk, name)
     other = desk.run("recovery", "--print", "--owner", "keyed")
     desk.run("invite", "invited", "--print")
     share(desk, ann, "team")
-    share(desk, old, "old")
-    desk.run("own", "old", "yes")
     key = name_of(desk.run("recovery", "--print", "--paper"))
-    assert re.findall(r'left out "(\w+)"', desk.error) == ["invited", "keyed", "old", "team"]
-    expected = {"docs": key, "invited": None, "keyed": name_of(other), "old": None, "team": None}
+    assert re.findall(r'left out "(\w+)"', desk.error) == ["invited", "keyed", "team"]
+    expected = {"docs": key, "invited": None, "keyed": name_of(other), "team": None}
     assert owners(desk) == expected and key not in members(desk, "team")
     run = Terminal(desk, "recovery", "--paper").answer("y", "n")
-    run.expect("releases before 0.6.0").type("\x04").finish(1)
+    run.expect('"team"').type("\x04").finish(1)
     assert owners(desk) == expected
-    Terminal(desk, "recovery", "--paper").answer("n", "n", "y", "y").finish()
+    Terminal(desk, "recovery", "--paper").answer("n", "n", "y").finish()
     desk.run("recovery", "--paper", "keyed", typed=other)
     assert owners(desk) == expected | {"team": key, "keyed": key}
-    assert key in members(desk, "old") and key not in members(desk, "invited")
+    assert key not in members(desk, "invited")
 
 
 def an_owner_key_becomes_the_paper_with_its_words(make):
@@ -178,17 +175,16 @@ def a_revoked_computer_returns_to_all_folders(make):
 
 @pytest.mark.slow(3)
 def a_server_need_not_have_the_first_folder(make):
-    desk, nas, old, spare = make("desk"), make("nas"), make("old", Released060), make("spare")
+    desk, nas, other, spare = map(make, ("desk", "nas", "other", "spare"))
     create(desk, "docs")
     paper = desk.run("recovery", "--print", "--paper")
     create(desk, "pics", "--paper")
     share(desk, nas, "pics")
-    share(desk, old, "docs")
+    share(desk, other, "docs")
     spare.run(*restoring(spare, nas, paper))
     assert "docs (key 1) was not restored" in spare.error and list(owners(spare)) == ["pics"]
     spare.dir += "-docs"
-    spare.run(*restoring(spare, old, paper), "--paper")
-    assert "release before 0.7.0" in spare.error
+    spare.run(*restoring(spare, other, paper), "--paper")
     assert set(owners(spare)) == {"docs", "pics"} and paper_of(spare) == name_of(paper)
 
 

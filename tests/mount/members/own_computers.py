@@ -7,7 +7,6 @@ import re
 import pytest
 
 from devices import eventually, helper, read, write
-from released import Released060
 from setting_up import recovery_words
 from terminal import QUESTION, Terminal
 
@@ -208,25 +207,6 @@ def a_reinstalled_computer_is_told_of_its_old_key(make):
     text = pair(Terminal(desktop, "invite", "docs"), new, "y", "y")
     desktop.run(*re.search(r"remove the old one: peerfs (revoke \S+)", text)[1].split(), "--yes")
     assert desktop.status()["members"] == 2 and own(desktop) == ["laptop"]
-
-
-@pytest.mark.slow(3)
-def an_upgrade_keeps_the_answers_and_offers_nothing(make):
-    desktop, laptop, nas = make("desktop", Released060), make("laptop"), make("nas", Released060)
-    desktop.create()
-    create(desktop, "pics")
-    for device in laptop, nas:
-        join(device, desktop, "docs")
-        desktop.run("role", device.name, "admin", "docs")
-        eventually(lambda d=device: d.status()["role"] == "admin", what="the role")
-        desktop.run("own", device.name, "yes")
-        device.run("own", "desktop", "yes")
-    eventually(lambda: own(laptop) == ["desktop", "nas"], what="the old release's introduction")
-    nas.run("own", "desktop", "no")
-    desktop.upgrade()
-    nas.run("own", "desktop", "yes")
-    eventually(lambda: own(nas) == ["desktop", "laptop"], what="the new release's introduction")
-    assert own(desktop) == ["laptop", "nas"] and not sent(desktop)
 
 
 @pytest.mark.slow(6)

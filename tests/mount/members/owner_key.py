@@ -12,7 +12,6 @@ import pytest
 
 from devices import eventually, freeze, helper, read, same, write
 from findings import apply_fix, expect_problem, problems_in
-from released import Released050
 from setting_up import recovery_words
 from terminal import Terminal
 from webpage import Server, hexed
@@ -252,27 +251,6 @@ def each_device_replaces_a_lost_key(make):
     spare = make("spare")
     restore(spare, nas, paper)
     assert owner_of(spare) == name_of(paper)
-
-
-@pytest.mark.slow(3)
-def older_releases_and_an_owner_key_exclude_each_other(make):
-    desk, lap, old = make("desk"), make("lap"), make("old", Released050)
-    desk.create()
-    lap.join(desk.invite())
-    old.join(desk.invite())
-    desk.run("role", "lap", "admin")
-    assert not desk.status()["needs_upgrade"] and not desk.status()["owner_key_possible"]
-    desk.run("recovery", "--print", "--owner", "docs", code=REFUSED)
-    assert "old runs an older version" in desk.error and len(roles(desk)) == 3
-    desk.run("revoke", "old", "--yes")
-    await_role(lap, "old", "none")
-    lap.run("recovery", "--print", "--owner", "docs", code=REFUSED)
-    assert "Run the command on desk" in lap.error
-    desk.run("recovery", "--print", "--owner", "docs")
-    late = make("late", Released050)
-    for role in "writer", "helper":
-        late.run("join", desk.invite("--role", role), code=None)
-        assert "newer version" in late.error and "late" not in roles(desk)
 
 
 @pytest.mark.slow(3)

@@ -8,7 +8,6 @@ import pytest
 
 from devices import eventually, helper, read, write
 from papers import create, members, owners, restoring, share
-from released import Released060
 from setting_up import ASKS_FOR_WORDS, page_in, recovery_words
 from terminal import Terminal
 
@@ -115,10 +114,9 @@ def a_replaced_key_on_the_page_is_no_failure(make):
 
 
 @pytest.mark.slow(3)
-@pytest.mark.parametrize("is_old, count", [(False, 24), (True, 68)])
-def the_paper_is_short_unless_a_member_is_old(make, is_old, count):
+def the_paper_is_short_if_no_member_is_old(make):
     """That is known also while the member is off.  A script must ask for the short form."""
-    desk, nas = make("desk"), make("nas", Released060) if is_old else make("nas")
+    desk, nas = make("desk"), make("nas")
     create(desk, "docs")
     share(desk, nas, "docs")
     desk.run("own", "nas", "yes")
@@ -127,7 +125,7 @@ def the_paper_is_short_unless_a_member_is_old(make, is_old, count):
     nas.stop()
     run = Terminal(desk, "recovery", "--print", "--paper").expect(ASKS_FOR_WORDS)
     paper = page_in(run.type(recovery_words(run.text) + "\n").finish())
-    assert len(words_of(paper)) == count and ("before 0.7.0" in run.text) == is_old
+    assert len(words_of(paper)) == 24 and "before 0.7.0" not in run.text
     assert len(words_of(desk.run("recovery", "--print", "--paper", typed=paper))) == 68
 
 

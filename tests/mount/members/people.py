@@ -14,7 +14,6 @@ from daemons import halt
 from devices import PEERFS, eventually, free_port, read, skip, write
 from findings import apply_fix, problems_in
 from network import Machine, Router, put_at_home, switch
-from released import Released, Released020, Released030, Released040
 from terminal import RECOVERY_OFFER, Terminal
 from transcript import recipe
 
@@ -233,39 +232,6 @@ def a_subdirectory_is_not_the_folder(make):
         assert "nothing was erased" in ann.error
     ann.run("restore", ann.path("outside"))
     assert read(ann.path("outside")) == b"one"
-
-
-@pytest.mark.slow(10)
-@pytest.mark.parametrize("release", [
-    Released, Released020, pytest.param(Released030, marks=pytest.mark.old_release), Released040])
-def every_release_carries_the_records(make, release):
-    """The old admin is the only path between two new ones, and restarts in between."""
-    ann, old, bob, hire = make("ann"), make("old", release), make("bob"), make("hire")
-    ann.run("create", "docs", ann.dir, "--compatible")
-    for device in old, bob:
-        device.join(ann.invite("--for", "staff"))
-        promote(ann, device)
-    shares(old, bob, "addresses")
-    halt(bob)
-    ann.invite()
-    ann.run("invite", "docs", "--revoke")
-    ann.run("label", "ann", "boss")
-    line = ann.invite("--for", "cat")
-    shares(ann, old, "first")
-    halt(ann)
-    halt(old)
-    old.run("fsck", "docs", "--rebuild")
-    old.start()
-    bob.start()
-    eventually(lambda: [i["person"] for i in invitations(bob)] == ["cat"], what="the records")
-    hire.run("join", line, hire.dir, "--wait", "--at", f"127.0.0.1:{bob.port}")
-    shares(hire, old, "second")
-    assert members(bob) == {"ann": "boss", "old": "staff", "bob": "staff", "hire": "cat"}
-    bob.run("revoke", "--person", "cat")
-    assert "the admin old " in bob.error and "the admin ann " not in bob.error
-    shares(bob, old, "third")
-    assert sorted(members(old)) == ["ann", "bob", "old"]
-    assert not any(p["lies"] for device in (old, bob) for p in device.json("peers")["peers"])
 
 
 @pytest.mark.slow(20)

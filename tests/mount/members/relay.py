@@ -5,13 +5,13 @@ import os
 
 import pytest
 from devices import eventually, helper, read, write
-from network import Machine, ReleasedMachine, switch
+from network import Machine, switch
 
 
 @helper
-def chain(make, author_kind=Machine):
+def chain(make):
     """Return three members.  The first and the last have no route to each other."""
-    author, middle, reader = (make("author", author_kind), make("middle", Machine),
+    author, middle, reader = (make("author", Machine), make("middle", Machine),
                               make("reader", Machine))
     lan = switch()
     for number, machine in enumerate((author, middle, reader), 1):
@@ -56,10 +56,3 @@ def read_through_a_member(make):
     middle.run("config", "set", "folder.docs.relay", "yes")
     eventually(lambda: route(reader, "author")[0] == "relayed", what="the route")
     assert read(reader.path("second")) == contents
-
-
-def read_from_the_first_release(make):
-    author, _, reader = chain(make, ReleasedMachine)
-    contents = publish(author, reader, "file")
-    assert read(reader.path("file")) == contents
-    assert not any(peer["lies"] for peer in author.json("peers")["peers"])

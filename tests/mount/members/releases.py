@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: MIT
-"""Releases since 0.2.0 as peers, and the upgrade of their running daemons.
+"""The previous release as a peer, and the upgrade of its running daemon.
 
-tests/stores/older.py opens a store and a bucket that each wrote.
+tests/stores/older.py opens a store and a bucket of each release.
 """
 
+import filecmp
 import os
 
 import pytest
@@ -11,27 +12,17 @@ import pytest
 import mixed
 from buckets import MIB, Keeper, check_files, put, start_server
 from busy_programs import go_on_over, works
-from devices import eventually, same, tree, write
-from git_workload import apart
-from released import (Released020, Released030, Released040, Released050, Released060, Released070,
-                      Released080)
+from devices import PEERFS, eventually, same, tree, write
+from released import Released
 
 pytestmark = [pytest.mark.devices, pytest.mark.slow(10)]
-each_release = pytest.mark.parametrize("release", [
-    Released020, *(pytest.param(release, marks=pytest.mark.old_release)
-                   for release in (Released030, Released040, Released050, Released060,
-                                   Released070)),
-    Released080])
-
-
-def daemon_version(device):
-    return device.json("status")["version"]
 
 
 def upgrade(device):
-    assert daemon_version(device) == device.version
+    assert device.json("status")["version"] == device.version
     device.upgrade()
-    assert daemon_version(device) == device.json("version")["version"] != device.version
+    assert device.json("status")["version"] == device.json("version")["version"]
+    assert filecmp.cmp(f"/proc/{device.pid()}/exe", os.path.dirname(PEERFS) + "/peerfsd", False)
 
 
 def truncate(admin, *others):
@@ -51,10 +42,9 @@ def truncate(admin, *others):
 
 
 @pytest.mark.parametrize("founder", ["old", "new"])
-@each_release
-def both_versions_share_a_folder(make, release, founder):
+def both_versions_share_a_folder(make, founder):
     """The joiner loads a checkpoint of the other version, and later verifies one."""
-    old, new = make("old", release), make("new")
+    old, new = make("old", Released), make("new")
     admin, joiner = (old, new) if founder == "old" else (new, old)
     admin.create()
     truncate(admin)
@@ -76,9 +66,8 @@ def both_versions_share_a_folder(make, release, founder):
 
 
 @pytest.mark.parametrize("keeps", ["old", "new"])
-@each_release
-def a_keeper_of_the_other_version_allows_eviction(make, release, keeps):
-    old, new = make("old", release), make("new")
+def a_keeper_of_the_other_version_allows_eviction(make, keeps):
+    old, new = make("old", Released), make("new")
     keeper, laptop = (old, new) if keeps == "old" else (new, old)
     keeper.create()
     keeper.run("keep", "docs", "all")
@@ -90,17 +79,15 @@ def a_keeper_of_the_other_version_allows_eviction(make, release, keeps):
     check_files(laptop, files)
 
 
-@each_release
-def programs_survive_the_upgrade(make, release):
-    old = make("old", release)
+def programs_survive_the_upgrade(make):
+    old = make("old", Released)
     old.create()
     truncate(old)
     go_on_over(old, works(old), lambda: upgrade(old), 1)
 
 
-@each_release
-def a_bucket_stays_in_use_after_the_upgrade(make, release):
-    class OldKeeper(release, Keeper):
+def a_bucket_stays_in_use_after_the_upgrade(make):
+    class OldKeeper(Released, Keeper):
         pass
 
     server, keeper = start_server(make), make("keeper", OldKeeper)
@@ -117,24 +104,3 @@ def a_bucket_stays_in_use_after_the_upgrade(make, release):
     keeper.drop_cache()
     check_files(keeper, files)
     assert not keeper.bucket_problems()
-
-
-@pytest.mark.parametrize("release", [Released020, Released030])
-def a_move_that_met_a_removal_needs_no_new_index(make, release):
-    """Only the new version notes it in its index.  Both must compute the same checkpoint."""
-    old, new = make("old", release), make("new")
-    old.create()
-    os.mkdir(old.path("d"))
-    new.join(old.invite())
-    with apart(old, new):
-        os.rename(old.path("d"), old.path("moved"))
-        os.rmdir(new.path("d"))
-    truncate(old, new)
-    upgrade(old)
-    for device in old, new:
-        assert sorted(os.listdir(device.dir)) == ["counter", "moved"]
-        kinds = [conflict["kind"] for conflict in device.json("conflicts")["conflicts"]]
-        assert kinds == (["emptied"] if device is new else [])
-        device.unmount()
-        device.stop()
-        assert "no problems found" in device.run("fsck", "docs")

@@ -11,18 +11,18 @@ import shutil
 
 import pytest
 from devices import eventually, helper, read, skip, write
-from network import Machine, ReleasedMachine, Router, switch
+from network import Machine, Router, switch
 
 pytestmark = pytest.mark.devices
 BEFORE_KEEPALIVE = 10  # seconds
 
 
 @helper
-def laptop_at_home(make, size, kind=Machine):
+def laptop_at_home(make, size):
     """Return a public server with a file, and a laptop behind a router that lacks the contents."""
     if not shutil.which("nft") or not shutil.which("tc"):
         skip("needs nft and tc")
-    server, laptop = make("server", kind), make("laptop", Machine)
+    server, laptop = make("server", Machine), make("laptop", Machine)
     router = Router("192.168.1.1")
     router.wan = switch()
     server.plug(router.wan, "198.51.100.1")
@@ -50,23 +50,14 @@ def read_across(server, laptop, repair):
         assert contents.result() == read(server.path("file"))
 
 
-@helper
-def change_address(make, kind):
-    server, laptop, router = laptop_at_home(make, 500_000, kind)
+def address_changes(make):
+    server, laptop, router = laptop_at_home(make, 500_000)
     laptop.unplug()
     read_across(server, laptop, lambda: go_home(laptop, router, "192.168.1.3"))
     laptop.unplug()
     go_home(laptop, router, "192.168.1.4")
     write(server.path("news"), b"")  # the laptop has nothing to send
     eventually(lambda: os.path.exists(laptop.path("news")), BEFORE_KEEPALIVE, "the new file")
-
-
-def address_changes(make):
-    change_address(make, Machine)
-
-
-def address_changes_with_first_release(make):
-    change_address(make, ReleasedMachine)
 
 
 @pytest.mark.slow(1)
@@ -107,10 +98,9 @@ def received(machine):
     return next(int(line.split()[1]) for line in lines if "eth0:" in line)
 
 
-@helper
-def restart_during_download(make, kind):
+def router_restarts(make):
     """The router keeps its address but forgets all connections, after the last request."""
-    server, laptop, router = laptop_at_home(make, 1_000_000, kind)
+    server, laptop, router = laptop_at_home(make, 1_000_000)
     throttle(server, "4mbit", 100_000)
 
     def restart():
@@ -122,14 +112,6 @@ def restart_during_download(make, kind):
         eventually(lambda: received(laptop) > before + 100_000, BEFORE_KEEPALIVE, "more data")
 
     read_across(server, laptop, restart)
-
-
-def router_restarts(make):
-    restart_during_download(make, Machine)
-
-
-def router_restarts_with_first_release(make):
-    restart_during_download(make, ReleasedMachine)
 
 
 @pytest.mark.slow(8)

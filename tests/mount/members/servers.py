@@ -6,10 +6,7 @@ import os
 import socket
 import subprocess
 
-import pytest
-
-from devices import Device, eventually, free_port, helper, read, same, write
-from released import Released, Released020
+from devices import eventually, free_port, helper, read, same, write
 
 NOWHERE = "127.0.0.1:9"
 
@@ -33,8 +30,8 @@ def set_address(near, address):
             subprocess.check_call(["ip", "addr", "add", f"{local}/32", "dev", "lo"])
 
 
-def add_server(make, admin, name, kind=Device):
-    server = make(name, kind)
+def add_server(make, admin, name):
+    server = make(name)
     server.run("config", "set", "device.listen", socket.gethostbyname("vps.test") + ":27182")
     server.run("join", admin.invite("--role", "helper"))
     eventually(lambda: member(admin, name)["addresses"], what="the server's address")
@@ -66,11 +63,11 @@ def problem_ids(device):
     return [problem["id"] for problem in device.status()["problems"]]
 
 
-def reinstall(make, kind):
+def a_reinstalled_server_is_accepted(make):
     north, south, vps = team(make, "198.51.100.10")
     south.stop()
     vps.stop()
-    add_server(make, north, "new", kind)
+    add_server(make, north, "new")
     write(north.path("news"), b"text")
     north.run("wait", "docs", "--helper")
     north.stop()
@@ -79,20 +76,6 @@ def reinstall(make, kind):
     south.run("daemon", "restart")
     eventually(lambda: "replaced" in problem_ids(south), what="the warning")
     assert "198.51.100.10:27182, the address of vps" in south.run("status")
-
-
-def a_reinstalled_server_is_accepted(make):
-    reinstall(make, Device)
-
-
-@pytest.mark.slow(5)
-def a_reinstalled_server_runs_release_010(make):
-    reinstall(make, Released)
-
-
-@pytest.mark.slow(5)
-def a_reinstalled_server_runs_release_020(make):
-    reinstall(make, Released020)
 
 
 def replace_the_keeper(make, address):

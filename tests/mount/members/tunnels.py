@@ -17,7 +17,6 @@ from devices import PEERFS, eventually, helper, read, skip, write
 from fake_reach import BareMachine, FakeReach
 from findings import examine
 from network import Machine, switch
-from released import Released060
 from routers import Gateway
 from shifts import DAY, boot
 from terminal import Terminal
@@ -297,21 +296,6 @@ def invitation_between_homes(make):
     await_member(bob, ann, route="tunnel")
     contents = absent_file(ann, bob, "file")
     assert read(bob.path("file")) == contents
-
-
-@pytest.mark.slow(1)
-def older_member(make):
-    """It ignores the repeated features, and nobody searches for it."""
-    new, old = make("new"), make("old", Released060)
-    new.create()
-    old.join(new.invite())
-    new.run("config", "set", "device.dht_nodes", "127.0.0.1:9")
-    turn("yes", new)
-    write(new.path("file"), b"text")
-    eventually(lambda: read(old.path("file")) == b"text")
-    assert "ended" not in old.log_text()
-    old.stop()
-    await_member(new, old, dht="no", search="declined")
 
 
 def not_installed(make):

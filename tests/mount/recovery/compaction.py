@@ -3,10 +3,8 @@
 
 import os
 import shutil
-import subprocess
 
 from devices import eventually, helper, pair, read, same, tree, write
-from released import RELEASED, Released
 
 
 @helper
@@ -89,47 +87,3 @@ def journals_shrink_at_rest(make):
     a.start()
     assert tree(a.dir) == shown
     assert len(a.json("versions", a.path("0.txt"))["versions"]) == len(versions) > 1
-    a.unmount()
-    a.stop()
-    if os.access(RELEASED + "/peerfs", os.X_OK):
-        old = subprocess.run([RELEASED + "/peerfs", "fsck", store], env=a.environ, text=True,
-                             capture_output=True, check=False)
-        assert old.returncode == 12 and "newer" in old.stderr, old.stderr
-
-
-@helper
-def churn(device, rounds):
-    """Leave nothing but one rewritten file, as git's lock files and a build's directories do."""
-    for n in range(rounds):
-        os.makedirs(device.path("build", str(n)))
-        write(device.path("build", str(n), "lock"), os.urandom(900))
-        os.setxattr(device.path("build", str(n), "lock"), "user.filler", bytes(20000))
-        os.rename(device.path("build", str(n), "lock"), device.path("build", "kept"))
-        os.rmdir(device.path("build", str(n)))
-
-
-def ignored_files_of_the_first_release_are_compacted_under_churn(make):
-    a = make("alpha", Released)
-    a.create()
-    write(a.path(".peerfsignore"), b"build/\n")
-    churn(a, 20)
-    write(a.path("build", "old"), b"from the first release")
-    private = a.status()["store"] + "/private"
-    with open(a.path("build", "open"), "wb", buffering=0) as f:
-        f.write(b"before, ")
-        a.upgrade()
-        churn(a, 120)
-
-        def has_shrunk():
-            churn(a, 1)  # the journal never comes to rest
-            return os.path.isdir(private + "/segments") and journal_bytes(private) < 1_000_000
-
-        eventually(has_shrunk, what="a compaction", pause=0.5)
-        f.write(b"after")
-    shown = tree(a.dir)
-    a.run("store", "move", "docs", a.home + "/moved")
-    a.kill()
-    a.unmount()
-    shutil.rmtree(a.home + "/moved/private/index")
-    a.start()
-    assert tree(a.dir) == shown and read(a.path("build", "open")) == b"before, after"

@@ -11,8 +11,7 @@ import subprocess
 
 import pytest
 
-from devices import PEERFS, eventually, read, same, write
-from released import Released
+from devices import eventually, read, same, write
 from shims import SHIM
 from small_disks import FREE, is_refused, on_each_disk, small_disk
 
@@ -261,27 +260,3 @@ def a_btrfs_snapshot_takes_the_margin(make):
         a.start()
         assert read(a.path("g")) == b"new" and os.stat(a.path("f")).st_mtime == mtime
         assert "rebuilding" not in a.log_text()
-
-
-@on_each_disk
-def an_upgrade_frees_a_disk_that_the_first_release_filled(make, kind):
-    a = make("alpha", Released)
-    a.create()
-    files = {f"f{k}": random.randbytes(100) for k in range(300)}
-    for name, data in files.items():
-        write(a.path(name), data)
-    write(a.path("large"), random.randbytes(12 * MIB))
-    eventually(lambda: not a.status()["files_unsealed"], what="the new files")
-    os.unlink(a.path("large"))
-    a.run("umount", a.dir)
-    a.run("daemon", "stop")
-    a.install(os.path.dirname(PEERFS))
-    with small_disk(a, kind) as disk:
-        disk.fill()
-        if kind in ("xfs", "btrfs"):  # for the daemon's socket, and for writes in place
-            disk.give_back(2 * MIB)
-        a.start()
-        a.run("gc", a.dir, "--older-than", "0")
-        assert disk.used("packs") < MIB
-        write(a.path("new"), b"new")
-        assert all(read(a.path(name)) == data for name, data in files.items())

@@ -10,7 +10,6 @@ from pathlib import Path
 import pytest
 
 from devices import eventually, helper, read, tree, write
-from released import Released050
 from storage import make_runs, runs_of, store_of
 
 REBUILT = "rebuilding it"
@@ -107,22 +106,3 @@ def a_purge_rewrites_the_runs(make):
     assert 0 < sum(run.stat().st_size for run in runs_of(a)) < kept
     a.run("daemon", "restart")
     assert read(a.path("two")) == other
-
-
-@pytest.mark.slow(2)
-def the_last_release_rebuilds_only_an_index_with_runs(make):
-    a = make("alpha", Released050)
-    a.create()
-    save(a, "one")
-    a.upgrade()
-    save(a, "two")
-    files = tree(a.dir)
-    a.stop()
-    a.install(a.build)
-    a.start()
-    assert tree(a.dir) == files and REBUILT not in a.log_text()
-    a.stop()
-    make_runs(a)
-    a.start()
-    a.run("gc", "docs", "--older-than", "0")
-    assert tree(a.dir) == files and REBUILT in a.log_text() and not runs_of(a)

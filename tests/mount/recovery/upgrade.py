@@ -13,7 +13,6 @@ import pytest
 
 from busy_programs import Work, go_on_over, works
 from devices import FULL, PATIENCE, PEERFS, eventually, freeze, pair, read, same, write
-from released import Released
 from syscalls import exchange
 
 RESTARTS = 100 if FULL else 20
@@ -27,13 +26,6 @@ def nobody_notices(make):
     pid = one.pid()
     go_on_over(one, works(one), lambda: one.run("daemon", "restart"), RESTARTS)
     assert one.pid() == pid
-
-
-def programs_survive_an_upgrade_from_the_first_release(make):
-    """The new daemon reads the open files in hand-over format 6."""
-    one = make("one", Released)
-    one.create()
-    go_on_over(one, works(one), one.upgrade, 1)
 
 
 def places_and_locks(make):

@@ -10,7 +10,6 @@ import pytest
 
 from daemons import sync
 from devices import eventually, helper, pair, read, write
-from released import Released050
 
 pytestmark = pytest.mark.devices
 OLD, NEW = random.randbytes(100_000), random.randbytes(300_000)
@@ -97,23 +96,3 @@ def a_new_file_has_only_its_fragment(make):
     lose(a, b)
     a.run("restore", "--unreadable", "docs")
     assert read(a.path(NAME)) == START and "may be incomplete" in a.error
-
-
-@pytest.mark.slow(4)
-@pytest.mark.parametrize("writer", ["old", "new"])
-def the_previous_release_is_a_member(make, writer):
-    """It verifies a checkpoint with marks, and its own pauses are recognized without them."""
-    old, new = make("old", Released050), make("new")
-    new.create()
-    old.join(new.invite())
-    a, b = (new, old) if writer == "old" else (old, new)
-    share_old_version(a, b)
-    write_slowly(a, b)
-
-    def has_checkpoint():
-        new.run("gc", "docs")
-        return min(device.status()["checkpoints"]["latest"] for device in (old, new)) > 0
-
-    eventually(has_checkpoint, what="a checkpoint")
-    assert new.json("restore", new.path(NAME))["passed_over"][0]["size"] == len(START)
-    eventually(lambda: read(old.path(NAME)) == OLD, what="the restored version")

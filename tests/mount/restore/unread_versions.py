@@ -14,7 +14,6 @@ from devices import eventually, helper, read, write
 from freedesktop import files, meet, put, trash
 from git_workload import git, tips
 from hangs import stopped
-from released import Released040
 from shims import imitate
 
 pytestmark = pytest.mark.devices
@@ -23,9 +22,9 @@ BOTH = [("dir/book", OLD), ("dir/book (lap)", NEW)]
 
 
 @helper
-def household(make, *others, laptop_class=()):
+def household(make, *others):
     """Make devices that fetch only what they read.  All of them have dir/book."""
-    devices = [make("desk"), make("lap", *laptop_class), *map(make, others)]
+    devices = [make(name) for name in ("desk", "lap", *others)]
     for device in devices:
         device.run("config", "set", "folder.docs.working_set", "0")
     devices[0].create()
@@ -215,12 +214,11 @@ def an_ordinary_restore_awaits_it_too(make):
     expect(BOTH, lap, desk)
 
 
-@pytest.mark.parametrize("role, laptop_class", [("reader", None), ("writer", Released040)])
-def the_restoring_device_acts_for_the_author(make, role, laptop_class):
-    desk, lap = household(make, laptop_class=filter(None, [laptop_class]))
+def the_restoring_device_acts_for_the_author(make):
+    desk, lap = household(make)
     lose_an_edit(desk, lap)
     desk.run("restore", "--unreadable", "docs")
-    come_back(desk, lap, "--role", role)
+    come_back(desk, lap, "--role", "reader")
     expect(BOTH, lap, desk)
 
 

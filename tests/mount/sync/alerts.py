@@ -10,7 +10,6 @@ import pytest
 
 from devices import eventually, read, same, write
 from mass_changes import FILES, count, share
-from released import Released
 
 
 def alerts(device):
@@ -19,11 +18,6 @@ def alerts(device):
 
 def held(device):
     return [x["name"] for x in device.status()["set_aside"] if x["why"] == "mass change"]
-
-
-def encrypt(device):
-    for k in range(FILES):
-        write(device.path("d", f"f{k}"), b"pay %d" % k)
 
 
 def is_intact(device):
@@ -152,43 +146,6 @@ def held_changes_are_told(make):
     assert "set aside the removal of" in out, out
     eventually(lambda: count(b) == count(a), what="the rejection on beta")
     b.run("wait", "--pushed")
-
-
-@pytest.mark.parametrize("decision", [pytest.param("accept", marks=pytest.mark.full), "reject"])
-@pytest.mark.slow(5)
-def first_release_follows(make, decision):
-    """A device of the first release holds the change, and follows a decision made elsewhere."""
-    a, b, old = make("alpha"), make("beta"), make("old", Released)
-    share(a, b, old)
-    encrypt(b)
-    eventually(lambda: alerts(a) == [("beta", FILES)] and held(old) == ["beta"], what="the hold")
-    out = a.run(decision, "beta")
-    assert ("reverted the contents of 1,100 entries" in out) == (decision == "reject"), out
-    expected = b"0\n" if decision == "reject" else b"pay 0"
-    eventually(lambda: read(b.path("d", "f0")) == expected, what="the decision on its author")
-    eventually(lambda: not old.status()["set_aside"], what="the end of the hold")
-    same(a, b, old)
-    assert read(old.path("d", "f0")) == expected
-    assert is_intact(old) == (decision == "reject")
-    assert not alerts(a) and not alerts(b)
-
-
-@pytest.mark.full
-def first_release_holds_and_accepts(make):
-    a, old = make("alpha"), make("old", Released)
-    old.run("config", "set", "folder.docs.brake", "yes")
-    a.create()
-    old.join(a.invite())
-    os.mkdir(old.path("d"))
-    encrypt(old)
-    eventually(lambda: count(a) == FILES, what="the files")
-    shutil.rmtree(a.path("d"))
-    a.run("wait", "--pushed", code=4)
-    assert '"old" holds' in a.error and "peerfs accept alpha docs" in a.error, a.error
-    old.run("accept", "alpha")
-    eventually(lambda: not alerts(a), what="the end of the alert")
-    a.run("wait", "--pushed")
-    assert not same(a, old)
 
 
 @pytest.mark.slow(5)

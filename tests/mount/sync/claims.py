@@ -17,7 +17,6 @@ from adopting import Ordinary
 from devices import (FULL, PATIENCE, PEERFS, SOURCE, Device, eventually, freeze, helper, pair, read,
                      same, skip, write)
 from network import Machine, switch
-from released import Released, Released020
 from watching import Follower, diverge, make_conflicts
 from webpage import Server
 
@@ -408,22 +407,6 @@ def silence_and_quarantine_confirm_nothing(make):
     eventually(lambda: b.status()["set_aside"])
     b.run("claim", b.path("f"), "--", "true", code=4)
     assert "quarantined" in b.error
-
-
-@pytest.mark.slow(2)
-@pytest.mark.parametrize("release", [Released, Released020])
-def old_member_is_named(make, release):
-    a, old = make("alpha"), make("old", release)
-    a.create()
-    old.join(a.invite())
-    write(a.path("f"), b"one")
-    same(a, old)
-    answer = a.json("claim", a.path("f"), *PATIENT)
-    assert (answer["outdated"], answer["unconfirmed"]) == (["old"], [])
-    assert os.listxattr(old.dir) == []
-    subprocess.check_call(["cp", "-r", "--preserve=xattr", old.dir, old.home + "/copy"])
-    write(old.path("f"), b"two")
-    eventually(lambda: read(a.path("f")) == b"two")
 
 
 def command_status_and_bad_input(make):

@@ -7,7 +7,6 @@ import time
 
 from devices import eventually, helper, pair, read, same, write
 from moments import past
-from released import Released
 from shifts import HOUR, boot, set_clock
 
 YEAR = 365 * 24 * HOUR
@@ -88,24 +87,6 @@ def a_write_from_the_future(make):
     b.join(a.invite())
     same(a, b)
     check_recovery(a, [b])
-
-
-def a_folder_that_the_first_release_froze(make):
-    old = make("old", Released)
-    old.create()
-    b = make("beta")
-    b.join(old.invite())
-    boot(old, YEAR)
-    os.mkdir(old.path("d"))
-    write(old.path("d", "x"), b"x")
-    eventually(lambda: clocks(b) == {"old": YEAR}, what="the notice")
-    boot(old, 0)
-    write(old.path("doc"), b"first")
-    before = same(old, b)
-    eventually(lambda: not clocks(b), what="the end of the notice")
-    old.upgrade()
-    assert same(old, b) == before
-    check_recovery(old, [b])
 
 
 def a_jump_that_comes_back(make):

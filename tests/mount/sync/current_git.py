@@ -11,7 +11,6 @@ import pytest
 
 from devices import eventually, pair, read, same, skip, write
 from git_workload import ENVIRONMENT, apart, git, tips, use_current_git
-from released import Released
 from reports import conflict_paths
 
 
@@ -165,22 +164,6 @@ def reftables_keep_one_side(make):
                                  "refs/heads/main.conflict-beta-" + of_b[:8]: of_b}
     assert git(a.path("r"), "status", "-sb") == "## main\n?? from-b\n"
     assert not conflict_paths(a)
-
-
-@pytest.mark.slow(3)
-def reftables_that_an_older_release_resolved(make):
-    need_reftables()
-    a, b = make("alpha"), make("beta", Released)
-    a.create()
-    b.join(a.invite())
-    init(a, "r", "--ref-format=reftable")
-    with apart(a, b):
-        want = {commit(d.path("r"), d.name) for d in (a, b)}
-    b.run("resolve", b.path("r"), "--all", "--keep", "both")
-    os.mkdir(b.path("done"))
-    same(a, b)
-    a.run("resolve", a.path("r"), "--keep", "both")
-    assert set(tips(a.path("r")).values()) == want
 
 
 def fsck_is_silent_and_resolve_truthful(make):

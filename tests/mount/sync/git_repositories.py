@@ -11,7 +11,6 @@ import pytest
 
 from devices import eventually, helper, pair, same, write
 from git_workload import apart
-from released import Released
 from reports import conflicts
 
 pytestmark = pytest.mark.devices
@@ -111,17 +110,6 @@ def both_commit(make):
     assert "from-a" in git(b.path("r"), "reflog", copy)
     check_usable(b.path("r"))
     assert refs(b.path("r")) == {"main": of_b, copy: of_a}
-
-
-@pytest.mark.full
-def with_the_first_release(make):
-    """The repair is ordinary records, so an old member shows the same repaired tree."""
-    a, b = make("alpha"), make("beta", Released)
-    a.create()
-    b.join(a.invite())
-    of_a, of_b = diverged(a, b)
-    assert refs(b.path("r")) == {"main": of_b, aside("main", "alpha", of_a): of_a}
-    check_usable(b.path("r"))
 
 
 def one_side_packs(make):
@@ -377,31 +365,6 @@ def resolved_beside_packed_refs(make):
     assert not conflicts(a)
 
 
-def conflicts_of_the_first_release(make):
-    """An upgrade leaves them as they are, and says that resolve has to repair them."""
-    a, b = make("alpha", Released), make("beta", Released)
-    a.create()
-    b.join(a.invite())
-    shadowed = init_bare(a, "shadowed")
-    commit(init(a, "r"), "base")
-    with apart(a, b):
-        tips = {commit(a.path("r"), "from-a"), commit(b.path("r"), "from-b")}
-        hidden = {advance(shadowed, "main"), advance(b.path("shadowed"), "main")}
-        git(shadowed, "pack-refs", "--all")
-    before = same(a, b)
-    a.upgrade()
-    write(b.path("later"), b"")
-    assert {path: what for path, what in same(a, b).items() if path != "later"} == before
-    c, = conflicts(a)
-    assert c["needs_repair"] and {t["commit"] for t in c["tips"]} == tips
-    a.run("resolve", a.path("r"), shadowed, "--keep", "both")
-    same(a, b)
-    assert set(refs(b.path("r")).values()) == tips
-    assert set(refs(b.path("shadowed")).values()) == hidden
-    assert not conflicts(a)
-    check_usable(b.path("r"))
-
-
 def locks_stay_here(make):
     """git's locks do not stop another device.  Other files that end in .lock are shared."""
     a, b = pair(make)
@@ -426,8 +389,8 @@ def locks_stay_here(make):
 
 @pytest.mark.full
 def repair_survives_a_crash(make):
-    """A repair that waits for packed-refs goes on after a kill.  Only beta is able to repair."""
-    a, b, relay = make("alpha", Released), make("beta"), make("relay")
+    """A repair that waits for packed-refs goes on after a kill."""
+    a, b, relay = make("alpha"), make("beta"), make("relay")
     a.create()
     b.join(a.invite())
     relay.join(a.invite("--role", "reader"))
@@ -453,7 +416,7 @@ def repair_survives_a_crash(make):
 
 def restoring_takes_several_steps(make):
     """A device's own repairs do not hide that its commit was concurrent with the gc."""
-    a, b = make("alpha", Released), make("beta")
+    a, b = make("alpha"), make("beta")
     a.create()
     b.join(a.invite())
     ra, rb = init_bare(a, "r"), b.path("r")

@@ -12,7 +12,6 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from devices import Device, eventually, freeze, pair, read, same, tree, write
-from released import Released, Released050
 from reports import is_ignored
 from terminal import Terminal
 
@@ -105,28 +104,6 @@ def repositories_keep_their_side(make):
         commit(one, top)
         git(one, top, "fsck")
     assert ignored(one) == files(one, "ours") and not plan(one)
-
-
-def upgrade_shares_nothing(make):
-    """Repositories that are split go on as before, until the repair that doctor gives."""
-    a, b = alone(make("alpha", Released), "*.idx"), make("beta")
-    put(a, "r/.git/pack/1.pack", "r/.git/pack/1.idx", "late/.git/HEAD", "app/a.idx")
-    rules(a, "*.idx", "/late/.git")
-    put(a, "late/.git/1")
-    a.upgrade()
-    b.join(a.invite())
-    put(a, "late/.git/2", "r/.git/pack/2.idx", "last")
-    shows(b, "r/.git/pack/1.pack", "late/.git/HEAD", "last")
-    move(b, "app", "shop")
-    eventually(lambda: files(a, "shop") == {"shop/a.idx"}, what="the move")
-    report = a.run("doctor", code=None)
-    for repository in "r/.git", "late/.git":
-        assert f"{repository} is partly ignored" in report
-        assert f"peerfs ignore apply {a.path(repository)}" in report
-        apply(a, a.path(repository))
-    put(a, "r/.git/pack/3.idx")
-    shows(b, "last", *files(a, "r"))
-    assert len(files(a, "late")) == 3 and "ignore_mismatches" not in a.status()
 
 
 def apply_in_both_directions(make):
@@ -387,28 +364,3 @@ def a_new_pnpm_store_stays_on_its_device(make):
     assert ignored(a) == {".pnpm-store/v10/index", f".pnpm-store/v10/{a.name}"}
     assert "ignored by the built-in rule for pnpm's store" in a.run("why", a.path(".pnpm-store"))
     assert not a.json("ignore", "apply", "--dry-run")["entries"]
-
-
-@pytest.mark.parametrize("has_own", [False, True])
-def an_older_member_shares_its_pnpm_store(make, has_own):
-    old, new = make("old", Released050), make("new")
-    old.create()
-    new.join(old.invite())
-    own = {".pnpm-store/v10/both", ".pnpm-store/v10/own"} if has_own else set()
-    theirs = {".pnpm-store/v10/both", ".pnpm-store/v10/theirs"}
-    put(new, *own)
-    put(old, *theirs)
-    shows(new, *own, *theirs)
-    put(new, ".pnpm-store/v10/later", "last")
-    shows(old, *theirs, "last", *([] if has_own else [".pnpm-store/v10/later"]))
-    assert ignored(new) == (own | {".pnpm-store/v10/later"} if has_own else set())
-    assert not new.json("ignore", "apply", "--dry-run")["entries"]
-    assert not new.json("conflicts", "docs")["conflicts"]
-    if not has_own:  # A rule still unshares all of it.
-        rules(new, "/.pnpm-store/")
-        new.run("wait", "--pulled")
-        for name in theirs:
-            read(new.path(name))
-        new.run("ignore", "apply", new.path(".pnpm-store"), "--yes")
-        shows(old, "last")
-        assert ignored(new) == theirs | {".pnpm-store/v10/later"}

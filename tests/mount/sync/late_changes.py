@@ -6,10 +6,9 @@ import subprocess
 
 import pytest
 
-from devices import eventually, pair, read, same, write
+from devices import eventually, pair, read, write
 from git_workload import apart, git
 from processes import grows
-from released import Released030
 
 
 def times(device, *names):
@@ -66,19 +65,6 @@ def git_status_downloads_and_rewrites_nothing(make):
     assert not git(b.path("r"), "status", "--porcelain")
     assert read(b.path("r/.git/index")) == index
     assert os.getxattr(b.path("r/sub/large"), "user.peerfs.state") == b"remote"
-
-
-@pytest.mark.slow(3)
-def an_upgrade_moves_no_ctime(make):
-    a, b = make("alpha"), make("beta", Released030)
-    a.create()
-    b.join(a.invite())
-    with apart(a, b):
-        write(a.path("file"), b"text")
-    before = times(b, "file", ".")
-    b.upgrade()
-    same(a, b)
-    assert times(b, "file", ".") == before
 
 
 @pytest.mark.parametrize("arguments", ["r", "r/*", "$(find r ! -type d)"])

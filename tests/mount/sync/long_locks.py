@@ -12,7 +12,6 @@ import pytest
 
 from devices import eventually, freeze, pair, read, same, write
 from freedesktop import files, put
-from released import Released030
 from watching import Follower
 
 
@@ -102,18 +101,15 @@ def a_closed_lid_locks_nobody_out(make):
 
 
 @pytest.mark.slow(5)
-def the_setting_and_older_releases(make):
+def the_setting_turns_the_protection_off(make):
     a, b = pair(make, protect_locked="no")
-    old = make("old", Released030)
-    old.join(a.invite())
     with locking(b.path("off")):
         eventually(lambda: os.path.exists(a.path("off")))
         with locking(a.path("on")):
             eventually(lambda: locked(b) == ["on"])
             write(a.path("later"), b"")
-            same(a, b, old)
-            assert not is_refused(a.path("off")) and not is_refused(old.path("on"))
-            assert not old.json("claims")["claims"]
+            same(a, b)
+            assert not is_refused(a.path("off"))
 
 
 @pytest.mark.slow(5)

@@ -6,8 +6,7 @@ import os
 
 import pytest
 
-from devices import eventually, helper, pair, read, same, write
-from released import Released
+from devices import eventually, helper, pair, read, write
 
 pytestmark = pytest.mark.devices
 
@@ -56,40 +55,6 @@ def a_file_removed_on_both_stays_removed(make):
     remove_on_both(a, b)
     assert os.listdir(a.dir) == os.listdir(b.dir) == []
     assert a.json("conflicts")["conflicts"] == []
-
-
-def the_first_release_skips_discard_records(make):
-    """They have decided nothing, so it may join.  From then on the old rule applies."""
-    a, old = make("alpha"), make("old", Released)
-    a.create()
-    for name in ("gone", "kept"):
-        write(a.path(name), b"data")
-    wait_until_sealed(a)
-    os.unlink(a.path("gone"))
-    old.join(a.invite())
-    same(a, old)
-    assert os.listdir(old.dir) == ["kept"]
-    remove_on_both(a, old)
-    assert read(a.path("f")) == read(old.path("f")) == b"two"
-    old.upgrade()
-    assert read(old.path("f")) == b"two"
-
-
-def the_first_release_joins_during_a_dispute(make):
-    """The inviter does not know of the second removal yet.  Later it removes the file again."""
-    a, b = pair(make)
-    old = make("old", Released)
-    write(a.path("f"), b"one")
-    wait_until_sealed(a)
-    with apart(a, b):
-        write(b.path("f"), b"two")
-        wait_until_sealed(b)
-        os.unlink(b.path("f"))
-        os.unlink(a.path("f"))
-        old.join(a.invite())
-    exchange(a, b, old)
-    eventually(lambda: not os.listdir(old.dir), what="the second removal")
-    assert os.listdir(a.dir) == os.listdir(b.dir) == []
 
 
 def attributes_of_a_file_leave_its_copy_alone(make):

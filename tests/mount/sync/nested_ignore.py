@@ -9,7 +9,6 @@ import pytest
 
 from adopting import put
 from devices import FULL, eventually, pair, read, write
-from released import Released060
 from reports import is_ignored
 from terminal import Terminal
 
@@ -252,25 +251,6 @@ def adoption_obeys_them(make):
     put(b.dir, {"shop/" + RULES: b".mine\n", "shop/.mine": b"token"})
     b.run("join", a.invite(), b.dir, "--adopt", code=3)
     assert f"another shop/{RULES}" in b.error and not os.path.exists(b.path("shop/.mine"))
-
-
-def an_upgrade_names_each_file_once(make):
-    a, b = make("alpha", Released060), make("beta", Released060)
-    a.create()
-    b.join(a.invite())
-    put(a.dir, {"shop/" + RULES: b"*.key\n", "shop/old.key": b""})
-    a.upgrade()
-    assert "ignore_nested" in problems(a)
-    put(a.dir, {"blog/" + RULES: b"*.key\n"})
-    a.run("daemon", "restart")
-    assert problems(a)["ignore_nested"].endswith(f"since the upgrade: shop/{RULES}")
-    assert stays_here(a, "shop/new.key") and not is_ignored(a, "shop/old.key")
-    assert f"shop/{RULES}" in a.run("status")
-    a.run("daemon", "restart")
-    assert f"shop/{RULES}" not in a.run("status")
-    eventually(lambda: "beta does not obey" in problems(a).get("ignore_older_member", ""))
-    b.upgrade()
-    eventually(lambda: a.connected() and "ignore_older_member" not in problems(a))
 
 
 @pytest.mark.full

@@ -13,30 +13,9 @@ import pytest
 
 from devices import FULL, eventually, helper, pair, read, same, skip, tree, write
 from git_workload import apart, git
-from released import Released
 from reports import conflict_paths
-from saving import save_by_rename, save_with_backup
+from saving import save_by_rename
 from traces import Search, files_of
-
-
-@pytest.mark.slow(3)
-def unchanged_saves_with_the_first_release(make):
-    """One upgraded author is enough, whichever side it is."""
-    a, b = make("alpha"), make("beta", Released)
-    a.create()
-    b.join(a.invite())
-    cases = [(f"{save.__name__}-{x.name}", save, x, y)
-             for save in (write, save_by_rename, save_with_backup) for x, y in ((a, b), (b, a))]
-    for name, *_ in cases:
-        write(a.path(name), b"base" * 1000)
-    with apart(a, b):
-        for name, save, worker, other in cases:
-            write(other.path(name + ".note"), b"")
-            write(worker.path(name + ".note"), b"work" * 1000)
-            save(worker.path(name), b"work" * 1000)
-            save(other.path(name), b"base" * 1000)
-    eventually(lambda: not conflict_paths(a) and not conflict_paths(b))
-    assert [read(b.path(name)) for name in same(a, b)] == [b"work" * 1000] * 12
 
 
 def change(dice, top):

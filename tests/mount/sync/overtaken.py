@@ -15,7 +15,7 @@ import pytest
 
 import hangs
 from devices import eventually, helper, pair, read, same, write
-from released import Released050
+from released import Released
 
 START, THEIRS, MINE = (word * 500 for word in (b"start", b"theirs", b"mine"))
 BOTH = {"plan": MINE, "plan (beta)": THEIRS}
@@ -129,7 +129,7 @@ def a_restart_in_the_middle_of_a_save(make):
 
 @pytest.mark.slow(2)
 def an_editor_stays_open_over_an_upgrade(make):
-    a, b = make("alpha", Released050), make("beta")
+    a, b = make("alpha", Released), make("beta")
     a.create()
     b.join(a.invite())
     with overtake(a, b, "dir") as editor:

@@ -10,9 +10,7 @@ import os
 import pytest
 
 from devices import eventually, helper, pair, read, same, write
-from released import Released050, Released060, Released070
-from saving import (APPLICATIONS, KEPT_EDITS, NO_FALSE_COPIES, OFFLINE, START, THEIRS, Scene, edit,
-                    fill_table, restart, story)
+from saving import APPLICATIONS, KEPT_EDITS, NO_FALSE_COPIES, OFFLINE, START, THEIRS, Scene, restart
 
 
 @helper
@@ -126,19 +124,3 @@ def a_failed_read_of_an_own_evicted_file(make):
     eventually(lambda: a.connected() == 1)
     assert sorted(scene.copies()) == [b"overwritten" * 500, b"renamed" * 500]
     assert read(b.path("dir/overwritten")) == b"new\n"
-
-
-@pytest.mark.slow(2)
-@pytest.mark.parametrize("release", [Released050, Released060, Released070])
-def an_older_daemon_takes_over_despite_the_table(make, release):
-    def downgrade(_):
-        a.install(release.build)
-        a.run("daemon", "restart")
-
-    a, b = make("alpha", release), make("beta")
-    a.create()
-    b.join(a.invite())
-    a.upgrade()
-    row = story("held = open('doc'); load()", fill_table, downgrade, "assert held.read()",
-                restart, lambda _: a.upgrade(), "load()", edit, "replace('mine')")
-    assert run_row(a, b, "dir", row) == [THEIRS]

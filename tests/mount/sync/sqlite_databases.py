@@ -17,7 +17,6 @@ import pytest
 
 from devices import FULL, eventually, helper, pair, read, write
 from manager import Unit
-from released import Released
 
 pytestmark = pytest.mark.devices
 
@@ -494,22 +493,6 @@ def unpublished_commits_are_reported(make):
     assert rows(a.path("new.db")) == 100
     send(a, b)
     assert not states(a)
-
-
-def journals_from_the_first_release(make):
-    """They stay in the tree until SQLite opens them, and their rows are kept."""
-    a, b = make("alpha", Released), make("beta")
-    a.create()
-    b.join(a.invite())
-    create(a.path("app.db"), "wal")
-    Program(a.path("app.db"), INSERT % 10).kill()
-    send(a, b)
-    a.upgrade()
-    assert names(a) == names(b) == ["app.db", "app.db-shm", "app.db-wal"]
-    program = Program(b.path("app.db"), INSERT % 5)
-    send(b, a)
-    assert names(a) == ["app.db"] and rows(a.path("app.db")) == program.count() == 115
-    program.close()
 
 
 @needs_resend

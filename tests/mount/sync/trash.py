@@ -9,7 +9,6 @@ import pytest
 
 from devices import eventually, pair, read, tree, write
 from freedesktop import BIN, TRASH, empty, files, meet, put, trash
-from released import Released030
 
 
 def conflicts(device):
@@ -27,10 +26,9 @@ def apart(a, b):
     meet(a, b)
 
 
-@pytest.mark.parametrize("then", ["nothing", "empty", "remove", "old trasher", "old worker"])
+@pytest.mark.parametrize("then", ["nothing", "empty", "remove"])
 def unseen_work_comes_back(make, then):
-    a = make("alpha", *[Released030] * (then == "old trasher"))
-    b = make("beta", *[Released030] * (then == "old worker"))
+    a, b = make("alpha"), make("beta")
     a.create()
     b.join(a.invite())
     put(a, "born/deep/f", "born/other", "d/added/f", "d/file", "d/target/f", "loose", "d/idle/f")
@@ -44,14 +42,13 @@ def unseen_work_comes_back(make, then):
         work = put(b, "d/edited/deep/f", "d/added/new", "d/file", data=b"work")
         os.rename(b.path("loose"), b.path("d/target/loose"))
     work["d/target/loose"] = b"old"
-    if then not in ("empty", "remove"):
+    if then == "nothing":
         work |= dict.fromkeys(["d/edited/other", "d/added/f", "d/target/f"], b"old")
     eventually(lambda: files(a) == files(b) == work)
-    new = b if then == "old trasher" else a
     assert {("d/edited", "survivors"), ("d/added", "survivors"),
-            ("d/file", "kept")} <= set(conflicts(new))
-    new.run("resolve", new.path("d/file"), "--keep", "both")
-    assert ("d/file", "kept") not in conflicts(new)
+            ("d/file", "kept")} <= set(conflicts(a))
+    a.run("resolve", a.path("d/file"), "--keep", "both")
+    assert ("d/file", "kept") not in conflicts(a)
     trash(a, "d/edited", "d/added", "d/file", "d/target")  # now it has seen the work
     meet(a, b)
     assert not files(b)

@@ -10,7 +10,6 @@ import subprocess
 
 import machine
 from devices import PATIENCE, PEERFS, skip
-from released import Released
 from sandbox import LIBC
 from shims import imitate
 from storage import beside
@@ -85,13 +84,3 @@ def the_service_manager_is_notified(make):
                 assert ("abstract" in doctors_text(a)) == (address == "@notify")
                 a.stop()
                 assert daemon.wait(PATIENCE) == 0
-
-
-def an_upgrade_adds_the_restriction(make):
-    a = make("alpha", Released)
-    address = beside(a, "other") + "/socket"
-    with listening(a, [address, "@other"]):
-        a.create()
-        assert results(a) == {address: 0, "@other": 0}
-        a.upgrade()
-        assert results(a) == {address: PATH_ERROR, "@other": ABSTRACT_ERROR}

@@ -10,7 +10,6 @@ import pytest
 from buckets import keeper_and_laptop, start_server
 from devices import eventually, helper, pair, write
 from extension import Window
-from released import Released040
 
 SIZE = 200_000
 
@@ -133,16 +132,3 @@ def no_tick_without_events(make):
     window.show("letter")
     window.expect(**{"photos/b": "absent"})  # Files are read in order.
     assert window.emblems["letter"] == [] and states(laptop, "letter") == ["safe"]
-
-
-@pytest.mark.slow(2)
-def an_older_daemon_gives_no_tick(make):
-    laptop, nas = make("laptop", Released040), make("nas")
-    laptop.create()
-    nas.join(laptop.invite())
-    populate(laptop, nas)
-    laptop.run("evict", laptop.path("letter"))
-    window = Window(laptop)
-    window.expect(letter="absent")
-    laptop.run("fetch", laptop.path("letter"))
-    window.expect(letter=None)

@@ -5,7 +5,7 @@ import os
 
 from busy_programs import go_on_over, works
 from devices import eventually, helper, read, write
-from released import Released080
+from released import Released
 from shims import imitate
 from storage import beside
 
@@ -30,7 +30,7 @@ def devices_sync_without_custom_io(make):
 
 
 def open_files_survive_an_upgrade_together_with_libfuse(make):
-    a = make("alpha", Released080)
+    a = make("alpha", Released)
     replace_library = with_switch(a, "no_custom_io")
     a.create()
     replace_library()

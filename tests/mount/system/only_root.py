@@ -2,16 +2,13 @@
 """With others = root, a user's mount admits root and nobody else."""
 
 import os
-import shutil
 import subprocess
 
 import pytest
 
-import machine
-from devices import mounted, read, skip, write
+from devices import mounted, read, write
 from findings import cure
 from machine import User, sh
-from released import Released060
 
 pytestmark = pytest.mark.machine
 
@@ -70,21 +67,3 @@ def root_comes_in_and_others_stay_out(make):
     user.run("umount", "docs")
     user.run("mount", "docs")
     assert mounted(user.dir) and user.shell("stat -c %a docs") == "777"
-
-
-def an_older_daemon_is_not_trusted_with_it(make):
-    """After a package upgrade, that daemon would serve the mount to everybody."""
-    if not os.access(Released060.build + "/peerfs", os.X_OK):
-        skip("needs release 0.6.0")
-    os.mkdir("/run/old")
-    for name in "peerfs", "peerfsd", "peerfs-poke":
-        shutil.copy(os.path.join(Released060.build, name), "/run/old")
-    write("/etc/fuse.conf", b"user_allow_other\n")
-    user = make("user", User)
-    user.program = "/run/old/peerfs"
-    user.create()
-    user.run("umount", "docs")
-    user.program = machine.INSTALLED
-    user.run("config", "set", "folder.docs.others", "root", code=None)
-    user.run("mount", "docs", user.dir, code=1)
-    assert "peerfs daemon restart" in user.error and not mounted(user.dir)

@@ -16,7 +16,7 @@ from buckets import processes
 from devices import eventually, helper, read, skip, write
 from logins import Login, login_with_folder, with_folder
 from machine import BUILD, INSTALLED, SANITIZERS, UNITS, sh
-from released import Released070, Released080
+from released import Released
 
 pytestmark = pytest.mark.machine(systemd=True)
 
@@ -175,7 +175,7 @@ def crashes(make):
     pytest.param("system", False, "restart", marks=pytest.mark.full),
     pytest.param("user", False, "reload", marks=pytest.mark.full)])
 def an_upgrade(make, kind, dht, by):
-    install(Released070.build)
+    install(Released.build)
     user, unit = user_in_unit(make, kind)
     if dht:
         user.run("config", "set", "device.dht", "yes")
@@ -227,10 +227,10 @@ def pokes_and_hooks_are_in_the_unit(make):
 
 @pytest.mark.slow(3)
 def an_upgrade_leaves_peerfs_poke_in_the_unit(make):
-    install(Released080.build)
+    install(Released.build)
     user, unit = user_in_unit(make, "system")
     install(BUILD)
-    user.run("create", "notes", user.home + "/notes")  # The old supervisor cannot start one.
+    user.run("create", "notes", user.home + "/notes")
     eventually(lambda: user.status("notes")["inotify"])
     run_and_log_out(user, "daemon restart")
     check_jobs(user, unit, {"docs", "notes"})

@@ -10,7 +10,6 @@ from devices import PATIENCE, eventually, freeze, read, write
 from findings import expect_problem, problems_in
 from network import Machine, switch
 from readiness import WAIT_READY, add_helper, await_ready, busy_log, join, laptop_and_nas, ready
-from released import Released080
 from webpage import Server
 
 pytestmark = pytest.mark.devices
@@ -229,14 +228,3 @@ def a_metered_keeper_is_a_possible_cause(make):
     cabin.run(*WAIT_READY)
     desk.run(*WAIT_READY)
     assert "nothing blocks it" in desk.run("why", desk.path("video"))
-
-
-def an_older_daemon_gets_no_tick(make):
-    laptop, nas = make("laptop"), make("nas", Released080)
-    nas.run("create", "docs", nas.dir, "--keep")
-    join(nas, laptop, laptop.dir, "--on-demand")
-    write(laptop.path("report"), os.urandom(MIB))
-    laptop.run(*WAIT_READY)
-    nas.program = laptop.program
-    nas.run(*WAIT_READY, code=POINTLESS)
-    assert "peerfs daemon restart" in nas.error

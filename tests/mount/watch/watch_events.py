@@ -20,7 +20,6 @@ from findings import reminder_files
 from mass_changes import FILES, share
 from notifications import script
 from processes import falls_asleep
-from released import Released
 from syscalls import fails
 from watching import HOSTILE, Follower, connect, diverge, make_conflicts, provoke_warning
 
@@ -238,16 +237,6 @@ def limits_and_errors(make):
     a.environ["PATH"] = a.home
     a.run("events", "--notify", code=1)
     assert "libnotify-bin" in a.error
-
-
-def older_daemon(make):
-    old = make("old", Released)
-    old.create()
-    old.program = PEERFS
-    for command in "events", "top", "metrics":
-        old.run(command, code=12)
-        assert "peerfs daemon restart" in old.error
-    assert "peerfsd" in old.run("log")
 
 
 def notifications(make):

@@ -10,10 +10,9 @@ import threading
 import pytest
 
 import shifts
-from devices import PEERFS, SOURCE, eventually, helper, pair, read, skip, write
+from devices import SOURCE, eventually, helper, pair, read, skip, write
 from findings import ROWS, expect_problem
 from notifications import Desktop, script
-from released import Released030
 from watching import HOSTILE, Follower, make_conflicts
 
 pytestmark = pytest.mark.devices
@@ -125,17 +124,6 @@ def muted_kinds(make):
         eventually(lambda: not desktop.records(), what="an assessment after the revocation")
         b.run("config", "set", "device.mute", "conflicts")
         assert desktop.wait(1) == "docs: alpha has revoked this device. Run: peerfs status"
-
-
-@pytest.mark.slow(2)
-def with_an_older_daemon(make):
-    a, old = make("alpha"), make("old", Released030)
-    a.create()
-    old.join(a.invite())
-    old.program = PEERFS
-    old.run("serve", "--check")
-    a.run("revoke", "old", "--yes")
-    expect_problem(old, "revoked")
 
 
 def mail_and_push(make):

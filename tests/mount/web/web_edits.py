@@ -13,7 +13,6 @@ import zipfile
 import pytest
 
 from devices import eventually, helper, pair, read, same, write
-from released import Released030
 from webpage import Listener, Server, connect, hexed
 
 BATCH = {"Peerfs-Keep-Both": "yes", "Peerfs-Parents": "yes", "Peerfs-Modified": "1719835200000"}
@@ -323,20 +322,6 @@ def only_a_real_trash_makes_a_move_a_removal(make):
         for name, top in tops.items():
             os.unlink(a.path(top, "files", name))
         assert removed() == ["dir/own", "dir/shared"]
-
-
-@pytest.mark.slow(2)
-def an_older_daemon_serves_reads(make):
-    old = make("old", Released030)
-    old.create()
-    fill(old, "f")
-    program, old.program = old.program, make("new").program
-    with Listener(old, "--edit", "--links") as server:
-        old.program = program
-        assert server.get(server.link("docs/f"), {"Range": "bytes=0-"})[::2] == (206, b"f")
-        assert b"docs/f" in server.get(server.call("zip", path_hex=hexed("docs"))["url"][1:])[2]
-        for operation in ("upload_check", "delete", "put_back", "link_create"):
-            assert "peerfs daemon restart" in ask(server, operation, "f")["error"]
 
 
 def an_upload_is_not_the_start_of_a_deletion(make):
