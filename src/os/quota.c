@@ -53,6 +53,8 @@ static struct quota user_quota(int dirfd)
 {
 	struct fs_disk_quota q = {0};
 
+	if (geteuid() == 0) /* Root has no quota.  XFS stores the users' default under its ID. */
+		return (struct quota){0};
 	if (syscall(SYS_quotactl_fd, dirfd, QUOTA_READ_COMMAND, geteuid(), &q) < 0)
 		return (struct quota){0};
 	const struct quota soft = {q.d_blk_softlimit * BASIC_BLOCK, q.d_bcount * BASIC_BLOCK};

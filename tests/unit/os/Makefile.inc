@@ -11,4 +11,4 @@ tests_unit_os_test_confine_LDADD = $(TEST_SYS_LIBS) $(SECCOMP_LIBS)
 tests_unit_os_test_eventcount_LDADD = $(TEST_SYS_LIBS)
 tests_unit_os_test_program_LDADD = $(TEST_SYS_LIBS)
 tests_unit_os_test_quota_LDADD = $(TEST_SYS_LIBS)
-tests_unit_os_test_quota_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=syscall
+tests_unit_os_test_quota_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=syscall,--wrap=geteuid

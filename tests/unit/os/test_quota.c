@@ -29,6 +29,14 @@ static const struct row {
 	{80, 100, 90, 80, 0, -1},      {80, 0, 90, 80, 0, -1},
 };
 static const struct row *row;
+static uid_t user;
+
+uid_t __wrap_geteuid(void); // NOLINT: the linker chooses the name
+
+uid_t __wrap_geteuid(void) // NOLINT
+{
+	return user;
+}
 
 long __wrap_syscall(long number, ...); // NOLINT: the linker chooses the name
 
@@ -41,7 +49,7 @@ long __wrap_syscall(long number, ...) // NOLINT
 	va_start(args, number);
 	(void)va_arg(args, int);
 	assert_int_equal(va_arg(args, unsigned long), QUOTA_READ_COMMAND);
-	assert_int_equal(va_arg(args, uid_t), geteuid());
+	assert_int_equal(va_arg(args, uid_t), user);
 	*va_arg(args, struct fs_disk_quota *) =
 		(struct fs_disk_quota){.d_blk_softlimit = row->soft * MIB / 512,
 				       .d_blk_hardlimit = row->hard * MIB / 512,
@@ -58,6 +66,7 @@ static void test_the_tightest_limit_is_the_disk(void **state)
 	auto_fd dir = open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	(void)state;
+	user = 1000;
 	for (row = rows; row < rows + ARRAY_LEN(rows); row++) {
 		struct statvfs disk = {.f_frsize = BLOCK,
 				       .f_blocks = 1000 * MIB / BLOCK,
@@ -69,9 +78,22 @@ static void test_the_tightest_limit_is_the_disk(void **state)
 	}
 }
 
+static void test_root_has_no_quota(void **state)
+{
+	auto_fd dir = open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct statvfs disk = {.f_frsize = BLOCK, .f_blocks = 1000, .f_bavail = 500};
+
+	(void)state;
+	user = 0;
+	row = &(const struct row){.hard = 1, .used = 2};
+	assert_int_equal(quota_limit_space(dir, &disk), 0);
+	assert_int_equal(disk.f_bavail, 500);
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(test_the_tightest_limit_is_the_disk)};
+	const struct CMUnitTest tests[] = {cmocka_unit_test(test_the_tightest_limit_is_the_disk),
+					   cmocka_unit_test(test_root_has_no_quota)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
