@@ -16,10 +16,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (size > IGNORE_BYTES_MAX || text_decode((struct bytes){data, size}, &text))
 		return 0;
 	wr_u8(&text, '\n');
-	const bool is_exact = adopt_foreign_translate(wr_view(&text), &rules);
+	adopt_foreign_translate(wr_view(&text), &rules);
 	struct ignore *list = ignore_parse(wr_view(&rules));
 
-	assert(list && !rules.bad && (is_exact || memchr(text.at, '!', text.len)));
+	assert(list && !rules.bad);
 	assert(ignore_problem(list)[0] || ignore_match(list, BYTES_OF(path), false, &match));
 	ignore_free(list);
 	return 0;

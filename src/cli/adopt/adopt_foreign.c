@@ -18,6 +18,8 @@
 #include <fcntl.h>
 #include <glob.h>
 
+#define FIRST_RULE "/.stignore\n" /* an exception in this place would be reported as a mistake */
+
 static const struct {
 	const char *pattern, *program;
 } markers[] = {
@@ -83,7 +85,7 @@ static void put_rule(struct wr *to, struct bytes flags, struct bytes pattern, co
 	wr_bytes(to, bytes_text(end));
 }
 
-/* Syntax that has no equivalent is copied, so that find_untranslatable() sees it.
+/* Syntax that has no equivalent is copied, so that check_lines() sees it.
  * In .stignore, a line also matches everything below its path, and an exception applies
  * inside an ignored directory.  Returns false for an exception that cannot do so here. */
 static bool translate_line(struct bytes line, bool has_exceptions, struct wr *to)
@@ -118,18 +120,17 @@ static bool translate_line(struct bytes line, bool has_exceptions, struct wr *to
 		return true;
 	if (pattern.at[0] != '/') /* Its parents are unknown, so they cannot be excepted. */
 		return false;
-	return !memmem(pattern.at, pattern.len, "/**/", 4);
+	/* The directories that "**" matches are unknown too, unless it ends the pattern. */
+	return !memmem(pattern.at, pattern.len - 1, "**", 2);
 }
 
 /* In .stignore, the first matching line decides, so the order is reversed.  Syncthing gives files
  * names with composed accents, so a line is also added in decomposed form. */
-bool adopt_foreign_translate(struct bytes text, struct wr *to)
+void adopt_foreign_translate(struct bytes text, struct wr *to)
 {
 	const bool has_exceptions = text.len && memchr(text.at, '!', text.len);
-	bool is_exact = true;
 
-	/* An exception as the first rule would be reported as a mistake. */
-	wr_bytes(to, bytes_text("# From .stignore\n/.stignore\n"));
+	wr_bytes(to, bytes_text("# From .stignore\n" FIRST_RULE));
 	for (size_t end = text.len; end > 0;) {
 		size_t start = --end;
 
@@ -138,18 +139,28 @@ bool adopt_foreign_translate(struct bytes text, struct wr *to)
 		const struct bytes line = text_trim((struct bytes){text.at + start, end - start});
 		auto_wr decomposed = {0};
 
-		is_exact &= translate_line(line, has_exceptions, to);
+		(void)translate_line(line, has_exceptions, to);
 		name_key_decompose(line, &decomposed);
 		if (!bytes_equal(line, wr_view(&decomposed)))
 			(void)translate_line(wr_view(&decomposed), has_exceptions, to);
 		end = start;
 	}
 	wr_bytes(to, bytes_text("/.stfolder\n/.stignore\n/.stversions\n"));
-	return is_exact;
 }
 
-/* Return the number of the first line that the folder would not understand, or 0. */
-static unsigned find_untranslatable(struct bytes text)
+/* Return a problem of ignore_problem() without its line number, which is that of the translation.
+ */
+static const char *without_line_number(const char *problem)
+{
+	int len = 0;
+
+	(void)sscanf(problem, "line %*u %n", &len);
+	return len ? problem + len : "is too long, or is not text";
+}
+
+/* Refuse a line that the folder would not understand, because the adoption would stop halfway, with
+ * the files moved aside.  Warn about each line that would let fewer files through. */
+static enum exits check_lines(const char *dir, struct bytes text)
 {
 	unsigned number = 0;
 
@@ -157,28 +168,28 @@ static unsigned find_untranslatable(struct bytes text)
 		auto_wr rules = {0};
 
 		number++;
-		wr_bytes(&rules,
-			 bytes_text("/.stignore\n")); /* as adopt_foreign_translate() does */
-		(void)translate_line(text_trim(line), false, &rules);
+		wr_bytes(&rules, bytes_text(FIRST_RULE));
+		const bool is_exact = translate_line(text_trim(line), false, &rules);
 		struct ignore *list = ignore_parse(wr_view(&rules));
-		const bool has_problem = ignore_problem(list)[0];
+		enum exits x = EXIT_DONE;
 
+		if (ignore_problem(list)[0])
+			x = client_fail(EXIT_FAILED,
+					"nothing was adopted, because line %u of %s/.stignore %s. "
+					"Rewrite that line, then run the command again.",
+					number, dir, without_line_number(ignore_problem(list)));
 		ignore_free(list);
-		if (has_problem)
-			return number;
+		if (x)
+			return x;
+		if (!is_exact)
+			output_warn(
+				"unlike in Syncthing, the \"!\" rule in line %u of .stignore does "
+				"not apply inside an ignored directory, so the files that it "
+				"misses get no second copy. To share them, add a \"!\" rule for "
+				"their directories to " RULES_LOCAL ".",
+				number);
 	}
-	return 0;
-}
-
-static bool take_over(int root, struct bytes text)
-{
-	auto_wr rules = {0};
-
-	if (!adopt_foreign_translate(text, &rules))
-		output_warn("unlike in Syncthing, a \"!\" rule without a leading \"/\" does not "
-			    "apply inside an ignored directory, and its \"/**/\" needs at "
-			    "least one directory. The files that it misses get no second copy.");
-	return adopt_rules_append(root, RULES_LOCAL, &rules);
+	return EXIT_DONE;
 }
 
 bool adopt_foreign_has_rules(const char *dir)
@@ -191,18 +202,14 @@ bool adopt_foreign_has_rules(const char *dir)
 enum exits adopt_foreign_copy_rules(const char *dir)
 {
 	auto_fd root = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	auto_wr text = {0};
+	auto_wr text = {0}, rules = {0};
 	const bool is_read = adopt_rules_read(root, ".stignore", &text);
-	const unsigned line = is_read ? find_untranslatable(wr_view(&text)) : 0;
+	const enum exits x = is_read ? check_lines(dir, wr_view(&text)) : EXIT_DONE;
 
-	if (line) /* The adoption would stop halfway, with the files moved aside. */
-		return client_fail(
-			EXIT_FAILED,
-			"peerfs has no equivalent of line %u of %s/.stignore, so nothing "
-			"was adopted. Replace an #include by the included rules, and write "
-			"{a,b} as separate lines. Then run the command again.",
-			line, dir);
-	if (is_read && take_over(root, wr_view(&text)))
+	if (x)
+		return x;
+	adopt_foreign_translate(wr_view(&text), &rules);
+	if (is_read && adopt_rules_append(root, RULES_LOCAL, &rules))
 		return EXIT_DONE;
 	return client_fail(
 		EXIT_FAILED,

@@ -9,9 +9,8 @@
 /* Warn if a directory has the marker or the ignore rules of another sync program. */
 void adopt_foreign_warn(const char *dir);
 
-/* Append rules for the lines of a .stignore, which ends with a newline.  Returns false if they may
- * ignore more. */
-bool adopt_foreign_translate(struct bytes text, struct wr *to);
+/* Append rules for the lines of a .stignore, which ends with a newline. */
+void adopt_foreign_translate(struct bytes text, struct wr *to);
 
 /* Return true if a directory has a .stignore. */
 bool adopt_foreign_has_rules(const char *dir);

@@ -4,6 +4,7 @@
 import contextlib
 import glob
 import os
+import re
 import shutil
 import sqlite3
 import subprocess
@@ -168,12 +169,15 @@ def the_rules_of_syncthing_are_offered(make, encoding, line_end):
     assert {name for name in names if is_ignored(a, name)} == local
 
 
-@pytest.mark.parametrize("line", [b"#include more", b"{secret,key}"])
-def rules_that_cannot_be_translated_change_nothing(make, line):
+@pytest.mark.parametrize("line, cause", [
+    (b"#include more", "#include"), (b"{secret,key}", "{a,b}"),
+    ("(?i)\xfcbung*".encode(), "only for ASCII"), (b"a**b", "** inside a name")])
+def rules_that_cannot_be_translated_change_nothing(make, line, cause):
     a = make("alpha")
     put(a.dir, {".stignore": b"// first\n\n!a\n" + line, "more": b"secret\n", "secret": b"text"})
     creating = Terminal(a, "create", "docs", a.dir, "--adopt", "--keep")
-    assert "line 4 of" in creating.expect("[Y/n]").type("\n").finish(1)
+    said = " ".join(creating.expect("[Y/n]").type("\n").finish(1).split())
+    assert cause in said.split("because line 4 of")[1]
     assert sorted(os.listdir(a.dir)) == [".stignore", "more", "secret"]
     assert not os.path.ismount(a.dir) and not os.path.exists(aside(a))
     write(a.path(".stignore"), b"secret\n")
@@ -197,14 +201,18 @@ def a_marker_is_named_without_a_terminal(make):
     ("[^a].x t?st [!a]z \xe9t *.sw? !last", "b.x toast az et \xe8t f.swift",
      "a.x ^.x test t\xe9st te\u0301st t\u4e2dst \xe9z \xe9t/f e\u0301t/f f.swp"),
     ("!/d/**/x /d", "d/e/x d/e/f/x", "d/x d/y d/e/y"),
-], ids=["only", "inside", "stars", "characters", "depth"])
+    ("!/p/**.jpg *", "p/top.jpg", "p/top.raw p/d/deep.jpg"),
+    ("!/p/** *", "p/top.jpg p/d/deep.jpg", "other"),
+], ids=["only", "inside", "stars", "characters", "depth", "suffix", "below"])
 def the_rules_of_syncthing_keep_their_meaning(make, rules, shared, local):
     a = make("alpha")
     names = shared.split() + local.split()
     put(a.dir, dict.fromkeys(names, b"text") | {".stignore": rules.replace(" ", "\n").encode()})
     text = Terminal(a, "create", "docs", a.dir, "--adopt", "--keep").accept_defaults().finish()
     assert [name for name in names if is_ignored(a, name)] == local.split()
-    assert ("unlike in Syncthing" in text) == any(s in rules for s in ("!top", "!last", "/**/"))
+    inexact = [str(number) for number, rule in enumerate(rules.split(), 1)
+               if rule in ("!top", "!last", "!/d/**/x", "!/p/**.jpg")]
+    assert re.findall(r"unlike in Syncthing, .*? line\s+(\d+)", text) == inexact
 
 
 def a_journal_does_not_follow_a_database_that_has_changed(make):
