@@ -5,9 +5,9 @@
 #include "cli/client/point.h"
 #include "cli/mounts/mappings.h"
 #include "cli/mounts/volume.h"
-#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "mount/attach.h"
+#include "mount/bare.h"
 #include "os/field.h"
 #include "os/mountinfo.h"
 #include <sys/stat.h>
@@ -54,6 +54,28 @@ static bool find_mount(const struct paths *p, const struct located *folder, char
 	return found;
 }
 
+/* A mirror would take an empty directory for a deletion of all files.  The mount point is usually
+ * closed already, and no later command closes it again if the user opens it. */
+static void close_mount_point(const char *name, const char *dir)
+{
+	struct stat st;
+
+	(void)bare_protect(dir);
+	if (lstat(dir, &st) < 0)
+		return;
+	if (st.st_mode & ACCESSPERMS) {
+		output_say("backups no longer find the folder's files in %s, and a mirror would "
+			   "delete its copies. To mount it again, run: peerfs mount %s",
+			   dir, output_quote(name));
+		return;
+	}
+	output_say("%s stays closed, so that backups fail instead of deleting their copies. "
+		   "Root still sees it empty.",
+		   dir);
+	output_say("To get the directory back for other files, run: chmod 700 %s",
+		   output_quote(dir));
+}
+
 static enum exits unmount_folder(const struct paths *p, const struct located *folder, bool lazy)
 {
 	auto_lock lock = mount_state_lock(p);
@@ -75,11 +97,7 @@ static enum exits unmount_folder(const struct paths *p, const struct located *fo
 	state.origin = MOUNT_UNWANTED;
 	if (!mount_state_save(p, folder->name, &state))
 		return EXIT_PARTLY;
-	point_release(dir);
-	if (confirm_is_possible())
-		output_say("backups now see %s as an empty directory, and a mirror would delete "
-			   "its copies. To mount it again, run: peerfs mount %s",
-			   dir, folder->name);
+	close_mount_point(folder->name, dir);
 	return EXIT_DONE;
 }
 

@@ -13,7 +13,6 @@ from devices import PATIENCE, eventually, mounted, read, skip, write
 from logins import Login, fstab_entry, with_folder
 from machine import User, sh, tmpfs
 from syscalls import mode
-from terminal import Terminal
 
 RECIPES = re.findall(r"`(cd ~/Documents && .*?)`", transcript.read_page("docs/everyday.md"))
 
@@ -24,6 +23,7 @@ def is_closed(user):
 
 def mount_as_earlier_versions_did(user):
     user.run("umount", "docs")
+    os.chmod(user.dir, 0o755)
     bare = os.open(user.dir, os.O_RDONLY)
     user.run("mount", "docs")
     os.fchmod(bare, 0o755)
@@ -58,7 +58,8 @@ def stops_crashes_and_failed_mounts(make):
     assert is_closed(user)
 
 
-def the_directory_is_given_back(make):
+@pytest.mark.parametrize("is_unmounted", [False, True])
+def the_directory_is_given_back(make, is_unmounted):
     a = make("alpha")
     os.makedirs(a.dir, exist_ok=True)
     os.chmod(a.dir, 0o2750)
@@ -71,17 +72,40 @@ def the_directory_is_given_back(make):
     a.run("create", "notes", a.dir + "-notes")
     a.run("umount", "notes")
     assert mode(a.dir) == root_mode != 0
-    assert "backups now see" in Terminal(a, "umount", "docs").finish()
-    a.stop()
-    assert (mode(a.dir), os.listxattr(a.dir)) == (0o2750, ["user.mine"])
-    for last in (["umount", "docs"], ["mount", "docs", a.dir + "-new"],
-                 ["leave", "docs", "--force"]):
+    for last in ["mount", "docs", a.dir + "-new"], ["leave", "docs", "--force"]:
         a.run("umount", "docs", code=None)
         a.run("mount", "docs", a.dir)
-        a.stop()
+        if is_unmounted:
+            a.run("umount", "docs")
+        else:
+            a.stop()
         assert mode(a.dir) == 0
         a.run(*last)
-        assert mode(a.dir) == 0o2750, last
+        assert (mode(a.dir), os.listxattr(a.dir)) == (0o2750, ["user.mine"]), last
+
+
+@pytest.mark.machine
+def an_unmounted_folder_stays_closed(make):
+    user = with_folder(make)
+    mount_as_earlier_versions_did(user)
+    said = user.run("umount", "docs")
+    assert "stays closed" in said and "Root still sees it empty" in said
+    assert is_closed(user)
+    user.stop()
+    user.run("daemon", "start")
+    assert is_closed(user)
+    user.shell(said.split("run: ")[1])
+    user.stop()
+    assert not is_closed(user)
+
+
+def a_mount_point_that_stays_open_is_named(make):
+    a = make("alpha")
+    a.create()
+    a.stop()
+    write(a.path("stray"), b"root can save this")
+    os.chmod(a.dir, 0o755)
+    assert "a mirror would delete its copies" in a.run("umount", "docs")
 
 
 @pytest.mark.machine
