@@ -30,9 +30,6 @@ EMBLEMS = {
     "absent": "weather-overcast-symbolic",
     "conflict": "dialog-warning-symbolic",
     "damaged": "dialog-error-symbolic",
-    # A daemon before 0.5.0 has only "state", which cannot justify a tick.
-    "remote": "weather-overcast-symbolic",
-    "partial": "weather-overcast-symbolic",
 }
 REST_FACTOR = 20  # the pause after reading all entries again, as a multiple of its duration
 REST_MIN_MS, REST_MAX_MS = 500, 30_000
@@ -43,7 +40,7 @@ Status = dict[str, str]
 
 
 def emblems(status: Status) -> list[str]:
-    word = "damaged" if status["state"] == "damaged" else status["sync"] or status["state"]
+    word = "damaged" if status["state"] == "damaged" else status["sync"]
     names = [EMBLEMS[word]] if word in EMBLEMS else []
     if status["pin"] in ("keep", "inherited"):
         names.append("view-pin-symbolic")

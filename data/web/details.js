@@ -44,8 +44,7 @@ function summary(entry, path) {
   ];
 }
 
-// A daemon before 0.5.0 does not say what is restorable.
-const offersRestore = (path, { restorable = true }) => path.folder.edits && restorable;
+const offersRestore = (path, { restorable }) => path.folder.edits && restorable;
 
 function versionRow(version, path) {
   const when = time(version.time_ms, true);

@@ -6,7 +6,7 @@ import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { folderPage, folderTabs } from "./folder.js";
 import { number, time } from "./format.js";
-import { baseName, childOf, hex, isHidden, isPhotoOrVideo, kindOf, pathOf, rootOf, stepsTo } from "./paths.js";
+import { baseName, childOf, hex, isPhotoOrVideo, kindOf, pathOf, rootOf, stepsTo } from "./paths.js";
 import { recentChanges, removedFiles } from "./recent.js";
 import { claimOf, copiesOf, sizeOf, whereOf } from "./residency.js";
 import { link } from "./route.js";
@@ -31,9 +31,6 @@ const linkTo = ({ folder, dir, sort, down, hidden, layout }, changes) =>
   link("files", { folder, dir, sort, down, hidden, layout, ...changes });
 
 const sameList = (route, changes) => linkTo(route, { search: route.search, list: route.list, ...changes });
-
-// An older daemon ignores "hide_dots".
-const visible = (route, entries) => entries?.filter((entry) => route.hidden || !isHidden(entry.name));
 
 const skipOf = (route) => Math.max(0, Math.floor(route.skip) || 0);
 
@@ -169,7 +166,7 @@ function searchPage(route, root, skip) {
     answer = query("search",
       { path_hex: root.hex, words: route.search, after_hex: answer.after_hex, hide_dots: !route.hidden },
       { once: UNTIL_ACTION });
-    found.push(...visible(route, answer?.entries) ?? []);
+    found.push(...answer?.entries ?? []);
   }
   const { compare } = new Intl.Collator(undefined, { numeric: true });
   const order = (a, b) => (b.type === "dir") - (a.type === "dir") || compare(a.name, b.name);
@@ -191,10 +188,9 @@ function directory(context, root) {
   const { folder, route } = context;
   const path = root.hex + (route.dir ?? "");
   function pageAt(skip) {
-    const page = query("list_sorted",
+    return query("list_sorted",
       { path_hex: path, sort: route.sort, descending: Boolean(route.down), skip, hide_dots: !route.hidden },
       { stamp: [folder.bundles, folder.pieces].join() });
-    return page && { ...page, entries: visible(route, page.entries) };
   }
   const answer = pageAt(skipOf(route));
   if (answer || last?.path !== path) last = { path, answer };

@@ -182,10 +182,7 @@ static int make(int dir, const char *name, enum inode_type type)
 {
 	switch (type) {
 	case TYPE_FILE:
-		if (open_and_close(dir, name, O_CREAT | O_EXCL))
-			return 0;
-		/* A daemon before 0.3.0 refuses the open. */
-		return errno == ECANCELED ? mknodat(dir, name, S_IFREG | 0600, 0) : -1;
+		return open_and_close(dir, name, O_CREAT | O_EXCL) ? 0 : -1;
 	case TYPE_DIR:
 		return mkdirat(dir, name, 0700);
 	case TYPE_SYMLINK:

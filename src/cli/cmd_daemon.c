@@ -124,7 +124,6 @@ static enum exits run_foreground(const struct call *call)
 	(void)call;
 	if (x)
 		return x;
-	(void)service_stop_marked(&p);
 	if (!letgo_process(&p)) /* or the new daemon will fail */
 		supervisor_start(&p);
 	client_watch_metering(&p);
@@ -173,14 +172,7 @@ static enum exits run_unlock(const struct call *call)
 	(void)call;
 	if (!x)
 		x = client_paths(&p);
-	if (x)
-		return x;
-	const bool was_running = service_is_running(&p);
-
-	x = start_and_mount(&p);
-	if (!x && !was_running)
-		service_mark(&p);
-	return x;
+	return x ? x : start_and_mount(&p);
 }
 
 static enum exits run_lock(const struct call *call)
@@ -244,12 +236,14 @@ const struct command cmd_daemon_commands[] = {
 			   "again at the next start. Uploads to a keeper or helper get up to 20 "
 			   "seconds.",
 		.example = "peerfs daemon stop",
+		.accepts_old_daemon = true,
 		.run = run_stop,
 	},
 	{
 		.name = "daemon restart",
 		.summary = "Replace the daemon without unmounting",
 		.example = "peerfs daemon restart",
+		.accepts_old_daemon = true,
 		.run = run_restart,
 	},
 	{
@@ -257,6 +251,7 @@ const struct command cmd_daemon_commands[] = {
 		.summary = "Show whether the daemon is running",
 		.details = "Exits with 5 if it is not.",
 		.example = "peerfs daemon status",
+		.accepts_old_daemon = true,
 		.run = run_status,
 	},
 	{
@@ -276,6 +271,7 @@ const struct command cmd_daemon_commands[] = {
 			   "peerfsd(8).",
 		.example = "peerfs daemon hook started",
 		.options = hook_options,
+		.accepts_old_daemon = true,
 		.run = run_hook,
 	},
 	{

@@ -38,6 +38,7 @@ const struct command cmd_doctor_commands[] = {
 			"that is switched off, does not count.",
 		.example = "peerfs doctor",
 		.options = doctor_options,
+		.accepts_old_daemon = true,
 		.run = run_doctor,
 	},
 	{0},

@@ -33,7 +33,7 @@ static enum exits request_resolve(const struct call *call, json_t *take_paramete
 
 	if (!command_flag(call, "whole"))
 		return client_once(false, "resolve", json_incref(parameters), answer);
-	if (command_flag(call, "dry-run")) /* an older daemon would ignore a mere parameter */
+	if (command_flag(call, "dry-run"))
 		return client_once(false, "resolve_plan", json_incref(parameters), answer);
 	field_set_flag(parameters, "yes", command_flag(call, "yes"));
 	field_set_flag(parameters, "asks",

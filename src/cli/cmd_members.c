@@ -253,10 +253,7 @@ static void warn_about_folder(const char *device, const json_t *folder)
 			device, output_quote(field_text(folder, "name")));
 }
 
-/*
- * Warn if the device may have the only copy of files.  This is a request of its own, because an
- * older daemon would ignore a dry-run parameter and revoke.  No failure prevents the revocation.
- */
+/* Warn if the device may have the only copy of files.  No failure prevents the revocation. */
 static void warn_about_last_copies(const char *device, const char *folder)
 {
 	json_t *answer = NULL, *result;
@@ -273,7 +270,7 @@ static void warn_about_last_copies(const char *device, const char *folder)
 	const json_t *parameters = json_object_get(answer, "parameters");
 
 	ctl_close(&c);
-	if (e || field_number(parameters, "exit") == EXIT_VERSION)
+	if (e)
 		output_warn("\"%s\" may have the only copy of some files; the running daemon "
 			    "cannot count them",
 			    device);
@@ -348,7 +345,6 @@ static enum exits run_retire(const struct call *call)
 static enum exits decide_changes(const struct call *call, bool accept, json_t *take_at)
 {
 	(void)whole_folder_warn(call, 1);
-	/* An older daemon would ignore a mere parameter, and reject another change. */
 	return request_and_print(take_at ? "decide_at" : "decide",
 				 json_pack("{s:s, s:b, s:s*, s:o*}", "device", call->args[0],
 					   "accept", accept, "folder", command_arg(call, 1), "at",

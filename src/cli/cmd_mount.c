@@ -108,6 +108,7 @@ const struct command cmd_mount_commands[] = {
 		.example = "peerfs umount ~/Documents",
 		.options = umount_options,
 		.accepts_bytes = true,
+		.accepts_old_daemon = true,
 		.run = run_umount,
 	},
 	{0},

@@ -21,28 +21,6 @@ static bool is_folder_name(const char *arg)
 	return !strchr(arg, '/') && locate_named_path(arg, &folder);
 }
 
-/* An older daemon calls every directory local.  Correct its answer with a survey. */
-static enum exits correct_directory(json_t *answer, const char *path)
-{
-	static const char *const keys[] = {"files", "size", "local"};
-	json_t *survey;
-
-	if (!field_is(answer, "type", "dir") || json_object_get(answer, "files"))
-		return EXIT_DONE;
-	const enum exits x =
-		client_once(false, "survey", client_path(json_object(), "path", path), &survey);
-
-	if (x)
-		return x;
-	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
-		(void)json_object_set(answer, keys[i], json_object_get(survey, keys[i]));
-	if (field_number(survey, "local") < field_number(survey, "size"))
-		field_set_text(answer, "state",
-			       field_number(survey, "local") ? "partial" : "remote");
-	json_decref(survey);
-	return EXIT_DONE;
-}
-
 static enum exits show_one_path(const char *path, bool verbose)
 {
 	struct located folder;
@@ -56,8 +34,7 @@ static enum exits show_one_path(const char *path, bool verbose)
 		(void)overview_show(folder.name, verbose);
 	if (x)
 		return x;
-	x = correct_directory(answer, path);
-	if (!x && adds_folder) {
+	if (adds_folder) {
 		x = overview_show(folder.name, verbose);
 		(void)putchar('\n');
 		(void)json_object_del(answer, "health"); /* the overview has shown it */
@@ -150,6 +127,7 @@ const struct command cmd_status_commands[] = {
 			   "peerfs status ~/Documents/thesis",
 		.options = status_options,
 		.accepts_bytes = true,
+		.accepts_old_daemon = true,
 		.run = run_status,
 	},
 	{

@@ -43,23 +43,7 @@ static enum exits run_scrub(const struct call *call)
 	return nearby_scrub(&request);
 }
 
-/* Run a command that needs the stores to itself, while a daemon that unlock started is stopped. */
-static enum exits run_offline(const struct call *call, enum exits (*run)(const struct call *call))
-{
-	struct paths p;
-	enum exits x = client_paths(&p);
-
-	if (x)
-		return x;
-	const bool stopped = service_stop_marked(&p);
-
-	x = run(call);
-	if (stopped && !service_start(&p))
-		service_mark(&p);
-	return x;
-}
-
-static enum exits check_store(const struct call *call)
+static enum exits run_fsck(const struct call *call)
 {
 	const struct fsck_options options = {.rebuilds = command_flag(call, "rebuild"),
 					     .repairs = command_flag(call, "repair") ||
@@ -73,19 +57,9 @@ static enum exits check_store(const struct call *call)
 	return fsck_run(call->args[0], &options);
 }
 
-static enum exits run_fsck(const struct call *call)
-{
-	return run_offline(call, check_store);
-}
-
-static enum exits export_store(const struct call *call)
-{
-	return export_run(call->args[0], call->args[1], command_value(call, "recovery-key"));
-}
-
 static enum exits run_export(const struct call *call)
 {
-	return run_offline(call, export_store);
+	return export_run(call->args[0], call->args[1], command_value(call, "recovery-key"));
 }
 
 static enum exits run_move(const struct call *call)

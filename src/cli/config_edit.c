@@ -91,20 +91,6 @@ static void warn_if_absent(const struct change *c, const struct conf *after)
 
 /* ---- the daemon ---- */
 
-/* A daemon of version 0.1 reloads without taking over the device's name. */
-static bool daemon_has_name(struct ctl *daemon, const char *name)
-{
-	json_t *status = NULL;
-
-	if (client_ask(daemon, "status", NULL, -1, &status))
-		return false;
-	const char *has = json_string_value(json_object_get(status, "name"));
-	const bool same = has && strcmp(has, name) == 0;
-
-	json_decref(status);
-	return same;
-}
-
 #define OLD_VALUE "the running daemon still uses the old value. Run: "
 
 static void say_how_to_apply(const struct change *c)
@@ -112,7 +98,7 @@ static void say_how_to_apply(const struct change *c)
 	const char *folder = output_quote(c->old.folder);
 
 	switch (conf_when_applies(c->key)) {
-	case CONF_AT_ONCE: /* but the daemon is too old for that */
+	case CONF_AT_ONCE:
 	case CONF_AT_RESTART:
 		output_warn(OLD_VALUE "peerfs daemon restart");
 		break;
@@ -140,14 +126,13 @@ static enum exits update_daemon(const struct change *c, const struct conf *after
 		output_set("restart_needed", json_false());
 		return EXIT_DONE;
 	}
-	bool applied = conf_when_applies(c->key) == CONF_AT_ONCE;
+	if (client_check_age(&daemon))
+		return EXIT_VERSION;
+	const bool applied = conf_when_applies(c->key) == CONF_AT_ONCE;
 	const enum exits x = applied ? client_ask(&daemon, "reload", NULL, -1, NULL) : EXIT_DONE;
 
-	if (!x && strcmp(c->key, "device.name") == 0) {
-		applied = daemon_has_name(&daemon, after->name);
-		if (applied)
-			(void)rename_check(&daemon, after->name, EXIT_DONE);
-	}
+	if (!x && strcmp(c->key, "device.name") == 0)
+		(void)rename_check(&daemon, after->name, EXIT_DONE);
 	ctl_close(&daemon);
 	if (!x && strcmp(c->key, OFFER_HOOK_KEY) == 0)
 		offer_hook_start(c->paths);

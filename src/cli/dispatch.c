@@ -251,6 +251,8 @@ enum exits dispatch_run(const struct call *call)
 		if (call->values[i] && !call->command->accepts_bytes &&
 		    !client_is_utf8(call->values[i]))
 			return client_fail(EXIT_USAGE, "\"%s\" is not UTF-8", call->values[i]);
+	if (call->command->accepts_old_daemon)
+		client_accept_old_daemon();
 	resolved.typed = call->args;
 	resolved.args = calloc((size_t)call->count + 1, sizeof(*resolved.args));
 	if (!resolved.args)

@@ -122,11 +122,8 @@ static void print_copies(const json_t *folder, bool verbose)
 
 static void print_store(const json_t *folder)
 {
-	const json_t *space = json_object_get(folder, "space"); /* an older daemon sends none */
-	const uint64_t used = space ? field_number(space, "total")
-				    : field_number(folder, "journal_bytes") +
-					      field_number(folder, "data_bytes") +
-					      field_number(folder, "pack_bytes");
+	const json_t *space = json_object_get(folder, "space");
+	const uint64_t used = field_number(space, "total");
 
 	if (!json_object_get(folder, "store_free"))
 		return;
@@ -434,14 +431,10 @@ static void print_everything(const json_t *status, bool verbose)
 {
 	const bool any = json_array_size(json_object_get(status, "folders")) ||
 			 json_array_size(json_object_get(status, "unopened"));
-	const uint64_t unopened = field_number(status, "folders_unopened");
 	const char *addresses = field_text(status, "addresses");
 
 	print_folders(status, verbose);
-	if (unopened && !json_object_get(status, "unopened")) { /* an older daemon */
-		output_say("%s cannot be opened; the daemon's log says why",
-			   format_count(unopened, "folder", "folders").text);
-	} else if (!any) {
+	if (!any) {
 		output_say("no folders yet");
 		output_say("  To share a directory: peerfs create DIR");
 		output_say("  To join a folder: peerfs join CODE");

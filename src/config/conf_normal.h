@@ -3,9 +3,8 @@
  * conf_normal.h - check the value of a key and convert it to its normal form
  *
  * The normal form is what "config get" prints and "config set" writes: "yes" for "on", "1536M" for
- * "1.5 GiB", "14" for "2w", an absolute path for "~/x".  Scripts therefore see one syntax, and a
- * daemon of version 0.1 that is still running can read the file.  The exception is a cache without
- * a limit, which is "any": 0 would read as its opposite.
+ * "1.5 GiB", "14" for "2w", an absolute path for "~/x".  Scripts therefore see one syntax.  A cache
+ * without a limit is "any": 0 would read as its opposite.
  */
 #ifndef CONF_NORMAL_H
 #define CONF_NORMAL_H

@@ -29,8 +29,7 @@ struct handover {
 
 bool handover_takes(unsigned long format)
 {
-	/* Format 5 has no private replicas, and 6 has fewer facts about open files. */
-	return format >= 5 && format <= HANDOVER_FORMAT;
+	return format == HANDOVER_FORMAT;
 }
 
 /* Through exec(), or not. */

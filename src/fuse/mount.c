@@ -482,34 +482,17 @@ static void carry(struct mount *m, struct bytes old)
 	context_set(NULL);
 }
 
-/* Version 0.1.0 did not record a short INIT request.  This one has the flags that it accepted. */
-static const struct {
-	struct fuse_in_header header;
-	struct fuse_init_in in;
-} unrecorded_init = {
-	{.len = sizeof(unrecorded_init), .opcode = FUSE_INIT, .unique = 2},
-	{.major = 7,
-	 .minor = 31,
-	 .max_readahead = READAHEAD,
-	 .flags = FUSE_ASYNC_READ | FUSE_ATOMIC_O_TRUNC | FUSE_DO_READDIRPLUS |
-		  FUSE_READDIRPLUS_AUTO | FUSE_EXPLICIT_INVAL_DATA | FUSE_CACHE_SYMLINKS |
-		  FUSE_EXPORT_SUPPORT | FUSE_POSIX_ACL | FUSE_DONT_MASK | FUSE_MAX_PAGES},
-};
-
 /* resumed: the state of a mount that goes on, or NULL for a new one. */
 static enum err start_session(struct mount *m, int fd, const struct begun *resumed)
 {
 	const struct session_config config = {
 		.device = fd, .ops = &ops, .userdata = m, .only_root = m->only_root};
-	const struct bytes unrecorded = {(const uint8_t *)&unrecorded_init,
-					 sizeof(unrecorded_init)};
 
 	if (!resumed)
 		return session_begin(&config, &m->link->terms, &m->session);
 	if (resumed->rest.bad || resumed->init.len > INIT_MAX)
 		return fail(ERR_DAMAGED);
-	return session_resume(&config, resumed->init.len ? resumed->init : unrecorded,
-			      &m->link->terms, &m->session);
+	return session_resume(&config, resumed->init, &m->link->terms, &m->session);
 }
 
 static enum err take_state(struct mount *m, struct rd *r)

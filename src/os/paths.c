@@ -7,13 +7,15 @@
 #include "os/paths.h"
 #include "os/dirlist.h"
 #include "os/dirsync.h"
-#include "os/old_socket.h"
+#include "os/fdio.h"
 #include "os/report.h"
 #include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #define SOCKET_NAME "/ctl.sock"
@@ -99,10 +101,21 @@ enum err paths_find(struct paths *ret, char *why, size_t why_len)
 			       PATHS_SOCKET_MAX);
 		return e;
 	}
-	if (!own || !own[0])
-		old_socket_find(p.data, p.socket, sizeof(p.socket));
 	*ret = p;
 	return ERR_OK;
+}
+
+/* Return true if path is a dangling link, or a socket on which nobody listens. */
+static bool is_stale_socket(const char *path)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	auto_fd fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+	if (fd < 0 || strlen(path) >= sizeof(address.sun_path))
+		return false;
+	memcpy(address.sun_path, path, strlen(path));
+	return connect(fd, (struct sockaddr *)&address, sizeof(address)) < 0 &&
+	       (errno == ENOENT || errno == ECONNREFUSED);
 }
 
 void paths_link_socket(const struct paths *p)
@@ -115,7 +128,7 @@ void paths_link_socket(const struct paths *p)
 	    join(dir, run, "/peerfs", "") || join(link, dir, SOCKET_NAME, ""))
 		return;
 	(void)mkdir(dir, 0700);
-	if (old_socket_is_stale(link))
+	if (is_stale_socket(link))
 		(void)unlink(link);
 	if (symlink(p->socket, link) < 0)
 		report(REPORT_DEBUG, "cannot create %s: %s", link, strerror(errno));

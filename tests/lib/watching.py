@@ -59,6 +59,18 @@ def connect(device):
     return client
 
 
+def ask_daemon(device, method, **parameters):
+    """Call a control method, and return the parameters of its reply."""
+    with contextlib.closing(connect(device)) as client:
+        client.sendall(json.dumps({"method": method, "parameters": parameters}).encode() + b"\0")
+        reply = b""
+        while not reply.endswith(b"\0"):
+            part = client.recv(1 << 16)
+            assert part, "the daemon hung up"
+            reply += part
+    return json.loads(reply[:-1])["parameters"]
+
+
 def provoke_warning(device):
     """Send the daemon a malformed request, about which it logs one warning."""
     with contextlib.closing(connect(device)) as client:

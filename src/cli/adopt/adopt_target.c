@@ -78,10 +78,7 @@ int adopt_target_sync_blocks(const struct adopt_target *t)
 	const uint64_t code = field_number(json_object_get(answer, "parameters"), "exit");
 
 	json_decref(answer);
-	if (code != EXIT_VERSION)
-		return code ? EIO : 0;
-	sync(); /* the daemon is too old for the request */
-	return 0;
+	return code ? EIO : 0;
 }
 
 /* Return false for a repository's own data and a file manager's thumbnails. */
@@ -109,7 +106,7 @@ int adopt_target_note_pair(const struct adopt_target *t, const char *path, const
 	const uint64_t code = field_number(result, "exit");
 
 	*conflicts += field_number(result, "conflicts");
-	if (!code || code == EXIT_VERSION) /* An old daemon lacks the method. */
+	if (!code)
 		return 0;
 	return code == EXIT_NO_SPACE ? ENOSPC : EIO;
 }

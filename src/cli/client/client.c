@@ -28,6 +28,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
+#define OLDEST_DAEMON "0.9.0" /* the oldest whose answers this command understands */
 #define LOG_BYTES_MAX (4 << 20)
 #define SLOW_START_MS 30000
 #define START_MS (30 * 60000) /* as TimeoutStartSec= in the unit */
@@ -255,24 +256,11 @@ enum exits client_let_go(const struct paths *p)
 	return letgo(p, text, sizeof(text)) ? client_fail(EXIT_FAILED, "%s", text) : EXIT_DONE;
 }
 
-/* The socket moves when a daemon of an earlier version is stopped or upgraded. */
-static enum err connect_now(const struct paths *p, struct ctl *ret)
-{
-	static struct paths now;
-	char why[512];
-	const enum err e = ctl_connect(p->socket, ret);
-
-	if (e != ERR_CLOSED || paths_find(&now, why, sizeof(why)) ||
-	    strcmp(now.socket, p->socket) == 0)
-		return e;
-	return ctl_connect(now.socket, ret);
-}
-
 enum err client_connect_soon(const struct paths *p, struct ctl *ret)
 {
 	const struct timespec pause = {.tv_nsec = LOOK_NS};
 	const uint64_t begun = clock_usec();
-	enum err e = connect_now(p, ret);
+	enum err e = ctl_connect(p->socket, ret);
 
 	while (e == ERR_CLOSED) {
 		const uint64_t waited = clock_usec() - begun;
@@ -280,7 +268,7 @@ enum err client_connect_soon(const struct paths *p, struct ctl *ret)
 		    !(waited < SOON_USEC && letgo_process(p)))
 			break;
 		(void)nanosleep(&pause, NULL);
-		e = connect_now(p, ret);
+		e = ctl_connect(p->socket, ret);
 	}
 	return e;
 }
@@ -290,6 +278,34 @@ static enum exits (*starter)(const struct paths *p);
 void client_set_starter(enum exits (*start)(const struct paths *p))
 {
 	starter = start;
+}
+
+static bool accepts_daemon; /* A daemon is never replaced by an older one, so one check suffices. */
+
+void client_accept_old_daemon(void)
+{
+	accepts_daemon = true;
+}
+
+enum exits client_check_age(struct ctl *c)
+{
+	if (accepts_daemon)
+		return EXIT_DONE;
+	json_auto_t *status = client_peek(
+		c, "status", json_pack("{s:b, s:b}", "only_version", true, "quick", true));
+
+	if (!status) /* The command's own request will fail, and report why. */
+		return EXIT_DONE;
+	const char *version = field_text(status, "version");
+
+	accepts_daemon = strverscmp(version, OLDEST_DAEMON) >= 0;
+	if (accepts_daemon)
+		return EXIT_DONE;
+	ctl_close(c);
+	return client_fail(EXIT_VERSION,
+			   "the running daemon is peerfs %s, which is too old for this command. "
+			   "Run: peerfs daemon restart",
+			   version);
 }
 
 enum exits client_connect(const struct paths *p, bool start, struct ctl *ret)
@@ -304,7 +320,7 @@ enum exits client_connect(const struct paths *p, bool start, struct ctl *ret)
 		enum exits x = starter ? starter(p) : client_start(p, false);
 
 		/* of two that start it at once one fails, and finds the other's */
-		e = connect_now(p, ret);
+		e = ctl_connect(p->socket, ret);
 		if (e && x)
 			return x;
 	}
@@ -313,7 +329,7 @@ enum exits client_connect(const struct paths *p, bool start, struct ctl *ret)
 	if (e)
 		return client_fail(EXIT_FAILED, "cannot reach the daemon at %s: %s", p->socket,
 				   strerror(errno));
-	return EXIT_DONE;
+	return client_check_age(ret);
 }
 
 enum exits client_not_running(const struct paths *p)
@@ -336,7 +352,7 @@ enum exits client_not_running(const struct paths *p)
 
 bool client_is_other_version(const json_t *status)
 {
-	return !json_object_get(status, "unopened") || !field_is(status, "version", PEERFS_VERSION);
+	return !field_is(status, "version", PEERFS_VERSION);
 }
 
 json_t *client_peek(struct ctl *c, const char *method, json_t *take_parameters)
@@ -478,16 +494,13 @@ enum exits client_restart(const struct paths *p)
 	x = client_ask(&c, "status", NULL, -1, &status);
 	json_int_t format = json_integer_value(json_object_get(status, "handover"));
 	json_decref(status);
-	if (!x && !format)
-		x = client_fail(EXIT_VERSION,
-				"the running daemon is too old to hand over its mounts. Run: "
-				"peerfs daemon stop; peerfs daemon start");
 	if (!x && !program_find("peerfsd", program))
 		x = client_fail(EXIT_FAILED, "cannot find peerfsd. Check that it is installed.");
 	if (!x && !takes(program, format))
 		x = client_fail(EXIT_VERSION,
 				"%s does not start, or cannot take over from the running daemon, "
-				"which keeps running",
+				"which keeps running. Check the installation, and run: peerfs "
+				"daemon stop && peerfs daemon start",
 				program);
 	if (!x)
 		x = become(&c, p, program);

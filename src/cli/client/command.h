@@ -43,6 +43,7 @@ struct command {
 	const struct command_option *options; /* besides --json and --help; may be NULL */
 	const char *letters; /* short forms of the first options, in their order; may be NULL */
 	bool accepts_bytes; /* arguments need not be UTF-8 */
+	bool accepts_old_daemon; /* it stops, replaces or diagnoses the daemon */
 	bool checks_count; /* it may get more arguments than "arguments" describes */
 	bool paths_may_be_gone; /* a PATH that does not exist is not taken for a folder's name */
 	const char *folder_option; /* a flag that overrides paths_may_be_gone; may be NULL */

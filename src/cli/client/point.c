@@ -202,19 +202,6 @@ enum exits point_attach(struct ctl *c, const struct paths *p, const char *name, 
 	return point_attach_as(c, p, name, dir, &(struct mount_state){.origin = MOUNT_REQUESTED});
 }
 
-/* An older daemon does not know "others = root", and would serve everybody. */
-static enum exits check_daemon_admits_only_root(struct ctl *c, const char *name)
-{
-	json_auto_t *status = client_peek(c, "status", json_pack("{s:b}", "quick", true));
-
-	if (!client_is_other_version(status))
-		return EXIT_DONE;
-	return client_fail(EXIT_FAILED,
-			   "cannot mount \"%s\" with \"others = root\": the daemon has another "
-			   "version. Run: peerfs daemon restart",
-			   name);
-}
-
 static enum exits attach(struct ctl *c, const struct paths *p, const char *name, const char *dir,
 			 const struct mount_state *state)
 {
@@ -226,8 +213,6 @@ static enum exits attach(struct ctl *c, const struct paths *p, const char *name,
 	char text[POINT_TEXT];
 	int fd = -1;
 
-	if (admits_root && check_daemon_admits_only_root(c, name))
-		return EXIT_FAILED;
 	const int bare = bare_begin_mount(dir);
 	const bool is_exposed = bare < 0 && !bare_is_exempt(dir);
 	enum err e = mount_attach(dir, name, &o, &fd, text, sizeof(text));

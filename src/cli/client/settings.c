@@ -41,7 +41,7 @@ static void set_unless_given(const struct paths *p, const char *name, const char
 
 void settings_new_folder(const struct paths *p, const char *name, const json_t *answer)
 {
-	/* An older daemon would refuse a file with these settings. */
+	/* A device that has returned keeps its settings. */
 	if (field_flag(answer, "can_warn"))
 		set_unless_given(p, name, "brake", "warn",
 				 "hold back mass changes after the next start");

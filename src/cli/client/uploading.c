@@ -18,8 +18,7 @@ struct backlog { /* of the folders with an active upload */
 	uint64_t folders, bytes, sent;
 };
 
-/* Return the folders with files left, or NULL if the daemon is too old or does not answer in time.
- */
+/* Return the folders with files left, or NULL if the daemon does not answer in time. */
 static json_t *ask(struct ctl *c, const char *path, json_t *period, bool wait, int timeout_ms)
 {
 	json_t *request = json_pack("{s:b}", "wait", wait), *answer;

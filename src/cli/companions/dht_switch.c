@@ -10,11 +10,6 @@ enum exits dht_switch_set(const struct paths *p, bool on)
 {
 	json_auto_t *status = client_status(p);
 
-	/* An older daemon cannot even restart while the file has a key that it does not know. */
-	if (status && !json_object_get(status, "dht"))
-		return client_fail(EXIT_VERSION,
-				   "cannot set " CONF_DHT_KEY ": the daemon is older than this "
-				   "command. First run: peerfs daemon restart");
 	const enum exits x = settings_set(p, CONF_DHT_KEY, on ? "yes" : "no");
 
 	if (x || !status)

@@ -25,7 +25,6 @@
 #include "os/companion.h"
 #include "os/program.h"
 #include <fcntl.h>
-#include <glob.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/file.h>
@@ -34,7 +33,6 @@
 
 #define NAME "the supervisor"
 #define STARTING_PID "PEERFS_STARTING_PID" /* the process that is about to become the daemon */
-#define OLD_FIFO "buckets.fifo" /* in the data directory; the supervisor of 0.7.0 reads it */
 
 #define COMPANIONS_MAX 257 /* one for each folder, and peerfs-reach */
 #define ANSWER_SECONDS 30
@@ -61,45 +59,6 @@ static bool ask(const struct paths *p, enum request request)
 	return delegate_ask(p, (char)request, ANSWER_SECONDS);
 }
 
-static bool wake_old_supervisor(const struct paths *p)
-{
-	char path[PATHS_MAX + 16];
-
-	(void)snprintf(path, sizeof(path), "%s/" OLD_FIFO, p->data);
-	auto_fd probe = open(path, O_WRONLY | O_NONBLOCK | O_CLOEXEC); /* fails without a reader */
-
-	if (probe < 0)
-		return false;
-	auto_fd fifo = open(path, O_RDWR | O_NONBLOCK | O_CLOEXEC); /* cannot raise SIGPIPE */
-
-	(void)!write(fifo, "", 1);
-	return true;
-}
-
-/* That version recorded no process ID.  Only it has the FIFO open while the lock is held. */
-static void end_old_supervisor(const struct paths *p)
-{
-	char path[PATHS_MAX + 16], target[PATHS_MAX];
-	glob_t links = {0};
-
-	(void)snprintf(path, sizeof(path), "%s/" OLD_FIFO, p->data);
-	auto_free char *fifo = realpath(path, NULL);
-
-	if (!fifo)
-		return;
-	(void)glob("/proc/[0-9]*/fd/*", GLOB_NOSORT, NULL, &links);
-	for (size_t i = 0; i < links.gl_pathc; i++) {
-		const ssize_t len = readlink(links.gl_pathv[i], target, sizeof(target) - 1);
-
-		target[MAX(len, 0)] = 0;
-		if (strcmp(target, fifo) == 0)
-			(void)kill((pid_t)strtol(links.gl_pathv[i] + strlen("/proc/"), NULL, 10),
-				   SIGTERM);
-	}
-	globfree(&links);
-	(void)unlink(path);
-}
-
 static void end(const struct paths *p)
 {
 	char why[COMPANION_WHY];
@@ -107,13 +66,12 @@ static void end(const struct paths *p)
 	/* One in another container cannot be stopped, but ends with that container. */
 	(void)!companion_stop(NAME, delegate_directory(p), why);
 	paths_remove(delegate_directory(p));
-	end_old_supervisor(p);
 }
 
 void supervisor_wake_locked(const struct paths *p)
 {
 	/* The supervisor has crashed, or peerfsd was run by hand. */
-	if (!ask(p, UPDATE) && !wake_old_supervisor(p)) {
+	if (!ask(p, UPDATE)) {
 		client_detach_and_wait(p, command_line());
 		(void)ask(p, UPDATE);
 	}
@@ -177,7 +135,6 @@ bool supervisor_restart(const struct paths *p)
 	(void)ask(p, EXECUTE);
 	if (!supervisor_is_in_unit(p) || delegate_is_other_program(p))
 		end(p);
-	end_old_supervisor(p);
 	if (!companion_is_running(delegate_directory(p)))
 		client_detach_and_wait(p, command_line());
 	delegate_start(p, DELEGATE_POKES); /* first, because events are missing until then */

@@ -49,8 +49,6 @@ static enum exits report_unchecked(const char *path, const json_t *survey,
 {
 	const json_t *keepers = json_object_get(survey, "unchecked");
 
-	if (!json_object_get(survey, "deferred"))
-		output_warn("the daemon is too old to verify copies. Run: peerfs daemon restart");
 	for (size_t k = 0; k < json_array_size(keepers); k++) {
 		const json_t *keeper = json_array_get(keepers, k);
 		const uint64_t ms = field_number(keeper, "contact_ms");
@@ -67,10 +65,7 @@ static enum exits report_unchecked(const char *path, const json_t *survey,
 	}
 	if (keepers && !json_array_size(keepers))
 		return EXIT_DONE;
-	/* An older daemon would not wait for the keeper.  Only scripts rely on that. */
-	const bool is_unsafe = !json_object_get(survey, "deferred") && confirm_is_typed();
-
-	if (mode == EVICT_FILES_CHECKED || is_unsafe)
+	if (mode == EVICT_FILES_CHECKED)
 		return client_fail(EXIT_NOT_HERE, "nothing in %s was evicted", path);
 	return EXIT_DONE;
 }

@@ -131,7 +131,7 @@ static void check_unopened(struct check *c)
 		(void)json_array_extend(c->problems, json_object_get(c->folder, "problems"));
 		return;
 	}
-	struct advice a = {.cause = field_text(c->folder, "text")}; /* older daemons give no more */
+	struct advice a = {.cause = field_text(c->folder, "text")};
 
 	(void)json_unpack(json_object_get(c->folder, "advice"), "{s:s, s?s, s?s, s?s}", "cause",
 			  &a.cause, "detail", &a.detail, "label", &a.label, "command", &a.command);

@@ -34,7 +34,7 @@ enum dht_choice dht_offer_choice(const json_t *status)
 {
 	char path[PATHS_MAX];
 
-	if (!json_object_get(status, "dht")) /* An older daemon would refuse the key. */
+	if (!status)
 		return DHT_UNAVAILABLE;
 	const enum dht_choice choice = read_choice();
 

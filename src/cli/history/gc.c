@@ -57,21 +57,18 @@ static json_int_t shrinkage(const json_t *result, const char *before, const char
 		       : 0;
 }
 
-/* Replace the daemon's counters by the number of bytes that the file system got back.  Only an
- * older daemon sends "journal_freed". */
+/* Replace the daemon's counters by the number of bytes that the file system got back. */
 static void sum_up(json_t *result, bool dry_run)
 {
-	static const char *const counters[] = {
-		"returned_before", "returned",      "journal_freed", "data_log_freed",
-		"journal_before",  "journal_after", "index_before",  "index_after",
-		"garbage",         "dead"};
+	static const char *const counters[] = {"returned_before", "returned",      "data_log_freed",
+					       "journal_before",  "journal_after", "index_before",
+					       "index_after",     "garbage",       "dead"};
 	const json_int_t awaited = dry_run ? awaited_bytes(json_object_get(result, "retained")) : 0;
 	const json_int_t erased = signed_field(result, "garbage") + awaited;
 	const json_int_t packs = dry_run ? erased + signed_field(result, "dead")
 					 : signed_field(result, "returned") -
 						   signed_field(result, "returned_before");
-	const json_int_t freed = MAX(packs, 0) + signed_field(result, "journal_freed") +
-				 signed_field(result, "data_log_freed") +
+	const json_int_t freed = MAX(packs, 0) + signed_field(result, "data_log_freed") +
 				 shrinkage(result, "journal_before", "journal_after") +
 				 shrinkage(result, "index_before", "index_after");
 

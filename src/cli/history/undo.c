@@ -254,9 +254,6 @@ static enum exits take_entry(struct out *o)
 		return x;
 	if (!o->at) /* of a directory that was removed: all of it as of one moment */
 		o->at = number(entry, "at");
-	if (!o->restored && !json_object_get(entry, "xattrs"))
-		output_warn("the running daemon is too old to restore hard links, owners, ACLs and "
-			    "extended attributes. Run: peerfs daemon restart");
 	x = write_entry(o, entry);
 	o->restored += !x;
 	if (x || type_of(entry) != TYPE_DIR) {

@@ -177,6 +177,8 @@ enum exits address_remove_peer(const struct address *address)
 	x = store_list(&p, list);
 	if (x || ctl_connect(p.socket, &c))
 		return x;
+	if (client_check_age(&c))
+		return EXIT_VERSION;
 	x = client_ask(&c, "look", NULL, -1, NULL);
 	ctl_close(&c);
 	return x;

@@ -28,14 +28,12 @@ bool full_copy_is_proposed(const struct full_copy *copy)
 
 uint64_t full_copy_size(const json_t *survey)
 {
-	return field_number(survey, json_object_get(survey, "data_size") ? "data_size" : "size");
+	return field_number(survey, "data_size");
 }
 
 uint64_t full_copy_absent(const json_t *survey)
 {
-	if (json_object_get(survey, "absent_data"))
-		return field_number(survey, "absent_data");
-	return field_number(json_object_get(survey, "absent"), "bytes");
+	return field_number(survey, "absent_data");
 }
 
 uint64_t full_copy_keepers(const json_t *survey)

@@ -5,7 +5,7 @@
  * An offer is an invitation that only one device can use, and that the daemon delivers
  * (daemon/rpc/offers).  A "computer" below is a JSON object with "device", "name" and "role",
  * and "until_ms" if its access is to end.
- * These functions report their errors.  With an older daemon, the queries find nothing.
+ * These functions report their errors.
  */
 #ifndef PEERFS_OFFERING_H
 #define PEERFS_OFFERING_H

@@ -25,12 +25,6 @@ static enum exits check_member(json_t *member, const char *name, enum exits code
 			folder, name);
 	if (!self || has_name)
 		return EXIT_DONE;
-	if (!json_object_get(member, "joined_as"))
-		return client_fail(
-			code,
-			"cannot rename this device in \"%s\" yet: the running daemon is an "
-			"older version. Run: peerfs daemon restart",
-			folder);
 	return client_fail(
 		code,
 		"cannot rename this device in \"%s\": it was renamed too often, or the "

@@ -199,10 +199,6 @@ bool setup_can_open_port(void)
 	nets_name(&own.any, address);
 	if (!nets_is_private(address))
 		return false;
-	json_auto_t *status = peek_status();
-
-	if (!json_object_get(status, "port_mapping")) /* An older daemon would refuse the key. */
-		return false;
 	if (client_paths(&paths))
 		return false;
 	const bool is_undecided = !conf_load(paths.config, &conf, why, sizeof(why)) &&
@@ -284,10 +280,10 @@ enum exits setup_apply_choice(const struct setup *s)
 		return EXIT_PARTLY;
 	const char *all = strcmp(command, "keep") == 0 ? " all" : "";
 
-	if (s->choice == SETUP_KEEP &&
-	    client_once(false, "hold",
-			json_pack("{s:s, s:s, s:i}", "path", s->dir, "what", command, "value", 1),
-			NULL))
+	if (s->choice == SETUP_KEEP && client_once(false, "hold",
+						   json_pack("{s:s, s:s, s:i}", "path", s->dir,
+							     "what", command, "value", 1),
+						   NULL))
 		return client_fail(EXIT_PARTLY,
 				   "this device does not keep a full copy. Run: peerfs %s %s%s",
 				   command, s->folder, all);
@@ -386,8 +382,9 @@ static bool await_download(struct ctl *c, const struct setup *s)
 		json_t *answer;
 
 		progress_draw(&bar);
-		if (client_ask(c, "wait", json_pack("{s:s, s:s}", "path", s->dir, "what", "pulled"),
-			       -1, &answer))
+		if (client_ask(c, "wait",
+			       json_pack("{s:s, s:s}", "path", s->dir, "what", "pulled"), -1,
+			       &answer))
 			break;
 		is_done = field_flag(answer, "done");
 		json_decref(answer);

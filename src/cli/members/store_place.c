@@ -310,11 +310,6 @@ enum exits store_place_apply(void)
 
 	if (!status)
 		return EXIT_DONE;
-	if (!json_object_get(status, "unopened")) { /* 0.1.0 cannot hand over to another process */
-		const enum exits stopped = service_stop(&paths, SERVICE_REFUSE);
-
-		return stopped ? stopped : service_start(&paths);
-	}
 	auto_lock lock = mount_state_lock(&paths);
 	const enum exits x = late_disk_renew(&paths, status);
 

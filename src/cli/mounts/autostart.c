@@ -160,20 +160,6 @@ static enum exits install_unit(const struct paths *p, const struct unit *unit)
 	return EXIT_DONE;
 }
 
-/* Upgrade a running daemon that is too old to hand its mounts to another process. */
-static enum exits upgrade_daemon(const struct paths *p)
-{
-	json_auto_t *status = client_status(p);
-	const bool old = status && !json_object_get(status, "systemd");
-
-	if (!old)
-		return EXIT_DONE;
-	const enum exits x = client_restart(p);
-
-	delegate_start(p, DELEGATE_POKES);
-	return x;
-}
-
 static bool is_locked(const struct paths *p)
 {
 	char why[PATHS_MAX + 256];
@@ -313,10 +299,8 @@ enum exits autostart_enable_as(const struct paths *p, enum autostart_start start
 				   "another PEERFS_HOME or configuration directory. First run for "
 				   "that device: peerfs autostart off",
 				   unit.file.text);
-	enum exits x = upgrade_daemon(p);
+	enum exits x = install_unit(p, &unit);
 
-	if (!x)
-		x = install_unit(p, &unit);
 	if (x)
 		return x;
 	if (!is_locked(p) && !start_unit(p))
@@ -337,10 +321,8 @@ static enum exits remove_unit(const struct paths *p)
 	struct systemctl_output output;
 
 	if (runs_in_unit(p)) {
-		enum exits x = upgrade_daemon(p);
+		const enum exits x = client_start(p, true);
 
-		if (!x)
-			x = client_start(p, true);
 		if (x)
 			return x;
 		client_poke_all(p);

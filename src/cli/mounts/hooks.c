@@ -70,8 +70,7 @@ hook *hooks_find(const char *event)
 		hook *run;
 	} hooks[] = {{"started", on_started},       {"stopping", on_stopping},
 		     {"stopped", on_stopped},       {"disks", on_disks},
-		     {"metered", metered_hook_run}, {"companions", on_companions},
-		     {"buckets", on_companions} /* until 0.7.0 */};
+		     {"metered", metered_hook_run}, {"companions", on_companions}};
 
 	for (size_t i = 0; i < ARRAY_LEN(hooks); i++)
 		if (strcmp(hooks[i].event, event) == 0)

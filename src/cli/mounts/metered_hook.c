@@ -30,7 +30,7 @@ static enum err await_first_answer(struct network_manager *m)
 	return e;
 }
 
-/* Returns ERR_REFUSED if the daemon is too old, or has another reporter. */
+/* Returns ERR_REFUSED if the daemon has another reporter. */
 static enum err tell_daemon(struct ctl *daemon, bool is_metered)
 {
 	json_auto_t *answer = NULL;

@@ -242,30 +242,3 @@ enum exits service_stop(const struct paths *p, enum service_busy busy)
 		supervisor_stop(p);
 	return x;
 }
-
-/* ---- a daemon that unlock has started ---- */
-
-#define MARK_FILE "started-by-unlock" /* in the data directory; it holds the process ID */
-
-void service_mark(const struct paths *p)
-{
-	auto_fd data = open(p->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	char process[24];
-
-	(void)snprintf(process, sizeof(process), "%ld", letgo_process(p));
-	(void)!fdio_replace(data, MARK_FILE, bytes_text(process), 0600);
-}
-
-bool service_stop_marked(const struct paths *p)
-{
-	auto_fd data = open(p->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	char *text;
-	size_t len;
-
-	if (fdio_slurp(data, MARK_FILE, 24, &text, &len))
-		return false;
-	const long marked = strtol(text, NULL, 10);
-
-	free(text);
-	return marked > 0 && marked == letgo_process(p) && !service_stop(p, SERVICE_REFUSE);
-}

@@ -38,12 +38,4 @@ enum service_busy {
  * the next start.  It is not an error if the daemon is not running. */
 enum exits service_stop(const struct paths *p, enum service_busy busy);
 
-/*
- * Scripts for version 0.1 expect no daemon after "unlock", and go on to fsck, export or "daemon
- * run".  So unlock marks a daemon that it has started, and those commands stop a marked one.
- * service_stop_marked() returns true if it did.
- */
-void service_mark(const struct paths *p);
-bool service_stop_marked(const struct paths *p);
-
 #endif

@@ -65,7 +65,7 @@ static const struct cause {
 
 bool dht_notes_is_running(const json_t *dht)
 {
-	if (!dht) /* The daemon is older. */
+	if (!dht)
 		return false;
 	if (field_is(dht, "state", "off"))
 		return false;

@@ -118,8 +118,6 @@ struct readiness readiness_judge(const struct readiness_facts *f)
 		return verdict(READINESS_PROBLEM, REASON_ERROR, true);
 	if (!f->is_shared)
 		return verdict(READINESS_QUIET, REASON_UNSHARED, true);
-	if (!f->is_reported)
-		return verdict(READINESS_QUIET, REASON_OLD_DAEMON, true);
 	if (f->out.unassigned)
 		return verdict(READINESS_QUIET, REASON_NO_KEEPER, !f->out.is_uncounted);
 	return judge_shared(f);

@@ -19,7 +19,6 @@ enum readiness_state {
 enum readiness_reason {
 	REASON_NO_DAEMON,
 	REASON_ERROR,
-	REASON_OLD_DAEMON,
 	REASON_UNSHARED,
 	REASON_NO_KEEPER,
 	REASON_SENDING,
@@ -58,7 +57,6 @@ enum readiness_hidden { HIDDEN_NONE, HIDDEN_UNTIL_CONTACT, HIDDEN_UNTIL_USER_ACT
 struct readiness_facts {
 	bool has_daemon;
 	bool has_error;
-	bool is_reported; /* the daemon is new enough to send the facts below */
 	bool is_shared, is_paused, is_connected;
 	enum readiness_hidden hidden;
 	bool is_adopting;

@@ -3,8 +3,7 @@
  * safety.c - say what the loss of one device would cost
  *
  * A folder is safe if each file is in two places.  A place is this device or a keeper that is not
- * silent.  The daemon sorts the files that no other keeper has into classes; see verdict.h.  An
- * older daemon sends only the total, so nothing is said then about where they are.
+ * silent.  The daemon sorts the files that no other keeper has into classes; see verdict.h.
  */
 #include "cli/status/safety.h"
 #include "base/duration.h"

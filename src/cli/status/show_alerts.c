@@ -82,8 +82,6 @@ void show_alerts_problem(json_t *problems, const json_t *alert, const json_t *fo
 {
 	const json_t *events = json_object_get(alert, "events");
 
-	if (!events) /* from an older daemon */
-		add_event(problems, alert, alert, folder, word);
 	for (size_t k = 0; k < json_array_size(events); k++)
 		add_event(problems, alert, json_array_get(events, k), folder, word);
 }
@@ -201,7 +199,7 @@ static void print_decision(const json_t *answer, const char *verb)
 
 	for (size_t k = 0; k < json_array_size(names); k++) {
 		const char *folder = json_string_value(json_array_get(names, k));
-		const json_t *result = json_array_get(results, k); /* an older daemon has none */
+		const json_t *result = json_array_get(results, k);
 
 		if (field_flag(result, "still_held"))
 			output_say("%s the changes from %s in \"%s\", except for members that hold "

@@ -194,24 +194,17 @@ static void add_deferred(json_t *problems, const json_t *sum)
 /* Print the problems that affect a path.  Returns true if there are any. */
 static bool print_obstacles(const json_t *answer)
 {
-	static const char *const flags[][2] = {
-		{"paused", "paused"}, {"missing key", "missing_key"}, {"no space", "no_room"}};
-	json_t *problems = json_array(), *health = json_object();
+	json_t *problems = json_array();
 	const json_t *block;
 	size_t i;
 
-	(void)json_object_update(health, json_object_get(answer, "health"));
 	json_array_foreach(json_object_get(answer, "blocks"), i, block)
 	{
 		add_obstacle(problems, block, answer);
-		/* An older daemon sends no "health". */
-		for (size_t k = 0; k < ARRAY_LEN(flags); k++)
-			if (field_is(block, "what", flags[k][0]))
-				field_set_flag(health, flags[k][1], true);
 	}
 	add_claim(problems, json_object_get(answer, "claim"), field_text(answer, "path"));
 	diagnose_unavailable(problems, answer);
-	diagnose_health(problems, health, field_text(answer, "folder"));
+	diagnose_health(problems, json_object_get(answer, "health"), field_text(answer, "folder"));
 	add_deferred(problems, json_object_get(answer, "deferred"));
 	if (has_block(answer, "offline") || has_block(answer, "paused"))
 		causes_withhold_last_resorts(problems);
@@ -219,7 +212,6 @@ static bool print_obstacles(const json_t *answer)
 	const bool any = json_array_size(problems) > 0;
 
 	json_decref(problems);
-	json_decref(health);
 	return any;
 }
 

@@ -154,7 +154,7 @@ void show_lost_print_stranded(const json_t *folder)
 {
 	const json_t *paths = json_object_get(folder, "stranded_paths");
 
-	if (!json_array_size(paths)) /* An older daemon names none. */
+	if (!json_array_size(paths))
 		return;
 	json_auto_t *files = describe_files(paths, field_number(folder, "stranded_files"));
 	json_auto_t *deletions = show_lost_describe_deletions(folder);

@@ -24,7 +24,7 @@ bool show_lost_may_restore(const json_t *answer);
 
 /*
  * Return a new string that names the count files of a folder's "safety" which no member may have,
- * and says what to do about them.  Returns NULL if none is named, as by an older daemon.
+ * and says what to do about them.  Returns NULL if none is named.
  */
 json_t *show_lost_describe(const json_t *safety, uint64_t count);
 

@@ -91,7 +91,6 @@ static struct readiness_facts facts_of(const json_t *folder)
 	return (struct readiness_facts){
 		.has_daemon = true,
 		.has_error = find_problem(folder, "severity", "error") != NULL,
-		.is_reported = pending != NULL,
 		.is_shared = field_number(folder, "members") > 1 || field_flag(folder, "joining"),
 		.is_paused = find_kind(folder, PROBLEM_PAUSED) != NULL,
 		.is_connected = field_number(folder, "connected") > 0,
@@ -173,9 +172,6 @@ static json_t *describe(struct readiness r, const struct readiness_facts *f, con
 		return json_string("peerfs is not running");
 	case REASON_ERROR:
 		return describe_error(folder);
-	case REASON_OLD_DAEMON:
-		return json_string(
-			"The daemon is too old to tell, and needs \"peerfs daemon restart\"");
 	case REASON_UNSHARED:
 		return json_string("Only on this computer");
 	case REASON_NO_KEEPER:

@@ -215,10 +215,9 @@ static void on_logged(struct stream *s, const json_t *logged)
 	emit(s, event_text_logged(logged));
 }
 
-/* A daemon before 0.5.0 ignores "only_changes", and sends "folders" after each change. */
 static void on_change(struct stream *s, const json_t *message)
 {
-	if (!json_object_get(message, "changed") && !json_object_get(message, "folders"))
+	if (!json_object_get(message, "changed"))
 		return;
 	emit(s, event_text_plain("changed", "the state of files may have changed"));
 	s->is_synced = true;

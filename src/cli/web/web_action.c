@@ -17,7 +17,6 @@
 #include "os/field.h"
 
 #define WORDS_MAX 9
-#define JOBS "create join pair" /* the actions that run as in web_job.h */
 
 /* A word may contain "$NAME", which stands for that parameter.  Its value is in hexadecimal.
  * A word that starts with "?" is left out unless the request has its parameter, or the flag that
@@ -30,8 +29,6 @@ static const struct action {
 	{"pin", {"pin", "--", "$path"}, NULL},
 	{"unpin", {"unpin", "--", "$path"}, NULL},
 	{"evict", {"evict", "?--checked", "--", "$path"}, NULL},
-	{"restore", {"restore", "--at=$at", "--", "$path"}, NULL},
-	{"undelete", {"restore", "--", "$path"}, web_stale_check_undelete},
 	{"resolve", {"resolve", "--keep=$keep", "--", "$path"}, web_stale_check_resolve},
 	{"accept", {"accept", "--", "$device", "$folder"}, web_stale_check_accept},
 	{"reject", {"reject", "--yes", "--", "$device", "$folder"}, web_stale_check_reject},
@@ -42,25 +39,15 @@ static const struct action {
 	{"until", {"until", "--", "$device", "$date", "$folder"}, NULL},
 	{"own_get", {"own", "--json", "--"}, NULL},
 	{"own_set", {"own", "--", "$device", "$answer"}, NULL},
-	{"revoke", {"revoke", "--yes", "--", "$device", "$folder"}, NULL},
 	{"keep", {"keep", "--", "$path", "$what"}, NULL},
 	{"keep_helper", {"keep", "--helper=$device", "--", "$folder", "all"}, NULL},
 	{"address_add", {"peers", "add", "--", "$address"}, NULL},
 	{"pause", {"pause", "--", "$folder"}, NULL},
 	{"resume", {"resume", "--", "$folder"}, NULL},
-	{"autostart", {"autostart", "--", "on"}, NULL},
 	{"merge", {"resolve", "--merge", "--", "$path"}, web_stale_check_resolve},
 	{"merge_preview",
 	 {"resolve", "--json", "--merge", "--dry-run", "--", "$path"},
 	 web_stale_check_resolve},
-	{"create",
-	 {"create", "--json", "?--keep", "?--on-demand", "?--adopt", "--", "$folder", "$path"},
-	 NULL},
-	{"join",
-	 {"join", "--json", "--file=-", "?--at=$at", "?--keep", "?--on-demand", "?--adopt", "--",
-	  "$path"},
-	 NULL},
-	{"pair", {"invite", "--json", "--role=$role", "--", "$folder"}, NULL},
 	/* This is no job, so the key is only in one reply. */
 	{"recovery", {"recovery", "--print", "--", "$folder"}, NULL},
 	{"replace_key", {"recovery", "--print", "--owner", "--replace", "--", "$folder"}, NULL},
@@ -192,11 +179,7 @@ json_t *web_action_run(const struct web_backend *backend, const char *name, cons
 	const struct action *action = find(name, false);
 	json_t *result = action && action->check ? action->check(backend, request) : NULL;
 
-	/* The code for "join" is its input, because other users can read arguments. */
-	if (!result && text_is_one_of(bytes_text(name), JOBS))
-		result = web_job_start(
-			arguments, strcmp(name, "pair") == 0 ? NULL : field_text(request, "code"));
-	else if (!result)
+	if (!result)
 		result = web_backend_run(backend, arguments);
 	const json_t *merged =
 		json_array_get(json_object_get(json_object_get(result, "printed"), "merged"), 0);

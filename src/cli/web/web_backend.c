@@ -60,7 +60,7 @@ static json_t *connection_lost(enum err e)
 
 static NOINLINE enum err connect_to(const struct web_backend *backend, bool waits, struct ctl *ret)
 {
-	struct paths paths; /* the socket moves when an earlier version's daemon is replaced */
+	struct paths paths;
 	char why[512];
 	int ends[2];
 

@@ -59,7 +59,7 @@ static bool has_login(const struct web_call *call)
 	return !has_logged_out(call, call->credential);
 }
 
-/* Return the signed link that is the credential, or NULL.  One from 0.3.0 names no login. */
+/* Return the signed link that is the credential, or NULL. */
 static json_t *signed_link(const struct web_call *call, int64_t lifetime_ms)
 {
 	json_auto_t *link = web_download_parse(call->credential);
@@ -73,9 +73,7 @@ static json_t *signed_link(const struct web_call *call, int64_t lifetime_ms)
 				  MIN(lifetime_ms, call->access->share->login_ms)))
 		return NULL;
 	text += WEB_ACCESS_SIGNATURE_LEN;
-	const bool names_login = text[0] != '/';
-
-	if (names_login && has_logged_out(call, text))
+	if (has_logged_out(call, text))
 		return NULL;
 	return json_incref(link);
 }

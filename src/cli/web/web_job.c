@@ -28,8 +28,7 @@ static struct job {
 	int code;
 	int input, output;
 	bool is_cancelled;
-	/* The rest is for a dialog. */
-	json_t *title; /* NULL for a command that has --json */
+	json_t *title;
 	int channel;
 	json_t *shown; /* the command's last packet */
 	uint64_t answered_at; /* the size of the output at the last answer */
@@ -129,21 +128,18 @@ static int connect_pair(int type, int *ret_own)
 }
 
 /* Returns 0 or an errno. */
-static int spawn(struct job *job, const char *input, bool is_dialog)
+static int spawn(struct job *job, const char *input)
 {
-	json_auto_t *words = is_dialog ? json_pack("[s]", DIALOG_OPTION) : json_array();
+	json_auto_t *words = json_pack("[s]", DIALOG_OPTION);
 	auto_fd their_input = connect_pair(SOCK_STREAM, &job->input);
-	/* With --json, the output has the errors too. */
-	auto_fd errors = is_dialog ? connect_pair(SOCK_SEQPACKET, &job->channel)
-				   : memfd_create("errors", MFD_CLOEXEC);
+	auto_fd errors = connect_pair(SOCK_SEQPACKET, &job->channel);
 
 	job->output = memfd_create("output", MFD_CLOEXEC);
 	if (their_input < 0 || errors < 0 || job->output < 0)
 		return errno;
 	if (json_array_extend(words, job->arguments) < 0)
 		return ENOMEM;
-	if (input)
-		send_input(job, input);
+	send_input(job, input);
 	return web_backend_spawn_self(words, (int[]){their_input, job->output, errors},
 				      &job->child);
 }
@@ -153,7 +149,7 @@ static json_t *start(const json_t *arguments, const char *input, const char *tit
 	if (is_command(arguments, "invite"))
 		cancel_all("invite");
 	struct job *job = reap_all();
-	const struct job *twin = title && !input[0] ? find_running(arguments) : NULL;
+	const struct job *twin = !input[0] ? find_running(arguments) : NULL;
 
 	if (twin)
 		return json_pack("{s:I}", "job", (json_int_t)twin->number);
@@ -166,21 +162,12 @@ static json_t *start(const json_t *arguments, const char *input, const char *tit
 			    .title = json_string(title),
 			    .input = -1,
 			    .channel = -1};
-	const int error = spawn(job, input, title != NULL);
+	const int error = spawn(job, input);
 
 	if (!error)
 		return json_pack("{s:I}", "job", (json_int_t)job->number);
 	release(job);
 	return web_backend_error(EXIT_FAILED, "cannot run peerfs: %s", strerror(error));
-}
-
-json_t *web_job_start(const json_t *arguments, const char *input)
-{
-	(void)pthread_mutex_lock(&lock);
-	json_t *result = start(arguments, input, NULL);
-
-	(void)pthread_mutex_unlock(&lock);
-	return result;
 }
 
 json_t *web_job_start_dialog(const json_t *arguments, const char *input, const char *title)
@@ -281,7 +268,7 @@ json_t *web_job_list(void)
 	(void)pthread_mutex_lock(&lock);
 	(void)reap_all();
 	for (struct job *job = jobs; job < jobs + ARRAY_LEN(jobs); job++) {
-		if (!job->title)
+		if (!job->number)
 			continue;
 		if (job->is_end_seen || job->is_cancelled)
 			continue;
@@ -295,22 +282,12 @@ json_t *web_job_list(void)
 
 /* ---- polling and stopping ---- */
 
-static json_t *poll_json(const struct job *job, const json_t *request)
-{
-	json_t *printed = web_backend_printed(job->output);
-
-	/* An answer counts only after the question. */
-	if (json_object_get(request, "answer") && json_object_get(printed, "fingerprint"))
-		send_input(job, field_flag(request, "answer") ? "y\n" : "n\n");
-	return json_pack("{s:o}", "printed", printed);
-}
-
 static json_t *poll_job(struct job *job, const json_t *request)
 {
 	reap(job, WNOHANG);
 	if (field_flag(request, "cancel"))
 		cancel(job);
-	json_t *state = job->title ? poll_dialog(job, request) : poll_json(job, request);
+	json_t *state = poll_dialog(job, request);
 
 	if (!job->child)
 		field_set_signed(state, "exit", job->code);

@@ -5,23 +5,18 @@
 
 #include "cli/web/web_backend.h"
 
-/* Start a command that has --json, and return its number as "job".  It reads input and then the end
- * of the file.  If input is NULL, it is an invitation that waits for an answer; an earlier one is
- * then cancelled.  Failures are as in web_backend.h. */
-json_t *web_job_start(const json_t *arguments, const char *input);
-
-/* Start a command that asks as on a terminal (cli/term/dialog.h), and otherwise do the same.  If an
+/* Start a command that asks as on a terminal (cli/term/dialog.h), and return its number as "job".
+ * It reads input and then the end of the file.  Failures are as in web_backend.h.  If an
  * equal command without input is running, return that job, because a second click means the same.
  */
 json_t *web_job_start_dialog(const json_t *arguments, const char *input, const char *title);
 
 /*
- * Return what the "job" has "printed" so far, and its "exit" code once it has ended.  The request
- * may also "cancel" it, or have a boolean "answer" to its question.
+ * Return the state of the "job", with the keys of dialog.h, and its "exit" code once it has ended.
+ * Its "output" is a list of "text" and "warning", for the lines since the last answer.
  *
- * A dialog has the keys of dialog.h instead of "printed".  Its "output" is a list of "text" and
- * "warning", for the lines since the last answer.  An answer needs the
- * number of its "question".  For a question with "input", it is text in hexadecimal.
+ * The request may also "cancel" it, or have an "answer" with the number of its "question".  The
+ * answer is a boolean or, for a question with "input", text in hexadecimal.
  */
 json_t *web_job_poll(const json_t *request);
 

@@ -104,9 +104,6 @@ json_t *web_link_create(const struct web_call *call)
 	assert(call->access->share->links); /* The gate has checked that. */
 	if (json_object_get(info, "error"))
 		return json_incref(info);
-	if (!json_object_get(info, "id"))
-		return web_backend_error(EXIT_VERSION,
-					 "the daemon is too old. Run: peerfs daemon restart");
 	if (!can_be_linked(path, info))
 		return web_backend_error(EXIT_REFUSED, "only files and directories can be shared");
 	if (!seconds || seconds > DAYS_MAX * UINT64_C(86400))

@@ -176,7 +176,6 @@ static json_t *write_rules(const struct asking *q)
 
 static const struct query queries[] = {
 	{"overview", overview, EVERYWHERE, {"first_paint"}},
-	{"list", forward, LOCAL, {"path_hex", "after_hex", "prefix_hex"}},
 	{"why", forward, LOCAL, {"path_hex"}},
 	{"conflicts", conflicts, LOCAL, {"folder", "skip"}},
 	{"contents", contents, LOCAL, {"path_hex", "inode", "version"}},

@@ -254,20 +254,3 @@ json_t *web_stale_check_reject(const struct web_backend *backend, const json_t *
 {
 	return check_decision(backend, request, false);
 }
-
-/* ---- removed entries ---- */
-
-/* If the name is in use again, "peerfs restore" would undo the latest edit of that file. */
-json_t *web_stale_check_undelete(const struct web_backend *backend, const json_t *request)
-{
-	json_auto_t *answer = web_backend_ask(
-		backend, "versions", json_pack("{s:s}", "path_hex", field_text(request, "path")));
-
-	if (json_object_get(answer, "error"))
-		return json_incref(answer);
-	if (json_object_get(answer, "until_ms")) /* it is still removed */
-		return NULL;
-	return web_backend_error(EXIT_CONFLICT,
-				 "Nothing was restored, because the name has come into use since "
-				 "the page showed it as removed. Choose a version in its details.");
-}

@@ -20,6 +20,5 @@ json_t *web_stale_decision_fingerprints(const json_t *folder, const char *device
 json_t *web_stale_check_resolve(const struct web_backend *backend, const json_t *request);
 json_t *web_stale_check_accept(const struct web_backend *backend, const json_t *request);
 json_t *web_stale_check_reject(const struct web_backend *backend, const json_t *request);
-json_t *web_stale_check_undelete(const struct web_backend *backend, const json_t *request);
 
 #endif

@@ -272,22 +272,15 @@ static json_t *add_entry(struct zip *z, const char *path, json_t *listed)
 {
 	struct entry *entries = room_for_one(z->entries, z->count, &z->capacity, sizeof(*entries));
 	const bool is_dir = field_is(listed, "type", "dir");
-	/* A daemon before 0.4.0 lists no versions. */
-	json_auto_t *info =
-		is_dir || json_object_get(listed, "version")
-			? json_incref(listed)
-			: web_backend_ask(&z->reader.backend, "file_info", parameters_for(path));
 	struct entry e = {
-		.size = is_dir ? 0 : field_number(info, "size"),
+		.size = is_dir ? 0 : field_number(listed, "size"),
 		.mode = is_dir ? S_IFDIR | 0755
 			       : S_IFREG | (field_number(listed, "mode") & 0100 ? 0755 : 0644),
 		.time = (uint32_t)MIN(field_number(listed, "modified_ms") / 1000, UINT32_MAX)};
 
 	z->entries = entries ? entries : z->entries;
-	if (json_object_get(info, "error"))
-		return json_incref(info);
-	if (!entries || asprintf(&e.text, "%s %s %s", field_text(info, "inode"),
-				 field_text(info, "version"), path) < 0)
+	if (!entries || asprintf(&e.text, "%s %s %s", field_text(listed, "inode"),
+				 field_text(listed, "version"), path) < 0)
 		return web_backend_error(EXIT_FAILED, "out of memory");
 	e.path = e.text + strlen(e.text) - strlen(path);
 	z->entries[z->count++] = e;

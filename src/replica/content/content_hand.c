@@ -12,19 +12,17 @@
  * manifest, with HAS_SEEN a vector, and with IS_COPY what put_copy() writes.  A change of it is a
  * new HANDOVER_FORMAT (daemon/handover.h).
  *
- * Since format 7, each file is preceded by EXTENDED u64, and followed by the facts that the tree
+ * Each file is preceded by EXTENDED u64, and followed by the facts that the tree
  * loses when a checkpoint drops the inode: flags u8, with HAS_ATTRIBUTES what put_attributes()
  * writes, and with HAS_OLD_PLACE a directory's inode, a name length u8 and the name.
  *
  * The entries of overtaken.h come first, as stale files that nobody has open, with IS_CLOSED or
- * IS_VACANCY.  The ctime of the former is the clock at the close.  Daemons before 0.6.0 ignore
- * those flags, and free such files when they start.
+ * IS_VACANCY.  The ctime of the former is the clock at the close.
  *
  * The table of loads.h comes last, if it is not empty, as one more such file with IS_CLOSED and the
  * inode {0, 0}.  In place of a manifest it has loads_encode(), and then for each file that is being
- * written: its number u64, and its writer's program u64, pid u32 and parent u32.  Daemons before
- * 0.7.0 take it for the close of a file that does not exist.  Daemons before 0.8.0 do the same with
- * the file that follows it, which has the inode SAVES_INODE and loads_encode_saves().
+ * written: its number u64, and its writer's program u64, pid u32 and parent u32.  The file that
+ * follows it has the inode SAVES_INODE and loads_encode_saves().
  */
 #include "base/cleanup.h"
 #include "replica/content/content_impl.h"
@@ -347,8 +345,9 @@ static enum err take_overtaken(struct content *c, struct file *f, uint8_t flags)
 
 static enum err take_one(struct content *c, struct rd *r)
 {
-	const uint64_t first = rd_u64(r);
-	const uint64_t no = first == EXTENDED ? rd_u64(r) : first;
+	if (rd_u64(r) != EXTENDED)
+		return fail(ERR_DAMAGED);
+	const uint64_t no = rd_u64(r);
 	const struct inode_id inode = ids_rd_key_inode(r);
 	const uint32_t opens = rd_u32(r);
 	const uint32_t writers = rd_u32(r);
@@ -389,7 +388,7 @@ static enum err take_one(struct content *c, struct rd *r)
 	e = content_remember(c, f, &a);
 	if (!e && flags & IS_COPY)
 		e = take_copy(f, r);
-	const uint8_t extension = first == EXTENDED ? rd_u8(r) : 0;
+	const uint8_t extension = rd_u8(r);
 
 	if (!e)
 		e = take_extension(f, extension, r);

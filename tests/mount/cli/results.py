@@ -135,7 +135,7 @@ def evict(make):
 
 
 def resolve(make):
-    """A partial success is an error with a reason, and "why" keeps its released value."""
+    """A partial success is an error with a reason."""
     a, b = pair(make)
     write(a.path("calm"), b"calm")
     write(a.path("both"), b"base")

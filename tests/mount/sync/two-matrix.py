@@ -35,9 +35,10 @@ WRITERS = "ABC" if FULL else "AB"
 SECONDS = 240 if FULL else 120
 # What peerfs conflicts says of each kind.
 WHAT = {"edited twice": "content", "two entries of one name": "name", "conflict copy": "copy",
-        "renamed twice": "renamed twice", "removed here, edited there: kept": "kept: edited while deleted",
+        "renamed twice": "renamed twice",
+        "removed on one device and edited on another, so it was kept": "kept: edited while deleted",
         "a move that would make a loop": "move skipped",
-        "edited there by the name that another file got": "renamed while edited",
+        "edited on one device while another gave its name to a different file": "renamed while edited",
         "moved on one device while another deleted it with its files": "emptied",
         "folder removed while it was filled": "kept: has survivors"}
 

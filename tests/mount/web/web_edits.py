@@ -138,7 +138,7 @@ def an_emptied_trash_is_listed_where_its_files_were(make):
         assert [entry["name"] for entry in answer["ended"] + answer["removed_below"]
                 if entry["state"] == "removed"] == ["f", "d/e", "d/f"]
         assert not code(server, "put_back", "f")
-        assert not any(server.act("undelete", path=a.path(path))["exit"] for path in ("d/e", "d/f"))
+        assert not any(code(server, "put_back", path) for path in ("d/e", "d/f"))
     assert all(read(a.path(path)) == path.encode() for path in ("f", "d/f", "d/e/f"))
 
 
@@ -353,7 +353,7 @@ def an_upload_may_repeat_slashes(make):
     a = alone(make, "d/f")
     with Server(a) as server:
         assert not code(server, "upload_check", "/d//g") and server.put("docs//d//g", b"x") == 201
-        assert code(server, "upload_check", "huge", size=1 << 52) == REFUSED
+        assert code(server, "upload_check", "huge", size=1 << 52) == 11  # no space
     assert read(a.path("d/g")) == b"x"
 
 

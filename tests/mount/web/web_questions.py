@@ -219,9 +219,7 @@ def names_get_a_proposal_only_with_questions(make):
             assert plan_of(server, job)["name"] == proposed
             reply(server, job, proposed, hexed("no"))
             assert pause_of(server, job)["exit"] == 1
-        assert pause_of(server, server.act("create", folder="Team Files", path=a.dir))["exit"]
-        assert pause_of(server, server.act("create", folder="docs", path=a.dir))["exit"] == 0
-    assert not a.status()["keeps"] and not starts_at_login(a)
+    assert not starts_at_login(a) and not os.path.ismount(a.dir)
 
 
 @pytest.mark.slow(2)

@@ -15,6 +15,7 @@ from devices import PATIENCE, SOURCE, eventually, free_port, helper, pair, read,
 from machine import User
 from saving import append
 from small_disks import small_disk
+from watching import ask_daemon
 from webpage import Server, hexed, request
 
 NOT_UTF8 = os.fsdecode(b"caf\xe9 \xff\xe2\x80\xae\n")
@@ -27,18 +28,23 @@ def status_of(server, path="/api/overview", method="POST", body="{}", **headers)
 
 
 @helper
-def entries(server, path, **parameters):
+def name_of(entry):
+    return os.fsdecode(bytes.fromhex(entry["name_hex"])) if "name_hex" in entry else entry["name"]
+
+
+@helper
+def entries(device, path, **parameters):
     """Return all entries of a directory by their names, and the number of pages."""
     found, pages, after = [], 0, ""
     while True:
-        page = server.call("list", path_hex=hexed(path), after_hex=after, **parameters)
+        page = ask_daemon(device, "list", path_hex=hexed(path), after_hex=after, **parameters)
         found += page["entries"]
         pages += 1
         if not page["more"]:
-            assert len({entry["name_hex"] for entry in found}) == len(found)
-            return {entry["name"]: entry for entry in found}, pages
+            assert len(set(map(name_of, found))) == len(found)
+            return {name_of(entry): entry for entry in found}, pages
         assert 0 < len(page["entries"]) <= 100
-        after = found[-1]["name_hex"]
+        after = hexed(name_of(found[-1]))
 
 
 def token_host_and_origin(make):
@@ -90,10 +96,10 @@ def only_the_page_and_its_operations(make):
             assert status_of(server, body=body) == 400
         for path in (None, 7, "", "2f0", "zz", "2f00", hexed("--help"), "2f" * 5000):
             assert server.call("pin", path=path)["exit"] == 2, path
-        assert server.act("revoke", device="--help", folder="docs")["exit"] == 10
+        assert server.act("until", device="--help", date="never", folder="docs")["exit"] == 10
         assert server.act("invite", role="admin", folder="docs")["exit"] == 2
         assert server.act("pin", path=a.home)["exit"] == 10
-        assert server.call("list", path_hex=hexed(a.home))["exit"] == 10
+        assert server.call("list_sorted", path_hex=hexed(a.home))["exit"] == 10
 
 
 def only_a_new_device_starts_the_daemon(make):
@@ -157,14 +163,14 @@ def listing_is_paged(make):
     for name in names:
         write(a.path(name), b"x")
     with Server(a) as server:
-        listed, pages = entries(server, a.dir)
-        assert [entry["name_hex"] for entry in listed.values()] == list(map(hexed, names))
-        assert pages >= 3 and listed[NOT_UTF8_SHOWN]["size"] == 1
+        listed, pages = entries(a, a.dir)
+        assert list(listed) == names
+        assert pages >= 3 and listed[NOT_UTF8]["size"] == 1
         for prefix in ("f", "f1", "f229", "e", "h"):
-            assert list(entries(server, a.dir, prefix_hex=hexed(prefix))[0]) == \
+            assert list(entries(a, a.dir, prefix_hex=hexed(prefix))[0]) == \
                 [name for name in names if name.startswith(prefix)], prefix
-        assert server.call("list", path_hex=hexed(a.path("f")))["exit"] == 10
-        assert server.call("list", path_hex=hexed(a.dir), prefix_hex="61" * 256)["exit"] == 2
+        assert server.call("list_sorted", path_hex=hexed(a.path("f")))["exit"] == 10
+        assert ask_daemon(a, "list", path_hex=hexed(a.dir), prefix_hex="61" * 256)["exit"] == 2
         # One hundred directories have a share of one hundred files each.
         for k in range(100):
             os.makedirs(a.path("dirs", str(k)))
@@ -174,7 +180,7 @@ def listing_is_paged(make):
             os.rename(a.path(name), a.path("dirs", "1", name))
 
         def sums():  # they also have a time limit, which a busy machine can reach
-            listed = entries(server, a.path("dirs"))[0]
+            listed = entries(a, a.path("dirs"))[0]
             return [(listed[k]["whole"], listed[k]["files"]) for k in "01"]
 
         eventually(lambda: sums() == [(True, 100), (False, 101)], what="the sums")
@@ -192,7 +198,8 @@ def names_that_are_not_text(make):
         a.run("wait", "--pushed")
     with Server(b) as server:
         def state():
-            entry = entries(server, directory)[0][NOT_UTF8_SHOWN]
+            entry, = server.call("list_sorted", path_hex=hexed(directory))["entries"]
+            assert (entry["name"], entry["name_hex"]) == (NOT_UTF8_SHOWN, hexed(NOT_UTF8))
             return entry["local"], entry["copies"], entry["pin"]
 
         eventually(lambda: os.path.getsize(path) == 50000 and state() == (0, 1, "auto"))
@@ -209,7 +216,7 @@ def names_that_are_not_text(make):
         assert "too large" in large["error"] and "not text" in binary["error"]
         assert first == {"lines": "\t<b>\\xff\\u202e\\u001b\r\n"}
         os.unlink(path)
-        assert server.act("undelete", path=path)["exit"] == 0
+        assert "error" not in server.call("put_back", path_hex=hexed(path))
         assert read(path) == contents
         same(a, b)
 
@@ -331,7 +338,7 @@ def undelete_leaves_a_new_file_alone(make):
         write(a.path("f"), contents)
         eventually(lambda: not a.status()["files_unsealed"])
     with Server(a) as server:
-        assert_outdated(server.act("undelete", path=a.path("f")))
+        assert server.call("put_back", path_hex=hexed(a.path("f")))["exit"] == 8
     assert read(a.path("f")) == b"new"
 
 
@@ -358,8 +365,9 @@ def as_an_ordinary_user(make):
     eventually(lambda: not user.status()["files_unsealed"])
     user.shell("rm docs/f")
     with Server(user) as server:
-        assert server.act("undelete", path=user.path("f"))["exit"] == 0
-        assert list(entries(server, user.dir)[0]) == ["f"]
+        assert "error" not in server.call("put_back", path_hex=hexed(user.path("f")))
+        assert [entry["name"] for entry in
+                server.call("list_sorted", path_hex=hexed(user.dir))["entries"]] == ["f"]
     assert user.shell("cat docs/f") == "text"
 
 
@@ -371,7 +379,7 @@ def on_a_full_disk(make):
         disk.fill(greedy=True)
         with Server(a) as server:
             assert server.call("overview")["folders"][0]["store_free"] < 1 << 20
-            assert server.act("revoke", device="nobody", folder="docs")["errors"]
+            assert server.act("until", device="nobody", date="never", folder="docs")["errors"]
         with subprocess.Popen([a.program, "web"], env=a.environ, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True) as web:
             lines = web.stdout.readline() + web.stdout.readline()

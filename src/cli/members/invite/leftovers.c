@@ -257,9 +257,6 @@ enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice)
 	{
 		const json_t *ended = json_object_get(folder, "ended_invitations");
 
-		if (!json_object_get(folder, "invitations"))
-			output_warn("the running daemon cannot list the invitations to \"%s\"",
-				    name);
 		name_admitted(name, json_object_get(folder, "admitted"));
 		if (json_array_size(ended))
 			output_say("These invitations to \"%s\" have ended with their issuer:",
@@ -268,9 +265,7 @@ enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice)
 		is_done &= settle_invitations(name, json_object_get(folder, "invitations"), choice);
 		json_array_foreach(json_object_get(folder, "recovery_keys"), i, key)
 		{
-			/* An older daemon does not judge the owner key. */
-			if (!field_flag(key, "owner_key") ||
-			    !json_object_get(folder, "doubtful_owner_key"))
+			if (!field_flag(key, "owner_key"))
 				is_done &= leftovers_settle_key(name, key, choice);
 		}
 		invitations_warn_of_old_admins(folder);

@@ -26,8 +26,6 @@ json_t *own_folders_propose(const json_t *except)
 	{
 		const char *proposal = field_text(folder, "for_own_computer");
 
-		if (!proposal[0]) /* An older daemon could not offer the folder afterwards. */
-			continue;
 		if (strcmp(proposal, "not_admin") == 0 ||
 		    field_flag(json_object_get(folder, "bucket"), "read_only"))
 			continue;

@@ -71,12 +71,5 @@ enum exits last_copies_fetch(const char *device, const char *folder, bool *ret_b
 	*ret_began = json_array_size(folders) > 0;
 	for (size_t i = 0; i < json_array_size(folders); i++)
 		follow(device, json_array_get(folders, i));
-	if (!*ret_began || json_object_get(json_array_get(folders, 0), "pending"))
-		return EXIT_DONE;
-	/* A daemon before 0.5.0 has only begun to fetch, and only the current files. */
-	const enum exits x = waiting_for(WAITING_FETCHED, NULL, 0, UINT64_MAX);
-
-	if (!x)
-		json_decref(ask_to_fetch(device, folder, true));
-	return x;
+	return EXIT_DONE;
 }

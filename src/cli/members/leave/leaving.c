@@ -347,10 +347,6 @@ static enum exits copy_and_unmount(struct conversion *c)
 
 	d->edit_mark = field_number(answer, "edit_mark");
 	json_decref(answer);
-	if (!d->edit_mark)
-		return client_fail(
-			EXIT_VERSION,
-			"the daemon is too old for --keep-files. Run: peerfs daemon restart");
 	x = is_last ? leave_ignored_check_hidden(d->folder, d->force) : EXIT_DONE;
 	if (x)
 		return x;

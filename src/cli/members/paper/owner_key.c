@@ -46,7 +46,7 @@ static enum exits propose(struct owner_plan *plan)
 {
 	json_auto_t *status = paper_print_is_watched() ? status_of(plan->folder) : NULL;
 
-	if (!json_object_get(status, "owner_key_possible")) /* a script, or an older daemon */
+	if (!json_object_get(status, "owner_key_possible")) /* a script */
 		return EXIT_DONE;
 	if (json_object_get(status, "owner_key"))
 		return EXIT_DONE;

@@ -424,7 +424,7 @@ bool paper_command_offer(const char *folder, enum exits *ret)
 	json_auto_t *answer = peek_daemon("paper", NULL);
 	const json_t *paper = json_object_get(answer, "paper");
 
-	if (!answer) /* an older daemon */
+	if (!answer)
 		return false;
 	if (folder && paper_folders_verdict(paper_folders_find(answer, folder)) != PAPER_DUE)
 		return false;

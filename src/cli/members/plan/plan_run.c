@@ -223,12 +223,9 @@ static enum exits store_answers(const struct plan *p)
 
 static struct setup setup_of(const struct plan *p, const struct plan_folder *f)
 {
-	/* A daemon of 0.1.0 finds a folder only by a path. */
-	const bool has_path = p->kind != PLAN_JOIN_LIST && f->dir[0] && !f->has_returned;
-
 	return (struct setup){.choice = f->choice,
 			      .folder = f->name,
-			      .dir = has_path ? f->dir : f->name,
+			      .dir = f->name,
 			      .is_new = p->kind == PLAN_CREATE,
 			      .is_offered = plan_offers(p, NULL),
 			      .is_listed = p->kind == PLAN_JOIN_LIST};

@@ -111,10 +111,7 @@ static enum exits on_upload_check(struct asked *a)
 		field_set_number(a->result, "size", u.edit.st.size);
 		field_set_signed(a->result, "modified_ms", u.edit.st.mtime_ns / 1000000);
 	}
-	const enum exits x = edit_end(a, e);
-
-	/* Clients of 0.3.0 expect one code for every refusal. */
-	return x && x != EXIT_TIME ? EXIT_REFUSED : x;
+	return edit_end(a, e);
 }
 
 static enum err receive_part(struct asked *a, uint8_t *to, size_t size)

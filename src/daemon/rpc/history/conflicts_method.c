@@ -25,24 +25,21 @@
 
 static const struct {
 	const char *kind, *text;
-} kinds[] = {[CONFLICT_CONTENT] = {"content", "edited twice"},
-	     [CONFLICT_NAME] = {"name", "two entries of one name"},
-	     [CONFLICT_KEPT] = {"kept", "removed here, edited there: kept"},
-	     [CONFLICT_RENAMED_TWICE] = {"renamed-twice", "renamed twice"},
-	     [CONFLICT_COPY] = {"copy", "conflict copy"},
-	     [CONFLICT_MOVE_SKIPPED] = {"move-skipped", "a move that would make a loop"},
-	     [CONFLICT_SURVIVORS] = {"survivors", "folder removed while it was filled"},
-	     [CONFLICT_RENAMED] = {"renamed", "edited there by the name that another file got"},
-	     [CONFLICT_EMPTIED] = {"emptied",
-				   "moved on one device while another deleted it with its files"}};
+} kinds[] = {
+	[CONFLICT_CONTENT] = {"content", "edited twice"},
+	[CONFLICT_NAME] = {"name", "two entries of one name"},
+	[CONFLICT_KEPT] = {"kept", "removed on one device and edited on another, so it was kept"},
+	[CONFLICT_RENAMED_TWICE] = {"renamed-twice", "renamed twice"},
+	[CONFLICT_COPY] = {"copy", "conflict copy"},
+	[CONFLICT_MOVE_SKIPPED] = {"move-skipped", "a move that would make a loop"},
+	[CONFLICT_SURVIVORS] = {"survivors", "folder removed while it was filled"},
+	[CONFLICT_RENAMED] =
+		{"renamed", "edited on one device while another gave its name to a different file"},
+	[CONFLICT_EMPTIED] = {"emptied",
+			      "moved on one device while another deleted it with its files"}};
 
 const char *conflicts_method_kind_text(enum conflict_kind kind)
 {
-	/* The released texts of these two say "here" and "there", which is true on one device. */
-	if (kind == CONFLICT_KEPT)
-		return "removed on one device and edited on another, so it was kept";
-	if (kind == CONFLICT_RENAMED)
-		return "edited on one device while another gave its name to a different file";
 	return kinds[kind].text;
 }
 

@@ -45,7 +45,7 @@ struct job { /* it is too large for the stack */
 	struct conflict_set set;
 	char path[PATH_BYTES]; /* of the present entry, as the user sees it */
 	size_t mount_len; /* the part of path that is the mount point or the folder's name */
-	struct resolve_reason reason;
+	struct folders_say reason;
 	struct resolve_plan group_plan;
 	struct side_plan side_plan;
 	/* The answer: */
@@ -93,28 +93,26 @@ static void set_last_name(struct job *job, struct bytes name)
 		       (const char *)name.at);
 }
 
-/* Add job->reason to the answer, and clear it. */
+/* Add job->reason to the answer. */
 static void note_failure(struct job *job, const char *path, enum exits exit)
 {
-	struct resolve_reason *reason = &job->reason;
-	const char *message = reason->message[0] ? reason->message : reason->released.text;
+	const char *message = job->reason.text;
 
 	if (!job->failures++)
 		job->exit = folders_failed(&job->asked->say, exit, "cannot resolve %s: %s", path,
 					   message);
 	if (job->failures <= LISTED_MAX) {
-		json_t *o = json_pack("{s:o, s:o}", "why", tell_text(reason->released.text),
-				      "message", tell_text(message));
+		json_t *o = json_pack("{s:o, s:o}", "why", tell_text(message), "message",
+				      tell_text(message));
 
 		tell_put(o, "path", path);
 		(void)json_array_append_new(job->failed, o);
 	}
-	reason->message[0] = 0;
 }
 
 static void note_error(struct job *job, const char *path, enum err e)
 {
-	note_failure(job, path, resolve_reason_error(&job->reason, path, e));
+	note_failure(job, path, resolve_reason_error(&job->reason, e));
 }
 
 static json_t *reftables_json(struct job *job, const struct git_conflict *repo)
@@ -291,9 +289,8 @@ static void note_group(struct job *job, const struct resolve_plan *plan)
 	if (plan->error == ERR_BUSY && plan->choice.resolution == RESOLUTION_KEEP_BASE)
 		set_path_of_entry(job, &g->members[plan->choice.member].entry);
 	if (plan->refusal) {
-		note_failure(
-			job, job->path,
-			resolve_reason_group(&job->reason, plan, job->path, job->folder->name));
+		note_failure(job, job->path,
+			     resolve_reason_group(&job->reason, plan, job->folder->name));
 		return;
 	}
 	job->entries += g->count;
@@ -497,11 +494,11 @@ static void select_path(struct job *job, const char *path, const char *rest)
 
 	if (e == ERR_TIMEDOUT) {
 		conflict_set_deselect_repos(&job->set);
-		note_failure(job, path, resolve_reason_unrepaired(&job->reason, path));
+		note_failure(job, path, resolve_reason_unrepaired(&job->reason));
 	} else if (e) {
 		note_error(job, path, e);
 	} else if (!any && !job->request.has_run_git) {
-		note_failure(job, path, resolve_reason_no_conflict(&job->reason, path));
+		note_failure(job, path, resolve_reason_no_conflict(&job->reason));
 	}
 }
 
@@ -524,7 +521,7 @@ static void resolve_in_folder(struct job *job, uint32_t first)
 {
 	const char *path = job->request.paths[first], *rest;
 
-	job->folder = tell_folder_at(job->asked->d, path, &rest, &job->reason.released);
+	job->folder = tell_folder_at(job->asked->d, path, &rest, &job->reason);
 	if (!job->folder) {
 		note_failure(job, path, EXIT_NO_SUCH);
 		return;

@@ -16,35 +16,32 @@ __attribute__((format(printf, 2, 3))) static void append(char text[FOLDERS_TEXT]
 	va_end(args);
 }
 
-static enum exits say_conflict(struct resolve_reason *r, const char *text)
+static enum exits say_conflict(struct folders_say *r, const char *text)
 {
-	return folders_failed(&r->released, EXIT_CONFLICT, "%s", text);
+	return folders_failed(r, EXIT_CONFLICT, "%s", text);
 }
 
-enum exits resolve_reason_error(struct resolve_reason *r, const char *path, enum err e)
+enum exits resolve_reason_error(struct folders_say *r, enum err e)
 {
 	if (e == ERR_STALE)
 		return say_conflict(r, CHANGED_MEANWHILE " Run: peerfs conflicts");
-	append(r->message, "%s",
-	       e == ERR_BUSY ? "it is being written. Close the file and try again." : err_text(e));
-	return folders_failed(
-		&r->released, e == ERR_NOTDIR ? EXIT_NO_SUCH : exits_of(e), "%s: %s", path,
-		e == ERR_BUSY ? "it is being written: close it and try again" : err_text(e));
+	if (e == ERR_BUSY)
+		return folders_failed(r, exits_of(e),
+				      "it is being written. Close the file and try again.");
+	return folders_failed(r, e == ERR_NOTDIR ? EXIT_NO_SUCH : exits_of(e), "%s", err_text(e));
 }
 
-enum exits resolve_reason_no_conflict(struct resolve_reason *r, const char *path)
+enum exits resolve_reason_no_conflict(struct folders_say *r)
 {
-	append(r->message, "it has no conflict. To list the conflicts, run: peerfs conflicts");
-	return folders_failed(&r->released, EXIT_NO_SUCH,
-			      "%s is in no conflict: peerfs conflicts lists those there are", path);
+	return folders_failed(r, EXIT_NO_SUCH,
+			      "it has no conflict. To list the conflicts, run: peerfs conflicts");
 }
 
-enum exits resolve_reason_unrepaired(struct resolve_reason *r, const char *path)
+enum exits resolve_reason_unrepaired(struct folders_say *r)
 {
-	append(r->message, "its list of refs is on no connected device. To see which devices are "
-			   "connected, run: peerfs peers");
-	return folders_failed(&r->released, exits_of(ERR_TIMEDOUT), "%s: %s", path,
-			      err_text(ERR_TIMEDOUT));
+	return folders_failed(r, exits_of(ERR_TIMEDOUT),
+			      "its list of refs is on no connected device. To see which devices "
+			      "are connected, run: peerfs peers");
 }
 
 /* Describe a failure to restore the entries of a directory. */
@@ -76,82 +73,55 @@ static void append_names(char text[FOLDERS_TEXT], const struct conflict_group *g
 		       (const char *)g->members[k].entry.name);
 }
 
-static enum exits say_no_single_match(struct resolve_reason *r, const struct resolve_plan *plan)
+static enum exits say_no_single_match(struct folders_say *r, const struct resolve_plan *plan)
 {
 	const struct keep_option keep = plan->request.keep;
 	const bool several = plan->refusal == RESOLVE_SEVERAL_MATCH;
-	const char *released = "there is no such entry in the conflict";
 
-	if (keep.kind == KEEP_MINE)
-		released = several ? "several are this device's" : "none is this device's";
-	if (keep.kind == KEEP_THEIRS)
-		released = several ? "several are other devices'" : "none is another device's";
+	r->text[0] = 0;
 	if (keep_option_is_side(keep))
-		append(r->message, "%s from %s", several ? "several versions are" : "no version is",
+		append(r->text, "%s from %s", several ? "several versions are" : "no version is",
 		       keep.kind == KEEP_MINE ? "this device" : "another device");
 	else
-		append(r->message, "no version is named \"%s\"", keep.text);
-	append(r->message, ". Choose a version with --keep NAME, where NAME is one of");
-	append_names(r->message, &plan->group);
-	r->released.text[0] = 0;
-	append(r->released.text, "%s: name the one that is to stay: --keep NAME, of", released);
-	append_names(r->released.text, &plan->group);
+		append(r->text, "no version is named \"%s\"", keep.text);
+	append(r->text, ". Choose a version with --keep NAME, where NAME is one of");
+	append_names(r->text, &plan->group);
 	return EXIT_CONFLICT;
 }
 
-static enum exits say_no_sides(struct resolve_reason *r, const struct conflict_group *g)
+static enum exits say_no_sides(struct folders_say *r, const struct conflict_group *g)
 {
-	const struct shown *entry = &g->members[0].entry;
-
 	if (g->has_survived)
-		append(r->message,
-		       "one device removed this directory, so files may be missing from it. "
-		       "To get one device's whole side, use --whole on the topmost such "
-		       "directory. To accept it as it is, use --keep both.");
-	else
-		append(r->message,
-		       "there is no side to choose, because %s. Use --keep both to leave it "
-		       "where it is, or move or remove it.",
-		       g->is_location
-			       ? "only its location is in conflict"
+		return say_conflict(
+			r, "one device removed this directory, so files may be missing from it. "
+			   "To get one device's whole side, use --whole on the topmost such "
+			   "directory. To accept it as it is, use --keep both.");
+	return folders_failed(
+		r, EXIT_CONFLICT,
+		"there is no side to choose, because %s. Use --keep both to leave it "
+		"where it is, or move or remove it.",
+		g->is_location ? "only its location is in conflict"
 			       : "a directory of the same name exists and cannot be replaced");
-	return folders_failed(&r->released, EXIT_CONFLICT,
-			      "\"%.*s\" %s: --keep both leaves it there and ends the conflict; if "
-			      "that is wrong, move it or remove it",
-			      (int)entry->name_len, (const char *)entry->name,
-			      g->is_location
-				      ? "has one place, and only that is in question"
-				      : "stands beside a directory of its name, which stays");
 }
 
-static enum exits say_no_base(struct resolve_reason *r, const char *path)
-{
-	append(r->message, "the version that both sides started from is not in the history. "
-			   "Use --keep mine, theirs, both or NAME.");
-	return folders_failed(&r->released, EXIT_CONFLICT,
-			      "%s: no version is remembered that both sides had seen: "
-			      "--keep mine, theirs, both, or a name",
-			      path);
-}
-
-static enum exits say_git_obstacle(struct resolve_reason *r, const struct resolve_plan *plan)
+static enum exits say_git_obstacle(struct folders_say *r, const struct resolve_plan *plan)
 {
 	const char *ref = plan->obstacle_tip->ref.text;
 
 	if (plan->obstacle == GIT_COPY_CHECKED_OUT)
 		return folders_failed(
-			&r->released, EXIT_CONFLICT,
+			r, EXIT_CONFLICT,
 			"%s is checked out, and keeping one side would remove it. "
 			"Change to another branch with git switch, or use --keep both.",
 			ref);
-	return folders_failed(&r->released, EXIT_CONFLICT,
+	return folders_failed(r, EXIT_CONFLICT,
 			      "git has %s %s, so it is an ordinary ref now. Choose with git "
 			      "merge, git reset or git branch -D, and then use --keep both.",
 			      plan->obstacle == GIT_COPY_PACKED ? "packed" : "changed", ref);
 }
 
-enum exits resolve_reason_group(struct resolve_reason *r, const struct resolve_plan *plan,
-				const char *path, const char *folder)
+enum exits resolve_reason_group(struct folders_say *r, const struct resolve_plan *plan,
+				const char *folder)
 {
 	switch (plan->refusal) {
 	case RESOLVE_NOT_REFUSED:
@@ -168,20 +138,21 @@ enum exits resolve_reason_group(struct resolve_reason *r, const struct resolve_p
 				       "bring the files back, or --keep both to leave the "
 				       "directory as it is.");
 	case RESOLVE_NO_BASE:
-		return say_no_base(r, path);
+		return say_conflict(r, "the version that both sides started from is not in the "
+				       "history. Use --keep mine, theirs, both or NAME.");
 	case RESOLVE_NOTHING_TO_REFILL:
 		return say_conflict(r, "this device's history has no files that are missing from "
 				       "it. Try a keeper, or use --keep both to leave the "
 				       "directory as it is.");
 	case RESOLVE_REFILL_FAILED:
-		return folders_failed(&r->released, exits_of(plan->error),
+		return folders_failed(r, exits_of(plan->error),
 				      "not all of its files were restored: %s",
 				      directory_failure(plan->error));
 	case RESOLVE_GIT_OBSTACLE:
 		return say_git_obstacle(r, plan);
 	case RESOLVE_NEEDS_MOUNT:
 		return folders_failed(
-			&r->released, EXIT_CONFLICT,
+			r, EXIT_CONFLICT,
 			"git needs a mount to merge the branches. Run: peerfs mount %s", folder);
 	case RESOLVE_NEEDS_REPOSITORY:
 		return say_conflict(r, "it holds all branches of one side. To keep them, run: "
@@ -189,7 +160,7 @@ enum exits resolve_reason_group(struct resolve_reason *r, const struct resolve_p
 	case RESOLVE_FAILED:
 		break;
 	}
-	return resolve_reason_error(r, path, plan->error);
+	return resolve_reason_error(r, plan->error);
 }
 
 /* ---- one side of a directory ---- */
@@ -223,7 +194,7 @@ static const char *absence_text(enum side_absence absence)
 	       "To list the files that were removed from it, run: peerfs versions DIR";
 }
 
-enum exits resolve_reason_side(struct resolve_reason *r, const struct side_plan *plan,
+enum exits resolve_reason_side(struct folders_say *r, const struct side_plan *plan,
 			       enum side_absence absence)
 {
 	const char *state = plan->has_begun ? "it was only partly restored (add --again to finish)"
@@ -236,9 +207,7 @@ enum exits resolve_reason_side(struct resolve_reason *r, const struct side_plan 
 				       "To see which changes would be undone, use --whole with "
 				       "--dry-run. To undo them, use --whole with --yes.");
 	if (plan->outcome == SIDE_NO_SIDES)
-		return folders_failed(&r->released, EXIT_CONFLICT, "%s: %s", state,
-				      absence_text(absence));
-	return folders_failed(&r->released,
-			      e == ERR_INVAL || e == ERR_NODATA ? EXIT_CONFLICT : exits_of(e),
+		return folders_failed(r, EXIT_CONFLICT, "%s: %s", state, absence_text(absence));
+	return folders_failed(r, e == ERR_INVAL || e == ERR_NODATA ? EXIT_CONFLICT : exits_of(e),
 			      "%s: %s", state, directory_failure(e));
 }

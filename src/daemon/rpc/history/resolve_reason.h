@@ -7,24 +7,19 @@
 #include "replica/plans/resolve_plan.h"
 #include "replica/plans/side_plan.h"
 
-struct resolve_reason {
-	struct folders_say released; /* the value of "why" in JSON, whose wording is fixed */
-	char message[FOLDERS_TEXT]; /* for people; if it is empty, released is used */
-};
+/* Each of these functions writes the reason, without the path, and returns the exit status. */
 
-/* Each of these functions fills in a reason whose message is empty, and returns the exit status. */
-
-enum exits resolve_reason_error(struct resolve_reason *r, const char *path, enum err e);
-enum exits resolve_reason_no_conflict(struct resolve_reason *r, const char *path);
+enum exits resolve_reason_error(struct folders_say *r, enum err e);
+enum exits resolve_reason_no_conflict(struct folders_say *r);
 /* A git repository could not be repaired in time. */
-enum exits resolve_reason_unrepaired(struct resolve_reason *r, const char *path);
+enum exits resolve_reason_unrepaired(struct folders_say *r);
 
 /* Explain the refusal of a plan for the conflict at a path of a folder. */
-enum exits resolve_reason_group(struct resolve_reason *r, const struct resolve_plan *plan,
-				const char *path, const char *folder);
+enum exits resolve_reason_group(struct folders_say *r, const struct resolve_plan *plan,
+				const char *folder);
 
 /* Explain why a plan has not kept a side.  absence is needed only for SIDE_NO_SIDES. */
-enum exits resolve_reason_side(struct resolve_reason *r, const struct side_plan *plan,
+enum exits resolve_reason_side(struct folders_say *r, const struct side_plan *plan,
 			       enum side_absence absence);
 
 #endif

@@ -139,7 +139,6 @@ static enum exits on_uninvite(struct asked *a)
 	return cancel(a, NULL);
 }
 
-/* This is no parameter of "uninvite", because an older daemon would ignore it and cancel all. */
 static enum exits on_uninvite_one(struct asked *a)
 {
 	const char *text = method_text(a, "invitation");
@@ -171,7 +170,6 @@ static enum exits on_sheet(struct asked *a)
 
 const struct method invite_methods[] = {
 	{"invite", WITH_NAME | AT_ONCE, on_invite, KEEPS_DATA},
-	/* An older daemon would ignore the parameters "person" and "until_ms" of "invite". */
 	{"invite_for", WITH_NAME | AT_ONCE, on_invite, KEEPS_DATA},
 	{"invite_until", WITH_NAME | AT_ONCE, on_invite, KEEPS_DATA},
 	{"invitations", BY_NAME | AT_ONCE, on_invitations, KEEPS_DATA},

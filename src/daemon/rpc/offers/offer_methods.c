@@ -444,7 +444,6 @@ const struct method offer_methods[] = {
 	{"offers", AT_ONCE, on_offers, KEEPS_DATA},
 	{"computer", AT_ONCE, on_computer, KEEPS_DATA},
 	{"offer", BY_NAME | AT_ONCE, on_offer, KEEPS_DATA},
-	/* An older daemon would ignore the parameter "until_ms" of "offer". */
 	{"offer_until", BY_NAME | AT_ONCE, on_offer, KEEPS_DATA},
 	{"decline", AT_ONCE, on_decline, KEEPS_DATA},
 	{"offer_obstacle", AT_ONCE, on_offer_obstacle, KEEPS_DATA},

@@ -6,6 +6,7 @@
 #include "daemon/rpc/tell.h"
 #include "daemon/rpc/watch/folder_facts.h"
 #include "os/warnings.h"
+#include <peerfs_version.h>
 
 static enum exits on_status(struct asked *a)
 {
@@ -14,6 +15,10 @@ static enum exits on_status(struct asked *a)
 				       : field_flag(a->parameters, "polls") ? FACTS_POLLED
 									    : FACTS_FRESH;
 
+	if (field_flag(a->parameters, "only_version")) {
+		a->result = json_pack("{s:s}", "version", PEERFS_VERSION);
+		return EXIT_DONE;
+	}
 	if (a->folder)
 		return resident_status(a);
 	a->result = folder_facts_gather(a->d, depth);
