@@ -149,7 +149,7 @@ def resolve(make):
     answer = result(a, "resolve", a.path("both"), a.path("calm"), "--keep", "mine", code=3)
     check(answer, resolved=1, error="1 conflict was not resolved. Run: peerfs conflicts")
     check(answer["failed"][0],
-          why=a.path("calm") + " is in no conflict: peerfs conflicts lists those there are",
+          why="it has no conflict. To list the conflicts, run: peerfs conflicts",
           message="it has no conflict. To list the conflicts, run: peerfs conflicts")
 
 
