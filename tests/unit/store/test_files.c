@@ -216,7 +216,8 @@ static void test_flipped_bits(void **state)
 	free(b);
 }
 
-/* A block that a power cut left unwritten makes everything behind it a tail. */
+/* A block that a power cut left unwritten begins a tail, but only if an index shows that it was
+ * never flushed. */
 static void test_unwritten_block(void **state)
 {
 	uint64_t at, cut;
@@ -234,6 +235,10 @@ static void test_unwritten_block(void **state)
 	memset(b + 8192, 0, 4096);
 	restore("hole", "journal", b, len);
 	f = open_store("hole");
+	assert_int_equal(files_journal_walk(f, 0, count_frame, &(struct seen){.count = 0}, &cut),
+			 ERR_DAMAGED);
+	assert_int_equal(files_journal_end(f), len);
+	files_journal_doubt(f, JOURNAL_HEAD + 100);
 	assert_int_equal(walk(f, &cut), 1);
 	assert_int_equal(cut, 20000 + 100 + 2 * JOURNAL_HEAD);
 	files_close(f);
