@@ -297,6 +297,11 @@ struct host_health host_health(struct host *h);
  * Open files would go on accepting writes.  Call it without the lock. */
 enum err hosthealth_check_present(struct host *h) MUST_USE;
 
+/* Return true if the start has discarded a part of the journal, or of that of the ignored files. */
+bool host_start_has_cut(const struct host *h);
+/* Return true if the next start may not find the files that this host has written. */
+bool host_is_displaced(struct host *h);
+
 /* Return STORE_WORKS, or what to tell the members about a stop.  After a failed flush, the replica
  * may still serve what is stored, and *serves says so.  It takes no lock. */
 enum store_state host_store_state(struct host *h, bool *serves);

@@ -89,6 +89,7 @@ struct host {
 	struct outgoing_queues *out;
 	struct jobs *jobs;
 	atomic_bool stopping; /* long jobs end early */
+	atomic_bool has_cut; /* host_start_has_cut(); also hostrepair.c and hostprivate.c */
 
 	/* locks and signals, for all modules */
 	pthread_mutex_t lock; /* the node's */

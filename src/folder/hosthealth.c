@@ -169,6 +169,16 @@ enum err hosthealth_check_present(struct host *h)
 	return fail(ERR_IO);
 }
 
+bool host_start_has_cut(const struct host *h)
+{
+	return h->has_cut;
+}
+
+bool host_is_displaced(struct host *h)
+{
+	return journal_check_place(files_journal(h->files)) != JOURNAL_IN_PLACE;
+}
+
 enum err host_fsync(struct host *h)
 {
 	if (files_journal_is_deferred(h->files)) {

@@ -126,10 +126,11 @@ static enum err verify(const struct plain_recovery *r, const struct plain_entry 
 	uint64_t sum = 0;
 	const enum err e = read_checksum(files_plain(r->files), entry, &sum);
 
-	if (e == ERR_IO) /* a bad sector costs only its own bytes */
-		return ERR_OK;
+	/* A write that has failed can be unreadable now, and zeros after a reboot. */
+	if (e == ERR_DAMAGED || e == ERR_IO)
+		return ERR_NODATA;
 	if (e)
-		return e == ERR_DAMAGED ? ERR_NODATA : e;
+		return e;
 	if (!entry->len || sum == entry->sum) /* R1 */
 		return ERR_OK;
 	if (has_later(r, entry, at, sum)) /* R2 */

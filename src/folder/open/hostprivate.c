@@ -88,6 +88,8 @@ enum err host_open_private(struct host *of, const struct host_config *c, bool ma
 		return e;
 	}
 	(*ret)->parent = of;
+	if ((*ret)->has_cut)
+		of->has_cut = true;
 	hosterase_set_ignored(of, *ret);
 	return ERR_OK;
 }

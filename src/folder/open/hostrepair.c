@@ -609,6 +609,8 @@ enum err hostrepair_open(const struct host_config *c, struct host **ret)
 		       "the daemon ran. Repairing it.",
 		       c->store);
 		e = host_open(c, ret);
+		if (!e)
+			(*ret)->has_cut = true;
 	}
 	if (e)
 		return e;

@@ -246,9 +246,11 @@ static enum err replay_journal(struct walking *w)
 	tail_check_end(&w->check);
 	if (e)
 		return e;
-	if (surveyed_cut + cut)
+	if (surveyed_cut + cut) {
+		h->has_cut = true;
 		report(REPORT_WARN, "%s: cut off %s of the journal that a crash left unfinished",
 		       h->store, format_bytes(surveyed_cut + cut).text);
+	}
 	return w->is_refused ? fail(ERR_DAMAGED) : ERR_OK;
 }
 
