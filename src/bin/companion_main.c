@@ -11,6 +11,7 @@
 #include "base/escape.h"
 #include "config/exits.h"
 #include "os/clock.h"
+#include "os/crash.h"
 #include "os/fdio.h"
 #include "os/rand.h"
 #include "os/report.h"
@@ -283,6 +284,7 @@ static void prepare(void)
 			break;
 	closefrom(STDERR_FILENO + 1);
 	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
+	crash_init();
 	rand_init();
 }
 

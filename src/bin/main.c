@@ -14,6 +14,7 @@
 #include "cli/mounts/service.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
+#include "os/crash.h"
 #include "os/rand.h"
 #include "os/report.h"
 #include <sys/resource.h>
@@ -51,6 +52,7 @@ static enum exits run(int count, char **words)
 
 int main(int argc, char **argv)
 {
+	crash_init();
 	rand_init();
 	report_level(REPORT_WARN);
 	client_set_starter(service_start);

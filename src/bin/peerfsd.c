@@ -25,6 +25,7 @@
 #include "folder/metering.h"
 #include "mount/letgo.h"
 #include "os/confine.h"
+#include "os/crash.h"
 #include "os/ctl.h"
 #include "os/fdio.h"
 #include "os/owner.h"
@@ -681,6 +682,7 @@ int main(int argc, char **argv)
 	static struct serving s = {.ready_fd = -1, .lock_fd = -1, .left = -1};
 	enum exits x;
 
+	crash_init();
 	rand_init();
 	if (!options(&s, argc, argv, &x))
 		return (int)x;

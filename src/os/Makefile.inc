@@ -5,6 +5,7 @@ libsys_a_SOURCES += \
 	src/os/clock.c src/os/clock.h \
 	src/os/companion.c src/os/companion.h \
 	src/os/confine.c src/os/confine.h \
+	src/os/crash.c src/os/crash.h \
 	src/os/ctl.c src/os/ctl.h \
 	src/os/dirlist.c src/os/dirlist.h \
 	src/os/dirsync.c src/os/dirsync.h \

@@ -2,6 +2,7 @@
 /* suspect.c - see suspect.h; the handler keeps to signal-safety(7) */
 #include "store/suspect.h"
 #include "base/bytes.h"
+#include "os/crash.h"
 #include <pthread.h>
 #include <setjmp.h>
 #include <unistd.h>
@@ -49,8 +50,7 @@ void suspect_init(void)
 void suspect_others(sigset_t *ret)
 {
 	(void)sigfillset(ret);
-	for (size_t k = 0; k < ARRAY_LEN(numbers); k++)
-		(void)sigdelset(ret, numbers[k]);
+	crash_remove_faults(ret);
 }
 
 bool suspect_thread(pthread_t *ret, void *(*run)(void *arg), void *arg)
