@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""A pytest plugin for scripts/check: it writes the result of each case, and reruns chosen ones."""
+"""A pytest plugin for scripts/check: it writes the result of each case, and selects cases."""
 
 import pathlib
 
@@ -24,8 +24,7 @@ def pytest_collection_modifyitems(config, items):
 class Writer:
     """Write one line for each case.  A failure in its setup or teardown counts as its own.
 
-    The reason of a failure is "repeatable" if scripts/check may run the case again.  It may not if
-    the case checks for lost data, or if its teardown found that a daemon had crashed.
+    The result is "pass", "fail", "skip", or "xfail" for a known fault.
     """
 
     def __init__(self, path):
@@ -41,8 +40,9 @@ class Writer:
 
     def pytest_runtest_logreport(self, report):
         if report.failed:
-            repeatable = report.when == "call" and ("repeatable", True) in report.user_properties
-            self.outcomes[report.nodeid] = "fail", "repeatable" if repeatable else ""
+            self.outcomes[report.nodeid] = "fail", ""
+        elif hasattr(report, "wasxfail"):
+            self.outcomes[report.nodeid] = "xfail", " ".join(report.wasxfail.split())
         elif report.skipped:
             reason = report.longrepr[2].removeprefix("Skipped: ")
             self.outcomes.setdefault(report.nodeid, ("skip", " ".join(reason.split())))

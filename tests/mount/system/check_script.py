@@ -74,32 +74,25 @@ def test_kept_builds_and_reruns():
     check(passed=3, failed="tests/b")
 
 
-# Each case fails in the runs whose numbers its line lists.
+# Its first run has a failure, and a second one would not.
 FAKE_PYTEST = """#!/bin/bash
-results=${1#--results=} only=${2#--only=}
 [ "$1" != --collect-only ] || exit 0
-while read -r name reason failing; do
-    [ ! -s "$only" ] || grep -qx "tests/$name" "$only" || continue
-    echo >>"$name.runs"
-    [[ $failing = *$(wc -l <"$name.runs")* ]] && result=fail || result=pass reason=
-    printf '%s\\t%s\\t0\\t%s\\n' $result "tests/$name" "$reason" >>"$results"
-done <<END
-once repeatable 1
-twice repeatable 14
-loses_data final 1
-END
-! grep -q ^fail "$results"
+[ -e has_run ] && result=pass || result=fail
+touch has_run
+printf '%s\\t%s\\t0\\t%s\\n' pass tests/good '' $result tests/flaky '' \\
+    xfail tests/known 'a reason' >>"${1#--results=}"
+[ $result = pass ]
 """
 
 
 @pytest.mark.slow(5)
-def test_a_failed_case_passes_only_if_it_is_repeatable_and_passes_three_times():
+def test_a_failure_is_final_and_a_known_fault_is_listed():
     top = make_project({
         "Makefile.am": "mount-programs:\nprint-tests:\n", "tests/mount/run": FAKE_PYTEST,
         "scripts/check-stages": PROJECT["scripts/check-stages"].replace("tests gcc .",
                                                                         "mount_tests gcc")})
     done = subprocess.run([top / "scripts/check"], stdout=subprocess.PIPE, text=True,
                           timeout=2 * PATIENCE)
-    assert done.stdout.splitlines()[-4:] == [
-        "flaky, to be fixed: unit: tests/once", "failed: unit: tests/twice",
-        "failed: unit: tests/loses_data", "3 passed, 2 failed"], done.stdout
+    assert done.stdout.splitlines()[-3:] == [
+        "known fault: tests/known: a reason", "failed: unit: tests/flaky",
+        "3 passed, 1 failed, 1 xfailed"], done.stdout
