@@ -28,10 +28,14 @@ FIXTURES = ("make", "node", "where")
 BASIC = tuple(re.findall(r"(?m)^\w\S*", (TESTS / "mount/basic").read_text()))
 # All cases in these places count as checks for lost data.  Others can have the marker.
 DATA_LOSS = re.compile(r"""stores/ | chaos/
-    | mount/(adopt|bucket|content|history|recovery|restore|sync)/
+    | mount/(adopt|bucket|content|history|order|recovery|restore|sync)/
     | mount/cli/(safe_advice|store_move) | mount/web/(web_edits|web_files)
     | mount/members/(coming_back|last_copies|leave_keep_files|lost_admin|owner_key|verified_copies)
     | mount/posix/(differ|preserve|programs) | mount/system/(backups|disk_accidents)""", re.VERBOSE)
+# All cases in these places test races, or what a command waits for.  Others can have the marker.
+RACING = re.compile(r"""chaos/ | mount/order/
+    | mount/content/(two-hang|two-polite|waits) | mount/recovery/two-crash
+    | mount/sync/(just_closed|two-caches|two-live) | mount/watch/ready""", re.VERBOSE)
 
 # Keep the source tree clean.  Python has already cached this file, unless it was started with -B.
 if not sys.dont_write_bytecode:
@@ -114,7 +118,8 @@ def pytest_itemcollected(item):
         item.add_marker("devices")
     if DATA_LOSS.match(item.nodeid):
         item.add_marker("data_loss")
-    item.user_properties.append(("repeatable", not item.get_closest_marker("data_loss")))
+    if RACING.match(item.nodeid):
+        item.add_marker("racing")
 
 
 def slow_first(items):
@@ -194,14 +199,14 @@ def pytest_runtest_makereport(item):
 
 def check_log(device):
     report = device.crash_report()
-    assert not report, f"the daemon of {device.name} reported a bug:\n{report}"
+    assert not report, f"a program of {device.name} reported a bug:\n{report}"
 
 
 @pytest.fixture
 def make(request):
     """Provide make(name, kind=Device, **options), which creates a device.
 
-    After the case, each daemon is stopped and its log is searched for failed assertions and
+    After the case, each daemon is stopped and its log is searched for crashes and
     sanitizer reports.
     """
     random.seed(int(os.environ.get("SEED", "1")))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Make a daemon's disk and threads slow, with tests/mount/delay.c.
+"""Make a daemon's disk, network and threads slow, with tests/mount/delay.c.
 
 PEERFS_DELAYS=SEED runs only a tenth of the cases that check for lost data, and gives their devices
 the delays of that seed.  PEERFS_DELAYS_SHARE=1 runs all of those cases.
@@ -8,6 +8,7 @@ the delays of that seed.  PEERFS_DELAYS_SHARE=1 runs all of those cases.
 import os
 import random
 
+import barrier
 from devices import PEERFS, Device
 from shims import preload
 
@@ -39,4 +40,6 @@ def add_to_case(device):
     if type(device).command is not Device.command:
         return
     dice = random.Random(f"{SEED} {device.name}")
-    slow_down(device, seed=SEED, flush_ms=dice.choice([0, 2, 20]), close_ms=dice.choice([0, 1, 5]))
+    slow_down(device, seed=SEED, flush_ms=dice.choice([0, 2, 20]), close_ms=dice.choice([0, 1, 5]),
+              network_ms=dice.choice([2, 10, 40]))
+    barrier.sees_pauses = True

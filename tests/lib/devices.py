@@ -6,6 +6,7 @@ namespaces (sandbox.py).  This module does not need pytest.
 """
 
 import fcntl
+import glob
 import itertools
 import json
 import os
@@ -19,6 +20,8 @@ import subprocess
 import time
 import unittest
 
+import barrier
+import fatal_signals
 from explain import describe_check
 
 PATIENCE = int(os.environ.get("PEERFS_PATIENCE", "120"))  # seconds: ends what hangs; a machine that is only busy may take its time
@@ -73,7 +76,8 @@ def eventually(check, seconds=PATIENCE, what=None, pause=None):
     started = time.monotonic()
     while True:
         try:
-            outcome = check()
+            with barrier.off():
+                outcome = check()
             if outcome:
                 return
         except OSError as e:
@@ -158,6 +162,12 @@ def tree(top):
     return shown
 
 
+def logs_in(data):
+    """Return the logs of the daemon and its companions in the data directories that match."""
+    return [path for name in ("daemon.log*", "reach/log", "folders/*/s3/log")
+            for path in glob.glob(f"{data}/{name}")]
+
+
 class Device:
     """One device: PEERFS_HOME, port and mount point under one folder.
 
@@ -193,6 +203,7 @@ class Device:
 
     def run(self, *args, code=0, timeout=4 * PATIENCE, typed=""):
         """A peerfs command; its output.  code: what it must exit with (None: whatever)."""
+        barrier.turn_to(self)
         p = subprocess.run(self.command(self.program, *args), env=self.environ,
                            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
                            input=typed, timeout=timeout, check=False)
@@ -221,6 +232,7 @@ class Device:
         return self.json("status", self.path(name))
 
     def path(self, *names):
+        barrier.turn_to(self)
         return os.path.join(self.dir, *names)
 
     def pid(self):
@@ -306,8 +318,9 @@ class Device:
         """Unmount and end the daemon, whatever state they are in."""
         self.unmount()
         try:
-            self.run("daemon", "stop", code=None)
-            self.kill()
+            with barrier.off():
+                self.run("daemon", "stop", code=None)
+                self.kill()
         except (AssertionError, OSError, ValueError, subprocess.TimeoutExpired):
             pass  # it had ended, as it should
 
@@ -317,12 +330,9 @@ class Device:
         return read(self.log).decode(errors="replace")
 
     def crash_report(self):
-        """Return the part of the log with a failed assertion or a sanitizer's report, or None."""
-        text = self.log_text()
-        for word in ("Assertion", "Sanitizer", "runtime error:"):
-            if word in text:
-                return text[max(0, text.index(word) - 500):][:6000]
-        return None
+        """Return the part of a log with a crash or a sanitizer's report, or None."""
+        return (fatal_signals.search_text(self.log_text())
+                or fatal_signals.search_logs(logs_in(os.path.dirname(self.log))))
 
 
 def same(*devices):

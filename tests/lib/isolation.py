@@ -21,7 +21,9 @@ import unittest
 import pytest
 from _pytest.runner import runtestprotocol
 
+import barrier
 import devices
+import fatal_signals
 import machine
 import sandbox
 
@@ -70,6 +72,8 @@ def run_and_save(item, file):
             pytest.fail("interrupted")
 
     signal.signal(sandbox.TIMEOUT_SIGNAL, on_timeout)
+    barrier.is_on = not item.get_closest_marker("racing")
+    fatal_signals.watch_children()
     pid = os.getpid()
     reports = runtestprotocol(item, log=False)
     if os.getpid() != pid:  # an exception has escaped from a process that the case forked
@@ -114,6 +118,15 @@ def died(item, status, seconds):
             report("passed", None, "teardown")]
 
 
+def fail_teardown(report, crashes):
+    """Fail a case for its crashes.  A known fault excuses neither these nor a failed teardown."""
+    if hasattr(report, "wasxfail"):
+        del report.wasxfail
+        report.outcome = "failed"
+    if crashes and not report.failed:
+        report.outcome, report.longrepr = "failed", "a program has crashed:\n" + crashes
+
+
 def cpu_of_children():
     times = os.times()
     return times.children_user + times.children_system
@@ -128,8 +141,12 @@ def run(item):
     if reason := missing_privilege(item):
         return skipped(item, reason)
     started, cpu_before = time.monotonic(), cpu_of_children()
-    with tempfile.TemporaryFile() as file:
+    fatal_signals.are_expected = bool(item.get_closest_marker("crashes"))
+    with tempfile.TemporaryFile() as file, tempfile.TemporaryFile() as notes:
+        fatal_signals.notes_fd = notes.fileno()
         status = sandbox.call(functools.partial(inside, item, file), "peerfs-", time_limit(item))
+        notes.seek(0)
+        crashes = notes.read().decode()
         file.seek(0)
         saved = []
         with contextlib.suppress(EOFError):
@@ -141,5 +158,6 @@ def run(item):
     if status == sandbox.TIMED_OUT:
         failure = next(report for report in reports if report.failed)
         failure.sections.append(("time limit", f"not done after {time_limit(item)} s"))
+    fail_teardown(reports[-1], crashes)
     reports[-1].user_properties.append(("cpu_seconds", round(cpu_of_children() - cpu_before, 2)))
     return reports

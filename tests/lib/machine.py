@@ -16,11 +16,14 @@ import subprocess
 import sys
 import tempfile
 
+import fatal_signals
 import sandbox
-from devices import PATIENCE, PEERFS, Device, eventually, skip, write
+from devices import PATIENCE, PEERFS, Device, eventually, logs_in, skip, write
 
 SYSTEMD = "/lib/systemd/systemd"
 UNITS = "/run/units"
+UNIT_LOG = "/run/units.log"  # the standard error of all services, in place of a journal
+LOG_DROP_INS = (UNITS + "/service.d/log.conf", "/etc/systemd/user/service.d/log.conf")
 INSTALLED = "/usr/local/bin/peerfs"
 BUILD = os.path.dirname(PEERFS)
 PATH = "/usr/local/bin:/usr/local/sbin:/usr/bin:/usr/sbin:/bin:/sbin"
@@ -84,6 +87,11 @@ def write_units():
     for name in ("default", "sysinit", "basic", "shutdown"):
         write(f"{UNITS}/{name}.target", b"[Unit]\nDefaultDependencies=no\n")
     write(UNITS + "/user@.service", USER_MANAGER.encode())
+    write(UNIT_LOG, b"")
+    os.chmod(UNIT_LOG, 0o666)
+    for path in LOG_DROP_INS:
+        os.makedirs(os.path.dirname(path), exist_ok=True)
+        write(path, f"[Service]\nStandardError=append:{UNIT_LOG}\n".encode())
     for unit in ("peerfs@.service", "peerfs-helper.service"):
         with open(f"{BUILD}/data/{unit}", encoding="utf-8") as f:
             text = re.sub(r'"[^"]*/peerfs"', '"/usr/local/bin/peerfs"', f.read())
@@ -167,11 +175,16 @@ def boot_in(cgroup, script):
     with subprocess.Popen(words + script, preexec_fn=enter_cgroup) as host:
         try:
             eventually(lambda: host.poll() is not None or has_booted(), what="the boot")
-            if host.poll() is not None:
-                skip("cannot set up the machine's namespaces")
+            assert host.poll() is None, f"the machine did not boot: status {host.returncode}"
             yield int(init())
         finally:
             host.kill()  # a shutdown would remount file systems that the host uses
+
+
+def note_crashes(root):
+    logs = [root + UNIT_LOG, *logs_in(root + "/home/*/.local/share/peerfs")]
+    if report := fatal_signals.search_logs(logs):
+        fatal_signals.note(report)
 
 
 @contextlib.contextmanager
@@ -189,7 +202,10 @@ def booted(systemd=False):
     cgroup = make_cgroup() if systemd else None
     try:
         with boot_in(cgroup, [__file__] + ["systemd"] * systemd) as init:
-            yield init
+            try:
+                yield init
+            finally:
+                note_crashes(f"/proc/{init}/root")
     finally:
         if cgroup:
             remove_cgroup(cgroup)

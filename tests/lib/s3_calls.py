@@ -7,6 +7,7 @@ import os
 import subprocess
 import tempfile
 
+import fatal_signals
 from devices import PATIENCE, PEERFS, skip
 
 PROGRAM = os.path.join(os.path.dirname(PEERFS), "peerfs-s3")
@@ -109,10 +110,7 @@ def connected(server, below="", **options):
             started = run_program(directory)
             assert (started.returncode, started.stderr) == (0, "")
             yield client
-            with open(directory + "/log", encoding="utf-8") as file:
-                log = file.read()
-            assert "Sanitizer" not in log and "runtime error" not in log, log
-            assert "signal 6" not in log and "signal 11" not in log, log
+            assert not (report := fatal_signals.search_logs([directory + "/log"])), report
         finally:
             stopped = run_program("--stop", directory)
             status = client.close()

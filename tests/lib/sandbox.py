@@ -24,6 +24,8 @@ import tempfile
 import time
 import traceback
 
+import fatal_signals
+
 SKIP = 77
 NAMESPACES = ["unshare", "--mount", "--net", "--pid", "--propagation", "private", "--fork",
               "--kill-child", "--mount-proc"]
@@ -227,10 +229,14 @@ def collected(run):
     code = None
     while True:
         try:
-            pid, status = os.waitpid(-1, os.WNOHANG)
+            dead = os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)
         except ChildProcessError:
             return code
-        if pid == 0:
+        if not dead:
             return code
-        if pid == run:
+        with open(f"/proc/{dead.si_pid}/comm", encoding="utf-8", errors="replace") as file:
+            program = file.read().strip()
+        status = os.waitpid(dead.si_pid, 0)[1]
+        fatal_signals.note_end(program, os.waitstatus_to_exitcode(status))
+        if dead.si_pid == run:
             code = exit_code(status)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * delay.c - make a daemon's disk and threads slow, repeatably (tests/lib/delays.py)
+ * delay.c - make a daemon's disk, network and threads slow, repeatably (tests/lib/delays.py)
  *
  * This library is preloaded, and affects only peerfsd.  It adds nothing but pauses, so whatever
  * fails with it can fail on a busy computer.
@@ -8,6 +8,7 @@
  * DELAY_FLUSH_MS    each fsync() and fdatasync() takes this much longer
  * DELAY_WRITE_MBS   each pwrite() and pwritev() takes as long as at this many MB/s
  * DELAY_CLOSE_MS    the daemon learns this late of each last close of a written file
+ * DELAY_NETWORK_MS  the daemon learns this late of each burst of data from the network
  * DELAY_WORKERS_MS  threads that serve no file system requests pause this long after each unlock
  * DELAY_SEED        chooses places at which threads pause.  A place is a thread's name
  *                   together with the code that unlocks, or that starts a thread.  The same seed
@@ -27,6 +28,7 @@
 #include <string.h>
 #include <sys/auxv.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <time.h>
@@ -36,6 +38,7 @@
 #define VISITS_PERCENT 20 /* to such a place, that pause */
 #define PAUSE_MAX_USEC 20000u /* it is halved up to seven times */
 #define PROGRAM_BYTES_MAX (256u << 20)
+#define BULK_BYTES 4096 /* a burst continues after a read of this size, so that downloads stay fast */
 
 /* Declare "real", the function of that name which this library hides. */
 #define FIND_REAL(name)                                                                            \
@@ -45,10 +48,10 @@
 	void *const real = address
 #define REAL(function) ((__typeof__(&(function)))real)
 
-static uint64_t flush_ms, write_mbs, close_ms, workers_ms, seed;
+static uint64_t flush_ms, write_mbs, close_ms, network_ms, workers_ms, seed;
 static const char *flag;
 static _Thread_local uint64_t name_hash, dice;
-static _Thread_local bool serves_requests;
+static _Thread_local bool serves_requests, is_in_burst;
 
 static uint64_t setting(const char *name)
 {
@@ -65,6 +68,7 @@ __attribute__((constructor)) static void read_settings(void)
 	flush_ms = setting("DELAY_FLUSH_MS");
 	write_mbs = setting("DELAY_WRITE_MBS");
 	close_ms = setting("DELAY_CLOSE_MS");
+	network_ms = setting("DELAY_NETWORK_MS");
 	workers_ms = setting("DELAY_WORKERS_MS");
 	seed = setting("DELAY_SEED");
 }
@@ -156,6 +160,33 @@ void fuse_session_process_buf(struct fuse_session *se, const struct fuse_buf *bu
 	if (header->opcode == FUSE_RELEASE && (release->flags & O_ACCMODE) != O_RDONLY)
 		pause_for(close_ms * 1000);
 	REAL(fuse_session_process_buf)(se, buf);
+}
+
+/* ---- the network ---- */
+
+static bool is_network_socket(int fd)
+{
+	const int saved = errno;
+	int domain = AF_UNSPEC;
+	socklen_t len = sizeof(domain);
+
+	(void)syscall(SYS_getsockopt, fd, SOL_SOCKET, SO_DOMAIN, &domain, &len);
+	errno = saved;
+	return domain == AF_INET || domain == AF_INET6;
+}
+
+ssize_t read(int fd, void *buf, size_t nbytes)
+{
+	FIND_REAL(__func__);
+
+	if (!network_ms || serves_requests || !is_network_socket(fd))
+		return REAL(read)(fd, buf, nbytes);
+	if (!is_in_burst)
+		pause_for(network_ms * 1000);
+	const ssize_t count = REAL(read)(fd, buf, nbytes);
+
+	is_in_burst = count >= BULK_BYTES;
+	return count;
 }
 
 /* ---- the disk ---- */

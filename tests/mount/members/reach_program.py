@@ -84,6 +84,7 @@ def the_worker_is_confined_and_comes_back(make):
     dht.silence(dht.first_nodes)
     os.kill(worker, signal.SIGSEGV)
     assert ours.recv(1) == b""
+    assert b"peerfs-reach: fatal signal SIGSEGV" in read(home.directory + "/log")
     first = home.connect(dht.first_nodes)
     second.send(MOVED)
     assert theirs.recv(1) == b""

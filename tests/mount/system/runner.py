@@ -9,7 +9,11 @@ import sys
 import tempfile
 from xml.etree import ElementTree
 
-from devices import PATIENCE, SOURCE, eventually, write
+import pytest
+
+import barrier
+from delays import slow_down
+from devices import PATIENCE, SOURCE, eventually, pair, read, write
 
 SAMPLE = '''
 import os, subprocess
@@ -39,10 +43,6 @@ def fails(make):
         log.write("last" + " words\\n")
     assert 6 * 7 == len("four")
 
-@pytest.mark.data_loss
-def loses_data(make):
-    assert False
-
 def sanitizer_reports(make):
     with open(mounted(make).log, "a") as log:
         log.write("ERROR: AddressSanitizer\\n")
@@ -68,6 +68,67 @@ def skips(make):
 @pytest.mark.full
 def only_in_full(make):
     pass
+'''
+
+CRASHES = '''
+import os, signal, subprocess
+import pytest
+import machine
+from daemons import alone
+from devices import PEERFS, eventually
+from logins import login_with_folder
+from processes import expect
+
+def crash(device):
+    pid = device.pid()
+    os.kill(pid, signal.SIGSEGV)
+    eventually(lambda: device.ended(pid))
+
+def daemon_crashes_and_starts_again(make):
+    a = alone(make)
+    crash(a)
+    a.start()
+
+def daemon_crashes_and_its_log_is_lost(make):
+    a = alone(make)
+    crash(a)
+    os.unlink(a.log)
+
+def command_crashes(make):
+    a = alone(make)
+    with subprocess.Popen([PEERFS, "log", "-f"], env=a.environ, stdout=subprocess.PIPE,
+                          stderr=subprocess.DEVNULL) as command:
+        expect(command.stdout, "serves")
+        command.send_signal(signal.SIGBUS)
+
+@pytest.mark.machine(systemd=True)
+def service_crashes(make):
+    user = login_with_folder(make)
+    user.run("autostart", "on")
+    crash(user)
+
+def machine_does_not_boot():
+    with machine.boot_in(None, ["-c", "exit(1)"]):
+        pass
+
+@pytest.mark.crashes
+def daemon_crashes_on_purpose(make):
+    a = alone(make)
+    crash(a)
+    assert "peerfsd: fatal signal SIGSEGV in thread " in a.log_text()
+
+@pytest.mark.xfail(reason="it is wrong", raises=AssertionError)
+def known_fault():
+    raise AssertionError
+
+@pytest.mark.xfail(reason="it is wrong", raises=AssertionError)
+def known_fault_is_gone():
+    pass
+
+@pytest.mark.xfail(reason="it is wrong", raises=AssertionError)
+def known_fault_with_a_crash(make):
+    crash(alone(make))
+    raise AssertionError
 '''
 
 WAITS = '''
@@ -113,16 +174,36 @@ def test_outcomes():
     assert outcomes == {
         "leaves_things_behind": "passed", "starts_afresh": "passed", "fails": "failure",
         "sanitizer_reports": "error", "hangs_in_the_mount": "failure", "exits": "failure",
-        "returns_a_value": "failure", "misspelled_argument": "error", "skips": "skipped",
-        "loses_data": "failure"}, outcomes
-    with open(top + "/results", encoding="utf-8") as results:
-        repeatable = {line.split("\t")[1].split("::")[1] for line in results
-                      if line.endswith("\trepeatable\n")}
-    assert repeatable == {"fails", "hangs_in_the_mount", "returns_a_value"}
+        "returns_a_value": "failure", "misspelled_argument": "error", "skips": "skipped"}, outcomes
     assert run.returncode == 1
     for text in "last words", "AddressSanitizer", "not done after 2 s", "a reason", "where 4 =":
         assert text in output, text
     assert not left_behind(top), left_behind(top)
+
+
+@pytest.mark.slow(3)
+def test_crashes_and_known_faults():
+    top = tempfile.mkdtemp()
+    output = start_pytest(top, CRASHES).communicate(timeout=3 * PATIENCE)[0]
+    print(output)
+    rows = [line.split("\t") for line in read(top + "/results").decode().splitlines()]
+    results = {case.partition("::")[2]: result for result, case, _, _ in rows}
+    service = results.pop("service_crashes")  # It is skipped without root or systemd.
+    assert service == "skip" or (service == "fail" and "units.log" in output)
+    assert results == {
+        "daemon_crashes_and_starts_again": "fail", "daemon_crashes_and_its_log_is_lost": "fail",
+        "command_crashes": "fail", "machine_does_not_boot": "fail",
+        "daemon_crashes_on_purpose": "pass", "known_fault": "xfail", "known_fault_is_gone": "fail",
+        "known_fault_with_a_crash": "fail"}
+    for text in "peerfsd was killed by SIGSEGV", "peerfs was killed by SIGBUS", "did not boot":
+        assert text in output, text
+
+
+def the_barrier_waits_for_late_news(make):
+    barrier.sees_pauses, barrier.LIMIT = True, PATIENCE
+    a, b = pair(lambda name: slow_down(make(name), network_ms=100))
+    b.run("keep", "docs", "all")
+    assert a.status()["safety"]["keepers"] == 1
 
 
 def test_killed_pytest_leaves_nothing():

@@ -71,6 +71,8 @@ def start_journal():
     """Run a persistent journal, which has a file for each user."""
     if not os.path.exists(JOURNALD):
         skip("no " + JOURNALD)
+    for path in machine.LOG_DROP_INS:
+        os.unlink(path)
     machine.tmpfs("/var/log")
     os.mkdir("/var/log/journal")
     write("/etc/machine-id", os.urandom(16).hex().encode() + b"\n")
