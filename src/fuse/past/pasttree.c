@@ -230,7 +230,8 @@ enum err pasttree_list_days(const struct pasttree *t, struct list *list)
 		int64_t end_ms;
 
 		(void)timegm(&day); /* moves to the previous month if necessary */
-		(void)strftime(name, sizeof(name), "%F", &day);
+		/* Samba would label a bare date 00:00, although it means the end of the day. */
+		(void)strftime(name, sizeof(name), age == 0 ? "%F" : "%F 23:59", &day);
 		if (when_parse(name, now_ms, &end_ms) && (age == 0 || has_tree(t, end_ms)))
 			e = lists_add(list, INODE_ROOT, TYPE_DIR, bytes_text(name));
 	}

@@ -105,5 +105,6 @@ def the_past_lists_its_days(make):
     commit(a)
     days = sorted(os.listdir(a.path(".peerfs/at")))
     assert days[0] >= first and len(days) >= 3, days
+    assert [day[len(first):] for day in days] == [" 23:59"] * (len(days) - 1) + [""]
     assert read(a.path(".peerfs/at", days[-1], "f")) == b"y"
     assert read(a.path(".peerfs/at", days[1], "f")) == b"x"

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: MIT
 """The recipes for Samba and SFTP in docs/gateways.md, with real servers on loopback."""
 
+import calendar
 import os
 import re
 import shutil
 import subprocess
+import time
 
 import pytest
 
@@ -106,6 +108,8 @@ def previous_versions(make):
     with share(alice) as client:
         assert client("put second plan") and client("allinfo plan")
         oldest = min(re.findall(r"(?m)^@GMT\S+", client.output))
+        assert time.localtime(calendar.timegm(
+            time.strptime(oldest, "@GMT-%Y.%m.%d-%H.%M.%S")))[3:5] == (23, 59)
         assert client(f"get {oldest}/plan got") and read("got") == b"good"
         assert not client(f"put second {oldest}/plan")
 
