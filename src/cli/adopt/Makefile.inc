@@ -4,6 +4,7 @@ libcli_a_SOURCES += \
 	src/cli/adopt/adopt_dirs.c src/cli/adopt/adopt_dirs.h \
 	src/cli/adopt/adopt_file.c src/cli/adopt/adopt_file.h \
 	src/cli/adopt/adopt_foreign.c src/cli/adopt/adopt_foreign.h \
+	src/cli/adopt/adopt_watcher.c src/cli/adopt/adopt_watcher.h \
 	src/cli/adopt/adopt_git.c src/cli/adopt/adopt_git.h \
 	src/cli/adopt/adopt_gitignore.c src/cli/adopt/adopt_gitignore.h \
 	src/cli/adopt/adopt_job.c src/cli/adopt/adopt_job.h \

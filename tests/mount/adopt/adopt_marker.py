@@ -2,9 +2,13 @@
 """Syncthing's marker enters a folder only after everything else in its directory.
 
 With the marker in place, a running Syncthing deletes each missing file on its other devices.
+Other sync programs have no such marker, so they must not be running.
 """
 
+import contextlib
 import os
+import subprocess
+import sys
 
 import pytest
 
@@ -14,6 +18,21 @@ from adopting import aside, begin_adoption, contents, mounted, put
 FILES = {"!first": b"1", "phone/!first": b"2", "phone/camera/photo": b"3" * 5000,
          "phone/zebra": b"4", "zebra": b"5"}
 MARKERS = (".stfolder", "phone/.stfolder")
+WATCH = """import ctypes, sys
+libc = ctypes.CDLL(None)
+libc.prctl(15, sys.argv[1].encode())  # PR_SET_NAME
+assert libc.inotify_add_watch(libc.inotify_init(), sys.argv[2].encode(), 0x200) > 0
+print(flush=True)
+sys.stdin.read()"""
+
+
+@contextlib.contextmanager
+def watching(program, directory):
+    """Run a process with this name that watches a directory for deletions."""
+    with subprocess.Popen([sys.executable, "-c", WATCH, program, directory],
+                          stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        assert process.stdout.readline()
+        yield
 
 
 def fill(device, as_files=False):
@@ -65,3 +84,16 @@ def a_marker_waits_for_an_entry_that_was_left_out(make):
     assert os.path.isdir(nas.path("phone2/.stfolder"))
     nas.run("mount", "docs", "--adopt")
     assert all(os.path.isdir(nas.path(marker)) for marker in MARKERS)
+
+
+def a_running_sync_program_stops_an_adoption(make):
+    """One that syncs only other directories does not, nor does a file manager."""
+    a = make("alpha")
+    put(a.dir, FILES)
+    with watching("dropbox", a.dir):
+        a.run("create", "docs", a.dir, "--adopt", code=1)
+    assert "Dropbox (process" in a.error
+    assert not os.path.ismount(a.dir) and contents(a.dir) == FILES
+    with watching("dropbox", a.home), watching("nautilus", a.dir):
+        a.run("create", "docs", a.dir, "--adopt")
+    assert os.path.ismount(a.dir) and contents(a.dir) == FILES

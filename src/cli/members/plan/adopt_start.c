@@ -3,6 +3,7 @@
 #include "cli/members/plan/adopt_start.h"
 #include "cli/adopt/adopt_aside.h"
 #include "cli/adopt/adopt_foreign.h"
+#include "cli/adopt/adopt_watcher.h"
 #include "cli/adopt/adoption.h"
 #include "cli/client/locate.h"
 #include "cli/client/nesting.h"
@@ -172,6 +173,8 @@ enum exits adopt_start_check(const char *dir, bool move, struct adopt_start *ret
 		return client_fail(EXIT_FAILED, "cannot adopt %s: cannot use the name %s", r->dir,
 				   r->source);
 	x = adopt_aside_check(r->dir);
+	if (!x)
+		x = adopt_watcher_check(r->dir);
 	if (!x)
 		x = check_mount(r->dir);
 	if (!x)
