@@ -29,6 +29,7 @@ struct adopt_job {
 	bool copies_nothing; /* with move: an entry that no earlier run has placed stays */
 	bool keep_source; /* with move: the source directory itself stays */
 	bool is_live; /* the source is a folder, which other devices may change meanwhile */
+	bool has_colleagues; /* a member of the target is known to be another person */
 	enum adopt_root root;
 	struct adopt_target target;
 	struct adopt_log *log;

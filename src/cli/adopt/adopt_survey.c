@@ -59,6 +59,7 @@ static struct adopt_facts inherit(const struct survey *s, enum adopt_kind kind)
 	return (struct adopt_facts){.kind = kind,
 				    .is_in_unit = dir && is_in_unit(dir),
 				    .is_in_backup = s->job->root == ADOPT_ROOT_MOUNT_POINT,
+				    .has_colleagues = s->job->has_colleagues,
 				    .is_in_repository = dir && dir->facts.is_in_repository};
 }
 
@@ -168,7 +169,11 @@ static void on_file(void *survey, const struct adopt_entry *e)
 	struct adopt_match match;
 
 	find_past(s, e, &facts, &match);
-	note(s, e, adopt_verdict(&facts), &match);
+	const enum adopt_verdict verdict = adopt_verdict(&facts);
+
+	note(s, e, verdict, &match);
+	if (s->level && verdict == VERDICT_LEFT_OUT && facts.fate == FATE_DELETED)
+		s->level->facts.below.has_deleted = true;
 }
 
 /* An entry that cannot be read may be new.  The adoption itself reports the error. */
@@ -307,8 +312,10 @@ static void judge_dir(struct survey *s, const struct adopt_entry *e, const struc
 	if (verdict == VERDICT_WHOLE)
 		add_whole(s, e, level);
 	note(s, e, verdict, &level->match);
-	if (s->level && verdict != VERDICT_FOLLOWS)
-		s->level->facts.below.has_new |= level->facts.below.has_new;
+	if (!s->level || verdict == VERDICT_FOLLOWS)
+		return;
+	s->level->facts.below.has_new |= level->facts.below.has_new;
+	s->level->facts.below.has_deleted |= level->facts.below.has_deleted;
 }
 
 static bool on_enter(void *survey, const struct adopt_entry *e)

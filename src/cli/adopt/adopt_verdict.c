@@ -6,7 +6,7 @@
 /* R3 */
 static bool respects_deletions(const struct adopt_facts *f)
 {
-	return f->is_in_backup || f->is_in_repository;
+	return f->is_in_backup || f->is_in_repository || f->has_colleagues;
 }
 
 /* R7 */
@@ -70,6 +70,8 @@ static enum adopt_verdict judge_directory(const struct adopt_facts *f)
 	if (f->fate == FATE_UNKNOWN && !was_left_out)
 		return VERDICT_NEW;
 	if (f->fate == FATE_IN_PLACE && !was_left_out)
+		return VERDICT_MERGED;
+	if (f->below.has_new && f->below.has_deleted && f->has_colleagues) /* R2 */
 		return VERDICT_MERGED;
 	if (f->below.has_new) /* R2 */
 		return VERDICT_WHOLE;

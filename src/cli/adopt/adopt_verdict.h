@@ -5,10 +5,11 @@
  * R1  A file that equals an earlier version at its path is left out if that file still exists,
  *     edited or moved.  The trash does not count.
  * R2  A directory that the folder has moved or deleted is added whole if anything below it is new
- *     or changed.
+ *     or changed, unless that would show a deleted file to another person.
  * R3  A file that the folder has deleted is brought back, because the user may have deleted it
  *     knowing that this copy has it.  The exceptions are a backup that was restored into the
- *     folder's own mount point, and a repository that the folder still has.
+ *     folder's own mount point, a repository that the folder still has, and a folder with another
+ *     person, who may have been invited only after the deletion.
  * R4  An entry that was left out stays out in later runs, when the history may have expired.
  * R5  The data of a repository that cannot be merged into the folder's is a *unit*.  It is left out
  *     if all its files are.  Otherwise it is added whole, and so is its work tree.
@@ -58,6 +59,7 @@ struct adopt_below {
 	bool has_new; /* VERDICT_NEW, at any depth */
 	bool has_added; /* any verdict but VERDICT_FOLLOWS and VERDICT_LEFT_OUT */
 	bool has_left_out;
+	bool has_deleted; /* a file with FATE_DELETED is left out, at any depth */
 	bool has_added_unit; /* the directory is the work tree of a unit that is added */
 };
 
@@ -69,6 +71,7 @@ struct adopt_facts {
 	bool is_in_unit;
 	bool is_in_backup; /* the source was restored into the folder's mount point */
 	bool is_in_repository; /* one that the folder still has */
+	bool has_colleagues; /* a member is known to be another person */
 	struct adopt_below below;
 };
 

@@ -59,6 +59,7 @@ struct setting {
 	struct ctl *daemon;
 	const json_t *folder; /* the daemon's description of it */
 	const char *device;
+	bool has_colleagues;
 	int log;
 	bool is_repeat; /* an earlier run has finished */
 };
@@ -411,6 +412,7 @@ static enum exits run_in_mount(const struct setting *s)
 	if (!job)
 		return explain_stop(s, ENOMEM);
 	job->move = r->move;
+	job->has_colleagues = s->has_colleagues;
 	job->root = r->new_folder              ? ADOPT_ROOT_NEW
 		    : adopt_record_is_stray(r) ? ADOPT_ROOT_MOUNT_POINT
 					       : ADOPT_ROOT_EXISTING;
@@ -423,6 +425,19 @@ static enum exits run_in_mount(const struct setting *s)
 
 	adopt_job_free(job);
 	return x;
+}
+
+static bool has_colleagues(const json_t *status, const char *name)
+{
+	const json_t *folder;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "folders"), i, folder)
+	{
+		if (field_is(folder, "name", name))
+			return field_flag(folder, "has_colleagues");
+	}
+	return false;
 }
 
 static enum exits run_connected(struct setting *s)
@@ -443,6 +458,7 @@ static enum exits run_connected(struct setting *s)
 
 	s->folder = folder;
 	s->device = field_text(status, "name");
+	s->has_colleagues = has_colleagues(status, r->folder);
 	if (!status || !folder)
 		x = explain_stop(s, ENOTCONN);
 	else if (!role_parse(field_text(folder, "role"), &role) || role < ROLE_WRITER)

@@ -240,3 +240,23 @@ def every_member_lists_the_doubled_directories(make):
     assert len(a.status()["doubled"]) == 1
     trash(a, "moved")
     eventually(lambda: "doubled" not in problems_in(b.json("status")), what="the end of the note")
+
+
+@pytest.mark.data_loss
+def a_colleague_gets_no_deleted_file_of_an_old_copy(make):
+    deleted = files_named("salary", "private/diary", "plans/old/secret")
+    kept, new = files_named("report"), files_named("new", "plans/draft")
+    a, b = share(make, deleted | kept)
+    put(b.dir, new)
+    os.unlink(a.path("salary"))
+    for name in "private", "plans":
+        shutil.rmtree(a.path(name))
+    seal(a)
+    colleague = make("gamma")
+    colleague.join(a.invite("--for", "cat"))
+    said = b.run("join", a.invite(), b.dir, "--adopt", "--move", code=None)
+    assert contents(b.dir) == kept | new
+    assert contents(aside(b)) == deleted and all(name in said for name in deleted)
+    b.run(*REMOVE)
+    assert contents(aside(b)) == deleted
+    eventually(lambda: contents(colleague.dir) == kept | new)

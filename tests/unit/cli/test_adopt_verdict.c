@@ -14,6 +14,7 @@ static const char letters[] = {
 	[VERDICT_WHOLE] = 'W', [VERDICT_FOLLOWS] = 'F', [VERDICT_LEFT_OUT] = '-'};
 
 #define NEW_BELOW .below = {.has_new = true, .has_added = true}
+#define NEW_AND_DELETED_BELOW .below = {.has_new = true, .has_added = true, .has_deleted = true}
 
 static const struct {
 	const char *verdicts; /* for the fates unknown, in place, moved, edited and deleted */
@@ -22,6 +23,7 @@ static const struct {
 	{"NM--B", {.kind = KIND_FILE}},
 	{"NM---", {.kind = KIND_FILE, .is_in_backup = true}},
 	{"NM---", {.kind = KIND_FILE, .is_in_repository = true}},
+	{"NM---", {.kind = KIND_FILE, .has_colleagues = true}},
 	{"N---B", {.kind = KIND_FILE, .is_in_unit = true}},
 	{"N----", {.kind = KIND_FILE, .is_in_unit = true, .is_in_repository = true}},
 	{"FM--F", {.kind = KIND_FILE, .is_incidental = true}},
@@ -40,6 +42,10 @@ static const struct {
 	{"NM---", {.kind = KIND_DIRECTORY, .below.has_left_out = true}},
 	{"NM---", {.kind = KIND_DIRECTORY, .is_in_backup = true}},
 	{"NM---", {.kind = KIND_DIRECTORY, .is_in_repository = true}},
+	{"NM---", {.kind = KIND_DIRECTORY, .has_colleagues = true}},
+	{"NMWWW", {.kind = KIND_DIRECTORY, .has_colleagues = true, NEW_BELOW}},
+	{"NMWWW", {.kind = KIND_DIRECTORY, NEW_AND_DELETED_BELOW}},
+	{"NMMMM", {.kind = KIND_DIRECTORY, .has_colleagues = true, NEW_AND_DELETED_BELOW}},
 	{"NMMMM", {.kind = KIND_DIRECTORY, .below.has_added = true}},
 	{"NMWWW", {.kind = KIND_DIRECTORY, NEW_BELOW}},
 	{"NMWWW", {.kind = KIND_DIRECTORY, .is_in_backup = true, NEW_BELOW}},
