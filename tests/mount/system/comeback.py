@@ -257,7 +257,6 @@ def passphrase(make):
     a.run("unlock", typed="secret\n")
     assert mounted(a.dir)
     write(a.path("f"), b"text")
-    a.run("fsck", "docs")  # scripts for version 0.1 expect no daemon after unlock
     a.run("export", "docs", a.home + "/out")
     assert read(a.home + "/out/f") == read(a.path("f")) == b"text"
     a.run("lock")

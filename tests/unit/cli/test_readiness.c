@@ -9,7 +9,7 @@
 /* cmocka wants the above first */
 #include <cmocka.h>
 
-#define SHARED .has_daemon = true, .is_reported = true, .is_shared = true
+#define SHARED .has_daemon = true, .is_shared = true
 #define ONLINE SHARED, .is_connected = true
 #define IS(state, reason, obstacle, needs_user)                                                    \
 	{                                                                                          \
@@ -25,8 +25,6 @@ static const struct {
 	{{ONLINE, .has_error = true, .out.files = 1}, IS(PROBLEM, ERROR, NONE, true)},
 	{{.has_daemon = true, .has_error = true}, IS(PROBLEM, ERROR, NONE, true)},
 	{{.has_daemon = true, .out.has_changes = true}, IS(QUIET, UNSHARED, NONE, true)},
-	{{.has_daemon = true, .is_shared = true, .is_connected = true},
-	 IS(QUIET, OLD_DAEMON, NONE, true)},
 	{{ONLINE, .out = {.unassigned = 1, .has_changes = true}}, IS(QUIET, NO_KEEPER, NONE, true)},
 	{{ONLINE, .out = {.unassigned = 1, .is_uncounted = true}},
 	 IS(QUIET, NO_KEEPER, NONE, false)},
