@@ -257,8 +257,9 @@ def passphrase(make):
     a.run("unlock", typed="secret\n")
     assert mounted(a.dir)
     write(a.path("f"), b"text")
+    a.stop()
     a.run("export", "docs", a.home + "/out")
-    assert read(a.home + "/out/f") == read(a.path("f")) == b"text"
+    assert read(a.home + "/out/f") == b"text"
     a.run("lock")
 
 
