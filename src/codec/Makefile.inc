@@ -20,7 +20,6 @@ libcore_a_SOURCES += \
 	src/codec/gossip.c src/codec/gossip.h \
 	src/codec/hlc.h \
 	src/codec/save_mark.h \
-	src/codec/dbus.c src/codec/dbus.h \
 	src/codec/decision.c src/codec/decision.h \
 	src/codec/manifest.c src/codec/manifest.h \
 	src/codec/offer_wire.c src/codec/offer_wire.h \

@@ -17,7 +17,6 @@ libsys_a_SOURCES += \
 	src/os/mountinfo.c src/os/mountinfo.h \
 	src/os/network_manager.c src/os/network_manager.h \
 	src/os/nets.c src/os/nets.h \
-	src/os/old_socket.c src/os/old_socket.h \
 	src/os/owner.c src/os/owner.h \
 	src/os/parallel.c src/os/parallel.h \
 	src/os/paths.c src/os/paths.h \

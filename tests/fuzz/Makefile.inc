@@ -21,7 +21,6 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_node \
 	tests/fuzz/fuzz_beacon \
 	tests/fuzz/fuzz_dht \
-	tests/fuzz/fuzz_dbus \
 	tests/fuzz/fuzz_interim \
 	tests/fuzz/fuzz_router \
 	tests/fuzz/fuzz_bucket_log \
@@ -97,7 +96,6 @@ FUZZ_SERIAL_WRAPS = -Wl,--wrap=clock_usec,--wrap=clock_wall_ms,--wrap=clock_slep
 	-Wl,--wrap=index_flush,--wrap=shelf_open,--wrap=shelf_close,--wrap=fallocate64
 tests_fuzz_fuzz_adopt_log_LDADD = $(FUZZ_MAIN) $(CLI_LIBS)
 tests_fuzz_fuzz_router_LDADD = $(FUZZ_MAIN_SLOW) $(SYS_LIBS)
-tests_fuzz_fuzz_dbus_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_beacon_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
 tests_fuzz_fuzz_dht_LDADD = $(FUZZ_MAIN_SLOWER) $(CORE_LIBS)
 tests_fuzz_fuzz_interim_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)

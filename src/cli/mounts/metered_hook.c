@@ -10,7 +10,6 @@
 #include "cli/client/client.h"
 #include "cli/client/delegate.h"
 #include "cli/term/output.h"
-#include "os/fdio.h"
 #include "os/network_manager.h"
 #include <poll.h>
 
@@ -18,17 +17,6 @@
 #define START_PAUSE_MS 50
 
 enum outcome { DAEMON_GONE, DAEMON_REFUSES, BUS_GONE, REPLACED };
-
-static enum err await_first_answer(struct network_manager *m)
-{
-	struct pollfd bus = {.fd = m->fd, .events = POLLIN};
-	enum err e = ERR_OK;
-
-	while (!e && m->state == NETWORK_MANAGER_UNKNOWN)
-		if (poll(&bus, 1, -1) > 0)
-			e = network_manager_receive(m);
-	return e;
-}
 
 /* Returns ERR_REFUSED if the daemon has another reporter. */
 static enum err tell_daemon(struct ctl *daemon, bool is_metered)
@@ -74,16 +62,12 @@ static bool await_daemon(const struct paths *p, struct ctl *ret)
 
 enum exits metered_hook_run(const struct paths *p)
 {
-	struct network_manager manager;
+	__attribute__((cleanup(network_manager_close))) struct network_manager manager = {0};
 	enum outcome outcome;
 	struct ctl daemon;
 
 	delegate_note_daemon(p);
 	if (network_manager_open(&manager))
-		return EXIT_DONE;
-	auto_fd bus = manager.fd;
-
-	if (await_first_answer(&manager))
 		return EXIT_DONE;
 	if (manager.state == NETWORK_MANAGER_ABSENT && !network_manager_is_installed())
 		return EXIT_DONE;

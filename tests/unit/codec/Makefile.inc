@@ -4,7 +4,6 @@ UNIT_TESTS += \
 	tests/unit/codec/test_aead \
 	tests/unit/codec/test_base64 \
 	tests/unit/codec/test_bundle \
-	tests/unit/codec/test_dbus \
 	tests/unit/codec/test_circuit_wire \
 	tests/unit/codec/test_cut \
 	tests/unit/codec/test_hlc \
