@@ -67,3 +67,15 @@ bool colleagues_are_in(const struct mine *m, const struct membership *folder)
 			return true;
 	return false;
 }
+
+bool colleagues_include(const struct mine *m, const struct device_id *device)
+{
+	for (size_t k = 0; k < m->facts.folders_count; k++) {
+		const struct membership *folder = &m->facts.folders[k];
+		const struct membership_seat *seat = membership_seat(folder, device);
+
+		if (seat && is_colleague(m, folder, seat))
+			return true;
+	}
+	return false;
+}

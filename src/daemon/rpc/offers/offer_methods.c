@@ -249,6 +249,8 @@ static enum exits on_computer(struct asked *a)
 						  : NULL;
 
 	a->result = computer_json(&c, own ? own->role : MIN(c.lowest_role, (enum role)ROLE_WRITER));
+	field_set_flag(a->result, "own", own != NULL);
+	field_set_flag(a->result, "colleague", colleagues_include(view->mine, &c.device));
 	return EXIT_DONE;
 }
 

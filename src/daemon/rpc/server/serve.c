@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* serve.c - dispatch each request of the control socket to its method; see method.h */
 #include "daemon/rpc/server/serve.h"
+#include "daemon/rpc/history/past_census_method.h"
 #include "daemon/rpc/members/date_methods.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/offers/offer_methods.h"
@@ -24,6 +25,7 @@ static const struct method *const tables[] = {
 	uploads_methods,     waiting_edits_methods, file_store_methods, tidy_methods,
 	wait_methods,        retire_methods,        people_methods,     owner_methods,
 	pin_evict_methods,   offer_methods,         paper_methods,      date_methods,
+	past_census_methods,
 };
 
 static const struct method *find_method(const char *name)

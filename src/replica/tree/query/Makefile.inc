@@ -13,4 +13,5 @@ libcore_a_SOURCES += \
 	src/replica/tree/query/stale_base.c src/replica/tree/query/stale_base.h \
 	src/replica/tree/query/whereabouts.c src/replica/tree/query/whereabouts.h \
 	src/replica/tree/query/past.c src/replica/tree/query/past.h \
+	src/replica/tree/query/past_census.c src/replica/tree/query/past_census.h \
 	src/replica/tree/query/changes.c src/replica/tree/query/changes.h
