@@ -12,6 +12,7 @@
 #include "cli/mounts/restart.h"
 #include "cli/mounts/service.h"
 #include "cli/mounts/unmounting.h"
+#include "cli/status/show_dropped.h"
 #include "cli/term/output.h"
 #include "mount/letgo.h"
 #include "os/field.h"
@@ -39,6 +40,14 @@ static enum exits run_start(const struct call *call)
 	return start_and_mount(&p);
 }
 
+/* Return the exit code of a stop or restart.  before is the status of the daemon that has ended. */
+static enum exits check_dropped(enum exits x, const json_t *before)
+{
+	const enum exits dropped = show_dropped_since(before);
+
+	return x ? x : dropped;
+}
+
 static enum exits run_stop(const struct call *call)
 {
 	struct paths p;
@@ -49,8 +58,11 @@ static enum exits run_stop(const struct call *call)
 		x = client_let_go(&p);
 	if (x)
 		return x;
-	if (letgo_process(&p) || service_is_running(&p))
-		return service_stop(&p, SERVICE_DETACH);
+	if (letgo_process(&p) || service_is_running(&p)) {
+		json_auto_t *before = client_status(&p);
+
+		return check_dropped(service_stop(&p, SERVICE_DETACH), before);
+	}
 	unmounting_dead();
 	return client_fail(EXIT_NO_DAEMON, "the daemon is not running");
 }
@@ -61,7 +73,11 @@ static enum exits run_restart(const struct call *call)
 	const enum exits x = client_paths(&p);
 
 	(void)call;
-	return x ? x : restart_daemon(&p);
+	if (x)
+		return x;
+	json_auto_t *before = client_status(&p);
+
+	return check_dropped(restart_daemon(&p), before);
 }
 
 static void show_daemon(const json_t *status)

@@ -11,13 +11,20 @@
  * D3  It sends no promise, because the next start will not find what it stores (outgoing.c).
  * D4  It opens, creates and removes nothing by name, because the names belong to the restored store
  *     (files_allow_drain()).  A file that needs a new pack is therefore cut off.
+ * D5  At its end, it lists the files whose changes neither a member nor the restored store has.
  *
  * A journal that was overwritten in place cannot be continued, so its folder stops at once.
  */
 #include "folder/hostdrain.h"
 #include "base/cleanup.h"
 #include "folder/host_impl.h"
+#include "folder/tour.h"
 #include "os/clock.h"
+#include "os/fdio.h"
+#include "replica/parts/copies/unsent.h"
+#include "store/aside.h"
+#include "store/dropped.h"
+#include "store/journal.h"
 #include <stdlib.h>
 
 #define REST_MS 10 /* between two looks at the members */
@@ -60,6 +67,71 @@ static bool test(void *drain)
 	return finished;
 }
 
+/* ---- D5 ---- */
+
+struct search {
+	struct host *host;
+	uint64_t restored_end; /* of the journal */
+	struct wr lines;
+};
+
+/* Return the end of the journal that the next start will open, or 0 if it is unusable. */
+static uint64_t find_restored_end(const char *store)
+{
+	auto_fd dir = aside_open_dir(store, ".");
+	struct journal *journal = NULL;
+	atomic_bool broken = false;
+	const uint64_t end = journal_open(dir, true, &broken, &journal) ? 0 : journal_end(journal);
+
+	journal_close(journal);
+	return end;
+}
+
+static void examine(void *search, const struct tour_item *item)
+{
+	struct search *s = search;
+	struct node *node = s->host->node;
+
+	host_lock(s->host);
+	const bool is_lost = unsent_is_lost_after(node, item->inode, item->file, s->restored_end);
+
+	host_unlock(s->host);
+	if (is_lost)
+		dropped_put_line(&s->lines, item->path + (item->path[0] == '/'));
+}
+
+static void ignore_long_path(void *search, const char *path)
+{
+	(void)search, (void)path;
+}
+
+static void list_dropped(struct host *h)
+{
+	if (!host_is_displaced(h))
+		return;
+	if (!aside_has(h->store, "journal")) /* The store may come back with all its changes. */
+		return;
+	struct search s = {.host = h, .restored_end = find_restored_end(h->store)};
+	const struct tour_visitor visitor = {
+		.arg = &s, .entry = examine, .skipped = ignore_long_path};
+
+	if (s.restored_end == files_journal_end(h->files)) /* It has come back. */
+		return;
+	enum err e = tour(h, &visitor, &(uint64_t){0});
+
+	if (s.lines.len) {
+		report(REPORT_WARN, "%s: the last changes of these files are lost:\n%.*s", h->store,
+		       (int)s.lines.len - 1, (const char *)s.lines.at);
+		const enum err added = dropped_add(h->store, wr_view(&s.lines));
+
+		e = e ? e : added;
+	}
+	if (e)
+		report(REPORT_WARN, "%s: cannot list the files whose changes are lost: %s",
+		       h->store, err_text(e));
+	wr_fini(&s.lines);
+}
+
 void hostdrain_finish(struct host *h, uint64_t deadline_usec)
 {
 	if (!hosthealth_check_present(h))
@@ -78,6 +150,7 @@ void hostdrain_finish(struct host *h, uint64_t deadline_usec)
 		       "with: "
 		       "peerfs changes",
 		       h->store);
+	list_dropped(h);
 	host_lock(h);
 	hosthealth_stop(h, HOST_STOP_GONE, ERR_NOENT);
 	host_unlock(h);

@@ -9,8 +9,9 @@
 
 /*
  * If the store has been replaced, moved or deleted, wait until the connected members have its
- * changes and the reachable keepers have their contents.  Then stop the folder for good.  The
- * deadline is a value of clock_usec().  Call it without the lock, while the sessions still exist.
+ * changes and the reachable keepers have their contents.  Then list the files whose changes are
+ * lost (store/dropped.h), and stop the folder for good.  The deadline is a value of clock_usec().
+ * Call it without the lock, while the sessions still exist.
  */
 void hostdrain_finish(struct host *h, uint64_t deadline_usec);
 

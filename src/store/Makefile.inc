@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libsys_a_SOURCES += \
 	src/store/aside.c src/store/aside.h \
+	src/store/dropped.c src/store/dropped.h \
 	src/store/block.c src/store/block.h \
 	src/store/datalog.c src/store/datalog.h \
 	src/store/empty_ranges.c src/store/empty_ranges.h \

@@ -30,6 +30,7 @@ libcli_a_SOURCES += \
 	src/cli/status/show_alerts.c src/cli/status/show_alerts.h \
 	src/cli/status/show_contents.c \
 	src/cli/status/show_history.c \
+	src/cli/status/show_dropped.c src/cli/status/show_dropped.h \
 	src/cli/status/show_lost.c src/cli/status/show_lost.h \
 	src/cli/status/show_members.c \
 	src/cli/status/show_offers.c src/cli/status/show_offers.h \

@@ -17,6 +17,7 @@
 #include "cli/status/show_checkpoints.h"
 #include "cli/status/show_dates.h"
 #include "cli/status/show_doubled.h"
+#include "cli/status/show_dropped.h"
 #include "cli/status/show_ignore.h"
 #include "cli/status/show_metered.h"
 #include "cli/status/show_offers.h"
@@ -392,6 +393,7 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 	json_t *p;
 
 	check_store(problems, facts);
+	show_dropped_diagnose(problems, facts);
 	damage_diagnose(problems, facts);
 	bucket_facts_diagnose(problems, facts, folder);
 	check_membership(problems, facts, folder);

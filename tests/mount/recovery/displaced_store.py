@@ -69,8 +69,9 @@ def check_advice(a, b, cause, remedy):
     assert "retire" not in a.run("status")
 
 
-def check_recovery(a, b):
-    b.run("daemon", "restart")
+def check_recovery(a, b, dropped=()):
+    b.run("daemon", "restart", code=3 if dropped else 0)
+    assert re.findall("not saved in .*: (.*)", b.error) == list(dropped)
     eventually(lambda: read(b.path("later")) == b"after the backup", what="the recovery")
     save(b.path("new"), b"after the restart")
     assert read(b.path("old.o")) == b"ignored"
@@ -86,7 +87,37 @@ def a_restore_stops_the_folder(make, tool):
         check_advice(a, b, "files were replaced", "When all files have been restored")
     if tool == "swap":  # A restart keeps the sandbox, unless it is typed on a terminal.
         Terminal(b, "daemon", "restart").finish()
-    check_recovery(a, b)
+    check_recovery(a, b, dropped=["open"] if tool == "cp" else [])  # It stops without a drain.
+
+
+@pytest.mark.parametrize("command", ["stop", "restart"])
+@pytest.mark.data_loss
+def changes_that_cannot_be_sent_are_named(make, command):
+    a, b = pair(make)
+    a.run("keep", "docs", "all")
+    b.await_keeper()
+    b.go_offline()
+    save(b.path("in the backup"), os.urandom(5000))
+    b.run("daemon", "stop")  # Files that merely wait are no failure.
+    b.start()
+    store, backup = b.status()["store"], b.home + "-backup"
+    shutil.copytree(store, backup, symlinks=True)
+    b.run("resume")
+    save(b.path("sent"), os.urandom(5000))
+    b.run("wait", "docs", "--copies", "1")
+    b.go_offline()
+    lost = {"large": os.urandom(5000), "small\nfile": b"text"}
+    for name, data in lost.items():
+        save(b.path(name), data)
+    subprocess.run(["sh", "-c", RESTORES["tar"], "sh", store, backup], check=True)
+    b.run("daemon", command, code=3)
+    assert re.findall("not saved in .*: (.*)", b.error) == ["large", "small?file"]
+    b.run("daemon", "start")
+    b.run("daemon", "restart")
+    [problem] = [p for p in b.status()["problems"] if p["id"] == "saved_edits"]
+    assert "2 files" in problem["text"] and "large, 'small?file'." in problem["detail"]
+    subprocess.run(problem["fixes"][-1]["command"], shell=True, check=True)
+    assert "dropped" not in b.status()
 
 
 @pytest.mark.slow(2)

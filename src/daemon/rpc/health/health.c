@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* health.c - the conditions that stop a whole folder, as JSON for status and why */
 #include "daemon/rpc/health/health.h"
+#include "base/cleanup.h"
+#include "base/text.h"
 #include "daemon/folders_impl.h"
 #include "daemon/rpc/bucket/bucket_methods.h"
 #include "daemon/rpc/health/waiting_edits.h"
@@ -16,6 +18,9 @@
 #include "replica/parts/keeping/node_evict.h"
 #include "replica/parts/query/node_open_files.h"
 #include "store/aside.h"
+#include "store/dropped.h"
+
+#define DROPPED_PATHS_MAX 10 /* that status names */
 
 static void put_error(json_t *object, const char *key, enum err e)
 {
@@ -112,6 +117,34 @@ static void add_open_files(struct host *host, bool has_lasted, json_t *object)
 	json_decref(list.files);
 }
 
+static void add_dropped(const char *store, json_t *object)
+{
+	auto_free char *lines = dropped_read(store);
+	struct aside_path list;
+	struct bytes line;
+	uint64_t count = 0;
+
+	if (!lines)
+		return;
+	json_t *dropped = json_object(), *paths = json_array();
+
+	for (struct bytes rest = bytes_text(lines); text_next_line(&rest, &line); count++) {
+		char path[PATHS_ENTRY_MAX];
+
+		if (count >= DROPPED_PATHS_MAX)
+			continue;
+		json_t *file = json_object();
+
+		(void)snprintf(path, sizeof(path), "%.*s", (int)line.len, (const char *)line.at);
+		tell_put(file, "path", path);
+		(void)json_array_append_new(paths, file);
+	}
+	field_set_number(dropped, "count", count);
+	field_set(dropped, "paths", paths);
+	tell_put(dropped, "list", aside_join(&list, store, DROPPED_FILE));
+	field_set(object, "dropped", dropped);
+}
+
 static void add_store(struct host *host, json_t *object)
 {
 	const struct host_health health = host_health(host);
@@ -134,6 +167,7 @@ static void add_store(struct host *host, json_t *object)
 	if (edit)
 		field_set(object, "waiting_edit", edit);
 	add_open_files(host, health.withholds, object);
+	add_dropped(host_store(host), object);
 	field_set_flag(object, "logs_to_journal", report_uses_journal());
 }
 

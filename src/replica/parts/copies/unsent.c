@@ -182,6 +182,37 @@ bool unsent_is_known_to(struct node *n, struct inode_id file, uint64_t session)
 	       holding_was_under(n->view, file, &everything, p->theirs);
 }
 
+static bool is_in_journal(struct node *n, struct where bundle, uint64_t journal_end)
+{
+	struct arrival arrival;
+	uint64_t number;
+
+	if (log_arrivals_find(n->log, bundle, &number) || !number)
+		return true; /* It is older than the checkpoint. */
+	return !log_arrival(n->log, number, &arrival) && arrival.at + arrival.len <= journal_end;
+}
+
+bool unsent_is_lost_after(struct node *n, struct inode_id shown, struct inode_id file,
+			  uint64_t journal_end)
+{
+	struct view_attr attr;
+	struct where bundle;
+
+	if (node_is_written(n, shown)) /* Its last writes are no version yet. */
+		return true;
+	if (view_stat(n->view, shown, &attr) || attr.type != TYPE_FILE || !attr.version.inc)
+		return false;
+	if (!log_is_own(n->log, attr.version.inc, &n->config.device.pub))
+		return false;
+	if (!log_dots_find(n->log, attr.version, &bundle)) /* It is in no bundle yet. */
+		return true;
+	if (is_in_journal(n, bundle, journal_end))
+		return false;
+	if (!unsent_is_delivered(n, bundle.inc, bundle.seq))
+		return true;
+	return unsent_needs_upload(&(struct unsent){0}, n, shown, file);
+}
+
 /* ---- counting ---- */
 
 struct unsent_count unsent_count_begin(const struct unsent *u, struct node *n)

@@ -48,6 +48,11 @@ bool unsent_needs_upload(const struct unsent *u, struct node *n, struct inode_id
 /* Return true if a session's member has the changes that made the visible version of a file. */
 bool unsent_is_known_to(struct node *n, struct inode_id file, uint64_t session);
 
+/* Return true if this device's last change of a file, or its contents, would exist nowhere if the
+ * journal were cut at an offset.  Only a keeper's copy of the contents counts. */
+bool unsent_is_lost_after(struct node *n, struct inode_id shown, struct inode_id file,
+			  uint64_t journal_end);
+
 /* ---- counting ---- */
 
 struct unsent_count { /* the files that need an upload */
