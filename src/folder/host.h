@@ -34,6 +34,7 @@ struct host_front { /* the mounts' side; called without the lock, from any threa
 	void (*read_again)(void *arg, uint64_t tag, enum err err);
 	void (*notified)(void *arg); /* all changes of a step were told */
 	void (*stale)(void *arg, struct inode_id inode, uint64_t file);
+	void (*judge_fill)(void *arg, uint64_t question); /* ACT_JUDGE_FILL */
 	const char *dir; /* the mount point, for commands in the log; or NULL */
 };
 struct host_join {

@@ -48,7 +48,7 @@ static void tell_front(struct host *h, const struct action *a)
 {
 	const struct host_front *f = &h->front;
 
-	if (h->front_left && a->kind != ACT_READ_AGAIN)
+	if (h->front_left && (a->kind == ACT_NOTIFY || a->kind == ACT_NEW_DATA))
 		miss(h, a);
 	if (!h->have_front)
 		return;
@@ -56,6 +56,8 @@ static void tell_front(struct host *h, const struct action *a)
 		f->read_again(f->arg, a->read.tag, a->read.err);
 	else if (a->kind == ACT_NOTIFY)
 		f->notify(f->arg, &a->notify);
+	else if (a->kind == ACT_JUDGE_FILL)
+		f->judge_fill(f->arg, a->question);
 	else
 		f->stale(f->arg, a->file.inode, a->file.file);
 }
@@ -374,6 +376,7 @@ static void carry_one(struct host *h, struct action *a)
 		break;
 	case ACT_READ_AGAIN:
 	case ACT_NEW_DATA:
+	case ACT_JUDGE_FILL:
 		to_front(h, a);
 		break;
 	case ACT_DROP:

@@ -255,6 +255,13 @@ static void on_stale(void *arg, struct inode_id inode, uint64_t file)
 	unionfs_unlock(m->fs);
 }
 
+static void on_judge_fill(void *arg, uint64_t question)
+{
+	struct mount *m = arg;
+
+	unionfs_rules_judge_fill(m->fs, question);
+}
+
 static void on_recheck(void *arg)
 {
 	struct mount *m = arg;
@@ -598,6 +605,7 @@ static enum err serve(struct mount *m, const struct mount_options *o, struct beg
 					 .compare = on_compare,
 					 .notified = on_notified,
 					 .stale = on_stale,
+					 .judge_fill = on_judge_fill,
 					 .changed = o->events ? on_changed : NULL};
 	const struct crew_config crew = {.write_max = MOUNT_WRITE_MAX,
 					 .session = m->session,

@@ -14,6 +14,7 @@
  */
 #include "replica/node_events.h"
 #include "replica/content/appends.h"
+#include "replica/content/first_versions.h"
 #include "replica/content/flushed.h"
 #include "replica/content/follow.h"
 #include "replica/content/waiting_drafts.h"
@@ -119,7 +120,7 @@ static enum err on_flush_appends(struct node *n, struct event *ev)
 {
 	(void)ev;
 	appends_flush(n->appends, n->now);
-	return ERR_OK;
+	return first_versions_hurry(n->content, &n->step);
 }
 
 static enum err on_history(struct node *n, struct event *ev)
@@ -346,6 +347,7 @@ static const struct event_type types[] = {
 	[EV_READ] = {on_read, .room = NEVER_WRITES},
 	[EV_READ_CANCEL] = {on_read_cancel, .room = NEVER_WRITES},
 	[EV_EXITED] = {node_local_on_exited, .room = NEVER_WRITES},
+	[EV_IGNORING] = {node_local_on_ignoring, .room = NEVER_WRITES},
 	[EV_FOLLOW] = {on_follow, .room = NEVER_WRITES},
 	/* completions */
 	[EV_SEALED] = {on_sealed, .room = ROOM_STEP, .extra_room = sealed_room},

@@ -95,6 +95,7 @@ static void trace_action(struct world *w, const struct action *a)
 		world_trace(w, a->report.text, strlen(a->report.text));
 		break;
 	case ACT_NEW_DATA:
+	case ACT_JUDGE_FILL:
 	case ACT_DROP:
 	case ACT_KEEP:
 	case ACT_JOINED:
@@ -254,6 +255,7 @@ static void carry(struct simnode *n, struct action *a)
 		break;
 	case ACT_JOINED:
 	case ACT_NEW_DATA:
+	case ACT_JUDGE_FILL:
 	case ACT_KEEP:
 		break;
 	}

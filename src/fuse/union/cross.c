@@ -622,13 +622,15 @@ static bool remove_name(const struct crossing *c, struct inode_id dir, struct by
 	return !route_step(c->u,
 			   &(struct event){.kind = c->is.a.type == TYPE_DIR ? EV_RMDIR : EV_UNLINK,
 					   .caller = c->caller,
-					   .name = {dir, name}});
+					   .name = {dir, name, cross_to_private(c)}});
 }
 
 enum err cross_remove_at(const struct crossing *c, const struct end *end, struct bytes name)
 {
-	struct event ev = {
-		.kind = EV_UNLINK, .is_intended = end->host == c->u->host, .name.name = name};
+	struct event ev = {.kind = EV_UNLINK,
+			   .is_intended = end->host == c->u->host,
+			   .name.name = name,
+			   .name.has_ignored_copy = end == &c->from && cross_to_private(c)};
 
 	route_begin(c->u);
 	enum err e = route_dir(c->u, c->at.parent, end->host != c->u->host, &ev.name.dir);
@@ -705,6 +707,12 @@ static enum err end_all(struct crossing *top)
 	return e;
 }
 
+/* Tell the shared replica of a move, so that it goes on withholding the originals meanwhile. */
+static bool report_move(struct unionfs *u, enum ignoring_op what)
+{
+	return !host_step(u->host, &(struct event){.kind = EV_IGNORING, .ignoring.what = what});
+}
+
 enum err cross_step(struct unionfs *u, const struct event *ev, struct inode_id *copy)
 {
 	struct crossing c = {.u = u, .top = &c, .flags = LOCAL_NOREPLACE, .caller = ev->caller};
@@ -729,6 +737,8 @@ enum err cross_step(struct unionfs *u, const struct event *ev, struct inode_id *
 		cross_release(&c);
 		return e;
 	}
+	const bool is_reported = cross_to_private(&c) && report_move(u, IGNORING_MOVE_BEGINS);
+
 	e = c.is.a.type == TYPE_DIR ? cross_dir(&c) : cross_file(&c);
 	if (!e) {
 		note_switch(&c);
@@ -748,6 +758,8 @@ enum err cross_step(struct unionfs *u, const struct event *ev, struct inode_id *
 	}
 	const enum err unsynced = end_all(&c);
 
+	if (is_reported)
+		(void)report_move(u, IGNORING_MOVE_ENDS);
 	ledger_strike(u->ledger, c.noted);
 	return e || !c.forks ? e : unsynced; /* after a link, programs remove the original */
 }

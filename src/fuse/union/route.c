@@ -331,6 +331,31 @@ static enum err make_journal(struct unionfs *u, struct event *ev)
 	return put(u, ev, &ev->make.dir, ev->make.name, private);
 }
 
+static bool is_or_would_be_ignored(struct unionfs *u, struct inode_id dir, struct bytes name)
+{
+	struct entry_at at;
+	struct ruling r;
+
+	if (look(u, dir, name, &at))
+		return false;
+	if (at.is)
+		return at.private && !at.dir && !at.socket;
+	return !rules_judge(u->rules, dir, name, false, &r) && r.ignored;
+}
+
+bool route_is_editor_file_of_ignored(struct unionfs *u, struct inode_id dir, struct bytes name)
+{
+	const struct bytes subject = toolfile_subject(name, TOOLFILE_SCRATCH | TOOLFILE_BACKUP);
+
+	if (!subject.len || bytes_prefix(name, bytes_text(NAME_UNNAMED_PREFIX)))
+		return false;
+	if (is_or_would_be_ignored(u, dir, subject))
+		return true;
+	/* vim adds no second dot, so ".env.swp" is the swap file of "env" or of ".env". */
+	return name.at[0] == '.' && subject.at == name.at + 1 &&
+	       is_or_would_be_ignored(u, dir, (struct bytes){name.at, subject.len + 1});
+}
+
 static enum err make(struct unionfs *u, struct event *ev)
 {
 	const struct bytes name = ev->make.what.unnamed ? (struct bytes){NULL, 0} : ev->make.name;
@@ -345,7 +370,11 @@ static enum err make(struct unionfs *u, struct event *ev)
 		return fail(ERR_NOENT);
 	if (ev->make.what.type != TYPE_DIR && name.len && !v.fixed)
 		as_it_was(u, ev->make.dir, name, &v.ignored);
+	if (!e && ev->make.what.type == TYPE_FILE && !v.ignored && !v.fixed)
+		v.ignored = route_is_editor_file_of_ignored(u, ev->make.dir, name);
 	v.ignored = !e && (v.ignored || ev->make.what.type == TYPE_SOCKET);
+	ev->make.may_wait = u->judges_fills;
+	ev->make.has_rules = v.any;
 	return e ? e : put(u, ev, &ev->make.dir, ev->make.name, v.ignored);
 }
 

@@ -15,6 +15,10 @@ enum err route_step(struct unionfs *u, struct event *ev) MUST_USE;
 /* Return true if a directory is shared, and no ignored entry or whiteout hides a name in it. */
 bool route_is_only_shared(struct unionfs *u, struct inode_id dir);
 
+/* Return true if a name is that of an editor's swap or backup file, and its subject is ignored, or
+ * would be if it were made now. */
+bool route_is_editor_file_of_ignored(struct unionfs *u, struct inode_id dir, struct bytes name);
+
 /* Note that the private tree has a directory at this place of the shared tree. */
 void route_watch(struct unionfs *u, struct inode_id dir, struct bytes name);
 /* Return true if a name is a .trashinfo for another device's entry.  Also watch for such an entry.

@@ -10,6 +10,7 @@
 #include "folder/hostsleep.h"
 #include "folder/hostspace.h"
 #include "fuse/union/cross.h"
+#include "fuse/union/fill_judge.h"
 #include "fuse/union/relocate.h"
 #include "fuse/union/route.h"
 #include "fuse/union/twin_dates.h"
@@ -39,6 +40,8 @@ enum err unionfs_new(const struct unionfs_config *c, struct unionfs **ret)
 
 	if (!e)
 		e = rules_new(u->trees, u->host, &u->rules);
+	if (!e)
+		e = fill_judge_init(u);
 	if (e) {
 		unionfs_free(u);
 		return e;
@@ -70,6 +73,7 @@ void unionfs_free(struct unionfs *u)
 {
 	if (!u)
 		return;
+	fill_judge_fini(u);
 	rules_free(u->rules);
 	trees_free(u->trees);
 	pthread_mutex_destroy(&u->twins_lock);

@@ -46,6 +46,10 @@ struct unionfs {
 	uint64_t refused[32], refusals; /* a ring of the locks that have refused a change */
 	_Atomic bool claims_are_current, has_claims, modes_are_stale;
 
+	/* fill_judge.c */
+	_Atomic bool judges_fills;
+	struct fill_judge *fill_judge;
+
 	/* unionfs_rules.c */
 	pthread_rwlock_t users;
 	_Atomic bool is_stopping;

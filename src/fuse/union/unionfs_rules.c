@@ -12,6 +12,7 @@
 #include "fuse/ignore/pathwalk.h"
 #include "fuse/ignore/repository.h"
 #include "fuse/union/cross.h"
+#include "fuse/union/fill_judge.h"
 #include "fuse/union/relocate.h"
 #include "fuse/union/route.h"
 #include "fuse/union/unionfs.h"
@@ -97,6 +98,7 @@ static bool is_local_by_nature(struct pass *p, const struct shown *s)
 		rules_judge_path(p->u->rules, wr_view(&path), false, false, &original);
 	}
 	return original.ignored || s->type == TYPE_SOCKET ||
+	       route_is_editor_file_of_ignored(p->u, s->at, name_of(s)) ||
 	       builtin_rule(p->u->trees, s->at, name_of(s)) ||
 	       bytes_prefix(name_of(s), bytes_text(NAME_UNNAMED_PREFIX));
 }
@@ -526,6 +528,11 @@ void unionfs_rules_changed(struct unionfs *u, const struct change *c)
 	rules_changed(u->rules, c);
 }
 
+void unionfs_rules_judge_fill(struct unionfs *u, uint64_t question)
+{
+	fill_judge_ask(u, question);
+}
+
 enum err unionfs_rules_start(struct unionfs *u)
 {
 	return rules_watch(u->rules);
@@ -543,6 +550,7 @@ void unionfs_rules_end(struct unionfs *u)
 
 void unionfs_rules_stop(struct unionfs *u)
 {
+	fill_judge_stop(u); /* first, because a stop cancels moves */
 	u->is_stopping = true;
 	pthread_rwlock_wrlock(&u->users);
 	forget_survey(u);

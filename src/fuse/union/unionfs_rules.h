@@ -17,6 +17,9 @@ struct unionfs;
  * functions, this one is called under the folder's lock. */
 void unionfs_rules_changed(struct unionfs *u, const struct change *c);
 
+/* Carry out an ACT_JUDGE_FILL in the background. */
+void unionfs_rules_judge_fill(struct unionfs *u, uint64_t question);
+
 /* Begin to fetch the rule files in the background, once changes are being reported. */
 enum err unionfs_rules_start(struct unionfs *u) MUST_USE;
 

@@ -3,7 +3,7 @@
  * appends.c - publish files that are appended to in a loop less often: see appends.h
  *
  * I1  delayed is the number of runs whose draft is not 0; such a draft may have ended meanwhile
- * I2  every draft with the flag "delayed" is the draft of a run
+ * I2  every draft with the flag "delayed" is the draft of a run, unless it is withheld
  */
 #include "replica/content/appends.h"
 #include "replica/content/content_impl.h"
@@ -84,7 +84,9 @@ void appends_closing(struct appends *a, struct content *c, const struct step *s,
 {
 	struct file *f = ev->file.write && !ev->file.full ? content_file(c, ev->file.file) : NULL;
 
-	if (!f || f->writers > 1 || (!content_is_delayed(f) && (c->ended || !is_append(f))))
+	if (!f || f->writers > 1 || content_is_withheld(f))
+		return;
+	if (!content_is_delayed(f) && (c->ended || !is_append(f)))
 		return;
 	struct appends_run *r = find_run(a, f->inode);
 	if (!r)
@@ -179,7 +181,7 @@ void appends_check(const struct appends *a, struct content *c)
 		in_runs += delayed_file(c, r) != NULL;
 	}
 	for (struct file *f = content_after(c, NULL); f; f = content_after(c, f))
-		flagged += content_is_delayed(f);
+		flagged += content_is_delayed(f) && !content_is_withheld(f);
 	assert(drafts == a->delayed); /* I1 */
 	assert(flagged == in_runs); /* I2 */
 }

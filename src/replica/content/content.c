@@ -918,7 +918,8 @@ enum err content_cut_all(struct content *c, struct step *s)
 
 	for (struct file *f = content_after(c, NULL), *next; f && !e; f = next) {
 		next = content_after(c, f);
-		e = content_cut(c, s, f);
+		if (!content_is_withheld(f)) /* first_versions_hurry() ends its wait */
+			e = content_cut(c, s, f);
 	}
 	return e;
 }

@@ -5,6 +5,7 @@
 
 #include "base/map.h"
 #include "replica/content/content.h"
+#include "replica/content/first_versions.h"
 #include "replica/content/image.h"
 #include "replica/content/loads.h"
 #include "replica/content/quiet.h"
@@ -122,6 +123,7 @@ struct content {
 	struct extents *extents;
 	struct barriers barriers;
 	struct flushed flushed;
+	struct first_versions first_versions;
 	struct overtaken overtaken;
 	struct loads *loads;
 	struct duplicates duplicates;
@@ -168,6 +170,12 @@ static inline void content_list_flushed(struct content *c, struct file *f)
 static inline bool content_is_delayed(const struct file *f)
 {
 	return f->active && f->active->delayed;
+}
+
+/* Return true if first_versions.c delays the draft of a file. */
+static inline bool content_is_withheld(const struct file *f)
+{
+	return content_is_delayed(f) && f->active->is_first;
 }
 
 /* Return true if a file may still get a version that has not seen another device's removal. */

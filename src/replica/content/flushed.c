@@ -37,11 +37,21 @@ static bool takes_part(struct content *c, const struct file *f)
 		return false;
 	if (is_sqlite(f)) /* content_database.c decides when it is published */
 		return false;
+	if (content_is_withheld(f)) /* It is a barrier since its close, which found no others. */
+		return false;
 	const struct work *earlier = barrier_ingesting(c, f->inode);
 
 	if (earlier && work_is_stalled(earlier)) /* the others might wait for ever */
 		return false;
 	return !content_is_unnamed(c, f->inode); /* I3 */
+}
+
+bool flushed_has_others(struct content *c, const struct file *f)
+{
+	for (const struct file *other = c->flushed.files; other; other = other->next_flushed)
+		if (other != f && other->program == f->program && takes_part(c, other))
+			return true;
+	return false;
 }
 
 static enum err make_due(struct content *c, struct step *s, struct file *f)

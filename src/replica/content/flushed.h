@@ -31,6 +31,10 @@ void flushed_mark(struct content *c, uint64_t file);
 /* Mark the drafts that the previous daemon has left. */
 void flushed_start(struct content *c);
 
+struct file;
+/* Return true if a version of this file would make other drafts due. */
+bool flushed_has_others(struct content *c, const struct file *f);
+
 /* Call this before the step's program removes, renames or links something. */
 enum err flushed_before_names(struct content *c, struct step *s) MUST_USE;
 

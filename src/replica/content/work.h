@@ -46,6 +46,7 @@ struct work {
 	bool is_barrier;
 	bool is_flushed, is_due; /* flushed.h */
 	bool delayed; /* it was closed, and appends.h commits it later */
+	bool is_first; /* with delayed: first_versions.h does that instead */
 	uint64_t grace_end; /* if it is still uncommitted then, it is a barrier no longer; or 0 */
 	struct extents_sum sum; /* of its extents */
 	uint64_t write_end; /* where the last write ended */

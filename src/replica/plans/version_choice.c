@@ -139,7 +139,6 @@ static enum err choose_default_version(struct search *s)
 		/* The file lost the name before it had a version, as a temporary file may. */
 		e = past_version(v, c->entry.inode, past_just_before(c->entry.until.t),
 				 &c->version);
-		e = e == ERR_NOENT ? ERR_OK : e;
 	}
 	past_versions_fini(&list);
 	return e;

@@ -129,6 +129,7 @@ enum event_kind {
 	EV_READ, /* read -> pieces, or ERR_AGAIN: parked, ACT_READ_AGAIN comes */
 	EV_READ_CANCEL, /* read.tag */
 	EV_FOLLOW, /* follow: let a stale file grow; see content/follow.h */
+	EV_IGNORING, /* ignoring: the mount's part in content/first_versions.h */
 	/* completions */
 	EV_SEALED, /* sealed: of ACT_SEAL */
 	EV_BUNDLE_SEALED, /* bundle_sealed: of ACT_BUNDLE */
@@ -164,7 +165,7 @@ enum event_kind {
 	/* from the owner */
 	EV_START, /* once, after replay: opens an incarnation when needed, cuts what a crash left */
 	EV_CUT, /* cut everything now (clean stop, wait) */
-	EV_FLUSH_APPENDS, /* commit the drafts that content/appends.h delays: a command waits */
+	EV_FLUSH_APPENDS, /* commit the drafts that are delayed or withheld: a command waits */
 	EV_REMIND, /* send each peer a message, so that it soon notices the loss of this device */
 	EV_INVITE, /* invite: remember a token */
 	EV_ADMIT, /* member: change a role, remove, retire (roster records by this device) */
@@ -219,6 +220,12 @@ enum follow_op {
 	FOLLOW_GROW
 };
 
+enum ignoring_op {
+	IGNORING_MOVE_BEGINS, /* entries are being copied to the ignored tree */
+	IGNORING_MOVE_ENDS,
+	IGNORING_JUDGED /* the answer to ACT_JUDGE_FILL */
+};
+
 struct process_id { /* of a process that uses the mount; zeros: unknown */
 	uint64_t program; /* as in struct event */
 	uint32_t pid, parent;
@@ -252,6 +259,8 @@ struct event {
 			struct make what;
 			bool open,
 				write; /* a file: with EV_OPEN, so that no tick cuts it between */
+			bool may_wait; /* a mount judges it: content/first_versions.h */
+			bool has_rules; /* with may_wait: a rename may make it an ignored file */
 			enum make_sidecar sidecar;
 			struct inode_id
 				database; /* of a sidecar; ERR_STALE: it has lost the name */
@@ -269,7 +278,12 @@ struct event {
 		struct {
 			struct inode_id dir;
 			struct bytes name;
+			bool has_ignored_copy; /* EV_UNLINK: it ends a move to the ignored tree */
 		} name;
+		struct {
+			enum ignoring_op what;
+			uint64_t question; /* IGNORING_JUDGED: that of the action */
+		} ignoring;
 		struct {
 			struct inode_id from_dir, to_dir;
 			struct bytes from, to;
@@ -553,6 +567,7 @@ enum action_kind {
 	ACT_NOTIFY, /* notify: the visible tree has changed */
 	ACT_NEW_DATA, /* file: file no. is stale: a newer version is shown; its node must be left to
 			 it */
+	ACT_JUDGE_FILL, /* question: move the ignored entries of the fill; EV_IGNORING */
 	ACT_DROP, /* drop: end the session; why */
 	ACT_KEEP, /* keep: dial that device at these addresses from now on (again when they change);
 		     none: it is no member any more, let it be */
@@ -597,6 +612,7 @@ struct action {
 			enum err err;
 		} read;
 		struct change notify;
+		uint64_t question; /* a number, never 0 */
 		struct {
 			struct inode_id inode;
 			uint64_t file;

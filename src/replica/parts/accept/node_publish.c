@@ -3,6 +3,7 @@
 #include "replica/parts/accept/node_publish.h"
 #include "replica/content/barrier.h"
 #include "replica/content/content_database.h"
+#include "replica/content/first_versions.h"
 #include "replica/parts/accept/node_accept.h"
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
@@ -34,8 +35,12 @@ void node_publish_hurry(struct node *n)
 enum err node_publish_all(struct node *n)
 {
 	content_database_hurry(n->databases);
-	const enum err e = content_cut_all(n->content, &n->step);
+	enum err e = first_versions_hurry(n->content, &n->step);
 
+	if (!e)
+		e = first_versions_tick(n->content, &n->step);
+	if (!e)
+		e = content_cut_all(n->content, &n->step);
 	node_publish_hurry(n);
 	return e;
 }

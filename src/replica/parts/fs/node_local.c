@@ -10,6 +10,7 @@
 #include "replica/content/content_database.h"
 #include "replica/content/content_sidecar.h"
 #include "replica/content/equal_copies.h"
+#include "replica/content/first_versions.h"
 #include "replica/content/flushed.h"
 #include "replica/content/loads.h"
 #include "replica/content/overtaken.h"
@@ -273,6 +274,8 @@ enum err node_local_on_tree(struct node *n, struct event *ev)
 	if (!e && ev->program && ev->kind != EV_MAKE)
 		e = flushed_before_names(n->content, &n->step);
 	if (!e)
+		e = first_versions_naming(n->content, &n->step, ev);
+	if (!e)
 		e = before_loss(n, ev);
 	if (e)
 		return e;
@@ -286,6 +289,8 @@ enum err node_local_on_tree(struct node *n, struct event *ev)
 	e = e ? e : e2;
 	if (!e && new_file)
 		e = content_made(n->content, &n->step, ev);
+	if (!e && ev->kind == EV_MAKE && !n->config.is_private)
+		e = first_versions_made(n->content, &n->step, ev);
 	if (!e && ev->kind == EV_LINK) /* it may have had no name until now */
 		content_wake(n->content, &n->step, ev->link.inode);
 	if (e)
@@ -349,6 +354,7 @@ static enum err change_content(struct node *n, struct event *ev,
 
 enum err node_local_on_write(struct node *n, struct event *ev)
 {
+	first_versions_written(n->content, &n->step, ev->write.file);
 	return change_content(n, ev, content_write);
 }
 
@@ -382,6 +388,7 @@ enum err node_local_on_release(struct node *n, struct event *ev)
 	enum err e = content_database_before(n->databases, ev, true, &is_sidecar);
 
 	overtaken_note_close(n->content, ev);
+	first_versions_closing(n->content, &n->step, ev);
 	appends_closing(n->appends, n->content, &n->step, ev);
 	if (!e)
 		e = barrier_closing(n->content, &n->step, ev);
@@ -406,6 +413,17 @@ enum err node_local_on_exited(struct node *n, struct event *ev)
 	for (uint32_t i = 0; i < ev->exited.count; i++)
 		loads_note_exit(content_loads(n->content), ev->exited.pids[i]);
 	return ERR_OK;
+}
+
+enum err node_local_on_ignoring(struct node *n, struct event *ev)
+{
+	first_versions_ignoring(n->content, ev);
+	return ERR_OK;
+}
+
+bool node_local_get_fill_entry(struct node *n, uint32_t index, struct inode_id *ret)
+{
+	return first_versions_get_entry(n->content, index, ret);
 }
 
 uint32_t node_local_list_readers(struct node *n, const struct process_id *sibling, uint32_t *ret)
@@ -484,14 +502,17 @@ static uint64_t deadline(const struct node *n)
 	const uint64_t drafts = content_deadline(n->content);
 	const uint64_t appends = appends_deadline(n->appends, n->content);
 	const uint64_t databases = content_database_deadline(n->databases);
+	const uint64_t first_versions = first_versions_deadline(n->content);
 
-	return MIN(drafts, MIN(appends, databases));
+	return MIN(MIN(drafts, first_versions), MIN(appends, databases));
 }
 
 static enum err tick(struct node *n)
 {
-	const enum err e = appends_tick(n->appends, n->content, &n->step);
+	enum err e = first_versions_tick(n->content, &n->step);
 
+	if (!e)
+		e = appends_tick(n->appends, n->content, &n->step);
 	return e ? e : content_tick(n->content, &n->step);
 }
 
@@ -504,6 +525,7 @@ static enum err full_tick(struct node *n)
 static void check(struct node *n)
 {
 	appends_check(n->appends, n->content);
+	first_versions_check(n->content);
 }
 
 const struct part node_local_part = {
