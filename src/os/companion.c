@@ -157,6 +157,11 @@ static bool end_with(int pid_fd, int signal_number)
 	return false;
 }
 
+bool companion_end_process(int pid_fd)
+{
+	return end_with(pid_fd, SIGTERM) || end_with(pid_fd, SIGKILL);
+}
+
 enum err companion_stop(const char *name, const char *dir, char why[COMPANION_WHY])
 {
 	auto_fd lock_fd = open_lock(dir);
@@ -183,7 +188,7 @@ enum err companion_stop(const char *name, const char *dir, char why[COMPANION_WH
 	/* If the lock has been released meanwhile, the number may belong to another process. */
 	if (find_holder(lock_fd) != pid)
 		return ERR_OK;
-	if (pid_fd >= 0 && (end_with(pid_fd, SIGTERM) || end_with(pid_fd, SIGKILL)))
+	if (pid_fd >= 0 && companion_end_process(pid_fd))
 		return ERR_OK;
 	(void)snprintf(why, COMPANION_WHY, "cannot stop %s (process %d): %s", name, (int)pid,
 		       strerror(errno));

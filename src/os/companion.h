@@ -45,6 +45,9 @@ MUST_USE enum err companion_start(const char *path, const char *dir, char why[CO
  * is used in messages. */
 MUST_USE enum err companion_stop(const char *name, const char *dir, char why[COMPANION_WHY]);
 
+/* End the process of a pidfd in the same way.  Returns false and sets errno if it still runs. */
+bool companion_end_process(int pid_fd);
+
 bool companion_is_running(const char *dir);
 
 /* Return the process ID, 0 if it is in another PID namespace, or -1 if it is not running. */

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcli_a_SOURCES += \
 	src/cli/mounts/account.c src/cli/mounts/account.h \
+	src/cli/mounts/running_hooks.c src/cli/mounts/running_hooks.h \
 	src/cli/mounts/restart.c src/cli/mounts/restart.h \
 	src/cli/mounts/root_command.c src/cli/mounts/root_command.h \
 	src/cli/mounts/autostart.c src/cli/mounts/autostart.h \

@@ -5,6 +5,7 @@
 #include "cli/client/delegate.h"
 #include "cli/mounts/late_disk.h"
 #include "cli/mounts/offer_hook.h"
+#include "cli/mounts/running_hooks.h"
 #include "cli/mounts/service.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
@@ -108,7 +109,6 @@ static enum exits report_lost(const struct paths *p, json_t *old, const json_t *
 	return x;
 }
 
-/* A hook follows the daemon, but gives up if the start takes long. */
 static void start_hooks(const struct paths *p)
 {
 	delegate_start(p, DELEGATE_METERED);
@@ -119,6 +119,9 @@ static void start_hooks(const struct paths *p)
 enum exits restart_daemon(const struct paths *p)
 {
 	json_auto_t *before = client_status(p), *mounts = list_mounts(before);
+
+	if (before)
+		running_hooks_end(p);
 	enum exits x = client_restart(p);
 
 	if (x) /* The old daemon may have taken its own place. */

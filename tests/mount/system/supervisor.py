@@ -115,6 +115,12 @@ def bus_without_network_manager(user):
             bus.kill()
 
 
+def replaced_programs():
+    """Return the command lines of the processes whose program file has been replaced."""
+    return [read(f"/proc/{pid}/cmdline") for pid in processes(lambda words, _: "peerfs" in words[0])
+            if os.readlink(f"/proc/{pid}/exe").endswith(" (deleted)")]
+
+
 def sleeps_for_ever(pid):
     call = read(f"/proc/{pid}/syscall").split()
     return b"poll" in read(f"/proc/{pid}/wchan") and int(call[3], 16) & 0xffffffff in (0, 2**32 - 1)
@@ -215,12 +221,10 @@ def pokes_and_hooks_are_in_the_unit(make):
         user.run("autostart", "on")
         check_jobs(user, "peerfs.service", jobs)
 
-        for hook in processes(lambda words, _: words[1:3] == ["daemon", "hook"]):
-            if hook not in supervisors():
-                user.kill(hook)
         install(BUILD)
         run_and_log_out(user, "daemon restart")
         check_jobs(user, "peerfs.service", jobs)
+        eventually(lambda: not replaced_programs())
         run_and_log_out(user, f"create notes {user.home}/notes")
         check_jobs(user, "peerfs.service", jobs | {"notes"})
 
@@ -234,6 +238,37 @@ def an_upgrade_leaves_peerfs_poke_in_the_unit(make):
     eventually(lambda: user.status("notes")["inotify"])
     run_and_log_out(user, "daemon restart")
     check_jobs(user, unit, {"docs", "notes"})
+
+
+@pytest.mark.slow(3)
+def an_upgrade_replaces_the_hooks_of_only_its_device(make):
+    def hooks():
+        return processes(lambda words, _: words[1:4] == ["daemon", "hook", "offers"])
+
+    install(Released.build)
+    user = make("user", Login)
+    with bus_without_network_manager(user):
+        user.shell("mkdir disk")
+        user.run("create", "away", user.home + "/away", "--store", user.home + "/disk/store")
+        user.run("daemon", "stop")
+        user.shell("mv disk unplugged")
+        user.create()
+        user.run("config", "set", "device.keep_offers", user.home)
+        user.run("autostart", "on")
+        jobs = {"docs", "disks", "metered", "offers"}
+        check_jobs(user, "peerfs.service", jobs)
+        install(BUILD)
+        user.shell("systemctl --user reload peerfs")
+        check_jobs(user, "peerfs.service", jobs)
+        eventually(lambda: not replaced_programs())
+
+        user.shell("mv unplugged disk")
+        eventually(lambda: f"{user.home}/away " in read("/proc/mounts").decode())
+        eventually(lambda: len(hooks()) == 1)
+        [own] = hooks()
+        user.shell("export PEERFS_HOME=$HOME/second; "
+                   "for step in start restart stop; do peerfs daemon $step; done")
+        assert own in hooks()
 
 
 def a_mount_that_the_supervisor_cannot_see_has_events(make):
