@@ -125,7 +125,7 @@ static enum leftovers_choice leftovers_choice_of(const struct call *call)
 
 	if (command_flag(call, "cancel-invitations"))
 		return asks ? LEFTOVERS_CANCEL_AND_ASK : LEFTOVERS_CANCEL;
-	return asks ? LEFTOVERS_ASK : LEFTOVERS_NAME;
+	return asks ? LEFTOVERS_ASK : LEFTOVERS_CANCEL;
 }
 
 static enum exits settle_leftovers(const struct call *call, const json_t *answer)
@@ -134,8 +134,7 @@ static enum exits settle_leftovers(const struct call *call, const json_t *answer
 
 	leftovers_collect(by_folder, answer);
 	if (strcmp(call->command->name, "retire") == 0)
-		return leftovers_settle_owner_keys(by_folder, confirm_is_typed() ? LEFTOVERS_ASK
-										 : LEFTOVERS_NAME);
+		return leftovers_settle_owner_keys(by_folder, confirm_is_typed());
 	return leftovers_settle(by_folder, leftovers_choice_of(call));
 }
 
@@ -680,7 +679,7 @@ static const struct command_option confirm_options[] = {
 
 static const struct command_option revoke_options[] = {
 	{"person", NULL, "DEVICE is a person: revoke all of their devices and invitations"},
-	{"cancel-invitations", NULL, "Also cancel the open invitations, without asking"},
+	{"cancel-invitations", NULL, "Cancel the open invitations without asking"},
 	{"force", NULL, "Remove a helper even if it may have the only copy of files"},
 	{"yes", NULL, "Do not ask for confirmation on a terminal"},
 	{0},

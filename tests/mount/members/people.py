@@ -80,6 +80,16 @@ def revoke_offers_to_cancel_what_is_left(make):
     assert not invitations(ann) and list(members(ann)) == ["ann"]
 
 
+def a_scripts_revoke_cancels_the_invitations(make):
+    ann, laptop, thief = make("ann"), make("laptop"), make("thief")
+    ann.create()
+    laptop.join(ann.invite())
+    line = ann.invite()
+    assert "cancelled the invitation" in ann.run("revoke", "laptop")
+    thief.run("join", line, "--wait", thief.dir, code=REFUSED)
+    assert list(members(ann)) == ["ann"]
+
+
 @pytest.mark.slow(3)
 @pytest.mark.parametrize("has_new_device", [False, True])
 @pytest.mark.parametrize("fate", ["member", "demoted", "leave", "retire", "revoke"])

@@ -3,7 +3,8 @@
  * leftovers.c - name and cancel what a revocation leaves valid
  *
  * A revoked key cannot use an earlier invitation, but its owner can make a new key.  Nobody knows
- * which invitations that person has seen, so all open ones are named.
+ * which invitations that person has seen, so all open ones are cancelled, unless the user
+ * declines.
  */
 #include "cli/members/invite/leftovers.h"
 #include "cli/client/client.h"
@@ -62,11 +63,11 @@ static bool settle_invitations(const char *folder, const json_t *list, enum left
 
 	if (!json_array_size(list))
 		return true;
-	output_say("Anybody who has one of these invitations can still join \"%s\" with a new key:",
-		   folder);
+	output_say(
+		"Anybody who has one of these invitations could still join \"%s\" with a new key:",
+		folder);
 	invitations_print(list);
-	if (choice == LEFTOVERS_NAME ||
-	    (choice == LEFTOVERS_ASK && !confirm_or(true, "Cancel them?"))) {
+	if (choice == LEFTOVERS_ASK && !confirm_or(true, "Cancel them?")) {
 		output_say("To cancel them, run: peerfs invite %s --revoke", output_quote(folder));
 		return true;
 	}
@@ -211,9 +212,8 @@ static bool settle_owner_key(const json_t *folders, bool can_ask)
 	return true;
 }
 
-enum exits leftovers_settle_owner_keys(json_t *by_folder, enum leftovers_choice choice)
+enum exits leftovers_settle_owner_keys(json_t *by_folder, bool can_ask)
 {
-	const bool can_ask = choice == LEFTOVERS_ASK || choice == LEFTOVERS_CANCEL_AND_ASK;
 	json_auto_t *by_key = group_by_owner_key(by_folder);
 	const json_t *folders;
 	bool is_done = true;
@@ -270,7 +270,7 @@ enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice)
 		}
 		invitations_warn_of_old_admins(folder);
 	}
-	is_done &= leftovers_settle_owner_keys(by_folder, choice) == EXIT_DONE;
+	is_done &= leftovers_settle_owner_keys(by_folder, choice != LEFTOVERS_CANCEL) == EXIT_DONE;
 	return is_done ? EXIT_DONE : EXIT_PARTLY;
 }
 

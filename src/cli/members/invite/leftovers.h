@@ -8,7 +8,6 @@
 #include <stdbool.h>
 
 enum leftovers_choice {
-	LEFTOVERS_NAME, /* only name them */
 	LEFTOVERS_ASK,
 	LEFTOVERS_CANCEL, /* cancel the invitations, and name the recovery keys */
 	LEFTOVERS_CANCEL_AND_ASK, /* the same, but ask about a doubtful owner key */
@@ -28,7 +27,7 @@ bool leftovers_trust_paper(const char *key);
 enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice);
 
 /* Do that only for the doubtful owner keys, as after a retirement. */
-enum exits leftovers_settle_owner_keys(json_t *by_folder, enum leftovers_choice choice);
+enum exits leftovers_settle_owner_keys(json_t *by_folder, bool can_ask);
 
 /* Before this computer leaves a folder with other people, ask whether its user stays there with the
  * owner key's words, and tell the members if so.  A failure is a warning. */
