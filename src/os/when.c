@@ -412,6 +412,20 @@ static const char *parse_clock_ahead(struct bytes rest, int days, int64_t now_ms
 	return to_ms(&m, ret_ms);
 }
 
+static const char *parse_duration_ahead(struct bytes text, uint64_t *ret_ms)
+{
+	(void)(text_take(&text, '+') || text_take_one_of(&text, "in"));
+	return parse_duration(text, ret_ms);
+}
+
+bool when_is_duration(const char *text)
+{
+	const struct bytes trimmed = text_trim(bytes_text(text));
+	uint64_t ms = 0;
+
+	return !is_calendar_form(trimmed) && !parse_duration_ahead(trimmed, &ms);
+}
+
 static const char *parse_future(struct bytes text, int64_t now_ms, int64_t *ret_ms)
 {
 	const time_t now = (time_t)(now_ms / 1000);
@@ -431,8 +445,7 @@ static const char *parse_future(struct bytes text, int64_t now_ms, int64_t *ret_
 
 	if (days >= 0 || is_calendar_form(text))
 		return parse_clock_ahead(text, days, now_ms, ret_ms);
-	(void)(text_take(&text, '+') || text_take_one_of(&text, "in"));
-	const char *reason = parse_duration(text, &ms);
+	const char *reason = parse_duration_ahead(text, &ms);
 
 	if (reason)
 		return reason;

@@ -40,4 +40,7 @@ const char *when_parse_start(const char *text, int64_t now_ms, int64_t *ret_ms);
  */
 const char *when_parse_future(const char *text, int64_t now_ms, int64_t *ret_ms);
 
+/* Return true if when_parse_future() counts from now_ms for this text, as it does for 2w. */
+bool when_is_duration(const char *text);
+
 #endif

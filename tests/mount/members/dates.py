@@ -166,6 +166,20 @@ def a_typed_m_is_ambiguous(make):
     ann.run("until", "cat", "3m")
 
 
+def a_typed_duration_does_not_shorten_access(make):
+    ann, _ = office(make)
+    Terminal(ann, "until", "cat", "12w").finish()
+    before = member(ann, "cat")["until_ms"]
+    last = datetime.date.fromtimestamp(before / 1000)
+    said = Terminal(ann, "until", "cat", "2w").finish(USAGE)
+    assert member(ann, "cat")["until_ms"] == before
+    assert f"To extend it, run: peerfs until cat {last + datetime.timedelta(weeks=2)}" in said
+    earlier = said.split("To shorten it, run: peerfs until cat ")[1].strip()
+    assert f"until {earlier}" in Terminal(ann, "until", "cat", earlier).finish()
+    assert member(ann, "cat")["until_ms"] < before
+    Terminal(ann, "until", "cat", "3w").finish()
+
+
 def dates_are_checked(make):
     ann, cat = office(make)
     day = datetime.date.today() + datetime.timedelta(days=40)

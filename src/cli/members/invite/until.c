@@ -134,6 +134,31 @@ static void warn_about_offers(const json_t *answer)
 	}
 }
 
+static void say_command(const char *purpose, const char *device, int64_t ms, const char *folder)
+{
+	const struct phrase date = show_dates_format((uint64_t)ms);
+
+	output_say("To %s it, run: peerfs until %s %s%s%s", purpose, output_quote(device),
+		   output_quote(date.text), folder ? " " : "", folder ? output_quote(folder) : "");
+}
+
+/* "2w" reads as two weeks more, but counts from today. */
+static enum exits refuse_to_shorten(const char *device, const char *duration, const char *folder,
+				    int64_t until_ms, int64_t current_ms)
+{
+	const enum exits x = client_fail(
+		EXIT_USAGE,
+		"nothing was changed: \"%s\" counts from now, and would shorten the access of %s, "
+		"which lasts until %s",
+		duration, device, show_dates_format((uint64_t)current_ms).text);
+	int64_t extended_ms = 0;
+
+	if (!when_parse_future(duration, current_ms, &extended_ms))
+		say_command("extend", device, extended_ms, folder);
+	say_command("shorten", device, until_ms, folder);
+	return x;
+}
+
 enum exits until_set(const char *device, const char *date, const char *folder)
 {
 	json_auto_t *answer = NULL;
@@ -144,12 +169,19 @@ enum exits until_set(const char *device, const char *date, const char *folder)
 
 	if (x)
 		return x;
+	/* A script may rely on a short duration to end the access. */
+	const bool must_extend = until_ms && confirm_is_typed() && when_is_duration(date);
+
 	x = client_once(false, "until",
-			json_pack("{s:o, s:I, s:s*}", "device", output_text(device), "until_ms",
-				  (json_int_t)until_ms, "folder", folder),
+			json_pack("{s:o, s:I, s:s*, s:b}", "device", output_text(device),
+				  "until_ms", (json_int_t)until_ms, "folder", folder, "extend",
+				  must_extend),
 			&answer);
 	if (x)
 		return x;
+	if (json_object_get(answer, "later_ms"))
+		return refuse_to_shorten(device, date, folder, until_ms,
+					 (int64_t)field_number(answer, "later_ms"));
 	request_print(answer, print_dates);
 	if (until_ms) {
 		warn_about_offers(answer);

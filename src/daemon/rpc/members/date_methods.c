@@ -146,6 +146,21 @@ static void append_offers(struct asked *a, const struct folder *f, const struct 
 	host_unlock(f->host);
 }
 
+/* Return a device's latest date in one folder, or in all if only is NULL. */
+static int64_t latest_date(struct daemon *d, const struct device_id *device, const char *only)
+{
+	int64_t latest_ms = ACCESS_DATE_NEVER;
+	struct folder *f;
+
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); loop_put(d->loop, f), i++) {
+		const struct access access = access_in(f, device);
+
+		if (access.role != ROLE_NONE && (!only || strcmp(f->name, only) == 0))
+			latest_ms = MAX(latest_ms, access.until_ms);
+	}
+	return latest_ms;
+}
+
 static enum exits on_until(struct asked *a)
 {
 	const char *only = method_text(a, "folder");
@@ -161,7 +176,12 @@ static enum exits on_until(struct asked *a)
 		return x;
 	const struct device_id *device = &target.member.device;
 	const bool needs_date = !only && has_any_date(a->d, device);
+	const int64_t latest_ms = latest_date(a->d, device, only);
 
+	if (field_flag(a->parameters, "extend") && until_ms < latest_ms) {
+		a->result = json_pack("{s:I}", "later_ms", (json_int_t)latest_ms);
+		return EXIT_DONE;
+	}
 	ids_hex(BYTES_OF(device->b), id);
 	a->result = json_pack("{s:o, s:s, s:I, s:[], s:[], s:[], s:[]}", "name",
 			      tell_text(target.member.name), "device", id, "until_ms",
