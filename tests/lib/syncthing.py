@@ -32,7 +32,7 @@ def find_program(source):
     if source == "system":
         return shutil.which("syncthing") or skip("needs syncthing")
     beside = os.path.join(os.path.dirname(PEERFS), "syncthing2")
-    program = os.environ.get("PEERFS_SYNCTHING2") or beside
+    program = os.path.realpath(os.environ.get("PEERFS_SYNCTHING2") or beside)
     return program if os.access(program, os.X_OK) else skip("run scripts/fetch-syncthing")
 
 
@@ -85,6 +85,8 @@ class Syncthing:
             if old.get("id") != self.id:
                 top.remove(old)
         folder = copy.deepcopy(top.find("defaults/folder"))
+        if settings.pop("ignoreDelete", False):
+            set_children(folder, {"ignoreDelete": "true"})
         folder.attrib.update(id="test", path=self.dir, fsWatcherDelayS="1", **settings)
         for peer in peers:
             ElementTree.SubElement(folder, "device", id=peer.id)

@@ -61,12 +61,12 @@ class Household:
         home = f"{self.top}/syncthing-{name}"
         return self.stack.enter_context(Syncthing(self.program, home, directory))
 
-    def set_up_bridge(self):
+    def set_up_bridge(self, directory="phone", on_phone=(), on_nas=()):
         self.laptop.create()
         self.nas.run("join", self.laptop.invite(), self.nas.dir, "--keep")
-        self.bridge = self.syncthing("nas", self.nas.path("phone"))
-        self.bridge.share([self.phone], **recipe_settings())
-        self.phone.share([self.bridge])
+        self.bridge = self.syncthing("nas", self.nas.path(directory))
+        self.bridge.share([self.phone], **recipe_settings(), **dict(on_nas))
+        self.phone.share([self.bridge], **dict(on_phone))
         self.phone.start()
         self.bridge.start()
 
@@ -169,11 +169,46 @@ def a_phone_works_through_the_nas(make, source):
 
 
 @each_version
-def a_restored_nas_deletes_no_photo(make, source):
+def freeing_a_phones_space_keeps_its_photos(make, source):
+    with household(make, source) as home:
+        phone = home.phone
+        home.set_up_bridge(
+            from_manual("gateways.md", r"add `~/Documents/(\w+)` as a second folder"),
+            on_phone={"type": from_manual("gateways.md", r"folder type to (Send Only)")
+                      .replace(" ", "").lower()},
+            on_nas={from_manual("gateways.md", r"tick `(\w+)`"): True})
+        home.save(phone.dir, photos("may", 30))
+        home.check()
+        shutil.rmtree(phone.dir + "/may")
+        on_phone = photos("june", 3)
+        home.save(phone.dir, on_phone)
+        home.await_files(lambda _: home.files, home.bridge.dir, home.on_laptop())
+        eventually(lambda: home.bridge.status()["globalDeleted"] >= 30)
+
+        # Sorting and deleting on a computer leaves the phone alone, and brings nothing back.
+        os.rename(home.on_laptop("june/IMG_0000.jpg"), home.on_laptop("best.jpg"))
+        os.unlink(home.on_laptop("june/IMG_0001.jpg"))
+        home.files["best.jpg"] = home.files.pop("june/IMG_0000.jpg")
+        del home.files["june/IMG_0001.jpg"]
+        eventually(lambda: home.bridge.scan() and phone.status()["needDeletes"] == 2)
+        on_phone.update(later := photos("july", 1))
+        home.save(phone.dir, later)
+        home.await_files(lambda place: on_phone if place == phone.dir else home.files,
+                         phone.dir, home.bridge.dir, home.on_laptop())
+
+
+@each_version
+@pytest.mark.parametrize("is_restored_too", [True, False])
+def a_restored_nas_deletes_no_photo(make, source, is_restored_too):
     """The phone has the last copies of the photos that it took after the backup."""
     with household(make, source) as home:
         nas, backup = home.nas, home.top + "/backup"
         home.set_up_bridge()
+        if is_restored_too:
+            place = from_manual("gateways.md", r"to `~/.local/share/peerfs/(\w+)`, and leave a link")
+            home.bridge.stop()
+            os.symlink(shutil.move(home.bridge.home, f"{nas.home}/data/{place}"), home.bridge.home)
+            home.bridge.start()
         home.save(home.phone.dir, photos("may", 3))
         home.check()
         for program in home.bridge, home.laptop, nas:
@@ -191,10 +226,13 @@ def a_restored_nas_deletes_no_photo(make, source):
         nas.start()
         pattern = r"version 1: `syncthing (.*?)`" if home.bridge.major == 1 else (
             r"run `syncthing (debug .*?)`")
-        home.bridge.run(*from_manual("accidents.md", pattern).split())
+        if not is_restored_too:
+            home.bridge.run(*from_manual("accidents.md", pattern).split())
         home.bridge.start()
         eventually(home.bridge.scan)
         home.laptop.start()
+        home.check()
+        home.save(home.on_laptop(), {"later.txt": b"after the restore"})
         home.check()
 
 
@@ -265,4 +303,21 @@ def a_running_syncthing_waits_for_an_adoption(make, source):
         assert bridge.status()["globalDeleted"] == 0
         nas.run("mount", "docs", "--adopt")
         home.save(phone.dir, {"later.txt": b"after the adoption"})
+        home.await_files(lambda _: home.files, phone.dir, nas.dir)
+
+
+@each_version
+def a_directory_inside_a_syncthing_folder_is_not_adopted(make, source):
+    """It has no marker of its own, so Syncthing would delete its files on the phone."""
+    with household(make, source) as home:
+        nas, phone = home.nas, home.phone
+        bridge = home.bridge = home.syncthing("nas", nas.dir)
+        bridge.share([phone])
+        phone.share([bridge])
+        home.save(nas.dir, photos("photos", 3))
+        for each in bridge, phone:
+            each.start()
+        home.await_files(lambda _: home.files, phone.dir, nas.dir)
+        nas.run("create", "docs", nas.path("photos"), "--adopt", code=1)
+        assert "Syncthing (process" in nas.error
         home.await_files(lambda _: home.files, phone.dir, nas.dir)
