@@ -205,7 +205,7 @@ def a_restored_nas_deletes_no_photo(make, source, is_restored_too):
         nas, backup = home.nas, home.top + "/backup"
         home.set_up_bridge()
         if is_restored_too:
-            place = from_manual("gateways.md", r"to `~/.local/share/peerfs/(\w+)`, and leave a link")
+            place = from_manual("gateways.md", r"to `~/.local/share/peerfs/(\w+)`, and leave")
             home.bridge.stop()
             os.symlink(shutil.move(home.bridge.home, f"{nas.home}/data/{place}"), home.bridge.home)
             home.bridge.start()
