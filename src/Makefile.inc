@@ -106,6 +106,7 @@ include src/cli/members/invite/Makefile.inc
 include src/cli/members/plan/Makefile.inc
 include src/cli/members/join/Makefile.inc
 include src/cli/members/create/Makefile.inc
+include src/cli/members/share/Makefile.inc
 include src/cli/members/recovery/Makefile.inc
 include src/cli/members/leave/Makefile.inc
 include src/cli/copy/Makefile.inc

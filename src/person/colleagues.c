@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* colleagues.c - which members of a folder are known to be somebody else's (R15) */
 #include "person/colleagues.h"
-#include <strings.h>
 
 /* Return true if a no separates a device from this computer. */
 static bool is_disowned(const struct mine *m, const struct device_id *device)
@@ -23,13 +22,27 @@ static bool is_disowned(const struct mine *m, const struct device_id *device)
 	return false;
 }
 
+static int fold_case(char c)
+{
+	return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
+}
+
+/* Compare labels as "revoke --person" does. */
+static bool is_same_person(const char *a, const char *b)
+{
+	for (; fold_case(*a) == fold_case(*b); a++, b++)
+		if (!*a)
+			return true;
+	return false;
+}
+
 /* Return true if one of the user's computers has this label in a folder. */
 static bool is_own_label(const struct mine *m, const struct membership *folder, const char *person)
 {
 	for (size_t k = 0; k < folder->seats_count; k++) {
 		const struct membership_seat *seat = &folder->seats[k];
 
-		if (strcasecmp(seat->label.person, person) == 0 && mine_includes(m, &seat->device))
+		if (is_same_person(seat->label.person, person) && mine_includes(m, &seat->device))
 			return true;
 	}
 	return false;

@@ -248,6 +248,12 @@ void adopt_rules_put_dir(struct wr *lines, const char *path)
 	wr_bytes(lines, bytes_text("/\n"));
 }
 
+void adopt_rules_put_path(struct wr *lines, const char *path)
+{
+	put_pattern(lines, path);
+	wr_u8(lines, '\n');
+}
+
 bool adopt_rules_ignore(struct adopt_rules *r, int root, const char *path, bool is_dir)
 {
 	return match(r, root, path, is_dir) > 0;
@@ -267,8 +273,7 @@ bool adopt_rules_protect(struct adopt_rules *r, int root, const char *path, cons
 
 	if (stays_ignored)
 		return true;
-	put_pattern(&line, new_path);
-	wr_u8(&line, '\n');
+	adopt_rules_put_path(&line, new_path);
 	adopt_rules_fini(r);
 	return adopt_rules_append(root, RULES_LOCAL, &line) && match(r, root, new_path, is_dir) > 0;
 }

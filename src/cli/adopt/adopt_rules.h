@@ -34,6 +34,9 @@ bool adopt_rules_make_local(int source);
 /* Append a line to *lines that matches the directory at "/PATH", or all that are called "NAME". */
 void adopt_rules_put_dir(struct wr *lines, const char *path);
 
+/* Append a line that matches one path, which is relative to the root. */
+void adopt_rules_put_path(struct wr *lines, const char *path);
+
 /* Return true if the rules ignore an entry. */
 bool adopt_rules_ignore(struct adopt_rules *r, int root, const char *path, bool is_dir);
 

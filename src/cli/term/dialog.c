@@ -61,6 +61,11 @@ void dialog_show_code(const char *caption, const char *words)
 	(void)show("code", code, 0);
 }
 
+bool dialog_show_invitation(const char *text, json_t *folders)
+{
+	return show("invitation", json_pack("{s:s, s:O}", "text", text, "folders", folders), 0);
+}
+
 void dialog_show_progress(const char *line, double fraction)
 {
 	(void)json_object_del(shown, "fraction");

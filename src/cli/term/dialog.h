@@ -8,6 +8,7 @@
  *
  *	question	"number", "text", and either "input" or perhaps a boolean "default"
  *	code		"caption" and "words", which a person compares or types on another device
+ *	invitation	"text" and "folders"; it remains after the command has ended
  *	progress	a line of text
  *	fraction	of the work that is done, if that is known
  *
@@ -32,6 +33,9 @@ bool dialog_is_open(void);
 
 /* Show a code or a fingerprint, or remove it if words is NULL. */
 void dialog_show_code(const char *caption, const char *words);
+
+/* Show an invitation to the folders in an array of names.  Returns false on failure. */
+bool dialog_show_invitation(const char *text, json_t *folders);
 
 /* Show a line of progress, or remove it if line is NULL.  fraction is negative if it is unknown.
  * This never waits. */

@@ -10,6 +10,7 @@
 #include "cli/web/web_job.h"
 #include "base/cleanup.h"
 #include "base/text.h"
+#include "cli/members/qr.h"
 #include "cli/term/dialog.h"
 #include "cli/web/web_text.h"
 #include "os/fdio.h"
@@ -191,8 +192,13 @@ static void receive_packets(struct job *job)
 		json_decref(job->shown);
 		job->shown = json_loadb(packet, (size_t)len, 0, NULL);
 	}
-	if (!job->child || job->is_cancelled)
-		(void)json_object_clear(job->shown);
+	if (job->child && !job->is_cancelled)
+		return;
+	json_t *invitation =
+		job->is_cancelled ? NULL : json_incref(json_object_get(job->shown, "invitation"));
+
+	(void)json_object_clear(job->shown);
+	field_set(job->shown, "invitation", invitation);
 }
 
 static void pass_answer(struct job *job, const json_t *request)
@@ -246,7 +252,10 @@ static json_t *poll_dialog(struct job *job, const json_t *request)
 	receive_packets(job);
 	pass_answer(job, request);
 	json_t *state = job->shown ? json_deep_copy(job->shown) : json_object();
+	json_t *invitation = json_object_get(state, "invitation");
 
+	if (invitation)
+		field_set(invitation, "qr", qr_rows(field_text(invitation, "text")));
 	field_set(state, "output", unread_output(job));
 	field_set_flag(state, "cancelled", job->is_cancelled);
 	job->is_end_seen = !job->child;

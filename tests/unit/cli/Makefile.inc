@@ -10,6 +10,7 @@ UNIT_TESTS += \
 	tests/unit/cli/test_http \
 	tests/unit/cli/test_lingering \
 	tests/unit/cli/test_own_question \
+	tests/unit/cli/test_share \
 	tests/unit/cli/test_sudo_guard \
 	tests/unit/cli/test_output \
 	tests/unit/cli/test_folder_place \
@@ -33,6 +34,7 @@ tests_unit_cli_test_full_copy_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_http_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_lingering_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_own_question_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_share_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_sudo_guard_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_output_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_folder_place_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)

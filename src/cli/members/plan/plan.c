@@ -28,7 +28,9 @@ enum exits plan_init(struct plan *p, enum plan_kind kind, const struct invite_jo
 	memset(p, 0, sizeof(*p));
 	p->kind = kind;
 	p->given = given;
-	p->asks = audience_find() != AUDIENCE_SCRIPT && given->choice != SETUP_NONE;
+	p->takes_defaults = given->filler && given->filler->takes_defaults;
+	p->asks = audience_find() != AUDIENCE_SCRIPT && given->choice != SETUP_NONE &&
+		  !p->takes_defaults;
 	p->is_typed = p->asks && confirm_is_typed();
 	p->end = p->folders;
 	return client_paths(&p->paths);
@@ -43,6 +45,11 @@ void plan_fini(struct plan *p)
 	json_decref(p->status);
 	json_decref(p->computers);
 	explicit_bzero(p, sizeof(*p));
+}
+
+bool plan_has_defaults(const struct plan *p)
+{
+	return p->is_typed || p->takes_defaults;
 }
 
 bool plan_is_returning(const struct plan_folder *f)
@@ -174,6 +181,8 @@ static bool want_dir(const struct plan *p, struct plan_folder *f, const char *di
 	if (place == PLACE_UNUSABLE)
 		return false;
 	if (place == PLACE_HAS_FILES) {
+		if (p->given->filler) /* The folder is for other people, and gets only its files. */
+			return false;
 		if (!p->asks || !can_write || adopt_start_check(dir, p->given->move, &found))
 			return false;
 		adopt_start_propose_rules(&found);
@@ -361,7 +370,7 @@ static enum exits prepare_dir(const struct plan *p, struct plan_folder *f, const
 static enum exits check_given_dir(struct plan *p, bool can_write)
 {
 	const struct invite_join *given = p->given;
-	const bool may_propose = p->asks && can_write;
+	const bool may_propose = p->asks && can_write && !given->filler;
 	struct plan_folder *f = p->folders;
 	char dir[PATHS_MAX];
 	enum exits x = client_absolute(given->dir, dir);
@@ -695,6 +704,8 @@ static void propose_new_folders_dir(struct plan *p)
 
 enum exits plan_update(struct plan *p)
 {
+	const bool proposes_copies = p->asks || p->takes_defaults;
+
 	for (struct plan_folder *f = p->folders; f < p->end; f++) {
 		enum exits x = update_place(p, f, false);
 
@@ -702,12 +713,12 @@ enum exits plan_update(struct plan *p)
 			x = update_originals(p, f);
 		if (x)
 			return x;
-		if (!p->asks)
+		if (!proposes_copies)
 			continue;
 		disk_find(store_place_path(&f->store), &f->disk);
 		f->pending_bytes = setup_pending_bytes(&f->disk, f->name);
 	}
-	for (struct plan_folder *f = p->folders; p->asks && f < p->end; f++) {
+	for (struct plan_folder *f = p->folders; proposes_copies && f < p->end; f++) {
 		make_room_for_copy(p, f);
 		if (!f->is_choice_final)
 			f->choice = propose_copy(p, f);
@@ -930,6 +941,8 @@ static enum exits propose_folder(struct plan *p, const struct offer *offer)
 		return refuse_name(f->name);
 	f->has_size = !offer || offer->has_size;
 	f->size = offer ? MIN(offer->size, SIZE_MAX_BYTES) : 0;
+	if (p->given->filler)
+		f->size = MIN(p->given->filler->bytes, SIZE_MAX_BYTES);
 	f->choice = p->given->choice;
 	if (p->kind == PLAN_JOIN_LIST && !may_choose_copy(p, f))
 		f->choice = SETUP_NONE;
@@ -946,8 +959,8 @@ static enum exits propose_offers(struct plan *p)
 	enum exits x = EXIT_DONE;
 
 	/* A script offers nothing unless it is told to. */
-	p->computers = !to && p->is_typed ? offering_own_computers() : json_array();
-	if (!to && p->is_typed)
+	p->computers = !to && plan_has_defaults(p) ? offering_own_computers() : json_array();
+	if (!to && plan_has_defaults(p))
 		offering_add_servers(p->computers);
 	if (to && strcmp(to, "none") != 0)
 		x = offering_find(to, NULL, p->computers);
@@ -1000,7 +1013,7 @@ enum exits plan_propose(struct plan *p, const struct offers *offers)
 	if (!x && !offers)
 		x = propose_offers(p);
 	if (!x && !offers)
-		x = paper_plan_propose(&p->paper, given, p->is_typed,
+		x = paper_plan_propose(&p->paper, given, plan_has_defaults(p),
 				       given->offer_to && !offering_are_own(p->computers));
 	if (x)
 		return x;

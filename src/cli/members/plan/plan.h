@@ -92,6 +92,7 @@ struct plan {
 	json_t *status; /* at the start; NULL if no daemon runs */
 	bool asks; /* somebody can answer */
 	bool is_typed; /* and it is no script, which must meet no new question */
+	bool takes_defaults; /* see struct folder_filler */
 	char parent[PATHS_MAX]; /* of proposed directories, without a final slash */
 	char data_disk[PATHS_MAX]; /* the mount point of a disk for the stores, or "" */
 	struct plan_folder folders[OFFERS_MAX], *end;
@@ -150,6 +151,9 @@ void plan_decide_copy(const struct plan *p, struct plan_folder *f, const json_t 
 /* Return the space that a full copy needs, and what the other full copies on its disk need. */
 uint64_t plan_copy_bytes(const struct plan_folder *f);
 uint64_t plan_other_bytes(const struct plan *p, const struct plan_folder *f);
+
+/* Return true if a new folder gets the user's paper and computers without an option. */
+bool plan_has_defaults(const struct plan *p);
 
 /* Return true if this device had been removed from the folder when the command began. */
 bool plan_is_returning(const struct plan_folder *f);

@@ -65,7 +65,13 @@ static enum exits create(const struct plan *p, struct plan_folder *f, struct ctl
 	f->is_member = !x;
 	if (f->is_member)
 		settings_new_folder(&p->paths, f->name, answer);
-	return x ? x : paper_plan_apply(&p->paper, f->name);
+	if (x)
+		return x;
+	const struct folder_filler *filler = p->given->filler;
+	const enum exits noted = filler ? filler->created(filler->arg, f->name) : EXIT_DONE;
+	const enum exits covered = paper_plan_apply(&p->paper, f->name);
+
+	return noted ? noted : covered;
 }
 
 static enum exits join(const struct plan *p, struct plan_folder *f)
@@ -155,7 +161,7 @@ static json_t *chosen_computers(const struct plan *p)
 
 static void save_record(const struct plan *p, const struct plan_folder *f)
 {
-	if (!p->is_typed) /* A script repeats its own options. */
+	if (!plan_has_defaults(p)) /* A script repeats its own options. */
 		return;
 	if (f->is_finished)
 		return;
@@ -171,7 +177,7 @@ static void save_record(const struct plan *p, const struct plan_folder *f)
 
 static void delete_record(const struct plan *p, const struct plan_folder *f)
 {
-	json_auto_t *folder = p->is_typed ? peek_folder(f->name) : NULL;
+	json_auto_t *folder = plan_has_defaults(p) ? peek_folder(f->name) : NULL;
 
 	setup_record_delete(folder);
 }
@@ -325,6 +331,8 @@ static enum exits set_up_single(const struct plan *p, struct plan_folder *f, str
 	}
 	if (!x && p->kind == PLAN_JOIN)
 		x = catch_up_after_join(c, f->name);
+	if (!x && p->given->filler)
+		x = p->given->filler->fill(p->given->filler->arg);
 	if (x)
 		return x;
 	if (p->kind == PLAN_JOIN)
@@ -460,7 +468,7 @@ static enum exits set_up_computer(const struct plan *p)
 		has_failed |= setup_autostart(false, false) != EXIT_DONE;
 	if (p->paper.prints_own_key && !p->paper.is_used)
 		recovery_offer_own_key(p->folders->name);
-	if (p->kind == PLAN_CREATE && p->is_typed)
+	if (p->kind == PLAN_CREATE && plan_has_defaults(p))
 		advise_new_folder(p);
 	else if (p->kind == PLAN_CREATE && !output_is_json())
 		advise_script(p);

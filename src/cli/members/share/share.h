@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * share.h - settle what an invitation gives away, before it is issued
+ *
+ * A code, a printed invitation and an offer all call share_settle(), also on the page.  It asks
+ * every question first, and makes the copies afterwards.
+ */
+#ifndef PEERFS_SHARE_H
+#define PEERFS_SHARE_H
+
+#include "cli/members/share/share_rule.h"
+#include "config/exits.h"
+#include <jansson.h>
+
+struct share_request {
+	json_t *folders; /* their names; that of a copy replaces that of its original */
+	char *const *typed; /* the argument for each of them, or NULL */
+	enum share_recipient recipient; /* A question can change it. */
+	enum share_option option;
+	bool can_ask, names_person; /* as in struct share_facts */
+	json_t *copies; /* set by share_settle() */
+};
+
+/* Decide, ask and copy.  computer is the recipient in a question, such as "it".  Nobody must be
+ * invited after an error, which is reported. */
+enum exits share_settle(struct share_request *request, const char *computer);
+
+/* Say where the copies are, and release them.  Call it last, also after an error. */
+void share_conclude(struct share_request *request);
+
+#endif

@@ -1,0 +1,320 @@
+// SPDX-License-Identifier: MIT
+/*
+ * share_survey.c - find the files that a copy gets, and those that it leaves out
+ *
+ * git itself is asked, because only it knows its global rules and the tracked files.
+ *
+ * The copy's rules also name the .env files and the build directories that are left out.  The user
+ * will make those again in the new place, which has no repository to show that they are private.
+ */
+#include "cli/members/share/share_survey.h"
+#include "base/cleanup.h"
+#include "base/text.h"
+#include "cli/adopt/adopt_file.h"
+#include "cli/adopt/adopt_rules.h"
+#include "cli/client/client.h"
+#include "cli/client/peek.h"
+#include "cli/members/share/share_ignore.h"
+#include "cli/members/share/share_record.h"
+#include "cli/term/output.h"
+#include "fuse/ignore/rules.h"
+#include "os/fdio.h"
+#include "os/field.h"
+#include "os/program.h"
+#include "replica/special/toolfile.h"
+#include "replica/special/trash_path.h"
+#include <fcntl.h>
+#include <sys/xattr.h>
+
+#define REPOSITORIES ".git .hg .jj .svn"
+#define ENV_TEMPLATES ".env.example .env.sample .env.template .env.dist .env.enc"
+
+/* A repository's configuration must not make git run a program. */
+#define GIT_IN(dir) "git", "-c", "core.fsmonitor=", "-C", (dir)
+
+struct walk_state {
+	const struct share_tree *tree;
+	const char *rest; /* the directory's path in the folder, or "" */
+	int mount;
+	struct adopt_rules rules; /* of the folder */
+	struct map *git_ignored, *tracked_env; /* paths */
+	const struct adopt_entry *left_out; /* the directory that is only being counted, or NULL */
+	enum share_kind left_out_kind;
+	struct share_survey *found;
+};
+
+/* Keep the first problem. */
+static void note_problem(struct walk_state *w, const char *action, const char *path,
+			 const char *reason)
+{
+	if (!w->found->problem[0])
+		(void)snprintf(w->found->problem, sizeof(w->found->problem), "cannot %s %s%s%s: %s",
+			       action, w->tree->dir, path[0] ? "/" : "", path, reason);
+}
+
+static void require_memory(struct walk_state *w, bool has_memory)
+{
+	if (!has_memory)
+		note_problem(w, "list", "", strerror(ENOMEM));
+}
+
+static bool contains(const struct map *set, const char *path)
+{
+	struct bytes unused;
+
+	return map_get(set, bytes_text(path), &unused);
+}
+
+/* ---- git ---- */
+
+/* Add the paths that git prints for the work tree at path to a set, without final slashes. */
+static void collect(struct walk_state *w, const char *const argv[], const char *path,
+		    struct map *set)
+{
+	char message[256] = "";
+	auto_wr output = {0};
+
+	if (program_run(argv, NULL, &output, message, sizeof(message)) != 0) {
+		note_problem(w, "ask git which files it ignores in", path, message);
+		return;
+	}
+	wr_u8(&output, 0);
+	require_memory(w, !output.bad);
+	for (const char *entry = (const char *)output.at; !output.bad && *entry;
+	     entry += strlen(entry) + 1) {
+		auto_free char *full = adopt_walk_join(path, entry);
+		const size_t len = full ? strlen(full) - (entry[strlen(entry) - 1] == '/') : 0;
+
+		require_memory(w, full && !map_put(set, (struct bytes){(const uint8_t *)full, len},
+						   bytes_text("")));
+	}
+}
+
+static void ask_git(struct walk_state *w, const char *path)
+{
+	auto_free char *dir = adopt_walk_join(w->tree->dir, path);
+
+	require_memory(w, dir != NULL);
+	if (!dir)
+		return;
+	collect(w,
+		(const char *[]){GIT_IN(dir), "ls-files", "-z", "--others", "--ignored",
+				 "--exclude-standard", "--directory", NULL},
+		path, w->git_ignored);
+	collect(w, (const char *[]){GIT_IN(dir), "ls-files", "-z", "--", "*.env*", NULL}, path,
+		w->tracked_env);
+}
+
+/* Ask the repository above the directory, unless that ignores it: the user has named it. */
+static void ask_enclosing_git(struct walk_state *w)
+{
+	const char *const argv[] = {GIT_IN(w->tree->dir), "check-ignore", "-q", ".", NULL};
+	char path[PATHS_MAX + sizeof(".git")], message[256];
+
+	for (const char *at = w->rest; *at; at += strcspn(at, "/"), at += *at == '/') {
+		(void)snprintf(path, sizeof(path), "%.*s.git", (int)(at - w->rest), w->rest);
+		if (faccessat(w->mount, path, F_OK, AT_SYMLINK_NOFOLLOW) < 0)
+			continue;
+		if (program_run(argv, NULL, NULL, message, sizeof(message)) != 0)
+			ask_git(w, "");
+		return;
+	}
+}
+
+/* ---- the rules of the copy ---- */
+
+/* Add the rule file in the directory that has the first len bytes of w->rest. */
+static void add_rule_file(struct walk_state *w, size_t len, const char *name)
+{
+	char path[PATHS_MAX + NAME_BYTES_MAX];
+	auto_wr text = {0};
+
+	(void)snprintf(path, sizeof(path), "%.*s%s%s", (int)len, w->rest, len ? "/" : "", name);
+	if (adopt_rules_read(w->mount, path, &text))
+		share_ignore_rebase(wr_view(&text), w->rest + len + (len && w->rest[len]),
+				    &w->found->rules);
+	else
+		note_problem(w, "read the ignore rules for", "", path);
+}
+
+/* Add the rule files in the order of their precedence. */
+static void add_rule_files(struct walk_state *w)
+{
+	add_rule_file(w, 0, RULES_SHARED);
+	for (size_t len = 1; len <= strlen(w->rest); len++)
+		if (w->rest[len] == '/' || !w->rest[len])
+			add_rule_file(w, len, RULES_SHARED);
+	add_rule_file(w, 0, RULES_LOCAL);
+}
+
+/* Add a rule for an entry, unless one of the folder's rules matches it. */
+static void add_rule(struct walk_state *w, const struct adopt_entry *e)
+{
+	auto_free char *in_folder = adopt_walk_join(w->rest, e->path);
+
+	require_memory(w, in_folder != NULL);
+	if (in_folder &&
+	    !adopt_rules_ignore(&w->rules, w->mount, in_folder, S_ISDIR(e->st.st_mode)))
+		adopt_rules_put_path(&w->found->rules, e->path);
+}
+
+/* ---- entries ---- */
+
+static bool is_ignored_by_peerfs(const struct walk_state *w, const struct adopt_entry *e)
+{
+	static const char ignored[] = "ignored";
+	char path[PATHS_MAX], state[sizeof(ignored)] = "";
+
+	if (S_ISLNK(e->st.st_mode)) { /* Linux gives a link no such attribute. */
+		auto_free char *full = adopt_walk_join(w->tree->dir, e->path);
+		json_auto_t *answer = full ? peek_daemon("ignored_paths",
+							 client_path(json_object(), "path", full))
+					   : NULL;
+
+		return field_number(answer, "count") > 0;
+	}
+	(void)snprintf(path, sizeof(path), "%s/%s", adopt_file_path(e->dir).text, e->name);
+	(void)lgetxattr(path, "user.peerfs.state", state, sizeof(state) - 1);
+	return strcmp(state, ignored) == 0;
+}
+
+static bool is_private_env(const struct walk_state *w, const struct adopt_entry *e)
+{
+	if (strcmp(e->name, ".env") != 0 && !bytes_prefix(bytes_text(e->name), bytes_text(".env.")))
+		return false;
+	if (text_is_one_of(bytes_text(e->name), ENV_TEMPLATES))
+		return false;
+	if (share_record_has_key(w->tree->copied, e)) /* git tracks its original. */
+		return false;
+	return !contains(w->tracked_env, e->path);
+}
+
+static bool is_trash(const struct walk_state *w, const struct adopt_entry *dir)
+{
+	return !w->rest[0] && trash_path_level(bytes_text(dir->path)) != TRASH_OUTSIDE;
+}
+
+static void leave_out(struct walk_state *w, enum share_kind kind, const struct adopt_entry *e)
+{
+	struct share_tally *tally = &w->found->left_out[kind];
+
+	if (tally->count++ < SHARE_SURVEY_EXAMPLES)
+		(void)json_array_append_new(tally->names,
+					    output_text(kind == SHARE_TRASHED ? e->name : e->path));
+}
+
+static void include(struct walk_state *w, const struct adopt_entry *e)
+{
+	require_memory(w, !map_put(w->found->paths, bytes_text(e->path), bytes_text("")) &&
+				  share_record_add_key(w->found->keys, e));
+}
+
+static void on_file(void *state, const struct adopt_entry *e)
+{
+	struct walk_state *w = state;
+
+	if (!S_ISREG(e->st.st_mode) && !S_ISLNK(e->st.st_mode)) /* It has no contents. */
+		return;
+	if (is_ignored_by_peerfs(w, e))
+		return;
+	if (w->left_out) {
+		if (w->left_out_kind != SHARE_TRASHED || !strstr(e->name, ".trashinfo"))
+			leave_out(w, w->left_out_kind, e);
+	} else if (strcmp(e->name, ".git") == 0) { /* of a submodule or a linked work tree */
+		leave_out(w, SHARE_REPOSITORY, e);
+	} else if (is_private_env(w, e)) {
+		leave_out(w, SHARE_ENV, e);
+		add_rule(w, e);
+	} else if (contains(w->git_ignored, e->path) && strcmp(e->name, RULES_SHARED) != 0) {
+		leave_out(w, SHARE_GIT_IGNORED, e);
+	} else if (strcmp(e->path, RULES_SHARED) != 0) { /* The copy gets other rules. */
+		include(w, e);
+		w->found->files++;
+		w->found->bytes += adopt_file_data_bytes(&e->st) / MAX(e->st.st_nlink, 1);
+	}
+}
+
+static bool on_enter(void *state, const struct adopt_entry *dir)
+{
+	struct walk_state *w = state;
+
+	if (dir->path[0] && is_ignored_by_peerfs(w, dir)) {
+		if (!w->left_out)
+			add_rule(w, dir);
+		return false;
+	}
+	if (w->left_out)
+		return true;
+	if (text_is_one_of(bytes_text(dir->name), REPOSITORIES)) {
+		leave_out(w, SHARE_REPOSITORY, dir);
+		return false;
+	}
+	if (is_trash(w, dir) || contains(w->git_ignored, dir->path)) {
+		w->left_out = dir;
+		w->left_out_kind = is_trash(w, dir) ? SHARE_TRASHED : SHARE_GIT_IGNORED;
+		if (toolfile_is(bytes_text(dir->name), TOOLFILE_CACHE_DIR | TOOLFILE_OUTPUT_DIR))
+			add_rule(w, dir);
+		return true;
+	}
+	if (faccessat(dir->fd, ".git", F_OK, AT_SYMLINK_NOFOLLOW) == 0)
+		ask_git(w, dir->path);
+	else if (!dir->path[0])
+		ask_enclosing_git(w);
+	include(w, dir);
+	return true;
+}
+
+static void on_leave(void *state, const struct adopt_entry *dir)
+{
+	struct walk_state *w = state;
+
+	if (w->left_out == dir)
+		w->left_out = NULL;
+}
+
+static void on_skipped(void *state, const char *path, int error)
+{
+	if (path[0] && (error == ENOENT || error == EXDEV)) /* It is not in the folder. */
+		return;
+	note_problem(state, "list", path, strerror(error));
+}
+
+void share_survey_take(const struct share_tree *tree, struct share_survey *ret)
+{
+	const char *rest = tree->dir + strlen(tree->mount);
+	auto_fd mount = open(tree->mount, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	const int error = errno;
+	struct walk_state w = {.tree = tree,
+			       .rest = rest + (*rest == '/'),
+			       .mount = mount,
+			       .git_ignored = map_new(),
+			       .tracked_env = map_new(),
+			       .found = ret};
+
+	assert(paths_is_within(tree->dir, tree->mount));
+	*ret = (struct share_survey){.paths = map_new(), .keys = map_new()};
+	for (size_t k = 0; k < SHARE_KINDS; k++)
+		ret->left_out[k].names = json_array();
+	require_memory(&w, w.git_ignored && w.tracked_env && ret->paths && ret->keys);
+	if (mount < 0)
+		note_problem(&w, "list", "", strerror(error));
+	if (!ret->problem[0]) {
+		add_rule_files(&w);
+		adopt_walk(tree->dir, &(struct adopt_visitor){&w, on_enter, on_leave, on_file,
+							      on_skipped, NULL});
+		require_memory(&w, !ret->rules.bad);
+	}
+	adopt_rules_fini(&w.rules);
+	map_free(w.git_ignored);
+	map_free(w.tracked_env);
+}
+
+void share_survey_fini(struct share_survey *survey)
+{
+	for (size_t k = 0; k < SHARE_KINDS; k++)
+		json_decref(survey->left_out[k].names);
+	map_free(survey->paths);
+	map_free(survey->keys);
+	wr_fini(&survey->rules);
+	*survey = (struct share_survey){0};
+}
