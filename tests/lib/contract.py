@@ -10,7 +10,6 @@ reads is repeated until it shows the recorded facts, so a busy machine fails no 
 """
 
 import collections
-import glob
 import json
 import os
 import re
@@ -66,17 +65,12 @@ def format_facts(facts):
     return "".join(f"\t{place} {' '.join(items)}\n" for place, items in places.items())
 
 
-def load_recordings(releases="*"):
-    """Return {step: {fact: the first release that showed it}}."""
-    steps = {}
-    for path in sorted(glob.glob(f"{RECORDINGS}/{releases}.txt")):
-        release = os.path.basename(path).removesuffix(".txt")
-        with open(path, encoding="utf-8") as file:
-            for step, lines in re.findall(r"(?m)^(\w.*)\n((?:\t.*\n)+)", file.read()):
-                for place, *items in map(str.split, lines.splitlines()):
-                    for item in items:
-                        steps.setdefault(step, {}).setdefault((place, item), release)
-    return steps
+def load_recording(release):
+    """Return the set of facts of each step."""
+    with open(f"{RECORDINGS}/{release}.txt", encoding="utf-8") as file:
+        steps = re.findall(r"(?m)^(\w.*)\n((?:\t.*\n)+)", file.read())
+    return {step: {(place, item) for place, *items in map(str.split, lines.splitlines())
+                   for item in items} for step, lines in steps}
 
 
 class Observer:
@@ -86,7 +80,7 @@ class Observer:
         self.recorded = recorded
         self.seen = {}  # step -> facts
         self.chapter = ""
-        self.command_lines, self.operations = [], set()
+        self.command_lines = []
 
     def step(self, name, observe, only_reads=False, fails=None):
         """Call observe(), which returns an answer and its facts.  Return the answer.
@@ -95,21 +89,20 @@ class Observer:
         """
         step, answer = f"{self.chapter}: {name}", None
         assert step not in self.seen, f'two steps are called "{step}"'
-        expected = self.recorded.get(step, {})
+        expected = self.recorded.get(step, set())
 
         def matches():
             nonlocal answer
             answer, self.seen[step] = observe()
-            return expected.keys() <= self.seen[step]
+            return expected <= self.seen[step]
 
         if not matches() and only_reads:
             try:
                 eventually(matches, what="the recorded answer")
             except AssertionError as error:
                 print(error)
-        lost = expected.keys() - self.seen[step]
-        releases = " and ".join(sorted({expected[fact] for fact in lost}))
-        assert not lost, (f'"{step}" lacks these facts of {releases}:\n{format_facts(lost)}'
+        lost = expected - self.seen[step]
+        assert not lost, (f'"{step}" lacks these recorded facts:\n{format_facts(lost)}'
                           f"The answer was: {answer}")
         if not expected and fails is not None:
             assert (("exit", "0") not in self.seen[step]) == fails, (step, answer)
@@ -151,28 +144,12 @@ class Observer:
         self.command_lines.append(line)
         return Running(self, device, line, values)
 
-    def request(self, server, method, path, body=None, headers=None, *, name=None, **options):
-        """Send an HTTP request, and return the body of the reply, parsed if it is JSON."""
-        def observe():
-            status, fields, answer = server.request(method, path, body, headers)
-            facts = {("status", str(status)), ("type", fields.get_content_type())}
-            if fields.get_content_type() == "application/json":
-                answer = json.loads(answer)
-                facts |= json_facts(answer) | {("exit", str(answer.get("exit", 0)))}
-            return answer, facts
-
-        return self.step(f"{method} {name or path}", observe, **options)
-
-    def call(self, server, name, *, fails=False, only_reads=False, **parameters):
-        """Call an operation of the web page, which is the first word of the step's name."""
-        operation = name.split()[0]
-        self.operations.add(operation)
-        return self.request(server, "POST", "/api/" + operation, json.dumps(parameters),
-                            name="/api/" + name, only_reads=only_reads, fails=fails)
-
-    def query(self, server, name, **parameters):
-        """Call an operation that changes nothing."""
-        return self.call(server, name, only_reads=True, **parameters)
+    @staticmethod
+    def call(server, operation, *, fails=False, **parameters):
+        """Call an operation of the web page, and return its answer, which is not recorded."""
+        answer = json.loads(server.request("POST", "/api/" + operation, json.dumps(parameters))[2])
+        assert bool(answer.get("exit") or "error" in answer) == fails, (operation, answer)
+        return answer
 
 
 class Running:

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: MIT
-"""One scenario that uses every command, metric, attribute and web route.
+"""One scenario that uses every command, metric, attribute and operation of the web page.
 
 tests/contracts/record.py runs it with a release, and tests/mount/cli/contracts.py compares.
-A step that an earlier release lacks goes under "if self.since(VERSION)", and must not affect the
-answers of the other steps.  After changing or adding a step that a release has, record it again.
+A step that the release lacks goes under "if self.recorded", which is empty while recording.  It
+must not affect the answers of the other steps.  After changing one of those, record them again.
+The operations of the web page are free to change.  They must succeed, but are not recorded.
 
 The keeper is "nas", and "laptop" fetches on demand.  Each is mounted on mnt-NAME.
 """
@@ -22,17 +23,13 @@ from webpage import PASSWORD, Listener, Server, hexed, request
 
 EXEMPT_COMMANDS = {
     "autostart": "needs systemd; system/units.py runs it",
+    "compatible": "is being removed",
     "daemon hook": "only the units of the same version call it",
     "daemon run": "becomes the daemon, which prints no JSON",
 }
-EXEMPT_OPERATIONS = {"autostart": "needs systemd", "recover": "needs a further device"}
 ATTRIBUTES = "state pin local_bytes progress holders version author claim sync".split()
 TEXT = b"1\n2\n3\n4\n5\n"
 MASS_CHANGE = 1010  # files
-
-
-def numbers(version):
-    return [int(number) for number in version.split(".")]
 
 
 def hexed_all(**parameters):
@@ -66,9 +63,6 @@ class Scenario(Observer):
             chapter(self.nas, self.laptop)
         self.page.stop()
 
-    def since(self, version):
-        return numbers(self.version) >= numbers(version)
-
     def settle(self):
         """Wait until both devices have all changes, and the laptop knows that the keeper has."""
         for device in self.laptop, self.nas:
@@ -100,7 +94,7 @@ class Scenario(Observer):
 
     def finish_job(self, name, job):
         eventually(lambda: "exit" in self.page.call("job", **job), what="the end of " + name)
-        self.query(self.page, "job after " + name, **job)
+        self.call(self.page, "job", **job)
 
     # ---- the chapters ----
 
@@ -172,7 +166,6 @@ class Scenario(Observer):
                 "config unset folder.docs.cache_size", "limit docs --up 1M", "limit",
                 "limit docs --up any", "peers add 127.0.0.1:{port}",
                 "peers remove 127.0.0.1:{port}", "rename laptop", port=nas.port)
-        self.do(nas, "compatible docs no")
         settings = self.run(laptop, "config list")["settings"]
         self.note("configuration keys", {("keys", setting["key"]) for setting in settings})
 
@@ -191,26 +184,20 @@ class Scenario(Observer):
         web.expect("address")
         web.terminate()
         page = self.page = Server(laptop)
-        self.request(page, "GET", "/")
-        self.request(page, "GET", "/missing")
-        self.request(page, "POST", "/api/overview", "{}", {"Authorization": ""}, name="no token")
-        self.query(page, "overview")
-        for operation, path in [("list", laptop.dir), ("why", laptop.path("big")),
-                                ("list_sorted", "docs"), ("list_entry", "docs/big")]:
-            self.query(page, operation, path_hex=hexed(path))
-        self.query(page, "changes", path_hex=hexed("docs"), since_ms=0)
-        self.query(page, "search", path_hex=hexed("docs"), words="big")
-        version = self.query(page, "versions", path_hex=hexed("docs/text"))["versions"][0]
-        self.query(page, "contents", path_hex=hexed(laptop.dir), **version)
-        link = self.query(page, "file", path_hex=hexed("docs/big"))["url"][1:]
-        self.request(page, "GET", link, name="a file")
-        self.request(page, "GET", link, None, {"Range": "bytes=0-9"}, name="a range")
+        self.call(page, "overview")
+        for operation, path in [("why", laptop.path("big")), ("list_sorted", "docs"),
+                                ("list_entry", "docs/big")]:
+            self.call(page, operation, path_hex=hexed(path))
+        self.call(page, "changes", path_hex=hexed("docs"), since_ms=0)
+        self.call(page, "search", path_hex=hexed("docs"), words="big")
+        version = self.call(page, "versions", path_hex=hexed("docs/text"))["versions"][0]
+        self.call(page, "contents", path_hex=hexed(laptop.dir), **version)
+        self.call(page, "file", path_hex=hexed("docs/big"))
         for action in "pin", "unpin", "evict":
             self.act(action, path=laptop.path("big"))
         self.act("keep", path=laptop.dir, what="none")
-        self.query(page, "upload_check", path_hex=hexed("docs/new"), size=3)
-        for name, body in ("a new file", "abc"), ("an existing file", "abcd"):
-            self.request(page, "PUT", "/api/upload/" + hexed("docs/new"), body, name=name)
+        self.call(page, "upload_check", path_hex=hexed("docs/new"), size=3)
+        write(laptop.path("new"), b"abc")
         self.act("invite", folder="docs", role="reader")
         for action in "uninvite", "pause", "resume":
             self.act(action, folder="docs")
@@ -218,25 +205,21 @@ class Scenario(Observer):
     def listening(self, nas, _):
         self.settle()
         self.do(nas, "web password", typed=PASSWORD)
-        with Listener(nas, *(["--edit", "--links"] if self.since("0.4.0") else [])) as page:
-            self.request(page, "POST", "/login", json.dumps({"password": PASSWORD}))
-            self.query(page, "overview")
-            if self.since("0.4.0"):
-                self.edit_and_share(page)
+        with Listener(nas, "--edit", "--links") as page:
+            page.request("POST", "/login", json.dumps({"password": PASSWORD}))
+            self.call(page, "overview")
+            self.edit_and_share(page)
 
     def edit_and_share(self, page):
         self.call(page, "mkdir", path_hex=hexed("docs/made"))
         self.call(page, "rename", path_hex=hexed("docs/made"), to_hex=hexed("docs/renamed"))
-        plan = self.query(page, "delete (dry run)", path_hex=hexed("docs/new"), dry_run=True)
+        plan = self.call(page, "delete", path_hex=hexed("docs/new"), dry_run=True)
         self.call(page, "delete", path_hex=hexed("docs/new"), stamp=plan["stamp"])
         self.call(page, "put_back", path_hex=hexed("docs/new"))
-        archive = self.query(page, "zip", path_hex=hexed("docs/dir"))
-        self.request(page, "GET", archive["url"][1:], name="an archive")
+        self.call(page, "zip", path_hex=hexed("docs/dir"))
         link = self.call(page, "link_create", path_hex=hexed("docs/text"), seconds=3600)
-        self.request(page, "GET", link["url"][1:], name="a link")
-        self.query(page, "link_list")
+        self.call(page, "link_list")
         self.call(page, "link_revoke", id=link["id"])
-        self.request(page, "GET", link["url"][1:], name="a revoked link")
         self.call(page, "logout")
 
     def conflicts(self, nas, laptop):
@@ -257,7 +240,8 @@ class Scenario(Observer):
                  "resolve mnt-laptop/dir/1 --merge --dry-run")
         self.do(laptop, "resolve mnt-laptop/dir/1 --merge", "resolve mnt-laptop/dir/2 --keep mine")
         self.settle()
-        first, second = self.query(self.page, "conflicts", folder="docs")["conflicts"]
+        eventually(lambda: len(laptop.json("conflicts")["conflicts"]) == 2, what="two conflicts")
+        first, second = self.call(self.page, "conflicts", folder="docs")["conflicts"]
         for action, conflict in ("merge_preview", first), ("merge", first), ("resolve", second):
             self.call(self.page, action, path=hexed(laptop.dir) + conflict["path_hex"],
                       keep=hexed("mine"), fingerprint=conflict["fingerprint"])
@@ -271,8 +255,7 @@ class Scenario(Observer):
         self.attributes("mnt-laptop/.peerfs/at/now", ["time"])
         self.do(laptop, "restore mnt-laptop/text --at now --to .", "restore mnt-laptop/text",
                 "restore mnt-laptop/dir/1", "restore docs --unreadable")
-        self.act("undelete", path=laptop.path("dir/2"))
-        self.act("restore", path=laptop.path("big"), at="now")
+        laptop.run("restore", laptop.path("dir/2"))
         self.settle()
         self.do(nas, "gc --dry-run", "purge mnt-nas/dir/3 --dry-run", "purge mnt-nas/dir/3 --yes")
         self.settle()
@@ -306,7 +289,7 @@ class Scenario(Observer):
         eventually(lambda: not laptop.connected(), what="the end of the connection")
         self.ask(laptop, "status", "why mnt-laptop/remote")
         self.do(laptop, "wait docs --copies 1")
-        self.do(laptop, "evict mnt-laptop/big", fails=None)  # exit 0 until 0.5.0, now 3
+        self.do(laptop, "evict mnt-laptop/big", fails=True)
         write("mnt-laptop/unsent", random.randbytes(300_000))
         await_versions(laptop)
         self.do(laptop, "evict mnt-laptop/unsent", "evict mnt-laptop/unsent --force",
@@ -320,22 +303,18 @@ class Scenario(Observer):
     def members(self, nas, laptop):
         self.settle()
         write("key", " ".join(self.run(nas, "recovery --print docs")["words"]).encode())
-        if self.since("0.4.0"):
-            self.do(nas, "recovery --print --all")
+        self.do(nas, "recovery --print --all")
         self.do(self.spare, "recovery --restore mnt-spare --file key --at 127.0.0.1:{port}",
                 port=nas.port)
         self.spare.run("wait", "docs", "--pushed")
         self.settle()
-        if self.since("0.5.0"):
-            nas.run("invite", "docs", "--print")  # so that the list has an entry
-            self.do(nas, "label spare cat", "invite docs --list")
-            self.do(nas, "approve spare", fails=True)
-        if self.since("0.6.0"):
-            self.do(nas, "own spare yes", "own")
+        nas.run("invite", "docs", "--print")  # so that the list has an entry
+        self.do(nas, "label spare cat", "invite docs --list")
+        self.do(nas, "approve spare", fails=True)
+        self.do(nas, "own spare yes", "own")
         self.do(nas, "role spare writer")
-        if self.since("0.8.0"):
-            self.do(nas, "until spare 2w")
-            self.act("until", device="spare", date="never", folder="docs")
+        self.do(nas, "until spare 2w")
+        self.act("until", device="spare", date="never", folder="docs")
         self.settle()
         self.act("role", device="spare", role="reader", folder="docs")
         self.settle()
@@ -345,7 +324,7 @@ class Scenario(Observer):
         self.do(nas, "retire nobody", "accept laptop", "reject laptop", fails=True)
         self.settle()
         sheet = next(peer for peer in laptop.json("peers")["peers"] if peer["sheet"])
-        self.act("revoke", device=sheet["device"], folder="docs")
+        laptop.run("revoke", sheet["device"], "docs", "--yes")
 
     def leaving(self, nas, laptop):
         self.settle()
@@ -355,14 +334,9 @@ class Scenario(Observer):
         self.do(nas, "leave docs --force")
 
     def pairing(self, nas, laptop):
-        self.finish_job("create", self.act("create", folder="web", path=os.path.abspath("web")))
-        job = self.act("pair", folder="web", role="writer")
-        eventually(lambda: "code" in self.page.call("job", **job)["printed"], what="the code")
-        self.query(self.page, "job with a code", **job)
-        self.page.call("job", cancel=True, **job)
+        laptop.run("create", "web", "web")
         self.do(nas, "create docs mnt-nas --keep")
-        job = self.call(self.page, "join", code=nas.invite(), path=hexed(laptop.dir))
-        self.finish_job("join", job)
+        laptop.join(nas.invite())
         invite = self.start(laptop, "invite web --role writer")
         join = self.start(nas, "join {code} paired --on-demand --at 127.0.0.1:{port}",
                           code=invite.expect("code")["code"], port=laptop.port)
@@ -374,37 +348,33 @@ class Scenario(Observer):
             command.finish()
         self.do(nas, "leave web")
         laptop.run("leave", "web", "--force")
-        if self.since("0.5.0"):
-            self.page_settings(laptop)
+        self.page_settings(laptop)
 
     def page_settings(self, laptop):
         laptop.run("create", "own", "own")
-        self.query(self.page, "directories", path_hex=hexed(os.getcwd()))
-        rules = self.query(self.page, "rules_get", folder="own")
+        self.call(self.page, "directories", path_hex=hexed(os.getcwd()))
+        rules = self.call(self.page, "rules_get", folder="own")
         self.call(self.page, "rules_set", folder="own", text="*.o\n",
                   fingerprint=rules["fingerprint"])
         self.act("cache_set", folder="own", size="1G")
         for name in "cache_get", "cache_unset", "recovery":
             self.act(name, folder="own")
-        if self.since("0.6.0"):
-            key = laptop.json("recovery", "--print", "own")["name"]
-            self.act("owner_key", folder="own", key=key)
-            self.act("offer", device=self.nas.json("status")["device"], folder="own")
-            self.act("own_set", device=self.nas.json("status")["device"], answer="no")
-            self.act("own_get")
-            self.call(self.page, "retire", questions=True, device=hexed("nobody"))
-        if self.since("0.7.0"):
-            self.act("dht_set", answer="no")
-            key = "\n".join(self.act("replace_key", folder="own")["output"])
-            self.run(laptop, "recovery --paper", typed=key)
-            paper = "\n".join(self.act("replace_paper")["output"])
-            owner = laptop.status("own")["owner_key"]["name"]
-            assert owner in paper and owner not in key
-        if self.since("0.9.0"):
-            self.act("address_add", address="127.0.0.1:9")
-            self.call(self.page, "keep_helper", fails=True, **hexed_all(device="nas", folder="own"))
-            job = self.call(self.page, "paper", questions=True)
-            eventually(lambda: self.page.call("job", **job).get("exit"), what="the refusal")
+        key = laptop.json("recovery", "--print", "own")["name"]
+        self.act("owner_key", folder="own", key=key)
+        self.act("offer", device=self.nas.json("status")["device"], folder="own")
+        self.act("own_set", device=self.nas.json("status")["device"], answer="no")
+        self.act("own_get")
+        self.call(self.page, "retire", questions=True, device=hexed("nobody"))
+        self.act("dht_set", answer="no")
+        key = "\n".join(self.act("replace_key", folder="own")["output"])
+        self.run(laptop, "recovery --paper", typed=key)
+        paper = "\n".join(self.act("replace_paper")["output"])
+        owner = laptop.status("own")["owner_key"]["name"]
+        assert owner in paper and owner not in key
+        self.act("address_add", address="127.0.0.1:9")
+        self.call(self.page, "keep_helper", fails=True, **hexed_all(device="nas", folder="own"))
+        job = self.call(self.page, "paper", questions=True)
+        eventually(lambda: self.page.call("job", **job).get("exit"), what="the refusal")
         self.finish_job("start_daemon", self.call(self.page, "start_daemon", questions=True))
         self.page.act("pause", folder="own")
         button, = (one for one in self.page.call("overview")["buttons"]
@@ -412,17 +382,16 @@ class Scenario(Observer):
         self.finish_job("fix", self.call(self.page, "fix", id=button["id"]))
         job = self.call(self.page, "leave", folder=hexed("own"), questions=True, force=True)
         eventually(lambda: "question" in self.page.call("job", **job), what="the question")
-        self.query(self.page, "job with a question", **job)
+        self.call(self.page, "job", **job)
         self.page.call("job", question=1, answer=True, **job)
         self.finish_job("leave", job)
 
     def bucket(self, nas, laptop):
         # The recorded status lists an offer.  That of "own" may have ended with its folder.
-        if self.since("0.6.0"):
-            laptop.run("create", "offered", os.path.abspath("offered"))
-            laptop.run("invite", "offered", "--to", "nas")
-            eventually(lambda: "offered" in [offer["folder"] for offer in nas.status()["offers"]],
-                       what="the offer")
+        laptop.run("create", "offered", os.path.abspath("offered"))
+        laptop.run("invite", "offered", "--to", "nas")
+        eventually(lambda: "offered" in [offer["folder"] for offer in nas.status()["offers"]],
+                   what="the offer")
         write("mnt-nas/big", random.randbytes(300_000))
         self.settle()
         with s3_mock.Mock() as server:
@@ -432,8 +401,7 @@ class Scenario(Observer):
             self.ask(nas, "bucket status", "status")
             self.metrics(nas)
             self.do(nas, "bucket unset docs")
-        if self.since("0.6.0"):
-            laptop.run("leave", "offered", "--force")
+        laptop.run("leave", "offered", "--force")
 
     def mass_change(self, nas, laptop):
         def remove_all():
@@ -449,7 +417,7 @@ class Scenario(Observer):
         remove_all()
         self.ask(laptop, "status")
         for action in "accept", "reject":
-            self.call(self.page, action + " (outdated)", fails=True, fingerprint="0",
+            self.call(self.page, action, fails=True, fingerprint="0",
                       **hexed_all(device="nas", folder="docs"))
         self.do(laptop, "reject nas --yes")
         self.settle()

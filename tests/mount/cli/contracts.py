@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
-"""Released exit codes, JSON keys, options, metrics, attributes and web routes keep working.
+"""Released exit codes, JSON keys, options, metrics and attributes keep working.
 
-tests/lib/contract_scenario.py has the steps, and tests/contracts the answers of the releases.
+tests/lib/contract_scenario.py has the steps, and tests/contracts the previous release's answers.
 """
 
 import os
@@ -9,29 +9,9 @@ import re
 
 import pytest
 
-from contract import Observer, json_facts, load_recordings
-from contract_scenario import ATTRIBUTES, EXEMPT_COMMANDS, EXEMPT_OPERATIONS, Scenario
+from contract import Observer, json_facts, load_recording
+from contract_scenario import ATTRIBUTES, EXEMPT_COMMANDS, Scenario
 from devices import PEERFS, SOURCE, read, skip
-
-# A recorded result that was wrong: (step, the recorded fact, the fact that replaces it).
-# NEWS lists each as a corrected result.
-DEFERRED_EVICTION = "keeper_away: laptop$ evict mnt-laptop/big"
-CORRECTED = [(DEFERRED_EVICTION, ("exit", "0"), ("exit", "3"))]  # it frees no space
-
-
-def correct(recorded):
-    for step, wrong, right in CORRECTED:
-        recorded[step][right] = recorded[step].pop(wrong)
-    return recorded
-
-
-def play(make, recorded):
-    if not os.path.exists(os.path.join(os.path.dirname(PEERFS), "peerfs-s3")):
-        skip("peerfs-s3 was not built")
-    scenario = Scenario(make, recorded)
-    scenario.play()
-    assert not scenario.recorded.keys() - scenario.seen.keys(), "recorded steps did not run"
-    return scenario
 
 
 def find_in_sources(pattern, *paths):
@@ -46,15 +26,16 @@ def command_of(line, commands):
 
 
 @pytest.mark.slow(20)
-def answers_match_the_recordings(make):
-    """Each command and operation is either run or exempt, and each attribute is read."""
-    scenario = play(make, correct(load_recordings()))
+def answers_match_the_recording(make):
+    """Each command is either run or exempt, and each attribute is read."""
+    if not os.path.exists(os.path.join(os.path.dirname(PEERFS), "peerfs-s3")):
+        skip("peerfs-s3 was not built")
+    scenario = Scenario(make, load_recording("0.9.0"))
+    scenario.play()
+    assert not scenario.recorded.keys() - scenario.seen.keys(), "recorded steps did not run"
     commands = {command["name"] for command in scenario.nas.json("help")["commands"]}
     used = {command_of(line, commands) for line in scenario.command_lines}
     assert commands - used == set(EXEMPT_COMMANDS)
-    operations = find_in_sources(r'(?m)^\t{"(\w+)",', "src/cli/web/web_query.c",
-                                 "src/cli/web/web_action.c")
-    assert operations ^ scenario.operations == set(EXEMPT_OPERATIONS)
     assert find_in_sources(r"\.It Li user\.peerfs\.(\w+)",
                            "man/peerfs-files.1") == set(ATTRIBUTES)
 
@@ -62,7 +43,7 @@ def answers_match_the_recordings(make):
 @pytest.mark.no_mount
 def only_additions_are_allowed():
     def compare(answer):
-        recorded = dict.fromkeys(json_facts({"ok": True, "list": [{"size": 1}]}), "0.3.0")
+        recorded = json_facts({"ok": True, "list": [{"size": 1}]})
         Observer({": step": recorded}).note("step", json_facts(answer))
 
     compare({"ok": True, "new": 1, "list": [{"size": 2, "new": 1}]})
@@ -70,5 +51,5 @@ def only_additions_are_allowed():
                          ({"ok": 1, "list": [{"size": 1}]}, "ok:boolean"),
                          ({"ok": True, "list": [{"size": 1.0}]}, "size:integer"),
                          ({"ok": True, "list": [], "size": 1}, "size:integer")]:
-        with pytest.raises(AssertionError, match=rf"facts of 0.3.0:\n(.*\n)*\s*\.\S* {lost}\n"):
+        with pytest.raises(AssertionError, match=rf"recorded facts:\n(.*\n)*\s*\.\S* {lost}\n"):
             compare(answer)
