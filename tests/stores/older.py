@@ -2,13 +2,15 @@
 """older - a store that an earlier version of the program wrote opens, and shows what it showed
 
 Each NAME.tar.xz beside this program is the home of a device, as the commit NAME left it when it was
-killed; NAME.json says what its folder has to show.  make.py makes both.
+killed; NAME.json says what its folder has to show.  make.py makes both; for ca2b0ae, it
+was the make.py of that commit.
 """
 
 import glob
 import hashlib
 import json
 import os
+import re
 import shutil
 import stat
 import subprocess
@@ -26,7 +28,7 @@ assert STORES
 BUCKET, RECOVERY_KEY = "bucket", "recovery-key"  # in a home whose store has a bucket
 WITH_BUCKET = [os.path.join(HERE, name)
                for name in ("72a983d", "e70b272", "bd41f70", "363a6d0", "26d3823", "82668a1",
-                            "c52849a", "5074432", "ff6a0d4")]
+                            "c52849a", "5074432", "ff6a0d4", "7c7a4a8")]
 IGNORED = ".ignored"  # the suffix of the ignored files, which have a store of their own
 
 
@@ -168,6 +170,14 @@ def the_bucket_alone_restores_the_folder(make, path):
     assert len(versions(spare, "gone")) == len(want["versions"]["gone"])
 
 
+@pytest.mark.no_mount
+def each_release_has_an_archive():
+    """The first release had no buckets."""
+    script = read(HERE + "/../../scripts/build-released").decode()
+    first, *later = (f"{HERE}/{name}" for name in re.findall(r"commit=(\w{7})", script))
+    assert first in STORES and later and set(later) <= set(WITH_BUCKET) <= set(STORES)
+
+
 def store_version(device):
     return int.from_bytes(read(store(device) + "/local.db")[4:8], "little")
 
@@ -187,8 +197,8 @@ def commits_in_a_wal_survive(make):
     assert sql(device.path("app.db"), "select id from item") == ["1", "2", "3", "4"]
 
 
-@pytest.mark.parametrize("name",
-                         ["363a6d0", "26d3823", "82668a1", "c52849a", "5074432", "ff6a0d4"])
+@pytest.mark.parametrize("name", ["363a6d0", "26d3823", "82668a1", "c52849a", "5074432", "ff6a0d4",
+                                  "7c7a4a8"])
 def claims_survive(make, name):
     device, _ = unpack(make, f"{HERE}/{name}")
     device.run("mount", "docs", device.dir)

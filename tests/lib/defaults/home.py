@@ -57,7 +57,7 @@ def computer(release, size):
             subprocess.check_call(["mount", "-t", "tmpfs", "-o", f"size={size}m,mode=700", "tmpfs",
                                    self.home])
             self.dir, self.films = self.home + "/Documents", self.home + "/Films"
-            self.folder_name = "docs" if release else "Documents"
+            self.folder_name = "Documents"
             self.environ["HOME"] = self.home  # "join" chooses a place there.
             super().init(listen)
 
