@@ -113,6 +113,15 @@
  * whose access has ended (replica/members/access_date.h). */
 #define FEATURE_TEAMS (1ULL << 38)
 
+/* A session needs this bit, and with it has all of the above.  The messages name the first release
+ * that announces it.  Every bit is still announced, because 0.8.0 and 0.9.0 test them. */
+#define FEATURES_REQUIRED FEATURE_TEAMS
+#define FEATURES_TOO_OLD "runs a peerfs older than 0.8.0"
+
+/* A PONG with this tag precedes the features, from 0.10.0 on.  Its lower half is the sender's
+ * release, as major * 1000000 + minor * 1000 + patch. */
+#define FEATURES_RELEASE_TAG 0xfea70003u
+
 #define FEATURES_ANNOUNCED                                                                         \
 	(FEATURES_SUPPORTED | FEATURE_FOLDER_OFFERS | FEATURE_ANSWERS | FEATURE_PAPER |            \
 	 FEATURE_NESTED_IGNORE | FEATURE_TEAMS)

@@ -20,6 +20,7 @@
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
+#include "codec/features.h"
 #include "codec/pasted.h"
 #include "config/conf.h"
 #include "os/caller.h"
@@ -33,6 +34,7 @@
 /* Also for pairing: its invitation is used at once, but the other device's clock may be wrong. */
 #define DEFAULT_SECONDS 86400
 #define JOIN_WAIT_USEC (UINT64_C(20) * 1000 * 1000)
+#define REFUSAL_WAIT_USEC (UINT64_C(4) * 1000 * 1000) /* A joiner may first ask its user. */
 #define JOIN_POLL_MS 50
 #define COUNT_TEXT_MAX 24
 #define NAMES_TEXT_MAX (OFFERS_MAX * (CONF_FOLDER_NAME_MAX + 4))
@@ -459,9 +461,9 @@ enum exits invite_issue(const struct inviting *options)
 
 /* Wait until a device has joined or was refused for its version.  Returns true if it was refused.
  */
-static bool await_refusal(const struct terms *t, const char *device)
+static bool await_refusal(const struct terms *t, const char *device, uint64_t wait_usec)
 {
-	const uint64_t until = clock_usec() + JOIN_WAIT_USEC;
+	const uint64_t until = clock_usec() + wait_usec;
 	bool refused = false, joined = false;
 	json_t *now;
 
@@ -478,11 +480,32 @@ static bool await_refusal(const struct terms *t, const char *device)
 	return refused;
 }
 
-/* Only the join itself shows the device's version, so wait for it if the version matters. */
+/* Return true if one of the folders has refused a device for its version. */
+static bool was_refused(const struct terms *t, const char *device)
+{
+	for (size_t k = 0; k < json_array_size(t->folders); k++) {
+		json_auto_t *folder = NULL;
+
+		if (client_once(false, "folder", json_pack("{s:s}", "name", name_at(t->folders, k)),
+				&folder))
+			return false;
+		if (field_is(folder, "refused_device", device))
+			return true;
+	}
+	return false;
+}
+
+/* Only the join itself shows the device's version. */
 static enum exits report_result(const struct terms *t, const char *device, bool took_list)
 {
 	const size_t offered = issued.count, used = cancel_unused(t, took_list ? 0 : 1, !took_list);
 
+	if (took_list ? !used && was_refused(t, device)
+		      : await_refusal(t, device, REFUSAL_WAIT_USEC))
+		return client_fail(EXIT_VERSION,
+				   "\"%s\" cannot join: it " FEATURES_TOO_OLD
+				   ". Upgrade peerfs on that device, and invite it again.",
+				   device);
 	if (took_list) {
 		const char *advice = dialog_advice(SEE_MEMBERS);
 
@@ -495,19 +518,6 @@ static enum exits report_result(const struct terms *t, const char *device, bool 
 				   offered - used, advice);
 		return EXIT_DONE;
 	}
-	if (offered > 1)
-		return client_fail(EXIT_PARTLY,
-				   "\"%s\" has received only \"%s\": its version of peerfs pairs "
-				   "one folder at a time. Upgrade it, and run this command again.",
-				   device, name_at(t->folders, 0));
-	if (t->role != ROLE_HELPER && json_array_size(json_object_get(t->before, "rules_needed")) &&
-	    await_refusal(t, device))
-		return client_fail(
-			EXIT_VERSION,
-			"\"%s\" cannot join: the folder's history depends on merge rules "
-			"that its version of peerfs lacks. Upgrade peerfs on that device, "
-			"then run: peerfs invite %s",
-			device, output_quote(name_at(t->folders, 0)));
 	output_say("\"%s\" is joining%s", device, dialog_advice(SEE_MEMBERS));
 	return EXIT_DONE;
 }
@@ -522,7 +532,7 @@ static enum exits report_joining(const void *terms, const char *device, bool too
 			   output_quote(device));
 	if (x || !namesakes_exist(t->members_before, device))
 		return x;
-	if (took_list || !await_refusal(t, device))
+	if (took_list || !await_refusal(t, device, JOIN_WAIT_USEC))
 		namesakes_mention(t->members_before, device);
 	return EXIT_DONE;
 }
