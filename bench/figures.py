@@ -296,7 +296,9 @@ def render_headlines(rows: list[Row], data: Data) -> str:
     widths = [max(map(len, column)) for column in zip(*lines)]
     lines.insert(1, ["-" * width for width in widths])
     table = "".join(f"| {' | '.join(map(str.ljust, line, widths))} |\n" for line in lines)
-    legend = "\nFigures are medians. A star means that the ranges overlap."
+    legend = "\nFigures are medians."
+    if "*" in table:
+        legend += " A star means that the ranges overlap."
     return table + legend + (render_commits(rows, data) or "\n")
 
 

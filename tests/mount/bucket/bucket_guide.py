@@ -15,6 +15,7 @@ USAGE = re.compile(r"\d+(?= objects?;| since the daemon)|(?<=object)s|" + transc
 
 def sessions(make):
     server, vault = start_server(make), make("vault", Keeper)
+    vault.folder_name = "Documents"
     vault.create()
     put(vault, film=10 * MIB)
     vault.run("wait", "--timeout", "0", code=None)

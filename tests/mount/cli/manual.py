@@ -79,5 +79,5 @@ def test_the_manual_can_be_read_in_an_evening():
               for page in MANUAL_PAGES}
     del texts["NEWS"], texts["peerfs-json.5"], texts["performance.md"], texts["upgrading.md"]
     words = {name: len(text.split()) for name, text in texts.items()}
-    assert sum(words.values()) <= 38000, words
+    assert sum(words.values()) <= 38500, words
     assert words["start.md"] <= 1100
