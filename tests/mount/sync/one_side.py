@@ -7,14 +7,15 @@ import random
 import shlex
 import shutil
 import subprocess
-import time
 
 import pytest
 
+from daemons import await_versions
 from devices import FULL, eventually, helper, pair, read, same, skip, tree, write
 from git_workload import apart, git
 from reports import conflict_paths
 from saving import save_by_rename
+from shifts import boot
 from traces import Search, files_of
 
 
@@ -172,21 +173,82 @@ def an_earlier_conflict_is_not_dropped(make):
             assert {name: data for name, (_, data) in tree(a.path(top)).items()} == wanted, top
 
 
-def await_next_millisecond():
-    """Two devices' changes within one millisecond have no fixed order, so a seed would not always
-    give the same history."""
-    end = time.time() + 0.001
-    eventually(lambda: time.time() > end, pause=0.001)
-
-
-@pytest.mark.slow(5)
-def random_work_after_a_missed_choice(make):
+@helper
+def with_keeper(make):
     a, b = pair(make)
     nas = make("nas")
-    nas.join(a.invite())
-    first = int(os.environ.get("SEED", "1"))
-    count = int(os.environ.get("ROUNDS", "100" if FULL else "2"))
-    seeds = *range(first, first + count), 14, 28, 41, 50, 52, 56, 66, 76, 81, 92, 111, 247
+    nas.run("join", a.invite(), nas.dir, "--keep")
+    return a, b, nas
+
+
+@contextlib.contextmanager
+def before_a_missed_choice(a, b, nas):
+    """Alpha is away during the block.  Then beta is, and alpha gets its work from the NAS."""
+    same(a, b, nas)
+    a.go_offline()
+    yield
+    await_versions(a)
+    same(b, nas)
+    nas.run("wait", "--pulled")
+    b.go_offline()
+    a.run("resume")
+    same(a, nas)
+
+
+def check_second_choice(a, b):
+    """Keep alpha's side of d while beta works on, and then beta's side."""
+    a.run("resolve", a.path("d"), "--whole", "--keep", "alpha")
+    for name in "later", "beta":
+        write(b.path("d", name), b"more")
+    had = tree(b.path("d"))
+    await_versions(b)
+    b.run("resume")
+    same(a, b)
+    a.run("resolve", a.path("d"), "--whole", "--keep", "beta", "--yes")
+    assert tree(a.path("d")) == had
+
+
+def a_file_that_replaced_a_directory_comes_back(make):
+    a, b, nas = with_keeper(make)
+    os.makedirs(a.path("d/notes/old"))
+    write(a.path("d/index"), b"base")
+    with before_a_missed_choice(a, b, nas):
+        shutil.rmtree(b.path("d/notes"))
+        write(a.path("d/notes/draft"), b"alpha")
+        write(b.path("d/notes"), b"beta")
+        for d in a, b:
+            write(d.path("d", d.name), b"work")
+    check_second_choice(a, b)
+
+
+@pytest.mark.parametrize("change", ["remove", "rename"])
+def names_come_back_despite_equal_timestamps(make, change):
+    """After a change from a clock that is ahead, both sides count on from its timestamp."""
+    a, b, nas = with_keeper(make)
+    os.mkdir(a.path("d"))
+    for k in range(12):
+        write(a.path(f"d/old{k}"), b"base")
+    same(a, b, nas)
+    boot(nas, 50)
+    write(nas.path("stamp"), b"")
+    with before_a_missed_choice(a, b, nas):
+        for old in (a.path(f"d/old{k}") for k in range(12)):
+            os.unlink(old) if change == "remove" else os.rename(old, old + ".moved")
+        for k in range(3):
+            write(b.path(f"d/file{k}"), b"work")
+            os.symlink("index", b.path(f"d/link{k}"))
+        for d in a, b:
+            write(d.path("d", d.name), b"work")
+    check_second_choice(a, b)
+
+
+class SideDiffers(AssertionError):
+    """resolve has not brought the chosen side back exactly."""
+
+
+def work_after_a_missed_choice(make, seeds):
+    """Play one history for each seed.  Beta's side must come back in each."""
+    a, b, nas = with_keeper(make)
     dice = {f"d{seed}": random.Random(seed) for seed in seeds}
 
     def work(*devices):
@@ -194,41 +256,52 @@ def random_work_after_a_missed_choice(make):
             print(name, "works")
             for _ in range(10):
                 change(die, die.choice(devices).path(name))
-                await_next_millisecond()
             for d in devices:
                 write(d.path(name, d.name), die.randbytes(8))
-                await_next_millisecond()
 
     for name in dice:
         os.mkdir(a.path(name))
     work(a)
-    same(a, b, nas)
-    a.run("pause")
-    work(a, b)
-    same(b, nas)
-    b.run("pause")
-    a.run("resume")
-    same(a, nas)
+    with before_a_missed_choice(a, b, nas):
+        work(a, b)
     for name, die in dice.items():
         print(name, "keeps", side := die.choice(("alpha", "beta")))
         a.run("resolve", a.path(name), "--whole", "--keep", side)
     work(b)
     had, wrong = {name: tree(b.path(name)) for name in dice}, []
+    await_versions(b)  # A side consists of the versions that precede the meeting.
     b.run("resume")
     same(a, b)
     for name, die in dice.items():
         user = die.choice((a, b))
         user.run("resolve", user.path(name), "--whole", "--keep", "beta", "--yes", code=None)
-        if name == "d247" and "nothing was changed" in user.error:
-            continue  # both sides renamed one file, and the history lacks beta's name
         has = tree(user.path(name)).items()
         lost = [path for path, _ in had[name].items() - has]
-        # In d50, beta moves and then removes a symbolic link that the missed choice has confirmed.
-        extra = [path for path, entry in has - had[name].items()
-                 if entry[1] is not None and (name, path) != ("d50", "e/f")]
+        extra = [path for path, entry in has - had[name].items() if entry[1] is not None]
         if user.code or lost or extra:
             wrong.append(f"{name} on {user.name}: lost {lost}, extra {extra} {user.error}")
-    assert not wrong, "\n".join(wrong)
+    if wrong:
+        raise SideDiffers("\n".join(wrong))
+
+
+@pytest.mark.slow(5)
+@pytest.mark.racing
+def random_work_after_a_missed_choice(make):
+    first = int(os.environ.get("SEED", "1"))
+    count = int(os.environ.get("ROUNDS", "100" if FULL else "2"))
+    seeds = *range(first, first + count), 8, 14, 28, 41, 50, 52, 56, 66, 76, 81, 92, 111, 313, 352
+    work_after_a_missed_choice(make, seeds)
+
+
+def known_fault(seed, reason):
+    return pytest.param(seed, marks=pytest.mark.xfail(reason=reason, raises=SideDiffers))
+
+
+@pytest.mark.parametrize("seed", [
+    known_fault(247, "resolve refuses if both sides renamed one file: the history lacks one name"),
+    known_fault(314, "resolve keeps a symbolic link that the other side moved over a file")])
+def known_faults_after_a_missed_choice(make, seed):
+    work_after_a_missed_choice(make, [seed])
 
 
 @helper
