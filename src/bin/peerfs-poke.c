@@ -19,6 +19,7 @@
 #include "base/rd.h"
 #include "config/exits.h"
 #include "fuse/pokewire.h"
+#include "os/crash.h"
 #include "os/ctl.h"
 #include "os/fdio.h"
 #include "os/mountinfo.h"
@@ -363,6 +364,7 @@ int main(int argc, char **argv)
 		usage();
 		return argc == 2 && strcmp(argv[1], "--help") == 0 ? EXIT_DONE : EXIT_USAGE;
 	}
+	crash_init();
 	confine();
 	(void)snprintf(p.dir, sizeof(p.dir), "%s", argv[2]);
 	enum exits x = offer(&p, argv[1]);

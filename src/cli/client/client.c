@@ -239,12 +239,12 @@ enum exits client_start(const struct paths *p, bool replace)
 }
 
 /* That there are no events is no reason to fail, nor to talk. */
-void client_poke(const char *name, const char *dir)
+void client_poke(const struct paths *p, const char *name, const char *dir)
 {
 	char program[] = "peerfs-poke", *argv[] = {program, strdup(name), strdup(dir), NULL};
 
 	if (argv[1] && argv[2])
-		detach(argv, -1, -1, -1);
+		client_detach(p, argv);
 	free(argv[1]);
 	free(argv[2]);
 }
@@ -477,7 +477,7 @@ void client_poke_all(const struct paths *p)
 		const char *dir = json_string_value(json_object_get(f, "mount"));
 
 		if (name && dir && *dir && !field_flag(f, "inotify"))
-			client_poke(name, dir);
+			client_poke(p, name, dir);
 	}
 	json_decref(status);
 }

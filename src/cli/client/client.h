@@ -63,7 +63,7 @@ void client_detach_and_wait(const struct paths *p, char *const argv[]);
  * started again. */
 enum err client_connect_soon(const struct paths *p, struct ctl *ret) MUST_USE;
 /* Start peerfs-poke for a folder that is mounted on dir, and leave it to itself. */
-void client_poke(const char *name, const char *dir);
+void client_poke(const struct paths *p, const char *name, const char *dir);
 /* For all mounts, as it ends with a daemon.  One that is not needed ends at once. */
 void client_poke_all(const struct paths *p);
 /* Start the process that tells the daemon about metered connections, if there is a system bus. */

@@ -238,7 +238,7 @@ static enum exits attach(struct ctl *c, const struct paths *p, const char *name,
 	if (!x)
 		virtual_look_up(dir);
 	if (!x && !is_set(p, name, "inotify", "no") && !delegate_try(p, DELEGATE_POKES))
-		client_poke(name, dir);
+		client_poke(p, name, dir);
 	if (x && mount_detach(dir, true, text, sizeof(text)))
 		(void)client_fail(x, "%s", text);
 	return x;

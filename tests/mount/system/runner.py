@@ -12,6 +12,7 @@ from xml.etree import ElementTree
 import pytest
 
 import barrier
+from daemons import alone
 from delays import slow_down
 from devices import PATIENCE, SOURCE, eventually, pair, read, write
 
@@ -197,6 +198,13 @@ def test_crashes_and_known_faults():
         "known_fault_with_a_crash": "fail"}
     for text in "peerfsd was killed by SIGSEGV", "peerfs was killed by SIGBUS", "did not boot":
         assert text in output, text
+
+
+@pytest.mark.crashes
+def a_crash_of_poke_is_in_the_log(make):
+    a = alone(make)
+    os.kill(a.poke(), signal.SIGSEGV)
+    eventually(lambda: "peerfs-poke: fatal signal SIGSEGV" in a.run("log"))
 
 
 def the_barrier_waits_for_late_news(make):
