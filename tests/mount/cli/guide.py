@@ -122,9 +122,6 @@ class Reader:
                 self.run(step)
             if step.command.startswith("peerfs recovery --restore"):
                 self.confirm_as_own(step.computer, "desktop", "nas")
-                # The default answer of a later "leave" counts only confirmed copies.
-                self.run(dataclasses.replace(step, computer="desktop", output="",
-                                             command="peerfs wait --copies 2"))
 
 
 def answer_questions(step, terminal):

@@ -227,7 +227,7 @@ def add_a_third_folder(home):
 @helper
 def hand_down_the_desktop(home):
     steps = recipe("everyday", "Replace, hand down or sell a computer")
-    output = home.follow(adapted(steps[:1], Pictures="Music") + steps)
+    output = home.follow(adapted(steps[:2], Pictures="Music") + steps[1:])
     left = home.shell("desktop", "grep -rl private . || true").split()
     assert left == ["./Pictures.before-peerfs/beach"]  # The manual removed those of Documents.
     assert f"{HOME}/Pictures.before-peerfs is still on this device" in output
@@ -274,7 +274,7 @@ def add_a_rented_server(home):
 
 @helper
 def stop_using_peerfs(home):
-    leave, *_ = recipe("everyday", "Replace, hand down or sell a computer")
+    _, leave, *_ = recipe("everyday", "Replace, hand down or sell a computer")
     leave = dataclasses.replace(leave, command=leave.command + " --keep-files")
     for name in "nas", "spare":
         for folder in home.files:
