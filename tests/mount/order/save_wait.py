@@ -105,6 +105,8 @@ def purge_erases_a_version_that_is_still_being_stored(make, stays_open):
         write(a.path("dump"), b"clean")
         terminal = Terminal(a, "purge", a.path("dump"), "--yes").expect("Storing dump")
         os.unlink(flag)
+        eventually(lambda: a.run("versions", a.path("dump"), code=None) and not a.code,
+                   what="the first version")
         eventually(lambda: sizes(a, "dump")[0] == 5)
     terminal.finish()
     assert sizes(a, "dump") == [5]
