@@ -4,16 +4,12 @@
 import os
 
 from devices import eventually, same, write
+from freedesktop import meet
 
 
 def exchange(*devices):
     """Wait until each device has all changes of the others.  Return their common tree."""
-    for device in devices:
-        mark = "mark-" + os.urandom(4).hex()
-        eventually(lambda d=device: not d.status()["files_unsealed"], what="new versions")
-        os.mkdir(device.path(mark))
-        eventually(lambda m=mark: all(os.path.isdir(d.path(m)) for d in devices), what=mark)
-        os.rmdir(device.path(mark))
+    meet(*devices)
     return same(*devices)
 
 

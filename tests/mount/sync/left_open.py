@@ -21,12 +21,6 @@ def contents(device, top):
 
 
 @helper
-def sync(*devices):
-    for device in devices:
-        device.run("wait", "--pushed")
-
-
-@helper
 def keep(device, top, side, *flags, code=0):
     return device.run("resolve", device.path(top), "--whole", "--keep", side, *flags, code=code)
 
@@ -49,11 +43,11 @@ def an_old_descriptor_ends_no_conflict(make, ending):
 
     with open(a.path("db/log1"), "wb", buffering=0) as log:
         log.write(b"0")
-        sync(a)
+        a.run("wait", "--pushed")
         start(b, "log1", "log2")
         for save in b"1", b"2", b"3":
             log.write(save)
-            sync(a)
+            a.run("wait", "--pushed")
             assert conflicts(a) == conflicts(b) == ["kept"]
     if ending == "removal":
         b.run("resolve", b.path("db/log1"), "--keep", "mine")
@@ -86,7 +80,7 @@ def an_old_descriptor_has_its_own_base_and_side(make):
                 same(a, b)
             for _ in range(2):
                 old.write(b"end\n")
-                sync(a)
+                a.run("wait", "--pushed")
     same(a, b)
     assert [c["base"]["size"] for c in b.json("conflicts")["conflicts"]] == [len(base)] * 2
     b.run("resolve", b.path("merged/text"), "--merge")
@@ -169,13 +163,13 @@ def an_outdated_database_becomes_the_conflict_copy(make, mode):
         assert not a.status()["outdated_databases"]
         with connect(b.path("d/app.db")) as new:
             new.execute("insert into t values ('new')")
-            sync(b)
+            b.run("wait", "--pushed")
             assert a.status()["outdated_databases"] == [{"path": "d/app.db"}]
             if mode == "delete":
                 expect_problem(a, "outdated_database")
             for k in range(3):
                 old.execute("insert into t values (?)", (k,))
-                sync(a)
+                a.run("wait", "--pushed")
             assert not b.status()["outdated_databases"]
     same(a, b)
     eventually(lambda: not a.status()["outdated_databases"])

@@ -6,46 +6,32 @@ import os
 
 import pytest
 
+from daemons import await_versions
 from devices import eventually, helper, pair, read, write
+from freedesktop import meet
 
 pytestmark = pytest.mark.devices
 
 
 @helper
-def wait_until_sealed(device):
-    eventually(lambda: not device.status()["files_unsealed"], what="the versions of " + device.name)
-
-
-@helper
-def exchange(*devices):
-    """Wait until every device has all that the others have done."""
-    for device in devices:
-        os.mkdir(device.path("mark"))
-        eventually(lambda: all(os.path.isdir(d.path("mark")) for d in devices), what="the mark")
-        os.rmdir(device.path("mark"))
-        eventually(lambda: not any(os.path.isdir(d.path("mark")) for d in devices),
-                   what="its removal")
-
-
-@helper
 @contextlib.contextmanager
 def apart(a, b):
-    exchange(a, b)
+    meet(a, b)
     b.run("pause")
     yield
-    wait_until_sealed(a)
-    wait_until_sealed(b)
+    await_versions(a)
+    await_versions(b)
     b.run("resume")
-    exchange(a, b)
+    meet(a, b)
 
 
 @helper
 def remove_on_both(a, b):
     write(a.path("f"), b"one")
-    wait_until_sealed(a)
+    await_versions(a)
     with apart(a, b):
         write(a.path("f"), b"two")
-        wait_until_sealed(a)
+        await_versions(a)
         os.unlink(a.path("f"))
         os.unlink(b.path("f"))
 
@@ -72,7 +58,7 @@ def attributes_of_a_file_leave_its_copy_alone(make):
     for name in changes:
         write(a.path(name), b"base")
         os.chmod(a.path(name), 0o600)
-    wait_until_sealed(a)
+    await_versions(a)
     with apart(a, b):
         for device in (a, b):
             for name in changes:
@@ -82,14 +68,14 @@ def attributes_of_a_file_leave_its_copy_alone(make):
     before = [attributes(d.path(name)) for d in (a, b) for name in copies]
     for name, change in changes.items():
         change(b.path(name))
-    exchange(a, b)
+    meet(a, b)
     assert [attributes(d.path(name)) for d in (a, b) for name in copies] == before
     conflicts = b.json("conflicts")["conflicts"]
     assert sorted(c["with"]["path"] for c in conflicts) == sorted("/" + name for name in changes)
     assert all(c["base"]["size"] == len(b"base") for c in conflicts)
     for name, keep in zip(changes, ("mine", "theirs", "base", "mine")):
         b.run("resolve", b.path(name), "--keep", keep)
-    exchange(a, b)
+    meet(a, b)
     assert [read(a.path(name)) for name in changes] == [b"beta", b"alpha", b"base", b"beta"]
     assert sorted(os.listdir(a.dir)) == sorted(changes)
 
@@ -102,7 +88,7 @@ def the_link_count_follows_the_visible_names(make):
     for name in ("x", "d/f"):
         write(a.path(name), name.encode())
     os.link(a.path("d/f"), a.path("e/f"))
-    wait_until_sealed(a)
+    await_versions(a)
     with open(a.path("d/f"), "rb") as held:
         with apart(a, b):
             for device, directory in ((a, "d"), (b, "e")):

@@ -15,6 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from devices import eventually, pair, read, same, write
+from freedesktop import meet
 from saving import save_with_backup
 from watching import Follower, connect
 
@@ -46,17 +47,10 @@ def seal(*devices):
     eventually(lambda: not any(d.status()["files_unsealed"] for d in devices), what="the versions")
 
 
-def meet(*devices):
-    """Wait until all devices have the same history. Equal trees do not show that."""
-    seal(*devices)
-    for d in devices:
-        os.mkdir(d.path(f".met-{os.urandom(8).hex()}"))
-    same(*devices)
-
-
 @contextlib.contextmanager
 def apart(*devices):
     meet(*devices)
+    same(*devices)
     for d in devices[1:]:
         d.run("pause")
     eventually(lambda: not any(d.connected() for d in devices), what="the partition")
@@ -65,6 +59,7 @@ def apart(*devices):
     for d in devices[1:]:
         d.run("resume")
     meet(*devices)
+    same(*devices)
 
 
 def diverge(a, b, files):
@@ -213,6 +208,7 @@ def the_author_deletes_a_line_without_knowing_of_the_conflict(make, first, more)
                 save(d.path(name), text)
             d.run("resume")
             meet(d, c)
+            same(d, c)
             d.run("pause")
             eventually(lambda: not d.connected(), what="the partition")
         b.run("resolve", b.dir, "--all", first)
@@ -220,6 +216,7 @@ def the_author_deletes_a_line_without_knowing_of_the_conflict(make, first, more)
             save(a.path(name), LINES + more)
         b.run("resume")
         meet(b, c)
+        same(b, c)
     b.run("resolve", b.dir, "--all", "--merge", code=None)
     for name in SAVES:
         assert copies(b, name) or b"five" not in read(b.path(name)), name
@@ -240,6 +237,7 @@ def undone_edits_stay_undone(make, edit):
             seal(d)
     eventually(lambda: not copies(a) and not copies(b), what="the repairs")
     meet(a, b)
+    same(a, b)
     assert [name for name in names if read(a.path(name)) != LINES[:800]] == []
 
 
@@ -304,6 +302,7 @@ def saves_that_move_the_old_file_away(make):
     for name in *files, "gone":
         write(a.path(name), LINES)
     meet(a, b)
+    same(a, b)
     os.unlink(a.path("gone"))
     for texts in (TOP, BOTTOM, BOTH), (b"a\n" + BOTH, BOTH + b"b\n", b"a\n" + BOTH + b"b\n"):
         with apart(a, b):
