@@ -38,7 +38,7 @@
 #define VISITS_PERCENT 20 /* to such a place, that pause */
 #define PAUSE_MAX_USEC 20000u /* it is halved up to seven times */
 #define PROGRAM_BYTES_MAX (256u << 20)
-#define BULK_BYTES 4096 /* a burst continues after a read of this size, so that downloads stay fast */
+#define BULK_BYTES 4096 /* such a read continues a burst, so that downloads stay fast */
 
 /* Declare "real", the function of that name which this library hides. */
 #define FIND_REAL(name)                                                                            \
