@@ -304,6 +304,7 @@ def forced_release_and_former_members(make):
     write(a.path("f"), b"free")
 
 
+@pytest.mark.racing
 def one_of_two_simultaneous_claims_succeeds(make):
     devices = with_file(make)
     for _ in range(100 if FULL else 5):

@@ -372,6 +372,7 @@ def an_interrupted_choice_can_be_finished(make, accident):
 
 
 @pytest.mark.slow(4)
+@pytest.mark.racing
 def opposite_choices_at_once_leave_no_silent_mixture(make):
     a, b = pair(make)
     had = two_sides(a, b, 50)
