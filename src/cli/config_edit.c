@@ -122,12 +122,12 @@ static enum exits update_daemon(const struct change *c, const struct conf *after
 {
 	struct ctl daemon;
 
+	if (client_check_age(c->paths))
+		return EXIT_VERSION;
 	if (ctl_connect(c->paths->socket, &daemon)) {
 		output_set("restart_needed", json_false());
 		return EXIT_DONE;
 	}
-	if (client_check_age(&daemon))
-		return EXIT_VERSION;
 	const bool applied = conf_when_applies(c->key) == CONF_AT_ONCE;
 	const enum exits x = applied ? client_ask(&daemon, "reload", NULL, -1, NULL) : EXIT_DONE;
 

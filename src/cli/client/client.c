@@ -32,6 +32,7 @@
 #define LOG_BYTES_MAX (4 << 20)
 #define SLOW_START_MS 30000
 #define START_MS (30 * 60000) /* as TimeoutStartSec= in the unit */
+#define VERSION_MS 1000 /* a daemon that hangs must not defeat a command's own time limit */
 #define STOP_MS 60000
 #define SUCCESSOR_USEC 5000000 /* until a service manager has started the next daemon */
 #define SOON_USEC 5000000
@@ -287,21 +288,25 @@ void client_accept_old_daemon(void)
 	accepts_daemon = true;
 }
 
-enum exits client_check_age(struct ctl *c)
+enum exits client_check_age(const struct paths *p)
 {
+	json_auto_t *answer = NULL;
+	struct ctl c;
+
+	if (accepts_daemon || ctl_connect(p->socket, &c))
+		return EXIT_DONE;
+	enum err e = ctl_request(&c, "status",
+				 json_pack("{s:b, s:b}", "only_version", true, "quick", true), -1);
+
+	if (!e)
+		e = ctl_receive(&c, VERSION_MS, &answer);
+	ctl_close(&c);
+	const char *version = field_text(json_object_get(answer, "parameters"), "version");
+
+	/* Without an answer, the command's own request waits or fails, and reports why. */
+	accepts_daemon = e || !version[0] || strverscmp(version, OLDEST_DAEMON) >= 0;
 	if (accepts_daemon)
 		return EXIT_DONE;
-	json_auto_t *status = client_peek(
-		c, "status", json_pack("{s:b, s:b}", "only_version", true, "quick", true));
-
-	if (!status) /* The command's own request will fail, and report why. */
-		return EXIT_DONE;
-	const char *version = field_text(status, "version");
-
-	accepts_daemon = strverscmp(version, OLDEST_DAEMON) >= 0;
-	if (accepts_daemon)
-		return EXIT_DONE;
-	ctl_close(c);
 	return client_fail(EXIT_VERSION,
 			   "the running daemon is peerfs %s, which is too old for this command. "
 			   "Run: peerfs daemon restart",
@@ -329,7 +334,11 @@ enum exits client_connect(const struct paths *p, bool start, struct ctl *ret)
 	if (e)
 		return client_fail(EXIT_FAILED, "cannot reach the daemon at %s: %s", p->socket,
 				   strerror(errno));
-	return client_check_age(ret);
+	const enum exits too_old = client_check_age(p);
+
+	if (too_old)
+		ctl_close(ret);
+	return too_old;
 }
 
 enum exits client_not_running(const struct paths *p)

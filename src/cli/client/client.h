@@ -45,9 +45,9 @@ enum exits client_not_running(const struct paths *p);
 #define CLIENT_NO_DAEMON "the daemon is not running"
 #define CLIENT_HANGS "the daemon (process %ld) is not answering"
 #define CLIENT_MAY_BE_STARTING "It may still be starting: see %s/daemon.log"
-/* Refuse a daemon that is too old for this command: close the connection, print the step to take,
- * and return EXIT_VERSION.  client_connect() does this itself. */
-enum exits client_check_age(struct ctl *c);
+/* If the running daemon is too old for this command, print the step to take, and return
+ * EXIT_VERSION.  client_connect() does this itself. */
+enum exits client_check_age(const struct paths *p);
 void client_accept_old_daemon(void); /* turns that check off */
 /* Return true if an answer to "status" comes from another version than this command. */
 bool client_is_other_version(const json_t *status);

@@ -175,10 +175,10 @@ enum exits address_remove_peer(const struct address *address)
 				   "addresses are: %s",
 				   address->host, list[0] ? list : "none");
 	x = store_list(&p, list);
+	if (!x)
+		x = client_check_age(&p);
 	if (x || ctl_connect(p.socket, &c))
 		return x;
-	if (client_check_age(&c))
-		return EXIT_VERSION;
 	x = client_ask(&c, "look", NULL, -1, NULL);
 	ctl_close(&c);
 	return x;
