@@ -34,7 +34,7 @@ def measure(arguments: argparse.Namespace, top: str) -> None:
     nas.cli("create", "bench", nas.dir, "--keep")
     laptop.cli("join", nas.invite(), laptop.dir)
     (laptop.mount / "report").write_bytes(bytes(range(256)) * 4096)
-    laptop.cli("wait")
+    laptop.cli("wait", "--pushed")
     script(laptop, "notify-send", "#!/bin/sh\n")
     with panel.session_bus(top) as bus, panel.panel(bus) as next_icon, Follower(
             laptop, "events", "--notify",

@@ -132,7 +132,7 @@ def main() -> None:
     options = parser.parse_args()
     with scratch("peerfs-bench-") as top, two(options.build.resolve(), top) as (device, keeper):
         keeper.cli("keep", str(keeper.mount), "all")
-        device.cli("wait", str(device.mount))
+        device.cli("wait", str(device.mount), "--pushed")
         present = 0
         for files in sorted(options.files):
             keeper.cli("daemon", "stop")  # its traffic would count as written

@@ -172,7 +172,7 @@ def relay(o, lab):
     folder = lab.folder(middle_host)
     holder = folder.join(holder_host)
     shutil.copy(lab.plain / lab.file("large", size), holder.mount)
-    holder.cli("wait", holder.mount)
+    holder.cli("wait", holder.mount, "--pushed")
     for host in holder_host, middle_host, client:
         host.limit(o.rate, o.queue)
     note("link-payload", o.rate * PAYLOAD, "Mbit/s")

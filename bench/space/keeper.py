@@ -38,7 +38,7 @@ def show_peak(name: str, device: pair.Device, work: Callable[[], object]) -> Non
 def join(author: pair.Device, device: pair.Device, files: int) -> None:
     device.cli("join", author.invite(), device.dir, "--on-demand")
     pair.wait_for("all names", lambda: device.status()["files"] == files, 3600, 0.5)
-    author.cli("wait", "bench")
+    author.cli("wait", "bench", "--pushed")
 
 
 def keep(device: pair.Device, files: int) -> None:

@@ -181,10 +181,9 @@ const struct command cmd_contents_commands[] = {
 		.summary = "Wait until changes have reached other devices",
 		.details =
 			"Without a condition, wait as with --pushed, and then while contents that "
-			"were written here are being uploaded to a keeper or helper. Files "
-			"that are left when the upload stalls or --timeout ends are named in a "
-			"warning, and the exit code is still 0. To fail instead, use --copies or "
-			"--helper.",
+			"were written here are being uploaded to a keeper or helper. If "
+			"the upload stalls or --timeout ends, name the files that are left, and "
+			"exit with 7.",
 		.example = "peerfs wait docs --copies 1 --timeout 10m",
 		.options = wait_options,
 		.accepts_bytes = true,

@@ -25,45 +25,35 @@
 #include "store/aside.h"
 #include "store/dropped.h"
 #include "store/journal.h"
-#include <stdlib.h>
 
 #define REST_MS 10 /* between two looks at the members */
 
-struct drain {
-	struct host *host;
-	struct node_member members[MEMBERS_MAX];
-};
-
 /* Return true if waiting can bring no further change to a member.  Call it under the lock. */
-static bool is_finished(struct drain *d)
+static bool is_finished(struct host *h)
 {
-	struct node *node = d->host->node;
+	const struct unsent *unsent = &(struct unsent){0}; /* A drain asks no helper. */
+	struct node *node = h->node;
 	struct node_keeping keeping;
 
-	if (!d->host->health.is_draining)
+	if (!h->health.is_draining)
 		return true;
 	if (!node_has_member_session(node))
 		return true;
-	if (!node_idle(node))
+	if (unsent_is_nothing(unsent, node))
+		return true;
+	if (!node_idle(node) || unsent_report(unsent, node, NULL, clock_usec()).has_changes)
 		return false;
-	const uint32_t count = node_members(node, d->members, MEMBERS_MAX);
-
-	for (const struct node_member *m = d->members; m < d->members + count; m++)
-		if (!m->self && m->connected && m->lacks)
-			return false;
 	/* The contents follow only when a keeper asks for them. */
 	node_keeping(node, &keeping);
 	return keeping.current >= keeping.keepers - keeping.unreachable;
 }
 
-static bool test(void *drain)
+static bool test(void *host)
 {
-	struct drain *d = drain;
+	host_lock(host);
+	const bool finished = is_finished(host);
 
-	host_lock(d->host);
-	const bool finished = is_finished(d);
-
-	host_unlock(d->host);
+	host_unlock(host);
 	return finished;
 }
 
@@ -136,15 +126,12 @@ void hostdrain_finish(struct host *h, uint64_t deadline_usec)
 {
 	if (!hosthealth_check_present(h))
 		return;
-	auto_free struct drain *d = malloc(sizeof(*d));
 	const uint64_t left_usec = deadline_usec - MIN(deadline_usec, clock_usec());
 	const struct eventcount_limits limits = {.timeout_ms = left_usec / 1000,
 						 .rest_ms = REST_MS};
 
 	(void)host_settle(h, 0); /* Open files become versions now. */
-	if (d)
-		d->host = h;
-	if (!d || !host_wait(h, limits, test, d))
+	if (!host_wait(h, limits, test, h))
 		report(REPORT_WARN,
 		       "%s: the last changes may not have reached the other devices. Check them "
 		       "with: "

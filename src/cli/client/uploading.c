@@ -113,22 +113,23 @@ static void warn(const json_t *folder)
 	wr_fini(&names);
 }
 
-void uploading_finish(const char *path, json_t *period, uint64_t deadline_usec)
+bool uploading_finish(const char *path, json_t *period, uint64_t deadline_usec)
 {
 	struct paths paths;
 	char why[512];
 	struct ctl c;
 
 	if (paths_find(&paths, why, sizeof(why)) || ctl_connect(paths.socket, &c))
-		return;
+		return false;
 	json_auto_t *folders = follow(&c, path, period, deadline_usec);
 
 	ctl_close(&c);
 	for (size_t i = 0; i < json_array_size(folders); i++)
 		warn(json_array_get(folders, i));
+	return folders && !json_array_size(folders);
 }
 
 void uploading_finish_before_stop(void)
 {
-	uploading_finish(NULL, NULL, clock_usec() + STOP_USEC);
+	(void)uploading_finish(NULL, NULL, clock_usec() + STOP_USEC);
 }

@@ -4,14 +4,16 @@
 #define UPLOADING_H
 
 #include <jansson.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 /*
  * Wait while uploads to a keeper or helper make progress, until clock_usec() passes the deadline.
- * path is absolute, or NULL for all folders.  Files that are left cause a warning, never an error.
+ * path is absolute, or NULL for all folders.  Returns true if nothing is left, and otherwise
+ * names the files in a warning.
  * period is NULL, or has the parameters "since_ms" and "until_ms" of the method "uploads".
  */
-void uploading_finish(const char *path, json_t *period, uint64_t deadline_usec);
+bool uploading_finish(const char *path, json_t *period, uint64_t deadline_usec);
 
 /* Do the same for all folders, for the time that a stop of the daemon may take. */
 void uploading_finish_before_stop(void);

@@ -280,7 +280,7 @@ static void finish(const struct job *j, const json_t *claim)
 		was_forced |= field_flag(answer, "forced");
 	}
 	if (was_held)
-		uploading_finish(field_text(claim, "folder"), period, UINT64_MAX);
+		(void)uploading_finish(field_text(claim, "folder"), period, UINT64_MAX);
 	(void)range_lock(j->locks, F_OFD_SETLK, F_UNLCK, j->id);
 	for (const uint64_t end_ms = now_ms() + CONFIRM_MS;
 	     !ask(j, "claim_end", json_copy(period), &answer);) {
@@ -392,7 +392,7 @@ enum exits claiming_release(const struct call *call)
 	if (!field_number(answer, "released"))
 		return client_fail(EXIT_FALSE, "%s is not claimed. Run: peerfs claims", j.path);
 	if (access(j.path, F_OK) == 0)
-		uploading_finish(j.path, NULL, UINT64_MAX);
+		(void)uploading_finish(j.path, NULL, UINT64_MAX);
 	output_say("released %s", j.path);
 	if (names(answer, "disconnected")[0])
 		output_say("the release has yet to reach %s", names(answer, "disconnected"));

@@ -57,8 +57,10 @@ static enum exits wait_for_goals(const struct wait_command *a, const char *path,
 		if (x)
 			return x;
 	}
-	if (is_plain)
-		uploading_finish(path, NULL, limit->deadline_usec);
+	if (is_plain && !uploading_finish(path, NULL, limit->deadline_usec))
+		return client_fail(
+			EXIT_TIME,
+			"some files have not left this device. To see why, run: peerfs status");
 	return a->ready ? wait_ready_run(path, limit) : EXIT_DONE;
 }
 

@@ -24,7 +24,6 @@ libcli_a_SOURCES += \
 	src/cli/status/show_space.c src/cli/status/show_space.h \
 	src/cli/status/skew.c src/cli/status/skew.h \
 	src/cli/status/show_ready.c src/cli/status/show_ready.h \
-	src/cli/status/readiness.c src/cli/status/readiness.h \
 	src/cli/status/summary.c src/cli/status/summary.h \
 	src/cli/status/show.h \
 	src/cli/status/show_alerts.c src/cli/status/show_alerts.h \

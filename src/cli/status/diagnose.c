@@ -972,7 +972,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 	causes_mark(problems);
 	if (absence_is_total(folder))
 		causes_withhold_last_resorts(problems);
-	summary_set_verdict(folder, problems, members);
+	summary_set_verdict(folder, problems);
 	summary_set_contents(folder);
 	show_originals_diagnose(folder);
 }
@@ -987,5 +987,5 @@ void diagnose_unopened(json_t *folder)
 		refer_to_log(p, folder);
 		fix_offer(p, "Remove the cause, then run", FIX_RESTART);
 	}
-	summary_set_verdict(folder, problems, NULL);
+	summary_set_verdict(folder, problems);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* show_ready.c - read the facts for readiness.c from a status, and put its decision into words */
 #include "cli/status/show_ready.h"
+#include "cli/status/bucket_facts.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
@@ -101,6 +102,9 @@ static struct readiness_facts facts_of(const json_t *folder)
 		.is_loading = field_flag(pending, "loading"),
 		.out = {.has_changes = field_flag(pending, "changes"),
 			.has_open_file = json_object_get(pending, "open_file") != NULL,
+			.has_stuck_save = field_flag(folder, "seal_waiting"),
+			.is_filling_bucket =
+				bucket_facts_is_busy(json_object_get(folder, "bucket")),
 			.files = field_number(pending, "files"),
 			.bytes = field_number(pending, "bytes"),
 			.unassigned = field_number(pending, "unassigned"),
@@ -128,6 +132,7 @@ static json_t *with_obstacle(const char *work, enum readiness_obstacle obstacle,
 		[OBSTACLE_RECEIVER_FULL] = {true, " is full"},
 		[OBSTACLE_RECEIVER_FAILING] = {true, " cannot use its storage"},
 		[OBSTACLE_RECEIVER_METERED] = {true, " " MAY_BE_METERED},
+		[OBSTACLE_SAVE_STUCK] = {false, "a saved file lacks parts that are not here"},
 		[OBSTACLE_NO_SPACE] = {false, "the disk has too little free space"},
 		[OBSTACLE_NO_SOURCE] = {false, "no connected computer has them"},
 		[OBSTACLE_METERED] = {false, "the connection is metered"},
@@ -217,6 +222,28 @@ static json_t *ready_json(enum readiness_state state, json_t *take_text, bool ne
 {
 	return json_pack("{s:s, s:o, s:b}", "state", readiness_state_name(state), "text", take_text,
 			 "needs_user", needs_user);
+}
+
+static json_t *unsent_json(uint64_t files, uint64_t bytes, const char *text)
+{
+	return json_pack("{s:b, s:I, s:I, s:s}", "any", text[0] != 0, "files", (json_int_t)files,
+			 "bytes", (json_int_t)bytes, "text", text);
+}
+
+void show_ready_set_unsent(json_t *folder)
+{
+	const struct readiness_facts facts = facts_of(folder);
+	const json_t *pending = json_object_get(folder, "pending");
+	const uint64_t files = facts.is_shared ? field_number(pending, "all_files") : 0;
+
+	if (files)
+		field_set(folder, "unsent",
+			  unsent_json(files, field_number(pending, "all_bytes"),
+				      format_count(files, "file unsent", "files unsent").text));
+	else if (facts.is_shared && facts.out.has_changes) /* They may be deletions or renames. */
+		field_set(folder, "unsent", unsent_json(0, 0, "changes unsent"));
+	else
+		field_set(folder, "unsent", unsent_json(0, 0, ""));
 }
 
 struct readiness show_ready_set_folder(json_t *folder, bool is_flushed)

@@ -7,7 +7,7 @@
 #ifndef SHOW_READY_H
 #define SHOW_READY_H
 
-#include "cli/status/readiness.h"
+#include "replica/parts/copies/readiness.h"
 #include <jansson.h>
 
 /* Add the problems about pinned files that are missing, and about keepers that take nothing. */
@@ -16,6 +16,9 @@ void show_ready_diagnose(json_t *problems, const json_t *folder, const json_t *m
 /* Set "ready" in a folder that has "problems", and return the decision.  With is_flushed, the
  * folder's unsent work is disregarded, because it is newer than a wait. */
 struct readiness show_ready_set_folder(json_t *folder, bool is_flushed);
+
+/* Set "unsent" in a folder, from the same facts. */
+void show_ready_set_unsent(json_t *folder);
 
 /* Set "ready" in a status from that of its folders. */
 void show_ready_set_computer(json_t *status);

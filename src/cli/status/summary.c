@@ -7,7 +7,6 @@
  * I1  "all here" needs a current count, or a finished download of the whole folder.
  */
 #include "cli/status/summary.h"
-#include "cli/status/bucket_facts.h"
 #include "cli/status/problem.h"
 #include "cli/status/safety.h"
 #include "cli/status/show_alerts.h"
@@ -15,25 +14,6 @@
 #include "os/field.h"
 
 /* ---- the verdict ---- */
-
-static bool is_syncing(const json_t *folder, const json_t *members)
-{
-	static const char *const counts[] = {"behind", "bundles_waiting", "records_held",
-					     "files_unsealed"};
-	const json_t *member;
-	size_t i;
-
-	for (i = 0; i < ARRAY_LEN(counts); i++)
-		if (field_number(folder, counts[i]))
-			return true;
-	json_array_foreach(members, i, member)
-	{
-		if (field_flag(member, "connected") && field_number(member, "lacks_bundles"))
-			return true;
-	}
-	return field_flag(folder, "fetching") ||
-	       bucket_facts_is_busy(json_object_get(folder, "bucket"));
-}
 
 static bool has_problem(const json_t *problems, enum problem_kind kind)
 {
@@ -76,7 +56,7 @@ const char *summary_describe_unshared(const json_t *folder)
 
 /* The worst problem gives the verdict.  Unless that is an error, the verdict also says whether
  * every file is in two places. */
-void summary_set_verdict(json_t *folder, json_t *take_problems, const json_t *members)
+void summary_set_verdict(json_t *folder, json_t *take_problems)
 {
 	const char *id = "up_to_date", *text = "up to date", *safety = "";
 	const json_t *problem, *worst = NULL;
@@ -96,10 +76,8 @@ void summary_set_verdict(json_t *folder, json_t *take_problems, const json_t *me
 	} else if (field_number(folder, "members") < 2) {
 		id = "not_shared";
 		text = summary_describe_unshared(folder);
-	} else if (is_syncing(folder, members)) {
+	} else if (ready.is_busy) {
 		id = text = "syncing";
-	} else if (ready.reason == REASON_SENDING) { /* The ID is only about changes. */
-		text = "syncing";
 	}
 	const json_t *copies = json_object_get(folder, "safety");
 
@@ -175,32 +153,8 @@ static json_t *judge_here(const json_t *folder)
 	return here("unknown", json_sprintf("about %s here", format_bytes(estimate).text));
 }
 
-/* ---- what is unsent ---- */
-
-static json_t *unsent(uint64_t files, uint64_t bytes, const char *text)
-{
-	return json_pack("{s:b, s:I, s:I, s:s}", "any", text[0] != 0, "files", (json_int_t)files,
-			 "bytes", (json_int_t)bytes, "text", text);
-}
-
-static json_t *judge_unsent(const json_t *folder)
-{
-	const json_t *classes = json_object_get(json_object_get(folder, "safety"), "unkept");
-	const json_t *only_here = json_object_get(classes, "this_device_only");
-	const uint64_t files = field_number(only_here, "files");
-
-	if (field_number(folder, "members") < 2) /* The verdict says that there is no receiver. */
-		return unsent(0, 0, "");
-	if (files)
-		return unsent(files, field_number(only_here, "bytes"),
-			      format_count(files, "file unsent", "files unsent").text);
-	if (field_flag(folder, "has_unsent_changes")) /* They may be deletions or renames. */
-		return unsent(0, 0, "changes unsent");
-	return unsent(0, 0, "");
-}
-
 void summary_set_contents(json_t *folder)
 {
 	field_set(folder, "here", judge_here(folder));
-	field_set(folder, "unsent", judge_unsent(folder));
+	show_ready_set_unsent(folder);
 }

@@ -6,7 +6,7 @@
 #include <jansson.h>
 
 /* Set "verdict", "verdict_text" and "copies_verdict" of a folder, and store its problems in it. */
-void summary_set_verdict(json_t *folder, json_t *take_problems, const json_t *members);
+void summary_set_verdict(json_t *folder, json_t *take_problems);
 
 /* Set "here" and "unsent" of an open folder.  peerfs-json(5) describes both. */
 void summary_set_contents(json_t *folder);

@@ -74,7 +74,7 @@ extern const struct method activity_methods[], backlog_methods[], browse_methods
 	resolve_methods[], daemon_methods[], decide_methods[], leave_methods[], file_read_methods[],
 	folder_methods[], ignore_methods[], invite_methods[], restore_unreadable_methods[],
 	merge_methods[], purge_methods[], versions_methods[], restore_methods[], resident_methods[],
-	seed_methods[], space_methods[], status_methods[], uploads_methods[],
+	seed_methods[], space_methods[], status_methods[], pending_methods[],
 	waiting_edits_methods[], file_store_methods[], tidy_methods[], wait_methods[],
 	retire_methods[], people_methods[], owner_methods[], pin_evict_methods[];
 

@@ -66,7 +66,7 @@ def slow_pair(make):
     b.run("limit", "--lan-down", str(RATE))
     fill(a)
     write(a.path("other"), random.randbytes(64 * KIB))
-    a.run("wait")
+    a.run("wait", "--pushed")
     eventually(lambda: b.json("du", b.dir)["size"] == TOTAL + 64 * KIB, what="the names")
     return a, b
 

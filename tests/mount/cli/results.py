@@ -7,7 +7,9 @@ import os
 import random
 import select
 import shutil
+import socket
 import subprocess
+import threading
 
 from devices import PATIENCE, PEERFS, eventually, helper, pair, read, same, tree, write
 from storage import store_of
@@ -153,12 +155,36 @@ def resolve(make):
           message="it has no conflict. To list the conflicts, run: peerfs conflicts")
 
 
-def plain_wait_only_warns_of_contents(make):
+def plain_wait_fails_if_contents_are_left(make):
     a, _ = pair(make)
     write(a.path("file"), os.urandom(1 << 20))
-    a.run("wait", "--timeout", "60")
+    check(result(a, "wait", "--timeout", "60", code=7), done=False, pointless=False)
+    a.run("wait", code=7)
     assert "no keeper or helper has confirmed 1 file" in a.error
-    assert "in a warning, and the exit code is still 0" in " ".join(a.run("wait", "--help").split())
+    a.run("wait", "--pushed")
+
+
+def an_old_daemon_is_refused(make):
+    """This server has only the version of such a daemon."""
+    def serve():
+        while True:
+            with server.accept()[0] as client:
+                while request := client.recv(4096):
+                    methods.append(json.loads(request.rstrip(b"\0"))["method"])
+                    client.sendall(b'{"parameters": {"version": "0.8.0"}}\0')
+
+    a, methods = make("alpha"), []
+    a.create()
+    a.stop()
+    with socket.socket(socket.AF_UNIX) as server:
+        server.bind(a.home + "/run/ctl.sock")
+        server.listen()
+        threading.Thread(target=serve, daemon=True).start()
+        for words in ("gc", "docs"), ("config", "set", "device.name", "other"):
+            a.run(*words, code=12)
+            assert "is peerfs 0.8.0, which is too old" in a.error and "daemon restart" in a.error
+        os.unlink(a.home + "/run/ctl.sock")
+    assert set(methods) == {"status"}
 
 
 def wait_timeout(make):

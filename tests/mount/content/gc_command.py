@@ -95,7 +95,7 @@ def refuses_bad_arguments(make):
 def names_an_absent_member(make):
     a, b = pair(make)
     save(a, "file", 4 * MIB)
-    a.run("wait", a.dir)
+    a.run("wait", a.dir, "--pushed")
     b.stop()
     eventually(lambda: not a.connected(), what="the end of the connection")
     os.unlink(a.path("file"))

@@ -177,8 +177,8 @@ def wait_names_what_is_left_after_a_timeout_or_stall(make, role, options):
     put(a, "my talk", 4 * MIB)
     a.run("wait", "--pushed")
     assert a.error == "", a.error
-    a.run("wait", *options)
-    assert "1 file (4.0 MiB)" in a.error and a.error.endswith(": 'my talk'\n"), a.error
+    a.run("wait", *options, code=7)
+    assert "1 file (4.0 MiB)" in a.error and ": 'my talk'\n" in a.error, a.error
     a.run("wait", a.path("sent"))
     assert a.error == "", a.error
     a.run("pause", "docs")

@@ -14,7 +14,7 @@ pytestmark = pytest.mark.devices
 @helper
 def share(a, b, name, contents):
     write(a.path(name), contents)
-    a.run("wait")
+    a.run("wait", "--pushed")
     eventually(lambda: os.stat(b.path(name)).st_size == len(contents), what="the version")
 
 

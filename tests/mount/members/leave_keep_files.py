@@ -27,7 +27,7 @@ def one_after_the_other(make):
     """Both get an exact copy, with absent and ignored files.  The admin must be the last."""
     a, b = pair(make)
     varied_tree(a.dir)
-    a.run("wait")
+    a.run("wait", "--pushed")
     b.run("wait", "--pulled")
     write(b.path("z/own.key"), b"ignored")
     a.run(*LEAVE, code=9)
@@ -61,7 +61,7 @@ def refusals(make):
     """Not even --force leaves with a busy mount or an unreadable file."""
     a, b = pair(make, read_timeout="1s")
     write(a.path("absent"), random.randbytes(100_000))
-    a.run("wait")
+    a.run("wait", "--pushed")
     a.stop()
     with open(b.path("open"), "wb"):
         b.run(*LEAVE, "--force", code=1)

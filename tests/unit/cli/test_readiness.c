@@ -11,9 +11,10 @@
 
 #define SHARED .has_daemon = true, .is_shared = true
 #define ONLINE SHARED, .is_connected = true
-#define IS(state, reason, obstacle, needs_user)                                                    \
+#define IS(s, r, o, u)                                                                             \
 	{                                                                                          \
-		READINESS_##state, REASON_##reason, OBSTACLE_##obstacle, needs_user                \
+		.state = READINESS_##s, .reason = REASON_##r, .obstacle = OBSTACLE_##o,            \
+		.needs_user = (u)                                                                  \
 	}
 
 static const struct {
@@ -46,6 +47,10 @@ static const struct {
 	{{ONLINE, .is_paused = true, .out.files = 1}, IS(STALLED, UNSENT, PAUSED, true)},
 	{{ONLINE, .out.has_open_file = true}, IS(QUIET, WRITING, NONE, false)},
 	{{SHARED, .out.has_open_file = true}, IS(STALLED, UNSENT, OFFLINE, false)},
+
+	{{ONLINE, .out = {.has_changes = true, .has_stuck_save = true}},
+	 IS(STALLED, UNSENT, SAVE_STUCK, false)},
+	{{ONLINE, .out.is_filling_bucket = true}, IS(SYNCING, SENDING, NONE, false)},
 
 	/* Receiving */
 	{{ONLINE, .in.requested = 3}, IS(SYNCING, FETCHING, NONE, false)},
@@ -145,6 +150,29 @@ static json_t *diagnosed(const char *name, const char *facts)
 	PENDING("'files':3,'bytes':" #bytes ",'receiver':{'name':'nas','state':'" state "'}" more)
 #define SENDING UPLOAD(20971520, "keeper", "")
 
+static void the_verdict_shows_the_same_decision(void **state)
+{
+	static const char *const rows[][3] = {
+		{IDLE, "ready", "up_to_date"},
+		{"'fetching':true", "ready", "up_to_date"},
+		{SENDING, "syncing", "syncing"},
+		{"'behind':1", "syncing", "syncing"},
+		{"'pending':{}", "syncing", "syncing"},
+		{PENDING("'open_file':'log'"), "quiet", "syncing"},
+		{PENDING("'unassigned':1"), "quiet", "up_to_date"},
+		{PENDING("'unassigned':1,'changes':true"), "quiet", "syncing"},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		json_auto_t *folder = diagnosed("f", rows[i][0]);
+
+		assert_string_equal(field_text(json_object_get(folder, "ready"), "state"),
+				    rows[i][1]);
+		assert_string_equal(field_text(folder, "verdict"), rows[i][2]);
+	}
+}
+
 static void the_words_for_a_folder(void **state)
 {
 	static const char *const rows[][3] = {
@@ -183,15 +211,6 @@ static void the_words_for_a_folder(void **state)
 	}
 }
 
-static void a_folder_that_sends_is_not_called_up_to_date(void **state)
-{
-	json_auto_t *folder = diagnosed("docs", SENDING);
-
-	(void)state;
-	assert_string_equal(field_text(folder, "verdict"), "up_to_date");
-	assert_string_equal(field_text(folder, "verdict_text"), "syncing");
-}
-
 static void the_first_state_wins_across_folders(void **state)
 {
 	static const char *const rows[][3] = {
@@ -221,8 +240,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_row_of_the_table),
 		cmocka_unit_test(any_single_doubt_takes_the_tick),
+		cmocka_unit_test(the_verdict_shows_the_same_decision),
 		cmocka_unit_test(the_words_for_a_folder),
-		cmocka_unit_test(a_folder_that_sends_is_not_called_up_to_date),
 		cmocka_unit_test(the_first_state_wins_across_folders),
 	};
 

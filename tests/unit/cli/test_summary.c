@@ -75,10 +75,10 @@ static void what_is_here(void **state)
 static void what_is_unsent(void **state)
 {
 	static const char *const rows[][2] = {
-		{"'safety':{" UNKEPT("this_device_only") "}", "2 files unsent"},
-		{"'safety':{" UNKEPT("this_device_only") "},'members':1", ""},
+		{"'pending':{'all_files':2}", "2 files unsent"},
+		{"'pending':{'all_files':2},'members':1", ""},
 		{"'safety':{" UNKEPT("unconfirmed") "}", ""},
-		{"'has_unsent_changes':true", "changes unsent"},
+		{"'pending':{'changes':true}", "changes unsent"},
 	};
 
 	(void)state;

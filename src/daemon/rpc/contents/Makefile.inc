@@ -13,7 +13,6 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/contents/silence.c src/daemon/rpc/contents/silence.h \
 	src/daemon/rpc/contents/shortage.c src/daemon/rpc/contents/shortage.h \
 	src/daemon/rpc/contents/pending.c src/daemon/rpc/contents/pending.h \
-	src/daemon/rpc/contents/uploads.c \
 	src/daemon/rpc/contents/pin_evict.c \
 	src/daemon/rpc/contents/remedies.c src/daemon/rpc/contents/remedies.h \
 	src/daemon/rpc/contents/resident.c src/daemon/rpc/contents/resident.h \

@@ -88,7 +88,13 @@ static enum err add_blocks(struct pass *p, struct inode_id shown, struct inode_i
 	    (*off && dot_compare(*version, st.a.version) != 0))
 		return ERR_AGAIN;
 	*version = st.a.version;
-	return st.a.content.len ? node_names(n, st.a.content, off, &p->names, NULL) : ERR_NOENT;
+	auto_past base = {0};
+
+	if (p->file && unsent_find_own_base(n, st.a.version, file, &base))
+		return node_names(n, base.h.content, off, &p->names, NULL);
+	if (node_stat(n, shown, 0, &st) || !st.a.content.len) /* The search has ended its loan. */
+		return ERR_NOENT;
+	return node_names(n, st.a.content, off, &p->names, NULL);
 }
 
 static void offer_file(struct pass *p, struct inode_id shown, struct inode_id file)

@@ -22,7 +22,7 @@ static const struct method *const tables[] = {
 	folder_methods,      ignore_methods,        invite_methods,     restore_unreadable_methods,
 	merge_methods,       purge_methods,         versions_methods,   restore_methods,
 	resident_methods,    seed_methods,          space_methods,      status_methods,
-	uploads_methods,     waiting_edits_methods, file_store_methods, tidy_methods,
+	pending_methods,     waiting_edits_methods, file_store_methods, tidy_methods,
 	wait_methods,        retire_methods,        people_methods,     owner_methods,
 	pin_evict_methods,   offer_methods,         paper_methods,      date_methods,
 	past_census_methods,

@@ -327,6 +327,7 @@ bool census_step(struct census *c, struct node *n, uint64_t now, struct tally_fi
 
 	r->totals = *tally_totals(c->pass);
 	if (e == ERR_NOENT) { /* I1 */
+		r->unsent.has_skipped = !r->totals.is_whole;
 		clear_result(&c->last);
 		c->last = *r;
 		c->has_last = true;
@@ -342,7 +343,7 @@ bool census_step(struct census *c, struct node *n, uint64_t now, struct tally_fi
 	if (e)
 		return false;
 	add_lacking(&c->partial_lacking, n, ret);
-	unsent_count_add(&r->unsent, &c->unsent, n, ret);
+	(void)unsent_count_add(&r->unsent, &c->unsent, n, ret);
 	if (ret->verdict.kind == VERDICT_ONE_KEEPER)
 		add_to_keeper(&r->only_on, &ret->verdict.best_keeper, ret->size);
 	if (ret->verdict.kind == VERDICT_NO_HOLDER)

@@ -11,6 +11,8 @@
  *
  * I1  A count or a scan proves nothing once a bundle has arrived or the members have changed.
  * I2  A report changes nothing, and sends nothing.
+ * I3  A file is unsent while a version that this device wrote of it has not left, even if another
+ *     device has edited it since.  That device may never have had the parts that it left alone.
  */
 #include "replica/parts/copies/unsent.h"
 #include "base/duration.h"
@@ -19,6 +21,7 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/keeping/node_distrust.h"
 #include "replica/parts/keeping/node_keep.h"
+#include "replica/tree/merge/reg.h"
 
 #define IDLE_USEC (10 * SECOND_USEC)
 #define SCAN_REST_FACTOR 10
@@ -131,6 +134,17 @@ static struct progress progress_of(const struct unsent *u, struct node *n,
 	return p;
 }
 
+bool unsent_is_nothing(const struct unsent *u, struct node *n)
+{
+	const struct unpublished writes = unpublished_sum(n->content);
+
+	if (writes.closed_files || writes.open_files || unpublished_has_records(n->content))
+		return false;
+	const struct progress p = progress_of(u, n, log_applied(n->log));
+
+	return p.changes_left && p.contents_left;
+}
+
 /* ---- files ---- */
 
 /* An earlier confirmation is enough, unless the keeper has probably lost its store since. */
@@ -154,24 +168,77 @@ static bool has_keeper_confirmed(struct node *n, struct inode_id file)
 	return false;
 }
 
-bool unsent_needs_upload(const struct unsent *u, struct node *n, struct inode_id shown,
-			 struct inode_id file)
+static bool is_own(struct node *n, struct dot version)
+{
+	const struct device_id author = node_author_device(n, version.inc);
+
+	return device_equal(&author, &n->config.device.pub);
+}
+
+/* Return false for contents that are part of their change. */
+static bool has_blocks(struct bytes content)
 {
 	struct manifest manifest;
+
+	return content.len && !manifest_decode(content, &manifest) && !manifest.is_inline;
+}
+
+bool unsent_find_own_base(struct node *n, struct dot visible, struct inode_id file,
+			  struct history_version *ret)
+{
+	if (is_own(n, visible))
+		return false;
+	struct walk versions = history_versions(file, UINT64_MAX);
+
+	while (history_versions_next(n->view, &versions, ret))
+		if (is_own(n, ret->h.o.dot) && has_blocks(ret->h.content))
+			return true;
+	return false;
+}
+
+/* I3 */
+static bool has_unsent_base(const struct unsent *u, struct node *n, struct dot visible,
+			    struct inode_id file)
+{
+	auto_past base = {0};
+
+	if (!unsent_find_own_base(n, visible, file, &base))
+		return false;
+	const struct where where = reg_bundle_of(n->view, &base.h.o);
+	const struct vector *bundle = where.seq ? vector_new(&where, 1) : NULL;
+	const bool has_left = bundle && progress_of(u, n, bundle).contents_left;
+
+	vector_unref(bundle);
+	return !has_left;
+}
+
+enum unsent_upload unsent_find_upload(const struct unsent *u, struct node *n, struct inode_id shown,
+				      struct inode_id file)
+{
 	struct node_stat st;
 
-	if (node_stat(n, shown, 0, &st) || !st.a.content.len)
-		return false;
-	if (manifest_decode(st.a.content, &manifest) ||
-	    manifest.is_inline) /* It is in its change. */
-		return false;
-	const struct device_id author = node_author_device(n, st.a.version.inc);
+	if (node_stat(n, shown, 0, &st) || !has_blocks(st.a.content))
+		return UNSENT_NO_UPLOAD;
+	const bool is_own_version = is_own(n, st.a.version);
 
-	if (!device_equal(&author, &n->config.device.pub))
-		return false;
+	if (!is_own_version && !has_unsent_base(u, n, st.a.version, file))
+		return UNSENT_NO_UPLOAD;
 	if (has_keeper_confirmed(n, file))
+		return UNSENT_NO_UPLOAD;
+	if (confirmed(u, n) && holding_was_under(n->view, file, &everything, confirmed(u, n)))
+		return UNSENT_NO_UPLOAD;
+	return is_own_version ? UNSENT_OWN_VERSION : UNSENT_OWN_BASE;
+}
+
+bool unsent_has_change(struct node *n, const struct tally_file *file)
+{
+	struct node_stat st;
+
+	if (!file->verdict.needs_upload)
 		return false;
-	return !confirmed(u, n) || !holding_was_under(n->view, file, &everything, confirmed(u, n));
+	if (node_is_written(n, file->file))
+		return true;
+	return !node_stat(n, file->shown, 0, &st) && !has_blocks(st.a.content);
 }
 
 bool unsent_is_known_to(struct node *n, struct inode_id file, uint64_t session)
@@ -210,7 +277,7 @@ bool unsent_is_lost_after(struct node *n, struct inode_id shown, struct inode_id
 		return false;
 	if (!unsent_is_delivered(n, bundle.inc, bundle.seq))
 		return true;
-	return unsent_needs_upload(&(struct unsent){0}, n, shown, file);
+	return unsent_find_upload(&(struct unsent){0}, n, shown, file) == UNSENT_OWN_VERSION;
 }
 
 /* ---- counting ---- */
@@ -223,8 +290,8 @@ struct unsent_count unsent_count_begin(const struct unsent *u, struct node *n)
 /* I1 */
 static bool is_valid(const struct unsent_count *count, const struct unsent *u, struct node *n)
 {
-	return count && count->arrivals == log_arrivals(n->log) && count->resets == u->resets &&
-	       node_settled(n);
+	return count && !count->has_skipped && count->arrivals == log_arrivals(n->log) &&
+	       count->resets == u->resets && node_settled(n);
 }
 
 static bool has_helper(struct node *n)
@@ -238,17 +305,22 @@ static bool has_helper(struct node *n)
 	return false;
 }
 
-void unsent_count_add(struct unsent_count *count, const struct unsent *u, struct node *n,
-		      const struct tally_file *file)
+static bool needs_upload(const struct unsent *u, struct node *n, const struct tally_file *file)
+{
+	if (file->verdict.promised) /* This saves a second look at most files. */
+		return false;
+	const enum unsent_upload upload = unsent_find_upload(u, n, file->shown, file->file);
+
+	if (upload == UNSENT_OWN_VERSION)
+		return file->local >
+		       0; /* Otherwise it is a copy of contents that were never here. */
+	return upload == UNSENT_OWN_BASE;
+}
+
+static void count_upload(struct unsent_count *count, struct node *n, const struct tally_file *file)
 {
 	const struct device_id *keeper;
 
-	if (!file->verdict.needs_upload) /* This saves a second look at most files. */
-		return;
-	if (!file->local) /* It is a copy of contents that this device has never fetched. */
-		return;
-	if (!unsent_needs_upload(u, n, file->shown, file->file))
-		return;
 	if (!file->verdict.assigned && !has_helper(n)) {
 		count->unassigned++;
 		return;
@@ -260,6 +332,17 @@ void unsent_count_add(struct unsent_count *count, const struct unsent *u, struct
 	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));)
 		if (keepers_holds(n->keepers, keeper, file->file) != COPY_NONE)
 			count->keepers |= keepers_bit(n->keepers, keeper);
+}
+
+bool unsent_count_add(struct unsent_count *count, const struct unsent *u, struct node *n,
+		      const struct tally_file *file)
+{
+	if (needs_upload(u, n, file))
+		count_upload(count, n, file);
+	else if (!unsent_has_change(n, file))
+		return false;
+	tally_add(&count->all, file->size);
+	return true;
 }
 
 static bool is_idle(const struct unsent *u, struct node *n, uint64_t now)
@@ -281,21 +364,25 @@ struct unsent_report unsent_report(const struct unsent *u, struct node *n,
 				  .open_file = writes.first_open,
 				  .is_idle = is_idle(u, n, now)};
 
+	if (count && count->resets == u->resets)
+		r.uploads = *count;
 	if (core_own_role(n) == ROLE_HELPER || (p.contents_left && !has_records)) {
+		const bool has_writes = r.has_changes || writes.open_files;
+
+		r.uploads = (struct unsent_count){.all = has_writes ? r.uploads.all
+								    : (struct tally_sum){0}};
 		r.is_counted = true;
 		return r;
 	}
-	if (count && count->resets == u->resets)
-		r.uploads = *count;
 	r.is_counted = is_valid(count, u, n);
 	if (r.uploads.open && !writes.open_files) /* They are ordinary uploads now. */
 		r.is_counted = false;
 	return r;
 }
 
-bool unsent_is_receiver(const struct unsent_report *r, struct node *n, const struct device_id *d)
+bool unsent_is_receiver(const struct unsent_count *count, struct node *n, const struct device_id *d)
 {
-	const uint64_t keepers = r->uploads.files.files ? r->uploads.keepers : UINT64_MAX;
+	const uint64_t keepers = count->files.files ? count->keepers : UINT64_MAX;
 
 	return (keepers & keepers_bit(n->keepers, d)) != 0;
 }

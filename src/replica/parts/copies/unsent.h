@@ -9,6 +9,7 @@
 #define UNSENT_H
 
 #include "replica/parts/copies/tally.h"
+#include "replica/tree/history/history.h"
 
 /* What a flush waits for. */
 enum unsent_stage {
@@ -40,10 +41,30 @@ void unsent_reset(struct unsent *u);
 /* Return true if another member is known to have a log of this device up to a bundle. */
 bool unsent_is_delivered(struct node *n, uint64_t inc, uint64_t seq);
 
-/* Return true if this device wrote the visible version of a file, and its contents have not left.
- * Later writes are disregarded.  The caller checks that some of the contents are here. */
-bool unsent_needs_upload(const struct unsent *u, struct node *n, struct inode_id shown,
-			 struct inode_id file);
+/* Return true if the vectors alone show that every write and change has left. */
+bool unsent_is_nothing(const struct unsent *u, struct node *n);
+
+enum unsent_upload {
+	UNSENT_NO_UPLOAD,
+	UNSENT_OWN_VERSION, /* the visible one; the caller checks that some of its contents are here
+			     */
+	UNSENT_OWN_BASE, /* an earlier one, on which another device may have built the visible one
+			  */
+};
+
+/* Find out which version of a file this device wrote, and has contents that have not left.  Later
+ * writes are disregarded. */
+enum unsent_upload unsent_find_upload(const struct unsent *u, struct node *n, struct inode_id shown,
+				      struct inode_id file);
+
+/* If another device wrote the visible version, find the latest large one from this device.  The
+ * visible one may need its blocks even if none of it seems to be here, because its new manifest
+ * nodes are not. */
+bool unsent_find_own_base(struct node *n, struct dot visible, struct inode_id file,
+			  struct history_version *ret);
+
+/* Return true if a file is being written, or is so small that it is part of an unsent change. */
+bool unsent_has_change(struct node *n, const struct tally_file *file);
 
 /* Return true if a session's member has the changes that made the visible version of a file. */
 bool unsent_is_known_to(struct node *n, struct inode_id file, uint64_t session);
@@ -59,12 +80,15 @@ struct unsent_count { /* the files that need an upload */
 	struct tally_sum files; /* that a keeper or helper is to take */
 	uint64_t unassigned; /* that no other device is set to keep */
 	uint64_t open; /* that are being written again */
+	struct tally_sum all; /* those three kinds, and the files of unsent_has_change() */
 	uint64_t keepers; /* keepers_bit() of those that are to take the files */
+	bool has_skipped; /* the walk has left out a file, so the count proves nothing */
 	uint64_t arrivals, resets; /* when the count began */
 };
 
 struct unsent_count unsent_count_begin(const struct unsent *u, struct node *n);
-void unsent_count_add(struct unsent_count *count, const struct unsent *u, struct node *n,
+/* Count a file if it is unsent, and return true then. */
+bool unsent_count_add(struct unsent_count *count, const struct unsent *u, struct node *n,
 		      const struct tally_file *file);
 
 struct unsent_report {
@@ -79,8 +103,9 @@ struct unsent_report {
 struct unsent_report unsent_report(const struct unsent *u, struct node *n,
 				   const struct unsent_count *count, uint64_t now);
 
-/* Return true if a keeper may be one that is to take the uploads of a report. */
-bool unsent_is_receiver(const struct unsent_report *r, struct node *n, const struct device_id *d);
+/* Return true if a keeper may be one that is to take the counted files. */
+bool unsent_is_receiver(const struct unsent_count *count, struct node *n,
+			const struct device_id *d);
 
 /* ---- scans, which also ask the helpers ---- */
 

@@ -23,6 +23,7 @@
 #include "replica/parts/fs/node_unread.h"
 #include "replica/parts/gc/node_late.h"
 #include "replica/parts/keeping/node_keep.h"
+#include "replica/transfer/mapping.h"
 
 static enum err set_one(struct node *n, const struct emitter *em, struct inode_id inode,
 			struct attr_value v)
@@ -370,8 +371,27 @@ enum err node_local_on_zero(struct node *n, struct event *ev)
 	return change_content(n, ev, content_zero);
 }
 
+/* Return true if an open version is on a keeper, or completely here.  Otherwise its author may have
+ * the only copy, and would not know that a second file depends on it. */
+static bool may_share_blocks(struct node *n, uint64_t file)
+{
+	const struct content_opened from = content_describe_open(n->content, file);
+	struct manifest manifest;
+	uint64_t local = 0;
+
+	if (!from.manifest.len)
+		return true;
+	if (keepers_copies(n->keepers, from.inode, KEEPERS_SILENT))
+		return true;
+	if (manifest_decode(from.manifest, &manifest) || mapping_local(n->kv, &manifest, &local))
+		return false;
+	return local == manifest.size;
+}
+
 enum err node_local_on_copy(struct node *n, struct event *ev)
 {
+	if (!may_share_blocks(n, ev->copy.from))
+		return ERR_NOTSUP;
 	if (content_is_outdated(n->content, ev->copy.from) ||
 	    node_late_guards_file(n, content_shown_inode(n->content, ev->copy.from)))
 		return ERR_NOTSUP; /* its blocks may be gone elsewhere */

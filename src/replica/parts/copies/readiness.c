@@ -2,20 +2,20 @@
 /*
  * readiness.c - see readiness.h
  *
- * "status", the page, "wait --ready" and the tray show this decision, and make none of their own.
+ * "status", the page, the tray, "wait" and a stop show this decision, and make none of their own.
  * Ignored files, the working set, other people's unpinned files and the number of copies are no
  * work.
  *
  * I1  A folder is ready only if a member is connected, and no work is known or may be uncounted.
  * I2  An absent member or an open file is never a problem, and never needs the user.
  */
-#include "cli/status/readiness.h"
+#include "replica/parts/copies/readiness.h"
 #include <assert.h>
 
 static struct readiness verdict(enum readiness_state state, enum readiness_reason reason,
 				bool needs_user)
 {
-	return (struct readiness){state, reason, OBSTACLE_NONE, needs_user};
+	return (struct readiness){.state = state, .reason = reason, .needs_user = needs_user};
 }
 
 static struct readiness syncing(enum readiness_reason reason)
@@ -28,7 +28,10 @@ static struct readiness stalled(enum readiness_reason reason, enum readiness_obs
 	const bool needs_user = obstacle == OBSTACLE_PAUSED || obstacle == OBSTACLE_NO_SPACE;
 
 	assert(obstacle != OBSTACLE_NONE);
-	return (struct readiness){READINESS_STALLED, reason, obstacle, needs_user};
+	return (struct readiness){.state = READINESS_STALLED,
+				  .reason = reason,
+				  .obstacle = obstacle,
+				  .needs_user = needs_user};
 }
 
 static enum readiness_obstacle connection_obstacle(const struct readiness_facts *f)
@@ -52,7 +55,9 @@ static enum readiness_reason find_moving_work(const struct readiness_facts *f)
 		return REASON_SENDING;
 	if (is_online && f->in.requested && !f->in.lacks_space)
 		return REASON_FETCHING;
-	if (is_online && f->out.has_changes)
+	if (is_online && f->out.has_changes && !f->out.has_stuck_save)
+		return REASON_SENDING;
+	if (f->out.is_filling_bucket)
 		return REASON_SENDING;
 	if (is_online && (f->is_behind || f->is_loading))
 		return REASON_RECEIVING;
@@ -70,6 +75,8 @@ static enum readiness_obstacle upload_obstacle(const struct readiness_facts *f)
 {
 	if (f->is_paused)
 		return OBSTACLE_PAUSED;
+	if (f->is_connected && f->out.has_stuck_save && !f->out.files)
+		return OBSTACLE_SAVE_STUCK;
 	if (f->is_connected || f->out.obstacle == OBSTACLE_RECEIVER_ABSENT)
 		return f->out.obstacle;
 	return OBSTACLE_OFFLINE;
@@ -110,7 +117,7 @@ static struct readiness judge_shared(const struct readiness_facts *f)
 	return verdict(READINESS_READY, REASON_UP_TO_DATE, false);
 }
 
-struct readiness readiness_judge(const struct readiness_facts *f)
+static struct readiness judge_state(const struct readiness_facts *f)
 {
 	if (!f->has_daemon)
 		return verdict(READINESS_OFF, REASON_NO_DAEMON, true);
@@ -121,6 +128,18 @@ struct readiness readiness_judge(const struct readiness_facts *f)
 	if (f->out.unassigned)
 		return verdict(READINESS_QUIET, REASON_NO_KEEPER, !f->out.is_uncounted);
 	return judge_shared(f);
+}
+
+struct readiness readiness_judge(const struct readiness_facts *f)
+{
+	struct readiness r = judge_state(f);
+
+	/* Files without a keeper do not stop other work. */
+	if (r.reason == REASON_NO_KEEPER)
+		r.is_busy = find_moving_work(f) != REASON_UP_TO_DATE || f->out.has_open_file;
+	else
+		r.is_busy = r.state == READINESS_SYNCING || r.reason == REASON_WRITING;
+	return r;
 }
 
 const char *readiness_state_name(enum readiness_state state)

@@ -45,6 +45,7 @@ enum readiness_obstacle {
 	OBSTACLE_RECEIVER_FULL,
 	OBSTACLE_RECEIVER_FAILING,
 	OBSTACLE_RECEIVER_METERED, /* a guess, because only that device knows */
+	OBSTACLE_SAVE_STUCK,
 	/* For downloads: */
 	OBSTACLE_NO_SPACE,
 	OBSTACLE_NO_SOURCE,
@@ -66,6 +67,9 @@ struct readiness_facts {
 	struct readiness_outgoing {
 		bool has_changes; /* that no member has */
 		bool has_open_file; /* with unsent writes */
+		bool has_stuck_save; /* a closed file cannot become a version now */
+		bool is_filling_bucket; /* contents or changes are on their way to this device's
+					   bucket */
 		uint64_t files, bytes; /* written here, and on no keeper or helper */
 		uint64_t unassigned; /* further such files, which no other device is set to keep */
 		bool is_uncounted; /* those three figures may be wrong */
@@ -83,6 +87,7 @@ struct readiness {
 	enum readiness_reason reason;
 	enum readiness_obstacle obstacle; /* for REASON_UNSENT and REASON_MISSING */
 	bool needs_user; /* waiting cannot make the folder ready */
+	bool is_busy; /* some work is in progress, even if it cannot make the folder ready */
 };
 
 struct readiness readiness_judge(const struct readiness_facts *f);
