@@ -9,6 +9,8 @@ to a pipe or a full disk, and some statuses go to systemd or to another of our p
   an orphan, such as a daemon           process 1 of the sandbox, with note_end()
   any, if it logs to a device's files   the fixture make, with search_logs()
   any, in a test machine                machine.booted(), with search_logs()
+  any, if it logs to a watched file     isolation.py, with check_watched_logs()
+  any, with the case's standard error   isolation.py
 
 A case that crashes a program on purpose has the marker "crashes".
 """
@@ -26,6 +28,7 @@ BUG_REPORT = re.compile("Assertion|Sanitizer|runtime error:")
 SIGNAL_REPORT = re.compile(": fatal signal SIG")
 
 are_expected = False
+watched_logs = []  # a case adds the logs of programs that belong to no device
 notes_fd = 2  # isolation.py replaces it by a file that all processes of a case share
 
 
@@ -74,3 +77,8 @@ def search_logs(paths):
             if report := search_text(log.read()):
                 return f"{path}:\n{report}"
     return None
+
+
+def check_watched_logs():
+    if report := search_logs(watched_logs):
+        note(report)

@@ -78,6 +78,7 @@ def run_and_save(item, file):
     reports = runtestprotocol(item, log=False)
     if os.getpid() != pid:  # an exception has escaped from a process that the case forked
         os._exit(1)
+    fatal_signals.check_watched_logs()
     save(item, reports, file)
 
 
@@ -123,6 +124,8 @@ def fail_teardown(report, crashes):
     if hasattr(report, "wasxfail"):
         del report.wasxfail
         report.outcome = "failed"
+    if fatal_signals.SIGNAL_REPORT.search(report.capstderr) and not fatal_signals.are_expected:
+        crashes += report.capstderr
     if crashes and not report.failed:
         report.outcome, report.longrepr = "failed", "a program has crashed:\n" + crashes
 

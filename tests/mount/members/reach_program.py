@@ -8,6 +8,7 @@ import tempfile
 
 import pytest
 
+import fatal_signals
 from devices import PEERFS, eventually, helper, read, skip
 from internet import NODE_PORT, Dht, Internet, Meter, Site
 from network import Host
@@ -27,8 +28,8 @@ class Computer(Host):
         super().__init__()
         if site:
             site.admit(self)
-        self.home = tempfile.TemporaryDirectory()
-        self.directory = self.home.name + "/reach"
+        self.directory = tempfile.mkdtemp() + "/reach"
+        fatal_signals.watched_logs.append(self.directory + "/log")
         subprocess.run(self.command(PROGRAM, self.directory), check=True)
 
     def connect(self, nodes):
@@ -62,6 +63,7 @@ def connect_pair(first, second):
 
 
 @pytest.mark.slow(15)
+@pytest.mark.crashes
 def the_worker_is_confined_and_comes_back(make):
     internet = Internet()
     dht = Dht(internet, dead=0)

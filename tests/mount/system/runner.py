@@ -74,9 +74,9 @@ def only_in_full(make):
 CRASHES = '''
 import os, signal, subprocess
 import pytest
-import machine
+import fatal_signals, machine
 from daemons import alone
-from devices import PEERFS, eventually
+from devices import PEERFS, eventually, write
 from logins import login_with_folder
 from processes import expect
 
@@ -101,6 +101,13 @@ def command_crashes(make):
                           stderr=subprocess.DEVNULL) as command:
         expect(command.stdout, "serves")
         command.send_signal(signal.SIGBUS)
+
+def grandchild_crashes():
+    subprocess.run(["sh", "-c", "echo 'peerfs-reach: fatal signal SIGSEGV' >&2"])
+
+def watched_log_has_a_crash():
+    fatal_signals.watched_logs.append("log")
+    write("log", b"peerfs-reach: fatal signal SIGSEGV")
 
 @pytest.mark.machine(systemd=True)
 def service_crashes(make):
@@ -194,6 +201,7 @@ def test_crashes_and_known_faults():
     assert results == {
         "daemon_crashes_and_starts_again": "fail", "daemon_crashes_and_its_log_is_lost": "fail",
         "command_crashes": "fail", "machine_does_not_boot": "fail",
+        "grandchild_crashes": "fail", "watched_log_has_a_crash": "fail",
         "daemon_crashes_on_purpose": "pass", "known_fault": "xfail", "known_fault_is_gone": "fail",
         "known_fault_with_a_crash": "fail"}
     for text in "peerfsd was killed by SIGSEGV", "peerfs was killed by SIGBUS", "did not boot":
