@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * gitindex.c - compare two git indexes by what they stage
+ * gitindex.c - read what a git index stages
  *
  * Even "git status" rewrites the index, to store each file's times, inode number, owner and size as
  * this device shows them.  The format is in gitformat-index(5).  It does not state the length of an
@@ -8,6 +8,7 @@
  */
 #include "codec/gitindex.h"
 #include "base/rd.h"
+#include <limits.h>
 
 #define BYTES_BEFORE_MODE 24
 #define BYTES_AFTER_MODE 12
@@ -83,4 +84,57 @@ static bool equal_with(struct rd a, struct rd b, size_t oid_len)
 bool gitindex_equal(struct bytes a, struct bytes b)
 {
 	return equal_with(rd_of(a), rd_of(b), 20) || equal_with(rd_of(a), rd_of(b), 32);
+}
+
+/* Read how many bytes version 4 drops from the previous path.  A huge number becomes PATH_MAX. */
+static size_t read_dropped(struct rd *r)
+{
+	uint8_t byte = rd_u8(r);
+	size_t count = byte & 0x7f;
+
+	while (byte & 0x80) {
+		byte = rd_u8(r);
+		count = MIN((count + 1) << 7 | (byte & 0x7f), (size_t)PATH_MAX);
+	}
+	return count;
+}
+
+/* visit may be NULL. */
+static bool each_path_with(struct rd r, size_t oid_len, gitindex_visit *visit, void *arg)
+{
+	if (!bytes_equal(rd_bytes(&r, 4), bytes_text("DIRC")))
+		return false;
+	const uint32_t version = read_be32(&r), count = read_be32(&r);
+	uint8_t path[PATH_MAX];
+	size_t len = 0;
+
+	if (version < 2 || version > 4)
+		return false;
+	for (uint32_t k = 0, mode; k < count; k++) {
+		struct rd entry = rd_of(read_entry(&r, version, oid_len, &mode));
+
+		(void)rd_bytes(&entry, oid_len);
+		(void)rd_bytes(&entry, rd_u8(&entry) & FLAG_EXTENDED ? 3 : 1);
+		const size_t dropped = version == 4 ? read_dropped(&entry) : len;
+
+		if (r.bad || entry.bad || dropped > len)
+			return false;
+		len -= dropped;
+		for (uint8_t byte; (byte = rd_u8(&entry)); path[len++] = byte)
+			if (len + 1 == sizeof(path))
+				return false;
+		if (visit)
+			visit(arg, (struct bytes){path, len});
+	}
+	while (read_extension(&r, oid_len).len)
+		continue;
+	return !r.bad;
+}
+
+bool gitindex_each_path(struct bytes index, gitindex_visit *visit, void *arg)
+{
+	const size_t oid_len = each_path_with(rd_of(index), 20, NULL, NULL) ? 20 : 32;
+
+	return each_path_with(rd_of(index), oid_len, NULL, NULL) &&
+	       each_path_with(rd_of(index), oid_len, visit, arg);
 }

@@ -7,11 +7,11 @@
  */
 #include "fuse/entries.h"
 #include "fuse/acl.h"
-#include "fuse/checkouts.h"
 #include "fuse/dotpeerfs.h"
 #include "fuse/exit_check.h"
 #include "fuse/journals.h"
 #include "fuse/poke.h"
+#include "fuse/union/unionfs_checkouts.h"
 #include "replica/content/sidecars.h"
 #include <sys/stat.h>
 
@@ -308,7 +308,7 @@ static enum err step_in(struct mount *m, const struct known *dir, struct event *
 	enum err e = unionfs_change_name(m->fs, ev, copy);
 	context_set_operands(NULL);
 	if (!e)
-		checkouts_note(m, dir->inode, ev);
+		unionfs_checkouts_note(m->fs, dir->inode, ev);
 	if (e == ERR_NOENT || e == ERR_NOTDIR) {
 		unionfs_lock(m->fs);
 		e = answer_dir_error(m, dir, e);
@@ -486,7 +486,7 @@ static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name, enu
 	}
 	ev.name.dir = dir.inode;
 	ev.name.name = b;
-	ev.is_intended = checkouts_is_removing(m, b);
+	ev.is_intended = unionfs_checkouts_is_removing(m->fs, b);
 	struct inode_id removed;
 	const bool has = has_there(m, &dir, b, &removed);
 	struct ledger_entry *before = note_before(m, dir.inode, b, false);

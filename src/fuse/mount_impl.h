@@ -33,7 +33,6 @@ struct mount {
 	pthread_rwlock_t turns; /* context_lock() */
 	_Atomic bool stray_journals; /* journals.c: an ordinary file was given the name of one */
 	_Atomic uint32_t refused_threads[256]; /* journals.c: each id plus 1, by its remainder */
-	_Atomic uint32_t checkout_threads[31]; /* checkouts.c */
 	struct nodes *nodes;
 	struct notify *notify;
 	struct follower *follower;

@@ -26,6 +26,11 @@ static void check_conflict_name(struct bytes path, const char *device, const str
 	assert(last.len > 128 || stem.len + 1 >= last.len);
 }
 
+static void check_path(void *size, struct bytes path)
+{
+	assert(path.len < *(size_t *)size && !memchr(path.at, 0, path.len));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -37,7 +42,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	const struct bytes first = {data, size / 2}, second = {data + size / 2, size - size / 2};
 
-	(void)gitindex_equal(rest, rest);
+	const bool is_index = gitindex_equal(rest, rest);
+
+	assert(!gitindex_each_path(rest, check_path, &size) || is_index);
 	assert(gitindex_equal(first, second) == gitindex_equal(second, first));
 	memcpy(device, data, MIN(size, sizeof(device) - 1));
 	if (gitref_parse_loose(rest, &oid))

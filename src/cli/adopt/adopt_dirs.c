@@ -4,6 +4,7 @@
 #include "base/cleanup.h"
 #include "base/text.h"
 #include "cli/adopt/adopt_git.h"
+#include "cli/adopt/adopt_gitignore.h"
 #include "cli/adopt/adopt_outdated.h"
 #include "cli/adopt/adopt_remove.h"
 #include "codec/gitref.h"
@@ -109,6 +110,28 @@ static int merge(struct adopt_job *job, struct adopt_dir *dir)
 	return EEXIST;
 }
 
+/* Make a directory as mkdirat() does.  The folder would take a new "build" for a tool's, but it
+ * leaves a shared directory shared when that is renamed. */
+static int make_dir(const struct adopt_job *job, const struct adopt_dir *dir, int parent,
+		    const char *name)
+{
+	static const char interim[] = "peerfs-adopt-new"; /* A rule for ".*" must not match it. */
+	const mode_t mode = (dir->item.mode & 0777) | S_IRWXU;
+
+	if (!job->target.folder || !adopt_gitignore_may_hold_results(dir->source, name))
+		return mkdirat(parent, name, mode);
+	(void)unlinkat(parent, interim, AT_REMOVEDIR); /* An interrupted run may have left it. */
+	if (mkdirat(parent, interim, mode) < 0)
+		return -1;
+	if (renameat2(parent, interim, parent, name, RENAME_NOREPLACE) == 0)
+		return 0;
+	const int error = errno;
+
+	(void)unlinkat(parent, interim, AT_REMOVEDIR);
+	errno = error;
+	return -1;
+}
+
 /* Try the current variant of the name.  Returns EEXIST if something else has it. */
 static int create_variant(struct adopt_job *job, struct adopt_dir *dir, int parent)
 {
@@ -128,7 +151,7 @@ static int create_variant(struct adopt_job *job, struct adopt_dir *dir, int pare
 	error = save(job, dir, ADOPT_INTENDED);
 	if (error)
 		return error;
-	if (mkdirat(parent, name, (dir->item.mode & 0777) | S_IRWXU) == 0) {
+	if (make_dir(job, dir, parent, name) == 0) {
 		dir->fresh = true;
 		if (dir->item.variant > 0)
 			adopt_dirs_report_renamed(job, dir->parent, basename(dir->path), name,

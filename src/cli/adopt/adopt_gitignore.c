@@ -6,8 +6,8 @@
  * directory.  A name such as "build" or "env" does not prove that, and neither does a line in
  * .gitignore: people keep results there.  classify() decides.
  *
- * A name that only tools use gets a rule for that name, which also covers a renamed or a later
- * project.  Other directories get a rule for their path.
+ * A directory that the folder's built-in rule covers (builddir.h) needs no rule.  Otherwise, a name
+ * that only tools use gets a rule for that name, and other directories get a rule for their path.
  *
  * git itself is asked, because only it knows the global rules, and which directories have tracked
  * files in spite of a rule.
@@ -28,6 +28,7 @@
 #include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/program.h"
+#include "replica/special/builddir.h"
 #include "replica/special/repo.h"
 #include "replica/special/tooldir.h"
 #include "replica/special/toolfile.h"
@@ -43,8 +44,10 @@ struct search {
 	struct adopt_rules rules;
 	struct map *untracked; /* paths of the directories in which git ignores everything */
 	struct map *names; /* those that get a rule */
+	struct map *proposed; /* the entries of found->ignored */
 	struct adopt_paths namesakes; /* shared directories that have a tool's name */
 	unsigned work_trees; /* how many contain the directory that is being visited */
+	uint64_t linked; /* one bit for each, the innermost last: its .git is not a directory */
 	const struct adopt_entry *listed; /* the listed directory that is being visited, or NULL */
 	struct adopt_proposal *found;
 };
@@ -114,7 +117,7 @@ static void ask_git(struct search *s, const char *path)
 }
 
 /* git also lists a directory that no rule matches, if all its present files are ignored. */
-static bool has_git_rule(const struct search *s, const struct adopt_entry *dir)
+static bool has_git_rule(const struct search *s, const struct adopt_entry *dir, bool counts_global)
 {
 	auto_free char *path = adopt_walk_join(s->dir, dir->path);
 	auto_free char *parent = path ? adopt_walk_join(path, "..") : NULL;
@@ -122,8 +125,12 @@ static bool has_git_rule(const struct search *s, const struct adopt_entry *dir)
 
 	if (!parent || !name || !contains(s->untracked, dir->path))
 		return false;
-	return run_git((const char *[]){GIT_IN(parent), "check-ignore", "-q", "--", name, NULL},
-		       NULL);
+	const char *const all[] = {GIT_IN(parent), "check-ignore", "-q", "--", name, NULL};
+	const char *const own[] = {GIT_IN(parent), "-c", "core.excludesFile=/dev/null",
+				   "check-ignore", "-q", "--",
+				   name,           NULL};
+
+	return run_git(counts_global ? all : own, NULL);
 }
 
 /* Return true if git tracks a file in a directory, or if git cannot tell. */
@@ -204,6 +211,9 @@ static bool is_made_by_tool(struct adopt_entry dir)
 {
 	const struct tooldir_marker *marker = tooldir_find(has_marker, &dir);
 
+	/* Alerts do not trust this marker, because CMake can also build among the sources. */
+	if (has_entry(&dir, "CMakeCache.txt"))
+		return !has_entry(&dir, "CMakeLists.txt");
 	if (!marker)
 		return false;
 	auto_dirlist list = dirlist_open(dir.fd, ".");
@@ -214,13 +224,51 @@ static bool is_made_by_tool(struct adopt_entry dir)
 	return !list.error;
 }
 
+bool adopt_gitignore_may_hold_results(int dir, const char *name)
+{
+	const struct adopt_entry entry = {.fd = dir};
+
+	if (builddir_name_of(bytes_text(name)) == BUILDDIR_NAME_NONE)
+		return false;
+	if (has_entry(&entry, REPO_DOT_GIT))
+		return true;
+	return !toolfile_is(bytes_text(name), TOOLFILE_CACHE_DIR) && !is_made_by_tool(entry);
+}
+
 /* ---- the decision ---- */
 
 enum verdict { SHARED, LISTED, IGNORED_BY_NAME, IGNORED_BY_PATH };
 
+static bool has_build_file(const struct adopt_entry *dir)
+{
+	for (size_t k = 0; builddir_build_file(k); k++)
+		if (faccessat(dir->dir, builddir_build_file(k), F_OK, AT_SYMLINK_NOFOLLOW) == 0)
+			return true;
+	return false;
+}
+
+/* Return true if the folder will keep a directory local without a rule.  The repository of a
+ * linked work tree may be copied too late for that. */
+static bool is_built_in(const struct search *s, const struct adopt_entry *dir)
+{
+	struct builddir_facts facts = {.name = builddir_name_of(bytes_text(dir->name)),
+				       .state = BUILDDIR_NEW,
+				       .is_in_work_tree = s->work_trees && !(s->linked & 1),
+				       .has_build_file = has_build_file(dir)};
+
+	if (builddir_decide(&facts) == BUILDDIR_NOT_IGNORED_BY_GIT)
+		facts.is_ignored_by_git = has_git_rule(s, dir, false);
+	return builddir_decide(&facts) == BUILDDIR_LOCAL;
+}
+
 static bool has_tool_name(const struct adopt_entry *dir)
 {
 	return toolfile_is(bytes_text(dir->name), TOOLFILE_CACHE_DIR);
+}
+
+static bool is_certain_here(const struct search *s, const struct adopt_entry *dir)
+{
+	return s->work_trees && builddir_name_of(bytes_text(dir->name)) == BUILDDIR_NAME_CERTAIN;
 }
 
 static enum verdict classify(const struct search *s, const struct adopt_entry *dir)
@@ -230,9 +278,13 @@ static enum verdict classify(const struct search *s, const struct adopt_entry *d
 
 	if (has_entry(dir, REPO_DOT_GIT)) /* A repository is work, whatever its name. */
 		return SHARED;
-	if (is_one_of(dir->name, certain, ARRAY_LEN(certain)))
-		return may_be_tracked(s, dir) ? SHARED : IGNORED_BY_NAME;
-	if (!ignores_itself(dir) && !has_git_rule(s, dir))
+	if (is_one_of(dir->name, certain, ARRAY_LEN(certain))) {
+		if (may_be_tracked(s, dir))
+			return SHARED;
+		/* A rule by name would hide the files that a later clone tracks there. */
+		return s->work_trees ? IGNORED_BY_PATH : IGNORED_BY_NAME;
+	}
+	if (!is_certain_here(s, dir) && !ignores_itself(dir) && !has_git_rule(s, dir, true))
 		return SHARED;
 	if (may_be_tracked(s, dir))
 		return SHARED;
@@ -245,10 +297,24 @@ static enum verdict classify(const struct search *s, const struct adopt_entry *d
 
 /* ---- the search ---- */
 
-static void add_name(struct search *s, const char *name)
+static void add_once(struct map *set, struct adopt_paths *to, const char *name)
 {
-	if (!contains(s->names, name) && !map_put(s->names, bytes_text(name), bytes_text("")))
-		add_entry(&s->found->ignored, "", name);
+	if (!contains(set, name) && !map_put(set, bytes_text(name), bytes_text("")))
+		add_entry(to, "", name);
+}
+
+static void add_ignored(struct search *s, const struct adopt_entry *dir, enum verdict verdict)
+{
+	if (has_tool_name(dir))
+		add_once(s->proposed, &s->found->ignored, dir->name);
+	else
+		add_entry(&s->found->ignored, "/", dir->path);
+	if (is_built_in(s, dir))
+		add_entry(&s->found->built_in, "/", dir->path);
+	else if (verdict == IGNORED_BY_NAME)
+		add_once(s->names, &s->found->needing_rules, dir->name);
+	else
+		add_entry(&s->found->needing_rules, "/", dir->path);
 }
 
 /* Record the verdict on a directory below the top.  Return true if its entries are shared. */
@@ -258,12 +324,12 @@ static bool examine(struct search *s, const struct adopt_entry *dir)
 		return false;
 	if (adopt_rules_ignore(&s->rules, s->root, dir->path, true))
 		return false;
-	switch (classify(s, dir)) {
+	const enum verdict verdict = classify(s, dir);
+
+	switch (verdict) {
 	case IGNORED_BY_NAME:
-		add_name(s, dir->name);
-		return false;
 	case IGNORED_BY_PATH:
-		add_entry(&s->found->ignored, "/", dir->path);
+		add_ignored(s, dir, verdict);
 		return false;
 	case LISTED:
 		if (!s->listed) {
@@ -288,6 +354,7 @@ static bool on_enter(void *search, const struct adopt_entry *dir)
 		return false;
 	if (has_entry(dir, REPO_DOT_GIT)) {
 		s->work_trees++;
+		s->linked = s->linked << 1 | !has_entry(dir, REPO_DOT_GIT "/");
 		ask_git(s, dir->path);
 	}
 	return true;
@@ -297,8 +364,10 @@ static void on_leave(void *search, const struct adopt_entry *dir)
 {
 	struct search *s = search;
 
-	if (s->work_trees && has_entry(dir, REPO_DOT_GIT))
+	if (s->work_trees && has_entry(dir, REPO_DOT_GIT)) {
 		s->work_trees--;
+		s->linked >>= 1;
+	}
 	if (s->listed == dir)
 		s->listed = NULL;
 }
@@ -312,13 +381,17 @@ static void on_file(void *search, const struct adopt_entry *file)
 void adopt_gitignore_find(const char *dir, struct adopt_proposal *ret)
 {
 	auto_fd root = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	struct search s = {
-		.dir = dir, .root = root, .untracked = map_new(), .names = map_new(), .found = ret};
+	struct search s = {.dir = dir,
+			   .root = root,
+			   .untracked = map_new(),
+			   .names = map_new(),
+			   .proposed = map_new(),
+			   .found = ret};
 	const struct adopt_visitor visitor = {
 		.arg = &s, .enter = on_enter, .leave = on_leave, .file = on_file};
 
 	*ret = (struct adopt_proposal){0};
-	if (s.untracked && s.names)
+	if (s.untracked && s.names && s.proposed)
 		adopt_walk(dir, &visitor);
 	for (const char *path = NULL; (path = next_entry(&s.namesakes.text, path));)
 		if (contains(s.names, strrchr(path, '/') + 1))
@@ -328,6 +401,7 @@ void adopt_gitignore_find(const char *dir, struct adopt_proposal *ret)
 		adopt_gitignore_fini(ret);
 	wr_fini(&s.namesakes.text);
 	map_free(s.names);
+	map_free(s.proposed);
 	map_free(s.untracked);
 	adopt_rules_fini(&s.rules);
 }
@@ -337,26 +411,37 @@ void adopt_gitignore_fini(struct adopt_proposal *p)
 	wr_fini(&p->ignored.text);
 	wr_fini(&p->listed.text);
 	wr_fini(&p->kept.text);
+	wr_fini(&p->needing_rules.text);
+	wr_fini(&p->built_in.text);
 	*p = (struct adopt_proposal){0};
 }
 
 /* ---- writing the rules ---- */
 
-static void put_rules(int root, const struct adopt_proposal *p, enum adopt_ignoring what,
-		      struct wr *lines)
+static void put_exceptions(int root, const struct adopt_paths *paths, struct wr *lines)
 {
 	struct adopt_rules rules = {0};
 
-	for (const char *entry = NULL; (entry = next_entry(&p->ignored.text, entry));)
-		adopt_rules_put_dir(lines, entry);
 	/* An exception must not cancel a rule that was added since the search. */
-	for (const char *path = NULL; (path = next_entry(&p->kept.text, path));) {
+	for (const char *path = NULL; (path = next_entry(&paths->text, path));) {
 		if (adopt_rules_ignore(&rules, root, path + 1, true))
 			continue;
 		wr_u8(lines, '!');
 		adopt_rules_put_dir(lines, path);
 	}
 	adopt_rules_fini(&rules);
+}
+
+static void put_rules(int root, const struct adopt_proposal *p, enum adopt_ignoring what,
+		      struct wr *lines)
+{
+	if (what == ADOPT_IGNORE_NONE) {
+		put_exceptions(root, &p->built_in, lines);
+		return;
+	}
+	for (const char *entry = NULL; (entry = next_entry(&p->needing_rules.text, entry));)
+		adopt_rules_put_dir(lines, entry);
+	put_exceptions(root, &p->kept, lines);
 	if (what != ADOPT_IGNORE_LISTED)
 		return;
 	for (const char *path = NULL; (path = next_entry(&p->listed.text, path));)
@@ -388,8 +473,6 @@ enum exits adopt_gitignore_apply(const char *dir, const struct adopt_proposal *p
 	auto_wr lines = {0};
 
 	assert(p->ignored.count || !p->kept.count);
-	if (what == ADOPT_IGNORE_NONE)
-		return EXIT_DONE;
 	put_rules(root, p, what, &lines);
 	if (!lines.len && !lines.bad)
 		return EXIT_DONE;
@@ -399,7 +482,7 @@ enum exits adopt_gitignore_apply(const char *dir, const struct adopt_proposal *p
 		return fail_to_add(dir, RULES_LOCAL);
 	if (is_new_folder && !adopt_rules_append(root, RULES_SHARED, &lines))
 		return fail_to_add(dir, RULES_SHARED);
-	if (!is_new_folder)
+	if (!is_new_folder && what != ADOPT_IGNORE_NONE)
 		output_say("to ignore them on every device, copy the new lines of %s to %s",
 			   RULES_LOCAL, RULES_SHARED);
 	return EXIT_DONE;

@@ -17,6 +17,8 @@ struct adopt_proposal {
 		ignored; /* a tool can make these again, so they are ignored by default */
 	struct adopt_paths listed; /* git ignores these too, but they may hold results */
 	struct adopt_paths kept; /* these have an ignored name, but may be somebody's work */
+	struct adopt_paths needing_rules; /* the ignored ones that the built-in rule leaves out */
+	struct adopt_paths built_in; /* the paths of the others */
 };
 
 enum adopt_ignoring {
@@ -29,6 +31,10 @@ enum adopt_ignoring {
  * nothing.  Release the result with adopt_gitignore_fini(). */
 void adopt_gitignore_find(const char *dir, struct adopt_proposal *ret);
 void adopt_gitignore_fini(struct adopt_proposal *p);
+
+/* Return true if an open directory has a name such as "build", but no sign that a tool has made
+ * all of it. */
+bool adopt_gitignore_may_hold_results(int dir, const char *name);
 
 /* Add the chosen rules to the files of rules in dir.  A failure is reported to the user. */
 enum exits adopt_gitignore_apply(const char *dir, const struct adopt_proposal *p,

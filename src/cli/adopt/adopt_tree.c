@@ -13,6 +13,7 @@
  * repeated, to add the entries that a rename took to a place that the walk had passed.
  */
 #include "cli/adopt/adopt_tree.h"
+#include "base/text.h"
 #include "cli/adopt/adopt_outdated.h"
 #include "cli/adopt/adopt_place.h"
 #include "cli/adopt/adopt_remove.h"
@@ -20,6 +21,7 @@
 #include "codec/sqlite.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "replica/special/builddir.h"
 #include <fcntl.h>
 #include <sys/resource.h>
 
@@ -32,6 +34,7 @@ struct pass {
 	struct adopt_job *job;
 	struct adopt_dir *dir; /* being listed */
 	bool rules_checked;
+	bool has_project_files; /* in the batch */
 	uint64_t committed_usec;
 	size_t count, capacity;
 	uint64_t bytes;
@@ -108,11 +111,21 @@ static void flush(struct pass *s)
 		free(s->paths[i]);
 	}
 	s->count = 0;
+	s->has_project_files = false;
 	s->bytes = 0;
 	if (!job->move && clock_usec() - s->committed_usec > COMMIT_USEC) {
 		commit(job);
 		s->committed_usec = clock_usec();
 	}
+}
+
+/* Return true for a file that the folder may consult when a build directory is made. */
+static bool is_project_file(const char *name)
+{
+	for (size_t k = 0; builddir_build_file(k); k++)
+		if (strcmp(name, builddir_build_file(k)) == 0)
+			return true;
+	return text_is_one_of(bytes_text(name), ".git .gitignore exclude index");
 }
 
 static int add_to_batch(struct pass *s, const struct adopt_placement *p, uint64_t bytes)
@@ -128,6 +141,7 @@ static int add_to_batch(struct pass *s, const struct adopt_placement *p, uint64_
 	(void)adopt_dirs_hold(p->dir);
 	s->paths[s->count++] = path;
 	s->bytes += bytes;
+	s->has_project_files |= is_project_file(added->original.name);
 	/* The ignore rules must be in effect before any other entry is created. */
 	if (s->count == s->capacity || s->bytes >= BATCH_BYTES || adopt_walk_is_rules(path))
 		flush(s);
@@ -319,6 +333,9 @@ static bool enter_dir(void *arg, const struct adopt_entry *e)
 	}
 	if (!is_outdated && !may_copy_marker(s, e))
 		return false;
+	if (s->has_project_files && builddir_name_of(bytes_text(e->name)) != BUILDDIR_NAME_NONE &&
+	    !builddir_first_in(bytes_text(e->path)))
+		flush(s);
 	struct adopt_dir *dir = may_copy(s, e) ? adopt_dirs_enter(s->job, s->dir, e) : NULL;
 
 	if (dir)

@@ -7,6 +7,7 @@
 #include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/mountinfo.h"
+#include "replica/special/builddir.h"
 #include <fcntl.h>
 #include <limits.h>
 
@@ -68,8 +69,8 @@ static char rank_of(const char *name, bool is_root)
 	if (is_root ? adopt_walk_is_rules(name) : strcmp(name, RULES_SHARED) == 0)
 		return '0';
 	if (strcmp(name, ADOPT_SYNCTHING_MARKER) == 0)
-		return '2';
-	return '1';
+		return '3';
+	return builddir_name_of(bytes_text(name)) == BUILDDIR_NAME_NONE ? '1' : '2';
 }
 
 /* Read the names in a directory into the keys of a map.  Each key has a byte for its rank, the name

@@ -3,8 +3,8 @@
  * adopt_walk.h - visit a directory tree by descriptors, without crossing mount points
  *
  * Paths may be longer than PATH_MAX.  Symbolic links are not followed.  The entries of a directory
- * come in the order of their names, except that its ignore rules come first, and Syncthing's marker
- * comes last.
+ * come in the order of their names, except that its ignore rules come first.  Names that build
+ * tools use come after the entries that decide about them, and Syncthing's marker comes last.
  */
 #ifndef ADOPT_WALK_H
 #define ADOPT_WALK_H

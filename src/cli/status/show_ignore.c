@@ -10,18 +10,19 @@
 #include "os/field.h"
 #include "os/paths.h"
 
-enum { SHARE, UNSHARE, ORPHANED, LOCAL, FOREIGN, GROUPS };
+enum { SHARE, UNSHARE, ORPHANED, LOCAL, FOREIGN, TRACKED, BUILD, GROUPS };
 
 static const struct group {
 	const char *action;
-	const char *flag; /* of the entries for which the action is not advised, or NULL */
+	const char *flag; /* of the entries of a special kind, or NULL */
 	const char *state;
-	const char *advice; /* the label of the fix; with a flag, the reason why there is none */
+	const char *advice; /* the label of the fix, or the reason why there is none */
+	bool is_advised;
 } groups[GROUPS] = {
 	[SHARE] = {"share", NULL, "on this device only, although no rule ignores",
-		   "Change the rules, or share with all members"},
+		   "Change the rules, or share with all members", true},
 	[UNSHARE] = {"unshare", NULL, "shared, although a rule ignores",
-		     "Change the rules, or delete from all other devices"},
+		     "Change the rules, or delete from all other devices", true},
 	[ORPHANED] = {"share", "orphaned", "on this device only, although no rule ignores",
 		      "Another device may have removed the rule. Nothing is shared because of "
 		      "that. To keep such "
@@ -32,6 +33,10 @@ static const struct group {
 		     "Another device wrote files there, and would lose them if this device stopped "
 		     "sharing them. "
 		     "Leave that to their author."},
+	[TRACKED] = {"share", "tracked", "in a local build directory, although git tracks",
+		     "Other devices would commit a deletion. To share with them", true},
+	[BUILD] = {"unshare", "build", "shared, although this device has its own build output in",
+		   "Another device shares its build. To delete that from all other devices", true},
 };
 
 static const struct group *group_of(const json_t *entry)
@@ -58,7 +63,7 @@ static uint64_t count_of(const json_t *found, const struct group *g)
 static bool is_all_advised(const json_t *found)
 {
 	for (const struct group *g = groups; g < groups + GROUPS; g++)
-		if (g->flag && count_of(found, g))
+		if (!g->is_advised && count_of(found, g))
 			return false;
 	return true;
 }
@@ -114,18 +119,37 @@ static void check_group(json_t *problems, const json_t *folder, const struct gro
 			    names.at ? (const char *)names.at : "", named < count ? ", ..." : "");
 
 	wr_fini(&names);
-	if (g->flag)
+	if (!g->is_advised)
 		problem_explain(p, "%s", g->advice);
 	if (g == &groups[LOCAL])
 		fix_offer(p, "To save space instead, remove the rule and run", FIX_EVICT);
-	if (g->flag || field_is(folder, "role", "reader")) {
+	if (!g->is_advised || field_is(folder, "role", "reader")) {
 		problem_make_note(p);
 		return;
 	}
+	if (g == &groups[BUILD])
+		problem_make_note(p);
 	offer_group(p, folder, g, count);
 	if (g == &groups[UNSHARE])
 		problem_fix(p, "For a secret, then change it, and erase its history on an admin",
 			    "peerfs purge PATH");
+}
+
+static void check_hiding(json_t *problems, const json_t *folder)
+{
+	const json_t *hiding = json_object_get(folder, "ignored_hiding");
+	const uint64_t count = field_number(hiding, "count");
+
+	if (!count)
+		return;
+	json_t *p = problem_add(problems, PROBLEM_IGNORE_MISMATCH, "%s: %s%s",
+				format_count(count, "ignored entry hides a shared one",
+					     "ignored entries hide shared ones")
+					.text,
+				field_text(hiding, "path"), count > 1 ? ", ..." : "");
+
+	problem_explain(p, "Remove or rename the ignored entry on this device. The shared one then "
+			   "appears under that name.");
 }
 
 static void check_misplaced(json_t *problems, const json_t *folder)
@@ -253,6 +277,7 @@ void show_ignore_diagnose(json_t *problems, const json_t *folder)
 	}
 	for (size_t k = 0; k < ARRAY_LEN(groups); k++)
 		check_group(problems, folder, &groups[k]);
+	check_hiding(problems, folder);
 	check_nested(problems, folder);
 	check_misplaced(problems, folder);
 	if (!found || field_flag(found, "complete"))

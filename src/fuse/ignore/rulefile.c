@@ -70,12 +70,18 @@ enum err rulefile_set(struct rulefile *f, struct bytes text, const struct rulefi
 
 enum err rulefile_read(struct host *h, struct inode_id inode, uint8_t *buf, uint32_t *len)
 {
+	return rulefile_read_some(h, inode, buf, RULEFILE_READ_MAX, len);
+}
+
+enum err rulefile_read_some(struct host *h, struct inode_id inode, uint8_t *buf, uint32_t max,
+			    uint32_t *len)
+{
 	struct event ev = {.kind = EV_OPEN, .open.inode = inode};
 	enum err e = host_step(h, &ev);
 
 	if (e)
 		return e;
-	e = host_read(h, ev.open.file, 0, RULEFILE_READ_MAX, HOST_TAG_DAEMON, false, buf, len);
+	e = host_read(h, ev.open.file, 0, max, HOST_TAG_DAEMON, false, buf, len);
 	(void)!host_release(h, ev.open.file, false);
 	return e;
 }

@@ -50,6 +50,9 @@ bool rulefile_exists(const struct rulefile_version *v);
 
 /* Read up to RULEFILE_READ_MAX bytes of a file.  Returns ERR_AGAIN if they are not all here. */
 enum err rulefile_read(struct host *h, struct inode_id inode, uint8_t *buf, uint32_t *len) MUST_USE;
+/* Read up to max bytes in the same way. */
+enum err rulefile_read_some(struct host *h, struct inode_id inode, uint8_t *buf, uint32_t max,
+			    uint32_t *len) MUST_USE;
 
 /* Replace the rules.  On ERR_NOMEM they stay as they were. */
 enum err rulefile_set(struct rulefile *f, struct bytes text,

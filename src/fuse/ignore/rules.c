@@ -16,11 +16,14 @@
  */
 #include "fuse/ignore/rules.h"
 #include "base/cleanup.h"
+#include "base/text.h"
 #include "folder/hostsleep.h"
+#include "fuse/ignore/builds.h"
 #include "fuse/ignore/builtin.h"
 #include "fuse/ignore/nested.h"
 #include "fuse/ignore/repository.h"
 #include "fuse/ignore/rulecopies.h"
+#include "fuse/ignore/tracked.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/machine.h"
@@ -64,6 +67,7 @@ struct rules {
 	uint32_t copy_count;
 	struct wr clear; /* the path of a directory that they do not ignore */
 	uint64_t clear_edition;
+	struct tracked tracked;
 
 	pthread_t thread;
 	bool has_thread;
@@ -458,6 +462,47 @@ static void match(struct rules *r, struct bytes path, bool is_dir, enum subject 
 	ret->file = NULL;
 }
 
+/* Return true if a line with "!" names a build directory. */
+static bool has_exception(const struct rules *r, struct bytes path, const struct build_dir *dir)
+{
+	struct ignore_match m;
+
+	return !ignore_match_after(layers_of(r), (struct bytes){path.at, dir->end}, dir->start,
+				   true, &m) &&
+	       m.line;
+}
+
+/* A new directory is shared as a whole if git tracks anything in it. */
+static bool is_tracked(struct rules *r, struct bytes path, const struct build_dir *dir)
+{
+	const struct bytes subject = {path.at, dir->exists ? path.len : dir->end};
+
+	return tracked_has(&r->tracked, r->trees, dir->git_dir,
+			   text_after(subject, dir->work_tree_end));
+}
+
+/* Apply the rule for build directories to a path that nothing else ignores. */
+static void match_build_dirs(struct rules *r, struct bytes path, bool is_dir, bool is_checkout,
+			     struct ruling *ret)
+{
+	struct build_dir dir = {.end = 0};
+
+	if (ret->ignored || ret->fixed)
+		return;
+	do {
+		if (!builds_find(r->trees, path, is_dir, dir.end, &dir))
+			return;
+	} while (has_exception(r, path, &dir));
+	if (!inode_none(dir.git_dir) && (is_checkout || is_tracked(r, path, &dir))) {
+		ret->build = RULING_BUILD_TRACKED;
+		return;
+	}
+	ret->build = dir.end == path.len ? RULING_BUILD_DIR : RULING_BUILD_OUTPUT;
+	ret->ignored = true;
+	ret->builtin = BUILDS_RULE;
+	ret->file = NULL;
+}
+
 /* Such a directory keeps its new entries ignored even if no rule matches it any more. */
 static bool is_ignored_dir(struct trees *t, struct inode_id dir)
 {
@@ -468,8 +513,8 @@ static bool is_ignored_dir(struct trees *t, struct inode_id dir)
 	       !trees_partner(t, dir, &partner);
 }
 
-enum err rules_judge(struct rules *r, struct inode_id dir, struct bytes name, bool is_dir,
-		     struct ruling *ret)
+static enum err judge_name(struct rules *r, struct inode_id dir, struct bytes name, bool is_dir,
+			   bool is_checkout, struct ruling *ret)
 {
 	uint8_t storage[256];
 	struct wr path = wr_start_in(storage, sizeof(storage));
@@ -492,10 +537,24 @@ enum err rules_judge(struct rules *r, struct inode_id dir, struct bytes name, bo
 	if (!e)
 		match(r, wr_view(&path), is_dir || !name.len, inherits ? NEW_IN_IGNORED_DIR : NEW,
 		      ret);
-	ret->ignored |= inherits;
+	if (!e && (!inherits || is_checkout))
+		match_build_dirs(r, wr_view(&path), is_dir || !name.len, is_checkout, ret);
+	ret->ignored |= inherits && ret->build != RULING_BUILD_TRACKED;
 	pthread_mutex_unlock(&r->lock);
 	wr_fini(&path);
 	return e == ERR_NOENT && !ret->any ? ERR_OK : e;
+}
+
+enum err rules_judge(struct rules *r, struct inode_id dir, struct bytes name, bool is_dir,
+		     struct ruling *ret)
+{
+	return judge_name(r, dir, name, is_dir, false, ret);
+}
+
+enum err rules_judge_checkout(struct rules *r, struct inode_id dir, struct bytes name, bool is_dir,
+			      struct ruling *ret)
+{
+	return judge_name(r, dir, name, is_dir, true, ret);
 }
 
 void rules_judge_path(struct rules *r, struct bytes path, bool is_dir, bool is_new,
@@ -506,6 +565,7 @@ void rules_judge_path(struct rules *r, struct bytes path, bool is_dir, bool is_n
 		ret->ignored = ret->fixed = ret->behind = true;
 	else
 		match(r, path, is_dir, is_new ? NEW : EXISTING, ret);
+	match_build_dirs(r, path, is_dir, false, ret);
 	pthread_mutex_unlock(&r->lock);
 }
 
@@ -672,6 +732,7 @@ void rules_free(struct rules *r)
 	nested_free(r->nested);
 	wr_fini(&r->layers);
 	wr_fini(&r->clear);
+	tracked_fini(&r->tracked);
 	pthread_cond_destroy(&r->wake);
 	pthread_mutex_destroy(&r->wake_lock);
 	pthread_mutex_destroy(&r->lock);

@@ -43,10 +43,20 @@ void rules_announced(struct rules *r, const char *path);
 void rules_each_misplaced(struct rules *r,
 			  void (*visit)(void *arg, const char *path, bool is_foreign), void *arg);
 
+/* What the rule for build directories says of a path. */
+enum ruling_build {
+	RULING_NO_BUILD,
+	RULING_BUILD_DIR, /* it is a local build directory, or would be one */
+	RULING_BUILD_OUTPUT, /* it is below one */
+	RULING_BUILD_TRACKED, /* it would be either, but git tracks it or a file below it */
+};
+
 struct ruling {
 	bool ignored;
 	bool fixed; /* it is one of the two top files or a built-in name, whatever the rules say */
-	const char *builtin; /* builtin_tree_rule(), or in rules_judge() also builtin_rule() */
+	const char
+		*builtin; /* the built-in rule that decides; builtin_rule() only in rules_judge() */
+	enum ruling_build build;
 	bool trash; /* it is in the trash, where a renamed entry stays shared or ignored */
 	uint64_t edition; /* it changes with the rules of any directory */
 	bool any; /* there are rules at all */
@@ -64,6 +74,9 @@ struct ruling {
  */
 enum err rules_judge(struct rules *r, struct inode_id dir, struct bytes name, bool is_dir,
 		     struct ruling *ret) MUST_USE;
+/* Judge a name that git is checking out.  A build directory does not keep that on this device. */
+enum err rules_judge_checkout(struct rules *r, struct inode_id dir, struct bytes name, bool is_dir,
+			      struct ruling *ret) MUST_USE;
 /* Of a path as ignore_match() takes it, which need not lead anywhere.  With is_new, a repository
  * that is shared stays so, as for rules_judge(). */
 void rules_judge_path(struct rules *r, struct bytes path, bool is_dir, bool is_new,

@@ -17,7 +17,9 @@
  * I2  an original that has changed since cross_look() is never removed
  */
 #include "fuse/union/cross.h"
+#include "base/cleanup.h"
 #include "fuse/ignore/builtin.h"
+#include "fuse/ignore/repository.h"
 #include "fuse/union/cross_impl.h"
 #include "fuse/union/route.h"
 #include "os/rand.h"
@@ -264,7 +266,8 @@ static enum err copy_xattr(const struct crossing *c, struct wr *key)
 	if (key->bad || value.bad)
 		e = fail(ERR_NOMEM);
 	if (!e && !host_is_own_xattr(ev.xattr.key) &&
-	    !bytes_equal(ev.xattr.key, bytes_text(TREES_PARTNER_KEY)))
+	    !bytes_equal(ev.xattr.key, bytes_text(TREES_PARTNER_KEY)) &&
+	    !bytes_equal(ev.xattr.key, bytes_text(TREES_BUILD_KEY)))
 		e = host_step(c->to.host, &ev);
 	wr_fini(&value);
 	return e;
@@ -713,6 +716,20 @@ static bool report_move(struct unionfs *u, enum ignoring_op what)
 	return !host_step(u->host, &(struct event){.kind = EV_IGNORING, .ignoring.what = what});
 }
 
+/* git checks that a local clone's link has the inode of its source.  After EXDEV it copies. */
+static bool is_link_into_repository(struct unionfs *u, const struct event *ev)
+{
+	auto_wr path = {0};
+
+	if (ev->kind != EV_LINK || trees_host(u->trees, ev->link.inode) != u->host)
+		return false;
+	trees_lock(u->trees);
+	const enum err e = trees_path(u->trees, ev->link.dir, &path);
+
+	trees_unlock(u->trees);
+	return !e && repository_find(u->trees, wr_view(&path), &(struct repository){0});
+}
+
 enum err cross_step(struct unionfs *u, const struct event *ev, struct inode_id *copy)
 {
 	struct crossing c = {.u = u, .top = &c, .flags = LOCAL_NOREPLACE, .caller = ev->caller};
@@ -732,6 +749,8 @@ enum err cross_step(struct unionfs *u, const struct event *ev, struct inode_id *
 		notify_kick(u->notify);
 		return ERR_OK;
 	}
+	if (is_link_into_repository(u, ev))
+		return fail(ERR_XDEV);
 	enum err e = c.flags & LOCAL_EXCHANGE ? fail(ERR_XDEV) : cross_look(&c);
 	if (e) {
 		cross_release(&c);

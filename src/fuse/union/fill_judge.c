@@ -47,7 +47,7 @@ static enum finding judge_entry(struct unionfs *u, uint32_t index, struct shown 
 		return exists ? STAYS_SHARED : NO_MORE_ENTRIES;
 	/* Judge it as a new name, so that a shared repository stays whole. */
 	rules_judge_path(u->rules, wr_view(&path), ret->type == TYPE_DIR, true, &r);
-	return r.ignored && !r.fixed ? IS_IGNORED : STAYS_SHARED;
+	return r.ignored && !r.fixed && r.build == RULING_NO_BUILD ? IS_IGNORED : STAYS_SHARED;
 }
 
 /* Move the ignored entries except directories.  Returns the number of all entries. */

@@ -14,9 +14,13 @@
  * I2  a private directory with a shared twin has entries, but for a moment, or after a crash
  */
 #include "fuse/union/route.h"
+#include "base/cleanup.h"
+#include "fuse/ignore/builds.h"
 #include "fuse/union/trashinfo.h"
 #include "fuse/union/twin_dates.h"
+#include "fuse/union/unionfs_checkouts.h"
 #include "os/clock.h"
+#include "replica/special/builddir.h"
 #include "replica/special/toolfile.h"
 
 #define ANY_DIR ((struct inode_id){0, 0})
@@ -356,18 +360,48 @@ bool route_is_editor_file_of_ignored(struct unionfs *u, struct inode_id dir, str
 	       is_or_would_be_ignored(u, dir, (struct bytes){name.at, subject.len + 1});
 }
 
+/* Judge a name that the calling thread is about to make. */
+static enum err judge_new(struct unionfs *u, struct inode_id dir, struct bytes name, bool is_dir,
+			  struct ruling *ret)
+{
+	if (unionfs_checkouts_is_running(u))
+		return rules_judge_checkout(u->rules, dir, name, is_dir, ret);
+	return rules_judge(u->rules, dir, name, is_dir, ret);
+}
+
+static enum err make_build_dir(struct unionfs *u, struct event *ev)
+{
+	const struct attr_value mark = {.field = ATTR_XATTR,
+					.xattr = {bytes_text(TREES_BUILD_KEY), bytes_text("")}};
+	const struct make asked = ev->make.what;
+	auto_wr attrs = {0};
+
+	wr_raw(&attrs, &mark, sizeof(mark));
+	for (uint32_t k = 0; k < asked.attrs_count; k++)
+		wr_raw(&attrs, &asked.attrs[k], sizeof(mark));
+	if (attrs.bad)
+		return fail(ERR_NOMEM);
+	ev->make.what.attrs = (const void *)attrs.at;
+	ev->make.what.attrs_count++;
+	const enum err e = put(u, ev, &ev->make.dir, ev->make.name, true);
+
+	ev->make.what = asked;
+	return e;
+}
+
 static enum err make(struct unionfs *u, struct event *ev)
 {
 	const struct bytes name = ev->make.what.unnamed ? (struct bytes){NULL, 0} : ev->make.name;
 	struct ruling v;
-	const enum err e =
-		rules_judge(u->rules, ev->make.dir, name, ev->make.what.type == TYPE_DIR, &v);
+	const enum err e = judge_new(u, ev->make.dir, name, ev->make.what.type == TYPE_DIR, &v);
 
 	if (route_check_trashinfo(u, ev->make.dir, name))
 		return fail(ERR_EXIST);
 	/* A program's directory was trashed under it.  Fail as after "rm -r", and hide no work. */
 	if (v.trash && trashinfo_is_in_foreign(u->trees, ev->make.dir))
 		return fail(ERR_NOENT);
+	if (!e && ev->make.what.type == TYPE_DIR && v.build == RULING_BUILD_DIR)
+		return make_build_dir(u, ev);
 	if (ev->make.what.type != TYPE_DIR && name.len && !v.fixed)
 		as_it_was(u, ev->make.dir, name, &v.ignored);
 	if (!e && ev->make.what.type == TYPE_FILE && !v.ignored && !v.fixed)
@@ -529,9 +563,12 @@ static enum err move(struct unionfs *u, const struct event *asked, const struct 
 static enum err judge_both(struct unionfs *u, const struct event *ev, bool is_dir,
 			   struct renaming *r)
 {
-	const enum err e =
-		rules_judge(u->rules, ev->rename.to_dir, ev->rename.to, is_dir, &r->there);
+	const enum err e = judge_new(u, ev->rename.to_dir, ev->rename.to, is_dir, &r->there);
 
+	/* Cargo renames its directory into place.  One without a marker is somebody's work. */
+	if (!e && r->there.build == RULING_BUILD_DIR && !r->from.private &&
+	    !builds_has_marker(u->trees, ev->rename.from_dir, ev->rename.from))
+		r->there.ignored = false;
 	r->here.ignored = false;
 	if (e || !r->there.ignored)
 		return e;
@@ -579,7 +616,8 @@ static enum err rename_name(struct unionfs *u, struct event *ev)
 
 	if (e)
 		return e;
-	if (!r.there.any && !r.there.ignored && !trees_private(u->trees))
+	if (!r.there.any && !r.there.ignored && !trees_private(u->trees) &&
+	    builddir_name_of(ev->rename.to) == BUILDDIR_NAME_NONE)
 		return host_step(u->host, ev);
 	route_begin(u);
 	e = look_at_both(u, ev, &r);

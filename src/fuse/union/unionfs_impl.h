@@ -25,6 +25,8 @@ struct unionfs {
 	struct ledger *ledger;
 	pthread_rwlock_t *turns;
 
+	_Atomic uint32_t checkout_threads[31]; /* unionfs_checkouts.c */
+
 	/* route.c.  The lock is taken after turns, and before the lock of the trees. */
 	pthread_mutex_t twins_lock;
 	struct vacated { /* the name that a thread gave up last */

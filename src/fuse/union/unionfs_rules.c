@@ -36,6 +36,8 @@ struct pass {
 	uint64_t author_visits; /* further entries that were examined, without a pause */
 	bool is_behind; /* the last verdict is by an earlier version of a rule file */
 	bool is_local_rule; /* a rule for this device only gave the last verdict */
+	bool is_fixed; /* the last entry cannot change its tree */
+	enum ruling_build build; /* of the last entry */
 };
 
 struct rules_survey {
@@ -114,10 +116,14 @@ static enum err judge(struct pass *p, const struct shown *s, enum verdict *ret)
 	if (p->u->is_stopping || r.edition != p->found.edition)
 		return p->u->is_stopping ? ERR_CANCELED : ERR_STALE;
 	p->is_behind = r.behind;
+	p->is_fixed = r.fixed;
+	p->build = r.build;
 	p->is_local_rule = r.file && strcmp(r.file, RULES_LOCAL) == 0;
 	if (r.fixed || r.copy[0] || trash_path_level(path) != TRASH_OUTSIDE ||
 	    sidecars_is_id(s->id))
 		*ret = AGREES;
+	else if (r.build == RULING_BUILD_TRACKED && is_dir)
+		*ret = LOOK_BELOW;
 	else if (r.ignored)
 		*ret = !is_private(p->u, s) || find_hidden(p->u, s, &hidden) ? UNSHARE : AGREES;
 	else if (!is_private(p->u, s))
@@ -201,6 +207,8 @@ static enum mismatch_kind classify(struct pass *p, const struct shown *s, enum v
 {
 	struct trees *t = p->u->trees;
 
+	if (p->build != RULING_NO_BUILD)
+		return verdict == SHARE ? MISMATCH_TRACKED : MISMATCH_BUILD;
 	if (verdict == SHARE && repository) /* The rest of that repository is shared already. */
 		return MISMATCH_SHARE;
 	if (verdict == SHARE)
@@ -227,12 +235,27 @@ static void add_mismatch(struct pass *p, const struct shown *s, enum verdict ver
 	put_path(to, &p->walk.path, repository);
 }
 
+static void add_hiding(struct pass *p)
+{
+	auto_wr path = {0};
+
+	if (p->found.hiding_count++)
+		return;
+	put_path(&path, &p->walk.path, p->walk.path.len);
+	if (!path.bad)
+		(void)snprintf(p->found.first_hiding, sizeof(p->found.first_hiding), "%s",
+			       (const char *)path.at);
+}
+
 static enum err list_entry(void *arg, const struct shown *s)
 {
 	struct pass *p = arg;
 	enum verdict verdict = AGREES;
 	enum err e = judge(p, s, &verdict);
 
+	if (!e && verdict != UNSHARE && !p->is_fixed && is_private(p->u, s) &&
+	    find_hidden(p->u, s, &(struct shown){0}))
+		add_hiding(p);
 	if (verdict == LOOK_BELOW)
 		e = pathwalk_enter(&p->walk, s->id);
 	if (verdict == SHARE || verdict == UNSHARE)
@@ -382,9 +405,10 @@ static void move_batch(struct move *m)
 	m->count = 0;
 }
 
-/* Remove a hidden shared file if an interrupted move has left it.  Otherwise return ERR_EXIST. */
+/* Remove a hidden shared file if an interrupted move has left it, or if it is another device's
+ * build output.  Otherwise return ERR_EXIST. */
 static enum err remove_duplicate(struct unionfs *u, const struct shown *s,
-				 const struct shown *hidden)
+				 const struct shown *hidden, bool is_output)
 {
 	struct node_stat a, b;
 
@@ -394,7 +418,8 @@ static enum err remove_duplicate(struct unionfs *u, const struct shown *s,
 			     a.mtime_ns == b.mtime_ns;
 
 	trees_unlock(u->trees);
-	const enum err e = is_same ? host_fsync(trees_private(u->trees)) : fail(ERR_EXIST);
+	const enum err e =
+		is_same || is_output ? host_fsync(trees_private(u->trees)) : fail(ERR_EXIST);
 
 	return e ? e
 		 : host_step(u->host, &(struct event){.kind = EV_UNLINK,
@@ -418,7 +443,7 @@ static enum err move_entry(void *arg, const struct shown *s)
 	if (m->pass.is_behind)
 		return fail(ERR_INVAL);
 	if (find_hidden(u, s, &hidden))
-		e = remove_duplicate(u, s, &hidden);
+		e = remove_duplicate(u, s, &hidden, m->pass.build == RULING_BUILD_OUTPUT);
 	if (!e && s->type == TYPE_DIR && verdict == SHARE)
 		e = cross_dir_in_place(u, s, &dir);
 	note_result(m, s, e);

@@ -40,10 +40,12 @@ void unionfs_rules_each_misplaced(struct unionfs *u,
 				  void *arg);
 bool unionfs_rules_may_be_removed(struct unionfs *u, struct bytes path);
 
-/* unionfs_rules_apply() moves all kinds, but only the first two may be advised. */
+/* unionfs_rules_apply() moves all kinds, but the last three must not be advised. */
 enum mismatch_kind {
 	MISMATCH_SHARE,
 	MISMATCH_UNSHARE,
+	MISMATCH_TRACKED, /* to share: git tracks it, but it is in a local build directory */
+	MISMATCH_BUILD, /* to unshare: a local build directory has the same path */
 	MISMATCH_ORPHANED, /* to share, but another device may have removed its rule */
 	MISMATCH_LOCAL, /* to unshare, but only a rule for this device ignores it */
 	MISMATCH_FOREIGN, /* to unshare, but another device would lose its work */
@@ -53,6 +55,9 @@ enum mismatch_kind {
 struct mismatches { /* a directory counts once, whatever is below it */
 	uint64_t counts[MISMATCH_KINDS];
 	uint64_t edition; /* of the rules */
+	/* The ignored entries that hide a shared one, unless that is listed to be unshared. */
+	uint64_t hiding_count;
+	char first_hiding[1024]; /* its path, cut if it is longer */
 	bool is_complete; /* all entries have been compared */
 	/* For each of the first entries, its kind in one byte, and two strings with their NULs: the
 	 * path, and the repository that it splits or "".  The caller frees it, also on error. */

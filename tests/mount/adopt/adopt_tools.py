@@ -7,6 +7,7 @@ import subprocess
 import pytest
 
 from adopting import put
+from devices import read
 from reports import is_ignored
 from terminal import Terminal
 
@@ -67,6 +68,21 @@ def only_what_a_tool_made_is_ignored(make):
     os.rename(a.path("no git/node_modules"), a.path("p/src/node_modules"))
     put(a.dir, {"second/node_modules/f": b"", "second/target/f": b""})
     assert is_ignored(a, "second/node_modules/f") and not is_ignored(a, "second/target/f")
+    assert not a.json("ignore", "apply", "--dry-run")["entries"]
+
+
+def a_project_needs_no_rules_and_keeps_its_results(make):
+    a = make("alpha")
+    local = {"p/node_modules/f": b"", "p/.gradle/f": b"", "p/target/CACHEDIR.TAG": TAG,
+             "p/c/build/CMakeCache.txt": b""}
+    shared = {"p/.gitignore": GITIGNORE, "p/package.json": b"", "p/c/CMakeLists.txt": b"",
+              "p/build/results": b"", "p/venv/notes": b"", "p/.a/__pycache__/tracked": b""}
+    put(a.dir, local | shared)
+    for words in ["init", "-qb", "main"], ["add", "-f", ".a"]:
+        subprocess.run(["git", "-C", a.path("p"), *words], check=True)
+    Terminal(a, "create", "docs", a.dir, "--adopt", "--keep").accept_defaults().finish()
+    assert {name for name in local | shared if is_ignored(a, name)} == set(local)
+    assert os.listdir(a.dir) == ["p"] and read(a.path("p/build/results")) == b""
     assert not a.json("ignore", "apply", "--dry-run")["entries"]
 
 

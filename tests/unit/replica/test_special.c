@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_special.c - names, paths and directories against each question of replica/special */
+#include "replica/special/builddir.h"
 #include "replica/special/repo.h"
 #include "replica/special/toolfile.h"
 #include "replica/special/trash_path.h"
@@ -229,12 +230,60 @@ static void directories(void **state)
 	}
 }
 
+static void build_directories(void **state)
+{
+	enum { GIT = 1, IGNORED = 2, BUILD_FILE = 4, ALL = 7 };
+	static const struct {
+		const char *name;
+		enum builddir_state state;
+		unsigned facts;
+		enum builddir_verdict verdict;
+	} rows[] = {
+		{"node_modules", BUILDDIR_NEW, GIT, BUILDDIR_LOCAL},
+		{".pytest_cache", BUILDDIR_NEW, GIT, BUILDDIR_LOCAL},
+		{"node_modules", BUILDDIR_NEW, IGNORED | BUILD_FILE, BUILDDIR_NO_WORK_TREE},
+		{"node_modules", BUILDDIR_IS_SHARED, ALL, BUILDDIR_ALREADY_SHARED},
+		{"node_modules", BUILDDIR_IS_IGNORED, GIT, BUILDDIR_LOCAL},
+		{"node_modules", BUILDDIR_IS_IGNORED, 0, BUILDDIR_NO_WORK_TREE},
+		{".gradle", BUILDDIR_NEW, GIT | IGNORED, BUILDDIR_LOCAL},
+		{"a.egg-info", BUILDDIR_NEW, GIT | IGNORED, BUILDDIR_LOCAL},
+		{"venv", BUILDDIR_NEW, GIT | IGNORED, BUILDDIR_LOCAL},
+		{"venv", BUILDDIR_NEW, GIT | BUILD_FILE, BUILDDIR_NOT_IGNORED_BY_GIT},
+		{"target", BUILDDIR_NEW, ALL, BUILDDIR_LOCAL},
+		{"cmake-build-asan", BUILDDIR_NEW, ALL, BUILDDIR_LOCAL},
+		{"build", BUILDDIR_NEW, GIT | IGNORED, BUILDDIR_NO_BUILD_FILE},
+		{"dist", BUILDDIR_NEW, GIT | BUILD_FILE, BUILDDIR_NOT_IGNORED_BY_GIT},
+		{"dist", BUILDDIR_WAS_DECIDED, 0, BUILDDIR_LOCAL},
+		{"results", BUILDDIR_WAS_DECIDED, ALL, BUILDDIR_OTHER_NAME},
+		{"out", BUILDDIR_NEW, ALL, BUILDDIR_OTHER_NAME},
+		{"vendor", BUILDDIR_NEW, ALL, BUILDDIR_OTHER_NAME},
+		{"deps", BUILDDIR_NEW, ALL, BUILDDIR_OTHER_NAME},
+		{"env", BUILDDIR_NEW, ALL, BUILDDIR_OTHER_NAME},
+		{"build-rel", BUILDDIR_NEW, ALL, BUILDDIR_OTHER_NAME},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		const struct builddir_facts facts = {
+			.name = builddir_name_of(bytes_text(rows[k].name)),
+			.state = rows[k].state,
+			.is_in_work_tree = rows[k].facts & GIT,
+			.is_ignored_by_git = rows[k].facts & IGNORED,
+			.has_build_file = rows[k].facts & BUILD_FILE};
+
+		expect(rows[k].name, builddir_decide(&facts), rows[k].verdict);
+	}
+	assert_int_equal(builddir_first_in(bytes_text("a/dist/build/f")), strlen("a/dist"));
+	assert_int_equal(builddir_first_in(bytes_text("a/dist")), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(names_of_tools),          cmocka_unit_test(each_row_can_match),
 		cmocka_unit_test(office_locks_are_frozen), cmocka_unit_test(trash_paths),
 		cmocka_unit_test(names_in_repositories),   cmocka_unit_test(directories),
+		cmocka_unit_test(build_directories),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -218,7 +218,7 @@ enum exits adopt_start_plan(struct adopt_start *s, struct ctl *c, const char *fo
 
 	if (!x && s->copies_stignore)
 		x = adopt_foreign_copy_rules(r->dir);
-	if (!x && s->ignoring != ADOPT_IGNORE_NONE)
+	if (!x)
 		x = adopt_gitignore_apply(r->dir, &s->proposal, s->ignoring, r->new_folder);
 	return x ? x : save(r);
 }

@@ -24,12 +24,12 @@ static const char *take_text(const char **at)
 
 static const struct {
 	const char *action;
-	const char
-		*flag; /* it marks an entry whose action is not advised, and counts them; or NULL */
+	const char *flag; /* it marks the entries of a special kind, and counts them; or NULL */
 } kinds[MISMATCH_KINDS] = {
 	[MISMATCH_SHARE] = {"share", NULL},          [MISMATCH_UNSHARE] = {"unshare", NULL},
 	[MISMATCH_ORPHANED] = {"share", "orphaned"}, [MISMATCH_LOCAL] = {"unshare", "local"},
-	[MISMATCH_FOREIGN] = {"unshare", "foreign"},
+	[MISMATCH_FOREIGN] = {"unshare", "foreign"}, [MISMATCH_TRACKED] = {"share", "tracked"},
+	[MISMATCH_BUILD] = {"unshare", "build"},
 };
 
 /* Describe at most max entries of each kind. */
@@ -128,6 +128,17 @@ static void add_misplaced(void *folder, const char *path, bool is_foreign)
 	(void)json_array_append_new(json_object_get(folder, "misplaced_ignore"), file);
 }
 
+static void add_hiding(const struct mismatches *m, json_t *folder)
+{
+	json_t *entry = m->hiding_count ? json_object() : NULL;
+
+	if (!entry)
+		return;
+	field_set_number(entry, "count", m->hiding_count);
+	tell_put(entry, "path", m->first_hiding);
+	field_set(folder, "ignored_hiding", entry);
+}
+
 void ignore_methods_add_status(struct daemon *d, struct folder *f, json_t *folder, bool quick,
 			       uint64_t stamp)
 {
@@ -141,6 +152,7 @@ void ignore_methods_add_status(struct daemon *d, struct folder *f, json_t *folde
 	add_nested(d, f, files, folder);
 	unionfs_rules_each_misplaced(files, add_misplaced, folder);
 	unionfs_rules_end(files);
+	add_hiding(&m, folder);
 	if (m.entries.len || !m.is_complete)
 		field_set(folder, "ignore_mismatches", mismatches_json(&m, STATUS_ENTRIES));
 	wr_fini(&m.entries);

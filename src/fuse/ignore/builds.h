@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * builds.h - find the build directory that keeps a path on this device
+ *
+ * This module gathers the facts for replica/special/builddir.h.  Call it without the lock of the
+ * trees.  Paths are as ignore_match() takes them, and need not exist.
+ */
+#ifndef BUILDS_H
+#define BUILDS_H
+
+#include "fuse/ignore/trees.h"
+
+#define BUILDS_RULE "build directories in a git work tree"
+
+struct build_dir {
+	size_t start, end; /* its name is between these offsets of the path */
+	bool exists;
+	/* The repository that may track the path.  It is {0, 0} if there is none, or if the path
+	 * is in another repository that lies in the build directory. */
+	struct inode_id git_dir;
+	size_t work_tree_end; /* the top of that work tree is at this many bytes of the path */
+};
+
+/* Find the first local build directory of a path whose name starts at or after an offset.  With
+ * is_dir, that may be the last name. */
+bool builds_find(struct trees *t, struct bytes path, bool is_dir, size_t from,
+		 struct build_dir *ret);
+
+/* Return true if an entry is a directory with a tool's marker, such as CACHEDIR.TAG. */
+bool builds_has_marker(struct trees *t, struct inode_id dir, struct bytes name);
+
+#endif

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: MIT
+/* tracked.c - find the files that git tracks in directories with a build tool's name */
+#include "fuse/ignore/tracked.h"
+#include "base/cleanup.h"
+#include "codec/gitindex.h"
+#include "fuse/ignore/rulefile.h"
+#include "replica/special/builddir.h"
+
+#define INDEX_BYTES_MAX (64u << 20) /* about 600,000 files */
+
+void tracked_fini(struct tracked *cache)
+{
+	for (size_t k = 0; k < ARRAY_LEN(cache->slots); k++)
+		wr_fini(&cache->slots[k].paths);
+}
+
+/* Describe the present index of a git directory, without its paths. */
+static bool find_index(struct trees *t, struct inode_id git_dir, struct tracked_index *ret)
+{
+	struct node_stat st;
+	struct shown s;
+
+	trees_lock(t);
+	const bool exists = !trees_lookup(t, git_dir, bytes_text("index"), &s) &&
+			    s.type == TYPE_FILE && !trees_stat(t, s.id, 0, &st);
+
+	trees_unlock(t);
+	if (exists)
+		*ret = (struct tracked_index){s.id, st.a.version, st.size, st.mtime_ns, {0}};
+	return exists;
+}
+
+static bool is_same_index(const struct tracked_index *a, const struct tracked_index *b)
+{
+	return inode_equal(a->inode, b->inode) && dot_compare(a->version, b->version) == 0 &&
+	       a->size == b->size && a->mtime_ns == b->mtime_ns;
+}
+
+static void add_path(void *paths, struct bytes path)
+{
+	if (!builddir_first_in(path))
+		return;
+	wr_bytes(paths, path);
+	wr_u8(paths, 0);
+}
+
+static bool read_paths(struct trees *t, struct tracked_index *index)
+{
+	if (!index->size || index->size > INDEX_BYTES_MAX)
+		return false;
+	auto_free uint8_t *buf = malloc(index->size);
+	uint32_t len = 0;
+
+	if (!buf || rulefile_read_some(trees_host(t, index->inode), index->inode, buf,
+				       (uint32_t)index->size, &len))
+		return false;
+	(void)gitindex_each_path((struct bytes){buf, len}, add_path, &index->paths);
+	return !index->paths.bad;
+}
+
+/* Return true if a file with slashes is at or below a path with NULs. */
+static bool is_within(const char *file, struct bytes path)
+{
+	const size_t last = path.len - 1;
+
+	for (size_t k = 0; k < last; k++)
+		if ((uint8_t)file[k] != (path.at[k] ? path.at[k] : '/'))
+			return false;
+	return !file[last] || file[last] == '/';
+}
+
+bool tracked_has(struct tracked *cache, struct trees *t, struct inode_id git_dir, struct bytes path)
+{
+	struct tracked_index *slot = &cache->slots[ids_ino(git_dir) % ARRAY_LEN(cache->slots)];
+	struct tracked_index now;
+
+	assert(path.len && !path.at[path.len - 1]);
+	if (!find_index(t, git_dir, &now))
+		return false;
+	if (!is_same_index(slot, &now)) {
+		if (!read_paths(t, &now)) {
+			wr_fini(&now.paths);
+			return false;
+		}
+		wr_fini(&slot->paths);
+		*slot = now;
+	}
+	const char *files = (const char *)slot->paths.at;
+
+	for (size_t at = 0; at < slot->paths.len; at += strlen(files + at) + 1)
+		if (is_within(files + at, path))
+			return true;
+	return false;
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * tracked.h - find the files that git tracks in directories with a build tool's name
+ *
+ * The caller serializes the calls, and does not hold the lock of the trees.
+ */
+#ifndef TRACKED_H
+#define TRACKED_H
+
+#include "fuse/ignore/trees.h"
+
+/* A cache of what the indexes say.  A zeroed struct is empty. */
+struct tracked {
+	struct tracked_index {
+		struct inode_id inode;
+		struct dot version;
+		uint64_t size;
+		int64_t mtime_ns;
+		struct wr paths; /* with slashes, and a NUL each; most repositories have none */
+	} slots[127]; /* by git directory */
+};
+
+void tracked_fini(struct tracked *cache);
+
+/* Return true if the index of a git directory has a path, or a file below it.  The path starts at
+ * the top of the work tree, and is as ignore_match() takes it.  An index that is not on this device
+ * has no paths. */
+bool tracked_has(struct tracked *cache, struct trees *t, struct inode_id git_dir,
+		 struct bytes path);
+
+#endif
