@@ -10,6 +10,7 @@
  *     name durable, in the store of shared files and in the store of ignored files.
  * I3  After I1 and I2, the copy was read from the store, not from the page cache, and has the type
  *     and contents of the original.  The adoption's log is never a reason to remove anything.
+ *     The copy of a git index may differ in its caches.
  * I4  The copy has the original's owner, group and extended attributes, including ACLs, and a copy
  *     that we made has its mode.  Sockets and device nodes do not work in a folder, so they stay.
  * I5  Its inode, size and ctime are those that were seen when it was copied.  Our own renames and
@@ -26,7 +27,10 @@
  * Directories are only removed with rmdir, which the kernel refuses unless they are empty.
  */
 #include "cli/adopt/adopt_remove.h"
+#include "base/cleanup.h"
+#include "cli/adopt/adopt_git.h"
 #include "cli/adopt/adopt_seed.h"
+#include "codec/gitindex.h"
 #include "os/clock.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"
@@ -35,6 +39,7 @@
 #include <limits.h>
 
 #define HOLDING_PREFIX ".peerfs-removing-"
+#define INDEX_BYTES_MAX (64u << 20)
 #define SEAL_PATIENCE_USEC 120000000 /* for a batch, plus one microsecond for each byte */
 
 static void keep(struct adopt_job *job, const struct adopt_removal *r, enum adopt_problem kind,
@@ -200,6 +205,32 @@ static bool may_go_on(void *arg, uint64_t bytes)
 	return has_lease(c->leased) && !adopt_job_is_stopped(c->job);
 }
 
+/* "git status" rewrites the copy of an index, with the inode numbers and times in the folder. */
+static bool is_git_index(const struct adopt_removal *r)
+{
+	return S_ISREG(r->original.st.st_mode) && strcmp(r->original.name, "index") == 0 &&
+	       adopt_git_has_head(r->copy_dir);
+}
+
+static bool read_index(int fd, struct wr *ret)
+{
+	uint8_t part[8192];
+
+	for (size_t len = 1; len; wr_raw(ret, part, len))
+		if (ret->len > INDEX_BYTES_MAX ||
+		    fdio_read_some(fd, part, sizeof(part), ret->len, &len) || ret->bad)
+			return false;
+	return true;
+}
+
+static bool stages_the_same(int original, int copy)
+{
+	auto_wr before = {0}, now = {0};
+
+	return read_index(original, &before) && read_index(copy, &now) &&
+	       gitindex_equal(wr_view(&before), wr_view(&now));
+}
+
 /* I3 */
 static int compare(struct adopt_job *job, int original, int leased, int copy)
 {
@@ -235,8 +266,10 @@ static int remove_held(struct adopt_job *job, const struct adopt_removal *r,
 	if (!is_same_version(&e->st, &before)) /* I7: original still holds that inode number */
 		return ADOPT_CHANGED;
 	const int error = compare(job, original, leased, r->copy);
+	const bool is_refreshed =
+		error == ADOPT_DIFFERENT && is_git_index(r) && stages_the_same(original, r->copy);
 
-	if (error)
+	if (error && !is_refreshed)
 		return error;
 	if (fstat(r->copy, &copy) < 0)
 		return errno;
@@ -266,7 +299,7 @@ static bool has_all_attributes(struct adopt_job *job, const struct adopt_removal
 	const char *lost = adopt_file_lost_attribute(&job->io, original, r->copy);
 	struct stat copy;
 
-	if (!lost && r->created && fstat(r->copy, &copy) == 0 &&
+	if (!lost && r->created && !is_git_index(r) && fstat(r->copy, &copy) == 0 &&
 	    copy.st_mode != r->original.st.st_mode)
 		lost = "permissions";
 	if (!lost)
@@ -345,7 +378,7 @@ static void open_copy(struct adopt_job *job, struct adopt_removal *r, uint64_t d
 	else if (fstatat(r->copy_dir, r->copy_name, &st, AT_SYMLINK_NOFOLLOW) < 0)
 		error = errno;
 	else if ((st.st_mode & S_IFMT) != type ||
-		 (type == S_IFREG && st.st_size != r->original.st.st_size))
+		 (type == S_IFREG && st.st_size != r->original.st.st_size && !is_git_index(r)))
 		error = ADOPT_DIFFERENT;
 	if (!error) {
 		r->copy = adopt_file_open(r->copy_dir, r->copy_name, type,

@@ -6,6 +6,7 @@
 #include "cli/status/show.h"
 #include "cli/status/wording.h"
 #include "os/field.h"
+#include "replica/special/repo.h"
 
 /* Return a path below a mount point as one shell word, valid as long as output_quote()'s result. */
 static const char *quote_path(const char *mount, const json_t *object, const char *key)
@@ -160,6 +161,21 @@ static bool print_quarantine(json_t *folders)
 	return any;
 }
 
+static void print_whole_hint(const char *work_tree, const char *repository)
+{
+	if (repo_system_of(bytes_text(repository)) == REPO_JUJUTSU) {
+		output_say("Jujutsu merges the operations of both sides by itself. To keep them, "
+			   "run:");
+		output_say("    peerfs resolve %s --all --keep both", output_quote(work_tree));
+		return;
+	}
+	output_say("Resolving single files in %s can corrupt the repository. "
+		   "Before you change it, run:",
+		   repository);
+	output_say("    peerfs resolve %s --whole --keep mine|theirs|DEVICE",
+		   output_quote(work_tree));
+}
+
 /* Name the safe command once for each repository that must be resolved as a whole.  Return the
  * number of conflicts in them. */
 static size_t print_whole_hints(const json_t *answer)
@@ -181,13 +197,8 @@ static size_t print_whole_hints(const json_t *answer)
 		    asprintf(&top, "%s%.*s", mount, (int)(slash - path), path) < 0)
 			continue;
 		count++;
-		if (!json_object_get(seen, top)) {
-			output_say("Resolving single files in %s can corrupt the repository. "
-				   "Before you change it, run:",
-				   slash + 1);
-			output_say("    peerfs resolve %s --whole --keep mine|theirs|DEVICE",
-				   output_quote(top));
-		}
+		if (!json_object_get(seen, top))
+			print_whole_hint(top, slash + 1);
 		(void)json_object_set_new_nocheck(seen, top, json_true());
 		free(top);
 	}

@@ -105,6 +105,17 @@ static void find_emptied(struct conflict_group *g, struct node *n)
 	g->emptier = author_of(n, g->emptied.removal.dot.inc);
 }
 
+static void examine_indexes(struct conflict_group *g, struct node *n)
+{
+	const struct shown *holder = &g->members[g->holder].entry;
+
+	g->is_refreshed_index = git_conflict_is_refreshed_index(n, holder);
+	for (int32_t k = 0; k < (int32_t)g->count; k++)
+		g->members[k].is_index_of_head =
+			k != g->holder && git_conflict_is_index_of_head(
+						  g->listed.repo, n, &g->members[k].entry, holder);
+}
+
 void conflict_group_gather(struct conflict_group *g, struct node *n,
 			   const struct listed_conflict *listed, uint32_t count)
 {
@@ -124,8 +135,7 @@ void conflict_group_gather(struct conflict_group *g, struct node *n,
 	if (g->count == 1)
 		find_removal(g, n);
 	if (listed->repo && g->holder >= 0 && g->count > 1)
-		g->is_refreshed_index =
-			git_conflict_is_refreshed_index(n, &g->members[g->holder].entry);
+		examine_indexes(g, n);
 	g->is_claimed =
 		claims_protect(n, (struct place){listed->entry.at, plan_name_bytes(&listed->name)});
 }

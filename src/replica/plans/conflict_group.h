@@ -20,6 +20,7 @@ struct conflict_member {
 	struct device_id device; /* that wrote its version; names need not be unique */
 	uint64_t t; /* the timestamp of that version, or 0 if it has none */
 	bool is_adopted; /* an adoption has added it beside the holder (doubled.h) */
+	bool is_index_of_head; /* unlike the holder, it is git's index for the current commit */
 };
 
 struct conflict_group { /* it is too large for the stack */

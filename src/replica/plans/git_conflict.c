@@ -14,6 +14,7 @@
 #include "replica/special/repo.h"
 #include "replica/tree/git/gitpacked.h"
 #include "replica/tree/names.h"
+#include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/query/past.h"
 #include <stdio.h>
@@ -345,6 +346,69 @@ static bool same_device(struct node *n, uint64_t writer, uint64_t other)
 	const struct device_id a = node_author_device(n, writer), b = node_author_device(n, other);
 
 	return !memcmp(&a, &b, sizeof(a));
+}
+
+static bool origin_of(struct view *v, const struct shown *file, struct origin *ret)
+{
+	struct view_attr attr;
+	auto_past version = {0};
+
+	if (file->type != TYPE_FILE || view_stat(v, file->id, &attr))
+		return false;
+	if (!ancestor_version(v, file->file, attr.version, &version))
+		return false;
+	*ret = version.h.o;
+	return true;
+}
+
+/* Find the last write that has changed which commit is checked out in a git directory: that of
+ * HEAD, or of its branch. */
+static bool find_checkout(const struct git_conflict *c, struct view *v, struct inode_id dir,
+			  struct origin *ret)
+{
+	static const char prefix[] = "ref: ";
+	struct manifest contents;
+	struct git_ref_name ref;
+	struct view_attr attr;
+	struct origin branch;
+	struct shown s;
+
+	if (view_lookup(v, dir, bytes_text("HEAD"), &s) || !origin_of(v, &s, ret))
+		return false;
+	if (view_stat(v, s.id, &attr) || manifest_decode(attr.content, &contents) ||
+	    !contents.is_inline)
+		return false;
+	if (!bytes_prefix(contents.data, bytes_text(prefix))) /* It is detached. */
+		return true;
+	(void)snprintf(ref.text, sizeof(ref.text), "%.*s",
+		       (int)(contents.data.len - strlen(prefix)),
+		       (const char *)contents.data.at + strlen(prefix));
+	ref.text[strcspn(ref.text, "\n")] = 0;
+	if (lookup_path(v, c->repo, ref.text, &s) && lookup_path(v, c->repo, PACKED_REFS, &s))
+		return false;
+	if (!origin_of(v, &s, &branch))
+		return false;
+	if (branch.t > ret->t)
+		*ret = branch;
+	return true;
+}
+
+bool git_conflict_is_index_of_head(const struct git_conflict *c, struct node *n,
+				   const struct shown *copy, const struct shown *index)
+{
+	struct origin checkout, of_copy, of_index;
+	struct view *v = node_view(n);
+
+	if (!bytes_equal((struct bytes){index->name, index->name_len}, bytes_text("index")))
+		return false;
+	if (!find_checkout(c, v, index->at, &checkout))
+		return false;
+	if (!origin_of(v, copy, &of_copy) || !origin_of(v, index, &of_index))
+		return false;
+	/* A commit since the sides met was made from the index that has the name. */
+	if (reg_saw(v, &checkout, &of_index))
+		return false;
+	return same_device(n, checkout.dot.inc, of_copy.dot.inc);
 }
 
 /* Return true if the device of writer has replaced HEAD in dir after the timestamp t. */

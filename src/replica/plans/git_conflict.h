@@ -93,6 +93,11 @@ enum git_obstacle git_conflict_check_sides(const struct git_conflict *c, struct 
 bool git_conflict_may_rename(const struct git_conflict *c, struct view *v,
 			     const struct shown *copy);
 
+/* Return true if the conflict copy of an index belongs to the commit that is checked out, and the
+ * index that has the name does not. */
+bool git_conflict_is_index_of_head(const struct git_conflict *c, struct node *n,
+				   const struct shown *copy, const struct shown *index);
+
 /* Return true for an index that git has only refreshed since another device wrote it. */
 bool git_conflict_is_refreshed_index(struct node *n, const struct shown *entry);
 

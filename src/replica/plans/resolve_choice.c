@@ -126,6 +126,15 @@ static struct resolve_choice choose_with_repo(const struct conflict_group *g,
 	return g->holder >= 0 ? keep_member(g, g->holder) : choose(RESOLUTION_ACCEPT);
 }
 
+/* git uses only one index.  With that of the other side, the next commit would undo the last. */
+static struct resolve_choice choose_both(const struct conflict_group *g)
+{
+	for (int32_t k = 0; g->listed.is_with_repo && k < (int32_t)g->count; k++)
+		if (g->members[k].is_index_of_head)
+			return keep_member(g, k);
+	return choose(RESOLUTION_ACCEPT);
+}
+
 /* ---- one member ---- */
 
 /* Return true if the later of two members may stand for both (I3). */
@@ -219,7 +228,7 @@ struct resolve_choice resolve_choice(const struct conflict_group *g, struct keep
 	if (names_removal(g, keep))
 		return choose(RESOLUTION_REMOVE);
 	if (keep.kind == KEEP_BOTH)
-		return choose(RESOLUTION_ACCEPT);
+		return choose_both(g);
 	if (keep.kind == KEEP_BASE)
 		return (struct resolve_choice){RESOLUTION_KEEP_BASE,
 					       .member = (uint32_t)MAX(g->holder, 0)};

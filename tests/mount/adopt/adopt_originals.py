@@ -12,6 +12,7 @@ import pytest
 from adopting import HOLDING, aside, assert_tree, describe, mounted, put, varied_tree
 from devices import eventually, read, write
 from findings import apply_fix, expect_problem, problems_in
+from git_workload import git
 from small_disks import MIB, on_each_disk, small_disk
 from stepped import Stepped
 from webpage import Server
@@ -66,6 +67,21 @@ def they_are_named_until_they_are_removed(make):
     assert_tree(a.dir, before)
     assert not note(a) and "originals" not in a.run("du", a.dir)
     eventually(lambda: "has no originals" in a.run(*REMOVE))
+
+
+def a_refreshed_git_index_is_no_change(make):
+    a, b = make("alpha"), make("beta")
+    for name in "looked", "staged":
+        put(a.path(name), {"a.c": b"code"})
+        git(a.path(name), "init", "-q", "--template=")
+        git(a.path(name), "add", "a.c")
+    adopt(a)
+    git(a.path("looked"), "update-index", "--refresh", "--untracked-cache")
+    git(a.path("staged"), "update-index", "--chmod=+x", "a.c")
+    make_safe(a, b)
+    a.run(*REMOVE, code=None)
+    left = contents(aside(a))
+    assert "staged/.git/index" in left and not [name for name in left if "looked" in name]
 
 
 def a_removal_that_cannot_succeed_is_not_advised_again(make):

@@ -300,6 +300,62 @@ def listed_as_one_and_resolved(make):
     check_usable(b.path("r"))
 
 
+@pytest.mark.parametrize("command", [["fetch", "-q"], ["pull", "-q", "--ff-only"]],
+                         ids=["fetch", "pull"])
+def the_same_update_on_both_is_no_conflict(make, command, tmp_path):
+    a, b = pair(make)
+    upstream = str(tmp_path)
+    git(upstream, "init", "-qb", "main")
+    for k in range(12):  # The index no longer fits into its record.
+        commit(upstream, f"file-{k}")
+    git(a.dir, "clone", "-q", "--no-local", upstream, "r")
+    tip = commit(upstream, "news")
+    with apart(a, b):
+        for seconds, device in enumerate([a, b]):
+            subprocess.run(["git", "-C", device.path("r"), *command], check=True,
+                           env=ENVIRON | {"GIT_COMMITTER_DATE": f"@{1700000000 + seconds} +0000"})
+    eventually(lambda: not conflicts(a) and not conflicts(b))
+    assert not [path for path in same(a, b) if "conflict" in path]
+    assert refs(a.path("r"))["origin/main"] == tip and git(a.path("r"), "status", "-s") == ""
+    check_usable(b.path("r"))
+
+
+@pytest.mark.parametrize("work", ["commit", "commit and gc", "add"])
+@pytest.mark.parametrize("refreshes", [False, True], ids=["untouched", "refreshed"])
+def keeping_both_leaves_the_index_of_the_branch(make, work, refreshes):
+    a, b = pair(make)
+    commit(init(a, "r"), "base")
+    with apart(a, b):
+        commit(a.path("r"), "from-a")
+        write(b.path("r/from-b"), b"from-b")
+        git(b.path("r"), "add", "from-b")
+        if "commit" in work:
+            git(b.path("r"), "commit", "-qm", "from-b")
+        if "gc" in work:
+            git(b.path("r"), "gc", "-q")
+    if refreshes:
+        git(a.path("r"), "update-index", "--force-write-index", "--refresh")
+    a.run("resolve", a.path("r"), "--keep", "both")
+    same(a, b)
+    for device in a, b:
+        assert git(device.path("r"), "diff", "--cached", "--name-status") == ""
+        assert not conflicts(device)
+
+
+def the_advice_for_jujutsu_works(make):
+    a, b = pair(make)
+    os.makedirs(init(a, "r") + "/.jj/working_copy")
+    write(a.path("r/.jj/working_copy/checkout"), b"base")
+    commit(a.path("r"), "base")
+    with apart(a, b):
+        for device in a, b:
+            write(device.path("r/.jj/working_copy/checkout"), device.name.encode())
+            commit(device.path("r"), device.name)
+    advice = re.search(r"peerfs (resolve \S+/r --.*)", a.run("conflicts"))[1]
+    a.run(*advice.split())
+    assert not conflicts(a) and len(branches(a.path("r"))) == 2
+
+
 def resolving_keeps_later_work(make):
     """What this device did after the merge stays.  A mere refresh of the index is no work."""
     a, b = pair(make)

@@ -6,7 +6,8 @@
  * file below refs/ and logs/ for a ref, and fails on the name of a conflict copy.  A pass repairs
  * that with ordinary records, which every member understands (peerfs-merge(7), GIT REPOSITORIES):
  *
- *  1. Conflict copies of refs and reflogs get names that are valid refs.
+ *  1. Conflict copies of refs and reflogs get names that are valid refs.  The copy of a reflog
+ *     is removed if its ref is not in conflict.
  *  2. A detached HEAD that is in conflict gets a branch.
  *  3. Tips that packing has hidden get loose refs (gitpacked.c).
  *  4. Objects that a concurrent gc has deleted are restored (gitobjects.c).
@@ -107,6 +108,28 @@ static bool name_after_ref(struct gitscan *g, const struct shown *log, struct in
 	return false;
 }
 
+/* Return true for a copy of the reflog of a loose ref on which the sides agree, as after the same
+ * pull on both.  The history keeps it.  The reflog of the stash is its list of entries. */
+static bool is_spare_reflog(struct gitscan *g, const struct shown *log, struct inode_id refs)
+{
+	static const char suffix[] = ".conflict-";
+	const struct bytes name = {log->nominal, log->nominal_len};
+	struct shown ref;
+
+	if (!log->suffixed || bytes_equal(name, bytes_text("stash")))
+		return false;
+	if (!gitscan_lookup(g, refs, name, &ref) || ref.type != TYPE_FILE)
+		return false; /* The copy may be the only sign of a conflict in packed-refs. */
+	if (name.len + strlen(suffix) > NAME_BYTES_MAX)
+		return false;
+	memcpy(ref.name + name.len, suffix, strlen(suffix));
+	ref.name_len = (uint16_t)(name.len + strlen(suffix));
+	const struct shown prefix = ref;
+
+	return !gitscan_next(g, refs, &ref) ||
+	       !bytes_prefix(gitscan_name_of(&ref), gitscan_name_of(&prefix));
+}
+
 static void visit_file(struct ref_walk *w, const struct ref_dir *dir, const struct shown *s)
 {
 	const struct bytes path = {w->path, dir->path_len + s->name_len};
@@ -116,7 +139,11 @@ static void visit_file(struct ref_walk *w, const struct ref_dir *dir, const stru
 	if (!w->is_logs && gitscan_file(g, s, &f))
 		note_writer(g, &f.origin);
 	if (s->suffixed || names_is_dated(gitscan_name_of(s))) {
-		if (!name_after_ref(g, s, dir->refs))
+		if (name_after_ref(g, s, dir->refs))
+			return;
+		if (w->is_logs && is_spare_reflog(g, s, dir->refs))
+			gitscan_unlink(g, s);
+		else
 			gitscan_move_aside(g, s, s->id.inc);
 		return;
 	}

@@ -211,6 +211,18 @@ static bool is_replaced(struct view *v, const struct side *s, const struct side 
 	return edit.t != s->head->o.t && ancestor_descends(v, s->file.id, &other->head->o, &edit);
 }
 
+/* After the same work in git, two indexes differ only in their cached stat data. */
+static bool is_same_index(struct pass *p, const struct side *s, const struct side *other)
+{
+	struct bytes own, others;
+	enum err e = gitscan_read(&p->hooks->reader, s->file.id, s->head, false, &own);
+
+	if (!e)
+		e = gitscan_read(&p->hooks->reader, other->file.id, other->head, false, &others);
+	p->progress->waits |= e == ERR_AGAIN;
+	return !e && gitindex_equal(own, others);
+}
+
 /* base is NULL if the ancestor is unknown. */
 static bool loses(struct pass *p, const struct side *s, const struct side *other,
 		  const struct history_version *base)
@@ -225,7 +237,9 @@ static bool loses(struct pass *p, const struct side *s, const struct side *other
 	if (name_id_compare(s->entry.s.n, other->entry.s.n) != 0)
 		return !manifest_size(s->head->content) && is_new(v, s, &other->head->o) &&
 		       is_new(v, other, &s->head->o);
-	return is_replaced(v, s, other) || (base && equals_base(p, s, other, base));
+	if (is_replaced(v, s, other) || (base && equals_base(p, s, other, base)))
+		return true;
+	return p->is_index && is_same_index(p, s, other);
 }
 
 /* ---- the repair ---- */

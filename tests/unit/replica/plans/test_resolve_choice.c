@@ -243,6 +243,17 @@ static void a_refreshed_index_is_still_the_other_sides(void **state)
 	KEEPS("mine", 0);
 }
 
+static void both_sides_keep_the_index_of_the_branch(void **state)
+{
+	(void)state;
+	begin_in_repo("f", "here", false);
+	add("copy", "there");
+	GIVES("both", RESOLUTION_ACCEPT);
+	group.members[1].is_index_of_head = true;
+	KEEPS("both", 1);
+	KEEPS("mine", 0);
+}
+
 static void a_ref_is_never_guessed(void **state)
 {
 	(void)state;
@@ -273,6 +284,7 @@ int main(void)
 		TEST(an_emptied_directory),
 		TEST(a_file_of_a_whole_repository_always_has_a_side),
 		TEST(a_refreshed_index_is_still_the_other_sides),
+		TEST(both_sides_keep_the_index_of_the_branch),
 		TEST(a_ref_is_never_guessed),
 	};
 
