@@ -19,6 +19,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/faults.c tests/sim/faults.h \
 	tests/sim/forging.c tests/sim/forging.h \
 	tests/sim/helping.c tests/sim/helping.h \
+	tests/sim/ignoring.c tests/sim/ignoring.h \
 	tests/sim/keeping.c tests/sim/keeping.h tests/sim/liar.c tests/sim/liar.h \
 	tests/sim/losing.c tests/sim/losing.h \
 	tests/sim/long.c tests/sim/long.h \

@@ -33,6 +33,8 @@ static const struct file *file_of(struct content *c, const struct order_close *c
 
 static bool is_stuck(const struct file *f)
 {
+	if (content_is_withheld(f) && !f->writers) /* It waits on purpose, as a barrier. */
+		return false;
 	return (f->active && (f->writers || !f->sealing)) ||
 	       (f->sealing && (f->writers || f->sealing->retry_usec || f->sealing->lacks));
 }

@@ -152,6 +152,7 @@ struct plan {
 	bool collects; /* history may expire */
 	bool races; /* restore and resolve take time, meet rivals, and have all their forms */
 	bool metered; /* every third device has a metered connection, and tunnels: keeping.c */
+	bool withholds; /* the first versions of new files may wait: ignoring.h */
 	bool resaves; /* programs write whole files again, which reuses chunks of other devices */
 	bool splits; /* pages are so small that overwrites split chunks, and programs write them */
 	bool erases; /* freed pieces leave the disk when the index commits */

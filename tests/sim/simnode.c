@@ -18,6 +18,7 @@
 #include "deaths.h"
 #include "drafts.h"
 #include "file_states.h"
+#include "ignoring.h"
 #include "keeping.h"
 #include "liar.h"
 #include "losing.h"
@@ -253,9 +254,11 @@ static void carry(struct simnode *n, struct action *a)
 	case ACT_FREE:
 		needed_freed(n, a);
 		break;
+	case ACT_JUDGE_FILL:
+		ignoring_asked(n, a->question);
+		break;
 	case ACT_JOINED:
 	case ACT_NEW_DATA:
-	case ACT_JUDGE_FILL:
 	case ACT_KEEP:
 		break;
 	}
@@ -342,6 +345,7 @@ static void after(struct simnode *n)
 	theft_step(n);
 	needed_step(n);
 	purging_step(n);
+	ignoring_step(n);
 	simnode_wake(n);
 	if (n->joining && !n->dying && node_is_member(n->node)) {
 		n->joining = false;
@@ -929,6 +933,9 @@ void simnode_timer(struct simnode *n, struct timer *t)
 		break;
 	case TIMER_ERASE:
 		purging_erase(n);
+		break;
+	case TIMER_JUDGE:
+		ignoring_judge(n, t->a);
 		break;
 	case TIMER_REBUILD:
 		on_rebuild(n);

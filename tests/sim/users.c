@@ -9,6 +9,7 @@
 #include "codec/manifest.h"
 #include "commands.h"
 #include "excuses.h"
+#include "ignoring.h"
 #include "liar.h"
 #include "needed.h"
 #include "oracle.h"
@@ -308,6 +309,7 @@ static void act_make(struct act *a, enum inode_type type)
 		ev.make.what.target = bytes_text(names[below(a->n->w, 3)]);
 	if (world_chance(a->n->w, 8))
 		ev.make.what.mode = 0700;
+	ignoring_allow_wait(a->n, &ev);
 	touch(a, 0, a->dir, ev.make.name);
 	struct bytes name = ev.make.name;
 	allow_copy_of_departed(a, name);
@@ -316,6 +318,8 @@ static void act_make(struct act *a, enum inode_type type)
 	must_show(a, "make", a->dir, name, ev.make.inode);
 	if (type == TYPE_FILE && !a->n->w->failed)
 		simfile_write(a->n, ev.make.inode);
+	if (type == TYPE_DIR)
+		ignoring_copy(a->n, ev.make.inode);
 }
 
 static void act_remove(struct act *a)

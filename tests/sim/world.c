@@ -270,6 +270,7 @@ static void next(struct world *w)
 	case TIMER_LOSE:
 	case TIMER_REBUILD:
 	case TIMER_ERASE:
+	case TIMER_JUDGE:
 		simnode_timer(&w->nodes[t.node], &t);
 		break;
 	case TIMER_DELIVER:

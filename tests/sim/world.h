@@ -39,7 +39,8 @@ enum timer_kind {
 	TIMER_REBUILD, /* the next slice of a rebuild */
 	TIMER_ERASE, /* the owner compacts the journal and erases unused bytes */
 	TIMER_LOSE, /* bytes: a command of losing.c */
-	TIMER_AWAITED /* a: item of the plan whose device now works on a checkpoint */
+	TIMER_AWAITED, /* a: item of the plan whose device now works on a checkpoint */
+	TIMER_JUDGE /* a: the question of an ACT_JUDGE_FILL */
 };
 struct timer {
 	uint64_t at, seq;
@@ -160,6 +161,10 @@ struct simnode {
 	uint64_t steps;
 	struct actions acts;
 	struct order_check order;
+	struct moved_draft { /* the last one that ignoring.c has moved to the ignored tree */
+		uint64_t draft; /* 0: none */
+		uint32_t life;
+	} moved;
 	struct shadow *shadows;
 	uint32_t shadows_count, shadows_room;
 	struct liar *liar; /* NULL: an honest one */

@@ -73,6 +73,7 @@ UNIT_TESTS += \
 	tests/unit/replica/content/test_appends \
 	tests/unit/replica/content/test_barrier \
 	tests/unit/replica/content/test_content \
+	tests/unit/replica/content/test_first_versions \
 	tests/unit/replica/content/test_pending_saves \
 	tests/unit/replica/content/test_content_ask \
 	tests/unit/replica/content/test_content_replay \
