@@ -131,9 +131,12 @@ def an_absent_old_member_prevents_an_owner_key(make):
     assert not desk.status()["owner_key_possible"]
     desk.run("recovery", "--print", "--owner", "docs", code=REFUSED)
     assert "beta runs an older version" in desk.error and len(roles(desk)) == 2
+    papers.create(desk, "pics")
+    paper = papers.name_of(desk.run("recovery", "--print", "--paper"))
+    assert 'left out "docs"' in desk.error and papers.owners(desk) == {"docs": None, "pics": paper}
     desk.run("revoke", "beta", "--yes")
     key = papers.name_of(desk.run("recovery", "--print", "--owner", "docs"))
-    assert papers.owners(desk) == {"docs": key}
+    assert papers.owners(desk) == {"docs": key, "pics": paper}
 
 
 def an_absent_old_member_makes_the_paper_long(make):
