@@ -50,9 +50,9 @@ def the_usual_cells_cover_each_row_and_column():
 @pytest.mark.slow(3)
 def an_invitation_gives_no_more_than_its_role(make):
     home = Home(make)
-    line = home.desk.invite()
     home.lap.run("pause")
     home.revoke()
+    line = home.desk.invite()
     await_role(home.nas, "lap", "none")
     home.nas.run("pause")
     home.desk.run("pause")
