@@ -179,6 +179,8 @@ void attrs_set(fuse_req_t req, fuse_ino_t nodeid, struct stat *attr, int to_set,
 	struct stat st;
 
 	enum err e = answer_node(m, nodeid, &k);
+	if (!e && fi && (to_set & FUSE_SET_ATTR_SIZE))
+		e = handles_check_writes(handles_of(m, fi));
 	if (!e && !file) {
 		nodes_state(m->nodes, &k, &n);
 		file = n.detached ? n.file : 0; /* by a descriptor that says so to nobody */

@@ -33,6 +33,11 @@ struct handle *handles_of(struct mount *m, const struct fuse_file_info *fi)
 	return numbers_get(&m->open, fi->fh);
 }
 
+enum err handles_check_writes(const struct handle *h)
+{
+	return h->has_lost_writes ? fail(ERR_IO) : ERR_OK;
+}
+
 static struct nodes_file file_of(const struct handle *h)
 {
 	return (struct nodes_file){h->is.inode, h->file};
@@ -131,7 +136,7 @@ static enum err step_open(struct mount *m, struct event *ev, struct process_id c
 		exit_check_siblings(m, ev->caller);
 	const enum err e = unionfs_step(m->fs, ev->open.inode, ev);
 
-	if (!e && ev->open.needs_exits)
+	if (!e && ev->needs_exits)
 		exit_check_all(m);
 	return e;
 }
@@ -486,7 +491,9 @@ void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t si
 	if (!w.is_page &&
 	    spacewait_defers(m->spacewait, req, h->is.inode, (struct span){w.off, size}))
 		return;
-	enum err e = unionfs_admit_write(m->fs, &w);
+	enum err e = handles_check_writes(h);
+	if (!e)
+		e = unionfs_admit_write(m->fs, &w);
 	if (!e)
 		e = drop_privileges(req, h);
 	if (!e) {
@@ -548,7 +555,10 @@ void handles_fsync(fuse_req_t req, fuse_ino_t nodeid, int datasync, struct fuse_
 	struct mount *m = fuse_req_userdata(req);
 	(void)nodeid;
 	(void)datasync;
-	answer_error(req, unionfs_sync(m->fs, file_of(handles_of(m, fi)), answer_program(m)));
+	const struct handle *h = handles_of(m, fi);
+	const enum err e = handles_check_writes(h);
+
+	answer_error(req, e ? e : unionfs_sync(m->fs, file_of(h), answer_program(m)));
 }
 
 /* What fallocate(2) does to size and contents. */
@@ -596,9 +606,10 @@ void handles_fallocate(fuse_req_t req, fuse_ino_t nodeid, int mode, off_t off, o
 	if (!(mode & FALLOC_FL_PUNCH_HOLE) &&
 	    spacewait_defers(m->spacewait, req, h->is.inode, range))
 		return;
-	enum err e = mode & ~(ZEROING | FALLOC_FL_KEEP_SIZE)
-			     ? fail(ERR_NOTSUP)
-			     : allocate(req, h, mode, (uint64_t)off, (uint64_t)len);
+	enum err e = mode & ~(ZEROING | FALLOC_FL_KEEP_SIZE) ? fail(ERR_NOTSUP)
+							     : handles_check_writes(h);
+	if (!e)
+		e = allocate(req, h, mode, (uint64_t)off, (uint64_t)len);
 	answer_error(req, e);
 }
 
@@ -686,7 +697,9 @@ void handles_copy(fuse_req_t req, fuse_ino_t from, off_t from_off, struct fuse_f
 	ev.copy.file = h->file;
 	ev.copy.off = (uint64_t)to_off;
 	ev.copy.len = MIN(len, COPY_MAX);
-	enum err e = flags ? fail(ERR_INVAL) : drop_privileges(req, h);
+	enum err e = flags ? fail(ERR_INVAL) : handles_check_writes(h);
+	if (!e)
+		e = drop_privileges(req, h);
 	if (!e)
 		e = unionfs_copy(m->fs, handles_of(m, from_fi)->is.inode, h->is.inode, &ev);
 	if (e)

@@ -35,6 +35,9 @@ enum err handles_drop_privileges(fuse_req_t req, const struct known *k, uint64_t
 				 bool *plain) MUST_USE;
 /* What open and create have opened; close it. */
 struct handle *handles_of(struct mount *m, const struct fuse_file_info *fi);
+/* Return ERR_IO if earlier writes through a handle may have been discarded.  A later change or
+ * flush must then fail, or the file would have a gap that its writer never hears of. */
+enum err handles_check_writes(const struct handle *h) MUST_USE;
 void handles_close(struct mount *m, struct handle *h);
 /* Give k that size, through an open file or (0) by its name; the errors of EV_TRUNCATE. */
 enum err handles_truncate(fuse_req_t req, const struct known *k, uint64_t file,

@@ -552,6 +552,8 @@ enum err mount_hand_over(struct mount *m, struct wr *state, int *fd)
 {
 	stop_requests(m);
 	host_leave_front(m->host); /* before reads are taken from under its calls */
+	if (host_is_displaced(m->host))
+		nodes_lose_writes(m->nodes);
 	put_state(m, state);
 	pastopen_stop(m); /* after its parked reads have been taken */
 	*fd = fcntl(fuse_session_fd(m->session), F_DUPFD_CLOEXEC, 3);
@@ -622,6 +624,8 @@ static enum err serve(struct mount *m, const struct mount_options *o, struct beg
 		return e;
 	if (!o->state.len)
 		note_begun(m);
+	if (host_start_has_cut(m->host))
+		nodes_lose_writes(m->nodes);
 	host_set_front(m->host, &front);
 	e = unionfs_rules_start(m->fs);
 	if (e)

@@ -403,7 +403,7 @@ static bool needs_probe(struct parked *p, fuse_req_t req, uint64_t file, struct 
 	struct caller who;
 
 	host_lock(p->m->host);
-	const bool is_doubtful = node_probe_offsets(host_node(p->m->host), file, probe->offsets);
+	const bool is_doubtful = node_probe_offsets(host_node(p->m->host), file, 0, probe->offsets);
 
 	host_unlock(p->m->host);
 	if (!is_doubtful)

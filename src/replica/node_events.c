@@ -25,6 +25,7 @@
 #include "replica/parts/agree/node_checkpoint.h"
 #include "replica/parts/copies/node_loss.h"
 #include "replica/parts/fs/node_git.h"
+#include "replica/parts/fs/node_probe.h"
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/gc/node_lists.h"
 #include "replica/parts/keeping/node_contact.h"
@@ -333,6 +334,7 @@ static const struct event_type types[] = {
 	/* operations on contents */
 	[EV_OPEN] = {node_local_on_open, .room = ROOM_STEP},
 	[EV_USE] = {node_keep_on_use, .room = ROOM_STEP},
+	[EV_PART_READ] = {node_probe_on_part_read, .room = NEVER_WRITES},
 	[EV_RELEASE] = {node_local_on_release, .room = ROOM_STEP,
 			.skips_journal = release_on_full_disk},
 	[EV_WRITE] = {node_local_on_write, .room = ROOM_WRITE},

@@ -35,7 +35,7 @@ enum ledger_kind {
 	LEDGER_POKE, /* number: its thread, as requests name it; nodeid: its process */
 	LEDGER_CROSS /* request: nodes stand for its copies already (cross.c) */
 };
-enum { LEDGER_WRITE = 1, LEDGER_STALE = 2 }; /* flags of a file */
+enum { LEDGER_WRITE = 1, LEDGER_STALE = 2, LEDGER_LOST_WRITES = 4 }; /* flags of a file */
 struct ledger_entry {
 	uint32_t kind, flags;
 	uint64_t nodeid, number;

@@ -39,6 +39,11 @@ struct known { /* what a request is about: a node id, and what it stands for */
 	uint64_t nodeid;
 	struct inode_id inode;
 };
+struct handle_reads { /* fuse/part_reads.c */
+	_Atomic uint64_t bytes;
+	_Atomic uint64_t program; /* 0: the replica has not been told */
+	_Atomic bool has_failed, has_granted;
+};
 struct handle { /* one open file */
 	struct known is;
 	struct knode *node; /* there as long as the handle */
@@ -46,6 +51,7 @@ struct handle { /* one open file */
 	uint64_t file; /* number of EV_OPEN; 0: lost in a crash */
 	struct ledger_entry *entry; /* or NULL */
 	bool write; /* as given to EV_OPEN */
+	bool has_lost_writes; /* see nodes_lose_writes() */
 	bool write_only; /* atomic: known to be, so it cannot be mapped */
 	bool accessed; /* atomic: a read through it has seen to the access time */
 	bool drops_pages; /* atomic: its open drops outdated pages, and may not have finished */
@@ -55,6 +61,7 @@ struct handle { /* one open file */
 	bool plain; /* atomic: known to have no setuid or setgid bit and no capability */
 	bool by_tar; /* atomic: tar has opened it */
 	uint32_t opener; /* atomic: the thread that opened it; 0: unknown */
+	struct handle_reads reads;
 	struct handle *next, *prev;
 };
 struct nodes_place {
@@ -247,6 +254,9 @@ enum err nodes_take_over(struct nodes *t, struct rd *r, struct numbers *open) MU
 void nodes_keep_ledger(struct nodes *t, struct ledger *l);
 void nodes_note_handle(struct nodes *t, struct handle *h, struct dot version, uint64_t request);
 enum err nodes_revive(struct nodes *t, struct numbers *open) MUST_USE;
+/* Mark each handle that is open for writing, because its earlier writes may have been discarded.
+ * The mark survives later hand-overs and crashes.  Call this while no request runs. */
+void nodes_lose_writes(struct nodes *t);
 
 struct nodes_counts {
 	uint64_t nodes, names, handles, due; /* of which something is kept */

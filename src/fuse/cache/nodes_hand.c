@@ -9,11 +9,22 @@
  * Layout: count of lives u32, each u64; marks, 1 MiB; memos, each behind its node id u64, until
  * that is 0; count of nodes u64, last id u64; then for each: id u64 (0: names that lead nobody
  * knows where), inode, lookups u64, flags u8, memo; count of handles u32, each with number u64,
- * file u64, write u8; count of names u32, each with the parent's id u64 and inode, made up u8,
+ * file u64, access u8; count of names u32, each with the parent's id u64 and inode, made up u8,
  * length u8, name.  A memo: flags u8, with IS_PAGED a version, with HAS_ATIME two times i64
  * (nodes_memo.c).  A change of it is a new HANDOVER_FORMAT (daemon/handover.h).
  */
 #include "fuse/cache/nodes_impl.h"
+
+/* The access of a handle.  Daemons before 0.10.0 take any other value than 0 for ACCESS_WRITE. */
+enum access { ACCESS_READ, ACCESS_WRITE, ACCESS_LOST_WRITES };
+
+static enum access access_of(const struct handle *h)
+{
+	assert(h->write || !h->has_lost_writes);
+	if (h->has_lost_writes)
+		return ACCESS_LOST_WRITES;
+	return h->write ? ACCESS_WRITE : ACCESS_READ;
+}
 
 static void set_flags(struct knode *k, uint32_t flags)
 {
@@ -42,7 +53,7 @@ static void put_handles(const struct knode *k, struct wr *to)
 	for (h = oldest; h; h = h->prev) {
 		wr_u64(to, h->number);
 		wr_u64(to, h->file);
-		wr_u8(to, h->write);
+		wr_u8(to, (uint8_t)access_of(h));
 	}
 }
 
@@ -99,10 +110,12 @@ static enum err take_handles(struct nodes *t, const struct knode *k, struct rd *
 	for (uint32_t count = rd_u32(r); count && !e && !r->bad; count--) {
 		const uint64_t number = rd_u64(r);
 		const uint64_t file = rd_u64(r);
+		const uint8_t access = rd_u8(r);
 		struct handle *h;
-		e = nodes_open_handle(t, &is, file, rd_u8(r), &h);
+		e = nodes_open_handle(t, &is, file, access != ACCESS_READ, &h);
 		if (e)
 			break;
+		h->has_lost_writes = access == ACCESS_LOST_WRITES;
 		h->number = number;
 		nodes_note_handle(t, h, k->memo.version, 0);
 		e = numbers_put(open, number, h);
@@ -175,7 +188,8 @@ void nodes_note_handle(struct nodes *t, struct handle *h, struct dot version, ui
 				 .request = request};
 
 	pthread_mutex_lock(&t->lock);
-	e.flags = (h->write ? LEDGER_WRITE : 0) | (h->node->detached ? LEDGER_STALE : 0);
+	e.flags = (h->write ? LEDGER_WRITE : 0) | (h->node->detached ? LEDGER_STALE : 0) |
+		  (h->has_lost_writes ? LEDGER_LOST_WRITES : 0);
 	h->entry = ledger_add(t->ledger, &e);
 	pthread_mutex_unlock(&t->lock);
 }
@@ -210,6 +224,7 @@ static enum err revive_handle(struct nodes *t, struct ledger_entry *e, struct nu
 		return err;
 	h->number = e->number;
 	h->entry = e;
+	h->has_lost_writes = e->flags & LEDGER_LOST_WRITES;
 	h->node->memo =
 		(struct memo){.version = e->version, .paged = true, .wrote = true, .changed = true};
 	if (!h->file)
@@ -234,4 +249,28 @@ enum err nodes_revive(struct nodes *t, struct numbers *open)
 	while (!err && (e = ledger_next(t->ledger, LEDGER_FILE, e)))
 		err = revive_handle(t, e, open);
 	return err;
+}
+
+/* ---- lost writes ---- */
+
+static void lose_writes(struct knode *k)
+{
+	for (struct handle *h = k->open; h; h = h->next) {
+		if (!h->write)
+			continue;
+		h->has_lost_writes = true;
+		if (h->entry)
+			h->entry->flags |= LEDGER_LOST_WRITES;
+		k->memo.changed = k->memo.has_old_size = true; /* The kernel still has the pages. */
+	}
+}
+
+void nodes_lose_writes(struct nodes *t)
+{
+	struct hashtable_cursor cursor = {0};
+
+	pthread_mutex_lock(&t->lock);
+	for (struct knode *k; (k = hashtable_next(&t->by_nodeid, &cursor));)
+		lose_writes(k);
+	pthread_mutex_unlock(&t->lock);
 }

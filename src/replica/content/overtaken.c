@@ -562,7 +562,7 @@ void overtaken_note_open(struct content *c, struct event *ev)
 	const struct loads_requests requests = loads_note_open(c->loads, &open);
 
 	ev->open.needs_reads = requests.reads;
-	ev->open.needs_exits = requests.exits;
+	ev->needs_exits = requests.exits;
 }
 
 /* Decide about a step of a save, and note the result in the saver's load for the next step. */

@@ -116,6 +116,7 @@ enum event_kind {
 	EV_REDO, /* record: write a lost link or attribute record again (node_salvage.h) */
 	EV_OPEN, /* open.{inode, write, version} -> open.file */
 	EV_USE, /* open.inode: the open counts for the working set (see open.needs_use) */
+	EV_PART_READ, /* part, program: how far an open has read; see parts/fs/node_probe.h */
 	EV_RELEASE, /* file.file: one EV_OPEN undone; the last writer's release cuts a version */
 	EV_WRITE, /* write: bytes already in the data log */
 	EV_FLUSH, /* file.file, program: it has called fsync(); see content/flushed.h */
@@ -247,7 +248,9 @@ struct event {
 	uint64_t journal_at; /* file offset at which this step's journal payload will stand */
 	uint64_t peer; /* network events: the session */
 	uint64_t program; /* a number for the program that changes contents or names, or 0 */
-	struct process_id caller; /* of EV_OPEN, EV_TRUNCATE, EV_RENAME and EV_UNLINK */
+	struct process_id caller; /* of EV_OPEN, EV_TRUNCATE and the changes of names */
+	bool by_shell; /* the caller is a shell, which keeps no document in memory */
+	bool needs_exits; /* result, with a caller: look for exited processes (EV_EXITED) */
 	bool by_daemon; /* an operation that no program on the mount asked for */
 	bool is_intended; /* EV_UNLINK, EV_RMDIR: raises no alert (tree/view/harm.h) */
 	union {
@@ -326,10 +329,15 @@ struct event {
 			bool may_load; /* it allows reading, and does not truncate */
 			uint64_t file; /* result: a number never 0 */
 			bool needs_reads; /* result: the page cache must not serve this open */
-			bool needs_exits; /* result: look for exited processes (EV_EXITED) */
 			bool is_written; /* result: the file has writes that are no version yet */
 			bool needs_use; /* result: send EV_USE, unless an indexer opens it */
 		} open;
+		struct {
+			uint64_t file, bytes;
+			bool has_failed; /* one of its reads */
+			bool has_granted; /* also the result: this open gave the program its right
+					   */
+		} part;
 		struct {
 			uint64_t file;
 			bool write; /* as it was opened */

@@ -10,6 +10,7 @@
  * u64] TABLE_NOTE, 'r', inode -> the file's size then u64; for each range from u64, to u64
  *      TABLE_NOTE, 'u', inode -> last opened i64 [, last fetched i64 [, dot of the version read
  * back]] TABLE_NOTE, 's', the root -> last scrubbed i64, name up to which the next scrub has come
+ *      TABLE_NOTE, 'p', inode -> for each reader of a part: program u64, dot of the version
  *      TABLE_NOTE, 'h', the root -> start of the history i64, retention time i64
  *      TABLE_NOTE, 'j', the root -> start of the history according to the journal i64
  */
@@ -19,7 +20,15 @@
 #include "replica/db/schema.h"
 
 #define NOTE_KEY 18
-enum { TIMES = 'a', ROOM = 'r', USED = 'u', SCRUB = 's', HISTORY = 'h', STATED_START = 'j' };
+enum {
+	TIMES = 'a',
+	ROOM = 'r',
+	USED = 'u',
+	READERS = 'p',
+	SCRUB = 's',
+	HISTORY = 'h',
+	STATED_START = 'j'
+};
 
 /* NOLINTNEXTLINE(readability-non-const-parameter): it is written through w */
 static struct bytes key_of(uint8_t key[NOTE_KEY], uint8_t kind, struct inode_id i)
@@ -135,10 +144,47 @@ static enum err forget(struct kv *kv, uint8_t kind, struct inode_id i)
 	return kv_del(kv, key_of(key, kind, i));
 }
 
+struct notes_readers notes_readers(struct kv *kv, struct inode_id i)
+{
+	struct notes_readers readers = {0};
+	uint8_t key[NOTE_KEY];
+	struct bytes value;
+
+	if (kv_get(kv, key_of(key, READERS, i), &value))
+		return readers;
+	for (struct rd r = rd_of(value);
+	     !r.bad && rd_left(&r) && readers.count < NOTES_READERS_MAX;) {
+		struct notes_reader *reader = &readers.at[readers.count++];
+
+		reader->program = rd_u64(&r);
+		reader->version.inc = rd_u64(&r);
+		reader->version.op = rd_u64(&r);
+	}
+	return readers;
+}
+
+enum err notes_set_readers(struct kv *kv, struct inode_id i, const struct notes_readers *readers)
+{
+	uint8_t key[NOTE_KEY], value[sizeof(readers->at)];
+	struct wr w = {.at = value, .room = sizeof(value)};
+
+	assert(readers->count <= NOTES_READERS_MAX);
+	if (!readers->count)
+		return forget(kv, READERS, i);
+	for (uint32_t k = 0; k < readers->count; k++) {
+		wr_u64(&w, readers->at[k].program);
+		wr_u64(&w, readers->at[k].version.inc);
+		wr_u64(&w, readers->at[k].version.op);
+	}
+	return kv_put(kv, key_of(key, READERS, i), wr_view(&w));
+}
+
 enum err notes_forget_times(struct kv *kv, struct inode_id i)
 {
 	enum err e = forget(kv, TIMES, i);
 
+	if (!e)
+		e = forget(kv, READERS, i);
 	return e ? e : forget(kv, USED, i);
 }
 

@@ -51,7 +51,22 @@ enum err notes_set_use(struct kv *kv, struct inode_id i, const struct notes_use 
 /* Read or change used_ms alone.  ERR_NOENT: *ret stays. */
 enum err notes_used(struct kv *kv, struct inode_id i, int64_t *ret) MUST_USE;
 enum err notes_set_used(struct kv *kv, struct inode_id i, int64_t ms) MUST_USE;
-enum err notes_forget_times(struct kv *kv, struct inode_id i) MUST_USE; /* both; none is fine */
+
+#define NOTES_READERS_MAX 4
+struct notes_readers { /* the programs that have read a part of a file, the oldest first */
+	uint32_t count;
+	struct notes_reader {
+		uint64_t program;
+		struct dot version;
+	} at[NOTES_READERS_MAX];
+};
+/* Get the readers of a file.  There are none if the row is missing or unreadable. */
+struct notes_readers notes_readers(struct kv *kv, struct inode_id i);
+enum err notes_set_readers(struct kv *kv, struct inode_id i,
+			   const struct notes_readers *readers) MUST_USE;
+
+enum err notes_forget_times(struct kv *kv,
+			    struct inode_id i) MUST_USE; /* all three; none is fine */
 
 struct notes_scrub { /* of the folder */
 	int64_t ended_ms; /* when all had last been verified, since 1970 */

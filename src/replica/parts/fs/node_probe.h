@@ -9,10 +9,15 @@
  *
  * Who is connected does not settle the question.  Another cache may have the file, and a device
  * that has just started is about to connect.
+ *
+ * A half-watched film must still play offline.  A program that has itself read a large part of a
+ * version, but not all of it, therefore has the *right* to open it without a probe.  The rights are
+ * notes in the index, so they survive a restart.
  */
 #ifndef NODE_PROBE_H
 #define NODE_PROBE_H
 
+#include "base/err.h"
 #include "replica/content/pattern.h"
 #include <stdbool.h>
 #include <stdint.h>
@@ -25,6 +30,7 @@
 /* A damaged file opens if more than this is left, so that its user can rescue the rest. */
 #define NODE_PROBE_REMNANT_BYTES (1u << 20)
 
+struct event;
 struct node;
 
 struct probe_facts {
@@ -35,6 +41,7 @@ struct probe_facts {
 	bool has_source; /* a keeper that has promised it, or its author, is reachable and answers
 			  */
 	bool has_failed; /* the last read of this version has failed */
+	bool has_right; /* the program that opens it has read a part of it */
 };
 
 enum probe_need {
@@ -48,7 +55,21 @@ enum probe_need {
 
 enum probe_need node_probe_decide(const struct probe_facts *facts);
 
-/* Return true if a file number of EV_OPEN needs a probe.  ret then receives the offsets to read. */
-bool node_probe_offsets(struct node *n, uint64_t file, uint64_t ret[NODE_PROBE_READS]);
+/* Return true if a program's open needs a probe.  file is the number of EV_OPEN.  ret then receives
+ * the offsets to read. */
+bool node_probe_offsets(struct node *n, uint64_t file, uint64_t program,
+			uint64_t ret[NODE_PROBE_READS]);
+
+struct probe_reading { /* of one open */
+	uint64_t bytes, file_size;
+	bool lacks_block;
+	bool has_failed; /* one of its reads */
+	bool has_right; /* its program had it before this open */
+};
+
+/* Return true if a program has the right after it has read like this. */
+bool node_probe_earns_right(const struct probe_reading *reading);
+
+enum err node_probe_on_part_read(struct node *n, struct event *ev) MUST_USE;
 
 #endif

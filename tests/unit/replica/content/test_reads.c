@@ -657,7 +657,12 @@ static void test_which_opens_need_a_probe(void **state)
 		{{.lacks_block = true, .has_failed = true}, PROBE_NEEDED},
 		{{.lacks_block = true, .has_source = true, .has_failed = true}, PROBE_NEEDED},
 		{{.lacks_block = true, .has_source = true}, PROBE_SPARES_SUPPLIED},
-		{{.lacks_block = true, .bytes_here = most + 1, .has_failed = true},
+		{{.lacks_block = true, .bytes_here = most + 1}, PROBE_NEEDED},
+		{{.lacks_block = true, .bytes_here = most, .has_right = true}, PROBE_NEEDED},
+		{{.lacks_block = true,
+		  .bytes_here = most + 1,
+		  .has_right = true,
+		  .has_failed = true},
 		 PROBE_SPARES_PARTIAL},
 		{{.lacks_block = true, .is_written = true, .has_failed = true},
 		 PROBE_SPARES_WRITTEN},
@@ -670,6 +675,28 @@ static void test_which_opens_need_a_probe(void **state)
 	(void)state;
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
 		assert_int_equal(node_probe_decide(&rows[i].facts), rows[i].need);
+}
+
+static void test_which_reads_earn_the_right_to_open(void **state)
+{
+	const uint64_t most = NODE_PROBE_SNIFFED_BYTES, size = 10 * most;
+	const struct {
+		struct probe_reading reading;
+		bool earns;
+	} rows[] = {
+		{{most + 1, size, .lacks_block = true}, true},
+		{{most, size, .lacks_block = true}, false},
+		{{size, size, .lacks_block = true}, false},
+		{{most + 1, size, .lacks_block = false}, false},
+		{{most + 1, size, .lacks_block = true, .has_failed = true}, false},
+		{{most + 1, size, .lacks_block = true, .has_failed = true, .has_right = true},
+		 true},
+		{{most + 1, size, .lacks_block = false, .has_right = true}, false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+		assert_int_equal(node_probe_earns_right(&rows[i].reading), rows[i].earns);
 }
 
 static void test_the_read_ahead_of_a_scan_is_no_part_in_use(void **state)
@@ -685,6 +712,7 @@ static void test_the_read_ahead_of_a_scan_is_no_part_in_use(void **state)
 			end = spans[0].off + spans[0].len;
 	/* One chunk reaches beyond the window, and another has the tags at the end of the file. */
 	const struct probe_facts facts = {.lacks_block = true,
+					  .has_right = true,
 					  .bytes_here = end + 2 * (uint64_t)CHUNK_BYTES_MAX};
 
 	assert_true(end > PATTERN_NEAR);
@@ -713,6 +741,7 @@ int main(void)
 		cmocka_unit_test(test_one_round_trip),
 		cmocka_unit_test(test_who_does_not_wait),
 		cmocka_unit_test(test_which_opens_need_a_probe),
+		cmocka_unit_test(test_which_reads_earn_the_right_to_open),
 		cmocka_unit_test(test_the_read_ahead_of_a_scan_is_no_part_in_use),
 		cmocka_unit_test(test_no_read_delays_another),
 		cmocka_unit_test(test_read_ahead),
