@@ -166,12 +166,14 @@ def plain_wait_fails_if_contents_are_left(make):
 
 def an_old_daemon_is_refused(make):
     """This server has only the version of such a daemon."""
+    def answer(client):
+        while request := client.recv(4096):
+            methods.append(json.loads(request.rstrip(b"\0"))["method"])
+            client.sendall(b'{"parameters": {"version": "0.8.0"}}\0')
+
     def serve():
         while True:
-            with server.accept()[0] as client:
-                while request := client.recv(4096):
-                    methods.append(json.loads(request.rstrip(b"\0"))["method"])
-                    client.sendall(b'{"parameters": {"version": "0.8.0"}}\0')
+            threading.Thread(target=answer, args=server.accept()[:1], daemon=True).start()
 
     a, methods = make("alpha"), []
     a.create()
