@@ -193,8 +193,22 @@ class Tray:
         if entry.action:
             os.write(sys.stdout.fileno(), entry.action)
         elif entry.directory:
-            Gio.AppInfo.launch_default_for_uri_async(GLib.filename_to_uri(entry.directory),
-                                                     None, None, None)
+            open_directory(entry.directory)
+
+
+def open_directory(directory: str) -> None:
+    """Start the file manager without this program's input and output, where a byte is a command.
+
+    Below a systemd unit, it gets a unit of its own, which has the display of the current login.
+    """
+    command = ["xdg-open", GLib.filename_to_uri(directory)]
+    if "INVOCATION_ID" in os.environ:
+        command = ["systemd-run", "--user", "--collect", "--property=KillMode=process", *command]
+    try:
+        Gio.Subprocess.new(command,
+                           Gio.SubprocessFlags.STDOUT_SILENCE | Gio.SubprocessFlags.STDERR_SILENCE)
+    except GLib.Error as error:
+        print(f"peerfs-tray: cannot open {directory!r}: {error.message}", file=sys.stderr)
 
 
 def follow_input(tray: Tray) -> int:

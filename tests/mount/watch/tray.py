@@ -9,8 +9,8 @@ import subprocess
 import pytest
 
 import panel
-from devices import PATIENCE, PEERFS, eventually, freeze, helper, skip, write
-from notifications import Desktop
+from devices import PATIENCE, PEERFS, eventually, freeze, helper, read, skip, write
+from notifications import Desktop, script
 from readiness import add_helper, busy_log, laptop_and_nas
 from watching import Follower
 
@@ -18,14 +18,14 @@ pytestmark = pytest.mark.devices
 
 
 @contextlib.contextmanager
-def login(device):
+def login(device, **environ):
     """Start the notifier in a session, and yield the address of its bus."""
     if not panel.is_available():
         skip("needs dbus-daemon, busctl and python3-gi")
     desktop = Desktop(device)
     with panel.session_bus(device.home) as bus, Follower(
             device, "events", "--notify",
-            environ={"PATH": device.home, "DBUS_SESSION_BUS_ADDRESS": bus}):
+            environ={"PATH": device.home, "DBUS_SESSION_BUS_ADDRESS": bus, **environ}):
         yield bus
     assert not desktop.shown()
 
@@ -68,6 +68,25 @@ def the_icon_follows_the_daemon(make):
             await_icon(icon, "off")
             pid = icon.pid()
     eventually(lambda: laptop.ended(pid), what="the end of the tray")
+
+
+@pytest.mark.slow(5)
+@pytest.mark.parametrize("in_unit", [False, True])
+def a_file_manager_inherits_nothing(make, in_unit):
+    """On the tray's output, the letter "p" would pause syncing."""
+    laptop, _ = laptop_and_nas(make)
+    script(laptop, "systemd-run",
+           '#!/bin/sh\nwhile [ "${1#-}" != "$1" ]; do shift; done\nDISPLAY=:9 exec "$@"\n')
+    script(laptop, "xdg-open", f"""#!/bin/sh
+        seen=$(/bin/readlink /proc/$$/fd/0 /proc/$$/fd/1 /proc/$$/fd/2)
+        echo "$1" $seen "$DISPLAY" >{laptop.home}/opened""")
+    unit = {"INVOCATION_ID": "1"} if in_unit else {}
+    with login(laptop, DISPLAY=":0", **unit) as bus, panel.panel(bus) as next_icon:
+        icon = next_icon()
+        await_label(icon, "docs – Up to date")
+        icon.click("docs – Up to date")
+        eventually(lambda: read(laptop.home + "/opened").decode().split() == [
+            "file://" + laptop.dir, *["/dev/null"] * 3, ":9" if in_unit else ":0"])
 
 
 @pytest.mark.slow(10)
