@@ -106,7 +106,7 @@ function body(overview, route) {
   if (overview.error) return failure(overview.error);
   if (!overview.files_only) recordRates(overview);
   const { folders } = overview;
-  if (route.view === "overview" || (!folders.length && route.view !== "help")) return overviewView({ overview });
+  if (route.view === "overview" || (!folders.length && route.view !== "help")) return overviewView({ overview, isOutdated: Boolean(outage()) });
   const view = VIEWS.get(route.view);
   if (!view.ofFolder || (route.view === "space" && !route.folder)) return renderView(view, { overview, route });
   const folder = folders.find((one) => one.name === route.folder) ?? folders[0];
@@ -114,11 +114,18 @@ function body(overview, route) {
   return [folderChoice(folders, context.route), renderView(view, context)];
 }
 
+// This icon is needed when the server has stopped, so the page keeps a copy.
+let offIcon = "peerfs-off.svg";
+fetch(offIcon).then((reply) => reply.text()).then((svg) => {
+  offIcon = `data:image/svg+xml,${encodeURIComponent(svg)}`;
+});
+
 // The tab's icon shows the verdict, or the plain logo if there is none.
 function drawTabIcon(overview, isOutdated) {
   const isOff = isOutdated || overview?.unreachable || overview?.exit === EXIT_NO_DAEMON;
-  const state = isOff ? "off" : overview?.ready?.state;
-  const href = state ? `peerfs-${state}.svg` : "icon.svg";
+  const state = overview?.ready?.state;
+  const current = state ? `peerfs-${state}.svg` : "icon.svg";
+  const href = isOff ? offIcon : current;
   if (tabIcon.getAttribute("href") !== href) tabIcon.setAttribute("href", href);
 }
 

@@ -26,7 +26,7 @@
 #define HTTP_PORT 80
 
 static const char policy[] =
-	"default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
+	"default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
 	"media-src 'self'; frame-src 'self'; "
 	"connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
 	"worker-src 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
