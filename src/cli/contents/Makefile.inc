@@ -2,6 +2,7 @@
 libcli_a_SOURCES += \
 	src/cli/contents/evict_files.c src/cli/contents/evict_files.h \
 	src/cli/contents/wait_ready.c src/cli/contents/wait_ready.h \
+	src/cli/contents/pin_space.c src/cli/contents/pin_space.h \
 	src/cli/contents/nearby.c src/cli/contents/nearby.h \
 	src/cli/contents/ignore_apply.c src/cli/contents/ignore_apply.h \
 	src/cli/contents/claiming.c src/cli/contents/claiming.h \

@@ -13,6 +13,7 @@
 #include "cli/client/request.h"
 #include "cli/client/waiting.h"
 #include "cli/contents/evict_files.h"
+#include "cli/contents/pin_space.h"
 #include "cli/members/setup.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/show.h"
@@ -69,8 +70,13 @@ static enum exits hold(const char *path, const char *what, unsigned long value)
 /* What is to be done before the files are looked at. */
 static enum exits act(const char *command, const char *path)
 {
-	if (strcmp(command, "pin") == 0 || strcmp(command, "unpin") == 0)
-		return hold(path, "pin", command[0] == 'p');
+	if (strcmp(command, "pin") == 0) {
+		const enum exits refusal = pin_space_check(path);
+
+		return refusal ? refusal : hold(path, "pin", 1);
+	}
+	if (strcmp(command, "unpin") == 0)
+		return hold(path, "pin", 0);
 	if (strcmp(command, "fetch") != 0)
 		return EXIT_DONE;
 	const enum exits x = hold(path, command, 0);

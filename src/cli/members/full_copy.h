@@ -17,7 +17,7 @@ struct full_copy {
 bool full_copy_is_proposed(const struct full_copy *copy);
 
 /* The next four functions read an answer to "survey", which may be NULL.  A sparse file counts by
- * its data, unless the daemon is older than 0.6.0. */
+ * its data. */
 uint64_t full_copy_size(const json_t *survey);
 uint64_t full_copy_absent(const json_t *survey);
 /* Count the other keepers that are not silent. */

@@ -2,6 +2,7 @@
 """The verdict "ready" and "wait --ready" say whether a computer can be switched off."""
 
 import os
+import re
 import signal
 
 import pytest
@@ -10,7 +11,9 @@ from devices import PATIENCE, eventually, freeze, read, write
 from findings import expect_problem, problems_in
 from network import Machine, switch
 from readiness import WAIT_READY, add_helper, await_ready, busy_log, join, laptop_and_nas, ready
-from webpage import Server
+from small_disks import small_disk
+from web_layout import shows
+from webpage import Browser, Server
 
 pytestmark = pytest.mark.devices
 MIB = 1 << 20
@@ -51,6 +54,38 @@ def contents_without_another_keeper_are_never_ready(make):
 
 
 @pytest.mark.slow(4)
+@pytest.mark.slow(4)
+def the_headline_goes_with_the_server(make):
+    laptop, _ = laptop_and_nas(make)
+    with Browser() as browser:
+        with Server(laptop) as server:
+            browser.open(server.url)
+            browser.until("$('link[rel=icon]').href.endsWith('/peerfs-ready.svg')")
+            browser.wait_for("Up to date", ".headline")
+        shows(browser, ".headline.note", ["The state of your folders is unknown."])
+        browser.until("$('link[rel=icon]').href.startsWith('data:image/svg+xml,')")
+
+
+def a_pin_must_fit(make):
+    """The laptop has 40 MiB free.  Offline, the first pin has fetched nothing, and still counts."""
+    nas, laptop = make("nas"), make("laptop")
+    nas.run("create", "docs", nas.dir, "--keep")
+    for name, size in ("film", 60), ("trip", 25), ("work", 25), ("note", 1):
+        write(nas.path(name), os.urandom(size * MIB))
+    with small_disk(laptop, "tmpfs"):
+        join(nas, laptop, laptop.dir, "--on-demand")
+        eventually(lambda: os.path.getsize(laptop.path("note")) == MIB)
+        nas.stop()
+        laptop.run("pin", laptop.path("film"), code=11)
+        assert re.search(r"needs 60.0 MiB, and this disk has room for [23]\d\.\d MiB", laptop.error)
+        laptop.run("pin", laptop.path("trip"))
+        laptop.run("pin", laptop.path("work"), code=11)
+        assert "beside the other pins" in laptop.error
+        laptop.run("pin", laptop.path("note"))
+        assert [os.getxattr(laptop.path(name), "user.peerfs.pin")
+                for name in ("film", "trip", "work", "note")] == [b"auto", b"keep"] * 2
+
+
 def a_missing_pinned_file_is_named(make):
     laptop, nas = laptop_and_nas(make)
     os.mkdir(laptop.path("trip"))

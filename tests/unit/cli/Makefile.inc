@@ -16,6 +16,7 @@ UNIT_TESTS += \
 	tests/unit/cli/test_folder_place \
 	tests/unit/cli/test_recovery_offer \
 	tests/unit/cli/test_show_checkpoints \
+	tests/unit/cli/test_pin_space \
 	tests/unit/cli/test_readiness \
 	tests/unit/cli/test_show_purge \
 	tests/unit/cli/test_summary \
@@ -40,6 +41,7 @@ tests_unit_cli_test_output_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_folder_place_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_recovery_offer_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_checkpoints_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_pin_space_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_readiness_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_purge_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_summary_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)

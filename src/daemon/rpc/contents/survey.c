@@ -108,6 +108,17 @@ static void add_reason_to_stay(struct surveying *v, const struct tally_file *f)
 	}
 }
 
+static void add_pinned_absent(struct surveying *v, const struct tally_file *f)
+{
+	struct node_holding here;
+
+	if (f->local == f->size)
+		return;
+	node_holding(host_node(v->h), f->file, &here);
+	if (here.pinned)
+		tally_add(&v->s->pinned_absent, MIN(f->size - f->local, f->data));
+}
+
 static enum err step(struct surveying *v, struct tally *t)
 {
 	struct tally_file f;
@@ -116,8 +127,10 @@ static enum err step(struct surveying *v, struct tally *t)
 	host_lock(v->h);
 	const enum err e = tally_next(t, host_node(v->h), &f);
 
-	if (!e)
+	if (!e) {
 		add_reason_to_stay(v, &f);
+		add_pinned_absent(v, &f);
+	}
 	host_yield(v->h);
 	host_unlock(v->h);
 	if (e)
@@ -259,6 +272,7 @@ json_t *survey_json(struct survey *s)
 
 	field_set_number(o, "data_size", t->data.bytes);
 	field_set_number(o, "absent_data", t->absent_data.bytes);
+	field_set_number(o, "pinned_absent", s->pinned_absent.bytes);
 	field_set(o, "single_copy", survey_sum_json(t->by_verdict[VERDICT_ONE_KEEPER]));
 	field_set(o, "deferred", survey_sum_json(s->deferred));
 	field_set_flag(o, "unverified", s->is_unverified);

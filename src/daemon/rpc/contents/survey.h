@@ -31,6 +31,7 @@ struct survey { /* zeroed, except for the request */
 	struct tally_sum in_bucket; /* stored by this device, but not on its disk; those bytes */
 	/* The bytes here that cannot be evicted, by their first reason.  Held files lack copies. */
 	struct tally_sum kept, pinned, held, open;
+	struct tally_sum pinned_absent; /* the bytes of pinned files that are not here yet */
 	struct tally_sum deferred; /* the bytes here whose eviction waits for a keeper */
 	bool is_unverified; /* node_evict_lacked_copies() */
 	struct survey_files damaged;
