@@ -1,17 +1,19 @@
 # SPDX-License-Identifier: MIT
 """Save, pin and cut the network at random.  Once "wait --ready" succeeds, the laptop can leave.
 
+A colleague edits, copies and deletes the laptop's files meanwhile.
 The cuts are silent, so the sessions outlast them.  For more seeds, set READY_SEEDS=1-50.
 """
 
 import os
 import random
+import subprocess
 
 import pytest
 
 from devices import eventually, read, write
 from network import Machine, ip, switch
-from readiness import WAIT_READY, join
+from readiness import WAIT_READY, join, laptop_and_nas
 
 pytestmark = [pytest.mark.devices, pytest.mark.data_loss]
 FIRST, LAST = map(int, os.environ.get("READY_SEEDS", "1-2").split("-"))
@@ -112,6 +114,83 @@ class Trip:
             self.nas.start()
         for name, data in self.saved.items():
             eventually(lambda: read(self.nas.path(name)) == data, what=name)
+
+
+class Team:
+    """A laptop, a colleague who stores files on demand, and a keeper that comes and goes."""
+
+    def __init__(self, make):
+        self.laptop, self.nas = laptop_and_nas(make)
+        self.desk = make("desk")
+        join(self.nas, self.desk, self.desk.dir, "--on-demand")
+        eventually(lambda: self.laptop.connected() == self.desk.connected() == 2)
+        self.files, self.has_keeper = {}, True
+        self.save()
+
+    def await_same_tree(self, author, other):
+        """Nobody changes a file that they have not seen, so there are no conflicts."""
+        author.run("wait", "--pushed")
+        marker = f"marker{random.getrandbits(32)}"
+        os.symlink("x", author.path(marker))
+        eventually(lambda: marker in os.listdir(other.dir))
+
+    def save(self):
+        name = f"file{random.getrandbits(32)}"
+        self.files[name] = random.randbytes(random.choice(SIZES[2:]))
+        write(self.laptop.path(name), self.files[name])
+        self.await_same_tree(self.laptop, self.desk)
+
+    def edit(self, name=None):
+        name, tag = name or random.choice(sorted(self.files)), random.randbytes(3)
+        with open(self.desk.path(name), "r+b") as file:
+            file.write(tag)
+        self.files[name] = tag + self.files[name][3:]
+
+    def copy(self):
+        source, name = random.choice(sorted(self.files)), f"copy{random.getrandbits(32)}"
+        subprocess.check_call(["cp", self.desk.path(source), self.desk.path(name)])
+        self.files[name] = self.files[source]
+
+    def delete(self):
+        if len(self.files) > 1:
+            name = random.choice(sorted(self.files))
+            os.unlink(self.desk.path(name))
+            del self.files[name]
+
+    def toggle_keeper(self):
+        self.has_keeper = not self.has_keeper
+        if self.has_keeper:
+            self.nas.start()
+        else:
+            self.nas.stop()
+
+    def is_ready(self):
+        self.await_same_tree(self.desk, self.laptop)
+        self.laptop.run("wait", "--ready", "--timeout", "1", code=None)
+        assert self.laptop.code in (0, 7)
+        return self.laptop.code == 0
+
+
+@pytest.mark.slow(10)
+@pytest.mark.parametrize("seed", range(FIRST, LAST + 1))
+def a_colleagues_changes_need_no_ready_laptop(make, seed):
+    random.seed(seed)
+    team = Team(make)
+    team.toggle_keeper()
+    team.save()
+    for _ in range(random.randint(3, 8)):
+        random.choice([team.save, team.edit, team.edit, team.copy, team.delete])()
+    for name in sorted(team.files):  # Leave few files that show the laptop as author.
+        if name.startswith("file") and random.random() < 0.8:
+            team.edit(name)
+    if not team.is_ready():
+        team.toggle_keeper()
+        team.laptop.run(*WAIT_READY)
+    team.laptop.kill()
+    if not team.has_keeper:
+        team.toggle_keeper()
+    for name, data in team.files.items():
+        eventually(lambda: read(team.desk.path(name)) == data, what=name)
 
 
 @pytest.mark.slow(10)
