@@ -33,7 +33,7 @@ def from_manual(page, pattern):
 
 def recipe_settings():
     interval = from_manual("gateways.md",
-                           r"Set Full Rescan Interval to (\d+), and tick Ignore Perm")
+                           r"Set Full Rescan Interval to (\d+) seconds, and tick Ignore Perm")
     return {"rescanIntervalS": interval, "ignorePerms": "true"}
 
 
