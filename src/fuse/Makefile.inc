@@ -21,6 +21,7 @@ libfront_a_SOURCES += \
 	src/fuse/loadwait.c src/fuse/loadwait.h \
 	src/fuse/paced.c src/fuse/paced.h \
 	src/fuse/parked.c src/fuse/parked.h \
+	src/fuse/part_reads.c src/fuse/part_reads.h \
 	src/fuse/pastopen.c src/fuse/pastopen.h \
 	src/fuse/pastops.c src/fuse/pastops.h \
 	src/fuse/poke.c src/fuse/poke.h \

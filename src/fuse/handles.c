@@ -18,6 +18,7 @@
 #include "fuse/journals.h"
 #include "fuse/paced.h"
 #include "fuse/parked.h"
+#include "fuse/part_reads.h"
 #include "fuse/spacewait.h"
 #include "mount/import_ioctl.h"
 #include "os/clock.h"
@@ -541,6 +542,7 @@ void handles_release(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *f
 	struct handle *h = handles_of(m, fi);
 	const struct inode_id inode = h->is.inode;
 	const bool wrote = h->write;
+	part_reads_close(m, h);
 	close_file(m, h);
 	answer_error(req, ERR_OK);
 	numbers_end(&m->open, number); /* nobody else has it as long as this may be repeated */

@@ -32,6 +32,7 @@
 #include "base/hashtable.h"
 #include "folder/hostlocal.h"
 #include "fuse/answer.h"
+#include "fuse/part_reads.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/machine.h"
@@ -67,6 +68,7 @@ struct row {
 	uint64_t failed_at;
 	struct caller_read shown;
 	fuse_req_t req;
+	struct handle *handle; /* open until the request is answered */
 	struct parked_read r; /* of a probe, only the file */
 	struct probe probe;
 	uint8_t request[PARKED_REQUEST];
@@ -162,6 +164,7 @@ static void row_fail(struct parked *p, struct row *w, enum err e, bool waited)
 		probe_end(w, e);
 		return;
 	}
+	part_reads_fail(p->m, w->handle);
 	if (waited && !w->r.direct && (e == ERR_TIMEDOUT || e == ERR_UNREACHABLE)) {
 		pthread_mutex_lock(&p->lock); /* before the answer, which brings the echo */
 		w->err = e;
@@ -360,6 +363,7 @@ static bool note_caller(struct parked *p, fuse_req_t req, struct handle *h, stru
 static void row_start(struct parked *p, struct row *w, fuse_req_t req, struct handle *h)
 {
 	w->req = req;
+	w->handle = h;
 	w->nodeid = h->is.nodeid;
 	w->state = BUSY;
 	w->shown.file = h->is.inode;
@@ -400,10 +404,12 @@ static enum read_purpose probe_for(const struct caller *who)
 
 static bool needs_probe(struct parked *p, fuse_req_t req, uint64_t file, struct probe *probe)
 {
+	const uint64_t program = answer_program(p->m);
 	struct caller who;
 
 	host_lock(p->m->host);
-	const bool is_doubtful = node_probe_offsets(host_node(p->m->host), file, 0, probe->offsets);
+	const bool is_doubtful =
+		node_probe_offsets(host_node(p->m->host), file, program, probe->offsets);
 
 	host_unlock(p->m->host);
 	if (!is_doubtful)
@@ -438,6 +444,9 @@ void parked_open(struct parked *p, fuse_req_t req, struct handle *h,
 void parked_read(struct parked *p, fuse_req_t req, struct handle *h, const struct parked_read *r)
 {
 	uint32_t done = 0;
+
+	if (unionfs_is_shared(p->m->fs, h->is.inode))
+		part_reads_count(p->m, req, h, r->len);
 	void *buf = buffer_take(p, r->len);
 	enum err e = buf ? unionfs_read(p->m->fs, (struct nodes_file){h->is.inode, r->file},
 					(struct unionfs_read){r->off, r->len, false}, buf, &done)
@@ -448,6 +457,8 @@ void parked_read(struct parked *p, fuse_req_t req, struct handle *h, const struc
 	if (buf)
 		buffer_give(p, buf, r->len);
 	const enum err refused = e == ERR_AGAIN ? refusal(p, h, r) : e;
+	if (refused && refused != ERR_FULL) /* The kernel repeats a refused read-ahead. */
+		part_reads_fail(p->m, h);
 	if (refused)
 		answer_error(req, refused);
 	else if (e)

@@ -13,6 +13,7 @@
 #include "fuse/handles.h"
 #include "fuse/paced.h"
 #include "fuse/parked.h"
+#include "fuse/part_reads.h"
 #include "mount/virtual.h"
 #include "os/clock.h"
 #include "os/rand.h"
@@ -207,8 +208,10 @@ void pastopen_release(fuse_req_t req, uint64_t fh)
 	struct mount *m = fuse_req_userdata(req);
 	struct open_node *o = find(m, fh);
 
-	if (o)
+	if (o) {
+		part_reads_close(m, &o->handle);
 		close_node(m, o);
+	}
 	answer_error(req, ERR_OK);
 }
 

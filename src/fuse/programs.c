@@ -46,7 +46,19 @@ static const struct program {
 	{"clamdscan", PROGRAM_SCANNER}, /* opens files for clamd */
 	{"clamonacc", PROGRAM_SCANNER}, /* opens files for clamd on each access */
 
-	{"cp", PROGRAM_NO_PROBE}, /* a copy within the folder needs no bytes */
+	/* A cancelled copy has read a part of a file, as a player does. */
+	{"cp", PROGRAM_COPIER}, /* copies files */
+	{"mv", PROGRAM_COPIER}, /* copies them to another disk */
+	{"gio", PROGRAM_COPIER}, /* GNOME's command for both */
+	{"nautilus", PROGRAM_COPIER}, /* GNOME's file manager */
+
+	/* Each redirection is a new command, whose user may have read the file with another one. */
+	{"sh", PROGRAM_SHELL}, /* the system's shell */
+	{"dash", PROGRAM_SHELL}, /* its own name on Debian */
+	{"bash", PROGRAM_SHELL}, /* a login shell */
+	{"zsh", PROGRAM_SHELL}, /* a login shell */
+	{"fish", PROGRAM_SHELL}, /* a login shell */
+
 	{"borg", PROGRAM_NO_PROBE}, /* opens all files, but reads only the changed ones */
 	{"peerfs", PROGRAM_NO_PROBE}, /* explains a failed read itself */
 	{"rsync", PROGRAM_OPTIONAL_PROBE}, /* opens the file that it replaces, but does without */

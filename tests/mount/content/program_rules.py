@@ -12,7 +12,7 @@ pytestmark = pytest.mark.no_mount
 TABLE = SOURCE + "/src/fuse/programs.c"
 HEADINGS = {"no fetch": "NO_FETCH", "KDE worker": "KDE_WORKER", "display": "DISPLAY_THREAD",
             "scanner": "SCANNER", "late failure": "NO_PROBE", "optional open": "OPTIONAL_PROBE",
-            "EIO": "NEEDS_EIO", "ctime": "ARRIVAL_CTIME"}
+            "copier": "COPIER", "shell": "SHELL", "EIO": "NEEDS_EIO", "ctime": "ARRIVAL_CTIME"}
 COMPARISONS = (r"str\w*cmp|str\w*str|strc?spn|mem(?:cmp|mem)|fnmatch|regexec|sscanf|bytes_\w+|"
                r"text_\w+|hash_\w+")
 

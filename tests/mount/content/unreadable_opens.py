@@ -14,6 +14,7 @@ import pytest
 from daemons import restart, sync
 from delays import slow_down
 from devices import PATIENCE, eventually, freeze, helper, pair, read, skip, write
+from disks import drop_pages
 
 pytestmark = pytest.mark.devices
 MIB = 1 << 20
@@ -67,6 +68,7 @@ def shell(device, script, target):
 COPY_TREE = "import shutil, sys; shutil.copytree('.', sys.argv[1], dirs_exist_ok=True)"
 BACKUPS = {
     "zip": ('zip -q "$1/all.zip" *.pdf', archived),
+    "cp": ('cp -a . "$1"', files_in),
     "gio": ('gio copy *.pdf "$1"', files_in),
     "rclone": ('rclone copy --ignore-times --retries 1 --low-level-retries 1 . "$1"', files_in),
     "rsync": ('rsync --inplace --ignore-times *.pdf "$1"', files_in),
@@ -112,21 +114,33 @@ def the_next_backup_at_home_is_complete(make):
     assert back_up_and_restore("home") == files | own
 
 
-@pytest.mark.parametrize("is_busy", [False, True])
-def work_that_needs_no_bytes_goes_on(make, is_busy):
-    """On a busy computer, a copy is not a version yet when it is copied again."""
+def work_that_needs_no_bytes_goes_on(make):
     desk, laptop, files = away(make)
-    if is_busy:
-        restart(slow_down(laptop, workers_ms=1))
     first, second = NAMES
     write(laptop.home + "/" + second, b"newer")
-    assert shell(laptop, f'rsync "$1/{second}" . && cp {first} copy && mv {first} moved && '
-                 "cp copy other && rm other && ls -l", laptop.home) == 0
+    assert shell(laptop, f'rsync "$1/{second}" . && ! cp {first} copy && mv {first} moved && ls -l',
+                 laptop.home) == 0
     assert open_error(laptop.path("moved")) == errno.EHOSTUNREACH
     assert open_error(laptop.path(".peerfs/at/now/moved")) == errno.EHOSTUNREACH
     come_home(laptop)
     sync(laptop, desk)
-    assert files_in(desk.dir) == {"moved": files[first], "copy": files[first], second: b"newer"}
+    assert files_in(desk.dir) == {"moved": files[first], second: b"newer"}
+
+
+@pytest.mark.parametrize("is_busy", [False, True])
+def a_copy_within_the_folder_downloads_nothing(make, is_busy):
+    """On a busy computer, a copy is not a version yet when it is copied again."""
+    desk, laptop, files = away(make)
+    if is_busy:
+        restart(slow_down(laptop, workers_ms=1))
+    come_home(laptop)
+    laptop.run("wait", "--copies", "1")
+    first, second = NAMES
+    assert shell(laptop, f"cp {first} copy && cp copy other && cp {second} absent", "") == 0
+    assert laptop.json("du", laptop.path("absent"))["local"] == 0  # "copy" may have had a probe
+    sync(laptop, desk)
+    assert files_in(desk.dir) == files | {"copy": files[first], "other": files[first],
+                                          "absent": files[second]}
 
 
 def borg_can_open_the_files_that_it_need_not_read(make):
@@ -171,6 +185,62 @@ def a_half_watched_film_plays(make):
         assert file.read(5 * MIB) == film[:5 * MIB]
         with pytest.raises(OSError):
             file.read()
+
+
+def read_as(device, name, path, size):
+    """Let a program of this name read the start of a file.  Return "done", "open" or "read"."""
+    program = f"{device.home}/{name}"
+    if not os.path.exists(program):
+        os.symlink(sys.executable, program)
+    script = ("import sys\nstep = 'open'\ntry:\n file = open(sys.argv[1], 'rb')\n step = 'read'\n"
+              " file.read(int(sys.argv[2]))\n step = 'done'\nfinally: print(step, end='')")
+    return subprocess.run([program, "-Sc", script, device.path(path), str(size)], check=False,
+                          capture_output=True, text=True, timeout=PATIENCE).stdout
+
+
+@helper
+def with_film(make):
+    desk, laptop = pair(make, working_set="0")
+    desk.run("keep", "docs", "all")
+    write(desk.path("film"), os.urandom(60 * MIB))
+    sync(desk, laptop)
+    return desk, laptop
+
+
+@pytest.mark.slow(3)
+@pytest.mark.data_loss
+def only_the_player_opens_a_half_watched_film(make):
+    _, laptop = with_film(make)
+    others = {"previewer": MIB} | dict.fromkeys(["cp", "gio", "rsync", "tar"], 5 * MIB)
+    for name, size in (others | {"player": 5 * MIB}).items():
+        drop_pages(laptop.path("film"))
+        assert read_as(laptop, name, "film", size) == "done"
+    laptop.go_offline()
+    for _ in range(2):
+        for name in [*others, "backup"]:
+            assert read_as(laptop, name, "film", MIB) == "open", name
+        assert read_as(laptop, "player", "film", 60 * MIB) == "read"
+        assert read_as(laptop, "player", "film", 5 * MIB) == "done"
+        laptop.stop()
+        laptop.start()
+
+
+@pytest.mark.slow(3)
+@pytest.mark.data_loss
+def a_backup_is_not_taken_for_a_player(make):
+    """One backup has read the whole file before its eviction, and another is cut off."""
+    _, laptop = with_film(make)
+    assert read_as(laptop, "player", "film", 5 * MIB) == "done"
+    assert read_as(laptop, "backup", "film", 60 * MIB) == "done"
+    laptop.run("evict", laptop.path("film"))
+    with open(laptop.path("film"), "rb") as file:
+        os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        file.read(5 * MIB)
+        laptop.go_offline()
+        with pytest.raises(OSError):
+            file.read()
+    assert open_error(laptop.path("film")) == errno.EHOSTUNREACH
+    assert read_as(laptop, "backup", "film", MIB) == "open"
 
 
 def a_failed_open_leaves_no_outdated_pages(make):

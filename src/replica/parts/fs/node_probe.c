@@ -183,7 +183,7 @@ bool node_probe_offsets(struct node *n, uint64_t file, uint64_t program,
 	facts.has_source = has_source(n, &opened);
 	facts.has_failed = failed_reads_find(reads_failed_versions(n->reads), opened.version) ==
 			   FAILED_READ_LAST;
-	facts.has_right = !program || has_right(n, &opened, program);
+	facts.has_right = has_right(n, &opened, program);
 	while (may_be_spared(&facts) && scan_block(n, &s, &facts))
 		continue;
 	ret[0] = s.manifest.size - 1; /* first, because another cache may have only the head too */
