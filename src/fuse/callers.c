@@ -202,6 +202,11 @@ bool callers_is_tar(uint64_t program, uid_t user)
 	return programs_hash_has_rule(program - user, PROGRAM_ARRIVAL_CTIME);
 }
 
+bool callers_is_shell(uint64_t program, uid_t user)
+{
+	return programs_hash_has_rule(program - user, PROGRAM_SHELL);
+}
+
 static uint64_t files_of(const struct counted *row, uint64_t now)
 {
 	return row->until > now ? row->who.files : 0;

@@ -59,6 +59,8 @@ struct process_id callers_process(struct callers *c, pid_t thread, uid_t user, u
 bool callers_is_scanner(struct callers *c, pid_t thread, uint64_t now);
 /* Return true if such a number stands for tar. */
 bool callers_is_tar(uint64_t program, uid_t user);
+/* Return true if it stands for a shell. */
+bool callers_is_shell(uint64_t program, uid_t user);
 /* It has met one more absent file.  With too many it is slowed, until it has met none for a minute.
  */
 void callers_count(struct callers *c, const struct caller *who, uint64_t now);

@@ -7,12 +7,14 @@
  */
 #include "fuse/entries.h"
 #include "fuse/acl.h"
+#include "fuse/callers.h"
 #include "fuse/dotpeerfs.h"
 #include "fuse/exit_check.h"
 #include "fuse/journals.h"
 #include "fuse/poke.h"
 #include "fuse/union/unionfs_checkouts.h"
 #include "replica/content/sidecars.h"
+#include <linux/fuse.h>
 #include <sys/stat.h>
 
 /*
@@ -300,6 +302,8 @@ static enum err step_in(struct mount *m, const struct known *dir, struct event *
 		return ERR_REFUSED;
 	ev->caller = answer_caller(m);
 	ev->program = ev->caller.program;
+	ev->by_shell = callers_is_shell(ev->program,
+					((const struct fuse_in_header *)context_request())->uid);
 	if (ev->kind == EV_RENAME || ev->kind == EV_UNLINK)
 		exit_check_siblings(m, ev->caller);
 	lists_touched(m->lists, dir->nodeid);
@@ -307,6 +311,8 @@ static enum err step_in(struct mount *m, const struct known *dir, struct event *
 	context_set_operands(&operands);
 	enum err e = unionfs_change_name(m->fs, ev, copy);
 	context_set_operands(NULL);
+	if (ev->needs_exits)
+		exit_check_all(m);
 	if (!e)
 		unionfs_checkouts_note(m->fs, dir->inode, ev);
 	if (e == ERR_NOENT || e == ERR_NOTDIR) {

@@ -71,7 +71,10 @@ class Scene:
         self.dir = a.path(name)
         self.environ = {"PATH": os.environ["PATH"], "HOME": a.home}
         os.mkdir(b.path(name))
-        self.edit(START)
+        # This process must not create it, or its later edits would count as saves of its own text.
+        subprocess.run(["dd", "status=none", "of=" + b.path(name, "doc")], input=START, check=True)
+        self.sync()
+        self.await_same_time("doc")
 
     def sync(self):
         for device in (self.a, self.b, self.a):
@@ -145,6 +148,10 @@ def edit(scene):
     scene.edit()
 
 
+def edit_new(scene):
+    scene.edit(name="new")
+
+
 def preview(scene):
     scene.shell("cat doc >/dev/null")
 
@@ -200,6 +207,13 @@ def namesakes(scene):
         scene.edit()
         run(f"{python} 'open(\"doc\", \"w\").write(\"built\")'; : >{scene.a.home}/end; echo")
     assert read(scene.dir + "/doc") == b"built"
+
+
+def shell_creates(scene):
+    with scene.application(["sh"], ": >{}") as run:
+        run("echo 1 >new")
+        edit_new(scene)
+        run("cat new >/dev/null; echo mine >new")
 
 
 def successor(scene):
@@ -281,6 +295,12 @@ KEPT_EDITS = {
     "autosaves": (story("load()", edit, "overwrite('first')", Scene.sync,
                         "for n in range(9): replace(str(-n)); overwrite(str(n))",
                         restart, "os.unlink('doc'); overwrite('a')", "replace('b')"), 1),
+    "hidden-name": (rewrite_in_turns(".github/doc", "load('.github/doc')"), 3),
+    "created": (story("overwrite('1', 'new')", edit_new, "overwrite('mine', 'new')"), 1),
+    "created-by-rename": (story("replace('1', 'new')", restart, edit_new,
+                                "replace('mine', 'new')"), 1),
+    "created-before-many-programs": (story("overwrite('1', 'new')", lambda scene: scene.shell(
+        "for n in $(seq 200); do touch $n; done"), edit_new, "replace('mine', 'new')"), 1),
     "ignored-temporary-file": (ignored_temporary_file, 1),
 }
 NO_FALSE_COPIES = {
@@ -302,7 +322,10 @@ NO_FALSE_COPIES = {
     "successor": successor,
     "prepared-file": story("overwrite('mine', 'new')", edit, "os.rename('new', 'doc')"),
     "watcher-output": rewrite_in_turns("doc"),
-    "hidden-state": rewrite_in_turns(".state/doc", "load('.state/doc')"),
+    "known-state": rewrite_in_turns(".obsidian/doc", "load('.obsidian/doc')"),
+    "created-by-a-shell": shell_creates,
+    "created-in-a-burst": story("for name in ['new', *'abcd']: overwrite('1', name)", edit_new,
+                                "overwrite('mine', 'new')"),
     "identical-contents": story("load()", edit, f"replace({THEIRS.decode()!r})"),
     "identical-in-place": story("load()", edit, f"overwrite({THEIRS.decode()!r})"),
 }

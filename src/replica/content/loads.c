@@ -13,6 +13,10 @@
  * a load.  An open of another version proves nothing, because many programs open a file just before
  * they replace it.  The table then asks to see the reads, and waits for one.
  *
+ * A program knows a document that it has created, so a creation is a load too.  A build or a copy
+ * means to replace its files next time, and shows itself by a *burst* of many.  None of those
+ * counts.
+ *
  * The core cannot look for processes.  The mount asks which ones are believed to run, and reports
  * those that have exited.  Their loads stay until the room is needed, because a save in place is
  * judged after its close.
@@ -24,6 +28,7 @@
  */
 #include "replica/content/loads.h"
 #include "base/hashtable.h"
+#include "codec/hlc.h"
 #include <stdlib.h>
 
 #define BUCKETS_MIN 16
@@ -33,11 +38,18 @@ struct load {
 	struct load *older, *newer; /* in the process, by their last open */
 	struct hashtable_link by_place, by_file;
 	uint64_t place;
-	uint64_t file; /* of the last open */
+	uint64_t file; /* of the last open; 0: the process has only created it */
 	struct loads_version opened; /* the version of that file */
 	uint64_t opened_t; /* as in struct loads_open */
 	uint64_t read_order; /* 0: the process has only opened the file */
 	struct loads_state state;
+};
+
+struct burst { /* the files that a process has created in quick succession */
+	uint64_t places[LOADS_BURST_FILES];
+	uint32_t count;
+	bool is_large; /* there were more */
+	uint64_t last_t;
 };
 
 struct process {
@@ -46,6 +58,7 @@ struct process {
 	uint64_t open_order; /* of its last open */
 	uint32_t count;
 	struct load *oldest, *newest;
+	struct burst burst;
 };
 
 struct loads {
@@ -296,18 +309,26 @@ static struct load *take_load(struct loads *l, struct process *p, uint64_t place
 	return load;
 }
 
-struct loads_requests loads_note_open(struct loads *l, const struct loads_open *open)
+/* Find or add a running process, and make it the most recent one. */
+static struct process *use_process(struct loads *l, struct process_id who,
+				   struct loads_requests *requests)
 {
-	struct loads_requests requests = {0};
-	struct process *p = find_process(l, open->by);
+	struct process *p = find_process(l, who);
 
 	if (!p || p->has_exited) {
 		p = p ? p : least_important_process(l);
 		forget_process(l, p);
-		requests.exits = ++l->processes_added % LOADS_CHECK_INTERVAL == 0;
+		requests->exits = ++l->processes_added % LOADS_CHECK_INTERVAL == 0;
 	}
-	p->id = open->by; /* The parent may have changed. */
+	p->id = who; /* The parent may have changed. */
 	p->open_order = ++l->order;
+	return p;
+}
+
+struct loads_requests loads_note_open(struct loads *l, const struct loads_open *open)
+{
+	struct loads_requests requests = {0};
+	struct process *p = use_process(l, open->by, &requests);
 	const struct load *latest = find_latest_load(l, open->by, open->place);
 	const struct dot base = latest ? loads_base(&latest->state).dot : (struct dot){0};
 
@@ -326,6 +347,51 @@ struct loads_requests loads_note_open(struct loads *l, const struct loads_open *
 	if (!requests.reads)
 		set_read(l, load, open->version, open->t);
 	return requests;
+}
+
+/* Add a file to a process's burst.  Returns false if that is large. */
+static bool join_burst(struct loads *l, struct process *p, const struct loads_creation *creation)
+{
+	struct burst *burst = &p->burst;
+
+	if (hlc_ms(creation->t) - hlc_ms(burst->last_t) > LOADS_BURST_GAP_MS)
+		*burst = (struct burst){0};
+	burst->last_t = creation->t;
+	if (!burst->is_large && burst->count < LOADS_BURST_FILES) {
+		burst->places[burst->count++] = creation->place;
+		return true;
+	}
+	burst->is_large = true;
+	while (burst->count) {
+		struct load *load = find_own_load(l, p, burst->places[--burst->count]);
+
+		if (load && !load->file)
+			forget_load(l, load);
+	}
+	return false;
+}
+
+struct loads_requests loads_note_creation(struct loads *l, const struct loads_creation *creation)
+{
+	struct loads_requests requests = {0};
+	struct process *p = use_process(l, creation->by, &requests);
+	struct load *load = join_burst(l, p, creation) ? take_load(l, p, creation->place) : NULL;
+
+	if (!load)
+		return requests;
+	load->file = 0;
+	attach(l, load);
+	set_read(l, load, (struct loads_version){.inode = creation->file}, creation->t);
+	return requests;
+}
+
+void loads_note_removal(struct loads *l, struct process_id who, uint64_t place)
+{
+	struct process *p = find_process(l, who);
+
+	for (uint32_t i = 0; p && i < p->burst.count; i++)
+		if (p->burst.places[i] == place)
+			p->burst.places[i] = p->burst.places[--p->burst.count];
 }
 
 /* The reader may be another process that has the file open, because it fills the same pages. */

@@ -9,6 +9,8 @@
 #define LOADS_PROCESSES_MAX 128
 #define LOADS_COPIES_MAX 3 /* for one load: of other devices' versions, and again of local ones */
 #define LOADS_CHECK_INTERVAL 16 /* new processes between two searches for exited ones */
+#define LOADS_BURST_FILES 4 /* A process that creates more in one burst is a build or a copy. */
+#define LOADS_BURST_GAP_MS 5000 /* without a new file, which ends a burst */
 
 struct loads;
 
@@ -27,6 +29,13 @@ struct loads_open { /* an open that allows reading */
 	bool needs_no_proof; /* the open counts as a read, even of another version */
 };
 
+struct loads_creation { /* a new file at a place that its program has not loaded */
+	struct process_id by; /* its pid is not 0 */
+	uint64_t place;
+	struct inode_id file;
+	uint64_t t; /* the clock */
+};
+
 struct loads_state { /* what a program has of the file at a place */
 	struct loads_version read; /* last */
 	struct loads_version saved; /* its last save since, or zeros */
@@ -36,7 +45,7 @@ struct loads_state { /* what a program has of the file at a place */
 	uint8_t copies, local_copies; /* charged: of other devices' versions, and of this one's */
 };
 
-struct loads_requests { /* what the table needs to be told after an open */
+struct loads_requests { /* what the table needs to be told after an open or a creation */
 	bool reads; /* the reads of this file, also those that the page cache could serve */
 	bool exits; /* which of all its processes have exited */
 };
@@ -47,6 +56,10 @@ void loads_free(struct loads *l); /* accepts NULL */
 
 /* Note an open.  If memory is short, it is not noted. */
 struct loads_requests loads_note_open(struct loads *l, const struct loads_open *open);
+/* Note a creation as a load of the empty file, unless it is part of a large burst. */
+struct loads_requests loads_note_creation(struct loads *l, const struct loads_creation *creation);
+/* Note that a process has removed a name, which then does not count for its burst. */
+void loads_note_removal(struct loads *l, struct process_id who, uint64_t place);
 /* Note that bytes of an open file have been read. */
 void loads_note_read(struct loads *l, uint64_t file);
 /* Note that a read of an open file has not got its bytes. */

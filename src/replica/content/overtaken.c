@@ -22,13 +22,13 @@
  * name.  So is a version of this device, if the name has had another device's version or a conflict
  * copy since: a merge or a formatter may have carried that edit into it.
  *
- * Two limits protect from programs that rewrite their state all day: hidden paths are exempt, and a
+ * Two limits protect from programs that rewrite their state all day: known paths are exempt, and a
  * load causes at most LOADS_COPIES_MAX copies until somebody resolves one.  Local versions have a
  * count of their own, so that a formatter cannot use up that of other devices' versions.
  *
  * A server may receive an upload into a new file without reading the old one.  A version is
  * therefore also overtaken if it has arrived while its replacement was being filled, unless the
- * program has read it or the path is hidden.
+ * program has read it or the path is exempt.
  *
  * Some saves take two steps: they remove the document or move it aside, and then put a new file at
  * its name.  The first step leaves a *vacancy*, and only the second one makes a copy.
@@ -162,9 +162,17 @@ static const struct loads_state *find_load(struct content *c, const struct place
 	return loads_find(c->loads, who, hash_of_place(at));
 }
 
+/* Return true if a load began with a new file, so that its program has read nothing. */
+static bool is_creation(const struct loads_state *load)
+{
+	return !load->read.dot.inc && !inode_none(load->read.inode);
+}
+
 bool overtaken_has_opened(struct content *c, const struct place *at, struct process_id who)
 {
-	return find_load(c, at, who) != NULL;
+	const struct loads_state *load = find_load(c, at, who);
+
+	return load && !is_creation(load);
 }
 
 /* Return the clock.  It is never 0. */
@@ -199,6 +207,36 @@ void overtaken_note_commit(struct content *c, const struct file *f, bool is_whol
 		return;
 	loads_note_save(c->loads, f->writer, hash_of_place(&at),
 			(struct loads_version){f->inode, f->active->at.dot}, clock_of(c));
+}
+
+void overtaken_note_creation(struct content *c, const struct place *at, struct event *ev)
+{
+	const unsigned temporary = TOOLFILE_SCRATCH | TOOLFILE_OFFICE_LOCK | TOOLFILE_BACKUP;
+	struct view_attr attr;
+	struct shown entry;
+
+	if (!ev->caller.pid || ev->by_shell)
+		return;
+	if (toolfile_is(at->name, temporary)) /* An editor's own files must not make a burst. */
+		return;
+	if (find_load(c, at, ev->caller)) /* This is a save. */
+		return;
+	if (view_lookup(c->k.view, at->parent, at->name, &entry) || entry.type != TYPE_FILE)
+		return;
+	if (!outbox_is_own(c->k.outbox, entry.id.inc) || view_stat(c->k.view, entry.id, &attr))
+		return;
+	if (attr.version.inc && !outbox_is_own(c->k.outbox, attr.version.inc))
+		return; /* It has only moved another device's work. */
+	const struct loads_creation creation = {
+		.by = ev->caller, .place = hash_of_place(at), .file = entry.id, .t = clock_of(c)};
+
+	ev->needs_exits = loads_note_creation(c->loads, &creation).exits;
+}
+
+void overtaken_note_removal(struct content *c, const struct place *at, struct process_id by)
+{
+	if (by.pid && !loads_is_empty(c->loads))
+		loads_note_removal(c->loads, by, hash_of_place(at));
 }
 
 void overtaken_note_name(struct content *c, const struct place *at, struct process_id by)
@@ -363,15 +401,22 @@ static bool find_closed_editor(struct content *c, const struct save *save,
 	return false;
 }
 
-/* Return true if the name, or that of a directory above it, starts with a dot. */
-static bool is_hidden(struct content *c, const struct place *at)
+static bool is_state_name(struct bytes name)
+{
+	if (name.at[0] != '.') /* People patch files in node_modules, and edit others in build. */
+		return false;
+	return toolfile_is(name, TOOLFILE_STATE | TOOLFILE_CACHE_DIR | TOOLFILE_OUTPUT_DIR);
+}
+
+/* Return true if the name, or that of a directory above it, is known to hold a program's state. */
+static bool is_state(struct content *c, const struct place *at)
 {
 	struct shown dir = {.at = at->parent};
 
-	if (at->name.at[0] == '.')
+	if (is_state_name(at->name))
 		return true;
 	while (!view_find(c->k.view, dir.at, &dir) && dir.kind != SHOWN_ROOT)
-		if (dir.name[0] == '.')
+		if (is_state_name((struct bytes){dir.name, dir.name_len}))
 			return true;
 	return false;
 }
@@ -499,6 +544,9 @@ static void gather(struct content *c, struct save *save)
 	save->version = attr.version;
 	wr_bytes(&save->manifest, attr.content);
 	save->load = find_load(c, &save->at, save->saver);
+	if (save->load && is_creation(save->load) &&
+	    inode_equal(save->load->read.inode, save->replacement))
+		save->load = NULL; /* An earlier step of this very save has made it. */
 	facts->is_work = size > 0 && !is_tool_file(save->at.name, size);
 	facts->is_local = outbox_is_own(c->k.outbox, attr.version.inc);
 	facts->load = compare_load(c, save);
@@ -515,7 +563,7 @@ static void gather(struct content *c, struct save *save)
 	/* Without the history, only the editors of the same inode are found. */
 	if (past_versions(c->k.view, &dir, save->at.name, &save->history))
 		past_versions_fini(&save->history);
-	facts->is_hidden = is_hidden(c, &save->at);
+	facts->is_state = is_state(c, &save->at);
 	facts->has_outdated_editor = may_have_editor && find_editor(c, save, &save->editor);
 	if (is_stale)
 		gather_about_stale_load(c, save);

@@ -17,6 +17,11 @@ void overtaken_note_open(struct content *c, struct event *ev);
 void overtaken_note_read(struct content *c, uint64_t file);
 /* Note that the active draft of f has got its dot.  is_whole: it shows no byte of its base. */
 void overtaken_note_commit(struct content *c, const struct file *f, bool is_whole);
+/* Note that an event has put a file at a location, and set its result needs_exits.  If its caller
+ * has not loaded that name, this counts as a load.  Call overtaken_note_name() afterwards. */
+void overtaken_note_creation(struct content *c, const struct place *at, struct event *ev);
+/* Note that a program has removed or renamed the file at a location. */
+void overtaken_note_removal(struct content *c, const struct place *at, struct process_id by);
 /* Note that a program has created, renamed or linked a file, which is now at a location. */
 void overtaken_note_name(struct content *c, const struct place *at, struct process_id by);
 /* Note that a record of another device is about to change a name of an inode. */

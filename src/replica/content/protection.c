@@ -12,9 +12,9 @@ static enum protection judge_load(const struct protection_facts *facts)
 	/* Local programs overwrite each other, as an editor and a formatter do on any disk. */
 	if (facts->is_local && !facts->missed_arrival && !facts->missed_conflict)
 		return PROTECTION_ONLY_LOCAL;
-	if (facts->is_hidden) /* Programs rewrite their state there all day. */
-		return PROTECTION_HIDDEN;
-	if (facts->is_at_limit) /* Some do that under a visible name. */
+	if (facts->is_state) /* Programs read it once, and rewrite it all day. */
+		return PROTECTION_STATE;
+	if (facts->is_at_limit) /* Some do that under an unknown name. */
 		return PROTECTION_AT_LIMIT;
 	return facts->is_local ? PROTECTION_MAY_BE_MERGE : PROTECTION_UNREAD;
 }
@@ -32,7 +32,7 @@ enum protection protection_decide(const struct protection_facts *facts)
 	/* The other rules do not know who saves, so each autosave would keep the previous one. */
 	if (facts->is_local)
 		return by_load;
-	if (by_load == PROTECTION_BLIND && facts->arrived_during_save && !facts->is_hidden)
+	if (by_load == PROTECTION_BLIND && facts->arrived_during_save && !facts->is_state)
 		return PROTECTION_DURING_UPLOAD;
 	if (facts->has_outdated_editor) /* Whatever others have read, the save may be its own. */
 		return PROTECTION_OPEN_EDITOR;

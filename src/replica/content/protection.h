@@ -19,7 +19,7 @@ enum protection_load {
 struct protection_facts { /* about the visible version, and a save over it */
 	bool is_work; /* it is not empty, a lock or swap file, or in a git directory */
 	bool is_local; /* this device has written it */
-	bool is_hidden; /* a name in its path starts with a dot */
+	bool is_state; /* its path is known to hold a program's state */
 	bool arrived_during_save;
 	bool has_outdated_editor; /* other contents are open for writing, or were just now */
 	enum protection_load load;
@@ -35,7 +35,7 @@ enum protection {
 	PROTECTION_BLIND, /* as by cp or a build, which mean to replace whatever is there */
 	PROTECTION_SEEN,
 	PROTECTION_ONLY_LOCAL, /* it can hold nothing but the work of this device's programs */
-	PROTECTION_HIDDEN,
+	PROTECTION_STATE,
 	PROTECTION_AT_LIMIT,
 	/* The version stays as a conflict copy: */
 	PROTECTION_UNREAD,

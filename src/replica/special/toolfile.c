@@ -26,6 +26,16 @@ static const struct toolfile table[] = {
 	{"~$*", TOOLFILE_OFFICE_LOCK, LOCK_BYTES_MAX}, /* Microsoft Office */
 	{"*~", TOOLFILE_BACKUP, ANY_SIZE}, /* vim, Emacs and others */
 
+	{".obsidian", TOOLFILE_STATE, ANY_SIZE}, /* Obsidian's open tabs */
+	{".idea", TOOLFILE_STATE, ANY_SIZE}, /* those of JetBrains' IDEs */
+	{".vs", TOOLFILE_STATE, ANY_SIZE}, /* Visual Studio */
+	{".metadata", TOOLFILE_STATE, ANY_SIZE}, /* Eclipse */
+	{".DS_Store", TOOLFILE_STATE, ANY_SIZE}, /* the Finder's view of a directory */
+	{".directory", TOOLFILE_STATE, ANY_SIZE}, /* Dolphin's */
+	{".hg", TOOLFILE_STATE, ANY_SIZE}, /* Mercurial */
+	{".jj", TOOLFILE_STATE, ANY_SIZE}, /* Jujutsu */
+	{".svn", TOOLFILE_STATE, ANY_SIZE}, /* Subversion */
+
 	{"*.wal", TOOLFILE_DATABASE_LOCK, ANY_SIZE}, /* DuckDB */
 	{"*-lock", TOOLFILE_DATABASE_LOCK, ANY_SIZE}, /* LMDB */
 

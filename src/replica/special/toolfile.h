@@ -32,6 +32,8 @@ enum toolfile_kind {
 	TOOLFILE_OUTPUT_DIR = 1 << 10,
 	/* A compiler can make it again, so it raises no alert. */
 	TOOLFILE_OUTPUT_FILE = 1 << 11,
+	/* A program reads it once and rewrites it all day, so its saves make no conflict copies. */
+	TOOLFILE_STATE = 1 << 12,
 };
 
 /* The lock of LevelDB and RocksDB covers its whole directory, if the marker is there too. */

@@ -229,19 +229,42 @@ static enum err (*const emitters[])(struct node *, const struct emitter *, struc
 	[EV_REDO] = emit_redo,
 };
 
-/* Tell overtaken.c about the file that an operation has put at a name, which may be a save. */
-static void note_new_name(struct node *n, const struct event *ev)
+/* Find the name at which an operation puts a file.  Returns false if there is none. */
+static bool find_new_name(const struct event *ev, struct place *ret)
+{
+	if (ev->kind == EV_MAKE)
+		*ret = (struct place){ev->make.dir, ev->make.name};
+	else if (ev->kind == EV_RENAME)
+		*ret = (struct place){ev->rename.to_dir, ev->rename.to};
+	else if (ev->kind == EV_LINK)
+		*ret = (struct place){ev->link.dir, ev->link.name};
+	else
+		return false;
+	return true;
+}
+
+static bool replaces_entry(struct node *n, const struct event *ev)
+{
+	return ev->kind == EV_RENAME &&
+	       !view_lookup(n->view, ev->rename.to_dir, ev->rename.to, &(struct shown){0});
+}
+
+/* Tell overtaken.c about the names that an operation has changed, which may be a save. */
+static void note_names(struct node *n, struct event *ev, bool has_replaced)
 {
 	struct place at;
 
-	if (ev->kind == EV_MAKE)
-		at = (struct place){ev->make.dir, ev->make.name};
-	else if (ev->kind == EV_RENAME)
-		at = (struct place){ev->rename.to_dir, ev->rename.to};
-	else if (ev->kind == EV_LINK)
-		at = (struct place){ev->link.dir, ev->link.name};
-	else
+	if (ev->kind == EV_UNLINK)
+		overtaken_note_removal(n->content, &(struct place){ev->name.dir, ev->name.name},
+				       ev->caller);
+	if (ev->kind == EV_RENAME)
+		overtaken_note_removal(n->content,
+				       &(struct place){ev->rename.from_dir, ev->rename.from},
+				       ev->caller);
+	if (!find_new_name(ev, &at))
 		return;
+	if (!has_replaced) /* A program that replaces a file unread will mean to do that again. */
+		overtaken_note_creation(n->content, &at, ev);
 	overtaken_note_name(n->content, &at, ev->caller);
 }
 
@@ -280,6 +303,8 @@ enum err node_local_on_tree(struct node *n, struct event *ev)
 		e = before_loss(n, ev);
 	if (e)
 		return e;
+	const bool has_replaced = replaces_entry(n, ev);
+
 	outbox_begin(n->outbox, &n->step);
 	const struct emitter em =
 		ev->is_intended ? node_guard_intending_emitter(n) : outbox_emitter(n->outbox);
@@ -296,7 +321,7 @@ enum err node_local_on_tree(struct node *n, struct event *ev)
 		content_wake(n->content, &n->step, ev->link.inode);
 	if (e)
 		return e;
-	note_new_name(n, ev);
+	note_names(n, ev, has_replaced);
 	return node_keep_tree_changed(n, ev);
 }
 

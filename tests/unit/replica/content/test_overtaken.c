@@ -14,6 +14,7 @@
 /* cmocka wants the above first */
 #include <cmocka.h>
 #undef fail
+#include "replica/content/loads.h"
 #include "savefix.h"
 
 #define SQLITE_PAGE 512
@@ -453,15 +454,88 @@ static void test_a_save_is_judged_after_its_program_has_exited(void **state)
 	expect(MINE "(" THEIRS ")");
 }
 
-static void test_hidden_paths_are_exempt(void **state)
+static void test_only_known_state_is_exempt(void **state)
 {
+	static const struct {
+		const char *dir, *name, *result;
+	} rows[] = {
+		{".obsidian", "workspace.json", MINE},
+		{".gradle", "state", MINE},
+		{"office", ".DS_Store", MINE},
+		{".github", "CODEOWNERS", MINE "(" THEIRS ")"},
+		{"node_modules", "patched", MINE "(" THEIRS ")"},
+		{"office", ".peerfsignore", MINE "(" THEIRS ")"},
+	};
+
 	(void)state;
-	for (unsigned cell = 0; cell < 2 * WAYS; cell++) {
-		begin_in(cell % 2 ? ".state" : "office", cell % 2 ? "plan" : ".plan");
+	for (unsigned cell = 0; cell < ARRAY_LEN(rows) * WAYS; cell++) {
+		(void)snprintf(label, sizeof(label), "row %u, way %u", cell / WAYS, cell % WAYS);
+		begin_in(rows[cell / WAYS].dir, rows[cell / WAYS].name);
 		read_as(painter);
 		arrive(TRUNCATE, THEIRS);
-		save_as(painter, cell / 2, MINE);
-		expect(MINE);
+		save_as(painter, cell % WAYS, MINE);
+		expect(rows[cell / WAYS].result);
+	}
+}
+
+/* Let the painter create the document, under its name or by a rename. */
+static void begin_as_creator(bool renames)
+{
+	begin();
+	erase(&p.a, doc);
+	caller = painter;
+	create(&p.a, renames ? "draft" : doc, START);
+	if (renames)
+		move(&p.a, "draft", doc);
+	pair_run(&p);
+}
+
+static void test_a_creation_counts_as_a_read(void **state)
+{
+	(void)state;
+	for (unsigned cell = 0; cell < 4 * WAYS; cell++) {
+		(void)snprintf(label, sizeof(label), "cell %u", cell);
+		restarts = cell & 1;
+		begin_as_creator(cell & 2);
+		save_as(painter, cell / 4, "again");
+		expect("again");
+		arrive(TRUNCATE, THEIRS);
+		save_as(painter, cell / 4, MINE);
+		expect(MINE "(" THEIRS ")");
+	}
+}
+
+static void test_a_large_burst_of_creations_does_not_count(void **state)
+{
+	static const struct {
+		const char *suffix;
+		unsigned files; /* besides the document */
+		uint64_t pause_ms;
+		bool removes;
+		uint32_t copies;
+	} rows[] = {
+		{"", LOADS_BURST_FILES - 1, 0, false, 1},
+		{"", LOADS_BURST_FILES, 0, false, 0},
+		{"", LOADS_BURST_FILES, LOADS_BURST_GAP_MS + 1, false, 1},
+		{"", 2 * LOADS_BURST_FILES, 0, true, 1},
+		{"~", 2 * LOADS_BURST_FILES, 0, false, 1},
+	};
+	char name[16];
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		begin_as_creator(false);
+		pair_wait(&p, rows[k].pause_ms * 1000);
+		for (unsigned i = 0; i < rows[k].files; i++) {
+			(void)snprintf(name, sizeof(name), "%u%s", i, rows[k].suffix);
+			create(&p.a, name, START);
+			if (rows[k].removes)
+				erase(&p.a, name);
+		}
+		arrive(TRUNCATE, THEIRS);
+		save_as(painter, TRUNCATE, MINE);
+		pair_run(&p);
+		assert_int_equal(pair_conflicts(&p.b), rows[k].copies);
 	}
 }
 
@@ -671,7 +745,7 @@ static void test_an_old_failure_counts_only_against_its_program(void **state)
 	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
 		for (enum way way = 0; way < WAYS; way++) {
 			(void)snprintf(label, sizeof(label), "row %zu, way %d", k, way);
-			begin_offline(".list"); /* No other rule protects a hidden file. */
+			begin_offline(".directory"); /* No other rule protects this name. */
 			read_absent(painter, false);
 			pair_wait(&p, rows[k].wait_usec);
 			if (rows[k].fails_again)
@@ -708,7 +782,9 @@ int main(void)
 		TEST(test_other_closes_do_not_push_an_editor_out),
 		TEST(test_what_the_program_has_read_decides),
 		TEST(test_a_save_is_judged_after_its_program_has_exited),
-		TEST(test_hidden_paths_are_exempt),
+		TEST(test_only_known_state_is_exempt),
+		TEST(test_a_creation_counts_as_a_read),
+		TEST(test_a_large_burst_of_creations_does_not_count),
 		TEST(test_one_load_causes_three_copies),
 		TEST(test_identical_contents_make_no_copy),
 		TEST(test_a_duplicate_is_removed_when_the_disk_has_room),

@@ -28,7 +28,7 @@ static const struct row {
 	{"ynn....ns", PROTECTION_UNREAD},
 	{"ynn.n..ys", PROTECTION_AT_LIMIT},
 	{"ynn.y..ys", PROTECTION_OPEN_EDITOR},
-	{"yny.n...s", PROTECTION_HIDDEN},
+	{"yny.n...s", PROTECTION_STATE},
 	{"yny.y...s", PROTECTION_OPEN_EDITOR},
 
 	/* A version of this device: */
@@ -39,8 +39,8 @@ static const struct row {
 	{"yyn..nyns", PROTECTION_MAY_BE_MERGE},
 	{"yyn..y.ys", PROTECTION_AT_LIMIT},
 	{"yyn..nyys", PROTECTION_AT_LIMIT},
-	{"yyy..y..s", PROTECTION_HIDDEN},
-	{"yyy..ny.s", PROTECTION_HIDDEN},
+	{"yyy..y..s", PROTECTION_STATE},
+	{"yyy..ny.s", PROTECTION_STATE},
 };
 
 static bool matches(const struct row *row, const char *facts)
@@ -55,7 +55,7 @@ static void check_cell(unsigned flags, enum protection_load load)
 {
 	const struct protection_facts facts = {.is_work = flags & 1,
 					       .is_local = flags & 2,
-					       .is_hidden = flags & 4,
+					       .is_state = flags & 4,
 					       .arrived_during_save = flags & 8,
 					       .has_outdated_editor = flags & 16,
 					       .missed_arrival = flags & 32,
