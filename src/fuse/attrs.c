@@ -11,8 +11,10 @@
 #include "fuse/attrs.h"
 #include "fuse/acl.h"
 #include "fuse/answer.h"
+#include "fuse/birthtime.h"
 #include "fuse/handles.h"
 #include "fuse/poke.h"
+#include "mount/virtual.h"
 #include <sys/stat.h>
 #include <sys/xattr.h>
 
@@ -25,6 +27,7 @@ void attrs_get(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 	struct known k;
 	struct stat st;
 	double timeout = 0;
+	int64_t birth_ns = 0;
 	(void)fi;
 
 	enum err e = answer_node(m, nodeid, &k);
@@ -34,12 +37,13 @@ void attrs_get(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 		/* peerfs-poke needs write permission to raise IN_CLOSE_WRITE. */
 		if (!e && !(is_poke && unionfs_is_protected(m->fs, k.inode)))
 			timeout = answer_protect(m, k.inode, &st);
+		birth_ns = birthtime_of(m, k.inode);
 		unionfs_unlock(m->fs);
 	}
 	if (e)
 		answer_error(req, e);
 	else
-		(void)fuse_reply_attr(req, &st, timeout);
+		birthtime_reply(req, &st, birth_ns, timeout);
 }
 
 static int64_t to_ns(struct timespec t)
@@ -299,7 +303,9 @@ void attrs_setxattr(fuse_req_t req, fuse_ino_t nodeid, const char *name, const c
 		return;
 	}
 	enum err e = attrs_check_namespace(fuse_req_userdata(req), name);
-	if (!e && has_prefix(name, OWN_PREFIX))
+	if (!e && strcmp(name, VIRTUAL_XATTR_CREATED) == 0)
+		e = birthtime_store(&ev);
+	else if (!e && has_prefix(name, OWN_PREFIX))
 		e = fail(ERR_PERM);
 	if (!e && (ev.xattr.key.len > XATTR_NAME_MAX_BYTES))
 		e = fail(ERR_RANGE);

@@ -11,6 +11,7 @@
 #include "folder/hostsaves.h"
 #include "fuse/answer.h"
 #include "fuse/attrs.h"
+#include "fuse/birthtime.h"
 #include "fuse/callers.h"
 #include "fuse/dotpeerfs.h"
 #include "fuse/entries.h"
@@ -170,7 +171,7 @@ static void reply_attr(fuse_req_t req, const struct pastnode *node)
 	struct stat st;
 
 	stat_node(fuse_req_userdata(req), node, &st);
-	(void)fuse_reply_attr(req, &st, CACHE_SECONDS);
+	birthtime_reply(req, &st, 0, CACHE_SECONDS);
 }
 
 static void reply_entry(fuse_req_t req, const struct pastnode *node, double seconds)

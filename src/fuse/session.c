@@ -13,6 +13,7 @@
  */
 #include "fuse/session.h"
 #include "fuse/attrs.h"
+#include "fuse/birthtime.h"
 #include "os/fdio.h"
 #include <fcntl.h>
 #include <linux/fuse.h>
@@ -26,12 +27,8 @@
 /* O_TMPFILE has the body and the reply of CREATE.  The kernel gives the file the name "/". */
 #define OPCODE_TMPFILE 51
 
-/*
- * libfuse 3.18.0 to 3.18.2 never answer STATX if they were built without it.  Every version answers
- * an unknown request with ENOSYS, after which the kernel uses GETATTR.
- */
+/* libfuse must not see STATX: 3.18.0 to 3.18.2 never answer it if they were built without it. */
 #define OPCODE_STATX 52
-#define OPCODE_UNKNOWN 0
 
 #define INIT_WAIT_MS 5000 /* The kernel queues the request while it mounts. */
 
@@ -212,7 +209,7 @@ void session_translate(const struct session_terms *terms, struct fuse_buf *reque
 	if (header->opcode == OPCODE_TMPFILE)
 		header->opcode = FUSE_CREATE;
 	else if (header->opcode == OPCODE_STATX)
-		header->opcode = OPCODE_UNKNOWN;
+		birthtime_translate(request);
 	else if (header->opcode == FUSE_SETXATTR && init->flags & FUSE_SETXATTR_EXT)
 		shorten_setxattr(request);
 }

@@ -5,7 +5,9 @@
 #include "cli/adopt/adopt_walk.h"
 #include "codec/manifest.h"
 #include "mount/import_ioctl.h"
+#include "mount/virtual.h"
 #include "os/fdio.h"
+#include <endian.h>
 #include <fcntl.h>
 #include <linux/limits.h>
 #include <sys/xattr.h>
@@ -332,6 +334,31 @@ static int copy_xattrs(struct adopt_io *io, int original, const char *end, int c
 	return 0;
 }
 
+/* Return the creation time of a file or directory in nanoseconds, or 0. */
+static uint64_t birth_time(int fd)
+{
+	struct statx st;
+
+	if (statx(fd, "", AT_EMPTY_PATH, STATX_TYPE | STATX_BTIME, &st) < 0)
+		return 0;
+	if (!(st.stx_mask & STATX_BTIME) || st.stx_btime.tv_sec <= 0)
+		return 0;
+	if (!S_ISREG(st.stx_mode) && !S_ISDIR(st.stx_mode)) /* Others have no user attributes. */
+		return 0;
+	return (uint64_t)st.stx_btime.tv_sec * 1000000000 + st.stx_btime.tv_nsec;
+}
+
+/* A refusal is no reason to keep the original: no other way of moving a file keeps this time. */
+static int set_birth_time(int copy, uint64_t ns)
+{
+	const uint64_t value = htole64(ns);
+
+	if (!ns || setxattr(adopt_file_path(copy).text, VIRTUAL_XATTR_CREATED, &value,
+			    sizeof(value), 0) == 0)
+		return 0;
+	return is_refusal(errno) ? 0 : errno;
+}
+
 int adopt_file_set_attributes(struct adopt_io *io, int original, const struct stat *want, int copy,
 			      const struct stat *is, const char **lost)
 {
@@ -352,14 +379,17 @@ int adopt_file_set_attributes(struct adopt_io *io, int original, const struct st
 		if (want->st_uid != now.st_uid || want->st_gid != now.st_gid)
 			*lost = LOST_OWNER;
 	}
-	const bool has_xattrs = names_end != (char *)io->original;
+	const uint64_t birth_ns = io->is_into_folder ? birth_time(original) : 0;
+	const bool has_xattrs = birth_ns || names_end != (char *)io->original;
 	const bool has_mode = !S_ISLNK(want->st_mode);
 
 	/* Setting a user attribute needs write permission. */
 	if (has_xattrs && has_mode && !(is->st_mode & S_IWUSR) && chmod(path.text, S_IRWXU) < 0)
 		return errno;
-	const int error = copy_xattrs(io, original, names_end, copy, lost);
+	int error = set_birth_time(copy, birth_ns);
 
+	if (!error)
+		error = copy_xattrs(io, original, names_end, copy, lost);
 	if (error || !has_mode)
 		return error;
 	if (is->st_mode == want->st_mode && (is->st_mode & S_IWUSR) && !(is->st_mode & 07000))

@@ -18,6 +18,7 @@ struct adopt_io {
 	 * EINTR. May be NULL. */
 	bool (*advance)(void *arg, uint64_t bytes);
 	void *arg;
+	bool is_into_folder; /* Only there can a copy get the creation time of its original. */
 	uint8_t original[ADOPT_BLOCK], copy[ADOPT_BLOCK];
 };
 

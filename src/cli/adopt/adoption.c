@@ -411,6 +411,7 @@ static enum exits run_in_mount(const struct setting *s)
 
 	if (!job)
 		return explain_stop(s, ENOMEM);
+	job->io.is_into_folder = true;
 	job->move = r->move;
 	job->has_colleagues = s->has_colleagues;
 	job->root = r->new_folder              ? ADOPT_ROOT_NEW

@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from devices import PATIENCE, eventually, read, write
+from devices import KERNEL, PATIENCE, eventually, read, write
 from saving import save_by_rename
 from shims import EXFAT, FAT, NFS, SMB2, imitate
 from storage import beside, mounted
@@ -54,7 +54,8 @@ def statx_is_answered(make):
     write(a.path("file"), b"12345")
     with subprocess.Popen(["stat", "-c", "%s %W", a.path("file")], stdout=subprocess.PIPE) as stat:
         try:
-            assert stat.communicate(timeout=PATIENCE)[0] == b"5 0\n"
+            size, birth = map(int, stat.communicate(timeout=PATIENCE)[0].split())
+            assert size == 5 and (birth > 0) == (KERNEL >= [6, 6])
         except subprocess.TimeoutExpired:
             a.kill()  # nothing else ends a request that the daemon has read
             raise
