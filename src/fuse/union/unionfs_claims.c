@@ -9,6 +9,7 @@
 #include "fuse/union/unionfs.h"
 #include "fuse/union/unionfs_impl.h"
 #include "os/watchers.h"
+#include "replica/special/toolfile.h"
 
 #define LINKS_MAX 8 /* names of one file that are checked */
 
@@ -77,15 +78,28 @@ static bool refuses(struct unionfs *u, const struct claim *c)
 	return true;
 }
 
+/* After EROFS, but not after EACCES, a reader of LMDB goes on without its lock file.  That is safe,
+ * because its open data file stays on one version.  Other programs expect EACCES. */
+static enum err refusal_of(struct unionfs *u, const struct claim *c, struct inode_id inode)
+{
+	struct shown s;
+
+	if (!c->is_lock || view_find(node_view(host_node(u->host)), inode, &s))
+		return ERR_REFUSED;
+	return toolfile_is((struct bytes){s.name, s.name_len}, TOOLFILE_LMDB_LOCK) ? ERR_ROFS
+										   : ERR_REFUSED;
+}
+
 enum err unionfs_check_inode(struct unionfs *u, struct inode_id inode)
 {
 	if (!may_have_claims(u))
 		return ERR_OK;
 	host_lock(u->host);
-	const bool is_protected = refuses(u, unionfs_claim(u, inode));
+	const struct claim *c = unionfs_claim(u, inode);
+	const enum err e = refuses(u, c) ? refusal_of(u, c, inode) : ERR_OK;
 
 	host_unlock(u->host);
-	return is_protected ? fail(ERR_REFUSED) : ERR_OK;
+	return e ? fail(e) : ERR_OK;
 }
 
 enum err unionfs_check_names(struct unionfs *u, const struct policy_operands *operands)

@@ -38,6 +38,8 @@ static const struct toolfile table[] = {
 
 	{"*.wal", TOOLFILE_DATABASE_LOCK, ANY_SIZE}, /* DuckDB */
 	{"*-lock", TOOLFILE_DATABASE_LOCK, ANY_SIZE}, /* LMDB */
+	{"*-lock", TOOLFILE_LMDB_LOCK, ANY_SIZE}, /* beside a data file of any name */
+	{"lock.mdb", TOOLFILE_LMDB_LOCK, ANY_SIZE}, /* beside data.mdb */
 
 	{"*.lock", TOOLFILE_GIT_LOCK, ANY_SIZE}, /* the next contents of its subject */
 	{"gc.pid", TOOLFILE_GIT_GC_LOCK, ANY_SIZE}, /* another host's is never checked */

@@ -34,6 +34,8 @@ enum toolfile_kind {
 	TOOLFILE_OUTPUT_FILE = 1 << 11,
 	/* A program reads it once and rewrites it all day, so its saves make no conflict copies. */
 	TOOLFILE_STATE = 1 << 12,
+	/* Readers write it too, so it is on a read-only disk while another device has locked it. */
+	TOOLFILE_LMDB_LOCK = 1 << 13,
 };
 
 /* The lock of LevelDB and RocksDB covers its whole directory, if the marker is there too. */

@@ -7,6 +7,7 @@ import os
 import shutil
 import signal
 import sqlite3
+import subprocess
 
 import pytest
 
@@ -68,6 +69,28 @@ def a_long_lock_protects_its_file(make):
         eventually(lambda: not is_refused(b.path("moved")))
     eventually(lambda: not a.json("claims")["claims"])
     db.close()
+
+
+@pytest.mark.slow(5)
+@pytest.mark.parametrize("options", [[], ["-n"]], ids=["directory", "file"])
+def two_computers_read_one_lmdb_data_set(make, options):
+    if not shutil.which("mdb_load"):
+        pytest.skip("it needs lmdb-utils")
+    a, b = pair(make)
+    records = b"".join(b" key%04d\n %01000d\n" % (k, k) for k in range(500))
+    if not options:
+        os.mkdir(a.path("set"))
+    subprocess.run(["mdb_load", *options, a.path("set")], check=True, input=b"VERSION=3\n"
+                   b"format=print\nmapsize=9000000\nHEADER=END\n" + records + b"DATA=END\n")
+    names = set(same(a, b))
+    dump = ["mdb_dump", "-p", *options]
+    with subprocess.Popen([*dump, a.path("set")], stdout=subprocess.PIPE) as first:
+        eventually(lambda: locked(b))  # It waits for the full pipe.
+        assert records in subprocess.check_output([*dump, b.path("set")])
+        assert subprocess.run(["mdb_load", *options, "-T", b.path("set")], input=b"k\nv\n",
+                              check=False).returncode
+        assert records in first.stdout.read()
+    assert set(same(a, b)) == names
 
 
 @pytest.mark.slow(5)
