@@ -30,7 +30,7 @@ bench_local_passthrough_LDADD = libbench.a $(FUSE_LIBS)
 EXTRA_DIST += bench/local/local.py bench/local/localrows.py bench/local/places.py
 EXTRA_DIST += bench/local/lookups.py bench/local/old_copy.py
 EXTRA_DIST += bench/local/adopt.py bench/local/growth.py bench/local/watch.py bench/local/web.py
-EXTRA_DIST += bench/local/desktop.py bench/local/ignored_build.py
+EXTRA_DIST += bench/local/builds.py bench/local/desktop.py bench/local/ignored_build.py
 EXTRA_DIST += bench/local/census.py bench/local/web_files.py bench/local/web_photos.py
 
 noinst_PROGRAMS += bench/space/timeshift.so
