@@ -3,6 +3,7 @@ dist_doc_DATA = NEWS \
 	docs/accidents.md \
 	docs/away.md \
 	docs/buckets.md \
+	docs/developers.md \
 	docs/everyday.md \
 	docs/gateways.md \
 	docs/install.md \
