@@ -474,6 +474,13 @@ enum exits adopt_gitignore_apply(const char *dir, const struct adopt_proposal *p
 
 	assert(p->ignored.count || !p->kept.count);
 	put_rules(root, p, what, &lines);
+	const bool has_rules_to_share = lines.len && what != ADOPT_IGNORE_NONE;
+
+	/* The folder may have moved the project.  Without a rule, its output would count as work.
+	 */
+	if (!is_new_folder && what != ADOPT_IGNORE_NONE)
+		for (const char *path = NULL; (path = next_entry(&p->built_in.text, path));)
+			adopt_rules_put_dir(&lines, path);
 	if (!lines.len && !lines.bad)
 		return EXIT_DONE;
 	const bool needs_local = !is_new_folder || has_local_exceptions(root);
@@ -482,7 +489,7 @@ enum exits adopt_gitignore_apply(const char *dir, const struct adopt_proposal *p
 		return fail_to_add(dir, RULES_LOCAL);
 	if (is_new_folder && !adopt_rules_append(root, RULES_SHARED, &lines))
 		return fail_to_add(dir, RULES_SHARED);
-	if (!is_new_folder && what != ADOPT_IGNORE_NONE)
+	if (!is_new_folder && has_rules_to_share)
 		output_say("to ignore them on every device, copy the new lines of %s to %s",
 			   RULES_LOCAL, RULES_SHARED);
 	return EXIT_DONE;

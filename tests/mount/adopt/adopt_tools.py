@@ -7,7 +7,7 @@ import subprocess
 import pytest
 
 from adopting import put
-from devices import read
+from devices import eventually, read
 from reports import is_ignored
 from terminal import Terminal
 
@@ -115,3 +115,16 @@ def the_user_can_choose_otherwise(make, answers, expected):
     fill(a)
     Terminal(a, "mount", "docs", a.dir, "--adopt").answer(*answers).accept_defaults().finish()
     assert ignored(a) == set(expected)
+
+
+def the_build_output_of_an_old_copy_follows_its_project(make):
+    a, b = make("alpha"), make("beta")
+    put(b.dir, {"p/main.js": b"code"})
+    subprocess.run(["git", "init", "-q", "--template=", b.path("p")], check=True)
+    a.create()
+    subprocess.run(["cp", "-a", b.path("p"), a.dir], check=True)
+    eventually(lambda: not a.status()["files_unsealed"])
+    put(b.dir, {"p/node_modules/f": b"package"})
+    os.rename(a.path("p"), a.path("q"))
+    Terminal(b, "join", a.invite(), b.dir, "--adopt", "--keep").accept_defaults().finish()
+    assert is_ignored(b, "q/node_modules/f") and not os.path.exists(b.path("p"))
