@@ -7,7 +7,7 @@ import { administered } from "./computers.js";
 import { openDialog } from "./dialog.js";
 import { el, svg } from "./dom.js";
 import { hex } from "./paths.js";
-import { runJob } from "./questions.js";
+import { jobView, runJob, startJob, stateOf } from "./questions.js";
 import { redraw } from "./store.js";
 import { button, copyable, failure, field, form, muted, name, problem } from "./widgets.js";
 
@@ -46,6 +46,17 @@ function invitation(folders, { output: [text], errors: warnings, qr }, isForServ
     el("div", { class: "buttons end" }, button("Cancel all invitations", cancel)));
 }
 
+// Another person's invitation may come after questions, and be for a new folder.
+function inviteOther(terms) {
+  const started = startJob("Add a computer", "invite", terms);
+  openDialog("Add a computer", () => {
+    const { exit, output, invitation: issued } = stateOf(started);
+    if (exit !== 0 || !issued) return jobView(started);
+    const errors = output.filter((line) => line.warning).map((line) => line.text);
+    return invitation(issued.folders.map(hex), { output: [issued.text], errors, qr: issued.qr });
+  });
+}
+
 // Show a checkbox for each folder. They are made anew when key changes.
 function folderChoices(folders, chosen, key, remarks = {}) {
   const toggle = (folder) => ({ target }) => {
@@ -70,7 +81,7 @@ export function offerButton(overview, computer) {
     .map((folder) => folder.name);
   function open() {
     const title = ["Share folders with ", name(computer.name)], chosen = new Set();
-    const offer = () => act(title, "offer", { device: hex(computer.device), folder: [...chosen].map(hex) });
+    const offer = () => runJob(`Share folders with ${computer.name}`, "offer", { device: hex(computer.device), folder: [...chosen].map(hex) });
     openDialog(title, () => [
       folderChoices(folders, chosen, "folders"),
       el("p", { class: "muted" }, "It gets an offer, which waits until it is accepted there."),
@@ -100,8 +111,9 @@ export function openInvite(overview, about) {
   const selected = () => [...chosen].map(hex);
   const terms = () => ({ folder: selected(), ...kind === "own" ? { own: true } : { role: hex(KINDS[kind].role) } });
   async function create() {
+    if (!getsOwnFolders()) return inviteOther(terms());
     result = await call("invite", terms());
-    redraw();
+    return redraw();
   }
   // The server cannot reach a computer behind a router, so this one must know where to find it.
   async function addServer({ address }) {

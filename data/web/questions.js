@@ -12,7 +12,7 @@ import { hex } from "./paths.js";
 import { absolute, directoryField } from "./picker.js";
 import { planView, sheetView } from "./plan.js";
 import { query, redraw, refresh } from "./store.js";
-import { button, failure, field, folded, form, loading, muted, problem } from "./widgets.js";
+import { button, copyable, failure, field, folded, form, loading, muted, problem } from "./widgets.js";
 
 const POLL_MS = 300;
 const EXIT_PARTLY = 3;
@@ -22,6 +22,7 @@ const SUCCESS = {
   join: "This computer has joined.",
   recover: "Your folders are back on this computer.",
   pair: "The other computer has been admitted.",
+  offer: "The offer has been sent.",
   keep: "This computer keeps a full copy.",
   paper: "The new recovery paper is in use.",
   leave: "This computer has left the folder.",
@@ -99,13 +100,14 @@ export function stateOf(started) {
 
 export function jobView(started) {
   const { job } = started;
-  const { error, exit, hasFailed, cancelled, output = [], code, progress, fraction, question } = stateOf(started);
+  const { error, exit, hasFailed, cancelled, output = [], code, progress, fraction, question, invitation } = stateOf(started);
   if (error) return failure(error);
   if (!job) return loading();
   const lines = el("div", { class: "transcript" }, outputView(output, Boolean(exit) && !cancelled));
   if (hasFailed) return [lines, (cancelled || !output.length) && failure("the command was stopped")];
   if (exit !== undefined) {
     return [exit || (started.isReport && output.length) ? lines : successView(output, started.success),
+      invitation && copyable(invitation.text),
       buttons(button("Done", closeDialog, { class: "primary", "data-focus": true, "data-key": "done" }))];
   }
   const cancel = button("Cancel", () => {

@@ -4,7 +4,6 @@
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/client/peek.h"
-#include "cli/client/whole_folder.h"
 #include "cli/families.h"
 #include "cli/members/create/create.h"
 #include "cli/members/invite/invitations.h"
@@ -15,6 +14,7 @@
 #include "cli/members/offering.h"
 #include "cli/members/paper/paper_folders.h"
 #include "cli/members/paper/recovery_offer.h"
+#include "cli/members/share/share.h"
 #include "cli/members/sudo_guard.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
@@ -132,14 +132,50 @@ static enum exits confirm_all(const struct call *call, json_t *folders, const ch
 	return invite_confirm_each(folders, recipient);
 }
 
-static enum exits offer(const struct call *call, json_t *folders, int64_t until_ms)
+/* Return whose the computers of an offer are.  The least trusted one counts. */
+static enum share_recipient recipient_of_offer(const json_t *computers)
 {
+	enum share_recipient recipient = SHARE_TO_OWN;
+
+	for (size_t i = 0; i < json_array_size(computers); i++) {
+		const json_t *computer = json_array_get(computers, i);
+
+		if (field_flag(computer, "own") || field_is(computer, "role", "helper"))
+			continue;
+		if (field_flag(computer, "colleague"))
+			return SHARE_TO_OTHER;
+		recipient = SHARE_TO_UNKNOWN;
+	}
+	return recipient;
+}
+
+static enum exits settle_offer(struct share_request *share, const json_t *computers)
+{
+	const enum share_recipient known = recipient_of_offer(computers);
+	const json_t *only = json_array_size(computers) == 1 ? json_array_get(computers, 0) : NULL;
+	char name[MEMBER_NAME_MAX + 3];
+
+	(void)snprintf(name, sizeof(name), "\"%s\"", field_text(only, "name"));
+	share->recipient = known;
+	share->names_person = known == SHARE_TO_OTHER;
+	const enum exits x = share_settle(share, only ? name : "each of them");
+
+	if (!x && only && known == SHARE_TO_UNKNOWN && share->recipient == SHARE_TO_OTHER)
+		offering_note_member(field_text(only, "device"), false);
+	return x;
+}
+
+static enum exits offer(const struct call *call, struct share_request *share, int64_t until_ms)
+{
+	json_t *folders = share->folders;
 	json_auto_t *computers = json_array();
 	const char *to = command_value(call, "to");
 	enum exits x = offering_find(to, command_value(call, "role"), computers);
 
 	if (!x && !offering_are_own(computers))
 		x = confirm_all(call, folders, to);
+	if (!x)
+		x = settle_offer(share, computers);
 	if (x)
 		return x;
 	for (size_t i = 0; i < json_array_size(computers); i++)
@@ -162,20 +198,52 @@ static const char *find_conflict_with_offer(const struct call *call)
 	return NULL;
 }
 
-static enum exits print_invitation(const struct call *call, struct inviting *i)
+static enum share_recipient recipient_of_invitation(const struct inviting *i)
 {
-	enum exits x = EXIT_DONE;
+	if (i->owner == OWN_YES || (i->role && strcmp(i->role, role_text(ROLE_HELPER)) == 0))
+		return SHARE_TO_OWN;
+	if (i->owner == OWN_NO || i->person || i->uses)
+		return SHARE_TO_OTHER;
+	return SHARE_TO_UNKNOWN;
+}
 
+/* Settle a code or a printed invitation.  A pairing does not ask again whose computer it is. */
+static enum exits settle_invitation(struct share_request *share, struct inviting *i)
+{
+	const enum share_recipient known = recipient_of_invitation(i);
+
+	share->recipient = known;
+	share->names_person = i->person != NULL;
+	const enum exits x = share_settle(share, "it");
+	const bool was_asked = share->recipient != known;
+
+	if (share->recipient == SHARE_TO_OWN && was_asked && i->owner == OWN_ASK)
+		i->owner = OWN_YES;
+	else if (share->recipient != SHARE_TO_OWN && (was_asked || json_array_size(share->copies)))
+		i->owner = OWN_NO;
+	return x;
+}
+
+static enum exits print_invitation(const struct call *call, struct share_request *share,
+				   struct inviting *i)
+{
+	enum exits x = invite_check(i, true);
+
+	if (x)
+		return x;
 	if (i->owner == OWN_ASK)
 		i->owner = invite_ask_for_owner(false);
 	if (i->person || i->owner == OWN_NO)
 		x = confirm_all(call, i->folders, i->person ? i->person : "it");
+	if (!x)
+		x = settle_invitation(share, i);
 	return x ? x : invite_issue(i);
 }
 
-static enum exits invite(const struct call *call, json_t *folders, enum own_verdict owner,
-			 int64_t until_ms)
+static enum exits invite(const struct call *call, struct share_request *share,
+			 enum own_verdict owner, int64_t until_ms)
 {
+	json_t *folders = share->folders;
 	const bool names_none = !call->count && !command_flag(call, "all");
 	const size_t count = json_array_size(folders);
 	struct inviting i = {.folders = folders,
@@ -194,22 +262,20 @@ static enum exits invite(const struct call *call, json_t *folders, enum own_verd
 
 	if (manages_invitations(call))
 		return manage_invitations(call, folders);
-	for (int k = 0; k < call->count; k++) {
-		const enum exits x = whole_folder_confirm(call, k);
-
-		if (x)
-			return x;
-	}
 	if (command_flag(call, "to"))
-		return offer(call, folders, until_ms);
+		return offer(call, share, until_ms);
 	if (print && i.out)
 		return command_misuse(call->command, "--print and --out cannot be combined");
 	if (print || i.out || i.qr)
-		return print_invitation(call, &i);
+		return print_invitation(call, share, &i);
 	if (i.expires || i.uses)
 		return command_misuse(call->command,
 				      "--expires and --uses need --print, --out or --qr");
-	return invite_pair(&i);
+	enum exits x = invite_check(&i, false);
+
+	if (!x)
+		x = settle_invitation(share, &i);
+	return x ? x : invite_pair(&i);
 }
 
 /* Several folders are selected without being named only for the user's own computer. */
@@ -249,6 +315,21 @@ static enum own_verdict decide_owner(const struct call *call)
 	return own_question_decide(&facts).verdict;
 }
 
+static struct share_request make_request(const struct call *call, json_t *folders)
+{
+	/* The next program of a pipe may be asking for a password on this terminal. */
+	const bool is_piped = command_flag(call, "print") && audience_is_piped();
+	struct share_request share = {.folders = folders,
+				      .typed = call->count ? call->typed : NULL,
+				      .can_ask = confirm_is_typed() && !is_piped};
+
+	if (command_flag(call, "current"))
+		share.option = SHARE_CURRENT;
+	if (command_flag(call, "with-history"))
+		share.option = SHARE_WITH_HISTORY;
+	return share;
+}
+
 static enum exits run_invite(const struct call *call)
 {
 	json_auto_t *folders = NULL;
@@ -269,15 +350,20 @@ static enum exits run_invite(const struct call *call)
 	if (find_conflict_with_offer(call))
 		return command_misuse(call->command, "--to and --%s cannot be combined",
 				      find_conflict_with_offer(call));
+	if (command_flag(call, "current") && command_flag(call, "with-history"))
+		return command_misuse(call->command,
+				      "--current and --with-history cannot be combined");
 	json_auto_t *paper_before = peek_daemon("paper", NULL);
 	const enum exits x = select_folders(call, &owner, &folders);
+	struct share_request share = make_request(call, folders);
 	const enum exits invited =
-		x && x != EXIT_PARTLY ? x : invite(call, folders, owner, until_ms);
+		x && x != EXIT_PARTLY ? x : invite(call, &share, owner, until_ms);
 
 	if (!invited || invited == EXIT_PARTLY)
 		paper_folders_mention_shared(paper_before);
 	if (!invited && !manages_invitations(call))
 		recovery_offer_if_due(folders);
+	share_conclude(&share);
 	return invited ? invited : x;
 }
 
@@ -376,6 +462,9 @@ static const struct command_option invite_options[] = {
 	{"expires", "DURATION", "How long the invitation is valid (default: 24h)"},
 	{"until", "DATE", "The last day of the new device's access, such as 2027-03-31 or 2w"},
 	{"for", "NAME", "Label the devices that join as this person's"},
+	{"current", NULL, "Share only the current files, as a copy in a new folder"},
+	{"with-history", NULL,
+	 "Share the whole folder, with its deleted files and earlier versions"},
 	{"list", NULL, "List the open invitations of all admins"},
 	{"cancel", "ID", "Cancel one of them"},
 	{"revoke", NULL, "Cancel all of them"},
@@ -429,6 +518,7 @@ const struct command cmd_share_commands[] = {
 			   "with a public address: run \"peerfs peers add SERVER\" here, and let "
 			   "the server join as a helper.",
 		.example = "peerfs invite docs\n"
+			   "peerfs invite ~/projects/shop\n"
 			   "peerfs invite --all\n"
 			   "peerfs invite pics --to nas\n"
 			   "peerfs invite docs --print --role reader --expires 1w",

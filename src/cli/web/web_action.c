@@ -67,6 +67,8 @@ static const struct action dialogs[] = {
 	/* Replacing a paper needs its words as input, or "replace". */
 	{"paper", {"recovery", "--print", "--paper", "?--replace", "--"}, NULL},
 	{"start_daemon", {"daemon", "start", "--"}, NULL},
+	{"invite", {"invite", "--print", "--role=$role", "--", "$folder..."}, NULL},
+	{"offer", {"invite", "--to=id/$device", "--", "$folder..."}, NULL},
 	{"pair", {"invite", "?--own", "?--role=$role", "--", "$folder..."}, NULL},
 	{"keep", {"keep", "--", "$path", "$what"}, NULL},
 	{"revoke", {"revoke", "--", "$device", "?$folder"}, NULL},

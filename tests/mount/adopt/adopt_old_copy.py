@@ -253,7 +253,7 @@ def a_colleague_gets_no_deleted_file_of_an_old_copy(make):
         shutil.rmtree(a.path(name))
     seal(a)
     colleague = make("gamma")
-    colleague.join(a.invite("--for", "cat"))
+    colleague.join(a.invite("--for", "cat", "--with-history"))
     said = b.run("join", a.invite(), b.dir, "--adopt", "--move", code=None)
     assert contents(b.dir) == kept | new
     assert contents(aside(b)) == deleted and all(name in said for name in deleted)

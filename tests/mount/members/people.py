@@ -227,10 +227,13 @@ def a_subdirectory_is_not_the_folder(make):
     ann.create()
     part = ann.path("client")
     os.mkdir(part)
-    for words in ("invite", "--print"), ("recovery", "--print"), ("role", "ann", "admin"):
+    inviting = Terminal(ann, "invite", "--print", part).answer("y")  # It is her own computer.
+    inviting.expect("whole folder? [y/N]").type("\n").finish(code=1)
+    for words in ("recovery", "--print"), ("role", "ann", "admin"):
         Terminal(ann, *words, part).expect("whole folder? [y/N]").type("\n").finish(code=1)
     assert not invitations(ann) and list(members(ann)) == ["ann"]
-    assert ann.run("invite", part, "--print").startswith("peerfs1:") and "whole folder" in ann.error
+    assert ann.run("invite", part, "--print", "--with-history").startswith("peerfs1:")
+    assert "whole folder" in ann.error
     ann.run("invite", ann.dir + "/", "--print")
     assert "whole folder" not in ann.error
 

@@ -325,8 +325,10 @@ static enum exits issue_to_output(const struct terms *terms, char *text)
 		return x;
 	if (output_is_json())
 		output_set_text("invitation", text);
-	else
+	else if (!dialog_is_open())
 		(void)puts(text);
+	else if (!dialog_show_invitation(text, terms->folders))
+		return client_fail(EXIT_FAILED, "cannot show the invitation on the page");
 	return EXIT_DONE;
 }
 
@@ -411,6 +413,23 @@ static bool lacks_label(const struct terms *t)
 	return confirm_is_typed();
 }
 
+enum exits invite_check(const struct inviting *options, bool is_printed)
+{
+	struct terms terms;
+	enum exits x = parse_terms(options, &terms);
+
+	if (!x && options->qr && !output_is_json())
+		x = qr_check();
+	if (x || !is_printed)
+		return x;
+	if (terms.role == ROLE_ADMIN)
+		return client_fail(EXIT_USAGE,
+				   "cannot print an invitation for an admin: anybody who saw it "
+				   "could take over the folder. Invite with a code, or invite a "
+				   "writer and then run: peerfs role DEVICE admin");
+	return EXIT_DONE;
+}
+
 enum exits invite_issue(const struct inviting *options)
 {
 	static char text[OFFERS_MAX * (INVITATION_TEXT_MAX + COUNT_TEXT_MAX + PASTED_HINT_MAX) +
@@ -419,15 +438,9 @@ enum exits invite_issue(const struct inviting *options)
 	struct terms terms;
 	enum exits x = parse_terms(options, &terms);
 
-	if (!x && draws)
-		x = qr_check();
 	if (x)
 		return x;
-	if (terms.role == ROLE_ADMIN)
-		return client_fail(EXIT_USAGE,
-				   "cannot print an invitation for an admin: anybody who saw it "
-				   "could take over the folder. Invite with a code, or invite a "
-				   "writer and then run: peerfs role DEVICE admin");
+	assert(terms.role != ROLE_ADMIN); /* invite_check() */
 	if (options->is_unnamed && !keep_proposed(terms.folders))
 		return client_fail(EXIT_USAGE, "cannot choose the folders: each has other people. "
 					       "Name those that the computer is to get.");
@@ -643,19 +656,20 @@ enum exits invite_pair(const struct inviting *options)
 	make_hint(&terms, &hint);
 	terms.before = first;
 	terms.members_before = members;
-	x = pair_invite(&(struct pair_offer){.folder = words,
-					     .role = role_text(terms.role),
-					     .quoted = quote_names(terms.folders),
-					     .count = json_array_size(terms.folders),
-					     .offers = is_list ? &issued : NULL,
-					     .hint = &hint,
-					     .asks_owner = options->owner == OWN_ASK,
-					     .asks_once = options->is_implied && confirm_is_typed(),
-					     .is_own = options->owner == OWN_YES,
-					     .choose = choice ? choose_folders : NULL,
-					     .make = issue_for_pairing,
-					     .joining = report_joining,
-					     .arg = &terms});
+	x = pair_invite(&(struct pair_offer){
+		.folder = words,
+		.role = role_text(terms.role),
+		.quoted = quote_names(terms.folders),
+		.count = json_array_size(terms.folders),
+		.offers = is_list ? &issued : NULL,
+		.hint = &hint,
+		.asks_owner = options->owner == OWN_ASK,
+		.asks_once = options->is_implied && options->owner == OWN_ASK && confirm_is_typed(),
+		.is_own = options->owner == OWN_YES,
+		.choose = choice ? choose_folders : NULL,
+		.make = issue_for_pairing,
+		.joining = report_joining,
+		.arg = &terms});
 	(void)cancel_unused(&terms, 0, true); /* none are left after report_joining() */
 	pair_restore_signals();
 	return x;

@@ -41,6 +41,9 @@ enum own_verdict invite_ask_for_owner(bool by_code);
  * those that the user says yes to.  The results are as for invite_select(). */
 enum exits invite_ask_for_folders(bool by_code, enum own_verdict *owner, json_t **ret);
 
+/* Check the options.  Call it before invite_issue(), and before any question or long work. */
+enum exits invite_check(const struct inviting *options, bool is_printed);
+
 /* Issue an invitation that works for anybody who has its text.  It can say that the joiner is the
  * user's own computer. */
 enum exits invite_issue(const struct inviting *options);
