@@ -8,6 +8,7 @@
  * dial this device.  Nothing ends the wait early while a search in the DHT can still succeed.
  */
 #include "daemon/join_wait.h"
+#include "codec/features.h"
 #include "codec/reach_secret.h"
 #include "folder/loop/loop_reach.h"
 #include "os/clock.h"
@@ -106,6 +107,13 @@ static void on_other_version(void *arg, bool is_inviter, uint8_t version)
 	(void)pthread_mutex_unlock(&w->mutex);
 }
 
+static void on_inviter_too_old(void *arg)
+{
+	join_wait_on_joined(arg, ERR_VERSION,
+			    "the inviting device " FEATURES_TOO_OLD
+			    ". Upgrade peerfs on that device, and join again");
+}
+
 static void on_search_changed(void *arg, enum reach_target_state state)
 {
 	struct join_wait *w = arg;
@@ -131,6 +139,7 @@ const struct loop_join_ops join_wait_ops = {.offer_refused = on_offer_refused,
 					    .relay_answered = on_relay_answered,
 					    .inviter_missed = on_inviter_missed,
 					    .other_version = on_other_version,
+					    .inviter_too_old = on_inviter_too_old,
 					    .search_changed = on_search_changed};
 
 /* Returns ERR_AGAIN if a device is answering. */
@@ -237,8 +246,8 @@ static const char *describe(enum circuit_reason reason, bool patient)
 	case CIRCUIT_BUSY:
 		return "is too busy. Try again later.";
 	case CIRCUIT_UNSUPPORTED:
-		return "cannot reach it, because one of the two runs an older version. Upgrade "
-		       "peerfs on both.";
+		return "cannot reach it, because one of the two " FEATURES_TOO_OLD
+		       ". Upgrade peerfs on both.";
 	case CIRCUIT_ASK_ME:
 	case CIRCUIT_GRANTED:
 		break;

@@ -55,7 +55,7 @@ static bool step(struct host *h, struct event *ev)
 	return e != ERR_NOSPC;
 }
 
-void inbox_up(struct host *h, const struct link_up *up)
+void inbox_up(struct host *h, const struct link_up *up, bool is_too_old)
 {
 	struct event ev = {.kind = EV_UP, .peer = up->session};
 
@@ -70,6 +70,7 @@ void inbox_up(struct host *h, const struct link_up *up)
 	ev.up.we_join = up->joining && host_joining(h, ev.up.secret);
 	ev.up.issuer = up->is_stand_in ? &up->issuer : NULL;
 	ev.up.joining = up->joining && !ev.up.we_join;
+	ev.up.is_too_old = is_too_old;
 	memcpy(ev.up.hash, up->hash, sizeof(ev.up.hash));
 	if (up->is_stand_in && !ev.up.we_join) { /* the join has ended meanwhile */
 		link_close(host_link(h), up->session, ERR_CANCELED);

@@ -12,7 +12,8 @@
 #include "folder/host.h"
 #include "net/conduct.h"
 
-void inbox_up(struct host *h, const struct link_up *up);
+/* is_too_old: the peer asks to join, and is to be refused for its release. */
+void inbox_up(struct host *h, const struct link_up *up, bool is_too_old);
 void inbox_features(struct host *h, uint64_t session, uint32_t features);
 struct inbox_told { /* of a message */
 	struct conduct_bill bill;

@@ -145,7 +145,7 @@ static void call_next(struct circuits *s, struct keep *k)
 		k->call.postponed = false;
 		if (k->joining)
 			schedule_call(s, k, JOINER_RETRY_MS);
-	} else if (!(relay->features & FEATURE_CIRCUITS)) {
+	} else if (!(relay->features & FEATURES_REQUIRED)) {
 		tell_joiner(s, relay, CIRCUIT_UNSUPPORTED);
 		schedule_call(s, k, 0);
 	} else {
@@ -178,7 +178,6 @@ static void take_joiners_decline(struct circuits *s, struct keep *k, struct conn
 				 enum circuit_reason reason)
 {
 	const bool was_for_any = k->call.is_for_any;
-	const bool knows_admins = from->features & FEATURE_INVITATIONS;
 
 	if (!was_for_any)
 		k->call.declined = (uint8_t)reason;
@@ -186,7 +185,7 @@ static void take_joiners_decline(struct circuits *s, struct keep *k, struct conn
 		use_as_stand_in(s, k, from);
 		return;
 	}
-	if (was_for_any ? reason == CIRCUIT_UNANSWERED : knows_admins && reason != CIRCUIT_BUSY) {
+	if (was_for_any ? reason == CIRCUIT_UNANSWERED : reason != CIRCUIT_BUSY) {
 		send_call(s, k, from, true);
 		return;
 	}
@@ -362,7 +361,7 @@ static void offer_relay(struct circuits *s, struct conn *c)
 	const struct circuit_relay_ops *ops = &s->ops.relay;
 
 	c->circuits.is_relay = c->dialled && !c->relay_only && c->route.path == LINK_DIRECT &&
-			       (c->features & FEATURE_CIRCUITS) && is_public(c);
+			       (c->features & FEATURES_REQUIRED) && is_public(c);
 	if (!c->circuits.is_relay && !c->relay_only)
 		return;
 	c->circuits.is_helper = ops->role(ops->arg, c->folder, &c->who) == ROLE_HELPER;

@@ -462,7 +462,7 @@ static enum circuit_reason grant(struct circuit_relay *r, struct conn *from,
 
 	if (!to || to->stranger || to->route.path != LINK_DIRECT)
 		return CIRCUIT_ABSENT;
-	if (!(to->features & FEATURE_CIRCUITS))
+	if (!(to->features & FEATURES_REQUIRED))
 		return to->features_reported ? CIRCUIT_UNSUPPORTED : CIRCUIT_BUSY;
 	struct limit *limit = find_limit(r, from->folder);
 	struct circuit *c = limit && has_room(r, from) ? malloc(sizeof(*c)) : NULL;
@@ -493,7 +493,7 @@ static bool can_stand_in(struct circuit_relay *r, const struct conn *c, const st
 {
 	if (c->state != CONN_UP || c->session || c->folder != joiner->folder || c->stranger)
 		return false;
-	if (c->route.path != LINK_DIRECT || !(c->features & FEATURE_INVITATIONS))
+	if (c->route.path != LINK_DIRECT || !(c->features & FEATURES_REQUIRED))
 		return false;
 	if (c->id == joiner->circuits.called) /* the inviter has not answered */
 		return false;

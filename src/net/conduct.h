@@ -36,6 +36,7 @@ struct conduct { /* zeroed: nothing is known against it */
 	uint64_t bar_usec; /* for how long it was, last */
 	uint32_t lies;
 	uint8_t other_version; /* of the protocol, which kept it from its last session; or 0 */
+	bool is_too_old; /* its last session ended because it lacked FEATURES_REQUIRED */
 	bool unreadable; /* it has signed a bundle that is none: its log ends there */
 };
 /* For how long it is not to be read from now; 0: it may go on. */

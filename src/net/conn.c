@@ -598,6 +598,8 @@ enum err conn_ping_came(struct conn *c, struct bytes message, bool *ours)
 		c->out.pong = m.number;
 		c->out.pong_due = true;
 		c->pings++;
+	} else if (m.number >> 32 == FEATURES_RELEASE_TAG) {
+		atomic_store_explicit(&c->release, (uint32_t)m.number, memory_order_relaxed);
 	} else if (m.number >> 32 == FEATURES_UPPER_TAG) {
 		c->upper_features = (uint32_t)m.number;
 	} else if (m.number >> 32 == WIRE_FEATURES_TAG) {
@@ -606,6 +608,10 @@ enum err conn_ping_came(struct conn *c, struct bytes message, bool *ours)
 		uint64_t took = clock_usec() - c->ping_usec;
 		c->ping_open = false;
 		atomic_store_explicit(&c->rtt_usec, MAX(took, (uint64_t)1), memory_order_relaxed);
+		/* Features follow the first PING at once, so this peer has none.  It may never
+		 * send another message: an inviter waits for the joiner's. */
+		if (c->pings)
+			report_features(c, 0);
 	}
 	return ERR_OK;
 }

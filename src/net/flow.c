@@ -113,10 +113,14 @@ static size_t fill_features(struct flow_out *f, uint8_t *out)
 	const uint32_t upper = (uint32_t)(f->features >> 32), lower = (uint32_t)f->features;
 	size_t at = 0;
 
+	if (f->release)
+		at += fill_number(f, WIRE_PONG, (uint64_t)FEATURES_RELEASE_TAG << 32 | f->release,
+				  out);
 	if (upper)
-		at += fill_number(f, WIRE_PONG, (uint64_t)FEATURES_UPPER_TAG << 32 | upper, out);
+		at += fill_number(f, WIRE_PONG, (uint64_t)FEATURES_UPPER_TAG << 32 | upper,
+				  out + at);
 	at += fill_number(f, WIRE_PONG, (uint64_t)WIRE_FEATURES_TAG << 32 | lower, out + at);
-	f->features = 0;
+	f->features = f->release = 0;
 	return at;
 }
 

@@ -39,6 +39,7 @@ struct flow_out {
 	bool ping_due, pong_due; /* at most one of each waits, so a peer cannot heap them up */
 	uint64_t ping, pong;
 	uint64_t features; /* to be sent once, after the next PING; 0: none */
+	uint32_t release; /* to be sent before the features; 0: none */
 };
 /*
  * Seal frames into out, class 0 first, as many as fit; returns the bytes written, 0: nothing to

@@ -18,6 +18,7 @@
 #include "os/clock.h"
 #include "os/rand.h"
 #include <netinet/in.h>
+#include <peerfs_version.h>
 #include <stdlib.h>
 
 #define SUSPEND_MIN_MS 1000 /* a smaller difference between the clocks may be noise */
@@ -183,6 +184,17 @@ void link_arm(struct link *l, uint64_t at_ms)
 
 /* ---- life ---- */
 
+/* Return the number that FEATURES_RELEASE_TAG carries. */
+static uint32_t own_release(void)
+{
+	char *rest;
+	const unsigned long major = strtoul(PEERFS_VERSION, &rest, 10);
+	const unsigned long minor = strtoul(rest + 1, &rest, 10);
+	const unsigned long patch = strtoul(rest + 1, &rest, 10);
+
+	return (uint32_t)(major * 1000000 + minor * 1000 + patch);
+}
+
 enum err link_new(uv_loop_t *loop, const struct sign_pair *device, const struct link_ops *ops,
 		  struct link **ret)
 {
@@ -208,6 +220,7 @@ enum err link_new(uv_loop_t *loop, const struct sign_pair *device, const struct 
 	rand_keep_secret(&l->self, sizeof(l->self));
 	rand_keep_secret(&l->rng, sizeof(l->rng));
 	l->features = FEATURES_ANNOUNCED;
+	l->release = own_release();
 	l->instance = ((uint32_t)rng_u64(&l->rng) & ~LINK_INSTANCE_MASK) | LINK_INSTANCE_TAG;
 	l->handshakes.burst = LINK_HANDSHAKES_BURST;
 	l->handshakes.each_ms = LINK_HANDSHAKE_EVERY_MS;
@@ -602,10 +615,10 @@ bool link_stats(struct link *l, uint64_t session, struct link_stats *ret)
 	pthread_mutex_lock(&l->lock);
 	struct conn *c = l->ending && l->ending->id == session ? l->ending : session_of(l, session);
 	if (c)
-		*ret = (struct link_stats){
-			atomic_load_explicit(&c->sent, memory_order_relaxed),
-			atomic_load_explicit(&c->received, memory_order_relaxed),
-			atomic_load_explicit(&c->rtt_usec, memory_order_relaxed)};
+		*ret = (struct link_stats){atomic_load_explicit(&c->sent, memory_order_relaxed),
+					   atomic_load_explicit(&c->received, memory_order_relaxed),
+					   atomic_load_explicit(&c->rtt_usec, memory_order_relaxed),
+					   atomic_load_explicit(&c->release, memory_order_relaxed)};
 	pthread_mutex_unlock(&l->lock);
 	return c != NULL;
 }

@@ -163,6 +163,7 @@ void link_ping(struct link *l, uint64_t session);
 struct link_stats {
 	uint64_t sent, received; /* bytes on the wire, of all its connections */
 	uint64_t rtt_usec; /* of the last keepalive or 0 */
+	uint32_t release; /* of the peer (FEATURES_RELEASE_TAG); 0 before 0.10.0 */
 };
 /* The timeouts of a link.  link_new() sets them to the constants above. */
 struct link_times {

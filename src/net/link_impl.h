@@ -114,6 +114,7 @@ struct conn { /* a session's control connection, which stands for it, or one for
 	bool introduction; /* set before the session is up */
 	const char *failure; /* of a dial, if it says more than the error; "": nothing to record */
 	uint64_t features; /* of the peer */
+	_Atomic uint32_t release; /* of the peer, as in struct link_stats */
 	uint32_t upper_features; /* its bits 32 to 63, which arrive first */
 	uint8_t hash[NOISE_HASH]; /* of its handshake, once it is up */
 	char addr[LINK_ADDR_TEXT];
@@ -246,6 +247,7 @@ struct link {
 	uint8_t *spare; /* one batch buffer that no conn uses */
 	uint64_t serial;
 	uint32_t instance; /* the upper half of every PING's number */
+	uint32_t release; /* of this program, as in struct link_stats */
 	uint64_t features; /* FEATURES_ANNOUNCED and bits of FEATURES_DHT, except in tests */
 	uint64_t said_ms; /* when the log last told of a stranger; 0: never */
 	bool freeing;

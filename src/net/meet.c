@@ -246,6 +246,7 @@ static enum err come_up(struct conn *c)
 	if (c->session)
 		return come_up_bulk(c);
 	c->out.features = l->features;
+	c->out.release = l->release;
 	c->announced = !c->relay_only;
 	pthread_mutex_lock(&l->lock);
 	c->open = true;

@@ -199,7 +199,7 @@ static void meet(void)
 	p->up.rtt_usec = p == w.peers ? 40000 : 0; /* with a distant peer, reads begin inquiries */
 	p->up.joining = p->role == ROLE_NONE;
 	p->closed = false;
-	inbox_up(w.host, &p->up);
+	inbox_up(w.host, &p->up, false);
 	if (p->features)
 		inbox_features(w.host, p->up.session, p->features);
 }

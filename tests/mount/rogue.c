@@ -23,11 +23,13 @@
  *	bare		listen on PORT, say "bare", accept and close
  *	curve N		seconds that the work on curves of so many accepted handshakes takes
  */
+#include "codec/offer_wire.h"
 #include "net/flow.h"
 #include "net/hello.h"
 #include "os/clock.h"
 #include "os/rand.h"
 #include "replica/members/roster.h"
+#include "replica/oplog/vector_delta.h"
 #include "store/pool.h"
 #include <arpa/inet.h>
 #include <poll.h>
@@ -47,6 +49,7 @@ static struct {
 	int fd;
 	struct flow_out out;
 	struct flow_in in;
+	struct vector_delta_base theirs; /* what the daemon has applied */
 	struct seal_keys keys;
 	struct roster *roster;
 	struct bundle_head head; /* of the last bundle */
@@ -110,6 +113,8 @@ static bool shake(int fd, int messages, bool joining)
 	if (messages < 2 || !len)
 		return false;
 	noise_split(&h.noise, &r.out.cipher, &r.in.cipher, hash);
+	r.out.ping_due = true; /* The features follow it, before the first message. */
+	r.out.features = FEATURES_ANNOUNCED;
 	return !flow_take(&r.in, in, len, &ping);
 }
 
@@ -140,18 +145,28 @@ static struct wire_message hear(void)
 {
 	static uint8_t in[NOISE_MESSAGE_MAX];
 	struct bytes message = {NULL, 0};
+	struct vector_delta_base theirs;
 	struct wire_message m;
 
-	while (!message.len) {
+	while (!message.len || message.at[0] == OFFER_WIRE_TYPE) {
 		const size_t len = read_frame(r.fd, in);
 
 		must(len && !flow_take(&r.in, in, len, &message), "the session has ended");
 	}
 	must(!wire_decode(message, &m), "no message");
+	if (m.type != WIRE_VECTOR && m.type != WIRE_DELTA)
+		return m;
 	if (m.type == WIRE_VECTOR) {
-		r.taken = vector_get(m.vector.applied, r.head.inc);
+		must(!vector_delta_base_of_message(m.vector.applied, m.vector.heads,
+						   &m.vector.roster, &theirs),
+		     "no memory");
 		vector_unref(m.vector.applied);
+	} else {
+		must(!vector_delta_apply(&r.theirs, &m.gossip, &theirs), "no delta");
 	}
+	vector_delta_base_fini(&r.theirs);
+	r.theirs = theirs;
+	r.taken = vector_get(theirs.vector, r.head.inc);
 	return m;
 }
 

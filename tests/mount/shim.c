@@ -24,10 +24,12 @@
  * SHIM_SOCKETS       the daemon's listen() connects to these Unix sockets and logs the results
  * SHIM_CLOCK         the daemon's wall clock is ahead by the seconds in this symbolic link
  * SHIM_CLOCK_COMMAND so is that of the command
+ * SHIM_FEATURES      sessions announce only these hexadecimal features, and no release
  * SHIM_SLOW_REQUEST  a thread that has received this text loses a second between clock readings
  */
 #define FUSE_USE_VERSION 314
 #include <dlfcn.h>
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fuse_lowlevel.h>
@@ -51,6 +53,7 @@
 #define OPCODE_STATX 52
 #define FRAME_HEAD 12 /* see peerfs-store(5) */
 #define OWN_BUNDLE 9
+#define WIRE_PONG 11
 #define FLAGS_OF_5_15 ((1u << 30) - 1)
 
 static ssize_t shorten_init(struct fuse_in_header *header)
@@ -343,4 +346,56 @@ int statfs64(const char *path, struct statfs64 *ret)
 	if (type && strstr(path, "/foreign"))
 		ret->f_type = (__fsword_t)strtoul(type, NULL, 16);
 	return result;
+}
+
+/* Make libsodium encrypt the sessions, so that the next function sees their messages. */
+const char *gcry_check_version(const char *wanted);
+const char *gcry_check_version(const char *wanted)
+{
+	__typeof__(gcry_check_version) *real = dlsym(RTLD_NEXT, __func__);
+
+	return getenv("SHIM_FEATURES") ? NULL : real(wanted);
+}
+
+/* Return the number that a PONG has instead.  Peers ignore 0.  peerfs-wire(5) lists the tags. */
+static uint64_t mask_features(uint64_t number, uint64_t mask)
+{
+	const uint64_t tag = number & ~(uint64_t)UINT32_MAX;
+
+	switch (number >> 32) {
+	case 0xfea70001:
+		return mask ? tag | (uint32_t)(number & mask) : 0;
+	case 0xfea70002:
+		return mask ? tag | (number & mask >> 32) : 0;
+	case 0xfea70003:
+		return 0;
+	default:
+		return number;
+	}
+}
+
+typedef int encrypt_fn(uint8_t *out, unsigned long long *out_len, const uint8_t *plain,
+		       unsigned long long len, const uint8_t *ad, unsigned long long ad_len,
+		       const uint8_t *unused, const uint8_t *nonce, const uint8_t *key);
+encrypt_fn crypto_aead_chacha20poly1305_ietf_encrypt;
+
+int crypto_aead_chacha20poly1305_ietf_encrypt(uint8_t *out, unsigned long long *out_len,
+					      const uint8_t *plain, unsigned long long len,
+					      const uint8_t *ad, unsigned long long ad_len,
+					      const uint8_t *unused, const uint8_t *nonce,
+					      const uint8_t *key)
+{
+	static encrypt_fn *_Atomic real;
+	uint8_t pong[3 + sizeof(uint64_t)] = {0, 0, WIRE_PONG};
+	uint64_t number;
+
+	if (!real)
+		real = dlsym(RTLD_NEXT, __func__);
+	if (len != sizeof(pong) || memcmp(plain, pong, 3) != 0 || !getenv("SHIM_FEATURES"))
+		return real(out, out_len, plain, len, ad, ad_len, unused, nonce, key);
+	memcpy(&number, plain + 3, sizeof(number));
+	number = htole64(
+		mask_features(le64toh(number), strtoull(getenv("SHIM_FEATURES"), NULL, 16)));
+	memcpy(pong + 3, &number, sizeof(number));
+	return real(out, out_len, pong, len, ad, ad_len, unused, nonce, key);
 }

@@ -206,7 +206,9 @@ void check_folder_members(struct check *c)
 	{
 		if (show_dates_has_ended(member))
 			continue;
-		if (!wording_is_reachable(member) && !field_number(member, "other_wire_version"))
+		if (field_flag(member, "too_old") || field_number(member, "other_wire_version"))
+			continue;
+		if (!wording_is_reachable(member))
 			report_absent(c, member);
 	}
 }

@@ -196,6 +196,8 @@ json_t *absence_add_silent(json_t *problems, const json_t *folder, const json_t 
 	field_set(p, "keepers", json_array());
 	add_keeper(p, keeper);
 	word_silent(p);
+	if (field_flag(keeper, "too_old"))
+		field_set_flag(p, "too_old", true);
 	if (absence_is_total(folder)) /* The cause is probably that this device is away. */
 		problem_group(p, "no keeper is reachable");
 	else

@@ -19,6 +19,8 @@ static const struct rule {
 	enum problem_kind consequence, cause;
 	const char *key; /* that the consequence must have; or NULL */
 } rules[] = {
+	{PROBLEM_OFFLINE, PROBLEM_PROTOCOL, NULL},
+	{PROBLEM_SILENT_KEEPER, PROBLEM_PROTOCOL, "too_old"},
 	{PROBLEM_SILENT_KEEPER, PROBLEM_OFFLINE, "keepers"}, /* not one that was replaced */
 	{PROBLEM_ABSENT_KEEPER, PROBLEM_OFFLINE, NULL},
 	{PROBLEM_LONG_ABSENT, PROBLEM_OFFLINE, NULL},

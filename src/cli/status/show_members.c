@@ -7,6 +7,7 @@
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
+#include "codec/features.h"
 #include "codec/wire.h"
 #include "os/field.h"
 
@@ -28,6 +29,8 @@ static void print_conduct(const json_t *member)
 	const bool unreadable = field_flag(member, "unreadable");
 	const unsigned version = (unsigned)field_number(member, "other_wire_version");
 
+	if (field_flag(member, "too_old"))
+		output_say("    it " FEATURES_TOO_OLD ". Upgrade peerfs on that device");
 	if (version)
 		output_say("    it uses protocol version %u, and this device uses version %u. "
 			   "Upgrade peerfs on %s device",

@@ -4,6 +4,7 @@
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
+#include "codec/features.h"
 #include "codec/wire.h"
 #include "os/field.h"
 
@@ -94,9 +95,7 @@ void versions_check_folder(json_t *problems, const json_t *folder)
 		p = problem_add(problems, PROBLEM_JOIN_REFUSED,
 				"%s could not join: it runs an older version of peerfs",
 				field_text(folder, "refused_device"));
-		problem_explain(p,
-				"The folder's history depends on newer merge rules. Upgrade peerfs "
-				"on that device, then let it try again.");
+		problem_explain(p, "Upgrade peerfs on that device, then let it try again.");
 	}
 	if (!compatible)
 		return;
@@ -104,6 +103,16 @@ void versions_check_folder(json_t *problems, const json_t *folder)
 			"the folder is in compatible mode: it starts no newer merge rules");
 	fix_offer(p, "When no device with an older version needs to join, an admin can run",
 		  FIX_END_COMPATIBLE, field_text(folder, "name"));
+}
+
+static void add_too_old(json_t *problems, const json_t *member)
+{
+	json_t *p = problem_add(problems, PROBLEM_PROTOCOL, "%s " FEATURES_TOO_OLD,
+				wording_member(member));
+
+	problem_explain(p, "This device cannot sync with it, or read files that only it has. "
+			   "After the upgrade, the changes of both sides arrive.");
+	offer_upgrade(p, false);
 }
 
 void versions_check_protocols(json_t *problems, const json_t *members)
@@ -115,6 +124,8 @@ void versions_check_protocols(json_t *problems, const json_t *members)
 	{
 		const unsigned version = (unsigned)field_number(member, "other_wire_version");
 
+		if (field_flag(member, "too_old"))
+			add_too_old(problems, member);
 		if (!version)
 			continue;
 		json_t *p =

@@ -536,6 +536,7 @@ static void add_conduct(json_t *o, struct conduct c)
 	field_set_number(o, "slowed_ms", c.slowed_usec / 1000);
 	field_set_flag(o, "unreadable", c.unreadable);
 	field_set_number(o, "other_wire_version", c.other_version);
+	field_set_flag(o, "too_old", c.is_too_old);
 }
 
 /* Name the relay of a session, in place of the route that the replica knows. */
@@ -634,6 +635,10 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 		field_set_number(o, "sent_bytes", s.sent);
 		field_set_number(o, "received_bytes", s.received);
 		field_set_number(o, "round_trip_usec", s.rtt_usec);
+		if (s.release)
+			field_set(o, "release",
+				  json_sprintf("%u.%u.%u", s.release / 1000000,
+					       s.release / 1000 % 1000, s.release % 1000));
 		field_set_flag(o, "ignores_dates",
 			       loop_session_lacks(d->loop, m->peer, FEATURE_TEAMS));
 	}

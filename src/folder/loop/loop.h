@@ -26,6 +26,7 @@ struct loop_join_ops {
 	/* A device has answered with another protocol version.  If not the inviter, it is a relay.
 	 */
 	void (*other_version)(void *arg, bool is_inviter, uint8_t version);
+	void (*inviter_too_old)(void *arg); /* it lacks FEATURES_REQUIRED */
 	void (*search_changed)(void *arg, enum reach_target_state state); /* for the inviter */
 	void (*offer_refused)(void *arg); /* another admin has answered with REFUSE_STRANGER */
 };
@@ -56,6 +57,7 @@ struct folder {
 	uint64_t opened_usec; /* tells one opening of the folder from another */
 	_Atomic uint64_t collector_claimed_usec; /* daemon/rpc/contents/space.c */
 	struct long_locks *locks; /* daemon/rpc/claims/claim_store.c; malloc()ed, or NULL */
+	_Atomic bool has_refused_stranger; /* for its release; a recovery key knows no member yet */
 	unsigned users;
 	bool leaving;
 };
@@ -148,6 +150,7 @@ void loop_addrs(struct loop *l, char ret[LOOP_ADDRS_MAX]);
 void loop_set_public_addrs(struct loop *l, const char list[LOOP_ADDRS_MAX]);
 struct loop_session {
 	uint64_t sent, received, rtt_usec;
+	uint32_t release; /* as in struct link_stats */
 	char addr[WIRE_ADDR_MAX];
 	bool dialled;
 	enum link_path path;

@@ -27,7 +27,8 @@ struct session {
 	uint64_t features;
 	bool has_sent_offers; /* loop_offers.c: the peer has sent that message; under the lock */
 	bool knows_features, knows_stop; /* the latter: it was told that the folder has stopped */
-	struct link_up withheld; /* from the replica of a stopped folder; otherwise zeros */
+	bool is_too_old; /* it lacks FEATURES_REQUIRED */
+	struct link_up up; /* for the replica, which gets it once the features are known */
 };
 struct loop {
 	struct loop_config c;

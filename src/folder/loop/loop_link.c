@@ -3,6 +3,8 @@
  * loop_link.c - the link's callbacks: who is let in, and what each session has cost
  *
  * I1  sessions[] is touched by the loop's thread and, to read, under the lock
+ * I2  The replica never sees a session with a member that is too old, so that a redial does not
+ *     count as a contact with a keeper.  Of a joiner that is too old, it sees only the request.
  */
 #include "folder/inbox.h"
 #include "folder/loop/loop_impl.h"
@@ -52,6 +54,8 @@ static bool is_or_was_member(struct folder *f, const struct device_id *d)
 static bool expects_refusal(struct loop *l, struct folder *f, const struct device_id *peer)
 {
 	if (loop_own_removal(l, f) != REMOVAL_NONE)
+		return true;
+	if (loop_conduct(l, f, peer).is_too_old)
 		return true;
 	return loop_access_has_ended(f, peer) || loop_access_has_ended(f, &l->c.device->pub);
 }
@@ -249,26 +253,23 @@ static void on_up(void *arg, const struct link_up *up)
 	       name_of(f, &up->who).text);
 	set_other_version(l, f, &up->who, 0);
 	loop_reach_review(l);
-	if (host_store_state(f->host, &(bool){false}) == STORE_WORKS)
-		inbox_up(f->host, up);
-	else
-		s->withheld = *up;
+	s->up = *up;
+	/* An introduction gets no features. */
+	if (up->introduction && host_store_state(f->host, &(bool){false}) == STORE_WORKS)
+		inbox_up(f->host, up, false);
 }
 
-/*
- * If the folder has stopped, tell a peer why.  An older release would take a session for a working
- * keeper, so it gets none, not even a greeting.  Returns false if the session is being closed.
- */
+/* If the folder has stopped, tell a member why.  Returns false if the session is being closed. */
 static bool tell_stop(struct loop *l, struct session *s)
 {
 	bool serves;
 	const enum store_state state = host_store_state(s->folder->host, &serves);
-	const bool understands = (s->features & FEATURE_STORE_STATES) && (!s->joining || s->member);
+	const bool is_told = !s->joining || s->member;
 	struct wr w = {0};
 
 	if (state == STORE_WORKS && !s->knows_stop)
 		return true;
-	if (understands && !s->knows_stop) {
+	if (is_told && !s->knows_stop) {
 		wire_encode(&w, &(struct wire_message){.type = WIRE_STORE_STATE,
 						       .about = {l->c.device->pub, clock_wall_ms(),
 								 state, false}});
@@ -356,11 +357,15 @@ static void on_message(void *arg, uint64_t id, struct bytes message)
 	struct loop *l = arg;
 	struct session *s = session_of(l, id);
 
-	if (!s)
+	if (!s || !(s->knows_features || s->introduction)) /* I2 */
 		return;
-	s->knows_features = true;
 	if (!tell_stop(l, s))
 		return;
+	if (s->is_too_old) { /* I2 */
+		if (message.at[0] == WIRE_JOIN)
+			(void)inbox_message(s->folder->host, id, message);
+		return;
+	}
 	if (loop_offers_bars(l, s, message))
 		return;
 	loop_offers_note_refusal(s, message);
@@ -468,19 +473,60 @@ static struct session *set_features(struct loop *l, uint64_t id, uint64_t featur
 	return s;
 }
 
+/* Remember whether a member is too old, and log when it is first refused. */
+static void note_age(struct loop *l, const struct session *s)
+{
+	struct folder *f = s->folder;
+	struct conduct c = loop_conduct(l, f, &s->who);
+
+	if (c.is_too_old == s->is_too_old || !is_member(f, &s->who))
+		return;
+	c.is_too_old = s->is_too_old;
+	conduct_keep(l, f, &s->who, &c);
+	if (s->is_too_old)
+		report(REPORT_WARN,
+		       "%s: cannot connect with \"%s\": it " FEATURES_TOO_OLD
+		       ". Upgrade peerfs on that device, then run there: peerfs daemon restart",
+		       f->name, name_of(f, &s->who).text);
+}
+
+/* The replica checks a joiner's invitation first, and then tells it why it is refused. */
+static bool asks_to_join(const struct session *s)
+{
+	uint8_t secret[32];
+
+	return s->joining && !host_joining(s->folder->host, secret);
+}
+
+static void refuse_too_old(struct loop *l, const struct session *s)
+{
+	struct folder *f = s->folder;
+
+	if (f->join_ops && device_equal(&f->admin, &s->who))
+		f->join_ops->inviter_too_old(f->join_arg);
+	if (!is_or_was_member(f, &s->who))
+		f->has_refused_stranger = true;
+	link_close(l->link, s->id, ERR_VERSION);
+}
+
 static void on_features(void *arg, uint64_t id, uint64_t features)
 {
 	struct session *s = set_features(arg, id, features);
 
 	if (!s)
 		return;
+	s->is_too_old = !(features & FEATURES_REQUIRED);
+	note_age(arg, s);
+	if (s->is_too_old && !asks_to_join(s)) { /* I2 */
+		refuse_too_old(arg, s);
+		return;
+	}
 	s->knows_features = true;
 	loop_reach_review(arg); /* The peer may be a relay. */
 	if (!tell_stop(arg, s))
 		return;
-	s->withheld.addr = s->shown.addr;
-	if (s->withheld.session)
-		inbox_up(s->folder->host, &s->withheld);
+	s->up.addr = s->shown.addr;
+	inbox_up(s->folder->host, &s->up, s->is_too_old);
 	inbox_features(s->folder->host, id, (uint32_t)features);
 }
 
@@ -535,6 +581,7 @@ bool loop_session(struct loop *l, uint64_t id, struct loop_session *ret)
 		ret->sent = stats.sent;
 		ret->received = stats.received;
 		ret->rtt_usec = stats.rtt_usec;
+		ret->release = stats.release;
 	}
 	return true;
 }

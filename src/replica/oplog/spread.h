@@ -96,6 +96,7 @@ struct peer {
 	bool accepted, indirect; /* as in EV_UP */
 	struct device_id relay;
 	bool joining; /* it asks to join: nothing is told */
+	bool is_too_old; /* as in EV_UP */
 	bool we_join; /* it is asked to let us in */
 	bool is_unverified; /* with joining: it is asked in place of the issuer; see stand_in.h */
 	uint32_t features; /* codec/features.h; 0 until EV_FEATURES */

@@ -431,6 +431,7 @@ struct event {
 			bool indirect; /* the session began in a circuit through relay */
 			struct device_id relay;
 			bool joining; /* it is not in the roster and asks to join */
+			bool is_too_old; /* with joining: for its release, it must be refused */
 			bool we_join; /* we are not in the roster yet and ask */
 			uint8_t hash[64]; /* the session's */
 			uint8_t secret[32]; /* we_join: the invitation's */

@@ -93,7 +93,7 @@ def the_words_are_typed_once(make):
     for line in range(3):
         run.expect(f"Line {line + 1} of the recovery paper")
         run.type(" ".join(words[8 * line:8 * line + 8]) + "\n")
-    run.expect("Enter if there is none: ").type("\n").expect("does not accept these words")
+    run.expect("Enter if there is none: ").type("\n").expect("lists no folder for these words")
     assert f'Word 21 is "{right}"' in run.text and "Line 4" not in run.text
     run.type(f"127.0.0.1:{desk.port}\n").accept_defaults().finish()
     assert places(new) == {"docs": "docs", "pics": "pics"}

@@ -511,7 +511,7 @@ static void test_an_unknown_message_is_charged_for(void **state)
 	static const uint8_t message[1000] = {UINT8_MAX};
 
 	(void)state;
-	inbox_up(host, &(struct link_up){.session = 1, .who = {{1}}, .dialled = true});
+	inbox_up(host, &(struct link_up){.session = 1, .who = {{1}}, .dialled = true}, false);
 	const struct inbox_told told = inbox_message(host, 1, BYTES_OF(message));
 
 	inbox_down(host, 1);

@@ -485,7 +485,7 @@ static int refuse_bundles(void)
 	const struct log_inc own = *log_find(log, log_current(log));
 
 	host_unlock(p.h);
-	inbox_up(p.h, &(struct link_up){.session = 1, .who = {{1}}, .dialled = true});
+	inbox_up(p.h, &(struct link_up){.session = 1, .who = {{1}}, .dialled = true}, false);
 	free_kib = 0;
 	fill_disk();
 	const struct inbox_told next = receive_large_bundle(p.h, &own, own.seq + 1);

@@ -30,7 +30,7 @@
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
-#include "folder/loop/loop_paper.h"
+#include "codec/features.h"
 #include "os/field.h"
 #include "replica/parts/peers/node_net.h"
 #include "replica/parts/peers/node_owner.h"
@@ -65,7 +65,6 @@ static struct restoring {
 	bool is_list; /* DIR may be a parent. */
 	bool has_dropped; /* The user has said no to some device. */
 	bool can_ask; /* for another address */
-	bool can_list; /* The survivor has announced FEATURE_PAPER. */
 	enum exits missed; /* the error of any other folder */
 	bool wants_paper; /* The owner key is to become this computer's paper. */
 	bool is_committed, is_admin;
@@ -196,13 +195,10 @@ static enum exits inspect(struct sheet_session *s)
 	const struct device_id device = standing_of(s).device;
 	const bool has_roster = sheet_session_await(s, sheet_session_is_in_step);
 	struct invitation description = {.role = ROLE_ADMIN};
-	struct device_id survivor = {{0}};
 
 	host_lock(s->f->host);
 	t->is_owner_key = roster_owner_is(node_people_roster(host_node(s->f->host)), &s->key.pub);
-	(void)node_net_first_peer(host_node(s->f->host), &survivor);
 	host_unlock(s->f->host);
-	r->can_list = loop_paper_is_supported(s->loop, &survivor);
 	if (t->is_owner_key && !has_roster)
 		return client_fail(EXIT_TIME, "%s has not sent its list of members. Try again",
 				   s->at);
@@ -278,10 +274,11 @@ static enum exits explain_short_paper(const struct restoring *r)
 
 	if (probe != PROBE_OPEN)
 		return paper_ask_report(EXIT_TIME, probe, r->at);
-	return client_fail(EXIT_TIME,
-			   "the device at %s does not accept these words. It needs their folders, "
-			   "and peerfs 0.7.0 or later. Upgrade it, or try another one.",
-			   r->at);
+	return client_fail(
+		EXIT_TIME,
+		"the device at %s lists no folder for these words. If it " FEATURES_TOO_OLD
+		", upgrade it. Otherwise try another device.",
+		r->at);
 }
 
 /* Find the folders of a key that has got no list. */
@@ -296,21 +293,16 @@ static void find_unlisted(struct restoring *r, size_t key)
 		r->key_errors[key] = explain_short_paper(r);
 		return;
 	}
-	/* The words name one folder, which every release can serve.  A session also waits for a
-	 * survivor that is still starting. */
+	/* The words name one folder.  A session waits for a survivor that is still starting, and
+	 * shows whether it is too old. */
 	r->key_errors[key] = add_target(r, key, &first);
 	if (r->key_errors[key])
 		return;
-	if (r->can_list && ask_for_list(r, key, &list))
+	if (ask_for_list(r, key, &list))
 		add_listed(r, key, &list);
-	else if (r->can_list)
+	else
 		r->missed =
 			client_fail(EXIT_TIME, "%s has not listed its folders. Try again", r->at);
-	else if (r->targets[find_target(r, &first)].is_owner_key)
-		output_warn(
-			"%s runs a release before 0.7.0, which finds only a key's first folder. "
-			"If the key has others, upgrade peerfs there and run this command again.",
-			r->at);
 }
 
 static bool has_folder_of(const struct restoring *r, size_t key)
@@ -330,6 +322,7 @@ static void find_folders(struct restoring *r)
 	bool is_listed[OFFERS_MAX] = {false};
 
 	r->missed = EXIT_DONE;
+	r->session.is_survivor_too_old = false;
 	memset(r->key_errors, 0, sizeof(r->key_errors));
 	for (size_t k = 0; k < r->page.count && !r->session.is_interrupted; k++) {
 		is_listed[k] = !r->page.keys[k].flaw && ask_for_list(r, k, &list);
@@ -877,6 +870,8 @@ static enum exits restore(struct restoring *r, const struct invite_join *j)
 	while (!r->count && !r->session.is_interrupted && r->can_ask && ask_for_address(r));
 	if (r->session.is_interrupted)
 		return r->missed ? r->missed : EXIT_TIME;
+	if (r->session.is_survivor_too_old)
+		return EXIT_VERSION;
 	enum exits x = r->count ? decide(r) : EXIT_DONE;
 
 	if (!x && r->count)

@@ -3,6 +3,7 @@
 #include "cli/members/recovery/sheet_session.h"
 #include "cli/client/client.h"
 #include "cli/members/recovery/paper_ask.h"
+#include "codec/features.h"
 #include "os/clock.h"
 #include "os/thread.h"
 #include "replica/parts/peers/node_owner.h"
@@ -58,6 +59,11 @@ static bool is_admin(struct sheet_session *s)
 	return is;
 }
 
+static bool has_answer(struct sheet_session *s)
+{
+	return s->f->has_refused_stranger || is_admin(s);
+}
+
 static enum exits cannot_use(enum err e)
 {
 	return client_fail(exits_of(e), "cannot use the recovery paper: %s", err_text(e));
@@ -69,8 +75,16 @@ static enum exits connect_and_work(struct sheet_session *s)
 
 	if (e)
 		return cannot_use(e);
-	if (sheet_session_await(s, is_admin))
+	const bool is_answered = sheet_session_await(s, has_answer);
+
+	if (is_answered && is_admin(s))
 		return s->work(s);
+	s->is_survivor_too_old = is_answered;
+	if (s->is_survivor_too_old)
+		return client_fail(EXIT_VERSION,
+				   "cannot recover from the device at %s: it " FEATURES_TOO_OLD
+				   ". Upgrade peerfs on that device, and recover again.",
+				   s->at);
 	if (s->is_interrupted)
 		return client_fail(EXIT_TIME, "the recovery was interrupted");
 	return paper_ask_report(EXIT_TIME, paper_ask_probe(s->at), s->at);
@@ -125,6 +139,8 @@ enum exits sheet_session_run(struct sheet_session *s)
 
 	if (s->is_interrupted)
 		return EXIT_FAILED;
+	if (s->is_survivor_too_old)
+		return EXIT_VERSION;
 	(void)snprintf(scratch, sizeof(scratch), "%s/sheet-XXXXXX", s->paths->data);
 	if (!mkdtemp(scratch))
 		return client_fail(EXIT_FAILED, "cannot create %s: %s", scratch, strerror(errno));

@@ -27,6 +27,7 @@ struct sheet_session {
 	struct loop *loop; /* these two are valid during work() */
 	struct folder *f;
 	_Atomic bool is_interrupted; /* It stays set, and later runs fail at once. */
+	bool is_survivor_too_old; /* The same, until the caller clears it for another address. */
 	enum exits exit;
 };
 

@@ -219,7 +219,7 @@ static enum err refuse(struct step *s, const struct peer *to, enum refuse_code c
 	return e ? e : fail(ERR_REFUSED);
 }
 
-/* Refuse a device that would show another tree than the members.  Returns ERR_OK for any other. */
+/* Refuse a device that is too old, or would show another tree than the members. */
 static enum err check_rules(struct step *s, const struct peer *joiner, enum role role,
 			    const struct admit_history *history)
 {
@@ -230,7 +230,7 @@ static enum err check_rules(struct step *s, const struct peer *joiner, enum role
 				       .refuse = {REFUSE_VERSION, bytes_text(text)}};
 	const uint32_t relevant = role == ROLE_HELPER ? RULES_OF_HELPERS : RULES_MASK;
 
-	if (!(history->needed_rules & relevant & ~joiner->features))
+	if (!joiner->is_too_old && !(history->needed_rules & relevant & ~joiner->features))
 		return ERR_OK;
 	const enum err e = step_send(s, joiner->session, &m);
 

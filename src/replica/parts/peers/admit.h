@@ -43,7 +43,8 @@ struct admit_history { /* of the inviter */
 };
 /* Somebody asks to join (EV_JOIN): a roster record in *record (to be added by the caller), or a
  * refusal has been sent and ERR_REFUSED comes back.  ERR_VERSION: the same, because the joiner
- * lacks a needed rule; its invitation stays valid.  ERR_EXIST: it is a member already. */
+ * is too old or lacks a needed rule; its invitation stays valid.  ERR_EXIST: it is a member
+ * already. */
 enum err admit_join(struct step *s, struct roster *r, struct peer *from, const struct event *ev,
 		    const struct admit_history *history, struct wr *record) MUST_USE;
 /* Ask to be let in.  Without to->we_join, the peer is not the issuer, and gets a signature. */

@@ -569,6 +569,7 @@ enum err node_net_on_up(struct node *n, struct event *ev)
 			   .indirect = ev->up.indirect,
 			   .relay = ev->up.relay,
 			   .joining = ev->up.joining,
+			   .is_too_old = ev->up.is_too_old,
 			   .we_join = ev->up.we_join};
 	struct peer *p;
 

@@ -260,8 +260,8 @@ static void note_refusal(struct node *n, const struct device_id *device, struct 
 	memcpy(state->refused_name, name.at, name.len);
 	state->refused_name[name.len] = '\0';
 	step_report(&n->step, true,
-		    "refused %s: the folder's history depends on merge rules that its version of "
-		    "peerfs lacks. Upgrade peerfs on that device, then let it try again",
+		    "refused %s: its version of peerfs is too old. Upgrade peerfs on that device, "
+		    "then let it try again",
 		    state->refused_name);
 }
 
