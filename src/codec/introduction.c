@@ -4,19 +4,10 @@
 
 static const struct hash no_record;
 
-void introduction_request(struct wr *w, uint32_t features)
+void introduction_request(struct wr *w)
 {
-	struct vector *empty = vector_new(NULL, 0);
-
-	if (!empty)
-		w->bad = true;
-	else if (features & FEATURE_ROSTER_HEADS)
-		wire_encode(w, &(struct wire_message){.type = WIRE_HEADS,
-						      .heads = {1, BYTES_OF(no_record.b)}});
-	else
-		wire_encode(w,
-			    &(struct wire_message){.type = WIRE_VECTOR, .vector.applied = empty});
-	vector_unref(empty);
+	wire_encode(
+		w, &(struct wire_message){.type = WIRE_HEADS, .heads = {1, BYTES_OF(no_record.b)}});
 }
 
 enum introduction_verdict introduction_judge(struct bytes message)

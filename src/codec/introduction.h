@@ -4,7 +4,7 @@
  *
  * A reinstalled server has a new key, and the record that admits it may be available only from that
  * server.  The dialling member asks for the whole roster as if it had none, so the request says
- * nothing about the folder, and every release answers it.
+ * nothing about the folder.
  */
 #ifndef PEERFS_INTRODUCTION_H
 #define PEERFS_INTRODUCTION_H
@@ -21,8 +21,8 @@ enum introduction_verdict {
 	INTRODUCTION_NO_ROSTER, /* the device has not joined yet */
 };
 
-/* Append the request for a peer with these features. */
-void introduction_request(struct wr *w, uint32_t features);
+/* Append the request. */
+void introduction_request(struct wr *w);
 
 enum introduction_verdict introduction_judge(struct bytes message);
 

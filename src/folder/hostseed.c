@@ -66,7 +66,7 @@ static bool find_block(struct host *h, const struct hash *name, uint64_t *addr)
 static uint32_t list_sessions(struct host *h, uint64_t ret[NODE_PEERS_MAX])
 {
 	host_lock(h);
-	const uint32_t count = node_member_sessions(h->node, FEATURE_HEADERS, ret);
+	const uint32_t count = node_member_sessions(h->node, ret);
 
 	host_unlock(h);
 	return count;

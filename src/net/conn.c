@@ -519,7 +519,7 @@ static void ask_for_roster(struct conn *c)
 {
 	struct wr w = {0};
 
-	introduction_request(&w, (uint32_t)c->features);
+	introduction_request(&w);
 	struct flow_item *item = w.bad ? NULL : malloc(sizeof(*item));
 
 	if (!item) {

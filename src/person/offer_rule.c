@@ -8,9 +8,6 @@ enum offer_verdict offer_rule_judge(struct offer_facts facts)
 		return OFFER_REVOKED;
 	if (facts.has_ended) /* The offer stays open, in case the device gets a later date. */
 		return OFFER_ENDED;
-	/* An older release would not believe the admission, and its offer would be used up. */
-	if (!facts.is_sender && !facts.joiner_takes_stand_in)
-		return OFFER_NEEDS_SENDER;
 	/* Without a shared folder, this admin would not have heard of a revocation. */
 	if (facts.standing != STANDING_MEMBER)
 		return OFFER_STRANGER;

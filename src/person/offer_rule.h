@@ -11,20 +11,11 @@
 #include "person/mine.h"
 
 struct offer_facts {
-	bool is_sender; /* the admin that decides has made the offer */
-	bool joiner_takes_stand_in; /* it has announced FEATURE_TEAMS */
 	enum mine_standing standing; /* of the joiner, in the admin's folders */
 	bool has_ended; /* its access has, in every folder that it shares with the admin */
 };
 
-enum offer_verdict {
-	OFFER_GOOD,
-	OFFER_NEEDS_SENDER,
-	OFFER_STRANGER,
-	OFFER_REVOKED,
-	OFFER_ENDED,
-	OFFER_VERDICTS
-};
+enum offer_verdict { OFFER_GOOD, OFFER_STRANGER, OFFER_REVOKED, OFFER_ENDED, OFFER_VERDICTS };
 
 enum offer_verdict offer_rule_judge(struct offer_facts facts);
 

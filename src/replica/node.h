@@ -176,8 +176,8 @@ enum err node_known(struct node *n, const struct entry *e, struct bytes plain,
  * has, and does not know it. */
 bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_t *kind);
 uint64_t node_take_unasked(struct node *n, uint64_t peer); /* bytes of EV_WRONG_PIECE, once */
-/* List the sessions with members that have a feature, and return their number. */
-uint32_t node_member_sessions(struct node *n, uint32_t feature, uint64_t ret[NODE_PEERS_MAX]);
+/* List the sessions with members, and return their number. */
+uint32_t node_member_sessions(struct node *n, uint64_t ret[NODE_PEERS_MAX]);
 /* Return the number of entries in a peer's vector. */
 uint32_t node_peer_incarnations(struct node *n, uint64_t peer);
 uint64_t node_unsealed(const struct node *n); /* bytes in the data log */
@@ -213,8 +213,6 @@ bool node_folder_name(struct node *n, char name[MEMBER_NAME_MAX + 1]);
 
 /* Return the tree rules under which this device writes new records (codec/features.h). */
 uint32_t node_rules_active(struct node *n);
-/* Return those of this device's rules that some member with a tree lacks. */
-uint32_t node_rules_lacking(struct node *n);
 
 struct node_member {
 	struct device_id device;
@@ -239,7 +237,6 @@ struct node_member {
 	bool is_full; /* another keeper that is online has no space for some files */
 	enum store_state store; /* of a keeper, as last reported */
 	int64_t heard_ms; /* of another member: node_heard_ms() */
-	bool is_first_release;
 	struct device_id through;
 };
 uint32_t node_members(struct node *n, struct node_member *ret, uint32_t max);

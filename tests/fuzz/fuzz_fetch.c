@@ -11,7 +11,7 @@
 #define BLOCKS 8
 #define TIMEOUT_USEC UINT64_C(20000000)
 
-enum { AUTHOR = 1, HELPER, OLD }; /* OLD and the later peers are nearby */
+enum { AUTHOR = 1, HELPER, NEAR }; /* NEAR and the later peers are nearby */
 /* The operations before OP_READ report a state. */
 enum {
 	OP_READ = WIRE_BLOCK_STATES,
@@ -43,10 +43,9 @@ static void on_settled(void *arg, struct step *step, struct waiter waiter, const
 
 static void connect_peer(struct device *d, uint64_t peer)
 {
-	struct source s = source_of(peer, peer < OLD ? RATELIMIT_WAN : RATELIMIT_LAN,
+	struct source s = source_of(peer, peer < NEAR ? RATELIMIT_WAN : RATELIMIT_LAN,
 				    peer == HELPER, d->step.now);
 
-	s.shares = peer != OLD;
 	s.has_lower_id = peer % 2;
 	fetch_down(d->fetch, peer);
 	fetch_up(d->fetch, &s);
@@ -62,7 +61,7 @@ static void pump(struct device *d)
 		const struct action *a = &d->actions.at[k];
 
 		e = wire_decode((struct bytes){a->send.message, a->send.len}, &m);
-		assert(!e && (m.type != WIRE_BLOCK_STATE || a->send.peer != OLD));
+		assert(!e);
 		if (a->send.peer != AUTHOR || m.type == WIRE_BLOCK_STATE)
 			continue;
 		for (size_t n = 0; n < m.names.count; n++)

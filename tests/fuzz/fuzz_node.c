@@ -419,11 +419,6 @@ static void deliver(struct world *w, uint64_t session, struct bytes message)
 		send_block(w, session, m.data);
 	w->acknowledged |= m.type == WIRE_ACK && w->network;
 	as_event(&m, message, &ev);
-	if (ev.kind == EV_GOSSIP && !w->network)
-		(void)hostile_step(w, &w->a,
-				   &(struct event){.kind = EV_FEATURES,
-						   .peer = ev.peer,
-						   .features = FEATURE_GOSSIP});
 	if (ev.kind)
 		(void)hostile_step(w, &w->a, &ev);
 }

@@ -323,11 +323,6 @@ static void make_event(const struct member *to, const struct wire_message *m, st
 	assert(ev->kind);
 }
 
-static bool is_old(const struct crowd *c, uint32_t member)
-{
-	return c->config.is_old && c->config.is_old(member);
-}
-
 static bool is_helper(const struct crowd *c, uint32_t member)
 {
 	return c->config.is_helper && c->config.is_helper(member);
@@ -342,7 +337,6 @@ static void deliver(struct crowd *c, const struct timer *t)
 	if (link_of(c, t->member, t->other)->session != t->number)
 		return;
 	MUST(wire_decode(ev.message.bytes, &m));
-	assert(!is_old(c, t->member) || m.type <= WIRE_NEED);
 	make_event(&c->members[t->member], &m, &ev);
 	(void)crowd_step(c, t->member, &ev); /* a session that was just dropped refuses messages */
 }
@@ -388,8 +382,6 @@ static void begin_session(struct crowd *c, uint32_t member, uint32_t other, stru
 	ev.up.indirect = new.is_relayed;
 	ev.up.relay = c->members[new.relay].config.device.pub;
 	MUST(crowd_step(c, member, &ev));
-	if (is_old(c, member) || is_old(c, other))
-		return;
 	ev = (struct event){.kind = EV_FEATURES, .peer = ev.peer};
 	ev.features = FEATURES_SUPPORTED & ~RULES_MASK;
 	MUST(crowd_step(c, member, &ev));

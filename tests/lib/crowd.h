@@ -23,8 +23,6 @@ struct crowd_traffic { /* since the start, by message type; type 0 stands for ha
 
 struct crowd_config {
 	uint32_t members; /* member 0 is the admin, and all others are writers or helpers */
-	/* Optional: return true if a member behaves as the first release. */
-	bool (*is_old)(uint32_t member);
 	/* Optional: return true if the network lets two members connect. */
 	bool (*may_connect)(uint32_t from, uint32_t to);
 	/* Optional: return true if a member is a helper. */

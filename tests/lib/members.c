@@ -7,21 +7,20 @@
 /* cmocka needs the headers above. */
 #include <cmocka.h>
 
-void members_install(struct side *s, uint32_t features)
+void members_install(struct side *s, uint32_t rules)
 {
 	pair_unlink(s->pair);
 	pair_stop(s);
-	s->config.rules = features & RULES_MASK;
-	s->features = features & (FEATURE_ROSTER_HEADS | FEATURE_CARDS);
+	s->config.rules = rules;
 	pair_start(s);
 	pair_run(s->pair);
 }
 
-void members_init(struct pair *p, uint32_t features)
+void members_init(struct pair *p, uint32_t rules)
 {
 	pair_init(p, ROLE_NONE);
-	members_install(&p->a, features);
-	members_install(&p->b, features);
+	members_install(&p->a, rules);
+	members_install(&p->b, rules);
 }
 
 static void deliver_all(struct pair *p, struct members_traffic *sent)
@@ -58,11 +57,11 @@ struct members_traffic members_meet(struct side *x, struct side *y)
 	return members_settle(x->pair);
 }
 
-struct side *members_add(struct side *admin, const char *name, enum role role, uint32_t features)
+struct side *members_add(struct side *admin, const char *name, enum role role, uint32_t rules)
 {
 	struct side *s = pair_add(admin->pair, name);
 
-	members_install(s, features);
+	members_install(s, rules);
 	pair_let_in(admin, s, role);
 	(void)members_settle(admin->pair);
 	return s;

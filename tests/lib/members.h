@@ -5,8 +5,8 @@
 
 #include "pair.h"
 
-#define MEMBERS_OLD 0 /* the features of the first release */
-#define MEMBERS_NEW FEATURES_SUPPORTED
+#define MEMBERS_OLD 0 /* no rules, to make the records of the first release */
+#define MEMBERS_NEW RULES_SUPPORTED
 #define MEMBERS_SECOND UINT64_C(1000000)
 
 struct members_traffic {
@@ -14,11 +14,11 @@ struct members_traffic {
 	size_t bytes; /* of all messages */
 };
 
-/* Create a folder in which A is the only member.  A and B have these features. */
-void members_init(struct pair *p, uint32_t features);
+/* Create a folder in which A is the only member.  A and B have these rules. */
+void members_init(struct pair *p, uint32_t rules);
 
-/* Restart a device with a version that has these features. */
-void members_install(struct side *s, uint32_t features);
+/* Restart a device with a version that has these rules. */
+void members_install(struct side *s, uint32_t rules);
 
 /* Deliver messages and let a few seconds pass.  Returns what was sent. */
 struct members_traffic members_settle(struct pair *p);
@@ -27,7 +27,7 @@ struct members_traffic members_settle(struct pair *p);
 struct members_traffic members_meet(struct side *x, struct side *y);
 
 /* Let an admin admit a further device.  They stay connected. */
-struct side *members_add(struct side *admin, const char *name, enum role role, uint32_t features);
+struct side *members_add(struct side *admin, const char *name, enum role role, uint32_t rules);
 
 enum err members_decide(struct side *by, enum member_kind what, const struct side *whom,
 			enum role role);

@@ -48,7 +48,6 @@ struct side {
 	uint32_t pieces_count, pieces_room;
 	int64_t skew_ms; /* of its wall clock */
 	uint64_t slept_usec;
-	uint32_t features; /* of its sessions, besides its rules */
 	uint32_t rtt_usec; /* that it measures for a new link */
 	bool is_far, has_tunnel; /* of its end of a new link */
 	bool watch; /* keep digest and rows of each frame */

@@ -101,7 +101,6 @@ static void transmit(struct device *d, struct message m)
 	const uint32_t site = d->config.site;
 	const uint32_t lan_mbit = d->config.lan_mbit ? d->config.lan_mbit : 1000;
 
-	assert(m.type != WIRE_BLOCK_STATE || !w->devices[m.to].config.is_old);
 	m.from = d->index;
 	m.needs_downlink = w->devices[m.to].config.site != site;
 	if (m.needs_downlink)
@@ -305,7 +304,6 @@ static void start_device(struct world *w, uint32_t index)
 		struct source source = source_of(k + 1, class, peer->job == SITES_HELPS, 0);
 
 		source_locate(&source, true, 2000 * (class == RATELIMIT_LAN ? LAN_MS : WAN_MS));
-		source.shares = !peer->is_old && !d->config.is_old;
 		source.has_lower_id = k < index;
 		if (k != index)
 			fetch_up(d->fetch, &source);

@@ -26,7 +26,6 @@ struct sites_device {
 	uint32_t start_ms;
 	uint32_t sleep_ms; /* from then on it is silent, with its sessions open; 0: never */
 	uint32_t lan_mbit; /* at which it sends within its site; 0: 1000 */
-	bool is_old; /* it lacks FEATURE_BLOCK_STATES */
 	bool is_full; /* it stores nothing */
 };
 

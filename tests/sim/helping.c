@@ -142,7 +142,7 @@ static bool must_promise(struct simnode *member, const struct simnode *helper)
 	    !keepers_is_helper(member->node->keepers, &helper->config.device.pub))
 		return false;
 	for (struct simnode *n = w->nodes; n < w->nodes + w->count; n++)
-		if (world_counts(w, n->no) && n->config.rules &&
+		if (world_counts(w, n->no) &&
 		    node_role(member->node, &n->config.device.pub) >= ROLE_WRITER)
 			return true;
 	return false;

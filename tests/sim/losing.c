@@ -53,13 +53,10 @@ static bool has_other_copy(const struct simnode *asker, const struct command *c,
 	const struct world *w = asker->w;
 
 	for (const struct simnode *n = w->nodes; n < w->nodes + w->count; n++) {
-		const bool reports_damage =
-			w->p->nodes[n->no].rules && w->p->nodes[asker->no].rules;
-
 		if (n->no == c->subject)
 			continue;
 		if (simnode_is_rotten(n, &block->name)) {
-			if (!reports_damage || n->rotten.addr != c->rotten[n->no])
+			if (n->rotten.addr != c->rotten[n->no])
 				return true;
 		} else if (blocks_is_durable_on(n, block)) {
 			return true;

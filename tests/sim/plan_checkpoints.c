@@ -219,7 +219,7 @@ static uint32_t add_joiner(struct draft *d)
 	if (p->count >= SIM_MESH_MAX)
 		return 0;
 	p->nodes[p->count] = (struct plan_node){.role = chance(d, 4) ? ROLE_ADMIN : ROLE_WRITER,
-						.rules = chance(d, 12) ? 0 : RULES_SUPPORTED,
+						.rules = RULES_SUPPORTED,
 						.brake = p->nodes[0].brake,
 						.keep_ms = p->nodes[0].keep_ms};
 	return p->count++;

@@ -35,10 +35,10 @@ bool roaming_knows_all(struct simnode *n)
 {
 	struct world *w = n->w;
 
-	for (uint32_t k = 0; roams(w) && n->config.rules && k < w->count; k++) {
+	for (uint32_t k = 0; roams(w) && k < w->count; k++) {
 		const struct simnode *other = &w->nodes[k];
 
-		if (world_counts(w, k) && other->node && other->config.rules &&
+		if (world_counts(w, k) && other->node &&
 		    strcmp(address_at(n, other), address_at(other, other)) != 0)
 			return false;
 	}

@@ -23,7 +23,6 @@ void siminbox_up(struct simnode *n, uint64_t peer, const struct simnode *other, 
 	struct hash h;
 	uint64_t no = peer / 2;
 
-	n->ran_first_release |= !n->config.rules;
 	ev.up.device = other->config.device.pub;
 	ev.up.rtt_usec = n->no % 2 == other->no % 2 ? 0 : 40000; /* there are two sites */
 	ev.up.tunnel = ev.up.far = keeping_travels(n) && ev.up.rtt_usec && no % 3;
@@ -34,13 +33,10 @@ void siminbox_up(struct simnode *n, uint64_t peer, const struct simnode *other, 
 	if (ev.up.we_join)
 		memcpy(ev.up.secret, n->secret, sizeof(ev.up.secret));
 	(void)simnode_step(n, &ev);
-	if (!other->config.rules || !n->node)
+	if (!n->node)
 		return;
-	ev = (struct event){.kind = EV_FEATURES, .peer = peer, .features = FEATURES_SUPPORTED};
-	/* The first release sends whole vectors, pushes everything, and requests no checks. */
-	if (!n->config.rules)
-		ev.features &= ~(FEATURE_GOSSIP | FEATURE_STORE_STATES | FEATURE_RECEIPTS |
-				 FEATURE_BLOCK_STATES);
+	ev = (struct event){.kind = EV_FEATURES, .peer = peer};
+	ev.features = (FEATURES_SUPPORTED & ~RULES_MASK) | other->config.rules;
 	(void)simnode_step(n, &ev);
 }
 

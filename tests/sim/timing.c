@@ -38,8 +38,6 @@ enum err timing_step(struct simnode *n, struct event *ev)
 	const int64_t expected_ms = c->own_ms + (int64_t)(ev->now_usec / 1000);
 	const bool unanimous = is_unanimous(c);
 
-	if (ev->kind == EV_FEATURES && !n->config.rules) /* the first release sends no clocks */
-		ev->features &= ~FEATURE_CLOCKS;
 	const enum err e = node_step(n->node, ev, &n->acts);
 	if (unanimous && llabs(n->node->step.wall_ms - expected_ms) > 2 * TIMES_TOLERANCE_MS)
 		world_fail(n->w, "node %u: adopts a jump that its peers contradict", n->no);
@@ -74,12 +72,12 @@ bool timing_set_right(struct world *w)
 static bool hears(struct simnode *n, const struct simnode *other)
 {
 	const struct clocks_reading *r =
-		is_up(n) && is_up(other) && n->config.rules && other->config.rules
+		is_up(n) && is_up(other)
 			? clocks_find(node_clock_readings(n->node), &other->config.device.pub)
 			: NULL;
 	const struct peer *p = r && r->session ? spread_find(n->node->spread, r->session) : NULL;
 
-	return p && (p->features & FEATURE_CLOCKS) && !p->joining;
+	return p && !p->joining;
 }
 
 /* Return true if every clock that a node counts is that of a connected peer that reports it.

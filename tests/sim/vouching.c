@@ -77,14 +77,6 @@ void vouching_offered(struct simnode *n, const struct event *offer)
 	}
 }
 
-static bool has_older_release(const struct world *w)
-{
-	for (uint32_t k = 0; k < w->count; k++)
-		if (w->nodes[k].ran_first_release)
-			return true;
-	return false;
-}
-
 void vouching_check_drop(struct simnode *n, const struct action *a)
 {
 	struct block *block = blocks_find(n->w, &a->stored.name);
@@ -92,8 +84,6 @@ void vouching_check_drop(struct simnode *n, const struct action *a)
 
 	if (reason == FREE_FORCED && !n->has_forced)
 		world_fail(n->w, "node %u: drops a block by force, which nobody gave", n->no);
-	if (reason == FREE_OLDER_PROMISE && !has_older_release(n->w))
-		world_fail(n->w, "node %u: takes a promise for a receipt", n->no);
 	if (reason != FREE_RECEIPT || !block)
 		return;
 	if (!block->found_for || !block->found_for[n->no]) {

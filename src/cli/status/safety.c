@@ -86,7 +86,7 @@ static void offer_new_device(json_t *problem, const json_t *folder)
 
 	(void)snprintf(label, sizeof(label), "The offer waits for %s. To accept it, run there",
 		       field_text(offer, "to"));
-	if (offer && !field_flag(offer, "too_old"))
+	if (offer)
 		problem_fix(problem, label, "peerfs join --offer %s", output_quote(name));
 	else if (field_number(folder, "members") < 2)
 		fix_offer(problem, "To add a second device", FIX_INVITE, name);

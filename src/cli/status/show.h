@@ -22,8 +22,6 @@ void show_devices(const json_t *answer);
 
 /* Print the answer of "role", "revoke" or "retire". */
 void show_membership_change(const json_t *answer);
-/* Warn if held history is left to an older release when a device leaves or is retired. */
-void show_expiring_versions(const json_t *folder);
 
 /* Describe the kind of a conflict: "edited twice, on different devices". */
 const char *show_conflict_text(const json_t *conflict);

@@ -48,27 +48,6 @@ json_t *show_dates_select_current(const json_t *members)
 	return current;
 }
 
-json_t *show_dates_name_members(const json_t *members, const char *except,
-				bool (*matches)(const json_t *member))
-{
-	json_t *names = json_string("");
-	const json_t *member;
-	size_t i;
-
-	json_array_foreach(members, i, member)
-	{
-		if (!field_is(member, "device", except) && matches(member))
-			wording_append(names, "%s%s", json_string_length(names) ? ", " : "",
-				       wording_member(member));
-	}
-	return names;
-}
-
-bool show_dates_is_ignored_by(const json_t *member)
-{
-	return field_flag(member, "ignores_dates");
-}
-
 static struct phrase date_of(const json_t *device)
 {
 	return show_dates_format(field_number(device, "until_ms"));
@@ -161,15 +140,8 @@ static json_t *describe_files_of(const json_t *member, const json_t *folder)
 static void describe_effect(json_t *text, const json_t *member, const json_t *members)
 {
 	const bool has_ended = show_dates_has_ended(member);
-	json_auto_t *older = show_dates_name_members(members, field_text(member, "device"),
-						     show_dates_is_ignored_by);
 
-	if (json_string_length(older))
-		wording_append(text,
-			       "%s still syncs through the members that ignore the date until they "
-			       "are upgraded: %s.",
-			       has_ended ? "It" : "After that date, it", json_string_value(older));
-	else if (has_ended)
+	if (has_ended)
 		wording_append(text, "Its unsent work arrives only if it gets more time.");
 	else
 		wording_append(text, "After that date, nothing syncs with it.");

@@ -19,13 +19,6 @@ bool show_dates_is_cut_off(const json_t *folder);
 /* Return a new array of the members whose access has not ended. */
 json_t *show_dates_select_current(const json_t *members);
 
-/* Return the names of the matching members, except the one with a given ID, as a new string. */
-json_t *show_dates_name_members(const json_t *members, const char *except,
-				bool (*matches)(const json_t *member));
-
-/* Return true if a member is connected, and its release still serves a device after its date. */
-bool show_dates_is_ignored_by(const json_t *member);
-
 /* Report that this device's access has ended.  The folder's health is enough for that. */
 void show_dates_check_end(json_t *problems, const json_t *folder);
 

@@ -166,16 +166,6 @@ void show_devices(const json_t *answer)
 	print_by_folder(answer, print_device);
 }
 
-void show_expiring_versions(const json_t *folder)
-{
-	const uint64_t count = field_number(folder, "expiring_versions");
-
-	if (count)
-		output_warn("an upload is unfinished, and the keepers' older release will let %s "
-			    "expire that it replaces. Upgrade a keeper, or let the upload finish.",
-			    format_count(count, "file", "files").text);
-}
-
 static void print_exposure(const json_t *folder)
 {
 	const uint64_t stranded = field_number(folder, "stranded_files");
@@ -193,7 +183,6 @@ static void print_exposure(const json_t *folder)
 			   "that out before you erase it, or invite it again.");
 	if (field_flag(folder, "unchecked_keeper") && !was_helper)
 		output_say("  A keeper could not be checked. Erase nothing until it works again.");
-	show_expiring_versions(folder);
 	if (field_flag(folder, "unchecked_ignored"))
 		output_say("  Any ignored files on it have no other copy. Save them before you "
 			   "erase it.");

@@ -46,27 +46,12 @@ static void add_received(json_t *problems, const json_t *offer, size_t hidden)
 	fix_offer(p, "To decline it", FIX_DECLINE_OFFER, field_text(offer, "id"));
 }
 
-static void add_undelivered(json_t *problems, const json_t *offer)
-{
-	json_t *p = problem_add(problems, PROBLEM_OFFER_TOO_OLD,
-				"%s cannot get the offer of this folder: its peerfs is too old",
-				field_text(offer, "to"));
-
-	fix_offer(p, "Upgrade it, or use a code", FIX_INVITE, field_text(offer, "folder"));
-}
-
 void show_offers_diagnose(json_t *problems, const json_t *folder)
 {
-	const json_t *received = json_object_get(folder, "offers"), *sent;
+	const json_t *received = json_object_get(folder, "offers");
 	const size_t count = json_array_size(received), shown = MIN(count, (size_t)SHOWN_MAX);
-	size_t i;
 
-	for (i = 0; i < shown; i++)
+	for (size_t i = 0; i < shown; i++)
 		add_received(problems, json_array_get(received, i),
 			     i + 1 == shown ? count - shown : 0);
-	json_array_foreach(json_object_get(folder, "offers_sent"), i, sent)
-	{
-		if (field_flag(sent, "too_old"))
-			add_undelivered(problems, sent);
-	}
 }

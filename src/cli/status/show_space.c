@@ -91,11 +91,6 @@ static void add_blocker(json_t *problems, const json_t *member, uint64_t bytes, 
 				"%s%sold versions cannot be freed because of %s",
 				bytes ? format_bytes(bytes).text : "", bytes ? " of " : "", name);
 
-	if (field_is(member, "why", "too_old")) {
-		problem_explain(p, "Its version of peerfs cannot tell a helper what is still in "
-				   "use. Upgrade peerfs on that device.");
-		return;
-	}
 	if (!field_is(member, "why", "absent")) {
 		problem_explain(p,
 				"It is connected, but has not confirmed the latest changes. It "

@@ -639,8 +639,6 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 			field_set(o, "release",
 				  json_sprintf("%u.%u.%u", s.release / 1000000,
 					       s.release / 1000 % 1000, s.release % 1000));
-		field_set_flag(o, "ignores_dates",
-			       loop_session_lacks(d->loop, m->peer, FEATURE_TEAMS));
 	}
 	return o;
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* loop_offers.c - carry offers of folders in the sessions of all folders */
 #include "folder/loop/loop_offers.h"
-#include "codec/features.h"
 #include "codec/offer_wire.h"
 #include "folder/loop/loop_impl.h"
 #include "replica/parts/peers/node_people.h"
@@ -18,9 +17,7 @@ void loop_offers_sessions(struct loop *l, struct wr *list)
 	for (const struct session *s = l->sessions; s < l->sessions + l->session_count; s++) {
 		if (!s->member)
 			continue;
-		const struct loop_offers_session entry = {
-			s->id, s->who, s->features & FEATURE_FOLDER_OFFERS,
-			s->features & FEATURE_ANSWERS, s->has_sent_offers};
+		const struct loop_offers_session entry = {s->id, s->who, s->has_sent_offers};
 
 		wr_raw(list, &entry, sizeof(entry));
 	}
@@ -55,9 +52,8 @@ void loop_offers_note_roster(struct loop *l, struct folder *f)
 	l->offers->changed();
 }
 
-/* Get the facts about an offer.  Returns false unless the token is that of one for the peer. */
-static bool find_offer(const struct loop *l, const struct session *s, const struct hash *token,
-		       struct offer_facts *ret)
+/* Return true if a token is that of an offer for the peer. */
+static bool is_offer(const struct session *s, const struct hash *token)
 {
 	host_lock(s->folder->host);
 	const struct people *people = node_people_get(host_node(s->folder->host));
@@ -65,9 +61,6 @@ static bool find_offer(const struct loop *l, const struct session *s, const stru
 		people ? roster_people_find_invitation(people, token) : NULL;
 	const bool is_found = i && i->terms.is_offer && device_equal(&i->terms.key, &s->who);
 
-	*ret = (struct offer_facts){.is_sender =
-					    is_found && device_equal(&i->issuer, &l->c.device->pub),
-				    .joiner_takes_stand_in = s->features & FEATURE_TEAMS};
 	host_unlock(s->folder->host);
 	return is_found;
 }
@@ -78,9 +71,6 @@ static void refuse(struct loop *l, const struct session *s, enum offer_verdict v
 		enum refuse_code code;
 		const char *text;
 	} refusals[OFFER_VERDICTS] = {
-		[OFFER_NEEDS_SENDER] =
-			{REFUSE_UNKNOWN,
-			 "this version of peerfs can use an offer only at its sender"},
 		[OFFER_STRANGER] = {REFUSE_STRANGER,
 				    "the device shares no other folder with this admin"},
 		[OFFER_REVOKED] = {REFUSE_REVOKED, "the device was revoked in another folder"},
@@ -102,14 +92,13 @@ static void refuse(struct loop *l, const struct session *s, enum offer_verdict v
 
 bool loop_offers_bars(struct loop *l, const struct session *s, struct bytes message)
 {
-	struct offer_facts facts;
 	struct wire_message m;
 
 	if (!l->offers || message.at[0] != WIRE_JOIN || wire_decode(message, &m))
 		return false;
-	if (!find_offer(l, s, &m.join.token, &facts))
+	if (!is_offer(s, &m.join.token))
 		return false;
-	const enum offer_verdict verdict = l->offers->judge(&s->who, facts);
+	const enum offer_verdict verdict = l->offers->judge(&s->who);
 
 	if (verdict != OFFER_GOOD)
 		refuse(l, s, verdict);

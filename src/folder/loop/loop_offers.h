@@ -18,14 +18,12 @@ struct loop_offers_ops {
 	/* A member has sent a valid message of codec/offer_wire.h. */
 	void (*received)(const struct device_id *from, struct bytes message);
 	/* Decide whether the device that an offer names may still use it. */
-	enum offer_verdict (*judge)(const struct device_id *joiner, struct offer_facts facts);
+	enum offer_verdict (*judge)(const struct device_id *joiner);
 };
 
 struct loop_offers_session {
 	uint64_t id;
 	struct device_id device;
-	bool takes_offers; /* its version knows the message */
-	bool takes_answers; /* and its extended form */
 	bool has_sent; /* one in this session, so it takes this device for a member */
 };
 

@@ -6,7 +6,6 @@
  * A folder from which this device was removed is listed too, because a thief may have removed it.
  */
 #include "folder/loop/loop_paper.h"
-#include "codec/features.h"
 #include "folder/bucket/hostbucket.h"
 #include "folder/loop/loop_impl.h"
 #include "os/rand.h"
@@ -79,7 +78,7 @@ bool loop_paper_is_supported(struct loop *l, const struct device_id *device)
 
 	loop_lock(l);
 	for (const struct session *s = l->sessions; s < l->sessions + l->session_count; s++)
-		is_supported |= device_equal(&s->who, device) && (s->features & FEATURE_PAPER);
+		is_supported |= device_equal(&s->who, device);
 	loop_unlock(l);
 	return is_supported;
 }

@@ -152,9 +152,6 @@ bool roster_exceeds_quota(const struct roster *r, struct bytes record,
 
 /* ---- addresses: roster_addresses.c ---- */
 
-/* For members that cannot read cards: this many address records at once, and then one a day. */
-#define ROSTER_ADDRESS_BURST 8
-
 const struct cards *roster_cards(const struct roster *r);
 
 /*
@@ -167,8 +164,8 @@ enum err roster_add_card(struct roster *r, struct bytes raw, uint64_t session,
 /* Replace this device's card.  Returns ERR_REFUSED if it is not a member, or ERR_NOMEM. */
 enum err roster_issue_card(struct roster *r, struct bytes addresses, int64_t wall_ms) MUST_USE;
 
-/* Return the ms until this device should put its addresses into a record, or -1 if it need not. */
-int64_t roster_address_record_wait_ms(const struct roster *r, int64_t wall_ms);
+/* Return true if this device should put its addresses into a record. */
+bool roster_needs_address_record(const struct roster *r);
 
 /* ---- names: roster_names.c ---- */
 

@@ -4,12 +4,8 @@
  *
  * A roster record stays for ever, so addresses are in cards, which replace each other.  A member's
  * address record applies only if it is newer than its card, or if there is no card.  A device
- * writes such a record in two cases:
- *
- *  1. It has none yet.  So a member can be found by a device that has lost its cards.
- *  2. Its addresses have changed, and a member cannot read cards.  This is rate-limited.
+ * writes one such record, so that it can be found by a device that has lost its cards.
  */
-#include "base/duration.h"
 #include "replica/members/roster_impl.h"
 
 #define ROOM_FOR_OTHER_RECORDS 1024
@@ -70,31 +66,11 @@ enum err roster_issue_card(struct roster *r, struct bytes addresses, int64_t wal
 	return e == ERR_AGAIN ? fail(ERR_REFUSED) : e;
 }
 
-/* The limit is computed from this device's records, so that a restart does not reset it. */
-static int64_t rate_limit_wait_ms(const struct roster *r, int64_t wall_ms)
+bool roster_needs_address_record(const struct roster *r)
 {
-	int64_t spent_ms = 0;
-
-	for (const struct record_held *h = r->at; h < r->at + r->count; h++) {
-		/* A record from the future was written while the clock was wrong. */
-		if (h->author == ROSTER_SELF && h->m.kind == MEMBER_ADDR && h->m.wall_ms <= wall_ms)
-			spent_ms = MIN(MAX(spent_ms, h->m.wall_ms) + DAY_MS,
-				       MAX(h->m.wall_ms, 0) + ROSTER_ADDRESS_BURST * DAY_MS);
-	}
-	return MAX(spent_ms - (ROSTER_ADDRESS_BURST - 1) * DAY_MS - wall_ms, 0);
-}
-
-int64_t roster_address_record_wait_ms(const struct roster *r, int64_t wall_ms)
-{
-	const struct member_record *record = own_address_record(r);
 	const struct roster_member *self = roster_find(r, &r->device.pub);
 
-	if (!self || self->role == ROLE_NONE || !self->addr[0] ||
-	    roster_spare(r) <= ROOM_FOR_OTHER_RECORDS)
-		return -1;
-	if (!record)
-		return 0;
-	if (bytes_equal(record->text, bytes_text(self->addr)) || !roster_has_old_member(r))
-		return -1;
-	return rate_limit_wait_ms(r, wall_ms);
+	if (!self || self->role == ROLE_NONE || !self->addr[0])
+		return false;
+	return roster_spare(r) > ROOM_FOR_OTHER_RECORDS && !own_address_record(r);
 }

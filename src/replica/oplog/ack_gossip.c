@@ -400,8 +400,7 @@ static bool is_below(struct pump *p, size_t count, size_t limit)
 static bool goes_unannounced(const struct pump *p, const struct latest *entry,
 			     const struct state *state)
 {
-	return !spread_gossips(p->peer) || state->wanted || is_by(entry, p->gossip->c.self) ||
-	       is_by(entry, &p->peer->device);
+	return state->wanted || is_by(entry, p->gossip->c.self) || is_by(entry, &p->peer->device);
 }
 
 static bool is_to_send(const struct pump *p, const struct latest *entry, const struct state *state)
@@ -429,7 +428,7 @@ static bool abridge(const struct pump *p, const struct latest *entry, struct wr 
 {
 	const struct ack_gossip *g = p->gossip;
 
-	if (!spread_gossips(p->peer) || is_by(entry, &p->peer->device))
+	if (is_by(entry, &p->peer->device))
 		return false;
 	struct vector *held = log_told(g->c.log);
 	const struct ack_context context = {g->c.folder, &g->roster, held};
@@ -562,7 +561,7 @@ static enum err serve_peer(struct pump *p)
 		return fail(ERR_NOMEM);
 	enum err e = visit_pending(p);
 
-	if (!e && spread_gossips(p->peer) && !p->exchange->sent_sums)
+	if (!e && !p->exchange->sent_sums)
 		e = send_sums(p);
 	if (!e)
 		e = send_index(p, GOSSIP_INDEX_HAVE, &p->have);

@@ -2,10 +2,9 @@
 /*
  * ack_gossip.h - the latest acknowledgement of each member, and its exchange with the peers
  *
- * A device sends its own acknowledgement to all its peers.  A peer without FEATURE_GOSSIP also gets
- * all others, after ACK_GOSSIP_RELAY_USEC.  Any other peer is only told of those whose authors are
- * not among its contacts, and requests each from one device.  Checksums at the start of a session
- * exclude the acknowledgements that both sides have.
+ * A device sends its own acknowledgement to all its peers.  A peer is only told of those other ones
+ * whose authors are not among its contacts, and requests each from one device.  Checksums at the
+ * start of a session exclude the acknowledgements that both sides have.
  *
  * Most acknowledgements repeat the vector that their sender has announced anyway.  These are sent
  * in the short form (codec/ack.h), and whole only if the peer asks again.

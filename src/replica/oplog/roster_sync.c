@@ -12,8 +12,6 @@
  * every hash.  If it does not, the side with more records answers first, and then asks again.  It
  * sends at most as many needless records as the other side has new ones.
  *
- * The first release has no such request, so it gets the whole roster if its digest differs.
- *
  * I1  no peer gets more than ROSTER_SYNC_BURST answers at once, however often it asks
  */
 #include "replica/oplog/roster_sync.h"
@@ -22,11 +20,6 @@
 static bool is_member(const struct peer *p)
 {
 	return !p->joining && !p->we_join;
-}
-
-static bool sends_heads(const struct roster_sync *y, const struct peer *p)
-{
-	return y->uses_heads && (p->features & FEATURE_ROSTER_HEADS);
 }
 
 /* Compare the last digest of a peer with ours.  If they are equal, nothing remains to be done. */
@@ -90,11 +83,9 @@ static enum err push_to(const struct roster_sync *y, struct step *s, struct peer
 {
 	struct peer_roster *state = &to->roster;
 
-	/* A peer's features arrive before its first digest. */
-	if (y->uses_heads && !state->is_aligned && (!state->has_digest || sends_heads(y, to)))
+	if (!state->is_aligned)
 		return ERR_OK;
-	if (is_own || !sends_heads(y, to) ||
-	    spread_count(y->spread) <= ROSTER_SYNC_EAGER_SESSIONS ||
+	if (is_own || spread_count(y->spread) <= ROSTER_SYNC_EAGER_SESSIONS ||
 	    roster_role(y->roster, &to->device) == ROLE_NONE) /* that session is about to end */
 		return send_records(y->roster, s, to, NULL);
 	if (!state->push_usec)
@@ -207,23 +198,22 @@ static bool has_no_records(const struct peer_roster *state)
 	return memcmp(&state->digest, &empty, sizeof(empty)) == 0;
 }
 
-static uint64_t repair_due(const struct roster_sync *y, const struct peer *p)
+static uint64_t repair_due(const struct peer *p)
 {
 	if (!p->roster.differs)
 		return UINT64_MAX;
-	return sends_heads(y, p) && !has_no_records(&p->roster) ? p->roster.ask_usec
-								: answer_due(&p->roster);
+	return has_no_records(&p->roster) ? answer_due(&p->roster) : p->roster.ask_usec;
 }
 
 static enum err repair(const struct roster_sync *y, struct step *s, struct peer *p)
 {
 	struct peer_roster *state = &p->roster;
 
-	if (repair_due(y, p) > s->now || settle_if_equal(y, state))
+	if (repair_due(p) > s->now || settle_if_equal(y, state))
 		return ERR_OK;
 	state->differs = false;
 	state->repaired = state->digest;
-	if (sends_heads(y, p) && roster_records(y->roster) && !has_no_records(state))
+	if (roster_records(y->roster) && !has_no_records(state))
 		return ask(y, s, p);
 	state->is_aligned = true;
 	return answer(y, s, p, 0, NULL);
@@ -318,7 +308,7 @@ uint64_t roster_sync_deadline(const struct roster_sync *y)
 
 		if (!is_member(p))
 			continue;
-		due = MIN(due, repair_due(y, p));
+		due = MIN(due, repair_due(p));
 		if (p->roster.is_owed)
 			due = MIN(due, answer_due(&p->roster));
 		if (p->roster.push_usec)

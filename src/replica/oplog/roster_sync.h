@@ -23,7 +23,6 @@
 struct roster_sync {
 	struct roster *roster;
 	struct spread *spread;
-	bool uses_heads; /* false in tests that imitate the first release */
 };
 
 /* Send the new records to every member except from, which may be NULL. */

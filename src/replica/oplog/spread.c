@@ -16,7 +16,7 @@ struct sent {
 	struct where in;
 	uint32_t len;
 };
-struct lazy { /* the sending side of a session with FEATURE_GOSSIP; a time of 0 means never */
+struct lazy { /* the sending side of a session; a time of 0 means never */
 	uint64_t seen; /* I3 */
 	uint64_t pulled; /* the arrivals below this one are sent without delay */
 	const struct vector *launched; /* the last bundle of each log in flight; owned */
@@ -192,8 +192,7 @@ static enum err send_vector(struct spread *p, struct step *s, const struct peer 
 	if (e)
 		return e;
 	m.vector.heads = wr_view(&now.heads);
-	e = spread_gossips(to) && l->sent.vector ? send_delta(s, l, &now)
-						 : step_send(s, to->session, &m);
+	e = l->sent.vector ? send_delta(s, l, &now) : step_send(s, to->session, &m);
 	vector_delta_base_fini(&l->sent);
 	l->sent = now;
 	l->lazy.delta_usec = 0;
@@ -231,8 +230,7 @@ enum err spread_again(struct spread *p, struct step *s, const struct peer *from,
 		e = v ? send_vector(p, s, to, v) : fail(ERR_NOMEM);
 		vector_unref(v);
 		to->owes = true; /* what is held indeed, behind what is asked for */
-		if (spread_gossips(to))
-			schedule(&p->lines[k]->lazy.delta_usec, s->now);
+		schedule(&p->lines[k]->lazy.delta_usec, s->now);
 	}
 	return e;
 }
@@ -353,8 +351,7 @@ enum err spread_vector(struct spread *p, struct step *s, struct peer *from,
 		e = begin_sending(p, l);
 		p->contacts_changed = true;
 	}
-	if (spread_gossips(from))
-		schedule(&l->pull.check_usec, s->now);
+	schedule(&l->pull.check_usec, s->now);
 	if (land(l)) {
 		l->moved_usec = s->now;
 		l->stalls = 0;
@@ -417,7 +414,7 @@ static bool listens(const struct line *l)
 /* A helper is connected to all members.  Among equals, the current choice stays. */
 static unsigned pusher_rank(const struct spread *p, const struct line *l)
 {
-	if (!listens(l) || !spread_gossips(&l->peer))
+	if (!listens(l))
 		return 0;
 	const bool is_helper = roster_role(p->roster, &l->peer.device) == ROLE_HELPER;
 
@@ -478,7 +475,7 @@ static enum err update_contacts(struct spread *p, struct step *s)
 						   flags,
 						   !l->pull.introduced || l->pull.flags != flags};
 
-		if (!listens(l) || !spread_gossips(&l->peer))
+		if (!listens(l))
 			continue;
 		e = contacts_send(s, &news, l->pull.introduced ? &p->contacts : &none, &now);
 		l->pull.introduced = true;
@@ -558,8 +555,6 @@ static enum err launch(struct line *l, struct step *s, const struct arrival *a)
 		l->moved_usec = s->now;
 	l->flight[l->count++] = (struct sent){a->in, a->len};
 	l->bytes += a->len;
-	if (!spread_gossips(&l->peer))
-		return ERR_OK;
 	const struct vector *launched = vector_with(l->lazy.launched, a->in.inc, a->in.seq);
 	if (!launched)
 		return fail(ERR_NOMEM);
@@ -646,7 +641,7 @@ static enum err send_in_order(struct spread *p, struct step *s, struct line *l)
 
 		if (!e && !needs(l, a.in))
 			continue;
-		if (!e && spread_gossips(&l->peer) && l->peer.cursor >= lazy->pulled) {
+		if (!e && l->peer.cursor >= lazy->pulled) {
 			lazy->awaited = a.in;
 			lazy->push_usec = s->now + SPREAD_LAZY_USEC;
 			return ERR_OK;
@@ -722,8 +717,7 @@ static enum err resume_line(struct spread *p, struct step *s, struct line *l)
 	l->is_paused = false;
 	vector_unref(l->peer.asked);
 	l->peer.asked = NULL;
-	if (spread_gossips(&l->peer))
-		schedule(&l->pull.check_usec, s->now);
+	schedule(&l->pull.check_usec, s->now);
 	const enum err e = begin_sending(p, l);
 
 	return e ? e : spread_compare_heads(p, s, &l->peer);
@@ -756,7 +750,7 @@ static enum err pump_line(struct spread *p, struct step *s, struct line *l)
 	}
 	if (!e)
 		e = send_in_order(p, s, l);
-	if (e || !spread_gossips(&l->peer))
+	if (e)
 		return e;
 	e = offer_new(p, s, l);
 	if (!e) /* the cursor may be waiting at a bundle that has just been pushed */
@@ -769,7 +763,7 @@ static bool is_urgent(struct spread *p, const struct line *l)
 {
 	struct hash roster;
 
-	if (!spread_gossips(&l->peer) || !l->peer.greeted || l->pull.awaits_delta ||
+	if (!l->peer.greeted || l->pull.awaits_delta ||
 	    vector_get(l->sent.vector, l->pull.came.inc) < l->pull.came.seq)
 		return true;
 	roster_digest(p->roster, &roster);

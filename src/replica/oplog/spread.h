@@ -7,8 +7,7 @@
  * bundle that the other had to drop is sent again when its vector stands still for
  * SPREAD_AGAIN_USEC.
  *
- * A peer without FEATURE_GOSSIP gets every bundle and every new vector at once.  For other peers,
- * the first rule that applies to a new bundle decides:
+ * The first rule that applies to a new bundle decides:
  *
  * 1. Its author pushes it at once.
  * 2. The peer has a session with the author (contacts.h): it is announced with the next slow delta.
@@ -92,7 +91,6 @@ struct peer {
 	uint64_t session;
 	struct device_id device;
 	uint32_t clock_told; /* struct node_clock: the version that it was sent */
-	uint64_t ack_t; /* of the last acknowledgement of its own that it sent: node_clock.c */
 	bool accepted, indirect; /* as in EV_UP */
 	struct device_id relay;
 	bool joining; /* it asks to join: nothing is told */
@@ -137,14 +135,9 @@ struct peer {
 	uint64_t fetched, served; /* bytes of pieces */
 };
 
-static inline bool spread_gossips(const struct peer *p)
-{
-	return p->features & FEATURE_GOSSIP;
-}
-
 static inline bool spread_takes_states(const struct peer *p)
 {
-	return (p->features & FEATURE_STORE_STATES) && p->greeted && !p->joining && !p->we_join;
+	return p->greeted && !p->joining && !p->we_join;
 }
 
 struct spread *spread_new(struct log *l, struct roster *r);

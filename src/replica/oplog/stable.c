@@ -394,7 +394,7 @@ enum err stable_take(struct stable *st, const struct step *s, const struct peer 
 	if (!ack_decode_short(raw, &a))
 		return take_whole(st, s, from, raw);
 	st->due = MIN(st->due, s->now);
-	return spread_gossips(from) ? take_short(st, s, from, &a) : fail(ERR_MALFORMED);
+	return take_short(st, s, from, &a);
 }
 
 enum err stable_on_index(struct stable *st, const struct step *s, const struct peer *from,

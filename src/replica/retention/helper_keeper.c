@@ -226,8 +226,7 @@ enum err helper_keeper_pump(struct helper_keeper *h, struct step *s, bool is_ful
 	for (uint32_t k = 0; k < spread_count(spread) && !e; k++) {
 		struct peer *to = spread_at(spread, k);
 
-		if (to->keep.told != h->serial && to->greeted && !to->joining &&
-		    (to->features & FEATURE_HELPER_KEEPS))
+		if (to->keep.told != h->serial && to->greeted && !to->joining)
 			e = send_state(h, s, to, 0, none);
 	}
 	return e;

@@ -722,9 +722,6 @@ enum err keepers_add_interim(struct keepers *k, const struct keepers_interim *in
 	auto_wr entries = {0};
 
 	assert(one && applied);
-	/* Release 0.1.0, which has no rules, would no longer count the base. */
-	if (roster_rules_lacking(k->c.roster) & RULE_SEEN_REMOVAL)
-		return ERR_NOTSUP;
 	if (old && !check_promise(k, one, promise))
 		return fail(ERR_NOMEM);
 	if (old && !one->excludes && vector_covers(one->through, applied))

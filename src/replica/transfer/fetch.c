@@ -361,14 +361,6 @@ void fetch_set_relay(struct fetch *f, uint64_t peer, bool relays)
 		s->relays = relays;
 }
 
-void fetch_set_shares(struct fetch *f, uint64_t peer, bool shares)
-{
-	struct source *s = connected(f, peer);
-
-	if (s)
-		s->shares = shares;
-}
-
 uint32_t fetch_peers(const struct fetch *f)
 {
 	return f->sources_count;

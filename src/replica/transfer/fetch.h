@@ -101,8 +101,6 @@ void fetch_up(struct fetch *f, const struct source *s); /* source_of() a member'
 void fetch_down(struct fetch *f, uint64_t peer);
 /* Say whether a peer is asked to forward the blocks that no peer has. */
 void fetch_set_relay(struct fetch *f, uint64_t peer, bool relays);
-/* Say whether a peer has FEATURE_BLOCK_STATES. */
-void fetch_set_shares(struct fetch *f, uint64_t peer, bool shares);
 uint32_t fetch_peers(const struct fetch *f);
 const struct source *fetch_source(const struct fetch *f, uint64_t peer); /* NULL: it is none */
 

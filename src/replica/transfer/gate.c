@@ -43,8 +43,7 @@ enum err gate_drop_copy(struct kv *kv, struct step *s, const struct receipts_bat
 		return ERR_REFUSED;
 	const struct receipts_block *block = &batch->blocks[position];
 
-	return drop(kv, s, &block->name,
-		    block->has_promise_only ? FREE_OLDER_PROMISE : FREE_RECEIPT, ret_stored);
+	return drop(kv, s, &block->name, FREE_RECEIPT, ret_stored);
 }
 
 enum err gate_drop_forced(struct kv *kv, struct step *s, const struct hash *name,

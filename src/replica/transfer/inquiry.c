@@ -45,8 +45,6 @@ static void tell(struct inquirer *self, const struct source *to, enum wire_block
 	const struct note note = {to->peer, state, *name};
 
 	assert(to->peer);
-	if (!to->shares)
-		return;
 	wr_raw(&self->notes, &note, sizeof(note));
 	source_set_put(&self->receivers, to, true);
 }
@@ -55,7 +53,7 @@ static void tell(struct inquirer *self, const struct source *to, enum wire_block
 
 bool inquiry_includes(const struct source *peer)
 {
-	return peer->peer && peer->is_near && peer->shares;
+	return peer->peer && peer->is_near;
 }
 
 static bool has_peers(const struct inquirer *self)

@@ -68,8 +68,7 @@ static bool is_garbage(const struct mirror *m, const struct peer *from, const st
 static enum err answer(const struct mirror *m, struct step *s, const struct peer *to,
 		       const struct event *offer, struct bytes lacking)
 {
-	const bool is_full =
-		offer->names.full && lacking.len && (to->features & FEATURE_HELPER_FULL);
+	const bool is_full = offer->names.full && lacking.len;
 	const enum err e =
 		tell(s, to, is_full ? WIRE_FULL : WIRE_LACK, offer->names.number, lacking);
 

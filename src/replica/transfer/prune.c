@@ -145,8 +145,6 @@ enum prune_wait prune_waits_for(const struct prune *p, const struct device_id *m
 
 	if (!peer)
 		return PRUNE_WAIT_OFFLINE;
-	if (!(peer->features & FEATURE_BLOCK_LISTS))
-		return PRUNE_WAIT_TOO_OLD;
 	return answer_of(p, member) == ANSWER_FAILED ? PRUNE_WAIT_INCOMPLETE : PRUNE_WAIT_WORKING;
 }
 
@@ -285,8 +283,7 @@ enum err prune_pump(struct prune *p, struct step *s)
 	for (uint32_t k = 0; p->phase == PRUNE_LISTING && k < spread_count(p->c.spread); k++) {
 		struct peer *to = spread_at(p->c.spread, k);
 
-		if (to->list_request == p->request || !to->greeted || to->joining ||
-		    !(to->features & FEATURE_BLOCK_LISTS))
+		if (to->list_request == p->request || !to->greeted || to->joining)
 			continue;
 		to->list_request = p->request;
 		if (prune_waits_for(p, &to->device) == PRUNE_WAIT_NONE)

@@ -66,7 +66,6 @@ enum prune_wait {
 	PRUNE_WAIT_NONE, /* the round has this member's list, or does not need it */
 	PRUNE_WAIT_WORKING, /* it is connected, and has not answered yet */
 	PRUNE_WAIT_OFFLINE,
-	PRUNE_WAIT_TOO_OLD, /* its version of peerfs sends no lists */
 	PRUNE_WAIT_INCOMPLETE /* it could not fetch all manifests, and is asked again later */
 };
 enum prune_wait prune_waits_for(const struct prune *p, const struct device_id *member);

@@ -65,7 +65,6 @@ void receipts_start(struct receipts_batch *batch)
 	for (uint32_t k = 0; k < batch->count; k++) {
 		batch->blocks[k].count = 0;
 		batch->blocks[k].has_own = false;
-		batch->blocks[k].has_promise_only = false;
 	}
 	batch->had_silence = false;
 	batch->keeper_is_fetching = false;

@@ -12,7 +12,6 @@
 #include "codec/wire.h"
 
 #define RECEIPTS_BLOCKS_MAX RECEIPT_NAMES_MAX /* in one batch */
-static_assert(RECEIPTS_BLOCKS_MAX <= WIRE_NAMES_MAX, "older releases get one WIRE_OFFER");
 
 enum receipts_from { RECEIPTS_FROM_KEEPERS, RECEIPTS_FROM_MEMBERS };
 
@@ -34,15 +33,12 @@ struct receipts_block {
 	uint64_t excluded; /* a set of keepers_bit(): these keepers are not asked */
 	uint32_t count; /* of receipts */
 	bool has_own; /* one of them is from this device */
-	bool has_promise_only; /* one of them is a promise: an older release was in the way */
 };
 
 enum receipts_phase {
 	RECEIPTS_FILLING,
 	RECEIPTS_CHOOSING, /* the next device is to be asked */
 	RECEIPTS_ASKED, /* for WIRE_RECEIPT */
-	RECEIPTS_CHECKING, /* an older release checks its store */
-	RECEIPTS_OFFERED, /* an older release answers from its index */
 	RECEIPTS_DONE
 };
 

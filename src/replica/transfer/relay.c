@@ -81,7 +81,7 @@ static bool is_source(const struct relay *r, const struct peer *p)
 
 static bool forwards(const struct relay *r, const struct peer *p)
 {
-	return p->offers_forwarding && (p->features & FEATURE_RELAY) && is_source(r, p);
+	return p->offers_forwarding && is_source(r, p);
 }
 
 /* Return true if a gossip_id() names another device, with which this one has no session. */

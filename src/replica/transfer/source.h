@@ -29,7 +29,6 @@ struct source {
 	bool is_near; /* it also has a short round trip, so it is at this site */
 	bool is_tunnel; /* its session runs through peerfs-reach */
 	uint8_t quick_answers; /* in a row, while it is not near */
-	bool shares; /* it has FEATURE_BLOCK_STATES */
 	bool has_lower_id; /* than this device */
 	bool is_silent; /* it has not answered since it missed an inquiry */
 	bool owes_answer; /* it has not answered since it got an inquiry */

@@ -107,13 +107,6 @@ enum conflict_kind {
 	CONFLICT_EMPTIED /* a directory that one device moved while another removed it */
 };
 
-/* Whether the tree differs from that of a device that skips discard records: see tree/discards. */
-enum disputes {
-	DISPUTES_NONE,
-	DISPUTES_STORED, /* it does, and local_remove_disputed() can end that */
-	DISPUTES_COLLECTED /* it does, and only a rebuild finds all the disputed files again */
-};
-
 /* What has been removed and may be forgotten some day: see tree/forget. */
 struct forget_below {
 	const struct vector *applied; /* by this device, own bundles included */

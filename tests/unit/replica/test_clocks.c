@@ -52,7 +52,6 @@ static void two_that_agree(struct pair *p)
 {
 	pair_init(p, ROLE_WRITER);
 	pair_unlink(p);
-	p->a.features = p->b.features = FEATURE_CLOCKS;
 	meet(p);
 	(void)pair_put(&p->a, "f", bytes_text("one"));
 	pair_run(p);

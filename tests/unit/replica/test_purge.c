@@ -948,7 +948,6 @@ static void test_a_joining_helper_erases_the_purged_blocks_that_it_gets(void **s
 	(void)state;
 	struct side *inviter = join_during_wait(), *helper = pair_add(&p, "helper");
 
-	p.a.features = helper->features = FEATURE_BLOCK_LISTS;
 	pair_let_in(inviter, helper, ROLE_HELPER);
 	pair_steps_pass(&p, 30);
 	assert_int_equal(blocks_of(helper), 0);

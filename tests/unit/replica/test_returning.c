@@ -1808,7 +1808,6 @@ static void test_a_helper_gets_no_list_while_history_is_missing(void **state)
 	write_history(ROLE_HELPER);
 	struct side *joiner = join_halfway("third", ROLE_WRITER);
 
-	joiner->features = p.b.features = FEATURE_BLOCK_LISTS;
 	pair_meet(&p.a, &p.b);
 	pair_put(&p.a, "large", BYTES_OF(large));
 	pair_steps_pass(&p, 100);

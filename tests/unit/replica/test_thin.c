@@ -480,11 +480,11 @@ static void test_a_member_of_the_first_release_stops_thinning(void **state)
 	(void)state;
 	struct pair p;
 
-	pair_init(&p, ROLE_WRITER);
-	pair_unlink(&p);
-	p.a.config.rules = RULES_SUPPORTED;
+	pair_init(&p, ROLE_NONE);
+	p.b.config.rules = 0;
+	restart(&p.b, 30 * DAY);
 	restart(&p.a, 30 * DAY);
-	pair_link(&p);
+	pair_let_in(&p.a, &p.b, ROLE_WRITER);
 	save_often(&p.a, "f", edit, 22);
 	wait_until(&p, now(&p) + 3 * DAY);
 	assert_int_equal(count_versions(&p.a, "f"), 22);

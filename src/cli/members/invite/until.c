@@ -2,8 +2,8 @@
 /*
  * until.c - see until.h
  *
- * Only members obey a date, and only those whose release knows dates.  A device shows its release
- * only in a session, and its bucket not at all, so only this device's bucket can be named.
+ * Only members obey a date, and buckets do not.  A member does not tell others of its bucket, so
+ * only this device's bucket can be named.
  */
 #include "cli/members/invite/until.h"
 #include "base/text.h"
@@ -11,7 +11,6 @@
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/client/request.h"
-#include "cli/status/diagnose.h"
 #include "cli/status/show_dates.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
@@ -37,7 +36,7 @@ enum exits until_parse(const char *text, int64_t *ret_ms)
 		return EXIT_DONE;
 	const char *reason = when_parse_future(text, clock_wall_ms(), ret_ms);
 
-	if (!reason && may_mean_months(text) && confirm_is_typed())
+	if (!reason && may_mean_months(text))
 		reason = "m could mean minutes or months. Write min for minutes, or give days or "
 			 "weeks, as in 90d";
 	return reason ? client_fail(EXIT_USAGE, "invalid date \"%s\": %s", text, reason)
@@ -46,26 +45,11 @@ enum exits until_parse(const char *text, int64_t *ret_ms)
 
 /* ---- who would still serve the device ---- */
 
-static bool has_unknown_release(const json_t *member)
+static void warn_about_folder(const char *folder)
 {
-	return !json_object_get(member, "ignores_dates") && !show_dates_has_ended(member);
-}
-
-static void warn_about_folder(const json_t *peers, const char *folder, const char *device)
-{
-	json_auto_t *members = diagnose_other_members(peers, folder), *facts = json_object();
-	json_auto_t *older = show_dates_name_members(members, device, show_dates_is_ignored_by);
-	json_auto_t *unknown = show_dates_name_members(members, device, has_unknown_release);
+	json_auto_t *facts = json_object();
 	const json_t *bucket = bucket_progress_add(facts, folder);
 
-	if (json_string_length(older))
-		output_warn("these members of \"%s\" ignore the date until they are upgraded: %s",
-			    folder, json_string_value(older));
-	if (json_string_length(unknown))
-		output_warn(
-			"these members of \"%s\" are not connected, and obey the date once they "
-			"have it, unless they are older than 0.8.0: %s",
-			folder, json_string_value(unknown));
 	if (bucket)
 		output_warn(
 			"the bucket %s ignores the date. If that device has its credentials, it "
@@ -73,13 +57,10 @@ static void warn_about_folder(const json_t *peers, const char *folder, const cha
 			field_text(bucket, "url"), folder);
 }
 
-/* device is an ID, or "" for one that has yet to join. */
-static void warn_about_servers(const json_t *folders, const char *device)
+static void warn_about_buckets(const json_t *folders)
 {
-	json_auto_t *peers = locate_ask_daemon("peers");
-
 	for (size_t i = 0; i < json_array_size(folders); i++)
-		warn_about_folder(peers, json_string_value(json_array_get(folders, i)), device);
+		warn_about_folder(json_string_value(json_array_get(folders, i)));
 }
 
 void until_announce(const json_t *folders, int64_t until_ms)
@@ -88,7 +69,7 @@ void until_announce(const json_t *folders, int64_t until_ms)
 		return;
 	output_warn("the new device's access will end on %s",
 		    show_dates_format((uint64_t)until_ms).text);
-	warn_about_servers(folders, "");
+	warn_about_buckets(folders);
 }
 
 /* ---- the command ---- */
@@ -185,8 +166,7 @@ enum exits until_set(const char *device, const char *date, const char *folder)
 	request_print(answer, print_dates);
 	if (until_ms) {
 		warn_about_offers(answer);
-		warn_about_servers(json_object_get(answer, "folders"),
-				   field_text(answer, "device"));
+		warn_about_buckets(json_object_get(answer, "folders"));
 	}
 	json_array_foreach(json_object_get(answer, "failed"), i, failure)
 	{

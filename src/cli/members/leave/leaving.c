@@ -165,7 +165,6 @@ static enum exits conclude(const char *folder, json_t *answer)
 			    "was fetching that history. It was deleted with this device's store.",
 			    format_count(lost, "earlier version", "earlier versions").text);
 	output_set("lost_versions", json_integer((json_int_t)lost));
-	show_expiring_versions(answer);
 	if (field_flag(answer, "cancels_purge"))
 		output_warn("this device's waiting purge is cancelled, so the members still have "
 			    "that data. On an admin, run: peerfs purge PATH");

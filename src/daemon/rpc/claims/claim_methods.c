@@ -41,21 +41,11 @@ struct request {
 
 enum witnesses { WITNESSES_ABSENT, WITNESSES_AWAITED, WITNESSES_DONE };
 
-static bool is_outdated(struct node *n, const struct node_member *m)
-{
-	uint64_t sessions[NODE_PEERS_MAX];
-
-	for (uint32_t i = node_member_sessions(n, FEATURE_CLAIMS, sessions); i-- > 0;)
-		if (m->connected && sessions[i] == m->peer)
-			return false;
-	return m->heard || m->is_first_release;
-}
-
 /* Put the members that have not confirmed into the answer.  The caller holds the lock. */
 static enum witnesses count_witnesses(struct request *r)
 {
 	const uint32_t count = node_members(host_node(r->host), r->members, MEMBERS_MAX);
-	json_t *unconfirmed = json_array(), *absent = json_array(), *outdated = json_array();
+	json_t *unconfirmed = json_array(), *absent = json_array();
 	enum witnesses result = WITNESSES_DONE;
 
 	for (const struct node_member *m = r->members; m < r->members + count; m++) {
@@ -65,8 +55,6 @@ static enum witnesses count_witnesses(struct request *r)
 					     : is_writer || (!r->is_strict &&
 							     m->role == ROLE_HELPER && is_present);
 
-		if (is_writer && is_outdated(host_node(r->host), m))
-			(void)json_array_append_new(outdated, tell_text(m->name));
 		if (!is_asked || claims_has_witness(host_node(r->host), m, &r->published))
 			continue;
 		(void)json_array_append_new(unconfirmed, tell_text(m->name));
@@ -79,7 +67,6 @@ static enum witnesses count_witnesses(struct request *r)
 	}
 	field_set(r->answer, "unconfirmed", unconfirmed);
 	field_set(r->answer, "disconnected", absent);
-	field_set(r->answer, "outdated", outdated);
 	field_set_flag(r->answer, "quarantine", claims_may_be_hidden(host_node(r->host)));
 	return result;
 }

@@ -108,11 +108,6 @@ static enum exits keep_on_helper(const struct spot_of *p, const char *device, bo
 				      "\"%s\" is not a helper of \"%s\". To list the members, run: "
 				      "peerfs devices",
 				      device, folder);
-	if (yes && chosen->member.is_first_release)
-		return folders_failed(say, EXIT_FALSE,
-				      "cannot make %s a keeper: its version of peerfs is too old. "
-				      "Upgrade it, and let it connect.",
-				      chosen->member.name);
 	struct event ev = {.kind = EV_KEEP_HELPER,
 			   .hold = {.helper = chosen->member.device, .yes = yes}};
 	const enum err e = host_step(p->f->host, &ev);

@@ -443,8 +443,6 @@ static enum exits check(struct leave *l, bool is_preview)
 	}
 	loss_check_put_progress(&l->call, a->result);
 	field_set_number(a->result, "lost_versions", l->call.report.losses.count[LOSS_HISTORY]);
-	field_set_number(a->result, "expiring_versions",
-			 l->call.report.losses.count[LOSS_HOLD_ENDS]);
 	return EXIT_DONE;
 }
 

@@ -412,7 +412,6 @@ static enum exits change_in_folder(const struct member_change *c, json_t **ret)
 	if (c->what != MEMBER_ROLE)
 		owner_status_add_doubt(c->a->d, c->f, *ret);
 	field_set_flag(*ret, "unchecked_keeper", is_unchecked);
-	field_set_number(*ret, "expiring_versions", losses.count[LOSS_HOLD_ENDS]);
 	put_warnings(c, *ret); /* last, so that a revocation never waits for the count */
 	return EXIT_DONE;
 }

@@ -44,20 +44,14 @@ static struct map *told; /* session -> a hash of what it was sent; only for the 
 static void write_answers(const struct mine *m, const struct loop_offers_session *s,
 			  struct wr *list)
 {
-	const size_t room = s->takes_answers ? OFFER_WIRE_ANSWERS_MAX : OFFER_WIRE_MAX;
 	const struct mine_answer *a;
 
 	for (size_t cursor = 0, count = 0;
-	     count < room && (a = mine_next_told(m, &s->device, &cursor));) {
+	     count < OFFER_WIRE_ANSWERS_MAX && (a = mine_next_told(m, &s->device, &cursor));) {
 		const struct offer_wire_own entry = {a->device, a->role, a->stamp_ms,
 						     a->origin == MINE_INHERITED};
 
-		if (s->takes_answers)
-			offer_wire_put_answer(list, &entry);
-		else if (a->role != ROLE_NONE)
-			offer_wire_put_own(list, &entry);
-		else
-			continue;
+		offer_wire_put_answer(list, &entry);
 		count++;
 	}
 }
@@ -65,24 +59,20 @@ static void write_answers(const struct mine *m, const struct loop_offers_session
 static void write_message(struct review *r, const struct loop_offers_session *s, bool with_sizes,
 			  struct wr *w)
 {
-	struct offer_wire_message message = {.is_extended = s->takes_answers};
+	struct offer_wire_message message = {.is_extended = true};
 	auto_wr offers = {0};
 	auto_wr declined = {0};
 	auto_wr answers = {0};
 	struct device_id paper;
 
-	if (s->takes_answers &&
-	    own_paper_told(this_daemon, r->mine, r->trusts_paper, &s->device, &paper))
+	if (own_paper_told(this_daemon, r->mine, r->trusts_paper, &s->device, &paper))
 		message.paper = BYTES_OF(paper.b);
 	sent_offers_write(this_daemon, &r->sent, &s->device, with_sizes, &offers);
 	received_offers_write_declined(&s->device, &declined);
 	write_answers(r->mine, s, &answers);
 	message.offers = wr_view(&offers);
 	message.declined = wr_view(&declined);
-	if (s->takes_answers)
-		message.answers = wr_view(&answers);
-	else
-		message.own = wr_view(&answers);
+	message.answers = wr_view(&answers);
 	offer_wire_encode(w, &message);
 	w->bad |= offers.bad || declined.bad || answers.bad;
 }
@@ -94,8 +84,6 @@ static void tell(struct review *r, const struct loop_offers_session *s)
 	struct bytes before;
 	struct hash now;
 
-	if (!s->takes_offers)
-		return;
 	/* A device that was revoked in another folder is told that its offers have ended. */
 	if (mine_describe(r->mine, &s->device).standing < STANDING_MEMBER)
 		return;
@@ -202,12 +190,13 @@ static void on_received(const struct device_id *from, struct bytes message)
 	offer_exchange_wake();
 }
 
-static enum offer_verdict on_join(const struct device_id *joiner, struct offer_facts facts)
+static enum offer_verdict on_join(const struct device_id *joiner)
 {
 	auto_view view = person_view_take(this_daemon);
+	const struct offer_facts facts = {
+		.standing = view ? mine_describe(view->mine, joiner).standing : STANDING_UNKNOWN,
+		.has_ended = date_methods_has_ended_everywhere(this_daemon, joiner)};
 
-	facts.standing = view ? mine_describe(view->mine, joiner).standing : STANDING_UNKNOWN;
-	facts.has_ended = date_methods_has_ended_everywhere(this_daemon, joiner);
 	return offer_rule_judge(facts);
 }
 

@@ -17,11 +17,8 @@
 #define AWAIT_MAX_MS 3600000
 #define OBSTACLE_MAX 1024
 
-enum contact { CONTACT_NONE, CONTACT_TOO_OLD, CONTACT_READY };
-
-static enum contact contact_with(struct daemon *d, const struct device_id *device)
+static bool is_connected(struct daemon *d, const struct device_id *device)
 {
-	enum contact contact = CONTACT_NONE;
 	auto_wr list = {0};
 
 	loop_offers_sessions(d->loop, &list);
@@ -29,8 +26,8 @@ static enum contact contact_with(struct daemon *d, const struct device_id *devic
 
 	for (size_t k = 0; k < list.len / sizeof(*sessions); k++)
 		if (device_equal(&sessions[k].device, device))
-			contact = sessions[k].takes_offers ? CONTACT_READY : CONTACT_TOO_OLD;
-	return contact;
+			return true;
+	return false;
 }
 
 static json_t *hex_json(struct bytes id)
@@ -85,7 +82,7 @@ static void list_received(void *listing, const struct received_offer *offer)
 			  hex_json(BYTES_OF(i->admin.b)), "own", is_own, "invitation", text);
 
 	tell_put(o, "shared_folder", offer->from.folder);
-	field_set_flag(o, "connected", contact_with(l->daemon, &i->admin) == CONTACT_READY);
+	field_set_flag(o, "connected", is_connected(l->daemon, &i->admin));
 	if (offer->entry.size != OFFER_WIRE_NO_SIZE)
 		field_set_number(o, "size", offer->entry.size);
 	if (offer_state_get(OFFERS_OBSTACLES, offer->token.b, &obstacle) && obstacle.len)
@@ -111,11 +108,10 @@ static json_t *sent_json(struct daemon *d, const struct mine *m)
 
 	for (size_t k = 0; k < sent.count; k++) {
 		const struct sent_offer *offer = &sent.at[k];
-		json_t *o = json_pack("{s:o, s:s, s:o, s:s, s:b}", "id", id_json(&offer->token),
-				      "to", mine_describe(m, &offer->to).name, "device",
+		json_t *o = json_pack("{s:o, s:s, s:o, s:s}", "id", id_json(&offer->token), "to",
+				      mine_describe(m, &offer->to).name, "device",
 				      hex_json(BYTES_OF(offer->to.b)), "role",
-				      role_text((enum role)offer->entry.invitation.role), "too_old",
-				      contact_with(d, &offer->to) == CONTACT_TOO_OLD);
+				      role_text((enum role)offer->entry.invitation.role));
 
 		tell_put(o, "folder", offer->folder);
 		(void)json_array_append_new(list, o);
@@ -276,12 +272,11 @@ static enum exits on_offer(struct asked *a)
 	const enum role present = node_role(host_node(a->folder->host), &to.device);
 
 	host_unlock(a->folder->host);
-	const enum contact contact = contact_with(a->d, &to.device);
 
 	a->result = computer_json(&to, present == ROLE_NONE ? role : present);
 	tell_put(a->result, "folder", a->name);
 	field_set_flag(a->result, "member", present != ROLE_NONE);
-	field_set_flag(a->result, "connected", contact != CONTACT_NONE);
+	field_set_flag(a->result, "connected", is_connected(a->d, &to.device));
 	if (present != ROLE_NONE && until_ms)
 		return folders_failed(&a->say, EXIT_REFUSED,
 				      "%s is already a member of \"%s\". To end its access, run: "
@@ -289,11 +284,6 @@ static enum exits on_offer(struct asked *a)
 				      to.name, a->name);
 	if (present != ROLE_NONE)
 		return EXIT_DONE;
-	if (contact == CONTACT_TOO_OLD)
-		return folders_failed(&a->say, EXIT_VERSION,
-				      "cannot offer \"%s\" to %s: its version of peerfs takes no "
-				      "offers. Upgrade it, or use a code: peerfs invite %s",
-				      a->name, to.name, a->name);
 	x = sent_offers_make(a->d, a->name, &to.device, role, until_ms, &a->say);
 	offer_exchange_wake();
 	return x;

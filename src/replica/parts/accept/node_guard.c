@@ -42,8 +42,6 @@ struct node_guard {
 	uint64_t sweep_usec; /* when to delete old rows; 0: there are none */
 	struct map *reported; /* device -> the first position of the alert that the log has */
 	struct map *holders; /* the devices that the log names as holding our changes */
-	bool release_due;
-	struct device_id release; /* the device whose restoring records are to be released */
 	uint32_t unapplied; /* bundles, after the previous step */
 };
 
@@ -114,17 +112,6 @@ static void on_changed(void *tree, bool news)
 	g->report |= news;
 }
 
-static void on_restored(void *arg, const struct device_id *by, uint64_t files)
-{
-	struct tree_state *tree = arg;
-
-	if (tree->step->replaying || is_same(by, self(tree->node)) ||
-	    files <= tree->node->config.brake.files)
-		return;
-	tree->node->guard->release_due = true;
-	tree->node->guard->release = *by;
-}
-
 void node_guard_watch(struct tree_state *tree)
 {
 	struct tree_alerts *g = &tree->alerts;
@@ -136,8 +123,7 @@ void node_guard_watch(struct tree_state *tree)
 					.local_ms = on_local_ms,
 					.is_in_base = on_is_in_base,
 					.warns = on_warns,
-					.changed = on_changed,
-					.restored = on_restored};
+					.changed = on_changed};
 	if (g->rules.percent)
 		alerts_enable(tree->view, &g->rules);
 }
@@ -560,20 +546,6 @@ enum err node_guard_on_decide(struct node *n, struct event *ev)
 	return release(n, &alert->device);
 }
 
-/* The claim that records restore something proves nothing, so look at what they did. */
-static enum err release_restoring(struct node *n)
-{
-	const struct device_id by = n->guard->release;
-	struct alert alert;
-
-	n->guard->release_due = false;
-	if (!n->config.brake.warn || !node_may_write(n) || !node_rules_lacking(n))
-		return ERR_OK;
-	const enum err e = alerts_find(n->view, &by, &alert);
-
-	return e == ERR_NOENT ? release(n, &by) : e;
-}
-
 /* ---- the log ---- */
 
 struct log_name {
@@ -671,19 +643,17 @@ static enum err node_guard_tick(struct node *n)
 {
 	struct node_guard *g = n->guard;
 	bool more = false;
-	enum err e = g->release_due ? release_restoring(n) : ERR_OK;
 
-	if (e || !g->sweep_usec || g->sweep_usec > n->step.now)
-		return e;
-	e = alerts_sweep(n->view, history_start_ms(n), &more);
+	if (!g->sweep_usec || g->sweep_usec > n->step.now)
+		return ERR_OK;
+	const enum err e = alerts_sweep(n->view, history_start_ms(n), &more);
+
 	g->sweep_usec = more ? n->step.now + SWEEP_STEP_USEC : 0;
 	return e;
 }
 
 static uint64_t node_guard_deadline(const struct node *n)
 {
-	if (n->guard->release_due)
-		return 0;
 	return n->guard->sweep_usec ? n->guard->sweep_usec : UINT64_MAX;
 }
 

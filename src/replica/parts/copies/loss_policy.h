@@ -14,7 +14,6 @@ enum loss_kind {
 	LOSS_HELD, /* history whose replacement has not arrived: tree/history/holds.h */
 	LOSS_QUARANTINED, /* changes that are neither accepted nor rejected */
 	LOSS_HISTORY, /* earlier versions and deleted files */
-	LOSS_HOLD_ENDS, /* held history, if the keepers' release lets it expire like the rest */
 	LOSS_KINDS
 };
 

@@ -278,27 +278,6 @@ static enum err add_slice(struct loss_scan *s, uint32_t *rows)
 	return ERR_OK;
 }
 
-/* Return true if the connected keepers that stay all have a release without holds. */
-static bool has_only_older_keepers(const struct loss_scan *s)
-{
-	const struct device_id *keeper;
-	struct holding_rule rule;
-	bool has_older = false;
-
-	if (!s->is_self && keepers_rule(s->n->keepers, &s->n->config.device.pub, &rule))
-		return false;
-	for (uint32_t k = 0; (keeper = keepers_next(s->n->keepers, &k));) {
-		const struct peer *session = node_stores_session(s->n, keeper);
-
-		if (!session || device_equal(keeper, &s->subject))
-			continue;
-		if (session->features & FEATURE_RECEIPTS) /* both came with the same release */
-			return false;
-		has_older = true;
-	}
-	return has_older;
-}
-
 /* Decide as the keeper itself does, before it evicts a file or drops an earlier version. */
 static bool keeps(struct view *view, const struct holding_rule *rule, const struct loss_version *v)
 {
@@ -337,8 +316,6 @@ static enum err next_version(struct loss_scan *s)
 		return e == ERR_AGAIN ? ERR_OK : e;
 	if (next.kind == LOSS_LAST_READABLE && is_suspect(s, next.file))
 		return ERR_OK;
-	if (next.kind == LOSS_HELD && has_only_older_keepers(s))
-		s->pass.losses.count[LOSS_HOLD_ENDS]++;
 	if (next.kind == LOSS_HELD && !s->is_self) /* all its history is saved anyway */
 		next.kind = LOSS_HISTORY;
 	at->unit += next.kind == LOSS_HISTORY || !inode_equal(next.file, at->version.file);

@@ -32,10 +32,7 @@ static bool must_warn(const struct roll_call *r, struct node *n, const struct ro
 		return false;
 	if (!keepers_contact(n->keepers, &m->device))
 		return false;
-	const struct peer *route = node_stores_route(n, &m->device);
-
-	/* An older helper would try to download the id as a block. */
-	return route && (route->features & FEATURE_RECEIPTS);
+	return node_stores_route(n, &m->device) != NULL;
 }
 
 /* Each question may wake a disk, so ask only the members whose answer matters. */

@@ -77,11 +77,6 @@ uint32_t node_rules_active(struct node *n)
 	return roster_rules_active(n->roster) & n->config.rules;
 }
 
-uint32_t node_rules_lacking(struct node *n)
-{
-	return roster_rules_lacking(n->roster) & n->config.rules;
-}
-
 static void check(struct node *n)
 {
 	assert(n->keys->epoch == roster_epoch(n->roster)); /* I1 */

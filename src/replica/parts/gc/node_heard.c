@@ -158,7 +158,7 @@ static void tell(struct node *n, const struct peer *to, const struct device_id *
 		.type = WIRE_HEARD,
 		.about = {.device = *device, .ms = node_heard_get_row(n, device, CONTACT_HEARD)}};
 
-	if (!spread_takes_states(to)) /* The peer has an older release. */
+	if (!spread_takes_states(to))
 		return;
 	if (device_equal(&to->device, device))
 		return;
@@ -195,16 +195,9 @@ void node_heard_on_message(struct node *n, const struct wire_about *m)
 	note_contact(n, &m->device, MIN(m->ms, n->step.wall_ms + DAY_MS), m->ms & IS_GUARDED);
 }
 
-/* A peer of an older release sends no times, so its present contacts are dated here. */
 static void note_session(struct node *n, const struct peer *p)
 {
-	note_contact(n, &p->device, n->step.wall_ms, p->features & FEATURE_STORE_STATES);
-	for (uint32_t k = 0; !spread_takes_states(p) && k < roster_count(n->roster); k++) {
-		const struct device_id *device = &roster_at(n->roster, k)->device;
-
-		if (contacts_has(&p->contacts, gossip_id(device)))
-			note_contact(n, device, n->step.wall_ms, is_guarded(n, device));
-	}
+	note_contact(n, &p->device, n->step.wall_ms, true);
 }
 
 static void note_step(struct node *n, const struct event *ev)

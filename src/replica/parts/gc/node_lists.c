@@ -389,8 +389,7 @@ static enum err work_on_list(struct node_lists *l)
 
 static bool may_suggest(struct node *n, const struct peer *to)
 {
-	return (to->features & FEATURE_BLOCK_LISTS) && to->greeted && helper_at(n, to->session) &&
-	       core_own_role(n) >= ROLE_WRITER;
+	return to->greeted && helper_at(n, to->session) && core_own_role(n) >= ROLE_WRITER;
 }
 
 /* Tell the helpers that have not heard of this device's last collection, or all if it is urgent. */

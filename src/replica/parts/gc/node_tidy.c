@@ -10,7 +10,7 @@
  *
  * Discard records are written only while every member supports them, but a device that does not may
  * be admitted at the same time.  It would keep the disputed files (tree/discards.c).  While there
- * is such a member, those files are not collected, and writers remove them again.
+ * is such a member, those files are not collected.
  *
  * I1  while the acknowledgement is held back, another look is scheduled
  */
@@ -20,11 +20,9 @@
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/gc/node_collect.h"
-#include "replica/parts/time/node_clock.h"
 #include "replica/retention/evict.h"
 
 #define TIDY_ROWS 256 /* forgotten in one step */
-#define DISPUTES_PER_TICK 32 /* records of at most 400 bytes */
 
 struct node_borrowing {
 	const struct vector *safe; /* the last acknowledgement that was not held back; owned */
@@ -36,7 +34,6 @@ struct node_tidy {
 	const struct vector *most_acked; /* from node_tidy_acked(), since the start or a rebuild */
 	struct node_borrowing borrowing;
 	uint64_t due; /* when removed things are looked at; UINT64_MAX: nothing to look at */
-	bool disputes_due; /* the next tick removes disputed files again */
 	bool busy; /* something waits only for a program that has it open */
 	bool unaware; /* likewise, what is acknowledged */
 	bool withheld; /* unaware at the last tick; other callers update only that flag */
@@ -148,47 +145,6 @@ static bool busy(void *arg, struct inode_id id)
 	return content_busy(n->content, id) || n->tidy->is_held;
 }
 
-static enum err remove_disputed(struct node *n)
-{
-	uint32_t budget = DISPUTES_PER_TICK;
-
-	if (!n->tidy->disputes_due || node_trust_waits(n, &node_tidy_part))
-		return ERR_OK;
-	n->tidy->disputes_due = false;
-	const enum disputes disputes =
-		node_has_old_member(n) ? view_disputes(n->view) : DISPUTES_NONE;
-
-	/* Readers rebuild too, because they must know the files that the writers will remove. */
-	if (disputes == DISPUTES_COLLECTED) {
-		log_unsettle(n->log);
-		node_accept_look(n);
-	}
-	if (disputes != DISPUTES_STORED || !node_may_write(n))
-		return ERR_OK;
-	enum err e = node_begin_write(n);
-	if (e)
-		return e;
-	outbox_begin(n->outbox, &n->step);
-	const struct emitter emitter = outbox_emitter(n->outbox);
-	/* A later write through an open handle would have seen the removal, and be lost. */
-	e = local_remove_disputed(n->view, &emitter, busy, n, &budget);
-	const enum err end = outbox_end(n->outbox);
-
-	return e ? e : end;
-}
-
-/* Schedule remove_disputed() after a step that may have given it work.  That includes its own step,
- * if it wrote anything, and a step that a rebuild follows. */
-static void note_disputes(struct node *n, const struct event *ev)
-{
-	const bool changed =
-		n->step.acts->journal.len || ev->kind == EV_START || ev->kind == EV_RELEASE;
-
-	if (node_has_old_member(n) &&
-	    (!node_settled(n) || (changed && view_depends_on_discards(n->view))))
-		n->tidy->disputes_due = true;
-}
-
 static enum err tidy(struct node *n, const struct oldest *h, const struct vector *stable)
 {
 	struct forget_below b = {.applied = log_applied(n->log),
@@ -229,19 +185,17 @@ static uint64_t node_tidy_deadline(const struct node *n)
 
 	if (!write_state_is_started(&n->write))
 		return due;
-	return n->tidy->disputes_due && !node_trust_waits(n, &node_tidy_part)
-		       ? 0
-		       : MIN(n->tidy->due, due);
+	return MIN(n->tidy->due, due);
 }
 
 static enum err node_tidy_tick(struct node *n)
 {
 	struct oldest h;
 	bool news = false;
-	enum err e = remove_disputed(n);
+	enum err e = ERR_OK;
 
-	if (e || n->step.now < node_tidy_deadline(n))
-		return e;
+	if (n->step.now < node_tidy_deadline(n))
+		return ERR_OK;
 	held_back(n, &h);
 	struct vector *mine = node_tidy_acked(n);
 	if (!mine)
@@ -276,8 +230,6 @@ enum err node_tidy_ack(struct node *n, struct event *ev)
 
 	if (!e)
 		e = stable_take(n->stable, &n->step, p, m.ack);
-	if (!e)
-		e = node_clock_on_ack(n, p->session, m.ack);
 	if (stable_withdrawals(n->stable) != before)
 		evict_doubt(n->evict);
 	return e;
@@ -290,7 +242,6 @@ static void node_tidy_note(struct node *n, const struct event *ev)
 
 	view_write_discards(n->view,
 			    roster_rules_active(n->roster) & n->config.rules & RULE_SEEN_REMOVAL);
-	note_disputes(n, ev);
 	/* Such a version may be complete, and wait in the outbox, before the next look. */
 	n->tidy->borrowing.suspected |= content_take_relinked(n->content) || ev->kind == EV_START ||
 					ev->kind == EV_COPY || ev->kind == EV_RESTORE ||

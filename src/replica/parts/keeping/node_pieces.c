@@ -23,7 +23,6 @@ void node_pieces_up(struct node *n, const struct peer *p)
 
 	source_locate(&s, p->has_local_address, p->rtt_usec);
 	s.is_tunnel = p->is_tunnel;
-	s.shares = p->features & FEATURE_BLOCK_STATES;
 	s.has_lower_id = memcmp(&p->device, &n->config.device.pub, sizeof(p->device)) < 0;
 	fetch_up(n->fetch, &s);
 	relay_up(n->relay);
@@ -291,8 +290,7 @@ static enum err end_step(struct node *n, const struct event *ev)
 {
 	const enum err e = relay_pump(n->relay, &n->step);
 
-	if (ev->kind == EV_FEATURES)
-		fetch_set_shares(n->fetch, ev->peer, ev->features & FEATURE_BLOCK_STATES);
+	(void)ev;
 	return e ? e : fetch_pump(n->fetch, &n->step);
 }
 

@@ -7,11 +7,6 @@
  * that member cannot make it up.
  *
  *	CHOOSING --> ASKED ----------------> CHOOSING ... --> DONE
- *	    |          | older holder           ^
- *	    '------> CHECKING --> OFFERED ------'
- *
- * Releases before 0.5.0 cannot be asked to read a block.  Such a device checks its store if it can,
- * and then answers from its index.  Without a direct session, only its promise is left.
  *
  * I1  each device is asked at most once after receipts_start(), so it counts at most once
  * I2  a receipt ends with its session, and with any change of the members or keepers
@@ -60,9 +55,9 @@ static struct bytes list_names(const struct receipts_batch *batch)
 			      (size_t)batch->request.count * HASH_LEN};
 }
 
-static void await(struct node *n, struct receipts_batch *batch, enum receipts_phase phase)
+static void await_receipt(struct node *n, struct receipts_batch *batch)
 {
-	batch->phase = phase;
+	batch->phase = RECEIPTS_ASKED;
 	batch->request.due_usec = n->now + NODE_STORES_ANSWER_USEC;
 }
 
@@ -74,103 +69,10 @@ static enum err ask_to_read(struct node *n, struct receipts_batch *batch)
 	m.receipt_ask.head =
 		(struct receipt_head){n->config.device.pub, request->holder, request->number};
 	m.receipt_ask.names = list_names(batch);
-	await(n, batch, RECEIPTS_ASKED);
+	await_receipt(n, batch);
 	if (is_self(n, &request->holder))
 		return node_vouch_on_ask(n, 0, &m.receipt_ask);
 	return step_send(&n->step, request->session, &m);
-}
-
-/* ---- older releases ---- */
-
-static void credit_promise(struct node *n, struct receipts_batch *batch)
-{
-	const bool has_own_bit = keepers_others(n->keepers) < 64; /* see keepers_bit() */
-	struct receipt receipt = {.flags = RECEIPT_KEEPS};
-
-	for (uint32_t k = 0; k < batch->request.count; k++) {
-		struct receipts_block *block = &batch->blocks[batch->request.blocks[k]];
-
-		if (!block->promisers) /* Only a real receipt counts for this block. */
-			continue;
-		if (!has_own_bit) /* The promise may be another keeper's. */
-			continue;
-		block->has_promise_only = true;
-		receipt_set_intact(&receipt, k);
-	}
-	receipts_credit(batch, &receipt);
-}
-
-static enum err ask_index(struct node *n, struct receipts_batch *batch)
-{
-	const struct receipts_request *request = &batch->request;
-	const struct peer *peer = spread_find(n->spread, request->session);
-	struct wire_message m = {.type = WIRE_OFFER};
-
-	assert(peer);
-	if (!device_equal(&peer->device, &request->holder)) {
-		credit_promise(n, batch);
-		return ERR_OK;
-	}
-	m.names.at = list_names(batch).at;
-	m.names.count = request->count;
-	m.names.number = request->number;
-	await(n, batch, RECEIPTS_OFFERED);
-	return step_send(&n->step, request->session, &m);
-}
-
-static enum err ask_older_release(struct node *n, struct receipts_batch *batch)
-{
-	const struct device_id *holder = &batch->request.holder;
-	struct holding_rule rule;
-	const bool is_keeper = keepers_rule(n->keepers, holder, &rule);
-	const bool keeps_everything = is_keeper && !rule.of;
-
-	/* Such a release drops the history in its cache without asking anybody. */
-	if (batch->terms.is_history && !keeps_everything) {
-		batch->phase = RECEIPTS_CHOOSING;
-		return ERR_OK;
-	}
-	/* A keeper without a promise would not answer the check. */
-	if (is_keeper && !stable_promise_of(n->stable, holder))
-		return ask_index(n, batch);
-	if (!node_stores_ask(n, holder))
-		return ask_index(n, batch);
-	await(n, batch, RECEIPTS_CHECKING);
-	return ERR_OK;
-}
-
-static bool is_answer_to_check(const struct receipts_batch *batch, const struct event *ev)
-{
-	if (batch->phase != RECEIPTS_CHECKING || ev->kind != EV_KEEP_MESSAGE)
-		return false;
-	if (ev->keep_message->type != WIRE_STORE_CHECK || !ev->keep_message->about.is_answer)
-		return false;
-	return ev->peer == batch->request.session &&
-	       device_equal(&ev->keep_message->about.device, &batch->request.holder);
-}
-
-static bool is_listed(const struct event *lack, const struct hash *name)
-{
-	for (size_t k = 0; k < lack->names.count; k++)
-		if (memcmp(lack->names.at + k * HASH_LEN, name->b, HASH_LEN) == 0)
-			return true;
-	return false;
-}
-
-static void on_lack(struct node *n, const struct event *ev)
-{
-	struct receipts_batch *batch =
-		receipts_find(&n->receipts, RECEIPTS_OFFERED, ev->names.number);
-	struct receipt receipt = {.flags = 0};
-
-	if (!batch || batch->request.session != ev->peer)
-		return;
-	if (keepers_contact(n->keepers, &batch->request.holder))
-		receipt.flags = RECEIPT_KEEPS;
-	for (uint32_t k = 0; k < batch->request.count; k++)
-		if (!is_listed(ev, &batch->request_names[k]))
-			receipt_set_intact(&receipt, k);
-	receipts_credit(batch, &receipt);
 }
 
 /* ---- whom to ask ---- */
@@ -297,9 +199,7 @@ static enum err ask_next(struct node *n, struct receipts_batch *batch)
 	const struct peer *route = node_stores_route(n, holder);
 
 	batch->request.session = route->session;
-	if (route->features & FEATURE_RECEIPTS)
-		return ask_to_read(n, batch);
-	return ask_older_release(n, batch);
+	return ask_to_read(n, batch);
 }
 
 /* ---- messages ---- */
@@ -338,14 +238,7 @@ static enum err on_ask(struct node *n, const struct peer *from, const struct wir
 		return ERR_OK;
 	const struct peer *holder = node_stores_session(n, &head->holder);
 
-	if (!holder)
-		return ERR_OK;
-	if (holder->features & FEATURE_RECEIPTS)
-		return step_send(&n->step, holder->session, m);
-	const struct wire_message unsupported = {
-		.type = WIRE_RECEIPT, .receipt = {.head = *head, .flags = RECEIPT_UNSUPPORTED}};
-
-	return step_send(&n->step, from->session, &unsupported);
+	return holder ? step_send(&n->step, holder->session, m) : ERR_OK;
 }
 
 static enum err pass_receipt_on(struct node *n, const struct peer *from,
@@ -355,7 +248,7 @@ static enum err pass_receipt_on(struct node *n, const struct peer *from,
 
 	if (!device_equal(&m->receipt.head.holder, &from->device))
 		return ERR_OK;
-	if (!asker || !(asker->features & FEATURE_RECEIPTS))
+	if (!asker)
 		return ERR_OK;
 	return step_send(&n->step, asker->session, m);
 }
@@ -370,8 +263,11 @@ static enum err on_receipt(struct node *n, struct peer *from, const struct recei
 		return ERR_OK;
 	if (!device_equal(&receipt->head.holder, &batch->request.holder))
 		return ERR_OK;
-	if (receipt->flags & RECEIPT_UNSUPPORTED)
-		return ask_older_release(n, batch);
+	/* 0.8.0 and 0.9.0 answer for a holder that is too old to give one.  That is no receipt. */
+	if (receipt->flags & RECEIPT_UNSUPPORTED) {
+		batch->phase = RECEIPTS_CHOOSING;
+		return ERR_OK;
+	}
 	/* A bad signature counts as silence.  The member in between may not be to blame. */
 	if (receipt_verify(receipt, list_names(batch)))
 		receipts_take(batch, receipt, n->now + NODE_STORES_ANSWER_USEC);
@@ -451,8 +347,6 @@ static void note_step(struct node *n, const struct event *ev)
 {
 	if (ev->kind == EV_DISTRUST) /* I2 */
 		restart_all(n);
-	if (ev->kind == EV_LACK)
-		on_lack(n, ev);
 	for (struct receipts_batch *batch = n->receipts.first; batch; batch = batch->next) {
 		if (ev->kind == EV_DOWN && receipts_may_rely_on(batch, ev->peer)) /* I2 */
 			receipts_start(batch);
@@ -463,8 +357,9 @@ static void note_step(struct node *n, const struct event *ev)
 
 static enum err end_step(struct node *n, const struct event *ev)
 {
+	(void)ev;
 	for (struct receipts_batch *batch = n->receipts.first; batch; batch = batch->next) {
-		enum err e = is_answer_to_check(batch, ev) ? ask_index(n, batch) : ERR_OK;
+		enum err e = ERR_OK;
 
 		while (!e && batch->phase == RECEIPTS_CHOOSING)
 			e = ask_next(n, batch);

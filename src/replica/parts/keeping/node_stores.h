@@ -20,11 +20,10 @@ enum store_state node_stores_state(struct node *n, const struct device_id *keepe
 
 /* Return the session with a member, or NULL. */
 const struct peer *node_stores_session(struct node *n, const struct device_id *device);
-/* Return that session, or else one with a member in between, of the newest release; or NULL. */
+/* Return that session, or else one with a member in between; or NULL. */
 const struct peer *node_stores_route(struct node *n, const struct device_id *device);
 
-/* Ask a reachable keeper to check its store.  Returns false if no answer will come, because the
- * keeper or every member in between runs an older release. */
+/* Ask a reachable keeper to check its store.  Returns false if no session leads to it. */
 bool node_stores_ask(struct node *n, const struct device_id *keeper);
 
 /* Handle WIRE_STORE_CHECK and WIRE_STORE_STATE.  The first returns true for a valid answer. */

@@ -289,7 +289,7 @@ uint64_t node_vouch_count(const struct node *n)
 	return n->vouch->count;
 }
 
-/* Older releases and "wait --helper" rely on the answer to a numbered offer. */
+/* "wait --helper" relies on the answer to a numbered offer. */
 static void note_step(struct node *n, const struct event *ev)
 {
 	if (ev->kind != EV_OFFER || ev->names.number <= WIRE_OFFER_PAGE)

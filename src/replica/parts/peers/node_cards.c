@@ -29,14 +29,9 @@ struct node_cards {
 
 static_assert(MEMBERS_MAX <= WIRE_CARDS_MAX, "all cards fit into one message");
 
-static bool uses_cards(const struct node *n)
+static bool takes_cards(const struct peer *p)
 {
-	return n->config.rules & RULE_LARGE_ROSTER;
-}
-
-static bool takes_cards(const struct node *n, const struct peer *p)
-{
-	return uses_cards(n) && (p->features & FEATURE_CARDS) && !p->joining && !p->we_join;
+	return !p->joining && !p->we_join;
 }
 
 uint64_t node_cards_serial(const struct node *n)
@@ -48,7 +43,7 @@ uint64_t node_cards_serial(const struct node *n)
 
 static enum err write_record_if_due(struct node *n)
 {
-	if (roster_address_record_wait_ms(n->roster, n->step.wall_ms) != 0)
+	if (!roster_needs_address_record(n->roster))
 		return ERR_OK;
 	return node_roster_join_heads(n); /* that record states the current addresses */
 }
@@ -64,11 +59,6 @@ enum err node_cards_on_addr(struct node *n, struct event *ev)
 		return ERR_OK;
 	const bool is_known = bytes_equal(bytes_text(self->addr), ev->addr.text);
 
-	if (!uses_cards(n)) {
-		struct member_record m = {.kind = MEMBER_ADDR, .text = ev->addr.text};
-
-		return is_known ? ERR_OK : node_roster_say(n, &m);
-	}
 	if (is_known && cards_find(roster_cards(n->roster), &self->device, &own))
 		return ERR_OK;
 	const enum err e = roster_issue_card(n->roster, ev->addr.text, n->step.wall_ms);
@@ -78,11 +68,9 @@ enum err node_cards_on_addr(struct node *n, struct event *ev)
 
 static void schedule_record(struct node *n)
 {
-	const int64_t wait_ms = roster_address_record_wait_ms(n->roster, n->step.wall_ms);
-
 	n->cards->records = roster_records(n->roster);
 	n->cards->serial = node_cards_serial(n);
-	n->cards->record_usec = wait_ms < 0 ? 0 : MAX(n->step.now + (uint64_t)wait_ms * 1000, 1U);
+	n->cards->record_usec = roster_needs_address_record(n->roster) ? MAX(n->step.now, 1U) : 0;
 }
 
 static enum err node_cards_tick(struct node *n)
@@ -205,7 +193,7 @@ static enum err send_summary(struct node *n, const struct peer *to, enum wire_ty
 
 static bool is_owed_cards(const struct node *n, const struct peer *p)
 {
-	return takes_cards(n, p) && p->cards.is_greeted && p->cards.sent != node_cards_serial(n);
+	return takes_cards(p) && p->cards.is_greeted && p->cards.sent != node_cards_serial(n);
 }
 
 static enum err serve(struct node *n, struct peer *p)
@@ -214,7 +202,7 @@ static enum err serve(struct node *n, struct peer *p)
 	struct peer_cards *state = &p->cards;
 
 	state->is_greeted |= p->joining; /* a joiner gets all cards, right after the roster */
-	if (!takes_cards(n, p))
+	if (!takes_cards(p))
 		return ERR_OK;
 	if (!state->is_greeted) {
 		state->is_greeted = true;
@@ -236,8 +224,6 @@ static enum err serve(struct node *n, struct peer *p)
 
 static enum err node_cards_end_step(struct node *n, const struct event *ev)
 {
-	if (!uses_cards(n))
-		return ERR_OK;
 	if (n->cards->records != roster_records(n->roster) ||
 	    n->cards->serial != node_cards_serial(n))
 		schedule_record(n);
@@ -324,7 +310,7 @@ enum err node_cards_on_message(struct node *n, struct event *ev)
 
 	if (!from || decode(ev->message.bytes, &m))
 		return fail(ERR_MALFORMED);
-	if (!takes_cards(n, from))
+	if (!takes_cards(from))
 		return ERR_OK;
 	if (m.type == WIRE_CARDS)
 		return take_cards(n, from, m.roster.rest);

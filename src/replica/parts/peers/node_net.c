@@ -653,7 +653,7 @@ static enum err take_vector(struct node *n, struct peer *p, const struct vector_
 		e = spread_compare_heads(n->spread, &n->step, p);
 	if (e)
 		return e;
-	if (!p->greeted || (roster_changed && spread_gossips(p)))
+	if (!p->greeted || roster_changed)
 		stable_stir(n->stable, &n->step, true);
 	e = spread_vector(n->spread, &n->step, p, vector_ref(theirs->vector), &theirs->roster);
 	return e ? e : roster_sync_on_digest(&n->net->roster_sync, &n->step, p, &theirs->roster);
@@ -934,10 +934,7 @@ bool node_net_has_backlog(const struct node *n)
 
 static bool init(struct node *n)
 {
-	n->net->roster_sync =
-		(struct roster_sync){.roster = n->roster,
-				     .spread = n->spread,
-				     .uses_heads = n->config.rules & RULE_LARGE_ROSTER};
+	n->net->roster_sync = (struct roster_sync){.roster = n->roster, .spread = n->spread};
 	return true;
 }
 

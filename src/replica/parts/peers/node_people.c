@@ -45,8 +45,7 @@ static struct node_people_admin describe_admin(struct node *n, const struct rost
 		const struct peer *p = spread_at(n->spread, k);
 
 		if (p->greeted && !p->joining && device_equal(&p->device, &m->device))
-			return (struct node_people_admin){m, true,
-							  p->features & FEATURE_INVITATIONS};
+			return (struct node_people_admin){m, true, true};
 	}
 	const struct people *people = node_people_get(n);
 

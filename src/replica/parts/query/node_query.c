@@ -183,14 +183,14 @@ uint64_t node_take_unasked(struct node *n, uint64_t peer)
 	return before;
 }
 
-uint32_t node_member_sessions(struct node *n, uint32_t feature, uint64_t ret[NODE_PEERS_MAX])
+uint32_t node_member_sessions(struct node *n, uint64_t ret[NODE_PEERS_MAX])
 {
 	uint32_t count = 0;
 
 	for (uint32_t k = 0; k < spread_count(n->spread) && count < NODE_PEERS_MAX; k++) {
 		const struct peer *p = spread_at(n->spread, k);
 
-		if (!p->joining && !p->we_join && (p->features & feature))
+		if (!p->joining && !p->we_join)
 			ret[count++] = p->session;
 	}
 	return count;
@@ -274,7 +274,6 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 	ret->aside = m->role == ROLE_NONE ? 0 : stable_aside(n->stable, &m->device);
 	ret->keeps = keepers_rule(n->keepers, &m->device, &(struct holding_rule){NULL, NULL});
 	ret->is_distrusted = node_distrust_has(n, &m->device);
-	ret->is_first_release = !m->rules;
 	ret->self = device_equal(&m->device, &n->config.device.pub);
 	ret->store = ret->keeps ? node_stores_state(n, &m->device) : STORE_WORKS;
 	ret->heard_ms = core_is_other_member(n, m) ? node_heard_ms(n, &m->device) : 0;

@@ -20,7 +20,6 @@
  */
 #include "replica/parts/time/node_clock.h"
 #include "base/duration.h"
-#include "codec/features.h"
 #include "codec/hlc.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/tree_state.h"
@@ -202,7 +201,7 @@ static enum err tell(struct node *n, struct peer *p, bool ask)
 
 static bool listens(const struct peer *p)
 {
-	return (p->features & FEATURE_CLOCKS) && !p->joining && !p->we_join;
+	return !p->joining && !p->we_join;
 }
 
 void node_clock_tell_again(struct node *n)
@@ -283,33 +282,6 @@ enum err node_clock_on_clock(struct node *n, struct event *ev)
 	if (e || !listens(p) || !(surprising || m.clock.ask))
 		return e;
 	return tell(n, p, surprising && clocks_find(c, &p->device));
-}
-
-/*
- * The clock of an acknowledgement is its author's wall clock if the counter is zero.  Otherwise the
- * wall clock has gone back.  The first of a session may be old, so it only shows a clock that is
- * ahead.
- */
-enum err node_clock_on_ack(struct node *n, uint64_t session, struct bytes ack)
-{
-	struct clocks *c = &n->clock->clocks;
-	struct peer *p = spread_find(n->spread, session);
-	struct ack a;
-
-	if (!p || (p->features & FEATURE_CLOCKS) || ack_decode(ack, &a))
-		return ERR_OK;
-	ack_fini(&a);
-	if (!device_equal(&a.device, &p->device))
-		return ERR_OK;
-	const bool fresh = p->ack_t && a.t > p->ack_t;
-	const bool ahead = hlc_ms(a.t) - c->up_ms > c->own_ms + TIMES_TOLERANCE_MS;
-	if (a.t <= p->ack_t)
-		return ERR_OK;
-	p->ack_t = a.t;
-	if (a.t == hlc_from_ms(hlc_ms(a.t)) && (fresh || ahead))
-		return hear(n, p, hlc_ms(a.t), WIRE_CLOCK_UNCONFIRMED);
-	clocks_forget(c, &p->device);
-	return ERR_OK;
 }
 
 static void forget_former_members(struct node *n)

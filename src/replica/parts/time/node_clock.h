@@ -54,8 +54,6 @@ bool node_clock_fault(const struct node *n, const struct device_id *device,
 /* ---- for the other parts of the node ---- */
 
 enum err node_clock_on_clock(struct node *n, struct event *ev) MUST_USE;
-/* Estimate the clock of a peer without FEATURE_CLOCKS from an acknowledgement that it sent. */
-enum err node_clock_on_ack(struct node *n, uint64_t session, struct bytes ack) MUST_USE;
 /* Write J_DATE if the last one is out of date.  Call it before records enter the tree. */
 void node_clock_note_date(struct node *n, bool remote);
 void node_clock_note_late(struct node *n, bool is_late); /* journal NODE_DATE_LATE */

@@ -114,8 +114,6 @@ struct alert_rules {
 	bool (*warns)(void *arg, const struct record *r);
 	/* Called when an entry was written.  news: an alert may have appeared or ended. */
 	void (*changed)(void *arg, bool news);
-	/* Called when a device has rejected a change, and has overwritten so many files for it. */
-	void (*restored)(void *arg, const struct device_id *by, uint64_t files);
 };
 
 /* Read a device's row.  If it has none, *ret is set to the initial state. */

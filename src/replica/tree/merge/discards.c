@@ -76,12 +76,7 @@ void discards_collect(struct view *v, struct inode_id file)
 	rows_put(v, &k, (struct bytes){NULL, 0});
 }
 
-struct walk discards_walk(void)
-{
-	return (struct walk){.prefix = rows_key_view(ROW_DISPUTED)};
-}
-
-bool discards_next(struct view *v, struct walk *w, struct inode_id *ret)
+static bool next_disputed(struct view *v, struct walk *w, struct inode_id *ret)
 {
 	if (!rows_each(v, w, NULL))
 		return false;
@@ -89,16 +84,6 @@ bool discards_next(struct view *v, struct walk *w, struct inode_id *ret)
 
 	*ret = ids_rd_key_inode(&r);
 	return true;
-}
-
-enum disputes discards_disputes(struct view *v)
-{
-	const struct rkey collected = rows_key_view(ROW_DISPUTED_COLLECTED);
-	const struct rkey stored = rows_key_view(ROW_DISPUTED);
-
-	if (rows_has(v, &collected))
-		return DISPUTES_COLLECTED;
-	return rows_any(v, &stored) ? DISPUTES_STORED : DISPUTES_NONE;
 }
 
 void discards_set_needed(struct view *v)
@@ -110,18 +95,20 @@ void discards_set_needed(struct view *v)
 
 bool discards_are_needed(struct view *v)
 {
-	const struct rkey k = rows_key_view(ROW_DISPUTED_PRUNED);
+	const struct rkey pruned = rows_key_view(ROW_DISPUTED_PRUNED);
+	const struct rkey collected = rows_key_view(ROW_DISPUTED_COLLECTED);
+	const struct rkey stored = rows_key_view(ROW_DISPUTED);
 
-	return rows_has(v, &k) || discards_disputes(v) != DISPUTES_NONE;
+	return rows_has(v, &pruned) || rows_has(v, &collected) || rows_any(v, &stored);
 }
 
 void discards_check(struct view *v, uint64_t disputed_count)
 {
-	struct walk w = discards_walk();
+	struct walk w = {.prefix = rows_key_view(ROW_DISPUTED)};
 	struct inode_id file;
 	uint64_t count = 0;
 
-	for (; discards_next(v, &w, &file); count++) {
+	for (; next_disputed(v, &w, &file); count++) {
 		auto_inode i = {0};
 		struct place_row place;
 		const bool disputed = cells_inode(v, file, &i) && !reg_live_name(v, file, NULL) &&

@@ -19,14 +19,6 @@ void discards_set_needed(struct view *v);
 /* Return true if the tree differs from that of a device that skips discard records. */
 bool discards_are_needed(struct view *v);
 
-/* Start a walk over the disputed files that have not been collected. */
-struct walk discards_walk(void);
-
-/* Advance that walk.  Return false at its end. */
-bool discards_next(struct view *v, struct walk *w, struct inode_id *ret);
-
-enum disputes discards_disputes(struct view *v);
-
 /* Assert I1. */
 void discards_check(struct view *v, uint64_t disputed_count);
 

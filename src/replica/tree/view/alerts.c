@@ -674,10 +674,8 @@ static void note_decision(struct view *v, const struct record *r, const struct d
 		return;
 	}
 	decide(v, d);
-	if (d->kind != DECISION_REJECTED)
-		return;
-	end_mark(v, &by, r);
-	v->alert_rules->restored(v->alert_rules->arg, &by, d->overwritten);
+	if (d->kind == DECISION_REJECTED)
+		end_mark(v, &by, r);
 }
 
 void alerts_note(struct view *v, const struct record *r)

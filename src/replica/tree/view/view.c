@@ -686,12 +686,6 @@ bool view_contested(struct view *v, const struct record *r)
 	       (r->kind == REC_INODE && r->ino.has_origin && is_contested(v, r->ino.origin_inode));
 }
 
-enum disputes view_disputes(struct view *v)
-{
-	begin(v);
-	return discards_disputes(v);
-}
-
 bool view_depends_on_discards(struct view *v)
 {
 	begin(v);

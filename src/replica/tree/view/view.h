@@ -116,9 +116,8 @@ enum err view_forget(struct view *v, const struct forget_below *b, struct forgot
 bool view_doubtful(struct view *v);
 /* Whether it depends on who had seen whom what is shown of the inodes that a record is about. */
 bool view_contested(struct view *v, const struct record *r);
-/* Return how the tree differs from that of a device that skips discard records. */
-enum disputes view_disputes(struct view *v);
-/* Return true if it differs at all.  Garbage collection and rebuilds do not change the answer. */
+/* Return true if the tree differs from that of a device that skips discard records.  Garbage
+ * collection and rebuilds do not change the answer. */
 bool view_depends_on_discards(struct view *v);
 /* Mark the view as needing a rebuild.  The mark survives a restart, and ends with the rebuild. */
 enum err view_note_stray(struct view *v) MUST_USE;

@@ -217,27 +217,6 @@ enum err local_rmdir(struct view *v, const struct emitter *e, struct inode_id di
 	return done(&op);
 }
 
-enum err local_remove_disputed(struct view *v, const struct emitter *e,
-			       bool (*busy)(void *arg, struct inode_id id), void *arg,
-			       uint32_t *budget)
-{
-	struct op op = pin_begin(v, e);
-	struct walk w = discards_walk();
-	struct inode_id file;
-
-	while (*budget && pin_ok(&op) && discards_next(v, &w, &file)) {
-		auto_inode i = {0};
-		struct place_row at;
-
-		if (busy(arg, file) || !cells_inode(v, file, &i) ||
-		    reg_fate(v, &i, &at) != FATE_DISPUTED)
-			continue;
-		pin_remove(&op, at.n, file, &(struct place){at.parent, stands_row_name(&at)});
-		--*budget;
-	}
-	return done(&op);
-}
-
 /* ---- rename ---- */
 
 /* What stands in the way of s going where t (NULL: nothing) is. */

@@ -50,14 +50,6 @@ enum err local_set(struct view *v, const struct emitter *e, struct inode_id inod
 enum err local_edit(struct view *v, const struct emitter *e, struct inode_id inode) MUST_USE;
 /* A file without names gets back the one that was removed last, if it had any. */
 enum err local_put_back(struct view *v, const struct emitter *e, struct inode_id inode) MUST_USE;
-/*
- * Remove disputed files again, so that a device that skips discard records drops them too.  The
- * local tree does not change.  Files for which busy() returns true are left alone.  *budget is the
- * number of records that may be written, and is reduced by those that were.
- */
-enum err local_remove_disputed(struct view *v, const struct emitter *e,
-			       bool (*busy)(void *arg, struct inode_id id), void *arg,
-			       uint32_t *budget) MUST_USE;
 /* Before inode is written to: promotes a copy, also one that is shown no more since it was opened:
  * was tells how it was shown then.  ERR_STALE: it is not known (NULL), or its file is gone. */
 enum err local_own(struct view *v, const struct emitter *e, struct inode_id inode,

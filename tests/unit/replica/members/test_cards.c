@@ -200,37 +200,6 @@ static void test_lost_counter_and_clock_set_back(void **state)
 	move_to(laptop, "current:1");
 	(void)members_meet(&p.a, laptop);
 	assert_string_equal(known_to(&p.a, laptop), "current:1");
-	members_install(laptop, MEMBERS_OLD);
-	pair_wait(&p, DAY);
-	move_to(laptop, "downgraded:1");
-	(void)members_meet(&p.a, laptop);
-	assert_string_equal(known_to(&p.a, laptop), "downgraded:1");
-	pair_fini(&p);
-}
-
-static void test_first_release_gets_few_records(void **state)
-{
-	struct pair p;
-	struct side *laptop = begin(&p);
-
-	(void)state;
-	move_to(laptop, "second:1");
-	struct side *old = members_add(&p.a, "old", ROLE_HELPER, MEMBERS_OLD);
-
-	(void)members_meet(laptop, &p.a);
-	assert_int_equal(members_meet(laptop, old).cards, 0);
-	assert_string_equal(known_to(old, laptop), "second:1");
-	const uint32_t before = members_records(old);
-
-	move_often(laptop, 50);
-	restart_with_cards(laptop);
-	(void)members_meet(laptop, old);
-	assert_int_equal(members_records(old), before + ROSTER_ADDRESS_BURST - 2);
-	pair_wait(&p, DAY);
-	assert_int_equal(members_settle(&p).records, 1);
-	assert_string_equal(known_to(old, laptop), "host50:1");
-	pair_wait(&p, DAY);
-	assert_int_equal(members_settle(&p).records, 0);
 	pair_fini(&p);
 }
 
@@ -277,7 +246,6 @@ int main(void)
 		cmocka_unit_test(test_card_of_member_that_returned),
 		cmocka_unit_test(test_card_goes_back_to_its_source),
 		cmocka_unit_test(test_lost_counter_and_clock_set_back),
-		cmocka_unit_test(test_first_release_gets_few_records),
 		cmocka_unit_test(test_false_cards),
 	};
 

@@ -110,28 +110,17 @@ static void test_the_rules(void **state)
 
 static void test_which_admin_honours_an_offer(void **state)
 {
-	/* The columns are the sender, and another admin with an older and with a new joiner. */
-	static const enum offer_verdict table[][3] = {
-		[STANDING_UNKNOWN] = {OFFER_STRANGER, OFFER_NEEDS_SENDER, OFFER_STRANGER},
-		[STANDING_FORMER] = {OFFER_STRANGER, OFFER_NEEDS_SENDER, OFFER_STRANGER},
-		[STANDING_MEMBER] = {OFFER_GOOD, OFFER_NEEDS_SENDER, OFFER_GOOD},
-		[STANDING_REVOKED] = {OFFER_REVOKED, OFFER_REVOKED, OFFER_REVOKED}};
+	static const enum offer_verdict table[] = {[STANDING_UNKNOWN] = OFFER_STRANGER,
+						   [STANDING_FORMER] = OFFER_STRANGER,
+						   [STANDING_MEMBER] = OFFER_GOOD,
+						   [STANDING_REVOKED] = OFFER_REVOKED};
 
 	(void)state;
-	for (enum mine_standing s = STANDING_UNKNOWN; s <= STANDING_REVOKED; s++)
-		for (int is_new = 0; is_new < 2; is_new++) {
-			assert_int_equal(
-				offer_rule_judge((struct offer_facts){true, is_new, s, false}),
-				table[s][0]);
-			assert_int_equal(
-				offer_rule_judge((struct offer_facts){false, is_new, s, false}),
-				table[s][1 + is_new]);
-			for (int is_sender = 0; is_sender < 2; is_sender++)
-				assert_int_equal(
-					offer_rule_judge(
-						(struct offer_facts){is_sender, is_new, s, true}),
-					s == STANDING_REVOKED ? OFFER_REVOKED : OFFER_ENDED);
-		}
+	for (enum mine_standing s = STANDING_UNKNOWN; s <= STANDING_REVOKED; s++) {
+		assert_int_equal(offer_rule_judge((struct offer_facts){s, false}), table[s]);
+		assert_int_equal(offer_rule_judge((struct offer_facts){s, true}),
+				 s == STANDING_REVOKED ? OFFER_REVOKED : OFFER_ENDED);
+	}
 }
 
 static void test_the_later_of_concurrent_dates_wins(void **state)

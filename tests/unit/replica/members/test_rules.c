@@ -179,12 +179,10 @@ static void test_an_upgrade_activates_a_rule(void **state)
 		create(&p, NEW, OLD);
 		admit(&p.a, &p.b, role);
 		expect(&p.a, 0, "second ");
-		assert_int_equal(node_rules_lacking(p.a.node), NEW);
 		install(&p.b, NEW);
 		meet(&p.a, &p.b);
 		expect(&p.a, NEW, "");
 		expect(&p.b, NEW, "");
-		assert_int_equal(node_rules_lacking(p.a.node), 0);
 		pair_fini(&p);
 	}
 }

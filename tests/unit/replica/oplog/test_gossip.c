@@ -186,28 +186,6 @@ static void test_a_backlog_comes_from_one_peer(void **state)
 	crowd_free(c);
 }
 
-static bool is_odd(uint32_t member)
-{
-	return member % 2;
-}
-
-/* The crowd asserts that an old member gets no new message. */
-static void test_the_first_release_is_served(void **state)
-{
-	(void)state;
-	for (int chain = 0; chain < 2; chain++) {
-		struct crowd *c = settled(&(struct crowd_config){
-			5, .is_old = is_odd, .may_connect = chain ? in_a_chain : NULL});
-
-		crowd_write(c, 0, "new");
-		crowd_run(c, 4 * CROWD_HOP_USEC + INSTANT);
-		assert_true(crowd_has(c, 3, "new") && crowd_has(c, 4, "new"));
-		crowd_run(c, QUIET);
-		assert_all_acknowledged(c, 5);
-		crowd_free(c);
-	}
-}
-
 /* Return the number of the session that a member has with another. */
 static uint64_t session_with(struct crowd *c, uint32_t member, uint32_t other)
 {
@@ -387,7 +365,6 @@ int main(void)
 		cmocka_unit_test(test_a_chain_adds_no_delay),
 		cmocka_unit_test(test_many_relays_send_few_copies),
 		cmocka_unit_test(test_a_backlog_comes_from_one_peer),
-		cmocka_unit_test(test_the_first_release_is_served),
 		cmocka_unit_test(test_a_wrong_contact_only_delays_a_bundle),
 		cmocka_unit_test(test_requests_are_answered_once),
 		cmocka_unit_test(test_a_short_form_that_does_not_fit_is_requested_whole),

@@ -159,6 +159,7 @@ static void test_windows(void **state)
 	publish(&b, SPREAD_WINDOW_COUNT + 30, 10);
 	struct peer *p = connect(&b, 1);
 	says(&b, p, 0);
+	spread_on_pull(b.spread, p);
 	assert_int_equal(pump(&b, 1, &first), SPREAD_WINDOW_COUNT);
 	says(&b, p, 7);
 	assert_int_equal(pump(&b, 1, &first), 7);
@@ -239,6 +240,7 @@ static void test_not_sent_back(void **state)
 	struct peer *p = connect(&b, 1), *q = connect(&b, 2);
 	says(&b, p, 0);
 	says(&b, q, 0);
+	assert_int_equal(pump(&b, 1, &first), 0);
 	assert_int_equal(spread_came(b.spread, p, (struct where){b.inc, 1}), ERR_OK);
 	publish(&b, 1, 100); /* as if it had been applied */
 	assert_int_equal(spread_pump(b.spread, &b.step), ERR_OK);
@@ -261,7 +263,6 @@ static void test_lazy_push(void **state)
 	bench_init(&b);
 	publish(&b, SPREAD_BACKLOG + 2, 100);
 	struct peer *p = connect(&b, 1);
-	p->features = FEATURE_GOSSIP;
 	says(&b, p, 0);
 	assert_int_equal(pump(&b, 1, &first), 0);
 	b.step.now += SPREAD_LAZY_USEC - 1;
@@ -292,7 +293,7 @@ static void test_joiners_hear_nothing(void **state)
 	says(&b, q, 0);
 	spread_owe(b.spread);
 	assert_int_equal(
-		roster_sync_push(&(struct roster_sync){b.roster, b.spread, false}, &b.step, NULL),
+		roster_sync_push(&(struct roster_sync){b.roster, b.spread}, &b.step, NULL),
 		ERR_OK);
 	assert_int_equal(b.acts.count, 0);
 	assert_int_equal(pump(&b, 1, &first) + pump(&b, 2, &first), 0);
@@ -322,7 +323,7 @@ static void test_owed(void **state)
 	bench_fini(&b);
 }
 
-/* A peer with another roster is sent ours, once for each that it says it has. */
+/* A peer with another roster is asked once for its records.  One without any is sent ours. */
 static void test_rosters(void **state)
 {
 	struct bench b;
@@ -330,29 +331,20 @@ static void test_rosters(void **state)
 
 	(void)state;
 	bench_init(&b);
-	const struct roster_sync y = {b.roster, b.spread, false};
+	const struct roster_sync y = {b.roster, b.spread};
 	struct peer *p = connect(&b, 1), *q = connect(&b, 2);
 	roster_digest(b.roster, &mine);
 	assert_int_equal(roster_sync_on_digest(&y, &b.step, p, &mine), ERR_OK);
 	assert_int_equal(messages(&b, 1, WIRE_ROSTER), 0);
-	for (int k = 0; k < 3; k++) {
-		other.b[0]++;
-		for (int again = 0; again < 3; again++) {
-			assert_int_equal(roster_sync_on_digest(&y, &b.step, p, &other), ERR_OK);
-			assert_int_equal(messages(&b, 1, WIRE_ROSTER), again == 0);
-		}
-	}
-	other.b[0]++; /* the next one has to wait */
 	assert_int_equal(roster_sync_on_digest(&y, &b.step, p, &other), ERR_OK);
-	assert_int_equal(messages(&b, 1, WIRE_ROSTER), 0);
-	assert_int_equal(roster_sync_deadline(&y), b.step.now + ROSTER_SYNC_INTERVAL_USEC);
-	b.step.now += ROSTER_SYNC_INTERVAL_USEC;
+	assert_int_equal(b.acts.count, 0); /* Records may be in flight. */
+	assert_int_equal(roster_sync_deadline(&y), b.step.now + ROSTER_SYNC_ASK_USEC);
+	b.step.now += ROSTER_SYNC_ASK_USEC;
 	assert_int_equal(roster_sync_pump(&y, &b.step), ERR_OK);
-	assert_int_equal(messages(&b, 1, WIRE_ROSTER), 1);
+	assert_int_equal(messages(&b, 1, WIRE_HEADS), 1);
+	assert_int_equal(roster_sync_on_digest(&y, &b.step, p, &other), ERR_OK);
 	assert_int_equal(roster_sync_deadline(&y), UINT64_MAX);
-	assert_int_equal(roster_sync_push(&y, &b.step, q), ERR_OK); /* from q: not to q */
-	assert_int_equal(messages(&b, 2, WIRE_ROSTER), 0);
-	assert_int_equal(roster_sync_push(&y, &b.step, NULL), ERR_OK);
+	assert_int_equal(roster_sync_on_digest(&y, &b.step, q, &(struct hash){{0}}), ERR_OK);
 	assert_int_equal(messages(&b, 2, WIRE_ROSTER), 1);
 	bench_fini(&b);
 }

@@ -50,7 +50,6 @@ static int start(void **state)
 	pair_init(&p, ROLE_WRITER);
 	laptop = pair_add(&p, "laptop");
 	pair_let_in(desk, laptop, ROLE_WRITER);
-	desk->features = nas->features = laptop->features = FEATURE_GOSSIP | FEATURE_STORE_STATES;
 	keep(nas, true);
 	meet(desk, nas);
 	file = pair_put(laptop, "report", BYTES_OF(contents));

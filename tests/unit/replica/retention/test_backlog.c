@@ -56,7 +56,6 @@ static int set_up(void **state)
 
 	files_count = 0;
 	pair_init_checkpoints(&pair, role, 1U << 30);
-	laptop->features = keeper->features = FEATURE_HELPER_KEEPS;
 	keep.hold.helper = keeper->config.device.pub;
 	OK(pair_step(role == ROLE_HELPER ? laptop : keeper, &keep));
 	pair_meet(laptop, keeper);

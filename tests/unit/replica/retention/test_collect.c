@@ -51,7 +51,6 @@ static void expire(struct pair *p)
 static void start(struct pair *p, bool alone, int64_t keep_ms)
 {
 	pair_init(p, alone ? ROLE_NONE : ROLE_WRITER);
-	p->a.features = p->b.features = FEATURE_RECEIPTS;
 	restart(&p->a, keep_ms);
 	restart(&p->b, keep_ms);
 	if (!alone)

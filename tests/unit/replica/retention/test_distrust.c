@@ -9,8 +9,6 @@
 #include "replica/parts/keeping/node_receipts.h"
 #include "replica/parts/keeping/node_vouch.h"
 
-#define FEATURES (FEATURE_GOSSIP | FEATURE_STORE_STATES | FEATURE_RECEIPTS)
-
 static struct pair p;
 static struct side *const desk = &p.a, *const laptop = &p.b;
 static struct inode_id file;
@@ -43,7 +41,6 @@ static void distrust(struct side *s, const struct side *other)
 static void start(enum role laptop_role, enum event_kind how)
 {
 	pair_init(&p, laptop_role);
-	desk->features = laptop->features = FEATURES;
 	pair_meet(desk, laptop);
 	pair_steps_pass(&p, 1);
 	file = pair_put(desk, "photo", BYTES_OF(contents));
@@ -246,7 +243,6 @@ static void retiring_another_device_fetches_its_files(void **state)
 		struct side *old = pair_add(&p, "old");
 
 		pair_let_in(desk, old, ROLE_WRITER);
-		old->features = FEATURES;
 		pair_meet(desk, laptop);
 		pair_steps_pass(&p, 1);
 		(void)pair_connect(old, desk);

@@ -75,8 +75,6 @@ static void set_disk(uint64_t available, struct disk_claim others)
 static void begin(bool b_keeps)
 {
 	pair_init_checkpoints(&p, ROLE_WRITER, UINT32_MAX);
-	p.a.features |= FEATURE_RECEIPTS | FEATURE_STORE_STATES;
-	p.b.features |= FEATURE_RECEIPTS | FEATURE_STORE_STATES;
 	p.a.config.keep_ms = p.b.config.keep_ms = 30 * DAY_MS;
 	node_collect_set_retention(p.a.node, 30 * DAY_MS);
 	node_collect_set_retention(p.b.node, 30 * DAY_MS);
@@ -344,7 +342,6 @@ static void test_a_keeper_is_outgrown_once_two_others_have_everything(void **sta
 	assert_false(node_cache_is_outgrown(p.a.node));
 	struct side *third = pair_add(&p, "third");
 
-	third->features = p.a.features;
 	pair_let_in(&p.a, third, ROLE_WRITER);
 	(void)pair_connect(&p.a, &p.b);
 	set_keeps(third, true);

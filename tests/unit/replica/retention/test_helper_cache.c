@@ -51,7 +51,6 @@ static void team_init(struct team *t)
 	*t = (struct team){.files = 0};
 	pair_init(&t->pair, ROLE_WRITER);
 	t->writer = &t->pair.a;
-	t->pair.a.features = FEATURE_HELPER_FULL;
 	t->helper = pair_add(&t->pair, "helper");
 	pair_let_in(&t->pair.a, t->helper, ROLE_HELPER);
 	rest(t);

@@ -47,7 +47,6 @@ static void team_init(struct team *t, enum role of_b)
 	t->a = &t->pair.a;
 	t->b = &t->pair.b;
 	t->helper = pair_add(&t->pair, "helper");
-	t->a->features = t->b->features = t->helper->features = FEATURE_HELPER_KEEPS;
 	pair_let_in(t->a, t->helper, ROLE_HELPER);
 	OK(declare(t, t->a, true));
 	meet(t, t->a, t->b);

@@ -90,8 +90,6 @@ static uint64_t now(void)
 static void begin(bool a_keeps, bool b_keeps)
 {
 	pair_init_checkpoints(&p, ROLE_WRITER, UINT32_MAX);
-	p.a.features |= FEATURE_RECEIPTS;
-	p.b.features |= FEATURE_RECEIPTS;
 	set_retention(&p.a, KEEP_MS);
 	set_retention(&p.b, KEEP_MS);
 	pair_link(&p);
@@ -639,8 +637,6 @@ static void retire_after_check(struct side *by, bool has_sent_all)
 				 .has_sent_all = has_sent_all,
 				 .room = UINT64_MAX};
 
-	p.a.features |= FEATURE_STORE_STATES;
-	p.b.features |= FEATURE_STORE_STATES;
 	pair_meet(&p.a, &p.b);
 	pair_steps_pass(&p, 20);
 	node_vouch_set_leaving(by->node, true);
@@ -821,7 +817,6 @@ static void test_a_full_keeper_releases_a_lost_device_s_deletions_last(void **st
 	begin(true, false);
 	struct side *other = pair_add(&p, "other");
 
-	other->features = p.a.features;
 	OK(pair_unlink_name(&p.b, "loose"));
 	OK(pair_unlink_name(&p.b, "note"));
 	settle();
@@ -849,8 +844,6 @@ static void test_members_release_holds_for_a_full_helper(void **state)
 		begin(false, false);
 		struct side *helper = pair_add(&p, "helper");
 
-		p.a.features |= FEATURE_HELPER_KEEPS | FEATURE_STORE_STATES;
-		helper->features = p.a.features;
 		pair_let_in(&p.a, helper, ROLE_HELPER);
 		OK(pair_step(&p.a, &(struct event){.kind = EV_KEEP_HELPER,
 						   .hold = {.helper = helper->config.device.pub,

@@ -6,7 +6,6 @@
 #include "replica/parts/copies/node_loss.h"
 #include "replica/parts/keeping/node_vouch.h"
 
-#define FEATURES (FEATURE_GOSSIP | FEATURE_STORE_STATES | FEATURE_RECEIPTS)
 #define FILE_BLOCKS 2
 
 static struct pair p;
@@ -41,7 +40,6 @@ static void start(enum role nas_role)
 	pair_init(&p, nas_role);
 	laptop = pair_add(&p, "laptop");
 	pair_let_in(desk, laptop, ROLE_WRITER);
-	desk->features = nas->features = laptop->features = FEATURES;
 	pair_meet(desk, nas);
 	pair_steps_pass(&p, 1);
 	(void)pair_connect(laptop, desk);
@@ -317,7 +315,6 @@ static void a_keeper_remembers_two_retiring_devices(void **state)
 	start(ROLE_WRITER);
 	struct side *spare = pair_add(&p, "spare");
 
-	spare->features = FEATURES;
 	pair_let_in(desk, spare, ROLE_WRITER);
 	(void)pair_connect(spare, desk);
 	const struct inode_id dir = keep_one_directory();

@@ -325,7 +325,6 @@ static void a_neighbour_on_the_hotspot_is_no_way_around(void **state)
 
 	(void)state;
 	pair_let_in(nas, tablet, ROLE_WRITER);
-	laptop->features = tablet->features = nas->features = FEATURE_GOSSIP | FEATURE_RELAY;
 	pair_meet(nas, tablet);
 	run();
 	(void)pair_connect(laptop, tablet);

@@ -10,8 +10,6 @@
 #include "replica/retention/evict.h"
 #include "replica/transfer/gate.h"
 
-#define OLDER (FEATURE_GOSSIP | FEATURE_RELAY)
-#define NEWER (OLDER | FEATURE_RECEIPTS)
 #define CHUNKS 2
 
 static struct pair p;
@@ -59,24 +57,16 @@ static struct inode_id put(struct side *s, const char *name)
 }
 
 /* The NAS keeps a file that the laptop has written.  Only the desktop and the NAS stay linked. */
-static void start_with(uint32_t desk_features, uint32_t nas_features)
+static void start(void)
 {
 	pair_init(&p, ROLE_WRITER);
 	laptop = pair_add(&p, "laptop");
 	pair_let_in(desk, laptop, ROLE_WRITER);
-	desk->features = desk_features;
-	nas->features = nas_features;
-	laptop->features = NEWER;
 	meet(desk, nas);
 	hold(nas, EV_KEEP, INODE_ROOT, true);
 	file = put(laptop, "f");
 	meet(laptop, nas);
 	meet(desk, nas);
-}
-
-static void start(void)
-{
-	start_with(NEWER, NEWER);
 }
 
 static bool has_block(struct side *s, uint32_t number)
@@ -151,10 +141,10 @@ static void only_verified_blocks_go(void **state)
 static void history_that_the_keeper_has_erased_stays(void **state)
 {
 	(void)state;
-	for (unsigned k = 0; k < 8; k++) {
-		start_with(k & 1 ? NEWER : OLDER, k & 2 ? NEWER : OLDER);
+	for (unsigned k = 0; k < 2; k++) {
+		start();
 		assert_int_equal(pair_unlink_name(laptop, "f"), ERR_OK);
-		(void)link_to(laptop, k & 4 ? desk : nas);
+		(void)link_to(laptop, k ? desk : nas);
 		seconds(60);
 		step(nas, (struct event){.kind = EV_COLLECT, .collect.request.trust_clock = true});
 		seconds(2);
@@ -168,16 +158,30 @@ static void history_that_the_keeper_has_erased_stays(void **state)
 	}
 }
 
-static void older_releases_answer_as_well_as_they_can(void **state)
+/* A member on 0.9.0 still connects to such a keeper, and answers in its place. */
+static void a_keeper_that_is_too_old_gives_no_receipt(void **state)
 {
 	(void)state;
-	for (unsigned k = 0; k < 8; k++) {
-		start_with(k & 1 ? NEWER : OLDER, k & 2 ? NEWER : OLDER);
-		(void)link_to(laptop, k & 4 ? desk : nas);
-		evict(laptop);
-		assert_int_equal(chunks_on(laptop), 0);
-		pair_fini(&p);
-	}
+	start();
+	(void)link_to(laptop, desk);
+	nas->hold_reads = true;
+	evict(laptop);
+	const struct receipts_batch *batch = laptop->node->receipts.first;
+
+	assert_int_equal(batch->phase, RECEIPTS_ASKED);
+	const struct wire_message answer = {
+		.type = WIRE_RECEIPT,
+		.receipt = {.head = {laptop->config.device.pub, nas->config.device.pub,
+				     batch->request.number},
+			    .flags = RECEIPT_UNSUPPORTED}};
+
+	step(laptop, (struct event){.kind = EV_KEEP_MESSAGE,
+				    .peer = batch->request.session,
+				    .keep_message = &answer});
+	seconds(1);
+	assert_null(laptop->node->receipts.first);
+	assert_int_equal(chunks_on(laptop), CHUNKS);
+	pair_fini(&p);
 }
 
 static void a_slow_disk_is_not_silent(void **state)
@@ -264,7 +268,6 @@ static void history_is_not_left_to_a_helper_that_is_no_keeper(void **state)
 
 	hold(nas, EV_KEEP, INODE_ROOT, false);
 	assert_int_equal(pair_unlink_name(nas, "f"), ERR_OK);
-	helper->features = NEWER;
 	pair_let_in(desk, helper, ROLE_HELPER);
 	meet(desk, nas);
 	meet(nas, helper);
@@ -294,17 +297,6 @@ static void a_cached_copy_is_no_receipt(void **state)
 	evict(laptop);
 	assert_true(has_block(laptop, 0));
 	assert_false(has_block(laptop, 1));
-}
-
-static void history_is_not_left_to_the_cache_of_an_older_release(void **state)
-{
-	(void)state;
-	start_with(OLDER, NEWER);
-	cache_on_another_keeper();
-	assert_int_equal(pair_unlink_name(laptop, "f"), ERR_OK);
-	seconds(20);
-	evict(laptop);
-	assert_true(has_block(laptop, 0));
 }
 
 /* Two caches have the only copies of a version, and need space at every distance in time. */
@@ -527,7 +519,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_verified_blocks_go),
 		cmocka_unit_test(history_that_the_keeper_has_erased_stays),
-		cmocka_unit_test(older_releases_answer_as_well_as_they_can),
+		cmocka_unit_test(a_keeper_that_is_too_old_gives_no_receipt),
 		cmocka_unit_test(a_slow_disk_is_not_silent),
 		cmocka_unit_test(as_many_receipts_as_copies),
 		cmocka_unit_test(a_receipt_is_judged_after_the_read),

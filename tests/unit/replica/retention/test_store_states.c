@@ -8,8 +8,6 @@
 #include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_stores.h"
 
-#define OLDER (FEATURE_GOSSIP | FEATURE_RELAY)
-#define NEWER (OLDER | FEATURE_STORE_STATES)
 #define FILE_BYTES ((size_t)2 * PAIR_CHUNK)
 
 static struct pair p;
@@ -52,14 +50,11 @@ static struct bytes contents(uint8_t number)
 }
 
 /* The NAS keeps a file that the laptop has written.  The desktop and the NAS stay linked. */
-static void start(uint32_t desk_features, uint32_t nas_features)
+static void start(void)
 {
 	pair_init(&p, ROLE_WRITER);
 	laptop = pair_add(&p, "laptop");
 	pair_let_in(desk, laptop, ROLE_WRITER);
-	desk->features = desk_features;
-	nas->features = nas_features;
-	laptop->features = NEWER;
 	meet(desk, nas);
 	step(nas, (struct event){.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = true}});
 	file = pair_put(laptop, "f", contents(1));
@@ -96,7 +91,7 @@ static void overfill_laptop(struct side *connected_to)
 
 static void check_waits_for_the_disk(struct side *connected_to)
 {
-	start(NEWER, NEWER);
+	start();
 	assert_false(node_stores_wants_check(nas->node));
 	overfill_laptop(connected_to);
 	seconds(90);
@@ -126,7 +121,7 @@ static void a_relay_passes_the_check_on(void **state)
 static void an_answer_does_not_overtake_a_withdrawal(void **state)
 {
 	(void)state;
-	start(NEWER, NEWER);
+	start();
 	overfill_laptop(nas);
 	step(nas,
 	     (struct event){.kind = EV_DAMAGED,
@@ -140,7 +135,7 @@ static void an_answer_does_not_overtake_a_withdrawal(void **state)
 static void a_keeper_that_never_runs_for_a_day_checks(void **state)
 {
 	(void)state;
-	start(NEWER, NEWER);
+	start();
 	pair_wait(&p, DAY_USEC / 8);
 	step(nas, (struct event){.kind = EV_TICK});
 	assert_true(node_stores_wants_check(nas->node));
@@ -153,7 +148,7 @@ static void a_keeper_that_never_runs_for_a_day_checks(void **state)
 static void a_command_needs_an_answer_and_keeps_it(void **state)
 {
 	(void)state;
-	start(NEWER, NEWER);
+	start();
 	step(laptop, (struct event){.kind = EV_CHECK_KEEPERS});
 	meet(laptop, nas);
 	assert_true(node_contact_is_doubtful(laptop->node, &nas->config.device.pub));
@@ -165,17 +160,6 @@ static void a_command_needs_an_answer_and_keeps_it(void **state)
 	step(nas, (struct event){.kind = EV_STORE_CHECKED, .hold.yes = true});
 	seconds(1);
 	assert_false(node_contact_is_doubtful(laptop->node, &nas->config.device.pub));
-}
-
-static void older_releases_are_not_asked(void **state)
-{
-	(void)state;
-	for (int k = 0; k < 3; k++) {
-		start(k ? NEWER : OLDER, k ? OLDER : NEWER);
-		overfill_laptop(k < 2 ? desk : nas);
-		assert_false(has_file(laptop));
-		pair_fini(&p);
-	}
 }
 
 static void report_to(struct side *to, enum store_state state, int64_t ms)
@@ -192,7 +176,7 @@ static void report_to(struct side *to, enum store_state state, int64_t ms)
 static void a_stop_and_its_end_are_passed_on(void **state)
 {
 	(void)state;
-	start(NEWER, NEWER);
+	start();
 	report_to(desk, STORE_DISK_FAILED, 0);
 	report_to(desk, STORE_WORKS, 1); /* from the replica, which may still be running */
 	assert_int_equal(copies(desk), 0);
@@ -228,7 +212,7 @@ static void save(uint8_t number)
 static void only_versions_that_it_may_have_seen_wait(void **state)
 {
 	(void)state;
-	start(NEWER, NEWER);
+	start();
 	days(6);
 	save(2);
 	days(6);
@@ -242,13 +226,20 @@ static void only_versions_that_it_may_have_seen_wait(void **state)
 	assert_int_equal(versions_left(), 3);
 }
 
+/* A member on 0.9.0 reports such a device with an even time. */
 static void versions_wait_for_an_older_release(void **state)
 {
+	struct wire_message heard = {.type = WIRE_HEARD};
+
 	(void)state;
-	start(NEWER, NEWER);
-	laptop->features = OLDER;
-	meet(laptop, desk);
-	meet(desk, nas);
+	start();
+	days(1);
+	heard.about.device = laptop->config.device.pub;
+	heard.about.ms = desk->node->step.wall_ms & ~INT64_C(1);
+	step(desk,
+	     (struct event){.kind = EV_KEEP_MESSAGE, .peer = p.session, .keep_message = &heard});
+	step(nas,
+	     (struct event){.kind = EV_KEEP_MESSAGE, .peer = p.session, .keep_message = &heard});
 	days(50);
 	save(2);
 	save(3);
@@ -259,7 +250,7 @@ static void versions_wait_for_an_older_release(void **state)
 static void versions_from_a_fast_clock_wait(void **state)
 {
 	(void)state;
-	start(NEWER, NEWER);
+	start();
 	days(50);
 	pair_unlink(&p);
 	pair_stop(desk);
@@ -277,7 +268,7 @@ static void versions_from_a_fast_clock_wait(void **state)
 static void a_session_with_another_member_counts(void **state)
 {
 	(void)state;
-	start(NEWER, NEWER);
+	start();
 	days(50);
 	save(2);
 	pair_meet(desk, laptop);
@@ -298,7 +289,7 @@ static void a_session_with_another_member_counts(void **state)
 static void a_removed_file_waits_if_it_is_known(void **state)
 {
 	(void)state;
-	start(NEWER, NEWER);
+	start();
 	days(50);
 	save(2);
 	(void)pair_put(desk, "unknown", contents(3));
@@ -357,7 +348,7 @@ static void lose_index(struct side *s)
 static void a_new_index_knows_whether_it_has_caught_up(void **state)
 {
 	(void)state;
-	start(NEWER, NEWER);
+	start();
 	return_halfway();
 	lose_index(laptop);
 	assert_int_equal(edit_a_part(), ERR_UNREACHABLE);
@@ -369,7 +360,7 @@ static void a_new_index_knows_whether_it_has_caught_up(void **state)
 static void a_freed_version_gets_no_name(void **state)
 {
 	(void)state;
-	start(NEWER, NEWER);
+	start();
 	pair_edit(laptop, "f", contents(8));
 	return_halfway();
 	struct event chmod = {.kind = EV_SETATTR, .setattr = {.inode = file, .set_mode = true}};
@@ -389,11 +380,10 @@ static void a_freed_version_gets_no_name(void **state)
 static void two_returning_devices_do_not_reassure_each_other(void **state)
 {
 	(void)state;
-	start(NEWER, NEWER);
+	start();
 	struct side *tablet = pair_add(&p, "tablet");
 
 	pair_let_in(desk, tablet, ROLE_WRITER);
-	tablet->features = NEWER;
 	meet(desk, tablet);
 	meet(desk, laptop);
 	meet(desk, nas);
@@ -406,7 +396,7 @@ static void two_returning_devices_do_not_reassure_each_other(void **state)
 static void a_freed_version_is_no_base(void **state)
 {
 	(void)state;
-	start(NEWER, NEWER);
+	start();
 	return_halfway();
 	const enum err e = edit_a_part();
 
@@ -423,7 +413,7 @@ static void a_freed_version_is_no_base(void **state)
 static void a_freed_version_is_not_shortened_or_cloned(void **state)
 {
 	(void)state;
-	start(NEWER, NEWER);
+	start();
 	const struct inode_id target = pair_put(laptop, "copy", bytes_text("x"));
 
 	return_halfway();
@@ -453,7 +443,6 @@ int main(void)
 		PAIR_STEPS_TEST(an_answer_does_not_overtake_a_withdrawal, &p),
 		PAIR_STEPS_TEST(a_keeper_that_never_runs_for_a_day_checks, &p),
 		PAIR_STEPS_TEST(a_command_needs_an_answer_and_keeps_it, &p),
-		cmocka_unit_test(older_releases_are_not_asked),
 		PAIR_STEPS_TEST(a_stop_and_its_end_are_passed_on, &p),
 		PAIR_STEPS_TEST(only_versions_that_it_may_have_seen_wait, &p),
 		PAIR_STEPS_TEST(a_session_with_another_member_counts, &p),

@@ -99,7 +99,6 @@ static int set_up(void **state)
 		struct source s =
 			source_of(peer, peer == AUTHOR ? RATELIMIT_WAN : RATELIMIT_LAN, false, 0);
 
-		s.shares = true;
 		s.has_lower_id = peer != HIGHER;
 		s.lacks_until = peer == AUTHOR ? 0 : UINT64_MAX;
 		fetch_up(d.fetch, &s);

@@ -6,7 +6,6 @@
  * so the two are never connected to the helper together.
  */
 #include "brakefix.h"
-#include "codec/features.h"
 #include "replica/node_impl.h"
 #include "replica/parts/gc/node_lists.h"
 
@@ -87,7 +86,6 @@ static void world_init(struct world *w, enum role of_b)
 	w->a = &w->p.a;
 	w->b = &w->p.b;
 	w->helper = pair_add(&w->p, "helper");
-	w->a->features = w->b->features = w->helper->features = FEATURE_BLOCK_LISTS;
 	pair_let_in(w->a, w->helper, ROLE_HELPER);
 	meet(w->a, w->b);
 	meet(w->a, w->helper);
@@ -373,7 +371,7 @@ static void test_a_list_waits_for_the_bundles_and_the_roster(void **state)
 	pair_fini(&w.p);
 }
 
-static void test_a_writer_of_the_first_release_blocks_until_it_is_retired(void **state)
+static void test_an_absent_writer_blocks_until_it_is_retired(void **state)
 {
 	struct world w;
 
@@ -382,9 +380,7 @@ static void test_a_writer_of_the_first_release_blocks_until_it_is_retired(void *
 	add_junk(w.helper, JUNK);
 	begin_round(&w);
 	meet(w.a, w.helper);
-	w.b->features = 0;
-	meet(w.b, w.helper);
-	assert_int_equal(waits_for(&w, w.b), PRUNE_WAIT_TOO_OLD);
+	assert_int_equal(waits_for(&w, w.b), PRUNE_WAIT_OFFLINE);
 	assert_false(report(&w).busy);
 	assert_int_equal(blocks(w.helper), JUNK);
 	meet(w.a, w.helper);
@@ -502,7 +498,7 @@ int main(void)
 		cmocka_unit_test(test_blocks_before_their_bundle_and_after_a_list),
 		cmocka_unit_test(test_garbage_that_becomes_live_again),
 		cmocka_unit_test(test_a_list_waits_for_the_bundles_and_the_roster),
-		cmocka_unit_test(test_a_writer_of_the_first_release_blocks_until_it_is_retired),
+		cmocka_unit_test(test_an_absent_writer_blocks_until_it_is_retired),
 		cmocka_unit_test(test_a_restart_forgets_the_lists),
 		cmocka_unit_test(test_dropped_blocks_are_fetched_again_only_for_writers),
 		cmocka_unit_test(test_a_full_helper_of_a_large_folder),

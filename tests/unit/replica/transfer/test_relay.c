@@ -11,7 +11,6 @@
 
 #define OK(call) assert_int_equal((call), ERR_OK)
 #define CHUNKS 40 /* enough for manifest nodes */
-#define FEATURES (FEATURE_GOSSIP | FEATURE_RELAY)
 #define SECOND UINT64_C(1000000)
 
 struct chain { /* author - middle - reader */
@@ -22,24 +21,22 @@ struct chain { /* author - middle - reader */
 	struct inode_id file;
 };
 
-static struct side *add_member(struct pair *p, const char *name, enum role role, uint32_t features)
+static struct side *add_member(struct pair *p, const char *name, enum role role)
 {
 	struct side *s = pair_add(p, name);
 
-	s->features = features;
 	pair_let_in(&p->a, s, role);
 	return s;
 }
 
-static void chain_init(struct chain *c, enum role middle, uint32_t reader_features)
+static void chain_init(struct chain *c, enum role middle)
 {
 	struct pair *p = &c->pair;
 
 	*c = (struct chain){.author = &p->a};
 	pair_init(p, ROLE_NONE);
-	p->a.features = FEATURES;
-	c->middle = add_member(p, "middle", middle, FEATURES);
-	c->reader = add_member(p, "reader", ROLE_WRITER, reader_features);
+	c->middle = add_member(p, "middle", middle);
+	c->reader = add_member(p, "reader", ROLE_WRITER);
 	pair_meet(c->author, c->middle);
 	pair_run(p);
 	c->to_reader = pair_connect(c->middle, c->reader);
@@ -101,7 +98,7 @@ static void test_every_role_forwards(void **state)
 	for (enum role role = ROLE_HELPER; role <= ROLE_ADMIN; role++) {
 		struct chain c;
 
-		chain_init(&c, role, FEATURES);
+		chain_init(&c, role);
 		const uint64_t began = c.pair.now;
 
 		assert_true(has_route(&c));
@@ -113,11 +110,11 @@ static void test_every_role_forwards(void **state)
 }
 
 /* Return true if a reader learns of a helper's backlog before the helper gets a new block. */
-static bool learns_of_backlog(uint32_t reader_features, uint32_t author_rtt_usec)
+static bool learns_of_backlog(uint32_t author_rtt_usec)
 {
 	struct chain c;
 
-	chain_init(&c, ROLE_HELPER, reader_features);
+	chain_init(&c, ROLE_HELPER);
 	c.middle->rtt_usec = author_rtt_usec;
 	pair_meet(c.author, c.middle);
 	pair_run(&c.pair);
@@ -133,20 +130,8 @@ static bool learns_of_backlog(uint32_t reader_features, uint32_t author_rtt_usec
 static void test_a_helper_announces_its_backlog(void **state)
 {
 	(void)state;
-	assert_true(learns_of_backlog(FEATURES | FEATURE_BLOCK_STATES, 40000));
-	assert_false(learns_of_backlog(FEATURES | FEATURE_BLOCK_STATES, 300));
-	assert_false(learns_of_backlog(FEATURES, 40000));
-}
-
-static void test_the_first_release_is_sent_nothing_new(void **state)
-{
-	struct chain c;
-
-	(void)state;
-	chain_init(&c, ROLE_WRITER, 0);
-	assert_false(has_route(&c));
-	assert_int_equal(read_file(&c, c.reader), ERR_UNREACHABLE);
-	chain_fini(&c);
+	assert_true(learns_of_backlog(40000));
+	assert_false(learns_of_backlog(300));
 }
 
 static void test_routes_follow_sessions_and_the_setting(void **state)
@@ -154,7 +139,7 @@ static void test_routes_follow_sessions_and_the_setting(void **state)
 	struct chain c;
 
 	(void)state;
-	chain_init(&c, ROLE_READER, FEATURES);
+	chain_init(&c, ROLE_READER);
 	configure(c.middle, true, 0);
 	assert_false(has_route(&c));
 	assert_int_equal(read_file(&c, c.reader), ERR_UNREACHABLE);
@@ -180,7 +165,7 @@ static void test_a_refusing_member_ignores_requests(void **state)
 	struct chain c;
 
 	(void)state;
-	chain_init(&c, ROLE_READER, FEATURES);
+	chain_init(&c, ROLE_READER);
 	configure(c.middle, true, 0);
 	OK(pair_step(c.middle,
 		     &(struct event){.kind = EV_FORWARD,
@@ -197,7 +182,7 @@ static void test_the_rate_is_limited(void **state)
 	struct chain c;
 
 	(void)state;
-	chain_init(&c, ROLE_WRITER, FEATURES);
+	chain_init(&c, ROLE_WRITER);
 	configure(c.middle, false, rate);
 	const uint64_t began = c.pair.now, expected = c.contents.len * SECOND / rate;
 
@@ -212,7 +197,7 @@ static void test_a_keeper_fetches_through_a_new_route(void **state)
 	struct chain c;
 
 	(void)state;
-	chain_init(&c, ROLE_READER, FEATURES);
+	chain_init(&c, ROLE_READER);
 	configure(c.middle, true, 0);
 	OK(pair_step(c.reader,
 		     &(struct event){.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = true}}));
@@ -229,8 +214,8 @@ static void test_a_request_is_forwarded_once(void **state)
 	struct chain c;
 
 	(void)state;
-	chain_init(&c, ROLE_WRITER, FEATURES);
-	struct side *far = add_member(&c.pair, "far", ROLE_WRITER, FEATURES);
+	chain_init(&c, ROLE_WRITER);
+	struct side *far = add_member(&c.pair, "far", ROLE_WRITER);
 
 	pair_meet(c.author, c.middle);
 	pair_disconnect(&c.pair, c.to_reader);
@@ -263,7 +248,7 @@ static void test_a_mesh_forwards_nothing(void **state)
 	struct chain c;
 
 	(void)state;
-	chain_init(&c, ROLE_WRITER, FEATURES);
+	chain_init(&c, ROLE_WRITER);
 	(void)pair_connect(c.author, c.reader);
 	pair_run(&c.pair);
 	OK(fetch_want(c.reader->node->fetch, &lost, FETCH_AHEAD, (struct waiter){0}));
@@ -282,7 +267,7 @@ static void test_requests_are_bounded(void **state)
 	struct chain c;
 
 	(void)state;
-	chain_init(&c, ROLE_WRITER, FEATURES);
+	chain_init(&c, ROLE_WRITER);
 	struct event ev = {.kind = EV_FORWARD,
 			   .peer = c.to_reader,
 			   .names = {.at = names[0].b, .count = WIRE_NAMES_MAX}};
@@ -321,7 +306,6 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_every_role_forwards),
 		cmocka_unit_test(test_a_helper_announces_its_backlog),
-		cmocka_unit_test(test_the_first_release_is_sent_nothing_new),
 		cmocka_unit_test(test_routes_follow_sessions_and_the_setting),
 		cmocka_unit_test(test_a_refusing_member_ignores_requests),
 		cmocka_unit_test(test_the_rate_is_limited),

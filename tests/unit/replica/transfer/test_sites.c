@@ -57,10 +57,6 @@ static struct row rows[] = {
 	 HELPER,
 	 OTHERS(3, .job = SITES_READS, .is_full = true),
 	 AT_MOST(105, 305, 115)},
-	{.name = "an older release",
-	 OTHERS(1, .job = SITES_READS, .is_old = true),
-	 .readers = 4,
-	 AT_MOST(202, 202, 210)},
 	{.name = "a slow nearby copy",
 	 OTHERS(1, .job = SITES_HOLDS, .lan_mbit = 1),
 	 .readers = 1,
@@ -103,15 +99,14 @@ static void test_row(void **state)
 	assert_in_range(100 * result.total_ms / UPLOAD_MS, 90, row->time);
 }
 
-static uint32_t first_block_ms(uint32_t asleep, bool is_old)
+static uint32_t first_block_ms(uint32_t asleep, uint32_t nearby)
 {
 	struct sites sites = {.blocks = 1};
 
 	sites_add(&sites, 1, (struct sites_device){.site = AUTHOR, .job = SITES_HOLDS});
 	sites_add(&sites, asleep, (struct sites_device){.site = OFFICE, .sleep_ms = 1});
-	sites_add(&sites, 4 - asleep, (struct sites_device){.site = OFFICE});
-	sites_add(&sites, 1,
-		  (struct sites_device){.site = OFFICE, .job = SITES_READS, .is_old = is_old});
+	sites_add(&sites, nearby - asleep, (struct sites_device){.site = OFFICE});
+	sites_add(&sites, 1, (struct sites_device){.site = OFFICE, .job = SITES_READS});
 	return sites_run(&sites).longest_read_ms;
 }
 
@@ -119,7 +114,7 @@ static void test_an_inquiry_does_not_delay_the_first_block(void **state)
 {
 	(void)state;
 	for (uint32_t asleep = 0; asleep <= 4; asleep++)
-		assert_in_range(first_block_ms(asleep, false), 40, first_block_ms(asleep, true));
+		assert_in_range(first_block_ms(asleep, 4), 40, first_block_ms(0, 0));
 }
 
 int main(void)

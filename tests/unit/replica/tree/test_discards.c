@@ -10,7 +10,6 @@
 #include <cmocka.h>
 
 #define SECOND UINT64_C(1000000)
-#define MANY_FILES 70 /* more than two ticks remove again */
 
 /* Let enough time pass for acknowledgements and garbage collection. */
 static void run_long(struct pair *p)
@@ -39,9 +38,9 @@ static void restart_with(struct side *s, uint32_t rules)
 
 static void begin(struct pair *p, uint32_t rules_of_b)
 {
-	pair_init(p, ROLE_WRITER);
-	restart_with(&p->a, RULES_SUPPORTED);
+	pair_init(p, ROLE_NONE);
 	restart_with(&p->b, rules_of_b);
+	pair_let_in(&p->a, &p->b, ROLE_WRITER);
 	meet(&p->a, &p->b);
 }
 
@@ -138,55 +137,12 @@ static void test_an_old_member_keeps_the_old_rule_through_its_upgrade(void **sta
 	pair_fini(&p);
 }
 
-static void test_an_old_device_that_joined_in_between_agrees(void **state)
-{
-	struct pair p;
-
-	(void)state;
-	begin(&p, RULES_SUPPORTED);
-	remove_on_both(&p, MANY_FILES);
-	struct side *old = pair_add(&p, "old");
-
-	pair_let_in(&p.a, old, ROLE_READER);
-	meet(&p.b, old);
-	assert_int_equal(pair_entries(old), 0);
-	meet(&p.a, old);
-	pair_same(&p);
-	assert_int_equal(pair_entries(old), 0);
-	assert_false(depends(&p.a) || depends(&p.b));
-	pair_fini(&p);
-}
-
-/* Here a member is downgraded, so its statement is withdrawn. */
-static void test_collected_files_are_found_again_for_an_old_member(void **state)
-{
-	struct pair p;
-
-	(void)state;
-	begin(&p, RULES_SUPPORTED);
-	remove_on_both(&p, 1);
-	meet(&p.a, &p.b);
-	run_long(&p);
-	assert_int_equal(view_disputes(node_view(p.a.node)), DISPUTES_COLLECTED);
-	restart_with(&p.b, RULE_SEEN_REMOVAL << 1);
-	assert_int_equal(pair_entries(&p.b), 1);
-	meet(&p.a, &p.b);
-	run_long(&p);
-	pair_same(&p);
-	assert_int_equal(pair_entries(&p.b), 0);
-	assert_int_equal(p.a.rebuilt, 1);
-	assert_false(depends(&p.a));
-	pair_fini(&p);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_the_file_stays_removed_and_the_dependency_lasts),
 		cmocka_unit_test(test_a_version_that_is_still_being_ingested_is_discarded),
 		cmocka_unit_test(test_an_old_member_keeps_the_old_rule_through_its_upgrade),
-		cmocka_unit_test(test_an_old_device_that_joined_in_between_agrees),
-		cmocka_unit_test(test_collected_files_are_found_again_for_an_old_member),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -777,14 +777,13 @@ static void test_a_pruned_dispute_is_remembered(void **state)
 		(struct rec_link){.name = s.n, .has_prev = true, .prev = in(INODE_ROOT, "f")};
 	assert_int_equal(local_unlink(f->v, &f->e, INODE_ROOT, bytes_text("f")), ERR_OK);
 	assert_int_equal(fix_foreign(f, &removal, B, 1, f->t + 1, NULL), ERR_OK);
-	assert_int_equal(view_disputes(f->v), DISPUTES_STORED);
+	assert_true(view_depends_on_discards(f->v));
 	assert_int_equal(pages_mark(f->v), ERR_OK);
 	assert_int_equal(pages_prune(f->v), ERR_OK);
 	assert_int_equal(pages_export(f->v, SIZE_MAX, &pages), ERR_OK);
 	assert_int_equal(pages_import(copy->v, wr_view(&pages)), ERR_OK);
 	assert_int_equal(view_inodes(copy->v), 1);
 	assert_true(view_depends_on_discards(copy->v));
-	assert_int_equal(view_disputes(copy->v), DISPUTES_NONE);
 	wr_fini(&pages);
 	fix_free(copy);
 	fix_free(f);
