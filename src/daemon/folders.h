@@ -58,8 +58,7 @@ void folders_close_all(struct daemon *d);
 void folders_hand_over(struct daemon *d, int to);
 /* Take over what may change while it runs, from the configuration as it is now. */
 enum exits folders_reload(struct daemon *d, struct folders_say *say);
-enum exits folders_create(struct daemon *d, const char *name, bool compatible,
-			  struct folders_say *say);
+enum exits folders_create(struct daemon *d, const char *name, struct folders_say *say);
 struct folders_joining {
 	const char *invitation;
 	const char *local; /* the name on this device, or NULL for the folder's own */

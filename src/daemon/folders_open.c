@@ -427,25 +427,19 @@ static enum exits name_free(struct daemon *d, const char *name, struct folders_s
 	return EXIT_DONE;
 }
 
-/* Open and commit a new folder.  It is made compatible before anything can be written to it. */
-static enum err open_new(struct daemon *d, const struct loop_folder *lf, bool compatible,
-			 struct folder **ret)
+static enum err open_new(struct daemon *d, const struct loop_folder *lf, struct folder **ret)
 {
 	enum err e = loop_open(d->loop, lf, ret);
 
 	if (e)
 		return e;
-	if (compatible)
-		e = host_step((*ret)->host,
-			      &(struct event){.kind = EV_COMPATIBLE, .compatible = true});
-	if (!e)
-		e = commit_new(d, *ret);
+	e = commit_new(d, *ret);
 	if (e)
 		loop_leave(d->loop, *ret);
 	return e;
 }
 
-static enum exits create(struct daemon *d, const char *name, bool compatible, struct folders_say *s)
+static enum exits create(struct daemon *d, const char *name, struct folders_say *s)
 {
 	char store[PATHS_MAX];
 	struct folder *f;
@@ -463,7 +457,7 @@ static enum exits create(struct daemon *d, const char *name, bool compatible, st
 
 	settings(d, name, true, &lf);
 	if (!e)
-		e = open_new(d, &lf, compatible, &f);
+		e = open_new(d, &lf, &f);
 	if (e) {
 		(void)undo(d, name, store);
 		return folders_failed(s, e == ERR_NOSPC ? EXIT_NO_SPACE : EXIT_FAILED,
@@ -474,11 +468,10 @@ static enum exits create(struct daemon *d, const char *name, bool compatible, st
 	return EXIT_DONE;
 }
 
-enum exits folders_create(struct daemon *d, const char *name, bool compatible,
-			  struct folders_say *s)
+enum exits folders_create(struct daemon *d, const char *name, struct folders_say *s)
 {
 	(void)pthread_mutex_lock(&d->mutex);
-	enum exits x = create(d, name, compatible, s);
+	enum exits x = create(d, name, s);
 
 	(void)pthread_mutex_unlock(&d->mutex);
 	return x;
@@ -870,7 +863,7 @@ static enum exits recover(struct daemon *d, const struct folders_recovery *how,
 		return x;
 	x = build_recovered(d, how, store, ret_missing, s);
 	settings(d, how->name, true, &lf);
-	const enum err e = x ? ERR_OK : open_new(d, &lf, false, &f);
+	const enum err e = x ? ERR_OK : open_new(d, &lf, &f);
 
 	if (x || e) {
 		(void)undo(d, how->name, store);

@@ -418,7 +418,6 @@ static const struct event_type types[] = {
 	[EV_STORE_CHECKED] = {node_stores_on_checked, .room = NEVER_WRITES},
 	[EV_BLOCKS_READ] = {node_vouch_on_read, .room = NEVER_WRITES},
 	[EV_POLICY] = {node_keep_on_policy, .room = NEVER_WRITES},
-	[EV_COMPATIBLE] = {node_rules_on_compatible, .room = ROOM_ROSTER},
 	[EV_GIT] = {node_git_on_event, .room = ROOM_WRITE},
 	[EV_DECIDE] = {node_guard_on_decide, .room = ROOM_COMMIT},
 	[EV_DISPLAY_NAME] = {on_display_name, .room = ROOM_ROSTER},

@@ -453,7 +453,7 @@ static void draw_upgrade(struct draw *d, uint32_t node, uint64_t after)
 		(struct item){.at = at, .kind = ITEM_UPGRADE, .node = node, .arg = arg, .len = len};
 }
 
-/* The last device joins late, mostly with the old rules, and often just as a dispute arises. */
+/* The last device joins late, often just as a dispute arises. */
 static void draw_late_join(struct draw *d, uint64_t dispute_at)
 {
 	const uint32_t last = d->p->count - 1;
@@ -466,13 +466,12 @@ static void draw_late_join(struct draw *d, uint64_t dispute_at)
 	if (last < 2 || n->lies || d->on[ITEM_IMAGE])
 		return;
 	n->late = true;
-	n->rules = chance(d, 6) ? RULES_SUPPORTED : 0;
+	n->rules = RULES_SUPPORTED;
 	*plan_add(d->p) = (struct item){.at = at, .kind = ITEM_JOIN, .node = last};
-	if (!n->rules && chance(d, 3))
-		draw_upgrade(d, last, at);
 }
 
-/* In a quarter of the worlds some devices begin with the old rules, and most of those upgrade. */
+/* In a quarter of the worlds some devices begin with the old rules, so that the others meet
+ * the records that they have stored.  All of them upgrade, because they are otherwise refused. */
 static void draw_versions(struct draw *d)
 {
 	struct plan *p = d->p;
@@ -481,7 +480,7 @@ static void draw_versions(struct draw *d)
 
 	for (uint32_t k = 0; k < p->count; k++) {
 		p->nodes[k].rules = mixed && chance(d, 2) ? 0 : RULES_SUPPORTED;
-		if (!p->nodes[k].rules && !chance(d, 4))
+		if (!p->nodes[k].rules)
 			draw_upgrade(d, k, 0);
 	}
 	if (p->count < 2)

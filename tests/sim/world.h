@@ -105,7 +105,6 @@ struct simnode {
 	uint64_t ended_members; /* of dates.c: the set whose dates had passed at its last step */
 	bool has_kept; /* it was made a keeper at some time */
 	bool has_forced; /* an eviction */
-	bool ran_first_release;
 	uint64_t collected; /* blocks that a helper had collected before the running step */
 	uint64_t promise; /* of a helper: the tag of the last one that needed.c has seen */
 	bool measures; /* a TIMER_MEASURE is set */

@@ -300,16 +300,12 @@ static void finish(const struct job *j, const json_t *claim)
 static enum exits use_claim(const struct job *j, const json_t *answer)
 {
 	output_set("unconfirmed", json_incref(json_object_get(answer, "unconfirmed")));
-	output_set("outdated", json_incref(json_object_get(answer, "outdated")));
 	if (!j->command)
 		output_say("claimed %s. When you are done, run: peerfs release %s", j->path,
 			   output_quote(j->path));
 	if (names(answer, "unconfirmed")[0])
 		output_warn("could not ask %s, where the file may be claimed or changed too",
 			    names(answer, "unconfirmed"));
-	if (names(answer, "outdated")[0])
-		output_warn("peerfs is too old to honour claims on %s. Upgrade it there.",
-			    names(answer, "outdated"));
 	(void)fflush(stdout);
 	const enum exits x = fetch(j);
 

@@ -14,7 +14,6 @@
 #include "cli/status/diagnose.h"
 #include "cli/status/show_alerts.h"
 #include "cli/status/show_dates.h"
-#include "cli/status/versions.h"
 #include "cli/status/wording.h"
 #include "mount/attach.h"
 #include "os/field.h"
@@ -192,7 +191,6 @@ void check_folder_members(struct check *c)
 	size_t i;
 
 	check_folder_diagnose(c, TOPIC_MEMBERS);
-	versions_check_helpers(c->problems, c->folder);
 	if (!count)
 		check_ok(c, "the folder has no other members %s",
 			 field_number(c->folder, "former_members") ? "any more" : "yet");

@@ -951,7 +951,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		if (json_array_size(current) || !json_array_size(members))
 			check_connections(problems, folder, current);
 		reach_diagnose(problems, folder, current);
-		versions_check_folder(problems, folder);
+		versions_check_folder(problems, folder, members);
 		versions_check_protocols(problems, members);
 		doubts_diagnose(problems, folder, members);
 		show_offers_diagnose(problems, folder);

@@ -181,8 +181,6 @@ json_t *show_checkpoints_summary(const json_t *folder)
 
 	if (!checkpoints || field_flag(checkpoints, "loading") || !wording_is_member(folder))
 		return NULL;
-	if (!field_flag(checkpoints, "enabled") && field_flag(folder, "compatible"))
-		return json_string("never truncated, because the folder is in compatible mode");
 	if (blocker)
 		return json_sprintf("not truncated, because %s %s", device_of(blocker),
 				    delay_of(blocker));
@@ -223,8 +221,8 @@ static void print_obstacles(const json_t *checkpoints, const char *folder, bool 
 	if (json_array_size(blockers))
 		return;
 	if (!field_flag(checkpoints, "enabled"))
-		output_say(
-			"  the log of changes is not truncated: the folder is in compatible mode");
+		output_say("  the log of changes is not truncated: the folder is in compatible "
+			   "mode until an admin runs peerfs 0.10.0 or later");
 	else if (field_is(checkpoints, "activity", "awaits_decision"))
 		output_say(
 			"  no checkpoint is made during a mass change. To see it: peerfs status %s",

@@ -137,15 +137,13 @@ static json_t *describe_files_of(const json_t *member, const json_t *folder)
 	return text;
 }
 
-static void describe_effect(json_t *text, const json_t *member, const json_t *members)
+static void describe_effect(json_t *text, const json_t *member)
 {
-	const bool has_ended = show_dates_has_ended(member);
-
-	if (has_ended)
+	if (show_dates_has_ended(member))
 		wording_append(text, "Its unsent work arrives only if it gets more time.");
 	else
 		wording_append(text, "After that date, nothing syncs with it.");
-	if (has_ended)
+	if (show_dates_has_ended(member))
 		wording_append(text, " It has the folder's key until it is retired.");
 }
 
@@ -161,7 +159,7 @@ static void check_member(json_t *problems, const json_t *folder, const json_t *m
 				"the access of %s %s on %s", wording_member(member),
 				has_ended ? "ended" : "ends", date_of(member).text);
 
-	describe_effect(detail, member, members);
+	describe_effect(detail, member);
 	problem_explain(p, "%s", detail ? json_string_value(detail) : "");
 	if (has_files && !has_ended)
 		fix_offer(p, "To get the files in time", FIX_FETCH, name);

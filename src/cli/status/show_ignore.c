@@ -196,8 +196,7 @@ static void check_repository(json_t *problems, const json_t *folder, const json_
 static void check_nested(json_t *problems, const json_t *folder)
 {
 	const json_t *nested = json_object_get(folder, "nested_ignore"), *item;
-	const json_t *older = json_object_get(nested, "older_members");
-	auto_wr paths = {0}, names = {0};
+	auto_wr paths = {0};
 	size_t i;
 
 	json_array_foreach(json_object_get(nested, "new"), i, item)
@@ -214,20 +213,6 @@ static void check_nested(json_t *problems, const json_t *folder)
 		problem_explain(
 			p, "Earlier versions read only the one in the top directory. New "
 			   "files that match now stay on their device, without a second copy.");
-	}
-	json_array_foreach(older, i, item)
-	{
-		wr_bytes(&names, bytes_text(i ? ", " : ""));
-		wr_bytes(&names, bytes_text(json_is_string(item) ? json_string_value(item) : ""));
-	}
-	if (names.len) {
-		json_t *p =
-			problem_add(problems, PROBLEM_IGNORE_OLDER_MEMBER,
-				    "%.*s %s not obey .peerfsignore files in subdirectories",
-				    (int)names.len, (const char *)names.at, i == 1 ? "does" : "do");
-
-		problem_explain(p, "Matching files that are created there are shared. Upgrade "
-				   "peerfs there, or repeat the rules in the top directory.");
 	}
 }
 

@@ -425,9 +425,9 @@ static void add_checkpoint_obstacles(json_t *problems, const json_t *checkpoints
 
 	json_array_foreach(blockers, i, member) add_blocker(problems, member, folder);
 	if (!field_flag(checkpoints, "enabled") && !json_array_size(blockers))
-		fix_offer(problem_add(problems, PROBLEM_PURGE,
-				      "a purge waits while the folder is in compatible mode"),
-			  "Run", FIX_END_COMPATIBLE, folder);
+		problem_fix(problem_add(problems, PROBLEM_PURGE,
+					"a purge waits while the folder is in compatible mode"),
+			    "Upgrade peerfs on an admin, then run there", "peerfs daemon restart");
 	if (field_is(checkpoints, "activity", "delays_purge"))
 		fix_offer(problem_add(problems, PROBLEM_PURGE,
 				      "a purge waits behind a large one that this device delays"),

@@ -5,10 +5,10 @@
 
 #include <jansson.h>
 
-/* Add a problem for each device to upgrade, and a note if the folder is compatible. */
-void versions_check_folder(json_t *problems, const json_t *folder);
+/* Add a problem for each device to upgrade, including one that could not join. */
+void versions_check_folder(json_t *problems, const json_t *folder, const json_t *members);
 
-/* Add a problem for each of the members whose protocol version prevents a connection. */
+/* Add a problem for each of the members whose release or protocol prevents a connection. */
 void versions_check_protocols(json_t *problems, const json_t *members);
 
 /* Add a note for each helper that runs the first release.  It works, so "status" leaves it out. */

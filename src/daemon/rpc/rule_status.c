@@ -31,21 +31,6 @@ static json_t *outdated_json(const struct node_outdated *member, uint32_t needed
 			 (member->lacks & needed & ~RULE_LARGE_ROSTER) != 0);
 }
 
-static json_t *first_release_json(struct node *n)
-{
-	struct node_first_release member;
-	char id[2 * sizeof(member.device.b) + 1];
-	json_t *list = json_array();
-
-	for (uint32_t cursor = 0; node_rules_next_first_release(n, &cursor, &member);) {
-		ids_hex(BYTES_OF(member.device.b), id);
-		(void)json_array_append_new(
-			list, json_pack("{s:s, s:s, s:b, s:b}", "name", member.name, "device", id,
-					"helper", member.is_helper, "cut_off", member.is_cut_off));
-	}
-	return list;
-}
-
 void rule_status_add(struct folder *f, json_t *object)
 {
 	struct node_rules_report rules;
@@ -59,9 +44,7 @@ void rule_status_add(struct folder *f, json_t *object)
 	node_rules_report(n, clock_usec(), &rules);
 	while (node_rules_next_outdated(n, &cursor, &member))
 		(void)json_array_append_new(outdated, outdated_json(&member, rules.needed));
-	field_set(object, "first_release", first_release_json(n));
 	host_unlock(f->host);
-	field_set_flag(object, "compatible", rules.compatible);
 	field_set(object, "rules", rule_names(rules.active));
 	field_set(object, "rules_needed", rule_names(rules.needed));
 	field_set(object, "needs_upgrade", outdated);

@@ -159,8 +159,6 @@ struct loop_session {
 struct conduct loop_conduct(struct loop *l, const struct folder *f, const struct device_id *d);
 /* Of a session that a node names; false: gone. */
 bool loop_session(struct loop *l, uint64_t session, struct loop_session *ret);
-/* Return true if the peer of such a session has not announced a bit of codec/features.h. */
-bool loop_session_lacks(struct loop *l, uint64_t session, uint64_t feature);
 /* Call link_ping() from another thread. */
 void loop_ping(struct loop *l, uint64_t session);
 /* End a session whose peer does not answer.  Any thread. */

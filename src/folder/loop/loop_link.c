@@ -555,16 +555,6 @@ static void on_inviter_missed(void *arg, uint32_t no)
 	loop_put(arg, f);
 }
 
-bool loop_session_lacks(struct loop *l, uint64_t id, uint64_t feature)
-{
-	loop_lock(l);
-	const struct session *s = session_of(l, id);
-	const bool lacks = s && !(s->features & feature);
-
-	loop_unlock(l);
-	return lacks;
-}
-
 bool loop_session(struct loop *l, uint64_t id, struct loop_session *ret)
 {
 	struct link_stats stats;

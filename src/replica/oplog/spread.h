@@ -98,7 +98,6 @@ struct peer {
 	bool we_join; /* it is asked to let us in */
 	bool is_unverified; /* with joining: it is asked in place of the issuer; see stand_in.h */
 	uint32_t features; /* codec/features.h; 0 until EV_FEATURES */
-	bool features_unchecked; /* they show fewer rules than the roster states: node_rules.c */
 	bool greeted; /* its vector is known */
 	bool may_be_dead; /* nothing has arrived since a suspend: node_contact.c */
 	bool owes; /* our vector has changed since it was told */

@@ -198,7 +198,6 @@ enum event_kind {
 	EV_STORE_CHECKED, /* hold.yes: the check for node_stores_wants_check() has passed */
 	EV_BLOCKS_READ, /* reading: the blocks of node_vouch_next() have been verified */
 	EV_POLICY, /* policy */
-	EV_COMPATIBLE, /* compatible; ERR_REFUSED: no admin; ERR_VERSION: newer rules are needed */
 	EV_GIT, /* git: repair a repository, or deliver a file for a repair (node_git.h) */
 	EV_DECIDE, /* decide: dismiss an alert, or take one step of undoing it; ERR_ROFS */
 	EV_DISPLAY_NAME, /* display_name: announce it if it changed; ERR_INVAL, ERR_FULL */
@@ -439,7 +438,6 @@ struct event {
 		} up;
 		uint32_t features; /* codec/features.h */
 		bool is_search_promising;
-		bool compatible; /* the folder is to start no newer tree rules */
 		struct {
 			struct bytes bytes; /* the whole message */
 		} message;
@@ -559,8 +557,6 @@ struct sealed_piece {
 enum free_reason { /* see transfer/gate.h */
 		   FREE_DEAD,
 		   FREE_RECEIPT,
-		   FREE_OLDER_PROMISE, /* an older release was in the way, so a promise replaced a
-					  receipt */
 		   FREE_FORCED
 };
 

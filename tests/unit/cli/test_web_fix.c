@@ -20,7 +20,7 @@ static const char *const kinds[] = {
 /* The states of a folder, and the commands that fail or wait in vain in each.  These lists come
  * from the manual, not from fixes.def. */
 #define ADMIN_COMMANDS                                                                             \
-	" compatible invite retire revoke role until APPROVE DISMISS REPEAT_GRANT RECOVERY "       \
+	" invite retire revoke role until APPROVE DISMISS REPEAT_GRANT RECOVERY "                  \
 	"COLLECT_ON_ADMIN CONFIRM_PAPER OWNER_KEY PRINT_PAPER REPLACE_OWNER_KEY REPLACE_PAPER "    \
 	"USE_PAPER "
 #define WRITER_COMMANDS                                                                            \

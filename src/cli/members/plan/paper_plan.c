@@ -24,9 +24,9 @@ enum exits paper_plan_propose(struct paper_plan *plan, const struct invite_join 
 {
 	json_auto_t *answer = NULL;
 
-	if (given->no_paper || given->compatible)
+	if (given->no_paper)
 		return EXIT_DONE;
-	if (!given->paper && !is_typed) /* A script may expect 0.5.0 to join. */
+	if (!given->paper && !is_typed) /* A script gets only what its options say. */
 		return EXIT_DONE;
 	if (!given->paper)
 		answer = peek_daemon("paper", NULL);

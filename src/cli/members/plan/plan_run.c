@@ -59,8 +59,8 @@ static enum exits prepare_dir(struct plan_folder *f)
 static enum exits create(const struct plan *p, struct plan_folder *f, struct ctl *c)
 {
 	json_auto_t *answer = NULL;
-	const enum exits x = client_ask(c, p->given->compatible ? "create_compatible" : "create",
-					json_pack("{s:s}", "name", f->name), -1, &answer);
+	const enum exits x =
+		client_ask(c, "create", json_pack("{s:s}", "name", f->name), -1, &answer);
 
 	f->is_member = !x;
 	if (f->is_member)

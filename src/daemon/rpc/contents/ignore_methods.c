@@ -77,26 +77,7 @@ static json_t *mismatches_json(struct mismatches *m, size_t max)
 	return o;
 }
 
-/* Return the names of the connected writers whose release reads only the top rule file. */
-static json_t *older_writers_json(struct daemon *d, struct folder *f)
-{
-	auto_free struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
-	json_t *names = json_array();
-
-	if (!members)
-		return names;
-	host_lock(f->host);
-	const uint32_t count = node_members(host_node(f->host), members, MEMBERS_MAX);
-
-	host_unlock(f->host);
-	for (const struct node_member *m = members; m < members + count; m++)
-		if (m->connected && m->role >= ROLE_WRITER &&
-		    loop_session_lacks(d->loop, m->peer, FEATURE_NESTED_IGNORE))
-			(void)json_array_append_new(names, tell_text(m->name));
-	return names;
-}
-
-static void add_nested(struct daemon *d, struct folder *f, struct unionfs *files, json_t *folder)
+static void add_nested(struct unionfs *files, json_t *folder)
 {
 	auto_wr paths = {0};
 	const uint64_t count = unionfs_rules_list_nested(files, &paths);
@@ -114,8 +95,8 @@ static void add_nested(struct daemon *d, struct folder *f, struct unionfs *files
 		(void)json_array_append_new(unannounced, entry);
 	}
 	field_set(folder, "nested_ignore",
-		  json_pack("{s:I, s:o, s:o}", "files", (json_int_t)count, "new", unannounced,
-			    "older_members", older_writers_json(d, f)));
+		  json_pack("{s:I, s:o}", "files", (json_int_t)count, "new", unannounced,
+			    "older_members", json_array()));
 }
 
 static void add_misplaced(void *folder, const char *path, bool is_foreign)
@@ -139,8 +120,7 @@ static void add_hiding(const struct mismatches *m, json_t *folder)
 	field_set(folder, "ignored_hiding", entry);
 }
 
-void ignore_methods_add_status(struct daemon *d, struct folder *f, json_t *folder, bool quick,
-			       uint64_t stamp)
+void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick, uint64_t stamp)
 {
 	const char *name = json_string_value(json_object_get(folder, "name"));
 	struct unionfs *files = folders_hold_files(d, name ? loop_get(d->loop, name) : NULL);
@@ -149,7 +129,7 @@ void ignore_methods_add_status(struct daemon *d, struct folder *f, json_t *folde
 	if (!files)
 		return;
 	unionfs_rules_survey(files, quick ? QUICK_VISITS : STATUS_VISITS, stamp, &m);
-	add_nested(d, f, files, folder);
+	add_nested(files, folder);
 	unionfs_rules_each_misplaced(files, add_misplaced, folder);
 	unionfs_rules_end(files);
 	add_hiding(&m, folder);

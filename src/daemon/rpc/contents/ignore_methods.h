@@ -8,7 +8,6 @@
 
 /* Add "ignore_mismatches" and "nested_ignore" to the status of a folder, if they apply.  For stamp,
  * see unionfs_rules_survey(). */
-void ignore_methods_add_status(struct daemon *d, struct folder *f, json_t *folder, bool quick,
-			       uint64_t stamp);
+void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick, uint64_t stamp);
 
 #endif

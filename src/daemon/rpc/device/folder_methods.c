@@ -2,30 +2,10 @@
 /* folder_methods.c - the control methods that add a folder to this device, and mount it */
 #include "daemon/rpc/method.h"
 
-/* "create_compatible" is a method of its own, because an older daemon would ignore a parameter. */
 static enum exits on_create(struct asked *a)
 {
 	a->result = json_pack("{s:b, s:b}", "can_warn", true, "can_lock", true);
-	return folders_create(a->d, a->name, strcmp(a->method, "create_compatible") == 0, &a->say);
-}
-
-static enum exits on_compatible(struct asked *a)
-{
-	const json_t *value = json_object_get(a->parameters, "value");
-	struct event ev = {.kind = EV_COMPATIBLE, .compatible = json_is_true(value)};
-	struct folder_id id;
-
-	if (!json_is_boolean(value))
-		return method_lacks(a, "value");
-	const enum exits x = folders_step(a->d, a->name, &ev, &id, &a->say);
-
-	if (x != EXIT_VERSION)
-		return x;
-	return folders_failed(&a->say, x,
-			      "cannot make \"%s\" compatible: its history already depends on newer "
-			      "merge rules. Upgrade the older devices, or copy the files into a "
-			      "folder made with: peerfs create --compatible",
-			      a->name);
+	return folders_create(a->d, a->name, &a->say);
 }
 
 static enum exits on_join(struct asked *a)
@@ -95,8 +75,6 @@ static enum exits on_poke(struct asked *a)
 
 const struct method folder_methods[] = {
 	{"create", WITH_NAME | AT_ONCE, on_create, KEEPS_DATA},
-	{"create_compatible", WITH_NAME | AT_ONCE, on_create, KEEPS_DATA},
-	{"compatible", WITH_NAME | AT_ONCE, on_compatible, KEEPS_DATA},
 	{"join", AT_ONCE, on_join, KEEPS_DATA},
 	{"recover", WITH_NAME | WITH_FD | AT_ONCE, on_recover, MAY_DESTROY},
 	{"recover_read_only", WITH_NAME | WITH_FD | AT_ONCE, on_recover, KEEPS_DATA},

@@ -37,7 +37,9 @@ static enum exits refuse(struct asked *a, enum owner_obstacle obstacle, const ch
 		[OBSTACLE_NOT_ADMIN] = {"this device is not an admin", ""},
 		[OBSTACLE_HAS_OWNER] = {"the folder already has one", ""},
 		[OBSTACLE_NO_OWNER] = {"the folder has none that could appoint it", ""},
-		[OBSTACLE_COMPATIBLE] = {"the folder is in compatible mode", ""},
+		[OBSTACLE_COMPATIBLE] = {"the folder is in compatible mode until an admin runs "
+					 "peerfs 0.10.0 or later",
+					 ""},
 		[OBSTACLE_OLD_MEMBER] = {"", " runs an older version of peerfs. Upgrade peerfs on "
 					     "that device, and let it connect"},
 		[OBSTACLE_NOT_SENIOR] = {"the members accept it only from the longest-serving "

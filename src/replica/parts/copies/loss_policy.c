@@ -20,16 +20,16 @@
  */
 /* clang-format off */
 static const enum loss_action table[LOSS_COMMANDS][LOSS_KINDS] = {
-	/*                         ig-   un-   un-   cur-   un-   last          quar- his-   hold
-	 *                         nored publ. del.  rent   list. read.  held   ant.  tory   ends */
-	[LOSS_LEAVE]            = {STOP, STOP, STOP, STOP,  STOP, STOP,  STOP,  STOP, WAIT,  WARN},
-	[LOSS_LEAVE_LAST]       = {GO,   GO,   GO,   GO,    GO,   GO,    GO,    STOP, GO,    GO},
-	[LOSS_LEAVE_READ_ONLY]  = {STOP, GO,   GO,   GO,    GO,   GO,    GO,    GO,   GO,    GO},
-	[LOSS_RETIRE]           = {WARN, STOP, GO,   FETCH, STOP, FETCH, FETCH, STOP, FETCH, WARN},
-	[LOSS_REMOVE_HELPER]    = {GO,   GO,   GO,   STOP,  STOP, GO,    GO,    WARN, GO,    GO},
-	[LOSS_RETIRE_UNCHECKED] = {GO,   GO,   GO,   WARN,  GO,   GO,    GO,    WARN, GO,    GO},
-	[LOSS_REVOKE]           = {GO,   GO,   GO,   ASK,   GO,   GO,    GO,    WARN, GO,    GO},
-	[LOSS_ROLE]             = {GO,   GO,   GO,   WARN,  GO,   GO,    GO,    GO,   GO,    GO},
+	/*                         ig-   un-   un-   cur-   un-   last          quar- his-
+	 *                         nored publ. del.  rent   list. read.  held   ant.  tory */
+	[LOSS_LEAVE]            = {STOP, STOP, STOP, STOP,  STOP, STOP,  STOP,  STOP, WAIT},
+	[LOSS_LEAVE_LAST]       = {GO,   GO,   GO,   GO,    GO,   GO,    GO,    STOP, GO},
+	[LOSS_LEAVE_READ_ONLY]  = {STOP, GO,   GO,   GO,    GO,   GO,    GO,    GO,   GO},
+	[LOSS_RETIRE]           = {WARN, STOP, GO,   FETCH, STOP, FETCH, FETCH, STOP, FETCH},
+	[LOSS_REMOVE_HELPER]    = {GO,   GO,   GO,   STOP,  STOP, GO,    GO,    WARN, GO},
+	[LOSS_RETIRE_UNCHECKED] = {GO,   GO,   GO,   WARN,  GO,   GO,    GO,    WARN, GO},
+	[LOSS_REVOKE]           = {GO,   GO,   GO,   ASK,   GO,   GO,    GO,    WARN, GO},
+	[LOSS_ROLE]             = {GO,   GO,   GO,   WARN,  GO,   GO,    GO,    GO,   GO},
 };
 /* clang-format on */
 

@@ -7,8 +7,7 @@
  *  1. An inviter states a joiner's rules together with its admission, from the features of their
  *     session (node_net.c).  So an ordinary join never interrupts a rule.
  *  2. A device states its own rules after it has created a folder or was upgraded.
- *  3. A writer corrects the statement about a device whose session shows fewer rules.  That device
- *     was downgraded, and the first release cannot say so itself.
+ *  3. An admin allows all rules in a folder that an earlier release left in compatible mode.
  *  4. A writer records that the history depends on a rule.  This is only for helpers and recovery
  *     keys, which have no tree to ask.
  *  5. An admin records that the roster has outgrown the first release, once no member runs it.
@@ -16,8 +15,7 @@
  * A device also states which owner key it trusts (node_owner.c).
  *
  * Two copies of one store that run different versions would contradict each other for ever, so a
- * device makes only a few statements about itself after each start.  A correction only removes
- * rules, so there are never more corrections by one device than statements that add rules.
+ * device makes only a few statements about itself after each start.
  *
  * I1  if the roster is wrong about this device, a statement was attempted or is due
  */
@@ -33,10 +31,11 @@
 
 struct node_rules {
 	bool due; /* a tick is wanted, to compare the roster's statements with the facts */
-	bool warned_of_quota, warned_of_size;
+	bool warned_of_quota;
+	bool has_allowed; /* all rules, since the start */
 	uint32_t statements; /* about this device, since the start */
 	uint32_t refusals;
-	struct device_id refused; /* the last device that was refused for lack of a rule */
+	struct device_id refused; /* the last device that was refused for its version */
 	char refused_name[MEMBER_NAME_MAX + 1];
 	uint64_t refused_until; /* usec: status shows the refusal until then */
 };
@@ -69,8 +68,7 @@ void node_rules_report(struct node *n, uint64_t now_usec, struct node_rules_repo
 
 	*ret = (struct node_rules_report){.active = node_rules_active(n),
 					  .needed = needed_rules(n),
-					  .refusals = state->refusals,
-					  .compatible = !roster_rules_allowed(n->roster)};
+					  .refusals = state->refusals};
 	if (now_usec < state->refused_until)
 		memcpy(ret->refused, state->refused_name, sizeof(ret->refused));
 }
@@ -108,39 +106,7 @@ bool node_rules_next_outdated(struct node *n, uint32_t *cursor, struct node_outd
 	return false;
 }
 
-bool node_rules_next_first_release(struct node *n, uint32_t *cursor, struct node_first_release *ret)
-{
-	const struct roster_member *self = find_self(n);
-
-	while (*cursor < roster_count(n->roster)) {
-		const struct roster_member *m = roster_at(n->roster, (*cursor)++);
-
-		if (m == self || m->role == ROLE_NONE || m->sheet || (m->rules & RULE_LARGE_ROSTER))
-			continue;
-		*ret = (struct node_first_release){.device = m->device,
-						   .is_helper = m->role == ROLE_HELPER,
-						   .is_cut_off = roster_records(n->roster) >=
-								 ROSTER_OLD_MAX};
-		memcpy(ret->name, m->name, sizeof(ret->name));
-		return true;
-	}
-	return false;
-}
-
 /* ---- statements ---- */
-
-enum err node_rules_on_compatible(struct node *n, struct event *ev)
-{
-	const uint32_t allowed = ev->compatible ? 0 : RULES_MASK;
-
-	if (core_own_role(n) != ROLE_ADMIN)
-		return fail(ERR_REFUSED);
-	if (ev->compatible && needed_rules(n))
-		return fail(ERR_VERSION);
-	if (allowed == roster_rules_allowed(n->roster))
-		return ERR_OK;
-	return node_roster_say(n, &(struct member_record){.kind = MEMBER_ALLOW, .rules = allowed});
-}
 
 static enum err state_own_rules(struct node *n, const struct roster_member *self)
 {
@@ -151,25 +117,7 @@ static enum err state_own_rules(struct node *n, const struct roster_member *self
 		n, &(struct member_record){.kind = MEMBER_RULES, .rules = n->config.rules});
 }
 
-/* Only a new session is evidence.  An older one may have outlived an upgrade of its device. */
-static enum err correct_downgraded(struct node *n, struct peer *p)
-{
-	const struct roster_member *m = roster_find(n->roster, &p->device);
-	const bool is_new = p->features_unchecked;
-
-	p->features_unchecked = false;
-	if (!is_new || !m || !roster_has_tree(m) || !(m->rules & ~p->features))
-		return ERR_OK;
-	step_report(&n->step, true,
-		    "%s now runs an older version of peerfs, so the folder returns to older merge "
-		    "rules. Upgrade peerfs on that device",
-		    m->name);
-	return node_roster_write(n, &(struct member_record){.kind = MEMBER_RULES,
-							    .subject = p->device,
-							    .rules = m->rules & p->features});
-}
-
-/* While a member lacks a rule, the writers undo its effects, so the history does not need it. */
+/* A rule that some member lacks is not recorded as needed, so that the member can stay. */
 static enum err record_needed_rules(struct node *n)
 {
 	const uint32_t recorded = roster_rules_needed(n->roster);
@@ -192,16 +140,17 @@ static enum err record_large_roster(struct node *n, const struct roster_member *
 		n, &(struct member_record){.kind = MEMBER_NEEDS, .rules = RULE_LARGE_ROSTER});
 }
 
-static void warn_about_old_members(struct node *n)
+/* Compatible mode, which releases up to 0.9.0 can start, prevents checkpoints and purges. */
+static enum err end_compatible_mode(struct node *n, const struct roster_member *self)
 {
-	if (n->rules->warned_of_size || roster_records(n->roster) < ROSTER_OLD_MAX ||
-	    !roster_has_old_member(n->roster))
-		return;
-	n->rules->warned_of_size = true;
-	step_report(
-		&n->step, true,
-		"devices with an older peerfs may miss changes and revocations: the member list "
-		"is too long for them. Upgrade peerfs on every device, or revoke the others");
+	if (self->role != ROLE_ADMIN || roster_rules_allowed(n->roster) == RULES_MASK)
+		return ERR_OK;
+	if (n->rules->has_allowed) /* An admin that starts it again cannot use up this one's
+				      records. */
+		return ERR_OK;
+	n->rules->has_allowed = true;
+	return node_roster_say(n,
+			       &(struct member_record){.kind = MEMBER_ALLOW, .rules = RULES_MASK});
 }
 
 static enum err write_statements(struct node *n)
@@ -220,11 +169,9 @@ static enum err write_statements(struct node *n)
 	e = record_large_roster(n, find_self(n));
 	if (e)
 		return e;
-	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
-		e = correct_downgraded(n, spread_at(n->spread, k));
-		if (e)
-			return e;
-	}
+	e = end_compatible_mode(n, find_self(n));
+	if (e)
+		return e;
 	return record_needed_rules(n);
 }
 
@@ -235,7 +182,6 @@ static enum err node_rules_tick(struct node *n)
 		return ERR_OK;
 	const enum err e = write_statements(n);
 
-	warn_about_old_members(n);
 	if (e != ERR_FULL || n->rules->warned_of_quota)
 		return e == ERR_FULL ? ERR_OK : e;
 	n->rules->warned_of_quota = true;
@@ -286,39 +232,12 @@ enum err node_rules_on_join(struct node *n, struct event *ev)
 	return e;
 }
 
-/*
- * A recovery key admits the device on which it is used, so it is refused in that device's place,
- * before it receives the roster.  The first release ignores REFUSE in a member's session, but it
- * does print "version not supported" for a bundle of a version that it does not know.
- */
-static enum err refuse_recovery_key(struct node *n, struct peer *p, const char *name)
-{
-	static const uint8_t too_new[SIG_LEN] = {'P', 'F', 'S', 'B', UINT8_MAX};
-	const struct wire_message m = {.type = WIRE_BUNDLE, .bundle = {too_new, sizeof(too_new)}};
-
-	note_refusal(n, &p->device, bytes_text(name));
-	const enum err e = step_send(&n->step, p->session, &m);
-
-	return e ? e : node_net_part_with(n, p, ERR_VERSION);
-}
-
 enum err node_rules_on_features(struct node *n, struct event *ev)
 {
 	struct peer *p = spread_find(n->spread, ev->peer);
 
-	if (!p)
-		return ERR_OK;
-	const struct roster_member *m = roster_find(n->roster, &p->device);
-
-	p->features = ev->features;
-	if (!m || m->role == ROLE_NONE)
-		return ERR_OK;
-	if (m->sheet && (needed_rules(n) & ~p->features))
-		return refuse_recovery_key(n, p, m->name);
-	if (m->sheet)
-		forget_refusal(n, &p->device);
-	p->features_unchecked = (m->rules & ~p->features) != 0;
-	n->rules->due |= p->features_unchecked;
+	if (p)
+		p->features = ev->features;
 	return ERR_OK;
 }
 

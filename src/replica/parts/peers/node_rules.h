@@ -9,8 +9,7 @@
 struct node_rules_report {
 	uint32_t active; /* node_rules_active() */
 	uint32_t needed; /* the rules on which the folder's history depends */
-	bool compatible; /* the admins allow no newer rules */
-	uint32_t refusals; /* of devices that lack a needed rule, since the start */
+	uint32_t refusals; /* of devices that are too old, since the start */
 	/* The name of the last device that was refused, until it joins or a day has passed. */
 	char refused[MEMBER_NAME_MAX + 1];
 };
@@ -27,19 +26,6 @@ struct node_outdated {
 /* Find the next member that lacks rules.  *cursor starts at 0.  Returns false at the end. */
 bool node_rules_next_outdated(struct node *n, uint32_t *cursor, struct node_outdated *ret);
 
-struct node_first_release {
-	struct device_id device;
-	char name[MEMBER_NAME_MAX + 1];
-	bool is_helper;
-	bool is_cut_off; /* the roster is so long that it refuses new records */
-};
-
-/* Find the next other member, possibly a helper, that runs the first release.  *cursor starts at 0.
- * Returns false at the end. */
-bool node_rules_next_first_release(struct node *n, uint32_t *cursor,
-				   struct node_first_release *ret);
-
-enum err node_rules_on_compatible(struct node *n, struct event *ev) MUST_USE;
 enum err node_rules_on_join(struct node *n, struct event *ev) MUST_USE;
 enum err node_rules_on_features(struct node *n, struct event *ev) MUST_USE;
 

@@ -4,7 +4,6 @@
 #include "members.h"
 #include "replica/members/seats.h"
 #include "replica/node_impl.h"
-#include "replica/parts/peers/node_rules.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -50,17 +49,6 @@ static void assert_in_sync(struct side *x, struct side *y)
 	(void)pair_put(x, name, bytes_text("new"));
 	(void)members_meet(x, y);
 	assert_int_equal(pair_lookup(y, name, &shown), ERR_OK);
-}
-
-/* Return true if "status" would name one device, which has that name, as cut off. */
-static bool is_cut_off(struct side *s, const char *name)
-{
-	struct node_first_release member, next;
-	uint32_t cursor = 0;
-
-	return node_rules_next_first_release(s->node, &cursor, &member) && member.is_cut_off &&
-	       strcmp(member.name, name) == 0 &&
-	       !node_rules_next_first_release(s->node, &cursor, &next);
 }
 
 /* Two members use the last places of the first release for different records. */
@@ -113,10 +101,6 @@ static void test_revocation_in_a_full_roster(void **state)
 	struct side *old = members_add(&p.a, "old", ROLE_HELPER, MEMBERS_OLD);
 	struct side *lost = members_add(&p.a, "lost", ROLE_WRITER, MEMBERS_NEW);
 
-	fill(&p.a, &p.a, ROSTER_OLD_MAX - 1);
-	assert_false(is_cut_off(&p.a, "old"));
-	fill(&p.a, &p.a, ROSTER_OLD_MAX);
-	assert_true(is_cut_off(&p.a, "old"));
 	fill(&p.a, &p.a, ROSTER_OLD_ADMIN_MAX - 1);
 	pair_unlink(&p);
 	assert_int_equal(pair_step(&p.a, &copies), ERR_OK);
@@ -126,7 +110,6 @@ static void test_revocation_in_a_full_roster(void **state)
 	assert_int_equal(role_at(&p.a, lost), ROLE_NONE);
 	assert_false(node_key_exposed(p.a.node));
 	assert_int_equal(members_decide(&p.a, MEMBER_RETIRE, old, ROLE_NONE), ERR_OK);
-	assert_false(is_cut_off(&p.a, "old"));
 	assert_int_equal(pair_step(&p.a, &copies), ERR_OK);
 	pair_fini(&p);
 }

@@ -70,11 +70,6 @@ static void decide(struct side *by, enum member_kind what, struct device_id whom
 	assert_int_equal(pair_step(by, &ev), ERR_OK);
 }
 
-static enum err set_compatible(struct side *by, bool value)
-{
-	return pair_step(by, &(struct event){.kind = EV_COMPATIBLE, .compatible = value});
-}
-
 static struct node_rules_report report(const struct side *s)
 {
 	struct node_rules_report r;
@@ -257,24 +252,6 @@ static void test_each_rule_is_negotiated_by_itself(void **state)
 	pair_fini(&p);
 }
 
-static void test_a_writer_reports_a_downgrade_once(void **state)
-{
-	struct pair p;
-
-	(void)state;
-	create(&p, NEW, NEW);
-	admit(&p.a, &p.b, ROLE_WRITER);
-	install(&p.a, OLD);
-	for (int k = 0; k < 3; k++)
-		meet(&p.a, &p.b);
-	expect(&p.b, 0, "first ");
-	assert_int_equal(statements(&p.b), 3);
-	install(&p.a, NEW);
-	meet(&p.a, &p.b);
-	expect(&p.b, NEW, "");
-	pair_fini(&p);
-}
-
 static void test_two_copies_of_a_store_do_not_fill_the_roster(void **state)
 {
 	struct pair p;
@@ -284,13 +261,13 @@ static void test_two_copies_of_a_store_do_not_fill_the_roster(void **state)
 	admit(&p.a, &p.b, ROLE_WRITER);
 	struct side *copy = pair_copy(&p.b);
 
-	copy->config.rules = OLD;
+	copy->config.rules = LATER;
 	pair_start(copy);
 	for (int k = 0; k < 10; k++) {
 		meet(&p.a, copy);
 		meet(&p.a, &p.b);
 	}
-	assert_int_equal(statements(&p.a), 2 + 4 + 5); /* at first, by B, and corrections */
+	assert_in_range(statements(&p.a), 2 + 4, 2 + 4 + 4); /* at first, and by each copy */
 	pair_fini(&p);
 }
 
@@ -315,24 +292,27 @@ static void test_invalid_statements_are_skipped(void **state)
 	pair_fini(&p);
 }
 
-static void test_a_compatible_folder_starts_no_rule(void **state)
+static void test_an_admin_ends_compatible_mode_once_per_start(void **state)
 {
+	struct member_record compatible = {.kind = MEMBER_ALLOW, .rules = 0};
 	struct pair p;
 
 	(void)state;
 	create(&p, NEW, NEW);
-	assert_int_equal(set_compatible(&p.a, true), ERR_OK);
-	assert_int_equal(set_compatible(&p.a, true), ERR_OK);
-	assert_int_equal(statements(&p.a), 2);
 	admit(&p.a, &p.b, ROLE_WRITER);
-	install(&p.b, NEW);
+	pair_link(&p);
+	compatible.subject = p.a.config.device.pub;
+	send_record(&p.a, compatible);
+	assert_int_equal(statements(&p.a), 4);
+	expect(&p.b, NEW, "");
+	send_record(&p.a, compatible);
 	expect(&p.b, 0, "");
-	assert_true(report(&p.b).compatible);
-	assert_int_equal(set_compatible(&p.b, false), ERR_REFUSED);
-	assert_int_equal(set_compatible(&p.a, false), ERR_OK);
+	install(&p.b, NEW); /* A writer cannot end it. */
+	meet(&p.a, &p.b);
+	expect(&p.b, 0, "");
+	install(&p.a, NEW);
 	meet(&p.a, &p.b);
 	expect(&p.b, NEW, "");
-	assert_false(report(&p.b).compatible);
 	pair_fini(&p);
 }
 
@@ -375,7 +355,6 @@ static void test_a_refusal_leaves_the_invitation_valid(void **state)
 
 	(void)state;
 	depend_on_the_rule(&p);
-	assert_int_equal(set_compatible(&p.a, true), ERR_VERSION);
 	assert_int_equal(pair_step(&p.a, &invite), ERR_OK);
 	struct side *joiner = device(&p, "third", OLD);
 
@@ -395,31 +374,6 @@ static void test_a_refusal_leaves_the_invitation_valid(void **state)
 	pair_fini(&p);
 }
 
-static void test_a_helper_refuses_an_old_recovery_key(void **state)
-{
-	struct pair p;
-
-	(void)state;
-	depend_on_the_rule(&p);
-	struct side *key = device(&p, "key", OLD);
-	struct side *helper = device(&p, "helper", NEW);
-
-	decide(&p.a, MEMBER_ADD, key->config.device.pub, ROLE_ADMIN);
-	admit(&p.a, helper, ROLE_HELPER);
-	assert_int_equal(report(helper).needed, NEW);
-	pair_meet(helper, key);
-	assert_int_equal(helper->did[ACT_DROP], 1);
-	assert_int_equal(report(helper).refusals, 1);
-	install(key, NEW);
-	const uint32_t before = statements(helper);
-
-	meet(helper, key);
-	assert_true(node_is_member(key->node));
-	assert_string_equal(report(helper).refused, "");
-	assert_int_equal(statements(helper), before);
-	pair_fini(&p);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -429,12 +383,10 @@ int main(void)
 		cmocka_unit_test(test_only_members_with_a_tree_count),
 		cmocka_unit_test(test_a_new_admission_voids_earlier_statements),
 		cmocka_unit_test(test_each_rule_is_negotiated_by_itself),
-		cmocka_unit_test(test_a_writer_reports_a_downgrade_once),
 		cmocka_unit_test(test_two_copies_of_a_store_do_not_fill_the_roster),
 		cmocka_unit_test(test_invalid_statements_are_skipped),
-		cmocka_unit_test(test_a_compatible_folder_starts_no_rule),
+		cmocka_unit_test(test_an_admin_ends_compatible_mode_once_per_start),
 		cmocka_unit_test(test_a_refusal_leaves_the_invitation_valid),
-		cmocka_unit_test(test_a_helper_refuses_an_old_recovery_key),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -526,7 +526,6 @@ int main(void)
 		PAIR_STEPS_TEST(history_is_not_left_to_a_helper_that_is_no_keeper, &p),
 		PAIR_STEPS_TEST(a_later_promise_changes_the_order, &p),
 		PAIR_STEPS_TEST(a_cached_copy_is_no_receipt, &p),
-		PAIR_STEPS_TEST(history_is_not_left_to_the_cache_of_an_older_release, &p),
 		cmocka_unit_test(two_devices_never_rely_on_each_other),
 		PAIR_STEPS_TEST(a_relay_cannot_make_up_a_receipt, &p),
 		cmocka_unit_test(a_receipt_ends_with_its_session_or_keeper),
