@@ -112,6 +112,9 @@ struct host {
 		bool busy, full;
 	} offer; /* host_offer() */
 
+	/* hostcolleagues.c */
+	_Atomic uint8_t colleagues; /* enum colleagues */
+
 	/* hosthealth.c */
 	bool dead; /* the node is not stepped any more, except to drain; why has been reported */
 	struct host_faults health;

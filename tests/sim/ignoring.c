@@ -3,6 +3,7 @@
 #include "ignoring.h"
 #include "base/ignore.h"
 #include "replica/content/content_impl.h"
+#include "replica/content/first_versions.h"
 #include "replica/node_impl.h"
 #include "replica/parts/fs/node_local.h"
 #include "simfile.h"

@@ -277,6 +277,8 @@ static void print_ignored(const json_t *ignored, const char *path)
 			   " (it is older than the rule, or from another device)");
 	else if (matches)
 		print_rule("it would be ignored by", ignored, "");
+	else if (stays_here && field_flag(ignored, "rules_behind"))
+		output_say("  no known rule matches it");
 	else if (field_flag(ignored, "orphaned"))
 		output_say("  no rule matches it now. Another device may have removed its rule.");
 	else if (stays_here)
@@ -284,6 +286,8 @@ static void print_ignored(const json_t *ignored, const char *path)
 			   output_quote(path));
 	else if (field_text(ignored, "file")[0])
 		print_rule("not ignored, because of", ignored, "");
+	if (field_flag(ignored, "file_removed"))
+		output_say("  that file was removed. To end its rules, create an empty one.");
 	if (field_text(ignored, "conflict_copy")[0])
 		output_say(
 			"  that holds until the conflict of %s is resolved. Run: peerfs conflicts",
@@ -292,8 +296,8 @@ static void print_ignored(const json_t *ignored, const char *path)
 		output_say(
 			"  it hides a shared entry of the same name. Rename it to see that entry.");
 	if (field_flag(ignored, "rules_behind"))
-		output_say("  no connected device has the newest .peerfsignore, so an earlier one "
-			   "applies");
+		output_say("  no connected device has the newest .peerfsignore, so new files "
+			   "stay on this device for now");
 }
 
 /* ---- the commands ---- */

@@ -11,8 +11,10 @@
 #include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/paper_state.h"
 #include "daemon/unopened.h"
+#include "folder/hostcolleagues.h"
 #include "folder/hostdistrust.h"
 #include "os/clock.h"
+#include "person/colleagues.h"
 #include "person/mine_answers.h"
 #include "person/revocations.h"
 #include "replica/parts/peers/node_people.h"
@@ -270,6 +272,7 @@ static void tell_folders(struct daemon *d, const struct person_view *v)
 
 		if (!folder) /* It has opened just now, and that causes another review. */
 			continue;
+		hostcolleagues_set(f->host, colleagues_are_in(v->mine, folder));
 		revocations_each(v->mine, folder, add_distrusted, &list);
 		if (list.bad)
 			continue;

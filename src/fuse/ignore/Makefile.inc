@@ -3,6 +3,7 @@ libfront_a_SOURCES += \
 	src/fuse/ignore/authors.c src/fuse/ignore/authors.h \
 	src/fuse/ignore/builds.c src/fuse/ignore/builds.h \
 	src/fuse/ignore/builtin.c src/fuse/ignore/builtin.h \
+	src/fuse/ignore/namehistory.c src/fuse/ignore/namehistory.h \
 	src/fuse/ignore/nested.c src/fuse/ignore/nested.h \
 	src/fuse/ignore/pathwalk.c src/fuse/ignore/pathwalk.h \
 	src/fuse/ignore/repository.c src/fuse/ignore/repository.h \

@@ -10,6 +10,8 @@
  * - A scan at the start, and notifications after that, find the other files.  Their contents are
  *   thus fetched, and copied into the store, before the device goes offline.
  *
+ * The entry of a removed file stays as long as its directory: see rulefile_outlive().
+ *
  * I1  levels[k] is the directory at the first levels[k].end bytes of path, as of the stamp.
  * I2  A file beyond NESTED_BYTES_MAX stays in the table only while its directory is one of those.
  *     Such a copy stays only until the next decision.
@@ -252,6 +254,13 @@ static void read_file(struct nested *n, struct nested_file *f, const struct rule
 		rulefile_log(n->trees, (const char *)path.at, problem);
 }
 
+/* Drop the entry of a file that no longer counts. */
+static void forget(struct nested *n, struct nested_file *f)
+{
+	n->revision += f->file.is_removed; /* Its rules have applied until now. */
+	drop(n, f);
+}
+
 /* Bring the entry of a directory or a copy up to date.  *ret is NULL if there is no such file. */
 static enum err update(struct nested *n, struct inode_id key, struct nested_file **ret)
 {
@@ -263,6 +272,7 @@ static enum err update(struct nested *n, struct inode_id key, struct nested_file
 	*ret = NULL;
 	trees_lock(n->trees);
 	const bool is_dir = trees_is_itself(n->trees, key);
+	const bool is_shown = is_dir && view_is_shown(trees_view(n->trees, key), key);
 
 	if (is_dir)
 		v = rulefile_find(n->trees, key, IGNORE_FILE_NAME);
@@ -272,8 +282,10 @@ static enum err update(struct nested *n, struct inode_id key, struct nested_file
 		watch(n, v.file); /* under the lock, so that no change is missed */
 	trees_unlock(n->trees);
 	if (!rulefile_exists(&v)) {
-		if (f)
-			drop(n, f);
+		if (f && is_shown && rulefile_outlive(&f->file, n->trees, key))
+			*ret = f;
+		else if (f)
+			forget(n, f);
 		return ERR_OK;
 	}
 	if (is_new && !(f = add(n, key)))
@@ -326,7 +338,7 @@ static enum err extend_levels(struct nested *n, struct bytes path)
 		if (n->path.bad)
 			return fail(ERR_NOMEM);
 		n->levels[n->depth++] = (struct level){
-			dir.id, end, .has_file = !e,
+			dir.id, end, .has_file = !e || find(n, dir.id),
 			.may_have_copies = !trees_is_private(n->trees, dir.id) &&
 					   rulecopies_may_exist(shared_view(n), dir.id)};
 	}
@@ -436,6 +448,18 @@ struct ignore *nested_list_of(const struct nested *n, const struct nested_copy *
 	const struct nested_file *f = find(n, copy->id);
 
 	return f ? f->file.list : NULL;
+}
+
+bool nested_is_removed(const struct nested *n, size_t dir_len)
+{
+	for (uint32_t k = 0; k < n->depth; k++) {
+		const struct nested_file *f =
+			n->levels[k].end == dir_len ? find(n, n->levels[k].dir) : NULL;
+
+		if (f)
+			return f->file.is_removed;
+	}
+	return false;
 }
 
 /* ---- files of local rules in the wrong directory ---- */
@@ -575,8 +599,9 @@ bool nested_retry(struct nested *n, bool fetch)
 	bool is_complete = true;
 
 	for (struct nested_file *f; (f = hashtable_next(&n->files, &cursor));) {
-		/* A notice does not say which copy has gone. */
-		f = f->file.error || f->is_copy ? visit_file(n, f->key) : NULL;
+		/* A notice does not say which copy or directory has gone. */
+		f = f->file.error || f->is_copy || f->file.is_removed ? visit_file(n, f->key)
+								      : NULL;
 		if (!f || !f->file.error)
 			continue;
 		is_complete = false;
@@ -594,7 +619,7 @@ void nested_each(struct nested *n, void (*visit)(void *arg, const struct nested_
 	auto_wr path = {0};
 
 	for (const struct nested_file *f; (f = hashtable_next(&n->files, &cursor));)
-		if (path_of(n, f, &path))
+		if (!f->file.is_removed && path_of(n, f, &path))
 			visit(arg,
 			      &(struct nested_entry){(const char *)path.at, &f->file,
 						     now_ms < f->announce_until_ms, f->is_copy});

@@ -54,6 +54,9 @@ struct nested_rules nested_rules_for(struct nested *n, struct bytes path, struct
 /* Return the rules of one of those copies, or NULL if it has never been read. */
 struct ignore *nested_list_of(const struct nested *n, const struct nested_copy *copy);
 
+/* Return true if the directory at dir_len bytes of that path has the rules of a removed file. */
+bool nested_is_removed(const struct nested *n, size_t dir_len);
+
 /* ---- all files ---- */
 
 /* Return true if an inode may be one of the files.  Any thread may call it, with any lock. */

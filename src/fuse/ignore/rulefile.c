@@ -7,6 +7,7 @@
  */
 #include "fuse/ignore/rulefile.h"
 #include "base/hash.h"
+#include "fuse/ignore/namehistory.h"
 #include "os/clock.h"
 #include "os/report.h"
 #include <stdio.h>
@@ -135,6 +136,7 @@ enum rulefile_change rulefile_update(struct rulefile *f, struct trees *t,
 		is_same_version(v, &f->read) && !v->is_unsealed && !f->read.is_unsealed;
 	enum rulefile_change change = RULEFILE_SAME;
 
+	f->is_removed = false;
 	f->error = is_read ? ERR_OK : load(f, t, v, &change);
 	if (f->error && !is_same_version(v, &f->absent)) {
 		f->absent = *v;
@@ -144,17 +146,31 @@ enum rulefile_change rulefile_update(struct rulefile *f, struct trees *t,
 	return change;
 }
 
+bool rulefile_outlive(struct rulefile *f, struct trees *t, struct inode_id dir)
+{
+	if (ignore_is_empty(f->list))
+		return false;
+	if (namehistory_was_empty(t, dir,
+				  IGNORE_FILE_NAME)) /* and was removed before it was read */
+		return false;
+	f->is_removed = true;
+	f->error = ERR_OK;
+	return true;
+}
+
 bool rulefile_problem(const struct rulefile *f, char ret[RULEFILE_PROBLEM_MAX])
 {
+	if (f->is_removed) /* There is nothing to correct. */
+		return false;
 	/* While decisions wait for the contents, nothing is shared by mistake. */
 	if (f->error && clock_usec() < f->wait_until_usec)
 		return false;
 	if (f->error) {
-		(void)snprintf(
-			ret, RULEFILE_PROBLEM_MAX, "its newest version cannot be read (%s), so %s",
-			f->error == ERR_AGAIN ? "it has not been fetched yet" : err_text(f->error),
-			ignore_is_empty(f->list) ? "none of its rules apply"
-						 : "an earlier one applies");
+		(void)snprintf(ret, RULEFILE_PROBLEM_MAX,
+			       "its newest version cannot be read (%s), so new files below it stay "
+			       "on this device for now",
+			       f->error == ERR_AGAIN ? "it has not been fetched yet"
+						     : err_text(f->error));
 		return true;
 	}
 	const char *problem =
@@ -176,6 +192,6 @@ bool rulefile_take_problem(struct rulefile *f, char ret[RULEFILE_PROBLEM_MAX])
 
 void rulefile_log(struct trees *t, const char *path, const char *problem)
 {
-	report(REPORT_WARN, "files that should be ignored may be shared: %s: %s (store %s)", path,
+	report(REPORT_WARN, "an ignore file does not apply in full: %s: %s (store %s)", path,
 	       problem, host_store(trees_host(t, INODE_ROOT)));
 }

@@ -30,6 +30,7 @@ struct rulefile {
 	enum err error; /* why a newer version could not be read */
 	struct rulefile_version absent; /* that version */
 	uint64_t wait_until_usec; /* until then, decisions wait for its contents */
+	bool is_removed; /* the file is gone, and its last rules still apply */
 	uint64_t logged; /* a hash of the last problem that was logged */
 };
 
@@ -62,6 +63,10 @@ enum err rulefile_set(struct rulefile *f, struct bytes text,
  * to fetch the contents. */
 enum rulefile_change rulefile_update(struct rulefile *f, struct trees *t,
 				     const struct rulefile_version *v);
+
+/* Note that a directory has no shared rule file.  Returns true if the last rules still apply,
+ * because git and other tools remove such a file in passing.  Emptying it ends them. */
+bool rulefile_outlive(struct rulefile *f, struct trees *t, struct inode_id dir);
 
 /* Ask again for the contents of a version that could not be read. */
 void rulefile_fetch(const struct rulefile *f, struct trees *t);

@@ -17,9 +17,11 @@
 #include "fuse/ignore/rules.h"
 #include "base/cleanup.h"
 #include "base/text.h"
+#include "folder/hostcolleagues.h"
 #include "folder/hostsleep.h"
 #include "fuse/ignore/builds.h"
 #include "fuse/ignore/builtin.h"
+#include "fuse/ignore/namehistory.h"
 #include "fuse/ignore/nested.h"
 #include "fuse/ignore/repository.h"
 #include "fuse/ignore/rulecopies.h"
@@ -29,10 +31,12 @@
 #include "os/machine.h"
 #include "os/report.h"
 #include "os/thread.h"
+#include "replica/special/envfile.h"
 #include "replica/special/trash_path.h"
 #include "store/suspect.h"
 #include <fcntl.h>
 #include <pthread.h>
+#include <stdatomic.h>
 
 #define LOOK_MS 10 /* the shortest time between two tries to read what is being fetched */
 #define LOOK_MAX_MS 60000 /* the longest, for the thread */
@@ -72,6 +76,9 @@ struct rules {
 	pthread_t thread;
 	bool has_thread;
 	uint64_t saved_usec; /* of the thread */
+	bool (*review)(void *arg); /* see rules_watch() */
+	void *review_arg;
+	_Atomic bool needs_review;
 	pthread_mutex_t wake_lock; /* taken after them */
 	pthread_cond_t wake;
 	bool woken, stop;
@@ -100,9 +107,19 @@ static void refresh_top(struct rules *r)
 	trees_unlock(r->trees);
 	for (int k = 0; k < LISTS; k++) {
 		struct rulefile *f = &r->top[k];
+		const bool was_removed = f->is_removed;
+
+		if (k == SHARED && !rulefile_exists(&is[k]) &&
+		    rulefile_outlive(f, r->trees, INODE_ROOT)) {
+			if (was_removed)
+				continue;
+			keep(r, wr_view(&f->text)); /* It may have been read only as a draft. */
+			r->sums[k] = hash_xxh(wr_view(&f->text), LISTS);
+			continue;
+		}
 		const enum rulefile_change change = rulefile_update(f, r->trees, &is[k]);
 
-		if (change != RULEFILE_SAME)
+		if (change != RULEFILE_SAME || was_removed)
 			r->sums[k] = f->text.len ? hash_xxh(wr_view(&f->text), (uint64_t)k) : 0;
 		if (change != RULEFILE_SAME && k == SHARED && !is[k].is_unsealed)
 			keep(r, wr_view(&f->text));
@@ -397,6 +414,9 @@ static void match_lists(struct rules *r, struct bytes path, bool is_dir, enum su
 	}
 	ret->file = names[is_local ? LOCAL : SHARED];
 	ret->file_dir_len = layers.at[m.layer].dir_len;
+	ret->is_file_removed =
+		!is_local && (m.layer ? nested_is_removed(r->nested, ret->file_dir_len)
+				      : r->top[SHARED].is_removed);
 	ret->line = m.line;
 	(void)snprintf(ret->pattern, sizeof(ret->pattern), "%.*s", (int)m.pattern.len,
 		       (const char *)m.pattern.at);
@@ -433,6 +453,7 @@ static void match_copy(struct rules *r, struct bytes path, bool is_dir, enum sub
 	*ret = other;
 	memcpy(ret->copy, copy->name, sizeof(ret->copy));
 	ret->copy_dir_len = layer->dir_len;
+	ret->is_file_removed = false;
 	ret->is_line_of_copy = ret->file == names[SHARED] && ret->file_dir_len == layer->dir_len;
 }
 
@@ -503,6 +524,49 @@ static void match_build_dirs(struct rules *r, struct bytes path, bool is_dir, bo
 	ret->file = NULL;
 }
 
+static struct bytes last_name(struct bytes path)
+{
+	const uint8_t *end = path.len ? memrchr(path.at, 0, path.len - 1) : NULL;
+
+	return path.len ? bytes_text((const char *)(end ? end + 1 : path.at)) : path;
+}
+
+/* Apply the rule for ".env" to a path that nothing else ignores. */
+static void match_env_files(struct rules *r, struct bytes path, bool is_dir, bool is_checkout,
+			    struct ruling *ret)
+{
+	if (ret->ignored || ret->fixed || is_dir || !envfile_is_name(last_name(path)))
+		return;
+	const enum colleagues colleagues = hostcolleagues_get(r->shared);
+	const struct envfile_facts facts = {.has_colleagues = colleagues != COLLEAGUES_NONE,
+					    .has_exception = ret->file != NULL,
+					    .is_checkout = is_checkout ||
+							   ret->build == RULING_BUILD_TRACKED,
+					    .is_local = is_in_ignored_tree(r->trees, path),
+					    .was_shared = namehistory_was_shared(r->trees, path)};
+
+	if (envfile_decide(&facts) != ENVFILE_LOCAL)
+		return;
+	if (colleagues == COLLEAGUES_UNKNOWN) { /* It waits as for a rule file. */
+		ret->behind = true;
+		return;
+	}
+	ret->ignored = ret->is_personal = true;
+	ret->builtin = "a person's own .env";
+	ret->file = NULL;
+}
+
+/* Return true if a new file must wait for a rule file that cannot be read. */
+static bool is_undecided(struct rules *r, struct bytes path, const struct ruling *ruling)
+{
+	if (!ruling->behind || ruling->ignored || ruling->fixed)
+		return false;
+	if (bytes_equal(last_name(path), bytes_text(RULES_SHARED)))
+		return false;
+	/* Other devices would get a repository that lacks some of its files. */
+	return !repository_find(r->trees, path, &(struct repository){0});
+}
+
 /* Such a directory keeps its new entries ignored even if no rule matches it any more. */
 static bool is_ignored_dir(struct trees *t, struct inode_id dir)
 {
@@ -540,6 +604,10 @@ static enum err judge_name(struct rules *r, struct inode_id dir, struct bytes na
 	if (!e && (!inherits || is_checkout))
 		match_build_dirs(r, wr_view(&path), is_dir || !name.len, is_checkout, ret);
 	ret->ignored |= inherits && ret->build != RULING_BUILD_TRACKED;
+	if (!e && !is_dir && name.len) {
+		match_env_files(r, wr_view(&path), false, is_checkout, ret);
+		ret->is_undecided = !is_checkout && is_undecided(r, wr_view(&path), ret);
+	}
 	pthread_mutex_unlock(&r->lock);
 	wr_fini(&path);
 	return e == ERR_NOENT && !ret->any ? ERR_OK : e;
@@ -566,6 +634,7 @@ void rules_judge_path(struct rules *r, struct bytes path, bool is_dir, bool is_n
 	else
 		match(r, path, is_dir, is_new ? NEW : EXISTING, ret);
 	match_build_dirs(r, path, is_dir, false, ret);
+	match_env_files(r, path, is_dir, false, ret);
 	pthread_mutex_unlock(&r->lock);
 }
 
@@ -639,6 +708,21 @@ void rules_announced(struct rules *r, const char *path)
 	wake(r, false); /* to save that */
 }
 
+void rules_note_undecided(struct rules *r)
+{
+	if (!atomic_exchange(&r->needs_review, true))
+		wake(r, false);
+}
+
+/* Review the undecided files, if there may be any.  Returns false if some remain. */
+static bool review_undecided(struct rules *r)
+{
+	if (!atomic_exchange(&r->needs_review, false) || r->review(r->review_arg))
+		return true;
+	r->needs_review = true;
+	return false;
+}
+
 /* For *ms, or with 0 until it is woken; then *ms is 0.  False: the end. */
 static bool thread_wait(struct rules *r, uint64_t *ms)
 {
@@ -689,12 +773,14 @@ static uint64_t work(struct rules *r, uint64_t ms)
 		rulefile_fetch(&r->top[SHARED], r->trees);
 	take_notices(r);
 	const bool is_scanned = nested_scan(r->nested, SCAN_STEP);
-	const bool is_complete =
+	const bool is_read =
 		is_scanned && nested_retry(r->nested, should_fetch) && !r->top[SHARED].error;
 
 	pthread_mutex_unlock(&r->lock);
 	if (!is_scanned)
 		return SCAN_PAUSE_MS;
+	const bool is_complete = review_undecided(r) && is_read;
+
 	if (!save_nested(r, false))
 		return is_complete ? SAVE_REST_MS : MIN(retry_ms, (uint64_t)SAVE_REST_MS);
 	return is_complete ? 0 : retry_ms;
@@ -711,9 +797,12 @@ static void *rules_thread(void *arg)
 	return NULL;
 }
 
-enum err rules_watch(struct rules *r)
+enum err rules_watch(struct rules *r, bool (*review)(void *arg), void *arg)
 {
 	assert(!r->has_thread);
+	r->review = review;
+	r->review_arg = arg;
+	r->needs_review = true;
 	r->has_thread = suspect_thread(&r->thread, rules_thread, r);
 	return r->has_thread ? ERR_OK : fail(ERR_NOMEM);
 }

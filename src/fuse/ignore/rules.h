@@ -16,8 +16,11 @@
 
 struct rules;
 enum err rules_new(struct trees *t, struct host *shared, struct rules **ret) MUST_USE;
-/* Begin to find and fetch the files in the background, once rules_changed() is being called. */
-enum err rules_watch(struct rules *r) MUST_USE;
+/* Begin to find and fetch the files in the background, once rules_changed() is being called.  The
+ * thread calls review() at first and after rules_note_undecided(), and again until it returns true.
+ */
+enum err rules_watch(struct rules *r, bool (*review)(void *arg), void *arg) MUST_USE;
+void rules_note_undecided(struct rules *r);
 void rules_free(struct rules *r); /* accepts NULL */
 /* Under the lock of the shared host: its tree has changed. */
 void rules_changed(struct rules *r, const struct change *c);
@@ -57,12 +60,15 @@ struct ruling {
 	const char
 		*builtin; /* the built-in rule that decides; builtin_rule() only in rules_judge() */
 	enum ruling_build build;
+	bool is_personal; /* it is ignored by the rule of replica/special/envfile.h */
+	bool is_undecided; /* it is a new file that the unreadable version may ignore: see behind */
 	bool trash; /* it is in the trash, where a renamed entry stays shared or ignored */
 	uint64_t edition; /* it changes with the rules of any directory */
 	bool any; /* there are rules at all */
 	bool behind; /* a file above the path cannot be read: an earlier version counts */
 	const char *file; /* static: with the line that decides; NULL: none does */
 	size_t file_dir_len; /* its directory is at this many bytes of the path */
+	bool is_file_removed; /* that file is gone, and its rules have outlived it */
 	uint32_t line;
 	char pattern[NAME_BYTES_MAX + 1]; /* cut if longer */
 	/* If it is ignored only with a conflict copy in the place of a file, the copy's name. */

@@ -16,6 +16,7 @@
 #include "folder/host.h"
 
 #define TREES_OWN_NAME ".peerfsignore.local" /* in the root: never shown of the shared tree */
+#define TREES_UNDECIDED_KEY "peerfs.undecided" /* a hidden extended attribute: undecided.h */
 #define TREES_PARTNER_KEY "peerfs.partner" /* a hidden extended attribute: trees_partner() */
 #define TREES_BUILD_KEY "peerfs.build" /* another one, without a value: builds.c */
 #define TREES_WHITEOUT_MS 3000

@@ -9,6 +9,7 @@ libfront_a_SOURCES += \
 	src/fuse/union/trashinfo.c src/fuse/union/trashinfo.h \
 	src/fuse/union/twin_dates.c src/fuse/union/twin_dates.h \
 	src/fuse/union/route.c src/fuse/union/route.h \
+	src/fuse/union/undecided.c src/fuse/union/undecided.h \
 	src/fuse/union/unionfs.c src/fuse/union/unionfs.h \
 	src/fuse/union/unionfs_claims.c \
 	src/fuse/union/unionfs_impl.h \

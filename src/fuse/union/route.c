@@ -15,19 +15,23 @@
  */
 #include "fuse/union/route.h"
 #include "base/cleanup.h"
+#include "folder/hostcolleagues.h"
 #include "fuse/ignore/builds.h"
 #include "fuse/union/trashinfo.h"
 #include "fuse/union/twin_dates.h"
 #include "fuse/union/unionfs_checkouts.h"
 #include "os/clock.h"
 #include "replica/special/builddir.h"
+#include "replica/special/envfile.h"
 #include "replica/special/toolfile.h"
 
 #define ANY_DIR ((struct inode_id){0, 0})
 
 struct entry_at { /* what a name shows */
 	bool is, private, dir;
+	struct inode_id inode;
 	bool socket; /* a private one */
+	bool is_undecided; /* see undecided.h */
 	struct twins in; /* its directory */
 	bool white; /* nothing, for a moment: trees_white_out() */
 	bool twinned; /* it is a shared directory, and has a twin */
@@ -53,6 +57,8 @@ static enum err look_locked(struct unionfs *u, struct inode_id dir, struct bytes
 	ret->white = e == ERR_NOENT && trees_is_white(u->trees, dir, name);
 	ret->private = ret->is && trees_is_private(u->trees, s.id);
 	ret->dir = ret->is && s.type == TYPE_DIR;
+	ret->inode = ret->is ? s.id : ret->inode;
+	ret->is_undecided = ret->private && !ret->dir && route_is_undecided(u, s.id);
 	ret->socket = ret->private && s.type == TYPE_SOCKET;
 	if (ret->dir && !ret->private && !inode_none(ret->in.private))
 		e = trees_twins(u->trees, s.id, &own);
@@ -283,16 +289,50 @@ static void vacate(struct unionfs *u, struct inode_id dir, struct bytes name,
 	trees_unlock(u->trees);
 }
 
-/* *private stays if the name was not given up a moment ago. */
-static void as_it_was(struct unionfs *u, struct inode_id dir, struct bytes name, bool *private)
+/* Return true if the name was given up a moment ago.  Otherwise *private stays. */
+static bool as_it_was(struct unionfs *u, struct inode_id dir, struct bytes name, bool *private)
 {
 	uint64_t place;
 	const struct vacated *v = vacated_by_asker(u, dir, name, &place);
 
 	pthread_mutex_lock(&u->twins_lock);
-	if (v->place == place && clock_usec() < v->until_usec)
+	const bool is_again = v->place == place && clock_usec() < v->until_usec;
+
+	if (is_again)
 		*private = v->private;
 	pthread_mutex_unlock(&u->twins_lock);
+	return is_again;
+}
+
+/* ---- files that wait for a rule file (undecided.h) ---- */
+
+bool route_is_undecided(struct unionfs *u, struct inode_id inode)
+{
+	return trees_is_private(u->trees, inode) &&
+	       !view_xattr(trees_view(u->trees, inode), inode, bytes_text(TREES_UNDECIDED_KEY),
+			   &(struct bytes){0});
+}
+
+void route_set_undecided(struct unionfs *u, struct inode_id inode, bool is_undecided)
+{
+	struct event ev = {.kind = EV_XATTR,
+			   .by_daemon = true,
+			   .xattr = {.inode = inode, .key = bytes_text(TREES_UNDECIDED_KEY)}};
+
+	assert(trees_host(u->trees, inode) != u->host);
+	if (is_undecided)
+		ev.xattr.value = bytes_text("");
+	if (!host_step(trees_private(u->trees), &ev) && is_undecided)
+		rules_note_undecided(u->rules);
+}
+
+void route_note_linked(struct unionfs *u, const struct event *ev, struct inode_id copy)
+{
+	struct ruling r;
+
+	if (trees_host(u->trees, copy) != u->host &&
+	    !rules_judge(u->rules, ev->link.dir, ev->link.name, false, &r) && r.is_undecided)
+		route_set_undecided(u, copy, true);
 }
 
 /* ---- operations ---- */
@@ -364,9 +404,23 @@ bool route_is_editor_file_of_ignored(struct unionfs *u, struct inode_id dir, str
 static enum err judge_new(struct unionfs *u, struct inode_id dir, struct bytes name, bool is_dir,
 			  struct ruling *ret)
 {
-	if (unionfs_checkouts_is_running(u))
-		return rules_judge_checkout(u->rules, dir, name, is_dir, ret);
-	return rules_judge(u->rules, dir, name, is_dir, ret);
+	const enum err e = unionfs_checkouts_is_running(u)
+				   ? rules_judge_checkout(u->rules, dir, name, is_dir, ret)
+				   : rules_judge(u->rules, dir, name, is_dir, ret);
+
+	if (e || is_dir || ret->ignored || ret->fixed)
+		return e;
+	ret->ignored = route_is_editor_file_of_ignored(u, dir, name);
+	ret->is_undecided &= !ret->ignored;
+	return ERR_OK;
+}
+
+/* Return true if a rename can make a new file of a directory an ignored one. */
+static bool may_become_ignored(struct unionfs *u, struct inode_id dir, const struct ruling *ruling)
+{
+	if (ruling->any || hostcolleagues_get(u->host) != COLLEAGUES_NONE)
+		return true;
+	return !route_is_only_shared(u, dir);
 }
 
 static enum err make_build_dir(struct unionfs *u, struct event *ev)
@@ -393,23 +447,29 @@ static enum err make(struct unionfs *u, struct event *ev)
 {
 	const struct bytes name = ev->make.what.unnamed ? (struct bytes){NULL, 0} : ev->make.name;
 	struct ruling v;
-	const enum err e = judge_new(u, ev->make.dir, name, ev->make.what.type == TYPE_DIR, &v);
+	enum err e = judge_new(u, ev->make.dir, name, ev->make.what.type == TYPE_DIR, &v);
 
 	if (route_check_trashinfo(u, ev->make.dir, name))
 		return fail(ERR_EXIST);
 	/* A program's directory was trashed under it.  Fail as after "rm -r", and hide no work. */
 	if (v.trash && trashinfo_is_in_foreign(u->trees, ev->make.dir))
 		return fail(ERR_NOENT);
-	if (!e && ev->make.what.type == TYPE_DIR && v.build == RULING_BUILD_DIR)
+	if (e)
+		return e;
+	if (ev->make.what.type == TYPE_DIR && v.build == RULING_BUILD_DIR)
 		return make_build_dir(u, ev);
-	if (ev->make.what.type != TYPE_DIR && name.len && !v.fixed)
-		as_it_was(u, ev->make.dir, name, &v.ignored);
-	if (!e && ev->make.what.type == TYPE_FILE && !v.ignored && !v.fixed)
-		v.ignored = route_is_editor_file_of_ignored(u, ev->make.dir, name);
-	v.ignored = !e && (v.ignored || ev->make.what.type == TYPE_SOCKET);
+	if (ev->make.what.type != TYPE_DIR && name.len && !v.fixed &&
+	    as_it_was(u, ev->make.dir, name, &v.ignored))
+		v.is_undecided = false;
+	const bool is_undecided = v.is_undecided && ev->make.what.type == TYPE_FILE;
+	const bool private = v.ignored || is_undecided || ev->make.what.type == TYPE_SOCKET;
+
 	ev->make.may_wait = u->judges_fills;
-	ev->make.has_rules = v.any;
-	return e ? e : put(u, ev, &ev->make.dir, ev->make.name, v.ignored);
+	ev->make.has_rules = !private && may_become_ignored(u, ev->make.dir, &v);
+	e = put(u, ev, &ev->make.dir, ev->make.name, private);
+	if (!e && is_undecided)
+		route_set_undecided(u, ev->make.inode, true);
+	return e;
 }
 
 static bool is_socket(struct unionfs *u, struct inode_id inode)
@@ -423,12 +483,25 @@ static bool is_socket(struct unionfs *u, struct inode_id inode)
 	return is;
 }
 
+static bool is_unnamed(struct unionfs *u, struct inode_id inode)
+{
+	struct node_stat st;
+
+	trees_lock(u->trees);
+	const bool is = !trees_stat(u->trees, inode, 0, &st) && !st.a.nlink;
+
+	trees_unlock(u->trees);
+	return is;
+}
+
 static enum err link_name(struct unionfs *u, struct event *ev)
 {
 	struct ruling v;
-	const enum err e = rules_judge(u->rules, ev->link.dir, ev->link.name, false, &v);
+	const enum err e = judge_new(u, ev->link.dir, ev->link.name, false, &v);
 	const bool private = trees_host(u->trees, ev->link.inode) != u->host;
 
+	if (!e && v.is_undecided) /* Only a file that is shared already stays so. */
+		v.ignored = private || is_unnamed(u, ev->link.inode);
 	if (e || (v.ignored != private && !v.trash && !(private && is_socket(u, ev->link.inode))))
 		return e ? e : fail(ERR_XDEV);
 	return put(u, ev, &ev->link.dir, ev->link.name, private);
@@ -509,9 +582,11 @@ static enum err check_rename(const struct event *ev, const struct renaming *r)
 		r->from.private && !r->from.dir && is_backup(ev->rename.to, ev->rename.from);
 	const bool stays = !r->from.private && r->here.ignored && !r->there.fixed &&
 			   !inode_none(r->to.in.shared);
-	const bool private = r->to.is && (!r->to.socket || flags & LOCAL_EXCHANGE)
-				     ? r->to.private
-				     : follows || r->to.white || (r->there.ignored && !stays);
+	const bool waits = r->from.private && !r->from.dir && r->there.is_undecided;
+	const bool private =
+		r->to.is && (!r->to.socket || flags & LOCAL_EXCHANGE)
+			? r->to.private
+			: follows || waits || r->to.white || (r->there.ignored && !stays);
 	const bool keeps_tree = (r->there.trash || r->from.socket) && !(flags & LOCAL_EXCHANGE);
 
 	if (flags & (r->to.is ? LOCAL_NOREPLACE : LOCAL_EXCHANGE))
@@ -560,6 +635,14 @@ static enum err move(struct unionfs *u, const struct event *asked, const struct 
 	return ERR_OK;
 }
 
+static bool is_shared_env_file(struct unionfs *u, const struct event *ev)
+{
+	struct entry_at from;
+
+	return envfile_is_name(ev->rename.from) &&
+	       !look(u, ev->rename.from_dir, ev->rename.from, &from) && from.is && !from.private;
+}
+
 static enum err judge_both(struct unionfs *u, const struct event *ev, bool is_dir,
 			   struct renaming *r)
 {
@@ -568,6 +651,9 @@ static enum err judge_both(struct unionfs *u, const struct event *ev, bool is_di
 	/* Cargo renames its directory into place.  One without a marker is somebody's work. */
 	if (!e && r->there.build == RULING_BUILD_DIR && !r->from.private &&
 	    !builds_has_marker(u->trees, ev->rename.from_dir, ev->rename.from))
+		r->there.ignored = false;
+	/* Moving the team's .env must not take it from the team. */
+	if (!e && r->there.is_personal && is_shared_env_file(u, ev))
 		r->there.ignored = false;
 	r->here.ignored = false;
 	if (e || !r->there.ignored)
@@ -584,6 +670,9 @@ static enum err rename_entry(struct unionfs *u, const struct event *ev, const st
 		return e;
 	if (!(ev->rename.flags & LOCAL_EXCHANGE))
 		vacate(u, ev->rename.from_dir, ev->rename.from, &r->from);
+	/* The save of an ignored file must not be shared when the rules have been read. */
+	if (r->from.is_undecided && r->to.private && !r->to.is_undecided)
+		route_set_undecided(u, r->from.inode, false);
 	e = move(u, ev, r);
 	if (r->from.private || r->from.twinned || !inode_none(r->to.in.private))
 		leave(u, ev->rename.to_dir, ev->rename.to, !e);

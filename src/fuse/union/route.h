@@ -19,6 +19,13 @@ bool route_is_only_shared(struct unionfs *u, struct inode_id dir);
  * would be if it were made now. */
 bool route_is_editor_file_of_ignored(struct unionfs *u, struct inode_id dir, struct bytes name);
 
+/* Return true if a file waits for a rule file (undecided.h).  The caller holds the lock. */
+bool route_is_undecided(struct unionfs *u, struct inode_id inode);
+/* Set or remove that mark of an ignored file.  A failure leaves the file on this device. */
+void route_set_undecided(struct unionfs *u, struct inode_id inode, bool is_undecided);
+/* Set it if need be, after cross_step() has made a copy for an EV_LINK. */
+void route_note_linked(struct unionfs *u, const struct event *ev, struct inode_id copy);
+
 /* Note that the private tree has a directory at this place of the shared tree. */
 void route_watch(struct unionfs *u, struct inode_id dir, struct bytes name);
 /* Return true if a name is a .trashinfo for another device's entry.  Also watch for such an entry.

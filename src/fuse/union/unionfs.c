@@ -208,8 +208,11 @@ enum err unionfs_change_name(struct unionfs *u, struct event *ev, struct inode_i
 		u->own = ev->make.inode.inc;
 	if (!e && ev->kind == EV_LINK)
 		cross_changed(u, &ev->link.inode);
-	if (e == ERR_XDEV && copy)
+	if (e == ERR_XDEV && copy) {
 		e = cross_step(u, ev, copy);
+		if (!e && ev->kind == EV_LINK && !inode_none(*copy))
+			route_note_linked(u, ev, *copy);
+	}
 	for (size_t i = 0; !e && i < ARRAY_LEN(changed.names); i++)
 		cross_changed(u, &changed.names[i].dir);
 	return e;

@@ -15,6 +15,7 @@
 #include "fuse/union/fill_judge.h"
 #include "fuse/union/relocate.h"
 #include "fuse/union/route.h"
+#include "fuse/union/undecided.h"
 #include "fuse/union/unionfs.h"
 #include "os/clock.h"
 #include "replica/content/sidecars.h"
@@ -37,6 +38,9 @@ struct pass {
 	bool is_behind; /* the last verdict is by an earlier version of a rule file */
 	bool is_local_rule; /* a rule for this device only gave the last verdict */
 	bool is_fixed; /* the last entry cannot change its tree */
+	bool is_personal; /* the rule for ".env" ignores the last entry */
+	size_t removed_rule_end; /* if a removed file does, 1 + the length of its directory's path
+				  */
 	enum ruling_build build; /* of the last entry */
 };
 
@@ -99,7 +103,11 @@ static bool is_local_by_nature(struct pass *p, const struct shown *s)
 			return true;
 		rules_judge_path(p->u->rules, wr_view(&path), false, false, &original);
 	}
-	return original.ignored || s->type == TYPE_SOCKET ||
+	trees_lock(p->u->trees);
+	const bool is_undecided = route_is_undecided(p->u, s->id);
+
+	trees_unlock(p->u->trees);
+	return original.ignored || is_undecided || s->type == TYPE_SOCKET ||
 	       route_is_editor_file_of_ignored(p->u, s->at, name_of(s)) ||
 	       builtin_rule(p->u->trees, s->at, name_of(s)) ||
 	       bytes_prefix(name_of(s), bytes_text(NAME_UNNAMED_PREFIX));
@@ -118,9 +126,13 @@ static enum err judge(struct pass *p, const struct shown *s, enum verdict *ret)
 	p->is_behind = r.behind;
 	p->is_fixed = r.fixed;
 	p->build = r.build;
+	p->is_personal = r.is_personal;
+	p->removed_rule_end = r.ignored && r.file && r.is_file_removed ? r.file_dir_len + 1 : 0;
 	p->is_local_rule = r.file && strcmp(r.file, RULES_LOCAL) == 0;
 	if (r.fixed || r.copy[0] || trash_path_level(path) != TRASH_OUTSIDE ||
 	    sidecars_is_id(s->id))
+		*ret = AGREES;
+	else if (r.is_personal || p->removed_rule_end) /* Neither takes files from other devices. */
 		*ret = AGREES;
 	else if (r.build == RULING_BUILD_TRACKED && is_dir)
 		*ret = LOOK_BELOW;
@@ -247,6 +259,20 @@ static void add_hiding(struct pass *p)
 			       (const char *)path.at);
 }
 
+/* Count the last entry.  The path of the first is the first len bytes of its own, and a name. */
+static void add_kept(struct pass *p, struct kept_here *kept, size_t len, const char *name)
+{
+	auto_wr path = {0}, text = {0};
+
+	if (kept->count++)
+		return;
+	wr_raw(&path, p->walk.path.at, len);
+	wr_raw(&path, name, name[0] ? strlen(name) + 1 : 0);
+	put_path(&text, &path, path.len);
+	if (!path.bad && !text.bad)
+		(void)snprintf(kept->path, sizeof(kept->path), "%s", (const char *)text.at);
+}
+
 static enum err list_entry(void *arg, const struct shown *s)
 {
 	struct pass *p = arg;
@@ -256,6 +282,10 @@ static enum err list_entry(void *arg, const struct shown *s)
 	if (!e && verdict != UNSHARE && !p->is_fixed && is_private(p->u, s) &&
 	    find_hidden(p->u, s, &(struct shown){0}))
 		add_hiding(p);
+	if (!e && p->is_personal)
+		add_kept(p, &p->found.personal, p->walk.path.len, "");
+	if (!e && p->removed_rule_end && is_private(p->u, s))
+		add_kept(p, &p->found.by_removed_rules, p->removed_rule_end - 1, RULES_SHARED);
 	if (verdict == LOOK_BELOW)
 		e = pathwalk_enter(&p->walk, s->id);
 	if (verdict == SHARE || verdict == UNSHARE)
@@ -558,9 +588,21 @@ void unionfs_rules_judge_fill(struct unionfs *u, uint64_t question)
 	fill_judge_ask(u, question);
 }
 
+static bool review_undecided(void *arg)
+{
+	struct unionfs *u = arg;
+
+	if (!unionfs_rules_begin(u))
+		return false;
+	const bool is_complete = undecided_review(u);
+
+	unionfs_rules_end(u);
+	return is_complete;
+}
+
 enum err unionfs_rules_start(struct unionfs *u)
 {
-	return rules_watch(u->rules);
+	return rules_watch(u->rules, review_undecided, u);
 }
 
 bool unionfs_rules_begin(struct unionfs *u)

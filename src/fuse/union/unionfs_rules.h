@@ -52,8 +52,15 @@ enum mismatch_kind {
 	MISMATCH_KINDS
 };
 
+struct kept_here { /* ignored entries that no line of an existing file names */
+	uint64_t count;
+	char path[512]; /* for the first of them; cut if longer */
+};
+
 struct mismatches { /* a directory counts once, whatever is below it */
 	uint64_t counts[MISMATCH_KINDS];
+	struct kept_here personal; /* files named .env */
+	struct kept_here by_removed_rules; /* the path is that of the removed rule file */
 	uint64_t edition; /* of the rules */
 	/* The ignored entries that hide a shared one, unless that is listed to be unshared. */
 	uint64_t hiding_count;

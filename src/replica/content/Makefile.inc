@@ -36,4 +36,5 @@ libcore_a_SOURCES += \
 	src/replica/content/open_files.c src/replica/content/open_files.h \
 	src/replica/content/unpublished.c src/replica/content/unpublished.h \
 	src/replica/content/waiting_drafts.c src/replica/content/waiting_drafts.h \
+	src/replica/content/withheld.h \
 	src/replica/content/work.c src/replica/content/work.h

@@ -5,11 +5,11 @@
 
 #include "base/map.h"
 #include "replica/content/content.h"
-#include "replica/content/first_versions.h"
 #include "replica/content/image.h"
 #include "replica/content/loads.h"
 #include "replica/content/quiet.h"
 #include "replica/content/saving.h"
+#include "replica/content/withheld.h"
 
 /* Numbers of files and works are n * CONTENT_BUCKETS + bucket of their inode. */
 #define CONTENT_BUCKETS 1024

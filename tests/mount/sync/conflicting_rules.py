@@ -84,6 +84,7 @@ def a_copy_applies_whatever_happens_to_its_file(make):
     write(bob.path(copy), b"*.env\n*.key\n")
     assert stays_here(bob, "shop/2.key")
     os.rename(bob.path("shop"), bob.path("store"))
+    write(bob.path("store", RULES), b"")
     os.remove(bob.path("store", RULES))
     assert stays_here(bob, "store/3.env") and not stays_here(bob, "store/build")
     os.remove(copies_of(bob, "store/" + RULES)[0])

@@ -329,7 +329,7 @@ def full_disk_loses_nothing(make):
     with pytest.raises(OSError, match="No space"):
         move(one, "d.tmp", "d")
     assert tree(one.path("d.tmp")) == before
-    os.unlink(one.path(".peerfsignore"))
+    write(one.path(".peerfsignore"), b"")
     apply(one, code=11)
     assert tree(one.path("d.tmp")) == before
     os.unlink(one.home + "/filler")

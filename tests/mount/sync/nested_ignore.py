@@ -70,7 +70,7 @@ def random_rules(rng):
 
 @pytest.mark.slow(2)
 def precedence_is_that_of_git(make):
-    """Rule files are written and removed at random, between the comparisons."""
+    """Rule files are written and emptied at random, between the comparisons."""
     seed = int(os.environ.get("SEED", "1"))
     rng, one = random.Random(seed), alone(make, {})
     repo = one.home + "/repo"
@@ -89,6 +89,7 @@ def precedence_is_that_of_git(make):
             if action < 0.35:
                 write(path, text)
             elif os.path.exists(path):
+                write(path, b"")
                 os.unlink(path)
         asked = rng.sample(names, 12)
         by_git = subprocess.run(["git", "-C", repo, "-c", "core.excludesFile=", "check-ignore",
@@ -139,7 +140,7 @@ def a_rule_file_arrives_conflicts_and_goes(make):
         if name.startswith(RULES):
             os.unlink(a.path("shop", name))
     eventually(lambda: os.listdir(b.path("shop")) == ["sub"], what="the removal")
-    assert not stays_here(b, "shop/sub/2.key") and is_ignored(b, "shop/sub/1.key")
+    assert stays_here(b, "shop/sub/2.key") and not stays_here(b, "shop/sub/2.txt")
 
 
 def directories_that_merge_share_their_rules(make):

@@ -335,7 +335,7 @@ def rules_are_contents(make):
     a.stop()
     b.start()
     put(b, "first", "second")
-    assert is_ignored(b, "first") and "an earlier one applies" in b.run("why", b.path("second"))
+    assert is_ignored(b, "first") and "for now" in b.run("why", b.path("second"))
     assert "newest version cannot be read" in b.status()["ignore_error"]
     assert b"newest version cannot be read" in read(b.log)
     a.start()

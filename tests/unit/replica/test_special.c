@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_special.c - names, paths and directories against each question of replica/special */
 #include "replica/special/builddir.h"
+#include "replica/special/envfile.h"
 #include "replica/special/repo.h"
 #include "replica/special/toolfile.h"
 #include "replica/special/trash_path.h"
@@ -278,13 +279,39 @@ static void build_directories(void **state)
 	assert_int_equal(builddir_first_in(bytes_text("a/dist")), 0);
 }
 
+static void env_files(void **state)
+{
+	static const struct {
+		struct envfile_facts facts;
+		enum envfile_verdict verdict;
+	} rows[] = {
+		{{.has_colleagues = true}, ENVFILE_LOCAL},
+		{{.has_colleagues = false}, ENVFILE_ONE_PERSON},
+		{{.is_local = true}, ENVFILE_ONE_PERSON},
+		{{true, .has_exception = true}, ENVFILE_EXCEPTION},
+		{{true, .has_exception = true, .is_local = true}, ENVFILE_EXCEPTION},
+		{{true, .is_checkout = true}, ENVFILE_TRACKED},
+		{{true, .was_shared = true}, ENVFILE_ALREADY_SHARED},
+		{{true, .is_local = true, .was_shared = true}, ENVFILE_LOCAL},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
+		assert_int_equal(envfile_decide(&rows[k].facts), rows[k].verdict);
+	assert_true(envfile_is_name(bytes_text(".env")));
+	assert_true(envfile_is_name(bytes_text(".env.local")));
+	assert_false(envfile_is_name(bytes_text(".env.example")));
+	assert_false(envfile_is_name(bytes_text(".env.enc")));
+	assert_false(envfile_is_name(bytes_text("env")));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(names_of_tools),          cmocka_unit_test(each_row_can_match),
 		cmocka_unit_test(office_locks_are_frozen), cmocka_unit_test(trash_paths),
 		cmocka_unit_test(names_in_repositories),   cmocka_unit_test(directories),
-		cmocka_unit_test(build_directories),
+		cmocka_unit_test(build_directories),       cmocka_unit_test(env_files),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

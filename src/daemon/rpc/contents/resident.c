@@ -326,6 +326,8 @@ static json_t *ignored_json(const struct mount_why *w, const char *rest)
 			      rest);
 		field_set_number(o, "line", r->line);
 		tell_put(o, "pattern", r->pattern);
+		if (r->is_file_removed)
+			field_set_flag(o, "file_removed", true);
 	}
 	if (r->builtin)
 		tell_put(o, "builtin", r->builtin);

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: MIT
+/* hostcolleagues.c - see hostcolleagues.h */
+#include "folder/hostcolleagues.h"
+#include "folder/host_impl.h"
+
+void hostcolleagues_set(struct host *h, bool has_colleagues)
+{
+	h->colleagues = has_colleagues ? COLLEAGUES_SOME : COLLEAGUES_NONE;
+}
+
+enum colleagues hostcolleagues_get(const struct host *h)
+{
+	return (enum colleagues)h->colleagues;
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * namehistory.h - ask the history of the shared tree about a name
+ *
+ * Call these functions without the lock of the trees.
+ */
+#ifndef PEERFS_NAMEHISTORY_H
+#define PEERFS_NAMEHISTORY_H
+
+#include "fuse/ignore/trees.h"
+
+/* Return true if a shared file has a path, or had it with a version that the history still has.
+ * The path is as trees_path() writes it. */
+bool namehistory_was_shared(struct trees *t, struct bytes path);
+
+/* Return true if the last file that had a name in a shared directory was empty in the end. */
+bool namehistory_was_empty(struct trees *t, struct inode_id dir, const char *name);
+
+#endif

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * envfile.h - decide whether a file ".env" is one person's own, and stays on its device
+ *
+ * Each colleague puts their own keys into such a file, so sharing it leaks and overwrites them.
+ * Only the name counts: a .gitignore may come later in a copy.  In a folder of one person, the file
+ * is shared like any other, because nothing could make it again.
+ */
+#ifndef PEERFS_ENVFILE_H
+#define PEERFS_ENVFILE_H
+
+#include "base/bytes.h"
+
+/* Return true for ".env" and ".env.local".  Names such as ".env.example" are meant to be shared. */
+bool envfile_is_name(struct bytes name);
+
+struct envfile_facts {
+	bool has_colleagues; /* a member is known to be another person */
+	bool has_exception; /* a line with "!" matches the file */
+	bool is_checkout; /* git is creating it */
+	bool is_local; /* it exists, on this device only */
+	bool was_shared; /* the shared tree or its history has a file of that name */
+};
+
+enum envfile_verdict {
+	ENVFILE_LOCAL,
+	ENVFILE_ONE_PERSON,
+	ENVFILE_EXCEPTION,
+	ENVFILE_TRACKED,
+	ENVFILE_ALREADY_SHARED,
+};
+
+/* Return ENVFILE_LOCAL, or the reason why the rule does not apply. */
+enum envfile_verdict envfile_decide(const struct envfile_facts *facts);
+
+#endif
