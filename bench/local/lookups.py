@@ -40,7 +40,7 @@ UNKNOWN_METHOD, UNKNOWN_COMMAND = 12, 2
 NAMES = itertools.count()
 
 NOT_READING = set("""
-    approve bucket_retry bucket_set bucket_unset claim claim_end compatible create create_compatible
+    approve bucket_retry bucket_set bucket_unset claim claim_end create
     decide decide_at decline discard_edit end_mount hold ignore_announced ignore_apply invite
     invite_for invite_until join label look mkdir mount note_doubled offer offer_obstacle
     offer_until own owner_key poke purge_allow put_back recover recover_read_only release reload

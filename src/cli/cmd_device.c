@@ -102,7 +102,7 @@ const struct command cmd_device_commands[] = {
 		.details =
 			"New folders are offered to your own computers, and a NAS can keep theirs "
 			"by itself. Pairing records them. Use this command for computers that "
-			"were paired in another way, or with peerfs 0.5.0 or earlier.",
+			"were paired in another way.",
 		.example = "peerfs own nas yes",
 		.run = run_own,
 	},

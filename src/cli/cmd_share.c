@@ -46,7 +46,6 @@ static enum exits run_create(const struct call *call)
 					  .choice = choice_of(call),
 					  .adopt = command_flag(call, "adopt"),
 					  .move = command_flag(call, "move"),
-					  .compatible = command_flag(call, "compatible"),
 					  .paper = command_flag(call, "paper"),
 					  .no_paper = command_flag(call, "no-paper"),
 					  .offer_to = command_value(call, "to")};
@@ -57,33 +56,9 @@ static enum exits run_create(const struct call *call)
 		return command_misuse(call->command, "--move needs --adopt");
 	if (command_flag(call, "keep") && command_flag(call, "on-demand"))
 		return command_misuse(call->command, BOTH_CHOICES);
-	if (given.paper && (given.no_paper || given.compatible))
-		return command_misuse(call->command,
-				      "--paper cannot be combined with --no-paper or --compatible");
+	if (given.paper && given.no_paper)
+		return command_misuse(call->command, "--paper cannot be combined with --no-paper");
 	return create_run(&given);
-}
-
-static enum exits run_compatible(const struct call *call)
-{
-	const char *folder = call->args[0];
-	bool value = false;
-
-	if (!values_boolean(call->args[1], &value, NULL))
-		return command_misuse(call->command, "the second argument must be yes or no");
-	const enum exits x = client_once(
-		true, "compatible", json_pack("{s:s, s:b}", "name", folder, "value", value), NULL);
-
-	if (x)
-		return x;
-	if (value)
-		output_say("\"%s\" starts no newer merge rules, so that older devices can join",
-			   folder);
-	else
-		output_say("\"%s\" uses newer merge rules as soon as all its devices support them",
-			   folder);
-	output_set_text("folder", folder);
-	output_set("compatible", json_boolean(value));
-	return EXIT_DONE;
 }
 
 static bool manages_invitations(const struct call *call)
@@ -439,8 +414,6 @@ static const struct command_option create_options[] = {
 	{"paper", NULL,
 	 "Let your recovery paper cover it (the default on a terminal, if you have one)"},
 	{"no-paper", NULL, "Do not let your recovery paper cover it, as for a team's folder"},
-	{"compatible", NULL,
-	 "Keep the merge rules of peerfs 0.1.0, so that a device that runs it can always join"},
 	{0},
 };
 
@@ -539,19 +512,6 @@ const struct command cmd_share_commands[] = {
 		.options = join_options,
 		.checks_count = true,
 		.run = run_join,
-	},
-	{0},
-};
-
-const struct command cmd_share_compatible_commands[] = {
-	{
-		.name = "compatible",
-		.arguments = "FOLDER yes|no",
-		.summary = "Keep a folder open to older versions, or stop",
-		.details = "A compatible folder keeps the merge rules of peerfs 0.1.0, so a "
-			   "device that runs it can join. Only an admin can change this.",
-		.example = "peerfs compatible docs no",
-		.run = run_compatible,
 	},
 	{0},
 };

@@ -21,7 +21,6 @@ const struct command_family commands_families[] = {
 	{"This device", cmd_device_commands},
 	{"Maintain a store", cmd_store_commands},
 	{"Object storage", cmd_bucket_commands},
-	{"Older releases", cmd_share_compatible_commands},
 	{NULL, NULL},
 };
 

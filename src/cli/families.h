@@ -17,7 +17,6 @@ extern const struct command cmd_history_commands[];
 extern const struct command cmd_members_commands[];
 extern const struct command cmd_mount_commands[];
 extern const struct command cmd_share_commands[];
-extern const struct command cmd_share_compatible_commands[];
 extern const struct command cmd_status_commands[];
 extern const struct command cmd_store_commands[];
 extern const struct command cmd_watch_commands[];

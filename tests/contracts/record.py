@@ -22,7 +22,7 @@ from contract_scenario import Scenario  # noqa: E402
 from devices import PATIENCE, Device, loopback_up  # noqa: E402
 
 # What this version has removed on purpose.  NEWS names each.
-REMOVED_KEYS = {"compatible", "first_release", "refusals", "refused_device", "ignores_dates",
+REMOVED_KEYS = {"compatible", "first_release", "ignores_dates",
                 "older_members", "expiring_versions", "too_old"}
 REMOVED_OPTIONS = {("create", "--compatible")}
 

@@ -23,7 +23,6 @@ from webpage import PASSWORD, Listener, Server, hexed, request
 
 EXEMPT_COMMANDS = {
     "autostart": "needs systemd; system/units.py runs it",
-    "compatible": "is being removed",
     "daemon hook": "only the units of the same version call it",
     "daemon run": "becomes the daemon, which prints no JSON",
 }

@@ -12,8 +12,8 @@
  *
  * I1  A request is forwarded once.  A session waits only for ordinary requests, which members
  *     answer by themselves, so two members never wait for each other.
- * I2  A helper also forwards ordinary requests, because the first release sends no others.  It does
- *     not do so for another helper, and it neither sends nor receives FORWARD.
+ * I2  A helper also forwards ordinary requests, which are the only ones that it gets.  It
+ *     does not do so for another helper, and it neither sends nor receives FORWARD.
  * I3  A member does not ask the devices that the requester has asked.  In a full mesh, nothing is
  *     forwarded.
  */

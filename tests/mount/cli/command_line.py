@@ -172,7 +172,7 @@ def json_everywhere(make):
         ask(a, *words)
     assert ask(a, "purge", a.path("f"), "--dry-run")["versions"] == 2
     for words in ["peers", "devices", "conflicts", "limit", "pause", "resume", "scrub", "gc",
-                  "copies docs 1", "keep docs none", "role beta reader", "compatible docs no",
+                  "copies docs 1", "keep docs none", "role beta reader",
                   "top --interval 0.1s", "log --lines 1", "metrics", "ls docs",
                   "daemon restart", "umount docs", "mount docs"]:
         ask(a, *words.split())

@@ -7,6 +7,7 @@ import subprocess
 import pytest
 
 from devices import eventually, helper, pair, same, tree, write
+from released import Released
 from terminal import Terminal
 from traces import store_of
 
@@ -136,14 +137,14 @@ def gc_on_a_removed_device_blames_no_member(make, command, state):
     assert "not truncated" not in b.run("status", "--verbose")
 
 
-def a_compatible_folder_truncates_nothing(make):
-    a = make("alpha")
+def an_upgraded_admin_ends_compatible_mode(make):
+    a, b = make("alpha", Released), make("beta")
     a.run("create", "docs", a.dir, "--compatible")
-    change(a)
-    assert "not truncated: the folder is in compatible mode" in a.run("gc", "--older-than", "0")
-    assert "never truncated, because the folder is in compatible mode" in a.run(
-        "status", "--verbose")
-    assert not a.status()["checkpoints"]["latest"]
+    b.join(a.invite())
+    change(b)
+    assert "is in compatible mode until an admin runs" in b.run("gc", "--older-than", "0")
+    a.upgrade()
+    eventually(lambda: b.status()["checkpoints"]["enabled"], what="the end of the mode")
 
 
 @pytest.mark.slow(2)

@@ -153,17 +153,17 @@ def until_gives_the_command_that_cancels_an_offer(make):
     assert ann.json("until", "cat", "2w")["offers"] == []
 
 
-def a_typed_m_is_ambiguous(make):
+def m_is_ambiguous(make):
     ann, _ = office(make)
     for words in (["until", "cat", "3m"], ["until", "cat", "in 1.5 m"], ["until", "cat", "+12m"],
                   ["invite", "docs", "--print", "--until", "6m"]):
         assert "minutes or months" in Terminal(ann, *words).finish(USAGE)
+        ann.run(*words, code=USAGE)
     assert "until_ms" not in member(ann, "cat")
     for date in "30min", "1h30m", "tomorrow 5pm":
         Terminal(ann, "until", "cat", date).finish()
     before = time.time()
-    assert before + 179 < ann.json("until", "cat", "3m")["until_ms"] / 1000 < time.time() + 181
-    ann.run("until", "cat", "3m")
+    assert before + 179 < ann.json("until", "cat", "3min")["until_ms"] / 1000 < time.time() + 181
 
 
 def a_typed_duration_does_not_shorten_access(make):

@@ -39,7 +39,7 @@ def a_script_gets_the_paper_only_if_it_asks(make):
     desk.run("daemon", "restart")
     create(desk, "plain")
     create(desk, "later", "--paper")
-    desk.run("create", "old", desk.dir + "-old", "--paper", "--compatible", code=USAGE)
+    desk.run("create", "old", desk.dir + "-old", "--paper", "--no-paper", code=USAGE)
     assert owners(desk) == {"docs": key, "plain": None, "later": key}
     assert desk.status("plain")["paper"] == "due"
     desk.run("recovery", "--paper")

@@ -91,7 +91,6 @@ def no_device_removes_the_owner_key(make):
         desk.run(*words, code=REFUSED)
         assert "is the owner key" in desk.error
     desk.run("recovery", "--make-owner", name_of(ordinary), "docs", code=REFUSED)
-    desk.run("compatible", "docs", "yes", code=12)
     desk.run("daemon", "restart")
     assert owner_of(desk) == key["name"] and roles(desk)[name_of(ordinary)] == "admin"
 

@@ -151,7 +151,6 @@ def compatible_mode_ends_and_changes_no_file(make):
     a, b, old = State(make, "compatible-0.1.0").devices
     a.start()
     b.start()
-    a.run("compatible", "docs", "no")
     assert a.status()["rules"] == []
     assert [member["name"] for member in a.status()["needs_upgrade"]] == ["old"]
     old.start()

@@ -99,13 +99,13 @@ def configuration(c, make):
 
 def create(c, make):
     c.run(*c.init_command)
-    for stage in record(c, "create", "docs", c.dir, "--compatible", saves=True):
+    for stage in record(c, "create", "docs", c.dir, saves=True):
         if not c.has_folder():
             assert stage == INSIDE
-            c.run("create", "docs", c.dir, "--compatible")
+            c.run("create", "docs", c.dir)
         elif stage == INSIDE:
             c.run("mount", "docs", c.dir)
-        assert os.path.ismount(c.dir) and c.status()["compatible"]
+        assert os.path.ismount(c.dir)
         save(c.path("new"))
 
 

@@ -54,8 +54,7 @@ static enum exits propose(struct owner_plan *plan)
 		return EXIT_DONE;
 	confirm_explain(
 		"A stolen admin device can revoke an ordinary recovery key. It cannot revoke\n"
-		"the owner key, so those words always get the folder back. Devices with peerfs\n"
-		"0.5.0 or older cannot join a folder that has an owner key.");
+		"the owner key, so those words always get the folder back.");
 	/* A refusal is printed.  It names the device to use or to upgrade. */
 	if (ask_daemon(plan->folder, "first", NULL) == EXIT_DONE) {
 		if (confirm_or(true, "Make the new key the folder's owner key?"))

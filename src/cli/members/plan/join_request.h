@@ -35,9 +35,8 @@ struct invite_join { /* texts are as typed, or NULL */
 	bool no_mount; /* implied if dir is NULL and this device cannot mount */
 	bool wait; /* for an inviter that does not answer */
 	bool move; /* with adopt: remove the originals */
-	bool compatible; /* this and offer_to are for create */
 	bool paper, no_paper; /* use the user's paper as the owner key, or do not */
-	const char *offer_to; /* devices, separated by commas, or "none" */
+	const char *offer_to; /* for create: devices, separated by commas, or "none" */
 	const struct folder_filler *filler; /* for create, or NULL */
 	const char *inviter; /* the device's name, if a pairing or an offer has told it */
 	const struct offer *hint; /* the place and size of a single folder, or NULL */
