@@ -2,10 +2,12 @@
 // Add a computer to folders, with a code, an invitation or an offer. A rented server also needs its address.
 
 import { act, errorsOf } from "./actions.js";
+import { withoutCommands } from "./advice.js";
 import { call } from "./api.js";
 import { administered } from "./computers.js";
 import { openDialog } from "./dialog.js";
 import { el, svg } from "./dom.js";
+import { sentence } from "./format.js";
 import { hex } from "./paths.js";
 import { jobView, runJob, startJob, stateOf } from "./questions.js";
 import { redraw } from "./store.js";
@@ -52,7 +54,7 @@ function inviteOther(terms) {
   openDialog("Add a computer", () => {
     const { exit, output, invitation: issued } = stateOf(started);
     if (exit !== 0 || !issued) return jobView(started);
-    const errors = output.filter((line) => line.warning).map((line) => line.text);
+    const errors = output.filter((line) => line.warning).map((line) => sentence(withoutCommands(line.text)));
     return invitation(issued.folders.map(hex), { output: [issued.text], errors, qr: issued.qr });
   });
 }

@@ -490,6 +490,8 @@ def an_offer_is_sent_declined_and_accepted(make):
         browser.run("document.querySelectorAll('[name=folder]').forEach((box) => box.click())")
         see(browser, "share-folders")
         browser.activate("Send the offer")
+        browser.answer("recovery paper", "No")
+        browser.activate("Done")
         eventually(lambda: browser.texts(".devices")[0].count("Offered") == 2, what="both offers")
         browser.open(receiver.url)
         for name in "Music", "Taxes":
