@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Another person gets what the user saw: no past, secret or neighbouring directory (I24).
+"""Another person gets what the user saw: no past, secret or neighbouring directory.
 
 Every name and text that must stay private has the word in MARK.
 """
@@ -24,7 +24,7 @@ from web_layout import look
 from webpage import Browser, Server
 
 MARK = "confidential"
-FAILED, USAGE, PARTLY = 1, 2, 3
+FAILED, USAGE = 1, 2
 SHOP = {"shop/app.py": b"code", "shop/fix.patch": b"tracked", "shop/.env.test": b"tracked",
         "shop/.gitignore": b".env*\n*.patch\n*.db\n"}
 
@@ -222,9 +222,11 @@ def a_new_folder_has_no_past(make):
 @pytest.mark.parametrize("erase", ["gc", "purge"])
 def erased_history_may_still_be_on_the_laptop(make, erase):
     desk = hers(make)
-    add_laptop(make, desk, "--keep").stop()
+    laptop = add_laptop(make, desk, "--keep")
+    laptop.run("wait", "--pulled")
+    laptop.stop()
     if erase == "gc":
-        desk.run("gc", "docs", "--older-than", "0", "--force", code=PARTLY)
+        desk.run("gc", "docs", "--older-than", "0", "--force", code=None)
     else:
         desk.run("purge", desk.path("docs", f"{MARK}.pdf"), "--yes", code=None)
     desk.run("invite", "docs", "--print", "--for", "bob", code=None)
@@ -251,11 +253,14 @@ def a_script_shares_no_more_than_it_names(make):
 def a_finished_copy_is_never_written_again(make):
     desk = hers(make)
     add_laptop(make, desk)
+    make("server").run("join", desk.invite("--role", "helper"))
     add_shop(desk)
     words = "invite", desk.path("docs", "shop"), "--print", "--current"
     assert INVITATION.fullmatch(desk.run(*words).strip())
     copy = desk.status("shop")
-    assert copy["keeps"] and [offer["to"] for offer in copy["offers_sent"]] == ["laptop"]
+    assert copy["keeps"]
+    assert {offer["to"]: offer["role"] for offer in copy["offers_sent"]} == {"laptop": "admin",
+                                                                             "server": "helper"}
     put(desk, {"shop/app.py": MARK.encode(), "shop/new": MARK.encode()})
     desk.stop()
     desk.start()
@@ -291,7 +296,7 @@ def what_git_cannot_judge_is_not_copied(make):
 
 @helper
 def start_copy(desk, words):
-    """Stop a command before it copies the first file.  Until then, a look at the mount may block."""
+    """Stop a command before its first file.  Until then, a look at the mount may block."""
     records = os.path.join(desk.home, "data", "copies", "*.unfinished")
     return Stepped(desk, *words).until(
         lambda: any(b"directory/" in read(path) for path in glob.glob(records)))

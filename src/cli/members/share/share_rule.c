@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* share_rule.c - decide what an invitation gives away (I24) */
+/* share_rule.c - decide what an invitation gives away */
 #include "cli/members/share/share_rule.h"
 
 static enum share_verdict decide_directory(const struct share_facts *f)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * share_rule.h - decide what an invitation gives away (I24)
+ * share_rule.h - decide what an invitation gives away
  *
  * A member gets a folder's whole history, from any other member.  Neither withholding nor purging
  * it works while one of them is off, so the only way to share less is a new folder.
