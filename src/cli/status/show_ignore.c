@@ -152,6 +152,42 @@ static void check_hiding(json_t *problems, const json_t *folder)
 			   "appears under that name.");
 }
 
+static void check_personal(json_t *problems, const json_t *folder)
+{
+	const json_t *personal = json_object_get(folder, "personal_files");
+	const uint64_t count = field_number(personal, "count");
+
+	if (!count)
+		return;
+	json_t *p = problem_add(problems, PROBLEM_IGNORE_MISMATCH, "%s no second copy: %s%s",
+				format_count(count, ".env file has", ".env files have").text,
+				field_text(personal, "path"), count > 1 ? ", ..." : "");
+
+	problem_explain(p,
+			"Such a file stays on its computer, because the folder has other people. "
+			"To share it with them, add the line !.env or !.env.local to "
+			".peerfsignore.");
+	problem_make_note(p);
+}
+
+static void check_removed(json_t *problems, const json_t *folder)
+{
+	const json_t *removed = json_object_get(folder, "removed_ignore");
+	const uint64_t count = field_number(removed, "count");
+
+	if (!count)
+		return;
+	json_t *p = problem_add(problems, PROBLEM_IGNORE_MISMATCH,
+				"%s was removed, but its rules still apply",
+				field_text(removed, "path"));
+
+	problem_explain(p,
+			"Removed rule files keep %s on this device. To end its rules, create an "
+			"empty file of that name.",
+			format_count(count, "entry", "entries").text);
+	problem_make_note(p);
+}
+
 static void check_misplaced(json_t *problems, const json_t *folder)
 {
 	const json_t *file;
@@ -263,6 +299,8 @@ void show_ignore_diagnose(json_t *problems, const json_t *folder)
 	for (size_t k = 0; k < ARRAY_LEN(groups); k++)
 		check_group(problems, folder, &groups[k]);
 	check_hiding(problems, folder);
+	check_personal(problems, folder);
+	check_removed(problems, folder);
 	check_nested(problems, folder);
 	check_misplaced(problems, folder);
 	if (!found || field_flag(found, "complete"))

@@ -247,18 +247,6 @@ static void add_mismatch(struct pass *p, const struct shown *s, enum verdict ver
 	put_path(to, &p->walk.path, repository);
 }
 
-static void add_hiding(struct pass *p)
-{
-	auto_wr path = {0};
-
-	if (p->found.hiding_count++)
-		return;
-	put_path(&path, &p->walk.path, p->walk.path.len);
-	if (!path.bad)
-		(void)snprintf(p->found.first_hiding, sizeof(p->found.first_hiding), "%s",
-			       (const char *)path.at);
-}
-
 /* Count the last entry.  The path of the first is the first len bytes of its own, and a name. */
 static void add_kept(struct pass *p, struct kept_here *kept, size_t len, const char *name)
 {
@@ -281,7 +269,7 @@ static enum err list_entry(void *arg, const struct shown *s)
 
 	if (!e && verdict != UNSHARE && !p->is_fixed && is_private(p->u, s) &&
 	    find_hidden(p->u, s, &(struct shown){0}))
-		add_hiding(p);
+		add_kept(p, &p->found.hiding, p->walk.path.len, "");
 	if (!e && p->is_personal)
 		add_kept(p, &p->found.personal, p->walk.path.len, "");
 	if (!e && p->removed_rule_end && is_private(p->u, s))

@@ -52,9 +52,9 @@ enum mismatch_kind {
 	MISMATCH_KINDS
 };
 
-struct kept_here { /* ignored entries that no line of an existing file names */
+struct kept_here { /* ignored entries of one kind, which the status names */
 	uint64_t count;
-	char path[512]; /* for the first of them; cut if longer */
+	char path[1024]; /* for the first of them; cut if longer */
 };
 
 struct mismatches { /* a directory counts once, whatever is below it */
@@ -63,8 +63,7 @@ struct mismatches { /* a directory counts once, whatever is below it */
 	struct kept_here by_removed_rules; /* the path is that of the removed rule file */
 	uint64_t edition; /* of the rules */
 	/* The ignored entries that hide a shared one, unless that is listed to be unshared. */
-	uint64_t hiding_count;
-	char first_hiding[1024]; /* its path, cut if it is longer */
+	struct kept_here hiding;
 	bool is_complete; /* all entries have been compared */
 	/* For each of the first entries, its kind in one byte, and two strings with their NULs: the
 	 * path, and the repository that it splits or "".  The caller frees it, also on error. */

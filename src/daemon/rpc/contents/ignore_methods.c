@@ -109,15 +109,15 @@ static void add_misplaced(void *folder, const char *path, bool is_foreign)
 	(void)json_array_append_new(json_object_get(folder, "misplaced_ignore"), file);
 }
 
-static void add_hiding(const struct mismatches *m, json_t *folder)
+static void add_kept(json_t *folder, const char *key, const struct kept_here *kept)
 {
-	json_t *entry = m->hiding_count ? json_object() : NULL;
+	json_t *entry = kept->count ? json_object() : NULL;
 
 	if (!entry)
 		return;
-	field_set_number(entry, "count", m->hiding_count);
-	tell_put(entry, "path", m->first_hiding);
-	field_set(folder, "ignored_hiding", entry);
+	field_set_number(entry, "count", kept->count);
+	tell_put(entry, "path", kept->path);
+	field_set(folder, key, entry);
 }
 
 void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick, uint64_t stamp)
@@ -132,7 +132,9 @@ void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick, uin
 	add_nested(files, folder);
 	unionfs_rules_each_misplaced(files, add_misplaced, folder);
 	unionfs_rules_end(files);
-	add_hiding(&m, folder);
+	add_kept(folder, "ignored_hiding", &m.hiding);
+	add_kept(folder, "personal_files", &m.personal);
+	add_kept(folder, "removed_ignore", &m.by_removed_rules);
 	if (m.entries.len || !m.is_complete)
 		field_set(folder, "ignore_mismatches", mismatches_json(&m, STATUS_ENTRIES));
 	wr_fini(&m.entries);

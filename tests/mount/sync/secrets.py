@@ -1,0 +1,244 @@
+# SPDX-License-Identifier: MIT
+"""An ignored file stays on its device, however it is edited or copied."""
+
+import io
+import os
+import shutil
+import subprocess
+import tarfile
+
+import pytest
+
+from adopting import put
+from devices import eventually, helper, pair, read, write
+from reports import is_ignored
+
+RULES = ".peerfsignore"
+SECRET = b"TOKEN=private"
+LONG = b"".join(b"# %d\n" % k for k in range(600))  # too long to travel with its record
+
+
+def alone(make, files):
+    one = make("one")
+    one.create()
+    put(one.dir, files)
+    return one
+
+
+@helper
+def colleagues(make):
+    ann, bob = make("ann"), make("bob")
+    ann.create()
+    bob.join(ann.invite("--for", "bob"))
+    eventually(lambda: ann.status()["has_colleagues"], what="the colleague")
+    return ann, bob
+
+
+def shell(device, script):
+    identity = "-c user.name=ann -c user.email=ann@example.org"
+    subprocess.run(["sh", "-ec", f'git() {{ command git {identity} "$@"; }}; {script}'],
+                   cwd=device.dir, check=True)
+
+
+def stays_here(device, name):
+    put(device.dir, {name: SECRET})
+    return is_ignored(device, name)
+
+
+def arrives(device, name, data):
+    eventually(lambda: read(device.path(name)) == data, what=f"{name} on {device.name}")
+
+
+def has_leaked(author, other):
+    """Return true if the store of the other device has the secret, in a file or in the history."""
+    mark = os.urandom(8)
+    write(author.path("last"), mark)
+    arrives(other, "last", mark)
+    store = other.status()["store"]
+    other.stop()  # It writes the index, which has small contents in the clear.
+    found = subprocess.run(["grep", "-rqa", SECRET, store], check=False).returncode == 0
+    other.start()
+    return found
+
+
+def notes(device):
+    return [problem for problem in device.status()["problems"]
+            if problem["id"] == "ignore_mismatch"]
+
+
+def note(device):
+    [only] = notes(device)
+    assert only["severity"] == "note"
+    return only["text"] + " " + only["detail"]
+
+
+def unpack(device, files):
+    """Unpack an archive with the files in this order."""
+    archive = io.BytesIO()
+    with tarfile.open(fileobj=archive, mode="w") as tar:
+        for name, data in files.items():
+            entry = tarfile.TarInfo(name)
+            entry.size = len(data)
+            tar.addfile(entry, io.BytesIO(data))
+    subprocess.run(["tar", "-xC", device.dir], input=archive.getvalue(), check=True)
+
+
+def files_of_editors_follow_their_subject(make):
+    one = alone(make, {"older.key": b"shared"})
+    put(one.dir, {RULES: b".env\n*.key\n", ".env": SECRET})
+    expected = {".env.swp": True, ".env~": True, "#.env#": True, "..env.kate-swp": True,
+                ".unsaved.key.swp": True, "older.key~": False, ".notes.swp": False,
+                ".env.enc": False}
+    assert {name: stays_here(one, name) for name in expected} == expected
+    os.unlink(one.path(".env~"))
+    shell(one, "ln .env .env~")
+    assert is_ignored(one, ".env~")
+    mismatches = one.status()["ignore_mismatches"]["entries"]
+    assert [entry["path"] for entry in mismatches] == ["older.key"]
+
+
+def a_temporary_name_shares_nothing(make):
+    a, b = pair(make)
+    put(a.dir, {RULES: b".env\n", ".env": SECRET})
+    shell(a, 'sed -i s/$/1/ .env; t=$(mktemp -p .); cat .env >"$t"; mv "$t" .env;'
+             "cat .env >.env.tmp; mv .env.tmp .env")
+    assert read(a.path(".env")) == SECRET + b"1"
+    assert not has_leaked(a, b)
+    shell(a, "cp .env handed-over.tmp; rm handed-over.tmp")
+    assert has_leaked(a, b)
+
+
+PROJECT = {"shop/.netrc": SECRET, "shop/keys/deep/a": SECRET, "shop/main.py": b"code",
+           "shop/.git/HEAD": b"head", "shop/" + RULES: b".netrc\nkeys/\n"}
+
+
+@pytest.mark.parametrize("then", ["nothing", "wait", "restart", "umount"])
+def a_copy_obeys_its_late_rule_file(make, then):
+    a, b = pair(make)
+    unpack(a, PROJECT)
+    if then == "wait":
+        a.run("wait", "--pushed")
+    if then == "restart":
+        a.run("daemon", "restart")
+    if then == "umount":
+        a.run("umount", a.dir)
+        a.run("mount", "docs")
+    arrives(b, "shop/main.py", b"code")
+    assert not has_leaked(a, b)
+    assert sorted(os.listdir(b.path("shop"))) == [".git", RULES, "main.py"]
+    assert {name: read(a.path(name)) for name in PROJECT} == PROJECT
+    assert not notes(a)
+
+
+def a_crash_during_a_copy_loses_nothing(make):
+    a, b = pair(make)
+    pid = a.pid()
+    unpack(a, PROJECT)
+    a.kill(pid)
+    a.start()
+    assert {name: read(a.path(name)) for name in PROJECT} == PROJECT
+    arrives(b, "shop/main.py", b"code")
+
+
+@pytest.mark.parametrize("where", ["", "shop/"])
+def rules_outlive_their_file(make, where):
+    a, b = pair(make)
+    put(a.dir, {where + RULES: b"*.pem\n"})
+    arrives(b, where + RULES, b"*.pem\n")
+    assert stays_here(b, where + "bobs.pem")
+    os.unlink(a.path(where + RULES))
+    assert not notes(a)
+    assert stays_here(a, where + "first.pem")
+    assert where + RULES + " was removed" in note(a) and "empty" in note(a)
+    assert "was removed" in a.run("why", a.path(where + "first.pem"))
+    eventually(lambda: not os.path.exists(b.path(where + RULES)), what="the removal")
+    assert stays_here(b, where + "theirs.pem")
+    a.stop()
+    a.start()
+    assert stays_here(a, where + "second.pem")
+    b.run("pause")  # It never sees the empty file.
+    write(a.path(where + RULES), b"")
+    os.unlink(a.path(where + RULES))
+    assert not stays_here(a, where + "third.pem")
+    b.run("resume")
+    arrives(b, where + "third.pem", SECRET)
+    assert not stays_here(b, where + "fourth.pem")
+
+
+def a_removed_rule_ends_with_its_directory_and_unshares_nothing(make):
+    one = alone(make, {"shop/older.pem": b"shared", "shop/" + RULES: b"*.pem\n"})
+    one.run("wait", "--pushed", code=None)
+    write(one.path("older.pem"), b"shared")
+    write(one.path(RULES), b"/older.pem\n")
+    assert "ignore_mismatches" in one.status()
+    os.unlink(one.path(RULES))
+    assert "ignore_mismatches" not in one.status()
+    shutil.rmtree(one.path("shop"))
+    assert not stays_here(one, "shop/new.pem")
+
+
+def each_colleague_keeps_their_env_file(make):
+    ann, bob = colleagues(make)
+    write(ann.path(".env.example"), b"TOKEN=")
+    shell(ann, f"cp .env.example .env; sed -i s/TOKEN=/{SECRET.decode()}/ .env")
+    assert stays_here(ann, "app/.env.local") and stays_here(ann, ".env.swp")
+    assert not has_leaked(ann, bob)
+    assert stays_here(bob, "bobs/.env")
+    assert "2 .env files have no second copy" in note(ann) and "!.env" in note(ann)
+    ann.run("leave", "docs", code=None)
+    assert ".env" in ann.error.split()
+    ann.run("ignore", "apply", ann.dir, "--yes")
+    assert is_ignored(ann, ".env")
+    ann.stop()
+    ann.start()
+    assert stays_here(ann, "other/.env")
+    write(ann.path(RULES), b"!.env\n")
+    assert not stays_here(ann, "third/.env")
+    ann.run("ignore", "apply", ann.dir, "--yes")
+    arrives(bob, ".env", SECRET)
+    assert is_ignored(ann, "app/.env.local")
+
+
+def the_env_file_of_a_team_stays_shared(make):
+    ann, bob = colleagues(make)
+    put(ann.dir, {RULES: b"!.env\n", "app/.env": b"one"})
+    write(ann.path(RULES), b"")
+    shell(ann, "sed -i s/one/two/ app/.env; rm -r app; mkdir app; echo three | tee app/.env")
+    arrives(bob, "app/.env", b"three\n")
+    shell(ann, "mv app/.env .env.local")
+    arrives(bob, ".env.local", b"three\n")
+    origin = ann.home + "/origin"
+    shell(ann, f"git init -q {origin}; (cd {origin}; echo tracked >.env; git add .env;"
+               f"git commit -qm start); git clone -q --template= {origin} clone")
+    arrives(bob, "clone/.env", b"tracked\n")
+    assert not notes(ann)
+
+
+def the_env_file_of_one_person_follows_her(make):
+    a, b = pair(make)
+    write(a.path(".env"), SECRET)
+    arrives(b, ".env", SECRET)
+
+
+@pytest.mark.slow(3)
+def new_files_wait_for_a_rule_file(make):
+    a, b = pair(make)
+    b.run("umount", b.dir)
+    eventually(lambda: "unmounted from" in b.log_text(), what="the end of the mount")
+    b.run("config", "set", "folder.docs.working_set", "0")
+    put(a.dir, {"shop/" + RULES: LONG + b"*.key\n", "shop/old": b"old"})
+    a.run("wait", "--pushed")
+    a.stop()
+    b.run("mount", "docs")
+    assert stays_here(b, "shop/deploy.key") and not stays_here(b, "outside")
+    write(b.path("outside"), b"")
+    put(b.dir, {"shop/new/code": b"code"})
+    shell(b, "sed -i s/old/saved/ shop/old; echo renamed >shop/a.tmp; mv shop/a.tmp shop/a")
+    assert is_ignored(b, "shop/new/code") and is_ignored(b, "shop/a")
+    assert not is_ignored(b, "shop/old") and not notes(b)
+    b.stop()
+    a.start()
+    b.start()
+    arrives(a, "shop/new/code", b"code")
+    arrives(a, "shop/a", b"renamed\n")
+    assert is_ignored(b, "shop/deploy.key") and not os.path.exists(a.path("shop/deploy.key"))
