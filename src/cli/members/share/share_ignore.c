@@ -97,20 +97,25 @@ static void rebase_line(const char *line, const char *dir, struct wr *lines)
 	}
 	/* So does a path with one of Syncthing's flags, unless it starts with a slash. */
 	const bool floats = memchr(line, '(', prefix.len) && slash != written;
-	auto_free char *pattern = malloc(sizeof("**/") + strlen(written));
-	auto_free bool *is_at = calloc(sizeof("**/") + strlen(written), sizeof(*is_at));
+	auto_wr text = {0};
 
-	if (!pattern || !is_at) {
+	wr_bytes(&text, bytes_text(floats ? "**/" : ""));
+	wr_bytes(&text, bytes_text(written + (slash == written)));
+	wr_u8(&text, 0);
+	const char *pattern = (const char *)text.at;
+	bool *is_at = text.bad ? NULL : calloc(text.len, sizeof(*is_at));
+
+	if (!is_at) {
 		lines->bad = true;
 		return;
 	}
-	(void)stpcpy(stpcpy(pattern, floats ? "**/" : ""), written + (slash == written));
 	is_at[0] = true;
 	for (const char *path = dir; *path; path = after_part(path))
 		advance(pattern, is_at, path, any_case, lines);
 	for (const char *part = pattern; *part; part = after_part(part))
 		if (is_at[part - pattern])
 			put_line(lines, prefix, "/", part);
+	free(is_at);
 }
 
 void share_ignore_rebase(struct bytes file, const char *dir, struct wr *lines)
@@ -120,11 +125,12 @@ void share_ignore_rebase(struct bytes file, const char *dir, struct wr *lines)
 
 	lines->bad |= !list;
 	for (uint32_t k = 0; list && ignore_pattern_at(list, k, &written); k++) {
-		auto_free char *line = strndup((const char *)written.at, written.len);
+		char *line = strndup((const char *)written.at, written.len);
 
 		lines->bad |= !line;
 		if (line)
 			rebase_line(line, dir, lines);
+		free(line);
 	}
 	ignore_free(list);
 }
