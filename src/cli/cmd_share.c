@@ -36,6 +36,66 @@ static enum setup_choice choice_of(const struct call *call)
 	return command_flag(call, "on-demand") ? SETUP_ON_DEMAND : SETUP_UNDECIDED;
 }
 
+/* Return true for the user's own computer, and for a helper, which cannot read. */
+static bool is_trusted_with_all(const json_t *computer)
+{
+	return field_flag(computer, "own") || field_is(computer, "role", "helper");
+}
+
+/* Return whose the computers of an offer are.  The least trusted one counts. */
+static enum share_recipient recipient_of_offer(const json_t *computers)
+{
+	enum share_recipient recipient = SHARE_TO_OWN;
+
+	for (size_t i = 0; i < json_array_size(computers); i++) {
+		const json_t *computer = json_array_get(computers, i);
+
+		if (is_trusted_with_all(computer))
+			continue;
+		if (field_flag(computer, "colleague"))
+			return SHARE_TO_OTHER;
+		recipient = SHARE_TO_UNKNOWN;
+	}
+	return recipient;
+}
+
+static enum exits settle_offer(struct share_request *share, const json_t *computers)
+{
+	const enum share_recipient known = recipient_of_offer(computers);
+	const json_t *only = json_array_size(computers) == 1 ? json_array_get(computers, 0) : NULL;
+	char name[MEMBER_NAME_MAX + 3];
+
+	(void)snprintf(name, sizeof(name), "\"%s\"", field_text(only, "name"));
+	share->recipient = known;
+	share->names_person = known == SHARE_TO_OTHER;
+	const enum exits x = share_settle(share, only ? name : "each of them");
+
+	if (!x && only && known == SHARE_TO_UNKNOWN && share->recipient == SHARE_TO_OTHER)
+		offering_note_member(field_text(only, "device"), false);
+	return x;
+}
+
+/* Make the offers of "create --to".  Adopted files can have secrets, as those of any folder. */
+static enum exits offer_created(const char *name, const json_t *computers)
+{
+	json_auto_t *folders = json_pack("[s]", name), *own = json_array();
+	struct share_request share = {.folders = folders, .can_ask = confirm_is_typed()};
+	enum exits x = settle_offer(&share, computers);
+
+	for (size_t i = 0; i < json_array_size(computers); i++)
+		if (is_trusted_with_all(json_array_get(computers, i)))
+			(void)json_array_append(own, json_array_get(computers, i));
+	if (json_array_size(own) && (x || json_array_size(share.copies)) &&
+	    offering_send(name, own))
+		x = EXIT_PARTLY;
+	if (x)
+		output_warn("to offer it, run: peerfs invite %s --to DEVICE", output_quote(name));
+	else
+		x = offering_send_all(folders, computers);
+	share_conclude(&share);
+	return x;
+}
+
 static enum exits run_create(const struct call *call)
 {
 	const char *first = call->args[0];
@@ -48,7 +108,8 @@ static enum exits run_create(const struct call *call)
 					  .move = command_flag(call, "move"),
 					  .paper = command_flag(call, "paper"),
 					  .no_paper = command_flag(call, "no-paper"),
-					  .offer_to = command_value(call, "to")};
+					  .offer_to = command_value(call, "to"),
+					  .offer = offer_created};
 
 	if (!given.dir && (given.adopt || !first[0] || !confirm_is_typed()))
 		return command_misuse(call->command, "missing argument DIR");
@@ -105,39 +166,6 @@ static enum exits confirm_all(const struct call *call, json_t *folders, const ch
 	if (!command_flag(call, "all") || !confirm_is_typed())
 		return EXIT_DONE;
 	return invite_confirm_each(folders, recipient);
-}
-
-/* Return whose the computers of an offer are.  The least trusted one counts. */
-static enum share_recipient recipient_of_offer(const json_t *computers)
-{
-	enum share_recipient recipient = SHARE_TO_OWN;
-
-	for (size_t i = 0; i < json_array_size(computers); i++) {
-		const json_t *computer = json_array_get(computers, i);
-
-		if (field_flag(computer, "own") || field_is(computer, "role", "helper"))
-			continue;
-		if (field_flag(computer, "colleague"))
-			return SHARE_TO_OTHER;
-		recipient = SHARE_TO_UNKNOWN;
-	}
-	return recipient;
-}
-
-static enum exits settle_offer(struct share_request *share, const json_t *computers)
-{
-	const enum share_recipient known = recipient_of_offer(computers);
-	const json_t *only = json_array_size(computers) == 1 ? json_array_get(computers, 0) : NULL;
-	char name[MEMBER_NAME_MAX + 3];
-
-	(void)snprintf(name, sizeof(name), "\"%s\"", field_text(only, "name"));
-	share->recipient = known;
-	share->names_person = known == SHARE_TO_OTHER;
-	const enum exits x = share_settle(share, only ? name : "each of them");
-
-	if (!x && only && known == SHARE_TO_UNKNOWN && share->recipient == SHARE_TO_OTHER)
-		offering_note_member(field_text(only, "device"), false);
-	return x;
 }
 
 static enum exits offer(const struct call *call, struct share_request *share, int64_t until_ms)

@@ -203,6 +203,17 @@ def an_offer_asks_the_same(make):
     eventually(lambda: [offer["folder"] for offer in bob.status()["offers"]] == ["docs-shared"])
 
 
+def create_asks_before_it_offers_adopted_secrets(make):
+    desk = give_home(make("desk"))
+    desk.run("create", "team", desk.path("team"))
+    bob = join(make, desk.run("invite", "team", "--print", "--for", "bob"))
+    put(desk, {"app.py": b"code", ".env": MARK.encode()})
+    said = finish(Typed(desk, "create", desk.path("docs"), "--to", "bob")).text
+    assert "1 .env file: .env" in said
+    eventually(lambda: [offer["folder"] for offer in bob.status()["offers"]] == ["docs-shared"])
+    assert not desk.status()["offers_sent"]
+
+
 def her_own_computer_and_a_helper_are_asked_nothing(make):
     desk = hers(make)
     own = finish(Typed(desk, "invite", "docs", "--print"))

@@ -37,6 +37,7 @@ struct invite_join { /* texts are as typed, or NULL */
 	bool move; /* with adopt: remove the originals */
 	bool paper, no_paper; /* use the user's paper as the owner key, or do not */
 	const char *offer_to; /* for create: devices, separated by commas, or "none" */
+	enum exits (*offer)(const char *folder, const json_t *computers); /* to those devices */
 	const struct folder_filler *filler; /* for create, or NULL */
 	const char *inviter; /* the device's name, if a pairing or an offer has told it */
 	const struct offer *hint; /* the place and size of a single folder, or NULL */

@@ -389,7 +389,8 @@ static void set_up(const struct plan *p, struct plan_folder *f)
 static enum exits send_offers(const struct plan *p)
 {
 	json_auto_t *chosen = chosen_computers(p);
-	const enum exits x = offering_send(p->folders->name, chosen);
+	const enum exits x = p->given->offer_to ? p->given->offer(p->folders->name, chosen)
+						: offering_send(p->folders->name, chosen);
 
 	delete_record(p, p->folders);
 	return x;
