@@ -23,6 +23,7 @@ libcli_a_SOURCES += \
 	src/cli/status/show_purge.c src/cli/status/show_purge.h \
 	src/cli/status/show_space.c src/cli/status/show_space.h \
 	src/cli/status/skew.c src/cli/status/skew.h \
+	src/cli/status/show_unaware.c src/cli/status/show_unaware.h \
 	src/cli/status/show_ready.c src/cli/status/show_ready.h \
 	src/cli/status/summary.c src/cli/status/summary.h \
 	src/cli/status/show.h \

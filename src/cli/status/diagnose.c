@@ -27,6 +27,7 @@
 #include "cli/status/show_purge.h"
 #include "cli/status/show_ready.h"
 #include "cli/status/show_space.h"
+#include "cli/status/show_unaware.h"
 #include "cli/status/skew.h"
 #include "cli/status/summary.h"
 #include "cli/status/versions.h"
@@ -953,6 +954,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		reach_diagnose(problems, folder, current);
 		versions_check_folder(problems, folder, members);
 		versions_check_protocols(problems, members);
+		show_unaware_diagnose(problems, folder, members);
 		doubts_diagnose(problems, folder, members);
 		show_offers_diagnose(problems, folder);
 		show_owner_diagnose(problems, folder);

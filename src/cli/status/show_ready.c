@@ -350,14 +350,6 @@ static void check_pinned(json_t *problems, const json_t *folder)
 		  field_text(folder, "name"));
 }
 
-static const json_t *find_member(const json_t *members, const char *device)
-{
-	for (size_t i = 0; i < json_array_size(members); i++)
-		if (field_is(json_array_get(members, i), "device", device))
-			return json_array_get(members, i);
-	return NULL;
-}
-
 static void check_idle_keepers(json_t *problems, const json_t *folder, const json_t *members)
 {
 	const json_t *sum;
@@ -365,7 +357,7 @@ static void check_idle_keepers(json_t *problems, const json_t *folder, const jso
 
 	json_array_foreach(json_object_get(json_object_get(folder, "safety"), "lacking"), i, sum)
 	{
-		const json_t *keeper = find_member(members, field_text(sum, "device"));
+		const json_t *keeper = wording_find_member(members, field_text(sum, "device"));
 
 		if (!keeper || !wording_is_reachable(keeper))
 			continue;

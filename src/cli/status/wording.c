@@ -100,6 +100,14 @@ const char *wording_role(const char *role)
 	return "no longer a member";
 }
 
+const json_t *wording_find_member(const json_t *members, const char *device)
+{
+	for (size_t i = 0; i < json_array_size(members); i++)
+		if (field_is(json_array_get(members, i), "device", device))
+			return json_array_get(members, i);
+	return NULL;
+}
+
 const char *wording_member(const json_t *member)
 {
 	return field_text(member, field_text(member, "name")[0] ? "name" : "device");

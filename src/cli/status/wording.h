@@ -41,4 +41,7 @@ bool wording_is_reachable(const json_t *member);
 /* Describe whether a member from the answer of "peers" is connected, or when it was last seen. */
 struct phrase wording_presence(const json_t *member);
 
+/* Return the member with a device's ID from a list, or NULL. */
+const json_t *wording_find_member(const json_t *members, const char *device);
+
 #endif

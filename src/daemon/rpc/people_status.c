@@ -7,6 +7,7 @@
 #include "replica/members/roster_warning.h"
 #include "replica/parts/core/node_dates.h"
 #include "replica/parts/peers/node_people.h"
+#include "replica/parts/peers/node_unaware.h"
 
 struct locked_folder {
 	struct node *node;
@@ -302,6 +303,23 @@ void people_status_add_removal(struct daemon *d, const struct folder *f, json_t 
 	if (m)
 		field_set_text(to, "access_ended_by", m->name);
 	host_unlock(f->host);
+}
+
+json_t *people_status_unaware(struct host *h, const struct node_member *members, uint32_t count)
+{
+	json_t *list = json_array();
+	struct unaware found;
+
+	host_lock(h);
+	for (const struct node_member *m = members; m < members + count; m++)
+		if (node_unaware_find(host_node(h), m, &found))
+			(void)json_array_append_new(list,
+						    json_pack("{s:o, s:s, s:b}", "device",
+							      hex_json(BYTES_OF(m->device.b)),
+							      "revoked", found.revoked->name,
+							      "by_this_device", found.is_own));
+	host_unlock(h);
+	return list;
 }
 
 bool people_status_needs_admin(const struct node_member *author)

@@ -26,6 +26,9 @@ bool people_status_add_access(const struct folder *f, const struct device_id *re
  * Add "access_ended_by" if a member says that this device's date has passed. */
 void people_status_add_removal(struct daemon *d, const struct folder *f, json_t *to);
 
+/* Return the key "unaware_members" of a folder's status. */
+json_t *people_status_unaware(struct host *h, const struct node_member *members, uint32_t count);
+
 /* Return true if "revoke" applies to a device that is not a member. */
 bool people_status_is_revocable(const struct folder *f, const struct device_id *device);
 

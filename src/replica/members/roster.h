@@ -54,6 +54,10 @@ const bool *roster_ancestors(struct roster *r, struct bytes hashes, bool *all_he
 const struct member_record *roster_next_said(const struct roster *r, uint32_t *k,
 					     struct hash *hash);
 void roster_digest(struct roster *r, struct hash *ret); /* of the set of heads */
+/* Return the number of records that this roster had when that was its digest, or 0. */
+uint32_t roster_count_at_digest(const struct roster *r, const struct hash *digest);
+/* Return the next revocation that counts, from the record with the index *at on; or NULL. */
+const struct member_record *roster_next_revocation(const struct roster *r, uint32_t *at);
 /* What this device's bundles name: the last record about it, in the one order, by which it has its
  * present role and which knows of all that limits it; if there is none, the last of all.  By the
  * ancestors of another head it might be no member yet. */

@@ -4,6 +4,7 @@
  *
  * Nothing here changes what the roster says; caches are no state.
  */
+#include "base/cleanup.h"
 #include "codec/wire.h"
 #include "replica/members/roster_impl.h"
 
@@ -64,19 +65,86 @@ const struct member_record *roster_next_said(const struct roster *r, uint32_t *k
 	return NULL;
 }
 
+static void add_to_digest(struct hash *digest, const struct record_held *head)
+{
+	const struct bytes parts[] = {BYTES_OF(digest->b), BYTES_OF(head->hash.b)};
+
+	hash_blake_all(parts, ARRAY_LEN(parts), digest);
+}
+
 void roster_digest(struct roster *r, struct hash *ret)
 {
 	if (!r->digest_known) { /* each greeting tells it */
 		memset(&r->digest, 0, sizeof(r->digest));
 		for (uint32_t k = 0; k < r->count; k++) {
 			const struct record_held *h = &r->at[r->order[k]];
-			const struct bytes parts[] = {BYTES_OF(r->digest.b), BYTES_OF(h->hash.b)};
 			if (h->child == SEATS_NONE)
-				hash_blake_all(parts, ARRAY_LEN(parts), &r->digest);
+				add_to_digest(&r->digest, h);
 		}
 		r->digest_known = true;
 	}
 	*ret = r->digest;
+}
+
+static bool is_parent(const struct record_held *child, uint32_t record)
+{
+	for (uint32_t i = 0; i < child->m.parents_count; i++)
+		if (child->parents[i] == record)
+			return true;
+	return false;
+}
+
+/* The heads of a roster while its records arrive, as ascending positions in r->order. */
+struct heads {
+	uint32_t at[WIRE_HEADS_MAX], count;
+};
+
+/* Add the record at a position, and drop its parents.  Returns false if there are too many. */
+static bool add_head(const struct roster *r, struct heads *h, uint32_t position)
+{
+	uint32_t left = 0;
+
+	for (uint32_t i = 0; i < h->count; i++)
+		if (!is_parent(&r->at[r->order[position]], r->order[h->at[i]]))
+			h->at[left++] = h->at[i];
+	if (left == ARRAY_LEN(h->at))
+		return false;
+	h->count = left + 1;
+	for (; left && h->at[left - 1] > position; left--)
+		h->at[left] = h->at[left - 1];
+	h->at[left] = position;
+	return true;
+}
+
+uint32_t roster_count_at_digest(const struct roster *r, const struct hash *digest)
+{
+	auto_free uint32_t *positions = calloc(r->count + 1, sizeof(*positions));
+	struct heads heads = {.count = 0};
+
+	if (!positions)
+		return 0;
+	for (uint32_t k = 0; k < r->count; k++)
+		positions[r->order[k]] = k;
+	for (uint32_t i = 0; i < r->count && add_head(r, &heads, positions[i]); i++) {
+		struct hash then = {{0}};
+
+		for (uint32_t k = 0; k < heads.count; k++)
+			add_to_digest(&then, &r->at[r->order[heads.at[k]]]);
+		if (memcmp(&then, digest, sizeof(then)) == 0)
+			return i + 1;
+	}
+	return 0;
+}
+
+const struct member_record *roster_next_revocation(const struct roster *r, uint32_t *at)
+{
+	while (*at < r->count) {
+		const struct record_held *h = &r->at[(*at)++];
+
+		if (h->counts && h->m.kind == MEMBER_REMOVE)
+			return &h->m;
+	}
+	return NULL;
 }
 
 const struct seat *roster_seat_at(struct roster *r, uint32_t record, uint32_t device)

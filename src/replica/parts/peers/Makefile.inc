@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
 	src/replica/parts/peers/node_owner.c src/replica/parts/peers/node_owner.h \
+	src/replica/parts/peers/node_unaware.c src/replica/parts/peers/node_unaware.h \
 	src/replica/parts/peers/node_people.c src/replica/parts/peers/node_people.h \
 	src/replica/parts/peers/stand_in.c src/replica/parts/peers/stand_in.h \
 	src/replica/parts/peers/admit.c src/replica/parts/peers/admit.h \
