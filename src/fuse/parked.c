@@ -529,7 +529,7 @@ void parked_opened(struct mount *m, struct handle *h, const struct event *open,
 	if (h->absent) /* or prefetching would defeat mass_read */
 		callers_count(m->callers, &who, clock_usec());
 	/* On a full disk, a later open records it. */
-	(void)!host_step(m->host, &(struct event){.kind = EV_USE, .open.inode = open->open.inode});
+	(void)!host_step(m->host, &(struct event){.kind = EV_USE, .open = open->open});
 }
 
 /* Wait for work, and fail all parked reads if a suspend begins.  The caller holds the lock. */

@@ -68,6 +68,7 @@ struct content_opened {
 	struct inode_id inode;
 	struct dot version;
 	struct bytes manifest; /* of that version, until the next step; empty: it has none */
+	bool is_open; /* a program still has it */
 	bool is_written; /* it is open for writing, or has a draft */
 };
 /* Describe a file number of EV_OPEN.  The result is zeroed if there is no such file. */

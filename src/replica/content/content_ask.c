@@ -88,6 +88,7 @@ struct content_opened content_describe_open(struct content *c, uint64_t file)
 	return (struct content_opened){.inode = f->inode,
 				       .version = f->version,
 				       .manifest = wr_view(&f->manifest),
+				       .is_open = f->opens > 0,
 				       .is_written = f->writers || f->active || f->sealing};
 }
 

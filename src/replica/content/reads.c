@@ -399,6 +399,14 @@ bool reads_file(const struct reads *r, uint64_t tag, struct inode_id *ret)
 	return p;
 }
 
+bool reads_wait_for(const struct reads *r, struct inode_id file)
+{
+	for (const struct parked *p = r->first; p; p = p->next)
+		if (inode_equal(p->inode, file))
+			return true;
+	return false;
+}
+
 void reads_cancel(struct reads *r, uint64_t tag)
 {
 	struct parked *p = find(r, tag);

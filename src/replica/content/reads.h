@@ -41,6 +41,8 @@ void reads_limit_ahead(struct reads *r, uint64_t bytes);
 uint64_t reads_scanned_size(const struct reads *r);
 /* Return true if a read is parked under that tag, and set *ret to its file. */
 bool reads_file(const struct reads *r, uint64_t tag, struct inode_id *ret);
+/* Return true if a read of a file is parked. */
+bool reads_wait_for(const struct reads *r, struct inode_id file);
 void reads_cancel(struct reads *r, uint64_t tag);
 void reads_settled(struct reads *r, struct step *s, uint64_t tag,
 		   enum err err); /* of WAITER_READ */

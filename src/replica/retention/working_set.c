@@ -31,6 +31,7 @@
 #include "replica/tree/query/past.h"
 
 #define EVICT_PAUSE_USEC (UINT64_C(10) * 1000 * 1000) /* an eviction walks the whole tree */
+#define COMPLETE_FACTOR 16 /* times large_bytes: a project, but not the rest of a film */
 #define SCAN_ROWS 256 /* in one step */
 #define SAMPLE_CHUNKS 4096 /* of a version; the rest is assumed to be like them */
 #define CHUNK_WORK 250 /* the cost of looking up a chunk, in the units of view_work() */
@@ -529,14 +530,55 @@ enum err working_set_remove(struct working_set *set, struct inode_id id, bool ma
 
 /* ---- downloads ---- */
 
+static uint64_t stored_bytes(uint64_t missing)
+{
+	return missing + missing / 64; /* blocks are larger than their contents */
+}
+
+static bool fits(const struct working_set *set, uint64_t missing)
+{
+	const uint64_t space = set->policy.free_bytes;
+
+	return stored_bytes(missing) <= space - MIN(space, set->reserved);
+}
+
+enum err working_set_complete(struct working_set *set, struct inode_id id)
+{
+	struct file file;
+
+	if (!set->has_rows || view_find(set->view, id, &file.entry))
+		return ERR_NOENT;
+	read_rows(set, &file);
+	if (!file.use.ms) /* The set is turned off, or the user has evicted the file. */
+		return ERR_NOENT;
+	const uint64_t missing = missing_bytes(set, id);
+
+	if (!missing || missing > COMPLETE_FACTOR * set->policy.large_bytes)
+		return ERR_NOENT;
+	if (!fits(set, missing))
+		return ERR_NOENT;
+	file.use.version = (struct dot){0}; /* No version is known to need no download. */
+	const enum err e = write_rows(set, &file);
+
+	return e ? e : duty_add(set->duty, id);
+}
+
+bool working_set_is_fetching(struct working_set *set, struct inode_id id)
+{
+	if (!working_set_state(set).fetching)
+		return false;
+	if (duty_has_failed(set->duty, id) || duty_is_postponed(set->duty, id))
+		return false;
+	return missing_bytes(set, id) > 0;
+}
+
 /* Reserve space for a download, or defer it.  I1 */
 static bool reserve(struct working_set *set, struct inode_id id, uint64_t missing)
 {
-	const uint64_t bytes = missing + missing / 64; /* blocks are larger than their contents */
-	const uint64_t space = set->policy.free_bytes;
+	const uint64_t bytes = stored_bytes(missing);
 	uint8_t key[INODE_ID_LEN];
 
-	if (bytes <= space - MIN(space, set->reserved)) {
+	if (fits(set, missing)) {
 		set->reserved += bytes;
 		return true;
 	}

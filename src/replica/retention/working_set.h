@@ -39,6 +39,13 @@ bool working_set_needs_use(struct working_set *set, struct inode_id file);
 /* Record that a program has opened or created the file.  This may write to the journal. */
 enum err working_set_use(struct working_set *set, struct inode_id file) MUST_USE;
 
+/* Fetch the rest of a file that has a recent use.  This may write to the journal.  Returns
+ * ERR_NOENT if nothing is missing, or so much that it is large or would need an eviction. */
+enum err working_set_complete(struct working_set *set, struct inode_id file) MUST_USE;
+
+/* Return true if a file lacks contents, and their download can proceed now. */
+bool working_set_is_fetching(struct working_set *set, struct inode_id file);
+
 /* Record that a program has renamed a file to that location.  This may write to the journal. */
 enum err working_set_renamed(struct working_set *set, const struct place *to) MUST_USE;
 

@@ -20,5 +20,6 @@ libcore_a_SOURCES += \
 	src/replica/parts/keeping/node_keep.c src/replica/parts/keeping/node_keep.h \
 	src/replica/parts/keeping/node_pieces.c src/replica/parts/keeping/node_pieces.h \
 	src/replica/parts/keeping/node_vouch.c src/replica/parts/keeping/node_vouch.h \
+	src/replica/parts/keeping/node_in_use.c src/replica/parts/keeping/node_in_use.h \
 	src/replica/parts/keeping/node_missing.c src/replica/parts/keeping/node_missing.h \
 	src/replica/parts/keeping/node_downloads.c src/replica/parts/keeping/node_downloads.h

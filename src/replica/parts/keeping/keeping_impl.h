@@ -22,6 +22,20 @@ struct node_promise { /* written by node_promise.c */
 	uint64_t interim_usec; /* the earliest time of an interim part; 0: there is no backlog */
 };
 
+#define FILES_IN_USE_MAX 64 /* that are followed at once; a program that opens more is no editor   \
+			     */
+
+struct files_in_use { /* written by node_in_use.c */
+	struct file_in_use {
+		uint64_t file; /* its number of EV_OPEN */
+		struct inode_id inode;
+		uint64_t open_usec; /* without the time that reads have waited */
+		bool was_read, is_fetching;
+	} at[FILES_IN_USE_MAX];
+	uint32_t count;
+	uint64_t sample_usec; /* when the next sample is due */
+};
+
 struct node_keep { /* written by node_keep.c */
 	struct duty *duties[DUTIES]; /* the working set's download has the number DUTIES */
 	bool is_local_step; /* the running step is an operation of this device */
@@ -31,6 +45,7 @@ struct node_keep { /* written by node_keep.c */
 	bool kept_united; /* the same for what this device keeps */
 	struct wr recreated; /* pairs of ids: a directory, and the pinned or kept one it replaces */
 	struct node_promise promise;
+	struct files_in_use in_use;
 	const struct vector
 		*pins_noted; /* what was applied at the last record of the pins; owned */
 	uint64_t review_usec; /* when to check that the awaited blocks are still needed; 0: never */

@@ -5,6 +5,7 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/keeping/keeping_impl.h"
 #include "replica/parts/keeping/node_downloads.h"
+#include "replica/parts/keeping/node_in_use.h"
 #include "replica/parts/keeping/node_keep.h"
 
 /* Return true if a duty has found a missing block.  One that only looks may find none. */
@@ -24,7 +25,8 @@ struct node_missing node_missing_get(struct node *n)
 				wants_blocks(n->keep->duties[DUTY_KEEPS]);
 
 	/* A file can be both pinned and kept, so the counts are not added. */
-	return (struct node_missing){.requested = MAX(pinned.files, kept.files),
+	return (struct node_missing){.requested = MAX(pinned.files, kept.files) +
+						  node_in_use_count_fetching(n),
 				     .unavailable = MAX(pinned.failed, kept.failed),
 				     .postponed = node_downloads_count_postponed(n),
 				     .is_searching = is_busy || n->keep->recreated.len ||
