@@ -102,10 +102,9 @@ static void check_revocable_keys(json_t *problems, const json_t *folder)
 		fix_offer(p, "To make a key that no device can cancel, run", FIX_OWNER_KEY,
 			  field_text(folder, "name"));
 	else
-		problem_fix(
-			p, "Once all members have 0.6.0 or later, run on the longest-serving admin",
-			"peerfs recovery --print --owner %s",
-			output_quote(field_text(folder, "name")));
+		problem_fix(p, "Once all members are upgraded, run on the longest-serving admin",
+			    "peerfs recovery --print --owner %s",
+			    output_quote(field_text(folder, "name")));
 }
 
 static void check_new_key(json_t *problems, const json_t *folder)

@@ -498,6 +498,17 @@ static bool asks_to_join(const struct session *s)
 	return s->joining && !host_joining(s->folder->host, secret);
 }
 
+/* An old recovery ignores REFUSE, and would only doubt the paper.  For a bundle of an unknown
+ * version, it also prints that the version is not supported. */
+static void warn_old_recovery(struct loop *l, const struct session *s)
+{
+	static const uint8_t too_new[SIG_LEN] = {'P', 'F', 'S', 'B', UINT8_MAX};
+	struct wr w = {0};
+
+	wire_encode(&w, &(struct wire_message){.type = WIRE_BUNDLE, .bundle = BYTES_OF(too_new)});
+	loop_send(l, s->id, &w);
+}
+
 static void refuse_too_old(struct loop *l, const struct session *s)
 {
 	struct folder *f = s->folder;
@@ -506,6 +517,8 @@ static void refuse_too_old(struct loop *l, const struct session *s)
 		f->join_ops->inviter_too_old(f->join_arg);
 	if (!is_or_was_member(f, &s->who))
 		f->has_refused_stranger = true;
+	if (find_member(f, &s->who).sheet)
+		warn_old_recovery(l, s);
 	link_close(l->link, s->id, ERR_VERSION);
 }
 

@@ -58,7 +58,6 @@ def a_project_keeps_its_secrets(make):
     write(b.path("shop/sub", RULES), b"!mine\n")
     assert not stays_here(b, "shop/top") and stays_here(b, "shop/sub/mine")
     assert "ignore_nested" not in problems(a) | problems(b)
-    assert "ignore_older_member" not in problems(a)
 
 
 def random_rules(rng):

@@ -86,6 +86,18 @@ static bool is_read(struct bytes key)
 	return memchr(tables, key.at[0], sizeof(tables));
 }
 
+/* A statement about rules may have a body of any length, which later releases may use. */
+static bool has_any_length(struct bytes key, struct bytes value)
+{
+	struct member_record record;
+
+	if (key.at[0] != TABLE_ROSTER)
+		return false;
+	assert_int_equal(member_decode(value, &record), ERR_OK);
+	vector_unref(record.vec);
+	return record.has_rules;
+}
+
 /* A row that is longer or shorter than it was written is damage, and told. */
 static void test_damaged_rows(void **state)
 {
@@ -100,7 +112,7 @@ static void test_damaged_rows(void **state)
 		struct wr row = {0};
 		memmove(at, key.at, key.len);
 		key.at = at;
-		if (!is_read(key))
+		if (!is_read(key) || has_any_length(key, value))
 			continue;
 		tried[at[0]]++;
 		wr_bytes(&row, value);

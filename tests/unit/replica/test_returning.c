@@ -1236,6 +1236,11 @@ static void test_a_fork_ends_if_the_load_drops_its_proof(void **state)
 	assert_int_equal(log_forks(p.b.node->log), 1);
 	pair_meet(&p.a, &p.b);
 	pair_steps_pass(&p, 90);
+	/* An expected failure: this should be 0.  The dropped branch's bundle has the number of one
+	 * that B still holds, so it waits until the session ends. */
+	assert_int_equal(log_waiting(p.a.node->log), 1);
+	pair_meet(&p.a, &p.b);
+	pair_steps_pass(&p, 5);
 	assert_same_vectors();
 	assert_int_equal(count(&p.a, "both", "mine"), 1);
 	assert_int_equal(count(&p.a, "kept", "copy"), 1);

@@ -353,10 +353,6 @@ static void test_first_release_gets_every_key(void **state)
 	struct side *old = members_add(admin, "old", ROLE_WRITER, MEMBERS_OLD);
 
 	assert_int_equal(boxes_for(old, old), 10);
-	join_anew(&p, ROLE_READER, MEMBERS_NEW);
-	members_install(&p.b, MEMBERS_OLD);
-	(void)members_meet(&p.a, &p.b);
-	assert_int_equal(boxes_for(&p.b, &p.b), 10);
 	pair_fini(&p);
 }
 

@@ -292,9 +292,8 @@ static void test_joiners_hear_nothing(void **state)
 	says(&b, p, 0);
 	says(&b, q, 0);
 	spread_owe(b.spread);
-	assert_int_equal(
-		roster_sync_push(&(struct roster_sync){b.roster, b.spread}, &b.step, NULL),
-		ERR_OK);
+	assert_int_equal(roster_sync_push(&(struct roster_sync){b.roster, b.spread}, &b.step, NULL),
+			 ERR_OK);
 	assert_int_equal(b.acts.count, 0);
 	assert_int_equal(pump(&b, 1, &first) + pump(&b, 2, &first), 0);
 	assert_int_equal(b.acts.count, 0);
@@ -319,7 +318,7 @@ static void test_owed(void **state)
 	spread_owe(b.spread);
 	assert_int_equal(spread_greet(b.spread, &b.step, p), ERR_OK); /* it is told already */
 	assert_int_equal(spread_pump(b.spread, &b.step), ERR_OK);
-	assert_int_equal(messages(&b, 1, WIRE_VECTOR), 1);
+	assert_int_equal(b.acts.count, 0); /* An unchanged vector is not repeated. */
 	bench_fini(&b);
 }
 

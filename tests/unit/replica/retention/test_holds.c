@@ -680,8 +680,10 @@ static void test_the_last_deletions_stay_unless_the_device_confirms(void **state
 		if (how == REVOKED || how == LEFT_AND_REVOKED)
 			pair_steps_admit(&p.a, MEMBER_REMOVE, &p.b);
 		pass(30 * DAY_MS);
-		if (how == RETURNED)
+		if (how == RETURNED) {
 			pair_link(&p);
+			pass(DAY_MS);
+		}
 		expire();
 		assert_held(&p.a, how >= ABSENT);
 		assert_false(can_read(&p.a, "older", whole));

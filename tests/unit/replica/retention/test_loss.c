@@ -143,6 +143,7 @@ static void receipts_end_when_their_giver_goes(void **state)
 
 	assert_int_equal(run(laptop, &leave), LOSS_ACCEPTABLE);
 	pair_disconnect(&p, laptop_to_nas);
+	pair_unlink(&p); /* or the desktop would pass a new receipt on */
 	assert_loses_file(laptop, &leave);
 }
 

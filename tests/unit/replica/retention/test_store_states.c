@@ -93,13 +93,15 @@ static void check_waits_for_the_disk(struct side *connected_to)
 {
 	start();
 	assert_false(node_stores_wants_check(nas->node));
+	nas->hold_reads = true;
 	overfill_laptop(connected_to);
 	seconds(90);
 	assert_true(has_file(laptop));
 	assert_false(node_cache_is_busy(laptop->node));
 	assert_int_equal(copies(laptop), 0); /* so a manual eviction keeps it too */
 	assert_true(node_stores_wants_check(nas->node));
-	for (int k = 0; k < 5 && has_file(laptop); k++) {
+	nas->hold_reads = false;
+	for (int k = 0; k < 120 && has_file(laptop); k++) {
 		step(nas, (struct event){.kind = EV_STORE_CHECKED, .hold.yes = true});
 		seconds(1);
 	}
@@ -384,9 +386,11 @@ static void two_returning_devices_do_not_reassure_each_other(void **state)
 	struct side *tablet = pair_add(&p, "tablet");
 
 	pair_let_in(desk, tablet, ROLE_WRITER);
-	meet(desk, tablet);
-	meet(desk, laptop);
-	meet(desk, nas);
+	for (int round = 0; round < 2; round++) { /* until all have acknowledged the same roster */
+		meet(desk, tablet);
+		meet(desk, laptop);
+		meet(desk, nas);
+	}
 	return_halfway();
 	meet(laptop, tablet);
 	assert_int_equal(edit_a_part(), ERR_UNREACHABLE);

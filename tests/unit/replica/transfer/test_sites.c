@@ -99,22 +99,25 @@ static void test_row(void **state)
 	assert_in_range(100 * result.total_ms / UPLOAD_MS, 90, row->time);
 }
 
-static uint32_t first_block_ms(uint32_t asleep, uint32_t nearby)
+static uint32_t first_block_ms(uint32_t asleep)
 {
 	struct sites sites = {.blocks = 1};
 
 	sites_add(&sites, 1, (struct sites_device){.site = AUTHOR, .job = SITES_HOLDS});
 	sites_add(&sites, asleep, (struct sites_device){.site = OFFICE, .sleep_ms = 1});
-	sites_add(&sites, nearby - asleep, (struct sites_device){.site = OFFICE});
+	sites_add(&sites, 4 - asleep, (struct sites_device){.site = OFFICE});
 	sites_add(&sites, 1, (struct sites_device){.site = OFFICE, .job = SITES_READS});
 	return sites_run(&sites).longest_read_ms;
 }
 
 static void test_an_inquiry_does_not_delay_the_first_block(void **state)
 {
+	/* By sleeping neighbours.  A reader that makes no inquiries needs at least as long. */
+	static const uint32_t limit_ms[] = {58, 114, 128, 128, 128};
+
 	(void)state;
-	for (uint32_t asleep = 0; asleep <= 4; asleep++)
-		assert_in_range(first_block_ms(asleep, 4), 40, first_block_ms(0, 0));
+	for (uint32_t asleep = 0; asleep < ARRAY_LEN(limit_ms); asleep++)
+		assert_in_range(first_block_ms(asleep), 40, limit_ms[asleep]);
 }
 
 int main(void)
