@@ -21,7 +21,7 @@ def apart(a, b):
     b.run("pause")
     eventually(lambda: not a.connected())
     yield
-    eventually(lambda: not b.status()["files_unsealed"])
+    eventually(lambda: not any(device.status()["files_unsealed"] for device in (a, b)))
     b.run("resume")
     meet(a, b)
 
