@@ -405,9 +405,10 @@ void diagnose_health(json_t *problems, const json_t *facts, const char *folder)
 	check_hindrances(problems, facts);
 	if (field_text(facts, "ignore_error")[0]) {
 		p = problem_add(problems, PROBLEM_IGNORE_FILE,
-				"files that should be ignored may be shared: %s",
+				"an ignore file does not apply in full: %s",
 				field_text(facts, "ignore_error"));
-		fix_offer(p, "Correct the file, then check with", FIX_STATUS, folder);
+		fix_offer(p, "Correct the file, or connect a device that has it. Then check with",
+			  FIX_STATUS, folder);
 	}
 	if (field_flag(json_object_get(facts, "bucket"), "read_only")) {
 		p = problem_add(

@@ -462,8 +462,8 @@ def an_unusable_ignore_file(make):
     a = make("alpha")
     a.create()
     write(a.path(".peerfsignore"), b"secret\0\1\2\xff\0\0\0\n")
-    expect(a, "needs attention", "should be ignored may be shared", ".peerfsignore: it contains")
-    assert "should be ignored may be shared" in a.run("why", a.dir)
+    expect(a, "needs attention", "does not apply in full", ".peerfsignore: it contains")
+    assert "does not apply in full" in a.run("why", a.dir)
     write(a.path(".peerfsignore"), b"secret\n")
     eventually(lambda: "ignore_file" not in problems(a), what="the corrected rules")
 
