@@ -135,3 +135,4 @@ UNIT_TESTS += \
 	tests/unit/replica/test_write_state
 tests_unit_replica_tree_test_history_pages_CPPFLAGS = $(VECTORS_CPPFLAGS)
 tests_unit_replica_tree_test_snapshot_CPPFLAGS = $(VECTORS_CPPFLAGS)
+tests_unit_replica_retention_test_collect_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=keepers_copies

@@ -378,6 +378,26 @@ static void damage_goes_with_its_version(void **state)
 	assert_int_equal(p.a.did[ACT_FREE], 1);
 }
 
+static bool is_source_kept;
+
+uint32_t __real_keepers_copies(struct keepers *k, struct inode_id file, enum keepers_state min);
+uint32_t __wrap_keepers_copies(struct keepers *k, struct inode_id file, enum keepers_state min);
+uint32_t __wrap_keepers_copies(struct keepers *k, struct inode_id file, enum keepers_state min)
+{
+	return is_source_kept ? 1 : __real_keepers_copies(k, file, min);
+}
+
+/* Step an EV_COPY of absent blocks.  It needs a keeper, which these folders have lost since. */
+static enum err copy_while_kept(struct side *s, struct event *copy)
+{
+	assert_int_equal(pair_step(s, copy), ERR_NOTSUP);
+	is_source_kept = true;
+	const enum err e = pair_step(s, copy);
+
+	is_source_kept = false;
+	return e;
+}
+
 static void a_copy_takes_no_blocks_from_a_replaced_version(void **state)
 {
 	struct event copy = {.kind = EV_COPY, .copy.len = PAIR_CHUNK};
@@ -392,7 +412,7 @@ static void a_copy_takes_no_blocks_from_a_replaced_version(void **state)
 	copy.copy.file = pair_open(&p.b, pair_put(&p.b, "copy", chunks(0, 0)), true);
 	pair_edit(&p.a, "f", chunks(10, 3));
 	settle(&p);
-	assert_int_equal(pair_step(&p.b, &copy), ERR_NOTSUP);
+	assert_int_equal(copy_while_kept(&p.b, &copy), ERR_NOTSUP);
 }
 
 /* A holds the only copy of most chunks of B's version, and has not seen its manifest nodes. */
@@ -533,7 +553,7 @@ static void share_blocks(struct side *s, struct inode_id from, struct inode_id t
 
 	ev.copy.from = pair_open(s, from, false);
 	ev.copy.file = pair_open(s, to, true);
-	assert_int_equal(pair_step(s, &ev), ERR_OK);
+	assert_int_equal(copy_while_kept(s, &ev), ERR_OK);
 	assert_int_equal(pair_close(s, ev.copy.file, true), ERR_OK);
 	assert_int_equal(pair_close(s, ev.copy.from, false), ERR_OK);
 	pair_run(s->pair);
@@ -597,7 +617,7 @@ static void a_draft_keeps_the_predecessors_of_its_base(void **state)
 	p.a.hold_seals = true;
 	copy.copy.from = pair_open(&p.a, entry.id, false);
 	copy.copy.file = pair_open(&p.a, target, true);
-	assert_int_equal(pair_step(&p.a, &copy), ERR_OK);
+	assert_int_equal(copy_while_kept(&p.a, &copy), ERR_OK);
 	assert_int_equal(pair_close(&p.a, copy.copy.from, false), ERR_OK);
 	assert_int_equal(pair_unlink_name(&p.a, "f"), ERR_OK);
 	assert_int_equal(collect(&p.a, everything).freed_blocks, 0);
