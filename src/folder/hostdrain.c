@@ -110,8 +110,8 @@ static void list_dropped(struct host *h)
 	enum err e = tour(h, &visitor, &(uint64_t){0});
 
 	if (s.lines.len) {
-		report(REPORT_WARN, "%s: the last changes of these files are lost:\n%.*s", h->store,
-		       (int)s.lines.len - 1, (const char *)s.lines.at);
+		report(REPORT_WARN,
+		       "%s: the last changes of some files are lost. Run: peerfs status", h->store);
 		const enum err added = dropped_add(h->store, wr_view(&s.lines));
 
 		e = e ? e : added;

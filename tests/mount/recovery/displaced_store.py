@@ -90,9 +90,9 @@ def a_restore_stops_the_folder(make, tool):
     check_recovery(a, b, dropped=["open"] if tool == "cp" else [])  # It stops without a drain.
 
 
-@pytest.mark.parametrize("command", ["stop", "restart"])
+@pytest.mark.parametrize("command, connects", [("stop", False), ("restart", True)])
 @pytest.mark.data_loss
-def changes_that_cannot_be_sent_are_named(make, command):
+def changes_that_cannot_be_sent_are_named(make, command, connects):
     a, b = pair(make)
     a.run("keep", "docs", "all")
     b.await_keeper()
@@ -102,9 +102,10 @@ def changes_that_cannot_be_sent_are_named(make, command):
     b.start()
     store, backup = b.status()["store"], b.home + "-backup"
     shutil.copytree(store, backup, symlinks=True)
-    b.run("resume")
-    save(b.path("sent"), os.urandom(5000))
-    b.run("wait", "docs", "--copies", "1")
+    if connects:
+        b.run("resume")
+        save(b.path("sent"), os.urandom(5000))
+        b.run("wait", "docs", "--copies", "1")
     b.go_offline()
     lost = {"large": os.urandom(5000), "small\nfile": b"text"}
     for name, data in lost.items():

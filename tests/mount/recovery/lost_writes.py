@@ -97,14 +97,17 @@ def a_restart_after_a_failed_flush_leaves_no_gap(make, name):
 
 
 def a_writer_fails_after_its_store_was_replaced(make):
-    """The backup has the same draft, but only its first part."""
+    """The drain can store the open file in its open pack, so the mount usually survives."""
     a, fd = writing(make, "film")
+    write(a.path("other"), os.urandom(PART))
+    eventually(lambda: glob.glob(store_of(a) + "/packs/0*"), what="a pack")
     shutil.copy(store_of(a) + "/journal", a.home + "/journal")
     os.write(fd, b"2" * PART)
     os.rename(a.home + "/journal", store_of(a) + "/journal")
     shutil.rmtree(store_of(a) + "/index")
-    a.run("daemon", "restart", code=None)
-    with pytest.raises(OSError):
+    a.run("daemon", "restart", code=3)
+    assert "film" in a.error
+    with pytest.raises(OSError):  # ENOTCONN if the mount was lost
         os.write(fd, b"3")
 
 
