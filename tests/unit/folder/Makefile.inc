@@ -46,7 +46,8 @@ tests_unit_folder_test_pack_crashes_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_pack_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_plain_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_plain_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=admission_check \
-	-Wl,--wrap=files_sync,--wrap=files_yield,--wrap=plaindir_write,--wrap=plaindir_commit
+	-Wl,--wrap=files_sync,--wrap=files_yield,--wrap=plaindir_write,--wrap=plaindir_commit \
+	-Wl,--wrap=plaindir_read
 tests_unit_folder_test_presence_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_repair_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_repair_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)

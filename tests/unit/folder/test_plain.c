@@ -15,7 +15,7 @@
 
 static bool refuse_opens, refuse_writes;
 static _Thread_local unsigned syncs, yields;
-static _Thread_local bool is_writer;
+static _Thread_local bool is_writer, fail_reads;
 static atomic_bool only_writer_syncs; /* The index thread would sync too, at any time. */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of ld --wrap */
@@ -50,6 +50,14 @@ enum err __wrap_plaindir_write(struct plaindir *d, struct plain_id id, uint64_t 
 			       struct bytes data)
 {
 	return refuse_writes ? ERR_FBIG : __real_plaindir_write(d, id, size, off, data);
+}
+
+__typeof__(plaindir_read) __real_plaindir_read, __wrap_plaindir_read;
+
+enum err __wrap_plaindir_read(struct plaindir *d, struct plain_id id, uint64_t off, void *to,
+			      size_t len)
+{
+	return fail_reads ? ERR_IO : __real_plaindir_read(d, id, off, to, len);
 }
 
 /* Keep all checksums unsynced, whenever the index is flushed. */
@@ -184,6 +192,23 @@ static void test_recovery_of_an_overwrite(void **state)
 	}
 }
 
+/* XFS cannot read a write that has failed, and shows zeros there after a reboot. */
+static void test_an_unreadable_unsynced_write_ends_the_journal(void **state)
+{
+	const uint64_t from = files_journal_end(host->files);
+
+	(void)state;
+	(void)put_large_file(bytes_text("unreadable"));
+	const uint64_t written = files_journal_end(host->files);
+
+	assert_int_equal(recover(from, written, false), EVERYTHING);
+	fail_reads = true;
+	const enum kept kept = recover(from, written, false);
+
+	fail_reads = false;
+	assert_int_equal(kept, NOTHING);
+}
+
 static void test_a_large_writer_limits_unsynced_data(void **state)
 {
 	static const uint8_t data[128 << 10] = {1};
@@ -218,6 +243,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_refused_open_does_not_keep_a_removed_file),
 		cmocka_unit_test(test_recovery_of_an_overwrite),
+		cmocka_unit_test(test_an_unreadable_unsynced_write_ends_the_journal),
 		cmocka_unit_test(test_a_large_writer_limits_unsynced_data),
 	};
 
