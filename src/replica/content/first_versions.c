@@ -168,7 +168,7 @@ static void add_to_fill(struct fill *fill, const struct event *ev, uint64_t now)
 }
 
 /* Take a free slot, or else that of the oldest file, whose program has evidently kept the name. */
-static enum err add_temporary(struct content *c, struct step *s, struct inode_id inode)
+static enum err add_temporary(struct content *c, struct step *s, const struct event *ev)
 {
 	struct first_versions *v = &c->first_versions;
 	struct temporary_file *oldest = v->temporaries;
@@ -176,9 +176,12 @@ static enum err add_temporary(struct content *c, struct step *s, struct inode_id
 	for (size_t k = 1; k < ARRAY_LEN(v->temporaries); k++)
 		if (v->temporaries[k].inode.op < oldest->inode.op)
 			oldest = &v->temporaries[k];
+	if (oldest->until_usec && oldest->pid == ev->caller.pid)
+		v->bulk_writer =
+			(struct bulk_writer){ev->caller.pid, s->now + FIRST_VERSIONS_REST_USEC};
 	const enum err e = inode_none(oldest->inode) ? ERR_OK : release_temporary(c, s, oldest);
 
-	oldest->inode = inode;
+	*oldest = (struct temporary_file){.inode = ev->make.inode, .pid = ev->caller.pid};
 	return e;
 }
 
@@ -189,7 +192,12 @@ enum err first_versions_made(struct content *c, struct step *s, const struct eve
 	add_to_fill(&c->first_versions.fill, ev, s->now);
 	if (!ev->make.has_rules || !looks_temporary(ev))
 		return ERR_OK;
-	return add_temporary(c, s, ev->make.inode);
+	struct bulk_writer *bulk = &c->first_versions.bulk_writer;
+
+	if (!ev->caller.pid || ev->caller.pid != bulk->pid || s->now >= bulk->until_usec)
+		return add_temporary(c, s, ev);
+	bulk->until_usec = s->now + FIRST_VERSIONS_REST_USEC;
+	return ERR_OK;
 }
 
 void first_versions_written(struct content *c, const struct step *s, uint64_t file)

@@ -15,6 +15,7 @@
 
 struct temporary_file {
 	struct inode_id inode; /* zeros: the slot is free */
+	uint32_t pid; /* of the process that made it */
 	uint64_t until_usec; /* 0 until its draft is withheld */
 };
 
@@ -40,6 +41,10 @@ struct fill {
 
 struct first_versions { /* a zeroed struct is valid */
 	struct temporary_file temporaries[FIRST_VERSIONS_TEMPORARIES];
+	struct bulk_writer { /* the process that makes files like those, and keeps their names */
+		uint32_t pid;
+		uint64_t until_usec;
+	} bulk_writer;
 	struct fill fill;
 	uint64_t questions; /* the number of the last ACT_JUDGE_FILL */
 	uint32_t moves; /* to the ignored tree, that the mount has begun */

@@ -18,10 +18,12 @@
 #define ABSENT UINT64_MAX
 
 static struct pair p;
+static uint32_t pid; /* of the process that makes the next files */
 
 static int begin(void **state)
 {
 	(void)state;
+	pid = 0;
 	pair_init(&p, ROLE_WRITER);
 	pair_run(&p);
 	return 0;
@@ -49,6 +51,7 @@ static struct inode_id make(struct inode_id dir, const char *name, enum inode_ty
 			    uint32_t mode)
 {
 	struct event ev = {.kind = EV_MAKE,
+			   .caller.pid = pid,
 			   .make = {dir,
 				    bytes_text(name),
 				    {.type = type, .mode = mode},
@@ -236,6 +239,24 @@ static void test_oldest_temporary_file_makes_room(void **state)
 		assert_int_equal(is_in_history(&p.a, files[k]), k == 0);
 }
 
+static void test_bulk_writer_is_exempt_until_it_rests(void **state)
+{
+	char name[16];
+
+	(void)state;
+	pid = 7;
+	for (int k = 0; k <= FIRST_VERSIONS_TEMPORARIES; k++) {
+		snprintf(name, sizeof(name), "%d", k);
+		put(INODE_ROOT, name, 0600);
+	}
+	assert_true(is_in_history(&p.a, put(INODE_ROOT, "more", 0600)));
+	pid = 8;
+	assert_false(is_in_history(&p.a, put(INODE_ROOT, "of another", 0600)));
+	pass(REST);
+	pid = 7;
+	assert_false(is_in_history(&p.a, put(INODE_ROOT, "later", 0600)));
+}
+
 static void test_endless_temporary_files_arrive(void **state)
 {
 	const struct inode_id first = put(INODE_ROOT, "first", 0600);
@@ -409,6 +430,7 @@ int main(void)
 		TEST(test_file_of_mktemp_waits),
 		TEST(test_slow_move_extends_the_wait),
 		TEST(test_oldest_temporary_file_makes_room),
+		TEST(test_bulk_writer_is_exempt_until_it_rests),
 		TEST(test_endless_temporary_files_arrive),
 		TEST(test_marker_waits_for_the_copy),
 		TEST(test_mount_judges_a_copy_with_rules),
