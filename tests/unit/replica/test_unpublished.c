@@ -405,6 +405,10 @@ static void leave_out_a_bundle(bool finds_fork)
 	assert_int_equal(node_floor_number(author->node), 1);
 	if (!finds_fork)
 		publish_mkdir(&p.b, "kept-2");
+	for (int k = 0; vector_covers(log_base_cut(p.a.node->log), node_vector(p.a.node)); k++) {
+		assert_true(k < 300); /* A request does nothing until A has a new bundle. */
+		pair_steps_pass(&p, 1);
+	}
 	pair_steps_pass(&p, 2);
 	OK(node_checkpoint_request(p.a.node));
 	pair_steps_pass(&p, 150);

@@ -170,6 +170,7 @@ static void test_what_waited_goes_by_parts(void **state)
 	(void)state;
 	pair_init(&p, ROLE_WRITER);
 	make_dirs(&p.b, 0, MANY);
+	assert_int_equal(pair_step(&p.b, &(struct event){.kind = EV_CUT}), ERR_OK);
 	pair_link(&p);
 	while (p.queue[0].at[0] != WIRE_BUNDLE)
 		assert_true(pair_run_one(&p));

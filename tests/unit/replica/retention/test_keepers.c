@@ -273,7 +273,7 @@ static void test_a_lost_file_is_excluded(void **state)
 				   stable_promise_of(p.a.node->stable, keeper)->through));
 
 	pair_meet(&p.a, author);
-	pair_wait(&p, ACK_GOSSIP_RELAY_USEC);
+	calm(&p); /* The promise is announced, and then requested. */
 	calm(&p);
 	assert_int_equal(copies(author, other), 1);
 	assert_int_equal(after_eviction(author, lost), 2);
