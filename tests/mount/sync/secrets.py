@@ -166,9 +166,7 @@ def rules_outlive_their_file(make, where):
 
 
 def a_removed_rule_ends_with_its_directory_and_unshares_nothing(make):
-    one = alone(make, {"shop/older.pem": b"shared", "shop/" + RULES: b"*.pem\n"})
-    one.run("wait", "--pushed", code=None)
-    write(one.path("older.pem"), b"shared")
+    one = alone(make, {"older.pem": b"shared", "shop/" + RULES: b"*.pem\n"})
     write(one.path(RULES), b"/older.pem\n")
     assert "ignore_mismatches" in one.status()
     os.unlink(one.path(RULES))
