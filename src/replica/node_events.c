@@ -31,7 +31,6 @@
 #include "replica/parts/keeping/node_contact.h"
 #include "replica/parts/keeping/node_evict.h"
 #include "replica/parts/keeping/node_helpers.h"
-#include "replica/parts/keeping/node_in_use.h"
 #include "replica/parts/keeping/node_receipts.h"
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/keeping/node_vouch.h"
@@ -80,7 +79,6 @@ static enum err on_unknown(struct node *n, struct event *ev)
 
 static enum err on_read(struct node *n, struct event *ev)
 {
-	node_in_use_note_read(n, ev->read.file);
 	return reads_read(n->reads, &n->step, ev);
 }
 

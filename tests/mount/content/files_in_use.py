@@ -38,14 +38,13 @@ def opened(stack, device, name, mode="rb"):
 def only_a_file_that_stays_open_is_completed(make):
     """The project is opened last, so its download shows that the others had their time."""
     laptop, nas = laptop_and_nas(make)
-    others = {name: os.urandom(8 * MIB) for name in ("glance", "retag", "append", "unread")}
+    others = {name: os.urandom(8 * MIB) for name in ("glance", "retag", "append")}
     share(laptop, nas, project=DATA, **others)
     with contextlib.ExitStack() as stack:
         assert opened(stack, laptop, "glance").read(10) == others["glance"][:10]
         opened(stack, laptop, "retag", "r+b").write(b"TAG")
     with contextlib.ExitStack() as stack:
         opened(stack, laptop, "append", "ab").write(b"line")
-        opened(stack, laptop, "unread", "r+b")
         project = opened(stack, laptop, "project", "r+b")
         assert project.read(10) == DATA[:10]
         project.write(b"edit")
@@ -54,6 +53,31 @@ def only_a_file_that_stays_open_is_completed(make):
     assert all(local(laptop, name) < 5 * MIB for name in others)
     nas.stop()
     assert read(laptop.path("project/file")) == DATA[:10] + b"edit" + DATA[14:]
+
+
+@pytest.mark.slow(8)
+def a_file_is_completed_after_an_earlier_open_and_save(make):
+    laptop, nas = laptop_and_nas(make)
+    share(laptop, nas, project=DATA)
+    with contextlib.ExitStack() as stack:
+        opened(stack, laptop, "project", "r+b").write(b"edit")
+    laptop.run(*WAIT_READY)
+    with contextlib.ExitStack() as stack:
+        assert opened(stack, laptop, "project").read(10) == b"edit" + DATA[4:10]
+        eventually(lambda: local(laptop, "project") == len(DATA), what="the download")
+
+
+@pytest.mark.slow(8)
+def a_file_is_completed_although_the_kernel_serves_its_reads(make):
+    laptop, nas = laptop_and_nas(make)
+    share(laptop, nas, project=DATA)
+    with contextlib.ExitStack() as stack:
+        assert opened(stack, laptop, "project").read(10) == DATA[:10]
+    with contextlib.ExitStack() as stack:
+        project = opened(stack, laptop, "project", "r+b")
+        assert project.read(10) == DATA[:10]
+        project.write(b"edit")
+        eventually(lambda: local(laptop, "project") == len(DATA), what="the download")
 
 
 @pytest.mark.slow(10)

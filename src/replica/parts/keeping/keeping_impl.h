@@ -22,15 +22,15 @@ struct node_promise { /* written by node_promise.c */
 	uint64_t interim_usec; /* the earliest time of an interim part; 0: there is no backlog */
 };
 
-#define FILES_IN_USE_MAX 64 /* that are followed at once; a program that opens more is no editor   \
-			     */
+/* The files that are followed at once.  A program that opens more is no editor. */
+#define FILES_IN_USE_MAX 64
 
 struct files_in_use { /* written by node_in_use.c */
 	struct file_in_use {
 		uint64_t file; /* its number of EV_OPEN */
 		struct inode_id inode;
 		uint64_t open_usec; /* without the time that reads have waited */
-		bool was_read, is_fetching;
+		bool is_fetching;
 	} at[FILES_IN_USE_MAX];
 	uint32_t count;
 	uint64_t sample_usec; /* when the next sample is due */

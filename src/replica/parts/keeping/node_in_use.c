@@ -3,8 +3,9 @@
  * node_in_use.c - see node_in_use.h
  *
  * A program reads only the parts of a project or a database that it shows.  Viewers and editors
- * keep their files open, and scanners do not.  So a file that was read, and has been open for
- * KEPT_USEC, is handed to the working set, which fetches the rest.
+ * keep their files open, and scanners do not.  So a file that has been open for reading for
+ * KEPT_USEC is handed to the working set, which fetches the rest.  Reads are not required as
+ * evidence, because the kernel may serve all of them from its cache.
  *
  * The time is sampled, and only while a file is followed.  A sample at which a read of the file
  * waits does not count, so a scan over a slow line completes nothing.
@@ -24,12 +25,13 @@
 #define SAMPLE_USEC (SECOND_USEC / 4)
 #define SMALL_CHUNKS 64 /* a count of more chunks would slow the open */
 
-bool node_in_use_is_wanted(struct node *n, uint64_t file)
+bool node_in_use_is_wanted(struct node *n, struct inode_id file)
 {
+	struct view_attr attr;
 	struct mapping_count count = {0};
 	struct manifest manifest;
 
-	if (manifest_decode(content_describe_open(n->content, file).manifest, &manifest))
+	if (view_stat(n->view, file, &attr) || manifest_decode(attr.content, &manifest))
 		return false;
 	if (manifest.is_inline)
 		return false;
@@ -62,25 +64,17 @@ static struct file_in_use *take_entry(struct node *n)
 
 void node_in_use_follow(struct node *n, uint64_t file)
 {
+	const struct inode_id inode = content_describe_open(n->content, file).inode;
 	struct files_in_use *all = &n->keep->in_use;
 
-	if (!node_in_use_is_wanted(n, file) || find(all, file))
+	if (!node_in_use_is_wanted(n, inode) || find(all, file))
 		return;
 	if (!all->count)
 		all->sample_usec = n->step.now + SAMPLE_USEC;
 	struct file_in_use *f = take_entry(n);
 
 	if (f)
-		*f = (struct file_in_use){.file = file,
-					  .inode = content_describe_open(n->content, file).inode};
-}
-
-void node_in_use_note_read(struct node *n, uint64_t file)
-{
-	struct file_in_use *f = find(&n->keep->in_use, file);
-
-	if (f)
-		f->was_read = true;
+		*f = (struct file_in_use){.file = file, .inode = inode};
 }
 
 uint32_t node_in_use_count_fetching(const struct node *n)
@@ -104,8 +98,6 @@ static enum err sample(struct node *n, struct file_in_use *f)
 		f->open_usec += SAMPLE_USEC;
 	if (f->open_usec < KEPT_USEC)
 		return ERR_OK;
-	if (!f->was_read)
-		return ERR_NOENT;
 	const enum err e = working_set_complete(n->working_set, f->inode);
 
 	f->is_fetching = !e;

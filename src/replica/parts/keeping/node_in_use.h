@@ -5,14 +5,11 @@
 
 #include "replica/node.h"
 
-/* Return true if an open file lacks contents, so that its use is worth following. */
-bool node_in_use_is_wanted(struct node *n, uint64_t file);
+/* Return true if a file lacks contents, so that its use is worth following. */
+bool node_in_use_is_wanted(struct node *n, struct inode_id file);
 
 /* Follow a file number of EV_OPEN, which a program that may fetch has opened. */
 void node_in_use_follow(struct node *n, uint64_t file);
-
-/* Note that a program reads an open file. */
-void node_in_use_note_read(struct node *n, uint64_t file);
 
 /* Return the number of files whose completion is in progress. */
 uint32_t node_in_use_count_fetching(const struct node *n);
