@@ -90,7 +90,7 @@ static void make_folder(void)
 	pthread_t kernel;
 	int ends[2];
 
-	if (folders_create(&d, "docs", false, &say) ||
+	if (folders_create(&d, "docs", &say) ||
 	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
 		abort();
 	struct folder *f = loop_get(d.loop, "docs");

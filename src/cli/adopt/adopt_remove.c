@@ -214,7 +214,7 @@ static bool is_git_index(const struct adopt_removal *r)
 
 static bool read_index(int fd, struct wr *ret)
 {
-	uint8_t part[8192];
+	uint8_t part[4096];
 
 	for (size_t len = 1; len; wr_raw(ret, part, len))
 		if (ret->len > INDEX_BYTES_MAX ||
