@@ -14,8 +14,7 @@ enum program_rule {
 	PROGRAM_SCANNER, /* It cannot open a file that has absent bytes. */
 	PROGRAM_KDE_WORKER, /* NO_FETCH if it has a DISPLAY_THREAD, or has lowered its priority. */
 	PROGRAM_DISPLAY_THREAD,
-	PROGRAM_COPIER, /* Reading a part of a file gives it no right.  No other rule does either.
-			 */
+	PROGRAM_COPIER, /* Reading a part of a file never lets it open that file offline. */
 	PROGRAM_SHELL, /* Creating a file does not count as reading it. */
 	PROGRAM_NO_PROBE, /* It can open an unreadable file, so only its reads fail. */
 	PROGRAM_OPTIONAL_PROBE, /* Its failed open does not make a later save a conflict. */

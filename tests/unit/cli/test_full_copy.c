@@ -45,19 +45,15 @@ static void follows_the_table(void **state)
 			fail_msg("row %zu", i);
 }
 
-static void reads_new_and_old_surveys(void **state)
+static void reads_a_survey(void **state)
 {
-	json_auto_t *survey = json_pack("{s:i, s:{s:i}, s:i, s:i}", "size", 900, "absent", "bytes",
-					800, "keepers", 2, "keepers_silent", 1);
+	json_auto_t *survey = json_pack("{s:i, s:i, s:i, s:i, s:i}", "size", 900, "data_size", 9,
+					"absent_data", 8, "keepers", 2, "keepers_silent", 1);
 
 	(void)state;
 	assert_int_equal(full_copy_keepers(survey), 1);
-	assert_int_equal(full_copy_size(survey), 900);
-	assert_int_equal(full_copy_absent(survey), 800);
-	assert_int_equal(json_object_set_new(survey, "data_size", json_integer(9)), 0);
-	assert_int_equal(json_object_set_new(survey, "absent_data", json_integer(0)), 0);
 	assert_int_equal(full_copy_size(survey), 9);
-	assert_int_equal(full_copy_absent(survey), 0);
+	assert_int_equal(full_copy_absent(survey), 8);
 	assert_int_equal(full_copy_keepers(NULL), 0);
 }
 
@@ -84,7 +80,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(follows_the_table),
-		cmocka_unit_test(reads_new_and_old_surveys),
+		cmocka_unit_test(reads_a_survey),
 		cmocka_unit_test(counts_only_confirmed_copies),
 	};
 

@@ -17,9 +17,10 @@
 /* Diagnose a mounted and connected folder that has this object "checkpoints". */
 static json_t *diagnosed(const char *checkpoints)
 {
-	json_t *folder = json_pack("{s:s, s:s, s:s, s:i, s:i, s:o}", "name", "docs", "role",
-				   "admin", "mount", "/mnt", "members", 2, "connected", 1,
-				   "checkpoints", json_loads(checkpoints, 0, NULL));
+	json_t *folder =
+		json_pack("{s:s, s:s, s:s, s:i, s:i, s:{s:b}, s:o}", "name", "docs", "role",
+			  "admin", "mount", "/mnt", "members", 2, "connected", 1, "pending",
+			  "counted", 1, "checkpoints", json_loads(checkpoints, 0, NULL));
 
 	assert_non_null(folder);
 	diagnose_folder(folder, NULL);

@@ -14,7 +14,8 @@ static void test_the_rule_of_a_name(void **state)
 		enum program_rule rule;
 	} rows[] = {
 		{"", PROGRAM_ORDINARY},
-		{"cp", PROGRAM_NO_PROBE},
+		{"cp", PROGRAM_COPIER},
+		{"bash", PROGRAM_SHELL},
 		{"scp", PROGRAM_ORDINARY},
 		{"cpio", PROGRAM_ORDINARY},
 		{"borg", PROGRAM_NO_PROBE},
