@@ -24,6 +24,7 @@ static const struct toolfile table[] = {
 	{".peerfs-sides", TOOLFILE_SCRATCH, ANY_SIZE}, /* peerfs resolve --whole */
 	{".~lock.*#", TOOLFILE_OFFICE_LOCK, LOCK_BYTES_MAX}, /* LibreOffice */
 	{"~$*", TOOLFILE_OFFICE_LOCK, LOCK_BYTES_MAX}, /* Microsoft Office */
+	{".*.un~", TOOLFILE_BACKUP, ANY_SIZE}, /* vim's undo file */
 	{"*~", TOOLFILE_BACKUP, ANY_SIZE}, /* vim, Emacs and others */
 
 	{".obsidian", TOOLFILE_STATE, ANY_SIZE}, /* Obsidian's open tabs */

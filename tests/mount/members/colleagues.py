@@ -116,6 +116,20 @@ def traces(bob, mark=MARK):
 
 
 @pytest.mark.slow(3)
+def copies_of_a_secret_are_left_out_with_it(make):
+    desk = hers(make)
+    add_shop(desk)
+    conflict = " (conflict laptop 2026-03-04 101500)"
+    harmless = {f"shop/app{conflict}.py": b"other code", "shop/app.py~": b"older code"}
+    put(desk, {"shop/.gitignore": b".env\nid.key\n*.db\n", "shop/id.key": MARK.encode(), **harmless})
+    for name in f".env{conflict}", f"id{conflict}.key", ".env~", "..env.un~", ".id.key.swp":
+        put(desk, {f"shop/{name}": MARK.encode()})
+    bob = join(make, finish(Inviting(desk, "invite", desk.path("docs"), "--print")).text)
+    eventually(lambda: harmless.items() <= contents(bob.dir).items())
+    assert traces(bob, "other code") and not traces(bob)
+
+
+@pytest.mark.slow(3)
 def a_colleague_has_no_trace_of_the_past_or_the_secrets(make):
     desk = hers(make)
     add_shop(desk)

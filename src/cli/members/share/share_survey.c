@@ -23,6 +23,7 @@
 #include "os/program.h"
 #include "replica/special/toolfile.h"
 #include "replica/special/trash_path.h"
+#include "replica/tree/names.h"
 #include <fcntl.h>
 #include <sys/xattr.h>
 
@@ -178,15 +179,41 @@ static bool is_ignored_by_peerfs(const struct walk_state *w, const struct adopt_
 	return strcmp(state, ignored) == 0;
 }
 
-static bool is_private_env(const struct walk_state *w, const struct adopt_entry *e)
+static bool is_private_env(const struct walk_state *w, const char *name, const char *path)
 {
-	if (strcmp(e->name, ".env") != 0 && !bytes_prefix(bytes_text(e->name), bytes_text(".env.")))
+	if (strcmp(name, ".env") != 0 && !bytes_prefix(bytes_text(name), bytes_text(".env.")))
 		return false;
-	if (text_is_one_of(bytes_text(e->name), ENV_TEMPLATES))
+	if (text_is_one_of(bytes_text(name), ENV_TEMPLATES))
 		return false;
-	if (share_record_has_key(w->tree->copied, e)) /* git tracks its original. */
+	return !contains(w->tracked_env, path);
+}
+
+/* Return true for a conflict copy, or an editor's file, that has the contents of a private file. */
+static bool is_copy_of_private(const struct walk_state *w, const struct adopt_entry *e,
+			       enum share_kind *ret)
+{
+	const size_t dir_len = strlen(e->path) - strlen(e->name);
+	struct bytes subject =
+		toolfile_subject(bytes_text(e->name), TOOLFILE_SCRATCH | TOOLFILE_BACKUP);
+	uint8_t original[NAME_BYTES_MAX];
+	char path[PATHS_MAX];
+	size_t len;
+
+	if (names_original(bytes_text(e->name), original, &len))
+		subject = (struct bytes){original, len};
+	if (!subject.len)
 		return false;
-	return !contains(w->tracked_env, e->path);
+	(void)snprintf(path, sizeof(path), "%.*s%.*s", (int)dir_len, e->path, (int)subject.len,
+		       (const char *)subject.at);
+	*ret = is_private_env(w, path + MIN(dir_len, strlen(path)), path) ? SHARE_ENV
+									  : SHARE_GIT_IGNORED;
+	return *ret == SHARE_ENV || contains(w->git_ignored, path);
+}
+
+/* Return true if an invitation has put a file here.  git may track its original. */
+static bool was_copied(const struct walk_state *w, const struct adopt_entry *e)
+{
+	return share_record_has_key(w->tree->copied, e);
 }
 
 static bool is_trash(const struct walk_state *w, const struct adopt_entry *dir)
@@ -212,6 +239,7 @@ static void include(struct walk_state *w, const struct adopt_entry *e)
 static void on_file(void *state, const struct adopt_entry *e)
 {
 	struct walk_state *w = state;
+	enum share_kind kind;
 
 	if (!S_ISREG(e->st.st_mode) && !S_ISLNK(e->st.st_mode)) /* It has no contents. */
 		return;
@@ -222,7 +250,9 @@ static void on_file(void *state, const struct adopt_entry *e)
 			leave_out(w, w->left_out_kind, e);
 	} else if (strcmp(e->name, ".git") == 0) { /* of a submodule or a linked work tree */
 		leave_out(w, SHARE_REPOSITORY, e);
-	} else if (is_private_env(w, e)) {
+	} else if (is_copy_of_private(w, e, &kind) && !was_copied(w, e)) {
+		leave_out(w, kind, e);
+	} else if (is_private_env(w, e->name, e->path) && !was_copied(w, e)) {
 		leave_out(w, SHARE_ENV, e);
 		add_rule(w, e);
 	} else if (contains(w->git_ignored, e->path) && strcmp(e->name, RULES_SHARED) != 0) {

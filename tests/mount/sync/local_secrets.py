@@ -88,7 +88,7 @@ def files_of_editors_follow_their_subject(make):
     put(one.dir, {RULES: b".env\n*.key\n", ".env": SECRET})
     expected = {".env.swp": True, ".env~": True, "#.env#": True, "..env.kate-swp": True,
                 ".unsaved.key.swp": True, "older.key~": False, ".notes.swp": False,
-                ".env.enc": False}
+                ".env.enc": False, "..env.un~": True, ".notes.un~": False}
     assert {name: stays_here(one, name) for name in expected} == expected
     os.unlink(one.path(".env~"))
     shell(one, "ln .env .env~")
