@@ -101,6 +101,9 @@ enum exits wait_ready_run(const char *path, struct waiting_limit *limit)
 	if (field_flag(ready, "needs_user"))
 		return client_fail(EXIT_FALSE, "not ready: %s. Run: peerfs status",
 				   field_text(ready, "text"));
+	if (field_is(ready, "state", "quiet") && !field_flag(reply, "done"))
+		return client_fail(EXIT_TIME, "timed out: no member has answered. %s",
+				   field_text(ready, "text"));
 	if (!field_is(ready, "state", "ready"))
 		return client_fail(EXIT_TIME, "timed out: %s. Run: peerfs status",
 				   field_text(ready, "text"));
