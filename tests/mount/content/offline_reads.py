@@ -40,13 +40,13 @@ def outdated(make, names):
     """Return two devices and the first contents of some files.
 
     The second device has those contents and is offline.  It knows that the first has changed each
-    file since, by rename if the name ends in "r".
+    file since, by rename if the name ends in "r".  The calling process has not seen them there.
     """
     a, b = pair(make, working_set="0")
     first = {name: os.urandom(SIZE) for name in names}
     for name, data in first.items():
         os.makedirs(os.path.dirname(b.path(name)), exist_ok=True)
-        write(b.path(name), data)
+        subprocess.run(["sh", "-c", 'cat >"$0"', b.path(name)], input=data, check=True)
     sync(b, a)
     for name in names:
         write(a.path(name), os.urandom(SIZE))
