@@ -184,7 +184,7 @@ def the_words_are_typed_back(make):
     desk.create()
     nas.join(desk.invite())
     run = Terminal(desk, "recovery", "--print", "docs").answer("")
-    assert "0.5.0 or older cannot join" in run.text
+    assert "It cannot revoke\nthe owner key" in run.text
     assert "only an ordinary recovery key" in run.expect("cancel: ").type("no\n").finish()
     assert not owner_of(desk)
 
