@@ -115,7 +115,7 @@ def sizes_are_added_up(make):
     a = make("alpha")
     create(a, one="one", two="two", zero="zero")
     for name in "one", "two", "zero":
-        write(a.path(name, "file"), b"x" * (22 << 20))
+        write(a.path(name, "large"), b"x" * (22 << 20))
         eventually(lambda name=name: not a.status(name)["files_unsealed"])
     home = os.path.dirname(a.home) + "/beta"
     with mounted(home, "-t", "tmpfs", "-o", "size=70m,mode=700", "tmpfs"):
