@@ -280,10 +280,10 @@ enum exits setup_apply_choice(const struct setup *s)
 		return EXIT_PARTLY;
 	const char *all = strcmp(command, "keep") == 0 ? " all" : "";
 
-	if (s->choice == SETUP_KEEP && client_once(false, "hold",
-						   json_pack("{s:s, s:s, s:i}", "path", s->dir,
-							     "what", command, "value", 1),
-						   NULL))
+	if (s->choice == SETUP_KEEP &&
+	    client_once(false, "hold",
+			json_pack("{s:s, s:s, s:i}", "path", s->dir, "what", command, "value", 1),
+			NULL))
 		return client_fail(EXIT_PARTLY,
 				   "this device does not keep a full copy. Run: peerfs %s %s%s",
 				   command, s->folder, all);
@@ -382,9 +382,8 @@ static bool await_download(struct ctl *c, const struct setup *s)
 		json_t *answer;
 
 		progress_draw(&bar);
-		if (client_ask(c, "wait",
-			       json_pack("{s:s, s:s}", "path", s->dir, "what", "pulled"), -1,
-			       &answer))
+		if (client_ask(c, "wait", json_pack("{s:s, s:s}", "path", s->dir, "what", "pulled"),
+			       -1, &answer))
 			break;
 		is_done = field_flag(answer, "done");
 		json_decref(answer);
