@@ -21,6 +21,8 @@ enum probe_need node_probe_decide(const struct probe_facts *facts)
 		return PROBE_SPARES_COMPLETE;
 	if (facts->is_damaged && facts->bytes_here > NODE_PROBE_REMNANT_BYTES)
 		return PROBE_SPARES_REMNANT;
+	if (facts->is_unkept_edit && facts->bytes_here > NODE_PROBE_REMNANT_BYTES)
+		return PROBE_SPARES_REMNANT;
 	if (facts->is_written) /* What was appended here can be read back. */
 		return PROBE_SPARES_WRITTEN;
 	if (facts->has_source && !facts->has_failed) /* A probe would only cost time. */
@@ -155,19 +157,23 @@ enum err node_probe_on_part_read(struct node *n, struct event *ev)
 
 /* ---- opens ---- */
 
-static bool has_source(struct node *n, const struct content_opened *file)
+static void add_sources(struct node *n, const struct content_opened *file,
+			struct probe_facts *facts)
 {
 	const struct verdict_sources sources = verdict_sources(n, file->inode, file->version);
 
-	if (sources.has_answering_keeper)
-		return true;
-	return sources.has_author && !sources.is_author_unresponsive;
+	facts->has_source = sources.has_answering_keeper ||
+			    (sources.has_author && !sources.is_author_unresponsive);
+	facts->is_unkept_edit = outbox_is_own(n->outbox, file->version.inc) &&
+				!sources.has_keeper && !sources.absent_keeper;
 }
 
 /* Return true if more blocks of the file may spare it the probe. */
 static bool may_be_spared(const struct probe_facts *facts)
 {
-	return (facts->has_right || facts->is_damaged) && node_probe_decide(facts) == PROBE_NEEDED;
+	if (!facts->has_right && !facts->is_damaged && !facts->is_unkept_edit)
+		return false;
+	return node_probe_decide(facts) == PROBE_NEEDED;
 }
 
 bool node_probe_offsets(struct node *n, uint64_t file, uint64_t program,
@@ -180,7 +186,7 @@ bool node_probe_offsets(struct node *n, uint64_t file, uint64_t program,
 	/* Every open comes here, so each fact is gathered only while it can still matter. */
 	if (!scan_begin(&s, &opened) || !scan_to_gap(n, &s, &facts))
 		return false;
-	facts.has_source = has_source(n, &opened);
+	add_sources(n, &opened, &facts);
 	facts.has_failed = failed_reads_find(reads_failed_versions(n->reads), opened.version) ==
 			   FAILED_READ_LAST;
 	facts.has_right = has_right(n, &opened, program);

@@ -27,7 +27,8 @@
  * and the chunks at their ends, leave at most this much of a file here.  More is a part in use. */
 #define NODE_PROBE_SNIFFED_BYTES (8 * PATTERN_NEAR)
 
-/* A damaged file opens if more than this is left, so that its user can rescue the rest. */
+/* A damaged file, or an edit whose base is missing, opens if more than this is here, so that its
+ * user can rescue the rest. */
 #define NODE_PROBE_REMNANT_BYTES (1u << 20)
 
 struct event;
@@ -37,6 +38,7 @@ struct probe_facts {
 	bool is_written; /* it is open for writing, or has writes that are no version yet */
 	bool lacks_block; /* a missing block was found */
 	bool is_damaged; /* that block was here, and has been lost to damage */
+	bool is_unkept_edit; /* this device has written the version, and no keeper has it */
 	uint64_t bytes_here; /* at least; holes do not count */
 	bool has_source; /* a keeper that has promised it, or its author, is reachable and answers
 			  */

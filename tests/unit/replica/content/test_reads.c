@@ -669,6 +669,10 @@ static void test_which_opens_need_a_probe(void **state)
 		{{.lacks_block = true, .is_damaged = true, .bytes_here = remnant}, PROBE_NEEDED},
 		{{.lacks_block = true, .is_damaged = true, .bytes_here = remnant + 1},
 		 PROBE_SPARES_REMNANT},
+		{{.lacks_block = true, .is_unkept_edit = true, .bytes_here = remnant},
+		 PROBE_NEEDED},
+		{{.lacks_block = true, .is_unkept_edit = true, .bytes_here = remnant + 1},
+		 PROBE_SPARES_REMNANT},
 		{{.has_failed = true}, PROBE_SPARES_COMPLETE},
 	};
 
