@@ -47,9 +47,16 @@ SPACE = [
 
 def start_pairing(inviter, joiner, invite_words, join_words, own=True, **options):
     """Admit the joiner.  Return both terminals: the joiner's is about to show its plan."""
-    inviting = Terminal(inviter, "invite", *invite_words).expect(CODE.search)
+    whose = "y" if own else "n"
+    inviting = Terminal(inviter, "invite", *invite_words)
+    inviting.expect(lambda text: CODE.search(text) or "own computer?" in text)
+    asks_first = not CODE.search(inviting.text)  # The folder has a past.
+    if asks_first:
+        inviting.answer(whose).expect(CODE.search)
     joining = Terminal(joiner, "join", CODE.search(inviting.text)[0], *join_words, **options)
-    return inviting.answer("y" if own else "n", "y"), joining
+    if not asks_first:
+        inviting.answer(whose)
+    return inviting.answer("y"), joining
 
 
 def recovery_words(text):
