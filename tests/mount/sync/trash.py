@@ -235,7 +235,7 @@ def a_removed_directory_comes_back_whole(make, action):
         work = tree(top)
         shutil.rmtree(b.path(source))
     for d in a, b, a, b:  # the removals are collected once both have written after them
-        write(d.path("unrelated"), os.urandom(8))
+        write(d.path("unrelated-" + d.name), os.urandom(8))
         meet(a, b)
     if action != "rename":
         assert "the rest of a removed directory" in a.run("conflicts")
@@ -266,7 +266,7 @@ def a_removed_directory_comes_back_after_it_was_used(make, first, user):
     os.rename(user.path("d/LOG"), user.path("d/LOG.old"))
     put(user, "d/LOG")
     for d in a, b, a, b:  # the removals are collected once both have written after them
-        write(d.path("unrelated"), os.urandom(8))
+        write(d.path("unrelated-" + d.name), os.urandom(8))
         meet(a, b)
     eventually(lambda: not user.status()["removed_remembered"])
     assert not conflicts(user)
