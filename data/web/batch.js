@@ -9,6 +9,8 @@ import { baseName } from "./paths.js";
 import { refresh } from "./store.js";
 import { button, name } from "./widgets.js";
 
+const NO_ANSWER = "the server did not answer, so this may or may not have been done. Look before you try again.";
+
 // An item has a path. It may have an error, which excludes it, and a function onDone().
 export const labelOf = (verb, items) =>
   [verb, " ", items.length === 1 ? name(baseName(items[0].path.text)) : count(items.length, "item")];
@@ -17,7 +19,7 @@ export const errorOf = ({ path, error }) => [name(baseName(path.text)), ": ", er
 
 // A step is {verb, operation, parametersOf(item)}. The step undo is offered for the items that succeed.
 export async function runBatch(items, { verb, operation, parametersOf }, undo) {
-  const label = labelOf(verb, items), done = [], failed = [];
+  const label = labelOf(verb, items), done = [], failed = [], unknown = [];
   let obstacle, hasLeftOut;
   const stop = () => { obstacle = "not tried, because you stopped"; };
   closeDialog();
@@ -28,14 +30,16 @@ export async function runBatch(items, { verb, operation, parametersOf }, undo) {
     const result = excuse ? { error: excuse } : await call(operation, parametersOf(item));
     if (result.unreachable) obstacle = "not tried, because the server did not answer";
     hasLeftOut ||= result.left_out;
-    if (result.error) failed.push({ ...item, error: result.error });
+    if (result.unreachable) unknown.push({ ...item, error: NO_ANSWER });
+    else if (result.error) failed.push({ ...item, error: result.error });
     else done.push(item);
   }
   for (const item of done) item.onDone?.();
-  const lines = failed.map(errorOf);
+  const lines = [...unknown, ...failed].map(errorOf);
   if (hasLeftOut) lines.push("Entries that were removed earlier stay in “Removed files”.");
   const control = undo && done.length > 0 && button("Undo", () => runBatch(done, undo), { class: "small", "data-key": "undo" });
-  if (!failed.length) showNotice("good", [label, ": done"], lines, control);
+  if (unknown.length) showNotice("warning", [label, ": no answer"], lines, control);
+  else if (!failed.length) showNotice("good", [label, ": done"], lines, control);
   else if (!done.length) showNotice("error", [label, ": failed"], lines);
   else showNotice("error", [label, `: ${number(done.length)} done, ${number(failed.length)} failed`], lines, control);
   refresh({ afterAction: true });
