@@ -33,6 +33,7 @@ WEB_FILES = \
 	data/web/formats.js \
 	data/web/help.js \
 	data/web/invite.js \
+	data/web/limits.js \
 	data/web/login.js \
 	data/web/main.js \
 	data/web/map.js \

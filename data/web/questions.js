@@ -24,6 +24,7 @@ const SUCCESS = {
   pair: "The other computer has been admitted.",
   offer: "The offer has been sent.",
   keep: "This computer keeps a full copy.",
+  evict_unused: "The space is free.",
   paper: "The new recovery paper is in use.",
   leave: "This computer has left the folder.",
 };

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: MIT
-// The settings of a folder: its full copy, cache size, ignore rules and recovery, and leaving it.
+// The settings of a folder: its full copy, cache size, history, rate limits, ignore rules and recovery, and leaving it.
 
-import { act, confirmAct, errorsOf, showNotice, showSuccess } from "./actions.js";
+import { act, errorsOf, showNotice, showSuccess } from "./actions.js";
 import { call } from "./api.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { folderPage } from "./folder.js";
 import { count, exactBytes } from "./format.js";
 import { paperView } from "./paper.js";
+import { historySetting, limitSetting } from "./limits.js";
 import { hex, unhex } from "./paths.js";
-import { jobView, runJob, startJob, stateOf } from "./questions.js";
+import { jobView, outputView, runJob, startJob, stateOf } from "./questions.js";
 import { paperSetting } from "./recovery.js";
 import { applyProposals, findMistakes } from "./rules.js";
 import { query, redraw, refresh } from "./store.js";
@@ -220,18 +221,49 @@ export function openLeave({ name, role }) {
   });
 }
 
-export function copySetting({ name, keeps, mount_hex: path }) {
-  const parameters = (what) => ({ path, what: hex(what) });
-  const keep = () => runJob(`Keep all of ${name} here`, "keep", parameters("all"));
-  const onDemand = () => confirmAct({
-    label: `Store ${name} on demand`,
-    effect: "The folder then has one full copy less. Files that are not here can be opened only while another computer is connected.",
-    verb: "Stop keeping",
-    dangerous: true,
-  }, "keep", parameters("none"));
-  return keeps
-    ? setting("This computer keeps a full copy", "Every file is here, also without a network.", button("Store on demand", onDemand))
-    : setting("This computer stores files on demand", "A file is downloaded when you open it.", button("Keep a full copy", keep));
+const WHAT_STAYS = "Pinned and recently used files stay.";
+
+const freeSpace = ({ name, mount_hex: path }) => runJob(`Free the space of ${name}`, "evict_unused", { path });
+
+// "keep none" evicts nothing, so the dialog goes on to offer that.
+function openOnDemand(folder) {
+  const title = `Store ${folder.name} on demand`;
+  let started;
+  function stopKeeping() {
+    started = startJob(title, "keep", { path: folder.mount_hex, what: hex("none") });
+    redraw();
+  }
+  openDialog(title, () => {
+    if (!started) {
+      return [
+        el("p", {}, "The folder then has one full copy less. Files that are not here can be opened only while another computer is connected."),
+        buttons(button("Cancel", closeDialog), button("Stop keeping", stopKeeping, { class: "primary danger" })),
+      ];
+    }
+    const { exit, output } = stateOf(started);
+    if (exit !== 0) return jobView(started);
+    const done = (label) => button(label, closeDialog, { "data-key": "done" });
+    return [
+      el("p", {}, "This computer now stores files on demand. No space has been freed yet."),
+      outputView(output.filter(({ warning }) => warning)),
+      folder.keepers > 0 ? [
+        el("p", {}, `Free the space now? ${WHAT_STAYS}`),
+        buttons(done("Not now"), button("Free the space", () => freeSpace(folder), { class: "primary", "data-focus": true, "data-key": "free" })),
+      ] : [el("p", {}, "The files stay here until another computer keeps a full copy."), buttons(done("Done"))],
+    ];
+  });
+}
+
+export function copySetting(folder) {
+  const { name, keeps, keepers, mount_hex: path } = folder;
+  if (keeps) {
+    return setting("This computer keeps a full copy", "Every file is here, also without a network.",
+      button("Store on demand", () => openOnDemand(folder)));
+  }
+  return setting("This computer stores files on demand",
+    ["A file is downloaded when you open it.", keepers > 0 && ` You can free the space again. ${WHAT_STAYS}`],
+    keepers > 0 && button("Free the space", () => freeSpace(folder)),
+    button("Keep a full copy", () => runJob(`Keep all of ${name} here`, "keep", { path, what: hex("all") })));
 }
 
 function pauseSetting({ name, paused }) {
@@ -254,6 +286,8 @@ export function settingsView(context) {
     mayWrite && Boolean(folder.mount) && copySetting(folder),
     pauseSetting(folder),
     setting("Cache", "How much space the files that you have opened may take.", button("Cache size", () => openCache(folder))),
+    folder.role !== "helper" && historySetting(folder),
+    limitSetting(folder),
     Boolean(folder.mount) && setting("Ignored files", "Files that match a rule are not shared.",
       mayWrite && button("Rules for all computers", () => openRules(folder, false)),
       button("Rules for this computer", () => openRules(folder, true))),

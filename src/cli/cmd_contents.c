@@ -31,6 +31,10 @@ static enum exits run_evict(const struct call *call)
 
 	request.checked = command_flag(call, "checked");
 	request.force = command_flag(call, "force") && !request.checked;
+	request.unused = command_flag(call, "unused");
+	if (request.unused && (request.checked || request.force))
+		return command_misuse(call->command,
+				      "--unused goes with neither --checked nor --force");
 	return nearby_each("evict", &request);
 }
 
@@ -70,6 +74,7 @@ static const struct command_option du_options[] = {
 static const struct command_option evict_options[] = {
 	{"force", NULL, "Rely on keepers without a check, even silent or replaced ones"},
 	{"checked", NULL, "Fail instead of waiting for a keeper that is away"},
+	{"unused", NULL, "Leave the files that were used recently"},
 	{0},
 };
 

@@ -37,10 +37,13 @@ static void check_arguments(const json_t *arguments)
 		has_separator |= strcmp(word, "--") == 0;
 		assert(has_separator || starts_with(word, "--at=") ||
 		       starts_with(word, "--keep=") || starts_with(word, "--role=") ||
+		       starts_with(word, "--older-than=") || starts_with(word, "--up=") ||
+		       starts_with(word, "--down=") || starts_with(word, "--lan-up=") ||
+		       starts_with(word, "--lan-down=") ||
 		       text_is_one_of(bytes_text(word),
 				      "--yes --print --revoke --json --merge --dry-run --keep "
 				      "--on-demand --adopt --file=- --checked --keep-files "
-				      "--force --restore get set unset start"));
+				      "--force --restore --unused get set unset start"));
 	}
 	assert(has_separator == (arguments != NULL));
 }

@@ -140,17 +140,39 @@ static enum exits report_deferral(const char *path, const json_t *deferred, enum
 	return failure;
 }
 
+static enum exits report_unverified(const char *path, const json_t *survey)
+{
+	return client_fail(EXIT_LAST_COPY,
+			   "cannot evict all of %s: too few keepers have confirmed their copy. "
+			   "Try again after: peerfs wait %s --copies %u",
+			   path, output_quote(path),
+			   (unsigned)field_number(survey, "copies_wanted"));
+}
+
+/* Pinned, open and recently used files are meant to stay, so they are no failure. */
+static enum exits report_unused(const char *path, const json_t *before, const json_t *after)
+{
+	const uint64_t was = field_number(before, "local"), is = field_number(after, "local");
+
+	if (!output_is_json())
+		output_say("freed %s; %s remain on this device",
+			   format_bytes(was - MIN(was, is)).text, format_bytes(is).text);
+	if (files(after, "held") || files(after, "kept"))
+		return report_reason(path, after, false);
+	if (files(after, "deferred"))
+		return report_deferral(path, json_object_get(after, "deferred"), EXIT_DONE);
+	if (field_flag(after, "unverified"))
+		return report_unverified(path, after);
+	return EXIT_DONE;
+}
+
 static enum exits report_outcome(const char *path, const json_t *before, const json_t *after,
 				 bool force)
 {
 	enum exits x = report_reason(path, after, force);
 
 	if (!x && evictable_bytes(after) && field_flag(after, "unverified"))
-		x = client_fail(
-			EXIT_LAST_COPY,
-			"cannot evict all of %s: too few keepers have confirmed their copy. "
-			"Try again after: peerfs wait %s --copies %u",
-			path, output_quote(path), (unsigned)field_number(after, "copies_wanted"));
+		x = report_unverified(path, after);
 	if (files(after, "deferred"))
 		return report_deferral(path, json_object_get(after, "deferred"), x);
 	if (x || !evictable_bytes(after) || evictable_bytes(after) != evictable_bytes(before))
@@ -161,9 +183,10 @@ static enum exits report_outcome(const char *path, const json_t *before, const j
 			   path, output_quote(path));
 }
 
-static enum exits evict_and_wait(const char *path, bool force)
+static enum exits evict_and_wait(const char *path, enum evict_files_mode mode)
 {
-	json_t *request = json_pack("{s:s, s:i}", "what", "evict", "value", (int)force);
+	const char *what = mode == EVICT_FILES_UNUSED ? "evict_unused" : "evict";
+	json_t *request = json_pack("{s:s, s:i}", "what", what, "value", mode == EVICT_FILES_FORCE);
 	const enum exits x = client_once(false, "hold", client_path(request, "path", path), NULL);
 
 	return x ? x : waiting_for(WAITING_EVICTED, path, 0, UINT64_MAX);
@@ -224,7 +247,7 @@ enum exits evict_files(const char *path, enum evict_files_mode mode)
 		x = report_unchecked(path, before, mode);
 	if (x)
 		return x;
-	x = evict_and_wait(path, force);
+	x = evict_and_wait(path, mode);
 	if (x)
 		return x;
 	x = take_survey(path, false, &after);
@@ -232,7 +255,9 @@ enum exits evict_files(const char *path, enum evict_files_mode mode)
 		return x;
 	if (output_is_json())
 		output_document(after);
-	else
+	if (mode == EVICT_FILES_UNUSED)
+		return report_unused(path, before, after);
+	if (!output_is_json())
 		show_nearby(after, "evict", false);
 	return report_outcome(path, before, after, force);
 }

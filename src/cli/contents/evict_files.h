@@ -8,6 +8,7 @@
 enum evict_files_mode {
 	EVICT_FILES_DEFER, /* files whose keepers are away go later */
 	EVICT_FILES_CHECKED, /* nothing goes if a needed keeper is away */
+	EVICT_FILES_UNUSED, /* as EVICT_FILES_DEFER, but recently used files stay */
 	EVICT_FILES_FORCE /* promises replace receipts */
 };
 

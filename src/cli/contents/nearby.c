@@ -11,9 +11,11 @@
 #include "cli/adopt/adopt_originals.h"
 #include "cli/client/client.h"
 #include "cli/client/request.h"
+#include "cli/client/stop_keeping.h"
 #include "cli/client/waiting.h"
 #include "cli/contents/evict_files.h"
 #include "cli/contents/pin_space.h"
+#include "cli/members/full_copy.h"
 #include "cli/members/setup.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/show.h"
@@ -229,6 +231,8 @@ static enum evict_files_mode eviction_mode(const struct nearby *a)
 {
 	if (a->force)
 		return EVICT_FILES_FORCE;
+	if (a->unused)
+		return EVICT_FILES_UNUSED;
 	return a->checked ? EVICT_FILES_CHECKED : EVICT_FILES_DEFER;
 }
 
@@ -250,6 +254,20 @@ enum exits nearby_each(const char *command, const struct nearby *a)
 	return worst;
 }
 
+/* Ask a person before this device stops keeping files that no other keeper has confirmed. */
+static enum exits confirm_last_copy(const char *path)
+{
+	json_auto_t *survey = NULL;
+
+	if (!confirm_is_typed())
+		return EXIT_DONE;
+	const enum exits x = client_once(false, "survey", with_path(path, json_object()), &survey);
+
+	if (x || !files(survey, "kept") || full_copy_confirmed(survey) > 0)
+		return x;
+	return stop_keeping_confirm(0, "Give up the last full copy?");
+}
+
 static enum exits say(const struct nearby *a, const char *command, unsigned long value)
 {
 	enum exits x;
@@ -257,7 +275,9 @@ static enum exits say(const struct nearby *a, const char *command, unsigned long
 
 	if (!path)
 		return x;
-	x = value && strcmp(command, "keep") == 0 ? setup_confirm_keep(path) : EXIT_DONE;
+	x = EXIT_DONE;
+	if (strcmp(command, "keep") == 0)
+		x = value ? setup_confirm_keep(path) : confirm_last_copy(path);
 	if (!x)
 		x = hold(path, command, value);
 	if (!x)

@@ -9,7 +9,7 @@
 struct nearby { /* as typed; NULL, false: not given */
 	char **paths;
 	int count;
-	bool force, checked, local;
+	bool force, checked, unused, local;
 	const char *device;
 };
 /* pin, unpin, fetch, evict, du, holders, why: that for each path. */

@@ -57,6 +57,14 @@ static const struct action {
 	{"cache_get", {"config", "--json", "get", "--", "folder.$folder.cache_size"}, NULL},
 	{"cache_set", {"config", "set", "--", "folder.$folder.cache_size", "$size"}, NULL},
 	{"cache_unset", {"config", "unset", "--", "folder.$folder.cache_size"}, NULL},
+	{"history_get", {"config", "--json", "get", "--", "folder.$folder.keep_versions"}, NULL},
+	{"history_set", {"config", "set", "--", "folder.$folder.keep_versions", "$length"}, NULL},
+	{"history_preview", {"gc", "--dry-run", "--older-than=$length", "--", "$folder"}, NULL},
+	{"limit_get", {"limit", "--json", "--", "$folder"}, NULL},
+	{"limit_set",
+	 {"limit", "--up=$up", "--down=$down", "--lan-up=$lan_up", "--lan-down=$lan_down", "--",
+	  "$folder"},
+	 NULL},
 };
 
 /* The actions that ask as on a terminal.  None has an option that answers a question. */
@@ -71,6 +79,7 @@ static const struct action dialogs[] = {
 	{"offer", {"invite", "--to=id/$device", "--", "$folder..."}, NULL},
 	{"pair", {"invite", "?--own", "?--role=$role", "--", "$folder..."}, NULL},
 	{"keep", {"keep", "--", "$path", "$what"}, NULL},
+	{"evict_unused", {"evict", "--unused", "--", "$path"}, NULL},
 	{"revoke", {"revoke", "--", "$device", "?$folder"}, NULL},
 	{"retire", {"retire", "--", "$device"}, NULL},
 	{"leave", {"leave", "?--keep-files", "?--force", "--", "$folder"}, NULL},

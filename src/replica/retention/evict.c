@@ -246,6 +246,9 @@ enum err evict_begin(struct evict *x, const struct evict_request *request)
 	/* The last survey may have counted keepers that cannot give receipts. */
 	if (x->cause == EVICT_FORCED && request->cause != EVICT_FORCED)
 		forget_survey(x);
+	/* It has not watched the recently used files, which must now stay. */
+	if (request->cause == EVICT_UNUSED)
+		forget_survey(x);
 	x->touched = map_new();
 	if (!x->touched)
 		return fail(ERR_NOMEM);

@@ -24,6 +24,7 @@ enum evict_cause {
 	EVICT_FOR_SPACE, /* for cache_size or keep_free */
 	EVICT_FOR_DEFAULT, /* for the default limit */
 	EVICT_ASKED,
+	EVICT_UNUSED, /* it was asked for, except for the files that were used recently */
 	EVICT_DEFERRED, /* it was asked for while the keepers were away */
 	EVICT_FORCED /* promises replace receipts */
 };

@@ -519,6 +519,7 @@ struct event {
 			struct inode_id inode; /* of a conflict copy: that of its file */
 			bool yes;
 			uint8_t copies; /* 1 or more */
+			bool spares_used; /* EV_EVICT without yes: the working set stays */
 			uint64_t bytes;
 			struct device_id helper;
 		} hold;

@@ -83,6 +83,18 @@ def a_keeper_frees_space_after_one_question(make):
     assert desk.status()["keeps"] and is_here(desk)
 
 
+def giving_up_the_last_full_copy_asks(make):
+    desk, lap = keepers(make, "desk", "lap")
+    assert "[y/N]" not in Terminal(lap, "keep", "docs", "none").finish()
+    eventually(lambda: not desk.status()["keepers"])
+    stopping = Terminal(desk, "keep", "docs", "none")
+    assert stopping.question().endswith("last full copy? [y/N] ")
+    stopping.answer("").finish(1)
+    assert desk.status()["keeps"]
+    Terminal(desk, "keep", "docs", "none").answer("y").finish()
+    assert not desk.status()["keeps"] and is_here(desk) and is_here(lap)
+
+
 @pytest.mark.parametrize("options", [(), ("--keep-files",)], ids=["delete", "keep"])
 def every_directory_that_stays_is_named(make, options):
     desk, lap = make("desk"), make("lap")
@@ -121,10 +133,12 @@ def the_page_frees_space_and_leaves(make):
         browser.wait_for(f"They are in {aside(lap)}.")
         browser.wait_for("Remove the originals")
         look(browser, "space")
+        lap.run("wait", "docs", "--copies", "1")
         browser.activate("Store on demand")
         browser.activate("Stop keeping")
-        browser.wait_for("on demand: done", "#notice")
-        assert "on this device" not in browser.texts("#notice")[0]
+        browser.wait_for("No space has been freed yet", "dialog")
+        assert "on this device" not in browser.texts("dialog[open]")[0]
+        browser.activate("Not now")
         browser.wait_for("Choose files")
         look(browser, "on-demand")
 

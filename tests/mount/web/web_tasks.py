@@ -286,7 +286,7 @@ def set_up(first, second, a, b):
     eventually(lambda: read(a.path("theirs")) == b"shared by choice")
     assert not b.status()["keeps"]
     for labels, key, value in [(["docs", "Settings", "Keep a full", "Done"], "keeps", True),
-                               (["Store on demand", "Stop keeping"], "keeps", False),
+                               (["Store on demand", "Stop keeping", "Not now"], "keeps", False),
                                (["Pause"], "paused", True), (["Resume"], "paused", False)]:
         for label in labels:
             second.activate(label)

@@ -148,6 +148,9 @@ static enum exits on_hold(struct asked *a)
 
 	if (what && strcmp(what, "keep_helper") == 0)
 		return device ? keep_helper(a, device, value) : method_lacks(a, "device");
+	if (what && strcmp(what, "evict_unused") == 0)
+		return hold(a, &(struct event){.kind = EV_EVICT,
+					       .hold = {.spares_used = true, .bytes = UINT64_MAX}});
 	for (size_t k = 0; what && k < ARRAY_LEN(all); k++)
 		ev.kind = strcmp(what, all[k].what) == 0 ? all[k].kind : ev.kind;
 	if (!ev.kind || value < (ev.kind == EV_COPIES) || value > UINT8_MAX)

@@ -50,6 +50,17 @@ static enum keepers_state least_state(const struct node *n)
 	return evict_cause(n->evict) == EVICT_FORCED ? KEEPERS_SILENT : KEEPERS_REACHABLE;
 }
 
+/* Return true if a command waits for the outcome of the running or last eviction. */
+static bool is_for_command(const struct node *n)
+{
+	return evict_cause(n->evict) == EVICT_ASKED || evict_cause(n->evict) == EVICT_UNUSED;
+}
+
+static bool is_spared_as_used(struct node *n, struct inode_id file)
+{
+	return evict_cause(n->evict) == EVICT_UNUSED && working_set_contains(n->working_set, file);
+}
+
 /* Return true if a file may have chunks here, and set *ret_version. */
 static bool has_chunks(struct node *n, struct inode_id file, struct dot *ret_version)
 {
@@ -131,6 +142,8 @@ static bool may_go(void *node, struct inode_id file)
 		return false;
 	if (node_keep_is_held(n, file))
 		return false;
+	if (is_spared_as_used(n, file))
+		return false;
 	if (has_enough_promises(n, file, least_state(n)))
 		return !node_cache_spares(n, file);
 	if (!n->evictions->has_unconfirmed && awaits_promises(n, file)) {
@@ -145,6 +158,8 @@ static bool only_open_files_stay(void *node)
 	struct node *n = node;
 	struct node_keeping keeping;
 
+	if (evict_cause(n->evict) == EVICT_UNUSED)
+		return false;
 	node_keeping(n, &keeping);
 	if (keeping.pins || keeping.keeps)
 		return false;
@@ -186,6 +201,8 @@ static bool is_wanted(void *node, struct inode_id file)
 {
 	struct node *n = node;
 
+	if (is_spared_as_used(n, file))
+		return false;
 	return evict_cause(n->evict) != EVICT_DEFERRED || node_evict_is_deferred(n, file);
 }
 
@@ -225,7 +242,7 @@ static void on_refused(void *node)
 {
 	struct node *n = node;
 
-	if (evict_cause(n->evict) == EVICT_ASKED)
+	if (is_for_command(n))
 		n->evictions->lacked_copies = true;
 	n->evictions->is_attempt_complete = false;
 }
@@ -315,18 +332,24 @@ static enum err begin_request(struct node *n)
 	return ERR_OK;
 }
 
+static enum evict_cause cause_of(const struct event *ev)
+{
+	if (ev->hold.yes)
+		return EVICT_FORCED;
+	return ev->hold.spares_used ? EVICT_UNUSED : EVICT_ASKED;
+}
+
 enum err node_evict_on_event(struct node *n, struct event *ev)
 {
 	struct node_evict *x = n->evictions;
-	const struct evict_request request = {.under = ev->hold.inode,
-					      .bytes = ev->hold.bytes,
-					      .cause = ev->hold.yes ? EVICT_FORCED : EVICT_ASKED};
+	const struct evict_request request = {
+		.under = ev->hold.inode, .bytes = ev->hold.bytes, .cause = cause_of(ev)};
 
 	if (!keepers_others(n->keepers))
 		return ERR_NODATA;
 	if (x->waiting.len >= WAITING_MAX * sizeof(request))
 		return ERR_BUSY;
-	const bool is_serving = evict_is_busy(n->evict) && evict_cause(n->evict) == EVICT_ASKED;
+	const bool is_serving = evict_is_busy(n->evict) && is_for_command(n);
 
 	if (!is_serving && !x->waiting.len) /* otherwise another command has yet to read it */
 		x->lacked_copies = false;

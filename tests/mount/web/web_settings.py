@@ -1,0 +1,122 @@
+# SPDX-License-Identifier: MIT
+"""A folder's settings on the page: the history, the rate limits, and storing files on demand."""
+
+import os
+
+import pytest
+
+from devices import eventually, helper, read, write
+from web_layout import PHONE, look
+from webpage import ENTER, Browser, Server
+
+SIZE = 300000
+USAGE = 2
+
+
+def is_here(device, name):
+    return os.getxattr(device.path(name), "user.peerfs.state") == b"local"
+
+
+def setting(device, key):
+    return device.json("config", "get", f"folder.docs.{key}")["value"]
+
+
+def open_settings(browser, server):
+    browser.resize(PHONE, 800)
+    browser.open(server.url)
+    browser.activate("docs")
+    browser.activate("Settings")
+
+
+@helper
+def two_keepers(make):
+    """The laptop has read "used" and pinned "pinned".  "twin" has the contents of "used"."""
+    nas, lap = make("nas"), make("lap")
+    nas.create()
+    nas.run("keep", "docs", "all")
+    for name in "used", "pinned", "idle":
+        write(nas.path(name), os.urandom(SIZE))
+    write(nas.path("twin"), read(nas.path("used")))
+    lap.run("join", nas.invite(), lap.dir, "--keep")
+    eventually(lambda: all(is_here(lap, name) for name in ("used", "pinned", "idle", "twin")))
+    lap.run("wait", "docs", "--copies", "1")
+    read(lap.path("used"))
+    lap.run("pin", lap.path("pinned"))
+    return nas, lap
+
+
+def evicting_unused_files_leaves_the_others(make):
+    _, lap = two_keepers(make)
+    lap.run("evict", "docs", "--unused", code=3)
+    lap.run("evict", "docs", "--unused", "--force", code=USAGE)
+    lap.run("keep", "docs", "none")
+    lap.run("wait", "docs", "--copies", "1")
+    assert is_here(lap, "idle")
+    for path in lap.path("twin"), "docs", "docs":
+        lap.run("evict", path, "--unused")
+        assert is_here(lap, "used") and is_here(lap, "pinned")
+    assert not is_here(lap, "idle")
+    lap.run("evict", "docs", code=3)
+    assert not is_here(lap, "used")
+
+
+@pytest.mark.slow(5)
+def storing_on_demand_offers_to_free_the_space(make):
+    nas, lap = two_keepers(make)
+    with Server(lap) as server, Server(nas) as last, Browser() as browser:
+        open_settings(browser, server)
+        browser.activate("Store on demand")
+        browser.activate("Stop keeping")
+        browser.wait_for("Free the space now?", "dialog")
+        look(browser, "offer-to-free")
+        assert not lap.status()["keeps"] and is_here(lap, "idle")
+        browser.activate("Free the space")
+        browser.wait_for("Freed 292 KiB", "dialog")
+        look(browser, "freed")
+        assert [is_here(lap, name) for name in ("idle", "used", "pinned")] == [False, True, True]
+
+        eventually(lambda: not nas.status()["keepers"])
+        open_settings(browser, last)
+        browser.activate("Store on demand")
+        browser.activate("Stop keeping")
+        browser.wait_for("last full copy", ".question")
+        look(browser, "last-copy")
+        assert browser.answer("last full copy")[1] == "No"
+        browser.wait_for("nothing was changed", "dialog")
+        assert nas.status()["keeps"]
+
+
+@pytest.mark.slow(4)
+def the_history_and_the_rates_can_be_set(make):
+    a = make("alpha")
+    a.create()
+    a.run("limit", "docs", "--down", "2MB/s")
+    with Server(a) as server, Browser() as browser:
+        open_settings(browser, server)
+        look(browser, "settings")
+        browser.activate("Length of the history")
+        browser.wait_for("this computer only", "dialog")
+        browser.until("$('[name=days]').value === '30'")
+        browser.fill("[name=days]", "90" + ENTER)
+        browser.wait_for("saved", "#notice")
+        longer = setting(a, "keep_versions")
+        browser.activate("Length of the history")
+        browser.until("$('[name=days]')?.value === '90'")
+        browser.fill("[name=days]", "7" + ENTER)
+        browser.wait_for("more than 7 days ago, for good", "dialog")
+        browser.until("!$('dialog .loading') && !$('dialog .failure')")
+        look(browser, "shorter-history")
+        assert setting(a, "keep_versions") == longer
+        browser.activate("Shorten the history")
+        eventually(lambda: setting(a, "keep_versions").rstrip("d") == "7")
+        browser.until("!$('dialog[open]')")
+
+        browser.activate("Rate limits")
+        browser.until("$('[name=down]')?.value === '2 MB/s'")
+        browser.fill("[name=up]", "fast" + ENTER)
+        browser.wait_for("fast", "dialog .failure")
+        look(browser, "limits")
+        browser.fill("[name=down]", "")
+        browser.fill("[name=up]", "8 Mbit/s" + ENTER)
+        browser.until("!$('dialog[open]')")
+        assert [setting(a, key) for key in ("up", "down")] == ["1000000", "0"]
