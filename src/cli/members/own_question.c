@@ -4,7 +4,6 @@
 #include "cli/client/peek.h"
 #include "cli/members/offering.h"
 #include "cli/term/confirm.h"
-#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "os/field.h"
 
@@ -75,9 +74,8 @@ static void ask_about_member(const json_t *member, const char *self)
 	if (own_question_ask(text) != OWN_YES)
 		return;
 	offering_note_member(field_text(member, "device"), true);
-	if (!dialog_is_open())
-		output_say("to get its new folders too, run on %s: peerfs own id/%.16s yes",
-			   field_text(member, "name"), self);
+	output_say("to let %s take this computer's new folders, run there: peerfs own id/%.16s yes",
+		   field_text(member, "name"), self);
 }
 
 void own_question_ask_members(const json_t *folders)

@@ -9,7 +9,6 @@
 #include "cli/mounts/systemctl.h"
 #include "cli/mounts/unit_file.h"
 #include "cli/term/confirm.h"
-#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "config/device.h"
 #include "os/field.h"
@@ -100,7 +99,7 @@ static void explain_start(enum lingering lingering)
 		return;
 	}
 	output_say("autostart is on: peerfs starts when you log in and stops when you log out");
-	if (lingering == LINGERING_AVAILABLE && !dialog_is_open())
+	if (lingering == LINGERING_AVAILABLE)
 		output_say("To start it at boot and keep it running, enable lingering. Run: "
 			   "loginctl enable-linger %s",
 			   account_name());
@@ -202,10 +201,8 @@ static bool enable_notifications(const struct paths *p, bool is_planned)
 	}
 	if (is_planned)
 		return true;
-	output_say(
-		"Desktop notifications are on%s",
-		dialog_advice(
-			". To turn them off, run: systemctl --user disable --now peerfs-notify"));
+	output_say("Desktop notifications are on. To turn them off, run: systemctl --user disable "
+		   "--now peerfs-notify");
 	return true;
 }
 

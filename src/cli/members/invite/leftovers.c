@@ -14,7 +14,6 @@
 #include "cli/members/paper/paper_folders.h"
 #include "cli/status/wording.h"
 #include "cli/term/confirm.h"
-#include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "os/field.h"
 
@@ -354,8 +353,6 @@ void leftovers_name_unconfirmed(const json_t *own_before, const json_t *changed)
 		output_say("%s is no longer known as your own computer, because only %s had "
 			   "confirmed it. It gets no new folders from this one.",
 			   field_text(computer, "name"), field_text(changed, "name"));
-		if (dialog_is_open()) /* The page has a button for that. */
-			continue;
 		output_say("  If it is yours, run here: peerfs own id/%.16s yes", device);
 		output_say("  Then run there: peerfs own id/%.16s yes", self);
 	}

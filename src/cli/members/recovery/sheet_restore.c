@@ -274,11 +274,11 @@ static enum exits explain_short_paper(const struct restoring *r)
 
 	if (probe != PROBE_OPEN)
 		return paper_ask_report(EXIT_TIME, probe, r->at);
-	return client_fail(
-		EXIT_TIME,
-		"the device at %s lists no folder for these words. If it " FEATURES_TOO_OLD
-		", upgrade it. Otherwise try another device.",
-		r->at);
+	return client_fail(EXIT_TIME,
+			   "the device at %s lists no folder for these words. They may be from a "
+			   "paper that was replaced, or never confirmed. If not, try another "
+			   "device, or upgrade that one if it " FEATURES_TOO_OLD ".",
+			   r->at);
 }
 
 /* Find the folders of a key that has got no list. */
@@ -833,7 +833,7 @@ static enum exits settle_paper(const struct restoring *r)
 				   "recovery paper. Run: peerfs recovery --print --paper");
 	if (r->wants_paper || is_present_paper(&grant.key)) /* Its words confirm it. */
 		return paper_folders_remember(&grant);
-	if (owned && !dialog_is_open() && lacks_paper())
+	if (owned && lacks_paper())
 		output_say("to let these words cover your later folders too, run: peerfs "
 			   "recovery --paper");
 	return EXIT_DONE;
