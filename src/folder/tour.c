@@ -60,10 +60,14 @@ static enum err next(struct walk *w, struct treewalk *tree, const struct level *
 	struct shown s;
 
 	host_lock(w->host);
-	struct node *n = host_node(w->host);
 	enum err e = find_next(w, tree, l, &s);
+	while (!e && w->v->skips_files && s.type != TYPE_DIR) {
+		treewalk_advance(tree, (struct bytes){s.name, s.name_len});
+		host_yield(w->host);
+		e = find_next(w, tree, l, &s);
+	}
 	if (!e)
-		e = node_stat(n, s.id, 0, &st);
+		e = node_stat(host_node(w->host), s.id, 0, &st);
 	if (!e) {
 		w->e.inode = s.id;
 		w->e.file = s.file;

@@ -19,6 +19,7 @@ UNIT_TESTS += \
 	tests/unit/folder/test_presence \
 	tests/unit/folder/test_probe \
 	tests/unit/folder/test_repair \
+	tests/unit/folder/test_tour \
 	tests/unit/folder/test_troubles
 
 # In the crash tests, a store's system calls go through tests/lib/witness.c.
@@ -63,3 +64,5 @@ tests_unit_folder_test_compaction_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=machine_mem
 tests_unit_folder_test_journal_crashes_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_journal_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_arrivals_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_tour_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_tour_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=node_stat
