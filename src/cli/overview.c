@@ -491,8 +491,10 @@ static enum exits complete_and_print(json_t *status, const char *name, bool verb
 
 enum exits overview_show(const char *name, bool verbose)
 {
+	const bool hides_space = !verbose && !output_is_json();
 	json_t *status;
-	enum exits x = client_once(false, "status", NULL, &status);
+	enum exits x = client_once(false, "status", json_pack("{s:b}", "hides_space", hides_space),
+				   &status);
 
 	if (x)
 		return x;

@@ -500,7 +500,7 @@ enum exits client_restart(const struct paths *p)
 
 	if (x)
 		return x;
-	x = client_ask(&c, "status", NULL, -1, &status);
+	x = client_ask(&c, "status", json_pack("{s:b}", "quick", true), -1, &status);
 	json_int_t format = json_integer_value(json_object_get(status, "handover"));
 	json_decref(status);
 	if (!x && !program_find("peerfsd", program))
@@ -728,7 +728,7 @@ enum exits client_folders(const char *name, json_t **ret)
 	size_t k;
 	const enum exits x =
 		name ? client_once(false, "folder", json_pack("{s:s}", "name", name), &answer)
-		     : client_once(false, "status", NULL, &answer);
+		     : client_once(false, "status", json_pack("{s:b}", "quick", true), &answer);
 
 	*ret = x ? NULL : name ? json_pack("[s]", name) : json_array();
 	if (x)

@@ -68,6 +68,21 @@ static void show_progress(const struct progress *bar, const char *text)
 	progress_show_text(bar, line);
 }
 
+/* Return true if a folder lacks only a count of its files.  A monitor waits long for the next. */
+static bool awaits_count(const json_t *status)
+{
+	const json_t *folders = json_object_get(status, "folders");
+
+	for (size_t i = 0; i < json_array_size(folders); i++) {
+		const json_t *pending = json_object_get(json_array_get(folders, i), "pending");
+
+		if (json_is_false(json_object_get(pending, "counted")) &&
+		    !field_number(pending, "files"))
+			return true;
+	}
+	return false;
+}
+
 enum exits wait_ready_run(const char *path, struct waiting_limit *limit)
 {
 	struct progress bar = progress_start("Waiting");
@@ -76,11 +91,14 @@ enum exits wait_ready_run(const char *path, struct waiting_limit *limit)
 	enum exits x;
 
 	for (;;) {
+		const bool is_urgent = awaits_count(status);
+
 		json_decref(status);
 		status = NULL;
 		x = ask_daemon(path, &reply, limit);
 		if (!x)
-			x = waiting_ask("metrics", NULL, limit, &status);
+			x = waiting_ask("metrics", json_pack("{s:b}", "fresh", is_urgent), limit,
+					&status);
 		if (x)
 			break;
 		judge(status, reply);

@@ -90,7 +90,7 @@ def the_last_whole_state_outlives_the_laptop(make, workload):
     desk, laptop, files = begin_upload(make, workload)
     assert not advice(desk) and not advice(laptop)
     lose(laptop, desk)
-    eventually(lambda: advice(desk), what="the advice")
+    eventually(lambda: "its new files have not arrived" in desk.run("status", code=None))
     assert advice(desk)[1].startswith(desk.path("work"))
     desk.run("retire", "beta")
     desk.run("restore", "--unreadable", "docs", code=0 if workload == "overwrite" else 3)

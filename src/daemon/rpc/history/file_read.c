@@ -5,6 +5,7 @@
  * Current files, old versions and the sides of conflicts are all read by their ids.  This needs no
  * mount, sees no ignored file, and follows no symbolic link.
  */
+#include "base/cleanup.h"
 #include "codec/manifest.h"
 #include "daemon/rpc/entry_stamp.h"
 #include "daemon/rpc/history/version_request.h"
@@ -24,7 +25,12 @@ struct file_read_request {
 	struct inode_id inode; /* with it, the path may be any in the folder */
 	struct dot version; /* {0, 0}: the present contents, which may still be changing */
 	uint64_t offset, length;
-	uint32_t for_ms; /* stop after this long, once some bytes were sent; 0: no limit */
+};
+
+struct destination {
+	int fd;
+	uint64_t until_usec; /* stop at this time, once some bytes were sent; 0: no limit */
+	uint8_t *buffer; /* of PART_BYTES */
 };
 
 static json_t *info_json(enum inode_type type, uint64_t size)
@@ -187,35 +193,78 @@ static enum err send_part(int fd, struct bytes part, uint64_t until_usec)
 	return ERR_OK;
 }
 
-static enum err send_range(struct host *h, const struct file_read_request *request, int fd)
+/* Returns ERR_CANCELED if the time is over, or if the version ends before the range does. */
+static enum err send_range(struct host *h, const struct file_read_request *request,
+			   const struct destination *to)
 {
 	struct event ev = {.kind = EV_OPEN,
 			   .open = {.inode = request->inode, .version = request->version}};
-	enum err e =
-		fcntl(fd, F_SETFL, O_NONBLOCK) < 0 ? fail(fdio_errno(errno)) : host_step(h, &ev);
+	enum err e = host_step(h, &ev);
 
 	if (e)
 		return e;
-	const uint64_t until_usec =
-		request->for_ms ? clock_usec() + request->for_ms * UINT64_C(1000) : 0;
 	struct reading r = {.host = h,
 			    .inode = request->inode,
 			    .file = ev.open.file,
 			    .offset = request->offset,
 			    .left = request->length,
-			    .part = malloc(PART_BYTES)};
+			    .part = to->buffer};
 
-	for (e = r.part ? ERR_OK : fail(ERR_NOMEM); !e && r.left; r.left -= r.len) {
+	for (; !e && r.left; r.left -= r.len) {
 		e = read_part(&r);
 		if (e || !r.len)
 			break;
-		e = send_part(fd, (struct bytes){r.part, r.len}, until_usec);
+		e = send_part(to->fd, (struct bytes){r.part, r.len}, to->until_usec);
 		r.offset += r.len;
 	}
-	free(r.part);
 	const enum err release_error = host_release(h, r.file, false);
 
-	return e && e != ERR_CANCELED ? e : release_error;
+	if (e && e != ERR_CANCELED)
+		return e;
+	if (release_error)
+		return release_error;
+	return e || r.left ? ERR_CANCELED : ERR_OK;
+}
+
+static bool parse_following(const json_t *item, struct file_read_request *ret)
+{
+	const char *inode = json_string_value(json_array_get(item, 0));
+	const char *version = json_string_value(json_array_get(item, 1));
+	const json_int_t length = json_integer_value(json_array_get(item, 2));
+
+	*ret = (struct file_read_request){.length = (uint64_t)length};
+	if (!inode || !version || length <= 0)
+		return false;
+	return version_request_parse_id(inode, &ret->inode.inc, &ret->inode.op) &&
+	       version_request_parse_id(version, &ret->version.inc, &ret->version.op);
+}
+
+/* Send the versions that follow the first one.  The client tells them apart by their lengths, so
+ * the stream ends at the first that is not sent whole.  A request for that one reports why. */
+static void send_following(struct host *h, const json_t *list, const struct destination *to)
+{
+	struct file_read_request r;
+
+	for (size_t i = 0; i < json_array_size(list); i++)
+		if (!parse_following(json_array_get(list, i), &r) || send_range(h, &r, to))
+			return;
+}
+
+static enum err send_all(const struct asked *a, const struct file_read_request *first,
+			 uint64_t for_ms)
+{
+	auto_free uint8_t *buffer = malloc(PART_BYTES);
+	const struct destination to = {a->fd, for_ms ? clock_usec() + for_ms * 1000 : 0, buffer};
+
+	if (!buffer)
+		return fail(ERR_NOMEM);
+	if (fcntl(a->fd, F_SETFL, O_NONBLOCK) < 0)
+		return fail(fdio_errno(errno));
+	const enum err e = send_range(a->folder->host, first, &to);
+
+	if (!e)
+		send_following(a->folder->host, json_object_get(a->parameters, "then"), &to);
+	return e == ERR_CANCELED ? ERR_OK : e;
 }
 
 /* Write a range of a version to a pipe or socket.  Missing blocks are fetched. */
@@ -231,9 +280,8 @@ static enum exits on_past_read(struct asked *a)
 	    offset < 0 || length < 0 || for_ms < 0 || for_ms > INT32_MAX)
 		return method_lacks(a, "offset, length or for_ms");
 	r.offset = (uint64_t)offset;
-	r.for_ms = (uint32_t)for_ms;
 	r.length = (uint64_t)length;
-	const enum err e = send_range(a->folder->host, &r, a->fd);
+	const enum err e = send_all(a, &r, (uint64_t)for_ms);
 
 	if (e)
 		return folders_failed(

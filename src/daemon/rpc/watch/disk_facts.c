@@ -106,6 +106,21 @@ static json_t *largest_history(const json_t *survey, const json_t *folder, const
 	return history;
 }
 
+bool disk_facts_has_full_keeper(const json_t *survey)
+{
+	for (size_t i = 0; i < json_array_size(survey); i++) {
+		const json_t *folder = json_array_get(survey, i), *is_full;
+		const char *keeper;
+
+		json_object_foreach(json_object_get(folder, "keepers"), keeper, is_full)
+		{
+			if (json_is_true(is_full))
+				return true;
+		}
+	}
+	return false;
+}
+
 void disk_facts_add_erasable(const json_t *survey)
 {
 	for (size_t i = 0; i < json_array_size(survey); i++) {

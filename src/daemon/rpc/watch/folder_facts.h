@@ -10,11 +10,11 @@
 enum facts_depth {
 	FACTS_QUICK, /* use the last census of copies */
 	FACTS_CACHED, /* repeat it after a change, at a limited rate */
-	FACTS_POLLED, /* count a small folder afresh, and measure the space */
+	FACTS_POLLED, /* count a small folder afresh, and give advice */
 	FACTS_FRESH, /* also count a large folder sooner */
 };
 
-/* Return a new answer of "status". */
-json_t *folder_facts_gather(struct daemon *d, enum facts_depth depth);
+/* Return a new answer of "status".  shows_space: the caller shows the parts of each store. */
+json_t *folder_facts_gather(struct daemon *d, enum facts_depth depth, bool shows_space);
 
 #endif

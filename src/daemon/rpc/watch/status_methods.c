@@ -21,7 +21,7 @@ static enum exits on_status(struct asked *a)
 	}
 	if (a->folder)
 		return resident_status(a);
-	a->result = folder_facts_gather(a->d, depth);
+	a->result = folder_facts_gather(a->d, depth, !field_flag(a->parameters, "hides_space"));
 	return EXIT_DONE;
 }
 
@@ -78,11 +78,13 @@ static void add_members(struct daemon *d, struct folder *f, const json_t *peers,
 static enum exits on_metrics(struct asked *a)
 {
 	const struct warnings_count logged = warnings_count();
+	const enum facts_depth depth =
+		field_flag(a->parameters, "fresh") ? FACTS_FRESH : FACTS_CACHED;
 	json_auto_t *peers = tell_peers(a->d);
 	json_t *folder;
 	size_t i;
 
-	a->result = folder_facts_gather(a->d, FACTS_CACHED);
+	a->result = folder_facts_gather(a->d, depth, false);
 	json_array_foreach(json_object_get(a->result, "folders"), i, folder)
 	{
 		struct folder *f = loop_get(a->d->loop, field_text(folder, "name"));

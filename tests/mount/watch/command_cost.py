@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: MIT
+"""Commands ask the daemon only for the work that their answers need."""
+
+import contextlib
+import json
+import os
+import socket
+import socketserver
+import threading
+
+from devices import eventually, helper, pair, write
+from readiness import WAIT_READY
+from watching import ask_daemon, connect
+
+POINTLESS = 4
+
+
+@helper
+def receive(connection):
+    """Return the next message and its descriptors.  The message is None after the last one."""
+    text, fds = b"", []
+    while not text.endswith(b"\0"):
+        size = connection.recv(1 << 16, socket.MSG_PEEK).find(b"\0") + 1 or 1 << 16
+        part, passed, _, _ = socket.recv_fds(connection, size, 1)
+        if not part:
+            return None, []
+        text, fds = text + part, fds + passed
+    return json.loads(text[:-1]), fds
+
+
+@helper
+def send(connection, message, fds=()):
+    text = json.dumps(message).encode() + b"\0"
+    connection.sendall(text[socket.send_fds(connection, [text], fds):])
+    for fd in fds:
+        os.close(fd)
+
+
+@helper
+@contextlib.contextmanager
+def proxy(device, observe):
+    """Pass each request and its reply to a function, which may change the reply."""
+    path = os.path.join(device.home, "run", "ctl.sock")
+
+    class Handler(socketserver.BaseRequestHandler):
+        def handle(self):
+            with socket.socket(socket.AF_UNIX) as daemon, contextlib.suppress(ConnectionError):
+                daemon.connect(path + "~")
+                while (received := receive(self.request))[0]:
+                    send(daemon, *received)
+                    reply = {"continues": True}
+                    while reply.get("continues"):
+                        reply = receive(daemon)[0]
+                        observe(received[0], reply["parameters"])
+                        send(self.request, reply)
+
+    os.rename(path, path + "~")
+    with socketserver.ThreadingUnixStreamServer(path, Handler) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        try:
+            yield
+        finally:
+            server.shutdown()
+            os.rename(path + "~", path)
+
+
+@helper
+def store(device, files):
+    for name, data in files.items():
+        write(device.path(name), data)
+    eventually(lambda: not device.status()["files_unsealed"], what="the versions")
+
+
+def status_measures_only_the_space_that_it_shows(make):
+    a = make("alpha")
+    a.create()
+    store(a, {"letter": os.urandom(5000)})
+
+    def measures(*words):
+        def measured_ms():
+            return ask_daemon(a, "status", quick=True)["folders"][0]["space"]["measured_ms"]
+
+        before = measured_ms()
+        a.run(*words)
+        return measured_ms() != before
+
+    # A background round may measure during one of the commands.
+    assert not all(measures("status") for _ in range(4))
+    assert not all(measures("limit") for _ in range(4))
+    eventually(lambda: measures("status", "--verbose"))
+    eventually(lambda: measures("status", "--json"))
+
+
+def a_waiting_user_does_not_wait_for_the_monitors_count(make):
+    a, _ = pair(make)
+
+    def never_count_for_monitors(request, reply):
+        if request["method"] == "metrics" and not request["parameters"].get("fresh"):
+            reply["folders"][0]["pending"]["counted"] = False
+
+    store(a, {"film": os.urandom(100000)})
+    with proxy(a, never_count_for_monitors):
+        a.run(*WAIT_READY, code=POINTLESS)
+    assert "Only on this computer: 1 file" in a.error
+    for count in range(2, 6):
+        write(a.path(str(count)), os.urandom(100000))
+        eventually(lambda: not ask_daemon(a, "status", quick=True)["folders"][0]["files_unsealed"])
+        safety = ask_daemon(a, "metrics", fresh=True)["folders"][0]["safety"]
+        assert safety["only_here_files"] == count
+
+
+def a_read_of_several_files_ends_at_the_first_that_is_not_whole(make):
+    a = make("alpha")
+    a.create()
+    store(a, {"one": b"1" * 10, "two": b"2" * 5000})
+    one, two = ([info["inode"], info["version"], info["size"]] for info in
+                (ask_daemon(a, "file_info", path=a.path(name)) for name in ("one", "two")))
+
+    def read(first, following):
+        ours, theirs = socket.socketpair()
+        with connect(a) as daemon, ours, ours.makefile("rb") as stream:
+            send(daemon, {"method": "past_read", "parameters": {
+                "path": a.dir, "inode": first[0], "version": first[1], "length": first[2],
+                "then": following}}, [theirs.detach()])
+            assert "error" not in receive(daemon)[0]
+            daemon.close()
+            return stream.read()
+
+    assert read(one, [two, one]) == b"1" * 10 + b"2" * 5000 + b"1" * 10
+    assert read(one, [[*two[:2], 3], one]) == b"1" * 10 + b"222" + b"1" * 10
+    assert read(one, [[*two[:2], 5001], one]) == b"1" * 10 + b"2" * 5000
+    assert read([*one[:2], 11], [two]) == b"1" * 10
+    for invalid in [two[0], "ffff.ffff", 5000], [*two[:2], -1], [*two[:2], 0], [1, 2, 3], [], "x":
+        assert read(one, [invalid, one]) == b"1" * 10, invalid
