@@ -5,8 +5,9 @@ import { withoutCommands } from "./advice.js";
 import { call } from "./api.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el, patch } from "./dom.js";
+import { count } from "./format.js";
 import { refresh } from "./store.js";
-import { button, folded, icon } from "./widgets.js";
+import { button, folded, icon, name } from "./widgets.js";
 
 const notice = document.getElementById("notice");
 
@@ -47,6 +48,10 @@ export function errorsOf(result) {
   return result.exit ? result.errors : undefined;
 }
 
+// Say what a restore lacks if no computer has confirmed the contents of some files.
+export const unconfirmedLine = ({ unconfirmed, keeper }) =>
+  [`No connected computer has the contents of ${count(unconfirmed, "restored file")}. To finish, connect `, name(keeper), "."];
+
 // Run an action. Its names and paths are in hexadecimal. label names it in the notice.
 // Return whether it succeeded.
 export async function act(label, operation, parameters) {
@@ -55,6 +60,7 @@ export async function act(label, operation, parameters) {
   const result = await call(operation, parameters);
   const errors = errorsOf(result);
   if (errors) showNotice("error", [label, ": failed"], errors);
+  else if (result.unconfirmed) showNotice("warning", [label, ": not finished"], [unconfirmedLine(result)]);
   else if (result.left_out) showNotice("good", [label, ": done"], ["Entries that were removed earlier stay in “Removed files”."]);
   else showSuccess([label, ": done"], result);
   refresh({ afterAction: true });

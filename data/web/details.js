@@ -3,7 +3,8 @@
 
 import { confirmAct } from "./actions.js";
 import { call } from "./api.js";
-import { openDialog } from "./dialog.js";
+import { runBatch } from "./batch.js";
+import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { bytes, count, number, time } from "./format.js";
 import { baseName, childOf, isMounted } from "./paths.js";
@@ -88,6 +89,25 @@ export function removedRow(entry, dir) {
   };
 }
 
+// Restore every entry that was removed from a directory or from its subdirectories.
+function openRestoreAll(dir) {
+  openDialog(["Restore everything missing in ", name(baseName(dir.text)), "?"], () => {
+    const answer = query("versions", { path_hex: dir.hex, below: true });
+    if (!answer) return loading();
+    if (answer.error) return failure(answer.error);
+    const items = [...answer.ended, ...answer.removed_below ?? []]
+      .filter((entry) => entry.state === "removed" && entry.restorable).map((entry) => ({ path: childOf(dir, entry) }));
+    if (!items.length) return el("p", {}, "Nothing is missing.");
+    const step = { verb: "Restore", operation: "put_back", parametersOf: ({ path }) => ({ path_hex: path.hex }) };
+    return [
+      el("p", {}, `This brings back ${count(items.length, "removed item")} on every computer, and replaces nothing.`,
+        answer.more && " There are more, so do this again afterwards."),
+      el("div", { class: "buttons end" },
+        button("Cancel", closeDialog), button("Restore all", () => runBatch(items, step), { class: "primary" })),
+    ];
+  });
+}
+
 function section(title, kind, columns, items, row) {
   return [
     el("h3", {}, title),
@@ -105,8 +125,15 @@ function history(path) {
     return section("Versions", "versions", [["Saved", "title"], ["By"], ["Size", "number"], ACTIONS],
       answer.versions ?? [], (version) => versionRow(version, path));
   }
-  return section("Removed or moved away", "removed", REMOVED_COLUMNS,
-    answer.ended.sort((a, b) => b.until_ms - a.until_ms), (entry) => removedRow(entry, path));
+  // A subdirectory that is back ("replaced") may still lack files.
+  const mayLackEntries = !answer.state && answer.ended.some(({ state, type }) => state === "removed" || (state === "replaced" && type === "dir"));
+  return [
+    section("Removed or moved away", "removed", REMOVED_COLUMNS,
+      answer.ended.filter(({ state }) => state !== "replaced").sort((a, b) => b.until_ms - a.until_ms),
+      (entry) => removedRow(entry, path)),
+    path.folder.edits && mayLackEntries &&
+      el("div", { class: "buttons" }, button("Restore everything missing", () => openRestoreAll(path))),
+  ];
 }
 
 // Open the dialog. entry is from a listing; without it, only the history is shown.

@@ -475,6 +475,21 @@ static void report_fragments(const json_t *answer, bool outside)
 			format_count(unfinished, "restored file was", "restored files were").text);
 }
 
+/* Report the files that are back, although no device has confirmed their contents. */
+static enum exits report_unconfirmed(const json_t *answer)
+{
+	const uint64_t count = field_number(answer, "unconfirmed");
+
+	if (!count)
+		return EXIT_DONE;
+	return client_fail(EXIT_PARTLY,
+			   "the contents of %s are not confirmed, because no connected device has "
+			   "them. To finish, connect %s. If it lacks them too, this is shown by: "
+			   "peerfs status",
+			   format_count(count, "restored file", "restored files").text,
+			   field_text(answer, "keeper"));
+}
+
 static enum exits run_restore(struct ctl *c, const char *path, const char *to, json_int_t at,
 			      bool is_now)
 {
@@ -516,6 +531,8 @@ static enum exits run_restore(struct ctl *c, const char *path, const char *to, j
 			   output_quote(path),
 			   wording_time(field_number(answer, "left_out_ms")).text);
 	}
+	if (!x)
+		x = report_unconfirmed(answer);
 	json_decref(answer);
 	return x;
 }
@@ -593,7 +610,7 @@ enum exits undo_restore_version(const char *path, const char *id)
 		output_document(answer);
 	else
 		show_restored(entry, answer);
-	return EXIT_DONE;
+	return report_unconfirmed(answer);
 }
 
 static enum exits report_git_objects(const json_t *answer)

@@ -418,6 +418,6 @@ void show_restored(const char *path, const json_t *answer)
 		output_say("  %s restored, %s unchanged",
 			   format_count(restored, "entry", "entries").text,
 			   format_number(unchanged).text);
-	if (restored && field_number(answer, "elsewhere"))
+	if (restored && field_number(answer, "elsewhere") && !field_number(answer, "unconfirmed"))
 		output_say("  its contents are elsewhere, and are fetched when they are read");
 }

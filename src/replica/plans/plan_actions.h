@@ -53,6 +53,14 @@ enum plan_match { /* how closely an entry must match when its action runs */
 		  PLAN_MATCH_ANYTHING, /* for an action that changes nothing visible */
 };
 
+enum plan_contents { /* what a PLAN_FETCH of the list's source has found */
+		     CONTENTS_PLAIN, /* they are here or on a keeper, unless the action has failed
+				      */
+		     CONTENTS_UNCONFIRMED, /* a keeper that is away may have them */
+		     CONTENTS_NOT_KEPT, /* failed: the keepers lack them */
+		     CONTENTS_TOO_LARGE, /* failed: they are larger than this device's disk */
+};
+
 struct plan_name {
 	uint16_t len;
 	uint8_t bytes[NAME_BYTES_MAX];
@@ -96,10 +104,13 @@ struct plan_actions { /* a zeroed struct is an empty list */
 	struct inode_id dir;
 	struct plan_name name; /* that the entries contend for */
 	struct recreation source;
+	bool fetches_source; /* its PLAN_FETCH is for the contents of the source */
+	bool may_refer; /* put_plan_fetch_rule() applies to that action */
 	/* Results: */
 	enum err error; /* of planning, or of the action that failed */
 	struct inode_id inode;
 	bool is_unchanged; /* the entry already equals the source */
+	enum plan_contents contents;
 	struct wr data;
 	/* Private: */
 	struct plan_action *at;

@@ -3,8 +3,9 @@
  * put_plan.c - the actions that bring back one entry
  *
  * A restore is an ordinary change of this device that carries an old manifest, so the version that
- * it replaces becomes history in its turn.  Missing blocks are fetched first, because other devices
- * may drop those of an old version at any time.
+ * it replaces becomes history in its turn.  Other devices may drop the blocks of an old version at
+ * any time, so they are fetched before a file is replaced.  A free name has nothing to lose, so it
+ * may refer to the blocks of a keeper.
  */
 #include "replica/plans/put_plan.h"
 #include "codec/manifest.h"
@@ -46,6 +47,27 @@ static bool needs_fetch(struct node *n, const struct past_version *version)
 	return dot_compare(attr.version, version->dot) != 0;
 }
 
+enum put_fetch_rule put_plan_fetch_rule(const struct node_keeping *keeping)
+{
+	assert(keeping->silent <= keeping->unreachable && keeping->unreachable <= keeping->keepers);
+
+	if (keeping->keeps) /* Other devices rely on this one. */
+		return PUT_FETCH_ALWAYS;
+	if (keeping->keepers == keeping->silent) /* No keeper is likely to return. */
+		return PUT_FETCH_ALWAYS;
+	if (keeping->unreachable > keeping->silent) /* A keeper that is away may have them. */
+		return PUT_FETCH_IF_POSSIBLE;
+	return PUT_FETCH_UNLESS_KEPT;
+}
+
+static bool has_keeper(struct node *n, struct inode_id dir)
+{
+	struct node_holding holding;
+
+	node_holding(n, dir, &holding);
+	return holding.keepers > 0;
+}
+
 /* Add the attributes that do not fit into the step that creates the entry. */
 static void add_excess_xattrs(struct plan_actions *list)
 {
@@ -69,8 +91,12 @@ static void add_actions(struct plan_actions *list, struct node *n,
 		list->is_unchanged = true;
 		return;
 	}
-	if (list->source.what.type == TYPE_FILE && needs_fetch(n, version))
+	if (list->source.what.type == TYPE_FILE && needs_fetch(n, version)) {
+		list->fetches_source = true;
+		list->may_refer =
+			request->may_refer && !exists && has_keeper(n, request->at.parent);
 		plan_actions_fetch(list, version->inode, version->dot);
+	}
 	if (exists && !request->is_exclusive)
 		plan_actions_expect(list, plan_actions_observe(n, &now));
 	else
@@ -107,6 +133,9 @@ static enum err fill(struct plan_actions *list, struct node *n, const struct put
 		return e;
 	const bool is_file = list->source.what.type == TYPE_FILE;
 
+	if (request->leaves_existing && list->source.what.type != TYPE_DIR &&
+	    leave_existing(list, v, request->at))
+		return ERR_OK;
 	if (is_file && !request->version)
 		e = past_version(v, request->inode, request->moment, at_moment);
 	if (e == ERR_NODATA && request->is_in_history &&

@@ -62,7 +62,9 @@ static enum err plan_next_entry(void *arg, struct treewalk *walk, void *dir)
 				      .inode = p->entry.inode,
 				      .moment = past_path_moment(v, &level->past, name, moment),
 				      .is_in_history = p->request.is_in_history,
-				      .is_exclusive = p->request.is_exclusive});
+				      .is_exclusive = p->request.is_exclusive,
+				      .may_refer = true,
+				      .leaves_existing = p->request.choice->is_remainder});
 	p->stage = RESTORE_ENTRY;
 	return SUSPEND;
 }
@@ -128,7 +130,8 @@ static bool plan_top(struct restore_plan *p, struct node *n)
 		      &(struct put_request){.at = p->at,
 					    .inode = choice->entry.inode,
 					    .version = &choice->version,
-					    .is_exclusive = p->request.is_exclusive});
+					    .is_exclusive = p->request.is_exclusive,
+					    .may_refer = true});
 	return true;
 }
 
@@ -172,11 +175,13 @@ static void count_result(struct restore_plan *p, struct bytes name)
 	if (!list->error) {
 		p->restored += !list->is_unchanged;
 		p->unchanged += list->is_unchanged;
+		p->unconfirmed += !list->is_unchanged && list->contents == CONTENTS_UNCONFIRMED;
 		return;
 	}
 	if (p->failed++)
 		return;
 	p->error = list->error;
+	p->first_contents = list->contents;
 	name.len = MIN(name.len, sizeof(p->first_failed) - 1);
 	memcpy(p->first_failed, name.at, name.len);
 	p->first_failed[name.len] = 0;
@@ -255,6 +260,7 @@ enum restore_refusal restore_plan_begin(struct restore_plan *p, struct view *v,
 
 	*p = (struct restore_plan){.staged = {.advance = advance, .may_yield = true},
 				   .request = *request};
+	p->request.is_exclusive |= request->choice->is_remainder;
 	if (request->target)
 		return begin_in_target(p, v);
 	past_root(&p->parent);

@@ -352,6 +352,24 @@ static enum err choose_before_deletion(struct search *s)
 	return e;
 }
 
+/* Go from an existing directory to the one that was last removed from its name, if there is one. */
+static bool choose_remainder(struct search *s)
+{
+	const struct stamp end = {UINT64_MAX, UINT64_MAX};
+	struct past_entry removed;
+
+	if (!s->query->may_complete || !s->name.len)
+		return false;
+	if (past_before(plan_context_view(s->cx), &s->parent, s->name, end, &removed))
+		return false;
+	if (removed.type != TYPE_DIR || removed.moved)
+		return false;
+	removed.dir = (struct past_dir){.count = 1, .at = {removed.inode}};
+	s->choice->entry = removed;
+	s->choice->is_remainder = true;
+	return true;
+}
+
 /* ---- verdicts ---- */
 
 enum version_verdict version_choice_refuse(struct version_choice *c, uint64_t at, enum err e)
@@ -389,7 +407,7 @@ enum version_verdict version_choice_by_path(const struct plan_context *cx,
 	assert(!ret->version.content);
 	if (ret->entry.type != TYPE_DIR)
 		return ret->entry.ended ? VERSION_CHOSEN : VERSION_NONE_EARLIER;
-	if (!ret->entry.ended)
+	if (!ret->entry.ended && !choose_remainder(&s))
 		return VERSION_NEEDS_TIME;
 	e = choose_before_deletion(&s);
 	if (e == ERR_AGAIN)

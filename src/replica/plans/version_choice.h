@@ -15,6 +15,7 @@ struct version_query {
 	const char *path; /* relative to the folder's root */
 	uint64_t at; /* a moment of replica/tree/query/past.h, or 0 */
 	bool may_go_back; /* to an earlier instant, if the versions of that time were thinned */
+	bool may_complete; /* without a moment, a directory means the removed one of its name */
 	int64_t now_ms;
 	int64_t history_start_ms; /* nothing after this time has expired */
 };
@@ -44,6 +45,7 @@ struct version_choice {
 	uint64_t at; /* the moment at which to look into a directory */
 	int64_t at_ms; /* its time */
 	bool is_thinned; /* it is earlier than the time asked for, whose versions were thinned */
+	bool is_remainder; /* a directory has the name again, so restore only what it lacks */
 	uint32_t left_out; /* see struct deletion_start */
 	int64_t left_out_ms;
 	enum err error; /* with VERSION_FAILED */

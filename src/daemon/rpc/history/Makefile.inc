@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libdaemon_a_SOURCES += \
+	src/daemon/rpc/history/source_fetch.c src/daemon/rpc/history/source_fetch.h \
 	src/daemon/rpc/history/plan_runner.c src/daemon/rpc/history/plan_runner.h \
 	src/daemon/rpc/history/version_request.c src/daemon/rpc/history/version_request.h \
 	src/daemon/rpc/history/versions_method.c \

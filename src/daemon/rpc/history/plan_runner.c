@@ -2,6 +2,7 @@
 /* plan_runner.c - execute the plans of replica/plans: the waiting and the I/O, and no decision */
 #include "daemon/rpc/history/plan_runner.h"
 #include "daemon/rpc/file_load.h"
+#include "daemon/rpc/history/source_fetch.h"
 #include "folder/hosthistory.h"
 
 #define WRITE_BYTES (1u << 20)
@@ -28,6 +29,8 @@ static enum err fetch(struct run *run, const struct plan_action *action)
 	if (e)
 		return e;
 	run->fetched = open.open.file;
+	if (run->list->fetches_source)
+		return source_fetch(run->host, run->list, run->fetched, STORE_WAIT);
 	return file_load(run->host, run->fetched, false, STORE_WAIT);
 }
 

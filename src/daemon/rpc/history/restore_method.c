@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* restore_method.c - the control method "restore"; replica/plans/restore_plan.c decides */
 #include "daemon/rpc/history/restore_method.h"
+#include "base/cleanup.h"
 #include "base/format.h"
 #include "codec/hlc.h"
 #include "codec/manifest.h"
@@ -43,24 +44,67 @@ static const char *advice_for(enum err e)
 	return "";
 }
 
-static enum exits say_failed(struct asked *a, const struct restore_plan *plan)
+/* Name another keeper, if possible one that is connected or not, as asked. */
+static struct phrase name_keeper(struct host *h, bool is_connected)
+{
+	auto_free struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
+	struct phrase name = {"a keeper"};
+
+	if (!members)
+		return name;
+	host_lock(h);
+	const uint32_t count = node_members(host_node(h), members, MEMBERS_MAX);
+
+	host_unlock(h);
+	for (const struct node_member *m = members; m < members + count; m++) {
+		if (m->self || !m->keeps || m->is_silent || m->is_distrusted)
+			continue;
+		if (is_connected && m->role != ROLE_ADMIN && m->role != ROLE_WRITER)
+			continue; /* It could not restore. */
+		(void)snprintf(name.text, sizeof(name.text), "%s", m->name);
+		if (m->connected == is_connected)
+			break;
+	}
+	return name;
+}
+
+/* Write why the first entry has failed, and what to do about it. */
+static void explain(struct asked *a, const struct restore_plan *plan, char *to, size_t size)
 {
 	const struct saves_query below = {.path = bytes_text(a->rest)};
 	const enum err e = plan->error;
-	/* If a closed file is in the way, no program is to blame. */
-	const bool is_unstored = e == ERR_BUSY && save_wait_find(a->folder, below, &a->unstored);
-	const char *reason = is_unstored ? a->unstored.text : reason_of(e);
-	const char *advice = is_unstored ? "" : advice_for(e);
 
+	if (e == ERR_UNREACHABLE && plan->first_contents == CONTENTS_TOO_LARGE)
+		(void)snprintf(to, size,
+			       "the old contents do not fit on this device's disk. Restore it on a "
+			       "computer with a full copy, such as %s.",
+			       name_keeper(a->folder->host, true).text);
+	else if (e == ERR_UNREACHABLE && plan->first_contents == CONTENTS_NOT_KEPT)
+		(void)snprintf(to, size,
+			       "the old contents could not be fetched, and no keeper has them. If "
+			       "another device may have them, connect it and try again.");
+	/* If a closed file is in the way, no program is to blame. */
+	else if (e == ERR_BUSY && save_wait_find(a->folder, below, &a->unstored))
+		(void)snprintf(to, size, "%s", a->unstored.text);
+	else
+		(void)snprintf(to, size, "%s%s", reason_of(e), advice_for(e));
+}
+
+static enum exits say_failed(struct asked *a, const struct restore_plan *plan)
+{
+	const bool is_left_out = plan->first_contents == CONTENTS_NOT_KEPT;
+	char reason[sizeof(a->unstored.text) + 256];
+
+	explain(a, plan, reason, sizeof(reason));
 	if (!plan->restored && !plan->unchanged)
-		return folders_failed(&a->say, exits_of(e), "cannot restore %s: %s%s", a->path,
-				      reason, advice);
-	return folders_failed(&a->say, EXIT_PARTLY,
-			      "cannot restore all of %s: %s restored, %s failed. The first "
-			      "failure was \"%s\": %s%s",
-			      a->path, format_count(plan->restored, "entry", "entries").text,
-			      format_number(MAX(plan->failed, 1u)).text, plan->first_failed, reason,
-			      advice);
+		return folders_failed(&a->say, is_left_out ? EXIT_PARTLY : exits_of(plan->error),
+				      "cannot restore %s: %s", a->path, reason);
+	return folders_failed(
+		&a->say, EXIT_PARTLY,
+		"cannot restore all of %s: %s restored, %s failed. To finish, restore "
+		"it again later. The first failure was \"%s\": %s",
+		a->path, format_count(plan->restored, "entry", "entries").text,
+		format_number(MAX(plan->failed, 1u)).text, plan->first_failed, reason);
 }
 
 static enum exits say_refused(struct asked *a, enum restore_refusal refusal, enum err e)
@@ -108,7 +152,13 @@ static enum exits run(struct asked *a, struct restore_plan *plan, struct meter *
 			meter_add_file(meter, source->content);
 	if (plan->error)
 		return say_failed(a, plan);
+	if (choice->is_remainder && !plan->restored) /* An earlier state must be meant. */
+		return version_request_refuse(a, VERSION_NEEDS_TIME, ERR_OK);
 	a->result = json_object();
+	if (plan->unconfirmed) {
+		field_set_number(a->result, "unconfirmed", plan->unconfirmed);
+		tell_put(a->result, "keeper", name_keeper(h, false).text);
+	}
 	field_set_number(a->result, "restored", plan->restored);
 	field_set_number(a->result, "unchanged", plan->unchanged);
 	if (choice->entry.type == TYPE_FILE)

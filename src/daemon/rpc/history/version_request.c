@@ -120,6 +120,13 @@ static bool lacks_save(struct asked *a, enum version_verdict verdict,
 	return save_wait_find(a->folder, query, &a->unstored);
 }
 
+/* Return true for a "restore" in place, which can finish an earlier one. */
+static bool may_complete(const struct asked *a)
+{
+	return strcmp(a->method, "restore") == 0 && !json_object_get(a->parameters, "to") &&
+	       !json_object_get(a->parameters, "to_hex");
+}
+
 enum exits version_request_choose(struct asked *a, uint64_t at, bool may_go_back,
 				  struct version_choice *ret)
 {
@@ -132,6 +139,7 @@ enum exits version_request_choose(struct asked *a, uint64_t at, bool may_go_back
 				  .query = {.path = a->rest,
 					    .at = at,
 					    .may_go_back = may_go_back,
+					    .may_complete = may_complete(a),
 					    .history_start_ms = hosthistory_start_ms(h)},
 				  .choice = ret,
 				  .verdict = VERSION_BEING_WRITTEN};

@@ -120,9 +120,9 @@ static void add_ended(struct node *n, const struct past_dir *dir, const struct p
 {
 	char path[PATHS_ENTRY_MAX + NAME_BYTES_MAX + 1];
 	struct past_entry now;
-	const bool is_replaced = !x->moved && x->type == TYPE_FILE &&
+	const bool is_replaced = !x->moved &&
 				 !past_lookup(node_view(n), dir, past_name(x), PAST_NOW, &now) &&
-				 !now.ended && now.type == TYPE_FILE;
+				 !now.ended && now.type == x->type;
 	const bool in_trash = is_trashed(n, x) &&
 			      !past_lookup(node_view(n), dir, past_name(x), PAST_NOW, &now) &&
 			      now.ended;

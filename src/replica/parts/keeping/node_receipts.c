@@ -19,6 +19,7 @@
 #include "replica/parts/keeping/node_distrust.h"
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/keeping/node_vouch.h"
+#include "replica/transfer/mapping.h"
 
 #define SILENT_USEC (60 * SECOND_USEC) /* a silent member is skipped, or every batch would wait */
 #define DEPARTING_USEC (600 * SECOND_USEC) /* from the admin's last roll call to the removal */
@@ -45,6 +46,47 @@ struct receipts_batch *node_receipts_begin(struct node *n, const struct receipts
 		receipts_add(batch, &name, 0);
 	}
 	return batch;
+}
+
+struct absent_search {
+	struct kv *kv;
+	struct absent_blocks *absent;
+};
+
+static enum err note_if_absent(void *arg, const struct missing *block)
+{
+	const struct absent_search *search = arg;
+	const enum err e = mapping_has(search->kv, &block->name);
+
+	if (e != ERR_NOENT)
+		return e;
+	wr_raw(search->absent->names, block->name.b, HASH_LEN);
+	search->absent->stored += block->stored;
+	return search->absent->names->bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+enum err node_receipts_next_absent(struct node *n, struct bytes manifest,
+				   struct absent_blocks *absent)
+{
+	struct absent_search search = {n->kv, absent};
+	/* A look shows one block, and perhaps the node at the top that leads to it. */
+	struct mapping_walk walk = {.show = note_if_absent,
+				    .arg = &search,
+				    .off = absent->off,
+				    .looks = RECEIPTS_BLOCKS_MAX / 2};
+	struct manifest m;
+
+	if (manifest_decode(manifest, &m))
+		return fail(ERR_DAMAGED);
+	wr_reset(absent->names);
+	const enum err e = mapping_walk(n->kv, &m, &walk);
+
+	if (e)
+		return e;
+	if (walk.blind || absent->names->len > (size_t)RECEIPTS_BLOCKS_MAX * HASH_LEN)
+		return fail(ERR_UNREACHABLE);
+	absent->off = walk.off;
+	return ERR_OK;
 }
 
 /* ---- requests ---- */

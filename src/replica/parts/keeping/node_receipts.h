@@ -13,6 +13,16 @@
 struct receipts_batch *node_receipts_begin(struct node *n, const struct receipts_terms *terms,
 					   struct bytes names);
 
+struct absent_blocks { /* a walk over the blocks of a version that are not on this device */
+	struct wr *names; /* the ids that the last call has found; they fit into a batch */
+	uint64_t off; /* 0 at first, and the version's size at the end */
+	uint64_t stored; /* the size of all blocks found so far */
+};
+
+/* Continue that walk.  Returns ERR_UNREACHABLE if a manifest node is missing. */
+enum err node_receipts_next_absent(struct node *n, struct bytes manifest,
+				   struct absent_blocks *absent) MUST_USE;
+
 /* Handle an EV_KEEP_MESSAGE of FEATURE_RECEIPTS. */
 enum err node_receipts_on_message(struct node *n, struct event *ev) MUST_USE;
 

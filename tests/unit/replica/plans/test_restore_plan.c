@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_restore_plan.c - which version a restore chooses, and what it does with a changing tree */
 #include "base/duration.h"
+#include "replica/plans/put_plan.h"
 #include "replica/plans/restore_plan.h"
 #include "replica/plans/unreadable_plan.h"
 #include <setjmp.h>
@@ -480,6 +481,27 @@ static void only_the_version_whose_fetch_failed_is_replaced(void **state)
 	planfix_expect(a, "f", "its author is back");
 }
 
+static void only_a_device_that_relies_on_keepers_skips_the_download(void **state)
+{
+	(void)state;
+	static const struct {
+		struct node_keeping keeping;
+		enum put_fetch_rule rule;
+	} rows[] = {
+		{{.keepers = 0}, PUT_FETCH_ALWAYS},
+		{{.keepers = 1, .keeps = true}, PUT_FETCH_ALWAYS},
+		{{.keepers = 1, .unreachable = 1, .keeps = true}, PUT_FETCH_ALWAYS},
+		{{.keepers = 1, .unreachable = 1, .silent = 1}, PUT_FETCH_ALWAYS},
+		{{.keepers = 1}, PUT_FETCH_UNLESS_KEPT},
+		{{.keepers = 2, .unreachable = 1, .silent = 1}, PUT_FETCH_UNLESS_KEPT},
+		{{.keepers = 1, .unreachable = 1}, PUT_FETCH_IF_POSSIBLE},
+		{{.keepers = 2, .unreachable = 1}, PUT_FETCH_IF_POSSIBLE},
+	};
+
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
+		assert_int_equal(put_plan_fetch_rule(&rows[k].keeping), rows[k].rule);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -502,6 +524,7 @@ int main(void)
 		TEST(a_file_that_is_removed_or_written_meanwhile_is_left_alone),
 		TEST(writes_from_before_the_plan_are_no_change),
 		TEST(the_same_restore_by_another_device_is_no_failure),
+		TEST(only_a_device_that_relies_on_keepers_skips_the_download),
 		TEST(an_exclusive_restore_replaces_nothing),
 		TEST(only_the_device_with_the_claim_may_restore),
 		TEST(an_unreadable_file_returns_to_its_last_readable_version),
