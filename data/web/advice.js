@@ -84,9 +84,40 @@ export function instruction(introduction, command) {
 // The button "Undo" runs "peerfs reject", whose output says "rejected".
 const withButtonVerbs = (text) => text.replace(/^rejected(?= the changes from)/, "undid");
 
-export const withoutCommands = (text) => withButtonVerbs(text).replace(ADVICE, (whole, introduction, command) => {
+export const withControls = (text) => withButtonVerbs(text).replace(ADVICE, (whole, introduction, command) => {
   const words = instruction(introduction, command);
   if (!words) return whole;
   if (!ELSEWHERE.test(introduction)) return words;
   return `${words.slice(0, -1)}, or run${whole.slice(introduction.length)}`;
 });
+
+// Options, settings and commands that no single control replaces. Each pattern includes the words
+// around them, so that it leaves the names of files alone.
+const TERMS = [
+  [/\bAdding --force\b/g, "Going on anyway"],
+  [/\b(or|To recover the rest,) add --force\b/g, "$1 go on anyway"],
+  [/\b(than|exceeds|fit in|room in|reached|fill|[Rr]aise) (?:folder\.\S+\.)?cache_size\b/g, "$1 the cache size"],
+  [/\. cache_size is\b/g, ". The cache size is"],
+  [/ See cache_size and keep_free\./g, ` See “Cache size” ${IN_SETTINGS}, and the free space of the disk.`],
+  [/Try again after: peerfs wait .* --copies \d+$/, "Try again when they have fetched the files."],
+  [/Run on the keeper: peerfs wait --pulled$/, "Leave both computers connected, and try again later."],
+  [/ To wait for them, run: peerfs wait --pulled \S+$/, ""],
+  [/run this on another member: peerfs pin \S+ && peerfs wait \S+ --pulled$/,
+    "choose “Keep a full copy” on another computer, and wait until it has everything."],
+  [/run: peerfs keep \S+ all && peerfs wait \S+ --pulled$/,
+    `choose “Keep a full copy” ${IN_SETTINGS}, and wait until this computer has everything.`],
+  [/Run: peerfs keep \S+ none && peerfs wait \S+ --copies 1$/, `First choose “Store on demand” ${IN_SETTINGS}.`],
+  [/Copy out the files with "peerfs export" first, then run: peerfs leave \S+ --force$/,
+    "To save the files, start again and choose “Keep the files”."],
+  [/Run: peerfs leave \S+ --force --keep-files$/, "To keep the files without it, choose “Leave anyway”."],
+  [/To finish, restore it again later\./, "To finish, choose “Restore everything missing” in its details later."],
+];
+const withoutTerms = (text) => TERMS.reduce((result, term) => result.replace(...term), text);
+
+// The page of a gateway has only the files, and its user cannot run a command on the server.
+const isGateway = location.protocol === "https:";
+const FILE_COMMAND = /^peerfs (holders|versions|restore)\b/;
+export const forGateway = (text) => text.replace(ADVICE, (whole, introduction, command) =>
+  (FILE_COMMAND.test(command) && controlFor(command) ? whole : " Ask the person who runs this server."));
+
+export const withoutCommands = (text) => withControls(withoutTerms(isGateway ? forGateway(text) : text));

@@ -4,6 +4,7 @@
 import { diffRows } from "./diff.js";
 import { el } from "./dom.js";
 import { count } from "./format.js";
+import { linkTo } from "./preview.js";
 import { query } from "./store.js";
 import { failure, forScreenReaders, loading, muted } from "./widgets.js";
 
@@ -77,11 +78,18 @@ function diffBody(leftText, rightText) {
 
 const cannotCompare = (why) => el("p", { class: "muted centred" }, `Cannot compare: ${why}.`);
 
+const textOf = (folder, { inode, version }) => query("contents", { path_hex: folder.mount_hex, inode, version }, { once: true });
+
+// Return true if the server has found that a side is no text, or has a media type for it.
+export function isBinary(folder, path, side) {
+  if (side.size <= SIZE_MAX) return textOf(folder, side)?.exit === EXIT_FALSE;
+  return /^(image|audio|video)\/|pdf$/.test(linkTo(path, side)?.media_type ?? "");
+}
+
 // Compare two sides of a conflict. Each has title, inode, version and size.
 export function comparison(folder, left, right) {
   if (Math.max(left.size, right.size) > SIZE_MAX) return cannotCompare("the file is too large");
-  const answers = [left, right].map(({ inode, version }) =>
-    query("contents", { path_hex: folder.mount_hex, inode, version }, { once: true }));
+  const answers = [left, right].map((side) => textOf(folder, side));
   const failed = answers.find((answer) => answer?.error);
   if (failed) return failed.exit === EXIT_FALSE ? cannotCompare(failed.error) : failure(failed.error);
   if (answers.includes(undefined)) return loading();

@@ -2,7 +2,7 @@
 // The conflicts of all folders.
 
 import { act, confirmAct, errorsOf } from "./actions.js";
-import { comparison } from "./compare.js";
+import { comparison, isBinary } from "./compare.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { bytes, capital, number, time } from "./format.js";
@@ -121,17 +121,18 @@ function conflictBody(folder, conflict, ownName) {
   if (conflict.kind === "git") return repository(conflict, resolve);
   const sides = sidesOf(conflict, ownName);
   const isTwoEntries = KINDS_WITH_SIDES.includes(conflict.kind) && conflict.with?.path;
+  const isText = !sides.some((side) => side.version && !side.isBase && isBinary(folder, pathTo(side.path ? side : conflict), side));
   return [
     el("div", { class: "sides" }, sides.map((side) => sideCard(side, pathTo(side.path ? side : conflict), resolve))),
     resolve && (isTwoEntries || !sides.some((side) => side.keep && !side.isBase)) && el("div", { class: "buttons" },
-      conflict.version && conflict.with?.version && !conflict.repository && !conflict.adopted &&
+      isText && conflict.version && conflict.with?.version && !conflict.repository && !conflict.adopted &&
         button("Merge…", merge, { class: "small" }),
       conflict.emptied_by &&
         button("Bring the files back", () => resolve(hex("base"), "the deleted files"), { class: "small" }),
       button(isTwoEntries ? "Keep both" : "Keep as it is",
         () => resolve(hex("both"), "everything under its present name"), { class: "small" }),
       isTwoEntries && muted("Each stays under its present name.")),
-    differences(folder, sides),
+    isText && differences(folder, sides),
   ];
 }
 

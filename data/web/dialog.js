@@ -62,6 +62,22 @@ export function drawDialog() {
   focused = wanted;
 }
 
+// If the first half of a double tap opens or closes a dialog, the second would hit another control.
+const DOUBLE_TAP = { ms: 500, pixels: 30 };
+let lastTap;
+addEventListener("click", (event) => {
+  if (!event.detail) return; // It comes from the keyboard.
+  const tap = { at: event.timeStamp, x: event.clientX, y: event.clientY, shown: dialog.open && current };
+  const isDouble = lastTap && tap.at - lastTap.at < DOUBLE_TAP.ms &&
+    Math.hypot(tap.x - lastTap.x, tap.y - lastTap.y) < DOUBLE_TAP.pixels;
+  if (isDouble && tap.shown !== lastTap.shown) {
+    event.preventDefault();
+    event.stopPropagation();
+  } else {
+    lastTap = tap;
+  }
+}, { capture: true });
+
 dialog.addEventListener("close", () => {
   if (!dialog.open) {
     dialog.replaceChildren(); // this stops audio and video

@@ -24,6 +24,14 @@ UNCHANGED = ["If it is gone for good, run this on an admin and try again: peerfs
 REWRITTEN = {"Raise folder.a.cache_size, or run: peerfs pin a":
              "Raise folder.a.cache_size, or choose “Always Keep Here” in its details.",
              "  To undo it: peerfs reject a": "  To undo it, see the overview."}
+IN_PAGE_WORDS = {
+    "it has ignored files. Adding --force deletes them.":
+    "it has ignored files. Going on anyway deletes them.",
+    "cache_size.txt exceeds cache_size (1 GiB)": "cache_size.txt exceeds the cache size (1 GiB)",
+    "too few have it. Try again after: peerfs wait 'a b' --copies 2":
+    "too few have it. Try again when they have fetched the files.",
+    'Copy out the files with "peerfs export" first, then run: peerfs leave a --force':
+    "To save the files, start again and choose “Keep the files”."}
 CONTROL = r"(?:choose|open|see|use) (?:“|the overview|the details|the switch|that \w+ under)"
 
 
@@ -157,14 +165,18 @@ def every_message_stays_a_sentence(make):
     desk.run("daemon", "start")
     texts = messages.sentences() + [f"{label}: {command}" for label, command in messages.fixes()]
     with Server(desk) as server, Browser() as browser:
-        def rewritten(originals):
-            return browser.run("""return import("/advice.js").then(({ withoutCommands }) =>
-                arguments[0].map((text) => withoutCommands(text)))""", originals)
+        def rewritten(originals, function="withControls"):
+            return browser.run("""return import("/advice.js").then((advice) =>
+                arguments[0].map((text) => advice[arguments[1]](text)))""", originals, function)
 
         browser.open(server.url)
         assert rewritten(UNCHANGED) == UNCHANGED
         assert rewritten(list(REWRITTEN)) == list(REWRITTEN.values())
         changed = [pair for pair in zip(texts, rewritten(texts)) if pair[0] != pair[1]]
+        assert rewritten(list(IN_PAGE_WORDS), "withoutCommands") == list(IN_PAGE_WORDS.values())
+        assert rewritten(["it is full. To see why, run: peerfs status"], "forGateway") == [
+            "it is full. Ask the person who runs this server."]
+        assert not [text for text in rewritten(texts, "withoutCommands") if "Adding --force" in text]
     assert len(texts) > 800 and len(changed) > 200
     for original, shown in changed:
         assert_is_intact(original, shown)
