@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // Apply one operation to several entries. Each is a request of its own, which the server checks.
 
-import { showNotice } from "./actions.js";
+import { showNotice, unconfirmedLine } from "./actions.js";
 import { call } from "./api.js";
 import { closeDialog } from "./dialog.js";
 import { count, number } from "./format.js";
@@ -20,7 +20,7 @@ export const errorOf = ({ path, error }) => [name(baseName(path.text)), ": ", er
 // A step is {verb, operation, parametersOf(item)}. The step undo is offered for the items that succeed.
 export async function runBatch(items, { verb, operation, parametersOf }, undo) {
   const label = labelOf(verb, items), done = [], failed = [], unknown = [];
-  let obstacle, hasLeftOut;
+  let obstacle, hasLeftOut, keeper, unconfirmed = 0;
   const stop = () => { obstacle = "not tried, because you stopped"; };
   closeDialog();
   for (const [i, item] of items.entries()) {
@@ -30,6 +30,8 @@ export async function runBatch(items, { verb, operation, parametersOf }, undo) {
     const result = excuse ? { error: excuse } : await call(operation, parametersOf(item));
     if (result.unreachable) obstacle = "not tried, because the server did not answer";
     hasLeftOut ||= result.left_out;
+    unconfirmed += result.unconfirmed ?? 0;
+    keeper ??= result.keeper;
     if (result.unreachable) unknown.push({ ...item, error: NO_ANSWER });
     else if (result.error) failed.push({ ...item, error: result.error });
     else done.push(item);
@@ -37,8 +39,10 @@ export async function runBatch(items, { verb, operation, parametersOf }, undo) {
   for (const item of done) item.onDone?.();
   const lines = [...unknown, ...failed].map(errorOf);
   if (hasLeftOut) lines.push("Entries that were removed earlier stay in “Removed files”.");
+  if (unconfirmed) lines.push(unconfirmedLine({ unconfirmed, keeper }));
   const control = undo && done.length > 0 && button("Undo", () => runBatch(done, undo), { class: "small", "data-key": "undo" });
   if (unknown.length) showNotice("warning", [label, ": no answer"], lines, control);
+  else if (!failed.length && unconfirmed) showNotice("warning", [label, ": not finished"], lines, control);
   else if (!failed.length) showNotice("good", [label, ": done"], lines, control);
   else if (!done.length) showNotice("error", [label, ": failed"], lines);
   else showNotice("error", [label, `: ${number(done.length)} done, ${number(failed.length)} failed`], lines, control);
