@@ -34,6 +34,8 @@ const sameList = (route, changes) => linkTo(route, { search: route.search, list:
 
 const skipOf = (route) => Math.max(0, Math.floor(route.skip) || 0);
 
+const stampOf = (folder) => [folder.bundles, folder.pieces].join();
+
 function breadcrumbs({ folder, route }, dir) {
   const relative = { text: dir.text.slice(dir.folder.root.text.length), hex: route.dir ?? "" };
   const steps = [{ text: folder.name, hex: "" }, ...stepsTo(relative)];
@@ -159,13 +161,14 @@ function listing(context, dir, page, ifEmpty) {
 }
 
 // Each answer says where the next one starts. The results so far are shown meanwhile.
-function searchPage(route, root, skip) {
+// Only the parts that have found something are repeated when the folder changes.
+function searchPage({ route, folder }, root, skip) {
   const found = [];
   let answer = { more: true };
   while (answer?.more && found.length <= skip + PAGE) {
     answer = query("search",
       { path_hex: root.hex, words: route.search, after_hex: answer.after_hex, hide_dots: !route.hidden },
-      { once: UNTIL_ACTION });
+      { once: UNTIL_ACTION, stamp: stampOf(folder), isFinal: ({ entries }) => !entries?.length });
     found.push(...answer?.entries ?? []);
   }
   const { compare } = new Intl.Collator(undefined, { numeric: true });
@@ -176,8 +179,8 @@ function searchPage(route, root, skip) {
 
 function searchResults(context, root) {
   const { route } = context;
-  const page = searchPage(route, root, skipOf(route));
-  drawViewer(route, root, (skip) => searchPage(route, root, skip));
+  const page = searchPage(context, root, skipOf(route));
+  drawViewer(route, root, (skip) => searchPage(context, root, skip));
   return [
     listing(context, root, page, !page.isPartial && empty("file", "No name contains that")),
     page.isPartial && el("p", { class: "loading muted" }, "Searching…"),
@@ -190,7 +193,7 @@ function directory(context, root) {
   function pageAt(skip) {
     return query("list_sorted",
       { path_hex: path, sort: route.sort, descending: Boolean(route.down), skip, hide_dots: !route.hidden },
-      { stamp: [folder.bundles, folder.pieces].join() });
+      { stamp: stampOf(folder) });
   }
   const answer = pageAt(skipOf(route));
   if (answer || last?.path !== path) last = { path, answer };

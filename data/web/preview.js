@@ -6,6 +6,7 @@ import { el } from "./dom.js";
 import { bytes } from "./format.js";
 import { canShow } from "./formats.js";
 import { baseName } from "./paths.js";
+import { downloadLink } from "./share.js";
 import { query, redraw } from "./store.js";
 import { failure, loading, muted, name } from "./widgets.js";
 
@@ -78,7 +79,10 @@ export function picture(path, version) {
 }
 
 export const downloadButtons = (file) => file?.url && [
-  el("a", { class: "button", href: file.url, download: true }, "Download"),
+  el("a", { class: "button", href: file.url, download: true, onclick(event) {
+    event.preventDefault();
+    downloadLink(file.url);
+  } }, "Download"),
   file.media_type === "application/pdf" && el("a", { class: "button", href: file.url, target: "_blank" }, "Open in a tab"),
 ];
 

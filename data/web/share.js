@@ -14,15 +14,34 @@ const DAYS = [1, 7, 30, 365], DEFAULT_DAYS = 7;
 const SCOPES = {
   file: "Anyone with the link can download this file without a password, including later changes.",
   dir: "Anyone with the link can download this directory as a zip without a password. " +
-    "Files that are added later are shared too. Hidden and ignored files are left out.",
+    "Files that are added later are shared too. Hidden and ignored files and symbolic links are left out.",
 };
+const OUTCOME_MS = 1000;
+const START_POLLS = 120; // until a download that the browser has not begun is forgotten
+
+// Download a signed link. A browser does not say why that fails, so the server is asked.
+export async function downloadLink(url) {
+  let outcome = await call("outcome", { url });
+  if (!outcome.error) el("a", { href: url, download: true }).click();
+  for (let polls = 0; !outcome.error && !outcome.ended && (outcome.running || polls < START_POLLS); polls++) {
+    await new Promise((resolve) => { setTimeout(resolve, OUTCOME_MS); });
+    const answer = await call("outcome", { url });
+    outcome = answer.error && !answer.ended ? {} : answer;
+  }
+  if (outcome.error) {
+    showNotice("error", "Download: failed", [outcome.error]);
+  } else if (outcome.omitted) {
+    showNotice("warning", "The zip is not complete",
+      [`It leaves out ${count(outcome.omitted, "symbolic link or special file", "symbolic links or special files")}.`]);
+  }
+}
 
 // operation is "file" or "zip".
 export async function download(operation, parameters) {
   closeDialog();
   const { url, error } = await call(operation, parameters);
   if (error) showNotice("error", "Download: failed", [error]);
-  else el("a", { href: url, download: true }).click();
+  else downloadLink(url);
 }
 
 export const zipButton = (dir) => button("Download as zip", () => download("zip", { path_hex: dir.hex }));
@@ -39,7 +58,7 @@ function openLink(path, type, link) {
   openDialog(["Share ", name(baseName(path.text))], () => {
     const url = link?.url && new URL(link.url, location).href;
     return [
-      el("p", {}, SCOPES[type]),
+      el("p", {}, SCOPES[type], " Renaming or moving it ends the link."),
       url ? [copyable(url), muted(`It works until ${time(link.expires_ms)}, unless you revoke it under “Links”.`)]
         : form("Create link", create,
           el("label", { class: "field" }, "Expires after", el("select", { name: "days" }, DAYS.map(choice)))),

@@ -62,8 +62,8 @@ async function load(entry) {
 // Return the latest answer to a query, or undefined until the first one arrives. With once, the
 // answer never changes, and with UNTIL_ACTION only after an action.
 // everyMs fixes the pause, for a query whose cost the server limits. When
-// stamp changes, the answer is outdated, and is requested again sooner.
-export function query(name, parameters = {}, { once, everyMs, stamp } = {}) {
+// stamp changes, the answer is outdated, and is requested again sooner, unless isFinal(answer).
+export function query(name, parameters = {}, { once, everyMs, stamp, isFinal } = {}) {
   const key = JSON.stringify([name, parameters]);
   if (!entries.has(key)) {
     entries.set(key, { name, parameters, once, everyMs, stamp, requests: 0, followUps: 0 });
@@ -71,7 +71,7 @@ export function query(name, parameters = {}, { once, everyMs, stamp } = {}) {
   }
   const entry = entries.get(key);
   Object.assign(entry, { used: true, stamp });
-  if (entry.answered && entry.answered.stamp !== stamp) {
+  if (entry.answered && entry.answered.stamp !== stamp && !isFinal?.(entry.value)) {
     loadAfter(entry, entry.answered.nextAt - performance.now());
     entry.answered = undefined;
   }

@@ -34,10 +34,18 @@ function askName(title, verb, initial, use) {
 export const newDirectoryButton = (dir) => dir.folder.uploads && button("New directory", () =>
   askName("New directory", "Create", "", (text) => call("mkdir", { path_hex: dir.hex + hex(`/${text}`) })));
 
+let renamed; // the path that the user has last tried to rename
+
+export const wasRenamed = (path) => path.hex === renamed;
+
 export const renameButton = (path) => path.folder.edits && button("Rename", () => {
   const [parent, old] = splitPath(path);
-  askName(["Rename ", name(baseName(path.text))], "Rename", old,
-    (text) => call("rename", { path_hex: path.hex, to_hex: parent + hex(`/${text}`) }));
+  askName(["Rename ", name(baseName(path.text))], "Rename", old, async (text) => {
+    renamed = path.hex;
+    const result = await call("rename", { path_hex: path.hex, to_hex: parent + hex(`/${text}`) });
+    if (result.error) renamed = undefined;
+    return result;
+  });
 });
 
 // Return a directory with its subdirectories, which a sorted listing has first.

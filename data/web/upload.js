@@ -4,6 +4,9 @@
 // Files whose names are taken wait until the end, so one question covers exactly those files. Unless
 // the user chooses Replace, the server keeps both and drops an identical copy, so a retry is safe.
 // Replace applies only to the contents that the question was about, which a stamp identifies.
+//
+// A large file is sent with a checksum. By that, the server finds the bytes of an earlier attempt,
+// also after the page was reloaded, and says at which offset to continue.
 
 import { authorization, call, needsLogin, refusal } from "./api.js";
 import { closeDialog } from "./dialog.js";
@@ -15,32 +18,54 @@ import { button, icon, muted, name } from "./widgets.js";
 
 const RETRY_MS = 2000;
 const STALL_MS = 60000; // without progress
-const BREAKS_MAX = 5; // of one file, although the server answers in between
+const BREAKS_MAX = 5; // of one file without progress, although the server answers in between
 const NAMES_MAX = 50;
+const UNREADABLE = "the browser cannot read it";
+const PART_BYTES = 1 << 20; // as in the daemon
 const TRANSIENT_EXITS = [5, 7];
+const EXIT_CONFLICT = 8;
 
 // An item is {dir, name, file, state}; a directory has no file. Its state is "queued", "asking",
-// "uploaded", "identical", "skipped" or "failed".
-let batch = { items: [] };
+// "uploaded", "identical", "skipped" or "failed". The batch remembers the directories that it has made.
+const newBatch = () => ({ items: [], made: new Set() });
+let batch = newBatch();
 
 const itemsIn = (...states) => batch.items.filter(({ state }) => states.includes(state));
 const pathOf = (item) => item.dir + hex(`/${item.name}`);
 const sizeOf = (items) => items.reduce((sum, { file }) => sum + (file?.size ?? 0), 0);
 
+async function sha256(data) {
+  const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", data));
+  return [...digest].map((byte) => byte.toString(16).padStart(2, "0")).join("");
+}
+
+// Compute the checksum that the daemon verifies. Return undefined if the batch is cancelled.
+async function checksumOf(file, own) {
+  let checksum = "0".repeat(64);
+  for (let at = 0; at < file.size; at += PART_BYTES) {
+    if (own !== batch) return undefined;
+    const part = await sha256(await file.slice(at, at + PART_BYTES).arrayBuffer());
+    checksum = await sha256(new TextEncoder().encode(checksum + part));
+  }
+  return checksum;
+}
+
 const put = (item, own) => new Promise((resolve) => {
+  const { checksum, offset } = item, rest = item.file.slice(offset);
   const request = own.request = new XMLHttpRequest(); // fetch() reports no progress
   let timer;
   request.open("PUT", `api/upload/${pathOf(item)}`);
   request.setRequestHeader("Authorization", authorization());
   request.setRequestHeader("Peerfs-Modified", Math.max(0, item.file.lastModified));
-  request.setRequestHeader("Peerfs-Parents", "yes");
+  if (checksum) request.setRequestHeader("Peerfs-Checksum", checksum);
+  if (offset) request.setRequestHeader("Peerfs-Offset", offset);
   request.setRequestHeader(...item.choice === "replace" ? ["If-Match", "*"] : ["Peerfs-Keep-Both", "yes"]);
   if (item.choice === "replace") request.setRequestHeader("Peerfs-Stamp", item.stamp);
   request.upload.onloadstart = request.upload.onprogress = ({ loaded }) => {
     clearTimeout(timer);
     // After the last byte, the server may need minutes to store a large file.
-    timer = setTimeout(() => request.abort(), loaded < item.file.size ? STALL_MS : 10 * STALL_MS);
-    Object.assign(own, { sent: loaded, obstacle: undefined });
+    timer = setTimeout(() => request.abort(), loaded < rest.size ? STALL_MS : 10 * STALL_MS);
+    Object.assign(own, { sent: offset + loaded, obstacle: undefined });
     draw();
   };
   request.onloadend = () => {
@@ -50,16 +75,43 @@ const put = (item, own) => new Promise((resolve) => {
     else if (status) resolve(refusal(status, request.getResponseHeader("Content-Type"), request.responseText));
     else resolve({ error: "the upload was interrupted, or the file cannot be read", unreachable: true });
   };
-  request.send(item.file);
+  request.send(rest);
 });
+
+// Make the directories of an item, each only once, so that none comes back after it was renamed.
+// Return the failure, if any.
+async function makeDirectories(item, own) {
+  let path = item.dir;
+  for (const step of item.name.split("/").slice(0, item.file ? -1 : undefined)) {
+    path += hex(`/${step}`);
+    if (own.made.has(path)) continue;
+    let result = await call("mkdir", { path_hex: path });
+    if (result.exit === EXIT_CONFLICT) {
+      const found = await call("list_entry", { path_hex: path });
+      if (found.error || found.entries[0]?.type === "dir") result = found;
+    }
+    if (result.error) return result;
+    own.made.add(path);
+  }
+  return undefined;
+}
 
 // A browser hides a refusal that comes while it is sending, so the upload is checked first.
 async function attempt(item, own) {
-  const { file } = item, target = { path_hex: pathOf(item), parents: true };
-  if (item.isUnreadable) return { error: "the browser cannot read it" };
-  if (!file) return { state: "uploaded", ...await call("mkdir", target) };
-  const found = await call("upload_check", { ...target, size: file.size, keep_both: item.choice !== "replace" });
+  const { file } = item;
+  if (item.isUnreadable) return { error: UNREADABLE };
+  const failure = await makeDirectories(item, own);
+  if (failure || !file) return failure ?? { state: "uploaded" };
+  try {
+    if (file.size > PART_BYTES && crypto.subtle) item.checksum ??= await checksumOf(file, own);
+  } catch {
+    return { error: UNREADABLE };
+  }
+  const found = await call("upload_check",
+    { path_hex: pathOf(item), size: file.size, keep_both: item.choice !== "replace", checksum: item.checksum });
   if (found.error || own !== batch) return found;
+  if (found.offset > item.offset) item.breaks = 0;
+  item.offset = found.offset ?? 0;
   const looksIdentical = found.size === file.size && found.modified_ms === file.lastModified;
   if (!item.choice) item.stamp = found.stamp;
   if (item.choice === "replace" && found.exists && !found.stamp.startsWith(item.stamp)) {
@@ -77,9 +129,11 @@ async function run(own) {
   const awake = navigator.wakeLock?.request().catch(() => {});
   for (let item; own === batch && (item = itemsIn("queued")[0]);) {
     const { state, error, exit, unreachable } = await attempt(item, own);
-    own.sent = 0;
     own.obstacle = (unreachable || TRANSIENT_EXITS.includes(exit) || needsLogin({ error })) && error;
-    if (!own.obstacle) Object.assign(item, { state: error ? "failed" : state, error });
+    if (!own.obstacle) {
+      Object.assign(item, { state: error ? "failed" : state, error });
+      own.sent = 0;
+    }
     draw();
     if (own.obstacle) await new Promise((resolve) => { setTimeout(resolve, RETRY_MS); });
   }
@@ -96,13 +150,14 @@ function resume(items, changes) {
 
 function dismiss() {
   batch.request?.abort();
-  batch = { items: [] };
+  batch = newBatch();
   draw();
 }
 
 // dir is FOLDER/PATH in hexadecimal. Files of one batch never replace each other.
 function add(dir, items) {
   if (!itemsIn("queued", "asking", "failed").length) dismiss();
+  batch.made.clear();
   const paths = new Set(itemsIn("queued", "asking").map(pathOf));
   for (const item of items) {
     item.dir = dir;

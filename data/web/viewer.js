@@ -12,7 +12,7 @@ import { baseName, childOf, isPhotoOrVideo, kindOf } from "./paths.js";
 import { contents, downloadButtons, linkTo } from "./preview.js";
 import { closeOverlay, routeOverlay } from "./route.js";
 import { shareButton } from "./share.js";
-import { deleteButton } from "./tidy.js";
+import { deleteButton, wasRenamed } from "./tidy.js";
 import { button, failure, iconButton, loading, muted, name } from "./widgets.js";
 
 export const PAGE = 100; // as in the daemon
@@ -38,9 +38,9 @@ function locate({ open, at }, pageAt) {
   const files = [skip > 0 ? filesAt(Math.max(0, skip - PAGE)) : [], filesAt(skip),
     pageAt(skip)?.more ? filesAt(skip + PAGE) : []].flat();
   const i = files.findIndex((entry) => entry.name_hex === open);
-  if (i < 0) return { isIncomplete };
+  if (i < 0) return { files, isIncomplete };
   const fits = (entry) => entry.name_hex !== open && (isPhotoOrVideo(entry) || !isPhotoOrVideo(files[i]));
-  return { current: files[i], previous: files.slice(0, i).findLast(fits), next: files.slice(i).find(fits) };
+  return { files, current: files[i], previous: files.slice(0, i).findLast(fits), next: files.slice(i).find(fits) };
 }
 
 function view(dir, { current, previous, next }) {
@@ -63,6 +63,14 @@ function view(dir, { current, previous, next }) {
   ];
 }
 
+// Choose the file to show when the open one has left the list: itself under a new name, or else a
+// neighbour. A file that the user has renamed to a distant page has no successor.
+function successorOf(dir, { current, files, previous, next }, filesNow) {
+  const isNew = (entry) => !files.some((earlier) => earlier.name_hex === entry.name_hex);
+  const same = filesNow.find((entry) => entry.inode === current.inode && isNew(entry));
+  return same ?? (wasRenamed(childOf(dir, current)) ? undefined : next ?? previous);
+}
+
 // Show the file that the route names, if any. pageAt(skip) returns a page of the list.
 export function drawViewer(route, dir, pageAt) {
   const before = shown;
@@ -73,7 +81,7 @@ export function drawViewer(route, dir, pageAt) {
     return;
   }
   const wasRemoved = before.current && !shown.isIncomplete;
-  const successor = before.next ?? before.previous;
+  const successor = wasRemoved && successorOf(dir, before, shown.files);
   if (wasRemoved) queueMicrotask(() => (successor ? stepTo(successor) : closeOverlay()));
   const error = shown.isIncomplete ? pageAt(0)?.error : "this file is no longer here";
   showOverlay([el("div", { class: "viewer-head" }, iconButton("close", "Close", closeOverlay)),

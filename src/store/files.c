@@ -22,6 +22,7 @@
 #include "store/datalog.h"
 #include "store/journal.h"
 #include "store/packs.h"
+#include "store/partial_upload.h"
 #include "store/plaindir.h"
 #include "store/size_record.h"
 #include "store/storefs.h"
@@ -151,7 +152,7 @@ static const char *const entries[] = {
 	/* NOLINTNEXTLINE(bugprone-suspicious-missing-comma) */
 	FILES_BUCKET, FILES_BUCKET ".new", FILES_S3, ASIDE_DIR, ASIDE_NEW, ASIDE_DONE,
 	FILES_INDEX_NEW, STOREFS_POOL, "index.place", "index.place.new", SIZE_RECORD_FILE,
-	FILES_NESTED_RULES, "nested-rules.new"};
+	FILES_NESTED_RULES, "nested-rules.new", PARTIAL_UPLOAD_DIR};
 
 bool files_is_entry(const char *name)
 {

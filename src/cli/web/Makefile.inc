@@ -11,6 +11,7 @@ libcli_a_SOURCES += \
 	src/cli/web/web_job.c src/cli/web/web_job.h \
 	src/cli/web/web_link.c src/cli/web/web_link.h \
 	src/cli/web/web_listen.c src/cli/web/web_listen.h \
+	src/cli/web/web_outcome.c src/cli/web/web_outcome.h \
 	src/cli/web/web_overview.c src/cli/web/web_overview.h \
 	src/cli/web/web_password.c src/cli/web/web_password.h \
 	src/cli/web/web_query.c src/cli/web/web_query.h \

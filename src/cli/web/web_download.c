@@ -14,6 +14,7 @@
 #include "cli/web/web_download.h"
 #include "base/cleanup.h"
 #include "cli/http/http_syntax.h"
+#include "cli/web/web_outcome.h"
 #include "cli/web/web_text.h"
 #include "cli/web/web_zip.h"
 #include "os/field.h"
@@ -27,6 +28,7 @@ struct download {
 	struct web_backend_reader reader;
 	struct http_source zip; /* instead, if it has read() */
 	char first_byte;
+	char link[sizeof(WEB_ACCESS_FILE) + WEB_ACCESS_SIGNATURE_LEN]; /* its start, once it runs */
 };
 
 static _Atomic unsigned downloads;
@@ -171,6 +173,10 @@ static void close_body(void *download)
 {
 	struct download *d = download;
 
+	web_outcome_set(d->link, d->zip.read
+					 ? web_zip_outcome(&d->zip)
+					 : json_pack("{s:b, s:O*}", "ended", true, "error",
+						     json_object_get(d->reader.result, "error")));
 	if (d->zip.close)
 		d->zip.close(d->zip.arg);
 	web_backend_reader_close(&d->reader);
@@ -308,9 +314,18 @@ struct http_reply web_download_reply(const struct web_backend *backend,
 		reply = is_zip ? reply_with_zip(d, path, field_text(link, "selection"), is_outsider)
 			       : reply_with_file(d, request, link);
 	if (!reply.source.read) {
+		const char *reason = reply.body ? reply.body : "out of memory";
+
+		web_outcome_set(
+			request->path,
+			json_pack("{s:b, s:o}", "ended", true, "error",
+				  json_stringn_nocheck(reason, reply.body ? reply.len - 1
+									  : strlen(reason))));
 		close_body(d);
 		return reply;
 	}
+	(void)snprintf(d->link, sizeof(d->link), "%s", request->path);
+	web_outcome_set(d->link, json_pack("{s:b}", "running", true));
 	describe(&reply, path, is_zip);
 	reply.source.arg = d;
 	return reply;

@@ -10,6 +10,7 @@
 #include "cli/web/web_download.h"
 #include "cli/web/web_fix.h"
 #include "cli/web/web_job.h"
+#include "cli/web/web_outcome.h"
 #include "cli/web/web_overview.h"
 #include "cli/web/web_settings.h"
 #include "cli/web/web_stale.h"
@@ -139,6 +140,11 @@ static json_t *zip(const struct asking *q)
 	return web_download_zip_link(q->backend, q->access, q->parameters);
 }
 
+static json_t *outcome(const struct asking *q)
+{
+	return web_outcome_get(field_text(q->parameters, "url"));
+}
+
 static json_t *job(const struct asking *q)
 {
 	json_t *answer = web_job_poll(q->parameters);
@@ -191,7 +197,11 @@ static const struct query queries[] = {
 	{"changes", forward, BY_PATH, {"path_hex", "since_ms"}},
 	{"file", file, BY_PATH, {"path_hex", "inode", "version"}},
 	{"zip", zip, BY_PATH, {"path_hex", "names_hex"}},
-	{"upload_check", forward, BY_PATH, {"path_hex", "size", "parents", "keep_both"}},
+	{"outcome", outcome, EVERYWHERE, {"url"}},
+	{"upload_check",
+	 forward,
+	 BY_PATH,
+	 {"path_hex", "size", "parents", "keep_both", "checksum"}},
 	{"mkdir", forward, BY_PATH, {"path_hex", "parents"}},
 	{"rename", forward, BY_PATH, {"path_hex", "to_hex"}},
 	{"delete", forward, BY_PATH, {"path_hex", "stamp", "dry_run"}},

@@ -43,15 +43,18 @@ static bool has_header(const struct http_request *request, const char *name, con
 static json_t *parameters_of(const struct http_request *request)
 {
 	const char *modified = http_header(request, "Peerfs-Modified");
+	const char *offset = http_header(request, "Peerfs-Offset");
 
-	return json_pack("{s:s, s:I, s:I, s:b, s:b, s:b, s:s*}", "path_hex",
+	return json_pack("{s:s, s:I, s:I, s:b, s:b, s:b, s:s*, s:s*, s:I}", "path_hex",
 			 request->path + strlen(WEB_UPLOAD_PREFIX), "size",
 			 strtoll(http_header(request, "Content-Length"), NULL, 10), "modified_ms",
 			 modified ? strtoll(modified, NULL, 10) : 0, "replace",
 			 has_header(request, "If-Match", "*"), "keep_both",
 			 has_header(request, "Peerfs-Keep-Both", "yes"), "parents",
 			 has_header(request, "Peerfs-Parents", "yes"), "stamp",
-			 http_header(request, "Peerfs-Stamp"));
+			 http_header(request, "Peerfs-Stamp"), "checksum",
+			 http_header(request, "Peerfs-Checksum"), "offset",
+			 offset ? strtoll(offset, NULL, 10) : 0);
 }
 
 void *web_upload_begin(const struct web_backend *backend, const struct http_request *request,

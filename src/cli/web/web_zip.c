@@ -35,6 +35,7 @@ struct entry {
 struct zip {
 	struct entry *entries;
 	uint32_t count, capacity;
+	uint32_t omitted; /* symbolic links and special files */
 	size_t prefix_len; /* of each path; it is not in the archive */
 	uint64_t step; /* see put_step() */
 	uint64_t directory_offset;
@@ -218,6 +219,15 @@ static ssize_t read_zip(void *zip, uint64_t offset, char *to, size_t size)
 	return (ssize_t)size;
 }
 
+json_t *web_zip_outcome(const struct http_source *source)
+{
+	const struct zip *z = source->arg;
+
+	return json_pack("{s:b, s:O*, s:I}", "ended", true, "error",
+			 json_object_get(z->reader.result, "error"), "omitted",
+			 (json_int_t)z->omitted);
+}
+
 static void close_zip(void *zip)
 {
 	struct zip *z = zip;
@@ -324,9 +334,12 @@ static json_t *add_directory(struct zip *z, const char *dir, const char *selecti
 			listed = json_array_get(entries, i);
 			if (!is_selected(selection, listed))
 				continue;
-			if ((field_is(listed, "type", "file") || field_is(listed, "type", "dir")) &&
-			    !(hides_dots && field_text(listed, "name")[0] == '.'))
+			if (hides_dots && field_text(listed, "name")[0] == '.')
+				continue;
+			if (field_is(listed, "type", "file") || field_is(listed, "type", "dir"))
 				failure = add_child(z, dir, listed);
+			else
+				z->omitted++;
 		}
 	} while (!failure && field_flag(page, "more"));
 	return failure;

@@ -18,6 +18,9 @@ json_t *web_zip_selection(const json_t *names);
 json_t *web_zip_open(const struct web_backend *backend, const char *path, const char *selection,
 		     bool hides_dots, struct http_source *ret);
 
+/* Return how the archive of such a source has ended, as in web_outcome.h. */
+json_t *web_zip_outcome(const struct http_source *source);
+
 /* Append the name of a path in an archive.  Backslashes, deceptive characters and bytes that are
  * not UTF-8 are percent-encoded. */
 void web_zip_name(const char *path, struct wr *to);

@@ -19,6 +19,7 @@
 #include "replica/parts/keeping/node_cache.h"
 #include "replica/parts/keeping/node_share.h"
 #include "replica/retention/disk_reserve.h"
+#include "store/partial_upload.h"
 #include <time.h>
 
 #define CARE_USEC (600 * SECOND_USEC) /* others fill the disk, too */
@@ -231,6 +232,8 @@ static enum err look(struct host *h)
 		memcpy(policy.policy.up, p.up, sizeof(p.up));
 		memcpy(policy.policy.down, p.down, sizeof(p.down));
 	}
+	if (!h->c.is_private)
+		partial_upload_expire(h->store);
 	measure(h, &p, write_bytes, &policy);
 	hosthistory_note_retention(h, p.keep_ms);
 	policy.policy.keep_ms = p.keep_ms;

@@ -5,6 +5,11 @@
  * The file has no name until it is complete.  With "keep_both", it takes the first free numbered
  * name, unless an earlier one has the same contents.  A repeated request thus makes no duplicate,
  * also after a restart.
+ *
+ * An upload with a "checksum" can be resumed.  Its bytes go to a partial upload first, and enter
+ * the replica only when all have arrived.  The checksum starts as 64 zeros.  For each MiB, it
+ * becomes the SHA-256 of itself and that part's SHA-256, both in hexadecimal.  Browsers cannot hash
+ * a stream.
  */
 #include "base/cleanup.h"
 #include "daemon/rpc/cancel.h"
@@ -14,13 +19,19 @@
 #include "daemon/rpc/save_wait.h"
 #include "folder/hostspace.h"
 #include "fuse/union/unionfs.h"
+#include "os/fdio.h"
 #include "replica/tree/view/trash.h"
+#include "store/partial_upload.h"
 #include <poll.h>
+#include <sodium.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #define PART_BYTES (1U << 20)
 #define CHECK_MS 200 /* between two looks at whether the folder closes */
 #define EXTENSION_MAX 16
+#define SHA256_HEX_SIZE (2 * crypto_hash_sha256_BYTES + 1)
+#define INTERRUPTED "the upload was interrupted"
 
 enum if_taken { TAKEN_FAIL, TAKEN_REPLACE, TAKEN_KEEP_BOTH };
 
@@ -31,6 +42,11 @@ struct upload {
 	enum if_taken if_taken; /* what to do if the name is in use */
 	char temporary[UNIONFS_UNUSED_NAME_TEXT];
 	uint8_t *part;
+	struct {
+		int fd; /* -1 if the upload cannot be resumed */
+		uint64_t size;
+		struct hash checksum; /* of the complete file */
+	} partial;
 };
 
 static json_t *stamp_of(const struct edit *edit)
@@ -84,7 +100,7 @@ static enum err prepare(struct asked *a, const char *path, struct upload *u)
 	struct host *h = a->folder->host;
 	enum err e = path ? edit_begin(a, path, false, &u->edit) : fail(ERR_NOMEM);
 
-	u->size = field_number(a->parameters, "size");
+	u->size = field_number(a->parameters, "size") + field_number(a->parameters, "offset");
 	u->if_taken = if_taken_of(a);
 	if (e || (e = hostspace_check_size(h, u->size)))
 		return e;
@@ -98,14 +114,60 @@ static enum err prepare(struct asked *a, const char *path, struct upload *u)
 	return e;
 }
 
+/* Close the partial upload.  An empty one is never kept. */
+static void close_partial(struct upload *u, bool keeps)
+{
+	if (u->partial.fd < 0)
+		return;
+	if (!keeps || !u->partial.size)
+		partial_upload_remove(u->edit.a->folder->store, &u->partial.checksum);
+	(void)close(u->partial.fd);
+	u->partial.fd = -1;
+	u->partial.size = 0;
+}
+
+/* For a moment, the bytes can be in the partial upload, in the data log and in packs. */
+static bool has_room_to_resume(const struct upload *u)
+{
+	struct files_space s;
+
+	if (host_space(u->edit.host, &s))
+		return false;
+	return u->size <= (s.avail * s.block + u->partial.size) / 3;
+}
+
+/* Open the partial upload, if the request has a checksum and the disk has room for it. */
+static enum err open_partial(struct upload *u)
+{
+	struct asked *a = u->edit.a;
+	const char *checksum = method_text(a, "checksum");
+
+	if (!checksum)
+		return ERR_OK;
+	if (!ids_unhex(checksum, u->partial.checksum.b, sizeof(u->partial.checksum.b)))
+		return edit_refuse(a, ERR_INVAL, "the checksum is invalid");
+	const enum err e = partial_upload_open(a->folder->store, &u->partial.checksum,
+					       &u->partial.fd, &u->partial.size);
+
+	if (e == ERR_BUSY)
+		return edit_refuse(a, ERR_AGAIN, "an earlier attempt has not ended yet");
+	if (!e && (u->partial.size > u->size || !has_room_to_resume(u)))
+		close_partial(u, false);
+	return e;
+}
+
 static enum exits on_upload_check(struct asked *a)
 {
 	auto_free char *path = with_single_slashes(a->rest);
-	struct upload u = {0};
+	struct upload u = {.partial.fd = -1};
 	/* It does not know auto_free.  NOLINTNEXTLINE(clang-analyzer-unix.Malloc) */
-	const enum err e = prepare(a, path, &u);
+	enum err e = prepare(a, path, &u);
 
+	e = e ? e : open_partial(&u);
 	a->result = json_pack("{s:b}", "exists", u.edit.exists);
+	if (u.partial.size)
+		field_set_number(a->result, "offset", u.partial.size);
+	close_partial(&u, true);
 	if (u.edit.exists) {
 		field_set(a->result, "stamp", stamp_of(&u.edit));
 		field_set_number(a->result, "size", u.edit.st.size);
@@ -114,22 +176,89 @@ static enum exits on_upload_check(struct asked *a)
 	return edit_end(a, e);
 }
 
+static enum err admit(const struct asked *a)
+{
+	return send(a->fd, "", 1, MSG_DONTWAIT) == 1 ? ERR_OK : fail(ERR_CLOSED);
+}
+
+/* Wait for some bytes, and return their number, or 0 after an interruption. */
+static size_t receive_some(const struct asked *a, uint8_t *to, size_t size)
+{
+	while (!cancel_is_due(a->d, a->folder)) {
+		if (poll(&(struct pollfd){.fd = a->fd, .events = POLLIN}, 1, CHECK_MS) <= 0)
+			continue;
+		const ssize_t len = recv(a->fd, to, size, MSG_DONTWAIT);
+
+		return len < 0 ? 0 : (size_t)len;
+	}
+	return 0;
+}
+
 static enum err receive_part(struct asked *a, uint8_t *to, size_t size)
 {
 	while (size) {
-		const bool closes = cancel_is_due(a->d, a->folder);
+		const size_t len = receive_some(a, to, size);
 
-		if (!closes &&
-		    poll(&(struct pollfd){.fd = a->fd, .events = POLLIN}, 1, CHECK_MS) <= 0)
-			continue;
-		const ssize_t len = closes ? 0 : recv(a->fd, to, size, MSG_DONTWAIT);
-
-		if (len <= 0)
-			return edit_refuse(a, ERR_AGAIN, "the upload was interrupted");
+		if (!len)
+			return edit_refuse(a, ERR_AGAIN, INTERRUPTED);
 		to += len;
-		size -= (size_t)len;
+		size -= len;
 	}
 	return ERR_OK;
+}
+
+static enum err complete_partial(struct upload *u)
+{
+	while (u->partial.size < u->size) {
+		const size_t len = receive_some(u->edit.a, u->part,
+						(size_t)MIN(u->size - u->partial.size, PART_BYTES));
+
+		if (!len)
+			return edit_refuse(u->edit.a, ERR_AGAIN, INTERRUPTED);
+		const enum err e = fdio_write(u->partial.fd, &(struct iovec){u->part, len}, 1,
+					      u->partial.size);
+
+		if (e) {
+			close_partial(u, false);
+			return e;
+		}
+		u->partial.size += len;
+	}
+	return ERR_OK;
+}
+
+static void hash_to_hex(struct bytes data, char ret[SHA256_HEX_SIZE])
+{
+	uint8_t hash[crypto_hash_sha256_BYTES];
+
+	(void)crypto_hash_sha256(hash, data.at, data.len);
+	ids_hex(BYTES_OF(hash), ret);
+}
+
+/* Read a part of the completed partial upload into u->part, and add it to the checksum. */
+static enum err read_partial(const struct upload *u, struct span range,
+			     char checksum[SHA256_HEX_SIZE])
+{
+	struct asked *a = u->edit.a;
+	char both[2 * SHA256_HEX_SIZE - 1];
+
+	if (cancel_is_due(a->d, a->folder))
+		return edit_refuse(a, ERR_AGAIN, INTERRUPTED);
+	if (pread(u->partial.fd, u->part, range.len, (off_t)range.off) != (ssize_t)range.len)
+		return fail(ERR_IO);
+	memcpy(both, checksum, SHA256_HEX_SIZE - 1);
+	hash_to_hex((struct bytes){u->part, range.len}, both + SHA256_HEX_SIZE - 1);
+	hash_to_hex(bytes_text(both), checksum);
+	return ERR_OK;
+}
+
+static enum err verify_partial(const struct upload *u, const char *checksum)
+{
+	if (strcasecmp(checksum, method_text(u->edit.a, "checksum")) == 0)
+		return ERR_OK;
+	return edit_refuse(
+		u->edit.a, ERR_STALE,
+		"the file has changed or was damaged during the upload. Upload it again.");
 }
 
 static bool is_interrupted(const struct asked *a)
@@ -149,7 +278,8 @@ static void await_room(const struct upload *u, struct span range)
 	hostspace_wait_end(&wait);
 }
 
-static enum err receive(struct upload *u)
+/* Write the contents, which come from the partial upload if there is one. */
+static enum err fill(struct upload *u)
 {
 	struct asked *a = u->edit.a;
 	struct host *h = u->edit.host;
@@ -157,18 +287,26 @@ static enum err receive(struct upload *u)
 	struct event date = {.kind = EV_SETATTR,
 			     .by_daemon = true,
 			     .setattr = {.inode = u->inode, .file = u->file, .set_mtime = true}};
-	enum err e = send(a->fd, "", 1, MSG_DONTWAIT) == 1 ? ERR_OK : fail(ERR_CLOSED);
+	const bool has_partial = u->partial.fd >= 0;
+	char checksum[SHA256_HEX_SIZE] = "";
+	enum err e = has_partial ? ERR_OK : admit(a);
 
+	memset(checksum, '0', sizeof(checksum) - 1);
 	for (uint64_t off = 0; !e && off < u->size; off += PART_BYTES) {
 		const struct bytes data = {u->part, (size_t)MIN(u->size - off, PART_BYTES)};
 		struct event ev = {.kind = EV_WRITE, .write = {.file = u->file, .off = off}};
 
 		(void)host_pace(h, data.len);
 		await_room(u, (struct span){off, data.len});
-		e = receive_part(a, u->part, data.len);
+		e = has_partial ? read_partial(u, (struct span){off, data.len}, checksum)
+				: receive_part(a, u->part, data.len);
 		e = e ? e : host_room(h, u->inode, data.len);
 		e = e ? e : host_write(h, u->inode, data, &ev);
 	}
+	if (!e && has_partial)
+		e = verify_partial(u, checksum);
+	if (e && e != ERR_AGAIN) /* Another attempt with these bytes would fail again. */
+		close_partial(u, false);
 	if (!e && ms && !__builtin_mul_overflow(ms, 1000000, &date.setattr.mtime_ns))
 		e = host_step(h, &date);
 	return e ? e : host_fsync(h);
@@ -255,8 +393,11 @@ static enum err keep_both(const struct upload *u)
 		struct edit edit;
 		enum err e = path ? edit_begin(u->edit.a, path, false, &edit) : fail(ERR_NOMEM);
 
-		if (e || (e = edit_make_parents(&edit)))
+		if (e)
 			return e;
+		if (edit.lacks_parent) /* It existed when the upload began. */
+			return edit_refuse(edit.a, ERR_STALE,
+					   "its directory was renamed or deleted");
 		e = edit.exists ? ERR_EXIST : link_as(u, &edit, edit.at.name);
 		if (e != ERR_EXIST)
 			return e;
@@ -306,37 +447,59 @@ static enum err give_name(struct upload *u)
 	return e;
 }
 
+static enum err store(struct upload *u)
+{
+	struct event ev = {.make = {.what = {.type = TYPE_FILE, .unnamed = true},
+				    .open = true,
+				    .write = true}};
+
+	unionfs_unused_name(u->temporary);
+	ev.make.name = bytes_text(u->temporary);
+	enum err e = edit_make(&u->edit, &ev, u->if_taken == TAKEN_REPLACE);
+
+	if (e)
+		return e;
+	u->inode = ev.make.inode;
+	u->file = ev.make.file;
+	e = fill(u);
+	e = e ? e : give_name(u);
+	const enum err release_error = host_release(u->edit.host, u->file, true);
+
+	return e ? e : release_error;
+}
+
+static enum err receive(struct upload *u)
+{
+	struct asked *a = u->edit.a;
+
+	if (u->edit.exists && u->if_taken == TAKEN_FAIL)
+		return ERR_EXIST;
+	enum err e = open_partial(u);
+
+	if (e)
+		return e;
+	if (field_number(a->parameters, "offset") != u->partial.size)
+		return edit_refuse(a, ERR_AGAIN, "the upload cannot continue at that offset");
+	e = edit_make_parents(&u->edit);
+	if (!e && u->partial.fd >= 0) {
+		e = admit(a);
+		e = e ? e : complete_partial(u);
+	}
+	return e ? e : store(u);
+}
+
 /* Send one byte if the upload is admitted, and then read "size" bytes. */
 static enum exits on_upload(struct asked *a)
 {
 	auto_free uint8_t *part = malloc(PART_BYTES);
 	auto_free char *path = with_single_slashes(a->rest);
-	struct upload u = {.part = part};
-	struct event ev = {.make = {.what = {.type = TYPE_FILE, .unnamed = true},
-				    .open = true,
-				    .write = true}};
+	struct upload u = {.part = part, .partial.fd = -1};
 	/* It does not know auto_free.  NOLINTNEXTLINE(clang-analyzer-unix.Malloc) */
-	enum err e = part ? prepare(a, path, &u) : fail(ERR_NOMEM);
+	const enum err e = part ? prepare(a, path, &u) : fail(ERR_NOMEM);
+	const enum exits x = edit_end(a, e ? e : receive(&u));
 
-	unionfs_unused_name(u.temporary);
-	ev.make.name = bytes_text(u.temporary);
-	if (e)
-		return edit_end(a, e);
-	if (u.edit.exists && u.if_taken == TAKEN_FAIL)
-		return edit_end(a, ERR_EXIST);
-	e = edit_make_parents(&u.edit);
-	if (e)
-		return edit_end(a, e);
-	e = edit_make(&u.edit, &ev, u.if_taken == TAKEN_REPLACE);
-	if (e)
-		return edit_end(a, e);
-	u.inode = ev.make.inode;
-	u.file = ev.make.file;
-	e = receive(&u);
-	e = e ? e : give_name(&u);
-	const enum err release_error = host_release(u.edit.host, u.file, true);
-
-	return edit_end(a, e ? e : release_error);
+	close_partial(&u, x != EXIT_DONE);
+	return x;
 }
 
 const struct method file_store_methods[] = {
