@@ -320,6 +320,26 @@ def deciding_needs_the_alert_shown(make):
         eventually(lambda: len(os.listdir(b.path("second"))) == 1050)
 
 
+@pytest.mark.slow(10)
+def restoring_everything_ends_the_alert(make):
+    a, b = pair(make, brake="warn")
+    write(b.path("notes"), b"notes")
+    count = 1050
+    os.mkdir(b.path("photos"))
+    for k in range(count):
+        write(b.path("photos", str(k)), b"x")
+    eventually(lambda: a.status()["files"] == count + 1)
+    os.unlink(a.path("notes"))
+    shutil.rmtree(a.path("photos"))
+    eventually(lambda: not os.listdir(b.dir) and b.status()["alerts"])
+    with Server(b) as server:
+        assert "error" not in server.call("put_back", path_hex=hexed("docs/notes"))
+        assert b.status()["alerts"] and os.listdir(b.dir) == ["notes"]
+        assert "error" not in server.call("put_back", path_hex=hexed("docs/photos"))
+    eventually(lambda: not b.status()["alerts"] and not a.status()["alerts"])
+    eventually(lambda: len(os.listdir(a.path("photos"))) == count)
+
+
 @pytest.mark.full
 def accepting_does_not_undo_a_rejection(make):
     a, b = pair(make, brake="yes")

@@ -9,6 +9,7 @@
 #include "base/room.h"
 #include "daemon/rpc/edit/edit.h"
 #include "daemon/rpc/entry_stamp.h"
+#include "daemon/rpc/health/guard.h"
 #include "daemon/rpc/history/restore_method.h"
 #include "daemon/rpc/history/version_request.h"
 
@@ -267,7 +268,10 @@ static enum exits on_put_back(struct asked *a)
 		return edit_end(a, ERR_INVAL);
 	field_set_number(a->parameters, "at", 0);
 	x = restore_method_answer(a);
-	return x ? x : edit_end(a, ERR_OK);
+	if (x)
+		return x;
+	guard_end_restored(a->folder);
+	return edit_end(a, ERR_OK);
 }
 
 const struct method tidy_methods[] = {

@@ -196,7 +196,7 @@ static enum err undo(struct folder *f, const struct alert *alert, json_t *result
 		(void)host_wait(f->host, INGESTION_WAIT, try_undo_step, &u);
 		e = u.error;
 	}
-	if (!e) {
+	if (!e && result) {
 		const struct revert_result *r = revert_result(revert);
 
 		field_set(result, "restored", list_json(&r->restored));
@@ -251,6 +251,72 @@ enum exits guard_reject_event(struct folder *f, const struct device_id *author, 
 	if (!find_event(f, author, began_ms, &event))
 		return EXIT_DONE;
 	return explain(f, "reject", undo(f, &event, result), say);
+}
+
+/* ---- alerts that a restore has settled ---- */
+
+static void on_trial_next(void *arg, struct dot *dot, uint64_t *t)
+{
+	(void)arg;
+	*dot = (struct dot){1, 1};
+	*t = 1;
+}
+
+static enum err on_trial_emit(void *arg, struct record *record)
+{
+	(void)arg, (void)record;
+	return ERR_CANCELED;
+}
+
+static bool on_trial_written(void *node, struct inode_id inode)
+{
+	return node_is_written(node, inode);
+}
+
+/* Try to undo a change, but stop at the first record.  If all is back, that is the decision. */
+static bool is_restored(struct host *h, const struct alert *alert)
+{
+	const struct emitter refusing = {NULL, on_trial_next, on_trial_emit};
+	struct revert *trial = revert_new(alert);
+	enum err e = ERR_OK;
+
+	if (!trial)
+		return false;
+	host_lock(h);
+	while (!e && !revert_is_done(trial)) {
+		e = revert_step(trial, node_view(host_node(h)), &refusing,
+				&(struct revert_hooks){host_node(h), on_trial_written});
+		host_yield(h);
+	}
+	host_unlock(h);
+	const struct revert_result *r = revert_result(trial);
+	/* The author's separate work comes last in that list, and is no part of the change. */
+	const bool lacks_files = r->left.count && r->left.at[0].reason != REVERT_SEPARATE;
+	const bool is_back = revert_is_done(trial) && r->unchanged && !lacks_files;
+
+	revert_free(trial);
+	return is_back;
+}
+
+static bool next_alert(struct host *h, uint32_t *cursor, struct alert *ret)
+{
+	host_lock(h);
+	const bool found = node_guard_next_alert(host_node(h), cursor, ret);
+
+	host_unlock(h);
+	return found;
+}
+
+void guard_end_restored(struct folder *f)
+{
+	struct alert alert;
+
+	for (uint32_t cursor = 0; next_alert(f->host, &cursor, &alert);) {
+		if (alert.changes != 1) /* The user has to decide about the others. */
+			continue;
+		if (is_restored(f->host, &alert))
+			(void)!undo(f, &alert, NULL);
+	}
 }
 
 /* ---- wait --pushed ---- */

@@ -24,7 +24,13 @@ bool guard_has_alert(struct folder *f, const struct device_id *author);
 enum exits guard_decide(struct folder *f, const struct node_member *author, bool accept,
 			json_t *result, struct folders_say *say);
 
-/* The same two for the event of a device that began at began_ms.  It can only be rejected. */
+/*
+ * End each alert whose only change has been undone completely by restoring files.  This does what
+ * "reject" does when it finds nothing left to restore.  After a failure, the alert stays.
+ */
+void guard_end_restored(struct folder *f);
+
+/* Find or reject the event of a device that began at began_ms. */
 bool guard_has_event(struct folder *f, const struct device_id *author, int64_t began_ms);
 enum exits guard_reject_event(struct folder *f, const struct device_id *author, int64_t began_ms,
 			      json_t *result, struct folders_say *say);
