@@ -52,6 +52,8 @@ export function errorsOf(result) {
 export const unconfirmedLine = ({ unconfirmed, keeper }) =>
   [`No connected computer has the contents of ${count(unconfirmed, "restored file")}. To finish, connect `, name(keeper), "."];
 
+export const NO_ANSWER = "the server did not answer, so this may or may not have been done. Look before you try again.";
+
 // Run an action. Its names and paths are in hexadecimal. label names it in the notice.
 // Return whether it succeeded.
 export async function act(label, operation, parameters) {
@@ -59,7 +61,8 @@ export async function act(label, operation, parameters) {
   showNotice("note", [label, "…"]);
   const result = await call(operation, parameters);
   const errors = errorsOf(result);
-  if (errors) showNotice("error", [label, ": failed"], errors);
+  if (result.unreachable) showNotice("warning", [label, ": no answer"], [NO_ANSWER, result.error]);
+  else if (errors) showNotice("error", [label, ": failed"], errors);
   else if (result.unconfirmed) showNotice("warning", [label, ": not finished"], [unconfirmedLine(result)]);
   else if (result.left_out) showNotice("good", [label, ": done"], ["Entries that were removed earlier stay in “Removed files”."]);
   else showSuccess([label, ": done"], result);

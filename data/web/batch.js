@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: MIT
 // Apply one operation to several entries. Each is a request of its own, which the server checks.
 
-import { showNotice, unconfirmedLine } from "./actions.js";
+import { NO_ANSWER, showNotice, unconfirmedLine } from "./actions.js";
 import { call } from "./api.js";
 import { closeDialog } from "./dialog.js";
 import { count, number } from "./format.js";
 import { baseName } from "./paths.js";
 import { refresh } from "./store.js";
 import { button, name } from "./widgets.js";
-
-const NO_ANSWER = "the server did not answer, so this may or may not have been done. Look before you try again.";
 
 // An item has a path. It may have an error, which excludes it, and a function onDone().
 export const labelOf = (verb, items) =>

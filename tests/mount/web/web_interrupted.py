@@ -131,7 +131,8 @@ def an_upload_does_not_recreate_a_renamed_directory(make):
     a = make("alpha")
     a.create()
     with Server(a) as server:
-        with begin(server, "d/f", 1, {"Peerfs-Keep-Both": "yes", "Peerfs-Parents": "yes"}) as upload:
+        more = {"Peerfs-Keep-Both": "yes", "Peerfs-Parents": "yes"}
+        with begin(server, "d/f", 1, more) as upload:
             eventually(lambda: os.path.isdir(a.path("d")))
             os.rename(a.path("d"), a.path("e"))
             upload.send(b"x")

@@ -499,7 +499,7 @@ static enum exits on_upload(struct asked *a)
 	const enum exits x = edit_end(a, e ? e : receive(&u));
 
 	close_partial(&u, x != EXIT_DONE);
-	return x;
+	return x; /* NOLINT(clang-analyzer-unix.Malloc): as above */
 }
 
 const struct method file_store_methods[] = {
