@@ -35,8 +35,9 @@ static enum exits list_pages(const char *path, json_t *entries)
 {
 	for (bool more = true; more;) {
 		const json_t *last = json_array_get(entries, json_array_size(entries) - 1);
-		json_t *request = json_pack("{s:O*, s:O*}", "after", json_object_get(last, "name"),
-					    "after_hex", json_object_get(last, "name_hex"));
+		json_t *request = json_pack(
+			"{s:O*, s:O*, s:b}", "after", json_object_get(last, "name"), "after_hex",
+			json_object_get(last, "name_hex"), "hide_unkept", !output_is_json());
 		json_t *page, *entry;
 		size_t i;
 		const enum exits x =

@@ -13,11 +13,14 @@
 #include "base/ids.h"
 #include "base/room.h"
 #include "cli/web/web_text.h"
+#include "os/clock.h"
 #include "os/field.h"
 #include <inttypes.h>
 #include <pthread.h>
 #include <sys/stat.h>
 
+#define BATCH_ENTRIES 500 /* in one request for contents */
+#define FILL_USEC 100000 /* after this long, a buffer is sent although it is not full */
 #define DIGEST_LEN 16 /* characters for each name of a selection */
 #define FLAGS 0x0808 /* names are UTF-8, and the checksum follows the contents */
 #define VERSION_PLAIN 20
@@ -41,7 +44,8 @@ struct zip {
 	uint64_t directory_offset;
 	struct wr pending; /* headers */
 	size_t sent; /* of those */
-	struct web_backend_reader reader;
+	uint32_t batch_end; /* the open stream ends before this entry */
+	struct web_backend_reader reader; /* its offset and end are those of the current entry */
 };
 
 /* ---- the format ---- */
@@ -184,39 +188,108 @@ static json_t *parameters_for(const char *path)
 	return json_pack("{s:s}", "path_hex", hex);
 }
 
-static void open_entry(struct web_backend_reader *r, const struct entry *e)
+static json_t *inode_of(const struct entry *e)
+{
+	return json_stringn(e->text, strcspn(e->text, " "));
+}
+
+static json_t *version_of(const struct entry *e)
 {
 	const char *version = e->text + strcspn(e->text, " ") + 1;
 
-	web_backend_reader_close(r);
-	r->end = e->size;
-	r->parameters = parameters_for(e->path);
-	field_set(r->parameters, "inode", json_stringn(e->text, strcspn(e->text, " ")));
-	field_set(r->parameters, "version", json_stringn(version, strcspn(version, " ")));
+	return json_stringn(version, strcspn(version, " "));
 }
 
-static ssize_t read_zip(void *zip, uint64_t offset, char *to, size_t size)
+/* Prepare one request for the rest of an entry's contents, and for those of the next entries. */
+static void start_batch(struct zip *z, uint32_t first)
 {
-	struct zip *z = zip;
+	const struct entry *e = &z->entries[first];
+	struct web_backend_reader *r = &z->reader;
+	const uint64_t offset = r->offset;
+	json_t *following = json_array();
 
+	for (z->batch_end = first + 1;
+	     z->batch_end < z->count && z->batch_end - first < BATCH_ENTRIES; z->batch_end++) {
+		const struct entry *next = &z->entries[z->batch_end];
+
+		if (next->size &&
+		    json_array_append_new(following,
+					  json_pack("[o, o, I]", inode_of(next), version_of(next),
+						    (json_int_t)next->size)) < 0)
+			break; /* A gap in the list would give an entry another's bytes. */
+	}
+	web_backend_reader_close(r);
+	r->offset = offset;
+	r->end = e->size;
+	r->parameters = parameters_for(e->path);
+	field_set(r->parameters, "inode", inode_of(e));
+	field_set(r->parameters, "version", version_of(e));
+	field_set(r->parameters, "then", following);
+}
+
+/* Read some contents of an entry.  Returns 0 after a failure. */
+static size_t read_contents(struct zip *z, uint32_t index, char *to, size_t size)
+{
+	struct web_backend_reader *r = &z->reader;
+
+	size = (size_t)MIN(size, r->end - r->offset); /* The next entry follows in the stream. */
+	if (r->stream.is_open && index < z->batch_end) {
+		json_auto_t *result = NULL;
+		const size_t len =
+			web_backend_stream_read(&r->backend, &r->stream, to, size, &result);
+
+		r->offset += len;
+		if (len)
+			return len;
+	}
+	start_batch(z, index);
+	return web_backend_reader_read(r, to, size);
+}
+
+/* Produce a part of one header, or of one entry's contents. */
+static ssize_t read_piece(struct zip *z, uint64_t offset, char *to, size_t size)
+{
 	if (z->sent == z->pending.len && z->reader.offset < z->reader.end) {
-		struct entry *e = &z->entries[z->step / 2];
-		const size_t len = web_backend_reader_read(&z->reader, to, size);
+		const uint32_t index = (uint32_t)(z->step / 2);
+		const size_t len = read_contents(z, index, to, size);
 
-		e->crc = add_to_crc(e->crc, (const uint8_t *)to, len);
+		z->entries[index].crc = add_to_crc(z->entries[index].crc, (const uint8_t *)to, len);
 		return len ? (ssize_t)len : -2;
 	}
 	const struct entry *next =
 		z->sent == z->pending.len ? put_step(z, z->step++, offset) : NULL;
 
-	if (next)
-		open_entry(&z->reader, next);
+	if (next) {
+		z->reader.offset = 0;
+		z->reader.end = next->size;
+	}
 	if (z->pending.bad)
 		return -2;
 	size = MIN(size, z->pending.len - z->sent);
 	memcpy(to, z->pending.at + z->sent, size);
 	z->sent += size;
 	return (ssize_t)size;
+}
+
+static bool is_complete(const struct zip *z)
+{
+	return z->step > UINT64_C(3) * z->count && z->sent == z->pending.len;
+}
+
+/* Fill the buffer, because each piece would otherwise be a packet of its own. */
+static ssize_t read_zip(void *zip, uint64_t offset, char *to, size_t size)
+{
+	const uint64_t until_usec = clock_usec() + FILL_USEC;
+	size_t done = 0;
+
+	do {
+		const ssize_t len = read_piece(zip, offset + done, to + done, size - done);
+
+		if (len < 0)
+			return len;
+		done += (size_t)len;
+	} while (done < size && !is_complete(zip) && clock_usec() < until_usec);
+	return (ssize_t)done;
 }
 
 json_t *web_zip_outcome(const struct http_source *source)

@@ -28,7 +28,7 @@ struct browse_request {
 	const char *prefix; /* list only the names that start with this; or NULL */
 	const char *words; /* to search for */
 	enum name_sort_column column;
-	bool descending, hides_dots, is_brief;
+	bool descending, hides_dots, is_brief, hides_unkept;
 	uint64_t skip;
 };
 
@@ -39,6 +39,7 @@ struct page {
 	size_t directories;
 	uint32_t total; /* of a sorted directory */
 	bool is_brief; /* do not find out where the contents are */
+	bool hides_unkept; /* leave out "unkept", which is most of an entry's text */
 	struct name_search search;
 };
 
@@ -113,8 +114,9 @@ static enum err find_entries(struct host *h, const char *path, const struct brow
 
 /* Describe an entry within the limits in sums.  Returns NULL if it has gone meanwhile. */
 static json_t *entry_json(struct host *h, const struct shown *entry, const char *name,
-			  struct survey sums, bool is_brief)
+			  struct survey sums, const struct page *page)
 {
+	const bool is_brief = page->is_brief;
 	const bool is_dir = entry->type == TYPE_DIR;
 	struct node_holding holding;
 	struct node_stat st;
@@ -129,18 +131,20 @@ static json_t *entry_json(struct host *h, const struct shown *entry, const char 
 	if (!is_brief)
 		(void)!survey(h, entry, &sums); /* an error leaves "whole" false */
 	survey_fini(&sums);
-	json_t *o = json_pack(
-		"{s:s, s:I, s:s, s:b, s:b, s:b, s:I, s:I, s:I, s:i, s:o}", "type",
-		tell_type(entry->type), "modified_ms", (json_int_t)MAX(st.mtime_ns / 1000000, 0),
-		"pin",
-		holding.pinned_itself ? "keep"
-		: holding.pinned      ? "inherited"
-				      : "auto",
-		"kept_here", holding.kept, "conflict_copy", entry->kind == SHOWN_COPY, "whole",
-		sums.totals.is_whole, "files", (json_int_t)sums.totals.all.files, "size",
-		(json_int_t)sums.totals.all.bytes, "local", (json_int_t)survey_local(&sums),
-		"copies", (int)sums.totals.promised, "unkept", survey_unkept_json(&sums.totals));
+	json_t *o =
+		json_pack("{s:s, s:I, s:s, s:b, s:b, s:b, s:I, s:I, s:I, s:i}", "type",
+			  tell_type(entry->type), "modified_ms",
+			  (json_int_t)MAX(st.mtime_ns / 1000000, 0), "pin",
+			  holding.pinned_itself ? "keep"
+			  : holding.pinned      ? "inherited"
+						: "auto",
+			  "kept_here", holding.kept, "conflict_copy", entry->kind == SHOWN_COPY,
+			  "whole", sums.totals.is_whole, "files", (json_int_t)sums.totals.all.files,
+			  "size", (json_int_t)sums.totals.all.bytes, "local",
+			  (json_int_t)survey_local(&sums), "copies", (int)sums.totals.promised);
 
+	if (!is_brief && !page->hides_unkept)
+		field_set(o, "unkept", survey_unkept_json(&sums.totals));
 	tell_put(o, "name", name);
 	if (entry->type != TYPE_DIR)
 		entry_stamp_describe(o, entry, &st);
@@ -172,8 +176,8 @@ static json_t *page_json(struct host *h, const struct page *page, enum browse_ki
 			break;
 		if (kind == BROWSE_BYTE_ORDER)
 			limits.until_usec = entry->type == TYPE_DIR ? clock_usec() + PAGE_USEC : 0;
-		(void)json_array_append_new(
-			list, entry_json(h, entry, page->names[i], limits, page->is_brief));
+		(void)json_array_append_new(list,
+					    entry_json(h, entry, page->names[i], limits, page));
 	}
 	json_t *o = json_pack("{s:o, s:b}", "entries", list, "more", more || i < page->count);
 
@@ -192,6 +196,7 @@ static enum err list_page(struct host *h, const char *path, const struct browse_
 	if (!page)
 		return fail(ERR_NOMEM);
 	page->is_brief = request->is_brief;
+	page->hides_unkept = request->hides_unkept;
 	const enum err e = find_entries(h, path, request, page);
 
 	if (!e || e == ERR_AGAIN)
@@ -209,6 +214,7 @@ static enum exits list_entries(struct asked *a, struct browse_request request)
 	request.prefix = method_path(a, "prefix");
 	request.hides_dots = field_flag(a->parameters, "hide_dots");
 	request.is_brief = field_flag(a->parameters, "brief");
+	request.hides_unkept = field_flag(a->parameters, "hide_unkept");
 
 	if ((request.kind != BROWSE_SEARCH && request.after &&
 	     strlen(request.after) > NAME_BYTES_MAX) ||
