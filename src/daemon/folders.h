@@ -101,6 +101,8 @@ struct folders_where {
 	struct mount_counts counts;
 };
 void folders_where(struct daemon *d, struct folder *f, struct folders_where *ret);
+/* Do the same, but leave "remembered" empty.  This does not read the configuration file. */
+void folders_where_now(struct daemon *d, struct folder *f, struct folders_where *ret);
 /* Call mount_waiting_reads().  The list is empty if the folder is not mounted. */
 void folders_waiting_reads(struct daemon *d, struct folder *f, struct caller_reads *ret);
 /* mount_why() of a path behind the mount point.  ERR_NOENT: f is not mounted; ERR_NOMEM. */

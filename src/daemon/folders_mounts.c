@@ -486,10 +486,8 @@ unsigned folders_connection(struct daemon *d, struct folder *f)
 	return connection;
 }
 
-void folders_where(struct daemon *d, struct folder *f, struct folders_where *ret)
+void folders_where_now(struct daemon *d, struct folder *f, struct folders_where *ret)
 {
-	char key[LOCAL_TEXT_MAX + 32], why[CONF_WHY];
-
 	*ret = (struct folders_where){.dir = ""};
 	follow_mount(d, f);
 	loop_lock(d->loop);
@@ -502,6 +500,13 @@ void folders_where(struct daemon *d, struct folder *f, struct folders_where *ret
 		mount_counts(m->m, &ret->counts);
 	}
 	loop_unlock(d->loop);
+}
+
+void folders_where(struct daemon *d, struct folder *f, struct folders_where *ret)
+{
+	char key[LOCAL_TEXT_MAX + 32], why[CONF_WHY];
+
+	folders_where_now(d, f, ret);
 	(void)snprintf(key, sizeof(key), "folder.%s.mount", f->name);
 	if (conf_get(d->paths.config, key, ret->remembered, PATHS_MAX, why, sizeof(why)))
 		ret->remembered[0] = 0;

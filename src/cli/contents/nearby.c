@@ -440,7 +440,8 @@ static enum exits scrub_outcome(const json_t *folders)
 static enum exits report_unopened(enum exits x)
 {
 	json_auto_t *status = NULL;
-	const enum exits asked = client_once(false, "status", NULL, &status);
+	const enum exits asked =
+		client_once(false, "status", json_pack("{s:b}", "quick", true), &status);
 	const json_t *list = asked ? NULL : json_object_get(status, "unopened");
 
 	for (size_t k = 0; k < json_array_size(list); k++)

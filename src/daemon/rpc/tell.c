@@ -688,7 +688,7 @@ struct folder *tell_folder_at(struct daemon *d, const char *path, const char **r
 	struct folder *f;
 
 	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
-		folders_where(d, f, &where);
+		folders_where_now(d, f, &where);
 		const char *root = path[0] == '/' ? where.dir : f->name;
 		const size_t len = strlen(root);
 		const bool found =

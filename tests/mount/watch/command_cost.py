@@ -2,15 +2,18 @@
 """Commands ask the daemon only for the work that their answers need."""
 
 import contextlib
+import io
 import json
 import os
 import socket
 import socketserver
 import threading
+import zipfile
 
-from devices import eventually, helper, pair, write
+from devices import eventually, helper, pair, read, write
 from readiness import WAIT_READY
 from watching import ask_daemon, connect
+from webpage import Listener, Server, hexed
 
 POINTLESS = 4
 
@@ -116,7 +119,7 @@ def a_read_of_several_files_ends_at_the_first_that_is_not_whole(make):
     one, two = ([info["inode"], info["version"], info["size"]] for info in
                 (ask_daemon(a, "file_info", path=a.path(name)) for name in ("one", "two")))
 
-    def read(first, following):
+    def stream_of(first, following):
         ours, theirs = socket.socketpair()
         with connect(a) as daemon, ours, ours.makefile("rb") as stream:
             send(daemon, {"method": "past_read", "parameters": {
@@ -126,9 +129,54 @@ def a_read_of_several_files_ends_at_the_first_that_is_not_whole(make):
             daemon.close()
             return stream.read()
 
-    assert read(one, [two, one]) == b"1" * 10 + b"2" * 5000 + b"1" * 10
-    assert read(one, [[*two[:2], 3], one]) == b"1" * 10 + b"222" + b"1" * 10
-    assert read(one, [[*two[:2], 5001], one]) == b"1" * 10 + b"2" * 5000
-    assert read([*one[:2], 11], [two]) == b"1" * 10
+    assert stream_of(one, [two, one]) == b"1" * 10 + b"2" * 5000 + b"1" * 10
+    assert stream_of(one, [[*two[:2], 3], one]) == b"1" * 10 + b"222" + b"1" * 10
+    assert stream_of(one, [[*two[:2], 5001], one]) == b"1" * 10 + b"2" * 5000
+    assert stream_of([*one[:2], 11], [two]) == b"1" * 10
     for invalid in [two[0], "ffff.ffff", 5000], [*two[:2], -1], [*two[:2], 0], [1, 2, 3], [], "x":
-        assert read(one, [invalid, one]) == b"1" * 10, invalid
+        assert stream_of(one, [invalid, one]) == b"1" * 10, invalid
+
+
+def small_files_are_restored_with_one_request_each(make):
+    a = make("alpha")
+    a.create()
+    files = {str(size): os.urandom(size) for size in (1, 3000, 4096, 4097)}
+    files |= {"empty": b"", "hole": bytes(4096)}
+    os.mkdir(a.path("d"))
+    store(a, {f"d/{name}": data for name, data in files.items()})
+    streamed = []
+
+    def note_stream(request, _):
+        if request["method"] == "past_read":
+            streamed.append(os.path.basename(request["parameters"]["path"]))
+
+    with proxy(a, note_stream):
+        a.run("restore", a.path("d"), "--at", "now", "--to", a.home)
+    assert {name: read(os.path.join(a.home, "d", name)) for name in files} == files
+    assert streamed == ["4097"]
+
+
+def only_the_json_of_ls_asks_where_the_copies_are(make):
+    a = make("alpha")
+    a.create()
+    store(a, {"letter": os.urandom(5000)})
+    entries = []
+    with proxy(a, lambda _, reply: entries.extend(reply.get("entries", ()))):
+        assert a.run("ls", a.dir).split() == ["local", "4.8", "KiB", "letter"]
+        assert a.json("ls", a.dir)["entries"][0]["unkept"]["this_device_only"]["files"] == 1
+    assert ["unkept" in entry for entry in entries] == [False, True]
+
+
+def a_zip_reads_many_files_with_one_request(make):
+    a = make("alpha")
+    a.create()
+    files = {f"{k:03}": os.urandom(k % 7 * 11) for k in range(520)} | {"250": os.urandom(3 << 20)}
+    store(a, files)
+    for kind in Server, Listener:
+        methods = []
+        with kind(a) as server:
+            link = server.call("zip", path_hex=hexed("docs"))["url"][1:]
+            with proxy(a, lambda request, _, seen=methods: seen.append(request["method"])):
+                archive = zipfile.ZipFile(io.BytesIO(server.get(link)[2]))
+        assert {name: archive.read(f"docs/{name}") for name in files} == files
+        assert 2 <= methods.count("past_read") < 50  # A request also ends after some seconds.
