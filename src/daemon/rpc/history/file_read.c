@@ -5,7 +5,6 @@
  * Current files, old versions and the sides of conflicts are all read by their ids.  This needs no
  * mount, sees no ignored file, and follows no symbolic link.
  */
-#include "base/cleanup.h"
 #include "codec/manifest.h"
 #include "daemon/rpc/entry_stamp.h"
 #include "daemon/rpc/history/version_request.h"
@@ -253,17 +252,18 @@ static void send_following(struct host *h, const json_t *list, const struct dest
 static enum err send_all(const struct asked *a, const struct file_read_request *first,
 			 uint64_t for_ms)
 {
-	auto_free uint8_t *buffer = malloc(PART_BYTES);
-	const struct destination to = {a->fd, for_ms ? clock_usec() + for_ms * 1000 : 0, buffer};
-
-	if (!buffer)
-		return fail(ERR_NOMEM);
 	if (fcntl(a->fd, F_SETFL, O_NONBLOCK) < 0)
 		return fail(fdio_errno(errno));
+	const struct destination to = {a->fd, for_ms ? clock_usec() + for_ms * 1000 : 0,
+				       malloc(PART_BYTES)};
+
+	if (!to.buffer)
+		return fail(ERR_NOMEM);
 	const enum err e = send_range(a->folder->host, first, &to);
 
 	if (!e)
 		send_following(a->folder->host, json_object_get(a->parameters, "then"), &to);
+	free(to.buffer);
 	return e == ERR_CANCELED ? ERR_OK : e;
 }
 
