@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* merge_conflicts.c - read a conflict from the daemon, merge it, and send back the result */
 #include "cli/conflicts/merge_conflicts.h"
+#include "base/cleanup.h"
+#include "base/escape.h"
 #include "base/text.h"
 #include "cli/client/client.h"
 #include "cli/client/save_progress.h"
@@ -119,6 +121,27 @@ void merge_conflicts_annotate(json_t *answer)
 	ctl_close(&m.daemon);
 }
 
+/* Return a text as a JSON string.  If it is not UTF-8, escape each line, and keep the line ends. */
+static json_t *text_json(const char *text)
+{
+	json_t *string = json_string(text);
+	auto_wr safe = {0};
+
+	if (string)
+		return string;
+	for (struct bytes rest = bytes_text(text); rest.len;) {
+		const uint8_t first = rest.at[0];
+		char escaped[ESCAPE_CHAR_MAX];
+
+		(void)escape_next(&rest, escaped);
+		if (first == '\t' || first == '\n' || first == '\r')
+			wr_u8(&safe, first);
+		else
+			wr_bytes(&safe, bytes_text(escaped));
+	}
+	return safe.bad ? NULL : json_stringn((const char *)safe.at, safe.len);
+}
+
 static json_t *report_merged(const struct merge *m, enum mode mode)
 {
 	json_t *result = json_pack("{s:o}", "path", output_text(m->file));
@@ -133,7 +156,7 @@ static json_t *report_merged(const struct merge *m, enum mode mode)
 		output_say("    %.*s", (int)line.len, (const char *)line.at);
 	wr_u8(&text, 0);
 	if (!text.bad)
-		(void)json_object_set_new(result, "text", output_text((const char *)text.at));
+		(void)json_object_set_new(result, "text", text_json((const char *)text.at));
 	wr_fini(&text);
 	return result;
 }

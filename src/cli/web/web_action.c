@@ -182,8 +182,8 @@ json_t *web_action_run(const struct web_backend *backend, const char *name, cons
 	json_auto_t *arguments = web_action_arguments(name, request);
 
 	if (!arguments)
-		return web_backend_error(EXIT_USAGE, "a parameter of \"%s\" is missing or invalid",
-					 name);
+		return web_backend_error(EXIT_USAGE, "a field is empty or invalid. Check the names "
+						     "and directories that you have entered.");
 	if (field_flag(request, "questions"))
 		return web_job_start_dialog(arguments, field_text(request, "code"),
 					    field_text(request, "title"));

@@ -15,6 +15,7 @@
 #include "cli/web/web_download.h"
 #include "cli/web/web_files.h"
 #include "cli/web/web_job.h"
+#include "cli/web/web_link.h"
 #include "cli/web/web_query.h"
 #include "cli/web/web_text.h"
 #include "cli/web/web_upload.h"
@@ -98,12 +99,26 @@ static struct http_reply on_operation(void *arg, const struct http_request *requ
 	return reply;
 }
 
+/* A phone shows plain text too small to read. */
+static const char ended_link_page[] =
+	"<!doctype html><html lang=en>"
+	"<meta name=viewport content=\"width=device-width, initial-scale=1\">"
+	"<title>No such link</title><h1>No such link</h1>"
+	"<p>Sorry, " WEB_LINK_ENDED ". Ask its sender for a new one.</p></html>";
+
 static struct http_reply on_download(void *arg, const struct http_request *request)
 {
 	const struct web *web = arg;
 	const struct web_backend backend = backend_for(web, request);
 	struct http_reply reply = web_download_reply(&backend, &web->access, request);
 
+	if (reply.status == 404 &&
+	    bytes_prefix(bytes_text(request->path), bytes_text(WEB_ACCESS_LINK))) {
+		free(reply.body);
+		reply.body = strdup(ended_link_page);
+		reply.len = strlen(ended_link_page);
+		reply.type = "text/html; charset=utf-8";
+	}
 	/* With the page's policy, a browser blocks a link that webmail opens from a sandbox. */
 	http_add_header(&reply, "Cross-Origin-Opener-Policy", "unsafe-none");
 	return reply;

@@ -10,6 +10,18 @@ static bool is_accent_or_joiner(uint32_t c)
 	return (c >= 0x300 && c <= 0x36f) || c == 0x200c || c == 0x200d;
 }
 
+/* Return the key that people press for a typographic quote or dash, or 0. */
+static uint8_t key_for(uint32_t c)
+{
+	if ((c >= 0x2018 && c <= 0x201b) || c == 0x2bc)
+		return '\'';
+	if (c >= 0x201c && c <= 0x201f)
+		return '"';
+	if ((c >= 0x2010 && c <= 0x2015) || c == 0x2212)
+		return '-';
+	return 0;
+}
+
 static void fold_unicode(struct bytes name, struct wr *to)
 {
 	size_t size = 0;
@@ -23,6 +35,8 @@ static void fold_unicode(struct bytes name, struct wr *to)
 
 		if (digit >= 0)
 			wr_u8(to, (uint8_t)('0' + digit));
+		else if (key_for(c))
+			wr_u8(to, key_for(c));
 		else if (!is_accent_or_joiner(c))
 			wr_raw(to, rest.at, len);
 		rest = text_after(rest, len ? len : 1);

@@ -6,7 +6,8 @@
 #include "base/wr.h"
 
 /* Replace *ret with the form in which a name is searched, followed by a NUL.  It has no case, no
- * accents, no joiners and only ASCII digits, and is the same for all Unicode forms of the name. */
+ * accents, no joiners and only ASCII digits, quotes and dashes.  It is the same for all Unicode
+ * forms of the name. */
 void name_key_fold(struct bytes name, struct wr *ret);
 
 /* Append the key by which a folded name is sorted, and a NUL.  In the order of strcmp(), numbers
