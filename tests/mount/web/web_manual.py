@@ -176,7 +176,7 @@ def every_message_stays_a_sentence(make):
         assert rewritten(list(IN_PAGE_WORDS), "withoutCommands") == list(IN_PAGE_WORDS.values())
         assert rewritten(["it is full. To see why, run: peerfs status"], "forGateway") == [
             "it is full. Ask the person who runs this server."]
-        assert not [text for text in rewritten(texts, "withoutCommands") if "Adding --force" in text]
+        assert "Adding --force" not in "".join(rewritten(texts, "withoutCommands"))
     assert len(texts) > 800 and len(changed) > 200
     for original, shown in changed:
         assert_is_intact(original, shown)

@@ -444,6 +444,30 @@ static enum exits check_as_keeper(const struct departure *d, json_t **ret)
 	return ask_to_leave(&keeper, true, ret);
 }
 
+/* Refuse to keep files that cannot be fetched.  This precedes the daemon's check, whose advice to
+ * add --force could not work.  A script gets the list of those files from the copy instead. */
+static enum exits check_fetchable(const char *name)
+{
+	static struct paths paths; /* too large for the stack */
+	struct ctl daemon;
+
+	if (!confirm_is_typed())
+		return EXIT_DONE;
+	if (client_paths(&paths) || ctl_connect(paths.socket, &daemon)) /* It will be started. */
+		return EXIT_DONE;
+	json_auto_t *folder = client_peek(&daemon, "folder", json_pack("{s:s}", "name", name));
+	json_auto_t *survey = NULL;
+
+	if (folder && !field_is(folder, "role", "helper") && !field_number(folder, "connected"))
+		survey = client_peek(&daemon, "why", json_pack("{s:s}", "path", name));
+	ctl_close(&daemon);
+	if (field_number(survey, "local") >= field_number(survey, "size"))
+		return EXIT_DONE;
+	return client_fail(EXIT_NOT_HERE,
+			   "cannot keep the files: some are not on this device, and no other is "
+			   "connected. Connect a computer that has them, and try again.");
+}
+
 /* Name the ignored files, and ask a person whether to delete them.  A yes is recorded in *d.
  * Without one, the daemon refuses to leave. */
 static enum exits ask_about_ignored(struct departure *d)
@@ -527,6 +551,8 @@ enum exits leaving_leave(const char *folder, bool keep_files, bool force)
 	json_auto_t *kept = NULL;
 	enum exits x = force || keep_files ? EXIT_DONE : ask_about_ignored(&d);
 
+	if (keep_files)
+		x = check_fetchable(folder);
 	if (!x && !force && confirm_is_typed())
 		x = stop_keeping_first(&d, &kept);
 	if (x)
