@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: MIT
 // The settings for the length of a folder's history, and for its rate limits.
 
-import { errorsOf, showNotice } from "./actions.js";
+import { clearNotice, errorsOf, showNotice } from "./actions.js";
 import { call } from "./api.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { count, exactBytes } from "./format.js";
 import { hex } from "./paths.js";
-import { outputView } from "./questions.js";
 import { query, redraw, refresh } from "./store.js";
 import { button, failure, field, form, loading, muted, setting } from "./widgets.js";
 
@@ -31,6 +30,7 @@ function openSetting(title, folder, reading, view) {
     showNotice("good", [title, ": saved"], result.errors);
     return refresh({ afterAction: true });
   }
+  clearNotice(); // An earlier "saved" would seem to be about this dialog.
   openDialog(title, () => {
     const answer = query(reading, { folder }, { once: true });
     if (!answer) return loading();
@@ -44,7 +44,7 @@ function lossView(folder, days, confirm) {
   return [
     el("p", { class: "consequence" }, `This computer will erase earlier versions and removed files ${which}, for good. `,
       "They can then be restored only on a computer that has them and keeps a longer history."),
-    preview ? errorsOf(preview)?.map(failure) ?? outputView(preview.output.map((text) => ({ text }))) : loading(),
+    preview ? errorsOf(preview)?.map(failure) ?? el("div", { class: "transcript" }, preview.output.map((line) => el("p", { class: "muted" }, line))) : loading(),
     el("div", { class: "buttons end" }, button("Cancel", closeDialog, { class: "primary", "data-focus": true }),
       button("Shorten the history", confirm, { class: "danger" })),
   ];

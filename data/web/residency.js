@@ -4,8 +4,9 @@
 import { act } from "./actions.js";
 import { el } from "./dom.js";
 import { age, bytes, count, number } from "./format.js";
-import { baseName, isMounted } from "./paths.js";
+import { baseName, isMounted, stepsTo } from "./paths.js";
 import { link } from "./route.js";
+import { query, UNTIL_ACTION } from "./store.js";
 import { badge, button, muted, name } from "./widgets.js";
 
 const hasContents = ({ type }) => type === "file" || type === "dir";
@@ -75,7 +76,33 @@ export function residencyButtons(entry, path) {
   ];
 }
 
-// Say why a keeper has no such buttons.
-export const residencyRemark = (entry, path) => entry.kept_here && isMounted(path) && el("p", { class: "muted" },
-  "This computer keeps a full copy. To free space, store the folder on demand in its ",
-  el("a", { href: link("settings", { folder: path.folder.name }) }, "settings"), ".");
+const entryAt = (path) => query("list_entry", { path_hex: path.hex }, { once: UNTIL_ACTION })?.entries?.[0];
+
+// Return the nearest pinned directory above a path, or undefined while that is not known.
+function pinnedParent(path) {
+  const { root } = path.folder;
+  const steps = stepsTo({ text: path.text.slice(root.text.length), hex: path.hex.slice(root.hex.length) });
+  const parents = [{ text: path.folder.name, hex: "" }, ...steps].slice(0, -1).reverse();
+  return parents.map(({ text, hex }) => ({ text, hex: root.hex + hex })).find((parent) => entryAt(parent)?.pin === "keep");
+}
+
+function inheritedPinRemark(path) {
+  const parent = pinnedParent(path);
+  return parent && el("p", { class: "muted" }, "It is always kept here, because the directory ", name(parent.text), " is. ",
+    button(["Stop keeping ", name(parent.text), " here"],
+      () => act(["Stop Keeping Here: ", name(parent.text)], "unpin", { path: parent.hex }), { class: "link" }));
+}
+
+// Say why an entry has no such buttons.
+export function residencyRemark(entry, path) {
+  if (!isMounted(path)) return undefined;
+  if (!entry.kept_here) return entry.pin === "inherited" && inheritedPinRemark(path);
+  return el("p", { class: "muted" }, "This computer keeps a full copy. To free space, store the folder on demand in its ",
+    el("a", { href: link("settings", { folder: path.folder.name }) }, "settings"), ".");
+}
+
+// Make the buttons, or the remark, for the directory that is open.
+export function directoryResidency(dir) {
+  const entry = isMounted(dir) && entryAt(dir);
+  return entry && [residencyButtons(entry, dir), !entry.kept_here && residencyRemark(entry, dir)];
+}

@@ -301,7 +301,10 @@ void setup_report_choice(const struct setup *s)
 	const char *all = strcmp(command, "keep") == 0 ? " all" : "";
 
 	output_set("full_copy", json_boolean(s->choice == SETUP_KEEP));
-	if (dialog_is_open()) /* The overview has buttons for the commands below. */
+	if (s->choice == SETUP_KEEP && strcmp(command, "pin") == 0)
+		output_say("this device downloads every file. A reader's copy does not make the "
+			   "folder safe");
+	else if (dialog_is_open()) /* The overview has buttons for the commands below. */
 		output_say("this device %s", s->choice == SETUP_KEEP ? "keeps a full copy"
 								     : "stores files on demand");
 	else if (s->choice == SETUP_KEEP && s->is_new && !s->is_offered)

@@ -503,8 +503,8 @@ def the_listener_has_none_of_these_operations(make):
     a.create()
     with Server(a) as local, Listener(a, "--edit", "--links") as listener:
         for operation in ("fix job directories rules_get rules_set cache_get cache_set cache_unset "
-                          "history_get history_set history_preview limit_get limit_set evict_unused "
-                          "recovery recover start_daemon leave create join pair keep "
+                          "history_get history_set history_preview limit_get limit_set "
+                          "evict_unused recovery recover start_daemon leave create join pair keep "
                           "revoke dht_set").split():
             for body in ("{}", '{"questions": true}'):
                 request = "POST", f"/api/{operation}", body

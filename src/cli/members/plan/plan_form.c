@@ -236,12 +236,16 @@ static void add_store(const struct store_place *s)
 
 static void add_copy(const struct plan_folder *f)
 {
-	static const char on_demand[] = "stores files on demand, and is no full copy";
 	const uint64_t others = plan_other_bytes(view.plan, f);
 	const char *space = TEXT("%s free", format_bytes(f->disk.free_bytes).text), *condition = "";
 
 	if (f->choice == SETUP_NONE)
 		return;
+	const bool is_reader = f->invitation.role == ROLE_READER; /* Nobody relies on its pins. */
+	const char *verb = is_reader ? "downloads every file" : "keeps a full copy";
+	const char *on_demand = is_reader ? "stores files on demand"
+					  : "stores files on demand, and is no full copy";
+
 	if (f->has_size && plan_copy_bytes(f))
 		space = TEXT("%s needed, %s", format_bytes(plan_copy_bytes(f)).text, space);
 	if (others)
@@ -251,7 +255,7 @@ static void add_copy(const struct plan_folder *f)
 	add_switch(ITEM_COPY, view.plan->given->choice != SETUP_UNDECIDED,
 		   (struct form_line){.label = "This computer",
 				      .is_on = f->choice != SETUP_ON_DEMAND,
-				      .text = TEXT("keeps a full copy%s (%s)", condition, space),
+				      .text = TEXT("%s%s (%s)", verb, condition, space),
 				      .off_text = dialog_is_open() /* The page shows both texts. */
 							  ? on_demand
 							  : TEXT("%s (%s)", on_demand, space)});
