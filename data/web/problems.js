@@ -41,8 +41,8 @@ let showsNotes = false;
 // An offer is listed in the folder that carries it, which does not concern the user.
 const isOffer = (message) => message.id === "offer";
 
-// A command without operands changes a setting of the whole computer.
-const namesFolder = (fix) => Boolean(fix.view) || fix.action.operands.length > 0;
+// A command without operands changes a setting of the whole computer. A paper is for all its folders.
+const namesFolder = (fix) => Boolean(fix.view) || (fix.action.operands.length > 0 && fix.action.kind !== "TRUST_PAPER");
 
 const removalOf = (fix, message) => fix.device && !ROSTER_DOUBTS.includes(message.id) && REMOVALS[fix.action.kind];
 

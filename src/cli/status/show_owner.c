@@ -16,11 +16,12 @@ static void add_disagreement(json_t *problems, const json_t *folder, const json_
 				field_text(theirs, "trusted_by"), field_text(theirs, "name"),
 				ours ? field_text(ours, "name") : "none");
 	const bool is_replaced = field_flag(theirs, "replaced");
+	const char *paper_id = is_replaced ? "" : field_text(theirs, "paper_id");
 	char id[17], label[128];
 
 	(void)snprintf(id, sizeof(id), "%.16s", field_text(is_replaced ? ours : theirs, "id"));
-	(void)snprintf(label, sizeof(label), "Only if the owner confirms the ID %s, run%s", id,
-		       is_replaced ? " there" : "");
+	(void)snprintf(label, sizeof(label), "Only if the owner confirms the ID %s, run%s",
+		       paper_id[0] ? paper_id : id, is_replaced ? " there" : "");
 	if (is_replaced) { /* Trusting the old key here would give the folder back to its words. */
 		problem_explain(p,
 				"%s has replaced that key. Its words can still read the folder, "
@@ -35,7 +36,10 @@ static void add_disagreement(json_t *problems, const json_t *folder, const json_
 			"different files. Whoever has an owner key controls the folder, so ask the "
 			"folder's owner which ID is right.",
 			field_text(theirs, "by"));
-	fix_offer(p, label, FIX_TRUST_OWNER_KEY, id, field_text(folder, "name"));
+	if (paper_id[0])
+		fix_offer(p, label, FIX_TRUST_PAPER, paper_id);
+	else
+		fix_offer(p, label, FIX_TRUST_OWNER_KEY, id, field_text(folder, "name"));
 }
 
 bool show_owner_has_replaced_key(const json_t *folder)

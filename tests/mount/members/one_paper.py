@@ -212,6 +212,8 @@ def one_trust_replaces_a_lost_paper(make):
     for device in lap, vps:
         eventually(lambda d=device: all(d.status(f)["other_owner_keys"] for f in ("docs", "pics")))
         assert set(owners(device).values()) == {paper_of(lap)} == {name_of(old)}
+    advice = " ".join(vps.run("status", code=None).split())
+    assert set(re.findall(r"--trust[ =](\w+)", advice)) == {trust[2]}, advice
     vps.run("recovery", "--trust", "0" * 20, code=NO_SUCH)
     vps.run(*trust)
     assert owners(vps) == {"docs": new, "pics": new} and not paper_of(vps)

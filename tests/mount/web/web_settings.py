@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: MIT
-"""A folder's settings on the page: the history, the rate limits, and storing files on demand."""
+"""A folder's settings on the page: history, rate limits, copies, pins and owner keys."""
 
 import os
 
 import pytest
 
 from devices import eventually, helper, read, write
+from papers import create, name_of, owners, share
+from terminal import Terminal
 from web_layout import PHONE, look
 from webpage import ENTER, Browser, Server
 
@@ -120,3 +122,61 @@ def the_history_and_the_rates_can_be_set(make):
         browser.fill("[name=up]", "8 Mbit/s" + ENTER)
         browser.until("!$('dialog[open]')")
         assert [setting(a, key) for key in ("up", "down")] == ["1000000", "0"]
+
+
+@pytest.mark.slow(4)
+def a_directory_is_pinned_from_its_menu_and_named_by_its_files(make):
+    a = make("alpha")
+    a.create()
+    os.makedirs(a.path("trip/day"))
+    write(a.path("trip/day/photo"), os.urandom(SIZE))
+    with Server(a) as server, Browser() as browser:
+        browser.resize(PHONE, 800)
+        browser.open(server.url)
+        for label in "docs", "trip":
+            browser.activate(label)
+        browser.wait_for("trip", ".crumbs")
+        browser.activate("More actions")
+        browser.wait_for("Always Keep Here", "dialog")
+        look(browser, "directory-menu")
+        browser.activate("Always Keep Here")
+        browser.wait_for("done", "#notice")
+        assert os.getxattr(a.path("trip"), "user.peerfs.pin") == b"keep"
+        browser.wait_for("pinned", "table")
+        browser.activate("day")
+        browser.activate("Details of photo")
+        browser.wait_for("because the directory trip is", "dialog")
+        look(browser, "inherited-pin")
+        browser.activate("Stop keeping trip here")
+        eventually(lambda: os.getxattr(a.path("trip/day/photo"), "user.peerfs.pin") == b"auto")
+
+
+@pytest.mark.slow(4)
+def one_button_trusts_a_new_paper_in_all_folders(make):
+    desk, nas = make("desk"), make("nas")
+    folders = "docs", "pics"
+    for folder in folders:
+        create(desk, folder)
+        share(desk, nas, folder, "writer")
+    old = name_of(desk.run("recovery", "--print", "--paper"))
+    eventually(lambda: set(owners(nas).values()) == {old})
+    new = name_of(desk.run("recovery", "--print", "--paper", "--replace"))
+    eventually(lambda: all(nas.status(folder)["other_owner_keys"] for folder in folders))
+    with Server(nas) as server, Browser() as browser:
+        browser.resize(PHONE, 800)
+        browser.open(server.url)
+        browser.wait_for("Trust that owner key")
+        look(browser, "new-paper")
+        assert [text for text in browser.texts("button") if "Trust" in text] == [
+            "Trust that owner key"]
+        browser.activate("Trust that owner key")
+        browser.answer("Any holder of that paper", "Yes")
+        browser.activate("Done")
+    assert owners(nas) == dict.fromkeys(folders, new)
+
+
+def a_reader_is_not_promised_a_full_copy(make):
+    a, b = make("alpha"), make("beta")
+    a.create()
+    text = Terminal(b, "join", a.invite("--role", "reader"), b.dir).accept_defaults().finish()
+    assert "downloads every file" in text and "keeps a full copy" not in text

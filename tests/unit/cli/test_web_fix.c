@@ -147,6 +147,18 @@ static void each_problem_is_as_loud_as_its_row_except_an_absence(void **state)
 	}
 }
 
+static void a_folded_note_does_not_label_its_folder(void **state)
+{
+	json_auto_t *status = summary_of("safe", PROBLEM_IGNORE_MISMATCH, PROBLEM_KINDS);
+	const json_t *folder = first_of(status, "folders");
+
+	(void)state;
+	problem_make_note(json_array_get(json_object_get(folder, "problems"), 0));
+	web_summary_add(status);
+	assert_string_equal(field_text(json_object_get(folder, "state_label"), "text"),
+			    "up to date");
+}
+
 static void an_absence_warns_once_copies_stop_counting(void **state)
 {
 	json_auto_t *status = summary_of("unconfirmed", PROBLEM_OFFLINE, PROBLEM_SILENT_KEEPER);
@@ -201,6 +213,7 @@ int main(void)
 		cmocka_unit_test(a_fix_has_a_button_exactly_if_it_can_run),
 		cmocka_unit_test(a_reader_decides_on_its_own_limits),
 		cmocka_unit_test(each_problem_is_as_loud_as_its_row_except_an_absence),
+		cmocka_unit_test(a_folded_note_does_not_label_its_folder),
 		cmocka_unit_test(an_absence_warns_once_copies_stop_counting),
 		cmocka_unit_test(only_a_safe_folder_is_called_safe),
 		cmocka_unit_test(the_headline_is_good_only_when_ready),

@@ -88,12 +88,83 @@ static json_t *folder_json(const struct own_paper_survey *s, size_t index)
 	return o;
 }
 
+/* Give "paper_id" to the entries of "other_owner_keys" that describe this OWNER record. */
+static void set_paper_id(const json_t *rivals, const struct owner_key *record)
+{
+	const struct hash id = trust_id_of(&record->key->device, &record->author->device);
+	char text[2 * HASH_LEN + 1];
+
+	ids_hex(BYTES_OF(record->record.b), text);
+	for (size_t i = 0; i < json_array_size(rivals); i++)
+		if (field_is(json_array_get(rivals, i), "id", text))
+			set_hex(json_array_get(rivals, i), "paper_id",
+				(struct bytes){id.b, TRUST_ID_BYTES});
+}
+
+static void set_paper_ids(struct daemon *d, const json_t *folder)
+{
+	const json_t *rivals = json_object_get(folder, "other_owner_keys");
+	struct folder *f =
+		json_array_size(rivals) ? loop_get(d->loop, field_text(folder, "name")) : NULL;
+	struct owner_key each;
+
+	if (!f)
+		return;
+	host_lock(f->host);
+	const struct roster *r = node_people_roster(host_node(f->host));
+
+	for (uint32_t cursor = 0; roster_owner_next_record(r, &cursor, &each);)
+		if (each.key && each.author)
+			set_paper_id(rivals, &each);
+	host_unlock(f->host);
+	loop_put(d->loop, f);
+}
+
+static bool has_paper_id(const json_t *folder, const char *id)
+{
+	const json_t *rivals = json_object_get(folder, "other_owner_keys");
+
+	for (size_t i = 0; i < json_array_size(rivals); i++)
+		if (field_is(json_array_get(rivals, i), "paper_id", id))
+			return true;
+	return false;
+}
+
+static size_t count_folders_with(const json_t *folders, const char *paper_id)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < json_array_size(folders); i++)
+		count += has_paper_id(json_array_get(folders, i), paper_id);
+	return count;
+}
+
+/* A new owner key that one device has made in several folders is a paper.  Any other key keeps the
+ * ID of its record, which is the one that its owner was shown. */
+static void mark_new_papers(struct daemon *d, const json_t *folders)
+{
+	for (size_t i = 0; i < json_array_size(folders); i++)
+		set_paper_ids(d, json_array_get(folders, i));
+	for (size_t i = 0; i < json_array_size(folders); i++) {
+		const json_t *rivals =
+			json_object_get(json_array_get(folders, i), "other_owner_keys");
+
+		for (size_t k = 0; k < json_array_size(rivals); k++) {
+			json_t *rival = json_array_get(rivals, k);
+
+			if (count_folders_with(folders, field_text(rival, "paper_id")) < 2)
+				(void)json_object_del(rival, "paper_id");
+		}
+	}
+}
+
 void paper_methods_add_status(struct daemon *d, const struct person_view *view, json_t *status)
 {
 	auto_free struct own_paper_survey *s = own_paper_survey(d, view);
 	json_t *folder;
 	size_t i;
 
+	mark_new_papers(d, json_object_get(status, "folders"));
 	if (!s)
 		return;
 	if (s->paper.exists)
