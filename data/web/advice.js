@@ -32,6 +32,7 @@ const CONTROLS = [
   [/^retire\b/, "choose “No longer used” under “Computers”"],
   [/^role\b/, "choose “Change role” under “Computers”"],
   [/^until\b/, "choose “End date” under “Computers”"],
+  [/^own id\/\S+ yes$/, "choose “It is mine” under “Computers”"],
   [/^own\b/, "open that computer under “Computers”"],
   [/^keep .* all$/, `choose “Keep a full copy” ${IN_SETTINGS}`],
   [/^keep .* none$/, `choose “Store on demand” ${IN_SETTINGS}`],

@@ -8,7 +8,7 @@ import { folderPage, folderTabs } from "./folder.js";
 import { number, time } from "./format.js";
 import { baseName, childOf, hex, isPhotoOrVideo, kindOf, pathOf, rootOf, stepsTo } from "./paths.js";
 import { recentChanges, removedFiles } from "./recent.js";
-import { claimOf, copiesOf, sizeOf, whereOf } from "./residency.js";
+import { claimOf, copiesOf, directoryResidency, sizeOf, whereOf } from "./residency.js";
 import { link } from "./route.js";
 import { isSelecting, selectButton, selectionBar, selector } from "./selection.js";
 import { linkList, shareButton, zipButton } from "./share.js";
@@ -51,6 +51,7 @@ const openMenu = (route, dir, uploadDir) => openDialog(name(baseName(dir.text)),
   uploadDir && [newDirectoryButton(dir), uploadButton(uploadDir, true)],
   zipButton(dir),
   shareButton(dir, "dir"),
+  directoryResidency(dir),
   button("Show hidden files", () => location.replace(sameList(route, { hidden: !route.hidden })),
     { role: "switch", "aria-checked": String(Boolean(route.hidden)) })), "narrow");
 

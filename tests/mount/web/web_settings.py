@@ -6,7 +6,7 @@ import os
 import pytest
 
 from devices import eventually, helper, read, write
-from papers import create, name_of, owners, share
+from papers import create, make_own, name_of, owners, share
 from terminal import Terminal
 from web_layout import PHONE, look
 from webpage import ENTER, Browser, Server
@@ -155,10 +155,12 @@ def a_directory_is_pinned_from_its_menu_and_named_by_its_files(make):
 def one_button_trusts_a_new_paper_in_all_folders(make):
     desk, nas = make("desk"), make("nas")
     folders = "docs", "pics"
-    for folder in folders:
-        create(desk, folder)
-        share(desk, nas, folder, "writer")
+    create(desk, "docs")
     old = name_of(desk.run("recovery", "--print", "--paper"))
+    create(desk, "pics", "--paper")
+    for folder in folders:
+        share(desk, nas, folder)
+    make_own(desk, nas)
     eventually(lambda: set(owners(nas).values()) == {old})
     new = name_of(desk.run("recovery", "--print", "--paper", "--replace"))
     eventually(lambda: all(nas.status(folder)["other_owner_keys"] for folder in folders))
