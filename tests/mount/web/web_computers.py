@@ -412,7 +412,7 @@ def recover_without_the_desktop(browser, words, survivor):
     browser.answer("your own computer", "Yes")
     browser.wait_for("Done", "dialog")
     assert '"peerfs' not in browser.texts("dialog[open]")[0]
-    browser.wait_for("run there: peerfs own id/", "dialog")
+    browser.wait_for("there, or run: peerfs own id/", "dialog")
     browser.activate("Done")
 
 
