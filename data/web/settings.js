@@ -237,6 +237,7 @@ function openOnDemand(folder) {
     if (!started) {
       return [
         el("p", {}, "The folder then has one full copy less. Files that are not here can be opened only while another computer is connected."),
+        folder.keepers > 0 && el("p", {}, "You can free the space in the next step."),
         buttons(button("Cancel", closeDialog), button("Stop keeping", stopKeeping, { class: "primary danger" })),
       ];
     }
