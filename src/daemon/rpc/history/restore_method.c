@@ -215,6 +215,9 @@ enum exits restore_method_answer(struct asked *a)
 	const uint64_t at = moment_of(a);
 	const char *to = method_path(a, "to"), *target = NULL;
 	auto_version_choice choice = {.at = 0};
+
+	field_set_flag(a->parameters, "may_complete",
+		       !to); /* A copy finishes no earlier restore. */
 	enum exits x = version_request_choose(a, at, past_is_time(at), &choice);
 
 	if (x)

@@ -120,13 +120,6 @@ static bool lacks_save(struct asked *a, enum version_verdict verdict,
 	return save_wait_find(a->folder, query, &a->unstored);
 }
 
-/* Return true for a "restore" in place, which can finish an earlier one. */
-static bool may_complete(const struct asked *a)
-{
-	return strcmp(a->method, "restore") == 0 && !json_object_get(a->parameters, "to") &&
-	       !json_object_get(a->parameters, "to_hex");
-}
-
 enum exits version_request_choose(struct asked *a, uint64_t at, bool may_go_back,
 				  struct version_choice *ret)
 {
@@ -135,14 +128,15 @@ enum exits version_request_choose(struct asked *a, uint64_t at, bool may_go_back
 	*ret = (struct version_choice){.at = 0};
 	if (method_text(a, "version"))
 		return choose_by_id(a, ret);
-	struct attempt attempt = {.host = h,
-				  .query = {.path = a->rest,
-					    .at = at,
-					    .may_go_back = may_go_back,
-					    .may_complete = may_complete(a),
-					    .history_start_ms = hosthistory_start_ms(h)},
-				  .choice = ret,
-				  .verdict = VERSION_BEING_WRITTEN};
+	struct attempt attempt = {
+		.host = h,
+		.query = {.path = a->rest,
+			  .at = at,
+			  .may_go_back = may_go_back,
+			  .may_complete = field_flag(a->parameters, "may_complete"),
+			  .history_start_ms = hosthistory_start_ms(h)},
+		.choice = ret,
+		.verdict = VERSION_BEING_WRITTEN};
 
 	if (a->unstored.error) /* The wait would be in vain. */
 		(void)try_choose(&attempt);
