@@ -128,13 +128,10 @@ static int drain(int from, struct copy_out_file *to, struct progress *bar)
 static int fetch_bytes(void *arg, struct copy_out_file *file)
 {
 	struct out *o = arg;
-	auto_wr contents = {0};
 	int stream;
 
 	if (field_is(o->entry, "version", "0.0"))
 		return 0;
-	if (ctl_get_bytes(json_object_get(o->entry, "contents"), &contents))
-		return copy_out_write(file, 0, contents.at, contents.len);
 	json_t *what = json_pack("{s:s, s:s}", "inode", field_text(o->entry, "inode"), "version",
 				 field_text(o->entry, "version"));
 

@@ -10,7 +10,7 @@ import socketserver
 import threading
 import zipfile
 
-from devices import eventually, helper, pair, read, write
+from devices import eventually, helper, pair, write
 from readiness import WAIT_READY
 from watching import ask_daemon, connect
 from webpage import Listener, Server, hexed
@@ -135,25 +135,6 @@ def a_read_of_several_files_ends_at_the_first_that_is_not_whole(make):
     assert stream_of([*one[:2], 11], [two]) == b"1" * 10
     for invalid in [two[0], "ffff.ffff", 5000], [*two[:2], -1], [*two[:2], 0], [1, 2, 3], [], "x":
         assert stream_of(one, [invalid, one]) == b"1" * 10, invalid
-
-
-def small_files_are_restored_with_one_request_each(make):
-    a = make("alpha")
-    a.create()
-    files = {str(size): os.urandom(size) for size in (1, 3000, 4096, 4097)}
-    files |= {"empty": b"", "hole": bytes(4096)}
-    os.mkdir(a.path("d"))
-    store(a, {f"d/{name}": data for name, data in files.items()})
-    streamed = []
-
-    def note_stream(request, _):
-        if request["method"] == "past_read":
-            streamed.append(os.path.basename(request["parameters"]["path"]))
-
-    with proxy(a, note_stream):
-        a.run("restore", a.path("d"), "--at", "now", "--to", a.home)
-    assert {name: read(os.path.join(a.home, "d", name)) for name in files} == files
-    assert streamed == ["4097"]
 
 
 def only_the_json_of_ls_asks_where_the_copies_are(make):

@@ -15,7 +15,6 @@
 #include "replica/tree/write/recreate.h"
 #include <stdlib.h>
 
-#define SMALL_FILE_BYTES 4096 /* "past" includes such contents, because encoding more is slow */
 #define PAGE_NAMES 256 /* in one answer */
 #define LISTED_MAX 10000 /* names of one directory in an answer */
 
@@ -516,20 +515,6 @@ static enum err add_children(struct host *h, const struct version_choice *c, con
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
-/* Add the bytes of a small version that is on this device, which saves the client a request.  After
- * an error they are left out, and "past_read" reports it. */
-static void add_contents(struct host *h, const struct past_version *version, json_t *o)
-{
-	auto_wr contents = {0};
-
-	if (!version->dot.inc) /* The file had no version.  This id would read its present bytes. */
-		return;
-	if (manifest_size(past_bytes(version)) > SMALL_FILE_BYTES)
-		return;
-	if (!host_read_version(h, version->inode, version->dot, SMALL_FILE_BYTES, &contents))
-		field_set(o, "contents", ctl_bytes(wr_view(&contents)));
-}
-
 /* What stood at path, and of a directory the names behind after (or NULL). */
 static enum exits on_past(struct asked *a)
 {
@@ -561,8 +546,6 @@ static enum exits on_past(struct asked *a)
 		field_set_number(o, "at", c.at);
 		field_set(o, "inode", version_request_id(c.version.inode.inc, c.version.inode.op));
 		field_set(o, "version", version_request_id(c.version.dot.inc, c.version.dot.op));
-		if (c.entry.type == TYPE_FILE)
-			add_contents(h, &c.version, o);
 		a->result = o;
 	} else {
 		json_decref(o);
