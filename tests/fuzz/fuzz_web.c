@@ -20,9 +20,18 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static bool starts_with(const char *text, const char *prefix)
+/* Return true for an option or a subcommand that the page may pass. */
+static bool is_known(const char *word)
 {
-	return bytes_prefix(bytes_text(text), bytes_text(prefix));
+	const struct bytes name = {(const uint8_t *)word, strcspn(word, "=")};
+
+	if (text_is_one_of(name, "--at --keep --role --older-than --up --down --lan-up --lan-down "
+				 "--helper --make-owner --to"))
+		return true;
+	return text_is_one_of(bytes_text(word),
+			      "--yes --print --revoke --json --merge --dry-run --on-demand --adopt "
+			      "--file=- --checked --keep-files --force --restore --unused --owner "
+			      "--paper --replace --short get set unset start");
 }
 
 static void check_arguments(const json_t *arguments)
@@ -35,15 +44,7 @@ static void check_arguments(const json_t *arguments)
 
 		assert(word[0] && strlen(word) == json_string_length(argument));
 		has_separator |= strcmp(word, "--") == 0;
-		assert(has_separator || starts_with(word, "--at=") ||
-		       starts_with(word, "--keep=") || starts_with(word, "--role=") ||
-		       starts_with(word, "--older-than=") || starts_with(word, "--up=") ||
-		       starts_with(word, "--down=") || starts_with(word, "--lan-up=") ||
-		       starts_with(word, "--lan-down=") ||
-		       text_is_one_of(bytes_text(word),
-				      "--yes --print --revoke --json --merge --dry-run --keep "
-				      "--on-demand --adopt --file=- --checked --keep-files "
-				      "--force --restore --unused get set unset start"));
+		assert(has_separator || is_known(word));
 	}
 	assert(has_separator == (arguments != NULL));
 }
