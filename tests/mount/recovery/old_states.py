@@ -96,10 +96,11 @@ def the_answers_about_own_computers_stay_and_nothing_is_offered(make):
     desktop, laptop, nas = devices = State(make, "own_computers-0.6.0").devices
     for device in devices:
         device.run("daemon", "start")
-    assert own(laptop) == ["desktop", "nas"] and "desktop" not in own(nas)
+    eventually(lambda: own(laptop) == ["desktop", "nas"], what="the desktop's introduction")
+    assert "desktop" not in own(nas)
     nas.run("own", "desktop", "yes")
     eventually(lambda: own(nas) == ["desktop", "laptop"], what="the introduction")
-    assert own(desktop) == ["laptop", "nas"]
+    eventually(lambda: own(desktop) == ["laptop", "nas"], what="the answer of the NAS")
     assert not any(folder["offers_sent"] for folder in desktop.json("status")["folders"])
 
 

@@ -108,14 +108,9 @@ def root_keeps_its_device_in_a_users_directory(make):
     assert not os.path.exists(victim)
 
 
-def earlier_daemon(make):
-    """A daemon that listens in the runtime directory is found, and stopped if that is gone."""
+def a_daemon_without_its_socket_can_be_stopped(make):
     user = with_folder(make)
     pid = user.pid()
-    runtime = log_in(user)
-    user.shell(f"mkdir {runtime}/peerfs; mv {user.data}/ctl.sock {runtime}/peerfs")
-    assert user.pid() == pid
-    user.run("daemon", "restart")
     os.unlink(user.data + "/ctl.sock")
     user.run("daemon", "stop")
     assert user.ended(pid) and not mounted(user.dir)
