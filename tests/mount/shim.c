@@ -387,15 +387,15 @@ int crypto_aead_chacha20poly1305_ietf_encrypt(uint8_t *out, unsigned long long *
 {
 	static encrypt_fn *_Atomic real;
 	uint8_t pong[3 + sizeof(uint64_t)] = {0, 0, WIRE_PONG};
+	const char *features = getenv("SHIM_FEATURES");
 	uint64_t number;
 
 	if (!real)
 		real = dlsym(RTLD_NEXT, __func__);
-	if (len != sizeof(pong) || memcmp(plain, pong, 3) != 0 || !getenv("SHIM_FEATURES"))
+	if (len != sizeof(pong) || memcmp(plain, pong, 3) != 0 || !features)
 		return real(out, out_len, plain, len, ad, ad_len, unused, nonce, key);
 	memcpy(&number, plain + 3, sizeof(number));
-	number = htole64(
-		mask_features(le64toh(number), strtoull(getenv("SHIM_FEATURES"), NULL, 16)));
+	number = htole64(mask_features(le64toh(number), strtoull(features, NULL, 16)));
 	memcpy(pong + 3, &number, sizeof(number));
 	return real(out, out_len, pong, len, ad, ad_len, unused, nonce, key);
 }

@@ -129,10 +129,12 @@ static enum err judge(struct pass *p, const struct shown *s, enum verdict *ret)
 	p->is_personal = r.is_personal;
 	p->removed_rule_end = r.ignored && r.file && r.is_file_removed ? r.file_dir_len + 1 : 0;
 	p->is_local_rule = r.file && strcmp(r.file, RULES_LOCAL) == 0;
+	if (r.is_personal || p->removed_rule_end) { /* Neither takes files from other devices. */
+		*ret = AGREES;
+		return ERR_OK;
+	}
 	if (r.fixed || r.copy[0] || trash_path_level(path) != TRASH_OUTSIDE ||
 	    sidecars_is_id(s->id))
-		*ret = AGREES;
-	else if (r.is_personal || p->removed_rule_end) /* Neither takes files from other devices. */
 		*ret = AGREES;
 	else if (r.build == RULING_BUILD_TRACKED && is_dir)
 		*ret = LOOK_BELOW;

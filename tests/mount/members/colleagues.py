@@ -121,7 +121,8 @@ def copies_of_a_secret_are_left_out_with_it(make):
     add_shop(desk)
     conflict = " (conflict laptop 2026-03-04 101500)"
     harmless = {f"shop/app{conflict}.py": b"other code", "shop/app.py~": b"older code"}
-    put(desk, {"shop/.gitignore": b".env\nid.key\n*.db\n", "shop/id.key": MARK.encode(), **harmless})
+    put(desk, {"shop/.gitignore": b".env\nid.key\n*.db\n", "shop/id.key": MARK.encode()})
+    put(desk, harmless)
     for name in f".env{conflict}", f"id{conflict}.key", ".env~", "..env.un~", ".id.key.swp":
         put(desk, {f"shop/{name}": MARK.encode()})
     bob = join(make, finish(Inviting(desk, "invite", desk.path("docs"), "--print")).text)

@@ -474,7 +474,7 @@ static void add_folder(const struct asked *a, struct folder *f, struct node_memb
 
 static enum exits on_uploads(struct asked *a)
 {
-	auto_free struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
+	struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
 	struct folder *f;
 
 	if (!members)
@@ -487,6 +487,7 @@ static enum exits on_uploads(struct asked *a)
 		add_folder(a, f, members, folders);
 		loop_put(a->d->loop, f);
 	}
+	free(members);
 	a->result = json_pack("{s:o}", "folders", folders);
 	return EXIT_DONE;
 }

@@ -232,7 +232,7 @@ static void test_oldest_temporary_file_makes_room(void **state)
 
 	(void)state;
 	for (size_t k = 0; k < ARRAY_LEN(files); k++) {
-		snprintf(name, sizeof(name), "%zu", k);
+		(void)snprintf(name, sizeof(name), "%zu", k);
 		files[k] = put(INODE_ROOT, name, 0600);
 	}
 	for (size_t k = 0; k < ARRAY_LEN(files); k++)
@@ -246,7 +246,7 @@ static void test_bulk_writer_is_exempt_until_it_rests(void **state)
 	(void)state;
 	pid = 7;
 	for (int k = 0; k <= FIRST_VERSIONS_TEMPORARIES; k++) {
-		snprintf(name, sizeof(name), "%d", k);
+		(void)snprintf(name, sizeof(name), "%d", k);
 		put(INODE_ROOT, name, 0600);
 	}
 	assert_true(is_in_history(&p.a, put(INODE_ROOT, "more", 0600)));
@@ -265,7 +265,7 @@ static void test_endless_temporary_files_arrive(void **state)
 	(void)state;
 	for (uint32_t k = 0; !has_arrived(first); k++) {
 		assert_true(k * (REST / 2) < FIRST_VERSIONS_FILL_USEC);
-		snprintf(name, sizeof(name), "%u", k);
+		(void)snprintf(name, sizeof(name), "%u", k);
 		put(INODE_ROOT, name, 0600);
 		pass(REST / 2);
 	}
@@ -348,7 +348,7 @@ static uint32_t copy_until_it_arrives(struct inode_id dir, uint32_t size, uint64
 
 	for (char name[16]; pass(pause_usec), !has_arrived(first); count++) {
 		assert_true(count < FIRST_VERSIONS_ENTRIES);
-		snprintf(name, sizeof(name), "%u", count);
+		(void)snprintf(name, sizeof(name), "%u", count);
 		fill_with(make(dir, name, TYPE_FILE, 0644), size);
 	}
 	return count;
