@@ -209,6 +209,17 @@ void overtaken_note_commit(struct content *c, const struct file *f, bool is_whol
 			(struct loads_version){f->inode, f->active->at.dot}, clock_of(c));
 }
 
+/* Return true if a program renames a document that it has loaded, as to a backup's name. */
+static bool moves_document(struct content *c, const struct event *ev, struct inode_id file)
+{
+	if (ev->kind != EV_RENAME)
+		return false;
+	const struct loads_state *load =
+		find_load(c, &(struct place){ev->rename.from_dir, ev->rename.from}, ev->caller);
+
+	return load && !(is_creation(load) && inode_equal(load->read.inode, file));
+}
+
 void overtaken_note_creation(struct content *c, const struct place *at, struct event *ev)
 {
 	const unsigned temporary = TOOLFILE_SCRATCH | TOOLFILE_OFFICE_LOCK | TOOLFILE_BACKUP;
@@ -227,6 +238,8 @@ void overtaken_note_creation(struct content *c, const struct place *at, struct e
 		return;
 	if (attr.version.inc && !outbox_is_own(c->k.outbox, attr.version.inc))
 		return; /* It has only moved another device's work. */
+	if (moves_document(c, ev, entry.id))
+		return;
 	const struct loads_creation creation = {
 		.by = ev->caller, .place = hash_of_place(at), .file = entry.id, .t = clock_of(c)};
 
