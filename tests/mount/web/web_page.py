@@ -175,6 +175,7 @@ def devices(browser, a, c):
     browser.until("$('[name=kind][value=writer]')?.click() ?? $('[name=folder]:checked')")
     browser.activate("Create")
     browser.answer("Share these too?", "Yes")
+    browser.answer("Show the recovery paper now?", "No")
     browser.wait_for("peerfs1:", "dialog code")
     assert len(browser.texts(".qr")) == 1
     check_layout(browser)
