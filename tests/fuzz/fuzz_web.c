@@ -20,6 +20,11 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+static bool starts_with(const char *text, const char *prefix)
+{
+	return bytes_prefix(bytes_text(text), bytes_text(prefix));
+}
+
 /* Return true for an option or a subcommand that the page may pass. */
 static bool is_known(const char *word)
 {
