@@ -40,6 +40,7 @@ const CONTROLS = [
   [/^resume\b/, `choose “Resume” ${IN_SETTINGS}`],
   [/^leave\b/, `choose “Leave the folder” ${IN_SETTINGS}`],
   [/^config \w+ folder\.\S+\.cache_size\b/, `choose “Cache size” ${IN_SETTINGS}`],
+  [/^limit\b/, `choose “Rate limits” ${IN_SETTINGS}`],
   [/^config set device\.dht\b/, "use the switch “Away from home” under “Computers”"],
   [/^store move\b/, "choose “Move to a larger disk” in the overview"],
   [/^pin\b/, "choose “Always Keep Here” in its details"],

@@ -208,7 +208,7 @@ def recover_after_a_dead_disk(home):
     home.shell("spare", "peerfs autostart off; peerfs daemon stop; chmod -R u+rwx .; "
                         "rm -r .config .local Documents Pictures")
     output = home.follow(recipe("accidents", "Recover with the paper"))
-    advised = re.findall(r"run on (\w+): (peerfs .*)", output)
+    advised = re.findall(r"to let (\w+) take .*, run there: (peerfs .*)", output)
     assert sorted(name for name, _ in advised) == ["desktop", "nas"]
     home.follow([transcript.Step(0, name, command) for name, command in advised])
     home.check("desktop", "spare", "nas")

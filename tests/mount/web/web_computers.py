@@ -282,7 +282,7 @@ def commands_become_buttons(browser):
     assert browser.run("""return import("/format.js").then(({ sentence }) =>
         ["done", "cannot open a", "plan.txt is open", "lap-2 has left"].map(sentence))""") == [
         "Done", "Cannot open a", "plan.txt is open", "lap-2 has left"]
-    commands = {command for _, command in actions()}
+    commands = {command for name, command in actions() if name != "history_preview"}  # a dry run
     assert {"revoke", "retire", "evict"} <= commands
     advice = [f"Run: peerfs {command} {FORMS.get(command, 'docs')}" for command in commands]
     assert [text for text in rewritten(advice) if "peerfs" in text] == []
