@@ -360,7 +360,8 @@ def a_new_user_and_a_reader(make):
             browser.open(server.url)
             go(browser, "docs", "Settings")
             shows(browser, ".settings button",
-                  ["Pause", "Cache size", "Rules for this computer", "Leave the folder"])
+                  ["Pause", "Cache size", "Length of the history", "Rate limits",
+                   "Rules for this computer", "Leave the folder"])
             browser.activate("Devices")
             shows(browser, ".computer h2", ["laptop", "desktop"])
             assert not browser.texts("main button:not([role=switch])")  # that is this computer's
