@@ -38,6 +38,8 @@ def two_keepers(make):
     nas.run("keep", "docs", "all")
     for name in "used", "pinned", "idle":
         write(nas.path(name), os.urandom(SIZE))
+    # Files that are stored at the same time share no chunks.
+    eventually(lambda: not nas.status()["files_unsealed"])
     write(nas.path("twin"), read(nas.path("used")))
     lap.run("join", nas.invite(), lap.dir, "--keep")
     eventually(lambda: all(is_here(lap, name) for name in ("used", "pinned", "idle", "twin")))
