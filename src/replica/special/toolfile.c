@@ -180,6 +180,21 @@ const struct toolfile *toolfile_find(struct bytes name, unsigned kinds)
 	return row;
 }
 
+/* Remove the ".~7" that cp, mv, patch and Emacs put before the tilde of a numbered backup. */
+static struct bytes without_backup_number(struct bytes subject)
+{
+	const struct bytes mark = bytes_text(".~");
+	size_t end = subject.len;
+
+	while (end && text_starts_with_digit(text_after(subject, end - 1)))
+		end--;
+	if (end == subject.len || end < mark.len)
+		return subject;
+	if (!bytes_prefix(text_after(subject, end - mark.len), mark))
+		return subject;
+	return (struct bytes){subject.at, end - mark.len};
+}
+
 struct bytes toolfile_subject(struct bytes name, unsigned kinds)
 {
 	const struct toolfile *row = toolfile_find(name, kinds);
@@ -187,6 +202,7 @@ struct bytes toolfile_subject(struct bytes name, unsigned kinds)
 	if (!row || !strchr(row->pattern, '*'))
 		return bytes_text("");
 	const size_t fixed_len = strlen(row->pattern) - 1;
+	const struct bytes subject = {name.at + toolfile_prefix(row).len, name.len - fixed_len};
 
-	return (struct bytes){name.at + toolfile_prefix(row).len, name.len - fixed_len};
+	return row->kind == TOOLFILE_BACKUP ? without_backup_number(subject) : subject;
 }

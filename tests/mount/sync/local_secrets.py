@@ -97,6 +97,15 @@ def files_of_editors_follow_their_subject(make):
     assert [entry["path"] for entry in mismatches] == ["older.key"]
 
 
+def numbered_backups_share_nothing(make):
+    a, b = pair(make)
+    put(a.dir, {RULES: b".env\n", ".env": SECRET, "template": b"empty"})
+    shell(a, "cp --backup=numbered .env .env --force; cp --backup=numbered template .env")
+    assert read(a.path(".env.~1~")) == read(a.path(".env.~2~")) == SECRET
+    assert is_ignored(a, ".env.~1~") and is_ignored(a, ".env.~2~")
+    assert not has_leaked(a, b)
+
+
 def a_temporary_name_shares_nothing(make):
     a, b = pair(make)
     put(a.dir, {RULES: b".env\n", ".env": SECRET})
