@@ -22,7 +22,7 @@ int64_t birthtime_of(struct mount *m, struct inode_id inode);
 enum err birthtime_store(struct event *ev) MUST_USE;
 
 /* Reply to the current GETATTR in the form that the kernel has asked for.  If birth_ns is 0, the
- * modification time stands in for it: without any, programs would show 1970. */
+ * modification time replaces it: without any, programs would show 1970. */
 void birthtime_reply(fuse_req_t req, const struct stat *st, int64_t birth_ns, double timeout);
 
 #endif

@@ -133,10 +133,13 @@ static enum exits find_directory(struct subject *s, const char *typed)
 		return client_fail(EXIT_FAILED,
 				   "cannot share %s: \"%s\" is not mounted. Run: peerfs mount %s",
 				   typed, s->name, s->name);
-	if (!real || stat(real, &st) < 0 || !S_ISDIR(st.st_mode) || !paths_is_within(real, mount) ||
-	    snprintf(s->dir, sizeof(s->dir), "%s", real) >= (int)sizeof(s->dir))
+	if (!real || stat(real, &st) < 0)
+		return client_fail(EXIT_USAGE, "cannot share %s: %s", typed, strerror(errno));
+	if (!S_ISDIR(st.st_mode) || !paths_is_within(real, mount))
 		return client_fail(EXIT_USAGE, "cannot share %s: it is not a directory of \"%s\"",
 				   typed, s->name);
+	if (snprintf(s->dir, sizeof(s->dir), "%s", real) >= (int)sizeof(s->dir))
+		return client_fail(EXIT_USAGE, "cannot share %s: its path is too long", typed);
 	s->facts.is_directory = strcmp(real, mount) != 0;
 	return EXIT_DONE;
 }

@@ -196,7 +196,9 @@ static bool is_in_period(const struct search *s, const struct node_stat *st, boo
 
 	if (!s->until_ms)
 		return true;
-	return ms >= s->since_ms && ms <= s->until_ms && (has_upload || st->unsealed);
+	if (ms < s->since_ms || ms > s->until_ms)
+		return false;
+	return has_upload || st->unsealed;
 }
 
 static void add_file(struct search *s, const struct deposit_file *file)
