@@ -36,12 +36,6 @@ static enum setup_choice choice_of(const struct call *call)
 	return command_flag(call, "on-demand") ? SETUP_ON_DEMAND : SETUP_UNDECIDED;
 }
 
-/* Return true for the user's own computer, and for a helper, which cannot read. */
-static bool is_trusted_with_all(const json_t *computer)
-{
-	return field_flag(computer, "own") || field_is(computer, "role", "helper");
-}
-
 /* Return whose the computers of an offer are.  The least trusted one counts. */
 static enum share_recipient recipient_of_offer(const json_t *computers)
 {
@@ -50,7 +44,7 @@ static enum share_recipient recipient_of_offer(const json_t *computers)
 	for (size_t i = 0; i < json_array_size(computers); i++) {
 		const json_t *computer = json_array_get(computers, i);
 
-		if (is_trusted_with_all(computer))
+		if (offering_is_trusted(computer))
 			continue;
 		if (field_flag(computer, "colleague"))
 			return SHARE_TO_OTHER;
@@ -70,9 +64,13 @@ static enum exits settle_offer(struct share_request *share, const json_t *comput
 	share->names_person = known == SHARE_TO_OTHER;
 	const enum exits x = share_settle(share, only ? name : "each of them");
 
-	if (!x && only && known == SHARE_TO_UNKNOWN && share->recipient == SHARE_TO_OTHER)
+	if (x)
+		return x;
+	const bool has_said_no = known == SHARE_TO_UNKNOWN && share->recipient == SHARE_TO_OTHER;
+
+	if (only && has_said_no)
 		offering_note_member(field_text(only, "device"), false);
-	return x;
+	return EXIT_DONE;
 }
 
 /* Make the offers of "create --to".  Adopted files can have secrets, as those of any folder. */
@@ -83,10 +81,12 @@ static enum exits offer_created(const char *name, const json_t *computers)
 	enum exits x = settle_offer(&share, computers);
 
 	for (size_t i = 0; i < json_array_size(computers); i++)
-		if (is_trusted_with_all(json_array_get(computers, i)))
+		if (offering_is_trusted(json_array_get(computers, i)))
 			(void)json_array_append(own, json_array_get(computers, i));
-	if (json_array_size(own) && (x || json_array_size(share.copies)) &&
-	    offering_send(name, own))
+	/* The user's own computers get the original, even if the others get a copy or nothing. */
+	const bool is_withheld = x || json_array_size(share.copies);
+
+	if (is_withheld && json_array_size(own) && offering_send(name, own))
 		x = EXIT_PARTLY;
 	if (x)
 		output_warn("to offer it, run: peerfs invite %s --to DEVICE", output_quote(name));

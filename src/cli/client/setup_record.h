@@ -10,6 +10,8 @@
  *	keep	true if this computer is to keep a full copy
  *	measure	true if that depends on the folder's size
  *	offers	the computers that are offered the folder (cli/members/offering.h)
+ *	others	computers of "--to" that may be another person's, which only "invite" may offer it
+ *to
  *
  * A folder is given as its entry in "status".
  */

@@ -234,6 +234,11 @@ enum exits offering_find(const char *typed, const char *role, json_t *computers)
 	}
 }
 
+bool offering_is_trusted(const json_t *computer)
+{
+	return field_flag(computer, "own") || field_is(computer, "role", "helper");
+}
+
 void offering_add_servers(json_t *computers)
 {
 	json_auto_t *peers = peek_daemon("peers", NULL);

@@ -55,6 +55,10 @@ enum exits offering_set_own(const char *device, bool is_own);
 /* Append the devices of a comma-separated list to an array of computers.  role may be NULL. */
 enum exits offering_find(const char *typed, const char *role, json_t *computers);
 
+/* Return true if a computer from offering_find() is the user's own, or a helper, which cannot read.
+ * Any other gets an offer only after the user has seen what it would get (share/share.h). */
+bool offering_is_trusted(const json_t *computer);
+
 /* Append the helpers of the user's private folders, each in the role of a helper. */
 void offering_add_servers(json_t *computers);
 

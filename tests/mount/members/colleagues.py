@@ -13,8 +13,8 @@ import subprocess
 
 import pytest
 
-from callers import INVITATION, Typed, await_code, finish, give_home
-from devices import eventually, helper, read, write
+from callers import INVITATION, Typed, await_code, close_at_next_output, finish, give_home
+from devices import eventually, helper, mounted, read, write
 from papers import make_own, members, owners
 from small_disks import fill, small_store
 from stepped import Stepped
@@ -24,7 +24,7 @@ from web_layout import look
 from webpage import Browser, Server
 
 MARK = "confidential"
-FAILED, USAGE = 1, 2
+FAILED, USAGE, PARTLY = 1, 2, 3
 SHOP = {"shop/app.py": b"code", "shop/fix.patch": b"tracked", "shop/.env.test": b"tracked",
         "shop/.gitignore": b".env*\n*.patch\n*.db\n"}
 
@@ -224,6 +224,29 @@ def create_asks_before_it_offers_adopted_secrets(make):
     bob = join(make, desk.run("invite", "team", "--print", "--for", "bob"))
     put(desk, {"app.py": b"code", ".env": MARK.encode()})
     said = finish(Typed(desk, "create", desk.path("docs"), "--to", "bob")).text
+    assert "1 .env file: .env" in said
+    eventually(lambda: [offer["folder"] for offer in bob.status()["offers"]] == ["docs-shared"])
+    assert not desk.status()["offers_sent"]
+
+
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("finishes_with", ["advice", "the same command"])
+def an_interrupted_create_offers_no_secret(make, finishes_with):
+    desk = give_home(make("desk"))
+    desk.run("create", "team", desk.path("team"))
+    bob = join(make, desk.run("invite", "team", "--print", "--for", "bob"))
+    put(desk, {"app.py": b"code", ".env": MARK.encode()})
+    words = "create", desk.path("docs"), "--to", "bob"
+    close_at_next_output(Terminal(desk, *words, environ={"TERM": "dumb"}),
+                         lambda: mounted(desk.path("docs")))
+    desk.stop()
+    desk.run("daemon", "start")
+    if finishes_with == "advice":
+        desk.run(*re.search("To finish it: peerfs (.*)", desk.run("status"))[1].split(),
+                 code=PARTLY)
+    said = desk.error if finishes_with == "advice" else Terminal(desk, *words).finish(PARTLY)
+    assert not desk.status()["offers_sent"]
+    said = finish(Typed(desk, *re.search("To offer it, run: peerfs (.*)", said)[1].split())).text
     assert "1 .env file: .env" in said
     eventually(lambda: [offer["folder"] for offer in bob.status()["offers"]] == ["docs-shared"])
     assert not desk.status()["offers_sent"]

@@ -168,9 +168,20 @@ static void save_record(const struct plan *p, const struct plan_folder *f)
 	if (!f->dir[0] || f->choice == SETUP_NONE) /* Nothing was promised. */
 		return;
 	json_auto_t *folder = peek_folder(f->name);
-	json_auto_t *record = json_pack("{s:o, s:b, s:b, s:o}", "dir", output_text(f->dir), "keep",
-					f->choice == SETUP_KEEP, "measure", plan_must_measure(p, f),
-					"offers", chosen_computers(p));
+	json_auto_t *chosen = chosen_computers(p);
+	json_t *offers = json_array(), *others = json_array(), *computer;
+	size_t i;
+
+	json_array_foreach(chosen, i, computer)
+	{
+		const bool is_other = p->given->offer_to && !offering_is_trusted(computer);
+
+		(void)json_array_append(is_other ? others : offers, computer);
+	}
+	json_auto_t *record =
+		json_pack("{s:o, s:b, s:b, s:o, s:o}", "dir", output_text(f->dir), "keep",
+			  f->choice == SETUP_KEEP, "measure", plan_must_measure(p, f), "offers",
+			  offers, "others", others);
 
 	setup_record_save(folder, record);
 }

@@ -5,6 +5,7 @@
 #include "cli/client/setup_record.h"
 #include "cli/members/offering.h"
 #include "cli/members/paper/recovery_offer.h"
+#include "cli/term/output.h"
 #include "os/field.h"
 
 bool setup_resume_is_due(const char *name)
@@ -15,11 +16,24 @@ bool setup_resume_is_due(const char *name)
 	return record != NULL;
 }
 
+/* The user has not seen what another person would get, and only "invite" shows that. */
+static void report_others(const char *name, const json_t *others)
+{
+	for (size_t i = 0; i < json_array_size(others); i++) {
+		const char *computer = field_text(json_array_get(others, i), "name");
+
+		output_warn("\"%s\" was not offered to \"%s\". To offer it, run: peerfs invite %s "
+			    "--to %s",
+			    name, computer, output_quote(name), output_quote(computer));
+	}
+}
+
 enum exits setup_resume(const char *name, enum setup_choice choice)
 {
 	json_auto_t *folder = setup_record_may_exist() ? peek_folder(name) : NULL;
 	json_auto_t *record = setup_record_load(folder);
 	const json_t *computers = json_object_get(record, "offers");
+	const json_t *others = json_object_get(record, "others");
 	struct setup setup = {.choice = choice, .folder = name, .dir = name, .is_offered = true};
 
 	if (!record)
@@ -39,5 +53,6 @@ enum exits setup_resume(const char *name, enum setup_choice choice)
 		setup_report_choice(&setup);
 	if (json_array_size(computers))
 		recovery_offer_if_due(NULL);
-	return x ? EXIT_PARTLY : EXIT_DONE;
+	report_others(name, others);
+	return x || json_array_size(others) ? EXIT_PARTLY : EXIT_DONE;
 }
