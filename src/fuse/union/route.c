@@ -423,6 +423,19 @@ static bool may_become_ignored(struct unionfs *u, struct inode_id dir, const str
 	return !route_is_only_shared(u, dir);
 }
 
+/* Return true if a name is that of an existing ignored file, plus one extension. */
+static bool extends_ignored_name(struct unionfs *u, struct inode_id dir, struct bytes name)
+{
+	const uint8_t *dot = name.len ? memrchr(name.at, '.', name.len) : NULL;
+	struct entry_at at;
+
+	if (!dot || dot == name.at || route_is_only_shared(u, dir))
+		return false;
+	if (look(u, dir, (struct bytes){name.at, (size_t)(dot - name.at)}, &at))
+		return false;
+	return at.is && at.private && !at.dir;
+}
+
 static enum err make_build_dir(struct unionfs *u, struct event *ev)
 {
 	const struct attr_value mark = {.field = ATTR_XATTR,
@@ -466,6 +479,8 @@ static enum err make(struct unionfs *u, struct event *ev)
 
 	ev->make.may_wait = u->judges_fills;
 	ev->make.has_rules = !private && may_become_ignored(u, ev->make.dir, &v);
+	ev->make.extends_ignored =
+		ev->make.has_rules && extends_ignored_name(u, ev->make.dir, name);
 	e = put(u, ev, &ev->make.dir, ev->make.name, private);
 	if (!e && is_undecided)
 		route_set_undecided(u, ev->make.inode, true);

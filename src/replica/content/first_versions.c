@@ -67,6 +67,8 @@ static bool looks_temporary(const struct event *ev)
 		return false;
 	if (!(ev->make.what.mode & 077)) /* mkstemp(3) made it */
 		return true;
+	if (ev->make.extends_ignored) /* patch(1) names it so */
+		return true;
 	return memmem(ev->make.name.at, ev->make.name.len, ".tmp", strlen(".tmp")) != NULL;
 }
 

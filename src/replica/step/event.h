@@ -263,6 +263,7 @@ struct event {
 				write; /* a file: with EV_OPEN, so that no tick cuts it between */
 			bool may_wait; /* a mount judges it: content/first_versions.h */
 			bool has_rules; /* with may_wait: a rename may make it an ignored file */
+			bool extends_ignored; /* with has_rules: as ".env.new" beside ".env" */
 			enum make_sidecar sidecar;
 			struct inode_id
 				database; /* of a sidecar; ERR_STALE: it has lost the name */

@@ -3,6 +3,7 @@
 
 import io
 import os
+import re
 import shutil
 import subprocess
 import tarfile
@@ -10,7 +11,7 @@ import tarfile
 import pytest
 
 from adopting import put
-from devices import eventually, helper, pair, read, write
+from devices import SOURCE, eventually, helper, pair, read, write
 from reports import is_ignored
 
 RULES = ".peerfsignore"
@@ -110,11 +111,46 @@ def a_temporary_name_shares_nothing(make):
     a, b = pair(make)
     put(a.dir, {RULES: b".env\n", ".env": SECRET})
     shell(a, 'sed -i s/$/1/ .env; t=$(mktemp -p .); cat .env >"$t"; mv "$t" .env;'
-             "cat .env >.env.tmp; mv .env.tmp .env")
-    assert read(a.path(".env")) == SECRET + b"1"
+             "cat .env >.env.tmp; mv .env.tmp .env; cat .env >.env.new; mv .env.new .env;"
+             "echo 0a1 >add; echo '> B' >>add; patch -s .env add")
+    assert read(a.path(".env")) == b"B\n" + SECRET + b"1"
     assert not has_leaked(a, b)
     shell(a, "cp .env handed-over.tmp; rm handed-over.tmp")
     assert has_leaked(a, b)
+
+
+def a_name_that_extends_an_ignored_one_is_shared_if_it_stays(make):
+    a, b = pair(make)
+    put(a.dir, {RULES: b".env\n", ".env": SECRET, ".env.enc": b"encrypted"})
+    arrives(b, ".env.enc", b"encrypted")
+
+
+@pytest.mark.slow(2)
+def the_guides_merge_leaves_ignored_files_alone(make):
+    """git does not ignore the key, so a stash of all untracked files would share and remove it."""
+    a, b = pair(make)
+    put(a.dir, {RULES: b"*.pem\n", "app/both": b"1\n", "app/gone": b"1\n"})
+    shell(a, "cd app; git init -qb main; git add .; git commit -qm one")
+    a.run("wait", "--pushed")
+    b.run("wait", "--pulled")
+    shell(b, "cd app; git fsck; git status")
+    write(a.path("app/key.pem"), SECRET)
+    a.run("pause", "docs")
+    for device in a, b:
+        shell(device, f"cd app; echo new >'of {device.name}'; git add of*; git commit -qm new")
+    shell(b, "cd app; echo 2 >>both; git rm -q gone; git commit -qam more")
+    a.run("resume", "docs")
+    b.run("wait", "--pushed")
+    a.run("wait", "--pulled")
+    a.run("resolve", a.path("app"), "--keep", "both")
+    guide = read(os.path.join(SOURCE, "docs/everyday.md")).decode()
+    steps = re.search(r"(?s)--keep both`(.*?git stash drop`)", guide)[1]
+    script = "; ".join(re.findall("`(git .*?)`", steps)).replace("BRANCH", '"$branch"')
+    shell(a, "cd app; export GIT_MERGE_AUTOEDIT=no GIT_PAGER=cat;"
+             "branch=$(git branch --format='%(refname:short)' --list '*conflict*');" + script)
+    assert sorted(os.listdir(a.path("app"))) == [".git", "both", "key.pem", "of alpha", "of beta"]
+    assert read(a.path("app/both")) == b"1\n2\n"
+    shell(a, "cd app; git diff --quiet HEAD; ! git cat-file -e $(git hash-object key.pem)")
 
 
 PROJECT = {"shop/.netrc": SECRET, "shop/keys/deep/a": SECRET, "shop/main.py": b"code",

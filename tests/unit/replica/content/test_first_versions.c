@@ -138,16 +138,17 @@ static void test_which_files_wait(void **state)
 	static const struct {
 		const char *name;
 		uint32_t mode, size;
-		bool has_rules, is_in_new_dir, waits;
+		bool has_rules, is_in_new_dir, waits, extends_ignored;
 	} rows[] = {
-		{"plain", 0644, 9, true, false, false},
-		{"sedAbC123", 0600, 9, true, false, true},
-		{"config.tmp.1", 0644, 9, true, false, true},
-		{"without rules", 0600, 9, false, false, false},
-		{"largest", 0600, FIRST_VERSIONS_FILE_BYTES, true, false, true},
-		{"too large", 0600, FIRST_VERSIONS_FILE_BYTES + 1, true, false, false},
-		{"copied", 0644, 9, false, true, true},
-		{"large copy", 0644, FIRST_VERSIONS_FILE_BYTES + 1, false, true, false},
+		{"plain", 0644, 9, true, false, false, false},
+		{"sedAbC123", 0600, 9, true, false, true, false},
+		{"config.tmp.1", 0644, 9, true, false, true, false},
+		{".env.new", 0644, 9, true, false, true, true},
+		{"without rules", 0600, 9, false, false, false, false},
+		{"largest", 0600, FIRST_VERSIONS_FILE_BYTES, true, false, true, false},
+		{"too large", 0600, FIRST_VERSIONS_FILE_BYTES + 1, true, false, false, false},
+		{"copied", 0644, 9, false, true, true, false},
+		{"large copy", 0644, FIRST_VERSIONS_FILE_BYTES + 1, false, true, false, false},
 	};
 
 	(void)state;
@@ -158,7 +159,8 @@ static void test_which_files_wait(void **state)
 				 bytes_text(rows[k].name),
 				 {.type = TYPE_FILE, .mode = rows[k].mode},
 				 .may_wait = true,
-				 .has_rules = rows[k].has_rules}};
+				 .has_rules = rows[k].has_rules,
+				 .extends_ignored = rows[k].extends_ignored}};
 
 		OK(pair_step(&p.a, &ev));
 		const struct inode_id file = fill_with(ev.make.inode, rows[k].size);
