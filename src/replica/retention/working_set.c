@@ -6,7 +6,8 @@
  * and an editor may put a new inode at its name.  When either row matches a file that has changed,
  * both are written for that file, with the time of the original use.  A use inside a git repository
  * is recorded under the repository's directory alone, and covers everything below it except the
- * files of git-lfs and git-annex.
+ * files of git-lfs and git-annex.  git also reads each file of the work tree that has changed, so
+ * the small files that other devices write there are fetched too, if they need no eviction.
  *
  * A background download (duty.h) examines each inode that another device has touched.  At the
  * start, a scan of the rows finds the downloads that were interrupted, and deletes expired rows.
@@ -26,12 +27,14 @@
 #include "base/duration.h"
 #include "base/map.h"
 #include "replica/db/schema.h"
+#include "replica/special/repo.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/query/past.h"
 
 #define EVICT_PAUSE_USEC (UINT64_C(10) * 1000 * 1000) /* an eviction walks the whole tree */
 #define COMPLETE_FACTOR 16 /* times large_bytes: a project, but not the rest of a film */
+#define SOURCE_BYTES_MAX (1u << 20) /* a larger file in a work tree is usually data */
 #define SCAN_ROWS 256 /* in one step */
 #define SAMPLE_CHUNKS 4096 /* of a version; the rest is assumed to be like them */
 #define CHUNK_WORK 250 /* the cost of looking up a chunk, in the units of view_work() */
@@ -224,6 +227,23 @@ static bool find_used_repository(struct working_set *set, struct inode_id dir, s
 		*ret = inode_key(ROW_REPOSITORY, dir);
 		if (get_use(set, ret).ms)
 			return !gitdir_in_large_store(set->view, start);
+		if (!view_parent(set->view, dir, &dir))
+			break;
+	}
+	return false;
+}
+
+/* Return true if dir is in the work tree of a repository that has a recent row. */
+static bool is_in_used_work_tree(struct working_set *set, struct inode_id dir)
+{
+	struct shown entry;
+
+	for (uint32_t depth = 0; depth < HOLDING_DEPTH_MAX; depth++) {
+		if (!view_lookup(set->view, dir, bytes_text(REPO_DOT_GIT), &entry)) {
+			const struct key key = inode_key(ROW_REPOSITORY, entry.id);
+
+			return get_use(set, &key).ms != 0;
+		}
 		if (!view_parent(set->view, dir, &dir))
 			break;
 	}
@@ -590,6 +610,23 @@ static bool reserve(struct working_set *set, struct inode_id id, uint64_t missin
 	return false;
 }
 
+/* Return the bytes to fetch for a file without a use.  Only git may need it. */
+static uint64_t bytes_for_git(struct working_set *set, const struct shown *entry)
+{
+	struct view_attr attr;
+
+	if (view_stat(set->view, entry->id, &attr) ||
+	    manifest_size(attr.content) > SOURCE_BYTES_MAX)
+		return 0;
+	const uint64_t missing = missing_bytes(set, entry->id);
+
+	if (!missing || !fits(set, missing))
+		return 0;
+	if (!is_in_used_work_tree(set, entry->at) || gitdir_in_large_store(set->view, entry->at))
+		return 0;
+	return missing;
+}
+
 /* Decide whether the duty fetches a file or descends into a directory. */
 static bool covers(void *arg, struct inode_id id)
 {
@@ -613,6 +650,8 @@ static bool covers(void *arg, struct inode_id id)
 		const enum err e = write_rows(set, &file);
 
 		set->error = e ? e : set->error;
+	} else {
+		missing = bytes_for_git(set, &file.entry);
 	}
 	return missing && !set->config.is_held(set->config.duty.arg, id) &&
 	       reserve(set, id, missing);

@@ -159,6 +159,27 @@ def a_repository_is_one_file(make):
         git(b.path(name), "fsck")
 
 
+def git_works_offline_with_new_files_of_another_device(make):
+    if not shutil.which("git"):
+        skip("needs git")
+    a, b = pair(make)
+    for name in "used", "unused":
+        git(a.dir, "init", "-q", "--template=", name)
+    sync(a, b)
+    read(b.path("used/.git/HEAD"))
+    wanted = {"used/new.c": True, "used/src/deep.c": True, "used/model": False,
+              "unused/new.c": False}
+    os.mkdir(a.path("used/src"))
+    for name in wanted:
+        write(a.path(name), os.urandom((1 << 20) + 1 if name == "used/model" else SIZE))
+    git(a.path("used"), "add", "new.c", "src")
+    git(a.path("used"), "commit", "-qm", "one")
+    sync(a, b)
+    b.run("pause")
+    assert {name: is_local(b, name) for name in wanted} == wanted
+    assert git(b.path("used"), "status", "--short") == "?? model\n"
+
+
 def the_older_version_is_one_command_away(make):
     names = ["it's a $dir/a \"b\"\n*", "saved by the editor"]
     _, b, first = outdated(make, names)
