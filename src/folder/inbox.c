@@ -18,6 +18,7 @@
 #include "net/door.h"
 #include "os/nets.h"
 #include "replica/parts/keeping/node_cache.h"
+#include "replica/parts/keeping/node_pieces.h"
 #include "replica/parts/keeping/node_receipts.h"
 #include "replica/parts/peers/node_net.h"
 #include "replica/transfer/mapping.h"
@@ -305,6 +306,15 @@ static void arrivals_job(void *arg)
 		continue;
 }
 
+static enum arrivals_result queue_block(struct host *h, uint64_t session, struct bytes sealed)
+{
+	host_lock(h);
+	const struct outlook outlook = node_pieces_outlook(host_node(h), session);
+
+	host_unlock(h);
+	return arrivals_add(host_arrivals(h), session, sealed, &outlook);
+}
+
 static void on_data(struct host *h, uint64_t session, struct bytes sealed)
 {
 	if (sealed.len > ENTRY_STORED_MAX) { /* no piece is larger */
@@ -317,7 +327,7 @@ static void on_data(struct host *h, uint64_t session, struct bytes sealed)
 	const bool later =
 		sealed.len > PIECE_INLINE_MAX && !kind_of(sealed, &kind) && kind != SEAL_NODE;
 	const enum arrivals_result queued =
-		later ? arrivals_add(host_arrivals(h), session, sealed) : ARRIVALS_REFUSED;
+		later ? queue_block(h, session, sealed) : ARRIVALS_REFUSED;
 	struct hash name;
 
 	if (queued == ARRIVALS_NEEDS_JOB && host_submit(h, arrivals_job, h))

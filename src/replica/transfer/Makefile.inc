@@ -6,6 +6,7 @@ libcore_a_SOURCES += \
 	src/replica/transfer/lanes.c src/replica/transfer/lanes.h \
 	src/replica/transfer/mapping.c src/replica/transfer/mapping.h \
 	src/replica/transfer/metered.c src/replica/transfer/metered.h \
+	src/replica/transfer/outlook.h \
 	src/replica/transfer/mirror.c src/replica/transfer/mirror.h \
 	src/replica/transfer/prune.c src/replica/transfer/prune.h \
 	src/replica/transfer/receipts.c src/replica/transfer/receipts.h \

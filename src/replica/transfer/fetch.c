@@ -29,6 +29,7 @@
 #include "base/hashtable.h"
 #include "base/room.h"
 #include "replica/transfer/choice.h"
+#include "replica/transfer/outlook.h"
 
 #define BUCKETS 16384
 #define BLOCKED_MAX 64 /* wants that are passed over at the head of a queue */
@@ -634,6 +635,24 @@ bool fetch_expects(const struct fetch *f, uint64_t peer, const struct hash *name
 		return false;
 	*kind = w->m.kind;
 	return true;
+}
+
+struct outlook fetch_outlook(const struct fetch *f, uint64_t peer)
+{
+	const struct source *s = fetch_source(f, peer);
+
+	if (!s)
+		return (struct outlook){0};
+	struct outlook outlook = {
+		.owed_bytes = s->debt,
+		.rate = s->rate,
+		.is_urgent = s->urgent > 0,
+		.queued_ahead = f->queue[FETCH_AHEAD][0].count + f->queue[FETCH_AHEAD][1].count,
+	};
+
+	for (const struct want *w = f->asked.first; w && !outlook.is_awaited; w = w->next)
+		outlook.is_awaited = w->from == s && w->class == FETCH_DEMAND;
+	return outlook;
 }
 
 struct span fetch_below(const struct fetch *f, uint64_t peer, const struct hash *name)

@@ -219,6 +219,11 @@ enum err node_pieces_streamed(struct node *n, struct event *ev)
 	return e == ERR_FULL ? ERR_OK : e;
 }
 
+struct outlook node_pieces_outlook(const struct node *n, uint64_t peer)
+{
+	return fetch_outlook(n->fetch, peer);
+}
+
 void node_pieces_note_progress(struct node *n, uint64_t peer, uint64_t bytes, uint64_t now)
 {
 	reads_note_progress(n->reads, peer, bytes, now);

@@ -5,6 +5,7 @@
 
 #include "replica/parts/core/part.h"
 #include "replica/transfer/fetch.h"
+#include "replica/transfer/outlook.h"
 
 struct node_counts;
 struct peer;
@@ -18,6 +19,7 @@ enum err node_pieces_sealed(struct node *n, const struct event *ev) MUST_USE; /*
 /* Note that a session has received more bytes, and is in the middle of a message.  This only
  * postpones deadlines, so it needs no step.  now is on the clock of events. */
 void node_pieces_note_progress(struct node *n, uint64_t peer, uint64_t bytes, uint64_t now);
+struct outlook node_pieces_outlook(const struct node *n, uint64_t peer);
 /* Pass the result of a request to its waiter.  This is for struct fetch_hooks. */
 void node_pieces_settled(void *arg, struct step *s, struct waiter w, const struct hash *name,
 			 enum err err);

@@ -10,6 +10,7 @@
 #undef fail
 
 #include "replica/transfer/fetch.h"
+#include "replica/transfer/outlook.h"
 
 #define TOLD_MAX 64
 
@@ -401,6 +402,35 @@ static void test_fetch_notes_an_unresponsive_peer(void **state)
 	}
 }
 
+static void test_fetch_outlook(void **state)
+{
+	struct world o;
+
+	(void)state;
+	world_init(&o);
+	up(&o, 5);
+	read_ahead(&o, 1, 0, 50);
+	assert_int_equal(pump(&o, 5, NULL), 6);
+	struct outlook outlook = fetch_outlook(o.f, 5);
+
+	assert_int_equal(outlook.owed_bytes, 6 * (SOURCE_WINDOW_MIN / 6 + 1));
+	assert_int_equal(outlook.queued_ahead, 44);
+	assert_false(outlook.is_awaited || outlook.is_urgent);
+
+	want(&o, 3, true, 1); /* This block has been requested already. */
+	outlook = fetch_outlook(o.f, 5);
+	assert_true(outlook.is_awaited && !outlook.is_urgent);
+
+	want(&o, 99, true, 2);
+	assert_int_equal(pump(&o, 5, NULL), 1);
+	assert_true(fetch_outlook(o.f, 5).is_urgent);
+
+	assert_int_equal(fetch_outlook(o.f, 6).owed_bytes, 0);
+	up(&o, 6);
+	assert_false(fetch_outlook(o.f, 6).is_awaited);
+	world_fini(&o);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -412,6 +442,7 @@ int main(void)
 		cmocka_unit_test(test_fetch_waits_for_the_slow),
 		cmocka_unit_test(test_fetch_demand_first_and_bounded),
 		cmocka_unit_test(test_fetch_leave),
+		cmocka_unit_test(test_fetch_outlook),
 		cmocka_unit_test(test_fetch_wrong_bytes),
 		cmocka_unit_test(test_fetch_classes_in_order),
 		cmocka_unit_test(test_fetch_nearby_first),
