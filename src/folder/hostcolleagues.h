@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * hostcolleagues.h - whether a member of a folder is known to be another person
+ * hostcolleagues.h - whether a member or invitee of a folder is known to be another person
  *
  * The daemon decides that from all of its folders (person/colleagues.h), and the mount needs it for
  * new names.  Any thread may call these functions, with or without the lock.

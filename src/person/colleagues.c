@@ -81,6 +81,19 @@ bool colleagues_are_in(const struct mine *m, const struct membership *folder)
 	return false;
 }
 
+bool colleagues_are_invited(const struct mine *m, const struct membership *folder, int64_t now_ms)
+{
+	for (size_t k = 0; k < folder->invitations_count; k++) {
+		const struct membership_invitation *i = &folder->invitations[k];
+
+		if (i->role < ROLE_READER || i->expires_ms < now_ms)
+			continue;
+		if (i->person[0] && !is_own_label(m, folder, i->person))
+			return true;
+	}
+	return false;
+}
+
 bool colleagues_include(const struct mine *m, const struct device_id *device)
 {
 	for (size_t k = 0; k < m->facts.folders_count; k++) {

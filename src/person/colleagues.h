@@ -13,6 +13,9 @@
 /* Return true if a current reader, writer or admin of a folder is known to be somebody else's. */
 bool colleagues_are_in(const struct mine *m, const struct membership *folder);
 
+/* Return true if an open invitation to a folder would admit such a member. */
+bool colleagues_are_invited(const struct mine *m, const struct membership *folder, int64_t now_ms);
+
 /* Return true if a device counts as such a member in one of the folders. */
 bool colleagues_include(const struct mine *m, const struct device_id *device);
 

@@ -111,14 +111,37 @@ static enum err read_approvals(struct membership *folder, const struct roster *r
 	return ERR_OK;
 }
 
+static enum err read_invitations(struct membership *folder, const struct people *people)
+{
+	const struct people_invitation *i;
+	auto_wr list = {0};
+	size_t len;
+
+	for (uint32_t k = 0; (i = roster_people_invitation_at(people, k)); k++) {
+		struct membership_invitation open = {.role = i->terms.role,
+						     .expires_ms = i->terms.expires_ms};
+
+		memcpy(open.person, i->terms.person, sizeof(open.person));
+		if (i->bar == BAR_NONE)
+			wr_raw(&list, &open, sizeof(open));
+	}
+	if (list.bad)
+		return fail(ERR_NOMEM);
+	folder->invitations = (void *)wr_take(&list, &len);
+	folder->invitations_count = len / sizeof(*folder->invitations);
+	return ERR_OK;
+}
+
 enum err membership_read(struct membership *folder, const struct roster *roster,
 			 const struct people *people)
 {
-	assert(!folder->seats && !folder->removals && !folder->approvals);
+	assert(!folder->seats && !folder->removals && !folder->approvals && !folder->invitations);
 
 	if (read_seats(folder, roster, people) || read_removals(folder, roster, people))
 		return fail(ERR_NOMEM);
-	return read_approvals(folder, roster);
+	if (read_approvals(folder, roster))
+		return fail(ERR_NOMEM);
+	return read_invitations(folder, people);
 }
 
 void membership_fini(struct membership *folder)
@@ -126,6 +149,7 @@ void membership_fini(struct membership *folder)
 	free(folder->seats);
 	free(folder->removals);
 	free(folder->approvals);
+	free(folder->invitations);
 	*folder = (struct membership){.own_role = ROLE_NONE};
 }
 

@@ -32,6 +32,12 @@ struct membership_approval { /* an admin keeps a member despite a record of any 
 	struct device_id author;
 };
 
+struct membership_invitation { /* it is neither used up nor cancelled */
+	enum role role;
+	int64_t expires_ms;
+	char person[MEMBER_NAME_MAX + 1]; /* empty if there is no label */
+};
+
 struct membership {
 	struct folder_id id; /* The caller sets these three. */
 	char name[LOCAL_TEXT_MAX + 1];
@@ -41,7 +47,8 @@ struct membership {
 	struct membership_seat *seats; /* sorted by device */
 	struct membership_removal *removals; /* sorted by subject */
 	struct membership_approval *approvals;
-	size_t seats_count, removals_count, approvals_count;
+	struct membership_invitation *invitations;
+	size_t seats_count, removals_count, approvals_count, invitations_count;
 };
 
 /* Copy a roster into a struct whose arrays are empty.  Returns ERR_NOMEM.  The caller calls

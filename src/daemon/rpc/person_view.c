@@ -272,7 +272,9 @@ static void tell_folders(struct daemon *d, const struct person_view *v)
 
 		if (!folder) /* It has opened just now, and that causes another review. */
 			continue;
-		hostcolleagues_set(f->host, colleagues_are_in(v->mine, folder));
+		hostcolleagues_set(f->host, colleagues_are_in(v->mine, folder) ||
+						    colleagues_are_invited(v->mine, folder,
+									   host_wall_ms(f->host)));
 		revocations_each(v->mine, folder, add_distrusted, &list);
 		if (list.bad)
 			continue;

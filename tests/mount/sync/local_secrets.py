@@ -242,6 +242,15 @@ def each_colleague_keeps_their_env_file(make):
     assert is_ignored(ann, "app/.env.local")
 
 
+def an_env_file_stays_here_once_a_colleague_is_invited(make):
+    ann, bob = make("ann"), make("bob")
+    ann.create()
+    invitation = ann.invite("--for", "bob")
+    assert stays_here(ann, ".env")
+    bob.join(invitation)
+    assert not has_leaked(ann, bob)
+
+
 def the_env_file_of_a_team_stays_shared(make):
     ann, bob = colleagues(make)
     put(ann.dir, {RULES: b"!.env\n", "app/.env": b"one"})

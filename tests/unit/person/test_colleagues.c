@@ -92,9 +92,41 @@ static void each_row_is_decided(void **state)
 			fail_msg("%s", rows[k].name);
 }
 
+static void open_invitations_are_decided(void **state)
+{
+	enum { NOW = 1000 };
+	static const struct {
+		struct membership_invitation invitation;
+		bool expected;
+	} invitations[] = {
+		{{ROLE_WRITER, NOW, "bob"}, true},  {{ROLE_READER, NOW, "bob"}, true},
+		{{ROLE_HELPER, NOW, "bob"}, false}, {{ROLE_WRITER, NOW - 1, "bob"}, false},
+		{{ROLE_WRITER, NOW, ""}, false},    {{ROLE_WRITER, NOW, "Ann"}, false},
+	};
+	struct membership_seat self = {
+		.device = id_of(SELF), .role = ROLE_ADMIN, .label.person = "ann"};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(invitations); k++) {
+		struct membership_invitation invitation = invitations[k].invitation;
+		const struct membership folder = {.own_role = ROLE_ADMIN,
+						  .seats = &self,
+						  .seats_count = 1,
+						  .invitations = &invitation,
+						  .invitations_count = 1};
+		struct mine *m = mine_decide(&(struct mine_facts){
+			.self = id_of(SELF), .folders = &folder, .folders_count = 1});
+
+		assert_non_null(m);
+		assert_int_equal(colleagues_are_invited(m, &folder, NOW), invitations[k].expected);
+		mine_free(m);
+	}
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(each_row_is_decided)};
+	const struct CMUnitTest tests[] = {cmocka_unit_test(each_row_is_decided),
+					   cmocka_unit_test(open_invitations_are_decided)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 #include "daemon/rpc/members/date_methods.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/people_status.h"
+#include "daemon/rpc/person_view.h"
 #include "replica/parts/peers/node_people.h"
 
 #define SECONDS_MAX (INT32_MAX * (json_int_t)2)
@@ -43,9 +44,12 @@ static enum exits on_invite(struct asked *a)
 					 .is_local = field_flag(a->parameters, "local")};
 
 	x = folders_invite(a->d, a->name, &terms, text, &a->say);
-	if (!x)
-		a->result = json_pack("{s:s}", "invitation", text);
-	return x;
+	if (x)
+		return x;
+	if (person) /* The next .env file must already stay here. */
+		person_view_refresh(a->d);
+	a->result = json_pack("{s:s}", "invitation", text);
+	return EXIT_DONE;
 }
 
 static enum exits on_invitations(struct asked *a)
