@@ -207,6 +207,17 @@ def one_directory_is_shared_by_a_code_with_its_rules(make):
     assert not traces(bob) and not os.path.lexists(desk.path("shop-shared", "link.key"))
 
 
+def a_file_that_was_left_out_stays_private_in_the_copy(make):
+    desk = hers(make)
+    add_shop(desk)
+    put(desk, {f"shop/{MARK}.db": MARK.encode()})
+    bob = join(make, desk.run("invite", desk.path("docs", "shop"), "--print", "--current"))
+    subprocess.check_call(["cp", desk.path("docs", "shop", f"{MARK}.db"), desk.path("shop")])
+    write(desk.path("shop", "new.db"), b"new")
+    eventually(lambda: read(bob.path("new.db")) == b"new")
+    assert not traces(bob)
+
+
 def an_offer_asks_the_same(make):
     desk = hers(make)
     desk.run("create", "team", desk.path("team"))

@@ -139,17 +139,17 @@ static void prune(const json_t *folder, const struct share_survey *now)
 }
 
 /* An interrupted run may have written them already. */
-static bool write_rules(int root, const struct wr *rules)
+static bool write_rules(int root, const char *name, const struct wr *rules)
 {
 	auto_wr present = {0};
 
 	if (!rules->len)
 		return true;
-	if (!adopt_rules_read(root, RULES_SHARED, &present))
+	if (!adopt_rules_read(root, name, &present))
 		return false;
 	if (present.len && memmem(present.at, present.len, rules->at, rules->len))
 		return true;
-	return adopt_rules_append(root, RULES_SHARED, rules);
+	return adopt_rules_append(root, name, rules);
 }
 
 static enum exits report_job(const struct adopt_job *job)
@@ -202,7 +202,8 @@ static enum exits copy_files(const struct share_copy *copy, const struct share_s
 	auto_fd root = open(copy->dir, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	struct ctl daemon;
 
-	if (root < 0 || !write_rules(root, &copy->survey->rules)) /* I3 */
+	if (root < 0 || !write_rules(root, RULES_SHARED, &copy->survey->rules) || /* I3 */
+	    !write_rules(root, RULES_LOCAL, &copy->survey->local_rules))
 		return client_fail(errno == ENOSPC ? EXIT_NO_SPACE : EXIT_FAILED,
 				   "cannot write the ignore rules of %s: %s", copy->dir,
 				   strerror(errno));

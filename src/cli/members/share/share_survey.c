@@ -6,6 +6,7 @@
  *
  * The copy's rules also name the .env files and the build directories that are left out.  The user
  * will make those again in the new place, which has no repository to show that they are private.
+ * Other entries that git ignores get local rules, because their names may be private too.
  */
 #include "cli/members/share/share_survey.h"
 #include "base/cleanup.h"
@@ -159,6 +160,16 @@ static void add_rule(struct walk_state *w, const struct adopt_entry *e)
 		adopt_rules_put_path(&w->found->rules, e->path);
 }
 
+static void add_local_rule(struct walk_state *w, const struct adopt_entry *e)
+{
+	if (toolfile_is(bytes_text(e->name), TOOLFILE_OUTPUT_FILE)) /* There can be thousands. */
+		return;
+	if (w->found->local_rules.len >
+	    IGNORE_BYTES_MAX / 2) /* The rest is for the user's rules. */
+		return;
+	adopt_rules_put_path(&w->found->local_rules, e->path);
+}
+
 /* ---- entries ---- */
 
 static bool is_ignored_by_peerfs(const struct walk_state *w, const struct adopt_entry *e)
@@ -257,6 +268,7 @@ static void on_file(void *state, const struct adopt_entry *e)
 		add_rule(w, e);
 	} else if (contains(w->git_ignored, e->path) && strcmp(e->name, RULES_SHARED) != 0) {
 		leave_out(w, SHARE_GIT_IGNORED, e);
+		add_local_rule(w, e);
 	} else if (strcmp(e->path, RULES_SHARED) != 0) { /* The copy gets other rules. */
 		include(w, e);
 		w->found->files++;
@@ -284,6 +296,8 @@ static bool on_enter(void *state, const struct adopt_entry *dir)
 		w->left_out_kind = is_trash(w, dir) ? SHARE_TRASHED : SHARE_GIT_IGNORED;
 		if (toolfile_is(bytes_text(dir->name), TOOLFILE_CACHE_DIR | TOOLFILE_OUTPUT_DIR))
 			add_rule(w, dir);
+		else if (w->left_out_kind == SHARE_GIT_IGNORED)
+			add_local_rule(w, dir);
 		return true;
 	}
 	if (faccessat(dir->fd, ".git", F_OK, AT_SYMLINK_NOFOLLOW) == 0)
@@ -332,7 +346,7 @@ void share_survey_take(const struct share_tree *tree, struct share_survey *ret)
 		add_rule_files(&w);
 		adopt_walk(tree->dir, &(struct adopt_visitor){&w, on_enter, on_leave, on_file,
 							      on_skipped, NULL});
-		require_memory(&w, !ret->rules.bad);
+		require_memory(&w, !ret->rules.bad && !ret->local_rules.bad);
 	}
 	adopt_rules_fini(&w.rules);
 	map_free(w.git_ignored);
@@ -346,5 +360,6 @@ void share_survey_fini(struct share_survey *survey)
 	map_free(survey->paths);
 	map_free(survey->keys);
 	wr_fini(&survey->rules);
+	wr_fini(&survey->local_rules);
 	*survey = (struct share_survey){0};
 }

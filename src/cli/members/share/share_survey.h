@@ -32,6 +32,7 @@ struct share_survey {
 	struct map *paths, *keys; /* of the entries to copy; keys as in share_record.h */
 	uint64_t files, bytes;
 	struct wr rules; /* the top rule file of the copy */
+	struct wr local_rules; /* its rules for this device alone */
 	char problem[PATHS_MAX + 512]; /* why the result is incomplete, or "" */
 };
 
