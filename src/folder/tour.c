@@ -3,6 +3,7 @@
 #include "folder/tour.h"
 #include "base/map.h"
 #include "base/treewalk.h"
+#include "replica/tree/query/subdirs.h"
 #include <stdlib.h>
 
 #define DEPTH_MAX (PATHS_ENTRY_MAX / 2 + 1) /* no path has more */
@@ -49,6 +50,8 @@ static enum err find_next(struct walk *w, struct treewalk *tree, const struct le
 		return e;
 	const struct bytes after = treewalk_position(tree);
 
+	if (w->v->skips_files)
+		return subdirs_next(node_view(n), l->inode, after, ret);
 	return w->v->with_journals ? node_next(n, l->inode, after, ret)
 				   : view_next(node_view(n), l->inode, after, ret);
 }
@@ -61,11 +64,6 @@ static enum err next(struct walk *w, struct treewalk *tree, const struct level *
 
 	host_lock(w->host);
 	enum err e = find_next(w, tree, l, &s);
-	while (!e && w->v->skips_files && s.type != TYPE_DIR) {
-		treewalk_advance(tree, (struct bytes){s.name, s.name_len});
-		host_yield(w->host);
-		e = find_next(w, tree, l, &s);
-	}
 	if (!e)
 		e = node_stat(host_node(w->host), s.id, 0, &st);
 	if (!e) {
@@ -142,7 +140,7 @@ enum err tour(struct host *h, const struct tour_visitor *v, uint64_t *skipped)
 		return fail(ERR_NOMEM);
 	}
 	w->host = h;
-	assert(!v->from || !v->only);
+	assert(!v->from || (!v->only && !v->skips_files));
 	w->v = v;
 	w->from = v->from ? v->from : "";
 	enter(w, &tree, inode_none(v->below) ? INODE_ROOT : v->below, &root);

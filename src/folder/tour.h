@@ -22,7 +22,7 @@ struct tour_visitor { /* called without the lock */
 	struct inode_id below; /* the directory that is taken for the root; {0, 0}: the root */
 	const char *from; /* skip the entries before this path, which need not exist; or NULL */
 	bool with_journals; /* also the journal files of SQLite databases: node_next() */
-	bool skips_files; /* visit directories alone, and read no other inode */
+	bool skips_files; /* visit directories alone, and read no other entry */
 	const struct map *only; /* the directories to enter, by ids_key(); NULL: all */
 	const bool *stop; /* it ends when this is set; or NULL */
 };

@@ -143,3 +143,18 @@ def a_replacement_that_cannot_fit_is_not_downloaded(make):
         assert b.code and "full copy, such as alpha" in b.error
         assert read(b.path("video")) == b"new"
         assert shutil.disk_usage(store).used - before < 8 << 20
+
+
+def removals_are_found_in_directories_that_two_devices_made(make):
+    a, b = pair(make)
+    b.run("pause")
+    eventually(lambda: not a.connected(), what="the disconnection")
+    put(a.dir, {"trip/1/a": b"a", "trip/3/c": b"c", "trip/3.jpg": b"x", "trip/both/d": b"d"})
+    put(b.dir, {"trip/2/b": b"b", "trip/3": b"a file", "trip/both/deep/e": b"e"})
+    b.run("resume")
+    sync(a, b)
+    sync(b, a)
+    names = ["trip/1/a", "trip/2/b", "trip/3/c", "trip/both/d", "trip/both/deep/e"]
+    for name in names:
+        os.unlink(a.path(name))
+    assert removed(a) == names

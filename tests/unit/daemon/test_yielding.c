@@ -213,6 +213,7 @@ static void no_method_reads_a_history_in_one_turn(void **state)
 		{versions_methods, "past", "test/edited", "{}", "mode", 0755},
 		{versions_methods, "past", "test/renamed", "{}", "mode", 0755},
 		{versions_methods, "past", "test/", "{}", "entries", 4},
+		{versions_methods, "past", "test/", "{\"files\": true}", "entries", 4},
 		{change_walk_methods, "changes", "test/edited", "{\"since_ms\": 1}", "changes",
 		 ROWS},
 		{change_walk_methods, "changes", "test/renamed", "{\"since_ms\": 1}", "changes",
@@ -457,6 +458,35 @@ static void only_the_reader_yields_and_keeps_its_own_error(void **state)
 	assert_int_equal(reads.yields, 1);
 }
 
+static unsigned reads_to_find_removals(const char *path)
+{
+	start_counting(NULL);
+	json_auto_t *answer =
+		ask(versions_methods, "versions", path, json_pack("{s:b}", "below", true));
+
+	stop_counting();
+	assert_int_equal(json_array_size(json_object_get(answer, "removed_below")), 1);
+	return reads.total;
+}
+
+static void the_search_for_removals_reads_no_present_file(void **state)
+{
+	const struct inode_id dir = make(INODE_ROOT, "photos", TYPE_DIR);
+	const struct inode_id last = make(dir, "last", TYPE_DIR);
+	char name[16];
+
+	(void)state;
+	(void)make(last, "gone", TYPE_DIR);
+	OK(host_step(host, &(struct event){.kind = EV_RMDIR, .name = {last, bytes_text("gone")}}));
+	const unsigned without_files = reads_to_find_removals("test/photos");
+
+	for (unsigned k = 0; k < ROWS; k++) {
+		(void)snprintf(name, sizeof(name), "file%u", k);
+		(void)make(k % 2 ? dir : last, name, TYPE_FILE);
+	}
+	assert_in_range(reads_to_find_removals("test/photos"), 1, without_files + ROWS / 10);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -468,6 +498,7 @@ int main(void)
 		cmocka_unit_test(saves_meanwhile_add_no_false_change),
 		cmocka_unit_test(recent_directories_are_unknown_after_a_rebuild),
 		cmocka_unit_test(only_the_reader_yields_and_keeps_its_own_error),
+		cmocka_unit_test(the_search_for_removals_reads_no_present_file),
 	};
 
 	return cmocka_run_group_tests(tests, make_folder, hostfix_close);

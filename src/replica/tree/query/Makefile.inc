@@ -11,6 +11,7 @@ libcore_a_SOURCES += \
 	src/replica/tree/query/lineage.c src/replica/tree/query/lineage.h \
 	src/replica/tree/query/saves.c src/replica/tree/query/saves.h \
 	src/replica/tree/query/stale_base.c src/replica/tree/query/stale_base.h \
+	src/replica/tree/query/subdirs.c src/replica/tree/query/subdirs.h \
 	src/replica/tree/query/whereabouts.c src/replica/tree/query/whereabouts.h \
 	src/replica/tree/query/past.c src/replica/tree/query/past.h \
 	src/replica/tree/query/past_census.c src/replica/tree/query/past_census.h \
