@@ -31,13 +31,15 @@ static void print_entry(const json_t *entry)
 		   field_is(entry, "type", "dir") ? "/" : "");
 }
 
+/* Print the entries, or collect them for --json. */
 static enum exits list_pages(const char *path, json_t *entries)
 {
+	json_auto_t *last = NULL;
+
 	for (bool more = true; more;) {
-		const json_t *last = json_array_get(entries, json_array_size(entries) - 1);
 		json_t *request = json_pack(
 			"{s:O*, s:O*, s:b}", "after", json_object_get(last, "name"), "after_hex",
-			json_object_get(last, "name_hex"), "hide_unkept", !output_is_json());
+			json_object_get(last, "name_hex"), "terse", !output_is_json());
 		json_t *page, *entry;
 		size_t i;
 		const enum exits x =
@@ -47,10 +49,14 @@ static enum exits list_pages(const char *path, json_t *entries)
 			return x;
 		json_array_foreach(json_object_get(page, "entries"), i, entry)
 		{
+			json_decref(last);
+			last = json_incref(entry);
+			if (!output_is_json()) {
+				print_entry(entry);
+				continue;
+			}
 			field_set_text(entry, "state", state_of(entry));
 			(void)json_array_append(entries, entry);
-			if (!output_is_json())
-				print_entry(entry);
 		}
 		more = field_flag(page, "more");
 		json_decref(page);

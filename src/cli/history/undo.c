@@ -4,7 +4,8 @@
  *
  * Within the folder the daemon restores.  For a directory outside it, this program asks entry by
  * entry and writes what it is told itself, the contents through a socket: the daemon touches no
- * path of the user's.
+ * path of the user's.  To save requests, the page of a directory describes most of its files, and
+ * consecutive small ones are read in one batch.  A file that either lacks gets its own request.
  */
 #include "cli/history/undo.h"
 #include "base/cleanup.h"
@@ -36,6 +37,7 @@
 #include <time.h>
 
 #define DEPTH_MAX 2048
+#define BATCH_BYTES (1U << 20)
 
 static enum exits ask(struct ctl *c, const char *method, json_t *take_parameters, json_t **ret)
 {
@@ -97,6 +99,7 @@ struct out {
 	struct treewalk walk;
 	struct copy_out copy;
 	const json_t *entry; /* the answer of "past" that is being written */
+	struct wr batch; /* contents of files, each at the "offset" in its description */
 	enum exits fetch_failure; /* of that entry; it has been reported */
 	enum exits first_failure; /* below the top directory */
 };
@@ -124,14 +127,70 @@ static int drain(int from, struct copy_out_file *to, struct progress *bar)
 	}
 }
 
+/* Read the contents of the files of a page from first on, and set the "offset" of each.  An error
+ * only shortens the batch.  The file's own request reports it. */
+static void read_batch(struct out *o, const json_t *children, size_t first)
+{
+	json_auto_t *versions = json_array();
+	uint64_t total = 0;
+	json_t *file;
+	int stream;
+
+	for (size_t k = first; (file = json_object_get(json_array_get(children, k), "file")); k++) {
+		const uint64_t size = field_number(file, "size");
+
+		if (size > BATCH_BYTES - total)
+			break;
+		if (size &&
+		    json_array_append_new(
+			    versions, json_pack("[s, s, I]", field_text(file, "inode"),
+						field_text(file, "version"), (json_int_t)size)) < 0)
+			break; /* A gap in the list would give a file another's bytes. */
+		field_set_number(file, "offset", total);
+		total += size;
+	}
+	wr_reset(&o->batch);
+	if (!total)
+		return;
+	const json_t *head = json_array_get(versions, 0);
+	json_t *what = json_pack("{s:O, s:O, s:O, s:O}", "inode", json_array_get(head, 0),
+				 "version", json_array_get(head, 1), "length",
+				 json_array_get(head, 2), "then", versions);
+
+	(void)json_array_remove(versions, 0);
+	if (stream_start(o->ctl, "past_read", client_path(what, "path", o->from), &stream))
+		return;
+	uint8_t *to = wr_span(&o->batch, total);
+	const ssize_t len = to ? TEMP_FAILURE_RETRY(recv(stream, to, total, MSG_WAITALL)) : 0;
+
+	o->batch.len = (size_t)MAX(len, 0);
+	(void)close(stream);
+	stream_abandon(o->ctl);
+}
+
+/* Find the contents of the current entry in the batch. */
+static bool find_in_batch(const struct out *o, struct bytes *ret)
+{
+	struct rd batch = rd_of(wr_view(&o->batch));
+
+	if (!json_object_get(o->entry, "offset"))
+		return false;
+	(void)rd_span(&batch, field_number(o->entry, "offset"));
+	*ret = rd_bytes(&batch, field_number(o->entry, "size"));
+	return !batch.bad;
+}
+
 /* Ask for the bytes of a version, and write them into the file. */
 static int fetch_bytes(void *arg, struct copy_out_file *file)
 {
 	struct out *o = arg;
+	struct bytes contents;
 	int stream;
 
 	if (field_is(o->entry, "version", "0.0"))
 		return 0;
+	if (find_in_batch(o, &contents))
+		return copy_out_write(file, 0, contents.at, contents.len);
 	json_t *what = json_pack("{s:s, s:s}", "inode", field_text(o->entry, "inode"), "version",
 				 field_text(o->entry, "version"));
 
@@ -227,7 +286,7 @@ static enum exits write_entry(struct out *o, const json_t *entry)
 /* before: the page before, if the entry is a directory of which there is one. */
 static enum exits ask_entry(struct out *o, const char *after, const json_t *before, json_t **ret)
 {
-	json_t *p = client_path(json_object(), "path", o->from);
+	json_t *p = client_path(json_pack("{s:b}", "files", true), "path", o->from);
 
 	if (o->at)
 		field_set_signed(p, "at", o->at);
@@ -283,7 +342,16 @@ static enum exits take_child(struct out *o, const struct level *l, const json_t 
 	if (!named || !add_part(o->from, l->from_len, name) || !add_part(o->to, l->to_len, name))
 		return client_fail(EXIT_FAILED,
 				   "cannot restore an entry of %s: its path is too long", o->from);
-	return take_entry(o);
+	const json_t *file = json_object_get(child, "file");
+
+	if (type_of(file) != TYPE_FILE)
+		return take_entry(o);
+	if (!json_object_get(file, "offset"))
+		read_batch(o, json_object_get(l->page, "entries"), l->next - 1);
+	const enum exits x = write_entry(o, file);
+
+	o->restored += !x;
+	return x;
 }
 
 static enum exits next_page(struct out *o, struct level *l)
@@ -387,6 +455,7 @@ static enum exits restore_outside(struct ctl *ctl, const char *path, const char 
 	if (!x)
 		x = o->first_failure && o->restored > 1 ? EXIT_PARTLY : o->first_failure;
 	treewalk_free(&o->walk);
+	wr_fini(&o->batch);
 	free(o);
 	return x;
 }

@@ -10,7 +10,7 @@ import socketserver
 import threading
 import zipfile
 
-from devices import eventually, helper, pair, write
+from devices import eventually, helper, pair, read, write
 from readiness import WAIT_READY
 from watching import ask_daemon, connect
 from webpage import Listener, Server, hexed
@@ -145,7 +145,8 @@ def only_the_json_of_ls_asks_where_the_copies_are(make):
     with proxy(a, lambda _, reply: entries.extend(reply.get("entries", ()))):
         assert a.run("ls", a.dir).split() == ["local", "4.8", "KiB", "letter"]
         assert a.json("ls", a.dir)["entries"][0]["unkept"]["this_device_only"]["files"] == 1
-    assert ["unkept" in entry for entry in entries] == [False, True]
+    for key in "unkept", "version":
+        assert [key in entry for entry in entries] == [False, True]
 
 
 def a_zip_reads_many_files_with_one_request(make):
@@ -161,3 +162,37 @@ def a_zip_reads_many_files_with_one_request(make):
                 archive = zipfile.ZipFile(io.BytesIO(server.get(link)[2]))
         assert {name: archive.read(f"docs/{name}") for name in files} == files
         assert 2 <= methods.count("past_read") < 50  # A request also ends after some seconds.
+
+
+def restore_to_asks_for_many_files_at_once(make):
+    a = make("alpha")
+    a.create()
+    files = {f"{k:03}": os.urandom(k % 7 * 11) for k in range(270)}
+    files |= {"100": os.urandom(700000), "101": os.urandom(700000), "102": os.urandom(3 << 20),
+              "150.d/inner": b"inner", "hole": bytes(9000)}
+    os.makedirs(a.path("d/150.d"))
+    store(a, {f"d/{name}": data for name, data in files.items()})
+    os.link(a.path("d/001"), a.path("d/005.link"))
+    files["005.link"] = files["001"]
+    os.setxattr(a.path("d/200"), "user.long", b"x" * 3500)
+    methods = []
+
+    def restore(name, observe):
+        to = os.path.join(a.home, name)
+        os.mkdir(to)
+        with proxy(a, observe):
+            a.run("restore", a.path("d"), "--at", "now", "--to", to)
+        assert {name: read(f"{to}/d/{name}") for name in files} == files
+        assert os.path.samefile(f"{to}/d/001", f"{to}/d/005.link")
+        assert os.getxattr(f"{to}/d/200", "user.long") == b"x" * 3500
+
+    def overstate_a_size(_, reply):
+        """The daemon then ends the stream after that file, as it does after an error."""
+        for entry in reply.get("entries", ()):
+            if entry["name"] == "250":
+                entry["file"]["size"] += 1
+
+    restore("whole", lambda request, _: methods.append(request["method"]))
+    assert methods.count("past") == 4  # two pages, the subdirectory and the long attribute
+    assert methods.count("past_read") < 12
+    restore("short", overstate_a_size)

@@ -28,7 +28,7 @@ struct browse_request {
 	const char *prefix; /* list only the names that start with this; or NULL */
 	const char *words; /* to search for */
 	enum name_sort_column column;
-	bool descending, hides_dots, is_brief, hides_unkept;
+	bool descending, hides_dots, is_brief, is_terse;
 	uint64_t skip;
 };
 
@@ -39,7 +39,7 @@ struct page {
 	size_t directories;
 	uint32_t total; /* of a sorted directory */
 	bool is_brief; /* do not find out where the contents are */
-	bool hides_unkept; /* leave out "unkept", which is most of an entry's text */
+	bool is_terse; /* leave out "unkept", the stamp and the claim: most of an entry's text */
 	struct name_search search;
 };
 
@@ -143,13 +143,15 @@ static json_t *entry_json(struct host *h, const struct shown *entry, const char 
 			  "size", (json_int_t)sums.totals.all.bytes, "local",
 			  (json_int_t)survey_local(&sums), "copies", (int)sums.totals.promised);
 
-	if (!is_brief && !page->hides_unkept)
-		field_set(o, "unkept", survey_unkept_json(&sums.totals));
 	tell_put(o, "name", name);
-	if (entry->type != TYPE_DIR)
-		entry_stamp_describe(o, entry, &st);
 	if (is_brief || (entry->type == TYPE_FILE && !sums.totals.is_whole))
 		field_set_number(o, "size", st.size);
+	if (page->is_terse)
+		return o;
+	if (!is_brief)
+		field_set(o, "unkept", survey_unkept_json(&sums.totals));
+	if (entry->type != TYPE_DIR)
+		entry_stamp_describe(o, entry, &st);
 	(void)json_object_set_new(
 		o, "claim",
 		claim_list_at(h, entry->at, (struct bytes){entry->name, entry->name_len}));
@@ -196,7 +198,7 @@ static enum err list_page(struct host *h, const char *path, const struct browse_
 	if (!page)
 		return fail(ERR_NOMEM);
 	page->is_brief = request->is_brief;
-	page->hides_unkept = request->hides_unkept;
+	page->is_terse = request->is_terse;
 	const enum err e = find_entries(h, path, request, page);
 
 	if (!e || e == ERR_AGAIN)
@@ -214,7 +216,7 @@ static enum exits list_entries(struct asked *a, struct browse_request request)
 	request.prefix = method_path(a, "prefix");
 	request.hides_dots = field_flag(a->parameters, "hide_dots");
 	request.is_brief = field_flag(a->parameters, "brief");
-	request.hides_unkept = field_flag(a->parameters, "hide_unkept");
+	request.is_terse = field_flag(a->parameters, "terse");
 
 	if ((request.kind != BROWSE_SEARCH && request.after &&
 	     strlen(request.after) > NAME_BYTES_MAX) ||

@@ -17,10 +17,13 @@
 
 #define PAGE_NAMES 256 /* in one answer */
 #define LISTED_MAX 10000 /* names of one directory in an answer */
+#define PAGE_XATTRS_MAX (CTL_BYTES_MAX / 8 / PAGE_NAMES) /* encoded bytes of one file in a page */
 
 struct page {
 	const char *after;
 	uint64_t changed; /* the value in the previous page, or 0 */
+	const char *path; /* of the directory, if its files are to be described; or NULL */
+	struct version_query query; /* for those files, without the path */
 };
 
 /* ---- versions ---- */
@@ -458,24 +461,60 @@ static void add_target(json_t *o, struct bytes target)
 	free(hex);
 }
 
-static enum err add_attributes(struct view *v, struct inode_id id, const struct view_attr *a,
-			       json_t *o)
+static enum err add_attributes(struct view *v, const struct version_choice *c, json_t *o)
 {
+	const struct inode_id id = c->entry.inode;
 	auto_recreation r = {0};
+	struct view_attr a;
+	enum err e = past_stat(v, id, &a);
 
+	if (e)
+		return e;
 	field_set(o, "id", version_request_id(id.inc, id.op));
-	field_set_text(o, "type", tell_type(a->type));
-	field_set_signed(o, "mode", a->mode);
-	if (a->type == TYPE_SYMLINK)
-		add_target(o, a->target);
-	if (a->has_owner) {
-		field_set_number(o, "uid", a->uid);
-		field_set_number(o, "gid", a->gid);
+	field_set_text(o, "type", tell_type(a.type));
+	field_set_signed(o, "mode", a.mode);
+	if (a.type == TYPE_SYMLINK)
+		add_target(o, a.target);
+	if (a.has_owner) {
+		field_set_number(o, "uid", a.uid);
+		field_set_number(o, "gid", a.gid);
 	}
-	const enum err e = recreate_describe(v, id, CTL_BYTES_MAX / 2, &r);
+	if (a.type != TYPE_DIR)
+		field_set_signed(o, "mtime_ns", past_file_mtime(&a, &c->version));
+	if (a.type == TYPE_FILE)
+		field_set_number(o, "size", manifest_size(past_bytes(&c->version)));
+	field_set_number(o, "at", c->at);
+	field_set(o, "inode", version_request_id(c->version.inode.inc, c->version.inode.op));
+	field_set(o, "version", version_request_id(c->version.dot.inc, c->version.dot.op));
+	e = recreate_describe(v, id, CTL_BYTES_MAX / 2, &r);
 
 	field_set(o, "xattrs", r.excess.len ? json_null() : ctl_bytes(wr_view(&r.xattrs)));
 	return e;
+}
+
+/* Return the answer that "past" would give for a file of a page.  Returns NULL if the client has to
+ * ask for it, which waits for saves and reports errors.  Yields the lock. */
+static NOINLINE json_t *file_json(struct host *h, const struct page *p, struct bytes name)
+{
+	const struct plan_context cx = hosthistory_context(h);
+	char path[PATHS_ENTRY_MAX];
+	struct version_query query = p->query;
+	auto_version_choice c = {.at = 0};
+	json_auto_t *o = json_object();
+
+	if (snprintf(path, sizeof(path), "%s/%.*s", p->path, (int)name.len,
+		     (const char *)name.at) >= (int)sizeof(path))
+		return NULL;
+	query.path = path;
+	if (version_choice_by_path(&cx, &query, &c) != VERSION_CHOSEN || c.entry.type != TYPE_FILE)
+		return NULL;
+	if (node_is_written(host_node(h), c.entry.inode))
+		return NULL;
+	if (add_attributes(node_view(host_node(h)), &c, o))
+		return NULL;
+	if (json_string_length(json_object_get(o, "xattrs")) > PAGE_XATTRS_MAX)
+		return NULL;
+	return json_incref(o);
 }
 
 /* A page of names, and when the directory was changed, as far as that is known by now.  Yields the
@@ -505,6 +544,9 @@ static enum err add_children(struct host *h, const struct version_choice *c, con
 
 		listed++;
 		add_name(one, (struct bytes){name, len});
+		if (p->path && x.type == TYPE_FILE)
+			(void)json_object_set_new(one, "file",
+						  file_json(h, p, (struct bytes){name, len}));
 		(void)json_array_append_new(list, one);
 	}
 	field_set(o, "entries", list);
@@ -518,10 +560,10 @@ static enum err add_children(struct host *h, const struct version_choice *c, con
 /* What stood at path, and of a directory the names behind after (or NULL). */
 static enum exits on_past(struct asked *a)
 {
-	const struct page p = {method_path(a, "after"), field_number(a->parameters, "changed")};
+	struct page p = {.after = method_path(a, "after"),
+			 .changed = field_number(a->parameters, "changed")};
 	const uint64_t at = field_number(a->parameters, "at");
 	struct version_choice c;
-	struct view_attr attr;
 	enum exits x = version_request_choose(a, at, false, &c);
 
 	if (x)
@@ -529,23 +571,19 @@ static enum exits on_past(struct asked *a)
 	json_t *o = json_object();
 	struct host *h = a->folder->host;
 
+	if (at && field_flag(a->parameters, "files")) {
+		p.path = a->rest;
+		p.query = (struct version_query){.at = at,
+						 .now_ms = host_wall_ms(h),
+						 .history_start_ms = hosthistory_start_ms(h)};
+	}
 	hosthistory_lock(h);
-	struct view *v = node_view(host_node(h));
-	enum err e = past_stat(v, c.entry.inode, &attr);
+	enum err e = add_attributes(node_view(host_node(h)), &c, o);
 
-	if (!e)
-		e = add_attributes(v, c.entry.inode, &attr, o);
 	if (!e && c.entry.type == TYPE_DIR)
 		e = add_children(h, &c, &p, o);
 	hosthistory_unlock(h);
 	if (!e) {
-		const int64_t ns = past_file_mtime(&attr, &c.version);
-
-		if (c.entry.type != TYPE_DIR)
-			field_set_signed(o, "mtime_ns", ns);
-		field_set_number(o, "at", c.at);
-		field_set(o, "inode", version_request_id(c.version.inode.inc, c.version.inode.op));
-		field_set(o, "version", version_request_id(c.version.dot.inc, c.version.dot.op));
 		a->result = o;
 	} else {
 		json_decref(o);
