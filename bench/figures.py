@@ -3,8 +3,8 @@
 """Measure the published figures, and generate their tables and chart.
 
 Benchmarks print lines of the form "name value unit".  bench/tables.toml gives their commands, and
-defines each row by two such names.  bench/figures.json holds the samples, with the commit and
-machine of each benchmark.  A modelled benchmark has one round, and runs only when it is named.
+defines each row by two such names.  bench/figures.json holds the samples, with the version,
+commit and machine of each benchmark.  A modelled one has one round, and runs only when it is named.
 A table replaces the text between the lines "<!-- table NAME -->" and "<!-- end -->".
 
   record           in a build directory: run all benchmarks, replace all figures, and render
@@ -82,6 +82,7 @@ class Run(NamedTuple):
     load: float
     seconds: int
     samples: dict[str, Series]
+    version: str
     commit: str
     machine: str
 
@@ -158,6 +159,13 @@ def describe_machine(note: str) -> str:
     return ", ".join(filter(None, parts))
 
 
+def describe_version(top: Path) -> str:
+    text = (top / "configure.ac").read_text(encoding="utf-8")
+    if not (match := re.search(r"^AC_INIT\(\[peerfs\], \[(.+?)\]", text, re.M)):
+        raise Error("configure.ac names no version")
+    return match[1]
+
+
 def describe_commit(top: Path) -> str:
     """Name the commit.  Changes to the data and the docs do not make it dirty."""
     def git(*args: str) -> str:
@@ -175,7 +183,7 @@ def describe_commit(top: Path) -> str:
 def run_benchmark(top: Path, command: str, note: str, timeout: int) -> tuple[Run, int]:
     """Run a command with the current directory as BUILD.  Also return its exit status."""
     words = [os.getcwd() if word == "BUILD" else word for word in shlex.split(command)]
-    origin = describe_commit(top), describe_machine(note)
+    origin = describe_version(top), describe_commit(top), describe_machine(note)
     lines, load, started = [], round(os.getloadavg()[0], 1), time.monotonic()
     with subprocess.Popen(["timeout", "--foreground", "--kill-after=20", str(timeout), *words],
                           cwd=top, stdout=subprocess.PIPE, text=True) as child:
@@ -277,7 +285,7 @@ def render_table(rows: list[Row], data: Data) -> str:
         lines += textwrap.wrap(label.replace("`", ""), WIDTH)
         lines += [f"  {name:{names}}  {value:{values}}  {factor.replace(OVERLAP, '*')}"
                   for name, value, factor in group]
-    return text_block(lines) + render_commits(rows, data)
+    return text_block(lines) + render_versions(rows, data)
 
 
 def render_headlines(rows: list[Row], data: Data) -> str:
@@ -299,14 +307,14 @@ def render_headlines(rows: list[Row], data: Data) -> str:
     legend = "\nFigures are medians."
     if "*" in table:
         legend += " A star means that the ranges overlap."
-    return table + legend + (render_commits(rows, data) or "\n")
+    return table + legend + (render_versions(rows, data) or "\n")
 
 
-def render_commits(rows: list[Row], data: Data) -> str:
-    commits = dict.fromkeys(data.runs[row.benchmark].commit for row in rows if data.figures(row))
-    if not commits:
+def render_versions(rows: list[Row], data: Data) -> str:
+    versions = dict.fromkeys(data.runs[row.benchmark].version for row in rows if data.figures(row))
+    if not versions:
         return ""
-    return f"\nMeasured at commit{'s' * (len(commits) > 1)} {', '.join(commits)}.\n"
+    return f"\nMeasured with peerfs {' and '.join(versions)}.\n"
 
 
 def render_runs(data: Data) -> str:
@@ -317,7 +325,8 @@ def render_runs(data: Data) -> str:
             if run.machine == machine:
                 lines += textwrap.wrap(run.command, WIDTH, subsequent_indent="  ",
                                        break_on_hyphens=False)
-                lines.append(f"    commit {run.commit}, load {run.load} before, {run.seconds} s")
+                lines.append(f"    {run.version} at commit {run.commit}, load {run.load} before, "
+                             f"{run.seconds} s")
         blocks.append(f"{machine}:\n\n{text_block(lines)}")
     return "\n".join(blocks) or "Nothing is recorded.\n"
 

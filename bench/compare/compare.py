@@ -15,6 +15,7 @@ The parts are:
   copy-in        only the workstation's write of a large file
   linux          unpack, commit and remove a tenth of the Linux sources on that workstation
   whole-job      from a laptop to a NAS and a third computer, against Syncthing, rclone and sshfs
+  line           a copy of one large file to that NAS, and a cold read of it, against sshfs
   pages          versions of databases and disk images, against Syncthing and sshfs
 
 It prints lines "name value unit" for bench/figures.py, and then a summary.  bench/README.md
@@ -36,6 +37,7 @@ sys.path += [str(path) for path in (BENCH, BENCH / "lib", BENCH / "sync",
                                     BENCH.parent / "tests/lib")]
 
 import large_files  # noqa: E402
+import line  # noqa: E402
 import linux  # noqa: E402
 import pages  # noqa: E402
 import sandbox  # noqa: E402
@@ -43,6 +45,7 @@ import small_files  # noqa: E402
 import transfers  # noqa: E402
 import whole_job  # noqa: E402
 import workstation  # noqa: E402
+from computers import start_loopback  # noqa: E402
 from results import Results  # noqa: E402
 
 SMALL_PARTS = {"files": ("peerfs", "passthrough", "gocryptfs", "rclone", "sshfs"),
@@ -52,7 +55,8 @@ TENFOLD = ("peerfs", "passthrough", "gocryptfs")
 LARGE_PARTS = {"local-read": large_files.local_read, "ignored-file": large_files.ignored_file,
                "remote-read": transfers.remote_read}
 WORKSTATION_PARTS = ("workstation", "copy-in", "linux")
-PARTS = [*SMALL_PARTS, "tenfold", *LARGE_PARTS, *WORKSTATION_PARTS, "whole-job", "pages"]
+HOUSEHOLD_PARTS = ("whole-job", "line", "pages")
+PARTS = [*SMALL_PARTS, "tenfold", *LARGE_PARTS, *WORKSTATION_PARTS, *HOUSEHOLD_PARTS]
 # The programs that each part needs, and their Debian packages.
 SSHFS = {"sshfs": "sshfs", "sshd": "openssh-server"}
 PACKAGES = {"files": {"gocryptfs": "gocryptfs", "rclone": "rclone"} | SSHFS,
@@ -60,6 +64,7 @@ PACKAGES = {"files": {"gocryptfs": "gocryptfs", "rclone": "rclone"} | SSHFS,
             "copy-in": {"gocryptfs": "gocryptfs"},
             "linux": {"git": "git", "gocryptfs": "gocryptfs", "xz": "xz-utils"},
             "whole-job": {name: name for name in ("npm", "rclone", "syncthing")} | SSHFS,
+            "line": SSHFS,
             "pages": {"syncthing": "syncthing"} | SSHFS,
             "tenfold": {"gocryptfs": "gocryptfs"},
             "remote-read": {"syncthing": "syncthing", "rsync": "rsync"} | SSHFS}
@@ -80,9 +85,13 @@ def measure_small_files(options: argparse.Namespace, home: Path, results: Result
         small_files.measure(all_series, results)
 
 
+def builds_of(options: argparse.Namespace) -> dict[str, Path]:
+    return {"peerfs": options.build} | ({"old": options.against} if options.against else {})
+
+
 def measure_workstation(options: argparse.Namespace, home: Path) -> None:
-    builds = {"peerfs": options.build} | ({"old": options.against} if options.against else {})
-    contenders = workstation.Contenders(builds, [] if options.alone else [*workstation.REFERENCES])
+    references = [] if options.alone else [*workstation.REFERENCES]
+    contenders = workstation.Contenders(builds_of(options), references)
     mib, rounds = options.mib or 256, options.rounds or 3
     for part in WORKSTATION_PARTS:
         (home / part).mkdir()
@@ -95,7 +104,7 @@ def measure_workstation(options: argparse.Namespace, home: Path) -> None:
 
 
 def measure(options: argparse.Namespace, scratch: Path) -> None:
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    start_loopback(options.mbit)
     # This makes ext4 put the run into unused block groups, away from recently removed inodes.
     subprocess.run(["chattr", "+T", scratch], stderr=subprocess.DEVNULL, check=False)
     home, results, started = Path(tempfile.mkdtemp(dir=scratch)), Results(), time.monotonic()
@@ -110,10 +119,14 @@ def measure(options: argparse.Namespace, scratch: Path) -> None:
     if "whole-job" in options.parts:
         (home / "job").mkdir()
         whole_job.measure(options.build, home / "job", options.files, options.mib or 256,
-                          options.rounds or 3)
+                          options.rounds or 3, options.mbit)
+    if "line" in options.parts:
+        (home / "line").mkdir()
+        line.measure(builds_of(options), home / "line", options.mib or 256, options.rounds or 3,
+                     options.mbit)
     if "pages" in options.parts:
         (home / "pages").mkdir()
-        pages.measure(options.build, home / "pages", options.rounds or 3)
+        pages.measure(options.build, home / "pages", options.rounds or 3, options.mbit)
     if results.costs:
         results.summarize()
     print(f"# the run took {time.monotonic() - started:.0f} s")
@@ -122,7 +135,7 @@ def measure(options: argparse.Namespace, scratch: Path) -> None:
 def check_requirements(options: argparse.Namespace) -> None:
     if os.geteuid() != 0 or not os.path.exists("/dev/fuse"):
         sys.exit("compare: this benchmark needs root and /dev/fuse")
-    needs_passthrough = set(options.parts) - {*WORKSTATION_PARTS, "whole-job", "pages"}
+    needs_passthrough = set(options.parts) - {*WORKSTATION_PARTS, *HOUSEHOLD_PARTS}
     references = ["bench/local/passthrough"] if needs_passthrough else []
     for program in "peerfs", "peerfsd", "peerfs-poke", *references:
         if not (options.build / program).exists():
@@ -155,10 +168,12 @@ def main() -> None:
     parser.add_argument("--mib", type=positive,
                         help="the size of a large file (default: 1024 for remote-read, else 256)")
     parser.add_argument("--rounds", type=positive, help="(default: 1 for tenfold, else 3)")
+    parser.add_argument("--mbit", type=positive,
+                        help="the rate of the network in Mbit/s (default: unlimited)")
     parser.add_argument("--dir", help="where all files are stored (default: $TMPDIR)")
     group = parser.add_argument_group(f"for the parts {', '.join(WORKSTATION_PARTS)}")
     group.add_argument("--against", type=lambda text: Path(text).resolve(), metavar="OLD",
-                       help='also measure this build of peerfs, under the name "old"')
+                       help='also measure this build of peerfs, as "old" (also for the part line)')
     group.add_argument("--alone", action="store_true", help="omit the plain disk and gocryptfs")
     group.add_argument("--every", type=positive, default=10, metavar="N",
                        help="use every Nth directory of the Linux sources; 1 for all (default: 10)")

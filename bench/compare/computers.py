@@ -52,11 +52,19 @@ class Namespace:
                     yield pid
 
 
+def start_loopback(mbit: int | None) -> None:
+    """Bring up the loopback interface, and limit its rate unless mbit is None."""
+    run("ip", "link", "set", "lo", "up")
+    if mbit:
+        run("tc", "qdisc", "add", "dev", "lo", "root", "tbf", "rate", f"{mbit}mbit",
+            "burst", "256k", "latency", "50ms")
+
+
 class Network(Namespace):
-    def __init__(self) -> None:
+    def __init__(self, mbit: int | None) -> None:
         super().__init__("net")
         with self.entered():
-            run("ip", "link", "set", "lo", "up")
+            start_loopback(mbit)
 
     def traffic(self) -> float:
         """Return the MiB that were sent so far, including packet headers."""

@@ -41,9 +41,9 @@ class Household:
     name = ""
     delay = 1.5  # see Daemons
 
-    def __init__(self, build: Path, home: Path) -> None:
+    def __init__(self, build: Path, home: Path, mbit: int | None) -> None:
         home.mkdir()
-        self.build, self.home, self.network = build, home, Network()
+        self.build, self.home, self.network = build, home, Network(mbit)
         self.computers = {name: Computer(home / name, self.network, self.delay)
                           for name in ("laptop", "nas", "third")}
         self.laptop, self.nas, self.third = self.computers.values()

@@ -150,13 +150,13 @@ def measure_fragmentation(one: PeerfsHousehold, trace: Trace, expected: Path) ->
         show(f"{name}-cold-read", sorted(samples)[COLD_READS // 2], "s")
 
 
-def measure(build: Path, home: Path, rounds: int) -> None:
+def measure(build: Path, home: Path, rounds: int, mbit: int | None) -> None:
     traces, everywhere = page_traces.make_all(home), page_traces.everywhere()
     for number in range(rounds):
         for trace in traces:
             show(f"changed-{trace.name}", trace.written() / 1024 / len(trace.measured), "KiB")
         for kind in PeerfsHousehold, PromptSyncthing, SshfsHousehold:
-            started, one = time.monotonic(), kind(build, home / f"{kind.name}{number}")
+            started, one = time.monotonic(), kind(build, home / f"{kind.name}{number}", mbit)
             for trace in traces:
                 if isinstance(one, PeerfsHousehold) or trace.name != "scattered":
                     measure_trace(one, trace, home)

@@ -149,10 +149,10 @@ def take_turn(household: Household, step: Step, work: Work, expected: Path) -> f
 
 
 class Round:
-    def __init__(self, build: Path, home: Path, number: int) -> None:
+    def __init__(self, build: Path, home: Path, number: int, mbit: int | None) -> None:
         self.expected = home / "expected"
         self.expected.mkdir(parents=True)
-        self.households = [kind(build, home / kind.name) for kind in rotated(KINDS, number)]
+        self.households = [kind(build, home / kind.name, mbit) for kind in rotated(KINDS, number)]
         self.totals: dict[Household, Counter[str]] = {one: Counter() for one in self.households}
         self.settle()
 
@@ -192,10 +192,10 @@ class Round:
                 computer.switch_off()
 
 
-def measure(build: Path, home: Path, files: int, mib: int, rounds: int) -> None:
+def measure(build: Path, home: Path, files: int, mib: int, rounds: int, mbit: int | None) -> None:
     steps = make_steps(home, files, mib)
     for number in range(rounds):
-        current = Round(build, home / f"round{number}", number)
+        current = Round(build, home / f"round{number}", number, mbit)
         for step in steps:
             current.measure(step, mib)
             if step.name == "read":

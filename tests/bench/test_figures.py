@@ -11,7 +11,6 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
-from unittest import mock
 from xml.etree import ElementTree
 
 TOP = Path(__file__).resolve().parents[2]
@@ -71,6 +70,7 @@ class Tool(unittest.TestCase):
     def setUp(self):
         self.top = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.enterContext(contextlib.redirect_stdout(io.StringIO()))
+        self.write("configure.ac", "AC_INIT([peerfs], [1.0.0])\n")
         self.write(figures.TABLES, TABLES)
         self.write(figures.DATA, '{"runs": {}}')
         self.write(figures.PAGE, markers("main", "runs"))
@@ -117,7 +117,7 @@ class Tool(unittest.TestCase):
                       "| ------ | ------- | ---------- | --------- |\n"
                       "| R      | 4,000/s | &: 1,000/s | 4× faster |\n\n",
                       self.read(figures.README))
-        self.assertIn("\nbench/one\n    commit ", self.read(figures.PAGE))
+        self.assertIn("\nbench/one\n    1.0.0 at commit ", self.read(figures.PAGE))
         figures.check(self.top)
 
     def test_a_failure_keeps_the_finished_rows_and_no_old_ones(self):
@@ -129,12 +129,12 @@ class Tool(unittest.TestCase):
         figures.record(self.top, ["one"])
         self.assertEqual(self.rows(), ROWS)
 
-    def test_each_table_names_its_commits(self):
-        with mock.patch.object(figures, "describe_commit", return_value="1234567"):
-            figures.record(self.top, ["two"])
+    def test_each_table_names_its_versions(self):
+        self.write("configure.ac", "AC_INIT([peerfs], [1.1.0])\n")
+        figures.record(self.top, ["two"])
         self.assertEqual(self.rows(), ROWS)
-        self.assertIn("Measured at commits unknown, 1234567.", self.read(figures.PAGE))
-        self.assertIn("Measured at commit 1234567.", self.read(figures.README))
+        self.assertIn("Measured with peerfs 1.0.0 and 1.1.0.", self.read(figures.PAGE))
+        self.assertIn("Measured with peerfs 1.1.0.", self.read(figures.README))
 
     def test_a_plain_disk_is_a_second_reference(self):
         self.write(figures.TABLES, TABLES.replace('"&"', '"&", disk="c"'))
