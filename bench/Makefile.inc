@@ -12,9 +12,13 @@ LINT += tests/bench/test_figures.py
 EXTRA_DIST += bench/compare/compare.py bench/compare/filesystems.py bench/compare/large_files.py
 EXTRA_DIST += bench/compare/meter.py bench/compare/openssh.py bench/compare/results.py
 EXTRA_DIST += bench/compare/library.py bench/compare/linux.py bench/compare/waiting.py
-EXTRA_DIST += bench/compare/page_traces.py bench/compare/pages.py
+EXTRA_DIST += bench/compare/line.py bench/compare/page_traces.py bench/compare/pages.py
 EXTRA_DIST += bench/compare/computers.py bench/compare/households.py bench/compare/whole_job.py
 EXTRA_DIST += bench/compare/small_files.py bench/compare/transfers.py bench/compare/workstation.py
+
+EXTRA_DIST += bench/sweep/calls.py bench/sweep/rows.py bench/sweep/scenes.py bench/sweep/sweep.py
+EXTRA_DIST += bench/sweep/world.py
+LINT += tests/bench/test_sweep.py
 
 noinst_PROGRAMS += bench/machine/machine_calls bench/machine/machine_waits
 bench_machine_machine_calls_LDADD = libbench.a $(CORE_LIBS) $(ZSTD_LIBS)
@@ -28,7 +32,7 @@ bench_local_fileops_LDADD = libbench.a
 bench_local_passthrough_SOURCES = bench/local/passthrough.c bench/local/daemon.c bench/local/daemon.h
 bench_local_passthrough_LDADD = libbench.a $(FUSE_LIBS)
 EXTRA_DIST += bench/local/local.py bench/local/localrows.py bench/local/places.py
-EXTRA_DIST += bench/local/commands.py bench/local/lookups.py bench/local/old_copy.py
+EXTRA_DIST += bench/local/lookups.py bench/local/old_copy.py
 EXTRA_DIST += bench/local/adopt.py bench/local/growth.py bench/local/watch.py bench/local/web.py
 EXTRA_DIST += bench/local/builds.py bench/local/desktop.py bench/local/ignored_build.py
 EXTRA_DIST += bench/local/census.py bench/local/web_files.py bench/local/web_photos.py

@@ -133,10 +133,14 @@ def own_cpu() -> float:
     return time.process_time() + children.ru_utime + children.ru_stime
 
 
-def run_round(turns: Sequence[Turn]) -> dict[str, Cost]:
-    """Run the turns in order, and return their costs by name."""
+def run_round(turns: Sequence[Turn], is_deferred: bool = True) -> dict[str, Cost]:
+    """Run the turns in order, and return their costs by name.
+
+    Clear is_deferred for jobs that leave the daemons nothing to write or to postpone.
+    """
     groups = [group for turn in turns for group in (turn.daemons, turn.receiver)]
-    os.sync()
+    if is_deferred:
+        os.sync()
     wait_until_idle(groups)
     at_start = {group: group.cpu() for group in groups}
     timings, end = [], 0.0
@@ -148,8 +152,9 @@ def run_round(turns: Sequence[Turn]) -> dict[str, Cost]:
                         turn.daemons.cpu() - daemons))
         wait_until_idle([turn.daemons, turn.receiver])
         end = max(end, time.monotonic() + turn.daemons.delay)
-    time.sleep(max(0, end - time.monotonic()))
-    wait_until_idle(groups)
+    if is_deferred:
+        time.sleep(max(0, end - time.monotonic()))
+        wait_until_idle(groups)
     used = {group: group.cpu() - at_start[group] for group in groups}
     return {turn.name: Cost(elapsed, used[turn.daemons] - in_turn, program + used[turn.daemons],
                             used[turn.daemons], used[turn.receiver])
