@@ -73,6 +73,7 @@ class Trial:
                 samples[name, count].append(cost)
                 line = re.sub(r"\W+", "-", f"{name} {self.title} {count}")
                 show(f"{line}-cpu", cost.processor * 1000, "ms")
+                show(f"{line}-daemons", cost.daemons * 1000, "ms")
                 show(f"{line}-elapsed", cost.elapsed * 1000, "ms")
         for world in self.worlds.values():
             world.do(self.row.after)
