@@ -140,6 +140,11 @@ def a_full_disk_is_named_at_once(make):
     for words in ["purge", "--yes"], ["restore"], ["restore", "--at", "now", "--to", a.home]:
         a.run(*words, a.path("dump"), code=None)
         assert a.code and reason in a.error, words
+    out = a.home + "/out"
+    os.mkdir(out)
+    a.run("restore", a.dir, "--at", "now", "--to", out, code=None)
+    assert a.code and reason in a.error
+    assert os.listdir(os.path.join(out, os.path.basename(a.dir))) == []
     with pytest.raises(OSError) as refusal:
         read(a.path(".peerfs/at/now/dump"))
     assert refusal.value.errno == errno.ENOSPC
