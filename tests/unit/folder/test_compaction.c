@@ -441,10 +441,12 @@ static void truncate_and_compare(unsigned round, uint64_t *records_held)
 
 static void test_the_state_is_the_same_after_a_truncation(void **state)
 {
+	const uint64_t seeds_min = getenv("PEERFS_FULL") ? 100 : 2;
 	uint64_t records_held = 0;
 
 	(void)state;
-	for (uint64_t seed = 1; seed <= (getenv("PEERFS_FULL") ? 100 : 2); seed++) {
+	/* Timers decide whether a record is still held, so a slow machine needs more seeds. */
+	for (uint64_t seed = 1; seed <= (records_held ? seeds_min : 100); seed++) {
 		begin(false, seed);
 		for (unsigned round = 0; round < 4; round++)
 			truncate_and_compare(round, &records_held);
