@@ -7,6 +7,7 @@ libsys_a_SOURCES += \
 	src/folder/host_impl.h \
 	src/folder/hostcontent.c \
 	src/folder/hostdrain.c src/folder/hostdrain.h \
+	src/folder/hostearly.c src/folder/hostearly.h \
 	src/folder/hostcolleagues.c src/folder/hostcolleagues.h \
 	src/folder/hostdistrust.c src/folder/hostdistrust.h \
 	src/folder/hosthands.c \

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* hostcontent.c - read and write the contents of files, outside the lock: part of host.h */
 #include "folder/host_impl.h"
+#include "folder/hostearly.h"
 #include "folder/hostspace.h"
 #include "os/clock.h"
 #include "replica/transfer/mapping.h"
@@ -49,7 +50,12 @@ enum err host_write(struct host *h, struct inode_id inode, struct bytes data, st
 
 	if (!h->plain && e == ERR_NOTSUP) {
 		e = host_data(h, data, ev);
-		return e ? e : host_step(h, ev);
+		if (!e)
+			e = host_step(h, ev);
+		if (!e)
+			hostearly_written(h, ev->write.file,
+					  (struct span){ev->write.off, data.len});
+		return e;
 	}
 	if (e == ERR_NOSPC && h->plain && plaindir_has_discarded(files_plain(h->files)) &&
 	    !files_journal_is_deferred(h->files) && !files_sync(h->files))

@@ -14,6 +14,7 @@
  */
 #include "replica/node_events.h"
 #include "replica/content/appends.h"
+#include "replica/content/early.h"
 #include "replica/content/first_versions.h"
 #include "replica/content/flushed.h"
 #include "replica/content/follow.h"
@@ -178,8 +179,11 @@ static enum err on_sealed(struct node *n, struct event *ev)
 {
 	if (ev->sealed.err == ERR_NOSPC && n->config.keep_ms == 1) /* there is no history */
 		content_expire_draft(n->content, ev->sealed.work);
-	enum err e = content_ingest_imported(n->content, &n->step, ev);
+	enum err e = early_sealed(n->content, &n->step, ev);
 
+	if (e != ERR_NOENT) /* No helper is told of the blocks of an uncommitted draft. */
+		return e;
+	e = content_ingest_imported(n->content, &n->step, ev);
 	if (e == ERR_NOENT)
 		e = content_database_sealed(n->databases, &n->step, ev);
 	return e ? e : node_pieces_sealed(n, ev);

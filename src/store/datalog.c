@@ -34,6 +34,7 @@ struct segment {
 	uint32_t used;
 	unsigned busy; /* writers in it, or a sync */
 	bool dirty;
+	bool is_behind; /* the write-back of some window was delayed */
 	bool ended; /* it takes no more writes */
 };
 struct datalog {
@@ -50,6 +51,7 @@ struct datalog {
 	bool dir_dirty;
 	uint64_t bytes;
 	uint64_t written, synced; /* totals of this run */
+	uint64_t delayed_until; /* no write-back is started while written is less */
 	struct map *rotten; /* end of a range -> its address; NULL: there are none */
 };
 
@@ -205,6 +207,32 @@ static enum err reserve(struct datalog *d, uint32_t len, struct segment *ret)
 	return ERR_OK;
 }
 
+/* Start the disk for the windows that are complete after a write, unless that is delayed. */
+static void pace(struct datalog *d, const struct segment *range, size_t len)
+{
+	if (!writeback_completes_window(range->used, len))
+		return;
+	(void)pthread_mutex_lock(&d->lock);
+	struct segment *s = segment_of(d, range->no);
+	assert(s && s->busy > 0);
+	const bool was_behind = s->is_behind, is_delayed = d->written < d->delayed_until;
+
+	s->is_behind = is_delayed;
+	(void)pthread_mutex_unlock(&d->lock);
+	if (is_delayed)
+		return;
+	if (was_behind)
+		writeback_start(range->fd, 0, range->used);
+	writeback_pace(range->fd, range->used, len);
+}
+
+void datalog_delay_writeback(struct datalog *d, uint64_t bytes)
+{
+	(void)pthread_mutex_lock(&d->lock);
+	d->delayed_until = d->written + bytes;
+	(void)pthread_mutex_unlock(&d->lock);
+}
+
 /* A range was written, or not: give its room back then. */
 static void write_done(struct datalog *d, const struct segment *range, uint32_t len, enum err e)
 {
@@ -248,7 +276,7 @@ enum err datalog_write(struct datalog *d, struct bytes data, uint64_t *addr)
 	struct iovec all = {.iov_base = (void *)(uintptr_t)data.at, .iov_len = data.len};
 	enum err e = fdio_write(range.fd, &all, 1, range.used);
 	if (!e)
-		writeback_pace(range.fd, range.used, data.len);
+		pace(d, &range, data.len);
 	write_done(d, &range, (uint32_t)data.len, e);
 	if (e && e != ERR_NOSPC) {
 		atomic_store(d->broken, true);
@@ -305,13 +333,13 @@ enum err datalog_read(struct datalog *d, uint64_t addr, void *to, size_t len)
 }
 
 /* Sync the first dirty segment whose number is at least *no, and count *no on; ERR_NOENT: none. */
-static enum err sync_one(struct datalog *d, uint64_t *no)
+static enum err sync_one(struct datalog *d, uint64_t *no, uint64_t skipped)
 {
 	struct segment *s = NULL;
 
 	(void)pthread_mutex_lock(&d->lock);
 	for (size_t k = 0; k < d->open_count && !s; k++)
-		if (d->open[k].dirty && d->open[k].no >= *no)
+		if (d->open[k].dirty && d->open[k].no >= *no && d->open[k].no != skipped)
 			s = &d->open[k];
 	if (!s) {
 		close_done(d);
@@ -332,7 +360,8 @@ static enum err sync_one(struct datalog *d, uint64_t *no)
 	return e;
 }
 
-enum err datalog_sync(struct datalog *d)
+/* skipped is a segment, or 0. */
+static enum err sync_segments(struct datalog *d, uint64_t skipped)
 {
 	enum err e = ERR_OK;
 	uint64_t no = 0; /* each segment once: one that gets dirty meanwhile is for the next sync */
@@ -340,18 +369,29 @@ enum err datalog_sync(struct datalog *d)
 	(void)pthread_mutex_lock(&d->sync_lock);
 	(void)pthread_mutex_lock(&d->lock);
 	const uint64_t written = d->written;
-	bool dir = d->dir_dirty;
+	bool dir = d->dir_dirty || skipped; /* a trimmed segment must not come back below it */
 	d->dir_dirty = false;
 	(void)pthread_mutex_unlock(&d->lock);
 	if (dir)
 		e = fdio_sync_dir(d->dirfd, "data log", d->broken);
 	while (!e)
-		e = sync_one(d, &no);
+		e = sync_one(d, &no, skipped);
 	(void)pthread_mutex_lock(&d->lock);
 	d->synced = written;
 	(void)pthread_mutex_unlock(&d->lock);
 	(void)pthread_mutex_unlock(&d->sync_lock);
 	return e == ERR_NOENT ? ERR_OK : e;
+}
+
+enum err datalog_sync(struct datalog *d)
+{
+	return sync_segments(d, 0);
+}
+
+enum err datalog_sync_except(struct datalog *d, uint64_t segment)
+{
+	assert(segment > 0);
+	return sync_segments(d, segment);
 }
 
 static void remove_segment(struct datalog *d, uint32_t no)
@@ -402,6 +442,59 @@ void datalog_trim(struct datalog *d, uint64_t limit, bool (*in_use)(void *arg, u
 		(void)pthread_mutex_unlock(&d->lock);
 	}
 	free(no);
+}
+
+struct span datalog_find_unused(struct datalog *d, bool (*in_use)(void *arg, uint64_t segment),
+				void *arg)
+{
+	const uint64_t current = datalog_segment(d);
+	auto_free uint32_t *no = NULL;
+	size_t count = 0, k = 0;
+
+	if (fdio_numbers(d->dirfd, &no, &count))
+		return (struct span){0, 0};
+	while (k + 1 < count && no[k] < current && !in_use(arg, no[k])) /* I2 */
+		k++;
+	return k ? (struct span){no[0], no[k - 1] - no[0] + 1} : (struct span){0, 0};
+}
+
+/* Unlink a segment without truncating it first, which a power failure could show.  The caller holds
+ * both locks.  ERR_NOENT: it does not exist. */
+static enum err unlink_segment(struct datalog *d, uint32_t no)
+{
+	struct segment *s = segment_of(d, no);
+	char name[FDIO_NUMBER_LEN];
+	struct stat st;
+
+	assert(no < d->last); /* I2 */
+	if (s && s->busy)
+		return ERR_BUSY;
+	fdio_number(name, no);
+	if (fstatat(d->dirfd, name, &st, 0) < 0 || unlinkat(d->dirfd, name, 0) < 0)
+		return fdio_errno(errno);
+	d->dir_dirty = true;
+	d->bytes -= MIN((uint64_t)st.st_size, d->bytes);
+	fdcache_forget(d->readers, no);
+	if (s)
+		s->dirty = false;
+	close_done(d);
+	return ERR_OK;
+}
+
+void datalog_drop(struct datalog *d, struct span segments)
+{
+	const uint64_t end = segments.off + segments.len;
+	enum err e = ERR_OK;
+
+	(void)pthread_mutex_lock(&d->sync_lock);
+	for (uint64_t no = segments.off; no < end && (!e || e == ERR_NOENT); no++) {
+		(void)pthread_mutex_lock(&d->lock);
+		e = unlink_segment(d, (uint32_t)no);
+		(void)pthread_mutex_unlock(&d->lock);
+		if ((!e || (e == ERR_NOENT && no == segments.off)) && no + 1 < end)
+			e = fdio_sync_dir(d->dirfd, "data log", d->broken);
+	}
+	(void)pthread_mutex_unlock(&d->sync_lock);
 }
 
 void datalog_end_segment(struct datalog *d, uint32_t bytes_min)

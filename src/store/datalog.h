@@ -26,6 +26,16 @@ enum err datalog_condemn(struct datalog *d, uint64_t addr, uint64_t len) MUST_US
 enum err datalog_sync(struct datalog *d) MUST_USE; /* one thread at a time */
 void datalog_trim(struct datalog *d, uint64_t limit, bool (*in_use)(void *arg, uint64_t segment),
 		  void *arg);
+/* Find the oldest segments that in_use() denies, up to the first that it does not.  The segment
+ * that is being written is never among them.  The length of the result is 0 if there are none. */
+struct span datalog_find_unused(struct datalog *d, bool (*in_use)(void *arg, uint64_t segment),
+				void *arg);
+/* Sync the directory, and all segments except one. */
+enum err datalog_sync_except(struct datalog *d, uint64_t segment) MUST_USE;
+/* Remove those segments, whether or not they are synced.  A power failure brings a segment back
+ * only together with all later ones. */
+void datalog_drop(struct datalog *d, struct span segments);
+void datalog_delay_writeback(struct datalog *d, uint64_t bytes);
 void datalog_end_segment(struct datalog *d, uint32_t bytes_min);
 uint64_t datalog_segment(struct datalog *d);
 uint64_t datalog_unsynced(struct datalog *d); /* bytes written since the last sync began */

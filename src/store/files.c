@@ -14,6 +14,7 @@
  */
 #include "store/files.h"
 #include "base/rd.h"
+#include "os/clock.h"
 #include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/paths.h"
@@ -36,6 +37,8 @@
 #include <sys/vfs.h>
 
 #define LOCAL_BYTES_MAX 65536
+#define DROP_WAIT_USEC 1000000 /* a hard disk takes a window in half of that */
+#define DROP_PAUSE_USEC 50000 /* a writer that is slower would not fill its window in time */
 
 struct files {
 	int dirfd, lock_fd;
@@ -46,6 +49,12 @@ struct files {
 	bool on_btrfs; /* whose free space changes only at write-back and at a commit */
 	atomic_bool broken;
 	_Atomic uint64_t size_limit; /* files_limit_to_store(), in bytes; or 0 */
+	struct { /* for files_data_await_drop() */
+		pthread_mutex_t mutex;
+		pthread_cond_t has_ended;
+		uint64_t begun, ended; /* counts */
+		uint64_t expected_usec; /* a writer is filling a window until then */
+	} drops;
 	pthread_mutex_t sync_lock;
 	pthread_mutex_t local_lock;
 	struct local_db local;
@@ -257,6 +266,8 @@ static struct files *files_new(const char *store, bool look)
 		return NULL;
 	f->lock_fd = f->drafts_fd = -1;
 	f->look = look;
+	(void)pthread_mutex_init(&f->drops.mutex, NULL);
+	clock_cond_init(&f->drops.has_ended);
 	(void)pthread_mutex_init(&f->sync_lock, NULL);
 	(void)pthread_mutex_init(&f->local_lock, NULL);
 	f->dirfd = open(store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -388,6 +399,8 @@ void files_close(struct files *f)
 		(void)close(f->dirfd);
 	(void)pthread_mutex_destroy(&f->local_lock);
 	(void)pthread_mutex_destroy(&f->sync_lock);
+	(void)pthread_cond_destroy(&f->drops.has_ended);
+	(void)pthread_mutex_destroy(&f->drops.mutex);
 	free(f);
 }
 
@@ -652,6 +665,12 @@ static enum err commit_plain_files(struct files *f, uint64_t end)
 	return e;
 }
 
+static void check_pool(struct files *f)
+{
+	if (f->in_pool && !storefs_has_all_disks(f->dirfd) && !atomic_exchange(&f->broken, true))
+		report(REPORT_ERROR, "a disk of the store's pool is missing");
+}
+
 /*
  * Group commit: who finds a sync under way waits for the lock, and the first to get it then syncs
  * for all who came meanwhile; these find nothing left to sync.  Data goes before the journal that
@@ -662,8 +681,7 @@ enum err files_sync(struct files *f)
 	const bool deferred = files_journal_is_deferred(f);
 
 	(void)pthread_mutex_lock(&f->sync_lock);
-	if (f->in_pool && !storefs_has_all_disks(f->dirfd) && !atomic_exchange(&f->broken, true))
-		report(REPORT_ERROR, "a disk of the store's pool is missing");
+	check_pool(f);
 	/* What comes from here on may get into the journal's sync without its data. */
 	const uint64_t end = journal_end(f->journal);
 	enum err e = datalog_sync(f->data);
@@ -726,6 +744,70 @@ void files_data_trim(struct files *f, uint64_t limit_segment,
 		     bool (*in_use)(void *arg, uint64_t segment), void *arg)
 {
 	datalog_trim(f->data, limit_segment, in_use, arg);
+}
+
+/*
+ * A start ends the journal at a write whose bytes are missing, unless its segment is older than all
+ * that exist (folder/open/tail.c).  So the oldest segment need not be flushed, if it is removed:
+ *
+ * 1. Flush the other segments and the journal.  Nothing is acknowledged by that.  After a power
+ *    failure, the journal ends at the first lost write, and all earlier bytes are still there.
+ * 2. Unlink the segment.  Once that is durable, a start passes over its writes, and reaches the
+ *    frames that made them unnecessary.  The next files_sync() flushes the directory first.
+ */
+void files_data_drop(struct files *f, bool (*in_use)(void *arg, uint64_t segment), void *arg)
+{
+	const struct span unused = datalog_find_unused(f->data, in_use, arg);
+
+	if (!unused.len || files_journal_is_deferred(f))
+		return;
+	(void)pthread_mutex_lock(&f->sync_lock);
+	check_pool(f);
+	if (!datalog_sync_except(f->data, unused.off) && !journal_flush(f->journal))
+		datalog_drop(f->data, unused);
+	(void)pthread_mutex_unlock(&f->sync_lock);
+}
+
+void files_data_expect_drop(struct files *f, uint64_t bytes)
+{
+	datalog_delay_writeback(f->data, bytes);
+	(void)pthread_mutex_lock(&f->drops.mutex);
+	f->drops.expected_usec = clock_usec() + DROP_PAUSE_USEC;
+	(void)pthread_mutex_unlock(&f->drops.mutex);
+}
+
+void files_data_begin_drop(struct files *f)
+{
+	(void)pthread_mutex_lock(&f->drops.mutex);
+	f->drops.begun++;
+	(void)pthread_mutex_unlock(&f->drops.mutex);
+	files_data_end_segment(f, 1);
+}
+
+void files_data_end_drop(struct files *f)
+{
+	(void)pthread_mutex_lock(&f->drops.mutex);
+	f->drops.ended++;
+	f->drops.expected_usec = 0;
+	(void)pthread_cond_broadcast(&f->drops.has_ended);
+	(void)pthread_mutex_unlock(&f->drops.mutex);
+}
+
+void files_data_await_drop(struct files *f)
+{
+	const uint64_t latest = clock_usec() + DROP_WAIT_USEC;
+
+	(void)pthread_mutex_lock(&f->drops.mutex);
+	for (const uint64_t ended = f->drops.ended; f->drops.ended == ended;) {
+		const uint64_t until =
+			f->drops.begun > ended ? latest : MIN(f->drops.expected_usec, latest);
+		const struct timespec at = clock_at(until);
+
+		if (clock_usec() >= until)
+			break;
+		(void)pthread_cond_timedwait(&f->drops.has_ended, &f->drops.mutex, &at);
+	}
+	(void)pthread_mutex_unlock(&f->drops.mutex);
 }
 
 void files_data_end_segment(struct files *f, uint32_t bytes_min)

@@ -149,6 +149,17 @@ enum err files_data_condemn(struct files *f, uint64_t addr, uint64_t len) MUST_U
 /* Remove every segment below segment limit that in_use() denies. */
 void files_data_trim(struct files *f, uint64_t limit_segment,
 		     bool (*in_use)(void *arg, uint64_t segment), void *arg);
+/* Remove the oldest segments for which in_use() is false, without flushing the first of them and
+ * without waiting for the index.  This flushes the journal.  After a failure they stay. */
+void files_data_drop(struct files *f, bool (*in_use)(void *arg, uint64_t segment), void *arg);
+/* Enclose the work that makes the present segment unused, and its files_data_drop().  The first
+ * function ends that segment.  Call them without the node's lock. */
+void files_data_begin_drop(struct files *f);
+void files_data_end_drop(struct files *f);
+/* Announce that such work will probably follow.  The disk is not started for so many more bytes. */
+void files_data_expect_drop(struct files *f, uint64_t bytes);
+/* Wait up to a second for a drop that is running or expected.  A sync then has less to write. */
+void files_data_await_drop(struct files *f);
 uint64_t files_data_segment(const struct files *f); /* the one being written */
 /* Begin the next if that one has so many bytes, so that it can be trimmed. */
 void files_data_end_segment(struct files *f, uint32_t bytes_min);

@@ -42,6 +42,8 @@ enum err journal_read(struct journal *j, uint64_t at, void *to, size_t len) MUST
 /* Make all of it durable; whoever asks journal_is_synced() is told so up to offset end.  One thread
  * at a time. */
 enum err journal_sync(struct journal *j, uint64_t end) MUST_USE;
+/* Write all of it to the disk, but tell nobody, because the bytes that it refers to may not be. */
+enum err journal_flush(struct journal *j) MUST_USE;
 bool journal_is_synced(const struct journal *j, uint64_t end); /* any thread: up to offset end */
 uint64_t journal_end(const struct journal *j);
 

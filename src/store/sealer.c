@@ -79,6 +79,8 @@ struct seal_job {
 	struct seal_job *next;
 	uint64_t work, size;
 	uint64_t file; /* of an import; otherwise 0 */
+	bool is_early; /* its draft is not committed */
+	bool refuses_copy; /* it gives up at a chunk that is stored already */
 	bool has_duplicates; /* of blocks that were stored before */
 	bool needs_search; /* for the chunks of other devices */
 	bool is_postponed; /* it starts again after the flush of its round */
@@ -94,6 +96,8 @@ struct seal_job {
 	bool base, careful; /* base: there is something to take over; careful: parts are absent */
 	uint64_t zero_from, zero_to; /* a run of zeros met last */
 	struct level level, nodes; /* nodes: over what has left level */
+	uint8_t base_depth; /* of an early ingestion's base */
+	struct level upper[MANIFEST_DEPTH_MAX + 1]; /* by depth, from 2 on: taken from that base */
 	struct holes_tally holes;
 	struct desk *desk;
 	uint32_t batch_count;
@@ -114,6 +118,7 @@ struct sealer {
 	struct eventcount ended; /* a job has ended or is held */
 	_Atomic int64_t lead; /* of writers, in bytes; about CREDIT_MAX at most, either way */
 	_Atomic uint64_t written; /* sealer_is_outrun() */
+	bool forbids_early; /* under the node's lock */
 	atomic_uint imports_count;
 	_Atomic uint64_t imported, flushed; /* reports of imports; those that are durable (I5) */
 	pthread_mutex_t mutex; /* all below */
@@ -156,6 +161,8 @@ static void job_free(struct seal_job *j)
 	free(j->recovery.pages);
 	free(j->level.at);
 	free(j->nodes.at);
+	for (size_t k = 0; k < ARRAY_LEN(j->upper); k++)
+		free(j->upper[k].at);
 	wr_fini(&j->manifest);
 	explicit_bzero(&j->keys, sizeof(j->keys));
 	free(j);
@@ -339,6 +346,9 @@ static enum err batch_flush(struct seal_job *j)
 	c->unlock(c->arg);
 	for (uint32_t i = 0; !e && i < all.count; i++) {
 		struct entry *at = all.entry[i];
+
+		if (has_candidate[i] && j->refuses_copy)
+			return ERR_CANCELED;
 		const enum err found = has_candidate[i]
 					       ? compare(j, &candidates[i], j->desk->plain[i])
 					       : ERR_NOENT;
@@ -681,17 +691,25 @@ static enum err job_manifest(struct seal_job *j)
 	struct manifest m = {.size = j->size, .holes = j->level.holes};
 	enum err e = ERR_OK;
 
-	for (; !e && (j->nodes.count || j->level.count > MANIFEST_ROOT_MAX); m.depth++) {
+	for (; !e &&
+	       (j->nodes.count || j->level.count > MANIFEST_ROOT_MAX || m.depth < j->base_depth);
+	     m.depth++) {
 		if (m.depth == MANIFEST_DEPTH_MAX)
 			return fail(ERR_FBIG);
 		e = job_fold(j, m.depth, true);
 		free(j->level.at);
 		j->level = j->nodes;
 		j->nodes = (struct level){0};
+		if (m.depth + 2 <= j->base_depth) {
+			j->nodes = j->upper[m.depth + 2];
+			j->upper[m.depth + 2] = (struct level){0};
+		}
 	}
 	if (e)
 		return e;
-	if (m.depth) /* otherwise the format allows only the sum of the hole entries */
+	/* At depth 0, the format allows only the sum of the hole entries.  An early ingestion leaves
+	 * the holes inside its chunks uncounted. */
+	if (m.depth && !j->is_early)
 		holes_complete(&j->holes, &base, &m);
 	m.count = j->level.count;
 	memcpy(m.at, j->level.at, m.count * sizeof(m.at[0]));
@@ -744,7 +762,7 @@ static enum err job_tell_pieces(struct seal_job *j)
 	struct event ev = {.kind = EV_SEALED};
 
 	ev.sealed.work = j->work;
-	ev.sealed.goes_on = !j->file || (!j->err && !j->manifest.len);
+	ev.sealed.goes_on = !(j->file || j->is_early) || (!j->err && !j->manifest.len);
 	ev.sealed.manifest = j->err ? (struct bytes){NULL, 0} : wr_view(&j->manifest);
 	ev.sealed.pieces = j->fresh;
 	ev.sealed.pieces_count = j->fresh_count;
@@ -882,7 +900,7 @@ static enum err job_begin(struct seal_job *j)
 	s->c.lock(s->c.arg);
 	if (j->file)
 		j->work = node_query_import(s->c.node, j->file);
-	else
+	else if (!j->is_early)
 		j->size = node_work_size(s->c.node, j->work);
 	j->journal = node_work_journal(s->c.node, j->work);
 	node_query_guide(s->c.node, j->work, BOUNDARY_PAGE, &j->desk->boundaries);
@@ -1049,6 +1067,101 @@ enum err sealer_flush_imports(struct sealer *s)
 	if (!e)
 		s->flushed = imported;
 	return e;
+}
+
+/* ---- early ingestion ---- */
+
+/* Put the entries of the base's last node of a depth into a level, except the last one. */
+static enum err take_last_node(struct seal_job *j, const struct manifest *base, uint8_t depth,
+			       struct level *l)
+{
+	const struct sealer_config *c = &j->s->c;
+
+	*l = (struct level){.at = malloc(MANIFEST_NODE_MAX * sizeof(*l->at)),
+			    .room = MANIFEST_NODE_MAX};
+	if (!l->at)
+		return fail(ERR_NOMEM);
+	c->lock(c->arg);
+	const enum err e = node_query_last_entries(c->node, base, depth, l->at, &l->count);
+
+	c->unlock(c->arg);
+	l->count = e ? 0 : l->count - 1;
+	return e;
+}
+
+/*
+ * Continue where the ingestion of the base has ended, in time that does not grow with the file.
+ * Its last chunk and its last node of each depth ended only with the file, so they are made again.
+ */
+static enum err job_resume(struct seal_job *j, const struct manifest *base)
+{
+	j->base_depth = base->depth;
+	for (uint8_t depth = 0; depth <= base->depth; depth++) {
+		struct level *l = depth == 0   ? &j->level
+				  : depth == 1 ? &j->nodes
+					       : &j->upper[depth];
+		const enum err e = take_last_node(j, base, depth, l);
+
+		if (e)
+			return e;
+	}
+	const struct entry last = j->level.at[j->level.count];
+	const uint64_t hole = last.kind == ENTRY_HOLE ? last.len : 0;
+	const uint64_t kept = hole - hole % j->s->zero_cut;
+
+	if (last.len > base->size)
+		return fail(ERR_DAMAGED);
+	j->off = base->size - last.len + kept;
+	j->level.holes = base->holes - MIN(base->holes, hole);
+	return kept ? add_hole(j, kept) : ERR_OK;
+}
+
+static enum err ingest_early(struct seal_job *j, const struct early_job *early)
+{
+	enum err e = job_begin(j);
+
+	if (!e && !early->is_first)
+		e = job_resume(j, &early->base);
+	if (!e)
+		e = job_walk(j);
+	return e ? e : job_manifest(j);
+}
+
+enum err sealer_ingest_early(struct sealer *s, uint64_t file)
+{
+	struct seal_job *j = calloc(1, sizeof(*j));
+	struct early_job early;
+
+	if (!j)
+		return fail(ERR_NOMEM);
+	s->c.lock(s->c.arg);
+	const bool has_begun = !s->forbids_early && node_query_early_begin(s->c.node, file, &early);
+
+	s->c.unlock(s->c.arg);
+	if (!has_begun) {
+		free(j);
+		return ERR_REFUSED;
+	}
+	j->s = s;
+	j->work = early.no;
+	j->size = early.size;
+	j->is_early = true;
+	/* A file that repeats another needs that one's boundaries, which only its size identifies.
+	 */
+	j->refuses_copy = early.is_first;
+	marks_begin(s->c.marks, &j->mark);
+	j->err = ingest_early(j, &early);
+	const enum err told = job_tell_pieces(j), e = j->err ? j->err : told;
+
+	marks_end(s->c.marks, &j->mark);
+	free_buffers(j);
+	job_free(j);
+	return e;
+}
+
+void sealer_forbid_early(struct sealer *s)
+{
+	s->forbids_early = true;
 }
 
 /* ---- rounds ---- */

@@ -15,6 +15,7 @@
 #include "bucket/s3_client.h"
 #include "folder/bucket/bucket_mover.h"
 #include "folder/host_impl.h"
+#include "folder/hostearly.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "os/paths.h"
@@ -345,6 +346,8 @@ enum err hostbucket_set(struct host *h, bool take_over, char problem[OBJECTS_PRO
 	struct setting s = {.bucket = h->bucket, .take_over = take_over, .problem = problem};
 
 	problem[0] = '\0';
+	if (!e && bucket_mover_status(s.bucket->mover).mode == BUCKET_OFF)
+		hostearly_end(h);
 	if (!e)
 		e = bucket_mover_change_mode(s.bucket->mover, prepare_set, &s);
 	if (e && !problem[0])

@@ -275,6 +275,7 @@ static enum err before_commit(void *arg)
 
 	if (h->looking)
 		return ERR_OK;
+	files_data_await_drop(h->files);
 	enum err e = files_sync(h->files);
 	return e ? e : files_pack_sync(h->files);
 }

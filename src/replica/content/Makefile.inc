@@ -18,6 +18,7 @@ libcore_a_SOURCES += \
 	src/replica/content/content_replay.c src/replica/content/content_replay.h \
 	src/replica/content/content_sidecar.c src/replica/content/content_sidecar.h \
 	src/replica/content/content_states.c src/replica/content/content_states.h \
+	src/replica/content/early.c src/replica/content/early.h \
 	src/replica/content/equal_copies.c src/replica/content/equal_copies.h \
 	src/replica/content/extents.c src/replica/content/extents.h \
 	src/replica/content/failed_reads.c src/replica/content/failed_reads.h \

@@ -173,6 +173,14 @@ struct file *content_file_of_work(struct content *c, uint64_t work) /* numbered 
 	return NULL;
 }
 
+struct file *content_file_of_import(struct content *c, uint64_t import)
+{
+	for (struct file *f = c->by_inode[import % CONTENT_BUCKETS]; f; f = f->next_by_inode)
+		if (f->import.no && f->import.no == import)
+			return f;
+	return NULL;
+}
+
 uint64_t content_size(const struct file *f)
 {
 	if (f->active)
@@ -562,6 +570,7 @@ enum err content_apply_copy(struct content *c, struct file *f, struct bytes mani
 			e = work_store_static(c->k.kv, w);
 	}
 	w->size = w->base_limit = size;
+	w->early.no = 0;
 	return e ? e : work_store(c->k.kv, w);
 }
 
@@ -610,28 +619,36 @@ enum err content_copy(struct content *c, struct step *s, struct event *ev)
 	if (e)
 		return e;
 	ev->copy.len = MIN(ev->copy.len, size - off);
+	f->active->early.has_origin = false;
 	e = content_set_base(c, s, f, manifest, off + ev->copy.len);
 	return e ? e : content_cut_robbed(c, s, f);
 }
 
-static enum err truncate_file(struct content *c, struct step *s, struct file *f, uint64_t size)
+enum err content_set_size(struct content *c, struct step *s, struct work *w, uint64_t size)
 {
 	size_t mark;
+	struct wr *j = step_entry(s, J_TRUNCATE, &mark);
+
+	if (j) {
+		wr_u64(j, w->no);
+		wr_u64(j, size);
+		wr_u64(j, (uint64_t)w->mtime_ns);
+		step_entry_end(s, mark);
+	}
+	return work_truncate(c->k.kv, c->extents, w, size);
+}
+
+static enum err truncate_file(struct content *c, struct step *s, struct file *f, uint64_t size)
+{
 	enum err e = content_cut_delayed(c, s, f);
 
 	if (!e)
 		e = work_begin(c, s, f, false);
 	if (e)
 		return e;
-	struct wr *j = step_entry(s, J_TRUNCATE, &mark);
-	if (j) {
-		wr_u64(j, f->active->no);
-		wr_u64(j, size);
-		wr_u64(j, (uint64_t)f->active->mtime_ns);
-		step_entry_end(s, mark);
-	}
 	f->active->delayed = false; /* S19: content_cut_delayed() skips a file that is gone */
-	e = work_truncate(c->k.kv, c->extents, f->active, size);
+	c->early.abandoned += f->active->early.has_blocks && size < f->active->size;
+	e = content_set_size(c, s, f->active, size);
 	return e ? e : content_cut_robbed(c, s, f);
 }
 
@@ -856,7 +873,7 @@ enum err content_recheck(struct content *c, struct step *s)
 #define SCATTERED_USEC (UINT64_C(300) * 1000 * 1000)
 
 /* When it is sealed again, or cut; UINT64_MAX: that is not a matter of time. */
-static uint64_t due_at(const struct file *f)
+static uint64_t due_at(const struct content *c, const struct file *f)
 {
 	if (f->sealing)
 		return f->sealing->retry_usec ? f->sealing->retry_usec : UINT64_MAX;
@@ -867,8 +884,15 @@ static uint64_t due_at(const struct file *f)
 	if (f->active->seeks >= SCATTERED_SEEKS && f->active->size >= SCATTERED_BYTES)
 		return MIN(quiet_due(f->quiet, f->active->last_usec),
 			   f->active->first_usec + SCATTERED_USEC);
-	return MIN(f->active->last_usec + CONTENT_QUIET_USEC,
-		   f->active->first_usec + MAX(CONTENT_BUSY_USEC, 10 * f->seal_usec));
+	if (content_early_draft(f, f->import.no)) /* Its writer waits for that, and is not idle. */
+		return UINT64_MAX;
+	const uint64_t due = MIN(f->active->last_usec + CONTENT_QUIET_USEC,
+				 f->active->first_usec + MAX(CONTENT_BUSY_USEC, 10 * f->seal_usec));
+
+	/* The mount may be copying this large file to the ignored tree, which takes seconds. */
+	if (c->first_versions.moves && f->active->early.has_blocks)
+		return due + FIRST_VERSIONS_MOUNT_USEC;
+	return due;
 }
 
 static enum err file_tick(struct content *c, struct step *s, struct file *f)
@@ -899,8 +923,8 @@ enum err content_tick(struct content *c, struct step *s)
 		e = content_mark_old_place(c, s, f);
 		if (e)
 			break;
-		if (due_at(f) > s->now)
-			content_note_due(c, due_at(f));
+		if (due_at(c, f) > s->now)
+			content_note_due(c, due_at(c, f));
 		else
 			e = file_tick(c, s, f);
 	}
@@ -929,6 +953,8 @@ static void go_on(struct content *c, const struct step *s, struct file *f)
 {
 	if (!f->active)
 		return;
+	if (f->active->base.len && !content_is_version(c, f, wr_view(&f->active->base)))
+		f->active->early.has_blocks = c->early.may_have_drafts = true;
 	f->active->first_usec = f->active->last_usec = s->now;
 	content_note_due(c, s->now + CONTENT_QUIET_USEC);
 }

@@ -285,12 +285,27 @@ enum err content_seek(struct content *c, uint64_t file, uint64_t off, bool hole,
 	return hole ? ERR_OK : ERR_NODATA;
 }
 
+static enum err map_early(struct content *c, uint64_t no, uint64_t off, uint64_t len,
+			  struct sink *sink)
+{
+	const struct file *f = content_file_of_import(c, no);
+	const struct work *w = f ? content_early_draft(f, no) : NULL;
+
+	if (!w)
+		return fail(ERR_STALE);
+	const struct layers l = {.top = w, .base = wr_view(&f->manifest)};
+
+	return off < w->size ? map_work(c, &l, off, MIN(len, w->size - off), sink) : ERR_OK;
+}
+
 enum err content_work_map(struct content *c, uint64_t work, uint64_t off, uint64_t len,
 			  struct sink *sink)
 {
 	struct file *f = content_file_of_work(c, work);
 
-	if (!f || !f->sealing || f->sealing->no != work)
+	if (!f)
+		return map_early(c, work, off, len, sink);
+	if (!f->sealing || f->sealing->no != work)
 		return fail(ERR_STALE);
 	if (off >= f->sealing->size)
 		return ERR_OK;
@@ -527,12 +542,12 @@ static bool is_on_visible_version(struct content *c, const struct file *f)
 	if (view_stat(c->k.view, f->inode, &a) || dot_compare(a.version, f->version) != 0)
 		return false;
 	/* The staged draft of a database differs from its version only by blocks that are here. */
-	return f->stays || f->held || bytes_equal(a.content, wr_view(&f->manifest));
+	return f->stays || f->held || bytes_equal(a.content, content_origin(f));
 }
 
 bool content_edits_replaced(struct content *c, const struct file *f)
 {
-	return (f->writers || f->active || f->sealing) && f->manifest.len && !f->sidecar &&
+	return (f->writers || f->active || f->sealing) && content_origin(f).len && !f->sidecar &&
 	       !f->image &&
 	       (!is_on_visible_version(c, f) || content_would_save_as_copy(c, f) ||
 		content_is_past_copy(c, f->inode));

@@ -35,6 +35,7 @@ enum err content_discard(struct content *c, struct step *s, struct file *f)
 {
 	struct work *w = f->active;
 
+	c->early.abandoned += w->early.has_blocks;
 	journal_work(s, J_DISCARD, w);
 	enum err e = work_drop(c->k.kv, c->extents, w);
 	f->active = NULL;
@@ -685,13 +686,13 @@ void content_set_base_hook(struct content *c, content_base_hook *hook, void *arg
 /* Return true if a draft shows no byte of its base. */
 static bool covers_base(const struct work *w)
 {
-	return !w->base_limit || w->sum.written + w->sum.zeros >= w->size;
+	return !work_inherited(w) || w->sum.written + w->sum.zeros >= w->size;
 }
 
 /* Return true if the draft shows no byte of the visible version. */
 static bool overwrites_all(const struct file *f, const struct view_attr *visible)
 {
-	return covers_base(f->active) || !manifest_equal(visible->content, wr_view(&f->manifest));
+	return covers_base(f->active) || !manifest_equal(visible->content, content_origin(f));
 }
 
 /* Return true if nobody here has seen the visible version, which then stays as a conflict copy. */
@@ -865,7 +866,7 @@ static void mark_version(struct content *c, const struct step *s, struct file *f
 							.outbox = c->k.outbox,
 							.draft = f->active,
 							.version = f->version,
-							.base = wr_view(&f->manifest),
+							.base = content_origin(f),
 							.has_writers = f->writers > 0,
 							.is_database = f->stays || f->active->held,
 							.now_usec = s->now,

@@ -20,8 +20,11 @@
 #define OVERTAKEN_VACANCIES_MAX 32
 #define DUPLICATES_MAX 32
 
+#define IMPORT_USEC 60000000 /* an import that reports nothing for so long is cancelled */
+
 struct import { /* content_ingest.c */
 	uint64_t no, begun_usec, until_usec; /* until_usec is 0 unless it is running */
+	bool is_early; /* it reads the file's own draft, and belongs to early.c */
 };
 struct file { /* content_states.c says which combinations of its flags are legal */
 	uint64_t no;
@@ -136,6 +139,10 @@ struct content {
 	uint64_t resting; /* drafts of held databases that have nothing more to publish */
 	uint32_t files;
 	uint64_t next_file, next_work, works;
+	struct {
+		uint64_t abandoned; /* early_abandoned() */
+		bool may_have_drafts; /* false saves early_has_drafts() its search */
+	} early;
 	uint64_t start_t; /* the clock at content_start() */
 	uint64_t due; /* no work is due before */
 	uint64_t rested; /* nor is any looked at before */
@@ -184,12 +191,29 @@ static inline bool content_misses_removal(const struct file *f)
 	return f->robbed && f->seen_known && (f->writers || f->active || f->sealing);
 }
 
+/* Return the manifest that a file's drafts began over, which an early ingestion may have replaced.
+ */
+static inline struct bytes content_origin(const struct file *f)
+{
+	const struct work *w = f->sealing ? f->sealing : f->active;
+
+	return wr_view(w && w->early.has_origin ? &w->early.origin : &f->manifest);
+}
+
+/* Return the draft that the early ingestion with this number reads, or NULL if that is cancelled.
+ */
+static inline const struct work *content_early_draft(const struct file *f, uint64_t no)
+{
+	return f->import.until_usec && f->active && f->active->early.no == no ? f->active : NULL;
+}
+
 /* content.c */
 struct file **content_bucket(struct content *c, struct inode_id i);
 struct file *content_file(struct content *c, uint64_t no); /* NULL: no such file */
 /* The next of all files; the first for NULL. */
 struct file *content_after(const struct content *c, const struct file *f);
 struct file *content_file_of_work(struct content *c, uint64_t work); /* NULL */
+struct file *content_file_of_import(struct content *c, uint64_t import); /* or NULL */
 struct file *content_current(struct content *c, struct inode_id i); /* what new opens share; NULL */
 struct file *content_file_new(struct content *c, struct inode_id i); /* NULL: no room */
 enum err content_file_base(struct file *f, struct bytes manifest, struct dot version) MUST_USE;
@@ -209,6 +233,9 @@ enum err content_apply_copy(struct content *c, struct file *f, struct bytes mani
 			    uint64_t size) MUST_USE;
 /* Do the same, and write it to the journal. */
 enum err content_set_base(struct content *c, struct step *s, struct file *f, struct bytes manifest,
+			  uint64_t size) MUST_USE;
+/* Truncate or extend a draft, and write that to the journal. */
+enum err content_set_size(struct content *c, struct step *s, struct work *w,
 			  uint64_t size) MUST_USE;
 uint64_t content_work_number(struct content *c, struct inode_id i); /* a new one */
 enum err content_begin_work(struct content *c, struct step *s, struct file *f) MUST_USE;

@@ -12,7 +12,6 @@
  */
 #include "replica/content/content_impl.h"
 
-#define IMPORT_USEC 60000000 /* an import that reports nothing for so long is cancelled */
 #define LATEST_FILES 8
 #define RANGE_BYTES (8U << 20) /* that one list serves; a chunk may also have moved so far */
 #define LOOKS_MAX 640 /* at the chunks of one source; enough for a range of fragments */
@@ -42,23 +41,16 @@ uint64_t content_ingest_import(struct content *c, uint64_t file, uint64_t now)
 	if (f->import.no) /* each file gets one attempt */
 		return 0;
 	assert(!f->import.until_usec);
-	f->import = (struct import){content_work_number(c, f->inode), now, now + IMPORT_USEC};
+	f->import = (struct import){content_work_number(c, f->inode), now, now + IMPORT_USEC,
+				    .is_early = false};
 	content_note_due(c, f->import.until_usec);
 	return f->import.no;
-}
-
-static struct file *file_of_import(struct content *c, uint64_t import)
-{
-	for (struct file *f = c->by_inode[import % CONTENT_BUCKETS]; f; f = f->next_by_inode)
-		if (f->import.no && f->import.no == import)
-			return f;
-	return NULL;
 }
 
 enum err content_ingest_imported(struct content *c, struct step *s, struct event *ev)
 {
 	const struct bytes manifest = ev->sealed.manifest;
-	struct file *f = file_of_import(c, ev->sealed.work);
+	struct file *f = content_file_of_import(c, ev->sealed.work);
 
 	if (!f)
 		return ERR_NOENT;
@@ -113,6 +105,15 @@ static void list_source(struct kv *kv, struct bytes manifest, uint64_t end, stru
 	(void)list_range(kv, &m, (struct span){s->off - before, before}, looks, s->by_id);
 }
 
+static void sample_source(struct kv *kv, struct bytes manifest, uint64_t off,
+			  struct reuse_search *s)
+{
+	struct manifest m;
+
+	if (!manifest_decode(manifest, &m) && !m.is_inline)
+		(void)list_range(kv, &m, (struct span){off, 1}, 1, s->by_id);
+}
+
 /* List the sources' chunks around s->off.  Errors only make the list shorter. */
 static void list_sources(struct content *c, const struct file *f, struct reuse_search *s)
 {
@@ -133,6 +134,8 @@ static void list_sources(struct content *c, const struct file *f, struct reuse_s
 
 		if (size >= own / 2 && latest++ < LATEST_FILES) {
 			list_source(c->k.kv, source, end, s);
+		} else if (!f->sealing && !s->off && size >= own) {
+			sample_source(c->k.kv, source, own / 2, s); /* The final size is unknown. */
 		} else if (distance < least) {
 			least = distance;
 			closest = source;
@@ -151,6 +154,8 @@ bool content_ingest_candidate(struct content *c, uint64_t work, struct reuse_sea
 	uint32_t stored;
 	uint8_t kind;
 
+	if (!f && (f = content_file_of_import(c, work)) && !f->import.is_early)
+		f = NULL;
 	if (f && search->off >= search->end)
 		list_sources(c, f, search);
 	if (!search->by_id || !map_get(search->by_id, BYTES_OF(wanted.id.b), &found))

@@ -53,9 +53,14 @@ static bool has_same_writer(const struct saving *s, const struct saving_commit *
 static enum draft_role role_after(const struct saving *s, const struct saving_commit *c,
 				  const struct past_version *previous)
 {
-	if (!manifest_equal(past_bytes(previous), c->base)) /* refilled by copy_file_range() */
-		return BEGINS_SAVE;
-	if (!has_same_writer(s, c, previous))
+	const bool is_same_writer = has_same_writer(s, c, previous);
+	/* After a restart, only its size shows that an early ingestion has extended the base. */
+	const bool is_extended = is_same_writer && !s->is_open &&
+				 manifest_size(c->base) > manifest_size(past_bytes(previous));
+
+	if (!is_extended && !manifest_equal(past_bytes(previous), c->base))
+		return BEGINS_SAVE; /* refilled by copy_file_range() */
+	if (!is_same_writer)
 		return NO_SAVE;
 	return mostly_overwrites(c->draft, c->base) ? NO_SAVE : CONTINUES_SAVE;
 }
@@ -66,7 +71,7 @@ static enum draft_role role_of_draft(const struct saving *s, const struct saving
 
 	if (s->appends || c->is_database)
 		return NO_SAVE;
-	if (!c->draft->base_limit || !c->version.inc) /* truncated, empty or new */
+	if (!work_inherited(c->draft) || !c->version.inc) /* truncated, empty or new */
 		return BEGINS_SAVE;
 	if (past_content(c->view, c->draft->inode, c->version, &previous))
 		return NO_SAVE;

@@ -24,6 +24,7 @@ void work_free(struct work *w)
 	vector_unref(w->seen);
 	vector_unref(w->at.vec);
 	wr_fini(&w->base);
+	wr_fini(&w->early.origin);
 	free(w);
 }
 
@@ -177,6 +178,7 @@ enum err work_put(struct kv *kv, struct extents *x, struct work *w, struct exten
 	enum err err = extents_put(x, w->no, e);
 
 	follow_sum(w, x, before);
+	w->early.no = 0;
 	w->seeks += e.off != w->write_end && e.off < w->base_limit;
 	w->write_end = e.off + e.len;
 	w->size = MAX(w->size, e.off + e.len);
@@ -189,6 +191,8 @@ enum err work_truncate(struct kv *kv, struct extents *x, struct work *w, uint64_
 	enum err e = extents_cut(x, w->no, size, UINT64_MAX);
 
 	follow_sum(w, x, before);
+	w->early.no = 0;
+	w->early.origin_limit = MIN(w->early.origin_limit, size);
 	w->base_limit = MIN(w->base_limit, size);
 	w->size = size;
 	return e ? e : work_store(kv, w);

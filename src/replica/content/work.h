@@ -21,6 +21,14 @@
 
 #define WORK_BASES_MAX 64
 
+struct work_early { /* early.h; it is in no row */
+	uint64_t no; /* of the last early ingestion; any change of the draft sets it to 0 */
+	bool has_blocks, has_failed;
+	bool has_origin; /* the base is the draft's own bytes, and has replaced the next two */
+	struct wr origin; /* the manifest that the draft began over */
+	uint64_t origin_limit; /* how many of its bytes still show */
+};
+
 struct work {
 	uint64_t no;
 	struct inode_id inode;
@@ -43,6 +51,7 @@ struct work {
 	struct inode_id beside_dir;
 	uint8_t beside_len, beside_name[NAME_BYTES_MAX];
 	/* not in rows */
+	struct work_early early;
 	bool is_barrier;
 	bool is_flushed, is_due; /* flushed.h */
 	bool delayed; /* it was closed, and appends.h commits it later */
@@ -65,6 +74,12 @@ struct work {
 static inline bool work_is_stalled(const struct work *w)
 {
 	return w->retry_usec || w->lacks;
+}
+
+/* Return how many bytes of the contents that a draft began over still show, if not overwritten. */
+static inline uint64_t work_inherited(const struct work *w)
+{
+	return w->early.has_origin ? w->early.origin_limit : w->base_limit;
 }
 
 struct work *work_new(uint64_t no, struct inode_id inode, uint64_t since); /* NULL: no memory */

@@ -304,6 +304,28 @@ enum err mapping_find(struct kv *kv, const struct manifest *m, uint64_t off, str
 	return err;
 }
 
+enum err mapping_last_entries(struct kv *kv, const struct manifest *m, uint8_t depth,
+			      struct entry *ret, uint32_t *ret_count)
+{
+	assert(!m->is_inline && m->count > 0 && depth <= m->depth);
+	memcpy(ret, m->at, m->count * sizeof(*ret));
+	*ret_count = m->count;
+	for (uint8_t above = m->depth; above > depth; above--) {
+		struct step_key k;
+		struct bytes plain;
+		uint8_t found;
+
+		name_key(&k, TABLE_NODE, &ret[*ret_count - 1].name);
+		const enum err e = kv_get(kv, step_key_view(&k), &plain);
+
+		if (e)
+			return e;
+		if (node_decode(plain, &found, ret, ret_count) || found != above - 1 || !*ret_count)
+			return fail(ERR_DAMAGED);
+	}
+	return ERR_OK;
+}
+
 /* Advance *off past the largest entry that both versions have there.  ERR_NOENT: there is none. */
 static enum err skip_shared(struct kv *kv, const struct manifest *const m[2], uint64_t *off,
 			    struct missing *lacks)

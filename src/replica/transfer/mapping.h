@@ -31,6 +31,10 @@ void sink_missing(struct sink *k, const struct missing *m);
  * node is missing, told in *m, and *start and ret->len say what range it covers. */
 enum err mapping_find(struct kv *kv, const struct manifest *m, uint64_t off, struct entry *ret,
 		      uint64_t *start, struct missing *lacks) MUST_USE;
+/* Get the entries of a manifest's last node of a depth, or of its root if that has the depth.  ret
+ * has room for MANIFEST_NODE_MAX.  ERR_NOENT: a node is missing. */
+enum err mapping_last_entries(struct kv *kv, const struct manifest *m, uint8_t depth,
+			      struct entry *ret, uint32_t *ret_count) MUST_USE;
 /* Set *ret to the length of the prefix in which two versions have the same chunks and holes.
  * ERR_AGAIN: the node *lacks is needed to find it. */
 enum err mapping_shared_prefix(struct kv *kv, const struct manifest *a, const struct manifest *b,

@@ -27,6 +27,7 @@
 #include "base/duration.h"
 #include "base/map.h"
 #include "base/room.h"
+#include "replica/content/early.h"
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_roster.h"
@@ -71,6 +72,7 @@ struct job {
 	struct collect *round; /* NULL while it fetches */
 	uint64_t round_usec, spent_usec; /* when the round began; the length of earlier ones */
 	uint64_t steps; /* of the round */
+	uint64_t abandoned; /* early_abandoned(), when it began */
 	struct collect_result result; /* of its last round, with the totals of all */
 	const struct vector *awaited;
 	const struct vector *later_stable; /* reported while it ran, or NULL; owned */
@@ -103,6 +105,7 @@ struct node_collect {
 	bool reclaims_later; /* node_collect_reclaim_later() */
 	uint64_t due_usec, rested_usec; /* of a background round */
 	uint64_t tickets, served;
+	uint64_t abandoned_seen, abandoned_collected; /* values of early_abandoned() */
 	int64_t given_up_ms; /* a request gave up the versions that ended before this time */
 	struct outcome answer, state;
 	struct collect_range range; /* all zeros: not known */
@@ -442,6 +445,13 @@ void node_collect_hurry(struct node *n)
 		n->collect->due_usec = n->collect->rested_usec = 0;
 }
 
+bool node_collect_has_unshared(const struct node *n)
+{
+	if (n->config.keep_ms && n->collect->abandoned_collected != early_abandoned(n->content))
+		return true;
+	return early_has_drafts(n->content);
+}
+
 void node_collect_count_soon(struct node *n)
 {
 	if (can_read_tree(n))
@@ -675,6 +685,7 @@ static enum err begin_job(struct node *n)
 	job->config.lifetime.withholds = n->up->withholds(n);
 	node_heard_list_members(n, acked, &job->config.lifetime);
 	vector_unref(acked);
+	job->abandoned = early_abandoned(n->content);
 	roster_digest(n->roster, &job->roster);
 	expire_refusals(n->collect, &job->roster);
 	return job->config.lifetime.stable ? begin_round(n) : fail(ERR_NOMEM);
@@ -785,6 +796,7 @@ static void end_job(struct node *n, bool complete)
 		note_range(n, job);
 		c->has_held = job->result.has_held;
 		c->rounds++;
+		c->abandoned_collected = job->abandoned;
 		c->productive_rounds += job->result.freed_blocks || job->result.expired_versions;
 		c->rested_usec = n->step.now + REST_FACTOR * job->spent_usec;
 	}
@@ -1005,6 +1017,9 @@ static void update_schedule(struct node *n, const struct event *ev)
 				   (ev->kind == EV_OPEN && ev->open.version.inc) ||
 				   (ev->kind == EV_RELEASE && bytes[COLLECT_OPEN]);
 	n->collect->touched = false;
+	if (n->collect->abandoned_seen != early_abandoned(n->content))
+		schedule(n, DELAY_MIN_USEC);
+	n->collect->abandoned_seen = early_abandoned(n->content);
 	if (ev->kind == EV_START)
 		schedule(n, MIN(delay_usec(n), START_USEC));
 	if (changed || (ev->kind == EV_RELEASE && (bytes[COLLECT_OPEN] || n->collect->job.kind)))

@@ -78,6 +78,11 @@ void node_collect_reclaim(struct node *n, uint64_t bytes);
 void node_collect_reclaim_later(struct node *n);
 /* Start the next background round now, if one is scheduled. */
 void node_collect_hurry(struct node *n);
+/* Return true if the store may have blocks that only an uncommitted draft has, or has had.  That
+ * ends with the draft's commit, or with a round that follows its removal by itself. */
+bool node_collect_has_unshared(const struct node *n);
+/* Helpers and buckets wait for that twice as long as a busy file takes to be committed. */
+#define COLLECT_UNSHARED_WAIT_MS 60000
 /* Schedule a background round for the end of the collector's rest. */
 void node_collect_count_soon(struct node *n);
 /* Return false if such a round would find nothing to free. */

@@ -60,6 +60,7 @@ struct node_lists {
 	uint64_t spent_usec, counted_usec; /* the work for this list, up to that time */
 	uint64_t rest_usec; /* the time at which the next list may begin */
 	uint64_t pages_usec; /* until which pages wait; 0: no helper has connected yet */
+	uint64_t unshared_usec; /* the same for node_collect_has_unshared(); 0: they do not wait */
 	bool pages_wait; /* helpers are not offered the stored blocks: garbage may be among them */
 
 	enum phase phase;
@@ -463,6 +464,25 @@ static void hold_pages(struct node_lists *l, const struct collect_report *report
 	l->pages_wait = uncollected && n->now < l->pages_usec;
 }
 
+/* A helper that is added during an early ingestion must not be offered the draft's blocks. */
+static void hold_unshared_pages(struct node_lists *l)
+{
+	struct node *n = l->node;
+
+	if (!node_collect_has_unshared(n)) {
+		l->unshared_usec = 0;
+		return;
+	}
+	for (uint32_t k = 0; !l->unshared_usec && k < spread_count(n->spread); k++)
+		if (helper_at(n, spread_at(n->spread, k)->session))
+			l->unshared_usec = n->now + UINT64_C(1000) * COLLECT_UNSHARED_WAIT_MS;
+}
+
+static bool awaits_unshared(const struct node_lists *l)
+{
+	return l->node->now < l->unshared_usec;
+}
+
 static enum err node_lists_end_step(struct node *n)
 {
 	struct node_lists *l = n->lists;
@@ -508,7 +528,10 @@ static uint64_t node_lists_deadline(const struct node *n)
 
 	if (l->is_helper)
 		return may_prune(n) ? prune_deadline(&l->prune) : UINT64_MAX;
-	return MIN(list_deadline(l), l->pages_wait ? l->pages_usec : UINT64_MAX);
+	const uint64_t pages_usec = MIN(l->pages_wait ? l->pages_usec : UINT64_MAX,
+					awaits_unshared(l) ? l->unshared_usec : UINT64_MAX);
+
+	return MIN(list_deadline(l), pages_usec);
 }
 
 void node_lists_report(const struct node *n, struct node_lists_report *ret)
@@ -532,7 +555,10 @@ static enum err end_step(struct node *n, const struct event *ev)
 	const enum err e = node_lists_end_step(n);
 
 	(void)ev;
-	return e ? e : mirror_pump(&n->mirror, &n->step, n->lists->pages_wait);
+	if (e)
+		return e;
+	hold_unshared_pages(n->lists);
+	return mirror_pump(&n->mirror, &n->step, n->lists->pages_wait || awaits_unshared(n->lists));
 }
 
 static void check(struct node *n)

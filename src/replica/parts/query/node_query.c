@@ -168,6 +168,32 @@ uint64_t node_query_import(struct node *n, uint64_t file)
 	return content_ingest_import(n->content, file, n->now);
 }
 
+static bool has_helper(const struct roster *roster)
+{
+	for (uint32_t k = 0; k < roster_count(roster); k++)
+		if (roster_role(roster, &roster_at(roster, k)->device) == ROLE_HELPER)
+			return true;
+	return false;
+}
+
+struct early_offer node_query_early_offer(struct node *n, uint64_t file)
+{
+	if (has_helper(n->roster))
+		return (struct early_offer){.verdict = EARLY_UNSUITABLE};
+	return early_offer(n->content, file);
+}
+
+bool node_query_early_begin(struct node *n, uint64_t file, struct early_job *ret)
+{
+	return !has_helper(n->roster) && early_begin(n->content, file, n->now, ret);
+}
+
+enum err node_query_last_entries(struct node *n, const struct manifest *root, uint8_t depth,
+				 struct entry *ret, uint32_t *ret_count)
+{
+	return mapping_last_entries(n->kv, root, depth, ret, ret_count);
+}
+
 bool node_expects(struct node *n, uint64_t peer, const struct hash *name, uint8_t *kind)
 {
 	return fetch_expects(n->fetch, peer, name, kind);

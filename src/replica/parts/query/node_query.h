@@ -6,11 +6,19 @@
 
 #include "replica/content/boundaries.h"
 #include "replica/content/content.h"
+#include "replica/content/early.h"
 #include "replica/content/pending_saves.h"
 #include "replica/node.h"
 
 /* Call content_ingest_import(). */
 uint64_t node_query_import(struct node *n, uint64_t file);
+/* Call early_offer() and early_begin().  No draft is suitable while the folder has a helper, which
+ * is offered every stored block. */
+struct early_offer node_query_early_offer(struct node *n, uint64_t file);
+bool node_query_early_begin(struct node *n, uint64_t file, struct early_job *ret);
+/* Call mapping_last_entries(). */
+enum err node_query_last_entries(struct node *n, const struct manifest *root, uint8_t depth,
+				 struct entry *ret, uint32_t *ret_count) MUST_USE;
 /*
  * Find a stored chunk that may equal a chunk of a draft, and keep it while that is ingested.  Only
  * the epoch of chunk counts, so that a revoked device's key opens nothing that is newly written.

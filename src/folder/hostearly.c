@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: MIT
+/*
+ * hostearly.c - write a large file to the disk once, by ingesting it while it grows
+ *
+ * Every write goes to the data log, so it survives a crash of the daemon, and any flush makes it
+ * durable.  After each window, the writer's thread ends the log's segment, ingests the draft
+ * (replica/content/early.h), and removes the segment, whose pages the kernel has not written yet.
+ * files_data_drop() has the order that makes this safe in a power failure.
+ *
+ * I1  a store with a bucket ingests nothing early, because its packs are uploaded whole
+ * I2  a segment is dropped only if no draft needs it, and no write to it still awaits its step
+ */
+#include "folder/hostearly.h"
+#include "folder/host_impl.h"
+#include "replica/parts/gc/node_collect.h"
+#include "replica/parts/query/node_query.h"
+
+#define STRIDE (UINT64_C(1) << 20) /* of a file, between two decisions */
+#define WINDOWS_IN_FREE_SPACE 20 /* fewer would not fit into one segment (hostspace.c) */
+#define SEALER_WAIT_MS 250
+
+enum hostearly_action hostearly_decide(struct early_offer offer, uint64_t free_bytes)
+{
+	const uint64_t window =
+		MAX(MIN(free_bytes / WINDOWS_IN_FREE_SPACE, HOSTEARLY_WINDOW), STRIDE);
+	const bool is_due = offer.size >= HOSTEARLY_WINDOW && offer.logged >= window;
+
+	if (offer.verdict == EARLY_POSSIBLE)
+		return is_due ? HOSTEARLY_INGEST : HOSTEARLY_DELAY_WRITEBACK;
+	/* The end of the previous file of a copy is soon stored.  Other drafts may stay for ever,
+	 * so a writer waits only once. */
+	if (offer.verdict == EARLY_LOG_IS_SHARED && is_due &&
+	    offer.logged < HOSTEARLY_WINDOW + STRIDE)
+		return HOSTEARLY_AWAIT_SEALER;
+	return HOSTEARLY_NOTHING;
+}
+
+static enum hostearly_action decide(struct host *h, uint64_t file)
+{
+	struct early_offer offer = {.verdict = EARLY_UNSUITABLE};
+	struct files_space space;
+
+	host_lock(h);
+	if (!h->dead && !h->bucket) /* I1 */
+		offer = node_query_early_offer(h->node, file);
+	host_unlock(h);
+	if (offer.verdict == EARLY_UNSUITABLE || files_space(h->files, &space))
+		return HOSTEARLY_NOTHING;
+	return hostearly_decide(offer, space.blocks ? space.avail * space.block : UINT64_MAX);
+}
+
+/* I2 */
+static bool is_needed(void *host, uint64_t segment)
+{
+	struct host *h = host;
+
+	host_lock(h);
+	const bool needed = h->dead || h->staging || node_segment_in_use(h->node, segment);
+
+	host_unlock(h);
+	return needed;
+}
+
+void hostearly_ingest(struct host *h, uint64_t file)
+{
+	files_data_begin_drop(h->files);
+	if (!sealer_ingest_early(h->sealer, file))
+		files_data_drop(h->files, is_needed, h);
+	files_data_end_drop(h->files);
+}
+
+void hostearly_written(struct host *h, uint64_t file, struct span range)
+{
+	const uint64_t strides = (range.off + range.len) / STRIDE;
+
+	if (strides < 2 || strides == range.off / STRIDE)
+		return;
+	if (h->c.is_private || !h->sealer)
+		return;
+	enum hostearly_action action = decide(h, file);
+
+	if (action == HOSTEARLY_AWAIT_SEALER && sealer_wait(h->sealer, SEALER_WAIT_MS))
+		action = decide(h, file);
+	if (action == HOSTEARLY_DELAY_WRITEBACK)
+		files_data_expect_drop(h->files, 2 * STRIDE);
+	if (action == HOSTEARLY_INGEST)
+		hostearly_ingest(h, file);
+}
+
+static bool has_only_shared_blocks(void *host)
+{
+	struct host *h = host;
+
+	host_lock(h);
+	const bool is_over = h->dead || !node_collect_has_unshared(h->node);
+
+	host_unlock(h);
+	return is_over;
+}
+
+void hostearly_end(struct host *h)
+{
+	host_lock(h);
+	sealer_forbid_early(h->sealer);
+	host_unlock(h);
+	(void)host_wait(h, (struct eventcount_limits){.timeout_ms = COLLECT_UNSHARED_WAIT_MS},
+			has_only_shared_blocks, h);
+	if (reclaim_is_busy(h->reclaim)) /* Dropped blocks stay in their pack until it is done. */
+		(void)!reclaim_wait(h->reclaim, reclaim_request(h->reclaim),
+				    COLLECT_UNSHARED_WAIT_MS);
+}

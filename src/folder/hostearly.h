@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: MIT */
+/* hostearly.h - write a large file to the disk once, by ingesting it while it grows */
+#ifndef PEERFS_HOSTEARLY_H
+#define PEERFS_HOSTEARLY_H
+
+#include "folder/host.h"
+#include "replica/content/early.h"
+
+/* Smaller files are only ingested at their commit.  An fsync(2) of another file may have to write
+ * this much more.  Each window costs three flushes, for which a hard disk needs as long as for
+ * 12 MiB. */
+#define HOSTEARLY_WINDOW (UINT64_C(16) << 20)
+
+enum hostearly_action {
+	HOSTEARLY_NOTHING,
+	HOSTEARLY_DELAY_WRITEBACK, /* the bytes in the data log will probably not be needed */
+	HOSTEARLY_AWAIT_SEALER, /* and then decide again */
+	HOSTEARLY_INGEST,
+};
+
+/* Decide what follows a write that has completed a MiB of its file. */
+enum hostearly_action hostearly_decide(struct early_offer offer, uint64_t free_bytes);
+
+/* Ingest the draft of an open file if that is possible, and remove the data log.  Call it without
+ * the lock.  A failure leaves the bytes in the log, so none is returned. */
+void hostearly_ingest(struct host *h, uint64_t file);
+
+/* Decide and act after a write has succeeded.  Call it without the lock. */
+void hostearly_written(struct host *h, uint64_t file, struct span range);
+
+/* End early ingestion, and wait until the packs have no blocks that only uncommitted drafts have
+ * had.  Call it without the lock, before the store gets a bucket. */
+void hostearly_end(struct host *h);
+
+#endif

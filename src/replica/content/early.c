@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: MIT
+/*
+ * early.c - ingest a large draft while a program is still appending to it: see early.h
+ *
+ * I1  an early ingestion changes no byte, size or time that a file shows
+ * I2  a manifest is accepted only if the draft has not changed since early_begin()
+ * I3  collection and eviction wait for a running early ingestion, as they do for an import
+ */
+#include "replica/content/early.h"
+#include "replica/content/content_impl.h"
+
+/* Return true for a file that is about to get an ordinary version. */
+static bool is_ordinary(struct content *c, const struct file *f)
+{
+	if (f->sidecar || f->stays || f->held || f->wrote_header) /* SQLite rewrites its pages. */
+		return false;
+	if (f->stale || f->robbed || f->old_place || c->ended) /* It is in a conflict. */
+		return false;
+	return !c->is_paused && !content_is_unnamed(c, f->inode);
+}
+
+/* Return true if the data log has all of a draft's bytes after its base, and no others. */
+static bool only_appends(struct content *c, const struct work *w)
+{
+	struct extent first;
+
+	if (w->sum.zeros || w->sum.written != w->size - w->base_limit)
+		return false;
+	return !extents_find(c->extents, w->no, 0, &first) && first.off == w->base_limit;
+}
+
+/* Return true if a draft begins a file, or continues the save that has written its base. */
+static bool fills_file(const struct file *f)
+{
+	const uint64_t base = f->sealing ? f->sealing->size : manifest_size(wr_view(&f->manifest));
+
+	if (base <= INLINE_BYTES_MAX)
+		return true;
+	if (f->active->base_limit != base) /* It may repeat the old contents: see boundaries.h. */
+		return false;
+	return !f->version.inc || f->active->early.has_origin || f->saving.is_open;
+}
+
+static enum early_verdict judge(struct content *c, const struct file *f)
+{
+	const struct work *w = f->active;
+
+	if (!f->writers || !is_ordinary(c, f))
+		return EARLY_UNSUITABLE;
+	if (w->early.has_failed || f->import.until_usec)
+		return EARLY_UNSUITABLE;
+	if (w->size <= INLINE_BYTES_MAX || w->sum.written > EARLY_BYTES_MAX)
+		return EARLY_UNSUITABLE;
+	if (!fills_file(f) || !only_appends(c, w))
+		return EARLY_UNSUITABLE;
+	if (f->sealing || content_bytes(c) != w->sum.written)
+		return EARLY_LOG_IS_SHARED;
+	return EARLY_POSSIBLE;
+}
+
+struct early_offer early_offer(struct content *c, uint64_t file)
+{
+	const struct file *f = content_file(c, file);
+
+	if (!f || !f->active)
+		return (struct early_offer){.verdict = EARLY_UNSUITABLE};
+	return (struct early_offer){judge(c, f), f->active->size, f->active->sum.written};
+}
+
+bool early_begin(struct content *c, uint64_t file, uint64_t now, struct early_job *ret)
+{
+	if (early_offer(c, file).verdict != EARLY_POSSIBLE)
+		return false;
+	struct file *f = content_file(c, file);
+	struct work *w = f->active;
+
+	*ret = (struct early_job){.size = w->size, .is_first = w->base_limit <= INLINE_BYTES_MAX};
+	if (!ret->is_first && manifest_decode(wr_view(&f->manifest), &ret->base))
+		return false;
+	ret->no = w->early.no = content_work_number(c, f->inode);
+	w->early.has_blocks = c->early.may_have_drafts = true;
+	f->import = (struct import){ret->no, now, now + IMPORT_USEC, .is_early = true}; /* I3 */
+	f->opened = c->opened;
+	content_note_due(c, f->import.until_usec);
+	return true;
+}
+
+/* Replace all of a draft by a manifest with the same bytes.  The entries are in one frame. */
+static enum err replace_base(struct content *c, struct step *s, struct file *f,
+			     struct bytes manifest)
+{
+	struct work *w = f->active;
+	const uint64_t size = w->size;
+
+	assert(manifest_size(manifest) == size); /* I1 */
+	if (!w->early.has_origin) {
+		wr_reset(&w->early.origin);
+		wr_bytes(&w->early.origin, wr_view(&f->manifest));
+		w->early.origin_limit = w->base_limit;
+		w->early.has_origin = true;
+	}
+	if (w->early.origin.bad)
+		return fail(ERR_NOMEM);
+	const uint64_t origin_limit = w->early.origin_limit;
+	const enum err e = content_set_size(c, s, w, 0);
+
+	w->early.origin_limit = origin_limit;
+	return e ? e : content_set_base(c, s, f, manifest, size);
+}
+
+enum err early_sealed(struct content *c, struct step *s, const struct event *ev)
+{
+	struct file *f = content_file_of_import(c, ev->sealed.work);
+
+	if (!f || !f->import.is_early)
+		return ERR_NOENT;
+	const bool is_valid = content_early_draft(f, ev->sealed.work) != NULL;
+	const enum err e = content_journal_pieces(c, s, ev);
+
+	if (e || (is_valid && ev->sealed.goes_on))
+		return e;
+	f->import.until_usec = 0;
+	if (!is_valid) /* I2 */
+		return ERR_STALE;
+	assert(!f->sealing && !f->active->cut);
+	f->active->last_usec = s->now;
+	content_note_due(c, s->now + CONTENT_QUIET_USEC);
+	f->active->early.has_failed = !ev->sealed.manifest.len;
+	return ev->sealed.manifest.len ? replace_base(c, s, f, ev->sealed.manifest) : ERR_OK;
+}
+
+bool early_has_drafts(struct content *c)
+{
+	if (!c->early.may_have_drafts)
+		return false;
+	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f))
+		if (f->active && f->active->early.has_blocks)
+			return true;
+	c->early.may_have_drafts = false;
+	return false;
+}
+
+uint64_t early_abandoned(const struct content *c)
+{
+	return c->early.abandoned;
+}
