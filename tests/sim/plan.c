@@ -657,6 +657,7 @@ static void draw_collection(struct draw *d)
 	p->erases = !chance(d, 4);
 	p->resaves = true;
 	p->splits = p->chunk && p->seed % 4 != 0;
+	p->ingests = p->seed % 3 == 0;
 	draw_retention(d);
 	d->last = d->end + about(d, 20 * SIM_SECOND);
 	for (uint64_t k = dice_below(&d->d, 3); k > 0; k--)
@@ -769,8 +770,9 @@ void plan_write(const struct plan *p, FILE *to)
 	fprintf(to, "delay %" PRIu64 "\nbandwidth %" PRIu64 "\nloss %u\nstray %u\nbig %u\n",
 		p->delay_usec, p->bandwidth, p->loss, p->stray, p->big);
 	if (p->collects)
-		fprintf(to, "collects\nchunk %u\n%s%s%s", p->chunk, p->erases ? "erases\n" : "",
-			p->resaves ? "resaves\n" : "", p->splits ? "splits\n" : "");
+		fprintf(to, "collects\nchunk %u\n%s%s%s%s", p->chunk, p->erases ? "erases\n" : "",
+			p->resaves ? "resaves\n" : "", p->splits ? "splits\n" : "",
+			p->ingests ? "ingests\n" : "");
 	if (p->checkpoint_bytes)
 		fprintf(to, "checkpoints %u\n", p->checkpoint_bytes);
 	fprintf(to, "%s%s%s%s%s%s", p->tiny ? "tiny\n" : "", p->real ? "real\n" : "",
@@ -827,10 +829,10 @@ static bool read_flag(struct plan *p, const char *word)
 		const char *word;
 		bool *to;
 	} flags[] = {
-		{"tiny", &p->tiny},       {"real", &p->real},          {"unsynced", &p->unsynced},
-		{"forks", &p->forks},     {"collects", &p->collects},  {"erases", &p->erases},
-		{"resaves", &p->resaves}, {"races", &p->races},        {"splits", &p->splits},
-		{"metered", &p->metered}, {"withholds", &p->withholds}};
+		{"tiny", &p->tiny},       {"real", &p->real},         {"unsynced", &p->unsynced},
+		{"forks", &p->forks},     {"collects", &p->collects}, {"erases", &p->erases},
+		{"resaves", &p->resaves}, {"races", &p->races},       {"splits", &p->splits},
+		{"ingests", &p->ingests}, {"metered", &p->metered},   {"withholds", &p->withholds}};
 
 	for (size_t k = 0; k < ARRAY_LEN(flags); k++)
 		if (strcmp(flags[k].word, word) == 0)

@@ -155,6 +155,7 @@ struct plan {
 	bool withholds; /* the first versions of new files may wait: ignoring.h */
 	bool resaves; /* programs write whole files again, which reuses chunks of other devices */
 	bool splits; /* pages are so small that overwrites split chunks, and programs write them */
+	bool ingests; /* drafts are ingested while programs append to them */
 	bool erases; /* freed pieces leave the disk when the index commits */
 	bool tiny; /* contents that ride in the record: nobody need meet the author */
 	bool real; /* the true ciphers */

@@ -125,7 +125,8 @@ static bool tell_counts(const struct shared *s)
 		[COUNT_FLOORS] = "floors",         [COUNT_TRUNCATED] = "truncations verified",
 		[COUNT_RESCUES] = "rescues",       [COUNT_PURGES] = "purges verified",
 		[COUNT_FOLDED] = "folded vectors", [COUNT_REUSED] = "chunks reused",
-		[COUNT_SPLIT] = "split",           [COUNT_REPEATED] = "repeated"};
+		[COUNT_SPLIT] = "split",           [COUNT_REPEATED] = "repeated",
+		[COUNT_EARLY] = "early ingestions"};
 	bool has_all = true;
 
 	for (unsigned k = 0; k < WORLD_COUNTS; k++) {
@@ -165,9 +166,10 @@ int main(int argc, char **argv)
 		return 1;
 	}
 	if (r.o.collects && !r.o.checkpoints)
-		printf("%llu chunks reused, %llu split, %llu repeated\n",
+		printf("%llu chunks reused, %llu split, %llu repeated, %llu early ingestions\n",
 		       (unsigned long long)s->counts[COUNT_REUSED],
 		       (unsigned long long)s->counts[COUNT_SPLIT],
-		       (unsigned long long)s->counts[COUNT_REPEATED]);
+		       (unsigned long long)s->counts[COUNT_REPEATED],
+		       (unsigned long long)s->counts[COUNT_EARLY]);
 	return s->bad ? 1 : 0;
 }

@@ -337,6 +337,8 @@ static void write_once(struct simnode *n, uint64_t file)
 	ev.program = 100 + (file % 4 == 0);
 	ev.write.append = world_chance(w, 3);
 	ev.write.off = world_below(w, size + (world_chance(w, 4) ? 30000 : 1));
+	if (w->p->ingests && !world_chance(w, 3))
+		ev.write.off = size;
 	ev.write.len = (uint32_t)data.len;
 	uint64_t most = tiny(n) ? INLINE_BYTES_MAX : SIZE_MAX_BYTES;
 	if (ev.write.off + data.len > most)
@@ -352,6 +354,8 @@ static void write_once(struct simnode *n, uint64_t file)
 		world_fail(w, "node %u: write says %s", n->no, err_text(e));
 	else if (!e)
 		shadow_write(n, shadow_of(n, file), off, wr_view(&data));
+	if (!e)
+		simpool_ingest_early(n, file);
 	if (!e && n->node && !n->dying && data.len % 2) /* only the mark, which costs no dice */
 		(void)!simnode_step(n, &(struct event){.kind = EV_FLUSH,
 						       .program = ev.program,
@@ -496,8 +500,10 @@ static void write_at(struct simnode *n, uint64_t file, uint64_t off, struct byte
 	ev.write.off = off;
 	ev.write.len = (uint32_t)data.len;
 	ev.write.addr = simdisk_write(&n->disk, data);
-	if (simnode_step(n, &ev) == ERR_OK)
-		shadow_write(n, shadow_of(n, file), off, data);
+	if (simnode_step(n, &ev))
+		return;
+	shadow_write(n, shadow_of(n, file), off, data);
+	simpool_ingest_early(n, file);
 }
 
 /* Overwrite a few short ranges, as a database does.  Some of them get the bytes that they had. */

@@ -28,6 +28,8 @@ struct job {
 	struct job *next;
 	struct simnode *n;
 	uint64_t work, size;
+	bool is_early;
+	uint64_t start; /* of the bytes that level does not cover yet */
 	enum err result;
 	uint32_t first_piece; /* on the disk */
 	struct node_keys keys;
@@ -229,7 +231,7 @@ static enum err walk(struct job *j)
 
 	node_query_guide(j->n->node, j->work, p->splits ? p->chunk / CHUNK_PAGES : BOUNDARY_PAGE,
 			 &j->boundaries);
-	for (uint64_t off = 0, len = 0; off < j->size; off += len) {
+	for (uint64_t off = j->start, len = 0; off < j->size; off += len) {
 		const struct boundary_advice advice =
 			node_query_boundary(j->n->node, &j->boundaries, off, j->size);
 
@@ -345,16 +347,18 @@ static void finish(struct job *j)
 	struct simnode *n = j->n;
 
 	ev.sealed.work = j->work;
-	ev.sealed.err = j->result;
+	ev.sealed.err = j->is_early ? ERR_OK : j->result;
 	ev.sealed.manifest = wr_view(&j->manifest);
 	ev.sealed.pieces = j->fresh;
 	ev.sealed.pieces_count = j->fresh_count;
 	ev.sealed.missing = j->missing;
-	ev.sealed.missing_count = j->result == ERR_AGAIN ? j->missing_count : 0;
+	ev.sealed.missing_count = ev.sealed.err == ERR_AGAIN ? j->missing_count : 0;
 	for (uint32_t k = 0; k < ev.sealed.missing_count; k++)
 		needed_missing(n, &j->missing[k].name);
 	enum err e = simnode_step(n, &ev);
-	if (e == ERR_NOSPC) { /* the job is kept until there is room */
+	if (j->is_early) {
+		n->w->counts[COUNT_EARLY] += !e && !j->result;
+	} else if (e == ERR_NOSPC) { /* the job is kept until there is room */
 		world_timer_of(n, TIMER_SEAL, 5 * SIM_SECOND)->a = j->work;
 	} else if (!j->result && !n->dying) {
 		oracle_sealed(n, wr_view(&j->manifest));
@@ -364,7 +368,7 @@ static void finish(struct job *j)
 	job_fini(j);
 }
 
-void simpool_seal(struct simnode *n, uint64_t work)
+static struct job *job_new(struct simnode *n, uint64_t work)
 {
 	struct job *j = calloc(1, sizeof(*j));
 
@@ -373,26 +377,80 @@ void simpool_seal(struct simnode *n, uint64_t work)
 	j->work = work;
 	j->seen = map_new();
 	assert(j->seen);
+	j->first_piece = n->disk.pieces_count;
 	node_keys(n->node, &j->keys);
+	return j;
+}
+
+/* A collection may run between the sealer's choice of a stored block and its answer. */
+static void finish_later(struct job *j)
+{
+	struct simnode *n = j->n;
+
+	j->next = n->jobs;
+	n->jobs = j;
+	world_timer_of(n, TIMER_SEALED,
+		       world_about(n->w, world_chance(n->w, 4) ? SIM_SECOND / 2 : 5000))
+		->a = j->work;
+}
+
+/* Take over all entries of the base except the last, without telling the node. */
+static enum err resume(struct job *j, const struct manifest *base)
+{
+	for (;;) {
+		struct entry entry;
+		const enum err e = mapping_find(j->n->kv, base, j->start, &entry, &(uint64_t){0},
+						&(struct missing){0});
+
+		if (e || j->start + entry.len == base->size)
+			return e;
+		add(&j->level, &entry);
+		j->start += entry.len;
+	}
+}
+
+void simpool_ingest_early(struct simnode *n, uint64_t file)
+{
+	struct early_job early;
+
+	if (!n->w->p->ingests || !n->node || n->dying)
+		return;
+	if (!node_query_early_begin(n->node, file, &early))
+		return;
+	struct job *j = job_new(n, early.no);
+
+	j->is_early = true;
+	j->size = early.size;
+	j->result = j->keys.have ? ERR_OK : ERR_REFUSED;
+	if (!j->result && !early.is_first)
+		j->result = resume(j, &early.base);
+	if (!j->result)
+		j->result = run(j);
+	simdisk_sync_packs(&n->disk);
+	world_say(n->w, "node %u: ingests file %llu early: %s", n->no, (unsigned long long)file,
+		  err_text(j->result));
+	if (world_chance(n->w, 4))
+		finish_later(j);
+	else
+		finish(j);
+}
+
+void simpool_seal(struct simnode *n, uint64_t work)
+{
+	struct job *j = job_new(n, work);
+
 	if (!j->keys.have) {
 		world_fail(n->w, "node %u: ACT_SEAL without keys", n->no);
 		job_fini(j);
 		return;
 	}
 	j->size = node_work_size(n->node, work);
-	j->first_piece = n->disk.pieces_count;
 	j->result = run(j);
 	simdisk_sync_packs(&n->disk);
-	if (!n->w->p->collects) {
+	if (n->w->p->collects)
+		finish_later(j);
+	else
 		finish(j);
-		return;
-	}
-	/* A collection may run between the sealer's choice of a stored block and its answer. */
-	j->next = n->jobs;
-	n->jobs = j;
-	world_timer_of(n, TIMER_SEALED,
-		       world_about(n->w, world_chance(n->w, 4) ? SIM_SECOND / 2 : 5000))
-		->a = work;
 }
 
 void simpool_sealed(struct simnode *n, uint64_t work)

@@ -9,6 +9,8 @@
 
 /* Seal a work and store its pieces, durable; then EV_SEALED. */
 void simpool_seal(struct simnode *n, uint64_t work);
+/* Ingest the draft of an open file, if the world does that and the node agrees; then EV_SEALED. */
+void simpool_ingest_early(struct simnode *n, uint64_t file);
 /* In worlds that collect, EV_SEALED comes later, by TIMER_SEALED. */
 void simpool_sealed(struct simnode *n, uint64_t work);
 /* Return the number of pieces on the disk before the first that the node has not been told of. */

@@ -206,6 +206,7 @@ enum world_count {
 	COUNT_RESCUES, /* journal entries for edits that a load may lose */
 	COUNT_PURGES, /* after which no member had a trace of the file */
 	COUNT_FOLDED, /* bundles whose vector leaves out ended logs */
+	COUNT_EARLY, /* manifests that have become the base of an uncommitted draft */
 	COUNT_REUSED, /* chunks of other devices, in files that were saved again */
 	COUNT_SPLIT, /* chunks that an overwrite has cut off an older one */
 	COUNT_REPEATED, /* chunks that only equal bytes have given their length */

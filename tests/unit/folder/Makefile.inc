@@ -8,6 +8,7 @@ UNIT_TESTS += \
 	tests/unit/folder/test_compaction \
 	tests/unit/folder/test_crashes \
 	tests/unit/folder/test_drain \
+	tests/unit/folder/test_early \
 	tests/unit/folder/test_floor_crashes \
 	tests/unit/folder/test_host \
 	tests/unit/folder/test_ingest \
@@ -32,6 +33,8 @@ tests_unit_folder_test_crashes_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_drain_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_drain_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pool_submit,--wrap=link_send
+tests_unit_folder_test_early_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_early_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_floor_crashes_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_floor_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_host_LDADD = $(TEST_SYS_LIBS)

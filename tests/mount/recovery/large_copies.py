@@ -1,0 +1,363 @@
+# SPDX-License-Identifier: MIT
+"""A large file is ingested while it grows, so the disk gets it once.  That must lose nothing."""
+
+import concurrent.futures
+import contextlib
+import errno
+import fcntl
+import glob
+import os
+import random
+import shutil
+import struct
+import subprocess
+import time
+import uuid
+
+import pytest
+
+import disks
+import keeping
+from buckets import Keeper, start_server
+from daemons import alone, await_versions, restart, sync
+from devices import FULL, PATIENCE, eventually, helper, pair, read, skip, tree, write
+from harness import Image
+from storage import store_of
+from syscalls import NO_LOG_FLUSH, SHUTDOWN
+
+pytestmark = pytest.mark.data_loss
+MIB = 1 << 20
+WINDOW = 16 * MIB
+CUTS = int(os.environ.get("CUTS", 30 if FULL else 4))
+USUAL_PROBLEMS = {"single_admin", "this_device_only"}  # of two devices without a keeper
+BOOT_ID = "/proc/sys/kernel/random/boot_id"
+
+
+class Copy:
+    """An open file that gets random bytes, as from cp(1)."""
+
+    def __init__(self, path, size):
+        self.data = os.urandom(size)
+        self.fd = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC)
+        self.accepted = self.flushed = 0
+
+    def write(self, end=None, step=MIB):
+        end = min(end or len(self.data), len(self.data))
+        while self.accepted < end:
+            self.accepted += os.write(self.fd, self.data[self.accepted:self.accepted + step])
+        return self
+
+    def flush(self):
+        os.fsync(self.fd)
+        self.flushed = self.accepted
+
+    def close(self):
+        with contextlib.suppress(OSError):
+            os.close(self.fd)
+
+    def check(self, path, least):
+        has = read(path) if os.path.exists(path) else b""
+        assert len(has) >= least
+        assert self.data.startswith(has), "the file has other bytes"
+
+
+def stored(store, part):
+    total = 0
+    for path in glob.glob(f"{store}/{part}/*"):
+        with contextlib.suppress(FileNotFoundError):
+            total += os.path.getsize(path)
+    return total
+
+
+@helper
+def on_an_image(make, kind, size=2 << 30):
+    Image.need(kind)
+    a = make("alpha")
+    image = Image(os.path.dirname(a.home), kind, size)
+    a.run("config", "set", "folder.docs.store", image.dir + "/store")
+    a.create()
+    return a, image
+
+
+@contextlib.contextmanager
+def without_pauses():
+    """Yield a function to call between operations.  An open file gets a version after two idle
+    seconds, or 30 busy ones, so a case that needs a draft is void if the machine stalls."""
+    times = [time.monotonic()]
+    yield lambda: times.append(time.monotonic())
+    times.append(time.monotonic())
+    if max(b - a for a, b in zip(times, times[2:])) >= 2 or times[-1] - times[0] >= 10:
+        skip("the machine is too slow to keep a file uncommitted")
+
+
+@helper
+def begin_copy(device, store, size, name="film"):
+    """Return a copy whose start is in the packs, and no longer in the data log."""
+    copy = Copy(device.path(name), size).write(WINDOW)
+    eventually(lambda: stored(store, "packs") >= WINDOW, what="the ingestion")
+    return copy
+
+
+def the_log_stays_short(make):
+    a = alone(make)
+    copy, longest = Copy(a.path("film"), 3 * WINDOW), 0
+    with without_pauses() as step:
+        while copy.accepted < len(copy.data):
+            copy.write(copy.accepted + MIB, step=128 << 10)
+            longest = max(longest, stored(store_of(a), "data"))
+            step()
+    assert longest < WINDOW
+    copy.close()
+    await_versions(a)
+    assert stored(store_of(a), "packs") < 1.05 * len(copy.data)
+    restart(a)
+    assert read(a.path("film")) == copy.data
+
+
+@pytest.mark.time_limit(PATIENCE + 30 * CUTS)
+@pytest.mark.parametrize("kind", disks.FILE_SYSTEMS)
+def power_cuts(make, kind):
+    """Each third accident is only a crash.  In some, the journal is ahead, or the index is lost."""
+    a, image = on_an_image(make, kind)
+    store, boot_id = image.dir + "/store", a.home + "/boot_id"
+    seed = int(os.environ.get("SEED", random.randrange(1 << 30)))
+    print("seed", seed)
+    write(boot_id, f"{uuid.uuid4()}\n".encode())
+    subprocess.check_call(["mount", "--bind", boot_id, BOOT_ID])
+    restart(a)
+    for k in range(CUTS):
+        dice, name, pid = random.Random(seed + k), f"film{k}", a.pid()
+        copy, is_cut = Copy(a.path(name), 3 * WINDOW + MIB), k % 3 != 2
+        step, before = dice.choice([100_000, 128 << 10, MIB]), stored(store, "packs")
+        copy.write(dice.randrange(1, WINDOW * 3 // 2), step).flush()
+        copy.write(dice.randrange(WINDOW, 2 * WINDOW - MIB), step)
+        if dice.random() < .5:
+            with open(a.path(f"letter{k}"), "wb", buffering=0) as letter:
+                letter.write(b"Dear" * 1000)
+                os.fsync(letter.fileno())
+        letters = {path: read(path) for path in glob.glob(a.path("letter*"))}
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            goal, writer = dice.uniform(1, 2.5) * WINDOW, pool.submit(copy.write, None, step)
+            eventually(lambda: stored(store, "packs") - before >= goal or writer.done(), pause=.001)
+            if is_cut:
+                with open(store + "/journal", "rb") as journal:
+                    if dice.random() < .5:
+                        os.fdatasync(journal.fileno())
+                    fcntl.ioctl(journal, SHUTDOWN, struct.pack("I", NO_LOG_FLUSH))
+            a.kill(pid)
+        copy.close()
+        a.unmount()
+        if is_cut:
+            eventually(lambda: not subprocess.call(["umount", image.dir]), what="the unmount")
+            image.mount()
+            write(boot_id, f"{uuid.uuid4()}\n".encode())
+        if k % 4 == 3:
+            shutil.rmtree(store + "/index")
+        a.run("fsck", "docs")
+        a.run("export", "docs", a.home + "/out")
+        a.start()
+        copy.check(a.path(name), copy.flushed if is_cut else copy.accepted)
+        assert {path: read(path) for path in letters} == letters
+        is_same = tree(a.home + "/out") == tree(a.dir)
+        assert is_same, "the export differs from the mount"
+        shutil.rmtree(a.home + "/out")
+        os.unlink(a.path(name))
+        await_versions(a)
+
+
+@pytest.mark.parametrize("kind", disks.FILE_SYSTEMS)
+def a_small_disk_takes_most_of_its_size(make, kind):
+    a, image = on_an_image(make, kind, {"ext4": 100, "btrfs": 160, "xfs": 300}[kind] * MIB)
+    space = os.statvfs(image.dir)
+    free = space.f_bavail * space.f_frsize
+    copy = Copy(a.path("film"), free + MIB)
+    with pytest.raises(OSError) as caught:
+        copy.write()
+    assert caught.value.errno == errno.ENOSPC
+    print(f"{copy.accepted >> 20} of {free >> 20} MiB")
+    assert copy.accepted > .6 * free
+    copy.close()
+    restart(a)
+    copy.check(a.path("film"), copy.accepted)
+    os.unlink(a.path("film"))
+
+
+def a_failed_flush_keeps_the_data_log(make):
+    a = make("alpha")
+    disk = disks.Disk(a.home + "-disk")
+    a.run("config", "set", "folder.docs.store", disk.dir + "/store")
+    a.create()
+    copy, pid = begin_copy(a, disk.dir + "/store", 3 * WINDOW), a.pid()
+    copy.write(WINDOW + MIB).flush()
+    disk.fail_writes(larger_than=64 << 10)
+    with pytest.raises(OSError) as caught:
+        copy.write().flush()
+    assert caught.value.errno == errno.EIO
+    a.kill(pid)
+    copy.close()
+    a.unmount()
+    disk.accept_writes()
+    a.start()
+    copy.check(a.path("film"), copy.accepted)
+    await_versions(a)
+    a.unmount()
+    a.stop()
+    disk.remount()
+    a.run("fsck", "docs")
+    a.start()
+    copy.check(a.path("film"), copy.accepted)
+
+
+def a_copy_outlasts_commands(make):
+    a, b = pair(make)
+    b.run("keep", "docs", "all")
+    a.await_keeper()
+    copy = begin_copy(a, store_of(a), 5 * WINDOW)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        for words in (("gc", "docs", "--older-than", "0"), ("daemon", "restart"),
+                      ("wait", "--pushed"), ("evict", a.path("film"))):
+            writer = pool.submit(copy.write, copy.accepted + WINDOW)
+            a.run(*words, code=None)
+            assert a.code == 0 or words[0] in ("gc", "evict")  # These may have to leave something.
+            writer.result()
+    pid = a.pid()
+    a.kill(pid)
+    copy.close()
+    a.unmount()
+    shutil.rmtree(store_of(a) + "/index")
+    a.start()
+    await_versions(a)
+    sync(a, b)
+    a.run("gc", "docs", "--older-than", "0", code=None)
+    assert a.code in (0, 3)
+    for device in a, b:
+        copy.check(device.path("film"), len(copy.data))
+
+
+@pytest.mark.parametrize("accident", ["restart", "crash"])
+@pytest.mark.parametrize("old_size", [None, 500, 2 * MIB])
+def an_accident_makes_no_conflict_and_no_finished_fragment(make, old_size, accident):
+    """The old contents are another device's.  A large file gets a version during the copy."""
+    a, b = pair(make)
+    finished = [old_size] if old_size else []
+    if old_size:
+        write(b.path("film"), os.urandom(old_size))
+        sync(b, a)
+        eventually(lambda: len(read(a.path("film"))) == old_size, what="the old contents")
+    copy = Copy(a.path("film"), 3 * WINDOW)
+    if old_size == 2 * MIB:
+        copy.write(MIB)
+        await_versions(a)
+    copy.write(WINDOW + 2 * MIB)
+    eventually(lambda: stored(store_of(a), "packs") > WINDOW, what="the ingestion")
+    pid = a.pid()
+    copy.write(copy.accepted + MIB)
+    if accident == "restart":
+        a.run("daemon", "restart")
+        copy.write().close()
+        finished.append(len(copy.data))
+    else:
+        a.kill(pid)
+        copy.close()
+        a.unmount()
+        a.start()
+    sync(a, b)
+    for device in a, b:
+        assert os.listdir(device.dir) == ["film"]
+        copy.check(device.path("film"), copy.accepted)
+        versions = device.json("versions", device.path("film"))["versions"]
+        assert sorted(v["size"] for v in versions if not v.get("unfinished")) == finished
+        assert not device.status()["conflicts"]
+    assert not {problem["id"] for problem in a.status()["problems"]} - USUAL_PROBLEMS
+
+
+def a_full_disk_keeps_the_overwritten_version(make):
+    a, _ = on_an_image(make, "ext4", 100 * MIB)
+    old = os.urandom(2 * MIB)
+    write(a.path("film"), old)
+    await_versions(a)
+    copy = Copy(a.path("film"), 100 * MIB).write(MIB)
+    await_versions(a)
+    with pytest.raises(OSError, match="No space"):
+        copy.write()
+    copy.close()
+    await_versions(a)
+    copy.check(a.path("film"), copy.accepted)
+    versions = a.json("versions", a.path("film"))["versions"]
+    finished = sorted(v["size"] for v in versions if not v.get("unfinished"))
+    assert finished == [len(old), copy.accepted]
+
+
+@pytest.mark.parametrize("when", ["before", "after"])
+@pytest.mark.parametrize("other", ["writer", "helper", "bucket"])
+def an_open_file_that_becomes_ignored_stays_here(make, other, when):
+    """A helper or a bucket gets whatever the store has, also if it is added later."""
+    a = make("alpha", Keeper)
+    b = start_server(make) if other == "bucket" else make("beta")
+    a.create()
+    write(a.path(".peerfsignore"), b"*.secret\n")
+    invitation = other != "bucket" and a.invite("--role", other)
+
+    def connect():
+        if other == "bucket":
+            a.run("keep", "docs", "all")
+            a.use(b)
+        elif other == "helper":
+            b.run("join", invitation)
+        else:
+            b.join(invitation)
+            b.run("keep", "docs", "all")
+
+    if when == "before":
+        connect()
+    a.run("wait", "--pushed", code=None if other == "bucket" or when == "after" else 0)
+    copy = Copy(a.path("film"), 50 * MIB)
+    with without_pauses() as step:
+        while copy.accepted < len(copy.data):
+            copy.write(copy.accepted + MIB)
+            step()
+        packed = stored(store_of(a), "packs")
+        os.rename(a.path("film"), a.path("film.secret"))
+    assert (packed > 40 * MIB) == (other == "writer" or when == "after")
+    if when == "after":
+        connect()
+    copy.close()
+    write(a.path("letter"), os.urandom(100_000))
+    if other == "bucket":
+        a.upload()
+        objects = b"".join(map(b.get, b.list("docs/packs/")))
+        received = len(objects) - objects.count(0)
+    else:
+        eventually(lambda: keeping.on_disk(b) >= 100_000, what="the letter")
+        a.run("wait", "--helper" if other == "helper" else "--pushed")
+        received = keeping.on_disk(b)
+    assert 90_000 < received < 150_000
+    copy.check(a.path("film.secret"), len(copy.data))
+
+
+def a_helper_that_joins_during_a_copy_gets_no_draft(make):
+    a, b = alone(make), make("beta")
+    write(a.path(".peerfsignore"), b"*.secret\n")
+    invitation = a.invite("--role", "helper")
+    a.run("gc", "docs")  # Otherwise the helper would wait for the first collection anyway.
+    copy = Copy(a.path("film"), 2 * WINDOW)
+
+    def join():
+        b.run("join", invitation)
+        eventually(a.connected, what="a connection")
+        b.status()
+
+    with without_pauses() as step, concurrent.futures.ThreadPoolExecutor() as pool:
+        copy.write(WINDOW)
+        joining = pool.submit(join)
+        while not concurrent.futures.wait([joining], timeout=.1).done:
+            copy.write(copy.accepted + 1, step=1)
+            step()
+        os.rename(a.path("film"), a.path("film.secret"))
+    joining.result()
+    assert keeping.on_disk(b) == 0
+    copy.close()
+    write(a.path("letter"), os.urandom(100_000))
+    eventually(lambda: keeping.on_disk(b) >= 100_000, what="the letter")
+    a.run("wait", "--helper")
+    assert keeping.on_disk(b) < 150_000

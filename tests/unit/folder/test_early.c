@@ -1,0 +1,545 @@
+// SPDX-License-Identifier: MIT
+/*
+ * test_early.c - a file that is ingested while it grows survives every crash and failure
+ *
+ * The workloads call hostearly_ingest() themselves, so their windows are small.
+ */
+#include "base/rng.h"
+#include "codec/cut.h"
+#include "crashfix.h"
+#include "folder/host_impl.h"
+#include "folder/hostearly.h"
+#include "replica/parts/query/node_query.h"
+#include <setjmp.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+/* cmocka wants the above first */
+#include <cmocka.h>
+#undef fail
+
+#define OK(call) assert_int_equal(call, ERR_OK)
+#define MIB (UINT64_C(1) << 20)
+#define PATIENCE_MS 120000
+#define PART 9000 /* bytes of one write */
+#define STEPS_MAX 32
+
+enum { FILM, LETTER, FILES };
+static const char *const names[FILES] = {"film", "letter"};
+static uint8_t contents[FILES][STEPS_MAX * PART];
+
+/* ---- files ---- */
+
+static enum err create(struct host *h, const char *name, uint64_t *ret)
+{
+	struct event ev = {.kind = EV_MAKE,
+			   .make = {.dir = INODE_ROOT,
+				    .name = bytes_text(name),
+				    .what.type = TYPE_FILE,
+				    .open = true,
+				    .write = true}};
+	const enum err e = host_step(h, &ev);
+
+	*ret = ev.make.file;
+	return e;
+}
+
+/* Unlike host_write(), this never ingests the file. */
+static enum err put(struct host *h, uint64_t file, uint64_t off, struct bytes data)
+{
+	struct event ev = {.kind = EV_WRITE, .write = {.file = file, .off = off}};
+	const enum err e = host_data(h, data, &ev);
+
+	return e ? e : host_step(h, &ev);
+}
+
+static struct inode_id find(struct host *h, const char *name)
+{
+	struct shown s;
+
+	host_lock(h);
+	const enum err e = view_lookup(node_view(host_node(h)), INODE_ROOT, bytes_text(name), &s);
+
+	host_unlock(h);
+	return e ? (struct inode_id){0, 0} : s.id;
+}
+
+/* Return the size of a file, or -1 unless it is a readable start of these bytes. */
+static int64_t sound_size(struct host *h, const char *name, struct bytes expected)
+{
+	const struct inode_id inode = find(h, name);
+	struct wr has = {0};
+
+	if (inode_none(inode))
+		return 0;
+	const bool is_sound = !host_read_version(h, inode, (struct dot){0}, expected.len, &has) &&
+			      (!has.len || !memcmp(has.at, expected.at, has.len));
+	const int64_t size = is_sound ? (int64_t)has.len : -1;
+
+	wr_fini(&has);
+	return size;
+}
+
+static uint64_t logged_bytes(struct host *h)
+{
+	struct files_space space;
+
+	OK(files_space(h->files, &space));
+	return space.data_bytes;
+}
+
+/* ---- workloads ---- */
+
+static struct run { /* shared with the child processes */
+	unsigned done; /* steps */
+	bool has_failed;
+	struct progress {
+		size_t calls;
+		int64_t accepted[FILES], flushed[FILES];
+	} after[STEPS_MAX + 1];
+} * run;
+
+/*
+ * w: append to the film.  e: ingest it early.  l: append to the letter.  c: close the letter, and
+ * wait for the versions of both.  f: fsync.  s: end the segment.  t: trim the data log.
+ */
+static enum err play_step(struct host *h, char what, uint64_t files[FILES], struct progress *p)
+{
+	const unsigned k = what == 'l' ? LETTER : FILM;
+	enum err e = ERR_OK;
+
+	switch (what) {
+	case 'w':
+	case 'l':
+		if (!files[k] && (e = create(h, names[k], &files[k])))
+			return e;
+		e = put(h, files[k], (uint64_t)p->accepted[k],
+			(struct bytes){contents[k] + p->accepted[k], PART});
+		p->accepted[k] += PART;
+		return e;
+	case 'e':
+		hostearly_ingest(h, files[FILM]);
+		return ERR_OK;
+	case 'c':
+		e = host_release(h, files[LETTER], true);
+		return e || host_settle(h, PATIENCE_MS) ? e : ERR_TIMEDOUT;
+	case 'f':
+		memcpy(p->flushed, p->accepted, sizeof(p->flushed));
+		return host_fsync(h);
+	case 's':
+		files_data_end_segment(h->files, 1);
+		return ERR_OK;
+	default:
+		assert(what == 't');
+		(void)host_trim_data_log(h);
+		return ERR_OK;
+	}
+}
+
+static void play(struct host *h, const char *workload)
+{
+	uint64_t files[FILES] = {0};
+
+	run->after[0] = (struct progress){.calls = witness_count()};
+	for (run->done = 0; workload[run->done]; run->done++) {
+		struct progress p = run->after[run->done];
+
+		if (play_step(h, workload[run->done], files, &p))
+			return;
+		p.calls = witness_count();
+		run->after[run->done + 1] = p;
+	}
+}
+
+/* Start the store, and return true if both files have at least these sizes. */
+static bool has_kept(const int64_t least[FILES])
+{
+	struct host *h;
+
+	if (crashfix_open(&h))
+		return false;
+	for (unsigned k = 0; k < FILES; k++) {
+		const int64_t size = sound_size(h, names[k], BYTES_OF(contents[k]));
+
+		if (size < least[k]) {
+			(void)fprintf(stderr, "%s has %lld bytes of %lld\n", names[k],
+				      (long long)size, (long long)least[k]);
+			return false;
+		}
+	}
+	return true;
+}
+
+/* ---- crashes ---- */
+
+static bool check_state(void *loses_index, size_t calls, bool power_cut)
+{
+	unsigned done = run->done;
+
+	while (run->after[done].calls > calls)
+		done--;
+	if (*(bool *)loses_index && host_forget_index(crashfix_store()))
+		return false;
+	return has_kept(power_cut ? run->after[done].flushed : run->after[done].accepted);
+}
+
+/* The workload must leave the data log empty. */
+static void record(const char *workload)
+{
+	struct host *h;
+
+	witness_again();
+	OK(crashfix_open(&h));
+	play(h, workload);
+	assert_int_equal(run->done, strlen(workload));
+	assert_int_equal(logged_bytes(h), 0);
+	host_close(h);
+}
+
+static int explore(const char *workload, bool loses_index, bool quiet)
+{
+	record(workload);
+	/* Without an index, a start takes a gap in the journal for damage, and asks for a repair.
+	 */
+	const unsigned random_cuts = loses_index ? 0 : getenv("PEERFS_FULL") ? 12 : 1;
+
+	return crashfix_explore(&(struct exploration){.from = run->after[0].calls,
+						      .to = run->after[run->done].calls,
+						      .check = check_state,
+						      .arg = &loses_index,
+						      .random_cuts = random_cuts,
+						      .quiet = quiet});
+}
+
+/* Segments that were never flushed, partly flushed, and several at once. */
+#define SEGMENTS "wewwewfwewfswfwswef"
+
+static void test_every_crash(void **state)
+{
+	(void)state;
+	assert_true(explore(SEGMENTS, false, false) > 50);
+}
+
+static void test_every_crash_that_loses_the_index(void **state)
+{
+	(void)state;
+	assert_true(explore("wewfwewef", true, false) > 30);
+}
+
+/* The letter's bytes share segments with the film's, and delay its ingestion. */
+static void test_every_crash_beside_another_save(void **state)
+{
+	(void)state;
+	assert_true(explore("wewlefcwetwef", false, false) > 50);
+}
+
+/* Only a random cut keeps a later unlink and loses an earlier one. */
+static void test_segments_are_removed_in_order(void **state)
+{
+	(void)state;
+	record("wfswfswfswe");
+	const size_t end = run->after[run->done].calls;
+
+	assert_true(crashfix_explore(&(struct exploration){.from = end,
+							   .to = end,
+							   .check = check_state,
+							   .arg = &(bool){false},
+							   .random_cuts = 40}) > 0);
+}
+
+static void test_each_flush_is_needed(void **state)
+{
+	static const char *const parts[] = {"packs", "journal", "data"};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(parts); k++) {
+		witness_ignore_syncs(parts[k]);
+		assert_int_equal(explore("wfewef", false, true), -1);
+	}
+	witness_ignore_syncs(NULL);
+}
+
+/* ---- failures ---- */
+
+/* Run the workload or the check in a process that then ends as if it were killed. */
+static void run_apart(enum witness_failure what, uint64_t n)
+{
+	struct host *h;
+	int status;
+
+	(void)fflush(NULL);
+	const pid_t pid = fork();
+
+	if (pid == 0) {
+		(void)signal(SIGSEGV, SIG_DFL);
+		(void)alarm(300);
+		if (what == FAIL_NOTHING)
+			_exit(!has_kept(run->after[run->done].accepted));
+		if (crashfix_open(&h))
+			_exit(1);
+		witness_fail(what, n);
+		play(h, "wewfwewef");
+		run->has_failed = witness_failed();
+		_exit(0);
+	}
+	assert_int_equal(waitpid(pid, &status, 0), pid);
+	assert_int_equal(status, 0);
+}
+
+static void fail_each(enum witness_failure what, uint64_t stride)
+{
+	unsigned tried = 0;
+
+	for (uint64_t n = 1; tried == 0 || run->has_failed; n += stride, tried++) {
+		witness_again();
+		run_apart(what, n);
+		run_apart(FAIL_NOTHING, 0);
+	}
+	assert_true(tried > 5);
+}
+
+static void test_every_failure(void **state)
+{
+	const bool is_full = getenv("PEERFS_FULL");
+
+	(void)state;
+	fail_each(FAIL_WRITE, 1);
+	fail_each(FAIL_SYNC, 1);
+	fail_each(FAIL_ROOM, is_full ? 300 : 7000);
+	fail_each(FAIL_MEMORY, is_full ? 1 : 11);
+}
+
+/* ---- the result ---- */
+
+static struct host *open_afresh(void)
+{
+	struct host *h;
+
+	witness_again();
+	witness_begin(NULL);
+	OK(crashfix_open(&h));
+	return h;
+}
+
+static void close_and_restore(struct host *h)
+{
+	host_close(h);
+	crashfix_remove();
+	crashfix_make();
+	witness_begin(crashfix_store());
+}
+
+/* Make contents with many short chunks, and with zeros, so that the manifest is deep. */
+static void make_short_chunks(struct host *h, struct wr *ret)
+{
+	static uint8_t chunk[CHUNK_BYTES_MIN + 1024];
+	static struct cutter cutter;
+	struct node_keys keys;
+	struct rng rng;
+	size_t len = 0;
+
+	host_lock(h);
+	node_keys(host_node(h), &keys);
+	host_unlock(h);
+	cut_init(&cutter, keys.cut_key);
+	rng_init_number(&rng, 1);
+	memset(chunk, 'x', sizeof(chunk));
+	while (!len) {
+		for (size_t k = CHUNK_BYTES_MIN; k < sizeof(chunk); k++)
+			chunk[k] = (uint8_t)rng_below(&rng, 256);
+		len = cut_next(&cutter, BYTES_OF(chunk), false);
+	}
+	for (uint32_t k = 1; k <= 2600; k++) {
+		memcpy(chunk, &k, sizeof(k));
+		wr_raw(ret, chunk, len);
+		if (k % 600 == 0)
+			memset(wr_span(ret, 2 * MIB + 5), 0, 2 * MIB + 5);
+	}
+	assert_false(ret->bad);
+}
+
+static void store_version(struct host *h, const char *name, struct bytes data, bool is_early,
+			  struct wr *ret)
+{
+	const size_t window = 700001;
+	struct node_stat st;
+	uint64_t file;
+
+	OK(create(h, name, &file));
+	for (size_t off = 0; off < data.len; off += window) {
+		OK(put(h, file, off, (struct bytes){data.at + off, MIN(window, data.len - off)}));
+		if (!is_early)
+			continue;
+		hostearly_ingest(h, file);
+		assert_int_equal(logged_bytes(h), 0);
+	}
+	OK(host_release(h, file, true));
+	assert_true(host_settle(h, PATIENCE_MS));
+	const struct inode_id inode = find(h, name);
+
+	host_lock(h);
+	OK(node_stat(host_node(h), inode, 0, &st));
+	wr_bytes(ret, st.a.content);
+	host_unlock(h);
+}
+
+static void test_manifest_is_that_of_one_ingestion(void **state)
+{
+	struct wr data = {0}, early = {0}, late = {0};
+	struct host *h = open_afresh();
+	struct manifest root;
+
+	(void)state;
+	make_short_chunks(h, &data);
+	store_version(h, "early", wr_view(&data), true, &early);
+	store_version(h, "late", wr_view(&data), false, &late);
+	assert_true(manifest_equal(wr_view(&early), wr_view(&late)));
+	OK(manifest_decode(wr_view(&early), &root));
+	assert_true(root.depth >= 2);
+	assert_true(root.holes >= 4 * MIB && root.holes <= 4 * (2 * MIB + 5));
+	assert_int_equal(sound_size(h, "early", wr_view(&data)), data.len);
+	wr_fini(&data);
+	wr_fini(&early);
+	wr_fini(&late);
+	close_and_restore(h);
+}
+
+static enum early_verdict verdict(struct host *h, uint64_t file)
+{
+	host_lock(h);
+	const struct early_offer offer = node_query_early_offer(host_node(h), file);
+
+	host_unlock(h);
+	return offer.verdict;
+}
+
+static void test_which_drafts_are_suitable(void **state)
+{
+	const struct bytes part = {contents[FILM], PART};
+	struct host *h = open_afresh();
+	struct event open = {.kind = EV_OPEN, .open = {.inode = find(h, "a"), .write = true}};
+	uint64_t film, copy;
+
+	(void)state;
+	OK(create(h, "film", &film));
+	OK(put(h, film, 0, part));
+	assert_int_equal(verdict(h, film), EARLY_POSSIBLE);
+	hostearly_ingest(h, film);
+
+	OK(create(h, "copy", &copy)); /* It repeats stored chunks. */
+	OK(put(h, copy, 0, part));
+	hostearly_ingest(h, copy);
+	assert_int_equal(verdict(h, copy), EARLY_UNSUITABLE);
+	assert_int_equal(logged_bytes(h), PART);
+
+	OK(put(h, film, PART, part));
+	assert_int_equal(verdict(h, film), EARLY_LOG_IS_SHARED);
+	OK(put(h, film, 3 * PART, part)); /* a hole */
+	assert_int_equal(verdict(h, film), EARLY_UNSUITABLE);
+	OK(put(h, film, 0, part)); /* as many bytes as the hole has, but over the base */
+	assert_int_equal(verdict(h, film), EARLY_UNSUITABLE);
+
+	OK(host_step(h, &open)); /* It has earlier contents. */
+	OK(host_step(h, &(struct event){.kind = EV_TRUNCATE, .truncate.file = open.open.file}));
+	OK(put(h, open.open.file, 0, part));
+	assert_int_equal(verdict(h, open.open.file), EARLY_UNSUITABLE);
+	close_and_restore(h);
+}
+
+static void test_a_changed_draft_refuses_the_manifest(void **state)
+{
+	static const uint8_t nothing[PART];
+	struct host *h = open_afresh();
+	struct event sealed = {.kind = EV_SEALED};
+	struct manifest zeros = {
+		.size = PART, .count = 1, .at = {{.kind = ENTRY_HOLE, .len = PART}}};
+	struct early_job job;
+	struct wr manifest = {0};
+	uint64_t film;
+
+	(void)state;
+	OK(create(h, "film", &film));
+	OK(put(h, film, 0, BYTES_OF(nothing)));
+	host_lock(h);
+	assert_true(node_query_early_begin(host_node(h), film, &job));
+	host_unlock(h);
+	OK(put(h, film, 0, (struct bytes){contents[FILM], PART}));
+	manifest_encode(&manifest, &zeros);
+	sealed.sealed.work = job.no;
+	sealed.sealed.manifest = wr_view(&manifest);
+	assert_int_equal(host_step(h, &sealed), ERR_STALE);
+	assert_int_equal(sound_size(h, "film", BYTES_OF(contents[FILM])), PART);
+	wr_fini(&manifest);
+	close_and_restore(h);
+}
+
+static void test_decisions(void **state)
+{
+	static const struct {
+		enum early_verdict verdict;
+		uint64_t size, logged, free; /* MiB */
+		enum hostearly_action action;
+	} rows[] = {
+		{EARLY_POSSIBLE, 15, 15, 1000, HOSTEARLY_DELAY_WRITEBACK},
+		{EARLY_POSSIBLE, 16, 16, 1000, HOSTEARLY_INGEST},
+		{EARLY_POSSIBLE, 99, 15, 1000, HOSTEARLY_DELAY_WRITEBACK},
+		{EARLY_POSSIBLE, 99, 2, 40, HOSTEARLY_INGEST},
+		{EARLY_POSSIBLE, 99, 1, 0, HOSTEARLY_INGEST},
+		{EARLY_POSSIBLE, 15, 15, 0, HOSTEARLY_DELAY_WRITEBACK},
+		{EARLY_LOG_IS_SHARED, 15, 15, 1000, HOSTEARLY_NOTHING},
+		{EARLY_LOG_IS_SHARED, 16, 16, 1000, HOSTEARLY_AWAIT_SEALER},
+		{EARLY_LOG_IS_SHARED, 17, 17, 1000, HOSTEARLY_NOTHING},
+		{EARLY_UNSUITABLE, 16, 16, 1000, HOSTEARLY_NOTHING},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		const struct early_offer offer = {rows[k].verdict, rows[k].size * MIB,
+						  rows[k].logged * MIB};
+
+		assert_int_equal(hostearly_decide(offer, rows[k].free * MIB), rows[k].action);
+	}
+}
+
+static int setup(void **state)
+{
+	struct rng rng;
+
+	(void)state;
+	run = mmap(NULL, sizeof(*run), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	rng_init_number(&rng, 1);
+	for (size_t k = 0; k < sizeof(contents); k++)
+		contents[k % FILES][k / FILES] = (uint8_t)rng_below(&rng, 256);
+	crashfix_make();
+	witness_begin(crashfix_store());
+	return run == MAP_FAILED;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	witness_begin(NULL);
+	crashfix_remove();
+	return 0;
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_decisions),
+		cmocka_unit_test(test_which_drafts_are_suitable),
+		cmocka_unit_test(test_a_changed_draft_refuses_the_manifest),
+		cmocka_unit_test(test_manifest_is_that_of_one_ingestion),
+		cmocka_unit_test(test_every_crash),
+		cmocka_unit_test(test_every_crash_that_loses_the_index),
+		cmocka_unit_test(test_every_crash_beside_another_save),
+		cmocka_unit_test(test_segments_are_removed_in_order),
+		cmocka_unit_test(test_each_flush_is_needed),
+		cmocka_unit_test(test_every_failure),
+	};
+
+	return cmocka_run_group_tests(tests, setup, teardown);
+}
