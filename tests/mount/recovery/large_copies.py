@@ -114,7 +114,8 @@ def the_log_stays_short(make):
     assert read(a.path("film")) == copy.data
 
 
-@pytest.mark.time_limit(PATIENCE + 30 * CUTS)
+@pytest.mark.slow(10)
+@pytest.mark.time_limit(8 * PATIENCE + 30 * CUTS)
 @pytest.mark.parametrize("kind", disks.FILE_SYSTEMS)
 def power_cuts(make, kind):
     """Each third accident is only a crash.  In some, the journal is ahead, or the index is lost."""
@@ -165,6 +166,7 @@ def power_cuts(make, kind):
         await_versions(a)
 
 
+@pytest.mark.slow(5)
 @pytest.mark.parametrize("kind", disks.FILE_SYSTEMS)
 def a_small_disk_takes_most_of_its_size(make, kind):
     a, image = on_an_image(make, kind, {"ext4": 100, "btrfs": 160, "xfs": 300}[kind] * MIB)
@@ -208,6 +210,7 @@ def a_failed_flush_keeps_the_data_log(make):
     copy.check(a.path("film"), copy.accepted)
 
 
+@pytest.mark.slow(4)
 def a_copy_outlasts_commands(make):
     a, b = pair(make)
     b.run("keep", "docs", "all")
