@@ -16,8 +16,8 @@ EXTRA_DIST += bench/compare/line.py bench/compare/page_traces.py bench/compare/p
 EXTRA_DIST += bench/compare/computers.py bench/compare/households.py bench/compare/whole_job.py
 EXTRA_DIST += bench/compare/small_files.py bench/compare/transfers.py bench/compare/workstation.py
 
-EXTRA_DIST += bench/sweep/calls.py bench/sweep/rows.py bench/sweep/scenes.py bench/sweep/sweep.py
-EXTRA_DIST += bench/sweep/world.py
+EXTRA_DIST += bench/sweep/calls.py bench/sweep/scenes.py bench/sweep/sweep.py
+EXTRA_DIST += bench/sweep/timed_rows.py bench/sweep/world.py
 LINT += tests/bench/test_sweep.py
 
 noinst_PROGRAMS += bench/machine/machine_calls bench/machine/machine_waits

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from filesystems import MIB, read_file, run
-from rows import Row, call
+from timed_rows import Row, call
 
 PAGE = 4096
 FILES = "seq 0 $N | xargs touch"

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 import calls
-from rows import Page, Row, job, queries, query, request, route, touch
+from timed_rows import Page, Row, job, queries, query, request, route, touch
 from webpage import PASSWORD, hexed
 from world import World
 

@@ -25,7 +25,7 @@ import sandbox  # noqa: E402
 from computers import start_loopback  # noqa: E402
 from meter import Cost, Daemons, Turn, rotated, run_round, settle  # noqa: E402
 from pair import show  # noqa: E402
-from rows import Row  # noqa: E402
+from timed_rows import Row  # noqa: E402
 from scenes import SCENES, Scene  # noqa: E402
 from world import Failure, Work, World  # noqa: E402
 
