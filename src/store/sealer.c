@@ -707,8 +707,8 @@ static enum err job_manifest(struct seal_job *j)
 	}
 	if (e)
 		return e;
-	/* At depth 0, the format allows only the sum of the hole entries.  An early ingestion leaves
-	 * the holes inside its chunks uncounted. */
+	/* At depth 0, the format allows only the sum of the hole entries.  An early ingestion
+	 * leaves the holes inside its chunks uncounted. */
 	if (m.depth && !j->is_early)
 		holes_complete(&j->holes, &base, &m);
 	m.count = j->level.count;
