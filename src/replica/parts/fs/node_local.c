@@ -249,11 +249,19 @@ static bool replaces_entry(struct node *n, const struct event *ev)
 	       !view_lookup(n->view, ev->rename.to_dir, ev->rename.to, &(struct shown){0});
 }
 
+static bool renames_to_itself(const struct event *ev)
+{
+	return ev->kind == EV_RENAME && inode_equal(ev->rename.from_dir, ev->rename.to_dir) &&
+	       bytes_equal(ev->rename.from, ev->rename.to);
+}
+
 /* Tell overtaken.c about the names that an operation has changed, which may be a save. */
 static void note_names(struct node *n, struct event *ev, bool has_replaced)
 {
 	struct place at;
 
+	if (renames_to_itself(ev)) /* It saves nothing. */
+		return;
 	if (ev->kind == EV_UNLINK)
 		overtaken_note_removal(n->content, &(struct place){ev->name.dir, ev->name.name},
 				       ev->caller);
