@@ -48,10 +48,10 @@ def helper_of(a, make):
 
 
 def has_all(helper, a):
-    def is_so():
-        mine, its = a.status(), helper.status()
-        return a.settled() and its["bundles"] == mine["bundles"] and its["pack_bytes"] >= mine["pack_bytes"]
-    eventually(is_so, what="the helper's copy")
+    """The sizes of the packs can differ, because a helper gets no garbage."""
+    a.run("wait", "docs", "--helper")
+    eventually(lambda: a.settled() and helper.status()["bundles"] == a.status()["bundles"],
+               what="the helper's copy")
 
 
 # ---- coming and going ----
