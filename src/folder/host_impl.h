@@ -130,6 +130,7 @@ struct host {
 	/* hoststep.c */
 	_Atomic uint64_t edit_mark; /* host_edit_mark(); 0 after each edit */
 	_Atomic uint64_t unsealed; /* node_unsealed(), for writers, who hold no lock */
+	_Atomic uint64_t next_save_usec; /* hostearly.c expects a save until then */
 	_Atomic int64_t staging; /* writes between host_data() and their step */
 
 	/* hostcontent.c */

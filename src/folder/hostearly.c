@@ -12,21 +12,29 @@
  */
 #include "folder/hostearly.h"
 #include "folder/host_impl.h"
+#include "os/clock.h"
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/query/node_query.h"
 
 #define STRIDE (UINT64_C(1) << 20) /* of a file, between two decisions */
 #define WINDOWS_IN_FREE_SPACE 20 /* fewer would not fit into one segment (hostspace.c) */
 #define SEALER_WAIT_MS 250
+#define NEXT_SAVE_USEC 1000000 /* for which another save is expected after one */
+/* Saves flush the data log, so an ingestion then only frees space.  Fewer of them cost less. */
+#define WINDOW_BESIDE_SAVES (EARLY_BYTES_MAX - HOSTEARLY_WINDOW)
 
-enum hostearly_action hostearly_decide(struct early_offer offer, uint64_t free_bytes)
+enum hostearly_action hostearly_decide(struct early_offer offer, uint64_t free_bytes,
+				       bool expects_save)
 {
-	const uint64_t window =
-		MAX(MIN(free_bytes / WINDOWS_IN_FREE_SPACE, HOSTEARLY_WINDOW), STRIDE);
+	const uint64_t largest = expects_save ? WINDOW_BESIDE_SAVES : HOSTEARLY_WINDOW;
+	const uint64_t window = MAX(MIN(free_bytes / WINDOWS_IN_FREE_SPACE, largest), STRIDE);
 	const bool is_due = offer.size >= HOSTEARLY_WINDOW && offer.logged >= window;
 
-	if (offer.verdict == EARLY_POSSIBLE)
-		return is_due ? HOSTEARLY_INGEST : HOSTEARLY_DELAY_WRITEBACK;
+	if (offer.verdict == EARLY_POSSIBLE && is_due)
+		return HOSTEARLY_INGEST;
+	/* A save flushes the data log, and would have to wait for all the delayed bytes. */
+	if (offer.verdict == EARLY_POSSIBLE && !expects_save)
+		return HOSTEARLY_DELAY_WRITEBACK;
 	/* The end of the previous file of a copy is soon stored.  Other drafts may stay for ever,
 	 * so a writer waits only once. */
 	if (offer.verdict == EARLY_LOG_IS_SHARED && is_due &&
@@ -46,7 +54,18 @@ static enum hostearly_action decide(struct host *h, uint64_t file)
 	host_unlock(h);
 	if (offer.verdict == EARLY_UNSUITABLE || files_space(h->files, &space))
 		return HOSTEARLY_NOTHING;
-	return hostearly_decide(offer, space.blocks ? space.avail * space.block : UINT64_MAX);
+	return hostearly_decide(offer, space.blocks ? space.avail * space.block : UINT64_MAX,
+				clock_usec() < h->next_save_usec);
+}
+
+void hostearly_flushing(struct host *h, uint64_t file)
+{
+	host_lock(h);
+	const uint64_t size = node_query_early_offer(h->node, file).size;
+
+	host_unlock(h);
+	if (size > 0 && size < HOSTEARLY_WINDOW)
+		h->next_save_usec = clock_usec() + NEXT_SAVE_USEC;
 }
 
 /* I2 */

@@ -19,7 +19,12 @@ enum hostearly_action {
 };
 
 /* Decide what follows a write that has completed a MiB of its file. */
-enum hostearly_action hostearly_decide(struct early_offer offer, uint64_t free_bytes);
+enum hostearly_action hostearly_decide(struct early_offer offer, uint64_t free_bytes,
+				       bool expects_save);
+
+/* Note that a program calls fsync(2) on an open file.  If that saves a small file, more saves are
+ * expected.  Call it without the lock, before the draft is committed. */
+void hostearly_flushing(struct host *h, uint64_t file);
 
 /* Ingest the draft of an open file if that is possible, and remove the data log.  Call it without
  * the lock.  A failure leaves the bytes in the log, so none is returned. */

@@ -6,6 +6,7 @@
  * operations on names in route.c and cross.c.
  */
 #include "fuse/union/unionfs.h"
+#include "folder/hostearly.h"
 #include "folder/hostseek.h"
 #include "folder/hostsleep.h"
 #include "folder/hostspace.h"
@@ -359,9 +360,12 @@ enum err unionfs_sync(struct unionfs *u, struct nodes_file f, uint64_t program)
 	struct host *host = trees_host(u->trees, f.inode);
 	struct event ev = {.kind = EV_FLUSH, .program = program, .file.file = f.file};
 
-	if (host != u->host)
+	if (host != u->host) {
 		cross_synced(u, f.inode);
-	else if (!sidecars_is_id(f.inode))
+		return host_fsync(host);
+	}
+	hostearly_flushing(host, f.file);
+	if (!sidecars_is_id(f.inode))
 		(void)!host_step(host, &ev); /* a folder that has stopped publishes nothing */
 	return host_fsync(host);
 }

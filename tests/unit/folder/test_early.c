@@ -9,6 +9,7 @@
 #include "crashfix.h"
 #include "folder/host_impl.h"
 #include "folder/hostearly.h"
+#include "os/clock.h"
 #include "replica/parts/query/node_query.h"
 #include <setjmp.h>
 #include <signal.h>
@@ -481,18 +482,21 @@ static void test_decisions(void **state)
 	static const struct {
 		enum early_verdict verdict;
 		uint64_t size, logged, free; /* MiB */
-		enum hostearly_action action;
+		enum hostearly_action alone, beside_saves;
 	} rows[] = {
-		{EARLY_POSSIBLE, 15, 15, 1000, HOSTEARLY_DELAY_WRITEBACK},
-		{EARLY_POSSIBLE, 16, 16, 1000, HOSTEARLY_INGEST},
-		{EARLY_POSSIBLE, 99, 15, 1000, HOSTEARLY_DELAY_WRITEBACK},
-		{EARLY_POSSIBLE, 99, 2, 40, HOSTEARLY_INGEST},
-		{EARLY_POSSIBLE, 99, 1, 0, HOSTEARLY_INGEST},
-		{EARLY_POSSIBLE, 15, 15, 0, HOSTEARLY_DELAY_WRITEBACK},
-		{EARLY_LOG_IS_SHARED, 15, 15, 1000, HOSTEARLY_NOTHING},
-		{EARLY_LOG_IS_SHARED, 16, 16, 1000, HOSTEARLY_AWAIT_SEALER},
-		{EARLY_LOG_IS_SHARED, 17, 17, 1000, HOSTEARLY_NOTHING},
-		{EARLY_UNSUITABLE, 16, 16, 1000, HOSTEARLY_NOTHING},
+		{EARLY_POSSIBLE, 15, 15, 1000, HOSTEARLY_DELAY_WRITEBACK, HOSTEARLY_NOTHING},
+		{EARLY_POSSIBLE, 16, 16, 1000, HOSTEARLY_INGEST, HOSTEARLY_NOTHING},
+		{EARLY_POSSIBLE, 99, 15, 1000, HOSTEARLY_DELAY_WRITEBACK, HOSTEARLY_NOTHING},
+		{EARLY_POSSIBLE, 99, 47, 1000, HOSTEARLY_INGEST, HOSTEARLY_NOTHING},
+		{EARLY_POSSIBLE, 99, 48, 1000, HOSTEARLY_INGEST, HOSTEARLY_INGEST},
+		{EARLY_POSSIBLE, 99, 2, 40, HOSTEARLY_INGEST, HOSTEARLY_INGEST},
+		{EARLY_POSSIBLE, 99, 1, 0, HOSTEARLY_INGEST, HOSTEARLY_INGEST},
+		{EARLY_POSSIBLE, 15, 15, 0, HOSTEARLY_DELAY_WRITEBACK, HOSTEARLY_NOTHING},
+		{EARLY_LOG_IS_SHARED, 15, 15, 1000, HOSTEARLY_NOTHING, HOSTEARLY_NOTHING},
+		{EARLY_LOG_IS_SHARED, 16, 16, 1000, HOSTEARLY_AWAIT_SEALER, HOSTEARLY_NOTHING},
+		{EARLY_LOG_IS_SHARED, 17, 17, 1000, HOSTEARLY_NOTHING, HOSTEARLY_NOTHING},
+		{EARLY_LOG_IS_SHARED, 99, 2, 40, HOSTEARLY_AWAIT_SEALER, HOSTEARLY_AWAIT_SEALER},
+		{EARLY_UNSUITABLE, 16, 16, 1000, HOSTEARLY_NOTHING, HOSTEARLY_NOTHING},
 	};
 
 	(void)state;
@@ -500,8 +504,32 @@ static void test_decisions(void **state)
 		const struct early_offer offer = {rows[k].verdict, rows[k].size * MIB,
 						  rows[k].logged * MIB};
 
-		assert_int_equal(hostearly_decide(offer, rows[k].free * MIB), rows[k].action);
+		assert_int_equal(hostearly_decide(offer, rows[k].free * MIB, false), rows[k].alone);
+		assert_int_equal(hostearly_decide(offer, rows[k].free * MIB, true),
+				 rows[k].beside_saves);
 	}
+}
+
+static void test_only_a_small_draft_is_a_save(void **state)
+{
+	const struct bytes part = {contents[FILM], PART};
+	struct host *h = open_afresh();
+	uint64_t film, letter;
+
+	(void)state;
+	OK(create(h, "film", &film));
+	OK(put(h, film, HOSTEARLY_WINDOW, part));
+	hostearly_flushing(h, film);
+	OK(create(h, "letter", &letter));
+	hostearly_flushing(h, letter);
+	assert_int_equal(h->next_save_usec, 0);
+
+	const uint64_t before = clock_usec();
+
+	OK(put(h, letter, 0, part));
+	hostearly_flushing(h, letter);
+	assert_true(h->next_save_usec > before);
+	close_and_restore(h);
 }
 
 static int setup(void **state)
@@ -530,6 +558,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_decisions),
+		cmocka_unit_test(test_only_a_small_draft_is_a_save),
 		cmocka_unit_test(test_which_drafts_are_suitable),
 		cmocka_unit_test(test_a_changed_draft_refuses_the_manifest),
 		cmocka_unit_test(test_manifest_is_that_of_one_ingestion),
