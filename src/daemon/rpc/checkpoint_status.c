@@ -154,7 +154,7 @@ static struct delays count_delays(struct node *n, const struct checkpoint_status
 
 	for (uint32_t cursor = 0; next_member(n, s, &cursor, &m);) {
 		if (m.blocker == BLOCKER_OLD_VERSION || m.blocker == BLOCKER_MISMATCH ||
-		    m.delays_purge || (m.blocker && !m.is_self && !m.is_connected))
+		    m.delays_purge || (m.blocker && m.is_silent))
 			count.blocking++;
 		else if (m.blocker)
 			count.waiting++;

@@ -103,6 +103,24 @@ def gc_does_not_wait_for_an_absent_member(make):
     eventually(lambda: a.status()["checkpoints"]["latest"], what="the checkpoint")
 
 
+def gc_does_not_wait_for_a_keeper_whose_folder_has_stopped(make):
+    a, b = pair(make)
+    b.run("keep", "docs", "all")
+    change(a)
+    same(a, b)
+    a.run("wait", "docs", "--pushed")
+    os.rename(store_of(b), store_of(b) + "-lost")
+    b.run("gc", "docs", code=None)  # makes it look for its store
+    eventually(lambda: "keeper_stopped" in [problem["id"] for problem in a.status()["problems"]],
+               what="the keeper's report")
+    text = a.run("gc", "docs", "--older-than", "0")
+    assert "not truncated: beta has not" in text, text
+    assert "waiting for the members" not in a.error, a.error
+    os.rename(store_of(b) + "-lost", store_of(b))
+    b.run("daemon", "restart")
+    eventually(lambda: a.status()["checkpoints"]["latest"], what="the checkpoint")
+
+
 def gc_does_not_wait_if_no_member_has_connected_since_the_start(make):
     a, b = pair(make)
     pid = a.pid()

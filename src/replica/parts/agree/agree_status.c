@@ -4,6 +4,7 @@
 #include "replica/parts/agree/node_base.h"
 #include "replica/parts/agree/node_checkpoint.h"
 #include "replica/parts/core/core.h"
+#include "replica/parts/keeping/node_stores.h"
 
 void node_checkpoint_status(struct node *n, struct checkpoint_status *ret)
 {
@@ -86,5 +87,8 @@ bool node_checkpoint_next_member(struct node *n, uint32_t *cursor, struct checkp
 
 		ret->is_connected |= p->greeted && device_equal(&p->device, &m->device);
 	}
+	const bool has_stopped = node_stores_state(n, &m->device) >= STORE_STOPPED;
+
+	ret->is_silent = !ret->is_self && (!ret->is_connected || has_stopped);
 	return true;
 }

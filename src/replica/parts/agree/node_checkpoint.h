@@ -52,6 +52,7 @@ struct checkpoint_member {
 	struct device_id device;
 	char name[MEMBER_NAME_MAX + 1];
 	bool is_self, is_connected;
+	bool is_silent; /* another device that is not connected, or whose folder has stopped */
 	bool has_tree;
 	bool delays_purge; /* the reason for BLOCKER_NO_APPROVAL */
 	bool has_report; /* false after a recovery from a bucket, which has no reports */

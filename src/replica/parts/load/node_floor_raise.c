@@ -333,7 +333,7 @@ static bool is_progressing(struct node *n, enum checkpoint_activity activity)
 	struct checkpoint_member m;
 
 	for (uint32_t k = 0; node_checkpoint_next_member(n, &k, &m);)
-		if (!m.is_self && !m.is_connected && m.blocker != BLOCKER_NONE)
+		if (m.is_silent && m.blocker != BLOCKER_NONE)
 			return false;
 	return activity == CHECKPOINT_MAKING || activity == CHECKPOINT_AWAITS_APPROVAL;
 }
