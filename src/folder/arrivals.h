@@ -37,9 +37,9 @@ struct arrivals_batch {
 	struct arrived_block *at[ARRIVALS_BATCH];
 };
 
+/* Whether blocks may wait for a batch.  Each value after the first is a reason why they may not. */
 enum arrivals_pace {
-	ARRIVALS_GATHER, /* the blocks may wait for a batch; the other values say why they may not
-			  */
+	ARRIVALS_GATHER,
 	ARRIVALS_AWAITED,
 	ARRIVALS_SLOW_LINE,
 	ARRIVALS_FEW_FOLLOW,

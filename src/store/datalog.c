@@ -484,15 +484,21 @@ static enum err unlink_segment(struct datalog *d, uint32_t no)
 void datalog_drop(struct datalog *d, struct span segments)
 {
 	const uint64_t end = segments.off + segments.len;
-	enum err e = ERR_OK;
 
 	(void)pthread_mutex_lock(&d->sync_lock);
-	for (uint64_t no = segments.off; no < end && (!e || e == ERR_NOENT); no++) {
+	for (uint64_t no = segments.off; no < end; no++) {
 		(void)pthread_mutex_lock(&d->lock);
-		e = unlink_segment(d, (uint32_t)no);
+		const enum err e = unlink_segment(d, (uint32_t)no);
+
 		(void)pthread_mutex_unlock(&d->lock);
-		if ((!e || (e == ERR_NOENT && no == segments.off)) && no + 1 < end)
-			e = fdio_sync_dir(d->dirfd, "data log", d->broken);
+		if (e == ERR_NOENT && no > segments.off) /* The last flush covers this gap. */
+			continue;
+		if (e && e != ERR_NOENT)
+			break;
+		/* A removal must be durable before the next one.  The next sync flushes the last.
+		 */
+		if (no + 1 < end && fdio_sync_dir(d->dirfd, "data log", d->broken))
+			break;
 	}
 	(void)pthread_mutex_unlock(&d->sync_lock);
 }

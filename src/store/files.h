@@ -156,7 +156,8 @@ void files_data_drop(struct files *f, bool (*in_use)(void *arg, uint64_t segment
  * function ends that segment.  Call them without the node's lock. */
 void files_data_begin_drop(struct files *f);
 void files_data_end_drop(struct files *f);
-/* Announce that such work will probably follow.  The disk is not started for so many more bytes. */
+/* Announce that a drop will probably follow.  The next bytes of the data log, up to the given
+ * number, are not written back to the disk. */
 void files_data_expect_drop(struct files *f, uint64_t bytes);
 /* Wait up to a second for a drop that is running or expected.  A sync then has less to write. */
 void files_data_await_drop(struct files *f);

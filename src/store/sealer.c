@@ -755,6 +755,14 @@ static enum err journal_read(void *arg, uint64_t off, uint8_t *to, uint32_t len)
 
 /* ---- jobs ---- */
 
+/* Return true if the core is to expect another EV_SEALED after job_tell_pieces(). */
+static bool job_goes_on(const struct seal_job *j)
+{
+	if (!j->file && !j->is_early) /* Only job_tell() ends a commit. */
+		return true;
+	return !j->err && !j->manifest.len;
+}
+
 /* Tell the core the new pieces so far; the batch is empty, or of no more use. */
 static enum err job_tell_pieces(struct seal_job *j)
 {
@@ -762,7 +770,7 @@ static enum err job_tell_pieces(struct seal_job *j)
 	struct event ev = {.kind = EV_SEALED};
 
 	ev.sealed.work = j->work;
-	ev.sealed.goes_on = !(j->file || j->is_early) || (!j->err && !j->manifest.len);
+	ev.sealed.goes_on = job_goes_on(j);
 	ev.sealed.manifest = j->err ? (struct bytes){NULL, 0} : wr_view(&j->manifest);
 	ev.sealed.pieces = j->fresh;
 	ev.sealed.pieces_count = j->fresh_count;
@@ -1091,7 +1099,8 @@ static enum err take_last_node(struct seal_job *j, const struct manifest *base, 
 
 /*
  * Continue where the ingestion of the base has ended, in time that does not grow with the file.
- * Its last chunk and its last node of each depth ended only with the file, so they are made again.
+ * Its last chunk and its last node of each depth were cut short by the end of the file, so they
+ * are computed again.
  */
 static enum err job_resume(struct seal_job *j, const struct manifest *base)
 {
@@ -1146,8 +1155,7 @@ enum err sealer_ingest_early(struct sealer *s, uint64_t file)
 	j->work = early.no;
 	j->size = early.size;
 	j->is_early = true;
-	/* A file that repeats another needs that one's boundaries, which only its size identifies.
-	 */
+	/* A copy needs the chunk boundaries of its original, which is found by its final size. */
 	j->refuses_copy = early.is_first;
 	marks_begin(s->c.marks, &j->mark);
 	j->err = ingest_early(j, &early);
