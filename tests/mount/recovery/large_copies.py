@@ -61,6 +61,11 @@ class Copy:
         assert self.data.startswith(has), "the file has other bytes"
 
 
+def bytes_in_packs(server):
+    objects = b"".join(map(server.get, server.list("docs/packs/")))
+    return len(objects) - objects.count(0)
+
+
 def stored(store, part):
     total = 0
     for path in glob.glob(f"{store}/{part}/*"):
@@ -328,8 +333,7 @@ def an_open_file_that_becomes_ignored_stays_here(make, other, when):
     write(a.path("letter"), os.urandom(100_000))
     if other == "bucket":
         a.upload()
-        objects = b"".join(map(b.get, b.list("docs/packs/")))
-        received = len(objects) - objects.count(0)
+        received = bytes_in_packs(b)
     else:
         eventually(lambda: keeping.on_disk(b) >= 100_000, what="the letter")
         a.run("wait", "--helper" if other == "helper" else "--pushed")
@@ -364,3 +368,29 @@ def a_helper_that_joins_during_a_copy_gets_no_draft(make):
     eventually(lambda: keeping.on_disk(b) >= 100_000, what="the letter")
     a.run("wait", "--helper")
     assert keeping.on_disk(b) < 150_000
+
+
+def a_bucket_that_is_set_during_a_copy_gets_no_draft(make):
+    a, server = make("alpha", Keeper), start_server(make)
+    a.create()
+    a.run("keep", "docs", "all")
+    write(a.path(".peerfsignore"), b"*.secret\n")
+    await_versions(a)
+    copy = Copy(a.path("film"), 8 * WINDOW)
+    with without_pauses() as step, concurrent.futures.ThreadPoolExecutor() as pool:
+        copy.write(WINDOW)
+        packed = stored(store_of(a), "packs")
+        setting = pool.submit(a.use, server)
+        # The data log outgrows a window only after the command has ended early ingestion.
+        while stored(store_of(a), "data") <= WINDOW and copy.accepted < len(copy.data):
+            copy.write(copy.accepted + MIB)
+            concurrent.futures.wait([setting], timeout=.1)
+            step()
+        os.rename(a.path("film"), a.path("film.secret"))
+    assert packed >= WINDOW
+    setting.result()
+    copy.close()
+    write(a.path("letter"), os.urandom(100_000))
+    a.upload()
+    assert 90_000 < bytes_in_packs(server) < 150_000
+    copy.check(a.path("film.secret"), copy.accepted)
