@@ -279,6 +279,24 @@ def a_new_folder_has_no_past(make):
     assert desk.error == ""
 
 
+def the_daemon_is_not_asked_about_each_file(make):
+    def count_system_calls():
+        command, stops = Stepped(desk, "invite", "docs", "--print"), 0
+        while not command.step().ended:
+            stops += 1
+        text = command.finish()
+        assert "1 .env file: shop/.env" in text and "repositor" not in text
+        return stops // 2
+
+    desk = give_home(make("desk"))
+    desk.run("create", "docs", desk.path("docs"), "--keep")
+    put(desk, {".peerfsignore": b"vendor\n.env.local\n"})
+    put(desk, dict.fromkeys(["shop/.env", "shop/.env.local", "vendor/.env", "vendor/.git"], b"x"))
+    before = count_system_calls()
+    put(desk, {f"shop/{number}": b"" for number in range(200)})
+    assert count_system_calls() - before < 300  # one stat() for each
+
+
 @pytest.mark.parametrize("erase", ["gc", "purge"])
 def erased_history_may_still_be_on_the_laptop(make, erase):
     desk = hers(make)

@@ -40,7 +40,6 @@ struct subject { /* a folder or a directory that the user has named */
 	struct share_record record; /* of its folder */
 	struct share_facts facts;
 	enum share_verdict verdict;
-	bool is_surveyed;
 	struct share_survey survey;
 	json_t *extras; /* lines of text, once they are examined */
 	enum share_state copy_state;
@@ -240,17 +239,15 @@ static void add_left_out(json_t *lines, const struct share_survey *survey)
 	}
 }
 
-static void survey(struct subject *s)
+static void survey(struct subject *s, enum share_purpose purpose)
 {
-	if (s->is_surveyed)
-		return;
-	s->is_surveyed = true;
+	share_survey_fini(&s->survey);
 	s->copy.original =
 		(struct share_tree){field_text(s->folder, "mount"), s->dir, s->record.keys};
 	s->copy.origin = s->origin;
 	s->copy.survey = &s->survey;
 	if (s->dir[0])
-		share_survey_take(&s->copy.original, &s->survey);
+		share_survey_take(&s->copy.original, purpose, &s->survey);
 	else
 		(void)snprintf(s->survey.problem, sizeof(s->survey.problem),
 			       "\"%s\" is not mounted", s->name);
@@ -261,7 +258,7 @@ static void examine(struct subject *s)
 {
 	s->extras = json_array();
 	add_past(s->extras, s->name);
-	survey(s);
+	survey(s, SHARE_FOR_DISPLAY);
 	add_left_out(s->extras, &s->survey);
 	if (s->survey.problem[0]) {
 		json_auto_t *problem = output_text(s->survey.problem);
@@ -415,7 +412,7 @@ static void describe_copy(const struct round *r, const struct subject *s)
 
 static enum exits plan_copy(const struct round *r, struct subject *s, json_t *names)
 {
-	survey(s);
+	survey(s, SHARE_FOR_COPY);
 	if (s->survey.problem[0])
 		return client_fail(
 			EXIT_FAILED,

@@ -246,7 +246,7 @@ static enum exits fill(void *share_copy)
 		return client_fail(EXIT_FAILED, "\"%s\" is not mounted. Run: peerfs mount %s",
 				   copy->name, copy->name);
 	(void)snprintf(copy->dir, sizeof(copy->dir), "%s", field_text(folder, "mount"));
-	share_survey_take(&copy->original, &now);
+	share_survey_take(&copy->original, SHARE_FOR_COPY, &now);
 	const enum exits x = fill_from(copy, folder, &now);
 
 	share_survey_fini(&now);

@@ -40,6 +40,7 @@ struct walk_state {
 	int mount;
 	struct adopt_rules rules; /* of the folder */
 	struct map *git_ignored, *tracked_env; /* paths */
+	struct map *ignored; /* the topmost paths that peerfs ignores; NULL: ask about each entry */
 	const struct adopt_entry *left_out; /* the directory that is only being counted, or NULL */
 	enum share_kind left_out_kind;
 	struct share_survey *found;
@@ -172,11 +173,35 @@ static void add_local_rule(struct walk_state *w, const struct adopt_entry *e)
 
 /* ---- entries ---- */
 
+/* Return the topmost ignored paths of a folder, or NULL if the daemon cannot list them all. */
+static struct map *list_ignored(const char *mount)
+{
+	json_auto_t *answer =
+		peek_daemon("ignored_paths", client_path(json_object(), "path", mount));
+	const json_t *entries = json_object_get(answer, "ignored");
+	char path[PATHS_MAX];
+
+	if (!entries || json_array_size(entries) < field_number(answer, "count"))
+		return NULL;
+	struct map *set = map_new();
+
+	for (size_t k = 0; set && k < json_array_size(entries); k++) {
+		if (!client_read_path(json_array_get(entries, k), "path", path, sizeof(path)) ||
+		    map_put(set, bytes_text(path), bytes_text(""))) {
+			map_free(set);
+			return NULL;
+		}
+	}
+	return set;
+}
+
 static bool is_ignored_by_peerfs(const struct walk_state *w, const struct adopt_entry *e)
 {
 	static const char ignored[] = "ignored";
 	char path[PATHS_MAX], state[sizeof(ignored)] = "";
 
+	if (w->ignored)
+		return contains(w->ignored, e->path);
 	if (S_ISLNK(e->st.st_mode)) { /* Linux gives a link no such attribute. */
 		auto_free char *full = adopt_walk_join(w->tree->dir, e->path);
 		json_auto_t *answer = full ? peek_daemon("ignored_paths",
@@ -323,7 +348,8 @@ static void on_skipped(void *state, const char *path, int error)
 	note_problem(state, "list", path, strerror(error));
 }
 
-void share_survey_take(const struct share_tree *tree, struct share_survey *ret)
+void share_survey_take(const struct share_tree *tree, enum share_purpose purpose,
+		       struct share_survey *ret)
 {
 	const char *rest = tree->dir + strlen(tree->mount);
 	auto_fd mount = open(tree->mount, O_PATH | O_DIRECTORY | O_CLOEXEC);
@@ -342,6 +368,9 @@ void share_survey_take(const struct share_tree *tree, struct share_survey *ret)
 	require_memory(&w, w.git_ignored && w.tracked_env && ret->paths && ret->keys);
 	if (mount < 0)
 		note_problem(&w, "list", "", strerror(error));
+	/* A copy must not use the list, which lacks the files that appear during the walk. */
+	if (purpose == SHARE_FOR_DISPLAY && !w.rest[0])
+		w.ignored = list_ignored(tree->mount);
 	if (!ret->problem[0]) {
 		add_rule_files(&w);
 		adopt_walk(tree->dir, &(struct adopt_visitor){&w, on_enter, on_leave, on_file,
@@ -351,6 +380,7 @@ void share_survey_take(const struct share_tree *tree, struct share_survey *ret)
 	adopt_rules_fini(&w.rules);
 	map_free(w.git_ignored);
 	map_free(w.tracked_env);
+	map_free(w.ignored);
 }
 
 void share_survey_fini(struct share_survey *survey)

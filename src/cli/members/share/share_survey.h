@@ -18,6 +18,11 @@
 /* A member of the original folder could read these. */
 enum share_kind { SHARE_REPOSITORY, SHARE_ENV, SHARE_GIT_IGNORED, SHARE_TRASHED, SHARE_KINDS };
 
+enum share_purpose {
+	SHARE_FOR_DISPLAY, /* much faster, but it may take a new ignored file for a shared one */
+	SHARE_FOR_COPY,
+};
+
 struct share_tree {
 	const char *mount; /* of the folder */
 	const char *dir; /* the mount point, or a real path below it */
@@ -37,7 +42,8 @@ struct share_survey {
 };
 
 /* Walk a tree.  This prints and changes nothing.  Release the result with share_survey_fini(). */
-void share_survey_take(const struct share_tree *tree, struct share_survey *ret);
+void share_survey_take(const struct share_tree *tree, enum share_purpose purpose,
+		       struct share_survey *ret);
 void share_survey_fini(struct share_survey *survey);
 
 #endif
