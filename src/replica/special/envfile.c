@@ -1,9 +1,18 @@
 // SPDX-License-Identifier: MIT
 /* envfile.c - decide whether a file ".env" stays on its device: see envfile.h */
 #include "replica/special/envfile.h"
+#include "base/text.h"
+
+/* People and tools add these to a file that they set aside. */
+#define COPY_EXTENSIONS ".bak .backup .old .orig .save .off .disabled"
 
 bool envfile_is_name(struct bytes name)
 {
+	const uint8_t *dot = name.len ? memrchr(name.at, '.', name.len) : NULL;
+	const size_t stem = dot ? (size_t)(dot - name.at) : name.len;
+
+	if (text_is_one_of(text_after(name, stem), COPY_EXTENSIONS))
+		name.len = stem;
 	return bytes_equal(name, bytes_text(".env")) || bytes_equal(name, bytes_text(".env.local"));
 }
 

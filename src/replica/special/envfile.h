@@ -11,7 +11,8 @@
 
 #include "base/bytes.h"
 
-/* Return true for ".env" and ".env.local".  Names such as ".env.example" are meant to be shared. */
+/* Return true for ".env", ".env.local" and their backups, such as ".env.bak".  Other names, such
+ * as ".env.example", are meant to be shared. */
 bool envfile_is_name(struct bytes name);
 
 struct envfile_facts {

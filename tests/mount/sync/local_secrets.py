@@ -242,6 +242,16 @@ def each_colleague_keeps_their_env_file(make):
     assert is_ignored(ann, "app/.env.local")
 
 
+def an_env_file_that_is_set_aside_stays_here(make):
+    ann, bob = colleagues(make)
+    write(ann.path(".env"), SECRET)
+    shell(ann, "cp .env .env.bak; sed -i.old s/^/A/ .env; mv .env .env.off")
+    assert "3 .env files have no second copy" in note(ann)
+    shell(ann, "mv .env.off .env; echo TOKEN= >.env.sample")
+    arrives(bob, ".env.sample", b"TOKEN=\n")
+    assert not has_leaked(ann, bob)
+
+
 def an_env_file_stays_here_once_a_colleague_is_invited(make):
     ann, bob = make("ann"), make("bob")
     ann.create()

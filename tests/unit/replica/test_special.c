@@ -306,6 +306,11 @@ static void env_files(void **state)
 		assert_int_equal(envfile_decide(&rows[k].facts), rows[k].verdict);
 	assert_true(envfile_is_name(bytes_text(".env")));
 	assert_true(envfile_is_name(bytes_text(".env.local")));
+	assert_true(envfile_is_name(bytes_text(".env.off")));
+	assert_true(envfile_is_name(bytes_text(".env.local.bak")));
+	assert_false(envfile_is_name(bytes_text(".bak")));
+	assert_false(envfile_is_name(bytes_text("")));
+	assert_false(envfile_is_name(bytes_text(".env.example.bak")));
 	assert_false(envfile_is_name(bytes_text(".env.example")));
 	assert_false(envfile_is_name(bytes_text(".env.enc")));
 	assert_false(envfile_is_name(bytes_text("env")));
