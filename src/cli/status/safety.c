@@ -45,8 +45,8 @@ static const struct {
 	{"renewing", PROBLEM_NO_KEEPER, "on a keeper that has yet to confirm it again",
 	 "on keepers that have yet to confirm them again",
 	 "That is necessary after a change of keepers, and happens at the next contact."},
-	{"not_here", PROBLEM_NO_KEEPER, "not on this device, and no keeper has it",
-	 "not on this device, and no keeper has them", NULL},
+	{"not_here", PROBLEM_NO_KEEPER, "not on this device, and no keeper has confirmed it",
+	 "not on this device, and no keeper has confirmed them", NULL},
 	{"kept_here", PROBLEM_ONLY_KEEPER, "kept by this device and no other keeper",
 	 "kept by this device and no other keeper", "Other devices may evict their copies."},
 };

@@ -10,6 +10,7 @@
 #include "base/room.h"
 #include "base/treewalk.h"
 #include "replica/plans/past_path.h"
+#include "replica/special/repo.h"
 #include "replica/tree/yield.h"
 #include <stdlib.h>
 
@@ -22,6 +23,12 @@ struct removed {
 	int64_t ms, created_ms;
 	bool is_by_other_device;
 	bool is_listed; /* by "versions" */
+	bool is_in_git; /* below a directory ".git" */
+};
+
+struct level {
+	struct past_dir dir;
+	bool is_in_git;
 };
 
 struct search {
@@ -46,7 +53,7 @@ static void note_work(struct search *s, const struct past_entry *entry)
 		s->worked_ms = MAX(s->worked_ms, attr.mtime_ns / 1000000);
 }
 
-static enum err add_removal(struct search *s, const struct past_dir *dir,
+static enum err add_removal(struct search *s, const struct level *in,
 			    const struct past_entry *entry)
 {
 	struct removed *at = room_for_one(s->at, s->count, &s->room, sizeof(*at));
@@ -62,13 +69,23 @@ static enum err add_removal(struct search *s, const struct past_dir *dir,
 		.ms = entry->until_ms,
 		.created_ms = entry->from_ms,
 		.is_by_other_device = strcmp(device, s->device) != 0,
-		.is_listed = past_skip_temporary(plan_context_view(s->cx), dir, &listed)};
+		.is_listed = past_skip_temporary(plan_context_view(s->cx), &in->dir, &listed),
+		.is_in_git = in->is_in_git};
 	return ERR_OK;
 }
 
-static enum err visit(void *arg, struct treewalk *walk, void *dir)
+static void enter(struct treewalk *walk, const struct past_entry *dir, bool is_in_git)
+{
+	const bool is_git = repo_system_of(past_name(dir)) == REPO_GIT;
+
+	(void)treewalk_enter(walk, &(struct level){dir->dir, is_in_git || is_git});
+}
+
+static enum err visit(void *arg, struct treewalk *walk, void *level)
 {
 	struct search *s = arg;
+	const struct level *in = level;
+	const struct past_dir *dir = &in->dir;
 	struct past_entry entry;
 
 	if (s->count == REMOVALS_MAX)
@@ -89,8 +106,8 @@ static enum err visit(void *arg, struct treewalk *walk, void *dir)
 	past_path_include_merged(plan_context_view(s->cx), dir, &entry);
 	note_work(s, &entry);
 	if (entry.type == TYPE_DIR)
-		(void)treewalk_enter(walk, &entry.dir);
-	return add_removal(s, dir, &entry);
+		enter(walk, &entry, in->is_in_git);
+	return add_removal(s, in, &entry);
 }
 
 static int latest_first(const void *a, const void *b, void *view)
@@ -107,16 +124,21 @@ static enum err list_removals(struct search *s)
 
 	if (s->top->moved) /* A move, as into the trash, takes everything at once. */
 		return ERR_OK;
-	enum err e = treewalk_init(&walk, sizeof(struct past_dir), PLAN_DEPTH_MAX);
+	enum err e = treewalk_init(&walk, sizeof(struct level), PLAN_DEPTH_MAX);
 
 	if (e)
 		return e;
-	(void)treewalk_enter(&walk, &s->top->dir);
+	enter(&walk, s->top, false);
 	e = treewalk_run(&walk, &(struct treewalk_visitor){.arg = s, .next = visit});
 	treewalk_free(&walk);
 	if (s->count)
 		qsort_r(s->at, s->count, sizeof(*s->at), latest_first, plan_context_view(s->cx));
 	return e == ERR_CANCELED ? ERR_OK : e;
+}
+
+static bool is_during_work(const struct search *s, const struct removed *r)
+{
+	return r->ms <= s->worked_ms + PAST_PATH_PAUSE_MS;
 }
 
 /* Go back through the removals of the same device.  Even a short pause ends the search if the
@@ -126,9 +148,10 @@ static struct removed first_removal(const struct search *s)
 	struct removed first = {.t = s->top->until.t, .ms = s->top->until_ms};
 
 	for (const struct removed *r = s->at; r && r < s->at + s->count; r++) {
-		const bool is_during_work = r->ms <= s->worked_ms + PAST_PATH_PAUSE_MS;
+		const int64_t pause_ms =
+			is_during_work(s, r) ? PAST_PATH_PAUSE_MS : INTERRUPTION_MAX_MS;
 
-		if (first.ms - r->ms > (is_during_work ? PAST_PATH_PAUSE_MS : INTERRUPTION_MAX_MS))
+		if (first.ms - r->ms > pause_ms)
 			break;
 		if (r->is_by_other_device)
 			continue;
@@ -154,6 +177,8 @@ enum err deletion_start_find(const struct plan_context *cx, const struct past_en
 	*ret = (struct deletion_start){.moment = past_just_before(first.t), .time_ms = first.ms};
 	for (uint32_t k = 0; k < s.count; k++) {
 		if (s.at[k].t >= first.t || !s.at[k].is_listed)
+			continue;
+		if (s.at[k].is_in_git && is_during_work(&s, &s.at[k])) /* git has cleaned up. */
 			continue;
 		if (!ret->left_out || ret->left_out_ms - s.at[k].ms <= SERIES_PAUSE_MS)
 			ret->left_out_ms = s.at[k].ms - 1;

@@ -54,7 +54,8 @@ def removing_a_keeper_does_not_condemn_the_files_of_another(make):
     assert laptop.json("retire", "desk")["folders"][0]["stranded_paths"] == [{"path": "lost"}]
     os.unlink(laptop.path("lost"))
     text = laptop.run("status") + laptop.run("why", laptop.path("book"), code=None)
-    assert not any(s in text for s in ("has left", "no keeper has it", "--unreadable")), text
+    alarms = ("has left", "no keeper has it", "no keeper has confirmed it", "--unreadable")
+    assert not any(s in text for s in alarms), text
     assert not laptop.status()["safety"]["safe"]
     assert "returned 0 files" in laptop.run("restore", "--unreadable", "docs", code=3)
     assert "the keeper nas" in laptop.error

@@ -117,7 +117,7 @@ def where_the_copies_are(make):
     assert unkept(a) == {"this_device_only": (1, MIB), "also_elsewhere": (1, 10)}
     assert a.status()["safety"]["only_here_files"] == 2
     assert "it is only on this computer" in a.run("status", a.path("large"))
-    expect(b, "up to date, but not safe", "is not on this device, and no keeper has it")
+    expect(b, "up to date, but not safe", "is not on this device, and no keeper has confirmed it")
     b.run("fetch", b.dir)
     text = expect(b, "up to date, but not safe",
                   "2 files (1.0 MiB) are also on other devices, but no keeper has them")

@@ -59,6 +59,24 @@ def finished_work_stays_finished(make):
     assert os.listdir(a.path("d")) == os.listdir(f"{a.home}/d") == ["file"]
 
 
+def what_git_has_cleaned_up_is_not_reported(make):
+    a, b = pair(make)
+    fill(a, ".git/refs/heads/merged", ".git/objects/ab/cd", ".git/HEAD", "file")
+    os.symlink("testing", a.path("d/.git/tvzMA8f"))
+    os.unlink(a.path("d/.git/tvzMA8f"))
+    os.unlink(a.path("d/.git/refs/heads/merged"))
+    pause()
+    shutil.rmtree(a.path("d"))
+    assert "left out" not in a.run("restore", a.path("d"))
+
+    pause()  # This removal may be the start of the deletion, so the repository may be incomplete.
+    same(a, b)
+    os.unlink(b.path("d/.git/objects/ab/cd"))
+    same(a, b)
+    shutil.rmtree(a.path("d"))
+    assert "left out 1 entry " in a.run("restore", a.path("d"))
+
+
 def a_database_keeps_its_last_commit(make):
     a = make("alpha")
     a.create()

@@ -56,6 +56,7 @@ def contents_are_unconfirmed_while_the_keeper_is_off(make):
     switch_off(a, b)
     b.run("restore", b.path("trip"), code=3)
     assert "3 restored files are not confirmed" in b.error and "connect alpha" in b.error
+    assert "not on this device, and no keeper has confirmed them" in b.run("status", code=None)
     a.start()
     eventually(b.connected, what="the session")
     sync(b, a)
