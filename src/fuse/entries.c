@@ -13,6 +13,7 @@
 #include "fuse/journals.h"
 #include "fuse/poke.h"
 #include "fuse/union/unionfs_checkouts.h"
+#include "fuse/union/unionfs_tracked.h"
 #include "replica/content/sidecars.h"
 #include <linux/fuse.h>
 #include <sys/stat.h>
@@ -595,6 +596,8 @@ void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_in
 		else if (has_over)
 			bury(m, over);
 	}
+	if (!e && unionfs_checkouts_replaces_index(&ev))
+		unionfs_tracked_share(m->fs, to_dir.inode);
 	answer_changed(req, e, parent, new_parent);
 	ledger_strike(m->ledger, before);
 	if (!e)

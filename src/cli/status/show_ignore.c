@@ -148,8 +148,8 @@ static void check_hiding(json_t *problems, const json_t *folder)
 					.text,
 				field_text(hiding, "path"), count > 1 ? ", ..." : "");
 
-	problem_explain(p, "Remove or rename the ignored entry on this device. The shared one then "
-			   "appears under that name.");
+	problem_explain(p, "Give the ignored entry another name in its directory. The shared one "
+			   "then appears.");
 }
 
 static void check_personal(json_t *problems, const json_t *folder)
@@ -165,8 +165,7 @@ static void check_personal(json_t *problems, const json_t *folder)
 
 	problem_explain(p,
 			"Such a file stays on its computer, because the folder has other people. "
-			"To share it with them, add the line !.env or !.env.local to "
-			".peerfsignore.");
+			"To share it with them, add a line such as !.env to .peerfsignore.");
 	problem_make_note(p);
 }
 

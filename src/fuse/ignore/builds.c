@@ -109,8 +109,7 @@ static struct inode_id follow_gitfile(struct trees *t, struct inode_id top, cons
 	return NO_INODE;
 }
 
-/* Return the git directory of a work tree, or NO_INODE if it is not in the folder. */
-static struct inode_id git_dir_of(struct trees *t, struct inode_id top)
+struct inode_id builds_git_dir_of(struct trees *t, struct inode_id top)
 {
 	static const char prefix[] = "gitdir: ";
 	char text[PATH_MAX] = "";
@@ -232,7 +231,8 @@ static bool is_local(struct trees *t, struct bytes path, size_t start, enum buil
 	trees_unlock(t);
 	if (facts.state == BUILDDIR_IS_SHARED) /* No other fact matters, so read no file. */
 		return builddir_decide(&facts) == BUILDDIR_LOCAL;
-	const struct inode_id git_dir = is_parent_ignored ? NO_INODE : git_dir_of(t, site.top);
+	const struct inode_id git_dir =
+		is_parent_ignored ? NO_INODE : builds_git_dir_of(t, site.top);
 	const struct bytes relative = {path.at + site.top_end, end - site.top_end};
 
 	facts.is_in_work_tree = !inode_none(git_dir);

@@ -26,6 +26,9 @@ struct build_dir {
 bool builds_find(struct trees *t, struct bytes path, bool is_dir, size_t from,
 		 struct build_dir *ret);
 
+/* Return the git directory of a work tree, or {0, 0} if it is not in the folder. */
+struct inode_id builds_git_dir_of(struct trees *t, struct inode_id top);
+
 /* Return true if an entry is a directory with a tool's marker, such as CACHEDIR.TAG. */
 bool builds_has_marker(struct trees *t, struct inode_id dir, struct bytes name);
 

@@ -502,6 +502,13 @@ static bool is_tracked(struct rules *r, struct bytes path, const struct build_di
 			   text_after(subject, dir->work_tree_end));
 }
 
+void rules_list_tracked(struct rules *r, struct inode_id git_dir, struct wr *files)
+{
+	pthread_mutex_lock(&r->lock);
+	wr_bytes(files, tracked_list(&r->tracked, r->trees, git_dir));
+	pthread_mutex_unlock(&r->lock);
+}
+
 /* Apply the rule for build directories to a path that nothing else ignores. */
 static void match_build_dirs(struct rules *r, struct bytes path, bool is_dir, bool is_checkout,
 			     struct ruling *ret)

@@ -46,6 +46,9 @@ void rules_announced(struct rules *r, const char *path);
 void rules_each_misplaced(struct rules *r,
 			  void (*visit)(void *arg, const char *path, bool is_foreign), void *arg);
 
+/* Append the result of tracked_list() to *files. */
+void rules_list_tracked(struct rules *r, struct inode_id git_dir, struct wr *files);
+
 /* What the rule for build directories says of a path. */
 enum ruling_build {
 	RULING_NO_BUILD,

@@ -69,25 +69,31 @@ static bool is_within(const char *file, struct bytes path)
 	return !file[last] || file[last] == '/';
 }
 
-bool tracked_has(struct tracked *cache, struct trees *t, struct inode_id git_dir, struct bytes path)
+struct bytes tracked_list(struct tracked *cache, struct trees *t, struct inode_id git_dir)
 {
 	struct tracked_index *slot = &cache->slots[ids_ino(git_dir) % ARRAY_LEN(cache->slots)];
 	struct tracked_index now;
 
-	assert(path.len && !path.at[path.len - 1]);
 	if (!find_index(t, git_dir, &now))
-		return false;
+		return bytes_text("");
 	if (!is_same_index(slot, &now)) {
 		if (!read_paths(t, &now)) {
 			wr_fini(&now.paths);
-			return false;
+			return bytes_text("");
 		}
 		wr_fini(&slot->paths);
 		*slot = now;
 	}
-	const char *files = (const char *)slot->paths.at;
+	return wr_view(&slot->paths);
+}
 
-	for (size_t at = 0; at < slot->paths.len; at += strlen(files + at) + 1)
+bool tracked_has(struct tracked *cache, struct trees *t, struct inode_id git_dir, struct bytes path)
+{
+	assert(path.len && !path.at[path.len - 1]);
+	const struct bytes list = tracked_list(cache, t, git_dir);
+	const char *files = (const char *)list.at;
+
+	for (size_t at = 0; at < list.len; at += strlen(files + at) + 1)
 		if (is_within(files + at, path))
 			return true;
 	return false;

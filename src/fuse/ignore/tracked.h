@@ -22,6 +22,10 @@ struct tracked {
 
 void tracked_fini(struct tracked *cache);
 
+/* Return such files of the index of a git directory, with slashes and a NUL each.  The bytes are
+ * valid until the next call. */
+struct bytes tracked_list(struct tracked *cache, struct trees *t, struct inode_id git_dir);
+
 /* Return true if the index of a git directory has a path, or a file below it.  The path starts at
  * the top of the work tree, and is as ignore_match() takes it.  An index that is not on this device
  * has no paths. */

@@ -16,4 +16,5 @@ libfront_a_SOURCES += \
 	src/fuse/union/unionfs_journal.c \
 	src/fuse/union/unionfs_probe.c src/fuse/union/unionfs_probe.h \
 	src/fuse/union/unionfs_rules.c src/fuse/union/unionfs_rules.h \
-	src/fuse/union/unionfs_state.c
+	src/fuse/union/unionfs_state.c \
+	src/fuse/union/unionfs_tracked.c src/fuse/union/unionfs_tracked.h

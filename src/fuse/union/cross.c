@@ -623,10 +623,10 @@ static enum err cross_dir(struct crossing *top)
 
 static bool remove_name(const struct crossing *c, struct inode_id dir, struct bytes name)
 {
-	return !route_step(c->u,
-			   &(struct event){.kind = c->is.a.type == TYPE_DIR ? EV_RMDIR : EV_UNLINK,
-					   .caller = c->caller,
-					   .name = {dir, name, cross_to_private(c)}});
+	return !route_remove_name(
+		c->u, &(struct event){.kind = c->is.a.type == TYPE_DIR ? EV_RMDIR : EV_UNLINK,
+				      .caller = c->caller,
+				      .name = {dir, name, cross_to_private(c)}});
 }
 
 enum err cross_remove_at(const struct crossing *c, const struct end *end, struct bytes name)

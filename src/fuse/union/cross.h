@@ -15,7 +15,7 @@
 enum err cross_step(struct unionfs *u, const struct event *ev, struct inode_id *copy) MUST_USE;
 
 /* Move entries other than directories from one tree to the other, under the same names.  Each gets
- * its result.  The caller has no request and holds no lock. */
+ * its result.  The caller holds no lock, and no request of its own concerns them. */
 void cross_files_in_place(struct unionfs *u, const struct shown *entries, uint32_t count,
 			  enum err *results);
 /* The same for a directory: an ignored one before its entries, and a shared one after them. */

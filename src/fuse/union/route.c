@@ -472,7 +472,7 @@ static enum err make(struct unionfs *u, struct event *ev)
 	if (ev->make.what.type == TYPE_DIR && v.build == RULING_BUILD_DIR)
 		return make_build_dir(u, ev);
 	if (ev->make.what.type != TYPE_DIR && name.len && !v.fixed &&
-	    as_it_was(u, ev->make.dir, name, &v.ignored))
+	    v.build != RULING_BUILD_TRACKED && as_it_was(u, ev->make.dir, name, &v.ignored))
 		v.is_undecided = false;
 	const bool is_undecided = v.is_undecided && ev->make.what.type == TYPE_FILE;
 	const bool private = v.ignored || is_undecided || ev->make.what.type == TYPE_SOCKET;
@@ -542,7 +542,40 @@ static enum err unlink_shared(struct unionfs *u, struct event *ev)
 	return ERR_OK;
 }
 
-static enum err remove_name(struct unionfs *u, const struct event *asked)
+/* Return true if a file of a local build directory hides a shared file, and find the directory of
+ * that one. */
+static bool hides_other_build(struct unionfs *u, struct inode_id dir, struct bytes name,
+			      struct inode_id *shared_dir)
+{
+	struct shown hidden;
+	struct entry_at at;
+	struct ruling r;
+
+	trees_lock(u->trees);
+	const bool hides =
+		!look_locked(u, dir, name, &at) && at.private && !at.dir &&
+		!inode_none(at.in.shared) &&
+		!view_lookup(trees_view(u->trees, at.in.shared), at.in.shared, name, &hidden);
+
+	trees_unlock(u->trees);
+	*shared_dir = at.in.shared;
+	return hides && !rules_judge(u->rules, dir, name, false, &r) && r.build != RULING_NO_BUILD;
+}
+
+/* "rm -r" and git need the name to be free after one unlink.  The hidden file stays in the history.
+ * If it cannot be removed, it appears like any other. */
+static void unlink_other_build(struct unionfs *u, const struct event *asked)
+{
+	struct event ev = *asked;
+
+	assert(asked->kind == EV_UNLINK);
+	if (route_is_only_shared(u, asked->name.dir))
+		return;
+	if (hides_other_build(u, asked->name.dir, asked->name.name, &ev.name.dir))
+		(void)!host_step(u->host, &ev);
+}
+
+enum err route_remove_name(struct unionfs *u, const struct event *asked)
 {
 	struct event ev = *asked;
 	struct entry_at at;
@@ -744,7 +777,10 @@ enum err route_step(struct unionfs *u, struct event *ev)
 		return link_name(u, ev);
 	case EV_RENAME:
 		return rename_name(u, ev);
+	case EV_UNLINK:
+		unlink_other_build(u, ev);
+		return route_remove_name(u, ev);
 	default:
-		return remove_name(u, ev);
+		return route_remove_name(u, ev);
 	}
 }

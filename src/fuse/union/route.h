@@ -12,6 +12,10 @@
  */
 enum err route_step(struct unionfs *u, struct event *ev) MUST_USE;
 
+/* Remove only the entry that a name shows.  The EV_UNLINK of route_step() also removes the shared
+ * file that a file of a local build directory hides. */
+enum err route_remove_name(struct unionfs *u, const struct event *asked) MUST_USE;
+
 /* Return true if a directory is shared, and no ignored entry or whiteout hides a name in it. */
 bool route_is_only_shared(struct unionfs *u, struct inode_id dir);
 

@@ -4,7 +4,7 @@
  *
  * Each git directory hashes to a slot with the thread that holds its lock.  A collision, or a
  * restart of the daemon, forgets a holder.  That can cause an alert too many, or leave a
- * tracked file in a local build directory, which "status" then names.
+ * tracked file in a local build directory until git replaces its index.
  */
 #include "fuse/union/unionfs_checkouts.h"
 #include "fuse/union/unionfs_impl.h"
@@ -40,8 +40,13 @@ void unionfs_checkouts_note(struct unionfs *u, struct inode_id dir, const struct
 		set_holder(u, dir, context_thread());
 	if (ev->kind == EV_UNLINK && is_lock(ev->name.name))
 		set_holder(u, dir, 0);
-	if (ev->kind == EV_RENAME && is_lock(ev->rename.from))
+	if (unionfs_checkouts_replaces_index(ev))
 		set_holder(u, dir, 0);
+}
+
+bool unionfs_checkouts_replaces_index(const struct event *ev)
+{
+	return ev->kind == EV_RENAME && is_lock(ev->rename.from);
 }
 
 bool unionfs_checkouts_is_running(struct unionfs *u)

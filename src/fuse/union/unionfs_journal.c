@@ -77,7 +77,7 @@ static enum err replace_ignored(struct unionfs *u, const struct place *at, struc
 		return e;
 	e = copy_ignored(u, ignored.id, &make);
 	if (!e)
-		e = route_step(u, &unlink);
+		e = route_remove_name(u, &unlink);
 	if (e)
 		(void)!host_step(u->host, &unlink);
 	(void)!host_release(u->host, make.make.file, true);

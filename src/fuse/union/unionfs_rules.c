@@ -138,6 +138,8 @@ static enum err judge(struct pass *p, const struct shown *s, enum verdict *ret)
 		*ret = AGREES;
 	else if (r.build == RULING_BUILD_TRACKED && is_dir)
 		*ret = LOOK_BELOW;
+	else if (r.build == RULING_BUILD_TRACKED && find_hidden(p->u, s, &hidden))
+		*ret = AGREES; /* It counts as hiding: sharing would replace a later build. */
 	else if (r.ignored)
 		*ret = !is_private(p->u, s) || find_hidden(p->u, s, &hidden) ? UNSHARE : AGREES;
 	else if (!is_private(p->u, s))

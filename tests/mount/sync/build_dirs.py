@@ -7,6 +7,7 @@ import shutil
 import pytest
 
 from adopting import put
+from daemons import sync
 from devices import eventually, helper, pair, read, write
 from git_workload import git
 from reports import is_ignored
@@ -130,13 +131,34 @@ def a_clone_in_a_build_directory_is_local(make):
     assert is_ignored(one, "app/build/deps/app/package.json") and not mismatches(one)
 
 
-@pytest.mark.parametrize("version", ["2", "4"])
-def status_names_a_file_that_git_has_begun_to_track(make, version):
+@pytest.mark.parametrize("how", ["index 2", "index 4", "worktree"])
+def a_file_follows_once_git_tracks_it(make, how):
+    a, b = pair(make)
+    start_project(a.path("app"))
+    top = "linked" if how == "worktree" else "app"
+    if how == "worktree":
+        git(a.path("app"), "worktree", "add", "-q", a.path(top))
+    else:
+        git(a.path(top), "update-index", "--index-version", how[-1])
+    write(a.path(".peerfsignore"), b"*.key\n")
+    names = [f"{k}.js" for k in range(70)]
+    put(a.path(top, "dist/lib"), {name: b"one" for name in names + ["0.js.map", "a.key"]})
+    git(a.path(top), "add", "-f", "dist/lib/*.js", "dist/lib/a.key")
+    assert not is_ignored(a, f"{top}/dist/lib/9.js")
+    sync(a, b)
+    assert sorted(os.listdir(b.path(top, "dist/lib"))) == sorted(names) and not mismatches(a)
+    write(a.path(top, "dist/lib/0.js"), b"two")
+    shows(b, f"{top}/dist/lib/0.js", b"two")
+    assert stays_here(a, f"{top}/dist/lib/b.js")
+
+
+def status_names_a_file_that_another_device_has_begun_to_track(make):
     a, b = pair(make)
     start_project(a.path("app"))
     put(a.dir, {"app/dist/lib/a.js": b"a", "app/dist/lib/a.js.map": b"", "app/dist/lib/a": b""})
-    git(a.path("app"), "add", "-f", ".gitignore", "dist/lib/a.js")
-    git(a.path("app"), "update-index", "--index-version", version)
+    sync(a, b)
+    blob = git(b.path("app"), "hash-object", ".gitignore").strip()
+    git(b.path("app"), "update-index", "--add", "--cacheinfo", f"100644,{blob},dist/lib/a.js")
     eventually(lambda: mismatches(a))
     (problem,) = mismatches(a)
     assert problem["text"].endswith("although git tracks it: app/dist/lib/a.js")
@@ -148,6 +170,52 @@ def status_names_a_file_that_git_has_begun_to_track(make, version):
 
     shutil.rmtree(a.path("app/dist"))
     assert not stays_here(a, "app/dist/lib/a.js")
+
+
+@pytest.mark.parametrize("then", ["rename", "checkout", "build again"])
+def an_earlier_build_hides_a_tracked_file_until_it_is_replaced(make, then):
+    a, b = pair(make)
+    start_project(a.path("app"))
+    sync(a, b)
+    for device in b, a:
+        put(device.dir, {"app/dist/f": device.name.encode(), "app/dist/f.map": b""})
+    os.utime(b.path("app/dist/f"), (1, 1))
+    git(a.path("app"), "add", "-f", "dist/f")
+    sync(a, b)
+    git(b.path("app"), "add", ".gitignore", "--chmod=+x")
+    sync(b, a)
+    (problem,) = mismatches(b)
+    assert problem["text"] == "1 ignored entry hides a shared one: app/dist/f"
+    assert read(a.path("app/dist/f")) == b"alpha"
+    if then == "rename":
+        os.rename(b.path("app/dist/f"), b.path("app/mine"))
+        assert read(b.path("app/mine")) == b"beta"
+    elif then == "checkout":
+        git(b.path("app"), "checkout", "--", "dist")
+    else:
+        write(b.path("app/dist/f"), b"later")
+        git(b.path("app"), "commit", "-qam", "Build")
+    sync(b, a)
+    for device in a, b:
+        shows(device, "app/dist/f", b"later" if then == "build again" else b"alpha")
+    assert not is_ignored(b, "app/dist/f") and not mismatches(b)
+
+
+def a_local_build_and_the_shared_one_behind_it_are_removed_together(make):
+    a, b = pair(make)
+    start_project(a.path("app"))
+    put(a.dir, {"app/dist/f": b"alpha", "app/dist/sub/g": b"alpha",
+                ".peerfsignore.local": b"notes\n", "app/notes": b"alpha"})
+    sync(a, b)
+    write(b.path(".peerfsignore.local"), b"!dist/\n")
+    put(b.dir, {"app/dist/f": b"beta", "app/dist/sub/g": b"beta", "app/notes": b"beta"})
+    sync(b, a)
+    shutil.rmtree(a.path("app/dist"))
+    os.unlink(a.path("app/notes"))
+    sync(a, b)
+    assert not os.path.exists(b.path("app/dist")) and read(b.path("app/notes")) == b"beta"
+    b.run("restore", b.path("app/dist"))
+    assert read(b.path("app/dist/f")) == read(b.path("app/dist/sub/g")) == b"beta"
 
 
 def a_shared_build_behind_a_local_one_is_a_note(make):
