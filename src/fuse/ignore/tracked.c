@@ -2,6 +2,7 @@
 /* tracked.c - find the files that git tracks in directories with a build tool's name */
 #include "fuse/ignore/tracked.h"
 #include "base/cleanup.h"
+#include "base/text.h"
 #include "codec/gitindex.h"
 #include "fuse/ignore/rulefile.h"
 #include "replica/special/builddir.h"
@@ -36,12 +37,35 @@ static bool is_same_index(const struct tracked_index *a, const struct tracked_in
 	       a->size == b->size && a->mtime_ns == b->mtime_ns;
 }
 
-static void add_path(void *paths, struct bytes path)
+struct scan {
+	struct wr *paths;
+	struct wr clear; /* the last path that was in no such directory */
+};
+
+/* Return the length of the directories that two paths with slashes have in common. */
+static size_t common_dirs(struct bytes a, struct bytes b)
 {
-	if (!builddir_first_in(path))
+	size_t len = 0;
+
+	for (size_t k = 0; k < a.len && k < b.len && a.at[k] == b.at[k]; k++)
+		if (a.at[k] == '/')
+			len = k + 1;
+	return len;
+}
+
+/* git waits for this whenever it replaces its index.  That is sorted, so each directory's name is
+ * tested only once. */
+static void add_path(void *scan, struct bytes path)
+{
+	struct scan *s = scan;
+
+	if (!builddir_first_in(text_after(path, common_dirs(wr_view(&s->clear), path)))) {
+		wr_reset(&s->clear);
+		wr_bytes(&s->clear, path);
 		return;
-	wr_bytes(paths, path);
-	wr_u8(paths, 0);
+	}
+	wr_bytes(s->paths, path);
+	wr_u8(s->paths, 0);
 }
 
 static bool read_paths(struct trees *t, struct tracked_index *index)
@@ -54,7 +78,10 @@ static bool read_paths(struct trees *t, struct tracked_index *index)
 	if (!buf || rulefile_read_some(trees_host(t, index->inode), index->inode, buf,
 				       (uint32_t)index->size, &len))
 		return false;
-	(void)gitindex_each_path((struct bytes){buf, len}, add_path, &index->paths);
+	struct scan scan = {.paths = &index->paths};
+
+	(void)gitindex_each_path((struct bytes){buf, len}, add_path, &scan);
+	wr_fini(&scan.clear);
 	return !index->paths.bad;
 }
 
