@@ -50,7 +50,13 @@ enum problem_kind problem_kind_of(const json_t *problem)
 
 const char *problem_verdict(const json_t *problem)
 {
-	return kinds[problem_kind_of(problem)].verdict;
+	const enum problem_kind kind = problem_kind_of(problem);
+
+	/* After problem_make_note(), it needs no attention. */
+	if (kinds[kind].severity != SEVERITY_NOTE &&
+	    field_is(problem, "severity", severities[SEVERITY_NOTE].name))
+		return NULL;
+	return kinds[kind].verdict;
 }
 
 static enum problem_severity severity_of(const json_t *problem)

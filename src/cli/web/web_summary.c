@@ -52,13 +52,6 @@ static json_t *safety_label(const json_t *folder)
 	return label("note", "Checking…");
 }
 
-/* Such a problem needs no attention, and its message is folded away. */
-static bool was_made_note(const json_t *problem)
-{
-	return field_is(problem, "severity", "note") &&
-	       problem_row(problem_kind_of(problem))->severity != SEVERITY_NOTE;
-}
-
 static json_t *state_label(const json_t *folder)
 {
 	const json_t *problems = json_object_get(folder, "problems");
@@ -70,7 +63,7 @@ static json_t *state_label(const json_t *folder)
 
 		if (problem_kind_of(problem) == PROBLEM_OFFLINE) /* I1 */
 			is_alone = true;
-		else if (problem_verdict(problem) && !was_made_note(problem))
+		else if (problem_verdict(problem))
 			return label(field_text(problem, "severity"), problem_verdict(problem));
 	}
 	if (show_alerts_has_recent(problems))

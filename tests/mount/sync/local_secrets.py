@@ -247,6 +247,7 @@ def an_env_file_that_is_set_aside_stays_here(make):
     write(ann.path(".env"), SECRET)
     shell(ann, "cp .env .env.bak; sed -i.old s/^/A/ .env; mv .env .env.off")
     assert "3 .env files have no second copy" in note(ann)
+    assert ann.status()["verdict"] != "ignore_mismatch"
     shell(ann, "mv .env.off .env; echo TOKEN= >.env.sample")
     arrives(bob, ".env.sample", b"TOKEN=\n")
     assert not has_leaked(ann, bob)
