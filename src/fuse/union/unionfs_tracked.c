@@ -91,30 +91,38 @@ static bool find_ignored(struct trees *t, struct inode_id top, const char *file,
 	return !path->bad;
 }
 
-/* Free the name of an ignored file in the shared tree.  As if both devices had written one file,
- * a later build replaces an earlier one, which stays in the history.  Returns false if the name is
- * still taken. */
+/* Return true if an ignored file may replace the shared one that it hides.  The caller holds the
+ * lock. */
+static bool may_replace(struct trees *t, struct inode_id file, struct inode_id hidden)
+{
+	struct node_stat own, other;
+
+	if (trees_stat(t, file, 0, &own) || trees_stat(t, hidden, 0, &other))
+		return false;
+	if (own.mtime_ns == other.mtime_ns) /* An interrupted move leaves such a copy. */
+		return own.size == other.size;
+	/* The later build wins, as if both devices had written one file. */
+	return own.mtime_ns > other.mtime_ns;
+}
+
+/* Free the name of an ignored file in the shared tree.  The file that had it stays in the history.
+ * Returns false if the name is still taken. */
 static bool free_name(struct unionfs *u, const struct shown *file)
 {
 	const struct bytes name = {file->name, file->name_len};
+	struct event unlink = {.kind = EV_UNLINK, .is_intended = true, .name = {file->at, name}};
 	struct trees *t = u->trees;
-	struct node_stat own, other;
 	struct shown hidden;
 
 	trees_lock(t);
 	const bool is_taken = !trees_is_private(t, file->at) &&
 			      !view_lookup(trees_view(t, file->at), file->at, name, &hidden);
-	const bool is_later = is_taken && !trees_stat(t, file->id, 0, &own) &&
-			      !trees_stat(t, hidden.id, 0, &other) && own.mtime_ns > other.mtime_ns;
+	const bool is_replaced = is_taken && may_replace(t, file->id, hidden.id);
 
 	trees_unlock(t);
 	if (!is_taken)
 		return true;
-	if (!is_later)
-		return false;
-	return !host_step(
-		u->host,
-		&(struct event){.kind = EV_UNLINK, .is_intended = true, .name = {file->at, name}});
+	return is_replaced && !host_step(u->host, &unlink);
 }
 
 /* Return true if a file of the index is to be shared, and find it. */

@@ -65,7 +65,7 @@ def what_git_has_cleaned_up_is_not_reported(make):
     os.symlink("testing", a.path("d/.git/tvzMA8f"))
     os.unlink(a.path("d/.git/tvzMA8f"))
     os.unlink(a.path("d/.git/refs/heads/merged"))
-    pause()
+    fill(a, ".git/index")
     shutil.rmtree(a.path("d"))
     assert "left out" not in a.run("restore", a.path("d"))
 

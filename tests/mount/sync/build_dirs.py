@@ -172,7 +172,7 @@ def status_names_a_file_that_another_device_has_begun_to_track(make):
     assert not stays_here(a, "app/dist/lib/a.js")
 
 
-@pytest.mark.parametrize("then", ["rename", "checkout", "build again"])
+@pytest.mark.parametrize("then", ["rename", "checkout", "overwrite", "make anew"])
 def an_earlier_build_hides_a_tracked_file_until_it_is_replaced(make, then):
     a, b = pair(make)
     start_project(a.path("app"))
@@ -192,12 +192,15 @@ def an_earlier_build_hides_a_tracked_file_until_it_is_replaced(make, then):
         assert read(b.path("app/mine")) == b"beta"
     elif then == "checkout":
         git(b.path("app"), "checkout", "--", "dist")
-    else:
+    elif then == "overwrite":
         write(b.path("app/dist/f"), b"later")
         git(b.path("app"), "commit", "-qam", "Build")
+    else:
+        os.unlink(b.path("app/dist/f"))
+        write(b.path("app/dist/f"), b"later")
     sync(b, a)
     for device in a, b:
-        shows(device, "app/dist/f", b"later" if then == "build again" else b"alpha")
+        shows(device, "app/dist/f", b"alpha" if then in ("rename", "checkout") else b"later")
     assert not is_ignored(b, "app/dist/f") and not mismatches(b)
 
 
