@@ -9,6 +9,8 @@
  *
  * I1  a store with a bucket ingests nothing early, because its packs are uploaded whole
  * I2  a segment is dropped only if no draft needs it, and no write to it still awaits its step
+ * I3  the last free space of a disk is written twice.  A copy that does not fit stays in the
+ * history after its removal, so half of that space is all that remains for other work.
  */
 #include "folder/hostearly.h"
 #include "folder/host_impl.h"
@@ -22,14 +24,18 @@
 #define NEXT_SAVE_USEC 1000000 /* for which another save is expected after one */
 /* Saves flush the data log, so an ingestion then only frees space.  Fewer of them cost less. */
 #define WINDOW_BESIDE_SAVES (EARLY_BYTES_MAX - HOSTEARLY_WINDOW)
+#define LAST_SPACE_SHARE 12 /* of the disk (I3) */
+#define LAST_SPACE_MAX (UINT64_C(4) << 30)
 
-enum hostearly_action hostearly_decide(struct early_offer offer, uint64_t free_bytes,
+enum hostearly_action hostearly_decide(struct early_offer offer, struct hostearly_disk disk,
 				       bool expects_save)
 {
 	const uint64_t largest = expects_save ? WINDOW_BESIDE_SAVES : HOSTEARLY_WINDOW;
-	const uint64_t window = MAX(MIN(free_bytes / WINDOWS_IN_FREE_SPACE, largest), STRIDE);
+	const uint64_t window = MAX(MIN(disk.free / WINDOWS_IN_FREE_SPACE, largest), STRIDE);
 	const bool is_due = offer.size >= HOSTEARLY_WINDOW && offer.logged >= window;
 
+	if (disk.free < MIN(disk.size / LAST_SPACE_SHARE, LAST_SPACE_MAX)) /* I3 */
+		return HOSTEARLY_NOTHING;
 	if (offer.verdict == EARLY_POSSIBLE && is_due)
 		return HOSTEARLY_INGEST;
 	/* A save flushes the data log, and would have to wait for all the delayed bytes. */
@@ -54,8 +60,11 @@ static enum hostearly_action decide(struct host *h, uint64_t file)
 	host_unlock(h);
 	if (offer.verdict == EARLY_UNSUITABLE || files_space(h->files, &space))
 		return HOSTEARLY_NOTHING;
-	return hostearly_decide(offer, space.blocks ? space.avail * space.block : UINT64_MAX,
-				clock_usec() < h->next_save_usec);
+	const struct hostearly_disk disk = {.size = space.blocks * space.block,
+					    .free = space.blocks ? space.avail * space.block
+								 : UINT64_MAX};
+
+	return hostearly_decide(offer, disk, clock_usec() < h->next_save_usec);
 }
 
 void hostearly_flushing(struct host *h, uint64_t file)

@@ -18,8 +18,12 @@ enum hostearly_action {
 	HOSTEARLY_INGEST,
 };
 
+struct hostearly_disk {
+	uint64_t size, free; /* bytes */
+};
+
 /* Decide what follows a write that has completed a MiB of its file. */
-enum hostearly_action hostearly_decide(struct early_offer offer, uint64_t free_bytes,
+enum hostearly_action hostearly_decide(struct early_offer offer, struct hostearly_disk disk,
 				       bool expects_save);
 
 /* Note that a program calls fsync(2) on an open file.  If that saves a small file, more saves are

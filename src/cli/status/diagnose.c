@@ -124,9 +124,9 @@ static void check_store(json_t *problems, const json_t *facts)
 				"the disk that holds the folder's store is full");
 		problem_explain(
 			p, "Writes fail and changes from other devices may wait. The folder "
-			   "continues by itself when there is free space. A file takes twice its "
-			   "size while it is being written. Removed files keep their space until "
-			   "their history expires.");
+			   "continues by itself when there is free space. A file can take twice "
+			   "its size while it is being written. Removed files keep their space "
+			   "until their history expires.");
 		if (field_number(facts, "keepers")) /* Otherwise this frees nothing. */
 			no_space_offer_on_demand(p, facts);
 		if (can_evict(facts))

@@ -189,6 +189,28 @@ def a_small_disk_takes_most_of_its_size(make, kind):
     os.unlink(a.path("film"))
 
 
+def a_copy_that_does_not_fit_leaves_space_for_other_work(make):
+    """The fragment stays in the history, because the absent member may have edited it."""
+    a, _ = on_an_image(make, "ext4", 300 * MIB)
+    b = make("beta")
+    b.join(a.invite())
+    b.stop()
+    copy, letter = Copy(a.path("film"), 300 * MIB), os.urandom(MIB)
+    with pytest.raises(OSError, match="No space"):
+        copy.write()
+    copy.close()
+    os.unlink(a.path("film"))
+
+    def save():
+        with contextlib.suppress(OSError):
+            write(a.path("letter"), letter)
+            return True
+
+    eventually(save, what="space for the letter")
+    await_versions(a)
+    assert read(a.path("letter")) == letter
+
+
 def a_failed_flush_keeps_the_data_log(make):
     a = make("alpha")
     disk = disks.Disk(a.home + "-disk")

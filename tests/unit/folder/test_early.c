@@ -481,7 +481,7 @@ static void test_decisions(void **state)
 {
 	static const struct {
 		enum early_verdict verdict;
-		uint64_t size, logged, free; /* MiB */
+		uint64_t size, logged, free; /* MiB, on a disk of 1,000 */
 		enum hostearly_action alone, beside_saves;
 	} rows[] = {
 		{EARLY_POSSIBLE, 15, 15, 1000, HOSTEARLY_DELAY_WRITEBACK, HOSTEARLY_NOTHING},
@@ -489,13 +489,13 @@ static void test_decisions(void **state)
 		{EARLY_POSSIBLE, 99, 15, 1000, HOSTEARLY_DELAY_WRITEBACK, HOSTEARLY_NOTHING},
 		{EARLY_POSSIBLE, 99, 47, 1000, HOSTEARLY_INGEST, HOSTEARLY_NOTHING},
 		{EARLY_POSSIBLE, 99, 48, 1000, HOSTEARLY_INGEST, HOSTEARLY_INGEST},
-		{EARLY_POSSIBLE, 99, 2, 40, HOSTEARLY_INGEST, HOSTEARLY_INGEST},
-		{EARLY_POSSIBLE, 99, 1, 0, HOSTEARLY_INGEST, HOSTEARLY_INGEST},
-		{EARLY_POSSIBLE, 15, 15, 0, HOSTEARLY_DELAY_WRITEBACK, HOSTEARLY_NOTHING},
+		{EARLY_POSSIBLE, 99, 5, 84, HOSTEARLY_INGEST, HOSTEARLY_INGEST},
+		{EARLY_POSSIBLE, 99, 5, 83, HOSTEARLY_NOTHING, HOSTEARLY_NOTHING},
+		{EARLY_POSSIBLE, 15, 15, 84, HOSTEARLY_DELAY_WRITEBACK, HOSTEARLY_NOTHING},
 		{EARLY_LOG_IS_SHARED, 15, 15, 1000, HOSTEARLY_NOTHING, HOSTEARLY_NOTHING},
 		{EARLY_LOG_IS_SHARED, 16, 16, 1000, HOSTEARLY_AWAIT_SEALER, HOSTEARLY_NOTHING},
 		{EARLY_LOG_IS_SHARED, 17, 17, 1000, HOSTEARLY_NOTHING, HOSTEARLY_NOTHING},
-		{EARLY_LOG_IS_SHARED, 99, 2, 40, HOSTEARLY_AWAIT_SEALER, HOSTEARLY_AWAIT_SEALER},
+		{EARLY_LOG_IS_SHARED, 99, 5, 84, HOSTEARLY_AWAIT_SEALER, HOSTEARLY_AWAIT_SEALER},
 		{EARLY_UNSUITABLE, 16, 16, 1000, HOSTEARLY_NOTHING, HOSTEARLY_NOTHING},
 	};
 
@@ -503,10 +503,31 @@ static void test_decisions(void **state)
 	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
 		const struct early_offer offer = {rows[k].verdict, rows[k].size * MIB,
 						  rows[k].logged * MIB};
+		const struct hostearly_disk disk = {1000 * MIB, rows[k].free * MIB};
 
-		assert_int_equal(hostearly_decide(offer, rows[k].free * MIB, false), rows[k].alone);
-		assert_int_equal(hostearly_decide(offer, rows[k].free * MIB, true),
-				 rows[k].beside_saves);
+		assert_int_equal(hostearly_decide(offer, disk, false), rows[k].alone);
+		assert_int_equal(hostearly_decide(offer, disk, true), rows[k].beside_saves);
+	}
+}
+
+static void test_the_smallest_and_largest_disks(void **state)
+{
+	static const struct {
+		uint64_t size, free, logged; /* MiB */
+		enum hostearly_action action;
+	} rows[] = {
+		{12, 1, 1, HOSTEARLY_INGEST},
+		{12, 0, 1, HOSTEARLY_NOTHING},
+		{8000000, 4096, 16, HOSTEARLY_INGEST},
+		{8000000, 4095, 16, HOSTEARLY_NOTHING},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		const struct early_offer offer = {EARLY_POSSIBLE, 99 * MIB, rows[k].logged * MIB};
+		const struct hostearly_disk disk = {rows[k].size * MIB, rows[k].free * MIB};
+
+		assert_int_equal(hostearly_decide(offer, disk, false), rows[k].action);
 	}
 }
 
@@ -558,6 +579,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_decisions),
+		cmocka_unit_test(test_the_smallest_and_largest_disks),
 		cmocka_unit_test(test_only_a_small_draft_is_a_save),
 		cmocka_unit_test(test_which_drafts_are_suitable),
 		cmocka_unit_test(test_a_changed_draft_refuses_the_manifest),
