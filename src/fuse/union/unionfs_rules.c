@@ -133,13 +133,15 @@ static enum err judge(struct pass *p, const struct shown *s, enum verdict *ret)
 		*ret = AGREES;
 		return ERR_OK;
 	}
+	if (r.build == RULING_BUILD_TRACKED && !is_dir && find_hidden(p->u, s, &hidden)) {
+		*ret = AGREES; /* It counts as hiding: sharing could replace a later build. */
+		return ERR_OK;
+	}
 	if (r.fixed || r.copy[0] || trash_path_level(path) != TRASH_OUTSIDE ||
 	    sidecars_is_id(s->id))
 		*ret = AGREES;
 	else if (r.build == RULING_BUILD_TRACKED && is_dir)
 		*ret = LOOK_BELOW;
-	else if (r.build == RULING_BUILD_TRACKED && find_hidden(p->u, s, &hidden))
-		*ret = AGREES; /* It counts as hiding: sharing would replace a later build. */
 	else if (r.ignored)
 		*ret = !is_private(p->u, s) || find_hidden(p->u, s, &hidden) ? UNSHARE : AGREES;
 	else if (!is_private(p->u, s))

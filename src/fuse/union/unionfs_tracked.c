@@ -164,11 +164,11 @@ void unionfs_tracked_share(struct unionfs *u, struct inode_id git_dir)
 	if (!files.len || files.bad)
 		return;
 	const struct inode_id top = find_work_tree(u->trees, git_dir);
-	auto_free struct shown *batch = calloc(BATCH_MAX, sizeof(*batch));
+	struct shown *batch = inode_none(top) ? NULL : calloc(BATCH_MAX, sizeof(*batch));
 	const char *text = (const char *)files.at;
 	uint32_t count = 0;
 
-	if (inode_none(top) || !batch)
+	if (!batch)
 		return;
 	for (size_t at = 0; at < files.len; at += strlen(text + at) + 1) {
 		if (!must_move(u, top, text + at, &batch[count]) || !free_name(u, &batch[count]))
@@ -179,4 +179,5 @@ void unionfs_tracked_share(struct unionfs *u, struct inode_id git_dir)
 		count = 0;
 	}
 	share_batch(u, batch, count);
+	free(batch);
 }
