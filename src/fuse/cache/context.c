@@ -6,6 +6,7 @@
  * thread-local.  A thread serves one mount, and therefore holds at most one request lock.
  */
 #include "fuse/cache/context.h"
+#include <fcntl.h>
 #include <linux/fuse.h>
 
 #define UNIQUE_RESEND (UINT64_C(1) << 63) /* <linux/fuse.h> of Linux 6.9 */
@@ -61,6 +62,15 @@ struct policy_operands context_operands(struct nodes *nodes)
 void context_set_operands(const struct policy_operands *operands)
 {
 	replaced = operands ? operands : &no_operands;
+}
+
+bool context_is_mkstemp(void)
+{
+	if (!header || header->opcode != FUSE_CREATE)
+		return false;
+	const struct fuse_create_in *in = (const struct fuse_create_in *)(header + 1);
+
+	return (in->flags & (O_ACCMODE | O_EXCL)) == (O_RDWR | O_EXCL) && !(in->mode & 077);
 }
 
 uint32_t context_thread(void)

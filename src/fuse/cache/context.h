@@ -39,6 +39,10 @@ struct policy_operands context_operands(struct nodes *nodes);
  */
 void context_set_operands(const struct policy_operands *operands);
 
+/* Return true if the request creates a file as mkstemp(3) does: exclusively, for reading and
+ * writing, and for its owner alone.  Shells, cp, tar and git open new files only for writing. */
+bool context_is_mkstemp(void);
+
 /* The next four functions need a current request. */
 
 /* Return the id of the thread that made the system call. */

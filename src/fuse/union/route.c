@@ -387,17 +387,28 @@ static bool is_or_would_be_ignored(struct unionfs *u, struct inode_id dir, struc
 	return !rules_judge(u->rules, dir, name, false, &r) && r.ignored;
 }
 
-bool route_is_editor_file_of_ignored(struct unionfs *u, struct inode_id dir, struct bytes name)
+/* The subject is a part of the name, or empty. */
+static bool is_subject_ignored(struct unionfs *u, struct inode_id dir, struct bytes name,
+			       struct bytes subject)
 {
-	const struct bytes subject = toolfile_subject(name, TOOLFILE_SCRATCH | TOOLFILE_BACKUP);
-
 	if (!subject.len || bytes_prefix(name, bytes_text(NAME_UNNAMED_PREFIX)))
 		return false;
 	if (is_or_would_be_ignored(u, dir, subject))
 		return true;
-	/* vim adds no second dot, so ".env.swp" is the swap file of "env" or of ".env". */
+	/* vim and rsync add no second dot, so ".env.swp" is the swap file of "env" or of ".env". */
 	return name.at[0] == '.' && subject.at == name.at + 1 &&
 	       is_or_would_be_ignored(u, dir, (struct bytes){name.at, subject.len + 1});
+}
+
+bool route_is_editor_file_of_ignored(struct unionfs *u, struct inode_id dir, struct bytes name)
+{
+	return is_subject_ignored(u, dir, name,
+				  toolfile_subject(name, TOOLFILE_SCRATCH | TOOLFILE_BACKUP));
+}
+
+bool route_is_rsync_name_of_ignored(struct unionfs *u, struct inode_id dir, struct bytes name)
+{
+	return is_subject_ignored(u, dir, name, toolfile_rsync_subject(name));
 }
 
 /* Judge a name that the calling thread is about to make. */
@@ -410,7 +421,8 @@ static enum err judge_new(struct unionfs *u, struct inode_id dir, struct bytes n
 
 	if (e || is_dir || ret->ignored || ret->fixed)
 		return e;
-	ret->ignored = route_is_editor_file_of_ignored(u, dir, name);
+	ret->ignored = route_is_editor_file_of_ignored(u, dir, name) ||
+		       (context_is_mkstemp() && route_is_rsync_name_of_ignored(u, dir, name));
 	ret->is_undecided &= !ret->ignored;
 	return ERR_OK;
 }

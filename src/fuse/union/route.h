@@ -23,6 +23,9 @@ bool route_is_only_shared(struct unionfs *u, struct inode_id dir);
  * would be if it were made now. */
 bool route_is_editor_file_of_ignored(struct unionfs *u, struct inode_id dir, struct bytes name);
 
+/* Return true if rsync could receive such a subject under this name. */
+bool route_is_rsync_name_of_ignored(struct unionfs *u, struct inode_id dir, struct bytes name);
+
 /* Return true if a file waits for a rule file (undecided.h).  The caller holds the lock. */
 bool route_is_undecided(struct unionfs *u, struct inode_id inode);
 /* Set or remove that mark of an ignored file.  A failure leaves the file on this device. */

@@ -92,6 +92,7 @@ static bool is_local_by_nature(struct pass *p, const struct shown *s)
 {
 	const struct bytes subject = toolfile_subject(name_of(s), TOOLFILE_BACKUP);
 	struct ruling original = {.ignored = false};
+	struct node_stat st;
 
 	if (subject.len) {
 		auto_wr path = {0};
@@ -105,8 +106,11 @@ static bool is_local_by_nature(struct pass *p, const struct shown *s)
 	}
 	trees_lock(p->u->trees);
 	const bool is_undecided = route_is_undecided(p->u, s->id);
+	const bool is_owner_only = !trees_stat(p->u->trees, s->id, 0, &st) && !(st.a.mode & 077);
 
 	trees_unlock(p->u->trees);
+	if (is_owner_only && route_is_rsync_name_of_ignored(p->u, s->at, name_of(s)))
+		return true;
 	return original.ignored || is_undecided || s->type == TYPE_SOCKET ||
 	       route_is_editor_file_of_ignored(p->u, s->at, name_of(s)) ||
 	       builtin_rule(p->u->trees, s->at, name_of(s)) ||

@@ -206,3 +206,22 @@ struct bytes toolfile_subject(struct bytes name, unsigned kinds)
 
 	return row->kind == TOOLFILE_BACKUP ? without_backup_number(subject) : subject;
 }
+
+struct bytes toolfile_rsync_subject(struct bytes name)
+{
+	const size_t suffix_len = strlen(".XXXXXX");
+
+	if (name.len <= 1 + suffix_len || name.at[0] != '.')
+		return bytes_text("");
+	const size_t end = name.len - suffix_len;
+
+	if (name.at[end] != '.')
+		return bytes_text("");
+	for (size_t k = end + 1; k < name.len; k++) {
+		const uint8_t c = text_lower(name.at[k]);
+
+		if ((c < 'a' || c > 'z') && !text_starts_with_digit(text_after(name, k)))
+			return bytes_text("");
+	}
+	return (struct bytes){name.at + 1, end - 1};
+}

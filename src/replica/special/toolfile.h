@@ -59,6 +59,10 @@ static inline bool toolfile_is(struct bytes name, unsigned kinds)
 /* Return the subject of a name, such as "a" for "a~".  It is empty if no row matches. */
 struct bytes toolfile_subject(struct bytes name, unsigned kinds);
 
+/* Return "a" for a name such as ".a.Xy12Zw", under which rsync receives a file, or else nothing.
+ * The name alone proves nothing: ".env.sample" has that form, too. */
+struct bytes toolfile_rsync_subject(struct bytes name);
+
 /* Return the next row of one of the kinds, or NULL at the end.  Pass NULL for the first row. */
 const struct toolfile *toolfile_next(const struct toolfile *previous, unsigned kinds);
 

@@ -119,6 +119,21 @@ def a_temporary_name_shares_nothing(make):
     assert has_leaked(a, b)
 
 
+def rsync_shares_no_large_ignored_file(make, tmp_path):
+    a, b = pair(make)
+    large = os.urandom(1 << 20)
+    put(a.dir, {RULES: b".env\n*.key\n"})
+    put(str(tmp_path / "source"), {".env": large, "big.key": large, "env": large[1:]})
+    shell(a, f"rsync -r {tmp_path}/source/ .; umask 077; echo A= >.env.sample")
+    arrives(b, "env", large[1:])
+    arrives(b, ".env.sample", b"A=\n")
+    assert read(a.path(".env")) == read(a.path("big.key")) == large
+    assert not re.search(r"\.(env|big\.key)\.(?!sample)", b.run("versions", b.dir))
+
+    shell(a, f"mktemp .unfinished.key.XXXXXX >{tmp_path}/name")
+    assert is_ignored(a, (tmp_path / "name").read_text().strip()) and not notes(a)
+
+
 def a_name_that_extends_an_ignored_one_is_shared_if_it_stays(make):
     a, b = pair(make)
     put(a.dir, {RULES: b".env\n", ".env": SECRET, ".env.enc": b"encrypted"})

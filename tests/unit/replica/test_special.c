@@ -86,6 +86,29 @@ static void names_of_tools(void **state)
 	}
 }
 
+static void names_of_rsync(void **state)
+{
+	static const char *const rows[][2] = {
+		{".a.key.Xy12Zw", "a.key"},
+		{".env.abcdef", "env"},
+		{"..env.000000", ".env"},
+		{"a.key.Xy12Zw", ""},
+		{".env.example", ""},
+		{".env.local", ""},
+		{".a.Xy-2Zw", ""},
+		{"..Xy12Zw", ""},
+		{".Xy12Zw", ""},
+		{"", ""},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		const struct bytes subject = toolfile_rsync_subject(bytes_text(rows[k][0]));
+
+		expect(rows[k][0], bytes_equal(subject, bytes_text(rows[k][1])), true);
+	}
+}
+
 static void each_row_can_match(void **state)
 {
 	(void)state;
@@ -319,10 +342,11 @@ static void env_files(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(names_of_tools),          cmocka_unit_test(each_row_can_match),
-		cmocka_unit_test(office_locks_are_frozen), cmocka_unit_test(trash_paths),
-		cmocka_unit_test(names_in_repositories),   cmocka_unit_test(directories),
-		cmocka_unit_test(build_directories),       cmocka_unit_test(env_files),
+		cmocka_unit_test(names_of_tools),     cmocka_unit_test(names_of_rsync),
+		cmocka_unit_test(each_row_can_match), cmocka_unit_test(office_locks_are_frozen),
+		cmocka_unit_test(trash_paths),        cmocka_unit_test(names_in_repositories),
+		cmocka_unit_test(directories),        cmocka_unit_test(build_directories),
+		cmocka_unit_test(env_files),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
