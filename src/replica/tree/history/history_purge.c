@@ -58,6 +58,22 @@ struct purge_state history_purge_state(struct view *v, struct wr *buffer)
 	return state;
 }
 
+/* A conflict copy is named after its file.  The list lacks the copy if the admin's history had
+ * already expired. */
+static bool has_name_of_original(struct view *v, struct bytes list, const struct history_name *name)
+{
+	struct purge_entry entry;
+	struct inode_id original;
+	struct dot version;
+	auto_inode own = {0};
+
+	if (!history_origin(v, name->inode, &original, &version))
+		return false;
+	if (cells_inode(v, name->inode, &own) || history_inode(v, name->inode, &own))
+		return false; /* The copy has become a file of its own. */
+	return purge_list_find(list, original, &entry) && name->until.t <= entry.names_t;
+}
+
 bool history_purge_has_row(struct view *v, struct bytes list, const struct rkey *key,
 			   struct bytes value)
 {
@@ -71,8 +87,9 @@ bool history_purge_has_row(struct view *v, struct bytes list, const struct rkey 
 	if (key->b[1] == ROW_VERSION)
 		return history_read_version(v, key, value, &version) &&
 		       history_purge_has_version(list, version.inode, &version.h.o, NULL);
-	return key->b[1] == ROW_NAME && history_read_name(v, key, value, &name) &&
-	       history_purge_has_name(list, &name);
+	if (key->b[1] != ROW_NAME || !history_read_name(v, key, value, &name))
+		return false;
+	return history_purge_has_name(list, &name) || has_name_of_original(v, list, &name);
 }
 
 enum err history_purge_rows(struct view *v, struct bytes list,

@@ -17,7 +17,8 @@ bool history_purge_has_version(struct bytes list, struct inode_id file,
 			       const struct origin *version, struct inode_id *ret_by);
 bool history_purge_has_name(struct bytes list, const struct history_name *name);
 bool history_purge_has_attributes(struct bytes list, struct inode_id inode);
-/* Apply those three to any row of TABLE_HISTORY. */
+/* Apply those three to any row of TABLE_HISTORY.  The names of a dropped conflict copy are erased
+ * with those of its file. */
 bool history_purge_has_row(struct view *v, struct bytes list, const struct rkey *key,
 			   struct bytes value);
 
