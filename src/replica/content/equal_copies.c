@@ -6,7 +6,8 @@
  * yet, or not even written.  The merge hides only equal versions that are concurrent, and these two
  * are not.  This module therefore watches the copy until the save has ended, and compares them.
  *
- * The list is only in memory.  If it overflows or the daemon stops, a needless copy may stay.
+ * The list is only in memory.  If it overflows or the daemon stops, a needless copy may stay.  So
+ * does one that the end of its save cannot remove: no unrelated operation may remove it later.
  */
 #include "replica/content/equal_copies.h"
 #include "base/cleanup.h"
@@ -91,14 +92,18 @@ static enum verdict judge(struct content *c, const struct watched_copy *w, struc
 bool equal_copies_take(struct content *c, struct shown *ret)
 {
 	struct duplicates *d = &c->duplicates;
+	bool has_found = false;
 
 	for (uint32_t i = d->count; i-- > 0;) {
-		const enum verdict verdict = judge(c, &d->copies[i], ret);
+		struct shown copy;
+		const enum verdict verdict = judge(c, &d->copies[i], &copy);
 
 		if (verdict != VERDICT_WAIT)
 			stop_watching(d, i);
-		if (verdict == VERDICT_DUPLICATE)
-			return true;
+		if (verdict == VERDICT_DUPLICATE && !has_found) {
+			*ret = copy;
+			has_found = true;
+		}
 	}
-	return false;
+	return has_found;
 }
