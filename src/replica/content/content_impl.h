@@ -112,6 +112,7 @@ struct overtaken { /* overtaken.c */
 struct watched_copy { /* a conflict copy whose save has not ended */
 	struct inode_id dir;
 	struct dot version; /* of the copy */
+	bool is_overdue; /* its save has ended in a step that could not remove it */
 	uint8_t saved_len, saved[NAME_BYTES_MAX];
 	uint8_t copy_len, copy[NAME_BYTES_MAX]; /* empty: it is a version of the saved file */
 };

@@ -6,8 +6,7 @@
  * yet, or not even written.  The merge hides only equal versions that are concurrent, and these two
  * are not.  This module therefore watches the copy until the save has ended, and compares them.
  *
- * The list is only in memory.  If it overflows or the daemon stops, a needless copy may stay.  So
- * does one that the end of its save cannot remove: no unrelated operation may remove it later.
+ * The list is only in memory.  If it overflows or the daemon stops, a needless copy may stay.
  */
 #include "replica/content/equal_copies.h"
 #include "base/cleanup.h"
@@ -89,21 +88,28 @@ static enum verdict judge(struct content *c, const struct watched_copy *w, struc
 	return VERDICT_DUPLICATE;
 }
 
-bool equal_copies_take(struct content *c, struct shown *ret)
+void equal_copies_note_overdue(struct content *c)
 {
 	struct duplicates *d = &c->duplicates;
-	bool has_found = false;
+	struct shown copy;
+
+	for (struct watched_copy *w = d->copies; w < d->copies + d->count; w++)
+		w->is_overdue = judge(c, w, &copy) != VERDICT_WAIT;
+}
+
+bool equal_copies_take(struct content *c, bool takes_overdue, struct shown *ret)
+{
+	struct duplicates *d = &c->duplicates;
 
 	for (uint32_t i = d->count; i-- > 0;) {
-		struct shown copy;
-		const enum verdict verdict = judge(c, &d->copies[i], &copy);
+		if (d->copies[i].is_overdue && !takes_overdue)
+			continue;
+		const enum verdict verdict = judge(c, &d->copies[i], ret);
 
 		if (verdict != VERDICT_WAIT)
 			stop_watching(d, i);
-		if (verdict == VERDICT_DUPLICATE && !has_found) {
-			*ret = copy;
-			has_found = true;
-		}
+		if (verdict == VERDICT_DUPLICATE)
+			return true;
 	}
-	return has_found;
+	return false;
 }

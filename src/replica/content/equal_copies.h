@@ -10,8 +10,10 @@ void equal_copies_note_copy(struct content *c, const struct place *saved, struct
 			    struct dot version);
 /* Note that a save in place leaves the previous version of a file as a conflict copy. */
 void equal_copies_note_spared(struct content *c, struct inode_id file, struct dot version);
-/* Stop watching the copies whose saves have ended, and find one that has the contents of its save.
- * Returns false if there is none. */
-bool equal_copies_take(struct content *c, struct shown *ret);
+/* Find a copy that has the contents of its finished save, and stop watching it.  Returns false if
+ * there is none. */
+bool equal_copies_take(struct content *c, bool takes_overdue, struct shown *ret);
+/* Mark the copies that are still watched although their saves have ended. */
+void equal_copies_note_overdue(struct content *c);
 
 #endif

@@ -490,14 +490,13 @@ static bool may_end_save(enum event_kind kind)
 	       kind == EV_UNLINK;
 }
 
-/* Remove a conflict copy that has the same contents as the save which has caused it. */
-static enum err remove_duplicate(struct node *n, bool may_publish)
+/* Remove a conflict copy that has the same contents as the save which has caused it.  An operation
+ * on a name removes only the copy of a save that it has ended itself. */
+static enum err remove_duplicate(struct node *n, bool is_by_name)
 {
 	struct shown copy;
 
-	if (!equal_copies_take(n->content, &copy))
-		return ERR_OK;
-	if (!n->may_journal || !may_publish || !node_may_write(n))
+	if (!equal_copies_take(n->content, !is_by_name, &copy) || !node_may_write(n))
 		return ERR_OK;
 	outbox_begin(n->outbox, &n->step);
 	const struct emitter em = node_guard_intending_emitter(n);
@@ -516,8 +515,10 @@ enum err node_local_finish(struct node *n, const struct event *ev)
 	const bool names = ev->kind == EV_MAKE || ev->kind == EV_UNLINK || ev->kind == EV_RENAME ||
 			   ev->kind == EV_LINK;
 
+	if (!e && n->may_journal && may_publish && may_end_save(ev->kind))
+		e = remove_duplicate(n, names);
 	if (!e && may_end_save(ev->kind))
-		e = remove_duplicate(n, may_publish);
+		equal_copies_note_overdue(n->content);
 	const struct database_step step = {.may_journal = n->may_journal,
 					   .may_publish = may_publish,
 					   .by_program = names,
