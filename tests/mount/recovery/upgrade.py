@@ -16,6 +16,7 @@ from devices import FULL, PATIENCE, PEERFS, eventually, freeze, pair, read, same
 from syscalls import exchange
 
 RESTARTS = 100 if FULL else 20
+BATCH = 100  # changes
 
 
 @pytest.mark.slow(10)
@@ -120,6 +121,13 @@ def versions_that_come_meanwhile(make):
             assert os.fstat(held.fileno()).st_size == k
 
 
+def limit_lead(writer, reader, batch):
+    """Wait until the reader has seen the previous batch begin, so that it always has work, but no
+    backlog without limit."""
+    os.setxattr(writer.dir, "user.batch", b"%d" % batch)
+    eventually(lambda: int(os.getxattr(reader.dir, "user.batch")) >= batch - 1, pause=0.005)
+
+
 @pytest.mark.slow(10)
 def events_are_only_played(make):
     """What another device did is repeated for those who watch, and never done, at the end too."""
@@ -130,7 +138,9 @@ def events_are_only_played(make):
         write(one.path(name), has[name])
     eventually(lambda: len(os.listdir(two.dir)) == len(names))
 
-    def change(_):
+    def change(count):
+        if count % BATCH == 0:
+            limit_lead(one, two, count // BATCH)
         a, b = random.sample(names, 2)
         if random.random() < 0.7:
             exchange(one.path(a), one.path(b))
