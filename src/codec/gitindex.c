@@ -10,7 +10,7 @@
 #include "base/rd.h"
 #include <limits.h>
 
-#define BYTES_BEFORE_MODE 24
+#define BYTES_BEFORE_INO 20
 #define BYTES_AFTER_MODE 12
 #define FLAG_EXTENDED 0x40 /* in the first byte of an entry's flags */
 
@@ -19,11 +19,17 @@ static uint32_t read_be32(struct rd *r)
 	return __builtin_bswap32(rd_u32(r));
 }
 
+struct stat_fields {
+	uint32_t ino, mode;
+};
+
 /* Read an entry, and return its object id, flags and path. */
-static struct bytes read_entry(struct rd *r, uint32_t version, size_t oid_len, uint32_t *mode)
+static struct bytes read_entry(struct rd *r, uint32_t version, size_t oid_len,
+			       struct stat_fields *ret)
 {
-	(void)rd_bytes(r, BYTES_BEFORE_MODE);
-	*mode = read_be32(r);
+	(void)rd_bytes(r, BYTES_BEFORE_INO);
+	ret->ino = read_be32(r);
+	ret->mode = read_be32(r);
 	(void)rd_bytes(r, BYTES_AFTER_MODE);
 	const uint8_t *start = r->at;
 
@@ -64,14 +70,15 @@ static bool equal_with(struct rd a, struct rd b, size_t oid_len)
 	    !bytes_equal(rd_bytes(&b, 4), bytes_text("DIRC")))
 		return false;
 	const uint32_t version = read_be32(&a), count = read_be32(&a);
+	struct stat_fields of_a, of_b;
 	struct bytes extension;
 
 	if (version < 2 || version > 4 || read_be32(&b) != version || read_be32(&b) != count)
 		return false;
-	for (uint32_t k = 0, mode_a, mode_b; k < count && !a.bad && !b.bad; k++)
-		if (!bytes_equal(read_entry(&a, version, oid_len, &mode_a),
-				 read_entry(&b, version, oid_len, &mode_b)) ||
-		    mode_a != mode_b)
+	for (uint32_t k = 0; k < count && !a.bad && !b.bad; k++)
+		if (!bytes_equal(read_entry(&a, version, oid_len, &of_a),
+				 read_entry(&b, version, oid_len, &of_b)) ||
+		    of_a.mode != of_b.mode)
 			return false;
 	do {
 		extension = read_extension(&a, oid_len);
@@ -100,7 +107,7 @@ static size_t read_dropped(struct rd *r)
 }
 
 /* visit may be NULL. */
-static bool each_path_with(struct rd r, size_t oid_len, gitindex_visit *visit, void *arg)
+static bool each_entry_with(struct rd r, size_t oid_len, gitindex_visit *visit, void *arg)
 {
 	if (!bytes_equal(rd_bytes(&r, 4), bytes_text("DIRC")))
 		return false;
@@ -110,8 +117,9 @@ static bool each_path_with(struct rd r, size_t oid_len, gitindex_visit *visit, v
 
 	if (version < 2 || version > 4)
 		return false;
-	for (uint32_t k = 0, mode; k < count; k++) {
-		struct rd entry = rd_of(read_entry(&r, version, oid_len, &mode));
+	for (uint32_t k = 0; k < count; k++) {
+		struct stat_fields fields;
+		struct rd entry = rd_of(read_entry(&r, version, oid_len, &fields));
 
 		(void)rd_bytes(&entry, oid_len);
 		(void)rd_bytes(&entry, rd_u8(&entry) & FLAG_EXTENDED ? 3 : 1);
@@ -124,17 +132,17 @@ static bool each_path_with(struct rd r, size_t oid_len, gitindex_visit *visit, v
 			if (len + 1 == sizeof(path))
 				return false;
 		if (visit)
-			visit(arg, (struct bytes){path, len});
+			visit(arg, &(struct gitindex_entry){{path, len}, fields.ino});
 	}
 	while (read_extension(&r, oid_len).len)
 		continue;
 	return !r.bad;
 }
 
-bool gitindex_each_path(struct bytes index, gitindex_visit *visit, void *arg)
+bool gitindex_each_entry(struct bytes index, gitindex_visit *visit, void *arg)
 {
-	const size_t oid_len = each_path_with(rd_of(index), 20, NULL, NULL) ? 20 : 32;
+	const size_t oid_len = each_entry_with(rd_of(index), 20, NULL, NULL) ? 20 : 32;
 
-	return each_path_with(rd_of(index), oid_len, NULL, NULL) &&
-	       each_path_with(rd_of(index), oid_len, visit, arg);
+	return each_entry_with(rd_of(index), oid_len, NULL, NULL) &&
+	       each_entry_with(rd_of(index), oid_len, visit, arg);
 }

@@ -8,9 +8,15 @@
 /* Return true if both indexes are valid, and differ at most in their stat fields and caches. */
 bool gitindex_equal(struct bytes a, struct bytes b);
 
-typedef void gitindex_visit(void *arg, struct bytes path);
+struct gitindex_entry {
+	struct bytes path;
+	uint32_t
+		ino; /* the low bits of st_ino of the file in which git last found these contents */
+};
 
-/* Visit the path of each entry.  Returns false, without any visit, if the index is not valid. */
-bool gitindex_each_path(struct bytes index, gitindex_visit *visit, void *arg);
+typedef void gitindex_visit(void *arg, const struct gitindex_entry *entry);
+
+/* Visit each entry.  Returns false, without any visit, if the index is not valid. */
+bool gitindex_each_entry(struct bytes index, gitindex_visit *visit, void *arg);
 
 #endif

@@ -26,8 +26,10 @@ static void check_conflict_name(struct bytes path, const char *device, const str
 	assert(last.len > 128 || stem.len + 1 >= last.len);
 }
 
-static void check_path(void *size, struct bytes path)
+static void check_entry(void *size, const struct gitindex_entry *entry)
 {
+	const struct bytes path = entry->path;
+
 	assert(path.len < *(size_t *)size && !memchr(path.at, 0, path.len));
 }
 
@@ -44,7 +46,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	const bool is_index = gitindex_equal(rest, rest);
 
-	assert(!gitindex_each_path(rest, check_path, &size) || is_index);
+	assert(!gitindex_each_entry(rest, check_entry, &size) || is_index);
 	assert(gitindex_equal(first, second) == gitindex_equal(second, first));
 	memcpy(device, data, MIN(size, sizeof(device) - 1));
 	if (gitref_parse_loose(rest, &oid))

@@ -12,10 +12,10 @@
 void tracked_fini(struct tracked *cache)
 {
 	for (size_t k = 0; k < ARRAY_LEN(cache->slots); k++)
-		wr_fini(&cache->slots[k].paths);
+		wr_fini(&cache->slots[k].files);
 }
 
-/* Describe the present index of a git directory, without its paths. */
+/* Describe the present index of a git directory, without its files. */
 static bool find_index(struct trees *t, struct inode_id git_dir, struct tracked_index *ret)
 {
 	struct node_stat st;
@@ -38,7 +38,7 @@ static bool is_same_index(const struct tracked_index *a, const struct tracked_in
 }
 
 struct scan {
-	struct wr *paths;
+	struct wr *files;
 	struct wr clear; /* the last path that was in no such directory */
 };
 
@@ -55,8 +55,9 @@ static size_t common_dirs(struct bytes a, struct bytes b)
 
 /* git waits for this whenever it replaces its index.  That is sorted, so each directory's name is
  * tested only once. */
-static void add_path(void *scan, struct bytes path)
+static void add_file(void *scan, const struct gitindex_entry *entry)
 {
+	const struct bytes path = entry->path;
 	struct scan *s = scan;
 
 	if (!builddir_first_in(text_after(path, common_dirs(wr_view(&s->clear), path)))) {
@@ -64,11 +65,23 @@ static void add_path(void *scan, struct bytes path)
 		wr_bytes(&s->clear, path);
 		return;
 	}
-	wr_bytes(s->paths, path);
-	wr_u8(s->paths, 0);
+	wr_u32(s->files, entry->ino);
+	wr_bytes(s->files, path);
+	wr_u8(s->files, 0);
 }
 
-static bool read_paths(struct trees *t, struct tracked_index *index)
+bool tracked_next(struct rd *list, struct tracked_file *ret)
+{
+	if (!rd_left(list))
+		return false;
+	ret->ino = rd_u32(list);
+	ret->path = (const char *)list->at;
+	(void)rd_span(list, strlen(ret->path) + 1);
+	assert(!list->bad);
+	return true;
+}
+
+static bool read_files(struct trees *t, struct tracked_index *index)
 {
 	if (!index->size || index->size > INDEX_BYTES_MAX)
 		return false;
@@ -78,11 +91,11 @@ static bool read_paths(struct trees *t, struct tracked_index *index)
 	if (!buf || rulefile_read_some(trees_host(t, index->inode), index->inode, buf,
 				       (uint32_t)index->size, &len))
 		return false;
-	struct scan scan = {.paths = &index->paths};
+	struct scan scan = {.files = &index->files};
 
-	(void)gitindex_each_path((struct bytes){buf, len}, add_path, &scan);
+	(void)gitindex_each_entry((struct bytes){buf, len}, add_file, &scan);
 	wr_fini(&scan.clear);
-	return !index->paths.bad;
+	return !index->files.bad;
 }
 
 /* Return true if a file with slashes is at or below a path with NULs. */
@@ -104,24 +117,23 @@ struct bytes tracked_list(struct tracked *cache, struct trees *t, struct inode_i
 	if (!find_index(t, git_dir, &now))
 		return bytes_text("");
 	if (!is_same_index(slot, &now)) {
-		if (!read_paths(t, &now)) {
-			wr_fini(&now.paths);
+		if (!read_files(t, &now)) {
+			wr_fini(&now.files);
 			return bytes_text("");
 		}
-		wr_fini(&slot->paths);
+		wr_fini(&slot->files);
 		*slot = now;
 	}
-	return wr_view(&slot->paths);
+	return wr_view(&slot->files);
 }
 
 bool tracked_has(struct tracked *cache, struct trees *t, struct inode_id git_dir, struct bytes path)
 {
 	assert(path.len && !path.at[path.len - 1]);
-	const struct bytes list = tracked_list(cache, t, git_dir);
-	const char *files = (const char *)list.at;
+	struct rd list = rd_of(tracked_list(cache, t, git_dir));
 
-	for (size_t at = 0; at < list.len; at += strlen(files + at) + 1)
-		if (is_within(files + at, path))
+	for (struct tracked_file file; tracked_next(&list, &file);)
+		if (is_within(file.path, path))
 			return true;
 	return false;
 }

@@ -7,6 +7,7 @@
 #ifndef TRACKED_H
 #define TRACKED_H
 
+#include "base/rd.h"
 #include "fuse/ignore/trees.h"
 
 /* A cache of what the indexes say.  A zeroed struct is empty. */
@@ -16,15 +17,22 @@ struct tracked {
 		struct dot version;
 		uint64_t size;
 		int64_t mtime_ns;
-		struct wr paths; /* with slashes, and a NUL each; most repositories have none */
+		struct wr files; /* for tracked_next(); most repositories have none */
 	} slots[127]; /* by git directory */
 };
 
 void tracked_fini(struct tracked *cache);
 
-/* Return such files of the index of a git directory, with slashes and a NUL each.  The bytes are
- * valid until the next call. */
+/* List such files of the index of a git directory.  The bytes are valid until the next call. */
 struct bytes tracked_list(struct tracked *cache, struct trees *t, struct inode_id git_dir);
+
+struct tracked_file {
+	const char *path; /* with slashes */
+	uint32_t ino; /* as in struct gitindex_entry */
+};
+
+/* Read a file of such a list.  Returns false at its end. */
+bool tracked_next(struct rd *list, struct tracked_file *ret);
 
 /* Return true if the index of a git directory has a path, or a file below it.  The path starts at
  * the top of the work tree, and is as ignore_match() takes it.  An index that is not on this device

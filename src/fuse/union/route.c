@@ -554,24 +554,38 @@ static enum err unlink_shared(struct unionfs *u, struct event *ev)
 	return ERR_OK;
 }
 
+/* Return true if an ignored file hides a shared entry, and find the directory of that one.  The
+ * caller holds the lock. */
+static bool hides_shared_entry(struct unionfs *u, struct inode_id dir, struct bytes name,
+			       struct inode_id *shared_dir)
+{
+	struct shown hidden;
+	struct entry_at at;
+
+	if (look_locked(u, dir, name, &at))
+		return false;
+	if (!at.private || at.dir)
+		return false;
+	if (inode_none(at.in.shared))
+		return false;
+	*shared_dir = at.in.shared;
+	return !view_lookup(trees_view(u->trees, at.in.shared), at.in.shared, name, &hidden);
+}
+
 /* Return true if a file of a local build directory hides a shared file, and find the directory of
  * that one. */
 static bool hides_other_build(struct unionfs *u, struct inode_id dir, struct bytes name,
 			      struct inode_id *shared_dir)
 {
-	struct shown hidden;
-	struct entry_at at;
 	struct ruling r;
 
 	trees_lock(u->trees);
-	const bool hides =
-		!look_locked(u, dir, name, &at) && at.private && !at.dir &&
-		!inode_none(at.in.shared) &&
-		!view_lookup(trees_view(u->trees, at.in.shared), at.in.shared, name, &hidden);
+	const bool hides = hides_shared_entry(u, dir, name, shared_dir);
 
 	trees_unlock(u->trees);
-	*shared_dir = at.in.shared;
-	return hides && !rules_judge(u->rules, dir, name, false, &r) && r.build != RULING_NO_BUILD;
+	if (!hides)
+		return false;
+	return !rules_judge(u->rules, dir, name, false, &r) && r.build != RULING_NO_BUILD;
 }
 
 /* "rm -r" and git need the name to be free after one unlink.  The hidden file stays in the history.

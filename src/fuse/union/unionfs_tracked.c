@@ -6,12 +6,14 @@
  * would commit their deletion, or check out files of their own.  So the files move before git's
  * rename returns, and a later command or commit finds them shared.
  *
- * Only git on this device causes a move.  An index from another device hands out no file by itself.
+ * A file moves only if git has staged that very file, so its contents are in the repository anyway.
+ * A path alone is not enough: another device may have added it, and git keeps it in each new index.
  */
 #include "fuse/union/unionfs_tracked.h"
 #include "base/cleanup.h"
 #include "fuse/ignore/builds.h"
 #include "fuse/ignore/pathwalk.h"
+#include "fuse/ignore/tracked.h"
 #include "fuse/union/cross.h"
 
 #define BATCH_MAX 64 /* files that are moved with one flush */
@@ -126,16 +128,19 @@ static bool free_name(struct unionfs *u, const struct shown *file)
 }
 
 /* Return true if a file of the index is to be shared, and find it. */
-static bool must_move(struct unionfs *u, struct inode_id top, const char *file, struct shown *ret)
+static bool must_move(struct unionfs *u, struct inode_id top, const struct tracked_file *file,
+		      struct shown *ret)
 {
 	auto_wr path = {0};
 	struct ruling r;
 
 	trees_lock(u->trees);
-	const bool is_ignored = find_ignored(u->trees, top, file, ret, &path);
+	const bool is_ignored = find_ignored(u->trees, top, file->path, ret, &path);
 
 	trees_unlock(u->trees);
 	if (!is_ignored)
+		return false;
+	if ((uint32_t)ids_ino(ret->id) != file->ino) /* git has staged another file of that name. */
 		return false;
 	rules_judge_path(u->rules, wr_view(&path), false, false, &r);
 	return r.build == RULING_BUILD_TRACKED && !r.ignored && !r.behind;
@@ -165,13 +170,13 @@ void unionfs_tracked_share(struct unionfs *u, struct inode_id git_dir)
 		return;
 	const struct inode_id top = find_work_tree(u->trees, git_dir);
 	struct shown *batch = inode_none(top) ? NULL : calloc(BATCH_MAX, sizeof(*batch));
-	const char *text = (const char *)files.at;
+	struct rd list = rd_of(wr_view(&files));
 	uint32_t count = 0;
 
 	if (!batch)
 		return;
-	for (size_t at = 0; at < files.len; at += strlen(text + at) + 1) {
-		if (!must_move(u, top, text + at, &batch[count]) || !free_name(u, &batch[count]))
+	for (struct tracked_file file; tracked_next(&list, &file);) {
+		if (!must_move(u, top, &file, &batch[count]) || !free_name(u, &batch[count]))
 			continue;
 		if (++count < BATCH_MAX)
 			continue;

@@ -172,6 +172,48 @@ def status_names_a_file_that_another_device_has_begun_to_track(make):
     assert not stays_here(a, "app/dist/lib/a.js")
 
 
+@pytest.mark.parametrize("command", [("status",), ("add", "package.json"), ("reset", "-q")])
+def a_local_file_stays_here_until_git_on_its_device_adds_it(make, command):
+    a, b = pair(make)
+    start_project(a.path("app"))
+    sync(a, b)
+    for device in b, a:
+        put(device.dir, {"app/dist/f": device.name.encode()})
+    os.utime(b.path("app/dist/f"), (1, 1))
+    git(b.path("app"), "add", "-f", "dist/f")
+    git(b.path("app"), "commit", "-qm", "Build")
+    sync(b, a)
+    os.utime(a.path("app/package.json"), (1, 1))
+    index = os.stat(a.path("app/.git/index")).st_ino
+    git(a.path("app"), *command)
+    assert os.stat(a.path("app/.git/index")).st_ino != index
+    sync(a, b)
+    assert is_ignored(a, "app/dist/f") and read(b.path("app/dist/f")) == b"beta"
+    git(a.path("app"), "add", "-u")
+    sync(a, b)
+    shows(b, "app/dist/f", b"alpha")
+
+
+@pytest.mark.parametrize("mtime, own, replaces", [
+    (1, b"mine", False), (3, b"mine", True), (2, b"longer", False),
+    (2, b"beta", True)])  # An interrupted move leaves such a copy.
+def a_staged_build_replaces_only_an_earlier_one(make, mtime, own, replaces):
+    a, b = pair(make)
+    start_project(a.path("app"))
+    sync(a, b)
+    for device, contents, seconds in (a, own, mtime), (b, b"beta", 2):
+        put(device.dir, {"app/dist/f": contents})
+        os.utime(device.path("app/dist/f"), (seconds, seconds))
+    git(b.path("app"), "add", "-f", "dist/f")
+    sync(b, a)
+    git(a.path("app"), "add", "-u")
+    sync(a, b)
+    assert read(a.path("app/dist/f")) == own and is_ignored(a, "app/dist/f") != replaces
+    shows(b, "app/dist/f", own if replaces else b"beta")
+    hidden = [] if replaces else ["1 ignored entry hides a shared one: app/dist/f"]
+    assert [problem["text"] for problem in mismatches(a)] == hidden
+
+
 @pytest.mark.parametrize("then", ["rename", "checkout", "overwrite", "make anew"])
 def an_earlier_build_hides_a_tracked_file_until_it_is_replaced(make, then):
     a, b = pair(make)
