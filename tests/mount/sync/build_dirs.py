@@ -293,3 +293,13 @@ def status_names_a_leftover_that_hides_a_shared_file(make):
     shutil.rmtree(b.path("app/tool"))
     shows(b, "app/tool", b"script")
     assert not mismatches(b)
+
+
+def a_staged_file_stays_here_if_the_repository_does(make):
+    one = make("one")
+    one.create()
+    write(one.path(".peerfsignore"), b".git/\n")
+    start_project(one.path("app"))
+    assert stays_here(one, "app/dist/f")
+    git(one.path("app"), "add", "-f", "dist/f")
+    assert is_ignored(one, "app/dist/f")

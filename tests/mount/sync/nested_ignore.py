@@ -9,6 +9,7 @@ import pytest
 
 from adopting import put
 from devices import FULL, eventually, pair, read, write
+from git_workload import git
 from reports import is_ignored
 from terminal import Terminal
 
@@ -184,6 +185,17 @@ def change_while_unmounted(a, b, files):
     a.run("wait", "--pushed")
     a.stop()
     b.run("mount", "docs")
+
+
+def a_staged_build_stays_here_while_the_newest_rules_are_absent(make):
+    a, b = pair(make)
+    a.run("keep", a.dir, "all")
+    put(b.dir, {"app/.gitignore": b"dist/\n", "app/package.json": b"{}"})
+    git(b.path("app"), "init", "-q")
+    put(b.dir, {"app/dist/key": b"secret"})
+    change_while_unmounted(a, b, {RULES: LONG + b"key\n"})
+    git(b.path("app"), "add", "-f", "dist/key")
+    assert is_ignored(b, "app/dist/key")
 
 
 @pytest.mark.slow(4)
