@@ -3,17 +3,22 @@
 #include "replica/special/envfile.h"
 #include "base/text.h"
 
-/* People and tools add these to a file that they set aside. */
-#define COPY_EXTENSIONS ".bak .backup .old .orig .save .off .disabled"
+#define STEM ".env"
+/* Besides "local", people and tools add these words to a file that they set aside. */
+#define WORDS "local bak backup old orig save off disabled copy"
+#define NUMBERS_AND_SEPARATORS "0123456789.-_ ()"
 
 bool envfile_is_name(struct bytes name)
 {
-	const uint8_t *dot = name.len ? memrchr(name.at, '.', name.len) : NULL;
-	const size_t stem = dot ? (size_t)(dot - name.at) : name.len;
-
-	if (text_is_one_of(text_after(name, stem), COPY_EXTENSIONS))
-		name.len = stem;
-	return bytes_equal(name, bytes_text(".env")) || bytes_equal(name, bytes_text(".env.local"));
+	if (!bytes_prefix(name, bytes_text(STEM)))
+		return false;
+	for (struct bytes rest = text_after(name, strlen(STEM)); rest.len;) {
+		if (memchr(NUMBERS_AND_SEPARATORS, rest.at[0], strlen(NUMBERS_AND_SEPARATORS)))
+			rest = text_after(rest, 1);
+		else if (!text_is_one_of(text_take_word(&rest), WORDS))
+			return false;
+	}
+	return true;
 }
 
 enum envfile_verdict envfile_decide(const struct envfile_facts *facts)

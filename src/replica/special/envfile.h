@@ -11,8 +11,8 @@
 
 #include "base/bytes.h"
 
-/* Return true for ".env", ".env.local" and their backups, such as ".env.bak".  Other names, such
- * as ".env.example", are meant to be shared. */
+/* Return true for ".env", ".env.local" and their backups, such as ".env.bak2" or ".env copy".
+ * Other names, such as ".env.example", are meant to be shared. */
 bool envfile_is_name(struct bytes name);
 
 struct envfile_facts {

@@ -324,19 +324,28 @@ static void env_files(void **state)
 		{{true, .is_local = true, .was_shared = true}, ENVFILE_LOCAL},
 	};
 
+	static const char *const personal[] = {".env",
+					       ".env.local",
+					       ".env.off",
+					       ".env.local.bak",
+					       ".env.bak2",
+					       ".env.save.1",
+					       ".env.backup-20270105",
+					       ".env.2027-01-05",
+					       ".env copy",
+					       ".env (Copy 2)"};
+	static const char *const others[] = {"",         "env",          ".bak",
+					     ".envrc",   ".env.example", ".env.example.bak",
+					     ".env.enc", ".env.bak.gpg", ".env.offline",
+					     ".env~"};
+
 	(void)state;
 	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
 		assert_int_equal(envfile_decide(&rows[k].facts), rows[k].verdict);
-	assert_true(envfile_is_name(bytes_text(".env")));
-	assert_true(envfile_is_name(bytes_text(".env.local")));
-	assert_true(envfile_is_name(bytes_text(".env.off")));
-	assert_true(envfile_is_name(bytes_text(".env.local.bak")));
-	assert_false(envfile_is_name(bytes_text(".bak")));
-	assert_false(envfile_is_name(bytes_text("")));
-	assert_false(envfile_is_name(bytes_text(".env.example.bak")));
-	assert_false(envfile_is_name(bytes_text(".env.example")));
-	assert_false(envfile_is_name(bytes_text(".env.enc")));
-	assert_false(envfile_is_name(bytes_text("env")));
+	for (size_t k = 0; k < ARRAY_LEN(personal); k++)
+		expect(personal[k], envfile_is_name(bytes_text(personal[k])), true);
+	for (size_t k = 0; k < ARRAY_LEN(others); k++)
+		expect(others[k], envfile_is_name(bytes_text(others[k])), false);
 }
 
 int main(void)
