@@ -106,8 +106,25 @@ static size_t read_dropped(struct rd *r)
 	return count;
 }
 
+/* Read all extensions, and return the id of the shared index or no bytes. */
+static struct bytes read_shared_id(struct rd *r, size_t oid_len)
+{
+	struct bytes id = {0};
+
+	for (struct bytes extension; (extension = read_extension(r, oid_len)).len;) {
+		struct rd fields = rd_of(extension);
+
+		if (!bytes_equal(rd_bytes(&fields, 4), bytes_text("link")))
+			continue;
+		(void)read_be32(&fields); /* its length */
+		id = rd_bytes(&fields, oid_len);
+	}
+	return id;
+}
+
 /* visit may be NULL. */
-static bool each_entry_with(struct rd r, size_t oid_len, gitindex_visit *visit, void *arg)
+static bool each_entry_with(struct rd r, size_t oid_len, gitindex_visit *visit, void *arg,
+			    struct bytes *shared_id)
 {
 	if (!bytes_equal(rd_bytes(&r, 4), bytes_text("DIRC")))
 		return false;
@@ -134,15 +151,15 @@ static bool each_entry_with(struct rd r, size_t oid_len, gitindex_visit *visit, 
 		if (visit)
 			visit(arg, &(struct gitindex_entry){{path, len}, fields.ino});
 	}
-	while (read_extension(&r, oid_len).len)
-		continue;
+	*shared_id = read_shared_id(&r, oid_len);
 	return !r.bad;
 }
 
-bool gitindex_each_entry(struct bytes index, gitindex_visit *visit, void *arg)
+bool gitindex_each_entry(struct bytes index, gitindex_visit *visit, void *arg,
+			 struct bytes *shared_id)
 {
-	const size_t oid_len = each_entry_with(rd_of(index), 20, NULL, NULL) ? 20 : 32;
+	const size_t oid_len = each_entry_with(rd_of(index), 20, NULL, NULL, shared_id) ? 20 : 32;
 
-	return each_entry_with(rd_of(index), oid_len, NULL, NULL) &&
-	       each_entry_with(rd_of(index), oid_len, visit, arg);
+	return each_entry_with(rd_of(index), oid_len, NULL, NULL, shared_id) &&
+	       each_entry_with(rd_of(index), oid_len, visit, arg, shared_id);
 }

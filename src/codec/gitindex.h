@@ -16,7 +16,15 @@ struct gitindex_entry {
 
 typedef void gitindex_visit(void *arg, const struct gitindex_entry *entry);
 
-/* Visit each entry.  Returns false, without any visit, if the index is not valid. */
-bool gitindex_each_entry(struct bytes index, gitindex_visit *visit, void *arg);
+#define GITINDEX_ID_MAX 32 /* bytes */
+
+/*
+ * Visit each entry.  Returns false, without any visit, if the index is not valid.
+ *
+ * With core.splitIndex, most entries are in a second index, "sharedindex.ID".  *shared_id gets that
+ * id, or no bytes.  Entries that replace one of those have no path.
+ */
+bool gitindex_each_entry(struct bytes index, gitindex_visit *visit, void *arg,
+			 struct bytes *shared_id);
 
 #endif

@@ -36,7 +36,7 @@ static void check_entry(void *size, const struct gitindex_entry *entry)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct bytes rest = {data, size}, path, stem, label;
+	struct bytes rest = {data, size}, path, stem, label, shared_id = {0};
 	char device[GITREF_LABEL_MAX + 8] = {0};
 	struct gitref_oid oid;
 
@@ -46,7 +46,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	const bool is_index = gitindex_equal(rest, rest);
 
-	assert(!gitindex_each_entry(rest, check_entry, &size) || is_index);
+	assert(!gitindex_each_entry(rest, check_entry, &size, &shared_id) || is_index);
+	assert(shared_id.len <= GITINDEX_ID_MAX);
 	assert(gitindex_equal(first, second) == gitindex_equal(second, first));
 	memcpy(device, data, MIN(size, sizeof(device) - 1));
 	if (gitref_parse_loose(rest, &oid))

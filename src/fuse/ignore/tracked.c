@@ -8,6 +8,8 @@
 #include "replica/special/builddir.h"
 
 #define INDEX_BYTES_MAX (64u << 20) /* about 600,000 files */
+#define ID_TEXT_MAX (2 * GITINDEX_ID_MAX + 1)
+#define SHARED_INDEX_PREFIX "sharedindex."
 
 void tracked_fini(struct tracked *cache)
 {
@@ -15,14 +17,15 @@ void tracked_fini(struct tracked *cache)
 		wr_fini(&cache->slots[k].files);
 }
 
-/* Describe the present index of a git directory, without its files. */
-static bool find_index(struct trees *t, struct inode_id git_dir, struct tracked_index *ret)
+/* Describe an index of a git directory, without its files. */
+static bool find_index(struct trees *t, struct inode_id git_dir, const char *name,
+		       struct tracked_index *ret)
 {
 	struct node_stat st;
 	struct shown s;
 
 	trees_lock(t);
-	const bool exists = !trees_lookup(t, git_dir, bytes_text("index"), &s) &&
+	const bool exists = !trees_lookup(t, git_dir, bytes_text(name), &s) &&
 			    s.type == TYPE_FILE && !trees_stat(t, s.id, 0, &st);
 
 	trees_unlock(t);
@@ -81,7 +84,9 @@ bool tracked_next(struct rd *list, struct tracked_file *ret)
 	return true;
 }
 
-static bool read_files(struct trees *t, struct tracked_index *index)
+/* Append the files of one index, and write the id of its shared index, or "". */
+static bool read_index(struct trees *t, const struct tracked_index *index, struct wr *files,
+		       char shared_id[ID_TEXT_MAX])
 {
 	if (!index->size || index->size > INDEX_BYTES_MAX)
 		return false;
@@ -91,11 +96,28 @@ static bool read_files(struct trees *t, struct tracked_index *index)
 	if (!buf || rulefile_read_some(trees_host(t, index->inode), index->inode, buf,
 				       (uint32_t)index->size, &len))
 		return false;
-	struct scan scan = {.files = &index->files};
+	struct scan scan = {.files = files};
+	struct bytes id;
 
-	(void)gitindex_each_entry((struct bytes){buf, len}, add_file, &scan);
+	if (!gitindex_each_entry((struct bytes){buf, len}, add_file, &scan, &id))
+		id = bytes_text("");
+	ids_hex(id, shared_id);
 	wr_fini(&scan.clear);
-	return !index->files.bad;
+	return !files->bad;
+}
+
+/* A file that was removed from a split index counts until git rewrites the shared part. */
+static bool read_files(struct trees *t, struct inode_id git_dir, struct tracked_index *index)
+{
+	char id[ID_TEXT_MAX], name[sizeof(SHARED_INDEX_PREFIX) + ID_TEXT_MAX];
+	struct tracked_index shared;
+
+	if (!read_index(t, index, &index->files, id))
+		return false;
+	if (!id[0])
+		return true;
+	(void)snprintf(name, sizeof(name), SHARED_INDEX_PREFIX "%s", id);
+	return !find_index(t, git_dir, name, &shared) || read_index(t, &shared, &index->files, id);
 }
 
 /* Return true if a file with slashes is at or below a path with NULs. */
@@ -114,10 +136,10 @@ struct bytes tracked_list(struct tracked *cache, struct trees *t, struct inode_i
 	struct tracked_index *slot = &cache->slots[ids_ino(git_dir) % ARRAY_LEN(cache->slots)];
 	struct tracked_index now;
 
-	if (!find_index(t, git_dir, &now))
+	if (!find_index(t, git_dir, "index", &now))
 		return bytes_text("");
 	if (!is_same_index(slot, &now)) {
-		if (!read_files(t, &now)) {
+		if (!read_files(t, git_dir, &now)) {
 			wr_fini(&now.files);
 			return bytes_text("");
 		}
