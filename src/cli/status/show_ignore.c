@@ -36,7 +36,7 @@ static const struct group {
 	[TRACKED] = {"share", "tracked", "in a local build directory, although git tracks",
 		     "Other devices would commit a deletion. To share with them", true},
 	[BUILD] = {"unshare", "build", "shared, although this device has its own build output in",
-		   "Another device shares its build. To delete that from all other devices", true},
+		   "A shared build has the same path. To delete that from all other devices", true},
 };
 
 static const struct group *group_of(const json_t *entry)

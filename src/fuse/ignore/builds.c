@@ -189,18 +189,22 @@ static bool git_ignores(struct trees *t, struct inode_id top, struct inode_id gi
 
 /* ---- the facts ---- */
 
+bool builds_is_marked(struct trees *t, struct inode_id dir)
+{
+	return !view_xattr(trees_view(t, dir), dir, bytes_text(TREES_BUILD_KEY),
+			   &(struct bytes){0});
+}
+
 /* The caller holds the lock. */
 static enum builddir_state state_of(struct trees *t, struct inode_id dir)
 {
-	struct bytes unused;
 	struct twins in;
 
 	if (inode_none(dir))
 		return BUILDDIR_NEW;
 	if (trees_twins(t, dir, &in) || inode_none(in.private))
 		return BUILDDIR_IS_SHARED;
-	if (!view_xattr(trees_view(t, in.private), in.private, bytes_text(TREES_BUILD_KEY),
-			&unused))
+	if (builds_is_marked(t, in.private))
 		return BUILDDIR_WAS_DECIDED;
 	return inode_none(in.shared) ? BUILDDIR_IS_IGNORED : BUILDDIR_IS_SHARED;
 }

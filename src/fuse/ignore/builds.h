@@ -26,6 +26,10 @@ struct build_dir {
 bool builds_find(struct trees *t, struct bytes path, bool is_dir, size_t from,
 		 struct build_dir *ret);
 
+/* Return true if a private directory was made as a local build directory.  The caller holds the
+ * lock of the trees. */
+bool builds_is_marked(struct trees *t, struct inode_id dir);
+
 /* Return the git directory of a work tree, or {0, 0} if it is not in the folder. */
 struct inode_id builds_git_dir_of(struct trees *t, struct inode_id top);
 

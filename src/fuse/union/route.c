@@ -11,7 +11,8 @@
  * no influence on the tree of the next file with its name.
  *
  * I1  a directory and its twin are renamed while no other request is carried
- * I2  a private directory with a shared twin has entries, but for a moment, or after a crash
+ * I2  a private directory with a shared twin has entries, but for a moment, or after a crash.  A
+ *     local build directory may be empty: its mark keeps the next build local.
  */
 #include "fuse/union/route.h"
 #include "base/cleanup.h"
@@ -218,8 +219,8 @@ static bool prune(struct unionfs *u, struct inode_id *dir)
 	const bool is_empty = !trees_twins(u->trees, *dir, &in) && !inode_none(in.shared) &&
 			      !inode_none(in.private) &&
 			      view_next(v, in.private, (struct bytes){NULL, 0}, &s) == ERR_NOENT;
-	const bool spare =
-		is_empty && !inode_equal(in.private, INODE_ROOT) && !view_find(v, in.private, &s);
+	const bool spare = is_empty && !inode_equal(in.private, INODE_ROOT) &&
+			   !builds_is_marked(u->trees, in.private) && !view_find(v, in.private, &s);
 	const bool up = spare && view_parent(node_view(host_node(u->host)), in.shared, dir);
 	trees_unlock(u->trees);
 	return up && !host_step(h, &(struct event){.kind = EV_RMDIR,
@@ -537,8 +538,18 @@ static enum err link_name(struct unionfs *u, struct event *ev)
 static enum err remove_twin(struct unionfs *u, const struct entry_at *at, struct bytes name)
 {
 	struct event ev = {.kind = EV_RMDIR, .name = {at->in.private, name}};
+	struct shown s;
 
-	return at->twinned ? host_step(trees_private(u->trees), &ev) : ERR_OK;
+	if (!at->twinned)
+		return ERR_OK;
+	trees_lock(u->trees);
+	const bool has_shared_entry =
+		!view_next(trees_view(u->trees, at->inode), at->inode, (struct bytes){NULL, 0}, &s);
+
+	trees_unlock(u->trees);
+	if (has_shared_entry) /* The removal will fail, so the twin must keep its mark. */
+		return fail(ERR_NOTEMPTY);
+	return host_step(trees_private(u->trees), &ev);
 }
 
 /* Unlink a name that can only be shared, without looking it up first. */

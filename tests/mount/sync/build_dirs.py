@@ -131,13 +131,15 @@ def a_clone_in_a_build_directory_is_local(make):
     assert is_ignored(one, "app/build/deps/app/package.json") and not mismatches(one)
 
 
-@pytest.mark.parametrize("how", ["index 2", "index 4", "worktree"])
+@pytest.mark.parametrize("how", ["index 2", "index 4", "split index", "worktree"])
 def a_file_follows_once_git_tracks_it(make, how):
     a, b = pair(make)
     start_project(a.path("app"))
     top = "linked" if how == "worktree" else "app"
     if how == "worktree":
         git(a.path("app"), "worktree", "add", "-q", a.path(top))
+    elif how == "split index":
+        git(a.path(top), "config", "core.splitIndex", "true")
     else:
         git(a.path(top), "update-index", "--index-version", how[-1])
     write(a.path(".peerfsignore"), b"*.key\n")
@@ -150,6 +152,33 @@ def a_file_follows_once_git_tracks_it(make, how):
     write(a.path(top, "dist/lib/0.js"), b"two")
     shows(b, f"{top}/dist/lib/0.js", b"two")
     assert stays_here(a, f"{top}/dist/lib/b.js")
+
+
+def a_directory_stays_local_without_its_last_local_file(make):
+    one = alone(make)
+    put(one.dir, {"app/dist/index.html": b"", "app/dist/old.js": b""})
+    git(one.path("app"), "add", "-f", "dist/index.html")
+    os.unlink(one.path("app/dist/old.js"))
+    one.run("daemon", "restart")
+    assert stays_here(one, "app/dist/new.js") and not mismatches(one)
+    shutil.rmtree(one.path("app/dist"))
+    assert not os.path.exists(one.path("app/dist"))
+
+
+def a_checkout_replaces_the_last_local_file_with_a_shared_one(make):
+    a, b = pair(make)
+    start_project(a.path("app"))
+    put(a.dir, {"app/dist/index.html": b"", "app/dist/f": b"tracked"})
+    git(a.path("app"), "add", "-f", "dist/index.html")
+    git(a.path("app"), "commit", "-qm", "Page")
+    git(a.path("app"), "switch", "-qc", "other")
+    git(a.path("app"), "add", "-f", "dist/f")
+    git(a.path("app"), "commit", "-qm", "Script")
+    git(a.path("app"), "switch", "-q", "main")
+    assert stays_here(a, "app/dist/f")
+    git(a.path("app"), "merge", "-q", "--no-ff", "--no-edit", "other")
+    shows(b, "app/dist/f", b"tracked")
+    assert not mismatches(a)
 
 
 def status_names_a_file_that_another_device_has_begun_to_track(make):
