@@ -13,7 +13,7 @@ bool envfile_is_name(struct bytes name)
 	if (!bytes_prefix(name, bytes_text(STEM)))
 		return false;
 	for (struct bytes rest = text_after(name, strlen(STEM)); rest.len;) {
-		if (memchr(NUMBERS_AND_SEPARATORS, rest.at[0], strlen(NUMBERS_AND_SEPARATORS)))
+		if (rest.at[0] && strchr(NUMBERS_AND_SEPARATORS, rest.at[0]))
 			rest = text_after(rest, 1);
 		else if (!text_is_one_of(text_take_word(&rest), WORDS))
 			return false;
