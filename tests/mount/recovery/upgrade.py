@@ -122,8 +122,7 @@ def versions_that_come_meanwhile(make):
 
 
 def limit_lead(writer, reader, batch):
-    """Wait until the reader has seen the previous batch begin, so that it always has work, but no
-    backlog without limit."""
+    """Wait until the reader has seen the previous batch begin, which bounds its backlog."""
     os.setxattr(writer.dir, "user.batch", b"%d" % batch)
     eventually(lambda: int(os.getxattr(reader.dir, "user.batch")) >= batch - 1, pause=0.005)
 
