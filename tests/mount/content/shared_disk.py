@@ -10,6 +10,7 @@ import pytest
 
 import keeping
 from buckets import Keeper, start_server
+from delays import slow_down
 from devices import eventually, helper, pair, read, write
 from findings import apply_fix
 from small_disks import MIB, btrfs, free_bytes, home_with_quota, small_disk
@@ -138,6 +139,21 @@ def a_keeper_without_space_confirms_the_files_that_it_has(make):
     assert laptop.json("du", laptop.path("missing"))["local"] == 0
     os.unlink(desk.path("missing"))
     check_own_file("second")
+
+
+def wait_lets_a_distant_keeper_without_space_check_its_copy(make):
+    desk, nas = pair(make)
+    nas.run("keep", "docs", "all")
+    desk.await_keeper()
+    write(desk.path("thesis"), os.urandom(MIB))
+    desk.run("wait", "--copies", "1")
+    nas.run("config", "set", "folder.docs.keep_free", "1000T")
+    nas.stop()
+    slow_down(nas, network_ms=200)
+    nas.start()
+    eventually(lambda: "keeper_full" in space_problems(desk, "docs"), what="the warning")
+    eventually(lambda: desk.status()["connected"], what="the connection")
+    desk.run("wait", "--copies", "1")
 
 
 @pytest.mark.slow(5)

@@ -190,6 +190,8 @@ static enum exits explain_shortage(const struct wait *w, uint32_t keepers, struc
 				      "another device, run: peerfs keep %s all",
 				      format_count(copies, "copy", "copies").text, p->f->name,
 				      p->f->name);
+	if (w->demand == GRADE_PASSED) /* Only a keeper's check is missing, which needs no space. */
+		return EXIT_TIME;
 	for (const struct node_member *m = p->members; m < p->members + p->count; m++)
 		if (m->is_full && --keepers < copies)
 			return folders_failed(
