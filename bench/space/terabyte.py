@@ -29,7 +29,7 @@ from pair import Device, scratch, show, wait_for  # noqa: E402
 MEMORY_BYTES, PHOTO_BYTES, NEW_PHOTOS = 1 << 30, 4 << 20, 64
 LIMIT_SECONDS = 600
 CYCLES = 2
-ATTEMPTS = 5
+LATER_BATCHES = 8  # their times differ by a factor of two
 START_WORK_SECONDS = 62  # by then, the daemon has begun all scans that follow a start
 STORE = "data/folders/bench"
 
@@ -290,22 +290,12 @@ class Trial:
         self.desktop.cli("wait", self.desktop.mount / new.name, "--copies", "1", "--timeout", "10m")
         return self.idle_disk_seconds() - began
 
-    def send_without_merge(self, name: str) -> float:
-        """Send batches until one has no merge, which cycles() averages separately."""
-        for attempt in range(ATTEMPTS):
-            runs = self.runs()
-            seconds = self.send(self.new_photos(f"{name}-{attempt}"))
-            if self.runs() == runs:
-                return seconds
-            show(f"{name}-with-merge{self.suffix}", seconds, "s")
-        sys.exit(f"{name}: every batch had a merge; use more photos")
-
     def receive(self) -> None:
-        """Compare the disk time alone with that of rsync, for two batches after a start."""
-        photos = self.new_photos("rsync")
+        """Compare the disk time alone with that of rsync, for the batches after a start."""
+        first = self.new_photos("first")
         self.disk.remount()
         began = self.disk.counts().seconds
-        run("rsync", "-a", photos, self.disk.dir)
+        run("rsync", "-a", first, self.disk.dir)
         self.disk.sync()
         show("rsync" + self.suffix, self.disk.counts().seconds - began, "s")
         self.desktop.start()
@@ -314,8 +304,9 @@ class Trial:
         began = self.disk.counts().seconds
         time.sleep(START_WORK_SECONDS)
         show("after-start" + self.suffix, self.idle_disk_seconds() - began, "s")
-        show("receive" + self.suffix, self.send_without_merge("receive"), "s")
-        self.receive_seconds = self.send_without_merge("receive-again")
+        show("receive" + self.suffix, self.send(first), "s")
+        self.receive_seconds = statistics.fmean(
+            self.send(self.new_photos(f"later-{number}")) for number in range(LATER_BATCHES))
         show("receive-again" + self.suffix, self.receive_seconds, "s")
 
     def collect(self) -> None:
