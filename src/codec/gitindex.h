@@ -10,8 +10,8 @@ bool gitindex_equal(struct bytes a, struct bytes b);
 
 struct gitindex_entry {
 	struct bytes path;
-	uint32_t
-		ino; /* the low bits of st_ino of the file in which git last found these contents */
+	/* The low bits of st_ino of the file in which git last found the staged contents. */
+	uint32_t ino;
 };
 
 typedef void gitindex_visit(void *arg, const struct gitindex_entry *entry);
