@@ -9,7 +9,8 @@
  * A piece's name is the BLAKE2b hash of its sealed bytes, so a walk can verify each piece.  After a
  * bad or unreadable piece it continues at the next valid one, so damage costs only the pieces that
  * it touches.  Invalid bytes at the end of the last pack are a torn tail, and are cut off.  Nothing
- * is cut after a read error, which may be temporary.
+ * is cut after a read error, which may be temporary.  A power cut can also leave a hole before the
+ * tail, because the disk gets unflushed pages in any order.  The pieces around it become a void.
  *
  * A piece is given up in place: its header becomes that of a void, which proves itself by a hash of
  * its place and length; when that is durable, the blocks behind it go back to the file system.
@@ -807,6 +808,40 @@ static enum err search(struct walk *w, uint64_t from, uint64_t *at)
 	return e;
 }
 
+/* Return true if a part of a range never reached the disk. */
+static bool has_hole(int fd, uint64_t from, uint64_t to)
+{
+	/* An unwritten extent counts as data while its pages are cached. */
+	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+	const off_t hole = lseek(fd, (off_t)from, SEEK_HOLE);
+
+	return hole >= 0 && (uint64_t)hole < to;
+}
+
+/* Make a void of a range of the last pack.  If that fails, the next walk finds the range again. */
+static void void_range(struct packs *p, uint32_t no, uint64_t from, uint64_t to)
+{
+	uint8_t head[PACK_HEAD];
+
+	assert(to - from >= PACK_HEAD);
+	packs_encode_void(head, from, (uint32_t)(to - from - PACK_HEAD));
+	(void)pthread_mutex_lock(&p->lock);
+	if (!p->look && p->no == no &&
+	    !fdio_write(p->fd, &(struct iovec){head, PACK_HEAD}, 1, from))
+		p->dirty = true;
+	(void)pthread_mutex_unlock(&p->lock);
+}
+
+/* Return true if the invalid bytes before a valid piece are an interrupted write. */
+static bool is_torn_range(const struct walk *w, uint64_t from, uint64_t to)
+{
+	if (!w->last) /* I1 */
+		return false;
+	if (w->has_gaps) /* A read has failed. */
+		return false;
+	return to - from >= PACK_HEAD && has_hole(w->fd, from, to);
+}
+
 /* Pieces [from, bad) are fine, at bad there is none: *next says where to go on. */
 static enum err skip_bad(struct packs *p, struct walk *w, uint32_t no, uint64_t bad, uint64_t *next)
 {
@@ -814,6 +849,12 @@ static enum err skip_bad(struct packs *p, struct walk *w, uint32_t no, uint64_t 
 
 	if (e)
 		return e;
+	if (*next < w->size && is_torn_range(w, bad, *next)) {
+		report(REPORT_WARN, "pack file %08x has an interrupted write: %s %s", no,
+		       p->look ? "ignored" : "discarded", format_bytes(*next - bad).text);
+		void_range(p, no, bad, *next);
+		return ERR_OK;
+	}
 	if (*next < w->size || !w->last || w->has_gaps) {
 		w->damaged += *next - bad;
 		report(REPORT_ERROR,

@@ -144,6 +144,63 @@ static void test_first_walk_verifies(void **state)
 	packs_close(p);
 }
 
+/* Let a page of the first block of the last pack be unwritten. */
+static void leave_hole(void)
+{
+	char path[128];
+
+	(void)snprintf(path, sizeof(path), "%s/00000002", dir);
+	const int fd = open(path, O_WRONLY | O_CLOEXEC);
+
+	assert_int_equal(fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 8192, 4096), 0);
+	assert_int_equal(close(fd), 0);
+}
+
+static uint64_t damaged_bytes(struct packs *p)
+{
+	uint64_t sound, damaged;
+
+	OK(packs_verify(p, NULL, &sound, &damaged));
+	return damaged;
+}
+
+static void test_a_hole_from_a_power_cut_is_no_damage(void **state)
+{
+	static const uint8_t data[LEN];
+	struct packs *p = filled();
+	struct pack_piece later;
+
+	(void)state;
+	packs_close(p);
+	leave_hole();
+	OK(packs_open(open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC), PACK_BYTES, true, &broken,
+		      &p));
+	assert_int_equal(damaged_bytes(p), 0);
+	p = reopen(p);
+	assert_int_equal(found(p, 0), ALL & ~(1u << 4));
+	hash_blake(BYTES_OF(data), &later.name);
+	while (packs_last(p) == 2)
+		OK(packs_write(p, SEAL_CHUNK, &later.name, BYTES_OF(data), &later.addr));
+	assert_int_equal(damaged_bytes(p), 0);
+	packs_close(p);
+}
+
+static void test_zeros_on_the_disk_are_damage(void **state)
+{
+	static const uint8_t zeros[4096];
+	struct packs *p = filled();
+	char path[128];
+
+	(void)state;
+	(void)snprintf(path, sizeof(path), "%s/00000002", dir);
+	const int fd = open(path, O_WRONLY | O_CLOEXEC);
+
+	assert_int_equal(pwrite(fd, zeros, sizeof(zeros), 8192), sizeof(zeros));
+	assert_int_equal(close(fd), 0);
+	assert_int_equal(damaged_bytes(p), PACK_HEAD + LEN);
+	packs_close(p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -151,6 +208,8 @@ int main(void)
 		cmocka_unit_test(test_walk_begins_between),
 		cmocka_unit_test(test_another_stands_there),
 		cmocka_unit_test(test_first_walk_verifies),
+		cmocka_unit_test(test_a_hole_from_a_power_cut_is_no_damage),
+		cmocka_unit_test(test_zeros_on_the_disk_are_damage),
 	};
 
 	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);
