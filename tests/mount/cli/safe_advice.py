@@ -91,6 +91,8 @@ def history_that_does_not_fit_needs_force(make):
     laptop, nas = laptop_and(make, "nas")
     history_only_on(nas, laptop, random.randbytes(4 << 20))
     keep(laptop, nas)
+    laptop.run("pin", laptop.path("edited"))  # Otherwise the current file may be the obstacle.
+    laptop.run("wait", "--pulled")
     laptop.run("config", "set", "folder.docs.cache_size", "1M")
     laptop.run("retire", "nas", code=13)
     assert "earlier version" in laptop.error and "--force" in laptop.error
