@@ -151,6 +151,13 @@ static enum err check_put(struct plan_actions *list, struct node *n)
 	return ERR_OK;
 }
 
+/* Return true if a program could still write to the file, which its removal would lose. */
+static bool must_await_close(struct node *n, const struct plan_entry *removed)
+{
+	return removed->match == PLAN_MATCH_VERSION &&
+	       node_is_edited(n, removed->inode, removed->version);
+}
+
 /* ---- events ---- */
 
 static enum err write_settle(struct plan_actions *list, const struct plan_action *action,
@@ -312,7 +319,11 @@ enum err plan_actions_prepare(struct plan_actions *list, struct node *n, struct 
 
 	for (uint32_t k = 0; k < action->count && !e; k++) /* I1 */
 		e = check_entry(n, list->dir, &list->entries[action->first + k]);
-	return e ? e : write_event(list, action, node_view(n), ret);
+	if (e)
+		return e;
+	if (action->kind == PLAN_REMOVE && must_await_close(n, &list->entries[action->first]))
+		return ERR_AGAIN;
+	return write_event(list, action, node_view(n), ret);
 }
 
 void plan_actions_complete(struct plan_actions *list, const struct event *ev, enum err e)

@@ -168,6 +168,7 @@ struct place plan_actions_place(const struct plan_actions *list);
  * Check the expectations of that action, and write its event, which borrows from the list.  Step it
  * before releasing the lock.  After an error, do not step it.  Returns ERR_STALE if an entry has
  * changed, ERR_EXIST if a name is no longer free, and ERR_REFUSED for another device's claim.
+ * ERR_AGAIN means that a file to be removed is open for writing.  Prepare the action again later.
  */
 enum err plan_actions_prepare(struct plan_actions *list, struct node *n,
 			      struct event *ret) MUST_USE;

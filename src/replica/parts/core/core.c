@@ -52,6 +52,11 @@ bool node_is_written(struct node *n, struct inode_id inode)
 	return content_is_written(n->content, inode);
 }
 
+bool node_is_edited(struct node *n, struct inode_id inode, struct dot version)
+{
+	return content_is_edited(n->content, inode, version);
+}
+
 bool node_is_ingesting(struct node *n, struct inode_id inode)
 {
 	const struct work *draft = barrier_ingesting(n->content, inode);

@@ -342,6 +342,29 @@ static void a_save_just_before_a_removal_ends_the_choice_of_a_side(void **state)
 	check_save_ends_side(PLAN_REMOVE);
 }
 
+static void the_removal_of_a_file_waits_while_it_is_open_for_writing(void **state)
+{
+	struct plan_actions *actions = &side.staged.actions;
+	struct event ev;
+
+	(void)state;
+	change_directory_twice();
+	begin_side((struct side_request){.keep = "mine"});
+	assert_true(planfix_run_to(a, &side.staged, PLAN_SAVE));
+	planfix_act(a, actions, PLAN_SAVE);
+	assert_true(planfix_run_to(a, &side.staged, PLAN_REMOVE)); /* of the listing */
+	planfix_act(a, actions, PLAN_REMOVE);
+	assert_true(planfix_run_to(a, &side.staged, PLAN_REMOVE));
+	const struct inode_id removed = actions->entries[0].inode;
+
+	(void)pair_open(a, removed, false);
+	const uint64_t file = pair_open(a, removed, true);
+
+	assert_int_equal(plan_actions_prepare(actions, a->node, &ev), ERR_AGAIN);
+	assert_int_equal(pair_close(a, file, true), ERR_OK);
+	assert_int_equal(plan_actions_prepare(actions, a->node, &ev), ERR_OK);
+}
+
 /* ---- --merge ---- */
 
 /* Read the texts of a new conflict, and begin the plan that installs "merged". */
@@ -405,6 +428,7 @@ int main(void)
 		TEST(one_side_of_a_directory_is_kept_and_can_be_changed),
 		TEST(a_save_after_the_comparison_ends_the_choice_of_a_side),
 		TEST(a_save_just_before_a_removal_ends_the_choice_of_a_side),
+		TEST(the_removal_of_a_file_waits_while_it_is_open_for_writing),
 		TEST(a_merge_leaves_only_the_file),
 		TEST(a_merge_does_not_overwrite_a_later_save),
 	};
