@@ -248,8 +248,8 @@ enum err node_removal_notice(struct node *n, const struct device_id *d, struct w
 enum removal node_own_removal(struct node *n, struct bytes notice);
 /* Whether something is written into inode that is no version yet. */
 bool node_is_written(struct node *n, struct inode_id inode);
-/* Return true if a version is open for writing, or is the base of a draft. */
-bool node_is_edited(struct node *n, struct inode_id inode, struct dot version);
+/* Return true if a program has any version of a file open for writing. */
+bool node_is_open_for_writing(struct node *n, struct inode_id inode);
 /* Return true if a committed draft of a file will soon be a version. */
 bool node_is_ingesting(struct node *n, struct inode_id inode);
 /* Return true if that is so for an open file, and EV_COPY cannot share its blocks until then. */

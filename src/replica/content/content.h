@@ -201,6 +201,8 @@ bool content_get_draft(struct content *c, uint64_t file, struct content_draft *r
 bool content_take_relinked(struct content *c);
 /* Return true if a version is open for writing, or is the base of a draft. */
 bool content_is_edited(struct content *c, struct inode_id inode, struct dot version);
+/* Return true if a program has any version of a file open for writing. */
+bool content_is_open_for_writing(struct content *c, struct inode_id inode);
 /* Return the table of the versions that programs have read. */
 struct loads *content_loads(struct content *c);
 /* Return true if a version is open in any way, as its file or as a conflict copy. */

@@ -499,6 +499,14 @@ bool content_is_edited(struct content *c, struct inode_id inode, struct dot vers
 	return false;
 }
 
+bool content_is_open_for_writing(struct content *c, struct inode_id inode)
+{
+	for (const struct file *f = *content_bucket(c, inode); f; f = f->next_by_inode)
+		if (f->writers && inode_equal(f->inode, inode))
+			return true;
+	return false;
+}
+
 bool content_seals_since(const struct content *c, uint64_t usec)
 {
 	for (const struct file *f = content_after(c, NULL); f; f = content_after(c, f)) {

@@ -31,6 +31,8 @@ static struct bytes name_of(const struct shown *entry)
 
 static enum merge_refusal failure(struct merge_plan *p, enum err e)
 {
+	if (e == ERR_BUSY)
+		return MERGE_BEING_WRITTEN;
 	p->error = e;
 	return e ? MERGE_FAILED : MERGE_NOT_REFUSED;
 }

@@ -151,11 +151,23 @@ static enum err check_put(struct plan_actions *list, struct node *n)
 	return ERR_OK;
 }
 
-/* Return true if a program could still write to the file, which its removal would lose. */
-static bool must_await_close(struct node *n, const struct plan_entry *removed)
+/* Return true if an action removes the entry that has this index among its own. */
+static bool removes_entry(const struct plan_action *action, uint32_t index)
 {
-	return removed->match == PLAN_MATCH_VERSION &&
-	       node_is_edited(n, removed->inode, removed->version);
+	if (action->kind == PLAN_KEEP)
+		return index != action->keep.index;
+	return action->kind == PLAN_REMOVE;
+}
+
+/* Return true if an action would remove a file that a program has open for writing (I4). */
+static bool removes_open_file(const struct plan_actions *list, const struct plan_action *action,
+			      struct node *n)
+{
+	for (uint32_t k = 0; k < action->count; k++)
+		if (removes_entry(action, k) &&
+		    node_is_open_for_writing(n, list->entries[action->first + k].inode))
+			return true;
+	return false;
 }
 
 /* ---- events ---- */
@@ -321,8 +333,8 @@ enum err plan_actions_prepare(struct plan_actions *list, struct node *n, struct 
 		e = check_entry(n, list->dir, &list->entries[action->first + k]);
 	if (e)
 		return e;
-	if (action->kind == PLAN_REMOVE && must_await_close(n, &list->entries[action->first]))
-		return ERR_AGAIN;
+	if (removes_open_file(list, action, n))
+		return fail(ERR_BUSY);
 	return write_event(list, action, node_view(n), ret);
 }
 

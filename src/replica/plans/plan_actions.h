@@ -19,6 +19,7 @@
  *     under the lock of its step, if the entry has changed.
  * I2  No action runs after one has failed.
  * I3  A fetched version is flushed before the next action, and stays open until the list ends.
+ * I4  No file is removed while it is open for writing, because later writes would be in no version.
  */
 #ifndef PEERFS_PLAN_ACTIONS_H
 #define PEERFS_PLAN_ACTIONS_H
@@ -168,7 +169,7 @@ struct place plan_actions_place(const struct plan_actions *list);
  * Check the expectations of that action, and write its event, which borrows from the list.  Step it
  * before releasing the lock.  After an error, do not step it.  Returns ERR_STALE if an entry has
  * changed, ERR_EXIST if a name is no longer free, and ERR_REFUSED for another device's claim.
- * ERR_AGAIN means that a file to be removed is open for writing.  Prepare the action again later.
+ * ERR_BUSY means that a file to be removed is open for writing.
  */
 enum err plan_actions_prepare(struct plan_actions *list, struct node *n,
 			      struct event *ret) MUST_USE;

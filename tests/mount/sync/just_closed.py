@@ -82,6 +82,14 @@ def a_text_is_merged(make):
     assert read(a.path("d/f")) == FIRST.replace(b"\n9\n", b"\nsecond\n") + b"end\n"
 
 
+def a_side_that_was_open_is_dropped(make):
+    a, copy = conflict(make)
+    wanted = read(a.path("d/f"))
+    open(copy, "ab").close()
+    a.run("resolve", a.path("d/f"), "--keep", a.path("d/f"))
+    assert os.listdir(a.path("d")) == ["f"] and read(a.path("d/f")) == wanted
+
+
 def a_copy_replaces_a_file_with_two_names(make):
     a, copy = conflict(make)
     os.link(a.path("d/f"), a.path("link"))

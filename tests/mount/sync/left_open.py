@@ -7,6 +7,7 @@ from contextlib import closing
 
 import pytest
 
+from daemons import await_versions
 from devices import eventually, helper, pair, read, same, write
 from findings import expect_problem
 from git_workload import apart
@@ -196,3 +197,27 @@ def a_restored_database_appears_when_its_program_ends(make):
     eventually(lambda: rows(a.path("db")) == [], what="the restored version")
     copies = [rows(a.path(name)) for name in os.listdir(a.dir) if "conflict" in name]
     assert copies == [[1, 2]]
+
+
+@pytest.mark.parametrize("choice, is_written", [
+    ("--keep=beta", False), ("--keep=beta", True), ("--keep=base", False), ("--merge", False)])
+def resolve_removes_no_side_that_a_program_can_still_write(make, choice, is_written):
+    a, b = pair(make)
+    base = b"".join(b"%d\n" % k for k in range(20))
+    write(a.path("log"), base)
+    with apart(a, b):
+        write(a.path("log"), b"alpha\n" + base)
+        await_versions(a)
+        write(b.path("log"), base + b"beta\n")
+    copy, = (a.path(name) for name in os.listdir(a.dir) if "alpha" in name)
+    with open(copy, "ab", buffering=0) as log:
+        if is_written:
+            log.write(b"before\n")
+        a.run("resolve", a.path("log"), choice, code=8 if choice == "--merge" else 1)
+        assert "is being written. Close " in a.error
+        log.write(b"after\n")
+    same(a, b)
+    assert len(os.listdir(b.dir)) == 2
+    assert read(b.path(os.path.basename(copy))).endswith(b"after\n")
+    a.run("resolve", a.path("log"), choice)
+    assert os.listdir(a.dir) == ["log"]

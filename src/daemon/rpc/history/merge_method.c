@@ -11,7 +11,7 @@
 static const char *const refusal_texts[MERGE_FAILED] = {
 	[MERGE_SIDE_CHANGED] = "a side has changed in the meantime",
 	[MERGE_NOT_TWO_VERSIONS] = "the conflict is not between two versions of a file",
-	[MERGE_BEING_WRITTEN] = "a side is being written",
+	[MERGE_BEING_WRITTEN] = "a side is being written. Close it first",
 	[MERGE_NO_BASE] = "the history does not show which version both sides started from",
 	[MERGE_TOO_LARGE] = "it is larger than 1 MiB",
 	[MERGE_OVERLAPS] = "it overlaps an earlier conflict, so deleted text could come back",

@@ -52,9 +52,9 @@ bool node_is_written(struct node *n, struct inode_id inode)
 	return content_is_written(n->content, inode);
 }
 
-bool node_is_edited(struct node *n, struct inode_id inode, struct dot version)
+bool node_is_open_for_writing(struct node *n, struct inode_id inode)
 {
-	return content_is_edited(n->content, inode, version);
+	return content_is_open_for_writing(n->content, inode);
 }
 
 bool node_is_ingesting(struct node *n, struct inode_id inode)

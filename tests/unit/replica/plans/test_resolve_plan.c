@@ -154,6 +154,33 @@ static void a_removal_is_repeated_only_for_the_version_that_was_seen(void **stat
 	planfix_expect(a, "f", "edited again");
 }
 
+static void only_the_side_that_stays_may_be_open_for_writing(void **state)
+{
+	(void)state;
+	static const struct {
+		const char *keep, *open;
+		enum err result;
+	} rows[] = {
+		{"mine", "f", ERR_BUSY},
+		{"mine", copy, ERR_OK},
+		{"theirs", "f", ERR_OK},
+		{"theirs", copy, ERR_BUSY},
+	};
+
+	edit_twice("f", "A", "B");
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		struct plan_actions *actions = &plan.staged.actions;
+		const uint64_t file = pair_open(a, planfix_find(a, rows[k].open).id, true);
+		struct event ev;
+
+		begin("f", rows[k].keep);
+		assert_true(planfix_run_to(a, &plan.staged, PLAN_KEEP));
+		assert_int_equal(plan_actions_prepare(actions, a->node, &ev), rows[k].result);
+		assert_int_equal(pair_close(a, file, true), ERR_OK);
+		assert_int_equal(plan_actions_prepare(actions, a->node, &ev), ERR_OK);
+	}
+}
+
 static void a_lone_copy_takes_the_name_only_while_it_is_free(void **state)
 {
 	(void)state;
@@ -342,7 +369,7 @@ static void a_save_just_before_a_removal_ends_the_choice_of_a_side(void **state)
 	check_save_ends_side(PLAN_REMOVE);
 }
 
-static void the_removal_of_a_file_waits_while_it_is_open_for_writing(void **state)
+static void a_file_is_not_removed_while_it_is_open_for_writing(void **state)
 {
 	struct plan_actions *actions = &side.staged.actions;
 	struct event ev;
@@ -360,7 +387,7 @@ static void the_removal_of_a_file_waits_while_it_is_open_for_writing(void **stat
 	(void)pair_open(a, removed, false);
 	const uint64_t file = pair_open(a, removed, true);
 
-	assert_int_equal(plan_actions_prepare(actions, a->node, &ev), ERR_AGAIN);
+	assert_int_equal(plan_actions_prepare(actions, a->node, &ev), ERR_BUSY);
 	assert_int_equal(pair_close(a, file, true), ERR_OK);
 	assert_int_equal(plan_actions_prepare(actions, a->node, &ev), ERR_OK);
 }
@@ -419,6 +446,7 @@ int main(void)
 		TEST(a_side_that_is_saved_meanwhile_is_not_dropped),
 		TEST(the_other_side_stays_if_the_chosen_one_is_gone),
 		TEST(a_removal_is_repeated_only_for_the_version_that_was_seen),
+		TEST(only_the_side_that_stays_may_be_open_for_writing),
 		TEST(a_lone_copy_takes_the_name_only_while_it_is_free),
 		TEST(all_hard_links_get_the_chosen_text),
 		TEST(the_copy_of_a_linked_file_is_not_chosen_while_it_is_written),
@@ -428,7 +456,7 @@ int main(void)
 		TEST(one_side_of_a_directory_is_kept_and_can_be_changed),
 		TEST(a_save_after_the_comparison_ends_the_choice_of_a_side),
 		TEST(a_save_just_before_a_removal_ends_the_choice_of_a_side),
-		TEST(the_removal_of_a_file_waits_while_it_is_open_for_writing),
+		TEST(a_file_is_not_removed_while_it_is_open_for_writing),
 		TEST(a_merge_leaves_only_the_file),
 		TEST(a_merge_does_not_overwrite_a_later_save),
 	};
