@@ -230,7 +230,7 @@ void hosthealth_stepped(struct host *h, const struct event *ev)
 
 uint64_t host_space_needed(const struct host *h, const struct files_space *s, size_t len)
 {
-	return 2 * len + h->unsealed + MIN(s->data_bytes / 8, (uint64_t)INDEX_DRAIN_BYTES);
+	return 2 * len + h->unsealed + files_ingestion_overhead(s);
 }
 
 static bool lacks_free_space(struct host *h)

@@ -522,8 +522,11 @@ void files_reserve_resize(struct files *f)
 {
 	struct files_space s = {0};
 
-	if (!f->look && !files_space(f, &s))
-		reserve_resize(f->reserve, s.journal_bytes + s.pack_bytes);
+	if (f->look || files_space(f, &s))
+		return;
+	/* All of the data log may have to be ingested. */
+	reserve_resize(f->reserve, s.journal_bytes + s.pack_bytes,
+		       s.data_bytes + files_ingestion_overhead(&s));
 }
 
 void files_reserve_begin(struct files *f)
@@ -916,6 +919,19 @@ enum err files_space(struct files *f, struct files_space *ret)
 	ret->free = MIN(ret->free, left);
 	ret->avail = MIN(ret->avail, left);
 	return ERR_OK;
+}
+
+#define OVERHEAD_SHARE 8 /* of the data log */
+#define OVERHEAD_MAX (UINT64_C(64) << 20) /* the largest memtable of the index */
+/* The journal and the index allocate this much at once, however little they have to store. */
+#define OVERHEAD_OF_STEPS (UINT64_C(3) << 20)
+
+uint64_t files_ingestion_overhead(const struct files_space *s)
+{
+	const uint64_t share = MIN(s->data_bytes / OVERHEAD_SHARE, OVERHEAD_MAX);
+
+	/* A small save must still fit on a nearly full disk. */
+	return MAX(share, MIN(s->data_bytes, OVERHEAD_OF_STEPS));
 }
 
 bool files_limit_to_store(struct files *f)

@@ -198,6 +198,8 @@ struct files_space {
 	uint64_t journal_bytes, data_bytes, pack_bytes, plain_bytes;
 };
 enum err files_space(struct files *f, struct files_space *ret) MUST_USE;
+/* Return the space that the ingestion of the data log may need besides that of its contents. */
+uint64_t files_ingestion_overhead(const struct files_space *s);
 /* Make files_space() report a disk that the store fills as it is now, for a quota that cannot be
  * read.  Returns false and does nothing if the disk itself is nearly full. */
 bool files_limit_to_store(struct files *f);

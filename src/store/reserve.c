@@ -13,6 +13,8 @@
  * I2  under a quota, contents leave half of the reserve to the journal and the index.  At its
  *     quota, btrfs refuses writes even to allocated blocks, so their margins do not help, and a
  *     store that cannot commit can never free anything.
+ * I3  a larger goal leaves the space that accepted writes need for their ingestion.  Only that
+ *     frees the data log, so the disk would otherwise stay full.
  */
 #include "store/reserve.h"
 #include "base/cleanup.h"
@@ -71,12 +73,14 @@ static uint64_t held_bytes(int fd, const struct stat *st)
 	return end < 0 ? 0 : (uint64_t)end / UNIT * UNIT;
 }
 
-static bool has_free(const struct reserve *r, uint64_t bytes)
+/* Return UINT64_MAX if the file system does not tell. */
+static uint64_t free_bytes(const struct reserve *r)
 {
 	struct statvfs disk;
 
-	return fstatvfs(r->dirfd, &disk) < 0 || !disk.f_blocks ||
-	       (uint64_t)disk.f_bavail * disk.f_frsize >= bytes;
+	if (fstatvfs(r->dirfd, &disk) < 0 || !disk.f_blocks)
+		return UINT64_MAX;
+	return (uint64_t)disk.f_bavail * disk.f_frsize;
 }
 
 /* Random bytes can be neither compressed nor deduplicated. */
@@ -119,7 +123,7 @@ static bool adjust(const struct reserve *r, uint64_t size)
 	if ((uint64_t)st.st_size > size)
 		(void)!ftruncate(fd, (off_t)size);
 	for (; have < size; have += UNIT) {
-		if (!has_free(r, UNIT)) /* btrfs is slow to refuse */
+		if (free_bytes(r) < UNIT) /* btrfs is slow to refuse */
 			return false;
 		const enum err e = allocate_unit(fd, have);
 
@@ -139,7 +143,7 @@ static uint64_t held_now(const struct reserve *r)
 
 static bool has_plenty(const struct reserve *r)
 {
-	return has_free(r, r->goal + PLENTY_BYTES);
+	return free_bytes(r) >= r->goal + PLENTY_BYTES;
 }
 
 /* Call with the lock held. */
@@ -151,7 +155,18 @@ static void refill(struct reserve *r)
 	r->has_quota = r->is_short && (r->has_quota || has_plenty(r));
 }
 
-void reserve_resize(struct reserve *r, uint64_t store_bytes)
+/* Return the largest goal that leaves so many bytes free (I3).  Call with the lock held. */
+static uint64_t limit_growth(const struct reserve *r, uint64_t goal, uint64_t promised)
+{
+	if (goal <= r->goal || !promised)
+		return goal;
+	const uint64_t available = free_bytes(r);
+	const uint64_t spare = MIN(available - MIN(available, promised), goal);
+
+	return MAX(MIN(held_now(r) + spare, goal), r->goal);
+}
+
+void reserve_resize(struct reserve *r, uint64_t store_bytes, uint64_t promised)
 {
 	uint64_t goal = MIN(BASE_BYTES + store_bytes / STORE_SHARE, MAX_BYTES);
 	struct statvfs disk;
@@ -159,7 +174,7 @@ void reserve_resize(struct reserve *r, uint64_t store_bytes)
 	if (fstatvfs(r->dirfd, &disk) == 0 && disk.f_blocks)
 		goal = MIN(goal, (uint64_t)disk.f_blocks * disk.f_frsize / DISK_SHARE);
 	(void)pthread_mutex_lock(&r->lock);
-	r->goal = MAX(goal / UNIT * UNIT, UNIT);
+	r->goal = MAX(limit_growth(r, goal, promised) / UNIT * UNIT, UNIT);
 	refill(r);
 	(void)pthread_mutex_unlock(&r->lock);
 }

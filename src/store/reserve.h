@@ -29,8 +29,9 @@ struct reserve;
 struct reserve *reserve_open(int dirfd);
 void reserve_close(struct reserve *r); /* accepts NULL */
 
-/* Set the size of the reserve for a store of that many bytes, and fill it. */
-void reserve_resize(struct reserve *r, uint64_t store_bytes);
+/* Set the size of the reserve for a store of that many bytes, and fill it.  It does not grow into
+ * the promised bytes of the free space. */
+void reserve_resize(struct reserve *r, uint64_t store_bytes, uint64_t promised);
 
 /* Take back missing space if the disk has some.  Returns true if the reserve is complete, and
  * makes no system call if it was complete before. */

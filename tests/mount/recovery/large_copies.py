@@ -211,6 +211,34 @@ def a_copy_that_does_not_fit_leaves_space_for_other_work(make):
     assert read(a.path("letter")) == letter
 
 
+@pytest.mark.parametrize("is_killed", [False, True])
+def the_end_of_a_copy_that_does_not_fit_is_stored(make, is_killed):
+    """The store has grown, so it wants a larger reserve while the file is still open.
+    On ext4, the blocks that are set aside for root would hide the fault."""
+    a = make("alpha")
+    disk = a.home + "-disk"
+    os.mkdir(disk)
+    subprocess.check_call(["mount", "-t", "tmpfs", "-o", "size=144m", "tmpfs", disk])
+    a.run("config", "set", "folder.docs.store", disk + "/store")
+    a.create()
+    copy = Copy(a.path("film"), 144 * MIB)
+    with pytest.raises(OSError, match="No space"):
+        copy.write()
+    a.status()  # This resizes the reserve.
+    if is_killed:
+        a.kill()
+        copy.close()
+        a.unmount()
+        a.start()
+    else:
+        copy.close()
+    await_versions(a)
+    copy.check(a.path("film"), copy.accepted)
+    eventually(lambda: not a.status()["disk_full"], what="the removal of the data log")
+    write(a.path("letter"), b"text")
+    eventually(lambda: os.path.getsize(disk + "/store/reserve") > 3 * MIB, what="a larger reserve")
+
+
 def a_failed_flush_keeps_the_data_log(make):
     a = make("alpha")
     disk = disks.Disk(a.home + "-disk")
