@@ -159,15 +159,19 @@ static bool removes_entry(const struct plan_action *action, uint32_t index)
 	return action->kind == PLAN_REMOVE;
 }
 
-/* Return true if an action would remove a file that a program has open for writing (I4). */
-static bool removes_open_file(const struct plan_actions *list, const struct plan_action *action,
+/* Refuse an action that would remove a file that a program has open for writing (I4). */
+static enum err check_writers(struct plan_actions *list, const struct plan_action *action,
 			      struct node *n)
 {
-	for (uint32_t k = 0; k < action->count; k++)
-		if (removes_entry(action, k) &&
-		    node_is_open_for_writing(n, list->entries[action->first + k].inode))
-			return true;
-	return false;
+	for (uint32_t k = 0; k < action->count; k++) {
+		const struct inode_id file = list->entries[action->first + k].inode;
+
+		if (removes_entry(action, k) && node_is_open_for_writing(n, file)) {
+			list->open_file = file;
+			return fail(ERR_BUSY);
+		}
+	}
+	return ERR_OK;
 }
 
 /* ---- events ---- */
@@ -333,9 +337,8 @@ enum err plan_actions_prepare(struct plan_actions *list, struct node *n, struct 
 		e = check_entry(n, list->dir, &list->entries[action->first + k]);
 	if (e)
 		return e;
-	if (removes_open_file(list, action, n))
-		return fail(ERR_BUSY);
-	return write_event(list, action, node_view(n), ret);
+	e = check_writers(list, action, n);
+	return e ? e : write_event(list, action, node_view(n), ret);
 }
 
 void plan_actions_complete(struct plan_actions *list, const struct event *ev, enum err e)

@@ -110,6 +110,7 @@ struct plan_actions { /* a zeroed struct is an empty list */
 	/* Results: */
 	enum err error; /* of planning, or of the action that failed */
 	struct inode_id inode;
+	struct inode_id open_file; /* that has stopped an action (I4); or zeros */
 	bool is_unchanged; /* the entry already equals the source */
 	enum plan_contents contents;
 	struct wr data;

@@ -200,7 +200,8 @@ def a_restored_database_appears_when_its_program_ends(make):
 
 
 @pytest.mark.parametrize("choice, is_written", [
-    ("--keep=beta", False), ("--keep=beta", True), ("--keep=base", False), ("--merge", False)])
+    ("--keep=alpha", False), ("--keep=beta", False), ("--keep=beta", True), ("--keep=base", False),
+    ("--merge", False)])
 def resolve_removes_no_side_that_a_program_can_still_write(make, choice, is_written):
     a, b = pair(make)
     base = b"".join(b"%d\n" % k for k in range(20))
@@ -210,14 +211,16 @@ def resolve_removes_no_side_that_a_program_can_still_write(make, choice, is_writ
         await_versions(a)
         write(b.path("log"), base + b"beta\n")
     copy, = (a.path(name) for name in os.listdir(a.dir) if "alpha" in name)
-    with open(copy, "ab", buffering=0) as log:
+    dropped = a.path("log") if choice == "--keep=alpha" else copy
+    with open(dropped, "ab", buffering=0) as log:
         if is_written:
             log.write(b"before\n")
         a.run("resolve", a.path("log"), choice, code=8 if choice == "--merge" else 1)
-        assert "is being written. Close " in a.error
+        subject = "a side" if choice == "--merge" else f"{dropped}: it"
+        assert subject + " is being written. Close " in a.error
         log.write(b"after\n")
     same(a, b)
     assert len(os.listdir(b.dir)) == 2
-    assert read(b.path(os.path.basename(copy))).endswith(b"after\n")
+    assert read(b.path(os.path.basename(dropped))).endswith(b"after\n")
     a.run("resolve", a.path("log"), choice)
     assert os.listdir(a.dir) == ["log"]

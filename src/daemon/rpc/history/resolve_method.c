@@ -280,14 +280,25 @@ static void resolve_whole(struct job *job, const char *path, const char *rest)
 
 /* ---- groups ---- */
 
+/* Return the member that has made a plan fail with ERR_BUSY, or the first if that is unknown. */
+static uint32_t find_busy_member(const struct resolve_plan *plan)
+{
+	const struct conflict_group *g = &plan->group;
+
+	for (uint32_t k = 0; k < g->count; k++)
+		if (inode_equal(g->members[k].entry.id, plan->staged.actions.open_file))
+			return k;
+	/* The member that gets the base waits for its own writes to be stored. */
+	return plan->choice.resolution == RESOLUTION_KEEP_BASE ? plan->choice.member : 0;
+}
+
 static void note_group(struct job *job, const struct resolve_plan *plan)
 {
 	const struct conflict_group *g = &plan->group;
 
 	job->entries += plan->refilled;
-	/* Only the member that gets the base can be busy. */
-	if (plan->error == ERR_BUSY && plan->choice.resolution == RESOLUTION_KEEP_BASE)
-		set_path_of_entry(job, &g->members[plan->choice.member].entry);
+	if (plan->error == ERR_BUSY)
+		set_path_of_entry(job, &g->members[find_busy_member(plan)].entry);
 	if (plan->refusal) {
 		note_failure(job, job->path,
 			     resolve_reason_group(&job->reason, plan, job->folder->name));
