@@ -11,8 +11,8 @@
  * no influence on the tree of the next file with its name.
  *
  * I1  a directory and its twin are renamed while no other request is carried
- * I2  a private directory with a shared twin has entries, but for a moment, or after a crash.  A
- *     local build directory may be empty: its mark keeps the next build local.
+ * I2  a private directory with a shared twin has entries, except for a moment or after a crash.
+ *     A local build directory may be empty: its mark keeps the next build local.
  */
 #include "fuse/union/route.h"
 #include "base/cleanup.h"
