@@ -50,7 +50,7 @@ const main = document.getElementById("main");
 // The first answer examines no files, so it comes at once even for a very large folder.
 function latestOverview() {
   const first = query("overview", { first_paint: true }, { once: true });
-  return first && (query("overview", {}, { everyMs: first.files_only ? FILES_ONLY_POLL_MS : POLL_MS }) ?? first);
+  return first && query("overview", {}, { everyMs: first.files_only ? FILES_ONLY_POLL_MS : POLL_MS, initial: first });
 }
 
 function tab(folders, route, [view, { title, label, ofFolder, waiting }]) {

@@ -59,14 +59,14 @@ async function load(entry) {
   redraw();
 }
 
-// Return the latest answer to a query, or undefined until the first one arrives. With once, the
+// Return the latest answer to a query, or initial until the first one arrives. With once, the
 // answer never changes, and with UNTIL_ACTION only after an action.
 // everyMs fixes the pause, for a query whose cost the server limits. When
 // stamp changes, the answer is outdated, and is requested again sooner, unless isFinal(answer).
-export function query(name, parameters = {}, { once, everyMs, stamp, isFinal } = {}) {
+export function query(name, parameters = {}, { once, everyMs, stamp, isFinal, initial } = {}) {
   const key = JSON.stringify([name, parameters]);
   if (!entries.has(key)) {
-    entries.set(key, { name, parameters, once, everyMs, stamp, requests: 0, followUps: 0 });
+    entries.set(key, { name, parameters, once, everyMs, stamp, value: initial, requests: 0, followUps: 0 });
     load(entries.get(key));
   }
   const entry = entries.get(key);

@@ -55,19 +55,35 @@ def contents_without_another_keeper_are_never_ready(make):
     laptop.run(*WAIT_READY)
 
 
+DELAY_THE_FULL_OVERVIEW = """
+    const send = fetch;
+    const released = new Promise((resolve) => { window.release = resolve; });
+    window.fetch = async (path, options) => {
+        if (path === "api/overview" && options.body === "{}") await released;
+        return send(path, options);
+    };"""
+
+
 @pytest.mark.slow(4)
-@pytest.mark.slow(4)
-def the_headline_goes_with_the_server(make):
+@pytest.mark.parametrize("is_loading", [False, True])
+def the_headline_goes_with_the_server(make, is_loading):
     laptop, _ = laptop_and_nas(make)
+    await_ready(laptop, "ready", "Up to date")
     with Browser() as browser:
+        if is_loading:
+            browser.devtools("Page.addScriptToEvaluateOnNewDocument",
+                             source=DELAY_THE_FULL_OVERVIEW)
         with Server(laptop) as server:
             browser.open(server.url)
-            browser.until("$('link[rel=icon]').href.endsWith('/peerfs-ready.svg')")
-            browser.wait_for("Up to date", ".headline")
+            if not is_loading:
+                browser.until("$('link[rel=icon]').href.endsWith('/peerfs-ready.svg')")
+            browser.wait_for("" if is_loading else "Up to date", ".headline")
+        browser.run("window.release?.()")
         shows(browser, ".headline.note", ["The state of your folders is unknown."])
         browser.until("$('link[rel=icon]').href.startsWith('data:image/svg+xml,')")
 
 
+@pytest.mark.slow(4)
 def a_pin_must_fit(make):
     """The laptop has 40 MiB free.  Offline, the first pin has fetched nothing, and still counts."""
     nas, laptop = make("nas"), make("laptop")
