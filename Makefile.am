@@ -7,7 +7,7 @@ AUTOMAKE_OPTIONS = parallel-tests
 # that a new version rebuilds exactly the files that use it.
 DEFS = -D_GNU_SOURCE=1
 AM_CPPFLAGS = -I$(srcdir)/src -include $(srcdir)/src/base/banned.h -D_FILE_OFFSET_BITS=64
-AM_CFLAGS = -std=gnu11 $(WARN_CFLAGS) $(HARDEN_CFLAGS) -pthread $(SODIUM_CFLAGS) $(XXHASH_CFLAGS) \
+AM_CFLAGS = -std=gnu23 $(WARN_CFLAGS) $(HARDEN_CFLAGS) -pthread $(SODIUM_CFLAGS) $(XXHASH_CFLAGS) \
 	$(INIH_CFLAGS) $(LMDB_CFLAGS) $(ZSTD_CFLAGS) $(JANSSON_CFLAGS) $(UV_CFLAGS) $(SECCOMP_CFLAGS) \
 	$(FUSE_CFLAGS) $(GCRYPT_CFLAGS) $(QRENCODE_CFLAGS) $(MICROHTTPD_CFLAGS) $(SYSTEMD_CFLAGS) \
 	$(CMOCKA_CFLAGS)

@@ -20,6 +20,14 @@ AS_IF([test -z "$CC$any_compiler"],
 	AC_MSG_ERROR([there is no C compiler.$advice])])
 AC_USE_SYSTEM_EXTENSIONS
 AC_PROG_CC
+AC_MSG_CHECKING([whether $CC supports C23])
+save_CFLAGS=$CFLAGS
+CFLAGS="$CFLAGS -std=gnu23"
+AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[#include <stdckdint.h>]], [[constexpr bool is_c23 = true;]])],
+	[AC_MSG_RESULT([yes])], [AC_MSG_RESULT([no])
+	AC_MSG_ERROR([$CC does not support C23. Name a newer compiler, as in: ./configure CC=gcc-16
+  GCC 14 and clang 19 are the oldest that work.])])
+CFLAGS=$save_CFLAGS
 # without "u": binutils built for reproducible archives ignores it, and says so each time
 AC_SUBST([ARFLAGS], [cr])
 AM_PROG_AR
@@ -105,6 +113,9 @@ PEERFS_TRY([-Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-pr
 # clang counts assert(!"what cannot be") as a conversion
 PEERFS_TRY([-Wstring-conversion])
 WARN_CFLAGS=$(AS_ECHO(["$WARN_CFLAGS"]) | sed 's/-Wstring-conversion/-Wno-string-conversion/')
+# Since version 15, gcc clears only the first member of a union for {0}, and no padding.  The code
+# compares, hashes and stores some structs as bytes.
+PEERFS_TRY([-fzero-init-padding-bits=all])
 # On x86, gcc copies and clears structs with "rep" instructions, which are slow to start.  The core
 # has many structs of a few hundred bytes, and the C library handles those faster.
 PEERFS_TRY([-mstringop-strategy=libcall])
@@ -141,7 +152,7 @@ AS_IF([test "$enable_sanitize" = no], [
 	save_CFLAGS=$CFLAGS
 	CFLAGS="$CFLAGS -fsanitize=$enable_sanitize"
 	AC_LINK_IFELSE([AC_LANG_PROGRAM()], [AC_MSG_RESULT([yes])], [AC_MSG_RESULT([no])
-		AC_MSG_ERROR([$CC lacks the sanitizer's library. For clang, Debian has it in libclang-rt-dev.])])
+		AC_MSG_ERROR([$CC lacks the sanitizer's library. For clang, Debian has it in libclang-rt-22-dev.])])
 	CFLAGS=$save_CFLAGS
 ])
 AS_IF([test "$enable_fuzz" = yes], [
@@ -149,7 +160,7 @@ AS_IF([test "$enable_fuzz" = yes], [
 	save_CFLAGS=$CFLAGS
 	CFLAGS="$CFLAGS -fsanitize=fuzzer-no-link"
 	AC_COMPILE_IFELSE([AC_LANG_PROGRAM()], [AC_MSG_RESULT([yes])], [AC_MSG_RESULT([no])
-		AC_MSG_ERROR([--enable-fuzz needs clang: ./configure CC=clang --enable-fuzz])])
+		AC_MSG_ERROR([--enable-fuzz needs clang: ./configure CC=clang-22 --enable-fuzz])])
 	CFLAGS=$save_CFLAGS
 	HARDEN_CFLAGS="$HARDEN_CFLAGS -fsanitize=fuzzer-no-link"
 	FUZZ_LDFLAGS="-fsanitize=fuzzer"

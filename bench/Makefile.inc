@@ -40,7 +40,7 @@ EXTRA_DIST += bench/local/census.py bench/local/web_files.py bench/local/web_pho
 noinst_PROGRAMS += bench/space/timeshift.so
 bench_space_timeshift_so_SOURCES = bench/space/timeshift.c
 bench_space_timeshift_so_CPPFLAGS =
-bench_space_timeshift_so_CFLAGS = -std=gnu11 -fPIC $(WARN_CFLAGS)
+bench_space_timeshift_so_CFLAGS = -std=gnu23 -fPIC $(WARN_CFLAGS)
 bench_space_timeshift_so_LDFLAGS = -shared
 bench_space_timeshift_so_LDADD = -ldl
 EXTRA_DIST += bench/space/history.py bench/space/scattered.py bench/space/year.py

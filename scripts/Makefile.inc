@@ -2,7 +2,7 @@
 LINT = scripts/check-layers scripts/check-pure scripts/check-size scripts/check-style scripts/check-man \
 	scripts/check-vectors scripts/check-lint
 EXTRA_DIST += $(LINT) scripts/check scripts/check-stages scripts/check-workspace scripts/chaos scripts/external scripts/external.expected scripts/fuzz scripts/mutate scripts/mutate.equivalent scripts/spelling \
-	scripts/build-released scripts/copy-sources scripts/release scripts/distro-tree scripts/fetch-garage scripts/fetch-gcc scripts/fetch-nettools scripts/fetch-promtool scripts/install scripts/cppcheck.known scripts/lint-exempt scripts/quickstart
+	scripts/build-released scripts/copy-sources scripts/release scripts/distro-tree scripts/fetch-garage scripts/fetch-nettools scripts/fetch-promtool scripts/install scripts/cppcheck.known scripts/lint-exempt scripts/quickstart
 EXTRA_DIST += scripts/fetch-bittorrent-dht scripts/fetch-syncthing scripts/packages
 EXTRA_DIST += scripts/check-js scripts/eslint/config.mjs scripts/eslint/package.json scripts/eslint/package-lock.json
 
@@ -13,13 +13,13 @@ lint: libcore.a
 	done; exit $$status
 
 # The stage "analysis" of scripts/check runs these.  scripts/check-lint runs a shorter tidy.
-CLANG_TIDY = clang-tidy-14
+CLANG_TIDY = clang-tidy-22
 TIDY_FILES = $$(cd $(srcdir) && find src -name '*.c' | sort && \
 	find tests bench -name '*.c' | grep -vxFf scripts/lint-exempt)
 tidy:
 	printf '%s\n' $(TIDY_FILES) | xargs -P 2 -I '{}' \
 		$(CLANG_TIDY) --quiet --warnings-as-errors='*' $(TIDY_OPTIONS) '$(srcdir)/{}' -- \
-		$(DEFS) $(VECTORS_CPPFLAGS) -std=gnu11 $(TIDY_CFLAGS) \
+		$(DEFS) $(VECTORS_CPPFLAGS) -std=gnu23 $(TIDY_CFLAGS) \
 		-pthread $(FUSE_CFLAGS) $(SODIUM_CFLAGS) $(LMDB_CFLAGS) $(ZSTD_CFLAGS) $(UV_CFLAGS)
 cppcheck:
 	cppcheck -q -j 2 --std=c11 --inline-suppr --error-exitcode=1 --suppress=missingIncludeSystem \

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 """Install peerfs on clean Debian systems by the documented commands, and use it there.
 
-    tests/install/run.py [--suite bookworm] DIR [PART...]
+    tests/install/run.py [--suite trixie] DIR [PART...]
 
 The parts run in this order.  Each has a new system, and leaves its products in DIR.
 
@@ -350,8 +350,8 @@ def readme(system, exchange):
 
 
 def older(system, exchange):
-    """As on Ubuntu 22.04, libcurl is too old.  ngtcp2 is missing.  As on 24.04, the mount tests
-    need root."""
+    """libcurl is too old, and ngtcp2 is missing.  As on Ubuntu 24.04, the mount tests need
+    root."""
     unpack_sources(system, exchange, "alice")
     system.connect_apt()
     system.run("root", f"""mkdir -p old/DEBIAN old/usr/share/pkgconfig
@@ -598,7 +598,7 @@ PARTS = {part.__name__: part for part in (clone, tarball, package, readme, older
 def main():
     parser = argparse.ArgumentParser(description=__doc__, usage=argparse.SUPPRESS,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--suite", default="bookworm", help="the Debian release")
+    parser.add_argument("--suite", default="trixie", help="the Debian release")
     parser.add_argument("directory", metavar="DIR", type=os.path.abspath)
     parser.add_argument("parts", metavar="PART", nargs="*", default=list(PARTS))
     arguments = parser.parse_args()

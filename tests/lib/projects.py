@@ -35,7 +35,7 @@ PROJECTS = {
         [".venv", "layers/__pycache__"]),
     "tool": Project(["cmake", "make", "cc"], {
         ".gitignore": "/build\n",
-        "CMakeLists.txt": "cmake_minimum_required(VERSION 3.13)\nproject(tool C)\n"
+        "CMakeLists.txt": "cmake_minimum_required(VERSION 3.31...4.4)\nproject(tool C)\n"
                           "add_executable(tool main.c)\n",
         "main.c": "int main(void) { return 0; }\n",
     }, "cmake -B build; cmake --build build; build/tool", ["build"]),

@@ -50,7 +50,7 @@ tests_mount_dht_driver_LDADD = libsys.a $(CORE_LIBS) $(NGTCP2_LIBS)
 check_PROGRAMS += tests/mount/shim.so
 tests_mount_shim_so_SOURCES = tests/mount/shim.c
 tests_mount_shim_so_CPPFLAGS = -D_FILE_OFFSET_BITS=64 -U_FORTIFY_SOURCE
-tests_mount_shim_so_CFLAGS = -std=gnu11 -fPIC $(WARN_CFLAGS) $(FUSE_CFLAGS)
+tests_mount_shim_so_CFLAGS = -std=gnu23 -fPIC $(WARN_CFLAGS) $(FUSE_CFLAGS)
 tests_mount_shim_so_LDFLAGS = -shared
 tests_mount_shim_so_LDADD = -ldl
 
@@ -58,7 +58,7 @@ tests_mount_shim_so_LDADD = -ldl
 check_PROGRAMS += tests/mount/delay.so
 tests_mount_delay_so_SOURCES = tests/mount/delay.c
 tests_mount_delay_so_CPPFLAGS = -D_FILE_OFFSET_BITS=64 -U_FORTIFY_SOURCE
-tests_mount_delay_so_CFLAGS = -std=gnu11 -fPIC $(WARN_CFLAGS) $(FUSE_CFLAGS)
+tests_mount_delay_so_CFLAGS = -std=gnu23 -fPIC $(WARN_CFLAGS) $(FUSE_CFLAGS)
 tests_mount_delay_so_LDFLAGS = -shared
 tests_mount_delay_so_LDADD = -ldl
 
