@@ -320,7 +320,7 @@ static void finish_lane(struct lanes *l, size_t lane)
 static void hash_in_lanes(enum multihash_method method, const struct task *tasks, size_t count)
 {
 	const struct compressor *c = &compressors[method];
-	_Alignas(words8) struct lanes l = {0};
+	alignas(words8) struct lanes l = {0};
 	size_t started = 0, finished = 0;
 
 	while (finished < count) {

@@ -7,6 +7,7 @@
  */
 #include "base/values.h"
 #include "base/text.h"
+#include <stdckdint.h>
 
 #define FRACTION_SCALE UINT64_C(1000000000)
 
@@ -33,8 +34,7 @@ struct number {
 static bool take_digits(struct bytes *rest, uint64_t *n, size_t *count)
 {
 	for (*count = 0; text_starts_with_digit(*rest); ++*count) {
-		if (__builtin_mul_overflow(*n, 10, n) ||
-		    __builtin_add_overflow(*n, rest->at[0] - '0', n))
+		if (ckd_mul(n, *n, 10) || ckd_add(n, *n, rest->at[0] - '0'))
 			return false;
 		*rest = text_after(*rest, 1);
 	}
@@ -88,8 +88,7 @@ static const char *multiply(const struct number *n, uint64_t unit, uint64_t *ret
 		(unit % FRACTION_SCALE * n->fraction + FRACTION_SCALE - 1) / FRACTION_SCALE;
 	uint64_t product = 0;
 
-	if (__builtin_mul_overflow(n->whole, unit, &product) ||
-	    __builtin_add_overflow(product, fraction, &product))
+	if (ckd_mul(&product, n->whole, unit) || ckd_add(&product, product, fraction))
 		return too_large;
 	*ret = product;
 	return NULL;
@@ -292,7 +291,7 @@ static const char *parse_duration(struct bytes rest, uint64_t default_unit, uint
 
 		if (reason)
 			return reason;
-		if (__builtin_add_overflow(*ret, term, ret))
+		if (ckd_add(ret, *ret, term))
 			return too_large;
 		if (!rest.len)
 			return NULL;

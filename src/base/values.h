@@ -13,7 +13,6 @@
 #ifndef VALUES_H
 #define VALUES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Durations are in milliseconds. */

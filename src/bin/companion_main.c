@@ -83,7 +83,7 @@ static void delay_restart(struct server *s)
 	s->restart_at = now + s->pause;
 }
 
-static _Noreturn void become_worker(const struct server *s, pid_t parent)
+[[noreturn]] static void become_worker(const struct server *s, pid_t parent)
 {
 	sigset_t none;
 

@@ -4,7 +4,6 @@
 #define OVERVIEW_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 
 /* Ask the daemon and print the state of the named folder, or of all if name is NULL.  verbose lists
  * every problem under its folder, and adds the store, each member and the daemon. */

@@ -19,7 +19,6 @@
 #define PEERFS_SAVE_MARK_H
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum save_mark {

@@ -4,7 +4,6 @@
 #define CONF_SCHEMA_H
 
 #include "config/conf_applies.h"
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

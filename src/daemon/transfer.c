@@ -50,7 +50,7 @@ struct received {
 
 static enum err receive_one(int end, struct received *ret)
 {
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+	alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
 	struct iovec data = {&ret->number, sizeof(ret->number)};
 	struct msghdr message = {.msg_iov = &data,
 				 .msg_iovlen = 1,

@@ -10,7 +10,6 @@
 #define TRANSFER_H
 
 #include "base/err.h"
-#include <stdbool.h>
 
 /* Create the two ends of a transfer.  Returns false and sets errno on failure. */
 bool transfer_open(int ends[2]);

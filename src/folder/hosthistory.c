@@ -81,7 +81,7 @@ void hosthistory_note_retention(struct host *h, int64_t keep_ms)
 #define COUNTED_MAX 65536 /* chunks of one version; the rest is estimated from them */
 
 /* This belongs to the thread, because the steps that run during a yield pass yield points too. */
-static _Thread_local struct reader {
+static thread_local struct reader {
 	struct host *host; /* NULL: this thread does not yield */
 	uint32_t rows; /* read since the last yield */
 } reader;

@@ -9,7 +9,6 @@
 #ifndef HOSTLOAD_H
 #define HOSTLOAD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define HOSTLOAD_WAIT_MS UINT64_C(60000)

@@ -14,7 +14,6 @@
 #ifndef BUSYPOLL_H
 #define BUSYPOLL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define BUSYPOLL_USEC 50 /* the longest attempt */

@@ -3,8 +3,6 @@
 #ifndef KERNEL_H
 #define KERNEL_H
 
-#include <stdbool.h>
-
 /*
  * Return whether the running kernel obeys FUSE_NOTIFY_INVAL_ENTRY for a negative dentry.  Linux
  * 6.19 to 7.1 answer ENOENT and keep the dentry.  Every kernel gives that answer for a dentry it

@@ -13,7 +13,7 @@ struct attempt {
 	bool is_withheld;
 };
 
-static _Thread_local struct attempt attempt;
+static thread_local struct attempt attempt;
 
 static bool is_wait_over(void *host)
 {

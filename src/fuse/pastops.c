@@ -29,7 +29,7 @@
 #define TIME_XATTR "user.peerfs.time"
 
 /* The request that this thread has diverted. */
-static _Thread_local struct {
+static thread_local struct {
 	struct fuse_in_header *header;
 	uint32_t opcode;
 } diverted;

@@ -3,7 +3,6 @@
 #ifndef PEERFS_PROGRAMS_H
 #define PEERFS_PROGRAMS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define PROGRAMS_NAME_MAX 15 /* The kernel keeps this many bytes of a name. */

@@ -11,7 +11,7 @@
 
 /* The kernel's INIT request, without the flags that were not accepted. */
 struct session_terms {
-	_Alignas(8) uint8_t init[LEDGER_INIT_MAX];
+	alignas(8) uint8_t init[LEDGER_INIT_MAX];
 	uint32_t len;
 };
 

@@ -26,7 +26,7 @@ struct request {
 	struct hostspace_wait wait;
 	atomic_bool is_interrupted;
 	size_t len;
-	_Alignas(8) uint8_t bytes[];
+	alignas(8) uint8_t bytes[];
 };
 
 struct spacewait {
@@ -41,7 +41,7 @@ struct spacewait {
 	atomic_bool is_stopping;
 };
 
-static _Thread_local bool has_waited; /* the thread's current request */
+static thread_local bool has_waited; /* the thread's current request */
 
 struct spacewait *spacewait_new(struct mount *m,
 				void (*process)(void *m, const struct fuse_buf *request))

@@ -8,8 +8,6 @@
 #ifndef BARE_H
 #define BARE_H
 
-#include <stdbool.h>
-
 /* Open a directory for listing, even if it is protected.  Returns -1 and sets errno on failure. */
 int bare_open(const char *dir);
 

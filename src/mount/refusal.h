@@ -3,8 +3,6 @@
 #ifndef REFUSAL_H
 #define REFUSAL_H
 
-#include <stdbool.h>
-
 #define REFUSAL_PROFILE "/etc/apparmor.d/fusermount3"
 #define REFUSAL_LOCAL_PROFILE "/etc/apparmor.d/local/fusermount3"
 

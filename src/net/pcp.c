@@ -16,7 +16,7 @@ struct pcp_packet { /* RFC 6887, sections 7.1, 7.2 and 11.1 */
 	uint16_t internal, external;
 	struct in6_addr address;
 };
-_Static_assert(sizeof(struct pcp_packet) == 60, "the packet has no padding");
+static_assert(sizeof(struct pcp_packet) == 60, "the packet has no padding");
 
 struct natpmp_mapping { /* RFC 6886, section 3.3 */
 	uint16_t internal, external;

@@ -7,7 +7,6 @@
 #ifndef CALLER_H
 #define CALLER_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Remember root's variables and groups.  Call it before changing them, and before becoming the

@@ -13,7 +13,6 @@
 #define PEERFS_COMPANION_H
 
 #include "base/err.h"
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define COMPANION_WHY 512

@@ -8,7 +8,6 @@
 #define FIELD_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -3,8 +3,6 @@
 #ifndef PEERFS_JOB_CONTROL_H
 #define PEERFS_JOB_CONTROL_H
 
-#include <stdbool.h>
-
 /* Return true if this command leads a job, directly or through sudo.  An interactive shell makes
  * each command the leader of a process group, and a script does not. */
 bool job_control_is_leader(void);

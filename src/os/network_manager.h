@@ -4,7 +4,6 @@
 #define PEERFS_NETWORK_MANAGER_H
 
 #include "base/err.h"
-#include <stdbool.h>
 
 enum network_manager_state {
 	NETWORK_MANAGER_ABSENT, /* it is not running, or refuses to answer */

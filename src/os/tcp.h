@@ -3,7 +3,6 @@
 #ifndef TCP_H
 #define TCP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct tcp_state {

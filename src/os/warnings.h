@@ -8,7 +8,6 @@
 #ifndef WARNINGS_H
 #define WARNINGS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define WARNINGS_KEPT 128

@@ -8,7 +8,6 @@
 #include "os/watchers.h"
 #include <pthread.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <sys/eventfd.h>
 
 static atomic_uint armed; /* one bit for each slot */

@@ -3,7 +3,6 @@
 #ifndef WHEN_H
 #define WHEN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

@@ -19,7 +19,7 @@
 
 /* Visit the elements of one of the arrays in m->facts. */
 #define EACH(element, m, array)                                                                    \
-	for (__typeof__(*(m)->facts.array) *(element) = (m)->facts.array;                          \
+	for (typeof(*(m)->facts.array) *(element) = (m)->facts.array;                              \
 	     (element) && (element) < (m)->facts.array + (m)->facts.array##_count; (element)++)
 #define EACH_REMOVAL(r, folder, device)                                                            \
 	for (const struct membership_removal *(r) = membership_next_removal(folder, device, NULL); \

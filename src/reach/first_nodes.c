@@ -55,7 +55,7 @@ static void answer_request(int fd, const char *list)
 	(void)send(fd, answer, len, MSG_NOSIGNAL);
 }
 
-static _Noreturn void serve(int fd, const char *list)
+[[noreturn]] static void serve(int fd, const char *list)
 {
 	char request;
 

@@ -32,13 +32,13 @@ struct worker {
 	struct wr waits; /* an array of struct pollfd */
 };
 
-static _Noreturn void fail_to(const char *action)
+[[noreturn]] static void fail_to(const char *action)
 {
 	report(REPORT_ERROR, "cannot %s", action);
 	_exit(EXIT_FAILURE);
 }
 
-static _Noreturn void finish(struct worker *w)
+[[noreturn]] static void finish(struct worker *w)
 {
 	finder_close(&w->finder, clock_usec());
 	_exit(COMPANION_EXIT_RESTART);
@@ -51,7 +51,7 @@ static _Noreturn void finish(struct worker *w)
 static enum err receive_message(int fd, int flags, void *buffer, struct reach_message *ret,
 				int *ret_fd)
 {
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+	alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
 	struct iovec data = {.iov_base = buffer, .iov_len = REACH_MESSAGE_MAX};
 	struct msghdr packet = {.msg_iov = &data,
 				.msg_iovlen = 1,

@@ -5,6 +5,6 @@
 
 /* Accept one connection from the daemon, serve it until it ends, and exit.  dir is the name of the
  * working directory, for messages. */
-_Noreturn void reach_worker_run(int listener, const char *dir);
+[[noreturn]] void reach_worker_run(int listener, const char *dir);
 
 #endif

@@ -6,7 +6,7 @@
 #include "s3/response.h"
 #include "s3/xml.h"
 
-_Static_assert(XML_TEXT_MAX <= S3_TOKEN_MAX, "any version id fits in a page");
+static_assert(XML_TEXT_MAX <= S3_TOKEN_MAX, "any version id fits in a page");
 
 struct page {
 	struct bytes prefix;

@@ -5,6 +5,6 @@
 
 /* Load the settings in the working directory, and serve the listening socket.  dir is the name of
  * that directory for messages. */
-_Noreturn void worker_run(int listener, const char *dir);
+[[noreturn]] void worker_run(int listener, const char *dir);
 
 #endif

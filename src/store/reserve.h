@@ -18,7 +18,6 @@
 #ifndef RESERVE_H
 #define RESERVE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define RESERVE_FILE "reserve"

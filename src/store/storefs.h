@@ -8,7 +8,6 @@
 #define STOREFS_H
 
 #include "os/paths.h"
-#include <stdbool.h>
 
 #define STOREFS_CAUSE_MAX 200
 #define STOREFS_POOL "pool" /* a file in a store on mergerfs */

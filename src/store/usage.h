@@ -9,7 +9,6 @@
 #define USAGE_H
 
 #include "base/err.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 struct usage_pack {

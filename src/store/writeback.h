@@ -12,7 +12,6 @@
 #ifndef WRITEBACK_H
 #define WRITEBACK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

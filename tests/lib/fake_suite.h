@@ -3,8 +3,6 @@
 #ifndef FAKE_SUITE_H
 #define FAKE_SUITE_H
 
-#include <stdbool.h>
-
 /* Choose the suite for the whole process.  Neither suite accepts the other's output. */
 void seal_use_fake(bool on);
 

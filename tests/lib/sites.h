@@ -9,7 +9,6 @@
 #ifndef PEERFS_SITES_H
 #define PEERFS_SITES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SITES_MAX 6

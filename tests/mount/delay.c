@@ -22,7 +22,6 @@
 #include <fuse_lowlevel.h>
 #include <linux/fuse.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -46,12 +45,12 @@
 	if (!address)                                                                              \
 		address = dlsym(RTLD_NEXT, name);                                                  \
 	void *const real = address
-#define REAL(function) ((__typeof__(&(function)))real)
+#define REAL(function) ((typeof(&(function)))real)
 
 static uint64_t flush_ms, write_mbs, close_ms, network_ms, workers_ms, seed;
 static const char *flag;
-static _Thread_local uint64_t name_hash, dice;
-static _Thread_local bool serves_requests, is_in_burst;
+static thread_local uint64_t name_hash, dice;
+static thread_local bool serves_requests, is_in_burst;
 
 static uint64_t setting(const char *name)
 {

@@ -35,7 +35,6 @@
 #include <fuse_lowlevel.h>
 #include <linux/fuse.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -77,7 +76,7 @@ static void lengthen_copy(struct fuse_in_header *header)
 /* ThreadSanitizer must see this call and writev(), which order a reply before the next request. */
 ssize_t read(int fd, void *buf, size_t size)
 {
-	static __typeof__(read) *_Atomic real;
+	static typeof(read) *_Atomic real;
 
 	if (!real)
 		real = dlsym(RTLD_NEXT, __func__);
@@ -105,7 +104,7 @@ static bool is_expiry(const struct iovec *parts, int count)
 
 ssize_t writev(int fd, const struct iovec *parts, int count)
 {
-	static __typeof__(writev) *_Atomic real;
+	static typeof(writev) *_Atomic real;
 
 	if (!real)
 		real = dlsym(RTLD_NEXT, __func__);
@@ -116,7 +115,7 @@ ssize_t writev(int fd, const struct iovec *parts, int count)
 	return real(fd, parts, count);
 }
 
-static _Thread_local time_t lost_seconds;
+static thread_local time_t lost_seconds;
 
 ssize_t recvmsg(int fd, struct msghdr *message, int flags)
 {
@@ -157,7 +156,7 @@ int uname(struct utsname *system)
 	return result;
 }
 
-static _Thread_local bool preempted, serves_requests;
+static thread_local bool preempted, serves_requests;
 
 int pthread_mutex_unlock(pthread_mutex_t *mutex)
 {
@@ -352,7 +351,7 @@ int statfs64(const char *path, struct statfs64 *ret)
 const char *gcry_check_version(const char *wanted);
 const char *gcry_check_version(const char *wanted)
 {
-	__typeof__(gcry_check_version) *real = dlsym(RTLD_NEXT, __func__);
+	typeof(gcry_check_version) *real = dlsym(RTLD_NEXT, __func__);
 
 	return getenv("SHIM_FEATURES") ? NULL : real(wanted);
 }

@@ -8,7 +8,6 @@
 #ifndef EXCUSES_H
 #define EXCUSES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum excuse {

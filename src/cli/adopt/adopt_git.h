@@ -3,8 +3,6 @@
 #ifndef ADOPT_GIT_H
 #define ADOPT_GIT_H
 
-#include <stdbool.h>
-
 /* Return true if two directories are work trees or bare repositories, and their refs or HEADs
  * differ or cannot be read.  Those of submodules and linked work trees count too. */
 bool adopt_git_differs(int dir, int other_dir);

@@ -9,7 +9,6 @@
 #define ADOPT_TARGET_H
 
 #include "os/ctl.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 struct adopt_target {

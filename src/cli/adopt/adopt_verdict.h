@@ -21,8 +21,6 @@
 #ifndef ADOPT_VERDICT_H
 #define ADOPT_VERDICT_H
 
-#include <stdbool.h>
-
 /* What has become of the equal entry that had an original's path.  All directories are equal. */
 enum adopt_fate {
 	FATE_UNKNOWN, /* the folder remembers no such entry */

@@ -9,7 +9,6 @@
 #ifndef ADOPT_WALK_H
 #define ADOPT_WALK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 

@@ -4,7 +4,6 @@
 #define REMAINS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* "leave --keep-files" copies to the mount point's path, this suffix and a part of the folder's ID.
  */

@@ -4,7 +4,6 @@
 #define STRAY_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 
 /*
  * Empty dir before the folder is mounted on it, and report where its files went: to

@@ -5,7 +5,6 @@
 
 #include "config/exits.h"
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Ask the daemon about one folder, whether or not it has a bucket.  Errors are reported. */

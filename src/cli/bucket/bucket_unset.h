@@ -9,7 +9,6 @@
 #define BUCKET_UNSET_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 
 /* Run the command. */
 enum exits bucket_unset(const char *folder);

@@ -13,7 +13,7 @@
 #include "os/paths.h"
 
 /* Declare a descriptor that only holds a lock until the end of its scope. */
-#define auto_lock __attribute__((unused)) auto_fd
+#define auto_lock [[maybe_unused]] auto_fd
 
 enum mount_origin {
 	MOUNT_REQUESTED, /* mounted by name; also the state of a folder without a record */

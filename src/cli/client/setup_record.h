@@ -19,7 +19,6 @@
 #define PEERFS_SETUP_RECORD_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Save a record durably.  A failure is a warning.  The record is this process's until it ends. */
 void setup_record_save(const json_t *folder, const json_t *record);

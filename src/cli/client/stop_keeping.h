@@ -4,7 +4,6 @@
 #define STOP_KEEPING_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Say how many other devices have confirmed the files, and ask a question.  Enter counts as yes

@@ -4,7 +4,6 @@
 #define UPLOADING_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

@@ -4,7 +4,6 @@
 #define PEERFS_WAIT_COMMAND_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 
 struct wait_command { /* texts are as typed, or NULL */
 	const char *path, *copies, *timeout;

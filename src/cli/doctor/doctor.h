@@ -4,7 +4,6 @@
 #define DOCTOR_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 
 /* Check the device and the named folder, or all if name is NULL.  Give each check timeout_ms.
  * Returns EXIT_FALSE if one finds an error or a warning. */

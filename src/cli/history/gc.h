@@ -4,7 +4,6 @@
 #define GC_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 
 /* folder is NULL for all folders, and older_than is NULL for keep_versions.  force also erases
  * the versions whose replacements have not arrived. */

@@ -4,7 +4,6 @@
 #define PURGE_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 
 struct purge_options {
 	const char *path;

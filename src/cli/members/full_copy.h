@@ -4,7 +4,6 @@
 #define PEERFS_FULL_COPY_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct full_copy {

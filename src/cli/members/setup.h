@@ -7,7 +7,6 @@
 #include "config/exits.h"
 #include "os/disk.h"
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SETUP_PORT_KEY "device.port_mapping"

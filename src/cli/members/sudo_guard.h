@@ -4,7 +4,6 @@
 #define PEERFS_SUDO_GUARD_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct sudo_facts {

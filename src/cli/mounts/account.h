@@ -4,7 +4,6 @@
 #define ACCOUNT_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Return the name of the current user, or "USER" if it has none. */

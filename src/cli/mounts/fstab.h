@@ -4,7 +4,6 @@
 #define FSTAB_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 
 /* Return true if word is the source of a mount: "peerfs:NAME". */
 bool fstab_is_source(const char *word);

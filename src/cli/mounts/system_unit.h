@@ -8,7 +8,6 @@
 #define SYSTEM_UNIT_H
 
 #include "os/paths.h"
-#include <stdbool.h>
 
 #define SYSTEM_UNIT_MAX 256 /* bytes of a name without ".service", including the NUL */
 #define SYSTEM_UNIT_HELPER "peerfs-helper"

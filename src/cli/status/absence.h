@@ -4,7 +4,6 @@
 #define ABSENCE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Return true if a folder of "status" has other members, and none of them is connected. */
 bool absence_is_total(const json_t *folder);

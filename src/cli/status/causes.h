@@ -4,7 +4,6 @@
 #define CAUSES_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Set "cause" in each problem that another one in the list explains. */
 void causes_mark(json_t *problems);

@@ -4,7 +4,6 @@
 #define PEERFS_DHT_NOTES_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* These functions take the object "dht" of "status". */
 

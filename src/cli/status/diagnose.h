@@ -4,7 +4,6 @@
 #define DIAGNOSE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Return a new list of a folder's other current members, given the answer of "peers". */
 json_t *diagnose_other_members(const json_t *peers, const char *folder);

@@ -4,7 +4,6 @@
 #define DIGEST_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Sort a list of folders by their names. */
 void digest_sort_folders(json_t *folders);

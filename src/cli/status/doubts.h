@@ -4,7 +4,6 @@
 #define PEERFS_DOUBTS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Add one problem for each device in a folder's "doubtful_members", and one for its "refused_by".
  */

@@ -9,7 +9,6 @@
 #define FIX_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 enum fix_kind {
 #define FIX(name, ...) FIX_##name,

@@ -4,7 +4,6 @@
 #define PEERFS_NO_SPACE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Add the problem of a disk on which this device fetches no kept or pinned files. */
 void no_space_check_disk(json_t *problems, const json_t *folder);

@@ -4,7 +4,6 @@
 #define PEERFS_SECOND_ADMIN_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Add the fixes that make a keeper an admin.  Returns false if no keeper is suitable. */
 bool second_admin_offer_keeper(json_t *problem, const json_t *folder, const json_t *members);

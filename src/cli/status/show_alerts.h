@@ -5,7 +5,6 @@
 
 #include "base/format.h"
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Add a problem for each event in one entry of a folder's "alerts".  word names its device in a
  * command. */

@@ -5,7 +5,6 @@
 
 #include "base/format.h"
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Format a date in the local zone, with its time unless that is the end of the day. */
 struct phrase show_dates_format(uint64_t until_ms);

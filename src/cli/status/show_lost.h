@@ -4,7 +4,6 @@
 #define SHOW_LOST_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The format of the error of "fsck" and "scrub" for MISSING_UNEXPLAINED.  It takes "N files lack",

@@ -4,7 +4,6 @@
 #define SHOW_ORIGINALS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Return true if a folder is safe enough to do without its originals.  The folder must have its
  * verdict (summary.h). */

@@ -4,7 +4,6 @@
 #define PEERFS_SHOW_OWNER_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Return true if a member still trusts an owner key that this device's key has replaced. */
 bool show_owner_has_replaced_key(const json_t *folder);

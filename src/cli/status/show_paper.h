@@ -4,7 +4,6 @@
 #define PEERFS_SHOW_PAPER_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 void show_paper_diagnose(json_t *problems, const json_t *folder);
 

@@ -4,7 +4,6 @@
 #define SHOW_PURGE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Print what a plan erases, and what stays. */
 void show_purge_plan(const json_t *plan);

@@ -4,7 +4,6 @@
 #define SHOW_SPACE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Print the parts of a "space" object, one per line.  Print nothing if space is NULL. */

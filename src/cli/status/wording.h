@@ -5,7 +5,6 @@
 
 #include "base/format.h"
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Append valid UTF-8 to a JSON string.  Without memory, the string stays as it is. */
 void wording_append(json_t *text, const char *format, ...) __attribute__((format(printf, 2, 3)));

@@ -4,7 +4,6 @@
 #define FSCK_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 
 struct fsck_options {
 	bool rebuilds, repairs, accepts_loss;

@@ -4,7 +4,6 @@
 #define STORE_MOVE_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 
 /* Make dir the store of a folder, or the place of its index.  A running daemon is stopped
  * meanwhile.  Errors are reported. */

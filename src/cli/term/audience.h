@@ -3,8 +3,6 @@
 #ifndef PEERFS_AUDIENCE_H
 #define PEERFS_AUDIENCE_H
 
-#include <stdbool.h>
-
 enum audience {
 	AUDIENCE_SCRIPT, /* nobody can answer, or --json was given */
 	AUDIENCE_SCRIPT_ON_TERMINAL, /* it must meet no question that it has not always met */

@@ -3,7 +3,6 @@
 #ifndef CONFIRM_H
 #define CONFIRM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Return true if somebody can answer: the page has opted in to questions, or standard input and

@@ -80,7 +80,7 @@ const char *dialog_advice(const char *advice)
 	return dialog_is_open() ? "" : advice;
 }
 
-static _Noreturn void hang_up(void)
+[[noreturn]] static void hang_up(void)
 {
 	output_warn("stopped, because the page cannot answer");
 	_exit(EXIT_FAILED);

@@ -21,7 +21,6 @@
 #define DIALOG_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #define DIALOG_OPTION "--dialog"
 #define DIALOG_PACKET_MAX 65536

@@ -3,8 +3,6 @@
 #ifndef PEERFS_INTERRUPT_H
 #define PEERFS_INTERRUPT_H
 
-#include <stdbool.h>
-
 /* Only note these signals from now on.  A second Ctrl-C still ends the program at once. */
 void interrupt_catch(void);
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* yes_no.c - the one parser for the answer to a yes-or-no question */
 #include "cli/term/yes_no.h"
-#include <stdbool.h>
 #include <string.h>
 #include <strings.h>
 

@@ -3,7 +3,6 @@
 #ifndef DESKTOP_H
 #define DESKTOP_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /*

@@ -4,7 +4,6 @@
 #define EVENT_STREAM_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 
 struct event_options {
 	const char *folder; /* NULL: all */

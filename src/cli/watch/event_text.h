@@ -4,7 +4,6 @@
 #define EVENT_TEXT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Return true if a condition, or its event, gives no notification: its problem is listed in mute,
  * or gets an event of its own from reminders.c. */

@@ -4,7 +4,6 @@
 #define LOG_SHOW_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 struct log_options {

@@ -5,7 +5,6 @@
 
 #include "config/exits.h"
 #include <jansson.h>
-#include <stdbool.h>
 
 struct sample_failure {
 	enum exits code; /* EXIT_NO_DAEMON if it is not running or does not answer */

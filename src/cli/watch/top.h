@@ -4,7 +4,6 @@
 #define TOP_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 
 struct top_options {
 	const char *folder; /* NULL: all */

@@ -4,7 +4,6 @@
 #define TRAY_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

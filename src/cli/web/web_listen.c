@@ -67,7 +67,7 @@ static enum exits parse_share(const struct call *call, struct web_access_share *
 	return EXIT_DONE;
 }
 
-static _Noreturn void run_child(struct web_server_options options, int fd)
+[[noreturn]] static void run_child(struct web_server_options options, int fd)
 {
 	caller_give_up_rights();
 	options.gate_fd = fd;

@@ -17,6 +17,7 @@
 #include "os/field.h"
 #include <inttypes.h>
 #include <pthread.h>
+#include <stdckdint.h>
 #include <sys/stat.h>
 
 #define BATCH_ENTRIES 500 /* in one request for contents */
@@ -447,7 +448,7 @@ json_t *web_zip_open(const struct web_backend *backend, const char *path, const 
 	for (uint64_t step = 0; !failure && step <= UINT64_C(3) * z->count; step++) {
 		const struct entry *e = put_step(z, step, size);
 
-		if (__builtin_add_overflow(size, z->pending.len + (e ? e->size : 0), &size))
+		if (ckd_add(&size, size, z->pending.len + (e ? e->size : 0)))
 			failure = web_backend_error(EXIT_FAILED, "the directory is too large");
 	}
 	z->pending.len = 0;

@@ -4,7 +4,6 @@
 #define HOSTJOURNAL_H
 
 #include "base/err.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 struct host;

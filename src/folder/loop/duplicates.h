@@ -11,7 +11,6 @@
 #ifndef DUPLICATES_H
 #define DUPLICATES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define DUPLICATES_INSTANCES 4

@@ -13,9 +13,9 @@
 
 static const struct policy_operands no_operands;
 
-static _Thread_local const struct fuse_in_header *header;
-static _Thread_local const struct policy_operands *replaced; /* NULL: the header decides */
-static _Thread_local enum context_lock_mode lock_mode;
+static thread_local const struct fuse_in_header *header;
+static thread_local const struct policy_operands *replaced; /* NULL: the header decides */
+static thread_local enum context_lock_mode lock_mode;
 
 void context_set(const void *raw)
 {

@@ -16,7 +16,7 @@
 struct row {
 	struct hashtable_link link;
 	uint64_t id, lookups;
-	_Alignas(struct pastnode) uint8_t node[]; /* stored_size() bytes of a struct pastnode */
+	alignas(struct pastnode) uint8_t node[]; /* stored_size() bytes of a struct pastnode */
 };
 
 struct pastnodes {

@@ -8,8 +8,6 @@
 #ifndef PEERFS_PROTECTION_H
 #define PEERFS_PROTECTION_H
 
-#include <stdbool.h>
-
 enum protection_load {
 	PROTECTION_NO_LOAD, /* the saver is unknown, or has never read the file */
 	PROTECTION_LOAD_CURRENT, /* it has read or saved these contents */

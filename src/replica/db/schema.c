@@ -9,7 +9,7 @@ static const struct schema_table tables[] = {SCHEMA_TABLES(TABLE_ROW)};
 /* Never called.  If two entries of a list share a letter, the compiler reports a duplicate case. */
 #define TABLE_CASE(name, letter, dropped) case name:
 #define STATE_CASE(name, letter) case name:
-__attribute__((unused)) static void check_unique_letters(enum table table, enum state_key key)
+[[maybe_unused]] static void check_unique_letters(enum table table, enum state_key key)
 {
 	switch (table) {
 		SCHEMA_TABLES(TABLE_CASE)

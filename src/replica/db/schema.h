@@ -9,7 +9,6 @@
 #ifndef SCHEMA_H
 #define SCHEMA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

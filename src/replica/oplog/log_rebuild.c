@@ -16,7 +16,7 @@
 
 #define EXCHANGE(a, b)                                                                             \
 	do {                                                                                       \
-		const __typeof__(a) former = (a);                                                  \
+		const typeof(a) former = (a);                                                      \
 		(a) = (b);                                                                         \
 		(b) = former;                                                                      \
 	} while (0)

@@ -3,7 +3,6 @@
 #ifndef PEERFS_KEEP_OPTION_H
 #define PEERFS_KEEP_OPTION_H
 
-#include <stdbool.h>
 #include <string.h>
 
 enum keep_kind {

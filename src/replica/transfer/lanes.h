@@ -7,7 +7,6 @@
 #ifndef PEERFS_LANES_H
 #define PEERFS_LANES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define LANES 6 /* retention/backlog.c assigns files to them */

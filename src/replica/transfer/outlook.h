@@ -3,7 +3,6 @@
 #ifndef OUTLOOK_H
 #define OUTLOOK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct fetch;

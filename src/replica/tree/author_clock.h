@@ -11,7 +11,6 @@
 #ifndef AUTHOR_CLOCK_H
 #define AUTHOR_CLOCK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define AUTHOR_CLOCK_SLACK_MS (INT64_C(2) * 60 * 1000) /* that two correct clocks may differ by */

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 #undef fail
 
-static _Thread_local enum err flush_error; /* The sealer's threads flush too. */
+static thread_local enum err flush_error; /* The sealer's threads flush too. */
 
 enum err __real_files_pack_sync(struct files *f);
 enum err __wrap_files_pack_sync(struct files *f);

@@ -16,8 +16,8 @@ static bool lacks_copy[DIRS * FILES];
 static unsigned examined, complete_after;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of ld --wrap */
-__typeof__(grade_count_meeting) __wrap_grade_count_meeting;
-__typeof__(node_keeping) __wrap_node_keeping;
+typeof(grade_count_meeting) __wrap_grade_count_meeting;
+typeof(node_keeping) __wrap_node_keeping;
 
 uint32_t __wrap_grade_count_meeting(struct node *n, struct inode_id file, enum grade_demand demand,
 				    const struct grade_silent *silent)

@@ -23,7 +23,7 @@
 static struct rng rng;
 
 /* The lookups by this thread.  A turn lasts while it keeps the lock. */
-static _Thread_local struct lookups {
+static thread_local struct lookups {
 	bool is_on, counts_only_chunks;
 	uint64_t turn;
 	unsigned in_turn, most_in_turn, total;
@@ -39,14 +39,14 @@ static void count_lookup(struct bytes key)
 	}
 }
 
-__typeof__(kv_get) __real_kv_get, __wrap_kv_get;
+typeof(kv_get) __real_kv_get, __wrap_kv_get;
 enum err __wrap_kv_get(struct kv *kv, struct bytes key, struct bytes *ret)
 {
 	count_lookup(key);
 	return __real_kv_get(kv, key, ret);
 }
 
-__typeof__(kv_has) __real_kv_has, __wrap_kv_has;
+typeof(kv_has) __real_kv_has, __wrap_kv_has;
 enum err __wrap_kv_has(struct kv *kv, struct bytes key)
 {
 	count_lookup(key);

@@ -27,7 +27,7 @@ static uint64_t early; /* the moment before the long histories */
 static struct inode_id edited;
 
 /* What this thread has read.  A turn lasts while it keeps the lock. */
-static _Thread_local struct reads {
+static thread_local struct reads {
 	bool is_on;
 	uint64_t turn;
 	unsigned in_turn, most_in_turn, total, yields;
@@ -44,14 +44,14 @@ static void count_read(void)
 	reads.total++;
 }
 
-__typeof__(kv_get) __real_kv_get, __wrap_kv_get;
+typeof(kv_get) __real_kv_get, __wrap_kv_get;
 enum err __wrap_kv_get(struct kv *kv, struct bytes key, struct bytes *ret)
 {
 	count_read();
 	return __real_kv_get(kv, key, ret);
 }
 
-__typeof__(kv_next_from) __real_kv_next_from, __wrap_kv_next_from;
+typeof(kv_next_from) __real_kv_next_from, __wrap_kv_next_from;
 enum err __wrap_kv_next_from(struct kv *kv, const struct kv_from *from, struct bytes *key,
 			     struct bytes *value)
 {
@@ -59,7 +59,7 @@ enum err __wrap_kv_next_from(struct kv *kv, const struct kv_from *from, struct b
 	return __real_kv_next_from(kv, from, key, value);
 }
 
-__typeof__(host_yield) __real_host_yield, __wrap_host_yield;
+typeof(host_yield) __real_host_yield, __wrap_host_yield;
 void __wrap_host_yield(struct host *h)
 {
 	pthread_t thread;
@@ -75,7 +75,7 @@ void __wrap_host_yield(struct host *h)
 	host_lock(h);
 }
 
-__typeof__(folders_where) __wrap_folders_where;
+typeof(folders_where) __wrap_folders_where;
 void __wrap_folders_where(struct daemon *d, struct folder *f, struct folders_where *ret)
 {
 	(void)d, (void)f;

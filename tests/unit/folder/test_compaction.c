@@ -45,15 +45,15 @@ static uint64_t handles[HANDLES];
 static struct inode_id dirs[DIRS];
 
 static atomic_bool is_memory_small;
-static _Thread_local unsigned run_searches;
+static thread_local unsigned run_searches;
 
-__typeof__(machine_memory) __real_machine_memory, __wrap_machine_memory;
+typeof(machine_memory) __real_machine_memory, __wrap_machine_memory;
 uint64_t __wrap_machine_memory(void)
 {
 	return is_memory_small ? 1024 : __real_machine_memory();
 }
 
-__typeof__(run_next) __real_run_next, __wrap_run_next;
+typeof(run_next) __real_run_next, __wrap_run_next;
 enum err __wrap_run_next(const struct run *run, struct run_reader *reader, struct bytes key,
 			 bool beyond, struct block_row *ret)
 {

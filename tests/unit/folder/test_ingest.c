@@ -16,15 +16,15 @@
 
 static atomic_bool is_spent;
 static atomic_uint flushes, chunks, waits, batches;
-static _Thread_local bool is_reader; /* the next step stands for a request from a reader */
-static _Thread_local bool is_sealer; /* the index thread also flushes, whenever its timer ends */
+static thread_local bool is_reader; /* the next step stands for a request from a reader */
+static thread_local bool is_sealer; /* the index thread also flushes, whenever its timer ends */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of ld --wrap */
-__typeof__(batching_ready_usec) __real_batching_ready_usec, __wrap_batching_ready_usec;
-__typeof__(batching_spend) __real_batching_spend, __wrap_batching_spend;
-__typeof__(files_pack_sync) __real_files_pack_sync, __wrap_files_pack_sync;
-__typeof__(files_pack_write) __real_files_pack_write, __wrap_files_pack_write;
-__typeof__(node_publish_has_reader) __wrap_node_publish_has_reader;
+typeof(batching_ready_usec) __real_batching_ready_usec, __wrap_batching_ready_usec;
+typeof(batching_spend) __real_batching_spend, __wrap_batching_spend;
+typeof(files_pack_sync) __real_files_pack_sync, __wrap_files_pack_sync;
+typeof(files_pack_write) __real_files_pack_write, __wrap_files_pack_write;
+typeof(node_publish_has_reader) __wrap_node_publish_has_reader;
 
 bool __wrap_node_publish_has_reader(const struct node *n, const struct event *ev)
 {

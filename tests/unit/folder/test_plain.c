@@ -14,12 +14,12 @@
 #define PATIENCE_MS 120000
 
 static bool refuse_opens, refuse_writes;
-static _Thread_local unsigned syncs, yields;
-static _Thread_local bool is_writer, fail_reads;
+static thread_local unsigned syncs, yields;
+static thread_local bool is_writer, fail_reads;
 static atomic_bool only_writer_syncs; /* The index thread would sync too, at any time. */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of ld --wrap */
-__typeof__(admission_check) __real_admission_check, __wrap_admission_check;
+typeof(admission_check) __real_admission_check, __wrap_admission_check;
 
 enum err __wrap_admission_check(struct files *f, struct index *x, enum event_kind kind, size_t room)
 {
@@ -27,10 +27,10 @@ enum err __wrap_admission_check(struct files *f, struct index *x, enum event_kin
 					       : __real_admission_check(f, x, kind, room);
 }
 
-__typeof__(files_sync) __real_files_sync, __wrap_files_sync;
-__typeof__(files_yield) __real_files_yield, __wrap_files_yield;
-__typeof__(plaindir_write) __real_plaindir_write, __wrap_plaindir_write;
-__typeof__(plaindir_commit) __wrap_plaindir_commit;
+typeof(files_sync) __real_files_sync, __wrap_files_sync;
+typeof(files_yield) __real_files_yield, __wrap_files_yield;
+typeof(plaindir_write) __real_plaindir_write, __wrap_plaindir_write;
+typeof(plaindir_commit) __wrap_plaindir_commit;
 
 enum err __wrap_files_sync(struct files *f)
 {
@@ -52,7 +52,7 @@ enum err __wrap_plaindir_write(struct plaindir *d, struct plain_id id, uint64_t 
 	return refuse_writes ? ERR_FBIG : __real_plaindir_write(d, id, size, off, data);
 }
 
-__typeof__(plaindir_read) __real_plaindir_read, __wrap_plaindir_read;
+typeof(plaindir_read) __real_plaindir_read, __wrap_plaindir_read;
 
 enum err __wrap_plaindir_read(struct plaindir *d, struct plain_id id, uint64_t off, void *to,
 			      size_t len)

@@ -16,9 +16,9 @@
 static char store[80];
 static struct sign_pair device;
 static const struct host_config config = {.store = store, .device = &device, .device_name = "nas"};
-static _Thread_local unsigned rows_read;
+static thread_local unsigned rows_read;
 
-__typeof__(mapping_next_piece) __real_mapping_next_piece, __wrap_mapping_next_piece;
+typeof(mapping_next_piece) __real_mapping_next_piece, __wrap_mapping_next_piece;
 enum err __wrap_mapping_next_piece(struct kv *kv, struct hash *name, uint64_t *addr, uint8_t *kind,
 				   uint32_t *stored)
 {

@@ -9,10 +9,10 @@
 
 #define OK(call) assert_int_equal(call, ERR_OK)
 
-static _Thread_local unsigned inodes_read;
+static thread_local unsigned inodes_read;
 static char visited[64];
 
-__typeof__(node_stat) __real_node_stat, __wrap_node_stat;
+typeof(node_stat) __real_node_stat, __wrap_node_stat;
 enum err __wrap_node_stat(struct node *n, struct inode_id inode, uint64_t file,
 			  struct node_stat *ret)
 {

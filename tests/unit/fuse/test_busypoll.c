@@ -15,7 +15,7 @@
 static uint64_t now; /* only polling advances it */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): a name of ld --wrap */
-__typeof__(clock_usec) __wrap_clock_usec;
+typeof(clock_usec) __wrap_clock_usec;
 
 uint64_t __wrap_clock_usec(void)
 {

@@ -20,10 +20,10 @@
 static pthread_mutex_t node_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct index *tested;
 static struct kv *kv, *model;
-static _Thread_local unsigned steps;
-static _Thread_local bool ranges_lack_memory;
+static thread_local unsigned steps;
+static thread_local bool ranges_lack_memory;
 
-__typeof__(shelf_next) __real_shelf_next, __wrap_shelf_next;
+typeof(shelf_next) __real_shelf_next, __wrap_shelf_next;
 int __wrap_shelf_next(struct shelf_reader *r, const struct kv_from *from, struct block_row *ret)
 {
 	steps++;
@@ -31,7 +31,7 @@ int __wrap_shelf_next(struct shelf_reader *r, const struct kv_from *from, struct
 }
 
 /* Only the map of ranges has keys as its values. */
-__typeof__(map_put) __real_map_put, __wrap_map_put;
+typeof(map_put) __real_map_put, __wrap_map_put;
 enum err __wrap_map_put(struct map *m, struct bytes key, struct bytes value)
 {
 	if (ranges_lack_memory && value.len == KEY_LEN)

@@ -29,7 +29,7 @@ static bool was_alone;
 static int failing; /* the number of a file, or -1 */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of ld --wrap */
-__typeof__(fdatasync) __wrap_fdatasync;
+typeof(fdatasync) __wrap_fdatasync;
 
 int __wrap_fdatasync(int fd)
 {

@@ -65,7 +65,7 @@ int __wrap_mdb_txn_commit(MDB_txn *txn)
 	return loses_commit_result ? EIO : r;
 }
 
-__typeof__(run_merge_warm) __real_run_merge_warm, __wrap_run_merge_warm;
+typeof(run_merge_warm) __real_run_merge_warm, __wrap_run_merge_warm;
 int __wrap_run_merge_warm(const struct shelf *db, struct run_merge_scan *scan,
 			  const atomic_bool *cancel, uint64_t *ret_reads)
 {
@@ -75,7 +75,7 @@ int __wrap_run_merge_warm(const struct shelf *db, struct run_merge_scan *scan,
 	return __real_run_merge_warm(db, scan, cancel, ret_reads);
 }
 
-__typeof__(run_merge_write) __real_run_merge_write, __wrap_run_merge_write;
+typeof(run_merge_write) __real_run_merge_write, __wrap_run_merge_write;
 int __wrap_run_merge_write(const struct shelf *db, unsigned part, const struct run *old, int to,
 			   const atomic_bool *cancel, struct run **ret)
 {
@@ -91,7 +91,7 @@ int __wrap_run_merge_write(const struct shelf *db, unsigned part, const struct r
 
 /* ---- the index and its model ---- */
 
-static _Thread_local bool has_lock;
+static thread_local bool has_lock;
 
 static void lock(void *arg)
 {

@@ -23,11 +23,11 @@ static _Atomic uint64_t started, awaited, most_queued;
 static _Atomic unsigned waits_on_writable_fd;
 
 static void (*during_sync)(void); /* called once */
-static _Thread_local bool is_writer;
+static thread_local bool is_writer;
 static sem_t writer_stopped; /* It waits for a mutex, or has finished. */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of ld --wrap */
-__typeof__(sync_file_range) __wrap_sync_file_range;
+typeof(sync_file_range) __wrap_sync_file_range;
 int __wrap_fdatasync(int fd);
 int __real_pthread_mutex_lock(pthread_mutex_t *mutex);
 int __wrap_pthread_mutex_lock(pthread_mutex_t *mutex);

@@ -5,7 +5,6 @@
 
 #include "config/exits.h"
 #include <jansson.h>
-#include <stdbool.h>
 
 /* folders is an array of names. */
 enum exits invitations_list(const json_t *folders);

@@ -11,7 +11,6 @@
 #include "cli/members/own_question.h"
 #include "config/exits.h"
 #include <jansson.h>
-#include <stdbool.h>
 
 struct inviting { /* options as typed; NULL if not given */
 	json_t *folders; /* from invite_select(); a pairing may change them */

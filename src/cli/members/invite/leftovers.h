@@ -5,7 +5,6 @@
 
 #include "config/exits.h"
 #include <jansson.h>
-#include <stdbool.h>
 
 enum leftovers_choice {
 	LEFTOVERS_ASK,

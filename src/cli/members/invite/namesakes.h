@@ -4,7 +4,6 @@
 #define PEERFS_NAMESAKES_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Return the members of all folders as a new array.  Call it before the pairing. */
 json_t *namesakes_list_members(void);

@@ -4,7 +4,6 @@
 #define PEERFS_OWN_FOLDERS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 /* List the folders that this device administers, with the daemon's proposal for each, as a new

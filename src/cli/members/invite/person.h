@@ -4,7 +4,6 @@
 #define PEERFS_PERSON_H
 
 #include "cli/members/invite/leftovers.h"
-#include <stdbool.h>
 
 enum exits person_check_name(const char *name);
 

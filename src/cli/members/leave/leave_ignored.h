@@ -4,7 +4,6 @@
 #define LEAVE_IGNORED_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Print the topmost ignored paths of a folder on standard error, up to a screenful.  Returns how

@@ -4,7 +4,6 @@
 #define LEAVING_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 
 /* Print everything that leaving by force would give up.  This changes nothing. */
 enum exits leaving_warn(const char *folder, bool keep_files);

@@ -4,7 +4,6 @@
 #define PEERFS_PAPER_COMMAND_H
 
 #include "config/exits.h"
-#include <stdbool.h>
 
 struct paper_options {
 	const char *file; /* with the words of present owner keys; NULL: standard input */

@@ -11,7 +11,6 @@
 
 #include "config/exits.h"
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct lone_facts {

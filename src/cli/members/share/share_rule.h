@@ -8,8 +8,6 @@
 #ifndef PEERFS_SHARE_RULE_H
 #define PEERFS_SHARE_RULE_H
 
-#include <stdbool.h>
-
 enum share_recipient {
 	SHARE_TO_UNKNOWN,
 	SHARE_TO_OWN, /* the user's own computer, or a helper, which cannot read */

@@ -24,6 +24,7 @@
 #include "store/partial_upload.h"
 #include <poll.h>
 #include <sodium.h>
+#include <stdckdint.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -307,7 +308,7 @@ static enum err fill(struct upload *u)
 		e = verify_partial(u, checksum);
 	if (e && e != ERR_AGAIN) /* Another attempt with these bytes would fail again. */
 		close_partial(u, false);
-	if (!e && ms && !__builtin_mul_overflow(ms, 1000000, &date.setattr.mtime_ns))
+	if (!e && ms && !ckd_mul(&date.setattr.mtime_ns, ms, 1000000))
 		e = host_step(h, &date);
 	return e ? e : host_fsync(h);
 }

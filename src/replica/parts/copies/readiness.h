@@ -3,7 +3,6 @@
 #ifndef READINESS_H
 #define READINESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Among several folders, the first state wins. */

@@ -27,8 +27,6 @@
 #ifndef WRITE_STATE_H
 #define WRITE_STATE_H
 
-#include <stdbool.h>
-
 enum write_phase {
 	WRITE_WAITING, /* for EV_START, and for admission to the folder */
 	WRITE_PENDING, /* a new incarnation begins as soon as the tree is settled */

@@ -19,7 +19,6 @@
 
 #include "base/err.h"
 #include "replica/content/pattern.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 #define NODE_PROBE_READS 2

@@ -2,7 +2,7 @@
 /* snapshot_item.c - the items of a snapshot, and their order: see snapshot_item.h */
 #include "replica/tree/pages/snapshot_item.h"
 
-_Static_assert(SAVED_EDITS_MARK_LEN == INODE_ID_LEN, "either is at the same offset of a position");
+static_assert(SAVED_EDITS_MARK_LEN == INODE_ID_LEN, "either is at the same offset of a position");
 
 static void code_mark(struct page *p, struct saved_edits_mark *mark)
 {

@@ -15,7 +15,7 @@
 /* Expect that a value in one field breaks the rule with this number, and restore the field. */
 #define EXPECT(rule, field, value)                                                                 \
 	do {                                                                                       \
-		__typeof__(field) before = (field);                                                \
+		typeof(field) before = (field);                                                    \
 		(field) = (value);                                                                 \
 		const long found = broken_rule();                                                  \
 		(field) = before;                                                                  \
