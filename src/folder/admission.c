@@ -50,7 +50,10 @@ enum err admission_check(struct files *f, struct index *x, enum event_kind kind,
 {
 	if (files_broken(f))
 		return fail(ERR_IO);
-	switch ((size_t)kind < EVENT_KINDS ? priorities[kind] : PRIORITY_FREES) {
+	const enum priority priority =
+		(size_t)kind < EVENT_KINDS ? priorities[kind] : PRIORITY_FREES;
+
+	switch (priority) {
 	case PRIORITY_ADDS:
 		if (!reserve_fill(files_reserve(f)))
 			return fail(ERR_NOSPC);

@@ -53,6 +53,7 @@ const uint8_t *compacting_find(const struct simdisk *d, uint64_t at, uint32_t le
 		uint64_t entry_at;
 		const struct bytes entry = read_item(&r, &entry_at);
 
+		assert(entry.at);
 		if (entry_at <= at && at + len <= entry_at + entry.len)
 			return entry.at + (at - entry_at);
 	}

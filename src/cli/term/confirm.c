@@ -53,6 +53,7 @@ static bool ask_on_terminal(enum confirm_default by_default, const char *questio
 		output_escaped(stderr, bytes_text(question));
 		(void)fprintf(stderr, " [%s] ", choices[by_default]);
 		if (getline(&line, &room, stdin) < 0) {
+			/* auto_free frees it.  NOLINTNEXTLINE(clang-analyzer-unix.Malloc) */
 			(void)fputc('\n', stderr);
 			return false;
 		}

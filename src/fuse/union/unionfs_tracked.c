@@ -62,7 +62,7 @@ static struct inode_id find_work_tree(struct trees *t, struct inode_id git_dir)
 
 	trees_unlock(t);
 	if (e || try_top(&s, entry.at))
-		return s.top;
+		return s.top; /* NOLINT(clang-analyzer-core.StackAddressEscape): only an ID */
 	if (!pathwalk_enter(&s.walk, INODE_ROOT)) /* It is a submodule or a linked work tree. */
 		(void)!pathwalk_run(&s.walk);
 	pathwalk_free(&s.walk);

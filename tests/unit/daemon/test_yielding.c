@@ -258,7 +258,7 @@ static void set_root_attribute(const char *key, const struct wr *value)
 
 static void each_claim_has_its_own_turn(void **state)
 {
-	enum { CLAIMS = 5 };
+	constexpr uint16_t CLAIMS = 5;
 	static struct claim claim = {.is_held = true};
 	static struct folder folder = {.name = "test"};
 	char key[CLAIMS_KEY_MAX];

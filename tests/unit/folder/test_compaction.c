@@ -489,7 +489,7 @@ static size_t count_segments(void)
 	DIR *dir = opendir(in_store("segments"));
 	size_t count = 0;
 
-	assert_non_null(dir);
+	assert(dir);
 	for (const struct dirent *entry; (entry = readdir(dir));)
 		count += entry->d_name[0] != '.';
 	(void)closedir(dir);

@@ -143,6 +143,7 @@ static uint64_t disk_bytes(void)
 	uint64_t bytes = 0;
 	struct stat st;
 
+	assert(dir);
 	for (const struct dirent *entry; (entry = readdir(dir));)
 		if (fstatat(dirfd(dir), entry->d_name, &st, 0) == 0 && S_ISREG(st.st_mode))
 			bytes += (uint64_t)MIN(st.st_size, st.st_blocks * 512);
