@@ -110,9 +110,11 @@ PEERFS_TRY([-Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-pr
 	-Wvla -Walloca -Wcast-qual -Wcast-align=strict -Wwrite-strings -Wformat=2 -Wswitch-enum dnl
 	-Wimplicit-fallthrough -Wnull-dereference -Wduplicated-cond -Wduplicated-branches -Wlogical-op dnl
 	-Wdate-time -Wcomma -Wunreachable-code])
-# clang counts assert(!"what cannot be") as a conversion
+# clang counts assert(!"what cannot be") as a conversion.  Unlike gcc, it also warns if the
+# initializer of a named member leaves its last fields zero.
 PEERFS_TRY([-Wstring-conversion])
-WARN_CFLAGS=$(AS_ECHO(["$WARN_CFLAGS"]) | sed 's/-Wstring-conversion/-Wno-string-conversion/')
+WARN_CFLAGS=$(AS_ECHO(["$WARN_CFLAGS"]) |
+	sed 's/-Wstring-conversion/-Wno-string-conversion -Wno-missing-field-initializers/')
 # Since version 15, gcc clears only the first member of a union for {0}, and no padding.  The code
 # compares, hashes and stores some structs as bytes.
 PEERFS_TRY([-fzero-init-padding-bits=all])

@@ -54,7 +54,8 @@ void adopt_report_problem(struct adopt_report *r, enum adopt_problem kind, const
 	if (!r->paths)
 		r->paths = map_new();
 	if (r->paths && kind != ADOPT_INEXACT)
-		(void)!map_put(r->paths, bytes_text(path), (struct bytes){&(uint8_t){kind}, 1});
+		(void)!map_put(r->paths, bytes_text(path),
+			       (struct bytes){&(uint8_t){(uint8_t)kind}, 1});
 	if (!r->list)
 		r->list = json_array();
 	if (json_array_size(r->list) >= JSON_PROBLEMS_MAX)

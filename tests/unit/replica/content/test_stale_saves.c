@@ -256,7 +256,7 @@ static void merge_by(enum merger merger, enum way way, const char *text)
 static void test_the_next_save_does_not_undo_a_merge(void **state)
 {
 	(void)state;
-	for (unsigned cell = 0; cell < ORIGINS * MERGERS * WAYS; cell++) {
+	for (unsigned cell = 0; cell < (unsigned)ORIGINS * MERGERS * WAYS; cell++) {
 		const enum origin_of_conflict origin = cell / WAYS / MERGERS;
 		const enum merger merger = cell / WAYS % MERGERS;
 		const enum way way = cell % WAYS;
@@ -284,7 +284,7 @@ static void test_a_program_that_has_read_the_merge_makes_no_copy(void **state)
 {
 	(void)state;
 	for (enum way way = 0; way < WAYS; way++) {
-		(void)make_conflict(way % ORIGINS, way);
+		(void)make_conflict((unsigned)way % ORIGINS, way);
 		merge_on(&p.a, "merged");
 		read_as(painter);
 		save_as(viewer, way, "formatted");
@@ -296,7 +296,7 @@ static void test_a_program_that_has_read_the_merge_makes_no_copy(void **state)
 static void test_a_program_that_reloads_during_a_conflict_keeps_the_merge(void **state)
 {
 	(void)state;
-	for (unsigned cell = 0; cell < ORIGINS * WAYS; cell++) {
+	for (unsigned cell = 0; cell < (unsigned)ORIGINS * WAYS; cell++) {
 		(void)make_conflict(cell / WAYS, cell % WAYS);
 		read_as(painter);
 		merge_on(&p.a, "merged");
