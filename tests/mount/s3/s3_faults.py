@@ -73,7 +73,8 @@ def certificate_of_another_host_is_refused():
     with tempfile.TemporaryDirectory() as top:
         s3.make_certificates(top, "DNS:other.example")
         with Mock(certificates=top) as server, connected(server) as client:
-            expect(client.put("a", b"1"), "REFUSED", "cannot verify", "host name", requests=1)
+            expect(client.put("a", b"1"), "REFUSED", "cannot verify",
+                   "no alternative certificate subject name matches", requests=1)
             assert not server.seen
 
 
