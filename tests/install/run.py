@@ -64,7 +64,7 @@ Maintainer: nobody
 Description: an old version
 """
 OLD_CURL_MODULE = "Name: libcurl\nDescription: an old version\nVersion: 7.81\n"
-HIDDEN_PACKAGES = """Package: libcurl4-openssl-dev libngtcp2*
+HIDDEN_PACKAGES = """Package: libcurl4-openssl-dev libngtcp2*-dev
 Pin: release o=Debian
 Pin-Priority: -1
 """
