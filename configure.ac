@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 AC_PREREQ([2.71])
-AC_INIT([peerfs], [0.10.0])
+AC_INIT([peerfs], [0.11.0])
 AC_CONFIG_SRCDIR([src/base/err.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AM_INIT_AUTOMAKE([1.16 foreign subdir-objects dist-xz no-dist-gzip])
@@ -14,20 +14,15 @@ advice=${advice:+"
   To install what is missing, run:
     $advice"}])
 
-AC_CHECK_PROGS([any_compiler], [gcc cc clang])
-AS_IF([test -z "$CC$any_compiler"],
-	[PEERFS_ADVICE([build optional])
-	AC_MSG_ERROR([there is no C compiler.$advice])])
+AS_IF([test -z "$CC"], [CC=$("$srcdir/scripts/compiler" ${host_alias:+--target "$host_alias"}) || {
+	PEERFS_ADVICE([build optional])
+	AC_MSG_ERROR([there is no suitable C compiler.$advice])
+}])
+AS_IF([! "$srcdir/scripts/compiler" --check $CC],
+	[AC_MSG_ERROR([$CC is missing or too old: peerfs needs GCC 16 or clang 22.
+  Without CC, configure looks for them. docs/install.md says where to get them.])])
 AC_USE_SYSTEM_EXTENSIONS
 AC_PROG_CC
-AC_MSG_CHECKING([whether $CC supports C23])
-save_CFLAGS=$CFLAGS
-CFLAGS="$CFLAGS -std=gnu23"
-AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[#include <stdckdint.h>]], [[constexpr bool is_c23 = true;]])],
-	[AC_MSG_RESULT([yes])], [AC_MSG_RESULT([no])
-	AC_MSG_ERROR([$CC does not support C23. Name a newer compiler, as in: ./configure CC=gcc-16
-  GCC 14 and clang 19 are the oldest that work.])])
-CFLAGS=$save_CFLAGS
 # without "u": binutils built for reproducible archives ignores it, and says so each time
 AC_SUBST([ARFLAGS], [cr])
 AM_PROG_AR
@@ -54,6 +49,15 @@ PEERFS_NEED([SECCOMP], [libseccomp >= 2.5])
 PEERFS_NEED([MICROHTTPD], [libmicrohttpd >= 0.9.72])
 PEERFS_NEED([SYSTEMD], [libsystemd >= 241])
 PEERFS_NEED([EXPAT], [expat >= 2.2])
+PEERFS_NEED([GNUTLS], [gnutls >= 3.7.2])
+PEERFS_NEED([QRENCODE], [libqrencode])
+PEERFS_NEED([ZLIB], [zlib])
+# A sanitizer cannot see what the assembly code of libgcrypt reads and writes.
+AC_ARG_WITH([gcrypt], [AS_HELP_STRING([--without-gcrypt],
+	[encrypt with libsodium alone (only with --enable-sanitize)])])
+AS_IF([test "$with_gcrypt" != no], [PEERFS_NEED([GCRYPT], [libgcrypt >= 1.9])
+	have_gcrypt=1], [have_gcrypt=0])
+AC_SUBST([have_gcrypt])
 AC_CHECK_LIB([unistring], [u8_casefold], [:], [missing="$missing, libunistring"])
 AS_IF([test -n "$missing"], [PEERFS_ADVICE([build optional])
 	AC_MSG_ERROR([
@@ -78,16 +82,11 @@ AS_IF([test "$with_$1" != no], [PKG_CHECK_MODULES([$2], [$3], [with_$1=yes],
 		AC_MSG_ERROR([--with-$1 needs $3.$advice])])
 	omitted="$omitted
   building without $4: it needs $3"])])])
-PEERFS_OPTIONAL([qrencode], [QRENCODE], [libqrencode], [QR codes for invitations])
-PEERFS_OPTIONAL([gcrypt], [GCRYPT], [libgcrypt >= 1.9], [the faster encryption])
 PEERFS_OPTIONAL([curl], [CURL], [libcurl >= 7.87], [peerfs-s3 (S3 buckets)])
-PEERFS_OPTIONAL([reach], [NGTCP2], [libngtcp2 >= 0.12 libngtcp2_crypto_gnutls gnutls >= 3.7.2],
+PEERFS_OPTIONAL([reach], [NGTCP2], [libngtcp2 >= 0.12 libngtcp2_crypto_gnutls],
 	[peerfs-reach (device.dht)])
-AM_CONDITIONAL([QRENCODE], [test "$with_qrencode" = yes])
 AM_CONDITIONAL([CURL], [test "$with_curl" = yes])
 AM_CONDITIONAL([REACH], [test "$with_reach" = yes])
-AS_IF([test "$with_gcrypt" = yes], [have_gcrypt=1], [have_gcrypt=0])
-AC_SUBST([have_gcrypt])
 
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors])])
 AC_ARG_ENABLE([sanitize], [AS_HELP_STRING([--enable-sanitize@<:@=address,undefined|thread@:>@],
@@ -95,6 +94,8 @@ AC_ARG_ENABLE([sanitize], [AS_HELP_STRING([--enable-sanitize@<:@=address,undefin
 AC_ARG_ENABLE([fuzz], [AS_HELP_STRING([--enable-fuzz], [libFuzzer targets, sanitized (needs clang)])])
 AS_IF([test "$enable_fuzz" = yes && test "$enable_sanitize" = no], [enable_sanitize=yes])
 AS_IF([test "$enable_sanitize" = yes], [enable_sanitize=address,undefined])
+AS_IF([test "$with_gcrypt" = no && test "$enable_sanitize" = no],
+	[AC_MSG_ERROR([libgcrypt is required. Only a build with --enable-sanitize may leave it out.])])
 
 WARN_CFLAGS=
 # PEERFS_TRY(FLAGS): add each flag that the compiler knows
@@ -132,7 +133,7 @@ HARDEN_CFLAGS=
 HARDEN_LDFLAGS=
 AS_IF([test "$enable_sanitize" = no], [
 	PEERFS_TRY([-Wstack-usage=8192])
-	HARDEN_CFLAGS="-fstack-protector-strong"
+	HARDEN_CFLAGS="-fstack-protector-strong -fstack-clash-protection"
 	case " $CFLAGS" in
 	*" -O0"*) ;;
 	*" -O"*)
@@ -157,6 +158,8 @@ AS_IF([test "$enable_sanitize" = no], [
 		AC_MSG_ERROR([$CC lacks the sanitizer's library. For clang, Debian has it in libclang-rt-22-dev.])])
 	CFLAGS=$save_CFLAGS
 ])
+# Only an array that is declared with [] may extend past its struct, so that all others are checked.
+HARDEN_CFLAGS="$HARDEN_CFLAGS -fstrict-flex-arrays=3"
 AS_IF([test "$enable_fuzz" = yes], [
 	AC_MSG_CHECKING([whether $CC knows -fsanitize=fuzzer])
 	save_CFLAGS=$CFLAGS

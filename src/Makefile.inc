@@ -9,7 +9,7 @@ REACH_LIBS = libreach.a libsys.a $(CORE_LIBS)
 FRONT_LIBS = libfront.a $(SYS_LIBS) $(FUSE_LIBS)
 DAEMON_LIBS = libdaemon.a $(FRONT_LIBS) -lunistring
 CLI_LIBS = libcli.a $(DAEMON_LIBS) $(QRENCODE_LIBS) $(MICROHTTPD_LIBS) $(SECCOMP_LIBS) \
-	$(SYSTEMD_LIBS)
+	$(SYSTEMD_LIBS) $(ZLIB_LIBS)
 libcore_a_SOURCES =
 libsys_a_SOURCES =
 libs3_a_SOURCES =

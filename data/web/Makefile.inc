@@ -67,16 +67,17 @@ WEB_FILES = \
 	data/web/icon.svg
 EXTRA_DIST += $(WEB_FILES) data/web/README.md
 
-# src/cli/web/web_files.c includes the bytes of these files.
+# For src/cli/web/web_files.c: an array with #embed for each file, and the list WEB_FILES(row).  The
+# checksum is for ccache, which does not notice a change of an embedded file.
 CLEANFILES += web_files.inc
 src/cli/web/web_files.$(OBJEXT) tidy cppcheck: web_files.inc
 web_files.inc: $(WEB_FILES) data/web/Makefile.inc
-	$(AM_V_GEN)for file in $(WEB_FILES); do \
-		test -s $(srcdir)/$$file || exit; \
-		echo "FILE_OF(\"$${file#data/web}\","; \
-		od -An -v -tu1 $(srcdir)/$$file | sed 's/[0-9][0-9]*/&,/g'; \
-		echo ")"; \
-	done >$@.tmp && mv $@.tmp $@
+	$(AM_V_GEN)rows=; count=0; { for file in $(WEB_FILES); do \
+		count=$$((count + 1)); \
+		rows="$$rows row(\"$${file#data/web}\", file_$$count)"; \
+		printf 'static const uint8_t file_%s[] = {\n#embed "%s" /* %s */\n};\n' \
+			$$count "$(srcdir)/$$file" "$$(cksum <$(srcdir)/$$file)"; \
+	done; echo "#define WEB_FILES(row)$$rows"; } >$@.tmp && mv $@.tmp $@
 
 # The units of "peerfs web --listen".  The system template runs for the user that the instance names.
 systemduserunit_DATA += data/peerfs-web.service

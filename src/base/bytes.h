@@ -18,7 +18,7 @@ struct span { /* of the bytes of a file */
 	uint64_t off, len;
 };
 
-#define ARRAY_LEN(a) (sizeof(a) / sizeof((a)[0]))
+#define ARRAY_LEN(a) _Countof(a)
 #define BYTES_OF(array) ((struct bytes){(const uint8_t *)(array), sizeof(array)})
 #define MIN(a, b) ((a) < (b) ? (a) : (b))
 #define MAX(a, b) ((a) > (b) ? (a) : (b))

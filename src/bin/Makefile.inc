@@ -20,4 +20,4 @@ if REACH
 sbin_PROGRAMS += peerfs-reach
 endif
 peerfs_reach_SOURCES = src/bin/peerfs-reach.c $(COMPANION_MAIN)
-peerfs_reach_LDADD = $(REACH_LIBS) $(NGTCP2_LIBS) $(SECCOMP_LIBS)
+peerfs_reach_LDADD = $(REACH_LIBS) $(NGTCP2_LIBS) $(GNUTLS_LIBS) $(SECCOMP_LIBS)

@@ -44,7 +44,7 @@ DHT_DRIVER = tests/mount/dht_driver
 endif
 tests_mount_dht_driver_SOURCES = tests/mount/dht_driver.c
 tests_mount_dht_driver_CPPFLAGS = $(AM_CPPFLAGS) $(NGTCP2_CFLAGS)
-tests_mount_dht_driver_LDADD = libsys.a $(CORE_LIBS) $(NGTCP2_LIBS)
+tests_mount_dht_driver_LDADD = libsys.a $(CORE_LIBS) $(GNUTLS_LIBS)
 
 # The shim is preloaded into other programs too, so it is built without sanitizers.
 check_PROGRAMS += tests/mount/shim.so

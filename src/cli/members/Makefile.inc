@@ -5,13 +5,8 @@ libcli_a_SOURCES += \
 	src/cli/members/full_copy.c src/cli/members/full_copy.h \
 	src/cli/members/offering.c src/cli/members/offering.h \
 	src/cli/members/own_question.c src/cli/members/own_question.h \
-	src/cli/members/qr.h \
+	src/cli/members/qr.c src/cli/members/qr.h \
 	src/cli/members/rename.c src/cli/members/rename.h \
 	src/cli/members/setup.c src/cli/members/setup.h \
 	src/cli/members/sudo_guard.c src/cli/members/sudo_guard.h \
 	src/cli/members/store_place.c src/cli/members/store_place.h
-if QRENCODE
-libcli_a_SOURCES += src/cli/members/qr.c
-else
-libcli_a_SOURCES += src/cli/members/qr_none.c
-endif

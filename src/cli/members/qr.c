@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* qr.c - see qr.h.  A character is two modules, one above the other; qr_none.c is the stand-in. */
+/* qr.c - see qr.h.  A character is two modules, one above the other. */
 #include "cli/members/qr.h"
 #include "cli/client/client.h"
 #include "cli/term/output.h"
@@ -9,11 +9,6 @@
 
 #define MARGIN 4 /* modules: the standard's quiet zone */
 #define WIDTH_MAX 177 /* modules of the largest code */
-
-enum exits qr_check(void)
-{
-	return EXIT_DONE;
-}
 
 static unsigned is_dark(const QRcode *q, int x, int y)
 {

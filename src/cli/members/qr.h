@@ -6,7 +6,6 @@
 #include "config/exits.h"
 #include <jansson.h>
 
-enum exits qr_check(void); /* EXIT_USAGE, which is said: this was built without libqrencode */
 enum exits
 qr_draw(const char *text); /* in UTF-8, on standard output; with --json, standard error */
 

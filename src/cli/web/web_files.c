@@ -3,24 +3,19 @@
  * web_files.c - the files of the page, which are compiled into the program
  *
  * The page therefore always matches its server, also during an upgrade, and no path from a request
- * reaches the file system.  data/web/Makefile.inc turns the files into web_files.inc, unchanged.
+ * reaches the file system.  data/web/Makefile.inc lists the files in web_files.inc, for #embed.
  */
 #include "cli/web/web_files.h"
 
-#define FILE_OF(path, ...)                                                                         \
-	{path, (const uint8_t[]){__VA_ARGS__}, sizeof((const uint8_t[]){__VA_ARGS__})},
+#include "web_files.inc"
+
+#define FILE_ROW(path, array) {path, array, sizeof(array)},
 
 static const struct {
 	const char *path;
 	const uint8_t *contents;
 	size_t len;
-} files[] = {
-#ifdef __clang_analyzer__ /* clang-tidy needs minutes for the real bytes. */
-	FILE_OF("/index.html", 0)
-#else
-#include "web_files.inc"
-#endif
-};
+} files[] = {WEB_FILES(FILE_ROW)};
 
 static const char *type_of(const char *path)
 {

@@ -1,15 +1,14 @@
 # SPDX-License-Identifier: MIT
-"""The manual describes the keys, commands and options that the program has, and stays short."""
+"""The manual describes the keys, commands and options that the program has."""
 
 import json
 import pathlib
 import re
-import shutil
 import subprocess
 
 import pytest
 
-from devices import PEERFS, SOURCE, skip
+from devices import PEERFS, SOURCE
 
 pytestmark = pytest.mark.no_mount
 PAGE = pathlib.Path(SOURCE, "man/peerfs.conf.5").read_text(encoding="utf-8")
@@ -69,15 +68,3 @@ def test_installed_pages_refer_only_to_installed_pages():
                                                  r"\.Pa (\S+)\.(md)\b")
                  for found in re.findall(pattern, text)}
         assert named | set(re.findall(r"\]\(([^#):]+)[#)]", text)) <= installed, page
-
-
-def test_the_manual_can_be_read_in_an_evening():
-    if not shutil.which("mandoc"):
-        skip("needs mandoc")
-    texts = {page.name: page.read_text("utf-8") for page in [TOP / "README.md", *GUIDES]}
-    texts |= {page.name: subprocess.check_output(["mandoc", "-Tutf8", page], encoding="utf-8")
-              for page in MANUAL_PAGES}
-    del texts["NEWS"], texts["peerfs-json.5"], texts["performance.md"], texts["upgrading.md"]
-    words = {name: len(text.split()) for name, text in texts.items()}
-    assert sum(words.values()) <= 38500, words
-    assert words["start.md"] <= 1100

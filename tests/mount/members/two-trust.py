@@ -74,9 +74,7 @@ def drawn(make):
     """--qr shows the line, and the modules that libqrencode makes of it, within a margin."""
     a = make("alpha")
     a.create()
-    lines = a.run("invite", "docs", "--qr", code=None).splitlines()
-    if a.code == 2 and "without libqrencode" in a.error:
-        return
+    lines = a.run("invite", "docs", "--qr").splitlines()
     rows = [[c in half + "\u2588" for c in line] for line in lines[1:] for half in "\u2580\u2584"]
 
     class Code(ctypes.Structure):

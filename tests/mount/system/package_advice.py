@@ -63,11 +63,11 @@ def test_only_required_packages_stop_a_script(directory):
 
 def test_the_lists_of_libraries_agree():
     names = packages("--debian", "build", "optional", "test").stdout.split()
-    control = re.findall(r"(?m)^ (lib\S+-dev)\b", (TOP / "debian/control").read_text())
+    control = re.findall(r"(?m)^ (\S+-dev)\b", (TOP / "debian/control").read_text())
     assert {name for name in names if name.endswith("-dev")} == {*control, "libc6-dev"}
 
     table = (TOP / "scripts/packages").read_text()
-    checks = re.findall(r"(?m)^PEERFS_(?:NEED\(|OPTIONAL\(\[\w+\], )\[\w+\], \[(.*?)\]",
+    checks = re.findall(r"PEERFS_(?:NEED\(|OPTIONAL\(\[\w+\], )\[\w+\], \[(.*?)\]",
                         (TOP / "configure.ac").read_text())
     assert (set(re.findall(r"(?m)^(?:build|optional) +pc:(\S+)", table))
             == set(re.findall(r"[a-z]\w+", " ".join(checks))))

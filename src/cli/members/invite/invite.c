@@ -418,8 +418,6 @@ enum exits invite_check(const struct inviting *options, bool is_printed)
 	struct terms terms;
 	enum exits x = parse_terms(options, &terms);
 
-	if (!x && options->qr && !output_is_json())
-		x = qr_check();
 	if (x || !is_printed)
 		return x;
 	if (terms.role == ROLE_ADMIN)
