@@ -24,7 +24,7 @@
 static volatile struct {
 	int64_t sleeps; /* set by the benchmark: also take the time */
 	int64_t busy_usec, seeks;
-} * counters;
+} *counters;
 static int image;
 static int64_t head, unslept_usec;
 static int64_t bytes_per_usec, seek_usec, flush_usec;

@@ -75,10 +75,10 @@ mode_t answer_set_ids(fuse_req_t req, const struct stat *is)
 
 mode_t answer_type_mode(enum inode_type t)
 {
-	static const mode_t modes[] = {
-		[TYPE_FILE] = S_IFREG, [TYPE_DIR] = S_IFDIR,     [TYPE_SYMLINK] = S_IFLNK,
-		[TYPE_FIFO] = S_IFIFO, [TYPE_SOCKET] = S_IFSOCK, [TYPE_CHAR] = S_IFCHR,
-		[TYPE_BLOCK] = S_IFBLK};
+	static const mode_t modes[] = {[TYPE_FILE] = S_IFREG,    [TYPE_DIR] = S_IFDIR,
+				       [TYPE_SYMLINK] = S_IFLNK, [TYPE_FIFO] = S_IFIFO,
+				       [TYPE_SOCKET] = S_IFSOCK, [TYPE_CHAR] = S_IFCHR,
+				       [TYPE_BLOCK] = S_IFBLK};
 
 	return (size_t)t < ARRAY_LEN(modes) ? modes[t] : S_IFREG;
 }

@@ -328,7 +328,7 @@ struct page {
 	struct told {
 		uint32_t item;
 		uint64_t nodeid;
-	} * told; /* plus: what the kernel learns of it */
+	} *told; /* plus: what the kernel learns of it */
 	uint32_t told_count;
 };
 #define ENTRY_MIN 128 /* an entry with attributes takes more than that */
@@ -351,10 +351,10 @@ static bool put_plain(struct page *p, const char *name, const struct stat *st, u
 
 static mode_t item_mode(const struct list_item *i)
 {
-	static const mode_t modes[] = {
-		[TYPE_FILE] = S_IFREG, [TYPE_DIR] = S_IFDIR,     [TYPE_SYMLINK] = S_IFLNK,
-		[TYPE_FIFO] = S_IFIFO, [TYPE_SOCKET] = S_IFSOCK, [TYPE_CHAR] = S_IFCHR,
-		[TYPE_BLOCK] = S_IFBLK};
+	static const mode_t modes[] = {[TYPE_FILE] = S_IFREG,    [TYPE_DIR] = S_IFDIR,
+				       [TYPE_SYMLINK] = S_IFLNK, [TYPE_FIFO] = S_IFIFO,
+				       [TYPE_SOCKET] = S_IFSOCK, [TYPE_CHAR] = S_IFCHR,
+				       [TYPE_BLOCK] = S_IFBLK};
 
 	return i->type < ARRAY_LEN(modes) ? modes[i->type] : 0;
 }

@@ -62,7 +62,7 @@ struct mount {
 	struct tar_scan { /* a directory that tar has open */
 		struct tar_scan *next;
 		struct inode_id dir;
-	} * tar_scans; /* under the folder lock */
+	} *tar_scans; /* under the folder lock */
 	struct lists *lists; /* what the kernel keeps of them */
 	struct dotpeerfs *dotpeerfs;
 	struct { /* pastops.h */

@@ -97,10 +97,10 @@ static bool kernel_has(struct mount *m, fuse_ino_t parent, const struct pokes_pl
 
 static mode_t type_mode(uint8_t type)
 {
-	static const mode_t modes[] = {
-		[TYPE_FILE] = S_IFREG, [TYPE_DIR] = S_IFDIR,     [TYPE_SYMLINK] = S_IFLNK,
-		[TYPE_FIFO] = S_IFIFO, [TYPE_SOCKET] = S_IFSOCK, [TYPE_CHAR] = S_IFCHR,
-		[TYPE_BLOCK] = S_IFBLK};
+	static const mode_t modes[] = {[TYPE_FILE] = S_IFREG,    [TYPE_DIR] = S_IFDIR,
+				       [TYPE_SYMLINK] = S_IFLNK, [TYPE_FIFO] = S_IFIFO,
+				       [TYPE_SOCKET] = S_IFSOCK, [TYPE_CHAR] = S_IFCHR,
+				       [TYPE_BLOCK] = S_IFBLK};
 
 	return type < ARRAY_LEN(modes) ? modes[type] : 0;
 }

@@ -162,7 +162,7 @@ size_t flow_fill(struct flow_out *f, uint8_t *out, size_t room, size_t *freed)
 			at += fill_features(f, out + at);
 		f->ping_due = f->pong_due = false;
 	}
-	for (uint8_t class = 0; class < FLOW_CLASSES; class ++) {
+	for (uint8_t class = 0; class < FLOW_CLASSES; class++) {
 		struct flow_queue *q = &f->queue[class];
 		while (q->first) {
 			size_t n = fill_frame(f, class, out + at, room - at);

@@ -763,7 +763,7 @@ static int put_position(struct index *x, MDB_txn *txn, const struct shelf *db,
 	const struct position *at = &x->frozen_at;
 	uint8_t row[POSITION_LEN + SUM_LEN];
 	struct wr w = {.at = row, .room = sizeof(row)};
-	MDB_val k = {.mv_size = 8, .mv_data = (void *)(uintptr_t) "position"};
+	MDB_val k = {.mv_size = 8, .mv_data = (void *)(uintptr_t)"position"};
 
 	wr_u64(&w, at->journal);
 	wr_u64(&w, at->pack);
@@ -1650,7 +1650,7 @@ bool index_rest(struct index *x)
 
 static enum err read_position(struct index *x, MDB_txn *txn, bool *ret_has_runs)
 {
-	MDB_val k = {.mv_size = 8, .mv_data = (void *)(uintptr_t) "position"}, v;
+	MDB_val k = {.mv_size = 8, .mv_data = (void *)(uintptr_t)"position"}, v;
 	int r = mdb_get(txn, x->db.meta, &k, &v);
 
 	if (r == MDB_NOTFOUND)

@@ -484,7 +484,7 @@ static void echo(const struct draft *d, struct wr *ret)
 
 void compose_message(struct composer *c, const struct sign_pair *sender, struct wr *ret)
 {
-	static void (*const makers[COMPOSE_KINDS])(struct draft * d) = {
+	static void (*const makers[COMPOSE_KINDS])(struct draft *d) = {
 		[COMPOSE_NAMES] = make_names,
 		[COMPOSE_DATA] = make_data,
 		[COMPOSE_VECTOR] = make_vector,

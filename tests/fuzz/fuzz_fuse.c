@@ -114,7 +114,7 @@ static void put_name(struct wr *w, const char *begins)
 
 	wr_bytes(w, bytes_text(begins));
 	for (int n = how & 0x80 ? 250 + (how >> 4 & 7) : 1; n > 0; n--)
-		wr_u8(w, (uint8_t) "abcd\xff\n ~"[how & 7]);
+		wr_u8(w, (uint8_t)"abcd\xff\n ~"[how & 7]);
 	wr_u8(w, 0);
 }
 

@@ -54,7 +54,7 @@ static struct place place_of(struct world *w, struct member *m, uint8_t letters[
 	uint8_t name = rd_u8(&w->in);
 	struct place p = {.parent = INODE_ROOT};
 
-	letters[0] = (uint8_t) "aAbB"[name & 3];
+	letters[0] = (uint8_t)"aAbB"[name & 3];
 	letters[1] = '.';
 	letters[2] = 'x';
 	if (dir && (dir->type == TYPE_DIR || !w->honest) && !(name & 0x80))

@@ -451,7 +451,7 @@ static void write_bundle(struct simnode *n)
 
 void liar_acts(struct simnode *n)
 {
-	static void (*const acts[])(struct simnode * n) = {replay, garbage, write_bundle, roster};
+	static void (*const acts[])(struct simnode *n) = {replay, garbage, write_bundle, roster};
 	static const unsigned of[] = {LIE_REPLAY, LIE_GARBAGE,
 				      LIE_WRITE | LIE_RECORDS | LIE_VECTOR | LIE_FORK, LIE_ROSTER};
 	size_t k = world_below(n->w, ARRAY_LEN(acts));

@@ -216,7 +216,7 @@ static void plain_brakes(struct plan *p)
 
 static bool plainer(struct shrink *s)
 {
-	static void (*const changes[])(struct plan * p) = {
+	static void (*const changes[])(struct plan *p) = {
 		plain_loss,  plain_order,  plain_delay, plain_bandwidth, plain_clocks,
 		plain_roles, plain_truth,  plain_sizes, plain_ciphers,   plain_versions,
 		plain_joins, plain_caches, plain_brakes};

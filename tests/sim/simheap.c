@@ -147,7 +147,7 @@ void *realloc(void *p, size_t size)
 	if (p && size <= had)
 		return p;
 	void *new = take(size);
-	if (new &&p) {
+	if (new && p) {
 		memcpy(new, p, had);
 		give(p);
 	}

@@ -170,7 +170,7 @@ struct simnode {
 	struct late { /* closes that found the disk full */
 		uint64_t file;
 		bool write;
-	} * late;
+	} *late;
 	uint32_t late_count, late_room;
 	struct parked *parked;
 	uint32_t parked_count, parked_room;

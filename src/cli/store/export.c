@@ -24,8 +24,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-struct export
-{
+struct export {
 	struct store *store;
 	struct host *host;
 	struct copy_out copy;

@@ -420,7 +420,7 @@ static enum err restore_from(struct host *h, const char *aside, uint8_t *flags, 
 	enum err e = hostsalvage_open(&h->c, &s);
 
 	if (*flags & HAS_INDEX && !s.uses_index)
-		*flags &= (uint8_t) ~(HAS_INDEX | IS_COMPLETE);
+		*flags &= (uint8_t)~(HAS_INDEX | IS_COMPLETE);
 	if (!e)
 		e = hostrepair_files(&s, h, scope, written, tally);
 	hostsalvage_close(&s);

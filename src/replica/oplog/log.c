@@ -292,7 +292,7 @@ static enum err inc_placed(struct log *l, const struct log_inc *shown, const str
 	if (trunk)
 		new.born = trunk->born;
 	*ret = log_inc_of(l, new.inc);
-	new.borrowed = !*ret &&log_device(l, new.inc, &new.device); /* I2 of log_dots.c */
+	new.borrowed = !*ret && log_device(l, new.inc, &new.device); /* I2 of log_dots.c */
 	if (!*ret)
 		e = inc_add(l, &new, ret);
 	if (e)
@@ -813,7 +813,7 @@ static enum err load_inc(void *arg, struct bytes key, struct bytes value)
 	rd_copy(&r, new.last.b, HASH_LEN);
 	rd_copy(&r, new.born.b, HASH_LEN);
 	enum err e = vector_decode(&r, &vec);
-	new.borrowed = !e &&rd_u8(&r);
+	new.borrowed = !e && rd_u8(&r);
 	if (!e && rd_u8(&r))
 		top = vector_ref(vec);
 	else if (!e)

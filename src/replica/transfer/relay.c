@@ -303,7 +303,7 @@ enum err relay_pump(struct relay *r, struct step *s)
 
 	update_routes(r);
 	for (int urgent = 1; urgent >= 0; urgent--)
-		for (enum ratelimit_class class = 0; class < RATELIMIT_CLASSES && !e; class ++)
+		for (enum ratelimit_class class = 0; class < RATELIMIT_CLASSES && !e; class++)
 			e = pump_queue(r, s, class, urgent);
 	return e;
 }
@@ -312,7 +312,7 @@ uint64_t relay_deadline(const struct relay *r)
 {
 	uint64_t due = UINT64_MAX;
 
-	for (enum ratelimit_class class = 0; class < RATELIMIT_CLASSES; class ++)
+	for (enum ratelimit_class class = 0; class < RATELIMIT_CLASSES; class++)
 		if (r->queues[class][0].requests.len || r->queues[class][1].requests.len)
 			due = MIN(due, start_time(r, class));
 	return due;

@@ -9,9 +9,9 @@
 
 #define FATES (FATE_DELETED + 1)
 
-static const char letters[] = {
-	[VERDICT_NEW] = 'N',   [VERDICT_MERGED] = 'M',  [VERDICT_BROUGHT_BACK] = 'B',
-	[VERDICT_WHOLE] = 'W', [VERDICT_FOLLOWS] = 'F', [VERDICT_LEFT_OUT] = '-'};
+static const char letters[] = {[VERDICT_NEW] = 'N',          [VERDICT_MERGED] = 'M',
+			       [VERDICT_BROUGHT_BACK] = 'B', [VERDICT_WHOLE] = 'W',
+			       [VERDICT_FOLLOWS] = 'F',      [VERDICT_LEFT_OUT] = '-'};
 
 #define NEW_BELOW .below = {.has_new = true, .has_added = true}
 #define NEW_AND_DELETED_BELOW .below = {.has_new = true, .has_added = true, .has_deleted = true}

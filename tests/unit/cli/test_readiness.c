@@ -12,10 +12,7 @@
 #define SHARED .has_daemon = true, .is_shared = true
 #define ONLINE SHARED, .is_connected = true
 #define IS(s, r, o, u)                                                                             \
-	{                                                                                          \
-		.state = READINESS_##s, .reason = REASON_##r, .obstacle = OBSTACLE_##o,            \
-		.needs_user = (u)                                                                  \
-	}
+	{.state = READINESS_##s, .reason = REASON_##r, .obstacle = OBSTACLE_##o, .needs_user = (u)}
 
 static const struct {
 	struct readiness_facts facts;

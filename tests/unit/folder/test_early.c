@@ -101,7 +101,7 @@ static struct run { /* shared with the child processes */
 		size_t calls;
 		int64_t accepted[FILES], flushed[FILES];
 	} after[STEPS_MAX + 1];
-} * run;
+} *run;
 
 /*
  * w: append to the film.  e: ingest it early.  l: append to the letter.  c: close the letter, and

@@ -44,7 +44,7 @@ static struct trial { /* shared by the processes of a trial */
 	unsigned done; /* so many succeeded, one after another */
 	enum err err; /* of the next one */
 	bool failed; /* what was to fail did */
-} * clean, *notes;
+} *clean, *notes;
 static struct rng rng;
 static bool full;
 static char sound[SHOWN_MAX]; /* before a bit was flipped */

@@ -521,10 +521,7 @@ static void one_desktop_pairs_the_nas_for_both(struct story *s, struct computer 
 	story_check_safe(s);
 }
 
-#define SCRIPT(run)                                                                                \
-	{                                                                                          \
-#run, run                                                                          \
-	}
+#define SCRIPT(run) {#run, run}
 
 void story_scripts_run(uint64_t seed, bool is_told)
 {

@@ -565,7 +565,7 @@ static void check_fire(struct story *s, enum person p)
 
 static void run(uint64_t seed, bool is_told)
 {
-	static void (*const steps[])(struct story * s, enum person p) = {
+	static void (*const steps[])(struct story *s, enum person p) = {
 		step_create,    step_pair,        step_pair,        step_pair_nas,
 		step_print,     step_share,       step_team,        step_replace,
 		step_hand_down, step_theft,       step_sleep,       step_stop_sharing,

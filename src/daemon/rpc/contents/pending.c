@@ -79,9 +79,9 @@ static struct receiver best_receiver(struct node *n, uint64_t full_session,
 
 static json_t *receiver_json(struct receiver r)
 {
-	static const char *const names[] = {
-		[KEEPER] = "keeper",   [HELPER] = "helper", [FULL] = "full",
-		[FAILING] = "failing", [ABSENT] = "absent", [NO_RECEIVER] = "none"};
+	static const char *const names[] = {[KEEPER] = "keeper", [HELPER] = "helper",
+					    [FULL] = "full",     [FAILING] = "failing",
+					    [ABSENT] = "absent", [NO_RECEIVER] = "none"};
 
 	return json_pack("{s:s, s:o}", "state", names[r.state], "name", tell_text(r.name));
 }

@@ -119,8 +119,8 @@ static json_t *member_json(const struct node_member *members, uint32_t count, ui
 
 static json_t *blockers_json(struct node *n, bool of_answer)
 {
-	static const char *const waits[] = {
-		[PRUNE_WAIT_OFFLINE] = "absent", [PRUNE_WAIT_INCOMPLETE] = "behind"};
+	static const char *const waits[] = {[PRUNE_WAIT_OFFLINE] = "absent",
+					    [PRUNE_WAIT_INCOMPLETE] = "behind"};
 	struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
 	struct collect_blocker *blockers = calloc(MEMBERS_MAX, sizeof(*blockers));
 	const uint32_t count = members && blockers ? node_members(n, members, MEMBERS_MAX) : 0;

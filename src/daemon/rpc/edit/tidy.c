@@ -69,7 +69,7 @@ struct deletion {
 		size_t name; /* the offset in names */
 		struct entry_stamp stamp;
 		bool is_dir, is_conflict_copy;
-	} * items; /* each directory precedes its entries */
+	} *items; /* each directory precedes its entries */
 	uint32_t count, capacity;
 	struct wr names;
 	struct entry_stamp stamp;

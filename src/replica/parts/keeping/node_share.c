@@ -116,7 +116,7 @@ static uint64_t held_bytes(const struct node *n, const uint64_t bytes[COLLECT_CL
 {
 	uint64_t sum = bytes[COLLECT_UNREAD] + (holds_files(n) ? bytes[COLLECT_KEPT] : 0);
 
-	for (enum collect_class class = COLLECT_PREDECESSOR; class < COLLECT_CACHE; class ++)
+	for (enum collect_class class = COLLECT_PREDECESSOR; class < COLLECT_CACHE; class++)
 		sum += bytes[class];
 	return sum;
 }

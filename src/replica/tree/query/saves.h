@@ -40,7 +40,7 @@ struct saves_predecessors { /* it starts zeroed; the caller frees at */
 		struct inode_id inode;
 		struct stamp until; /* of its removal */
 		int64_t until_ms;
-	} * at;
+	} *at;
 };
 
 /* List the files that had a name id before heir and before a timestamp, the latest first.  A save

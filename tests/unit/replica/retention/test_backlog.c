@@ -326,10 +326,7 @@ static void test_a_lagging_writer_cannot_take_a_promise_back(void **state)
 	assert_is_refused(&base);
 }
 
-#define TEST(function, role)                                                                       \
-	{                                                                                          \
-#function " on a " #role, function, set_up, tear_down, &(role)                     \
-	}
+#define TEST(function, role) {#function " on a " #role, function, set_up, tear_down, &(role)}
 
 int main(void)
 {

@@ -652,7 +652,7 @@ static int end(void **state)
 
 #define ROW(program, ...)                                                                          \
 	{                                                                                          \
-#program, check_row, NULL, end, &(struct row)                                      \
+		#program, check_row, NULL, end, &(struct row)                                      \
 		{                                                                                  \
 			program, __VA_ARGS__                                                       \
 		}                                                                                  \
