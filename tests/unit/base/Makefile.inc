@@ -5,6 +5,7 @@ UNIT_TESTS += \
 	tests/unit/base/test_hashtable \
 	tests/unit/base/test_map \
 	tests/unit/base/test_multihash \
+	tests/unit/base/test_padding \
 	tests/unit/base/test_ratelimit \
 	tests/unit/base/test_text \
 	tests/unit/base/test_treewalk \
