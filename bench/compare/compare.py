@@ -36,6 +36,7 @@ BENCH = Path(__file__).resolve().parents[1]
 sys.path += [str(path) for path in (BENCH, BENCH / "lib", BENCH / "sync",
                                     BENCH.parent / "tests/lib")]
 
+import households  # noqa: E402
 import large_files  # noqa: E402
 import line  # noqa: E402
 import linux  # noqa: E402
@@ -89,6 +90,15 @@ def builds_of(options: argparse.Namespace) -> dict[str, Path]:
     return {"peerfs": options.build} | ({"old": options.against} if options.against else {})
 
 
+def job_contenders(options: argparse.Namespace) -> list[whole_job.Contender]:
+    contenders: list[whole_job.Contender] = [(households.PeerfsHousehold, options.build)]
+    if options.against:
+        contenders.append((households.OldHousehold, options.against))
+    if not options.alone:
+        contenders += [(kind, options.build) for kind in households.REFERENCES]
+    return contenders
+
+
 def measure_workstation(options: argparse.Namespace, home: Path) -> None:
     references = [] if options.alone else [*workstation.REFERENCES]
     contenders = workstation.Contenders(builds_of(options), references)
@@ -118,7 +128,7 @@ def measure(options: argparse.Namespace, scratch: Path) -> None:
     measure_workstation(options, home)
     if "whole-job" in options.parts:
         (home / "job").mkdir()
-        whole_job.measure(options.build, home / "job", options.files, options.mib or 256,
+        whole_job.measure(job_contenders(options), home / "job", options.files, options.mib or 256,
                           options.rounds or 3, options.mbit)
     if "line" in options.parts:
         (home / "line").mkdir()
@@ -171,10 +181,10 @@ def main() -> None:
     parser.add_argument("--mbit", type=positive,
                         help="the rate of the network in Mbit/s (default: unlimited)")
     parser.add_argument("--dir", help="where all files are stored (default: $TMPDIR)")
-    group = parser.add_argument_group(f"for the parts {', '.join(WORKSTATION_PARTS)}")
+    group = parser.add_argument_group(f"for the parts {', '.join(WORKSTATION_PARTS)}, whole-job")
     group.add_argument("--against", type=lambda text: Path(text).resolve(), metavar="OLD",
                        help='also measure this build of peerfs, as "old" (also for the part line)')
-    group.add_argument("--alone", action="store_true", help="omit the plain disk and gocryptfs")
+    group.add_argument("--alone", action="store_true", help="omit all contenders except peerfs")
     group.add_argument("--every", type=positive, default=10, metavar="N",
                        help="use every Nth directory of the Linux sources; 1 for all (default: 10)")
     options = parser.parse_args()

@@ -90,6 +90,12 @@ class PeerfsHousehold(Household):
                 self.first.peerfs("wait", self.first.mount / changed, "--copies", "1", *timeout)
 
 
+class OldHousehold(PeerfsHousehold):
+    """Another build of peerfs."""
+
+    name = "old"
+
+
 class SyncthingHousehold(Household):
     name = "syncthing"
 
@@ -172,4 +178,4 @@ class RcloneHousehold(SftpHousehold):
                 "--vfs-cache-mode", "full", "--vfs-write-back", "1s"]
 
 
-KINDS = PeerfsHousehold, SyncthingHousehold, RcloneHousehold, SshfsHousehold
+REFERENCES = SyncthingHousehold, RcloneHousehold, SshfsHousehold

@@ -10,14 +10,10 @@ import sys
 from pathlib import Path
 
 from filesystems import read_file, run
-from households import Household, PeerfsHousehold, SshfsHousehold, is_copy
+from households import Household, OldHousehold, PeerfsHousehold, SshfsHousehold, is_copy
 from large_files import random_blocks, touch_memory, write_file
 from meter import rotated, settle
 from whole_job import Step, read_counters, show, take_turn
-
-
-class OldHousehold(PeerfsHousehold):
-    name = "old"
 
 
 class DirectSshfsHousehold(SshfsHousehold):

@@ -19,13 +19,14 @@ from pathlib import Path
 from typing import NamedTuple
 
 from filesystems import MIB, read_file, run
-from households import KINDS, Household, file_sizes, is_copy
+from households import Household, file_sizes, is_copy
 from large_files import random_blocks, touch_memory, write_file
 from meter import rotated, settle
 from workstation import PAGE, make_inputs
 
 OVERWRITES, COMMITS, REPEATS = 500, 200, 5
 Work = Callable[[Path], object]
+Contender = tuple[type[Household], Path]  # and the build of peerfs that it uses, if any
 
 
 class Step(NamedTuple):
@@ -149,10 +150,10 @@ def take_turn(household: Household, step: Step, work: Work, expected: Path) -> f
 
 
 class Round:
-    def __init__(self, build: Path, home: Path, number: int, mbit: int | None) -> None:
+    def __init__(self, contenders: list[Contender], home: Path, mbit: int | None) -> None:
         self.expected = home / "expected"
         self.expected.mkdir(parents=True)
-        self.households = [kind(build, home / kind.name, mbit) for kind in rotated(KINDS, number)]
+        self.households = [kind(build, home / kind.name, mbit) for kind, build in contenders]
         self.totals: dict[Household, Counter[str]] = {one: Counter() for one in self.households}
         self.settle()
 
@@ -192,10 +193,11 @@ class Round:
                 computer.switch_off()
 
 
-def measure(build: Path, home: Path, files: int, mib: int, rounds: int, mbit: int | None) -> None:
+def measure(contenders: list[Contender], home: Path, files: int, mib: int, rounds: int,
+            mbit: int | None) -> None:
     steps = make_steps(home, files, mib)
     for number in range(rounds):
-        current = Round(build, home / f"round{number}", number, mbit)
+        current = Round(rotated(contenders, number), home / f"round{number}", mbit)
         for step in steps:
             current.measure(step, mib)
             if step.name == "read":
