@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 """Record the answers of a release for tests/mount/cli/contracts.py.
 
-    PEERFS=build/released-0.9.0/peerfs tests/contracts/record.py [RUNS]
+    PEERFS=build/released-0.10.0/peerfs tests/contracts/record.py [RUNS]
 
 This writes VERSION.txt beside this file, and needs root.  It runs the scenario five times by
 default.  A fact that only some runs show is printed and left out.  Make the scenario wait for it.
@@ -11,7 +11,6 @@ default.  A fact that only some runs show is printed and left out.  Make the sce
 import functools
 import os
 import pickle
-import re
 import sys
 import tempfile
 
@@ -20,21 +19,6 @@ import sandbox  # noqa: E402
 from contract import RECORDINGS, format_facts  # noqa: E402
 from contract_scenario import Scenario  # noqa: E402
 from devices import PATIENCE, Device, loopback_up  # noqa: E402
-
-# What this version has removed on purpose.  NEWS names each.
-REMOVED_KEYS = {"compatible", "first_release", "ignores_dates",
-                "older_members", "expiring_versions", "too_old"}
-REMOVED_OPTIONS = {("create", "--compatible")}
-
-
-def is_removed(step, fact):
-    place, item = fact
-    keys = set(re.findall(r"\w+", place + " " + item.partition(":")[0]))
-    if step.endswith(": options"):
-        return fact in REMOVED_OPTIONS
-    if "$ claim " in step and "outdated" in keys:
-        return True
-    return bool(keys & REMOVED_KEYS)
 
 
 def play():
@@ -59,7 +43,7 @@ def main(count=5):
         file.write("# SPDX-License-Identifier: MIT\n"
                    f"# The answers of release {versions[0]}, written by record.py.  Do not edit.\n")
         for step in runs[0]:
-            facts = [{fact for fact in run[step] if not is_removed(step, fact)} for run in runs]
+            facts = [set(run[step]) for run in runs]
             stable = set.intersection(*facts)
             file.write(f"{step}\n{format_facts(stable)}")
             if unstable := set.union(*facts) - stable:

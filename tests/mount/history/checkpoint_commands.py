@@ -7,7 +7,6 @@ import subprocess
 import pytest
 
 from devices import eventually, helper, pair, same, tree, write
-from released import Released
 from terminal import Terminal
 from traces import store_of
 
@@ -153,16 +152,6 @@ def gc_on_a_removed_device_blames_no_member(make, command, state):
     assert "this device is no longer a member" in text and "not freed" in text, text
     assert "alpha" not in text and "admin" not in text, text
     assert "not truncated" not in b.run("status", "--verbose")
-
-
-def an_upgraded_admin_ends_compatible_mode(make):
-    a, b = make("alpha", Released), make("beta")
-    a.run("create", "docs", a.dir, "--compatible")
-    b.join(a.invite())
-    change(b)
-    assert "is in compatible mode until an admin runs" in b.run("gc", "--older-than", "0")
-    a.upgrade()
-    eventually(lambda: b.status()["checkpoints"]["enabled"], what="the end of the mode")
 
 
 @pytest.mark.slow(2)

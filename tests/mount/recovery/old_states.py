@@ -162,6 +162,16 @@ def compatible_mode_ends_and_changes_no_file(make):
     assert mixed.remove_on_both(a, old, "g")
 
 
+def compatible_mode_lasts_until_an_admin_is_upgraded(make):
+    admin, *writers = State(make, "compatible-0.1.0").devices
+    for writer in writers:
+        writer.start()
+    eventually(lambda: not writers[0].status()["needs_upgrade"], what="the feature statements")
+    assert "is in compatible mode until an admin runs" in writers[0].run("gc", "docs")
+    admin.start()
+    eventually(lambda: writers[0].status()["checkpoints"]["enabled"], what="the end of the mode")
+
+
 def unsent_edits_arrive(make):
     new, old = State(make, "unsent_edits-0.1.0").start()
     shown = {name: contents for name, (_, contents) in mixed.exchange(new, old).items()}
