@@ -31,7 +31,6 @@
 #include "replica/special/builddir.h"
 #include "replica/special/repo.h"
 #include "replica/special/tooldir.h"
-#include "replica/special/toolfile.h"
 #include <assert.h>
 #include <fcntl.h>
 
@@ -75,14 +74,6 @@ static bool contains(const struct map *set, const char *key)
 	struct bytes unused;
 
 	return map_get(set, bytes_text(key), &unused);
-}
-
-static bool is_one_of(const char *name, const char *const *names, size_t count)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(name, names[i]) == 0)
-			return true;
-	return false;
 }
 
 /* ---- what git says ---- */
@@ -211,10 +202,7 @@ static bool is_made_by_tool(struct adopt_entry dir)
 {
 	const struct tooldir_marker *marker = tooldir_find(has_marker, &dir);
 
-	/* Alerts do not trust this marker, because CMake can also build among the sources. */
-	if (has_entry(&dir, "CMakeCache.txt"))
-		return !has_entry(&dir, "CMakeLists.txt");
-	if (!marker)
+	if (!marker || marker->may_hold_results)
 		return false;
 	auto_dirlist list = dirlist_open(dir.fd, ".");
 
@@ -232,29 +220,29 @@ bool adopt_gitignore_may_hold_results(int dir, const char *name)
 		return false;
 	if (has_entry(&entry, REPO_DOT_GIT))
 		return true;
-	return !toolfile_is(bytes_text(name), TOOLFILE_CACHE_DIR) && !is_made_by_tool(entry);
+	return !builddir_is_cache(bytes_text(name)) && !is_made_by_tool(entry);
 }
 
 /* ---- the decision ---- */
 
 enum verdict { SHARED, LISTED, IGNORED_BY_NAME, IGNORED_BY_PATH };
 
-static bool has_build_file(const struct adopt_entry *dir)
+static bool has_sibling(const void *entry, const char *name)
 {
-	for (size_t k = 0; builddir_build_file(k); k++)
-		if (faccessat(dir->dir, builddir_build_file(k), F_OK, AT_SYMLINK_NOFOLLOW) == 0)
-			return true;
-	return false;
+	const struct adopt_entry *dir = entry;
+
+	return faccessat(dir->dir, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
 /* Return true if the folder will keep a directory local without a rule.  The repository of a
  * linked work tree may be copied too late for that. */
 static bool is_built_in(const struct search *s, const struct adopt_entry *dir)
 {
-	struct builddir_facts facts = {.name = builddir_name_of(bytes_text(dir->name)),
-				       .state = BUILDDIR_NEW,
-				       .is_in_work_tree = s->work_trees && !(s->linked & 1),
-				       .has_build_file = has_build_file(dir)};
+	struct builddir_facts facts = {
+		.name = builddir_name_of(bytes_text(dir->name)),
+		.state = BUILDDIR_NEW,
+		.is_in_work_tree = s->work_trees && !(s->linked & 1),
+		.has_build_file = builddir_has_build_file(bytes_text(dir->name), has_sibling, dir)};
 
 	if (builddir_decide(&facts) == BUILDDIR_NOT_IGNORED_BY_GIT)
 		facts.is_ignored_by_git = has_git_rule(s, dir, false);
@@ -263,7 +251,7 @@ static bool is_built_in(const struct search *s, const struct adopt_entry *dir)
 
 static bool has_tool_name(const struct adopt_entry *dir)
 {
-	return toolfile_is(bytes_text(dir->name), TOOLFILE_CACHE_DIR);
+	return builddir_is_cache(bytes_text(dir->name));
 }
 
 static bool is_certain_here(const struct search *s, const struct adopt_entry *dir)
@@ -273,12 +261,9 @@ static bool is_certain_here(const struct search *s, const struct adopt_entry *di
 
 static enum verdict classify(const struct search *s, const struct adopt_entry *dir)
 {
-	/* These need no further evidence.  Others do: ~/.gradle, for example, has settings. */
-	static const char *const certain[] = {"node_modules", "__pycache__", ".venv"};
-
 	if (has_entry(dir, REPO_DOT_GIT)) /* A repository is work, whatever its name. */
 		return SHARED;
-	if (is_one_of(dir->name, certain, ARRAY_LEN(certain))) {
+	if (builddir_is_cache_anywhere(bytes_text(dir->name))) {
 		if (may_be_tracked(s, dir))
 			return SHARED;
 		/* A rule by name would hide the files that a later clone tracks there. */

@@ -122,9 +122,8 @@ static void flush(struct pass *s)
 /* Return true for a file that the folder may consult when a build directory is made. */
 static bool is_project_file(const char *name)
 {
-	for (size_t k = 0; builddir_build_file(k); k++)
-		if (strcmp(name, builddir_build_file(k)) == 0)
-			return true;
+	if (builddir_is_build_file(bytes_text(name)))
+		return true;
 	return text_is_one_of(bytes_text(name), ".git .gitignore exclude index");
 }
 

@@ -165,7 +165,8 @@ static struct inode_id subdirectory(struct trees *t, struct inode_id dir, struct
 	return id;
 }
 
-/* Return true if git ignores a directory, whose path starts at the top of the work tree. */
+/* Return true if a rule of git names a directory, whose path starts at the top of the work tree.  A
+ * rule for a directory above it does not count: that one is shared, and must arrive whole. */
 static bool git_ignores(struct trees *t, struct inode_id top, struct inode_id git_dir,
 			struct bytes path)
 {
@@ -179,8 +180,9 @@ static bool git_ignores(struct trees *t, struct inode_id top, struct inode_id gi
 	}
 	const struct ignore_layers layers = {(const void *)array.at,
 					     (uint32_t)(array.len / sizeof(*layers.at))};
-	const bool ignores =
-		!array.bad && ignore_match_after(layers, path, 0, true, &(struct ignore_match){0});
+	struct ignore_match m = {0};
+	const bool ignores = !array.bad && ignore_match_after(layers, path, 0, true, &m) &&
+			     m.name_at + name_at(path, m.name_at).len + 1 == path.len;
 
 	for (uint32_t k = 0; k < layers.count; k++)
 		ignore_free(layers.at[k].list);
@@ -198,24 +200,30 @@ bool builds_is_marked(struct trees *t, struct inode_id dir)
 /* The caller holds the lock. */
 static enum builddir_state state_of(struct trees *t, struct inode_id dir)
 {
+	struct bytes mark;
 	struct twins in;
 
 	if (inode_none(dir))
 		return BUILDDIR_NEW;
 	if (trees_twins(t, dir, &in) || inode_none(in.private))
 		return BUILDDIR_IS_SHARED;
-	if (builds_is_marked(t, in.private))
-		return BUILDDIR_WAS_DECIDED;
+	/* STORED(0.10.0): its marks have no value. */
+	if (!view_xattr(trees_view(t, in.private), in.private, bytes_text(TREES_BUILD_KEY), &mark))
+		return mark.len ? BUILDDIR_WAS_DECIDED : BUILDDIR_WAS_GUESSED;
 	return inode_none(in.shared) ? BUILDDIR_IS_IGNORED : BUILDDIR_IS_SHARED;
 }
 
+struct asked_dir {
+	struct trees *trees;
+	struct inode_id dir;
+};
+
 /* The caller holds the lock. */
-static bool has_build_file(struct trees *t, struct inode_id dir)
+static bool has_name(const void *asked_dir, const char *name)
 {
-	for (size_t k = 0; builddir_build_file(k); k++)
-		if (has_entry(t, dir, builddir_build_file(k)))
-			return true;
-	return false;
+	const struct asked_dir *asked = asked_dir;
+
+	return has_entry(asked->trees, asked->dir, name);
 }
 
 /* Return true if the name at start is a local build directory, and describe it. */
@@ -231,7 +239,8 @@ static bool is_local(struct trees *t, struct bytes path, size_t start, enum buil
 	const bool is_parent_ignored = !inode_none(site.parent) && trees_is_private(t, site.parent);
 
 	facts.state = state_of(t, site.self);
-	facts.has_build_file = name == BUILDDIR_NAME_OUTPUT && has_build_file(t, site.parent);
+	facts.has_build_file = builddir_has_build_file(name_at(path, start), has_name,
+						       &(struct asked_dir){t, site.parent});
 	trees_unlock(t);
 	if (facts.state == BUILDDIR_IS_SHARED) /* No other fact matters, so read no file. */
 		return builddir_decide(&facts) == BUILDDIR_LOCAL;
@@ -269,23 +278,16 @@ bool builds_find(struct trees *t, struct bytes path, bool is_dir, size_t from,
 	return false;
 }
 
-struct marked {
-	struct trees *trees;
-	struct inode_id dir;
-};
-
-static bool has_marker(void *marked, const struct tooldir_marker *marker)
+static bool has_marker(void *asked_dir, const struct tooldir_marker *marker)
 {
-	const struct marked *m = marked;
-
-	return has_entry(m->trees, m->dir, marker->name);
+	return has_name(asked_dir, marker->name);
 }
 
 bool builds_has_marker(struct trees *t, struct inode_id dir, struct bytes name)
 {
 	trees_lock(t);
 	const bool has =
-		tooldir_find(has_marker, &(struct marked){t, child(t, dir, name, TYPE_DIR)});
+		tooldir_find(has_marker, &(struct asked_dir){t, child(t, dir, name, TYPE_DIR)});
 
 	trees_unlock(t);
 	return has;

@@ -11,6 +11,7 @@
 #include "fuse/ignore/trees.h"
 
 #define BUILDS_RULE "build directories in a git work tree"
+#define BUILDS_MARK "1" /* the value of TREES_BUILD_KEY */
 
 struct build_dir {
 	size_t start, end; /* its name is between these offsets of the path */

@@ -6,6 +6,7 @@
  * tree.  Every new name is tested, so a rule looks at the name before it takes a lock.
  */
 #include "fuse/ignore/builtin.h"
+#include "replica/special/builddir.h"
 #include "replica/special/toolfile.h"
 #include "replica/tree/query/gitdir.h"
 
@@ -83,7 +84,7 @@ static bool is_only_shared(struct trees *t, struct bytes name)
  */
 const char *builtin_tree_rule(struct trees *t, struct bytes path, bool is_dir)
 {
-	static const char store[] = ".pnpm-store";
+	static const char store[] = BUILDDIR_PNPM_STORE;
 
 	if (!bytes_prefix(path, (struct bytes){(const uint8_t *)store, sizeof(store)}))
 		return NULL;

@@ -451,8 +451,9 @@ static bool extends_ignored_name(struct unionfs *u, struct inode_id dir, struct 
 
 static enum err make_build_dir(struct unionfs *u, struct event *ev)
 {
-	const struct attr_value mark = {.field = ATTR_XATTR,
-					.xattr = {bytes_text(TREES_BUILD_KEY), bytes_text("")}};
+	const struct attr_value mark = {
+		.field = ATTR_XATTR,
+		.xattr = {bytes_text(TREES_BUILD_KEY), bytes_text(BUILDS_MARK)}};
 	const struct make asked = ev->make.what;
 	auto_wr attrs = {0};
 

@@ -1,29 +1,59 @@
 // SPDX-License-Identifier: MIT
 /* builddir.c - decide whether a directory is build output, which stays on its device */
 #include "replica/special/builddir.h"
+#include "base/text.h"
 #include "replica/special/toolfile.h"
 
+/* In each row, the tool chooses the name, and replaces the whole directory. */
 static const struct {
-	const char *name;
-	enum builddir_name kind;
-} names[] = {
-	{"node_modules", BUILDDIR_NAME_CERTAIN}, {"__pycache__", BUILDDIR_NAME_CERTAIN},
-	{".venv", BUILDDIR_NAME_CERTAIN},        {".pytest_cache", BUILDDIR_NAME_CERTAIN},
-	{".mypy_cache", BUILDDIR_NAME_CERTAIN},  {".ruff_cache", BUILDDIR_NAME_CERTAIN},
-	{".tox", BUILDDIR_NAME_CERTAIN},         {".nox", BUILDDIR_NAME_CERTAIN},
-	{"venv", BUILDDIR_NAME_CACHE},           {"build", BUILDDIR_NAME_OUTPUT},
-	{"_build", BUILDDIR_NAME_OUTPUT},        {"builddir", BUILDDIR_NAME_OUTPUT},
-	{"target", BUILDDIR_NAME_OUTPUT},        {"dist", BUILDDIR_NAME_OUTPUT},
+	const char *name, *build_file;
+} outputs[] = {
+	{"target", "Cargo.toml"}, /* Cargo */
+	{"target", "pom.xml"}, /* Maven */
+	{"build", "build.gradle"}, /* Gradle */
+	{"build", "build.gradle.kts"}, /* the same in Kotlin */
+	{"build", "settings.gradle"}, /* the top of several Gradle projects */
+	{"build", "settings.gradle.kts"}, /* the same in Kotlin */
+	{"dist", "package.json"}, /* A bundler can embed the keys of a .env there. */
 };
+
+static bool is_exactly_one_of(struct bytes name, const char *const *names, size_t count)
+{
+	for (size_t k = 0; k < count; k++)
+		if (bytes_equal(name, bytes_text(names[k])))
+			return true;
+	return false;
+}
+
+bool builddir_is_cache_anywhere(struct bytes name)
+{
+	static const char *const names[] = {"node_modules", "__pycache__", ".venv"};
+
+	return is_exactly_one_of(name, names, ARRAY_LEN(names));
+}
+
+bool builddir_is_cache(struct bytes name)
+{
+	/* These are parts of a larger output, which would look complete without them. */
+	if (text_is_one_of(name, "site-packages cmakefiles .deps .libs"))
+		return false;
+	return toolfile_is(name, TOOLFILE_CACHE_DIR);
+}
 
 enum builddir_name builddir_name_of(struct bytes name)
 {
-	for (size_t k = 0; k < ARRAY_LEN(names); k++)
-		if (bytes_equal(name, bytes_text(names[k].name)))
-			return names[k].kind;
-	if (bytes_prefix(name, bytes_text("cmake-build-"))) /* CLion has one for each profile. */
-		return BUILDDIR_NAME_OUTPUT;
-	return toolfile_is(name, TOOLFILE_CACHE_DIR) ? BUILDDIR_NAME_CACHE : BUILDDIR_NAME_NONE;
+	static const char *const certain[] = {".pytest_cache", ".mypy_cache", ".ruff_cache", ".tox",
+					      ".nox"};
+
+	if (builddir_is_cache_anywhere(name) ||
+	    is_exactly_one_of(name, certain, ARRAY_LEN(certain)))
+		return BUILDDIR_NAME_CERTAIN;
+	for (size_t k = 0; k < ARRAY_LEN(outputs); k++)
+		if (bytes_equal(name, bytes_text(outputs[k].name)))
+			return BUILDDIR_NAME_OUTPUT;
+	if (bytes_equal(name, bytes_text("venv")) || builddir_is_cache(name))
+		return BUILDDIR_NAME_CACHE;
+	return BUILDDIR_NAME_NONE;
 }
 
 size_t builddir_first_in(struct bytes path)
@@ -38,15 +68,21 @@ size_t builddir_first_in(struct bytes path)
 	return 0;
 }
 
-const char *builddir_build_file(size_t index)
+bool builddir_is_build_file(struct bytes name)
 {
-	static const char *const files[] = {
-		"package.json",    "pyproject.toml",     "setup.py",
-		"Cargo.toml",      "CMakeLists.txt",     "meson.build",
-		"pom.xml",         "build.gradle",       "build.gradle.kts",
-		"settings.gradle", "settings.gradle.kts"};
+	for (size_t k = 0; k < ARRAY_LEN(outputs); k++)
+		if (bytes_equal(name, bytes_text(outputs[k].build_file)))
+			return true;
+	return false;
+}
 
-	return index < ARRAY_LEN(files) ? files[index] : NULL;
+bool builddir_has_build_file(struct bytes name, builddir_has *has, const void *arg)
+{
+	for (size_t k = 0; k < ARRAY_LEN(outputs); k++)
+		if (bytes_equal(name, bytes_text(outputs[k].name)) &&
+		    has(arg, outputs[k].build_file))
+			return true;
+	return false;
 }
 
 enum builddir_verdict builddir_decide(const struct builddir_facts *facts)
@@ -58,13 +94,17 @@ enum builddir_verdict builddir_decide(const struct builddir_facts *facts)
 		return BUILDDIR_LOCAL;
 	if (facts->state == BUILDDIR_IS_SHARED)
 		return BUILDDIR_ALREADY_SHARED;
+	if (facts->name == BUILDDIR_NAME_OUTPUT && !facts->has_build_file)
+		return BUILDDIR_NO_BUILD_FILE;
+	/* STORED(0.10.0): its mark counts only for the names and build files of the present rule.
+	 */
+	if (facts->state == BUILDDIR_WAS_GUESSED)
+		return BUILDDIR_LOCAL;
 	if (!facts->is_in_work_tree)
 		return BUILDDIR_NO_WORK_TREE;
 	if (facts->name == BUILDDIR_NAME_CERTAIN)
 		return BUILDDIR_LOCAL;
 	if (!facts->is_ignored_by_git)
 		return BUILDDIR_NOT_IGNORED_BY_GIT;
-	if (facts->name == BUILDDIR_NAME_OUTPUT && !facts->has_build_file)
-		return BUILDDIR_NO_BUILD_FILE;
 	return BUILDDIR_LOCAL;
 }

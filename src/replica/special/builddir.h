@@ -4,43 +4,60 @@
  *
  * Two computers that build one project write different files under the same names, so sharing them
  * only causes conflicts.  But a local directory gets no second copy, and git also ignores data and
- * models.  So .gitignore alone never decides: the name must be a tool's, too.
+ * models.  So .gitignore alone never decides: a tool must have chosen the name, and must
+ * replace the whole directory.  People choose the name of CMake's "build", and save results there.
  */
 #ifndef PEERFS_BUILDDIR_H
 #define PEERFS_BUILDDIR_H
 
 #include "base/bytes.h"
 
+#define BUILDDIR_PNPM_STORE ".pnpm-store" /* pnpm keeps one at the top of each file system */
+
 /* How much a directory's name says.  Each kind needs more evidence than the one before it. */
 enum builddir_name {
 	BUILDDIR_NAME_NONE, /* people keep work there, as in "out" or "vendor" */
 	BUILDDIR_NAME_CERTAIN, /* such as "node_modules" */
 	BUILDDIR_NAME_CACHE, /* such as ".gradle": git must ignore it */
-	BUILDDIR_NAME_OUTPUT, /* such as "build": a build file must be beside it, too */
+	BUILDDIR_NAME_OUTPUT, /* such as "target": its tool's file must be beside it, too */
 };
 
 enum builddir_name builddir_name_of(struct bytes name);
+
+/* Return true if only a tool uses a name, for a directory that it can make again by itself. */
+bool builddir_is_cache(struct bytes name);
+
+/* Return true if such a name needs no further evidence, even outside a work tree.  Others do:
+ * ~/.gradle, for example, has settings. */
+bool builddir_is_cache_anywhere(struct bytes name);
 
 /* Return the length of a path with slashes up to the end of its first directory that has a tool's
  * name, or 0.  The last name counts only if a slash follows it. */
 size_t builddir_first_in(struct bytes path);
 
-/* Return the name of a build system's main file, such as "Cargo.toml", or NULL after the last. */
-const char *builddir_build_file(size_t index);
+/* Return true for the name of a tool's main file, such as "Cargo.toml". */
+bool builddir_is_build_file(struct bytes name);
+
+/* Return true if the directory that arg describes has an entry of this name. */
+typedef bool builddir_has(const void *arg, const char *name);
+
+/* Return true if a directory has the main file of a tool that makes a subdirectory of this name. */
+bool builddir_has_build_file(struct bytes name, builddir_has *has, const void *arg);
 
 enum builddir_state {
 	BUILDDIR_NEW, /* it does not exist */
 	BUILDDIR_IS_SHARED,
 	BUILDDIR_IS_IGNORED, /* for any other reason than this rule */
 	BUILDDIR_WAS_DECIDED, /* this rule kept it local when it was made */
+	BUILDDIR_WAS_GUESSED, /* the wider rule of 0.10.0 did */
 };
 
 struct builddir_facts {
 	enum builddir_name name;
 	enum builddir_state state;
 	bool is_in_work_tree; /* of a repository whose git directory is in the folder */
-	bool is_ignored_by_git;
-	bool has_build_file; /* beside it */
+	bool is_ignored_by_git; /* by a rule for itself, and not for a directory above it */
+	bool has_build_file; /* builddir_has_build_file() of its parent */
 };
 
 enum builddir_verdict {

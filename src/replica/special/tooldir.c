@@ -17,7 +17,7 @@ static const struct tooldir_marker markers[] = {
 			       "x86_64-conda_cos6-linux-gnu x86_64-conda_cos7-linux-gnu"},
 	/* The Cache Directory Tagging Specification, which Cargo and others follow */
 	{"CACHEDIR.TAG", .signature = "Signature: 8a477f597d28d172789f06886806bc55"},
-	{"meson-private", .is_dir = true},
+	{"meson-private", .is_dir = true, .may_hold_results = true},
 };
 
 const struct tooldir_marker *tooldir_find(tooldir_has *has, void *arg)

@@ -17,6 +17,7 @@ struct tooldir_marker {
 	/* For an environment: the entries that installers make, separated by spaces.  People keep
 	 * their own files beside them, as after "python -m venv project".  Otherwise NULL. */
 	const char *parts;
+	bool may_hold_results; /* the user names the directory, and runs programs in it */
 };
 
 /* Return true if the directory that arg describes has a marker. */

@@ -22,13 +22,13 @@ IGNORED = {
     "p/.mypy_cache/.gitignore": b"*",
     "p/env [1]/.gitignore": b"*\r\n", "p/env [1]/pyvenv.cfg": b"", "p/env [1]/lib/f": b"",
     "p/conda/.gitignore": b"*\n", "p/conda/conda-meta/history": b"", "p/conda/ssl/f": b"",
-    "p/b/.gitignore": b"*\n", "p/b/meson-private/f": b"",
     "p/target/CACHEDIR.TAG": TAG,
     "no git/node_modules/f": b"",
     "no git/.tox/.gitignore": b"*\n",
 }
 LISTED = {
     "p/out/results": b"",
+    "p/b/.gitignore": b"*\n", "p/b/meson-private/f": b"",
     "p/raw [1]/CACHEDIR.TAG": b"another text",
     "p/src/target/f": b"",
     "p/venv/notes": b"",
@@ -73,9 +73,9 @@ def only_what_a_tool_made_is_ignored(make):
 
 def a_project_needs_no_rules_and_keeps_its_results(make):
     a = make("alpha")
-    local = {"p/node_modules/f": b"", "p/.gradle/f": b"", "p/target/CACHEDIR.TAG": TAG,
-             "p/c/build/CMakeCache.txt": b""}
-    shared = {"p/.gitignore": GITIGNORE, "p/package.json": b"", "p/c/CMakeLists.txt": b"",
+    local = {"p/node_modules/f": b"", "p/.gradle/f": b"", "p/target/CACHEDIR.TAG": TAG}
+    shared = {"p/.gitignore": GITIGNORE, "p/Cargo.toml": b"", "p/build.gradle": b"",
+              "p/c/CMakeLists.txt": b"", "p/c/build/CMakeCache.txt": b"",
               "p/build/results": b"", "p/venv/notes": b"", "p/.a/__pycache__/tracked": b""}
     put(a.dir, local | shared)
     for words in ["init", "-qb", "main"], ["add", "-f", ".a"]:

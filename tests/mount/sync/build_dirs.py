@@ -13,7 +13,8 @@ from git_workload import git
 from reports import is_ignored
 
 TAG = b"Signature: 8a477f597d28d172789f06886806bc55\n"
-PROJECT = {".gitignore": b"dist/\n/target\nbuild\n.gradle\ndata/\nout/\n", "package.json": b"{}"}
+PROJECT = {".gitignore": b"dist/\n/target\nbuild\n.gradle\ndata/\nout/\n", "package.json": b"{}",
+           "build.gradle": b"", "Cargo.toml": b""}
 
 
 def start_project(top, files=PROJECT):
@@ -48,10 +49,11 @@ def shows(device, name, text):
 def only_build_output_is_local(make):
     one = alone(make)
     put(one.dir, {"app/sub/.gitignore": b"!dist/\n", "app/sub/package.json": b"",
-                  "app/.git/info/exclude": b"builddir\n"})
+                  "app/java/build.gradle": b"", "app/.git/info/exclude": b"builddir\n.next\n"})
     expected = {
         "app/node_modules/m/f": True, "app/a/b/__pycache__/f": True, "app/dist/f": True,
-        "app/.gradle/f": True, "app/builddir/f": True, "app/sub/build/f": True,
+        "app/.gradle/f": True, "app/.next/f": True, "app/java/build/f": True, "app/target/f": True,
+        "app/builddir/f": False, "app/sub/build/f": False, "app/java/dist/f": False,
         "app/data/f": False, "app/out/f": False, "app/venv/f": False, "app/sub/target/f": False,
         "app/sub/dist/f": False, "app/docs/build/f": False, "app/build": False,
         "app/.git/refs/heads/node_modules/f": False, "plain/node_modules/f": False,
@@ -60,6 +62,23 @@ def only_build_output_is_local(make):
     assert "built-in rule for build directories" in one.run("why", one.path("app/dist/f"))
     assert "app/dist" in one.run("ls", "--ignored", one.dir)
     assert not mismatches(one)
+
+
+def results_in_a_directory_that_people_name_are_shared(make):
+    one = make("one")
+    one.create()
+    start_project(one.path("study"), {".gitignore": b"build\ndist\ntarget\n", "run.csv": b"",
+                                      "pyproject.toml": b"", "CMakeLists.txt": b""})
+    assert not [name for name in ("build", "dist", "target") if stays_here(one, f"study/{name}/f")]
+    os.rename(one.path("study/run.csv"), one.path("study/build/run.csv"))
+    assert not is_ignored(one, "study/build/run.csv")
+
+
+def a_shared_directory_arrives_whole(make):
+    one = alone(make)
+    put(one.dir, {"app/.git/info/exclude": b"env/\nCMakeFiles\n"})
+    names = ["env/lib/site-packages/f", "env/lib/six.egg-info/f", "out/.next/f", "rel/CMakeFiles/f"]
+    assert not [name for name in names if stays_here(one, "app/" + name)]
 
 
 def a_project_can_be_renamed_or_lose_its_repository(make):
@@ -71,6 +90,7 @@ def a_project_can_be_renamed_or_lose_its_repository(make):
     shows(a, "shop/dist/f", b"built")
     assert not mismatches(a)
     shutil.rmtree(a.path("shop/.git"))
+    os.unlink(a.path("shop/package.json"))
     a.run("daemon", "restart")
     assert stays_here(a, "shop/dist/g") and not mismatches(a)
 

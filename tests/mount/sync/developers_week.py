@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""A developer works on a desktop and a laptop with real tools, and configures nothing."""
+"""A developer works on a desktop and a laptop with real tools.  Only CMake needs a rule."""
 
 import os
 
@@ -33,6 +33,7 @@ def a_week_leaves_one_conflict(make, tmp_path, nas_release):
     def run(device, name, command):
         return shell(command, device.path(name), str(tmp_path))
 
+    put(desktop.dir, {".peerfsignore": b"/tool/build/\n"})
     for name, project in PROJECTS.items():
         start(project, desktop.path(name), str(tmp_path))
         run(desktop, name, project.build + "; git add -A; git commit -qm Start")

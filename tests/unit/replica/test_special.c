@@ -281,7 +281,13 @@ static void build_directories(void **state)
 		{"venv", BUILDDIR_NEW, GIT | IGNORED, BUILDDIR_LOCAL},
 		{"venv", BUILDDIR_NEW, GIT | BUILD_FILE, BUILDDIR_NOT_IGNORED_BY_GIT},
 		{"target", BUILDDIR_NEW, ALL, BUILDDIR_LOCAL},
-		{"cmake-build-asan", BUILDDIR_NEW, ALL, BUILDDIR_LOCAL},
+		{"cmake-build-asan", BUILDDIR_NEW, ALL, BUILDDIR_OTHER_NAME},
+		{"CMakeFiles", BUILDDIR_NEW, ALL, BUILDDIR_OTHER_NAME},
+		{"site-packages", BUILDDIR_NEW, ALL, BUILDDIR_OTHER_NAME},
+		{"_build", BUILDDIR_WAS_GUESSED, ALL, BUILDDIR_OTHER_NAME},
+		{"build", BUILDDIR_WAS_GUESSED, GIT | IGNORED, BUILDDIR_NO_BUILD_FILE},
+		{"target", BUILDDIR_WAS_GUESSED, BUILD_FILE, BUILDDIR_LOCAL},
+		{".gradle", BUILDDIR_WAS_GUESSED, 0, BUILDDIR_LOCAL},
 		{"build", BUILDDIR_NEW, GIT | IGNORED, BUILDDIR_NO_BUILD_FILE},
 		{"dist", BUILDDIR_NEW, GIT | BUILD_FILE, BUILDDIR_NOT_IGNORED_BY_GIT},
 		{"dist", BUILDDIR_WAS_DECIDED, 0, BUILDDIR_LOCAL},
@@ -306,6 +312,30 @@ static void build_directories(void **state)
 	}
 	assert_int_equal(builddir_first_in(bytes_text("a/dist/build/f")), strlen("a/dist"));
 	assert_int_equal(builddir_first_in(bytes_text("a/dist")), 0);
+}
+
+static bool is_same_name(const void *only, const char *name)
+{
+	return strcmp(only, name) == 0;
+}
+
+static void build_files(void **state)
+{
+	static const struct {
+		const char *dir, *file;
+		bool makes;
+	} rows[] = {
+		{"target", "Cargo.toml", true},    {"target", "pom.xml", true},
+		{"build", "build.gradle", true},   {"dist", "package.json", true},
+		{"build", "package.json", false},  {"build", "CMakeLists.txt", false},
+		{"dist", "pyproject.toml", false}, {"dist", "Cargo.toml", false},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
+		expect(rows[k].file,
+		       builddir_has_build_file(bytes_text(rows[k].dir), is_same_name, rows[k].file),
+		       rows[k].makes);
 }
 
 static void env_files(void **state)
@@ -355,7 +385,7 @@ int main(void)
 		cmocka_unit_test(each_row_can_match), cmocka_unit_test(office_locks_are_frozen),
 		cmocka_unit_test(trash_paths),        cmocka_unit_test(names_in_repositories),
 		cmocka_unit_test(directories),        cmocka_unit_test(build_directories),
-		cmocka_unit_test(env_files),
+		cmocka_unit_test(build_files),        cmocka_unit_test(env_files),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
