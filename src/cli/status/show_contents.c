@@ -13,6 +13,7 @@
 #include "cli/status/show_space.h"
 #include "cli/status/wording.h"
 #include "os/field.h"
+#include "replica/content/commit_wait.h"
 
 /* ---- who has it ---- */
 
@@ -122,6 +123,26 @@ static bool awaits_keeper(const json_t *answer)
 	return field_number(answer, "copies") > 0;
 }
 
+/* Return the text for a change that waits for something other than its program, or nullptr. */
+static const char *commit_wait_text(const json_t *answer)
+{
+	static const struct {
+		enum commit_wait reason;
+		const char *text;
+	} texts[] = {
+		{COMMIT_NO_DRAFT, "its last change is still being stored"},
+		{COMMIT_EARLIER_VERSION, "an earlier change of it is still being stored"},
+		{COMMIT_MAY_BE_IGNORED, "it is new, and waits a moment in case it becomes ignored"},
+		{COMMIT_APPENDS, "it is appended to in a loop; others receive it within seconds"},
+		{COMMIT_FLUSHED_FILES, "it waits for other files that its program has flushed"},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+		if (field_is(answer, "commit_wait", commit_wait_name(texts[i].reason)))
+			return texts[i].text;
+	return nullptr;
+}
+
 static void add_obstacle(json_t *problems, const json_t *block, const json_t *answer)
 {
 	if (field_is(block, "what", "too large") || field_is(block, "what", "cache full"))
@@ -131,8 +152,11 @@ static void add_obstacle(json_t *problems, const json_t *block, const json_t *an
 	for (size_t i = 0; i < ARRAY_LEN(obstacles); i++) {
 		if (!field_is(block, "what", obstacles[i].what))
 			continue;
-		json_t *p = problem_add(problems, obstacles[i].kind, "%s%s%s", obstacles[i].before,
-					field_text(block, "who"), obstacles[i].after);
+		const char *wait =
+			field_is(block, "what", "unsealed") ? commit_wait_text(answer) : nullptr;
+		json_t *p = problem_add(problems, obstacles[i].kind, "%s%s%s",
+					wait ? wait : obstacles[i].before, field_text(block, "who"),
+					obstacles[i].after);
 		const char *key = obstacles[i].argument == PATH ? "path" : "folder";
 
 		if (obstacles[i].kind == PROBLEM_UNAVAILABLE && !show_lost_may_restore(answer)) {

@@ -6,6 +6,7 @@ libcore_a_SOURCES += \
 	src/replica/content/barrier.c src/replica/content/barrier.h \
 	src/replica/content/boundaries.c src/replica/content/boundaries.h \
 	src/replica/content/boundary_choice.c src/replica/content/boundary_choice.h \
+	src/replica/content/commit_wait.c src/replica/content/commit_wait.h \
 	src/replica/content/first_versions.c src/replica/content/first_versions.h \
 	src/replica/content/flushed.c src/replica/content/flushed.h \
 	src/replica/content/content.c src/replica/content/content.h \

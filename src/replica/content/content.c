@@ -866,33 +866,14 @@ enum err content_recheck(struct content *c, struct step *s)
 
 #define REST_USEC 50000 /* five times what a look at CONTENT_BUCKETS files may take */
 
-/* Each scattered write costs a whole chunk in history and traffic.  A large open file with many of
- * them, such as a disk image, therefore gets fewer versions. */
-#define SCATTERED_SEEKS 8
-#define SCATTERED_BYTES (16U << 20)
-#define SCATTERED_USEC (UINT64_C(300) * 1000 * 1000)
-
 /* When it is sealed again, or cut; UINT64_MAX: that is not a matter of time. */
-static uint64_t due_at(const struct content *c, const struct file *f)
+static uint64_t due_at(struct content *c, const struct file *f, uint64_t now)
 {
 	if (f->sealing)
 		return f->sealing->retry_usec ? f->sealing->retry_usec : UINT64_MAX;
-	if (!f->active || f->sidecar || f->held || f->imaging || f->active->delayed)
-		return UINT64_MAX;
-	if (!f->writers || f->active->sum.written >= CONTENT_BUSY_BYTES)
-		return 0; /* as soon as it may */
-	if (f->active->seeks >= SCATTERED_SEEKS && f->active->size >= SCATTERED_BYTES)
-		return MIN(quiet_due(f->quiet, f->active->last_usec),
-			   f->active->first_usec + SCATTERED_USEC);
-	if (content_early_draft(f, f->import.no)) /* Its writer waits for that, and is not idle. */
-		return UINT64_MAX;
-	const uint64_t due = MIN(f->active->last_usec + CONTENT_QUIET_USEC,
-				 f->active->first_usec + MAX(CONTENT_BUSY_USEC, 10 * f->seal_usec));
+	const struct commit_facts facts = content_commit_facts(c, f, now);
 
-	/* The mount may be copying this large file to the ignored tree, which takes seconds. */
-	if (c->first_versions.moves && f->active->early.has_blocks)
-		return due + FIRST_VERSIONS_MOUNT_USEC;
-	return due;
+	return commit_wait_due(&facts);
 }
 
 static enum err file_tick(struct content *c, struct step *s, struct file *f)
@@ -923,8 +904,10 @@ enum err content_tick(struct content *c, struct step *s)
 		e = content_mark_old_place(c, s, f);
 		if (e)
 			break;
-		if (due_at(c, f) > s->now)
-			content_note_due(c, due_at(c, f));
+		const uint64_t due = due_at(c, f, s->now);
+
+		if (due > s->now)
+			content_note_due(c, due);
 		else
 			e = file_tick(c, s, f);
 	}

@@ -19,6 +19,9 @@
 #define UNKNOWN_NAME "removed file"
 #define XATTR_BYTES_MAX (8u << 10) /* of a copy, which any ordinary step may write */
 #define LOST_DIR_PREFIX "removed directory - "
+/* From these limits on, a draft is taken for that of a disk image. */
+#define SCATTERED_SEEKS 8
+#define SCATTERED_BYTES (16U << 20)
 
 static void journal_work(struct step *s, enum journal_kind kind, const struct work *w)
 {
@@ -947,6 +950,45 @@ static enum err commit(struct content *c, struct step *s, struct file *f, bool g
 	return start_ingestion(c, s, f);
 }
 
+struct commit_facts content_commit_facts(struct content *c, const struct file *f, uint64_t now)
+{
+	const struct work *w = f->active;
+	struct commit_facts facts = {.is_sidecar = f->sidecar != nullptr,
+				     .has_hot_journal = f->held,
+				     .is_imaging = f->imaging,
+				     .has_writers = f->writers > 0,
+				     .now_usec = now,
+				     .ingestion_usec = f->seal_usec};
+
+	if (!w)
+		return facts;
+	facts.has_draft = true;
+	facts.is_withheld = content_is_withheld(f);
+	facts.is_in_append_run = w->delayed && !facts.is_withheld;
+	facts.is_scattered = w->seeks >= SCATTERED_SEEKS && w->size >= SCATTERED_BYTES;
+	facts.is_ingested_early = content_early_draft(f, f->import.no) != nullptr;
+	facts.may_be_moving = c->first_versions.moves && w->early.has_blocks;
+	facts.has_earlier_version = is_sealing(c, f->inode);
+	facts.has_flushed_files = w->is_due;
+	facts.written = w->sum.written;
+	facts.first_usec = w->first_usec;
+	facts.last_usec = w->last_usec;
+	facts.quiet_usec = quiet_due(f->quiet, w->last_usec);
+	return facts;
+}
+
+/* Return why a commit that is requested now must wait. */
+static enum commit_wait wait_of_request(struct content *c, const struct step *s,
+					const struct file *f)
+{
+	struct commit_facts facts = content_commit_facts(c, f, s->now);
+
+	facts.is_requested = true;
+	if (f->sidecar && sidecars_is_removed(f->sidecar)) /* The request discards its draft. */
+		facts.is_sidecar = false;
+	return commit_wait_decide(&facts);
+}
+
 /* Turn what was written since the last version into one; nothing to do without.
  * This may free a file that is not open: its draft may be discarded, and an empty one becomes a
  * version at once. */
@@ -956,15 +998,16 @@ enum err content_cut(struct content *c, struct step *s, struct file *f)
 
 	if (w)
 		w->delayed = false;
-	if (f->held || f->imaging || (f->sidecar && !sidecars_is_removed(f->sidecar)))
+	const enum commit_wait wait = wait_of_request(c, s, f);
+
+	if (wait == COMMIT_SIDECAR || wait == COMMIT_HOT_JOURNAL || wait == COMMIT_IMAGING)
 		return ERR_OK;
-	/* One version of an inode is sealed at a time, so that they are applied in the order of
-	 * their dots: what is written over another version too waits until content_tick(). */
-	if (!w || is_sealing(c, f->inode)) {
+	if (wait == COMMIT_NO_DRAFT || wait == COMMIT_EARLIER_VERSION) { /* see content_wake() */
 		f->owed |= w && !f->writers && !content_is_unnamed(c, f->inode);
 		content_settle(c, f);
 		return ERR_OK;
 	}
+	assert(w && (wait == COMMIT_READY || wait == COMMIT_FLUSHED_FILES));
 	bool gone = content_is_gone(c, f->inode);
 	const enum err marked = gone && !f->old_place && was_taken_by_others(c, f)
 					? note_last_name(c, s, f)
@@ -976,12 +1019,14 @@ enum err content_cut(struct content *c, struct step *s, struct file *f)
 		content_settle(c, f);
 		return e;
 	}
-	bool is_later = false;
-	const enum err e =
-		c->flushed.before_commit ? c->flushed.before_commit(c, s, f, &is_later) : ERR_OK;
+	const enum err e = c->flushed.before_commit ? c->flushed.before_commit(c, s, f) : ERR_OK;
 
-	f->owed |= is_later && !f->writers;
-	return e || is_later ? e : commit(c, s, f, gone);
+	if (e)
+		return e;
+	if (wait_of_request(c, s, f) == COMMIT_READY)
+		return commit(c, s, f, gone);
+	f->owed |= !f->writers;
+	return ERR_OK;
 }
 
 enum err content_cut_delayed(struct content *c, struct step *s, struct file *f)

@@ -4,6 +4,7 @@
 #define CONTENT_IMPL_H
 
 #include "base/map.h"
+#include "replica/content/commit_wait.h"
 #include "replica/content/content.h"
 #include "replica/content/image.h"
 #include "replica/content/loads.h"
@@ -84,9 +85,8 @@ struct flushed { /* flushed.c */
 	struct file *files;
 	uint64_t program; /* of the current step */
 	bool any_due;
-	/* Optional.  If it sets *ret_later, flushed_commit() will commit the file. */
-	enum err (*before_commit)(struct content *c, struct step *s, struct file *f,
-				  bool *ret_later);
+	/* Optional.  If it leaves the draft due, flushed_commit() will commit the file. */
+	enum err (*before_commit)(struct content *c, struct step *s, struct file *f);
 };
 struct overtaken_editor { /* a file that is open for writing, or was */
 	struct inode_id inode;
@@ -277,6 +277,8 @@ enum err content_journal_pieces(struct content *c, struct step *s, const struct 
 enum err content_emit_image(struct content *c, struct step *s, struct file *f,
 			    struct bytes manifest, int64_t mtime_ns) MUST_USE;
 enum err content_set_version(struct content *c, struct file *f, struct dot version) MUST_USE;
+/* Gather the facts for commit_wait_decide(), for a commit that nobody has requested. */
+struct commit_facts content_commit_facts(struct content *c, const struct file *f, uint64_t now);
 enum err content_cut(struct content *c, struct step *s, struct file *f) MUST_USE;
 /* Commit a delayed draft now, before the file is overwritten, truncated or removed. */
 enum err content_cut_delayed(struct content *c, struct step *s, struct file *f) MUST_USE;

@@ -91,7 +91,7 @@ enum err flushed_before_names(struct content *c, struct step *s)
 	return e ? e : flushed_commit(c, s);
 }
 
-static enum err before_commit(struct content *c, struct step *s, struct file *f, bool *ret_later)
+static enum err before_commit(struct content *c, struct step *s, struct file *f)
 {
 	assert(f->active && !f->sealing);
 	bool has_others = f->active->is_due;
@@ -101,10 +101,10 @@ static enum err before_commit(struct content *c, struct step *s, struct file *f,
 		return e;
 	if (!has_others) /* a single draft is committed at once */
 		return ERR_OK;
-	if (!takes_part(c, f))
-		return ERR_OK;
-	*ret_later = true;
-	return make_due(c, s, f);
+	if (takes_part(c, f))
+		return make_due(c, s, f);
+	f->active->is_due = false;
+	return ERR_OK;
 }
 
 /* Return true if one of a program's drafts waits for the ingestion of an earlier version. */

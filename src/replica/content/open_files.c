@@ -23,3 +23,14 @@ void open_files_each(struct content *c, void (*show)(void *arg, const struct ope
 		show(arg, &file);
 	}
 }
+
+enum commit_wait open_files_commit_wait(struct content *c, struct inode_id inode, uint64_t now)
+{
+	const struct file *f = content_current(c, inode);
+
+	if (!f)
+		return COMMIT_NO_DRAFT;
+	const struct commit_facts facts = content_commit_facts(c, f, now);
+
+	return commit_wait_decide(&facts);
+}

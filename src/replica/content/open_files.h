@@ -3,6 +3,7 @@
 #ifndef OPEN_FILES_H
 #define OPEN_FILES_H
 
+#include "replica/content/commit_wait.h"
 #include "replica/content/content.h"
 
 struct open_file {
@@ -18,5 +19,8 @@ struct open_file {
  * must not step the node. */
 void open_files_each(struct content *c, void (*show)(void *arg, const struct open_file *file),
 		     void *arg);
+
+/* Return why the writes to a file are not committed yet.  now is the monotonic time of events. */
+enum commit_wait open_files_commit_wait(struct content *c, struct inode_id inode, uint64_t now);
 
 #endif

@@ -40,6 +40,8 @@ def works_after_another_device_removed_the_file(make):
         file.seek(1 << 20)
         file.write(b"edit")
     eventually(lambda: "--discard-edit file" in a.run("status", code=None), what="the advice")
+    assert '"storing"' in a.run("why", "--json", a.path("file"), code=None)
+    assert "its last change is still being stored" in a.run("why", a.path("file"), code=None)
     os.unlink(c.path("file"))
     eventually(lambda: not os.listdir(a.dir), what="the removal")
     assert a.status()["files_unsealed"]

@@ -17,6 +17,7 @@
 #include "folder/residency.h"
 #include "os/clock.h"
 #include "replica/parts/keeping/node_downloads.h"
+#include "replica/parts/query/node_open_files.h"
 #include "replica/parts/repair/node_salvage.h"
 #include "store/aside.h"
 #include <limits.h>
@@ -160,6 +161,7 @@ static void look_at_version(struct spot_of *p, struct version_of *v, json_t *o)
 		(void)node_author(n, v->dot.inc, v->author);
 		v->device = node_author_device(n, v->dot.inc);
 	}
+	const enum commit_wait wait = node_open_files_commit_wait(n, p->s.id);
 	const struct verdict_sources sources = verdict_sources(n, spot_inode(p), v->dot);
 
 	v->has_source = sources.has_author || sources.has_keeper;
@@ -176,6 +178,8 @@ static void look_at_version(struct spot_of *p, struct version_of *v, json_t *o)
 	}
 	if (!v->is)
 		return;
+	if (v->unsealed)
+		tell_put(o, "commit_wait", commit_wait_name(wait));
 	tell_put(o, "author", v->author);
 	field_set_number(o, "modified_ms", (uint64_t)MAX(v->mtime_ns / 1000000, 0));
 	field_set(o, "version",

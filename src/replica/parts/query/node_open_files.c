@@ -76,3 +76,8 @@ uint32_t node_open_files_outdated(struct node *n, struct outdated_file *ret, uin
 {
 	return outdated_list(n->content, ret, max);
 }
+
+enum commit_wait node_open_files_commit_wait(struct node *n, struct inode_id inode)
+{
+	return open_files_commit_wait(n->content, inode, n->now);
+}

@@ -3,6 +3,7 @@
 #ifndef NODE_OPEN_FILES_H
 #define NODE_OPEN_FILES_H
 
+#include "replica/content/commit_wait.h"
 #include "replica/content/outdated.h"
 #include "replica/node.h"
 
@@ -39,5 +40,8 @@ bool node_open_files_are_awaited(struct node *n);
 
 /* See outdated_list(). */
 uint32_t node_open_files_outdated(struct node *n, struct outdated_file *ret, uint32_t max);
+
+/* Return why the writes to a file were not committed in the last step. */
+enum commit_wait node_open_files_commit_wait(struct node *n, struct inode_id inode);
 
 #endif
