@@ -129,7 +129,7 @@ const computerHead = (overview, computer, title) => el("div", { class: "computer
   computerIcon(computer),
   el("div", {},
     el("div", { class: "tags" }, el("h2", {}, title), presenceOf(computer),
-      computer.person && badge(["belongs to ", name(computer.person)]), dateBadge(computer)),
+      computer.person && !computer.person_unknown && badge(["belongs to ", name(computer.person)]), dateBadge(computer)),
     muted(rolesOf(computer), " · ", copiesKeptBy(computer, overview), removalsOf(overview, computer))),
   el("div", { class: "buttons" }, offerButton(overview, computer), removalButtons(overview, computer)));
 

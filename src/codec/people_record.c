@@ -10,6 +10,7 @@
  *	APPROVE		hash of a record 32
  *	SUPPORT		nothing
  *	UNTIL		token or device 32, date u64
+ *	FOREIGN		token or device 32
  */
 #include "codec/people_record.h"
 #include "base/hash.h"
@@ -59,6 +60,7 @@ enum err people_record_decode(struct bytes from, struct people_record *ret)
 		read_invitation(&r, &p);
 		break;
 	case PEOPLE_CANCEL:
+	case PEOPLE_FOREIGN:
 		rd_copy(&r, p.id.b, sizeof(p.id.b));
 		break;
 	case PEOPLE_APPROVE:
@@ -100,6 +102,7 @@ void people_record_encode(struct wr *w, const struct people_record *p)
 		wr_bytes(w, bytes_text(p->person));
 		break;
 	case PEOPLE_CANCEL:
+	case PEOPLE_FOREIGN:
 		wr_bytes(w, BYTES_OF(p->id.b));
 		break;
 	case PEOPLE_APPROVE:

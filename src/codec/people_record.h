@@ -19,11 +19,12 @@ enum people_action {
 	PEOPLE_APPROVE = 4, /* an admin has dismissed a warning about a member */
 	PEOPLE_SUPPORT = 5, /* the author's version reads these records */
 	PEOPLE_UNTIL = 6, /* the access of a device, or of an invitation's users, has a date */
+	PEOPLE_FOREIGN = 7, /* a device, or each user of an invitation, is another person's */
 };
 
 struct people_record {
 	enum people_action action;
-	struct hash id; /* INVITE, CANCEL: the hash of the secret; UNTIL: that, or a device */
+	struct hash id; /* INVITE, CANCEL: the secret's hash; UNTIL, FOREIGN: that, or a device */
 	int64_t until_ms; /* UNTIL: the last moment of access, or 0 for no end */
 	struct hash approved; /* APPROVE: the hash of the record that the warning is about */
 	struct device_id device; /* LABEL */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* colleagues.c - which members of a folder are known to be somebody else's (R15) */
+/* colleagues.c - which members of a folder are known to be somebody else's (R15, R16) */
 #include "person/colleagues.h"
 
 /* Return true if a no separates a device from this computer. */
@@ -42,35 +42,54 @@ static bool is_own_label(const struct mine *m, const struct membership *folder, 
 	for (size_t k = 0; k < folder->seats_count; k++) {
 		const struct membership_seat *seat = &folder->seats[k];
 
+		if (seat->label.is_default) /* Two people may both call a computer "laptop". */
+			continue;
 		if (is_same_person(seat->label.person, person) && mine_includes(m, &seat->device))
 			return true;
 	}
 	return false;
 }
 
-/* Return true if a device has labelled this computer, as "invite --for" does. */
-static bool has_labelled_self(const struct mine *m, const struct membership *folder,
-			      const struct device_id *device)
+static bool is_self_labelled(const struct mine *m, const struct membership *folder)
 {
 	const struct membership_seat *self = membership_seat(folder, &m->facts.self);
 
-	return self && self->label.person[0] && device_equal(&self->label.author, device);
+	return self && self->label.person[0];
 }
 
-static bool is_colleague(const struct mine *m, const struct membership *folder,
-			 const struct membership_seat *seat)
+/* Return true if a member is a computer that can read, and is not known to be the user's. */
+static bool may_be_colleague(const struct mine *m, const struct membership_seat *seat)
 {
 	if (seat->is_key)
 		return false;
 	if (seat->role < ROLE_READER) /* A helper or a former member reads nothing. */
 		return false;
-	if (mine_includes(m, &seat->device))
+	return !mine_includes(m, &seat->device);
+}
+
+static bool is_colleague(const struct mine *m, const struct membership *folder,
+			 const struct membership_seat *seat)
+{
+	if (!may_be_colleague(m, seat))
 		return false;
 	if (is_disowned(m, &seat->device))
 		return true;
+	if (seat->label.is_default)
+		return true;
 	if (seat->label.person[0])
 		return !is_own_label(m, folder, seat->label.person);
-	return has_labelled_self(m, folder, &seat->device);
+	/* The label's author may be gone, and its user may have any of the other members. */
+	return is_self_labelled(m, folder);
+}
+
+bool colleagues_needs_label(const struct mine *m, const struct membership *folder,
+			    const struct membership_seat *seat)
+{
+	if (folder->own_role != ROLE_ADMIN)
+		return false;
+	if (seat->label.person[0] || seat->label.is_removed)
+		return false;
+	return may_be_colleague(m, seat) && is_disowned(m, &seat->device);
 }
 
 bool colleagues_are_in(const struct mine *m, const struct membership *folder)
@@ -88,6 +107,8 @@ bool colleagues_are_invited(const struct mine *m, const struct membership *folde
 
 		if (i->role < ROLE_READER || i->expires_ms < now_ms)
 			continue;
+		if (i->is_foreign)
+			return true;
 		if (i->person[0] && !is_own_label(m, folder, i->person))
 			return true;
 	}

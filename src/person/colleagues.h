@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * colleagues.h - which members of a folder are known to be somebody else's (R15)
+ * colleagues.h - which members of a folder are known to be somebody else's (R15, R16)
  *
  * coverage_has_other_people() also counts the devices that nobody has answered for.  These
  * functions do not, because such a device may be the user's own container.
@@ -18,5 +18,9 @@ bool colleagues_are_invited(const struct mine *m, const struct membership *folde
 
 /* Return true if a device counts as such a member in one of the folders. */
 bool colleagues_include(const struct mine *m, const struct device_id *device);
+
+/* Return true if this computer is to give a member a default label. */
+bool colleagues_needs_label(const struct mine *m, const struct membership *folder,
+			    const struct membership_seat *seat);
 
 #endif

@@ -119,7 +119,8 @@ static enum err read_invitations(struct membership *folder, const struct people 
 
 	for (uint32_t k = 0; (i = roster_people_invitation_at(people, k)); k++) {
 		struct membership_invitation open = {.role = i->terms.role,
-						     .expires_ms = i->terms.expires_ms};
+						     .expires_ms = i->terms.expires_ms,
+						     .is_foreign = i->is_foreign};
 
 		memcpy(open.person, i->terms.person, sizeof(open.person));
 		if (i->bar == BAR_NONE)

@@ -36,6 +36,7 @@ struct membership_invitation { /* it is neither used up nor cancelled */
 	enum role role;
 	int64_t expires_ms;
 	char person[MEMBER_NAME_MAX + 1]; /* empty if there is no label */
+	bool is_foreign; /* an admin has said that it is for another person */
 };
 
 struct membership {

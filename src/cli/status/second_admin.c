@@ -15,7 +15,7 @@ static bool may_be_server(const json_t *folder, const json_t *member)
 		return false;
 	if (!wording_is_reachable(member))
 		return false;
-	if (field_text(member, "person")[0] || field_number(member, "until_ms"))
+	if (wording_person(member)[0] || field_number(member, "until_ms"))
 		return false;
 	return !doubts_is_revoked(folder, member);
 }

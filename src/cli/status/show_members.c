@@ -121,7 +121,7 @@ static struct phrase describe_date(const json_t *member)
 static void print_device(const json_t *member)
 {
 	char remark[32] = "";
-	const char *person = field_text(member, "person");
+	const char *person = wording_person(member);
 
 	if (field_flag(member, "sheet"))
 		(void)snprintf(remark, sizeof(remark), " (%s)", name_key(member));

@@ -113,6 +113,11 @@ const char *wording_member(const json_t *member)
 	return field_text(member, field_text(member, "name")[0] ? "name" : "device");
 }
 
+const char *wording_person(const json_t *member)
+{
+	return field_flag(member, "person_unknown") ? "" : field_text(member, "person");
+}
+
 bool wording_is_member(const json_t *folder)
 {
 	return !field_is(folder, "role", "none") && !field_flag(folder, "revoked") &&

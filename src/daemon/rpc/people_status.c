@@ -55,6 +55,8 @@ void people_status_add_owner(const struct folder *f, const struct device_id *dev
 		return;
 	field_set_text(member, "person", label.person);
 	field_set(member, "labelled_by", hex_json(BYTES_OF(label.author.b)));
+	if (label.is_default)
+		field_set_flag(member, "person_unknown", true);
 }
 
 void people_status_add_date(const struct folder *f, const struct device_id *device, json_t *to)

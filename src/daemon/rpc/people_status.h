@@ -8,7 +8,8 @@
 
 #define PEOPLE_STATUS_ID_BYTES 6 /* of its token, by which users name an invitation */
 
-/* Add a member's "person" and "labelled_by", if it has a label, and a recovery key's "made_by". */
+/* Add a member's "person" and "labelled_by", if it has a label, and a recovery key's "made_by".
+ * A default label also adds "person_unknown". */
 void people_status_add_owner(const struct folder *f, const struct device_id *device,
 			     json_t *member);
 

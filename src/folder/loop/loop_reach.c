@@ -191,12 +191,19 @@ static struct reach_facts describe_folder(const struct review *v, struct folder 
 	return facts;
 }
 
+static struct people_label named_person(const struct people *people, const struct device_id *device)
+{
+	const struct people_label label = roster_people_label_of(people, device);
+
+	return label.is_default ? (struct people_label){.person = ""} : label;
+}
+
 static bool is_same_person(struct folder *f, const struct device_id *a, const struct device_id *b)
 {
 	host_lock(f->host);
 	const struct people *people = node_people_get(host_node(f->host));
-	const bool is_same = people && strcmp(roster_people_label_of(people, a).person,
-					      roster_people_label_of(people, b).person) == 0;
+	const bool is_same = people && strcmp(named_person(people, a).person,
+					      named_person(people, b).person) == 0;
 
 	host_unlock(f->host);
 	return is_same;

@@ -11,6 +11,7 @@
  *
  * I1  the result depends only on the set of records
  * I2  a MEMBER_PEOPLE record changes no role, key or cutoff
+ * I3  a default label (PEOPLE_FOREIGN) replaces no label, and any other label replaces it
  */
 #include "replica/members/roster_people.h"
 #include "base/room.h"
@@ -23,6 +24,7 @@ struct invitation_entry {
 	struct people_invitation shown;
 	uint32_t record, position; /* its number, and its place in the roster's order */
 	uint32_t barred_by[BARS]; /* the record that every regular admission precedes */
+	uint32_t default_label; /* the record that labels its users, unless its terms do */
 };
 
 struct device_entry {
@@ -160,6 +162,12 @@ static void count_use(struct people *p, struct invitation_entry *i, uint32_t rec
 		bar_invitation(i, BAR_USED_UP, record);
 }
 
+static void put_default_label(struct device_entry *d, uint32_t record)
+{
+	if (d->label == NO_RECORD) /* I3 */
+		d->label = record;
+}
+
 static void read_admission(struct people *p, uint32_t record)
 {
 	const uint32_t subject = p->roster->at[record].subject;
@@ -174,6 +182,7 @@ static void read_admission(struct people *p, uint32_t record)
 	count_use(p, i, record);
 	if (i->shown.terms.person[0])
 		d->label = i->record;
+	put_default_label(d, i->default_label);
 }
 
 static void read_removal(struct people *p, uint32_t record)
@@ -198,6 +207,23 @@ static void read_demotion(struct people *p, uint32_t position)
 			bar_invitation(&p->invitations[k], BAR_ISSUER_DEMOTED, record);
 }
 
+/* Read a PEOPLE_FOREIGN record.  id is a device or a token. */
+static void read_foreign(struct people *p, uint32_t record, const struct hash *id)
+{
+	struct invitation_entry *i = find_invitation(p, id);
+	struct device_id device;
+
+	memcpy(device.b, id->b, sizeof(device.b));
+	struct device_entry *d = find_device(p, &device);
+
+	if (d)
+		put_default_label(d, record);
+	if (!i)
+		return;
+	i->default_label = record;
+	i->shown.is_foreign = true;
+}
+
 static enum err read_people_record(struct people *p, uint32_t record)
 {
 	const struct record_held *h = &p->roster->at[record];
@@ -214,6 +240,8 @@ static enum err read_people_record(struct people *p, uint32_t record)
 		return ERR_OK;
 	if (body.action == PEOPLE_APPROVE)
 		return map_put(p->approved, BYTES_OF(body.approved.b), bytes_text(""));
+	if (body.action == PEOPLE_FOREIGN)
+		read_foreign(p, record, &body.id);
 	struct device_entry *labelled =
 		body.action == PEOPLE_LABEL ? find_device(p, &body.device) : NULL;
 
@@ -445,7 +473,11 @@ struct people_label roster_people_label_of(const struct people *p, const struct 
 
 	if (!d || d->label == NO_RECORD || !decode(&p->roster->at[d->label], &body))
 		return label;
-	memcpy(label.person, body.person, sizeof(label.person));
+	const struct roster_member *member = roster_find(p->roster, device);
+
+	label.is_default = body.action == PEOPLE_FOREIGN && member;
+	memcpy(label.person, label.is_default ? member->name : body.person, sizeof(label.person));
+	label.is_removed = !label.person[0];
 	label.author = p->roster->at[d->label].m.author;
 	return label;
 }

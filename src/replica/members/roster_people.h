@@ -28,11 +28,15 @@ struct people_invitation {
 	int64_t issued_ms;
 	uint32_t used; /* the number of different devices that have used it */
 	enum people_bar bar; /* for every device.  Expiry is left to the caller's clock. */
+	bool is_foreign; /* an admin has said that its users are another person's */
 };
 
 struct people_label {
 	char person[MEMBER_NAME_MAX + 1]; /* empty if there is none */
 	struct device_id author;
+	bool is_default; /* It says only "not the author's computer"; person is the device's name.
+			  */
+	bool is_removed; /* by a label without a person */
 };
 
 struct people;

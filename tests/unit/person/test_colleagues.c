@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* test_colleagues.c - which members are known to be somebody else's (R15) */
+/* test_colleagues.c - which members are known to be somebody else's (R15, R16) */
 #include "person/colleagues.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,29 +20,41 @@ static const struct row {
 		enum who from, about;
 	} no; /* a report, unless it is from SELF */
 	const char *labels[SEATS];
-	enum who labeller;
-	bool is_key;
+	bool is_default[SEATS];
+	bool is_key, is_label_removed, is_self_writer;
+	bool needs_label;
 } rows[] = {
 	{"unknown", false, .role = ROLE_WRITER},
 	{"own", false, ROLE_ADMIN, .answer = YES},
-	{"a no, reader", true, ROLE_READER, .answer = NO},
-	{"a no, writer", true, ROLE_WRITER, .answer = NO},
-	{"a no, admin", true, ROLE_ADMIN, .answer = NO},
+	{"a no, reader", true, ROLE_READER, .answer = NO, .needs_label = true},
+	{"a no, writer", true, ROLE_WRITER, .answer = NO, .needs_label = true},
+	{"a no, admin", true, ROLE_ADMIN, .answer = NO, .needs_label = true},
 	{"a no, helper", false, ROLE_HELPER, .answer = NO},
 	{"a no, former member", false, ROLE_NONE, .answer = NO},
-	{"a no on the laptop", true, ROLE_WRITER, .no = {LAPTOP, MEMBER}},
+	{"a no on the laptop", true, ROLE_WRITER, .no = {LAPTOP, MEMBER}, .needs_label = true},
 	{"a stranger's no", false, ROLE_WRITER, .no = {STRANGER, MEMBER}},
-	{"its no about this computer", true, ROLE_ADMIN, .no = {MEMBER, SELF}},
+	{"its no about this computer", true, ROLE_ADMIN, .no = {MEMBER, SELF}, .needs_label = true},
 	{"its no about a stranger", false, ROLE_ADMIN, .no = {MEMBER, STRANGER}},
 	{"a label", true, ROLE_WRITER, .labels = {[MEMBER] = "bob"}},
 	{"a label on a key", false, ROLE_ADMIN, .labels = {[MEMBER] = "bob"}, .is_key = true},
 	{"a label on an own computer", false, ROLE_WRITER, YES, .labels = {[MEMBER] = "ann"}},
 	{"another label", true, ROLE_WRITER, .labels = {[SELF] = "ann", [MEMBER] = "bob"}},
-	{"the same label", false, ROLE_WRITER, .labels = {[SELF] = "Ann", [MEMBER] = "ann"}},
+	{"the same label", false, ROLE_WRITER,
+	 .labels = {[SELF] = "Ann", [STRANGER] = "ann", [MEMBER] = "ann"}},
 	{"the laptop's label", false, ROLE_WRITER, .labels = {[LAPTOP] = "ann", [MEMBER] = "ann"}},
-	{"only this computer has a label", false, ROLE_WRITER, .labels = {[SELF] = "ann"}},
-	{"it has labelled this computer", true, ROLE_ADMIN, .labels = {[SELF] = "bob"},
-	 .labeller = MEMBER},
+	{"only this computer has a label", true, ROLE_WRITER,
+	 .labels = {[SELF] = "bob", [STRANGER] = "bob"}},
+	{"a default label", true, ROLE_WRITER, .labels = {[MEMBER] = "pc"},
+	 .is_default = {[MEMBER] = true}},
+	{"a default label, and then a yes", false, ROLE_WRITER, YES, .labels = {[MEMBER] = "pc"},
+	 .is_default = {[MEMBER] = true}},
+	{"its name is the laptop's label", true, ROLE_WRITER,
+	 .labels = {[LAPTOP] = "ann", [MEMBER] = "ann"}, .is_default = {[MEMBER] = true}},
+	{"its label is the laptop's name", true, ROLE_WRITER,
+	 .labels = {[LAPTOP] = "max", [MEMBER] = "max"}, .is_default = {[LAPTOP] = true}},
+	{"a no and a label", true, ROLE_WRITER, NO, .labels = {[MEMBER] = "bob"}},
+	{"a no and a removed label", true, ROLE_WRITER, NO, .is_label_removed = true},
+	{"a no on a writer", true, ROLE_WRITER, NO, .is_self_writer = true},
 };
 
 static struct device_id id_of(enum who who)
@@ -50,7 +62,7 @@ static struct device_id id_of(enum who who)
 	return (struct device_id){{(uint8_t)(who + 1)}};
 }
 
-static bool decide(const struct row *row)
+static void check_row(const struct row *row)
 {
 	struct membership_seat seats[SEATS];
 
@@ -58,12 +70,16 @@ static bool decide(const struct row *row)
 		seats[k] = (struct membership_seat){.device = id_of(k),
 						    .role = k == MEMBER ? row->role : ROLE_ADMIN,
 						    .is_key = k == MEMBER && row->is_key,
-						    .label.author = id_of(row->labeller)};
+						    .label.is_default = row->is_default[k],
+						    .label.is_removed =
+							    k == MEMBER && row->is_label_removed};
 		(void)snprintf(seats[k].label.person, sizeof(seats[k].label.person), "%s",
 			       row->labels[k] ? row->labels[k] : "");
 	}
-	const struct membership folder = {
-		.own_role = ROLE_ADMIN, .seats = seats, .seats_count = SEATS};
+	const struct membership folder = {.own_role =
+						  row->is_self_writer ? ROLE_WRITER : ROLE_ADMIN,
+					  .seats = seats,
+					  .seats_count = SEATS};
 	const struct mine_answer answers[] = {
 		{.device = id_of(LAPTOP), .role = ROLE_ADMIN},
 		{.device = id_of(MEMBER), .role = row->answer == YES ? row->role : ROLE_NONE}};
@@ -78,18 +94,18 @@ static bool decide(const struct row *row)
 							  .reports_count = row->no.from != SELF});
 
 	assert_non_null(m);
-	const bool result = colleagues_are_in(m, &folder);
-
+	if (colleagues_are_in(m, &folder) != row->expected)
+		fail_msg("%s", row->name);
+	if (colleagues_needs_label(m, &folder, &seats[MEMBER]) != row->needs_label)
+		fail_msg("the label for: %s", row->name);
 	mine_free(m);
-	return result;
 }
 
 static void each_row_is_decided(void **state)
 {
 	(void)state;
 	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
-		if (decide(&rows[k]) != rows[k].expected)
-			fail_msg("%s", rows[k].name);
+		check_row(&rows[k]);
 }
 
 static void open_invitations_are_decided(void **state)
@@ -99,9 +115,13 @@ static void open_invitations_are_decided(void **state)
 		struct membership_invitation invitation;
 		bool expected;
 	} invitations[] = {
-		{{ROLE_WRITER, NOW, "bob"}, true},  {{ROLE_READER, NOW, "bob"}, true},
-		{{ROLE_HELPER, NOW, "bob"}, false}, {{ROLE_WRITER, NOW - 1, "bob"}, false},
-		{{ROLE_WRITER, NOW, ""}, false},    {{ROLE_WRITER, NOW, "Ann"}, false},
+		{{ROLE_WRITER, NOW, "bob", false}, true},
+		{{ROLE_READER, NOW, "bob", false}, true},
+		{{ROLE_HELPER, NOW, "bob", false}, false},
+		{{ROLE_WRITER, NOW - 1, "bob", false}, false},
+		{{ROLE_WRITER, NOW, "", false}, false},
+		{{ROLE_WRITER, NOW, "", true}, true},
+		{{ROLE_WRITER, NOW, "Ann", false}, false},
 	};
 	struct membership_seat self = {
 		.device = id_of(SELF), .role = ROLE_ADMIN, .label.person = "ann"};

@@ -130,7 +130,7 @@ static enum owner owner_of(const struct plan *p, const json_t *member)
 		if (!is_for_person(p, other) ||
 		    !field_is(other, "device", field_text(member, "device")))
 			continue;
-		if (field_text(member, "person")[0]) /* This folder names another person. */
+		if (wording_person(member)[0]) /* This folder names another person. */
 			return OWNER_UNSURE;
 		/* The label's author could have revoked the device in this folder too. */
 		if (is_admin(p, field_text(other, "labelled_by"), field_text(member, "folder")))
@@ -325,7 +325,7 @@ static enum exits check_result(const struct plan *p)
 	return x;
 }
 
-/* The person may have used any member without a label, except the user's own computers. */
+/* The person may have used any member whose person is unknown, except the user's own computers. */
 static bool is_unlabelled(const struct plan *p, const json_t *member, const json_t *own)
 {
 	if (!is_in_scope(p, member) || field_is(member, "role", "none"))
@@ -334,7 +334,7 @@ static bool is_unlabelled(const struct plan *p, const json_t *member, const json
 		return false;
 	if (field_flag(member, "sheet")) /* Those of the person's devices are named anyway. */
 		return false;
-	return !field_text(member, "person")[0] && owner_of(p, member) == OWNER_OTHER;
+	return !wording_person(member)[0] && owner_of(p, member) == OWNER_OTHER;
 }
 
 static void name_unlabelled(const struct plan *p)

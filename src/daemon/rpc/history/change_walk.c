@@ -81,7 +81,8 @@ static void on_change(void *arg, const struct changes_event *event)
 		if (people)
 			label = roster_people_label_of(people, &author);
 	}
-	change_list_add(&s->list, event, name, label.person, s->path, s->is_outside);
+	change_list_add(&s->list, event, name, label.is_default ? "" : label.person, s->path,
+			s->is_outside);
 }
 
 /* Make a name the current one, and return the length of its path. */

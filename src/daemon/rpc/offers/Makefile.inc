@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libdaemon_a_SOURCES += \
+	src/daemon/rpc/offers/default_labels.c src/daemon/rpc/offers/default_labels.h \
 	src/daemon/rpc/offers/offer_exchange.c src/daemon/rpc/offers/offer_exchange.h \
 	src/daemon/rpc/offers/offer_methods.c src/daemon/rpc/offers/offer_methods.h \
 	src/daemon/rpc/offers/own_paper.c src/daemon/rpc/offers/own_paper.h \

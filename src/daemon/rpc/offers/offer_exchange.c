@@ -12,6 +12,7 @@
 #include "base/cleanup.h"
 #include "daemon/rpc/members/date_methods.h"
 #include "daemon/rpc/offer_state.h"
+#include "daemon/rpc/offers/default_labels.h"
 #include "daemon/rpc/offers/own_paper.h"
 #include "daemon/rpc/offers/received_offers.h"
 #include "daemon/rpc/offers/sent_offers.h"
@@ -115,8 +116,10 @@ static void review(void)
 	auto_view view = person_view_take(this_daemon);
 	struct review r = {.mine = view ? view->mine : NULL, .told = map_new()};
 
-	if (view)
+	if (view) {
+		default_labels_review(this_daemon, view);
 		r.trusts_paper = own_paper_review(this_daemon, view);
+	}
 	sent_offers_make_due(this_daemon);
 	if (view)
 		received_offers_review(this_daemon, r.mine);

@@ -5,6 +5,7 @@
 #include "daemon/rpc/members/date_methods.h"
 #include "daemon/rpc/members/decide.h"
 #include "daemon/rpc/offer_state.h"
+#include "daemon/rpc/offers/default_labels.h"
 #include "daemon/rpc/offers/offer_exchange.h"
 #include "daemon/rpc/offers/received_offers.h"
 #include "daemon/rpc/offers/sent_offers.h"
@@ -405,6 +406,8 @@ static enum exits expect_joiner(struct asked *a, const char *key, bool is_own)
 		if (x)
 			return x;
 	}
+	if (!is_own)
+		default_labels_mark_invitation(a->d, &invitation.folder, &pairing.token);
 	return commit(a, person_state_put_pairing(&pairing));
 }
 

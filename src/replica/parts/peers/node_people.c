@@ -190,8 +190,26 @@ static enum err write_date(struct node *n, const struct people_record *date)
 	return write_record(n, date);
 }
 
+static bool may_write_unasked(struct node *n)
+{
+	const struct roster_member *self = roster_find(n->roster, &n->config.device.pub);
+
+	if (!n->config.shares_invitations)
+		return false;
+	if (n->config.is_read_only)
+		return false;
+	if (!self || !node_roster_admits(n)) /* This device is still joining. */
+		return false;
+	if (self->sheet) /* A recovery key acts only during a recovery. */
+		return false;
+	return self->role == ROLE_ADMIN;
+}
+
 enum err node_people_on_invite(struct node *n, struct event *ev)
 {
+	if (ev->invite.record && ev->invite.record->action == PEOPLE_FOREIGN)
+		return may_write_unasked(n) ? write_record(n, ev->invite.record)
+					    : fail(ERR_REFUSED);
 	if (ev->invite.record && ev->invite.record->action == PEOPLE_UNTIL)
 		return write_date(n, ev->invite.record);
 	if (ev->invite.record && ev->invite.record->action == PEOPLE_APPROVE)
@@ -240,21 +258,6 @@ static enum err tick(struct node *n)
 	const enum err e = write_next(n);
 
 	return e == ERR_FULL ? ERR_OK : e;
-}
-
-static bool may_write_unasked(struct node *n)
-{
-	const struct roster_member *self = roster_find(n->roster, &n->config.device.pub);
-
-	if (!n->config.shares_invitations)
-		return false;
-	if (n->config.is_read_only)
-		return false;
-	if (!self || !node_roster_admits(n)) /* This device is still joining. */
-		return false;
-	if (self->sheet) /* A recovery key acts only during a recovery. */
-		return false;
-	return self->role == ROLE_ADMIN;
 }
 
 static void roster_grew(struct node *n)
