@@ -2,12 +2,12 @@
 # One static library for each group of layers, so that tests can link everything except main().
 # libcore.a is pure (scripts/check-pure), and only libfront.a needs libfuse.
 noinst_LIBRARIES = libcore.a libsys.a libs3.a libreach.a libfront.a libdaemon.a libcli.a
-CORE_LIBS = libcore.a $(SODIUM_LIBS) $(GCRYPT_LIBS) $(XXHASH_LIBS) $(INIH_LIBS)
+CORE_LIBS = libcore.a $(SODIUM_LIBS) $(GCRYPT_LIBS) $(XXHASH_LIBS) $(INIH_LIBS) -lunistring
 SYS_LIBS = libsys.a $(CORE_LIBS) $(LMDB_LIBS) $(ZSTD_LIBS) $(JANSSON_LIBS) $(UV_LIBS)
 S3_LIBS = libs3.a libsys.a $(CORE_LIBS) $(EXPAT_LIBS)
 REACH_LIBS = libreach.a libsys.a $(CORE_LIBS)
 FRONT_LIBS = libfront.a $(SYS_LIBS) $(FUSE_LIBS)
-DAEMON_LIBS = libdaemon.a $(FRONT_LIBS) -lunistring
+DAEMON_LIBS = libdaemon.a $(FRONT_LIBS)
 CLI_LIBS = libcli.a $(DAEMON_LIBS) $(QRENCODE_LIBS) $(MICROHTTPD_LIBS) $(SECCOMP_LIBS) \
 	$(SYSTEMD_LIBS) $(ZLIB_LIBS)
 libcore_a_SOURCES =

@@ -18,6 +18,7 @@ libcore_a_SOURCES += \
 	src/base/ini_line.c src/base/ini_line.h \
 	src/base/map.c src/base/map.h \
 	src/base/multihash.c src/base/multihash.h \
+	src/base/name_key.c src/base/name_key.h \
 	src/base/ratelimit.c src/base/ratelimit.h \
 	src/base/rd.c src/base/rd.h \
 	src/base/rng.c src/base/rng.h \

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* ignore.c - a pattern is cut at its slashes, and each part is left to fnmatch(3) */
 #include "base/ignore.h"
+#include "base/name_key.h"
 #include "base/room.h"
 #include "base/text.h"
 #include <fnmatch.h>
@@ -115,6 +116,81 @@ static const char *unsupported(const struct pattern_line *p, const char *pattern
 	return NULL;
 }
 
+/* Return true if a pattern seems to end with a comment.  "Invoice #12" and "Case #A/" do not. */
+static bool has_comment(const char *pattern)
+{
+	if (fnmatch("*/", pattern, 0) == 0 && fnmatch("*[ \t]# *", pattern, 0) != 0)
+		return false;
+	return fnmatch("*/[ \t]#*", pattern, 0) == 0 || fnmatch("*[ \t][ \t]#*", pattern, 0) == 0 ||
+	       fnmatch("*[ \t]#[!0-9*?[]*", pattern, 0) == 0 || strstr(pattern, " //");
+}
+
+/* Return true if a quotation mark starts a name of a pattern, and another one ends a name. */
+static bool is_quoted(const char *pattern)
+{
+	bool is_open = false;
+
+	for (const char *c = pattern; *c; c++) {
+		const size_t len = text_quote((struct bytes){(const uint8_t *)c, strnlen(c, 4)});
+
+		if (len && is_open && (!c[len] || c[len] == '/'))
+			return true;
+		is_open |= len && (c == pattern || c[-1] == '/');
+	}
+	return false;
+}
+
+/* Return true if a backslash in a pattern has nothing to escape, as in a path from Windows. */
+static bool has_windows_separator(const char *pattern)
+{
+	for (const char *c = pattern; (c = strchr(c, '\\')); c += 2) {
+		const uint8_t next = text_lower((uint8_t)c[1]);
+
+		if (!next || (next >= 'a' && next <= 'z') || (next >= '0' && next <= '9'))
+			return true;
+	}
+	return false;
+}
+
+/* Return true if a pattern has a name that no path has: ".", ".." or an empty one. */
+static bool has_impossible_name(const char *pattern)
+{
+	const char *part = pattern + (*pattern == '/');
+
+	do {
+		const size_t len = strcspn(part, "/");
+
+		if (len <= 2 && strspn(part, ".") == len)
+			return true;
+		part += len + (part[len] == '/');
+	} while (*part);
+	return false;
+}
+
+/* Return why a pattern in the style of a shell or of Windows misses what it names, or NULL. */
+static const char *mistyped(const char *pattern)
+{
+	const char *start = pattern + (*pattern == '/');
+	struct bytes visible = text_skip_blanks(bytes_text(pattern));
+
+	if (text_take(&visible, '#')) /* An indented comment has no effect, as intended. */
+		return nullptr;
+	if (has_comment(pattern))
+		return "has a comment, which needs a line of its own; write \\# in a name";
+	if (is_quoted(pattern))
+		return "has quotation marks, which count as part of the name; remove them";
+	if (fnmatch("~/*", start, 0) == 0 || fnmatch("$HOME/*", start, 0) == 0 ||
+	    fnmatch("${HOME}/*", start, 0) == 0)
+		return "starts at the home directory; write the path from this file's directory";
+	if (has_windows_separator(pattern))
+		return "has a backslash as in Windows; write /";
+	if (has_impossible_name(pattern))
+		return "has ./, ../ or an empty name, which no path has; write /NAME";
+	if (fnmatch("\\*.*[ \t,;]\\*.*", pattern, 0) == 0)
+		return "has several patterns; write one on each line";
+	return nullptr;
+}
+
 /* Note the lines of a file from Syncthing that have another meaning there. */
 static void check_syncthing(struct ignore *l)
 {
@@ -150,6 +226,7 @@ static bool add_line(struct ignore *l, size_t from, size_t len, uint32_t line)
 	check_pattern(l, p.written, line);
 	at = take_prefixes(&p, at);
 	note_problem(l, line, unsupported(&p, at));
+	note_problem(l, line, mistyped(at));
 	p.by_character = p.any_depth && strpbrk(at, "?[");
 	l->is_syncthing |= p.any_depth && !p.by_character; /* adoption writes such lines */
 	p.rooted = *at == '/';
@@ -307,17 +384,42 @@ static bool reduce(const uint32_t *text, const uint32_t *pattern, char ret[PART_
 	return true;
 }
 
-static bool part_matches(const struct pattern_line *p, const char *part, const char *name)
+static bool glob_matches(const struct pattern_line *p, const char *part, const char *name,
+			 bool by_character)
 {
 	uint32_t pattern[PART_MAX], text[PART_MAX];
 	char reduced[2][PART_MAX];
 
-	if (p->by_character && characters(part, pattern) && characters(name, text) &&
+	if (by_character && characters(part, pattern) && characters(name, text) &&
 	    reduce(pattern, pattern, reduced[0]) && reduce(text, pattern, reduced[1])) {
 		part = reduced[0];
 		name = reduced[1];
 	}
 	return fnmatch(part, name, p->any_case ? FNM_CASEFOLD : 0) == 0;
+}
+
+static bool is_ascii(const char *text)
+{
+	while (*text && !(*text & 0x80))
+		text++;
+	return !*text;
+}
+
+/* A part matches all that it does in git.  One with accents also matches a name that looks the
+ * same, but is encoded differently. */
+static bool part_matches(const struct pattern_line *p, const char *part, const char *name)
+{
+	char composed[2][3 * PART_MAX]; /* NFC makes a text at most three times as long. */
+
+	if (glob_matches(p, part, name, p->by_character))
+		return true;
+	if (is_ascii(part) || is_ascii(name))
+		return false;
+	if (!is_utf8(bytes_text(part)) || !is_utf8(bytes_text(name)))
+		return false;
+	return name_key_compose(part, composed[0], sizeof(composed[0])) &&
+	       name_key_compose(name, composed[1], sizeof(composed[1])) &&
+	       glob_matches(p, composed[0], composed[1], strpbrk(part, "?[") != nullptr);
 }
 
 /* Return true if a line names something inside the directory dir; "" is the root. */

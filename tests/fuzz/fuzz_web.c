@@ -7,6 +7,7 @@
  * also a call from the listener to its parent.
  */
 #include "base/escape.h"
+#include "base/name_key.h"
 #include "base/text.h"
 #include "cli/http/http_syntax.h"
 #include "cli/web/web_action.h"
@@ -14,7 +15,6 @@
 #include "cli/web/web_gate.h"
 #include "cli/web/web_text.h"
 #include "cli/web/web_zip.h"
-#include "daemon/rpc/contents/name_key.h"
 #include "os/field.h"
 #include "os/paths.h"
 

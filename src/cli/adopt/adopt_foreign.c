@@ -11,7 +11,6 @@
 #include "cli/client/client.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
-#include "daemon/rpc/contents/name_key.h"
 #include "fuse/ignore/rules.h"
 #include "os/fdio.h"
 #include <assert.h>
@@ -124,8 +123,7 @@ static bool translate_line(struct bytes line, bool has_exceptions, struct wr *to
 	return !memmem(pattern.at, pattern.len - 1, "**", 2);
 }
 
-/* In .stignore, the first matching line decides, so the order is reversed.  Syncthing gives files
- * names with composed accents, so a line is also added in decomposed form. */
+/* In .stignore, the first matching line decides, so the order is reversed. */
 void adopt_foreign_translate(struct bytes text, struct wr *to)
 {
 	const bool has_exceptions = text.len && memchr(text.at, '!', text.len);
@@ -137,12 +135,8 @@ void adopt_foreign_translate(struct bytes text, struct wr *to)
 		while (start && text.at[start - 1] != '\n' && text.at[start - 1] != '\r')
 			start--;
 		const struct bytes line = text_trim((struct bytes){text.at + start, end - start});
-		auto_wr decomposed = {0};
 
 		(void)translate_line(line, has_exceptions, to);
-		name_key_decompose(line, &decomposed);
-		if (!bytes_equal(line, wr_view(&decomposed)))
-			(void)translate_line(wr_view(&decomposed), has_exceptions, to);
 		end = start;
 	}
 	wr_bytes(to, bytes_text("/.stfolder\n/.stignore\n/.stversions\n"));

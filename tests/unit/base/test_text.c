@@ -77,6 +77,82 @@ static void test_ignore_files(void **state)
 		"it contains NUL bytes, so it is binary or mixes encodings");
 }
 
+static void test_mistyped_rules(void **state)
+{
+	static const struct {
+		const char *line, *reason; /* no reason: it is not reported */
+	} rows[] = {
+		{"./Payroll/", "has ./"},
+		{"!../Payroll", "has ./"},
+		{"Payroll/.", "has ./"},
+		{"HR//Payroll", "has ./"},
+		{"/", "has ./"},
+		{"~/docs/Payroll", "starts at the home"},
+		{"$HOME/docs/Payroll", "starts at the home"},
+		{"${HOME}/docs/Payroll", "starts at the home"},
+		{"\"My Payroll\"", "has quotation"},
+		{"'My Payroll/'", "has quotation"},
+		{"HR/\"My Payroll\"/*.pdf", "has quotation"},
+		{"\u201cPayroll\u201d/", "has quotation"},
+		{"Payroll/ # private", "has a comment"},
+		{"Payroll #private", "has a comment"},
+		{"Payroll\t# also HR/", "has a comment"},
+		{"Payroll/ #2026", "has a comment"},
+		{"Payroll  #2026", "has a comment"},
+		{"Payroll // private", "has a comment"},
+		{"HR\\Payroll", "has a backslash"},
+		{".\\2026", "has a backslash"},
+		{"Payroll\\", "has a backslash"},
+		{"*.key *.pem", "has several"},
+		{"*.key,*.pem", "has several"},
+		{.line = "/.../.env/"},
+		{.line = "**/"},
+		{.line = "~$*"},
+		{.line = "\\~/"},
+		{.line = "$RECYCLE.BIN/"},
+		{.line = "Ann's 'final' draft"},
+		{.line = "'90s/Kids' songs"},
+		{.line = "\\\"Heroes\""},
+		{.line = "Invoice #12.pdf"},
+		{.line = "Invoice #*"},
+		{.line = "/Case #A/build/"},
+		{.line = "Case \\#A"},
+		{.line = "C#/bin"},
+		{.line = "a\\\\b\\ c\\.d"},
+		{.line = "Screenshot *.png"},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		struct ignore *list = ignore_parse(bytes_text(rows[k].line));
+		const char *problem = ignore_problem(list);
+		char start[64];
+
+		(void)snprintf(start, sizeof(start), "line 1 %s",
+			       rows[k].reason ? rows[k].reason : "");
+		if (rows[k].reason ? !bytes_prefix(bytes_text(problem), bytes_text(start))
+				   : problem[0])
+			fail_msg("%s: \"%s\"", rows[k].line, problem);
+		ignore_free(list);
+	}
+}
+
+static void test_rules_with_accents(void **state)
+{
+	(void)state;
+	ignores(LITERAL("Geh\u00e4lter"), "Geha\u0308lter", 1, "");
+	ignores(LITERAL("Geha\u0308lter"), "Geh\u00e4lter", 1, "");
+	ignores(LITERAL("Gr\u00fcn M\u00e4rz*"), "Gru\u0308n M\u00e4rz.pdf", 1, "");
+	ignores(LITERAL("[\u00c4\u00e4]rzte"), "A\u0308rzte", 1, "");
+	ignores(LITERAL("[\u00c4\u00e4]rzte"), "\u00e4rzte", 1, "");
+	ignores(LITERAL("\ud55c"), "\u1112\u1161\u11ab", 1, "");
+	ignores(LITERAL("Geha*"), "Geha\u0308lter", 1, ""); /* as in git */
+	ignores(LITERAL("Geha*"), "Geh\u00e4lter", 0, "");
+	ignores(LITERAL("Geh\u00e4lter"), "Gehalter", 0, "");
+	ignores(LITERAL("Geh\u00e4lter"), "Geha\u0301lter", 0, "");
+	ignores(LITERAL("\ufffd"), "\xe4", 0, "");
+}
+
 /* The line that the limit cuts must not count as the shorter pattern "*". */
 static void test_large_ignore_file(void **state)
 {
@@ -299,6 +375,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_decoding),
 		cmocka_unit_test(test_ignore_files),
+		cmocka_unit_test(test_mistyped_rules),
+		cmocka_unit_test(test_rules_with_accents),
 		cmocka_unit_test(test_large_ignore_file),
 		cmocka_unit_test(test_wrapped_invitations),
 		cmocka_unit_test(test_other_invitations),

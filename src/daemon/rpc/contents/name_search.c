@@ -6,8 +6,8 @@
  * one ended.  Unlike folder/tour.h, the walk reads no attributes.
  */
 #include "daemon/rpc/contents/name_search.h"
+#include "base/name_key.h"
 #include "base/treewalk.h"
-#include "daemon/rpc/contents/name_key.h"
 #include "os/clock.h"
 
 #define SLICE_USEC 200000

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* name_sort.c - sort a directory by a column: see name_sort.h */
 #include "daemon/rpc/contents/name_sort.h"
+#include "base/name_key.h"
 #include "base/room.h"
-#include "daemon/rpc/contents/name_key.h"
 #include "folder/tour.h"
 
 struct item {

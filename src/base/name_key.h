@@ -14,7 +14,8 @@ void name_key_fold(struct bytes name, struct wr *ret);
  * then compare by value, and "a.txt" precedes "a 2.txt". */
 void name_key_natural(const char *folded, struct wr *to);
 
-/* Append a name in Unicode's decomposed form, as macOS writes it. */
-void name_key_decompose(struct bytes name, struct wr *to);
+/* Copy a name in UTF-8 to ret, with its accents composed as a keyboard types them (NFC).  macOS
+ * writes them decomposed.  Returns false if the result needs more than size bytes. */
+bool name_key_compose(const char *name, char *ret, size_t size);
 
 #endif

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* name_key.c - compare names as people do; the only user of libunistring */
-#include "daemon/rpc/contents/name_key.h"
+#include "base/name_key.h"
 #include "base/text.h"
 #include <unicase.h>
 #include <unictype.h>
@@ -75,11 +75,14 @@ void name_key_natural(const char *folded, struct wr *to)
 	wr_u8(to, 0);
 }
 
-void name_key_decompose(struct bytes name, struct wr *to)
+bool name_key_compose(const char *name, char *ret, size_t size)
 {
-	size_t size = 0;
-	uint8_t *decomposed = u8_normalize(UNINORM_NFD, name.at, name.len, NULL, &size);
+	size_t len = size;
+	uint8_t *composed = u8_normalize(UNINORM_NFC, (const uint8_t *)name, strlen(name) + 1,
+					 (uint8_t *)ret, &len);
 
-	wr_bytes(to, decomposed ? (struct bytes){decomposed, size} : name);
-	free(decomposed);
+	if (composed == (uint8_t *)ret)
+		return true;
+	free(composed);
+	return false;
 }
