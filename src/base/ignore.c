@@ -341,6 +341,28 @@ bool ignore_pattern_at(const struct ignore *l, uint32_t index, struct bytes *ret
 	return true;
 }
 
+/* Return true if the character at c has a meaning, or is reported, only in that place. */
+static bool looks_like_syntax(const char *path, const char *c)
+{
+	if (c == path && strchr("!( #$~", *c))
+		return true;
+	if (c > path && c[-1] == ' ' && *c == '#')
+		return true;
+	return (c == path || c[-1] == '/') && text_quote(bytes_text(c));
+}
+
+void ignore_escape(struct wr *to, const char *path)
+{
+	const bool is_text = is_utf8(bytes_text(path));
+
+	for (const uint8_t *c = (const uint8_t *)path; *c; c++) {
+		if (strchr("\\*?[{", *c) || (*c == ' ' && !c[1]) ||
+		    looks_like_syntax(path, (const char *)c))
+			wr_u8(to, '\\');
+		wr_u8(to, *c < ' ' || (*c >= 0x80 && !is_text) ? '?' : *c);
+	}
+}
+
 static const char *behind(const char *part)
 {
 	return part + strlen(part) + 1;

@@ -3,7 +3,7 @@
 #ifndef IGNORE_H
 #define IGNORE_H
 
-#include "base/bytes.h"
+#include "base/wr.h"
 #include <stdbool.h>
 
 #define IGNORE_FILE_NAME ".peerfsignore"
@@ -20,6 +20,9 @@ bool ignore_is_empty(const struct ignore *l); /* accepts NULL */
 
 /* Get the pattern with this index as it is written, borrowed from l.  Returns false at the end. */
 bool ignore_pattern_at(const struct ignore *l, uint32_t index, struct bytes *ret);
+
+/* Append a pattern that matches a path literally.  "?" stands for a byte that no line can have. */
+void ignore_escape(struct wr *to, const char *path);
 
 struct ignore_match { /* the line that decides */
 	uint32_t layer, line; /* from 0; from 1, and 0 if none does */

@@ -3,6 +3,7 @@
 #include "base/format.h"
 #include "cli/client/client.h"
 #include "cli/client/request.h"
+#include "cli/conflicts/build_hints.h"
 #include "cli/conflicts/git_resolve.h"
 #include "cli/conflicts/merge_conflicts.h"
 #include "cli/families.h"
@@ -23,6 +24,8 @@ static enum exits run_conflicts(const struct call *call)
 		return x;
 	merge_conflicts_annotate(answer);
 	request_print(answer, show_conflicts);
+	if (!output_is_json())
+		build_hints_print(answer);
 	return EXIT_DONE;
 }
 

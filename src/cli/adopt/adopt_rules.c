@@ -102,34 +102,11 @@ bool adopt_rules_make_local(int source)
 	return unlinkat(source, RULES_SHARED, 0) == 0;
 }
 
-/* Return true if the character at c would start a comment, a quotation or the home directory. */
-static bool looks_like_syntax(const char *path, const char *c)
-{
-	if (c == path && strchr("#$~", *c))
-		return true;
-	if (c > path && c[-1] == ' ' && *c == '#')
-		return true;
-	return (c == path || c[-1] == '/') && text_quote(bytes_text(c));
-}
-
-/* Escape a path for use in a pattern.  "?" stands for a byte that a line cannot have. */
-static void put_escaped(struct wr *to, const char *path)
-{
-	const bool is_utf8 = client_is_utf8(path);
-
-	for (const uint8_t *c = (const uint8_t *)path; *c; c++) {
-		if (strchr("\\*?[{", *c) || (*c == ' ' && !c[1]) ||
-		    looks_like_syntax(path, (const char *)c))
-			wr_u8(to, '\\');
-		wr_u8(to, *c < ' ' || (*c >= 0x80 && !is_utf8) ? '?' : *c);
-	}
-}
-
 /* Write a pattern for one path. */
 static void put_pattern(struct wr *to, const char *path)
 {
 	wr_u8(to, '/');
-	put_escaped(to, path);
+	ignore_escape(to, path);
 }
 
 static bool take_prefix(struct bytes *text, const char *prefix)
@@ -253,9 +230,7 @@ static int match(struct adopt_rules *r, int root, const char *path, bool is_dir)
 
 void adopt_rules_put_dir(struct wr *lines, const char *path)
 {
-	if (strchr("!( ", path[0])) /* These have a meaning at the start of a line. */
-		wr_u8(lines, '\\');
-	put_escaped(lines, path);
+	ignore_escape(lines, path);
 	wr_bytes(lines, bytes_text("/\n"));
 }
 

@@ -56,16 +56,39 @@ enum builddir_name builddir_name_of(struct bytes name)
 	return BUILDDIR_NAME_NONE;
 }
 
-size_t builddir_first_in(struct bytes path)
+static size_t first_in(struct bytes path, bool (*matches)(struct bytes name))
 {
 	for (size_t start = 0, at = 0; at < path.len; at++) {
 		if (path.at[at] != '/')
 			continue;
-		if (builddir_name_of((struct bytes){path.at + start, at - start}))
+		if (matches((struct bytes){path.at + start, at - start}))
 			return at;
 		start = at + 1;
 	}
 	return 0;
+}
+
+static bool is_tool_name(struct bytes name)
+{
+	return builddir_name_of(name) != BUILDDIR_NAME_NONE;
+}
+
+size_t builddir_first_in(struct bytes path)
+{
+	return first_in(path, is_tool_name);
+}
+
+static bool may_be_output(struct bytes name)
+{
+	if (bytes_prefix(name, bytes_text("build-")) ||
+	    bytes_prefix(name, bytes_text("cmake-build-")))
+		return true;
+	return toolfile_is(name, TOOLFILE_OUTPUT_DIR) || is_tool_name(name);
+}
+
+size_t builddir_first_possible_in(struct bytes path)
+{
+	return first_in(path, may_be_output);
 }
 
 bool builddir_is_build_file(struct bytes name)

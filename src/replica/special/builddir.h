@@ -35,6 +35,10 @@ bool builddir_is_cache_anywhere(struct bytes name);
  * name, or 0.  The last name counts only if a slash follows it. */
 size_t builddir_first_in(struct bytes path);
 
+/* Do the same for the first directory whose name suggests a tool's output, such as "build-debug" or
+ * "out".  That is enough for advice, but not to keep it local. */
+size_t builddir_first_possible_in(struct bytes path);
+
 /* Return true for the name of a tool's main file, such as "Cargo.toml". */
 bool builddir_is_build_file(struct bytes name);
 

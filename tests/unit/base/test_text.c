@@ -137,6 +137,23 @@ static void test_mistyped_rules(void **state)
 	}
 }
 
+static void test_escaped_names(void **state)
+{
+	static const char *const names[] = {"#a",    "!a",      "(?i)a",        " a ",
+					    "a # b", "\"a\"",   "a\\b",         "[a]*?",
+					    "{a,b}", "*.a *.b", "\u201ca\u201d"};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(names); k++) {
+		struct wr line = {0};
+
+		ignore_escape(&line, names[k]);
+		ignores(wr_view(&line), names[k], 1, "");
+		ignores(wr_view(&line), "a", 0, "");
+		wr_fini(&line);
+	}
+}
+
 static void test_rules_with_accents(void **state)
 {
 	(void)state;
@@ -376,6 +393,7 @@ int main(void)
 		cmocka_unit_test(test_decoding),
 		cmocka_unit_test(test_ignore_files),
 		cmocka_unit_test(test_mistyped_rules),
+		cmocka_unit_test(test_escaped_names),
 		cmocka_unit_test(test_rules_with_accents),
 		cmocka_unit_test(test_large_ignore_file),
 		cmocka_unit_test(test_wrapped_invitations),
