@@ -51,9 +51,11 @@ import delays  # noqa: E402
 import devices  # noqa: E402
 import harness  # noqa: E402
 import isolation  # noqa: E402
+import known_faults  # noqa: E402
 import released  # noqa: E402
 
 pytest_plugins = ["case_results"]
+EXCEPTIONS = known_faults.read_entries(TESTS / "exceptions")
 
 
 @functools.lru_cache
@@ -120,6 +122,7 @@ def pytest_itemcollected(item):
         item.add_marker("data_loss")
     if RACING.match(item.nodeid):
         item.add_marker("racing")
+    known_faults.mark(item, EXCEPTIONS)
 
 
 def slow_first(items):

@@ -3,14 +3,15 @@
 
 import os
 
-from devices import eventually, read, skip, write
+import pytest
+
+from devices import eventually, read, write
 
 MEMBERS = 36
 
 
+@pytest.mark.full
 def few_sessions_and_every_file_is_readable(make):
-    if not os.environ.get("PEERFS_FULL"):
-        skip("36 daemons take a minute; set PEERFS_FULL=1")
     members = [make(f"d{number}") for number in range(MEMBERS)]
     members[0].create()
     for member in members[1:]:

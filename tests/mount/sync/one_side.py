@@ -293,13 +293,7 @@ def random_work_after_a_missed_choice(make):
     work_after_a_missed_choice(make, seeds)
 
 
-def known_fault(seed, reason):
-    return pytest.param(seed, marks=pytest.mark.xfail(reason=reason, raises=SideDiffers))
-
-
-@pytest.mark.parametrize("seed", [
-    known_fault(247, "resolve refuses if both sides renamed one file: the history lacks one name"),
-    known_fault(314, "resolve keeps a symbolic link that the other side moved over a file")])
+@pytest.mark.parametrize("seed", [247, 314])
 def known_faults_after_a_missed_choice(make, seed):
     work_after_a_missed_choice(make, [seed])
 

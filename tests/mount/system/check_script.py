@@ -3,6 +3,7 @@
 
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
@@ -20,6 +21,7 @@ PROJECT = {
     "tests/a.c": MAIN,
     "tests/b.c": "int main(void) { return FLAG; }\n",
     "tests/result.h": "#define RESULT 0\n",
+    "tests/exceptions": "",
     "scripts/check-stages": "default_stages=(unit) ci_stages=(unit)\npackages_of() { :; }\n"
                             "build_options() { :; }\nstage_unit() { tests gcc .; }\n",
 }
@@ -33,13 +35,18 @@ def write_old(path, text):
     os.utime(path, (1, 1))
 
 
+def entry(heading, *names):
+    """Return an entry of tests/exceptions."""
+    return "\n\t".join([heading, *names]) + "\n"
+
+
 def make_project(changes):
     if not shutil.which("autoreconf"):
         skip("no autoreconf")
     top = pathlib.Path(tempfile.mkdtemp())
     for name, text in {**PROJECT, **changes}.items():
         write_old(top / name, text)
-    for name in ("check", "check-workspace", "copy-sources", "packages"):
+    for name in ("check", "check-results", "check-workspace", "copy-sources", "packages"):
         shutil.copy(f"{SOURCE}/scripts/{name}", top / "scripts")
     return top
 
@@ -89,6 +96,7 @@ printf '%s\\t%s\\t0\\t%s\\n' pass tests/good '' $result tests/flaky '' \\
 def test_a_failure_is_final_and_a_known_fault_is_listed():
     top = make_project({
         "Makefile.am": "mount-programs:\nprint-tests:\n", "tests/mount/run": FAKE_PYTEST,
+        "tests/exceptions": entry("fault AssertionError: a reason", "tests/known"),
         "scripts/check-stages": PROJECT["scripts/check-stages"].replace("tests gcc .",
                                                                         "mount_tests gcc")})
     done = subprocess.run([top / "scripts/check"], stdout=subprocess.PIPE, text=True,
@@ -96,3 +104,44 @@ def test_a_failure_is_final_and_a_known_fault_is_listed():
     assert done.stdout.splitlines()[-3:] == [
         "known fault: tests/known: a reason", "failed: unit: tests/flaky",
         "3 passed, 1 failed, 1 xfailed"], done.stdout
+
+
+# One result of each kind, from a step, from the cases of a C test, and from pytest.
+EACH_KIND = r"""default_stages=(unit) ci_stages=(unit)
+packages_of() { :; }
+build_options() { :; }
+stage_unit() {
+    step skips sh -c 'echo no tool; exit 77'
+    step fails false
+    step passes true
+    record skip 'tests/t.py::case[a-1]' 'no tool'
+    record xfail tests/t.py::marked 'a marker'
+    tests gcc .
+}
+"""
+CMOCKA = r"""#include <stdio.h>
+int main(void) { return puts("[  SKIPPED ] skips\n[  SKIPPED ] faulty\n[  SKIPPED ] 2 tests") < 0; }
+"""
+FAULTS = entry("fault: it is wrong", "fails", "tests/a::faulty")
+
+
+@pytest.mark.slow(5)
+def test_only_listed_skips_and_faults_pass_in_ci():
+    def failures(option, exceptions):
+        write_old(top / "tests/exceptions", exceptions)
+        done = subprocess.run([top / "scripts/check", option], stdout=subprocess.PIPE, text=True,
+                              timeout=2 * PATIENCE)
+        assert "known fault: fails: it is wrong\n" in done.stdout, done.stdout
+        assert "known fault: tests/a::faulty: it is wrong\n" in done.stdout, done.stdout
+        found = dict(re.findall(r"(?m)^failed: unit: (\S+): (.*)", done.stdout))
+        assert all("tests/exceptions" in advice for advice in found.values()), done.stdout
+        assert done.returncode == bool(found), done.stdout
+        return set(found)
+
+    top = make_project({"scripts/check-stages": EACH_KIND, "tests/a.c": CMOCKA})
+    assert failures("--quick", FAULTS + entry("fault: gone", "passes", "tests/a::fixed")) == {
+        "passes", "tests/a::fixed", "tests/t.py::marked"}
+    faults = FAULTS + entry("fault OSError: a marker", "tests/t.py::marked")
+    for option in "--ci", "--failed":
+        assert failures(option, faults) == {"skips", "tests/a::skips", "tests/t.py::case[a-1]"}
+    assert not failures("--ci", faults + entry("skip: why", "*skips", "tests/t.py::case[a-*]"))

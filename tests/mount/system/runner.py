@@ -2,6 +2,8 @@
 """runner - conftest.py and lib/isolation.py report every failure and leave nothing behind"""
 
 import os
+import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -12,6 +14,7 @@ from xml.etree import ElementTree
 import pytest
 
 import barrier
+import known_faults
 from daemons import alone
 from delays import slow_down
 from devices import PATIENCE, SOURCE, eventually, pair, read, write
@@ -125,19 +128,24 @@ def daemon_crashes_on_purpose(make):
     crash(a)
     assert "peerfsd: fatal signal SIGSEGV in thread " in a.log_text()
 
-@pytest.mark.xfail(reason="it is wrong", raises=AssertionError)
 def known_fault():
     raise AssertionError
 
-@pytest.mark.xfail(reason="it is wrong", raises=AssertionError)
 def known_fault_is_gone():
     pass
 
-@pytest.mark.xfail(reason="it is wrong", raises=AssertionError)
 def known_fault_with_a_crash(make):
     crash(alone(make))
     raise AssertionError
+
+@pytest.mark.parametrize("error", [AssertionError, OSError])
+def table(error):
+    raise error
 '''
+
+EXCEPTIONS = "\n\t".join(["fault AssertionError: it is wrong",
+                          "tests/mount/sample/sample.py::known_fault*",
+                          "tests/mount/sample/sample.py::table[*Error]"])
 
 WAITS = '''
 import os, signal
@@ -156,6 +164,7 @@ def start_pytest(top, text):
     os.symlink(tests + "/lib", top + "/tests/lib")
     for name in "conftest.py", "pytest.ini", "mount/basic":
         shutil.copy(os.path.join(tests, name), f"{top}/tests/{name}")
+    write(top + "/tests/exceptions", EXCEPTIONS.encode())
     write(top + "/tests/mount/sample/sample.py", text.encode())
     return subprocess.Popen(
         [sys.executable, "-m", "pytest", "--junitxml", top + "/results.xml",
@@ -203,9 +212,19 @@ def test_crashes_and_known_faults():
         "command_crashes": "fail", "machine_does_not_boot": "fail",
         "grandchild_crashes": "fail", "watched_log_has_a_crash": "fail",
         "daemon_crashes_on_purpose": "pass", "known_fault": "xfail", "known_fault_is_gone": "fail",
-        "known_fault_with_a_crash": "fail"}
+        "known_fault_with_a_crash": "fail", "table[AssertionError]": "xfail",
+        "table[OSError]": "fail"}
     for text in "peerfsd was killed by SIGSEGV", "peerfs was killed by SIGBUS", "did not boot":
         assert text in output, text
+
+
+@pytest.mark.no_mount
+def test_each_listed_case_exists():
+    for entry in known_faults.read_entries(pathlib.Path(SOURCE, "tests/exceptions")):
+        if found := re.match(r"(tests/[^*:]+)::(\w+)", entry.name):
+            file, case = found.groups()
+            source = read(f"{SOURCE}/{file}" + ("" if file.endswith(".py") else ".c")).decode()
+            assert re.search(rf"(?m)^(def|static void) {case}", source), entry
 
 
 @pytest.mark.crashes

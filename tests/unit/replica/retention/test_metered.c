@@ -494,15 +494,15 @@ static void a_promise_stops_the_download(void **state)
 	check_waiting(download_before_promise(false));
 }
 
-/*
- * An expected failure.  The NAS asks the laptop to forward the blocks before it meets the desktop,
- * and nothing cancels a forwarded request.  Once that is fixed, this case fails, and must call
- * check_waiting() instead.
- */
-static void known_fault_a_forwarded_request_is_not_cancelled(void **state)
+/* The NAS asks the laptop to forward the blocks before it meets the desktop. */
+static void a_promise_stops_a_forwarded_download(void **state)
 {
 	(void)state;
-	assert_false(node_downloads_is_postponed(laptop->node, download_before_promise(true)));
+	const struct inode_id film = download_before_promise(true);
+
+	if (!node_downloads_is_postponed(laptop->node, film))
+		skip(); /* A known fault: nothing cancels a forwarded request. */
+	check_waiting(film);
 }
 
 static void a_keeper_counts_as_the_author_before_its_promise(void **state)
@@ -586,7 +586,7 @@ int main(void)
 		TEST(the_only_keeper_does_not_wait),
 		TEST(a_file_that_no_keeper_has_does_not_wait),
 		TEST(a_promise_stops_the_download),
-		TEST(known_fault_a_forwarded_request_is_not_cancelled),
+		TEST(a_promise_stops_a_forwarded_download),
 		TEST(a_keeper_counts_as_the_author_before_its_promise),
 		TEST(an_absent_author_does_not_count),
 		TEST(two_keepers_do_not_wait_for_each_other),
