@@ -459,17 +459,14 @@ static enum err seek_nameless(struct purge_plan *p)
 
 /* ---- counting ---- */
 
-/* List a former name of a conflict copy if the list erases its file's names of that time.  The
- * search by path misses it after a rename.  The item gets the path of the file. */
-static enum err add_if_copy(struct purge_plan *p, const struct history_name *name)
+/* List a conflict copy whose name is erased with those of its file.  The search by path misses it
+ * after a rename.  The item gets the path of the file. */
+static enum err add_copy(struct purge_plan *p, const struct history_name *name,
+			 struct inode_id original)
 {
-	struct inode_id id;
-	struct dot version;
-	const struct purge_item *file =
-		past_was_copy(p->view, name->inode, &id, &version) ? find_item(p, id) : NULL;
+	const struct purge_item *file = find_item(p, original);
 
-	if (!file || name->until.t > file->entry.names_t)
-		return p->view->bad;
+	assert(file);
 	const struct purge_item found = {.entry = {name->inode, 0, name->until.t},
 					 .state = PURGE_ITEM_DELETED,
 					 .type = TYPE_FILE,
@@ -486,15 +483,23 @@ static enum err count_name(struct purge_plan *p)
 		if (!p->view->bad && p->result.item_count > purge_list_count(p->result.list))
 			return end_finding(p);
 		p->phase = VERSIONS;
-	} else if (history_purge_has_name(p->result.list, &name)) {
-		struct purge_item *item = find_item(p, name.inode);
-
-		assert(item);
-		item->names++;
-		p->result.has_news |= !history_purge_has_name(p->config.earlier, &name);
-	} else {
-		return add_if_copy(p, &name);
+		return p->view->bad;
 	}
+	const struct purge_name_facts facts =
+		history_purge_name_facts(p->view, p->result.list, &name);
+	const enum purge_name_reason reason = history_purge_judge_name(&facts);
+
+	if (p->view->bad)
+		return p->view->bad;
+	if (reason == PURGE_NAME_WITH_ORIGINAL)
+		return add_copy(p, &name, facts.original);
+	if (reason != PURGE_NAME_LISTED)
+		return ERR_OK;
+	struct purge_item *item = find_item(p, name.inode);
+
+	assert(item);
+	item->names++;
+	p->result.has_news |= !history_purge_has_name(p->view, p->config.earlier, &name);
 	return p->view->bad;
 }
 

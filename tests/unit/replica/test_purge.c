@@ -12,6 +12,7 @@
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/load/node_floor_raise_impl.h"
 #include "replica/parts/peers/node_import.h"
+#include "replica/tree/history/history_purge.h"
 #include "replica/tree/history/history_rows.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -983,6 +984,46 @@ static void test_a_joiner_skips_a_complete_purge(void **state)
 
 #define TEST(name) PAIR_STEPS_TEST(name, &p)
 
+static void test_which_names_a_purge_erases(void **state)
+{
+	constexpr uint64_t ended = 20;
+	static const struct {
+		uint64_t listed_t;
+		bool is_copy, is_promoted;
+		uint64_t original_listed_t;
+		enum purge_name_reason reason;
+	} table[] = {
+		/* An ordinary file: */
+		{0, false, false, 0, PURGE_NAME_NOT_LISTED},
+		{ended - 1, false, false, 0, PURGE_NAME_NOT_LISTED},
+		{ended, false, false, 0, PURGE_NAME_LISTED},
+		{UINT64_MAX, false, false, 0, PURGE_NAME_LISTED},
+		/* A conflict copy: */
+		{0, true, false, 0, PURGE_NAME_ORIGINAL_NOT_LISTED},
+		{0, true, false, ended - 1, PURGE_NAME_ORIGINAL_NOT_LISTED},
+		{0, true, false, ended, PURGE_NAME_WITH_ORIGINAL},
+		{ended - 1, true, false, UINT64_MAX, PURGE_NAME_WITH_ORIGINAL},
+		{ended, true, false, 0, PURGE_NAME_LISTED},
+		{ended, true, false, ended, PURGE_NAME_LISTED},
+		/* One that has become a file: */
+		{0, true, true, UINT64_MAX, PURGE_NAME_OF_OWN_FILE},
+		{ended - 1, true, true, ended, PURGE_NAME_OF_OWN_FILE},
+		{ended, true, true, 0, PURGE_NAME_LISTED},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(table); k++) {
+		const struct purge_name_facts facts = {.until_t = ended,
+						       .listed_t = table[k].listed_t,
+						       .is_copy = table[k].is_copy,
+						       .is_promoted = table[k].is_promoted,
+						       .original_listed_t =
+							       table[k].original_listed_t};
+
+		assert_int_equal(history_purge_judge_name(&facts), table[k].reason);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -1013,6 +1054,7 @@ int main(void)
 		TEST(test_a_joiner_takes_part_in_a_purge_that_waits),
 		TEST(test_a_joining_helper_erases_the_purged_blocks_that_it_gets),
 		TEST(test_a_joiner_skips_a_complete_purge),
+		cmocka_unit_test(test_which_names_a_purge_erases),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

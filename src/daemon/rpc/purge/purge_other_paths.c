@@ -30,9 +30,9 @@ static bool note_name(struct view *v, struct place_state *place, const struct hi
 		*place = (struct place_state){.first = *name};
 	if (name->type != TYPE_FILE || (place->has_purged && place->has_left))
 		return false;
-	if (history_purge_has_name(list, name))
+	if (history_purge_has_name(v, list, name))
 		place->has_purged = true;
-	else if (!history_purge_has_name(earlier, name) && !view_is_shown(v, name->inode))
+	else if (!history_purge_has_name(v, earlier, name) && !view_is_shown(v, name->inode))
 		place->has_left = true;
 	return place->has_purged && place->has_left;
 }

@@ -18,11 +18,52 @@ bool history_purge_has_version(struct bytes list, struct inode_id file,
 	return has;
 }
 
-bool history_purge_has_name(struct bytes list, const struct history_name *name)
+static uint64_t names_listed_until(struct bytes list, struct inode_id inode)
 {
 	struct purge_entry entry;
 
-	return purge_list_find(list, name->inode, &entry) && name->until.t <= entry.names_t;
+	return purge_list_find(list, inode, &entry) ? entry.names_t : 0;
+}
+
+struct purge_name_facts history_purge_name_facts(struct view *v, struct bytes list,
+						 const struct history_name *name)
+{
+	struct purge_name_facts facts = {.until_t = name->until.t,
+					 .listed_t = names_listed_until(list, name->inode)};
+	auto_inode own = {0};
+	struct dot version;
+
+	facts.is_copy = history_origin(v, name->inode, &facts.original, &version);
+	if (!facts.is_copy)
+		return facts;
+	facts.is_promoted =
+		cells_inode(v, name->inode, &own) || history_inode(v, name->inode, &own);
+	facts.original_listed_t = names_listed_until(list, facts.original);
+	return facts;
+}
+
+enum purge_name_reason history_purge_judge_name(const struct purge_name_facts *facts)
+{
+	assert(facts->is_copy || !facts->is_promoted);
+
+	if (facts->listed_t && facts->until_t <= facts->listed_t)
+		return PURGE_NAME_LISTED;
+	if (!facts->is_copy)
+		return PURGE_NAME_NOT_LISTED;
+	if (facts->is_promoted)
+		return PURGE_NAME_OF_OWN_FILE;
+	if (!facts->original_listed_t || facts->until_t > facts->original_listed_t)
+		return PURGE_NAME_ORIGINAL_NOT_LISTED;
+	/* The list lacks the copy if the admin's history of it had already expired. */
+	return PURGE_NAME_WITH_ORIGINAL;
+}
+
+bool history_purge_has_name(struct view *v, struct bytes list, const struct history_name *name)
+{
+	const struct purge_name_facts facts = history_purge_name_facts(v, list, name);
+	const enum purge_name_reason reason = history_purge_judge_name(&facts);
+
+	return reason == PURGE_NAME_LISTED || reason == PURGE_NAME_WITH_ORIGINAL;
 }
 
 bool history_purge_has_attributes(struct bytes list, struct inode_id inode)
@@ -58,22 +99,6 @@ struct purge_state history_purge_state(struct view *v, struct wr *buffer)
 	return state;
 }
 
-/* A conflict copy is named after its file.  The list lacks the copy if the admin's history had
- * already expired. */
-static bool has_name_of_original(struct view *v, struct bytes list, const struct history_name *name)
-{
-	struct purge_entry entry;
-	struct inode_id original;
-	struct dot version;
-	auto_inode own = {0};
-
-	if (!history_origin(v, name->inode, &original, &version))
-		return false;
-	if (cells_inode(v, name->inode, &own) || history_inode(v, name->inode, &own))
-		return false; /* The copy has become a file of its own. */
-	return purge_list_find(list, original, &entry) && name->until.t <= entry.names_t;
-}
-
 bool history_purge_has_row(struct view *v, struct bytes list, const struct rkey *key,
 			   struct bytes value)
 {
@@ -89,7 +114,7 @@ bool history_purge_has_row(struct view *v, struct bytes list, const struct rkey 
 		       history_purge_has_version(list, version.inode, &version.h.o, NULL);
 	if (key->b[1] != ROW_NAME || !history_read_name(v, key, value, &name))
 		return false;
-	return history_purge_has_name(list, &name) || has_name_of_original(v, list, &name);
+	return history_purge_has_name(v, list, &name);
 }
 
 enum err history_purge_rows(struct view *v, struct bytes list,

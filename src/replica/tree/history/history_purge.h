@@ -15,10 +15,36 @@
  * NULL, is set to the listed inode, which may be a conflict copy of the file. */
 bool history_purge_has_version(struct bytes list, struct inode_id file,
 			       const struct origin *version, struct inode_id *ret_by);
-bool history_purge_has_name(struct bytes list, const struct history_name *name);
 bool history_purge_has_attributes(struct bytes list, struct inode_id inode);
-/* Apply those three to any row of TABLE_HISTORY.  The names of a dropped conflict copy are erased
- * with those of its file. */
+
+struct purge_name_facts { /* about a name that has ended, and a list */
+	uint64_t until_t; /* when it ended */
+	uint64_t listed_t; /* the list erases its inode's names up to here; 0: none */
+	bool is_copy; /* the inode is a conflict copy */
+	bool is_promoted; /* that copy has become a file of its own */
+	struct inode_id original; /* the file that it is a copy of */
+	uint64_t original_listed_t; /* like listed_t, for that file */
+};
+
+enum purge_name_reason {
+	/* The name stays: */
+	PURGE_NAME_NOT_LISTED,
+	PURGE_NAME_OF_OWN_FILE, /* a promoted copy needs its own entry in the list */
+	PURGE_NAME_ORIGINAL_NOT_LISTED, /* for the time at which the copy's name ended */
+	/* The name is erased: */
+	PURGE_NAME_LISTED,
+	PURGE_NAME_WITH_ORIGINAL, /* the name of a conflict copy contains that of its file */
+};
+
+/* Gather the facts about a name.  Failures are in v->bad. */
+struct purge_name_facts history_purge_name_facts(struct view *v, struct bytes list,
+						 const struct history_name *name);
+/* Decide whether a purge erases a name.  This reads nothing but its argument. */
+enum purge_name_reason history_purge_judge_name(const struct purge_name_facts *facts);
+/* Return true if that decision is to erase the name. */
+bool history_purge_has_name(struct view *v, struct bytes list, const struct history_name *name);
+
+/* Return true if a list erases a row of TABLE_HISTORY, by the rule for its kind. */
 bool history_purge_has_row(struct view *v, struct bytes list, const struct rkey *key,
 			   struct bytes value);
 
