@@ -522,7 +522,38 @@ class Replica:
                 elif any(len({h.val.place for h in hs if h.val.place}) > 1
                          for d in s.parts for hs in self.links[d].values()):
                     out.append(("renamed twice", path))
+                elif self.is_joined(s.parts):
+                    out.append(("joined", path))
         return sorted(out)
+
+    def placement(self, d):
+        """Return the head that places directory d, or None."""
+        return next((self.place_of(d, n) for n in self.links[d]), None)
+
+    def had_entries(self, d, rename):
+        """Return whether directory d has an entry that was not created with knowledge of a rename."""
+        eff = self.build()[1]
+        live = {part for s in self.shown() if s.kind == "dir" for part in s.parts}
+        for i, ino in self.inodes.items():
+            if ino.type == "dir":
+                names = list(self.links[i]) if i in live and i in eff and eff[i][0] == d else []
+            elif any(self.place_of(i, n) for n in self.links[i]):
+                names = [n for n in self.links[i] if (h := self.place_of(i, n)) and h.val.place[0] == d]
+            else:
+                removal = self.kept_removal(i)
+                names = [removal.key[0]] if removal and removal.val.prev[0] == d else []
+            for n in names:
+                head = self.place_of(i, n)
+                if n[0] < rename.t or not head or not saw(head, rename):
+                    return True
+        return False
+
+    def is_joined(self, parts):
+        """Return whether a rename has merged two of these directories, both of which had entries."""
+        heads = {d: h for d in parts if (h := self.placement(d))}
+        return any(concurrent(rename, heads[other]) and self.had_entries(d, rename) and self.had_entries(other, rename)
+                   for d, rename in heads.items() if rename.val.prev not in (None, rename.val.place)
+                   for other in heads)
 
     def is_emptied(self, d, n):
         """Whether directory d was moved away from a place where another device removed it."""

@@ -142,7 +142,8 @@ static void print_conflicts(struct replica *r, struct wr *w)
 					    [CONFLICT_MOVE_SKIPPED] = "move skipped",
 					    [CONFLICT_SURVIVORS] = "kept: has survivors",
 					    [CONFLICT_RENAMED] = "renamed while edited",
-					    [CONFLICT_EMPTIED] = "emptied"};
+					    [CONFLICT_EMPTIED] = "emptied",
+					    [CONFLICT_JOINED] = "joined"};
 	struct conflicts *all = conflicts_new();
 	struct conflict c;
 	struct paths lines = {0};

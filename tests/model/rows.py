@@ -104,6 +104,7 @@ SCENARIOS = {
     ("rename a to n", "mkdir n"): (do("rename /a /n"), do("mkdir /n")),
     ("rename d to n", "mkdir n"): (do("rename /d /n"), do("mkdir /n", "create /n/x @")),
     ("rename d to n", "rename e to n"): (do("rename /d /n"), do("rename /e /n")),
+    ("rename d to n", "create e/x, rename e to n"): (do("rename /d /n"), do("create /e/x @", "rename /e /n")),
     ("move d into e", "move e into d"): (do("rename /d /e/d"), do("rename /e /d/e")),
     ("move d into e", "move e into a subdirectory of d"): (do("rename /d /e/d"), do("rename /e /d/s/e")),
     ("rmdir e", "create n in e"): (do("rmdir /e"), do("create /e/n @")),
@@ -329,6 +330,7 @@ class Merge:
         self.came = set()  # tokens of directories that are united elsewhere
         self.along = {}  # what came with a directory, unless a clause says otherwise
         self.beside = {}  # path of a conflict copy -> kind, as it is listed
+        self.joined = set()  # paths of directories that a rename has merged
         self.listed = None  # does the row say so
         self.twice = set()  # paths of what went to two places
         self.skipped = set()
@@ -461,6 +463,9 @@ class Merge:
                     self.placed.setdefault(q, x.clone())
         self.came |= {p.at[path].token for p in self.alone}
         self.placed[path].token = "?"  # that of the one born first
+        is_renamed = any(self.base.path_of(p.at[path].token) for p in self.alone)
+        if is_renamed and sum(any(q != path and under(q, path) for q in p.at) for p in self.alone) > 1:
+            self.joined.add(path)
 
     def later_place(self, path):
         x = self.base_thing(path)
@@ -611,7 +616,8 @@ class Merge:
 
     def conflicts(self):
         """{(kind, path)}, as every device must list them; each path once."""
-        out = {p: "renamed twice" for p in self.twice}
+        out = dict.fromkeys(self.joined, "joined")
+        out.update(dict.fromkeys(self.twice, "renamed twice"))
         out.update(dict.fromkeys(self.skipped, "move skipped"))
         out.update(self.beside)
         known = {x.token: x for x in self.base.at.values()}

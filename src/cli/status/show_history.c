@@ -114,6 +114,22 @@ static void print_emptied(const json_t *conflict, const char *mount)
 		   quote_path(mount, conflict, "path"));
 }
 
+static void print_joined(const json_t *conflict, const char *mount)
+{
+	const json_t *part;
+	size_t i;
+
+	json_array_foreach(json_object_get(conflict, "renamed_from"), i, part)
+	{
+		if (field_text(part, "path")[0])
+			output_say("    To get a copy of the directory that %s renamed: peerfs "
+				   "restore %s",
+				   field_text(part, "device"), quote_path(mount, part, "path"));
+	}
+	output_say("    To end the conflict and leave it as it is: peerfs resolve %s --keep both",
+		   quote_path(mount, conflict, "path"));
+}
+
 static void print_conflict(const json_t *conflict, const json_t *mounts, const json_t *own_names)
 {
 	const char *folder = field_text(conflict, "folder");
@@ -132,6 +148,8 @@ static void print_conflict(const json_t *conflict, const json_t *mounts, const j
 	print_side("base", mount, json_object_get(conflict, "base"));
 	if (json_object_get(conflict, "emptied_by"))
 		print_emptied(conflict, mount);
+	if (json_object_get(conflict, "renamed_from"))
+		print_joined(conflict, mount);
 	if (json_object_get(conflict, "mergeable"))
 		output_say("    %s: peerfs resolve %s --merge",
 			   field_flag(conflict, "mergeable") ? "It can be merged"

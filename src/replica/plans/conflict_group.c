@@ -62,7 +62,8 @@ static void add_listed(struct conflict_group *g, struct node *n, const struct li
 		return;
 	g->has_survived |= c->kind == CONFLICT_SURVIVORS;
 	g->is_location |= c->kind == CONFLICT_SURVIVORS || c->kind == CONFLICT_RENAMED_TWICE ||
-			  c->kind == CONFLICT_EMPTIED || c->kind == CONFLICT_MOVE_SKIPPED;
+			  c->kind == CONFLICT_EMPTIED || c->kind == CONFLICT_MOVE_SKIPPED ||
+			  c->kind == CONFLICT_JOINED;
 	add_member(g, n, &now);
 }
 

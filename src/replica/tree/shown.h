@@ -104,7 +104,8 @@ enum conflict_kind {
 	CONFLICT_MOVE_SKIPPED,
 	CONFLICT_SURVIVORS,
 	CONFLICT_RENAMED, /* edited under a name at which something else was put */
-	CONFLICT_EMPTIED /* a directory that one device moved while another removed it */
+	CONFLICT_EMPTIED, /* a directory that one device moved while another removed it */
+	CONFLICT_JOINED /* a directory that a rename has merged with another one */
 };
 
 /* What has been removed and may be forgotten some day: see tree/forget. */

@@ -532,6 +532,47 @@ def renamed_twice(make):
     ended(a, b)
 
 
+def two_directories_get_one_name(make):
+    """They are listed until resolved, and each can be restored with only its own files."""
+    def files(path):
+        return {os.path.relpath(f"{top}/{name}", path): read(f"{top}/{name}")
+                for top, _, names in os.walk(path) for name in names}
+
+    def rename(device, case):
+        os.rename(device.path(case), device.path("Miller"))
+        os.mkdir(device.path("New Folder"))
+        os.rename(device.path("New Folder"), device.path("Photos"))
+        write(device.path("Photos", case), b"photo")
+
+    a, b = pair(make)
+    cases = {case: {case + ".txt": b"own", "notes": case.encode(), "mail/" + case: b"mail"}
+             for case in ("case-17", "case-42")}
+    for case, contents in cases.items():
+        os.makedirs(a.path(case, "mail"))
+        for name, data in contents.items():
+            write(a.path(case, name), data)
+    same(a, b)
+    apart(a, b, lambda: rename(a, "case-17"), lambda: rename(b, "case-42"))
+    joined, clash = sorted(agree(a, b), key=lambda c: c["kind"])
+    assert (clash["kind"], clash["with"]["path"]) == ("name", "/Miller/notes")
+    assert (joined["kind"], joined["path"]) == ("joined", "/Miller")
+    assert joined["renamed_from"] == [{"path": "/case-17", "device": "alpha"}, {"path": "/case-42", "device": "beta"}]
+    assert f"peerfs restore {a.path('case-42')}\n" in a.run("conflicts")
+    merged = files(a.path("Miller"))
+    for case, contents in cases.items():
+        a.run("restore", a.path(case))
+        assert files(a.path(case)) == contents
+    a.run("resolve", a.path("Miller"), "--keep", "mine", code=8)
+    b.run("resolve", b.path("Miller"), "--all", "--keep", "both")
+    ended(a, b)
+    assert files(a.path("Miller")) == merged
+    # From now on it is one directory, which moves and comes back as a whole.
+    os.rename(a.path("Miller"), a.path("Archive"))
+    ended(a, b)
+    a.run("restore", a.path("Miller/mail"))
+    assert sorted(os.listdir(a.path("Miller/mail"))) == sorted(cases)
+
+
 @pytest.mark.slow(18)
 def more_than_an_answer_holds(make):
     """What does not fit into the list is counted, and can be resolved."""

@@ -40,6 +40,7 @@ WHAT = {"edited twice": "content", "two entries of one name": "name", "conflict 
         "a move that would make a loop": "move skipped",
         "edited on one device while another gave its name to a different file": "renamed while edited",
         "moved on one device while another deleted it with its files": "emptied",
+        "two directories got the same name, so their files are mixed": "joined",
         "folder removed while it was filled": "kept: has survivors"}
 
 

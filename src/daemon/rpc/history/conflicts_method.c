@@ -16,6 +16,7 @@
 #include "replica/plans/conflict_set.h"
 #include "replica/tree/query/doubled.h"
 #include "replica/tree/query/emptied.h"
+#include "replica/tree/query/joined.h"
 #include "replica/tree/query/lineage.h"
 #include <stdlib.h>
 
@@ -36,7 +37,9 @@ static const struct {
 	[CONFLICT_RENAMED] =
 		{"renamed", "edited on one device while another gave its name to a different file"},
 	[CONFLICT_EMPTIED] = {"emptied",
-			      "moved on one device while another deleted it with its files"}};
+			      "moved on one device while another deleted it with its files"},
+	[CONFLICT_JOINED] = {"joined",
+			     "two directories got the same name, so their files are mixed"}};
 
 const char *conflicts_method_kind_text(enum conflict_kind kind)
 {
@@ -132,6 +135,35 @@ static void add_emptied(json_t *o, struct node *n, const struct shown *dir)
 	field_set(o, "emptied_by", tell_text(name));
 }
 
+/* List the former paths of the directories that a rename has joined, and who renamed them. */
+static void add_joined(json_t *o, struct node *n, const struct shown *dir, char *path)
+{
+	struct joined joined;
+
+	if (dir->type != TYPE_DIR || !joined_find(node_view(n), dir->id, &joined))
+		return;
+	json_t *list = json_array();
+
+	for (const struct joined_part *p = joined.at; p < joined.at + joined.count; p++) {
+		struct shown former = {.kind = SHOWN_DIR,
+				       .type = TYPE_DIR,
+				       .at = p->from.parent,
+				       .name_len = p->from.name_len};
+		char name[MEMBER_NAME_MAX + 1];
+		json_t *part = json_object();
+
+		memcpy(former.name, p->from.name, p->from.name_len);
+		if (view_is_shown(node_view(n), former.at)) {
+			tell_path_of(node_view(n), &former, path, PATH_BYTES);
+			tell_put(part, "path", path);
+		}
+		(void)node_author(n, p->renamer, name);
+		field_set(part, "device", tell_text(name));
+		(void)json_array_append_new(list, part);
+	}
+	field_set(o, "renamed_from", list);
+}
+
 struct listing {
 	json_t *list;
 	size_t bytes;
@@ -191,6 +223,7 @@ static bool list_conflict(void *arg, struct node *n, const struct conflict *c)
 	if (!inode_none(unit) && !view_path(node_view(n), unit, l->path, PATH_BYTES))
 		tell_put(o, "repository", l->path);
 	add_emptied(o, n, &c->s);
+	add_joined(o, n, &c->s, l->path);
 	l->bad = add_versions(o, n, &c->s, l->path);
 	add_adopted(o, node_view(n), &c->s);
 	if (is_edited_twice(l->host, c))

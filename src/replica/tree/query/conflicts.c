@@ -17,6 +17,7 @@
 #include "replica/tree/query/doubled.h"
 #include "replica/tree/query/emptied.h"
 #include "replica/tree/query/gitdir.h"
+#include "replica/tree/query/joined.h"
 #include "replica/tree/rows.h"
 #include "replica/tree/view/trash.h"
 #include <stdlib.h>
@@ -44,6 +45,7 @@ struct conflicts {
 	struct ids united;
 	uint32_t next;
 	struct walk children;
+	uint32_t next_joined; /* of the united ones, which are examined after the last stage */
 };
 
 static void begin_stage(struct conflicts *c, size_t stage)
@@ -270,6 +272,17 @@ static enum conflict_kind kind_of_move(struct view *v, const struct shown *dir)
 	return CONFLICT_NONE;
 }
 
+static bool step_joined(struct view *v, struct conflicts *c, struct conflict *ret)
+{
+	const struct inode_id id = c->united.at[c->next_joined++];
+	auto_showing s = {0};
+	struct joined joined;
+
+	if (place_find(v, id, &s) || !inode_equal(s.s.id, id)) /* Another part stands for it. */
+		return false;
+	return joined_find(v, id, &joined) && tell(v, c, CONFLICT_JOINED, &s.s, ret);
+}
+
 static bool step_row(struct view *v, struct conflicts *c, struct conflict *ret)
 {
 	const enum conflict_kind kind = stages[c->stage].kind;
@@ -310,6 +323,8 @@ enum err conflicts_next(struct view *v, struct conflicts *c, struct conflict *re
 		found = step_inside(v, c, ret);
 	else if (c->next < c->united.count)
 		step_united(v, c);
+	else if (c->stage == ARRAY_LEN(stages) && c->next_joined < c->united.count)
+		found = step_joined(v, c, ret);
 	else if (c->stage == ARRAY_LEN(stages))
 		return ERR_NOENT;
 	else if (rows_each(v, &c->rows, NULL))

@@ -96,13 +96,28 @@ static bool stood_at(struct view *v, const struct history_name *h, uint64_t t)
 
 /* ---- entries ---- */
 
-static void dir_add(struct past_dir *d, struct inode_id id)
+static bool dir_has(const struct past_dir *d, struct inode_id id)
 {
 	for (uint32_t k = 0; k < d->count; k++)
 		if (inode_equal(d->at[k], id))
-			return;
-	if (d->count < PAST_PARTS_MAX)
+			return true;
+	return false;
+}
+
+static void dir_add(struct past_dir *d, struct inode_id id)
+{
+	if (!dir_has(d, id) && d->count < PAST_PARTS_MAX)
 		d->at[d->count++] = id;
+}
+
+static void take_shown(struct view *v, struct past_entry *e, const struct showing *s)
+{
+	const struct arrived arrival = arrival_of_entry(v, s);
+
+	e->type = s->s.type;
+	e->inode = s->s.id;
+	e->from_t = arrival.stamp.t;
+	e->from_ms = arrival.time_ms;
 }
 
 /* What is shown there now. */
@@ -117,16 +132,63 @@ static bool shown_at(struct view *v, const struct past_dir *dir, struct bytes na
 		e = place_lookup(v, dir->at[k], name, &s);
 	if (e || v->bad)
 		return false;
-	const struct arrived arrival = arrival_of_entry(v, &s);
-
-	ret->type = s.s.type;
-	ret->inode = s.s.id;
-	ret->from_t = arrival.stamp.t;
-	ret->from_ms = arrival.time_ms;
+	take_shown(v, ret, &s);
 	if (s.s.kind == SHOWN_DIR && dirs_parts(v, s.s.id, &parts))
 		for (uint32_t k = 0; k < parts.count; k++)
 			dir_add(&ret->dir, parts.at[k]);
 	return true;
+}
+
+/* Return true if dir is now shown as one with a directory that it does not include. */
+static bool has_joined_other(struct view *v, const struct past_dir *dir)
+{
+	if (dir->count == PAST_PARTS_MAX || !dirs_any_union(v)) /* A full list may lack parts. */
+		return false;
+	for (uint32_t k = 0; k < dir->count; k++) {
+		auto_parts parts = {0};
+
+		(void)dirs_parts(v, dir->at[k], &parts);
+		for (uint32_t p = 0; p < parts.count; p++)
+			if (!dir_has(dir, parts.at[p]))
+				return true;
+	}
+	return false;
+}
+
+/* Like shown_at(), but as if the parts of dir were not merged with any other directory. */
+static bool shown_apart(struct view *v, const struct past_dir *dir, struct bytes name,
+			struct past_entry *ret)
+{
+	struct past_dir own = *dir;
+	const struct parts parts = {.count = own.count, .at = own.at};
+	auto_showing s = {0};
+	auto_group g = {0};
+	struct inode_id child;
+	struct stamp born;
+
+	if (!stands_get(v, &parts, name, &g))
+		return false;
+	if (g.has_dir)
+		stands_show_dir(&s, own.at[0], name, g.dir);
+	else
+		stands_show(v, &s, own.at[0], name, &g, 0);
+	take_shown(v, ret, &s);
+	for (uint32_t k = 0; k < own.count; k++)
+		for (struct walk w = dirs_children(own.at[k], name);
+		     dirs_children_next(v, &w, &child, &born);)
+			dir_add(&ret->dir, child);
+	return !v->bad;
+}
+
+/* Find the present entry at a name that may also have been there at moment t. */
+static bool shown_since(struct view *v, const struct past_dir *dir, struct bytes name, uint64_t t,
+			struct past_entry *ret)
+{
+	const bool is_apart = t != PAST_NOW && has_joined_other(v, dir);
+
+	if (is_apart ? !shown_apart(v, dir, name, ret) : !shown_at(v, dir, name, ret))
+		return false;
+	return had_come(v, ret->inode, ret->from_t, ret->from_ms, t);
 }
 
 /* Whether row h, which stood there at t, tells better than what was found so far. */
@@ -164,7 +226,7 @@ static enum err lookup(struct view *v, const struct past_dir *dir, struct bytes 
 
 	if (name.len > NAME_BYTES_MAX)
 		return ERR_NOENT;
-	if (shown_at(v, dir, name, &now) && had_come(v, now.inode, now.from_t, now.from_ms, t)) {
+	if (shown_since(v, dir, name, t, &now)) {
 		e = now;
 		dirs = now.dir;
 		any = true;
@@ -212,11 +274,22 @@ static bool is_shown(struct view *v, struct inode_id dir)
 	return dirs_parts(v, dir, &parts);
 }
 
+/* Add to a directory that has moved those others from its name that are shown as one with it. */
+static void add_moved_along(struct view *v, struct past_entry *e, const struct past_dir *moved)
+{
+	auto_parts parts = {0};
+
+	(void)dirs_parts(v, e->inode, &parts);
+	for (uint32_t k = 0; k < parts.count; k++)
+		if (dir_has(moved, parts.at[k]))
+			dir_add(&e->dir, parts.at[k]);
+}
+
 enum err past_enter(struct view *v, const struct past_dir *dir, struct bytes name,
 		    struct past_entry *ret)
 {
 	struct past_entry e = {.name_len = (uint16_t)name.len};
-	struct past_dir gone = {0};
+	struct past_dir gone = {0}, moved = {0};
 	struct history_name h;
 	bool other = false;
 
@@ -239,14 +312,18 @@ enum err past_enter(struct view *v, const struct past_dir *dir, struct bytes nam
 			}
 			if (!h.moved && !is_shown(v, h.inode))
 				dir_add(&gone, h.inode);
+			if (h.moved)
+				dir_add(&moved, h.inode);
 			if (!e.type || (e.ended && stamp_compare(h.until, e.until) > 0))
 				take_ended(&e, &h);
 		}
 	}
 	if (!e.type || v->bad)
 		return v->bad ? v->bad : other ? ERR_NOTDIR : ERR_NOENT;
-	if (e.ended)
+	if (e.ended) {
 		dir_add(&e.dir, e.inode);
+		add_moved_along(v, &e, &moved);
+	}
 	for (uint32_t k = 0; k < gone.count; k++)
 		dir_add(&e.dir, gone.at[k]);
 	*ret = e;

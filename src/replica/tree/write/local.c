@@ -11,6 +11,7 @@
 #include "codec/xattr_list.h"
 #include "replica/tree/merge/discards.h"
 #include "replica/tree/query/ancestor.h"
+#include "replica/tree/query/joined.h"
 #include "replica/tree/rows.h"
 #include "replica/tree/write/move.h"
 #include <stdlib.h>
@@ -486,6 +487,7 @@ static enum err settle_one(struct view *v, const struct emitter *e, struct inode
 	struct op op = pin_begin(v, e);
 	auto_showing s = {0};
 	auto_parts parts = {0};
+	struct joined joined;
 	static const struct but none;
 
 	enum err bad = place_lookup(v, dir, name, &s);
@@ -499,12 +501,14 @@ static enum err settle_one(struct view *v, const struct emitter *e, struct inode
 	pin_skipped(&op);
 	if (pin_ok(&op))
 		(void)dirs_parts(v, s.s.id, &parts);
+	const bool is_joined = pin_ok(&op) && joined_find(v, s.s.id, &joined);
+
 	for (uint32_t k = 0; k < parts.count && pin_ok(&op); k++) {
 		auto_dir d = {0};
 		struct rkey twice = rows_key_view(ROW_TWICE);
 
 		rows_key_inode(&twice, parts.at[k]);
-		if (cells_dir(v, parts.at[k], &d) && (!d.own || rows_has(v, &twice)))
+		if (cells_dir(v, parts.at[k], &d) && (!d.own || is_joined || rows_has(v, &twice)))
 			pin_put_dir(&op, d.id, dirs_effective(&d), dirs_effective(&d));
 	}
 	return done(&op);
