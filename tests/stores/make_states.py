@@ -5,13 +5,17 @@
     PEERFS=build/peerfs tests/stores/make_states.py NAME-VERSION...
 
 Each archive is named after the function below that made it, and the release that it is about.
-A device whose release does not matter runs 0.9.0.  This needs root, and the releases next to
-$PEERFS: in the build directory, run ../scripts/build-released VERSION.
+A device whose release does not matter runs 0.9.0, the last that connects to all earlier ones.
+This needs root, and the releases next to $PEERFS: in the build directory, run
+../scripts/build-released VERSION.
 
 An archive is evidence of what a release stored.  Never make one again so that a test passes.
 """
 
+import contextlib
 import functools
+import glob
+import hashlib
 import json
 import os
 import socket
@@ -23,15 +27,19 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import mixed  # noqa: E402
 import papers  # noqa: E402
 import sandbox  # noqa: E402
+from callers import give_home  # noqa: E402
 from daemons import sync  # noqa: E402
 from devices import PEERFS, Device, eventually, loopback_up, read, same, write  # noqa: E402
 from freedesktop import meet, put, trash  # noqa: E402
 from git_workload import apart, git, use_current_git  # noqa: E402
 from keeping import local  # noqa: E402
 from lost_admin import await_role, roles, shares  # noqa: E402
+from reports import is_ignored  # noqa: E402
 from sqlite_workload import Connection, sql  # noqa: E402
+from stepped import Stepped  # noqa: E402
 from stored_states import (KIB, MIB, RECORDED, SECRET, STATES, churn, lines,  # noqa: E402
                            shift_clock, write_image)
+from webpage import Server, connect, hexed  # noqa: E402
 
 LATEST = "0.9.0"
 FIRST_PORT = 19000  # below those of devices.free_port()
@@ -118,7 +126,7 @@ def paper(r):
     write(desk.path("letter"), lines("letter", 100 * KIB))
     same(desk, nas)
     options = {"0.6.0": "--owner docs", "0.7.0": "--paper", "0.8.0": "--paper",
-               "0.9.0": "--paper --short"}.get(r.version, "docs")
+               "0.9.0": "--paper --short", "0.10.0": "--paper --short"}.get(r.version, "docs")
     if "--paper" in options:
         desk.run("own", nas.name, "yes")
     r.facts["paper"] = desk.run("recovery", "--print", *options.split())
@@ -454,6 +462,73 @@ def sqlite_journals(r):
     connection.run("insert into item values (4);")
     connection.kill()
     sync(old, new)
+
+
+@recipe
+def early_draft(r):
+    """The daemon is killed during a large copy, whose start has already left the data log."""
+    def logged():
+        return sum(map(os.path.getsize, glob.glob(device.home + "/data/folders/docs/data/*")))
+
+    device, data = r.device("alpha"), lines("film", 16 * MIB + 8 * KIB)
+    device.create()
+    file = os.open(device.path("film"), os.O_WRONLY | os.O_CREAT)
+    for at in range(0, len(data), MIB):
+        os.write(file, data[at:at + MIB])
+    eventually(lambda: logged() < MIB, what="the ingestion")
+    assert device.status()["files_unsealed"] == 1, "the draft has become a version"
+    device.kill()
+    with contextlib.suppress(OSError):
+        os.close(file)
+
+
+@recipe
+def interrupted_upload(r):
+    """The web page has sent only the start of a file."""
+    def parts():
+        return glob.glob(device.home + "/data/folders/docs/uploads/*")
+
+    device, data = r.device("alpha"), lines("video", 8 * KIB)
+    device.create()
+    chained = "0" * 64 + hashlib.sha256(data).hexdigest()
+    r.facts["checksum"] = hashlib.sha256(chained.encode()).hexdigest()
+    with Server(device) as server, contextlib.closing(connect(server.port)) as upload:
+        upload.request("PUT", "/api/upload/" + hexed("docs/video"), data[:KIB], {
+            **server.authorization, "Content-Length": str(len(data)),
+            "Peerfs-Checksum": r.facts["checksum"], "Peerfs-Offset": "0"})
+        eventually(lambda: list(map(os.path.getsize, parts())) == [KIB], what="the start")
+    os.utime(*parts(), (RECORDED, RECORDED))  # The kernel's clock is not shifted.
+
+
+@recipe
+def shared_copies(r):
+    """An invitation has copied "shop".  Another one was killed while it copied all of "docs"."""
+    def has_record():
+        records = glob.glob(desk.home + "/data/copies/*.unfinished")
+        return any(b"directory/" in read(path) for path in records)
+
+    desk = give_home(r.device("desk"))
+    desk.run("create", "docs", desk.path("docs"), "--keep")
+    put(desk, "docs/a/file", "docs/b/.peerfsignore", "docs/c/file", "docs/shop/app.py")
+    desk.run("invite", desk.path("docs", "shop"), "--print", "--current")
+    copying = Stepped(desk, "invite", "docs", "--print", "--current").until(has_record)
+    copying.until(lambda: os.path.exists(desk.path("docs-shared", "c"))).kill()
+    for name in "docs", "docs-shared", "shop":
+        desk.run("umount", name)
+
+
+@recipe
+def removed_rules(r):
+    """Two .peerfsignore files were read, and then removed."""
+    device = r.device("alpha")
+    device.create()
+    put(device, ".peerfsignore", data=b"*.pem\n")
+    put(device, "shop/.peerfsignore", data=b"*.key\n")
+    put(device, "shop/old.key")
+    assert is_ignored(device, "shop/old.key")
+    for name in ".peerfsignore", "shop/.peerfsignore":
+        os.unlink(device.path(name))
+    await_sealed(device)
 
 
 def record(name, scratch):
