@@ -138,7 +138,8 @@ static enum exits update_daemon(const struct change *c, const struct conf *after
 		offer_hook_start(c->paths);
 	if (!x && strcmp(c->key, CONF_DHT_KEY) == 0)
 		supervisor_wake(c->paths);
-	/* An older daemon cannot even restart while the file has a key that it does not know. */
+	/* COMPAT(0.10.0): an older daemon cannot even restart while the file has a key that it does
+	 * not know. */
 	if (x == EXIT_USAGE && c->value && !c->old.is_given &&
 	    !settings_set(c->paths, c->key, NULL))
 		output_warn("nothing was changed, because the daemon is older than this command. "
@@ -219,7 +220,7 @@ static enum exits change(const char *key, const char *value)
 	return x;
 }
 
-/* Refuse a cache size such as 0 if a person has typed it.  The scripts for 0.7.0 use it. */
+/* Refuse a cache size such as 0 if a person has typed it.  COMPAT(0.10.0): a script may use it. */
 static enum exits check_cache_limit(const char *key, const char *value)
 {
 	if (!conf_is_misleading(key, value))

@@ -6,8 +6,9 @@
  * quoting add are skipped.  The words that follow an invitation look like more of it, so its end is
  * the first word boundary at which the checksum matches.
  *
- * A list for several folders must be complete.  Its invitations state how many there are.  Release
- * 0.4.0 and --json leave that out, so the remains of another invitation also count as damage.
+ * A list for several folders must be complete.  Its invitations state how many there are.
+ * STORED(0.4.0): that release and --json leave the number out, so the remains of another
+ * invitation also count as damage.
  *
  * The sizes and places of the folders are hints, without a checksum.  They follow the first
  * invitation, where older releases skip them, and where no wrapped part can be taken for the

@@ -15,7 +15,7 @@
 #include "codec/people_record.h"
 #include "base/hash.h"
 
-/* Release 0.5.0 ignores a record with KIND_OFFER, so it admits nobody with that invitation. */
+/* STORED(0.4.0): KIND_LATE records an invitation that such a release issued without a record. */
 enum invitation_kind { KIND_PLAIN, KIND_LATE, KIND_OFFER };
 
 static void read_person(struct rd *r, struct people_record *p)

@@ -10,6 +10,8 @@
  * The words that are left over are keys with a slip, which is corrected, or else flawed keys.
  * Headings serve only to separate and name those.
  *
+ * STORED(0.10.0): the page of every release is read, whatever its headings are.
+ *
  * I1  The work is bounded: each search adds a key to the page, and a page has at most OFFERS_MAX.
  */
 #include "codec/recovery_page.h"
@@ -121,14 +123,6 @@ static struct bytes quoted_name(struct bytes text)
 		text = text_after(text, quote ? quote : 1);
 	}
 	return name;
-}
-
-static bool has_paper_title(struct bytes text)
-{
-	for (; text.len; text = text_after(text, 1))
-		if (bytes_prefix(text, bytes_text(RECOVERY_PAPER_TITLE)))
-			return true;
-	return false;
 }
 
 static enum err read_words(struct bytes text, struct sequence *ret)
@@ -367,7 +361,6 @@ enum err recovery_page_parse(struct bytes text, struct recovery_page *ret)
 	const struct run all = {s->at, s->values, s->count};
 	struct recovery_words scratch;
 
-	ret->has_paper_title = has_paper_title(text);
 	if (!e)
 		e = find_keys(all, ret, &scratch);
 	if (!e)

@@ -6,9 +6,6 @@
 #include "codec/pairing.h"
 #include "codec/recovery_words.h"
 
-/* The title of a recovery paper has this text.  Keys from releases before 0.7.0 lack it. */
-#define RECOVERY_PAPER_TITLE "of all your peerfs folders"
-
 enum recovery_flaw { /* what is wrong with a key that could not be corrected */
 		     RECOVERY_VALID,
 		     RECOVERY_UNKNOWN_WORD,
@@ -30,7 +27,6 @@ struct recovery_page {
 	size_t count;
 	struct recovery_key keys[OFFERS_MAX];
 	size_t trailing_words; /* after the last valid key */
-	bool has_paper_title;
 };
 
 /* Count the unknown words of a line, and get the last one.  Comments and numbers are skipped. */

@@ -11,6 +11,7 @@
 static_assert(HASH_LEN + SEED_LEN + CHECKSUM_LEN == RECOVERY_LONG_WORDS, "the long form");
 static_assert(SECRET_LEN + TAG_LEN + CHECKSUM_LEN == RECOVERY_SHORT_WORDS, "the short form");
 
+/* STORED(0.10.0): every release has printed long keys, so both lengths are read for ever. */
 static bool is_key_length(size_t count)
 {
 	return count == RECOVERY_LONG_WORDS || count == RECOVERY_SHORT_WORDS;

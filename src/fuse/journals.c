@@ -20,8 +20,8 @@
  *	several versions, or none	it is refused, and SQLite reports an error
  *
  * A journal can be an ordinary file, shared or ignored: it was copied in before its database, or an
- * older peerfs made it.  It is adopted as a sidecar when the copy is complete, or when SQLite opens
- * it.
+ * older peerfs made it (STORED(0.1.0): it shared them).  It is adopted as a sidecar when the copy
+ * is complete, or when SQLite opens it.
  */
 #include "fuse/journals.h"
 #include "fuse/callers.h"

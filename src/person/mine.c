@@ -449,7 +449,8 @@ static bool introduces(const struct mine *m, const struct mine_computer *by,
 		return false;
 	if (r->is_inherited) /* The sender has checked it, by this rule. */
 		return true;
-	/* Two people may each have invited it.  Release 0.6.0 then reports each to the other. */
+	/* Two people may each have invited it.  STORED(0.6.0): it then reported each one to the
+	 * other. */
 	return mine_has_admitted(m, &by->device, &r->device) ||
 	       mine_has_admitted(m, &by->device, &by->introducer) ||
 	       mine_has_admitted(m, &by->device, &m->facts.self);

@@ -76,19 +76,16 @@ enum paper_verdict paper_judge(const struct paper *paper, const struct paper_fol
 		return PAPER_NOT_ADMIN;
 	if (folder->has_owner_key && is_former(paper, &folder->owner_key))
 		return PAPER_FORMER_OWNS;
-	if (folder->has_owner_key) /* I4, like the next two */
+	if (folder->has_owner_key) /* I4, like the next one */
 		return PAPER_OTHER_KEY;
 	if (folder->has_other_people)
 		return PAPER_OTHER_PEOPLE;
-	if (folder->has_old_member)
-		return PAPER_OLD_MEMBER;
 	return PAPER_DUE;
 }
 
 bool paper_needs_yes(enum paper_verdict verdict)
 {
-	return verdict == PAPER_OTHER_KEY || verdict == PAPER_OTHER_PEOPLE ||
-	       verdict == PAPER_OLD_MEMBER;
+	return verdict == PAPER_OTHER_KEY || verdict == PAPER_OTHER_PEOPLE;
 }
 
 bool paper_is_promoted(const struct paper *paper, bool is_source_revoked,
@@ -133,7 +130,6 @@ static const char *const verdict_names[PAPER_VERDICTS] = {
 	[PAPER_NOT_ADMIN] = "not_admin",
 	[PAPER_OTHER_KEY] = "other_key",
 	[PAPER_OTHER_PEOPLE] = "other_people",
-	[PAPER_OLD_MEMBER] = "old_member",
 	[PAPER_DUE] = "due",
 };
 

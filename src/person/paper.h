@@ -73,16 +73,14 @@ struct paper_folder {
 	bool has_paper; /* as an admin, whether or not it is the owner key */
 	bool has_dropped_paper; /* the paper is a former member */
 	bool has_other_people; /* a member that can read is not one of the user's computers */
-	bool has_old_member; /* one before 0.6.0; or the folder is in compatible mode */
 };
 
 enum paper_verdict {
 	PAPER_OWNS,
 	PAPER_FORMER_OWNS, /* a replacement has not reached the folder */
 	PAPER_NOT_ADMIN,
-	PAPER_OTHER_KEY, /* this and the next two need a yes */
+	PAPER_OTHER_KEY, /* this and the next one need a yes */
 	PAPER_OTHER_PEOPLE,
-	PAPER_OLD_MEMBER, /* the paper can only be an ordinary recovery key */
 	PAPER_DUE, /* the folder is private, and lacks an owner key */
 	PAPER_VERDICTS
 };

@@ -20,8 +20,6 @@ enum paper_need paper_need_judge(const struct paper *paper, const struct paper_f
 	assert(index < count);
 	if (!is_private(&folders[index]) || folders[index].has_owner_key)
 		return PAPER_NEEDS_NOTHING;
-	if (folders[index].has_old_member) /* It cannot have an owner key. */
-		return PAPER_NEEDS_NOTHING;
 	if (paper->exists)
 		return PAPER_NEEDS_ADDING;
 	/* A paper is passed only to admins, and a recovery may not have known that it used one. */

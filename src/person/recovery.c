@@ -159,10 +159,8 @@ bool recovery_leaves_out(const struct recovery_folder *const *folders, size_t co
 
 enum recovery_meaning recovery_interpret(const struct recovery_options *o)
 {
-	if (o->has_name) /* Release 0.7.0 refused it for several folders. */
+	if (o->has_name) /* A name fits only one folder. */
 		return o->lacks_first ? MEANS_PARENT : MEANS_FIRST_FOLDER;
-	if (o->has_paper_title && !o->is_typed) /* a script for 0.7.0 */
-		return MEANS_PARENT;
 	if (o->is_dir_of_folder)
 		return MEANS_FOLDER_OF_DIR;
 	if (o->is_occupied) /* such as the home directory */

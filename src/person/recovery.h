@@ -81,8 +81,6 @@ bool recovery_leaves_out(const struct recovery_folder *const *folders, size_t co
 /* ---- DIR and --name, if one key has several folders ---- */
 
 struct recovery_options {
-	bool is_typed; /* by a person */
-	bool has_paper_title; /* The words come with the title that 0.7.0 and later print. */
 	bool has_name;
 	bool is_dir_of_folder; /* DIR is named like one of the folders, or is its mount point. */
 	bool is_occupied; /* DIR has files. */
@@ -96,8 +94,7 @@ enum recovery_meaning {
 	MEANS_FOLDER_OF_DIR,
 };
 
-/* Say what the options mean.  Release 0.6.0 knew only a key's first folder, and 0.7.0 took them as
- * parents.  The scripts of both must keep working. */
+/* Say what the options mean. */
 enum recovery_meaning recovery_interpret(const struct recovery_options *o);
 
 #endif

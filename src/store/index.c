@@ -1624,7 +1624,7 @@ void index_lock_with(struct index *x, void (*lock)(void *arg), void (*unlock)(vo
 enum err index_start(struct index *x)
 {
 	assert(!x->running && x->lock && x->unlock);
-	x->pending |= due_parts(x) != 0; /* such as in the index of an earlier release */
+	x->pending |= due_parts(x) != 0; /* STORED(0.5.0): such an index has some */
 	if (pthread_create(&x->thread, NULL, run, x) != 0)
 		return fail(ERR_NOMEM);
 	(void)pthread_mutex_lock(&x->m);

@@ -226,7 +226,7 @@ static bool shrink(int dirfd, uint64_t bytes)
 	auto_fd fd = openat(dirfd, RESERVE_FILE, O_WRONLY | O_CLOEXEC);
 	struct stat st;
 
-	/* Older versions allocated their reserve beyond the end of an empty file. */
+	/* STORED(0.1.0): older versions allocated their reserve beyond the end of an empty file. */
 	if (fd < 0 || fstat(fd, &st) < 0 || (!st.st_size && st.st_blocks * 512 < (off_t)UNIT))
 		return false;
 	const uint64_t have = held_bytes(fd, &st);

@@ -76,7 +76,6 @@ static bool equals_version(struct adopt_job *job, const struct adopt_entry *e,
 	return adopt_seed_equals(job, original, e->st.st_size, version);
 }
 
-/* A daemon older than 0.8.0 sends only "current". */
 static enum adopt_fate fate_of(const json_t *entry)
 {
 	if (field_flag(entry, "current"))

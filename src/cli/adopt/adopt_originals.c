@@ -69,8 +69,8 @@ bool adopt_originals_exist(const struct adopt_record *r)
 	return (r->state == ADOPT_STARTED || r->state == ADOPT_DONE) && adopt_record_has_source(r);
 }
 
-/* Measure a large tree whose record has no size, because an older release or an interrupted run
- * wrote it.  The lock keeps this from overwriting the record of a run. */
+/* Measure a large tree whose record has no size.  STORED(0.6.0): an older release may have written
+ * it, or an interrupted run.  The lock keeps this from overwriting the record of a run. */
 static void complete_record(struct adopt_record *r, bool may_write)
 {
 	struct adopt_record now;

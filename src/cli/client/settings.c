@@ -41,12 +41,10 @@ static void set_unless_given(const struct paths *p, const char *name, const char
 
 void settings_new_folder(const struct paths *p, const char *name, const json_t *answer)
 {
-	/* A device that has returned keeps its settings. */
-	if (field_flag(answer, "can_warn"))
-		set_unless_given(p, name, "brake", "warn",
-				 "hold back mass changes after the next start");
-	if (field_flag(answer, "can_lock"))
-		set_unless_given(p, name, "protect_locked", "yes", "not protect locked files");
+	if (field_flag(answer, "returned")) /* Such a device keeps its settings. */
+		return;
+	set_unless_given(p, name, "brake", "warn", "hold back mass changes after the next start");
+	set_unless_given(p, name, "protect_locked", "yes", "not protect locked files");
 }
 
 /* ---- of folders that are open ---- */

@@ -228,6 +228,7 @@ static void check_repository(json_t *problems, const json_t *folder, const json_
 		offer_apply(p, "Run", folder, field_text(entry, "path"));
 }
 
+/* STORED(0.6.0): name the rule files below the top, which that release did not obey. */
 static void check_nested(json_t *problems, const json_t *folder)
 {
 	const json_t *nested = json_object_get(folder, "nested_ignore"), *item;

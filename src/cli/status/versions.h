@@ -11,7 +11,4 @@ void versions_check_folder(json_t *problems, const json_t *folder, const json_t 
 /* Add a problem for each of the members whose release or protocol prevents a connection. */
 void versions_check_protocols(json_t *problems, const json_t *members);
 
-/* Add a note for each helper that runs the first release.  It works, so "status" leaves it out. */
-void versions_check_helpers(json_t *problems, const json_t *folder);
-
 #endif

@@ -16,9 +16,9 @@
 #include "os/clock.h"
 #include "os/field.h"
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdckdint.h>
 #include <sys/stat.h>
+#include <zlib.h>
 
 #define BATCH_ENTRIES 500 /* in one request for contents */
 #define FILL_USEC 100000 /* after this long, a buffer is sent although it is not full */
@@ -50,27 +50,6 @@ struct zip {
 };
 
 /* ---- the format ---- */
-
-static uint32_t crc_tables[8][256];
-
-static void make_crc_tables(void)
-{
-	for (uint32_t byte = 0; byte < 256; byte++)
-		for (uint32_t bit = 0, crc = byte; bit < 64; bit++)
-			crc_tables[bit / 8][byte] = crc = crc >> 1 ^ (crc & 1 ? 0xedb88320 : 0);
-}
-
-static uint32_t add_to_crc(uint32_t crc, const uint8_t *at, size_t len)
-{
-	for (crc = ~crc; len >= 8; len -= 8, at += 8)
-		crc = crc_tables[7][at[0] ^ (crc & 255)] ^ crc_tables[6][at[1] ^ (crc >> 8 & 255)] ^
-		      crc_tables[5][at[2] ^ (crc >> 16 & 255)] ^ crc_tables[4][at[3] ^ crc >> 24] ^
-		      crc_tables[3][at[4]] ^ crc_tables[2][at[5]] ^ crc_tables[1][at[6]] ^
-		      crc_tables[0][at[7]];
-	while (len--)
-		crc = crc >> 8 ^ crc_tables[0][*at++ ^ (crc & 255)];
-	return ~crc;
-}
 
 void web_zip_name(const char *path, struct wr *to)
 {
@@ -254,7 +233,8 @@ static ssize_t read_piece(struct zip *z, uint64_t offset, char *to, size_t size)
 		const uint32_t index = (uint32_t)(z->step / 2);
 		const size_t len = read_contents(z, index, to, size);
 
-		z->entries[index].crc = add_to_crc(z->entries[index].crc, (const uint8_t *)to, len);
+		z->entries[index].crc =
+			(uint32_t)crc32_z(z->entries[index].crc, (const Bytef *)to, len);
 		return len ? (ssize_t)len : -2;
 	}
 	const struct entry *next =
@@ -422,7 +402,6 @@ static json_t *add_directory(struct zip *z, const char *dir, const char *selecti
 json_t *web_zip_open(const struct web_backend *backend, const char *path, const char *selection,
 		     bool hides_dots, struct http_source *ret)
 {
-	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	json_auto_t *top = json_pack("{s:s, s:I}", "type", "dir", "modified_ms",
 				     (json_int_t)time(NULL) * 1000);
 	struct zip *z = calloc(1, sizeof(*z));
@@ -430,7 +409,6 @@ json_t *web_zip_open(const struct web_backend *backend, const char *path, const 
 
 	if (!z)
 		return web_backend_error(EXIT_FAILED, "out of memory");
-	(void)pthread_once(&once, make_crc_tables);
 	z->reader.backend = *backend;
 	z->prefix_len = (size_t)(basename(path) - path);
 	json_t *failure = path[z->prefix_len]

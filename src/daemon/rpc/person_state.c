@@ -2,8 +2,8 @@
 /*
  * person_state.c - the stored answers, endings and pairings, as typed values
  *
- * Release 0.6.0 reads the tables OFFERS_OWN and OFFERS_PAIRINGS, and drops those that it does not
- * know.  So these two keep their meaning, and everything new is in other tables.
+ * STORED(0.6.0): that release wrote only the tables OFFERS_OWN and OFFERS_PAIRINGS.  So these two
+ * keep their meaning, and everything new is in other tables.
  */
 #include "daemon/rpc/person_state.h"
 #include "base/cleanup.h"

@@ -86,7 +86,8 @@ static struct mine_facts gather(struct daemon *d, struct person_view *v)
 				   .dismissed_count = v->dismissed.len / sizeof(struct hash)};
 }
 
-/* Release 0.6.0 has deleted each yes that a revocation had ended, so the others still hold. */
+/* STORED(0.6.0): release 0.6.0 has deleted each yes that a revocation had ended, so the others
+ * still hold. */
 static void stamp_old_answers(const struct mine_facts *facts, struct mine_answer *answers)
 {
 	for (size_t k = 0; k < facts->answers_count; k++)

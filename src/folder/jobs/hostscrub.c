@@ -130,7 +130,7 @@ static bool is_in_bucket(const struct hash *position)
 static enum err next_blocks(struct host *h, struct host_scrub *s, uint64_t bytes,
 			    struct pack_piece *ret, size_t *count)
 {
-	/* The position of an older version is a hash.  That scrub starts again. */
+	/* STORED(0.2.0): the position of an older version is a hash.  That scrub starts again. */
 	const uint64_t after =
 		bytes_get_u64(s->after.b) ? 0 : bytes_get_be64(s->after.b + ADDRESS_AT);
 	enum err e = ERR_OK;

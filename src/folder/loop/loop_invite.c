@@ -3,8 +3,8 @@
  * loop_invite.c - issue an invitation, with the addresses at which a joiner should try
  *
  * The addresses of relays go into the same list as this device's own.  A joiner learns from the
- * handshake which device has answered, and the first release ignores any but the inviter.  The
- * format therefore stays the same, and a relay needs no key in it: it is not trusted anyway.
+ * handshake which device has answered, so a relay needs no key in the invitation: it is not trusted
+ * anyway.
  */
 #include "codec/people_record.h"
 #include "codec/reach_secret.h"

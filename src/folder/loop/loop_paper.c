@@ -71,14 +71,3 @@ bool loop_paper_answer(void *arg, const struct paper_wire_request *request, stru
 	free(folders);
 	return is_answered;
 }
-
-bool loop_paper_is_supported(struct loop *l, const struct device_id *device)
-{
-	bool is_supported = false;
-
-	loop_lock(l);
-	for (const struct session *s = l->sessions; s < l->sessions + l->session_count; s++)
-		is_supported |= device_equal(&s->who, device);
-	loop_unlock(l);
-	return is_supported;
-}

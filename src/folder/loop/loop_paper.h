@@ -9,7 +9,4 @@
 /* Answer a request, as link_ops.paper describes.  arg is the loop. */
 bool loop_paper_answer(void *arg, const struct paper_wire_request *request, struct wr *answer);
 
-/* Return true if a connected device would answer such a request.  Any thread may call it. */
-bool loop_paper_is_supported(struct loop *l, const struct device_id *device);
-
 #endif

@@ -15,7 +15,7 @@
  */
 #include "fuse/cache/nodes_impl.h"
 
-/* The access of a handle.  Daemons before 0.10.0 take any other value than 0 for ACCESS_WRITE. */
+/* The access of a handle. */
 enum access { ACCESS_READ, ACCESS_WRITE, ACCESS_LOST_WRITES };
 
 static enum access access_of(const struct handle *h)

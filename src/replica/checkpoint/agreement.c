@@ -40,6 +40,7 @@ bool agreement_is_self(const struct agreement *a, const struct roster_member *m)
 	return device_equal(&m->device, a->self);
 }
 
+/* STORED(0.1.0): an absent member may have changes that need the log before a checkpoint. */
 bool agreement_has_old_member(const struct agreement *a)
 {
 	const struct roster_member *m;

@@ -616,6 +616,7 @@ uint32_t roster_find_senior(const struct roster *r)
 	return senior;
 }
 
+/* STORED(0.5.0): all members must judge alike an OWNER record beside such a member. */
 uint32_t roster_find_without_owner_rule(const struct roster *r, const struct seats *s)
 {
 	for (uint32_t k = 0; k < r->devices; k++)
@@ -634,7 +635,7 @@ static bool is_sound_owner(const struct roster *r, const struct ancestry_record 
 		return false;
 	if (key->role != ROLE_ADMIN || is_device(r, key))
 		return false;
-	if (before->forbidden & RULE_OWNER_KEY) /* The folder is in compatible mode. */
+	if (before->forbidden & RULE_OWNER_KEY) /* STORED(0.9.0): compatible mode */
 		return false;
 	return roster_find_without_owner_rule(r, before) == SEATS_NONE;
 }

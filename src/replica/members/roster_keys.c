@@ -316,6 +316,7 @@ struct recipients { /* an admin owes keys to all who may read, and others owe th
 	uint32_t devices[MEMBERS_MAX];
 };
 
+/* STORED(0.1.0): a member that last ran that release needs each key in a box of its own. */
 static bool follows_links(const struct roster *r, uint32_t device)
 {
 	return r->now.at[device].rules & RULE_LARGE_ROSTER;

@@ -2,10 +2,10 @@
 /*
  * roster_rules.c - which tree rules the members support, and which of them are active
  *
- * A MEMBER_RULES record states the rules that one device supports.  A device without a statement
- * since its admission supports none, like the first release.  A rule is active while every member
- * that has a tree supports it, and the last MEMBER_ALLOW record, if there is one, allows it.
- * Helpers, recovery keys and departed devices have no tree.
+ * A MEMBER_RULES record states the rules that one device supports.  STORED(0.1.0): a device without
+ * a statement since its admission supports none, like the first release.  A rule is active while
+ * every member that has a tree supports it, and the last MEMBER_ALLOW record, if there is one,
+ * allows it. Helpers, recovery keys and departed devices have no tree.
  *
  * Whether a rule is active only decides how a device writes new records.  It never changes the
  * meaning of an existing record, so the tree does not depend on anything in this file.

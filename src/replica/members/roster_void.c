@@ -160,7 +160,8 @@ static bool has_gone_on(struct roster *r, const struct grants *g, uint32_t remov
 	return false;
 }
 
-/* Return true if an older release has accepted a grant whose author was removed concurrently. */
+/* STORED(0.5.0): return true if an older release has accepted a grant whose author was removed
+ * concurrently. */
 static bool was_accepted(struct roster *r, const struct grants *g, uint32_t grant)
 {
 	if (roster_void_is_final(&r->at[g->at[grant].cause])) /* the usual case, and a cheap one */

@@ -25,7 +25,8 @@ static enum role role_for_others(const struct seat *seat)
 	return seat->role != ROLE_NONE ? seat->role : seat->left;
 }
 
-/* The first release counts former members too, and all members must judge an admission alike. */
+/* STORED(0.1.0): the first release counts former members too, and all members must judge an
+ * admission alike. */
 static bool has_place_for(const struct seats *s, const struct seat *seat)
 {
 	if (s->has_owner || (s->needed & RULE_LARGE_ROSTER))

@@ -206,7 +206,7 @@ static enum err write_beside(const struct salvage *s, const struct emitter *emit
 
 	*(entry->type == TYPE_FILE ? &what.content : &what.target) = entry->content;
 	what.mtime_ns = entry->mtime_ns;
-	what.keeps_mtime = entry->mtime_ns != 0; /* release 0.2.0 stored none for a link */
+	what.keeps_mtime = entry->mtime_ns != 0; /* STORED(0.2.0): a link has none */
 	if (e == ERR_NOENT && entry->is_new)
 		return local_make(s->view, emitter, own->parent, own->name, &what, ret);
 	if (e ? e != ERR_NOENT : recreate_is_same(s->view, &taken, &what))

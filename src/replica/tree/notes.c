@@ -90,7 +90,8 @@ enum err notes_use(struct kv *kv, struct inode_id i, struct notes_use *ret)
 		return e;
 	struct rd r = rd_of(value);
 	ret->used_ms = (int64_t)rd_u64(&r);
-	/* Before 0.6.0 a fetch was recorded as a use, so any use may have been a fetch. */
+	/* STORED(0.5.0): before 0.6.0 a fetch was recorded as a use, so any use may have been a
+	 * fetch. */
 	ret->fetched_ms = rd_left(&r) ? (int64_t)rd_u64(&r) : ret->used_ms;
 	ret->read_back.inc = rd_u64(&r); /* a short row gives zeros */
 	ret->read_back.op = rd_u64(&r);

@@ -10,9 +10,10 @@
 #include "replica/tree/rows.h"
 
 /*
- * Without a wall time, the timestamp is the best guess.  A timestamp that is just after the wall
- * time is preferred too: it keeps causes before their effects, and the first release showed it.  If
- * its counter is zero, the author read it from its clock when it committed the version.
+ * STORED(0.1.0): without a wall time, the timestamp is the best guess.  A timestamp that is just
+ * after the wall time is preferred too: it keeps causes before their effects, and the first release
+ * showed it.  If its counter is zero, the author read it from its clock when it committed the
+ * version.
  */
 static int64_t plausible(uint64_t t, int64_t wall_ms)
 {

@@ -52,7 +52,7 @@ def bare_words_with_a_slip_put_the_first_folder_on_dir(make):
 
 @pytest.mark.slow(2)
 @pytest.mark.parametrize("has_title, given, expected", [
-    (True, "all", {"docs": "all/docs", "pics": "all/pics"}),
+    (True, "all", {"docs": "all", "pics": "pics"}),
     (False, "Pics", {"docs": "docs", "pics": "Pics"}),
     (False, ".", {"docs": "docs", "pics": "pics"})])
 def dir_may_be_a_parent_or_another_folder(make, has_title, given, expected):
@@ -114,8 +114,8 @@ def a_replaced_key_on_the_page_is_no_failure(make):
 
 
 @pytest.mark.slow(3)
-def the_paper_is_short_if_no_member_is_old(make):
-    """That is known also while the member is off.  A script must ask for the short form."""
+def a_typed_paper_is_short(make):
+    """That holds also while a member is off.  A script must ask for the short form."""
     desk, nas = make("desk"), make("nas")
     create(desk, "docs")
     share(desk, nas, "docs")
@@ -125,7 +125,7 @@ def the_paper_is_short_if_no_member_is_old(make):
     nas.stop()
     run = Terminal(desk, "recovery", "--print", "--paper").expect(ASKS_FOR_WORDS)
     paper = page_in(run.type(recovery_words(run.text) + "\n").finish())
-    assert len(words_of(paper)) == 24 and "before 0.7.0" not in run.text
+    assert len(words_of(paper)) == 24
     assert len(words_of(desk.run("recovery", "--print", "--paper", typed=paper))) == 68
 
 

@@ -14,6 +14,7 @@ import pytest
 
 import mixed
 import papers
+from callers import give_home
 from daemons import sync
 from devices import eventually, read, same, skip, tree, write
 from findings import apply_fix
@@ -22,15 +23,14 @@ from git_workload import git, tips, use_current_git
 from keeping import local, uncached
 from lost_admin import await_problem, await_role, roles, shares
 from reports import conflicts, is_ignored, problems
-from setting_up import ASKS_FOR_WORDS, recovery_words
 from small_disks import fill, on_each_disk, small_disk, small_store
 from sqlite_workload import Connection, sql
 from stored_states import KIB, MIB, SECRET, State, churn, lines, write_image
-from terminal import Terminal
 from traces import Search, files_of
+from webpage import Server, hexed
 
 pytestmark = pytest.mark.slow(2)
-RELEASES = [f"0.{minor}.0" for minor in range(1, 10)]
+RELEASES = [f"0.{minor}.0" for minor in range(1, 11)]
 INCOMPLETE, REFUSED, DISK_FULL = 3, 9, 11
 
 
@@ -135,18 +135,25 @@ def an_absent_old_member_prevents_an_owner_key(make):
     assert "beta runs an older version" in desk.error and len(roles(desk)) == 2
     papers.create(desk, "pics")
     paper = papers.name_of(desk.run("recovery", "--print", "--paper"))
-    assert 'left out "docs"' in desk.error and papers.owners(desk) == {"docs": None, "pics": paper}
-    desk.run("revoke", "beta", "--yes")
-    key = papers.name_of(desk.run("recovery", "--print", "--owner", "docs"))
-    assert papers.owners(desk) == {"docs": key, "pics": paper}
+    assert 'can recover "docs", but an admin can revoke it' in desk.error
+    assert papers.owners(desk) == {"docs": None, "pics": paper}
+    desk.run("recovery", "--make-owner", paper, "docs", code=REFUSED)
+    assert "beta runs an older version" in desk.error and "peerfs retire" in desk.error
+    desk.run("retire", "beta", "--force")
+    eventually(lambda: papers.owners(desk) == {"docs": paper, "pics": paper}, what="the owner key")
 
 
-def an_absent_old_member_makes_the_paper_long(make):
-    desk, _ = State(make, "member-0.6.0").devices
+def a_short_paper_works_once_an_absent_old_member_is_upgraded(make):
+    state = State(make, "member-0.6.0")
+    (desk, old), spare = state.devices, state.new("spare")
     desk.start()
-    run = Terminal(desk, "recovery", "--print", "--paper").expect(ASKS_FOR_WORDS)
-    run.type(recovery_words(run.text) + "\n").finish()
-    assert "before 0.7.0" in run.text and re.search(r"\b68\W+[a-z]+", run.text)
+    paper = desk.run("recovery", "--print", "--paper", "--short")
+    assert len(re.findall("[a-z]+", re.sub("#.*", "", paper))) == 24
+    write(desk.path("letter"), b"text")
+    old.start()
+    same(desk, old)
+    spare.run(*papers.restoring(spare, old, paper))
+    assert read(spare.path("letter")) == b"text"
 
 
 def compatible_mode_ends_and_changes_no_file(make):
@@ -455,3 +462,52 @@ def shared_sqlite_journals_keep_their_rows(make):
     eventually(lambda: os.listdir(a.dir) == ["app.db"], what="the end of the shared journals")
     eventually(lambda: sql(a.path("app.db"), "select id from item") == list("12345"), what="rows")
     connection.close()
+
+
+@pytest.mark.parametrize("has_index", [True, False])
+def a_draft_that_was_ingested_early_is_whole(make, has_index):
+    device, = State(make, "early_draft-0.10.0").devices
+    if not has_index:
+        shutil.rmtree(store(device) + "/index")
+    device.start()
+    assert read(device.path("film")) == lines("film", 16 * MIB + 8 * KIB)
+    eventually(lambda: not device.status()["files_unsealed"], what="the version")
+    assert len(device.json("versions", device.path("film"))["versions"]) == 1
+    assert uncached(device.path("film")) == lines("film", 16 * MIB + 8 * KIB)
+
+
+def an_interrupted_upload_resumes(make):
+    state = State(make, "interrupted_upload-0.10.0")
+    (device,), data, checksum = state.start(), lines("video", 8 * KIB), state.facts["checksum"]
+    with Server(device) as server:
+        assert server.call("upload_check", path_hex=hexed("docs/video"), size=len(data),
+                           checksum=checksum)["offset"] == KIB
+        assert server.put("docs/video", data[KIB:],
+                          {"Peerfs-Checksum": checksum, "Peerfs-Offset": str(KIB)}) == 201
+    assert read(device.path("video")) == data
+
+
+def a_finished_copy_stays_and_an_unfinished_one_is_finished(make):
+    names = ["docs", "docs-shared", "shop"]
+    desk = give_home(State(make, "shared_copies-0.10.0").devices[0], *names)
+    for name in names:
+        desk.run("mount", name, desk.path(name))
+    write(desk.path("docs", "shop", "app.py"), b"later")
+    desk.run("invite", desk.path("docs", "shop"), "--print", "--current")
+    assert files(desk, "shop") == {"app.py": b"old"}
+
+    assert desk.run("invite", "docs-shared", "--print", code=None) == ""
+    assert "unfinished copy" in desk.error and files(desk, "docs-shared/a") == {"file": b"old"}
+    os.unlink(desk.path("docs", "a", "file"))
+    desk.run("invite", "docs", "--print", "--current")
+    assert files(desk, "docs-shared") == files(desk, "docs")
+    # The record shows that the copy has the deleted file in its history, so it is copied again.
+    assert {folder["name"] for folder in desk.json("invite", "--all", "--list")["folders"]
+            if folder["invitations"]} == {"docs-shared-shared", "shop"}
+
+
+def rules_outlive_their_removed_files(make):
+    device, = State(make, "removed_rules-0.10.0").start()
+    names = ["new.pem", "shop/new.key", "new.key"]
+    put(device, *names)
+    assert [is_ignored(device, name) for name in names] == [True, True, False]

@@ -18,7 +18,6 @@ static void needs_follow_the_table(void **state)
 		{true, {{.is_admin = true}}, PAPER_NEEDS_ADDING},
 		{false, {{.has_owner_key = true}}, PAPER_NEEDS_NOTHING},
 		{false, {{.has_other_people = true}}, PAPER_NEEDS_NOTHING},
-		{false, {{.has_old_member = true}}, PAPER_NEEDS_NOTHING},
 		{true, {{.is_removed = true}}, PAPER_NEEDS_NOTHING},
 		{false, {{0}, {.has_owner_key = true}}, PAPER_NEEDS_WORDS},
 		{false,

@@ -121,33 +121,31 @@ static void test_handing_down(void **state)
 static void test_judging(void **state)
 {
 	static const struct device_id *const owners[] = {NULL, &first, &second, &third};
-	/* By the owner key: for a member, for an admin, and for an admin with an old member,
-	 * with other people, and with both. */
-	static const char *const expected[][5] = {
-		{"not_admin", "due", "old_member", "other_people", "other_people"},
-		{"not_admin", "former_owns", "former_owns", "former_owns", "former_owns"},
-		{"owns", "owns", "owns", "owns", "owns"},
-		{"not_admin", "other_key", "other_key", "other_key", "other_key"},
+	/* By the owner key: for a member, for an admin, and for an admin with other people. */
+	static const char *const expected[][3] = {
+		{"not_admin", "due", "other_people"},
+		{"not_admin", "former_owns", "former_owns"},
+		{"owns", "owns", "owns"},
+		{"not_admin", "other_key", "other_key"},
 	};
 	const struct paper paper = replaced(), heard = received(&second);
 
 	(void)state;
-	for (unsigned bits = 0; bits < 128; bits++) {
-		const struct device_id *owner = owners[bits >> 5];
-		const struct paper_folder f = {.has_old_member = bits & 1U,
-					       .has_other_people = bits & 2U,
-					       .is_admin = bits & 4U,
-					       .is_senior = bits & 8U,
-					       .has_paper = bits & 16U,
+	for (unsigned bits = 0; bits < 64; bits++) {
+		const struct device_id *owner = owners[bits >> 4];
+		const struct paper_folder f = {.has_other_people = bits & 1U,
+					       .is_admin = bits & 2U,
+					       .is_senior = bits & 4U,
+					       .has_paper = bits & 8U,
 					       .has_owner_key = owner != NULL,
 					       .owner_key = owner ? *owner : desk};
-		const char *name = expected[bits >> 5][f.is_admin ? 1 + (bits & 3U) : 0];
+		const char *name = expected[bits >> 4][f.is_admin ? 1 + (bits & 1U) : 0];
 		const enum paper_verdict verdict = paper_judge(&paper, &f);
 
 		assert_string_equal(paper_verdict_name(verdict), name);
 		assert_int_equal(paper_verdict_parse(name), verdict);
 		assert_int_equal(paper_needs_yes(verdict), name[0] == 'o' && name[1] != 'w');
-		assert_int_equal(paper_is_promoted(&heard, false, &f), bits == 4 + 8 + 16);
+		assert_int_equal(paper_is_promoted(&heard, false, &f), bits == 2 + 4 + 8);
 		assert_false(paper_is_promoted(&heard, true, &f));
 	}
 	assert_int_equal(paper_verdict_parse(""), PAPER_NOT_ADMIN);

@@ -106,17 +106,14 @@ static void a_folder_that_has_removed_the_survivor_is_left_out(void **state)
 	assert_true(recovery_keeps(&team.members[NAS]));
 }
 
-static void options_keep_their_meaning_in_scripts(void **state)
+static void dir_means_a_folder_or_a_parent(void **state)
 {
 	static const struct {
 		struct recovery_options options;
 		enum recovery_meaning meaning;
 	} rows[] = {
-		{{.is_typed = false}, MEANS_FIRST_FOLDER},
-		{{.has_paper_title = true}, MEANS_PARENT},
-		{{.has_paper_title = true, .is_dir_of_folder = true}, MEANS_PARENT},
-		{{.has_paper_title = true, .has_name = true}, MEANS_FIRST_FOLDER},
-		{{.has_paper_title = true, .is_typed = true}, MEANS_FIRST_FOLDER},
+		{{.has_name = false}, MEANS_FIRST_FOLDER},
+		{{.has_name = true}, MEANS_FIRST_FOLDER},
 		{{.is_dir_of_folder = true}, MEANS_FOLDER_OF_DIR},
 		{{.is_dir_of_folder = true, .is_occupied = true}, MEANS_FOLDER_OF_DIR},
 		{{.is_dir_of_folder = true, .has_name = true}, MEANS_FIRST_FOLDER},
@@ -155,7 +152,7 @@ int main(void)
 		cmocka_unit_test(only_a_decision_is_signed),
 		cmocka_unit_test(naming_a_retired_device_is_signed),
 		cmocka_unit_test(a_folder_that_has_removed_the_survivor_is_left_out),
-		cmocka_unit_test(options_keep_their_meaning_in_scripts),
+		cmocka_unit_test(dir_means_a_folder_or_a_parent),
 		cmocka_unit_test(only_other_peoples_admins_are_warned_of_a_retirement),
 	};
 

@@ -29,25 +29,6 @@ void invitations_print(const json_t *list)
 	}
 }
 
-void invitations_warn_of_old_admins(const json_t *folder)
-{
-	const json_t *admin;
-	size_t i;
-
-	json_array_foreach(json_object_get(folder, "other_admins"), i, admin)
-	{
-		if (field_flag(admin, "shares_invitations"))
-			continue;
-		output_warn(
-			"the admin %s %s an older version of peerfs. Its invitations are not "
-			"listed here, and can readmit a revoked device. Upgrade it, or run there: "
-			"peerfs invite %s --revoke",
-			field_text(admin, "name"),
-			field_flag(admin, "connected") ? "runs" : "may run",
-			output_quote(field_text(folder, "name")));
-	}
-}
-
 static void warn_of_absent_admins(const json_t *folder)
 {
 	const json_t *admin;
@@ -55,7 +36,7 @@ static void warn_of_absent_admins(const json_t *folder)
 
 	json_array_foreach(json_object_get(folder, "other_admins"), i, admin)
 	{
-		if (field_flag(admin, "shares_invitations") && !field_flag(admin, "connected"))
+		if (!field_flag(admin, "connected"))
 			output_warn(
 				"the admin %s is not connected, and can admit devices to \"%s\" "
 				"until it learns of this",
@@ -88,7 +69,6 @@ enum exits invitations_list(const json_t *folders)
 			return x;
 		if (!output_is_json())
 			print_folder(folder);
-		invitations_warn_of_old_admins(folder);
 		(void)json_array_append(results, folder);
 	}
 	output_set("folders", json_incref(results));
@@ -138,7 +118,6 @@ enum exits invitations_cancel(const json_t *folders, const char *id)
 			warn_of_absent_admins(folder);
 		if (id)
 			continue;
-		invitations_warn_of_old_admins(folder);
 		if (json_array_size(json_object_get(folder, "invitations")))
 			output_warn(
 				"\"%s\" still has open invitations, which only an admin can cancel",

@@ -18,7 +18,4 @@ enum exits invitations_cancel_entry(const char *folder, const json_t *invitation
 /* Print an array of invitations, one on each line. */
 void invitations_print(const json_t *list);
 
-/* Warn about those of a folder's "other_admins" that may run an older version. */
-void invitations_warn_of_old_admins(const json_t *folder);
-
 #endif

@@ -267,7 +267,6 @@ enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice)
 			if (!field_flag(key, "owner_key"))
 				is_done &= leftovers_settle_key(name, key, choice);
 		}
-		invitations_warn_of_old_admins(folder);
 	}
 	is_done &= leftovers_settle_owner_keys(by_folder, choice != LEFTOVERS_CANCEL) == EXIT_DONE;
 	return is_done ? EXIT_DONE : EXIT_PARTLY;

@@ -136,10 +136,7 @@ static json_t *list_for_printing(const struct job *j, const json_t *folder)
 
 static enum exits print_paper(struct job *j, const json_t *first, bool wants_short)
 {
-	json_auto_t *folders = json_copy(j->granted);
-
-	(void)json_array_extend(folders, j->swapped);
-	paper_print_new_key(KEY_PAPER, paper_folders_count_words(folders, folders && wants_short),
+	paper_print_new_key(KEY_PAPER, wants_short ? RECOVERY_SHORT_WORDS : RECOVERY_LONG_WORDS,
 			    field_text(first, "name"), &j->paper);
 	if (!paper_print_set_folder(&j->paper, field_text(first, "id")))
 		return client_fail(EXIT_FAILED, "the daemon has not named the folder");

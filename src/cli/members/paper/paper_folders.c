@@ -70,9 +70,6 @@ bool paper_folders_confirm(const json_t *folder)
 		[PAPER_OTHER_PEOPLE] =
 			{"has members that are not your computers",
 			 "Let your recovery paper own it, which they cannot revoke?"},
-		[PAPER_OLD_MEMBER] =
-			{"must work with releases before 0.6.0",
-			 "Add your recovery paper as a key that any admin can revoke?"},
 	};
 	const enum paper_verdict verdict = paper_folders_verdict(folder);
 	const char *name = field_text(folder, "name");
@@ -85,25 +82,6 @@ bool paper_folders_confirm(const json_t *folder)
 		    "recovery --paper %s",
 		    name, texts[verdict].reason, output_quote(name));
 	return false;
-}
-
-size_t paper_folders_count_words(const json_t *folders, bool wants_short)
-{
-	const json_t *folder;
-	size_t i;
-
-	if (!wants_short)
-		return RECOVERY_LONG_WORDS;
-	json_array_foreach(folders, i, folder)
-	{
-		if (field_flag(folder, "takes_short_paper"))
-			continue;
-		output_warn("the recovery paper has %d words instead of %d, because a member of "
-			    "\"%s\" may run a release before 0.7.0",
-			    RECOVERY_LONG_WORDS, RECOVERY_SHORT_WORDS, field_text(folder, "name"));
-		return RECOVERY_LONG_WORDS;
-	}
-	return RECOVERY_SHORT_WORDS;
 }
 
 enum exits paper_folders_remember(struct paper_grant *grant)
@@ -146,7 +124,8 @@ static bool make_first(const struct paper_grant *grant, const json_t *folder)
 			     json_pack("{s:s, s:s}", "name", name, "action", "replace"));
 	if (field_is(answer, "key", key.id))
 		return true;
-	if (paper_folders_verdict(folder) == PAPER_DUE)
+	/* Any admin may replace a key, so a refusal means that something else is in the way. */
+	if (answer && paper_folders_verdict(folder) == PAPER_DUE)
 		paper_folders_say(grant,
 				  "the recovery paper %s can recover \"%s\", and becomes its owner "
 				  "key when the "

@@ -30,10 +30,6 @@ enum paper_verdict paper_folders_verdict(const json_t *folder);
 /* Say why a folder changes only after a yes, and ask for it if a person has typed the command. */
 bool paper_folders_confirm(const json_t *folder);
 
-/* Return the number of words of a new paper for a list of folders.  It is short only if wanted, and
- * if every member can find a short paper's folders. */
-size_t paper_folders_count_words(const json_t *folders, bool wants_short);
-
 /* Make grant->key this computer's paper. */
 enum exits paper_folders_remember(struct paper_grant *grant);
 

@@ -63,7 +63,8 @@ bool paper_print_is_watched(void)
 static void write_title(FILE *to, const struct new_key *key)
 {
 	if (key->kind == KEY_PAPER)
-		(void)fprintf(to, "# Recovery paper %s " RECOVERY_PAPER_TITLE ", such as \"%s\"\n",
+		(void)fprintf(to,
+			      "# Recovery paper %s of all your peerfs folders, such as \"%s\"\n",
 			      key->name, key->folder);
 	else
 		(void)fprintf(to, "# Recovery key %s of the peerfs folder \"%s\"\n", key->name,
@@ -85,27 +86,18 @@ static void write_remedy(FILE *to, const struct page *page)
 		(void)fprintf(to, "run: peerfs revoke %s\n", key->name);
 }
 
-/* Return the release that reads the page's first key, and finds all of its folders. */
-static const char *release_for(const struct page *page)
-{
-	if (page->keys->words.count == RECOVERY_SHORT_WORDS)
-		return "0.8.0";
-	return page->keys->kind == KEY_PAPER ? "0.7.0" : "0.6.0";
-}
-
 static void write_advice(FILE *to, const struct page *page)
 {
-	(void)fprintf(
-		to,
+	(void)fputs(
 		"# If your computers are lost or stolen, these words get your files back.\n"
 		"# Anybody who has them can read and change those files, so keep them safe.\n"
 		"# They hold no files: a computer or server that has the files must be left.\n"
 		"# Write its name or address here:\n"
-		"# On a new computer with peerfs %s or later, type this, with that address:\n"
+		"# On a new computer with peerfs 0.8.0 or later, type this, with that address:\n"
 		"#     peerfs recovery --restore --at ADDRESS\n"
 		"# If only S3 storage is left, replace --at ADDRESS with --bucket URL "
 		"--take-over\n",
-		release_for(page));
+		to);
 	write_remedy(to, page);
 }
 

@@ -61,14 +61,6 @@ static const char *mark_of(const json_t *folder, enum recovery_verdict verdict)
 	return path;
 }
 
-static bool is_listed(const json_t *folders, const char *name)
-{
-	for (size_t k = 0; k < json_array_size(folders); k++)
-		if (field_is(json_array_get(folders, k), "name", name))
-			return true;
-	return false;
-}
-
 /* entry is the folder in the answer to "paper", and folder in that to "status". */
 static void consider(struct page *page, struct recovery_facts facts, json_t *entry, json_t *folder)
 {
@@ -92,22 +84,7 @@ static void consider(struct page *page, struct recovery_facts facts, json_t *ent
 	page->has_paper = true;
 }
 
-/* Ask the daemon again: the first computer may have joined during the question. */
-static size_t count_paper_words(const json_t *private_folders)
-{
-	json_auto_t *survey = peek_daemon("paper", NULL), *folders = json_array();
-	json_t *folder;
-	size_t i;
-
-	json_array_foreach(json_object_get(survey, "folders"), i, folder)
-	{
-		if (is_listed(private_folders, field_text(folder, "name")))
-			(void)json_array_append(folders, folder);
-	}
-	return paper_folders_count_words(folders, json_array_size(folders) > 0);
-}
-
-static bool make_keys(struct page *page, const json_t *private_folders)
+static bool make_keys(struct page *page)
 {
 	for (size_t k = 0; k < page->count; k++) {
 		const json_t *folder = page->folders[k];
@@ -116,8 +93,7 @@ static bool make_keys(struct page *page, const json_t *private_folders)
 		struct new_key *key = &page->keys[k];
 
 		if (k == 0 && page->has_paper)
-			paper_print_new_key(KEY_PAPER, count_paper_words(private_folders), name,
-					    key);
+			paper_print_new_key(KEY_PAPER, RECOVERY_SHORT_WORDS, name, key);
 		else
 			paper_print_new_key(can_own ? KEY_OWNER : KEY_ORDINARY, RECOVERY_LONG_WORDS,
 					    name, key);
@@ -172,7 +148,7 @@ static bool is_wanted(const struct page *page)
 /* Show the page if the user wants it, and erase it.  private_folders are those of its paper. */
 static void show(struct page *page, bool is_asked_for, const json_t *private_folders)
 {
-	const bool is_confirmed = is_asked_for && make_keys(page, private_folders) &&
+	const bool is_confirmed = is_asked_for && make_keys(page) &&
 				  paper_print_show(page->keys, page->count, true) == SHOWN_DONE;
 
 	if (is_confirmed && page->has_paper)

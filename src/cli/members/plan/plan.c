@@ -924,7 +924,7 @@ static enum exits propose_folder(struct plan *p, const struct offer *offer)
 		recall(p, f);
 	if (p->kind == PLAN_JOIN && is_helper(f)) /* It has nothing to choose. */
 		p->asks = p->is_typed = false;
-	if (p->kind == PLAN_JOIN && f->known && !p->is_typed) /* 0.4.0 asked a script nothing. */
+	if (p->kind == PLAN_JOIN && f->known && !p->is_typed) /* A script is asked nothing. */
 		p->asks = false;
 	f->place = offer ? offer->place : "";
 	if (f == p->folders && offer) /* The directories depend on the answer. */

@@ -273,6 +273,7 @@ static enum exits identify(struct recovering *r, struct objects *o)
 			e = try_key(r, o, &r->page->keys[k], wr_view(&keys_object));
 	if (e == ERR_EXIST && listed && listed != ERR_NOENT)
 		return cannot_read(r, o, listed);
+	/* STORED(0.6.0): such a bucket has no list of keys. */
 	if (e == ERR_EXIST && r->page->keys->words.count == RECOVERY_SHORT_WORDS)
 		return client_fail(
 			EXIT_REFUSED,

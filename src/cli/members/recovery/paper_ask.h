@@ -9,8 +9,7 @@
 /*
  * Send the request of codec/paper_wire.h to a normalized address.  Nothing is reported.
  *
- * Returns false if there is no valid answer.  The device may be down, may have no such folder, or
- * may run a release before 0.7.0.
+ * Returns false if there is no valid answer.  The device may be down, or have no such folder.
  */
 bool paper_ask_folders(const char *at, const struct sign_pair *key, struct paper_wire_folders *ret);
 

@@ -718,8 +718,6 @@ static size_t find_meant(struct restoring *r, const char *name, const char *dir)
 {
 	const size_t first = find_first(r, 0), of_dir = dir ? find_folder_of_dir(r, dir) : r->count;
 	const enum recovery_meaning meaning = recovery_interpret(&(struct recovery_options){
-		.is_typed = confirm_is_typed(),
-		.has_paper_title = r->page.has_paper_title,
 		.has_name = name != NULL,
 		.is_dir_of_folder = of_dir < r->count,
 		.is_occupied = dir && adopt_aside_inspect(dir) != ADOPT_DIR_VACANT,

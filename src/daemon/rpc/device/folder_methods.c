@@ -4,7 +4,6 @@
 
 static enum exits on_create(struct asked *a)
 {
-	a->result = json_pack("{s:b, s:b}", "can_warn", true, "can_lock", true);
 	return folders_create(a->d, a->name, &a->say);
 }
 
@@ -20,13 +19,11 @@ static enum exits on_join(struct asked *a)
 	enum exits x = folders_join(a->d, &how, name, &a->say);
 
 	if (!x)
-		a->result = json_pack("{s:s, s:b, s:b, s:b}", "name", name, "can_lock",
-				      !how.has_returned, "can_warn", !how.has_returned, "returned",
-				      how.has_returned);
+		a->result = json_pack("{s:s, s:b}", "name", name, "returned", how.has_returned);
 	return x;
 }
 
-/* "recover_read_only" is a method of its own, because an older daemon would ignore a parameter. */
+/* COMPAT(0.10.0): such a daemon knows "recover_read_only" only as a method of its own. */
 static enum exits on_recover(struct asked *a)
 {
 	struct folders_recovery how = {.name = a->name,
@@ -40,8 +37,7 @@ static enum exits on_recover(struct asked *a)
 		return method_lacks(a, "id");
 	const enum exits x = folders_recover(a->d, &how, &missing, &a->say);
 
-	a->result = json_pack("{s:I, s:b, s:b}", "missing", (json_int_t)missing, "can_lock", true,
-			      "can_warn", true);
+	a->result = json_pack("{s:I}", "missing", (json_int_t)missing);
 	return x;
 }
 

@@ -40,8 +40,9 @@ static enum exits refuse(struct asked *a, enum owner_obstacle obstacle, const ch
 		[OBSTACLE_COMPATIBLE] = {"the folder is in compatible mode until an admin runs "
 					 "peerfs 0.10.0 or later",
 					 ""},
-		[OBSTACLE_OLD_MEMBER] = {"", " runs an older version of peerfs. Upgrade peerfs on "
-					     "that device, and let it connect"},
+		[OBSTACLE_OLD_MEMBER] =
+			{"", " runs an older version of peerfs. Upgrade peerfs on "
+			     "that device and let it connect, or remove it with \"peerfs retire\""},
 		[OBSTACLE_NOT_SENIOR] = {"the members accept it only from the longest-serving "
 					 "admin. Run the command on ",
 					 ""},

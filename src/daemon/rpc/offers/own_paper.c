@@ -7,7 +7,6 @@
 #include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/paper_state.h"
 #include "folder/bucket/hostbucket.h"
-#include "folder/loop/loop_paper.h"
 #include "person/paper_mine.h"
 #include "replica/parts/peers/node_people.h"
 
@@ -55,7 +54,6 @@ static struct paper_folder describe(const struct surveying *s, struct folder *f,
 
 	ret.is_admin = can_write && obstacle != OBSTACLE_NOT_ADMIN;
 	ret.is_senior = obstacle == OBSTACLE_NONE;
-	ret.has_old_member = obstacle == OBSTACLE_OLD_MEMBER || obstacle == OBSTACLE_COMPATIBLE;
 	ret.has_owner_key = roster_owner_key(r, &owner);
 	if (ret.has_owner_key && owner.key)
 		ret.owner_key = owner.key->device;
@@ -65,31 +63,6 @@ static struct paper_folder describe(const struct surveying *s, struct folder *f,
 			       has_other_invitee(s, node_people_get(host_node(f->host)), now_ms);
 	host_unlock(f->host);
 	return ret;
-}
-
-/* Return true if a device is known to list a key's folders.  The same release has brought the
- * extended message, which is remembered while the device is away. */
-static bool lists_folders(struct daemon *d, const struct device_id *device)
-{
-	struct offer_wire_message message;
-	auto_wr value = {0};
-
-	if (device_equal(device, &d->device.pub) || loop_paper_is_supported(d->loop, device))
-		return true;
-	if (!offer_state_get(OFFERS_MESSAGES, device->b, &value))
-		return false;
-	return !offer_wire_decode(wr_view(&value), &message) && message.is_extended;
-}
-
-bool own_paper_may_be_short(struct daemon *d, const struct membership *members)
-{
-	for (size_t k = 0; k < members->seats_count; k++) {
-		const struct membership_seat *seat = &members->seats[k];
-
-		if (seat->role != ROLE_NONE && !seat->is_key && !lists_folders(d, &seat->device))
-			return false;
-	}
-	return true;
 }
 
 struct own_paper_survey *own_paper_survey(struct daemon *d, const struct person_view *view)

@@ -20,10 +20,6 @@ struct own_paper_survey {
  * memory or without a view. */
 struct own_paper_survey *own_paper_survey(struct daemon *d, const struct person_view *view);
 
-/* Return true if all members of a folder are known to run 0.7.0 or later, as a short paper needs.
- */
-bool own_paper_may_be_short(struct daemon *d, const struct membership *members);
-
 /* Get the key that the message to a computer names.  Returns false if it names none. */
 bool own_paper_told(struct daemon *d, const struct mine *m, bool is_trusted,
 		    const struct device_id *to, struct device_id *ret);

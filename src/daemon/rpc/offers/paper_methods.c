@@ -208,11 +208,9 @@ static enum exits on_paper(struct asked *a)
 	json_t *folders = json_array();
 
 	for (size_t k = 0; k < s->count; k++) {
-		const struct membership *members = person_view_folder(view, s->names[k]);
 		struct folder *f = loop_get(a->d->loop, s->names[k]);
 		json_t *o = folder_json(s, k);
 
-		field_set_flag(o, "takes_short_paper", own_paper_may_be_short(a->d, members));
 		if (f) {
 			owner_status_add_heir(view, f, o);
 			loop_put(a->d->loop, f);

@@ -19,15 +19,10 @@ static bool has_room_for(const struct device_id *sender)
 	return offer_state_count(OFFERS_MESSAGES) < RECEIVED_OFFERS_SENDERS_MAX;
 }
 
-/* An empty message still shows the sender's release, but must leave room for offers. */
-static bool is_worth_keeping(const struct offer_wire_message *m, const struct device_id *sender)
+static bool is_empty(const struct offer_wire_message *m)
 {
-	if (m->offers.len || m->declined.len || m->own.len || m->answers.len || m->paper.len)
-		return true;
-	if (!m->is_extended)
-		return false;
-	return offer_state_get(OFFERS_OWN, sender->b, NULL) ||
-	       offer_state_count(OFFERS_MESSAGES) < RECEIVED_OFFERS_SENDERS_MAX / 4;
+	return !m->offers.len && !m->declined.len && !m->own.len && !m->answers.len &&
+	       !m->paper.len;
 }
 
 void received_offers_take(const struct device_id *from, struct bytes message)
@@ -36,7 +31,7 @@ void received_offers_take(const struct device_id *from, struct bytes message)
 
 	if (offer_wire_decode(message, &m))
 		return;
-	if (!is_worth_keeping(&m, from))
+	if (is_empty(&m))
 		offer_state_remove(OFFERS_MESSAGES, from->b);
 	else if (has_room_for(from)) /* The next session brings the message again. */
 		(void)!offer_state_put(OFFERS_MESSAGES, from->b, message);

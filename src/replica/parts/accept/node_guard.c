@@ -196,7 +196,7 @@ bool node_guard_next_alert(struct node *n, uint32_t *cursor, struct alert *ret)
 bool node_guard_is_recent(const struct alert *event, int64_t now_ms)
 {
 	const struct alert_change *c = &event->latest;
-	/* Releases before 0.6.0 did not record the arrival of an accident. */
+	/* STORED(0.5.0): releases before 0.6.0 did not record the arrival of an accident. */
 	const int64_t arrived_ms = c->arrived_ms ? c->arrived_ms : c->last_ms;
 
 	if (arrived_ms > now_ms) /* the clock was set back */

@@ -209,9 +209,10 @@ static bool may_speak(const struct node_checkpoint *c)
 
 /* ---- the plan ---- */
 
-/* A device without the rule can be admitted concurrently with the record that needs the rule.  A
- * truncation waits until all members have the same roster, but a load does not.  A member with a
- * floor may lack tombstones that the device's bundles need, so all members then keep the base. */
+/* STORED(0.1.0): a device without the rule can be admitted concurrently with the record that needs
+ * the rule.  A truncation waits until all members have the same roster, but a load does not.  A
+ * member with a floor may lack tombstones that the device's bundles need, so all members then keep
+ * the base. */
 static bool can_do_without_base(const struct node *n)
 {
 	const struct node_checkpoint *c = n->checkpoint;

@@ -535,8 +535,8 @@ static void on_block(void *node, const struct hash *name)
 }
 
 /* Thinning is recorded in the journal, so on a full disk it only goes as far as it has before.
- * The same holds beside a member of the first release, which would restore a thinned version
- * without noticing that its blocks are gone. */
+ * STORED(0.1.0): the same holds beside a member of the first release, which would restore a thinned
+ * version without noticing that its blocks are gone. */
 static bool is_thinned(void *node, const struct history_version *version, int64_t now_ms)
 {
 	struct node *n = node;

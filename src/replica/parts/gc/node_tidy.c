@@ -153,6 +153,7 @@ static enum err tidy(struct node *n, const struct oldest *h, const struct vector
 				 .latest = core_timestamp(n),
 				 .busy = busy,
 				 .arg = n,
+				 /* STORED(0.1.0): an absent member may still edit such a file. */
 				 .keep_disputed = node_has_old_member(n),
 				 .date = n->tidy->due <= n->step.now,
 				 .rows = TIDY_ROWS};

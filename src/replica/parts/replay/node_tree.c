@@ -123,6 +123,7 @@ static bool build(struct tree_state *tree, struct kv *kv)
 	tree->outbox = tree->log ? outbox_new(kv, tree->view, tree->log, &outbox) : NULL;
 	if (!tree->outbox)
 		return false;
+	/* STORED(0.1.0): the simulator makes the records of such a member in this way. */
 	if (!(tree->node->config.rules & RULE_SEEN_REMOVAL))
 		view_skip_discards(tree->view);
 	if (tree->node->config.is_private)
@@ -203,7 +204,8 @@ static enum err replay_own(struct tree_state *tree, const struct compact_entry *
 	return replay_bundle(tree, &published, opener);
 }
 
-/* The bundles that older versions made in a private replica are ignored, so it has only one log. */
+/* STORED(0.1.0): the bundles that older versions made in a private replica are ignored, so it has
+ * only one log. */
 static enum err replay_inc(struct tree_state *tree, struct bytes body)
 {
 	if (!tree->node->config.is_private || !log_current(tree->log))

@@ -7,8 +7,8 @@
  * the file's inode row.  A flag of the removal would be lost when a pin replaces that removal.  A
  * flag of the versions would miss one that the record's author is still ingesting.
  *
- * The first release skips discard records.  A file is disputed if it is gone here and such a device
- * would keep it.  That is the only way in which their trees can differ.
+ * STORED(0.1.0): the first release skips discard records.  A file is disputed if it is gone here
+ * and such a device would keep it.  That is the only way in which their trees can differ.
  *
  *	'V' 'x' inode	(empty)
  *	'V' 'X'		(empty)

@@ -5,6 +5,7 @@
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/rows.h"
 
+/* STORED(0.1.0): an absent member with that release still shows a disputed file. */
 static bool revives(struct view *v, const struct inode_row *file, const struct origin *removal,
 		    bool has_old_member)
 {

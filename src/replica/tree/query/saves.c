@@ -184,7 +184,8 @@ bool saves_is_unfinished(struct view *v, const struct history_version *h)
 		return true;
 	if (h->end != HISTORY_REPLACED)
 		return false;
-	/* Releases before 0.6.0 set no marks, and an empty file may be closed before its save. */
+	/* STORED(0.5.0): releases before 0.6.0 set no marks, and an empty file may be closed before
+	 * its save. */
 	if (!save_mark_is_present(t) || !manifest_size(h->h.content))
 		return looks_unfinished(v, h);
 	/* A writer may close the file without writing more.  Only the next version tells. */

@@ -185,8 +185,8 @@ enum stale_record stale_base_read(struct view *v, const struct stale_conflict *c
 
 	*ret = (struct stale_base){save.base->inode, save.base->dot,
 				   .saved_ms = save.version->written_ms};
-	/* Within one inode, 0.7.0 names the last read version, even after saves of its program.  It
-	 * never makes a copy of its own device's version, however. */
+	/* STORED(0.7.0): within one inode, 0.7.0 names the last read version, even after saves of
+	 * its program.  It never makes a copy of its own device's version, however. */
 	if (!is_one_inode || copy->dot.inc == save.version->dot.inc)
 		set_versions(ret, save.version, copy);
 	/* The tree takes a save without a base in its inode for a descendant of older versions. */

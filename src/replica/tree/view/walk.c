@@ -199,7 +199,7 @@ static void check_listed(struct view *v, const struct dir_row *d, uint64_t sums[
 	auto_link l = {0};
 	struct rkey twice = rows_key_view(ROW_TWICE);
 
-	/* An index from before 0.4.0 has that row only for two moves. */
+	/* STORED(0.3.0): an index from before 0.4.0 has that row only for two moves. */
 	rows_key_inode(&twice, d->id);
 	while (cells_links_next(v, &w, &l))
 		is[2] |= reg_asked_twice(&l) ||
