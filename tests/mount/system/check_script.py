@@ -23,7 +23,7 @@ PROJECT = {
     "tests/result.h": "#define RESULT 0\n",
     "tests/exceptions": "",
     "scripts/check-stages": "default_stages=(unit) ci_stages=(unit)\npackages_of() { :; }\n"
-                            "build_options() { :; }\nstage_unit() { tests gcc .; }\n",
+                            "build_options() { :; }\nstage_unit() { tests optimized .; }\n",
 }
 
 
@@ -46,7 +46,8 @@ def make_project(changes):
     top = pathlib.Path(tempfile.mkdtemp())
     for name, text in {**PROJECT, **changes}.items():
         write_old(top / name, text)
-    for name in ("check", "check-results", "check-workspace", "copy-sources", "packages"):
+    for name in ("check", "check-results", "check-workspace", "compiler",
+                 "copy-sources", "packages"):
         shutil.copy(f"{SOURCE}/scripts/{name}", top / "scripts")
     return top
 
@@ -73,7 +74,7 @@ def test_kept_builds_and_reruns():
     check("--failed", passed=1)
 
     edit("tests/a.c", "does not compile\n")
-    check(passed=0, failed="gcc: make")
+    check(passed=0, failed="optimized: make")
     edit("tests/a.c", MAIN)
     check("--failed", passed=2)
 
@@ -97,8 +98,8 @@ def test_a_failure_is_final_and_a_known_fault_is_listed():
     top = make_project({
         "Makefile.am": "mount-programs:\nprint-tests:\n", "tests/mount/run": FAKE_PYTEST,
         "tests/exceptions": entry("fault AssertionError: a reason", "tests/known"),
-        "scripts/check-stages": PROJECT["scripts/check-stages"].replace("tests gcc .",
-                                                                        "mount_tests gcc")})
+        "scripts/check-stages": PROJECT["scripts/check-stages"].replace("tests optimized .",
+                                                                        "mount_tests optimized")})
     done = subprocess.run([top / "scripts/check"], stdout=subprocess.PIPE, text=True,
                           timeout=2 * PATIENCE)
     assert done.stdout.splitlines()[-3:] == [
@@ -116,7 +117,7 @@ stage_unit() {
     step passes true
     record skip 'tests/t.py::case[a-1]' 'no tool'
     record xfail tests/t.py::marked 'a marker'
-    tests gcc .
+    tests optimized .
 }
 """
 CMOCKA = r"""#include <stdio.h>
