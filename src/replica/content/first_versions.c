@@ -82,7 +82,7 @@ static bool may_withhold(struct content *c, const struct file *f)
 {
 	if (!has_published_nothing(f))
 		return false;
-	if (!f->active->size || f->active->size > FIRST_VERSIONS_FILE_BYTES)
+	if (!f->active->size)
 		return false;
 	if (f->sidecar ||
 	    f->stays) /* content_database.c decides when SQLite's files are published */
@@ -222,6 +222,11 @@ void first_versions_closing(struct content *c, const struct step *s, const struc
 	struct fill_entry *entry = find_entry(fill, f->inode);
 	const bool was_withheld = content_is_withheld(f);
 
+	/* A large file would use up the fill.  It waits only as a temporary file. */
+	if (entry && f->active->size > FIRST_VERSIONS_FILE_BYTES) {
+		entry->stays_shared = true;
+		entry = nullptr;
+	}
 	f->active->is_first = (temporary || entry) && !ev->file.full && may_withhold(c, f);
 	if (was_withheld || f->active->is_first)
 		f->active->delayed = f->active->is_first;

@@ -145,8 +145,9 @@ static void test_which_files_wait(void **state)
 		{"config.tmp.1", 0644, 9, true, false, true, false},
 		{".env.new", 0644, 9, true, false, true, true},
 		{"without rules", 0600, 9, false, false, false, false},
-		{"largest", 0600, FIRST_VERSIONS_FILE_BYTES, true, false, true, false},
-		{"too large", 0600, FIRST_VERSIONS_FILE_BYTES + 1, true, false, false, false},
+		{"large", 0600, FIRST_VERSIONS_FILE_BYTES + 1, true, false, true, false},
+		{"large rsync", 0600, FIRST_VERSIONS_FILE_BYTES + 1, true, true, true, false},
+		{"largest copy", 0644, FIRST_VERSIONS_FILE_BYTES, false, true, true, false},
 		{"copied", 0644, 9, false, true, true, false},
 		{"large copy", 0644, FIRST_VERSIONS_FILE_BYTES + 1, false, true, false, false},
 	};
