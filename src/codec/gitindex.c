@@ -10,7 +10,7 @@
 #include "base/rd.h"
 #include <limits.h>
 
-#define BYTES_BEFORE_INO 20
+#define BYTES_BEFORE_MODE 24
 #define BYTES_AFTER_MODE 12
 #define FLAG_EXTENDED 0x40 /* in the first byte of an entry's flags */
 
@@ -20,15 +20,14 @@ static uint32_t read_be32(struct rd *r)
 }
 
 struct stat_fields {
-	uint32_t ino, mode;
+	uint32_t mode;
 };
 
 /* Read an entry, and return its object id, flags and path. */
 static struct bytes read_entry(struct rd *r, uint32_t version, size_t oid_len,
 			       struct stat_fields *ret)
 {
-	(void)rd_bytes(r, BYTES_BEFORE_INO);
-	ret->ino = read_be32(r);
+	(void)rd_bytes(r, BYTES_BEFORE_MODE);
 	ret->mode = read_be32(r);
 	(void)rd_bytes(r, BYTES_AFTER_MODE);
 	const uint8_t *start = r->at;
@@ -137,8 +136,8 @@ static bool each_entry_with(struct rd r, size_t oid_len, gitindex_visit *visit, 
 	for (uint32_t k = 0; k < count; k++) {
 		struct stat_fields fields;
 		struct rd entry = rd_of(read_entry(&r, version, oid_len, &fields));
+		const struct bytes id = rd_bytes(&entry, oid_len);
 
-		(void)rd_bytes(&entry, oid_len);
 		(void)rd_bytes(&entry, rd_u8(&entry) & FLAG_EXTENDED ? 3 : 1);
 		const size_t dropped = version == 4 ? read_dropped(&entry) : len;
 
@@ -149,7 +148,7 @@ static bool each_entry_with(struct rd r, size_t oid_len, gitindex_visit *visit, 
 			if (len + 1 == sizeof(path))
 				return false;
 		if (visit)
-			visit(arg, &(struct gitindex_entry){{path, len}, fields.ino});
+			visit(arg, &(struct gitindex_entry){{path, len}, id});
 	}
 	*shared_id = read_shared_id(&r, oid_len);
 	return !r.bad;

@@ -10,8 +10,7 @@ bool gitindex_equal(struct bytes a, struct bytes b);
 
 struct gitindex_entry {
 	struct bytes path;
-	/* The low bits of st_ino of the file in which git last found the staged contents. */
-	uint32_t ino;
+	struct bytes id; /* of the staged contents: gitblob.h */
 };
 
 typedef void gitindex_visit(void *arg, const struct gitindex_entry *entry);

@@ -596,8 +596,8 @@ void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_in
 		else if (has_over)
 			bury(m, over);
 	}
-	if (!e && unionfs_checkouts_replaces_index(&ev))
-		unionfs_tracked_share(m->fs, to_dir.inode);
+	if (!e)
+		unionfs_tracked_named(m->fs, to_dir.inode, to);
 	answer_changed(req, e, parent, new_parent);
 	ledger_strike(m->ledger, before);
 	if (!e)

@@ -20,6 +20,7 @@
 #include "fuse/parked.h"
 #include "fuse/part_reads.h"
 #include "fuse/spacewait.h"
+#include "fuse/union/unionfs_tracked.h"
 #include "mount/import_ioctl.h"
 #include "os/clock.h"
 #include <fcntl.h>
@@ -549,6 +550,7 @@ void handles_release(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *f
 	if (wrote) {
 		journals_after_write(m, inode);
 		note_writer(m, inode);
+		unionfs_tracked_closed(m->fs, inode);
 	}
 }
 

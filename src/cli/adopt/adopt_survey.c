@@ -16,9 +16,9 @@
 #include "cli/adopt/adopt_match.h"
 #include "cli/adopt/adopt_outdated.h"
 #include "codec/sqlite.h"
-#include "fuse/union/clutter.h"
 #include "os/fdio.h"
 #include "replica/special/repo.h"
+#include "replica/special/toolfile.h"
 #include <assert.h>
 #include <fcntl.h>
 
@@ -69,7 +69,7 @@ static bool is_incidental(struct survey *s, const struct adopt_entry *e)
 
 	if (!is_dir && !S_ISREG(e->st.st_mode) && !S_ISLNK(e->st.st_mode))
 		return true;
-	if (!is_dir && text_is_one_of(bytes_text(e->name), CLUTTER_NAMES))
+	if (!is_dir && toolfile_is(bytes_text(e->name), TOOLFILE_CLUTTER))
 		return true;
 	return adopt_rules_ignore(&s->source_rules, s->source, e->path, is_dir) ||
 	       adopt_rules_ignore(&s->folder_rules, s->job->target.root, e->path, is_dir);

@@ -9,10 +9,10 @@
 #include "cli/status/diagnose.h"
 #include "cli/status/show_originals.h"
 #include "cli/term/output.h"
-#include "fuse/union/clutter.h"
 #include "os/clock.h"
 #include "os/field.h"
 #include "replica/special/repo.h"
+#include "replica/special/toolfile.h"
 #include <fcntl.h>
 #include <sys/statvfs.h>
 #include <sys/xattr.h>
@@ -87,7 +87,7 @@ static bool is_worth_comparing(const char *path)
 	for (const char *slash; (slash = strchr(path, '/')); path = slash + 1)
 		if (repo_system_of((struct bytes){(const uint8_t *)path, (size_t)(slash - path)}))
 			return false;
-	return !text_is_one_of(bytes_text(path), CLUTTER_NAMES);
+	return !toolfile_is(bytes_text(path), TOOLFILE_CLUTTER);
 }
 
 int adopt_target_note_pair(const struct adopt_target *t, const char *path, const char *copy,

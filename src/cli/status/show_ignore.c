@@ -169,6 +169,43 @@ static void check_personal(json_t *problems, const json_t *folder)
 	problem_make_note(p);
 }
 
+static void check_tracked_personal(json_t *problems, const json_t *folder)
+{
+	const json_t *tracked = json_object_get(folder, "tracked_personal_files");
+	const uint64_t count = field_number(tracked, "count");
+
+	if (!count)
+		return;
+	json_t *p = problem_add(problems, PROBLEM_IGNORE_MISMATCH,
+				"git tracks %s, which other computers see as deleted: %s%s",
+				format_count(count, "personal file", "personal files").text,
+				field_text(tracked, "path"), count > 1 ? ", ..." : "");
+
+	problem_explain(p,
+			"Such a file stays here while it differs from the one in git. If it has "
+			"no secret, share it with \"git add\". Otherwise rename it to .env.local, "
+			"and get git's file back with \"git checkout\".");
+}
+
+static void check_backups(json_t *problems, const json_t *folder)
+{
+	const json_t *backups = json_object_get(folder, "local_backups");
+	const uint64_t count = field_number(backups, "count");
+
+	if (!count)
+		return;
+	json_t *p = problem_add(problems, PROBLEM_IGNORE_MISMATCH, "%s on this device: %s%s",
+				format_count(count, "backup of an ignored file stays",
+					     "backups of ignored files stay")
+					.text,
+				field_text(backups, "path"), count > 1 ? ", ..." : "");
+
+	problem_explain(p,
+			"An ignored file stays so when it gets a longer form of its name. It has "
+			"no second copy.");
+	problem_make_note(p);
+}
+
 static void check_removed(json_t *problems, const json_t *folder)
 {
 	const json_t *removed = json_object_get(folder, "removed_ignore");
@@ -300,6 +337,8 @@ void show_ignore_diagnose(json_t *problems, const json_t *folder)
 		check_group(problems, folder, &groups[k]);
 	check_hiding(problems, folder);
 	check_personal(problems, folder);
+	check_tracked_personal(problems, folder);
+	check_backups(problems, folder);
 	check_removed(problems, folder);
 	check_nested(problems, folder);
 	check_misplaced(problems, folder);

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libfront_a_SOURCES += \
 	src/fuse/ignore/authors.c src/fuse/ignore/authors.h \
+	src/fuse/ignore/backups.c src/fuse/ignore/backups.h \
 	src/fuse/ignore/builds.c src/fuse/ignore/builds.h \
 	src/fuse/ignore/builtin.c src/fuse/ignore/builtin.h \
 	src/fuse/ignore/namehistory.c src/fuse/ignore/namehistory.h \

@@ -133,6 +133,16 @@ struct inode_id builds_git_dir_of(struct trees *t, struct inode_id top)
 	return dir;
 }
 
+struct inode_id builds_git_dir_for(struct trees *t, struct bytes path, size_t *work_tree_end)
+{
+	trees_lock(t);
+	const struct site site = site_of(t, path, path.len);
+
+	trees_unlock(t);
+	*work_tree_end = site.top_end;
+	return builds_git_dir_of(t, site.top);
+}
+
 /* ---- git's ignore rules ---- */
 
 /* Append the rules of a file to an array of struct ignore_layer, which then owns them. */
@@ -195,6 +205,17 @@ bool builds_is_marked(struct trees *t, struct inode_id dir)
 {
 	return !view_xattr(trees_view(t, dir), dir, bytes_text(TREES_BUILD_KEY),
 			   &(struct bytes){0});
+}
+
+bool builds_is_within_marked(struct trees *t, struct inode_id dir)
+{
+	for (struct shown s; !inode_equal(dir, INODE_ROOT); dir = s.at) {
+		if (builds_is_marked(t, dir))
+			return true;
+		if (view_find(trees_view(t, dir), dir, &s))
+			return false;
+	}
+	return false;
 }
 
 /* The caller holds the lock. */

@@ -31,6 +31,13 @@ bool builds_find(struct trees *t, struct bytes path, bool is_dir, size_t from,
  * lock of the trees. */
 bool builds_is_marked(struct trees *t, struct inode_id dir);
 
+/* Return true if that holds for a private directory, or for one above it. */
+bool builds_is_within_marked(struct trees *t, struct inode_id dir);
+
+/* Return the git directory of the innermost work tree above a path, or {0, 0}.  The top of that
+ * work tree is at *work_tree_end bytes of the path. */
+struct inode_id builds_git_dir_for(struct trees *t, struct bytes path, size_t *work_tree_end);
+
 /* Return the git directory of a work tree, or {0, 0} if it is not in the folder. */
 struct inode_id builds_git_dir_of(struct trees *t, struct inode_id top);
 

@@ -7,14 +7,17 @@
 enum last_file { NO_FILE, EMPTY_FILE, OTHER_FILE };
 
 /* Describe the entry that has a name, or had it last.  A file that went to the ignored tree before
- * its first version was never shared. */
-static enum last_file last_file_at(struct view *v, const struct past_dir *dir, struct bytes name)
+ * its first version was never shared.  *until_ms is set only if the entry has lost the name. */
+static enum last_file last_file_at(struct view *v, const struct past_dir *dir, struct bytes name,
+				   int64_t *until_ms)
 {
 	struct past_version version = {0};
 	struct past_entry entry;
 
 	if (past_lookup(v, dir, name, PAST_NOW, &entry) || entry.type == TYPE_DIR)
 		return NO_FILE;
+	if (entry.ended)
+		*until_ms = entry.until_ms;
 	if (!entry.ended || entry.type != TYPE_FILE)
 		return OTHER_FILE;
 	if (past_version(v, entry.inode, PAST_LATEST, &version))
@@ -25,7 +28,7 @@ static enum last_file last_file_at(struct view *v, const struct past_dir *dir, s
 	return is_empty ? EMPTY_FILE : OTHER_FILE;
 }
 
-static enum last_file last_file_of_path(struct view *v, struct bytes path)
+static enum last_file last_file_of_path(struct view *v, struct bytes path, int64_t *until_ms)
 {
 	struct past_entry parent;
 
@@ -38,7 +41,7 @@ static enum last_file last_file_of_path(struct view *v, struct bytes path)
 		if (name.len > NAME_BYTES_MAX)
 			return NO_FILE;
 		if (at == path.len)
-			return last_file_at(v, &dir, name);
+			return last_file_at(v, &dir, name, until_ms);
 		if (past_enter(v, &dir, name, &parent))
 			return NO_FILE;
 	}
@@ -46,12 +49,17 @@ static enum last_file last_file_of_path(struct view *v, struct bytes path)
 
 bool namehistory_was_shared(struct trees *t, struct bytes path)
 {
+	const int64_t now_ms = host_wall_ms(trees_host(t, INODE_ROOT));
+	int64_t until_ms = now_ms;
+
 	assert(path.len > 0);
 	trees_lock(t);
-	const enum last_file last = last_file_of_path(trees_view(t, INODE_ROOT), path);
+	const enum last_file last = last_file_of_path(trees_view(t, INODE_ROOT), path, &until_ms);
 
 	trees_unlock(t);
-	return last != NO_FILE;
+	/* The clock of a device that has removed the file may be ahead. */
+	return last != NO_FILE && until_ms > now_ms - TREES_WHITEOUT_MS &&
+	       until_ms < now_ms + TREES_WHITEOUT_MS;
 }
 
 bool namehistory_was_empty(struct trees *t, struct inode_id dir, const char *name)
@@ -61,7 +69,7 @@ bool namehistory_was_empty(struct trees *t, struct inode_id dir, const char *nam
 	trees_lock(t);
 	const bool was_empty =
 		!trees_is_private(t, dir) &&
-		last_file_at(trees_view(t, dir), &in, bytes_text(name)) == EMPTY_FILE;
+		last_file_at(trees_view(t, dir), &in, bytes_text(name), &(int64_t){}) == EMPTY_FILE;
 
 	trees_unlock(t);
 	return was_empty;

@@ -9,7 +9,7 @@
 
 #include "fuse/ignore/trees.h"
 
-/* Return true if a shared file has a path, or had it with a version that the history still has.
+/* Return true if a shared file has a path, or had it a moment ago, as during a save.
  * The path is as trees_path() writes it. */
 bool namehistory_was_shared(struct trees *t, struct bytes path);
 

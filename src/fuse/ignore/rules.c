@@ -510,8 +510,7 @@ void rules_list_tracked(struct rules *r, struct inode_id git_dir, struct wr *fil
 }
 
 /* Apply the rule for build directories to a path that nothing else ignores. */
-static void match_build_dirs(struct rules *r, struct bytes path, bool is_dir, bool is_checkout,
-			     struct ruling *ret)
+static void match_build_dirs(struct rules *r, struct bytes path, bool is_dir, struct ruling *ret)
 {
 	struct build_dir dir = {.end = 0};
 
@@ -521,7 +520,7 @@ static void match_build_dirs(struct rules *r, struct bytes path, bool is_dir, bo
 		if (!builds_find(r->trees, path, is_dir, dir.end, &dir))
 			return;
 	} while (has_exception(r, path, &dir));
-	if (!inode_none(dir.git_dir) && (is_checkout || is_tracked(r, path, &dir))) {
+	if (!inode_none(dir.git_dir) && is_tracked(r, path, &dir)) {
 		ret->build = RULING_BUILD_TRACKED;
 		return;
 	}
@@ -531,7 +530,7 @@ static void match_build_dirs(struct rules *r, struct bytes path, bool is_dir, bo
 	ret->file = NULL;
 }
 
-static struct bytes last_name(struct bytes path)
+struct bytes rules_last_name(struct bytes path)
 {
 	const uint8_t *end = path.len ? memrchr(path.at, 0, path.len - 1) : NULL;
 
@@ -539,16 +538,13 @@ static struct bytes last_name(struct bytes path)
 }
 
 /* Apply the rule for ".env" to a path that nothing else ignores. */
-static void match_env_files(struct rules *r, struct bytes path, bool is_dir, bool is_checkout,
-			    struct ruling *ret)
+static void match_env_files(struct rules *r, struct bytes path, bool is_dir, struct ruling *ret)
 {
-	if (ret->ignored || ret->fixed || is_dir || !envfile_is_name(last_name(path)))
+	if (ret->ignored || ret->fixed || is_dir || !envfile_is_name(rules_last_name(path)))
 		return;
 	const enum colleagues colleagues = hostcolleagues_get(r->shared);
 	const struct envfile_facts facts = {.has_colleagues = colleagues != COLLEAGUES_NONE,
 					    .has_exception = ret->file != NULL,
-					    .is_checkout = is_checkout ||
-							   ret->build == RULING_BUILD_TRACKED,
 					    .is_local = is_in_ignored_tree(r->trees, path),
 					    .was_shared = namehistory_was_shared(r->trees, path)};
 
@@ -568,7 +564,7 @@ static bool is_undecided(struct rules *r, struct bytes path, const struct ruling
 {
 	if (!ruling->behind || ruling->ignored || ruling->fixed)
 		return false;
-	if (bytes_equal(last_name(path), bytes_text(RULES_SHARED)))
+	if (bytes_equal(rules_last_name(path), bytes_text(RULES_SHARED)))
 		return false;
 	/* Other devices would get a repository that lacks some of its files. */
 	return !repository_find(r->trees, path, &(struct repository){0});
@@ -582,6 +578,34 @@ static bool is_ignored_dir(struct trees *t, struct inode_id dir)
 
 	return trees_is_private(t, dir) && !trees_twins(t, dir, &in) && inode_none(in.shared) &&
 	       !trees_partner(t, dir, &partner);
+}
+
+/* Complete the ruling for a new name with the rules that nobody has written. */
+static void match_guesses(struct rules *r, struct bytes path, bool is_dir, bool is_in_ignored_dir,
+			  struct ruling *ret)
+{
+	if (is_in_ignored_dir) {
+		ret->ignored = true;
+		return;
+	}
+	match_build_dirs(r, path, is_dir, ret);
+	match_env_files(r, path, is_dir, ret);
+	ret->is_undecided = !is_dir && is_undecided(r, path, ret);
+}
+
+/* Complete it for a name that git checks out.  Other devices would commit the deletion of such a
+ * file, so only a line of an existing rule file keeps it here. */
+static void match_checkout(struct rules *r, struct bytes path, bool is_in_ignored_dir,
+			   struct ruling *ret)
+{
+	if (ret->is_file_removed)
+		ret->ignored = false;
+	if (is_in_ignored_dir && !ret->ignored) { /* The whole repository may be in there. */
+		const struct inode_id git_dir = builds_git_dir_for(r->trees, path, &(size_t){});
+
+		ret->ignored = inode_none(git_dir) || trees_host(r->trees, git_dir) != r->shared;
+	}
+	ret->is_checkout = !ret->ignored;
 }
 
 static enum err judge_name(struct rules *r, struct inode_id dir, struct bytes name, bool is_dir,
@@ -608,13 +632,12 @@ static enum err judge_name(struct rules *r, struct inode_id dir, struct bytes na
 	if (!e)
 		match(r, wr_view(&path), is_dir || !name.len, inherits ? NEW_IN_IGNORED_DIR : NEW,
 		      ret);
-	if (!e && (!inherits || is_checkout))
-		match_build_dirs(r, wr_view(&path), is_dir || !name.len, is_checkout, ret);
-	ret->ignored |= inherits && ret->build != RULING_BUILD_TRACKED;
-	if (!e && !is_dir && name.len) {
-		match_env_files(r, wr_view(&path), false, is_checkout, ret);
-		ret->is_undecided = !is_checkout && is_undecided(r, wr_view(&path), ret);
-	}
+	if (e)
+		ret->ignored = inherits;
+	else if (is_checkout)
+		match_checkout(r, wr_view(&path), inherits, ret);
+	else
+		match_guesses(r, wr_view(&path), is_dir || !name.len, inherits, ret);
 	pthread_mutex_unlock(&r->lock);
 	wr_fini(&path);
 	return e == ERR_NOENT && !ret->any ? ERR_OK : e;
@@ -640,9 +663,23 @@ void rules_judge_path(struct rules *r, struct bytes path, bool is_dir, bool is_n
 		ret->ignored = ret->fixed = ret->behind = true;
 	else
 		match(r, path, is_dir, is_new ? NEW : EXISTING, ret);
-	match_build_dirs(r, path, is_dir, false, ret);
-	match_env_files(r, path, is_dir, false, ret);
+	match_build_dirs(r, path, is_dir, ret);
+	match_env_files(r, path, is_dir, ret);
 	pthread_mutex_unlock(&r->lock);
+}
+
+bool rules_is_tracked(struct rules *r, struct bytes path)
+{
+	size_t top_end;
+	const struct inode_id git_dir = builds_git_dir_for(r->trees, path, &top_end);
+
+	if (inode_none(git_dir) || trees_host(r->trees, git_dir) != r->shared)
+		return false;
+	pthread_mutex_lock(&r->lock);
+	const bool is = tracked_has(&r->tracked, r->trees, git_dir, text_after(path, top_end));
+
+	pthread_mutex_unlock(&r->lock);
+	return is;
 }
 
 /* ---- the thread ---- */

@@ -49,6 +49,12 @@ void rules_each_misplaced(struct rules *r,
 /* Append the result of tracked_list() to *files. */
 void rules_list_tracked(struct rules *r, struct inode_id git_dir, struct wr *files);
 
+/* Return the last name of a path as ignore_match() takes it. */
+struct bytes rules_last_name(struct bytes path);
+
+/* Return true if a shared repository tracks a path of a kind that tracked.h lists. */
+bool rules_is_tracked(struct rules *r, struct bytes path);
+
 /* What the rule for build directories says of a path. */
 enum ruling_build {
 	RULING_NO_BUILD,
@@ -64,6 +70,7 @@ struct ruling {
 		*builtin; /* the built-in rule that decides; builtin_rule() only in rules_judge() */
 	enum ruling_build build;
 	bool is_personal; /* it is ignored by the rule of replica/special/envfile.h */
+	bool is_checkout; /* git is making it, and it is shared whatever else is guessed */
 	bool is_undecided; /* it is a new file that the unreadable version may ignore: see behind */
 	bool trash; /* it is in the trash, where a renamed entry stays shared or ignored */
 	uint64_t edition; /* it changes with the rules of any directory */
@@ -83,7 +90,7 @@ struct ruling {
  */
 enum err rules_judge(struct rules *r, struct inode_id dir, struct bytes name, bool is_dir,
 		     struct ruling *ret) MUST_USE;
-/* Judge a name that git is checking out.  A build directory does not keep that on this device. */
+/* Judge a name that git is checking out.  Only a written rule keeps that on this device. */
 enum err rules_judge_checkout(struct rules *r, struct inode_id dir, struct bytes name, bool is_dir,
 			      struct ruling *ret) MUST_USE;
 /* Of a path as ignore_match() takes it, which need not lead anywhere.  With is_new, a repository

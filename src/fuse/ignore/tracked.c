@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
-/* tracked.c - find the files that git tracks in directories with a build tool's name */
+/* tracked.c - find the tracked files that a built-in rule could keep on this device */
 #include "fuse/ignore/tracked.h"
 #include "base/cleanup.h"
 #include "base/text.h"
 #include "codec/gitindex.h"
 #include "fuse/ignore/rulefile.h"
 #include "replica/special/builddir.h"
+#include "replica/special/envfile.h"
 
 #define INDEX_BYTES_MAX (64u << 20) /* about 600,000 files */
 #define ID_TEXT_MAX (2 * GITINDEX_ID_MAX + 1)
@@ -61,14 +62,18 @@ static size_t common_dirs(struct bytes a, struct bytes b)
 static void add_file(void *scan, const struct gitindex_entry *entry)
 {
 	const struct bytes path = entry->path;
+	const uint8_t *slash = path.len ? memrchr(path.at, '/', path.len) : nullptr;
+	const struct bytes name = text_after(path, slash ? (size_t)(slash + 1 - path.at) : 0);
 	struct scan *s = scan;
 
-	if (!builddir_first_in(text_after(path, common_dirs(wr_view(&s->clear), path)))) {
+	if (!envfile_is_name(name) &&
+	    !builddir_first_in(text_after(path, common_dirs(wr_view(&s->clear), path)))) {
 		wr_reset(&s->clear);
 		wr_bytes(&s->clear, path);
 		return;
 	}
-	wr_u32(s->files, entry->ino);
+	wr_u8(s->files, (uint8_t)entry->id.len);
+	wr_bytes(s->files, entry->id);
 	wr_bytes(s->files, path);
 	wr_u8(s->files, 0);
 }
@@ -77,7 +82,7 @@ bool tracked_next(struct rd *list, struct tracked_file *ret)
 {
 	if (!rd_left(list))
 		return false;
-	ret->ino = rd_u32(list);
+	ret->id = rd_bytes(list, rd_u8(list));
 	ret->path = (const char *)list->at;
 	(void)rd_span(list, strlen(ret->path) + 1);
 	assert(!list->bad);

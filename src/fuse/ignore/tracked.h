@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * tracked.h - find the files that git tracks in directories with a build tool's name
+ * tracked.h - find the tracked files that a built-in rule could keep on this device
+ *
+ * These are the files in directories with a build tool's name, and those with the name of a .env.
  *
  * The caller serializes the calls, and does not hold the lock of the trees.
  */
@@ -28,7 +30,7 @@ struct bytes tracked_list(struct tracked *cache, struct trees *t, struct inode_i
 
 struct tracked_file {
 	const char *path; /* with slashes */
-	uint32_t ino; /* as in struct gitindex_entry */
+	struct bytes id; /* as in struct gitindex_entry */
 };
 
 /* Read a file of such a list.  Returns false at its end. */

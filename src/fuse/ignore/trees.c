@@ -632,7 +632,8 @@ enum err trees_walk(struct trees *t, struct bytes path, struct trees_entry *ret)
 		dir = s.id;
 		e = trees_lookup(t, dir, name, &s);
 	}
-	*ret = (struct trees_entry){.is_dir = !e && s.type == TYPE_DIR,
+	*ret = (struct trees_entry){.id = e ? (struct inode_id){} : s.id,
+				    .is_dir = !e && s.type == TYPE_DIR,
 				    .private = !e && trees_is_private(t, s.id)};
 	ret->hides = ret->private && shared_at(t, dir, name, &s);
 	return e;

@@ -18,7 +18,8 @@
 #define TREES_OWN_NAME ".peerfsignore.local" /* in the root: never shown of the shared tree */
 #define TREES_UNDECIDED_KEY "peerfs.undecided" /* a hidden extended attribute: undecided.h */
 #define TREES_PARTNER_KEY "peerfs.partner" /* a hidden extended attribute: trees_partner() */
-#define TREES_BUILD_KEY "peerfs.build" /* another one, without a value: builds.c */
+#define TREES_BUILD_KEY "peerfs.build" /* another one: builds.c */
+#define TREES_ORIGIN_KEY "peerfs.origin" /* another one: backups.h */
 #define TREES_WHITEOUT_MS 3000
 
 struct trees;
@@ -93,6 +94,7 @@ bool trees_is_white(struct trees *t, struct inode_id dir, struct bytes name);
 bool trees_has_whiteouts(const struct trees *t); /* nobody is told when they end */
 
 struct trees_entry {
+	struct inode_id id;
 	bool is_dir, private;
 	bool hides; /* the shared tree has something else there */
 };

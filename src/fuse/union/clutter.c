@@ -2,12 +2,12 @@
 /*
  * clutter.c - see clutter.h
  *
- * I1  Only regular files with the listed names are removed, and the twins that held them.
+ * I1  Only regular files of the kind TOOLFILE_CLUTTER are removed, and the twins that held them.
  */
 #include "fuse/union/clutter.h"
 #include "base/cleanup.h"
-#include "base/text.h"
 #include "fuse/union/route.h"
+#include "replica/special/toolfile.h"
 
 #define ENTRIES_MAX 10000 /* that are listed under the lock */
 
@@ -20,7 +20,7 @@ static bool is_clutter(struct trees *t, const struct shown *entry)
 		return trees_partner(t, entry->id, &partner) && !inode_none(partner);
 	if (entry->type != TYPE_FILE)
 		return false;
-	return text_is_one_of((struct bytes){entry->name, entry->name_len}, CLUTTER_NAMES);
+	return toolfile_is((struct bytes){entry->name, entry->name_len}, TOOLFILE_CLUTTER);
 }
 
 static size_t count_of(const struct wr *list)

@@ -10,8 +10,6 @@
 
 #include "fuse/union/unionfs.h"
 
-#define CLUTTER_NAMES ".ds_store thumbs.db desktop.ini" /* in any case */
-
 /* Return true if all ignored entries below a shared directory are clutter.  Call it without any
  * lock. */
 bool clutter_is_all(struct unionfs *u, struct inode_id dir);

@@ -47,6 +47,9 @@ static enum finding judge_entry(struct unionfs *u, uint32_t index, struct shown 
 		return exists ? STAYS_SHARED : NO_MORE_ENTRIES;
 	/* Judge it as a new name, so that a shared repository stays whole. */
 	rules_judge_path(u->rules, wr_view(&path), ret->type == TYPE_DIR, true, &r);
+	if (r.is_file_removed) /* git has switched to a branch without it, which may track the
+				  entry. */
+		return STAYS_SHARED;
 	return r.ignored && !r.fixed && r.build == RULING_NO_BUILD ? IS_IGNORED : STAYS_SHARED;
 }
 

@@ -6,16 +6,21 @@
  * shared entry at a twin's place changes, the next request first moves the twins to their partners.
  * They all step aside before any is placed, because directories may have swapped their names.
  *
- * The same sweep handles a .trashinfo whose name another device has taken (trashinfo.h).
+ * The same sweep handles a .trashinfo whose name another device has taken (trashinfo.h), a file of
+ * local build output that hides a shared entry, and the caches of a removed directory
+ * (leftovers.h).
  *
- * I1  nothing is replaced, and only empty directories and such files are removed
+ * I1  nothing is replaced, and only empty directories, such .trashinfo files and caches are removed
  * I2  the stored ids alone say what is left to do, so the next start completes an interrupted move
  */
 #include "fuse/union/relocate.h"
+#include "fuse/ignore/builds.h"
 #include "fuse/ignore/pathwalk.h"
+#include "fuse/union/leftovers.h"
 #include "fuse/union/route.h"
 #include "fuse/union/trashinfo.h"
 #include "os/clock.h"
+#include "replica/special/envfile.h"
 #include "replica/special/trash_path.h"
 #include <inttypes.h>
 
@@ -25,6 +30,8 @@ struct sweep {
 	struct unionfs *u;
 	struct pathwalk walk;
 	struct wr misplaced; /* an array of struct shown */
+	struct wr abandoned; /* the ids of the twins whose partners have just been removed */
+	bool is_start; /* the kernel cannot be told of a change yet */
 	bool has_changed;
 };
 
@@ -53,8 +60,64 @@ static bool is_in_trash(struct trees *t, struct inode_id dir)
 	return is;
 }
 
+static enum err move(struct host *h, const struct shown *s, struct inode_id dir, struct bytes name)
+{
+	return host_step(
+		h, &(struct event){.kind = EV_RENAME,
+				   .rename = {s->at, dir, name_of(s), name, LOCAL_NOREPLACE}});
+}
+
+static enum err move_aside(struct host *h, const struct shown *s, struct inode_id dir)
+{
+	char name[NAME_BYTES_MAX + 1];
+
+	(void)snprintf(name, sizeof(name), "%.200s.moved-%" PRIx64, (const char *)s->name,
+		       ids_ino(s->id));
+	return move(h, s, dir, bytes_text(name));
+}
+
+/* Return true if a file of local build output hides a shared entry.  Each device must show the same
+ * tracked files, and a tool can make this one again. */
+static bool is_in_the_way(struct sweep *w, const struct shown *s)
+{
+	struct trees *t = w->u->trees;
+	struct shown parent;
+	struct ruling r;
+
+	trees_lock(t);
+	const bool is_hiding_output =
+		find_partner(t, s->at, &parent) && !is_in_trash(t, parent.id) &&
+		!view_lookup(trees_view(t, INODE_ROOT), parent.id, name_of(s), &(struct shown){}) &&
+		builds_is_within_marked(t, s->at);
+
+	trees_unlock(t);
+	if (!is_hiding_output)
+		return false;
+	if (envfile_is_name(name_of(s))) /* A colleague must not be able to replace its keys. */
+		return false;
+	rules_judge_path(w->u->rules, wr_view(&w->walk.path), false, false, &r);
+	if (r.behind)
+		return false;
+	return !r.ignored || r.build != RULING_NO_BUILD; /* Otherwise a written rule keeps it. */
+}
+
+/* here is {0, 0} if the partner has been removed or trashed. */
+static enum err change_partner(struct sweep *w, struct inode_id twin, struct inode_id here)
+{
+	if (inode_none(here)) {
+		if (w->is_start)
+			return ERR_OK;
+		wr_raw(&w->abandoned, &twin, sizeof(twin));
+	}
+	return trees_set_partner(w->u->trees, twin, &here);
+}
+
 static enum err check_file(struct sweep *w, const struct shown *s)
 {
+	if (!w->is_start && is_in_the_way(w, s)) { /* If it cannot move, the status names it. */
+		w->has_changed |= !move_aside(trees_private(w->u->trees), s, s->at);
+		return ERR_OK;
+	}
 	if (!route_check_trashinfo(w->u, s->at, name_of(s)))
 		return ERR_OK;
 	w->has_changed = true;
@@ -86,7 +149,9 @@ static enum err check_twin(void *arg, const struct shown *twin)
 	if (is_misplaced)
 		wr_raw(&w->misplaced, twin, sizeof(*twin));
 	else if (!inode_equal(stored, here))
-		e = trees_set_partner(t, twin->id, &here);
+		e = change_partner(w, twin->id, here);
+	if (!inode_none(here))
+		route_watch_build(w->u, &(struct twins){here, twin->id});
 	return e || (!was_twin && inode_none(here)) ? e : pathwalk_enter(&w->walk, twin->id);
 }
 
@@ -101,7 +166,7 @@ static enum err find_misplaced(struct sweep *w)
 	if (!e)
 		e = pathwalk_run(&w->walk);
 	pathwalk_free(&w->walk);
-	return w->misplaced.bad ? fail(ERR_NOMEM) : e;
+	return w->misplaced.bad || w->abandoned.bad ? fail(ERR_NOMEM) : e;
 }
 
 static enum err find(struct host *h, struct inode_id id, struct shown *ret)
@@ -111,22 +176,6 @@ static enum err find(struct host *h, struct inode_id id, struct shown *ret)
 
 	host_unlock(h);
 	return e;
-}
-
-static enum err move(struct host *h, const struct shown *s, struct inode_id dir, struct bytes name)
-{
-	return host_step(
-		h, &(struct event){.kind = EV_RENAME,
-				   .rename = {s->at, dir, name_of(s), name, LOCAL_NOREPLACE}});
-}
-
-static enum err move_aside(struct host *h, const struct shown *s, struct inode_id dir)
-{
-	char name[NAME_BYTES_MAX + 1];
-
-	(void)snprintf(name, sizeof(name), "%.200s.moved-%" PRIx64, (const char *)s->name,
-		       ids_ino(s->id));
-	return move(h, s, dir, bytes_text(name));
 }
 
 /* Move all entries of a twin into the private directory that is at its partner's path already. */
@@ -202,6 +251,11 @@ static enum err sweep(struct unionfs *u)
 
 		e = e ? e : failed;
 	}
+	const struct inode_id *abandoned = (const void *)w.abandoned.at;
+
+	for (size_t i = 0; !e && i < w.abandoned.len / sizeof(*abandoned); i++)
+		w.has_changed |= leftovers_remove(u->trees, abandoned[i]);
+	wr_fini(&w.abandoned);
 	wr_fini(&w.misplaced);
 	if (!count && !w.has_changed)
 		return e;
@@ -213,7 +267,7 @@ static enum err sweep(struct unionfs *u)
 
 void relocate_start(struct unionfs *u)
 {
-	struct sweep w = {.u = u};
+	struct sweep w = {.u = u, .is_start = true};
 
 	if (trees_private(u->trees))
 		(void)!find_misplaced(&w); /* the first request tries again */

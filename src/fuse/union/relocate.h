@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* relocate.h - move ignored entries after another device has renamed their directory */
+/* relocate.h - move ignored entries after another device has changed the shared tree */
 #ifndef RELOCATE_H
 #define RELOCATE_H
 

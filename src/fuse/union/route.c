@@ -17,6 +17,7 @@
 #include "fuse/union/route.h"
 #include "base/cleanup.h"
 #include "folder/hostcolleagues.h"
+#include "fuse/ignore/backups.h"
 #include "fuse/ignore/builds.h"
 #include "fuse/union/trashinfo.h"
 #include "fuse/union/twin_dates.h"
@@ -27,6 +28,7 @@
 #include "replica/special/toolfile.h"
 
 #define ANY_DIR ((struct inode_id){0, 0})
+#define ANY_NAME bytes_text("")
 
 struct entry_at { /* what a name shows */
 	bool is, private, dir;
@@ -111,6 +113,16 @@ void route_watch(struct unionfs *u, struct inode_id dir, struct bytes name)
 	*word |= bit;
 }
 
+void route_watch_build(struct unionfs *u, const struct twins *in)
+{
+	trees_lock(u->trees);
+	const bool is_build = builds_is_within_marked(u->trees, in->private);
+
+	trees_unlock(u->trees);
+	if (is_build)
+		route_watch(u, in->shared, ANY_NAME);
+}
+
 bool route_check_trashinfo(struct unionfs *u, struct inode_id dir, struct bytes name)
 {
 	if (!trashinfo_subject(name).len)
@@ -119,12 +131,10 @@ bool route_check_trashinfo(struct unionfs *u, struct inode_id dir, struct bytes 
 	return trashinfo_is_foreign(u->trees, dir, name);
 }
 
-static bool is_watched(struct unionfs *u, struct inode_id dir, const struct change *c)
+static bool is_watched(struct unionfs *u, struct inode_id dir, struct bytes name)
 {
-	if (c->kind != CHANGE_ENTRY)
-		return c->kind == CHANGE_ALL;
 	uint64_t bit;
-	const uint64_t word = *watch_of(u, dir, (struct bytes){c->name, c->name_len}, &bit);
+	const uint64_t word = *watch_of(u, dir, name, &bit);
 
 	return word & bit;
 }
@@ -134,7 +144,15 @@ void route_changed(struct unionfs *u, const struct change *c)
 	const enum event_kind by = c->cause ? c->cause->kind : EV_BUNDLE;
 	const bool is_local = by == EV_MAKE || by == EV_RENAME || by == EV_UNLINK || by == EV_RMDIR;
 
-	if (is_watched(u, c->inode, c) || (!is_local && is_watched(u, ANY_DIR, c)))
+	if (c->kind == CHANGE_ALL)
+		u->may_be_misplaced = true;
+	if (c->kind != CHANGE_ENTRY)
+		return;
+	const struct bytes name = {c->name, c->name_len};
+
+	if (is_watched(u, c->inode, name))
+		u->may_be_misplaced = true;
+	if (!is_local && (is_watched(u, ANY_DIR, name) || is_watched(u, c->inode, ANY_NAME)))
 		u->may_be_misplaced = true;
 }
 
@@ -181,6 +199,8 @@ static enum err descend(struct unionfs *u, struct twins *in, struct bytes name, 
 				     .gid = a.gid};
 	e = host_step(host_of(u, private), &ev);
 	*dir = ev.make.inode;
+	if (!e && private)
+		route_watch_build(u, in);
 	return e;
 }
 
@@ -420,7 +440,7 @@ static enum err judge_new(struct unionfs *u, struct inode_id dir, struct bytes n
 				   ? rules_judge_checkout(u->rules, dir, name, is_dir, ret)
 				   : rules_judge(u->rules, dir, name, is_dir, ret);
 
-	if (e || is_dir || ret->ignored || ret->fixed)
+	if (e || is_dir || ret->ignored || ret->fixed || ret->is_checkout)
 		return e;
 	ret->ignored = route_is_editor_file_of_ignored(u, dir, name) ||
 		       (context_is_mkstemp() && route_is_rsync_name_of_ignored(u, dir, name));
@@ -485,7 +505,7 @@ static enum err make(struct unionfs *u, struct event *ev)
 		return e;
 	if (ev->make.what.type == TYPE_DIR && v.build == RULING_BUILD_DIR)
 		return make_build_dir(u, ev);
-	if (ev->make.what.type != TYPE_DIR && name.len && !v.fixed &&
+	if (ev->make.what.type != TYPE_DIR && name.len && !v.fixed && !v.is_checkout &&
 	    v.build != RULING_BUILD_TRACKED && as_it_was(u, ev->make.dir, name, &v.ignored))
 		v.is_undecided = false;
 	const bool is_undecided = v.is_undecided && ev->make.what.type == TYPE_FILE;
@@ -523,12 +543,54 @@ static bool is_unnamed(struct unionfs *u, struct inode_id inode)
 	return is;
 }
 
+/* Return true if a rule or its directory ignores all new files there, or most of them. */
+static bool is_ignored_dir(struct unionfs *u, struct inode_id dir)
+{
+	struct ruling r;
+
+	return rules_judge(u->rules, dir, bytes_text(""), true, &r) || r.ignored ||
+	       r.build != RULING_NO_BUILD;
+}
+
+/* Keep an ignored file so if its new name is that of a backup.  *there is the ruling for the name.
+ */
+static void judge_backup(struct unionfs *u, const struct shown *file, struct bytes name,
+			 struct ruling *there)
+{
+	if (there->ignored || there->fixed || there->is_checkout)
+		return;
+	if (file->type == TYPE_DIR || trees_host(u->trees, file->id) == u->host)
+		return;
+	trees_lock(u->trees);
+	const bool is_undecided = route_is_undecided(u, file->id);
+
+	trees_unlock(u->trees);
+	if (is_undecided)
+		return;
+	/* A finished file leaves such a directory, as in "mv dist/app app-1.0". */
+	if (is_ignored_dir(u, file->at))
+		return;
+	if (!backups_keep(u->trees, file, name))
+		return;
+	there->ignored = true;
+	there->is_undecided = false;
+}
+
 static enum err link_name(struct unionfs *u, struct event *ev)
 {
 	struct ruling v;
+	struct shown file;
 	const enum err e = judge_new(u, ev->link.dir, ev->link.name, false, &v);
 	const bool private = trees_host(u->trees, ev->link.inode) != u->host;
 
+	if (!e && private) {
+		trees_lock(u->trees);
+		const bool has_name = !trees_find(u->trees, ev->link.inode, 0, &file);
+
+		trees_unlock(u->trees);
+		if (has_name)
+			judge_backup(u, &file, ev->link.name, &v);
+	}
 	if (!e && v.is_undecided) /* Only a file that is shared already stays so. */
 		v.ignored = private || is_unnamed(u, ev->link.inode);
 	if (e || (v.ignored != private && !v.trash && !(private && is_socket(u, ev->link.inode))))
@@ -564,53 +626,6 @@ static enum err unlink_shared(struct unionfs *u, struct event *ev)
 	vacate(u, ev->name.dir, ev->name.name, &(struct entry_at){.is = true});
 	pthread_mutex_unlock(&u->twins_lock);
 	return ERR_OK;
-}
-
-/* Return true if an ignored file hides a shared entry, and find the directory of that one.  The
- * caller holds the lock. */
-static bool hides_shared_entry(struct unionfs *u, struct inode_id dir, struct bytes name,
-			       struct inode_id *shared_dir)
-{
-	struct shown hidden;
-	struct entry_at at;
-
-	if (look_locked(u, dir, name, &at))
-		return false;
-	if (!at.private || at.dir)
-		return false;
-	if (inode_none(at.in.shared))
-		return false;
-	*shared_dir = at.in.shared;
-	return !view_lookup(trees_view(u->trees, at.in.shared), at.in.shared, name, &hidden);
-}
-
-/* Return true if a file of a local build directory hides a shared file, and find the directory of
- * that one. */
-static bool hides_other_build(struct unionfs *u, struct inode_id dir, struct bytes name,
-			      struct inode_id *shared_dir)
-{
-	struct ruling r;
-
-	trees_lock(u->trees);
-	const bool hides = hides_shared_entry(u, dir, name, shared_dir);
-
-	trees_unlock(u->trees);
-	if (!hides)
-		return false;
-	return !rules_judge(u->rules, dir, name, false, &r) && r.build != RULING_NO_BUILD;
-}
-
-/* "rm -r" and git need the name to be free after one unlink.  The hidden file stays in the history.
- * If it cannot be removed, it appears like any other. */
-static void unlink_other_build(struct unionfs *u, const struct event *asked)
-{
-	struct event ev = *asked;
-
-	assert(asked->kind == EV_UNLINK);
-	if (route_is_only_shared(u, asked->name.dir))
-		return;
-	if (hides_other_build(u, asked->name.dir, asked->name.name, &ev.name.dir))
-		(void)!host_step(u->host, &ev);
 }
 
 enum err route_remove_name(struct unionfs *u, const struct event *asked)
@@ -654,25 +669,16 @@ static enum err look_at_both(struct unionfs *u, const struct event *ev, struct r
 	return e;
 }
 
-/* What editors call the version before. */
-static bool is_backup(struct bytes name, struct bytes of)
-{
-	return bytes_equal(toolfile_subject(name, TOOLFILE_BACKUP), of);
-}
-
 /* What is shared although a rule matches it stays so, as with git mv. */
 static enum err check_rename(const struct event *ev, const struct renaming *r)
 {
 	const unsigned flags = ev->rename.flags;
-	const bool follows =
-		r->from.private && !r->from.dir && is_backup(ev->rename.to, ev->rename.from);
 	const bool stays = !r->from.private && r->here.ignored && !r->there.fixed &&
 			   !inode_none(r->to.in.shared);
 	const bool waits = r->from.private && !r->from.dir && r->there.is_undecided;
-	const bool private =
-		r->to.is && (!r->to.socket || flags & LOCAL_EXCHANGE)
-			? r->to.private
-			: follows || waits || r->to.white || (r->there.ignored && !stays);
+	const bool private = r->to.is && (!r->to.socket || flags & LOCAL_EXCHANGE)
+				     ? r->to.private
+				     : waits || r->to.white || (r->there.ignored && !stays);
 	const bool keeps_tree = (r->there.trash || r->from.socket) && !(flags & LOCAL_EXCHANGE);
 
 	if (flags & (r->to.is ? LOCAL_NOREPLACE : LOCAL_EXCHANGE))
@@ -741,6 +747,17 @@ static enum err judge_both(struct unionfs *u, const struct event *ev, bool is_di
 	/* Moving the team's .env must not take it from the team. */
 	if (!e && r->there.is_personal && is_shared_env_file(u, ev))
 		r->there.ignored = false;
+	if (!e && !is_dir && trees_private(u->trees)) {
+		struct shown file;
+
+		trees_lock(u->trees);
+		const bool exists =
+			!trees_lookup(u->trees, ev->rename.from_dir, ev->rename.from, &file);
+
+		trees_unlock(u->trees);
+		if (exists)
+			judge_backup(u, &file, ev->rename.to, &r->there);
+	}
 	r->here.ignored = false;
 	if (e || !r->there.ignored)
 		return e;
@@ -815,9 +832,6 @@ enum err route_step(struct unionfs *u, struct event *ev)
 		return link_name(u, ev);
 	case EV_RENAME:
 		return rename_name(u, ev);
-	case EV_UNLINK:
-		unlink_other_build(u, ev);
-		return route_remove_name(u, ev);
 	default:
 		return route_remove_name(u, ev);
 	}

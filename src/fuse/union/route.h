@@ -12,8 +12,7 @@
  */
 enum err route_step(struct unionfs *u, struct event *ev) MUST_USE;
 
-/* Remove only the entry that a name shows.  The EV_UNLINK of route_step() also removes the shared
- * file that a file of a local build directory hides. */
+/* The same for an EV_UNLINK or EV_RMDIR. */
 enum err route_remove_name(struct unionfs *u, const struct event *asked) MUST_USE;
 
 /* Return true if a directory is shared, and no ignored entry or whiteout hides a name in it. */
@@ -35,6 +34,8 @@ void route_note_linked(struct unionfs *u, const struct event *ev, struct inode_i
 
 /* Note that the private tree has a directory at this place of the shared tree. */
 void route_watch(struct unionfs *u, struct inode_id dir, struct bytes name);
+/* If twins are in local build output, watch for any entry that another device makes there. */
+void route_watch_build(struct unionfs *u, const struct twins *in);
 /* Return true if a name is a .trashinfo for another device's entry.  Also watch for such an entry.
  */
 bool route_check_trashinfo(struct unionfs *u, struct inode_id dir, struct bytes name);

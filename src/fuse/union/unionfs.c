@@ -10,6 +10,7 @@
 #include "folder/hostseek.h"
 #include "folder/hostsleep.h"
 #include "folder/hostspace.h"
+#include "fuse/ignore/backups.h"
 #include "fuse/union/cross.h"
 #include "fuse/union/fill_judge.h"
 #include "fuse/union/relocate.h"
@@ -396,9 +397,15 @@ bool unionfs_explain(struct unionfs *u, struct bytes path, struct trees_entry *e
 	relocate_pending(u);
 	trees_lock(u->trees);
 	const enum err e = trees_walk(u->trees, path, entry);
+	const bool is_backup =
+		entry->private && backups_is_kept(u->trees, entry->id, rules_last_name(path));
 
 	trees_unlock(u->trees);
 	rules_judge_path(u->rules, path, entry->is_dir, e != ERR_OK, ruling);
+	if (is_backup && !ruling->ignored && !ruling->file) {
+		ruling->ignored = true;
+		ruling->builtin = BACKUPS_RULE;
+	}
 	return !e;
 }
 

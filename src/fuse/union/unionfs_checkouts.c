@@ -40,13 +40,8 @@ void unionfs_checkouts_note(struct unionfs *u, struct inode_id dir, const struct
 		set_holder(u, dir, context_thread());
 	if (ev->kind == EV_UNLINK && is_lock(ev->name.name))
 		set_holder(u, dir, 0);
-	if (unionfs_checkouts_replaces_index(ev))
+	if (ev->kind == EV_RENAME && is_lock(ev->rename.from))
 		set_holder(u, dir, 0);
-}
-
-bool unionfs_checkouts_replaces_index(const struct event *ev)
-{
-	return ev->kind == EV_RENAME && is_lock(ev->rename.from);
 }
 
 bool unionfs_checkouts_is_running(struct unionfs *u)

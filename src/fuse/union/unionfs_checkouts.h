@@ -19,9 +19,6 @@ struct unionfs;
 /* Take note of a successful operation in dir, which may have taken or released an index.lock. */
 void unionfs_checkouts_note(struct unionfs *u, struct inode_id dir, const struct event *ev);
 
-/* Return true if an operation puts a new index in place. */
-bool unionfs_checkouts_replaces_index(const struct event *ev);
-
 /* Return true if the calling thread holds an index.lock. */
 bool unionfs_checkouts_is_running(struct unionfs *u);
 

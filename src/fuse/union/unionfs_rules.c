@@ -8,6 +8,7 @@
 #include "fuse/union/unionfs_rules.h"
 #include "base/cleanup.h"
 #include "fuse/ignore/authors.h"
+#include "fuse/ignore/backups.h"
 #include "fuse/ignore/builtin.h"
 #include "fuse/ignore/pathwalk.h"
 #include "fuse/ignore/repository.h"
@@ -19,7 +20,6 @@
 #include "fuse/union/unionfs.h"
 #include "os/clock.h"
 #include "replica/content/sidecars.h"
-#include "replica/special/toolfile.h"
 #include "replica/special/trash_path.h"
 
 #define BATCH_MAX 64 /* files that are moved with one flush */
@@ -39,6 +39,7 @@ struct pass {
 	bool is_local_rule; /* a rule for this device only gave the last verdict */
 	bool is_fixed; /* the last entry cannot change its tree */
 	bool is_personal; /* the rule for ".env" ignores the last entry */
+	bool is_backup; /* only the rule of backups.h does */
 	size_t removed_rule_end; /* if a removed file does, 1 + the length of its directory's path
 				  */
 	enum ruling_build build; /* of the last entry */
@@ -90,20 +91,8 @@ static bool is_paired(struct trees *t, struct inode_id dir)
 /* Return true for an ignored file that needs no rule, such as an editor's backup of another one. */
 static bool is_local_by_nature(struct pass *p, const struct shown *s)
 {
-	const struct bytes subject = toolfile_subject(name_of(s), TOOLFILE_BACKUP);
-	struct ruling original = {.ignored = false};
 	struct node_stat st;
 
-	if (subject.len) {
-		auto_wr path = {0};
-
-		wr_raw(&path, p->walk.path.at, p->walk.path.len - s->name_len - 1);
-		wr_bytes(&path, subject);
-		wr_u8(&path, 0);
-		if (path.bad) /* in doubt, share nothing */
-			return true;
-		rules_judge_path(p->u->rules, wr_view(&path), false, false, &original);
-	}
 	trees_lock(p->u->trees);
 	const bool is_undecided = route_is_undecided(p->u, s->id);
 	const bool is_owner_only = !trees_stat(p->u->trees, s->id, 0, &st) && !(st.a.mode & 077);
@@ -111,10 +100,21 @@ static bool is_local_by_nature(struct pass *p, const struct shown *s)
 	trees_unlock(p->u->trees);
 	if (is_owner_only && route_is_rsync_name_of_ignored(p->u, s->at, name_of(s)))
 		return true;
-	return original.ignored || is_undecided || s->type == TYPE_SOCKET ||
+	return is_undecided || s->type == TYPE_SOCKET ||
 	       route_is_editor_file_of_ignored(p->u, s->at, name_of(s)) ||
 	       builtin_rule(p->u->trees, s->at, name_of(s)) ||
 	       bytes_prefix(name_of(s), bytes_text(NAME_UNNAMED_PREFIX));
+}
+
+static bool is_backup(struct unionfs *u, const struct shown *s)
+{
+	if (!is_private(u, s))
+		return false;
+	trees_lock(u->trees);
+	const bool is = backups_is_kept(u->trees, s->id, name_of(s));
+
+	trees_unlock(u->trees);
+	return is;
 }
 
 static enum err judge(struct pass *p, const struct shown *s, enum verdict *ret)
@@ -133,12 +133,10 @@ static enum err judge(struct pass *p, const struct shown *s, enum verdict *ret)
 	p->is_personal = r.is_personal;
 	p->removed_rule_end = r.ignored && r.file && r.is_file_removed ? r.file_dir_len + 1 : 0;
 	p->is_local_rule = r.file && strcmp(r.file, RULES_LOCAL) == 0;
-	if (r.is_personal || p->removed_rule_end) { /* Neither takes files from other devices. */
+	p->is_backup = !r.ignored && !r.file && is_backup(p->u, s);
+	/* None of these takes files from other devices. */
+	if (r.is_personal || p->is_backup || p->removed_rule_end) {
 		*ret = AGREES;
-		return ERR_OK;
-	}
-	if (r.build == RULING_BUILD_TRACKED && !is_dir && find_hidden(p->u, s, &hidden)) {
-		*ret = AGREES; /* It counts as hiding: sharing could replace a later build. */
 		return ERR_OK;
 	}
 	if (r.fixed || r.copy[0] || trash_path_level(path) != TRASH_OUTSIDE ||
@@ -277,11 +275,17 @@ static enum err list_entry(void *arg, const struct shown *s)
 	enum verdict verdict = AGREES;
 	enum err e = judge(p, s, &verdict);
 
-	if (!e && verdict != UNSHARE && !p->is_fixed && is_private(p->u, s) &&
-	    find_hidden(p->u, s, &(struct shown){0}))
+	const bool hides = is_private(p->u, s) && find_hidden(p->u, s, &(struct shown){0});
+
+	if (!e && verdict != UNSHARE && !p->is_fixed && hides)
 		add_kept(p, &p->found.hiding, p->walk.path.len, "");
 	if (!e && p->is_personal)
 		add_kept(p, &p->found.personal, p->walk.path.len, "");
+	if (!e && p->is_personal && !hides && is_private(p->u, s) &&
+	    rules_is_tracked(p->u->rules, wr_view(&p->walk.path)))
+		add_kept(p, &p->found.tracked_personal, p->walk.path.len, "");
+	if (!e && p->is_backup)
+		add_kept(p, &p->found.backups, p->walk.path.len, "");
 	if (!e && p->removed_rule_end && is_private(p->u, s))
 		add_kept(p, &p->found.by_removed_rules, p->removed_rule_end - 1, RULES_SHARED);
 	if (verdict == LOOK_BELOW)
@@ -433,10 +437,9 @@ static void move_batch(struct move *m)
 	m->count = 0;
 }
 
-/* Remove a hidden shared file if an interrupted move has left it, or if it is another device's
- * build output.  Otherwise return ERR_EXIST. */
+/* Remove a hidden shared file if an interrupted move has left it.  Otherwise return ERR_EXIST. */
 static enum err remove_duplicate(struct unionfs *u, const struct shown *s,
-				 const struct shown *hidden, bool is_output)
+				 const struct shown *hidden)
 {
 	struct node_stat a, b;
 
@@ -446,8 +449,7 @@ static enum err remove_duplicate(struct unionfs *u, const struct shown *s,
 			     a.mtime_ns == b.mtime_ns;
 
 	trees_unlock(u->trees);
-	const enum err e =
-		is_same || is_output ? host_fsync(trees_private(u->trees)) : fail(ERR_EXIST);
+	const enum err e = is_same ? host_fsync(trees_private(u->trees)) : fail(ERR_EXIST);
 
 	return e ? e
 		 : host_step(u->host, &(struct event){.kind = EV_UNLINK,
@@ -471,7 +473,7 @@ static enum err move_entry(void *arg, const struct shown *s)
 	if (m->pass.is_behind)
 		return fail(ERR_INVAL);
 	if (find_hidden(u, s, &hidden))
-		e = remove_duplicate(u, s, &hidden, m->pass.build == RULING_BUILD_OUTPUT);
+		e = remove_duplicate(u, s, &hidden);
 	if (!e && s->type == TYPE_DIR && verdict == SHARE)
 		e = cross_dir_in_place(u, s, &dir);
 	note_result(m, s, e);

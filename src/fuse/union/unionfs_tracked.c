@@ -6,17 +6,22 @@
  * would commit their deletion, or check out files of their own.  So the files move before git's
  * rename returns, and a later command or commit finds them shared.
  *
- * A file moves only if git has staged that very file, so its contents are in the repository anyway.
- * A path alone is not enough: another device may have added it, and git keeps it in each new index.
+ * A file moves only if the index names its very contents, so that sharing it reveals nothing.  A
+ * path alone is not enough: another device may have added it, and git keeps it in each new index.
+ *
+ * A copy of a project may bring its .env before or after its index, so both start the comparison.
  */
 #include "fuse/union/unionfs_tracked.h"
 #include "base/cleanup.h"
+#include "codec/gitblob.h"
 #include "fuse/ignore/builds.h"
 #include "fuse/ignore/pathwalk.h"
 #include "fuse/ignore/tracked.h"
 #include "fuse/union/cross.h"
+#include "replica/special/envfile.h"
 
 #define BATCH_MAX 64 /* files that are moved with one flush */
+#define PART_BYTES (64u << 10) /* that are hashed at a time */
 
 /* ---- the work tree ---- */
 
@@ -34,7 +39,7 @@ static bool try_top(struct search *s, struct inode_id dir)
 	return true;
 }
 
-/* A work tree with a local build directory has a twin, so only twins are entered. */
+/* A work tree with an ignored entry has a twin, so only twins are entered. */
 static enum err visit_twin(void *search, const struct shown *entry)
 {
 	struct search *s = search;
@@ -93,38 +98,68 @@ static bool find_ignored(struct trees *t, struct inode_id top, const char *file,
 	return !path->bad;
 }
 
-/* Return true if an ignored file may replace the shared one that it hides.  The caller holds the
- * lock. */
-static bool may_replace(struct trees *t, struct inode_id file, struct inode_id hidden)
-{
-	struct node_stat own, other;
+struct reader {
+	struct host *host;
+	uint64_t file, off;
+	uint8_t *buf;
+};
 
-	if (trees_stat(t, file, 0, &own) || trees_stat(t, hidden, 0, &other))
-		return false;
-	if (own.mtime_ns == other.mtime_ns) /* An interrupted move leaves such a copy. */
-		return own.size == other.size;
-	/* The later build wins, as if both devices had written one file. */
-	return own.mtime_ns > other.mtime_ns;
+static struct bytes read_part(void *reader)
+{
+	struct reader *r = reader;
+	uint32_t len = 0;
+
+	if (host_read(r->host, r->file, r->off, PART_BYTES, 0, false, r->buf, &len))
+		len = 0;
+	r->off += len;
+	return (struct bytes){r->buf, len};
 }
 
-/* Free the name of an ignored file in the shared tree.  The file that had it stays in the history.
- * Returns false if the name is still taken. */
-static bool free_name(struct unionfs *u, const struct shown *file)
+static struct bytes read_once(void *text)
 {
-	const struct bytes name = {file->name, file->name_len};
-	struct event unlink = {.kind = EV_UNLINK, .is_intended = true, .name = {file->at, name}};
-	struct trees *t = u->trees;
-	struct shown hidden;
+	struct bytes *rest = text;
+	const struct bytes all = *rest;
+
+	rest->len = 0;
+	return all;
+}
+
+/* Return true if git stores an ignored file or symbolic link under an id. */
+static bool has_id(struct trees *t, struct inode_id inode, struct bytes id)
+{
+	struct node_stat st;
 
 	trees_lock(t);
-	const bool is_taken = !trees_is_private(t, file->at) &&
-			      !view_lookup(trees_view(t, file->at), file->at, name, &hidden);
-	const bool is_replaced = is_taken && may_replace(t, file->id, hidden.id);
+	const enum err e = trees_stat(t, inode, 0, &st);
+	const bool is_that_link = !e && st.a.type == TYPE_SYMLINK &&
+				  gitblob_has_id(id, st.a.target.len, read_once, &st.a.target);
 
 	trees_unlock(t);
-	if (!is_taken)
-		return true;
-	return is_replaced && !host_step(u->host, &unlink);
+	if (e || st.a.type != TYPE_FILE)
+		return is_that_link;
+	struct event open = {.kind = EV_OPEN, .open.inode = inode};
+	auto_free uint8_t *buf = malloc(PART_BYTES);
+
+	if (!buf || host_step(trees_private(t), &open))
+		return false;
+	struct reader reader = {.host = trees_private(t), .file = open.open.file, .buf = buf};
+	const bool is_that_file = gitblob_has_id(id, st.size, read_part, &reader);
+
+	(void)!host_release(reader.host, reader.file, false);
+	return is_that_file;
+}
+
+/* Return true if the shared tree has an entry with the name of an ignored file. */
+static bool hides_shared_entry(struct trees *t, const struct shown *file)
+{
+	const struct bytes name = {file->name, file->name_len};
+
+	trees_lock(t);
+	const bool hides = !trees_is_private(t, file->at) &&
+			   !view_lookup(trees_view(t, file->at), file->at, name, &(struct shown){});
+
+	trees_unlock(t);
+	return hides;
 }
 
 /* Return true if a file of the index is to be shared, and find it. */
@@ -140,10 +175,14 @@ static bool must_move(struct unionfs *u, struct inode_id top, const struct track
 	trees_unlock(u->trees);
 	if (!is_ignored)
 		return false;
-	if ((uint32_t)ids_ino(ret->id) != file->ino) /* git has staged another file of that name. */
+	if (hides_shared_entry(u->trees, ret)) /* A local file never replaces a shared one. */
 		return false;
 	rules_judge_path(u->rules, wr_view(&path), false, false, &r);
-	return r.build == RULING_BUILD_TRACKED && !r.ignored && !r.behind;
+	if (r.behind)
+		return false;
+	if (!r.is_personal && (r.ignored || r.build != RULING_BUILD_TRACKED))
+		return false;
+	return has_id(u->trees, ret->id, file->id);
 }
 
 static void share_batch(struct unionfs *u, const struct shown *batch, uint32_t count)
@@ -159,11 +198,11 @@ static void share_batch(struct unionfs *u, const struct shown *batch, uint32_t c
 	context_lock(u->turns, had);
 }
 
-void unionfs_tracked_share(struct unionfs *u, struct inode_id git_dir)
+static void share_tracked(struct unionfs *u, struct inode_id git_dir)
 {
 	auto_wr files = {0};
 
-	if (!trees_private(u->trees) || trees_host(u->trees, git_dir) != u->host)
+	if (inode_none(git_dir) || trees_host(u->trees, git_dir) != u->host)
 		return;
 	rules_list_tracked(u->rules, git_dir, &files);
 	if (!files.len || files.bad)
@@ -176,7 +215,7 @@ void unionfs_tracked_share(struct unionfs *u, struct inode_id git_dir)
 	if (!batch)
 		return;
 	for (struct tracked_file file; tracked_next(&list, &file);) {
-		if (!must_move(u, top, &file, &batch[count]) || !free_name(u, &batch[count]))
+		if (!must_move(u, top, &file, &batch[count]))
 			continue;
 		if (++count < BATCH_MAX)
 			continue;
@@ -185,4 +224,48 @@ void unionfs_tracked_share(struct unionfs *u, struct inode_id git_dir)
 	}
 	share_batch(u, batch, count);
 	free(batch);
+}
+
+/* ---- when to compare ---- */
+
+/* Return the git directory that may track an ignored file, or {0, 0}. */
+static struct inode_id git_dir_for(struct trees *t, struct inode_id dir, struct bytes name)
+{
+	auto_wr path = {0};
+	struct shown s;
+
+	trees_lock(t);
+	const bool is_ignored = !trees_lookup(t, dir, name, &s) && trees_is_private(t, s.id) &&
+				!trees_path(t, dir, &path);
+
+	trees_unlock(t);
+	wr_bytes(&path, name);
+	wr_u8(&path, 0);
+	if (!is_ignored || path.bad)
+		return (struct inode_id){};
+	return builds_git_dir_for(t, wr_view(&path), &(size_t){});
+}
+
+void unionfs_tracked_named(struct unionfs *u, struct inode_id dir, struct bytes name)
+{
+	if (!trees_private(u->trees))
+		return;
+	if (bytes_equal(name, bytes_text("index")))
+		share_tracked(u, dir);
+	else if (envfile_is_name(name))
+		share_tracked(u, git_dir_for(u->trees, dir, name));
+}
+
+void unionfs_tracked_closed(struct unionfs *u, struct inode_id file)
+{
+	struct shown s;
+
+	if (!trees_private(u->trees))
+		return;
+	trees_lock(u->trees);
+	const enum err e = trees_find(u->trees, file, 0, &s);
+
+	trees_unlock(u->trees);
+	if (!e)
+		unionfs_tracked_named(u, s.at, (struct bytes){s.name, s.name_len});
 }

@@ -4,18 +4,22 @@
 #include "base/text.h"
 
 #define STEM ".env"
-/* Besides "local", people and tools add these words to a file that they set aside. */
-#define WORDS "local bak backup old orig save off disabled copy"
-#define NUMBERS_AND_SEPARATORS "0123456789.-_ ()"
+/* These mark a template or an encrypted file.  If a word is missing here, such a file waits until
+ * git tracks it, and nothing leaks. */
+#define PUBLIC_WORDS                                                                               \
+	"example examples sample template tmpl tpl dist defaults schema "                          \
+	"enc encrypted gpg asc age sops vault"
 
 bool envfile_is_name(struct bytes name)
 {
 	if (!bytes_prefix(name, bytes_text(STEM)))
 		return false;
 	for (struct bytes rest = text_after(name, strlen(STEM)); rest.len;) {
-		if (rest.at[0] && strchr(NUMBERS_AND_SEPARATORS, rest.at[0]))
+		const struct bytes word = text_take_word(&rest);
+
+		if (!word.len)
 			rest = text_after(rest, 1);
-		else if (!text_is_one_of(text_take_word(&rest), WORDS))
+		else if (text_is_one_of(word, PUBLIC_WORDS))
 			return false;
 	}
 	return true;
@@ -29,8 +33,6 @@ enum envfile_verdict envfile_decide(const struct envfile_facts *facts)
 		return ENVFILE_EXCEPTION;
 	if (facts->is_local) /* even if a colleague has shared a file of that name since */
 		return ENVFILE_LOCAL;
-	if (facts->is_checkout) /* The repository has it, and others would commit its deletion. */
-		return ENVFILE_TRACKED;
 	if (facts->was_shared) /* Replacing the team's file must not take it from the team. */
 		return ENVFILE_ALREADY_SHARED;
 	return ENVFILE_LOCAL;

@@ -11,27 +11,26 @@
 
 #include "base/bytes.h"
 
-/* Return true for ".env", ".env.local" and their backups, such as ".env.bak2" or ".env copy".
- * Other names, such as ".env.example", are meant to be shared. */
+/* Return true for a name that starts with ".env", unless one of its words says that the file is a
+ * template or is encrypted, as in ".env.example". */
 bool envfile_is_name(struct bytes name);
 
 struct envfile_facts {
 	bool has_colleagues; /* a member is known to be another person */
 	bool has_exception; /* a line with "!" matches the file */
-	bool is_checkout; /* git is creating it */
 	bool is_local; /* it exists, on this device only */
-	bool was_shared; /* the shared tree or its history has a file of that name */
+	bool was_shared; /* the shared tree has a file of that name, or had one a moment ago */
 };
 
 enum envfile_verdict {
 	ENVFILE_LOCAL,
 	ENVFILE_ONE_PERSON,
 	ENVFILE_EXCEPTION,
-	ENVFILE_TRACKED,
 	ENVFILE_ALREADY_SHARED,
 };
 
-/* Return ENVFILE_LOCAL, or the reason why the rule does not apply. */
+/* Return ENVFILE_LOCAL, or the reason why the rule does not apply.  The caller makes an exception
+ * for the files that git tracks. */
 enum envfile_verdict envfile_decide(const struct envfile_facts *facts);
 
 #endif

@@ -8,7 +8,8 @@
 #define LOCK_BYTES_MAX 1024
 
 /* Projects spell these names differently, as in "Build".  All other kinds must match exactly. */
-#define ANY_CASE (TOOLFILE_CACHE_DIR | TOOLFILE_OUTPUT_DIR | TOOLFILE_OUTPUT_FILE)
+#define ANY_CASE                                                                                   \
+	(TOOLFILE_CACHE_DIR | TOOLFILE_OUTPUT_DIR | TOOLFILE_OUTPUT_FILE | TOOLFILE_CLUTTER)
 
 static const struct toolfile table[] = {
 	{".*.swp", TOOLFILE_SCRATCH, ANY_SIZE}, /* vim's swap file */
@@ -25,6 +26,7 @@ static const struct toolfile table[] = {
 	{".~lock.*#", TOOLFILE_OFFICE_LOCK, LOCK_BYTES_MAX}, /* LibreOffice */
 	{"~$*", TOOLFILE_OFFICE_LOCK, LOCK_BYTES_MAX}, /* Microsoft Office */
 	{".*.un~", TOOLFILE_BACKUP, ANY_SIZE}, /* vim's undo file */
+	{"*.save", TOOLFILE_BACKUP, ANY_SIZE}, /* nano, when its terminal is closed */
 	{"*~", TOOLFILE_BACKUP, ANY_SIZE}, /* vim, Emacs and others */
 
 	{".obsidian", TOOLFILE_STATE, ANY_SIZE}, /* Obsidian's open tabs */
@@ -36,6 +38,10 @@ static const struct toolfile table[] = {
 	{".hg", TOOLFILE_STATE, ANY_SIZE}, /* Mercurial */
 	{".jj", TOOLFILE_STATE, ANY_SIZE}, /* Jujutsu */
 	{".svn", TOOLFILE_STATE, ANY_SIZE}, /* Subversion */
+
+	{".DS_Store", TOOLFILE_CLUTTER, ANY_SIZE}, /* the Finder */
+	{"Thumbs.db", TOOLFILE_CLUTTER, ANY_SIZE}, /* Windows Explorer's thumbnails */
+	{"desktop.ini", TOOLFILE_CLUTTER, ANY_SIZE}, /* its view of a directory */
 
 	{"*.wal", TOOLFILE_DATABASE_LOCK, ANY_SIZE}, /* DuckDB */
 	{"*-lock", TOOLFILE_DATABASE_LOCK, ANY_SIZE}, /* LMDB */
@@ -205,6 +211,18 @@ struct bytes toolfile_subject(struct bytes name, unsigned kinds)
 	const struct bytes subject = {name.at + toolfile_prefix(row).len, name.len - fixed_len};
 
 	return row->kind == TOOLFILE_BACKUP ? without_backup_number(subject) : subject;
+}
+
+bool toolfile_is_longer_form(struct bytes name, struct bytes of)
+{
+	if (name.len <= of.len)
+		return false;
+	const struct bytes part = text_after(of, of.len > 1 && of.at[0] == '.');
+
+	for (size_t at = 0; at + part.len <= name.len; at++)
+		if (bytes_prefix(text_after(name, at), part))
+			return true;
+	return false;
 }
 
 struct bytes toolfile_rsync_subject(struct bytes name)

@@ -36,6 +36,8 @@ enum toolfile_kind {
 	TOOLFILE_STATE = 1 << 12,
 	/* Readers write it too, so it is on a read-only disk while another device has locked it. */
 	TOOLFILE_LMDB_LOCK = 1 << 13,
+	/* A file manager makes it again when needed, so it is no reason to keep a directory. */
+	TOOLFILE_CLUTTER = 1 << 14,
 };
 
 /* The lock of LevelDB and RocksDB covers its whole directory, if the marker is there too. */
@@ -58,6 +60,10 @@ static inline bool toolfile_is(struct bytes name, unsigned kinds)
 
 /* Return the subject of a name, such as "a" for "a~".  It is empty if no row matches. */
 struct bytes toolfile_subject(struct bytes name, unsigned kinds);
+
+/* Return true if a name is longer than another one, and contains all of it except a leading dot.
+ * Backups lengthen a name, in too many ways for a table.  Saves and downloads shorten it. */
+bool toolfile_is_longer_form(struct bytes name, struct bytes of);
 
 /* Return "a" for a name such as ".a.Xy12Zw", under which rsync receives a file, or else nothing.
  * The name alone proves nothing: ".env.sample" has that form, too. */

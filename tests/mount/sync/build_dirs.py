@@ -222,94 +222,103 @@ def status_names_a_file_that_another_device_has_begun_to_track(make):
 
 
 @pytest.mark.parametrize("command", [("status",), ("add", "package.json"), ("reset", "-q")])
-def a_local_file_stays_here_until_git_on_its_device_adds_it(make, command):
+def a_local_file_is_shared_only_with_the_contents_that_git_has(make, command):
     a, b = pair(make)
     start_project(a.path("app"))
+    put(a.dir, {"app/dist/same": b"{}", "app/dist/other": b"[]"})
+    os.symlink("{}", a.path("app/dist/link"))
     sync(a, b)
-    for device in b, a:
-        put(device.dir, {"app/dist/f": device.name.encode()})
-    os.utime(b.path("app/dist/f"), (1, 1))
-    git(b.path("app"), "add", "-f", "dist/f")
+    blob = git(b.path("app"), "hash-object", "package.json").strip()
+    for mode, name in ("100644", "same"), ("100644", "other"), ("120000", "link"):
+        git(b.path("app"), "update-index", "--add", "--cacheinfo", f"{mode},{blob},dist/{name}")
     git(b.path("app"), "commit", "-qm", "Build")
     sync(b, a)
     os.utime(a.path("app/package.json"), (1, 1))
-    index = os.stat(a.path("app/.git/index")).st_ino
     git(a.path("app"), *command)
-    assert os.stat(a.path("app/.git/index")).st_ino != index
     sync(a, b)
-    assert is_ignored(a, "app/dist/f") and read(b.path("app/dist/f")) == b"beta"
+    assert sorted(os.listdir(b.path("app/dist"))) == ["link", "same"]
     git(a.path("app"), "add", "-u")
-    sync(a, b)
-    shows(b, "app/dist/f", b"alpha")
+    shows(b, "app/dist/other", b"[]")
 
 
-@pytest.mark.parametrize("mtime, own, replaces", [
-    (1, b"mine", False), (3, b"mine", True), (2, b"longer", False),
-    (2, b"beta", True)])  # An interrupted move leaves such a copy.
-def a_staged_build_replaces_only_an_earlier_one(make, mtime, own, replaces):
+def a_repository_with_sha256_shares_its_staged_files(make):
+    one = make("one")
+    one.create()
+    put(one.path("app"), PROJECT)
+    git(one.path("app"), "init", "-q", "--object-format=sha256")
+    put(one.dir, {"app/dist/f": os.urandom(300_000)})
+    assert is_ignored(one, "app/dist/f")
+    git(one.path("app"), "add", "-f", "dist/f")
+    assert not is_ignored(one, "app/dist/f")
+
+
+def contents_of(device, name):
+    return sorted(read(entry.path) for entry in os.scandir(device.path(name)) if entry.is_file())
+
+
+@pytest.mark.parametrize("when", ["mounted", "unmounted", "in a later directory"])
+def a_local_build_steps_aside_for_a_tracked_file(make, when):
     a, b = pair(make)
     start_project(a.path("app"))
     sync(a, b)
-    for device, contents, seconds in (a, own, mtime), (b, b"beta", 2):
-        put(device.dir, {"app/dist/f": contents})
-        os.utime(device.path("app/dist/f"), (seconds, seconds))
-    git(b.path("app"), "add", "-f", "dist/f")
-    sync(b, a)
-    git(a.path("app"), "add", "-u")
-    sync(a, b)
-    assert read(a.path("app/dist/f")) == own and is_ignored(a, "app/dist/f") != replaces
-    shows(b, "app/dist/f", own if replaces else b"beta")
-    hidden = [] if replaces else ["1 ignored entry hides a shared one: app/dist/f"]
-    assert [problem["text"] for problem in mismatches(a)] == hidden
+    put(b.dir, {"app/dist/own": b""})
+    put(a.dir, {"app/dist/lib/f": b"release", "app/dist/lib/first": b""})
+    if when == "in a later directory":  # The local "lib" comes after the shared one.
+        git(a.path("app"), "add", "-f", "dist/lib/first")
+        shows(b, "app/dist/lib/first", b"")
+    assert stays_here(b, "app/dist/lib/f") and read(b.path("app/dist/lib/f")) == b"text"
+    if when == "unmounted":
+        b.run("umount", b.dir)
+    git(a.path("app"), "add", "-f", "dist")
+    if when == "unmounted":
+        a.run("wait", "--pushed")
+        b.run("mount", "docs")
+    shows(b, "app/dist/lib/f", b"release")
+    assert contents_of(b, "app/dist/lib") == [b"", b"release", b"text"]
+    assert git(b.path("app"), "status", "-s") == git(a.path("app"), "status", "-s")
+    assert not mismatches(b)
 
 
-@pytest.mark.parametrize("then", ["rename", "checkout", "overwrite", "make anew"])
-def an_earlier_build_hides_a_tracked_file_until_it_is_replaced(make, then):
+@pytest.mark.parametrize("name", ["a.key", ".env"])
+def a_secret_in_a_build_directory_does_not_step_aside(make, name):
     a, b = pair(make)
     start_project(a.path("app"))
+    put(a.dir, {".peerfsignore.local": b"*.key\n", f"app/dist/{name}": b"own"})
     sync(a, b)
-    for device in b, a:
-        put(device.dir, {"app/dist/f": device.name.encode(), "app/dist/f.map": b""})
-    os.utime(b.path("app/dist/f"), (1, 1))
-    git(a.path("app"), "add", "-f", "dist/f")
+    put(b.dir, {".peerfsignore.local": b"!dist/\n", f"app/dist/{name}": b"shared"})
+    put(b.dir, {"app/dist/last": b""})
+    shows(a, "app/dist/last", b"")
+    assert read(a.path("app/dist", name)) == b"own"
+    git(a.path("app"), "add", "-f", f"dist/{name}")
+    os.unlink(a.path("app/dist", name))
     sync(a, b)
-    git(b.path("app"), "add", ".gitignore", "--chmod=+x")
-    sync(b, a)
-    (problem,) = mismatches(b)
-    assert problem["text"] == "1 ignored entry hides a shared one: app/dist/f"
-    assert read(a.path("app/dist/f")) == b"alpha"
-    if then == "rename":
-        os.rename(b.path("app/dist/f"), b.path("app/mine"))
-        assert read(b.path("app/mine")) == b"beta"
-    elif then == "checkout":
-        git(b.path("app"), "checkout", "--", "dist")
-    elif then == "overwrite":
-        write(b.path("app/dist/f"), b"later")
-        git(b.path("app"), "commit", "-qam", "Build")
-    else:
-        os.unlink(b.path("app/dist/f"))
-        write(b.path("app/dist/f"), b"later")
-    sync(b, a)
-    for device in a, b:
-        shows(device, "app/dist/f", b"alpha" if then in ("rename", "checkout") else b"later")
-    assert not is_ignored(b, "app/dist/f") and not mismatches(b)
+    assert read(b.path("app/dist", name)) == b"shared"
 
 
-def a_local_build_and_the_shared_one_behind_it_are_removed_together(make):
+@pytest.mark.parametrize("how", ["remove", "trash", "unmounted"])
+def caches_alone_do_not_keep_a_removed_directory(make, how):
     a, b = pair(make)
-    start_project(a.path("app"))
-    put(a.dir, {"app/dist/f": b"alpha", "app/dist/sub/g": b"alpha",
-                ".peerfsignore.local": b"notes\n", "app/notes": b"alpha"})
+    packages = ["caches", "notes", "clone", "output"]
+    start_project(a.path("app"), PROJECT | {f"{name}/sub/package.json": b"" for name in packages})
     sync(a, b)
-    write(b.path(".peerfsignore.local"), b"!dist/\n")
-    put(b.dir, {"app/dist/f": b"beta", "app/dist/sub/g": b"beta", "app/notes": b"beta"})
-    sync(b, a)
-    shutil.rmtree(a.path("app/dist"))
-    os.unlink(a.path("app/notes"))
-    sync(a, b)
-    assert not os.path.exists(b.path("app/dist")) and read(b.path("app/notes")) == b"beta"
-    b.run("restore", b.path("app/dist"))
-    assert read(b.path("app/dist/f")) == read(b.path("app/dist/sub/g")) == b"beta"
+    put(b.dir, {".peerfsignore.local": b"*.txt\n"})
+    local = {f"{name}/{cache}": b"" for name in packages
+             for cache in ("__pycache__/a.pyc", "sub/node_modules/m/lib/f")}
+    work = {"notes/sub/a.txt": b"", "clone/.venv/src/x/.git/HEAD": b"", "output/sub/dist/f": b""}
+    put(b.path("app"), local | work)
+    if how == "unmounted":
+        b.run("umount", b.dir)
+    os.makedirs(a.path(f".Trash-{os.getuid()}/files"))
+    for name in reversed(packages):
+        if how == "trash":
+            os.rename(a.path("app", name), a.path(f".Trash-{os.getuid()}/files", name))
+        else:
+            shutil.rmtree(a.path("app", name))
+    if how == "unmounted":
+        a.run("wait", "--pushed")
+        b.run("mount", "docs")
+    eventually(lambda: not os.path.exists(b.path("app/caches")))
+    assert all(os.path.exists(b.path("app", name)) for name in work)
 
 
 def a_shared_build_behind_a_local_one_is_a_note(make):
@@ -320,19 +329,21 @@ def a_shared_build_behind_a_local_one_is_a_note(make):
     write(b.path(".peerfsignore.local"), b"!dist/\n")
     put(b.dir, {"app/dist/f": b"beta", "app/dist/g": b"beta"})
     shows(a, "app/dist/g", b"beta")
-    assert read(a.path("app/dist/f")) == b"alpha" and stays_here(a, "app/dist/h")
+    shows(a, "app/dist/f", b"beta")
+    assert stays_here(a, "app/dist/h")
     (note,) = mismatches(a)
     assert note["severity"] == "note" and note["text"].endswith(": app/dist")
     a.run("ignore", "apply", a.dir, "--yes")
     eventually(lambda: not os.path.exists(b.path("app/dist")))
-    assert read(a.path("app/dist/f")) == b"alpha" and not mismatches(a)
+    assert contents_of(a, "app/dist") == [b"alpha", b"beta", b"beta", b"text"]
+    assert not mismatches(a)
 
 
 def status_names_a_leftover_that_hides_a_shared_file(make):
     a, b = pair(make)
-    start_project(a.path("app"), {"tool/main.py": b"package"})
+    start_project(a.path("app"), {"tool/main.py": b"package", ".peerfsignore": b"*.log\n"})
     shows(b, "app/tool/main.py", b"package")
-    assert stays_here(b, "app/tool/__pycache__/main.pyc")
+    assert stays_here(b, "app/tool/main.log")
     shutil.rmtree(a.path("app/tool"))
     write(a.path("app/tool"), b"script")
     eventually(lambda: mismatches(b))

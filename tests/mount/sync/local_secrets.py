@@ -107,6 +107,46 @@ def numbered_backups_share_nothing(make):
     assert not has_leaked(a, b)
 
 
+def a_longer_form_of_an_ignored_name_stays_here(make):
+    a, b = pair(make)
+    put(a.dir, {RULES: b"keys.yml\n", "keys.yml": SECRET})
+    shell(a, "sed -i.bak s/^/A/ keys.yml; mv keys.yml.bak keys.yml.old; ln keys.yml old-keys.yml;"
+             "mv keys.yml keys.ymlAb12Cd.bck; cp keys.ymlAb12Cd.bck keys.yml;"
+             "rm keys.ymlAb12Cd.bck; cp keys.yml keys.yml.save")
+    a.run("daemon", "restart")
+    assert "2 backups of ignored files stay on this device" in note(a)
+    assert "ignore apply" not in a.run("status") + a.run("why", a.path("keys.yml.old"))
+    a.run("ignore", "apply", a.dir, "--yes")
+    assert not has_leaked(a, b)
+    write(a.path(RULES), b"keys.yml\n!*.old\n")
+    a.run("ignore", "apply", a.dir, "--yes")
+    arrives(b, "keys.yml.old", SECRET)
+
+
+def a_finished_file_is_shared_whatever_its_name(make):
+    one = alone(make, {"notes.txt": b"old"})
+    put(one.dir, {RULES: b"*.part\ntmp/\nnotes\n", "film.part": b"", "tmp/report": b"",
+                  "tmp/table": b"", "notes": b"new"})
+    shell(one, "mv film.part film; mv tmp/report report.pdf; ln tmp/table table.csv;"
+               "mv notes notes.txt")
+    names = "film", "report.pdf", "table.csv", "notes.txt"
+    assert not [name for name in names if is_ignored(one, name)]
+
+
+def a_large_temporary_file_shares_nothing(make):
+    a, b = pair(make)
+    b.run("keep", b.dir, "all")
+    put(a.dir, {RULES: b"table\n", "table": b"Miller\n" + os.urandom(1 << 20)})
+    shell(a, "LC_ALL=C sed -i s/Miller/Millar/ table")
+    a.run("wait", "--pushed")
+    b.run("wait", "--pulled")
+    sizes = re.findall(r"[\d.]+ MiB", b.run("versions", b.dir))
+    assert is_ignored(a, "table") and not sizes
+    packs = os.path.join(b.status()["store"], "packs")
+    assert sum(os.path.getsize(os.path.join(top, name))
+               for top, _, names in os.walk(packs) for name in names) < 1 << 20
+
+
 def a_temporary_name_shares_nothing(make):
     a, b = pair(make)
     put(a.dir, {RULES: b".env\n", ".env": SECRET})
@@ -225,6 +265,18 @@ def rules_outlive_their_file(make, where):
     assert not stays_here(b, where + "fourth.pem")
 
 
+def a_checkout_overrules_a_removed_rule_file(make):
+    one = alone(make, {"paper/text": b""})
+    shell(one, "cd paper; git init -qb main; git add .; git commit -qm start; git switch -qc old;"
+               "mkdir figures; touch a.pdf figures/b; git add .; git commit -qm figures;"
+               f"git switch -q main; printf '*.pdf\\nfigures/\\nclones/\\n' >{RULES}; git add .;"
+               "git commit -qm rules; mkdir figures; touch figures/draft; git switch -q old;"
+               "git clone -q . clones/c")
+    assert not is_ignored(one, "paper/a.pdf") and not is_ignored(one, "paper/figures/b")
+    assert is_ignored(one, "paper/clones/c/a.pdf") and is_ignored(one, "paper/figures/draft")
+    assert stays_here(one, "paper/new.pdf")
+
+
 def a_removed_rule_ends_with_its_directory_and_unshares_nothing(make):
     one = alone(make, {"older.pem": b"shared", "shop/" + RULES: b"*.pem\n"})
     write(one.path(RULES), b"/older.pem\n")
@@ -242,7 +294,7 @@ def each_colleague_keeps_their_env_file(make):
     assert stays_here(ann, "app/.env.local") and stays_here(ann, ".env.swp")
     assert not has_leaked(ann, bob)
     assert stays_here(bob, "bobs/.env")
-    assert "2 .env files have no second copy" in note(ann) and "!.env" in note(ann)
+    assert "3 .env files have no second copy" in note(ann) and "!.env" in note(ann)
     ann.run("leave", "docs", code=None)
     assert ".env" in ann.error.split()
     ann.run("ignore", "apply", ann.dir, "--yes")
@@ -266,6 +318,58 @@ def an_env_file_that_is_set_aside_stays_here(make):
     shell(ann, "mv .env.off .env; echo TOKEN= >.env.sample")
     arrives(bob, ".env.sample", b"TOKEN=\n")
     assert not has_leaked(ann, bob)
+
+
+def every_env_file_is_personal_except_a_template(make):
+    ann, bob = colleagues(make)
+    write(ann.path(".env"), SECRET)
+    shell(ann, "cp .env .env.development.local; cp .env .env.prod; cp .env .envrc;"
+               "sed -i-e s/^/A/ .env; mv .env.prod prod.env.prod; mv .env .env.example;"
+               "echo TOKEN= >.env.prod.sample")
+    arrives(bob, ".env.prod.sample", b"TOKEN=\n")
+    assert not has_leaked(ann, bob)
+
+
+def an_env_file_at_a_path_that_was_shared_long_ago_is_personal(make):
+    ann, bob = make("ann"), make("bob")
+    ann.create()
+    write(ann.path(".env"), b"revoked")
+    ann.run("versions", ann.path(".env"))
+    os.unlink(ann.path(".env"))
+    bob.join(ann.invite("--for", "bob", "--with-history"))
+    eventually(lambda: "would be ignored" in ann.run("why", ann.path(".env"), code=None))
+    assert stays_here(ann, ".env")
+
+
+@pytest.mark.parametrize("how", ["git add", "index first", "index last", "renamed"])
+def an_env_file_with_tracked_contents_is_shared(make, how, tmp_path):
+    ann, bob = colleagues(make)
+    start = "git init -q; echo defaults >.env; git add .env; git commit -qm start"
+    outside = f"(cd {tmp_path}; {start}); mkdir app"
+    shell(ann, {
+        "git add": f"mkdir app; cd app; {start}",
+        "index first": f"{outside}; cp -r {tmp_path}/.git app; cp {tmp_path}/.env app",
+        "index last": f"{outside}; cp {tmp_path}/.env app; cp -r {tmp_path}/.git app",
+        "renamed": f"{outside}; cp -r {tmp_path}/.git app; rsync {tmp_path}/.env app"}[how])
+    arrives(bob, "app/.env", b"defaults\n")
+    assert not notes(ann)
+
+
+def a_path_in_the_index_shares_no_env_file(make):
+    ann, bob = colleagues(make)
+    shell(ann, "git init -q app; cd app; echo TOKEN= >.env.example; git add .;"
+               "git commit -qm start; cp .env.example .env.local")
+    write(ann.path("app/.env"), SECRET)
+    arrives(bob, "app/.env.example", b"TOKEN=\n")
+    bob.run("wait", "--pulled")
+    shell(bob, "cd app; git update-index --add --cacheinfo "
+               "100644,$(git hash-object .env.example),.env")
+    eventually(lambda: "git tracks 1 personal file" in ann.run("status", code=None))
+    shell(ann, "cd app; touch .env.example; git add .env.example")
+    assert is_ignored(ann, "app/.env.local") and not has_leaked(ann, bob)
+    shell(ann, "cd app; git checkout .env")
+    arrives(bob, "app/.env", b"TOKEN=\n")
+    assert "git tracks" not in note(ann)
 
 
 def an_env_file_stays_here_once_a_colleague_is_invited(make):

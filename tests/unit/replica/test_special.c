@@ -40,6 +40,8 @@ static const struct {
 	{"~$a.docx", TOOLFILE_OFFICE_LOCK, "a.docx"},
 	{"a~", TOOLFILE_BACKUP, "a"},
 	{"~", TOOLFILE_BACKUP, ""},
+	{"a.save", TOOLFILE_BACKUP, "a"},
+	{"THUMBS.DB", TOOLFILE_CLUTTER, ""},
 	{"a.~1~", TOOLFILE_BACKUP, "a"},
 	{".env.~207~", TOOLFILE_BACKUP, ".env"},
 	{"a.~~", TOOLFILE_BACKUP, "a.~"},
@@ -107,6 +109,27 @@ static void names_of_rsync(void **state)
 
 		expect(rows[k][0], bytes_equal(subject, bytes_text(rows[k][1])), true);
 	}
+}
+
+static void longer_forms(void **state)
+{
+	static const struct {
+		const char *name, *of;
+		bool is;
+	} rows[] = {
+		{"a.yml.bak", "a.yml", true},       {"a.yml-e", "a.yml", true},
+		{"a.ymlXy12Zw.bck", "a.yml", true}, {"old-a.yml", "a.yml", true},
+		{"old.env", ".env", true},          {"env.old", ".env", true},
+		{"a.yml", "a.yml", false},          {"a.pdf", ".a.pdf", false},
+		{"a.pdf", "a.pdf.part", false},     {"HEAD", "HEAD.lock", false},
+		{"report.pdf", "draft.tmp", false},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
+		expect(rows[k].name,
+		       toolfile_is_longer_form(bytes_text(rows[k].name), bytes_text(rows[k].of)),
+		       rows[k].is);
 }
 
 static void each_row_can_match(void **state)
@@ -349,7 +372,6 @@ static void env_files(void **state)
 		{{.is_local = true}, ENVFILE_ONE_PERSON},
 		{{true, .has_exception = true}, ENVFILE_EXCEPTION},
 		{{true, .has_exception = true, .is_local = true}, ENVFILE_EXCEPTION},
-		{{true, .is_checkout = true}, ENVFILE_TRACKED},
 		{{true, .was_shared = true}, ENVFILE_ALREADY_SHARED},
 		{{true, .is_local = true, .was_shared = true}, ENVFILE_LOCAL},
 	};
@@ -363,11 +385,23 @@ static void env_files(void **state)
 					       ".env.backup-20270105",
 					       ".env.2027-01-05",
 					       ".env copy",
-					       ".env (Copy 2)"};
-	static const char *const others[] = {"",         "env",          ".bak",
-					     ".envrc",   ".env.example", ".env.example.bak",
-					     ".env.enc", ".env.bak.gpg", ".env.offline",
-					     ".env~"};
+					       ".env (Copy 2)",
+					       ".env.development.local",
+					       ".env.prod",
+					       ".env-e",
+					       ".envrc",
+					       ".env~",
+					       ".envAb12Cd.bck",
+					       ".env.2027-01-05T10:00:00"};
+	static const char *const others[] = {"",
+					     "env",
+					     ".bak",
+					     ".env.example",
+					     ".env.example.bak",
+					     ".env.enc",
+					     ".env.bak.gpg",
+					     ".env.prod.SAMPLE",
+					     ".env-dist"};
 
 	(void)state;
 	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
@@ -386,6 +420,7 @@ int main(void)
 		cmocka_unit_test(trash_paths),        cmocka_unit_test(names_in_repositories),
 		cmocka_unit_test(directories),        cmocka_unit_test(build_directories),
 		cmocka_unit_test(build_files),        cmocka_unit_test(env_files),
+		cmocka_unit_test(longer_forms),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -22,14 +22,13 @@
 #include "os/fdio.h"
 #include "os/field.h"
 #include "os/program.h"
+#include "replica/special/envfile.h"
+#include "replica/special/repo.h"
 #include "replica/special/toolfile.h"
 #include "replica/special/trash_path.h"
 #include "replica/tree/names.h"
 #include <fcntl.h>
 #include <sys/xattr.h>
-
-#define REPOSITORIES ".git .hg .jj .svn"
-#define ENV_TEMPLATES ".env.example .env.sample .env.template .env.dist .env.enc"
 
 /* A repository's configuration must not make git run a program. */
 #define GIT_IN(dir) "git", "-c", "core.fsmonitor=", "-C", (dir)
@@ -217,11 +216,7 @@ static bool is_ignored_by_peerfs(const struct walk_state *w, const struct adopt_
 
 static bool is_private_env(const struct walk_state *w, const char *name, const char *path)
 {
-	if (strcmp(name, ".env") != 0 && !bytes_prefix(bytes_text(name), bytes_text(".env.")))
-		return false;
-	if (text_is_one_of(bytes_text(name), ENV_TEMPLATES))
-		return false;
-	return !contains(w->tracked_env, path);
+	return envfile_is_name(bytes_text(name)) && !contains(w->tracked_env, path);
 }
 
 /* Return true for a conflict copy, or an editor's file, that has the contents of a private file. */
@@ -312,7 +307,7 @@ static bool on_enter(void *state, const struct adopt_entry *dir)
 	}
 	if (w->left_out)
 		return true;
-	if (text_is_one_of(bytes_text(dir->name), REPOSITORIES)) {
+	if (repo_system_of(bytes_text(dir->name)) != REPO_NONE) {
 		leave_out(w, SHARE_REPOSITORY, dir);
 		return false;
 	}

@@ -134,6 +134,8 @@ void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick, uin
 	unionfs_rules_end(files);
 	add_kept(folder, "ignored_hiding", &m.hiding);
 	add_kept(folder, "personal_files", &m.personal);
+	add_kept(folder, "tracked_personal_files", &m.tracked_personal);
+	add_kept(folder, "local_backups", &m.backups);
 	add_kept(folder, "removed_ignore", &m.by_removed_rules);
 	if (m.entries.len || !m.is_complete)
 		field_set(folder, "ignore_mismatches", mismatches_json(&m, STATUS_ENTRIES));
