@@ -31,5 +31,6 @@ libsys_a_SOURCES += \
 	src/folder/plain.c src/folder/plain.h \
 	src/folder/plain_journal.c src/folder/plain_journal.h \
 	src/folder/missing.c src/folder/missing.h \
+	src/folder/readback.c src/folder/readback.h \
 	src/folder/residency.c src/folder/residency.h \
 	src/folder/tour.c src/folder/tour.h

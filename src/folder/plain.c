@@ -393,7 +393,7 @@ static enum err copy_from_blocks(struct plain *p, const struct target *t)
 			e = write_plain(p, t, off, (struct bytes){b, len});
 	}
 	free(b);
-	return e == ERR_NODATA ? ERR_OK : e;
+	return e == ERR_NODATA ? files_data_check(p->c.files) : e;
 }
 
 /* Free the blocks of a file that has a plain file.  Any that remain are never read (I1). */
@@ -633,7 +633,9 @@ static enum err move_to_blocks(struct plain *p, struct target *t, uint8_t *b)
 	e = clear_blocks(p, t);
 	for (uint64_t off = 0; !e;)
 		e = copy_to_blocks(p, t, b, &off);
-	if (e != ERR_NODATA) {
+	if (e == ERR_NODATA)
+		e = plaindir_check(p->dir, t->id);
+	if (e) {
 		(void)!clear_blocks(p, t);
 		return e;
 	}

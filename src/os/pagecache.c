@@ -6,11 +6,19 @@
  * clean.  The next process reads them, and its flush succeeds without writing.  Dropping the pages
  * would lose accepted writes.  Writing all of them again would fill holes, and need space on a full
  * disk.  So the cache is compared with the disk, and only the pages that differ are written.
+ *
+ * The kernel may also drop those clean pages.  A read then succeeds, and returns zeros or the old
+ * contents of the disk.  The error is recorded for the whole file, and is returned by fsync(2) or
+ * by a sync_file_range(2) that waits.  See "Handling errors during writeback" in the kernel's
+ * Documentation/filesystems/vfs.rst.  It is lost if the file is removed first.
  */
 #include "os/pagecache.h"
 #include "os/fdio.h"
+#include "os/report.h"
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdlib.h>
+#include <sys/vfs.h>
 
 #define WINDOW ((size_t)2 << 20) /* a large folio, which can only be dropped as a whole */
 
@@ -101,4 +109,39 @@ enum err pagecache_redo(int fd, uint64_t from, uint64_t to, atomic_bool *broken)
 	}
 	free(w);
 	return e;
+}
+
+/* ---- errors of the write-back ---- */
+
+constexpr uint32_t TYPE_FUSE = 0x65735546; /* <linux/magic.h> has it only from Linux 5.17 on */
+/* A 32-bit kernel ignores a range beyond 16 TiB. */
+constexpr off_t UNUSED_OFFSET = INT64_C(1) << 43;
+
+bool pagecache_shows_errors(int fd)
+{
+	struct statfs fs;
+
+	if (fstatfs(fd, &fs) < 0)
+		return false;
+	const uint32_t type = (uint32_t)fs.f_type;
+
+	/* These pass writes on to another file system.  Only a flush asks that for its errors. */
+	if (type == ECRYPTFS_SUPER_MAGIC || type == OVERLAYFS_SUPER_MAGIC || type == TYPE_FUSE)
+		return false;
+	return sync_file_range(fd, 0, 0, 0) == 0; /* A sandbox may lack the call. */
+}
+
+enum err pagecache_take_errors(int fd, const char *what, atomic_bool *broken)
+{
+	/* A page that is being written is still cached, so there is no need to wait for any. */
+	if (sync_file_range(fd, UNUSED_OFFSET, 1, SYNC_FILE_RANGE_WAIT_BEFORE) == 0)
+		return ERR_OK;
+	if (errno == ENOSYS || errno == EPERM)
+		return ERR_OK;
+	atomic_store(broken, true);
+	report(REPORT_ERROR,
+	       "cannot write the %s to disk: %s. The store is now read-only. Check the disk, then "
+	       "run: peerfs daemon restart",
+	       what, strerror(errno));
+	return fail(ERR_IO);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* pagecache.h - write cached pages again that a failed flush has left unwritten */
+/* pagecache.h - notice a failed write-back, and write the cached pages again */
 #ifndef PAGECACHE_H
 #define PAGECACHE_H
 
@@ -15,5 +15,16 @@
  * bad sector is no error.  If a flush fails, *broken is set, and the cache keeps its contents.
  */
 enum err pagecache_redo(int fd, uint64_t from, uint64_t to, atomic_bool *broken) MUST_USE;
+
+/* Return true if pagecache_take_errors() works on the file system of a file or directory. */
+bool pagecache_shows_errors(int fd);
+
+/*
+ * Collect the errors of a file's write-back, without writing or waiting.  After ERR_OK, all earlier
+ * reads of the file have returned what was written.  An error sets *broken, and is reported as one
+ * of the file that "what" describes.  The next flush of this descriptor does not return it again.
+ * A file system that does not show such errors gives ERR_OK.
+ */
+enum err pagecache_take_errors(int fd, const char *what, atomic_bool *broken) MUST_USE;
 
 #endif

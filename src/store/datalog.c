@@ -10,6 +10,7 @@
  * I1  a segment in open[] is the current one (the last) or has writers or unsynced bytes
  * I2  the highest segment file is never removed, only emptied, so that its number is known
  *     to the next run
+ * I3  a segment's write errors are collected before it leaves open[]
  *
  * Any thread; datalog_sync() by one thread at a time.
  */
@@ -332,6 +333,17 @@ enum err datalog_read(struct datalog *d, uint64_t addr, void *to, size_t len)
 	return got < len ? fail(ERR_DAMAGED) : ERR_OK;
 }
 
+enum err datalog_check(struct datalog *d)
+{
+	(void)pthread_mutex_lock(&d->lock);
+	enum err e = atomic_load(d->broken) ? fail(ERR_IO) : ERR_OK;
+
+	for (size_t k = 0; k < d->open_count && !e; k++)
+		e = pagecache_take_errors(d->open[k].fd, "data log", d->broken);
+	(void)pthread_mutex_unlock(&d->lock);
+	return e;
+}
+
 /* Sync the first dirty segment whose number is at least *no, and count *no on; ERR_NOENT: none. */
 static enum err sync_one(struct datalog *d, uint64_t *no, uint64_t skipped)
 {
@@ -356,6 +368,8 @@ static enum err sync_one(struct datalog *d, uint64_t *no, uint64_t skipped)
 	s = segment_of(d, copy.no);
 	assert(s);
 	s->busy--;
+	if (!e && atomic_load(d->broken)) /* datalog_check() may have taken this flush's error. */
+		e = fail(ERR_IO);
 	(void)pthread_mutex_unlock(&d->lock);
 	return e;
 }
@@ -391,6 +405,8 @@ enum err datalog_sync(struct datalog *d)
 enum err datalog_sync_except(struct datalog *d, uint64_t segment)
 {
 	assert(segment > 0);
+	if (!pagecache_shows_errors(d->dirfd)) /* I3 */
+		return datalog_sync(d);
 	return sync_segments(d, segment);
 }
 
@@ -469,6 +485,8 @@ static enum err unlink_segment(struct datalog *d, uint32_t no)
 	assert(no < d->last); /* I2 */
 	if (s && s->busy)
 		return ERR_BUSY;
+	if (s && pagecache_take_errors(s->fd, "data log", d->broken)) /* I3 */
+		return ERR_IO;
 	fdio_number(name, no);
 	if (fstatat(d->dirfd, name, &st, 0) < 0 || unlinkat(d->dirfd, name, 0) < 0)
 		return fdio_errno(errno);

@@ -552,12 +552,6 @@ enum err files_journal_walk(struct files *f, uint64_t from,
 	return journal_walk(f->journal, from, show, arg, cut_bytes);
 }
 
-enum err files_journal_review(struct files *f, uint64_t from,
-			      enum err (*show)(void *arg, struct bytes payload), void *arg)
-{
-	return journal_review(f->journal, from, show, arg);
-}
-
 void files_journal_doubt(struct files *f, uint64_t from)
 {
 	journal_doubt(f->journal, from);
@@ -731,6 +725,11 @@ enum err files_data_write(struct files *f, struct bytes data, uint64_t *addr)
 enum err files_data_read(struct files *f, uint64_t addr, void *to, size_t len)
 {
 	return datalog_read(f->data, addr, to, len);
+}
+
+enum err files_data_check(struct files *f)
+{
+	return datalog_check(f->data);
 }
 
 bool files_data_is_trimmed(struct files *f, uint64_t addr)

@@ -99,10 +99,6 @@ enum err files_journal_walk(struct files *f, uint64_t from,
 			    enum err (*show)(void *arg, uint64_t at, struct bytes payload,
 					     uint64_t next),
 			    void *arg, uint64_t *cut_bytes) MUST_USE;
-/* After the walk: frames from there on once more.  Nothing is cut: a bad one is ERR_DAMAGED. */
-enum err files_journal_review(struct files *f, uint64_t from,
-			      enum err (*show)(void *arg, struct bytes payload),
-			      void *arg) MUST_USE;
 /* Before the walk: what stands from that offset on may have met a power cut, what is before it is
  * durable.  Then any bad frame there begins the tail. */
 void files_journal_doubt(struct files *f, uint64_t from);
@@ -146,6 +142,9 @@ bool files_data_is_trimmed(struct files *f, uint64_t addr);
 /* These bytes are not those that were written: to read any of them is ERR_DAMAGED from now on.
  * Before other threads read; ranges do not overlap.  ERR_NOMEM. */
 enum err files_data_condemn(struct files *f, uint64_t addr, uint64_t len) MUST_USE;
+/* Return ERR_IO if a failed write-back may have changed bytes that were read from the data log.
+ * Call it after reading, before anything that lasts is made of those bytes.  It does not wait. */
+enum err files_data_check(struct files *f) MUST_USE;
 /* Remove every segment below segment limit that in_use() denies. */
 void files_data_trim(struct files *f, uint64_t limit_segment,
 		     bool (*in_use)(void *arg, uint64_t segment), void *arg);

@@ -22,8 +22,6 @@ void journal_close(struct journal *j); /* accepts NULL */
 enum err journal_walk(struct journal *j, uint64_t from,
 		      enum err (*show)(void *arg, uint64_t at, struct bytes payload, uint64_t next),
 		      void *arg, uint64_t *cut_bytes) MUST_USE;
-enum err journal_review(struct journal *j, uint64_t from,
-			enum err (*show)(void *arg, struct bytes payload), void *arg) MUST_USE;
 /* Before the walk: what stands from that offset on may have met a power cut, what is before it is
  * durable. */
 void journal_doubt(struct journal *j, uint64_t from);

@@ -676,6 +676,21 @@ static enum err flush_file(struct plaindir *d, struct plain_id id)
 	return fdio_sync(fd, "contents of an ignored file", d->broken);
 }
 
+enum err plaindir_check(struct plaindir *d, struct plain_id id)
+{
+	auto_fd fd = open_file(d, id, O_RDONLY);
+
+	if (fd < 0)
+		return file_error(errno);
+	if (!pagecache_shows_errors(fd))
+		return flush_file(d, id);
+	(void)pthread_mutex_lock(&d->lock); /* for flush_waiting() */
+	const enum err e = pagecache_take_errors(fd, "contents of an ignored file", d->broken);
+
+	(void)pthread_mutex_unlock(&d->lock);
+	return !e && *d->broken ? fail(ERR_IO) : e;
+}
+
 uint64_t plaindir_unsynced_bytes(struct plaindir *d)
 {
 	return d->unsynced_bytes;
@@ -728,6 +743,8 @@ static void flush_waiting(void *arg)
 		if (!e)
 			e = flush_file(d, entry->id);
 		(void)pthread_mutex_lock(&d->lock);
+		if (!e && *d->broken) /* plaindir_check() may have taken this flush's error. */
+			e = fail(ERR_IO);
 		if (!e)
 			continue;
 		mark_dirty(d, entry);

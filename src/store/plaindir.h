@@ -81,6 +81,9 @@ uint64_t plaindir_unsynced_bytes(struct plaindir *d);
  * thread at a time. */
 enum err plaindir_flush(struct plaindir *d, uint64_t journal_end) MUST_USE;
 enum err plaindir_commit(struct plaindir *d, uint64_t journal_end) MUST_USE;
+/* Do for a plain file what files_data_check() does for the data log.  A file that is discarded is
+ * not flushed any more, so call this before that if its bytes were copied. */
+enum err plaindir_check(struct plaindir *d, struct plain_id id) MUST_USE;
 /* Call pagecache_redo() for a range of a file.  A missing file is no error. */
 enum err plaindir_redo_writes(struct plaindir *d, struct plain_id id, uint64_t off,
 			      uint32_t len) MUST_USE;

@@ -963,6 +963,8 @@ static void job_run(struct round *r, uint64_t work)
 		if (!j->err)
 			j->err = job_manifest(j);
 	}
+	if (!j->err)
+		j->err = files_data_check(j->s->c.files);
 	free_buffers(j);
 	if (j->is_postponed) {
 		r->works[r->count++] = work;
@@ -1133,6 +1135,8 @@ static enum err ingest_early(struct seal_job *j, const struct early_job *early)
 		e = job_resume(j, &early->base);
 	if (!e)
 		e = job_walk(j);
+	if (!e)
+		e = files_data_check(j->s->c.files);
 	return e ? e : job_manifest(j);
 }
 

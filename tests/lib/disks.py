@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""A disk that has accidents: ext4 on a loop device whose reads and writes the test controls.
+"""A disk that has accidents: ext4 or XFS on a loop device whose reads and writes the test controls.
 
 The faults happen below the file system and the page cache, as with real hardware.  So they reach
 every program and system call, and cached pages hide them.  The loop device's backing file is a
@@ -187,10 +187,10 @@ class Disk:
     The case's sandbox removes the disk.
     """
 
-    def __init__(self, directory, size=128 << 20):
+    def __init__(self, directory, size=128 << 20, kind="ext4"):
         if sandbox.in_user_namespace():
             skip("needs root to mount an image")
-        Image.need("ext4")
+        Image.need(kind)
         os.makedirs(directory, exist_ok=True)
         self.dir, self.size, self.server = directory, size, None
         self.filler = os.path.join(directory, "filler")
@@ -198,9 +198,14 @@ class Disk:
         self.drive.writable_end = size
         fd, self.image = tempfile.mkstemp(suffix=".image")
         os.ftruncate(fd, size)
-        subprocess.check_call([*MKFS, self.image])
-        blocks, free_blocks = struct.unpack("4xI4xI", os.pread(fd, 16, 1024))
-        self.data_start = (blocks - free_blocks) * SECTOR
+        if kind == "ext4":
+            subprocess.check_call([*MKFS, self.image])
+            blocks, free_blocks = struct.unpack("4xI4xI", os.pread(fd, 16, 1024))
+            self.options = "loop,errors=remount-ro"
+            self.data_start = (blocks - free_blocks) * SECTOR
+        else:  # Its metadata is everywhere, so fail_writes() must spare small requests.
+            subprocess.check_call(["mkfs." + kind, "-q", self.image])
+            self.options, self.data_start = "loop", 0
         os.close(fd)
         covered = os.open(directory, os.O_RDONLY)
         self.plug()
@@ -211,7 +216,7 @@ class Disk:
 
     def plug(self):
         """Mount the disk with an empty page cache.  Descriptors from before unplug() stay dead."""
-        self.server = mount_served(self.drive, self.image, self.dir, "loop,errors=remount-ro")
+        self.server = mount_served(self.drive, self.image, self.dir, self.options)
 
     def die(self):
         """Fail all further reads and writes.  The mount stays, and cached pages stay readable."""

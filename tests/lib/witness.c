@@ -21,6 +21,7 @@
 #include <lmdb.h>
 #include <pthread.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -82,6 +83,7 @@ static bool no_holes;
 static enum witness_failure failing;
 static _Atomic uint64_t left;
 static _Atomic bool failed;
+static _Atomic ino_t unreported; /* the file that has an error of its write-back, or 0 */
 static unsigned boots; /* of the machine, which comes back after a power cut */
 
 /* ---- files ---- */
@@ -543,6 +545,7 @@ void witness_fail(enum witness_failure what, uint64_t n)
 	failing = FAIL_NOTHING;
 	left = n;
 	failed = false;
+	unreported = 0;
 	failing = what;
 }
 
@@ -573,6 +576,36 @@ static size_t fitting(size_t len)
 	return fit;
 }
 
+/* Replace the bytes of a write by those that are read after its write-back has failed. */
+static void lose_write(int fd, uint8_t *bytes, size_t len)
+{
+	struct stat st;
+
+	assert(fstat(fd, &st) == 0);
+	memset(bytes, failing == FAIL_TO_ZEROS ? 0 : 'o', len);
+	unreported = st.st_ino;
+}
+
+/* Return true, once, for the file whose write-back has failed. */
+static bool take_error(int fd)
+{
+	struct stat st;
+
+	if (!unreported || fstat(fd, &st) < 0)
+		return false;
+	return atomic_compare_exchange_strong(&unreported, &st.st_ino, 0);
+}
+
+typeof(sync_file_range) __real_sync_file_range, __wrap_sync_file_range;
+int __wrap_sync_file_range(int fd, off_t off, off_t len, unsigned flags)
+{
+	if (flags & (SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WAIT_AFTER) && take_error(fd)) {
+		errno = EIO;
+		return -1;
+	}
+	return __real_sync_file_range(fd, off, len, flags);
+}
+
 ssize_t __real_pwritev64(int fd, const struct iovec *v, int n, off_t off);
 ssize_t __wrap_pwritev64(int fd, const struct iovec *v, int n, off_t off);
 ssize_t __wrap_pwritev64(int fd, const struct iovec *v, int n, off_t off)
@@ -591,6 +624,8 @@ ssize_t __wrap_pwritev64(int fd, const struct iovec *v, int n, off_t off)
 	for (int k = 0; k < n; at += v[k++].iov_len)
 		if (v[k].iov_len)
 			memcpy(all + at, v[k].iov_base, v[k].iov_len);
+	if (due(FAIL_TO_ZEROS) || due(FAIL_TO_OLD_BYTES))
+		lose_write(fd, all, len);
 	const struct iovec part = {all, fitting(len)};
 	errno = ENOSPC;
 	ssize_t done = len && !part.iov_len ? -1 : __real_pwritev64(fd, &part, 1, off);
@@ -670,7 +705,7 @@ static int synced(int fd)
 {
 	char path[PATH_LEN];
 
-	if (due(FAIL_SYNC)) {
+	if (due(FAIL_SYNC) || take_error(fd)) {
 		errno = EIO;
 		return -1;
 	}

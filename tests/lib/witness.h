@@ -40,7 +40,17 @@ void witness_restore(size_t calls, const enum fate *fates);
 void witness_reboot(void); /* the machine is started anew, and nothing is lost */
 uint64_t witness_sum(size_t calls, const enum fate *fates); /* of that state; nothing is done */
 
-enum witness_failure { FAIL_NOTHING, FAIL_WRITE, FAIL_SYNC, FAIL_MEMORY, FAIL_ROOM };
+enum witness_failure {
+	FAIL_NOTHING,
+	FAIL_WRITE,
+	FAIL_SYNC,
+	FAIL_MEMORY,
+	FAIL_ROOM,
+	/* The write succeeds, its write-back fails, and its pages leave the cache.  Reads then get
+	 * zeros, or the disk's old contents.  The file's next flush or wait returns the error. */
+	FAIL_TO_ZEROS,
+	FAIL_TO_OLD_BYTES,
+};
 /* The n-th such call from now on fails, from 1.  FAIL_ROOM: the n-th byte that is written
  * does not fit, nor any later one, whatever was reserved. */
 void witness_fail(enum witness_failure what, uint64_t n);

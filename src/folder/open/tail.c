@@ -15,6 +15,9 @@
  * T3  Without an index, a write is in the tail if it was made just before the journal's last
  *     change.  The data log is trimmed, so its absence there means a loss only if a draft still
  *     needs it.  That is known after the replay, which must then be repeated.
+ * T4  A damaged write in the tail may also be a lost one, in whose place the disk has its old bytes
+ *     or none.  The journal is not cut there, but open writers are told as after a cut.  The next
+ *     commit of the index ends that tail, so later starts do not tell them again.
  */
 #include "folder/open/tail.h"
 #include "base/cleanup.h"
@@ -164,25 +167,37 @@ uint64_t tail_find_lost_write(struct host *h, struct host_tail tail, int64_t cha
 	return journal_scan(journal, from, UINT64_MAX, search_frame, &s) == ERR_NODATA ? s.at : 0;
 }
 
-static enum err review_write(void *host, const struct written *w)
+struct review {
+	struct host *h;
+	bool is_in_tail; /* the frame that is being reviewed */
+};
+
+static enum err review_write(void *review, const struct written *w)
+{
+	const struct review *r = review;
+
+	if (!is_needed(r->h, w))
+		return ERR_OK;
+	const enum err e = verify(r->h->files, w, false);
+
+	if (e != ERR_NODATA && e != ERR_IO)
+		return e;
+	if (r->is_in_tail) /* T4 */
+		r->h->has_cut = true;
+	return files_data_condemn(r->h->files, w->addr, w->len);
+}
+
+static enum err review_frame(void *host, uint64_t at, struct bytes payload, uint64_t next)
 {
 	struct host *h = host;
 
-	if (!is_needed(h, w))
-		return ERR_OK;
-	const enum err e = verify(h->files, w, false);
-
-	return e == ERR_NODATA || e == ERR_IO ? files_data_condemn(h->files, w->addr, w->len) : e;
-}
-
-static enum err review_frame(void *host, struct bytes payload)
-{
-	return content_written(payload, review_write, host);
+	(void)next;
+	return content_written(payload, review_write, &(struct review){h, at >= h->c.tail.start});
 }
 
 enum err tail_condemn_damaged_writes(struct host *h)
 {
 	const uint64_t from = node_unsealed_since(h->node) - JOURNAL_HEAD;
 
-	return files_journal_review(h->files, from, review_frame, h);
+	return journal_scan(files_journal(h->files), from, UINT64_MAX, review_frame, h);
 }

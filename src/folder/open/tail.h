@@ -34,8 +34,8 @@ void tail_check_end(struct tail_check *check);
  */
 uint64_t tail_find_lost_write(struct host *h, struct host_tail tail, int64_t changed_ms);
 
-/* Verify the writes that the replica still needs, and make the damaged ones unreadable.  Returns
- * ERR_DAMAGED if the journal is damaged. */
+/* Verify the writes that the replica still needs, and make the damaged ones unreadable (T4).
+ * Returns ERR_DAMAGED if the journal is damaged. */
 enum err tail_condemn_damaged_writes(struct host *h) MUST_USE;
 
 #endif

@@ -18,6 +18,7 @@
  */
 #include "fuse/union/cross.h"
 #include "base/cleanup.h"
+#include "folder/readback.h"
 #include "fuse/ignore/builtin.h"
 #include "fuse/ignore/repository.h"
 #include "fuse/union/cross_impl.h"
@@ -240,7 +241,9 @@ static enum err copy_contents(const struct crossing *c)
 	for (uint64_t off = 0; !e;)
 		e = copy_part(c, buf, &off);
 	free(buf);
-	return e == ERR_NODATA ? host_step(c->to.host, &ev) : e;
+	if (e == ERR_NODATA)
+		e = readback_check(c->from.host, c->from.file);
+	return e ? e : host_step(c->to.host, &ev);
 }
 
 /* The first behind key, which becomes its name; ERR_NODATA: there is none. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* unionfs_journal.c - turn an ignored file into a sidecar of a shared database: part of unionfs.h
  */
+#include "folder/readback.h"
 #include "fuse/union/route.h"
 #include "fuse/union/unionfs.h"
 #include "replica/content/sidecars.h"
@@ -29,6 +30,8 @@ static enum err copy_ignored(struct unionfs *u, struct inode_id from, const stru
 			e = host_step(u->host, &write);
 		off += len;
 	}
+	if (!e)
+		e = readback_check(private, open.open.file);
 	if (open.open.file)
 		(void)!host_release(private, open.open.file, false);
 	free(buf);

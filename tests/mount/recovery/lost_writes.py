@@ -96,6 +96,73 @@ def a_restart_after_a_failed_flush_leaves_no_gap(make, name):
     assert b"\0" not in read(a.path(name))
 
 
+@helper
+def on_a_disk(make, name, kind="xfs"):
+    """Return a device, its disk, and a descriptor of a new file.
+
+    XFS returns zeros in place of a lost write, and ext4 may return an error.
+    """
+    a, fd = writing(make, "earlier.o")
+    os.close(fd)
+    stop(a)
+    disk = Disk(store_of(a), size=2 << 30 if kind == "xfs" else 128 << 20, kind=kind)
+    a.start()
+    return a, disk, os.open(a.path(name), os.O_WRONLY | os.O_CREAT)
+
+
+def lose_write(disk, fd, size=PART):
+    """Write bytes whose write-back fails, and whose pages then leave the cache."""
+    disk.fail_writes(larger_than=64 << 10)
+    os.write(fd, os.urandom(size))
+    eventually(lambda: disk.flush() or disk.drive.failed_writes, what="the failure")
+    disk.accept_writes()
+    disk.drop_cache()
+
+
+@pytest.mark.slow(2)
+def a_large_copy_reports_a_failed_write_back(make):
+    """The lost bytes are in a segment that would be ingested, and removed without a flush."""
+    rest = os.urandom(17 << 20)
+    a, disk, fd = on_a_disk(make, "film")
+    os.write(fd, os.urandom(16 << 20))  # This removes the older segments.
+    lose_write(disk, fd)
+    with pytest.raises(OSError) as caught:
+        while rest:
+            rest = rest[os.write(fd, rest):]
+        os.fsync(fd)
+    assert caught.value.errno == errno.EIO
+    a.run("daemon", "restart")
+    check_changes_fail(a, fd)
+    assert bytes(512) not in read(a.path("film"))
+
+
+@pytest.mark.slow(2)
+def an_unreadable_lost_write_fails_the_writers_once(make):
+    a, disk, fd = on_a_disk(make, "film", "ext4")
+    lose_write(disk, fd)
+    a.run("daemon", "restart")
+    check_changes_fail(a, fd)
+    with open(a.path("letter"), "wb", buffering=0) as letter:
+        letter.write(b"1")
+        a.run("daemon", "restart")
+        letter.write(b"2")
+        os.fsync(letter.fileno())
+    assert read(a.path("letter")) == b"12"
+
+
+@pytest.mark.parametrize("size", [40_000, 8 * PART], ids=["in the log", "plain"])
+@pytest.mark.slow(2)
+def a_lost_write_is_not_copied_to_the_shared_tree(make, size):
+    a, disk, fd = on_a_disk(make, "film.o")
+    os.write(fd, b"1" * size)
+    os.fsync(fd)
+    lose_write(disk, fd, 150_000)
+    with pytest.raises(OSError) as caught:
+        os.rename(a.path("film.o"), a.path("film"))
+    assert caught.value.errno == errno.EIO
+    assert not os.path.exists(a.path("film"))
+
+
 def a_writer_fails_after_its_store_was_replaced(make):
     """The drain can store the open file in its open pack, so the mount usually survives."""
     a, fd = writing(make, "film")

@@ -26,7 +26,7 @@ UNIT_TESTS += \
 # In the crash tests, a store's system calls go through tests/lib/witness.c.
 CRASH_WRAP = -Wl,--wrap=pwritev64,--wrap=ftruncate64,--wrap=fallocate64,--wrap=fdatasync,--wrap=fsync \
 	-Wl,--wrap=openat64,--wrap=mdb_txn_commit,--wrap=malloc,--wrap=calloc,--wrap=realloc \
-	-Wl,--wrap=unlinkat,--wrap=renameat,--wrap=mkdirat
+	-Wl,--wrap=unlinkat,--wrap=renameat,--wrap=mkdirat,--wrap=sync_file_range
 tests_unit_folder_test_bucket_packs_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_bucket_packs_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_crashes_LDADD = $(TEST_SYS_LIBS)
@@ -51,7 +51,7 @@ tests_unit_folder_test_pack_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_plain_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_plain_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=admission_check \
 	-Wl,--wrap=files_sync,--wrap=files_yield,--wrap=plaindir_write,--wrap=plaindir_commit \
-	-Wl,--wrap=plaindir_read
+	-Wl,--wrap=plaindir_read,--wrap=plaindir_check,--wrap=files_data_check
 tests_unit_folder_test_presence_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_repair_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_repair_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)

@@ -4,13 +4,16 @@
  *
  * The workloads call hostearly_ingest() themselves, so their windows are small.
  */
+#include "base/cleanup.h"
 #include "base/rng.h"
 #include "codec/cut.h"
 #include "crashfix.h"
 #include "folder/host_impl.h"
 #include "folder/hostearly.h"
+#include "folder/jobs/hostjournal.h"
 #include "os/clock.h"
 #include "replica/parts/query/node_query.h"
+#include "store/journal.h"
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -266,7 +269,7 @@ static void test_each_flush_is_needed(void **state)
 /* ---- failures ---- */
 
 /* Run the workload or the check in a process that then ends as if it were killed. */
-static void run_apart(enum witness_failure what, uint64_t n)
+static void run_apart(enum witness_failure what, uint64_t n, const char *workload)
 {
 	struct host *h;
 	int status;
@@ -282,7 +285,7 @@ static void run_apart(enum witness_failure what, uint64_t n)
 		if (crashfix_open(&h))
 			_exit(1);
 		witness_fail(what, n);
-		play(h, "wewfwewef");
+		play(h, workload);
 		run->has_failed = witness_failed();
 		_exit(0);
 	}
@@ -296,8 +299,8 @@ static void fail_each(enum witness_failure what, uint64_t stride)
 
 	for (uint64_t n = 1; tried == 0 || run->has_failed; n += stride, tried++) {
 		witness_again();
-		run_apart(what, n);
-		run_apart(FAIL_NOTHING, 0);
+		run_apart(what, n, "wewfwewef");
+		run_apart(FAIL_NOTHING, 0, NULL);
 	}
 	assert_true(tried > 5);
 }
@@ -312,8 +315,6 @@ static void test_every_failure(void **state)
 	fail_each(FAIL_ROOM, is_full ? 300 : 7000);
 	fail_each(FAIL_MEMORY, is_full ? 1 : 11);
 }
-
-/* ---- the result ---- */
 
 static struct host *open_afresh(void)
 {
@@ -332,6 +333,108 @@ static void close_and_restore(struct host *h)
 	crashfix_make();
 	witness_begin(crashfix_store());
 }
+
+/* ---- failed write-backs ---- */
+
+/* Check a file after a write was lost.  Return true if it has all the bytes that were accepted. */
+static bool check_after_loss(struct host *h, unsigned k, enum witness_failure what)
+{
+	const struct progress *p = &run->after[run->done];
+	const struct inode_id inode = find(h, names[k]);
+	auto_wr has = {0};
+
+	if (!inode_none(inode) &&
+	    host_read_version(h, inode, (struct dot){0}, sizeof(contents[k]), &has))
+		assert_int_equal(what, FAIL_TO_OLD_BYTES); /* Those are taken for damage. */
+	else
+		assert_true((int64_t)has.len >= p->flushed[k]);
+	if (has.len)
+		assert_memory_equal(has.at, contents[k], has.len);
+	return (int64_t)has.len >= p->accepted[k];
+}
+
+static void lose_each_write(enum witness_failure what, const char *workload)
+{
+	unsigned losses = 0;
+	struct host *h;
+
+	for (uint64_t n = 1; n == 1 || run->has_failed; n++) {
+		witness_again();
+		run_apart(what, n, workload);
+		OK(crashfix_open(&h));
+		const bool has_film = check_after_loss(h, FILM, what);
+		const bool is_whole = check_after_loss(h, LETTER, what) && has_film;
+
+		assert_true(is_whole || host_start_has_cut(h));
+		losses += !is_whole;
+		host_close(h);
+		OK(crashfix_open(&h));
+		assert_false(host_start_has_cut(h));
+		host_close(h);
+	}
+	assert_true(losses >= 3);
+}
+
+static void test_every_failed_writeback(void **state)
+{
+	(void)state;
+	close_and_restore(open_afresh()); /* After a reboot, old bytes would end the journal. */
+	lose_each_write(FAIL_TO_ZEROS, "wewfwef");
+	lose_each_write(FAIL_TO_OLD_BYTES, "wewef");
+	lose_each_write(FAIL_TO_OLD_BYTES, "llcf");
+}
+
+static bool is_never_used(void *arg, uint64_t segment)
+{
+	(void)arg, (void)segment;
+	return false;
+}
+
+static void drop_all(struct host *h)
+{
+	files_data_begin_drop(h->files);
+	files_data_drop(h->files, is_never_used, NULL);
+	files_data_end_drop(h->files);
+}
+
+/* A program may have read the bytes, although no version has them. */
+static void test_a_dropped_segment_reports_its_error(void **state)
+{
+	struct host *h;
+
+	(void)state;
+	witness_again();
+	OK(crashfix_open(&h));
+	OK(files_data_write(h->files, bytes_text("flushed"), &(uint64_t){0}));
+	drop_all(h); /* Only the oldest segment is dropped without a flush. */
+	witness_fail(FAIL_TO_ZEROS, 1);
+	OK(files_data_write(h->files, (struct bytes){contents[FILM], PART}, &(uint64_t){0}));
+	drop_all(h);
+	assert_int_equal(host_fsync(h), ERR_IO);
+	witness_fail(FAIL_NOTHING, 0);
+	host_close(h);
+}
+
+/* The copy gets the frames that are not flushed yet from the page cache. */
+static void test_a_replaced_journal_reports_its_error(void **state)
+{
+	struct host *h;
+	uint64_t film;
+
+	(void)state;
+	witness_again();
+	OK(crashfix_open(&h));
+	OK(hostjournal_compact(h, &(uint64_t){0}));
+	witness_fail(FAIL_TO_ZEROS, 1);
+	OK(create(h, "film", &film));
+	assert_true(witness_failed());
+	assert_int_equal(journal_release(files_journal(h->files), true), ERR_IO);
+	assert_int_equal(host_fsync(h), ERR_IO);
+	witness_fail(FAIL_NOTHING, 0);
+	host_close(h);
+}
+
+/* ---- the result ---- */
 
 /* Make contents with many short chunks, and with zeros, so that the manifest is deep. */
 static void make_short_chunks(struct host *h, struct wr *ret)
@@ -590,6 +693,9 @@ int main(void)
 		cmocka_unit_test(test_segments_are_removed_in_order),
 		cmocka_unit_test(test_each_flush_is_needed),
 		cmocka_unit_test(test_every_failure),
+		cmocka_unit_test(test_every_failed_writeback),
+		cmocka_unit_test(test_a_dropped_segment_reports_its_error),
+		cmocka_unit_test(test_a_replaced_journal_reports_its_error),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

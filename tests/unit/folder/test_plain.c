@@ -3,6 +3,7 @@
 #include "folder/admission.h"
 #include "folder/plain_journal.h"
 #include "hostfix.h"
+#include "replica/parts/fs/node_plain.h"
 #include "store/journal.h"
 #include "store/writeback.h"
 #include <setjmp.h>
@@ -15,7 +16,7 @@
 
 static bool refuse_opens, refuse_writes;
 static thread_local unsigned syncs, yields;
-static thread_local bool is_writer, fail_reads;
+static thread_local bool is_writer, fail_reads, has_lost_writes;
 static atomic_bool only_writer_syncs; /* The index thread would sync too, at any time. */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of ld --wrap */
@@ -58,6 +59,19 @@ enum err __wrap_plaindir_read(struct plaindir *d, struct plain_id id, uint64_t o
 			      size_t len)
 {
 	return fail_reads ? ERR_IO : __real_plaindir_read(d, id, off, to, len);
+}
+
+typeof(plaindir_check) __real_plaindir_check, __wrap_plaindir_check;
+typeof(files_data_check) __real_files_data_check, __wrap_files_data_check;
+
+enum err __wrap_plaindir_check(struct plaindir *d, struct plain_id id)
+{
+	return has_lost_writes ? ERR_IO : __real_plaindir_check(d, id);
+}
+
+enum err __wrap_files_data_check(struct files *f)
+{
+	return has_lost_writes ? ERR_IO : __real_files_data_check(f);
 }
 
 /* Keep all checksums unsynced, whenever the index is flushed. */
@@ -209,6 +223,32 @@ static void test_an_unreadable_unsynced_write_ends_the_journal(void **state)
 	assert_int_equal(kept, NOTHING);
 }
 
+static uint64_t plain_number(struct inode_id inode)
+{
+	uint64_t number;
+
+	host_lock(host);
+	assert_int_equal(node_plain_number(host_node(host), inode, &number), ERR_OK);
+	host_unlock(host);
+	return number;
+}
+
+/* The copy might have zeros, and the original would be removed without a flush. */
+static void test_a_file_keeps_its_form_after_a_lost_write(void **state)
+{
+	const struct inode_id plain = put_large_file(bytes_text("plain"));
+
+	(void)state;
+	has_lost_writes = true;
+	const struct inode_id in_blocks = put_large_file(bytes_text("in blocks"));
+	const enum err encrypting = plain_encrypt_all(host->plain);
+
+	has_lost_writes = false;
+	assert_int_equal(plain_number(in_blocks), 0);
+	assert_int_equal(encrypting, ERR_IO);
+	assert_int_not_equal(plain_number(plain), 0);
+}
+
 static void test_a_large_writer_limits_unsynced_data(void **state)
 {
 	static const uint8_t data[128 << 10] = {1};
@@ -245,6 +285,7 @@ int main(void)
 		cmocka_unit_test(test_recovery_of_an_overwrite),
 		cmocka_unit_test(test_an_unreadable_unsynced_write_ends_the_journal),
 		cmocka_unit_test(test_a_large_writer_limits_unsynced_data),
+		cmocka_unit_test(test_a_file_keeps_its_form_after_a_lost_write),
 	};
 
 	return cmocka_run_group_tests(tests, hostfix_open_private, hostfix_close);
