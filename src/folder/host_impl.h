@@ -133,6 +133,9 @@ struct host {
 	_Atomic uint64_t next_save_usec; /* hostearly.c expects a save until then */
 	_Atomic int64_t staging; /* writes between host_data() and their step */
 
+	/* hostearly.c */
+	bool expects_bucket; /* hostearly_end() was called; under the lock */
+
 	/* hostcontent.c */
 	struct read_room *rooms;
 	atomic_bool plain_loss_logged;

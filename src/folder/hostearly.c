@@ -7,10 +7,7 @@
  * (replica/content/early.h), and removes the segment, whose pages the kernel has not written yet.
  * files_data_drop() has the order that makes this safe in a power failure.
  *
- * I1  a store with a bucket ingests nothing early, because its packs are uploaded whole
- * I2  a segment is dropped only if no draft needs it, and no write to it still awaits its step
- * I3  the last free space of a disk is written twice.  A copy that does not fit stays in the
- * history after its removal, so half of that space is all that remains for other work.
+ * I1  a segment is dropped only if no draft needs it, and no write to it still awaits its step
  */
 #include "folder/hostearly.h"
 #include "folder/host_impl.h"
@@ -24,18 +21,14 @@
 #define NEXT_SAVE_USEC 1000000 /* for which another save is expected after one */
 /* Saves flush the data log, so an ingestion then only frees space.  Fewer of them cost less. */
 #define WINDOW_BESIDE_SAVES (EARLY_BYTES_MAX - HOSTEARLY_WINDOW)
-#define LAST_SPACE_SHARE 12 /* of the disk (I3) */
-#define LAST_SPACE_MAX (UINT64_C(4) << 30)
 
-enum hostearly_action hostearly_decide(struct early_offer offer, struct hostearly_disk disk,
+enum hostearly_action hostearly_decide(struct early_offer offer, uint64_t disk_free,
 				       bool expects_save)
 {
 	const uint64_t largest = expects_save ? WINDOW_BESIDE_SAVES : HOSTEARLY_WINDOW;
-	const uint64_t window = MAX(MIN(disk.free / WINDOWS_IN_FREE_SPACE, largest), STRIDE);
+	const uint64_t window = MAX(MIN(disk_free / WINDOWS_IN_FREE_SPACE, largest), STRIDE);
 	const bool is_due = offer.size >= HOSTEARLY_WINDOW && offer.logged >= window;
 
-	if (disk.free < MIN(disk.size / LAST_SPACE_SHARE, LAST_SPACE_MAX)) /* I3 */
-		return HOSTEARLY_NOTHING;
 	if (offer.verdict == EARLY_POSSIBLE && is_due)
 		return HOSTEARLY_INGEST;
 	/* A save flushes the data log, and would have to wait for all the delayed bytes. */
@@ -49,35 +42,45 @@ enum hostearly_action hostearly_decide(struct early_offer offer, struct hostearl
 	return HOSTEARLY_NOTHING;
 }
 
+/* Return the folder's facts, without those of its disk.  Call it under the lock. */
+static struct early_folder describe_folder(const struct host *h)
+{
+	return (struct early_folder){.has_stopped = h->dead || !h->sealer,
+				     .is_ignored = h->c.is_private,
+				     .has_bucket = h->bucket || h->expects_bucket,
+				     .disk_free = UINT64_MAX};
+}
+
 static enum hostearly_action decide(struct host *h, uint64_t file)
 {
-	struct early_offer offer = {.verdict = EARLY_UNSUITABLE};
 	struct files_space space;
 
-	host_lock(h);
-	if (!h->dead && !h->bucket) /* I1 */
-		offer = node_query_early_offer(h->node, file);
-	host_unlock(h);
-	if (offer.verdict == EARLY_UNSUITABLE || files_space(h->files, &space))
+	if (files_space(h->files, &space))
 		return HOSTEARLY_NOTHING;
-	const struct hostearly_disk disk = {.size = space.blocks * space.block,
-					    .free = space.blocks ? space.avail * space.block
-								 : UINT64_MAX};
+	host_lock(h);
+	struct early_folder folder = describe_folder(h);
 
-	return hostearly_decide(offer, disk, clock_usec() < h->next_save_usec);
+	if (space.blocks) {
+		folder.disk_size = space.blocks * space.block;
+		folder.disk_free = space.avail * space.block;
+	}
+	const struct early_offer offer = node_query_early_offer(h->node, file, folder);
+
+	host_unlock(h);
+	return hostearly_decide(offer, folder.disk_free, clock_usec() < h->next_save_usec);
 }
 
 void hostearly_flushing(struct host *h, uint64_t file)
 {
 	host_lock(h);
-	const uint64_t size = node_query_early_offer(h->node, file).size;
+	const uint64_t size = node_query_early_offer(h->node, file, describe_folder(h)).size;
 
 	host_unlock(h);
 	if (size > 0 && size < HOSTEARLY_WINDOW)
 		h->next_save_usec = clock_usec() + NEXT_SAVE_USEC;
 }
 
-/* I2 */
+/* I1 */
 static bool is_needed(void *host, uint64_t segment)
 {
 	struct host *h = host;
@@ -91,8 +94,14 @@ static bool is_needed(void *host, uint64_t segment)
 
 void hostearly_ingest(struct host *h, uint64_t file)
 {
+	struct early_job job;
+
 	files_data_begin_drop(h->files);
-	if (!sealer_ingest_early(h->sealer, file))
+	host_lock(h);
+	const bool has_begun = node_query_early_begin(h->node, file, describe_folder(h), &job);
+
+	host_unlock(h);
+	if (has_begun && !sealer_ingest_early(h->sealer, &job))
 		files_data_drop(h->files, is_needed, h);
 	files_data_end_drop(h->files);
 }
@@ -102,8 +111,6 @@ void hostearly_written(struct host *h, uint64_t file, struct span range)
 	const uint64_t strides = (range.off + range.len) / STRIDE;
 
 	if (strides < 2 || strides == range.off / STRIDE)
-		return;
-	if (h->c.is_private || !h->sealer)
 		return;
 	enum hostearly_action action = decide(h, file);
 
@@ -129,7 +136,7 @@ static bool has_only_shared_blocks(void *host)
 void hostearly_end(struct host *h)
 {
 	host_lock(h);
-	sealer_forbid_early(h->sealer);
+	h->expects_bucket = true;
 	host_unlock(h);
 	(void)host_wait(h, (struct eventcount_limits){.timeout_ms = COLLECT_UNSHARED_WAIT_MS},
 			has_only_shared_blocks, h);

@@ -18,12 +18,9 @@ enum hostearly_action {
 	HOSTEARLY_INGEST,
 };
 
-struct hostearly_disk {
-	uint64_t size, free; /* bytes */
-};
-
-/* Decide what follows a write that has completed a MiB of its file. */
-enum hostearly_action hostearly_decide(struct early_offer offer, struct hostearly_disk disk,
+/* Decide what follows a write that has completed a MiB of its file.  early_judge() has decided
+ * whether the file is written once, and this function chooses when its windows end. */
+enum hostearly_action hostearly_decide(struct early_offer offer, uint64_t disk_free,
 				       bool expects_save);
 
 /* Note that a program calls fsync(2) on an open file.  If that saves a small file, more saves are

@@ -118,7 +118,6 @@ struct sealer {
 	struct eventcount ended; /* a job has ended or is held */
 	_Atomic int64_t lead; /* of writers, in bytes; about CREDIT_MAX at most, either way */
 	_Atomic uint64_t written; /* sealer_is_outrun() */
-	bool forbids_early; /* under the node's lock */
 	atomic_uint imports_count;
 	_Atomic uint64_t imported, flushed; /* reports of imports; those that are durable (I5) */
 	pthread_mutex_t mutex; /* all below */
@@ -1140,40 +1139,29 @@ static enum err ingest_early(struct seal_job *j, const struct early_job *early)
 	return e ? e : job_manifest(j);
 }
 
-enum err sealer_ingest_early(struct sealer *s, uint64_t file)
+enum err sealer_ingest_early(struct sealer *s, const struct early_job *early)
 {
 	struct seal_job *j = calloc(1, sizeof(*j));
-	struct early_job early;
 
-	if (!j)
+	if (!j) { /* The replica waits for a report. */
+		(void)s->c.step(s->c.arg,
+				&(struct event){.kind = EV_SEALED, .sealed.work = early->no});
 		return fail(ERR_NOMEM);
-	s->c.lock(s->c.arg);
-	const bool has_begun = !s->forbids_early && node_query_early_begin(s->c.node, file, &early);
-
-	s->c.unlock(s->c.arg);
-	if (!has_begun) {
-		free(j);
-		return ERR_REFUSED;
 	}
 	j->s = s;
-	j->work = early.no;
-	j->size = early.size;
+	j->work = early->no;
+	j->size = early->size;
 	j->is_early = true;
 	/* A copy needs the chunk boundaries of its original, which is found by its final size. */
-	j->refuses_copy = early.is_first;
+	j->refuses_copy = early->is_first;
 	marks_begin(s->c.marks, &j->mark);
-	j->err = ingest_early(j, &early);
+	j->err = ingest_early(j, early);
 	const enum err told = job_tell_pieces(j), e = j->err ? j->err : told;
 
 	marks_end(s->c.marks, &j->mark);
 	free_buffers(j);
 	job_free(j);
 	return e;
-}
-
-void sealer_forbid_early(struct sealer *s)
-{
-	s->forbids_early = true;
 }
 
 /* ---- rounds ---- */

@@ -60,11 +60,10 @@ enum err sealer_import(struct sealer *s, uint64_t file, uint64_t size) MUST_USE;
 enum err sealer_write(struct sealer *s, uint64_t file, uint64_t off, struct bytes data) MUST_USE;
 void sealer_end_import(struct sealer *s, uint64_t file); /* accepts NULL, and any file */
 
-/* Ingest the uncommitted draft of an open file on the caller's thread (replica/content/early.h).
+/* Carry out an early ingestion that has begun (replica/content/early.h), on the caller's thread.
  * After ERR_OK, the draft needs none of the bytes that it had in the data log. */
-enum err sealer_ingest_early(struct sealer *s, uint64_t file) MUST_USE;
-/* Refuse that from now on.  Call it under the node's lock. */
-void sealer_forbid_early(struct sealer *s);
+struct early_job;
+enum err sealer_ingest_early(struct sealer *s, const struct early_job *early) MUST_USE;
 
 /* Make the blocks of all imports durable.  Call it before a file gets a name. */
 enum err sealer_flush_imports(struct sealer *s) MUST_USE;

@@ -415,7 +415,7 @@ void simpool_ingest_early(struct simnode *n, uint64_t file)
 
 	if (!n->w->p->ingests || !n->node || n->dying)
 		return;
-	if (!node_query_early_begin(n->node, file, &early))
+	if (!node_query_early_begin(n->node, file, (struct early_folder){0}, &early))
 		return;
 	struct job *j = job_new(n, early.no);
 

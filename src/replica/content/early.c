@@ -9,14 +9,49 @@
 #include "replica/content/early.h"
 #include "replica/content/content_impl.h"
 
-/* Return true for a file that is about to get an ordinary version. */
-static bool is_ordinary(struct content *c, const struct file *f)
+constexpr uint64_t LAST_SPACE_SHARE = 12; /* of the disk */
+constexpr uint64_t LAST_SPACE_MAX = UINT64_C(4) << 30;
+
+enum early_verdict early_judge(const struct early_folder *folder, const struct early_draft *draft)
 {
-	if (f->sidecar || f->stays || f->held || f->wrote_header) /* SQLite rewrites its pages. */
-		return false;
-	if (f->stale || f->robbed || f->old_place || c->ended) /* It is in a conflict. */
-		return false;
-	return !c->is_paused && !content_is_unnamed(c, f->inode);
+	if (folder->has_stopped)
+		return EARLY_STOPPED;
+	if (folder->is_ignored) /* Its large files bypass the data log. */
+		return EARLY_IGNORED;
+	/* These two get every stored block, and the file may yet become ignored. */
+	if (folder->has_bucket)
+		return EARLY_BUCKET;
+	if (folder->has_helper)
+		return EARLY_HELPER;
+	/* A copy that does not fit stays in the history after its removal.  If the last free space
+	 * is written twice, half of it remains for other work. */
+	if (folder->disk_free < MIN(folder->disk_size / LAST_SPACE_SHARE, LAST_SPACE_MAX))
+		return EARLY_LAST_SPACE;
+	if (draft->is_paused)
+		return EARLY_PAUSED;
+	if (!draft->has_writer)
+		return EARLY_NO_WRITER;
+	if (draft->is_database) /* SQLite rewrites its pages. */
+		return EARLY_DATABASE;
+	if (draft->is_in_conflict) /* Its next version is no ordinary one. */
+		return EARLY_CONFLICT;
+	if (draft->is_unnamed) /* It may never get a version. */
+		return EARLY_UNNAMED;
+	if (draft->was_given_up)
+		return EARLY_GIVEN_UP;
+	if (draft->is_being_ingested)
+		return EARLY_RUNNING;
+	if (draft->size <= INLINE_BYTES_MAX)
+		return EARLY_TOO_SMALL;
+	if (draft->logged > EARLY_BYTES_MAX)
+		return EARLY_TOO_MUCH_LOGGED;
+	if (draft->replaces_contents) /* It may need the old boundaries: see boundaries.h. */
+		return EARLY_REPLACES;
+	if (draft->is_out_of_order) /* The next manifest would not extend the last. */
+		return EARLY_OUT_OF_ORDER;
+	if (draft->shares_log) /* Only the oldest segment can be dropped. */
+		return EARLY_LOG_IS_SHARED;
+	return EARLY_POSSIBLE;
 }
 
 /* Return true if the data log has all of a draft's bytes after its base, and no others. */
@@ -36,40 +71,44 @@ static bool fills_file(const struct file *f)
 
 	if (base <= INLINE_BYTES_MAX)
 		return true;
-	if (f->active->base_limit != base) /* It may repeat the old contents: see boundaries.h. */
+	if (f->active->base_limit != base)
 		return false;
 	return !f->version.inc || f->active->early.has_origin || f->saving.is_open;
 }
 
-static enum early_verdict judge(struct content *c, const struct file *f)
+static struct early_draft describe_draft(struct content *c, const struct file *f)
 {
+	if (!f || !f->active)
+		return (struct early_draft){.has_writer = false};
 	const struct work *w = f->active;
 
-	if (!f->writers || !is_ordinary(c, f))
-		return EARLY_UNSUITABLE;
-	if (w->early.has_failed || f->import.until_usec)
-		return EARLY_UNSUITABLE;
-	if (w->size <= INLINE_BYTES_MAX || w->sum.written > EARLY_BYTES_MAX)
-		return EARLY_UNSUITABLE;
-	if (!fills_file(f) || !only_appends(c, w))
-		return EARLY_UNSUITABLE;
-	if (f->sealing || content_bytes(c) != w->sum.written)
-		return EARLY_LOG_IS_SHARED;
-	return EARLY_POSSIBLE;
+	return (struct early_draft){
+		.is_paused = c->is_paused,
+		.has_writer = f->writers > 0,
+		.is_database = f->sidecar || f->stays || f->held || f->wrote_header,
+		.is_in_conflict = f->stale || f->robbed || f->old_place || c->ended,
+		.is_unnamed = content_is_unnamed(c, f->inode),
+		.was_given_up = w->early.has_failed,
+		.is_being_ingested = f->import.until_usec != 0,
+		.replaces_contents = !fills_file(f),
+		.is_out_of_order = !only_appends(c, w),
+		.shares_log = f->sealing || content_bytes(c) != w->sum.written,
+		.size = w->size,
+		.logged = w->sum.written,
+	};
 }
 
-struct early_offer early_offer(struct content *c, uint64_t file)
+struct early_offer early_offer(struct content *c, uint64_t file, const struct early_folder *folder)
 {
-	const struct file *f = content_file(c, file);
+	const struct early_draft draft = describe_draft(c, content_file(c, file));
 
-	if (!f || !f->active)
-		return (struct early_offer){.verdict = EARLY_UNSUITABLE};
-	return (struct early_offer){judge(c, f), f->active->size, f->active->sum.written};
+	return (struct early_offer){early_judge(folder, &draft), draft.size, draft.logged};
 }
 
-bool early_begin(struct content *c, uint64_t file, uint64_t now, struct early_job *ret)
+bool early_begin(struct content *c, uint64_t file, const struct early_folder *folder, uint64_t now,
+		 struct early_job *ret)
 {
-	if (early_offer(c, file).verdict != EARLY_POSSIBLE)
+	if (early_offer(c, file, folder).verdict != EARLY_POSSIBLE)
 		return false;
 	struct file *f = content_file(c, file);
 	struct work *w = f->active;

@@ -6,7 +6,7 @@
  * The draft shows the same bytes as before and stays uncommitted, but it no longer needs the data
  * log.  The log can then be removed before it has reached the disk (folder/hostearly.c).
  *
- * The sealer calls early_begin(), reads the draft under the number that this returns, flushes the
+ * After early_begin(), the sealer reads the draft under the number that this returns, flushes the
  * new blocks, and reports with EV_SEALED.  If the draft has changed meanwhile, the blocks are kept
  * for its commit and the manifest is refused.  The journal gets the same entries as for a
  * truncation that is followed by a copy, so a replay needs no rule of its own.
@@ -23,16 +23,58 @@
 enum early_verdict {
 	EARLY_POSSIBLE,
 	EARLY_LOG_IS_SHARED, /* other drafts need the data log, or the last version is not stored */
-	EARLY_UNSUITABLE,
+	/* The others do not end by waiting for the sealer.  early_judge() explains them. */
+	EARLY_STOPPED,
+	EARLY_IGNORED,
+	EARLY_BUCKET,
+	EARLY_HELPER,
+	EARLY_LAST_SPACE,
+	EARLY_PAUSED,
+	EARLY_NO_WRITER,
+	EARLY_DATABASE,
+	EARLY_CONFLICT,
+	EARLY_UNNAMED,
+	EARLY_GIVEN_UP,
+	EARLY_RUNNING,
+	EARLY_TOO_SMALL,
+	EARLY_TOO_MUCH_LOGGED,
+	EARLY_REPLACES,
+	EARLY_OUT_OF_ORDER,
 };
+
+/* The facts that the content layer does not have.  Zeros allow an early ingestion. */
+struct early_folder {
+	bool has_stopped;
+	bool is_ignored; /* it is the store of ignored files */
+	bool has_bucket; /* or is about to get one */
+	bool has_helper;
+	uint64_t disk_size, disk_free; /* in bytes; the size is 0 if it is unknown */
+};
+
+struct early_draft {
+	bool is_paused; /* commits are */
+	bool has_writer;
+	bool is_database; /* it is a SQLite database or journal */
+	bool is_in_conflict;
+	bool is_unnamed;
+	bool was_given_up; /* by an earlier ingestion, which has failed or found stored chunks */
+	bool is_being_ingested;
+	bool replaces_contents;
+	bool is_out_of_order; /* the data log has other bytes than exactly those after its base */
+	bool shares_log;
+	uint64_t size, logged; /* its bytes, and those of them in the data log */
+};
+
+/* Decide whether a draft can be ingested now, so that its bytes are written once. */
+enum early_verdict early_judge(const struct early_folder *folder, const struct early_draft *draft);
 
 struct early_offer {
 	enum early_verdict verdict;
-	uint64_t size, logged; /* bytes of the draft, and those of them in the data log */
+	uint64_t size, logged; /* as in struct early_draft */
 };
 
-/* Decide whether the draft of an open file can be ingested now. */
-struct early_offer early_offer(struct content *c, uint64_t file);
+/* Call early_judge() for the draft of an open file. */
+struct early_offer early_offer(struct content *c, uint64_t file, const struct early_folder *folder);
 
 struct early_job {
 	uint64_t no; /* stands for the draft in content_work_map() and EV_SEALED */
@@ -42,7 +84,8 @@ struct early_job {
 };
 
 /* Begin an early ingestion.  Return false unless early_offer() says that it is possible. */
-bool early_begin(struct content *c, uint64_t file, uint64_t now, struct early_job *ret);
+bool early_begin(struct content *c, uint64_t file, const struct early_folder *folder, uint64_t now,
+		 struct early_job *ret);
 
 /* Handle EV_SEALED.  Returns ERR_NOENT if it is not of an early ingestion, and ERR_STALE if that
  * was cancelled.  An empty manifest gives it up, and the draft then gets no further one. */

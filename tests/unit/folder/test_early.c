@@ -514,7 +514,8 @@ static void test_manifest_is_that_of_one_ingestion(void **state)
 static enum early_verdict verdict(struct host *h, uint64_t file)
 {
 	host_lock(h);
-	const struct early_offer offer = node_query_early_offer(host_node(h), file);
+	const struct early_offer offer =
+		node_query_early_offer(host_node(h), file, (struct early_folder){0});
 
 	host_unlock(h);
 	return offer.verdict;
@@ -536,20 +537,20 @@ static void test_which_drafts_are_suitable(void **state)
 	OK(create(h, "copy", &copy)); /* It repeats stored chunks. */
 	OK(put(h, copy, 0, part));
 	hostearly_ingest(h, copy);
-	assert_int_equal(verdict(h, copy), EARLY_UNSUITABLE);
+	assert_int_equal(verdict(h, copy), EARLY_GIVEN_UP);
 	assert_int_equal(logged_bytes(h), PART);
 
 	OK(put(h, film, PART, part));
 	assert_int_equal(verdict(h, film), EARLY_LOG_IS_SHARED);
 	OK(put(h, film, 3 * PART, part)); /* a hole */
-	assert_int_equal(verdict(h, film), EARLY_UNSUITABLE);
+	assert_int_equal(verdict(h, film), EARLY_OUT_OF_ORDER);
 	OK(put(h, film, 0, part)); /* as many bytes as the hole has, but over the base */
-	assert_int_equal(verdict(h, film), EARLY_UNSUITABLE);
+	assert_int_equal(verdict(h, film), EARLY_OUT_OF_ORDER);
 
 	OK(host_step(h, &open)); /* It has earlier contents. */
 	OK(host_step(h, &(struct event){.kind = EV_TRUNCATE, .truncate.file = open.open.file}));
 	OK(put(h, open.open.file, 0, part));
-	assert_int_equal(verdict(h, open.open.file), EARLY_UNSUITABLE);
+	assert_int_equal(verdict(h, open.open.file), EARLY_REPLACES);
 	close_and_restore(h);
 }
 
@@ -568,7 +569,7 @@ static void test_a_changed_draft_refuses_the_manifest(void **state)
 	OK(create(h, "film", &film));
 	OK(put(h, film, 0, BYTES_OF(nothing)));
 	host_lock(h);
-	assert_true(node_query_early_begin(host_node(h), film, &job));
+	assert_true(node_query_early_begin(host_node(h), film, (struct early_folder){0}, &job));
 	host_unlock(h);
 	OK(put(h, film, 0, (struct bytes){contents[FILM], PART}));
 	manifest_encode(&manifest, &zeros);
@@ -584,7 +585,7 @@ static void test_decisions(void **state)
 {
 	static const struct {
 		enum early_verdict verdict;
-		uint64_t size, logged, free; /* MiB, on a disk of 1,000 */
+		uint64_t size, logged, free; /* MiB */
 		enum hostearly_action alone, beside_saves;
 	} rows[] = {
 		{EARLY_POSSIBLE, 15, 15, 1000, HOSTEARLY_DELAY_WRITEBACK, HOSTEARLY_NOTHING},
@@ -593,23 +594,23 @@ static void test_decisions(void **state)
 		{EARLY_POSSIBLE, 99, 47, 1000, HOSTEARLY_INGEST, HOSTEARLY_NOTHING},
 		{EARLY_POSSIBLE, 99, 48, 1000, HOSTEARLY_INGEST, HOSTEARLY_INGEST},
 		{EARLY_POSSIBLE, 99, 5, 84, HOSTEARLY_INGEST, HOSTEARLY_INGEST},
-		{EARLY_POSSIBLE, 99, 5, 83, HOSTEARLY_NOTHING, HOSTEARLY_NOTHING},
+		{EARLY_LAST_SPACE, 99, 5, 83, HOSTEARLY_NOTHING, HOSTEARLY_NOTHING},
 		{EARLY_POSSIBLE, 15, 15, 84, HOSTEARLY_DELAY_WRITEBACK, HOSTEARLY_NOTHING},
 		{EARLY_LOG_IS_SHARED, 15, 15, 1000, HOSTEARLY_NOTHING, HOSTEARLY_NOTHING},
 		{EARLY_LOG_IS_SHARED, 16, 16, 1000, HOSTEARLY_AWAIT_SEALER, HOSTEARLY_NOTHING},
 		{EARLY_LOG_IS_SHARED, 17, 17, 1000, HOSTEARLY_NOTHING, HOSTEARLY_NOTHING},
 		{EARLY_LOG_IS_SHARED, 99, 5, 84, HOSTEARLY_AWAIT_SEALER, HOSTEARLY_AWAIT_SEALER},
-		{EARLY_UNSUITABLE, 16, 16, 1000, HOSTEARLY_NOTHING, HOSTEARLY_NOTHING},
+		{EARLY_REPLACES, 16, 16, 1000, HOSTEARLY_NOTHING, HOSTEARLY_NOTHING},
 	};
 
 	(void)state;
 	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
 		const struct early_offer offer = {rows[k].verdict, rows[k].size * MIB,
 						  rows[k].logged * MIB};
-		const struct hostearly_disk disk = {1000 * MIB, rows[k].free * MIB};
+		const uint64_t disk_free = rows[k].free * MIB;
 
-		assert_int_equal(hostearly_decide(offer, disk, false), rows[k].alone);
-		assert_int_equal(hostearly_decide(offer, disk, true), rows[k].beside_saves);
+		assert_int_equal(hostearly_decide(offer, disk_free, false), rows[k].alone);
+		assert_int_equal(hostearly_decide(offer, disk_free, true), rows[k].beside_saves);
 	}
 }
 
@@ -619,18 +620,63 @@ static void test_the_smallest_and_largest_disks(void **state)
 		uint64_t size, free, logged; /* MiB */
 		enum hostearly_action action;
 	} rows[] = {
-		{12, 1, 1, HOSTEARLY_INGEST},
-		{12, 0, 1, HOSTEARLY_NOTHING},
-		{8000000, 4096, 16, HOSTEARLY_INGEST},
-		{8000000, 4095, 16, HOSTEARLY_NOTHING},
+		{12, 1, 1, HOSTEARLY_INGEST},          {1000, 84, 5, HOSTEARLY_INGEST},
+		{1000, 83, 5, HOSTEARLY_NOTHING},      {12, 0, 1, HOSTEARLY_NOTHING},
+		{8000000, 4096, 16, HOSTEARLY_INGEST}, {8000000, 4095, 16, HOSTEARLY_NOTHING},
 	};
 
 	(void)state;
 	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
-		const struct early_offer offer = {EARLY_POSSIBLE, 99 * MIB, rows[k].logged * MIB};
-		const struct hostearly_disk disk = {rows[k].size * MIB, rows[k].free * MIB};
+		const struct early_folder folder = {.disk_size = rows[k].size * MIB,
+						    .disk_free = rows[k].free * MIB};
+		const struct early_draft draft = {
+			.has_writer = true, .size = 99 * MIB, .logged = rows[k].logged * MIB};
+		const struct early_offer offer = {early_judge(&folder, &draft), draft.size,
+						  draft.logged};
 
-		assert_int_equal(hostearly_decide(offer, disk, false), rows[k].action);
+		assert_int_equal(hostearly_decide(offer, folder.disk_free, false), rows[k].action);
+	}
+}
+
+#define WRITTEN .has_writer = true, .size = 99 * MIB
+
+static void test_each_reason(void **state)
+{
+	static const struct {
+		enum early_verdict verdict;
+		struct early_folder folder;
+		struct early_draft draft;
+	} rows[] = {
+		{EARLY_POSSIBLE, {0}, {WRITTEN, .logged = EARLY_BYTES_MAX}},
+		{EARLY_POSSIBLE, {0}, {.has_writer = true, .size = INLINE_BYTES_MAX + 1}},
+		{EARLY_LOG_IS_SHARED, {0}, {WRITTEN, .shares_log = true}},
+		{EARLY_STOPPED, {.has_stopped = true}, {WRITTEN}},
+		{EARLY_IGNORED, {.is_ignored = true}, {WRITTEN}},
+		{EARLY_BUCKET, {.has_bucket = true}, {WRITTEN}},
+		{EARLY_HELPER, {.has_helper = true}, {WRITTEN}},
+		{EARLY_LAST_SPACE, {.disk_size = 1200, .disk_free = 99}, {WRITTEN}},
+		{EARLY_PAUSED, {0}, {WRITTEN, .is_paused = true}},
+		{EARLY_NO_WRITER, {0}, {.size = 99 * MIB}},
+		{EARLY_DATABASE, {0}, {WRITTEN, .is_database = true}},
+		{EARLY_CONFLICT, {0}, {WRITTEN, .is_in_conflict = true}},
+		{EARLY_UNNAMED, {0}, {WRITTEN, .is_unnamed = true}},
+		{EARLY_GIVEN_UP, {0}, {WRITTEN, .was_given_up = true}},
+		{EARLY_RUNNING, {0}, {WRITTEN, .is_being_ingested = true}},
+		{EARLY_TOO_SMALL, {0}, {.has_writer = true, .size = INLINE_BYTES_MAX}},
+		{EARLY_TOO_MUCH_LOGGED, {0}, {WRITTEN, .logged = EARLY_BYTES_MAX + 1}},
+		{EARLY_REPLACES, {0}, {WRITTEN, .replaces_contents = true}},
+		{EARLY_OUT_OF_ORDER, {0}, {WRITTEN, .is_out_of_order = true}},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		const enum early_verdict verdict = rows[k].verdict;
+		struct early_draft draft = rows[k].draft;
+
+		assert_int_equal(early_judge(&rows[k].folder, &draft), verdict);
+		draft.shares_log = true; /* A writer waits for the sealer only if that can help. */
+		assert_int_equal(early_judge(&rows[k].folder, &draft),
+				 verdict == EARLY_POSSIBLE ? EARLY_LOG_IS_SHARED : verdict);
 	}
 }
 
@@ -681,6 +727,7 @@ static int teardown(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_each_reason),
 		cmocka_unit_test(test_decisions),
 		cmocka_unit_test(test_the_smallest_and_largest_disks),
 		cmocka_unit_test(test_only_a_small_draft_is_a_save),

@@ -176,16 +176,17 @@ static bool has_helper(const struct roster *roster)
 	return false;
 }
 
-struct early_offer node_query_early_offer(struct node *n, uint64_t file)
+struct early_offer node_query_early_offer(struct node *n, uint64_t file, struct early_folder folder)
 {
-	if (has_helper(n->roster))
-		return (struct early_offer){.verdict = EARLY_UNSUITABLE};
-	return early_offer(n->content, file);
+	folder.has_helper = has_helper(n->roster);
+	return early_offer(n->content, file, &folder);
 }
 
-bool node_query_early_begin(struct node *n, uint64_t file, struct early_job *ret)
+bool node_query_early_begin(struct node *n, uint64_t file, struct early_folder folder,
+			    struct early_job *ret)
 {
-	return !has_helper(n->roster) && early_begin(n->content, file, n->now, ret);
+	folder.has_helper = has_helper(n->roster);
+	return early_begin(n->content, file, &folder, n->now, ret);
 }
 
 enum err node_query_last_entries(struct node *n, const struct manifest *root, uint8_t depth,

@@ -12,10 +12,11 @@
 
 /* Call content_ingest_import(). */
 uint64_t node_query_import(struct node *n, uint64_t file);
-/* Call early_offer() and early_begin().  No draft is suitable while the folder has a helper, which
- * is offered every stored block. */
-struct early_offer node_query_early_offer(struct node *n, uint64_t file);
-bool node_query_early_begin(struct node *n, uint64_t file, struct early_job *ret);
+/* Call early_offer() and early_begin().  These functions set folder.has_helper. */
+struct early_offer node_query_early_offer(struct node *n, uint64_t file,
+					  struct early_folder folder);
+bool node_query_early_begin(struct node *n, uint64_t file, struct early_folder folder,
+			    struct early_job *ret);
 /* Call mapping_last_entries(). */
 enum err node_query_last_entries(struct node *n, const struct manifest *root, uint8_t depth,
 				 struct entry *ret, uint32_t *ret_count) MUST_USE;
