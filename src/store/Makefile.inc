@@ -11,8 +11,10 @@ libsys_a_SOURCES += \
 	src/store/fingerprints.c src/store/fingerprints.h \
 	src/store/footprint.c src/store/footprint.h \
 	src/store/holes.c src/store/holes.h \
+	src/store/imports.c src/store/imports.h \
 	src/store/index.c src/store/index.h \
 	src/store/index_place.c src/store/index_place.h \
+	src/store/ingestion.c src/store/ingestion.h \
 	src/store/journal.c src/store/journal.h \
 	src/store/marks.c src/store/marks.h \
 	src/store/offload.c src/store/offload.h \

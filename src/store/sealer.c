@@ -1,72 +1,25 @@
 // SPDX-License-Identifier: MIT
 /*
- * sealer.c - walk a file, cut it, seal what is new, and say so to the core
- *
- *	map (short lock) -> read -> cut -> known? (short lock) -> seal, pack -> tree of nodes
- *	-> one sync for all that wait -> EV_SEALED
- *
- * At each boundary the core advises on the next chunk (replica/content/boundaries.h).  Unchanged
- * stretches are taken over from the base without being read.  A run of zeros that starts at a
- * boundary is skipped in multiples of the length at which zeros are cut, so a hole costs nothing
- * and is cut like written zeros.
- *
- * A file may be of any size: its entries become nodes, and new pieces are told, part by part.  So
- * neither memory nor a step grows with it, and a job that fails has not worked in vain.
+ * sealer.c - schedule the ingestions of committed drafts, and let them share flushes
  *
  * Submitted files are collected in a round, which one thread takes.  It ingests the small files one
  * after the other and flushes them together.  Large files go back to the pool, so that they delay
  * no small one.  If the budget for flushes is spent (base/batching.h), the thread first waits for
  * the round to fill.
  *
- * I1  the entries below the nodes, then the others, cover [0, off) without gaps, and neighbouring
- *     holes are one entry
- * I2  buf[start, end) are the bytes of the file from off on
- * I3  an entry in the batch has its bytes in buf; the batch is empty whenever buf moves
- * I4  EV_SEALED without an error comes after the sync that covers its pieces, except for an import
- * I5  the blocks of an import are flushed before its file gets a name, or another file uses them
+ * I1  a job with new blocks is reported after the flush that covers them
+ * I2  the blocks of an import are flushed before another file uses them
  */
 #include "store/sealer.h"
 #include "base/batching.h"
-#include "base/map.h"
-#include "base/multihash.h"
-#include "base/room.h"
-#include "codec/cut.h"
 #include "os/clock.h"
 #include "os/eventcount.h"
-#include "os/rand.h"
-#include "replica/parts/query/node_query.h"
-#include "store/holes.h"
+#include "store/imports.h"
 #include "store/pool.h"
 #include <stdatomic.h>
 
-#define PIECES_MAX 256 /* mapped at once */
-#define MISSING_MAX 64 /* asked for at once */
-#define BATCH_MAX MULTIHASH_MAX /* chunks that are hashed and looked up together */
-#define IMPORTS_MAX 16 /* each has a window in memory */
-#define REUSE_MAX 256 /* base entries taken over under one lock */
-#define CREDIT_MAX (256 << 20) /* more than is sealed while a writer pauses */
-#define MAP_MIN (64u << 10) /* where bytes are absent, no more than this is mapped */
-#define FILL_TRIES 3
-#define MAP_START (512u << 10)
-#define MAP_ZEROS_MAX (UINT64_C(1) << 62) /* mapping a hole costs nothing for its length */
 #define GROUP_BYTES (4u << 20) /* of large files that share a flush */
 
-struct level { /* entries of one depth of the tree */
-	struct entry *at;
-	uint32_t count, room;
-	uint64_t holes; /* bytes, also of those that have left */
-};
-struct blocks {
-	struct entry *entry[BATCH_MAX];
-	struct bytes plain[BATCH_MAX];
-	uint32_t count;
-};
-struct desk { /* what a job needs only while it runs */
-	uint32_t batch[BATCH_MAX]; /* indexes in level */
-	struct bytes plain[BATCH_MAX]; /* their bytes, in buf */
-	struct piece pieces[PIECES_MAX];
-	struct boundaries boundaries;
-};
 struct round {
 	struct sealer *s;
 	struct seal_job *unflushed, **unflushed_last; /* ingested jobs, in order */
@@ -74,787 +27,50 @@ struct round {
 	uint64_t works[];
 };
 struct seal_job {
-	struct sealer *s;
+	struct ingestion *ingestion;
 	struct round *round; /* valid while the job is being ingested */
 	struct seal_job *next;
-	uint64_t work, size;
-	uint64_t file; /* of an import; otherwise 0 */
-	bool is_early; /* its draft is not committed */
-	bool refuses_copy; /* it gives up at a chunk that is stored already */
-	bool has_duplicates; /* of blocks that were stored before */
-	bool needs_search; /* for the chunks of other devices */
 	bool is_postponed; /* it starts again after the flush of its round */
-	struct reuse_search search;
-	struct node_keys keys;
-	struct mark mark;
-	enum err err;
-	uint64_t off;
-	uint8_t *buf;
-	size_t start, end, room;
-	uint64_t map_len;
-	struct boundary_advice advice; /* on the chunk at off, unless that is BOUNDARY_REUSE */
-	bool base, careful; /* base: there is something to take over; careful: parts are absent */
-	uint64_t zero_from, zero_to; /* a run of zeros met last */
-	struct level level, nodes; /* nodes: over what has left level */
-	uint8_t base_depth; /* of an early ingestion's base */
-	struct level upper[MANIFEST_DEPTH_MAX + 1]; /* by depth, from 2 on: taken from that base */
-	struct holes_tally holes;
-	struct desk *desk;
-	uint32_t batch_count;
-	struct map *seen; /* id -> index in fresh */
-	struct sealed_piece *fresh;
-	uint32_t fresh_count, fresh_room;
-	struct missing missing[MISSING_MAX];
-	uint32_t missing_count;
-	struct wr scratch, manifest;
-	enum sqlite_kind journal; /* the work is one, which is read and not stored */
-	struct sqlite_recovery recovery;
 };
 struct sealer {
-	struct sealer_config c;
+	struct ingestion_config c;
+	struct ingestion_context *context;
+	struct imports *imports;
 	struct pool *pool;
 	atomic_uint jobs; /* submitted, and not yet told */
 	atomic_uint held_count; /* those among them that are in held */
 	struct eventcount ended; /* a job has ended or is held */
-	_Atomic int64_t lead; /* of writers, in bytes; about CREDIT_MAX at most, either way */
 	_Atomic uint64_t written; /* sealer_is_outrun() */
-	atomic_uint imports_count;
-	_Atomic uint64_t imported, flushed; /* reports of imports; those that are durable (I5) */
 	pthread_mutex_t mutex; /* all below */
-	struct seal_job *imports; /* that wait for their next write */
 	struct round *open; /* the round that new files join; or NULL */
 	pthread_cond_t closed; /* that round takes no more files */
 	struct batching budget;
-	bool have_cutter;
-	struct cutter cutter;
-	size_t zero_cut; /* the length at which zeros are cut */
 	bool syncing;
-	atomic_bool ending; /* long jobs give up */
 	struct seal_job *done, **done_last; /* sealed, not yet synced */
 	struct seal_job *held; /* their step found no room */
 };
 
-static void forget_fresh(struct seal_job *j)
-{
-	for (uint32_t i = 0; i < j->fresh_count; i++)
-		if (j->fresh[i].plain.len) /* owned: made with malloc() by node_store() */
-			free((void *)(uintptr_t)j->fresh[i].plain.at);
-	j->fresh_count = 0;
-	map_free(j->seen);
-	j->seen = NULL;
-}
-
-static void free_buffers(struct seal_job *j)
-{
-	free(j->buf);
-	free(j->desk);
-	map_free(j->search.by_id);
-	holes_fini(&j->holes);
-	wr_fini(&j->scratch);
-}
+/* ---- jobs ---- */
 
 static void job_free(struct seal_job *j)
 {
-	forget_fresh(j);
-	free(j->fresh);
-	free(j->recovery.pages);
-	free(j->level.at);
-	free(j->nodes.at);
-	for (size_t k = 0; k < ARRAY_LEN(j->upper); k++)
-		free(j->upper[k].at);
-	wr_fini(&j->manifest);
-	explicit_bzero(&j->keys, sizeof(j->keys));
+	ingestion_free(j->ingestion);
 	free(j);
 }
 
-/* ---- entries ---- */
-
-static enum err level_add(struct level *l, const struct entry *e)
+/* Report a job and free it, or else hold it for sealer_retry(). */
+static void job_give(struct sealer *s, struct seal_job *j)
 {
-	l->holes += e->kind == ENTRY_HOLE ? e->len : 0;
-	if (l->count && e->kind == ENTRY_HOLE && l->at[l->count - 1].kind == ENTRY_HOLE) {
-		l->at[l->count - 1].len += e->len; /* I1 */
-		return ERR_OK;
+	if (ingestion_report(j->ingestion)) {
+		job_free(j);
+		s->jobs--;
+	} else {
+		(void)pthread_mutex_lock(&s->mutex);
+		j->next = s->held;
+		s->held = j;
+		s->held_count++;
+		(void)pthread_mutex_unlock(&s->mutex);
 	}
-	struct entry *grown = room_for_one(l->at, l->count, &l->room, sizeof(*grown));
-	if (!grown)
-		return fail(ERR_NOMEM);
-	l->at = grown;
-	l->at[l->count++] = *e;
-	return ERR_OK;
-}
-
-static enum err add_hole(struct seal_job *j, uint64_t len)
-{
-	return level_add(&j->level, &(struct entry){.kind = ENTRY_HOLE, .len = len});
-}
-
-static void advance(struct seal_job *j, uint64_t len)
-{
-	j->off += len;
-	j->start += (size_t)MIN(len, (uint64_t)(j->end - j->start)); /* I2 */
-}
-
-static enum err add_fresh(struct seal_job *j, const struct entry *e, uint64_t addr)
-{
-	const uint32_t index = j->fresh_count;
-	struct sealed_piece *grown = room_for_one(j->fresh, index, &j->fresh_room, sizeof(*grown));
-
-	if (!grown)
-		return fail(ERR_NOMEM);
-	j->fresh = grown;
-	j->fresh[j->fresh_count++] = (struct sealed_piece){.entry = *e, .addr = addr};
-	if (e->kind == ENTRY_NODE || e->len == j->size)
-		return ERR_OK;
-	if (!j->seen)
-		j->seen = map_new();
-	if (!j->seen)
-		return fail(ERR_NOMEM);
-	return map_put(j->seen, BYTES_OF(e->id.b),
-		       (struct bytes){(const uint8_t *)&index, sizeof(index)});
-}
-
-/* Encrypt the plaintexts, hash them together, store them, and complete their entries. */
-static enum err store(struct seal_job *j, enum seal_kind kind, const struct blocks *b)
-{
-	const struct sealer_config *c = &j->s->c;
-	struct bytes sealed[BATCH_MAX] = {0};
-	struct hash names[BATCH_MAX];
-	enum err err = ERR_OK;
-
-	wr_reset(&j->scratch);
-	for (size_t k = 0, at = 0; k < b->count; at += sealed[k++].len) {
-		uint8_t nonce[32]; /* SEAL_NONCE of them are used */
-
-		rand_seed(nonce);
-		err = pool_seal(&j->scratch, &j->keys.newest, &c->folder, kind, b->plain[k], nonce);
-		if (err)
-			return err;
-		sealed[k].len = j->scratch.len - at;
-	}
-	for (size_t k = 0, at = 0; k < b->count; at += sealed[k++].len)
-		sealed[k].at = j->scratch.at + at;
-	multihash_blake(NULL, sealed, b->count, names);
-	for (size_t k = 0; k < b->count && !err; k++) {
-		struct entry *e = b->entry[k];
-		uint64_t addr = 0;
-
-		e->name = names[k];
-		e->epoch = j->keys.newest.epoch;
-		e->stored = (uint32_t)sealed[k].len;
-		err = files_pack_write(c->files, (uint8_t)kind, &e->name, sealed[k], &addr);
-		if (err)
-			return err;
-		marks_wrote(c->marks, addr + e->stored);
-		err = add_fresh(j, e, addr);
-	}
-	return err;
-}
-
-/* Whether an entry's content is stored already: by this job, or (checked before) by the core. */
-static bool seen_before(struct seal_job *j, struct entry *e)
-{
-	struct bytes value;
-	uint32_t index;
-
-	if (!j->seen || !map_get(j->seen, (struct bytes){e->id.b, HASH_LEN}, &value))
-		return false;
-	memcpy(&index, value.at, sizeof(index));
-	*e = j->fresh[index].entry;
-	return true;
-}
-
-/* Take what the core says it has under e's id; false if it has nothing.  plain: of a node. */
-static bool known(struct seal_job *j, struct entry *e, struct bytes plain)
-{
-	struct entry had;
-
-	if (node_known(j->s->c.node, e, plain, &had))
-		return false;
-	j->has_duplicates = true;
-	e->name = had.name;
-	e->epoch = had.epoch;
-	e->stored = had.stored;
-	return true;
-}
-
-static void round_flush(struct round *r);
-
-/* Return whether an unflushed job of the round has stored a chunk of the batch. */
-static bool batch_repeats_round(const struct seal_job *j)
-{
-	for (const struct seal_job *other = j->round->unflushed; other; other = other->next)
-		for (uint32_t k = 0; k < other->fresh_count; k++)
-			for (uint32_t i = 0; i < j->batch_count; i++)
-				if (!memcmp(&other->fresh[k].entry.id,
-					    &j->level.at[j->desk->batch[i]].id, HASH_LEN))
-					return true;
-	return false;
-}
-
-/* Return ERR_OK if a candidate decrypts to these bytes, and ERR_AGAIN if it is in the bucket. */
-static enum err compare(struct seal_job *j, const struct piece *candidate, struct bytes plain)
-{
-	wr_reset(&j->scratch);
-	uint8_t *has = wr_span(&j->scratch, plain.len);
-	const enum err e =
-		has ? reader_copy(j->s->c.reader, candidate, 0, has, plain.len) : ERR_NOMEM;
-
-	return e || !memcmp(has, plain.at, plain.len) ? e : ERR_DAMAGED;
-}
-
-static void add_unique(struct blocks *b, struct entry *e, struct bytes plain)
-{
-	for (uint32_t k = 0; k < b->count; k++)
-		if (!memcmp(&b->entry[k]->id, &e->id, HASH_LEN))
-			return;
-	b->entry[b->count] = e;
-	b->plain[b->count++] = plain;
-}
-
-/* Store the chunks of the batch that nobody has. */
-static enum err batch_flush(struct seal_job *j)
-{
-	const struct sealer_config *c = &j->s->c;
-	struct blocks all = {.count = j->batch_count}, absent = {0};
-	struct piece candidates[BATCH_MAX];
-	bool has_candidate[BATCH_MAX];
-	struct hash ids[BATCH_MAX];
-	enum err e = ERR_OK;
-
-	if (all.count == 0)
-		return ERR_OK;
-	multihash_blake(j->keys.id_key, j->desk->plain, all.count, ids);
-	for (uint32_t i = 0; i < all.count; i++) {
-		all.entry[i] = &j->level.at[j->desk->batch[i]];
-		all.entry[i]->id = ids[i];
-	}
-	/* The core finds only duplicates that it was told of, which happens after their flush. */
-	if (j->round && batch_repeats_round(j)) {
-		j->is_postponed = j->size <= SEALER_SMALL && !j->fresh_count;
-		if (j->is_postponed)
-			return ERR_CANCELED;
-		round_flush(j->round);
-	}
-	j->batch_count = 0;
-	c->lock(c->arg);
-	for (uint32_t i = 0; i < all.count; i++)
-		has_candidate[i] = (known(j, all.entry[i], (struct bytes){0}) || j->needs_search) &&
-				   node_query_candidate(c->node, j->work, &j->search, all.entry[i],
-							&candidates[i]);
-	c->unlock(c->arg);
-	for (uint32_t i = 0; !e && i < all.count; i++) {
-		struct entry *at = all.entry[i];
-
-		if (has_candidate[i] && j->refuses_copy)
-			return ERR_CANCELED;
-		const enum err found = has_candidate[i]
-					       ? compare(j, &candidates[i], j->desk->plain[i])
-					       : ERR_NOENT;
-
-		if ((at->stored && (!found || found == ERR_AGAIN)) || seen_before(j, at))
-			continue;
-		at->stored = 0; /* an own block may have been damaged since it was stored */
-		if (!found) {
-			*at = candidates[i].entry;
-			e = add_fresh(j, at, REUSE_ADDR);
-		} else {
-			add_unique(&absent, at, j->desk->plain[i]);
-		}
-	}
-	if (!e)
-		e = store(j, SEAL_CHUNK, &absent);
-	for (uint32_t i = 0; !e && i < all.count; i++) { /* repeated within the batch */
-		const bool is_stored = all.entry[i]->stored || seen_before(j, all.entry[i]);
-
-		assert(is_stored);
-	}
-	return e;
-}
-
-/* ---- bytes ---- */
-
-/* Map the next bytes behind those in buf; inline ones are copied at once. */
-static enum err job_map(struct seal_job *j, uint64_t len, uint32_t *count)
-{
-	const struct sealer_config *c = &j->s->c;
-	uint64_t from = j->off + (j->end - j->start);
-
-	struct node_map map = {j->desk->pieces, j->missing, PIECES_MAX, MISSING_MAX};
-	c->lock(c->arg);
-	enum err e = node_work_map(c->node, j->work, from, len, &map);
-	*count = map.count;
-	j->missing_count = map.missing_count;
-	size_t at = j->end;
-
-	for (uint32_t i = 0; !e && i < *count && at < j->room; i++) {
-		const struct piece *p = &j->desk->pieces[i];
-		size_t n = (size_t)MIN(p->len, (uint64_t)(j->room - at));
-
-		if (p->kind == PIECE_INLINE)
-			memcpy(j->buf + at, p->data, n);
-		at += n;
-	}
-	c->unlock(c->arg);
-	return e;
-}
-
-static enum err job_room(struct seal_job *j)
-{
-	if (!j->buf) {
-		j->room = (size_t)MIN(j->size, (uint64_t)SEALER_WINDOW + CHUNK_BYTES_MAX);
-		j->buf = malloc(j->room);
-		return j->buf ? ERR_OK : fail(ERR_NOMEM);
-	}
-	enum err e = batch_flush(j); /* I3 */
-
-	memmove(j->buf, j->buf + j->start, j->end - j->start);
-	j->end -= j->start;
-	j->start = 0;
-	return e;
-}
-
-/* Copy mapped pieces behind the bytes in buf, as far as there is room. */
-static enum err job_copy(struct seal_job *j, uint32_t count)
-{
-	uint64_t at = j->off + j->end; /* start is 0 */
-	enum err e = ERR_OK;
-
-	for (uint32_t i = 0; !e && i < count && j->end < j->room; i++) {
-		const struct piece *p = &j->desk->pieces[i];
-		size_t n = (size_t)MIN(p->len, (uint64_t)(j->room - j->end));
-
-		if (p->kind == PIECE_ZERO) {
-			if (at < j->zero_from || at > j->zero_to)
-				j->zero_from = at;
-			j->zero_to = at + p->len;
-			n = MIN(n, (size_t)CHUNK_BYTES_MAX); /* the rest is skipped, see zeros() */
-		}
-		j->base |= p->kind == PIECE_CHUNK;
-		if (p->kind != PIECE_INLINE)
-			e = reader_copy_waiting(j->s->c.reader, p, 0, j->buf + j->end, n);
-		if (e)
-			break;
-		j->end += n;
-		at += n;
-		if (n < p->len)
-			break;
-	}
-	return e;
-}
-
-/* More bytes into buf: as many as the file seems to allow. */
-static enum err job_fill_once(struct seal_job *j)
-{
-	uint32_t count;
-	enum err e = job_room(j);
-
-	if (e)
-		return e;
-	for (;;) {
-		uint64_t left = j->advice.read_end - (j->off + j->end);
-
-		e = job_map(j, MIN(j->map_len, left), &count);
-		if (e != ERR_AGAIN || j->map_len <= MAP_MIN)
-			break;
-		j->map_len = MAP_MIN;
-		j->careful = j->base = true;
-	}
-	if (!e)
-		e = job_copy(j, count);
-	if (e)
-		return e;
-	bool hole = count == 1 && j->desk->pieces[0].kind == PIECE_ZERO;
-	uint64_t most = hole ? MAP_ZEROS_MAX : SEALER_WINDOW;
-
-	if (j->careful)
-		j->map_len = MAP_MIN;
-	else if (j->base && !hole)
-		j->map_len = MAP_START;
-	else
-		j->map_len = MIN(j->map_len * 2, most);
-	return ERR_OK;
-}
-
-/* A block of the base may move between mapping and copying (store/rewrite). */
-static enum err job_fill(struct seal_job *j)
-{
-	enum err e = j->file ? ERR_NODATA : ERR_NOENT; /* an import waits for its next write */
-
-	for (int tries = 0; tries < FILL_TRIES && e == ERR_NOENT; tries++)
-		e = job_fill_once(j);
-	return e;
-}
-
-/* ---- the walk ---- */
-
-/* Take over base entries from off on, up to REUSE_MAX of them.  Then get advice on the next chunk.
- */
-static enum err job_advise(struct seal_job *j)
-{
-	const struct sealer_config *c = &j->s->c;
-	const struct entry *old = &j->advice.old;
-	enum err err = ERR_OK;
-
-	c->lock(c->arg);
-	for (uint32_t n = 0; !err && n < REUSE_MAX && j->off < j->size; n++) {
-		j->advice = node_query_boundary(c->node, &j->desk->boundaries, j->off, j->size);
-		if (j->advice.method != BOUNDARY_REUSE)
-			break;
-		err = level_add(&j->level, old);
-		holes_add_reused(&j->holes, old, j->off);
-		advance(j, old->len);
-		j->base = true;
-	}
-	c->unlock(c->arg);
-	return err;
-}
-
-/* Skip zeros that start at off; false if there are none to skip. */
-static bool zeros(struct seal_job *j, enum err *e)
-{
-	const struct entry *old = &j->advice.old;
-
-	if (j->off < j->zero_from || j->off >= j->zero_to)
-		return false;
-	uint64_t run = MIN(j->zero_to, j->size) - j->off;
-	uint64_t n = j->zero_to >= j->size ? run : run - run % j->s->zero_cut;
-
-	if (old->kind == ENTRY_HOLE && run >= old->len)
-		n = old->len;
-	else if (old->kind == ENTRY_HOLE) /* the core resumes its advice only at such a length */
-		n = run - run % CHUNK_BYTES_MAX;
-	if (n == 0)
-		return false;
-	*e = add_hole(j, n);
-	advance(j, n);
-	return true;
-}
-
-static bool all_zero(struct bytes b)
-{
-	return b.len == 0 || (b.at[0] == 0 && memcmp(b.at, b.at + 1, b.len - 1) == 0);
-}
-
-static bool repeats_old(const struct seal_job *j, struct bytes plain)
-{
-	struct hash id;
-
-	if (j->advice.old.kind == ENTRY_HOLE)
-		return all_zero(plain);
-	hash_keyed(j->keys.id_key, plain, &id);
-	return !memcmp(&id, &j->advice.old.id, sizeof(id));
-}
-
-/* Return the length of the chunk with which the bytes begin, or 0 if that takes more of them. */
-static size_t chunk_length(const struct seal_job *j, struct bytes have)
-{
-	const uint64_t left = j->advice.end - j->off;
-	const size_t old_len = (size_t)MIN(j->advice.old.len, (uint64_t)CHUNK_BYTES_MAX);
-	size_t n;
-
-	assert(j->advice.method != BOUNDARY_REUSE && j->advice.end > j->off);
-	if (have.len < old_len)
-		return 0;
-	if (j->advice.method == BOUNDARY_AT_END)
-		n = have.len >= left ? (size_t)left : 0;
-	else
-		n = cut_next(&j->s->cutter, (struct bytes){have.at, (size_t)MIN(have.len, left)},
-			     have.len >= left);
-	if (old_len && n != old_len && repeats_old(j, (struct bytes){have.at, old_len}))
-		return old_len;
-	return n;
-}
-
-/* Cut one chunk off the bytes in buf, or bring more of them. */
-static enum err job_chunk(struct seal_job *j)
-{
-	if (j->end == j->start)
-		return job_fill(j);
-	struct bytes have = {j->buf + j->start, j->end - j->start};
-	size_t n = chunk_length(j, have);
-
-	if (n == 0)
-		return job_fill(j);
-	have.len = n;
-	if (j->s->lead > -CREDIT_MAX)
-		j->s->lead -= (int64_t)n;
-	if (all_zero(have)) {
-		enum err e = add_hole(j, n);
-
-		advance(j, n);
-		return e;
-	}
-	struct entry e = {.kind = ENTRY_CHUNK, .len = n, .epoch = j->keys.newest.epoch};
-	enum err err = level_add(&j->level, &e);
-
-	if (err)
-		return err;
-	holes_add_new(&j->holes, &(struct holes_chunk){have, j->off});
-	j->desk->batch[j->batch_count] = j->level.count - 1;
-	j->desk->plain[j->batch_count++] = have;
-	if (j->batch_count == 1)
-		j->search.off = j->off;
-	/* The search would cost more than the small parts of a split chunk. */
-	if (j->advice.method != BOUNDARY_AT_END || n > (size_t)BOUNDARY_GRID_PAGES * BOUNDARY_PAGE)
-		j->needs_search = j->size > SEALER_SMALL;
-	advance(j, n);
-	return j->batch_count == BATCH_MAX ? batch_flush(j) : ERR_OK;
-}
-
-/* ---- the tree ---- */
-
-/* Return true unless the stored block of a node is unreadable.  One in the bucket is not read. */
-static bool node_is_sound(struct seal_job *j, const struct entry *e, uint64_t addr)
-{
-	struct hash name = {{0}};
-
-	wr_reset(&j->scratch);
-	uint8_t *sealed = wr_span(&j->scratch, e->stored);
-	const enum err err =
-		sealed ? files_pack_read(j->s->c.files, addr, sealed, e->stored) : ERR_NOMEM;
-
-	if (!err)
-		hash_blake(wr_view(&j->scratch), &name);
-	return err == ERR_AGAIN || !memcmp(&name, &e->name, sizeof(name));
-}
-
-/* The node over at[0..count): known, or stored now. */
-static enum err node_store(struct seal_job *j, uint8_t depth, const struct entry *at,
-			   uint32_t count, struct entry *ret)
-{
-	const struct sealer_config *c = &j->s->c;
-	struct entry e = {.kind = ENTRY_NODE};
-	struct wr w = {0};
-	size_t len;
-
-	for (uint32_t i = 0; i < count; i++)
-		e.len += at[i].len;
-	node_id(j->keys.id_key, at, count, &e.id);
-	node_encode(&w, depth, at, count);
-	if (w.bad) {
-		wr_fini(&w);
-		return fail(ERR_NOMEM);
-	}
-	uint8_t *plain = wr_take(&w, &len);
-
-	c->lock(c->arg);
-	uint64_t addr = 0;
-	const bool is_known = known(j, &e, (struct bytes){plain, len}) &&
-			      node_query_address(c->node, &e.name, &addr);
-
-	c->unlock(c->arg);
-	const bool have = is_known && node_is_sound(j, &e, addr);
-	const enum err err =
-		have ? ERR_OK : store(j, SEAL_NODE, &(struct blocks){{&e}, {{plain, len}}, 1});
-
-	if (have || err)
-		free(plain);
-	else
-		j->fresh[j->fresh_count - 1].plain = (struct bytes){plain, len};
-	if (!err)
-		*ret = e;
-	return err;
-}
-
-/* Entries leave the level for the nodes over them: all, or those that nothing can change. */
-static enum err job_fold(struct seal_job *j, uint8_t depth, bool all)
-{
-	struct level *l = &j->level;
-	uint32_t from = 0;
-	enum err e = ERR_OK;
-
-	while (!e && from < l->count) {
-		const struct entry *at = &l->at[from];
-		struct entry node;
-		uint32_t n = 1;
-
-		while (!node_ends(&at[n - 1], n) && from + n < l->count)
-			n++;
-		if (!all && from + n == l->count)
-			break;
-		e = node_store(j, depth, at, n, &node);
-		if (!e)
-			e = level_add(&j->nodes, &node);
-		from += n;
-	}
-	l->count -= from;
-	memmove(l->at, l->at + from, l->count * sizeof(l->at[0]));
-	return e;
-}
-
-static enum err job_manifest(struct seal_job *j)
-{
-	const struct sealer_config *c = &j->s->c;
-	const struct holes_base base = {c->node, c->reader, j->work, c->arg, c->lock, c->unlock};
-	struct manifest m = {.size = j->size, .holes = j->level.holes};
-	enum err e = ERR_OK;
-
-	for (; !e &&
-	       (j->nodes.count || j->level.count > MANIFEST_ROOT_MAX || m.depth < j->base_depth);
-	     m.depth++) {
-		if (m.depth == MANIFEST_DEPTH_MAX)
-			return fail(ERR_FBIG);
-		e = job_fold(j, m.depth, true);
-		free(j->level.at);
-		j->level = j->nodes;
-		j->nodes = (struct level){0};
-		if (m.depth + 2 <= j->base_depth) {
-			j->nodes = j->upper[m.depth + 2];
-			j->upper[m.depth + 2] = (struct level){0};
-		}
-	}
-	if (e)
-		return e;
-	/* At depth 0, the format allows only the sum of the hole entries.  An early ingestion
-	 * leaves the holes inside its chunks uncounted. */
-	if (m.depth && !j->is_early)
-		holes_complete(&j->holes, &base, &m);
-	m.count = j->level.count;
-	memcpy(m.at, j->level.at, m.count * sizeof(m.at[0]));
-	manifest_encode(&j->manifest, &m);
-	return j->manifest.bad ? fail(ERR_NOMEM) : ERR_OK;
-}
-
-/* Contents of a few bytes ride in the record itself. */
-static enum err job_inline(struct seal_job *j)
-{
-	enum err e = ERR_OK;
-
-	while (!e && j->end < j->size)
-		e = job_fill(j);
-	if (e)
-		return e;
-	manifest_inline(&j->manifest, (struct bytes){j->buf, (size_t)j->size});
-	return j->manifest.bad ? fail(ERR_NOMEM) : ERR_OK;
-}
-
-/* ---- SQLite journals ---- */
-
-/* struct sqlite_source.  The window moves to the range. */
-static enum err journal_read(void *arg, uint64_t off, uint8_t *to, uint32_t len)
-{
-	struct seal_job *j = arg;
-
-	if (atomic_load_explicit(&j->s->ending, memory_order_relaxed))
-		return ERR_AGAIN;
-	if (off < j->off)
-		j->start = j->end;
-	else
-		advance(j, off - j->off);
-	j->off = off;
-	while (j->end - j->start < len) {
-		const enum err e = job_fill(j);
-		if (e)
-			return e;
-	}
-	memcpy(to, j->buf + j->start, len);
-	return ERR_OK;
-}
-
-/* ---- jobs ---- */
-
-/* Return true if the core is to expect another EV_SEALED after job_tell_pieces(). */
-static bool job_goes_on(const struct seal_job *j)
-{
-	if (!j->file && !j->is_early) /* Only job_tell() ends a commit. */
-		return true;
-	return !j->err && !j->manifest.len;
-}
-
-/* Tell the core the new pieces so far; the batch is empty, or of no more use. */
-static enum err job_tell_pieces(struct seal_job *j)
-{
-	const struct sealer_config *c = &j->s->c;
-	struct event ev = {.kind = EV_SEALED};
-
-	ev.sealed.work = j->work;
-	ev.sealed.goes_on = job_goes_on(j);
-	ev.sealed.manifest = j->err ? (struct bytes){NULL, 0} : wr_view(&j->manifest);
-	ev.sealed.pieces = j->fresh;
-	ev.sealed.pieces_count = j->fresh_count;
-	j->s->imported += j->file != 0;
-	enum err e = j->file ? ERR_OK : files_pack_sync(c->files); /* I4 */
-	if (!e)
-		e = c->step(c->arg, &ev);
-	if (e)
-		return e;
-	forget_fresh(j);
-	marks_end(c->marks, &j->mark);
-	marks_begin(c->marks, &j->mark);
-	return ERR_OK;
-}
-
-static enum err job_part(struct seal_job *j)
-{
-	static_assert(SEALER_PART > MANIFEST_NODE_MAX, "less than a part is left");
-	enum err e = batch_flush(j);
-
-	if (!e && j->level.count >= SEALER_PART)
-		e = job_fold(j, 0, false);
-	return e || j->fresh_count < SEALER_PART ? e : job_tell_pieces(j);
-}
-
-static enum err job_walk(struct seal_job *j)
-{
-	enum err e = ERR_OK;
-	uint64_t asked = UINT64_MAX;
-
-	while (!e && j->off < j->size) {
-		if (atomic_load_explicit(&j->s->ending, memory_order_relaxed))
-			return ERR_AGAIN; /* the writes are in the journal: sealed after a start */
-		if (j->level.count >= SEALER_PART || j->fresh_count >= SEALER_PART) {
-			e = job_part(j);
-			continue;
-		}
-		/* asked keeps a boundary from being asked for twice, while more bytes come */
-		if (asked != j->off && j->desk->boundaries.has_guide) {
-			e = job_advise(j);
-			if (j->advice.method != BOUNDARY_REUSE)
-				asked = j->off;
-			continue;
-		}
-		if (!zeros(j, &e))
-			e = job_chunk(j);
-	}
-	return e ? e : batch_flush(j);
-}
-
-/* Tell the core; false: there was no room for the step. */
-static bool job_tell(struct seal_job *j)
-{
-	struct event ev = {.kind = EV_SEALED};
-
-	if (j->err && j->fresh_count && job_tell_pieces(j) == ERR_NOSPC)
-		return false; /* the next try would store them again */
-	ev.sealed.work = j->work;
-	ev.sealed.err = j->err;
-	ev.sealed.recovery = j->journal ? &j->recovery : NULL;
-	ev.sealed.manifest = wr_view(&j->manifest);
-	ev.sealed.pieces = j->fresh;
-	ev.sealed.pieces_count = j->fresh_count;
-	ev.sealed.missing = j->missing;
-	ev.sealed.missing_count = j->err == ERR_AGAIN ? j->missing_count : 0;
-	if (j->s->c.step(j->s->c.arg, &ev) == ERR_NOSPC)
-		return false;
-	marks_end(j->s->c.marks, &j->mark);
-	j->s->jobs--;
-	eventcount_signal(&j->s->ended);
-	job_free(j);
-	return true;
-}
-
-static void job_give(struct seal_job *j)
-{
-	struct sealer *s = j->s;
-
-	if (job_tell(j))
-		return;
-	(void)pthread_mutex_lock(&s->mutex);
-	j->next = s->held;
-	s->held = j;
-	s->held_count++;
-	(void)pthread_mutex_unlock(&s->mutex);
 	eventcount_signal(&s->ended);
 }
 
@@ -886,9 +102,8 @@ static void round_flush(struct round *r)
 		while (list) {
 			struct seal_job *next = list->next;
 
-			if (e && !list->err)
-				list->err = e; /* I4 */
-			job_give(list);
+			ingestion_fail(list->ingestion, e); /* I1 */
+			job_give(s, list);
 			list = next;
 		}
 		(void)pthread_mutex_lock(&s->mutex);
@@ -896,46 +111,43 @@ static void round_flush(struct round *r)
 	(void)pthread_mutex_unlock(&s->mutex);
 }
 
-/* Size, keys, and the cutter, which is made once: its key never changes. */
-static enum err job_begin(struct seal_job *j)
+/* The replica finds only the duplicates that were reported, which happens after their flush.  So a
+ * job that repeats an unflushed one of its round is postponed, or else flushes the round. */
+static enum err before_lookup(void *job, const struct ingestion *ingestion)
 {
-	struct sealer *s = j->s;
+	struct seal_job *j = job;
+	const struct seal_job *other = j->round->unflushed;
 
-	j->desk = malloc(sizeof(*j->desk));
-	if (!j->desk)
-		return fail(ERR_NOMEM);
-	s->c.lock(s->c.arg);
-	if (j->file)
-		j->work = node_query_import(s->c.node, j->file);
-	else if (!j->is_early)
-		j->size = node_work_size(s->c.node, j->work);
-	j->journal = node_work_journal(s->c.node, j->work);
-	node_query_guide(s->c.node, j->work, BOUNDARY_PAGE, &j->desk->boundaries);
-	node_keys(s->c.node, &j->keys);
-	s->c.unlock(s->c.arg);
-	if (!j->keys.have || !j->work)
-		return fail(ERR_REFUSED);
-	j->advice = (struct boundary_advice){BOUNDARY_BY_CONTENTS, j->size, .read_end = j->size};
-	j->map_len = MAP_START;
-	(void)pthread_mutex_lock(&s->mutex);
-	uint8_t *nothing = s->have_cutter ? NULL : calloc(1, CHUNK_BYTES_MAX);
+	while (other && !ingestion_repeats(ingestion, other->ingestion))
+		other = other->next;
+	if (!other)
+		return ERR_OK;
+	j->is_postponed = ingestion_is_cheap_to_repeat(ingestion);
+	if (j->is_postponed)
+		return ERR_CANCELED;
+	round_flush(j->round);
+	return ERR_OK;
+}
 
-	if (nothing) {
-		cut_init(&s->cutter, j->keys.cut_key);
-		s->zero_cut = cut_next(&s->cutter, (struct bytes){nothing, CHUNK_BYTES_MAX}, false);
-		s->have_cutter = true;
-	}
-	free(nothing);
-	bool ready = s->have_cutter;
+static struct seal_job *job_new(struct round *r)
+{
+	struct seal_job *j = malloc(sizeof(*j));
 
-	(void)pthread_mutex_unlock(&s->mutex);
-	return ready ? ERR_OK : fail(ERR_NOMEM);
+	if (!j)
+		return nullptr;
+	const struct ingestion_hooks hooks = {.arg = j, .before_lookup = before_lookup};
+
+	*j = (struct seal_job){.ingestion = ingestion_new(r->s->context, hooks), .round = r};
+	if (j->ingestion)
+		return j;
+	free(j);
+	return nullptr;
 }
 
 /* Ingest one file.  If it has stored new pieces, it then waits for round_flush(). */
 static void job_run(struct round *r, uint64_t work)
 {
-	struct seal_job *j = calloc(1, sizeof(*j));
+	struct seal_job *j = job_new(r);
 
 	if (!j) {
 		struct event ev = {.kind = EV_SEALED};
@@ -946,222 +158,48 @@ static void job_run(struct round *r, uint64_t work)
 		r->s->jobs--;
 		return;
 	}
-	j->s = r->s;
-	j->round = r;
-	j->work = work;
-	marks_begin(j->s->c.marks, &j->mark);
-	j->err = job_begin(j);
-	if (!j->err && j->journal) {
-		j->err = sqlite_recover(
-			&(struct sqlite_source){j->journal, j->size, journal_read, j},
-			&j->recovery);
-	} else if (!j->err && j->size <= INLINE_BYTES_MAX) {
-		j->err = job_inline(j);
-	} else if (!j->err) {
-		j->err = job_walk(j);
-		if (!j->err)
-			j->err = job_manifest(j);
-	}
-	if (!j->err)
-		j->err = files_data_check(j->s->c.files);
-	free_buffers(j);
+	ingestion_run(j->ingestion, work);
 	if (j->is_postponed) {
 		r->works[r->count++] = work;
-		marks_end(j->s->c.marks, &j->mark);
 		job_free(j);
 		return;
 	}
-	if (j->fresh_count == 0) {
-		if (!j->err && j->has_duplicates)
-			j->err = sealer_flush_imports(j->s); /* I5 */
-		job_give(j);
+	if (!ingestion_has_new_blocks(j->ingestion)) {
+		if (ingestion_reuses_blocks(j->ingestion))
+			ingestion_fail(j->ingestion, imports_flush(r->s->imports)); /* I2 */
+		job_give(r->s, j);
 		return;
 	}
 	*r->unflushed_last = j;
 	r->unflushed_last = &j->next;
 }
 
-/* ---- imports ---- */
-
-/* Take the import of a file out of the list, for this thread alone.  Return NULL if it has none. */
-static struct seal_job *import_take(struct sealer *s, uint64_t file)
-{
-	struct seal_job **link = &s->imports, *j;
-
-	(void)pthread_mutex_lock(&s->mutex);
-	while ((j = *link) && j->file != file)
-		link = &j->next;
-	if (j)
-		*link = j->next;
-	(void)pthread_mutex_unlock(&s->mutex);
-	return j;
-}
-
-/* Put an import into the list, or free it if it has ended.  Return e. */
-static enum err import_put(struct seal_job *j, enum err e)
-{
-	struct sealer *s = j->s;
-
-	if (e || j->off == j->size) {
-		s->imports_count--;
-		free_buffers(j);
-		job_free(j);
-		return e;
-	}
-	(void)pthread_mutex_lock(&s->mutex);
-	j->next = s->imports;
-	s->imports = j;
-	(void)pthread_mutex_unlock(&s->mutex);
-	return ERR_OK;
-}
+/* ---- ingestions on the caller's thread ---- */
 
 enum err sealer_import(struct sealer *s, uint64_t file, uint64_t size)
 {
-	struct seal_job *j = malloc(sizeof(*j));
-
-	if (!j)
-		return fail(ERR_NOMEM);
-	*j = (struct seal_job){.s = s, .file = file, .size = size};
-	if (++s->imports_count > IMPORTS_MAX || !file || size <= INLINE_BYTES_MAX)
-		return import_put(j, ERR_REFUSED);
-	const enum err e = job_room(j);
-
-	return import_put(j, e ? e : job_begin(j));
-}
-
-/* Store and report the chunks in the window.  No mark is held between writes, which may be late. */
-static enum err import_window(struct seal_job *j)
-{
-	marks_begin(j->s->c.marks, &j->mark);
-	enum err e = job_walk(j);
-
-	j->err = e == ERR_NODATA ? job_room(j) : e ? e : job_manifest(j);
-	e = job_tell_pieces(j);
-	marks_end(j->s->c.marks, &j->mark);
-	return j->err ? j->err : e;
+	return imports_begin(s->imports, file, size);
 }
 
 enum err sealer_write(struct sealer *s, uint64_t file, uint64_t off, struct bytes data)
 {
-	struct seal_job *j = s && s->imports_count ? import_take(s, file) : NULL;
-	enum err e = ERR_OK;
-
-	if (!j)
-		return ERR_NOTSUP;
-	if (off != j->off + j->end || data.len > j->size - off)
-		e = fail(ERR_INVAL);
-	for (size_t done = 0, n; !e && done < data.len; done += n) {
-		n = MIN(data.len - done, j->room - j->end);
-		memcpy(j->buf + j->end, data.at + done, n);
-		j->end += n;
-		if (j->end == j->room || j->off + j->end == j->size)
-			e = import_window(j);
-	}
-	return import_put(j, e);
+	return s ? imports_write(s->imports, file, off, data) : ERR_NOTSUP;
 }
 
 void sealer_end_import(struct sealer *s, uint64_t file)
 {
-	struct seal_job *j = s && s->imports_count ? import_take(s, file) : NULL;
-
-	if (j)
-		(void)import_put(j, ERR_CLOSED);
+	if (s)
+		imports_end(s->imports, file);
 }
 
 enum err sealer_flush_imports(struct sealer *s)
 {
-	const uint64_t imported = s->imported;
-	const enum err e = s->flushed == imported ? ERR_OK : files_pack_sync(s->c.files);
-
-	if (!e)
-		s->flushed = imported;
-	return e;
-}
-
-/* ---- early ingestion ---- */
-
-/* Put the entries of the base's last node of a depth into a level, except the last one. */
-static enum err take_last_node(struct seal_job *j, const struct manifest *base, uint8_t depth,
-			       struct level *l)
-{
-	const struct sealer_config *c = &j->s->c;
-
-	*l = (struct level){.at = malloc(MANIFEST_NODE_MAX * sizeof(*l->at)),
-			    .room = MANIFEST_NODE_MAX};
-	if (!l->at)
-		return fail(ERR_NOMEM);
-	c->lock(c->arg);
-	const enum err e = node_query_last_entries(c->node, base, depth, l->at, &l->count);
-
-	c->unlock(c->arg);
-	l->count = e ? 0 : l->count - 1;
-	return e;
-}
-
-/*
- * Continue where the ingestion of the base has ended, in time that does not grow with the file.
- * Its last chunk and its last node of each depth were cut short by the end of the file, so they
- * are computed again.
- */
-static enum err job_resume(struct seal_job *j, const struct manifest *base)
-{
-	j->base_depth = base->depth;
-	for (uint8_t depth = 0; depth <= base->depth; depth++) {
-		struct level *l = depth == 0   ? &j->level
-				  : depth == 1 ? &j->nodes
-					       : &j->upper[depth];
-		const enum err e = take_last_node(j, base, depth, l);
-
-		if (e)
-			return e;
-	}
-	const struct entry last = j->level.at[j->level.count];
-	const uint64_t hole = last.kind == ENTRY_HOLE ? last.len : 0;
-	const uint64_t kept = hole - hole % j->s->zero_cut;
-
-	if (last.len > base->size)
-		return fail(ERR_DAMAGED);
-	j->off = base->size - last.len + kept;
-	j->level.holes = base->holes - MIN(base->holes, hole);
-	return kept ? add_hole(j, kept) : ERR_OK;
-}
-
-static enum err ingest_early(struct seal_job *j, const struct early_job *early)
-{
-	enum err e = job_begin(j);
-
-	if (!e && !early->is_first)
-		e = job_resume(j, &early->base);
-	if (!e)
-		e = job_walk(j);
-	if (!e)
-		e = files_data_check(j->s->c.files);
-	return e ? e : job_manifest(j);
+	return imports_flush(s->imports);
 }
 
 enum err sealer_ingest_early(struct sealer *s, const struct early_job *early)
 {
-	struct seal_job *j = calloc(1, sizeof(*j));
-
-	if (!j) { /* The replica waits for a report. */
-		(void)s->c.step(s->c.arg,
-				&(struct event){.kind = EV_SEALED, .sealed.work = early->no});
-		return fail(ERR_NOMEM);
-	}
-	j->s = s;
-	j->work = early->no;
-	j->size = early->size;
-	j->is_early = true;
-	/* A copy needs the chunk boundaries of its original, which is found by its final size. */
-	j->refuses_copy = early->is_first;
-	marks_begin(s->c.marks, &j->mark);
-	j->err = ingest_early(j, early);
-	const enum err told = job_tell_pieces(j), e = j->err ? j->err : told;
-
-	marks_end(s->c.marks, &j->mark);
-	free_buffers(j);
-	job_free(j);
-	return e;
+	return ingestion_run_early(s->context, early);
 }
 
 /* ---- rounds ---- */
@@ -1230,7 +268,7 @@ static void round_await_files(struct round *r)
 }
 
 struct group { /* of large files */
-	uint64_t works[GROUP_BYTES / SEALER_SMALL];
+	uint64_t works[GROUP_BYTES / INGESTION_SMALL];
 	uint64_t bytes;
 	uint32_t count;
 };
@@ -1247,7 +285,7 @@ static void group_pass_on(struct group *g, struct round *r)
 /* Move the large files to other rounds.  Return true if any file, large or not, needs a flush. */
 static bool round_pass_on_large(struct round *r)
 {
-	const struct sealer_config *c = &r->s->c;
+	const struct ingestion_config *c = &r->s->c;
 	const uint32_t count = r->count;
 	struct group large = {.count = 0};
 	bool needs_flush = false;
@@ -1258,7 +296,7 @@ static bool round_pass_on_large(struct round *r)
 		const uint64_t work = r->works[k], size = node_work_size(c->node, work);
 
 		needs_flush |= size > INLINE_BYTES_MAX;
-		if (size <= SEALER_SMALL) {
+		if (size <= INGESTION_SMALL) {
 			r->works[r->count++] = work;
 			continue;
 		}
@@ -1346,10 +384,9 @@ bool sealer_is_outrun(struct sealer *s, size_t bytes)
 {
 	if (!s->jobs)
 		return false;
-	if (s->lead < CREDIT_MAX)
-		s->lead += (int64_t)bytes;
+	const int64_t lead = ingestion_context_add_lead(s->context, bytes);
 	const uint64_t written = atomic_fetch_add(&s->written, bytes) + bytes;
-	return s->lead >= SEALER_LEAD && written % SEALER_LEAD < bytes;
+	return lead >= SEALER_LEAD && written % SEALER_LEAD < bytes;
 }
 
 void sealer_retry(struct sealer *s)
@@ -1363,24 +400,26 @@ void sealer_retry(struct sealer *s)
 	while (list) {
 		struct seal_job *next = list->next;
 
-		job_give(list);
+		job_give(s, list);
 		list = next;
 	}
 }
 
-enum err sealer_new(const struct sealer_config *c, struct sealer **ret)
+enum err sealer_new(const struct ingestion_config *c, struct sealer **ret)
 {
 	struct sealer *s = calloc(1, sizeof(*s));
 
 	if (!s)
 		return fail(ERR_NOMEM);
 	s->c = *c;
-	s->imported = 1; /* a mount outlives a daemon that was killed */
+	s->context = ingestion_context_new(c);
+	s->imports = imports_new(s->context, c->files);
 	s->done_last = &s->done;
 	(void)pthread_mutex_init(&s->mutex, NULL);
 	clock_cond_init(&s->closed);
 	eventcount_init(&s->ended);
-	enum err e = pool_new("ingest", SEALER_THREADS, &s->pool);
+	const enum err e = s->context && s->imports ? pool_new("ingest", SEALER_THREADS, &s->pool)
+						    : fail(ERR_NOMEM);
 
 	if (e) {
 		sealer_free(s);
@@ -1394,7 +433,8 @@ void sealer_stop(struct sealer *s)
 {
 	if (!s)
 		return;
-	atomic_store(&s->ending, true);
+	if (s->context)
+		ingestion_context_stop(s->context);
 	sealer_hurry(s);
 	pool_stop(s->pool);
 }
@@ -1405,15 +445,14 @@ void sealer_free(struct sealer *s)
 		return;
 	sealer_stop(s);
 	pool_free(s->pool);
-	while (s->imports)
-		sealer_end_import(s, s->imports->file);
+	imports_free(s->imports);
 	while (s->held) { /* never told: the journal has the writes, the next start seals again */
 		struct seal_job *j = s->held;
 
 		s->held = j->next;
-		marks_end(s->c.marks, &j->mark);
 		job_free(j);
 	}
+	ingestion_context_free(s->context);
 	eventcount_destroy(&s->ended);
 	(void)pthread_cond_destroy(&s->closed);
 	(void)pthread_mutex_destroy(&s->mutex);

@@ -9,32 +9,16 @@
 #ifndef SEALER_H
 #define SEALER_H
 
-#include "replica/node.h"
-#include "store/marks.h"
-#include "store/reader.h"
+#include "store/ingestion.h"
 
 #define SEALER_THREADS 2
-#define SEALER_WINDOW (4u << 20) /* bytes of a file in memory at once, for each thread */
 #define SEALER_BEHIND 1024 /* files */
 #define SEALER_ROUND 256 /* small files that one thread ingests before it flushes */
-#define SEALER_SMALL (64u << 10) /* bytes of such a file, at most */
 #define SEALER_LEAD (1 << 20)
-#define SEALER_PART 512 /* pieces of a large file that are told at once; up to a batch more */
 
 struct sealer;
-struct sealer_config {
-	struct files *files;
-	struct reader *reader;
-	struct marks *marks;
-	struct node *node;
-	struct folder_id folder;
-	void *arg;
-	void (*lock)(void *arg); /* the node's */
-	void (*unlock)(void *arg);
-	/* ERR_NOSPC: there was no room for the step; it is given again by sealer_retry(). */
-	enum err (*step)(void *arg, struct event *ev);
-};
-enum err sealer_new(const struct sealer_config *c, struct sealer **ret) MUST_USE;
+/* A step that finds no room is repeated by sealer_retry(). */
+enum err sealer_new(const struct ingestion_config *c, struct sealer **ret) MUST_USE;
 /* End what was submitted, leaving long files unsealed, and refuse more.  Other threads may go on
  * calling the sealer until it is freed.  Both functions accept NULL. */
 void sealer_stop(struct sealer *s);
@@ -53,19 +37,14 @@ bool sealer_is_outrun(struct sealer *s, size_t bytes);
 bool sealer_wait(struct sealer *s, unsigned timeout_ms);
 void sealer_retry(struct sealer *s);
 
-/* Begin an import (mount/import_ioctl.h): sealer_write() ingests the file's bytes on the caller's
- * thread, without the data log.  That returns ERR_NOTSUP for other files.  Any error ends the
- * import. */
+/* Call the functions of imports.h.  sealer_write() and sealer_end_import() accept NULL. */
 enum err sealer_import(struct sealer *s, uint64_t file, uint64_t size) MUST_USE;
 enum err sealer_write(struct sealer *s, uint64_t file, uint64_t off, struct bytes data) MUST_USE;
-void sealer_end_import(struct sealer *s, uint64_t file); /* accepts NULL, and any file */
-
-/* Carry out an early ingestion that has begun (replica/content/early.h), on the caller's thread.
- * After ERR_OK, the draft needs none of the bytes that it had in the data log. */
-struct early_job;
-enum err sealer_ingest_early(struct sealer *s, const struct early_job *early) MUST_USE;
-
-/* Make the blocks of all imports durable.  Call it before a file gets a name. */
+void sealer_end_import(struct sealer *s, uint64_t file);
 enum err sealer_flush_imports(struct sealer *s) MUST_USE;
+
+/* Call ingestion_run_early().  After ERR_OK, the draft needs none of the bytes that it had in the
+ * data log. */
+enum err sealer_ingest_early(struct sealer *s, const struct early_job *early) MUST_USE;
 
 #endif

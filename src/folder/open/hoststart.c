@@ -642,15 +642,15 @@ static enum err start_reclaim(struct host *h)
 static enum err start_hands(struct host *h)
 {
 	enum err e = start_reader(h);
-	struct sealer_config sc = {.files = h->files,
-				   .reader = h->reader,
-				   .marks = &h->marks,
-				   .node = h->node,
-				   .folder = h->folder,
-				   .arg = h,
-				   .lock = lock_cb,
-				   .unlock = unlock_cb,
-				   .step = step_cb};
+	struct ingestion_config sc = {.files = h->files,
+				      .reader = h->reader,
+				      .marks = &h->marks,
+				      .node = h->node,
+				      .folder = h->folder,
+				      .arg = h,
+				      .lock = lock_cb,
+				      .unlock = unlock_cb,
+				      .step = step_cb};
 
 	if (!e)
 		e = start_reclaim(h);

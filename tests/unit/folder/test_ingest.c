@@ -71,7 +71,7 @@ static void begin(bool without_credit)
 /* Write and close a new file.  Unless it is a copy of the previous one, its bytes are unique. */
 static void put_file(size_t size, bool copy)
 {
-	static uint8_t data[SEALER_SMALL + 1];
+	static uint8_t data[INGESTION_SMALL + 1];
 	static unsigned number;
 	char name[16];
 
@@ -192,9 +192,9 @@ static void test_large_files_share_a_separate_flush(void **state)
 {
 	(void)state;
 	begin(true);
-	put_file(SEALER_SMALL + 1, false);
-	put_file(SEALER_SMALL, false);
-	put_file(SEALER_SMALL + 1, false);
+	put_file(INGESTION_SMALL + 1, false);
+	put_file(INGESTION_SMALL, false);
+	put_file(INGESTION_SMALL + 1, false);
 	put_file(SMALL, false);
 	assert_true(host_settle(host, PATIENCE_MS));
 	assert_int_equal(flushes, 2);
