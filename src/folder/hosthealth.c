@@ -230,7 +230,14 @@ void hosthealth_stepped(struct host *h, const struct event *ev)
 
 uint64_t host_space_needed(const struct host *h, const struct files_space *s, size_t len)
 {
-	return 2 * len + h->unsealed + files_ingestion_overhead(s);
+	const uint64_t own = 2 * len + h->unsealed + files_ingestion_overhead(s);
+
+	if (!h->parent)
+		return own;
+	/* Ignored files are on the same disk, so they leave the space that shared drafts need. */
+	const struct files_space shared = {.data_bytes = h->parent->unsealed};
+
+	return own + shared.data_bytes + files_ingestion_overhead(&shared);
 }
 
 static bool lacks_free_space(struct host *h)

@@ -7,10 +7,13 @@
  *
  * Not every quota can be read (os/quota.h).  If a write is refused on a disk with room, a device
  * that can evict takes the size of its store for the size of the disk.  It drops that assumption
- * after a day, and whenever the assumption itself would stop a write or a download.
+ * after a day, whenever the assumption itself would stop a write or a download, and if evictions
+ * have not made room within it.
  *
  * I1  a data log segment is removed when no row needs it, no write to it still awaits its step, and
  *     the index has committed that: so neither memory nor a replay refers to it
+ * I2  ignored files leave the space that shared files were promised, by a write or a reservation.
+ *     Both stores spend the credit of the shared one.
  */
 #include "folder/hostspace.h"
 #include "base/duration.h"
@@ -42,6 +45,9 @@
 #define FUTILE_USEC (5 * SECOND_USEC) /* the margin is open for so long after a futile wait */
 #define TRIM_USEC (SECOND_USEC / 2)
 #define QUOTA_SETTLE_USEC (10 * SECOND_USEC) /* freed space may take so long to become usable */
+#define NEW_STORE_BYTES                                                                            \
+	(UINT64_C(6) << 20) /* its reserve, and the margins of journal and index                   \
+			     */
 #define QUOTA_LASTS_USEC (DAY_MS * UINT64_C(1000))
 
 struct spare_segment { /* of the data log: seen without use */
@@ -73,6 +79,16 @@ struct space {
 static struct space *state_of(const struct host *h)
 {
 	return jobs_state(h->jobs, JOB_SPACE);
+}
+
+static struct host *folder_of(struct host *h)
+{
+	return h->parent ? h->parent : h;
+}
+
+static _Atomic int64_t *credit_of(struct host *h)
+{
+	return &state_of(folder_of(h))->credit; /* I2 */
 }
 
 static uint64_t disk_free(const struct files_space *s)
@@ -133,17 +149,33 @@ static void assume_quota(struct host *folder)
 
 void hostspace_review_quota(struct host *h)
 {
-	const uint64_t age_usec = clock_usec() - state_of(h)->quota_usec;
+	const uint64_t since = state_of(h)->quota_usec, now = clock_usec();
 	struct node_keeping keeping;
+	struct files_space s;
 
-	if (!files_is_limited(h->files) || age_usec < QUOTA_SETTLE_USEC)
+	if (!files_is_limited(h->files))
 		return;
+	if (now < since + QUOTA_SETTLE_USEC) {
+		jobs_schedule(h->jobs, JOB_CARE, since + QUOTA_SETTLE_USEC);
+		return;
+	}
 	node_keeping(h->node, &keeping);
-	const bool is_stuck =
-		keeping.no_room && !node_cache_is_busy(h->node) && !reclaim_is_busy(h->reclaim);
+	const bool is_full =
+		!files_space(h->files, &s) && disk_free(&s) < host_space_needed(h, &s, CREDIT_MAX);
+	const bool is_freeing = node_cache_is_busy(h->node) || reclaim_is_busy(h->reclaim);
 
-	if (is_stuck || age_usec >= QUOTA_LASTS_USEC)
+	if (((keeping.no_room || is_full) && !is_freeing) || now >= since + QUOTA_LASTS_USEC)
 		files_end_limit(h->files);
+}
+
+/* End an assumed quota that is about to refuse something, because the real one may have been
+ * raised.  Return true if there was one. */
+static bool doubt_quota(struct host *h)
+{
+	const bool was_limited = files_is_limited(h->files);
+
+	files_end_limit(h->files);
+	return was_limited;
 }
 
 /* ---- giving up bytes ---- */
@@ -224,7 +256,7 @@ static bool room_wait_is_over(void *arg)
  */
 static bool make_room(struct host *h, const struct files_space *s, uint64_t need)
 {
-	struct room_wait w = {.host = h->parent ? h->parent : h, .need = need};
+	struct room_wait w = {.host = folder_of(h), .need = need};
 	const struct job *care = jobs_get(w.host->jobs, JOB_CARE);
 	struct space *c = state_of(w.host);
 	const bool waits = disk_free(s) < need;
@@ -248,7 +280,7 @@ static bool make_room(struct host *h, const struct files_space *s, uint64_t need
 
 void hostspace_await_quota(struct host *h, size_t len)
 {
-	struct host *folder = h->parent ? h->parent : h;
+	struct host *folder = folder_of(h);
 	struct files_space s;
 
 	host_lock(folder);
@@ -378,8 +410,10 @@ void hostspace_await_data_log(struct host *h)
 	remove_plain_files(h);
 	if (!h->health.no_space) /* only the first refusal is slow */
 		await_sealer(h);
-	if (data_log_bytes(h) > h->unsealed)
-		(void)host_trim_data_log(h);
+	const bool has_trimmed = data_log_bytes(h) > h->unsealed && host_trim_data_log(h) > 0;
+
+	if (!has_trimmed && !h->health.no_space) /* Another program may just have freed space. */
+		files_update_space(h->files);
 }
 
 void hostspace_look_soon(struct host *h)
@@ -417,10 +451,21 @@ static uint64_t room_for(uint64_t reserved)
 	return reserved + MIN(reserved, HOST_TWICE_BYTES);
 }
 
+/* Return the space that ignored files leave for the reservations of shared files (I2). */
+static uint64_t room_for_shared(struct host *h)
+{
+	const struct files_space written = {.data_bytes =
+						    h->parent ? state_of(h->parent)->reserved : 0};
+
+	return room_for(written.data_bytes) + files_ingestion_overhead(&written);
+}
+
 /* The other way round: how many can be reserved in all. */
 static uint64_t reservable(struct host *h, const struct files_space *s)
 {
-	const uint64_t unsealed = h->unsealed, have = disk_free(s) - MIN(disk_free(s), unsealed);
+	const uint64_t promised =
+		h->parent ? host_space_needed(h, s, 0) + room_for_shared(h) : h->unsealed;
+	const uint64_t have = disk_free(s) - MIN(disk_free(s), promised);
 
 	return have - MIN(have / 2, HOST_TWICE_BYTES);
 }
@@ -436,6 +481,22 @@ static enum err reserve(struct host *h, struct event *ev)
 	}
 	host_end(h, &a);
 	return e;
+}
+
+static uint64_t reserved_now(struct host *h)
+{
+	struct event ev = {.kind = EV_RESERVE};
+
+	if (state_of(h)->reserved_known && !state_of(h)->reserved)
+		return 0;
+	return reserve(h, &ev) ? 0 : ev.reserve.unused;
+}
+
+/* Bring room_for_shared() up to date, because writes use reservations up.  No lock. */
+static void review_shared(struct host *h)
+{
+	if (h->parent)
+		(void)reserved_now(h->parent);
 }
 
 /* The replica takes all of a plain file for a hole, so tell it which parts need room. */
@@ -458,7 +519,7 @@ static enum err reserve_holes(struct host *h, struct plain_id id, struct event *
 	return e;
 }
 
-enum err host_reserve(struct host *h, uint64_t file, uint64_t off, uint64_t len)
+static enum err try_reserve(struct host *h, uint64_t file, uint64_t off, uint64_t len)
 {
 	struct event ev = {.kind = EV_RESERVE, .reserve = {.file = file, .off = off, .len = len}};
 	struct files_space s;
@@ -471,18 +532,17 @@ enum err host_reserve(struct host *h, uint64_t file, uint64_t off, uint64_t len)
 		e = files_space(h->files, &s);
 	if (e)
 		return e;
-	state_of(h)->credit = 0;
+	*credit_of(h) = 0;
+	review_shared(h);
 	ev.reserve.most = reservable(h, &s);
 	return id.number ? reserve_holes(h, id, &ev) : reserve(h, &ev);
 }
 
-static uint64_t reserved_now(struct host *h)
+enum err host_reserve(struct host *h, uint64_t file, uint64_t off, uint64_t len)
 {
-	struct event ev = {.kind = EV_RESERVE};
+	const enum err e = try_reserve(h, file, off, len);
 
-	if (state_of(h)->reserved_known && !state_of(h)->reserved)
-		return 0;
-	return reserve(h, &ev) ? 0 : ev.reserve.unused;
+	return e == ERR_NOSPC && doubt_quota(h) ? try_reserve(h, file, off, len) : e;
 }
 
 /* Reduce the free space of a disk to that which programs can use. */
@@ -545,7 +605,9 @@ static enum err check_room(struct host *h, struct inode_id inode, size_t len)
 
 	if (e)
 		return e;
-	const uint64_t need = host_space_needed(h, &s, len);
+	review_shared(h);
+	const uint64_t need = host_space_needed(h, &s, len) + room_for_shared(h);
+
 	if (make_room(h, &s, need))
 		e = files_space(h->files, &s);
 	if (e)
@@ -559,13 +621,13 @@ static enum err check_room(struct host *h, struct inode_id inode, size_t len)
 	if (have / SEGMENTS_IN_FREE_SPACE < DATA_SEGMENT_BYTES)
 		files_data_end_segment(
 			h->files, (uint32_t)MAX(have / SEGMENTS_IN_FREE_SPACE, SEGMENT_BYTES_MIN));
-	state_of(h)->credit = (int64_t)MIN((left - MIN(left, kept)) / 4, (uint64_t)CREDIT_MAX);
+	*credit_of(h) = (int64_t)MIN((left - MIN(left, kept)) / 4, (uint64_t)CREDIT_MAX);
 	return have < need || (left < kept && !has_reserved(h, inode)) ? fail(ERR_NOSPC) : ERR_OK;
 }
 
 enum err host_room(struct host *h, struct inode_id inode, size_t len)
 {
-	if (atomic_fetch_sub(&state_of(h)->credit, (int64_t)len) >= (int64_t)len)
+	if (atomic_fetch_sub(credit_of(h), (int64_t)len) >= (int64_t)len)
 		return ERR_OK;
 	enum err e = check_room(h, inode, len);
 
@@ -573,21 +635,14 @@ enum err host_room(struct host *h, struct inode_id inode, size_t len)
 		return e;
 	hostspace_await_data_log(h);
 	e = check_room(h, inode, len);
-	if (e == ERR_NOSPC && files_is_limited(h->files)) { /* the quota may have been raised */
-		files_end_limit(h->files);
+	if (e == ERR_NOSPC && doubt_quota(h))
 		e = check_room(h, inode, len);
-	}
 	if (e == ERR_NOSPC)
 		hostspace_refused(h);
 	return e;
 }
 
 /* ---- writes that wait for a keeper ---- */
-
-static struct host *folder_of(const struct hostspace_wait *w)
-{
-	return w->host->parent ? w->host->parent : w->host;
-}
 
 static uint64_t margin_of(const struct files_space *s)
 {
@@ -597,7 +652,22 @@ static uint64_t margin_of(const struct files_space *s)
 /* Return the free space that earlier writes and reservations need. */
 static uint64_t committed_bytes(struct host *h, const struct files_space *s)
 {
-	return host_space_needed(h, s, 0) + room_for(state_of(h)->reserved);
+	return host_space_needed(h, s, 0) + room_for(state_of(h)->reserved) + room_for_shared(h);
+}
+
+enum err hostspace_admit_private(struct host *folder)
+{
+	struct files_space s;
+
+	if (!folder->unsealed && !reserved_now(folder))
+		return ERR_OK;
+	const enum err e = files_space(folder->files, &s);
+
+	if (e)
+		return e;
+	*credit_of(folder) = 0;
+	return disk_free(&s) < committed_bytes(folder, &s) + NEW_STORE_BYTES ? fail(ERR_NOSPC)
+									     : ERR_OK; /* I2 */
 }
 
 /* Measure the disk, and return true if the write lacks space that evictions could provide. */
@@ -609,8 +679,10 @@ static bool lacks_room(struct hostspace_wait *w, struct files_space *s)
 	const uint64_t margin = is_small ? margin_of(s) / 2 : margin_of(s);
 	const uint64_t own = room_for(w->range.len);
 
-	if (disk_free(s) < committed_bytes(w->host, s) + own + margin)
+	if (disk_free(s) < committed_bytes(w->host, s) + own + margin) {
 		(void)reserved_now(w->host); /* some may have been used */
+		review_shared(w->host);
+	}
 	const uint64_t need = committed_bytes(w->host, s) + own;
 
 	w->fits = disk_free(s) >= need;
@@ -630,7 +702,7 @@ static bool is_worth_waiting(struct host *folder, const struct hostspace_wait *w
 	       w->began_usec >= c->waits.futile_until_usec;
 }
 
-enum err hostspace_check_size(struct host *h, uint64_t size)
+static enum err check_size(struct host *h, uint64_t size)
 {
 	struct files_space s;
 	const enum err e = files_space(h->files, &s);
@@ -650,17 +722,24 @@ enum err hostspace_check_size(struct host *h, uint64_t size)
 	return size - disk_free(&s) <= s.pack_bytes + s.data_bytes ? ERR_OK : fail(ERR_NOSPC);
 }
 
+enum err hostspace_check_size(struct host *h, uint64_t size)
+{
+	const enum err e = check_size(h, size);
+
+	return e == ERR_NOSPC && doubt_quota(h) ? check_size(h, size) : e;
+}
+
 bool hostspace_wait_begin(struct host *h, struct inode_id inode, struct span range,
 			  struct hostspace_wait *ret)
 {
 	struct files_space s;
 
-	if (state_of(h)->credit >= (int64_t)range.len)
+	if (*credit_of(h) >= (int64_t)range.len)
 		return false;
 	*ret = (struct hostspace_wait){.host = h, .range = range};
 	if (!lacks_room(ret, &s) || has_reserved(h, inode))
 		return false;
-	struct host *folder = folder_of(ret);
+	struct host *folder = folder_of(h);
 	struct space *c = state_of(folder);
 	const struct job *care = jobs_get(folder->jobs, JOB_CARE);
 
@@ -708,7 +787,7 @@ static bool expects_room(struct host *folder, struct hostspace_wait *w, uint64_t
 bool hostspace_wait_is_over(void *wait)
 {
 	struct hostspace_wait *w = wait;
-	struct host *folder = folder_of(w);
+	struct host *folder = folder_of(w->host);
 	struct space *c = state_of(folder);
 	const uint64_t now = clock_usec();
 	struct files_space s;
@@ -731,7 +810,7 @@ bool hostspace_wait_is_over(void *wait)
 
 void hostspace_wait_end(const struct hostspace_wait *wait)
 {
-	struct host *folder = folder_of(wait);
+	struct host *folder = folder_of(wait->host);
 	struct space *c = state_of(folder);
 
 	host_lock(folder);

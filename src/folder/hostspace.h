@@ -40,6 +40,10 @@ void hostspace_wake_waits(struct host *h); /* make host_wait() test again */
 /* Return ERR_NOSPC if a new file of this size would not fit, even after evictions.  No lock. */
 enum err hostspace_check_size(struct host *h, uint64_t size) MUST_USE;
 
+/* Return ERR_NOSPC if a new store of ignored files would take space that the folder's open files
+ * were promised.  No lock. */
+enum err hostspace_admit_private(struct host *folder) MUST_USE;
+
 /* After the file system has refused len bytes, evict if a quota may be the reason.  No lock. */
 void hostspace_await_quota(struct host *h, size_t len);
 

@@ -506,6 +506,9 @@ static void work(struct reclaim *r, bool holes_only)
 		report(REPORT_WARN, "%s: cannot free the disk space of unused contents: %s",
 		       r->c.store, err_text(e));
 	r->reported = e;
+	/* Otherwise btrfs counts the freed space for another 30 s, and the cache evicts more. */
+	if (r->low_disk && usage_totals(r->usage).released != before.released)
+		files_update_space(r->c.folder.files);
 	(void)pthread_mutex_lock(&r->mutex);
 	const struct usage_totals after = usage_totals(r->usage);
 	const bool changed =

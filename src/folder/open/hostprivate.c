@@ -5,6 +5,7 @@
  * I1  it is there whole or not at all: it is made, and removed, under another name
  */
 #include "folder/host_impl.h"
+#include "folder/hostspace.h"
 #include "folder/jobs/hosterase.h"
 #include "folder/open/hostrepair.h"
 #include "os/fdio.h"
@@ -45,13 +46,15 @@ static bool owns_names(const struct host *of)
 	return journal_check_place(files_journal(of->files)) == JOURNAL_IN_PLACE;
 }
 
-static enum err found(const struct host *of)
+static enum err found(struct host *of)
 {
 	char path[PATH_ROOM];
 
 	(void)files_remove(path_in(of, FILES_PRIVATE_NEW, path));
-	const enum err e = host_found(path, of->c.device, of->c.device_name, FILES_PRIVATE);
+	enum err e = hostspace_admit_private(of);
 
+	if (!e)
+		e = host_found(path, of->c.device, of->c.device_name, FILES_PRIVATE);
 	return e ? e : rename_in(of, FILES_PRIVATE_NEW, FILES_PRIVATE);
 }
 
