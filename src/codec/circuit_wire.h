@@ -17,7 +17,7 @@
 #define CIRCUIT_READY_LEN 20
 #define CIRCUIT_DELAY_MAX_MS 1000
 
-/* These share their numbers with enum wire_type.  They need FEATURE_CIRCUITS. */
+/* These share their numbers with enum wire_type. */
 enum circuit_type {
 	CIRCUIT_CALL = 36, /* to a relay: connect me with this device */
 	CIRCUIT_TICKET = 37, /* from a relay, to both devices */
@@ -37,7 +37,7 @@ enum circuit_reason {
 	CIRCUIT_FORBIDDEN, /* the roles do not allow this kind of circuit */
 	CIRCUIT_DISABLED, /* relaying is turned off */
 	CIRCUIT_BUSY, /* a limit was reached */
-	CIRCUIT_UNSUPPORTED, /* a device lacks FEATURE_CIRCUITS */
+	CIRCUIT_UNSUPPORTED, /* a device lacks FEATURES_REQUIRED */
 	CIRCUIT_ASK_ME, /* to a CALL for any admin: the relay is one, so no circuit is needed */
 };
 

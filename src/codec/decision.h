@@ -2,10 +2,10 @@
 /*
  * decision.h - the body of REC_DECISION, which says what a member decided about a mass change
  *
- * The record is no part of the tree, so the first release stores, relays and skips it.  It travels
- * in the log and not in the roster, which has room for only a few thousand records.  For the same
- * reason an invalid body is not malformed: the record is then skipped.  peerfs-store(5) has the
- * layout.
+ * STORED(0.1.0): the record is no part of the tree, so the first release stores, relays and skips
+ * it.  It travels in the log and not in the roster, which has room for only a few thousand records.
+ * For the same reason an invalid body is not malformed: the record is then skipped. peerfs-store(5)
+ * has the layout.
  */
 #ifndef DECISION_H
 #define DECISION_H

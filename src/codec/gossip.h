@@ -2,7 +2,7 @@
 /*
  * gossip.h - the bodies of the messages that announce and request bundles and acknowledgements
  *
- * These are the messages of FEATURE_GOSSIP; peerfs-wire(5) specifies them.  Each is a flags byte
+ * They are DELTA, PULL, CONTACTS and ACK_INDEX of peerfs-wire(5).  Each is a flags byte
  * and a list of entries of one size.  Decoded entries are borrowed from the message.
  */
 #ifndef PEERFS_GOSSIP_H

@@ -6,8 +6,9 @@
  * have the files of this later vector, except those in these ranges".  Files are ordered by size
  * class and inode id.  A keeper downloads in that order, so a few ranges describe any backlog.
  *
- * The part is stored in extra entries of the promise's vector (peerfs-wire(5)).  Releases 0.2.0 to
- * 0.4.0 take them for exclusions of files that do not exist, and so count only the base.
+ * The part is stored in extra entries of the promise's vector (peerfs-wire(5)).  STORED(0.4.0):
+ * releases 0.2.0 to 0.4.0 take them for exclusions of files that do not exist, and so count only
+ * the base.
  */
 #ifndef PEERFS_INTERIM_H
 #define PEERFS_INTERIM_H

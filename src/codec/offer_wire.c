@@ -176,8 +176,7 @@ enum err offer_wire_decode(struct bytes from, struct offer_wire_message *ret)
 	m.offers = rd_bytes(&r, rd_u16(&r));
 	m.declined = rd_bytes(&r, rd_u16(&r));
 	m.own = rd_bytes(&r, rd_u16(&r));
-	m.is_extended = rd_left(&r) > 0;
-	if (m.is_extended) {
+	if (rd_left(&r) > 0) { /* STORED(0.6.0): a stored message may end here. */
 		m.answers = rd_bytes(&r, rd_u16(&r));
 		m.paper = rd_bytes(&r, rd_u16(&r));
 	}
@@ -198,10 +197,9 @@ enum err offer_wire_decode(struct bytes from, struct offer_wire_message *ret)
 void offer_wire_encode(struct wr *w, const struct offer_wire_message *m)
 {
 	const struct bytes lists[] = {m->offers, m->declined, m->own, m->answers, m->paper};
-	const size_t count = m->is_extended ? ARRAY_LEN(lists) : ARRAY_LEN(lists) - 2;
 
 	wr_u8(w, OFFER_WIRE_TYPE);
-	for (size_t k = 0; k < count; k++) {
+	for (size_t k = 0; k < ARRAY_LEN(lists); k++) {
 		assert(lists[k].len <= UINT16_MAX);
 		wr_u16(w, (uint16_t)lists[k].len);
 		wr_bytes(w, lists[k]);

@@ -11,7 +11,7 @@
 
 #include "codec/wire.h"
 
-#define OFFER_WIRE_TYPE 50 /* a number of enum wire_type; it needs FEATURE_FOLDER_OFFERS */
+#define OFFER_WIRE_TYPE 50 /* a number of enum wire_type */
 #define OFFER_WIRE_MAX 64 /* entries in each list, except the answers */
 #define OFFER_WIRE_ANSWERS_MAX 256
 #define OFFER_WIRE_PLACE_MAX 63
@@ -21,7 +21,6 @@ struct offer_wire_message {
 	struct bytes offers; /* to the receiver; use offer_wire_next_offer() */
 	struct bytes declined; /* the tokens of offers from the receiver, HASH_LEN bytes each */
 	struct bytes own; /* the sender's own computers; use offer_wire_next_own() */
-	bool is_extended; /* It has the next two, and needs FEATURE_ANSWERS. */
 	struct bytes answers; /* in place of own; use offer_wire_next_answer() */
 	struct bytes paper; /* the public key of the user's paper, or empty */
 };

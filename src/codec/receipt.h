@@ -11,7 +11,7 @@ enum receipt_flag {
 	RECEIPT_KEEPS = 1, /* the holder is a keeper */
 	RECEIPT_FETCHING = 2, /* it is downloading kept files or their history */
 	RECEIPT_UNPUBLISHED = 4, /* it has writes that are in no bundle yet */
-	RECEIPT_UNSUPPORTED = 8, /* unsigned, from the member in between: the holder is too old */
+	/* 8 is reserved: relays up to 0.9.0 send it in an unsigned answer. */
 	RECEIPT_PENDING = 16 /* no answer yet, but the holder is making progress */
 };
 

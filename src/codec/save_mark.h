@@ -12,8 +12,9 @@
  *	bits 10-8	enum save_mark
  *	bits 7-0	0
  *
- * A mark advances the clock by at most 1/16 ms.  Releases before 0.6.0 may use such a value by
- * chance, so marks choose among versions and keep more of them, but never affect the tree.
+ * A mark advances the clock by at most 1/16 ms.  STORED(0.5.0): releases before 0.6.0 may use such
+ * a value by chance, so marks choose among versions and keep more of them, but never affect the
+ * tree.
  */
 #ifndef PEERFS_SAVE_MARK_H
 #define PEERFS_SAVE_MARK_H

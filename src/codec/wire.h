@@ -43,42 +43,37 @@ enum wire_type {
 	WIRE_OFFER = 13, /* names of pieces that the sender stores, and a number */
 	WIRE_LACK = 14, /* its answer: those of them that this side does not */
 	WIRE_NEED = 15, /* as WANT, but somebody waits; of one node also a range below it */
-	WIRE_CLOCK = 16, /* the sender's wall clock; only with FEATURE_CLOCKS */
-	WIRE_HEADS = 20, /* asks for missing roster records; only with FEATURE_ROSTER_HEADS */
-	/* Only with FEATURE_CARDS: */
+	WIRE_CLOCK = 16, /* the sender's wall clock */
+	WIRE_HEADS = 20, /* asks for missing roster records */
 	WIRE_CARDS = 21, /* address cards (codec/card.h), listed like the records of WIRE_ROSTER */
 	WIRE_CARD_DIGEST = 22, /* the hash of the sender's card index */
 	WIRE_CARD_INDEX = 23, /* the cards that the sender has; it asks for all others */
-	/* Only with FEATURE_BLOCK_LISTS: */
 	WIRE_LIST_ASK = 17, /* a helper asks for a list of live blocks */
 	WIRE_LIST = 18, /* the answer */
 	WIRE_COLLECT = 19, /* a writer suggests that a helper collect garbage */
-	/* Only with FEATURE_GOSSIP: */
 	WIRE_DELTA = 25, /* a VECTOR, as its difference from the previous one */
 	WIRE_PULL = 26, /* a request for all bundles that the sender lacks */
 	WIRE_CONTACTS = 27, /* the members with which the sender has sessions */
 	WIRE_ACK_INDEX = 28, /* which acknowledgements the sender has, or wants */
-	/* Only with FEATURE_RELAY; it uses names: */
+	/* The next one uses names: */
 	WIRE_FORWARD = 30, /* blocks to fetch from others; the number is 1 if a program waits */
-	WIRE_FULL = 32, /* replaces LACK if a helper is full; only with FEATURE_HELPER_FULL */
-	/* Only with FEATURE_HELPER_KEEPS: */
+	WIRE_FULL = 32, /* replaces LACK if a helper is full */
 	WIRE_KEEP_CHECK = 33, /* a writer asks a helper that is a keeper whether it has blocks */
 	WIRE_KEEP_STATE = 34, /* the helper's state, which may also answer a check */
 	WIRE_KEEP_PROMISE = 35, /* the promise that the writer has signed for the helper */
 	/* Only with RULE_CHECKPOINTS; both use data: */
 	WIRE_CHECKPOINT = 40, /* codec/checkpoint_format.h */
 	WIRE_HISTORY = 41, /* replica/parts/load/node_backfill.h */
-	/* Only with FEATURE_HEADERS; both use names: */
+	/* The next two use names: */
 	WIRE_HEADER_ASK = 42, /* asks for the headers of blocks */
 	WIRE_HEADERS = 43, /* the answer: the last 32 bytes of each header, or zeros */
-	/* Only with FEATURE_STORE_STATES; all use about: */
+	/* The next three use about: */
 	WIRE_STORE_CHECK = 44, /* asks a keeper to read from its disk, or answers that it has */
 	WIRE_STORE_STATE = 45, /* the state of a keeper's store */
 	WIRE_HEARD = 46, /* when some member last had a session with a device */
-	/* Only with FEATURE_RECEIPTS: */
 	WIRE_RECEIPT_ASK = 47, /* asks a device to read blocks from its disk */
 	WIRE_RECEIPT = 48, /* the answer: which of them are intact */
-	/* Only with FEATURE_BLOCK_STATES; it uses names: */
+	/* The next one uses names: */
 	WIRE_BLOCK_STATE = 49, /* the number is an enum wire_block_state */
 };
 #define WIRE_UNREAD_MAX 16384 /* manifest nodes in a LIST */
@@ -142,7 +137,7 @@ struct wire_join {
 	struct bytes name; /* the device's */
 	struct hash proof; /* keyed hash under the token's secret of the session's hash */
 	struct hash token; /* hash of the token's secret */
-	const uint8_t *signature; /* people_record_sign(), or NULL; only with FEATURE_INVITATIONS */
+	const uint8_t *signature; /* people_record_sign(), or NULL */
 };
 struct wire_list_ask {
 	uint64_t salt; /* of the filter (codec/block_filter.h); it also identifies the request */

@@ -7,9 +7,9 @@
  * failure the journal is cut at the first such entry whose bytes are missing.  A later rename is
  * therefore never seen without the contents, although nothing is flushed for it (plain_journal.h).
  *
- * Some files stay in blocks.  Small ones are cheaper there.  Large ones of an older store would
- * have to be copied, so they wait until they are rewritten.  SQLite's files are overwritten in
- * place, and only blocks keep such writes in order over a power failure.
+ * Some files stay in blocks.  Small ones are cheaper there.  STORED(0.1.0): large ones of an older
+ * store would have to be copied, so they wait until they are rewritten.  SQLite's files are
+ * overwritten in place, and only blocks keep such writes in order over a power failure.
  *
  * I1  the attribute NODE_PLAIN_KEY alone decides where the contents of a file are.  It changes only
  *     when the other form is complete

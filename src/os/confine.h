@@ -51,7 +51,7 @@ unsigned confine_to_udp(void);
 /* Return true if this process is known to have any of these protections. */
 bool confine_has(unsigned any);
 
-/* After exec(), learn the protections of the previous program.  Version 0.2.0 recorded none. */
+/* After exec(), learn the protections of the previous program.  It may have recorded none. */
 void confine_inherit(void);
 
 #endif

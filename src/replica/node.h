@@ -47,7 +47,6 @@ struct node_config {
 	const struct sign_pair
 		*reader; /* a member that reads the store of another device, or NULL */
 	uint32_t rules; /* the tree rules that this replica supports; 0: as the first release */
-	bool shares_invitations; /* false: it ignores MEMBER_PEOPLE records, as 0.4.0 does */
 	struct node_io io; /* optional */
 	uint32_t checkpoint_bytes; /* tests: the least log for a checkpoint, and its page size; or 0
 				    */

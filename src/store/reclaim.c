@@ -179,7 +179,7 @@ static enum err punch_holes(struct reclaim *r)
 	enum err e = index_flush(r->c.folder.index); /* I1 */
 	struct wr scratch = {0}; /* packs_free() changes it */
 
-	if (e == ERR_NOSPC) /* there is no reserve, as in a store of the first release */
+	if (e == ERR_NOSPC) /* STORED(0.1.0): such a store has no reserve */
 		e = index_mark_outdated(r->c.folder.index);
 	wr_bytes(&scratch, wr_view(&list));
 	index_position(r->c.folder.index, &journal, &pack);

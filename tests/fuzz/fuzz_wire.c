@@ -67,7 +67,8 @@ static void try_offers(struct bytes input)
 	m.offers = wr_view(&offers);
 	m.own = wr_view(&computers);
 	offer_wire_encode(&w, &m);
-	assert(bytes_equal(wr_view(&w), input));
+	/* The input may lack the last two lists, which are then empty. */
+	assert(bytes_prefix(wr_view(&w), input) && (w.len == input.len || w.len == input.len + 4));
 	wr_fini(&offers);
 	wr_fini(&computers);
 	wr_fini(&answers);

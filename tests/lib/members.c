@@ -2,6 +2,7 @@
 /* members.c - helpers for tests of membership: see members.h */
 #include "members.h"
 #include "replica/node_impl.h"
+#include "replica/parts/peers/admit.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka needs the headers above. */
@@ -73,6 +74,27 @@ enum err members_decide(struct side *by, enum member_kind what, const struct sid
 	struct event ev = {.kind = EV_ADMIT, .member = {what, whom->config.device.pub, role}};
 
 	return pair_step(by, &ev);
+}
+
+void members_invite_unrecorded(struct side *by, const uint8_t secret[KEY_LEN], int64_t expires_ms,
+			       uint16_t uses)
+{
+	struct wr body = {0}, entry = {0};
+	struct hash token;
+
+	hash_blake((struct bytes){secret, KEY_LEN}, &token);
+	wr_raw(&body, token.b, HASH_LEN);
+	wr_raw(&body, secret, KEY_LEN);
+	wr_u8(&body, ROLE_WRITER);
+	wr_u64(&body, (uint64_t)expires_ms);
+	wr_u16(&body, (uint16_t)(uses - 1));
+	assert_int_equal(admit_replay(&(struct step){.kv = by->kv}, wr_view(&body)), ERR_OK);
+	wr_u8(&entry, J_TOKEN);
+	wr_u32(&entry, (uint32_t)body.len);
+	wr_bytes(&entry, wr_view(&body));
+	pair_append(by, wr_view(&entry));
+	wr_fini(&entry);
+	wr_fini(&body);
 }
 
 uint32_t members_records(const struct side *s)

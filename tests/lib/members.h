@@ -45,4 +45,8 @@ struct members_flood {
 /* Send a device records in its present session, without regard to any limit. */
 void members_flood(struct side *to, const struct members_flood *f);
 
+/* Store a writer's invitation as 0.4.0 did: in the journal, but not in the roster. */
+void members_invite_unrecorded(struct side *by, const uint8_t secret[KEY_LEN], int64_t expires_ms,
+			       uint16_t uses);
+
 #endif

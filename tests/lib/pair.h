@@ -126,6 +126,8 @@ void pair_stop(struct side *s); /* as kill -9 would */
 void pair_start(struct side *s); /* from journal and packs alone */
 /* Stop it, and put its disk back to what it was when that copy of the side was made. */
 void pair_put_back(struct side *s, const struct side *image);
+/* Append a frame to the journal, without applying it. */
+void pair_append(struct side *s, struct bytes payload);
 /* A node on fresh rows (or on a copy of those of frame from - 1) that replays frames [from, to). */
 struct node *pair_replay(struct side *s, uint32_t from, uint32_t to, struct kv *kv);
 enum err pair_replay_open(void *side, struct bytes raw, struct bundle **ret);

@@ -713,7 +713,6 @@ void simnode_upgrade(struct simnode *n, uint64_t len)
 		(void)world_timer_of(n, TIMER_START, len);
 	}
 	n->config.rules = RULES_SUPPORTED;
-	n->config.shares_invitations = true;
 	snapshot_drop(&n->snap); /* the index of another version is rebuilt */
 	snapshot_drop(&n->image.snap);
 	oracle_upgraded(n);

@@ -459,7 +459,6 @@ static void node_setup(struct world *w, uint32_t k)
 	n->config.read_timeout_ms = 20000;
 	n->config.keep_ms = p->keep_ms ? p->keep_ms : TIMING_KEEP_MS;
 	n->config.rules = p->rules;
-	n->config.shares_invitations = p->rules & RULE_CHECKPOINTS;
 	n->config.checkpoint_bytes = w->p->checkpoint_bytes;
 	const bool warns = p->brake > DECIDING_WARNS;
 	const uint32_t limit = warns ? p->brake - DECIDING_WARNS : p->brake;

@@ -28,7 +28,7 @@ void supervisor_wake_locked(const struct paths *p);
 bool supervisor_restart(const struct paths *p);
 
 /* Return true if the supervisor runs in the daemon's control group.  It may not after its own
- * crash, or after an upgrade from 0.7.0, because a command has started it then. */
+ * crash, because a command has started it then. */
 bool supervisor_is_in_unit(const struct paths *p);
 
 /* Stop the supervisor and the companions, unless a daemon is running. */

@@ -377,7 +377,6 @@ static enum err start_node(struct host *h)
 		.is_read_only = hostbucket_is_read_only(h),
 		.is_private = h->c.is_private,
 		.rules = RULES_SUPPORTED,
-		.shares_invitations = !h->c.is_private,
 		.io = hostio_of(h, has_checkpoints(h)),
 		.brake = {h->c.brake ? BRAKE_PERCENT : 0, BRAKE_FILES, 0, h->c.brake_warns}};
 	struct aside_path aside;
@@ -552,8 +551,9 @@ static enum err look_where(struct host *h, bool *moved)
 }
 
 /*
- * Raise the version of an older store before adding entries that older programs cannot replay.
- * A store must open on a full disk too, and the first append tries again in that case.
+ * STORED(0.1.0): raise the version of an older store before adding entries that older programs
+ * cannot replay. A store must open on a full disk too, and the first append tries again in that
+ * case.
  */
 static enum err raise_version(struct host *h)
 {

@@ -14,7 +14,7 @@
 void twin_dates_copy(struct unionfs *u, const struct twins *dir);
 
 /* Derive the dates from the ignored entries.  They are not in the journal, so a crash can lose
- * them, and releases before 0.7.0 did not store them. */
+ * them.  STORED(0.6.0): such a store has none. */
 void twin_dates_restore(struct unionfs *u);
 
 #endif

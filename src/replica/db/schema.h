@@ -92,8 +92,8 @@
 	X(STATE_EXPIRY,     'w') /* node_clock: the expiry clock */ \
 	X(STATE_THIN,       'T') /* thin: since when and how far the history is thinned */ \
 	X(STATE_PIN,        'p') /* node_keep: pinned files and directories */ \
-	X(STATE_CONFIRMED,  'v') /* reserved: written by releases before 0.5.0 */ \
-	X(STATE_CUSTODY,    'o') /* reserved: written by releases before 0.5.0 */ \
+	X(STATE_CONFIRMED,  'v') /* STORED(0.4.0): reserved, and not reused */ \
+	X(STATE_CUSTODY,    'o') /* STORED(0.4.0): reserved, and not reused */ \
 	X(STATE_DEFERRED,   'E') /* deferred: files whose eviction waits for a keeper */ \
 	X(STATE_CONTACT,    'l') /* node_contact, node_heard, node_stores: per device */ \
 	X(STATE_SPARED,     'L') /* spared: the last readable versions of files */ \

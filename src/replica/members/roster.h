@@ -126,19 +126,12 @@ enum err roster_write(struct roster *r, const struct member_record *m, int64_t w
 
 /* ---- limits on writing: roster_quota.c ---- */
 
-/* The first release takes this many records in all, and more only from admins. */
+/* The first release took this many records in all. */
 #define ROSTER_OLD_MAX 12288
-#define ROSTER_OLD_ADMIN_MAX 16384
 /* A record uses one unit of its author's quota, and another for each full ROSTER_QUOTA_BYTES. */
 #define ROSTER_QUOTA 16384
 #define ROSTER_QUOTA_BYTES 1024
 #define ROSTER_QUOTA_RESERVE 1024 /* units that are kept for essential records */
-
-/* Return true if a member, possibly a helper, has not stated RULE_LARGE_ROSTER. */
-bool roster_has_old_member(const struct roster *r);
-
-/* Return true if the folder must still work with the first release. */
-bool roster_keeps_old_limits(const struct roster *r);
 
 /* Return true if the roster has reached a limit of the first release. */
 bool roster_is_large(const struct roster *r);

@@ -13,8 +13,6 @@
  *  2. Once it is used up, members refuse that device's records in their sessions with that device.
  *     They still take them from any other member, so they all end up with the same records.
  *     The same goes for a second retirement, because concurrent ones are expensive to evaluate.
- *  3. The first release refuses records beyond a fixed size.  While the folder has to work with it,
- *     devices stop at that size, except for the records that revoke, give keys or state features.
  */
 #include "replica/members/roster_impl.h"
 
@@ -38,27 +36,6 @@ static uint32_t quota_left(const struct roster *r, uint32_t device)
 	return left((uint64_t)seat->quotas * ROSTER_QUOTA, seat->quota_used);
 }
 
-bool roster_has_old_member(const struct roster *r)
-{
-	for (uint32_t k = 0; k < r->now.members; k++) {
-		const struct roster_member *m = &r->members[k];
-
-		if (m->role != ROLE_NONE && !m->sheet && !(m->rules & RULE_LARGE_ROSTER))
-			return true;
-	}
-	return false;
-}
-
-bool roster_keeps_old_limits(const struct roster *r)
-{
-	if (r->now.needed & RULE_LARGE_ROSTER)
-		return false;
-	if (r->now.has_owner) /* Otherwise a thief could leave the paper no room to admit a device.
-			       */
-		return false;
-	return (r->now.forbidden & RULE_LARGE_ROSTER) || roster_has_old_member(r);
-}
-
 bool roster_is_large(const struct roster *r)
 {
 	return r->count >= ROSTER_OLD_MAX || r->now.members >= MEMBERS_MAX;
@@ -66,17 +43,13 @@ bool roster_is_large(const struct roster *r)
 
 uint32_t roster_spare(const struct roster *r)
 {
-	const uint32_t own = left(quota_left(r, ROSTER_SELF), ROSTER_QUOTA_RESERVE);
-
-	return roster_keeps_old_limits(r) ? MIN(own, left(ROSTER_OLD_MAX, r->count)) : own;
+	return left(quota_left(r, ROSTER_SELF), ROSTER_QUOTA_RESERVE);
 }
 
 bool roster_has_room_for(const struct roster *r, uint8_t kind)
 {
 	if (is_essential(kind))
 		return quota_left(r, ROSTER_SELF) > 0;
-	if (r->now.at[ROSTER_SELF].role == ROLE_ADMIN)
-		return r->count < ROSTER_OLD_ADMIN_MAX || !roster_keeps_old_limits(r);
 	return roster_spare(r) > 0;
 }
 

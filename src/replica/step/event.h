@@ -145,11 +145,11 @@ enum event_kind {
 	EV_HEADS, /* message */
 	EV_CARDS, /* message: WIRE_CARDS, WIRE_CARD_DIGEST or WIRE_CARD_INDEX */
 	EV_VECTOR, /* vector: takes vec */
-	EV_GOSSIP, /* gossip: a message of FEATURE_GOSSIP */
+	EV_GOSSIP, /* gossip: a message of codec/gossip.h */
 	EV_ACK, /* message.bytes: an acknowledgement, decoded here */
 	EV_CLOCK, /* message.bytes: a clock message, decoded here; empty: only look at the clock */
 	EV_BLOCK_LIST, /* block_list: a WIRE_LIST_ASK, WIRE_LIST or WIRE_COLLECT */
-	EV_KEEP_MESSAGE, /* keep_message: of FEATURE_HELPER_KEEPS, _STORE_STATES or _RECEIPTS */
+	EV_KEEP_MESSAGE, /* keep_message: about a helper's promise, a store or a receipt */
 	EV_CHECKPOINT, /* body: that of a WIRE_CHECKPOINT */
 	EV_HISTORY, /* body: that of a WIRE_HISTORY */
 	EV_BUNDLE, /* bundle: takes it; signature verified, opened if we hold the key */

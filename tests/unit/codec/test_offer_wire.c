@@ -78,8 +78,9 @@ static void test_example(void **state)
 	assert_false(offer_wire_next_offer(&m.offers, &got));
 	/* Releases 0.2.0 to 0.5.0 would skip it for the same reason. */
 	assert_int_equal(wire_decode(wr_view(&w), &(struct wire_message){0}), ERR_VERSION);
-	for (size_t len = 0; len < w.len; len++)
-		assert_int_equal(offer_wire_decode((struct bytes){w.at, len}, &m), ERR_MALFORMED);
+	for (size_t len = 0; len < w.len; len++) /* Release 0.6.0 stored only three lists. */
+		assert_int_equal(offer_wire_decode((struct bytes){w.at, len}, &m),
+				 len == w.len - 4 ? ERR_OK : ERR_MALFORMED);
 	for (size_t len = 1; len < offers.len; len++)
 		assert_int_equal(decode_lists((struct bytes){offers.at, len}, bytes_text(""),
 					      bytes_text("")),
@@ -142,14 +143,13 @@ static void test_lengths_of_lists(void **state)
 
 static enum err decode_extended(struct bytes answers, struct bytes paper)
 {
-	struct offer_wire_message m = {.is_extended = true, .answers = answers, .paper = paper};
+	struct offer_wire_message m = {.answers = answers, .paper = paper};
 	auto_wr w = {0};
 
 	offer_wire_encode(&w, &m);
 	const enum err e = offer_wire_decode(wr_view(&w), &m);
 
-	assert_true(e || (m.is_extended && bytes_equal(m.answers, answers) &&
-			  bytes_equal(m.paper, paper)));
+	assert_true(e || (bytes_equal(m.answers, answers) && bytes_equal(m.paper, paper)));
 	return e;
 }
 

@@ -323,7 +323,7 @@ static void test_calls_are_declined(void **state)
 	assert_int_equal(call(t, CIRCUIT_SESSION, BETA), CIRCUIT_ABSENT);
 	assert_int_equal(call(t, CIRCUIT_SESSION, ALPHA), CIRCUIT_FORBIDDEN);
 	assert_int_equal(call(t, CIRCUIT_JOIN, BETA), CIRCUIT_FORBIDDEN);
-	t->at[BETA].link->features &= ~FEATURE_CIRCUITS;
+	t->at[BETA].link->features &= ~FEATURES_REQUIRED;
 	dial_relay(t, BETA, false);
 	assert_int_equal(call(t, CIRCUIT_SESSION, BETA), CIRCUIT_UNSUPPORTED);
 	t->relays = false;

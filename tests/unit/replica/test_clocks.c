@@ -2,7 +2,7 @@
 /* test_clocks.c - devices whose clocks disagree, jump and come back */
 #include "codec/features.h"
 #include "codec/hlc.h"
-#include "pair.h"
+#include "members.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/tree/query/past.h"
 #include <setjmp.h>
@@ -380,7 +380,10 @@ static enum refuse_code join_with(int64_t invite_skew_ms, int64_t revoke_skew_ms
 	p.a.skew_ms = invite_skew_ms;
 	invite.invite.role = ROLE_WRITER;
 	invite.invite.expires_ms = now(&p) + invite_skew_ms + DAY;
-	assert_int_equal(pair_step(&p.a, &invite), ERR_OK);
+	if (revoke_skew_ms) /* That event ends only these.  The daemon cancels the recorded ones. */
+		members_invite_unrecorded(&p.a, invite.invite.secret, invite.invite.expires_ms, 1);
+	else
+		assert_int_equal(pair_step(&p.a, &invite), ERR_OK);
 	p.a.skew_ms = revoke_skew_ms;
 	revoke.invite.revoke = true;
 	if (revoke_skew_ms)

@@ -41,7 +41,7 @@ static struct map *told; /* session -> a hash of what it was sent; only for the 
 
 /* ---- a review ---- */
 
-/* Append the answers that a device is told.  Release 0.6.0 takes only those that are a yes. */
+/* Append the answers that a device is told. */
 static void write_answers(const struct mine *m, const struct loop_offers_session *s,
 			  struct wr *list)
 {
@@ -60,7 +60,7 @@ static void write_answers(const struct mine *m, const struct loop_offers_session
 static void write_message(struct review *r, const struct loop_offers_session *s, bool with_sizes,
 			  struct wr *w)
 {
-	struct offer_wire_message message = {.is_extended = true};
+	struct offer_wire_message message = {0};
 	auto_wr offers = {0};
 	auto_wr declined = {0};
 	auto_wr answers = {0};

@@ -13,8 +13,8 @@
  * - Any other MEMBER_ACCEPT comes from a device that held the change.  It dismisses the alert.
  * - A MEMBER_REJECT quarantines the change, and the alert goes with the rebuild.  If another member
  *   has built on the change, it is applied after all, and raises an alert on the holders too.
- * - The first release holds the records that undo a mass rewrite.  Every other writer that finds
- *   them harmless releases them.
+ * - A member may hold the records that undo a mass rewrite.  Every other writer that finds them
+ *   harmless releases them.
  *
  * tree/alert_rows.h has the query for collectors, alert_rows_protects().
  */

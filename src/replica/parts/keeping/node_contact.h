@@ -15,7 +15,7 @@ bool node_contact_end_step(struct node *n, const struct event *ev);
 enum err node_contact_on_replaced(struct node *n, struct event *ev) MUST_USE; /* EV_REPLACED */
 enum err node_contact_on_distrust(struct node *n, struct event *ev) MUST_USE; /* EV_DISTRUST */
 
-/* Handle an EV_KEEP_MESSAGE of FEATURE_STORE_STATES. */
+/* Handle an EV_KEEP_MESSAGE with STORE_CHECK, STORE_STATE or HEARD. */
 enum err node_contact_on_message(struct node *n, struct event *ev) MUST_USE;
 
 /* Treat a keeper as unreachable until it passes a check of its store. */

@@ -305,11 +305,6 @@ static enum err on_receipt(struct node *n, struct peer *from, const struct recei
 		return ERR_OK;
 	if (!device_equal(&receipt->head.holder, &batch->request.holder))
 		return ERR_OK;
-	/* 0.8.0 and 0.9.0 answer for a holder that is too old to give one.  That is no receipt. */
-	if (receipt->flags & RECEIPT_UNSUPPORTED) {
-		batch->phase = RECEIPTS_CHOOSING;
-		return ERR_OK;
-	}
 	/* A bad signature counts as silence.  The member in between may not be to blame. */
 	if (receipt_verify(receipt, list_names(batch)))
 		receipts_take(batch, receipt, n->now + NODE_STORES_ANSWER_USEC);

@@ -23,7 +23,7 @@ struct absent_blocks { /* a walk over the blocks of a version that are not on th
 enum err node_receipts_next_absent(struct node *n, struct bytes manifest,
 				   struct absent_blocks *absent) MUST_USE;
 
-/* Handle an EV_KEEP_MESSAGE of FEATURE_RECEIPTS. */
+/* Handle an EV_KEEP_MESSAGE with RECEIPT_ASK or RECEIPT. */
 enum err node_receipts_on_message(struct node *n, struct event *ev) MUST_USE;
 
 extern const struct part node_receipts_part;

@@ -20,7 +20,7 @@ static void token_key(struct step_key *k, const struct hash *token)
 }
 
 /* Body of J_TOKEN: token hash 32, secret 32, role u8, expiry u64, further uses u16, time of issue
- * u64.  Older entries lack the last field, or the last two. */
+ * u64.  STORED(0.4.0): older entries lack the last field, or the last two. */
 enum err admit_replay(struct step *s, struct bytes body)
 {
 	struct rd r = rd_of(body);
@@ -223,7 +223,7 @@ static enum err refuse(struct step *s, const struct peer *to, enum refuse_code c
 static enum err check_rules(struct step *s, const struct peer *joiner, enum role role,
 			    const struct admit_history *history)
 {
-	/* The first release prints this text too, up to 127 bytes. */
+	/* The joiner prints this text, up to 127 bytes. */
 	static const char text[] = "the folder needs a newer version of peerfs. Upgrade peerfs on "
 				   "this device, then join again";
 	const struct wire_message m = {.type = WIRE_REFUSE,
@@ -333,7 +333,7 @@ static enum err check_proof(struct step *s, const struct peer *from, const struc
 static enum err check_signature(const struct admit_history *history, const struct peer *from,
 				const struct wire_join *join, struct token *ret)
 {
-	if (!history->people || !history->is_admin)
+	if (!history->is_admin)
 		return ERR_NOENT;
 	const struct people_invitation *i =
 		roster_people_find_invitation(history->people, &join->token);
@@ -353,8 +353,7 @@ static enum err check_signature(const struct admit_history *history, const struc
 
 static bool is_offered_to_another(const struct people *people, const struct wire_join *join)
 {
-	const struct people_invitation *i =
-		people ? roster_people_find_invitation(people, &join->token) : NULL;
+	const struct people_invitation *i = roster_people_find_invitation(people, &join->token);
 
 	return i && i->terms.is_offer && !device_equal(&i->terms.key, &join->device);
 }
@@ -362,12 +361,12 @@ static bool is_offered_to_another(const struct people *people, const struct wire
 static enum people_bar find_bar(const struct roster *r, struct people *people,
 				const struct wire_join *join, const struct token *t)
 {
-	/* An older version revokes only the row, even of a recorded invitation. */
-	const bool is_recorded = people && t->role != ROLE_NONE &&
-				 roster_people_find_invitation(people, &join->token);
+	/* STORED(0.4.0): an older version revokes only the row, even of a recorded invitation. */
+	const bool is_recorded =
+		t->role != ROLE_NONE && roster_people_find_invitation(people, &join->token);
 	const enum people_bar bar = is_recorded ? BAR_NONE : unrecorded_bar(r, &join->token, t);
 
-	if (bar != BAR_NONE || !people)
+	if (bar != BAR_NONE)
 		return bar;
 	return roster_people_bar_for(people, &join->token, &join->device);
 }

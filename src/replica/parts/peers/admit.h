@@ -38,7 +38,7 @@ enum err admit_again(struct step *s, struct roster *r, const struct roster_warni
 struct admit_history { /* of the inviter */
 	const struct vector *applied; /* the newcomer takes this much without asking; borrowed */
 	uint32_t needed_rules; /* the tree rules on which it depends */
-	struct people *people; /* NULL: behave as 0.4.0 */
+	struct people *people;
 	bool is_admin;
 };
 /* Somebody asks to join (EV_JOIN): a roster record in *record (to be added by the caller), or a

@@ -405,8 +405,8 @@ enum err node_net_join(struct node *n, struct event *ev, uint32_t needed_rules)
 		return fail(ERR_MALFORMED);
 	if (node_dates_has_ended(n, &from->device)) /* Any invitation lets a member in again. */
 		return refuse_ended(n, from);
-	struct people *people = n->config.shares_invitations ? node_people_get(n) : NULL;
-	if (!people && n->config.shares_invitations)
+	struct people *people = node_people_get(n);
+	if (!people)
 		return fail(ERR_NOMEM);
 	const struct admit_history history = {vector_unfold(log_applied(n->log)), needed_rules,
 					      people, core_own_role(n) == ROLE_ADMIN};
@@ -943,8 +943,8 @@ static void fini(struct node *n)
 	stand_in_end(&n->net->stand_in);
 }
 
-/* An older release has accepted the void grants that are left at a start.  A record that follows
- * them tells that to every admin: see roster_void.c. */
+/* STORED(0.5.0): an older release has accepted the void grants that are left at a start.  A record
+ * that follows them tells that to every admin: see roster_void.c. */
 static enum err start(struct node *n)
 {
 	auto_wr body = {0}, record = {0};

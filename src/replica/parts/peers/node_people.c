@@ -4,11 +4,10 @@
  *
  * Besides those that its user asks for, an admin writes two kinds by itself:
  *
- *  1. After an upgrade, it records the open invitations of its earlier version, so that the other
- *     admins can list and cancel them.
- *  2. If there is another admin, it states once that it supports these records.  "revoke" names
- *     the admins that have not.  A tree rule cannot say that, because older releases would then
- *     ask for upgrades.
+ *  1. STORED(0.4.0): after an upgrade, it records the open invitations of its earlier version, so
+ *     that the other admins can list and cancel them.
+ *  2. COMPAT(0.10.0): if there is another admin, it states once that it supports these records.
+ *     Otherwise that admin's commands would warn of an old version.
  */
 #include "replica/parts/peers/node_people.h"
 #include "base/cleanup.h"
@@ -45,12 +44,9 @@ static struct node_people_admin describe_admin(struct node *n, const struct rost
 		const struct peer *p = spread_at(n->spread, k);
 
 		if (p->greeted && !p->joining && device_equal(&p->device, &m->device))
-			return (struct node_people_admin){m, true, true};
+			return (struct node_people_admin){m, true};
 	}
-	const struct people *people = node_people_get(n);
-
-	return (struct node_people_admin){
-		m, false, people && roster_people_is_supported_by(people, &m->device)};
+	return (struct node_people_admin){m, false};
 }
 
 bool node_people_next_admin(struct node *n, uint32_t *cursor, struct node_people_admin *ret)
@@ -98,12 +94,6 @@ static enum err write_record(struct node *n, const struct people_record *record)
 
 	if (core_own_role(n) != ROLE_ADMIN)
 		return fail(ERR_REFUSED);
-	/* Only a cancellation may exceed the roster size that the first release accepts. */
-	const bool is_full = roster_keeps_old_limits(n->roster) &&
-			     roster_records(n->roster) >= ROSTER_OLD_ADMIN_MAX;
-
-	if (is_full && record->action != PEOPLE_CANCEL)
-		return fail(ERR_FULL);
 	people_record_encode(&body, record);
 	if (body.bad)
 		return fail(ERR_NOMEM);
@@ -131,8 +121,8 @@ static enum err record_invitation(struct node *n, const struct event *ev)
 	return write_record(n, &record);
 }
 
-/* An admission resets a member's rules, and the folder would return to those of the first release
- * until that member connects.  A wrong statement is corrected then too. */
+/* STORED(0.1.0): an admission resets a member's rules, and the folder would return to those of the
+ * first release until that member connects.  A wrong statement is corrected then too. */
 static enum err restate_rules(struct node *n, const struct device_id *device)
 {
 	const struct roster_member *m = roster_find(n->roster, device);
@@ -194,7 +184,7 @@ static bool may_write_unasked(struct node *n)
 {
 	const struct roster_member *self = roster_find(n->roster, &n->config.device.pub);
 
-	if (!n->config.shares_invitations)
+	if (n->config.is_private)
 		return false;
 	if (n->config.is_read_only)
 		return false;
@@ -216,8 +206,7 @@ enum err node_people_on_invite(struct node *n, struct event *ev)
 		return approve(n, ev->invite.record);
 	if (ev->invite.record)
 		return write_record(n, ev->invite.record);
-	assert(n->config.shares_invitations || !ev->invite.only_for); /* the record binds it */
-	if (n->config.shares_invitations && !ev->invite.revoke) {
+	if (!ev->invite.revoke) {
 		const enum err e = record_invitation(n, ev);
 
 		if (e)

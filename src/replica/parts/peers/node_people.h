@@ -15,7 +15,6 @@ struct roster *node_people_roster(const struct node *n);
 struct node_people_admin {
 	const struct roster_member *member;
 	bool is_connected;
-	bool is_supported; /* its version is known to obey the roster's invitations */
 };
 /* Get the next admin, except this device and recovery keys.  *cursor starts at 0. */
 bool node_people_next_admin(struct node *n, uint32_t *cursor, struct node_people_admin *ret);

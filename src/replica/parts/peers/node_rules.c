@@ -10,7 +10,7 @@
  *  3. An admin allows all rules in a folder that an earlier release left in compatible mode.
  *  4. A writer records that the history depends on a rule.  This is only for helpers and recovery
  *     keys, which have no tree to ask.
- *  5. An admin records that the roster has outgrown the first release, once no member runs it.
+ *  5. An admin records that the roster has outgrown the limits of the first release.
  *
  * A device also states which owner key it trusts (node_owner.c).
  *
@@ -130,17 +130,17 @@ static enum err record_needed_rules(struct node *n)
 	return node_roster_say(n, &(struct member_record){.kind = MEMBER_NEEDS, .rules = added});
 }
 
+/* STORED(0.1.0): until this record, former members count towards MEMBERS_MAX (seats.c). */
 static enum err record_large_roster(struct node *n, const struct roster_member *self)
 {
 	if (self->role != ROLE_ADMIN || !(n->config.rules & RULE_LARGE_ROSTER) ||
-	    (roster_rules_needed(n->roster) & RULE_LARGE_ROSTER) || !roster_is_large(n->roster) ||
-	    roster_keeps_old_limits(n->roster))
+	    (roster_rules_needed(n->roster) & RULE_LARGE_ROSTER) || !roster_is_large(n->roster))
 		return ERR_OK;
 	return node_roster_say(
 		n, &(struct member_record){.kind = MEMBER_NEEDS, .rules = RULE_LARGE_ROSTER});
 }
 
-/* Compatible mode, which releases up to 0.9.0 can start, prevents checkpoints and purges. */
+/* STORED(0.9.0): a folder may be in compatible mode, which prevents checkpoints and purges. */
 static enum err end_compatible_mode(struct node *n, const struct roster_member *self)
 {
 	if (self->role != ROLE_ADMIN || roster_rules_allowed(n->roster) == RULES_MASK)

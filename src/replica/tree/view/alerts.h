@@ -92,8 +92,8 @@ enum err alerts_accept_where(struct view *v, const struct device_id *d, alerts_a
 			     void *arg) MUST_USE;
 
 /* End the alerts about mass changes that arrived before cutoff_ms.  Sets *oldest_ms to the arrival
- * of the oldest one that is left, or to INT64_MAX.  Releases before 0.5.0 promised to keep an
- * alert until its decision, so one of theirs counts as arriving at now_ms. */
+ * of the oldest one that is left, or to INT64_MAX.  STORED(0.4.0): releases before 0.5.0 promised
+ * to keep an alert until its decision, so one of theirs counts as arriving at now_ms. */
 enum err alerts_expire(struct view *v, int64_t now_ms, int64_t cutoff_ms,
 		       int64_t *oldest_ms) MUST_USE;
 

@@ -27,7 +27,6 @@ static const struct device_id *id_of(const struct side *s)
 
 static void install(struct side *s)
 {
-	s->config.shares_invitations = true;
 	members_install(s, MEMBERS_NEW);
 }
 

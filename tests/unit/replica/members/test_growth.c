@@ -66,12 +66,10 @@ static void test_split_folder_heals(void **state)
 	(void)members_meet(&p.a, lost);
 	assert_int_equal(rename_anew(away), ERR_OK);
 	assert_int_equal(rename_anew(lost), ERR_OK);
-	assert_int_equal(rename_anew(lost), ERR_FULL);
 	(void)members_settle(&p);
 	assert_int_equal(members_decide(&p.a, MEMBER_REMOVE, lost, ROLE_NONE), ERR_OK);
 	members_install(&p.a, MEMBERS_NEW);
 	members_install(away, MEMBERS_NEW);
-	assert_int_equal(rename_anew(away), ERR_FULL); /* it knows of no other upgrade */
 	assert_in_range(members_meet(&p.a, away).records, 1, 16);
 	assert_int_equal(role_at(away, lost), ROLE_NONE);
 	assert_in_sync(&p.a, away);
@@ -91,26 +89,22 @@ static void test_split_folder_heals(void **state)
 	pair_fini(&p);
 }
 
-static void test_revocation_in_a_full_roster(void **state)
+static void test_an_absent_old_member_limits_nobody(void **state)
 {
 	struct event copies = {.kind = EV_COPIES, .hold.copies = 2};
 	struct pair p;
 
 	(void)state;
 	members_init(&p, MEMBERS_NEW);
-	struct side *old = members_add(&p.a, "old", ROLE_HELPER, MEMBERS_OLD);
+	(void)members_add(&p.a, "old", ROLE_HELPER, MEMBERS_OLD);
 	struct side *lost = members_add(&p.a, "lost", ROLE_WRITER, MEMBERS_NEW);
 
-	fill(&p.a, &p.a, ROSTER_OLD_ADMIN_MAX - 1);
+	fill(&p.a, &p.a, 16384); /* the most that the first release took from an admin */
 	pair_unlink(&p);
 	assert_int_equal(pair_step(&p.a, &copies), ERR_OK);
-	copies.hold.copies++;
-	assert_int_equal(pair_step(&p.a, &copies), ERR_FULL);
 	assert_int_equal(members_decide(&p.a, MEMBER_REMOVE, lost, ROLE_NONE), ERR_OK);
 	assert_int_equal(role_at(&p.a, lost), ROLE_NONE);
 	assert_false(node_key_exposed(p.a.node));
-	assert_int_equal(members_decide(&p.a, MEMBER_RETIRE, old, ROLE_NONE), ERR_OK);
-	assert_int_equal(pair_step(&p.a, &copies), ERR_OK);
 	pair_fini(&p);
 }
 
@@ -312,7 +306,7 @@ static void test_joins_and_retirements(void **state)
 
 	come_and_go(&p, cycles);
 	print_message("%u cycles made %u records\n", cycles, members_records(&p.a));
-	assert_in_range(members_records(&p.a), cycles, 7 * cycles + 10);
+	assert_in_range(members_records(&p.a), cycles, 8 * cycles + 10);
 	assert_false(roster_key(p.b.node->roster, node_roster_epoch(p.a.node), key));
 	join_anew(&p, ROLE_WRITER, MEMBERS_NEW);
 	(void)members_settle(&p);
@@ -443,7 +437,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_split_folder_heals),
-		cmocka_unit_test(test_revocation_in_a_full_roster),
+		cmocka_unit_test(test_an_absent_old_member_limits_nobody),
 		cmocka_unit_test(test_flood_is_stopped_without_a_split),
 		cmocka_unit_test(test_own_quota_is_renewed_by_an_admin),
 		cmocka_unit_test(test_revocation_among_many_heads),

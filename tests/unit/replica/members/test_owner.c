@@ -395,7 +395,6 @@ static void a_thief_cannot_use_up_the_places_of_the_folder(void **state)
 	(void)decide(KEY, MEMBER_REMOVE, LAP, ROLE_NONE);
 	(void)decide(KEY, MEMBER_ADD, GUEST, ROLE_ADMIN);
 	assert_int_equal(roster_role(all[KEY].roster, id(GUEST)), ROLE_ADMIN);
-	assert_false(roster_keeps_old_limits(all[KEY].roster));
 }
 
 static void an_honest_admin_is_not_blamed_for_a_grant_beside_the_key(void **state)

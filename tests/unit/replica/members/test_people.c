@@ -32,9 +32,8 @@ static const struct device_id *id_of(const struct side *s)
 	return &s->config.device.pub;
 }
 
-static void install(struct side *s, bool is_new)
+static void restart(struct side *s)
 {
-	s->config.shares_invitations = is_new;
 	members_install(s, MEMBERS_NEW);
 }
 
@@ -50,20 +49,16 @@ static void meet_all(struct team *t)
 		meet(t->admins[k], t->admins[(k + 1) % ADMINS]);
 }
 
-static void team_init(struct team *t, bool third_is_new)
+static void team_init(struct team *t)
 {
 	members_init(&t->pair, MEMBERS_NEW);
 	t->admins[0] = &t->pair.a;
 	t->admins[1] = &t->pair.b;
 	t->admins[2] = pair_add(&t->pair, "third");
-	for (int k = 0; k < ADMINS; k++)
-		install(t->admins[k], k < 2 || third_is_new);
 	for (int k = 1; k < ADMINS; k++)
 		pair_let_in(t->admins[0], t->admins[k], ROLE_ADMIN);
-	for (int k = 0; k < HIRES; k++) {
+	for (int k = 0; k < HIRES; k++)
 		t->hires[k] = pair_add(&t->pair, "hire");
-		install(t->hires[k], true);
-	}
 	meet_all(t);
 }
 
@@ -93,6 +88,15 @@ static struct ticket invite_only(struct side *by, uint32_t uses, const struct de
 static struct ticket invite(struct side *by, uint32_t uses)
 {
 	return invite_only(by, uses, NULL);
+}
+
+static struct ticket invite_unrecorded(struct side *by, uint16_t uses)
+{
+	struct ticket ticket = {.issuer = by, .secret = "an old secret"};
+
+	hash_blake(BYTES_OF(ticket.secret), &ticket.token);
+	members_invite_unrecorded(by, ticket.secret, INT64_MAX, uses);
+	return ticket;
 }
 
 static void write_record(struct side *by, const struct people_record *record)
@@ -155,9 +159,10 @@ static void test_only_a_later_invitation_readmits(void **state)
 	struct team t;
 
 	(void)state;
-	team_init(&t, false);
+	team_init(&t);
 	struct side *ann = t.admins[0], *bob = t.admins[1], *old = t.admins[2], *eve = t.hires[0];
-	const struct ticket first = invite(ann, 1), earlier = invite(ann, 9), late = invite(old, 9);
+	const struct ticket first = invite(ann, 1), earlier = invite(ann, 9);
+	const struct ticket late = invite_unrecorded(old, 9);
 
 	assert_int_equal(join(eve, ann, &first), ADMITTED);
 	set_role(ann, eve, ROLE_NONE);
@@ -165,7 +170,7 @@ static void test_only_a_later_invitation_readmits(void **state)
 
 	meet_all(&t);
 	assert_int_equal(join(t.hires[1], ann, &late), NO_VERDICT);
-	install(old, true);
+	restart(old);
 	meet_all(&t);
 	for (int k = 0; k < ADMINS; k++) {
 		assert_int_equal(join(eve, t.admins[k], &earlier), REFUSE_REVOKED);
@@ -185,20 +190,19 @@ static void test_an_offer_admits_one_device_at_any_admin(void **state)
 	struct team t;
 
 	(void)state;
-	team_init(&t, false);
+	team_init(&t);
 	struct side *ann = t.admins[0], *bob = t.admins[1], *laptop = t.hires[0];
 	const struct ticket offer = invite_only(ann, 1, id_of(laptop));
 
 	(void)invite(ann, 1);
 	meet_all(&t);
-	install(ann, true);
+	restart(ann);
 	assert_true(node_people_next_offer(ann->node, 0, &(uint32_t){0}, &listed));
 	assert_memory_equal(listed.secret, offer.secret, KEY_LEN);
 	assert_false(node_people_next_offer(bob->node, 0, &(uint32_t){0}, &listed));
 	assert_int_equal(join(t.hires[1], ann, &offer), REFUSE_UNKNOWN);
 	for (int k = 1; k < ADMINS; k++)
 		assert_int_equal(join(t.hires[1], t.admins[k], &offer), NO_VERDICT);
-	assert_int_equal(join(laptop, t.admins[2], &offer), NO_VERDICT); /* It runs 0.4.0. */
 	assert_int_equal(join(laptop, bob, &offer), ADMITTED);
 	meet_all(&t);
 	assert_false(node_people_next_offer(ann->node, 0, &(uint32_t){0}, &listed));
@@ -210,7 +214,7 @@ static void test_another_admin_keeps_the_limits_of_an_offer(void **state)
 	struct team t;
 
 	(void)state;
-	team_init(&t, true);
+	team_init(&t);
 	struct side *ann = t.admins[0], *bob = t.admins[1], *later = t.admins[2];
 
 	set_role(ann, later, ROLE_WRITER);
@@ -239,7 +243,7 @@ static void test_invitations_end_with_the_role(void **state)
 	struct team t;
 
 	(void)state;
-	team_init(&t, true);
+	team_init(&t);
 	struct side *ann = t.admins[0], *bob = t.admins[1];
 	const struct ticket of_bob = invite(bob, 9), of_ann = invite(ann, 9);
 
@@ -263,7 +267,7 @@ static void test_a_signature_fits_one_session(void **state)
 	struct team t;
 
 	(void)state;
-	team_init(&t, true);
+	team_init(&t);
 	const struct ticket ticket = invite(t.admins[0], 1);
 
 	meet_all(&t);
@@ -284,7 +288,7 @@ static void test_the_joiner_verifies_the_issuer(void **state)
 	struct team t;
 
 	(void)state;
-	team_init(&t, true);
+	team_init(&t);
 	struct side *ann = t.admins[0], *bob = t.admins[1], *hire = t.hires[0];
 
 	set_role(ann, bob, ROLE_NONE);
@@ -310,7 +314,7 @@ static void test_a_revoked_admin_cannot_deliver_a_backdated_record(void **state)
 	struct team t;
 
 	(void)state;
-	team_init(&t, true);
+	team_init(&t);
 	struct side *ann = t.admins[0], *bob = t.admins[1];
 	const uint32_t shared = members_records(bob);
 
@@ -359,7 +363,7 @@ static void test_the_issuer_must_vouch_for_a_stand_in(void **state)
 		struct team t;
 
 		assert_true(attempt < 64);
-		team_init(&t, true);
+		team_init(&t);
 		struct side *ann = t.admins[0], *bob = t.admins[1], *third = t.admins[2];
 
 		set_role(ann, third, ROLE_WRITER);
@@ -458,10 +462,7 @@ static void try_join(struct world *w, uint32_t admin, uint32_t invitation, uint3
 {
 	const struct ticket *ticket = &w->facts[invitation].ticket;
 	struct side *by = w->team.admins[admin];
-	enum verdict verdict = judge(w, w->known[admin], invitation, hire);
-
-	if (!by->config.shares_invitations || !ticket->issuer->config.shares_invitations)
-		verdict = by == ticket->issuer ? EITHER : MUST_REFUSE;
+	const enum verdict verdict = judge(w, w->known[admin], invitation, hire);
 	const int result = join(w->team.hires[hire], by, ticket);
 
 	if (verdict == (result == ADMITTED ? MUST_REFUSE : MUST_ADMIT))
@@ -496,8 +497,8 @@ static void act(struct world *w)
 		w->known[admin] |= w->known[other];
 		w->known[other] = w->known[admin];
 	} else if (choice == 6) {
-		install(by, by->config.shares_invitations); /* a crash */
-	} else if (choice == 7 && by->config.shares_invitations && has(w->known[admin], i)) {
+		restart(by); /* a crash */
+	} else if (choice == 7 && has(w->known[admin], i)) {
 		cancel(by, &w->facts[i].ticket);
 		add_fact(w, admin, (struct fact){.kind = CANCELLED, .invitation = i});
 	} else if (node_role(by->node, id_of(w->team.hires[hire])) == ROLE_NONE) {
@@ -508,7 +509,7 @@ static void act(struct world *w)
 	}
 }
 
-/* All versions agree on the members, and no invitation has brought in too many without a report. */
+/* All admins agree on the members, and no invitation has brought in too many without a report. */
 static void check_end(struct world *w)
 {
 	struct team *t = &w->team;
@@ -545,7 +546,7 @@ static void test_admins_apart(void **state)
 	for (unsigned seed = 1; seed <= (full && full[0] ? 5000U : 60U); seed++) {
 		w = (struct world){.seed = seed};
 		rng_init(&w.rng, (uint8_t[32]){(uint8_t)seed, (uint8_t)(seed >> 8)});
-		team_init(&w.team, seed % 2);
+		team_init(&w.team);
 		for (uint32_t steps = STEPS - below(&w, STEPS / 2); steps > 0; steps--)
 			act(&w);
 		check_end(&w);

@@ -75,7 +75,7 @@ static struct hash admit_guest(struct home *h, struct side *admin, enum role rol
 	const uint32_t number = members_records(admin);
 
 	h->guest = add(admin, "guest", role);
-	return record_at(admin, number);
+	return record_at(admin, number + 1); /* The invitation comes first. */
 }
 
 static bool has_taken_effect(const struct side *at, const struct hash *record)

@@ -173,12 +173,13 @@ static void a_keeper_that_is_too_old_gives_no_receipt(void **state)
 		.type = WIRE_RECEIPT,
 		.receipt = {.head = {laptop->config.device.pub, nas->config.device.pub,
 				     batch->request.number},
-			    .flags = RECEIPT_UNSUPPORTED}};
+			    .flags = 8}};
 
 	step(laptop, (struct event){.kind = EV_KEEP_MESSAGE,
 				    .peer = batch->request.session,
 				    .keep_message = &answer});
-	seconds(1);
+	assert_int_equal(batch->phase, RECEIPTS_ASKED); /* It has no signature. */
+	seconds(30);
 	assert_null(laptop->node->receipts.first);
 	assert_int_equal(chunks_on(laptop), CHUNKS);
 	pair_fini(&p);
