@@ -48,9 +48,12 @@ export function errorsOf(result) {
   return result.exit ? result.errors : undefined;
 }
 
-// Say what a restore lacks if no computer has confirmed the contents of some files.
-export const unconfirmedLine = ({ unconfirmed, keeper }) =>
-  [`No connected computer has the contents of ${count(unconfirmed, "restored file")}. To finish, connect `, name(keeper), "."];
+// Say what a restore lacks if no keeper has confirmed the contents of some files.
+export function unconfirmedLine({ unconfirmed, unavailable, keeper }) {
+  const lacking = `The contents of ${count(unconfirmed, "restored file")} are not confirmed. `;
+  if (unavailable === unconfirmed) return [lacking, name(keeper), " no longer has them. If another computer may have them, connect it."];
+  return [lacking, "To finish, connect ", name(keeper), "."];
+}
 
 export const NO_ANSWER = "the server did not answer, so this may or may not have been done. Look before you try again.";
 

@@ -18,7 +18,7 @@ export const errorOf = ({ path, error }) => [name(baseName(path.text)), ": ", er
 // A step is {verb, operation, parametersOf(item)}. The step undo is offered for the items that succeed.
 export async function runBatch(items, { verb, operation, parametersOf }, undo) {
   const label = labelOf(verb, items), done = [], failed = [], unknown = [];
-  let obstacle, hasLeftOut, keeper, unconfirmed = 0;
+  let obstacle, hasLeftOut, keeper, unconfirmed = 0, unavailable = 0;
   const stop = () => { obstacle = "not tried, because you stopped"; };
   closeDialog();
   for (const [i, item] of items.entries()) {
@@ -29,6 +29,7 @@ export async function runBatch(items, { verb, operation, parametersOf }, undo) {
     if (result.unreachable) obstacle = "not tried, because the server did not answer";
     hasLeftOut ||= result.left_out;
     unconfirmed += result.unconfirmed ?? 0;
+    unavailable += result.unavailable ?? 0;
     keeper ??= result.keeper;
     if (result.unreachable) unknown.push({ ...item, error: NO_ANSWER });
     else if (result.error) failed.push({ ...item, error: result.error });
@@ -37,7 +38,7 @@ export async function runBatch(items, { verb, operation, parametersOf }, undo) {
   for (const item of done) item.onDone?.();
   const lines = [...unknown, ...failed].map(errorOf);
   if (hasLeftOut) lines.push("Entries that were removed earlier stay in “Removed files”.");
-  if (unconfirmed) lines.push(unconfirmedLine({ unconfirmed, keeper }));
+  if (unconfirmed) lines.push(unconfirmedLine({ unconfirmed, unavailable, keeper }));
   const control = undo && done.length > 0 && button("Undo", () => runBatch(done, undo), { class: "small", "data-key": "undo" });
   if (unknown.length) showNotice("warning", [label, ": no answer"], lines, control);
   else if (!failed.length && unconfirmed) showNotice("warning", [label, ": not finished"], lines, control);

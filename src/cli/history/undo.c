@@ -544,19 +544,25 @@ static void report_fragments(const json_t *answer, bool outside)
 			format_count(unfinished, "restored file was", "restored files were").text);
 }
 
-/* Report the files that are back, although no device has confirmed their contents. */
-static enum exits report_unconfirmed(const json_t *answer)
+/* Report the files that are back, although no keeper has confirmed their contents. */
+static enum exits report_unconfirmed(const char *path, const json_t *answer)
 {
 	const uint64_t count = field_number(answer, "unconfirmed");
+	const struct phrase files = format_count(count, "restored file", "restored files");
 
 	if (!count)
 		return EXIT_DONE;
+	if (count == field_number(answer, "unavailable"))
+		return client_fail(
+			EXIT_PARTLY,
+			"the contents of %s are not confirmed, because %s no longer has "
+			"them. If another device may have them, connect it. To see which "
+			"files cannot be read, run: peerfs status",
+			files.text, field_text(answer, "keeper"));
 	return client_fail(EXIT_PARTLY,
-			   "the contents of %s are not confirmed, because no connected device has "
-			   "them. To finish, connect %s. If it lacks them too, this is shown by: "
-			   "peerfs status",
-			   format_count(count, "restored file", "restored files").text,
-			   field_text(answer, "keeper"));
+			   "the contents of %s are not confirmed, because their keeper has not "
+			   "answered. To finish, connect %s, and run: peerfs wait --ready %s",
+			   files.text, field_text(answer, "keeper"), output_quote(path));
 }
 
 static enum exits run_restore(struct ctl *c, const char *path, const char *to, json_int_t at,
@@ -601,7 +607,7 @@ static enum exits run_restore(struct ctl *c, const char *path, const char *to, j
 			   wording_time(field_number(answer, "left_out_ms")).text);
 	}
 	if (!x)
-		x = report_unconfirmed(answer);
+		x = report_unconfirmed(to ? to : path, answer);
 	json_decref(answer);
 	return x;
 }
@@ -679,7 +685,7 @@ enum exits undo_restore_version(const char *path, const char *id)
 		output_document(answer);
 	else
 		show_restored(entry, answer);
-	return report_unconfirmed(answer);
+	return report_unconfirmed(entry, answer);
 }
 
 static enum exits report_git_objects(const json_t *answer)

@@ -70,17 +70,14 @@ static bool may_wait_for_unmetered(const json_t *folder, uint64_t bytes)
 static enum readiness_obstacle receiver_obstacle(const json_t *folder, uint64_t bytes)
 {
 	const json_t *receiver = pending_part(folder, "receiver");
+	enum readiness_receiver state = RECEIVER_KEEPER;
 
-	if (field_is(receiver, "state", "helper"))
-		return OBSTACLE_NONE;
-	if (field_is(receiver, "state", "keeper"))
-		return may_wait_for_unmetered(folder, bytes) ? OBSTACLE_RECEIVER_METERED
-							     : OBSTACLE_NONE;
-	if (field_is(receiver, "state", "full"))
-		return OBSTACLE_RECEIVER_FULL;
-	if (field_is(receiver, "state", "failing"))
-		return OBSTACLE_RECEIVER_FAILING;
-	return field_is(receiver, "state", "absent") ? OBSTACLE_RECEIVER_ABSENT : OBSTACLE_OFFLINE;
+	while (state < RECEIVER_NONE &&
+	       !field_is(receiver, "state", readiness_receiver_name(state)))
+		state++;
+	if (state == RECEIVER_KEEPER && may_wait_for_unmetered(folder, bytes))
+		return OBSTACLE_RECEIVER_METERED;
+	return readiness_receiver_obstacle(state);
 }
 
 static struct readiness_facts facts_of(const json_t *folder)
@@ -108,6 +105,9 @@ static struct readiness_facts facts_of(const json_t *folder)
 			.files = field_number(pending, "files"),
 			.bytes = field_number(pending, "bytes"),
 			.unassigned = field_number(pending, "unassigned"),
+			.unconfirmed = field_number(pending, "unconfirmed"),
+			.denied = field_number(pending, "denied"),
+			.is_confirming = field_flag(pending, "confirming"),
 			.is_uncounted = !field_flag(pending, "counted"),
 			.obstacle = receiver_obstacle(folder, field_number(pending, "bytes"))},
 		.in = {.requested = field_number(missing, "requested"),
@@ -133,6 +133,8 @@ static json_t *with_obstacle(const char *work, enum readiness_obstacle obstacle,
 		[OBSTACLE_RECEIVER_FAILING] = {true, " cannot use its storage"},
 		[OBSTACLE_RECEIVER_METERED] = {true, " " MAY_BE_METERED},
 		[OBSTACLE_SAVE_STUCK] = {false, "a saved file lacks parts that are not here"},
+		[OBSTACLE_KEEPER_UNAVAILABLE] = {false, "no keeper can answer now"},
+		[OBSTACLE_KEEPERS_LACK] = {false, "no keeper has the contents"},
 		[OBSTACLE_NO_SPACE] = {false, "the disk has too little free space"},
 		[OBSTACLE_NO_SOURCE] = {false, "no connected computer has them"},
 		[OBSTACLE_METERED] = {false, "the connection is metered"},
@@ -185,6 +187,9 @@ static json_t *describe(struct readiness r, const struct readiness_facts *f, con
 	case REASON_SENDING:
 		return json_sprintf("Sending %s",
 				    f->out.files ? format_bytes(f->out.bytes).text : "changes");
+	case REASON_CONFIRMING:
+		return json_sprintf("Waiting for a keeper to confirm %s",
+				    format_count(f->out.unconfirmed, "file", "files").text);
 	case REASON_FETCHING:
 		return json_sprintf("Fetching %s",
 				    format_count(f->in.requested, "file", "files").text);
@@ -202,6 +207,11 @@ static json_t *describe(struct readiness r, const struct readiness_facts *f, con
 				? format_count(f->out.files, "file unsent", "files unsent").text
 				: "Changes unsent",
 			r.obstacle, folder);
+	case REASON_UNCONFIRMED:
+		return with_obstacle(format_count(f->out.unconfirmed, "file not confirmed",
+						  "files not confirmed")
+					     .text,
+				     r.obstacle, folder);
 	case REASON_MISSING:
 		return with_obstacle(field_flag(folder, "keeps") ? "Files are missing"
 								 : "Pinned files are missing",

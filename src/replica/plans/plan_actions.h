@@ -55,9 +55,7 @@ enum plan_match { /* how closely an entry must match when its action runs */
 };
 
 enum plan_contents { /* what a PLAN_FETCH of the list's source has found */
-		     CONTENTS_PLAIN, /* they are here or on a keeper, unless the action has failed
-				      */
-		     CONTENTS_UNCONFIRMED, /* a keeper that is away may have them */
+		     CONTENTS_PLAIN, /* nothing that explains a failure */
 		     CONTENTS_NOT_KEPT, /* failed: the keepers lack them */
 		     CONTENTS_TOO_LARGE, /* failed: they are larger than this device's disk */
 };

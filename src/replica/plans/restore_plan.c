@@ -175,7 +175,6 @@ static void count_result(struct restore_plan *p, struct bytes name)
 	if (!list->error) {
 		p->restored += !list->is_unchanged;
 		p->unchanged += list->is_unchanged;
-		p->unconfirmed += !list->is_unchanged && list->contents == CONTENTS_UNCONFIRMED;
 		return;
 	}
 	if (p->failed++)

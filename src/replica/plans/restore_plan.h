@@ -25,7 +25,6 @@ struct restore_plan {
 	struct staged_plan staged;
 	/* Results: */
 	uint64_t restored, unchanged, failed; /* entries, without the recreated parents */
-	uint64_t unconfirmed; /* the restored files with CONTENTS_UNCONFIRMED */
 	enum plan_contents first_contents; /* of the first failure */
 	enum err error; /* the one that ended the plan, or else the first */
 	char first_failed[NAME_BYTES_MAX + 1];

@@ -9,6 +9,7 @@ import pytest
 from adopting import put
 from daemons import sync
 from devices import eventually, helper, pair, read, write
+from freedesktop import meet
 from small_disks import small_store
 from web_layout import DESKTOP, PHONE, look
 from webpage import Browser, Server
@@ -50,32 +51,72 @@ def a_keeper_confirms_the_contents(make):
     b.run("restore", b.path("trip"), code=2)
 
 
-def contents_are_unconfirmed_while_the_keeper_is_off(make):
+@pytest.mark.racing
+def a_restore_ends_only_after_the_promise(make):
+    """The keeper's receipts do not stop its collector, so they are not enough."""
     a, b = pair(make, working_set="0")
     remove_on_keeper(a, b, PHOTOS)
-    switch_off(a, b)
+    for name in PHOTOS:
+        b.run("restore", b.path(name))
+        assert os.getxattr(b.path(name), "user.peerfs.holders") == b"alpha"
+
+
+def contents_are_unconfirmed_while_the_keeper_is_off(make):
+    """Another member takes the changes, which is not enough."""
+    a, b = pair(make, working_set="0")
+    c = make("gamma")
+    c.join(a.invite())
+    remove_on_keeper(a, b, PHOTOS)
+    meet(b, c)
+    a.stop()
+    eventually(lambda: b.status()["connected"] == 1, what="the disconnection")
     b.run("restore", b.path("trip"), code=3)
     assert "3 restored files are not confirmed" in b.error and "connect alpha" in b.error
     assert "not on this device, and no keeper has confirmed them" in b.run("status", code=None)
+    b.run("wait", "--pushed")
+    b.run("wait", "--ready", "--timeout", "1s", code=7)
+    eventually(lambda: b.status()["ready"]["text"].startswith("3 files not confirmed"))
     a.start()
-    eventually(b.connected, what="the session")
-    sync(b, a)
+    b.run("wait", "--ready", b.path("trip"))
+    assert "no keeper" not in b.run("status")
     assert {name: read(b.path(name)) for name in PHOTOS} == PHOTOS
+
+
+@helper
+def erase_history(keeper, code=0):
+    def is_erased():
+        keeper.run("gc", "docs", "--older-than", "0", code=code)
+        packs = os.scandir(os.path.join(keeper.status()["store"], "packs"))
+        return sum(pack.stat().st_blocks for pack in packs) * 512 < 200_000
+
+    eventually(is_erased, what="the collection")
 
 
 def a_file_that_the_keeper_has_erased_stays_removed(make):
     a, b = pair(make, working_set="0")
     remove_on_keeper(a, b, PHOTOS)
     sync(b, a)
-
-    def is_erased():
-        a.run("gc", "docs", "--older-than", "0")
-        packs = os.scandir(os.path.join(a.status()["store"], "packs"))
-        return sum(pack.stat().st_blocks for pack in packs) * 512 < 200_000
-
-    eventually(is_erased, what="the collection")
+    erase_history(a)
     b.run("restore", b.path("trip/1.jpg"), code=3)
     assert "no keeper has them" in b.error and not os.path.exists(b.path("trip/1.jpg"))
+
+
+def the_keeper_erases_the_contents_before_it_hears_of_the_restore(make):
+    a, b = pair(make, working_set="0")
+    remove_on_keeper(a, b, PHOTOS)
+    sync(b, a)
+    b.run("pause")
+    eventually(lambda: not a.connected(), what="the disconnection")
+    b.run("restore", b.path("trip"), code=3)
+    erase_history(a, code=None)  # It may report that beta is absent.
+    b.run("resume")
+    b.run("wait", "--ready", code=4)
+    assert "3 files not confirmed: no keeper has the contents" in b.error
+    assert "trip/" in b.run("status", code=None)
+    b.run("restore", b.path("trip"), "--at", "now", code=3)
+    assert "not confirmed, because alpha no longer has them" in b.error
+    shutil.rmtree(b.path("trip"))
+    b.run("wait", "--ready")
 
 
 def a_second_restore_adds_only_what_is_missing(make):

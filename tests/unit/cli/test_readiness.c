@@ -49,6 +49,19 @@ static const struct {
 	 IS(STALLED, UNSENT, SAVE_STUCK, false)},
 	{{ONLINE, .out.is_filling_bucket = true}, IS(SYNCING, SENDING, NONE, false)},
 
+	/* Files that were restored by reference */
+	{{ONLINE, .out = {.unconfirmed = 1, .is_confirming = true}},
+	 IS(SYNCING, CONFIRMING, NONE, false)},
+	{{ONLINE, .out = {.unconfirmed = 2, .denied = 1}},
+	 IS(STALLED, UNCONFIRMED, KEEPER_UNAVAILABLE, false)},
+	{{SHARED, .out = {.unconfirmed = 1, .has_changes = true}},
+	 IS(STALLED, UNCONFIRMED, KEEPER_UNAVAILABLE, false)},
+	{{SHARED, .is_paused = true, .out.unconfirmed = 1}, IS(STALLED, UNCONFIRMED, PAUSED, true)},
+	{{ONLINE, .out = {.unconfirmed = 1, .denied = 1}},
+	 IS(STALLED, UNCONFIRMED, KEEPERS_LACK, true)},
+	{{ONLINE, .out = {.unconfirmed = 1, .denied = 1, .is_uncounted = true}},
+	 IS(SYNCING, CHECKING, NONE, false)},
+
 	/* Receiving */
 	{{ONLINE, .in.requested = 3}, IS(SYNCING, FETCHING, NONE, false)},
 	{{ONLINE, .is_behind = true}, IS(SYNCING, RECEIVING, NONE, false)},
@@ -98,7 +111,7 @@ static bool take_bit(uint32_t *bits)
 static void any_single_doubt_takes_the_tick(void **state)
 {
 	(void)state;
-	for (uint32_t doubts = 0; doubts < 1U << 17; doubts++) {
+	for (uint32_t doubts = 0; doubts < 1U << 18; doubts++) {
 		struct readiness_facts f = {SHARED};
 		uint32_t bits = doubts;
 
@@ -113,6 +126,7 @@ static void any_single_doubt_takes_the_tick(void **state)
 		f.out.has_open_file = take_bit(&bits);
 		f.out.files = take_bit(&bits);
 		f.out.unassigned = take_bit(&bits);
+		f.out.unconfirmed = take_bit(&bits);
 		f.out.is_uncounted = take_bit(&bits);
 		f.in.requested = take_bit(&bits);
 		f.in.unavailable = take_bit(&bits);
@@ -185,6 +199,10 @@ static void the_words_for_a_folder(void **state)
 		{UPLOAD(5000, "full", ""), "stalled", "3 files unsent: nas is full"},
 		{UPLOAD(5000, "failing", ""), "stalled",
 		 "3 files unsent: nas cannot use its storage"},
+		{PENDING("'unconfirmed':3,'confirming':true"), "syncing",
+		 "Waiting for a keeper to confirm 3 files"},
+		{PENDING("'unconfirmed':1,'denied':1"), "stalled",
+		 "1 file not confirmed: no keeper has the contents"},
 		{PENDING("'missing':{'requested':3}"), "syncing", "Fetching 3 files"},
 		{PENDING("'open_file':'logs/app.log'"), "quiet", "app.log is being written"},
 		{PENDING("'unassigned':1"), "quiet", "Only on this computer: 1 file"},

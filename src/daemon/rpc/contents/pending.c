@@ -3,7 +3,7 @@
  * pending.c - see pending.h
  *
  * One walk finds the unsent files, both for a flush and for the method "uploads", which names them.
- * replica/parts/copies/readiness.c judges the facts.
+ * cli/status/show_ready.c reads the facts that this file reports, and has readiness.c judge them.
  */
 #include "daemon/rpc/contents/pending.h"
 #include "base/cleanup.h"
@@ -34,29 +34,26 @@
 
 /* ---- facts ---- */
 
-/* From the most to the least helpful. */
-enum receiver_state { KEEPER, HELPER, FULL, FAILING, ABSENT, NO_RECEIVER };
-
-static enum receiver_state state_of(const struct node_member *m, bool keeps_uploads,
-				    uint64_t full_session)
+static enum readiness_receiver state_of(const struct node_member *m, bool keeps_uploads,
+					uint64_t full_session)
 {
 	if (m->self)
-		return NO_RECEIVER;
+		return RECEIVER_NONE;
 	if (m->is_distrusted) /* Its copies do not count. */
-		return NO_RECEIVER;
+		return RECEIVER_NONE;
 	if (!keeps_uploads && m->role != ROLE_HELPER) /* It would not fetch the files. */
-		return NO_RECEIVER;
+		return RECEIVER_NONE;
 	if (!m->connected && !(keeps_uploads && m->relayed))
-		return ABSENT;
+		return RECEIVER_ABSENT;
 	if (m->store >= STORE_BUCKET_FAILS)
-		return FAILING;
+		return RECEIVER_FAILING;
 	if (m->is_full || (!keeps_uploads && m->peer == full_session))
-		return FULL;
-	return keeps_uploads ? KEEPER : HELPER;
+		return RECEIVER_FULL;
+	return keeps_uploads ? RECEIVER_KEEPER : RECEIVER_HELPER;
 }
 
 struct receiver {
-	enum receiver_state state;
+	enum readiness_receiver state;
 	const char *name;
 };
 
@@ -65,10 +62,10 @@ static struct receiver best_receiver(struct node *n, uint64_t full_session,
 				     const struct unsent_count *uploads,
 				     const struct node_member *members, uint32_t count)
 {
-	struct receiver best = {NO_RECEIVER, ""};
+	struct receiver best = {RECEIVER_NONE, ""};
 
 	for (const struct node_member *m = members; m < members + count; m++) {
-		const enum receiver_state state =
+		const enum readiness_receiver state =
 			state_of(m, unsent_is_receiver(uploads, n, &m->device), full_session);
 
 		if (state < best.state)
@@ -79,11 +76,8 @@ static struct receiver best_receiver(struct node *n, uint64_t full_session,
 
 static json_t *receiver_json(struct receiver r)
 {
-	static const char *const names[] = {[KEEPER] = "keeper", [HELPER] = "helper",
-					    [FULL] = "full",     [FAILING] = "failing",
-					    [ABSENT] = "absent", [NO_RECEIVER] = "none"};
-
-	return json_pack("{s:s, s:o}", "state", names[r.state], "name", tell_text(r.name));
+	return json_pack("{s:s, s:o}", "state", readiness_receiver_name(r.state), "name",
+			 tell_text(r.name));
 }
 
 /* Return a file's path below the folder, or NULL if it has none. */
@@ -129,6 +123,9 @@ json_t *pending_json(struct host *h, const struct node_member *members, uint32_t
 	field_set_number(o, "files", r.uploads.files.files);
 	field_set_number(o, "bytes", r.uploads.files.bytes);
 	field_set_number(o, "unassigned", r.uploads.unassigned);
+	field_set_number(o, "unconfirmed", r.uploads.references.unconfirmed);
+	field_set_number(o, "denied", r.uploads.references.denied);
+	field_set_flag(o, "confirming", r.is_confirming);
 	field_set_number(o, "all_files", r.uploads.all.files);
 	field_set_number(o, "all_bytes", r.uploads.all.bytes);
 	field_set_flag(o, "counted", r.is_counted);
@@ -340,7 +337,7 @@ void pending_scan(struct daemon *d, struct folder *f, const struct node_member *
 	find_files(&s, "");
 	scan.walk_usec = clock_usec() - began;
 	scan.full_session = ask_helpers(&s);
-	scan.is_clean = is_whole(&s) && !s.count;
+	scan.is_clean = is_whole(&s) && !s.count && !s.sum.references.unconfirmed;
 	free(s.files);
 	host_lock(f->host);
 	unsent_scan_end(&hostcensus_of(f->host)->unsent, host_node(f->host), &scan, clock_usec());
@@ -364,27 +361,32 @@ static bool is_other_member(const struct node_member *m)
 	return !m->self && !m->sheet && m->role != ROLE_NONE;
 }
 
-/* Return the facts about the members, and about the files that a search has found so far. */
-static struct readiness_facts facts_of(const struct search *s, uint64_t full_session)
+static bool has_other_member(const struct search *s, bool must_be_connected)
+{
+	for (const struct node_member *m = s->members; m < s->members + s->member_count; m++)
+		if (is_other_member(m) && (m->connected || !must_be_connected))
+			return true;
+	return false;
+}
+
+/* Return true if the files that a search has found are leaving now. */
+static bool is_sending(const struct search *s, uint64_t full_session)
 {
 	struct host *h = s->folder->host;
-	struct readiness_facts f = {.has_daemon = true};
+	uint64_t files = s->count ? s->sum.files.files + s->sum.open : 0;
 
-	for (const struct node_member *m = s->members; m < s->members + s->member_count; m++) {
-		f.is_shared |= is_other_member(m);
-		f.is_connected |= is_other_member(m) && m->connected;
-	}
+	if (!has_other_member(s, true))
+		return false;
 	host_lock(h);
 	const struct receiver r =
 		best_receiver(host_node(h), full_session, &s->sum, s->members, s->member_count);
 
 	host_unlock(h);
-	f.out.obstacle = r.state <= HELPER ? OBSTACLE_NONE : OBSTACLE_RECEIVER_ABSENT;
-	f.out.files = s->count ? s->sum.files.files + s->sum.open : 0;
-	f.out.files += s->has_stopped; /* There may be more. */
-	f.out.has_changes = s->count && s->has_changes;
-	f.out.has_stuck_save = host_health(h).seal_error != ERR_OK;
-	return f;
+	files += s->has_stopped; /* There may be more. */
+	if (readiness_sends_contents(files, readiness_receiver_obstacle(r.state)))
+		return true;
+	return readiness_sends_changes(s->count && s->has_changes,
+				       host_health(h).seal_error != ERR_OK);
 }
 
 /* Return the bytes that were sent to keepers and helpers, so that the client can see progress. */
@@ -433,12 +435,11 @@ static json_t *uploads_json(const struct search *s, bool is_active)
 static json_t *search_uploads(struct search *s, const char *path, bool waits)
 {
 	struct host *h = s->folder->host;
-	const struct readiness_facts before = facts_of(s, 0);
 	const uint64_t began = clock_usec();
 
-	if (!before.is_shared || has_all_left(h))
+	if (!has_other_member(s, false) || has_all_left(h))
 		return NULL;
-	if (before.is_connected)
+	if (has_other_member(s, true))
 		(void)host_settle(h, PAUSE_MS);
 	s->deadline_usec = waits ? UINT64_MAX : began + QUICK_WALK_USEC;
 	find_files(s, path);
@@ -448,8 +449,7 @@ static json_t *search_uploads(struct search *s, const char *path, bool waits)
 	const struct eventcount_limits pause = {
 		.timeout_ms = PAUSE_MS + MIN((clock_usec() - began) / 250, UINT64_C(2000)),
 		.rest_ms = REST_MS};
-	const struct readiness_facts facts = facts_of(s, waits ? ask_helpers(s) : 0);
-	const bool is_active = readiness_judge(&facts).is_busy;
+	const bool is_active = is_sending(s, waits ? ask_helpers(s) : 0);
 
 	if (waits && is_active && host_wait(h, pause, has_all_left, h))
 		return NULL;

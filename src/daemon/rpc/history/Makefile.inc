@@ -12,6 +12,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/history/file_read.c \
 	src/daemon/rpc/history/doubled_list.c src/daemon/rpc/history/doubled_list.h \
 	src/daemon/rpc/history/seed_methods.c \
+	src/daemon/rpc/history/restore_wait.c src/daemon/rpc/history/restore_wait.h \
 	src/daemon/rpc/history/restore_method.c src/daemon/rpc/history/restore_method.h \
 	src/daemon/rpc/history/restore_unreadable.c \
 	src/daemon/rpc/history/git_tips.c src/daemon/rpc/history/git_tips.h \

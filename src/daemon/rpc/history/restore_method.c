@@ -7,6 +7,7 @@
 #include "codec/manifest.h"
 #include "daemon/rpc/history/meter.h"
 #include "daemon/rpc/history/plan_runner.h"
+#include "daemon/rpc/history/restore_wait.h"
 #include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/save_wait.h"
 #include "daemon/rpc/tell.h"
@@ -44,8 +45,8 @@ static const char *advice_for(enum err e)
 	return "";
 }
 
-/* Name another keeper, if possible one that is connected or not, as asked. */
-static struct phrase name_keeper(struct host *h, bool is_connected)
+/* Name another keeper that can restore, if possible a connected one. */
+static struct phrase name_keeper(struct host *h)
 {
 	auto_free struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
 	struct phrase name = {"a keeper"};
@@ -59,10 +60,10 @@ static struct phrase name_keeper(struct host *h, bool is_connected)
 	for (const struct node_member *m = members; m < members + count; m++) {
 		if (m->self || !m->keeps || m->is_silent || m->is_distrusted)
 			continue;
-		if (is_connected && m->role != ROLE_ADMIN && m->role != ROLE_WRITER)
+		if (m->role != ROLE_ADMIN && m->role != ROLE_WRITER)
 			continue; /* It could not restore. */
 		(void)snprintf(name.text, sizeof(name.text), "%s", m->name);
-		if (m->connected == is_connected)
+		if (m->connected)
 			break;
 	}
 	return name;
@@ -78,7 +79,7 @@ static void explain(struct asked *a, const struct restore_plan *plan, char *to, 
 		(void)snprintf(to, size,
 			       "the old contents do not fit on this device's disk. Restore it on a "
 			       "computer with a full copy, such as %s.",
-			       name_keeper(a->folder->host, true).text);
+			       name_keeper(a->folder->host).text);
 	else if (e == ERR_UNREACHABLE && plan->first_contents == CONTENTS_NOT_KEPT)
 		(void)snprintf(to, size,
 			       "the old contents could not be fetched, and no keeper has them. If "
@@ -90,21 +91,25 @@ static void explain(struct asked *a, const struct restore_plan *plan, char *to, 
 		(void)snprintf(to, size, "%s%s", reason_of(e), advice_for(e));
 }
 
-static enum exits say_failed(struct asked *a, const struct restore_plan *plan)
+static enum exits say_failed(struct asked *a, const struct restore_plan *plan, uint64_t unconfirmed)
 {
 	const bool is_left_out = plan->first_contents == CONTENTS_NOT_KEPT;
-	char reason[sizeof(a->unstored.text) + 256];
+	char reason[sizeof(a->unstored.text) + 256], doubt[160] = "";
 
 	explain(a, plan, reason, sizeof(reason));
 	if (!plan->restored && !plan->unchanged)
 		return folders_failed(&a->say, is_left_out ? EXIT_PARTLY : exits_of(plan->error),
 				      "cannot restore %s: %s", a->path, reason);
+	if (unconfirmed)
+		(void)snprintf(doubt, sizeof(doubt),
+			       " The contents of %s are not confirmed; see: peerfs status.",
+			       format_count(unconfirmed, "restored file", "restored files").text);
 	return folders_failed(
 		&a->say, EXIT_PARTLY,
-		"cannot restore all of %s: %s restored, %s failed. To finish, restore "
+		"cannot restore all of %s: %s restored, %s failed.%s To finish, restore "
 		"it again later. The first failure was \"%s\": %s",
 		a->path, format_count(plan->restored, "entry", "entries").text,
-		format_number(MAX(plan->failed, 1u)).text, plan->first_failed, reason);
+		format_number(MAX(plan->failed, 1u)).text, doubt, plan->first_failed, reason);
 }
 
 static enum exits say_refused(struct asked *a, enum restore_refusal refusal, enum err e)
@@ -145,19 +150,26 @@ static enum exits run(struct asked *a, struct restore_plan *plan, struct meter *
 		      const struct version_choice *choice)
 {
 	struct host *h = a->folder->host;
-	const struct make *source = &plan->staged.actions.source.what;
+	const struct plan_actions *list = &plan->staged.actions;
+	struct restore_wait wait = {.host = h};
 
-	while (plan_runner_step(h, &plan->staged))
-		if (source->type == TYPE_FILE)
-			meter_add_file(meter, source->content);
+	while (plan_runner_step(h, &plan->staged)) {
+		if (list->source.what.type != TYPE_FILE)
+			continue;
+		meter_add_file(meter, list->source.what.content);
+		if (!list->error)
+			restore_wait_add(&wait, list->inode);
+	}
+	restore_wait_finish(&wait);
 	if (plan->error)
-		return say_failed(a, plan);
+		return say_failed(a, plan, wait.unconfirmed);
 	if (choice->is_remainder && !plan->restored) /* An earlier state must be meant. */
 		return version_request_refuse(a, VERSION_NEEDS_TIME, ERR_OK);
 	a->result = json_object();
-	if (plan->unconfirmed) {
-		field_set_number(a->result, "unconfirmed", plan->unconfirmed);
-		tell_put(a->result, "keeper", name_keeper(h, false).text);
+	if (wait.unconfirmed) {
+		field_set_number(a->result, "unconfirmed", wait.unconfirmed);
+		field_set_number(a->result, "unavailable", wait.unavailable);
+		tell_put(a->result, "keeper", wait.keeper);
 	}
 	field_set_number(a->result, "restored", plan->restored);
 	field_set_number(a->result, "unchanged", plan->unchanged);

@@ -3,7 +3,8 @@
  * source_fetch.c - make sure of the contents that a restore is about to refer to
  *
  * This file asks and waits.  put_plan_fetch_rule() decides whether a download is needed.  The
- * keepers are asked before the entry is created, so a name never has to be removed again.
+ * keepers are asked before the entry is created, so that a file whose contents are gone stays
+ * removed.  Their receipts do not stop a collection, so restore_wait.c waits for a promise too.
  */
 #include "daemon/rpc/history/source_fetch.h"
 #include "base/cleanup.h"
@@ -105,10 +106,8 @@ enum err source_fetch(struct host *h, struct plan_actions *list, uint64_t file,
 	if (e != ERR_UNREACHABLE)
 		return e;
 	/* A keeper that has not answered counts as unreachable by now. */
-	if (rule_of(h) == PUT_FETCH_IF_POSSIBLE) {
-		list->contents = CONTENTS_UNCONFIRMED;
+	if (rule_of(h) == PUT_FETCH_IF_POSSIBLE)
 		return ERR_OK;
-	}
 	list->contents = CONTENTS_NOT_KEPT;
 	return e;
 }

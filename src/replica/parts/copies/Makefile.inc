@@ -3,6 +3,7 @@ libcore_a_SOURCES += \
 	src/replica/parts/copies/census.c src/replica/parts/copies/census.h \
 	src/replica/parts/copies/sync_probe.c src/replica/parts/copies/sync_probe.h \
 	src/replica/parts/copies/sync_state.c src/replica/parts/copies/sync_state.h \
+	src/replica/parts/copies/confirmation.c src/replica/parts/copies/confirmation.h \
 	src/replica/parts/copies/unsent.c src/replica/parts/copies/unsent.h \
 	src/replica/parts/copies/readiness.c src/replica/parts/copies/readiness.h \
 	src/replica/parts/copies/tally.c src/replica/parts/copies/tally.h \

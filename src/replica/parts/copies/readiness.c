@@ -25,7 +25,8 @@ static struct readiness syncing(enum readiness_reason reason)
 
 static struct readiness stalled(enum readiness_reason reason, enum readiness_obstacle obstacle)
 {
-	const bool needs_user = obstacle == OBSTACLE_PAUSED || obstacle == OBSTACLE_NO_SPACE;
+	const bool needs_user = obstacle == OBSTACLE_PAUSED || obstacle == OBSTACLE_NO_SPACE ||
+				obstacle == OBSTACLE_KEEPERS_LACK;
 
 	assert(obstacle != OBSTACLE_NONE);
 	return (struct readiness){.state = READINESS_STALLED,
@@ -46,17 +47,43 @@ static bool has_missing_files(const struct readiness_incoming *in)
 	return in->requested || in->unavailable || in->postponed || in->lacks_space;
 }
 
+enum readiness_obstacle readiness_receiver_obstacle(enum readiness_receiver receiver)
+{
+	static const enum readiness_obstacle obstacles[] = {
+		[RECEIVER_KEEPER] = OBSTACLE_NONE,
+		[RECEIVER_HELPER] = OBSTACLE_NONE,
+		[RECEIVER_FULL] = OBSTACLE_RECEIVER_FULL,
+		[RECEIVER_FAILING] = OBSTACLE_RECEIVER_FAILING,
+		[RECEIVER_ABSENT] = OBSTACLE_RECEIVER_ABSENT,
+		[RECEIVER_NONE] = OBSTACLE_OFFLINE,
+	};
+
+	return obstacles[receiver];
+}
+
+bool readiness_sends_contents(uint64_t files, enum readiness_obstacle obstacle)
+{
+	return files && obstacle == OBSTACLE_NONE;
+}
+
+bool readiness_sends_changes(bool has_changes, bool has_stuck_save)
+{
+	return has_changes && !has_stuck_save;
+}
+
 /* Return the work that moves now, or REASON_UP_TO_DATE if there is none. */
 static enum readiness_reason find_moving_work(const struct readiness_facts *f)
 {
 	const bool is_online = connection_obstacle(f) == OBSTACLE_NONE;
 
-	if (is_online && f->out.files && f->out.obstacle == OBSTACLE_NONE)
+	if (is_online && readiness_sends_contents(f->out.files, f->out.obstacle))
 		return REASON_SENDING;
 	if (is_online && f->in.requested && !f->in.lacks_space)
 		return REASON_FETCHING;
-	if (is_online && f->out.has_changes && !f->out.has_stuck_save)
+	if (is_online && readiness_sends_changes(f->out.has_changes, f->out.has_stuck_save))
 		return REASON_SENDING;
+	if (is_online && f->out.is_confirming)
+		return REASON_CONFIRMING;
 	if (f->out.is_filling_bucket)
 		return REASON_SENDING;
 	if (is_online && (f->is_behind || f->is_loading))
@@ -65,6 +92,8 @@ static enum readiness_reason find_moving_work(const struct readiness_facts *f)
 		return REASON_ADOPTING;
 	/* Work that is known to be stuck is reported in place of an unfinished count. */
 	if (f->hidden || f->out.has_changes || f->out.files || has_missing_files(&f->in))
+		return REASON_UP_TO_DATE;
+	if (f->out.unconfirmed && !f->out.is_uncounted)
 		return REASON_UP_TO_DATE;
 	if (f->out.is_uncounted || f->in.is_searching || f->is_loading)
 		return REASON_CHECKING;
@@ -80,6 +109,13 @@ static enum readiness_obstacle upload_obstacle(const struct readiness_facts *f)
 	if (f->is_connected || f->out.obstacle == OBSTACLE_RECEIVER_ABSENT)
 		return f->out.obstacle;
 	return OBSTACLE_OFFLINE;
+}
+
+static enum readiness_obstacle confirmation_obstacle(const struct readiness_facts *f)
+{
+	if (f->out.denied >= f->out.unconfirmed && !f->out.is_uncounted)
+		return OBSTACLE_KEEPERS_LACK;
+	return f->is_paused ? OBSTACLE_PAUSED : OBSTACLE_KEEPER_UNAVAILABLE;
 }
 
 static enum readiness_obstacle download_obstacle(const struct readiness_facts *f)
@@ -101,6 +137,8 @@ static struct readiness judge_shared(const struct readiness_facts *f)
 	if (f->hidden)
 		return verdict(READINESS_STALLED, REASON_HIDDEN_WORK,
 			       f->hidden == HIDDEN_UNTIL_USER_ACTS);
+	if (f->out.unconfirmed && !f->out.files)
+		return stalled(REASON_UNCONFIRMED, confirmation_obstacle(f));
 	if (f->out.files || f->out.has_changes)
 		return stalled(REASON_UNSENT, upload_obstacle(f));
 	if (has_missing_files(&f->in))
@@ -140,6 +178,16 @@ struct readiness readiness_judge(const struct readiness_facts *f)
 	else
 		r.is_busy = r.state == READINESS_SYNCING || r.reason == REASON_WRITING;
 	return r;
+}
+
+const char *readiness_receiver_name(enum readiness_receiver receiver)
+{
+	static const char *const names[] = {
+		[RECEIVER_KEEPER] = "keeper", [RECEIVER_HELPER] = "helper",
+		[RECEIVER_FULL] = "full",     [RECEIVER_FAILING] = "failing",
+		[RECEIVER_ABSENT] = "absent", [RECEIVER_NONE] = "none"};
+
+	return names[receiver];
 }
 
 const char *readiness_state_name(enum readiness_state state)

@@ -21,12 +21,14 @@ enum readiness_reason {
 	REASON_UNSHARED,
 	REASON_NO_KEEPER,
 	REASON_SENDING,
+	REASON_CONFIRMING,
 	REASON_FETCHING,
 	REASON_RECEIVING,
 	REASON_ADOPTING,
 	REASON_CHECKING,
 	REASON_HIDDEN_WORK,
 	REASON_UNSENT,
+	REASON_UNCONFIRMED,
 	REASON_MISSING,
 	REASON_PAUSED,
 	REASON_OFFLINE,
@@ -45,10 +47,23 @@ enum readiness_obstacle {
 	OBSTACLE_RECEIVER_FAILING,
 	OBSTACLE_RECEIVER_METERED, /* a guess, because only that device knows */
 	OBSTACLE_SAVE_STUCK,
+	/* For confirmations: */
+	OBSTACLE_KEEPER_UNAVAILABLE,
+	OBSTACLE_KEEPERS_LACK,
 	/* For downloads: */
 	OBSTACLE_NO_SPACE,
 	OBSTACLE_NO_SOURCE,
 	OBSTACLE_METERED,
+};
+
+/* The device that is most likely to take the uploads, from the most to the least helpful. */
+enum readiness_receiver {
+	RECEIVER_KEEPER,
+	RECEIVER_HELPER,
+	RECEIVER_FULL,
+	RECEIVER_FAILING,
+	RECEIVER_ABSENT,
+	RECEIVER_NONE,
 };
 
 /* Whether a warning hides work that the daemon cannot count. */
@@ -71,7 +86,10 @@ struct readiness_facts {
 					   bucket */
 		uint64_t files, bytes; /* written here, and on no keeper or helper */
 		uint64_t unassigned; /* further such files, which no other device is set to keep */
-		bool is_uncounted; /* those three figures may be wrong */
+		uint64_t unconfirmed; /* files that refer to contents elsewhere (confirmation.h) */
+		uint64_t denied; /* those of them whose contents every keeper lacks */
+		bool is_confirming; /* a keeper can confirm one of the others now */
+		bool is_uncounted; /* those figures may be wrong */
 		enum readiness_obstacle obstacle; /* of the best receiver */
 	} out;
 
@@ -84,12 +102,22 @@ struct readiness_facts {
 struct readiness {
 	enum readiness_state state;
 	enum readiness_reason reason;
-	enum readiness_obstacle obstacle; /* for REASON_UNSENT and REASON_MISSING */
+	enum readiness_obstacle obstacle; /* for REASON_UNSENT, _UNCONFIRMED and _MISSING */
 	bool needs_user; /* waiting cannot make the folder ready */
 	bool is_busy; /* some work is in progress, even if it cannot make the folder ready */
 };
 
 struct readiness readiness_judge(const struct readiness_facts *f);
+
+/* Return the obstacle to uploads that a receiver's state implies. */
+enum readiness_obstacle readiness_receiver_obstacle(enum readiness_receiver receiver);
+
+/* Return true if contents, or else changes, are leaving a device that is online. */
+bool readiness_sends_contents(uint64_t files, enum readiness_obstacle obstacle);
+bool readiness_sends_changes(bool has_changes, bool has_stuck_save);
+
+/* Return the name of a receiver's state in JSON. */
+const char *readiness_receiver_name(enum readiness_receiver receiver);
 
 /* Return the name of a state in JSON and in the names of icons. */
 const char *readiness_state_name(enum readiness_state state);

@@ -18,6 +18,7 @@
 #include "base/duration.h"
 #include "replica/content/unpublished.h"
 #include "replica/parts/accept/node_trust.h"
+#include "replica/parts/copies/confirmation.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/keeping/node_distrust.h"
 #include "replica/parts/keeping/node_keep.h"
@@ -305,16 +306,18 @@ static bool has_helper(struct node *n)
 	return false;
 }
 
-static bool needs_upload(const struct unsent *u, struct node *n, const struct tally_file *file)
+static void count_reference(struct unsent_references *sum, struct node *n,
+			    const struct tally_file *file)
 {
-	if (file->verdict.promised) /* This saves a second look at most files. */
-		return false;
-	const enum unsent_upload upload = unsent_find_upload(u, n, file->shown, file->file);
+	const struct confirmation c = confirmation_of(n, file->shown, file->file);
 
-	if (upload == UNSENT_OWN_VERSION)
-		return file->local >
-		       0; /* Otherwise it is a copy of contents that were never here. */
-	return upload == UNSENT_OWN_BASE;
+	if (!confirmation_is_missing(c.state))
+		return;
+	sum->unconfirmed++;
+	if (c.state == CONFIRMATION_DENIED)
+		sum->denied++;
+	else
+		sum->keepers |= keepers_bit(n->keepers, &c.keeper);
 }
 
 static void count_upload(struct unsent_count *count, struct node *n, const struct tally_file *file)
@@ -337,7 +340,15 @@ static void count_upload(struct unsent_count *count, struct node *n, const struc
 bool unsent_count_add(struct unsent_count *count, const struct unsent *u, struct node *n,
 		      const struct tally_file *file)
 {
-	if (needs_upload(u, n, file))
+	/* The verdict saves a second look at most files. */
+	const enum unsent_upload upload =
+		file->verdict.promised ? UNSENT_NO_UPLOAD
+				       : unsent_find_upload(u, n, file->shown, file->file);
+	const bool is_reference = upload == UNSENT_OWN_VERSION && !file->local;
+
+	if (is_reference) /* This device has nothing to upload. */
+		count_reference(&count->references, n, file);
+	if (upload != UNSENT_NO_UPLOAD && !is_reference)
 		count_upload(count, n, file);
 	else if (!unsent_has_change(n, file))
 		return false;
@@ -351,6 +362,17 @@ static bool is_idle(const struct unsent *u, struct node *n, uint64_t now)
 		if (spread_at(n->spread, i)->queued)
 			return false;
 	return now >= u->active_usec + IDLE_USEC;
+}
+
+static bool is_confirming(const struct unsent_references *references, struct node *n)
+{
+	const struct device_id *keeper;
+
+	for (uint32_t at = 0; (keeper = keepers_next(n->keepers, &at));)
+		if ((references->keepers & keepers_bit(n->keepers, keeper)) &&
+		    confirmation_is_available(n, keeper))
+			return true;
+	return false;
 }
 
 struct unsent_report unsent_report(const struct unsent *u, struct node *n,
@@ -375,6 +397,7 @@ struct unsent_report unsent_report(const struct unsent *u, struct node *n,
 		return r;
 	}
 	r.is_counted = is_valid(count, u, n);
+	r.is_confirming = is_confirming(&r.uploads.references, n);
 	if (r.uploads.open && !writes.open_files) /* They are ordinary uploads now. */
 		r.is_counted = false;
 	return r;
@@ -430,6 +453,8 @@ static bool have_bundles_left(const struct unsent *u, struct node *n,
 	if (p.contents_left || core_own_role(n) == ROLE_HELPER)
 		return true;
 	if (!is_valid(count, u, n) || unpublished_has_records(n->content))
+		return false;
+	if (count->references.unconfirmed)
 		return false;
 	return !count->files.files && !count->unassigned && !count->open;
 }

@@ -82,12 +82,17 @@ struct unsent_count { /* the files that need an upload */
 	uint64_t open; /* that are being written again */
 	struct tally_sum all; /* those three kinds, and the files of unsent_has_change() */
 	uint64_t keepers; /* keepers_bit() of those that are to take the files */
+	struct unsent_references { /* further files, whose contents were never here */
+		uint64_t unconfirmed; /* see confirmation.h */
+		uint64_t denied; /* those of them with CONFIRMATION_DENIED */
+		uint64_t keepers; /* keepers_bit() of those that are to confirm the others */
+	} references;
 	bool has_skipped; /* the walk has left out a file, so the count proves nothing */
 	uint64_t arrivals, resets; /* when the count began */
 };
 
 struct unsent_count unsent_count_begin(const struct unsent *u, struct node *n);
-/* Count a file if it is unsent, and return true then. */
+/* Count a file if it is unsent or unconfirmed.  Returns true if it is unsent. */
 bool unsent_count_add(struct unsent_count *count, const struct unsent *u, struct node *n,
 		      const struct tally_file *file);
 
@@ -96,6 +101,7 @@ struct unsent_report {
 	struct unsent_count uploads;
 	bool is_counted; /* otherwise, uploads is outdated or empty */
 	struct inode_id open_file; /* one that has unsent writes, or zeros */
+	bool is_confirming; /* a keeper can confirm one of uploads.references now */
 	bool is_idle; /* no block has been sent or requested for a while */
 };
 
@@ -113,7 +119,7 @@ struct unsent_scan {
 	struct unsent_count start;
 	uint64_t walk_usec; /* the duration of its walk */
 	uint64_t full_session; /* of a helper that had no space, or 0 */
-	bool is_clean; /* it has seen every file, and none needs an upload */
+	bool is_clean; /* it has seen every file, and none needs an upload or a confirmation */
 };
 
 bool unsent_scan_is_due(const struct unsent *u, uint64_t now);

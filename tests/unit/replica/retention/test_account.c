@@ -4,6 +4,7 @@
 #include "brakefix.h"
 #include "pair_steps.h"
 #include "replica/db/schema.h"
+#include "replica/parts/copies/confirmation.h"
 #include "replica/parts/copies/sync_probe.h"
 
 #define SMALL_FILES 3
@@ -121,6 +122,41 @@ static void verdicts_with_a_promise(void **state)
 	assert_int_equal(grade(), COPY_PROBABLE);
 	assert_int_equal(verdict(desk, false, laptop), VERDICT_RENEWING);
 	assert_int_equal(verdict(desk, true, laptop), VERDICT_RENEWING);
+}
+
+static void each_state_of_a_confirmation(void **state)
+{
+	static const struct {
+		struct confirmation_facts facts;
+		enum confirmation_state expected;
+	} rows[] = {
+		{{COPY_NONE, .is_available = true}, CONFIRMATION_UNNEEDED},
+		{{COPY_ASSIGNED, .is_available = true}, CONFIRMATION_COMING},
+		{{COPY_ASSIGNED, .is_available = true, .is_excluded = true}, CONFIRMATION_COMING},
+		{{COPY_ASSIGNED, .is_available = false}, CONFIRMATION_DELAYED},
+		{{COPY_ASSIGNED, .has_seen = true, .is_excluded = true}, CONFIRMATION_DENIED},
+		{{COPY_ASSIGNED, .has_seen = true}, CONFIRMATION_GIVEN},
+		{{COPY_LAPSED, .has_seen = false}, CONFIRMATION_GIVEN},
+		{{COPY_PROMISED, .has_seen = true, .is_excluded = true}, CONFIRMATION_GIVEN},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+		assert_int_equal(confirmation_judge(&rows[i].facts), rows[i].expected);
+}
+
+static void a_confirmation_outlasts_a_rename(void **state)
+{
+	(void)state;
+	assert_int_equal(confirmation_of(desk->node, file, file).state, CONFIRMATION_UNNEEDED);
+	assert_true(confirmation_is_missing(confirmation_of(laptop->node, file, file).state));
+	upload();
+	assert_int_equal(pair_rename(laptop, "report", "final"), ERR_OK);
+	assert_int_equal(grade_of(laptop->node, file, id_of(nas)), COPY_ASSIGNED);
+	assert_int_equal(confirmation_of(laptop->node, file, file).state, CONFIRMATION_GIVEN);
+	pair_edit(laptop, "final", (struct bytes){contents + 1, sizeof(contents) - 1});
+	pair_run(&p);
+	assert_true(confirmation_is_missing(confirmation_of(laptop->node, file, file).state));
 }
 
 static void a_silent_keeper_is_not_a_loss(void **state)
@@ -489,6 +525,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(verdicts_without_a_promise),
 		TEST(verdicts_with_a_promise),
+		TEST(each_state_of_a_confirmation),
+		TEST(a_confirmation_outlasts_a_rename),
 		TEST(a_silent_keeper_is_not_a_loss),
 		TEST(a_lost_store_is_a_loss),
 		TEST(only_a_connected_keeper_must_pass),
