@@ -8,6 +8,8 @@
  * is recorded under the repository's directory alone, and covers everything below it except the
  * files of git-lfs and git-annex.  git also reads each file of the work tree that has changed, so
  * the small files that other devices write there are fetched too, if they need no eviction.
+ * Outside of work trees, an open marks its directory, and neighbour.h decides about the other
+ * files.
  *
  * A background download (duty.h) examines each inode that another device has touched.  At the
  * start, a scan of the rows finds the downloads that were interrupted, and deletes expired rows.
@@ -16,17 +18,24 @@
  * Rows: TABLE_USED 'i' inode           -> use
  *       TABLE_USED 'p' directory, name -> use
  *       TABLE_USED 'r' directory       -> use
- * A use is its time (i64) and the inode and dot of the last version that needed no download.
- * A time of 0 means that the user has evicted the file.
+ *       TABLE_USED 'd' directory       -> use: the last open of a file in it
+ *       TABLE_USED 'f' directory       -> use: the first such open, until that expires
+ *       TABLE_USED 'n' inode           -> use: the version that was wanted as a neighbour; the
+ * inode is zeros until that has arrived TABLE_USED 'b' directory       -> time (i64), bytes of
+ * neighbours on that day (u64) A use is its time (i64) and the inode and dot of the last version
+ * that needed no download. A time of 0 means that the user has evicted the file.  That row lasts as
+ * long as the file.
  *
  * I1  A download starts only if it fits into the free space, so it never causes an eviction that
  *     would make it necessary again.  Space is made only by evicting files outside the set.
  * I2  The journal has a file's first use of each day, so a rebuilt index loses less than a day.
+ *     The rows 'n' and 'b' are not in the journal.
  */
 #include "replica/retention/working_set.h"
 #include "base/duration.h"
 #include "base/map.h"
 #include "replica/db/schema.h"
+#include "replica/retention/neighbour.h"
 #include "replica/special/repo.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/query/gitdir.h"
@@ -42,7 +51,15 @@
 #define KEY_BYTES (2 + INODE_ID_LEN + NAME_BYTES_MAX)
 #define USE_BYTES 40
 
-enum row_kind { ROW_INODE = 'i', ROW_LOCATION = 'p', ROW_REPOSITORY = 'r' };
+enum row_kind {
+	ROW_INODE = 'i',
+	ROW_LOCATION = 'p',
+	ROW_REPOSITORY = 'r',
+	ROW_LAST_OPEN = 'd',
+	ROW_FIRST_OPEN = 'f',
+	ROW_NEIGHBOUR = 'n',
+	ROW_BUDGET = 'b',
+};
 
 struct key {
 	uint8_t at[KEY_BYTES];
@@ -70,6 +87,7 @@ struct working_set {
 	bool retry_deferred;
 	uint64_t needed; /* bytes that the deferred files need, and no eviction was asked for */
 	uint64_t evict_usec; /* no eviction is asked for before */
+	struct neighbour_run run;
 	enum err error; /* of the duty's callback */
 };
 
@@ -150,6 +168,13 @@ static struct use get_use(struct working_set *set, const struct key *key)
 	return is_recent(set, use.ms) ? use : (struct use){0};
 }
 
+static bool is_evicted(struct working_set *set, const struct key *key)
+{
+	struct bytes value;
+
+	return !kv_get(set->kv, key_bytes(key), &value) && !stored_use(set, key).ms;
+}
+
 static enum err put_use(struct working_set *set, const struct key *key, const struct use *use)
 {
 	uint8_t value[USE_BYTES];
@@ -160,23 +185,26 @@ static enum err put_use(struct working_set *set, const struct key *key, const st
 	return kv_put(set->kv, key_bytes(key), wr_view(&w));
 }
 
+static void journal_use(struct working_set *set, const struct key *key, const struct use *use)
+{
+	size_t mark;
+	struct wr *w = step_entry(set->config.step, J_USED, &mark);
+
+	write_use(w, use);
+	wr_raw(w, key->at + 1, key->len - 1);
+	step_entry_end(set->config.step, mark);
+	view_spend(set->view, ENTRY_WORK);
+}
+
 /* Replace the use in a row, which was old.  I2 */
 static enum err update_use(struct working_set *set, const struct key *key, const struct use *old,
 			   const struct use *use)
 {
-	size_t mark;
-
 	if (old->ms == use->ms && inode_equal(old->inode, use->inode) &&
 	    dot_compare(old->version, use->version) == 0)
 		return ERR_OK;
-	if (old->ms / DAY_MS != use->ms / DAY_MS) {
-		struct wr *w = step_entry(set->config.step, J_USED, &mark);
-
-		write_use(w, use);
-		wr_raw(w, key->at + 1, key->len - 1);
-		step_entry_end(set->config.step, mark);
-		view_spend(set->view, ENTRY_WORK);
-	}
+	if (old->ms / DAY_MS != use->ms / DAY_MS)
+		journal_use(set, key, use);
 	return put_use(set, key, use);
 }
 
@@ -353,6 +381,13 @@ static bool is_new_and_large(struct working_set *set, const struct use *use, str
 	       manifest_size(attr.content) > set->policy.large_bytes;
 }
 
+static struct use last_open_in(struct working_set *set, struct inode_id dir)
+{
+	const struct key key = inode_key(ROW_LAST_OPEN, dir);
+
+	return get_use(set, &key);
+}
+
 bool working_set_needs_use(struct working_set *set, struct inode_id file)
 {
 	struct key key = inode_key(ROW_INODE, file);
@@ -362,14 +397,31 @@ bool working_set_needs_use(struct working_set *set, struct inode_id file)
 		return false;
 	struct use use = get_use(set, &key);
 
-	if (use.ms)
-		return !is_fresh(set, &use) || is_new_and_large(set, &use, file);
+	if (use.ms && (!is_fresh(set, &use) || is_new_and_large(set, &use, file)))
+		return true;
 	if (view_find(set->view, file, &entry))
 		return false;
-	if (!find_used_repository(set, entry.at, &key))
-		return true;
-	use = get_use(set, &key);
+	if (use.ms)
+		use = last_open_in(set, entry.at);
+	else if (find_used_repository(set, entry.at, &key))
+		use = get_use(set, &key);
 	return !is_fresh(set, &use);
+}
+
+/* Record an open in a directory, unless it seems to belong to a backup or a search. */
+static enum err use_directory(struct working_set *set, struct inode_id dir)
+{
+	const struct key first = inode_key(ROW_FIRST_OPEN, dir),
+			 last = inode_key(ROW_LAST_OPEN, dir);
+	const struct use old = get_use(set, &last), use = {.ms = set->config.step->wall_ms};
+
+	if (is_fresh(set, &old))
+		return ERR_OK;
+	if (!neighbour_run_admit(&set->run, set->config.step->now))
+		return ERR_OK;
+	const enum err e = old.ms ? ERR_OK : update_use(set, &first, &old, &use);
+
+	return e ? e : update_use(set, &last, &old, &use);
 }
 
 static enum err use_repository(struct working_set *set, struct inode_id dir)
@@ -406,7 +458,12 @@ enum err working_set_use(struct working_set *set, struct inode_id id)
 		file.use = (struct use){.inode = id, .version = version_of(set, id)};
 	if (!is_fresh(set, &file.use))
 		file.use.ms = now;
-	return write_rows(set, &file);
+	const enum err e = write_rows(set, &file);
+
+	if (e)
+		return e;
+	/* A file without a version is being created, which reads nothing in its directory. */
+	return version_of(set, id).inc ? use_directory(set, file.entry.at) : ERR_OK;
 }
 
 enum err working_set_replay_change(struct working_set *set, struct inode_id id, int64_t ms)
@@ -482,6 +539,9 @@ bool working_set_needs_entry(struct working_set *set, struct bytes body,
 	if (stored_use(set, &key).ms / DAY_MS != use.ms / DAY_MS)
 		return false;
 	const enum row_kind kind = rd_u8(&r);
+
+	if (kind == ROW_FIRST_OPEN || kind == ROW_LAST_OPEN) /* No record implies an open. */
+		return true;
 	const struct inode_id id = ids_rd_key_inode(&r);
 	const enum err e = kind == ROW_LOCATION
 				   ? view_lookup(set->view, id, rd_bytes(&r, rd_left(&r)), &entry)
@@ -527,17 +587,32 @@ static enum err end_use(struct working_set *set, const struct key *key, bool may
 	return may_journal ? update_use(set, key, &old, &none) : put_use(set, key, &none);
 }
 
+/* Record the eviction of a file without a use, which could otherwise return as a neighbour. */
+static enum err note_eviction(struct working_set *set, const struct file *file, bool may_journal)
+{
+	const struct use none = {0};
+
+	if (!last_open_in(set, file->entry.at).ms || is_evicted(set, &file->keys[1]))
+		return ERR_OK;
+	if (may_journal)
+		journal_use(set, &file->keys[1], &none);
+	const enum err e = put_use(set, &file->keys[0], &none);
+
+	return e ? e : put_use(set, &file->keys[1], &none);
+}
+
 enum err working_set_remove(struct working_set *set, struct inode_id id, bool may_journal)
 {
 	uint8_t buffer[INODE_ID_LEN];
-	struct shown entry;
+	struct file file;
 
-	if (!set->has_rows || view_find(set->view, id, &entry))
+	if (!set->has_rows || view_find(set->view, id, &file.entry))
 		return ERR_OK;
 	(void)map_del(set->deferred, ids_key(buffer, id));
 	duty_forget(set->duty, id);
-	struct key keys[3] = {inode_key(ROW_INODE, id), location_key(&entry)};
-	const size_t count = find_used_repository(set, entry.at, &keys[2]) ? 3 : 2;
+	read_rows(set, &file);
+	struct key keys[3] = {file.keys[0], file.keys[1]};
+	const size_t count = find_used_repository(set, file.entry.at, &keys[2]) ? 3 : 2;
 
 	for (size_t i = 0; i < count; i++) {
 		const enum err e = end_use(set, &keys[i], may_journal);
@@ -545,7 +620,7 @@ enum err working_set_remove(struct working_set *set, struct inode_id id, bool ma
 		if (e)
 			return e;
 	}
-	return ERR_OK;
+	return note_eviction(set, &file, may_journal);
 }
 
 /* ---- downloads ---- */
@@ -610,7 +685,7 @@ static bool reserve(struct working_set *set, struct inode_id id, uint64_t missin
 	return false;
 }
 
-/* Return the bytes to fetch for a file without a use.  Only git may need it. */
+/* Return the bytes to fetch for a file without a use, because git may need it. */
 static uint64_t bytes_for_git(struct working_set *set, const struct shown *entry)
 {
 	struct view_attr attr;
@@ -627,12 +702,91 @@ static uint64_t bytes_for_git(struct working_set *set, const struct shown *entry
 	return missing;
 }
 
+/* Return the bytes of neighbours that were wanted in a directory today. */
+static uint64_t charged_today(struct working_set *set, struct inode_id dir)
+{
+	const struct key key = inode_key(ROW_BUDGET, dir);
+	struct bytes value;
+
+	if (kv_get(set->kv, key_bytes(&key), &value))
+		return 0;
+	struct rd r = rd_of(value);
+
+	return (int64_t)rd_u64(&r) / DAY_MS == set->config.step->wall_ms / DAY_MS ? rd_u64(&r) : 0;
+}
+
+static enum err set_charged_today(struct working_set *set, struct inode_id dir, uint64_t bytes)
+{
+	const struct key key = inode_key(ROW_BUDGET, dir);
+	uint8_t value[16];
+	struct wr w = {.at = value, .room = sizeof(value)};
+
+	wr_u64(&w, (uint64_t)set->config.step->wall_ms);
+	wr_u64(&w, bytes);
+	return kv_put(set->kv, key_bytes(&key), wr_view(&w));
+}
+
+/* Return the time since which a used directory has been in use, at most the window ago. */
+static int64_t used_since_ms(struct working_set *set, struct inode_id dir)
+{
+	const struct key key = inode_key(ROW_FIRST_OPEN, dir);
+	const int64_t window_start = set->config.step->wall_ms - set->policy.window_ms;
+
+	return MAX(get_use(set, &key).ms, window_start);
+}
+
+/* Find the bytes to fetch for a file without a use, because a file beside it was opened.  The duty
+ * asks several times about one version, so a row says that it is charged, or has arrived. */
+static enum err bytes_for_neighbour(struct working_set *set, const struct file *file, uint64_t *ret)
+{
+	const struct inode_id id = file->entry.id, dir = file->entry.at;
+	const struct key key = inode_key(ROW_NEIGHBOUR, id);
+	struct view_attr attr;
+
+	*ret = 0;
+	if (!last_open_in(set, dir).ms || set->config.is_held(set->config.duty.arg, id))
+		return ERR_OK;
+	struct use wanted = get_use(set, &key);
+	const uint64_t missing = missing_bytes(set, id);
+
+	if (view_stat(set->view, id, &attr))
+		return ERR_OK;
+	const uint64_t size = manifest_size(attr.content);
+	const bool is_charged = wanted.ms && dot_compare(wanted.version, attr.version) == 0;
+
+	if (!missing) {
+		wanted.inode = id;
+		return is_charged ? put_use(set, &key, &wanted) : ERR_OK;
+	}
+	const struct neighbour_facts facts = {
+		.size = size,
+		.missing = missing,
+		.changed_ms = attr.ctime_ns / 1000000,
+		.used_since_ms = used_since_ms(set, dir),
+		.is_evicted = is_evicted(set, &file->keys[0]) || is_evicted(set, &file->keys[1]) ||
+			      (is_charged && !inode_none(wanted.inode)),
+		.fits = fits(set, missing),
+		.is_charged = is_charged,
+		.charged_today = charged_today(set, dir)};
+
+	if (neighbour_judge(&facts) != NEIGHBOUR_FETCH)
+		return ERR_OK;
+	*ret = missing;
+	if (is_charged)
+		return ERR_OK;
+	wanted = (struct use){.ms = set->config.step->wall_ms, .version = attr.version};
+	const enum err e = put_use(set, &key, &wanted);
+
+	return e ? e : set_charged_today(set, dir, facts.charged_today + missing);
+}
+
 /* Decide whether the duty fetches a file or descends into a directory. */
 static bool covers(void *arg, struct inode_id id)
 {
 	struct working_set *set = arg;
 	uint8_t buffer[INODE_ID_LEN];
 	uint64_t missing = 0;
+	enum err e = ERR_OK;
 	struct file file;
 	struct key key;
 
@@ -647,12 +801,13 @@ static bool covers(void *arg, struct inode_id id)
 		missing = missing_bytes(set, id);
 	} else if (file.use.ms) {
 		missing = bytes_to_fetch(set, &file);
-		const enum err e = write_rows(set, &file);
-
-		set->error = e ? e : set->error;
+		e = write_rows(set, &file);
 	} else {
 		missing = bytes_for_git(set, &file.entry);
+		if (!missing)
+			e = bytes_for_neighbour(set, &file, &missing);
 	}
+	set->error = e ? e : set->error;
 	return missing && !set->config.is_held(set->config.duty.arg, id) &&
 	       reserve(set, id, missing);
 }
@@ -674,6 +829,18 @@ void working_set_stored(struct working_set *set, uint32_t bytes)
 	set->policy.free_bytes -= MIN(set->policy.free_bytes, (uint64_t)bytes);
 }
 
+/* Return true if the row of an eviction still concerns a file.  id is the first part of its key. */
+static bool needs_eviction_row(struct working_set *set, const struct key *key, struct inode_id id)
+{
+	struct shown entry;
+
+	if (!set->policy.window_ms)
+		return false;
+	if (key->at[1] == ROW_LOCATION)
+		return !is_name_gone(set, key_bytes(key));
+	return key->at[1] == ROW_INODE && !view_find(set->view, id, &entry);
+}
+
 /* Delete the row at set->scan if it has expired.  Otherwise have its file examined. */
 static enum err scan_row(struct working_set *set)
 {
@@ -684,6 +851,8 @@ static enum err scan_row(struct working_set *set)
 	struct use use = stored_use(set, key);
 	struct shown entry;
 
+	if (!use.ms && needs_eviction_row(set, key, id))
+		return ERR_OK;
 	/* The row stays until the clock can be trusted, because a jump may come back. */
 	if (use.ms <= 0 || !is_recent(set, use.ms + s->expiry_lag_ms))
 		return kv_del(set->kv, key_bytes(key));
@@ -697,6 +866,8 @@ static enum err scan_row(struct working_set *set)
 		if (e)
 			return e;
 	}
+	if (key->at[1] == ROW_LAST_OPEN || key->at[1] == ROW_FIRST_OPEN || key->at[1] == ROW_BUDGET)
+		return ERR_OK; /* Each neighbour that is still wanted has its own row. */
 	if (key->at[1] != ROW_LOCATION)
 		return duty_add(set->duty, id);
 	if (view_lookup(set->view, id, rd_bytes(&r, rd_left(&r)), &entry))

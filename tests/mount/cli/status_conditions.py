@@ -139,6 +139,7 @@ def where_the_copies_are(make):
 def an_author_may_lack_the_contents(make):
     """Appending to a file does not fetch it, and a former member's copy does not count."""
     a, b = pair(make)
+    a.run("config", "set", "folder.docs.working_set", "0")  # It would fetch the second file.
     share(a, b, "log", 4 * MIB)
     with open(b.path("log"), "ab") as f:
         f.write(b"x")

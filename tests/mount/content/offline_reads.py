@@ -57,11 +57,12 @@ def outdated(make, names):
 
 
 def used_files_follow_changes(make):
-    """This also holds after a crash that loses the index."""
+    """So do the files beside them.  This also holds after a crash that loses the index."""
     a, b = pair(make)
     store = b.status()["store"]
     a.run("keep", "docs", "all")
-    names = ["read", "indexed", "evicted", "unused"]
+    names = ["read", "other/indexed", "evicted", "other/unused", "beside"]
+    os.mkdir(a.path("other"))
     for name in names:
         write(a.path(name), os.urandom(SIZE))
     save_by_rename(b.path("written"), os.urandom(SIZE))
@@ -69,7 +70,7 @@ def used_files_follow_changes(make):
     sync(b, a)
     read(b.path("read"))
     read(b.path("evicted"))
-    hangs.cat_as(b, "tumblerd", b.path("indexed"))
+    hangs.cat_as(b, "tumblerd", b.path("other/indexed"))
     b.run("wait", "--copies", "1")
     b.run("evict", b.path("evicted"))
     names.append("written")
@@ -82,10 +83,26 @@ def used_files_follow_changes(make):
         for name in names:
             change(a.path(name), os.urandom(SIZE))
         sync(a, b)
-        assert [name for name in names if is_local(b, name)] == ["read", "written"]
+        assert [name for name in names if is_local(b, name)] == ["read", "beside", "written"]
     b.run("pause")
     for name in "read", "written":
         assert read(b.path(name)) == read(a.path(name))
+
+
+def a_search_does_not_make_every_directory_a_used_one(make):
+    """It starts a process for each file.  Of such a run, 32 directories count."""
+    a, b = pair(make)
+    directories = [f"{number:02}" for number in range(40)]
+    for directory in directories:
+        os.mkdir(a.path(directory))
+        write(a.path(f"{directory}/old"), b"old")
+    sync(a, b)
+    for directory in directories:
+        subprocess.run(["cat", b.path(f"{directory}/old")], check=True, stdout=subprocess.DEVNULL)
+    for directory in directories:
+        write(a.path(f"{directory}/new"), os.urandom(2000))
+    sync(a, b)
+    assert [name for name in directories if is_local(b, f"{name}/new")] == directories[:32]
 
 
 def space_is_made_from_unused_files(make):

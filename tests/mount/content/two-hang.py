@@ -112,6 +112,7 @@ def waits_once(b, paths, error):
 def ends_by_itself(make):
     """After one read_timeout, with the reason; whoever opens the file then has a try of his own."""
     a, b = cabled(make, "2")
+    b.run("config", "set", "folder.docs.working_set", "0")  # It would fetch the later files.
     paths = far(a, b, 3, 20_000)
     with stopped(a):
         waits_once(b, paths, errno.ETIMEDOUT)

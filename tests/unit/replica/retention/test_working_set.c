@@ -3,6 +3,7 @@
 #include "base/duration.h"
 #include "pair.h"
 #include "replica/db/schema.h"
+#include "replica/retention/neighbour.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -130,7 +131,7 @@ static void test_a_use_expires(void **state)
 	pair_wait(&p, DAY_USEC);
 	assert_true(use(&p.b, "f"));
 	pair_run(&p);
-	assert_int_equal(rows(&p.b), 2);
+	assert_int_equal(rows(&p.b), 4); /* two for the file, and two for its directory */
 	configure(&p.b, 0, PLENTY);
 	pair_run(&p);
 	assert_int_equal(rows(&p.b), 0);
@@ -308,6 +309,177 @@ static void test_downloads_respect_the_rate_limit(void **state)
 	pair_fini(&p);
 }
 
+static void test_each_reason_for_a_neighbour(void **state)
+{
+#define NEW .missing = 100, .changed_ms = 2, .used_since_ms = 1
+	static const struct {
+		struct neighbour_facts facts;
+		enum neighbour_reason expected;
+	} table[] = {
+		{{NEW, .fits = true, .size = NEIGHBOUR_FILE_BYTES}, NEIGHBOUR_FETCH},
+		{{NEW, .fits = true, .size = NEIGHBOUR_FILE_BYTES + 1}, NEIGHBOUR_TOO_LARGE},
+		{{.missing = 1, .fits = true, .changed_ms = 1, .used_since_ms = 1},
+		 NEIGHBOUR_OLDER_THAN_USE},
+		{{NEW, .fits = true, .is_evicted = true}, NEIGHBOUR_EVICTED},
+		{{NEW, .fits = false}, NEIGHBOUR_NO_SPACE},
+		{{NEW, .fits = true, .charged_today = NEIGHBOUR_DAILY_BYTES - 100},
+		 NEIGHBOUR_FETCH},
+		{{NEW, .fits = true, .charged_today = NEIGHBOUR_DAILY_BYTES - 99},
+		 NEIGHBOUR_OVER_BUDGET},
+		{{NEW, .fits = true, .charged_today = NEIGHBOUR_DAILY_BYTES, .is_charged = true},
+		 NEIGHBOUR_FETCH},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(table); i++)
+		assert_int_equal(neighbour_judge(&table[i].facts), table[i].expected);
+}
+
+/* Let A write a new file a second later, and return whether B fetches it. */
+static bool new_file_arrives(struct pair *p, const char *name)
+{
+	pair_wait(p, SECOND_USEC);
+	(void)pair_put(&p->a, name, new_contents());
+	pair_run(p);
+	return is_local(&p->b, name);
+}
+
+static void test_neighbours_arrive_while_the_use_lasts(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	begin(&p);
+	assert_true(new_file_arrives(&p, "first"));
+	restart(&p);
+	assert_true(new_file_arrives(&p, "second"));
+	/* This one is older than the last open, but B was offline. */
+	pair_unlink(&p);
+	(void)pair_put(&p.a, "late", new_contents());
+	pair_wait(&p, DAY_USEC);
+	assert_true(use(&p.b, "f"));
+	pair_link(&p);
+	pair_run(&p);
+	assert_true(is_local(&p.b, "late"));
+	configure(&p.b, 14, SIZE / 2);
+	assert_false(new_file_arrives(&p, "without space"));
+	assert_int_equal(keeping(&p.b).used_no_space, 0); /* It asks for no eviction. */
+	configure(&p.b, 14, PLENTY);
+	pair_wait(&p, 15 * DAY_USEC);
+	assert_false(new_file_arrives(&p, "after the use"));
+	(void)pair_put(&p.b, "created here", new_contents());
+	assert_false(new_file_arrives(&p, "after a creation"));
+	pair_unlink(&p);
+	(void)pair_put(&p.a, "before the open", new_contents());
+	pair_wait(&p, SECOND_USEC);
+	assert_true(use(&p.b, "f"));
+	pair_link(&p);
+	assert_true(new_file_arrives(&p, "after the open"));
+	assert_false(is_local(&p.b, "before the open"));
+	pair_fini(&p);
+}
+
+static void test_a_neighbour_waits_for_an_unmetered_line(void **state)
+{
+	struct event ev = {.kind = EV_POLICY};
+	struct pair p;
+
+	(void)state;
+	begin(&p);
+	ev.policy.working_set = (struct working_set_policy){14 * DAY_MS, PLENTY, PLENTY, LARGE};
+	ev.policy.metered = (struct metered_policy){true, false, LARGE};
+	assert_int_equal(pair_step(&p.b, &ev), ERR_OK);
+	p.b.rtt_usec = 40000;
+	p.b.is_far = true;
+	pair_meet(&p.a, &p.b);
+	assert_false(new_file_arrives(&p, "invitation"));
+	configure(&p.b, 14, PLENTY);
+	pair_run(&p);
+	assert_true(is_local(&p.b, "invitation"));
+	pair_fini(&p);
+}
+
+static void pass_seconds(struct pair *p, int count)
+{
+	for (pair_run(p); count--; pair_run(p))
+		pair_wait(p, SECOND_USEC);
+}
+
+static void test_an_evicted_neighbour_stays_evicted(void **state)
+{
+	struct event keep = {.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = true}};
+	struct pair p;
+
+	(void)state;
+	begin(&p);
+	assert_int_equal(pair_step(&p.a, &keep), ERR_OK);
+	assert_true(new_file_arrives(&p, "by the cache"));
+	pass_seconds(&p, 5);
+	struct event evict = {.kind = EV_EVICT, .hold = {.inode = INODE_ROOT, .bytes = SIZE}};
+
+	assert_int_equal(pair_step(&p.b, &evict), ERR_OK);
+	pass_seconds(&p, 5);
+	configure(&p.b, 15, PLENTY); /* This scans the set. */
+	pass_seconds(&p, 5);
+	assert_false(is_local(&p.b, "by the cache"));
+
+	assert_true(new_file_arrives(&p, "by the user"));
+	pass_seconds(&p, 5);
+	evict.hold.inode = inode_at(&p.b, "by the user");
+	evict.hold.bytes = UINT64_MAX;
+	assert_int_equal(pair_step(&p.b, &evict), ERR_OK);
+	pass_seconds(&p, 5);
+	for (int round = 0; round < 2; round++) {
+		pair_edit(&p.a, "by the user", new_contents());
+		pass_seconds(&p, 1);
+		assert_false(is_local(&p.b, "by the user"));
+		pair_unlink(&p); /* B never sees the temporary name, which would be a new file. */
+		replace(&p.a, "by the user");
+		pair_link(&p);
+		pass_seconds(&p, 1);
+		assert_false(is_local(&p.b, "by the user"));
+		restart(&p);
+	}
+	pair_fini(&p);
+}
+
+static void test_a_directory_has_a_daily_budget(void **state)
+{
+	static uint8_t data[NEIGHBOUR_FILE_BYTES];
+	const uint32_t fitting = NEIGHBOUR_DAILY_BYTES / sizeof(data);
+	uint32_t chunks = 0;
+	struct pair p;
+
+	(void)state;
+	begin(&p);
+	pair_wait(&p, DAY_USEC); /* The files below all arrive at this moment. */
+	for (uint32_t i = 0; i <= fitting; i++) {
+		const char name[] = {(char)('A' + i), 0};
+
+		for (size_t at = 0; at < sizeof(data); at += PAIR_CHUNK)
+			memcpy(data + at, &(uint32_t){++chunks}, sizeof(chunks));
+		(void)pair_put(&p.a, name, BYTES_OF(data));
+		pair_run(&p);
+		assert_int_equal(is_local(&p.b, name), i < fitting);
+	}
+	pair_wait(&p, DAY_USEC);
+	assert_true(new_file_arrives(&p, "tomorrow"));
+	pair_fini(&p);
+}
+
+static void test_a_run_of_directories_ends_with_a_pause(void **state)
+{
+	struct neighbour_run run = {0};
+	uint64_t now = 0;
+
+	(void)state;
+	for (uint32_t i = 0; i < 3 * NEIGHBOUR_RUN_DIRECTORIES; i++) {
+		now += NEIGHBOUR_PAUSE_USEC - 1;
+		assert_int_equal(neighbour_run_admit(&run, now), i < NEIGHBOUR_RUN_DIRECTORIES);
+	}
+	assert_true(neighbour_run_admit(&run, now + NEIGHBOUR_PAUSE_USEC));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -319,6 +491,12 @@ int main(void)
 		cmocka_unit_test(test_downloads_share_the_free_space),
 		cmocka_unit_test(test_a_large_file_must_have_been_read),
 		cmocka_unit_test(test_downloads_respect_the_rate_limit),
+		cmocka_unit_test(test_each_reason_for_a_neighbour),
+		cmocka_unit_test(test_neighbours_arrive_while_the_use_lasts),
+		cmocka_unit_test(test_a_neighbour_waits_for_an_unmetered_line),
+		cmocka_unit_test(test_an_evicted_neighbour_stays_evicted),
+		cmocka_unit_test(test_a_directory_has_a_daily_budget),
+		cmocka_unit_test(test_a_run_of_directories_ends_with_a_pause),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
