@@ -89,7 +89,8 @@ static void begin(bool b_keeps)
 	settle();
 }
 
-static bool has_film(struct side *s)
+/* Return true if a device has the contents that a file had at the moment "before". */
+static bool has_old(struct side *s, const char *name)
 {
 	struct past_version version = {0};
 	struct past_entry entry;
@@ -97,13 +98,18 @@ static bool has_film(struct side *s)
 	uint64_t local = 0;
 
 	past_root(&root);
-	if (past_lookup(s->node->view, &root, bytes_text("film"), before, &entry))
+	if (past_lookup(s->node->view, &root, bytes_text(name), before, &entry))
 		return false;
 	if (past_version(s->node->view, entry.inode, before, &version))
 		return false;
 	OK(node_local_bytes(s->node, past_bytes(&version), &local));
 	past_version_fini(&version);
 	return local == FILE_BYTES;
+}
+
+static bool has_film(struct side *s)
+{
+	return has_old(s, "film");
 }
 
 static void test_only_own_history_yields_and_only_to_a_waiting_folder(void **state)
@@ -252,6 +258,42 @@ static void test_a_lost_device_s_hold_goes_after_two_days_if_it_completes_a_fold
 	assert_false(has_film(&p.a));
 }
 
+/* B is lost after it has deleted the film and saved the thesis, whose new contents never arrive. */
+static void test_the_last_readable_version_outlasts_the_hold(void **state)
+{
+	enum { IN_PLACE, BY_RENAME, BY_REMOVAL, WAYS };
+
+	(void)state;
+	for (int way = 0; way < WAYS; way++) {
+		begin(false);
+		(void)pair_put(&p.b, "thesis", fresh());
+		pass(2 * DAY_MS);
+		OK(pair_step(&p.a, &(struct event){.kind = EV_TICK}));
+		before = hlc_last_of_ms(node_clock_wall_ms(p.a.node));
+		settle();
+		set_disk(KEEP_FREE, NOBODY); /* A takes changes, but no contents. */
+		OK(pair_unlink_name(&p.b, "film"));
+		if (way == BY_REMOVAL)
+			OK(pair_unlink_name(&p.b, "thesis"));
+		if (way == IN_PLACE)
+			pair_edit(&p.b, "thesis", fresh());
+		else
+			(void)pair_put(&p.b, way == BY_RENAME ? "new" : "thesis", fresh());
+		if (way == BY_RENAME)
+			OK(pair_rename(&p.b, "new", "thesis"));
+		settle();
+		pair_unlink(&p);
+		set_disk(ROOMY, NOBODY);
+		pass(40 * DAY_MS);
+		assert_true(has_film(&p.a));
+		set_disk(ROOMY, WAITS(FILE_BYTES));
+		pass(10 * DAY_MS);
+		assert_false(has_film(&p.a));
+		assert_true(has_old(&p.a, "thesis"));
+		pair_fini(&p);
+	}
+}
+
 static void test_a_folder_that_is_not_kept_here_gives_up_no_hold(void **state)
 {
 	(void)state;
@@ -366,6 +408,7 @@ int main(void)
 		cmocka_unit_test(test_only_history_that_has_yielded_is_not_fetched),
 		PAIR_STEPS_TEST(
 			test_a_lost_device_s_hold_goes_after_two_days_if_it_completes_a_folder, &p),
+		cmocka_unit_test(test_the_last_readable_version_outlasts_the_hold),
 		PAIR_STEPS_TEST(test_a_folder_that_is_not_kept_here_gives_up_no_hold, &p),
 		PAIR_STEPS_TEST(test_the_warning_runs_while_the_author_sleeps, &p),
 		PAIR_STEPS_TEST(test_a_stopped_keeper_claims_what_it_lacks_until_it_has_caught_up,
