@@ -7,6 +7,7 @@ Other sync programs have no such marker, so they must not be running.
 
 import contextlib
 import os
+import shutil
 import subprocess
 import sys
 
@@ -27,10 +28,10 @@ sys.stdin.read()"""
 
 
 @contextlib.contextmanager
-def watching(program, directory):
+def watching(program, directory, command=(sys.executable, "-c", WATCH), **options):
     """Run a process with this name that watches a directory for deletions."""
-    with subprocess.Popen([sys.executable, "-c", WATCH, program, directory],
-                          stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+    with subprocess.Popen([*command, program, directory], stdin=subprocess.PIPE,
+                          stdout=subprocess.PIPE, **options) as process:
         assert process.stdout.readline()
         yield
 
@@ -97,3 +98,25 @@ def a_running_sync_program_stops_an_adoption(make):
     with watching("dropbox", a.home), watching("nautilus", a.dir):
         a.run("create", "docs", a.dir, "--adopt")
     assert os.path.ismount(a.dir) and contents(a.dir) == FILES
+
+
+def a_sync_program_is_found_under_another_name(make):
+    """The name of a directory that another script watches is no such name."""
+    a = make("alpha")
+    put(a.dir, FILES)
+    image = os.path.join(a.home, "image")
+    put(image, {"maestral/daemon.py": WATCH.encode(), "bin/maestral": WATCH.encode()})
+    shutil.copy(os.path.realpath(sys.executable), os.path.join(image, "bin/nextcloud"))
+    os.symlink("bin/nextcloud", os.path.join(image, "AppRun"))
+    options = {"cwd": image, "env": {**os.environ, "PYTHONHOME": sys.base_prefix}}
+    for expected, name, command in (
+            ("Nextcloud", "AppRun", ["./AppRun", "-c", WATCH]),
+            ("Maestral", "python3", [sys.executable, "-B", "-c", "import maestral.daemon"]),
+            ("Maestral", "python3", [sys.executable, "-m", "maestral.daemon"]),
+            ("Maestral", "python3", [sys.executable, "-W", "ignore", "bin/maestral"])):
+        with watching(name, a.dir, command, **options):
+            a.run("create", "docs", a.dir, "--adopt", code=1)
+        assert f"{expected} (process" in a.error
+    script = [sys.executable, "-c", "import sys; del sys.argv[1]\n" + WATCH, "/home/dropbox"]
+    with watching("python3", a.dir, script):
+        a.run("create", "docs", a.dir, "--adopt")
