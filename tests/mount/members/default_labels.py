@@ -105,6 +105,8 @@ def a_default_label_replaces_none_and_names_no_person(make):
     eventually(lambda: len(desk.json("devices")["peers"]) == 4)
     desk.run("pause", "docs")
     desk.run("label", "pc", "tim")
+    for _ in range(3):  # The default label then comes later in the roster's order.
+        lap.invite()
     lap.run("own", "pc", "no")
     await_label(lap, "pc")
     assert "person_unknown" not in entry(lap, "cat") and "belongs to pc" not in lap.run("devices")
