@@ -341,6 +341,22 @@ bool ignore_pattern_at(const struct ignore *l, uint32_t index, struct bytes *ret
 	return true;
 }
 
+uint32_t ignore_find_full_path(const struct ignore *l, const char *mount)
+{
+	const struct bytes top = bytes_text(mount);
+
+	if (!top.len || !strchr(mount + 1, '/')) /* A folder on /data may have a "data" too. */
+		return 0;
+	for (uint32_t k = 0; l && k < l->count; k++) {
+		const struct bytes pattern = l->at[k].written;
+
+		if (pattern.len > top.len && bytes_prefix(pattern, top) &&
+		    pattern.at[top.len] == '/')
+			return l->at[k].line;
+	}
+	return 0;
+}
+
 /* Return true if the character at c has a meaning, or is reported, only in that place. */
 static bool looks_like_syntax(const char *path, const char *c)
 {

@@ -21,6 +21,10 @@ bool ignore_is_empty(const struct ignore *l); /* accepts NULL */
 /* Get the pattern with this index as it is written, borrowed from l.  Returns false at the end. */
 bool ignore_pattern_at(const struct ignore *l, uint32_t index, struct bytes *ret);
 
+/* Return the first line that starts with the folder's mount point, as a path from a file manager
+ * does, or 0.  It accepts a list that is NULL. */
+uint32_t ignore_find_full_path(const struct ignore *l, const char *mount);
+
 /* Append a pattern that matches a path literally.  "?" stands for a byte that no line can have. */
 void ignore_escape(struct wr *to, const char *path);
 

@@ -179,24 +179,44 @@ void rules_refresh(struct rules *r, bool find_all)
 	pthread_mutex_unlock(&r->lock);
 }
 
-/* Describe the problem of a file, unless error already has one. */
-static void describe_problem(void *error, const struct nested_entry *entry)
+struct error_search {
+	const char *mount;
+	char *text;
+};
+
+/* Describe the problem of a file, unless the search already has one. */
+static void describe_problem(void *error_search, const struct nested_entry *entry)
 {
 	const int path_max = RULES_ERROR_MAX - RULEFILE_PROBLEM_MAX - 2;
-	char problem[RULEFILE_PROBLEM_MAX], *text = error;
+	const struct error_search *s = error_search;
+	char problem[RULEFILE_PROBLEM_MAX];
 
-	if (!text[0] && rulefile_problem(entry->file, problem))
-		(void)snprintf(text, RULES_ERROR_MAX, "%.*s: %s", path_max, entry->path, problem);
+	if (s->text[0] || entry->file->is_removed)
+		return;
+	if (!rulefile_problem(entry->file, problem)) {
+		const uint32_t line = ignore_find_full_path(entry->file->list, s->mount);
+
+		if (!line)
+			return;
+		(void)snprintf(
+			problem, sizeof(problem),
+			"line %u starts with the mount point; write the path from this file's "
+			"directory",
+			(unsigned)line);
+	}
+	(void)snprintf(s->text, RULES_ERROR_MAX, "%.*s: %s", path_max, entry->path, problem);
 }
 
-void rules_error(struct rules *r, char ret[RULES_ERROR_MAX])
+void rules_error(struct rules *r, const char *mount, char ret[RULES_ERROR_MAX])
 {
+	struct error_search s = {mount, ret};
+
 	ret[0] = 0;
 	pthread_mutex_lock(&r->lock);
 	refresh_all(r);
 	for (int k = 0; k < LISTS; k++)
-		describe_problem(ret, &(struct nested_entry){.path = names[k], .file = &r->top[k]});
-	nested_each(r->nested, describe_problem, ret);
+		describe_problem(&s, &(struct nested_entry){.path = names[k], .file = &r->top[k]});
+	nested_each(r->nested, describe_problem, &s);
 	pthread_mutex_unlock(&r->lock);
 }
 

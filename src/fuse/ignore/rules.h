@@ -28,8 +28,8 @@ void rules_changed(struct rules *r, const struct change *c);
 bool rules_are_there(struct rules *r); /* any at all, at the last ruling or change by others */
 
 /* Write why one of the files does not apply in full to ret, or "" if all do.  It does not wait for
- * contents that are on another device. */
-void rules_error(struct rules *r, char ret[RULES_ERROR_MAX]);
+ * contents that are on another device.  mount is the mount point, or "" if that is unknown. */
+void rules_error(struct rules *r, const char *mount, char ret[RULES_ERROR_MAX]);
 
 /* Read every file that has changed, so that later rulings have the same edition.  With
  * find_all, first complete the search for files, which may take long. */

@@ -413,5 +413,5 @@ void unionfs_count_ignored(struct unionfs *u, uint64_t *files, uint64_t *bytes,
 			   char error[RULES_ERROR_MAX])
 {
 	trees_count(u->trees, files, bytes);
-	rules_error(u->rules, error);
+	rules_error(u->rules, "", error);
 }

@@ -528,7 +528,7 @@ enum err unionfs_rules_apply(struct unionfs *u, const char *path, bool share, ui
 	char problem[RULES_ERROR_MAX];
 
 	rules_refresh(u->rules, true);
-	rules_error(u->rules, problem);
+	rules_error(u->rules, "", problem);
 	if (current_rules(u).behind || (share && problem[0]))
 		return fail(ERR_INVAL);
 	m.batch = calloc(BATCH_MAX, sizeof(*m.batch));
@@ -557,6 +557,15 @@ enum err unionfs_rules_apply(struct unionfs *u, const char *path, bool share, ui
 uint64_t unionfs_rules_list_nested(struct unionfs *u, struct wr *unannounced)
 {
 	return rules_list_nested(u->rules, unannounced);
+}
+
+void unionfs_rules_error(struct unionfs *u, const char *mount, struct wr *text)
+{
+	char error[RULES_ERROR_MAX];
+
+	rules_error(u->rules, mount, error);
+	if (error[0])
+		wr_raw(text, error, strlen(error) + 1);
 }
 
 void unionfs_rules_announced(struct unionfs *u, const char *path)

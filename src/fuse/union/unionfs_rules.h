@@ -34,6 +34,9 @@ void unionfs_rules_stop(struct unionfs *u);
 uint64_t unionfs_rules_list_nested(struct unionfs *u, struct wr *unannounced);
 void unionfs_rules_announced(struct unionfs *u, const char *path);
 
+/* Append the result of rules_error() with its NUL, unless it is empty. */
+void unionfs_rules_error(struct unionfs *u, const char *mount, struct wr *text);
+
 /* As rules_each_misplaced() and authors_may_have_removed_rule(). */
 void unionfs_rules_each_misplaced(struct unionfs *u,
 				  void (*visit)(void *arg, const char *path, bool is_foreign),

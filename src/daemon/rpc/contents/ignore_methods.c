@@ -120,6 +120,16 @@ static void add_kept(json_t *folder, const char *key, const struct kept_here *ke
 	field_set(folder, key, entry);
 }
 
+/* The mount has reported its other errors, but does not know its mount point. */
+static void add_error(struct unionfs *files, json_t *folder)
+{
+	auto_wr text = {0};
+
+	unionfs_rules_error(files, field_text(folder, "mount"), &text);
+	if (text.len && !text.bad)
+		tell_put(folder, "ignore_error", (const char *)text.at);
+}
+
 void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick, uint64_t stamp)
 {
 	const char *name = json_string_value(json_object_get(folder, "name"));
@@ -130,6 +140,7 @@ void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick, uin
 		return;
 	unionfs_rules_survey(files, quick ? QUICK_VISITS : STATUS_VISITS, stamp, &m);
 	add_nested(files, folder);
+	add_error(files, folder);
 	unionfs_rules_each_misplaced(files, add_misplaced, folder);
 	unionfs_rules_end(files);
 	add_kept(folder, "ignored_hiding", &m.hiding);
