@@ -962,7 +962,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		second_admin_diagnose(problems, folder, members);
 		show_paper_diagnose(problems, folder);
 		show_checkpoints_diagnose(problems, folder, members);
-		show_ignore_diagnose(problems, folder);
+		show_ignore_diagnose(problems, folder, members);
 		show_doubled_diagnose(problems, folder);
 		show_purge_diagnose(problems, folder);
 		skew_diagnose(problems, folder);

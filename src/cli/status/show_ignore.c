@@ -3,14 +3,16 @@
 #include "cli/status/show_ignore.h"
 #include "base/cleanup.h"
 #include "base/format.h"
+#include "base/ignore.h"
 #include "cli/client/client.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
+#include "cli/status/wording.h"
 #include "config/conf.h"
 #include "os/field.h"
 #include "os/paths.h"
 
-enum { SHARE, UNSHARE, ORPHANED, LOCAL, FOREIGN, TRACKED, BUILD, GROUPS };
+enum { SHARE, UNSHARE, ORPHANED, LOCAL, FOREIGN, TRACKED, BUILD, FORMER_BUILD, GROUPS };
 
 static const struct group {
 	const char *action;
@@ -37,6 +39,9 @@ static const struct group {
 		     "Other devices would commit a deletion. To share with them", true},
 	[BUILD] = {"unshare", "build", "shared, although this device has its own build output in",
 		   "A shared build has the same path. To delete that from all other devices", true},
+	[FORMER_BUILD] = {.action = "share",
+			  .flag = "former_build", /* See check_former_builds(). */
+			  .advice = "Otherwise, if no secret is in there, share with all members"},
 };
 
 static const struct group *group_of(const json_t *entry)
@@ -133,6 +138,71 @@ static void check_group(json_t *problems, const json_t *folder, const struct gro
 	if (g == &groups[UNSHARE])
 		problem_fix(p, "For a secret, then change it, and erase its history on an admin",
 			    "peerfs purge PATH");
+}
+
+/* COMPAT(0.10.0): that release hides a shared directory behind its own build, and advises deleting
+ * the shared one.  So its writers must be upgraded first.  Only connected members tell a release.
+ */
+static void offer_former_builds(json_t *problem, const json_t *folder, const json_t *members)
+{
+	bool has_old_writer = false, has_unknown_writer = false;
+	const json_t *member;
+	char label[256];
+	size_t i;
+
+	json_array_foreach(members, i, member)
+	{
+		if (!field_is(member, "role", "writer") && !field_is(member, "role", "admin"))
+			continue;
+		has_unknown_writer |= !field_flag(member, "connected");
+		if (!bytes_prefix(bytes_text(field_text(member, "release")), bytes_text("0.10.")))
+			continue;
+		(void)snprintf(label, sizeof(label),
+			       "Before you share it, upgrade peerfs on %s, and run there",
+			       wording_member(member));
+		problem_fix(problem, label, "peerfs daemon restart");
+		has_old_writer = true;
+	}
+	if (has_old_writer)
+		return;
+	if (has_unknown_writer)
+		problem_explain(problem, "%s Share nothing before all writers have left 0.10.0.",
+				field_text(problem, "detail"));
+	offer_group(problem, folder, &groups[FORMER_BUILD],
+		    count_of(json_object_get(folder, "ignore_mismatches"), &groups[FORMER_BUILD]));
+}
+
+/* STORED(0.10.0): the directories that only its wider rule has kept local may have results. */
+static void check_former_builds(json_t *problems, const json_t *folder, const json_t *members)
+{
+	const json_t *found = json_object_get(folder, "ignore_mismatches"), *entry;
+	const uint64_t count = count_of(found, &groups[FORMER_BUILD]);
+	auto_wr names = {0}, line = {0};
+	size_t i, named = 0;
+
+	json_array_foreach(json_object_get(found, "entries"), i, entry)
+	{
+		if (group_of(entry) != &groups[FORMER_BUILD])
+			continue;
+		if (!named)
+			ignore_escape(&line, field_text(entry, "path"));
+		wr_bytes(&names, bytes_text(named++ ? ", " : ": "));
+		wr_bytes(&names, bytes_text(field_text(entry, "path")));
+	}
+	if (!count)
+		return;
+	json_t *p = problem_add(
+		problems, PROBLEM_THIS_DEVICE_ONLY, "%s files that are only on this computer%.*s%s",
+		format_count(count, "build directory has", "build directories have").text,
+		(int)names.len, names.at ? (const char *)names.at : "",
+		named < count ? ", ..." : "");
+
+	problem_explain(p,
+			"peerfs 0.10.0 kept such a directory local. If it has only build output, "
+			"add a line such as /%.*s/ to the top " IGNORE_FILE_NAME ".",
+			(int)line.len, line.at ? (const char *)line.at : "");
+	if (!field_is(folder, "role", "reader"))
+		offer_former_builds(p, folder, members);
 }
 
 static void check_hiding(json_t *problems, const json_t *folder)
@@ -319,7 +389,7 @@ void show_ignore_announced(const json_t *folder)
 	ctl_close(&daemon);
 }
 
-void show_ignore_diagnose(json_t *problems, const json_t *folder)
+void show_ignore_diagnose(json_t *problems, const json_t *folder, const json_t *members)
 {
 	const json_t *found = json_object_get(folder, "ignore_mismatches"), *entry;
 	const char *mount = field_text(folder, "mount"), *last = "";
@@ -333,8 +403,9 @@ void show_ignore_diagnose(json_t *problems, const json_t *folder)
 		last = field_text(entry, "repository");
 		check_repository(problems, folder, entry);
 	}
-	for (size_t k = 0; k < ARRAY_LEN(groups); k++)
+	for (size_t k = 0; k < FORMER_BUILD; k++)
 		check_group(problems, folder, &groups[k]);
+	check_former_builds(problems, folder, members);
 	check_hiding(problems, folder);
 	check_personal(problems, folder);
 	check_tracked_personal(problems, folder);

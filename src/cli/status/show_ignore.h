@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-void show_ignore_diagnose(json_t *problems, const json_t *folder);
+void show_ignore_diagnose(json_t *problems, const json_t *folder, const json_t *members);
 
 /* Tell the daemon that the user has seen the problems of a folder, so that it names the rule files
  * that the upgrade has put into effect only once. */

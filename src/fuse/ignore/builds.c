@@ -234,6 +234,23 @@ static enum builddir_state state_of(struct trees *t, struct inode_id dir)
 	return inode_none(in.shared) ? BUILDDIR_IS_IGNORED : BUILDDIR_IS_SHARED;
 }
 
+struct inode_id builds_find_guessed(struct trees *t, struct bytes path, size_t *end)
+{
+	struct inode_id dir = INODE_ROOT;
+	bool is_guessed = false;
+
+	trees_lock(t);
+	for (*end = 0; !is_guessed && *end < path.len && !inode_none(dir);) {
+		const struct bytes name = name_at(path, *end);
+
+		dir = child(t, dir, name, TYPE_DIR);
+		is_guessed = state_of(t, dir) == BUILDDIR_WAS_GUESSED;
+		*end += name.len + 1;
+	}
+	trees_unlock(t);
+	return is_guessed ? dir : NO_INODE;
+}
+
 struct asked_dir {
 	struct trees *trees;
 	struct inode_id dir;

@@ -38,6 +38,10 @@ bool builds_is_within_marked(struct trees *t, struct inode_id dir);
  * work tree is at *work_tree_end bytes of the path. */
 struct inode_id builds_git_dir_for(struct trees *t, struct bytes path, size_t *work_tree_end);
 
+/* STORED(0.10.0): find the first directory of a path that has that release's mark.  Returns its id
+ * and sets *end to the length of its path, or returns {0, 0}. */
+struct inode_id builds_find_guessed(struct trees *t, struct bytes path, size_t *end);
+
 /* Return the git directory of a work tree, or {0, 0} if it is not in the folder. */
 struct inode_id builds_git_dir_of(struct trees *t, struct inode_id top);
 

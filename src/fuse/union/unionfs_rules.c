@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "fuse/ignore/authors.h"
 #include "fuse/ignore/backups.h"
+#include "fuse/ignore/builds.h"
 #include "fuse/ignore/builtin.h"
 #include "fuse/ignore/pathwalk.h"
 #include "fuse/ignore/repository.h"
@@ -34,6 +35,8 @@ struct pass {
 	struct pathwalk walk;
 	struct mismatches found;
 	uint64_t visited, pause_at;
+	size_t start_len; /* of the path at which the walk began */
+	struct inode_id former_build; /* the last directory of MISMATCH_FORMER_BUILD */
 	uint64_t author_visits; /* further entries that were examined, without a pause */
 	bool is_behind; /* the last verdict is by an earlier version of a rule file */
 	bool is_local_rule; /* a rule for this device only gave the last verdict */
@@ -188,6 +191,7 @@ static enum err walk_from(struct pass *p, const char *path,
 	trees_unlock(p->u->trees);
 	if (e || p->walk.path.bad)
 		return e ? e : fail(ERR_NOMEM);
+	p->start_len = p->walk.path.len;
 	e = p->walk.path.len ? visit(p, &s) : pathwalk_enter(&p->walk, INODE_ROOT);
 	return e ? e : pathwalk_run(&p->walk);
 }
@@ -241,18 +245,41 @@ static enum mismatch_kind classify(struct pass *p, const struct shown *s, enum v
 								 : MISMATCH_UNSHARE;
 }
 
-static void add_mismatch(struct pass *p, const struct shown *s, enum verdict verdict)
+/* The entry and its repository are the first len and repository bytes of the walk's path. */
+static void put_mismatch(struct pass *p, enum mismatch_kind kind, size_t len, size_t repository)
 {
-	const size_t repository = split_repository(p, verdict);
-	const enum mismatch_kind kind = classify(p, s, verdict, repository);
 	struct wr *to = &p->found.entries;
 
 	p->found.counts[kind]++;
 	if (to->len >= LIST_BYTES_MAX)
 		return;
 	wr_u8(to, (uint8_t)kind);
-	put_path(to, &p->walk.path, p->walk.path.len);
+	put_path(to, &p->walk.path, len);
 	put_path(to, &p->walk.path, repository);
+}
+
+/* STORED(0.10.0): list such a build directory once, even if another device has shared its own one
+ * there.  Returns false if the entry to share is not in one. */
+static bool add_former_build(struct pass *p)
+{
+	size_t end;
+	const struct inode_id dir = builds_find_guessed(p->u->trees, wr_view(&p->walk.path), &end);
+
+	if (inode_none(dir))
+		return false;
+	if (!inode_equal(dir, p->former_build))
+		put_mismatch(p, MISMATCH_FORMER_BUILD, MAX(end, p->start_len), 0);
+	p->former_build = dir;
+	return true;
+}
+
+static void add_mismatch(struct pass *p, const struct shown *s, enum verdict verdict)
+{
+	if (verdict == SHARE && p->build == RULING_NO_BUILD && add_former_build(p))
+		return;
+	const size_t repository = split_repository(p, verdict);
+
+	put_mismatch(p, classify(p, s, verdict, repository), p->walk.path.len, repository);
 }
 
 /* Count the last entry.  The path of the first is the first len bytes of its own, and a name. */

@@ -49,6 +49,7 @@ enum mismatch_kind {
 	MISMATCH_UNSHARE,
 	MISMATCH_TRACKED, /* to share: git tracks it, but it is in a local build directory */
 	MISMATCH_BUILD, /* to unshare: a local build directory has the same path */
+	MISMATCH_FORMER_BUILD, /* to share: only the wider rule of 0.10.0 has kept it local */
 	MISMATCH_ORPHANED, /* to share, but another device may have removed its rule */
 	MISMATCH_LOCAL, /* to unshare, but only a rule for this device ignores it */
 	MISMATCH_FOREIGN, /* to unshare, but another device would lose its work */

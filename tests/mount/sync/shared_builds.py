@@ -2,10 +2,16 @@
 """Directories such as CMake's "build" are shared, also those that 0.10.0 has kept local."""
 
 import os
+import re
+import shlex
 import shutil
 
+import pytest
+
 from adopting import put
-from devices import eventually, pair, read, write
+from devices import eventually, helper, pair, read, write
+from git_workload import git
+from released import Released
 from reports import is_ignored
 
 
@@ -33,3 +39,82 @@ def conflicts_offer_the_ignore_line(make):
         put(device.dir, {names[1]: device.name.encode()})
         assert is_ignored(device, names[1])
         assert ".peerfsignore" not in device.run("conflicts")
+
+
+@helper
+def built_with_release(make):
+    """Return two computers on 0.10.0, each with its own results in a local "build"."""
+    lap, desk = make("lap", Released), make("desk", Released)
+    lap.create()
+    desk.join(lap.invite())
+    lap.run("keep", "docs", "all")
+    desk.run("keep", "docs", "all")
+    put(lap.dir, {"w/.gitignore": b"build/\ntarget/\n", "w/CMakeLists.txt": b"",
+                  "w/Cargo.toml": b""})
+    git(lap.path("w"), "init", "-q", "--template=")
+    write(lap.path("done"), b"done")
+    eventually(lambda: read(desk.path("done")) == b"done")
+    for device in lap, desk:
+        own = device.name.encode()
+        put(device.dir, dict.fromkeys(["w/build/result", "w/build/sub/result", "w/target/app",
+                                       f"w/build/{device.name}/plot"], own))
+        assert is_ignored(device, "w/build")
+    return lap, desk
+
+
+@helper
+def former_builds(device):
+    """Return the warning, or None if the folder is safe."""
+    def settled():
+        status = device.status()
+        found[:] = (p for p in status["problems"] if "build director" in p["text"])
+        return status["copies_verdict"] == ("not_safe" if found else "safe")
+
+    found = []
+    eventually(settled, what="the verdict")
+    assert not any(p["id"] == "ignore_mismatch" for p in device.status()["problems"])
+    return found[0] if found else None
+
+
+@helper
+def texts(device):
+    return sorted(read(os.path.join(top, name))
+                  for top, _, names in os.walk(device.path("w/build")) for name in names)
+
+
+@pytest.mark.slow(4)
+def the_advice_shares_both_former_builds(make):
+    lap, desk = built_with_release(make)
+    lap.upgrade()
+    eventually(lap.connected)
+    eventually(lambda: [fix["command"] for fix in former_builds(lap)["fixes"]]
+               == ["peerfs daemon restart"], what="the advice to upgrade")
+    assert "on desk" in former_builds(lap)["fixes"][0]["text"]
+    desk.upgrade()
+    for device in lap, desk:
+        assert texts(device) == [device.name.encode()] * 3
+    for device in lap, desk:
+        eventually(lambda d=device: "ignore apply" in former_builds(d)["fixes"][0]["command"])
+        warning = former_builds(device)
+        assert warning["text"].startswith("1 build directory")
+        assert warning["text"].endswith(": w/build") and "not safe" in device.run("status")
+        device.run(*shlex.split(warning["fixes"][0]["command"])[1:], "--yes")
+        device.run("wait", "--pushed")
+    for device in lap, desk:
+        eventually(lambda d=device: texts(d) == [b"desk"] * 3 + [b"lap"] * 3, what="both sides")
+        assert former_builds(device) is None and is_ignored(device, "w/target/app")
+
+
+@pytest.mark.slow(3)
+def one_line_keeps_a_former_build_local(make):
+    lap, desk = built_with_release(make)
+    lap.upgrade()
+    desk.upgrade()
+    put(lap.dir, {"w/build/newer": b"lap"})
+    plan = lap.json("ignore", "apply", "--dry-run", lap.path("w/build/sub"))
+    assert [entry["path"] for entry in plan["entries"]] == ["w/build/sub"]
+    line = re.search(r"such as (\S+) to", former_builds(lap)["detail"])[1]
+    write(lap.path(".peerfsignore"), line.encode())
+    for device in lap, desk:
+        eventually(lambda d=device: former_builds(d) is None, what="a safe folder")
+    assert texts(lap) == [b"lap"] * 4 and texts(desk) == [b"desk"] * 3

@@ -26,10 +26,14 @@ static const struct {
 	const char *action;
 	const char *flag; /* it marks the entries of a special kind, and counts them; or NULL */
 } kinds[MISMATCH_KINDS] = {
-	[MISMATCH_SHARE] = {"share", NULL},          [MISMATCH_UNSHARE] = {"unshare", NULL},
-	[MISMATCH_ORPHANED] = {"share", "orphaned"}, [MISMATCH_LOCAL] = {"unshare", "local"},
-	[MISMATCH_FOREIGN] = {"unshare", "foreign"}, [MISMATCH_TRACKED] = {"share", "tracked"},
+	[MISMATCH_SHARE] = {"share", NULL},
+	[MISMATCH_UNSHARE] = {"unshare", NULL},
+	[MISMATCH_ORPHANED] = {"share", "orphaned"},
+	[MISMATCH_LOCAL] = {"unshare", "local"},
+	[MISMATCH_FOREIGN] = {"unshare", "foreign"},
+	[MISMATCH_TRACKED] = {"share", "tracked"},
 	[MISMATCH_BUILD] = {"unshare", "build"},
+	[MISMATCH_FORMER_BUILD] = {"share", "former_build"},
 };
 
 /* Describe at most max entries of each kind. */
