@@ -15,7 +15,6 @@ libcore_a_SOURCES += \
 	src/codec/cpace.c src/codec/cpace.h \
 	src/codec/cut.c src/codec/cut.h \
 	src/codec/features.h \
-	src/codec/gitblob.c src/codec/gitblob.h \
 	src/codec/gitindex.c src/codec/gitindex.h \
 	src/codec/gitref.c src/codec/gitref.h \
 	src/codec/gossip.c src/codec/gossip.h \

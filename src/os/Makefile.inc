@@ -12,6 +12,7 @@ libsys_a_SOURCES += \
 	src/os/disk.c src/os/disk.h \
 	src/os/eventcount.c src/os/eventcount.h \
 	src/os/fdio.c src/os/fdio.h \
+	src/os/gitblob.c src/os/gitblob.h \
 	src/os/job_control.c src/os/job_control.h \
 	src/os/machine.c src/os/machine.h \
 	src/os/mountinfo.c src/os/mountinfo.h \

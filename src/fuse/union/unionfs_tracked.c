@@ -13,11 +13,11 @@
  */
 #include "fuse/union/unionfs_tracked.h"
 #include "base/cleanup.h"
-#include "codec/gitblob.h"
 #include "fuse/ignore/builds.h"
 #include "fuse/ignore/pathwalk.h"
 #include "fuse/ignore/tracked.h"
 #include "fuse/union/cross.h"
+#include "os/gitblob.h"
 #include "replica/special/envfile.h"
 
 #define BATCH_MAX 64 /* files that are moved with one flush */

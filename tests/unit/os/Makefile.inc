@@ -4,6 +4,7 @@ UNIT_TESTS += \
 	tests/unit/os/test_confine \
 	tests/unit/os/test_crash \
 	tests/unit/os/test_eventcount \
+	tests/unit/os/test_gitblob \
 	tests/unit/os/test_program \
 	tests/unit/os/test_quota
 
@@ -11,6 +12,7 @@ tests_unit_os_test_addresses_LDADD = $(TEST_SYS_LIBS)
 tests_unit_os_test_confine_LDADD = $(TEST_SYS_LIBS) $(SECCOMP_LIBS)
 tests_unit_os_test_crash_LDADD = $(TEST_SYS_LIBS)
 tests_unit_os_test_eventcount_LDADD = $(TEST_SYS_LIBS)
+tests_unit_os_test_gitblob_LDADD = $(TEST_SYS_LIBS)
 tests_unit_os_test_program_LDADD = $(TEST_SYS_LIBS)
 tests_unit_os_test_quota_LDADD = $(TEST_SYS_LIBS)
 tests_unit_os_test_quota_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=syscall,--wrap=geteuid

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-/* test_gitblob.c - the ids of contents that end around the border of a block of SHA-1 */
-#include "codec/gitblob.h"
+/* test_gitblob.c - the ids that "git hash-object" gives, with SHA-1 and with SHA-256 */
+#include "os/gitblob.h"
+#include "os/rand.h"
 #include <setjmp.h>
 #include <sodium.h>
 #include <stdarg.h>
@@ -52,5 +53,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {cmocka_unit_test(ids_are_those_of_git)};
 
+	rand_init();
 	return cmocka_run_group_tests(tests, nullptr, nullptr);
 }
