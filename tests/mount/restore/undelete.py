@@ -83,9 +83,9 @@ def contents_are_unconfirmed_while_the_keeper_is_off(make):
 
 
 @helper
-def erase_history(keeper, code=0):
+def erase_history(keeper):
     def is_erased():
-        keeper.run("gc", "docs", "--older-than", "0", code=code)
+        keeper.run("gc", "docs", "--older-than", "0")
         packs = os.scandir(os.path.join(keeper.status()["store"], "packs"))
         return sum(pack.stat().st_blocks for pack in packs) * 512 < 200_000
 
@@ -105,10 +105,10 @@ def the_keeper_erases_the_contents_before_it_hears_of_the_restore(make):
     a, b = pair(make, working_set="0")
     remove_on_keeper(a, b, PHOTOS)
     sync(b, a)
+    erase_history(a)
     b.run("pause")
     eventually(lambda: not a.connected(), what="the disconnection")
     b.run("restore", b.path("trip"), code=3)
-    erase_history(a, code=None)  # It may report that beta is absent.
     b.run("resume")
     b.run("wait", "--ready", code=4)
     assert "3 files not confirmed: no keeper has the contents" in b.error
