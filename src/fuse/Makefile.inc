@@ -26,6 +26,7 @@ libfront_a_SOURCES += \
 	src/fuse/pastopen.c src/fuse/pastopen.h \
 	src/fuse/pastops.c src/fuse/pastops.h \
 	src/fuse/poke.c src/fuse/poke.h \
+	src/fuse/worktree_lock.c src/fuse/worktree_lock.h \
 	src/fuse/poked.c src/fuse/poked.h \
 	src/fuse/pokes.c src/fuse/pokes.h \
 	src/fuse/pokewire.c src/fuse/pokewire.h \

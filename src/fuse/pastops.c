@@ -189,6 +189,11 @@ static void reply_entry(fuse_req_t req, const struct pastnode *node, double seco
 		pastnodes_forget(m->past.tree.nodes, entry.ino, 1);
 }
 
+void pastops_reply_uncached(fuse_req_t req, const struct pastnode *node)
+{
+	reply_entry(req, node, 0);
+}
+
 /* ---- lookups ---- */
 
 /* Call this before walking many names, which must not hold up an exclusive request. */

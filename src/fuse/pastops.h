@@ -21,4 +21,7 @@ void pastops_divert(struct mount *m, void *request);
 /* Answer a diverted request.  This is the handler for BMAP, whose arguments it ignores. */
 void pastops_serve(fuse_req_t req, fuse_ino_t id, size_t blocksize, uint64_t index);
 
+/* Answer a lookup in a live directory with a read-only node that the kernel must ask for again. */
+void pastops_reply_uncached(fuse_req_t req, const struct pastnode *node);
+
 #endif

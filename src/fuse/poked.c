@@ -25,6 +25,8 @@
 #include "fuse/entries.h"
 #include "fuse/handles.h"
 #include "fuse/poke.h"
+#include "fuse/worktree_lock.h"
+#include "replica/content/close_record.h"
 #include <sys/stat.h>
 
 #define FOREIGN ECANCELED /* means nothing to the kernel */
@@ -210,7 +212,8 @@ void poked_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 	if (m->poke && parent == NODES_ROOT && name[0] == '.')
 		poke_meet(m->poke, req, name);
 	if (!is_poke(req)) {
-		entries_lookup(req, parent, name);
+		if (!worktree_lock_lookup(req, parent, name))
+			entries_lookup(req, parent, name);
 		return;
 	}
 	poke_current(m->poke, &c);

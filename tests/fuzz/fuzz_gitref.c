@@ -2,6 +2,7 @@
 /* fuzz_gitref.c - git's refs and indexes, which any writer can send; also a device's name */
 #include "codec/gitindex.h"
 #include "codec/gitref.h"
+#include "replica/tree/git/worktree_rule.h"
 #include <assert.h>
 
 #define PREFIX "refs/heads/"
@@ -33,6 +34,19 @@ static void check_entry(void *size, const struct gitindex_entry *entry)
 	assert(path.len < *(size_t *)size && !memchr(path.at, 0, path.len));
 }
 
+/* The path of a work tree in the folder is a list of names that does not lead out again. */
+static void check_gitdir(struct bytes gitdir)
+{
+	struct wr path = {};
+
+	if (worktree_rule_locate("/m", "/r/.git/worktrees/w", gitdir, &path)) {
+		assert(path.len > 1 && path.at[path.len - 1] == 0);
+		for (size_t k = 0; k < path.len; k += strlen((const char *)path.at + k) + 1)
+			assert(path.at[k] && strcmp((const char *)path.at + k, "..") != 0);
+	}
+	wr_fini(&path);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -49,6 +63,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	assert(!gitindex_each_entry(rest, check_entry, &size, &shared_id) || is_index);
 	assert(shared_id.len <= GITINDEX_ID_MAX);
 	assert(gitindex_equal(first, second) == gitindex_equal(second, first));
+	check_gitdir(rest);
 	memcpy(device, data, MIN(size, sizeof(device) - 1));
 	if (gitref_parse_loose(rest, &oid))
 		assert(bytes_prefix(rest, bytes_text(oid.hex)) && size <= strlen(oid.hex) + 1);

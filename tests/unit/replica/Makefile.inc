@@ -10,6 +10,7 @@ UNIT_TESTS += \
 	tests/unit/replica/tree/test_facts \
 	tests/unit/replica/tree/test_forget \
 	tests/unit/replica/tree/test_gitdir \
+	tests/unit/replica/tree/test_worktree_rule \
 	tests/unit/replica/tree/test_history \
 	tests/unit/replica/tree/test_history_pages \
 	tests/unit/replica/tree/test_history_sweep \
