@@ -182,8 +182,10 @@ static bool open_and_close(int dir, const char *name, unsigned flags)
 static int make(int dir, const char *name, enum inode_type type)
 {
 	switch (type) {
-	case TYPE_FILE:
-		return open_and_close(dir, name, O_CREAT | O_EXCL) ? 0 : -1;
+	case TYPE_FILE: /* The daemon refuses the open if the writer has not closed the file. */
+		if (open_and_close(dir, name, O_CREAT | O_EXCL))
+			return 0;
+		return mknodat(dir, name, S_IFREG | 0600, 0);
 	case TYPE_DIR:
 		return mkdirat(dir, name, 0700);
 	case TYPE_SYMLINK:

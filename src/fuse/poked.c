@@ -244,6 +244,16 @@ static bool in_hand(struct mount *m, enum poke_kind kind, struct poke_current *r
 	return ret->o.kind == kind;
 }
 
+/* Return true if a file's writer still has it open, so that it must get no close event. */
+static bool is_still_open(struct mount *m, struct inode_id file)
+{
+	host_lock(m->host);
+	const enum close_state state = close_record_state(node_view(host_node(m->host)), file);
+
+	host_unlock(m->host);
+	return state == CLOSE_AWAITED;
+}
+
 static void make(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t type, bool opens)
 {
 	struct mount *m = mount_of(req);
@@ -252,6 +262,10 @@ static void make(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t typ
 
 	if (!in_hand(m, POKE_CREATE, &c) || !is_place(m, parent, name, &c.o.at) ||
 	    type_mode(c.o.what.type) != (type & S_IFMT)) {
+		refuse(req);
+		return;
+	}
+	if (opens && is_still_open(m, c.o.what.id)) { /* The process then tries mknod. */
 		refuse(req);
 		return;
 	}
@@ -439,7 +453,8 @@ void poked_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 
 	if (!is_poke(req))
 		handles_open(req, nodeid, fi);
-	else if (in_hand(mount_of(req), POKE_MODIFY, &c) && !c.grown.nodeid)
+	else if (in_hand(mount_of(req), POKE_MODIFY, &c) && !c.grown.nodeid &&
+		 !is_still_open(mount_of(req), c.o.what.id))
 		(void)fuse_reply_open(req, &replayed_open);
 	else
 		refuse(req);

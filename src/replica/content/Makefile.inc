@@ -6,6 +6,8 @@ libcore_a_SOURCES += \
 	src/replica/content/barrier.c src/replica/content/barrier.h \
 	src/replica/content/boundaries.c src/replica/content/boundaries.h \
 	src/replica/content/boundary_choice.c src/replica/content/boundary_choice.h \
+	src/replica/content/close_record.c src/replica/content/close_record.h \
+	src/replica/content/closes.c src/replica/content/closes.h \
 	src/replica/content/commit_wait.c src/replica/content/commit_wait.h \
 	src/replica/content/first_versions.c src/replica/content/first_versions.h \
 	src/replica/content/flushed.c src/replica/content/flushed.h \

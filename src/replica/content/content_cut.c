@@ -8,6 +8,8 @@
  */
 #include "base/escape.h"
 #include "replica/content/barrier.h"
+#include "replica/content/close_record.h"
+#include "replica/content/closes.h"
 #include "replica/content/content_impl.h"
 #include "replica/content/equal_copies.h"
 #include "replica/content/outdated.h"
@@ -433,6 +435,10 @@ enum err content_finish(struct content *c, struct file *f)
 	struct work *w = f->sealing;
 	enum err e = work_drop(c->k.kv, c->extents, w);
 
+	if (!e && close_record_was_open(w->at.t))
+		e = closes_note_version(c, f->inode);
+	if (!f->writers)
+		closes_review(c, f->inode);
 	if (w->at.t) {
 		vector_unref(f->seen);
 		f->seen = vector_ref(w->at.vec);
@@ -800,8 +806,10 @@ enum err content_stage(struct content *c, struct step *s, struct file *f)
 
 enum err content_set_version(struct content *c, struct file *f, struct dot version)
 {
+	const enum err e = closes_note_version(c, f->inode); /* It may be an image. */
+
 	f->version = f->active->base_version = version;
-	return work_store_static(c->k.kv, f->active);
+	return e ? e : work_store_static(c->k.kv, f->active);
 }
 
 enum err content_emit_image(struct content *c, struct step *s, struct file *f,
@@ -815,11 +823,15 @@ enum err content_emit_image(struct content *c, struct step *s, struct file *f,
 	outbox_begin(c->k.outbox, s);
 	enum err e = outdated_edit(c, &em, f);
 	const enum err ended = outbox_end(c->k.outbox);
+	if (!e && !ended && f->writers)
+		e = closes_promise(c, s, f->inode);
 	if (!e && !ended)
 		e = find_bases(c, f);
 	if (e || ended)
 		return e ? e : ended;
 	outbox_reserve(c->k.outbox, s, &at);
+	if (f->writers)
+		saving_mark_image(c->k.outbox, &at);
 	at.span.since = f->version.inc ? at.t : 0; /* records wait only for the first image */
 	struct wr *j = step_entry(s, J_IMAGE, &mark);
 	wr_u64(j, f->active->no);
@@ -929,6 +941,8 @@ static enum err commit(struct content *c, struct step *s, struct file *f, bool g
 	}
 	enum err e2 = outbox_end(c->k.outbox);
 	e = e ? e : e2;
+	if (!e && f->writers)
+		e = closes_promise(c, s, f->inode);
 	if (!e)
 		e = find_bases(c, f);
 	if (e)

@@ -127,6 +127,10 @@ struct content {
 	struct extents *extents;
 	struct barriers barriers;
 	struct flushed flushed;
+	struct { /* closes.c */
+		bool is_shared;
+		bool is_due; /* a file that has a row may have been closed */
+	} closes;
 	struct first_versions first_versions;
 	struct overtaken overtaken;
 	struct loads *loads;

@@ -81,14 +81,19 @@ static enum draft_role role_of_draft(const struct saving *s, const struct saving
 	return role;
 }
 
-static void set_mark(const struct saving_commit *c, unsigned flags)
+static void set_mark(struct outbox *outbox, struct reserved *at, unsigned flags)
 {
 	uint64_t op, t;
 
-	outbox_clock(c->outbox, &op, &t);
-	assert(t == c->draft->at.t || t >= c->draft->at.t + SAVE_MARK_PERIOD);
-	c->draft->at.t = save_mark_next(c->draft->at.t, flags);
-	outbox_set_clock(c->outbox, op, MAX(t, c->draft->at.t));
+	outbox_clock(outbox, &op, &t);
+	assert(t == at->t || t >= at->t + SAVE_MARK_PERIOD);
+	at->t = save_mark_next(at->t, flags);
+	outbox_set_clock(outbox, op, MAX(t, at->t));
+}
+
+void saving_mark_image(struct outbox *outbox, struct reserved *at)
+{
+	set_mark(outbox, at, SAVE_MARK_EDIT);
 }
 
 void saving_leave_room(struct outbox *outbox)
@@ -113,7 +118,7 @@ void saving_mark(struct saving *s, const struct saving_commit *c)
 	else if (role != NO_SAVE && s->lost_writer)
 		flags |= SAVE_MARK_OPEN | SAVE_MARK_INTERRUPTED;
 	if (flags || c->has_writers)
-		set_mark(c, flags);
+		set_mark(c->outbox, &c->draft->at, flags);
 
 	if (role == BEGINS_SAVE || !s->is_open)
 		s->begun_usec = c->now_usec;

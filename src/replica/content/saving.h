@@ -49,6 +49,8 @@ void saving_note_close(struct saving *s);
 void saving_note_crash(struct saving *s);
 /* Advance the timestamp of the draft, and the clock, to a mark if the version needs one. */
 void saving_mark(struct saving *s, const struct saving_commit *c);
+/* Do the same for the image of an open database, whose timestamp was just reserved. */
+void saving_mark_image(struct outbox *outbox, struct reserved *at);
 /* Advance the clock, so that the timestamp that was just reserved can still get any mark later. */
 void saving_leave_room(struct outbox *outbox);
 

@@ -73,6 +73,7 @@ UNIT_TESTS += \
 	tests/unit/replica/content/test_ahead \
 	tests/unit/replica/content/test_appends \
 	tests/unit/replica/content/test_barrier \
+	tests/unit/replica/content/test_close_record \
 	tests/unit/replica/content/test_commit_wait \
 	tests/unit/replica/content/test_content \
 	tests/unit/replica/content/test_first_versions \

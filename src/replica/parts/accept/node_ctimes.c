@@ -10,6 +10,8 @@
  * A work tree therefore shows the authors' times, except where a late entry would go unnoticed.
  */
 #include "replica/parts/accept/node_ctimes.h"
+#include "replica/content/close_record.h"
+#include "replica/content/closes.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/tree_state.h"
 #include "replica/parts/time/node_clock.h"
@@ -87,6 +89,10 @@ void node_ctimes_applied(void *tree_state, const struct record *r)
 
 	if (!is_arrival(tree, r))
 		return;
+	if (close_record_is(r)) { /* Closing a file does not change its ctime. */
+		closes_arrived(n->content, tree->step, r->inode);
+		return;
+	}
 	rows_fail(v, note(n, r->inode, ms, NULL));
 	for (uint32_t k = 0; k < v->touched.count; k++) {
 		const struct spot *s = &v->touched.at[k];

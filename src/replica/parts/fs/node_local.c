@@ -7,6 +7,7 @@
 #include "replica/parts/fs/node_local.h"
 #include "replica/content/appends.h"
 #include "replica/content/barrier.h"
+#include "replica/content/closes.h"
 #include "replica/content/content_database.h"
 #include "replica/content/content_sidecar.h"
 #include "replica/content/equal_copies.h"
@@ -440,6 +441,8 @@ enum err node_local_on_release(struct node *n, struct event *ev)
 	bool is_sidecar = false;
 	enum err e = content_database_before(n->databases, ev, true, &is_sidecar);
 
+	if (ev->file.write)
+		closes_note_release(n->content, ev->file.file);
 	overtaken_note_close(n->content, ev);
 	first_versions_closing(n->content, &n->step, ev);
 	appends_closing(n->appends, n->content, &n->step, ev);
@@ -508,6 +511,32 @@ static enum err remove_duplicate(struct node *n, bool is_by_name)
 	return e == ERR_NOMEM || e == ERR_IO ? e : ended;
 }
 
+/* Send the close records that are due.  A step has room for only a few. */
+static enum err report_closes(struct node *n, const struct event *ev)
+{
+	constexpr int CLOSES_MAX = 16;
+	struct inode_id file = {};
+
+	if (ev->kind != EV_RELEASE && ev->kind != EV_SEALED && ev->kind != EV_TICK)
+		return ERR_OK;
+	if (!closes_are_due(n->content) || !node_may_write(n))
+		return ERR_OK;
+	for (int k = 0; k < CLOSES_MAX; k++) {
+		enum err e = closes_next(n->content, &file);
+
+		if (e)
+			return e == ERR_NOENT ? ERR_OK : e;
+		e = node_begin_write(n);
+		if (e || !log_life(n->log))
+			return e;
+		e = closes_report(n->content, &n->step, file);
+		if (e)
+			return e;
+	}
+	closes_start(n->content, !n->config.is_private); /* The next tick continues. */
+	return ERR_OK;
+}
+
 enum err node_local_finish(struct node *n, const struct event *ev)
 {
 	const bool may_publish = !n->write.cuts_due && log_life(n->log);
@@ -519,6 +548,8 @@ enum err node_local_finish(struct node *n, const struct event *ev)
 		e = remove_duplicate(n, names);
 	if (!e && may_end_save(ev->kind))
 		equal_copies_note_overdue(n->content);
+	if (!e && n->may_journal && !n->write.cuts_due)
+		e = report_closes(n, ev);
 	const struct database_step step = {.may_journal = n->may_journal,
 					   .may_publish = may_publish,
 					   .by_program = names,
@@ -532,6 +563,7 @@ enum err node_local_finish(struct node *n, const struct event *ev)
 
 static enum err start(struct node *n)
 {
+	closes_start(n->content, !n->config.is_private);
 	return content_database_start(n->databases, &n->step);
 }
 
