@@ -4,6 +4,7 @@ libcore_a_SOURCES += \
 	src/replica/tree/cells.c src/replica/tree/cells.h \
 	src/replica/tree/generation.c src/replica/tree/generation.h \
 	src/replica/tree/names.c src/replica/tree/names.h \
+	src/replica/tree/last_open.c src/replica/tree/last_open.h \
 	src/replica/tree/notes.c src/replica/tree/notes.h \
 	src/replica/tree/row_types.h \
 	src/replica/tree/rows_set.c src/replica/tree/rows.h \

@@ -95,9 +95,10 @@ def tar_finds_late_changes_in_a_work_tree(make, arguments):
         os.rename(a.path("r/new"), a.path("r/replaced"))
         eventually(lambda: not a.status()["files_unsealed"])
         back_up()
-    assert times(b, *changed) == times(a, *changed)  # the kernel now has them in its cache
+    shown = times(b, *changed)  # the kernel now has them in its cache
     assert back_up() == changed
-    assert times(b, *changed) == times(a, *changed)
+    assert times(b, *changed) == shown
+    assert back_up() == []
 
 
 def the_rule_for_tar_costs_other_programs_no_requests(make):

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
+	src/replica/parts/accept/node_mtimes.c src/replica/parts/accept/node_mtimes.h \
 	src/replica/parts/accept/node_ctimes.c src/replica/parts/accept/node_ctimes.h \
 	src/replica/parts/accept/node_accept.c src/replica/parts/accept/node_accept.h src/replica/parts/accept/node_accept_impl.h \
 	src/replica/parts/accept/node_trust.c src/replica/parts/accept/node_trust.h \

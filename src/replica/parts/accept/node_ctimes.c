@@ -7,11 +7,13 @@
  * from J_DATE entries, except from those of earlier releases: an upgrade must move no ctime.
  *
  * git shares its index between devices, and reads each file whose ctime differs from the one there.
- * A work tree therefore shows the authors' times, except where a late entry would go unnoticed.
+ * A work tree therefore shows the authors' times, except where a late entry or a late edit
+ * (node_mtimes.h) would go unnoticed.
  */
 #include "replica/parts/accept/node_ctimes.h"
 #include "replica/content/close_record.h"
 #include "replica/content/closes.h"
+#include "replica/parts/accept/node_mtimes.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/tree_state.h"
 #include "replica/parts/time/node_clock.h"
@@ -101,6 +103,8 @@ void node_ctimes_applied(void *tree_state, const struct record *r)
 		    stands_contested(v, s->parent, (struct bytes){s->name, s->name_len}))
 			rows_fail(v, note_entry(n, v, s->parent, ms, r->t));
 	}
+	if (!v->bad)
+		rows_fail(v, node_mtimes_applied(n, r, ms));
 }
 
 static bool is_unchanged(const struct view_attr *was, const struct view_attr *is)
@@ -135,8 +139,10 @@ static enum err compare(struct node *n, struct view *rebuilt, struct inode_id in
 		return ERR_OK;
 	if (view_find(rebuilt, inode, &entry)) /* it has no name */
 		return ERR_OK;
-	const enum err e = note(n, inode, ms, NULL);
+	enum err e = note(n, inode, ms, NULL);
 
+	if (!e)
+		e = node_mtimes_compare(n, rebuilt, &entry, ms);
 	if (e || !is_new)
 		return e;
 	return note_new_entry(n, rebuilt, entry.at, ms);
@@ -194,17 +200,6 @@ static bool is_in_work_tree(struct node *n, struct inode_id inode)
 	return is_inside;
 }
 
-/* Return the timestamp of the change that gave a directory its mtime, or UINT64_MAX. */
-static uint64_t mtime_origin(struct view *v, struct inode_id dir)
-{
-	auto_inode inode = {0};
-	auto_dir row = {0};
-
-	if (!cells_dir(v, dir, &row) || !cells_inode(v, dir, &inode))
-		return UINT64_MAX;
-	return MAX(row.touched_t, inode.times_at.t);
-}
-
 enum err node_ctimes_touch(struct node *n, struct inode_id dir, int64_t ns)
 {
 	struct notes_times t = {.lacks_atime = true};
@@ -214,7 +209,7 @@ enum err node_ctimes_touch(struct node *n, struct inode_id dir, int64_t ns)
 		return e;
 	t.arrival_ns = MAX(t.arrival_ns, ns);
 	t.late_ns = ns;
-	t.late_t = mtime_origin(n->view, dir);
+	t.late_t = node_mtimes_origin(n->view, dir);
 	return t.late_t == UINT64_MAX ? ERR_NOENT : notes_set_times(n->kv, dir, &t);
 }
 
@@ -231,7 +226,7 @@ void node_ctimes_select(struct node *n, struct inode_id inode, struct notes_time
 		t->arrival_ns = t->late_ns = 0;
 	if (t->arrival_ns && is_in_work_tree(n, inode))
 		t->arrival_ns = t->late_ns;
-	if (t->late_ns && mtime_origin(n->view, inode) != t->late_t)
+	if (t->late_ns && node_mtimes_origin(n->view, inode) != t->late_t)
 		t->late_ns = 0;
 }
 

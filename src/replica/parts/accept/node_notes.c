@@ -50,7 +50,7 @@ enum err node_stat(struct node *n, struct inode_id inode, uint64_t file, struct 
 		ret->ctime_ns = MAX(ret->ctime_ns, t.ctime_ns);
 	if (t.arrival_ns)
 		ret->ctime_ns = MAX(ret->ctime_ns, t.arrival_ns);
-	if (t.late_ns)
+	if (t.late_ns && ret->mtime_ns == ret->a.mtime_ns) /* A draft has its own time. */
 		ret->mtime_ns = t.late_ns;
 	ret->reserved = has_room ? notes_unused(&room, &f) : 0;
 	if (ret->reserved)

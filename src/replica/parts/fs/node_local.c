@@ -16,6 +16,7 @@
 #include "replica/content/loads.h"
 #include "replica/content/overtaken.h"
 #include "replica/parts/accept/node_guard.h"
+#include "replica/parts/accept/node_mtimes.h"
 #include "replica/parts/accept/node_notes.h"
 #include "replica/parts/accept/node_start.h"
 #include "replica/parts/core/core.h"
@@ -362,6 +363,8 @@ enum err node_local_on_open(struct node *n, struct event *ev)
 	if (ev->open.write && node_late_guards_file(n, ev->open.inode))
 		return refuse_late(n);
 	enum err e = node_keep_opened(n, ev);
+	if (!e)
+		e = node_mtimes_opened(n, ev->open.inode);
 	if (!e)
 		e = content_open(n->content, ev);
 	if (!e)

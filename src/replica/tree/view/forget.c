@@ -28,6 +28,7 @@
  */
 #include "replica/tree/view/forget.h"
 #include "replica/tree/history/history.h"
+#include "replica/tree/last_open.h"
 #include "replica/tree/merge/discards.h"
 #include "replica/tree/merge/link_summary.h"
 #include "replica/tree/merge/revival.h"
@@ -328,8 +329,7 @@ static bool forget_inode(struct view *v, struct job *j, struct inode_row *i)
 		batch_count(v, i->listed, -1);
 	}
 	const enum err e = notes_forget_times(v->kv, i->id);
-	if (e)
-		rows_fail(v, e);
+	rows_fail(v, e ? e : last_open_forget(v->kv, i->id));
 	rows_count(v, ROW_COUNT, -1);
 	j->done->inodes++;
 	return true;
