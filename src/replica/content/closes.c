@@ -106,10 +106,16 @@ void closes_note_release(struct content *c, uint64_t file)
 /* Return true if a file has a writer, or a draft whose version will follow. */
 static bool is_unfinished(struct content *c, struct inode_id file)
 {
-	for (const struct file *f = *content_bucket(c, file); f; f = f->next_by_inode)
-		if (f->writers && inode_equal(f->inode, file))
+	for (const struct file *f = *content_bucket(c, file); f; f = f->next_by_inode) {
+		if (!inode_equal(f->inode, file))
+			continue;
+		if (f->writers)
 			return true;
-	return content_is_written(c, file);
+		if (!f->held &&
+		    (f->active || f->sealing)) /* A held draft may never be committed. */
+			return true;
+	}
+	return false;
 }
 
 /* Return true if other devices wait for this one to close a file. */

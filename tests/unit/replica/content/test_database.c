@@ -6,6 +6,7 @@
  * the pages of a consistent database always have the same sum.
  */
 #include "pair.h"
+#include "replica/content/close_record.h"
 #include "replica/content/content_database.h"
 #include "replica/node_impl.h"
 #include "walfix.h"
@@ -515,10 +516,13 @@ static void a_published_database_rests(void **state)
 	assert_true(node_is_pushed(w.p.a.node, w.inode));
 	node_counts(w.p.b.node, &counts);
 	assert_int_equal(counts.removed, 0); /* A has acknowledged everything */
-	const uint64_t bundles = counts.bundles;
+	const uint64_t bundles = counts.bundles + 1;
 
 	restart(&w, false);
 	settle(&w);
+	node_counts(w.p.b.node, &counts);
+	assert_int_equal(counts.bundles, bundles); /* The crash has closed the file. */
+	assert_int_equal(close_record_state(node_view(w.p.b.node), w.inode), CLOSE_AFTER_VERSION);
 	connect_to(&w);
 	disconnect(&w, true);
 	settle(&w);
