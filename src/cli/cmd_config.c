@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* cmd_config.c - the commands that read and change settings */
+#include "cli/client/catch_up.h"
 #include "cli/client/settings.h"
 #include "cli/config_edit.h"
 #include "cli/config_show.h"
@@ -60,7 +61,11 @@ static enum exits run_pause(const struct call *call)
 
 static enum exits run_resume(const struct call *call)
 {
-	return settings_pause(command_arg(call, 0), false, output_is_json());
+	const enum exits x = settings_pause(command_arg(call, 0), false, output_is_json());
+
+	if (!x)
+		catch_up_briefly(command_arg(call, 0));
+	return x;
 }
 
 static const struct command_option limit_options[] = {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* cmd_mount.c - the commands that mount and unmount folders */
 #include "cli/adopt/adoption.h"
+#include "cli/client/catch_up.h"
 #include "cli/client/client.h"
 #include "cli/client/peek.h"
 #include "cli/client/setup_record.h"
@@ -49,18 +50,22 @@ static enum exits run_mount(const struct call *call)
 		return command_misuse(call->command, "give either a folder or --all, not both");
 	if (!all && !call->count)
 		return command_misuse(call->command, "missing argument FOLDER");
-	const enum exits x = client_paths(&p);
+	enum exits x = client_paths(&p);
 
 	if (x)
 		return x;
 	if (all)
-		return service_start_with(
+		x = service_start_with(
 			&p, &(struct mount_selection){.unmounted_too = true, .adopt = adopt});
-	return mount_one(&p, &(struct mount_request){.name = call->args[0],
-						     .dir = command_arg(call, 1),
-						     .adopt = adopt,
-						     .removes_originals = removes,
-						     .force = force});
+	else
+		x = mount_one(&p, &(struct mount_request){.name = call->args[0],
+							  .dir = command_arg(call, 1),
+							  .adopt = adopt,
+							  .removes_originals = removes,
+							  .force = force});
+	if (!x || x == EXIT_PARTLY)
+		catch_up_briefly(command_arg(call, 0));
+	return x;
 }
 
 static enum exits run_umount(const struct call *call)

@@ -68,6 +68,22 @@ void dial_log_each(struct link *l, uint32_t folder, const struct device_id *who,
 	pthread_mutex_unlock(&l->lock);
 }
 
+bool dial_log_is_first_round(struct link *l, uint32_t folder)
+{
+	bool has_begun = false;
+
+	for (const struct keep *k = l->keeps; k; k = k->next) {
+		if (k->folder != folder)
+			continue;
+		has_begun = true;
+		if (conn_busy(l, folder, &k->who))
+			continue;
+		if (k->again || (k->tries && k->wait_ms <= l->times.retry_min_ms))
+			return true;
+	}
+	return !has_begun;
+}
+
 static struct link_name *find_name(struct link *l, const char *addr)
 {
 	for (size_t i = 0; i < ARRAY_LEN(l->names); i++)

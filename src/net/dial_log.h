@@ -25,6 +25,10 @@ void dial_log_begin_round(struct link *l, struct keep *k);
 void dial_log_each(struct link *l, uint32_t folder, const struct device_id *who,
 		   void (*show)(void *arg, const char *addr, const char *text), void *arg);
 
+/* Return true if the dials for a folder have yet to begin, or if the first round for some device is
+ * not over.  This is for the loop's thread. */
+bool dial_log_is_first_round(struct link *l, uint32_t folder);
+
 /* Find a HOST:PORT that has recently led to a numeric address. */
 bool dial_log_name_of(struct link *l, const char *addr, char ret[WIRE_ADDR_MAX]);
 

@@ -19,7 +19,7 @@ import time
 LIMIT = 3  # seconds; a daemon that is busy for longer has more to do than to pass on news
 DAEMONS = (b"peerfsd\n", b"peerfs-poke\n")
 CPUCLOCK_SCHED = 2
-CONNECTING = ("join", "mount", "resume")  # commands that return before the others' news is here
+CONNECTING = ("join", "mount", "resume")  # in 0.10.0, they return before the others' news is here
 
 is_on = False
 sees_pauses = False  # whether a thread that delay.c has paused counts as busy
@@ -88,7 +88,7 @@ def turn_to(device):
         await_quiet()
 
 
-def note_command(name):
+def note_old_command(name):
     """Make the next use of any device wait for quiet, if the command has connected two of them."""
     global is_due
     if name in CONNECTING and threading.current_thread() is threading.main_thread():

@@ -13,8 +13,12 @@
  */
 enum exits catch_up(struct ctl *c, const char *folder);
 
-/* Wait on a terminal.  A script waits only if the folder starts from a checkpoint.  Only a full
- * disk is an error. */
+/* Wait for as long as changes arrive, and warn if some are still missing.  Only a full disk is an
+ * error. */
 enum exits catch_up_after_join(struct ctl *c, const char *folder);
+
+/* Wait up to three seconds for a folder, or for all if it is NULL, and warn if changes are still
+ * missing.  This is for a command after which the daemon dials the members. */
+void catch_up_briefly(const char *folder);
 
 #endif

@@ -5,6 +5,7 @@
 #include "daemon/rpc/purge/purge_status.h"
 #include "daemon/rpc/tell.h"
 #include "daemon/rpc/watch/folder_facts.h"
+#include "net/dial_log.h"
 #include "os/warnings.h"
 #include <peerfs_version.h>
 
@@ -25,9 +26,25 @@ static enum exits on_status(struct asked *a)
 	return EXIT_DONE;
 }
 
+/* Returns ERR_AGAIN if a member may be about to connect. */
+static enum err check_dials(void *folder)
+{
+	const struct folder *f = folder;
+
+	return dial_log_is_first_round(host_link(f->host), f->no) ? ERR_AGAIN : ERR_OK;
+}
+
 static enum exits on_folder(struct asked *a)
 {
+	/* This comes first, so that a dial that succeeds meanwhile shows as a session. */
+	const bool is_dialling = field_flag(a->parameters, "dials") &&
+				 !host_policy(a->folder->host).paused &&
+				 loop_call(a->d->loop, check_dials, a->folder) == ERR_AGAIN;
+
 	a->result = tell_folder(a->d, a->name);
+	if (is_dialling &&
+	    field_number(a->result, "connected") + 1 < field_number(a->result, "members"))
+		field_set_flag(a->result, "connecting", true);
 	field_set(a->result, "purge", purge_status_json(a->folder->host));
 	return a->result ? EXIT_DONE : folders_none(a->d, a->name, &a->say);
 }
