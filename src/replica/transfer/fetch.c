@@ -42,7 +42,7 @@ struct want {
 	struct missing m;
 	enum fetch_class class;
 	enum fetch_use use;
-	struct metered_request request; /* of all that have wanted it */
+	struct metered_request request; /* of all on this device that have wanted it */
 	bool is_copied; /* other keepers had the request's file when a source was last chosen */
 	bool streams; /* a read wants it, so it is requested even if it does not fit */
 	bool for_peer; /* the same holds if another member wants it */
@@ -385,6 +385,8 @@ static enum metered_path path_of(const struct want *w, const struct source *s)
 
 static bool is_barred(const struct fetch *f, const struct want *w, const struct source *s)
 {
+	if (w->for_peer) /* A member waits. */
+		return false;
 	return !metered_allows(&f->metered, w->request, path_of(w, s), w->is_copied);
 }
 
@@ -505,8 +507,10 @@ enum err fetch_want_for_peer(struct fetch *f, const struct fetch_for_peer *reque
 
 	if (before && before->forwarding) /* I4 */
 		return ERR_UNREACHABLE;
-	const enum err e = fetch_want(f, &block, request->class,
-				      (struct waiter){WAITER_PEER, request->waiter});
+	/* The least purpose leaves this device's own request as it is, for after a cancellation. */
+	const enum err e = fetch_want_for(f, &block, request->class,
+					  (struct waiter){WAITER_PEER, request->waiter},
+					  (struct metered_request){.purpose = METERED_PREFETCH});
 
 	if (e)
 		return e;
@@ -523,6 +527,32 @@ enum err fetch_want_for_peer(struct fetch *f, const struct fetch_for_peer *reque
 		source_set_put(&w->refused, s, skips);
 	}
 	return ERR_OK;
+}
+
+bool fetch_cancel_for_peer(struct fetch *f, const struct hash *name, uint64_t waiter)
+{
+	struct want *w = find(f, name);
+
+	if (!w || !w->for_peer)
+		return false;
+	const uint32_t count = w->waiters_count;
+
+	w->for_peer = false;
+	for (uint32_t k = count; k-- > 0;) {
+		if (w->waiters[k].kind != WAITER_PEER)
+			continue;
+		if (w->waiters[k].id == waiter)
+			w->waiters[k] = w->waiters[--w->waiters_count];
+		else
+			w->for_peer = true;
+	}
+	const bool has_waited = w->waiters_count < count;
+
+	f->stirred = true;
+	if (w->use == FETCH_TO_FORWARD && !w->waiters_count && !w->from &&
+	    source_set_is_empty(&w->late))
+		remove_want(f, w);
+	return has_waited;
 }
 
 static void leave_list(struct fetch *f, struct want_list *l, struct waiter waiter)
@@ -696,6 +726,26 @@ static void note_arrival(struct want *w, uint64_t peer, uint64_t now)
 	source_gave(w->from, &w->ask, now);
 }
 
+/* Return true if a source has a request for a block, and has not answered it. */
+static bool owes(const struct source *s, const struct want *w)
+{
+	if (w->from == s)
+		return true;
+	return source_set_has(&w->late, s) && !source_set_has(&w->refused, s);
+}
+
+/* Tell the other relays that they need not fetch a block.  They may have a metered connection. */
+static void cancel_forwards(const struct fetch *f, struct step *s, const struct want *w,
+			    uint64_t sender)
+{
+	const struct wire_message cancel = {.type = WIRE_CANCEL,
+					    .names = {.count = 1, .at = w->m.name.b}};
+
+	for (const struct source *r = f->sources.at; r < f->sources.at + f->sources.places; r++)
+		if (r->peer && r->peer != sender && owes(r, w))
+			(void)!step_send(s, r->peer, &cancel); /* It only saves traffic. */
+}
+
 enum fetch_class fetch_arrived(struct fetch *f, struct step *s, uint64_t peer,
 			       const struct hash *name)
 {
@@ -705,6 +755,8 @@ enum fetch_class fetch_arrived(struct fetch *f, struct step *s, uint64_t peer,
 		return FETCH_CLASSES;
 	const enum fetch_class c = w->class;
 	note_arrival(w, peer, s->now);
+	if (w->forwarding)
+		cancel_forwards(f, s, w, peer);
 	f->inquirer.cannot_store = false;
 	inquiry_end(&f->inquirer, &w->inquiry, name, true);
 	settle(f, s, w, ERR_OK);
@@ -720,14 +772,6 @@ void fetch_streamed(struct fetch *f, struct step *s, uint64_t peer, const struct
 	note_arrival(w, peer, s->now);
 	f->inquirer.cannot_store |= w->use != FETCH_TO_FORWARD;
 	settle(f, s, w, STREAMED);
-}
-
-/* Return true if a source has a request for a block, and has not answered it. */
-static bool owes(const struct source *s, const struct want *w)
-{
-	if (w->from == s)
-		return true;
-	return source_set_has(&w->late, s) && !source_set_has(&w->refused, s);
 }
 
 void fetch_note_progress(struct fetch *f, uint64_t peer, uint64_t now,

@@ -123,6 +123,8 @@ struct fetch_for_peer {
  * the first round.  Returns ERR_UNREACHABLE if that round is over, ERR_EXIST if the waiter waits
  * already, ERR_FULL or ERR_NOMEM. */
 enum err fetch_want_for_peer(struct fetch *f, const struct fetch_for_peer *request) MUST_USE;
+/* Undo fetch_want_for_peer(), without telling the waiter.  Returns false if it was not waiting. */
+bool fetch_cancel_for_peer(struct fetch *f, const struct hash *name, uint64_t waiter);
 void fetch_leave(struct fetch *f, struct waiter w); /* no longer waits for what it demanded */
 /* Move a block to the front of its queue, if it is in one. */
 void fetch_advance(struct fetch *f, const struct hash *name);

@@ -181,6 +181,37 @@ bool relay_request(struct relay *r, struct peer *from, const struct hash *name, 
 	return !requests->bad;
 }
 
+static void remove_queued(struct queue *q, struct peer *from, const struct hash *name)
+{
+	struct request request;
+
+	for (size_t at = q->done; from->forwards && at < q->requests.len; at += sizeof(request)) {
+		uint8_t *entry = q->requests.at + at;
+
+		memcpy(&request, entry, sizeof(request));
+		if (request.session != from->session ||
+		    memcmp(&request.name, name, sizeof(*name)) != 0)
+			continue;
+		/* Close the gap from the front, where the oldest requests are. */
+		memmove(q->requests.at + q->done + sizeof(request), q->requests.at + q->done,
+			at - q->done);
+		q->done += sizeof(request);
+		from->forwards--;
+		return;
+	}
+}
+
+void relay_cancel(struct relay *r, struct peer *from, const struct hash *name)
+{
+	for (unsigned urgent = 0; urgent <= WAITER_URGENT; urgent++) {
+		remove_queued(&r->queues[from->class][!urgent], from, name);
+		if (!fetch_cancel_for_peer(r->c.fetch, name, from->session << 1 | urgent))
+			continue;
+		assert(r->in_flight > 0);
+		r->in_flight--;
+	}
+}
+
 struct skipping {
 	struct relay *relay;
 	const struct peer *requester;

@@ -43,6 +43,9 @@ bool relay_route(const struct relay *r, const struct device_id *to, struct devic
  * and the caller must then answer it. */
 bool relay_request(struct relay *r, struct peer *from, const struct hash *name, bool urgent);
 
+/* Drop a member's request for a block, if there is one.  It gets no answer. */
+void relay_cancel(struct relay *r, struct peer *from, const struct hash *name);
+
 /* Answer the request of a WAITER_PEER.  sealed is the block if it has arrived without being stored,
  * and is otherwise empty. */
 void relay_settled(struct relay *r, struct step *s, uint64_t waiter, const struct hash *name,

@@ -106,15 +106,17 @@ enum err node_pieces_named(struct node *n, struct peer *from, const struct event
 
 	if (ev->kind == EV_OFFER)
 		return on_offer(n, from, *ev);
-	if (ev->kind == EV_LACK)
+	if (ev->kind == EV_LACK) {
 		mirror_answered(from, ev);
-	if (ev->kind == EV_LACK || ev->kind == EV_CANCEL) /* that is on its way already */
 		return ERR_OK;
+	}
 	for (uint32_t k = 0; k < ev->names.count && !e; k++) {
 		struct hash name;
 		memcpy(name.b, ev->names.at + (size_t)k * HASH_LEN, HASH_LEN);
 		if (ev->kind == EV_NO)
 			fetch_no(n->fetch, &n->step, from->session, &name);
+		else if (ev->kind == EV_CANCEL) /* A stored block is on its way already. */
+			relay_cancel(n->relay, from, &name);
 		else if (ev->kind == EV_BLOCK_STATE)
 			e = on_block_state(n, ev, &name);
 		else

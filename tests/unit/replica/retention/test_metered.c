@@ -500,8 +500,7 @@ static void a_promise_stops_a_forwarded_download(void **state)
 	(void)state;
 	const struct inode_id film = download_before_promise(true);
 
-	if (!node_downloads_is_postponed(laptop->node, film))
-		skip(); /* A known fault: nothing cancels a forwarded request. */
+	pass(FETCH_GUESSED_BYTES / (PAIR_CHUNK / 4)); /* The rate limit charges that for a block. */
 	check_waiting(film);
 }
 
