@@ -24,6 +24,7 @@
  * SHIM_SOCKETS       the daemon's listen() connects to these Unix sockets and logs the results
  * SHIM_CLOCK         the daemon's wall clock is ahead by the seconds in this symbolic link
  * SHIM_CLOCK_COMMAND so is that of the command
+ * SHIM_HOLD_CLOCK    the daemon's timers almost stop at the nanoseconds in this symbolic link
  * SHIM_FEATURES      sessions announce only these hexadecimal features, and no release
  * SHIM_SLOW_REQUEST  a thread that has received this text loses a second between clock readings
  */
@@ -35,6 +36,7 @@
 #include <fuse_lowlevel.h>
 #include <linux/fuse.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -129,8 +131,38 @@ ssize_t recvmsg(int fd, struct msghdr *message, int flags)
 	return len;
 }
 
+/* Past the limit, the clock still creeps on, so that a short timer cannot block the daemon. */
+static void read_held_clock(const char *link, struct timespec *ret)
+{
+	constexpr int64_t second = 1000000000;
+	constexpr int64_t slowdown = 256;
+	static _Atomic int64_t latest;
+	const int saved = errno;
+	char text[32] = {0};
+
+	(void)syscall(SYS_clock_gettime, CLOCK_MONOTONIC, ret);
+	int64_t now = ret->tv_sec * second + ret->tv_nsec, before = latest;
+	const int64_t limit =
+		readlink(link, text, sizeof(text) - 1) > 0 ? strtoll(text, NULL, 10) : INT64_MAX;
+
+	if (now > limit)
+		now = limit + (now - limit) / slowdown;
+	while (before < now && !atomic_compare_exchange_weak(&latest, &before, now))
+		continue;
+	now = before > now ? before : now;
+	*ret = (struct timespec){.tv_sec = now / second, .tv_nsec = now % second};
+	errno = saved;
+}
+
 int clock_gettime(clockid_t clock, struct timespec *ret)
 {
+	const char *hold = getenv("SHIM_HOLD_CLOCK");
+
+	if (hold && (clock == CLOCK_MONOTONIC || clock == CLOCK_BOOTTIME) &&
+	    strcmp(program_invocation_short_name, "peerfsd") == 0) {
+		read_held_clock(hold, ret);
+		return 0;
+	}
 	const int failed = (int)syscall(SYS_clock_gettime, clock, ret), saved = errno;
 	const char *link = clock == CLOCK_REALTIME ? getenv("SHIM_CLOCK") : NULL;
 	char seconds[32] = {0};

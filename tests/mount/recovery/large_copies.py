@@ -19,9 +19,10 @@ import pytest
 import disks
 import keeping
 from buckets import Keeper, start_server
-from daemons import alone, await_versions, restart, sync
-from devices import FULL, PATIENCE, eventually, helper, pair, read, skip, tree, write
+from daemons import await_versions, restart, sync
+from devices import FULL, PATIENCE, eventually, helper, pair, read, tree, write
 from harness import Image
+from shims import imitate
 from storage import store_of
 from syscalls import NO_LOG_FLUSH, SHUTDOWN
 
@@ -84,15 +85,34 @@ def on_an_image(make, kind, size=2 << 30):
     return a, image
 
 
+@helper
+def with_held_clock(make, *kind):
+    """Return a new folder's device, for without_pauses()."""
+    device = make("alpha", *kind)
+    imitate(device, hold_clock=device.home + "/data/clock").create()
+    return device
+
+
 @contextlib.contextmanager
-def without_pauses():
-    """Yield a function to call between operations.  An open file gets a version after two idle
-    seconds, or 30 busy ones, so a case that needs a draft is void if the machine stalls."""
-    times = [time.monotonic()]
-    yield lambda: times.append(time.monotonic())
-    times.append(time.monotonic())
-    if max(b - a for a, b in zip(times, times[2:])) >= 2 or times[-1] - times[0] >= 10:
-        skip("the machine is too slow to keep a file uncommitted")
+def without_pauses(device):
+    """Yield a function to call after each write.  An open file gets a version after two idle
+    seconds, or 30 busy ones.  If the machine stalls, the daemon's clock is held before that."""
+    link, second = device.environ["SHIM_HOLD_CLOCK"], 10**9
+    before_write = time.monotonic_ns()
+    limit, end = before_write + second, before_write + 25 * second
+
+    def step():
+        nonlocal before_write, limit
+        now = min(time.monotonic_ns(), limit)  # The daemon's clock is at least here.
+        limit, before_write = min(before_write + second, end), now
+        os.symlink(str(limit), link + ".new")
+        os.rename(link + ".new", link)
+
+    step()
+    try:
+        yield step
+    finally:
+        os.unlink(link)
 
 
 @helper
@@ -104,9 +124,9 @@ def begin_copy(device, store, size, name="film"):
 
 
 def the_log_stays_short(make):
-    a = alone(make)
+    a = with_held_clock(make)
     copy, longest = Copy(a.path("film"), 3 * WINDOW), 0
-    with without_pauses() as step:
+    with without_pauses(a) as step:
         while copy.accepted < len(copy.data):
             copy.write(copy.accepted + MIB, step=128 << 10)
             longest = max(longest, stored(store_of(a), "data"))
@@ -117,6 +137,19 @@ def the_log_stays_short(make):
     assert stored(store_of(a), "packs") < 1.05 * len(copy.data)
     restart(a)
     assert read(a.path("film")) == copy.data
+
+
+def a_stall_of_the_machine_commits_nothing(make):
+    """The other cases rely on this."""
+    a = with_held_clock(make)
+    copy = Copy(a.path("film"), MIB)
+    with without_pauses(a):
+        copy.write()
+        end = time.monotonic() + 3
+        eventually(lambda: stored(store_of(a), "packs") >= MIB or time.monotonic() > end)
+        assert stored(store_of(a), "packs") < MIB
+    eventually(lambda: stored(store_of(a), "packs") >= MIB, what="the version")
+    copy.close()
 
 
 @pytest.mark.slow(10)
@@ -350,9 +383,8 @@ def a_full_disk_keeps_the_overwritten_version(make):
 @pytest.mark.parametrize("other", ["writer", "helper", "bucket"])
 def an_open_file_that_becomes_ignored_stays_here(make, other, when):
     """A helper or a bucket gets whatever the store has, also if it is added later."""
-    a = make("alpha", Keeper)
+    a = with_held_clock(make, Keeper)
     b = start_server(make) if other == "bucket" else make("beta")
-    a.create()
     write(a.path(".peerfsignore"), b"*.secret\n")
     invitation = other != "bucket" and a.invite("--role", other)
 
@@ -370,7 +402,7 @@ def an_open_file_that_becomes_ignored_stays_here(make, other, when):
         connect()
     a.run("wait", "--pushed", code=None if other == "bucket" or when == "after" else 0)
     copy = Copy(a.path("film"), 50 * MIB)
-    with without_pauses() as step:
+    with without_pauses(a) as step:
         while copy.accepted < len(copy.data):
             copy.write(copy.accepted + MIB)
             step()
@@ -393,7 +425,7 @@ def an_open_file_that_becomes_ignored_stays_here(make, other, when):
 
 
 def a_helper_that_joins_during_a_copy_gets_no_draft(make):
-    a, b = alone(make), make("beta")
+    a, b = with_held_clock(make), make("beta")
     write(a.path(".peerfsignore"), b"*.secret\n")
     invitation = a.invite("--role", "helper")
     a.run("gc", "docs")  # Otherwise the helper would wait for the first collection anyway.
@@ -404,8 +436,9 @@ def a_helper_that_joins_during_a_copy_gets_no_draft(make):
         eventually(a.connected, what="a connection")
         b.status()
 
-    with without_pauses() as step, concurrent.futures.ThreadPoolExecutor() as pool:
+    with without_pauses(a) as step, concurrent.futures.ThreadPoolExecutor() as pool:
         copy.write(WINDOW)
+        step()
         joining = pool.submit(join)
         while not concurrent.futures.wait([joining], timeout=.1).done:
             copy.write(copy.accepted + 1, step=1)
@@ -421,13 +454,12 @@ def a_helper_that_joins_during_a_copy_gets_no_draft(make):
 
 
 def a_bucket_that_is_set_during_a_copy_gets_no_draft(make):
-    a, server = make("alpha", Keeper), start_server(make)
-    a.create()
+    a, server = with_held_clock(make, Keeper), start_server(make)
     a.run("keep", "docs", "all")
     write(a.path(".peerfsignore"), b"*.secret\n")
     await_versions(a)
     copy = Copy(a.path("film"), 8 * WINDOW)
-    with without_pauses() as step, concurrent.futures.ThreadPoolExecutor() as pool:
+    with without_pauses(a) as step, concurrent.futures.ThreadPoolExecutor() as pool:
         copy.write(WINDOW)
         packed = stored(store_of(a), "packs")
         setting = pool.submit(a.use, server)
