@@ -4,6 +4,7 @@
 import contextlib
 import ctypes
 import ctypes.util
+import functools
 import os
 import shutil
 import signal
@@ -14,8 +15,10 @@ import threading
 
 import pytest
 
+from copies.packs import chunk_key, consists_of, plaintexts
 from daemons import await_versions
 from devices import PATIENCE, PEERFS, eventually, freeze, pair, read, same, tree, write
+from traces import store_of
 
 LIBC = ctypes.CDLL(None, use_errno=True)
 
@@ -48,10 +51,17 @@ def helper_of(a, make):
 
 
 def has_all(helper, a):
-    """The sizes of the packs can differ, because a helper gets no garbage."""
+    """Rebuild the files from the helper's packs, without any code of peerfs.  This restarts a."""
     a.run("wait", "docs", "--helper")
     eventually(lambda: a.settled() and helper.status()["bundles"] == a.status()["bundles"],
-               what="the helper's copy")
+               what="the helper's bundles")
+    packs = [read(path) for path in files_below(store_of(helper) + "/packs")]
+    a.stop()
+    parts = plaintexts(packs, functools.cache(functools.partial(chunk_key, a)))
+    a.start()
+    chunked = [path for path in files_below(a.dir) if os.path.getsize(path) > 1024]
+    assert len(chunked) == 2
+    assert not [path for path in chunked if not consists_of(read(path), parts)]
 
 
 # ---- coming and going ----
