@@ -13,7 +13,7 @@ import random
 from buckets import start_server
 from copies.judge import Judge
 from copies.keepers import Bucket, Member
-from devices import PEERFS, eventually, read, skip, write
+from devices import PATIENCE, PEERFS, eventually, read, skip, write
 from household.clock import DAY, STEP, Clock
 from s3_provider import Provider
 
@@ -83,7 +83,7 @@ class Folder:
     def attempt(self, device, *words):
         """Run a command, and return its exit code and output.  Two threads may do that at once."""
         device = copy.copy(device)
-        text = device.run(*words, code=None) + device.error
+        text = device.run(*words, code=None, timeout=PATIENCE) + device.error
         print(f"{device.name}$ peerfs {' '.join(words)}\n{text}[exit {device.code}]")
         assert device.code >= 0, "the command crashed"
         if device.code == 0:
