@@ -23,6 +23,7 @@
  */
 #include "folder/outgoing.h"
 #include "folder/host_impl.h"
+#include "os/clock.h"
 #include "os/watchers.h"
 #include "replica/transfer/mapping.h"
 #include "store/aside.h"
@@ -47,6 +48,7 @@ struct queue {
 
 struct outgoing_queues {
 	pthread_mutex_t mutex;
+	pthread_cond_t sent; /* a thread has finished sending from a queue */
 	struct queue messages, bundles; /* to the link; bundles leave when they are durable */
 	struct queue urgent; /* likewise: pieces that readers wait for, which the pool reads */
 	struct queue stalled; /* taken from urgent, until a download from the bucket ends */
@@ -274,6 +276,7 @@ static void done(struct host *h, struct queue *q)
 {
 	(void)pthread_mutex_lock(&h->out->mutex);
 	q->sending = false;
+	(void)pthread_cond_broadcast(&h->out->sent);
 	(void)pthread_mutex_unlock(&h->out->mutex);
 }
 
@@ -477,6 +480,21 @@ void outgoing_flush(struct host *h)
 	bundles_flush(h);
 }
 
+void outgoing_finish(struct host *h, uint64_t deadline_usec)
+{
+	const struct timespec until = clock_at(deadline_usec);
+
+	/* One sync may be under way, and the messages that came after it need a second. */
+	for (int round = 0; round < 2; round++) {
+		outgoing_flush(h);
+		(void)pthread_mutex_lock(&h->out->mutex);
+		while (h->out->bundles.sending &&
+		       pthread_cond_timedwait(&h->out->sent, &h->out->mutex, &until) == 0)
+			continue;
+		(void)pthread_mutex_unlock(&h->out->mutex);
+	}
+}
+
 struct outgoing_queues *outgoing_queues_new(void)
 {
 	struct outgoing_queues *out = calloc(1, sizeof(*out));
@@ -484,6 +502,7 @@ struct outgoing_queues *outgoing_queues_new(void)
 	if (!out)
 		return NULL;
 	(void)pthread_mutex_init(&out->mutex, NULL);
+	clock_cond_init(&out->sent);
 	out->messages.last = &out->messages.first;
 	out->bundles.last = &out->bundles.first;
 	out->urgent.last = &out->urgent.first;
@@ -499,6 +518,7 @@ void outgoing_queues_free(struct outgoing_queues *out)
 	free_list(out->bundles.first);
 	free_list(out->urgent.first);
 	free_list(out->stalled.first);
+	(void)pthread_cond_destroy(&out->sent);
 	(void)pthread_mutex_destroy(&out->mutex);
 	free(out);
 }

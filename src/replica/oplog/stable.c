@@ -57,6 +57,7 @@ struct stable {
 	uint64_t due, said_usec; /* said: when this device did last */
 	uint64_t turn_usec; /* in a large folder: when it will next; 0: not planned */
 	uint64_t routine_usec; /* its last planned turn; 0: none since the start */
+	uint32_t acked_records; /* of the roster; its last acknowledgement covers at least these */
 	bool spoke; /* it did since the start */
 	bool flushes_blocks; /* stable_flush_blocks() */
 	bool hurried; /* stable_hurry() */
@@ -701,6 +702,25 @@ static bool is_outdated(const struct stable *st, const struct said *mine)
 	return mine && memcmp(&mine->latest.roster, &st->roster, sizeof(st->roster)) != 0;
 }
 
+static void note_roster_acked(struct stable *st)
+{
+	while (roster_next_revocation(st->c.roster, &st->acked_records))
+		continue;
+}
+
+/* Return true if the members wait to learn that this device has heard of a revocation.  They warn
+ * until then (node_unaware.h), and this device may be switched off at any moment. */
+static bool owes_revocation(const struct stable *st)
+{
+	const bool is_helper = roster_role(st->c.roster, &st->c.device->pub) == ROLE_HELPER;
+	uint32_t at = st->acked_records;
+
+	if (!roster_next_revocation(st->c.roster, &at))
+		return false;
+	/* In a large folder, only the devices that the warning is about answer at once. */
+	return is_helper || st->promise.through || !long_interval(st);
+}
+
 static enum err say(struct stable *st, const struct step *s, const struct vector *acked)
 {
 	struct said *mine = find(st, &st->c.device->pub);
@@ -710,6 +730,8 @@ static enum err say(struct stable *st, const struct step *s, const struct vector
 
 	const bool same = mine ? promise_equal(&mine->promise, &st->promise) : !st->promise.through;
 
+	if (!is_outdated(st, mine))
+		note_roster_acked(st);
 	/* A fork or a load can take away bundles that the last acknowledgement names.  It would
 	 * then never count.  One that is held back is renewed daily while bundles arrive, so that
 	 * nobody takes this device for absent. */
@@ -721,7 +743,7 @@ static enum err say(struct stable *st, const struct step *s, const struct vector
 	/* In a large folder, all members would answer each new record at once. */
 	const bool renews = is_outdated(st, mine) && !long_interval(st);
 	const uint64_t soonest = earliest_turn(st, s, mine, !same || st->hurried || renews);
-	if (s->now < soonest) {
+	if (s->now < soonest && !owes_revocation(st)) {
 		st->due = MIN(st->due, soonest);
 		return ERR_OK;
 	}
@@ -742,6 +764,7 @@ static enum err say(struct stable *st, const struct step *s, const struct vector
 	if (w.bad)
 		ack_fini(&a);
 	wr_fini(&w);
+	note_roster_acked(st);
 	st->spoke = true;
 	st->hurried = false;
 	if (st->turn_usec && st->turn_usec <= s->now)

@@ -3,6 +3,7 @@
 
 import pytest
 
+from delays import slow_down
 from devices import eventually, helper
 from findings import expect_problem, problems_in
 from readiness import join
@@ -44,16 +45,11 @@ def the_warning_lasts_until_the_member_has_heard(make, role):
     desk.start()
     assert problem(desk)
 
-    def visit_is_acknowledged():
-        """A connected member raises no warning, so its answer shows only after it has gone."""
-        nas.run("daemon", "start")
-        eventually(lambda: "former  laptop" in nas.run("devices") and office.connected())
-        nas.stop()
-        eventually(lambda: not office.connected())
-        return not problem(office)
-
     desk.stop()  # The news, and the answer, pass through a third device.
-    eventually(visit_is_acknowledged)
+    slow_down(nas, flush_ms=300)  # Its answer is still waiting for the disk when it stops.
+    nas.run("daemon", "start")
+    eventually(lambda: "former  laptop" in nas.run("devices"))
+    nas.stop()
     desk.start()
     eventually(lambda: not problem(desk) and desk.connected() == 1)
     desk.run("role", "office", "reader")  # A later record does not bring the warning back.

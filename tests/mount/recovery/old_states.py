@@ -63,7 +63,6 @@ def a_printed_invitation_admits_a_device(make, release):
     guest = state.new("guest")
     state.devices[0].start()
     guest.join(state.facts["invitation"])
-    guest.run("wait", "docs", "--pulled")
     assert read(guest.path("letter")) == lines("letter", 100 * KIB)
 
 
