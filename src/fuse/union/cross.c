@@ -271,6 +271,7 @@ static enum err copy_xattr(const struct crossing *c, struct wr *key)
 	if (!e && !host_is_own_xattr(ev.xattr.key) &&
 	    !bytes_equal(ev.xattr.key, bytes_text(TREES_PARTNER_KEY)) &&
 	    !bytes_equal(ev.xattr.key, bytes_text(TREES_UNDECIDED_KEY)) &&
+	    !bytes_equal(ev.xattr.key, bytes_text(TREES_ORIGIN_KEY)) &&
 	    !bytes_equal(ev.xattr.key, bytes_text(TREES_BUILD_KEY)))
 		e = host_step(c->to.host, &ev);
 	wr_fini(&value);

@@ -8,7 +8,7 @@
  *
  * The same sweep handles a .trashinfo whose name another device has taken (trashinfo.h), a file of
  * local build output that hides a shared entry, and the caches of a removed directory
- * (leftovers.h).
+ * (stale_caches.h).
  *
  * I1  nothing is replaced, and only empty directories, such .trashinfo files and caches are removed
  * I2  the stored ids alone say what is left to do, so the next start completes an interrupted move
@@ -16,8 +16,8 @@
 #include "fuse/union/relocate.h"
 #include "fuse/ignore/builds.h"
 #include "fuse/ignore/pathwalk.h"
-#include "fuse/union/leftovers.h"
 #include "fuse/union/route.h"
+#include "fuse/union/stale_caches.h"
 #include "fuse/union/trashinfo.h"
 #include "os/clock.h"
 #include "replica/special/envfile.h"
@@ -254,7 +254,7 @@ static enum err sweep(struct unionfs *u)
 	const struct inode_id *abandoned = (const void *)w.abandoned.at;
 
 	for (size_t i = 0; !e && i < w.abandoned.len / sizeof(*abandoned); i++)
-		w.has_changed |= leftovers_remove(u->trees, abandoned[i]);
+		w.has_changed |= stale_caches_remove(u->trees, abandoned[i]);
 	wr_fini(&w.abandoned);
 	wr_fini(&w.misplaced);
 	if (!count && !w.has_changed)

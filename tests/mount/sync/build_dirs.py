@@ -318,7 +318,7 @@ def caches_alone_do_not_keep_a_removed_directory(make, how):
         a.run("wait", "--pushed")
         b.run("mount", "docs")
     eventually(lambda: not os.path.exists(b.path("app/caches")))
-    assert all(os.path.exists(b.path("app", name)) for name in work)
+    assert not [name for name in work if not os.path.exists(b.path("app", name))]
 
 
 def a_shared_build_behind_a_local_one_is_a_note(make):

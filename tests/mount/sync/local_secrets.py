@@ -121,6 +121,9 @@ def a_longer_form_of_an_ignored_name_stays_here(make):
     write(a.path(RULES), b"keys.yml\n!*.old\n")
     a.run("ignore", "apply", a.dir, "--yes")
     arrives(b, "keys.yml.old", SECRET)
+    store = b.status()["store"]
+    b.stop()
+    assert subprocess.run(["grep", "-rqaF", "peerfs.origin", store], check=False).returncode == 1
 
 
 def a_finished_file_is_shared_whatever_its_name(make):

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * leftovers.h - remove the caches that alone keep a directory which another device has removed
+ * stale_caches.h - remove the caches that alone keep a directory which another device has removed
  *
  * Python would go on importing a package that has nothing but its __pycache__.
  */
-#ifndef PEERFS_LEFTOVERS_H
-#define PEERFS_LEFTOVERS_H
+#ifndef PEERFS_STALE_CACHES_H
+#define PEERFS_STALE_CACHES_H
 
 #include "fuse/ignore/trees.h"
 
 /* Remove a private directory that has lost its shared partner, if it has only caches.  Returns true
  * if anything may have been removed.  No request runs, and the caller does not hold the lock of the
  * trees. */
-bool leftovers_remove(struct trees *t, struct inode_id twin);
+bool stale_caches_remove(struct trees *t, struct inode_id twin);
 
 #endif

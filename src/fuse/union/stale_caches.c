@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * leftovers.c - remove the caches that alone keep a removed directory: see leftovers.h
+ * stale_caches.c - remove the caches that alone keep a removed directory: see stale_caches.h
  *
  * An ignored file has no history, so one walk makes sure before a second one removes.
  *
@@ -8,7 +8,7 @@
  *     twins that held them.  Output such as "dist" stays, because people copy files into it.
  * I2  A repository is work, even in a cache: "pip install -e" clones into .venv.
  */
-#include "fuse/union/leftovers.h"
+#include "fuse/union/stale_caches.h"
 #include "fuse/ignore/builds.h"
 #include "fuse/ignore/pathwalk.h"
 #include "replica/special/builddir.h"
@@ -110,7 +110,7 @@ static bool is_plain_twin(struct trees *t, struct inode_id dir)
 	return is;
 }
 
-bool leftovers_remove(struct trees *t, struct inode_id twin)
+bool stale_caches_remove(struct trees *t, struct inode_id twin)
 {
 	struct survey survey = {
 		.walk = {t, .only_private = true, .visit = check_entry, .arg = &survey}};
