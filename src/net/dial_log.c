@@ -68,6 +68,14 @@ void dial_log_each(struct link *l, uint32_t folder, const struct device_id *who,
 	pthread_mutex_unlock(&l->lock);
 }
 
+static bool has_session(const struct link *l, const struct keep *k)
+{
+	for (const struct conn *c = l->conns; c; c = c->next)
+		if (c->state == CONN_UP && c->folder == k->folder && device_equal(&c->who, &k->who))
+			return true;
+	return false;
+}
+
 bool dial_log_is_first_round(struct link *l, uint32_t folder)
 {
 	bool has_begun = false;
@@ -76,7 +84,7 @@ bool dial_log_is_first_round(struct link *l, uint32_t folder)
 		if (k->folder != folder)
 			continue;
 		has_begun = true;
-		if (conn_busy(l, folder, &k->who))
+		if (has_session(l, k))
 			continue;
 		if (k->again || (k->tries && k->wait_ms <= l->times.retry_min_ms))
 			return true;
