@@ -871,9 +871,7 @@ static uint64_t due_at(struct content *c, const struct file *f, uint64_t now)
 {
 	if (f->sealing)
 		return f->sealing->retry_usec ? f->sealing->retry_usec : UINT64_MAX;
-	const struct commit_facts facts = content_commit_facts(c, f, now);
-
-	return commit_wait_due(&facts);
+	return content_commit_due(c, f, now);
 }
 
 static enum err file_tick(struct content *c, struct step *s, struct file *f)

@@ -991,6 +991,13 @@ struct commit_facts content_commit_facts(struct content *c, const struct file *f
 	return facts;
 }
 
+uint64_t content_commit_due(struct content *c, const struct file *f, uint64_t now)
+{
+	const struct commit_facts facts = content_commit_facts(c, f, now);
+
+	return commit_wait_due(&facts);
+}
+
 /* Return why a commit that is requested now must wait. */
 static enum commit_wait wait_of_request(struct content *c, const struct step *s,
 					const struct file *f)

@@ -283,6 +283,8 @@ enum err content_emit_image(struct content *c, struct step *s, struct file *f,
 enum err content_set_version(struct content *c, struct file *f, struct dot version) MUST_USE;
 /* Gather the facts for commit_wait_decide(), for a commit that nobody has requested. */
 struct commit_facts content_commit_facts(struct content *c, const struct file *f, uint64_t now);
+/* Return commit_wait_due() of those facts. */
+uint64_t content_commit_due(struct content *c, const struct file *f, uint64_t now);
 enum err content_cut(struct content *c, struct step *s, struct file *f) MUST_USE;
 /* Commit a delayed draft now, before the file is overwritten, truncated or removed. */
 enum err content_cut_delayed(struct content *c, struct step *s, struct file *f) MUST_USE;
