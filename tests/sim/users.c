@@ -18,6 +18,7 @@
 #include "replica/node_impl.h"
 #include "replica/parts/fs/node_absent.h"
 #include "replica/tree/names.h"
+#include "replica/tree/query/backups.h"
 #include "simfile.h"
 #include "simnode.h"
 #include "tree.h"
@@ -36,7 +37,7 @@ struct act { /* what is being done, and to what */
 	const struct leaf *leaf, *dir, *other; /* a file or directory, a directory, a second leaf */
 	char name[NAME_BYTES_MAX + 1];
 	struct inode_id inode; /* touched, under whatever name */
-	struct inode_id spared[2]; /* other devices' files, which may get a conflict name */
+	struct inode_id spared[4]; /* files with unseen edits, which may get a conflict name */
 	struct inode_id emptied[EMPTIED_MAX]; /* files that only a draft has made empty */
 	uint32_t emptied_count;
 	char path[2][TREE_PATH_MAX]; /* touched: they and all below may change */
@@ -138,7 +139,10 @@ static bool is_spared(const struct act *a, const struct leaf *l)
 {
 	if (!names_is_dated(name_of(l)))
 		return false;
-	return inode_equal(l->s.file, a->spared[0]) || inode_equal(l->s.file, a->spared[1]);
+	for (size_t k = 0; k < ARRAY_LEN(a->spared); k++)
+		if (inode_equal(l->s.file, a->spared[k]))
+			return true;
+	return false;
 }
 
 /* A change of names commits the drafts that its program has flushed, and an empty one becomes a
@@ -244,7 +248,8 @@ static bool do_names(struct act *a, struct event *ev, const char *what)
 	}
 	if (e) { /* nothing at all has changed */
 		a->path[0][0] = a->path[1][0] = '\0';
-		a->inode = a->spared[0] = a->spared[1] = (struct inode_id){0, 0};
+		a->inode = (struct inode_id){0, 0};
+		memset(a->spared, 0, sizeof(a->spared));
 	}
 	/* The first step after a rebuild also turns the drafts from before a crash into versions.
 	 */
@@ -286,11 +291,24 @@ static void allow_copy_if_unseen(struct act *a, const struct leaf *replaced)
 		a->spared[0] = replaced->s.id;
 }
 
+/* An edit in a backup gets a conflict name when that backup or its document is replaced. */
+static void allow_copy_of_backup(struct act *a, const struct leaf *replaced)
+{
+	struct view *v = node_view(a->n->node);
+	struct backup_conflict c;
+
+	if (replaced && (backups_find_by_backup(v, &replaced->s, &c) ||
+			 backups_find_by_document(v, &replaced->s, &c)))
+		a->spared[1] = c.backup.id;
+}
+
 /* The same holds for a file that has just left the name which an act fills. */
 static void allow_copy_of_departed(struct act *a, struct bytes name)
 {
-	(void)overtaken_find_vacancy(a->n->node->content, &(struct place){a->dir->s.id, name},
-				     &a->spared[1]);
+	const struct place at = {a->dir->s.id, name};
+
+	for (uint32_t k = 0; k < 2; k++) /* the file itself, and its backup */
+		(void)overtaken_find_vacancy(a->n->node->content, &at, k, &a->spared[2 + k]);
 }
 
 /* ---- acts ---- */
@@ -372,6 +390,7 @@ static void act_rename(struct act *a)
 	const struct leaf *over = tree_find(t, a->path[1]);
 	itself |= over && inode_equal(over->s.id, a->leaf->s.id);
 	allow_copy_if_unseen(a, over);
+	allow_copy_of_backup(a, over);
 	allow_copy_of_departed(a, ev.rename.to);
 	if (!do_names(a, &ev, "rename") || itself)
 		return;

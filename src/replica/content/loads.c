@@ -61,11 +61,21 @@ struct process {
 	struct burst burst;
 };
 
+constexpr uint32_t FIRST_STEPS_MAX = 64;
+
+struct first_step { /* of a save by a program that has not read the file; no hand-over has it */
+	struct inode_id file;
+	uint32_t taker;
+	struct dot kept_version;
+};
+
 struct loads {
 	struct hashtable by_place, by_file;
 	uint64_t order; /* grows with each open and read */
 	uint64_t processes_added;
 	struct process processes[LOADS_PROCESSES_MAX];
+	struct first_step first_steps[FIRST_STEPS_MAX]; /* a ring */
+	uint32_t next_first_step;
 };
 
 /* ---- rows ---- */
@@ -462,6 +472,56 @@ void loads_charge_copy(struct loads *l, struct process_id who, uint64_t place, s
 		state->copies = state->local_copies = 0;
 	++*count;
 	state->copied = copied;
+}
+
+/* ---- first steps ---- */
+
+/* Return the index of a file's entry, or FIRST_STEPS_MAX. */
+static uint32_t find_first_step(const struct loads *l, struct inode_id file)
+{
+	uint32_t i = 0;
+
+	while (i < FIRST_STEPS_MAX && !inode_equal(l->first_steps[i].file, file))
+		i++;
+	return i;
+}
+
+/* Return a file's entry.  A new one replaces the oldest. */
+static struct first_step *use_first_step(struct loads *l, struct inode_id file)
+{
+	uint32_t i = find_first_step(l, file);
+
+	if (i == FIRST_STEPS_MAX) {
+		i = l->next_first_step++ % FIRST_STEPS_MAX;
+		l->first_steps[i] = (struct first_step){.file = file};
+	}
+	return &l->first_steps[i];
+}
+
+void loads_note_taker(struct loads *l, struct inode_id file, uint32_t pid)
+{
+	if (pid || loads_taker(l, file))
+		use_first_step(l, file)->taker = pid;
+}
+
+uint32_t loads_taker(const struct loads *l, struct inode_id file)
+{
+	const uint32_t i = find_first_step(l, file);
+
+	return i < FIRST_STEPS_MAX ? l->first_steps[i].taker : 0;
+}
+
+void loads_note_kept_version(struct loads *l, struct inode_id file, struct dot version)
+{
+	if (version.inc || loads_kept_version(l, file).inc)
+		use_first_step(l, file)->kept_version = version;
+}
+
+struct dot loads_kept_version(const struct loads *l, struct inode_id file)
+{
+	const uint32_t i = find_first_step(l, file);
+
+	return i < FIRST_STEPS_MAX ? l->first_steps[i].kept_version : (struct dot){0};
 }
 
 /*

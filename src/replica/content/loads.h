@@ -83,6 +83,16 @@ void loads_note_equal(struct loads *l, struct process_id who, uint64_t place,
 void loads_charge_copy(struct loads *l, struct process_id who, uint64_t place, struct dot copied,
 		       bool is_local);
 
+/* These remember the first step of a save by a program without a load, for the latest files. */
+/* Note which process has taken a file from its name.  0 stands for any. */
+void loads_note_taker(struct loads *l, struct inode_id file, uint32_t pid);
+/* Return that process, or 0 if it is not known. */
+uint32_t loads_taker(const struct loads *l, struct inode_id file);
+/* Note the version of a file that is opened for writing if only an edit keeps it, or else zeros. */
+void loads_note_kept_version(struct loads *l, struct inode_id file, struct dot version);
+/* Return that version, or zeros if it is not known. */
+struct dot loads_kept_version(const struct loads *l, struct inode_id file);
+
 /* List the processes that are believed to run.  If sibling is not NULL, list only the other
  * processes of its program.  Returns their count. */
 uint32_t loads_list_running(const struct loads *l, const struct process_id *sibling,

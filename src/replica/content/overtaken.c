@@ -30,6 +30,10 @@
  * therefore also overtaken if it has arrived while its replacement was being filled, unless the
  * program has read it or the path is exempt.
  *
+ * A program that has not read the file at all means to replace it.  It does not mean to decide a
+ * conflict, however, so a *side* of one is overtaken too.  The new version has seen all sides and
+ * is none itself, so this makes at most one copy on each device.
+ *
  * Some saves take two steps: they remove the document or move it aside, and then put a new file at
  * its name.  The first step leaves a *vacancy*, and only the second one makes a copy.
  *
@@ -40,10 +44,10 @@
 #include "base/hash.h"
 #include "replica/content/content_impl.h"
 #include "replica/content/outdated.h"
-#include "replica/content/protection.h"
 #include "replica/special/toolfile.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/query/ancestor.h"
+#include "replica/tree/query/backups.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/query/stale_base.h"
 
@@ -52,6 +56,8 @@ struct save { /* over the visible version of a file */
 	struct place at;
 	struct process_id saver; /* zeros: unknown, or it replaces only a part */
 	uint64_t begun_usec;
+	struct dot kept_version; /* of a save in place, whose commit has given a kept file its name
+				    back */
 	/* Set by gather(): */
 	struct dot version; /* the visible one */
 	struct wr manifest; /* of that version */
@@ -173,6 +179,21 @@ bool overtaken_has_opened(struct content *c, const struct place *at, struct proc
 	const struct loads_state *load = find_load(c, at, who);
 
 	return load && !is_creation(load);
+}
+
+bool overtaken_has_load(struct content *c, const struct place *at, struct process_id who)
+{
+	return find_load(c, at, who) != nullptr;
+}
+
+bool overtaken_has_version(struct content *c, const struct place *at, struct process_id who,
+			   struct dot version)
+{
+	const struct loads_state *load = find_load(c, at, who);
+
+	assert(version.inc);
+	return load && (dot_compare(load->read.dot, version) == 0 ||
+			dot_compare(load->saved.dot, version) == 0);
 }
 
 /* Return the clock.  It is never 0. */
@@ -542,6 +563,65 @@ static void gather_about_stale_load(struct content *c, struct save *save)
 	save->facts.is_at_limit = is_at_limit(save, copies.open);
 }
 
+struct rivals { /* the other sides of a conflict about a location */
+	bool is_concurrent; /* one of them and the visible version have not seen each other */
+	bool is_chosen; /* the save may put one of them in its place */
+};
+
+static void add_rival(struct content *c, const struct save *save, const struct shown *rival,
+		      struct dot version, struct rivals *rivals)
+{
+	const struct place at = {rival->at, {rival->name, rival->name_len}};
+	auto_past ours = {0}, theirs = {0};
+	struct view *v = c->k.view;
+
+	if (inode_equal(rival->id, save->replacement) || overtaken_has_opened(c, &at, save->saver))
+		rivals->is_chosen = true;
+	if (!ancestor_version(v, rival->id, version, &theirs))
+		return;
+	if (ancestor_version(v, save->file, save->version, &ours) &&
+	    reg_concurrent(v, &ours.h.o, &theirs.h.o))
+		rivals->is_concurrent = true;
+}
+
+static struct rivals find_rivals(struct content *c, const struct save *save,
+				 const struct shown *entry)
+{
+	const struct past_dir dir = {.count = 1, .at = {save->at.parent}};
+	struct rivals rivals = {false, false};
+	struct backup_conflict conflict;
+	uint8_t name[NAME_BYTES_MAX];
+	struct view_attr attr;
+	struct shown copy;
+
+	if (backups_find_by_document(c->k.view, entry, &conflict))
+		add_rival(c, save, &conflict.backup, conflict.edit, &rivals);
+	for (size_t len = 0; !past_next_conflict_name(c->k.view, &dir, save->at.name, name, &len);)
+		if (!view_lookup(c->k.view, save->at.parent, (struct bytes){name, len}, &copy) &&
+		    !view_stat(c->k.view, copy.id, &attr))
+			add_rival(c, save, &copy, attr.version, &rivals);
+	return rivals;
+}
+
+/* Return true if the visible version is a side of a conflict, and the save chooses no other. */
+static bool is_side(struct content *c, const struct save *save)
+{
+	struct shown entry;
+
+	if (view_lookup(c->k.view, save->at.parent, save->at.name, &entry))
+		return false;
+	if (entry.kind != SHOWN_LINK || !inode_equal(entry.id, save->file))
+		return false;
+	/* A kept file may be under a backup's name, so that its own author does not look there. */
+	const bool is_kept = entry.kept || dot_compare(save->kept_version, save->version) == 0;
+
+	if (save->facts.is_local && !is_kept)
+		return false;
+	const struct rivals rivals = find_rivals(c, save, &entry);
+
+	return !rivals.is_chosen && (is_kept || rivals.is_concurrent);
+}
+
 /* Fill in the facts.  The expensive ones stay false if nobody can have missed the version. */
 static void gather(struct content *c, struct save *save)
 {
@@ -567,7 +647,9 @@ static void gather(struct content *c, struct save *save)
 	const bool is_stale = facts->load == PROTECTION_LOAD_STALE;
 	const bool may_have_editor = !facts->is_local && has_editors(c, save->begun_usec);
 
-	if (!is_stale && !facts->arrived_during_save && !may_have_editor)
+	facts->is_side =
+		save->saver.pid && facts->load != PROTECTION_LOAD_CURRENT && is_side(c, save);
+	if (!is_stale && !facts->arrived_during_save && !may_have_editor && !facts->is_side)
 		return;
 	if (gitdir_enclosing(c->k.view, save->at.parent, &repository)) /* git merges its files. */
 		facts->is_work = false;
@@ -606,8 +688,12 @@ void overtaken_note_open(struct content *c, struct event *ev)
 	struct shown entry;
 
 	assert(f);
-	if (ev->open.write && !f->active)
+	if (ev->open.write && !f->active) {
 		f->writer = ev->caller;
+		if (ev->caller.pid && !view_find(c->k.view, f->inode, &entry))
+			loads_note_kept_version(c->loads, f->inode,
+						entry.kept ? f->version : (struct dot){0});
+	}
 	if (!ev->caller.pid || !ev->open.may_load || outdated_is_database(f))
 		return;
 	if (view_find(c->k.view, f->inode, &entry))
@@ -641,8 +727,8 @@ static enum protection judge(struct content *c, struct save *save)
 	return decision;
 }
 
-bool overtaken_is_at(struct content *c, struct inode_id file, const struct place *at,
-		     struct inode_id replacement, struct process_id saver)
+enum protection overtaken_judge(struct content *c, struct inode_id file, const struct place *at,
+				struct inode_id replacement, struct process_id saver)
 {
 	auto_save save = {.file = file,
 			  .replacement = replacement,
@@ -650,7 +736,37 @@ bool overtaken_is_at(struct content *c, struct inode_id file, const struct place
 			  .saver = saver,
 			  .begun_usec = c->overtaken.now_usec};
 
-	return protection_keeps(judge(c, &save));
+	return judge(c, &save);
+}
+
+bool overtaken_is_at(struct content *c, struct inode_id file, const struct place *at,
+		     struct inode_id replacement, struct process_id saver)
+{
+	return protection_keeps(overtaken_judge(c, file, at, replacement, saver));
+}
+
+/* Return true if a backup had its visible version when it was moved aside, and the saver's load
+ * did not call for a copy then. */
+static bool was_released(struct content *c, struct inode_id backup, const struct loads_state *load)
+{
+	auto_past version = {0};
+	struct view_attr attr;
+
+	if (view_stat(c->k.view, backup, &attr) ||
+	    !ancestor_version(c->k.view, backup, attr.version, &version))
+		return false;
+	if (load && dot_compare(load->copied, attr.version) == 0)
+		return false;
+	return was_named_after(c->k.view, backup, &version.h.o);
+}
+
+bool overtaken_is_in_backup(struct content *c, struct inode_id backup, const struct place *at,
+			    struct inode_id heir, struct process_id saver)
+{
+	/* A program that has read the document since then has not missed the older backup. */
+	if (was_released(c, backup, find_load(c, at, saver)))
+		saver = (struct process_id){0};
+	return overtaken_is_at(c, backup, at, heir, saver);
 }
 
 /* Return the version from which a save in place has started, or zeros if that is not certain. */
@@ -697,7 +813,8 @@ bool overtaken_spares_base(struct content *c, const struct file *f, bool overwri
 	auto_save save = {.file = f->inode,
 			  .at = {entry.at, {entry.name, entry.name_len}},
 			  .saver = overwrites_all ? f->writer : (struct process_id){0},
-			  .begun_usec = f->active->first_usec};
+			  .begun_usec = f->active->first_usec,
+			  .kept_version = loads_kept_version(c->loads, f->inode)};
 
 	const enum protection decision = judge(c, &save);
 
@@ -723,21 +840,35 @@ static void remove_vacancy(struct overtaken *o, uint32_t i)
 		(o->vacancies_count - i) * sizeof(o->vacancies[0]));
 }
 
-void overtaken_end_vacancy(struct content *c, const struct place *at)
+bool overtaken_fill_vacancy(struct content *c, const struct place *at, struct process_id by,
+			    struct inode_id *ret)
 {
 	struct overtaken *o = &c->overtaken;
 
-	for (uint32_t i = o->vacancies_count; i-- > 0;)
-		if (is_vacancy_at(&o->vacancies[i], at))
-			remove_vacancy(o, i);
+	for (uint32_t i = o->vacancies_count; i-- > 0;) {
+		const struct overtaken_vacancy *v = &o->vacancies[i];
+
+		if (!is_vacancy_at(v, at))
+			continue;
+		const uint32_t taker = loads_taker(c->loads, v->file);
+
+		*ret = v->file;
+		remove_vacancy(o, i);
+		if (!taker || taker == by.pid)
+			return true;
+	}
+	return false;
 }
 
-void overtaken_note_vacancy(struct content *c, struct inode_id file, const struct place *at)
+void overtaken_note_vacancy(struct content *c, struct inode_id file, const struct place *at,
+			    uint32_t saver_pid)
 {
 	struct overtaken *o = &c->overtaken;
 
 	assert(at->name.len <= NAME_BYTES_MAX);
-	overtaken_end_vacancy(c, at);
+	for (uint32_t i = o->vacancies_count; i-- > 0;)
+		if (is_vacancy_at(&o->vacancies[i], at) && inode_equal(o->vacancies[i].file, file))
+			remove_vacancy(o, i);
 	if (o->vacancies_count == OVERTAKEN_VACANCIES_MAX) /* I1 */
 		remove_vacancy(o, 0);
 	struct overtaken_vacancy *v = &o->vacancies[o->vacancies_count++];
@@ -747,14 +878,16 @@ void overtaken_note_vacancy(struct content *c, struct inode_id file, const struc
 					.name_len = (uint8_t)at->name.len,
 					.until_usec = o->now_usec + OVERTAKEN_GRACE_USEC};
 	memcpy(v->name, at->name.at, at->name.len);
+	loads_note_taker(c->loads, file, saver_pid);
 }
 
-bool overtaken_find_vacancy(struct content *c, const struct place *at, struct inode_id *ret)
+bool overtaken_find_vacancy(struct content *c, const struct place *at, uint32_t k,
+			    struct inode_id *ret)
 {
 	const struct overtaken *o = &c->overtaken;
 
 	for (uint32_t i = 0; i < o->vacancies_count; i++) {
-		if (is_vacancy_at(&o->vacancies[i], at)) {
+		if (is_vacancy_at(&o->vacancies[i], at) && k-- == 0) {
 			*ret = o->vacancies[i].file;
 			return true;
 		}
@@ -809,6 +942,6 @@ void overtaken_take_close(struct content *c, const struct overtaken_editor *edit
 
 void overtaken_take_vacancy(struct content *c, struct inode_id file, const struct place *at)
 {
-	overtaken_note_vacancy(c, file, at);
+	overtaken_note_vacancy(c, file, at, 0);
 	c->overtaken.was_taken_over = true;
 }

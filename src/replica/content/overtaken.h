@@ -4,6 +4,7 @@
 #define PEERFS_OVERTAKEN_H
 
 #include "replica/content/content.h"
+#include "replica/content/protection.h"
 
 #define OVERTAKEN_GRACE_USEC (UINT64_C(10) * 1000 * 1000)
 
@@ -36,6 +37,12 @@ void overtaken_note_close(struct content *c, const struct event *ev);
  */
 bool overtaken_is_at(struct content *c, struct inode_id file, const struct place *at,
 		     struct inode_id replacement, struct process_id saver);
+/* Like overtaken_is_at(), but return the reason. */
+enum protection overtaken_judge(struct content *c, struct inode_id file, const struct place *at,
+				struct inode_id replacement, struct process_id saver);
+/* Like overtaken_is_at(), for the removal of a backup.  The file heir now has its former name. */
+bool overtaken_is_in_backup(struct content *c, struct inode_id backup, const struct place *at,
+			    struct inode_id heir, struct process_id saver);
 /*
  * Return true if the active draft of f is a save over an overtaken version.  *ret_base receives the
  * version that the editor had, or zeros if that is not known.  It may be one of another inode.
@@ -48,12 +55,17 @@ bool overtaken_spares_base(struct content *c, const struct file *f, bool overwri
 uint64_t overtaken_base_timestamp(struct content *c, const struct place *at, struct dot overtaken,
 				  struct process_id saver);
 
-/* Note that a file with an overtaken version is about to leave a location. */
-void overtaken_note_vacancy(struct content *c, struct inode_id file, const struct place *at);
-/* Find the file that has left a location within the grace period.  Return false if there is none.
- */
-bool overtaken_find_vacancy(struct content *c, const struct place *at, struct inode_id *ret);
-void overtaken_end_vacancy(struct content *c, const struct place *at);
+/* Note that a location is about to become free, and that a new file there would complete a save
+ * over an unseen version of a file.  Unless saver_pid is 0, only that process can complete it. */
+void overtaken_note_vacancy(struct content *c, struct inode_id file, const struct place *at,
+			    uint32_t saver_pid);
+/* Find the k-th file, from 0, of the vacancies at a location.  Returns false if there is none. */
+bool overtaken_find_vacancy(struct content *c, const struct place *at, uint32_t k,
+			    struct inode_id *ret);
+/* End the vacancies at a location that a process fills, up to the next one whose save that
+ * completes, and return its file in *ret.  Returns false once all have ended. */
+bool overtaken_fill_vacancy(struct content *c, const struct place *at, struct process_id by,
+			    struct inode_id *ret);
 /* Return true if a file may still get a name back, so that other devices must not collect it. */
 bool overtaken_has_vacancies(const struct content *c);
 
@@ -66,5 +78,10 @@ void overtaken_take_vacancy(struct content *c, struct inode_id file, const struc
 
 /* Return true if a program has opened the name at a place for reading, successfully or not. */
 bool overtaken_has_opened(struct content *c, const struct place *at, struct process_id who);
+/* Return true if a program has opened or created the file at a place. */
+bool overtaken_has_load(struct content *c, const struct place *at, struct process_id who);
+/* Return true if a version is the last that a program has read or saved at a place. */
+bool overtaken_has_version(struct content *c, const struct place *at, struct process_id who,
+			   struct dot version);
 
 #endif

@@ -20,6 +20,7 @@ struct protection_facts { /* about the visible version, and a save over it */
 	bool is_state; /* its path is known to hold a program's state */
 	bool arrived_during_save;
 	bool has_outdated_editor; /* other contents are open for writing, or were just now */
+	bool is_side; /* of an open conflict, and the save does not choose another side */
 	enum protection_load load;
 	/* Only about a stale load: */
 	bool missed_arrival; /* another device's version has had the name since */
@@ -40,6 +41,7 @@ enum protection {
 	PROTECTION_MAY_BE_MERGE, /* it is local, but may hold an edit that the saver lacks */
 	PROTECTION_DURING_UPLOAD,
 	PROTECTION_OPEN_EDITOR,
+	PROTECTION_UNREAD_SIDE,
 };
 
 enum protection protection_decide(const struct protection_facts *facts);
@@ -47,5 +49,30 @@ enum protection protection_decide(const struct protection_facts *facts);
 bool protection_keeps(enum protection decision);
 /* Return true if it stays because of the saver's load. */
 bool protection_is_by_load(enum protection decision);
+
+/* What an operation does to a document, or to its backup that has an edit (query/backups.h). */
+enum protection_step {
+	PROTECTION_REPLACES_EITHER,
+	PROTECTION_TAKES_BACKUP, /* by a removal or a rename */
+	PROTECTION_TAKES_DOCUMENT,
+};
+
+struct protection_backup_facts {
+	enum protection_step step;
+	bool has_copy; /* the edit also has a conflict name */
+	bool has_edit; /* the program has read or saved it, under either name */
+	bool has_document; /* the program has read or created the document */
+};
+
+enum protection_backup {
+	PROTECTION_BACKUP_HAS_COPY,
+	PROTECTION_BACKUP_SEEN,
+	PROTECTION_BACKUP_COPY_NOW,
+	PROTECTION_BACKUP_COPY_IF_REFILLED, /* only a new file at that name shows that it is a save
+					     */
+};
+
+/* Decide whether the edit in a backup gets a conflict name. */
+enum protection_backup protection_decide_backup(const struct protection_backup_facts *facts);
 
 #endif

@@ -27,6 +27,7 @@ enum merge_refusal {
 	MERGE_NOT_REFUSED,
 	MERGE_SIDE_CHANGED,
 	MERGE_NOT_TWO_VERSIONS, /* the conflict is of another kind */
+	MERGE_INTO_BACKUP, /* which the next save would replace */
 	MERGE_BEING_WRITTEN,
 	MERGE_NO_BASE,
 	MERGE_TOO_LARGE,

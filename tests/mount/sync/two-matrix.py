@@ -51,6 +51,13 @@ def write(path, data, how="w"):
         f.write(data)
 
 
+def edit(path, data):
+    """Read the file first.  Otherwise a side of a conflict would become a further copy."""
+    with open(path, "rb") as f:
+        f.read()
+    write(path, data)
+
+
 def safe_save(path, data):
     write(path + ".new", data)
     os.rename(path + ".new", path)
@@ -84,7 +91,7 @@ def resolve(path, keep):
 
 
 ACTS = {
-    "create": lambda p, data: write(p, data, "x"), "write": write, "append": lambda p, data: write(p, data, "a"),
+    "create": lambda p, data: write(p, data, "x"), "write": edit, "append": lambda p, data: write(p, data, "a"),
     "truncate": lambda p, size: os.truncate(p, int(size)), "fallocate": fallocate, "safe_save": safe_save,
     "aside_save": aside_save,
     "symlink": lambda p, target: os.symlink(target, p), "mkdir": os.mkdir, "rename": os.rename, "link": os.link,

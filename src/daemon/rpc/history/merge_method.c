@@ -11,6 +11,8 @@
 static const char *const refusal_texts[MERGE_FAILED] = {
 	[MERGE_SIDE_CHANGED] = "a side has changed in the meantime",
 	[MERGE_NOT_TWO_VERSIONS] = "the conflict is not between two versions of a file",
+	[MERGE_INTO_BACKUP] =
+		"it is a backup, which the next save replaces. Copy the edit into the document",
 	[MERGE_BEING_WRITTEN] = "a side is being written. Close it first",
 	[MERGE_NO_BASE] = "the history does not show which version both sides started from",
 	[MERGE_TOO_LARGE] = "it is larger than 1 MiB",

@@ -17,6 +17,9 @@
  * program may have taken the failure for an empty file.  Both are preserved in the same ways, and
  * also when a program removes the file or moves it aside, and then puts another at its name.
  *
+ * The merge can also put an edit into the backup of a document (tree/query/backups.h), where the
+ * next save would drop it.  That save first links it under a conflict name beside the document.
+ *
  * The decision depends on what this device stores and who is connected.  Only its records travel.
  */
 #include "replica/parts/fs/node_absent.h"
@@ -31,6 +34,7 @@
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
+#include "replica/tree/query/backups.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/query/holding.h"
 #include "replica/tree/rows.h"
@@ -315,30 +319,6 @@ static bool is_unseen(struct node *n, const struct event *ev, struct inode_id fi
 	       overtaken_is_at(n->content, file, at, replacement, ev->caller);
 }
 
-bool node_absent_spares_base(void *node, struct inode_id file, struct process_id saver,
-			     struct dot *ret_base)
-{
-	struct node *n = node;
-	struct older older;
-	struct shown entry;
-
-	if (failed_reads_is_empty(reads_failed_versions(n->reads)) &&
-	    !node_absent_may_be_unreadable(n, file))
-		return false;
-	if (view_find(n->view, file, &entry))
-		return false;
-	const struct place at = place_of(&entry);
-
-	if (is_unread(n, file, &at, &older)) {
-		*ret_base = older.base;
-		return true;
-	}
-	if (!follows_failed_read(n, file, &at, saver))
-		return false;
-	*ret_base = (struct dot){0};
-	return true;
-}
-
 /* Find the file that took the place of the entry that an editor is removing.  See move_heir(). */
 static bool find_heir(struct node *n, const struct emitter *emitter, const struct place *removed,
 		      struct shown *ret)
@@ -378,7 +358,10 @@ static enum err link_as_copy(struct node *n, const struct emitter *emitter, stru
 	if (e)
 		return e;
 	const uint64_t version_t = timestamp_of(n, file, attr.version);
-	const uint64_t base_t = overtaken_base_timestamp(n->content, beside, attr.version, saver);
+	uint64_t base_t = backups_base_timestamp(n->view, file, beside);
+
+	if (!base_t)
+		base_t = overtaken_base_timestamp(n->content, beside, attr.version, saver);
 	struct op op = pin_begin(n->view, emitter);
 
 	e = place_find(n->view, file, &entry);
@@ -413,15 +396,15 @@ bool node_absent_is_overtaken(struct node *n, struct inode_id file)
 			       (struct process_id){0});
 }
 
-/* Return true if an earlier step of the save has already made a copy of the entry's file. */
-static bool has_copy(struct node *n, const struct shown *entry)
+/* Return the timestamp of another name of the entry's file that is a conflict name, or else 0. */
+static uint64_t find_copy(struct node *n, const struct shown *entry)
 {
 	struct walk links = cells_links(entry->id);
 	auto_inode inode = {0};
 	struct place_row row;
 
 	if (!cells_inode(n->view, entry->id, &inode))
-		return false;
+		return 0;
 	while (reg_next_place(n->view, &links, &inode, &row)) {
 		const struct bytes name = {row.name, row.name_len};
 
@@ -431,9 +414,15 @@ static bool has_copy(struct node *n, const struct shown *entry)
 		if (bytes_equal(name, (struct bytes){entry->nominal, entry->nominal_len}))
 			continue;
 		if (names_is_dated(name))
-			return true;
+			return row.n.t;
 	}
-	return false;
+	return 0;
+}
+
+/* Return true if an earlier step of the save has already made a copy of the entry's file. */
+static bool has_copy(struct node *n, const struct shown *entry)
+{
+	return find_copy(n, entry) != 0;
 }
 
 /* Note that a program moves or removes an entry, which may be the first step of a save. */
@@ -443,32 +432,163 @@ static void note_departure(struct node *n, const struct event *ev, const struct 
 
 	if (entry->kind != SHOWN_LINK)
 		return;
-	if (is_unseen(n, ev, entry->id, &at, (struct inode_id){0, 0}))
-		overtaken_note_vacancy(n->content, entry->id, &at);
+	if (follows_failed_read(n, entry->id, &at, ev->caller)) {
+		overtaken_note_vacancy(n->content, entry->id, &at, 0);
+		return;
+	}
+	const enum protection decision =
+		overtaken_judge(n->content, entry->id, &at, (struct inode_id){0, 0}, ev->caller);
+
+	/* A user who removes a side with rm has decided the conflict, whatever comes next. */
+	if (protection_keeps(decision))
+		overtaken_note_vacancy(n->content, entry->id, &at,
+				       decision == PROTECTION_UNREAD_SIDE ? ev->caller.pid : 0);
 }
 
-/* Preserve the overtaken version that has just left a free location.  incoming is the file that is
- * about to be put there, or {0, 0} for a new one. */
+/* Preserve the overtaken versions that have just left a free location.  incoming is the file that
+ * is about to be put there, or {0, 0} for a new one.  from is its location in a rename, or else
+ * NULL. */
 static enum err preserve_departed(struct node *n, const struct emitter *emitter,
 				  const struct place *at, struct inode_id incoming,
-				  struct process_id saver)
+				  const struct place *from, struct process_id saver)
 {
 	struct inode_id departed;
 	struct view_attr attr;
 	struct shown entry;
 
-	if (!overtaken_find_vacancy(n->content, at, &departed))
+	if (!overtaken_find_vacancy(n->content, at, 0, &departed))
 		return ERR_OK;
 	if (view_lookup(n->view, at->parent, at->name, &entry) != ERR_NOENT ||
 	    !view_is_shown(n->view, at->parent))
 		return ERR_OK; /* The operation will fail. */
-	overtaken_end_vacancy(n->content, at);
-	if (inode_equal(departed, incoming)) /* The program has put it back. */
+	while (overtaken_fill_vacancy(n->content, at, saver, &departed)) {
+		if (inode_equal(departed, incoming)) /* The program has put it back. */
+			continue;
+		if (view_stat(n->view, departed, &attr) ||
+		    !attr.version.inc) /* A rebuild has dropped it. */
+			continue;
+		/* The document may be about to take the place of its backup. */
+		const bool is_backup =
+			from && backups_was_moved_aside(n->view, departed, from, at->name);
+		const enum err e = link_as_copy(n, emitter, departed, is_backup ? from : at, saver);
+
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
+/* ---- edits in backups ---- */
+
+static bool has_edit(struct node *n, const struct backup_conflict *c, struct process_id program)
+{
+	const struct place backup = place_of(&c->backup), document = place_of(&c->document);
+
+	return overtaken_has_version(n->content, &backup, program, c->edit) ||
+	       overtaken_has_version(n->content, &document, program, c->edit);
+}
+
+/* Preserve the edit in a backup, if an entry is that backup or its document.  The event replaces
+ * the entry, or else removes or renames it. */
+static enum err preserve_backup(struct node *n, const struct emitter *emitter,
+				const struct event *ev, const struct shown *entry, bool replaces)
+{
+	struct backup_conflict c;
+	const bool is_backup = backups_find_by_backup(n->view, entry, &c);
+
+	if (!is_backup && !backups_find_by_document(n->view, entry, &c))
 		return ERR_OK;
-	if (view_stat(n->view, departed, &attr) ||
-	    !attr.version.inc) /* A rebuild has dropped it. */
+	const struct place at = place_of(entry), document = place_of(&c.document);
+	struct protection_backup_facts facts = {
+		.step = is_backup ? PROTECTION_TAKES_BACKUP : PROTECTION_TAKES_DOCUMENT,
+		.has_copy = c.is_edit_a_copy || has_copy(n, &c.backup),
+		.has_edit = has_edit(n, &c, ev->caller),
+		.has_document = overtaken_has_load(n->content, &document, ev->caller)};
+
+	if (replaces)
+		facts.step = PROTECTION_REPLACES_EITHER;
+	switch (protection_decide_backup(&facts)) {
+	case PROTECTION_BACKUP_HAS_COPY:
+	case PROTECTION_BACKUP_SEEN:
+		break;
+	case PROTECTION_BACKUP_COPY_NOW:
+		return link_as_copy(n, emitter, c.backup.id, &document, (struct process_id){0});
+	case PROTECTION_BACKUP_COPY_IF_REFILLED:
+		overtaken_note_vacancy(n->content, c.backup.id, &at,
+				       is_backup ? ev->caller.pid : 0);
+		break;
+	}
+	return ERR_OK;
+}
+
+/* Preserve the edits in backups that a rename concerns.  target is NULL if the name is free. */
+static enum err preserve_backups(struct node *n, const struct emitter *emitter,
+				 const struct event *ev, const struct shown *source,
+				 const struct shown *target)
+{
+	struct backup_conflict c;
+
+	if (ev->by_daemon)
 		return ERR_OK;
-	return link_as_copy(n, emitter, departed, at, saver);
+	if (target && backups_find_by_backup(n->view, source, &c) &&
+	    inode_equal(c.document.id, target->id)) /* The user chooses the edit. */
+		return ERR_OK;
+	const enum err e = target ? preserve_backup(n, emitter, ev, target, true) : ERR_OK;
+
+	return e ? e : preserve_backup(n, emitter, ev, source, false);
+}
+
+/* Return true if a backup has an edit that a program is about to overwrite in place, unread. */
+static bool is_unread_backup(struct node *n, const struct shown *entry, struct process_id saver)
+{
+	const struct place at = place_of(entry);
+	struct backup_conflict c;
+	struct view_attr attr;
+
+	if (backups_find_by_backup(n->view, entry, &c))
+		return !c.is_edit_a_copy && !has_edit(n, &c, saver);
+	/* A conflict name that was linked to a backup would get the new contents too. */
+	if (names_is_dated(at.name) || view_stat(n->view, entry->id, &attr) || attr.nlink < 2)
+		return false;
+	return find_copy(n, entry) > timestamp_of(n, entry->id, attr.version) &&
+	       !overtaken_has_version(n->content, &at, saver, attr.version);
+}
+
+/* ---- saves ---- */
+
+bool node_absent_spares_base(void *node, struct inode_id file, struct process_id saver,
+			     struct dot *ret_base)
+{
+	struct node *n = node;
+	struct older older;
+	struct shown entry;
+
+	if (view_find(n->view, file, &entry))
+		return false;
+	const struct place at = place_of(&entry);
+
+	if (is_unread(n, file, &at, &older)) {
+		*ret_base = older.base;
+		return true;
+	}
+	if (!follows_failed_read(n, file, &at, saver) && !is_unread_backup(n, &entry, saver))
+		return false;
+	*ret_base = (struct dot){0};
+	return true;
+}
+
+static enum err before_rename_to_free_name(struct node *n, const struct emitter *emitter,
+					   const struct event *ev, const struct shown *source)
+{
+	const struct place from = place_of(source), to = {ev->rename.to_dir, ev->rename.to};
+	/* This comes first, because a copy beside the source makes that a side of a conflict. */
+	enum err e = preserve_departed(n, emitter, &to, source->id, &from, ev->caller);
+
+	if (!e)
+		e = preserve_backups(n, emitter, ev, source, nullptr);
+	if (!e)
+		note_departure(n, ev, source);
+	return e;
 }
 
 static enum err before_rename(struct node *n, const struct emitter *emitter, const struct event *ev)
@@ -481,25 +601,24 @@ static enum err before_rename(struct node *n, const struct emitter *emitter, con
 		return ERR_OK;
 	if (source.type == TYPE_DIR || (ev->rename.flags & LOCAL_EXCHANGE))
 		return ERR_OK;
-	if (view_lookup(n->view, to.parent, to.name, &target)) {
-		if (ev->by_daemon)
-			return ERR_OK;
-		note_departure(n, ev, &source);
-		return preserve_departed(n, emitter, &to, source.id, ev->caller);
-	}
+	if (view_lookup(n->view, to.parent, to.name, &target))
+		return ev->by_daemon ? ERR_OK : before_rename_to_free_name(n, emitter, ev, &source);
 	if (ev->rename.flags || target.type == TYPE_DIR) /* The rename will fail. */
 		return ERR_OK;
 	if (inode_equal(source.file, target.id)) /* It will change nothing. */
 		return ERR_OK;
+	const enum err e = preserve_backups(n, emitter, ev, &source, &target);
+
+	if (e)
+		return e;
 	if (!ev->by_daemon)
 		note_departure(n, ev, &source);
 	if (target.kind != SHOWN_LINK)
 		return ERR_OK;
 	const struct place at = place_of(&target);
 
-	if (is_unread(n, target.id, &at, &older))
-		return link_as_copy(n, emitter, target.id, &at, ev->caller);
-	if (ev->by_daemon || !is_unseen(n, ev, target.id, &at, source.id))
+	if (!is_unread(n, target.id, &at, &older) &&
+	    (ev->by_daemon || !is_unseen(n, ev, target.id, &at, source.id)))
 		return ERR_OK;
 	return has_copy(n, &target) ? ERR_OK : link_as_copy(n, emitter, target.id, &at, ev->caller);
 }
@@ -515,6 +634,10 @@ static enum err before_unlink(struct node *n, const struct emitter *emitter, con
 		return ERR_OK;
 	if (view_stat(n->view, entry.id, &attr) || attr.type != TYPE_FILE)
 		return ERR_OK;
+	const enum err e = preserve_backup(n, emitter, ev, &entry, false);
+
+	if (e)
+		return e;
 	/* A backup of a local version was judged when it was moved aside. */
 	const bool is_judged = log_is_own(n->log, attr.version.inc, &n->config.device.pub) &&
 			       !has_failed_read(n, entry.id, entry.at);
@@ -527,7 +650,9 @@ static enum err before_unlink(struct node *n, const struct emitter *emitter, con
 		return ERR_OK;
 	const struct place at = place_of(&heir);
 
-	if (!is_unread(n, entry.id, &at, &older) && !is_unseen(n, ev, entry.id, &at, heir.id))
+	if (!is_unread(n, entry.id, &at, &older) &&
+	    !follows_failed_read(n, entry.id, &at, ev->caller) &&
+	    !overtaken_is_in_backup(n->content, entry.id, &at, heir.id, ev->caller))
 		return ERR_OK;
 	/* The new file has already become the program's base. */
 	return link_as_copy(n, emitter, entry.id, &at, (struct process_id){0});
@@ -543,10 +668,10 @@ enum err node_absent_preserve(struct node *n, const struct emitter *emitter, con
 		return before_unlink(n, emitter, ev);
 	if (ev->kind == EV_LINK)
 		return preserve_departed(n, emitter, &(struct place){ev->link.dir, ev->link.name},
-					 ev->link.inode, ev->caller);
+					 ev->link.inode, nullptr, ev->caller);
 	if (ev->kind == EV_MAKE && ev->make.what.type == TYPE_FILE && !ev->make.what.unnamed)
 		return preserve_departed(n, emitter, &(struct place){ev->make.dir, ev->make.name},
-					 (struct inode_id){0, 0}, ev->caller);
+					 (struct inode_id){0, 0}, nullptr, ev->caller);
 	return ERR_OK;
 }
 

@@ -11,6 +11,7 @@
  * 2. No later conflict copy has replaced the file.
  * 3. Earlier conflicts did not end after the fork, when each side could have merged them.
  * 4. No side is a version that remains although its author has saved over it.
+ * 5. The base is not itself a side.  The merge would drop that side's edit.
  *
  * A version that was written directly on the base through an old descriptor has seen nothing of the
  * other devices' versions, even if they had arrived.  Neither has a stale save: one that has turned
@@ -241,6 +242,8 @@ static enum lineage_verdict choose_and_check(struct view *v, struct lineage *c,
 	}
 	if (record == STALE_RECORD_DOUBTFUL)
 		return LINEAGE_NO_BASE;
+	if (dot_compare(c->base, c->sides[0]) == 0 || dot_compare(c->base, c->sides[1]) == 0)
+		return LINEAGE_NO_BASE; /* rule 5 */
 	return check_rules(v, c, &stale, conflict->all);
 }
 

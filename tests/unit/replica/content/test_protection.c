@@ -51,6 +51,19 @@ static bool matches(const struct row *row, const char *facts)
 	return true;
 }
 
+/* A side of a conflict stays unless the program has read it.  Other reasons to keep it come first.
+ */
+static void check_side(struct protection_facts facts, enum protection otherwise)
+{
+	const bool is_exempt =
+		!facts.is_work || facts.is_state || facts.load == PROTECTION_LOAD_CURRENT;
+
+	facts.is_side = true;
+	assert_int_equal(protection_decide(&facts), is_exempt || protection_keeps(otherwise)
+							    ? otherwise
+							    : PROTECTION_UNREAD_SIDE);
+}
+
 static void check_cell(unsigned flags, enum protection_load load)
 {
 	const struct protection_facts facts = {.is_work = flags & 1,
@@ -73,6 +86,7 @@ static void check_cell(unsigned flags, enum protection_load load)
 		rows++;
 		if (protection_decide(&facts) != row->decision)
 			assert_string_equal(cell, "a cell with the decision of its row");
+		check_side(facts, row->decision);
 	}
 	if (rows != 1)
 		assert_string_equal(cell, "a cell with one row");
@@ -86,15 +100,41 @@ static void test_each_cell_has_the_decision_of_its_row(void **state)
 			check_cell(flags, load);
 }
 
-static void test_four_decisions_keep_the_version(void **state)
+static void test_when_an_edit_in_a_backup_gets_a_copy(void **state)
+{
+	static const enum protection_backup unseen[][2] = {
+		/* without and with the document */
+		[PROTECTION_REPLACES_EITHER] = {PROTECTION_BACKUP_COPY_NOW,
+						PROTECTION_BACKUP_COPY_NOW},
+		[PROTECTION_TAKES_BACKUP] = {PROTECTION_BACKUP_COPY_IF_REFILLED,
+					     PROTECTION_BACKUP_COPY_NOW},
+		[PROTECTION_TAKES_DOCUMENT] = {PROTECTION_BACKUP_COPY_IF_REFILLED,
+					       PROTECTION_BACKUP_COPY_IF_REFILLED},
+	};
+
+	(void)state;
+	for (unsigned cell = 0; cell < 2 * ARRAY_LEN(unseen); cell++) {
+		struct protection_backup_facts facts = {.step = cell / 2, .has_document = cell % 2};
+
+		assert_int_equal(protection_decide_backup(&facts), unseen[cell / 2][cell % 2]);
+		facts.has_edit = true;
+		assert_int_equal(protection_decide_backup(&facts), PROTECTION_BACKUP_SEEN);
+		facts.has_edit = false;
+		facts.has_copy = true;
+		assert_int_equal(protection_decide_backup(&facts), PROTECTION_BACKUP_HAS_COPY);
+	}
+}
+
+static void test_five_decisions_keep_the_version(void **state)
 {
 	(void)state;
-	for (enum protection d = 0; d <= PROTECTION_OPEN_EDITOR; d++) {
+	for (enum protection d = 0; d <= PROTECTION_UNREAD_SIDE; d++) {
 		const bool is_by_load = d == PROTECTION_UNREAD || d == PROTECTION_MAY_BE_MERGE;
 
 		assert_int_equal(protection_is_by_load(d), is_by_load);
 		assert_int_equal(protection_keeps(d), is_by_load || d == PROTECTION_DURING_UPLOAD ||
-							      d == PROTECTION_OPEN_EDITOR);
+							      d == PROTECTION_OPEN_EDITOR ||
+							      d == PROTECTION_UNREAD_SIDE);
 	}
 }
 
@@ -102,7 +142,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_each_cell_has_the_decision_of_its_row),
-		cmocka_unit_test(test_four_decisions_keep_the_version),
+		cmocka_unit_test(test_when_an_edit_in_a_backup_gets_a_copy),
+		cmocka_unit_test(test_five_decisions_keep_the_version),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -248,6 +248,7 @@ static void merge_by(enum merger merger, enum way way, const char *text)
 		return;
 	}
 	OK(view_next(node_view(p.a.node), dir, bytes_text(doc), &copy));
+	read_as(viewer);
 	save_as(viewer, way, text);
 	erase(&p.a, (const char *)copy.name);
 	expect(text);
