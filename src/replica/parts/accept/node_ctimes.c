@@ -4,7 +4,7 @@
  *
  * The tree has the authors' times.  An incremental backup would skip a change that was made before
  * its last run and arrived after it, so arrivals are noted locally.  A replay restores the notes
- * from J_DATE entries, except from those of earlier releases: an upgrade must move no ctime.
+ * from J_DATE entries.  STORED(0.3.0): it skips that release's, as an upgrade must move no ctime.
  *
  * git shares its index between devices, and reads each file whose ctime differs from the one there.
  * A work tree therefore shows the authors' times, except where a late entry or a late edit
