@@ -7,7 +7,7 @@ check-local:
 	$(srcdir)/tests/mount/run -q -m '$(CASES)' || test $$? = 77
 clean-local:
 	rm -rf pycache
-EXTRA_DIST += tests/mount/basic tests/mount/needs-root tests/exceptions scripts/check-results
+EXTRA_DIST += tests/mount/basic tests/mount/needs-root tests/exceptions
 EXTRA_DIST += tests/mount/run tests/conftest.py tests/pytest.ini $(srcdir)/tests/lib/*.py \
 	$(srcdir)/tests/mount/*/*.py $(srcdir)/tests/chaos/*.py
 EXTRA_DIST += tests/contracts/record.py $(srcdir)/tests/contracts/*.txt
