@@ -1,0 +1,38 @@
+# SPDX-License-Identifier: MIT
+"""A wrong guess about a local file costs neither a file nor a secret.  See lib/guesses.py.
+
+The cells of one setting share their devices.  A cell that tests/exceptions lists runs alone.
+"""
+
+import pathlib
+
+import pytest
+
+from devices import SOURCE
+from guesses import CELLS, SETTINGS, faults
+from known_faults import read_entries
+
+FAULTS = [entry for entry in read_entries(pathlib.Path(SOURCE, "tests/exceptions"))
+          if entry.is_fault]
+LISTED = [cell for cell in CELLS if any(
+    entry.matches(f"tests/mount/sync/guess_table.py::a_listed_cell[{cell}]") for entry in FAULTS)]
+
+
+class PropertyBroken(AssertionError):
+    """The steps of the cells have worked, but their result is wrong."""
+
+
+def check(make, cells):
+    if found := faults(make, cells):
+        raise PropertyBroken("\n".join(found))
+
+
+@pytest.mark.slow(15)
+@pytest.mark.parametrize("setting", SETTINGS)
+def all_other_cells(make, setting):
+    check(make, [cell for cell in CELLS if cell.setting == setting and cell not in LISTED])
+
+
+@pytest.mark.parametrize("cell", LISTED, ids=str)
+def a_listed_cell(make, cell):
+    check(make, [cell])
