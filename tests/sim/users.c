@@ -18,7 +18,7 @@
 #include "replica/node_impl.h"
 #include "replica/parts/fs/node_absent.h"
 #include "replica/tree/names.h"
-#include "replica/tree/query/backups.h"
+#include "replica/tree/query/backup_edits.h"
 #include "simfile.h"
 #include "simnode.h"
 #include "tree.h"
@@ -297,8 +297,8 @@ static void allow_copy_of_backup(struct act *a, const struct leaf *replaced)
 	struct view *v = node_view(a->n->node);
 	struct backup_conflict c;
 
-	if (replaced && (backups_find_by_backup(v, &replaced->s, &c) ||
-			 backups_find_by_document(v, &replaced->s, &c)))
+	if (replaced && (backup_edits_find_by_backup(v, &replaced->s, &c) ||
+			 backup_edits_find_by_document(v, &replaced->s, &c)))
 		a->spared[1] = c.backup.id;
 }
 

@@ -47,7 +47,7 @@
 #include "replica/special/toolfile.h"
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/query/ancestor.h"
-#include "replica/tree/query/backups.h"
+#include "replica/tree/query/backup_edits.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/query/stale_base.h"
 
@@ -594,7 +594,7 @@ static struct rivals find_rivals(struct content *c, const struct save *save,
 	struct view_attr attr;
 	struct shown copy;
 
-	if (backups_find_by_document(c->k.view, entry, &conflict))
+	if (backup_edits_find_by_document(c->k.view, entry, &conflict))
 		add_rival(c, save, &conflict.backup, conflict.edit, &rivals);
 	for (size_t len = 0; !past_next_conflict_name(c->k.view, &dir, save->at.name, name, &len);)
 		if (!view_lookup(c->k.view, save->at.parent, (struct bytes){name, len}, &copy) &&

@@ -50,7 +50,8 @@ bool protection_keeps(enum protection decision);
 /* Return true if it stays because of the saver's load. */
 bool protection_is_by_load(enum protection decision);
 
-/* What an operation does to a document, or to its backup that has an edit (query/backups.h). */
+/* What an operation does to a document, or to its backup that has an edit (query/backup_edits.h).
+ */
 enum protection_step {
 	PROTECTION_REPLACES_EITHER,
 	PROTECTION_TAKES_BACKUP, /* by a removal or a rename */

@@ -16,7 +16,7 @@
 #include "replica/plans/past_path.h"
 #include "replica/tree/history/history.h"
 #include "replica/tree/names.h"
-#include "replica/tree/query/backups.h"
+#include "replica/tree/query/backup_edits.h"
 #include "replica/tree/query/lineage.h"
 #include "replica/tree/query/saves.h"
 #include "replica/tree/view/facts.h"
@@ -69,7 +69,7 @@ static enum merge_refusal examine(struct merge_plan *p, struct node *n)
 		return MERGE_SIDE_CHANGED;
 	if (!c->mine.content || !c->theirs.content || !inode_equal(p->copy.at, c->other.at))
 		return MERGE_NOT_TWO_VERSIONS;
-	if (backups_is_backup(node_view(n), &c->other, &p->copy))
+	if (backup_edits_is_backup(node_view(n), &c->other, &p->copy))
 		return MERGE_INTO_BACKUP;
 	if (node_is_written(n, p->copy.id) || node_is_written(n, c->other.id))
 		return MERGE_BEING_WRITTEN;

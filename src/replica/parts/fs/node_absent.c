@@ -17,8 +17,8 @@
  * program may have taken the failure for an empty file.  Both are preserved in the same ways, and
  * also when a program removes the file or moves it aside, and then puts another at its name.
  *
- * The merge can also put an edit into the backup of a document (tree/query/backups.h), where the
- * next save would drop it.  That save first links it under a conflict name beside the document.
+ * The merge can also put an edit into the backup of a document (tree/query/backup_edits.h), where
+ * the next save would drop it.  That save first links it under a conflict name beside the document.
  *
  * The decision depends on what this device stores and who is connected.  Only its records travel.
  */
@@ -34,7 +34,7 @@
 #include "replica/tree/merge/reg.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
-#include "replica/tree/query/backups.h"
+#include "replica/tree/query/backup_edits.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/query/holding.h"
 #include "replica/tree/rows.h"
@@ -358,7 +358,7 @@ static enum err link_as_copy(struct node *n, const struct emitter *emitter, stru
 	if (e)
 		return e;
 	const uint64_t version_t = timestamp_of(n, file, attr.version);
-	uint64_t base_t = backups_base_timestamp(n->view, file, beside);
+	uint64_t base_t = backup_edits_base_timestamp(n->view, file, beside);
 
 	if (!base_t)
 		base_t = overtaken_base_timestamp(n->content, beside, attr.version, saver);
@@ -469,7 +469,7 @@ static enum err preserve_departed(struct node *n, const struct emitter *emitter,
 			continue;
 		/* The document may be about to take the place of its backup. */
 		const bool is_backup =
-			from && backups_was_moved_aside(n->view, departed, from, at->name);
+			from && backup_edits_was_moved_aside(n->view, departed, from, at->name);
 		const enum err e = link_as_copy(n, emitter, departed, is_backup ? from : at, saver);
 
 		if (e)
@@ -494,9 +494,9 @@ static enum err preserve_backup(struct node *n, const struct emitter *emitter,
 				const struct event *ev, const struct shown *entry, bool replaces)
 {
 	struct backup_conflict c;
-	const bool is_backup = backups_find_by_backup(n->view, entry, &c);
+	const bool is_backup = backup_edits_find_by_backup(n->view, entry, &c);
 
-	if (!is_backup && !backups_find_by_document(n->view, entry, &c))
+	if (!is_backup && !backup_edits_find_by_document(n->view, entry, &c))
 		return ERR_OK;
 	const struct place at = place_of(entry), document = place_of(&c.document);
 	struct protection_backup_facts facts = {
@@ -530,7 +530,7 @@ static enum err preserve_backups(struct node *n, const struct emitter *emitter,
 
 	if (ev->by_daemon)
 		return ERR_OK;
-	if (target && backups_find_by_backup(n->view, source, &c) &&
+	if (target && backup_edits_find_by_backup(n->view, source, &c) &&
 	    inode_equal(c.document.id, target->id)) /* The user chooses the edit. */
 		return ERR_OK;
 	const enum err e = target ? preserve_backup(n, emitter, ev, target, true) : ERR_OK;
@@ -545,7 +545,7 @@ static bool is_unread_backup(struct node *n, const struct shown *entry, struct p
 	struct backup_conflict c;
 	struct view_attr attr;
 
-	if (backups_find_by_backup(n->view, entry, &c))
+	if (backup_edits_find_by_backup(n->view, entry, &c))
 		return !c.is_edit_a_copy && !has_edit(n, &c, saver);
 	/* A conflict name that was linked to a backup would get the new contents too. */
 	if (names_is_dated(at.name) || view_stat(n->view, entry->id, &attr) || attr.nlink < 2)

@@ -2,7 +2,7 @@
 libcore_a_SOURCES += \
 	src/replica/tree/query/emptied.c src/replica/tree/query/emptied.h \
 	src/replica/tree/query/joined.c src/replica/tree/query/joined.h \
-	src/replica/tree/query/backups.c src/replica/tree/query/backups.h \
+	src/replica/tree/query/backup_edits.c src/replica/tree/query/backup_edits.h \
 	src/replica/tree/query/holding.c src/replica/tree/query/holding.h \
 	src/replica/tree/query/doubled.c src/replica/tree/query/doubled.h \
 	src/replica/tree/query/former.c src/replica/tree/query/former.h \

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-/* backups.c - see backups.h */
-#include "replica/tree/query/backups.h"
+/* backup_edits.c - see backup_edits.h */
+#include "replica/tree/query/backup_edits.h"
 #include "base/text.h"
 #include "codec/manifest.h"
 #include "replica/tree/merge/place.h"
@@ -64,8 +64,8 @@ static bool names_backup_of(struct bytes backup, struct bytes document)
 	return backup.len > document.len || is_backup_name(backup);
 }
 
-bool backups_was_moved_aside(struct view *v, struct inode_id file, const struct place *document,
-			     struct bytes backup)
+bool backup_edits_was_moved_aside(struct view *v, struct inode_id file,
+				  const struct place *document, struct bytes backup)
 {
 	struct walk rows = history_names(document->parent, document->name);
 	struct history_name row;
@@ -99,15 +99,16 @@ static bool find_document_of_kept(struct view *v, const struct shown *entry, str
 		if (!bytes_prefix(name_of(ret), stem))
 			return false;
 		if (!bytes_equal(name_of(ret), name) &&
-		    backups_was_moved_aside(v, entry->id, &(struct place){ret->at, name_of(ret)},
-					    name))
+		    backup_edits_was_moved_aside(v, entry->id,
+						 &(struct place){ret->at, name_of(ret)}, name))
 			return true;
 		e = place_next(v, entry->at, name_of(ret), &next);
 	}
 	return false;
 }
 
-bool backups_find_by_backup(struct view *v, const struct shown *entry, struct backup_conflict *ret)
+bool backup_edits_find_by_backup(struct view *v, const struct shown *entry,
+				 struct backup_conflict *ret)
 {
 	struct inode_id repository;
 	struct origin moved;
@@ -152,15 +153,15 @@ static bool find_in_part(struct view *v, struct inode_id part, const struct show
 		if (!rows_key_place(&marks.at, 2, &parent, &name, &rest) ||
 		    place_lookup(v, parent, name, &candidate))
 			continue;
-		if (backups_find_by_backup(v, &candidate.s, ret) &&
+		if (backup_edits_find_by_backup(v, &candidate.s, ret) &&
 		    bytes_equal(name_of(&ret->document), name_of(document)))
 			return true;
 	}
 	return false;
 }
 
-bool backups_find_by_document(struct view *v, const struct shown *entry,
-			      struct backup_conflict *ret)
+bool backup_edits_find_by_document(struct view *v, const struct shown *entry,
+				   struct backup_conflict *ret)
 {
 	auto_parts parts = {0};
 
@@ -183,7 +184,8 @@ static uint64_t timestamp_before(struct view *v, struct inode_id file, const str
 	return ancestor_common(v, file, record, &base) ? base.h.o.t : STALE_BASE_EXPIRED;
 }
 
-uint64_t backups_base_timestamp(struct view *v, struct inode_id file, const struct place *document)
+uint64_t backup_edits_base_timestamp(struct view *v, struct inode_id file,
+				     const struct place *document)
 {
 	auto_inode row = {0};
 	auto_link link = {0};
@@ -212,12 +214,12 @@ uint64_t backups_base_timestamp(struct view *v, struct inode_id file, const stru
 	return 0;
 }
 
-bool backups_is_backup(struct view *v, const struct shown *file, const struct shown *copy)
+bool backup_edits_is_backup(struct view *v, const struct shown *file, const struct shown *copy)
 {
 	struct backup_conflict conflict;
 	struct shown document;
 
-	if (is_backup_name(name_of(file)) || backups_find_by_backup(v, file, &conflict))
+	if (is_backup_name(name_of(file)) || backup_edits_find_by_backup(v, file, &conflict))
 		return true;
 	return copy->suffixed && find_document_of_kept(v, copy, &document);
 }
