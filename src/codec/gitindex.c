@@ -10,7 +10,7 @@
 #include "base/rd.h"
 #include <limits.h>
 
-#define BYTES_BEFORE_MODE 24
+#define BYTES_BEFORE_INO 20
 #define BYTES_AFTER_MODE 12
 #define FLAG_EXTENDED 0x40 /* in the first byte of an entry's flags */
 
@@ -20,14 +20,15 @@ static uint32_t read_be32(struct rd *r)
 }
 
 struct stat_fields {
-	uint32_t mode;
+	uint32_t ino, mode;
 };
 
 /* Read an entry, and return its object id, flags and path. */
 static struct bytes read_entry(struct rd *r, uint32_t version, size_t oid_len,
 			       struct stat_fields *ret)
 {
-	(void)rd_bytes(r, BYTES_BEFORE_MODE);
+	(void)rd_bytes(r, BYTES_BEFORE_INO);
+	ret->ino = read_be32(r);
 	ret->mode = read_be32(r);
 	(void)rd_bytes(r, BYTES_AFTER_MODE);
 	const uint8_t *start = r->at;
@@ -148,7 +149,7 @@ static bool each_entry_with(struct rd r, size_t oid_len, gitindex_visit *visit, 
 			if (len + 1 == sizeof(path))
 				return false;
 		if (visit)
-			visit(arg, &(struct gitindex_entry){{path, len}, id});
+			visit(arg, &(struct gitindex_entry){{path, len}, id, fields.ino});
 	}
 	*shared_id = read_shared_id(&r, oid_len);
 	return !r.bad;

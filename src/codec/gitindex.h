@@ -11,6 +11,8 @@ bool gitindex_equal(struct bytes a, struct bytes b);
 struct gitindex_entry {
 	struct bytes path;
 	struct bytes id; /* of the staged contents: gitblob.h */
+	/* The low bits of st_ino of the file in which git last found the staged contents. */
+	uint32_t ino;
 };
 
 typedef void gitindex_visit(void *arg, const struct gitindex_entry *entry);

@@ -72,6 +72,7 @@ static void add_file(void *scan, const struct gitindex_entry *entry)
 		wr_bytes(&s->clear, path);
 		return;
 	}
+	wr_u32(s->files, entry->ino);
 	wr_u8(s->files, (uint8_t)entry->id.len);
 	wr_bytes(s->files, entry->id);
 	wr_bytes(s->files, path);
@@ -82,6 +83,7 @@ bool tracked_next(struct rd *list, struct tracked_file *ret)
 {
 	if (!rd_left(list))
 		return false;
+	ret->ino = rd_u32(list);
 	ret->id = rd_bytes(list, rd_u8(list));
 	ret->path = (const char *)list->at;
 	(void)rd_span(list, strlen(ret->path) + 1);

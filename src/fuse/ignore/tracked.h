@@ -30,7 +30,8 @@ struct bytes tracked_list(struct tracked *cache, struct trees *t, struct inode_i
 
 struct tracked_file {
 	const char *path; /* with slashes */
-	struct bytes id; /* as in struct gitindex_entry */
+	struct bytes id; /* this and ino are as in struct gitindex_entry */
+	uint32_t ino;
 };
 
 /* Read a file of such a list.  Returns false at its end. */

@@ -6,8 +6,9 @@
  * would commit their deletion, or check out files of their own.  So the files move before git's
  * rename returns, and a later command or commit finds them shared.
  *
- * A file moves only if the index names its very contents, so that sharing it reveals nothing.  A
- * path alone is not enough: another device may have added it, and git keeps it in each new index.
+ * A file moves only if the index names its very contents, so that sharing it reveals nothing.  For
+ * build output, it is also enough that git has staged that very file.  A path alone is not enough:
+ * another device may have added it, and git keeps it in each new index.
  *
  * A copy of a project may bring its .env before or after its index, so both start the comparison.
  */
@@ -182,6 +183,11 @@ static bool must_move(struct unionfs *u, struct inode_id top, const struct track
 		return false;
 	if (!r.is_personal && (r.ignored || r.build != RULING_BUILD_TRACKED))
 		return false;
+	/* A filter, such as that of git LFS or for line ends, stages other bytes than the file has.
+	 */
+	if (!envfile_is_name(rules_last_name(wr_view(&path))) &&
+	    (uint32_t)ids_ino(ret->id) == file->ino)
+		return true;
 	return has_id(u->trees, ret->id, file->id);
 }
 

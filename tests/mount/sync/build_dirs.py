@@ -64,6 +64,15 @@ def only_build_output_is_local(make):
     assert not mismatches(one)
 
 
+def a_file_that_git_stages_through_a_filter_is_shared(make):
+    one = alone(make)
+    put(one.path("app"), {".gitattributes": b"* text\n", "dist/app.js": b"1\r\n",
+                          "dist/.env": b"A=1\r\n"})
+    git(one.path("app"), "add", "-f", "dist")
+    assert git(one.path("app"), "cat-file", "-s", ":dist/app.js").strip() == "2"
+    assert not is_ignored(one, "app/dist/app.js") and is_ignored(one, "app/dist/.env")
+
+
 def results_in_a_directory_that_people_name_are_shared(make):
     one = make("one")
     one.create()
