@@ -108,6 +108,22 @@ bool builddir_has_build_file(struct bytes name, builddir_has *has, const void *a
 	return false;
 }
 
+bool builddir_is_project(builddir_has *has, const void *arg)
+{
+	/* These tools have no directory that stays local. */
+	static const char *const others[] = {"Makefile",       "makefile",       "GNUmakefile",
+					     "build.ninja",    "CMakeLists.txt", "meson.build",
+					     "pyproject.toml", "setup.py"};
+
+	for (size_t k = 0; k < ARRAY_LEN(others); k++)
+		if (has(arg, others[k]))
+			return true;
+	for (size_t k = 0; k < ARRAY_LEN(outputs); k++)
+		if (has(arg, outputs[k].build_file))
+			return true;
+	return false;
+}
+
 enum builddir_verdict builddir_decide(const struct builddir_facts *facts)
 {
 	if (facts->name == BUILDDIR_NAME_NONE)

@@ -48,6 +48,9 @@ typedef bool builddir_has(const void *arg, const char *name);
 /* Return true if a directory has the main file of a tool that makes a subdirectory of this name. */
 bool builddir_has_build_file(struct bytes name, builddir_has *has, const void *arg);
 
+/* Return true if a directory has the main file of any build tool, such as make or CMake. */
+bool builddir_is_project(builddir_has *has, const void *arg);
+
 enum builddir_state {
 	BUILDDIR_NEW, /* it does not exist */
 	BUILDDIR_IS_SHARED,

@@ -2,14 +2,17 @@
 """An edit that arrives after its old contents were built is newer than the output."""
 
 import os
+import shutil
 import subprocess
 import time
 
 import pytest
 
+from adopting import put
 from daemons import await_versions
-from devices import eventually, pair, read, write
+from devices import eventually, pair, read, skip, write
 from git_workload import apart
+from projects import PROJECTS, shell
 
 
 def in_place(path):
@@ -80,6 +83,24 @@ def make_builds_a_late_edit_however_it_was_saved(make):
     with open(desk.path("by_rename/source"), "ab", buffering=0) as file:
         file.write(b"er")
         assert mtime(desk, "by_rename/source") > mtime(desk, "by_rename/out")
+
+
+@pytest.mark.slow(3)
+def cargo_builds_a_late_edit(make):
+    def run():
+        return shell(f"cargo run -q --offline --target-dir {desk.home}/target", desk.dir, desk.home)
+
+    if not shutil.which("cargo"):
+        skip("no cargo")
+    desk, laptop = pair(make)
+    put(desk.dir, {"src/main.rs": b'fn main() { print!("old") }',
+                   "Cargo.toml": PROJECTS["cli"].files["Cargo.toml"].encode()})
+    with apart(desk, laptop):
+        write(laptop.path("src/main.rs"), b'fn main() { print!("new") }')
+        await_versions(laptop)
+        await_next_millisecond()
+        assert run() == "old"
+    assert run() == "new"
 
 
 @pytest.mark.slow(2)

@@ -342,6 +342,20 @@ static bool is_same_name(const void *only, const char *name)
 	return strcmp(only, name) == 0;
 }
 
+static void projects(void **state)
+{
+	static const struct {
+		const char *file;
+		bool is_project;
+	} rows[] = {{"Makefile", true},     {"CMakeLists.txt", true}, {"Cargo.toml", true},
+		    {"package.json", true}, {"Makefile.txt", false},  {"letter.odt", false}};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
+		assert_int_equal(builddir_is_project(is_same_name, rows[k].file),
+				 rows[k].is_project);
+}
+
 static void build_files(void **state)
 {
 	static const struct {
@@ -419,8 +433,8 @@ int main(void)
 		cmocka_unit_test(each_row_can_match), cmocka_unit_test(office_locks_are_frozen),
 		cmocka_unit_test(trash_paths),        cmocka_unit_test(names_in_repositories),
 		cmocka_unit_test(directories),        cmocka_unit_test(build_directories),
-		cmocka_unit_test(build_files),        cmocka_unit_test(env_files),
-		cmocka_unit_test(longer_forms),
+		cmocka_unit_test(build_files),        cmocka_unit_test(projects),
+		cmocka_unit_test(env_files),          cmocka_unit_test(longer_forms),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

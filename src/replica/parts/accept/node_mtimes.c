@@ -8,6 +8,7 @@
  */
 #include "replica/parts/accept/node_mtimes.h"
 #include "replica/parts/core/core.h"
+#include "replica/special/builddir.h"
 #include "replica/special/repo.h"
 #include "replica/tree/cells.h"
 #include "replica/tree/last_open.h"
@@ -19,19 +20,16 @@ static bool has_entry(struct view *v, struct inode_id dir, const char *name, str
 	return view_lookup(v, dir, bytes_text(name), ret) == ERR_OK;
 }
 
-static bool has_build_file(struct view *v, struct inode_id dir)
-{
-	static const char *const names[] = {"Makefile",        "makefile",       "GNUmakefile",
-					    "build.ninja",     "CMakeLists.txt", "meson.build",
-					    "Cargo.toml",      "package.json",   "pyproject.toml",
-					    "setup.py",        "pom.xml",        "build.gradle",
-					    "build.gradle.kts"};
-	struct shown entry;
+struct asked_dir {
+	struct view *view;
+	struct inode_id id;
+};
 
-	for (size_t k = 0; k < ARRAY_LEN(names); k++)
-		if (has_entry(v, dir, names[k], &entry))
-			return true;
-	return false;
+static bool has_name(const void *asked_dir, const char *name)
+{
+	const struct asked_dir *dir = asked_dir;
+
+	return has_entry(dir->view, dir->id, name, &(struct shown){});
 }
 
 /* Return true if a directory is in a work tree or below a build file, and is not in .git. */
@@ -40,10 +38,10 @@ static bool is_in_project(struct view *v, struct inode_id dir)
 	for (struct inode_id below = {};;) {
 		struct shown git;
 
-		if (has_entry(v, dir, REPO_DOT_GIT,
-			      &git)) /* git relies on the mtime of its index. */
+		/* git relies on the mtime of its index. */
+		if (has_entry(v, dir, REPO_DOT_GIT, &git))
 			return !inode_equal(git.id, below);
-		if (has_build_file(v, dir))
+		if (builddir_is_project(has_name, &(struct asked_dir){v, dir}))
 			return true;
 		below = dir;
 		if (inode_equal(dir, INODE_ROOT) || !view_parent(v, below, &dir))
