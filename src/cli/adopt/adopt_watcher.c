@@ -93,7 +93,7 @@ static bool has_value(const char *option)
  * module, or code that begins by importing one, as in Maestral's daemon. */
 static const struct program *identify_script(int process)
 {
-	char words[PATH_MAX];
+	char words[2048]; /* Only the start of the command line matters. */
 	const char *end = words + read_start(process, "cmdline", words, sizeof(words));
 
 	for (const char *last = words; last + strlen(last) + 1 < end;) {
