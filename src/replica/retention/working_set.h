@@ -10,6 +10,9 @@
 
 #include "replica/retention/duty.h"
 
+/* The size of a use or an eviction, in a row and at the start of a J_USED entry. */
+constexpr size_t WORKING_SET_USE_BYTES = 40;
+
 struct working_set;
 struct working_set_config {
 	struct duty_config duty; /* covers and relies are not used */

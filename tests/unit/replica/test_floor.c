@@ -863,6 +863,67 @@ static void test_a_dropped_open_file_keeps_its_attributes(void **state)
 	pair_same(&p);
 }
 
+/* ---- the working set ---- */
+
+static void enable_working_set(struct side *s)
+{
+	struct event ev = {.kind = EV_POLICY};
+
+	ev.policy.working_set = (struct working_set_policy){DAY_MS, 1 << 30, 1 << 30, 1 << 20};
+	OK(pair_step(s, &ev));
+}
+
+/* Let A write a version that is stored in blocks, and return whether B fetches it. */
+static bool is_fetched_after_edit(const char *name)
+{
+	static uint8_t data[20000];
+	static uint32_t chunks;
+	struct node_stat st;
+	struct shown entry;
+	uint64_t local;
+
+	for (size_t at = 0; at < sizeof(data); at += PAIR_CHUNK)
+		memcpy(data + at, &(uint32_t){++chunks}, sizeof(chunks));
+	if (pair_lookup(&p.a, name, &entry))
+		pair_put(&p.a, name, BYTES_OF(data));
+	else
+		pair_edit(&p.a, name, BYTES_OF(data));
+	pair_steps_pass(&p, 5);
+	OK(pair_lookup(&p.b, name, &entry));
+	OK(node_stat(p.b.node, entry.id, 0, &st));
+	OK(node_local_bytes(p.b.node, st.a.content, &local));
+	assert_int_equal(st.size, sizeof(data));
+	return local == st.size;
+}
+
+static void test_opens_and_evictions_cross_the_floor(void **state)
+{
+	struct shown entry;
+
+	(void)state;
+	begin(ROLE_WRITER);
+	OK(pair_step(&p.a,
+		     &(struct event){.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = true}}));
+	enable_working_set(&p.b);
+	OK(pair_lookup(&p.b, "file", &entry));
+	OK(pair_step(&p.b, &(struct event){.kind = EV_USE, .open.inode = entry.id}));
+	pair_steps_pass(&p, 1);
+	assert_true(is_fetched_after_edit("evicted")); /* The directory gets a budget row. */
+	OK(pair_lookup(&p.b, "evicted", &entry));
+	OK(pair_step(&p.b, &(struct event){.kind = EV_EVICT,
+					   .hold = {.inode = entry.id, .bytes = UINT64_MAX}}));
+	pair_steps_pass(&p, 5);
+	checkpoint();
+	truncate_now(&p.a);
+	truncate_now(&p.b);
+
+	assert_new_index_is_equal(&p.b);
+	enable_working_set(&p.b);
+	pair_link(&p);
+	assert_true(is_fetched_after_edit("new"));
+	assert_false(is_fetched_after_edit("evicted"));
+}
+
 #define TEST(name) PAIR_STEPS_TEST(name, &p)
 
 int main(void)
@@ -892,6 +953,7 @@ int main(void)
 		TEST(test_a_write_to_a_hidden_copy_of_a_removed_file_is_saved),
 		TEST(test_a_write_to_a_quarantined_copy_is_saved),
 		TEST(test_a_dropped_open_file_keeps_its_attributes),
+		TEST(test_opens_and_evictions_cross_the_floor),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

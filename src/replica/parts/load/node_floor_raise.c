@@ -87,11 +87,10 @@ static bool is_never_implied(void *arg, struct dot version)
 /* Write a row of the working set as J_USED, whose body is the value and then the key. */
 static enum err export_use(struct node *n, struct bytes key, struct bytes value)
 {
-	struct rd r = rd_of(value);
 	struct wr body = {0};
 	size_t mark;
 
-	if (!rd_u64(&r)) /* the file has left the set */
+	if (value.len != WORKING_SET_USE_BYTES) /* The row is no use, and is in no journal. */
 		return ERR_OK;
 	wr_bytes(&body, value);
 	wr_raw(&body, key.at + 1, key.len - 1);
