@@ -20,11 +20,12 @@
  *       TABLE_USED 'r' directory       -> use
  *       TABLE_USED 'd' directory       -> use: the last open of a file in it
  *       TABLE_USED 'f' directory       -> use: the first such open, until that expires
- *       TABLE_USED 'n' inode           -> use: the version that was wanted as a neighbour; the
- * inode is zeros until that has arrived TABLE_USED 'b' directory       -> time (i64), bytes of
- * neighbours on that day (u64) A use is its time (i64) and the inode and dot of the last version
- * that needed no download. A time of 0 means that the user has evicted the file.  That row lasts as
- * long as the file.
+ *       TABLE_USED 'n' inode           -> use: the version that was wanted as a neighbour
+ *       TABLE_USED 'b' directory       -> time (i64), bytes of neighbours on that day (u64)
+ *
+ * A use is its time (i64) and the inode and dot of the last version that needed no download.  In a
+ * row 'n', the inode is zeros until the version has arrived.  A time of 0 means that the user has
+ * evicted the file.  That row lasts as long as the file.
  *
  * I1  A download starts only if it fits into the free space, so it never causes an eviction that
  *     would make it necessary again.  Space is made only by evicting files outside the set.
@@ -735,6 +736,24 @@ static int64_t used_since_ms(struct working_set *set, struct inode_id dir)
 	return MAX(get_use(set, &key).ms, window_start);
 }
 
+/* Return true if an entry may be the temporary file of a save that will replace an evicted file.
+ * Its name is then that of the evicted file with further extensions, and perhaps a leading dot. */
+static bool may_replace_evicted(struct working_set *set, const struct shown *entry)
+{
+	const size_t start = entry->name[0] == '.';
+
+	for (size_t end = start + 1; end < entry->name_len; end++) {
+		if (entry->name[end] != '.')
+			continue;
+		const struct key key = key_of(ROW_LOCATION, entry->at,
+					      (struct bytes){entry->name + start, end - start});
+
+		if (is_evicted(set, &key))
+			return true;
+	}
+	return false;
+}
+
 /* Find the bytes to fetch for a file without a use, because a file beside it was opened.  The duty
  * asks several times about one version, so a row says that it is charged, or has arrived. */
 static enum err bytes_for_neighbour(struct working_set *set, const struct file *file, uint64_t *ret)
@@ -764,6 +783,7 @@ static enum err bytes_for_neighbour(struct working_set *set, const struct file *
 		.changed_ms = attr.ctime_ns / 1000000,
 		.used_since_ms = used_since_ms(set, dir),
 		.is_evicted = is_evicted(set, &file->keys[0]) || is_evicted(set, &file->keys[1]) ||
+			      may_replace_evicted(set, &file->entry) ||
 			      (is_charged && !inode_none(wanted.inode)),
 		.fits = fits(set, missing),
 		.is_charged = is_charged,

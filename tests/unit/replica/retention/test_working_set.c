@@ -433,13 +433,43 @@ static void test_an_evicted_neighbour_stays_evicted(void **state)
 		pair_edit(&p.a, "by the user", new_contents());
 		pass_seconds(&p, 1);
 		assert_false(is_local(&p.b, "by the user"));
-		pair_unlink(&p); /* B never sees the temporary name, which would be a new file. */
+		pair_unlink(&p); /* B never sees this temporary name, which would be a new file. */
 		replace(&p.a, "by the user");
 		pair_link(&p);
 		pass_seconds(&p, 1);
 		assert_false(is_local(&p.b, "by the user"));
 		restart(&p);
 	}
+	pair_fini(&p);
+}
+
+static void test_an_evicted_file_does_not_return_under_a_temporary_name(void **state)
+{
+	static const char *const names[] = {"a.txt.new", "a.txt.tmp.4711", ".a.txt.Xy12Zw"};
+	struct event keep = {.kind = EV_KEEP, .hold = {.inode = INODE_ROOT, .yes = true}};
+	struct pair p;
+
+	(void)state;
+	begin(&p);
+	assert_int_equal(pair_step(&p.a, &keep), ERR_OK);
+	assert_true(new_file_arrives(&p, "a.txt"));
+	pass_seconds(&p, 5);
+	struct event evict = {.kind = EV_EVICT,
+			      .hold = {.inode = inode_at(&p.b, "a.txt"), .bytes = UINT64_MAX}};
+
+	assert_int_equal(pair_step(&p.b, &evict), ERR_OK);
+	pass_seconds(&p, 5);
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		(void)new_file_arrives(&p, names[i]);
+		assert_int_equal(pair_rename(&p.a, names[i], "a.txt"), ERR_OK);
+		pass_seconds(&p, 1);
+		assert_false(is_local(&p.b, "a.txt"));
+	}
+	assert_true(new_file_arrives(&p, "a.pdf"));
+	assert_false(new_file_arrives(&p, names[0]));
+	assert_int_equal(pair_rename(&p.a, names[0], "b.txt"), ERR_OK);
+	pass_seconds(&p, 1);
+	assert_true(is_local(&p.b, "b.txt"));
 	pair_fini(&p);
 }
 
@@ -495,6 +525,7 @@ int main(void)
 		cmocka_unit_test(test_neighbours_arrive_while_the_use_lasts),
 		cmocka_unit_test(test_a_neighbour_waits_for_an_unmetered_line),
 		cmocka_unit_test(test_an_evicted_neighbour_stays_evicted),
+		cmocka_unit_test(test_an_evicted_file_does_not_return_under_a_temporary_name),
 		cmocka_unit_test(test_a_directory_has_a_daily_budget),
 		cmocka_unit_test(test_a_run_of_directories_ends_with_a_pause),
 	};
