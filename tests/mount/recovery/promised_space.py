@@ -9,6 +9,7 @@ import pytest
 import keeping
 from devices import eventually, helper, read, write
 from small_disks import MIB, btrfs, free_bytes, home_with_quota, is_refused, small_disk
+from watching import ask_daemon
 
 
 def fill_file(fd, piece=MIB):
@@ -75,6 +76,21 @@ def ignored_files_leave_preallocated_space(make):
         expect_on_keeper(laptop, nas, data)
 
 
+def an_ignored_file_cannot_preallocate_promised_space(make):
+    laptop, data, size = make("laptop"), os.urandom(6 * MIB), 0
+    with small_disk(laptop, "tmpfs"):
+        nas = paused_laptop(make, laptop)
+        with open(laptop.path("film"), "wb", buffering=0) as film, \
+                open(laptop.path("main.o"), "wb", buffering=0) as ignored:
+            os.posix_fallocate(film.fileno(), 0, len(data))
+            while not is_refused(os.posix_fallocate, ignored.fileno(), size, MIB):
+                size += MIB
+            assert size > 0
+            assert ignored.write(os.urandom(size)) == size
+            assert film.write(data) == len(data)
+        expect_on_keeper(laptop, nas, data)
+
+
 def a_write_beside_ignored_files_is_accepted_only_if_it_can_be_stored(make):
     """The first write finds much free space, which must not count for the later ones."""
     laptop = make("laptop")
@@ -110,6 +126,22 @@ def evicted_space_counts_at_once_under_a_quota(make):
 
 
 @pytest.mark.slow(2)
+def evicted_space_counts_although_no_write_was_refused(make):
+    """A refusal makes the daemon ask for a commit too.  Here, only the eviction can do that."""
+    nas, laptop = make("nas"), make("laptop")
+    with home_with_quota(laptop) as limit:
+        subprocess.check_call(["mount", "-o", "remount,commit=300", laptop.home])
+        limit("200M")
+        for name in with_keeper(nas, laptop, {f"film{k}": 2 * MIB for k in range(8)}):
+            read(laptop.path(name))
+        btrfs("filesystem", "sync", laptop.home)
+        free = laptop.status()["store_free"]
+        laptop.run("config", "set", "folder.docs.keep_free", "1G")
+        eventually(lambda: keeping.on_disk(laptop) < MIB, what="the eviction")
+        eventually(lambda: laptop.status()["store_free"] > free + 8 * MIB, what="the space")
+
+
+@pytest.mark.slow(2)
 def space_that_another_program_frees_counts_at_once(make):
     laptop = make("laptop")
     with home_with_quota(laptop) as limit:
@@ -123,7 +155,7 @@ def space_that_another_program_frees_counts_at_once(make):
 
 
 @pytest.mark.slow(3)
-@pytest.mark.parametrize("then", ["rests", "preallocates"])
+@pytest.mark.parametrize("then", ["rests", "preallocates", "uploads"])
 def an_assumed_quota_ends_when_it_is_raised(make, then):
     nas, laptop = make("nas"), make("laptop")
     with home_with_quota(laptop, is_hidden=True) as limit:
@@ -136,5 +168,8 @@ def an_assumed_quota_ends_when_it_is_raised(make, then):
             limit("1G")
             if then == "preallocates":
                 os.posix_fallocate(report.fileno(), 0, 64 * MIB)
+            if then == "uploads":
+                reply = ask_daemon(laptop, "upload_check", path=laptop.path("new"), size=64 * MIB)
+                assert not reply.get("exit"), reply
         eventually(lambda: laptop.status()["store_free"] > 64 * MIB, what="the real space")
         eventually(lambda: not laptop.status()["disk_full"], what="the end of the problem")

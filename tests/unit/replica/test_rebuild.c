@@ -427,6 +427,54 @@ static void an_unlink_discards_a_draft_while_changes_are_held_back(void **state)
 	pair_fini(&p);
 }
 
+static int64_t mtime_of(struct side *s, const char *name)
+{
+	struct node_stat st;
+	struct shown entry;
+
+	assert_int_equal(pair_lookup(s, name, &entry), ERR_OK);
+	assert_int_equal(node_stat(s->node, entry.id, 0, &st), ERR_OK);
+	return st.mtime_ns;
+}
+
+static void open_and_close(struct side *s, const char *name)
+{
+	struct shown entry;
+
+	assert_int_equal(pair_lookup(s, name, &entry), ERR_OK);
+	assert_int_equal(pair_close(s, pair_open(s, entry.id, false), false), ERR_OK);
+}
+
+/* C has built from an edit of B, so make must notice that the older contents are back. */
+static void a_source_file_that_a_rebuild_reverts_is_newer_than_the_build(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	pair_init(&p, ROLE_WRITER);
+	pair_run(&p);
+	struct side *c = add_writer(&p, "c");
+
+	pair_put(&p.a, "Makefile", bytes_text("all:"));
+	pair_put(&p.a, "source", bytes_text("old"));
+	pair_run(&p);
+	meet(&p.a, &p.b);
+	meet(&p.b, c);
+	pair_wait(&p, TICK_USEC);
+	pair_edit(&p.b, "source", bytes_text("new"));
+	pair_run(&p);
+	pair_wait(&p, TICK_USEC);
+	open_and_close(c, "source");
+	const int64_t built_ns = node_clock_wall_ms(c->node) * 1'000'000;
+
+	decide(&p.a, MEMBER_REMOVE, &p.b);
+	meet(&p.a, c);
+	assert_int_equal(c->rebuilt, 1);
+	assert_true(mtime_of(c, "source") > built_ns);
+	assert_int_equal(mtime_of(c, "Makefile"), mtime_of(&p.a, "Makefile"));
+	pair_fini(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -439,6 +487,7 @@ int main(void)
 		cmocka_unit_test(a_busy_writer_neither_restarts_a_rebuild_nor_delays_the_swap),
 		cmocka_unit_test(a_rebuild_starts_from_the_base_and_keeps_its_history),
 		cmocka_unit_test(an_unlink_discards_a_draft_while_changes_are_held_back),
+		cmocka_unit_test(a_source_file_that_a_rebuild_reverts_is_newer_than_the_build),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

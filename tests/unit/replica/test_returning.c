@@ -255,6 +255,69 @@ static void test_revoked_and_rejected_edits_stay_out(void **state)
 	}
 }
 
+static int64_t mtime_of(struct side *s, const char *name)
+{
+	struct node_stat st;
+	struct shown entry;
+
+	assert_int_equal(pair_lookup(s, name, &entry), ERR_OK);
+	assert_int_equal(node_stat(s->node, entry.id, 0, &st), ERR_OK);
+	return st.mtime_ns;
+}
+
+static void open_and_close(struct side *s, const char *name)
+{
+	struct shown entry;
+
+	assert_int_equal(pair_lookup(s, name, &entry), ERR_OK);
+	assert_int_equal(pair_close(s, pair_open(s, entry.id, false), false), ERR_OK);
+}
+
+/* B builds while it is away.  The edits that it has missed then arrive in a checkpoint. */
+static void test_a_late_edit_in_a_checkpoint_is_newer_than_the_build(void **state)
+{
+	static const struct {
+		const char *name;
+		bool is_opened_late, shows_arrival;
+	} files[] = {{"in place", true, true},
+		     {"replaced", true, true},
+		     {"opened before", false, false},
+		     {"renamed back", true, false}};
+
+	(void)state;
+	begin(ROLE_WRITER);
+	pair_put(&p.a, "Makefile", bytes_text("all:"));
+	for (size_t k = 0; k < ARRAY_LEN(files); k++)
+		pair_put(&p.a, files[k].name, bytes_text("old"));
+	pair_steps_pass(&p, 1);
+	pair_unlink(&p);
+	pair_steps_admit(&p.a, MEMBER_RETIRE, &p.b);
+	open_and_close(&p.b, "opened before");
+	pair_steps_pass(&p, 1);
+	pair_edit(&p.a, "in place", bytes_text("new"));
+	pair_edit(&p.a, "opened before", bytes_text("new"));
+	pair_put(&p.a, "temporary", bytes_text("new"));
+	OK(pair_rename(&p.a, "temporary", "replaced"));
+	OK(pair_rename(&p.a, "renamed back", "aside"));
+	OK(pair_rename(&p.a, "aside", "renamed back"));
+	checkpoint();
+	for (size_t k = 0; k < ARRAY_LEN(files); k++)
+		if (files[k].is_opened_late)
+			open_and_close(&p.b, files[k].name);
+	pair_put(&p.a, "build time", bytes_text(""));
+	pair_let_in(&p.a, &p.b, ROLE_WRITER);
+	pair_steps_pass(&p, 90);
+	pair_same(&p);
+	for (size_t k = 0; k < ARRAY_LEN(files); k++) {
+		const int64_t shown = mtime_of(&p.b, files[k].name);
+
+		if (files[k].shows_arrival)
+			assert_true(shown > mtime_of(&p.a, "build time"));
+		else
+			assert_int_equal(shown, mtime_of(&p.a, files[k].name));
+	}
+}
+
 /* Nothing has changed since the retirement, so the device has all that the checkpoint replaces. */
 static void test_a_retired_device_that_has_the_cut_keeps_its_edits(void **state)
 {
@@ -1905,6 +1968,7 @@ int main(void)
 		TEST(test_a_crash_at_any_frame_loses_and_repeats_nothing),
 		TEST(test_a_retired_device_keeps_its_edits),
 		TEST(test_revoked_and_rejected_edits_stay_out),
+		TEST(test_a_late_edit_in_a_checkpoint_is_newer_than_the_build),
 		TEST(test_a_retired_device_that_has_the_cut_keeps_its_edits),
 		TEST(test_edits_in_a_branch_that_the_retirement_did_not_mean_are_saved),
 		TEST(test_saving_waits_for_the_member_that_has_the_other_branch),

@@ -440,6 +440,31 @@ static void test_a_refusal_names_its_reason(void **state)
 	assert_int_equal(check_lineage(&p.a, &base), LINEAGE_SHARED_EDIT);
 }
 
+/* A merge would take the other side as it is, and so drop the edit of this one. */
+static void test_a_side_is_never_the_base(void **state)
+{
+	(void)state;
+	for (unsigned cell = 0; cell < 2 * WAYS; cell++) {
+		struct past_conflict c;
+		struct shown copy;
+
+		(void)make_conflict(OFFLINE_MINE_LATER, cell / 2);
+		struct view *v = node_view(p.a.node);
+
+		OK(view_next(v, dir, bytes_text(doc), &copy));
+		OK(past_conflict(v, &copy, &c));
+		const struct past_version *side = cell % 2 ? &c.mine : &c.theirs;
+		struct lineage l = {.copy = &copy,
+				    .file = &c.other,
+				    .sides = {c.mine.dot, c.theirs.dot},
+				    .base_file = side->inode,
+				    .base = side->dot};
+
+		past_conflict_fini(&c);
+		assert_int_equal(lineage_check(v, &l), LINEAGE_NO_BASE);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -457,6 +482,7 @@ int main(void)
 		TEST(test_a_draft_that_was_read_needs_no_copy),
 		TEST(test_appending_and_moving_back_are_no_saves),
 		TEST(test_a_refusal_names_its_reason),
+		TEST(test_a_side_is_never_the_base),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
