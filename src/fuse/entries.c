@@ -6,6 +6,7 @@
  * the names and their inodes are the request's operands (cache/policy.h).
  */
 #include "fuse/entries.h"
+#include "base/cleanup.h"
 #include "fuse/acl.h"
 #include "fuse/callers.h"
 #include "fuse/dotpeerfs.h"
@@ -494,6 +495,9 @@ static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name, enu
 	ev.name.dir = dir.inode;
 	ev.name.name = b;
 	ev.is_intended = unionfs_checkouts_is_removing(m->fs, b);
+	auto_wr tracked = {0};
+	if (kind == EV_UNLINK)
+		unionfs_tracked_leaving(m->fs, dir.inode, b, &tracked);
 	struct inode_id removed;
 	const bool has = has_there(m, &dir, b, &removed);
 	struct ledger_entry *before = note_before(m, dir.inode, b, false);
@@ -575,6 +579,8 @@ void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_in
 	ev.rename.from = from;
 	ev.rename.to = to;
 	ev.rename.flags = flags;
+	auto_wr tracked = {0};
+	unionfs_tracked_leaving(m->fs, to_dir.inode, to, &tracked);
 	struct inode_id moved, over;
 	const bool has = has_there(m, &from_dir, from, &moved);
 	const bool has_over = has_there(m, &to_dir, to, &over);
@@ -596,6 +602,8 @@ void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_in
 		else if (has_over)
 			bury(m, over);
 	}
+	if (!e && !tracked.bad)
+		unionfs_tracked_replaced(m->fs, to_dir.inode, wr_view(&tracked));
 	if (!e)
 		unionfs_tracked_named(m->fs, to_dir.inode, to);
 	answer_changed(req, e, parent, new_parent);

@@ -14,6 +14,7 @@
 #include "cli/status/diagnose.h"
 #include "cli/status/show_alerts.h"
 #include "cli/status/show_dates.h"
+#include "cli/status/show_ignore.h"
 #include "cli/status/wording.h"
 #include "mount/attach.h"
 #include "os/field.h"
@@ -70,6 +71,8 @@ static bool is_harmless(const struct check *c, enum problem_kind kind)
 	if (kind == PROBLEM_NOT_MOUNTED)
 		return field_text(c->folder, "last_mount")[0] &&
 		       !inputs_wants_mount(c->inputs, c->folder);
+	if (kind == PROBLEM_THIS_DEVICE_ONLY && show_ignore_has_former_builds(c->folder))
+		return false; /* No keeper will ever fetch them. */
 	if (kind == PROBLEM_THIS_DEVICE_ONLY || kind == PROBLEM_NO_KEEPER ||
 	    kind == PROBLEM_FEW_KEEPERS)
 		return field_number(c->folder, "members") < 2 || has_enough_keepers(c->folder);

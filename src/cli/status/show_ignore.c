@@ -205,6 +205,11 @@ static void check_former_builds(json_t *problems, const json_t *folder, const js
 		offer_former_builds(p, folder, members);
 }
 
+bool show_ignore_has_former_builds(const json_t *folder)
+{
+	return count_of(json_object_get(folder, "ignore_mismatches"), &groups[FORMER_BUILD]) > 0;
+}
+
 static void check_hiding(json_t *problems, const json_t *folder)
 {
 	const json_t *hiding = json_object_get(folder, "ignored_hiding");

@@ -47,19 +47,24 @@ static enum last_file last_file_of_path(struct view *v, struct bytes path, int64
 	}
 }
 
-bool namehistory_was_shared(struct trees *t, struct bytes path)
+bool namehistory_was_shared(struct trees *t, struct bytes path, int64_t since_ms)
 {
 	const int64_t now_ms = host_wall_ms(trees_host(t, INODE_ROOT));
-	int64_t until_ms = now_ms;
+	int64_t until_ms = INT64_MAX;
 
 	assert(path.len > 0);
 	trees_lock(t);
 	const enum last_file last = last_file_of_path(trees_view(t, INODE_ROOT), path, &until_ms);
 
 	trees_unlock(t);
+	if (last == NO_FILE)
+		return false;
+	if (until_ms == INT64_MAX) /* It still has the path. */
+		return true;
+	if (until_ms <= since_ms)
+		return false;
 	/* The clock of a device that has removed the file may be ahead. */
-	return last != NO_FILE && until_ms > now_ms - TREES_WHITEOUT_MS &&
-	       until_ms < now_ms + TREES_WHITEOUT_MS;
+	return until_ms > now_ms - TREES_WHITEOUT_MS && until_ms < now_ms + TREES_WHITEOUT_MS;
 }
 
 bool namehistory_was_empty(struct trees *t, struct inode_id dir, const char *name)

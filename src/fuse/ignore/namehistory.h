@@ -10,8 +10,8 @@
 #include "fuse/ignore/trees.h"
 
 /* Return true if a shared file has a path, or had it a moment ago, as during a save.
- * The path is as trees_path() writes it. */
-bool namehistory_was_shared(struct trees *t, struct bytes path);
+ * The path is as trees_path() writes it.  Only a removal after the wall time since_ms counts. */
+bool namehistory_was_shared(struct trees *t, struct bytes path, int64_t since_ms);
 
 /* Return true if the last file that had a name in a shared directory was empty in the end. */
 bool namehistory_was_empty(struct trees *t, struct inode_id dir, const char *name);

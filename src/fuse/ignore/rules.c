@@ -60,6 +60,7 @@ struct rules {
 	int store;
 	struct inode_id watched; /* under the shared host's lock */
 	_Atomic uint64_t arrivals; /* how often others have added or removed a nested file */
+	_Atomic int64_t env_saves_since_ms; /* rules_end_env_saves() */
 
 	pthread_mutex_t lock; /* taken before the hosts' */
 	struct rulefile top[LISTS];
@@ -529,6 +530,22 @@ void rules_list_tracked(struct rules *r, struct inode_id git_dir, struct wr *fil
 	pthread_mutex_unlock(&r->lock);
 }
 
+void rules_list_last_tracked(struct rules *r, struct inode_id git_dir, struct wr *files)
+{
+	pthread_mutex_lock(&r->lock);
+	wr_bytes(files, tracked_list_last(&r->tracked, r->trees, git_dir));
+	pthread_mutex_unlock(&r->lock);
+}
+
+bool rules_index_lacks(struct rules *r, struct inode_id git_dir, const char *path)
+{
+	pthread_mutex_lock(&r->lock);
+	const bool lacks = tracked_lacks(&r->tracked, r->trees, git_dir, path);
+
+	pthread_mutex_unlock(&r->lock);
+	return lacks;
+}
+
 /* Apply the rule for build directories to a path that nothing else ignores. */
 static void match_build_dirs(struct rules *r, struct bytes path, bool is_dir, struct ruling *ret)
 {
@@ -563,10 +580,11 @@ static void match_env_files(struct rules *r, struct bytes path, bool is_dir, str
 	if (ret->ignored || ret->fixed || is_dir || !envfile_is_name(rules_last_name(path)))
 		return;
 	const enum colleagues colleagues = hostcolleagues_get(r->shared);
-	const struct envfile_facts facts = {.has_colleagues = colleagues != COLLEAGUES_NONE,
-					    .has_exception = ret->file != NULL,
-					    .is_local = is_in_ignored_tree(r->trees, path),
-					    .was_shared = namehistory_was_shared(r->trees, path)};
+	const struct envfile_facts facts = {
+		.has_colleagues = colleagues != COLLEAGUES_NONE,
+		.has_exception = ret->file != NULL,
+		.is_local = is_in_ignored_tree(r->trees, path),
+		.was_shared = namehistory_was_shared(r->trees, path, r->env_saves_since_ms)};
 
 	if (envfile_decide(&facts) != ENVFILE_LOCAL)
 		return;
@@ -686,6 +704,28 @@ void rules_judge_path(struct rules *r, struct bytes path, bool is_dir, bool is_n
 	match_build_dirs(r, path, is_dir, ret);
 	match_env_files(r, path, is_dir, ret);
 	pthread_mutex_unlock(&r->lock);
+}
+
+bool rules_would_be_personal(struct rules *r, struct bytes path)
+{
+	struct ruling ruling;
+
+	if (!envfile_is_name(rules_last_name(path)))
+		return false;
+	begin_ruling(r, path, &ruling);
+	if (!r->layers.bad)
+		match(r, path, false, EXISTING, &ruling);
+	pthread_mutex_unlock(&r->lock);
+	const struct envfile_facts facts = {.has_colleagues = hostcolleagues_get(r->shared) !=
+							      COLLEAGUES_NONE,
+					    .has_exception = ruling.file && !ruling.ignored};
+
+	return envfile_decide(&facts) == ENVFILE_LOCAL;
+}
+
+void rules_end_env_saves(struct rules *r)
+{
+	r->env_saves_since_ms = host_wall_ms(r->shared);
 }
 
 bool rules_is_tracked(struct rules *r, struct bytes path)
@@ -935,6 +975,7 @@ enum err rules_new(struct trees *t, struct host *shared, struct rules **ret)
 	r->trees = t;
 	r->shared = shared;
 	r->woken = true;
+	rules_end_env_saves(r); /* git may have removed one just before a restart. */
 	pthread_mutex_init(&r->lock, NULL);
 	pthread_mutex_init(&r->wake_lock, NULL);
 	clock_cond_init(&r->wake);

@@ -49,6 +49,19 @@ void rules_each_misplaced(struct rules *r,
 /* Append the result of tracked_list() to *files. */
 void rules_list_tracked(struct rules *r, struct inode_id git_dir, struct wr *files);
 
+/* Append the result of tracked_list_last() to *files. */
+void rules_list_last_tracked(struct rules *r, struct inode_id git_dir, struct wr *files);
+
+/* Return the result of tracked_lacks(). */
+bool rules_index_lacks(struct rules *r, struct inode_id git_dir, const char *path);
+
+/* Return true if a path would be a person's own .env if it had never been shared. */
+bool rules_would_be_personal(struct rules *r, struct bytes path);
+
+/* Note that no shared .env that has been removed until now is being saved.  A new file at its path
+ * is then personal. */
+void rules_end_env_saves(struct rules *r);
+
 /* Return the last name of a path as ignore_match() takes it. */
 struct bytes rules_last_name(struct bytes path);
 

@@ -31,7 +31,11 @@ static bool find_index(struct trees *t, struct inode_id git_dir, const char *nam
 
 	trees_unlock(t);
 	if (exists)
-		*ret = (struct tracked_index){s.id, st.a.version, st.size, st.mtime_ns, {0}};
+		*ret = (struct tracked_index){.inode = s.id,
+					      .version = st.a.version,
+					      .size = st.size,
+					      .mtime_ns = st.mtime_ns,
+					      .git_dir = git_dir};
 	return exists;
 }
 
@@ -92,7 +96,7 @@ bool tracked_next(struct rd *list, struct tracked_file *ret)
 }
 
 /* Append the files of one index, and write the id of its shared index, or "". */
-static bool read_index(struct trees *t, const struct tracked_index *index, struct wr *files,
+static bool read_index(struct trees *t, struct tracked_index *index, struct wr *files,
 		       char shared_id[ID_TEXT_MAX])
 {
 	if (!index->size || index->size > INDEX_BYTES_MAX)
@@ -106,7 +110,8 @@ static bool read_index(struct trees *t, const struct tracked_index *index, struc
 	struct scan scan = {.files = files};
 	struct bytes id;
 
-	if (!gitindex_each_entry((struct bytes){buf, len}, add_file, &scan, &id))
+	index->is_damaged = !gitindex_each_entry((struct bytes){buf, len}, add_file, &scan, &id);
+	if (index->is_damaged)
 		id = bytes_text("");
 	ids_hex(id, shared_id);
 	wr_fini(&scan.clear);
@@ -124,7 +129,12 @@ static bool read_files(struct trees *t, struct inode_id git_dir, struct tracked_
 	if (!id[0])
 		return true;
 	(void)snprintf(name, sizeof(name), SHARED_INDEX_PREFIX "%s", id);
-	return !find_index(t, git_dir, name, &shared) || read_index(t, &shared, &index->files, id);
+	const bool exists = find_index(t, git_dir, name, &shared);
+
+	if (exists && !read_index(t, &shared, &index->files, id))
+		return false;
+	index->is_damaged = !exists || shared.is_damaged;
+	return true;
 }
 
 /* Return true if a file with slashes is at or below a path with NULs. */
@@ -138,22 +148,59 @@ static bool is_within(const char *file, struct bytes path)
 	return !file[last] || file[last] == '/';
 }
 
-struct bytes tracked_list(struct tracked *cache, struct trees *t, struct inode_id git_dir)
+static struct tracked_index *slot_of(struct tracked *cache, struct inode_id git_dir)
 {
-	struct tracked_index *slot = &cache->slots[ids_ino(git_dir) % ARRAY_LEN(cache->slots)];
+	return &cache->slots[ids_ino(git_dir) % ARRAY_LEN(cache->slots)];
+}
+
+/* Return the present index, or nullptr if there is none or it cannot be read. */
+static const struct tracked_index *load(struct tracked *cache, struct trees *t,
+					struct inode_id git_dir)
+{
+	struct tracked_index *slot = slot_of(cache, git_dir);
 	struct tracked_index now;
 
 	if (!find_index(t, git_dir, "index", &now))
-		return bytes_text("");
+		return nullptr;
 	if (!is_same_index(slot, &now)) {
 		if (!read_files(t, git_dir, &now)) {
 			wr_fini(&now.files);
-			return bytes_text("");
+			return nullptr;
 		}
 		wr_fini(&slot->files);
 		*slot = now;
 	}
-	return wr_view(&slot->files);
+	return slot;
+}
+
+struct bytes tracked_list(struct tracked *cache, struct trees *t, struct inode_id git_dir)
+{
+	const struct tracked_index *index = load(cache, t, git_dir);
+
+	return index ? wr_view(&index->files) : bytes_text("");
+}
+
+struct bytes tracked_list_last(struct tracked *cache, struct trees *t, struct inode_id git_dir)
+{
+	const struct tracked_index *slot = slot_of(cache, git_dir);
+
+	(void)load(cache, t, git_dir);
+	return inode_equal(slot->git_dir, git_dir) ? wr_view(&slot->files) : bytes_text("");
+}
+
+bool tracked_lacks(struct tracked *cache, struct trees *t, struct inode_id git_dir,
+		   const char *path)
+{
+	const struct tracked_index *index = load(cache, t, git_dir);
+
+	if (!index || index->is_damaged)
+		return false;
+	struct rd list = rd_of(wr_view(&index->files));
+
+	for (struct tracked_file file; tracked_next(&list, &file);)
+		if (strcmp(file.path, path) == 0)
+			return false;
+	return true;
 }
 
 bool tracked_has(struct tracked *cache, struct trees *t, struct inode_id git_dir, struct bytes path)

@@ -20,6 +20,8 @@ struct tracked {
 		uint64_t size;
 		int64_t mtime_ns;
 		struct wr files; /* for tracked_next(); most repositories have none */
+		struct inode_id git_dir;
+		bool is_damaged; /* so files may lack some */
 	} slots[127]; /* by git directory */
 };
 
@@ -27,6 +29,14 @@ void tracked_fini(struct tracked *cache);
 
 /* List such files of the index of a git directory.  The bytes are valid until the next call. */
 struct bytes tracked_list(struct tracked *cache, struct trees *t, struct inode_id git_dir);
+
+/* Like tracked_list(), but if the index is gone, list the last one that is still in the cache. */
+struct bytes tracked_list_last(struct tracked *cache, struct trees *t, struct inode_id git_dir);
+
+/* Return true if a git directory has an index that can be read, and that certainly lacks a file.
+ * The path has slashes. */
+bool tracked_lacks(struct tracked *cache, struct trees *t, struct inode_id git_dir,
+		   const char *path);
 
 struct tracked_file {
 	const char *path; /* with slashes */

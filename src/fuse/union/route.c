@@ -506,7 +506,8 @@ static enum err make(struct unionfs *u, struct event *ev)
 	if (ev->make.what.type == TYPE_DIR && v.build == RULING_BUILD_DIR)
 		return make_build_dir(u, ev);
 	if (ev->make.what.type != TYPE_DIR && name.len && !v.fixed && !v.is_checkout &&
-	    v.build != RULING_BUILD_TRACKED && as_it_was(u, ev->make.dir, name, &v.ignored))
+	    !v.is_personal && v.build != RULING_BUILD_TRACKED &&
+	    as_it_was(u, ev->make.dir, name, &v.ignored))
 		v.is_undecided = false;
 	const bool is_undecided = v.is_undecided && ev->make.what.type == TYPE_FILE;
 	const bool private = v.ignored || is_undecided || ev->make.what.type == TYPE_SOCKET;
@@ -727,12 +728,24 @@ static enum err move(struct unionfs *u, const struct event *asked, const struct 
 	return ERR_OK;
 }
 
-static bool is_shared_env_file(struct unionfs *u, const struct event *ev)
+/* Return true if a rename is of a shared .env that git does not track.  A tracked one is shared
+ * only for the sake of its path. */
+static bool is_team_env_file(struct unionfs *u, const struct event *ev)
 {
 	struct entry_at from;
+	auto_wr path = {0};
 
-	return envfile_is_name(ev->rename.from) &&
-	       !look(u, ev->rename.from_dir, ev->rename.from, &from) && from.is && !from.private;
+	if (!envfile_is_name(ev->rename.from))
+		return false;
+	if (look(u, ev->rename.from_dir, ev->rename.from, &from) || !from.is || from.private)
+		return false;
+	trees_lock(u->trees);
+	const enum err e = trees_path(u->trees, ev->rename.from_dir, &path);
+
+	trees_unlock(u->trees);
+	wr_bytes(&path, ev->rename.from);
+	wr_u8(&path, 0);
+	return !e && !path.bad && !rules_is_tracked(u->rules, wr_view(&path));
 }
 
 static enum err judge_both(struct unionfs *u, const struct event *ev, bool is_dir,
@@ -745,7 +758,7 @@ static enum err judge_both(struct unionfs *u, const struct event *ev, bool is_di
 	    !builds_has_marker(u->trees, ev->rename.from_dir, ev->rename.from))
 		r->there.ignored = false;
 	/* Moving the team's .env must not take it from the team. */
-	if (!e && r->there.is_personal && is_shared_env_file(u, ev))
+	if (!e && r->there.is_personal && is_team_env_file(u, ev))
 		r->there.ignored = false;
 	if (!e && !is_dir && trees_private(u->trees)) {
 		struct shown file;

@@ -11,14 +11,20 @@
  * another device may have added it, and git keeps it in each new index.
  *
  * A copy of a project may bring its .env before or after its index, so both start the comparison.
+ *
+ * When an index that is written here stops listing a .env, the file becomes personal again before
+ * git's rename returns, because its user may add keys next.  Other devices see a removal, as after
+ * "git pull".  The mere removal of an index moves nothing: "rm -r" of a project does that, too.
  */
 #include "fuse/union/unionfs_tracked.h"
 #include "base/cleanup.h"
+#include "folder/hostcolleagues.h"
 #include "fuse/ignore/builds.h"
 #include "fuse/ignore/pathwalk.h"
 #include "fuse/ignore/tracked.h"
 #include "fuse/union/cross.h"
 #include "os/gitblob.h"
+#include "os/report.h"
 #include "replica/special/envfile.h"
 
 #define BATCH_MAX 64 /* files that are moved with one flush */
@@ -56,10 +62,22 @@ static enum err visit_twin(void *search, const struct shown *entry)
 	return try_top(s, shared) ? ERR_CANCELED : pathwalk_enter(&s->walk, entry->id);
 }
 
-/* Return the top of the work tree of a git directory, or {0, 0}. */
-static struct inode_id find_work_tree(struct trees *t, struct inode_id git_dir)
+static enum err visit_any(void *search, const struct shown *entry)
 {
-	struct search s = {.walk = {t, .only_private = true, .visit = visit_twin, .arg = &s},
+	struct search *s = search;
+
+	if (entry->type != TYPE_DIR ||
+	    trees_host(s->walk.trees, entry->id) != trees_host(s->walk.trees, INODE_ROOT))
+		return ERR_OK;
+	return try_top(s, entry->id) ? ERR_CANCELED : pathwalk_enter(&s->walk, entry->id);
+}
+
+/* Return the top of the work tree of a git directory, or {0, 0}.  only_twins makes the search
+ * faster, but it may then miss a work tree without ignored entries. */
+static struct inode_id find_work_tree(struct trees *t, struct inode_id git_dir, bool only_twins)
+{
+	struct search s = {.walk = {t, .only_private = only_twins,
+				    .visit = only_twins ? visit_twin : visit_any, .arg = &s},
 			   .git_dir = git_dir};
 	struct shown entry;
 
@@ -77,10 +95,10 @@ static struct inode_id find_work_tree(struct trees *t, struct inode_id git_dir)
 
 /* ---- its files ---- */
 
-/* Follow a path with slashes from a directory.  Returns true if it leads to an ignored file, whose
- * whole path is then appended to *path.  The caller holds the lock. */
-static bool find_ignored(struct trees *t, struct inode_id top, const char *file, struct shown *ret,
-			 struct wr *path)
+/* Follow a path with slashes from a directory.  Returns true if it leads to a file, whose whole
+ * path is then appended to *path.  The caller holds the lock. */
+static bool find_file(struct trees *t, struct inode_id top, const char *file, struct shown *ret,
+		      struct wr *path)
 {
 	*ret = (struct shown){.id = top, .type = TYPE_DIR};
 	for (; *file; file += strspn(file, "/")) {
@@ -92,7 +110,7 @@ static bool find_ignored(struct trees *t, struct inode_id top, const char *file,
 			return false;
 		file += name.len;
 	}
-	if (ret->type == TYPE_DIR || !trees_is_private(t, ret->id) || trees_path(t, ret->at, path))
+	if (ret->type == TYPE_DIR || trees_path(t, ret->at, path))
 		return false;
 	wr_raw(path, ret->name, ret->name_len);
 	wr_u8(path, 0);
@@ -142,7 +160,7 @@ static bool has_id(struct trees *t, struct inode_id inode, struct bytes id)
 	auto_free uint8_t *buf = malloc(PART_BYTES);
 
 	if (!buf || host_step(trees_private(t), &open))
-		return false;
+		return false; /* NOLINT(clang-analyzer-unix.Malloc): it does not know auto_free */
 	struct reader reader = {.host = trees_private(t), .file = open.open.file, .buf = buf};
 	const bool is_that_file = gitblob_has_id(id, st.size, read_part, &reader);
 
@@ -171,7 +189,8 @@ static bool must_move(struct unionfs *u, struct inode_id top, const struct track
 	struct ruling r;
 
 	trees_lock(u->trees);
-	const bool is_ignored = find_ignored(u->trees, top, file->path, ret, &path);
+	const bool is_ignored = find_file(u->trees, top, file->path, ret, &path) &&
+				trees_is_private(u->trees, ret->id);
 
 	trees_unlock(u->trees);
 	if (!is_ignored)
@@ -213,7 +232,7 @@ static void share_tracked(struct unionfs *u, struct inode_id git_dir)
 	rules_list_tracked(u->rules, git_dir, &files);
 	if (!files.len || files.bad)
 		return;
-	const struct inode_id top = find_work_tree(u->trees, git_dir);
+	const struct inode_id top = find_work_tree(u->trees, git_dir, true);
 	struct shown *batch = inode_none(top) ? NULL : calloc(BATCH_MAX, sizeof(*batch));
 	struct rd list = rd_of(wr_view(&files));
 	uint32_t count = 0;
@@ -230,6 +249,64 @@ static void share_tracked(struct unionfs *u, struct inode_id git_dir)
 	}
 	share_batch(u, batch, count);
 	free(batch);
+}
+
+/* ---- files that git stops tracking ---- */
+
+static void make_personal(struct unionfs *u, struct inode_id top, const char *file)
+{
+	auto_wr path = {0};
+	struct shown s;
+	enum err e;
+
+	trees_lock(u->trees);
+	const bool is_shared =
+		find_file(u->trees, top, file, &s, &path) && !trees_is_private(u->trees, s.id);
+
+	trees_unlock(u->trees);
+	if (!is_shared || !rules_would_be_personal(u->rules, wr_view(&path)))
+		return;
+	const enum context_lock_mode had = context_lock(u->turns, CONTEXT_UNLOCKED);
+
+	cross_files_in_place(u, &s, 1, &e);
+	context_lock(u->turns, had);
+	if (e)
+		report(REPORT_WARN,
+		       "a .env that git no longer tracks stays shared, because it cannot be moved: "
+		       "%s (store %s)",
+		       err_text(e), host_store(u->host));
+}
+
+void unionfs_tracked_leaving(struct unionfs *u, struct inode_id dir, struct bytes name,
+			     struct wr *files)
+{
+	if (!bytes_equal(name, bytes_text("index")) || trees_host(u->trees, dir) != u->host)
+		return;
+	if (hostcolleagues_get(u->host) != COLLEAGUES_NONE)
+		rules_list_last_tracked(u->rules, dir, files);
+}
+
+void unionfs_tracked_replaced(struct unionfs *u, struct inode_id git_dir, struct bytes files)
+{
+	struct rd list = rd_of(files);
+	struct inode_id top = {};
+	bool has_untracked = false;
+
+	for (struct tracked_file file; tracked_next(&list, &file);) {
+		const char *slash = strrchr(file.path, '/');
+
+		if (!envfile_is_name(bytes_text(slash ? slash + 1 : file.path)))
+			continue;
+		if (!rules_index_lacks(u->rules, git_dir, file.path))
+			continue;
+		if (!has_untracked)
+			top = find_work_tree(u->trees, git_dir, false);
+		has_untracked = true;
+		if (!inode_none(top))
+			make_personal(u, top, file.path);
+	}
+	if (has_untracked) /* Neither git's removal nor the move is part of a save. */
+		rules_end_env_saves(u->rules);
 }
 
 /* ---- when to compare ---- */

@@ -9,20 +9,35 @@
 #define PUBLIC_WORDS                                                                               \
 	"example examples sample template tmpl tpl dist defaults schema "                          \
 	"enc encrypted gpg asc age sops vault"
+/* These may follow such a word, as in ".env.sops.yaml". */
+#define FORMAT_WORDS "json yaml yml toml txt"
+
+/* Remove the letters at the end of a text, and return them. */
+static struct bytes take_last_word(struct bytes *text)
+{
+	size_t start = text->len;
+
+	while (start && text_lower(text->at[start - 1]) >= 'a' &&
+	       text_lower(text->at[start - 1]) <= 'z')
+		start--;
+	const struct bytes word = text_after(*text, start);
+
+	text->len = start;
+	return word;
+}
 
 bool envfile_is_name(struct bytes name)
 {
 	if (!bytes_prefix(name, bytes_text(STEM)))
 		return false;
-	for (struct bytes rest = text_after(name, strlen(STEM)); rest.len;) {
-		const struct bytes word = text_take_word(&rest);
+	struct bytes rest = text_after(name, strlen(STEM));
+	struct bytes word = take_last_word(&rest);
 
-		if (!word.len)
-			rest = text_after(rest, 1);
-		else if (text_is_one_of(word, PUBLIC_WORDS))
-			return false;
+	if (rest.len && text_is_one_of(word, FORMAT_WORDS)) {
+		rest.len--; /* the separator */
+		word = take_last_word(&rest);
 	}
-	return true;
+	return !text_is_one_of(word, PUBLIC_WORDS);
 }
 
 enum envfile_verdict envfile_decide(const struct envfile_facts *facts)

@@ -11,8 +11,9 @@
 
 #include "base/bytes.h"
 
-/* Return true for a name that starts with ".env", unless one of its words says that the file is a
- * template or is encrypted, as in ".env.example". */
+/* Return true for a name that starts with ".env", unless its last word says that the file is a
+ * template or is encrypted, as in ".env.example".  A format such as ".json" may follow that word.
+ */
 bool envfile_is_name(struct bytes name);
 
 struct envfile_facts {

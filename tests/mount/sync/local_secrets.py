@@ -126,6 +126,15 @@ def a_longer_form_of_an_ignored_name_stays_here(make):
     assert subprocess.run(["grep", "-rqaF", "peerfs.origin", store], check=False).returncode == 1
 
 
+def an_exception_shares_a_file_with_a_longer_name(make):
+    one = alone(make, {RULES: b"Untitled\n", "Untitled": b"text"})
+    shell(one, "mv Untitled Untitled-thesis.odt")
+    assert is_ignored(one, "Untitled-thesis.odt")
+    shell(one, f"echo '!Untitled-thesis.odt' >>{RULES}")
+    one.run("ignore", "apply", one.dir, "--yes")
+    assert not is_ignored(one, "Untitled-thesis.odt")
+
+
 def a_finished_file_is_shared_whatever_its_name(make):
     one = alone(make, {"notes.txt": b"old"})
     put(one.dir, {RULES: b"*.part\ntmp/\nnotes\n", "film.part": b"", "tmp/report": b"",

@@ -98,6 +98,7 @@ def the_advice_shares_both_former_builds(make):
         warning = former_builds(device)
         assert warning["text"].startswith("1 build directory")
         assert warning["text"].endswith(": w/build") and "not safe" in device.run("status")
+        assert "1 build directory" in device.run("doctor", code=4)
         device.run(*shlex.split(warning["fixes"][0]["command"])[1:], "--yes")
         device.run("wait", "--pushed")
     for device in lap, desk:
