@@ -30,7 +30,7 @@
  * I1  A download starts only if it fits into the free space, so it never causes an eviction that
  *     would make it necessary again.  Space is made only by evicting files outside the set.
  * I2  The journal has a file's first use of each day, so a rebuilt index loses less than a day.
- *     The rows 'n' and 'b' are not in the journal.
+ *     The rows 'b' are not in the journal, and the rows 'n' only from a new floor on.
  */
 #include "replica/retention/working_set.h"
 #include "base/duration.h"
@@ -50,7 +50,6 @@
 #define CHUNK_WORK 250 /* the cost of looking up a chunk, in the units of view_work() */
 #define ENTRY_WORK 4000 /* of a journal entry; this bounds the entries of one step */
 #define KEY_BYTES (2 + INODE_ID_LEN + NAME_BYTES_MAX)
-#define USE_BYTES 40
 
 enum row_kind {
 	ROW_INODE = 'i',
@@ -178,7 +177,7 @@ static bool is_evicted(struct working_set *set, const struct key *key)
 
 static enum err put_use(struct working_set *set, const struct key *key, const struct use *use)
 {
-	uint8_t value[USE_BYTES];
+	uint8_t value[WORKING_SET_USE_BYTES];
 	struct wr w = {.at = value, .room = sizeof(value)};
 
 	write_use(&w, use);
