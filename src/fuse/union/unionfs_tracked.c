@@ -10,7 +10,7 @@
  * build output, it is also enough that git has staged that very file.  A path alone is not enough:
  * another device may have added it, and git keeps it in each new index.
  *
- * A copy of a project may bring its .env before or after its index, so both start the comparison.
+ * A copy of a project may bring a file before or after its index, so both start the comparison.
  *
  * When an index that is written here stops listing a .env, the file becomes personal again before
  * git's rename returns, because its user may add keys next.  Other devices see a removal, as after
@@ -223,7 +223,15 @@ static void share_batch(struct unionfs *u, const struct shown *batch, uint32_t c
 	context_lock(u->turns, had);
 }
 
-static void share_tracked(struct unionfs *u, struct inode_id git_dir)
+static struct bytes last_name(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return bytes_text(slash ? slash + 1 : path);
+}
+
+/* Share the files of an index.  Unless name is empty, examine only those with that name. */
+static void share_tracked(struct unionfs *u, struct inode_id git_dir, struct bytes name)
 {
 	auto_wr files = {0};
 
@@ -240,6 +248,8 @@ static void share_tracked(struct unionfs *u, struct inode_id git_dir)
 	if (!batch)
 		return;
 	for (struct tracked_file file; tracked_next(&list, &file);) {
+		if (name.len && !bytes_equal(name, last_name(file.path)))
+			continue;
 		if (!must_move(u, top, &file, &batch[count]))
 			continue;
 		if (++count < BATCH_MAX)
@@ -293,9 +303,7 @@ void unionfs_tracked_replaced(struct unionfs *u, struct inode_id git_dir, struct
 	bool has_untracked = false;
 
 	for (struct tracked_file file; tracked_next(&list, &file);) {
-		const char *slash = strrchr(file.path, '/');
-
-		if (!envfile_is_name(bytes_text(slash ? slash + 1 : file.path)))
+		if (!envfile_is_name(last_name(file.path)))
 			continue;
 		if (!rules_index_lacks(u->rules, git_dir, file.path))
 			continue;
@@ -311,9 +319,10 @@ void unionfs_tracked_replaced(struct unionfs *u, struct inode_id git_dir, struct
 
 /* ---- when to compare ---- */
 
-/* Return the git directory that may track an ignored file, or {0, 0}. */
-static struct inode_id git_dir_for(struct trees *t, struct inode_id dir, struct bytes name)
+/* Return the git directory that tracks an ignored file, or {0, 0}. */
+static struct inode_id git_dir_for(struct unionfs *u, struct inode_id dir, struct bytes name)
 {
+	struct trees *t = u->trees;
 	auto_wr path = {0};
 	struct shown s;
 
@@ -324,7 +333,7 @@ static struct inode_id git_dir_for(struct trees *t, struct inode_id dir, struct 
 	trees_unlock(t);
 	wr_bytes(&path, name);
 	wr_u8(&path, 0);
-	if (!is_ignored || path.bad)
+	if (!is_ignored || path.bad || !rules_is_tracked(u->rules, wr_view(&path)))
 		return (struct inode_id){};
 	return builds_git_dir_for(t, wr_view(&path), &(size_t){});
 }
@@ -334,9 +343,9 @@ void unionfs_tracked_named(struct unionfs *u, struct inode_id dir, struct bytes 
 	if (!trees_private(u->trees))
 		return;
 	if (bytes_equal(name, bytes_text("index")))
-		share_tracked(u, dir);
-	else if (envfile_is_name(name))
-		share_tracked(u, git_dir_for(u->trees, dir, name));
+		share_tracked(u, dir, bytes_text(""));
+	else
+		share_tracked(u, git_dir_for(u, dir, name), name);
 }
 
 void unionfs_tracked_closed(struct unionfs *u, struct inode_id file)

@@ -23,8 +23,8 @@ void unionfs_tracked_leaving(struct unionfs *u, struct inode_id dir, struct byte
 /* Move the .env files of such a list that the new index lacks to the ignored tree. */
 void unionfs_tracked_replaced(struct unionfs *u, struct inode_id git_dir, struct bytes files);
 
-/* Note that a file has been renamed.  If it is an index or a .env now, move such files of its
- * repository to the shared tree. */
+/* Note that a file has been renamed.  If it is an index now, or an ignored file that git tracks,
+ * move such files to the shared tree. */
 void unionfs_tracked_named(struct unionfs *u, struct inode_id dir, struct bytes name);
 
 /* Do the same for a file that a program has written and closed. */

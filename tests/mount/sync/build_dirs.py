@@ -3,6 +3,7 @@
 
 import os
 import shutil
+import subprocess
 
 import pytest
 
@@ -71,6 +72,16 @@ def a_file_that_git_stages_through_a_filter_is_shared(make):
     git(one.path("app"), "add", "-f", "dist")
     assert git(one.path("app"), "cat-file", "-s", ":dist/app.js").strip() == "2"
     assert not is_ignored(one, "app/dist/app.js") and is_ignored(one, "app/dist/.env")
+
+
+def a_tracked_file_that_a_copy_brings_after_its_index_is_shared(make, tmp_path):
+    one = make("one")
+    one.create()
+    start_project(str(tmp_path / "app"), {"node_modules/patched/f": b"text"})
+    put(str(tmp_path / "app"), {"node_modules/patched/other": b"text"})
+    subprocess.check_call(["rsync", "-a", tmp_path / "app", one.dir])
+    assert not is_ignored(one, "app/node_modules/patched/f")
+    assert is_ignored(one, "app/node_modules/patched/other")
 
 
 def results_in_a_directory_that_people_name_are_shared(make):
