@@ -67,10 +67,11 @@ def frees_history_when_asked(make):
 
     done = gc(a, "--older-than", "0")
     assert done["freed"] // MIB == 4 and mib(done["space"], "current", "history") == [2, 0], done
-    assert packs_bytes(a) // MIB == 2 and read(a.path("kept")) == kept
+    assert packs_bytes(a) // MIB == 2
     for _ in range(8):  # only some runs write to the journal, which they then compact
         text = a.run("gc", a.dir)
         assert text.startswith("docs: nothing was freed\n"), text
+    assert read(a.path("kept")) == kept  # The journal notes an open, so the folder is not idle.
 
 
 def a_dry_run_warns_about_tiny_files(make):

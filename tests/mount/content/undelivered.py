@@ -154,12 +154,14 @@ def a_helper_keeps_what_it_has_no_replacement_for(make):
     files = fill(laptop)
     laptop.run("evict", laptop.path("work/photos"))
     laptop.run("limit", "docs", "--lan-up", "64K")
-    put(laptop, replacement=4 * MIB)
+    put(laptop, replacement=16 * MIB)
     os.unlink(laptop.path("work/photos/large"))
     laptop.run("config", "set", "folder.docs.keep_versions", "0")
     for device in laptop, nas:
         device.run("gc", "docs")
-    laptop.run("restore", laptop.path("work/photos/large"))
+    # The helper can promise the restored version only after it has the earlier replacement.
+    laptop.run("restore", laptop.path("work/photos/large"), code=3)
+    assert "not confirmed" in laptop.error
     check_files(laptop, files)
 
 

@@ -109,6 +109,7 @@ def a_folder_with_another_owner_does_not_stop_a_recovery(make):
     desk.run("recovery", "--paper", "team", typed=words, code=PARTLY)
     for folder in "docs", "team":
         share(desk, lap, folder)
+    os.makedirs(spare.path("other"))  # A directory that is not empty gets one for each folder.
     spare.run(*restoring(spare, desk, words), "--without", "lap", code=PARTLY)
-    assert 'in "team"' in spare.error and sorted(os.listdir(spare.dir)) == ["docs", "team"]
+    assert 'in "team"' in spare.error and sorted(os.listdir(spare.dir)) == ["docs", "other", "team"]
     assert "lap" not in members(desk, "docs") and "lap" in members(desk, "team")
