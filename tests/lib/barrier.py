@@ -19,7 +19,8 @@ import time
 LIMIT = 3  # seconds; a daemon that is busy for longer has more to do than to pass on news
 DAEMONS = (b"peerfsd\n", b"peerfs-poke\n")
 CPUCLOCK_SCHED = 2
-CONNECTING = ("join", "mount", "resume")  # in 0.10.0, they return before the others' news is here
+# These can return before the others' news is here: see ChangeMissed in tests/exceptions.
+CONNECTING = ("mount", "resume")
 
 is_on = False
 sees_pauses = False  # whether a thread that delay.c has paused counts as busy
@@ -88,10 +89,11 @@ def turn_to(device):
         await_quiet()
 
 
-def note_old_command(name):
+def note_command(name, is_released):
     """Make the next use of any device wait for quiet, if the command has connected two of them."""
     global is_due
-    if name in CONNECTING and threading.current_thread() is threading.main_thread():
+    is_early = name in CONNECTING or (name == "join" and is_released)  # COMPAT(0.10.0): its join
+    if is_early and threading.current_thread() is threading.main_thread():
         is_due = is_due or has_turned
 
 

@@ -6,15 +6,19 @@ way of handling one kind of file, in one setting.  No cell has an expected value
 the same three properties in all of them.
 """
 
+import contextlib
 import os
 import shlex
 import shutil
 import subprocess
+import time
 from typing import NamedTuple
 
 import traces
 from adopting import put
+from daemons import await_versions
 from devices import PATIENCE, eventually, read, skip
+from shims import imitate
 
 SETTINGS = "alone", "colleague", "apart"
 
@@ -40,8 +44,8 @@ KINDS = {
     "template": Kind("api/.env.example", is_tracked=True),
     "tracked_env": Kind("web/.env", is_tracked=True),
 }
-PROJECT = {".gitignore": b"/build/\n/data/\nnode_modules/\n",
-           ".peerfsignore": b"secrets.yml\n*.key\n", "package.json": b"{}\n", "Makefile": b"all:\n"}
+PROJECT = {".gitignore": b"/build/\n/data/\nnode_modules/\n", "package.json": b"{}\n",
+           "Makefile": b"all:\n"}
 
 # Each script handles the file $f in the directory $d.  The file $new, outside the folder, has other
 # contents for it.  Editors that need a window are imitated by the calls that they make.
@@ -131,7 +135,7 @@ def shell(script, where, home):
 def set_up_devices(make, setting):
     """Return Ann's computer, and a keeper: her other computer, or that of a colleague."""
     ann, other = make("ann"), make("other")
-    ann.create()
+    imitate(ann, hold_clock=ann.home + "/data/clock").create()
     other.join(ann.invite(*(["--own"] if setting == "alone" else ["--for", "bob"])))
     other.run("keep", "docs", "all")
     ann.await_keeper()
@@ -148,6 +152,17 @@ def make_project(ann, handling, cells):
     shell(f"git add -f {shlex.join([*PROJECT, *tracked])}; git commit -qm start", top, ann.home)
 
 
+@contextlib.contextmanager
+def held_clock(device):
+    """A temporary file waits half a second for its rename, and a busy machine can take longer."""
+    link = device.environ["SHIM_HOLD_CLOCK"]
+    os.symlink(str(time.monotonic_ns()), link)
+    try:
+        yield
+    finally:
+        os.unlink(link)
+
+
 def handle(ann, handling, cells):
     script = OF_A_PROJECT.get(handling, "")
     for cell in cells if handling in OF_A_FILE else ():
@@ -155,7 +170,9 @@ def handle(ann, handling, cells):
         path = KINDS[cell.kind].path
         script += (f"f={path} d={os.path.dirname(path) or '.'} new={ann.home}/new/{cell}; "
                    f"{OF_A_FILE[handling]}\n")
-    shell(script, ann.path(handling, "project"), ann.home)
+    with held_clock(ann):
+        shell(script, ann.path(handling, "project"), ann.home)
+    await_versions(ann)
 
 
 def deliver(ann, other):
@@ -234,7 +251,9 @@ def faults(make, cells):
     for cell in cells:
         rows.setdefault(cell.handling, []).append(cell)
     ann, other = set_up_devices(make, setting)
-    put(ann.dir, {"readme": b"public of the table\n" * 100})
+    # The manual puts rules for secrets at the top.  local_secrets.py tests those that come late.
+    put(ann.dir, {".peerfsignore": b"secrets.yml\n*.key\n",
+                  "readme": b"public of the table\n" * 100})
     for handling, row in rows.items():
         make_project(ann, handling, row)
     deliver(ann, other)

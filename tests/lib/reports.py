@@ -4,6 +4,10 @@
 import os
 
 
+class SecretShared(AssertionError):
+    """The steps of a case have worked, but another device can read the secret."""
+
+
 def problems(device):
     return {p["id"] for p in device.status()["problems"]}
 

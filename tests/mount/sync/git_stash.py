@@ -7,12 +7,9 @@ import pytest
 
 from adopting import put
 from devices import eventually, read, write
+from reports import SecretShared
 
 SECRET = b"TOKEN=private"
-
-
-class SecretShared(AssertionError):
-    """Another person's device can read the secret."""
 
 
 def git(device, *words):

@@ -8,7 +8,7 @@ import pathlib
 
 import pytest
 
-from devices import SOURCE
+from devices import PATIENCE, SOURCE
 from guesses import CELLS, SETTINGS, faults
 from known_faults import read_entries
 
@@ -27,7 +27,8 @@ def check(make, cells):
         raise PropertyBroken("\n".join(found))
 
 
-@pytest.mark.slow(15)
+@pytest.mark.slow(25)
+@pytest.mark.time_limit(12 * PATIENCE)
 @pytest.mark.parametrize("setting", SETTINGS)
 def all_other_cells(make, setting):
     check(make, [cell for cell in CELLS if cell.setting == setting and cell not in LISTED])

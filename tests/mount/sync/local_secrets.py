@@ -12,7 +12,7 @@ import pytest
 
 from adopting import put
 from devices import SOURCE, eventually, helper, pair, read, write
-from reports import is_ignored
+from reports import SecretShared, is_ignored
 
 RULES = ".peerfsignore"
 SECRET = b"TOKEN=private"
@@ -240,6 +240,14 @@ def a_copy_obeys_its_late_rule_file(make, then):
     assert sorted(os.listdir(b.path("shop"))) == [".git", RULES, "main.py"]
     assert {name: read(a.path(name)) for name in PROJECT} == PROJECT
     assert not notes(a)
+
+
+def a_large_file_of_a_copy_obeys_a_late_rule_file(make):
+    a, b = pair(make)
+    unpack(a, {"shop/vault": os.urandom(1 << 20), "shop/" + RULES: b"vault\n"})
+    arrives(b, "shop/" + RULES, b"vault\n")
+    if not is_ignored(a, "shop/vault"):
+        raise SecretShared("shop/vault")
 
 
 def a_crash_during_a_copy_loses_nothing(make):

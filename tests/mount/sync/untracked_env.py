@@ -9,7 +9,7 @@ import pytest
 from adopting import put
 from devices import eventually, helper, read, write
 from guesses import shell
-from reports import is_ignored
+from reports import SecretShared, is_ignored
 
 START = "git init -qb main --template=; echo code >main; git add .; git commit -qm start"
 COMMIT = "echo K= >.env; git add .env; git commit -qm defaults"
@@ -37,10 +37,6 @@ TRACKING = {
     "rebase": "git switch -qc base HEAD~; git commit -qm x --allow-empty; git rebase -q base main",
     "unreadable": "echo garbage >.git/new; mv .git/new .git/index",
 }
-
-
-class SecretShared(AssertionError):
-    """Another person's device can read the secret."""
 
 
 @helper
