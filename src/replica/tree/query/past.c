@@ -13,6 +13,7 @@
 #include "codec/manifest.h"
 #include "replica/tree/history/history.h"
 #include "replica/tree/history/holds.h"
+#include "replica/tree/merge/reg.h"
 #include "replica/tree/names.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/doubled.h"
@@ -66,6 +67,63 @@ static bool is_written(uint64_t moment, const struct head *h)
 static bool version_at(struct view *v, struct inode_id inode, uint64_t t,
 		       struct history_version *ret);
 
+/* Find the version of a file that comes next after another one in the order of timestamps. */
+static bool find_next_version(struct view *v, struct inode_id file, const struct origin *version,
+			      struct origin *ret)
+{
+	struct walk w = history_versions(file, UINT64_MAX);
+	auto_inode i = {0};
+	auto_past old = {0};
+	bool found = false;
+
+	while (history_versions_next(v, &w, &old) && old.h.o.t > version->t) {
+		*ret = old.h.o;
+		found = true;
+		yield_point(v, 1);
+	}
+	if (!cells_inode(v, file, &i))
+		return found;
+	for (uint32_t k = 0; k < i.heads_count; k++) {
+		const struct origin *head = &i.heads[k].o;
+
+		if (head->t > version->t && (!found || head->t < ret->t)) {
+			*ret = *head;
+			found = true;
+		}
+	}
+	return found;
+}
+
+/*
+ * Correct the arrival of a conflict copy that a save has made of the version that it overwrote.
+ * The tree dates each copy by its version, but this version was the file itself until the save.
+ * The arrival of any other entry stays as it is.
+ */
+static void date_copy_by_save(struct view *v, struct inode_id copy, uint64_t *from_t,
+			      int64_t *from_ms)
+{
+	auto_past version = {0};
+	struct inode_id file;
+	struct origin next;
+	struct dot dot;
+
+	if (!inode_derived(copy))
+		return;
+	if (!history_origin(v, copy, &file, &dot) && !reg_copy(v, copy, &file, &dot))
+		return;
+	if (!ancestor_version(v, file, dot, &version))
+		return;
+	if (!find_next_version(v, file, &version.h.o, &next) || next.t <= *from_t)
+		return;
+	if (!reg_saw(v, &next, &version.h.o)) /* They are concurrent edits. */
+		return;
+	/* A concurrent edit between the two may have been thinned.  The file then has a gap. */
+	if (thin_may_affect(v, next.time_ms - 1))
+		return;
+	*from_t = next.t;
+	*from_ms = next.time_ms;
+}
+
 /*
  * Return true if an entry had got its name at moment t.  A clock that was ahead may have dated the
  * name.  A later change of the entry with a much earlier time shows that.
@@ -73,6 +131,8 @@ static bool version_at(struct view *v, struct inode_id inode, uint64_t t,
 static bool had_come(struct view *v, struct inode_id inode, uint64_t from_t, int64_t from_ms,
 		     uint64_t t)
 {
+	if (t != PAST_NOW)
+		date_copy_by_save(v, inode, &from_t, &from_ms);
 	const int64_t earlier_ms = from_ms - TIMES_TOLERANCE_MS;
 	auto_past h = {0};
 	auto_dir d = {0};
@@ -1050,16 +1110,17 @@ static void list_with_past(struct view *v, struct past_versions *l, struct stay 
 	free(earlier.at);
 }
 
-static void list_file(struct view *v, const struct past_dir *dir, struct bytes name,
-		      const struct stay *s, struct past_versions *l)
+static void list_file(struct view *v, const struct past_dir *dir, struct bytes name, struct stay *s,
+		      struct past_versions *l)
 {
 	auto_showing now = {0};
 
-	if (!s->only_shown || is_replacement(v, dir, name, s))
-		list_stay(v, l, s);
-	else if (s->gone)
+	date_copy_by_save(v, s->inode, &s->from_t, &s->from_ms);
+	const bool has_past = s->only_shown && !is_replacement(v, dir, name, s);
+
+	if (has_past && s->gone)
 		list_with_past(v, l, *s, s->gone->n);
-	else if (!place_find(v, s->inode, &now))
+	else if (has_past && !place_find(v, s->inode, &now))
 		list_with_past(v, l, *s, now.s.n);
 	else
 		list_stay(v, l, s);

@@ -902,6 +902,57 @@ static void test_past_time_of_forgotten_fifo(void **state)
 	fix_free(f);
 }
 
+/* The copy is absent before a time, and its version is listed with that time. */
+static void assert_copy_since(struct fix *f, const struct shown *copy, uint64_t ms)
+{
+	const struct bytes name = {copy->name, copy->name_len};
+	const struct past_dir root = root_dir();
+	struct past_versions l = {0};
+	struct past_entry x;
+
+	assert_int_equal(past_lookup(f->v, &root, name, MS(ms - 1) | 0xffff, &x), ERR_NOENT);
+	assert_int_equal(past_lookup(f->v, &root, name, MS(ms) | 0xffff, &x), ERR_OK);
+	assert_int_equal(past_shown_versions(f->v, &root, name, &l), ERR_OK);
+	assert_int_equal(l.count, 1);
+	assert_int_equal(l.at[0].shown_ms, ms);
+	past_versions_fini(&l);
+}
+
+/* A copy that a save has made dates from that save, and one of a concurrent edit from the edit. */
+static void test_date_of_copy(void **state)
+{
+	(void)state;
+	for (int has_seen = 0; has_seen < 2; has_seen++) {
+		struct fix *f = fix_new();
+		const uint64_t since_ms = has_seen ? 3000 : 2000;
+		struct vector *seen = vector_with(f->vec, 1, 1);
+		struct shown copy;
+
+		f->v->hooks.where = in_first;
+		at_ms(f, 2000);
+		const struct inode_id i = fix_make(f, TYPE_FILE, INODE_ROOT, "f", "mine");
+
+		at_ms(f, 3000);
+		foreign_edit(f, i, 1, nullptr, has_seen ? seen : nullptr, "theirs");
+		vector_unref(seen);
+		see(f, 2, 1);
+		find_conflict(f, &copy);
+		assert_copy_since(f, &copy, since_ms);
+		at_ms(f, 4000);
+		assert_int_equal(fix_content(f, i, "later"), ERR_OK);
+		assert_copy_since(f, &copy, since_ms);
+		at_ms(f, 5000);
+		assert_int_equal(settle(f, "f", &copy, -1), ERR_OK);
+		assert_copy_since(f, &copy, since_ms);
+		at_ms(f, 6000);
+		assert_int_equal(local_unlink(f->v, &f->e, INODE_ROOT,
+					      (struct bytes){copy.name, copy.name_len}),
+				 ERR_OK);
+		assert_copy_since(f, &copy, since_ms);
+		fix_free(f);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -924,6 +975,7 @@ int main(void)
 		cmocka_unit_test(test_base_after_they_met),
 		cmocka_unit_test(test_settle_keeps_what_is_shown),
 		cmocka_unit_test(test_settle_keeps_one),
+		cmocka_unit_test(test_date_of_copy),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
