@@ -165,9 +165,9 @@ def saved_by_renaming(make):
     put(a, "d.tmp/f", "linked")
     write(a.path("d.tmp/large"), bytes(5 * MIB))
     os.link(a.path("linked"), a.path("too"))
-    write(b.path("absent"), random.randbytes(MIB))
+    write(b.path("absent"), random.randbytes(2 * MIB))  # A smaller file would be fetched at once.
     b.run("wait", "--pushed", *WAIT)
-    eventually(lambda: os.path.getsize(a.path("absent")) == MIB, what="the file")
+    eventually(lambda: os.path.getsize(a.path("absent")) == 2 * MIB, what="the file")
     b.stop()
     before = sorted(os.listdir(a.dir))
     for act, old, new in ((os.rename, "linked", "l.tmp"), (os.link, "absent", "l.tmp"), (os.rename, "absent", "a.tmp")):
