@@ -10,6 +10,7 @@
 #include "cli/client/locate.h"
 #include "cli/members/join/join.h"
 #include "cli/members/join/join_input.h"
+#include "cli/members/plan/plan_dir.h"
 #include "cli/members/plan/plan_run.h"
 #include "cli/members/plan/setup_resume.h"
 #include "cli/members/sudo_guard.h"
@@ -39,7 +40,7 @@ static enum exits create(const struct invite_join *given)
 		return x;
 	x = plan_init(&plan, PLAN_CREATE, given);
 	if (!x)
-		x = plan_check_dir(&plan, NULL);
+		x = plan_dir_check_given(&plan, NULL);
 	if (!x)
 		x = plan_run(&plan, NULL);
 	plan_fini(&plan);
@@ -69,7 +70,7 @@ static enum exits dir_in_home(const char *name, char ret[PATHS_MAX])
 {
 	struct stat here, there;
 
-	if (snprintf(ret, PATHS_MAX, "%s/%s", plan_home(), name) >= PATHS_MAX)
+	if (snprintf(ret, PATHS_MAX, "%s/%s", plan_dir_home(), name) >= PATHS_MAX)
 		return client_fail(EXIT_USAGE, "%.60s...: the name is too long", name);
 	if (stat(name, &here) < 0 || !S_ISDIR(here.st_mode))
 		return EXIT_DONE;

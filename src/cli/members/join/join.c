@@ -12,6 +12,7 @@
 #include "cli/members/address.h"
 #include "cli/members/folder_place.h"
 #include "cli/members/invite/pair.h"
+#include "cli/members/plan/plan_dir.h"
 #include "cli/members/plan/plan_run.h"
 #include "cli/mounts/service.h"
 #include "cli/term/confirm.h"
@@ -59,7 +60,7 @@ static void apply_dir(struct invite_join *given, struct offers *list)
 	if (real) /* It may be a link. */
 		(void)snprintf(dir, sizeof(dir), "%s", real);
 	given->first_dir = dir;
-	given->dir = access(parent, W_OK) == 0 ? parent : plan_home();
+	given->dir = access(parent, W_OK) == 0 ? parent : plan_dir_home();
 }
 
 enum exits join_list(const struct invite_join *options, const struct offers *offers)
@@ -155,7 +156,7 @@ static enum exits check_dir(const struct joining *j)
 {
 	if (!j->given.dir)
 		return EXIT_DONE;
-	const enum exits x = plan_check_dir(&plan, j->i.role == ROLE_NONE ? NULL : &j->i);
+	const enum exits x = plan_dir_check_given(&plan, j->i.role == ROLE_NONE ? NULL : &j->i);
 
 	if (x && !mount_is_possible())
 		output_warn("to join without a mount, replace the directory by --no-mount");

@@ -10,6 +10,7 @@
 #include "cli/client/client.h"
 #include "cli/health/dht_offer.h"
 #include "cli/members/folder_place.h"
+#include "cli/members/plan/plan_dir.h"
 #include "cli/term/dialog.h"
 #include "cli/term/form.h"
 #include "os/field.h"
@@ -564,7 +565,7 @@ static void change_folder(struct plan *p, const struct form_answer *answer)
 	if (item == ITEM_NAME && answer->value[0] && strcmp(answer->value, f->name) != 0)
 		(void)plan_set_name(p, f, answer->value);
 	if (item == ITEM_PLACE && answer->value[0] && strcmp(answer->value, f->dir) != 0)
-		(void)plan_set_dir(p, f, answer->value);
+		(void)plan_dir_set(p, f, answer->value);
 	if (item == ITEM_ADOPT)
 		f->adopts = is_on ? PLAN_ON : PLAN_OFF;
 	if (item == ITEM_MOVE) {

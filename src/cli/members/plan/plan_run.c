@@ -17,6 +17,7 @@
 #include "cli/members/invite/pair.h"
 #include "cli/members/offering.h"
 #include "cli/members/paper/recovery_offer.h"
+#include "cli/members/plan/plan_dir.h"
 #include "cli/members/plan/plan_form.h"
 #include "cli/members/plan/setup_resume.h"
 #include "cli/term/dialog.h"
@@ -333,7 +334,7 @@ static enum exits set_up_single(const struct plan *p, struct plan_folder *f, str
 		return adopt(p, f, c);
 	const bool may_be_mounted = f->has_returned || (f->is_finished && !f->dir[0]);
 
-	if (may_be_mounted && plan_find_mount(f->name, mounted)) {
+	if (may_be_mounted && plan_dir_find_mount(f->name, mounted)) {
 		output_set_text("folder", f->name);
 		output_set_text("mount", mounted);
 		output_say("joined \"%s\" again; it is mounted on %s", f->name, mounted);

@@ -25,6 +25,7 @@
 #include "cli/members/folder_place.h"
 #include "cli/members/paper/sheet_words.h"
 #include "cli/members/plan/plan.h"
+#include "cli/members/plan/plan_dir.h"
 #include "cli/members/setup.h"
 #include "cli/members/store_place.h"
 #include "cli/status/wording.h"
@@ -719,7 +720,7 @@ enum exits bucket_recovery_run(const struct bucket_recovery *given)
 
 	if (e)
 		return client_fail(e == ERR_INVAL ? EXIT_USAGE : EXIT_FAILED, "%s", why);
-	const char *usual = !given->dir && confirm_is_typed() ? plan_recovery_home() : NULL;
+	const char *usual = !given->dir && confirm_is_typed() ? plan_dir_recovery_home() : NULL;
 	enum exits x = sheet_words_are_typed(given->file)
 			       ? EXIT_DONE
 			       : sheet_words_read(given->file, false, &page);

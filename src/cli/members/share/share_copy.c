@@ -8,6 +8,7 @@
 #include "cli/client/locate.h"
 #include "cli/client/peek.h"
 #include "cli/members/folder_place.h"
+#include "cli/members/plan/plan_dir.h"
 #include "cli/members/plan/plan_run.h"
 #include "cli/members/plan/setup_resume.h"
 #include "cli/members/share/share_record.h"
@@ -60,7 +61,7 @@ static char *find_parent(const struct share_tree *original)
 	    !locate_by_path(beside, &outer))
 		return beside;
 	free(beside);
-	return realpath(plan_home(), NULL);
+	return realpath(plan_dir_home(), NULL);
 }
 
 enum exits share_copy_propose(struct share_copy *copy, const json_t *others)
@@ -278,7 +279,7 @@ enum exits share_copy_create(struct share_copy *copy, bool takes_defaults)
 	enum exits x = plan_init(&plan, PLAN_CREATE, &given);
 
 	if (!x)
-		x = plan_check_dir(&plan, NULL);
+		x = plan_dir_check_given(&plan, NULL);
 	if (!x)
 		x = plan_run(&plan, NULL);
 	plan_fini(&plan);
