@@ -41,6 +41,9 @@ enum err last_open_set(struct kv *kv, struct inode_id inode, int64_t ms)
 enum err last_open_forget(struct kv *kv, struct inode_id inode)
 {
 	const struct row_key key = key_of(inode);
+	const enum err e = kv_get(kv, BYTES_OF(key.b), &(struct bytes){});
 
-	return last_open_get(kv, inode) ? kv_del(kv, BYTES_OF(key.b)) : ERR_OK;
+	if (e)
+		return e == ERR_NOENT ? ERR_OK : e;
+	return kv_del(kv, BYTES_OF(key.b));
 }
