@@ -86,8 +86,9 @@ static void test_a_failure_is_reported_and_forgets_no_file(void **state)
 	failing = -1;
 	broken = false;
 	OK(plaindir_flush(dir, 1));
+	/* A flush that has ended after the failure does not count, and is repeated. */
 	for (unsigned n = 0; n < FILES; n++)
-		assert_int_equal(flushes[n], 1);
+		assert_in_range(flushes[n], 1, n == FILES / 2 ? 1 : 2);
 }
 
 /* Without new names, no flush of the directory follows that could report the failure instead. */
