@@ -19,6 +19,7 @@
  */
 #include "replica/parts/gc/node_late.h"
 #include "codec/hlc.h"
+#include "replica/content/close_record.h"
 #include "replica/parts/accept/node_accept.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/tree_state.h"
@@ -40,8 +41,11 @@ static int64_t late_ms(struct node *n, const struct bundle *b, int64_t now_ms)
 {
 	int64_t ms = INT64_MAX;
 
+	/* A close record does not count, because it brings no version.  Right after a start, a new
+	 * one may have a timestamp from before the pause: see node_clock.c. */
 	for (uint32_t k = 0; k < b->count; k++)
-		ms = MIN(ms, hlc_ms(b->records[k].t));
+		if (!close_record_is(&b->records[k]))
+			ms = MIN(ms, hlc_ms(b->records[k].t));
 	if (ms > now_ms - LATE_MS) /* No member can have freed its versions yet. */
 		return 0;
 	if (device_equal(&b->head.device, &n->config.device.pub))
