@@ -745,6 +745,13 @@ int __wrap_openat64(int dirfd, const char *name, int flags, ...)
 	return fd;
 }
 
+/* With clang, _FORTIFY_SOURCE turns a call without a mode into this one. */
+int __wrap___openat64_2(int dirfd, const char *name, int flags);
+int __wrap___openat64_2(int dirfd, const char *name, int flags)
+{
+	return __wrap_openat64(dirfd, name, flags);
+}
+
 int __real_mdb_txn_commit(MDB_txn *txn);
 int __wrap_mdb_txn_commit(MDB_txn *txn);
 int __wrap_mdb_txn_commit(MDB_txn *txn)

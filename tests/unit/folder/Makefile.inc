@@ -25,7 +25,7 @@ UNIT_TESTS += \
 
 # In the crash tests, a store's system calls go through tests/lib/witness.c.
 CRASH_WRAP = -Wl,--wrap=pwritev64,--wrap=ftruncate64,--wrap=fallocate64,--wrap=fdatasync,--wrap=fsync \
-	-Wl,--wrap=openat64,--wrap=mdb_txn_commit,--wrap=malloc,--wrap=calloc,--wrap=realloc \
+	-Wl,--wrap=openat64,--wrap=__openat64_2,--wrap=mdb_txn_commit,--wrap=malloc,--wrap=calloc,--wrap=realloc \
 	-Wl,--wrap=unlinkat,--wrap=renameat,--wrap=mkdirat,--wrap=sync_file_range
 tests_unit_folder_test_bucket_packs_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_bucket_packs_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
