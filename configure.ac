@@ -133,7 +133,7 @@ HARDEN_CFLAGS=
 HARDEN_LDFLAGS=
 AS_IF([test "$enable_sanitize" = no], [
 	PEERFS_TRY([-Wstack-usage=8192])
-	HARDEN_CFLAGS="-fstack-protector-strong -fstack-clash-protection"
+	HARDEN_CFLAGS="-fstack-protector-strong -fstack-clash-protection -ftrivial-auto-var-init=zero"
 	case " $CFLAGS" in
 	*" -O0"*) ;;
 	*" -O"*)

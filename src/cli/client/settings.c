@@ -69,7 +69,8 @@ static enum exits validate(const char *folder, const struct keys *k)
 }
 
 /* What they are afterwards goes into o. */
-static enum exits set_in(const struct paths *p, const char *folder, const struct keys *k, json_t *o)
+static NOINLINE enum exits set_in(const struct paths *p, const char *folder, const struct keys *k,
+				  json_t *o)
 {
 	char key[2 * CONF_TEXT], value[CONF_TEXT], why[CONF_WHY];
 	enum exits x = validate(folder, k);
