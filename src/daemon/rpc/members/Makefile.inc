@@ -3,6 +3,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/members/held_files.c src/daemon/rpc/members/held_files.h \
 	src/daemon/rpc/members/decide.c src/daemon/rpc/members/decide.h \
 	src/daemon/rpc/members/date_methods.c src/daemon/rpc/members/date_methods.h \
+	src/daemon/rpc/members/guest_methods.c src/daemon/rpc/members/guest_methods.h \
 	src/daemon/rpc/members/loss_check.c src/daemon/rpc/members/loss_check.h \
 	src/daemon/rpc/members/retire.c \
 	src/daemon/rpc/members/leave.c \

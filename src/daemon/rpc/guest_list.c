@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: MIT
+/* guest_list.c - see guest_list.h */
+#include "daemon/rpc/guest_list.h"
+#include "daemon/rpc/tell.h"
+#include "replica/guests.h"
+#include "replica/special/trash_path.h"
+
+static void put_id(json_t *o, const char *key, struct bytes id)
+{
+	char text[2 * HASH_LEN + 1];
+
+	assert(id.len <= HASH_LEN);
+	ids_hex(id, text);
+	field_set_text(o, key, text);
+}
+
+/* Add the directory's path, unless it is removed or in the trash. */
+static void put_path(json_t *o, struct view *v, struct inode_id dir)
+{
+	char path[PATHS_ENTRY_MAX] = "";
+	struct shown s;
+
+	if (!inode_equal(dir, INODE_ROOT) &&
+	    (view_find(v, dir, &s) || s.type != TYPE_DIR || view_path(v, s.id, path, sizeof(path))))
+		return;
+	const char *rest = path + (path[0] == '/');
+
+	if (trash_path_level(bytes_text(rest)) == TRASH_OUTSIDE)
+		tell_put(o, "path", rest);
+}
+
+/* The caller holds the folder's lock. */
+static json_t *describe(struct daemon *d, struct node *n, const struct guest_share *share,
+			int64_t now_ms)
+{
+	static const char *const states[GUEST_STATES] = {[GUEST_ACTIVE] = "active",
+							 [GUEST_ENDED] = "ended",
+							 [GUEST_REVOKED] = "revoked",
+							 [GUEST_RETIRING] = "retiring",
+							 [GUEST_LOST] = "lost"};
+	char computer[MEMBER_NAME_MAX + 1];
+	json_t *o = json_object();
+
+	node_display_name(n, &share->computer, computer);
+	put_id(o, "id", BYTES_OF(share->folder.b));
+	put_path(o, node_view(n), share->dir);
+	tell_put(o, "guest", share->guest[0] ? share->guest : share->folder_name);
+	field_set_flag(o, "named", share->guest[0]);
+	tell_put(o, "shared_as", share->folder_name);
+	tell_put(o, "computer", computer);
+	put_id(o, "computer_id", BYTES_OF(share->computer.b));
+	field_set_flag(o, "mine", device_equal(&share->computer, &d->device.pub));
+	field_set_text(o, "role", role_text(share->is_reader ? ROLE_READER : ROLE_WRITER));
+	field_set_flag(o, "revoked", share->is_revoked);
+	if (share->until_ms)
+		field_set_signed(o, "until_ms", share->until_ms);
+	field_set_text(o, "state",
+		       states[guests_judge(share, node_role(n, &share->computer), now_ms)]);
+	return o;
+}
+
+static void put_local_name(struct daemon *d, json_t *o)
+{
+	char id[2 * HASH_LEN + 1];
+	struct folder *f;
+
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); loop_put(d->loop, f), i++) {
+		ids_hex(BYTES_OF(f->id.b), id);
+		if (field_is(o, "id", id))
+			tell_put(o, "guest_folder", f->name);
+	}
+}
+
+static void append_folder(struct daemon *d, struct folder *f, json_t *all)
+{
+	const size_t first = json_array_size(all);
+	const int64_t now_ms = host_wall_ms(f->host);
+	struct folders_where where;
+	auto_guests list = {};
+
+	host_lock(f->host);
+	if (guests_load(host_node(f->host), &list)) /* status reports an unreadable index */
+		list.count = 0;
+	for (uint32_t i = 0; i < list.count; i++)
+		(void)json_array_append_new(all,
+					    describe(d, host_node(f->host), &list.at[i], now_ms));
+	host_unlock(f->host);
+	if (!list.count)
+		return;
+	folders_where(d, f, &where);
+	for (size_t i = first; i < json_array_size(all); i++) {
+		json_t *o = json_array_get(all, i);
+
+		tell_put(o, "folder", f->name);
+		put_id(o, "folder_id", BYTES_OF(f->id.b));
+		tell_put(o, "mount", where.dir);
+		put_local_name(d, o);
+	}
+}
+
+json_t *guest_list_all(struct daemon *d)
+{
+	json_t *all = json_array();
+	struct folder *f;
+
+	for (uint32_t i = 0; (f = loop_at(d->loop, i)); loop_put(d->loop, f), i++)
+		append_folder(d, f, all);
+	return all;
+}
+
+void guest_list_add_status(struct daemon *d, const json_t *folders)
+{
+	json_auto_t *all = guest_list_all(d);
+
+	for (size_t i = 0; i < json_array_size(folders); i++) {
+		json_t *folder = json_array_get(folders, i), *guests = json_array();
+		const char *id = field_text(folder, "id");
+
+		for (size_t k = 0; k < json_array_size(all); k++) {
+			json_t *share = json_array_get(all, k);
+
+			if (field_is(share, "folder_id", id))
+				(void)json_array_append(guests, share);
+			else if (field_is(share, "id", id))
+				field_set_text(folder, "guest_of", field_text(share, "folder"));
+		}
+		field_set(folder, "guests", guests);
+	}
+}

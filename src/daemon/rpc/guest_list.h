@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: MIT */
+/* guest_list.h - the shares with guests, with the keys of peerfs-json(5) */
+#ifndef PEERFS_GUEST_LIST_H
+#define PEERFS_GUEST_LIST_H
+
+#include "daemon/folders.h"
+#include <jansson.h>
+
+/* Return an array of the shares of all open folders.  Call these functions without a lock. */
+json_t *guest_list_all(struct daemon *d);
+
+/* Give each entry in the array "folders" of a status its "guests", or its "guest_of". */
+void guest_list_add_status(struct daemon *d, const json_t *folders);
+
+#endif

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: MIT
+/* guest_methods.c - the methods "guests", "guest_add" and "guest_set" of peerfs-control(5) */
+#include "daemon/rpc/members/guest_methods.h"
+#include "base/cleanup.h"
+#include "daemon/rpc/guest_list.h"
+#include "daemon/rpc/tell.h"
+#include "replica/guests.h"
+#include "replica/members/access_date.h"
+
+static enum exits on_guests(struct asked *a)
+{
+	a->result = json_pack("{s:o}", "guests", guest_list_all(a->d));
+	return EXIT_DONE;
+}
+
+/* Set one key of a share, or remove it if value.at is NULL. */
+static enum err put(struct host *h, const struct guest_share *share, enum guest_key key,
+		    struct bytes value)
+{
+	char name[GUESTS_KEY_MAX];
+
+	guests_key(&share->folder, key, name);
+	struct event ev = {.kind = EV_XATTR,
+			   .by_daemon = true,
+			   .xattr = {.inode = INODE_ROOT, .key = bytes_text(name), .value = value}};
+	const enum err e = host_step(h, &ev);
+
+	return e == ERR_NODATA ? ERR_OK : e;
+}
+
+static enum err put_terms(struct host *h, const struct guest_share *share)
+{
+	auto_wr value = {};
+
+	guests_encode(share, &value);
+	return value.bad ? fail(ERR_NOMEM) : put(h, share, GUEST_KEY_TERMS, wr_view(&value));
+}
+
+static enum err put_until(struct host *h, const struct guest_share *share)
+{
+	auto_wr value = {};
+
+	wr_u64(&value, (uint64_t)share->until_ms);
+	return value.bad ? fail(ERR_NOMEM) : put(h, share, GUEST_KEY_UNTIL, wr_view(&value));
+}
+
+/* The terms go first, so that an interruption never leaves a share without its revocation. */
+static enum err remove_share(struct host *h, const struct guest_share *share)
+{
+	for (enum guest_key key = GUEST_KEY_TERMS; key < GUEST_KEYS; key++) {
+		const enum err e = put(h, share, key, (struct bytes){});
+
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
+static enum exits conclude(struct asked *a, enum err e)
+{
+	if (!e)
+		e = host_fsync(a->folder->host);
+	if (!e)
+		return EXIT_DONE;
+	return folders_failed(&a->say, exits_of(e), "cannot record the guest in \"%s\": %s",
+			      a->folder->name, err_text(e));
+}
+
+static bool is_admin(const struct asked *a)
+{
+	host_lock(a->folder->host);
+	const enum role role = node_role(host_node(a->folder->host), &a->d->device.pub);
+
+	host_unlock(a->folder->host);
+	return role == ROLE_ADMIN;
+}
+
+static enum exits refuse(struct asked *a)
+{
+	return folders_failed(&a->say, EXIT_REFUSED,
+			      "cannot change the guests of \"%s\": only an admin may do that. To "
+			      "see who is one, run: peerfs devices",
+			      a->folder->name);
+}
+
+/* Apply the optional parameters "guest", "role" and "until_ms" to a share. */
+static enum exits read_terms(struct asked *a, struct guest_share *share)
+{
+	const char *guest = method_text(a, "guest"), *role_name = method_text(a, "role");
+	enum role role = share->is_reader ? ROLE_READER : ROLE_WRITER;
+
+	if (guest && !member_name_ok(bytes_text(guest)))
+		return method_lacks(a, "guest");
+	if (role_name &&
+	    (!role_parse(role_name, &role) || role < ROLE_READER || role > ROLE_WRITER))
+		return method_lacks(a, "role");
+	if (guest)
+		(void)snprintf(share->guest, sizeof(share->guest), "%s", guest);
+	share->is_reader = role == ROLE_READER;
+	if (!json_object_get(a->parameters, "until_ms"))
+		return EXIT_DONE;
+	share->until_ms = method_integer(a, "until_ms");
+	if (share->until_ms < 0)
+		return method_lacks(a, "until_ms");
+	const struct access_facts access = {role, share->until_ms, host_wall_ms(a->folder->host)};
+
+	if (access_date_check(access) == ACCESS_DATE_OK)
+		return EXIT_DONE;
+	return folders_failed(&a->say, EXIT_USAGE,
+			      "cannot set that date in \"%s\": it has passed, by the members' "
+			      "clocks. Give a later one.",
+			      a->folder->name);
+}
+
+static enum exits find_guest_folder(struct asked *a, struct guest_share *share)
+{
+	const char *name = method_text(a, "guest_folder");
+
+	if (!name || !member_name_ok(bytes_text(name)) || strcmp(name, a->folder->name) == 0)
+		return method_lacks(a, "guest_folder");
+	struct folder *f = loop_get(a->d->loop, name);
+
+	if (!f)
+		return folders_none(a->d, name, &a->say);
+	share->folder = f->id;
+	loop_put(a->d->loop, f);
+	(void)snprintf(share->folder_name, sizeof(share->folder_name), "%s", name);
+	return EXIT_DONE;
+}
+
+static enum exits on_guest_add(struct asked *a)
+{
+	struct guest_share share = {.computer = a->d->device.pub};
+	struct host *h = a->folder->host;
+	struct shown dir;
+
+	if (!is_admin(a))
+		return refuse(a);
+	enum exits x = find_guest_folder(a, &share);
+
+	if (!x)
+		x = read_terms(a, &share);
+	if (x)
+		return x;
+	host_lock(h);
+	enum err e = tell_walk(node_view(host_node(h)), a->rest, &dir);
+
+	host_unlock(h);
+	if (e || dir.type != TYPE_DIR)
+		return folders_failed(&a->say, EXIT_USAGE,
+				      "cannot share %s: it is no synchronized directory. To see "
+				      "why, run: peerfs why PATH",
+				      a->path);
+	share.dir = dir.id;
+	e = share.until_ms ? put_until(h, &share) : ERR_OK;
+	return conclude(a, e ? e : put_terms(h, &share));
+}
+
+static enum exits find_share(struct asked *a, struct guest_share *ret)
+{
+	const char *text = method_text(a, "id");
+	struct folder_id id;
+	auto_guests list = {};
+
+	if (!text || !ids_unhex(text, id.b, sizeof(id.b)))
+		return method_lacks(a, "id");
+	host_lock(a->folder->host);
+	const enum err e = guests_load(host_node(a->folder->host), &list);
+
+	host_unlock(a->folder->host);
+	if (e)
+		return conclude(a, e);
+	for (uint32_t i = 0; i < list.count; i++) {
+		*ret = list.at[i];
+		if (memcmp(ret->folder.b, id.b, sizeof(id.b)) == 0)
+			return EXIT_DONE;
+	}
+	return folders_failed(&a->say, EXIT_NO_SUCH, "\"%s\" has no such guest", a->folder->name);
+}
+
+static enum err put_changes(struct asked *a, const struct guest_share *share)
+{
+	struct host *h = a->folder->host;
+
+	if (field_flag(a->parameters, "remove"))
+		return remove_share(h, share);
+	if (field_flag(a->parameters, "revoked"))
+		return put(h, share, GUEST_KEY_REVOKED, bytes_text("1"));
+	if (field_flag(a->parameters, "retiring"))
+		return put(h, share, GUEST_KEY_RETIRING, bytes_text("1"));
+	if (json_is_false(json_object_get(a->parameters, "retiring")))
+		return put(h, share, GUEST_KEY_RETIRING, (struct bytes){});
+	if (json_object_get(a->parameters, "until_ms"))
+		return put_until(h, share);
+	return put_terms(h, share);
+}
+
+static enum exits on_guest_set(struct asked *a)
+{
+	struct guest_share share = {};
+	enum exits x = find_share(a, &share);
+
+	if (x)
+		return x;
+	/* The inviting computer can end its own exchange, even if it is no longer an admin. */
+	const bool ends_own = device_equal(&share.computer, &a->d->device.pub) &&
+			      field_flag(a->parameters, "remove");
+
+	if (!ends_own && !is_admin(a))
+		return refuse(a);
+	x = read_terms(a, &share);
+	return x ? x : conclude(a, put_changes(a, &share));
+}
+
+const struct method guest_methods[] = {
+	{"guests", AT_ONCE, on_guests, KEEPS_DATA},
+	{"guest_add", BY_PATH | AT_ONCE, on_guest_add, KEEPS_DATA},
+	{"guest_set", BY_NAME | AT_ONCE, on_guest_set, KEEPS_DATA},
+	{0},
+};

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: MIT
+/* guests.c - see guests.h */
+#include "replica/guests.h"
+#include "base/room.h"
+#include "replica/members/access_date.h"
+#include "replica/parts/core/core.h"
+#include <stdio.h>
+#include <stdlib.h>
+
+#define PREFIX "peerfs.guest."
+
+static constexpr size_t KEY_ID_BYTES = 8;
+
+void guests_key(const struct folder_id *folder, enum guest_key key, char ret[GUESTS_KEY_MAX])
+{
+	static const char *const suffixes[GUEST_KEYS] = {"", ".until", ".revoked", ".retiring"};
+	char id[2 * KEY_ID_BYTES + 1];
+
+	ids_hex((struct bytes){folder->b, KEY_ID_BYTES}, id);
+	(void)snprintf(ret, GUESTS_KEY_MAX, PREFIX "%s%s", id, suffixes[key]);
+}
+
+static void put_name(struct wr *to, const char *name)
+{
+	wr_u8(to, (uint8_t)strlen(name));
+	wr_bytes(to, bytes_text(name));
+}
+
+void guests_encode(const struct guest_share *share, struct wr *to)
+{
+	wr_raw(to, &share->folder, sizeof(share->folder));
+	wr_raw(to, &share->computer, sizeof(share->computer));
+	ids_key_inode(to, share->dir);
+	wr_u8(to, share->is_reader);
+	put_name(to, share->guest);
+	put_name(to, share->folder_name);
+}
+
+/* Read a name, which may be empty, into a zeroed buffer. */
+static bool read_name(struct rd *r, char ret[MEMBER_NAME_MAX + 1])
+{
+	const struct bytes name = rd_bytes(r, rd_u8(r));
+
+	if (!name.len)
+		return true;
+	if (!member_name_ok(name))
+		return false;
+	memcpy(ret, name.at, name.len);
+	return true;
+}
+
+bool guests_decode(struct bytes value, struct guest_share *ret)
+{
+	struct rd r = rd_of(value);
+
+	*ret = (struct guest_share){};
+	rd_copy(&r, &ret->folder, sizeof(ret->folder));
+	rd_copy(&r, &ret->computer, sizeof(ret->computer));
+	ret->dir = ids_rd_key_inode(&r);
+	const uint8_t flags = rd_u8(&r);
+
+	ret->is_reader = flags;
+	return flags <= 1 && read_name(&r, ret->guest) && read_name(&r, ret->folder_name) &&
+	       ret->folder_name[0] && rd_done(&r);
+}
+
+/* Read the decisions about a share.  An unreadable one must not count as absent. */
+static enum err load_decisions(struct node *n, struct guest_share *share)
+{
+	for (enum guest_key k = GUEST_KEY_UNTIL; k < GUEST_KEYS; k++) {
+		char key[GUESTS_KEY_MAX];
+		struct bytes value;
+
+		guests_key(&share->folder, k, key);
+		const enum err e = view_xattr(n->view, INODE_ROOT, bytes_text(key), &value);
+
+		if (e == ERR_NODATA)
+			continue;
+		if (e)
+			return e;
+		struct rd r = rd_of(value);
+
+		if (k == GUEST_KEY_UNTIL)
+			share->until_ms = (int64_t)(rd_u64(&r) & INT64_MAX);
+		share->is_revoked |= k == GUEST_KEY_REVOKED;
+		share->is_retiring |= k == GUEST_KEY_RETIRING;
+	}
+	return ERR_OK;
+}
+
+/* Append the share under a key, unless the key holds a decision or an invalid record. */
+static enum err load_one(struct node *n, const char *key, struct guests *list)
+{
+	char expected[GUESTS_KEY_MAX];
+	struct guest_share share;
+	struct bytes value;
+	enum err e = view_xattr(n->view, INODE_ROOT, bytes_text(key), &value);
+
+	if (e || !guests_decode(value, &share) || !node_knows(n, &share.computer))
+		return e;
+	guests_key(&share.folder, GUEST_KEY_TERMS, expected);
+	if (strcmp(key, expected) != 0)
+		return ERR_OK;
+	e = load_decisions(n, &share);
+	if (e)
+		return e;
+	struct guest_share *at = room_for_one(list->at, list->count, &list->room, sizeof(share));
+
+	if (!at)
+		return fail(ERR_NOMEM);
+	list->at = at;
+	at[list->count++] = share;
+	return ERR_OK;
+}
+
+enum err guests_load(struct node *n, struct guests *list)
+{
+	char key[XATTR_NAME_MAX_BYTES + 1] = PREFIX;
+	struct bytes next;
+
+	for (list->count = 0;;) {
+		enum err e = view_xattr_next(n->view, INODE_ROOT, bytes_text(key), &next);
+
+		if (e == ERR_NODATA || (!e && !bytes_prefix(next, bytes_text(PREFIX))))
+			return ERR_OK;
+		if (e)
+			return e;
+		(void)snprintf(key, sizeof(key), "%.*s", (int)next.len, (const char *)next.at);
+		e = load_one(n, key, list);
+		if (e)
+			return e;
+	}
+}
+
+void guests_fini(struct guests *list)
+{
+	free(list->at);
+}
+
+enum guest_state guests_judge(const struct guest_share *share, enum role computer_role,
+			      int64_t now_ms)
+{
+	const struct access_facts access = {ROLE_WRITER, share->until_ms, now_ms};
+
+	if (computer_role < ROLE_WRITER) /* No other computer has the base. */
+		return GUEST_LOST;
+	if (share->is_retiring) /* This brings in what he wrote before a revocation, too. */
+		return GUEST_RETIRING;
+	if (share->is_revoked)
+		return GUEST_REVOKED;
+	if (access_date_judge(access) == ACCESS_ENDED)
+		return GUEST_ENDED;
+	return GUEST_ACTIVE;
+}

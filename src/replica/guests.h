@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * guests.h - which directories are shared with guests
+ *
+ * A guest is no member of the original folder.  He gets a folder of his own, and the inviting
+ * computer keeps it equal to one directory.  A share is recorded in hidden extended attributes of
+ * the original's root (peerfs-merge(7), GUESTS), so that every member can show it.  The record
+ * names the directory by its inode, so it follows renames and outlives a removal.
+ *
+ * I1  Each decision has a key of its own, so that a concurrent change never undoes a revocation.
+ * I2  Any writer can forge a record.  It may therefore stop an exchange, but only the inviting
+ *     computer's local state starts one.
+ */
+#ifndef PEERFS_GUESTS_H
+#define PEERFS_GUESTS_H
+
+#include "replica/node.h"
+
+#define GUESTS_KEY_MAX 48
+#define GUESTS_NOTICE_NAME "SHARED-WITH-GUESTS.txt" /* tells colleagues, and never crosses */
+
+enum guest_key {
+	GUEST_KEY_TERMS,
+	GUEST_KEY_UNTIL,
+	GUEST_KEY_REVOKED,
+	GUEST_KEY_RETIRING,
+	GUEST_KEYS
+};
+
+struct guest_share {
+	struct folder_id folder; /* the guest's */
+	struct device_id computer; /* that runs the exchange */
+	struct inode_id dir;
+	bool is_reader;
+	char guest[MEMBER_NAME_MAX + 1]; /* "" until he is known */
+	char folder_name[MEMBER_NAME_MAX + 1];
+	/* The rest is stored under the other keys. */
+	int64_t until_ms; /* the last moment of access, or 0 for no end */
+	bool is_revoked, is_retiring;
+};
+
+struct guests {
+	struct guest_share *at;
+	uint32_t count, room;
+};
+#define auto_guests __attribute__((cleanup(guests_fini))) struct guests
+
+enum guest_state {
+	GUEST_ACTIVE,
+	GUEST_ENDED, /* his last day has passed */
+	GUEST_REVOKED,
+	GUEST_RETIRING, /* his remaining changes are to be brought in */
+	GUEST_LOST, /* the inviting computer can no longer write to the original */
+	GUEST_STATES
+};
+
+void guests_key(const struct folder_id *folder, enum guest_key key, char ret[GUESTS_KEY_MAX]);
+
+/* Write or read the value of GUEST_KEY_TERMS. */
+void guests_encode(const struct guest_share *share, struct wr *to);
+bool guests_decode(struct bytes value, struct guest_share *ret);
+
+/* Replace the list by all valid records.  Returns ERR_NOMEM or ERR_IO. */
+enum err guests_load(struct node *n, struct guests *list) MUST_USE;
+void guests_fini(struct guests *list);
+
+/* Decide the state of a share.  computer_role is the inviting computer's role in the original. */
+enum guest_state guests_judge(const struct guest_share *share, enum role computer_role,
+			      int64_t now_ms);
+
+#endif
