@@ -3,8 +3,8 @@
 """peerfs-tray: show in the desktop's panel whether peerfs has work left.
 
 "peerfs events --notify" starts this program, and writes one line of JSON for each change
-(src/cli/watch/tray.c).  The program decides nothing and has no timer.  It answers a click with one
-byte on its output, and ends with its input.
+(src/cli/watch/tray.c).  The program decides nothing, except that the tick expires unless its line
+is repeated.  It answers a click with one byte on its output, and ends with its input.
 
 The icon is a StatusNotifierItem with a com.canonical.dbusmenu.  GNOME shows no icon without a menu,
 and no tooltip, so the first entry of the menu is the text.
@@ -28,6 +28,8 @@ except ImportError:
 ICON_DIR = os.path.realpath(__file__ + "/../../share/icons/hicolor/scalable/status")
 STATES = ("off", "problem", "syncing", "stalled", "quiet", "ready")
 OPEN_PAGE, PAUSE, RESUME = b"o", b"p", b"r"
+TICK_MS = 6000
+NO_ANSWER = {"state": "off", "text": "peerfs does not answer"}
 
 WATCHER = "org.kde.StatusNotifierWatcher"
 ITEM, ITEM_PATH = "org.kde.StatusNotifierItem", "/StatusNotifierItem"
@@ -92,11 +94,25 @@ class Tray:
         self.entries: dict[int, Entry] = {}
         self.next_id = 1
         self.revision = 0
+        self.line: dict[str, Any] | None = None
+        self.timer = 0
+
+    def receive(self, line: dict[str, Any]) -> None:
+        if self.timer:
+            GLib.source_remove(self.timer)
+        self.timer = GLib.timeout_add(TICK_MS, self.expire) if line["state"] == "ready" else 0
+        if line != self.line:
+            self.show(line)
+
+    def expire(self) -> bool:
+        self.timer = 0
+        self.show(NO_ANSWER)
+        return False
 
     def show(self, line: dict[str, Any]) -> None:
         if line["state"] not in STATES:
             raise ValueError(f"unknown state {line['state']!r}")
-        self.state, self.text = line["state"], line["text"]
+        self.line, self.state, self.text = line, line["state"], line["text"]
         self.set_entries(entries_of(line))
         self.revision += 1
         if self.revision == 1:
@@ -222,7 +238,7 @@ def follow_input(tray: Tray) -> int:
             data = os.read(fd, 65536)
             *lines, rest = (rest + data).split(b"\n")
             if lines:
-                tray.show(json.loads(lines[-1]))
+                tray.receive(json.loads(lines[-1]))
         except (OSError, ValueError, LookupError, TypeError) as error:
             print(f"peerfs-tray: cannot read the input: {error!r}", file=sys.stderr)
             data, code = b"", 1

@@ -13,24 +13,26 @@ export function refusal(status, type, body) {
   return { error: (type?.startsWith("text/plain") && body.trim()) || fallback, unreachable: status >= 502 && status <= 504 };
 }
 
-async function post(path, parameters) {
+async function post(path, parameters, signal) {
   try {
     const response = await fetch(path,
-      { method: "POST", headers: { Authorization: authorization() }, body: JSON.stringify(parameters) });
+      { method: "POST", headers: { Authorization: authorization() }, body: JSON.stringify(parameters), signal });
     if (response.ok) return await response.json();
     return refusal(response.status, response.headers.get("Content-Type"), await response.text());
   } catch {
     return {
       unreachable: true,
-      error: storage === sessionStorage
+      error: storage === sessionStorage && !signal?.aborted
         ? "the server of this page has stopped. Run: peerfs web"
         : "the server does not answer",
     };
   }
 }
 
-// Run an operation. The answer has "error" if it failed, and "unreachable" during an outage.
-export const call = (name, parameters = {}) => post(`api/${name}`, parameters);
+// Run an operation. The answer has "error" if it failed, and "unreachable" during an outage, or
+// after timeoutMs if that is given.
+export const call = (name, parameters = {}, timeoutMs) =>
+  post(`api/${name}`, parameters, timeoutMs && AbortSignal.timeout(timeoutMs));
 
 export const needsLogin = (answer) => answer?.error === "not logged in";
 

@@ -42,6 +42,7 @@ export const computerName = (computer, all) => [
 
 export function presenceOf(computer) {
   if (computer.self) return muted("this computer");
+  if (computer.is_unknown) return muted("unknown");
   if (isReachable(computer)) return el("span", { class: "state here" }, "connected");
   return el("span", { class: "state elsewhere" },
     computer.last_seen_ms ? `offline, seen ${age(computer.last_seen_ms)}` : "offline");

@@ -10,11 +10,13 @@ import { loginView } from "./login.js";
 import { overviewView } from "./overview.js";
 import { recordRates } from "./rates.js";
 import { currentRoute, link, restoreScroll } from "./route.js";
-import { outage, query, redraw, refresh, startDrawing } from "./store.js";
+import { hasExpired, outage, query, redraw, refresh, startDrawing } from "./store.js";
 import { badge, button, failure, icon, loading, name } from "./widgets.js";
 
 const EXIT_NO_DAEMON = 5;
-const POLL_MS = 1000;
+const POLL_MS = 700; // so that a save shows within a second
+const VERDICT_MS = 5000;
+const SURVEY_TIMEOUT_MS = 120000;
 const FILES_ONLY_POLL_MS = 10000;
 const HEARTBEAT_MS = 60000;
 const tabIcon = document.querySelector("link[rel=icon]");
@@ -47,10 +49,37 @@ const VIEWS = new Map([
 const header = document.getElementById("header");
 const main = document.getElementById("main");
 
-// The first answer examines no files, so it comes at once even for a very large folder.
+let surveys = 0, isSurveying = false, surveyedFor;
+
+async function survey(overview) {
+  if (isSurveying || overview === surveyedFor) return;
+  isSurveying = true;
+  surveyedFor = overview;
+  const { error } = await call("overview", {}, SURVEY_TIMEOUT_MS);
+  isSurveying = false;
+  if (error) return;
+  surveys++;
+  redraw();
+}
+
+// The answers that the page shows examine no files, so a verdict never waits for a large folder.
+// The files are examined by a request of its own.
 function latestOverview() {
-  const first = query("overview", { first_paint: true }, { once: true });
-  return first && query("overview", {}, { everyMs: first.files_only ? FILES_ONLY_POLL_MS : POLL_MS, initial: first });
+  const overview = query("overview", { first_paint: true }, location.protocol === "https:"
+    ? { everyMs: FILES_ONLY_POLL_MS } : { everyMs: POLL_MS, lastsMs: VERDICT_MS, stamp: surveys });
+  if (overview?.needs_survey) survey(overview);
+  return overview;
+}
+
+// Remove what only a fresh answer can say.
+function withoutVerdicts(overview) {
+  const unknown = (folder) => ({ ...folder, safety_label: { tone: "note", text: "Unknown" }, state_label: { tone: "note", text: "" } });
+  return !overview?.headline ? overview : {
+    ...overview,
+    headline: { tone: "note", text: "The state of your folders is unknown." },
+    folders: overview.folders.map(unknown),
+    peers: overview.peers.map((peer) => ({ ...peer, is_unknown: true })),
+  };
 }
 
 function tab(folders, route, [view, { title, label, ofFolder, waiting }]) {
@@ -106,7 +135,7 @@ function body(overview, route) {
   if (overview.error) return failure(overview.error);
   if (!overview.files_only) recordRates(overview);
   const { folders } = overview;
-  if (route.view === "overview" || (!folders.length && route.view !== "help")) return overviewView({ overview, isOutdated: Boolean(outage()) });
+  if (route.view === "overview" || (!folders.length && route.view !== "help")) return overviewView({ overview });
   const view = VIEWS.get(route.view);
   if (!view.ofFolder || (route.view === "space" && !route.folder)) return renderView(view, { overview, route });
   const folder = folders.find((one) => one.name === route.folder) ?? folders[0];
@@ -120,11 +149,12 @@ fetch(offIcon).then((reply) => reply.text()).then((svg) => {
   offIcon = `data:image/svg+xml,${encodeURIComponent(svg)}`;
 });
 
-// The tab's icon shows the verdict, or the plain logo if there is none.
+// The tab's icon shows the verdict, or the plain logo if there is none. A hidden page asks too
+// rarely to show the tick.
 function drawTabIcon(overview, isOutdated) {
-  const isOff = isOutdated || overview?.unreachable || overview?.exit === EXIT_NO_DAEMON;
+  const isOff = (isOutdated && !document.hidden) || overview?.unreachable || overview?.exit === EXIT_NO_DAEMON;
   const state = overview?.ready?.state;
-  const current = state ? `peerfs-${state}.svg` : "icon.svg";
+  const current = state && !(document.hidden && state === "ready") ? `peerfs-${state}.svg` : "icon.svg";
   const href = isOff ? offIcon : current;
   if (tabIcon.getAttribute("href") !== href) tabIcon.setAttribute("href", href);
 }
@@ -132,13 +162,15 @@ function drawTabIcon(overview, isOutdated) {
 function draw() {
   const route = currentRoute();
   if (!VIEWS.has(route.view)) route.view = "overview";
-  const overview = latestOverview();
+  const latest = latestOverview(), isOutdated = Boolean(outage()) || hasExpired();
+  const overview = isOutdated ? withoutVerdicts(latest) : latest;
   if (overview?.files_only || needsLogin(overview)) route.view = "files";
   const { title } = VIEWS.get(route.view);
   const focused = document.activeElement;
 
   document.title = `${title} – peerfs`;
-  drawTabIcon(overview, outage());
+  document.body.classList.toggle("outdated", isOutdated);
+  drawTabIcon(overview, isOutdated);
   patch(header, navigation(overview, route));
   patch(main, el("h1", { class: "unseen" }, title),
     el("div", { class: `view view-${route.view}`, "data-key": route.view }, body(overview, route)));

@@ -24,6 +24,11 @@ function lastSeenOf(member) {
   return member.last_seen_ms ? age(member.last_seen_ms) : "never";
 }
 
+function remarkOn(member) {
+  if (member.is_unknown && !member.self) return "Unknown";
+  return isReachable(member) ? connectionOf(member) : `Offline, last seen: ${lastSeenOf(member)}`;
+}
+
 function stateOf(member) {
   if (member.self) return "self";
   if (isRelayed(member)) return "relayed";
@@ -34,9 +39,8 @@ const box = (kind, title, remark) =>
   el("div", { class: "node" }, icon(kind), el("div", {}, el("strong", {}, title), muted(remark)));
 
 function branch(member, children = []) {
-  const remark = isReachable(member) ? connectionOf(member) : `Offline, last seen: ${lastSeenOf(member)}`;
   return el("li", { class: stateOf(member), "data-key": member.device },
-    box(member.role === "helper" ? "helper" : "device", name(member.name), remark),
+    box(member.role === "helper" ? "helper" : "device", name(member.name), remarkOn(member)),
     children.length > 0 && el("ul", {}, children));
 }
 

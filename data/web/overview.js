@@ -89,11 +89,8 @@ function withConflictsMerged({ digest, folders }) {
   return digest.filter((message) => !others.includes(message)).map((message) => (message === first ? merged : message));
 }
 
-const UNKNOWN = { tone: "note", text: "The state of your folders is unknown." };
-
-export function overviewView({ overview, isOutdated }) {
-  const { folders, jobs, outside, unopened = [] } = overview;
-  const headline = isOutdated ? UNKNOWN : overview.headline;
+export function overviewView({ overview }) {
+  const { folders, headline, jobs, outside, unopened = [] } = overview;
   const pending = el("ul", { class: "problems jobs" }, jobs.map(pendingJob));
   if (!folders.length && !unopened.length) return [pending, welcome(overview)];
   const messages = [...withConflictsMerged(overview), ...overview.device_problems.filter(({ quiet }) => !quiet)];

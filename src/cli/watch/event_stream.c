@@ -10,8 +10,8 @@
  * and whenever reminders.c asks for it.
  *
  * The tray shows the verdict of the same assessment.  Its tick must not outlast a save, so the
- * rests are short while it is shown.  A daemon that hangs sends no rounds, so it is then asked once
- * a minute.
+ * rests are short while it is shown.  A daemon that hangs sends no rounds, so it is then asked
+ * every few seconds.  Each answer renews the tick.
  */
 #include "cli/watch/event_stream.h"
 #include "cli/client/client.h"
@@ -36,9 +36,10 @@
 #define REST_FACTOR 200 /* the pause after an assessment, as a multiple of its duration */
 #define REST_MIN_MS 1000
 #define REST_MAX_MS 10000
-#define TICK_REST_FACTOR 20 /* the same while the tray shows the tick, up to REST_MIN_MS */
+#define TICK_REST_FACTOR 20 /* the same while the tray shows the tick */
+#define TICK_REST_MAX_MS 400
 #define QUIET_REST_MAX_MS 3000
-#define PROBE_MS 60000
+#define PROBE_MS 2000
 #define SCAN_TIMEOUT_MS 2000
 
 struct stream {
@@ -230,6 +231,8 @@ static void on_message(struct stream *s, const json_t *message)
 
 	if (s->options->only_changes)
 		on_change(s, message);
+	else if (json_object_get(message, "changed"))
+		s->has_changed = true;
 	else if (json_object_get(message, "began"))
 		on_began(s, json_object_get(message, "began"));
 	else if (ended[0])
@@ -293,8 +296,8 @@ static void update_tray(struct stream *s, const json_t *status, uint64_t cost_us
 	(void)tray_work(&s->tray);
 	s->probe_ms = now_ms + PROBE_MS;
 	if (tray_has_state(&s->tray, "ready"))
-		s->rested_ms =
-			now_ms + MIN(cost_usec * TICK_REST_FACTOR / 1000, (uint64_t)REST_MIN_MS);
+		s->rested_ms = now_ms +
+			       MIN(cost_usec * TICK_REST_FACTOR / 1000, (uint64_t)TICK_REST_MAX_MS);
 	if (tray_has_state(&s->tray, "quiet")) /* It may say that nothing is unsent. */
 		s->rested_ms = MIN(s->rested_ms, now_ms + QUIET_REST_MAX_MS);
 	if (!tray_has_state(&s->tray, "syncing"))
@@ -316,11 +319,13 @@ static int probe_daemon(struct stream *s)
 	json_auto_t *peers = sample_take("peers", ASSESS_TIMEOUT_MS, &failure);
 
 	s->probe_ms = now_ms + PROBE_MS;
-	if (!peers) {
-		tray_update(&s->tray, NULL);
-		s->has_changed = true;
+	if (peers) {
+		tray_renew(&s->tray);
+		return PROBE_MS;
 	}
-	return PROBE_MS;
+	tray_update(&s->tray, NULL);
+	s->has_changed = true;
+	return 0;
 }
 
 static void assess(struct stream *s)

@@ -8,6 +8,8 @@
  * I1  The tick returns only after the verdict has been "ready" for TICK_DELAY_MS, so that it does
  *     not flicker between two saves.  It is removed at once.
  * I2  A program that does not read is ended, because its icon would be outdated.
+ * I3  The program shows the tick for only a few seconds after a line, so that the tick also goes if
+ *     this process hangs.  The line is repeated after each answer of the daemon.
  */
 #include "cli/watch/tray.h"
 #include "base/cleanup.h"
@@ -111,6 +113,12 @@ void tray_update(struct tray *t, const json_t *status)
 		t->tick_ms = clock_usec() / 1000 + TICK_DELAY_MS;
 	json_decref(t->wanted);
 	t->wanted = status ? line_of(status) : show_ready_without_daemon();
+	tray_renew(t);
+}
+
+void tray_renew(struct tray *t)
+{
+	t->repeats = field_is(t->shown, "state", "ready"); /* I3 */
 }
 
 bool tray_has_state(const struct tray *t, const char *state)
@@ -148,6 +156,7 @@ static void write_line(struct tray *t)
 	text[len - 1] = '\n';
 	json_decref(t->shown);
 	t->shown = json_incref(t->wanted);
+	t->repeats = false;
 	if (send(t->fd, text, len, MSG_DONTWAIT | MSG_NOSIGNAL) != (ssize_t)len) /* I2 */
 		stop(t);
 }
@@ -158,7 +167,9 @@ int tray_work(struct tray *t)
 
 	if (t->fd >= 0)
 		read_action(t);
-	if (t->fd < 0 || !t->wanted || json_equal(t->wanted, t->shown))
+	if (t->fd < 0 || !t->wanted)
+		return -1;
+	if (!t->repeats && json_equal(t->wanted, t->shown))
 		return -1;
 	if (t->shown && tray_has_state(t, "ready") && now_ms < t->tick_ms) /* I1 */
 		return (int)(t->tick_ms - now_ms);

@@ -12,6 +12,7 @@ struct tray { /* at first, fd is -1 and the rest is zeroed; times are monotonic 
 	pid_t child;
 	bool is_enabled;
 	json_t *wanted, *shown; /* lines, or NULL */
+	bool repeats; /* write the wanted line even if it is shown */
 	uint64_t tick_ms; /* when the tick may return */
 };
 
@@ -21,6 +22,9 @@ bool tray_enable(struct tray *t, bool is_enabled);
 
 /* Set what to show: an assessed status, or NULL if the daemon does not answer. */
 void tray_update(struct tray *t, const json_t *status);
+
+/* Report that the daemon has answered, which keeps the tick for a few more seconds. */
+void tray_renew(struct tray *t);
 
 /* Return true if the program is running, and the latest verdict has this state. */
 bool tray_has_state(const struct tray *t, const char *state);

@@ -2,12 +2,16 @@
 /*
  * web_overview.c - the state of all folders, within a budget of the daemon's time
  *
- * A page asks every second.  That gets it a quick status, which examines no files.  The survey of
- * where the files are takes up to half a second for each folder, so it is repeated only when the
- * quick status has changed, or after a long time.  Both calls have a budget that all pages share,
- * and the last result is used while a budget is exhausted.
+ * A page asks at least once a second.  That gets it a quick status, which examines no files.  The
+ * survey of where the files are takes up to half a second for each folder, so it is repeated only
+ * when the quick status has changed, or after a long time.  Both calls have a budget that all pages
+ * share, and the last result is used while a budget is exhausted.
  *
- * A survey from before a change may still say that a folder is not safe, but never that it is.
+ * I1  Each answer is based on new stamps from the daemon, which cost little.  They show that the
+ *     daemon answers, and which folders have changed since the quick status.
+ * I2  A status or a survey from before a change may still say that a folder is not safe, but never
+ *     that it is safe or up to date.
+ * I3  An idle page has a budget of its own, so it does not delay the news of a change.
  */
 #include "cli/web/web_overview.h"
 #include "base/ratelimit.h"
@@ -43,7 +47,9 @@ struct budget {
 };
 
 static struct state {
-	struct budget quick_budget, survey_budget;
+	struct budget idle_budget, change_budget, survey_budget;
+	json_t *stamps; /* of each folder, for the latest request */
+	json_t *quick_stamps; /* those that preceded the quick status */
 	json_t *quick; /* the last quick status, with "peers" */
 	int64_t quick_asked_ms; /* the wall time at which it was requested */
 	json_t *survey; /* the last complete status */
@@ -109,14 +115,25 @@ static bool is_surveyed(const json_t *folder)
 
 /* ---- calls to the daemon ---- */
 
-/* Bring the quick status up to date, if the budget allows.  Returns NULL, or the failure. */
+/* Bring the stamps up to date, and the quick status if the budget allows.  Returns NULL, or the
+ * failure. */
 static json_t *refresh_quick(const struct web_backend *backend)
 {
+	json_auto_t *answer = web_backend_ask(
+		backend, "status", json_pack("{s:b, s:b}", "quick", true, "only_stamps", true));
+
+	if (json_object_get(answer, "error")) /* I1 */
+		return json_incref(answer);
+	replace(&state.stamps, json_incref(json_object_get(answer, "stamps")));
+	struct budget *budget = json_equal(state.stamps, state.quick_stamps)
+					? &state.idle_budget /* I3 */
+					: &state.change_budget;
 	const uint64_t began = clock_usec();
 
-	if (state.quick && began < state.quick_budget.ready_usec)
+	if (state.quick && began < budget->ready_usec)
 		return NULL;
 	replace(&state.quick, NULL);
+	replace(&state.quick_stamps, json_incref(state.stamps));
 	state.quick_asked_ms = clock_wall_ms();
 	json_auto_t *status = web_backend_ask(backend, "status", json_pack("{s:b}", "quick", true));
 
@@ -129,7 +146,7 @@ static json_t *refresh_quick(const struct web_backend *backend)
 	(void)json_object_set(status, "peers", json_object_get(peers, "peers"));
 	field_set_signed(status, "sampled_ms", (json_int_t)(clock_usec() / 1000));
 	state.quick = json_incref(status);
-	(void)charge(&state.quick_budget, &quick_allowance, began);
+	(void)charge(budget, &quick_allowance, began);
 	return NULL;
 }
 
@@ -204,6 +221,26 @@ static void add_survey(json_t *folder)
 	field_set_flag(folder, "checking", true);
 }
 
+static bool has_changed(const json_t *folder)
+{
+	const char *name = field_text(folder, "name");
+
+	return !json_equal(json_object_get(state.stamps, name),
+			   json_object_get(state.quick_stamps, name));
+}
+
+/* Remove the good news from a folder that has changed since its status (I2). */
+static void withdraw_verdict(json_t *folder)
+{
+	const json_t *safety = json_object_get(folder, "safety");
+
+	field_set_flag(json_object_get(folder, "pending"), "counted", false);
+	if (!field_flag(safety, "safe") && !field_number(safety, "copies"))
+		return;
+	(void)json_object_del(folder, "safety");
+	field_set_flag(folder, "checking", true);
+}
+
 static void add_decision(json_t *decisions, const json_t *folder, const json_t *about,
 			 json_t *take_problems)
 {
@@ -256,7 +293,14 @@ static json_t *make_answer(void)
 	json_t *answer = json_deep_copy(state.quick), *folder;
 	size_t i;
 
-	json_array_foreach(json_object_get(answer, "folders"), i, folder) add_survey(folder);
+	json_array_foreach(json_object_get(answer, "folders"), i, folder)
+	{
+		add_survey(folder);
+		if (has_changed(folder))
+			withdraw_verdict(folder);
+	}
+	field_set_flag(answer, "needs_survey",
+		       is_survey_due() || clock_usec() >= state.autostart_expires_usec);
 	assess_status(answer, answer);
 	digest_sort_folders(json_object_get(answer, "folders"));
 	digest_sort_folders(json_object_get(answer, "unopened"));
@@ -294,7 +338,7 @@ json_t *web_overview_get(const struct web_backend *backend, bool first_paint)
 void web_overview_invalidate(void)
 {
 	(void)pthread_mutex_lock(&state_lock);
-	state.quick_budget = state.survey_budget = (struct budget){0};
+	state.idle_budget = state.change_budget = state.survey_budget = (struct budget){0};
 	state.survey_expires_usec = 0;
 	if (state.lacks_autostart) /* The page can only turn it on. */
 		state.autostart_expires_usec = 0;

@@ -11,7 +11,8 @@
  * "fingerprints" of each alert or quarantine.  A folder has "checking" instead of "safety" while
  * that is not known.  web_fix_add_buttons() and web_summary_add() add further keys.
  *
- * With first_paint, no files are examined.  Failures are as in web_backend.h.
+ * With first_paint, no files are examined, so the answer comes at once.  It has "needs_survey" if a
+ * call without that flag would find out more.  Failures are as in web_backend.h.
  */
 json_t *web_overview_get(const struct web_backend *backend, bool first_paint);
 

@@ -98,19 +98,20 @@ def the_tick_returns_when_a_helper_holds_the_save(make):
         await_icon(next_icon(), "ready")
 
 
-@pytest.mark.full
-@pytest.mark.slow(80)
-def a_daemon_that_hangs_loses_the_tick(make):
+@pytest.mark.slow(20)
+def the_tick_expires_when_the_daemon_or_the_notifier_hangs(make):
     laptop, _ = laptop_and_nas(make)
     with login(laptop) as bus, panel.panel(bus) as next_icon:
-        icon, pid = next_icon(), laptop.pid()
+        icon = next_icon()
         await_icon(icon, "ready")
-        freeze(pid)
-        try:
-            await_icon(icon, "off")
-        finally:
-            os.kill(pid, signal.SIGCONT)
-        await_icon(icon, "ready")
+        notifier = int(read(f"/proc/{icon.pid()}/stat").rpartition(b")")[2].split()[1])
+        for pid in notifier, laptop.pid():
+            freeze(pid)
+            try:
+                await_icon(icon, "off")
+            finally:
+                os.kill(pid, signal.SIGCONT)
+            await_icon(icon, "ready")
 
 
 @pytest.mark.slow(2)

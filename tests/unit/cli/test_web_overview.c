@@ -14,6 +14,7 @@
 static struct {
 	uint64_t now_usec, busy_usec, quick_usec;
 	int files, copies, surveys;
+	bool has_stopped;
 } fake;
 
 uint64_t __wrap_clock_usec(void);
@@ -45,19 +46,24 @@ json_t *__wrap_web_backend_ask(const struct web_backend *backend, const char *me
 			       json_t *take_parameters)
 {
 	const bool quick = field_flag(take_parameters, "quick");
+	const bool only_stamps = field_flag(take_parameters, "only_stamps");
 	const uint64_t cost = quick ? fake.quick_usec : SECOND / 5;
 
 	(void)backend;
 	json_decref(take_parameters);
 	if (strcmp(method, "peers") == 0)
 		return json_pack("{s:[]}", "peers");
+	if (fake.has_stopped)
+		return json_pack("{s:s}", "error", "the daemon is not running");
+	if (only_stamps)
+		return json_pack("{s:{s:i}}", "stamps", "docs", fake.files);
 	fake.surveys += !quick;
 	fake.now_usec += cost;
 	fake.busy_usec += cost;
-	return json_pack("{s:[{s:s, s:s, s:i, s:i, s:i, s:{s:b, s:i, s:b}}]}", "folders", "id", "1",
-			 "mount", "/docs", "members", 3, "connected", 2, "files", fake.files,
-			 "safety", "whole", !quick, "copies", quick ? 0 : fake.copies, "safe",
-			 !quick);
+	return json_pack("{s:[{s:s, s:s, s:s, s:i, s:i, s:i, s:{s:b, s:i, s:b}}]}", "folders", "id",
+			 "1", "name", "docs", "mount", "/docs", "members", 3, "connected", 2,
+			 "files", fake.files, "safety", "whole", !quick, "copies",
+			 quick ? 0 : fake.copies, "safe", !quick);
 }
 
 /* Ask as a page does, a second later.  Returns whether the verdict calls the folder safe. */
@@ -81,6 +87,7 @@ static int reset(void **state)
 	fake.files++;
 	fake.copies = 1;
 	fake.surveys = 0;
+	fake.has_stopped = false;
 	web_overview_invalidate();
 	return 0;
 }
@@ -123,12 +130,46 @@ static void test_old_survey_never_says_safe(void **state)
 	assert_true(poll_is_safe(false));
 }
 
+/* Each change follows a time in which the folder was safe, until both budgets are exhausted. */
+static void test_old_status_never_says_safe(void **state)
+{
+	(void)state;
+	fake.quick_usec = SECOND / 10;
+	for (int change = 0; change < 50; change++) {
+		int polls = 0;
+
+		while (!poll_is_safe(false))
+			assert_true(++polls < 120);
+		fake.files++;
+		assert_false(poll_is_safe(true));
+		fake.files++;
+		assert_false(poll_is_safe(true));
+	}
+}
+
+static void test_idle_page_does_not_delay_a_change(void **state)
+{
+	(void)state;
+	fake.quick_usec = SECOND / 10;
+	for (int i = 0; i < HOUR_SECONDS; i++)
+		assert_true(poll_is_safe(false));
+	assert_in_range(fake.busy_usec, 1, HOUR_SECONDS * SECOND * 10 / 1000);
+	fake.files++;
+	assert_true(poll_is_safe(false));
+	fake.has_stopped = true;
+	json_auto_t *answer = web_overview_get(NULL, true);
+
+	assert_non_null(json_object_get(answer, "error"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_first_paint_does_not_survey, reset),
 		cmocka_unit_test_setup(test_load_is_bounded_during_changes, reset),
 		cmocka_unit_test_setup(test_old_survey_never_says_safe, reset),
+		cmocka_unit_test_setup(test_old_status_never_says_safe, reset),
+		cmocka_unit_test_setup(test_idle_page_does_not_delay_a_change, reset),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,7 +9,8 @@
  * I1  Nothing is queued for a client.  A client that does not read blocks only its own thread,
  *     which holds one round's messages, no lock and no folder.
  * I2  The thread rests REST_FACTOR times as long as a round has worked, which bounds its share of
- *     the processor while a folder is busy.
+ *     the processor while a folder is busy.  A client that wants all rounds still hears during
+ *     a rest that something has changed, so that it can withdraw a verdict.
  */
 #include "daemon/rpc/watch/events.h"
 #include "base/hash.h"
@@ -26,6 +27,7 @@
 
 #define SETTLE_MS 100 /* after a change, so that one round covers the changes that follow it */
 #define POLL_MS 1000 /* between rounds while a disk is full, or an alert is about to begin */
+#define GLANCE_MS 200 /* between two looks for a change during a rest */
 #define REST_FACTOR 100
 #define REST_MAX_MS 30000
 #define STALL_USEC 1000000 /* a client that blocks a round this long may miss conditions */
@@ -40,7 +42,7 @@ struct subscriber {
 	bool all_rounds; /* the client also wants to hear of rounds without messages */
 	bool stalled;
 	bool only_changes;
-	uint64_t stamp; /* of the last round, with only_changes */
+	uint64_t stamp; /* at the last call of report_change() */
 };
 
 static uint64_t thread_cpu_usec(void)
@@ -140,6 +142,26 @@ static bool await(const struct subscriber *s, int fd, int timeout_ms)
 	return (poll(p, ARRAY_LEN(p), timeout_ms) >= 0 || errno == EINTR) && !p[0].revents;
 }
 
+/* Rest after a round (I2).  Returns false if the stream has to end.  Sets *ret_was_signalled if
+ * the rest has taken the watcher's signal. */
+static bool rest(struct subscriber *s, uint64_t rest_ms, bool *ret_was_signalled)
+{
+	const uint64_t end_ms = clock_usec() / 1000 + rest_ms;
+
+	for (uint64_t now_ms; (now_ms = clock_usec() / 1000) + GLANCE_MS < end_ms;) {
+		if (!s->all_rounds || s->only_changes)
+			break;
+		if (!await(s, s->watcher.fd, (int)(end_ms - now_ms)))
+			return false;
+		if (poll(&(struct pollfd){.fd = s->watcher.fd, .events = POLLIN}, 1, 0) <= 0)
+			continue;
+		*ret_was_signalled = true;
+		if (report_change(s) || !await(s, -1, GLANCE_MS))
+			return false;
+	}
+	return await(s, -1, (int)(end_ms - MIN(end_ms, clock_usec() / 1000)));
+}
+
 static void serve(struct subscriber *s)
 {
 	for (;;) {
@@ -147,11 +169,15 @@ static void serve(struct subscriber *s)
 
 		if (s->only_changes ? report_change(s) : run_round(s))
 			return;
-		const uint64_t rest_ms = (thread_cpu_usec() - began) * REST_FACTOR / 1000; /* I2 */
+		const uint64_t rest_ms = (thread_cpu_usec() - began) * REST_FACTOR / 1000;
 		const int idle_ms = s->known.needs_polling ? POLL_MS : -1;
+		bool is_due = s->stalled;
 
-		if (!await(s, -1, (int)MIN(rest_ms, (uint64_t)REST_MAX_MS)) ||
-		    (!s->stalled && !await(s, s->watcher.fd, idle_ms)) || !await(s, -1, SETTLE_MS))
+		if (!rest(s, MIN(rest_ms, (uint64_t)REST_MAX_MS), &is_due))
+			return;
+		if (!is_due && !await(s, s->watcher.fd, idle_ms))
+			return;
+		if (!await(s, -1, SETTLE_MS))
 			return;
 	}
 }

@@ -1,13 +1,60 @@
 // SPDX-License-Identifier: MIT
 /* status_methods.c - the control methods that report the state of the folders */
+#include "base/cleanup.h"
+#include "base/hash.h"
 #include "daemon/rpc/contents/resident.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/purge/purge_status.h"
 #include "daemon/rpc/tell.h"
 #include "daemon/rpc/watch/folder_facts.h"
+#include "folder/jobs/hostcensus.h"
 #include "net/dial_log.h"
 #include "os/warnings.h"
 #include <peerfs_version.h>
+
+/* Return a number that changes with a folder's files, copies, sessions, mount or health.  Timers
+ * and reads of local files leave it alone.  members is space for MEMBERS_MAX of them. */
+static uint64_t stamp_folder(struct daemon *d, struct folder *f, struct node_member *members)
+{
+	const struct host_health health = host_health(f->host);
+	const uint64_t conditions[] = {f->opened_usec,
+				       hostcensus_stamp(f->host),
+				       folders_connection(d, f),
+				       host_policy(f->host).paused,
+				       health.stop,
+				       health.index_error,
+				       health.seal_error,
+				       health.disk_full};
+
+	host_lock(f->host);
+	const uint32_t count = node_members(host_node(f->host), members, MEMBERS_MAX);
+	uint64_t stamp = hash_xxh(BYTES_OF(conditions), files_journal_end(host_files(f->host)));
+
+	host_unlock(f->host);
+	for (const struct node_member *m = members; m < members + count; m++) {
+		const bool states[] = {m->connected, m->is_silent, m->is_distrusted};
+
+		stamp = hash_xxh(BYTES_OF(states), stamp);
+	}
+	return stamp;
+}
+
+static enum exits answer_stamps(struct asked *a)
+{
+	auto_free struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
+	struct folder *f;
+
+	if (!members)
+		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
+	json_t *stamps = json_object();
+
+	for (uint32_t i = 0; (f = loop_at(a->d->loop, i)); i++) {
+		field_set_number(stamps, f->name, stamp_folder(a->d, f, members) & INT64_MAX);
+		loop_put(a->d->loop, f);
+	}
+	a->result = json_pack("{s:o}", "stamps", stamps);
+	return EXIT_DONE;
+}
 
 static enum exits on_status(struct asked *a)
 {
@@ -20,6 +67,8 @@ static enum exits on_status(struct asked *a)
 		a->result = json_pack("{s:s}", "version", PEERFS_VERSION);
 		return EXIT_DONE;
 	}
+	if (field_flag(a->parameters, "only_stamps"))
+		return answer_stamps(a);
 	if (a->folder)
 		return resident_status(a);
 	a->result = folder_facts_gather(a->d, depth, !field_flag(a->parameters, "hides_space"));
