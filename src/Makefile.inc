@@ -9,7 +9,7 @@ REACH_LIBS = libreach.a libsys.a $(CORE_LIBS)
 FRONT_LIBS = libfront.a $(SYS_LIBS) $(FUSE_LIBS)
 DAEMON_LIBS = libdaemon.a $(FRONT_LIBS)
 CLI_LIBS = libcli.a $(DAEMON_LIBS) $(QRENCODE_LIBS) $(MICROHTTPD_LIBS) $(SECCOMP_LIBS) \
-	$(SYSTEMD_LIBS) $(ZLIB_LIBS)
+	$(GNUTLS_LIBS) $(SYSTEMD_LIBS) $(ZLIB_LIBS)
 libcore_a_SOURCES =
 libsys_a_SOURCES =
 libs3_a_SOURCES =
@@ -95,6 +95,7 @@ include src/cli/term/Makefile.inc
 include src/cli/client/Makefile.inc
 include src/cli/http/Makefile.inc
 include src/cli/status/Makefile.inc
+include src/cli/gateway/Makefile.inc
 include src/cli/companions/Makefile.inc
 include src/cli/bucket/Makefile.inc
 include src/cli/adopt/Makefile.inc

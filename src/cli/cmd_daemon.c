@@ -14,6 +14,7 @@
 #include "cli/mounts/unmounting.h"
 #include "cli/status/show_dropped.h"
 #include "cli/term/output.h"
+#include "cli/web/web_on.h"
 #include "mount/letgo.h"
 #include "os/field.h"
 #include <stdlib.h>
@@ -146,12 +147,20 @@ static enum exits run_foreground(const struct call *call)
 	return client_become();
 }
 
+static hook *find_hook(const char *event)
+{
+	/* These are in higher layers than the others. */
+	if (strcmp(event, "offers") == 0)
+		return offer_keeper_hook;
+	if (strcmp(event, "gateway") == 0)
+		return web_on_hook;
+	return hooks_find(event);
+}
+
 static enum exits run_hook(const struct call *call)
 {
 	const char *user = command_value(call, "user");
-	/* That one joins folders, so it is in a higher layer than the others. */
-	hook *run = strcmp(call->args[0], "offers") == 0 ? offer_keeper_hook
-							 : hooks_find(call->args[0]);
+	hook *run = find_hook(call->args[0]);
 	struct paths p;
 
 	if (!run)

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
-/* cmd_web.c - the command that serves the web page */
+/* cmd_web.c - the commands that serve the web page */
 #include "base/values.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/families.h"
+#include "cli/gateway/web_password.h"
 #include "cli/web/web_listen.h"
-#include "cli/web/web_password.h"
+#include "cli/web/web_on.h"
 #include "cli/web/web_server.h"
 
 #define LOCAL_OPTIONS 3 /* the first ones; the others belong to --listen */
@@ -22,14 +23,14 @@ static enum exits run_local(const struct call *call)
 	if (idle && (!values_duration(idle, VALUES_NO_UNIT, &idle_ms, &why) ||
 		     idle_ms < VALUES_SECOND || idle_ms > 365 * VALUES_DAY))
 		return client_fail(EXIT_USAGE, "invalid --idle \"%s\": %s", idle, why);
-	const struct web_server_options options = {.host = WEB_ACCESS_HOST,
-						   .port = (unsigned)port,
-						   .idle_seconds =
-							   (unsigned)(idle_ms / VALUES_SECOND),
-						   .only_print = command_flag(call, "print")};
+	struct web_server_options options = {.host = WEB_ACCESS_HOST,
+					     .idle_seconds = (unsigned)(idle_ms / VALUES_SECOND),
+					     .only_print = command_flag(call, "print")};
 	/* On a new device, start the daemon, so that the page can create the first folder. */
-	const enum exits x = client_once(!locate_any(), "peers", NULL, NULL);
+	enum exits x = client_once(!locate_any(), "peers", NULL, NULL);
 
+	if (!x)
+		x = http_listen(options.host, (unsigned)port, &options.socket);
 	return x ? x : web_server_run(&options);
 }
 
@@ -69,6 +70,18 @@ static const struct command_option web_options[] = {
 	{0},
 };
 
+static const struct command_option on_options[] = {
+	{"uploads", NULL, "Allow adding files and directories, and replacing files"},
+	{"edit", NULL, "Allow that, and also renaming, deleting and restoring"},
+	{"links", NULL, "Allow creating links that work without a login"},
+	{"listen", "ADDRESS", "Listen at HOST:PORT (default: " WEB_ON_ADDRESS ")"},
+	{"cert", "FILE", "Use this TLS certificate and its chain, in PEM format"},
+	{"key", "FILE", "Its private key, unless that is in the same file"},
+	{"proxy", "URL", "Instead, leave TLS to a reverse proxy with this public address"},
+	{"trust", "NETWORK", "The proxy connects from this IP address, or ADDRESS/BITS"},
+	{0},
+};
+
 static const struct command_option password_options[] = {
 	{"file", "FILE", "Read the password from FILE, or from standard input for -"},
 	{"password-file", "FILE", "Store its hash in FILE, for a listener with the same option"},
@@ -94,6 +107,27 @@ const struct command cmd_web_commands[] = {
 			   "peerfs web --listen 0.0.0.0:27184 --cert cert.pem --key key.pem docs",
 		.options = web_options,
 		.run = run_web,
+	},
+	{
+		.name = "web on",
+		.arguments = "FOLDER...",
+		.summary = "Start the gateway for phones, now and with the daemon",
+		.details =
+			"Phones can read the files and their history. On a terminal, the command "
+			"asks what else they may do, unless an option says so. It replaces the "
+			"folders and options of an earlier \"web on\".\n"
+			"Without --cert or --proxy, the gateway makes its own certificate, about "
+			"which each browser warns once.",
+		.example = "peerfs web on Documents\n"
+			   "peerfs web on Documents Photos --uploads",
+		.options = on_options,
+		.run = web_on_run,
+	},
+	{
+		.name = "web off",
+		.summary = "Stop the gateway",
+		.example = "peerfs web off",
+		.run = web_on_run_off,
 	},
 	{
 		.name = "web password",

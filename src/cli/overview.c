@@ -3,6 +3,7 @@
 #include "cli/overview.h"
 #include "cli/client/client.h"
 #include "cli/client/point.h"
+#include "cli/gateway/gateway_status.h"
 #include "cli/health/assess.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/digest.h"
@@ -427,6 +428,21 @@ static void print_device_notes(const json_t *status)
 	problem_print_all(notes);
 }
 
+static void print_gateways(const json_t *status)
+{
+	const json_t *gateway;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "gateways"), i, gateway)
+	{
+		json_auto_t *rights = gateway_status_rights(gateway);
+
+		print_label("Gateway");
+		output_say("running at %s; phones %s", field_text(gateway, "url"),
+			   json_string_value(rights));
+	}
+}
+
 static void print_everything(const json_t *status, bool verbose)
 {
 	const bool any = json_array_size(json_object_get(status, "folders")) ||
@@ -434,6 +450,7 @@ static void print_everything(const json_t *status, bool verbose)
 	const char *addresses = field_text(status, "addresses");
 
 	print_folders(status, verbose);
+	print_gateways(status);
 	if (!any) {
 		output_say("no folders yet");
 		output_say("  To share a directory: peerfs create DIR");

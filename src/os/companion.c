@@ -85,6 +85,17 @@ enum err companion_listen(const struct companion_place *place, int *ret_lock, in
 	return ERR_OK;
 }
 
+bool companion_lock(int dir)
+{
+	struct flock running = {.l_type = F_WRLCK, .l_start = LOCK_RUNNING, .l_len = 1};
+	const int fd = openat(dir, LOCK_FILE, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+
+	if (fd >= 0 && fcntl(fd, F_SETLK, &running) == 0)
+		return true;
+	fdio_cleanup(&fd);
+	return false;
+}
+
 /* Select the variables that the program needs.  The others may hold the user's secrets. */
 static void select_environment(void)
 {

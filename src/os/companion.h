@@ -30,6 +30,10 @@ struct companion_place {
 MUST_USE enum err companion_listen(const struct companion_place *place, int *ret_lock,
 				   int *ret_listener, char why[COMPANION_WHY]);
 
+/* Only take the lock of an open directory, for a companion that has no socket there.  It lasts
+ * until the process ends.  Returns false after a failure, or if another process has it. */
+bool companion_lock(int dir);
+
 /*
  * Take or release the lock under which a companion starts, and decides to end.  A process that
  * holds it and finds the companion running therefore knows that it listens, and will not end for

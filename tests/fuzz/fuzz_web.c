@@ -112,7 +112,7 @@ static void check_headers(const char *text, uint64_t size)
 static void check_path(const char *path)
 {
 	char folder[] = "docs";
-	const struct web_access_share share = {.folders = (char *[]){folder}, .count = 1};
+	const struct web_access_share share = {.folders = (const char *[]){folder}, .count = 1};
 	struct wr folded = {0}, key = {0};
 
 	if (web_access_covers(&(struct web_access){.share = &share}, path))
@@ -130,7 +130,7 @@ static void check_path(const char *path)
 static void check_gate(const char *method, json_t *parameters)
 {
 	char folder[] = "docs";
-	struct web_access_share share = {.folders = (char *[]){folder},
+	struct web_access_share share = {.folders = (const char *[]){folder},
 					 .count = 1,
 					 .uploads = true,
 					 .links = true,
@@ -138,7 +138,8 @@ static void check_gate(const char *method, json_t *parameters)
 	struct web_call call = {.access = &(struct web_access){.share = &share},
 				.method = method,
 				.credential = field_text(parameters, "credential"),
-				.parameters = parameters};
+				.parameters = parameters,
+				.has_password = true};
 	const bool is_public =
 		text_is_one_of(bytes_text(method), "certificate admit login link_open");
 

@@ -138,6 +138,19 @@ class Listener(Server):
         return status
 
 
+class Gateway(Listener):
+    """The gateway of "peerfs web on" for the folder docs, without a login."""
+
+    def __init__(self, device, *options):
+        self.device, self.port, self.authorization = device, free_port(), {}
+        self.printed = device.json("web", "on", "docs", "--listen", str(self.port), *options)
+        self.url = self.printed["url"]
+        self.tls = ssl.create_default_context(cafile=f"{device.home}/data/web/on/certificate.pem")
+
+    def stop(self):
+        self.device.run("web", "off")
+
+
 class Browser:
     """One tab, with the few WebDriver commands that the tests need."""
 

@@ -3,6 +3,7 @@
 #include "cli/companions/companions.h"
 #include "bucket/s3_process.h"
 #include "cli/client/locate.h"
+#include "cli/gateway/gateway_switch.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/term/output.h"
 #include "codec/reach_protocol.h"
@@ -60,6 +61,11 @@ static bool add_bucket(void *list, const struct located *folder)
 	return false;
 }
 
+bool companions_is_bucket(const char *name)
+{
+	return name[0] && name[0] != '/';
+}
+
 json_t *companions_list(const struct paths *p)
 {
 	json_t *list = json_object();
@@ -67,6 +73,9 @@ json_t *companions_list(const struct paths *p)
 	(void)locate_each(add_bucket, list);
 	if (is_reach_needed(p))
 		field_set(list, COMPANIONS_REACH, json_string_nocheck(reach_directory(p)));
+	if (gateway_switch_is_on())
+		field_set(list, COMPANIONS_GATEWAY,
+			  json_string_nocheck(gateway_switch_directory(p)));
 	return list;
 }
 
@@ -96,6 +105,24 @@ static bool start_s3(const char *folder, const char *dir, bool is_quiet)
 	return false;
 }
 
+static bool start_gateway(const struct paths *p, bool is_quiet)
+{
+	if (gateway_switch_start(p))
+		return true;
+	if (!is_quiet)
+		output_warn("the gateway has not started. For the reason, run: peerfs log");
+	return false;
+}
+
+static bool start(const struct paths *p, const char *name, const char *dir, bool is_quiet)
+{
+	if (strcmp(name, COMPANIONS_REACH) == 0)
+		return start_reach(dir, is_quiet);
+	if (strcmp(name, COMPANIONS_GATEWAY) == 0)
+		return start_gateway(p, is_quiet);
+	return start_s3(name, dir, is_quiet);
+}
+
 static void stop_reach(const struct paths *p)
 {
 	char why[COMPANION_WHY];
@@ -119,9 +146,7 @@ void companions_update(const struct paths *p, json_t *failed)
 
 		if (companion_is_running(dir))
 			continue;
-		const bool has_started = strcmp(name, COMPANIONS_REACH) == 0
-						 ? start_reach(dir, is_quiet)
-						 : start_s3(name, dir, is_quiet);
+		const bool has_started = start(p, name, dir, is_quiet);
 
 		(void)json_object_set(failed, name, json_boolean(!has_started));
 	}
@@ -141,6 +166,7 @@ void companions_stop(const struct paths *p)
 {
 	(void)locate_each(stop_s3, NULL);
 	stop_reach(p);
+	(void)gateway_switch_stop(p);
 }
 
 void companions_announce(const struct paths *p)

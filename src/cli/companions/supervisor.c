@@ -34,7 +34,7 @@
 #define NAME "the supervisor"
 #define STARTING_PID "PEERFS_STARTING_PID" /* the process that is about to become the daemon */
 
-#define COMPANIONS_MAX 257 /* one for each folder, and peerfs-reach */
+#define COMPANIONS_MAX 260 /* one for each folder, and those of the device */
 #define ANSWER_SECONDS 30
 #define REST_MS 200 /* after a request, after a companion has died, and while the lock is taken */
 #define CHORE_MS 1000
@@ -197,7 +197,7 @@ static void run_round(struct supervisor *s)
 	{
 		const char *dir = json_string_value(entry);
 
-		if (strcmp(name, COMPANIONS_REACH) != 0 && s->chore(name, dir))
+		if (companions_is_bucket(name) && s->chore(name, dir))
 			s->timeout_ms = CHORE_MS;
 		if (s->count == ARRAY_LEN(s->events))
 			continue;

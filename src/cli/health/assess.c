@@ -4,6 +4,7 @@
 #include "cli/adopt/adopt_originals.h"
 #include "cli/adopt/adoption.h"
 #include "cli/client/setup_record.h"
+#include "cli/gateway/gateway_status.h"
 #include "cli/health/dht_offer.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/reach.h"
@@ -38,6 +39,7 @@ static void assess(json_t *status, const json_t *peers, bool may_write)
 		field_set(folder, "originals", adopt_originals_list(name, may_write));
 		diagnose_folder(folder, json_object_get(folder, "other_members"));
 	}
+	gateway_status_assess(status);
 	offer_other_originals(json_object_get(status, "folders"));
 	field_set(status, "outside", reach_sum_up(json_object_get(status, "folders")));
 	json_array_foreach(json_object_get(status, "unopened"), i, folder)

@@ -6,20 +6,31 @@
  * once more at the end.  The first call decides whether the request is admitted, and the last one
  * runs its handler.  The module opens the listening socket itself, so that it can explain a
  * failure.
+ *
+ * A port with TLS also gets plain HTTP, from people who type its address without "https://".  A
+ * thread accepts its connections, and passes each to the TLS server or, by its first byte, to a
+ * server that only redirects.
  */
 #include "cli/http/http.h"
 #include "base/cleanup.h"
 #include "base/wr.h"
 #include "cli/client/client.h"
-#include <fcntl.h>
+#include "os/thread.h"
 #include <microhttpd.h>
 #include <netdb.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <pthread.h>
 #include <signal.h>
+#include <sys/eventfd.h>
 #include <unistd.h>
 
 #define CONNECTIONS_MAX 128U
 #define TLS_CLIENT_CONNECTIONS_MAX 32U /* from one address */
 #define TLS_VERSIONS "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"
+#define TLS_HANDSHAKE 22 /* the first byte that a client sends */
+#define ACCEPT_REST_MS 100 /* while there are no free descriptors */
+#define REDIRECT_PART_MAX 500 /* of the host, and of the path */
 #define SOURCE_BLOCK (256U << 10)
 #define IDLE_SECONDS 30U
 #define TOO_LONG "the request is too long: the limit is 256 KiB"
@@ -27,10 +38,15 @@ static_assert(HTTP_BODY_MAX >> 10 == 256, "the message states the limit");
 
 struct http_server {
 	struct MHD_Daemon *daemon, *retired; /* the second has the previous certificate */
-	int fd, retired_fd;
+	int fd;
 	const struct http_service *service;
 	unsigned port;
 	_Atomic unsigned begun, ended; /* admitted requests */
+	/* With TLS: */
+	struct http_server *plain; /* which redirects */
+	pthread_t acceptor;
+	pthread_mutex_t lock; /* keeps daemon from being retired while it gets a connection */
+	int stop_fd; /* ends the acceptor */
 };
 
 /* A request whose body is arriving. */
@@ -279,6 +295,67 @@ static size_t keep_escapes(void *arg, struct MHD_Connection *connection, char *t
 	return strlen(text);
 }
 
+/* ---- plain HTTP on a port with TLS ---- */
+
+#define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+
+static bool is_made_of(const char *text, const char *characters)
+{
+	return text && text[0] && strlen(text) <= REDIRECT_PART_MAX &&
+	       !text[strspn(text, characters)];
+}
+
+static struct http_reply redirect(void *arg, const struct http_request *request)
+{
+	const char *host = http_header(request, "Host");
+	const bool has_host = is_made_of(host, ALPHANUMERIC "-_.:[]");
+	struct http_reply reply = http_text(has_host ? MHD_HTTP_FOUND : MHD_HTTP_BAD_REQUEST,
+					    "type https:// before this address");
+
+	(void)arg;
+	if (has_host)
+		http_add_header(&reply, "Location", "https://%s%s", host,
+				is_made_of(request->path, ALPHANUMERIC "-_.~%/") ? request->path
+										 : "/");
+	return reply;
+}
+
+/* The kernel completes an accept when the first bytes have arrived, so this need not wait. */
+static void pass_connection(struct http_server *server)
+{
+	struct sockaddr_storage address;
+	socklen_t len = sizeof(address);
+	const int fd = accept4(server->fd, (struct sockaddr *)&address, &len,
+			       SOCK_CLOEXEC | SOCK_NONBLOCK);
+	uint8_t first;
+
+	if (fd < 0) {
+		if (errno != EAGAIN && errno != ECONNABORTED)
+			(void)poll(NULL, 0, ACCEPT_REST_MS);
+		return;
+	}
+	const bool is_plain = recv(fd, &first, 1, MSG_PEEK) == 1 && first != TLS_HANDSHAKE;
+
+	(void)pthread_mutex_lock(&server->lock);
+	/* The library closes a connection that it refuses. */
+	(void)MHD_add_connection(is_plain ? server->plain->daemon : server->daemon, fd,
+				 (struct sockaddr *)&address, len);
+	(void)pthread_mutex_unlock(&server->lock);
+}
+
+static void *accept_connections(void *arg)
+{
+	struct http_server *server = arg;
+	struct pollfd fds[] = {{.fd = server->fd, .events = POLLIN},
+			       {.fd = server->stop_fd, .events = POLLIN}};
+
+	thread_name("accept");
+	while (!fds[1].revents)
+		if (poll(fds, ARRAY_LEN(fds), -1) > 0 && fds[0].revents)
+			pass_connection(server);
+	return NULL;
+}
+
 /* ---- the server ---- */
 
 /* Return a listening socket and its port, or -1 with errno set. */
@@ -294,6 +371,8 @@ static int listen_at(const struct addrinfo *address, unsigned *ret_port)
 
 	if (fd < 0)
 		return -1;
+	/* See pass_connection(). */
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_DEFER_ACCEPT, &(int){IDLE_SECONDS}, sizeof(int));
 	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) < 0 ||
 	    bind(fd, address->ai_addr, address->ai_addrlen) < 0 || listen(fd, SOMAXCONN) < 0 ||
 	    getsockname(fd, &bound.any, &len) < 0) {
@@ -307,7 +386,7 @@ static int listen_at(const struct addrinfo *address, unsigned *ret_port)
 	return fd;
 }
 
-static enum exits open_listener(const char *host, unsigned port, int *ret_fd, unsigned *ret_port)
+enum exits http_listen(const char *host, unsigned port, struct http_socket *ret)
 {
 	const struct addrinfo hints = {.ai_flags = AI_NUMERICSERV, .ai_socktype = SOCK_STREAM};
 	struct addrinfo *addresses;
@@ -319,11 +398,11 @@ static enum exits open_listener(const char *host, unsigned port, int *ret_fd, un
 	if (error)
 		return client_fail(EXIT_USAGE, "cannot listen on \"%s\": %s", host,
 				   gai_strerror(error));
-	*ret_fd = listen_at(addresses, ret_port);
+	ret->fd = listen_at(addresses, &ret->port);
 	const int cause = errno;
 
 	freeaddrinfo(addresses);
-	if (*ret_fd >= 0)
+	if (ret->fd >= 0)
 		return EXIT_DONE;
 	return client_fail(EXIT_FAILED, "cannot listen on %s, port %u: %s%s", host, port,
 			   strerror(cause),
@@ -341,76 +420,115 @@ sigset_t http_signals(void)
 	return set;
 }
 
+/* With take_fd -1, the library gets its connections from pass_connection(). */
 static struct MHD_Daemon *start_daemon(struct http_server *server, int take_fd,
 				       const char *certificate, const char *key)
 {
 	const unsigned flags = MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC |
+			       (take_fd < 0 ? MHD_USE_NO_LISTEN_SOCKET : 0U) |
 			       (certificate ? MHD_USE_TLS : 0U) |
 			       (server->service->concurrent ? MHD_USE_THREAD_PER_CONNECTION : 0U);
+	struct MHD_OptionItem own[] = {
+		take_fd < 0 ? (struct MHD_OptionItem){MHD_OPTION_PER_IP_CONNECTION_LIMIT,
+						      TLS_CLIENT_CONNECTIONS_MAX, NULL}
+			    : (struct MHD_OptionItem){MHD_OPTION_LISTEN_SOCKET, take_fd, NULL},
+		{MHD_OPTION_END, 0, NULL}};
 
-	return MHD_start_daemon(
-		flags, 0, NULL, NULL, on_http_request, server, MHD_OPTION_LISTEN_SOCKET, take_fd,
-		MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX, MHD_OPTION_CONNECTION_TIMEOUT,
-		IDLE_SECONDS, MHD_OPTION_NOTIFY_COMPLETED, on_completed, server,
-		MHD_OPTION_UNESCAPE_CALLBACK, keep_escapes, NULL,
-		certificate ? MHD_OPTION_HTTPS_MEM_CERT : MHD_OPTION_END, certificate,
-		MHD_OPTION_HTTPS_MEM_KEY, key, MHD_OPTION_HTTPS_PRIORITIES, TLS_VERSIONS,
-		MHD_OPTION_PER_IP_CONNECTION_LIMIT, TLS_CLIENT_CONNECTIONS_MAX, MHD_OPTION_END);
+	return MHD_start_daemon(flags, 0, NULL, NULL, on_http_request, server, MHD_OPTION_ARRAY,
+				own, MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX,
+				MHD_OPTION_CONNECTION_TIMEOUT, IDLE_SECONDS,
+				MHD_OPTION_NOTIFY_COMPLETED, on_completed, server,
+				MHD_OPTION_UNESCAPE_CALLBACK, keep_escapes, NULL,
+				certificate ? MHD_OPTION_HTTPS_MEM_CERT : MHD_OPTION_END,
+				certificate, MHD_OPTION_HTTPS_MEM_KEY, key,
+				MHD_OPTION_HTTPS_PRIORITIES, TLS_VERSIONS, MHD_OPTION_END);
+}
+
+static bool start_with_tls(struct http_server *server)
+{
+	static const struct http_route routes[] = {{"GET", "/*", redirect}, {0}};
+	static const struct http_service redirecting = {.routes = routes};
+
+	server->stop_fd = eventfd(0, EFD_CLOEXEC);
+	server->plain = calloc(1, sizeof(*server->plain));
+	if (server->stop_fd < 0 || !server->plain)
+		return false;
+	server->plain->service = &redirecting;
+	server->plain->daemon = start_daemon(server->plain, -1, NULL, NULL);
+	server->daemon =
+		start_daemon(server, -1, server->service->certificate, server->service->key);
+	return server->plain->daemon && server->daemon &&
+	       pthread_create(&server->acceptor, NULL, accept_connections, server) == 0;
+}
+
+/* The acceptor must not be running. */
+static void free_server(struct http_server *server)
+{
+	struct MHD_Daemon *daemons[] = {server->plain ? server->plain->daemon : NULL,
+					server->retired, server->daemon};
+
+	if (server->service->certificate) { /* Otherwise the library has the socket. */
+		(void)close(server->fd);
+		(void)close(server->stop_fd);
+	}
+	for (size_t i = 0; i < ARRAY_LEN(daemons); i++)
+		if (daemons[i])
+			MHD_stop_daemon(daemons[i]);
+	free(server->plain);
+	free(server);
+}
+
+enum exits http_serve(struct http_socket socket, const struct http_service *service,
+		      struct http_server **ret)
+{
+	const sigset_t signals = http_signals();
+	struct http_server *server = malloc(sizeof(*server));
+
+	if (!server) {
+		(void)close(socket.fd);
+		return client_fail(EXIT_FAILED, "out of memory");
+	}
+	*server = (struct http_server){.service = service,
+				       .port = socket.port,
+				       .fd = socket.fd,
+				       .lock = PTHREAD_MUTEX_INITIALIZER};
+	(void)pthread_sigmask(SIG_BLOCK, &signals, NULL);
+	if (service->confine)
+		service->confine();
+	if (!service->certificate)
+		server->daemon = start_daemon(server, socket.fd, NULL, NULL);
+	if (service->certificate ? start_with_tls(server) : server->daemon != NULL) {
+		*ret = server;
+		return EXIT_DONE;
+	}
+	const int error = errno;
+
+	free_server(server);
+	return client_fail(EXIT_FAILED, "cannot start the HTTP server: %s", strerror(error));
 }
 
 enum exits http_start(const char *host, unsigned port, const struct http_service *service,
 		      struct http_server **ret)
 {
-	const sigset_t signals = http_signals();
-	int fd = -1;
-	const enum exits x = open_listener(host, port, &fd, &port);
+	struct http_socket socket = {.fd = -1};
+	const enum exits x = http_listen(host, port, &socket);
 
-	if (x)
-		return x;
-	struct http_server *server = malloc(sizeof(*server));
-
-	if (!server) {
-		(void)close(fd);
-		return client_fail(EXIT_FAILED, "out of memory");
-	}
-	*server = (struct http_server){.service = service, .port = port, .fd = fd};
-	(void)pthread_sigmask(SIG_BLOCK, &signals, NULL);
-	if (service->confine)
-		service->confine();
-	server->daemon = start_daemon(server, fd, service->certificate, service->key);
-	if (!server->daemon) { /* the library may have closed fd */
-		free(server);
-		return client_fail(
-			EXIT_FAILED, "cannot start the HTTP server: %s",
-			service->certificate
-				? "the certificate or its key is invalid. Both must be in PEM "
-				  "format and belong together, and the key must have no passphrase."
-				: strerror(errno));
-	}
-	*ret = server;
-	return EXIT_DONE;
-}
-
-static void stop_retired(struct http_server *server)
-{
-	if (!server->retired)
-		return;
-	MHD_stop_daemon(server->retired);
-	(void)close(server->retired_fd);
+	return x ? x : http_serve(socket, service, ret);
 }
 
 bool http_renew(struct http_server *server, const char *certificate, const char *key)
 {
-	const int fd = fcntl(server->fd, F_DUPFD_CLOEXEC, 0);
-	struct MHD_Daemon *next = fd < 0 ? NULL : start_daemon(server, fd, certificate, key);
+	struct MHD_Daemon *next = start_daemon(server, -1, certificate, key);
 
+	assert(server->plain);
 	if (!next)
 		return false;
-	stop_retired(server);
+	if (server->retired)
+		MHD_stop_daemon(server->retired);
+	(void)pthread_mutex_lock(&server->lock);
 	server->retired = server->daemon;
-	server->retired_fd = MHD_quiesce_daemon(server->retired);
 	server->daemon = next;
-	server->fd = fd;
+	(void)pthread_mutex_unlock(&server->lock);
 	return true;
 }
 
@@ -433,7 +551,9 @@ void http_wait(struct http_server *server, unsigned idle_seconds)
 
 void http_stop(struct http_server *server)
 {
-	stop_retired(server);
-	MHD_stop_daemon(server->daemon);
-	free(server);
+	if (server->plain) {
+		(void)eventfd_write(server->stop_fd, 1);
+		(void)pthread_join(server->acceptor, NULL);
+	}
+	free_server(server);
 }

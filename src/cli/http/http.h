@@ -59,7 +59,8 @@ struct http_service {
 	const char *const *headers; /* names and values for every reply, up to a NULL; or NULL */
 	bool concurrent; /* one thread for each connection, instead of one for all */
 	const struct http_sink *sink; /* may be NULL */
-	const char *certificate, *key; /* PEM text for TLS, or NULL */
+	const char *certificate,
+		*key; /* PEM text for TLS, or NULL.  Plain HTTP is then redirected. */
 	void (*confine)(void); /* called once the socket is open, before any thread; or NULL */
 };
 
@@ -72,6 +73,15 @@ struct http_server;
  * This blocks SIGINT, SIGTERM and SIGHUP in the calling thread, for http_wait().
  */
 enum exits http_start(const char *host, unsigned port, const struct http_service *service,
+		      struct http_server **ret);
+
+/* Do the two steps of http_start() separately.  http_serve() takes over the socket. */
+struct http_socket {
+	int fd;
+	unsigned port;
+};
+enum exits http_listen(const char *host, unsigned port, struct http_socket *ret);
+enum exits http_serve(struct http_socket socket, const struct http_service *service,
 		      struct http_server **ret);
 
 /* Use another certificate for new connections.  Open ones last until the next call.  Returns false,

@@ -48,3 +48,17 @@ void firewall_warn(void)
 			    firewall,
 			    firewall_command(firewall, (unsigned)field_number(status, "port")));
 }
+
+void firewall_warn_about_port(unsigned port)
+{
+	const char *firewall = firewall_find();
+	const bool is_ufw = firewall && strcmp(firewall, "ufw") == 0;
+
+	if (firewall)
+		output_warn(
+			"the firewall %s is active on this device. If the port is not open yet, "
+			"run as root: %s%u/tcp%s",
+			firewall,
+			is_ufw ? "ufw allow " : "firewall-cmd --permanent --add-port=", port,
+			is_ufw ? "" : " && firewall-cmd --reload");
+}

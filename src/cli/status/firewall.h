@@ -9,5 +9,7 @@ const char *firewall_find(void);
 const char *firewall_command(const char *firewall, unsigned port);
 /* If a firewall is active, print its name and that command. */
 void firewall_warn(void);
+/* Do the same for one TCP port. */
+void firewall_warn_about_port(unsigned port);
 
 #endif

@@ -4,6 +4,7 @@ libcli_a_SOURCES += \
 	src/cli/web/web_action.c src/cli/web/web_action.h \
 	src/cli/web/web_backend.c src/cli/web/web_backend.h \
 	src/cli/web/web_browser.c src/cli/web/web_browser.h \
+	src/cli/web/web_call.c src/cli/web/web_call.h \
 	src/cli/web/web_download.c src/cli/web/web_download.h \
 	src/cli/web/web_files.c src/cli/web/web_files.h \
 	src/cli/web/web_fix.c src/cli/web/web_fix.h \
@@ -11,14 +12,13 @@ libcli_a_SOURCES += \
 	src/cli/web/web_job.c src/cli/web/web_job.h \
 	src/cli/web/web_link.c src/cli/web/web_link.h \
 	src/cli/web/web_listen.c src/cli/web/web_listen.h \
+	src/cli/web/web_on.c src/cli/web/web_on.h \
 	src/cli/web/web_outcome.c src/cli/web/web_outcome.h \
 	src/cli/web/web_overview.c src/cli/web/web_overview.h \
-	src/cli/web/web_password.c src/cli/web/web_password.h \
 	src/cli/web/web_query.c src/cli/web/web_query.h \
 	src/cli/web/web_server.c src/cli/web/web_server.h \
 	src/cli/web/web_settings.c src/cli/web/web_settings.h \
 	src/cli/web/web_stale.c src/cli/web/web_stale.h \
-	src/cli/web/web_state.c src/cli/web/web_state.h \
 	src/cli/web/web_summary.c src/cli/web/web_summary.h \
 	src/cli/web/web_text.c src/cli/web/web_text.h \
 	src/cli/web/web_upload.c src/cli/web/web_upload.h \

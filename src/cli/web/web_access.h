@@ -19,7 +19,7 @@
 
 /* What --listen offers. */
 struct web_access_share {
-	char **folders;
+	const char **folders;
 	int count;
 	bool uploads, edits, links;
 	int64_t login_ms; /* how long a login lasts */

@@ -12,14 +12,15 @@
 #include "base/cleanup.h"
 #include "base/text.h"
 #include "cli/client/prompt.h"
+#include "cli/gateway/web_password.h"
+#include "cli/gateway/web_state.h"
 #include "cli/web/web_download.h"
-#include "cli/web/web_password.h"
-#include "cli/web/web_state.h"
 #include "cli/web/web_text.h"
 #include "os/caller.h"
 #include "os/fdio.h"
 #include "os/field.h"
 #include "os/paths.h"
+#include "os/rand.h"
 #include "os/thread.h"
 #include <assert.h>
 #include <fcntl.h>
@@ -292,8 +293,15 @@ static json_t *answer_call(const struct connection *c, const json_t *request)
 				field_text(parameters, "credential"),
 				parameters,
 				.fd = c->ctl.passed};
-	const bool has_key = web_password_key(c->access.share->password_file, &call.key);
-	const char *refusal = has_key ? web_gate_refusal(&call) : "no password is set";
+
+	call.has_password = web_password_key(c->access.share->password_file, &call.key);
+	if (!call.has_password) /* Nothing is signed with a random key. */
+		rand_seed(call.key.b);
+	if (!web_state_own_key(&call.own_key))
+		rand_seed(call.own_key.b);
+	if (has_login(&call))
+		memcpy(call.login, call.credential, WEB_CALL_LOGIN_LEN);
+	const char *refusal = web_gate_refusal(&call);
 
 	return refusal ? web_backend_error(EXIT_REFUSED, "%s", refusal)
 		       : find_method(call.method)->answer(&call);

@@ -7,8 +7,8 @@
  */
 #include "cli/web/web_link.h"
 #include "base/cleanup.h"
+#include "cli/gateway/web_state.h"
 #include "cli/web/web_download.h"
-#include "cli/web/web_state.h"
 #include "cli/web/web_text.h"
 #include "os/clock.h"
 #include "os/dirlist.h"

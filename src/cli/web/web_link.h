@@ -3,19 +3,9 @@
 #ifndef WEB_LINK_H
 #define WEB_LINK_H
 
-#include "cli/web/web_access.h"
+#include "cli/web/web_call.h"
 
 #define WEB_LINK_ENDED "this link is wrong, has expired, or was withdrawn"
-
-/* A call that the gate has received. */
-struct web_call {
-	const struct web_backend *backend; /* leads to the daemon */
-	const struct web_access *access;
-	const char *method, *credential;
-	json_t *parameters;
-	int fd; /* or -1 */
-	struct hash key; /* of the password */
-};
 
 /* Return the link whose id starts a text, or NULL if it has expired or is not offered. */
 json_t *web_link_find(const struct web_call *call, const char *text);

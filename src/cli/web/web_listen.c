@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * web_listen.c - check the options of a lasting address, and serve it
+ * web_listen.c - check the settings of a gateway, and serve it
  *
  * The listener, which parses what strangers send, is a confined child.  It reaches files and the
  * daemon only through web_gate.c in the parent.  It is forked before the password hash is read, so
@@ -9,17 +9,21 @@
  * The daemon need not be running yet, so the units may start in any order.
  */
 #include "cli/web/web_listen.h"
+#include "base/cleanup.h"
 #include "base/values.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/client/prompt.h"
+#include "cli/gateway/gateway_certificate.h"
+#include "cli/gateway/gateway_list.h"
+#include "cli/gateway/web_password.h"
 #include "cli/http/http_syntax.h"
 #include "cli/term/output.h"
 #include "cli/web/web_gate.h"
-#include "cli/web/web_password.h"
 #include "cli/web/web_server.h"
 #include "os/caller.h"
 #include "os/fdio.h"
+#include "os/field.h"
 #include "os/program.h"
 #include "os/report.h"
 #include <poll.h>
@@ -30,51 +34,200 @@
 #define LOGIN_MS (30 * VALUES_DAY)
 #define SCHEME "https://"
 
-static enum exits parse_share(const struct call *call, struct web_access_share *ret)
-{
-	const char *expires = command_value(call, "expires"), *why = "it must be at least 1 second";
-	const char *trust = command_value(call, "trust");
-	uint64_t ms = LOGIN_MS;
-	struct located folder;
+struct gateway {
+	const json_t *settings;
+	const char *own_certificate; /* the file, unless the user has named one */
+	bool is_lasting;
+	char host[HTTP_SYNTAX_HOST_MAX];
+	char origin[HTTP_SYNTAX_HOST_MAX + sizeof(SCHEME)];
+	struct wr certificate, key;
+	struct web_access_share share;
+	struct web_server_options server;
+};
 
-	if (!call->count)
-		return command_misuse(call->command, "--listen needs the folders to serve");
+/* ---- settings ---- */
+
+json_t *web_listen_settings(const struct call *call)
+{
+	json_t *settings = json_pack("{s:[]}", "folders");
+
 	for (int i = 0; i < call->count; i++)
-		if (!locate_by_name(call->args[i], &folder))
-			return client_fail(EXIT_NO_SUCH,
-					   "there is no folder named \"%s\". To list the folders, "
-					   "run: peerfs status",
-					   call->args[i]);
+		if (!gateway_list_serves(settings, call->args[i]))
+			(void)json_array_append_new(json_object_get(settings, "folders"),
+						    json_string(call->args[i]));
+	for (size_t i = 0; call->command->options[i].name; i++)
+		if (call->values[i])
+			field_set_text(settings, call->command->options[i].name, call->values[i]);
+	return settings;
+}
+
+/* Return the value of an option, or NULL if it was not given. */
+static const char *option(const struct gateway *g, const char *name)
+{
+	return json_string_value(json_object_get(g->settings, name));
+}
+
+static enum exits parse_share(struct gateway *g)
+{
+	const char *expires = option(g, "expires"), *why = "it must be at least 1 second";
+	const char *certificate = option(g, "cert") ? option(g, "cert") : g->own_certificate;
+	const json_t *names = json_object_get(g->settings, "folders");
+	uint64_t ms = LOGIN_MS;
+
 	if (expires && (!values_duration(expires, VALUES_NO_UNIT, &ms, &why) || ms < VALUES_SECOND))
 		return client_fail(EXIT_USAGE, "invalid --expires \"%s\": %s", expires, why);
-	*ret = (struct web_access_share){
-		.folders = call->args,
-		.count = call->count,
-		.uploads = command_flag(call, "uploads") || command_flag(call, "edit"),
-		.edits = command_flag(call, "edit"),
-		.links = command_flag(call, "links"),
-		.password_file = command_value(call, "password-file"),
-		.certificate_file = command_value(call, "cert"),
-		.key_file = command_value(call, command_flag(call, "key") ? "key" : "cert"),
+	g->share = (struct web_access_share){
+		.folders = (const char **)calloc(json_array_size(names) + 1, sizeof(char *)),
+		.uploads = option(g, "uploads") || option(g, "edit"),
+		.edits = option(g, "edit"),
+		.links = option(g, "links"),
+		.password_file = option(g, "password-file"),
+		.certificate_file = certificate,
+		.key_file = option(g, "key") ? option(g, "key") : certificate,
 		.login_ms = (int64_t)ms};
-	if (trust && !command_flag(call, "proxy"))
-		return command_misuse(call->command, "--trust needs --proxy");
-	if (trust && (!http_syntax_network(trust, &ret->trusted) || !ret->trusted.bits))
+	if (!g->share.folders)
+		return client_fail(EXIT_FAILED, "out of memory");
+	while (json_is_string(json_array_get(names, (size_t)g->share.count))) {
+		g->share.folders[g->share.count] =
+			json_string_value(json_array_get(names, (size_t)g->share.count));
+		g->share.count++;
+	}
+	return EXIT_DONE;
+}
+
+static enum exits parse_proxy(struct gateway *g)
+{
+	const char *url = option(g, "proxy"), *trust = option(g, "trust");
+	const char *host =
+		strncasecmp(url, SCHEME, strlen(SCHEME)) == 0 ? url + strlen(SCHEME) : "";
+	size_t len = strcspn(host, "/?#");
+
+	if (option(g, "cert"))
+		return client_fail(EXIT_USAGE, "--cert cannot be combined with --proxy");
+	if (trust && (!http_syntax_network(trust, &g->share.trusted) || !g->share.trusted.bits))
 		return client_fail(EXIT_USAGE,
 				   "invalid --trust \"%s\": give the proxy's IP address, or its "
 				   "network as in 172.18.0.0/16",
 				   trust);
+	if (!len || len >= HTTP_SYNTAX_HOST_MAX)
+		return client_fail(EXIT_USAGE,
+				   "invalid --proxy \"%s\": give the address that browsers use, as "
+				   "in https://files.example.org",
+				   url);
+	if (!http_syntax_is_loopback(g->host) && !trust)
+		return client_fail(EXIT_USAGE,
+				   "cannot listen on %s without TLS. With --proxy, listen on "
+				   "127.0.0.1, or name the proxy with --trust.",
+				   g->host);
+	if (len > 4 && strncmp(host + len - 4, ":443", 4) == 0)
+		len -= 4;
+	(void)snprintf(g->origin, sizeof(g->origin), SCHEME "%.*s", (int)len, host);
+	g->share.proxy_origin = g->origin;
 	return EXIT_DONE;
 }
 
-[[noreturn]] static void run_child(struct web_server_options options, int fd)
+static enum exits read_certificate(struct gateway *g)
+{
+	enum exits x = prompt_file(g->share.certificate_file, NULL, &g->certificate);
+
+	if (!x)
+		x = prompt_file(g->share.key_file, NULL, &g->key);
+	if (x)
+		return x;
+	g->server.certificate = (const char *)g->certificate.at;
+	g->server.key = (const char *)g->key.at;
+	assert(g->server.certificate && g->server.key);
+	if (gateway_certificate_fits(g->server.certificate, g->server.key))
+		return EXIT_DONE;
+	return client_fail(EXIT_FAILED,
+			   "the certificate or its key is invalid. Both must be in PEM format and "
+			   "belong together, and the key must have no passphrase.");
+}
+
+/* Check the settings, and open the socket.  Call release() afterwards in any case. */
+static enum exits prepare(struct gateway *g)
+{
+	const char *address = field_text(g->settings, "listen");
+	uint64_t port = 0;
+
+	memcpy(g->host, WEB_ACCESS_HOST, sizeof(WEB_ACCESS_HOST));
+	g->server = (struct web_server_options){.host = g->host, .share = &g->share};
+	if (!http_syntax_address(address, g->host, &port))
+		return client_fail(EXIT_USAGE,
+				   "invalid --listen \"%s\": give a port, or an address and a port "
+				   "as in 0.0.0.0:27184 or [::]:27184",
+				   address);
+	if (option(g, "trust") && !option(g, "proxy"))
+		return client_fail(EXIT_USAGE, "--trust needs --proxy");
+	if (option(g, "key") && !option(g, "cert"))
+		return client_fail(EXIT_USAGE, "--key needs --cert");
+	enum exits x = parse_share(g);
+
+	if (!x && option(g, "proxy"))
+		x = parse_proxy(g);
+	else if (!x && g->share.certificate_file)
+		x = read_certificate(g);
+	return x ? x : http_listen(g->host, (unsigned)port, &g->server.socket);
+}
+
+static void release(struct gateway *g)
+{
+	prompt_erase(&g->certificate);
+	prompt_erase(&g->key);
+	free((void *)g->share.folders);
+}
+
+enum exits web_listen_check(const json_t *settings)
+{
+	struct gateway g = {.settings = settings};
+	const enum exits x = prepare(&g);
+
+	if (!x)
+		(void)close(g.server.socket.fd);
+	release(&g);
+	return x;
+}
+
+/* ---- the two processes ---- */
+
+/* The supervisor learns from the end of standard output that the gateway listens. */
+static void release_supervisor(const struct gateway *g)
+{
+	if (g->is_lasting)
+		(void)dup2(STDIN_FILENO, STDOUT_FILENO);
+}
+
+[[noreturn]] static void run_child(struct gateway *g, int fd)
 {
 	caller_give_up_rights();
-	options.gate_fd = fd;
+	g->server.gate_fd = fd;
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-	/* The parent sends a byte once it has found the password. */
-	_exit(read(fd, &(char){0}, 1) == 1 ? (int)output_finish(web_server_run(&options))
+	release_supervisor(g);
+	/* The parent sends a byte once it is ready. */
+	_exit(read(fd, &(char){0}, 1) == 1 ? (int)output_finish(web_server_run(&g->server))
 					   : EXIT_FAILED);
+}
+
+/* Make the gateway known to commands, for as long as this process runs. */
+static void enter_in_list(const struct gateway *g)
+{
+	const struct web_access_share *share = &g->share;
+	json_auto_t *entry = json_pack("{s:s, s:i, s:O, s:b, s:b, s:b, s:b, s:s*}", "host", g->host,
+				       "port", (int)g->server.socket.port, "folders",
+				       json_object_get(g->settings, "folders"), "uploads",
+				       share->uploads, "edits", share->edits, "links", share->links,
+				       "lasting", g->is_lasting, "proxy", option(g, "proxy"));
+	auto_free char *file = share->password_file ? realpath(share->password_file, NULL) : NULL;
+
+	if (share->password_file)
+		field_set_text(entry, "password_file", file ? file : share->password_file);
+	if (g->server.certificate)
+		(void)json_object_update_new(entry,
+					     gateway_certificate_describe(g->server.certificate));
+	if (g->own_certificate) /* A phone may be unable to look up the host's name. */
+		(void)json_object_del(entry, "name");
+	if (gateway_list_enter(entry) < 0)
+		output_warn("cannot record the gateway's address, so commands will not find it");
 }
 
 /* Pass calls to the gate, and signals to the child, until the child ends. */
@@ -99,9 +252,9 @@ static void run_parent(const struct web_access_share *share, pid_t child, struct
 	}
 }
 
-static enum exits serve(const struct web_server_options *options)
+static enum exits serve(struct gateway *g)
 {
-	const char *file = options->share->password_file;
+	const char *file = g->share.password_file;
 	const sigset_t signals = http_signals();
 	int ends[2];
 
@@ -115,16 +268,20 @@ static enum exits serve(const struct web_server_options *options)
 		return client_fail(EXIT_FAILED, "cannot start the listener: %s", strerror(errno));
 	(void)close(ends[child != 0]);
 	if (!child)
-		run_child(*options, ends[1]);
+		run_child(g, ends[1]);
+	(void)close(g->server.socket.fd);
 	struct ctl channel = {.fd = ends[0], .passed = -1, .is_server = true};
-	const bool has_password = web_password_key(file, &(struct hash){0});
+	const bool may_serve = g->is_lasting || web_password_key(file, &(struct hash){0});
 
-	if (has_password)
-		run_parent(options->share, child, &channel, signal_fd);
+	if (may_serve) {
+		enter_in_list(g);
+		release_supervisor(g);
+		run_parent(&g->share, child, &channel, signal_fd);
+	}
 	(void)kill(child, SIGKILL); /* this does not change the status of one that has exited */
 	const int code = program_wait(child);
 
-	if (!has_password)
+	if (!may_serve)
 		return client_fail(
 			EXIT_REFUSED,
 			"cannot listen: no password is set. Run: peerfs web password%s%s",
@@ -134,73 +291,46 @@ static enum exits serve(const struct web_server_options *options)
 	_exit(code); /* the child has printed the result, and the gate may still have threads */
 }
 
-static enum exits serve_behind_proxy(const char *url, struct web_server_options options,
-				     struct web_access_share share)
+static enum exits run(struct gateway *g)
 {
-	const char *host =
-		strncasecmp(url, SCHEME, strlen(SCHEME)) == 0 ? url + strlen(SCHEME) : "";
-	size_t len = strcspn(host, "/?#");
-	char origin[HTTP_SYNTAX_HOST_MAX + sizeof(SCHEME)];
+	enum exits x = prepare(g);
 
-	if (!len || len >= HTTP_SYNTAX_HOST_MAX)
-		return client_fail(EXIT_USAGE,
-				   "invalid --proxy \"%s\": give the address that browsers use, as "
-				   "in https://files.example.org",
-				   url);
-	if (!http_syntax_is_loopback(options.host) && !share.trusted.bits)
-		return client_fail(EXIT_USAGE,
-				   "cannot listen on %s without TLS. With --proxy, listen on "
-				   "127.0.0.1, or name the proxy with --trust.",
-				   options.host);
-	if (len > 4 && strncmp(host + len - 4, ":443", 4) == 0)
-		len -= 4;
-	(void)snprintf(origin, sizeof(origin), SCHEME "%.*s", (int)len, host);
-	share.proxy_origin = origin;
-	options.share = &share;
-	return serve(&options);
+	assert(x || g->server.certificate || g->share.proxy_origin);
+	if (!x)
+		x = serve(g);
+	release(g);
+	return x;
 }
 
-static enum exits serve_with_tls(const char *certificate_file, const char *key_file,
-				 struct web_server_options options)
+static enum exits check_command_line(const struct call *call)
 {
-	struct wr certificate = {0}, key = {0};
-	enum exits x = prompt_file(certificate_file, NULL, &certificate);
+	struct located folder;
 
-	if (!x)
-		x = prompt_file(key_file ? key_file : certificate_file, NULL, &key);
-	options.certificate = (const char *)certificate.at;
-	options.key = (const char *)key.at;
-	assert(x || options.certificate);
-	if (!x)
-		x = serve(&options);
-	prompt_erase(&certificate);
-	prompt_erase(&key);
-	return x;
+	if (!command_flag(call, "proxy") && !command_flag(call, "cert"))
+		return command_misuse(
+			call->command,
+			"--listen needs TLS: give either --cert and --key, or --proxy");
+	if (!call->count)
+		return command_misuse(call->command, "--listen needs the folders to serve");
+	for (int i = 0; i < call->count; i++)
+		if (!locate_by_name(call->args[i], &folder))
+			return client_fail(EXIT_NO_SUCH,
+					   "there is no folder named \"%s\". To list the folders, "
+					   "run: peerfs status",
+					   call->args[i]);
+	return EXIT_DONE;
 }
 
 enum exits web_listen_run(const struct call *call)
 {
-	const char *address = command_value(call, "listen"), *proxy = command_value(call, "proxy");
-	const char *certificate = command_value(call, "cert"), *key = command_value(call, "key");
-	char host[HTTP_SYNTAX_HOST_MAX] = WEB_ACCESS_HOST;
-	struct web_access_share share = {.count = 0};
-	uint64_t port = 0;
+	json_auto_t *settings = web_listen_settings(call);
+	const enum exits x = check_command_line(call);
 
-	if (!http_syntax_address(address, host, &port))
-		return client_fail(EXIT_USAGE,
-				   "invalid --listen \"%s\": give a port, or an address and a port "
-				   "as in 0.0.0.0:27184 or [::]:27184",
-				   address);
-	if (proxy ? certificate || key : !certificate)
-		return command_misuse(
-			call->command,
-			"--listen needs TLS: give either --cert and --key, or --proxy");
-	const enum exits x = parse_share(call, &share);
-	const struct web_server_options options = {
-		.host = host, .port = (unsigned)port, .share = &share};
+	return x ? x : run(&(struct gateway){.settings = settings});
+}
 
-	if (x)
-		return x;
-	return proxy ? serve_behind_proxy(proxy, options, share)
-		     : serve_with_tls(certificate, key, options);
+enum exits web_listen_run_lasting(const json_t *settings, const char *own_certificate)
+{
+	return run(&(struct gateway){
+		.settings = settings, .own_certificate = own_certificate, .is_lasting = true});
 }

@@ -302,7 +302,7 @@ enum exits web_server_run(const struct web_server_options *options)
 		return client_fail(EXIT_FAILED, "cannot create an event: %s", strerror(errno));
 	web_access_random(web.access.token);
 	web_access_random(web.code);
-	const enum exits x = http_start(options->host, options->port, &service, &server);
+	const enum exits x = http_serve(options->socket, &service, &server);
 
 	if (x)
 		return x;

@@ -7,7 +7,7 @@
 
 struct web_server_options {
 	const char *host;
-	unsigned port; /* 0: a free one */
+	struct http_socket socket; /* which listens on that host; the server takes it over */
 	unsigned idle_seconds; /* as in http_wait() */
 	bool only_print; /* print the link instead of opening a browser */
 	const struct web_access_share *share; /* NULL for the local page */

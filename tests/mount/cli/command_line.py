@@ -158,6 +158,8 @@ def json_everywhere(make):
         ask(a, *words.split())
     ask(a, "web", "password", typed="long enough")
     assert ask(a, "create", "docs", a.dir)["ok"]
+    assert ask(a, "web", "on", "docs", "--listen", "127.0.0.1:0")["folders"] == ["docs"]
+    ask(a, "web", "off")
     assert ask(a, "ignore", "apply", "docs")["entries"] == []
     invitation = ask(a, "invite", "docs", "--print", "--uses", "2", "--expires", "1w")
     assert (invitation["uses"], invitation["valid_seconds"]) == (2, 7 * 86400)

@@ -7,6 +7,7 @@ UNIT_TESTS += \
 	tests/unit/cli/test_no_space \
 	tests/unit/cli/test_fix \
 	tests/unit/cli/test_full_copy \
+	tests/unit/cli/test_gateway \
 	tests/unit/cli/test_http \
 	tests/unit/cli/test_lingering \
 	tests/unit/cli/test_own_question \
@@ -32,6 +33,7 @@ tests_unit_cli_test_digest_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_digest_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_usec,--wrap=desktop_notify
 tests_unit_cli_test_fix_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_full_copy_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_gateway_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_http_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_lingering_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_own_question_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)

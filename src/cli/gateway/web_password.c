@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: MIT
 /*
- * web_password.c - the password of --listen, and the limits on guesses
+ * web_password.c - the shared password, and the limits on guesses
  *
  * The file has one line, the Argon2id hash with its random salt.  It is read for each request, so a
  * new password ends all logins at once.  Blanks around a password do not count, because editors
  * and phone keyboards add them.
  */
-#include "cli/web/web_password.h"
+#include "cli/gateway/web_password.h"
 #include "base/hash.h"
 #include "base/ratelimit.h"
 #include "base/text.h"
 #include "cli/client/client.h"
 #include "cli/client/prompt.h"
+#include "cli/gateway/web_state.h"
 #include "cli/http/http_syntax.h"
 #include "cli/term/output.h"
-#include "cli/web/web_state.h"
 #include "os/caller.h"
 #include "os/clock.h"
 #include "os/fdio.h"
@@ -24,7 +24,6 @@
 #include <pthread.h>
 #include <sodium.h>
 
-#define FILE_NAME "web-password"
 #define CHARACTERS_MIN 8
 #define HASH_PASSES 4
 #define HASH_MEMORY (16U << 20) /* a NAS has little */
@@ -78,7 +77,7 @@ static enum exits store(const char *path, struct bytes password)
 	caller_use_rights(path && client_is_roots(path));
 	auto_fd dir = open_directory(path, true);
 	const enum err e = dir < 0 ? fdio_errno(errno)
-				   : fdio_replace(dir, path ? basename(path) : FILE_NAME,
+				   : fdio_replace(dir, path ? basename(path) : WEB_PASSWORD_FILE,
 						  bytes_text(hash), 0600);
 
 	caller_use_rights(false);
@@ -131,7 +130,7 @@ static bool load(const char *path, char ret[crypto_pwhash_STRBYTES], struct hash
 {
 	caller_use_rights(path && caller_owns(path));
 	auto_fd dir = open_directory(path, false);
-	auto_fd fd = openat(dir, path ? basename(path) : FILE_NAME, O_RDONLY | O_CLOEXEC);
+	auto_fd fd = openat(dir, path ? basename(path) : WEB_PASSWORD_FILE, O_RDONLY | O_CLOEXEC);
 	size_t len = 0;
 
 	caller_use_rights(false);

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-/* web_password.h - the password of --listen, and the limits on guesses */
+/* web_password.h - the shared password, and the limits on guesses */
 #ifndef WEB_PASSWORD_H
 #define WEB_PASSWORD_H
 
 #include "base/ids.h"
 #include "config/exits.h"
+
+#define WEB_PASSWORD_FILE "web-password" /* in the data directory */
 
 /* In all of these, path is the file with the hash, or NULL for that of the device. */
 

@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: MIT
+libcli_a_SOURCES += \
+	src/cli/gateway/gateway_address.c src/cli/gateway/gateway_address.h \
+	src/cli/gateway/gateway_certificate.c src/cli/gateway/gateway_certificate.h \
+	src/cli/gateway/gateway_list.c src/cli/gateway/gateway_list.h \
+	src/cli/gateway/gateway_status.c src/cli/gateway/gateway_status.h \
+	src/cli/gateway/gateway_switch.c src/cli/gateway/gateway_switch.h \
+	src/cli/gateway/web_password.c src/cli/gateway/web_password.h \
+	src/cli/gateway/web_state.c src/cli/gateway/web_state.h

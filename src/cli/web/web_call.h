@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * web_call.h - a call that the gate has received, and what a login may do
+ *
+ * A login has an id of WEB_CALL_LOGIN_LEN hexadecimal digits.  It was made either with the shared
+ * password, or for one person.
+ */
+#ifndef PEERFS_WEB_CALL_H
+#define PEERFS_WEB_CALL_H
+
+#include "cli/web/web_access.h"
+
+#define WEB_CALL_LOGIN_LEN 16
+#define WEB_CALL_PASSWORD "0000000000000000" /* a login that ends only with the password */
+
+struct web_call {
+	const struct web_backend *backend; /* leads to the daemon */
+	const struct web_access *access;
+	const char *method, *credential;
+	json_t *parameters;
+	int fd; /* or -1 */
+	bool has_password;
+	struct hash key; /* of the password; without one, it is random */
+	struct hash own_key; /* see web_state_own_key() */
+	char login[WEB_CALL_LOGIN_LEN + 1]; /* the one whose token is the credential, or "" */
+};
+
+/* Return true if a login was made for one person. */
+bool web_call_is_personal(const char *login);
+
+/* Return the key of a login's signatures and records. */
+const struct hash *web_call_key(const struct web_call *call, const char *login);
+
+/*
+ * Decide whether a login may read a path now, or write to it.  The gateway's options are left to
+ * the caller.  Returns EXIT_NO_SUCH if the login has ended or lacks that right, and EXIT_NO_DAEMON
+ * if that cannot be known now.
+ */
+enum exits web_call_may(const struct web_call *call, const char *login, const char *path,
+			bool writes);
+
+#endif
