@@ -15,6 +15,7 @@
 #include "cli/members/leave/leaving.h"
 #include "cli/members/offering.h"
 #include "cli/members/paper/paper_command.h"
+#include "cli/members/person_name.h"
 #include "cli/members/recovery/bucket_recovery.h"
 #include "cli/members/recovery/sheet.h"
 #include "cli/members/recovery/sheet_restore.h"
@@ -43,8 +44,10 @@ static enum exits cancelled(void)
 
 static bool has_name_or_id(const json_t *member, const char *device)
 {
+	const char *id = strncmp(device, "id/", 3) == 0 ? device + 3 : device;
+
 	return strcmp(field_text(member, "name"), device) == 0 ||
-	       bytes_prefix(bytes_text(field_text(member, "device")), bytes_text(device));
+	       bytes_prefix(bytes_text(field_text(member, "device")), bytes_text(id));
 }
 
 /* Describe the folders that a command applies to: the one given, or all that have the device, under
@@ -170,23 +173,48 @@ static enum exits change_member(const struct call *call, const char *role, const
 	return x;
 }
 
-static enum exits run_role(const struct call *call)
+static enum exits set_role(const struct call *call)
 {
-	const enum exits x = whole_folder_confirm(call, 2);
-
-	return x ? x : change_member(call, call->args[1], command_arg(call, 2), false);
+	return change_member(call, call->args[1], command_arg(call, 2), false);
 }
 
-static enum exits run_label(const struct call *call)
+static enum exits run_role(const struct call *call)
+{
+	static const struct person_command role = {
+		.run = set_role, .folder_index = 2, .needs_one_folder = true};
+	const enum exits x = whole_folder_confirm(call, 2);
+
+	return x ? x : person_name_run(call, &role);
+}
+
+static enum exits set_label(const struct call *call)
 {
 	return person_label(call->args[0], call->args[1], command_arg(call, 2));
 }
 
+static enum exits run_label(const struct call *call)
+{
+	return person_name_run(call, &(struct person_command){.run = set_label, .folder_index = 2});
+}
+
+static enum exits set_date(const struct call *call)
+{
+	const enum exits x = until_set(call->args[0], call->args[1], command_arg(call, 2));
+
+	if (!x || x == EXIT_PARTLY)
+		person_name_mention_others(call->args[0], command_arg(call, 2), "until",
+					   call->args[1]);
+	return x;
+}
+
 static enum exits run_until(const struct call *call)
 {
-	const enum exits x = whole_folder_confirm(call, 2);
+	static const struct person_command until = {.run = set_date, .folder_index = 2};
+	enum exits x = whole_folder_confirm(call, 2);
 
-	return x ? x : until_set(call->args[0], call->args[1], command_arg(call, 2));
+	if (!x) /* An invalid date is reported once, and not for each computer. */
+		x = until_parse(call->args[1], &(int64_t){0});
+	return x ? x : person_name_run(call, &until);
 }
 
 static void print_approval(const json_t *answer)
@@ -208,23 +236,29 @@ static void print_approval(const json_t *answer)
 	}
 }
 
-static enum exits run_approve(const struct call *call)
+static enum exits approve(const struct call *call)
 {
 	json_auto_t *answer = NULL;
-	enum exits x = whole_folder_confirm(call, 1);
-
-	if (x)
-		return x;
-	x = client_once(
+	const enum exits x = client_once(
 		false, "approve",
 		json_pack("{s:s, s:s*}", "device", call->args[0], "folder", command_arg(call, 1)),
 		&answer);
+
 	if (x)
 		return x;
 	request_print(answer, print_approval);
 	if (field_flag(answer, "owner_key") && !leftovers_trust_paper(field_text(answer, "device")))
 		return EXIT_PARTLY;
 	return EXIT_DONE;
+}
+
+static enum exits run_approve(const struct call *call)
+{
+	static const struct person_command each = {
+		.run = approve, .folder_index = 1, .due = "doubtful"};
+	const enum exits x = whole_folder_confirm(call, 1);
+
+	return x ? x : person_name_run(call, &each);
 }
 
 static void warn_about_folder(const char *device, const json_t *folder)
@@ -280,10 +314,21 @@ static void warn_about_last_copies(const char *device, const char *folder)
 	json_decref(answer);
 }
 
+/* Name the computers that stay, of a person who is called like the device.  Returns x. */
+static enum exits end_removal(const struct call *call, enum exits x)
+{
+	if (!x || x == EXIT_PARTLY || x == EXIT_NO_SUCH)
+		person_name_mention_others(call->args[0], command_arg(call, 1), call->command->name,
+					   NULL);
+	return x;
+}
+
 static enum exits run_revoke(const struct call *call)
 {
+	json_auto_t *found = person_name_find(call->args[0], command_arg(call, 1));
+
 	(void)whole_folder_warn(call, 1);
-	if (command_flag(call, "person"))
+	if (command_flag(call, "person") || person_name_is_person(found, true))
 		return person_revoke(&(struct person_removal){
 			.person = call->args[0],
 			.folder = command_arg(call, 1),
@@ -297,7 +342,7 @@ static enum exits run_revoke(const struct call *call)
 		"A revoked device keeps the files that it has, but can neither read nor make\n"
 		"later changes. It needs a new invitation to come back.");
 
-	return x ? x : change_member(call, NULL, command_arg(call, 1), false);
+	return x ? x : end_removal(call, change_member(call, NULL, command_arg(call, 1), false));
 }
 
 /* Nothing can be fetched from a device that is off, or whose access has ended.  Returns true if the
@@ -326,24 +371,31 @@ static bool confirm_loss(const char *device, const char *folder)
 	return confirm("Retire \"%s\", and give up those files?", field_text(answer, "name"));
 }
 
-static enum exits run_retire(const struct call *call)
+static enum exits retire(const struct call *call)
 {
 	const char *folder = command_arg(call, 1);
 	bool has_begun = false;
 
-	(void)whole_folder_warn(call, 1);
 	if (command_flag(call, "force"))
-		return change_member(call, NULL, folder, false);
+		return end_removal(call, change_member(call, NULL, folder, false));
 	if (confirm_is_typed() && !confirm_loss(call->args[0], folder))
 		return cancelled();
 	const enum exits x = last_copies_fetch(call->args[0], folder, &has_begun);
 
-	return x ? x : change_member(call, NULL, folder, has_begun);
+	return x ? x : end_removal(call, change_member(call, NULL, folder, has_begun));
+}
+
+static enum exits run_retire(const struct call *call)
+{
+	static const struct person_command each = {
+		.run = retire, .folder_index = 1, .removes = true};
+
+	(void)whole_folder_warn(call, 1);
+	return person_name_run(call, &each);
 }
 
 static enum exits decide_changes(const struct call *call, bool accept, json_t *take_at)
 {
-	(void)whole_folder_warn(call, 1);
 	return request_and_print(take_at ? "decide_at" : "decide",
 				 json_pack("{s:s, s:b, s:s*, s:o*}", "device", call->args[0],
 					   "accept", accept, "folder", command_arg(call, 1), "at",
@@ -402,14 +454,8 @@ static bool names_only_an_offer(const char *word)
 	return false;
 }
 
-static enum exits run_accept(const struct call *call)
+static enum exits accept_changes(const struct call *call)
 {
-	if (names_only_an_offer(call->args[0]))
-		return client_fail(
-			EXIT_NO_SUCH,
-			"\"%s\" is an offered folder, not a device. To accept the offer, "
-			"run: peerfs join --offer %s",
-			call->args[0], output_quote(call->args[0]));
 	bool saved;
 	enum exits x = find_saved_edits(call, &saved);
 
@@ -420,6 +466,21 @@ static enum exits run_accept(const struct call *call)
 				      "and accepting applies them a second time. To find displaced "
 				      "work, run: peerfs conflicts\n");
 	return x ? x : decide_changes(call, true, NULL);
+}
+
+static enum exits run_accept(const struct call *call)
+{
+	static const struct person_command each = {
+		.run = accept_changes, .folder_index = 1, .due = "acceptable"};
+
+	if (names_only_an_offer(call->args[0]))
+		return client_fail(
+			EXIT_NO_SUCH,
+			"\"%s\" is an offered folder, not a device. To accept the offer, "
+			"run: peerfs join --offer %s",
+			call->args[0], output_quote(call->args[0]));
+	(void)whole_folder_warn(call, 1);
+	return person_name_run(call, &each);
 }
 
 static enum exits reject_event(const struct call *call, const char *at)
@@ -437,7 +498,7 @@ static enum exits reject_event(const struct call *call, const char *at)
 	return x ? x : decide_changes(call, false, json_integer(at_ms));
 }
 
-static enum exits run_reject(const struct call *call)
+static enum exits reject_changes(const struct call *call)
 {
 	if (command_value(call, "at"))
 		return reject_event(call, command_value(call, "at"));
@@ -452,6 +513,15 @@ static enum exits run_reject(const struct call *call)
 					     "changes are held back, all of them are set aside, "
 					     "including later work.");
 	return x ? x : decide_changes(call, false, NULL);
+}
+
+static enum exits run_reject(const struct call *call)
+{
+	static const struct person_command each = {
+		.run = reject_changes, .folder_index = 1, .due = "rejectable"};
+
+	(void)whole_folder_warn(call, 1);
+	return person_name_run(call, &each);
 }
 
 static enum exits run_leave(const struct call *call)

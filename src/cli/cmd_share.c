@@ -181,8 +181,11 @@ static enum exits offer(const struct call *call, struct share_request *share, in
 		x = settle_offer(share, computers);
 	if (x)
 		return x;
-	for (size_t i = 0; i < json_array_size(computers); i++)
+	for (size_t i = 0; i < json_array_size(computers); i++) {
 		field_set_signed(json_array_get(computers, i), "until_ms", until_ms);
+		field_set_flag(json_array_get(computers, i), "unlimited",
+			       command_flag(call, "until") && !until_ms);
+	}
 	x = offering_send_all(folders, computers);
 	if (!x)
 		until_announce(folders, until_ms);

@@ -4,6 +4,7 @@
 #include "base/escape.h"
 #include "cli/client/locate.h"
 #include "cli/commands.h"
+#include "cli/status/wording.h"
 
 /* Print a candidate if it starts with what has been typed.  Names come from other devices, so one
  * that could not be shown as it is, or that looks like a directive, is left out. */
@@ -97,6 +98,8 @@ static void offer_devices(const char *typed)
 
 		if (name)
 			offer(typed, bytes_text(name), "device");
+		if (wording_person(member)[0])
+			offer(typed, bytes_text(wording_person(member)), "person");
 	}
 	json_decref(answer);
 }

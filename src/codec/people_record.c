@@ -122,6 +122,19 @@ void people_record_encode(struct wr *w, const struct people_record *p)
 	}
 }
 
+static int fold_case(char c)
+{
+	return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
+}
+
+bool people_record_is_same_person(const char *a, const char *b)
+{
+	for (; fold_case(*a) == fold_case(*b); a++, b++)
+		if (!*a)
+			return true;
+	return false;
+}
+
 /* The proof for the issuer is also keyed with the secret, but its input has another length. */
 static void derive_pair(const uint8_t secret[KEY_LEN], struct sign_pair *ret)
 {

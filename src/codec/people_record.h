@@ -42,6 +42,9 @@ struct people_record {
 enum err people_record_decode(struct bytes from, struct people_record *ret) MUST_USE;
 void people_record_encode(struct wr *w, const struct people_record *p);
 
+/* Return true if two labels name one person.  The case of ASCII letters does not matter. */
+bool people_record_is_same_person(const char *a, const char *b);
+
 /* Return the public key that is derived from an invitation's secret. */
 struct device_id people_record_key(const uint8_t secret[KEY_LEN]);
 

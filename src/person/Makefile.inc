@@ -10,4 +10,5 @@ libcore_a_SOURCES += \
 	src/person/recovery.c src/person/recovery.h \
 	src/person/revocations.c src/person/revocations.h \
 	src/person/colleagues.c src/person/colleagues.h \
+	src/person/persons.c src/person/persons.h \
 	src/person/coverage.c src/person/coverage.h

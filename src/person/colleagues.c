@@ -22,20 +22,6 @@ static bool is_disowned(const struct mine *m, const struct device_id *device)
 	return false;
 }
 
-static int fold_case(char c)
-{
-	return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
-}
-
-/* Compare labels as "revoke --person" does. */
-static bool is_same_person(const char *a, const char *b)
-{
-	for (; fold_case(*a) == fold_case(*b); a++, b++)
-		if (!*a)
-			return true;
-	return false;
-}
-
 /* Return true if one of the user's computers has this label in a folder. */
 static bool is_own_label(const struct mine *m, const struct membership *folder, const char *person)
 {
@@ -44,7 +30,8 @@ static bool is_own_label(const struct mine *m, const struct membership *folder, 
 
 		if (seat->label.is_default) /* Two people may both call a computer "laptop". */
 			continue;
-		if (is_same_person(seat->label.person, person) && mine_includes(m, &seat->device))
+		if (people_record_is_same_person(seat->label.person, person) &&
+		    mine_includes(m, &seat->device))
 			return true;
 	}
 	return false;

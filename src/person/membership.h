@@ -17,6 +17,7 @@ struct membership_seat { /* a present or former member */
 	bool is_key; /* a recovery key, and no computer */
 	struct device_id admitted_by; /* most recently; the founder has admitted itself */
 	struct people_label label;
+	int64_t until_ms; /* its last day, or 0.  The caller of membership_read() sets it. */
 };
 
 struct membership_removal { /* a revocation or retirement that no recovery has undone */

@@ -31,6 +31,7 @@ enum recovery_answer {
 struct recovery_member { /* a present member, or a former one that can return */
 	struct device_id device;
 	char name[MEMBER_NAME_MAX + 1];
+	char person[MEMBER_NAME_MAX + 1]; /* empty if it is unknown; not set by recovery_list() */
 	enum role role; /* that it has if it is kept */
 	bool is_member;
 	bool is_key; /* a recovery key, which never connects */

@@ -5,7 +5,9 @@
 #include "cli/client/locate.h"
 #include "cli/client/peek.h"
 #include "cli/client/settings.h"
+#include "cli/members/person_name.h"
 #include "cli/mounts/offer_hook.h"
+#include "cli/status/show_dates.h"
 #include "cli/status/show_offers.h"
 #include "cli/status/wording.h"
 #include "cli/term/confirm.h"
@@ -198,21 +200,69 @@ enum exits offering_set_own(const char *device, bool is_own)
 
 /* ---- making offers ---- */
 
-static enum exits add_computer(struct bytes name, const char *role, json_t *computers)
+static enum exits add_computer(const char *word, const char *role, json_t *computers)
 {
-	char text[2 * HASH_LEN + sizeof("id/") + 1]; /* A name that is cut off matches nothing. */
 	json_auto_t *computer = NULL;
-
-	(void)snprintf(text, sizeof(text), "%.*s", (int)name.len, (const char *)name.at);
 	const enum exits x = client_once(
-		true, "computer", json_pack("{s:o}", "device", output_text(text)), &computer);
+		true, "computer", json_pack("{s:o}", "device", output_text(word)), &computer);
 
 	if (x)
 		return x;
 	if (role)
 		field_set_text(computer, "role", role);
-	(void)json_array_append(computers, computer);
+	if (!offering_lists(computers, field_text(computer, "device")))
+		(void)json_array_append(computers, computer);
 	return EXIT_DONE;
+}
+
+/* found is an answer of person_name_find(). */
+static enum exits add_person(const json_t *found, const char *role, json_t *computers)
+{
+	const char *person = field_text(found, "person");
+	const json_t *computer;
+	size_t i, count = 0;
+
+	json_array_foreach(json_object_get(found, "computers"), i, computer)
+	{
+		const char *id = field_text(computer, "device");
+
+		if (field_flag(computer, "former") || field_flag(computer, "self"))
+			continue;
+		if (!field_flag(computer, "offered")) {
+			output_warn(
+				"left out %s (id/%.16s): it was revoked, or not all folders say "
+				"that it belongs to %s",
+				field_text(computer, "name"), id, person);
+			continue;
+		}
+		const enum exits x = add_computer(id, role, computers);
+
+		if (x)
+			return x;
+		count++;
+	}
+	if (count)
+		return EXIT_DONE;
+	return client_fail(EXIT_NO_SUCH,
+			   "no computer of %s can get an offer. To list the members, run: peerfs "
+			   "devices",
+			   person);
+}
+
+static enum exits add_named(struct bytes name, const char *role, json_t *computers)
+{
+	char text[2 * HASH_LEN + sizeof("id/") + 1]; /* A name that is cut off matches nothing. */
+	json_auto_t *found = NULL;
+
+	(void)snprintf(text, sizeof(text), "%.*s", (int)name.len, (const char *)name.at);
+	const enum exits x = client_once(true, "status", json_pack("{s:b}", "only_version", true),
+					 NULL); /* This starts the daemon. */
+
+	if (x)
+		return x;
+	found = person_name_find(text, NULL);
+	return person_name_is_person(found, false) ? add_person(found, role, computers)
+						   : add_computer(text, role, computers);
 }
 
 enum exits offering_find(const char *typed, const char *role, json_t *computers)
@@ -226,7 +276,7 @@ enum exits offering_find(const char *typed, const char *role, json_t *computers)
 	for (const char *rest = typed;; rest++) {
 		rest += strspn(rest, " ");
 		const struct bytes name = {(const uint8_t *)rest, strcspn(rest, ",")};
-		const enum exits x = add_computer(name, role, computers);
+		const enum exits x = add_named(name, role, computers);
 
 		rest += name.len;
 		if (x || !*rest)
@@ -290,6 +340,9 @@ static void say_offered(const json_t *answer)
 		output_say("offered \"%s\" to %s as %s%s", folder, name, role,
 			   field_flag(answer, "connected") ? ""
 							   : "; the offer waits until it connects");
+	if (field_flag(answer, "until_inherited"))
+		output_say("as in its other folders, its access will end on %s",
+			   show_dates_format(field_number(answer, "until_ms")).text);
 	if (field_is(answer, "role", "helper") && !field_flag(answer, "member") &&
 	    confirm_is_typed())
 		advise_helper(name, field_text(answer, "device"), folder);
@@ -308,9 +361,10 @@ static enum exits send_folder(const char *folder, const json_t *computers, json_
 		json_auto_t *answer = NULL;
 		const enum exits x =
 			client_once(true, until_ms ? "offer_until" : "offer",
-				    json_pack("{s:s, s:s, s:s, s:I}", "name", folder, "device",
+				    json_pack("{s:s, s:s, s:s, s:I, s:b}", "name", folder, "device",
 					      field_text(computer, "device"), "role",
-					      field_text(computer, "role"), "until_ms", until_ms),
+					      field_text(computer, "role"), "until_ms", until_ms,
+					      "unlimited", field_flag(computer, "unlimited")),
 				    &answer);
 
 		if (x) {

@@ -4,7 +4,8 @@
  *
  * An offer is an invitation that only one device can use, and that the daemon delivers
  * (daemon/rpc/offers).  A "computer" below is a JSON object with "device", "name" and "role",
- * and "until_ms" if its access is to end.
+ * and "until_ms" if its access is to end.  Otherwise the offer passes on the last day that the
+ * computer has in its other folders, unless "unlimited" is set.
  * These functions report their errors.
  */
 #ifndef PEERFS_OFFERING_H
@@ -52,7 +53,8 @@ enum exits offering_set_own(const char *device, bool is_own);
 
 /* ---- making offers ---- */
 
-/* Append the devices of a comma-separated list to an array of computers.  role may be NULL. */
+/* Append the devices and the persons' computers of a comma-separated list to an array of computers.
+ * role may be NULL. */
 enum exits offering_find(const char *typed, const char *role, json_t *computers);
 
 /* Return true if a computer from offering_find() is the user's own, or a helper, which cannot read.

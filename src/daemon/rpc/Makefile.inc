@@ -18,4 +18,5 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/entry_stamp.h \
 	src/daemon/rpc/last_path.c src/daemon/rpc/last_path.h \
 	src/daemon/rpc/candidates.c src/daemon/rpc/candidates.h \
+	src/daemon/rpc/person_devices.c src/daemon/rpc/person_devices.h \
 	src/daemon/rpc/databases.c src/daemon/rpc/databases.h

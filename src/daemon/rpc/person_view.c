@@ -17,6 +17,7 @@
 #include "person/colleagues.h"
 #include "person/mine_answers.h"
 #include "person/revocations.h"
+#include "replica/parts/core/node_dates.h"
 #include "replica/parts/peers/node_people.h"
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* I1; before any folder's lock */
@@ -34,6 +35,8 @@ static enum err read_folder(struct daemon *d, struct folder *f, struct membershi
 	const struct people *people = node_people_get(n);
 	const enum err e = people ? membership_read(ret, node_people_roster(n), people) : ERR_NOMEM;
 
+	for (size_t k = 0; k < ret->seats_count; k++)
+		ret->seats[k].until_ms = node_dates_until(n, &ret->seats[k].device);
 	ret->own_role = is_removed ? ROLE_NONE : node_role(n, &d->device.pub);
 	host_unlock(f->host);
 	return e;

@@ -2,15 +2,37 @@
 /* conflict_group.c - see conflict_group.h */
 #include "replica/plans/conflict_group.h"
 #include "replica/claims.h"
+#include "replica/parts/peers/node_people.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/doubled.h"
 #include "replica/tree/query/past.h"
+
+static void find_person(struct node *n, uint64_t writer, char ret[MEMBER_NAME_MAX + 1])
+{
+	const struct device_id device = node_author_device(n, writer);
+	const struct people *people = node_people_get(n);
+	const struct roster *r = node_people_roster(n);
+
+	ret[0] = '\0';
+	if (!people)
+		return;
+	const struct people_label label = roster_people_label_of(people, &device);
+
+	if (label.is_default)
+		return;
+	for (uint32_t k = 0; k < roster_count(r); k++)
+		if (roster_at(r, k)->role != ROLE_NONE &&
+		    strcmp(roster_at(r, k)->name, label.person) == 0)
+			return;
+	memcpy(ret, label.person, sizeof(label.person));
+}
 
 static struct conflict_author author_of(struct node *n, uint64_t writer)
 {
 	struct conflict_author author;
 
 	author.is_own = node_author(n, writer, author.name);
+	find_person(n, writer, author.person);
 	return author;
 }
 
@@ -46,6 +68,7 @@ static void add_member(struct conflict_group *g, struct node *n, const struct sh
 	const uint64_t writer = member->seen.version.inc ? member->seen.version.inc : entry->id.inc;
 
 	member->author.is_own = git_conflict_author(n, name, writer, member->author.name);
+	find_person(n, writer, member->author.person);
 	member->device = node_author_device(n, writer);
 	member->t = timestamp_of(n, member);
 	member->is_adopted = doubled_is_conflict(node_view(n), entry, &rival);

@@ -11,6 +11,7 @@
 struct conflict_author {
 	char name[MEMBER_NAME_MAX + 1];
 	bool is_own; /* it is this device */
+	char person[MEMBER_NAME_MAX + 1]; /* empty if it is unknown, or is a member's name */
 };
 
 struct conflict_member {

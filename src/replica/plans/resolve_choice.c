@@ -10,6 +10,7 @@
  *     has a rule for the first, because its files must all come from one side.
  */
 #include "replica/plans/resolve_choice.h"
+#include "codec/people_record.h"
 
 static struct resolve_choice choose(enum resolution resolution)
 {
@@ -36,7 +37,11 @@ static bool names_author(struct keep_option keep, const struct conflict_author *
 {
 	if (keep_option_is_side(keep))
 		return author->is_own == (keep.kind == KEEP_MINE);
-	return keep.kind == KEEP_NAMED && strcmp(keep.text, author->name) == 0;
+	if (keep.kind != KEEP_NAMED)
+		return false;
+	if (author->person[0] && people_record_is_same_person(keep.text, author->person))
+		return true;
+	return strcmp(keep.text, author->name) == 0;
 }
 
 /* A git repository is resolved only by side. */

@@ -5,6 +5,7 @@ UNIT_TESTS += \
 	tests/unit/person/test_mine \
 	tests/unit/person/test_paper \
 	tests/unit/person/test_paper_mine \
+	tests/unit/person/test_persons \
 	tests/unit/person/test_recovery
 
 HOME_FIXTURE = tests/unit/person/home.c tests/unit/person/home.h

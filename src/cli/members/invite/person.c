@@ -19,7 +19,7 @@
 #include "cli/term/output.h"
 #include "codec/member.h"
 #include "os/field.h"
-#include <strings.h>
+#include "person/persons.h"
 
 enum exits person_check_name(const char *name)
 {
@@ -94,7 +94,7 @@ static struct device_word word_for(const json_t *member)
 
 static bool is_for_person(const struct plan *p, const json_t *entry)
 {
-	return strcasecmp(field_text(entry, "person"), p->how->person) == 0;
+	return people_record_is_same_person(field_text(entry, "person"), p->how->person);
 }
 
 static bool is_admin(const struct plan *p, const char *device, const char *folder)
@@ -115,29 +115,23 @@ static bool is_in_scope(const struct plan *p, const json_t *member)
 	return !p->how->folder || field_is(member, "folder", p->how->folder);
 }
 
-enum owner { OWNER_OTHER, OWNER_UNSURE, OWNER_PERSON };
-
-static enum owner owner_of(const struct plan *p, const json_t *member)
+static enum persons_tie owner_of(const struct plan *p, const json_t *member)
 {
+	struct persons_labels labels = {.is_named_here = is_for_person(p, member)};
 	const json_t *other;
-	enum owner owner = OWNER_OTHER;
 	size_t i;
 
-	if (is_for_person(p, member))
-		return OWNER_PERSON;
+	labels.has_other_name_here = !labels.is_named_here && wording_person(member)[0];
 	json_array_foreach(p->members, i, other)
 	{
-		if (!is_for_person(p, other) ||
+		if (other == member || !is_for_person(p, other) ||
 		    !field_is(other, "device", field_text(member, "device")))
 			continue;
-		if (wording_person(member)[0]) /* This folder names another person. */
-			return OWNER_UNSURE;
-		/* The label's author could have revoked the device in this folder too. */
-		if (is_admin(p, field_text(other, "labelled_by"), field_text(member, "folder")))
-			return OWNER_PERSON;
-		owner = OWNER_UNSURE;
+		labels.is_named_elsewhere = true;
+		labels.is_named_by_admin |=
+			is_admin(p, field_text(other, "labelled_by"), field_text(member, "folder"));
 	}
-	return owner;
+	return persons_judge(labels);
 }
 
 static enum exits plan_invitations(struct plan *p, const char *folder)
@@ -169,7 +163,7 @@ static void plan_keys(struct plan *p, const json_t *former)
 	json_t *key;
 	size_t i;
 
-	if (owner_of(p, former) == OWNER_OTHER)
+	if (owner_of(p, former) == PERSONS_OTHER)
 		return;
 	json_array_foreach(p->members, i, key)
 	{
@@ -197,12 +191,12 @@ static enum exits make_plan(struct plan *p)
 		}
 		const enum exits x =
 			field_flag(member, "self") ? plan_invitations(p, folder) : EXIT_DONE;
-		const enum owner owner = owner_of(p, member);
+		const enum persons_tie owner = owner_of(p, member);
 
 		if (x)
 			return x;
-		is_known |= owner != OWNER_OTHER;
-		if (owner == OWNER_PERSON)
+		is_known |= owner != PERSONS_OTHER;
+		if (owner == PERSONS_HERS)
 			(void)json_array_append(p->targets, member);
 	}
 	if (is_known || json_array_size(p->invitations) || json_array_size(p->keys))
@@ -313,7 +307,7 @@ static enum exits check_result(const struct plan *p)
 		const char *folder = field_text(member, "folder");
 
 		if (!is_in_scope(p, member) || field_is(member, "role", "none") ||
-		    owner_of(p, member) == OWNER_OTHER)
+		    owner_of(p, member) == PERSONS_OTHER)
 			continue;
 		x = client_fail(
 			EXIT_PARTLY,
@@ -334,7 +328,7 @@ static bool is_unlabelled(const struct plan *p, const json_t *member, const json
 		return false;
 	if (field_flag(member, "sheet")) /* Those of the person's devices are named anyway. */
 		return false;
-	return !wording_person(member)[0] && owner_of(p, member) == OWNER_OTHER;
+	return !wording_person(member)[0] && owner_of(p, member) == PERSONS_OTHER;
 }
 
 static void name_unlabelled(const struct plan *p)

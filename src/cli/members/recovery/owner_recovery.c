@@ -42,6 +42,18 @@ static void add_to_scope(struct scope *scope, const struct owner_recovery *r)
 
 /* ---- listing ---- */
 
+/* people may be NULL. */
+static void read_persons(struct recovery_folder *folder, const struct people *people)
+{
+	for (uint32_t k = 0; people && k < folder->count; k++) {
+		struct recovery_member *m = &folder->at[k];
+		const struct people_label label = roster_people_label_of(people, &m->device);
+
+		if (!label.is_default)
+			memcpy(m->person, label.person, sizeof(m->person));
+	}
+}
+
 enum exits owner_recovery_list(struct owner_recovery *r, struct host *host,
 			       const struct device_id *key, const struct device_id *local)
 {
@@ -54,6 +66,7 @@ enum exits owner_recovery_list(struct owner_recovery *r, struct host *host,
 	const enum err e = recovery_list(node_people_roster(host_node(host)), needed,
 					 ARRAY_LEN(needed), &r->members);
 
+	read_persons(&r->members, node_people_get(host_node(host)));
 	host_unlock(host);
 	if (e)
 		return client_fail(EXIT_FAILED, "out of memory");
@@ -131,13 +144,10 @@ static enum exits find_named(struct folders all, struct bytes word, struct devic
 	return EXIT_DONE;
 }
 
-static enum exits decide_named(struct folders all, struct bytes word, bool keeps)
+static enum exits decide_device(struct folders all, const struct device_id *device, bool keeps)
 {
-	struct device_id device;
-	const enum exits x = find_named(all, word, &device);
-
-	for (const struct owner_recovery *r = all.at; !x && r < all.end; r++) {
-		struct recovery_member *c = recovery_find(&r->members, &device);
+	for (const struct owner_recovery *r = all.at; r < all.end; r++) {
+		struct recovery_member *c = recovery_find(&r->members, device);
 
 		if (!c)
 			continue;
@@ -146,7 +156,77 @@ static enum exits decide_named(struct folders all, struct bytes word, bool keeps
 					   c->name);
 		c->answer = keeps ? RECOVERY_KEEP : RECOVERY_DROP;
 	}
+	return EXIT_DONE;
+}
+
+static bool belongs_to(const struct recovery_member *c, struct bytes word)
+{
+	char person[MEMBER_NAME_MAX + 2]; /* A word that is cut off matches no label. */
+
+	(void)snprintf(person, sizeof(person), "%.*s", (int)word.len, (const char *)word.at);
+	return c->person[0] && people_record_is_same_person(c->person, person);
+}
+
+/* Return true if a word is a person's name, and no device's. */
+static bool is_person(struct folders all, struct bytes word)
+{
+	bool is_found = false;
+
+	for (const struct owner_recovery *r = all.at; r < all.end; r++) {
+		for (uint32_t k = 0; k < r->members.count; k++) {
+			if (is_named(&r->members.at[k], word))
+				return false;
+			is_found |= belongs_to(&r->members.at[k], word);
+		}
+	}
+	return is_found;
+}
+
+/* A computer of hers that was revoked long ago may be a thief's, so only one returns by her name.
+ */
+static enum exits check_returning(const struct recovery_member *c,
+				  const struct recovery_member **earlier)
+{
+	if (c->is_member)
+		return EXIT_DONE;
+	if (*earlier && !device_equal(&(*earlier)->device, &c->device))
+		return client_fail(
+			EXIT_USAGE,
+			"%s has several former computers, such as \"%s\" and \"%s\", and "
+			"one may have been stolen. Name those that are to return",
+			c->person, (*earlier)->name, c->name);
+	*earlier = c;
+	return EXIT_DONE;
+}
+
+static enum exits decide_person(struct folders all, struct bytes word, bool keeps)
+{
+	const struct recovery_member *returning = NULL;
+	enum exits x = EXIT_DONE;
+
+	for (const struct owner_recovery *r = all.at; r < all.end; r++) {
+		for (uint32_t k = 0; !x && k < r->members.count; k++) {
+			const struct recovery_member *c = &r->members.at[k];
+
+			if (!belongs_to(c, word))
+				continue;
+			x = keeps ? check_returning(c, &returning) : EXIT_DONE;
+			if (!x)
+				x = decide_device(all, &c->device, keeps);
+		}
+	}
 	return x;
+}
+
+static enum exits decide_named(struct folders all, struct bytes word, bool keeps)
+{
+	struct device_id device;
+
+	if (is_person(all, word))
+		return decide_person(all, word, keeps);
+	const enum exits x = find_named(all, word, &device);
+
+	return x ? x : decide_device(all, &device, keeps);
 }
 
 static enum exits decide_listed(struct folders all, const char *list, bool keeps)

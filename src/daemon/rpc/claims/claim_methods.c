@@ -12,6 +12,7 @@
 #include "daemon/rpc/claims/claim_store.h"
 #include "daemon/rpc/health/health.h"
 #include "daemon/rpc/method.h"
+#include "daemon/rpc/person_devices.h"
 #include "daemon/rpc/tell.h"
 #include "fuse/union/unionfs.h"
 #include "fuse/union/unionfs_rules.h"
@@ -28,7 +29,7 @@ struct request {
 	struct claim claim;
 	struct shown file; /* the type is 0 if there is none */
 	struct candidates candidates;
-	const struct candidate *via;
+	struct person_devices via; /* the required witnesses; none: all writers */
 	bool is_strict; /* disconnected witnesses count too */
 	struct claims list;
 	struct where published;
@@ -51,9 +52,10 @@ static enum witnesses count_witnesses(struct request *r)
 	for (const struct node_member *m = r->members; m < r->members + count; m++) {
 		const bool is_writer = m->role >= ROLE_WRITER && !m->sheet && !m->self;
 		const bool is_present = m->connected || m->self;
-		const bool is_asked = r->via ? device_equal(&m->device, &r->via->member.device)
-					     : is_writer || (!r->is_strict &&
-							     m->role == ROLE_HELPER && is_present);
+		const bool is_asked = r->via.count
+					      ? person_devices_has(&r->via, &m->device)
+					      : is_writer || (!r->is_strict &&
+							      m->role == ROLE_HELPER && is_present);
 
 		if (!is_asked || claims_has_witness(host_node(r->host), m, &r->published))
 			continue;
@@ -71,6 +73,19 @@ static enum witnesses count_witnesses(struct request *r)
 	return result;
 }
 
+/* Require the present computers of the person whom the request names. */
+static enum exits find_person(struct request *r, uint32_t count, struct folders_say *say)
+{
+	struct person_devices hers;
+	const enum exits x =
+		person_devices_find(r->daemon, r->folder->name, r->candidates.argument, &hers, say);
+
+	for (const struct node_member *m = r->members; !x && m < r->members + count; m++)
+		if (m->role != ROLE_NONE && person_devices_has(&hers, &m->device))
+			r->via.at[r->via.count++] = m->device;
+	return x;
+}
+
 static enum exits find_via(struct request *r, struct folders_say *say)
 {
 	r->candidates.argument = json_string_value(json_object_get(r->parameters, "via"));
@@ -82,12 +97,18 @@ static enum exits find_via(struct request *r, struct folders_say *say)
 	host_unlock(r->host);
 	for (const struct node_member *m = r->members; m < r->members + count; m++)
 		candidates_add(&r->candidates, r->folder, m, m->role != ROLE_NONE && !m->sheet);
-	const enum exits x = candidates_choose(&r->candidates, &r->via, say);
+	const struct candidate *chosen = NULL;
+	enum exits x = candidates_choose(&r->candidates, &chosen, say);
 
-	return x || r->via ? x
-			   : folders_failed(say, EXIT_NO_SUCH,
-					    "\"%s\" is not a member of \"%s\". Run: peerfs devices",
-					    r->candidates.argument, r->folder->name);
+	if (chosen)
+		r->via = (struct person_devices){{chosen->member.device}, 1};
+	if (!x && !chosen)
+		x = find_person(r, count, say);
+	return x || r->via.count
+		       ? x
+		       : folders_failed(say, EXIT_NO_SUCH,
+					"\"%s\" is not a member of \"%s\". Run: peerfs devices",
+					r->candidates.argument, r->folder->name);
 }
 
 /* ---- claim ---- */
@@ -170,7 +191,7 @@ static bool try_claim(void *request)
 static void claim(struct request *r)
 {
 	r->claim.is_command = field_flag(r->parameters, "command");
-	r->is_strict = r->claim.is_command || r->via;
+	r->is_strict = r->claim.is_command || r->via.count;
 	if (!r->file.type && !r->claim.is_command)
 		r->error = fail(ERR_NOENT);
 	if (r->error)
@@ -178,7 +199,7 @@ static void claim(struct request *r)
 	const bool is_over = host_wait(r->host, slice, try_claim, r);
 
 	/* While no member answers, records are published only on request. */
-	if (!is_over && r->via && json_is_null(json_object_get(r->answer, "rival")) &&
+	if (!is_over && r->via.count && json_is_null(json_object_get(r->answer, "rival")) &&
 	    !json_array_size(json_object_get(r->answer, "disconnected")))
 		(void)host_settle(r->host, 0);
 	if (!r->error && r->claim.is_held && !r->claim.is_command)

@@ -5,6 +5,7 @@
 #include "daemon/rpc/contents/spot.h"
 #include "daemon/rpc/health/health.h"
 #include "daemon/rpc/method.h"
+#include "daemon/rpc/person_devices.h"
 
 #define REST_MS 5 /* between two tests of a wait */
 
@@ -90,29 +91,50 @@ static enum exits hold(struct asked *a, struct event *ev)
 	return x;
 }
 
-static enum exits keep_on_helper(const struct spot_of *p, const char *device, bool yes,
-				 struct folders_say *say)
+/* Find the devices that a word means: one helper, or the devices of a person. */
+static enum exits find_helpers(struct asked *a, const struct spot_of *p, const char *word,
+			       struct person_devices *ret)
 {
-	struct candidates found = {.argument = device};
+	struct candidates found = {.argument = word};
 	const struct candidate *chosen = NULL;
-	const char *folder = p->f->name;
 
 	for (const struct node_member *m = p->members; m < p->members + p->count; m++)
 		candidates_add(&found, p->f, m, m->role == ROLE_HELPER);
-	const enum exits x = candidates_choose(&found, &chosen, say);
+	const enum exits x = candidates_choose(&found, &chosen, &a->say);
+
+	if (chosen)
+		*ret = (struct person_devices){{chosen->member.device}, 1};
+	if (x || found.count)
+		return x;
+	return person_devices_find(a->d, p->f->name, word, ret, &a->say);
+}
+
+static enum exits keep_on_helper(struct asked *a, const struct spot_of *p, const char *device,
+				 bool yes)
+{
+	struct person_devices named = {.count = 0};
+	const enum exits x = find_helpers(a, p, device, &named);
+	bool is_found = false;
 
 	if (x)
 		return x;
-	if (!chosen)
-		return folders_failed(say, EXIT_NO_SUCH,
-				      "\"%s\" is not a helper of \"%s\". To list the members, run: "
-				      "peerfs devices",
-				      device, folder);
-	struct event ev = {.kind = EV_KEEP_HELPER,
-			   .hold = {.helper = chosen->member.device, .yes = yes}};
-	const enum err e = host_step(p->f->host, &ev);
+	for (const struct node_member *m = p->members; m < p->members + p->count; m++) {
+		if (m->role != ROLE_HELPER || !person_devices_has(&named, &m->device))
+			continue;
+		struct event ev = {.kind = EV_KEEP_HELPER,
+				   .hold = {.helper = m->device, .yes = yes}};
+		const enum err e = host_step(p->f->host, &ev);
 
-	return e ? refusal(p, &ev, e, say) : EXIT_DONE;
+		if (e)
+			return refusal(p, &ev, e, &a->say);
+		is_found = true;
+	}
+	if (is_found)
+		return EXIT_DONE;
+	return folders_failed(&a->say, EXIT_NO_SUCH,
+			      "\"%s\" is not a helper of \"%s\". To list the members, run: "
+			      "peerfs devices",
+			      device, p->f->name);
 }
 
 /* Make a helper a keeper of the folder whose root is at path, or end that.  The device is named as
@@ -128,7 +150,7 @@ static enum exits keep_helper(struct asked *a, const char *device, bool yes)
 				   "nothing. Run: peerfs keep %s %s --helper DEVICE",
 				   p->f->name, yes ? "all" : "none");
 	else if (p)
-		x = keep_on_helper(p, device, yes, &a->say);
+		x = keep_on_helper(a, p, device, yes);
 	return x;
 }
 

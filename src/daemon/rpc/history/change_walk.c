@@ -13,6 +13,7 @@
 #include "base/treewalk.h"
 #include "daemon/rpc/candidates.h"
 #include "daemon/rpc/method.h"
+#include "daemon/rpc/person_devices.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hosthistory.h"
 #include "os/ctl.h"
@@ -32,7 +33,7 @@ struct change_walk_request {
 
 struct search {
 	const struct change_walk_request *request;
-	struct device_id device; /* if the request names one */
+	struct person_devices devices; /* if the request names a device or a person */
 	struct host *host; /* of the folder that is being walked */
 	int64_t history_start_ms; /* the latest of all folders */
 	struct map *changed_dirs; /* recent_dirs() */
@@ -75,7 +76,7 @@ static void on_change(void *arg, const struct changes_event *event)
 		const struct device_id author = node_author_device(n, event->stamp.inc);
 		const struct people *people = node_people_get(n);
 
-		if (s->request->device && !device_equal(&author, &s->device))
+		if (s->request->device && !person_devices_has(&s->devices, &author))
 			return;
 		(void)node_author(n, event->stamp.inc, name);
 		if (people)
@@ -266,7 +267,7 @@ bool change_walk_list(struct daemon *d, struct folder *f, const struct device_id
 	if (!s)
 		return false;
 	s->request = &request;
-	s->device = *device;
+	s->devices = (struct person_devices){{*device}, 1};
 	folders_where(d, f, &where);
 	const char *root = where.dir[0] ? where.dir : f->name;
 	const enum exits x = walk_folder(s, f, root, root + strlen(root), &unused);
@@ -297,11 +298,14 @@ static enum exits find_device(struct search *s, struct daemon *d, const struct f
 		loop_put(d->loop, f);
 	}
 	free(members);
-	const enum exits x = candidates_choose(&candidates, &chosen, say);
+	enum exits x = candidates_choose(&candidates, &chosen, say);
 
 	if (chosen)
-		s->device = chosen->member.device;
-	if (x || chosen)
+		s->devices = (struct person_devices){{chosen->member.device}, 1};
+	if (!x && !chosen)
+		x = person_devices_find(d, only ? only->name : NULL, s->request->device,
+					&s->devices, say);
+	if (x || s->devices.count)
 		return x;
 	return folders_failed(say, EXIT_NO_SUCH,
 			      "\"%s\" is not a member. To list the members, run: peerfs devices",

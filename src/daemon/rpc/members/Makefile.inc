@@ -8,5 +8,6 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/members/retire.c \
 	src/daemon/rpc/members/leave.c \
 	src/daemon/rpc/members/owner_methods.c src/daemon/rpc/members/owner_methods.h \
+	src/daemon/rpc/members/person_method.c src/daemon/rpc/members/person_method.h \
 	src/daemon/rpc/members/people_methods.c \
 	src/daemon/rpc/members/invite_methods.c

@@ -2,6 +2,7 @@
 /* people_methods.c - the control methods "label" and "approve" */
 #include "codec/people_record.h"
 #include "daemon/rpc/members/decide.h"
+#include "daemon/rpc/members/person_method.h"
 #include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/owner_status.h"
 #include "daemon/rpc/paper_state.h"
@@ -221,6 +222,7 @@ static enum exits on_approve(struct asked *a)
 
 const struct method people_methods[] = {
 	{"label", NAMES_SKIPPED | AT_ONCE, on_label, KEEPS_DATA},
+	{"person", WITH_NAME | AT_ONCE, person_method_run, KEEPS_DATA},
 	{"approve", NAMES_SKIPPED | AT_ONCE, on_approve, KEEPS_DATA},
 	{0},
 };

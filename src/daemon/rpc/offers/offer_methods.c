@@ -251,6 +251,32 @@ static enum exits on_computer(struct asked *a)
 	return EXIT_DONE;
 }
 
+/* Work out the person and the last day of an offer.  until_ms is the request's, or 0. */
+static enum exits choose_terms(struct asked *a, const struct mine *m, const struct mine_device *to,
+			       enum role role, int64_t until_ms, struct persons_terms *ret)
+{
+	*ret = persons_terms_of(m, &to->device);
+	if (until_ms || field_flag(a->parameters, "unlimited"))
+		ret->until_ms = until_ms;
+	else if (ret->until_ms && role == ROLE_ADMIN)
+		return folders_failed(
+			&a->say, EXIT_REFUSED,
+			"cannot offer \"%s\" to %s as an admin: its access has a last "
+			"day, which an admin could remove. To offer it without an end, "
+			"add --until never",
+			a->name, to->name);
+	else if (ret->until_ms && ret->until_ms < host_wall_ms(a->folder->host))
+		return folders_failed(
+			&a->say, EXIT_REFUSED,
+			"cannot offer \"%s\" to %s: its last day has passed. To give it "
+			"more time, run: peerfs until DEVICE DATE",
+			a->name, to->name);
+	tell_put(a->result, "person", ret->person ? ret->person : "");
+	field_set_signed(a->result, "until_ms", ret->until_ms);
+	field_set_flag(a->result, "until_inherited", ret->until_ms && !until_ms);
+	return EXIT_DONE;
+}
+
 static enum exits on_offer(struct asked *a)
 {
 	const char *role_name = method_text(a, "role");
@@ -285,7 +311,12 @@ static enum exits on_offer(struct asked *a)
 				      to.name, a->name);
 	if (present != ROLE_NONE)
 		return EXIT_DONE;
-	x = sent_offers_make(a->d, a->name, &to.device, role, until_ms, &a->say);
+	struct persons_terms terms;
+
+	x = choose_terms(a, view->mine, &to, role, until_ms, &terms);
+	if (x)
+		return x;
+	x = sent_offers_make(a->d, a->name, &to.device, role, terms, &a->say);
 	offer_exchange_wake();
 	return x;
 }

@@ -90,9 +90,10 @@ static enum exits cancel(struct daemon *d, const struct sent_offer *offer, struc
 }
 
 enum exits sent_offers_make(struct daemon *d, const char *folder, const struct device_id *to,
-			    enum role role, int64_t until_ms, struct folders_say *say)
+			    enum role role, struct persons_terms passed, struct folders_say *say)
 {
-	const struct loop_terms terms = {role, VALID_SECONDS, 1, NULL, to, true, until_ms};
+	const struct loop_terms terms = {role, VALID_SECONDS,  1, passed.person, to,
+					 true, passed.until_ms};
 	char unused[INVITATION_TEXT_MAX];
 	struct sent_offers list;
 	enum exits x = EXIT_DONE;
@@ -131,7 +132,8 @@ static bool keep_promise(struct daemon *d, const struct mine *m,
 
 	if (verdict != COVERAGE_DUE)
 		return verdict == COVERAGE_VOID;
-	if (sent_offers_make(d, terms.folder->name, &promise->device, terms.role, 0, &say))
+	if (sent_offers_make(d, terms.folder->name, &promise->device, terms.role,
+			     (struct persons_terms){}, &say))
 		report(REPORT_WARN, "%s: %s", terms.folder->name, say.text);
 	return true;
 }

@@ -5,6 +5,7 @@
 
 #include "codec/offer_wire.h"
 #include "daemon/rpc/person_view.h"
+#include "person/persons.h"
 
 struct sent_offer {
 	char folder[LOCAL_TEXT_MAX + 1];
@@ -25,7 +26,7 @@ enum err sent_offers_list(struct daemon *d, struct sent_offers *ret) MUST_USE;
 
 /* Offer a folder to a device, in place of an earlier offer. */
 enum exits sent_offers_make(struct daemon *d, const char *folder, const struct device_id *to,
-			    enum role role, int64_t until_ms, struct folders_say *say);
+			    enum role role, struct persons_terms passed, struct folders_say *say);
 
 /* Offer the folders that the user has chosen at pairings that have been completed since. */
 void sent_offers_make_due(struct daemon *d);
