@@ -94,6 +94,7 @@ include src/daemon/rpc/server/Makefile.inc
 include src/cli/term/Makefile.inc
 include src/cli/client/Makefile.inc
 include src/cli/http/Makefile.inc
+include src/cli/exchange/Makefile.inc
 include src/cli/status/Makefile.inc
 include src/cli/gateway/Makefile.inc
 include src/cli/companions/Makefile.inc

@@ -10,6 +10,7 @@ libsys_a_SOURCES += \
 	src/folder/hostearly.c src/folder/hostearly.h \
 	src/folder/hostcolleagues.c src/folder/hostcolleagues.h \
 	src/folder/hostdistrust.c src/folder/hostdistrust.h \
+	src/folder/hostfeed.c src/folder/hostfeed.h \
 	src/folder/hosthands.c \
 	src/folder/hosthealth.c \
 	src/folder/hosthistory.c src/folder/hosthistory.h \

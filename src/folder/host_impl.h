@@ -112,6 +112,8 @@ struct host {
 		bool busy, full;
 	} offer; /* host_offer() */
 
+	struct hostfeed *feed; /* hostfeed.c: under the lock; NULL until a client asks */
+
 	/* hostcolleagues.c */
 	_Atomic uint8_t colleagues; /* enum colleagues */
 

@@ -2,6 +2,7 @@
 /* hosthands.c - carry out the actions of a step */
 #include "base/escape.h"
 #include "folder/host_impl.h"
+#include "folder/hostfeed.h"
 #include "folder/hosthistory.h"
 #include "folder/outgoing.h"
 #include "os/rand.h"
@@ -73,6 +74,7 @@ void hosthands_queue(struct host *h, struct actions *a)
 			tell_front(h, act);
 		outgoing_queue(h, act);
 	}
+	hostfeed_note_step(h, a);
 }
 
 /* ---- bundles ---- */

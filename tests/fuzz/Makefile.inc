@@ -32,6 +32,7 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_text \
 	tests/fuzz/fuzz_share_ignore \
 	tests/fuzz/fuzz_diff3 \
+	tests/fuzz/fuzz_exchange_base \
 	tests/fuzz/fuzz_adopt_log \
 	tests/fuzz/fuzz_presence \
 	tests/fuzz/fuzz_purge \
@@ -108,6 +109,7 @@ tests_fuzz_fuzz_conf_SOURCES = tests/fuzz/fuzz_conf.c $(FUZZ_SITE)
 tests_fuzz_fuzz_conf_LDADD = $(FUZZ_MAIN_SLOW) $(SYS_LIBS)
 tests_fuzz_fuzz_ctl_SOURCES = tests/fuzz/fuzz_ctl.c $(FUZZ_SITE)
 tests_fuzz_fuzz_ctl_LDADD = $(FUZZ_MAIN_SLOWER) $(DAEMON_LIBS) $(SECCOMP_LIBS)
+tests_fuzz_fuzz_exchange_base_LDADD = $(FUZZ_MAIN) $(CLI_LIBS)
 tests_fuzz_fuzz_diff3_LDADD = $(FUZZ_MAIN) $(CLI_LIBS)
 tests_fuzz_fuzz_fuse_SOURCES = tests/fuzz/fuzz_fuse.c $(FUZZ_SITE)
 tests_fuzz_fuzz_fuse_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=crew_start

@@ -3,6 +3,7 @@
 #include "cli/companions/companions.h"
 #include "bucket/s3_process.h"
 #include "cli/client/locate.h"
+#include "cli/exchange/exchange_client.h"
 #include "cli/gateway/gateway_switch.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/term/output.h"
@@ -76,6 +77,9 @@ json_t *companions_list(const struct paths *p)
 	if (gateway_switch_is_on())
 		field_set(list, COMPANIONS_GATEWAY,
 			  json_string_nocheck(gateway_switch_directory(p)));
+	if (exchange_client_is_needed(p))
+		field_set(list, COMPANIONS_EXCHANGE,
+			  json_string_nocheck(exchange_client_process_directory(p)));
 	return list;
 }
 
@@ -114,12 +118,31 @@ static bool start_gateway(const struct paths *p, bool is_quiet)
 	return false;
 }
 
+static bool start_exchange(const struct paths *p, bool is_quiet)
+{
+	if (exchange_client_start(p))
+		return true;
+	if (!is_quiet)
+		output_warn(EXCHANGE_NAME " has not started. For the reason, run: peerfs log");
+	return false;
+}
+
+static void stop_exchange(const struct paths *p)
+{
+	char why[COMPANION_WHY];
+
+	if (companion_stop(EXCHANGE_NAME, exchange_client_process_directory(p), why))
+		output_warn("%s", why);
+}
+
 static bool start(const struct paths *p, const char *name, const char *dir, bool is_quiet)
 {
 	if (strcmp(name, COMPANIONS_REACH) == 0)
 		return start_reach(dir, is_quiet);
 	if (strcmp(name, COMPANIONS_GATEWAY) == 0)
 		return start_gateway(p, is_quiet);
+	if (strcmp(name, COMPANIONS_EXCHANGE) == 0)
+		return start_exchange(p, is_quiet);
 	return start_s3(name, dir, is_quiet);
 }
 
@@ -167,6 +190,7 @@ void companions_stop(const struct paths *p)
 	(void)locate_each(stop_s3, NULL);
 	stop_reach(p);
 	(void)gateway_switch_stop(p);
+	stop_exchange(p);
 }
 
 void companions_announce(const struct paths *p)

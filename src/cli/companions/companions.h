@@ -3,7 +3,7 @@
  * companions.h - list, start and stop the companions that this device needs
  *
  * Each store with bucket settings needs its own peerfs-s3, and device.dht needs peerfs-reach.
- * "peerfs web on" adds the gateway.
+ * "peerfs web on" adds the gateway, and a guest the exchange.
  * Commands leave starting them to the supervisor (supervisor.h).  Failures are printed as warnings.
  */
 #ifndef PEERFS_COMPANIONS_H
@@ -16,7 +16,8 @@
 	"buckets.lock" /* in the data directory; earlier versions use it too                       \
 			*/
 #define COMPANIONS_REACH "" /* the key of peerfs-reach, which no folder can have */
-#define COMPANIONS_GATEWAY "/gateway" /* nor this one */
+#define COMPANIONS_GATEWAY "/gateway" /* nor these */
+#define COMPANIONS_EXCHANGE "/exchange"
 
 /* Return true if a key of companions_list() is that of a folder's peerfs-s3. */
 bool companions_is_bucket(const char *name);

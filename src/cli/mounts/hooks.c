@@ -6,6 +6,7 @@
 #include "cli/client/mount_state.h"
 #include "cli/client/uploading.h"
 #include "cli/companions/supervisor.h"
+#include "cli/exchange/exchange_process.h"
 #include "cli/mounts/late_disk.h"
 #include "cli/mounts/metered_hook.h"
 #include "cli/mounts/mounting.h"
@@ -68,9 +69,10 @@ hook *hooks_find(const char *event)
 	static const struct {
 		const char *event;
 		hook *run;
-	} hooks[] = {{"started", on_started},       {"stopping", on_stopping},
-		     {"stopped", on_stopped},       {"disks", on_disks},
-		     {"metered", metered_hook_run}, {"companions", on_companions}};
+	} hooks[] = {{"started", on_started},           {"stopping", on_stopping},
+		     {"stopped", on_stopped},           {"disks", on_disks},
+		     {"metered", metered_hook_run},     {"companions", on_companions},
+		     {"exchange", exchange_process_run}};
 
 	for (size_t i = 0; i < ARRAY_LEN(hooks); i++)
 		if (strcmp(hooks[i].event, event) == 0)

@@ -750,6 +750,7 @@ static void host_free(struct host *h)
 	outgoing_queues_free(h->out);
 	jobs_free(h->jobs);
 	wr_fini(&h->missed);
+	free(h->feed);
 	arrivals_fini(&h->arrivals);
 	files_close(h->files);
 	if (marked)

@@ -9,6 +9,7 @@
 #include "daemon/rpc/edit/edit.h"
 #include "base/cleanup.h"
 #include "codec/xattr_list.h"
+#include "daemon/rpc/history/version_request.h"
 #include "fuse/acl.h"
 #include "fuse/union/clutter.h"
 #include "fuse/union/unionfs_probe.h"
@@ -48,7 +49,7 @@ static bool preserves_owners(const struct edit *edit)
 	return c && c->owner == CONF_OWNER_PRESERVE;
 }
 
-static bool is_owner(const struct edit *edit, const struct view_attr *a)
+bool edit_is_owner(const struct edit *edit, const struct view_attr *a)
 {
 	char author[MEMBER_NAME_MAX + 1];
 
@@ -72,7 +73,7 @@ static enum err check_directory(const struct edit *edit, unsigned wanted, struct
 		return e;
 	if (ret->type != TYPE_DIR)
 		return fail(ERR_NOTDIR);
-	if (is_owner(edit, ret))
+	if (edit_is_owner(edit, ret))
 		return (ret->mode >> 6 & wanted) == wanted ? ERR_OK : fail(ERR_REFUSED);
 	if (view_xattr(v, ret->id, bytes_text(ACL_ACCESS), &acl))
 		acl = bytes_text("");
@@ -102,7 +103,47 @@ static bool is_sticky(const struct edit *edit, const struct view_attr *dir)
 	assert(edit->exists);
 	if (!(dir->mode & S_ISVTX))
 		return false;
-	return !is_owner(edit, dir) && !is_owner(edit, &edit->st.a);
+	return !edit_is_owner(edit, dir) && !edit_is_owner(edit, &edit->st.a);
+}
+
+bool edit_is_confined(const struct asked *a)
+{
+	return json_object_get(a->parameters, "within");
+}
+
+/* The path may lead elsewhere by now, because a directory on it has been renamed. */
+static enum err check_within(const struct edit *edit, struct view *v)
+{
+	struct inode_id top;
+	struct shown dir = {.at = edit->at.parent};
+
+	if (!version_request_parse_id(field_text(edit->a->parameters, "within"), &top.inc, &top.op))
+		return fail(ERR_INVAL);
+	while (!inode_equal(dir.at, top))
+		if (inode_equal(dir.at, INODE_ROOT) || view_find(v, dir.at, &dir))
+			return edit_refuse(edit->a, ERR_STALE, "its directory was moved");
+	return ERR_OK;
+}
+
+/* Refuse to take a file from a program, or to replace a version that the client has not seen.  A
+ * stamp does not show the latter while a reader stays on an earlier version. */
+static enum err check_confined(const struct edit *edit, struct node *n)
+{
+	const char *seen = method_text(edit->a, "version");
+	struct view_attr attr;
+	struct dot version;
+	enum err e = check_within(edit, node_view(n));
+
+	if (e || !edit->exists || edit->entry.type != TYPE_FILE)
+		return e;
+	if (node_is_open_for_writing(n, edit->entry.id) || edit->st.unsealed)
+		return edit_refuse(edit->a, ERR_AGAIN, "a program has the file open for writing");
+	if (!seen || !version_request_parse_id(seen, &version.inc, &version.op))
+		return ERR_OK;
+	e = view_stat(node_view(n), edit->entry.id, &attr);
+	if (!e && dot_compare(attr.version, version) != 0)
+		return edit_refuse(edit->a, ERR_STALE, "the file has changed");
+	return e;
 }
 
 enum err edit_check_name(void *arg, struct node *n)
@@ -123,7 +164,7 @@ enum err edit_check_name(void *arg, struct node *n)
 				   "a database is in use. Close its program first.");
 	if (claims_protect(n, edit->at))
 		return edit_refuse(edit->a, ERR_REFUSED, "another device has claimed the file");
-	return ERR_OK;
+	return edit_is_confined(edit->a) ? check_confined(edit, n) : ERR_OK;
 }
 
 enum err edit_check_entry(void *arg, struct node *n)
@@ -133,7 +174,7 @@ enum err edit_check_entry(void *arg, struct node *n)
 
 	if (e || !edit->exists)
 		return e;
-	if (!(edit->st.a.mode & 0222))
+	if (!(edit->st.a.mode & 0222) && !edit_is_confined(edit->a))
 		return edit_refuse(edit->a, ERR_REFUSED, "it is read-only");
 	return ERR_OK;
 }
@@ -260,6 +301,7 @@ enum err edit_begin(struct asked *a, const char *path, bool is_dir, struct edit 
 		return e;
 	assert(!ret->exists || !ret->lacks_parent);
 	e = probe(ret, ret->exists ? ret->entry.type == TYPE_DIR : is_dir, &found);
+	ret->is_ignored = found.is_ignored;
 	ret->holds_ignored = found.holds_ignored;
 	if (found.is_ignored)
 		return edit_refuse(a, ERR_REFUSED, "that name is ignored, so it is not shared");
@@ -276,7 +318,7 @@ static void copy_attributes(const struct edit *edit, struct make *what, struct w
 
 	what->mode = old->mode & 0777;
 	what->has_owner = old->has_owner;
-	what->uid = is_owner(edit, old) ? old->uid : geteuid();
+	what->uid = edit_is_owner(edit, old) ? old->uid : geteuid();
 	what->gid = old->gid;
 	if (!view_xattr(node_view(host_node(edit->host)), old->id, bytes_text(ACL_ACCESS), &acl))
 		xattr_list_put(xattrs, bytes_text(ACL_ACCESS), acl);
@@ -294,6 +336,10 @@ static void inherit_attributes(const struct edit *edit, struct make *what, struc
 	what->has_owner = preserves_owners(edit) || (is_setgid && dir.has_owner);
 	what->uid = geteuid();
 	what->gid = is_setgid && dir.has_owner ? dir.gid : getegid();
+	if (what->type == TYPE_SYMLINK) {
+		what->mode = 0777;
+		return;
+	}
 	if (view_xattr(v, edit->at.parent, bytes_text(ACL_DEFAULT), &acl) || !acl_sound(acl)) {
 		what->mode &= ~(uint32_t)field_number(edit->a->parameters, "umask");
 		return;
@@ -316,14 +362,25 @@ enum err edit_make(struct edit *edit, struct event *ev, bool replaces)
 	else
 		inherit_attributes(edit, &ev->make.what, &xattrs);
 	host_unlock(edit->host);
+	if (!edit->lacks_parent && json_object_get(edit->a->parameters, "mode"))
+		ev->make.what.mode = (ev->make.what.mode & ~0777U) |
+				     ((uint32_t)field_number(edit->a->parameters, "mode") & 0777);
 	ev->kind = EV_MAKE;
 	ev->by_daemon = edit->a->changes_tree = true;
 	ev->make.dir = edit->at.parent;
 	ev->make.what.xattrs = wr_view(&xattrs);
 	if (xattrs.bad)
 		return fail(ERR_NOMEM);
-	return ev->make.what.unnamed ? host_step(edit->host, ev)
-				     : host_step_if(edit->host, ev, edit_check_name, edit);
+	const enum err e = ev->make.what.unnamed
+				   ? host_step(edit->host, ev)
+				   : host_step_if(edit->host, ev, edit_check_name, edit);
+
+	if (e || !edit_is_confined(edit->a))
+		return e;
+	if (!edit->a->result)
+		edit->a->result = json_object();
+	field_set(edit->a->result, "id", version_request_id(ev->make.inode.inc, ev->make.inode.op));
+	return ERR_OK;
 }
 
 enum err edit_make_parents(struct edit *edit)

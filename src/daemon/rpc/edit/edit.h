@@ -6,13 +6,14 @@
 #include "daemon/rpc/method.h"
 
 #define EDIT_WRITTEN "a file is still being written. Try again later."
+#define EDIT_PATH_MAX ((size_t)(VIEW_DEPTH_MAX + 1) * (NAME_BYTES_MAX + 1))
 
 struct edit { /* a name that a request changes */
 	struct asked *a;
 	struct host *host;
 	const char *path; /* in the folder; it starts with a slash */
 	struct place at; /* the last name, or the first directory that is missing */
-	bool lacks_parent, holds_ignored;
+	bool lacks_parent, is_ignored, holds_ignored;
 	bool exists;
 	struct shown entry; /* these two are valid if it exists */
 	struct node_stat st;
@@ -31,8 +32,15 @@ enum err edit_remove_clutter(struct edit *edit, struct inode_id dir) MUST_USE;
 /* Return true if the request has "protect_settings", and a name configures peerfs or git. */
 bool edit_is_protected(const struct asked *a, struct bytes name);
 
+/* Return true if the daemon's user counts as the owner of an entry.  It needs the lock. */
+bool edit_is_owner(const struct edit *edit, const struct view_attr *a);
+
+/* Return true if the request has "within": it repeats a change that was made in another folder. */
+bool edit_is_confined(const struct asked *a);
+
 /* Look up edit->at again, and check the role, the claims and the directory's permissions.  The
- * second function also refuses a read-only file.  Both need the lock, and suit host_step_if(). */
+ * second function also refuses a read-only file, unless the request is confined.  Both need the
+ * lock, and suit host_step_if(). */
 enum err edit_check_name(void *edit, struct node *n) MUST_USE;
 enum err edit_check_entry(void *edit, struct node *n) MUST_USE;
 
@@ -40,7 +48,8 @@ enum err edit_check_entry(void *edit, struct node *n) MUST_USE;
 enum err edit_make_parents(struct edit *edit) MUST_USE;
 
 /* Step an EV_MAKE that has a name and a type.  The other attributes come from the directory and the
- * request's "umask", or from the existing file if it is to be replaced. */
+ * request's "umask", or from the existing file if it is to be replaced.  The request's "mode"
+ * overrides both.  The reply to a confined request gets the new "id". */
 enum err edit_make(struct edit *edit, struct event *ev, bool replaces) MUST_USE;
 
 /* Return why a file is no version although the request has waited for earlier saves. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * tidy.c - create directories, and rename, delete and restore entries
+ * tidy.c - create directories and links, and change, rename, delete and restore entries
  *
  * A deletion first lists and checks the whole tree.  It then removes only the listed entries, each
  * in a step that checks it again, so it never takes a change that arrives meanwhile.
@@ -8,10 +8,12 @@
 #include "base/cleanup.h"
 #include "base/room.h"
 #include "daemon/rpc/edit/edit.h"
+#include "daemon/rpc/edit/tree_feed.h"
 #include "daemon/rpc/entry_stamp.h"
 #include "daemon/rpc/health/guard.h"
 #include "daemon/rpc/history/restore_method.h"
 #include "daemon/rpc/history/version_request.h"
+#include "replica/tree/names.h"
 
 static enum exits on_mkdir(struct asked *a)
 {
@@ -29,10 +31,113 @@ static enum exits on_mkdir(struct asked *a)
 	return edit_end(a, e);
 }
 
+static enum exits on_symlink(struct asked *a)
+{
+	const char *target = method_path(a, "target");
+	struct edit edit;
+
+	if (!target || !target[0] || strlen(target) >= PATHS_ENTRY_MAX)
+		return method_lacks(a, "target");
+	enum err e = edit_begin(a, a->rest, false, &edit);
+
+	if (e || (e = edit_make_parents(&edit)))
+		return edit_end(a, e);
+	struct event ev = {.make = {.name = edit.at.name,
+				    .what = {.type = TYPE_SYMLINK, .target = bytes_text(target)}}};
+
+	return edit_end(a, edit_make(&edit, &ev, false));
+}
+
+static enum exits on_edit_probe(struct asked *a)
+{
+	struct edit edit;
+	const enum err e = edit_begin(a, a->rest, field_flag(a->parameters, "directory"), &edit);
+
+	a->result = json_pack("{s:b, s:b}", "ignored", edit.is_ignored, "holds_ignored",
+			      edit.holds_ignored);
+	return edit_end(a, edit.is_ignored ? ERR_OK : e);
+}
+
+/* Check that an entry may be changed, and that it still has the request's "stamp", if any. */
+static enum err check_stamp(struct edit *edit, struct node *n)
+{
+	const struct bytes shown = bytes_text(field_text(edit->a->parameters, "stamp"));
+	const enum err e = edit_check_entry(edit, n);
+	struct entry_stamp stamp = {0};
+
+	if (e || !edit->exists)
+		return e ? e : ERR_NOENT;
+	entry_stamp_add(&stamp, &edit->entry, &edit->st);
+	json_auto_t *text = entry_stamp_text(&stamp);
+
+	if (!text || !bytes_prefix(bytes_text(json_string_value(text)), shown))
+		return edit_refuse(edit->a, ERR_STALE, ENTRY_STAMP_CHANGED);
+	return ERR_OK;
+}
+
+struct attribute_change {
+	struct edit edit;
+	struct event event;
+	struct record pin;
+};
+
+static enum err prepare_attributes(void *attribute_change, struct node *n)
+{
+	struct attribute_change *c = attribute_change;
+	const struct asked *a = c->edit.a;
+	const enum err e = check_stamp(&c->edit, n);
+
+	if (e)
+		return e;
+	if (!edit_is_owner(&c->edit, &c->edit.st.a) || c->edit.entry.type == TYPE_SYMLINK)
+		return fail(ERR_PERM);
+	const uint32_t kept_bits = c->edit.entry.type == TYPE_DIR ? c->edit.st.a.mode & 07000 : 0;
+
+	c->event.setattr.inode = c->edit.entry.id;
+	c->event.setattr.set_mode = json_object_get(a->parameters, "mode");
+	c->event.setattr.mode = kept_bits | ((uint32_t)field_number(a->parameters, "mode") & 0777);
+	c->event.setattr.set_mtime = json_object_get(a->parameters, "mtime_ns");
+	c->event.setattr.mtime_ns = method_integer(a, "mtime_ns");
+	return ERR_OK;
+}
+
+/* Write the record that makes a file with the name of a conflict copy a conflict. */
+static enum err prepare_pin(void *attribute_change, struct node *n)
+{
+	struct attribute_change *c = attribute_change;
+	const struct shown *s = &c->edit.entry;
+	const enum err e = edit_check_name(&c->edit, n);
+
+	if (e || !c->edit.exists)
+		return e ? e : ERR_NOENT;
+	if (s->kind != SHOWN_LINK || !names_is_dated(c->edit.at.name))
+		return fail(ERR_INVAL);
+	c->pin = (struct record){.kind = REC_LINK, .inode = s->id};
+	c->pin.link.name = s->n;
+	c->pin.link.pinned = c->pin.link.has_place = c->pin.link.has_prev = true;
+	c->pin.link.place = c->pin.link.prev = c->edit.at;
+	return ERR_OK;
+}
+
+static enum exits on_set_attributes(struct asked *a)
+{
+	struct attribute_change c = {.event = {.kind = EV_SETATTR, .by_daemon = true}};
+	const enum err e = edit_begin(a, a->rest, false, &c.edit);
+	const bool pins = field_flag(a->parameters, "conflict");
+
+	if (e || !c.edit.exists)
+		return edit_end(a, e ? e : ERR_NOENT);
+	if (pins)
+		c.event = (struct event){.kind = EV_REDO, .by_daemon = true, .record = &c.pin};
+	a->changes_tree = true;
+	return edit_end(a, host_step_if(a->folder->host, &c.event,
+					pins ? prepare_pin : prepare_attributes, &c));
+}
+
 static enum err check_rename(void *arg, struct node *n)
 {
 	struct edit *ends = arg;
-	const enum err e = edit_check_entry(&ends[0], n);
+	const enum err e = check_stamp(&ends[0], n);
 
 	return e ? e : edit_check_name(&ends[1], n);
 }
@@ -51,6 +156,8 @@ static enum exits on_rename(struct asked *a)
 		return edit_end(a, e);
 	if (!ends[0].exists || ends[1].lacks_parent)
 		return edit_end(a, ERR_NOENT);
+	if (ends[0].holds_ignored && edit_is_confined(a)) /* The client has not seen those. */
+		return edit_end(a, edit_refuse(a, ERR_REFUSED, "it holds ignored files"));
 	struct event ev = {.kind = EV_RENAME,
 			   .by_daemon = true,
 			   .rename = {ends[0].at.parent, ends[1].at.parent, ends[0].at.name,
@@ -276,8 +383,13 @@ static enum exits on_put_back(struct asked *a)
 
 const struct method tidy_methods[] = {
 	{"mkdir", BY_PATH | AT_ONCE, on_mkdir, KEEPS_DATA},
+	{"symlink", BY_PATH | AT_ONCE, on_symlink, KEEPS_DATA},
+	{"edit_probe", BY_PATH | AT_ONCE, on_edit_probe, KEEPS_DATA},
+	{"set_attributes", BY_PATH | AT_ONCE, on_set_attributes, KEEPS_DATA},
 	{"rename", BY_PATH | AT_ONCE, on_rename, KEEPS_DATA},
 	{"delete", BY_PATH | AFTER_SAVES, on_delete, KEEPS_DATA},
 	{"put_back", BY_PATH | AFTER_SAVES, on_put_back, KEEPS_DATA},
+	{"tree_feed", BY_NAME | AT_ONCE, tree_feed_changes, KEEPS_DATA},
+	{"tree_list", BY_NAME | WITH_PATH | AT_ONCE, tree_feed_list, KEEPS_DATA},
 	{0},
 };

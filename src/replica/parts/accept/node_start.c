@@ -259,6 +259,11 @@ bool node_begun(const struct node *n)
 	return !write_state_is_pending(&n->write) && !write_state_is_full(&n->write);
 }
 
+uint64_t node_start_incarnation(const struct node *n)
+{
+	return log_current(n->log);
+}
+
 enum err node_begin(struct node *n)
 {
 	if (write_state_is_started(&n->write) || !node_roster_admits(n))

@@ -10,6 +10,9 @@ enum err node_replay_life(struct tree_state *tree, struct bytes body) MUST_USE; 
 enum err node_begin_write(struct node *n) MUST_USE; /* before something is written */
 enum err node_begin(struct node *n) MUST_USE; /* once there are keys: an incarnation, and works */
 enum err node_start_over(struct node *n) MUST_USE; /* what could not begin then */
+/* Return the current incarnation, or 0.  A store that was moved or made anew has another. */
+uint64_t node_start_incarnation(const struct node *n);
+
 /* A member has so many bundles of the current incarnation: if that is more than this device, a new
  * one is due; node_accept_told() begins it. */
 bool node_accept_outlived(const struct node *n, uint64_t seq);

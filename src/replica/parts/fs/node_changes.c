@@ -12,7 +12,11 @@
 #include "replica/parts/fs/node_git.h"
 #include "replica/parts/fs/node_local.h"
 
+constexpr uint32_t QUIET_MAX = 64;
+
 struct node_changes {
+	struct inode_id quiet[QUIET_MAX]; /* node_changes_take_quiet() */
+	uint32_t quiet_count; /* above QUIET_MAX if some are missing */
 	struct inode_id sealing; /* of the EV_SEALED or EV_RELEASE being stepped */
 	bool sealing_shown; /* what is sealed was written over the version that is shown */
 	struct dot before; /* its version before the step, if any database is in use */
@@ -54,6 +58,29 @@ static bool commits_writes(struct node *n, const struct event *ev, const struct 
 	       log_is_own(n->log, a.version.inc, &n->config.device.pub);
 }
 
+static void note_quiet(struct node_changes *changes, struct inode_id inode)
+{
+	if (changes->quiet_count < QUIET_MAX)
+		changes->quiet[changes->quiet_count] = inode;
+	changes->quiet_count = MIN(changes->quiet_count + 1, QUIET_MAX + 1);
+}
+
+bool node_changes_take_quiet(struct node *n, struct change *ret)
+{
+	struct node_changes *changes = n->changes;
+
+	if (!changes->quiet_count)
+		return false;
+	if (changes->quiet_count > QUIET_MAX) {
+		*ret = (struct change){.kind = CHANGE_ALL};
+		changes->quiet_count = 0;
+		return true;
+	}
+	*ret = (struct change){.kind = CHANGE_DATA,
+			       .inode = changes->quiet[--changes->quiet_count]};
+	return true;
+}
+
 static enum err report_changes(struct node *n, const struct event *ev)
 {
 	enum err e = n->tree->changes.is_lost ? fail(ERR_NOMEM) : ERR_OK;
@@ -65,6 +92,8 @@ static enum err report_changes(struct node *n, const struct event *ev)
 			follow_changed(n->content, &n->step, c.inode);
 			e = content_changed(n->content, &n->step, c.inode, &news);
 		}
+		if (!news)
+			note_quiet(n->changes, c.inode);
 		if (e || !news)
 			continue;
 		c.cause = ev;

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: MIT */
+/* exchange_folder.h - keep the tree of one side equal to its directory, by the daemon's feed */
+#ifndef PEERFS_EXCHANGE_FOLDER_H
+#define PEERFS_EXCHANGE_FOLDER_H
+
+#include "cli/exchange/exchange_daemon.h"
+#include "config/conf.h"
+
+struct exchange_folder {
+	struct exchange_daemon *daemon;
+	struct exchange_queue *queue;
+	enum exchange_side side;
+	char name[CONF_FOLDER_NAME_MAX + 1]; /* on this computer */
+	char id[2 * HASH_LEN + 1];
+	struct inode_id directory;
+
+	/* The remaining fields are results.  The caller clears the flags. */
+	char *top; /* the directory's path in the folder, or NULL */
+	uint64_t incarnation;
+	json_t *mass_change; /* the name of its author, or NULL */
+	bool head_may_differ; /* git's HEAD may have changed */
+	bool rules_differ; /* a rule file in the directory has changed */
+
+	char position[40]; /* in the feed; private, like the next */
+	struct map *outside; /* the entries outside the directory that were asked for */
+};
+
+enum exchange_reading { EXCHANGE_READ, EXCHANGE_MISSING, EXCHANGE_UNREADABLE };
+
+void exchange_folder_fini(struct exchange_folder *f);
+
+/* Bring the tree up to date.  Unless that succeeds, the tree must not be used. */
+enum exchange_reading exchange_folder_follow(struct exchange_folder *f, uint64_t now_usec);
+
+/* Read one path again. */
+bool exchange_folder_reread(struct exchange_folder *f, struct bytes path, uint64_t now_usec);
+
+/* Find an entry by its path from the root of the folder.  Returns false after a failure. */
+bool exchange_folder_find(struct exchange_folder *f, struct bytes path, struct exchange_entry *ret);
+
+/* Append the target of a link, unless it has changed. */
+bool exchange_folder_read_link(struct exchange_folder *f, struct bytes path,
+			       const struct exchange_entry *link, struct wr *to);
+
+/* Set a parameter to a path in the directory, as the daemon's methods take it. */
+void exchange_folder_put_path(const struct exchange_folder *f, json_t *o, const char *key,
+			      struct bytes path);
+
+/* Return the parameters for a change of a path, which confine it to the directory. */
+json_t *exchange_folder_request(const struct exchange_folder *f, struct bytes path);
+
+#endif

@@ -1,0 +1,486 @@
+// SPDX-License-Identifier: MIT
+/* exchange_git.c - see exchange_git.h */
+#include "cli/exchange/exchange_git.h"
+#include "base/cleanup.h"
+#include "base/hash.h"
+#include "base/ignore.h"
+#include "codec/gitindex.h"
+#include "replica/special/builddir.h"
+#include "replica/special/repo.h"
+
+constexpr size_t CACHED_LISTS_MAX = 4096;
+constexpr uint64_t POINTER_BYTES_MAX = 4096; /* of HEAD, and of a file named .git */
+
+struct index {
+	struct dot version;
+	struct map *paths;
+};
+
+struct exchange_git {
+	struct exchange_files files;
+	struct exchange_base *base;
+	char *top;
+	struct ignore *global;
+	struct map *lists; /* a version, or a note's key -> struct ignore * */
+	struct map *indexes; /* a work tree's path -> struct index */
+	bool has_failed; /* the current question needs a file that cannot be read */
+};
+
+static struct ignore *list_in(struct bytes value)
+{
+	struct ignore *list;
+
+	memcpy((void *)&list, value.at, value.len);
+	return list;
+}
+
+static void clear_caches(struct exchange_git *git)
+{
+	struct bytes key, value;
+	struct index index;
+
+	while (map_next(git->lists, bytes_text(""), false, &key, &value)) {
+		ignore_free(list_in(value));
+		(void)map_del(git->lists, key);
+	}
+	while (map_next(git->indexes, bytes_text(""), false, &key, &value)) {
+		memcpy(&index, value.at, sizeof(index));
+		map_free(index.paths);
+		(void)map_del(git->indexes, key);
+	}
+}
+
+struct exchange_git *exchange_git_new(struct exchange_files files, struct exchange_base *base)
+{
+	struct exchange_git *git = exchange_tree_need(malloc(sizeof(*git)));
+
+	*git = (struct exchange_git){.files = files,
+				     .base = base,
+				     .top = exchange_tree_need(strdup("")),
+				     .lists = exchange_tree_need(map_new()),
+				     .indexes = exchange_tree_need(map_new())};
+	return git;
+}
+
+void exchange_git_free(struct exchange_git *git)
+{
+	if (!git)
+		return;
+	clear_caches(git);
+	map_free(git->lists);
+	map_free(git->indexes);
+	ignore_free(git->global);
+	free(git->top);
+	free(git);
+}
+
+void exchange_git_set_top(struct exchange_git *git, struct bytes top)
+{
+	free(git->top);
+	git->top = exchange_tree_join(top, bytes_text(""));
+}
+
+void exchange_git_set_global(struct exchange_git *git, struct bytes rules)
+{
+	ignore_free(git->global);
+	git->global = exchange_tree_need(ignore_parse(rules));
+}
+
+/* ---- files ---- */
+
+/* Begin a question about a path in the shared directory.  The caller frees the full path. */
+static char *begin(struct exchange_git *git, struct bytes path)
+{
+	git->has_failed = false;
+	if (map_count(git->lists) > CACHED_LISTS_MAX)
+		clear_caches(git);
+	return exchange_tree_join(bytes_text(git->top), path);
+}
+
+static struct exchange_entry find(struct exchange_git *git, struct bytes dir, const char *name)
+{
+	auto_free char *path = exchange_tree_join(dir, bytes_text(name));
+	struct exchange_entry entry = {};
+
+	git->has_failed |= !git->files.find(git->files.arg, bytes_text(path), &entry);
+	return entry;
+}
+
+static bool read_file(struct exchange_git *git, const struct exchange_entry *file, struct wr *to)
+{
+	if (file->type != EXCHANGE_FILE)
+		return false;
+	if (!exchange_tree_is_unsaved(file) && git->files.read(git->files.arg, file, to))
+		return true;
+	git->has_failed = true;
+	return false;
+}
+
+/* Return the first line of a small file, or NULL.  The caller frees it. */
+static char *read_line(struct exchange_git *git, const struct exchange_entry *file)
+{
+	auto_wr text = {};
+
+	if (file->size > POINTER_BYTES_MAX || !read_file(git, file, &text) || !text.len)
+		return nullptr;
+	char *line = exchange_tree_join(wr_view(&text), bytes_text(""));
+
+	line[strcspn(line, "\r\n")] = '\0';
+	return line;
+}
+
+/* Find the nearest work tree at or above a directory. */
+static bool find_work_tree(struct exchange_git *git, struct bytes dir, struct bytes *ret)
+{
+	for (*ret = dir; !find(git, *ret, REPO_DOT_GIT).type; *ret = exchange_tree_parent(*ret))
+		if (!ret->len)
+			return false;
+	return true;
+}
+
+/* Return the git directory of a work tree, or NULL if that is not in the folder.  The caller frees
+ * it.  In a submodule or a linked work tree, .git is a file that names it. */
+static char *find_git_dir(struct exchange_git *git, struct bytes work_tree)
+{
+	const struct exchange_entry dot_git = find(git, work_tree, REPO_DOT_GIT);
+
+	if (dot_git.type == EXCHANGE_DIR)
+		return exchange_tree_join(work_tree, bytes_text(REPO_DOT_GIT));
+	auto_free char *line = read_line(git, &dot_git);
+
+	if (!line || !bytes_prefix(bytes_text(line), bytes_text("gitdir: ")))
+		return nullptr;
+	const char *path = line + strlen("gitdir: ");
+
+	if (path[0] != '/') {
+		for (; bytes_prefix(bytes_text(path), bytes_text("../")); path += strlen("../"))
+			work_tree = exchange_tree_parent(work_tree);
+		return exchange_tree_join(work_tree, bytes_text(path));
+	}
+	for (; path; path = strchr(path + 1, '/')) /* It starts with some computer's mount point. */
+		if (path[1] != '/' && find(git, bytes_text(path + 1), "commondir").type)
+			return exchange_tree_need(strdup(path + 1));
+	return nullptr;
+}
+
+enum exchange_answer exchange_git_branch(struct exchange_git *git, struct bytes dir, struct wr *to)
+{
+	static const char prefix[] = "ref: refs/heads/";
+	auto_free char *full = begin(git, dir);
+	auto_free char *git_dir = nullptr;
+	auto_free char *line = nullptr;
+	struct bytes work_tree;
+
+	if (find_work_tree(git, bytes_text(full), &work_tree))
+		git_dir = find_git_dir(git, work_tree);
+	if (git_dir) {
+		const struct exchange_entry head = find(git, bytes_text(git_dir), "HEAD");
+
+		line = read_line(git, &head);
+	}
+	if (git->has_failed || !line)
+		return git->has_failed ? EXCHANGE_UNKNOWN : EXCHANGE_NO;
+	const bool has_branch = bytes_prefix(bytes_text(line), bytes_text(prefix));
+
+	wr_bytes(to,
+		 bytes_text(has_branch && line[strlen(prefix)] ? line + strlen(prefix) : "HEAD"));
+	return EXCHANGE_YES;
+}
+
+struct asked_dir {
+	struct exchange_git *git;
+	struct bytes path;
+};
+
+static bool has_name(const void *asked_dir, const char *name)
+{
+	const struct asked_dir *dir = asked_dir;
+
+	return find(dir->git, dir->path, name).type != EXCHANGE_ABSENT;
+}
+
+bool exchange_git_is_project(struct exchange_git *git, struct bytes dir)
+{
+	auto_free char *full = begin(git, dir);
+
+	for (struct asked_dir at = {git, bytes_text(full)};;
+	     at.path = exchange_tree_parent(at.path)) {
+		if (has_name(&at, REPO_DOT_GIT) || builddir_is_project(has_name, &at))
+			return true;
+		if (!at.path.len)
+			return false;
+	}
+}
+
+/* ---- the index ---- */
+
+static void add_tracked(void *paths, const struct gitindex_entry *entry)
+{
+	exchange_tree_store(paths, entry->path, bytes_text(""));
+}
+
+/* Return the paths that a work tree tracks, or NULL. */
+static const struct map *load_index(struct exchange_git *git, struct bytes work_tree,
+				    const char *git_dir)
+{
+	const struct exchange_entry file = find(git, bytes_text(git_dir), "index");
+	struct index index = {};
+	struct bytes value;
+	auto_wr text = {};
+
+	if (map_get(git->indexes, work_tree, &value))
+		memcpy(&index, value.at, sizeof(index));
+	if (index.paths && dot_compare(index.version, file.version) == 0)
+		return index.paths;
+	if (!read_file(git, &file, &text))
+		return nullptr;
+	map_free(index.paths);
+	index = (struct index){file.version, exchange_tree_need(map_new())};
+	(void)gitindex_each_entry(wr_view(&text), add_tracked, index.paths, &value);
+	exchange_tree_store(git->indexes, work_tree,
+			    (struct bytes){(const uint8_t *)&index, sizeof(index)});
+	return index.paths;
+}
+
+static bool is_tracked(struct exchange_git *git, struct bytes path)
+{
+	struct bytes work_tree, unused;
+
+	if (!find_work_tree(git, exchange_tree_parent(path), &work_tree))
+		return false;
+	auto_free char *git_dir = find_git_dir(git, work_tree);
+	const struct map *paths = git_dir ? load_index(git, work_tree, git_dir) : nullptr;
+	const size_t skip = work_tree.len ? work_tree.len + 1 : 0;
+	auto_exchange_walk below = {paths, .dir = {path.at + skip, path.len - skip}};
+
+	return paths && (map_get(paths, below.dir, &unused) || exchange_tree_walk(&below));
+}
+
+/* ---- lists of rules ---- */
+
+static struct ignore *cache_list(struct exchange_git *git, struct bytes key, struct bytes text)
+{
+	struct ignore *list = exchange_tree_need(ignore_parse(text));
+
+	exchange_tree_store(git->lists, key,
+			    (struct bytes){(const uint8_t *)&list, sizeof(void *)});
+	return list;
+}
+
+static struct ignore *load_list(struct exchange_git *git, struct bytes dir, const char *name)
+{
+	const struct exchange_entry file = find(git, dir, name);
+	const struct bytes key = {(const uint8_t *)&file.version, sizeof(file.version)};
+	struct bytes value;
+	auto_wr text = {};
+
+	if (file.type == EXCHANGE_FILE && map_get(git->lists, key, &value))
+		return list_in(value);
+	return read_file(git, &file, &text) ? cache_list(git, key, wr_view(&text)) : nullptr;
+}
+
+/* A linked work tree uses the file of its main repository. */
+static struct ignore *load_exclude(struct exchange_git *git, struct bytes git_dir)
+{
+	if (find(git, git_dir, "commondir").type)
+		git_dir = exchange_tree_parent(exchange_tree_parent(git_dir));
+	return load_list(git, git_dir, "info/exclude");
+}
+
+/* Kept rules are noted under the id of their directory, which survives a rename, and under its
+ * path, which survives a restore. */
+enum kept_by : uint8_t { KEPT_BY_ID, KEPT_BY_PATH, KEPT_WAYS };
+
+static void put_kept_prefix(struct exchange_git *git, struct bytes dir, enum kept_by way,
+			    struct wr *key)
+{
+	const size_t top_len = strlen(git->top);
+
+	assert(dir.len >= top_len);
+	const size_t skip = top_len + (top_len && dir.len > top_len);
+
+	wr_u8(key, EXCHANGE_NOTE_RULES);
+	wr_u8(key, way);
+	if (way == KEPT_BY_ID)
+		ids_key_inode(key, find(git, dir, "").id);
+	else
+		wr_bytes(key, (struct bytes){dir.at + skip, dir.len - skip});
+	wr_u8(key, 0);
+}
+
+bool exchange_git_keep_rules(struct exchange_git *git, struct bytes dir)
+{
+	auto_free char *full = begin(git, dir);
+	const struct exchange_entry file = find(git, bytes_text(full), EXCHANGE_GIT_IGNORE);
+	auto_wr text = {};
+	struct hash hash;
+
+	(void)read_file(git, &file, &text);
+	if (git->has_failed)
+		return false;
+	text.len = MIN(text.len, (size_t)IGNORE_BYTES_MAX + 1);
+	if (!text.len)
+		wr_u8(&text, '\n');
+	hash_blake(wr_view(&text), &hash);
+	for (enum kept_by way = 0; way < KEPT_WAYS; way++) {
+		auto_wr key = {};
+
+		put_kept_prefix(git, bytes_text(full), way, &key);
+		wr_bytes(&key, BYTES_OF(hash.b));
+		exchange_base_note(git->base, wr_view(&key), wr_view(&text));
+	}
+	return true;
+}
+
+/* ---- matching ---- */
+
+struct match {
+	struct exchange_git *git;
+	struct bytes path;
+	bool is_dir;
+	size_t skip; /* the names in so many bytes are not tested */
+	struct wr names; /* the path as ignore.h takes it */
+	struct ignore_layer *layers;
+	uint32_t count;
+	struct wr alternatives; /* struct alternative */
+};
+
+struct alternative { /* a text of a file that the guest has touched */
+	uint32_t layer;
+	struct ignore *list;
+};
+
+static size_t offset_after(struct bytes dir)
+{
+	return dir.len ? dir.len + 1 : 0;
+}
+
+static void add_layer(struct match *m, struct ignore *list, struct bytes dir)
+{
+	m->layers[m->count++] = (struct ignore_layer){list, offset_after(dir)};
+}
+
+static void add_alternative(struct match *m, struct ignore *list)
+{
+	wr_raw(&m->alternatives, &(struct alternative){m->count, list}, sizeof(struct alternative));
+}
+
+/* Add the kept texts of a directory's .gitignore.  Returns false if the guest never touched it. */
+static bool add_kept(struct match *m, struct bytes dir)
+{
+	const size_t before = m->alternatives.len;
+
+	for (enum kept_by way = 0; way < KEPT_WAYS && dir.len >= strlen(m->git->top); way++) {
+		auto_wr prefix = {};
+		struct bytes text, cached;
+
+		put_kept_prefix(m->git, dir, way, &prefix);
+		for (struct bytes key = wr_view(&prefix);
+		     map_next(m->git->base->notes, key, true, &key, &text) &&
+		     bytes_prefix(key, wr_view(&prefix));)
+			add_alternative(m, map_get(m->git->lists, key, &cached)
+						   ? list_in(cached)
+						   : cache_list(m->git, key, text));
+	}
+	return m->alternatives.len > before;
+}
+
+/* Add the rule files of one name, from a directory down to the parent of the path. */
+static void add_files(struct match *m, struct bytes dir, const char *name)
+{
+	while (dir.len < m->path.len) {
+		struct ignore *list = load_list(m->git, dir, name);
+		const bool is_touched = strcmp(name, EXCHANGE_GIT_IGNORE) == 0 && add_kept(m, dir);
+
+		if (is_touched)
+			add_alternative(m, list);
+		add_layer(m, is_touched ? nullptr : list, dir);
+		dir.len = offset_after(dir) + strlen((const char *)m->names.at + offset_after(dir));
+	}
+}
+
+static bool layers_match(const struct match *m)
+{
+	struct ignore_match unused;
+
+	return ignore_match_after((struct ignore_layers){m->layers, m->count}, wr_view(&m->names),
+				  m->skip, m->is_dir, &unused);
+}
+
+static bool any_match(struct match *m)
+{
+	struct alternative other;
+
+	if (layers_match(m))
+		return true;
+	for (size_t at = 0; at < m->alternatives.len; at += sizeof(other)) {
+		memcpy(&other, m->alternatives.at + at, sizeof(other));
+		m->layers[other.layer].list = other.list;
+		if (layers_match(m))
+			return true;
+		m->layers[other.layer].list = nullptr;
+	}
+	return false;
+}
+
+/* Match a path by the rule files of one name at and below a directory that is a part of the path.
+ */
+static bool matches(struct exchange_git *git, struct bytes path, bool is_dir, struct bytes from,
+		    const char *name)
+{
+	struct match m = {git, path, is_dir, .skip = offset_after(from)};
+	size_t depth = 1;
+
+	assert(from.at == path.at && from.len < path.len);
+	for (size_t i = 0; i < path.len; i++) {
+		depth += path.at[i] == '/';
+		wr_u8(&m.names, path.at[i] == '/' ? 0 : path.at[i]);
+	}
+	wr_u8(&m.names, 0);
+	(void)exchange_tree_need(m.names.bad ? nullptr : &m);
+	m.layers = exchange_tree_need(calloc(depth + 2, sizeof(*m.layers)));
+	if (strcmp(name, EXCHANGE_GIT_IGNORE) == 0) {
+		auto_free char *git_dir = find_git_dir(git, from);
+
+		add_layer(&m, git_dir ? git->global : nullptr, from);
+		if (git_dir)
+			add_layer(&m, load_exclude(git, bytes_text(git_dir)), from);
+	}
+	add_files(&m, from, name);
+	git->has_failed |= m.alternatives.bad;
+	const bool is_match = any_match(&m);
+
+	free(m.layers);
+	wr_fini(&m.names);
+	wr_fini(&m.alternatives);
+	return is_match;
+}
+
+/* Rules from above that ignore the shared directory itself do not count: the user has named it. */
+static bool is_ignored_from(struct exchange_git *git, struct bytes path, bool is_dir,
+			    struct bytes from, const char *name)
+{
+	const struct bytes top = {path.at, strlen(git->top)};
+
+	if (from.len < top.len && matches(git, top, true, from, name))
+		from = top;
+	return matches(git, path, is_dir, from, name);
+}
+
+enum exchange_answer exchange_git_ignores(struct exchange_git *git, struct bytes path, bool is_dir)
+{
+	auto_free char *full = begin(git, path);
+	const struct bytes whole = bytes_text(full), root = {whole.at, 0};
+	struct bytes work_tree;
+
+	assert(path.len);
+	if (!find_work_tree(git, exchange_tree_parent(whole), &work_tree))
+		work_tree = (struct bytes){whole.at, strlen(git->top)};
+	const bool is_match = is_ignored_from(git, whole, is_dir, work_tree, EXCHANGE_GIT_IGNORE) ||
+			      is_ignored_from(git, whole, is_dir, root, IGNORE_FILE_NAME);
+	const bool is_ignored = is_match && !is_tracked(git, whole);
+
+	if (git->has_failed)
+		return EXCHANGE_UNKNOWN;
+	return is_ignored ? EXCHANGE_YES : EXCHANGE_NO;
+}

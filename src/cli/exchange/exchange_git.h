@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * exchange_git.h - read git's ignore rules, index and HEAD in the original folder
+ *
+ * git itself is not asked, because that needs a mount and a process for each question.  All paths
+ * here are relative to the root of the original folder, since the repository may be above the
+ * shared directory.
+ *
+ * The guest may edit .gitignore, so a file that he has touched can only add to the rules: it is
+ * left out of the usual evaluation, and each text that it ever had is tried on top of that.
+ */
+#ifndef PEERFS_EXCHANGE_GIT_H
+#define PEERFS_EXCHANGE_GIT_H
+
+#include "cli/exchange/exchange_base.h"
+
+#define EXCHANGE_GIT_IGNORE ".gitignore"
+
+struct exchange_files { /* of the original folder; both functions return false after a failure */
+	void *arg;
+	bool (*find)(void *arg, struct bytes path, struct exchange_entry *ret);
+	bool (*read)(void *arg, const struct exchange_entry *file, struct wr *to);
+};
+
+enum exchange_answer { EXCHANGE_NO, EXCHANGE_YES, EXCHANGE_UNKNOWN };
+
+struct exchange_git;
+
+/* The base must outlive the result. */
+struct exchange_git *exchange_git_new(struct exchange_files files, struct exchange_base *base);
+void exchange_git_free(struct exchange_git *git); /* accepts NULL */
+
+/* Set the path of the shared directory, and the text of the user's global excludes file. */
+void exchange_git_set_top(struct exchange_git *git, struct bytes top);
+void exchange_git_set_global(struct exchange_git *git, struct bytes rules);
+
+/* Tell whether git or a .peerfsignore ignores a path, and git tracks nothing at or below it.  The
+ * path is relative to the shared directory, as in the following functions. */
+enum exchange_answer exchange_git_ignores(struct exchange_git *git, struct bytes path, bool is_dir);
+
+/* Keep the rules of a directory before the guest changes them.  Returns false if they cannot be
+ * read. */
+bool exchange_git_keep_rules(struct exchange_git *git, struct bytes dir);
+
+/* Append the branch of the work tree that has a directory, or "HEAD" if that is detached.  Returns
+ * EXCHANGE_NO if there is no work tree. */
+enum exchange_answer exchange_git_branch(struct exchange_git *git, struct bytes dir, struct wr *to);
+
+/* Return true if a directory is in a work tree, or at or below a build file. */
+bool exchange_git_is_project(struct exchange_git *git, struct bytes dir);
+
+#endif

@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: MIT
+/* exchange_private.c - see exchange_private.h */
+#include "cli/exchange/exchange_private.h"
+#include "base/cleanup.h"
+#include "base/text.h"
+#include "replica/guests.h"
+#include "replica/special/envfile.h"
+#include "replica/special/repo.h"
+#include "replica/special/toolfile.h"
+#include "replica/special/trash_path.h"
+#include "replica/tree/names.h"
+
+/* ---- the held-back list ---- */
+
+/* A name is noted with the id of its directory, which survives a rename, and with its path, which
+ * survives a restore. */
+enum held_by : uint8_t { HELD_BY_INODE, HELD_BY_NAME, HELD_BY_PATH, HELD_WAYS };
+
+static void put_key(const struct exchange_trees *t, struct bytes path, enum held_by way,
+		    struct wr *key)
+{
+	const struct map *ours = t->side[EXCHANGE_OURS];
+
+	wr_u8(key, EXCHANGE_NOTE_HELD);
+	wr_u8(key, way);
+	if (way == HELD_BY_INODE)
+		ids_key_inode(key, exchange_tree_get(ours, path).id);
+	if (way == HELD_BY_NAME)
+		ids_key_inode(key, exchange_tree_get(ours, exchange_tree_parent(path)).id);
+	if (way != HELD_BY_INODE)
+		wr_bytes(key, way == HELD_BY_NAME ? exchange_tree_name(path) : path);
+	(void)exchange_tree_need(key->bad ? nullptr : key);
+}
+
+static bool was_held(const struct exchange_trees *t, struct bytes path)
+{
+	for (enum held_by way = 0; way < HELD_WAYS; way++) {
+		uint8_t storage[256];
+		auto_wr key = wr_start_in(storage, sizeof(storage));
+		struct bytes unused;
+
+		put_key(t, path, way, &key);
+		if (map_get(t->base.notes, wr_view(&key), &unused))
+			return true;
+	}
+	return false;
+}
+
+/* Return true if the guest has had these contents, as after "mv notes.txt notes.bak". */
+static bool has_crossed(const struct exchange_trees *t, const struct exchange_entry *ours)
+{
+	struct bytes path;
+
+	if (ours->type != EXCHANGE_FILE)
+		return false;
+	if (!exchange_base_find(&t->base, EXCHANGE_OURS, ours->id, &path))
+		return false;
+	return dot_compare(exchange_base_get(&t->base, path).side[EXCHANGE_OURS].version,
+			   ours->version) == 0;
+}
+
+void exchange_private_remember(struct exchange_trees *t, struct bytes path,
+			       enum exchange_privacy why, bool is_topmost)
+{
+	const struct exchange_entry ours = exchange_tree_get(t->side[EXCHANGE_OURS], path);
+
+	if (!ours.type)
+		return;
+	if (why != EXCHANGE_IS_ENV && why != EXCHANGE_IS_IGNORED && why != EXCHANGE_WAS_HELD)
+		return;
+	for (enum held_by way = 0; way < HELD_WAYS; way++) {
+		auto_wr key = {};
+
+		if (way != HELD_BY_INODE && !is_topmost)
+			continue;
+		/* An unsaved file may be a download or a save, which gets its real name next. */
+		if (way == HELD_BY_INODE &&
+		    (exchange_tree_is_unsaved(&ours) || has_crossed(t, &ours)))
+			continue;
+		put_key(t, path, way, &key);
+		exchange_base_note(&t->base, wr_view(&key), bytes_text("1"));
+	}
+}
+
+/* ---- the rules ---- */
+
+struct asked_dir {
+	const struct map *tree;
+	struct bytes path;
+};
+
+static bool has_entry(const struct repo_dir *dir, const char *name, enum repo_type type)
+{
+	const struct asked_dir *asked = dir->source;
+	auto_free char *path = exchange_tree_join(asked->path, bytes_text(name));
+	const enum exchange_type found = exchange_tree_get(asked->tree, bytes_text(path)).type;
+
+	return found && repo_type_matches(type, found == EXCHANGE_DIR);
+}
+
+static bool is_git_dir(const struct map *tree, struct bytes path)
+{
+	struct asked_dir asked = {tree, path};
+
+	if (exchange_tree_get(tree, path).type != EXCHANGE_DIR)
+		return false;
+	return repo_may_be_git_dir((struct repo_dir){has_entry, .source = &asked},
+				   exchange_tree_name(path));
+}
+
+bool exchange_private_leads_out(const struct exchange_entry *link, struct bytes path)
+{
+	size_t depth = 0;
+
+	for (size_t i = 0; i < path.len; i++)
+		depth += path.at[i] == '/';
+	return link->type == EXCHANGE_LINK && link->climb > depth;
+}
+
+static enum exchange_privacy judge_name(struct bytes path)
+{
+	const struct bytes name = exchange_tree_name(path);
+
+	if (bytes_equal(path, bytes_text(EXCHANGE_HELD_NOTICE)))
+		return EXCHANGE_IS_NOTICE;
+	if (bytes_equal(name, bytes_text(GUESTS_NOTICE_NAME)))
+		return EXCHANGE_IS_NOTICE;
+	if (trash_path_level(path) != TRASH_OUTSIDE)
+		return EXCHANGE_IS_TRASH;
+	if (repo_system_of(name) != REPO_NONE)
+		return EXCHANGE_IS_REPOSITORY;
+	if (bytes_prefix(name, bytes_text(".peerfs")))
+		return EXCHANGE_IS_SETTINGS;
+	return envfile_is_name(name) ? EXCHANGE_IS_ENV : EXCHANGE_PUBLIC;
+}
+
+static enum exchange_privacy judge_entry(const struct map *tree, struct bytes path)
+{
+	const struct exchange_entry e = exchange_tree_get(tree, path);
+
+	if (is_git_dir(tree, path))
+		return EXCHANGE_IS_REPOSITORY;
+	if (e.is_ignored_there)
+		return EXCHANGE_IS_IGNORED;
+	if (exchange_private_leads_out(&e, path))
+		return EXCHANGE_IS_OUTWARD_LINK;
+	return e.type == EXCHANGE_OTHER ? EXCHANGE_IS_SPECIAL : EXCHANGE_PUBLIC;
+}
+
+/* Judge a path and the directories above it, from the top down, without the ignore rules. */
+static enum exchange_privacy judge_along(const struct exchange_trees *t, struct bytes path,
+					 bool *ret_was_held)
+{
+	*ret_was_held = false;
+	if (is_git_dir(t->side[EXCHANGE_OURS], bytes_text("")))
+		return EXCHANGE_IS_REPOSITORY;
+	for (size_t len = 1; len <= path.len; len++) {
+		const struct bytes part = {path.at, len};
+
+		if (len < path.len && path.at[len] != '/')
+			continue;
+		enum exchange_privacy why = judge_name(part);
+
+		for (size_t s = 0; s < EXCHANGE_SIDES && !why; s++)
+			why = judge_entry(t->side[s], part);
+		if (why)
+			return why;
+		*ret_was_held = *ret_was_held || was_held(t, part);
+	}
+	return EXCHANGE_PUBLIC;
+}
+
+static enum exchange_privacy judge_itself(const struct exchange_trees *t, struct bytes path)
+{
+	bool is_listed, is_dir = false;
+	const enum exchange_privacy why = judge_along(t, path, &is_listed);
+
+	if (why)
+		return why;
+	for (size_t s = 0; s < EXCHANGE_SIDES; s++)
+		is_dir |= exchange_tree_get(t->side[s], path).type == EXCHANGE_DIR;
+	/* A rule such as ".*" must not hide the rules from him, but one for its directory does. */
+	if (!is_dir && bytes_equal(exchange_tree_name(path), bytes_text(EXCHANGE_GIT_IGNORE))) {
+		path = exchange_tree_parent(path);
+		is_dir = true;
+	}
+	const enum exchange_answer ignores =
+		path.len ? exchange_git_ignores(t->git, path, is_dir) : EXCHANGE_NO;
+
+	if (ignores == EXCHANGE_YES)
+		return EXCHANGE_IS_IGNORED;
+	if (is_listed)
+		return EXCHANGE_WAS_HELD;
+	return ignores == EXCHANGE_UNKNOWN ? EXCHANGE_UNDECIDED : EXCHANGE_PUBLIC;
+}
+
+/* Return the name of the file whose contents a backup, swap file or conflict copy has, or nothing.
+ */
+static struct bytes subject_of(struct bytes name, uint8_t storage[NAME_BYTES_MAX])
+{
+	const uint8_t *dot = memrchr(name.at, '.', name.len);
+	const size_t stem = dot ? (size_t)(dot - name.at) : 0;
+	size_t len;
+
+	if (names_original(name, storage, &len))
+		return (struct bytes){storage, len};
+	if (stem && text_is_one_of(text_after(name, stem + 1), "bak new old orig tmp"))
+		return (struct bytes){name.at, stem};
+	return toolfile_subject(name, TOOLFILE_SCRATCH | TOOLFILE_BACKUP);
+}
+
+enum exchange_privacy exchange_private_judge(const struct exchange_trees *t, struct bytes path)
+{
+	const enum exchange_privacy why = judge_itself(t, path);
+	uint8_t storage[NAME_BYTES_MAX];
+
+	if (why)
+		return why;
+	const struct bytes subject = subject_of(exchange_tree_name(path), storage);
+
+	if (!name_ok(subject))
+		return EXCHANGE_PUBLIC;
+	auto_free char *original = exchange_tree_join(exchange_tree_parent(path), subject);
+
+	return judge_itself(t, bytes_text(original));
+}

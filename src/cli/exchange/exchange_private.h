@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * exchange_private.h - decide which paths cross in neither direction
+ *
+ * An entry of ours that was held back as ignored, or as a .env file, is noted by name and by inode.
+ * It stays held back when the rules change, when it is renamed, and when a save replaces it.
+ */
+#ifndef PEERFS_EXCHANGE_PRIVATE_H
+#define PEERFS_EXCHANGE_PRIVATE_H
+
+#include "cli/exchange/exchange_git.h"
+
+#define EXCHANGE_HELD_NOTICE "HELD-BACK.txt" /* in the root of the guest folder */
+
+struct exchange_trees {
+	struct exchange_base base;
+	struct map *side[EXCHANGE_SIDES];
+	struct exchange_git *git;
+	bool is_closed[EXCHANGE_SIDES]; /* no change may cross to this side */
+};
+
+enum exchange_privacy : uint8_t {
+	EXCHANGE_PUBLIC,
+	EXCHANGE_UNDECIDED, /* a rule file or git's index cannot be read yet */
+	EXCHANGE_IS_NOTICE, /* peerfs writes the file for the people of one side */
+	EXCHANGE_IS_TRASH,
+	EXCHANGE_IS_REPOSITORY,
+	EXCHANGE_IS_SETTINGS,
+	EXCHANGE_IS_ENV,
+	EXCHANGE_IS_IGNORED,
+	EXCHANGE_WAS_HELD,
+	EXCHANGE_IS_OUTWARD_LINK,
+	EXCHANGE_IS_SPECIAL,
+	EXCHANGE_PRIVACIES,
+};
+
+/* Return why a path is private, or EXCHANGE_PUBLIC.  Everything below a private path is private. */
+enum exchange_privacy exchange_private_judge(const struct exchange_trees *t, struct bytes path);
+
+/* Return true if a symbolic link at this path would lead out of the shared directory. */
+bool exchange_private_leads_out(const struct exchange_entry *link, struct bytes path);
+
+/* Note that our entry at a path is held back, if that is to last.  The name of an entry below a
+ * held directory needs no note. */
+void exchange_private_remember(struct exchange_trees *t, struct bytes path,
+			       enum exchange_privacy why, bool is_topmost);
+
+#endif
