@@ -53,6 +53,7 @@ WEB_FILES = \
 	data/web/route.js \
 	data/web/rules.js \
 	data/web/selection.js \
+	data/web/sending.js \
 	data/web/settings.js \
 	data/web/setup.js \
 	data/web/share.js \

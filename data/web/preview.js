@@ -8,9 +8,10 @@ import { canShow } from "./formats.js";
 import { baseName } from "./paths.js";
 import { downloadLink } from "./share.js";
 import { query, redraw } from "./store.js";
-import { failure, loading, muted, name } from "./widgets.js";
+import { button, failure, loading, muted, name } from "./widgets.js";
 
 const TEXT_MAX = 256 << 10;
+const INTERRUPTED = "the download was interrupted";
 const TAGS = { image: "img", audio: "audio", video: "video" };
 
 const noPreview = () => el("p", { class: "muted centred" }, "This browser cannot show the file.");
@@ -28,24 +29,50 @@ function decode(data) {
   }
 }
 
-// Fetch the start of a file. This also finds out why a picture or a video has failed.
-async function fetchStart(file) {
+// Fetch the start of a file, or all of it. Return its start, or note why that has failed.
+async function fetchFile(file, isWhole) {
   try {
-    const response = await fetch(file.url, { headers: { Range: `bytes=0-${TEXT_MAX - 1}` } });
-    if (response.ok) file.text = decode(new Uint8Array(await response.arrayBuffer()));
-    else file.failure = await response.text();
+    const response = await fetch(file.url, { headers: isWhole ? {} : { Range: `bytes=0-${TEXT_MAX - 1}` } });
+    if (response.ok) return decode(new Uint8Array(await (await response.blob()).slice(0, TEXT_MAX).arrayBuffer()));
+    file.failure = await response.text();
   } catch {
-    file.failure = "the download was interrupted";
+    file.failure = INTERRUPTED;
   }
+  return undefined;
+}
+
+async function fetchText(file) {
+  file.text = await fetchFile(file, false);
   redraw();
 }
 
+// A browser reports a cut like a file that it cannot decode, so the file is fetched to find out. If
+// that works, the element gets a second attempt.
+async function onMediaError(file, { error, tagName }) {
+  if (file.fetching) return;
+  if (error?.code === MediaError.MEDIA_ERR_NETWORK) file.failure = INTERRUPTED;
+  file.fetching = file.failure || fetchFile(file, tagName === "IMG");
+  redraw();
+  const start = await file.fetching;
+  if (file.failure || file.wasRetried) file.text = start;
+  else Object.assign(file, { fetching: undefined, wasRetried: true });
+  redraw();
+}
+
+function retryButton(file) {
+  const retry = () => {
+    Object.assign(file, { fetching: undefined, failure: undefined, text: undefined, wasRetried: false });
+    redraw();
+  };
+  return el("p", { class: "centred" }, button("Try again", retry));
+}
+
 function text(file) {
-  file.fetching ??= fetchStart(file);
-  if (file.failure) return failure(file.failure);
+  file.fetching ??= fetchText(file);
+  if (file.failure) return el("div", {}, failure(file.failure), retryButton(file));
   if (file.text === undefined) return loading();
   // eslint-disable-next-line no-control-regex -- these characters mark a binary file
-  if (/[\0-\x06]/.test(file.text)) return noPreview();
+  if (/[\0-\x06]/.test(file.text)) return el("div", {}, noPreview(), file.wasRetried && retryButton(file));
   return [
     el("pre", { class: "preview", tabindex: 0 }, file.text),
     file.size > TEXT_MAX && el("p", {}, muted(`This is the first ${bytes(TEXT_MAX)}.`)),
@@ -59,7 +86,7 @@ export function contents(file, title) {
   if (!file) return loading();
   if (file.error) return failure(file.error);
   const shared = { class: "preview", "data-fixed": true, "data-key": file.url, "data-src": file.url };
-  const onerror = () => text(file);
+  const onerror = ({ target }) => onMediaError(file, target);
   const onload = () => {
     file.isLoaded = true;
     redraw();

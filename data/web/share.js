@@ -19,6 +19,15 @@ const SCOPES = {
 const OUTCOME_MS = 1000;
 const START_POLLS = 120; // until a download that the browser has not begun is forgotten
 
+const example = (total, first) => [total > 1 ? ", such as " : ": ", name(first), "."];
+
+const zipChanges = ({ omitted, first_omitted: firstOmitted, renamed, first_renamed: firstRenamed }) => [
+  omitted && [`It leaves out ${count(omitted, "symbolic link or special file", "symbolic links or special files")}`,
+    example(omitted, firstOmitted)],
+  renamed && [`It has a code such as %5C for a backslash or an invisible character in ${count(renamed, "name")}`,
+    example(renamed, firstRenamed)],
+].filter(Boolean);
+
 // Download a signed link. A browser does not say why that fails, so the server is asked.
 export async function downloadLink(url) {
   let outcome = await call("outcome", { url });
@@ -30,9 +39,8 @@ export async function downloadLink(url) {
   }
   if (outcome.error) {
     showNotice("error", "Download: failed", [outcome.error]);
-  } else if (outcome.omitted) {
-    showNotice("warning", "The zip is not complete",
-      [`It leaves out ${count(outcome.omitted, "symbolic link or special file", "symbolic links or special files")}.`]);
+  } else if (outcome.omitted || outcome.renamed) {
+    showNotice("warning", outcome.omitted ? "The zip is not complete" : "The zip has other names", zipChanges(outcome));
   }
 }
 

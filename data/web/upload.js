@@ -5,83 +5,55 @@
 // the user chooses Replace, the server keeps both and drops an identical copy, so a retry is safe.
 // Replace applies only to the contents that the question was about, which a stamp identifies.
 //
-// A large file is sent with a checksum. By that, the server finds the bytes of an earlier attempt,
-// also after the page was reloaded, and says at which offset to continue.
+// If the directory is renamed meanwhile, the rest of the batch follows it.
 
-import { authorization, call, needsLogin, refusal } from "./api.js";
+import { authorization, call, needsLogin } from "./api.js";
 import { closeDialog } from "./dialog.js";
 import { el, patch } from "./dom.js";
 import { bytes, count, number } from "./format.js";
 import { hex } from "./paths.js";
+import { UNREADABLE, addChecksum, isTransient, pause, send } from "./sending.js";
 import { refresh } from "./store.js";
 import { button, icon, muted, name } from "./widgets.js";
 
-const RETRY_MS = 2000;
-const STALL_MS = 60000; // without progress
-const BREAKS_MAX = 5; // of one file without progress, although the server answers in between
 const NAMES_MAX = 50;
-const UNREADABLE = "the browser cannot read it";
-const PART_BYTES = 1 << 20; // as in the daemon
-const TRANSIENT_EXITS = [5, 7];
 const EXIT_CONFLICT = 8;
+const TOTALS = {
+  uploaded: "uploaded",
+  identical: "already here",
+  skipped: "skipped",
+  failed: "failed",
+  unsure: "may have arrived",
+  cancelled: "cancelled",
+};
 
-// An item is {dir, name, file, state}; a directory has no file. Its state is "queued", "asking",
-// "uploaded", "identical", "skipped" or "failed". The batch remembers the directories that it has made.
+// An item is {place, name, file, state}; a directory has no file. Its state is "queued", "asking" or a
+// key of TOTALS. Its place is {dir, id}: the directory that the user has chosen. The batch remembers
+// the directories that it has made.
 const newBatch = () => ({ items: [], made: new Set() });
 let batch = newBatch();
 
 const itemsIn = (...states) => batch.items.filter(({ state }) => states.includes(state));
-const pathOf = (item) => item.dir + hex(`/${item.name}`);
+const pathOf = (item) => item.place.dir + hex(`/${item.name}`);
 const sizeOf = (items) => items.reduce((sum, { file }) => sum + (file?.size ?? 0), 0);
 
-async function sha256(data) {
-  const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", data));
-  return [...digest].map((byte) => byte.toString(16).padStart(2, "0")).join("");
-}
-
-// Compute the checksum that the daemon verifies. Return undefined if the batch is cancelled.
-async function checksumOf(file, own) {
-  let checksum = "0".repeat(64);
-  for (let at = 0; at < file.size; at += PART_BYTES) {
-    if (own !== batch) return undefined;
-    const part = await sha256(await file.slice(at, at + PART_BYTES).arrayBuffer());
-    checksum = await sha256(new TextEncoder().encode(checksum + part));
-  }
-  return checksum;
-}
-
-const put = (item, own) => new Promise((resolve) => {
-  const { checksum, offset } = item, rest = item.file.slice(offset);
-  const request = own.request = new XMLHttpRequest(); // fetch() reports no progress
-  let timer;
-  request.open("PUT", `api/upload/${pathOf(item)}`);
-  request.setRequestHeader("Authorization", authorization());
-  request.setRequestHeader("Peerfs-Modified", Math.max(0, item.file.lastModified));
-  if (checksum) request.setRequestHeader("Peerfs-Checksum", checksum);
-  if (offset) request.setRequestHeader("Peerfs-Offset", offset);
-  request.setRequestHeader(...item.choice === "replace" ? ["If-Match", "*"] : ["Peerfs-Keep-Both", "yes"]);
-  if (item.choice === "replace") request.setRequestHeader("Peerfs-Stamp", item.stamp);
-  request.upload.onloadstart = request.upload.onprogress = ({ loaded }) => {
-    clearTimeout(timer);
-    // After the last byte, the server may need minutes to store a large file.
-    timer = setTimeout(() => request.abort(), loaded < rest.size ? STALL_MS : 10 * STALL_MS);
-    Object.assign(own, { sent: offset + loaded, obstacle: undefined });
+function put(item, own, found, signal) {
+  const headers = {
+    Authorization: authorization(),
+    "Peerfs-Modified": Math.max(0, item.file.lastModified),
+    ...item.choice === "replace" ? { "If-Match": "*", "Peerfs-Stamp": item.stamp } : { "Peerfs-Keep-Both": "yes" },
+  };
+  const onProgress = (sent) => {
+    Object.assign(own, { sent, obstacle: undefined });
     draw();
   };
-  request.onloadend = () => {
-    const { status } = request, state = { 200: "identical", 201: "uploaded" }[status];
-    clearTimeout(timer);
-    if (state) resolve({ state });
-    else if (status) resolve(refusal(status, request.getResponseHeader("Content-Type"), request.responseText));
-    else resolve({ error: "the upload was interrupted, or the file cannot be read", unreachable: true });
-  };
-  request.send(rest);
-});
+  return send(item, found, { url: `api/upload/${pathOf(item)}`, headers, signal, onProgress });
+}
 
 // Make the directories of an item, each only once, so that none comes back after it was renamed.
 // Return the failure, if any.
 async function makeDirectories(item, own) {
-  let path = item.dir;
+  let path = item.place.dir;
   for (const step of item.name.split("/").slice(0, item.file ? -1 : undefined)) {
     path += hex(`/${step}`);
     if (own.made.has(path)) continue;
@@ -97,21 +69,16 @@ async function makeDirectories(item, own) {
 }
 
 // A browser hides a refusal that comes while it is sending, so the upload is checked first.
-async function attempt(item, own) {
+async function attempt(item, own, signal) {
   const { file } = item;
   if (item.isUnreadable) return { error: UNREADABLE };
+  item.place.id ??= (await call("upload_directory", { path_hex: item.place.dir })).id;
   const failure = await makeDirectories(item, own);
   if (failure || !file) return failure ?? { state: "uploaded" };
-  try {
-    if (file.size > PART_BYTES && crypto.subtle) item.checksum ??= await checksumOf(file, own);
-  } catch {
-    return { error: UNREADABLE };
-  }
+  if (!await addChecksum(item, signal)) return { error: UNREADABLE };
   const found = await call("upload_check",
     { path_hex: pathOf(item), size: file.size, keep_both: item.choice !== "replace", checksum: item.checksum });
-  if (found.error || own !== batch) return found;
-  if (found.offset > item.offset) item.breaks = 0;
-  item.offset = found.offset ?? 0;
+  if (found.error || signal.aborted) return found;
   const looksIdentical = found.size === file.size && found.modified_ms === file.lastModified;
   if (!item.choice) item.stamp = found.stamp;
   if (item.choice === "replace" && found.exists && !found.stamp.startsWith(item.stamp)) {
@@ -120,36 +87,53 @@ async function attempt(item, own) {
   }
   if (found.exists && !looksIdentical && !item.choice) return { state: "asking" };
   item.choice ??= "both";
-  const result = await put(item, own);
-  return result.unreachable && ++item.breaks >= BREAKS_MAX ? { error: result.error } : result;
+  return put(item, own, found, signal);
+}
+
+// Return true if a place has been renamed or moved, and update it.
+async function follow(place, own) {
+  const { dir, id } = place;
+  const { path_hex: now = dir } = id ? await call("upload_directory", { path_hex: dir, id }) : {};
+  place.dir = now;
+  own.made = new Set([...own.made].map((path) => (path.startsWith(dir + hex("/")) ? now + path.slice(dir.length) : path)));
+  return now !== dir;
 }
 
 async function run(own) {
-  own.isRunning = true;
+  const { signal } = own.running = new AbortController();
   const awake = navigator.wakeLock?.request().catch(() => {});
-  for (let item; own === batch && (item = itemsIn("queued")[0]);) {
-    const { state, error, exit, unreachable } = await attempt(item, own);
-    own.obstacle = (unreachable || TRANSIENT_EXITS.includes(exit) || needsLogin({ error })) && error;
-    if (!own.obstacle) {
-      Object.assign(item, { state: error ? "failed" : state, error });
-      own.sent = 0;
-    }
+  for (let item; !signal.aborted && (item = itemsIn("queued")[0]);) {
+    const result = await attempt(item, own, signal), { state, error, storedAs } = result;
+    const obstacle = (isTransient(result) || needsLogin(result)) && error;
+    const hasMoved = error && !obstacle && !signal.aborted && await follow(item.place, own);
+    if (signal.aborted) break;
+    own.obstacle = obstacle;
+    if (!obstacle) own.sent = 0;
+    if (!obstacle && !hasMoved) Object.assign(item, { state: error ? "failed" : state, error, storedAs });
     draw();
-    if (own.obstacle) await new Promise((resolve) => { setTimeout(resolve, RETRY_MS); });
+    if (obstacle) await pause();
   }
-  own.isRunning = false;
+  if (!signal.aborted) own.running = undefined;
   refresh({ afterAction: true });
   (await awake)?.release();
 }
 
 function resume(items, changes) {
   for (const item of items) Object.assign(item, { state: "queued", breaks: 0 }, changes);
-  if (!batch.isRunning) run(batch);
+  if (!batch.running) run(batch);
+  draw();
+}
+
+function cancel() {
+  const [current] = itemsIn("queued");
+  batch.running?.abort();
+  for (const item of itemsIn("queued", "asking")) item.state = "cancelled";
+  if (batch.sent && batch.sent === current?.file?.size) current.state = "unsure";
+  Object.assign(batch, { running: undefined, obstacle: undefined, sent: 0 });
   draw();
 }
 
 function dismiss() {
-  batch.request?.abort();
   batch = newBatch();
   draw();
 }
@@ -158,9 +142,9 @@ function dismiss() {
 function add(dir, items) {
   if (!itemsIn("queued", "asking", "failed").length) dismiss();
   batch.made.clear();
-  const paths = new Set(itemsIn("queued", "asking").map(pathOf));
+  const paths = new Set(itemsIn("queued", "asking").map(pathOf)), place = { dir };
   for (const item of items) {
-    item.dir = dir;
+    item.place = place;
     if (paths.has(pathOf(item))) item.choice = "both";
     paths.add(pathOf(item));
     batch.items.push(item);
@@ -207,7 +191,8 @@ const panel = (tone, title, body, ...buttons) => el("div", { class: `notice ${to
   el("div", {}, el("p", { class: "summary", role: "status" }, title), body, el("div", { class: "buttons end" }, buttons)));
 
 const names = (items) => el("ul", { class: "line" },
-  items.slice(0, NAMES_MAX).map((item) => el("li", {}, name(item.name), item.error && `: ${item.error}`)),
+  items.slice(0, NAMES_MAX).map((item) => el("li", {}, name(item.name),
+    item.error && `: ${item.error}`, item.storedAs && [" is now ", name(item.storedAs)])),
   items.length > NAMES_MAX && el("li", {}, `and ${number(items.length - NAMES_MAX)} more`));
 
 function status() {
@@ -219,7 +204,7 @@ function status() {
     return panel("note", `Uploading ${number(position)} of ${number(items.length)}`,
       el("progress", { max: total || 1, value: done, "aria-label": "Upload" }),
       muted(obstacle ? `Waiting to continue: ${obstacle}` : `${bytes(done)} of ${bytes(total)}`),
-      button("Cancel", dismiss, { class: "small" }));
+      button("Cancel", cancel, { class: "small" }));
   }
   if (asking.length) {
     return panel("warning", `${count(asking.length, "name is", "names are")} already in use`,
@@ -228,9 +213,12 @@ function status() {
       button("Skip", () => resume(asking, { state: "skipped" })),
       button("Replace", () => resume(asking, { choice: "replace" })));
   }
-  const totals = Object.entries({ uploaded: "uploaded", identical: "already here", skipped: "skipped", failed: "failed" })
+  const totals = Object.entries(TOTALS)
     .filter(([state]) => itemsIn(state).length).map(([state, text]) => `${number(itemsIn(state).length)} ${text}`);
-  return panel(failed.length ? "error" : "good", totals.join(", "), failed.length > 0 && names(failed),
+  const wasCancelled = itemsIn("unsure", "cancelled").length > 0;
+  const arrived = itemsIn("uploaded").filter((item) => wasCancelled || item.storedAs);
+  return panel(failed.length ? "error" : wasCancelled ? "note" : "good", totals.join(", "),
+    [failed.length > 0 && names(failed), arrived.length > 0 && [wasCancelled && muted("Uploaded:"), names(arrived)]],
     failed.length > 0 && button("Retry all", () => resume(failed, { choice: undefined }), { class: "small" }),
     button("Done", dismiss, { class: "small" }));
 }

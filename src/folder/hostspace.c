@@ -25,6 +25,7 @@
 #include "replica/parts/keeping/node_cache.h"
 #include "replica/parts/keeping/node_evict.h"
 #include "replica/parts/keeping/node_share.h"
+#include "store/partial_upload.h"
 
 #define SEGMENTS_IN_FREE_SPACE 16
 #define SEGMENT_BYTES_MIN (1u << 20)
@@ -179,6 +180,15 @@ static bool doubt_quota(struct host *h)
 }
 
 /* ---- giving up bytes ---- */
+
+/* Delete an abandoned upload, because something does not fit.  Return false if there is none. */
+static bool drop_upload(struct host *h)
+{
+	if (h->looking || !partial_upload_give_way(folder_of(h)->store, 0))
+		return false;
+	files_update_space(h->files);
+	return true;
+}
 
 static void stepped(struct host *h, const struct event *ev, const struct actions *a)
 {
@@ -383,6 +393,7 @@ uint64_t host_erase_unsealed(struct host *h)
 
 	if (host_step(h, &(struct event){.kind = EV_EXPIRE_DRAFTS}))
 		return 0;
+	partial_upload_expire(h->store, 0);
 	if (host_lacks_space(h))
 		(void)sealer_wait(h->sealer, SEALING_WAIT_MS);
 	(void)host_trim_data_log(h);
@@ -540,9 +551,20 @@ static enum err try_reserve(struct host *h, uint64_t file, uint64_t off, uint64_
 
 enum err host_reserve(struct host *h, uint64_t file, uint64_t off, uint64_t len)
 {
-	const enum err e = try_reserve(h, file, off, len);
+	enum err e = try_reserve(h, file, off, len);
 
-	return e == ERR_NOSPC && doubt_quota(h) ? try_reserve(h, file, off, len) : e;
+	while (e == ERR_NOSPC && (doubt_quota(h) || drop_upload(h)))
+		e = try_reserve(h, file, off, len);
+	return e;
+}
+
+/* Count bytes that are going to be given back as free space. */
+static void add_free_bytes(struct files_space *s, uint64_t bytes)
+{
+	if (!s->blocks)
+		return;
+	s->free = MIN(s->free + bytes / s->block, s->blocks);
+	s->avail = MIN(s->avail + bytes / s->block, s->free);
 }
 
 /* Reduce the free space of a disk to that which programs can use. */
@@ -564,6 +586,7 @@ enum err host_space_left(struct host *h, struct files_space *ret)
 
 	if (e || !ret->blocks)
 		return e;
+	add_free_bytes(ret, partial_upload_usage(folder_of(h)->store).abandoned_bytes);
 	const uint64_t stored = host_usage_of(h, ret).stored;
 
 	host_lock(h);
@@ -637,6 +660,8 @@ enum err host_room(struct host *h, struct inode_id inode, size_t len)
 	e = check_room(h, inode, len);
 	if (e == ERR_NOSPC && doubt_quota(h))
 		e = check_room(h, inode, len);
+	while (e == ERR_NOSPC && drop_upload(h))
+		e = check_room(h, inode, len);
 	if (e == ERR_NOSPC)
 		hostspace_refused(h);
 	return e;
@@ -700,33 +725,6 @@ static bool is_worth_waiting(struct host *folder, const struct hostspace_wait *w
 		return false;
 	return outlook == OUTLOOK_UPLOADING || !w->fits ||
 	       w->began_usec >= c->waits.futile_until_usec;
-}
-
-static enum err check_size(struct host *h, uint64_t size)
-{
-	struct files_space s;
-	const enum err e = files_space(h->files, &s);
-
-	if (e)
-		return e;
-	deduct_commitments(h, &s);
-	if (size <= disk_free(&s))
-		return ERR_OK;
-	host_lock(h);
-	const enum room_outlook outlook = node_evict_outlook(h->node);
-
-	host_unlock(h);
-	if (outlook == OUTLOOK_NEVER)
-		return fail(ERR_NOSPC);
-	/* This is an upper bound.  The writes find out how much of it is pinned. */
-	return size - disk_free(&s) <= s.pack_bytes + s.data_bytes ? ERR_OK : fail(ERR_NOSPC);
-}
-
-enum err hostspace_check_size(struct host *h, uint64_t size)
-{
-	const enum err e = check_size(h, size);
-
-	return e == ERR_NOSPC && doubt_quota(h) ? check_size(h, size) : e;
 }
 
 bool hostspace_wait_begin(struct host *h, struct inode_id inode, struct span range,
@@ -826,6 +824,88 @@ void hostspace_wake_waits(struct host *h)
 	eventcount_signal(&h->changes);
 }
 
+/* ---- uploads ---- */
+
+/* Check that an upload would fit if so many more bytes were free. */
+static enum err check_size(struct host *h, const struct hostspace_upload *upload, uint64_t more)
+{
+	struct files_space s;
+	const enum err e = files_space(h->files, &s);
+
+	if (e)
+		return e;
+	add_free_bytes(&s, upload->partial_bytes + more);
+	if (upload->keeps_free && s.blocks)
+		s.avail -= MIN(s.avail, h->keep_free / s.block);
+	deduct_commitments(h, &s);
+	if (upload->size <= disk_free(&s))
+		return ERR_OK;
+	host_lock(h);
+	const enum room_outlook outlook = node_evict_outlook(h->node);
+
+	host_unlock(h);
+	if (outlook == OUTLOOK_NEVER)
+		return fail(ERR_NOSPC);
+	/* This is an upper bound.  The writes find out how much of it is pinned. */
+	return upload->size - disk_free(&s) <= s.pack_bytes + s.data_bytes ? ERR_OK
+									   : fail(ERR_NOSPC);
+}
+
+/* Return the most that other uploads can give back.  The data log takes its own size, and may have
+ * been promised as much again for its ingestion. */
+static uint64_t bytes_of_other_uploads(struct host *h, const struct hostspace_upload *upload)
+{
+	const struct partial_upload_usage usage = partial_upload_usage(h->store);
+
+	return usage.abandoned_bytes + usage.running_bytes -
+	       MIN(usage.running_bytes, upload->partial_bytes) + 2 * data_log_bytes(h);
+}
+
+enum err hostspace_admit_upload(struct host *h, const struct hostspace_upload *upload)
+{
+	enum err e = check_size(h, upload, 0);
+
+	if (e == ERR_NOSPC && doubt_quota(h))
+		e = check_size(h, upload, 0);
+	if (e != ERR_NOSPC)
+		return e;
+	e = check_size(h, upload, bytes_of_other_uploads(h, upload));
+	if (e) /* No upload gives way to one that cannot fit anyway. */
+		return e;
+	/* Ask this first: an upload that ends later leaves bytes that the trimming has missed. */
+	const bool has_rival = partial_upload_usage(h->store).running > upload->has_partial;
+
+	hostspace_await_data_log(h);
+	do
+		e = check_size(h, upload, 0);
+	while (e == ERR_NOSPC && drop_upload(h));
+	return e == ERR_NOSPC && has_rival ? fail(ERR_AGAIN) : e;
+}
+
+uint64_t hostspace_spare_bytes(struct host *h, const struct hostspace_upload *upload)
+{
+	struct files_space s;
+
+	if (files_space(h->files, &s))
+		return 0;
+	const uint64_t margin = MAX(margin_of(&s), upload->keeps_free ? h->keep_free : 0);
+
+	return disk_free(&s) - MIN(disk_free(&s), committed_bytes(h, &s) + margin);
+}
+
+bool hostspace_make_spare(struct host *h, const struct hostspace_upload *upload, uint64_t bytes)
+{
+	if (hostspace_spare_bytes(h, upload) < bytes)
+		(void)host_trim_data_log(h);
+	for (uint64_t spare; (spare = hostspace_spare_bytes(h, upload)) < bytes;) {
+		if (partial_upload_usage(h->store).abandoned_bytes < bytes - spare)
+			return false;
+		if (!drop_upload(h))
+			return false;
+	}
+	return true;
+}
+
 /* ---- the job ---- */
 
 static enum err look_for_space(struct host *h)
@@ -838,8 +918,10 @@ static enum err look_for_space(struct host *h)
 
 	if (!has_trimmed)
 		files_update_space(h->files);
-	const bool full = !hosthealth_refill(h);
+	bool full = !hosthealth_refill(h);
 
+	while (full && drop_upload(h))
+		full = !hosthealth_refill(h);
 	host_lock(h);
 	const bool was_full = host_lacks_space(h);
 

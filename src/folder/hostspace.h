@@ -37,8 +37,26 @@ bool hostspace_wait_is_over(void *wait);
 void hostspace_wait_end(const struct hostspace_wait *wait);
 void hostspace_wake_waits(struct host *h); /* make host_wait() test again */
 
-/* Return ERR_NOSPC if a new file of this size would not fit, even after evictions.  No lock. */
-enum err hostspace_check_size(struct host *h, uint64_t size) MUST_USE;
+/* A new file from a browser.  Call its functions without the lock. */
+struct hostspace_upload {
+	uint64_t size;
+	bool has_partial; /* the caller has a partial upload open (store/partial_upload.h) */
+	uint64_t partial_bytes; /* they are given back while the file is written */
+	bool keeps_free; /* it must leave the space that keep_free asks for */
+};
+
+/*
+ * Return ERR_NOSPC if the file would not fit, even after evictions.  What earlier attempts and
+ * abandoned uploads have left is removed if it is in the way.  Returns ERR_AGAIN if the answer
+ * depends on another upload that is running, because its connection may be dead.
+ */
+enum err hostspace_admit_upload(struct host *h, const struct hostspace_upload *upload) MUST_USE;
+
+/* Return the free space that partial uploads may take. */
+uint64_t hostspace_spare_bytes(struct host *h, const struct hostspace_upload *upload);
+
+/* Return true if so many bytes are spare, if necessary after abandoned uploads have given way. */
+bool hostspace_make_spare(struct host *h, const struct hostspace_upload *upload, uint64_t bytes);
 
 /* Return ERR_NOSPC if a new store of ignored files would take space that the folder's open files
  * were promised.  No lock. */

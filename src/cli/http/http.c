@@ -259,14 +259,16 @@ static enum MHD_Result on_http_request(void *arg, struct MHD_Connection *connect
 		return send_reply(server->service, connection,
 				  finish(server->service, *state, request));
 	struct upload *upload = *state;
+	const struct bytes arrived = {(const uint8_t *)part, *part_len};
 
-	if (upload->sink_state)
-		server->service->sink->write(upload->sink_state,
-					     (struct bytes){(const uint8_t *)part, *part_len});
-	else if (*part_len > HTTP_BODY_MAX - upload->body.len)
+	if (upload->sink_state) {
+		if (!server->service->sink->write(upload->sink_state, arrived))
+			return MHD_NO;
+	} else if (*part_len > HTTP_BODY_MAX - upload->body.len) {
 		return refuse_rest(connection);
-	else
-		wr_raw(&upload->body, part, *part_len);
+	} else {
+		wr_bytes(&upload->body, arrived);
+	}
 	*part_len = 0;
 	return MHD_YES;
 }

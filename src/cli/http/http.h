@@ -38,7 +38,7 @@ struct http_reply {
 struct http_sink {
 	/* Return the state of a new request, or NULL and the refusal in *ret. */
 	void *(*begin)(void *arg, const struct http_request *request, struct http_reply *ret);
-	void (*write)(void *state, struct bytes part);
+	bool (*write)(void *state, struct bytes part); /* false closes the connection */
 	struct http_reply (*finish)(void *state); /* only after the whole body */
 	void (*close)(void *state);
 };

@@ -101,6 +101,28 @@ json_t *web_download_link(const struct web_backend *backend, const struct web_ac
 	return info;
 }
 
+/* Return a failure that names the first selected entry that is gone, or else the given one. */
+static json_t *name_missing_entry(const struct web_backend *backend, const json_t *parameters,
+				  json_t *take_failure)
+{
+	const json_t *names = json_object_get(parameters, "names_hex");
+
+	if (field_number(take_failure, "exit") != EXIT_NO_SUCH)
+		return take_failure;
+	for (size_t i = 0; i < json_array_size(names); i++) {
+		json_auto_t *info = web_backend_ask(
+			backend, "file_info",
+			json_pack("{s:s++}", "path_hex", field_text(parameters, "path_hex"), "2f",
+				  json_string_value(json_array_get(names, i))));
+
+		if (field_number(info, "exit") == EXIT_NO_SUCH) {
+			json_decref(take_failure);
+			return json_incref(info);
+		}
+	}
+	return take_failure;
+}
+
 /* This lists the archive once, because a browser does not show why a download has failed. */
 static json_t *link_selection(const struct web_backend *backend, const struct web_access *access,
 			      json_t *parameters)
@@ -116,7 +138,7 @@ static json_t *link_selection(const struct web_backend *backend, const struct we
 	json_t *failure = web_zip_open(backend, path, json_string_value(selection), false, &zip);
 
 	if (!zip.close)
-		return failure;
+		return name_missing_entry(backend, parameters, failure);
 	zip.close(zip.arg);
 	return make_link(backend, access, parameters, WEB_DOWNLOAD_ZIP, NO_VERSION);
 }

@@ -216,6 +216,7 @@ static const struct method {
 	{"changes", LOGIN | PATH, forward},
 	{"upload_check", LOGIN | PATH | UPLOADS, forward},
 	{"upload", LOGIN | PATH | UPLOADS, forward},
+	{"upload_directory", LOGIN | PATH | UPLOADS, forward},
 	{"mkdir", LOGIN | PATH | UPLOADS, forward},
 	{"rename", LOGIN | PATH | EDITS, forward}, /* the daemon keeps it within the folder */
 	{"delete", LOGIN | PATH | EDITS, forward},

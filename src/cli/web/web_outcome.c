@@ -10,7 +10,7 @@
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static json_t *states; /* by signature, the oldest first */
 
-/* A browser may encode the rest of a link differently. */
+/* A browser may encode the rest of a link differently.  On a gateway, the login's id follows. */
 static bool get_signature(const char *link, char ret[WEB_ACCESS_SIGNATURE_LEN + 1])
 {
 	const char *start = strstr(link, WEB_ACCESS_FILE);
@@ -18,7 +18,7 @@ static bool get_signature(const char *link, char ret[WEB_ACCESS_SIGNATURE_LEN + 
 	if (!start)
 		return false;
 	start += strlen(WEB_ACCESS_FILE);
-	if (strspn(start, "0123456789abcdef") != WEB_ACCESS_SIGNATURE_LEN)
+	if (strspn(start, "0123456789abcdef") < WEB_ACCESS_SIGNATURE_LEN)
 		return false;
 	memcpy(ret, start, WEB_ACCESS_SIGNATURE_LEN);
 	ret[WEB_ACCESS_SIGNATURE_LEN] = 0;

@@ -9,7 +9,7 @@
  * Return the state of the download of a signed link.  The page asks once before it starts the
  * download, because only such links are followed.  The state is empty at first, then has "running",
  * and finally "ended".  It may then have "error", or the number of entries that a zip has
- * "omitted".
+ * "omitted" and "renamed", with the "first_omitted" and the "first_renamed" of them.
  */
 json_t *web_outcome_get(const char *link);
 

@@ -202,6 +202,7 @@ static const struct query queries[] = {
 	 forward,
 	 BY_PATH,
 	 {"path_hex", "size", "parents", "keep_both", "checksum"}},
+	{"upload_directory", forward, BY_PATH, {"path_hex", "id"}},
 	{"mkdir", forward, BY_PATH, {"path_hex", "parents"}},
 	{"rename", forward, BY_PATH, {"path_hex", "to_hex"}},
 	{"delete", forward, BY_PATH, {"path_hex", "stamp", "dry_run"}},

@@ -13,7 +13,7 @@
 struct upload {
 	struct web_backend backend;
 	struct web_backend_stream stream;
-	bool has_failed;
+	json_t *result; /* set once the daemon has stopped reading */
 };
 
 static _Atomic unsigned uploads;
@@ -27,10 +27,14 @@ static struct http_reply reply_to(json_t *take_result)
 	json_auto_t *result = take_result;
 	const uint64_t code = field_number(result, "exit");
 
-	if (result && !json_object_get(result, "error"))
-		return http_text(field_flag(result, "duplicate") ? 200 : 201, "uploaded");
-	return http_text(code < ARRAY_LEN(statuses) && statuses[code] ? statuses[code] : 403,
-			 field_text(result, "error"));
+	if (!result || json_object_get(result, "error"))
+		return http_text(code < ARRAY_LEN(statuses) && statuses[code] ? statuses[code] : 403,
+				 field_text(result, "error"));
+	struct http_reply reply = http_text(field_flag(result, "duplicate") ? 200 : 201, "uploaded");
+
+	if (json_object_get(result, "name_hex")) /* The file has got a numbered name. */
+		http_add_header(&reply, "Peerfs-Name", "%s", field_text(result, "name_hex"));
+	return reply;
 }
 
 static bool has_header(const struct http_request *request, const char *name, const char *value)
@@ -79,27 +83,39 @@ void *web_upload_begin(const struct web_backend *backend, const struct http_requ
 	return NULL;
 }
 
-void web_upload_write(void *upload, struct bytes part)
+static void await_result(struct upload *u)
+{
+	(void)shutdown(u->stream.fd, SHUT_WR);
+	(void)web_backend_stream_read(&u->backend, &u->stream, &(char){0}, 1, &u->result);
+}
+
+bool web_upload_write(void *upload, struct bytes part)
 {
 	struct upload *u = upload;
 
-	while (part.len && !u->has_failed) {
+	while (part.len && !u->result) {
 		const ssize_t len = send(u->stream.fd, part.at, part.len, MSG_NOSIGNAL);
 
-		u->has_failed = len < 0;
-		if (len > 0)
-			part = (struct bytes){part.at + len, part.len - (size_t)len};
+		if (len < 0) {
+			await_result(u);
+			break;
+		}
+		part = (struct bytes){part.at + len, part.len - (size_t)len};
 	}
+	const uint64_t code = field_number(u->result, "exit");
+
+	/* A browser sees a reply only after the whole body.  If another attempt can succeed, a closed
+	 * connection starts it sooner.  Otherwise the user needs the reason. */
+	return code != EXIT_TIME && code != EXIT_NO_DAEMON;
 }
 
 struct http_reply web_upload_finish(void *upload)
 {
 	struct upload *u = upload;
-	json_t *result = NULL;
 
-	(void)shutdown(u->stream.fd, SHUT_WR);
-	(void)web_backend_stream_read(&u->backend, &u->stream, &(char){0}, 1, &result);
-	return reply_to(result);
+	if (!u->result)
+		await_result(u);
+	return reply_to(json_incref(u->result));
 }
 
 void web_upload_close(void *upload)
@@ -107,6 +123,7 @@ void web_upload_close(void *upload)
 	struct upload *u = upload;
 
 	web_backend_stream_close(&u->stream);
+	json_decref(u->result);
 	free(u);
 	uploads--;
 }

@@ -12,7 +12,7 @@
 /* These implement struct http_sink. */
 void *web_upload_begin(const struct web_backend *backend, const struct http_request *request,
 		       struct http_reply *ret);
-void web_upload_write(void *upload, struct bytes part);
+bool web_upload_write(void *upload, struct bytes part);
 struct http_reply web_upload_finish(void *upload);
 void web_upload_close(void *upload);
 

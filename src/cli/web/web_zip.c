@@ -39,7 +39,10 @@ struct entry {
 struct zip {
 	struct entry *entries;
 	uint32_t count, capacity;
-	uint32_t omitted; /* symbolic links and special files */
+	struct tally {
+		uint32_t count;
+		json_t *first; /* its name, or NULL */
+	} omitted, renamed; /* symbolic links and special files; see web_zip_name() */
 	size_t prefix_len; /* of each path; it is not in the archive */
 	uint64_t step; /* see put_step() */
 	uint64_t directory_offset;
@@ -277,9 +280,11 @@ json_t *web_zip_outcome(const struct http_source *source)
 {
 	const struct zip *z = source->arg;
 
-	return json_pack("{s:b, s:O*, s:I}", "ended", true, "error",
+	return json_pack("{s:b, s:O*, s:I, s:o*, s:I, s:o*}", "ended", true, "error",
 			 json_object_get(z->reader.result, "error"), "omitted",
-			 (json_int_t)z->omitted);
+			 (json_int_t)z->omitted.count, "first_omitted", json_copy(z->omitted.first),
+			 "renamed", (json_int_t)z->renamed.count, "first_renamed",
+			 json_copy(z->renamed.first));
 }
 
 static void close_zip(void *zip)
@@ -289,6 +294,8 @@ static void close_zip(void *zip)
 	while (z->count)
 		free(z->entries[--z->count].text);
 	free(z->entries);
+	json_decref(z->omitted.first);
+	json_decref(z->renamed.first);
 	wr_fini(&z->pending);
 	web_backend_reader_close(&z->reader);
 	free(z);
@@ -332,6 +339,20 @@ static bool is_selected(const char *selection, const json_t *listed)
 
 /* ---- listing; these return NULL or the failure ---- */
 
+static void count_in(struct tally *tally, const char *name)
+{
+	if (!tally->count++)
+		tally->first = json_string_nocheck(name);
+}
+
+static bool keeps_name(const char *name)
+{
+	auto_wr stored = {0};
+
+	web_zip_name(name, &stored);
+	return stored.len == strlen(name); /* An encoded byte becomes longer. */
+}
+
 static json_t *add_entry(struct zip *z, const char *path, json_t *listed)
 {
 	struct entry *entries = room_for_one(z->entries, z->count, &z->capacity, sizeof(*entries));
@@ -348,6 +369,8 @@ static json_t *add_entry(struct zip *z, const char *path, json_t *listed)
 		return web_backend_error(EXIT_FAILED, "out of memory");
 	e.path = e.text + strlen(e.text) - strlen(path);
 	z->entries[z->count++] = e;
+	if (!keeps_name(basename(path)))
+		count_in(&z->renamed, basename(path));
 	return NULL;
 }
 
@@ -393,7 +416,7 @@ static json_t *add_directory(struct zip *z, const char *dir, const char *selecti
 			if (field_is(listed, "type", "file") || field_is(listed, "type", "dir"))
 				failure = add_child(z, dir, listed);
 			else
-				z->omitted++;
+				count_in(&z->omitted, field_text(listed, "name"));
 		}
 	} while (!failure && field_flag(page, "more"));
 	return failure;
@@ -417,9 +440,8 @@ json_t *web_zip_open(const struct web_backend *backend, const char *path, const 
 
 	if (!failure)
 		failure = add_directory(z, path, selection, hides_dots);
-	if (!failure && selection[0] && z->count - 1 != strlen(selection) / DIGEST_LEN)
-		failure = web_backend_error(
-			EXIT_NO_SUCH, "a selected entry is gone, or is not a file or directory");
+	if (!failure && selection[0] && z->count - 1 + z->omitted.count != strlen(selection) / DIGEST_LEN)
+		failure = web_backend_error(EXIT_NO_SUCH, "a selected entry is gone");
 	for (uint32_t i = 1; !failure && i < z->count; i++)
 		if (S_ISDIR(z->entries[i].mode))
 			failure = add_directory(z, z->entries[i].path, "", hides_dots);

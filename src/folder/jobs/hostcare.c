@@ -25,11 +25,13 @@
 #define CARE_USEC (600 * SECOND_USEC) /* others fill the disk, too */
 #define KEEP_FREE_MIN (UINT64_C(1) << 20) /* for the journal and the index */
 #define WATCH_DISK_USEC (2 * SECOND_USEC) /* while downloads wait for space */
+#define UPLOAD_PAUSE_SECONDS 300 /* until an interrupted upload gives way to those downloads */
 #define LARGE_DOWNLOAD_BYTES (UINT64_C(16) << 20) /* for the working set */
 #define METERED_LARGE_BYTES (UINT64_C(16) << 20) /* see struct metered_policy */
 #define AWAITED_USEC (2 * SECOND_USEC) /* a command counts as waiting so long after it said so */
 
 struct care {
+	bool lacks_room; /* for downloads, at the last look */
 	bool dial; /* it was paused */
 	uint64_t awaited_until; /* host_await_downloads() */
 	struct disk_share share;
@@ -233,7 +235,9 @@ static enum err look(struct host *h)
 		memcpy(policy.policy.down, p.down, sizeof(p.down));
 	}
 	if (!h->c.is_private)
-		partial_upload_expire(h->store);
+		partial_upload_expire(h->store, PARTIAL_UPLOAD_SECONDS);
+	if (c->lacks_room)
+		(void)partial_upload_give_way(h->store, UPLOAD_PAUSE_SECONDS);
 	measure(h, &p, write_bytes, &policy);
 	hosthistory_note_retention(h, p.keep_ms);
 	policy.policy.keep_ms = p.keep_ms;
@@ -250,6 +254,7 @@ static enum err look(struct host *h)
 		return e;
 	eventcount_signal(&h->changes);
 	node_keeping(h->node, &keeping);
+	c->lacks_room = keeping.no_room;
 	jobs_start(h->jobs, JOB_SCRUB);
 	jobs_schedule(h->jobs, JOB_CARE,
 		      now + (keeping.no_room ? WATCH_DISK_USEC : seconds * SECOND_USEC));

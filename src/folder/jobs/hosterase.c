@@ -24,6 +24,7 @@
 #include "replica/parts/floor/node_purge.h"
 #include "replica/parts/gc/node_collect.h"
 #include "store/aside.h"
+#include "store/partial_upload.h"
 #include <fcntl.h>
 
 #define POLL_USEC UINT64_C(200000) /* while another thread works */
@@ -181,6 +182,7 @@ static enum err erase_journal(struct host *h, struct host_erase *state)
 {
 	(void)state;
 	aside_expire(h->store, 0);
+	partial_upload_expire(h->store, 0);
 	return hostjournal_erase(h);
 }
 

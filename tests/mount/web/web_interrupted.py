@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Uploads that resume, and what the page shows when something fails or changes meanwhile."""
 
-import contextlib
-import hashlib
 import os
 import time
 import zipfile
@@ -10,26 +8,20 @@ import zipfile
 import pytest
 
 from devices import eventually, helper, pair, read, same, write
+from photos import paint
+from uploads import PoorLine, begin_put, checksum_of, partials
 from web_layout import PHONE, look, shows
-from webpage import ENTER, PASSWORD, Browser, Listener, Server, connect, hexed
+from webpage import ENTER, PASSWORD, Browser, Listener, Server, hexed
 
 MIB, HOUR = 1 << 20, 3600
 DATA = os.urandom(2 * MIB + 5)
 
-# Break each upload after a part of it, and note the offsets at which the page continues.
-BREAK_UPLOADS = """
-    const { send, setRequestHeader } = XMLHttpRequest.prototype, [limit] = arguments;
-    window.offsets = [];
-    XMLHttpRequest.prototype.setRequestHeader = function (name, value) {
-        if (name === "Peerfs-Offset") window.offsets.push(value);
-        setRequestHeader.call(this, name, value);
-    };
-    XMLHttpRequest.prototype.send = function (body) {
-        this.upload.addEventListener("progress", ({ loaded, total }) => {
-            if (loaded > limit && loaded < total) this.abort();
-        });
-        send.call(this, body);
-    };"""
+LINES_OF_SORT_WORDS = """
+    return [...document.querySelectorAll(".arrange a")].map((link) => {
+        const range = new Range();
+        range.selectNodeContents(link);
+        return new Set([...range.getClientRects()].map(({ y }) => y)).size;
+    });"""
 # The server carries out the next deletion, but the page sees a broken connection.
 LOSE_A_REPLY = """
     const { fetch } = window;
@@ -39,15 +31,6 @@ LOSE_A_REPLY = """
         window.fetch = fetch;
         throw new TypeError("lost");
     };"""
-
-
-@helper
-def checksum_of(data):
-    checksum = "0" * 64
-    for at in range(0, len(data), MIB):
-        both = checksum + hashlib.sha256(data[at:at + MIB]).hexdigest()
-        checksum = hashlib.sha256(both.encode()).hexdigest()
-    return checksum
 
 
 @helper
@@ -63,17 +46,8 @@ def headers(offset):
 
 @helper
 def begin(server, path, length, more):
-    connection = connect(server.port)
-    connection.request("PUT", f"/api/upload/{hexed(f'docs/{path}')}", None, {
-        **server.authorization, **more, "Content-Length": str(length), "Expect": "100-continue"})
-    assert connection.sock.recv(100).startswith(b"HTTP/1.1 100")
-    return contextlib.closing(connection)
-
-
-@helper
-def partials(device):
-    top = os.path.join(device.status()["store"], "uploads")
-    return [os.path.join(top, name) for name in os.listdir(top)]
+    return begin_put(server, f"/api/upload/{hexed(f'docs/{path}')}", length,
+                     server.authorization | more)
 
 
 @helper
@@ -101,6 +75,17 @@ def an_upload_resumes_after_a_restart(make):
         assert server.put("docs/video", DATA[MIB + 7:], headers(MIB + 7)) == 201
     assert not partials(a)
     eventually(lambda: read(b.path("video")) == DATA)
+
+
+def a_restart_closes_the_connection(make):
+    """Otherwise a browser would send the rest of the file for nothing."""
+    a = make("alpha")
+    a.create()
+    with Server(a) as server, begin(server, "video", 1 << 27, headers(0)) as upload:
+        a.run("daemon", "restart")
+        with pytest.raises(ConnectionError):
+            for _ in range(127):
+                upload.send(bytes(MIB))
 
 
 def other_bytes_do_not_complete_an_upload(make):
@@ -141,15 +126,77 @@ def an_upload_does_not_recreate_a_renamed_directory(make):
 
 
 @helper
-def a_poor_connection(browser, a):
-    data = os.urandom(2 * MIB)
-    write(f"{browser.home}/long.mp4", data)
-    browser.network(upload_rate=MIB)
-    browser.run(BREAK_UPLOADS, MIB)
-    browser.fill("main [type=file]", f"{browser.home}/long.mp4")
+def large_text(browser):
+    browser.run("document.documentElement.style.fontSize = '200%'")
+    assert browser.run(LINES_OF_SORT_WORDS) == [1, 1, 1]
+    look(browser, "large-text")
+    browser.run("document.documentElement.style.fontSize = ''")
+
+
+@helper
+def choose(browser, files):
+    for name, data in files.items():
+        write(f"{browser.home}/{name}", data)
+    browser.fill("main [type=file]", "\n".join(f"{browser.home}/{name}" for name in files))
+
+
+@helper
+def a_poor_connection(browser, line, a):
+    line.up = 3 * MIB // 2
+    choose(browser, {"long.mp4": DATA})
     browser.wait_for("1 uploaded", "#uploads")
-    assert browser.run("return window.offsets") and read(a.path("Trip/long.mp4")) == data
+    assert line.cuts and read(a.path("Trip/long.mp4")) == DATA
+    line.mend()
     browser.tap("Done")
+    choose(browser, {"a.txt": b"from a second phone"})
+    browser.tap("Keep both")
+    browser.wait_for("a.txt is now a (2).txt", "#uploads")
+    look(browser, "numbered")
+    browser.tap("Done")
+
+
+@helper
+def a_photo_is_cut(browser, line, a):
+    picture = paint(browser, 400, 300)
+    write(a.path("Trip/photo.jpg"), picture[:2] + (b"\xff\xfe\xff\xff" + bytes(65533)) * 32 +
+          picture[2:])  # It starts with 2 MiB of comments.
+    browser.tap("docs")
+    browser.tap("Trip")
+    line.down = MIB
+    browser.tap("photo.jpg")
+    browser.wait_for("The download was interrupted", ".viewer")
+    look(browser, "photo-cut")
+    line.mend()
+    browser.tap("Try again")
+    browser.until("$('.current img')?.naturalWidth === 400")
+    browser.tap("Close")
+
+
+@helper
+def a_batch_is_cancelled(browser, a):
+    browser.network(upload_rate=10000)
+    choose(browser, {"first": b"1", "slow": bytes(8 * MIB), "last": b"3"})
+    browser.wait_for("Uploading 2 of 3", "#uploads")
+    browser.tap("Cancel")
+    browser.network()
+    shows(browser, "#uploads :is(.summary, li)", ["1 uploaded, 2 cancelled", "first"])
+    look(browser, "cancelled")
+    browser.tap("Done")
+
+
+@helper
+def a_batch_follows_its_directory(browser, a):
+    browser.network(upload_rate=10000)
+    choose(browser, {"one": b"1", "two": DATA, "three": b"3"})
+    browser.until("$('progress')?.value > 1")
+    os.rename(a.path("Trip"), a.path("Tour"))
+    browser.network(offline=True)
+    browser.network()
+    browser.wait_for("3 uploaded", "#uploads")
+    assert [read(a.path("Tour", name)) for name in ("one", "two", "three")] == [b"1", DATA, b"3"]
+    browser.tap("Done")
+    os.rename(a.path("Tour"), a.path("Trip"))
+    browser.wait_for("three", ".files")
 
 
 @helper
@@ -191,13 +238,17 @@ def a_phone_with_a_poor_connection(make):
     os.mkdir(a.path("Trip"))
     for name in ("a.txt", "b.txt", "c.txt"):
         write(a.path("Trip", name), b"text")
-    with Listener(a, "--edit") as server, Browser() as browser:
+    with Listener(a, "--edit") as server, PoorLine(server) as line, Browser() as browser:
         browser.resize(PHONE, 700)
-        browser.open(server.url)
+        browser.open(line.url)
         browser.fill("[type=password]", PASSWORD + ENTER)
         browser.tap("Trip")
         browser.wait_for("a.txt", ".files")
-        a_poor_connection(browser, a)
+        large_text(browser)
+        a_poor_connection(browser, line, a)
+        a_photo_is_cut(browser, line, a)
+        a_batch_is_cancelled(browser, a)
+        a_batch_follows_its_directory(browser, a)
         a_directory_is_renamed(browser, a)
         browser.tap("docs")
         browser.tap("Italy")
@@ -211,10 +262,12 @@ def search_results_and_incomplete_zips(make):
     for name in ("near", "far"):
         os.mkdir(a.path(name))
         write(a.path(name, f"{name}.bin"), os.urandom(3 * MIB))
+    for name in ("a\\b", "a\u200eb"):
+        write(a.path("near", name), b"")
     os.symlink("near.bin", a.path("near/link"))
     eventually(lambda: os.path.islink(b.path("near/link")) and
                os.path.getsize(b.path("far/far.bin")) == 3 * MIB)
-    with Server(b) as server, Browser() as browser:
+    with Server(b) as server, Listener(b) as gateway, Browser() as browser:
         browser.devtools("Browser.setDownloadBehavior", behavior="allow", downloadPath=browser.home)
         browser.resize(PHONE, 700)
         browser.open(server.url)
@@ -223,10 +276,12 @@ def search_results_and_incomplete_zips(make):
         browser.until("$('.files .parent') && $('.files .state.elsewhere')")
         b.run("pin", b.path("near"))
         browser.until("$('.files .state.here')")
-        browser.tap("Browse")
+        browser.open(gateway.url)
+        browser.fill("[type=password]", PASSWORD + ENTER)
         browser.tap("Details of near")
         browser.tap("Download as zip")
-        browser.wait_for("It leaves out 1 symbolic link", "#notice")
+        browser.wait_for("It leaves out 1 symbolic link or special file: link.", "#notice")
+        browser.wait_for("invisible character in 2 names, such as a", "#notice")
         look(browser, "zip-link")
         eventually(lambda: zipfile.is_zipfile(f"{browser.home}/near.zip"), what="the zip")
         a.stop()

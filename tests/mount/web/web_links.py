@@ -51,6 +51,22 @@ def what_a_zip_holds(make):
         assert server.get(link["url"][1:])[0] == 404
 
 
+def a_selection_names_what_it_lacks(make):
+    def select(*names):
+        return server.call("zip", path_hex=hexed("docs"), names_hex=[hexed(n) for n in names])
+
+    a = make("alpha")
+    a.create()
+    write(a.path("file"), b"text")
+    os.symlink("file", a.path("link"))
+    with Listener(a) as server:
+        link = select("file", "link")
+        server.call("outcome", url=link["url"])
+        assert unzipped(server, link) == {"docs/": b"", "docs/file": b"text"}
+        eventually(lambda: server.call("outcome", url=link["url"]).get("first_omitted") == "link")
+        assert "docs/gone" in select("file", "gone")["error"]
+
+
 def an_unreadable_file_breaks_the_zip(make):
     a, b = pair(make)
     write(a.path("away"), os.urandom(3 << 20))

@@ -117,6 +117,8 @@ def cancel_an_upload(browser, a):
     look(browser, "upload")
     browser.activate("Cancel")
     browser.network()
+    shows(browser, "#uploads .summary", ["1 cancelled"])
+    browser.activate("Done")
     shows(browser, "#uploads *", [])
     assert os.listdir(a.dir) == before
 

@@ -10,13 +10,24 @@
  * the replica only when all have arrived.  The checksum starts as 64 zeros.  For each MiB, it
  * becomes the SHA-256 of itself and that part's SHA-256, both in hexadecimal.  Browsers cannot hash
  * a stream.
+ *
+ * On a small disk, the partial upload gives its space back while the replica takes the bytes, so
+ * resuming needs no more room than a plain upload.  If even that is missing, as in a cache that has
+ * to evict, the bytes go straight to the replica.  The empty partial upload then only shows that an
+ * attempt is running.
+ *
+ * An upload with a "link" is an outsider's.  It leaves the space that keep_free asks for.  The link
+ * has at most one partial upload, which no other sender can find.
  */
 #include "base/cleanup.h"
+#include "base/hash.h"
 #include "daemon/rpc/cancel.h"
 #include "daemon/rpc/edit/edit.h"
 #include "daemon/rpc/entry_stamp.h"
 #include "daemon/rpc/history/plan_runner.h"
+#include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/save_wait.h"
+#include "daemon/rpc/tell.h"
 #include "folder/hostspace.h"
 #include "fuse/union/unionfs.h"
 #include "os/fdio.h"
@@ -44,9 +55,11 @@ struct upload {
 	char temporary[UNIONFS_UNUSED_NAME_TEXT];
 	uint8_t *part;
 	struct {
-		int fd; /* -1 if the upload cannot be resumed */
+		int fd; /* -1 without a checksum */
 		uint64_t size;
-		struct hash checksum; /* of the complete file */
+		struct hash name;
+		bool is_used; /* the bytes go there first, so the upload can be resumed */
+		bool shrinks; /* its bytes are given back once the replica has them */
 	} partial;
 };
 
@@ -95,7 +108,7 @@ static enum if_taken if_taken_of(const struct asked *a)
 	return field_flag(a->parameters, "replace") ? TAKEN_REPLACE : TAKEN_FAIL;
 }
 
-/* Check everything that can be known in advance. */
+/* Check the destination. */
 static enum err prepare(struct asked *a, const char *path, struct upload *u)
 {
 	struct host *h = a->folder->host;
@@ -103,7 +116,7 @@ static enum err prepare(struct asked *a, const char *path, struct upload *u)
 
 	u->size = field_number(a->parameters, "size") + field_number(a->parameters, "offset");
 	u->if_taken = if_taken_of(a);
-	if (e || (e = hostspace_check_size(h, u->size)))
+	if (e)
 		return e;
 	if (u->edit.lacks_parent && !field_flag(a->parameters, "parents"))
 		return edit_refuse(a, ERR_REFUSED, "there is no such directory");
@@ -115,46 +128,91 @@ static enum err prepare(struct asked *a, const char *path, struct upload *u)
 	return e;
 }
 
-/* Close the partial upload.  An empty one is never kept. */
+/* Close the partial upload.  An empty or shrunken one is never kept. */
 static void close_partial(struct upload *u, bool keeps)
 {
 	if (u->partial.fd < 0)
 		return;
-	if (!keeps || !u->partial.size)
-		partial_upload_remove(u->edit.a->folder->store, &u->partial.checksum);
+	if (!keeps || !u->partial.size || u->partial.shrinks)
+		partial_upload_remove(u->edit.a->folder->store, &u->partial.name);
 	(void)close(u->partial.fd);
 	u->partial.fd = -1;
 	u->partial.size = 0;
 }
 
-/* For a moment, the bytes can be in the partial upload, in the data log and in packs. */
-static bool has_room_to_resume(const struct upload *u)
+static enum err empty_partial(struct upload *u)
 {
-	struct files_space s;
-
-	if (host_space(u->edit.host, &s))
-		return false;
-	return u->size <= (s.avail * s.block + u->partial.size) / 3;
+	u->partial.size = 0;
+	return ftruncate(u->partial.fd, 0) < 0 ? fail(fdio_errno(errno)) : ERR_OK;
 }
 
-/* Open the partial upload, if the request has a checksum and the disk has room for it. */
+/* Open the partial upload, if the request has a checksum. */
 static enum err open_partial(struct upload *u)
 {
 	struct asked *a = u->edit.a;
-	const char *checksum = method_text(a, "checksum");
+	const char *checksum = method_text(a, "checksum"), *link = method_text(a, "link");
+	struct hash *name = &u->partial.name, group;
+	const struct bytes prefix = {group.b, sizeof(group.b) / 2};
 
 	if (!checksum)
 		return ERR_OK;
-	if (!ids_unhex(checksum, u->partial.checksum.b, sizeof(u->partial.checksum.b)))
+	if (!ids_unhex(checksum, name->b, sizeof(name->b)))
 		return edit_refuse(a, ERR_INVAL, "the checksum is invalid");
-	const enum err e = partial_upload_open(a->folder->store, &u->partial.checksum,
-					       &u->partial.fd, &u->partial.size);
+	if (link) {
+		hash_blake(bytes_text(link), &group);
+		memcpy(name->b, prefix.at, prefix.len);
+	}
+	const enum err e =
+		partial_upload_open(a->folder->store, name, &u->partial.fd, &u->partial.size);
 
 	if (e == ERR_BUSY)
 		return edit_refuse(a, ERR_AGAIN, "an earlier attempt has not ended yet");
-	if (!e && (u->partial.size > u->size || !has_room_to_resume(u)))
-		close_partial(u, false);
+	if (e)
+		return e;
+	if (link)
+		partial_upload_remove_group(a->folder->store, prefix);
+	return u->partial.size > u->size ? empty_partial(u) : ERR_OK;
+}
+
+static struct hostspace_upload demand_of(const struct upload *u)
+{
+	return (struct hostspace_upload){.size = u->size,
+					 .has_partial = u->partial.fd >= 0,
+					 .partial_bytes = u->partial.size,
+					 .keeps_free = method_text(u->edit.a, "link") != nullptr};
+}
+
+static enum err check_room(const struct upload *u, struct hostspace_upload demand)
+{
+	const enum err e = hostspace_admit_upload(u->edit.host, &demand);
+
+	if (e == ERR_AGAIN)
+		return edit_refuse(u->edit.a, e, "another upload is using the free space");
 	return e;
+}
+
+static bool has_room_to_resume(const struct upload *u)
+{
+	const struct hostspace_upload demand = demand_of(u);
+	/* Otherwise the bytes can be in the partial upload, in the data log and in packs at once. */
+	const bool can_shrink = partial_upload_punch(u->partial.fd, u->partial.size, 1);
+	uint64_t most;
+
+	if (ckd_mul(&most, u->size, can_shrink ? 1 : 3))
+		return false;
+	return hostspace_make_spare(u->edit.host, &demand, most - u->partial.size);
+}
+
+/* Check the free space, and decide whether the upload can be resumed. */
+static enum err find_room(struct upload *u)
+{
+	enum err e = open_partial(u);
+
+	e = e ? e : check_room(u, demand_of(u));
+	if (e || u->partial.fd < 0)
+		return e;
+	u->partial.is_used = has_room_to_resume(u);
+	return u->partial.is_used ? ERR_OK : empty_partial(u);
 }
 
 static enum exits on_upload_check(struct asked *a)
@@ -164,10 +222,12 @@ static enum exits on_upload_check(struct asked *a)
 	/* It does not know auto_free.  NOLINTNEXTLINE(clang-analyzer-unix.Malloc) */
 	enum err e = prepare(a, path, &u);
 
-	e = e ? e : open_partial(&u);
+	e = e ? e : find_room(&u);
 	a->result = json_pack("{s:b}", "exists", u.edit.exists);
 	if (u.partial.size)
 		field_set_number(a->result, "offset", u.partial.size);
+	if (u.partial.fd >= 0 && !u.partial.is_used)
+		field_set_flag(a->result, "cannot_resume", true);
 	close_partial(&u, true);
 	if (u.edit.exists) {
 		field_set(a->result, "stamp", stamp_of(&u.edit));
@@ -208,9 +268,29 @@ static enum err receive_part(struct asked *a, uint8_t *to, size_t size)
 	return ERR_OK;
 }
 
+/* Check the free space again, because other uploads and programs use it too. */
+static enum err check_room_for_part(const struct upload *u)
+{
+	const struct hostspace_upload demand = demand_of(u);
+	const enum err e = check_room(u, demand);
+
+	if (e)
+		return e;
+	if (!hostspace_make_spare(u->edit.host, &demand, MIN(u->size - u->partial.size, PART_BYTES)))
+		return edit_refuse(u->edit.a, ERR_AGAIN, INTERRUPTED); /* It cannot resume then. */
+	return ERR_OK;
+}
+
 static enum err complete_partial(struct upload *u)
 {
-	while (u->partial.size < u->size) {
+	for (uint64_t checked = u->partial.size; u->partial.size < u->size;) {
+		if (u->partial.size - checked >= PART_BYTES) {
+			const enum err e = check_room_for_part(u);
+
+			if (e)
+				return e;
+			checked = u->partial.size;
+		}
 		const size_t len = receive_some(u->edit.a, u->part,
 						(size_t)MIN(u->size - u->partial.size, PART_BYTES));
 
@@ -253,6 +333,18 @@ static enum err read_partial(const struct upload *u, struct span range,
 	return ERR_OK;
 }
 
+/* Let the partial upload shrink, unless the data log and the packs have room beside it. */
+static enum err choose_shrinking(struct upload *u)
+{
+	const struct hostspace_upload demand = demand_of(u);
+
+	u->partial.shrinks = hostspace_spare_bytes(u->edit.host, &demand) / 2 < u->size;
+	/* After a crash, open_partial() discards a file that is longer than its upload. */
+	if (u->partial.shrinks && ftruncate(u->partial.fd, (off_t)u->size + 1) < 0)
+		return fail(fdio_errno(errno));
+	return ERR_OK;
+}
+
 static enum err verify_partial(const struct upload *u, const char *checksum)
 {
 	if (strcasecmp(checksum, method_text(u->edit.a, "checksum")) == 0)
@@ -279,6 +371,24 @@ static void await_room(const struct upload *u, struct span range)
 	hostspace_wait_end(&wait);
 }
 
+/* Get a part of the contents into u->part, and make sure that the disk has room for it. */
+static enum err take_part(struct upload *u, struct span range, char checksum[SHA256_HEX_SIZE])
+{
+	struct hostspace_upload demand = demand_of(u);
+
+	await_room(u, range);
+	enum err e = u->partial.is_used ? read_partial(u, range, checksum)
+					: receive_part(u->edit.a, u->part, range.len);
+
+	if (!e && u->partial.shrinks)
+		(void)partial_upload_punch(u->partial.fd, range.off, range.len);
+	demand.size = range.len;
+	demand.partial_bytes = u->partial.shrinks ? u->size - range.off - range.len : 0;
+	if (!e && demand.keeps_free)
+		e = check_room(u, demand);
+	return e ? e : host_room(u->edit.host, u->inode, range.len);
+}
+
 /* Write the contents, which come from the partial upload if there is one. */
 static enum err fill(struct upload *u)
 {
@@ -288,9 +398,9 @@ static enum err fill(struct upload *u)
 	struct event date = {.kind = EV_SETATTR,
 			     .by_daemon = true,
 			     .setattr = {.inode = u->inode, .file = u->file, .set_mtime = true}};
-	const bool has_partial = u->partial.fd >= 0;
+	const bool has_partial = u->partial.is_used;
 	char checksum[SHA256_HEX_SIZE] = "";
-	enum err e = has_partial ? ERR_OK : admit(a);
+	enum err e = has_partial ? choose_shrinking(u) : admit(a);
 
 	memset(checksum, '0', sizeof(checksum) - 1);
 	for (uint64_t off = 0; !e && off < u->size; off += PART_BYTES) {
@@ -298,10 +408,7 @@ static enum err fill(struct upload *u)
 		struct event ev = {.kind = EV_WRITE, .write = {.file = u->file, .off = off}};
 
 		(void)host_pace(h, data.len);
-		await_room(u, (struct span){off, data.len});
-		e = has_partial ? read_partial(u, (struct span){off, data.len}, checksum)
-				: receive_part(a, u->part, data.len);
-		e = e ? e : host_room(h, u->inode, data.len);
+		e = take_part(u, (struct span){off, data.len}, checksum);
 		e = e ? e : host_write(h, u->inode, data, &ev);
 	}
 	if (!e && has_partial)
@@ -387,6 +494,15 @@ static char *numbered(const char *path, unsigned number)
 	return asprintf(&result, "%.*s%s", (int)(end - path), path, suffix) < 0 ? NULL : result;
 }
 
+static json_t *hex_of(const char *text)
+{
+	auto_free char *hex = malloc(2 * strlen(text) + 1);
+
+	if (hex)
+		ids_hex(bytes_text(text), hex);
+	return json_string(hex);
+}
+
 static enum err keep_both(const struct upload *u)
 {
 	for (unsigned number = 1;; number++) {
@@ -400,6 +516,8 @@ static enum err keep_both(const struct upload *u)
 			return edit_refuse(edit.a, ERR_STALE,
 					   "its directory was renamed or deleted");
 		e = edit.exists ? ERR_EXIST : link_as(u, &edit, edit.at.name);
+		if (!e && number > 1)
+			edit.a->result = json_pack("{s:o*}", "name_hex", hex_of(basename(path)));
 		if (e != ERR_EXIST)
 			return e;
 		if (edit.exists && is_duplicate(u, &edit)) {
@@ -475,14 +593,15 @@ static enum err receive(struct upload *u)
 
 	if (u->edit.exists && u->if_taken == TAKEN_FAIL)
 		return ERR_EXIST;
-	enum err e = open_partial(u);
+	enum err e = find_room(u);
 
 	if (e)
 		return e;
+	/* After a cut, a browser repeats the request by itself, with the old offset. */
 	if (field_number(a->parameters, "offset") != u->partial.size)
-		return edit_refuse(a, ERR_AGAIN, "the upload cannot continue at that offset");
+		return edit_refuse(a, ERR_AGAIN, INTERRUPTED);
 	e = edit_make_parents(&u->edit);
-	if (!e && u->partial.fd >= 0) {
+	if (!e && u->partial.is_used) {
 		e = admit(a);
 		e = e ? e : complete_partial(u);
 	}
@@ -503,8 +622,39 @@ static enum exits on_upload(struct asked *a)
 	return x; /* NOLINT(clang-analyzer-unix.Malloc): as above */
 }
 
+/* Reply with the id of the directory at the path.  With an "id", reply with its present path. */
+static enum exits on_upload_directory(struct asked *a)
+{
+	const size_t root_len = (size_t)(a->rest - a->path);
+	auto_free char *path = malloc(root_len + PATHS_ENTRY_MAX);
+	const char *id = method_text(a, "id");
+	struct shown dir = {};
+
+	if (!path)
+		return edit_end(a, fail(ERR_NOMEM));
+	if (id && !version_request_parse_id(id, &dir.id.inc, &dir.id.op))
+		return method_lacks(a, "id");
+	memcpy(path, a->path, root_len);
+	host_lock(a->folder->host);
+	struct view *v = node_view(host_node(a->folder->host));
+	enum err e = id ? ERR_OK : tell_walk(v, a->rest, &dir);
+
+	e = e ? e : view_path(v, dir.id, path + root_len, PATHS_ENTRY_MAX);
+	if (!e && trash_path_level(bytes_text(path + root_len)) != TRASH_OUTSIDE)
+		e = ERR_NOENT;
+	host_unlock(a->folder->host);
+	if (e)
+		return edit_end(a, e);
+	if (strcmp(path + root_len, "/") == 0)
+		path[root_len] = 0;
+	a->result = json_pack("{s:o, s:o}", "id", version_request_id(dir.id.inc, dir.id.op),
+			      "path_hex", hex_of(path));
+	return EXIT_DONE;
+}
+
 const struct method file_store_methods[] = {
 	{"upload_check", BY_PATH | AT_ONCE, on_upload_check, KEEPS_DATA},
+	{"upload_directory", BY_PATH | AT_ONCE, on_upload_directory, KEEPS_DATA},
 	{"upload", BY_PATH | WITH_FD | AFTER_SAVES, on_upload, KEEPS_DATA},
 	{0},
 };

@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: MIT
+"""Uploads that are interrupted on a disk with little free space."""
+
+import os
+
+import pytest
+
+from devices import eventually, helper, read, write
+from small_disks import free_bytes, small_store
+from uploads import MIB, begin_put, checksum_of, partial_sizes
+from webpage import Server, hexed
+
+EXIT_TIME, EXIT_NO_SPACE = 7, 11
+
+
+@helper
+def check(server, size, checksum=None):
+    return server.call("upload_check", path_hex=hexed("docs/video"), size=size, checksum=checksum)
+
+
+@helper
+def begin(server, size, checksum=None):
+    return begin_put(server, f"/api/upload/{hexed('docs/video')}", size,
+                     server.authorization | ({"Peerfs-Checksum": checksum} if checksum else {}))
+
+
+@helper
+def abandon(server, device, size, sent, checksum):
+    with begin(server, size, checksum) as upload:
+        upload.send(bytes(sent))
+        eventually(lambda: sent in partial_sizes(device))
+    eventually(lambda: check(server, size, checksum).get("offset") == sent)
+
+
+@helper
+def share_of(disk, percent):
+    return free_bytes(disk) * percent // 100 // MIB * MIB
+
+
+@pytest.mark.slow(2)
+def a_cut_never_says_that_the_disk_is_full(make):
+    """The file takes more than a third of the free space."""
+    a = make("alpha")
+    with small_store(a, "64m") as disk:
+        a.create()
+        size, sent = share_of(disk, 42), share_of(disk, 36)
+        data = bytes(sent) + os.urandom(size - sent)
+        checksum = checksum_of(data)
+        with Server(a) as server:
+            free = free_bytes(disk)
+            with begin(server, size) as upload:  # Its bytes go straight to the data log.
+                upload.send(os.urandom(sent))
+                eventually(lambda: free_bytes(disk) <= free - sent)
+            eventually(lambda: check(server, size) == {"exists": False})
+
+            with begin(server, size, "a" * 64) as upload:  # The server does not see this cut yet.
+                upload.send(bytes(sent))
+                eventually(lambda: partial_sizes(a) == [sent])
+                assert check(server, size, checksum)["exit"] == EXIT_TIME
+                assert check(server, 2 * size, checksum)["exit"] == EXIT_NO_SPACE
+            eventually(lambda: check(server, size, checksum) == {"exists": False})
+            assert partial_sizes(a) == []
+
+            abandon(server, a, size, sent, checksum)
+            assert server.put("docs/video", data[sent:],
+                              {"Peerfs-Checksum": checksum, "Peerfs-Offset": str(sent)}) == 201
+        assert read(a.path("video")) == data and partial_sizes(a) == []
+
+
+@pytest.mark.slow(2)
+def an_abandoned_upload_gives_way(make):
+    a = make("alpha")
+    with small_store(a, "96m") as disk:
+        a.create()
+        a.run("create", "other", other := f"{a.dir}-other")
+        size, sent = share_of(disk, 40), share_of(disk, 35)
+        with Server(a) as server:
+            abandon(server, a, size, MIB, "a" * 64)
+            write(a.path("small"), b"fits")
+            assert check(server, 1 << 40, "b" * 64)["exit"] == EXIT_NO_SPACE
+            assert partial_sizes(a) == [MIB], "nothing has needed its space"
+            a.run("gc", "docs", "--older-than", "0")
+            assert partial_sizes(a) == []
+
+            abandon(server, a, size, sent, "a" * 64)
+            assert free_bytes(other) >= size, "a file manager would refuse the copy"
+            with open(f"{other}/reserved", "wb") as file:
+                os.posix_fallocate(file.fileno(), 0, size)
+                file.truncate(0)
+            assert partial_sizes(a) == []
+
+            abandon(server, a, size, sent, "a" * 64)
+            write(f"{disk}/filler", bytes(free_bytes(disk) - MIB))
+            write(f"{other}/written", os.urandom(4 * MIB))
+            assert partial_sizes(a) == []
+        a.run("umount", "other")
