@@ -11,7 +11,9 @@ WEB_FILES = \
 	data/web/base.css \
 	data/web/setup.css \
 	data/web/views.css \
+	data/web/receive.css \
 	data/web/index.html \
+	data/web/receive.html \
 	data/web/actions.js \
 	data/web/activity.js \
 	data/web/advice.js \
@@ -47,6 +49,7 @@ WEB_FILES = \
 	data/web/problems.js \
 	data/web/questions.js \
 	data/web/rates.js \
+	data/web/receive.js \
 	data/web/recent.js \
 	data/web/removal.js \
 	data/web/residency.js \

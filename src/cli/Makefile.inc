@@ -9,6 +9,7 @@ libcli_a_SOURCES += \
 	src/cli/cmd_doctor.c \
 	src/cli/cmd_help.c \
 	src/cli/cmd_history.c \
+	src/cli/cmd_link.c \
 	src/cli/cmd_members.c \
 	src/cli/cmd_mount.c \
 	src/cli/cmd_share.c \

@@ -10,6 +10,7 @@ const struct command_family commands_families[] = {
 	{"Choose what is on this device", cmd_contents_commands},
 	{"Conflicts and earlier versions", cmd_history_commands},
 	{"In a browser", cmd_web_commands},
+	{"Links for outsiders", cmd_link_commands},
 	{"Take turns on a file", cmd_claims_commands},
 	{"Troubleshoot", cmd_doctor_commands},
 	{"Help", cmd_help_commands},

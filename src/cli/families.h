@@ -14,6 +14,7 @@ extern const struct command cmd_device_commands[];
 extern const struct command cmd_doctor_commands[];
 extern const struct command cmd_help_commands[];
 extern const struct command cmd_history_commands[];
+extern const struct command cmd_link_commands[];
 extern const struct command cmd_members_commands[];
 extern const struct command cmd_mount_commands[];
 extern const struct command cmd_share_commands[];

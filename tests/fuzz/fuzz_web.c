@@ -13,6 +13,7 @@
 #include "cli/web/web_action.h"
 #include "cli/web/web_download.h"
 #include "cli/web/web_gate.h"
+#include "cli/web/web_receive.h"
 #include "cli/web/web_text.h"
 #include "cli/web/web_zip.h"
 #include "os/field.h"
@@ -94,6 +95,19 @@ static void check_name(const char *bytes, size_t len)
 	json_decref(answer);
 }
 
+static void check_received_name(const char *sent)
+{
+	char *name = web_receive_name(sent);
+
+	assert(name);
+	if (web_receive_judge(&(struct web_receive_facts){.name = name}) == WEB_RECEIVE_ACCEPTED) {
+		assert(name[0] && name[0] != '.' && strlen(name) <= NAME_BYTES_MAX);
+		for (const char *at = name; *at; at++)
+			assert((uint8_t)*at >= ' ' && !strchr("/\\", *at));
+	}
+	free(name);
+}
+
 static void check_headers(const char *text, uint64_t size)
 {
 	const struct http_syntax_range range = http_syntax_range(text, size);
@@ -140,8 +154,9 @@ static void check_gate(const char *method, json_t *parameters)
 				.credential = field_text(parameters, "credential"),
 				.parameters = parameters,
 				.has_password = true};
-	const bool is_public =
-		text_is_one_of(bytes_text(method), "certificate admit login link_open");
+	const bool is_public = text_is_one_of(
+		bytes_text(method),
+		"certificate admit login link_open receive_open receive_check receive_upload");
 
 	(void)setenv("PEERFS_HOME", "/nonexistent", 1);
 	assert(web_gate_refusal(&call) || is_public);
@@ -174,6 +189,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	check_arguments(arguments);
 	check_name(input, size);
+	check_received_name(name);
 	check_headers(name, size);
 	check_path(name);
 	check_gate(name, request);

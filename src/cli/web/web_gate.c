@@ -15,6 +15,7 @@
 #include "cli/gateway/web_password.h"
 #include "cli/gateway/web_state.h"
 #include "cli/web/web_download.h"
+#include "cli/web/web_receive.h"
 #include "cli/web/web_text.h"
 #include "os/caller.h"
 #include "os/fdio.h"
@@ -224,7 +225,10 @@ static const struct method {
 	{"link_create", LOGIN | PATH | LINKS, web_link_create},
 	{"link_list", LOGIN | LINKS, web_link_list},
 	{"link_revoke", LOGIN | LINKS, web_link_revoke},
-	{"link_open", 0, web_link_open},
+	{"link_open", 0, web_link_open}, /* these four check the link that is their credential */
+	{"receive_open", 0, web_receive_open},
+	{"receive_check", 0, web_receive_check},
+	{"receive_upload", 0, web_receive_upload},
 	{0},
 };
 

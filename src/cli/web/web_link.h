@@ -1,19 +1,49 @@
 /* SPDX-License-Identifier: MIT */
-/* web_link.h - links for outsiders */
+/*
+ * web_link.h - links for outsiders
+ *
+ * A link is an object with "id", the relative "url", "path_hex", "type" and "expires_ms".  It has
+ * "login" unless the command has made it, and "limit" if it receives files.  The functions that
+ * return an object report failures as in web_backend.h, unless they say otherwise.
+ */
 #ifndef WEB_LINK_H
 #define WEB_LINK_H
 
 #include "cli/web/web_call.h"
 
+#define WEB_LINK_SEND "/send/" /* the paths of links that receive; the id follows */
+#define WEB_LINK_ID_LEN 32
+#define WEB_LINK_DAYS_MAX 366
 #define WEB_LINK_ENDED "this link is wrong, has expired, or was withdrawn"
+#define WEB_LINK_NOT_READY "the server is not ready. Try again later."
 
-/* Return the link whose id starts a text, or NULL if it has expired or is not offered. */
+/* Return the link for reading whose id starts a text, or NULL if there is none that works now. */
 json_t *web_link_find(const struct web_call *call, const char *text);
 
-/* These answer the calls of their names.  Failures are as in web_backend.h. */
+/* Make a link to a path for the call's login, or without one for the command.  If limit is not 0,
+ * the link receives so many bytes into that directory, and nothing can be read through it. */
+json_t *web_link_make(const struct web_call *call, const char *path_hex, uint64_t seconds,
+		      uint64_t limit);
+
+/* These answer the calls of their names.  A call without a login is the command's, and concerns all
+ * links. */
 json_t *web_link_create(const struct web_call *call);
 json_t *web_link_list(const struct web_call *call);
 json_t *web_link_revoke(const struct web_call *call);
 json_t *web_link_open(const struct web_call *call); /* the result is as of web_download_parse() */
+
+/* Return the receiving link whose path is the call's credential. */
+json_t *web_link_open_receiving(const struct web_call *call);
+
+/* Lock a link against other calls and gateways, until the returned descriptor is closed.  Returns
+ * -1 if it is locked already, or has ended. */
+int web_link_lock(const struct web_call *call, const json_t *link);
+
+/* Return the "bytes" and "files" that a link has received, or NULL if they cannot be read. */
+json_t *web_link_received(const struct web_call *call, const json_t *link);
+
+/* Store such an object.  The caller has the link's lock. */
+enum err web_link_set_received(const struct web_call *call, const json_t *link,
+			       const json_t *received) MUST_USE;
 
 #endif

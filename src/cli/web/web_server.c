@@ -106,6 +106,21 @@ static const char ended_link_page[] =
 	"<title>No such link</title><h1>No such link</h1>"
 	"<p>Sorry, " WEB_LINK_ENDED ". Ask its sender for a new one.</p></html>";
 
+static struct http_reply reply_for_ended_link(void)
+{
+	return (struct http_reply){.status = 404,
+				   .type = "text/html; charset=utf-8",
+				   .body = strdup(ended_link_page),
+				   .len = strlen(ended_link_page)};
+}
+
+/* With the page's policy, a browser blocks a link that webmail opens from a sandbox. */
+static struct http_reply for_any_opener(struct http_reply reply)
+{
+	http_add_header(&reply, "Cross-Origin-Opener-Policy", "unsafe-none");
+	return reply;
+}
+
 static struct http_reply on_download(void *arg, const struct http_request *request)
 {
 	const struct web *web = arg;
@@ -115,13 +130,53 @@ static struct http_reply on_download(void *arg, const struct http_request *reque
 	if (reply.status == 404 &&
 	    bytes_prefix(bytes_text(request->path), bytes_text(WEB_ACCESS_LINK))) {
 		free(reply.body);
-		reply.body = strdup(ended_link_page);
-		reply.len = strlen(ended_link_page);
-		reply.type = "text/html; charset=utf-8";
+		reply = reply_for_ended_link();
 	}
-	/* With the page's policy, a browser blocks a link that webmail opens from a sandbox. */
-	http_add_header(&reply, "Cross-Origin-Opener-Policy", "unsafe-none");
-	return reply;
+	return for_any_opener(reply);
+}
+
+/* Call the gate for a link that receives.  Outsiders leave some operations for the logins. */
+static json_t *ask_for_outsider(struct web *web, const struct http_request *request,
+				const char *method, json_t *parameters)
+{
+	const struct web_backend backend = backend_for(web, request);
+
+	if (!web->access.share) /* The local page has no links. */
+		return web_backend_error(EXIT_NO_SUCH, WEB_LINK_ENDED);
+	json_t *answer = ++web->operations > OPERATIONS_MAX * 2 / 3
+				 ? web_backend_error(EXIT_TIME, BUSY)
+				 : web_backend_ask(&backend, method, json_incref(parameters));
+
+	web->operations--;
+	return answer;
+}
+
+/* If the link cannot be checked now, the page keeps asking. */
+static struct http_reply on_send_page(void *arg, const struct http_request *request)
+{
+	json_auto_t *parameters = json_object();
+	json_auto_t *link = ask_for_outsider(arg, request, "receive_open", parameters);
+
+	if (field_number(link, "exit") == EXIT_NO_SUCH ||
+	    strchr(request->path + strlen(WEB_LINK_SEND), '/'))
+		return for_any_opener(reply_for_ended_link());
+	return for_any_opener(web_files_get("/receive.html"));
+}
+
+static struct http_reply on_send_operation(void *arg, const struct http_request *request)
+{
+	const char *name = strrchr(request->path, '/') + 1;
+	const bool is_open = strcmp(name, "open") == 0;
+
+	if (!is_open && strcmp(name, "check") != 0)
+		return http_text(404, "no such operation");
+	json_auto_t *parameters =
+		json_loadb((const char *)request->body.at, request->body.len, 0, NULL);
+
+	if (!json_is_object(parameters))
+		return http_text(400, "the request is not a JSON object");
+	return json_reply(ask_for_outsider(arg, request, is_open ? "receive_open" : "receive_check",
+					   parameters));
 }
 
 static void *on_upload(void *arg, const struct http_request *request, struct http_reply *ret)
@@ -280,6 +335,9 @@ enum exits web_server_run(const struct web_server_options *options)
 		{"POST", "/login", on_login},
 		{"GET", WEB_ACCESS_FILE "*", on_download},
 		{"GET", WEB_ACCESS_LINK "*", on_download},
+		{"GET", WEB_LINK_SEND "*", on_send_page},
+		{"POST", WEB_LINK_SEND "*", on_send_operation},
+		{"PUT", WEB_LINK_SEND "*", NULL},
 		{"GET", "/*", on_file},
 		{0},
 	};

@@ -5,6 +5,7 @@
  * The headers become the parameters of the control method "upload", which makes all checks.
  */
 #include "cli/web/web_upload.h"
+#include "cli/web/web_link.h"
 #include "os/field.h"
 #include <sys/socket.h>
 
@@ -28,9 +29,11 @@ static struct http_reply reply_to(json_t *take_result)
 	const uint64_t code = field_number(result, "exit");
 
 	if (!result || json_object_get(result, "error"))
-		return http_text(code < ARRAY_LEN(statuses) && statuses[code] ? statuses[code] : 403,
+		return http_text(code < ARRAY_LEN(statuses) && statuses[code] ? statuses[code]
+									      : 403,
 				 field_text(result, "error"));
-	struct http_reply reply = http_text(field_flag(result, "duplicate") ? 200 : 201, "uploaded");
+	struct http_reply reply =
+		http_text(field_flag(result, "duplicate") ? 200 : 201, "uploaded");
 
 	if (json_object_get(result, "name_hex")) /* The file has got a numbered name. */
 		http_add_header(&reply, "Peerfs-Name", "%s", field_text(result, "name_hex"));
@@ -61,6 +64,34 @@ static json_t *parameters_of(const struct http_request *request)
 			 offset ? strtoll(offset, NULL, 10) : 0);
 }
 
+/* The path is /send/ID/NAME, with the name in hexadecimal. */
+static json_t *outsiders_parameters_of(const struct http_request *request)
+{
+	const char *id = request->path + strlen(WEB_LINK_SEND), *slash = strchr(id, '/');
+	const char *offset = http_header(request, "Peerfs-Offset");
+
+	return json_pack("{s:s, s:I, s:s*, s:I}", "name_hex", slash ? slash + 1 : "", "size",
+			 strtoll(http_header(request, "Content-Length"), NULL, 10), "checksum",
+			 http_header(request, "Peerfs-Checksum"), "offset",
+			 offset ? strtoll(offset, NULL, 10) : 0);
+}
+
+static json_t *open_stream(struct upload *u, const struct http_request *request)
+{
+	const bool is_outsider = bytes_prefix(bytes_text(request->path), bytes_text(WEB_LINK_SEND));
+
+	/* Outsiders leave some uploads for those who have logged in. */
+	if (++uploads > (is_outsider ? UPLOADS_MAX * 2 / 3 : UPLOADS_MAX))
+		return web_backend_error(EXIT_TIME, "too many uploads at once. Try again later.");
+	if (!is_outsider)
+		return web_backend_stream_open(&u->backend, &u->stream, "upload",
+					       parameters_of(request));
+	if (!u->backend.gate_fd) /* The local page has no links. */
+		return web_backend_error(EXIT_NO_SUCH, WEB_LINK_ENDED);
+	return web_backend_stream_open(&u->backend, &u->stream, "receive_upload",
+				       outsiders_parameters_of(request));
+}
+
 void *web_upload_begin(const struct web_backend *backend, const struct http_request *request,
 		       struct http_reply *ret)
 {
@@ -69,11 +100,7 @@ void *web_upload_begin(const struct web_backend *backend, const struct http_requ
 	if (!u)
 		return NULL;
 	u->backend = *backend;
-	json_t *failure =
-		++uploads > UPLOADS_MAX
-			? web_backend_error(EXIT_TIME, "too many uploads at once. Try again later.")
-			: web_backend_stream_open(backend, &u->stream, "upload",
-						  parameters_of(request));
+	json_t *failure = open_stream(u, request);
 
 	if (u->stream.is_open &&
 	    web_backend_stream_read(backend, &u->stream, &(char){0}, 1, &failure))
@@ -104,8 +131,8 @@ bool web_upload_write(void *upload, struct bytes part)
 	}
 	const uint64_t code = field_number(u->result, "exit");
 
-	/* A browser sees a reply only after the whole body.  If another attempt can succeed, a closed
-	 * connection starts it sooner.  Otherwise the user needs the reason. */
+	/* A browser sees a reply only after the whole body.  If another attempt can succeed, a
+	 * closed connection starts it sooner.  Otherwise the user needs the reason. */
 	return code != EXIT_TIME && code != EXIT_NO_DAEMON;
 }
 

@@ -164,11 +164,7 @@ static const struct entry *put_step(struct zip *z, uint64_t step, uint64_t offse
 
 static json_t *parameters_for(const char *path)
 {
-	auto_free char *hex = malloc(2 * strlen(path) + 1);
-
-	if (hex)
-		ids_hex(bytes_text(path), hex);
-	return json_pack("{s:s}", "path_hex", hex);
+	return json_pack("{s:o}", "path_hex", web_text_to_hex(path));
 }
 
 static json_t *inode_of(const struct entry *e)
@@ -440,7 +436,8 @@ json_t *web_zip_open(const struct web_backend *backend, const char *path, const 
 
 	if (!failure)
 		failure = add_directory(z, path, selection, hides_dots);
-	if (!failure && selection[0] && z->count - 1 + z->omitted.count != strlen(selection) / DIGEST_LEN)
+	if (!failure && selection[0] &&
+	    z->count - 1 + z->omitted.count != strlen(selection) / DIGEST_LEN)
 		failure = web_backend_error(EXIT_NO_SUCH, "a selected entry is gone");
 	for (uint32_t i = 1; !failure && i < z->count; i++)
 		if (S_ISDIR(z->entries[i].mode))

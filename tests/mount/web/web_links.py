@@ -95,7 +95,6 @@ def links_last_and_end(make):
         os.rename(a.path("elsewhere"), a.path("moved"))
         assert server.request("POST", "/api/link_list", "{}", {
             "Authorization": "Bearer " + links["saved"]["url"][1:]})[0] == 403
-        server.call("logout")
     os.unlink(a.path("deleted"))
     write(a.path("deleted"), b"another file")
     for _ in range(2):

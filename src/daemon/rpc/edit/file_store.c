@@ -194,7 +194,8 @@ static enum err check_room(const struct upload *u, struct hostspace_upload deman
 static bool has_room_to_resume(const struct upload *u)
 {
 	const struct hostspace_upload demand = demand_of(u);
-	/* Otherwise the bytes can be in the partial upload, in the data log and in packs at once. */
+	/* Otherwise the bytes can be in the partial upload, in the data log and in packs at once.
+	 */
 	const bool can_shrink = partial_upload_punch(u->partial.fd, u->partial.size, 1);
 	uint64_t most;
 
@@ -276,7 +277,8 @@ static enum err check_room_for_part(const struct upload *u)
 
 	if (e)
 		return e;
-	if (!hostspace_make_spare(u->edit.host, &demand, MIN(u->size - u->partial.size, PART_BYTES)))
+	if (!hostspace_make_spare(u->edit.host, &demand,
+				  MIN(u->size - u->partial.size, PART_BYTES)))
 		return edit_refuse(u->edit.a, ERR_AGAIN, INTERRUPTED); /* It cannot resume then. */
 	return ERR_OK;
 }
@@ -512,7 +514,11 @@ static enum err keep_both(const struct upload *u)
 
 		if (e)
 			return e;
-		if (edit.lacks_parent) /* It existed when the upload began. */
+		/* A directory that has taken the name of a link's may be somebody else's. */
+		const bool is_other = method_text(edit.a, "link") &&
+				      !inode_equal(edit.at.parent, u->edit.at.parent);
+
+		if (edit.lacks_parent || is_other) /* It existed when the upload began. */
 			return edit_refuse(edit.a, ERR_STALE,
 					   "its directory was renamed or deleted");
 		e = edit.exists ? ERR_EXIST : link_as(u, &edit, edit.at.name);

@@ -119,6 +119,12 @@ static enum exits on_file_info(struct asked *a)
 		e = ERR_OK;
 	}
 	host_unlock(a->folder->host);
+	if (field_flag(a->parameters, "arrivals")) {
+		char id[2 * sizeof(a->folder->id.b) + 1];
+
+		ids_hex(BYTES_OF(a->folder->id.b), id);
+		field_set_text(a->result, "folder_id", id);
+	}
 	if (e)
 		return folders_failed(&a->say, e == ERR_NOTDIR ? EXIT_NO_SUCH : exits_of(e),
 				      "cannot open %s: %s", a->path, err_text(e));

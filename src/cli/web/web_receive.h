@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: MIT */
+/* web_receive.h - links through which an outsider adds files */
+#ifndef PEERFS_WEB_RECEIVE_H
+#define PEERFS_WEB_RECEIVE_H
+
+#include "cli/web/web_call.h"
+
+constexpr uint64_t WEB_RECEIVE_FILES_MAX = 10000; /* of one link, because empty files cost space */
+
+struct web_receive_facts {
+	const char *name; /* as web_receive_name() has returned it; NULL if it is invalid */
+	uint64_t size;
+	uint64_t limit, bytes, files; /* of the link, and what it has received */
+};
+
+enum web_receive_verdict {
+	WEB_RECEIVE_ACCEPTED,
+	WEB_RECEIVE_INVALID_NAME,
+	WEB_RECEIVE_HIDDEN_NAME, /* this includes all rule files and repositories */
+	WEB_RECEIVE_MARKER_NAME, /* it would turn the directory into a tool's cache */
+	WEB_RECEIVE_TOO_MANY,
+	WEB_RECEIVE_TOO_LARGE,
+};
+
+/* Decide whether a link takes a file.  The directory's contents have no say. */
+enum web_receive_verdict web_receive_judge(const struct web_receive_facts *facts);
+
+/* Return the name under which a file is stored, to be freed, or NULL without memory.  Backslashes,
+ * deceptive characters and bytes that are not UTF-8 become underscores. */
+char *web_receive_name(const char *sent);
+
+/* These answer the calls "receive_open", "receive_check" and "receive_upload", whose credential is
+ * a path below WEB_LINK_SEND.  Failures are as in web_backend.h. */
+json_t *web_receive_open(const struct web_call *call);
+json_t *web_receive_check(const struct web_call *call);
+json_t *web_receive_upload(const struct web_call *call);
+
+#endif

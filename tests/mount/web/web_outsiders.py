@@ -1,0 +1,242 @@
+# SPDX-License-Identifier: MIT
+"""The commands "link" and "links", and links that receive files."""
+
+import glob
+import json
+import os
+import urllib.parse
+
+import pytest
+
+from devices import eventually, helper, read, write
+from small_disks import free_bytes, small_store
+from uploads import MIB, PoorLine, begin_put, checksum_of, partial_sizes
+from web_layout import PHONE, look, shows
+from webpage import ENTER, PASSWORD, Browser, Gateway, Listener, Server, hexed
+
+DATA = os.urandom(2 * MIB + 5)
+MARKUP = "<img src=x onerror=alert(1)>&amp;'\".txt"
+
+
+@helper
+def route(link):
+    return urllib.parse.urlsplit(link["url"]).path.removeprefix(".")
+
+
+@helper
+def check(server, link, name, size, **more):
+    body = json.dumps({"name_hex": hexed(name), "size": size, **more})
+    return json.loads(server.request("POST", f"{route(link)}/check", body)[2])
+
+
+@helper
+def send(server, link, name, data, headers=None):
+    """Return all that the outsider sees of the reply, except its date."""
+    status, reply, body = server.request("PUT", f"{route(link)}/{hexed(name)}", data, headers)
+    return status, body, {key: value for key, value in reply.items() if key != "Date"}
+
+
+@helper
+def inbox(device, link):
+    return device.path(link["path"].removeprefix("docs/"))
+
+
+@helper
+def contents(top):
+    return {name: read(f"{top}/{name}") for name in os.listdir(top)}
+
+
+def the_command_makes_lists_and_ends_links(make):
+    a = make("alpha")
+    a.create()
+    os.mkdir(a.path("d"))
+    write(a.path("d/f"), b"text")
+    os.symlink("d/f", a.path("pointer"))
+    a.run("link", a.path("d/f"), code=9)  # There is no gateway.
+    with Gateway(a) as server:
+        printed = a.run("link", a.path("d/f"))
+        assert "works only on this computer" in printed and "warns about the certificate" in printed
+        file, directory = {"url": printed.splitlines()[0]}, a.json("link", "docs/d")
+        assert file["url"].startswith(server.url)
+        assert server.get(route(file))[::2] == (200, b"text")
+        assert server.get(route(directory))[1]["Content-Type"] == "application/zip"
+        for code, *words in [(10, a.path("none")), (10, a.home), (9, a.path("pointer")),
+                             (2, "docs/d", "--expires", "400d"), (2, "docs/d", "--limit", "1M"),
+                             (2, "docs/d", "--receive", "--limit", "0"),
+                             (10, "docs/none", "--receive")]:
+            a.run("link", *words, code=code)
+        assert sorted(os.listdir(a.dir)) == ["d", "pointer"] and os.listdir(a.path("d")) == ["f"]
+        assert file["url"] in a.run("links")
+        a.run("links", "--revoke", file["url"])
+        a.run("links", "--revoke", file["url"], code=10)
+        assert server.get(route(file))[0] == 404
+    assert [(link["id"], link["served"]) for link in a.json("links")["links"]] == [
+        (directory["id"], False)]
+    with Gateway(a) as server:
+        whole = a.json("link", "docs")
+        assert server.get(route(directory))[0] == server.get(route(whole))[0] == 200
+        a.run("leave", "docs", "--yes", "--force")
+        a.create()
+        assert server.get(route(whole))[0] == 404, "the folder only has the same name"
+
+
+def a_link_ends_with_the_login_that_made_it(make):
+    def from_page():
+        return server.call("link_create", path_hex=hexed("docs/f"), seconds=3600)
+
+    def work():
+        return [server.get(route(link))[0] == 200 for link in (own, old, first, second)]
+
+    a = make("alpha")
+    a.create()
+    write(a.path("f"), b"text")
+    with Listener(a, "--links") as server:
+        own, old, first = a.json("link", a.path("f")), from_page(), from_page()
+        record, = glob.glob(f"{a.home}/data/web/*/links/{old['id']}")
+        write(record, json.dumps({key: value for key, value in json.loads(read(record)).items()
+                                  if key not in ("login", "folder_id")}).encode())  # as of 0.10.0
+        assert len(a.json("links")["links"]) == 3
+        assert own["id"] not in str(server.call("link_list"))
+        assert "error" in server.call("link_revoke", id=own["id"])
+        server.call("logout")
+        server.log_in(PASSWORD)
+        second, third = from_page(), from_page()
+        a.run("links", "--revoke", third["id"])
+        assert server.get(route(third))[0] == 404 and work() == [True, True, False, True]
+        a.run("web", "password", typed=PASSWORD)
+        assert work() == [True, False, False, False]
+        assert [link["id"] for link in a.json("links")["links"]] == [own["id"]]
+
+
+def an_outsider_only_adds_files(make):
+    a = make("alpha")
+    a.create()
+    write(a.path(".peerfsignore"), b"*.key\n")
+    with Gateway(a) as server, Server(a) as local:
+        link, other = (a.json("link", a.dir, "--receive", "--limit", "20") for _ in range(2))
+        top = inbox(a, link)
+        assert os.listdir(top) == [] and top != inbox(a, other)
+        write(f"{top}/taken", b"mine")
+        assert check(server, link, "taken", 4) == check(server, link, "free", 4)
+        first = send(server, link, "free", b"1234")
+        assert first[0] == 201
+        assert send(server, link, "taken", b"mine") == first
+        assert send(server, link, "taken", b"evil", {"If-Match": "*"}) == first
+        assert send(server, link, "a\u202e\n\\b", b"") == first
+        for name in ("", "..", "../up", "sub/f", ".git", ".peerfsignore", "CACHEDIR.TAG", "id.key",
+                     "x" * 256):
+            assert send(server, link, name, None, {"Content-Length": "0"})[0] == 403, name
+            assert "docs" not in check(server, link, name, 0)["error"]
+        assert "takes only 8 bytes more" in check(server, link, "large", 9)["error"]
+        assert send(server, link, "large", None, {"Content-Length": "9"})[0] == 507
+        with begin_put(server, f"{route(link)}/{hexed('last')}", 8, {}) as upload:
+            assert send(server, link, "rival", None, {"Content-Length": "8"})[0] == 503
+            upload.send(b"12345678")
+            assert upload.getresponse().status == 201
+        assert contents(top) == {"taken": b"mine", "taken (2)": b"evil", "free": b"1234",
+                                 "a___b": b"", "last": b"12345678"}
+        assert "has received 5 files, 20 bytes of 20 bytes" in a.run("links")
+
+        reading = a.json("link", top)
+        assert server.get(f"/link/{link['id']}/a.zip")[0] == 404
+        assert server.get(f"{route(link)}/{hexed('taken')}")[0] == 404
+        assert server.get(f"/send/{reading['id']}")[0] == local.get(route(link))[0] == 404
+        assert send(server, {"url": f"/send/{reading['id']}"}, "f", b"")[0] == 403
+        assert send(local, other, "f", b"")[0] == 403
+
+        with begin_put(server, f"{route(other)}/{hexed('late')}", 1, {}) as upload:
+            os.rename(inbox(a, other), a.path("done"))
+            os.mkdir(inbox(a, other))
+            upload.send(b"x")
+            assert upload.getresponse().status == 403
+        brief = a.json("link", a.dir, "--receive", "--expires", "1s")
+        a.run("links", "--revoke", link["url"])
+        eventually(lambda: server.get(route(brief))[0] == 404)
+        for ended in link, other, brief:
+            assert send(server, ended, "after", b"")[0] == 403
+        assert not os.listdir(inbox(a, other)) and not os.listdir(a.path("done"))
+    assert not glob.glob(f"{a.home}/data/web/*/received/*")
+
+
+@helper
+def abandon(server, device, link, data, sent):
+    checksum = checksum_of(data)
+    with begin_put(server, f"{route(link)}/{hexed('video')}", len(data),
+                   {"Peerfs-Checksum": checksum}) as upload:
+        upload.send(data[:sent])
+        eventually(lambda: sent in partial_sizes(device))
+    eventually(lambda: check(server, link, "video", len(data), checksum=checksum)["offset"] == sent)
+
+
+@pytest.mark.slow(2)
+def an_outsider_cannot_fill_the_disk(make):
+    a = make("alpha")
+    with small_store(a, "64m") as disk:
+        a.create()
+        a.run("config", "set", "folder.docs.keep_free", "40M")
+        with Gateway(a) as server:
+            link, other = (a.json("link", a.dir, "--receive") for _ in range(2))
+            eventually(lambda: "too little free" in check(server, link, "f", 16 * MIB)["error"])
+            abandon(server, a, link, DATA[1:], 1000)
+            abandon(server, a, link, DATA, 2000)
+            assert partial_sizes(a) == [2000], "a link has one partial upload"
+            known = {"checksum": checksum_of(DATA), "was_sent": True}
+            assert check(server, other, "video", len(DATA), **known)["offset"] == 0
+            assert send(server, link, "video", DATA[2000:], {
+                "Peerfs-Checksum": known["checksum"], "Peerfs-Offset": "2000"})[0] == 201
+            assert check(server, link, "video", len(DATA), **known) == {"arrived": True}
+
+            with begin_put(server, f"{route(link)}/{hexed('f')}", 3 * MIB, {}) as upload:
+                write(f"{disk}/filler", bytes(free_bytes(disk) - 39 * MIB))
+                upload.send(os.urandom(3 * MIB))
+                assert upload.getresponse().status == 507
+            write(a.path("own"), os.urandom(4 * MIB))
+            assert contents(inbox(a, link)) == {"video": DATA}
+
+
+@helper
+def choose(browser, files):
+    for name, data in files.items():
+        write(f"{browser.home}/{name}", data)
+    browser.fill("[type=file]", "\n".join(f"{browser.home}/{name}" for name in files))
+
+
+@pytest.mark.slow(10)
+@pytest.mark.time_limit(900)
+def a_client_sends_files_from_a_phone(make):
+    a = make("alpha")
+    a.create()
+    with Listener(a) as server, PoorLine(server) as line, Browser() as browser:
+        link = a.json("link", a.dir, "--receive", "--limit", "3M")
+        browser.resize(PHONE, 700)
+        browser.open(line.url + route(link)[1:])
+        browser.wait_for("The link takes 3.0 MiB more")
+        look(browser, "send-start")
+        line.up = 3 * MIB // 2
+        choose(browser, {MARKUP: b"<script>", "video.mp4": DATA, ".hidden": b"", "more": DATA})
+        browser.wait_for("takes only 1023 KiB more")
+        shows(browser, "[role=status]", ["2 of 4 files arrived."])
+        shows(browser, ".sent bdi", [".hidden", "more", MARKUP, "video.mp4"])
+        browser.wait_for("The link takes 1023 KiB more")
+        look(browser, "send-done")
+        assert line.cuts and not browser.texts("img")
+        assert contents(inbox(a, link)) == {MARKUP: b"<script>", "video.mp4": DATA}
+        line.mend()
+
+        browser.network(offline=True)
+        choose(browser, {"late": b"late"})
+        browser.wait_for("Waiting to continue")
+        look(browser, "send-waiting")
+        a.run("links", "--revoke", link["id"])
+        browser.network()
+        browser.wait_for("was withdrawn", ".failure")
+        look(browser, "send-ended")
+
+        browser.open(server.url)
+        browser.fill("[type=password]", PASSWORD + ENTER)
+        browser.tap(os.path.basename(link["path"]))
+        shows(browser, ".entry", [MARKUP, "video.mp4"])
+        browser.tap(MARKUP)
+        shows(browser, ".viewer :is(h2, pre)", [MARKUP, "<script>"])
+        look(browser, "send-seen")
+        assert not browser.texts("img[src=x]")
