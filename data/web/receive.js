@@ -124,7 +124,7 @@ function offer() {
     el("p", {}, "Your files go to the sender of this link. Nobody can read or change them through the link."),
     el("input", { type: "file", multiple: true, hidden: true, "data-fixed": true, onchange }),
     button("Choose files", ({ target }) => target.previousSibling.click(), { class: "primary" }),
-    muted(`The link takes ${bytes(link.room)} more, until ${time(link.expires_ms)}.`),
+    el("p", { class: "muted" }, `The link takes ${bytes(link.room)} more.`, el("br"), `It works until ${time(link.expires_ms)}.`),
   ];
 }
 

@@ -115,10 +115,13 @@ static json_t *name_missing_entry(const struct web_backend *backend, const json_
 			json_pack("{s:s++}", "path_hex", field_text(parameters, "path_hex"), "2f",
 				  json_string_value(json_array_get(names, i))));
 
-		if (field_number(info, "exit") == EXIT_NO_SUCH) {
-			json_decref(take_failure);
-			return json_incref(info);
-		}
+		if (field_number(info, "exit") != EXIT_NO_SUCH)
+			continue;
+		auto_free char *name = web_text_from_hex(json_array_get(names, i));
+
+		json_decref(take_failure);
+		return web_backend_error(EXIT_NO_SUCH, "the selected entry \"%s\" is gone",
+					 name ? name : "");
 	}
 	return take_failure;
 }

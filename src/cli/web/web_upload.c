@@ -14,6 +14,7 @@
 struct upload {
 	struct web_backend backend;
 	struct web_backend_stream stream;
+	uint64_t left; /* bytes of the body that have not arrived */
 	json_t *result; /* set once the daemon has stopped reading */
 };
 
@@ -100,6 +101,7 @@ void *web_upload_begin(const struct web_backend *backend, const struct http_requ
 	if (!u)
 		return NULL;
 	u->backend = *backend;
+	u->left = strtoull(http_header(request, "Content-Length"), NULL, 10);
 	json_t *failure = open_stream(u, request);
 
 	if (u->stream.is_open &&
@@ -120,6 +122,7 @@ bool web_upload_write(void *upload, struct bytes part)
 {
 	struct upload *u = upload;
 
+	u->left -= MIN(u->left, part.len);
 	while (part.len && !u->result) {
 		const ssize_t len = send(u->stream.fd, part.at, part.len, MSG_NOSIGNAL);
 
@@ -133,7 +136,7 @@ bool web_upload_write(void *upload, struct bytes part)
 
 	/* A browser sees a reply only after the whole body.  If another attempt can succeed, a
 	 * closed connection starts it sooner.  Otherwise the user needs the reason. */
-	return code != EXIT_TIME && code != EXIT_NO_DAEMON;
+	return !u->left || (code != EXIT_TIME && code != EXIT_NO_DAEMON);
 }
 
 struct http_reply web_upload_finish(void *upload)

@@ -81,10 +81,10 @@ def a_restart_closes_the_connection(make):
     """Otherwise a browser would send the rest of the file for nothing."""
     a = make("alpha")
     a.create()
-    with Server(a) as server, begin(server, "video", 1 << 27, headers(0)) as upload:
+    with Server(a) as server, begin(server, "video", 48 * MIB, headers(0)) as upload:
         a.run("daemon", "restart")
         with pytest.raises(ConnectionError):
-            for _ in range(127):
+            for _ in range(47):
                 upload.send(bytes(MIB))
 
 

@@ -64,7 +64,7 @@ def a_selection_names_what_it_lacks(make):
         server.call("outcome", url=link["url"])
         assert unzipped(server, link) == {"docs/": b"", "docs/file": b"text"}
         eventually(lambda: server.call("outcome", url=link["url"]).get("first_omitted") == "link")
-        assert "docs/gone" in select("file", "gone")["error"]
+        assert '"missing" is gone' in select("file", "missing")["error"]
 
 
 def an_unreadable_file_breaks_the_zip(make):

@@ -9,7 +9,7 @@ import urllib.parse
 import pytest
 
 from devices import eventually, helper, read, write
-from small_disks import free_bytes, small_store
+from small_disks import fill, free_bytes, small_store
 from uploads import MIB, PoorLine, begin_put, checksum_of, partial_sizes
 from web_layout import PHONE, look, shows
 from webpage import ENTER, PASSWORD, Browser, Gateway, Listener, Server, hexed
@@ -165,7 +165,8 @@ def abandon(server, device, link, data, sent):
                    {"Peerfs-Checksum": checksum}) as upload:
         upload.send(data[:sent])
         eventually(lambda: sent in partial_sizes(device))
-    eventually(lambda: check(server, link, "video", len(data), checksum=checksum)["offset"] == sent)
+    eventually(lambda: sent == check(server, link, "video", len(data),
+                                     checksum=checksum).get("offset"))
 
 
 @pytest.mark.slow(2)
@@ -176,7 +177,7 @@ def an_outsider_cannot_fill_the_disk(make):
         a.run("config", "set", "folder.docs.keep_free", "40M")
         with Gateway(a) as server:
             link, other = (a.json("link", a.dir, "--receive") for _ in range(2))
-            eventually(lambda: "too little free" in check(server, link, "f", 16 * MIB)["error"])
+            eventually(lambda: "too little free" in str(check(server, link, "f", 16 * MIB)))
             abandon(server, a, link, DATA[1:], 1000)
             abandon(server, a, link, DATA, 2000)
             assert partial_sizes(a) == [2000], "a link has one partial upload"
@@ -201,22 +202,27 @@ def choose(browser, files):
     browser.fill("[type=file]", "\n".join(f"{browser.home}/{name}" for name in files))
 
 
-@pytest.mark.slow(10)
-@pytest.mark.time_limit(900)
-def a_client_sends_files_from_a_phone(make):
-    a = make("alpha")
-    a.create()
+@helper
+def on_a_phone(a, disk):
     with Listener(a) as server, PoorLine(server) as line, Browser() as browser:
         link = a.json("link", a.dir, "--receive", "--limit", "3M")
         browser.resize(PHONE, 700)
         browser.open(line.url + route(link)[1:])
         browser.wait_for("The link takes 3.0 MiB more")
         look(browser, "send-start")
+        filler = fill(disk, leave=9 * MIB)
         line.up = 3 * MIB // 2
-        choose(browser, {MARKUP: b"<script>", "video.mp4": DATA, ".hidden": b"", "more": DATA})
+        choose(browser, {"video.mp4": DATA})
+        shows(browser, "[role=status]", ["0 of 1 file arrived."])
+        browser.wait_for("too little free space to resume it")
+        look(browser, "send-no-room")
+        os.unlink(filler)
+        line.cuts = 0
+        browser.tap("Try again")
+        choose(browser, {MARKUP: b"<script>", ".hidden": b"", "more": DATA})
         browser.wait_for("takes only 1023 KiB more")
         shows(browser, "[role=status]", ["2 of 4 files arrived."])
-        shows(browser, ".sent bdi", [".hidden", "more", MARKUP, "video.mp4"])
+        shows(browser, ".sent bdi", [".hidden", "more", "video.mp4", MARKUP])
         browser.wait_for("The link takes 1023 KiB more")
         look(browser, "send-done")
         assert line.cuts and not browser.texts("img")
@@ -240,3 +246,12 @@ def a_client_sends_files_from_a_phone(make):
         shows(browser, ".viewer :is(h2, pre)", [MARKUP, "<script>"])
         look(browser, "send-seen")
         assert not browser.texts("img[src=x]")
+
+
+@pytest.mark.slow(10)
+@pytest.mark.time_limit(900)
+def a_client_sends_files_from_a_phone(make):
+    a = make("alpha")
+    with small_store(a, "64m") as disk:
+        a.create()
+        on_a_phone(a, disk)

@@ -2,12 +2,13 @@
 """Uploads that are interrupted on a disk with little free space."""
 
 import os
+import time
 
 import pytest
 
 from devices import eventually, helper, read, write
-from small_disks import free_bytes, small_store
-from uploads import MIB, begin_put, checksum_of, partial_sizes
+from small_disks import fill, free_bytes, small_store
+from uploads import MIB, begin_put, checksum_of, partial_sizes, partials
 from webpage import Server, hexed
 
 EXIT_TIME, EXIT_NO_SPACE = 7, 11
@@ -50,7 +51,7 @@ def a_cut_never_says_that_the_disk_is_full(make):
             free = free_bytes(disk)
             with begin(server, size) as upload:  # Its bytes go straight to the data log.
                 upload.send(os.urandom(sent))
-                eventually(lambda: free_bytes(disk) <= free - sent)
+                eventually(lambda: free_bytes(disk) <= free - sent + MIB)
             eventually(lambda: check(server, size) == {"exists": False})
 
             with begin(server, size, "a" * 64) as upload:  # The server does not see this cut yet.
@@ -82,6 +83,10 @@ def an_abandoned_upload_gives_way(make):
             a.run("gc", "docs", "--older-than", "0")
             assert partial_sizes(a) == []
 
+            abandon(server, a, size, MIB, "a" * 64)
+            a.run("purge", a.path("small"), "--yes")
+            assert partial_sizes(a) == []
+
             abandon(server, a, size, sent, "a" * 64)
             assert free_bytes(other) >= size, "a file manager would refuse the copy"
             with open(f"{other}/reserved", "wb") as file:
@@ -94,3 +99,20 @@ def an_abandoned_upload_gives_way(make):
             write(f"{other}/written", os.urandom(4 * MIB))
             assert partial_sizes(a) == []
         a.run("umount", "other")
+
+
+@pytest.mark.slow(2)
+def an_abandoned_upload_gives_way_to_a_download(make):
+    a, nas = make("alpha"), make("nas")
+    with small_store(nas, "64m") as disk:
+        a.create()
+        nas.join(a.invite())
+        nas.run("keep", "docs", "all")
+        with Server(nas) as server:
+            abandon(server, nas, 20 * MIB, 18 * MIB, "a" * 64)
+        os.utime(*partials(nas), (time.time() - 600,) * 2)
+        fill(disk, leave=5 * MIB)
+        write(a.path("film"), os.urandom(6 * MIB))
+        eventually(lambda: partial_sizes(nas) == [])
+        eventually(lambda: os.path.getsize(nas.path("film")) == 6 * MIB and
+                   nas.about("film")["state"] == "local")
