@@ -5,6 +5,9 @@
 // Unlike a cookie, neither is sent to another port, or with a request that another site makes.
 const storage = location.protocol === "https:" ? localStorage : sessionStorage;
 
+const CODE_TIMEOUT_MS = 20000;
+const CODE_PAUSE_MS = 1000;
+
 export const authorization = () => `Bearer ${storage.getItem("token")}`;
 
 // Describe an HTTP error. A proxy sends pages of HTML, which are not shown.
@@ -51,11 +54,31 @@ export async function logOut() {
   location.reload();
 }
 
+let codeError;
+
+// Return the reason why the code in the address has not logged in, if it has not.
+export const failedCode = () => codeError;
+
+// A code works once. The browser names itself, so that it can ask again if the answer gets lost.
+async function useGatewayCode(code) {
+  if (!storage.getItem("browser")) storage.setItem("browser", crypto.getRandomValues(new Uint32Array(4)).join("-"));
+  for (;;) {
+    const { token, error, unreachable } = await post("login", { code, browser: storage.getItem("browser") },
+      AbortSignal.timeout(CODE_TIMEOUT_MS));
+    if (token) storage.setItem("token", token);
+    if (!unreachable) return error;
+    await new Promise((resolve) => { setTimeout(resolve, CODE_PAUSE_MS); });
+  }
+}
+
 // Move the token, or the code that gives it, out of the address bar.
 export async function takeToken() {
   const [, kind, value] = location.hash.match(/^#(token|code)=(\w+)$/) ?? [];
-  if (!kind || storage !== sessionStorage) return false;
+  const isGateway = storage !== sessionStorage;
+  if (!kind || (isGateway && kind !== "code")) return false;
+  if (isGateway) codeError = await useGatewayCode(value); // Until then, reloading tries again.
   history.replaceState({}, "", "#overview");
+  if (isGateway) return true;
   if (kind === "code") await logIn({ code: value });
   else storage.setItem("token", value);
   return true;

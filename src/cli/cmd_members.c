@@ -8,6 +8,7 @@
 #include "cli/client/request.h"
 #include "cli/client/whole_folder.h"
 #include "cli/families.h"
+#include "cli/gateway/gateway_status.h"
 #include "cli/members/address.h"
 #include "cli/members/invite/person.h"
 #include "cli/members/invite/until.h"
@@ -323,7 +324,7 @@ static enum exits end_removal(const struct call *call, enum exits x)
 	return x;
 }
 
-static enum exits run_revoke(const struct call *call)
+static enum exits revoke_target(const struct call *call)
 {
 	json_auto_t *found = person_name_find(call->args[0], command_arg(call, 1));
 
@@ -343,6 +344,19 @@ static enum exits run_revoke(const struct call *call)
 		"later changes. It needs a new invitation to come back.");
 
 	return x ? x : end_removal(call, change_member(call, NULL, command_arg(call, 1), false));
+}
+
+/* Say what a removal has ended at the gateway.  Returns x. */
+static enum exits report_gateway(enum exits x)
+{
+	if (x == EXIT_DONE || x == EXIT_PARTLY)
+		gateway_status_report_ends();
+	return x;
+}
+
+static enum exits run_revoke(const struct call *call)
+{
+	return report_gateway(revoke_target(call));
 }
 
 /* Nothing can be fetched from a device that is off, or whose access has ended.  Returns true if the
@@ -391,7 +405,7 @@ static enum exits run_retire(const struct call *call)
 		.run = retire, .folder_index = 1, .removes = true};
 
 	(void)whole_folder_warn(call, 1);
-	return person_name_run(call, &each);
+	return report_gateway(person_name_run(call, &each));
 }
 
 static enum exits decide_changes(const struct call *call, bool accept, json_t *take_at)

@@ -6,6 +6,7 @@
 #include "cli/families.h"
 #include "cli/gateway/web_password.h"
 #include "cli/web/web_listen.h"
+#include "cli/web/web_login.h"
 #include "cli/web/web_on.h"
 #include "cli/web/web_server.h"
 
@@ -82,6 +83,14 @@ static const struct command_option on_options[] = {
 	{0},
 };
 
+static const struct command_option login_options[] = {
+	{"until", "DATE", "End the login after this day"},
+	{"role", "reader|writer", "Give at most this role (default for a non-member: reader)"},
+	{"list", NULL, "List the logins"},
+	{"revoke", "ID|PERSON", "End one login, or all of a person"},
+	{0},
+};
+
 static const struct command_option password_options[] = {
 	{"file", "FILE", "Read the password from FILE, or from standard input for -"},
 	{"password-file", "FILE", "Store its hash in FILE, for a listener with the same option"},
@@ -130,9 +139,26 @@ const struct command cmd_web_commands[] = {
 		.run = web_on_run_off,
 	},
 	{
+		.name = "web login",
+		.arguments = "[PERSON] [FOLDER...]",
+		.summary = "Show a QR code that lets one phone into the gateway",
+		.details = "The code works once, for ten minutes. The login reaches the person's "
+			   "folders, in her role. It ends with her last day, or when one of her "
+			   "computers is revoked. Without PERSON, it has this computer's folders.\n"
+			   "For somebody who is no member, name the folders and give --until.",
+		.example = "peerfs web login\n"
+			   "peerfs web login bob\n"
+			   "peerfs web login client Drafts --until friday\n"
+			   "peerfs web login --list",
+		.options = login_options,
+		.run = web_login_run,
+	},
+	{
 		.name = "web password",
-		.summary = "Set the password of web --listen",
-		.details = "This ends all logins and links, also on a running server.",
+		.summary = "Set the gateway's shared password",
+		.details = "This ends the previous password's logins and their links, also on a "
+			   "running gateway. A password also stops working when a device is "
+			   "revoked, or after a person's last day.",
 		.example = "peerfs web password",
 		.options = password_options,
 		.run = run_password,

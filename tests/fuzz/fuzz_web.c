@@ -149,23 +149,28 @@ static void check_gate(const char *method, json_t *parameters)
 					 .uploads = true,
 					 .links = true,
 					 .login_ms = INT64_MAX};
+	json_auto_t *standing = json_pack("{s:[{s:s}]}", "folders", "name", folder);
 	struct web_call call = {.access = &(struct web_access){.share = &share},
 				.method = method,
 				.credential = field_text(parameters, "credential"),
 				.parameters = parameters,
-				.has_password = true};
+				.has_password = true,
+				.standing = &standing};
 	const bool is_public = text_is_one_of(
 		bytes_text(method),
 		"certificate admit login link_open receive_open receive_check receive_upload");
 
-	(void)setenv("PEERFS_HOME", "/nonexistent", 1);
+	(void)setenv("PEERFS_HOME", "/proc/nonexistent", 1); /* Even root cannot create it. */
+	web_gate_identify(&call);
 	assert(web_gate_refusal(&call) || is_public);
 	const struct web_access_signature token = web_access_sign(&call.key, "login");
 
 	call.credential = token.text;
 	share.links = false;
+	web_gate_identify(&call);
+	assert(web_call_may(&call, call.login, folder, true) == EXIT_DONE);
 	if (web_gate_refusal(&call) || is_public ||
-	    text_is_one_of(bytes_text(method), "sign logout"))
+	    text_is_one_of(bytes_text(method), "sign logout overview"))
 		return;
 	assert(text_is_one_of(bytes_text(method),
 			      "file_info past_read list list_sorted list_entry search versions "

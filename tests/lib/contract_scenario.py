@@ -203,7 +203,8 @@ class Scenario(Observer):
 
     def listening(self, nas, _):
         self.settle()
-        self.do(nas, "web on docs --listen 127.0.0.1:0", "link docs", "links", "web off")
+        self.do(nas, "web on docs --listen 127.0.0.1:0", "link docs", "links", "web login",
+                "web off")
         self.do(nas, "web password", typed=PASSWORD)
         with Listener(nas, "--edit", "--links") as page:
             page.request("POST", "/login", json.dumps({"password": PASSWORD}))

@@ -5,6 +5,7 @@ Both listen on loopback, so callers provide a network namespace.  This module do
 """
 
 import base64
+import copy
 import http.client
 import json
 import os
@@ -149,6 +150,31 @@ class Gateway(Listener):
 
     def stop(self):
         self.device.run("web", "off")
+
+    def code_for(self, *words):
+        """Run "peerfs web login", and return the code in its link."""
+        return self.device.json("web", "login", *words)["url"].split("#code=")[1]
+
+    def redeem(self, code, **more):
+        """Return a copy of this object that has the login of a code, or None."""
+        status, _, body = self.request("POST", "/login", json.dumps({"code": code, **more}))
+        if status != 200:
+            return None
+        phone = copy.copy(self)
+        phone.token = json.loads(body)["token"]
+        phone.authorization = {"Authorization": f"Bearer {phone.token}"}
+        return phone
+
+    def phone(self, *words):
+        return self.redeem(self.code_for(*words))
+
+    def folders(self):
+        """Return whether the login may write, for each of its folders; or None if it has ended."""
+        status, _, body = self.request("POST", "/api/overview", "{}")
+        if status == 403:
+            return None
+        answer = json.loads(body)
+        return {one["name"]: one.get("allowed", answer)["uploads"] for one in answer["folders"]}
 
 
 class Browser:

@@ -5,6 +5,7 @@
 #include "cli/client/locate.h"
 #include "cli/exchange/exchange_client.h"
 #include "cli/gateway/gateway_switch.h"
+#include "cli/gateway/web_password.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/term/output.h"
 #include "codec/reach_protocol.h"
@@ -160,6 +161,7 @@ void companions_update(const struct paths *p, json_t *failed)
 	const char *name;
 	json_t *entry;
 
+	web_password_note_upgrade(); /* This may be a new release's first round. */
 	if (!json_object_get(list, COMPANIONS_REACH))
 		stop_reach(p);
 	json_object_foreach(list, name, entry)

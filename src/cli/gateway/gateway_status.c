@@ -1,10 +1,17 @@
 // SPDX-License-Identifier: MIT
 /* gateway_status.c - see gateway_status.h */
 #include "cli/gateway/gateway_status.h"
+#include "cli/client/locate.h"
+#include "cli/gateway/gateway_facts.h"
 #include "cli/gateway/gateway_list.h"
+#include "cli/gateway/gateway_login.h"
+#include "cli/gateway/gateway_password.h"
 #include "cli/gateway/gateway_switch.h"
+#include "cli/gateway/web_password.h"
+#include "cli/gateway/web_state.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
+#include "os/fdio.h"
 #include "os/field.h"
 
 json_t *gateway_status_publish(const json_t *entry)
@@ -54,6 +61,161 @@ static void report_stopped_gateway(const json_t *folders)
 	}
 }
 
+/* ---- passwords ---- */
+
+/* Return the "folders" that each password opens, by its file.  That of the device is "". */
+static json_t *list_passwords(const json_t *gateways)
+{
+	json_t *passwords = json_pack("{s:{s:[]}}", "", "folders");
+	const json_t *entry;
+	size_t i;
+
+	json_array_foreach(gateways, i, entry)
+	{
+		const char *file = field_text(entry, "password_file");
+
+		if (!json_object_get(passwords, file))
+			field_set(passwords, file, json_pack("{s:[]}", "folders"));
+		(void)json_array_extend(
+			json_object_get(json_object_get(passwords, file), "folders"),
+			json_object_get(entry, "folders"));
+	}
+	return passwords;
+}
+
+/* Return the judgement of each password that has ended or is about to, with its "file" and its
+ * "folders". */
+static json_t *judge_passwords(const json_t *gateways)
+{
+	json_auto_t *passwords = list_passwords(gateways), *standing = nullptr;
+	json_t *judgements = json_array(), *password;
+	const char *file;
+	struct hash key;
+
+	json_object_foreach(passwords, file, password)
+	{
+		json_t *folders = json_object_get(password, "folders");
+		const bool is_in_use = json_array_size(folders) > 0;
+
+		if (!web_password_key(file[0] ? file : nullptr, &key))
+			continue;
+		standing = standing ? standing : locate_ask_daemon(GATEWAY_FACTS_METHOD);
+		const json_t *open = json_object_get(standing, "folders");
+
+		for (size_t i = 0; !is_in_use && i < json_array_size(open);
+		     i++) /* It may get any. */
+			(void)json_array_append(folders,
+						json_object_get(json_array_get(open, i), "name"));
+		json_auto_t *judgement = gateway_password_judge(&key, standing, folders, is_in_use);
+
+		field_set_text(judgement, "file", file);
+		if (json_object_set(judgement, "folders", folders) == 0)
+			(void)json_array_append(judgements, judgement);
+	}
+	return judgements;
+}
+
+static const char *renewal_command(const json_t *judgement)
+{
+	static char command[2 * PATHS_MAX];
+	const char *file = field_text(judgement, "file");
+
+	(void)snprintf(command, sizeof(command), "peerfs web password%s%s",
+		       file[0] ? " --password-file " : "", file[0] ? output_quote(file) : "");
+	return command;
+}
+
+static void report_password(json_t *problems, const json_t *judgement)
+{
+	const bool has_ended = gateway_password_has_ended(judgement);
+	json_t *p =
+		problem_add(problems, has_ended ? PROBLEM_PASSWORD_ENDED : PROBLEM_PASSWORD_ENDING,
+			    "the gateway's shared password %s %s",
+			    has_ended ? "no longer works, because" : "stops working when",
+			    field_text(judgement, "reason"));
+
+	problem_explain(p,
+			"Its logins and their links end with it. Other people's own logins go on.");
+	problem_fix(p, has_ended ? "To set a new one" : "After that day, set a new one", "%s",
+		    renewal_command(judgement));
+	problem_fix(p, "To give a phone a login of its own", "peerfs web login PERSON");
+}
+
+static void report_passwords(const json_t *folders, const json_t *gateways)
+{
+	json_auto_t *judgements = judge_passwords(gateways);
+	const json_t *judgement, *folder;
+	size_t i, k;
+
+	json_array_foreach(judgements, i, judgement)
+	{
+		json_array_foreach(folders, k, folder)
+		{
+			if (gateway_list_serves(judgement, field_text(folder, "name")))
+				report_password(json_object_get(folder, "problems"), judgement);
+		}
+	}
+}
+
+/* ---- commands ---- */
+
+/* Each login is named once, because its record is removed. */
+static void report_ended_logins(void)
+{
+	struct hash key;
+
+	if (!web_state_own_key(&key))
+		return;
+	json_auto_t *logins = gateway_login_list(&key);
+	json_auto_t *standing = locate_ask_daemon(GATEWAY_FACTS_METHOD);
+	json_t *login;
+	size_t i;
+
+	json_array_foreach(logins, i, login)
+	{
+		json_auto_t *roles = json_object();
+		const enum gateway_login_state state =
+			gateway_login_judge(&key, login, standing, roles);
+
+		if (state != LOGIN_REVOKED && state != LOGIN_NO_MEMBER)
+			continue;
+		output_say("The login %.*s of %s at the gateway has ended, and so have its links.",
+			   GATEWAY_LOGIN_SHORT_ID_LEN, field_text(login, "id"),
+			   field_text(login, "name"));
+		(void)gateway_login_end(&key, field_text(login, "id"));
+	}
+}
+
+void gateway_status_report_ends(void)
+{
+	json_auto_t *gateways = gateway_list_all(), *judgements = judge_passwords(gateways);
+	auto_fd records = web_state_open(nullptr, "", false);
+	const json_t *judgement;
+	size_t i;
+
+	if (records >= 0) /* A device without a gateway gets no key. */
+		report_ended_logins();
+	json_array_foreach(judgements, i, judgement)
+	{
+		if (gateway_password_has_ended(judgement))
+			output_say("The gateway's shared password, its logins and their links no "
+				   "longer "
+				   "work, because %s. To set a new one, run: %s",
+				   field_text(judgement, "reason"), renewal_command(judgement));
+	}
+}
+
+void gateway_status_diagnose(const json_t *folders)
+{
+	json_auto_t *all = gateway_list_all();
+	const json_t *first = json_array_get(all, 0);
+
+	report_passwords(folders, all);
+	if (gateway_switch_is_on() &&
+	    !(field_flag(first, "lasting") && field_flag(first, "running")))
+		report_stopped_gateway(folders);
+}
+
 void gateway_status_assess(json_t *status)
 {
 	json_auto_t *all = gateway_list_all();
@@ -67,8 +229,5 @@ void gateway_status_assess(json_t *status)
 			(void)json_array_append_new(running, gateway_status_publish(entry));
 	}
 	field_set(status, "gateways", running);
-	entry = json_array_get(all, 0);
-	if (gateway_switch_is_on() &&
-	    !(field_flag(entry, "lasting") && field_flag(entry, "running")))
-		report_stopped_gateway(json_object_get(status, "folders"));
+	gateway_status_diagnose(json_object_get(status, "folders"));
 }

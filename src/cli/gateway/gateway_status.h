@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* gateway_status.h - what "status" says about the gateway */
+/* gateway_status.h - what "status" and "revoke" say about the gateway */
 #ifndef PEERFS_GATEWAY_STATUS_H
 #define PEERFS_GATEWAY_STATUS_H
 
@@ -7,6 +7,12 @@
 
 /* Add the running "gateways" to a status, and their problems to its diagnosed folders. */
 void gateway_status_assess(json_t *status);
+
+/* Add only the problems, to an array of diagnosed folders. */
+void gateway_status_diagnose(const json_t *folders);
+
+/* After a removal, say which passwords and logins have ended. */
+void gateway_status_report_ends(void);
 
 /* Return the keys of an entry of gateway_list.h that peerfs-json(5) describes. */
 json_t *gateway_status_publish(const json_t *entry);

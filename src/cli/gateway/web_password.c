@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "cli/client/client.h"
 #include "cli/client/prompt.h"
+#include "cli/gateway/gateway_password.h"
 #include "cli/gateway/web_state.h"
 #include "cli/http/http_syntax.h"
 #include "cli/term/output.h"
@@ -56,6 +57,7 @@ static enum exits store(const char *path, struct bytes password)
 {
 	char hash[crypto_pwhash_STRBYTES];
 	size_t characters = 0;
+	struct hash key;
 
 	for (struct bytes rest = password; rest.len; characters++) {
 		uint32_t c = 0;
@@ -74,16 +76,21 @@ static enum exits store(const char *path, struct bytes password)
 	if (crypto_pwhash_argon2id_str(hash, (const char *)password.at, password.len, HASH_PASSES,
 				       HASH_MEMORY) < 0)
 		return client_fail(EXIT_FAILED, "out of memory");
+	hash_blake(bytes_text(hash), &key);
+	enum err e = gateway_password_begin(&key);
+
+	if (e)
+		return client_fail(exits_of(e), "cannot store the password: %s", err_text(e));
 	caller_use_rights(path && client_is_roots(path));
 	auto_fd dir = open_directory(path, true);
-	const enum err e = dir < 0 ? fdio_errno(errno)
-				   : fdio_replace(dir, path ? basename(path) : WEB_PASSWORD_FILE,
-						  bytes_text(hash), 0600);
 
+	e = dir < 0 ? fdio_errno(errno)
+		    : fdio_replace(dir, path ? basename(path) : WEB_PASSWORD_FILE, bytes_text(hash),
+				   0600);
 	caller_use_rights(false);
 	if (e)
 		return client_fail(exits_of(e), "cannot store the password: %s", err_text(e));
-	output_say("the password is set, and all earlier logins and links have ended");
+	output_say("the password is set, and the previous one's logins and links have ended");
 	return EXIT_DONE;
 }
 
@@ -149,6 +156,15 @@ bool web_password_key(const char *path, struct hash *ret)
 	return load(path, hash, ret);
 }
 
+void web_password_note_upgrade(void)
+{
+	/* A password in another file has left records if anybody has logged in with it. */
+	auto_fd records = web_state_open(NULL, "", false);
+
+	if (records >= 0 || web_password_key(NULL, &(struct hash){}))
+		gateway_password_note_upgrade();
+}
+
 /* id is the client's address in hexadecimal.  Only wrong guesses count. */
 static unsigned verify(const char *path, struct bytes password, const char *id, struct hash *ret)
 {
@@ -178,7 +194,7 @@ static unsigned verify(const char *path, struct bytes password, const char *id, 
 unsigned web_password_check(const char *path, const char *guess, const char *client,
 			    struct hash *ret)
 {
-	char id[2 * sizeof(struct in6_addr) + 1], text[INET6_ADDRSTRLEN];
+	char id[2 * sizeof(struct in6_addr) + 1];
 	struct http_syntax_network from;
 
 	if (!http_syntax_network(client, &from))
@@ -191,11 +207,19 @@ unsigned web_password_check(const char *path, const char *guess, const char *cli
 	const unsigned status = verify(path, text_trim(bytes_text(guess)), id, ret);
 
 	(void)pthread_mutex_unlock(&lock);
+	return status;
+}
+
+void web_password_log(const char *client, const char *outcome)
+{
+	char text[INET6_ADDRSTRLEN];
+	struct http_syntax_network from;
+
+	if (!http_syntax_network(client, &from))
+		return;
+	const bool is_v4 = IN6_IS_ADDR_V4MAPPED(&from.address);
+
 	(void)inet_ntop(is_v4 ? AF_INET : AF_INET6, from.address.s6_addr + (is_v4 ? 12 : 0), text,
 			sizeof(text));
-	report(REPORT_INFO, "login from %s %s", text,
-	       status == 200   ? "succeeded"
-	       : status == 403 ? "failed: wrong password"
-			       : "failed: too many guesses");
-	return status;
+	report(REPORT_INFO, "login from %s %s", text, outcome);
 }

@@ -18,8 +18,14 @@ enum exits web_password_set(const char *file, const char *path);
  * no valid password file. */
 bool web_password_key(const char *path, struct hash *ret);
 
-/* Check and log a guess.  Returns the HTTP status: 200 with the password's key, 403, or 429. */
+/* Call gateway_password_note_upgrade() if this device seems to have a password. */
+void web_password_note_upgrade(void);
+
+/* Check a guess.  Returns the HTTP status: 200 with the password's key, 403, or 429. */
 unsigned web_password_check(const char *path, const char *guess, const char *client,
 			    struct hash *ret);
+
+/* Log an attempt to log in.  outcome starts with "succeeded" or "failed", for fail2ban. */
+void web_password_log(const char *client, const char *outcome);
 
 #endif

@@ -12,6 +12,7 @@ libcli_a_SOURCES += \
 	src/cli/web/web_job.c src/cli/web/web_job.h \
 	src/cli/web/web_link.c src/cli/web/web_link.h \
 	src/cli/web/web_listen.c src/cli/web/web_listen.h \
+	src/cli/web/web_login.c src/cli/web/web_login.h \
 	src/cli/web/web_on.c src/cli/web/web_on.h \
 	src/cli/web/web_outcome.c src/cli/web/web_outcome.h \
 	src/cli/web/web_overview.c src/cli/web/web_overview.h \

@@ -12,6 +12,7 @@
 
 #define WEB_CALL_LOGIN_LEN 16
 #define WEB_CALL_PASSWORD "0000000000000000" /* a login that ends only with the password */
+#define WEB_CALL_LOGOUTS "logouts" /* the kind of the records of ended logins with the password */
 
 struct web_call {
 	const struct web_backend *backend; /* leads to the daemon */
@@ -22,6 +23,7 @@ struct web_call {
 	bool has_password;
 	struct hash key; /* of the password; without one, it is random */
 	struct hash own_key; /* see web_state_own_key() */
+	json_t **standing; /* unless it is NULL, this keeps the daemon's answer for the call */
 	char login[WEB_CALL_LOGIN_LEN + 1]; /* the one whose token is the credential, or "" */
 };
 
@@ -30,6 +32,15 @@ bool web_call_is_personal(const char *login);
 
 /* Return the key of a login's signatures and records. */
 const struct hash *web_call_key(const struct web_call *call, const char *login);
+
+/*
+ * Decide whether a login is valid now.  The object roles then gets "reader" or "writer" for each of
+ * the gateway's folders that it reaches.  The errors are as below.
+ */
+enum exits web_call_roles(const struct web_call *call, const char *login, json_t *roles);
+
+/* Return the name of a login's person as a JSON string, which is empty for the password. */
+json_t *web_call_person(const struct web_call *call, const char *login);
 
 /*
  * Decide whether a login may read a path now, or write to it.  The gateway's options are left to

@@ -5,13 +5,16 @@
  * This runs in the listener's parent, and trusts nothing that the listener sends.  Each call has a
  * credential: the token of a login, or the path of a link.  The table says what each method needs.
  *
- * A token is a signature with the password's key, and its time identifies the login.  A signed link
- * contains that time, so one record of a logout ends both.
+ * The token of a login with the password is a signature with the password's key, and its time
+ * identifies the login.  That of a personal login also starts with its id.  A signed link contains
+ * the id too, so it ends with its login.  This file finds out which login a credential belongs to,
+ * and web_call.c decides what that login may do now.
  */
 #include "cli/web/web_gate.h"
 #include "base/cleanup.h"
 #include "base/text.h"
 #include "cli/client/prompt.h"
+#include "cli/gateway/gateway_login.h"
 #include "cli/gateway/web_password.h"
 #include "cli/gateway/web_state.h"
 #include "cli/web/web_download.h"
@@ -29,10 +32,23 @@
 
 #define CALLS_MAX 512 /* more than an intact listener makes at once */
 #define LOGIN_SUBJECT "login" /* that of a link has a slash */
-#define LOGIN_ID_LEN 16
-#define LOGOUTS "logouts"
 
-enum needs { LOGIN = 1, OR_LINK = 2, PATH = 4, UPLOADS = 8, EDITS = 16, LINKS = 32 };
+enum needs {
+	LOGIN = 1,
+	OR_LINK = 2,
+	PATH = 4,
+	UPLOADS = 8,
+	EDITS = 16,
+	LINKS = 32,
+	TOKEN = 64, /* of a login that need not work now */
+};
+
+static_assert(GATEWAY_LOGIN_TOKEN_LEN == WEB_ACCESS_SIGNATURE_LEN);
+
+/* This refusal is temporary, so the page keeps its login. */
+static const char not_ready[] = "the daemon is not running, has not opened the folder, or needs a "
+				"restart after an upgrade. "
+				"Run on the gateway: peerfs status";
 
 struct connection {
 	struct ctl ctl;
@@ -43,45 +59,43 @@ static _Atomic unsigned connections;
 
 /* ---- credentials ---- */
 
-static bool has_logged_out(const struct web_call *call, const char *login)
+void web_gate_identify(struct web_call *call)
 {
-	char id[LOGIN_ID_LEN + 1] = "";
+	const char *token = call->credential;
 
-	memcpy(id, login, strnlen(login, LOGIN_ID_LEN));
-	return web_state_find(&call->key, LOGOUTS, id) != ERR_NOENT;
+	memset(call->login, 0, sizeof(call->login));
+	if (strlen(token) != WEB_ACCESS_SIGNATURE_LEN)
+		return;
+	if (web_call_is_personal(token) ? gateway_login_is_token(&call->own_key, token)
+					: web_access_is_signed(&call->key, token, LOGIN_SUBJECT,
+							       call->access->share->login_ms))
+		memcpy(call->login, token, WEB_CALL_LOGIN_LEN);
 }
 
-static bool has_login(const struct web_call *call)
-{
-	if (strlen(call->credential) != WEB_ACCESS_SIGNATURE_LEN)
-		return false;
-	if (!web_access_is_signed(&call->key, call->credential, LOGIN_SUBJECT,
-				  call->access->share->login_ms))
-		return false;
-	return !has_logged_out(call, call->credential);
-}
-
-/* Return the signed link that is the credential, or NULL. */
+/* Return the signed link that is the credential, with its "login", which may have ended; or NULL.
+ */
 static json_t *signed_link(const struct web_call *call, int64_t lifetime_ms)
 {
 	json_auto_t *link = web_download_parse(call->credential);
+	char login[WEB_CALL_LOGIN_LEN + 1] = "";
 
 	if (!link)
 		return NULL;
 	assert(strlen(call->credential) >= strlen(WEB_ACCESS_FILE));
 	const char *text = call->credential + strlen(WEB_ACCESS_FILE);
 
-	if (!web_access_is_signed(&call->key, text, NULL,
+	if (strspn(text, "0123456789abcdef") < WEB_ACCESS_SIGNATURE_LEN + WEB_CALL_LOGIN_LEN)
+		return NULL;
+	memcpy(login, text + WEB_ACCESS_SIGNATURE_LEN, WEB_CALL_LOGIN_LEN);
+	if (!web_access_is_signed(web_call_key(call, login), text, NULL,
 				  MIN(lifetime_ms, call->access->share->login_ms)))
 		return NULL;
-	text += WEB_ACCESS_SIGNATURE_LEN;
-	if (has_logged_out(call, text))
-		return NULL;
+	field_set_text(link, "login", login);
 	return json_incref(link);
 }
 
-/* A download that has begun may outlast WEB_ACCESS_FILE_MS. */
-static bool has_link_to(const struct web_call *call, const char *path)
+/* A download that has begun may outlast WEB_ACCESS_FILE_MS.  The result is as of web_call_may(). */
+static enum exits check_link_to(const struct web_call *call, const char *path)
 {
 	const bool is_outsider =
 		bytes_prefix(bytes_text(call->credential), bytes_text(WEB_ACCESS_LINK));
@@ -91,42 +105,84 @@ static bool has_link_to(const struct web_call *call, const char *path)
 	auto_free char *top = web_text_from_hex(json_object_get(link, "path_hex"));
 
 	if (!top || !path)
-		return false;
+		return EXIT_NO_SUCH;
 	if (!paths_is_within(path, top))
-		return false;
+		return EXIT_NO_SUCH;
+	if (!is_outsider)
+		return web_call_may(call, field_text(link, "login"), path, false);
 	const bool is_hidden = strstr(path + strlen(top), "/.");
 
-	if (is_outsider && is_hidden)
-		return false;
-	return true;
+	return is_hidden ? EXIT_NO_SUCH : EXIT_DONE;
 }
 
+static enum exits check_login(const struct web_call *call, const char *login)
+{
+	json_auto_t *roles = json_object();
+
+	return web_call_roles(call, login, roles);
+}
+
+/* A login that cannot be judged now is admitted, so that its next call can say why it fails. */
 static json_t *admit(const struct web_call *call)
 {
 	json_auto_t *link = signed_link(call, WEB_ACCESS_FILE_MS);
+	const enum exits x = check_login(call, link ? field_text(link, "login") : call->login);
 
-	return json_pack("{s:b}", "admitted", link || has_login(call));
+	return json_pack("{s:b}", "admitted", x != EXIT_NO_SUCH);
+}
+
+static json_t *log_in_with_code(const struct web_call *call, const char *client)
+{
+	struct gateway_login_secret token;
+	char login[WEB_CALL_LOGIN_LEN + 1] = "";
+	const enum err e =
+		gateway_login_redeem(&call->own_key, field_text(call->parameters, "code"),
+				     field_text(call->parameters, "browser"), &token);
+
+	if (e && e != ERR_NOENT)
+		return web_backend_error(exits_of(e), "cannot store the login: %s", err_text(e));
+	if (!e)
+		memcpy(login, token.text, WEB_CALL_LOGIN_LEN);
+	if (check_login(call, login) == EXIT_NO_SUCH) {
+		web_password_log(client, "failed: wrong or used code");
+		return web_backend_error(
+			EXIT_REFUSED, "this code was used already, has expired, or was withdrawn");
+	}
+	web_password_log(client, "succeeded with a code");
+	return json_pack("{s:s}", "token", token.text);
 }
 
 static json_t *log_in(const struct web_call *call)
 {
+	const char *client = field_text(call->parameters, "client");
 	struct hash key;
-	const unsigned status = web_password_check(call->access->share->password_file,
-						   field_text(call->parameters, "password"),
-						   field_text(call->parameters, "client"), &key);
 
-	return status == 200
-		       ? json_pack("{s:s}", "token", web_access_sign(&key, LOGIN_SUBJECT).text)
-		       : json_pack("{s:b}", "limited", status == 429);
+	if (json_object_get(call->parameters, "code"))
+		return log_in_with_code(call, client);
+	const unsigned status =
+		web_password_check(call->access->share->password_file,
+				   field_text(call->parameters, "password"), client, &key);
+
+	if (status != 200) {
+		web_password_log(client, status == 429 ? "failed: too many guesses"
+						       : "failed: wrong password");
+		return json_pack("{s:b}", "limited", status == 429);
+	}
+	if (check_login(call, WEB_CALL_PASSWORD) == EXIT_NO_SUCH) {
+		web_password_log(client, "failed: the password has ended");
+		return web_backend_error(EXIT_REFUSED, "this password no longer works. Ask for the "
+						       "new one, or for a QR code.");
+	}
+	web_password_log(client, "succeeded");
+	return json_pack("{s:s}", "token", web_access_sign(&key, LOGIN_SUBJECT).text);
 }
 
 static json_t *log_out(const struct web_call *call)
 {
-	char id[LOGIN_ID_LEN + 1] = "";
-
-	assert(strlen(call->credential) == WEB_ACCESS_SIGNATURE_LEN); /* has_login() */
-	memcpy(id, call->credential, LOGIN_ID_LEN);
-	const enum err e = web_state_put(&call->key, LOGOUTS, id, "");
+	assert(call->login[0]);
+	const enum err e = web_call_is_personal(call->login)
+				   ? gateway_login_end(&call->own_key, call->login)
+				   : web_state_put(&call->key, WEB_CALL_LOGOUTS, call->login, "");
 
 	return e ? web_backend_error(exits_of(e), "cannot end the login: %s", err_text(e))
 		 : json_object();
@@ -134,12 +190,13 @@ static json_t *log_out(const struct web_call *call)
 
 static json_t *sign(const struct web_call *call)
 {
-	json_auto_t *subject = json_sprintf("%.*s%s", LOGIN_ID_LEN, call->credential,
-					    field_text(call->parameters, "rest"));
+	json_auto_t *subject =
+		json_sprintf("%s%s", call->login, field_text(call->parameters, "rest"));
 	const char *text = json_string_value(subject);
 
+	assert(call->login[0]);
 	return text ? json_pack("{s:s++}", "url", "." WEB_ACCESS_FILE,
-				web_access_sign(&call->key, text).text, text)
+				web_access_sign(web_call_key(call, call->login), text).text, text)
 		    : NULL;
 }
 
@@ -172,6 +229,35 @@ static json_t *certificate(const struct web_call *call)
 	return json_incref(answer);
 }
 
+static json_t *describe_rights(const struct web_access_share *share, bool writes)
+{
+	return json_pack("{s:b, s:o*, s:o*}", "uploads", writes && share->uploads, "edits",
+			 writes && share->edits ? json_true() : NULL, "links",
+			 share->links ? json_true() : NULL);
+}
+
+/* List the login's folders.  One that allows less than the gateway says so. */
+static json_t *overview(const struct web_call *call)
+{
+	const struct web_access_share *share = call->access->share;
+	json_t *answer = describe_rights(share, true), *folders = json_array(), *role;
+	json_auto_t *roles = json_object();
+	const char *name;
+
+	(void)web_call_roles(call, call->login, roles);
+	json_object_foreach(roles, name, role)
+	{
+		json_t *less =
+			field_is(roles, name, "writer") ? NULL : describe_rights(share, false);
+
+		(void)json_array_append_new(
+			folders, json_pack("{s:s, s:o*}", "name", name, "allowed", less));
+	}
+	field_set_flag(answer, "files_only", true);
+	field_set(answer, "folders", folders);
+	return answer;
+}
+
 /* Remove what a listing says about keepers and members. */
 static void hide_devices(const json_t *answer)
 {
@@ -190,6 +276,7 @@ static void hide_devices(const json_t *answer)
 static json_t *forward(const struct web_call *call)
 {
 	field_set_flag(call->parameters, "protect_settings", true);
+	field_set(call->parameters, "via", web_call_person(call, call->login));
 	json_t *answer = web_backend_call(call->backend, call->method,
 					  json_incref(call->parameters), call->fd, true);
 
@@ -205,7 +292,8 @@ static const struct method {
 	{"certificate", 0, certificate},
 	{"admit", 0, admit},
 	{"login", 0, log_in},
-	{"logout", LOGIN, log_out},
+	{"logout", TOKEN, log_out},
+	{"overview", LOGIN, overview},
 	{"sign", LOGIN, sign},
 	{"file_info", LOGIN | OR_LINK | PATH, forward},
 	{"past_read", LOGIN | OR_LINK | PATH, forward},
@@ -252,13 +340,32 @@ static bool names_unchecked_place(const json_t *parameters)
 	return false;
 }
 
-static bool has_credential(const struct web_call *call, unsigned needs, const char *path)
+static enum exits check_credential(const struct web_call *call, unsigned needs, const char *path)
 {
+	if (needs & TOKEN)
+		return call->login[0] ? EXIT_DONE : EXIT_NO_SUCH;
 	if (!(needs & LOGIN))
-		return true;
-	if (has_login(call))
-		return true;
-	return needs & OR_LINK && has_link_to(call, path);
+		return EXIT_DONE;
+	if (call->login[0])
+		return check_login(call, call->login);
+	return needs & OR_LINK ? check_link_to(call, path) : EXIT_NO_SUCH;
+}
+
+static const char *refuse_path(const struct web_call *call, unsigned needs, const char *path)
+{
+	static const char elsewhere[] = "the path is not in a folder of this page";
+
+	if (!web_access_covers(call->access, path))
+		return elsewhere;
+	if (!call->login[0]) /* check_link_to() has judged the path. */
+		return NULL;
+	const enum exits x = web_call_may(call, call->login, path, false);
+
+	if (x)
+		return x == EXIT_NO_SUCH ? elsewhere : not_ready;
+	if (needs & (UPLOADS | EDITS) && web_call_may(call, call->login, path, true))
+		return "this login can only read that folder";
+	return NULL;
 }
 
 const char *web_gate_refusal(const struct web_call *call)
@@ -275,10 +382,14 @@ const char *web_gate_refusal(const struct web_call *call)
 		return "no such operation";
 	if (names_unchecked_place(call->parameters))
 		return "no such operation";
-	if (!has_credential(call, m->needs, path))
-		return "not logged in";
-	if (m->needs & PATH && !web_access_covers(call->access, path))
-		return "the path is not in a folder of this page";
+	const enum exits x = check_credential(call, m->needs, path);
+
+	if (x)
+		return x == EXIT_NO_SUCH ? "not logged in" : not_ready;
+	const char *refusal = m->needs & PATH ? refuse_path(call, m->needs, path) : NULL;
+
+	if (refusal)
+		return refusal;
 	if (m->needs & UPLOADS && !share->uploads)
 		return "uploads are not enabled";
 	if (m->needs & EDITS && !share->edits)
@@ -292,22 +403,26 @@ static json_t *answer_call(const struct connection *c, const json_t *request)
 {
 	static const struct web_backend backend = {.stop_fd = -1};
 	json_t *parameters = json_object_get(request, "parameters");
+	json_auto_t *standing = NULL;
 	struct web_call call = {&backend,
 				&c->access,
 				field_text(request, "method"),
 				field_text(parameters, "credential"),
 				parameters,
-				.fd = c->ctl.passed};
+				.fd = c->ctl.passed,
+				.standing = &standing};
 
 	call.has_password = web_password_key(c->access.share->password_file, &call.key);
 	if (!call.has_password) /* Nothing is signed with a random key. */
 		rand_seed(call.key.b);
 	if (!web_state_own_key(&call.own_key))
 		rand_seed(call.own_key.b);
-	if (has_login(&call))
-		memcpy(call.login, call.credential, WEB_CALL_LOGIN_LEN);
+	web_gate_identify(&call);
 	const char *refusal = web_gate_refusal(&call);
 
+	if (refusal == not_ready)
+		return json_pack("{s:s, s:i, s:b}", "error", refusal, "exit", (int)EXIT_NO_DAEMON,
+				 "unreachable", true);
 	return refusal ? web_backend_error(EXIT_REFUSED, "%s", refusal)
 		       : find_method(call.method)->answer(&call);
 }

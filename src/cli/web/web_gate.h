@@ -8,7 +8,10 @@
 /* Answer one call on a socket, in a new thread.  The share must last until the process ends. */
 void web_gate_serve(const struct web_access_share *share, int take_fd);
 
-/* Return NULL if a listener's call is allowed, or else the reason. */
+/* Set the login of a call from its credential and its keys. */
+void web_gate_identify(struct web_call *call);
+
+/* Return NULL if such a call is allowed, or else the reason. */
 const char *web_gate_refusal(const struct web_call *call);
 
 #endif

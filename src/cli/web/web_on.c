@@ -132,7 +132,8 @@ static enum exits announce(const struct paths *p)
 	json_auto_t *published = gateway_status_publish(gateway);
 	json_auto_t *rights = gateway_status_rights(gateway);
 
-	output_document(published);
+	if (output_is_json())
+		output_document(published);
 	output_say("The gateway runs at %s, and starts with the daemon.",
 		   field_text(gateway, "url"));
 	output_say("Phones %s.", json_string_value(rights));
@@ -143,6 +144,7 @@ static enum exits announce(const struct paths *p)
 			    p->data);
 	if (!field_is(gateway, "reach", "computer") && !json_object_get(gateway, "proxy"))
 		firewall_warn_about_port((unsigned)field_number(gateway, "port"));
+	output_say("To let your phone in, run: peerfs web login");
 	return EXIT_DONE;
 }
 

@@ -78,17 +78,7 @@ static json_t *local_overview(const struct asking *q)
 
 static json_t *overview(const struct asking *q)
 {
-	const struct web_access_share *share = q->access->share;
-
-	if (!share)
-		return local_overview(q);
-	json_t *folders = json_array();
-
-	for (int i = 0; i < share->count; i++)
-		(void)json_array_append_new(folders, json_pack("{s:s}", "name", share->folders[i]));
-	return json_pack("{s:b, s:b, s:o*, s:o*, s:o}", "files_only", true, "uploads",
-			 share->uploads, "edits", share->edits ? json_true() : NULL, "links",
-			 share->links ? json_true() : NULL, "folders", folders);
+	return q->access->share ? forward(q) : local_overview(q);
 }
 
 /* List a page of the conflicts of one folder, with their descriptions and fingerprints. */

@@ -186,7 +186,7 @@ static void *on_upload(void *arg, const struct http_request *request, struct htt
 	return web_upload_begin(&backend, request, ret);
 }
 
-static struct http_reply log_in(const struct web *web, const char *password,
+static struct http_reply log_in(const struct web *web, const json_t *parameters,
 				const struct http_request *request)
 {
 	const struct http_client peer = http_client(request);
@@ -197,12 +197,16 @@ static struct http_reply log_in(const struct web *web, const char *password,
 		client += strcspn(client, ", ") + 1;
 	if (!client || !http_syntax_network(client, &(struct http_syntax_network){.bits = 0}))
 		client = peer.host;
-	json_auto_t *answer =
-		web_backend_ask(&web->backend, "login",
-				json_pack("{s:s, s:s}", "password", password, "client", client));
+	json_auto_t *answer = web_backend_ask(
+		&web->backend, "login",
+		json_pack("{s:s, s:s, s:O*, s:s}", "password", field_text(parameters, "password"),
+			  "client", client, "code", json_object_get(parameters, "code"), "browser",
+			  field_text(parameters, "browser")));
 
 	if (json_object_get(answer, "token"))
 		return json_reply(json_incref(answer));
+	if (json_object_get(answer, "error"))
+		return http_text(403, field_text(answer, "error"));
 	return field_flag(answer, "limited")
 		       ? http_text(429, "too many wrong passwords. Try again in a minute.")
 		       : http_text(403, "wrong password");
@@ -218,7 +222,7 @@ static struct http_reply on_login(void *arg, const struct http_request *request)
 		json_loadb((const char *)request->body.at, request->body.len, 0, NULL);
 
 	if (web->access.share)
-		return log_in(web, field_text(parameters, "password"), request);
+		return log_in(web, parameters, request);
 	if (web_access_is_token(field_text(parameters, "code"), web->code) &&
 	    web_browser_is_own(http_client(request), web->access.port) &&
 	    !atomic_exchange(&web->is_code_used, true))

@@ -107,7 +107,7 @@ static void collect(const struct roster *r, struct wr *entries)
 	}
 }
 
-void roster_dates_list(struct roster *r, struct wr *list)
+static void list_dates(struct roster *r, bool of_former, struct wr *list)
 {
 	auto_wr entries = {0};
 
@@ -117,7 +117,7 @@ void roster_dates_list(struct roster *r, struct wr *list)
 		const struct roster_member *m = roster_at(r, k);
 		struct roster_date date = {m->device, m->role, ACCESS_DATE_NEVER};
 
-		if (m->role == ROLE_NONE || m->role == ROLE_ADMIN)
+		if ((m->role == ROLE_NONE) != of_former || m->role == ROLE_ADMIN)
 			continue;
 		if (!find_date(r, &entries, r->now.at[roster_device(r, &m->device)].named,
 			       &date.until_ms))
@@ -125,4 +125,14 @@ void roster_dates_list(struct roster *r, struct wr *list)
 		if (date.until_ms != ACCESS_DATE_NEVER)
 			wr_raw(list, &date, sizeof(date));
 	}
+}
+
+void roster_dates_list(struct roster *r, struct wr *list)
+{
+	list_dates(r, false, list);
+}
+
+void roster_dates_list_former(struct roster *r, struct wr *list)
+{
+	list_dates(r, true, list);
 }

@@ -14,4 +14,7 @@ struct roster_date {
 /* Append a struct roster_date for each member that has a date.  The caller checks list->bad. */
 void roster_dates_list(struct roster *r, struct wr *list);
 
+/* Do the same for former members, with the date that each had.  It limits nothing any more. */
+void roster_dates_list_former(struct roster *r, struct wr *list);
+
 #endif

@@ -160,6 +160,7 @@ def json_everywhere(make):
     assert ask(a, "create", "docs", a.dir)["ok"]
     assert ask(a, "web", "on", "docs", "--listen", "127.0.0.1:0")["folders"] == ["docs"]
     assert ask(a, "link", "docs")["id"] == ask(a, "links")["links"][0]["id"]
+    assert ask(a, "web", "login")["folders"] == {"docs": "reader"}
     ask(a, "web", "off")
     assert ask(a, "ignore", "apply", "docs")["entries"] == []
     invitation = ask(a, "invite", "docs", "--print", "--uses", "2", "--expires", "1w")

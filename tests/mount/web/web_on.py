@@ -102,7 +102,7 @@ def it_asks_what_phones_may_do(make):
         text = Terminal(a, *words).answer(*answers).finish()
         gateway, = a.json("status")["gateways"]
         assert [key for key in ("uploads", "edits", "links") if gateway[key]] == rights
-        assert gateway["url"] in text and gateway["fingerprint"] in text
+        assert gateway["url"] in text and gateway["fingerprint"] in text and "{" not in text
     a.run("web", "password", typed=PASSWORD)
     phone = Gateway(a, "--uploads")
     assert "shared password" in a.error and phone.log_in(PASSWORD) == 200

@@ -4,6 +4,7 @@
 #include "daemon/rpc/history/past_census_method.h"
 #include "daemon/rpc/members/date_methods.h"
 #include "daemon/rpc/members/guest_methods.h"
+#include "daemon/rpc/members/standing.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/offers/offer_methods.h"
 #include "daemon/rpc/offers/paper_methods.h"
@@ -26,7 +27,7 @@ static const struct method *const tables[] = {
 	pending_methods,     waiting_edits_methods, file_store_methods, tidy_methods,
 	wait_methods,        retire_methods,        people_methods,     owner_methods,
 	pin_evict_methods,   offer_methods,         paper_methods,      date_methods,
-	past_census_methods, guest_methods,
+	past_census_methods, guest_methods,         standing_methods,
 };
 
 static const struct method *find_method(const char *name)
