@@ -296,7 +296,7 @@ static enum exits select_folders(const struct call *call, enum own_verdict *owne
 		return invite_select(call->args, call->count, ret);
 	if (locate_only(&only))
 		return invite_select((char *[]){only.name}, 1, ret);
-	if (*owner == OWN_YES)
+	if (*owner == OWN_YES || command_flag(call, "list") || command_flag(call, "cancel"))
 		return invite_select(NULL, 0, ret);
 	if (!confirm_is_typed() || (!shows_code(call) && *owner != OWN_ASK))
 		return command_misuse(call->command, "give either FOLDER or --all");

@@ -110,6 +110,8 @@ bool paper_is_superseded(const struct paper *paper, const struct paper_folder *f
 
 		if (owns && !folders[k].is_removed)
 			return false;
+		if (!owns && folders[k].has_made_owner_key && folders[k].has_other_people)
+			continue;
 		is_dropped |= owns || folders[k].has_dropped_paper;
 	}
 	return is_dropped;

@@ -72,6 +72,7 @@ struct paper_folder {
 	struct device_id owner_key;
 	bool has_paper; /* as an admin, whether or not it is the owner key */
 	bool has_dropped_paper; /* the paper is a former member */
+	bool has_made_owner_key; /* this computer */
 	bool has_other_people; /* a member that can read is not one of the user's computers */
 };
 
@@ -97,7 +98,8 @@ bool paper_is_promoted(const struct paper *paper, bool is_source_revoked,
 
 /* Return true if the paper has been replaced in some folder and owns none, although this computer
  * knows no successor.  Its words may have leaked, so a new folder does not get it by default.  The
- * same holds if this computer has been removed from all that it owns, and may have a new user. */
+ * same holds if this computer has been removed from all that it owns, and may have a new user.
+ * A team's folder does not count if this computer has given it a key of its own. */
 bool paper_is_superseded(const struct paper *paper, const struct paper_folder *folders,
 			 size_t count);
 

@@ -119,7 +119,7 @@ static void advise_removal(json_t *p, const struct doubt *d)
 		return;
 	}
 	problem_explain(p, "It still gets all changes, and no other device is an admin.");
-	problem_fix(p, "To become an admin with the folder's recovery paper",
+	problem_fix(p, "If you have the folder's recovery paper, become an admin",
 		    "peerfs recovery --restore --at localhost");
 	problem_fix(p, "Then remove it", "peerfs revoke %s %s", d->id, output_quote(d->folder));
 }
@@ -229,7 +229,7 @@ static void check_refusal(json_t *problems, const json_t *folder)
 
 	problem_explain(p, "That member has not heard that %s is no longer an admin, and obeys it.",
 			field_text(folder, "removed_by"));
-	problem_fix(p, "Use the recovery paper on a new device, and revoke it there",
+	problem_fix(p, "The holder of the recovery paper can revoke it on a new device",
 		    "peerfs recovery --restore DIR --at HOST");
 }
 

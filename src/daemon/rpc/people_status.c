@@ -291,6 +291,19 @@ bool people_status_is_revocable(const struct folder *f, const struct device_id *
 	return is_revocable;
 }
 
+/* Return true if this device belongs to a person whom an admin has invited, and was never an admin.
+ */
+static bool is_colleague(const struct locked_folder *l, const struct device_id *self)
+{
+	const struct member_record *record;
+	struct hash hash;
+
+	for (uint32_t k = 0; (record = roster_next_said(l->roster, &k, &hash));)
+		if (record->role == ROLE_ADMIN && device_equal(&record->subject, self))
+			return false;
+	return l->people && roster_people_label_of(l->people, self).person[0];
+}
+
 void people_status_add_removal(struct daemon *d, const struct folder *f, json_t *to)
 {
 	const struct removal_origin origin = loop_members_removal_origin(d->loop, f);
@@ -305,6 +318,9 @@ void people_status_add_removal(struct daemon *d, const struct folder *f, json_t 
 
 	if (m)
 		field_set_text(to, "access_ended_by", m->name);
+	if ((origin.author[0] || roster_role(l.roster, &d->device.pub) == ROLE_NONE) &&
+	    is_colleague(&l, &d->device.pub))
+		field_set_flag(to, "colleague", true);
 	host_unlock(f->host);
 }
 

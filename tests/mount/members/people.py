@@ -151,9 +151,11 @@ def invite_defaults_to_the_only_folder(make):
     assert "cancelled 1 invitation" in ann.run("invite", "--cancel", invitations(ann)[0]["id"])
     ann.run("invite", "docs", "--all", "--print", code=USAGE)
     ann.run("create", "hr", ann.dir + "-hr")
-    for option in "--print", "--list":
+    for option in "--print", "--revoke":
         ann.run("invite", option, code=USAGE)
     assert not invitations(ann)
+    assert sorted(ann.run("invite", "--list").splitlines()) == ["docs: 0 open invitations",
+                                                                "hr: 0 open invitations"]
 
 
 def all_folders_reach_another_person_only_after_a_question(make):
@@ -190,6 +192,8 @@ def all_folders_reach_another_person_only_after_a_question(make):
     # A script is not asked, but the invitation's folders are named.
     assert ann.run("invite", "--all", "--print", "--for", "cat").count("peerfs1:") == 3
     named = ann.error.strip().removeprefix("peerfs: this invitation is for ")
+    assert named.endswith(", as a writer")
+    named = named.removesuffix(", as a writer")
     assert sorted(named.split(", ")) == ['"diary"', '"docs"', '"plans"']
 
 

@@ -104,6 +104,22 @@ static void test_trusting(void **state)
 		assert_int_equal(paper_is_superseded(&heard, folders, count), count == 2);
 }
 
+/* The folder is a team's only if it has other people, and this computer knows why it has a key. */
+static void test_a_teams_own_key(void **)
+{
+	const struct paper paper = paper_choose(&none, &first);
+
+	for (unsigned bits = 0; bits < 4; bits++) {
+		const struct paper_folder folder = {.has_owner_key = true,
+						    .owner_key = second,
+						    .has_dropped_paper = true,
+						    .has_made_owner_key = bits & 1,
+						    .has_other_people = bits & 2};
+
+		assert_int_equal(paper_is_superseded(&paper, &folder, 1), bits != 3);
+	}
+}
+
 static void test_handing_down(void **state)
 {
 	const struct paper paper = paper_choose(&none, &first);
@@ -154,9 +170,10 @@ static void test_judging(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_choosing), cmocka_unit_test(test_hearing),
-		cmocka_unit_test(test_telling),  cmocka_unit_test(test_trusting),
-		cmocka_unit_test(test_judging),  cmocka_unit_test(test_handing_down),
+		cmocka_unit_test(test_choosing),        cmocka_unit_test(test_hearing),
+		cmocka_unit_test(test_telling),         cmocka_unit_test(test_trusting),
+		cmocka_unit_test(test_a_teams_own_key), cmocka_unit_test(test_judging),
+		cmocka_unit_test(test_handing_down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

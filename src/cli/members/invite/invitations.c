@@ -2,9 +2,24 @@
 /* invitations.c - list and cancel the open invitations of folders */
 #include "cli/members/invite/invitations.h"
 #include "cli/client/client.h"
+#include "cli/client/peek.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "os/field.h"
+
+/* Return the word by which a command finds the device that an offer is for. */
+static struct phrase receiver_of(const json_t *offer)
+{
+	json_auto_t *peers = peek_daemon("peers", NULL);
+	const json_t *members = json_object_get(peers, "peers");
+	const json_t *member = wording_find_member(members, field_text(offer, "only_for"));
+	struct phrase word;
+
+	if (member)
+		return wording_member_word(member, members);
+	(void)snprintf(word.text, sizeof(word.text), "id/%.16s", field_text(offer, "only_for"));
+	return word;
+}
 
 void invitations_print(const json_t *list)
 {
@@ -17,9 +32,9 @@ void invitations_print(const json_t *list)
 		const char *person = field_text(entry, "person");
 
 		if (field_text(entry, "only_for")[0]) {
-			output_say("  %s  %s, offered to id/%.16s, from %s",
-				   field_text(entry, "id"), field_text(entry, "role"),
-				   field_text(entry, "only_for"), field_text(entry, "issuer"));
+			output_say("  %s  %s, offered to %s, from %s", field_text(entry, "id"),
+				   field_text(entry, "role"), receiver_of(entry).text,
+				   field_text(entry, "issuer"));
 			continue;
 		}
 		output_say("  %s  %s%s%s, from %s, %s left, until %s", field_text(entry, "id"),
@@ -100,6 +115,35 @@ enum exits invitations_cancel_entry(const char *folder, const json_t *invitation
 	return EXIT_DONE;
 }
 
+static bool is_open(const json_t *invitation, const json_t *folder)
+{
+	const json_t *list = json_object_get(folder, "invitations");
+
+	for (size_t i = 0; i < json_array_size(list); i++)
+		if (field_is(json_array_get(list, i), "id", field_text(invitation, "id")))
+			return true;
+	return false;
+}
+
+/* An offer is an invitation too, but a user who cancels all does not think of it. */
+static void name_withdrawn_offers(const char *name, const json_t *before, const json_t *after)
+{
+	const json_t *entry;
+	size_t i;
+
+	json_array_foreach(json_object_get(before, "invitations"), i, entry)
+	{
+		if (!field_text(entry, "only_for")[0] || is_open(entry, after))
+			continue;
+		const struct phrase receiver = receiver_of(entry);
+
+		output_say(
+			"withdrew the offer of \"%s\" to %s. To offer it again, run: peerfs invite "
+			"%s --to %s",
+			name, receiver.text, output_quote(name), output_quote(receiver.text));
+	}
+}
+
 enum exits invitations_cancel(const json_t *folders, const char *id)
 {
 	uint64_t count = 0;
@@ -108,11 +152,15 @@ enum exits invitations_cancel(const json_t *folders, const char *id)
 
 	json_array_foreach(folders, i, name)
 	{
-		json_auto_t *folder = NULL;
-		const enum exits x = request_cancel(json_string_value(name), id, &folder);
+		json_auto_t *before = NULL, *folder = NULL;
+		enum exits x =
+			client_once(true, "invitations", json_pack("{s:O}", "name", name), &before);
 
+		if (!x)
+			x = request_cancel(json_string_value(name), id, &folder);
 		if (x)
 			return x;
+		name_withdrawn_offers(json_string_value(name), before, folder);
 		count += field_number(folder, "revoked");
 		if (field_number(folder, "revoked"))
 			warn_of_absent_admins(folder);
@@ -126,8 +174,7 @@ enum exits invitations_cancel(const json_t *folders, const char *id)
 	if (id && !count)
 		return client_fail(
 			EXIT_NO_SUCH,
-			"no open invitation has that ID. To see them, run: peerfs invite "
-			"--all --list");
+			"no open invitation has that ID. To see them, run: peerfs invite --list");
 	output_say("%s %s", id ? "cancelled" : "revoked",
 		   format_count(count, "invitation", "invitations").text);
 	output_set("revoked", json_integer((json_int_t)count));

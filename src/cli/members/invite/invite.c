@@ -17,6 +17,7 @@
 #include "cli/members/qr.h"
 #include "cli/status/dht_notes.h"
 #include "cli/status/firewall.h"
+#include "cli/status/wording.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
@@ -457,8 +458,9 @@ enum exits invite_issue(const struct inviting *options)
 	explicit_bzero(text, sizeof(text));
 	if (x)
 		return x;
-	if (options->is_all || options->is_unnamed)
-		output_warn("this invitation is for %s", quote_names(terms.folders));
+	if (options->is_all || options->is_unnamed || !dialog_is_open())
+		output_warn("this invitation is for %s, as %s", quote_names(terms.folders),
+			    wording_role(role_text(terms.role)));
 	if (terms.owner == OWN_NO && lacks_label(&terms))
 		output_warn("after it has joined, record whose computer it is: peerfs label DEVICE "
 			    "PERSON");

@@ -50,11 +50,14 @@ enum exits paper_plan_propose(struct paper_plan *plan, const struct invite_join 
 	if (!plan->has_choice)
 		return EXIT_DONE;
 	describe(plan, paper);
-	if (!field_flag(paper, "trusted"))
+	if (field_text(paper, "replaced_in")[0])
 		plan->doubt =
-			"This recovery paper was replaced, or may be somebody else's, as on a "
-			"computer that was handed down. If it is yours, run: peerfs recovery "
-			"--paper";
+			"Your recovery paper owns no folder any more, because another key has "
+			"replaced it. If nobody else has its words, run: peerfs recovery --paper";
+	else if (!field_flag(paper, "trusted"))
+		plan->doubt =
+			"This recovery paper may be somebody else's, as on a computer that was "
+			"handed down. If it is yours, run: peerfs recovery --paper";
 	plan->is_used = given->paper || (!plan->doubt && !is_for_others);
 	return EXIT_DONE;
 }

@@ -57,6 +57,8 @@ static struct paper_folder describe(const struct surveying *s, struct folder *f,
 	ret.has_owner_key = roster_owner_key(r, &owner);
 	if (ret.has_owner_key && owner.key)
 		ret.owner_key = owner.key->device;
+	ret.has_made_owner_key = ret.has_owner_key && owner.author &&
+				 device_equal(&owner.author->device, &s->mine->facts.self);
 	ret.has_paper = key && key->sheet && key->role == ROLE_ADMIN;
 	ret.has_dropped_paper = key && key->role == ROLE_NONE;
 	ret.has_other_people = paper_mine_has_other_people(s->mine, s->paper, members) ||

@@ -58,6 +58,10 @@ static json_t *paper_json(const struct own_paper_survey *s)
 		set_hex(o, "from_device", BYTES_OF(s->paper.source.b));
 	}
 	field_set_flag(o, "trusted", s->is_trusted);
+	for (size_t k = 0; k < s->count; k++)
+		if (s->folders[k].has_dropped_paper &&
+		    paper_is_superseded(&s->paper, s->folders, s->count))
+			field_set_text(o, "replaced_in", s->names[k]);
 	return o;
 }
 
