@@ -3,12 +3,15 @@
 
 import { el } from "./dom.js";
 import { age, count } from "./format.js";
-import { icon, muted, name } from "./widgets.js";
+import { badge, icon, muted, name } from "./widgets.js";
 
 const NAMED_FOLDERS = 2;
 const SHORT_ID = 16;
 
 export const isReachable = (member) => member.self || member.connected || member.route === "relayed";
+
+// Return when any member last had contact with a computer, or 0.
+export const contactOf = (member) => member.last_contact_ms ?? member.last_seen_ms;
 
 export const shortId = ({ device }) => device.slice(0, SHORT_ID);
 
@@ -20,7 +23,7 @@ export const administered = ({ folders }) =>
 function groupByDevice(members) {
   const groups = new Map();
   for (const member of members) groups.set(member.device, [...groups.get(member.device) ?? [], member]);
-  const byConnection = (a, b) => b.connected - a.connected || isReachable(b) - isReachable(a) || b.last_seen_ms - a.last_seen_ms;
+  const byConnection = (a, b) => b.connected - a.connected || isReachable(b) - isReachable(a) || contactOf(b) - contactOf(a);
   return [...groups.values()]
     .map((group) => ({ ...[...group].sort(byConnection)[0], members: group.sort((a, b) => a.folder.localeCompare(b.folder)) }))
     .sort((a, b) => b.self - a.self || a.name.localeCompare(b.name));
@@ -45,8 +48,35 @@ export function presenceOf(computer) {
   if (computer.is_unknown) return muted("unknown");
   if (isReachable(computer)) return el("span", { class: "state here" }, "connected");
   return el("span", { class: "state elsewhere" },
-    computer.last_seen_ms ? `offline, seen ${age(computer.last_seen_ms)}` : "offline");
+    contactOf(computer) ? `offline, seen ${age(contactOf(computer))}` : "offline");
 }
+
+// The daemon's verdicts, the worst first, each with its text and whether it means behind.
+const PROGRESS = [
+  ["lacks_changes", "It has not confirmed all changes", true],
+  ["lacks_files", "It has not confirmed all files", true],
+  ["unknown", "It is not known what it has", false],
+  ["complete", "Has all changes known here", false],
+];
+
+// Say whether another computer has everything, and name its worst folders unless they are all.
+export function progressOf(computer) {
+  if (computer.self || computer.is_unknown) return undefined;
+  const { members } = computer;
+  const having = (state) => members.filter(({ progress = "unknown" }) => progress === state);
+  const [state, text, isBehind] = PROGRESS.find(([one]) => having(one).length > 0);
+  const worst = having(state);
+  return el("div", { class: "tags" },
+    isBehind && badge("behind", "warning"),
+    muted(text, worst.length < members.length && [" in ", listFolders(worst)], ".",
+      !isReachable(computer) && " It may have work that it has not sent."));
+}
+
+const personOf = ({ members }) => members.find((member) => member.person && !member.person_unknown)?.person ?? "";
+
+// Return pairs of a person and her computers. Those without a person's name come first.
+export const byPerson = (computers) => [...new Set(computers.map(personOf))].sort((a, b) => a.localeCompare(b))
+  .map((person) => [person, computers.filter((computer) => personOf(computer) === person)]);
 
 function listFolders(members) {
   const names = members.map(({ folder }) => folder);

@@ -145,7 +145,8 @@ function conflictCard(overview, folder, conflict, isOpen) {
   };
   return el("article", { class: "card conflict", "data-key": keyOf(folder, conflict) },
     el("h2", {}, button(
-      [el("strong", {}, name(titleOf(conflict).slice(1))), muted(capital(conflict.what)),
+      [el("strong", {}, name(titleOf(conflict).slice(1))), muted(capital(conflict.what),
+        conflict.others && [". It is between the edits of ", name(conflict.others), "."]),
         overview.folders.length > 1 && el("span", { class: "muted scope" }, `Folder: ${folder.name}`)],
       toggle, { class: "plain", "aria-expanded": String(isOpen) })),
     isOpen && conflictBody(folder, conflict, ownName));

@@ -3,7 +3,8 @@
 
 import { act, confirmAct, errorsOf } from "./actions.js";
 import {
-  administered, computerIcon, computerName, computersOf, copiesKeptBy, formerComputersOf, presenceOf, shortId,
+  administered, byPerson, computerIcon, computerName, computersOf, copiesKeptBy, formerComputersOf, presenceOf, progressOf,
+  shortId,
 } from "./computers.js";
 import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
@@ -130,7 +131,8 @@ const computerHead = (overview, computer, title) => el("div", { class: "computer
   el("div", {},
     el("div", { class: "tags" }, el("h2", {}, title), presenceOf(computer),
       computer.person && !computer.person_unknown && badge(["belongs to ", name(computer.person)]), dateBadge(computer)),
-    muted(rolesOf(computer), " · ", copiesKeptBy(computer, overview), removalsOf(overview, computer))),
+    muted(rolesOf(computer), " · ", copiesKeptBy(computer, overview), removalsOf(overview, computer)),
+    progressOf(computer)),
   el("div", { class: "buttons" }, offerButton(overview, computer), removalButtons(overview, computer)));
 
 const computerRow = (overview, computer, all) => el("li", { class: "computer", "data-key": computer.device },
@@ -235,7 +237,10 @@ export function devicesView({ overview, route }) {
     el("div", { class: "card-head" },
       el("h2", { class: "page-title" }, "Computers"),
       addComputerButton(overview, "primary") || muted("Only an admin can add and remove computers.")),
-    el("ul", { class: "card flush" }, all.map((computer) => computerRow(overview, computer, all))),
+    byPerson(all).map(([person, computers]) => {
+      const list = el("ul", { class: "card flush" }, computers.map((computer) => computerRow(overview, computer, all)));
+      return person ? titled(name(person), list) : list;
+    }),
     awaySettings(overview),
     keys(overview),
     former(overview),

@@ -7,7 +7,7 @@ import { closeDialog, drawDialog } from "./dialog.js";
 import { el, patch } from "./dom.js";
 import { number } from "./format.js";
 import { loginView } from "./login.js";
-import { overviewView } from "./overview.js";
+import { overviewView, ownConflictsOf } from "./overview.js";
 import { recordRates } from "./rates.js";
 import { currentRoute, link, restoreScroll } from "./route.js";
 import { hasExpired, outage, query, redraw, refresh, startDrawing } from "./store.js";
@@ -40,7 +40,7 @@ const VIEWS = new Map([
   }],
   ["conflicts", {
     title: "Conflicts",
-    waiting: (folder) => folder.conflicts ?? 0,
+    waiting: ownConflictsOf,
     load: async () => (await import("./conflicts.js")).conflictsView,
   }],
   ["help", { title: "Help", under: "help", load: async () => (await import("./help.js")).helpView }],

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The map of devices: a tree from this device, in which a relayed member follows its relay.
 
-import { isReachable } from "./computers.js";
+import { contactOf, isReachable } from "./computers.js";
 import { el } from "./dom.js";
 import { age, count } from "./format.js";
 import { icon, muted, name } from "./widgets.js";
@@ -21,7 +21,7 @@ function connectionOf(member) {
 
 function lastSeenOf(member) {
   if (member.self || member.connected) return "now";
-  return member.last_seen_ms ? age(member.last_seen_ms) : "never";
+  return contactOf(member) ? age(contactOf(member)) : "never";
 }
 
 function remarkOn(member) {

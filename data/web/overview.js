@@ -80,11 +80,14 @@ const section = (kind, title, controls, lines, remark) => el("section", { class:
   el("ul", { class: "card flush lines" }, lines),
   remark && el("p", { class: "muted remark" }, remark));
 
+// Conflicts between the edits of other people are only noted.
+export const ownConflictsOf = (folder) => (folder.conflicts ?? 0) - (folder.others_conflicts ?? 0);
+
 // One view has the conflicts of all folders, so one message leads there.
 function withConflictsMerged({ digest, folders }) {
   const [first, ...others] = digest.filter(({ id }) => id === "conflicts");
   if (!others.length) return digest;
-  const total = folders.reduce((sum, folder) => sum + (folder.conflicts ?? 0), 0);
+  const total = folders.reduce((sum, folder) => sum + ownConflictsOf(folder), 0);
   const merged = { ...first, text: `${count(total, "conflict")} need to be resolved`, folders: [first, ...others].flatMap((one) => one.folders) };
   return digest.filter((message) => !others.includes(message)).map((message) => (message === first ? merged : message));
 }

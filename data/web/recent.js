@@ -3,7 +3,7 @@
 
 import { openDetails, REMOVED_COLUMNS, removedRow } from "./details.js";
 import { el } from "./dom.js";
-import { time } from "./format.js";
+import { count, time } from "./format.js";
 import { isHidden, pathOf } from "./paths.js";
 import { query } from "./store.js";
 import { badge, button, empty, failure, loading, muted, name, table } from "./widgets.js";
@@ -16,15 +16,18 @@ const incomplete = (command) =>
   el("p", { class: "muted centred" }, `The list is incomplete. For one directory, run: peerfs ${command} DIR`);
 
 export function changeRow(change, root) {
-  const path = { ...root, ...pathOf(change, change.to ? "to" : "path") };
+  const isInside = change.to?.startsWith(`${root.text}/`); // Otherwise it went to another folder.
+  const path = { ...root, ...pathOf(change, isInside ? "to" : "path") };
   const relative = (text) => name(text.slice(root.text.length + 1));
   return {
     key: `${path.hex} ${change.time_ms}`,
     cells: [
       [button(relative(path.text), () => openDetails(path), { class: "link" }),
-        change.to && muted(" from ", relative(change.path))],
+        isInside && muted(" from ", relative(change.path)),
+        change.to && !isInside && muted(" to ", name(change.to)),
+        change.files && muted(` with ${count(change.files, "file")}`)],
       badge(change.change, change.change === "removed" ? "warning" : ""),
-      muted(time(change.time_ms)),
+      muted(time(change.time_ms), change.arrived_ms && `, arrived ${time(change.arrived_ms)}`),
       [name(change.device), change.person && [" ", badge(name(change.person))]],
     ],
   };

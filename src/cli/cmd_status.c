@@ -158,7 +158,7 @@ const struct command cmd_status_commands[] = {
 	{
 		.name = "peers",
 		.arguments = "[FOLDER]",
-		.summary = "Show which members are connected",
+		.summary = "Show who is connected, and who is behind",
 		.example = "peerfs peers",
 		.run = run_peers,
 	},

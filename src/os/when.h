@@ -9,7 +9,7 @@
  * Parse a time.  now_ms and the result are in milliseconds since 1970.  The forms are:
  *
  *	now, 2h, 1h30m, 2 hours ago
- *	today, yesterday, yesterday 14:03
+ *	today, yesterday, yesterday 14:03, Monday	a weekday is the last one before today
  *	14:03, 2pm				the last time that the clock showed it
  *	2026-11-25, 2026-11-25 14:03, 2026-11-25T14:03:55.120
  *	@1795615200				seconds since 1970

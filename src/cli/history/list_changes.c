@@ -29,15 +29,34 @@ static struct author author_of(const json_t *change)
 	return author;
 }
 
+/* Return the remarks after a change's paths, as a new string. */
+static json_t *remarks_of(const json_t *change)
+{
+	json_t *text = json_string("");
+
+	if (field_number(change, "files"))
+		wording_append(text, ", with %s",
+			       format_count(field_number(change, "files"), "file", "files").text);
+	if (field_number(change, "arrived_ms"))
+		wording_append(text, " (arrived %s)",
+			       wording_moment(field_number(change, "arrived_ms")).text);
+	return text;
+}
+
 static void print_change(const json_t *change, int device_width)
 {
 	const char *slash = field_is(change, "type", "dir") ? "/" : "";
-	const char *to = field_text(change, "to");
+	const bool is_direct = field_text(change, "to")[0];
+	const char *to = field_text(change, is_direct ? "to" : "now");
+	const char *arrow = is_direct ? " -> " : ", now ";
+	json_auto_t *remarks = remarks_of(change);
 
-	output_say("%s  %-*s  %-8s  %s%s%s%s%s", wording_time(field_number(change, "time_ms")).text,
-		   device_width, author_of(change).text, field_text(change, "change"),
-		   output_quote(field_text(change, "path")), slash, to[0] ? " -> " : "",
-		   to[0] ? output_quote(to) : "", to[0] ? slash : "");
+	output_say("%s  %-*s  %-8s  %s%s%s%s%s%s",
+		   wording_time(field_number(change, "time_ms")).text, device_width,
+		   author_of(change).text, field_text(change, "change"),
+		   output_quote(field_text(change, "path")), slash, to[0] ? arrow : "",
+		   to[0] ? output_quote(to) : "", to[0] ? slash : "",
+		   remarks ? json_string_value(remarks) : "");
 }
 
 static void print_changes(const json_t *answer)
@@ -84,8 +103,8 @@ enum exits list_changes_run(const char *path, const char *since, const char *dev
 
 	if (path && !absolute)
 		return x;
-	json_t *parameters =
-		json_pack("{s:I, s:s*}", "since_ms", (json_int_t)since_ms, "device", device);
+	json_t *parameters = json_pack("{s:I, s:s*, s:b}", "since_ms", (json_int_t)since_ms,
+				       "device", device, "each_file", output_is_json());
 
 	if (absolute)
 		(void)client_path(parameters, "path", absolute);

@@ -33,6 +33,7 @@ libcli_a_SOURCES += \
 	src/cli/status/show_dropped.c src/cli/status/show_dropped.h \
 	src/cli/status/show_lost.c src/cli/status/show_lost.h \
 	src/cli/status/show_members.c \
+	src/cli/status/show_peers.c \
 	src/cli/status/show_offers.c src/cli/status/show_offers.h \
 	src/cli/status/show_dates.c src/cli/status/show_dates.h \
 	src/cli/status/show_owner.c src/cli/status/show_owner.h \

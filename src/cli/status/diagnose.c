@@ -170,6 +170,8 @@ static void check_store(json_t *problems, const json_t *facts)
 
 static void offer_owner_key(json_t *p, const json_t *facts)
 {
+	if (field_flag(facts, "colleague") && !field_is(facts, "paper", "owns")) /* He has none. */
+		return;
 	if (json_object_get(facts, "owner_key"))
 		problem_fix(
 			p, "If a stolen admin did this, keep this copy, and use the recovery paper",
@@ -588,11 +590,35 @@ void diagnose_unavailable(json_t *problems, const json_t *answer)
 	}
 }
 
+static void check_conflicts(json_t *problems, const json_t *folder)
+{
+	const uint64_t all = field_number(folder, "conflicts");
+	const uint64_t others = MIN(field_number(folder, "others_conflicts"), all);
+	const json_t *groups = json_object_get(folder, "others_conflicts_by");
+	json_auto_t *authors = json_string("");
+
+	if (all > others)
+		fix_offer(problem_add(problems, PROBLEM_CONFLICTS, "%s to be resolved",
+				      format_count(all - others, "conflict needs", "conflicts need")
+					      .text),
+			  "Run", FIX_CONFLICTS);
+	if (!others || !authors)
+		return;
+	for (size_t i = 0; i < json_array_size(groups); i++)
+		wording_append(authors, "%s%s", i ? "; " : "",
+			       json_string_value(json_array_get(groups, i)));
+	json_t *p = problem_add(problems, PROBLEM_OTHERS_CONFLICTS, "%s between the edits of %s",
+				format_count(others, "conflict", "conflicts").text,
+				json_string_value(authors));
+
+	problem_explain(p, "Both sides are kept, and their authors are alerted.");
+	fix_offer(p, "To see the files, run", FIX_CONFLICTS);
+}
+
 static void check_contents(json_t *problems, const json_t *folder)
 {
 	const char *name = field_text(folder, "name");
 	const uint64_t damaged = field_number(folder, "pieces_damaged");
-	const uint64_t conflicts = field_number(folder, "conflicts");
 	json_t *p;
 
 	if (damaged) {
@@ -602,11 +628,7 @@ static void check_contents(json_t *problems, const json_t *folder)
 		fix_offer(p, "To list the files", FIX_SCRUB, name);
 	}
 	diagnose_unavailable(problems, folder);
-	if (conflicts) {
-		p = problem_add(problems, PROBLEM_CONFLICTS, "%s to be resolved",
-				format_count(conflicts, "conflict needs", "conflicts need").text);
-		fix_offer(p, "Run", FIX_CONFLICTS);
-	}
+	check_conflicts(problems, folder);
 }
 
 void diagnose_claims(json_t *problems, const json_t *claims)

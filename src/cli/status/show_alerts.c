@@ -35,6 +35,10 @@ static json_t *add_headline(json_t *problems, const json_t *alert, const json_t 
 		return problem_add(problems, PROBLEM_MASS_CHANGE,
 				   "mass change: %s removed or rewrote %s", wording_member(alert),
 				   files);
+	if (field_text(event, "moved_to")[0])
+		return problem_add(problems, PROBLEM_MANY_DELETED,
+				   "%s moved %s to another folder: %s", wording_member(alert),
+				   files, field_text(event, "moved_to"));
 	if (field_is(event, "why", "large change"))
 		return problem_add(
 			problems, PROBLEM_LARGE_CHANGE, "%s %s %s", wording_member(alert),

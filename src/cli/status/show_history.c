@@ -134,10 +134,16 @@ static void print_conflict(const json_t *conflict, const json_t *mounts, const j
 {
 	const char *folder = field_text(conflict, "folder");
 	const char *mount = field_text(mounts, folder)[0] ? field_text(mounts, folder) : folder;
-	const char *own_name = field_text(own_names, folder);
 	const json_t *with = json_object_get(conflict, "with");
+	const char *own_name = field_text(own_names, folder);
 
+	/* Between two other devices, "theirs" would mean both. */
+	if (field_text(conflict, "device")[0] && field_text(with, "device")[0] &&
+	    !field_is(conflict, "device", own_name) && !field_is(with, "device", own_name))
+		own_name = "";
 	output_say("%s: %s", quote_path(mount, conflict, "path"), show_conflict_text(conflict));
+	if (field_text(conflict, "others")[0])
+		output_say("    It is between the edits of %s.", field_text(conflict, "others"));
 	if (field_is(conflict, "kind", "git")) {
 		print_repository(conflict, mount);
 		return;

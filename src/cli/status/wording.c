@@ -131,7 +131,8 @@ bool wording_is_reachable(const json_t *member)
 
 struct phrase wording_presence(const json_t *member)
 {
-	const uint64_t seen_ms = field_number(member, "last_seen_ms");
+	const uint64_t seen_ms =
+		MAX(field_number(member, "last_seen_ms"), field_number(member, "last_contact_ms"));
 	struct phrase ret;
 
 	if (field_flag(member, "connected"))
@@ -139,7 +140,7 @@ struct phrase wording_presence(const json_t *member)
 	if (!json_object_get(member, "last_seen_ms"))
 		return (struct phrase){"not connected"};
 	if (!seen_ms)
-		return (struct phrase){"not connected, never seen by this device"};
+		return (struct phrase){"not connected, never seen"};
 	if (seen_ms > (uint64_t)clock_wall_ms() + 60000) /* the clock has gone back since */
 		return (struct phrase){"not connected"};
 	(void)snprintf(ret.text, sizeof(ret.text), "not connected, last seen %.48s",

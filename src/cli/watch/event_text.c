@@ -62,6 +62,8 @@ bool event_text_is_quiet(const json_t *condition, const char *mute)
 {
 	const struct kind *kind = kind_of(condition);
 
+	if (json_object_get(condition, "others")) /* It is a conflict between other people. */
+		return true;
 	return kind && kind->problem != PROBLEM_OTHER &&
 	       (problem_row(kind->problem)->notify != ANNOUNCE_EACH ||
 		problem_is_muted(kind->problem, mute));
@@ -82,9 +84,9 @@ json_t *event_text_plain(const char *type, const char *format, ...)
 static json_t *describe(const json_t *condition, const char *type, const char *text,
 			const char *detail)
 {
-	static const char *const keys[] = {"folder",    "condition",    "path", "path_hex",
-					   "name",      "device",       "role", "files",
-					   "directory", "directory_hex"};
+	static const char *const keys[] = {"folder",    "condition",     "path",  "path_hex",
+					   "name",      "device",        "role",  "files",
+					   "directory", "directory_hex", "others"};
 	const char *path = field_text(condition, "path");
 	const char *subject = path[0] ? path : wording_member(condition);
 	json_t *event = event_text_plain(type, "%s%s%s", subject, text, detail);
@@ -165,6 +167,9 @@ json_t *event_text_began(const json_t *condition, json_t *known)
 			       field_text(condition, "what"));
 	json_t *event = describe(condition, kind->began_type, kind->began_text, detail);
 
+	if (json_object_get(condition, "others"))
+		wording_append(json_object_get(event, "text"), ", by %s",
+			       field_text(condition, "others"));
 	field_set(event, "commands", commands_for(condition, kind->fix, known));
 	if (json_object_get(condition, "directory"))
 		add_undo(event, condition);

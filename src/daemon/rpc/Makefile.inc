@@ -10,6 +10,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/people_status.c src/daemon/rpc/people_status.h \
 	src/daemon/rpc/rule_status.c src/daemon/rpc/rule_status.h \
 	src/daemon/rpc/checkpoint_status.c src/daemon/rpc/checkpoint_status.h \
+	src/daemon/rpc/conflict_count.c src/daemon/rpc/conflict_count.h \
 	src/daemon/rpc/dht_status.c src/daemon/rpc/dht_status.h \
 	src/daemon/rpc/save_wait.c src/daemon/rpc/save_wait.h \
 	src/daemon/rpc/tell.c src/daemon/rpc/tell.h \

@@ -6,10 +6,12 @@
  * holds nobody up.  The names of fields are an interface: peerfs-json(5) lists them.
  */
 #include "daemon/rpc/tell.h"
+#include "base/duration.h"
 #include "base/map.h"
 #include "daemon/port.h"
 #include "daemon/port_mapping.h"
 #include "daemon/rpc/checkpoint_status.h"
+#include "daemon/rpc/conflict_count.h"
 #include "daemon/rpc/dht_status.h"
 #include "daemon/rpc/owner_status.h"
 #include "daemon/rpc/paper_state.h"
@@ -22,11 +24,11 @@
 #include "os/field.h"
 #include "os/nets.h"
 #include "replica/parts/accept/node_guard.h"
+#include "replica/parts/query/node_progress.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/plans/past_path.h"
 #include "replica/rescue/salvage.h"
 #include "replica/tree/query/doubled.h"
-#include "replica/tree/query/gitdir.h"
 #include <peerfs_version.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -101,36 +103,6 @@ struct picture { /* of a folder, copied under its lock */
 	enum role role;
 	bool member;
 };
-
-struct conflict_count {
-	uint64_t count;
-	struct map *repos; /* each git repository counts once */
-};
-
-static bool count_conflict(void *arg, struct node *n, const struct conflict *c)
-{
-	struct conflict_count *all = arg;
-	struct gitdir_place place;
-	const struct bytes repo = {(const uint8_t *)&place.repo, sizeof(place.repo)};
-
-	if (!gitdir_locate(node_view(n), c->s.at, &place) ||
-	    map_put(all->repos, repo, bytes_text("")))
-		all->count++;
-	return true;
-}
-
-static enum err count_conflicts(struct host *h, uint64_t *ret)
-{
-	struct conflict_count all = {.repos = map_new()};
-
-	if (!all.repos)
-		return fail(ERR_NOMEM);
-	const enum err e = host_conflicts(h, count_conflict, &all);
-
-	*ret = all.count + map_count(all.repos);
-	map_free(all.repos);
-	return e;
-}
 
 static struct picture *picture_take(struct daemon *d, struct folder *f)
 {
@@ -414,7 +386,7 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 	struct folders_where where;
 	struct picture *p = picture_take(d, f);
 	json_t *o = json_object();
-	uint64_t connected = 0, members = 0, former = 0, behind = 0, traffic = 0, conflicts = 0;
+	uint64_t connected = 0, members = 0, former = 0, behind = 0, traffic = 0;
 
 	for (uint32_t i = 0; p && i < p->members_count; i++) {
 		members += p->members[i].role != ROLE_NONE && !p->members[i].sheet;
@@ -450,8 +422,7 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 		field_set_number(o, "behind", behind);
 		field_set_number(o, "fetched_bytes", traffic);
 		add_counts(o, &p->counts);
-		if (!count_conflicts(f->host, &conflicts))
-			field_set_number(o, "conflicts", conflicts);
+		conflict_count_add(f->host, o);
 		field_set(o, "set_aside", aside_json(f->host, p, false));
 		field_set(o, "set_aside_by", aside_by_json(p));
 		field_set(o, "forks", forks_json(p));
@@ -581,6 +552,27 @@ static bool is_paper(const struct daemon *d, const struct device_id *key)
 	return paper.exists && device_equal(&paper.key, key);
 }
 
+/* Say when any member last had contact with a device, and whether it has everything. */
+static void add_progress(json_t *o, const struct folder *f, const struct node_member *m)
+{
+	const int64_t times[] = {(int64_t)field_number(o, "last_seen_ms"), m->heard_ms,
+				 m->contact_ms};
+	const int64_t now_ms = clock_wall_ms();
+	int64_t contact_ms = 0;
+
+	if (m->self || m->sheet || m->role == ROLE_NONE)
+		return;
+	for (size_t i = 0; i < ARRAY_LEN(times); i++)
+		if (times[i] <= now_ms + MINUTE_MS) /* A later time comes from a wrong clock. */
+			contact_ms = MAX(contact_ms, MIN(times[i], now_ms));
+	field_set_signed(o, "last_contact_ms", contact_ms);
+	host_lock(f->host);
+	const enum progress progress = node_progress_of(host_node(f->host), &m->device);
+
+	host_unlock(f->host);
+	field_set_text(o, "progress", node_progress_name(progress));
+}
+
 static json_t *member_json(struct daemon *d, const struct folder *f, const struct picture *p,
 			   const struct node_member *m)
 {
@@ -620,6 +612,7 @@ static json_t *member_json(struct daemon *d, const struct folder *f, const struc
 	field_set_signed(o, "last_seen_ms",
 			 m->connected || m->self ? clock_wall_ms()
 						 : loop_last_seen(d->loop, f, &m->device));
+	add_progress(o, f, m);
 	add_route(o, p, m);
 	dht_status_add_member(d->loop, &m->device, m->connected, o);
 	field_set(o, "dial_errors", json_array());

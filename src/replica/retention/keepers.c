@@ -799,7 +799,7 @@ enum keepers_progress keepers_progress(struct keepers *k, const struct device_id
 		return KEEPERS_VOID;
 	if (!one->applied || !vector_covers(log_applied(k->c.log), reach_of(one)))
 		return is_within_reach(k, one, helper_holds) ? KEEPERS_AHEAD : KEEPERS_VOID;
-	if (!is_signed(k, one, p))
+	if (one->is_helper ? !is_signed(k, one, p) : !promised(k, one))
 		return KEEPERS_VOID;
 	if (!vector_covers(one->through, log_applied(k->c.log)))
 		return KEEPERS_BEHIND;

@@ -150,7 +150,7 @@ enum keepers_progress {
 	KEEPERS_PARTIAL, /* it covers the applied bundles, but excludes files */
 	KEEPERS_COMPLETE
 };
-/* Compare a helper's promise with the bundles that are applied here. */
+/* Compare the promise of a helper, or of another keeper, with the bundles applied here. */
 enum keepers_progress keepers_progress(struct keepers *k, const struct device_id *helper,
 				       const struct vector *helper_holds);
 

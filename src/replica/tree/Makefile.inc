@@ -2,6 +2,7 @@
 libcore_a_SOURCES += \
 	src/replica/tree/author_clock.c src/replica/tree/author_clock.h \
 	src/replica/tree/cells.c src/replica/tree/cells.h \
+	src/replica/tree/delayed.c src/replica/tree/delayed.h \
 	src/replica/tree/generation.c src/replica/tree/generation.h \
 	src/replica/tree/names.c src/replica/tree/names.h \
 	src/replica/tree/last_open.c src/replica/tree/last_open.h \

@@ -26,7 +26,7 @@ def a_small_laptop_relies_on_the_server(make):
     laptop.run("wait", "docs", "--copies", "1")
     eventually(lambda: local(laptop, "") < 12 * MIB, what="the eviction")
     assert "server: keeper" in laptop.run("why", laptop.path("film0"))
-    assert "it is a keeper" in laptop.run("peers")
+    assert ", helper, keeper, " in laptop.run("peers")
     assert laptop.status()["safety"]["copies"] == 1
     assert "all are here" in server.run("status", "--verbose", "docs", code=None)
     laptop.run("evict", "docs")

@@ -2,13 +2,17 @@
 """The command "changes" lists who changed what."""
 
 import os
+import re
 import shutil
 import subprocess
+import time
 
 import pytest
 
-from devices import pair, write
+from adopting import put
+from devices import eventually, pair, write
 from moments import mark
+from watching import Follower
 
 pytestmark = pytest.mark.devices
 
@@ -84,6 +88,100 @@ def edits_are_found_in_directories_that_are_otherwise_unchanged(make):
     for device in a, b:
         assert sorted(changes(device, "--since", since)) == [
             "alpha moved d z/d", "beta modified x/y/link", "beta modified z/d/e/f"]
+
+
+def work_counts_from_its_arrival(make):
+    a, b = pair(make)
+    subprocess.check_call("mkdir d; touch d/old d/gone d/same", shell=True, cwd=b.dir)
+    mark(a, b)
+    b.run("pause", "docs")
+    subprocess.check_call("echo 1 >d/report; echo 2 >d/same; mv d/old d/new; rm d/gone",
+                          shell=True, cwd=b.dir)
+    mark(b)
+    written = time.time()
+    eventually(lambda: time.time() > written + 1.5, what="a delay")
+    looked = mark(a)
+    assert changes(a, "--since", looked) == []
+    b.run("resume", "docs")
+    arrived = mark(a, b)
+    expected = ["beta created d/report", "beta modified d/same", "beta moved d/old d/new",
+                "beta removed d/gone"]
+    assert sorted(changes(a, "--since", looked)) == expected
+    assert a.run("changes", "--since", looked).count(" (arrived ") == 4
+    assert changes(a, "--since", arrived) == changes(b, "--since", looked) == []
+    a.run("daemon", "restart")
+    assert sorted(changes(a, "--since", looked)) == expected
+    weekday = time.strftime("%A", time.localtime(time.time() - 2 * 86400))
+    assert "d/report" in a.run("changes", "--since", weekday)
+
+
+def lines(device, *args):
+    """Return the text without the times and the mount point, oldest first."""
+    text = device.run("changes", *args).replace(device.dir + "/", "")
+    return [" ".join(line.split()[2:]) for line in reversed(text.splitlines())]
+
+
+def a_directory_is_one_line_and_why_names_its_remover(make):
+    a = make("alpha")
+    a.create()
+    subprocess.check_call("mkdir -p gone/sub in/moved; touch gone/{1,2} gone/sub/3 in/moved/4;"
+                          "echo 1 >letter", shell=True, cwd=a.dir, executable="bash")
+    since = mark(a)
+    subprocess.check_call("rm -r gone; mv in/moved out; echo 2 >lu1.tmp; mv lu1.tmp letter",
+                          shell=True, cwd=a.dir)
+    mark(a)
+    assert lines(a, "--since", since) == [
+        "alpha removed gone/, with 3 files", "alpha moved in/moved/ -> out/",
+        "alpha modified letter"]
+    assert lines(a, a.path("in"), "--since", since) == ["alpha moved in/moved/, now out/"]
+    assert sorted(lines(a, a.path("gone"), "--since", since)) == [
+        "alpha removed gone/", "alpha removed gone/1", "alpha removed gone/2",
+        "alpha removed gone/sub/, with 1 file"]
+    assert len(changes(a, "--since", since)) == 7
+    subprocess.check_call("mv letter letter~; echo 3 >letter; rm letter~", shell=True, cwd=a.dir)
+    mark(a)
+    states = [version["state"] for version in a.json("versions", a.path("letter"))["versions"]]
+    assert states == ["current", "replaced", "replaced"]
+    for path, text in [("gone", "alpha removed it on 2"), ("gone/sub/3", "alpha removed it on 2"),
+                       ("in/moved", "alpha moved it on 2"), ("in/moved", f"now {a.path('out')}\n"),
+                       ("in/moved/4", f"alpha moved {a.path('in/moved')} on 2"),
+                       ("gone/never", "cannot find")]:
+        a.run("why", a.path(path), code=10)
+        assert text in a.error, a.error
+
+
+def a_move_to_another_folder_is_no_deletion(make):
+    a = make("alpha")
+    archive = os.path.join(a.home, "archive")
+    put(a.dir, {f"{top}/{'sub/' * (number % 2)}{number}": top.encode() * number
+                for top in ("job", "lost") for number in range(43)})
+    a.run("create", "docs", a.dir, "--adopt", "--keep")
+    a.run("create", "archive", archive)
+
+    def alerts():
+        status = a.status()
+        return status["verdict_text"], [p["text"] for p in status["problems"]
+                                        if p["id"] in ("many_deleted", "large_change")]
+
+    try:
+        since = mark(a)
+        subprocess.check_call(["mv", a.path("job"), os.path.join(archive, "done")])
+        assert lines(a, "--since", since) == [f"alpha moved job/ -> {archive}/done/, with 43 files"]
+        # The empty file does not count.
+        eventually(lambda: [re.sub(r"4\d", "N", text) for text in alerts()[1]]
+                   == [f'alpha moved N files in "job" to another folder: {archive}/done'])
+        assert "deleted" not in alerts()[0]
+        with Follower(a, "events", "--json") as stream:
+            assert not stream.wait("watching")["unresolved"]
+        a.run("accept", "alpha", "docs")
+
+        subprocess.check_call(["cp", "-a", a.path("lost"), archive])
+        write(os.path.join(archive, "lost", "2"), b"other")
+        shutil.rmtree(a.path("lost"))
+        assert lines(a, a.dir, "--since", since)[-1] == "alpha removed lost/, with 43 files"
+        eventually(lambda: "alpha deleted 4" in "".join(alerts()[1]))
+    finally:
+        a.run("umount", archive)
 
 
 def odd_names_and_mistakes(make):

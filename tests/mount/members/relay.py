@@ -42,7 +42,7 @@ def read_through_a_member(make):
     assert route(reader, "author") == ("relayed", "middle")
     assert route(reader, "middle") == ("direct", "")
     shown = reader.run("peers")
-    assert "writer, reachable through middle\n" in shown and ", direct\n" in shown
+    assert " reachable through middle; " in shown and ", direct; " in shown
     assert read(reader.path("first")) == contents
     assert middle.about("first")["local"] == 0
 

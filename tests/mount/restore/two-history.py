@@ -168,7 +168,7 @@ def saved_by_rename(make):
         shows(b, "f", b"text %d" % n)
     v = versions(b, "f")
     assert len(v) == 4, v
-    assert [x["state"] for x in v] == ["current"] + 3 * ["removed"], v
+    assert [x["state"] for x in v] == ["current"] + 3 * ["replaced"], v
     b.run("restore", b.path("f"), "--at", iso(v[2]["time_ms"]))
     assert read(b.path("f")) == b"text 1"
     b.run("restore", b.path("f"), "--at", iso(v[3]["time_ms"]))

@@ -177,6 +177,10 @@ static void test_when_start_of_period(void **state)
 	zone("UTC");
 	starts_at("today", NOW - 14 * hour);
 	starts_at("yesterday", NOW - 38 * hour);
+	starts_at("Monday", NOW - (2 * 24 + 14) * hour); /* NOW is a Wednesday */
+	starts_at("tue 13:00", NOW - 25 * hour);
+	starts_at("wednesday", NOW - (7 * 24 + 14) * hour);
+	starts_at("THURSDAY", NOW - (6 * 24 + 14) * hour);
 	starts_at("2026-11-25 13:00", NOW - hour);
 	starts_at("1pm", NOW - hour);
 	starts_at("13:00:00.250", NOW - hour + 250);

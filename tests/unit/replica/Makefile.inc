@@ -5,6 +5,8 @@ UNIT_TESTS += \
 	tests/unit/replica/tree/test_cells \
 	tests/unit/replica/tree/test_conflicts \
 	tests/unit/replica/tree/test_cost \
+	tests/unit/replica/tree/test_delayed \
+	tests/unit/replica/test_colleagues \
 	tests/unit/replica/tree/test_discards \
 	tests/unit/replica/tree/test_doubled \
 	tests/unit/replica/tree/test_facts \

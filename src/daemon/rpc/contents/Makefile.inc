@@ -2,6 +2,7 @@
 libdaemon_a_SOURCES += \
 	src/daemon/rpc/contents/wait.c \
 	src/daemon/rpc/contents/spot.c src/daemon/rpc/contents/spot.h \
+	src/daemon/rpc/contents/missing_path.c src/daemon/rpc/contents/missing_path.h \
 	src/daemon/rpc/contents/survey.c src/daemon/rpc/contents/survey.h \
 	src/daemon/rpc/contents/name_search.c src/daemon/rpc/contents/name_search.h \
 	src/daemon/rpc/contents/name_sort.c src/daemon/rpc/contents/name_sort.h \

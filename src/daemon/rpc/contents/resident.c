@@ -3,6 +3,7 @@
 #include "daemon/rpc/contents/resident.h"
 #include "base/cleanup.h"
 #include "daemon/rpc/claims/claim_list.h"
+#include "daemon/rpc/contents/missing_path.h"
 #include "daemon/rpc/contents/remedies.h"
 #include "daemon/rpc/contents/silence.h"
 #include "daemon/rpc/contents/space.h"
@@ -354,6 +355,8 @@ static enum exits on_why(struct asked *a)
 	} else {
 		x = spot_in(a->d, a->folder, a->rest, &p, &a->say);
 	}
+	if (x == EXIT_NO_SUCH)
+		missing_path_explain(a);
 	if (p)
 		x = survey_of(a, p, NULL, &a->result);
 	if (p && !x) {

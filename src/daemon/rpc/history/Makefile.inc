@@ -5,7 +5,9 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/history/version_request.c src/daemon/rpc/history/version_request.h \
 	src/daemon/rpc/history/versions_method.c \
 	src/daemon/rpc/history/change_list.c src/daemon/rpc/history/change_list.h \
+	src/daemon/rpc/history/folder_moves.c src/daemon/rpc/history/folder_moves.h \
 	src/daemon/rpc/history/change_walk.c src/daemon/rpc/history/change_walk.h \
+	src/daemon/rpc/history/moved_alerts.c src/daemon/rpc/history/moved_alerts.h \
 	src/daemon/rpc/history/last_deletions.c src/daemon/rpc/history/last_deletions.h \
 	src/daemon/rpc/history/past_census_method.c src/daemon/rpc/history/past_census_method.h \
 	src/daemon/rpc/history/meter.c src/daemon/rpc/history/meter.h \

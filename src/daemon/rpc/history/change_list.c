@@ -2,6 +2,7 @@
 /* change_list.c - the newest changes of a walk, as a user thinks of them: see change_list.h */
 #include "daemon/rpc/history/change_list.h"
 #include "base/room.h"
+#include "replica/tree/query/saves.h"
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -44,6 +45,7 @@ static void drop_last(struct change_list *l)
 	l->count--;
 	free(l->items[l->count].path);
 	free(l->items[l->count].to);
+	free(l->items[l->count].now);
 }
 
 static void keep_newest(struct change_list *l, uint32_t count)
@@ -54,8 +56,7 @@ static void keep_newest(struct change_list *l, uint32_t count)
 		drop_last(l);
 }
 
-void change_list_add(struct change_list *l, const struct changes_event *event, const char *device,
-		     const char *person, const char *path, bool is_outside)
+void change_list_add(struct change_list *l, const struct change_item *item, const char *path)
 {
 	if (l->count == 2 * EVENTS_KEPT)
 		keep_newest(l, EVENTS_KEPT);
@@ -68,11 +69,28 @@ void change_list_add(struct change_list *l, const struct changes_event *event, c
 		l->lacks_memory = true;
 		return;
 	}
-	struct change_item *item = &l->items[l->count++];
+	assert(!item->path && !item->to && !item->now);
+	items[l->count] = *item;
+	items[l->count++].path = copy;
+}
 
-	*item = (struct change_item){.event = *event, .is_outside = is_outside, .path = copy};
-	(void)snprintf(item->device, sizeof(item->device), "%s", device);
-	(void)snprintf(item->person, sizeof(item->person), "%s", person);
+void change_list_note_move(struct change_list *l, struct change_item *removal, char *destination)
+{
+	const size_t len = strlen(destination);
+
+	assert(removal->event.kind == CHANGES_REMOVED && !removal->to);
+	removal->event.kind = CHANGES_MOVED;
+	removal->to = destination;
+	for (struct change_item *item = l->items; item < l->items + l->count; item++) {
+		if (item->event.kind != CHANGES_CREATED ||
+		    item->event.time_ms > removal->event.time_ms)
+			continue;
+		if (!device_equal(&item->author, &removal->author))
+			continue;
+		if (strncmp(item->path, destination, len) == 0 &&
+		    (!item->path[len] || item->path[len] == '/'))
+			item->is_outside = true;
+	}
 }
 
 /* Return true if two changes are the halves of a rename. */
@@ -81,7 +99,7 @@ static bool is_rename(const struct change_item *from, const struct change_item *
 	return (from->event.kind == CHANGES_MOVED || from->event.kind == CHANGES_REMOVED) &&
 	       (to->event.kind == CHANGES_CREATED || to->event.kind == CHANGES_ADDED) &&
 	       !from->to && inode_equal(from->event.inode, to->event.inode) &&
-	       changes_is_same_instant(from->event.stamp.t, to->event.stamp.t);
+	       saves_is_same_instant(from->event.stamp.t, to->event.stamp.t);
 }
 
 /* Append an item to the results so far, or merge it into the last one.  This takes its path. */
@@ -93,6 +111,7 @@ static void append(struct change_list *l, struct change_item item)
 
 	if (last && is_rename(last, &item) && last->event.is_temporary) {
 		item.event.stamp.inc = last->event.stamp.inc;
+		item.author = last->author;
 		memcpy(item.device, last->device, sizeof(item.device));
 		memcpy(item.person, last->person, sizeof(item.person));
 	} else if (last && is_rename(last, &item)) {

@@ -7,10 +7,15 @@
  *
  * Most renames stay in their directory.  To find the other half of those that concern the path
  * itself, the names next to it are read too.
+ *
+ * A change that was made before the time of the request counts if it has arrived since.  The walk
+ * therefore starts at the oldest such change, and selects.
  */
 #include "daemon/rpc/history/change_walk.h"
 #include "base/cleanup.h"
+#include "base/duration.h"
 #include "base/treewalk.h"
+#include "codec/hlc.h"
 #include "daemon/rpc/candidates.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/person_devices.h"
@@ -23,12 +28,23 @@
 #include <stdlib.h>
 
 #define RENAMED_MAX 256
+#define REMOVAL_MS HOUR_MS /* the longest time that the removal of a directory's files takes */
+#define COPY_MS (6 * HOUR_MS) /* the same for copying them to another folder */
+#define MOVE_NAMES_MAX 100000 /* of one folder, that a search for moves reads */
 #define ANSWER_BYTES_MAX (CTL_BYTES_MAX - CTL_BYTES_MAX / 8)
 #define PATH_BYTES_MAX (PATHS_ENTRY_MAX + (PLAN_DEPTH_MAX + 1) * (NAME_BYTES_MAX + 1))
 
 struct change_walk_request {
 	const char *device; /* a DEVICE argument, or NULL for all */
 	int64_t since_ms;
+	bool with_delayed; /* also the earlier changes that have arrived since */
+	bool joins_removals; /* a removed directory stands for the entries that went with it */
+	uint64_t names_max; /* or 0 */
+};
+
+struct dir_removal { /* of a directory, in the map of a search */
+	struct inode_id dir;
+	struct stamp stamp;
 };
 
 struct search {
@@ -37,6 +53,10 @@ struct search {
 	struct host *host; /* of the folder that is being walked */
 	int64_t history_start_ms; /* the latest of all folders */
 	struct map *changed_dirs; /* recent_dirs() */
+	struct delayed delayed; /* of that folder */
+	uint64_t names; /* that were read there */
+	struct dir_removal removal; /* that the current name is part of; or zeros */
+	struct map *removed_files; /* struct dir_removal -> their number; or NULL */
 	struct change_list list;
 	struct inode_id
 		renamed[RENAMED_MAX]; /* may have come to the path, or left it, by a rename */
@@ -52,6 +72,7 @@ struct level {
 	/* While it is not zero, directories that were removed from the current name before this
 	 * stamp have yet to be visited. */
 	struct stamp removed_before;
+	struct dir_removal removal; /* of this directory, or of one above that took it along */
 };
 
 static bool was_renamed(const struct search *s, struct inode_id inode)
@@ -62,28 +83,81 @@ static bool was_renamed(const struct search *s, struct inode_id inode)
 	return false;
 }
 
+static struct bytes removal_key(const struct dir_removal *removal)
+{
+	return (struct bytes){(const uint8_t *)removal, sizeof(*removal)};
+}
+
+static bool is_part_of(const struct dir_removal *removal, struct stamp stamp)
+{
+	return removal->stamp.t && stamp.inc == removal->stamp.inc && stamp.t <= removal->stamp.t &&
+	       hlc_ms(removal->stamp.t) - hlc_ms(stamp.t) <= REMOVAL_MS;
+}
+
+static uint64_t files_of(const struct search *s, const struct dir_removal *removal)
+{
+	struct bytes value;
+
+	return s->removed_files && map_get(s->removed_files, removal_key(removal), &value)
+		       ? bytes_get_u64(value.at)
+		       : 0;
+}
+
+/* Count a change instead of listing it, if it belongs to the removal of a directory above. */
+static bool join_removal(struct search *s, const struct changes_event *event)
+{
+	uint8_t count[sizeof(uint64_t)];
+
+	if (event->kind != CHANGES_REMOVED || event->is_temporary)
+		return false;
+	if (!is_part_of(&s->removal, event->stamp))
+		return false;
+	bytes_put_u64(count, files_of(s, &s->removal) + (event->type != TYPE_DIR));
+	if (!s->removed_files)
+		s->removed_files = map_new();
+	return s->removed_files &&
+	       !map_put(s->removed_files, removal_key(&s->removal), BYTES_OF(count));
+}
+
+static bool is_recent(void *search, const struct changes_event *event)
+{
+	const struct search *s = search;
+
+	return event->time_ms >= s->request->since_ms || delayed_arrival(&s->delayed, event->stamp);
+}
+
 static void on_change(void *arg, const struct changes_event *event)
 {
 	struct search *s = arg;
 	struct node *n = host_node(s->host);
-	char name[MEMBER_NAME_MAX + 1] = "";
-	struct people_label label = {.person = ""};
+	struct change_item item = {.event = *event, .is_outside = s->is_outside};
 
 	if (s->is_outside && !was_renamed(s, event->inode))
 		return;
 	/* A change without an author may be the second half of a rename that has one. */
 	if (event->stamp.inc) {
-		const struct device_id author = node_author_device(n, event->stamp.inc);
 		const struct people *people = node_people_get(n);
 
-		if (s->request->device && !person_devices_has(&s->devices, &author))
+		item.author = node_author_device(n, event->stamp.inc);
+		if (s->request->device && !person_devices_has(&s->devices, &item.author))
 			return;
-		(void)node_author(n, event->stamp.inc, name);
-		if (people)
-			label = roster_people_label_of(people, &author);
+		const struct people_label label =
+			people ? roster_people_label_of(people, &item.author)
+			       : (struct people_label){};
+
+		(void)node_author(n, event->stamp.inc, item.device);
+		if (!label.is_default)
+			memcpy(item.person, label.person, sizeof(item.person));
 	}
-	change_list_add(&s->list, event, name, label.is_default ? "" : label.person, s->path,
-			s->is_outside);
+	if (event->time_ms < s->request->since_ms)
+		item.arrived_ms = delayed_arrival(&s->delayed, event->stamp);
+	if (!join_removal(s, event))
+		change_list_add(&s->list, &item, s->path);
+}
+
+static struct changes_query query_of(struct search *s)
+{
+	return (struct changes_query){s->delayed.oldest_ms, on_change, s, is_recent};
 }
 
 /* Make a name the current one, and return the length of its path. */
@@ -109,10 +183,13 @@ static bool may_have_changes(const struct search *s, const struct past_dir *dir)
 static enum err visit_name(struct search *s, struct treewalk *walk, struct level *l,
 			   const struct past_entry *entry)
 {
-	const struct changes_query query = {s->request->since_ms, on_change, s};
+	const struct changes_query query = query_of(s);
 	const size_t path_len = set_path(s, l, past_name(entry));
+
+	s->removal = l->removal;
 	const enum err e = changes_of_name(node_view(host_node(s->host)), &l->dir, entry, &query);
 
+	s->removal = (struct dir_removal){};
 	treewalk_advance(walk, past_name(entry));
 	l->removed_before = CHANGES_LATEST;
 	if (entry->type == TYPE_DIR && !entry->ended && may_have_changes(s, &entry->dir))
@@ -127,11 +204,17 @@ static enum err visit_removed_dir(struct search *s, struct treewalk *walk, struc
 	struct level below = {.path_len = set_path(s, l, name)};
 	const enum err e =
 		changes_next_removed_dir(node_view(host_node(s->host)), &l->dir, name,
-					 s->request->since_ms, &l->removed_before, &below.dir);
+					 s->delayed.oldest_ms, &l->removed_before, &below.dir);
 
-	if (!e)
-		(void)treewalk_enter(walk, &below);
-	return e == ERR_NOENT ? ERR_OK : e;
+	if (e)
+		return e == ERR_NOENT ? ERR_OK : e;
+	if (is_part_of(&l->removal, l->removed_before))
+		below.removal = l->removal;
+	/* A user who names a removed directory wants to see its entries. */
+	else if (s->request->joins_removals && !l->has_one_name)
+		below.removal = (struct dir_removal){below.dir.at[0], l->removed_before};
+	(void)treewalk_enter(walk, &below);
+	return ERR_OK;
 }
 
 static enum err visit_next(void *arg, struct treewalk *walk, void *dir)
@@ -141,6 +224,8 @@ static enum err visit_next(void *arg, struct treewalk *walk, void *dir)
 	struct past_entry entry;
 
 	host_yield(s->host);
+	if (++s->names == s->request->names_max)
+		return ERR_FULL;
 	if (l->removed_before.t)
 		return visit_removed_dir(s, walk, l);
 	if (l->has_one_name)
@@ -154,7 +239,7 @@ static enum err visit_next(void *arg, struct treewalk *walk, void *dir)
 /* Add the changes next to a name that concern the inodes in the list.  The lock is held. */
 static enum err visit_siblings(struct search *s, const struct level *parent, struct bytes name)
 {
-	const struct changes_query query = {s->request->since_ms, on_change, s};
+	const struct changes_query query = query_of(s);
 	struct past_entry entry = {.name_len = 0};
 	enum err e = ERR_OK;
 
@@ -204,6 +289,35 @@ static enum err start_walk(struct search *s, struct treewalk *walk, const char *
 	return e ? e : visit_siblings(s, &top, name);
 }
 
+/* Find the present places of the entries that were moved out of the path.  The lock is held. */
+static void find_moved(struct search *s, struct bytes mount)
+{
+	for (struct change_item *item = s->list.items; item < s->list.items + s->list.count;
+	     item++) {
+		if (item->event.kind != CHANGES_MOVED || item->to)
+			continue;
+		memcpy(s->path, mount.at, mount.len);
+		if (!view_path(node_view(host_node(s->host)), item->event.inode,
+			       s->path + mount.len, sizeof(s->path) - mount.len))
+			item->now = strdup(s->path);
+		host_yield(s->host);
+	}
+}
+
+/* Choose the time at which the walk of the current folder starts.  The lock is held. */
+static enum err find_start(struct search *s)
+{
+	struct view *v = node_view(host_node(s->host));
+	enum err e = ERR_OK;
+
+	s->names = s->delayed.count = 0;
+	s->delayed.oldest_ms = s->request->since_ms;
+	if (s->request->with_delayed)
+		e = changes_find_delayed(v, s->request->since_ms, &s->delayed);
+	s->changed_dirs = recent_dirs(v, s->delayed.oldest_ms);
+	return e;
+}
+
 static enum exits walk_folder(struct search *s, struct folder *f, const char *path,
 			      const char *rest, struct folders_say *say)
 {
@@ -215,8 +329,9 @@ static enum exits walk_folder(struct search *s, struct folder *f, const char *pa
 	s->history_start_ms = MAX(s->history_start_ms, start_ms);
 	if (!e) {
 		hosthistory_lock(f->host);
-		s->changed_dirs = recent_dirs(node_view(host_node(f->host)), s->request->since_ms);
-		e = start_walk(s, &walk, path, rest);
+		e = find_start(s);
+		if (!e)
+			e = start_walk(s, &walk, path, rest);
 		if (!e)
 			e = treewalk_run(&walk, &(struct treewalk_visitor){s, visit_next, NULL});
 		hosthistory_unlock(f->host);
@@ -256,18 +371,19 @@ static enum exits walk_all_folders(struct search *s, struct daemon *d, struct fo
 				    "peerfs status");
 }
 
-bool change_walk_list(struct daemon *d, struct folder *f, const struct device_id *device,
-		      int64_t since_ms, struct change_list *ret)
+static bool list_folder(struct daemon *d, struct folder *f,
+			const struct change_walk_request *request, const struct device_id *device,
+			struct change_list *ret)
 {
-	const struct change_walk_request request = {.device = "", .since_ms = since_ms};
 	auto_free struct search *s = calloc(1, sizeof(*s));
 	struct folders_where where;
 	struct folders_say unused;
 
 	if (!s)
 		return false;
-	s->request = &request;
-	s->devices = (struct person_devices){{*device}, 1};
+	s->request = request;
+	if (device)
+		s->devices = (struct person_devices){{*device}, 1};
 	folders_where(d, f, &where);
 	const char *root = where.dir[0] ? where.dir : f->name;
 	const enum exits x = walk_folder(s, f, root, root + strlen(root), &unused);
@@ -275,6 +391,92 @@ bool change_walk_list(struct daemon *d, struct folder *f, const struct device_id
 	change_list_finish(&s->list);
 	*ret = s->list;
 	return x == EXIT_DONE;
+}
+
+bool change_walk_list(struct daemon *d, struct folder *f, const struct device_id *device,
+		      int64_t since_ms, struct change_list *ret)
+{
+	const struct change_walk_request request = {.device = "", .since_ms = since_ms};
+
+	return list_folder(d, f, &request, device, ret);
+}
+
+struct folder_moves *change_walk_find_moves(struct daemon *d, int64_t since_ms)
+{
+	const struct change_walk_request request = {.since_ms = since_ms - COPY_MS,
+						    .names_max = MOVE_NAMES_MAX};
+	struct folder_moves *moves = folder_moves_new();
+	struct folder *f;
+
+	for (uint32_t i = 0; moves && (f = loop_at(d->loop, i)); loop_put(d->loop, f), i++) {
+		struct change_list list = {};
+		const bool is_complete = tell_has_tree(d, f) &&
+					 list_folder(d, f, &request, NULL, &list) &&
+					 !list.is_truncated;
+
+		if (is_complete && !folder_moves_add(moves, f, &list)) {
+			folder_moves_free(moves);
+			moves = NULL;
+		}
+		change_list_free(&list);
+	}
+	return moves;
+}
+
+/* Give each removed directory the number of its files.  Returns the time of the oldest that has
+ * any, or INT64_MAX. */
+static int64_t count_removed_files(struct search *s)
+{
+	int64_t oldest_ms = INT64_MAX;
+
+	for (struct change_item *item = s->list.items; item < s->list.items + s->list.count;
+	     item++) {
+		if (item->event.kind != CHANGES_REMOVED)
+			continue;
+		item->files =
+			files_of(s, &(struct dir_removal){item->event.inode, item->event.stamp});
+		if (item->files)
+			oldest_ms = MIN(oldest_ms, item->event.time_ms);
+	}
+	return oldest_ms;
+}
+
+/* Find the removed directories that were moved to another folder. */
+static void find_folder_moves(struct search *s, struct daemon *d, int64_t oldest_ms)
+{
+	struct folder *second = loop_at(d->loop, 1);
+
+	if (!second)
+		return;
+	loop_put(d->loop, second);
+	struct folder_moves *moves = change_walk_find_moves(d, oldest_ms);
+
+	for (uint32_t i = 0; moves && i < s->list.count; i++) {
+		struct change_item *item = &s->list.items[i];
+		const struct folder_moves_query query = {item->path, item->author,
+							 item->event.time_ms - REMOVAL_MS,
+							 item->event.time_ms, 1};
+		char *destination = item->files ? folder_moves_find(moves, &query) : NULL;
+
+		if (destination)
+			change_list_note_move(&s->list, item, destination);
+	}
+	folder_moves_free(moves);
+}
+
+static void finish(struct search *s, struct asked *a)
+{
+	change_list_finish(&s->list);
+	const int64_t oldest_ms = count_removed_files(s);
+
+	/* The user of a gateway must not learn of other folders. */
+	if (oldest_ms != INT64_MAX && !field_flag(a->parameters, "protect_settings"))
+		find_folder_moves(s, a->d, oldest_ms);
+	if (!a->folder) /* The walk has seen both halves of each rename. */
+		return;
+	hosthistory_lock(s->host);
+	find_moved(s, (struct bytes){(const uint8_t *)a->path, (size_t)(a->rest - a->path)});
+	hosthistory_unlock(s->host);
 }
 
 /* Find the device of the request among the members of one folder, or of all if only is NULL. */
@@ -330,6 +532,12 @@ static json_t *item_json(const struct change_item *item)
 	tell_put(o, "path", item->path);
 	if (item->to)
 		tell_put(o, "to", item->to);
+	if (item->now)
+		tell_put(o, "now", item->now);
+	if (item->files)
+		field_set_number(o, "files", item->files);
+	if (item->arrived_ms)
+		field_set_signed(o, "arrived_ms", item->arrived_ms);
 	if (item->event.is_auxiliary)
 		field_set_flag(o, "auxiliary", true);
 	return o;
@@ -340,8 +548,9 @@ static json_t *answer_json(struct search *s)
 	json_t *changes = json_array();
 	size_t bytes = 0;
 
-	change_list_finish(&s->list);
 	for (uint32_t i = 0; i < s->list.count && bytes <= ANSWER_BYTES_MAX; i++) {
+		if (s->list.items[i].is_outside)
+			continue;
 		if (s->request->device && !s->list.items[i].event.stamp.inc)
 			continue;
 		json_t *change = item_json(&s->list.items[i]);
@@ -362,8 +571,11 @@ static json_t *answer_json(struct search *s)
 static enum exits on_changes(struct asked *a)
 {
 	const json_t *since = json_object_get(a->parameters, "since_ms");
-	const struct change_walk_request request = {method_text(a, "device"),
-						    json_integer_value(since)};
+	const struct change_walk_request request = {
+		.device = method_text(a, "device"),
+		.since_ms = json_integer_value(since),
+		.with_delayed = true,
+		.joins_removals = !field_flag(a->parameters, "each_file")};
 
 	if (!json_is_integer(since))
 		return method_lacks(a, "since_ms");
@@ -377,8 +589,11 @@ static enum exits on_changes(struct asked *a)
 	if (!x)
 		x = a->folder ? walk_folder(s, a->folder, a->path, a->rest, &a->say)
 			      : walk_all_folders(s, a->d, &a->say);
-	if (!x)
+	if (!x) {
+		finish(s, a);
 		a->result = answer_json(s);
+	}
+	map_free(s->removed_files);
 	change_list_free(&s->list);
 	free(s);
 	return x;

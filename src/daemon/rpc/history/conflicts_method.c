@@ -7,6 +7,7 @@
  */
 #include "daemon/rpc/history/conflicts_method.h"
 #include "codec/manifest.h"
+#include "daemon/rpc/conflict_count.h"
 #include "daemon/rpc/history/git_tips.h"
 #include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/method.h"
@@ -226,6 +227,10 @@ static bool list_conflict(void *arg, struct node *n, const struct conflict *c)
 	add_joined(o, n, &c->s, l->path);
 	l->bad = add_versions(o, n, &c->s, l->path);
 	add_adopted(o, node_view(n), &c->s);
+	json_t *others = conflict_count_others(n, c);
+
+	if (others)
+		field_set(o, "others", others);
 	if (is_edited_twice(l->host, c))
 		field_set_flag(o, "edited_twice", true);
 	json_t *entries = repo ? json_array_get(l->repo_entries, repo->number) : NULL;
@@ -268,6 +273,9 @@ static json_t *describe_repo(struct listing *l, struct host *h, struct git_confl
 	tell_put(o, "path", l->path);
 	field_set_text(o, "kind", "git");
 	field_set_text(o, "what", "git repository changed on several devices");
+	for (size_t i = 0; i < json_array_size(entries); i++)
+		if (!json_object_get(json_array_get(entries, i), "others"))
+			(void)json_object_del(o, "others");
 	field_set(o, "tips", git_tips_describe(h, repo));
 	field_set(o, "entries", json_incref(entries));
 	field_set_flag(o, "needs_repair", repo->needs_repair);

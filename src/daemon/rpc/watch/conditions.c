@@ -9,7 +9,9 @@
 #include "daemon/rpc/watch/conditions.h"
 #include "base/hash.h"
 #include "daemon/rpc/claims/claim_list.h"
+#include "daemon/rpc/conflict_count.h"
 #include "daemon/rpc/history/conflicts_method.h"
+#include "daemon/rpc/history/moved_alerts.h"
 #include "daemon/rpc/tell.h"
 #include "fuse/union/unionfs.h"
 #include "fuse/union/unionfs_rules.h"
@@ -31,6 +33,7 @@ struct scan {
 	struct wr *out;
 	json_t *folders;
 	bool needs_polling;
+	bool has_skipped, takes_all; /* see note_conflict() */
 	struct node_member members[MEMBERS_MAX];
 	char path[PATHS_ENTRY_MAX];
 };
@@ -88,13 +91,14 @@ static void put_device(const struct scan *s, json_t *details, const struct devic
 /* ---- conflicts ---- */
 
 /* A conflict is identified by its directory and name, which stay when its copy gets an inode. */
-static json_t *note_entry(struct scan *s, const struct shown *entry)
+static json_t *note_entry(struct scan *s, const struct shown *entry, bool is_others)
 {
 	uint8_t id[sizeof(entry->at) + NAME_BYTES_MAX];
 
 	memcpy(id, &entry->at, sizeof(entry->at));
 	memcpy(id + sizeof(entry->at), entry->name, entry->name_len);
-	return note(s, "conflict", (struct bytes){id, sizeof(entry->at) + entry->name_len}, 0);
+	return note(s, "conflict", (struct bytes){id, sizeof(entry->at) + entry->name_len},
+		    is_others);
 }
 
 static bool note_conflict(void *scan, struct node *n, const struct conflict *c)
@@ -105,10 +109,18 @@ static bool note_conflict(void *scan, struct node *n, const struct conflict *c)
 	const bool in_git =
 		gitdir_locate(node_view(n), c->s.at, &place) && !node_find(n, place.repo, &repo);
 	const struct shown *entry = in_git ? &repo : &c->s;
-	json_t *details = note_entry(s, entry);
+	json_auto_t *others = conflict_count_others(n, c);
+
+	/* A repository concerns this device if any of its conflicts does, so those come first. */
+	if (in_git && others && !s->takes_all) {
+		s->has_skipped = true;
+		return true;
+	}
+	json_t *details = note_entry(s, entry, others != NULL);
 
 	if (!details)
 		return true;
+	(void)json_object_set(details, "others", others);
 	const enum conflict_kind kind =
 		!in_git && lineage_is_edited_twice(node_view(n), c) ? CONFLICT_CONTENT : c->kind;
 
@@ -127,7 +139,13 @@ static void scan_conflicts(struct scan *s)
 	char prefix[LOCAL_TEXT_MAX + 2];
 	struct bytes key, value;
 
-	if (!host_conflicts(s->folder->host, note_conflict, s) || !s->before)
+	s->has_skipped = s->takes_all = false;
+	enum err e = host_conflicts(s->folder->host, note_conflict, s);
+
+	s->takes_all = true;
+	if (!e && s->has_skipped)
+		e = host_conflicts(s->folder->host, note_conflict, s);
+	if (!e || !s->before)
 		return;
 	(void)snprintf(prefix, sizeof(prefix), "%s/", s->folder->name);
 	key = bytes_text(prefix);
@@ -170,6 +188,8 @@ static void note_event(struct scan *s, struct node *n, const struct alert *event
 		s->needs_polling = true;
 		return;
 	}
+	if (moved_alerts_has(s->folder, event))
+		return;
 	json_t *details = note(s, "alert", BYTES_OF(id), event->kind);
 
 	if (!details)
@@ -268,6 +288,7 @@ static void scan_others(struct scan *s)
 	struct node_keeping keeping;
 	struct node_counts counts;
 
+	moved_alerts_review(s->daemon, s->folder);
 	host_lock(host);
 	node_keeping(host_node(host), &keeping);
 	node_counts(host_node(host), &counts);

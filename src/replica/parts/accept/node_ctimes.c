@@ -18,7 +18,9 @@
 #include "replica/parts/core/tree_state.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/special/repo.h"
+#include "replica/tree/delayed.h"
 #include "replica/tree/rows.h"
+#include "replica/tree/times.h"
 #include "replica/tree/view/facts.h"
 
 #define COMPARED_MAX 64 /* inodes in one call */
@@ -82,6 +84,17 @@ static bool is_arrival(struct tree_state *tree, const struct record *r)
 	return !log_is_own(n->log, r->in.inc, &n->config.device.pub);
 }
 
+/* "changes" lists a change by its arrival too.  A replay knows only the second of that. */
+static enum err note_delay(struct tree_state *tree, const struct record *r)
+{
+	const int64_t ms = tree->step->replaying ? tree->dates.ms : tree->step->wall_ms;
+
+	if (r->kind == REC_ATTR) /* It has no history. */
+		return ERR_OK;
+	return delayed_note(tree->node->kv, (struct stamp){r->t, r->dot.inc},
+			    times_of_record(tree->view, r), ms);
+}
+
 void node_ctimes_applied(void *tree_state, const struct record *r)
 {
 	struct tree_state *tree = tree_state;
@@ -95,6 +108,7 @@ void node_ctimes_applied(void *tree_state, const struct record *r)
 		closes_arrived(n->content, tree->step, r->inode);
 		return;
 	}
+	rows_fail(v, note_delay(tree, r));
 	rows_fail(v, note(n, r->inode, ms, NULL));
 	for (uint32_t k = 0; k < v->touched.count; k++) {
 		const struct spot *s = &v->touched.at[k];

@@ -30,9 +30,14 @@ static bool precedes(uint64_t t, int64_t time_ms, int64_t since_ms)
 	return MAX(hlc_ms(t), time_ms) < since_ms;
 }
 
+static bool is_wanted(const struct changes_query *q, const struct changes_event *event)
+{
+	return event->time_ms >= q->since_ms && (!q->selects || q->selects(q->arg, event));
+}
+
 static void report(const struct changes_query *q, const struct changes_event *event)
 {
-	if (event->time_ms >= q->since_ms)
+	if (is_wanted(q, event))
 		q->found(q->arg, event);
 }
 
@@ -82,7 +87,7 @@ static void report_versions(struct view *v, const struct changes_query *q, const
 	const bool is_creation =
 		(s->start.kind == CHANGES_CREATED || s->start.replaces) &&
 		(!old.h.o.t || old.h.o.t == oldest.t || old.h.o.t == unfinished_t) &&
-		s->start.time_ms >= q->since_ms && inode->born.inc == oldest.dot.inc &&
+		is_wanted(q, &s->start) && inode->born.inc == oldest.dot.inc &&
 		oldest.time_ms - inode->made_ms <= FIRST_VERSION_MS;
 
 	if (oldest.t && !is_creation)
@@ -133,7 +138,7 @@ static void report_stay(struct view *v, const struct changes_query *q, struct st
 	    (!cells_inode(v, s->start.inode, &inode) && !history_inode(v, s->start.inode, &inode)))
 		return;
 	s->start.kind = CHANGES_ADDED;
-	if (changes_is_same_instant(inode.born.t, s->start.stamp.t) ||
+	if (saves_is_same_instant(inode.born.t, s->start.stamp.t) ||
 	    was_named_unwritten(v, &inode, &s->start)) {
 		s->start.kind = CHANGES_CREATED;
 		s->start.stamp.inc = inode.born.inc;
@@ -149,7 +154,7 @@ static void report_stay(struct view *v, const struct changes_query *q, struct st
 static bool continues(const struct stay *later, const struct history_name *row)
 {
 	return inode_equal(later->start.inode, row->inode) &&
-	       changes_is_same_instant(later->start.stamp.t, row->until.t);
+	       saves_is_same_instant(later->start.stamp.t, row->until.t);
 }
 
 /* Return true if a row removes a file from a name that it had already left.  The removal of that
@@ -165,7 +170,7 @@ static bool had_left(struct view *v, struct walk walk, const struct history_name
 /* Return the author of the start of a stay that has ended.  It is known only for a new name. */
 static uint64_t author_of_row(const struct history_name *row)
 {
-	return changes_is_same_instant(row->n.t, row->from_t) ? row->n.inc : 0;
+	return saves_is_same_instant(row->n.t, row->from_t) ? row->n.inc : 0;
 }
 
 static bool is_auxiliary(struct view *v, const struct history_name *row)
@@ -190,7 +195,7 @@ static void report_end(struct view *v, const struct changes_query *q,
 static bool renames_over(const struct stay *later, const struct history_name *row)
 {
 	return !row->moved && later->start.type == row->type && row->type != TYPE_DIR &&
-	       changes_is_same_instant(row->until.t, later->start.stamp.t);
+	       saves_is_same_instant(row->until.t, later->start.stamp.t);
 }
 
 /* Report the stays that ended in one part of a directory.  *later is the stay that followed them,
@@ -256,6 +261,11 @@ static uint64_t author_of_name(struct view *v, const struct past_dir *dir,
 	if (place_lookup(v, dir->at[0], past_name(entry), &showing))
 		return 0;
 	return arrival_of_entry(v, &showing).stamp.inc;
+}
+
+enum err changes_find_delayed(struct view *v, int64_t since_ms, struct delayed *ret)
+{
+	return delayed_load(v->kv, since_ms, ret);
 }
 
 enum err changes_of_name(struct view *v, const struct past_dir *dir, const struct past_entry *entry,

@@ -9,6 +9,7 @@
 #ifndef CHANGES_H
 #define CHANGES_H
 
+#include "replica/tree/delayed.h"
 #include "replica/tree/query/past.h"
 
 enum changes_kind {
@@ -33,18 +34,16 @@ struct changes_event {
 	bool is_temporary;
 };
 
-/* Return true if two records, in this order, may belong to one operation.  Its records have
- * consecutive timestamps. */
-static inline bool changes_is_same_instant(uint64_t earlier_t, uint64_t later_t)
-{
-	return earlier_t <= later_t && later_t - earlier_t <= 16;
-}
-
 struct changes_query {
 	int64_t since_ms;
 	void (*found)(void *arg, const struct changes_event *event); /* must not use the view */
 	void *arg;
+	/* If it is set, only the changes since that time for which it returns true are reported. */
+	bool (*selects)(void *arg, const struct changes_event *event);
 };
+
+/* Find the changes that were made before a time, and have arrived since. */
+enum err changes_find_delayed(struct view *v, int64_t since_ms, struct delayed *ret) MUST_USE;
 
 /* Report the changes of one name in a directory, in no particular order.  entry is the result of a
  * lookup at PAST_NOW.  A file's first version counts as part of its creation.  The temporary files

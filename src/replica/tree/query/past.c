@@ -949,6 +949,7 @@ struct stay { /* of an inode at the name whose versions are listed */
 	const struct history_name *gone; /* NULL: it is there */
 	bool only_shown; /* for past_shown_versions() */
 	uint64_t past_t; /* with only_shown: versions that were replaced before this are left out */
+	bool is_saved_over; /* with only_shown: it ended because another file took the name */
 };
 
 static bool is_left_out(const struct stay *s, const struct history_version *h, bool is_unfinished)
@@ -1007,6 +1008,8 @@ static void list_add(struct view *v, struct past_versions *l, const struct histo
 		p->until_ms = s->gone->until_ms;
 		p->by = s->gone->until.inc;
 	}
+	if (s->is_saved_over && state == PAST_REMOVED && h->h.o.t <= s->until_t)
+		p->state = PAST_REPLACED;
 }
 
 /* List the versions that a device wrote after the removal, and that could not revive the file. */
@@ -1098,7 +1101,8 @@ static void list_with_past(struct view *v, struct past_versions *l, struct stay 
 		struct stay before = {.inode = file->inode,
 				      .until_t = end.until.t,
 				      .gone = &end,
-				      .only_shown = true};
+				      .only_shown = true,
+				      .is_saved_over = true};
 
 		if (k + 1 < earlier.count) {
 			before.past_t = before.from_t = file[1].until.t;
@@ -1108,6 +1112,20 @@ static void list_with_past(struct view *v, struct past_versions *l, struct stay 
 		yield_point(v, 1);
 	}
 	free(earlier.at);
+}
+
+struct heir { /* the file that had a name next; or zeros */
+	struct inode_id inode;
+	uint64_t from_t;
+};
+
+/* Return true if a row's file was removed by a save by rename. */
+static bool is_saved_over(const struct history_name *row, struct heir heir)
+{
+	if (row->moved || inode_none(heir.inode) || inode_equal(heir.inode, row->inode))
+		return false;
+	return saves_is_same_instant(row->until.t, heir.from_t) ||
+	       saves_is_same_instant(heir.from_t, row->until.t);
 }
 
 static void list_file(struct view *v, const struct past_dir *dir, struct bytes name, struct stay *s,
@@ -1136,18 +1154,24 @@ static enum err list_versions(struct view *v, const struct past_dir *dir, struct
 	if (shown_at(v, dir, name, &now) && now.type == TYPE_FILE)
 		list_file(v, dir, name,
 			  &(struct stay){now.inode, now.from_t, UINT64_MAX, now.from_ms, NULL,
-					 only_shown, now.from_t},
+					 only_shown, now.from_t, false},
 			  ret);
 	for (uint32_t k = 0; k < dir->count && name.len <= NAME_BYTES_MAX; k++) {
 		struct walk w = history_names(dir->at[k], name);
+		struct heir heir = {now.inode, now.from_t}, former = {};
 
 		while (ret->count < PAST_VERSIONS_MAX && history_names_next(v, &w, &h)) {
 			const bool is_listed = !only_shown && inode_equal(h.inode, now.inode);
+			/* The removal of a backup ends two stays at once (move_inherit()). */
+			const bool was_saved = only_shown && (is_saved_over(&h, heir) ||
+							      is_saved_over(&h, former));
 
+			former = heir;
+			heir = (struct heir){h.inode, h.from_t};
 			if (h.type == TYPE_FILE && !is_listed)
 				list_file(v, dir, name,
 					  &(struct stay){h.inode, h.from_t, h.until.t, h.from_ms,
-							 &h, only_shown, h.from_t},
+							 &h, only_shown, h.from_t, was_saved},
 					  ret);
 			yield_point(v, 1);
 		}

@@ -16,6 +16,13 @@
 #define SAVES_STEP_MS 60000 /* the longest time between two steps of a save */
 #define SAVES_MERGING "~merging-" /* the device in the name of a merge's temporary file */
 
+/* Return true if two records, in this order, may belong to one operation.  Its records have
+ * consecutive timestamps. */
+static inline bool saves_is_same_instant(uint64_t earlier_t, uint64_t later_t)
+{
+	return earlier_t <= later_t && later_t - earlier_t <= 16;
+}
+
 /*
  * Return true if a version is a fragment: it was committed while the writer that had created or
  * truncated the file still had it open, and that writer went on or was stopped by a crash.  The
