@@ -71,7 +71,7 @@ def peers_and_the_page_show_who_is_behind(make):
         browser.resize(PHONE, 800)
         browser.open(server.url)
         browser.activate("Devices: computers and the recovery paper")
-        shows(browser, ".group > h2", ["bob", "cat", "Connections"])
+        shows(browser, ".group > h2", ["bob", "cat", "Recovery", "Connections"])
         shows(browser, ".computer .badge.warning", ["behind"])
         browser.wait_for("Has all changes known here. It may have work that it has not sent.")
         look(browser, "behind")
