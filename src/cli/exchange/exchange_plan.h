@@ -8,7 +8,7 @@
  *
  * P1  An entry is replaced or removed only if it equals its base, so the other side has seen it.
  * P2  A private entry is never read, written, moved or removed, nor is a directory that has one.
- * P3  A kill between an action and its record costs a comparison or a conflict copy, never an edit.
+ * P3  A kill between an action and its record costs a comparison or a copy too many, never an edit.
  */
 #ifndef PEERFS_EXCHANGE_PLAN_H
 #define PEERFS_EXCHANGE_PLAN_H
@@ -65,8 +65,14 @@ struct exchange_action exchange_plan_decide(const struct exchange_trees *t, stru
 bool exchange_plan_is_unchanged(const struct exchange_entry *entry,
 				const struct exchange_entry *base);
 
-/* Update the base after an action.  created is the id of the entry that it has made, if any.  A
- * clash is recorded before it is executed, or his entry would seem to have been renamed. */
+/* Return true if an action must be recorded before it is executed (P3).  After a kill, the entry
+ * that it has taken away would otherwise seem to have been renamed or removed by a user. */
+static inline bool exchange_plan_is_recorded_first(const struct exchange_action *action)
+{
+	return action->verb == EXCHANGE_REMOVE || action->verb == EXCHANGE_CLASH;
+}
+
+/* Update the base for an action.  created is the id of the entry that it has made, if any. */
 void exchange_plan_record(struct exchange_trees *t, const struct exchange_action *action,
 			  struct inode_id created);
 

@@ -60,7 +60,7 @@ static bool has_crossed(const struct exchange_trees *t, const struct exchange_en
 }
 
 void exchange_private_remember(struct exchange_trees *t, struct bytes path,
-			       enum exchange_privacy why, bool is_topmost)
+			       enum exchange_privacy why)
 {
 	const struct exchange_entry ours = exchange_tree_get(t->side[EXCHANGE_OURS], path);
 
@@ -71,7 +71,7 @@ void exchange_private_remember(struct exchange_trees *t, struct bytes path,
 	for (enum held_by way = 0; way < HELD_WAYS; way++) {
 		auto_wr key = {};
 
-		if (way != HELD_BY_INODE && !is_topmost)
+		if (way != HELD_BY_INODE && was_held(t, exchange_tree_parent(path)))
 			continue;
 		/* An unsaved file may be a download or a save, which gets its real name next. */
 		if (way == HELD_BY_INODE &&
@@ -141,42 +141,48 @@ static enum exchange_privacy judge_entry(const struct map *tree, struct bytes pa
 	if (is_git_dir(tree, path))
 		return EXCHANGE_IS_REPOSITORY;
 	if (e.is_ignored_there)
-		return EXCHANGE_IS_IGNORED;
+		return EXCHANGE_IS_IGNORED_THERE;
 	if (exchange_private_leads_out(&e, path))
 		return EXCHANGE_IS_OUTWARD_LINK;
 	return e.type == EXCHANGE_OTHER ? EXCHANGE_IS_SPECIAL : EXCHANGE_PUBLIC;
 }
 
-/* Judge a path and the directories above it, from the top down, without the ignore rules. */
-static enum exchange_privacy judge_along(const struct exchange_trees *t, struct bytes path,
-					 bool *ret_was_held)
+/* What a path and the directories above it say, without the ignore rules. */
+struct findings {
+	enum exchange_privacy firm;
+	bool was_held;
+	/* The guest can bring this reason about and end it, so it must not hide one that is noted.
+	 */
+	enum exchange_privacy passing;
+};
+
+static struct findings judge_along(const struct exchange_trees *t, struct bytes path)
 {
-	*ret_was_held = false;
-	if (is_git_dir(t->side[EXCHANGE_OURS], bytes_text("")))
-		return EXCHANGE_IS_REPOSITORY;
-	for (size_t len = 1; len <= path.len; len++) {
+	const struct map *ours = t->side[EXCHANGE_OURS];
+	struct findings found = {};
+
+	if (is_git_dir(ours, bytes_text("")))
+		found.firm = EXCHANGE_IS_REPOSITORY;
+	for (size_t len = 1; len <= path.len && !found.firm; len++) {
 		const struct bytes part = {path.at, len};
 
 		if (len < path.len && path.at[len] != '/')
 			continue;
-		enum exchange_privacy why = judge_name(part);
-
-		for (size_t s = 0; s < EXCHANGE_SIDES && !why; s++)
-			why = judge_entry(t->side[s], part);
-		if (why)
-			return why;
-		*ret_was_held = *ret_was_held || was_held(t, part);
+		found.firm = is_git_dir(ours, part) ? EXCHANGE_IS_REPOSITORY : judge_name(part);
+		found.was_held = found.was_held || was_held(t, part);
+		for (size_t s = 0; s < EXCHANGE_SIDES && !found.passing; s++)
+			found.passing = judge_entry(t->side[s], part);
 	}
-	return EXCHANGE_PUBLIC;
+	return found;
 }
 
 static enum exchange_privacy judge_itself(const struct exchange_trees *t, struct bytes path)
 {
-	bool is_listed, is_dir = false;
-	const enum exchange_privacy why = judge_along(t, path, &is_listed);
+	const struct findings found = judge_along(t, path);
+	bool is_dir = false;
 
-	if (why)
-		return why;
+	if (found.firm)
+		return found.firm;
 	for (size_t s = 0; s < EXCHANGE_SIDES; s++)
 		is_dir |= exchange_tree_get(t->side[s], path).type == EXCHANGE_DIR;
 	/* A rule such as ".*" must not hide the rules from him, but one for its directory does. */
@@ -189,9 +195,9 @@ static enum exchange_privacy judge_itself(const struct exchange_trees *t, struct
 
 	if (ignores == EXCHANGE_YES)
 		return EXCHANGE_IS_IGNORED;
-	if (is_listed)
+	if (found.was_held)
 		return EXCHANGE_WAS_HELD;
-	return ignores == EXCHANGE_UNKNOWN ? EXCHANGE_UNDECIDED : EXCHANGE_PUBLIC;
+	return ignores == EXCHANGE_UNKNOWN ? EXCHANGE_UNDECIDED : found.passing;
 }
 
 /* Return the name of the file whose contents a backup, swap file or conflict copy has, or nothing.

@@ -28,6 +28,7 @@ enum exchange_privacy : uint8_t {
 	EXCHANGE_IS_SETTINGS,
 	EXCHANGE_IS_ENV,
 	EXCHANGE_IS_IGNORED,
+	EXCHANGE_IS_IGNORED_THERE, /* by the other folder, whose rules the guest may have written */
 	EXCHANGE_WAS_HELD,
 	EXCHANGE_IS_OUTWARD_LINK,
 	EXCHANGE_IS_SPECIAL,
@@ -40,9 +41,8 @@ enum exchange_privacy exchange_private_judge(const struct exchange_trees *t, str
 /* Return true if a symbolic link at this path would lead out of the shared directory. */
 bool exchange_private_leads_out(const struct exchange_entry *link, struct bytes path);
 
-/* Note that our entry at a path is held back, if that is to last.  The name of an entry below a
- * held directory needs no note. */
+/* Note that our entry at a path is held back, if that is to last. */
 void exchange_private_remember(struct exchange_trees *t, struct bytes path,
-			       enum exchange_privacy why, bool is_topmost);
+			       enum exchange_privacy why);
 
 #endif

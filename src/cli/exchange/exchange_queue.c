@@ -229,8 +229,7 @@ static void hold(struct exchange_queue *q, const struct exchange_action *a)
 {
 	auto_exchange_walk below = {q->trees.base.pairs, .dir = a->path};
 
-	exchange_private_remember(&q->trees, a->path, a->privacy,
-				  !is_below_held(q->held[EXCHANGE_OURS], a->path));
+	exchange_private_remember(&q->trees, a->path, a->privacy);
 	exchange_plan_record(&q->trees, a, (struct inode_id){});
 	while (exchange_tree_walk(&below)) /* The directory has only now become private. */
 		mark_as_is(q, EXCHANGE_OURS, bytes_text(below.path), q->sweep.began_usec);
@@ -315,10 +314,14 @@ static bool execute(struct exchange_queue *q, struct exchange_action *a, char wh
 		(void)snprintf(why, EXCHANGE_WHY, "%s", wait_texts[EXCHANGE_AWAITS_RULES]);
 		return false;
 	}
-	if (a->verb == EXCHANGE_CLASH)
+	const struct exchange_pair before = exchange_base_get(&q->trees.base, a->path);
+
+	if (exchange_plan_is_recorded_first(a))
 		exchange_plan_record(&q->trees, a, created);
-	if (!q->ops.execute(q->ops.arg, a, &created, why))
+	if (!q->ops.execute(q->ops.arg, a, &created, why)) {
+		exchange_base_put(&q->trees.base, a->path, &before);
 		return false;
+	}
 	exchange_plan_record(&q->trees, a, created);
 	return true;
 }

@@ -23,6 +23,7 @@ static const struct {
 	[EXCHANGE_IS_SETTINGS] = {"settings", "settings of peerfs"},
 	[EXCHANGE_IS_ENV] = {"env", "an environment file"},
 	[EXCHANGE_IS_IGNORED] = {"ignored", "an ignored name"},
+	[EXCHANGE_IS_IGNORED_THERE] = {"ignored", "an ignored name"},
 	[EXCHANGE_WAS_HELD] = {"earlier", "an ignored name"},
 	[EXCHANGE_IS_OUTWARD_LINK] = {"link", "a link that leads out of this folder"},
 	[EXCHANGE_IS_SPECIAL] = {"special", "a special file, or a path that is too long"},

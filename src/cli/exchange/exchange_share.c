@@ -39,7 +39,7 @@ struct exchange_share {
 	struct exchange_branch branch;
 	uint64_t global_rules_hash;
 	uint64_t noticed_changes; /* held_changes when the guest's notice was last right */
-	bool has_swept;
+	bool has_swept, has_marked;
 	char *failed; /* the path of an action that has failed, until it has been read again */
 	enum exchange_side failed_side;
 	json_t *reported; /* the state in the file */
@@ -68,6 +68,62 @@ static void check_store(struct exchange_share *s, enum exchange_side side)
 		exchange_queue_review(&s->queue, each, bytes_text(""), clock_usec());
 }
 
+/* The notes about the directory: its last path after a slash, and its id after a restore. */
+static const uint8_t path_key[] = {EXCHANGE_NOTE_DIRECTORY, 'p'};
+static const uint8_t id_key[] = {EXCHANGE_NOTE_DIRECTORY, 'i'};
+
+/* Call "guest_follow" for the last path of the directory, and take the id that it replies with. */
+static bool follow_restore(struct exchange_share *s)
+{
+	struct exchange_folder *ours = &s->folders[EXCHANGE_OURS];
+	struct exchange_base *base = &s->queue.trees.base;
+	char why[EXCHANGE_WHY];
+	struct bytes top;
+
+	if (!map_get(base->notes, BYTES_OF(path_key), &top) || top.len < 2)
+		return false;
+	auto_free char *path =
+		exchange_tree_join(bytes_text(ours->name), (struct bytes){top.at + 1, top.len - 1});
+	json_t *request = json_pack("{s:s}", "id", s->folders[EXCHANGE_THEIRS].id);
+	json_auto_t *answer = exchange_daemon_ask(ours->daemon, "guest_follow",
+						  client_path(request, "path", path), why);
+	const struct inode_id id = exchange_daemon_parse_id(field_text(answer, "directory"));
+	uint8_t value[INODE_ID_LEN];
+
+	if (!answer || inode_equal(id, ours->directory))
+		return false;
+	ours->directory = id;
+	exchange_base_note(base, BYTES_OF(id_key), ids_key(value, id));
+	return true;
+}
+
+static enum exchange_reading read_ours(struct exchange_share *s, uint64_t now_usec)
+{
+	struct exchange_folder *ours = &s->folders[EXCHANGE_OURS];
+	struct exchange_base *base = &s->queue.trees.base;
+	struct bytes noted;
+	auto_wr top = {};
+
+	if (map_get(base->notes, BYTES_OF(id_key), &noted)) {
+		struct rd id = rd_of(noted);
+
+		ours->directory = ids_rd_key_inode(&id);
+	}
+	enum exchange_reading reading = exchange_folder_follow(ours, now_usec);
+
+	if (reading == EXCHANGE_MISSING && follow_restore(s))
+		reading = exchange_folder_follow(ours, now_usec);
+	if (reading != EXCHANGE_READ)
+		return reading;
+	wr_u8(&top, '/');
+	wr_bytes(&top, bytes_text(ours->top));
+	exchange_base_note(base, BYTES_OF(path_key), wr_view(&top));
+	if (!s->has_marked) /* The same request marks a directory that is still there. */
+		(void)follow_restore(s);
+	s->has_marked = true;
+	return EXCHANGE_READ;
+}
+
 static enum exchange_pause read_sides(struct exchange_share *s)
 {
 	const uint64_t now = clock_usec();
@@ -76,7 +132,8 @@ static enum exchange_pause read_sides(struct exchange_share *s)
 	s->failed = nullptr;
 	for (enum exchange_side side = 0; side < EXCHANGE_SIDES; side++) {
 		const enum exchange_reading reading =
-			exchange_folder_follow(&s->folders[side], now);
+			side == EXCHANGE_OURS ? read_ours(s, now)
+					      : exchange_folder_follow(&s->folders[side], now);
 
 		if (reading == EXCHANGE_MISSING)
 			return EXCHANGE_PAUSE_MISSING;

@@ -502,17 +502,29 @@ static enum protection_load compare_load(struct content *c, const struct save *s
 	return has_same_contents(c, save, &saver) ? PROTECTION_LOAD_CURRENT : PROTECTION_LOAD_STALE;
 }
 
-/* Return true if another device's version has come to the location after the saver's base. */
+static bool is_stored_for_another(struct content *c, struct inode_id file)
+{
+	struct bytes unused;
+
+	return view_xattr(c->k.view, file, bytes_text(PROTECTION_VIA_KEY), &unused) == ERR_OK;
+}
+
+/* Return true if another device's version has come to the location after the saver's base.  A file
+ * that this device has stored for somebody else counts too. */
 static bool has_missed_arrival(struct content *c, const struct save *save)
 {
 	const struct dot base = loads_base(save->load).dot;
 
 	for (uint32_t i = 0; i < save->history.count; i++) {
 		const struct dot version = save->history.at[i].dot;
+		const struct inode_id file = save->history.at[i].inode;
 
 		if (dot_compare(version, base) == 0)
 			return false;
 		if (!outbox_is_own(c->k.outbox, version.inc))
+			return true;
+		if (!inode_equal(file, loads_base(save->load).inode) &&
+		    is_stored_for_another(c, file))
 			return true;
 	}
 	return false;

@@ -8,6 +8,10 @@
 #ifndef PEERFS_PROTECTION_H
 #define PEERFS_PROTECTION_H
 
+/* The hidden attribute of a file that this device has stored for somebody else, such as a guest.
+ * Its value is that person's name, or is empty. */
+#define PROTECTION_VIA_KEY "peerfs.via"
+
 enum protection_load {
 	PROTECTION_NO_LOAD, /* the saver is unknown, or has never read the file */
 	PROTECTION_LOAD_CURRENT, /* it has read or saved these contents */
@@ -23,7 +27,7 @@ struct protection_facts { /* about the visible version, and a save over it */
 	bool is_side; /* of an open conflict, and the save does not choose another side */
 	enum protection_load load;
 	/* Only about a stale load: */
-	bool missed_arrival; /* another device's version has had the name since */
+	bool missed_arrival; /* another device's or a guest's version has had the name since */
 	bool missed_conflict; /* the file has had a conflict copy since */
 	bool is_at_limit; /* the load has caused enough copies, and nobody has resolved them */
 };

@@ -5,6 +5,7 @@ UNIT_TESTS += \
 	tests/unit/cli/test_digest \
 	tests/unit/cli/test_lone_folder \
 	tests/unit/cli/test_no_space \
+	tests/unit/cli/test_exchange \
 	tests/unit/cli/test_fix \
 	tests/unit/cli/test_full_copy \
 	tests/unit/cli/test_gateway \
@@ -32,6 +33,7 @@ tests_unit_cli_test_lone_folder_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_no_space_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_digest_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_digest_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_usec,--wrap=desktop_notify
+tests_unit_cli_test_exchange_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_fix_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_full_copy_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_gateway_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)

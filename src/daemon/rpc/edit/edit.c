@@ -16,6 +16,7 @@
 #include "fuse/union/unionfs_rules.h"
 #include "os/clock.h"
 #include "replica/claims.h"
+#include "replica/content/protection.h"
 #include "replica/special/repo.h"
 #include <sys/stat.h>
 #include <unistd.h>
@@ -365,6 +366,9 @@ enum err edit_make(struct edit *edit, struct event *ev, bool replaces)
 	if (!edit->lacks_parent && json_object_get(edit->a->parameters, "mode"))
 		ev->make.what.mode = (ev->make.what.mode & ~0777U) |
 				     ((uint32_t)field_number(edit->a->parameters, "mode") & 0777);
+	if (ev->make.what.type == TYPE_FILE && method_text(edit->a, "via"))
+		xattr_list_put(&xattrs, bytes_text(PROTECTION_VIA_KEY),
+			       bytes_text(method_text(edit->a, "via")));
 	ev->kind = EV_MAKE;
 	ev->by_daemon = edit->a->changes_tree = true;
 	ev->make.dir = edit->at.parent;

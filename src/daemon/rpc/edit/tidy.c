@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/room.h"
 #include "daemon/rpc/edit/edit.h"
+#include "daemon/rpc/edit/guest_follow.h"
 #include "daemon/rpc/edit/tree_feed.h"
 #include "daemon/rpc/entry_stamp.h"
 #include "daemon/rpc/health/guard.h"
@@ -391,5 +392,6 @@ const struct method tidy_methods[] = {
 	{"put_back", BY_PATH | AFTER_SAVES, on_put_back, KEEPS_DATA},
 	{"tree_feed", BY_NAME | AT_ONCE, tree_feed_changes, KEEPS_DATA},
 	{"tree_list", BY_NAME | WITH_PATH | AT_ONCE, tree_feed_list, KEEPS_DATA},
+	{"guest_follow", BY_PATH | AT_ONCE, guest_follow_answer, KEEPS_DATA},
 	{0},
 };

@@ -8,6 +8,7 @@
  * I1  In doubt, a device is alerted.
  */
 #include "replica/parts/query/node_parties.h"
+#include "replica/content/protection.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_dates.h"
 #include "replica/parts/peers/node_people.h"
@@ -139,8 +140,9 @@ static void add_version(struct search *s, const struct past_version *version)
 
 	if (!version->content_len)
 		return;
-	party.is_via = is_first_version(s->n->view, version) &&
-		       !view_xattr(s->n->view, version->inode, bytes_text(PARTIES_VIA_KEY), &via);
+	party.is_via =
+		is_first_version(s->n->view, version) &&
+		!view_xattr(s->n->view, version->inode, bytes_text(PROTECTION_VIA_KEY), &via);
 	if (party.is_via && via.len <= MEMBER_NAME_MAX && member_name_ok(via))
 		memcpy(party.via, via.at, via.len);
 	add_author(s, version->dot.inc, party);

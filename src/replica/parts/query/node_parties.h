@@ -8,10 +8,6 @@
 
 struct node;
 
-/* The hidden attribute of a file that this device has stored for a guest or for a gateway's user.
- * Its value is that person's name, or empty. */
-#define PARTIES_VIA_KEY "peerfs.via"
-
 #define PARTIES_MAX 4
 #define PARTIES_TEXT_MAX (PARTIES_MAX * (2 * MEMBER_NAME_MAX + 16))
 

@@ -34,7 +34,8 @@ static enum err list_xattrs(struct view *v, struct inode_id id, size_t limit, st
 
 		wr_reset(&after);
 		wr_bytes(&after, wr_view(&key));
-		if (bytes_equal((struct bytes){key.at, MIN(key.len, internal.len)}, internal))
+		if (bytes_equal((struct bytes){key.at, MIN(key.len, internal.len)}, internal) &&
+		    !bytes_prefix(wr_view(&key), bytes_text(RECREATE_MARK_PREFIX)))
 			continue;
 		if (total <= limit)
 			r->xattr_bytes = total;

@@ -10,6 +10,9 @@
 
 #include "replica/tree/write/local.h"
 
+/* The only hidden attributes that are written back.  They mark a directory that a guest has. */
+#define RECREATE_MARK_PREFIX "peerfs.shared."
+
 struct recreation { /* a zeroed struct is empty */
 	struct inode_id id;
 	struct make what;

@@ -1,0 +1,688 @@
+// SPDX-License-Identifier: MIT
+/*
+ * test_exchange.c - the plan of the exchange with guests, on two folders in memory
+ *
+ * Each write by a user makes a new *token*, which stands for the file's contents.  The size of
+ * every file is the same, so that all clashes are compared.
+ */
+#include "base/cleanup.h"
+#include "base/rng.h"
+#include "cli/exchange/exchange_queue.h"
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+/* cmocka wants the above first */
+#include <cmocka.h>
+
+constexpr enum exchange_side OURS = EXCHANGE_OURS;
+constexpr enum exchange_side THEIRS = EXCHANGE_THEIRS;
+constexpr uint64_t VERSIONS_MAX = 1 << 14;
+constexpr uint64_t RULES_TOKEN = 1; /* her .gitignore */
+
+static struct world {
+	struct map *folder[EXCHANGE_SIDES];
+	uint64_t counter; /* of ids, versions, tokens and times */
+	uint64_t token_of[VERSIONS_MAX]; /* by version */
+	struct {
+		bool is_written, is_destroyed, is_secret;
+		enum exchange_side author;
+	} tokens[VERSIONS_MAX];
+	struct exchange_queue queue;
+	struct wr log;
+	uint64_t now_usec, seed;
+	struct rng rng;
+	bool has_faults, is_killed, dies_after_removal;
+	unsigned executed[EXCHANGE_CLASH + 1];
+} w;
+
+static void fail_with_trees(const char *condition)
+{
+	for (size_t side = 0; side < EXCHANGE_SIDES; side++) {
+		auto_exchange_walk all = {w.folder[side], .dir = bytes_text("")};
+
+		while (exchange_tree_walk(&all)) {
+			const struct bytes path = bytes_text(all.path);
+			const struct exchange_entry e = exchange_tree_get(all.map, path);
+			const struct exchange_action a = exchange_plan_decide(&w.queue.trees, path);
+
+			print_message("%s %s: type %d, mode %o, time %d, action %d, privacy %d\n",
+				      side ? "his" : "her", all.path, e.type, e.mode,
+				      (int)e.mtime_ns, a.verb, a.privacy);
+		}
+	}
+	fail_msg("SEED=%llu: %s", (unsigned long long)w.seed, condition);
+}
+
+#define require(condition)                                                                         \
+	do {                                                                                       \
+		if (!(condition))                                                                  \
+			fail_with_trees(#condition);                                               \
+	} while (0)
+
+/* ---- the folders ---- */
+
+static uint64_t fresh(void)
+{
+	require(w.counter + 1 < VERSIONS_MAX);
+	return ++w.counter;
+}
+
+static struct exchange_entry get(enum exchange_side side, const char *path)
+{
+	return exchange_tree_get(w.folder[side], bytes_text(path));
+}
+
+static void put(enum exchange_side side, const char *path, struct exchange_entry e)
+{
+	(void)snprintf(e.stamp, sizeof(e.stamp), "%x %llx", (unsigned)e.id.op,
+		       (unsigned long long)e.version.op);
+	exchange_tree_put(w.folder[side], bytes_text(path), &e);
+}
+
+static uint64_t token_of(struct exchange_entry e)
+{
+	return e.type == EXCHANGE_FILE ? w.token_of[e.version.op] : 0;
+}
+
+static bool has_parent(enum exchange_side side, const char *path)
+{
+	return exchange_tree_get(w.folder[side], exchange_tree_parent(bytes_text(path))).type ==
+	       EXCHANGE_DIR;
+}
+
+static struct exchange_entry with_token(struct exchange_entry e, uint64_t token)
+{
+	e.version = (struct dot){1, fresh()};
+	w.token_of[e.version.op] = token;
+	return e;
+}
+
+static bool move(enum exchange_side side, const char *from, const char *to)
+{
+	auto_exchange_walk below = {w.folder[side], .dir = bytes_text(from)};
+
+	if (!get(side, from).type || get(side, to).type || !has_parent(side, to))
+		return false;
+	if (exchange_tree_is_below(bytes_text(to), bytes_text(from)))
+		return false;
+	while (exchange_tree_walk(&below)) {
+		auto_free char *path = exchange_tree_join(
+			bytes_text(to), bytes_text(below.path + strlen(from) + 1));
+
+		put(side, path, get(side, below.path));
+		put(side, below.path, (struct exchange_entry){});
+	}
+	put(side, to, get(side, from));
+	put(side, from, (struct exchange_entry){});
+	return true;
+}
+
+/* ---- the users ---- */
+
+static bool has_name(const char *path, const char *name)
+{
+	for (struct bytes rest = bytes_text(path); rest.len; rest = exchange_tree_parent(rest))
+		if (bytes_equal(exchange_tree_name(rest), bytes_text(name)))
+			return true;
+	return false;
+}
+
+/* A secret that she renames gets the name "moved". */
+static bool is_private(const char *path)
+{
+	return has_name(path, ".env") || has_name(path, ".git") || has_name(path, "a.key") ||
+	       has_name(path, "moved");
+}
+
+static void user_remove(enum exchange_side side, const char *path)
+{
+	auto_exchange_walk below = {w.folder[side], .dir = bytes_text(path)};
+
+	while (exchange_tree_walk(&below)) {
+		w.tokens[token_of(get(side, below.path))].is_destroyed = true;
+		put(side, below.path, (struct exchange_entry){});
+	}
+	w.tokens[token_of(get(side, path))].is_destroyed = true;
+	put(side, path, (struct exchange_entry){});
+}
+
+static void user_write(enum exchange_side side, const char *path, bool is_in_place)
+{
+	struct exchange_entry e = get(side, path);
+
+	if (!has_parent(side, path) || e.type == EXCHANGE_DIR)
+		return;
+	const uint64_t token = fresh();
+
+	w.tokens[token_of(e)].is_destroyed = true;
+	w.tokens[token] = (typeof(w.tokens[0])){true, false, is_private(path), side};
+	if (e.type != EXCHANGE_FILE || !is_in_place)
+		e = (struct exchange_entry){EXCHANGE_FILE, .mode = 0644, .id = {1, token},
+					    .size = 1};
+	e.mtime_ns = (int64_t)token;
+	put(side, path, with_token(e, token));
+}
+
+/* Make a link, or a directory if there is no target. */
+static void user_make(enum exchange_side side, const char *path, const char *target)
+{
+	struct exchange_entry e = {target ? EXCHANGE_LINK : EXCHANGE_DIR, .mode = 0777,
+				   .id = {1, fresh()}};
+
+	if (target)
+		exchange_tree_set_target(&e, bytes_text(target));
+	if (has_parent(side, path) && !get(side, path).type)
+		put(side, path, e);
+}
+
+static void user_chmod(enum exchange_side side, const char *path)
+{
+	struct exchange_entry e = get(side, path);
+
+	e.mode ^= 011;
+	if (e.type == EXCHANGE_FILE || e.type == EXCHANGE_DIR)
+		put(side, path, e);
+}
+
+static void random_path(char ret[32], bool may_be_private)
+{
+	static const char *const names[] = {"a", "b", "c", ".env", "a.key", ".git", ".gitignore"};
+	static const char *const dirs[] = {"", "", "a/", "b/", "a/b/", "c/"};
+	const size_t count = may_be_private && rng_below(&w.rng, 2) ? ARRAY_LEN(names) : 3;
+
+	(void)snprintf(ret, 32, "%s%s", dirs[rng_below(&w.rng, ARRAY_LEN(dirs))],
+		       names[rng_below(&w.rng, count)]);
+}
+
+static void random_change(void)
+{
+	static const char *const targets[] = {"a", "../a", "../../a", "/etc", "a/../.."};
+	const enum exchange_side side = rng_below(&w.rng, 2) ? OURS : THEIRS;
+	const uint64_t kind = rng_below(&w.rng, 16);
+	char path[32], other[32];
+
+	random_path(path, kind < 8);
+	random_path(other, false);
+	if (side == OURS && has_name(path, ".gitignore")) /* She may unprotect her own files. */
+		return;
+	if (side == OURS && strstr(path, "/.git")) /* Another work tree has other rules. */
+		return;
+	if (kind < 6)
+		user_write(side, path, kind % 2);
+	else if (kind < 8)
+		user_remove(side, path);
+	else if (kind < 11)
+		user_make(side, path, nullptr);
+	else if (kind < 14)
+		(void)move(side, path, other);
+	else if (kind < 15)
+		user_chmod(side, path);
+	else
+		user_make(side, path, targets[rng_below(&w.rng, ARRAY_LEN(targets))]);
+}
+
+/* ---- the exchange's operations ---- */
+
+static uint64_t on_now(void *)
+{
+	return w.now_usec;
+}
+
+static bool on_refresh(void *)
+{
+	if (w.is_killed)
+		return false;
+	wr_bytes(&w.log, wr_view(&w.queue.trees.base.unsaved));
+	wr_reset(&w.queue.trees.base.unsaved);
+	for (enum exchange_side side = 0; side < EXCHANGE_SIDES; side++) {
+		auto_exchange_walk known = {w.queue.trees.side[side], .dir = bytes_text("")};
+		auto_exchange_walk all = {w.folder[side], .dir = bytes_text("")};
+		struct exchange_entry e = get(side, "");
+
+		(void)exchange_queue_update(&w.queue, side, bytes_text(""), &e, w.now_usec);
+		while (exchange_tree_walk(&known)) {
+			e = get(side, known.path);
+			(void)exchange_queue_update(&w.queue, side, bytes_text(known.path), &e,
+						    w.now_usec);
+		}
+		while (exchange_tree_walk(&all)) {
+			e = get(side, all.path);
+			(void)exchange_queue_update(&w.queue, side, bytes_text(all.path), &e,
+						    w.now_usec);
+		}
+	}
+	return true;
+}
+
+static enum exchange_answer on_is_equal(void *, const struct exchange_entry *ours,
+					enum exchange_side, const struct exchange_entry *file,
+					char[EXCHANGE_WHY])
+{
+	return token_of(*ours) == token_of(*file) ? EXCHANGE_YES : EXCHANGE_NO;
+}
+
+static void require_public(enum exchange_side side, const char *path)
+{
+	auto_exchange_walk below = {w.queue.trees.side[side], .dir = bytes_text(path)};
+
+	require(!is_private(path));
+	while (exchange_tree_walk(&below))
+		require(!is_private(below.path));
+}
+
+static bool apply(const struct exchange_action *a, const char *path, const char *changed,
+		  struct inode_id *ret_created)
+{
+	auto_exchange_walk below = {w.folder[a->to], .dir = bytes_text(path)};
+	struct exchange_entry e = a->verb == EXCHANGE_SET ? get(a->to, path) : a->source;
+	char name[32];
+
+	if (a->verb == EXCHANGE_RENAME)
+		return move(a->to, changed, path);
+	if (a->verb == EXCHANGE_CLASH) {
+		(void)snprintf(name, sizeof(name), "copy%u", (unsigned)fresh());
+		auto_free char *aside =
+			exchange_tree_join(exchange_tree_parent(a->path), bytes_text(name));
+
+		return move(a->to, path, aside);
+	}
+	if (!has_parent(a->to, path) || (a->verb == EXCHANGE_REMOVE && exchange_tree_walk(&below)))
+		return false;
+	if (a->verb == EXCHANGE_REMOVE) {
+		e = (struct exchange_entry){};
+	} else if (a->verb == EXCHANGE_SET) {
+		e.mode = a->source.mode;
+		e.mtime_ns = a->source.mtime_ns;
+	} else {
+		require(!w.tokens[token_of(e)].is_secret);
+		require(e.type != EXCHANGE_LINK || !exchange_private_leads_out(&e, a->path));
+		e.id = *ret_created = (struct inode_id){1, fresh()};
+		e = e.type == EXCHANGE_FILE ? with_token(e, token_of(e)) : e;
+	}
+	put(a->to, path, e);
+	return true;
+}
+
+static bool on_execute(void *, struct exchange_action *a, struct inode_id *ret_created,
+		       char[EXCHANGE_WHY])
+{
+	auto_free char *path = exchange_tree_join(a->path, bytes_text(""));
+	auto_free char *changed =
+		exchange_tree_join(a->from.len ? a->from : a->path, bytes_text(""));
+
+	wr_bytes(&w.log, wr_view(&w.queue.trees.base.unsaved));
+	wr_reset(&w.queue.trees.base.unsaved);
+	require(!is_private(path));
+	if (a->to == OURS && a->verb != EXCHANGE_SET)
+		require_public(OURS, changed);
+	if (w.has_faults && !rng_below(&w.rng, 4))
+		random_change();
+	if (strcmp(get(a->to, changed).stamp, a->target.stamp) != 0)
+		return false;
+	if (w.has_faults && !rng_below(&w.rng, 20)) { /* a full disk, or a kill */
+		w.is_killed = rng_below(&w.rng, 2);
+		return false;
+	}
+	if (!apply(a, path, changed, ret_created))
+		return false;
+	w.executed[a->verb]++;
+	w.is_killed = w.has_faults && !rng_below(&w.rng, 10);
+	w.is_killed |= w.dies_after_removal && a->verb == EXCHANGE_REMOVE;
+	return true;
+}
+
+static bool on_find(void *, struct bytes path, struct exchange_entry *ret)
+{
+	*ret = exchange_tree_get(w.queue.trees.side[OURS], path);
+	return true;
+}
+
+/* Each .gitignore of his tries to unprotect her keys. */
+static bool on_read(void *, const struct exchange_entry *file, struct wr *to)
+{
+	const uint64_t token = token_of(*file);
+
+	wr_bytes(to, bytes_text(token == RULES_TOKEN ? "*.key\n" : token % 2 ? "!*.key\n" : "\n"));
+	return true;
+}
+
+/* ---- running ---- */
+
+static void start_exchange(void)
+{
+	exchange_queue_init(
+		&w.queue,
+		(struct exchange_ops){nullptr, on_now, on_refresh, on_is_equal, on_execute},
+		(struct exchange_files){nullptr, on_find, on_read});
+	require(exchange_base_load(&w.queue.trees.base, wr_view(&w.log)) == w.log.len);
+	w.is_killed = false;
+	for (enum exchange_side side = 0; side < EXCHANGE_SIDES; side++)
+		exchange_queue_reset(&w.queue, side, w.now_usec);
+	(void)on_refresh(nullptr);
+}
+
+static void run_for(uint64_t usec)
+{
+	(void)on_refresh(nullptr);
+	w.now_usec += usec;
+	while (exchange_queue_step(&w.queue))
+		continue;
+	if (!w.is_killed)
+		return;
+	exchange_queue_fini(&w.queue);
+	start_exchange();
+}
+
+static void settle(void)
+{
+	const bool has_faults = w.has_faults;
+
+	w.has_faults = false;
+	run_for(0);
+	for (unsigned rounds = 0; map_count(w.queue.pending); rounds++) {
+		require(rounds < 30);
+		run_for(20 * EXCHANGE_SETTLE_USEC);
+	}
+	(void)on_refresh(nullptr);
+	w.has_faults = has_faults;
+}
+
+static void begin(uint64_t seed)
+{
+	memset(&w, 0, sizeof(w));
+	w.seed = seed;
+	rng_init_number(&w.rng, seed);
+	for (enum exchange_side side = 0; side < EXCHANGE_SIDES; side++) {
+		w.folder[side] = map_new();
+		put(side, "", (struct exchange_entry){EXCHANGE_DIR, .id = INODE_ROOT});
+	}
+	user_write(OURS, ".gitignore", false);
+	require(token_of(get(OURS, ".gitignore")) == RULES_TOKEN);
+	start_exchange();
+}
+
+static void end(void)
+{
+	exchange_queue_fini(&w.queue);
+	wr_fini(&w.log);
+	for (size_t side = 0; side < EXCHANGE_SIDES; side++)
+		map_free(w.folder[side]);
+}
+
+/* ---- the table ---- */
+
+/* Run commands that commas separate.  "she" or "he" comes first, and "." lets all changes cross. */
+static void run_script(const char *script)
+{
+	auto_free char *copy = strdup(script);
+	char *rest, who[8], verb[8], path[32], other[32];
+
+	for (const char *line = strtok_r(copy, ",", &rest); line;
+	     line = strtok_r(nullptr, ",", &rest)) {
+		const int words = sscanf(line, "%7s %7s %31s %31s", who, verb, path, other);
+		const enum exchange_side side = strcmp(who, "she") == 0 ? OURS : THEIRS;
+
+		if (words == 1)
+			settle();
+		else if (strcmp(verb, "write") == 0 || strcmp(verb, "save") == 0)
+			user_write(side, path, strcmp(verb, "write") == 0);
+		else if (strcmp(verb, "again") == 0)
+			put(side, path, with_token(get(side, path), token_of(get(side, path))));
+		else if (strcmp(verb, "mkdir") == 0 || strcmp(verb, "ln") == 0)
+			user_make(side, path, words == 4 ? other : nullptr);
+		else if (strcmp(verb, "rm") == 0)
+			user_remove(side, path);
+		else if (strcmp(verb, "chmod") == 0)
+			user_chmod(side, path);
+		else
+			assert_true(strcmp(verb, "mv") == 0 && move(side, path, other));
+	}
+	(void)on_refresh(nullptr);
+}
+
+static const struct row {
+	const char *script, *path;
+	enum exchange_verb verb;
+	unsigned detail; /* the side that changes, or why the path is held */
+} rows[] = {
+	{"she write f", "f", EXCHANGE_CREATE, THEIRS},
+	{"he write f", "f", EXCHANGE_CREATE, OURS},
+	{"she write f, .", "f", EXCHANGE_NOTHING, 0},
+	{"she write f, ., he write f", "f", EXCHANGE_REPLACE, OURS},
+	{"she write f, ., she save f", "f", EXCHANGE_REPLACE, THEIRS},
+	{"she write f, ., he chmod f", "f", EXCHANGE_SET, OURS},
+	{"she write f, ., he rm f", "f", EXCHANGE_REMOVE, OURS},
+	{"she write f, ., he rm f, she rm f", "f", EXCHANGE_RECORD, 0},
+	{"she write f, ., he rm f, she write f", "f", EXCHANGE_CREATE, THEIRS},
+	{"she write f, ., he write f, she write f", "f", EXCHANGE_CLASH, THEIRS},
+	{"he write f, she write f", "f", EXCHANGE_CLASH, THEIRS},
+	{"he mkdir f, she write f", "f", EXCHANGE_CLASH, THEIRS},
+	{"he mkdir d, she mkdir d", "d", EXCHANGE_RECORD, 0},
+	{"she write f, ., he rm f, he mkdir f", "f", EXCHANGE_REMOVE, OURS},
+	{"she write f, ., he mv f g", "g", EXCHANGE_RENAME, OURS},
+	{"she write f, ., he mv f g, she write f", "g", EXCHANGE_RENAME, OURS},
+	{"she write f, ., he mv f g, he write f", "g", EXCHANGE_CREATE, OURS},
+	{"she write f, ., he mv f g, she rm f", "g", EXCHANGE_CREATE, OURS},
+	{"she mkdir d, she write d/f, ., he mv d e", "e", EXCHANGE_RENAME, OURS},
+	{"she mkdir d, she write d/f, ., he rm d", "d", EXCHANGE_WAIT, OURS},
+	/* He moves and removes only what he had. */
+	{"she mkdir d, she write d/.env, ., he mv d e", "e", EXCHANGE_CREATE, OURS},
+	{"she mkdir d, ., she write d/f, he mv d e", "e", EXCHANGE_CREATE, OURS},
+	{"she mkdir d, she write d/.env, ., he rm d", "d", EXCHANGE_RECORD, 0},
+	{"she mkdir d, she write d/.env, ., he rm d, .", "d", EXCHANGE_NOTHING, 0},
+	{"she mkdir d, she write d/.env, ., he rm d, he write d", "d", EXCHANGE_CLASH, THEIRS},
+	{"she mkdir d, she mkdir d/e, she ln d/e/l ../../f, ., he mv d/e e", "e", EXCHANGE_CREATE,
+	 OURS},
+	/* Private things. */
+	{"she write .env.local", ".env.local", EXCHANGE_HOLD, EXCHANGE_IS_ENV},
+	{"she write .env.example", ".env.example", EXCHANGE_CREATE, THEIRS},
+	{"he write .peerfsignore", ".peerfsignore", EXCHANGE_HOLD, EXCHANGE_IS_SETTINGS},
+	{"he mkdir .git, he write .git/config", ".git/config", EXCHANGE_HOLD,
+	 EXCHANGE_IS_REPOSITORY},
+	{"she mkdir d, she mkdir d/objects, she mkdir d/refs", "d", EXCHANGE_HOLD,
+	 EXCHANGE_IS_REPOSITORY},
+	{"he mkdir .Trash-1000", ".Trash-1000", EXCHANGE_HOLD, EXCHANGE_IS_TRASH},
+	{"he write HELD-BACK.txt", "HELD-BACK.txt", EXCHANGE_HOLD, EXCHANGE_IS_NOTICE},
+	{"he write a.key", "a.key", EXCHANGE_HOLD, EXCHANGE_IS_IGNORED},
+	{"she write .a.key.swp", ".a.key.swp", EXCHANGE_HOLD, EXCHANGE_IS_IGNORED},
+	{"she write a.key.bak", "a.key.bak", EXCHANGE_HOLD, EXCHANGE_IS_IGNORED},
+	{"., he rm .gitignore, ., she write a.key", "a.key", EXCHANGE_HOLD, EXCHANGE_IS_IGNORED},
+	{"she write a.key, ., she mv a.key f", "f", EXCHANGE_HOLD, EXCHANGE_WAS_HELD},
+	{"she write a.key, ., she mv a.key f, ., she save f", "f", EXCHANGE_HOLD,
+	 EXCHANGE_WAS_HELD},
+	{"she mkdir d, she write d/.env, ., she mv d/.env d/f, ., she save d/f, she mv d e", "e/f",
+	 EXCHANGE_HOLD, EXCHANGE_WAS_HELD},
+	{"he ln d /, she mkdir d, she write d/.env, ., she mv d/.env d/f, he rm d", "d/f",
+	 EXCHANGE_HOLD, EXCHANGE_WAS_HELD},
+	{"she write f, ., she mv f a.key, ., she mv a.key f", "f", EXCHANGE_CREATE, THEIRS},
+	{"he ln l f", "l", EXCHANGE_CREATE, OURS},
+	{"he mkdir d, ., he ln d/l ./../f", "d/l", EXCHANGE_CREATE, OURS},
+	{"he ln l ../f", "l", EXCHANGE_HOLD, EXCHANGE_IS_OUTWARD_LINK},
+	{"he ln l /etc", "l", EXCHANGE_HOLD, EXCHANGE_IS_OUTWARD_LINK},
+	{"he mkdir d, he ln d/l up/..", "d/l", EXCHANGE_HOLD, EXCHANGE_IS_OUTWARD_LINK},
+};
+
+static void test_table(void **)
+{
+	for (const struct row *row = rows; row < rows + ARRAY_LEN(rows); row++) {
+		begin(0);
+		run_script(row->script);
+		const struct exchange_action a =
+			exchange_plan_decide(&w.queue.trees, bytes_text(row->path));
+		const unsigned detail =
+			a.verb == EXCHANGE_HOLD ? (unsigned)a.privacy : (unsigned)a.to;
+
+		if (a.verb != row->verb || detail != row->detail)
+			fail_msg("\"%s\": %s gets the action %d, %u", row->script, row->path,
+				 a.verb, detail);
+		end();
+	}
+}
+
+static void test_closed_side(void **)
+{
+	begin(0);
+	run_script("she write f, ., she write g, he write h, he rm f");
+	w.queue.trees.is_closed[THEIRS] = true;
+	settle();
+	assert_false(get(THEIRS, "g").type);
+	assert_true(get(OURS, "h").type && !get(OURS, "f").type);
+	end();
+}
+
+static void test_one_copy_for_a_clash(void **)
+{
+	begin(0);
+	run_script(
+		"she write f, she write g, ., she write f, he write f, she again g, he write g, .");
+	assert_int_equal(w.executed[EXCHANGE_CLASH], 1);
+	assert_int_equal(map_count(w.folder[OURS]), 5);
+	assert_int_equal(w.tokens[token_of(get(OURS, "g"))].author, THEIRS);
+	end();
+}
+
+/* His second rename restarts the wait, so the old name of the file is removed first. */
+static void test_kill_after_a_removal(void **)
+{
+	begin(0);
+	run_script("she mkdir d, she write d/f, ., he mv d e");
+	w.now_usec += EXCHANGE_SETTLE_USEC;
+	run_script("he mv e g");
+	w.dies_after_removal = true;
+	run_for(EXCHANGE_SETTLE_USEC / 2);
+	assert_int_equal(w.executed[EXCHANGE_REMOVE], 1);
+	settle();
+	assert_true(get(OURS, "g/f").type && get(THEIRS, "g/f").type);
+	end();
+}
+
+static void test_short_lived_file_stays(void **)
+{
+	begin(0);
+	run_script("., she write f");
+	run_for(EXCHANGE_SETTLE_USEC - 1);
+	assert_false(get(THEIRS, "f").type);
+	run_for(1);
+	assert_true(get(THEIRS, "f").type);
+	end();
+}
+
+/* Each prefix of a file loads its whole records, and a dump loads as the same base. */
+static void test_torn_base(void **)
+{
+	auto_wr dump = {};
+
+	begin(0);
+	run_script(
+		"she mkdir d, she write d/f, she write a.key, ., he mv d e, he rm .gitignore, .");
+	exchange_base_dump(&w.queue.trees.base, &dump);
+	for (size_t len = 0, valid = 0; len <= w.log.len; len++) {
+		struct exchange_base base;
+		auto_wr again = {};
+
+		exchange_base_init(&base);
+		const size_t loaded = exchange_base_load(&base, (struct bytes){w.log.at, len});
+
+		assert_true(loaded == valid || loaded == len);
+		valid = loaded;
+		exchange_base_dump(&base, &again);
+		assert_true(len < w.log.len || bytes_equal(wr_view(&again), wr_view(&dump)));
+		exchange_base_fini(&base);
+	}
+	end();
+}
+
+/* ---- random trees ---- */
+
+/* Return true if an entry may be on one side only: a directory stays for its private entries. */
+static bool may_stay(enum exchange_side side, const char *path)
+{
+	const struct exchange_entry e = get(side, path),
+				    other = get(exchange_tree_other(side), path);
+	const struct exchange_pair base = exchange_base_get(&w.queue.trees.base, bytes_text(path));
+
+	if (is_private(path))
+		return true;
+	for (struct bytes at = bytes_text(path); at.len; at = exchange_tree_parent(at)) {
+		for (size_t s = 0; s < EXCHANGE_SIDES; s++) {
+			const struct exchange_entry link = exchange_tree_get(w.folder[s], at);
+
+			if (exchange_private_leads_out(&link, at))
+				return true;
+		}
+	}
+	return e.type == EXCHANGE_DIR && !other.type && base.side[side].type;
+}
+
+static void check_sides(void)
+{
+	static bool exists[VERSIONS_MAX];
+
+	memset(exists, 0, sizeof(exists));
+	for (enum exchange_side side = 0; side < EXCHANGE_SIDES; side++) {
+		auto_exchange_walk all = {w.folder[side], .dir = bytes_text("")};
+
+		while (exchange_tree_walk(&all)) {
+			const struct exchange_entry e = get(side, all.path);
+			const struct exchange_entry other =
+				get(exchange_tree_other(side), all.path);
+			const uint64_t token = token_of(e);
+
+			exists[token] = true;
+			require(!w.tokens[token].is_secret || w.tokens[token].author == side);
+			if (may_stay(side, all.path))
+				continue;
+			require(e.type == other.type && token == token_of(other));
+			require(e.type != EXCHANGE_LINK ||
+				dot_compare(e.version, other.version) == 0);
+			require(e.mode == other.mode && e.mtime_ns == other.mtime_ns);
+		}
+	}
+	for (uint64_t token = 1; token <= w.counter; token++)
+		require(exists[token] || !w.tokens[token].is_written ||
+			w.tokens[token].is_destroyed);
+}
+
+static void test_random_trees(void **)
+{
+	const char *first = getenv("SEED");
+	const uint64_t from = first ? strtoull(first, nullptr, 10) : 1;
+	const uint64_t count = getenv("PEERFS_FULL") ? 20000 : 200;
+	unsigned executed[ARRAY_LEN(w.executed)] = {};
+
+	for (uint64_t seed = from; seed < from + count; seed++) {
+		begin(seed);
+		w.has_faults = true;
+		for (unsigned round = 0; round < 4; round++) {
+			for (unsigned k = 0; k < 25; k++) {
+				random_change();
+				if (!rng_below(&w.rng, 3))
+					run_for(rng_below(&w.rng, 3 * EXCHANGE_SETTLE_USEC));
+			}
+			settle();
+			check_sides();
+			(void)(move(OURS, "a.key", "moved") || move(OURS, "a/.env", "a/moved"));
+			settle();
+		}
+		for (size_t verb = 0; verb < ARRAY_LEN(executed); verb++)
+			executed[verb] += w.executed[verb];
+		end();
+	}
+	for (size_t verb = EXCHANGE_CREATE; verb < ARRAY_LEN(executed); verb++)
+		assert_true(executed[verb] >= count / 4);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_table),
+		cmocka_unit_test(test_closed_side),
+		cmocka_unit_test(test_one_copy_for_a_clash),
+		cmocka_unit_test(test_kill_after_a_removal),
+		cmocka_unit_test(test_short_lived_file_stays),
+		cmocka_unit_test(test_torn_base),
+		cmocka_unit_test(test_random_trees),
+	};
+
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
+}
