@@ -13,6 +13,7 @@ from adopting import put
 from devices import eventually, pair, write
 from moments import mark
 from watching import Follower
+from webpage import Listener, hexed
 
 pytestmark = pytest.mark.devices
 
@@ -150,6 +151,7 @@ def a_directory_is_one_line_and_why_names_its_remover(make):
         assert text in a.error, a.error
 
 
+@pytest.mark.slow(2)
 def a_move_to_another_folder_is_no_deletion(make):
     a = make("alpha")
     archive = os.path.join(a.home, "archive")
@@ -173,6 +175,9 @@ def a_move_to_another_folder_is_no_deletion(make):
         assert "deleted" not in alerts()[0]
         with Follower(a, "events", "--json") as stream:
             assert not stream.wait("watching")["unresolved"]
+        with Listener(a) as gateway:
+            told = gateway.call("changes", path_hex=hexed("docs"), since_ms=0)["changes"][0]
+        assert (told["change"], told["files"]) == ("removed", 43) and "to" not in told
         a.run("accept", "alpha", "docs")
 
         subprocess.check_call(["cp", "-a", a.path("lost"), archive])

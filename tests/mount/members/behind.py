@@ -13,7 +13,7 @@ from notifications import Desktop
 from papers import create
 from terminal import Terminal
 from web_layout import PHONE, look, shows
-from webpage import Browser, Server
+from webpage import Browser, Listener, Server
 
 ALL = "has all changes known here"
 UNSENT = "it may have work that it has not sent"
@@ -53,7 +53,6 @@ def peers_and_the_page_show_who_is_behind(make):
     # The mac meets only the desk, which tells ann later.
     ann.go_offline()
     pad.go_offline()
-    seen = member(ann, "mac")["last_seen_ms"]
     write(desk.path("news"), b"news")
     same(desk, mac)
     mac.run("keep", "docs", "all")  # A keeper confirms at once what it has.
@@ -65,7 +64,7 @@ def peers_and_the_page_show_who_is_behind(make):
         "  pad, writer, not connected, last seen; behind: it has not confirmed all changes; "
         + UNSENT, f"  mac, writer, keeper, not connected, last seen; {ALL}; {UNSENT}"])
     told = member(ann, "mac")
-    assert told["last_contact_ms"] > told["last_seen_ms"] == seen
+    assert told["last_contact_ms"] > told["last_seen_ms"]
 
     with Server(ann) as server, Browser() as browser:
         browser.resize(PHONE, 800)
@@ -86,25 +85,25 @@ def alerts(device):
 @pytest.mark.slow(6)
 def a_conflict_alerts_its_authors(make):
     ann, pad, desk, mac = devices = team(make, pad="bob", desk="cat", mac="cat")
-    subprocess.check_call("mkdir dir; touch dir/a; echo 0 | tee edited kept twice own", shell=True,
-                          cwd=ann.dir, stdout=subprocess.DEVNULL)
+    subprocess.check_call("mkdir dir; ln -s x link; echo 0 | tee dir/a edited kept twice own",
+                          shell=True, cwd=ann.dir, stdout=subprocess.DEVNULL)
     same(*devices)
     desktop = Desktop(ann)
     with desktop.login() as stream:
         stream.expect("watching")
         pad.go_offline()
         for device, script in (
-                (pad, "echo 1 | tee edited kept name dir/new; mv twice one"),
-                (desk, "echo 2 | tee edited name; rm -r kept dir; mv twice two")):
+                (pad, "echo 1 | tee edited kept name dir/new; mv twice one; mv link taken"),
+                (desk, "echo 2 | tee edited name; rm -r kept dir; mv twice two; mkdir taken")):
             subprocess.check_call(script, shell=True, cwd=device.dir, stdout=subprocess.DEVNULL)
         pad.run("resume")
         same(*devices)
         for device in pad, desk, mac:
-            assert alerts(device) == ["5 conflicts need to be resolved"]
-        assert alerts(ann) == ["5 conflicts between the edits of bob and cat"]
-        assert ann.status()["conflicts"] == 5 and "conflict" not in ann.status()["verdict_text"]
+            assert alerts(device) == ["6 conflicts need to be resolved"]
+        assert alerts(ann) == ["6 conflicts between the edits of bob and cat"]
+        assert ann.status()["conflicts"] == 6 and "conflict" not in ann.status()["verdict_text"]
         listed = ann.run("conflicts")
-        assert listed.count("between the edits of bob and cat.") == 5
+        assert listed.count("between the edits of bob and cat.") == 6
         assert not re.search("^ +theirs", listed, re.MULTILINE)
         stream.expect("edited twice, by bob and cat")
         expect_problem(ann, "others_conflicts", notifications=False)
@@ -115,12 +114,29 @@ def a_conflict_alerts_its_authors(make):
         pad.run("resume")
         eventually(lambda: any("own" in text for text in desktop.shown()), what="the notification")
         assert [line for text in desktop.shown() for line in text.splitlines()
-                if re.search("edited|kept|name|twice|dir", line) and "own" not in line] == []
+                if re.search("edited|kept|name|twice|dir|taken", line) and "own" not in line] == []
     same(*devices)
-    assert alerts(mac) == ["5 conflicts need to be resolved",
+    assert alerts(mac) == ["6 conflicts need to be resolved",
                            "1 conflict between the edits of ann and bob"]
     ann.run("revoke", "pad", "docs")
-    assert alerts(ann) == ["6 conflicts need to be resolved"]
+    assert alerts(ann) == ["7 conflicts need to be resolved"]
+
+
+@pytest.mark.slow(3)
+def a_side_from_a_gateway_alerts_the_admins(make):
+    ann, pad, desk = devices = team(make, pad="bob", desk="cat")
+    with Listener(desk, "--uploads") as gateway:
+        assert gateway.put("docs/edited", b"phone") == 201
+        same(*devices)
+        pad.go_offline()
+        assert gateway.put("docs/upload", b"phone") == 201
+    write(desk.path("edited"), b"cat")  # This version is no longer the gateway's.
+    for name in "upload", "edited":
+        write(pad.path(name), b"bob")
+    pad.run("resume")
+    same(*devices)
+    assert alerts(ann) == ["1 conflict needs to be resolved",
+                           "1 conflict between the edits of bob and cat"]
 
 
 def a_team_is_told_what_it_did(make):

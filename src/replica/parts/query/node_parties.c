@@ -115,10 +115,27 @@ static void add_author(struct search *s, uint64_t inc, struct party party)
 	found->at[found->count++] = party;
 }
 
+/* Add the author of a rename or removal, unless a version has already brought its device in. */
 static void add_side(struct search *s, uint64_t inc)
 {
-	add_author(s, inc, (struct party){});
+	const struct device_id device = node_author_device(s->n, inc);
+
 	s->sides++;
+	for (uint32_t k = 0; k < s->found->count; k++)
+		if (device_equal(&s->found->at[k].device, &device))
+			return;
+	add_author(s, inc, (struct party){});
+}
+
+/* Add the authors of the latest, perhaps concurrent, changes to the names of an entry. */
+static void add_links(struct search *s, struct inode_id inode)
+{
+	struct walk walk = cells_links(inode);
+	auto_link link = {};
+
+	while (cells_links_next(s->n->view, &walk, &link))
+		for (uint32_t k = 0; k < link.count; k++)
+			add_side(s, link.heads[k].o.dot.inc);
 }
 
 /* The mark of a file stays when somebody edits it in place, but describes only its first version.
@@ -149,11 +166,11 @@ static void add_version(struct search *s, const struct past_version *version)
 }
 
 /* Add the authors of an entry's version, of the version that contends with it, and of a removal. */
-static void add_versions(struct search *s, const struct shown *entry)
+static void add_versions(struct search *s, const struct conflict *conflict)
 {
 	struct past_conflict c;
 
-	if (past_conflict(s->n->view, entry, &c)) {
+	if (past_conflict(s->n->view, &conflict->s, &c)) {
 		s->lacks_author = true;
 		return;
 	}
@@ -163,26 +180,19 @@ static void add_versions(struct search *s, const struct shown *entry)
 	s->sides += c.theirs.content_len > 0;
 	if (c.removed.t)
 		add_side(s, c.removed.inc);
+	/* Such an entry may have been renamed, or have no version yet. */
+	if (conflict->kind == CONFLICT_NAME && c.other.kind) {
+		add_links(s, conflict->s.id);
+		add_links(s, c.other.id);
+	}
 	past_conflict_fini(&c);
 }
 
-/* Add the authors of the concurrent renames and removals of an entry. */
-static void add_links(struct search *s, struct inode_id inode)
-{
-	struct walk walk = cells_links(inode);
-	auto_link link = {};
-
-	while (cells_links_next(s->n->view, &walk, &link))
-		for (uint32_t k = 0; k < link.count; k++)
-			add_side(s, link.heads[k].o.dot.inc);
-}
-
-/* Add the authors of the files that have kept a removed directory.  They are one side. */
+/* Add the authors of the entries that have kept a removed directory. */
 static void add_survivors(struct search *s, struct inode_id top)
 {
 	struct inode_id pending[DEPTH_MAX] = {top};
 	struct view *v = s->n->view;
-	bool has_file = false;
 
 	for (uint32_t count = 1; count > 0 && !s->lacks_author;) {
 		const struct inode_id dir = pending[--count];
@@ -195,15 +205,14 @@ static void add_survivors(struct search *s, struct inode_id top)
 			s->lacks_author = ++s->entries > ENTRIES_MAX || count == DEPTH_MAX;
 			if (entry.type == TYPE_DIR && !s->lacks_author)
 				pending[count++] = entry.id;
-			if (entry.type != TYPE_FILE ||
-			    past_version(v, entry.id, PAST_LATEST, &version))
-				continue;
-			add_version(s, &version);
-			past_version_fini(&version);
-			has_file = true;
+			if (entry.type == TYPE_FILE &&
+			    !past_version(v, entry.id, PAST_LATEST, &version)) {
+				add_version(s, &version);
+				past_version_fini(&version);
+			}
+			add_links(s, entry.id);
 		}
 	}
-	s->sides += has_file;
 }
 
 static void add_sides(struct search *s, const struct conflict *c)
@@ -233,7 +242,7 @@ static void add_sides(struct search *s, const struct conflict *c)
 	case CONFLICT_KEPT:
 	case CONFLICT_COPY:
 	case CONFLICT_RENAMED:
-		add_versions(s, &c->s);
+		add_versions(s, c);
 	}
 }
 
