@@ -68,6 +68,22 @@ def a_cut_never_says_that_the_disk_is_full(make):
         assert read(a.path("video")) == data and partial_sizes(a) == []
 
 
+def an_attempt_that_cannot_resume_leaves_nothing_in_the_way(make):
+    a = make("alpha")
+    with small_store(a, "64m") as disk:
+        a.create()
+        fill(disk, leave=12 * MIB)
+        with Server(a) as server:
+            for _ in range(3):
+                with begin(server, 5 * MIB, "a" * 64) as upload:
+                    upload.send(os.urandom(4 * MIB + 1))
+                    eventually(lambda: free_bytes(disk) < 9 * MIB)
+                answers = []
+                eventually(lambda: answers.append(check(server, 5 * MIB, "a" * 64)) or
+                           answers[-1].get("exit") != EXIT_TIME)
+                assert answers[-1] == {"exists": False, "cannot_resume": True}
+
+
 @pytest.mark.slow(2)
 def an_abandoned_upload_gives_way(make):
     a = make("alpha")
