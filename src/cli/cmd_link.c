@@ -106,6 +106,18 @@ static enum exits parse_terms(const struct call *call, uint64_t *ret_seconds, ui
 	return EXIT_DONE;
 }
 
+/* Find the folder that has an absolute path.  A symbolic link at its end is not followed. */
+static bool find_folder(const char *path, struct located *ret)
+{
+	if (locate_by_path(path, ret) && paths_is_within(path, ret->dir))
+		return true;
+	char *dir = strndup(path, (size_t)(basename(path) - path));
+	const bool is_found = dir && locate_by_path(dir, ret);
+
+	free(dir);
+	return is_found && paths_is_within(path, ret->dir);
+}
+
 /* Find the folder of a PATH argument, and return FOLDER[/PATH] in hexadecimal. */
 static enum exits find_path(const char *arg, struct located *ret_folder, json_t **ret_hex)
 {
@@ -114,21 +126,11 @@ static enum exits find_path(const char *arg, struct located *ret_folder, json_t 
 
 	if (!path)
 		return x;
-	const char *rest = path[0] == '/' ? nullptr : locate_named_path(arg, ret_folder);
-	char *parent = strrchr(path, '/');
-
-	if (rest) { /* The folder is not mounted. */
+	if (path[0] != '/' && locate_named_path(arg, ret_folder)) { /* It is not mounted. */
 		*ret_hex = web_text_to_hex(path);
 		return EXIT_DONE;
 	}
-	/* The entry itself may be a symbolic link, which is not followed. */
-	auto_free char *dir = strndup(path, parent ? (size_t)(parent - path) + 1 : 0);
-	bool is_inside = locate_by_path(path, ret_folder) && paths_is_within(path, ret_folder->dir);
-
-	if (!is_inside && dir)
-		is_inside =
-			locate_by_path(dir, ret_folder) && paths_is_within(path, ret_folder->dir);
-	if (!is_inside)
+	if (!find_folder(path, ret_folder))
 		return client_fail(EXIT_NO_SUCH, "%s is not in a shared folder", arg);
 	json_auto_t *name = web_text_to_hex(ret_folder->name),
 		    *below = web_text_to_hex(path + strlen(ret_folder->dir));
@@ -194,15 +196,15 @@ static void explain(const json_t *shown, bool is_dir)
 
 static enum exits run_link(const struct call *call)
 {
-	auto_free struct located *folder = calloc(1, sizeof(*folder));
+	static struct located folder; /* It is too large for the stack. */
 	json_auto_t *hex = nullptr, *own_hex = nullptr, *gateway = nullptr;
 	uint64_t seconds = 0, limit = 0;
 	struct context c;
-	enum exits x = folder ? parse_terms(call, &seconds, &limit) : check_answer(nullptr);
+	enum exits x = parse_terms(call, &seconds, &limit);
 
-	if (x || (x = find_path(call->args[0], folder, &hex)))
+	if (x || (x = find_path(call->args[0], &folder, &hex)))
 		return x;
-	if ((x = gateway_list_need(folder->name, &gateway)) || (x = open_context(&c, nullptr)))
+	if ((x = gateway_list_need(folder.name, &gateway)) || (x = open_context(&c, nullptr)))
 		return x;
 	if (!hex)
 		return check_answer(nullptr);
@@ -230,15 +232,17 @@ static enum exits run_link(const struct call *call)
 static enum exits add_links(json_t *found, const json_t *folders, const json_t *gateway)
 {
 	const size_t count = json_array_size(folders);
-	auto_free const char **names = calloc(count + 1, sizeof(*names));
 	struct context c;
-	const enum exits x =
-		names ? open_context(&c, password_file_of(gateway)) : check_answer(nullptr);
+	const enum exits x = open_context(&c, password_file_of(gateway));
 	json_t *link;
 	size_t i;
 
 	if (x)
 		return x;
+	const char **names = (const char **)calloc(count + 1, sizeof(*names));
+
+	if (!names)
+		return check_answer(nullptr);
 	for (i = 0; i < count; i++)
 		names[i] = json_string_value(json_array_get(folders, i));
 	c.share = (struct web_access_share){.folders = names,
@@ -246,6 +250,7 @@ static enum exits add_links(json_t *found, const json_t *folders, const json_t *
 					    .links = !gateway || field_flag(gateway, "links")};
 	json_auto_t *answer = web_link_list(&c.call);
 
+	free((void *)names);
 	json_array_foreach(json_object_get(answer, "links"), i, link)
 	{
 		if (!json_object_get(found, field_text(link, "id")))

@@ -106,7 +106,7 @@ static json_t *request_for(const struct web_call *call, const json_t *link, cons
 {
 	char name_hex[2 * NAME_BYTES_MAX + 1];
 
-	assert(strlen(name) <= NAME_BYTES_MAX);
+	assert(name && strlen(name) <= NAME_BYTES_MAX);
 	ids_hex(bytes_text(name), name_hex);
 	return json_pack("{s:s++, s:I, s:I, s:s*, s:I, s:s, s:b, s:b}", "path_hex",
 			 field_text(link, "path_hex"), "2f", name_hex, "size",
@@ -165,7 +165,7 @@ static json_t *upload(const struct offer *o)
 		return without_details((enum exits)field_number(result, "exit"));
 	json_auto_t *now =
 		json_pack("{s:I, s:I, s:O*}", "bytes", (json_int_t)(o->facts.bytes + o->facts.size),
-			  "files", (json_int_t)(o->facts.files + 1), "last", o->mark);
+			  "files", (json_int_t)o->facts.files + 1, "last", o->mark);
 
 	(void)!web_link_set_received(o->call, o->link, now); /* The file is stored in any case. */
 	return json_object();

@@ -73,6 +73,7 @@ def the_command_makes_lists_and_ends_links(make):
     assert [(link["id"], link["served"]) for link in a.json("links")["links"]] == [
         (directory["id"], False)]
     with Gateway(a) as server:
+        a.run_umount()
         whole = a.json("link", "docs")
         assert server.get(route(directory))[0] == server.get(route(whole))[0] == 200
         a.run("leave", "docs", "--yes", "--force")

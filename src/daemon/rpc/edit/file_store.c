@@ -632,14 +632,15 @@ static enum exits on_upload(struct asked *a)
 static enum exits on_upload_directory(struct asked *a)
 {
 	const size_t root_len = (size_t)(a->rest - a->path);
-	auto_free char *path = malloc(root_len + PATHS_ENTRY_MAX);
 	const char *id = method_text(a, "id");
 	struct shown dir = {};
 
-	if (!path)
-		return edit_end(a, fail(ERR_NOMEM));
 	if (id && !version_request_parse_id(id, &dir.id.inc, &dir.id.op))
 		return method_lacks(a, "id");
+	char *path = malloc(root_len + PATHS_ENTRY_MAX);
+
+	if (!path)
+		return edit_end(a, fail(ERR_NOMEM));
 	memcpy(path, a->path, root_len);
 	host_lock(a->folder->host);
 	struct view *v = node_view(host_node(a->folder->host));
@@ -649,13 +650,13 @@ static enum exits on_upload_directory(struct asked *a)
 	if (!e && trash_path_level(bytes_text(path + root_len)) != TRASH_OUTSIDE)
 		e = ERR_NOENT;
 	host_unlock(a->folder->host);
-	if (e)
-		return edit_end(a, e);
-	if (strcmp(path + root_len, "/") == 0)
+	if (!e && strcmp(path + root_len, "/") == 0)
 		path[root_len] = 0;
-	a->result = json_pack("{s:o, s:o}", "id", version_request_id(dir.id.inc, dir.id.op),
-			      "path_hex", hex_of(path));
-	return EXIT_DONE;
+	if (!e)
+		a->result = json_pack("{s:o, s:o}", "id", version_request_id(dir.id.inc, dir.id.op),
+				      "path_hex", hex_of(path));
+	free(path);
+	return edit_end(a, e);
 }
 
 const struct method file_store_methods[] = {
