@@ -36,6 +36,7 @@ static enum exits open_context(struct context *c, const char *password_file)
 			      .access.share = &c->share,
 			      .call = {&c->backend, &c->access, .credential = "", .fd = -1}};
 	(void)umask(c->backend.umask);
+	c->call.only_looks = true;
 	c->call.has_password = web_password_key(password_file, &c->call.key);
 	if (!web_state_own_key(&c->call.own_key))
 		return client_fail(EXIT_FAILED, "cannot read or store the gateway's key");

@@ -49,7 +49,8 @@ static enum exits judge_password(const struct web_call *call, const char *login,
 		if (json_array_append_new(folders, json_string(share->folders[i])) == 0)
 			field_set_text(roles, share->folders[i], "writer");
 	}
-	json_auto_t *judgement = gateway_password_judge(&call->key, standing, folders, true);
+	json_auto_t *judgement =
+		gateway_password_judge(&call->key, standing, folders, !call->only_looks);
 
 	if (gateway_password_has_ended(judgement))
 		return EXIT_NO_SUCH;

@@ -24,6 +24,7 @@ struct web_call {
 	struct hash key; /* of the password; without one, it is random */
 	struct hash own_key; /* see web_state_own_key() */
 	json_t **standing; /* unless it is NULL, this keeps the daemon's answer for the call */
+	bool only_looks; /* no gateway makes the call, so it records no end of the password */
 	char login[WEB_CALL_LOGIN_LEN + 1]; /* the one whose token is the credential, or "" */
 };
 

@@ -163,10 +163,10 @@ static json_t *upload(const struct offer *o)
 
 	if (!result || json_object_get(result, "error"))
 		return without_details((enum exits)field_number(result, "exit"));
-	json_auto_t *now =
-		json_pack("{s:I, s:I, s:O*}", "bytes", (json_int_t)(o->facts.bytes + o->facts.size),
-			  "files", (json_int_t)o->facts.files + 1, "last", o->mark);
+	json_auto_t *now = json_pack("{s:O*}", "last", o->mark);
 
+	field_set_number(now, "bytes", o->facts.bytes + o->facts.size);
+	field_set_number(now, "files", o->facts.files + 1);
 	(void)!web_link_set_received(o->call, o->link, now); /* The file is stored in any case. */
 	return json_object();
 }

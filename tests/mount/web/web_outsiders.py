@@ -109,6 +109,21 @@ def a_link_ends_with_the_login_that_made_it(make):
         assert [link["id"] for link in a.json("links")["links"]] == [own["id"]]
 
 
+def listing_links_ends_no_password(make):
+    """Somebody is revoked from a folder that the password does not open."""
+    a, b = make("alpha"), make("beta")
+    a.create()
+    write(a.path("f"), b"text")
+    a.run("create", "other", f"{a.dir}-other")
+    b.join(a.run("invite", "other", "--print", "--for", "eve").strip())
+    with Listener(a, "--links") as server:
+        link = server.call("link_create", path_hex=hexed("docs/f"), seconds=3600)
+        a.run("revoke", "beta", "other")
+        assert [one["id"] for one in a.json("links")["links"]] == [link["id"]]
+        assert server.get(route(link))[0] == server.log_in(PASSWORD) == 200
+    a.run("umount", "other")
+
+
 def an_outsider_only_adds_files(make):
     a = make("alpha")
     a.create()
