@@ -6,6 +6,7 @@
 #include "cli/families.h"
 #include "cli/members/join/offer_keeper.h"
 #include "cli/members/join/unattended.h"
+#include "cli/members/share/guest_retire.h"
 #include "cli/mounts/account.h"
 #include "cli/mounts/autostart.h"
 #include "cli/mounts/hooks.h"
@@ -152,6 +153,8 @@ static hook *find_hook(const char *event)
 	/* These are in higher layers than the others. */
 	if (strcmp(event, "offers") == 0)
 		return offer_keeper_hook;
+	if (strcmp(event, "guests") == 0)
+		return guest_retire_hook;
 	if (strcmp(event, "gateway") == 0)
 		return web_on_hook;
 	return hooks_find(event);

@@ -21,6 +21,7 @@
 #include "cli/members/recovery/sheet.h"
 #include "cli/members/recovery/sheet_restore.h"
 #include "cli/members/setup.h"
+#include "cli/members/share/guest_command.h"
 #include "cli/members/sudo_guard.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/show.h"
@@ -179,7 +180,7 @@ static enum exits set_role(const struct call *call)
 	return change_member(call, call->args[1], command_arg(call, 2), false);
 }
 
-static enum exits run_role(const struct call *call)
+static enum exits role_members(const struct call *call)
 {
 	static const struct person_command role = {
 		.run = set_role, .folder_index = 2, .needs_one_folder = true};
@@ -208,7 +209,7 @@ static enum exits set_date(const struct call *call)
 	return x;
 }
 
-static enum exits run_until(const struct call *call)
+static enum exits until_members(const struct call *call)
 {
 	static const struct person_command until = {.run = set_date, .folder_index = 2};
 	enum exits x = whole_folder_confirm(call, 2);
@@ -354,7 +355,7 @@ static enum exits report_gateway(enum exits x)
 	return x;
 }
 
-static enum exits run_revoke(const struct call *call)
+static enum exits revoke_members(const struct call *call)
 {
 	return report_gateway(revoke_target(call));
 }
@@ -399,7 +400,7 @@ static enum exits retire(const struct call *call)
 	return x ? x : end_removal(call, change_member(call, NULL, folder, has_begun));
 }
 
-static enum exits run_retire(const struct call *call)
+static enum exits retire_members(const struct call *call)
 {
 	static const struct person_command each = {
 		.run = retire, .folder_index = 1, .removes = true};
@@ -748,6 +749,38 @@ static enum exits run_recovery(const struct call *call)
 			       ? sheet_restore_run(&j, &choice)
 			       : command_misuse(call->command, "--restore needs --at or --bucket");
 	return run_print(call);
+}
+
+/* Run a command for the guests that it names, and then for the members. */
+static enum exits run_for_all(const struct call *call, enum exits (*run)(const struct call *call))
+{
+	enum exits for_guests = EXIT_DONE;
+
+	if (guest_command_run(call, &for_guests))
+		return for_guests;
+	const enum exits x = run(call);
+
+	return for_guests && !x ? EXIT_PARTLY : x;
+}
+
+static enum exits run_role(const struct call *call)
+{
+	return run_for_all(call, role_members);
+}
+
+static enum exits run_until(const struct call *call)
+{
+	return run_for_all(call, until_members);
+}
+
+static enum exits run_revoke(const struct call *call)
+{
+	return run_for_all(call, revoke_members);
+}
+
+static enum exits run_retire(const struct call *call)
+{
+	return run_for_all(call, retire_members);
 }
 
 static const struct command_option reject_options[] = {

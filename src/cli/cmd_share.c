@@ -16,6 +16,7 @@
 #include "cli/members/paper/recovery_offer.h"
 #include "cli/members/share/share.h"
 #include "cli/members/sudo_guard.h"
+#include "cli/status/show_guests.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "os/field.h"
@@ -53,6 +54,17 @@ static enum share_recipient recipient_of_offer(const json_t *computers)
 	return recipient;
 }
 
+/* Return a new array of the computers that are trusted, or of the others. */
+static json_t *select_trusted(const json_t *computers, bool is_trusted)
+{
+	json_t *selected = json_array();
+
+	for (size_t i = 0; i < json_array_size(computers); i++)
+		if (offering_is_trusted(json_array_get(computers, i)) == is_trusted)
+			(void)json_array_append(selected, json_array_get(computers, i));
+	return selected;
+}
+
 static enum exits settle_offer(struct share_request *share, const json_t *computers)
 {
 	const enum share_recipient known = recipient_of_offer(computers);
@@ -62,6 +74,8 @@ static enum exits settle_offer(struct share_request *share, const json_t *comput
 	(void)snprintf(name, sizeof(name), "\"%s\"", field_text(only, "name"));
 	share->recipient = known;
 	share->names_person = known == SHARE_TO_OTHER;
+	if (!share->terms.role && only && field_is(only, "role", "reader"))
+		share->terms.role = "reader";
 	const enum exits x = share_settle(share, only ? name : "each of them");
 
 	if (x)
@@ -76,22 +90,20 @@ static enum exits settle_offer(struct share_request *share, const json_t *comput
 /* Make the offers of "create --to".  Adopted files can have secrets, as those of any folder. */
 static enum exits offer_created(const char *name, const json_t *computers)
 {
-	json_auto_t *folders = json_pack("[s]", name), *own = json_array();
+	json_auto_t *folders = json_pack("[s]", name), *own = select_trusted(computers, true);
+	json_auto_t *others = select_trusted(computers, false);
 	struct share_request share = {.folders = folders, .can_ask = confirm_is_typed()};
 	enum exits x = settle_offer(&share, computers);
 
-	for (size_t i = 0; i < json_array_size(computers); i++)
-		if (offering_is_trusted(json_array_get(computers, i)))
-			(void)json_array_append(own, json_array_get(computers, i));
-	/* The user's own computers get the original, even if the others get a copy or nothing. */
-	const bool is_withheld = x || json_array_size(share.copies);
+	/* The user's own computers get the original, even if the others get less or nothing. */
+	const bool is_withheld = x || json_array_size(share.guests);
 
 	if (is_withheld && json_array_size(own) && offering_send(name, own))
 		x = EXIT_PARTLY;
 	if (x)
 		output_warn("to offer it, run: peerfs invite %s --to DEVICE", output_quote(name));
 	else
-		x = offering_send_all(folders, computers);
+		x = offering_send_all(folders, is_withheld ? others : computers);
 	share_conclude(&share);
 	return x;
 }
@@ -184,7 +196,8 @@ static enum exits offer(const struct call *call, struct share_request *share, in
 	for (size_t i = 0; i < json_array_size(computers); i++) {
 		field_set_signed(json_array_get(computers, i), "until_ms", until_ms);
 		field_set_flag(json_array_get(computers, i), "unlimited",
-			       command_flag(call, "until") && !until_ms);
+			       (command_flag(call, "until") || json_array_size(share->guests)) &&
+				       !until_ms);
 	}
 	x = offering_send_all(folders, computers);
 	if (!x)
@@ -225,7 +238,7 @@ static enum exits settle_invitation(struct share_request *share, struct inviting
 
 	if (share->recipient == SHARE_TO_OWN && was_asked && i->owner == OWN_ASK)
 		i->owner = OWN_YES;
-	else if (share->recipient != SHARE_TO_OWN && (was_asked || json_array_size(share->copies)))
+	else if (share->recipient != SHARE_TO_OWN && (was_asked || json_array_size(share->guests)))
 		i->owner = OWN_NO;
 	return x;
 }
@@ -284,18 +297,44 @@ static enum exits invite(const struct call *call, struct share_request *share,
 	return x ? x : invite_pair(&i);
 }
 
+/* Remove the folders of guests from an array of names.  Each is for one guest alone. */
+static void remove_guest_folders(json_t *names)
+{
+	json_auto_t *status = locate_ask_daemon("status");
+	const json_t *folders = json_object_get(status, "folders");
+
+	for (size_t i = 0; i < json_array_size(folders); i++) {
+		const json_t *folder = json_array_get(folders, i);
+
+		for (size_t k = json_array_size(names); show_guests_is_hidden(folder) && k-- > 0;)
+			if (json_equal(json_array_get(names, k), json_object_get(folder, "name")))
+				(void)json_array_remove(names, k);
+	}
+}
+
+static bool append_name(void *names, const struct located *folder)
+{
+	(void)json_array_append_new(names, json_string(folder->name));
+	return false;
+}
+
 /* Several folders are selected without being named only for the user's own computer. */
 static enum exits select_folders(const struct call *call, enum own_verdict *owner, json_t **ret)
 {
 	const bool all = command_flag(call, "all");
-	struct located only;
+	json_auto_t *known = json_array();
 
 	if (all && call->count)
 		return command_misuse(call->command, "FOLDER and --all cannot be combined");
 	if (all || call->count)
 		return invite_select(call->args, call->count, ret);
-	if (locate_only(&only))
-		return invite_select((char *[]){only.name}, 1, ret);
+	(void)locate_each(append_name, known);
+	if (!manages_invitations(call))
+		remove_guest_folders(known);
+	if (json_array_size(known) == 1) {
+		*ret = json_incref(known);
+		return EXIT_DONE;
+	}
 	if (*owner == OWN_YES || command_flag(call, "list") || command_flag(call, "cancel"))
 		return invite_select(NULL, 0, ret);
 	if (!confirm_is_typed() || (!shows_code(call) && *owner != OWN_ASK))
@@ -321,16 +360,18 @@ static enum own_verdict decide_owner(const struct call *call)
 	return own_question_decide(&facts).verdict;
 }
 
-static struct share_request make_request(const struct call *call, json_t *folders)
+static struct share_request make_request(const struct call *call, json_t *folders, int64_t until_ms)
 {
 	/* The next program of a pipe may be asking for a password on this terminal. */
 	const bool is_piped = command_flag(call, "print") && audience_is_piped();
-	struct share_request share = {.folders = folders,
-				      .typed = call->count ? call->typed : NULL,
-				      .can_ask = confirm_is_typed() && !is_piped};
+	struct share_request share = {
+		.folders = folders,
+		.typed = call->count ? call->typed : NULL,
+		.can_ask = confirm_is_typed() && !is_piped,
+		.terms = {command_value(call, "for"), command_value(call, "role"), until_ms}};
 
-	if (command_flag(call, "current"))
-		share.option = SHARE_CURRENT;
+	if (command_flag(call, "guest"))
+		share.option = SHARE_AS_GUEST;
 	if (command_flag(call, "with-history"))
 		share.option = SHARE_WITH_HISTORY;
 	return share;
@@ -356,20 +397,32 @@ static enum exits run_invite(const struct call *call)
 	if (find_conflict_with_offer(call))
 		return command_misuse(call->command, "--to and --%s cannot be combined",
 				      find_conflict_with_offer(call));
-	if (command_flag(call, "current") && command_flag(call, "with-history"))
+	if (command_flag(call, "current"))
+		return client_fail(
+			EXIT_USAGE,
+			"nobody was invited: --current no longer makes a copy. For a guest "
+			"whose changes cross both ways, use --guest. For a copy that does "
+			"not sync, copy the files into a new directory, run \"peerfs create "
+			"DIR --adopt\", and invite to that folder.");
+	if (command_flag(call, "guest") && command_flag(call, "with-history"))
 		return command_misuse(call->command,
-				      "--current and --with-history cannot be combined");
+				      "--guest and --with-history cannot be combined");
 	json_auto_t *paper_before = peek_daemon("paper", NULL);
 	const enum exits x = select_folders(call, &owner, &folders);
-	struct share_request share = make_request(call, folders);
+
+	if (!call->count && !manages_invitations(call))
+		remove_guest_folders(folders);
+	struct share_request share = make_request(call, folders, until_ms);
 	const enum exits invited =
 		x && x != EXIT_PARTLY ? x : invite(call, &share, owner, until_ms);
 
-	if (!invited || invited == EXIT_PARTLY)
-		paper_folders_mention_shared(paper_before);
-	if (!invited && !manages_invitations(call))
-		recovery_offer_if_due(folders);
+	const bool has_guests = json_array_size(share.guests) > 0;
+
 	share_conclude(&share);
+	if (!has_guests && (!invited || invited == EXIT_PARTLY))
+		paper_folders_mention_shared(paper_before);
+	if (!has_guests && !invited && !manages_invitations(call))
+		recovery_offer_if_due(folders);
 	return invited ? invited : x;
 }
 
@@ -466,9 +519,11 @@ static const struct command_option invite_options[] = {
 	{"expires", "DURATION", "How long the invitation is valid (default: 24h)"},
 	{"until", "DATE", "The last day of the new device's access, such as 2027-03-31 or 2w"},
 	{"for", "NAME", "Label the devices that join as this person's"},
-	{"current", NULL, "Share only the current files, as a copy in a new folder"},
+	{"guest", NULL,
+	 "Share only the current files, with a guest. Changes cross while this computer is on."},
 	{"with-history", NULL,
 	 "Share the whole folder, with its deleted files and earlier versions"},
+	{"current", NULL, "No longer accepted; see --guest"},
 	{"list", NULL, "List the open invitations of all admins"},
 	{"cancel", "ID", "Cancel one of them"},
 	{"revoke", NULL, "Cancel all of them"},

@@ -10,6 +10,7 @@
 #include "cli/status/problem.h"
 #include "cli/status/show_alerts.h"
 #include "cli/status/show_checkpoints.h"
+#include "cli/status/show_guests.h"
 #include "cli/status/show_ignore.h"
 #include "cli/status/show_space.h"
 #include "cli/status/wording.h"
@@ -241,6 +242,18 @@ static void print_ready(const json_t *ready, bool is_fine)
 	output_say("%s", field_text(ready, "text"));
 }
 
+static void print_guests(const json_t *folder, size_t *count)
+{
+	const json_t *share;
+	size_t i;
+
+	json_array_foreach(json_object_get(folder, "guests"), i, share)
+	{
+		print_label((*count)++ ? "" : "Guests");
+		output_say("%s: %s", field_text(share, "place"), field_text(share, "text"));
+	}
+}
+
 static void print_facts(const json_t *folder, bool verbose)
 {
 	if (field_text(folder, "mount")[0]) {
@@ -249,6 +262,7 @@ static void print_facts(const json_t *folder, bool verbose)
 	}
 	print_files(folder);
 	print_copies(folder, verbose);
+	print_guests(folder, &(size_t){0});
 	if (verbose)
 		print_store(folder);
 	print_bucket(json_object_get(folder, "bucket"));
@@ -386,11 +400,16 @@ static void print_shared_keepers(const json_t *folders)
 
 static void print_folders(const json_t *status, bool verbose)
 {
-	json_t *open = json_object_get(status, "folders"), *folder;
-	json_auto_t *all = json_array();
-	size_t i;
+	json_t *folders = json_object_get(status, "folders"), *folder;
+	json_auto_t *all = json_array(), *open = json_array();
+	size_t i, guests = 0;
 
-	digest_sort_folders(open);
+	digest_sort_folders(folders);
+	json_array_foreach(folders, i, folder)
+	{
+		if (verbose || json_array_size(folders) == 1 || !show_guests_is_hidden(folder))
+			(void)json_array_append(open, folder);
+	}
 	(void)json_array_extend(all, json_object_get(status, "unopened"));
 	digest_sort_folders(all);
 	(void)json_array_extend(all, open);
@@ -410,9 +429,11 @@ static void print_folders(const json_t *status, bool verbose)
 	} else if (json_array_size(all) > 1) {
 		print_rows(all);
 		(void)putchar('\n');
-		digest_print(messages, json_array_size(all));
+		digest_print(messages, json_array_size(all) + json_array_size(folders) -
+					       json_array_size(open));
 		print_ready(json_object_get(status, "ready"), false);
 		print_shared_keepers(open);
+		json_array_foreach(open, i, folder) print_guests(folder, &guests);
 		print_connected(open);
 		print_outside(outside);
 	}

@@ -30,7 +30,6 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_values \
 	tests/fuzz/fuzz_web \
 	tests/fuzz/fuzz_text \
-	tests/fuzz/fuzz_share_ignore \
 	tests/fuzz/fuzz_diff3 \
 	tests/fuzz/fuzz_exchange_base \
 	tests/fuzz/fuzz_adopt_log \
@@ -119,7 +118,6 @@ tests_fuzz_fuzz_history_pages_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
 tests_fuzz_fuzz_ignore_LDADD = $(FUZZ_MAIN) libfront.a $(CORE_LIBS)
 tests_fuzz_fuzz_rulecache_LDADD = $(FUZZ_MAIN) libfront.a $(CORE_LIBS)
 tests_fuzz_fuzz_stignore_LDADD = $(FUZZ_MAIN) $(CLI_LIBS)
-tests_fuzz_fuzz_share_ignore_LDADD = $(FUZZ_MAIN) $(CLI_LIBS)
 tests_fuzz_fuzz_invitation_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_manifest_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_checkpoint_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)

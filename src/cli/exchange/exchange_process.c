@@ -45,6 +45,7 @@ struct process {
 	struct exchange_daemon daemon;
 	struct ctl events; /* its fd is -1 while it is not connected */
 	int listener;
+	json_t *guests; /* the records that the hook was last started for */
 	char excludes[PATHS_MAX]; /* the path of git's global excludes file */
 	struct slot slots[SHARES_MAX];
 	size_t slot_count;
@@ -103,6 +104,18 @@ static void load_shares(struct process *p)
 	find_excludes(p);
 }
 
+/* The rosters must follow the records.  That is the job of a command, which may have to wait. */
+static void start_hook(struct process *p, json_t *guests)
+{
+	char program[] = "peerfs", family[] = "daemon", command[] = "hook", event[] = "guests";
+
+	if (!guests || json_equal(guests, p->guests))
+		return;
+	json_decref(p->guests);
+	p->guests = json_incref(guests);
+	client_detach(p->paths, (char *[]){program, family, command, event, nullptr});
+}
+
 static void review_shares(struct process *p)
 {
 	char why[EXCHANGE_WHY];
@@ -111,6 +124,7 @@ static void review_shares(struct process *p)
 	auto_free char *rules = nullptr;
 	size_t len;
 
+	start_hook(p, json_object_get(answer, "guests"));
 	if (fdio_slurp(AT_FDCWD, p->excludes, (size_t)16 * IGNORE_BYTES_MAX, &rules, &len))
 		len = 0;
 	for (size_t i = 0; i < p->slot_count; i++)

@@ -4,6 +4,7 @@
 #include "cli/status/bucket_facts.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
+#include "cli/status/show_guests.h"
 #include "cli/status/wording.h"
 #include "os/field.h"
 
@@ -298,6 +299,8 @@ static bool precedes(const json_t *folder, const json_t *other)
 
 static bool is_left_out(const json_t *folder)
 {
+	if (show_guests_is_hidden(folder)) /* Its share shows the delay. */
+		return true;
 	return state_of(folder) == READINESS_QUIET && !facts_of(folder).is_shared &&
 	       !field_number(folder, "files");
 }

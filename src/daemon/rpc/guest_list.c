@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* guest_list.c - see guest_list.h */
 #include "daemon/rpc/guest_list.h"
+#include "base/cleanup.h"
 #include "daemon/rpc/tell.h"
 #include "replica/guests.h"
+#include "replica/parts/peers/node_people.h"
 #include "replica/special/trash_path.h"
 
 static void put_id(json_t *o, const char *key, struct bytes id)
@@ -59,6 +61,16 @@ static json_t *describe(struct daemon *d, struct node *n, const struct guest_sha
 	return o;
 }
 
+/* Count the devices that are or were members. */
+static uint32_t count_devices(struct folder *f)
+{
+	host_lock(f->host);
+	const uint32_t count = roster_count(node_people_roster(host_node(f->host)));
+
+	host_unlock(f->host);
+	return count;
+}
+
 static void put_local_name(struct daemon *d, json_t *o)
 {
 	char id[2 * HASH_LEN + 1];
@@ -66,8 +78,10 @@ static void put_local_name(struct daemon *d, json_t *o)
 
 	for (uint32_t i = 0; (f = loop_at(d->loop, i)); loop_put(d->loop, f), i++) {
 		ids_hex(BYTES_OF(f->id.b), id);
-		if (field_is(o, "id", id))
-			tell_put(o, "guest_folder", f->name);
+		if (!field_is(o, "id", id))
+			continue;
+		tell_put(o, "guest_folder", f->name);
+		field_set_number(o, "guest_folder_devices", count_devices(f));
 	}
 }
 
@@ -94,6 +108,7 @@ static void append_folder(struct daemon *d, struct folder *f, json_t *all)
 		tell_put(o, "folder", f->name);
 		put_id(o, "folder_id", BYTES_OF(f->id.b));
 		tell_put(o, "mount", where.dir);
+		field_set_number(o, "folder_devices", count_devices(f));
 		put_local_name(d, o);
 	}
 }
@@ -106,6 +121,25 @@ json_t *guest_list_all(struct daemon *d)
 	for (uint32_t i = 0; (f = loop_at(d->loop, i)); loop_put(d->loop, f), i++)
 		append_folder(d, f, all);
 	return all;
+}
+
+json_t *guest_list_at(struct daemon *d, struct folder *f, const char *rest, bool with_below)
+{
+	json_t *shares = json_array();
+
+	append_folder(d, f, shares);
+	rest += strspn(rest, "/");
+	for (size_t i = json_array_size(shares); i-- > 0;) {
+		json_t *share = json_array_get(shares, i);
+		auto_free char *bytes = nullptr;
+		const char *dir = method_path_of(share, "path", &bytes);
+
+		if (dir && (!dir[0] || paths_is_within(rest, dir)))
+			tell_put(share, "inside", rest + strlen(dir) + (rest[strlen(dir)] == '/'));
+		else if (!dir || !with_below || (rest[0] && !paths_is_within(dir, rest)))
+			(void)json_array_remove(shares, i);
+	}
+	return shares;
 }
 
 void guest_list_add_status(struct daemon *d, const json_t *folders)

@@ -9,6 +9,10 @@
 /* Return an array of the shares of all open folders.  Call these functions without a lock. */
 json_t *guest_list_all(struct daemon *d);
 
+/* Return an array of the shares of a folder whose directory is the path rest, or is above it.  Each
+ * has the remainder of the path as "inside".  with_below adds the shares below the path. */
+json_t *guest_list_at(struct daemon *d, struct folder *f, const char *rest, bool with_below);
+
 /* Give each entry in the array "folders" of a status its "guests", or its "guest_of". */
 void guest_list_add_status(struct daemon *d, const json_t *folders);
 

@@ -4,11 +4,8 @@
 Every name and text that must stay private has the word in MARK.
 """
 
-import glob
-import json
 import os
 import re
-import signal
 import subprocess
 
 import pytest
@@ -25,7 +22,8 @@ from webpage import Browser, Server
 
 MARK = "confidential"
 FAILED, USAGE, PARTLY = 1, 2, 3
-SHOP = {"shop/app.py": b"code", "shop/fix.patch": b"tracked", "shop/.env.test": b"tracked",
+ISSUED = 'peerfs: this invitation is for "docs", as a writer\n'
+SHOP = {"shop/app.py": b"code", "shop/fix.patch": b"tracked",
         "shop/.gitignore": b".env*\n*.patch\n*.db\n"}
 
 
@@ -82,7 +80,7 @@ def add_shop(desk):
         subprocess.check_call(["git", "-C", desk.path("docs", "shop"), "-c", "user.name=a",
                                "-c", "user.email=a@example.org", *words])
 
-    put(desk, SHOP)
+    put(desk, {**SHOP, "shop/.env.test": b"tracked"})
     git("init", "-q")
     git("add", "-f", ".")
     git("commit", "-qm", "first")
@@ -151,23 +149,18 @@ def a_colleague_has_no_trace_of_the_past_or_the_secrets(make):
                  f"1 file that git ignores: shop/{MARK}.db", f"1 file in the trash: {MARK}.txt",
                  "Share these too? [y/N]"):
         assert line in said, said
-    assert said.splitlines()[-1].endswith(
-        f"the shared files are in {desk.path('docs-shared')}. They do not sync with "
-        f"{desk.path('docs')}, which stays as it is.")
+    assert "These stay private: " in said
     bob = join(make, said)
-    expected = {**SHOP, "plan": b"plan", "notes": b"agenda", "report": b"report",
-                ".peerfsignore": b"/shop/.env\n"}
+    expected = {**SHOP, "plan": b"plan", "notes": b"agenda", "report": b"report"}
     eventually(lambda: contents(bob.dir) == expected)
     assert traces(bob, "agenda") and not traces(bob)
     assert contents(desk.path("docs")) == before and "bob" not in members(desk, "docs")
     assert owners(desk)["docs-shared"] == owners(desk)["docs"] is not None
 
     laptop.start()
-    eventually(lambda: laptop.status()["offers"])
-    laptop.run("join", "--offer", "docs-shared", laptop.path("shared"), "--keep")
-    desk.run("role", "bob", "admin", "docs-shared")
-    write(laptop.path("shared", "later"), b"from the laptop")
-    eventually(lambda: bob.status()["role"] == "admin" and os.path.exists(bob.path("later")))
+    write(laptop.path("docs", "later"), b"from the laptop")
+    eventually(lambda: os.path.exists(bob.path("later")))
+    assert not laptop.status()["offers"]
     assert not traces(bob)
 
 
@@ -178,17 +171,15 @@ def a_yes_shares_the_history_and_a_later_colleague_is_one_line(make):
     assert folders(desk) == ["docs"] and traces(bob)
     desk.run("invite", "docs", "--print", "--for", "cat")
     assert desk.error == ('peerfs: a new member also gets the history of "docs", including deleted '
-                          "files\n")
+                          f"files\n{ISSUED}")
 
 
-def one_directory_is_shared_by_a_code_with_its_rules(make):
+def one_directory_is_shared_by_a_code(make):
     desk = hers(make)
     put(desk, {".peerfsignore": f"*.key\n/shop/cache/\n/{MARK}/may\n".encode()})
     add_shop(desk)
     put(desk, {f"{MARK}/june": MARK.encode(), "shop/own.key": MARK.encode()})
     os.symlink(MARK, desk.path("docs", "shop", "link.key"))
-    os.mkdir(desk.path("shop"))
-    write(desk.path("shop", "other"), b"")
     bob = make("bob")
     inviting = Inviting(desk, "invite", desk.path("docs", "shop"))
     code = await_code(inviting)
@@ -196,26 +187,12 @@ def one_directory_is_shared_by_a_code_with_its_rules(make):
     finish(inviting)
     joining.accept_defaults().finish()
     assert sum("own computer" in question for question in inviting.questions) == 1
-    assert f"{desk.path('shop')} is not free" in inviting.text
-    assert "  *.key\n  /cache/\n  /.env\n" in inviting.text
     assert folders(desk) == ["docs", "shop-shared"] and desk.status("shop-shared")["has_colleagues"]
-    write(desk.path("shop-shared", "next.key"), MARK.encode())
-    write(desk.path("shop-shared", ".env"), MARK.encode())
-    os.mkdir(desk.path("shop-shared", "done"))
+    put(desk, {"shop/next.key": MARK.encode(), "shop/.env": MARK.encode()})
+    os.mkdir(desk.path("docs", "shop", "done"))
     eventually(lambda: os.path.isdir(bob.path("done")))
-    assert set(contents(bob.dir)) == {".peerfsignore", *(name[len("shop/"):] for name in SHOP)}
-    assert not traces(bob) and not os.path.lexists(desk.path("shop-shared", "link.key"))
-
-
-def a_file_that_was_left_out_stays_private_in_the_copy(make):
-    desk = hers(make)
-    add_shop(desk)
-    put(desk, {f"shop/{MARK}.db": MARK.encode()})
-    bob = join(make, desk.run("invite", desk.path("docs", "shop"), "--print", "--current"))
-    subprocess.check_call(["cp", desk.path("docs", "shop", f"{MARK}.db"), desk.path("shop")])
-    write(desk.path("shop", "new.db"), b"new")
-    eventually(lambda: read(bob.path("new.db")) == b"new")
-    assert not traces(bob)
+    assert set(contents(bob.dir)) == {name[len("shop/"):] for name in SHOP}
+    assert not traces(bob) and not os.path.lexists(bob.path("link.key"))
 
 
 def an_offer_asks_the_same(make):
@@ -276,7 +253,7 @@ def a_new_folder_has_no_past(make):
     desk.run("create", "docs", desk.path("docs"), "--adopt")
     subprocess.check_call(["cp", "-a", desk.path("docs", "a"), desk.path("docs", "b")])
     desk.invite("--for", "bob")
-    assert desk.error == ""
+    assert desk.error == ISSUED
 
 
 def the_daemon_is_not_asked_about_each_file(make):
@@ -317,9 +294,12 @@ def a_script_shares_no_more_than_it_names(make):
     shop = desk.path("docs", "shop")
     for words in [shop], [shop, "--own"], ["docs", "--for", "bob"]:
         assert desk.run("invite", *words, "--print", code=None) == ""
-        assert desk.code and "--current" in desk.error and "--with-history" in desk.error
-    for words in (["docs", "--current", "--with-history"], [shop + "/app.py", "--current"],
-                  ["docs", "--current", "--role", "admin"]):
+        assert desk.code and "--guest" in desk.error and "--with-history" in desk.error
+    desk.run("invite", shop, "--print", "--current", code=USAGE)
+    assert "--guest" in desk.error and "peerfs create DIR --adopt" in desk.error
+    for words in (["docs", "--guest", "--with-history"], [shop + "/app.py", "--guest"],
+                  ["docs", "--guest", "--role", "admin"], ["docs", "--guest", "--role", "helper"],
+                  ["docs", "--guest", "--own"]):
         desk.run("invite", *words, "--print", code=USAGE)
     assert folders(desk) == ["docs"] and not invited(desk)
     assert INVITATION.fullmatch(desk.invite()) and f"1 deleted file: {MARK}.pdf" in desk.error
@@ -328,29 +308,24 @@ def a_script_shares_no_more_than_it_names(make):
     assert folders(desk) == ["docs"]
 
 
-def a_finished_copy_is_never_written_again(make):
+def each_guest_gets_a_new_folder_that_the_helper_is_offered(make):
     desk = hers(make)
-    add_laptop(make, desk)
+    add_laptop(make, desk, "--keep")
     make("server").run("join", desk.invite("--role", "helper"))
-    add_shop(desk)
-    words = "invite", desk.path("docs", "shop"), "--print", "--current"
+    put(desk, {"shop/app.py": b"code", f"shop/{MARK}": MARK.encode()})
+    desk.await_keeper()
+    words = "invite", desk.path("docs", "shop"), "--print", "--guest"
     assert INVITATION.fullmatch(desk.run(*words).strip())
-    copy = desk.status("shop")
-    assert copy["keeps"]
-    assert {offer["to"]: offer["role"] for offer in copy["offers_sent"]} == {"laptop": "admin",
-                                                                             "server": "helper"}
-    put(desk, {"shop/app.py": MARK.encode(), "shop/new": MARK.encode()})
-    desk.stop()
-    desk.start()
-    again = json.loads(desk.run(*words, "--json"))
-    assert again["copies"] == [{"folder": "shop", "mount": desk.path("shop"),
-                                "original": desk.path("docs", "shop")}]
+    first = desk.status("shop-shared")
+    assert first["keeps"] and first["guest_of"] == "docs" and not first["mount"]
+    assert {offer["to"]: offer["role"] for offer in first["offers_sent"]} == {"laptop": "admin",
+                                                                              "server": "helper"}
+    os.remove(desk.path("docs", "shop", MARK))
+    again = desk.json(*words)
+    assert [share["guest_folder"] for share in again["guests"]] == ["shop-shared-2"]
     bob = join(make, again["invitation"])
-    eventually(lambda: read(bob.path("app.py")) == b"code")
-    write(bob.path("app.py"), b"his work")
-    eventually(lambda: read(desk.path("shop", "app.py")) == b"his work")
-    assert read(join(make, desk.run(*words), "cat").path("app.py")) == b"his work"
-    assert folders(desk) == ["docs", "shop"] and not traces(bob)
+    eventually(lambda: contents(bob.dir) == {"app.py": b"code"})
+    assert not traces(bob)
 
 
 def several_folders_get_one_question(make):
@@ -364,60 +339,18 @@ def several_folders_get_one_question(make):
     assert invited(desk) == ["clean", "docs-shared", "keys-shared"]
 
 
-def what_git_cannot_judge_is_not_copied(make):
+def what_git_cannot_judge_stays_private(make):
     desk = hers(make)
     add_shop(desk)
     write(desk.path("docs", "shop", ".git", "index"), b"damaged")
-    assert desk.run("invite", "docs", "--print", "--current", code=FAILED) == ""
-    assert "cannot ask git" in desk.error and folders(desk) == ["docs"]
-
-
-@helper
-def start_copy(desk, words):
-    """Stop a command before its first file.  Until then, a look at the mount may block."""
-    records = os.path.join(desk.home, "data", "copies", "*.unfinished")
-    return Stepped(desk, *words).until(
-        lambda: any(b"directory/" in read(path) for path in glob.glob(records)))
+    bob = join(make, desk.run("invite", "docs", "--print", "--guest"))
+    eventually(lambda: read(bob.path("shop", "app.py")) == b"code")
+    assert not traces(bob)
 
 
 @helper
 def check_nobody_is_invited(desk):
-    assert not invited(desk)
-    assert desk.run("invite", "docs-shared", "--print", code=None) == ""
-    assert "unfinished copy" in desk.error
-
-
-@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL])
-def an_interrupted_copy_is_finished_by_the_same_command(make, number):
-    desk = hers(make)
-    add_laptop(make, desk)
-    desk.run("invite", "docs", "--revoke")
-    files = {f"{name}/file": name.encode() for name in "abc"}
-    put(desk, {**files, "a/.peerfsignore": b"*.o\n"})
-    words = "invite", "docs", "--print", "--current"
-    copying = start_copy(desk, words).until(lambda: os.path.exists(desk.path("docs-shared", "c")))
-    if number == signal.SIGKILL:
-        copying.kill()
-    else:
-        assert "was interrupted" in copying.send(number).finish(FAILED)
-    check_nobody_is_invited(desk)
-    write(desk.path("docs-shared", "hers"), b"new work")
-    bob = join(make, desk.run(*words))
-    eventually(lambda: contents(bob.dir) == {**contents(desk.path("docs")), "hers": b"new work"})
-    assert folders(desk) == ["docs", "docs-shared"]
-    assert [offer["to"] for offer in desk.status("docs-shared")["offers_sent"]] == ["laptop"]
-
-
-def a_file_that_is_deleted_after_an_interruption_stays_private(make):
-    desk = hers(make)
-    put(desk, {f"a/{MARK}": MARK.encode(), "b/.peerfsignore": b"*.o\n", "c/file": b"c"})
-    words = "invite", "docs", "--print", "--current"
-    start_copy(desk, words).until(lambda: os.path.exists(desk.path("docs-shared", "c"))).kill()
-    assert read(desk.path("docs-shared", "a", MARK))
-    os.remove(desk.path("docs", "a", MARK))
-    bob = join(make, desk.run(*words))
-    eventually(lambda: contents(bob.dir) == contents(desk.path("docs")))
-    assert not traces(bob)
+    assert not invited(desk) and folders(desk) == ["docs"] and not desk.status()["guests"]
 
 
 def a_full_disk_invites_nobody(make):
@@ -426,18 +359,12 @@ def a_full_disk_invites_nobody(make):
         desk.run("create", "docs", desk.path("docs"), "--keep")
         put(desk, {f"{number}": os.urandom(1 << 20) for number in range(12)})
         desk.settled()
-        words = "invite", "docs", "--print", "--current"
+        words = "invite", "docs", "--print", "--guest"
         filler = fill(disk, leave=10 << 20)
         assert desk.run(*words, code=None) == ""
-        assert "a copy of" in desk.error and "--with-history" in desk.error
-        assert folders(desk) == ["docs"]
-        os.remove(filler)
-        copying = start_copy(desk, words)
-        fill(disk, leave=6 << 20)
-        said = copying.finish(None)
-        assert "No space left" in said and "peerfs1:" not in said
-        os.remove(filler)
+        assert "copy of" in desk.error and "--with-history" in desk.error
         check_nobody_is_invited(desk)
+        os.remove(filler)
         bob = join(make, desk.run(*words))
         eventually(lambda: contents(bob.dir) == contents(desk.path("docs")))
 
@@ -449,7 +376,7 @@ def an_offline_computer_names_the_file_that_it_lacks(make):
     laptop.run("wait", "--ready")
     desk.run("invite", "docs", "--revoke")
     desk.stop()
-    words = "invite", "docs", "--print", "--current"
+    words = "invite", "docs", "--print", "--guest"
     assert laptop.run(*words, code=None) == ""
     assert laptop.code and "film" in laptop.error
     check_nobody_is_invited(laptop)
@@ -473,15 +400,10 @@ def the_page_asks_the_same(make):
         browser.wait_for(f"2 deleted files: wip, {MARK}.pdf", "dialog")
         look(browser, "invite-history")
         assert browser.answer("Share these too?")[1] == "No"
-        browser.wait_for("Share a copy", "dialog")
-        look(browser, "invite-copy")
-        assert browser.answer("Share a copy")[1] == "Yes"
-        browser.wait_for("Keeps a full copy", "dialog")
-        look(browser, "invite-plan")
-        browser.activate("Create")
-        browser.answer("recovery", "No")
+        browser.wait_for("Invite a guest?", "dialog")
+        look(browser, "invite-guest")
+        assert browser.answer("Invite a guest?")[1] == "Yes"
         browser.wait_for("paste this", "dialog")
-        browser.wait_for(f"shared files are in {desk.path('docs-shared')}", "dialog")
         look(browser, "invite-done")
         assert browser.run("return document.querySelector('dialog .qr') !== null")
         bob = join(make, browser.texts("dialog code")[0])

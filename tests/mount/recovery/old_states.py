@@ -486,23 +486,18 @@ def an_interrupted_upload_resumes(make):
     assert read(device.path("video")) == data
 
 
-def a_finished_copy_stays_and_an_unfinished_one_is_finished(make):
+def the_copies_of_invitations_are_ordinary_folders(make):
     names = ["docs", "docs-shared", "shop"]
     desk = give_home(State(make, "shared_copies-0.10.0").devices[0], *names)
     for name in names:
         desk.run("mount", name, desk.path(name))
     write(desk.path("docs", "shop", "app.py"), b"later")
-    desk.run("invite", desk.path("docs", "shop"), "--print", "--current")
+    desk.run("invite", desk.path("docs", "shop"), "--print", "--guest")
     assert files(desk, "shop") == {"app.py": b"old"}
-
-    assert desk.run("invite", "docs-shared", "--print", code=None) == ""
-    assert "unfinished copy" in desk.error and files(desk, "docs-shared/a") == {"file": b"old"}
-    os.unlink(desk.path("docs", "a", "file"))
-    desk.run("invite", "docs", "--print", "--current")
-    assert files(desk, "docs-shared") == files(desk, "docs")
-    # The record shows that the copy has the deleted file in its history, so it is copied again.
-    assert {folder["name"] for folder in desk.json("invite", "--all", "--list")["folders"]
-            if folder["invitations"]} == {"docs-shared-shared", "shop"}
+    assert files(desk, "docs-shared/a") == {"file": b"old"}
+    originals = {one["name"]: one.get("guest_of") for one in desk.json("status")["folders"]}
+    assert originals == {**dict.fromkeys(names), "shop-shared": "docs"}
+    assert desk.run("invite", "docs-shared", "--print").startswith("peerfs1:")
 
 
 def rules_outlive_their_removed_files(make):

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: MIT
-/* test_share.c - what an invitation gives away, and the ignore rules of a copy */
-#include "base/cleanup.h"
-#include "base/ignore.h"
-#include "cli/members/share/share_ignore.h"
+/* test_share.c - what an invitation gives away, and the state of a guest's share */
 #include "cli/members/share/share_rule.h"
+#include "replica/guests.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -14,7 +12,8 @@
 #define OTHER .recipient = SHARE_TO_OTHER
 #define TYPED .can_ask = true
 #define EXTRAS .extras = SHARE_HAS_EXTRAS
-#define CURRENT .option = SHARE_CURRENT
+#define GUEST .option = SHARE_AS_GUEST
+#define GUEST_FOLDER .is_guest_folder = true
 #define HISTORY .option = SHARE_WITH_HISTORY
 #define DIRECTORY .is_directory = true
 
@@ -30,35 +29,30 @@ static void each_invitation_is_decided(void **state)
 		{{TYPED, OTHER, EXTRAS}, SHARE_ASK_EXTRAS},
 		{{TYPED, EXTRAS}, SHARE_ASK_OWNER},
 		{{TYPED, OWN}, SHARE_WHOLE},
-		{{TYPED, OWN, .has_copy = true, .has_colleagues = true}, SHARE_WHOLE},
-		{{TYPED, OTHER, .has_colleagues = true, .has_copy = true}, SHARE_WHOLE_TEAM},
-		{{TYPED, OTHER, EXTRAS, .has_copy = true}, SHARE_COPY},
-		{{TYPED, OTHER, EXTRAS, .is_copy = true}, SHARE_ASK_EXTRAS},
+		{{TYPED, OWN, .has_colleagues = true}, SHARE_WHOLE},
+		{{TYPED, OTHER, .has_colleagues = true}, SHARE_WHOLE_TEAM},
 		{{TYPED, DIRECTORY}, SHARE_ASK_OWNER},
 		{{TYPED, DIRECTORY, OWN}, SHARE_WHOLE_FOR_DIRECTORY},
-		{{TYPED, DIRECTORY, OTHER}, SHARE_COPY},
-		{{TYPED, DIRECTORY, OTHER, .has_colleagues = true}, SHARE_COPY},
-		{{TYPED, .is_unfinished = true}, SHARE_ASK_OWNER},
-		{{TYPED, OTHER, .is_unfinished = true}, SHARE_REFUSE_UNFINISHED},
-		{{TYPED, OWN, .is_unfinished = true}, SHARE_WHOLE},
+		{{TYPED, DIRECTORY, OTHER}, SHARE_GUEST},
+		{{TYPED, DIRECTORY, OTHER, .has_colleagues = true}, SHARE_GUEST},
 		/* scripts */
 		{{EXTRAS}, SHARE_WHOLE_LISTED},
-		{{EXTRAS, OTHER, .has_copy = true}, SHARE_WHOLE_LISTED},
+		{{EXTRAS, OTHER}, SHARE_WHOLE_LISTED},
 		{{EXTRAS, OTHER, .names_person = true}, SHARE_REFUSE_EXTRAS},
 		{{OTHER, .names_person = true, .extras = SHARE_NO_EXTRAS}, SHARE_WHOLE},
 		{{OTHER, .names_person = true, .has_colleagues = true}, SHARE_WHOLE_TEAM},
 		{{DIRECTORY}, SHARE_REFUSE_DIRECTORY},
 		{{DIRECTORY, OWN}, SHARE_REFUSE_DIRECTORY},
-		{{.is_unfinished = true}, SHARE_REFUSE_UNFINISHED},
-		{{CURRENT}, SHARE_COPY},
-		{{CURRENT, DIRECTORY}, SHARE_COPY},
-		{{CURRENT, .has_colleagues = true}, SHARE_COPY},
-		{{CURRENT, .is_unfinished = true}, SHARE_REFUSE_UNFINISHED},
-		{{CURRENT, .is_copy = true, .extras = SHARE_NO_EXTRAS}, SHARE_WHOLE},
-		{{CURRENT, .is_copy = true, .has_colleagues = true}, SHARE_WHOLE_TEAM},
-		{{CURRENT, .is_copy = true, EXTRAS}, SHARE_COPY},
-		{{HISTORY, OTHER, .names_person = true, EXTRAS, .has_copy = true}, SHARE_WHOLE},
-		{{HISTORY, .is_unfinished = true}, SHARE_WHOLE},
+		{{GUEST}, SHARE_GUEST},
+		{{GUEST, DIRECTORY}, SHARE_GUEST},
+		{{GUEST, .has_colleagues = true}, SHARE_GUEST},
+		{{HISTORY, OTHER, .names_person = true, EXTRAS}, SHARE_WHOLE},
+		{{GUEST, OWN}, SHARE_REFUSE_OWN_GUEST},
+		{{GUEST_FOLDER, OTHER, .has_colleagues = true}, SHARE_REFUSE_GUEST_FOLDER},
+		{{GUEST_FOLDER, HISTORY}, SHARE_REFUSE_GUEST_FOLDER},
+		{{GUEST_FOLDER, GUEST, .names_its_guest = true}, SHARE_REFUSE_GUEST_FOLDER},
+		{{GUEST_FOLDER, OTHER, .names_its_guest = true}, SHARE_WHOLE},
+		{{GUEST_FOLDER, OWN}, SHARE_WHOLE},
 		{{HISTORY, DIRECTORY}, SHARE_WHOLE_FOR_DIRECTORY},
 	};
 
@@ -68,80 +62,34 @@ static void each_invitation_is_decided(void **state)
 			fail_msg("row %zu gives %d", k, share_rule_decide(&rows[k].facts));
 }
 
-static void only_the_lines_about_a_directory_remain(void **state)
+static void each_share_has_its_state(void **state)
 {
-	static const char *const rows[][3] = {
-		{"# diary\n*.key\nbuild/\n", "shop", "*.key\nbuild/\n"},
-		{"/diary/may\n/payslip\n/shop\n/shop/\n", "shop", ""},
-		{"/shop/a/\n!shop/b\nsh*/c\n", "shop", "/a/\n!/b\n/c\n"},
-		{"/*\n!/shop\n", "shop", ""},
-		{"**/shop/a\n", "shop", "/**/shop/a\n/a\n"},
-		{"(?i)/SHOP/a\n/SHOP/b\n", "shop", "(?i)/a\n"},
-		{"/a/b/c\n/a/x/c\n", "a/b", "/c\n"},
-		{"# diary\n/diary/may\n", "", "/diary/may\n"},
+	static const struct {
+		struct guest_share share;
+		enum role computer;
+		enum guest_state state;
+	} rows[] = {
+		{{}, ROLE_ADMIN, GUEST_ACTIVE},
+		{{.until_ms = 1000}, ROLE_WRITER, GUEST_ACTIVE},
+		{{.until_ms = 999}, ROLE_ADMIN, GUEST_ENDED},
+		{{.until_ms = 2000, .is_revoked = true}, ROLE_ADMIN, GUEST_REVOKED},
+		{{.until_ms = 999, .is_revoked = true}, ROLE_ADMIN, GUEST_REVOKED},
+		{{.is_revoked = true, .is_retiring = true}, ROLE_ADMIN, GUEST_RETIRING},
+		{{.is_retiring = true}, ROLE_NONE, GUEST_LOST},
+		{{}, ROLE_READER, GUEST_LOST},
 	};
 
 	(void)state;
-	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
-		auto_wr lines = {0};
-
-		share_ignore_rebase(bytes_text(rows[k][0]), rows[k][1], &lines);
-		wr_u8(&lines, 0);
-		assert_string_equal((const char *)lines.at, rows[k][2]);
-	}
-}
-
-/* path has one letter for each name. */
-static bool is_ignored(struct bytes rules, const char *path, bool is_dir)
-{
-	struct ignore *list = ignore_parse(rules);
-	struct ignore_match unused;
-	uint8_t names[16] = {0};
-
-	for (size_t k = 0; path[k]; k++)
-		names[2 * k] = (uint8_t)path[k];
-	const bool result =
-		ignore_match(list, (struct bytes){names, 2 * strlen(path)}, is_dir, &unused);
-
-	ignore_free(list);
-	return result;
-}
-
-static void compare_below_ab(const char *rule)
-{
-	static const char *const paths[] = {"aba", "abb", "abaa", "abab", "abba", "abbb", "ababa"};
-	auto_wr lines = {0};
-
-	if (is_ignored(bytes_text(rule), "ab", true))
-		return;
-	share_ignore_rebase(bytes_text(rule), "a/b", &lines);
-	for (size_t k = 0; k < 2 * ARRAY_LEN(paths); k++)
-		if (is_ignored(bytes_text(rule), paths[k / 2], k % 2) !=
-		    is_ignored(wr_view(&lines), paths[k / 2] + 2, k % 2))
-			fail_msg("%s differs for %s", rule, paths[k / 2]);
-}
-
-static void each_short_pattern_ignores_the_same_entries(void **state)
-{
-	static const char *const parts[] = {"", "a/", "b/", "*/", "**/"};
-	static const char *const starts[] = {"", "/", "(?d)"}, *const ends[] = {"a", "b/", "*",
-										"**"};
-	char rule[64];
-
-	(void)state;
-	for (size_t k = 0; k < 3 * 5 * 5 * 5 * 4; k++) {
-		(void)snprintf(rule, sizeof(rule), "%s%s%s%s%s", starts[k % 3], parts[k / 3 % 5],
-			       parts[k / 15 % 5], parts[k / 75 % 5], ends[k / 375]);
-		compare_below_ab(rule);
-	}
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
+		if (guests_judge(&rows[k].share, rows[k].computer, 1000) != rows[k].state)
+			fail_msg("row %zu", k);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_invitation_is_decided),
-		cmocka_unit_test(only_the_lines_about_a_directory_remain),
-		cmocka_unit_test(each_short_pattern_ignores_the_same_entries),
+		cmocka_unit_test(each_share_has_its_state),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -140,6 +140,23 @@ static enum exits refuse_to_shorten(const char *device, const char *duration, co
 	return x;
 }
 
+/* A script may rely on a short duration to end the access. */
+static bool is_extension(const char *date, int64_t until_ms)
+{
+	return until_ms && confirm_is_typed() && when_is_duration(date);
+}
+
+enum exits until_check_extension(const char *device, const char *date, const char *folder,
+				 int64_t current_ms)
+{
+	int64_t until_ms;
+	const enum exits x = until_parse(date, &until_ms);
+
+	if (x || !is_extension(date, until_ms) || until_ms >= current_ms)
+		return x;
+	return refuse_to_shorten(device, date, folder, until_ms, current_ms);
+}
+
 enum exits until_set(const char *device, const char *date, const char *folder)
 {
 	json_auto_t *answer = NULL;
@@ -150,13 +167,10 @@ enum exits until_set(const char *device, const char *date, const char *folder)
 
 	if (x)
 		return x;
-	/* A script may rely on a short duration to end the access. */
-	const bool must_extend = until_ms && confirm_is_typed() && when_is_duration(date);
-
 	x = client_once(false, "until",
 			json_pack("{s:o, s:I, s:s*, s:b}", "device", output_text(device),
 				  "until_ms", (json_int_t)until_ms, "folder", folder, "extend",
-				  must_extend),
+				  is_extension(date, until_ms)),
 			&answer);
 	if (x)
 		return x;

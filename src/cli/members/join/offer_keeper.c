@@ -27,6 +27,7 @@
 #include "cli/client/setup_record.h"
 #include "cli/members/folder_place.h"
 #include "cli/members/full_copy.h"
+#include "cli/members/join/guest_copies.h"
 #include "cli/members/offering.h"
 #include "cli/members/plan/join_request.h"
 #include "cli/members/store_place.h"
@@ -198,7 +199,12 @@ static void mount_once(const struct keeper *k, const json_t *folder, const char 
 		return;
 	if (!folder_place_is_valid_name(place))
 		place = name;
-	const bool has_dir = k->dir[0] && mount_is_possible() && path_in(k->dir, "", place, dir);
+	const bool is_for_guest = json_object_get(folder, "guest_of");
+
+	if (is_for_guest)
+		guest_copies_note(k->paths, folder);
+	const bool has_dir = !is_for_guest && k->dir[0] && mount_is_possible() &&
+			     path_in(k->dir, "", place, dir);
 
 	if (has_dir && adopt_aside_inspect(dir) != ADOPT_DIR_HAS_FILES) {
 		(void)mounting_mount(k->paths, &(struct mount_request){.name = name, .dir = dir});
@@ -378,6 +384,8 @@ static void run(struct keeper *k)
 			break;
 		reviews = field_number(answer, "reviews");
 		wait_ms = try_offers(k, json_object_get(answer, "received"));
+		if (guest_copies_review(k->paths))
+			wait_ms = MIN(wait_ms, (uint64_t)RETRY_FIRST_MS);
 	}
 	json_decref(k->failed);
 }

@@ -2,21 +2,18 @@
 /*
  * share.c - settle what an invitation gives away, before it is issued
  *
- * A round decides about each folder, and replaces some by their copies.  A copy that an earlier
- * command has made may have got a past of its own, so the next round decides about that folder.
- *
  * Everything is printed on standard error, because standard output may be the invitation.
  */
 #include "cli/members/share/share.h"
 #include "base/cleanup.h"
 #include "base/format.h"
-#include "base/text.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/client/peek.h"
 #include "cli/members/own_question.h"
-#include "cli/members/share/share_copy.h"
-#include "cli/members/share/share_record.h"
+#include "cli/members/share/guest_terms.h"
+#include "cli/members/share/share_survey.h"
+#include "cli/status/show_guests.h"
 #include "cli/status/wording.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
@@ -24,26 +21,22 @@
 #include "os/fdio.h"
 #include "os/field.h"
 #include <fcntl.h>
+#include <strings.h>
 #include <sys/stat.h>
 
-#define LARGE_BYTES (UINT64_C(1) << 30) /* such a copy takes about a minute */
 #define OPTIONS_ADVICE                                                                             \
-	"Add --current to share a copy of the current files as a new folder, or --with-history "   \
-	"to share the whole folder and its history."
+	"Add --guest to share only the current files, or --with-history to share the whole "       \
+	"folder and its history."
 
 struct subject { /* a folder or a directory that the user has named */
 	bool is_settled;
 	const char *name; /* of its folder */
 	json_t *folder; /* in the status */
 	char dir[PATHS_MAX]; /* "" if the folder is not mounted */
-	char origin[PATHS_MAX + 80];
-	struct share_record record; /* of its folder */
 	struct share_facts facts;
 	enum share_verdict verdict;
 	struct share_survey survey;
 	json_t *extras; /* lines of text, once they are examined */
-	enum share_state copy_state;
-	struct share_copy copy;
 };
 
 struct round {
@@ -92,33 +85,13 @@ static enum exits cancel(void)
 
 /* ---- the facts ---- */
 
-static bool has_other_readers(const json_t *folder)
+/* Return true if the request is for the guest whose folder this is. */
+static bool names_its_guest(const struct round *r, const struct subject *s)
 {
-	return field_is(folder, "for_own_computer", "other_people");
-}
+	json_auto_t *share = guest_terms_find(field_text(s->folder, "id"));
+	const char *person = r->request->terms.person;
 
-/* Once other people are in a copy, it is theirs too, and is never written again. */
-static enum share_state state_of(const json_t *folder, const struct share_record *record)
-{
-	if (record->state == SHARE_UNFINISHED && has_other_readers(folder))
-		return SHARE_FINISHED;
-	return record->state;
-}
-
-static void find_copy(const struct round *r, struct subject *s)
-{
-	for (size_t k = 0; !s->copy_state && k < json_array_size(r->folders); k++) {
-		const json_t *folder = json_array_get(r->folders, k);
-		struct share_record record = share_record_load(folder);
-
-		if (record.state && strcmp(record.origin, s->origin) == 0 &&
-		    wording_is_member(folder)) {
-			s->copy_state = state_of(folder, &record);
-			(void)snprintf(s->copy.name, sizeof(s->copy.name), "%s",
-				       field_text(folder, "name"));
-		}
-		share_record_fini(&record);
-	}
+	return person && strcasecmp(field_text(share, "guest"), person) == 0;
 }
 
 /* Find the real path of a directory that the user has named. */
@@ -163,26 +136,23 @@ static enum exits prepare(const struct round *r, struct subject *s, const char *
 		if (x)
 			return x;
 	}
+	if (s->facts.is_directory && !field_is(s->folder, "role", "admin"))
+		return client_fail(EXIT_REFUSED,
+				   "cannot invite to \"%s\": only an admin may do that. To see who "
+				   "is one, run: peerfs devices",
+				   s->name);
 	/* The invitation itself fails, and says why. */
-	s->is_settled = !s->facts.is_directory && !field_is(s->folder, "role", "admin");
-	(void)snprintf(s->origin, sizeof(s->origin), "%.64s%s", field_text(s->folder, "id"),
-		       s->dir + strlen(mount));
-	s->record = share_record_load(s->folder);
-	find_copy(r, s);
-	s->facts.has_copy = s->copy_state != SHARE_NO_COPY;
-	s->facts.is_unfinished = state_of(s->folder, &s->record) == SHARE_UNFINISHED;
-	/* A copy was made for other people, so an unknown member is one of them. */
-	s->facts.has_colleagues = field_flag(s->folder, "has_colleagues") ||
-				  (s->record.state && has_other_readers(s->folder));
+	s->is_settled = !field_is(s->folder, "role", "admin");
+	s->facts.has_colleagues = field_flag(s->folder, "has_colleagues");
+	s->facts.is_guest_folder = json_object_get(s->folder, "guest_of");
+	s->facts.names_its_guest = s->facts.is_guest_folder && names_its_guest(r, s);
 	return EXIT_DONE;
 }
 
 static void release(struct subject *s)
 {
-	share_record_fini(&s->record);
 	share_survey_fini(&s->survey);
 	json_decref(s->extras);
-	memset(s, 0, sizeof(*s));
 }
 
 /* ---- the extras ---- */
@@ -239,15 +209,11 @@ static void add_left_out(json_t *lines, const struct share_survey *survey)
 	}
 }
 
-static void survey(struct subject *s, enum share_purpose purpose)
+static void survey(struct subject *s)
 {
-	share_survey_fini(&s->survey);
-	s->copy.original =
-		(struct share_tree){field_text(s->folder, "mount"), s->dir, s->record.keys};
-	s->copy.origin = s->origin;
-	s->copy.survey = &s->survey;
 	if (s->dir[0])
-		share_survey_take(&s->copy.original, purpose, &s->survey);
+		share_survey_take(&(struct share_tree){field_text(s->folder, "mount"), s->dir},
+				  &s->survey);
 	else
 		(void)snprintf(s->survey.problem, sizeof(s->survey.problem),
 			       "\"%s\" is not mounted", s->name);
@@ -258,7 +224,7 @@ static void examine(struct subject *s)
 {
 	s->extras = json_array();
 	add_past(s->extras, s->name);
-	survey(s, SHARE_FOR_DISPLAY);
+	survey(s);
 	add_left_out(s->extras, &s->survey);
 	if (s->survey.problem[0]) {
 		json_auto_t *problem = output_text(s->survey.problem);
@@ -342,14 +308,17 @@ static enum exits announce(const struct round *r, const struct subject *s)
 				   "nobody was invited: \"%s\" has more than its current "
 				   "files. " OPTIONS_ADVICE,
 				   s->name);
-	case SHARE_REFUSE_UNFINISHED:
-		return client_fail(
-			EXIT_REFUSED,
-			"nobody was invited: \"%s\" is an unfinished copy. To finish it, "
-			"repeat the invitation to its original.",
-			s->name);
+	case SHARE_REFUSE_GUEST_FOLDER:
+		return client_fail(EXIT_REFUSED,
+				   "nobody was invited: \"%s\" is the folder of one guest. For "
+				   "another guest, name the directory in \"%s\". For a further "
+				   "computer of this guest, add --for with the guest's name.",
+				   s->name, field_text(s->folder, "guest_of"));
+	case SHARE_REFUSE_OWN_GUEST:
+		return client_fail(EXIT_USAGE, "nobody was invited: a guest is another person, and "
+					       "neither your own computer nor a helper");
 	case SHARE_WHOLE:
-	case SHARE_COPY:
+	case SHARE_GUEST:
 	case SHARE_EXAMINE:
 	case SHARE_ASK_OWNER:
 		break;
@@ -370,164 +339,119 @@ static enum exits ask_about_extras(const struct round *r)
 {
 	if (!count_verdicts(r, SHARE_ASK_EXTRAS))
 		return EXIT_DONE;
+	confirm_explain(
+		"Yes makes a full member, which a permanent colleague needs. No makes a "
+		"guest,\nwho works on the current files, and only while this computer is on.");
 	const bool shares = confirm("Share these too?");
 
 	if (!dialog_is_open() && confirm_has_ended())
 		return cancel();
 	EACH_OPEN (s, r)
 		if (s->verdict == SHARE_ASK_EXTRAS)
-			s->verdict = shares ? SHARE_WHOLE : SHARE_COPY;
+			s->verdict = shares ? SHARE_WHOLE : SHARE_GUEST;
 	return EXIT_DONE;
 }
 
-/* ---- planning the copies ---- */
+/* ---- guests ---- */
 
-static void describe_copy(const struct round *r, const struct subject *s)
+static struct guest_invitation invitation_of(const struct round *r, const struct subject *s)
+{
+	struct guest_invitation invitation = {.original = s->folder,
+					      .path = s->dir[0] ? s->dir : s->name,
+					      .bytes = s->survey.bytes,
+					      .terms = r->request->terms};
+
+	if (!invitation.terms.role)
+		invitation.terms.role = "writer";
+	return invitation;
+}
+
+static enum exits plan_guest(const struct round *r, struct subject *s)
 {
 	void (*print)(const char *, ...) = r->request->can_ask ? tell : output_warn;
-	json_auto_t *left_out = json_array(), *rules = json_array();
-	struct bytes rest = wr_view(&s->survey.rules), line;
 
-	add_left_out(left_out, &s->survey);
-	while (text_next_line(&rest, &line)) {
-		auto_free char *text = strndup((const char *)line.at, line.len);
+	if (!s->extras)
+		survey(s);
+	const struct guest_invitation invitation = invitation_of(r, s);
+	const bool is_reader = strcmp(invitation.terms.role, "reader") == 0;
+	char size[2 * sizeof(struct phrase) + 16] = "";
 
-		(void)json_array_append_new(rules, output_text(text ? text : ""));
-	}
-	tell_list(r, json_sprintf("\"%s\" gets no history, and leaves out:", s->copy.name),
-		  left_out);
-	tell_list(r,
-		  json_sprintf("\"%s\" gets these ignore rules, which its members can read:",
-			       s->copy.name),
-		  rules);
-	if (s->facts.has_colleagues)
-		print("The other people in \"%s\" do not get the new folder.", s->name);
-	if (s->copy.taken[0])
-		print("The name or place %s is not free.", s->copy.taken);
-	if (r->request->can_ask && s->survey.bytes >= LARGE_BYTES)
-		tell("This copy is large. With --with-history, the whole folder is shared without "
-		     "a "
-		     "copy.");
-}
+	if (!is_reader && strcmp(invitation.terms.role, "writer") != 0)
+		return client_fail(EXIT_USAGE,
+				   "nobody was invited: a guest is a reader or a writer. To share "
+				   "the whole folder and its history, add --with-history.");
+	const enum exits x = guest_folder_check_space(&invitation);
 
-static enum exits plan_copy(const struct round *r, struct subject *s, json_t *names)
-{
-	survey(s, SHARE_FOR_COPY);
-	if (s->survey.problem[0])
-		return client_fail(
-			EXIT_FAILED,
-			"nobody was invited: %s. Correct that, or share the whole folder "
-			"and its history with --with-history.",
-			s->survey.problem);
-	if (s->copy_state == SHARE_NO_COPY) {
-		enum exits x = share_copy_propose(&s->copy, names);
-
-		if (!x)
-			x = share_copy_check_space(&s->copy);
-		if (x)
-			return x;
-		(void)json_array_append_new(names, json_string(s->copy.name));
-	}
-	describe_copy(r, s);
+	if (x)
+		return x;
+	if (!s->survey.problem[0])
+		(void)snprintf(size, sizeof(size), " (%s, %s)",
+			       format_count(s->survey.files, "file", "files").text,
+			       format_bytes(s->survey.bytes).text);
+	print("The guest gets the current files of %s%s, without their history, repositories, .env "
+	      "files and ignored files. Later changes %s.",
+	      invitation.path, size, is_reader ? "go only to the guest" : "cross both ways");
 	return EXIT_DONE;
 }
 
-static bool needs_copying(const struct subject *s)
+static enum exits plan_guests(const struct round *r)
 {
-	return s->verdict == SHARE_COPY && s->copy_state != SHARE_FINISHED;
-}
+	void (*print)(const char *, ...) = r->request->can_ask ? tell : output_warn;
 
-static bool takes_defaults(const struct round *r)
-{
-	return r->request->option == SHARE_CURRENT;
-}
-
-static enum exits plan_copies(const struct round *r)
-{
-	json_auto_t *names = json_array(), *places = json_string("");
-	uint64_t files = 0, bytes = 0;
-
+	if (!count_verdicts(r, SHARE_GUEST))
+		return EXIT_DONE;
 	EACH_OPEN (s, r) {
-		const enum exits x = needs_copying(s) ? plan_copy(r, s, names) : EXIT_DONE;
+		const enum exits x = s->verdict == SHARE_GUEST ? plan_guest(r, s) : EXIT_DONE;
 
 		if (x)
 			return x;
-		if (!needs_copying(s) || s->copy_state == SHARE_UNFINISHED)
-			continue;
-		json_auto_t *place = output_text(s->copy.dir);
-
-		wording_append(places, "%s%s", json_string_length(places) ? " and " : "",
-			       json_string_value(place));
-		files += s->survey.files;
-		bytes += s->survey.bytes;
 	}
-	if (!json_array_size(names) || takes_defaults(r))
-		return EXIT_DONE;
-	if (confirm_or(true, "Share a copy of the current files (%s, %s) as %s, in %s?",
-		       format_count(files, "file", "files").text, format_bytes(bytes).text,
-		       json_array_size(names) > 1 ? "new folders" : "a new folder",
-		       json_string_value(places)))
+	print("Nothing crosses while this computer is off. If you have one that stays on, such as "
+	      "a "
+	      "NAS, invite from there.");
+	if (r->request->option == SHARE_AS_GUEST || confirm_or(true, "Invite a guest?"))
 		return EXIT_DONE;
 	return cancel();
 }
 
-/* ---- copying ---- */
-
-/* Make or finish a copy.  What the plan prints must not end up in a piped invitation. */
-static enum exits make_copy(const struct round *r, struct subject *s)
+/* Put a new guest's folder in the place of its original.  What is printed meanwhile must not end up
+ * in a piped invitation. */
+static enum exits add_guest(const struct round *r, const struct subject *s)
 {
+	void (*print)(const char *, ...) = r->request->can_ask ? tell : output_warn;
 	const bool diverts = !r->request->can_ask && !output_is_json();
 	auto_fd output = diverts ? fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3) : -1;
+	const struct guest_invitation invitation = invitation_of(r, s);
+	json_t *share = nullptr;
 
 	(void)fflush(stdout);
 	if (output >= 0)
 		(void)dup2(STDERR_FILENO, STDOUT_FILENO);
-	const enum exits x = s->copy_state == SHARE_UNFINISHED
-				     ? share_copy_resume(&s->copy)
-				     : share_copy_create(&s->copy, takes_defaults(r));
+	const enum exits x = guest_folder_create(&invitation, &share);
 
 	(void)fflush(stdout);
 	if (output >= 0)
 		(void)dup2(output, STDOUT_FILENO);
-	json_auto_t *folder = peek_folder(s->copy.name);
-	struct share_record record = share_record_load(folder);
-	const enum share_state state = record.state && strcmp(record.origin, s->origin) == 0
-					       ? record.state
-					       : SHARE_NO_COPY;
+	if (x)
+		return client_fail(x == EXIT_PARTLY ? EXIT_FAILED : x, "nobody was invited");
+	json_auto_t *held = show_guests_name_paths(json_object_get(share, "exchange"), "held");
 
-	share_record_fini(&record);
-	if (state == SHARE_FINISHED) /* The plan has reported a later step that failed. */
-		return EXIT_DONE;
-	assert(x != EXIT_DONE || !folder);
-	return client_fail(
-		x && x != EXIT_PARTLY ? x : EXIT_FAILED, "nobody was invited%s",
-		state == SHARE_UNFINISHED ? ". To finish the copy, repeat the invitation." : "");
+	if (json_string_length(held))
+		print("These stay private: %s", json_string_value(held));
+	if (!s->facts.is_directory)
+		print("To make the guest a full member later, run: peerfs invite %s --to %s "
+		      "--with-history",
+		      output_quote(s->name),
+		      invitation.terms.person ? output_quote(invitation.terms.person) : "DEVICE");
+	(void)json_array_set(r->request->folders, (size_t)(s - r->subjects),
+			     json_object_get(share, "guest_folder"));
+	(void)json_array_append_new(r->request->guests, share);
+	return EXIT_DONE;
 }
 
-/* Put the copy in the place of its original.  One that is not new is left for the next round. */
-static void substitute(const struct round *r, struct subject *s)
+static enum exits run_round(struct round *r)
 {
-	json_auto_t *folder = peek_folder(s->copy.name);
-	const bool is_new = s->copy_state == SHARE_NO_COPY;
-	const char *mount = field_text(folder, "mount");
-
-	if (s->copy_state == SHARE_FINISHED)
-		output_warn(
-			"%s was copied to the folder \"%s\" before, so the invitation is for that",
-			s->dir[0] ? s->dir : s->name, s->copy.name);
-	(void)json_array_append_new(r->request->copies,
-				    json_pack("{s:s, s:s, s:o}", "folder", s->copy.name, "mount",
-					      mount, "original",
-					      output_text(s->dir[0] ? s->dir : s->name)));
-	(void)json_array_set_new(r->request->folders, (size_t)(s - r->subjects),
-				 json_string(s->copy.name));
-	release(s);
-	s->is_settled = is_new;
-	s->facts.is_copy = true;
-}
-
-static enum exits run_round(struct round *r, char *const *typed)
-{
+	char *const *typed = r->request->typed;
 	enum exits x = EXIT_DONE;
 
 	EACH_OPEN (s, r)
@@ -539,80 +463,50 @@ static enum exits run_round(struct round *r, char *const *typed)
 	EACH_OPEN (s, r)
 		if ((x = announce(r, s)))
 			return x;
-	if ((x = ask_about_extras(r)) || (x = plan_copies(r)))
+	if ((x = ask_about_extras(r)) || (x = plan_guests(r)))
 		return x;
-	EACH_OPEN (s, r) {
-		if (needs_copying(s) && (x = make_copy(r, s)))
-			return x;
-		if (s->verdict == SHARE_COPY)
-			substitute(r, s);
-		else
-			s->is_settled = true;
-	}
-	return EXIT_DONE;
-}
-
-/* With --all, a copy is in the list already. */
-static void remove_duplicates(json_t *names)
-{
-	for (size_t k = json_array_size(names); k-- > 1;)
-		for (size_t earlier = 0; earlier < k; earlier++)
-			if (json_equal(json_array_get(names, earlier), json_array_get(names, k)))
-				(void)json_array_remove(names, k);
-}
-
-static bool is_open(const struct round *r)
-{
 	EACH_OPEN (s, r)
-		return true;
-	return false;
+		if (s->verdict == SHARE_GUEST && (x = add_guest(r, s)))
+			return x;
+	return EXIT_DONE;
 }
 
 enum exits share_settle(struct share_request *request, const char *computer)
 {
 	const size_t count = json_array_size(request->folders);
 	auto_free struct subject *subjects = calloc(count, sizeof(*subjects));
-	enum exits x = EXIT_DONE;
+	json_auto_t *status = NULL;
 
 	if (!subjects)
 		return client_fail(EXIT_FAILED, "out of memory");
+	enum exits x = client_once(true, "status", json_pack("{s:b}", "quick", true), &status);
 	struct round r = {.request = request,
 			  .computer = computer,
+			  .folders = json_object_get(status, "folders"),
 			  .subjects = subjects,
 			  .end = subjects + count};
 
-	request->copies = json_array();
-	for (char *const *typed = request->typed; !x && is_open(&r); typed = NULL) {
-		json_auto_t *status = NULL;
-
-		x = client_once(true, "status", json_pack("{s:b}", "quick", true), &status);
-		r.folders = json_object_get(status, "folders");
-		if (!x)
-			x = run_round(&r, typed);
-	}
+	request->guests = json_array();
+	if (!x)
+		x = run_round(&r);
 	for (struct subject *s = r.subjects; s < r.end; s++)
 		release(s);
-	remove_duplicates(request->folders);
 	return x;
 }
 
 void share_conclude(struct share_request *request)
 {
-	const json_t *copy;
-	size_t i;
+	json_auto_t *guests = request->guests;
 
-	json_array_foreach(request->copies, i, copy)
-	{
-		const char *mount = field_text(copy, "mount");
+	request->guests = nullptr;
+	for (size_t i = json_array_size(guests); i-- > 0;) {
+		const json_t *share = json_array_get(guests, i);
 
-		output_warn(
-			"the shared files are in %s. They do not sync with %s, which stays as it "
-			"is.",
-			mount[0] ? mount : field_text(copy, "folder"),
-			field_text(copy, "original"));
+		if (guest_folder_conclude(share))
+			(void)guest_terms_apply(field_text(share, "id"));
+		else
+			(void)json_array_remove(guests, i);
 	}
-	if (json_array_size(request->copies))
-		output_set("copies", json_incref(request->copies));
-	json_decref(request->copies);
-	request->copies = NULL;
+	if (json_array_size(guests))
+		output_set("guests", json_incref(guests));
 }

@@ -3,29 +3,30 @@
  * share.h - settle what an invitation gives away, before it is issued
  *
  * A code, a printed invitation and an offer all call share_settle(), also on the page.  It asks
- * every question first, and makes the copies afterwards.
+ * every question first, and creates the folders of guests afterwards.
  */
 #ifndef PEERFS_SHARE_H
 #define PEERFS_SHARE_H
 
+#include "cli/members/share/guest_folder.h"
 #include "cli/members/share/share_rule.h"
-#include "config/exits.h"
-#include <jansson.h>
 
 struct share_request {
-	json_t *folders; /* their names; that of a copy replaces that of its original */
+	json_t *folders; /* their names; that of a guest's folder replaces that of its original */
 	char *const *typed; /* the argument for each of them, or NULL */
 	enum share_recipient recipient; /* A question can change it. */
 	enum share_option option;
 	bool can_ask, names_person; /* as in struct share_facts */
-	json_t *copies; /* set by share_settle() */
+	struct guest_terms terms; /* the role may be any, or NULL for the default */
+	json_t *guests; /* the new shares; set by share_settle() */
 };
 
-/* Decide, ask and copy.  computer is the recipient in a question, such as "it".  Nobody must be
+/* Decide, ask and create.  computer is the recipient in a question, such as "it".  Nobody must be
  * invited after an error, which is reported. */
 enum exits share_settle(struct share_request *request, const char *computer);
 
-/* Say where the copies are, and release them.  Call it last, also after an error. */
+/* Remove the new shares to which nobody was invited, and release the list.  Call it last, also
+ * after an error. */
 void share_conclude(struct share_request *request);
 
 #endif

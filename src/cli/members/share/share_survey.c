@@ -1,24 +1,18 @@
 // SPDX-License-Identifier: MIT
 /*
- * share_survey.c - find the files that a copy gets, and those that it leaves out
+ * share_survey.c - see share_survey.h
  *
  * git itself is asked, because only it knows its global rules and the tracked files.
- *
- * The copy's rules also name the .env files and the build directories that are left out.  The user
- * will make those again in the new place, which has no repository to show that they are private.
- * Other entries that git ignores get local rules, because their names may be private too.
  */
 #include "cli/members/share/share_survey.h"
 #include "base/cleanup.h"
+#include "base/map.h"
 #include "base/text.h"
 #include "cli/adopt/adopt_file.h"
-#include "cli/adopt/adopt_rules.h"
+#include "cli/adopt/adopt_walk.h"
 #include "cli/client/client.h"
 #include "cli/client/peek.h"
-#include "cli/members/share/share_ignore.h"
-#include "cli/members/share/share_record.h"
 #include "cli/term/output.h"
-#include "fuse/ignore/rules.h"
 #include "os/fdio.h"
 #include "os/field.h"
 #include "os/program.h"
@@ -37,7 +31,6 @@ struct walk_state {
 	const struct share_tree *tree;
 	const char *rest; /* the directory's path in the folder, or "" */
 	int mount;
-	struct adopt_rules rules; /* of the folder */
 	struct map *git_ignored, *tracked_env; /* paths */
 	struct map *ignored; /* the topmost paths that peerfs ignores; NULL: ask about each entry */
 	const struct adopt_entry *left_out; /* the directory that is only being counted, or NULL */
@@ -123,53 +116,6 @@ static void ask_enclosing_git(struct walk_state *w)
 	}
 }
 
-/* ---- the rules of the copy ---- */
-
-/* Add the rule file in the directory that has the first len bytes of w->rest. */
-static void add_rule_file(struct walk_state *w, size_t len, const char *name)
-{
-	char path[PATHS_MAX + NAME_BYTES_MAX];
-	auto_wr text = {0};
-
-	(void)snprintf(path, sizeof(path), "%.*s%s%s", (int)len, w->rest, len ? "/" : "", name);
-	if (adopt_rules_read(w->mount, path, &text))
-		share_ignore_rebase(wr_view(&text), w->rest + len + (len && w->rest[len]),
-				    &w->found->rules);
-	else
-		note_problem(w, "read the ignore rules for", "", path);
-}
-
-/* Add the rule files in the order of their precedence. */
-static void add_rule_files(struct walk_state *w)
-{
-	add_rule_file(w, 0, RULES_SHARED);
-	for (size_t len = 1; len <= strlen(w->rest); len++)
-		if (w->rest[len] == '/' || !w->rest[len])
-			add_rule_file(w, len, RULES_SHARED);
-	add_rule_file(w, 0, RULES_LOCAL);
-}
-
-/* Add a rule for an entry, unless one of the folder's rules matches it. */
-static void add_rule(struct walk_state *w, const struct adopt_entry *e)
-{
-	auto_free char *in_folder = adopt_walk_join(w->rest, e->path);
-
-	require_memory(w, in_folder != NULL);
-	if (in_folder &&
-	    !adopt_rules_ignore(&w->rules, w->mount, in_folder, S_ISDIR(e->st.st_mode)))
-		adopt_rules_put_path(&w->found->rules, e->path);
-}
-
-static void add_local_rule(struct walk_state *w, const struct adopt_entry *e)
-{
-	if (toolfile_is(bytes_text(e->name), TOOLFILE_OUTPUT_FILE)) /* There can be thousands. */
-		return;
-	if (w->found->local_rules.len >
-	    IGNORE_BYTES_MAX / 2) /* The rest is for the user's rules. */
-		return;
-	adopt_rules_put_path(&w->found->local_rules, e->path);
-}
-
 /* ---- entries ---- */
 
 /* Return the topmost ignored paths of a folder, or NULL if the daemon cannot list them all. */
@@ -241,12 +187,6 @@ static bool is_copy_of_private(const struct walk_state *w, const struct adopt_en
 	return *ret == SHARE_ENV || contains(w->git_ignored, path);
 }
 
-/* Return true if an invitation has put a file here.  git may track its original. */
-static bool was_copied(const struct walk_state *w, const struct adopt_entry *e)
-{
-	return share_record_has_key(w->tree->copied, e);
-}
-
 static bool is_trash(const struct walk_state *w, const struct adopt_entry *dir)
 {
 	return !w->rest[0] && trash_path_level(bytes_text(dir->path)) != TRASH_OUTSIDE;
@@ -261,10 +201,21 @@ static void leave_out(struct walk_state *w, enum share_kind kind, const struct a
 					    output_text(kind == SHARE_TRASHED ? e->name : e->path));
 }
 
-static void include(struct walk_state *w, const struct adopt_entry *e)
+static bool has_entry(const struct repo_dir *dir, const char *path, enum repo_type type)
 {
-	require_memory(w, !map_put(w->found->paths, bytes_text(e->path), bytes_text("")) &&
-				  share_record_add_key(w->found->keys, e));
+	const struct adopt_entry *e = dir->source;
+	struct stat st;
+
+	return fstatat(e->fd, path, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+	       repo_type_matches(type, S_ISDIR(st.st_mode));
+}
+
+/* A bare repository can have any name. */
+static bool is_repository(struct adopt_entry dir)
+{
+	return repo_system_of(bytes_text(dir.name)) != REPO_NONE ||
+	       repo_may_be_git_dir((struct repo_dir){.has = has_entry, .source = &dir},
+				   bytes_text(dir.name));
 }
 
 static void on_file(void *state, const struct adopt_entry *e)
@@ -281,16 +232,13 @@ static void on_file(void *state, const struct adopt_entry *e)
 			leave_out(w, w->left_out_kind, e);
 	} else if (strcmp(e->name, ".git") == 0) { /* of a submodule or a linked work tree */
 		leave_out(w, SHARE_REPOSITORY, e);
-	} else if (is_copy_of_private(w, e, &kind) && !was_copied(w, e)) {
+	} else if (is_copy_of_private(w, e, &kind)) {
 		leave_out(w, kind, e);
-	} else if (is_private_env(w, e->name, e->path) && !was_copied(w, e)) {
+	} else if (is_private_env(w, e->name, e->path)) {
 		leave_out(w, SHARE_ENV, e);
-		add_rule(w, e);
-	} else if (contains(w->git_ignored, e->path) && strcmp(e->name, RULES_SHARED) != 0) {
+	} else if (contains(w->git_ignored, e->path)) {
 		leave_out(w, SHARE_GIT_IGNORED, e);
-		add_local_rule(w, e);
-	} else if (strcmp(e->path, RULES_SHARED) != 0) { /* The copy gets other rules. */
-		include(w, e);
+	} else {
 		w->found->files++;
 		w->found->bytes += adopt_file_data_bytes(&e->st) / MAX(e->st.st_nlink, 1);
 	}
@@ -300,31 +248,23 @@ static bool on_enter(void *state, const struct adopt_entry *dir)
 {
 	struct walk_state *w = state;
 
-	if (dir->path[0] && is_ignored_by_peerfs(w, dir)) {
-		if (!w->left_out)
-			add_rule(w, dir);
+	if (dir->path[0] && is_ignored_by_peerfs(w, dir))
 		return false;
-	}
 	if (w->left_out)
 		return true;
-	if (repo_system_of(bytes_text(dir->name)) != REPO_NONE) {
+	if (is_repository(*dir)) {
 		leave_out(w, SHARE_REPOSITORY, dir);
 		return false;
 	}
 	if (is_trash(w, dir) || contains(w->git_ignored, dir->path)) {
 		w->left_out = dir;
 		w->left_out_kind = is_trash(w, dir) ? SHARE_TRASHED : SHARE_GIT_IGNORED;
-		if (toolfile_is(bytes_text(dir->name), TOOLFILE_CACHE_DIR | TOOLFILE_OUTPUT_DIR))
-			add_rule(w, dir);
-		else if (w->left_out_kind == SHARE_GIT_IGNORED)
-			add_local_rule(w, dir);
 		return true;
 	}
 	if (faccessat(dir->fd, ".git", F_OK, AT_SYMLINK_NOFOLLOW) == 0)
 		ask_git(w, dir->path);
 	else if (!dir->path[0])
 		ask_enclosing_git(w);
-	include(w, dir);
 	return true;
 }
 
@@ -343,8 +283,7 @@ static void on_skipped(void *state, const char *path, int error)
 	note_problem(state, "list", path, strerror(error));
 }
 
-void share_survey_take(const struct share_tree *tree, enum share_purpose purpose,
-		       struct share_survey *ret)
+void share_survey_take(const struct share_tree *tree, struct share_survey *ret)
 {
 	const char *rest = tree->dir + strlen(tree->mount);
 	auto_fd mount = open(tree->mount, O_PATH | O_DIRECTORY | O_CLOEXEC);
@@ -357,22 +296,17 @@ void share_survey_take(const struct share_tree *tree, enum share_purpose purpose
 			       .found = ret};
 
 	assert(paths_is_within(tree->dir, tree->mount));
-	*ret = (struct share_survey){.paths = map_new(), .keys = map_new()};
+	*ret = (struct share_survey){0};
 	for (size_t k = 0; k < SHARE_KINDS; k++)
 		ret->left_out[k].names = json_array();
-	require_memory(&w, w.git_ignored && w.tracked_env && ret->paths && ret->keys);
+	require_memory(&w, w.git_ignored && w.tracked_env);
 	if (mount < 0)
 		note_problem(&w, "list", "", strerror(error));
-	/* A copy must not use the list, which lacks the files that appear during the walk. */
-	if (purpose == SHARE_FOR_DISPLAY && !w.rest[0])
+	if (!w.rest[0])
 		w.ignored = list_ignored(tree->mount);
-	if (!ret->problem[0]) {
-		add_rule_files(&w);
+	if (!ret->problem[0])
 		adopt_walk(tree->dir, &(struct adopt_visitor){&w, on_enter, on_leave, on_file,
 							      on_skipped, NULL});
-		require_memory(&w, !ret->rules.bad && !ret->local_rules.bad);
-	}
-	adopt_rules_fini(&w.rules);
 	map_free(w.git_ignored);
 	map_free(w.tracked_env);
 	map_free(w.ignored);
@@ -382,9 +316,5 @@ void share_survey_fini(struct share_survey *survey)
 {
 	for (size_t k = 0; k < SHARE_KINDS; k++)
 		json_decref(survey->left_out[k].names);
-	map_free(survey->paths);
-	map_free(survey->keys);
-	wr_fini(&survey->rules);
-	wr_fini(&survey->local_rules);
 	*survey = (struct share_survey){0};
 }

@@ -9,7 +9,9 @@
 
 static enum exits on_guests(struct asked *a)
 {
-	a->result = json_pack("{s:o}", "guests", guest_list_all(a->d));
+	a->result = json_pack("{s:o}", "guests",
+			      a->folder ? guest_list_at(a->d, a->folder, a->rest, true)
+					: guest_list_all(a->d));
 	return EXIT_DONE;
 }
 
@@ -213,7 +215,7 @@ static enum exits on_guest_set(struct asked *a)
 }
 
 const struct method guest_methods[] = {
-	{"guests", AT_ONCE, on_guests, KEEPS_DATA},
+	{"guests", BY_PATH | OR_ALL | AT_ONCE, on_guests, KEEPS_DATA},
 	{"guest_add", BY_PATH | AT_ONCE, on_guest_add, KEEPS_DATA},
 	{"guest_set", BY_NAME | AT_ONCE, on_guest_set, KEEPS_DATA},
 	{0},

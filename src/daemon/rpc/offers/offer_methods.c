@@ -2,6 +2,7 @@
 /* offer_methods.c - the control methods for offers and for the user's own computers */
 #include "daemon/rpc/offers/offer_methods.h"
 #include "base/cleanup.h"
+#include "daemon/rpc/guest_list.h"
 #include "daemon/rpc/members/date_methods.h"
 #include "daemon/rpc/members/decide.h"
 #include "daemon/rpc/offer_state.h"
@@ -62,8 +63,19 @@ struct listing {
 	struct daemon *daemon;
 	const struct mine *mine;
 	json_t *list;
+	const json_t *guests;
 	size_t preferred; /* the offers at its start, whose senders are the user's own */
 };
+
+static bool is_guest_folder(const json_t *guests, const struct folder_id *folder)
+{
+	json_auto_t *id = hex_json(BYTES_OF(folder->b));
+
+	for (size_t k = 0; k < json_array_size(guests); k++)
+		if (json_equal(json_object_get(json_array_get(guests, k), "id"), id))
+			return true;
+	return false;
+}
 
 static void list_received(void *listing, const struct received_offer *offer)
 {
@@ -88,6 +100,9 @@ static void list_received(void *listing, const struct received_offer *offer)
 		field_set_number(o, "size", offer->entry.size);
 	if (offer_state_get(OFFERS_OBSTACLES, offer->token.b, &obstacle) && obstacle.len)
 		field_set(o, "obstacle", json_stringn((const char *)obstacle.at, obstacle.len));
+	/* Only a computer that keeps folders unasked is to take it, and nobody is asked. */
+	else if (is_own && is_guest_folder(l->guests, &i->folder))
+		field_set_flag(o, "quiet", true);
 	if (!is_own)
 		(void)json_array_append_new(l->list, o);
 	else if (json_array_insert_new(l->list, l->preferred, o) == 0)
@@ -96,7 +111,8 @@ static void list_received(void *listing, const struct received_offer *offer)
 
 static json_t *received_json(struct daemon *d, const struct mine *m)
 {
-	struct listing l = {d, m, json_array(), 0};
+	json_auto_t *guests = guest_list_all(d);
+	struct listing l = {d, m, json_array(), guests, 0};
 
 	received_offers_each(m, list_received, &l);
 	return l.list;
@@ -160,7 +176,7 @@ static json_t *select_for(const json_t *folder, const json_t *offers, const char
 	json_array_foreach(offers, i, offer)
 	{
 		(void)json_object_del(offer, "invitation");
-		if (field_is(offer, key, field_text(folder, "name")))
+		if (field_is(offer, key, field_text(folder, "name")) && !field_flag(offer, "quiet"))
 			(void)json_array_append(selected, offer);
 	}
 	return selected;

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: MIT */
+/* guest_copies.h - drop the guests' folders that were kept unasked, when their shares have ended */
+#ifndef PEERFS_GUEST_COPIES_H
+#define PEERFS_GUEST_COPIES_H
+
+#include "os/paths.h"
+#include <jansson.h>
+
+/* Remember that a folder of the status was kept only for a guest's share. */
+void guest_copies_note(const struct paths *p, const json_t *folder);
+
+/* Leave each such folder that has retired this device, if its share is gone too.  Returns true if
+ * only one of the two has been heard of, so that the caller should come again soon. */
+bool guest_copies_review(const struct paths *p);
+
+#endif

@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: MIT
+/*
+ * guest_retire.c - see guest_retire.h
+ *
+ * I1  The folder is removed only after a round that began when the guest could no longer write.
+ * I2  Work that has not crossed is given up only by --force, or by a yes.
+ * I3  The guest's private files are named first.  He keeps them, so they stop only a retirement
+ *     that nobody watches.
+ */
+#include "cli/members/share/guest_retire.h"
+#include "cli/client/client.h"
+#include "cli/client/mount_state.h"
+#include "cli/companions/supervisor.h"
+#include "cli/exchange/exchange_client.h"
+#include "cli/members/leave/last_copies.h"
+#include "cli/members/share/guest_folder.h"
+#include "cli/members/share/guest_notice.h"
+#include "cli/members/share/guest_terms.h"
+#include "cli/status/show_guests.h"
+#include "cli/status/wording.h"
+#include "cli/term/confirm.h"
+#include "cli/term/output.h"
+#include "os/field.h"
+
+enum witness { WITNESS_NONE, WITNESS_SCRIPT, WITNESS_PERSON };
+
+struct retirement {
+	json_t *share;
+	json_t *computers; /* the guest's */
+	enum witness witness;
+	json_t *named; /* the lines about what has not crossed that the user has accepted */
+};
+
+static enum exits cancel(void)
+{
+	return client_fail(EXIT_FAILED, "cancelled; the guest's folder was not removed");
+}
+
+/* Return new lines about what has not crossed from the guest. */
+static json_t *list_remains(const json_t *share, bool *ret_has_work)
+{
+	const json_t *exchange = json_object_get(share, "exchange");
+	json_auto_t *pause = show_guests_explain_pause(share);
+	json_auto_t *stuck = show_guests_name_paths(exchange, "stuck");
+	json_auto_t *held = show_guests_name_paths(exchange, "his_held");
+	json_t *lines = json_array();
+
+	if (pause)
+		(void)json_array_append_new(
+			lines, json_sprintf("the guest's latest changes have not crossed. %s",
+					    json_string_value(pause)));
+	if (field_number(exchange, "stuck_count"))
+		(void)json_array_append_new(lines, json_sprintf("these paths have not crossed: %s",
+								json_string_value(stuck)));
+	*ret_has_work = pause || field_number(exchange, "stuck_count");
+	if (field_number(exchange, "his_held_count"))
+		(void)json_array_append_new(
+			lines, json_sprintf("these private files of the guest never crossed: %s",
+					    json_string_value(held)));
+	return lines;
+}
+
+static void print_lines(const json_t *lines)
+{
+	for (size_t i = 0; i < json_array_size(lines); i++)
+		output_warn("%s", json_string_value(json_array_get(lines, i)));
+}
+
+/* Wait for a round, name what has not crossed, and decide whether to go on. */
+static enum exits bring_in(struct retirement *r)
+{
+	json_t *exchange = nullptr;
+	bool has_work = false;
+	const enum exits x = exchange_client_await(field_text(r->share, "id"), &exchange);
+
+	if (x)
+		return x;
+	field_set(r->share, "exchange", exchange);
+	json_auto_t *lines = list_remains(r->share, &has_work);
+
+	if (!json_array_size(lines) || json_equal(lines, json_array_get(r->named, 0)))
+		return EXIT_DONE;
+	print_lines(lines);
+	(void)json_array_insert(r->named, 0, lines);
+	if (r->witness == WITNESS_PERSON)
+		return confirm("Remove the guest's folder without these?") ? EXIT_DONE : cancel();
+	if (r->witness == WITNESS_SCRIPT && !has_work) /* I3 */
+		return EXIT_DONE;
+	return client_fail(EXIT_LAST_COPY, /* I2 */
+			   "the guest's folder was not removed. Adding --force gives that work up. "
+			   "To copy it out first, run: peerfs mount %s DIR",
+			   output_quote(field_text(r->share, "guest_folder")));
+}
+
+static enum exits check_absent(const struct retirement *r)
+{
+	for (size_t i = 0; i < json_array_size(r->computers); i++) {
+		const json_t *computer = json_array_get(r->computers, i);
+
+		if (wording_is_reachable(computer) || field_is(computer, "role", "reader"))
+			continue;
+		output_warn("%s is not connected, so changes that it has not sent are given up",
+			    wording_member(computer));
+		if (r->witness == WITNESS_PERSON && !confirm("Retire the guest anyway?"))
+			return cancel();
+	}
+	return EXIT_DONE;
+}
+
+/* Fetch what only the guest's computers have, and then retire them if that is asked for. */
+static enum exits fetch(const struct retirement *r, bool retires)
+{
+	enum exits x = EXIT_DONE;
+
+	for (size_t i = 0; !x && i < json_array_size(r->computers); i++) {
+		const json_t *computer = json_array_get(r->computers, i);
+		bool has_begun = false;
+
+		x = last_copies_fetch(field_text(computer, "device"),
+				      field_text(computer, "folder"), &has_begun);
+		if (!x && retires)
+			x = guest_terms_call("retire", computer,
+					     json_pack("{s:b, s:I}", "fetched", has_begun, "ticket",
+						       last_copies_ticket()));
+	}
+	return x;
+}
+
+/* Bring in everything, and end the guest's access.  An early refusal leaves the share as it was. */
+static enum exits drain(struct retirement *r)
+{
+	static struct paths paths; /* too large for the stack */
+	const bool was_retiring = field_is(r->share, "state", "retiring");
+	enum exits x = client_paths(&paths);
+
+	if (!x)
+		x = check_absent(r);
+	if (!x)
+		x = fetch(r, false);
+	if (!x && !was_retiring)
+		x = guest_terms_set(r->share, json_pack("{s:b}", "retiring", true));
+	if (x)
+		return x;
+	supervisor_wake(&paths);
+	x = bring_in(r);
+	if (!x)
+		x = fetch(r, true);
+	if (x && !was_retiring)
+		(void)guest_terms_set(r->share, json_pack("{s:b}", "retiring", false));
+	return x ? x : bring_in(r); /* I1 */
+}
+
+static enum exits retire_here(const char *id, bool force, enum witness witness)
+{
+	auto_lock lock = guest_terms_lock("retire");
+	json_auto_t *share = guest_terms_find(id), *named = json_array();
+	bool has_work = false;
+
+	if (!guest_terms_is_exchanged_here(share)) /* Another command has been faster. */
+		return EXIT_DONE;
+	if (witness == WITNESS_NONE && !field_is(share, "state", "retiring"))
+		return EXIT_DONE;
+	json_auto_t *computers = guest_terms_computers(share, false);
+	json_auto_t *given_up = force ? list_remains(share, &has_work) : nullptr;
+	struct retirement r = {share, computers, witness, named};
+	enum exits x = force ? EXIT_DONE : drain(&r);
+
+	print_lines(given_up);
+	if (!x)
+		x = guest_folder_remove(share);
+	if (!x)
+		output_say("%s is no longer shared with %s. The guest's folder \"%s\" was removed.",
+			   field_text(share, "place"), field_text(share, "guest"),
+			   field_text(share, "guest_folder"));
+	return x;
+}
+
+/* No computer can bring in the guest's work, so his folder stays wherever it is. */
+static enum exits forget_lost(const json_t *share)
+{
+	const enum exits x = guest_terms_set(share, json_pack("{s:b}", "remove", true));
+
+	if (x)
+		return x;
+	guest_notice_update(share);
+	output_say("%s is no longer shared with %s. \"%s\" stays as an ordinary folder on the "
+		   "computers that have it.",
+		   field_text(share, "place"), field_text(share, "guest"),
+		   field_text(share, "shared_as"));
+	if (field_flag(share, "mine"))
+		exchange_client_remove(field_text(share, "id"));
+	return EXIT_DONE;
+}
+
+enum exits guest_retire_run(const json_t *share, bool force)
+{
+	if (guest_terms_is_exchanged_here(share))
+		return retire_here(field_text(share, "id"), force,
+				   confirm_is_typed() ? WITNESS_PERSON : WITNESS_SCRIPT);
+	if (field_is(share, "state", "lost") || (field_flag(share, "mine") && force))
+		return forget_lost(share);
+	if (field_flag(share, "mine"))
+		return client_fail(EXIT_FAILED,
+				   "cannot bring in the work of %s: the folder \"%s\" is not open. "
+				   "To see why, run: peerfs status. To end the share anyway, add "
+				   "--force.",
+				   field_text(share, "guest"), field_text(share, "shared_as"));
+	const enum exits x = guest_terms_set(share, json_pack("{s:b}", "retiring", true));
+
+	if (!x)
+		output_say("%s is no longer shared with %s once %s has heard of it. That computer "
+			   "then brings in the rest, and removes the guest's folder.",
+			   field_text(share, "place"), field_text(share, "guest"),
+			   field_text(share, "computer"));
+	return x;
+}
+
+enum exits guest_retire_hook(const struct paths *p)
+{
+	json_auto_t *shares = show_guests_list(nullptr);
+	const json_t *share;
+	size_t i;
+
+	(void)p;
+	client_set_starter(client_not_running); /* or this process would undo "daemon stop" */
+	/* The later steps can wait for a user, and must not delay a revocation. */
+	json_array_foreach(shares, i, share)
+	{
+		(void)guest_terms_apply(field_text(share, "id"));
+	}
+	json_array_foreach(shares, i, share)
+	{
+		if (guest_terms_is_exchanged_here(share) && field_is(share, "state", "retiring"))
+			(void)retire_here(field_text(share, "id"), false, WITNESS_NONE);
+	}
+	json_array_foreach(shares, i, share)
+	{
+		if (field_flag(share, "mine"))
+			(void)guest_folder_conclude(share);
+	}
+	return EXIT_DONE;
+}

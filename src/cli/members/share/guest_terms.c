@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: MIT
+/* guest_terms.c - see guest_terms.h */
+#include "cli/members/share/guest_terms.h"
+#include "cli/client/client.h"
+#include "cli/client/mount_state.h"
+#include "cli/client/peek.h"
+#include "cli/members/offering.h"
+#include "cli/members/share/guest_notice.h"
+#include "cli/status/show_guests.h"
+#include "cli/status/wording.h"
+#include "os/clock.h"
+#include "os/field.h"
+#include <fcntl.h>
+#include <sys/file.h>
+
+/* A roster takes no date that has passed, so such a share's guest gets one this far ahead. */
+static constexpr int64_t SOON_MS = 5000;
+
+bool guest_terms_is_exchanged_here(const json_t *share)
+{
+	return json_object_get(share, "exchange") && json_object_get(share, "guest_folder") &&
+	       !field_is(share, "state", "lost");
+}
+
+json_t *guest_terms_find(const char *id)
+{
+	json_auto_t *shares = show_guests_list(nullptr);
+
+	for (size_t i = 0; i < json_array_size(shares); i++)
+		if (field_is(json_array_get(shares, i), "id", id))
+			return json_incref(json_array_get(shares, i));
+	return nullptr;
+}
+
+static bool is_member_of(const json_t *members, const char *folder, const char *device)
+{
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+
+		if (field_is(member, "folder", folder) && field_is(member, "device", device))
+			return true;
+	}
+	return false;
+}
+
+json_t *guest_terms_computers(const json_t *share, bool with_former)
+{
+	json_auto_t *peers = peek_daemon("peers", nullptr), *own = offering_own_computers();
+	const json_t *members = json_object_get(peers, "peers");
+	json_t *computers = json_array();
+
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		json_t *member = json_array_get(members, i);
+		const char *device = field_text(member, "device");
+
+		if (!field_is(member, "folder", field_text(share, "guest_folder")))
+			continue;
+		if (field_flag(member, "self") || field_flag(member, "sheet"))
+			continue;
+		if (field_is(member, "role", "helper") || offering_lists(own, device))
+			continue;
+		if (field_is(member, "role", "none") && !with_former)
+			continue;
+		/* Only the inviting computer knows which members are its user's. */
+		if (!field_flag(share, "mine") &&
+		    is_member_of(members, field_text(share, "folder"), device))
+			continue;
+		(void)json_array_append(computers, member);
+	}
+	return computers;
+}
+
+enum exits guest_terms_call(const char *method, const json_t *computer, json_t *take_parameters)
+{
+	field_set(take_parameters, "device", json_sprintf("id/%s", field_text(computer, "device")));
+	field_set_text(take_parameters, "folder", field_text(computer, "folder"));
+	return client_once(false, method, take_parameters, nullptr);
+}
+
+enum exits guest_terms_set(const json_t *share, json_t *take_change)
+{
+	field_set_text(take_change, "name", field_text(share, "folder"));
+	field_set_text(take_change, "id", field_text(share, "id"));
+	return client_once(false, "guest_set", take_change, nullptr);
+}
+
+static enum exits apply_date(const json_t *share, const json_t *computer)
+{
+	const int64_t until_ms = (int64_t)field_number(share, "until_ms");
+	const int64_t present_ms = (int64_t)field_number(computer, "until_ms");
+	const int64_t soon_ms = clock_wall_ms() + SOON_MS;
+	const bool has_ended = field_is(share, "state", "ended");
+
+	if (present_ms == until_ms)
+		return EXIT_DONE;
+	if (has_ended && present_ms && present_ms <= soon_ms)
+		return EXIT_DONE;
+	return guest_terms_call(
+		"until", computer,
+		json_pack("{s:I}", "until_ms", (json_int_t)(has_ended ? soon_ms : until_ms)));
+}
+
+static enum exits apply_to_computer(const json_t *share, const json_t *computer)
+{
+	const char *role = field_text(share, "role");
+
+	if (field_flag(share, "revoked"))
+		return guest_terms_call("revoke", computer, json_object());
+	if (field_is(share, "state", "retiring"))
+		return EXIT_DONE;
+	const enum exits x =
+		field_is(computer, "role", role)
+			? EXIT_DONE
+			: guest_terms_call("role", computer, json_pack("{s:s}", "role", role));
+
+	return x ? x : apply_date(share, computer);
+}
+
+static enum exits learn_name(const json_t *share, const json_t *computer)
+{
+	const char *person = wording_person(computer);
+
+	if (field_flag(share, "named") || !computer)
+		return EXIT_DONE;
+	return guest_terms_set(share, json_pack("{s:s}", "guest",
+						person[0] ? person : field_text(computer, "name")));
+}
+
+enum exits guest_terms_apply(const char *id)
+{
+	auto_lock lock = guest_terms_lock("terms");
+	json_auto_t *share = guest_terms_find(id);
+	enum exits failure = EXIT_DONE;
+
+	if (!guest_terms_is_exchanged_here(share))
+		return EXIT_DONE;
+	if (field_flag(share, "revoked")) /* First, so that no computer follows. */
+		failure = client_once(false, "uninvite",
+				      json_pack("{s:s}", "name", field_text(share, "guest_folder")),
+				      nullptr);
+	json_auto_t *computers = guest_terms_computers(share, false);
+
+	for (size_t i = 0; i < json_array_size(computers); i++) {
+		const enum exits x = apply_to_computer(share, json_array_get(computers, i));
+
+		failure = x ? x : failure;
+	}
+	const enum exits named = learn_name(share, json_array_get(computers, 0));
+
+	guest_notice_update(share);
+	return failure ? failure : named;
+}
+
+int guest_terms_lock(const char *name)
+{
+	static struct paths paths; /* too large for the stack */
+	char path[PATHS_MAX + 128];
+
+	if (client_paths(&paths))
+		return -1;
+	(void)snprintf(path, sizeof(path), "%s/guests-%.64s.lock", paths.data, name);
+	const int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+	while (fd >= 0 && flock(fd, LOCK_EX) < 0 && errno == EINTR)
+		continue;
+	return fd;
+}

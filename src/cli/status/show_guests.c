@@ -1,0 +1,358 @@
+// SPDX-License-Identifier: MIT
+/* show_guests.c - see show_guests.h */
+#include "cli/status/show_guests.h"
+#include "cli/client/client.h"
+#include "cli/client/peek.h"
+#include "cli/exchange/exchange_client.h"
+#include "cli/status/problem.h"
+#include "cli/status/show_dates.h"
+#include "cli/status/wording.h"
+#include "os/field.h"
+#include <strings.h>
+
+static constexpr size_t PATHS_NAMED = 10;
+
+/* ---- descriptions ---- */
+
+static json_t *describe_place(const json_t *share)
+{
+	const char *top = field_text(share, field_text(share, "mount")[0] ? "mount" : "folder");
+	const char *path = field_text(share, "path");
+
+	if (!json_object_get(share, "path"))
+		return json_sprintf("a removed directory of %s", top);
+	return json_sprintf("%s%s%s", top, path[0] ? "/" : "", path);
+}
+
+static void describe_progress(json_t *text, const json_t *exchange)
+{
+	const uint64_t waiting = field_number(exchange, "waiting");
+
+	if (!field_flag(exchange, "running") || json_object_get(exchange, "pause"))
+		wording_append(text, "; paused");
+	else if (waiting)
+		wording_append(text, "; %s, the oldest from %s",
+			       format_count(waiting, "change waits", "changes wait").text,
+			       wording_age(field_number(exchange, "waiting_since_ms")).text);
+	else if (field_number(exchange, "stuck_count"))
+		wording_append(text, "; some paths are stuck");
+	else
+		wording_append(text, "; no delay");
+}
+
+/* Return "shared with the guest fred until 2027-03-31, through desk", or a similar text. */
+static json_t *describe(const json_t *share)
+{
+	const struct phrase date = show_dates_format(field_number(share, "until_ms"));
+	const bool is_active = field_is(share, "state", "active");
+	json_t *text =
+		json_sprintf("%sshared%s with ", is_active ? "" : "no longer ",
+			     is_active && field_is(share, "role", "reader") ? " read-only" : "");
+
+	if (field_flag(share, "named"))
+		wording_append(text, "the guest %s", field_text(share, "guest"));
+	else
+		wording_append(text, "an invited guest (%s)", field_text(share, "guest"));
+	if (field_is(share, "state", "ended"))
+		wording_append(text, ", whose access ended on %s", date.text);
+	if (!is_active)
+		return text;
+	if (field_number(share, "until_ms"))
+		wording_append(text, " until %s", date.text);
+	else
+		wording_append(text, " without an end date");
+	if (field_flag(share, "mine"))
+		describe_progress(text, json_object_get(share, "exchange"));
+	else
+		wording_append(text, ", through %s", field_text(share, "computer"));
+	return text;
+}
+
+void show_guests_complete(const json_t *shares)
+{
+	for (size_t i = 0; i < json_array_size(shares); i++) {
+		json_t *share = json_array_get(shares, i);
+		json_t *exchange = field_flag(share, "mine")
+					   ? exchange_client_state(field_text(share, "id"))
+					   : nullptr;
+
+		if (exchange)
+			field_set(share, "exchange", exchange);
+		else if (field_flag(share, "mine")) /* It was restored without the base. */
+			field_set_text(share, "state", "lost");
+		field_set(share, "place", describe_place(share));
+		field_set(share, "text", describe(share));
+	}
+}
+
+json_t *show_guests_list(const char *path)
+{
+	json_auto_t *answer =
+		peek_daemon("guests", path ? client_path(json_object(), "path", path) : nullptr);
+	json_t *shares = json_object_get(answer, "guests");
+
+	show_guests_complete(shares);
+	return json_incref(shares);
+}
+
+bool show_guests_is_hidden(const json_t *folder)
+{
+	return json_object_get(folder, "guest_of") && !field_text(folder, "last_mount")[0];
+}
+
+json_t *show_guests_explain_pause(const json_t *share)
+{
+	const json_t *exchange = json_object_get(share, "exchange");
+
+	if (field_is(exchange, "pause", "missing"))
+		return json_string("The directory was removed, or is in the trash.");
+	if (field_is(exchange, "pause", "unreadable"))
+		return json_string("The directory, or the guest's folder, cannot be read.");
+	if (field_is(exchange, "pause", "branch"))
+		return json_sprintf("git is not on the branch %s, which the guest was invited to.",
+				    field_text(exchange, "branch"));
+	if (field_is(exchange, "pause", "mass_change"))
+		return json_sprintf("%s has removed or rewritten many files, which awaits your "
+				    "decision.",
+				    field_text(exchange, "author"));
+	if (field_is(exchange, "pause", "cannot_save"))
+		return json_string("The exchange cannot save its state. The disk may be full.");
+	if (!field_flag(exchange, "running"))
+		return json_string("The process that exchanges the files is not running.");
+	return nullptr;
+}
+
+json_t *show_guests_name_paths(const json_t *exchange, const char *key)
+{
+	const json_t *paths = json_object_get(exchange, key);
+	const size_t named = MIN(json_array_size(paths), PATHS_NAMED);
+	json_t *text = json_string("");
+	char count_key[32];
+
+	for (size_t i = 0; i < named; i++) {
+		const json_t *entry = json_array_get(paths, i);
+
+		wording_append(text, "%s%s", i ? ", " : "", field_text(entry, "path"));
+		if (field_text(entry, "text")[0])
+			wording_append(text, " (%s)", field_text(entry, "text"));
+	}
+	(void)snprintf(count_key, sizeof(count_key), "%s_count", key);
+	if (field_number(exchange, count_key) > named)
+		wording_append(text, " and %s more",
+			       format_number(field_number(exchange, count_key) - named).text);
+	return text;
+}
+
+/* ---- problems ---- */
+
+static const char *guest_word(const json_t *share)
+{
+	return output_quote(field_text(share, "guest"));
+}
+
+static const char *folder_word(const json_t *share)
+{
+	return output_quote(field_text(share, "shared_as"));
+}
+
+static void offer_retirement(json_t *p, const json_t *share, const char *label)
+{
+	problem_fix(p, label, "peerfs retire %s %s", guest_word(share), folder_word(share));
+}
+
+static void offer_resumption(json_t *p, const json_t *share)
+{
+	const json_t *exchange = json_object_get(share, "exchange");
+
+	if (field_is(exchange, "pause", "missing")) {
+		offer_retirement(p, share, "Move it back. Otherwise, to end the share");
+	} else if (field_is(exchange, "pause", "branch")) {
+		problem_fix(p, "To resume, run in that repository", "git switch %s",
+			    output_quote(field_text(exchange, "branch")));
+	} else if (field_is(exchange, "pause", "mass_change")) {
+		const char *author = field_text(exchange, "author");
+
+		problem_fix(p, "To bring it in", "peerfs accept %s %s", output_quote(author),
+			    folder_word(share));
+		problem_fix(p, "To undo it", "peerfs reject %s %s", output_quote(author),
+			    folder_word(share));
+	} else if (field_is(exchange, "pause", "unreadable")) {
+		problem_fix(p, "To see its permissions", "ls -ld %s",
+			    output_quote(field_text(share, "place")));
+	} else if (field_is(exchange, "pause", "cannot_save")) {
+		problem_fix(p, "To see what takes the space", "peerfs status --verbose");
+	} else {
+		problem_fix(p, "Run", "peerfs daemon restart");
+	}
+}
+
+static void check_exchange(json_t *problems, const json_t *share)
+{
+	const json_t *exchange = json_object_get(share, "exchange");
+	const uint64_t stuck = field_number(exchange, "stuck_count");
+	json_auto_t *pause = show_guests_explain_pause(share);
+
+	if (pause) {
+		json_t *p = problem_add(problems, PROBLEM_GUEST_PAUSED,
+					"the exchange of %s with the guest %s is paused",
+					field_text(share, "place"), field_text(share, "guest"));
+
+		problem_explain(p, "%s Nothing crosses, and nothing is deleted.",
+				json_string_value(pause));
+		offer_resumption(p, share);
+	} else if (stuck) {
+		json_auto_t *paths = show_guests_name_paths(exchange, "stuck");
+		json_t *p = problem_add(problems, PROBLEM_GUEST_STUCK,
+					"%s in %s cannot be exchanged with the guest %s: %s",
+					format_count(stuck, "path", "paths").text,
+					field_text(share, "place"), field_text(share, "guest"),
+					paths ? json_string_value(paths) : "");
+
+		problem_explain(p, "Both sides keep their files, and the exchange tries again.");
+		problem_fix(p, "To see the cause", "peerfs why PATH");
+	}
+}
+
+static void report_loss(json_t *problems, const json_t *share)
+{
+	const bool is_here = json_object_get(share, "guest_folder");
+	json_t *p = problem_add(problems, PROBLEM_GUEST_LOST,
+				"%s is no longer shared with the guest %s, because %s %s",
+				field_text(share, "place"), field_text(share, "guest"),
+				field_text(share, "computer"),
+				field_flag(share, "mine") &&
+						json_object_get(share, "exchange") == nullptr
+					? "has lost the state of the exchange"
+					: "can no longer write to the folder");
+
+	problem_explain(p,
+			"The guest's latest work may be only in the folder \"%s\". Copy it from "
+			"there, or ask the guest for it. To go on, invite the guest again.",
+			field_text(share, "shared_as"));
+	problem_fix(p,
+		    is_here ? "To see that work"
+			    : "To see that work, run on a computer that keeps it",
+		    "peerfs mount %s DIR",
+		    output_quote(field_text(share, is_here ? "guest_folder" : "shared_as")));
+	offer_retirement(p, share, "Afterwards");
+}
+
+static void report_end(json_t *problems, const json_t *share)
+{
+	json_t *p = problem_add(problems, PROBLEM_GUEST_ENDED, "%s is %s",
+				field_text(share, "place"), field_text(share, "text"));
+
+	if (field_is(share, "state", "retiring") && !field_flag(share, "mine")) {
+		problem_explain(p, "%s brings in the guest's remaining changes when it is on.",
+				field_text(share, "computer"));
+		offer_retirement(p, share, "If this stays, run there");
+		return;
+	}
+	if (!field_flag(share, "revoked"))
+		problem_fix(p, "To resume", "peerfs until %s DATE %s", guest_word(share),
+			    folder_word(share));
+	offer_retirement(p, share, "To bring in the rest, and remove the guest's folder");
+}
+
+/* A guest of a whole folder who has become a member has two places to work. */
+static void check_promotion(json_t *problems, const json_t *share, const json_t *members)
+{
+	const char *guest = field_text(share, "guest");
+
+	if (field_text(share, "path")[0] || !json_object_get(share, "path"))
+		return;
+	for (size_t i = 0; i < json_array_size(members); i++) {
+		const json_t *member = json_array_get(members, i);
+
+		if (!field_is(member, "name", guest) &&
+		    strcasecmp(wording_person(member), guest) != 0)
+			continue;
+		offer_retirement(problem_add(problems, PROBLEM_GUEST_ENDED,
+					     "%s is a member now, and still has a guest's folder",
+					     guest),
+				 share, "To bring in the rest, and remove that folder");
+		return;
+	}
+}
+
+/* Return true if a problem of a guest's folder is worth the user's attention. */
+static bool concerns_user(const json_t *problem)
+{
+	const enum problem_kind kind = problem_kind_of(problem);
+	const struct problem_row *row = problem_row(kind);
+
+	if (row->severity == SEVERITY_ERROR)
+		return true;
+	if (kind == PROBLEM_OFFER || kind == PROBLEM_ACCESS_ENDING) /* Nothing else reports them. */
+		return true;
+	if (kind == PROBLEM_ACCESS_ENDED || kind == PROBLEM_CONFLICTS) /* The original has them. */
+		return false;
+	if (kind == PROBLEM_OFFLINE) /* A guest is often away. */
+		return false;
+	if (row->topic == TOPIC_KEEPERS) /* The original's keepers have the files. */
+		return false;
+	return row->severity == SEVERITY_WARNING;
+}
+
+void show_guests_diagnose(json_t *problems, const json_t *folder, const json_t *members)
+{
+	const json_t *shares = json_object_get(folder, "guests");
+
+	for (size_t i = json_array_size(problems); show_guests_is_hidden(folder) && i-- > 0;)
+		if (!concerns_user(json_array_get(problems, i)))
+			(void)json_array_remove(problems, i);
+	show_guests_complete(shares);
+	for (size_t i = 0; wording_is_member(folder) && i < json_array_size(shares); i++) {
+		const json_t *share = json_array_get(shares, i);
+		const bool is_active = field_is(share, "state", "active");
+
+		if (field_flag(share, "mine") && is_active)
+			check_exchange(problems, share);
+		if (!field_flag(share, "mine") && !field_is(folder, "role", "admin"))
+			continue; /* Other members can do nothing about it. */
+		if (field_is(share, "state", "lost"))
+			report_loss(problems, share);
+		else if (is_active)
+			check_promotion(problems, share, members);
+		else
+			report_end(problems, share);
+	}
+}
+
+/* ---- one path ---- */
+
+/* Return the entry of an exchange's list that is a path or one of its parents, or NULL. */
+static const json_t *find_path(const json_t *share, const char *key)
+{
+	const json_t *list = json_object_get(json_object_get(share, "exchange"), key);
+
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		const json_t *entry = json_array_get(list, i);
+
+		if (field_text(entry, "path")[0] &&
+		    paths_is_within(field_text(share, "inside"), field_text(entry, "path")))
+			return entry;
+	}
+	return nullptr;
+}
+
+void show_guests_explain_path(const json_t *answer)
+{
+	const json_t *shares = json_object_get(answer, "guests");
+
+	show_guests_complete(shares);
+	for (size_t i = 0; i < json_array_size(shares); i++) {
+		const json_t *share = json_array_get(shares, i), *stuck = find_path(share, "stuck");
+		json_auto_t *pause = field_flag(share, "mine") && field_is(share, "state", "active")
+					     ? show_guests_explain_pause(share)
+					     : nullptr;
+
+		output_say("  %s is %s", field_text(share, "place"), field_text(share, "text"));
+		if (find_path(share, "held"))
+			output_say("  it is private, so that guest does not get it");
+		else if (pause)
+			output_say("  %s", json_string_value(pause));
+		else if (stuck)
+			output_say("  it cannot be exchanged: %s", field_text(stuck, "text"));
+	}
+}

@@ -1,0 +1,184 @@
+# SPDX-License-Identifier: MIT
+"""A guest works in one directory: who sees that, who can stop it, and how it ends."""
+
+import os
+
+import pytest
+
+from callers import Typed, await_code, finish
+from devices import eventually, helper, read, write
+from findings import await_problem, problems_in
+from papers import make_own, members, owners
+from shifts import boot, set_clock
+
+USAGE = 2
+NOTICE = "SHARED-WITH-GUESTS.txt"
+
+
+@helper
+def team(make, **roles):
+    """Return ann, whose folder has the directory acme, and a member for each name."""
+    ann, others = make("ann"), [make(name) for name in roles]
+    ann.run("create", "docs", ann.dir, "--keep")
+    os.mkdir(ann.path("acme"))
+    write(ann.path("acme", "brief"), b"brief")
+    for other in others:
+        other.join(ann.invite("--for", other.name, "--with-history"))
+        ann.run("role", other.name, roles[other.name])
+        eventually(lambda other=other: other.status()["role"] == roles[other.name])
+    return ann, *others
+
+
+@helper
+def guest(make, ann, *options, name="thinkpad"):
+    device = make(name)
+    invitation = ann.run("invite", ann.path("acme"), "--guest", "--print", *options).strip()
+    device.run("join", invitation, device.dir, "--keep", "--name", "docs")
+    eventually(lambda: read(device.path("brief")) == b"brief")
+    return device
+
+
+@helper
+def shares(device):
+    return [(share["guest"], share["state"]) for share in device.status()["guests"]]
+
+
+@helper
+def folders(device):
+    return sorted(folder["name"] for folder in device.json("status")["folders"])
+
+
+@pytest.mark.slow(4)
+def every_member_sees_the_guest_and_any_admin_stops_him(make):
+    ann, bob, cat = team(make, bob="admin", cat="writer")
+    cat.run("invite", cat.path("acme"), "--guest", "--print", code=None)
+    assert cat.code and "only an admin" in cat.error and folders(cat) == ["docs"]
+    fred = guest(make, ann, "--for", "fred", "--until", "2099-03-31")
+    assert "Nothing crosses while this computer is off" in ann.error
+    line = "shared with the guest fred until 2099-03-31"
+    for device, ending in (ann, "; no delay"), (cat, ", through ann"):
+        eventually(lambda: f"{device.path('acme')}: {line}{ending}" in device.run("status"))
+    assert "acme-shared" not in ann.run("status") and "thinkpad" not in members(cat, "docs")
+    eventually(lambda: b"fred can read and change the files until 2099-03-31"
+               in read(cat.path("acme", NOTICE)))
+    assert ann.run("invite", "--print").startswith("peerfs1:")  # She still has one folder.
+
+    cat.run("revoke", "fred", code=None)
+    assert cat.code and "only an admin" in cat.error and shares(cat) == [("fred", "active")]
+    bob.run("until", "fred", "2099-06-30")
+    eventually(lambda: fred.status()["until_ms"] == bob.status()["guests"][0]["until_ms"])
+    eventually(lambda: b"2099-06-30" in read(cat.path("acme", NOTICE)))
+    bob.run("role", "fred", "reader")
+    eventually(lambda: fred.status()["role"] == "reader")
+    assert os.listdir(fred.dir) == ["brief"]
+
+    assert "when ann" in bob.run("revoke", "fred")
+    eventually(lambda: fred.status()["revoked"])
+    eventually(lambda: os.listdir(cat.path("acme")) == ["brief"])
+    bob.run("until", "fred", "never", code=None)
+    assert bob.code and "was revoked" in bob.error
+    await_problem(bob, "guest_ended", "note")
+    bob.run("retire", "fred")
+    eventually(lambda: folders(ann) == ["docs"] and not shares(cat))
+
+
+@pytest.mark.slow(3)
+def the_last_day_stops_the_exchange_until_a_later_one(make):
+    ann, = team(make)
+    fred = guest(make, ann, "--until", "2d")
+    eventually(lambda: shares(ann) == [("thinkpad", "active")])
+    assert os.listdir(ann.path("acme")) == ["brief"]  # Nobody else would read a notice.
+    for device in ann, fred:
+        boot(device, 0)
+    for device in ann, fred:
+        set_clock(device, 4 * 86400)
+    eventually(lambda: shares(ann) == [("thinkpad", "ended")])
+    write(ann.path("acme", "hers"), b"hers")
+    write(fred.path("his"), b"his")
+    eventually(lambda: ann.status()["guests"][0]["exchange"].get("pause") == "stopped")
+    assert "whose access ended" in ann.run("status") and ann.status("acme-shared")["files"] == 1
+    ann.run("until", "thinkpad", "2099-01-01")
+    eventually(lambda: read(ann.path("acme", "his")) + read(fred.path("hers")) == b"hishers")
+
+
+@pytest.mark.slow(4)
+def retire_brings_in_the_rest_and_the_nas_forgets_the_folder(make):
+    ann, = team(make)
+    nas = make("nas")
+    nas.run("join", ann.invite(), nas.dir, "--keep")
+    ann.run("role", "nas", "admin")
+    eventually(lambda: nas.status()["role"] == "admin")
+    make_own(ann, nas)
+    os.mkdir(kept := nas.dir + "-kept")
+    nas.run("config", "set", "device.keep_offers", kept)
+    ann.run("recovery", "--print", "--paper")
+    ann.await_keeper()
+    fred = guest(make, ann, "--for", "fred")
+    eventually(lambda: nas.status("acme-shared")["keeps"])
+    assert owners(ann)["acme-shared"] == owners(ann)["docs"] is not None
+    assert not os.listdir(kept) and "acme-shared" not in nas.run("status")
+
+    ann.run("invite", "acme-shared", "--print", "--for", "gina", code=None)
+    assert ann.code and "the folder of one guest" in ann.error
+    os.chmod(ann.path("acme"), 0)
+    write(fred.path("last"), b"last")
+    write(fred.path(".peerfsignore"), b"")
+    await_problem(ann, "guest_paused", "warning")
+    ann.run("retire", "fred", code=None)
+    assert ann.code and "have not crossed" in ann.error and shares(ann) == [("fred", "active")]
+    os.chmod(ann.path("acme"), 0o755)
+    ann.run("retire", "fred")
+    assert "never crossed: .peerfsignore" in ann.error
+    assert read(ann.path("acme", "last")) == b"last" and folders(ann) == ["docs"]
+    eventually(lambda: fred.status()["retired"] and folders(nas) == ["docs"])
+
+
+@pytest.mark.slow(3)
+def a_lost_computer_ends_the_share_and_a_keeper_has_his_work(make):
+    ann, = team(make)
+    nas = make("nas")
+    nas.run("join", ann.invite(), nas.dir, "--keep")
+    ann.run("role", "nas", "admin")
+    eventually(lambda: nas.status()["role"] == "admin")
+    make_own(ann, nas)
+    ann.await_keeper()
+    fred = guest(make, ann, "--for", "fred")
+    eventually(lambda: shares(nas) and nas.run("join", "--offer", "acme-shared", "--no-mount"))
+    eventually(lambda: len(members(fred, "docs")) == 3 and fred.status()["connected"] == 2)
+    ann.stop()
+    write(fred.path("last"), b"last")
+    nas.run("revoke", "ann", "--yes")
+    eventually(lambda: shares(nas) == [("fred", "lost")])
+    assert "peerfs mount acme-shared DIR" in nas.run("status")
+    nas.run("retire", "fred", "docs")
+    assert "guest_lost" not in problems_in(nas.json("status"))
+    nas.run("mount", "acme-shared", his := nas.dir + "-his")
+    eventually(lambda: read(his + "/last") == b"last")
+
+
+def an_abandoned_code_leaves_no_folder(make):
+    ann, = team(make)
+    inviting = Typed(ann, "invite", ann.path("acme"), "--guest")
+    await_code(inviting)
+    assert folders(ann) == ["acme-shared", "docs"]
+    inviting.terminal.process.kill()
+    eventually(lambda: folders(ann) == ["docs"] and not shares(ann))
+
+
+def one_command_makes_a_guest_a_member(make):
+    ann, = team(make)
+    ann.run("versions", ann.path("acme", "brief"))
+    write(ann.path("acme", "brief"), b"second")
+    said = finish(Typed(ann, "invite", "docs", "--print", "--for", "fred")).text
+    assert "permanent colleague" in said and "peerfs invite docs --to fred --with-history" in said
+    fred = make("thinkpad")
+    fred.run("join", next(word for word in said.split() if word.startswith("peerfs1:")), fred.dir)
+    eventually(lambda: read(fred.path("acme", "brief")) == b"second")
+    ann.run("role", "fred", "admin", code=USAGE)
+    ann.run("invite", "docs", "--to", "fred", "--with-history")
+    eventually(lambda: fred.status("docs-shared")["offers"])
+    fred.run("join", "--offer", "docs", fred.dir + "-full")
+    eventually(lambda: "fred is a member now" in ann.run("status"))
+    ann.run("retire", "fred", "docs-shared")
+    assert folders(ann) == ["docs"] and fred.status()["role"] == "writer"
+    assert len(fred.json("versions", fred.dir + "-full/acme/brief")["versions"]) == 2
