@@ -26,6 +26,7 @@ EXTRA_DIST += \
 	docs/internals/peerfs-control.5 \
 	docs/internals/peerfs-daemon.8 \
 	docs/internals/peerfs-merge.7 \
+	docs/internals/peerfs-personal.5 \
 	docs/internals/peerfs-rules.7 \
 	docs/internals/peerfs-snapshot.5 \
 	docs/internals/peerfs-store.5 \

@@ -8,6 +8,7 @@
 #include "cli/conflicts/merge_conflicts.h"
 #include "cli/families.h"
 #include "cli/history/list_changes.h"
+#include "cli/history/personal_restore.h"
 #include "cli/history/purge.h"
 #include "cli/history/undo.h"
 #include "cli/status/show.h"
@@ -124,20 +125,27 @@ static bool is_repeated(const struct call *call, int index)
 	return false;
 }
 
-static enum exits restore_path(const struct call *call, const char *path)
+static enum exits restore_path(const struct call *call, const char *path, json_t *papers)
 {
 	if (command_flag(call, "unreadable"))
 		return undo_restore_unreadable(path);
-	return undo_restore(path, command_value(call, "at"), command_value(call, "to"));
+	return undo_restore(path, &(struct undo_options){command_value(call, "at"),
+							 command_value(call, "to"),
+							 command_value(call, "from"), papers});
 }
 
 static enum exits run_restore(const struct call *call)
 {
 	const char *at = command_value(call, "at"), *to = command_value(call, "to");
-	const char *id = command_value(call, "id");
+	const char *id = command_value(call, "id"), *paper = command_value(call, "paper");
+	json_auto_t *papers = NULL;
 	enum exits first_failure = EXIT_DONE;
 	bool has_restored = false;
 
+	if ((paper || command_value(call, "from")) && (id || command_flag(call, "unreadable")))
+		return client_fail(
+			EXIT_USAGE,
+			"--from and --paper cannot be combined with --id or --unreadable");
 	if (id && (at || to || command_flag(call, "unreadable")))
 		return client_fail(EXIT_USAGE,
 				   "--id cannot be combined with --at, --to or --unreadable");
@@ -147,12 +155,15 @@ static enum exits run_restore(const struct call *call)
 		return undo_restore_version(call->args[0], id);
 	if (command_flag(call, "unreadable") && (at || to))
 		return client_fail(EXIT_USAGE, "--unreadable cannot be combined with --at or --to");
+	first_failure = paper ? personal_restore_read_paper(paper, &papers) : EXIT_DONE;
+	if (first_failure)
+		return first_failure;
 	for (int i = 0; i < call->count; i++) {
 		if (is_repeated(call, i)) /* A second restore would undo the first. */
 			continue;
 		if (i > 0)
 			output_flush();
-		const enum exits x = restore_path(call, call->args[i]);
+		const enum exits x = restore_path(call, call->args[i], papers);
 
 		first_failure = first_failure ? first_failure : x;
 		has_restored |= x == EXIT_DONE;
@@ -207,6 +218,8 @@ static const struct command_option restore_options[] = {
 	 "14:03\""},
 	{"to", "DIR", "Put the result into DIR and leave PATH unchanged"},
 	{"unreadable", NULL, "Return all unreadable files in PATH to their last readable version"},
+	{"from", "DEVICE", "Restore personal .env files as this computer of yours saved them"},
+	{"paper", "FILE", "Open personal .env files with the words of your recovery paper"},
 	{"id", "INODE:VERSION", "Restore the version that has these IDs in \"versions --json\""},
 	{0},
 };

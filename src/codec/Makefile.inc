@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
+	src/codec/personal_copy.c src/codec/personal_copy.h \
 	src/codec/ack.c src/codec/ack.h \
 	src/codec/aead.c src/codec/aead.h \
 	src/codec/base64.c src/codec/base64.h \

@@ -117,6 +117,9 @@ struct host {
 	/* hostcolleagues.c */
 	_Atomic uint8_t colleagues; /* enum colleagues */
 
+	/* hostpersonal.c */
+	struct hostpersonal *personal;
+
 	/* hosthealth.c */
 	bool dead; /* the node is not stepped any more, except to drain; why has been reported */
 	struct host_faults health;

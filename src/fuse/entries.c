@@ -14,6 +14,7 @@
 #include "fuse/journals.h"
 #include "fuse/poke.h"
 #include "fuse/union/unionfs_checkouts.h"
+#include "fuse/union/unionfs_personal.h"
 #include "fuse/union/unionfs_tracked.h"
 #include "replica/content/sidecars.h"
 #include <linux/fuse.h>
@@ -437,6 +438,7 @@ void entries_link(fuse_req_t req, fuse_ino_t nodeid, fuse_ino_t parent, const ch
 		answer_error(req, e);
 		return;
 	}
+	unionfs_personal_save_named(m->fs, dir.inode, b);
 	struct answer_made made = {
 		.dir = dir.inode, .inode = k.inode, .dir_nodeid = parent, .name = b};
 	/* The kernel would take these attributes over newer ones: they get no lifetime. */
@@ -496,14 +498,18 @@ static void remove_name(fuse_req_t req, fuse_ino_t parent, const char *name, enu
 	ev.name.name = b;
 	ev.is_intended = unionfs_checkouts_is_removing(m->fs, b);
 	auto_wr tracked = {0};
-	if (kind == EV_UNLINK)
+	if (kind == EV_UNLINK) {
 		unionfs_tracked_leaving(m->fs, dir.inode, b, &tracked);
+		unionfs_personal_save_named(m->fs, dir.inode, b);
+	}
 	struct inode_id removed;
 	const bool has = has_there(m, &dir, b, &removed);
 	struct ledger_entry *before = note_before(m, dir.inode, b, false);
 	e = step_in(m, &dir, &ev, (struct inode_id[2]){removed}, NULL);
 	if (!e)
 		nodes_name_gone(m->nodes, parent, b);
+	if (!e && kind == EV_UNLINK)
+		unionfs_personal_removed(m->fs, dir.inode, b);
 	if (!e && kind == EV_RMDIR && has)
 		bury(m, removed);
 	answer_changed(req, e, parent, parent);
@@ -581,6 +587,7 @@ void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_in
 	ev.rename.flags = flags;
 	auto_wr tracked = {0};
 	unionfs_tracked_leaving(m->fs, to_dir.inode, to, &tracked);
+	unionfs_personal_save_named(m->fs, to_dir.inode, to);
 	struct inode_id moved, over;
 	const bool has = has_there(m, &from_dir, from, &moved);
 	const bool has_over = has_there(m, &to_dir, to, &over);
@@ -604,8 +611,10 @@ void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_in
 	}
 	if (!e && !tracked.bad)
 		unionfs_tracked_replaced(m->fs, to_dir.inode, wr_view(&tracked));
-	if (!e)
+	if (!e) {
 		unionfs_tracked_named(m->fs, to_dir.inode, to);
+		unionfs_personal_renamed(m->fs, from_dir.inode, from, to_dir.inode, to);
+	}
 	answer_changed(req, e, parent, new_parent);
 	ledger_strike(m->ledger, before);
 	if (!e)

@@ -20,6 +20,7 @@
 #include "fuse/parked.h"
 #include "fuse/part_reads.h"
 #include "fuse/spacewait.h"
+#include "fuse/union/unionfs_personal.h"
 #include "fuse/union/unionfs_tracked.h"
 #include "mount/import_ioctl.h"
 #include "os/clock.h"
@@ -321,6 +322,8 @@ void handles_open(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *fi)
 		answer_error(req, e);
 		return;
 	}
+	if (writes(fi))
+		unionfs_personal_save(m->fs, k.inode);
 	const struct process_id caller = answer_caller(m);
 	struct journals_use use = {.flags = fi->flags};
 	e = journals_before_open(m, k.inode, &use);
@@ -551,6 +554,7 @@ void handles_release(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *f
 		journals_after_write(m, inode);
 		note_writer(m, inode);
 		unionfs_tracked_closed(m->fs, inode);
+		unionfs_personal_save(m->fs, inode);
 	}
 }
 

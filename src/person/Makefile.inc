@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
+	src/person/personal_history.c src/person/personal_history.h \
+	src/person/personal_circle.c src/person/personal_circle.h \
 	src/person/membership.c src/person/membership.h \
 	src/person/mine.c src/person/mine.h \
 	src/person/mine_answers.c src/person/mine_answers.h \

@@ -33,6 +33,7 @@
 struct files;
 #define FILES_RULES "rules"
 #define FILES_NESTED_RULES "nested-rules" /* STORED(0.6.0): such a store lacks it */
+#define FILES_SEALING_SALT "sealing-salt" /* see folder/jobs/hostpersonal.c */
 #define FILES_BUCKET "bucket"
 #define FILES_S3 "s3"
 #define FILES_PRIVATE "private"

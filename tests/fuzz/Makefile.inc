@@ -26,6 +26,7 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_bucket_log \
 	tests/fuzz/fuzz_pairing \
 	tests/fuzz/fuzz_paper \
+	tests/fuzz/fuzz_personal \
 	tests/fuzz/fuzz_typed \
 	tests/fuzz/fuzz_values \
 	tests/fuzz/fuzz_web \
@@ -128,6 +129,7 @@ tests_fuzz_fuzz_node_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_noise_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_pairing_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
 tests_fuzz_fuzz_paper_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
+tests_fuzz_fuzz_personal_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
 tests_fuzz_fuzz_peer_SOURCES = tests/fuzz/fuzz_peer.c $(FUZZ_SITE) $(FUZZ_COMPOSE) $(FAKE_SUITE) \
 	tests/fuzz/serial.c tests/fuzz/serial.h tests/fuzz/snapshot.c tests/fuzz/snapshot.h
 tests_fuzz_fuzz_peer_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_SERIAL_WRAPS) \

@@ -137,6 +137,8 @@ def set_up_devices(make, setting):
     ann, other = make("ann"), make("other")
     imitate(ann, hold_clock=ann.home + "/data/clock").create()
     other.join(ann.invite(*(["--own"] if setting == "alone" else ["--for", "bob"])))
+    if setting != "alone":  # He invites the computer that replaces hers.
+        ann.run("role", "other", "admin")
     other.run("keep", "docs", "all")
     ann.await_keeper()
     assert ann.status()["has_colleagues"] == (setting != "alone")
@@ -200,10 +202,27 @@ def git_status(device, repositories):
 
 
 def may_have_one_copy(cell, path):
-    if cell.is_secret or "/node_modules/" in path:
+    if KINDS[cell.kind].secret == "rule" or "/node_modules/" in path:
         return True
-    is_backup = not path.endswith("/" + KINDS[cell.kind].path)
-    return is_backup and cell.setting != "alone" and ".env" in os.path.basename(path)  # personal
+    # An editor's record of a personal file's changes is no version of that file.
+    name = os.path.basename(path)
+    return cell.setting != "alone" and name.startswith(("#.env", "..env"))
+
+
+def restore_personal_files(make, other, paper):
+    """Return the files of a computer that Ann adds with her paper, after she has lost hers."""
+    new = make("new")
+    new.join(other.invite("--for", "ann", "--with-history"))
+    new.run("wait", "docs", "--pulled")
+    eventually(lambda: new.status()["has_colleagues"], what="the colleague")
+    new.run("restore", new.dir, "--paper", paper, "--from", "ann", code=None)
+    found = {}
+    for directory, subdirectories, names in os.walk(new.dir):
+        subdirectories[:] = set(subdirectories) - {".git"}
+        for path in (os.path.join(directory, name) for name in names if name.startswith(".env")):
+            found[os.path.relpath(path, new.dir)] = read(path)
+    new.stop()
+    return found
 
 
 def lost_files(cells, before, after):
@@ -251,6 +270,7 @@ def faults(make, cells):
     for cell in cells:
         rows.setdefault(cell.handling, []).append(cell)
     ann, other = set_up_devices(make, setting)
+    put(ann.home, {"paper": ann.run("recovery", "--print", "docs").encode()})
     # The manual puts rules for secrets at the top.  local_secrets.py tests those that come late.
     put(ann.dir, {".peerfsignore": b"secrets.yml\n*.key\n",
                   "readme": b"public of the table\n" * 100})
@@ -270,5 +290,8 @@ def faults(make, cells):
     paths = [path for handling in rows for path in repositories(ann, handling)]
     files, status = files_below(ann.dir), git_status(ann, paths)
     ann.kill()
-    return [*lost_files(cells, files, files_below(other.dir)),
+    left = files_below(other.dir)
+    if setting != "alone":
+        left |= restore_personal_files(make, other, ann.home + "/paper")
+    return [*lost_files(cells, files, left),
             *different_statuses(cells, status, git_status(other, paths)), *leaks(cells, other)]

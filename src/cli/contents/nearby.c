@@ -20,6 +20,7 @@
 #include "cli/status/bucket_facts.h"
 #include "cli/status/show.h"
 #include "cli/status/show_lost.h"
+#include "cli/status/show_personal.h"
 #include "cli/status/show_space.h"
 #include "cli/status/wording.h"
 #include "cli/term/confirm.h"
@@ -218,10 +219,14 @@ static enum exits one(const char *command, const char *path, const struct nearby
 		return x;
 	if (!why && json_object_get(o, "space")) /* "du" of a whole folder */
 		field_set(o, "originals", adopt_originals_list(field_text(o, "folder"), true));
+	if (why)
+		show_personal_add_why(o, field_text(o, "path"));
 	if (output_is_json())
 		output_document(o);
 	else
 		show_nearby(o, command, a->local);
+	if (!output_is_json())
+		show_personal_why(o);
 	x = outcome(command, path, o);
 	json_decref(o);
 	return x;

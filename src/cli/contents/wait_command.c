@@ -7,7 +7,9 @@
 #include "cli/client/waiting.h"
 #include "cli/contents/nearby.h"
 #include "cli/contents/wait_ready.h"
+#include "cli/status/show_personal.h"
 #include "cli/term/output.h"
+#include "config/conf.h"
 #include "os/clock.h"
 #include <stdlib.h>
 
@@ -64,6 +66,45 @@ static enum exits wait_for_goals(const struct wait_command *a, const char *path,
 	return a->ready ? wait_ready_run(path, limit) : EXIT_DONE;
 }
 
+/* Have the daemon seal the personal files that lack a copy.  Returns its answer, or NULL. */
+static json_t *check_personal_files(const char *path, const struct waiting_limit *limit)
+{
+	static struct paths paths; /* too large for the stack */
+	json_t *answer = nullptr;
+	char why[CONF_WHY];
+	struct ctl c;
+
+	if (paths_find(&paths, why, sizeof(why)) || ctl_connect(paths.socket, &c))
+		return nullptr;
+	if (!ctl_request(&c, "personal_check",
+			 path ? client_path(json_object(), "path", path) : json_object(), -1))
+		(void)!ctl_receive(&c, waiting_patience_ms(limit->deadline_usec), &answer);
+	ctl_close(&c);
+	return answer;
+}
+
+static const json_t *files_at_risk(const json_t *answer)
+{
+	return json_object_get(json_object_get(answer, "parameters"), "at_risk");
+}
+
+/* A keeper's copy of a personal file counts only if somebody else than this computer can open it.
+ */
+static enum exits wait_with_personal_files(const struct wait_command *a, const char *path,
+					   unsigned copies, struct waiting_limit *limit)
+{
+	json_auto_t *before = check_personal_files(path, limit);
+	const enum exits x = wait_for_goals(a, path, copies, limit);
+
+	if (x || !json_array_size(files_at_risk(before)))
+		return x;
+	json_auto_t *after = check_personal_files(path, limit); /* A reader may have come. */
+
+	if (show_personal_fail(files_at_risk(after ? after : before)))
+		return EXIT_FALSE;
+	return wait_for_goals(a, path, copies, limit);
+}
+
 /* A wait for all folders leaves out those that are not open. */
 static enum exits check_all_open(struct waiting_limit *limit)
 {
@@ -97,7 +138,8 @@ enum exits wait_command_run(const struct wait_command *a)
 	struct waiting_limit limit = {.deadline_usec =
 					      a->timeout ? clock_usec() + ms * 1000 : UINT64_MAX};
 
-	x = wait_for_goals(a, path, copies, &limit);
+	x = a->copies ? wait_with_personal_files(a, path, copies, &limit)
+		      : wait_for_goals(a, path, copies, &limit);
 	if (!x && !path)
 		x = check_all_open(&limit);
 	free(path);

@@ -71,7 +71,8 @@ static bool is_harmless(const struct check *c, enum problem_kind kind)
 	if (kind == PROBLEM_NOT_MOUNTED)
 		return field_text(c->folder, "last_mount")[0] &&
 		       !inputs_wants_mount(c->inputs, c->folder);
-	if (kind == PROBLEM_THIS_DEVICE_ONLY && show_ignore_has_former_builds(c->folder))
+	if (kind == PROBLEM_THIS_DEVICE_ONLY && (show_ignore_has_former_builds(c->folder) ||
+						 json_object_get(c->folder, "personal_at_risk")))
 		return false; /* No keeper will ever fetch them. */
 	if (kind == PROBLEM_THIS_DEVICE_ONLY || kind == PROBLEM_NO_KEEPER ||
 	    kind == PROBLEM_FEW_KEEPERS)

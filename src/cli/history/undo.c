@@ -16,6 +16,7 @@
 #include "cli/client/request.h"
 #include "cli/client/stream.h"
 #include "cli/copy/copy_out.h"
+#include "cli/history/personal_restore.h"
 #include "cli/status/problem.h"
 #include "cli/status/show.h"
 #include "cli/status/show_lost.h"
@@ -70,6 +71,11 @@ enum exits undo_versions(const char *path)
 
 	if (!at)
 		return x;
+	if (personal_restore_versions(at)) {
+		ctl_close(&c);
+		free(at);
+		return EXIT_DONE;
+	}
 	x = ask(&c, "versions", client_path(json_pack("{s:b}", "below", true), "path", at),
 		&answer);
 	if (!x) {
@@ -634,9 +640,53 @@ static char *directory(const char *to, enum exits *x)
 	return NULL;
 }
 
-enum exits undo_restore(const char *path, const char *at, const char *to)
+/* Return true if the result of a restore is a directory. */
+static bool is_restored_dir(const struct personal_restore *r)
+{
+	const char *slash = strrchr(r->path, '/');
+	auto_free char *copy = NULL;
+	struct stat st;
+
+	if (r->to && asprintf(&copy, "%s/%s", r->to, slash ? slash + 1 : r->path) < 0)
+		return false;
+	caller_use_rights(r->to && caller_owns(r->to));
+	const bool is = lstat(r->to ? copy : r->path, &st) == 0 && S_ISDIR(st.st_mode);
+
+	caller_use_rights(false);
+	return is;
+}
+
+/* Restore the shared entries at a path, and the personal ones. */
+static enum exits restore_both(struct ctl *c, struct personal_restore r, bool is_now)
+{
+	const json_int_t at = r.at_ms ? (json_int_t)hlc_last_of_ms(r.at_ms) : 0;
+	const bool wants_personal = r.from || r.papers;
+	enum exits x = EXIT_DONE;
+
+	if (is_now)
+		r.at_ms = INT64_MAX;
+	if (personal_restore_file(&r, &x))
+		return x;
+	if (wants_personal && !r.to && is_restored_dir(&r))
+		return personal_restore_below(&r);
+	if (wants_personal)
+		return client_fail(
+			EXIT_USAGE,
+			"cannot restore %s: --from and --paper are for a personal file, or "
+			"without --to for those in a directory that exists",
+			r.path);
+	x = run_restore(c, r.path, r.to, at, is_now);
+	if ((x && x != EXIT_PARTLY) || !is_restored_dir(&r))
+		return x;
+	const enum exits personal = personal_restore_below(&r);
+
+	return x ? x : personal;
+}
+
+enum exits undo_restore(const char *path, const struct undo_options *options)
 {
 	const int64_t now_ms = clock_wall_ms();
+	const char *at = options->at;
 	char *dir = NULL;
 	int64_t ms = 0;
 	struct ctl c;
@@ -645,13 +695,15 @@ enum exits undo_restore(const char *path, const char *at, const char *to)
 	if (at && !when_parse(at, now_ms, &ms))
 		return client_fail(EXIT_USAGE, "--at \"%s\" is not a time: %s", at,
 				   when_refusal(at, now_ms));
-	if (to && !(dir = directory(to, &x)))
+	if (options->to && !(dir = directory(options->to, &x)))
 		return x;
 	char *from = connect_at(path, &c, &x);
 
 	if (from) {
-		x = run_restore(&c, from, dir, ms ? (json_int_t)hlc_last_of_ms(ms) : 0,
-				ms == now_ms);
+		x = restore_both(
+			&c,
+			(struct personal_restore){from, dir, ms, options->from, options->papers},
+			ms == now_ms);
 		ctl_close(&c);
 	}
 	free(from);

@@ -8,8 +8,11 @@
 #include <stdbool.h>
 
 enum exits undo_versions(const char *path);
-/* at, to: NULL if not given. */
-enum exits undo_restore(const char *path, const char *at, const char *to);
+struct undo_options { /* each is NULL if it is not given */
+	const char *at, *to, *from;
+	json_t *papers; /* see personal_restore.h */
+};
+enum exits undo_restore(const char *path, const struct undo_options *options);
 enum exits undo_restore_unreadable(const char *path);
 /* Restore the version with an id of the form INODE:VERSION. */
 enum exits undo_restore_version(const char *path, const char *id);

@@ -7,6 +7,7 @@
 #include "cli/client/client.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
+#include "cli/status/show_personal.h"
 #include "cli/status/wording.h"
 #include "config/conf.h"
 #include "os/field.h"
@@ -227,23 +228,6 @@ static void check_hiding(json_t *problems, const json_t *folder)
 			   "then appears.");
 }
 
-static void check_personal(json_t *problems, const json_t *folder)
-{
-	const json_t *personal = json_object_get(folder, "personal_files");
-	const uint64_t count = field_number(personal, "count");
-
-	if (!count)
-		return;
-	json_t *p = problem_add(problems, PROBLEM_IGNORE_MISMATCH, "%s no second copy: %s%s",
-				format_count(count, ".env file has", ".env files have").text,
-				field_text(personal, "path"), count > 1 ? ", ..." : "");
-
-	problem_explain(p,
-			"Such a file stays on its computer, because the folder has other people. "
-			"To share it with them, add a line such as !.env to .peerfsignore.");
-	problem_make_note(p);
-}
-
 static void check_tracked_personal(json_t *problems, const json_t *folder)
 {
 	const json_t *tracked = json_object_get(folder, "tracked_personal_files");
@@ -412,7 +396,7 @@ void show_ignore_diagnose(json_t *problems, const json_t *folder, const json_t *
 		check_group(problems, folder, &groups[k]);
 	check_former_builds(problems, folder, members);
 	check_hiding(problems, folder);
-	check_personal(problems, folder);
+	show_personal_diagnose(problems, json_object_get(folder, "personal_at_risk"));
 	check_tracked_personal(problems, folder);
 	check_backups(problems, folder);
 	check_removed(problems, folder);

@@ -13,6 +13,7 @@
 #include "daemon/unopened.h"
 #include "folder/hostcolleagues.h"
 #include "folder/hostdistrust.h"
+#include "folder/jobs/hostpersonal.h"
 #include "os/clock.h"
 #include "person/colleagues.h"
 #include "person/mine_answers.h"
@@ -266,6 +267,14 @@ static void add_distrusted(void *list, const struct revocations_finding *finding
 		wr_raw(list, &finding->member->device, sizeof(struct device_id));
 }
 
+static void set_circle(struct host *h, const struct person_view *v, const struct membership *folder)
+{
+	static struct personal_circle circle; /* too large for the stack; I1 protects it */
+
+	personal_circle_decide(v->mine, &v->paper, folder, &circle);
+	hostpersonal_set_circle(h, &circle);
+}
+
 static void tell_folders(struct daemon *d, const struct person_view *v)
 {
 	struct folder *f;
@@ -276,6 +285,7 @@ static void tell_folders(struct daemon *d, const struct person_view *v)
 
 		if (!folder) /* It has opened just now, and that causes another review. */
 			continue;
+		set_circle(f->host, v, folder);
 		hostcolleagues_set(f->host, colleagues_are_in(v->mine, folder) ||
 						    colleagues_are_invited(v->mine, folder,
 									   host_wall_ms(f->host)));

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libsys_a_SOURCES += \
+	src/folder/jobs/hostpersonal.c src/folder/jobs/hostpersonal.h \
 	src/folder/jobs/hostcensus.c src/folder/jobs/hostcensus.h \
 	src/folder/jobs/hostgit.c \
 	src/folder/jobs/hostcards.c \

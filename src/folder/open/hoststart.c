@@ -23,6 +23,7 @@
 #include "folder/hostrebuild.h"
 #include "folder/jobs/hostcensus.h"
 #include "folder/jobs/hosterase.h"
+#include "folder/jobs/hostpersonal.h"
 #include "folder/jobs/hostplain.h"
 #include "folder/jobs/hostrebuild_job.h"
 #include "folder/open/tail.h"
@@ -696,7 +697,9 @@ static struct host *host_make(const struct host_config *c, const char *index_dir
 	h->index_dir = index_dir ? strdup(index_dir) : NULL;
 	h->out = outgoing_queues_new();
 	h->jobs = make_jobs(h, c);
-	if (!h->store || (index_dir && !h->index_dir) || !h->out || !h->jobs) {
+	h->personal = hostpersonal_new();
+	if (!h->store || (index_dir && !h->index_dir) || !h->out || !h->jobs || !h->personal) {
+		hostpersonal_free(h->personal);
 		outgoing_queues_free(h->out);
 		jobs_free(h->jobs);
 		free(h->store);
@@ -749,6 +752,7 @@ static void host_free(struct host *h)
 	reader_free(h->reader);
 	outgoing_queues_free(h->out);
 	jobs_free(h->jobs);
+	hostpersonal_free(h->personal);
 	wr_fini(&h->missed);
 	free(h->feed);
 	arrivals_fini(&h->arrivals);

@@ -78,6 +78,7 @@ struct rules {
 	bool has_thread;
 	uint64_t saved_usec; /* of the thread */
 	bool (*review)(void *arg); /* see rules_watch() */
+	bool (*tend)(void *arg);
 	void *review_arg;
 	_Atomic bool needs_review;
 	pthread_mutex_t wake_lock; /* taken after them */
@@ -593,7 +594,7 @@ static void match_env_files(struct rules *r, struct bytes path, bool is_dir, str
 		return;
 	}
 	ret->ignored = ret->is_personal = true;
-	ret->builtin = "a person's own .env";
+	ret->builtin = ENVFILE_RULE;
 	ret->file = NULL;
 }
 
@@ -812,6 +813,11 @@ void rules_announced(struct rules *r, const char *path)
 	wake(r, false); /* to save that */
 }
 
+void rules_wake(struct rules *r)
+{
+	wake(r, false);
+}
+
 void rules_note_undecided(struct rules *r)
 {
 	if (!atomic_exchange(&r->needs_review, true))
@@ -883,7 +889,8 @@ static uint64_t work(struct rules *r, uint64_t ms)
 	pthread_mutex_unlock(&r->lock);
 	if (!is_scanned)
 		return SCAN_PAUSE_MS;
-	const bool is_complete = review_undecided(r) && is_read;
+	const bool is_reviewed = review_undecided(r);
+	const bool is_complete = r->tend(r->review_arg) && is_reviewed && is_read;
 
 	if (!save_nested(r, false))
 		return is_complete ? SAVE_REST_MS : MIN(retry_ms, (uint64_t)SAVE_REST_MS);
@@ -901,10 +908,11 @@ static void *rules_thread(void *arg)
 	return NULL;
 }
 
-enum err rules_watch(struct rules *r, bool (*review)(void *arg), void *arg)
+enum err rules_watch(struct rules *r, bool (*review)(void *arg), bool (*tend)(void *arg), void *arg)
 {
 	assert(!r->has_thread);
 	r->review = review;
+	r->tend = tend;
 	r->review_arg = arg;
 	r->needs_review = true;
 	r->has_thread = suspect_thread(&r->thread, rules_thread, r);

@@ -18,8 +18,10 @@ struct rules;
 enum err rules_new(struct trees *t, struct host *shared, struct rules **ret) MUST_USE;
 /* Begin to find and fetch the files in the background, once rules_changed() is being called.  The
  * thread calls review() at first and after rules_note_undecided(), and again until it returns true.
- */
-enum err rules_watch(struct rules *r, bool (*review)(void *arg), void *arg) MUST_USE;
+ * It calls tend() whenever it runs, as after rules_wake(), and repeats that in the same way. */
+enum err rules_watch(struct rules *r, bool (*review)(void *arg), bool (*tend)(void *arg),
+		     void *arg) MUST_USE;
+void rules_wake(struct rules *r);
 void rules_note_undecided(struct rules *r);
 void rules_free(struct rules *r); /* accepts NULL */
 /* Under the lock of the shared host: its tree has changed. */

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libfront_a_SOURCES += \
+	src/fuse/union/unionfs_personal.c src/fuse/union/unionfs_personal.h \
 	src/fuse/union/unionfs_checkouts.c src/fuse/union/unionfs_checkouts.h \
 	src/fuse/union/clutter.c src/fuse/union/clutter.h \
 	src/fuse/union/cross.c src/fuse/union/cross.h src/fuse/union/cross_impl.h \

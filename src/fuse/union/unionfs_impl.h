@@ -48,6 +48,10 @@ struct unionfs {
 	uint64_t refused[32], refusals; /* a ring of the locks that have refused a change */
 	_Atomic bool claims_are_current, has_claims, modes_are_stale;
 
+	/* unionfs_personal.c */
+	_Atomic bool personal_is_reviewed, personal_is_complete; /* otherwise that work is due */
+	uint64_t personal_losses; /* only for the thread of the rules */
+
 	/* fill_judge.c */
 	_Atomic bool judges_fills;
 	struct fill_judge *fill_judge;

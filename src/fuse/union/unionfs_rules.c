@@ -19,6 +19,7 @@
 #include "fuse/union/route.h"
 #include "fuse/union/undecided.h"
 #include "fuse/union/unionfs.h"
+#include "fuse/union/unionfs_personal.h"
 #include "os/clock.h"
 #include "replica/content/sidecars.h"
 #include "replica/special/trash_path.h"
@@ -617,6 +618,7 @@ bool unionfs_rules_may_be_removed(struct unionfs *u, struct bytes path)
 void unionfs_rules_changed(struct unionfs *u, const struct change *c)
 {
 	rules_changed(u->rules, c);
+	unionfs_personal_changed(u, c);
 }
 
 void unionfs_rules_judge_fill(struct unionfs *u, uint64_t question)
@@ -636,9 +638,21 @@ static bool review_undecided(void *arg)
 	return is_complete;
 }
 
+static bool tend_personal_files(void *arg)
+{
+	struct unionfs *u = arg;
+
+	if (!unionfs_rules_begin(u))
+		return false;
+	const bool is_done = unionfs_personal_tend(u);
+
+	unionfs_rules_end(u);
+	return is_done;
+}
+
 enum err unionfs_rules_start(struct unionfs *u)
 {
-	return rules_watch(u->rules, review_undecided, u);
+	return rules_watch(u->rules, review_undecided, tend_personal_files, u);
 }
 
 bool unionfs_rules_begin(struct unionfs *u)

@@ -23,6 +23,7 @@
 #include "fuse/ignore/pathwalk.h"
 #include "fuse/ignore/tracked.h"
 #include "fuse/union/cross.h"
+#include "fuse/union/unionfs_personal.h"
 #include "os/gitblob.h"
 #include "os/report.h"
 #include "replica/special/envfile.h"
@@ -280,6 +281,8 @@ static void make_personal(struct unionfs *u, struct inode_id top, const char *fi
 
 	cross_files_in_place(u, &s, 1, &e);
 	context_lock(u->turns, had);
+	if (!e)
+		unionfs_personal_save_named(u, s.at, (struct bytes){s.name, s.name_len});
 	if (e)
 		report(REPORT_WARN,
 		       "a .env that git no longer tracks stays shared, because it cannot be moved: "

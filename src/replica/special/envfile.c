@@ -2,6 +2,7 @@
 /* envfile.c - decide whether a file ".env" stays on its device: see envfile.h */
 #include "replica/special/envfile.h"
 #include "base/text.h"
+#include "replica/special/toolfile.h"
 
 #define STEM ".env"
 /* These mark a template or an encrypted file.  If a word is missing here, such a file waits until
@@ -38,6 +39,17 @@ bool envfile_is_name(struct bytes name)
 		word = take_last_word(&rest);
 	}
 	return !text_is_one_of(word, PUBLIC_WORDS);
+}
+
+bool envfile_gets_copy(struct bytes name)
+{
+	return envfile_is_name(name) && !toolfile_is(name, TOOLFILE_SCRATCH);
+}
+
+bool envfile_is_transient(struct bytes name)
+{
+	return toolfile_is(name, TOOLFILE_BACKUP) ||
+	       text_is_one_of(take_last_word(&name), "bck tmp");
 }
 
 enum envfile_verdict envfile_decide(const struct envfile_facts *facts)

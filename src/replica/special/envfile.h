@@ -11,10 +11,19 @@
 
 #include "base/bytes.h"
 
+#define ENVFILE_RULE "a person's own .env" /* as "why" names the rule */
+
 /* Return true for a name that starts with ".env", unless its last word says that the file is a
  * template or is encrypted, as in ".env.example".  A format such as ".json" may follow that word.
  */
 bool envfile_is_name(struct bytes name);
+
+/* Return true if a personal file of that name gets sealed copies.  An editor's swap file does not.
+ */
+bool envfile_gets_copy(struct bytes name);
+
+/* Return true if editors give such a name to the old or new contents during a save. */
+bool envfile_is_transient(struct bytes name);
 
 struct envfile_facts {
 	bool has_colleagues; /* a member is known to be another person */

@@ -314,7 +314,8 @@ def each_colleague_keeps_their_env_file(make):
     assert stays_here(ann, "app/.env.local") and stays_here(ann, ".env.swp")
     assert not has_leaked(ann, bob)
     assert stays_here(bob, "bobs/.env")
-    assert "3 .env files have no second copy" in note(ann) and "!.env" in note(ann)
+    assert ann.status()["personal_at_risk"][0]["count"] == 2 and not notes(ann)
+    assert "!.env" in ann.run("why", ann.path(".env"))
     ann.run("leave", "docs", code=None)
     assert ".env" in ann.error.split()
     ann.run("ignore", "apply", ann.dir, "--yes")
@@ -333,7 +334,7 @@ def an_env_file_that_is_set_aside_stays_here(make):
     ann, bob = colleagues(make)
     write(ann.path(".env"), SECRET)
     shell(ann, "cp .env .env.bak; sed -i.old s/^/A/ .env; mv .env .env.off")
-    assert "3 .env files have no second copy" in note(ann)
+    assert ann.status()["personal_files"]["count"] == 3
     assert ann.status()["verdict"] != "ignore_mismatch"
     shell(ann, "mv .env.off .env; echo TOKEN= >.env.sample")
     arrives(bob, ".env.sample", b"TOKEN=\n")
@@ -389,7 +390,7 @@ def a_path_in_the_index_shares_no_env_file(make):
     assert is_ignored(ann, "app/.env.local") and not has_leaked(ann, bob)
     shell(ann, "cd app; git checkout .env")
     arrives(bob, "app/.env", b"TOKEN=\n")
-    assert "git tracks" not in note(ann)
+    assert not notes(ann)
 
 
 def an_env_file_stays_here_once_a_colleague_is_invited(make):

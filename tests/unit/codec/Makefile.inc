@@ -13,6 +13,7 @@ UNIT_TESTS += \
 	tests/unit/codec/test_offer_wire \
 	tests/unit/codec/test_pairing \
 	tests/unit/codec/test_paper_wire \
+	tests/unit/codec/test_personal_copy \
 	tests/unit/codec/test_record \
 	tests/unit/codec/test_recovery_page \
 	tests/unit/codec/test_seal \
@@ -25,5 +26,6 @@ tests_unit_codec_test_circuit_wire_CPPFLAGS = $(VECTORS_CPPFLAGS)
 tests_unit_codec_test_noise_CPPFLAGS = $(VECTORS_CPPFLAGS)
 tests_unit_codec_test_offer_wire_CPPFLAGS = $(VECTORS_CPPFLAGS)
 tests_unit_codec_test_paper_wire_CPPFLAGS = $(VECTORS_CPPFLAGS)
+tests_unit_codec_test_personal_copy_CPPFLAGS = $(VECTORS_CPPFLAGS)
 tests_unit_codec_test_vectors_CPPFLAGS = $(VECTORS_CPPFLAGS)
 tests_unit_codec_test_wire_CPPFLAGS = $(VECTORS_CPPFLAGS)

@@ -22,6 +22,7 @@
 #include "cli/mounts/mounting.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/show.h"
+#include "cli/status/show_personal.h"
 #include "cli/status/wording.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
@@ -224,6 +225,7 @@ enum exits leaving_warn(const char *folder, bool keep_files)
 		(void)leave_ignored_name(folder);
 	if (field_flag(losses, "ignored"))
 		output_warn("the ignored files are deleted, and no other device has them");
+	show_personal_warn_leaving(folder);
 	if (field_flag(losses, "quarantined"))
 		output_warn("this device may have the only copy of quarantined changes");
 	if (field_flag(losses, "keeper"))
@@ -549,6 +551,8 @@ enum exits leaving_leave(const char *folder, bool keep_files, bool force)
 {
 	struct departure d = {.folder = folder, .force = force, .keep_files = keep_files};
 	json_auto_t *kept = NULL;
+
+	show_personal_warn_leaving(folder);
 	enum exits x = force || keep_files ? EXIT_DONE : ask_about_ignored(&d);
 
 	if (keep_files)

@@ -189,6 +189,24 @@ static enum exits swap_all(struct job *j)
 	return x;
 }
 
+/* Find a folder for which a paper that owns nothing is useful: it opens the sealed copies of the
+ * user's personal files there. */
+static const json_t *find_team_folder(const struct job *j)
+{
+	json_auto_t *check = peek_daemon("personal_check", NULL);
+	const json_t *at_risk = json_array_get(json_object_get(check, "at_risk"), 0), *folder;
+	size_t i;
+
+	json_array_foreach(folders_of(j), i, folder)
+	{
+		if (field_is(at_risk, "folder", field_text(folder, "name")))
+			return folder;
+		if (field_flag(folder, "other_people") && !field_flag(folder, "admin"))
+			return folder;
+	}
+	return NULL;
+}
+
 static enum exits print(struct job *j, const struct paper_options *options)
 {
 	enum exits x =
@@ -204,7 +222,10 @@ static enum exits print(struct job *j, const struct paper_options *options)
 	}
 	const json_t *first =
 		json_array_get(json_array_size(j->granted) ? j->granted : j->swapped, 0);
+	const bool owns_nothing = !first;
 
+	if (owns_nothing)
+		first = find_team_folder(j);
 	x = check_answered();
 	if (!x && !first)
 		x = client_fail(
@@ -218,6 +239,12 @@ static enum exits print(struct job *j, const struct paper_options *options)
 		x = paper_folders_remember(&j->grant);
 	if (x)
 		return x;
+	if (owns_nothing)
+		paper_folders_say(
+			&j->grant,
+			"This paper owns no folder yet, and only opens your personal files. "
+			"If you lose this computer, join again, and run: peerfs restore DIR "
+			"--paper FILE --from COMPUTER");
 	x = grant_all(j);
 	const enum exits swapped = swap_all(j);
 

@@ -91,6 +91,7 @@ static void write_advice(FILE *to, const struct page *page)
 	(void)fputs(
 		"# If your computers are lost or stolen, these words get your files back.\n"
 		"# Anybody who has them can read and change those files, so keep them safe.\n"
+		"# They may also open your personal .env files: see peerfs help restore.\n"
 		"# They hold no files: a computer or server that has the files must be left.\n"
 		"# Write its name or address here:\n"
 		"# On a new computer with peerfs 0.8.0 or later, type this, with that address:\n"

@@ -4,6 +4,7 @@
 #include "base/cleanup.h"
 #include "codec/features.h"
 #include "daemon/rpc/contents/ignored_paths.h"
+#include "daemon/rpc/contents/personal_check.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "fuse/union/unionfs_rules.h"
@@ -145,6 +146,8 @@ void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick, uin
 	unionfs_rules_survey(files, quick ? QUICK_VISITS : STATUS_VISITS, stamp, &m);
 	add_nested(files, folder);
 	add_error(files, folder);
+	if (m.personal.count || !m.is_complete)
+		personal_check_add_status(files, folder);
 	unionfs_rules_each_misplaced(files, add_misplaced, folder);
 	unionfs_rules_end(files);
 	add_kept(folder, "ignored_hiding", &m.hiding);

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: MIT
 libdaemon_a_SOURCES += \
+	src/daemon/rpc/history/personal_list.c src/daemon/rpc/history/personal_list.h \
+	src/daemon/rpc/history/personal_methods.c src/daemon/rpc/history/personal_methods.h \
 	src/daemon/rpc/history/source_fetch.c src/daemon/rpc/history/source_fetch.h \
 	src/daemon/rpc/history/plan_runner.c src/daemon/rpc/history/plan_runner.h \
 	src/daemon/rpc/history/version_request.c src/daemon/rpc/history/version_request.h \

@@ -16,6 +16,8 @@
 #include "daemon/rpc/offers/own_paper.h"
 #include "daemon/rpc/offers/received_offers.h"
 #include "daemon/rpc/offers/sent_offers.h"
+#include "daemon/rpc/paper_state.h"
+#include "folder/jobs/hostpersonal.h"
 #include "folder/loop/loop_offers.h"
 #include "os/clock.h"
 #include "os/thread.h"
@@ -111,6 +113,16 @@ static void tell_all(struct review *r)
 		tell(r, &sessions[k]);
 }
 
+/* After a failure, the folder's mount or the next review tries again. */
+static void review_sealed_copies(void)
+{
+	struct folder *f;
+
+	for (uint32_t i = 0; (f = loop_at(this_daemon->loop, i));
+	     loop_put(this_daemon->loop, f), i++)
+		(void)!hostpersonal_review(f->host, nullptr);
+}
+
 static void review(void)
 {
 	auto_view view = person_view_take(this_daemon);
@@ -119,6 +131,12 @@ static void review(void)
 	if (view) {
 		default_labels_review(this_daemon, view);
 		r.trusts_paper = own_paper_review(this_daemon, view);
+		const struct paper paper = paper_state_get(&this_daemon->paths);
+
+		if (!device_equal(&paper.key,
+				  &view->paper.key)) /* Another computer has passed it on. */
+			person_view_refresh(this_daemon);
+		review_sealed_copies();
 	}
 	sent_offers_make_due(this_daemon);
 	if (view)

@@ -13,6 +13,7 @@
 #include "daemon/rpc/health/health.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/purge/purge_other_paths.h"
+#include "daemon/rpc/purge/purge_personal.h"
 #include "daemon/rpc/purge/purge_status.h"
 #include "daemon/rpc/save_wait.h"
 #include "daemon/rpc/tell.h"
@@ -52,6 +53,7 @@ struct job {
 	int64_t complete_since_ms; /* history of the path that ended earlier may be missing here */
 	bool is_for_remains; /* nothing was found at the path */
 	struct wr earlier;
+	struct purge_personal personal;
 	struct purge_plan *plan; /* NULL if no directory is or was above the path */
 };
 
@@ -245,9 +247,10 @@ static enum err make_plan(struct job *job, bool finds_sharers)
 }
 
 /* The bounds of names follow the clock, so they are left out. */
-static void digest_of(const struct purge_result *result, bool is_for_remains, char ret[DIGEST_TEXT])
+static void digest_of(const struct purge_result *result, const struct job *job,
+		      char ret[DIGEST_TEXT])
 {
-	uint64_t digest = is_for_remains;
+	uint64_t digest = job->personal.digest + job->is_for_remains;
 
 	for (size_t k = 0; k < purge_list_count(result->list); k++) {
 		const struct purge_entry e = purge_list_at(result->list, k);
@@ -421,7 +424,10 @@ static enum err start(const struct job *job, struct bytes list)
 				    .list = list.len ? list : wr_view(&nothing),
 				    .tag = request_tag(job, job->is_for_remains)};
 
-	return hostbucket_is_read_only(h) ? ERR_ROFS : submit(h, &ask);
+	const enum err e =
+		hostbucket_is_read_only(h) ? ERR_ROFS : purge_personal_remove(h, &job->personal);
+
+	return e ? e : submit(h, &ask);
 }
 
 static enum exits check_folder(struct daemon *d, struct folder *f, const char *path,
@@ -469,7 +475,7 @@ static bool decide(struct job *job, const struct purge_result *result, json_t *p
 	const int64_t start_ms = hosthistory_start_ms(h), thinned_ms = thinned_before_ms(h, result);
 
 	job->complete_since_ms = MAX(start_ms, thinned_ms);
-	if (result->has_news) {
+	if (result->has_news || job->personal.attributes.len) {
 		add_older_history(h, STAGE_NOT_PURGED, plan);
 		return true;
 	}
@@ -552,9 +558,11 @@ static enum exits run_job(struct job *job, const struct purge_methods_request *r
 	if (find_moved_save(job->folder, result, &moved))
 		return refuse_unstored(request->path, &moved, say);
 	json_t *plan = plan_json(h, result);
+
+	purge_personal_describe(&job->personal, plan);
 	const bool is_new = decide(job, result, plan);
 
-	digest_of(result, job->is_for_remains, digest);
+	digest_of(result, job, digest);
 	if (request->expected && strcmp(request->expected, digest) != 0) {
 		json_decref(plan);
 		return folders_failed(say, EXIT_FAILED,
@@ -581,6 +589,26 @@ static enum exits run_job(struct job *job, const struct purge_methods_request *r
 	return EXIT_DONE;
 }
 
+/* Let a writer who is no admin remove his own sealed copies.  No admin could open them. */
+static enum exits remove_own_copies(struct asked *a, const struct job *job, bool is_confirmed)
+{
+	if (!is_confirmed)
+		return folders_failed(
+			&a->say, EXIT_REFUSED,
+			"cannot purge %s: only an admin of \"%s\" may do that. To "
+			"remove the sealed copies of your personal files there, add --yes.",
+			a->path, a->folder->name);
+	const enum err e = purge_personal_remove(a->folder->host, &job->personal);
+
+	if (e)
+		return explain(a->path, e, &a->say);
+	return folders_failed(&a->say, EXIT_PARTLY,
+			      "the sealed copies of your personal files at %s were removed. Their "
+			      "encrypted bytes stay in the members' stores until an admin's next "
+			      "purge. Only an admin of \"%s\" can purge anything else.",
+			      a->path, a->folder->name);
+}
+
 static enum exits on_purge(struct asked *a)
 {
 	const struct purge_methods_request request = {a->path, field_flag(a->parameters, "start"),
@@ -589,13 +617,19 @@ static enum exits on_purge(struct asked *a)
 			  .path = a->rest + strspn(a->rest, "/"),
 			  .mount_len = (size_t)(a->rest - a->path)};
 	enum exits x = check_folder(a->d, job.folder, a->path, &a->say);
+	const enum err e = !x || x == EXIT_REFUSED ? purge_personal_plan(a, &job.personal) : ERR_OK;
 
+	if (!x && e)
+		x = explain(a->path, e, &a->say);
+	else if (x == EXIT_REFUSED && !e && job.personal.attributes.len)
+		x = remove_own_copies(a, &job, request.start);
 	if (!x)
 		x = commit_writes(a);
 	if (!x)
 		x = run_job(&job, &request, &a->result, &a->say);
 	purge_plan_free(job.plan);
 	wr_fini(&job.earlier);
+	purge_personal_fini(&job.personal);
 	return x;
 }
 

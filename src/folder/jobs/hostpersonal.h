@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * hostpersonal.h - store the sealed copies of this computer's personal files in a folder
+ *
+ * Call these functions from any thread, without the folder lock.
+ */
+#ifndef PEERFS_HOSTPERSONAL_H
+#define PEERFS_HOSTPERSONAL_H
+
+#include "codec/personal_copy.h"
+#include "folder/host.h"
+#include "person/personal_circle.h"
+
+struct hostpersonal *hostpersonal_new(void); /* returns NULL if memory runs out */
+void hostpersonal_free(struct hostpersonal *p); /* accepts NULL */
+
+/* Say who may read the copies.  Nothing is sealed before the first call. */
+void hostpersonal_set_circle(struct host *h, const struct personal_circle *circle);
+
+struct hostpersonal_state {
+	struct personal_circle readers; /* without the computers that have published no key yet */
+	uint64_t losses; /* It grows when anything else than this module removes a copy. */
+};
+
+/*
+ * Publish the sealing key if that is due, and seal the copies again if their readers have changed.
+ * ret may be NULL.  Returns ERR_AGAIN if the circle is unknown or the tree is still being loaded,
+ * ERR_ROFS if this computer cannot write, and the errors of a step.
+ */
+enum err hostpersonal_review(struct host *h, struct hostpersonal_state *ret) MUST_USE;
+
+/* Read an ignored file into the empty *ret, but at most one byte more than a copy can have. */
+enum err hostpersonal_read(struct host *ignored, struct inode_id file, struct wr *ret) MUST_USE;
+
+/*
+ * Seal an ignored file, unless it is empty or equals its last copy.  Of at, only the directory and
+ * the path are used.  Returns ERR_FBIG, ERR_NAMETOOLONG, and the errors of hostpersonal_review().
+ */
+enum err hostpersonal_save(struct host *h, const struct personal_copy *at, struct host *ignored,
+			   struct inode_id file) MUST_USE;
+
+/* Note that a file has lost its name, and drop the copies that an editor's save has left. */
+void hostpersonal_note_gone(struct host *h, const struct personal_copy *at, bool was_renamed);
+
+/* Seal a former computer's copy again as one of this computer, unless that has been done. */
+enum err hostpersonal_take_over(struct host *h, const struct personal_copy *copy) MUST_USE;
+
+/* Append the unverified value of an attribute.  Returns ERR_NODATA if there is none. */
+enum err hostpersonal_get(struct host *h, const char *name, struct wr *ret) MUST_USE;
+
+/* Remove the copy in an attribute, whichever computer has written it. */
+enum err hostpersonal_remove(struct host *h, const char *name) MUST_USE;
+
+/* Get the public sealing key that a computer has now.  Returns false if it has none. */
+bool hostpersonal_find_key(struct host *h, const struct device_id *device, struct device_id *ret);
+
+/* Call personal_copy_open() with this computer's sealing key. */
+bool hostpersonal_open(struct host *h, const char *name, struct bytes value, struct wr *plain,
+		       struct personal_copy *ret);
+
+/* Visit the unverified values of all attributes whose names have a prefix, in the order of the
+ * names.  The first error of visit() ends the walk. */
+typedef enum err hostpersonal_visitor(void *arg, const char *name, struct bytes value);
+enum err hostpersonal_each(struct host *h, const char *prefix, hostpersonal_visitor *visit,
+			   void *arg) MUST_USE;
+
+#endif

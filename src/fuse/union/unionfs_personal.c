@@ -1,0 +1,328 @@
+// SPDX-License-Identifier: MIT
+/*
+ * unionfs_personal.c - give each save of a personal file a sealed copy
+ *
+ * A request seals only its own file.  All files are compared with their copies at the start, after
+ * a failure, when a copy has disappeared, and when a command asks.  That one rule covers upgrades
+ * and crashes, so nothing records what remains to be sealed.
+ */
+#include "fuse/union/unionfs_personal.h"
+#include "base/cleanup.h"
+#include "folder/hostcolleagues.h"
+#include "folder/jobs/hostpersonal.h"
+#include "fuse/ignore/pathwalk.h"
+#include "fuse/union/relocate.h"
+#include "fuse/union/unionfs_impl.h"
+#include "replica/special/envfile.h"
+
+/* In this file, a path has a NUL after each name, as trees_path() writes it. */
+static void put_path(struct wr *to, const char *path)
+{
+	for (path += strspn(path, "/"); *path; path += strspn(path, "/")) {
+		const size_t len = strcspn(path, "/");
+
+		wr_raw(to, path, len);
+		wr_u8(to, 0);
+		path += len;
+	}
+}
+
+/* Append a path as a string with slashes. */
+static void put_text(struct wr *to, struct bytes path)
+{
+	for (size_t k = 0; k + 1 < path.len; k++)
+		wr_u8(to, path.at[k] ? path.at[k] : '/');
+	wr_u8(to, 0);
+}
+
+/* Set the directory and the path of a copy, which borrows from the empty *text.  The directory is
+ * not the file's own if another member has removed that. */
+static enum err locate(struct unionfs *u, struct bytes path, struct wr *text,
+		       struct personal_copy *ret)
+{
+	const size_t name_at = path.len - rules_last_name(path).len - 1;
+
+	put_text(text, path);
+	if (text->bad)
+		return fail(ERR_NOMEM);
+	*ret = (struct personal_copy){.dir = INODE_ROOT, .path = {text->at, text->len - 1}};
+	host_lock(u->host);
+	for (struct shown s; ret->dir_len < name_at;) {
+		const struct bytes name = bytes_text((const char *)path.at + ret->dir_len);
+
+		if (view_lookup(node_view(host_node(u->host)), ret->dir, name, &s) ||
+		    s.type != TYPE_DIR)
+			break;
+		ret->dir = s.id;
+		ret->dir_len += name.len + 1;
+	}
+	host_unlock(u->host);
+	return ERR_OK;
+}
+
+/* Seal an ignored file.  Returns ERR_NOENT if it is not personal. */
+static enum err seal(struct unionfs *u, struct bytes path, struct inode_id file)
+{
+	struct personal_copy at;
+	auto_wr text = {};
+	struct ruling r;
+
+	if (!envfile_gets_copy(rules_last_name(path)))
+		return ERR_NOENT;
+	rules_judge_path(u->rules, path, false, false, &r);
+	if (!r.is_personal)
+		return r.behind && !r.ignored ? ERR_AGAIN : ERR_NOENT;
+	const enum err e = locate(u, path, &text, &at);
+
+	return e ? e : hostpersonal_save(u->host, &at, trees_private(u->trees), file);
+}
+
+static enum personal_risk risk_of(enum err e)
+{
+	if (e == ERR_FBIG)
+		return PERSONAL_TOO_LARGE;
+	if (e == ERR_NAMETOOLONG)
+		return PERSONAL_PATH_TOO_LONG;
+	if (e == ERR_ROFS)
+		return PERSONAL_READ_ONLY;
+	return e ? PERSONAL_FAILED : PERSONAL_NO_READER;
+}
+
+/* ---- requests ---- */
+
+/* Append the path of a name.  The caller holds the lock. */
+static bool find_path(struct trees *t, struct inode_id dir, struct bytes name, struct wr *path)
+{
+	if (trees_path(t, dir, path))
+		return false;
+	wr_bytes(path, name);
+	wr_u8(path, 0);
+	return !path->bad;
+}
+
+void unionfs_personal_save_named(struct unionfs *u, struct inode_id dir, struct bytes name)
+{
+	struct trees *t = u->trees;
+	auto_wr path = {};
+	struct shown s;
+
+	if (!trees_private(t) || !envfile_gets_copy(name))
+		return;
+	trees_lock(t);
+	const bool is_ignored_file = !trees_lookup(t, dir, name, &s) && s.type == TYPE_FILE &&
+				     trees_is_private(t, s.id) && find_path(t, dir, name, &path);
+
+	trees_unlock(t);
+	const enum err e = is_ignored_file ? seal(u, wr_view(&path), s.id) : ERR_NOENT;
+
+	if (e == ERR_NOENT || risk_of(e) != PERSONAL_FAILED)
+		return;
+	u->personal_is_complete = false;
+	rules_wake(u->rules);
+}
+
+void unionfs_personal_save(struct unionfs *u, struct inode_id file)
+{
+	struct shown s;
+
+	if (trees_host(u->trees, file) == u->host)
+		return;
+	trees_lock(u->trees);
+	const enum err e = trees_find(u->trees, file, 0, &s);
+
+	trees_unlock(u->trees);
+	if (!e)
+		unionfs_personal_save_named(u, s.at, (struct bytes){s.name, s.name_len});
+}
+
+static void note_gone(struct unionfs *u, struct inode_id dir, struct bytes name, bool was_renamed)
+{
+	struct personal_copy at;
+	auto_wr path = {};
+	auto_wr text = {};
+
+	if (!trees_private(u->trees) || !envfile_gets_copy(name))
+		return;
+	trees_lock(u->trees);
+	const bool is_free = trees_lookup(u->trees, dir, name, &(struct shown){}) == ERR_NOENT &&
+			     find_path(u->trees, dir, name, &path);
+
+	trees_unlock(u->trees);
+	if (is_free && !locate(u, wr_view(&path), &text, &at))
+		hostpersonal_note_gone(u->host, &at, was_renamed);
+}
+
+void unionfs_personal_removed(struct unionfs *u, struct inode_id dir, struct bytes name)
+{
+	note_gone(u, dir, name, false);
+}
+
+void unionfs_personal_renamed(struct unionfs *u, struct inode_id from_dir, struct bytes from,
+			      struct inode_id to_dir, struct bytes to)
+{
+	unionfs_personal_save_named(u, to_dir, to);
+	unionfs_personal_save_named(u, from_dir, from); /* The two may have been exchanged. */
+	note_gone(u, from_dir, from, true);
+}
+
+/* ---- all files ---- */
+
+struct update {
+	struct unionfs *u;
+	struct pathwalk walk;
+	struct wr top; /* the path at and below which files count */
+	struct hostpersonal_state state;
+	enum err review_error;
+	struct personal_report *report;
+};
+
+static void add_risk(struct update *p, enum err e)
+{
+	struct personal_risky *risky = &p->report->risks[risk_of(e)];
+	auto_wr text = {};
+
+	if (risky->count++)
+		return;
+	risky->error = e;
+	put_text(&text, wr_view(&p->walk.path));
+	if (!text.bad)
+		(void)snprintf(risky->path, sizeof(risky->path), "%s", (const char *)text.at);
+}
+
+static void update_file(struct update *p, struct inode_id file)
+{
+	const struct personal_circle *readers = &p->state.readers;
+	const enum err e = seal(p->u, wr_view(&p->walk.path), file);
+	struct node_stat st;
+
+	if (e == ERR_NOENT)
+		return;
+	trees_lock(p->u->trees);
+	const bool is_empty = trees_stat(p->u->trees, file, 0, &st) || !st.size;
+
+	trees_unlock(p->u->trees);
+	if (is_empty)
+		return;
+	if (e || p->review_error) /* After a failed review, a copy may have outdated readers. */
+		add_risk(p, e ? e : p->review_error);
+	else if (!readers->computers_count && !readers->papers_count)
+		add_risk(p, ERR_OK);
+}
+
+/* A personal file is in no ignored directory, so only the twins of shared ones are entered. */
+static enum err visit(void *update, const struct shown *entry)
+{
+	struct update *p = update;
+	struct trees *t = p->u->trees;
+	const struct bytes path = wr_view(&p->walk.path), top = wr_view(&p->top);
+
+	if (p->u->is_stopping)
+		return ERR_CANCELED;
+	if (entry->type == TYPE_FILE && bytes_prefix(path, top))
+		update_file(p, entry->id);
+	if (entry->type != TYPE_DIR || (!bytes_prefix(path, top) && !bytes_prefix(top, path)))
+		return ERR_OK;
+	trees_lock(t);
+	const bool is_twin = trees_partner(t, entry->id, &(struct inode_id){});
+
+	trees_unlock(t);
+	return is_twin ? pathwalk_enter(&p->walk, entry->id) : ERR_OK;
+}
+
+enum err unionfs_personal_update(struct unionfs *u, const char *path, struct personal_report *ret)
+{
+	*ret = (struct personal_report){};
+	if (!trees_private(u->trees))
+		return ERR_OK;
+	auto_free struct update *p = calloc(1, sizeof(*p));
+
+	if (!p)
+		return fail(ERR_NOMEM);
+	p->u = u;
+	p->report = ret;
+	p->walk = (struct pathwalk){u->trees, .only_private = true, .visit = visit, .arg = p};
+	p->review_error = hostpersonal_review(u->host, &p->state);
+	put_path(&p->top, path);
+	relocate_pending(u); /* so that the twins have the paths of their directories */
+	enum err e = p->top.bad ? fail(ERR_NOMEM) : pathwalk_enter(&p->walk, INODE_ROOT);
+
+	if (!e)
+		e = pathwalk_run(&p->walk);
+	pathwalk_free(&p->walk);
+	wr_fini(&p->top);
+	return e;
+}
+
+struct personal_entry unionfs_personal_examine(struct unionfs *u, const char *path)
+{
+	struct personal_entry ret = {};
+	struct trees_entry entry;
+	struct node_stat st;
+	auto_wr names = {};
+	auto_wr contents = {};
+	struct ruling r;
+
+	put_path(&names, path);
+	if (names.bad || !names.len)
+		return ret;
+	relocate_pending(u);
+	trees_lock(u->trees);
+	const bool exists = !trees_walk(u->trees, wr_view(&names), &entry);
+
+	ret.is_ignored_file = exists && entry.private && !trees_stat(u->trees, entry.id, 0, &st) &&
+			      st.a.type == TYPE_FILE;
+	trees_unlock(u->trees);
+	rules_judge_path(u->rules, wr_view(&names), false, !exists, &r);
+	ret.is_ignored_name = r.ignored && (!exists || ret.is_ignored_file);
+	if (!ret.is_ignored_file || hostpersonal_read(trees_private(u->trees), entry.id, &contents))
+		return ret;
+	hash_blake(wr_view(&contents), &ret.contents);
+	ret.is_empty = !contents.len;
+	ret.is_sealed = !ret.is_empty && !seal(u, wr_view(&names), entry.id);
+	return ret;
+}
+
+/* ---- the background ---- */
+
+void unionfs_personal_changed(struct unionfs *u, const struct change *c)
+{
+	if (c->kind != CHANGE_ALL && (c->kind != CHANGE_ATTR || !inode_equal(c->inode, INODE_ROOT)))
+		return;
+	if (hostcolleagues_get(u->host) == COLLEAGUES_NONE)
+		return;
+	if (atomic_exchange(&u->personal_is_reviewed, false))
+		rules_wake(u->rules);
+}
+
+/* Return false if the review has to be repeated. */
+static bool review(struct unionfs *u)
+{
+	auto_free struct hostpersonal_state *state = calloc(1, sizeof(*state));
+	const enum err e = state ? hostpersonal_review(u->host, state) : fail(ERR_NOMEM);
+
+	if (e)
+		return e == ERR_ROFS;
+	if (state->losses != u->personal_losses)
+		u->personal_is_complete = false;
+	u->personal_losses = state->losses;
+	return true;
+}
+
+static bool update_all(struct unionfs *u)
+{
+	auto_free struct personal_report *report = malloc(sizeof(*report));
+
+	return report && !unionfs_personal_update(u, "", report) &&
+	       !report->risks[PERSONAL_FAILED].count;
+}
+
+bool unionfs_personal_tend(struct unionfs *u)
+{
+	bool is_done = true;
+
+	if (!atomic_exchange(&u->personal_is_reviewed, true) && !review(u))
+		is_done = u->personal_is_reviewed = false;
+	if (!atomic_exchange(&u->personal_is_complete, true) && !update_all(u))
+		is_done = u->personal_is_complete = false;
+	return is_done;
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: MIT */
+/* personal_circle.h - who may read the sealed copies of personal files, and whose copies count */
+#ifndef PEERFS_PERSONAL_CIRCLE_H
+#define PEERFS_PERSONAL_CIRCLE_H
+
+#include "person/mine.h"
+#include "person/paper.h"
+#include "person/personal_history.h"
+
+constexpr size_t PERSONAL_PAPERS_MAX = 8;
+
+struct personal_circle { /* of this computer, in one folder */
+	/* It seals for each of these, if that one accepts it in turn. */
+	struct device_id computers[MINE_COMPUTERS_MAX];
+	/* These may seal for it. */
+	struct device_id accepted[MINE_COMPUTERS_MAX];
+	/* It seals for these too: the user's paper, or else recovery keys of the folder. */
+	struct device_id papers[PERSONAL_PAPERS_MAX];
+	size_t computers_count, accepted_count, papers_count;
+};
+
+/* Apply R17. */
+void personal_circle_decide(const struct mine *m, const struct paper *paper,
+			    const struct membership *folder, struct personal_circle *ret);
+
+/* Judge the signer of a copy (R18).  has_present_key says that the copy is stored under the sealing
+ * key which that computer has now, and so is not from before a "leave". */
+enum personal_standing personal_circle_judge(const struct mine *m, const struct membership *folder,
+					     const struct device_id *writer, bool has_present_key);
+
+#endif

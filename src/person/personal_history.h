@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * personal_history.h - which sealed copies of a personal file stay, and which one is restored
+ *
+ * Each computer has its own file at a path, so each has its own series of copies.
+ */
+#ifndef PEERFS_PERSONAL_HISTORY_H
+#define PEERFS_PERSONAL_HISTORY_H
+
+#include "base/ids.h"
+
+/* ---- which copies stay ---- */
+
+constexpr size_t PERSONAL_RECENT = 8; /* copies that all stay; of the others, one for each day */
+constexpr size_t PERSONAL_VERSIONS_MAX = 24;
+
+struct personal_thinning { /* zeroed at first */
+	size_t kept;
+	int64_t newer_ms;
+};
+
+/* Return true if a copy stays.  Call it for each copy of a file, starting with the newest. */
+bool personal_history_keeps(struct personal_thinning *t, int64_t time_ms);
+
+struct personal_leftover { /* a copy of a file that has just lost its name */
+	bool has_duplicate; /* A copy under a shorter name in its directory has the same contents.
+			     */
+	bool is_transient_name; /* Editors use such a name during a save. */
+	bool was_renamed; /* otherwise it was removed */
+	int64_t age_ms;
+};
+
+/* Return true if the copy is only that of an editor's temporary file, and is dropped. */
+bool personal_history_is_leftover(const struct personal_leftover *copy);
+
+/* Return true if a copy is dropped because its directory is neither in the tree nor in the history.
+ * A young one stays, because other members may have a longer history. */
+bool personal_history_has_expired(bool is_dir_known, int64_t age_ms);
+
+/* ---- which copy is restored ---- */
+
+enum personal_standing { /* of the computer that has signed a copy */
+			 PERSONAL_HERE,
+			 PERSONAL_OWN, /* another present computer of the user's */
+			 PERSONAL_FORMER, /* It may have been the user's. */
+			 PERSONAL_COLLEAGUE, /* It seems to be another person's. */
+			 PERSONAL_STRANGER, /* The user has said so, or it was never a member. */
+};
+
+struct personal_version {
+	struct device_id writer;
+	enum personal_standing standing;
+	int64_t time_ms;
+	bool has_moved; /* Its directory has had the path, but has another one now. */
+	bool is_present; /* The file on this computer has the same contents. */
+};
+
+struct personal_wish {
+	int64_t at_ms; /* 0: the previous version */
+	const struct device_id *from; /* the computer that the user has named, or NULL */
+	bool has_paper;
+	bool is_part_of_dir; /* The user has named a directory above the file. */
+	bool has_file; /* A personal file with contents is at the path. */
+	int64_t shared_until_ms; /* when a shared file last had the path; INT64_MAX: it still has */
+};
+
+enum personal_choice {
+	PERSONAL_CHOSEN,
+	PERSONAL_NO_COPY, /* The path means a shared file, if any. */
+	PERSONAL_NEEDS_FROM, /* Only former computers have a copy. */
+	PERSONAL_NO_VERSION, /* No copy is that old, or differs from the file. */
+};
+
+/* Return true if the copies of a computer may be restored. */
+bool personal_history_trusts(const struct personal_wish *wish, const struct device_id *writer,
+			     enum personal_standing standing);
+
+/* Choose among the versions of one path.  *ret is set only for PERSONAL_CHOSEN. */
+enum personal_choice personal_history_choose(const struct personal_version *versions, size_t count,
+					     const struct personal_wish *wish, size_t *ret);
+
+#endif

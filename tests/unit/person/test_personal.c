@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: MIT
+/* test_personal.c - the readers, the thinning and the choice of sealed copies (R17, R18) */
+#include "base/duration.h"
+#include "home.h"
+#include "person/personal_circle.h"
+#include <setjmp.h>
+#include <stdarg.h>
+/* cmocka needs the headers above. */
+#include <cmocka.h>
+
+/* ---- readers ---- */
+
+static struct home *home;
+static struct computer *laptop, *desktop, *bob;
+static size_t shop;
+
+static int set_up(void **)
+{
+	home = home_new(1);
+	laptop = home_add_computer(home);
+	desktop = home_add_computer(home);
+	bob = home_add_computer(home);
+	shop = home_create(laptop);
+	home_pair(laptop, shop, desktop);
+	home_admit(laptop, shop, bob, ROLE_WRITER);
+	home_answer(laptop, bob, ROLE_NONE, MINE_INVITED);
+	home_settle(home);
+	return 0;
+}
+
+static int tear_down(void **)
+{
+	home_free(home);
+	return 0;
+}
+
+static const struct personal_circle *circle_of(struct computer *c)
+{
+	static struct personal_circle circle;
+	const struct mine *m = home_decide(c);
+
+	personal_circle_decide(m, &c->paper, home_membership(c, shop), &circle);
+	return &circle;
+}
+
+static enum personal_standing judge(struct computer *on, const struct computer *writer,
+				    bool has_present_key)
+{
+	const struct mine *m = home_decide(on);
+
+	return personal_circle_judge(m, home_membership(on, shop), &writer->key.pub,
+				     has_present_key);
+}
+
+static void only_own_computers_read_until_they_are_revoked(void **)
+{
+	assert_int_equal(circle_of(laptop)->computers_count, 1);
+	assert_true(device_equal(&circle_of(laptop)->computers[0], &desktop->key.pub));
+	assert_int_equal(circle_of(bob)->computers_count + circle_of(bob)->accepted_count, 0);
+	assert_int_equal(judge(laptop, laptop, true), PERSONAL_HERE);
+	assert_int_equal(judge(laptop, laptop, false), PERSONAL_FORMER);
+	assert_int_equal(judge(laptop, desktop, true), PERSONAL_OWN);
+	assert_int_equal(judge(laptop, desktop, false), PERSONAL_FORMER);
+	assert_int_equal(judge(laptop, bob, true), PERSONAL_STRANGER);
+	assert_int_equal(judge(desktop, bob, true), PERSONAL_COLLEAGUE);
+	home_remove(laptop, shop, desktop, MEMBER_REMOVE);
+	assert_int_equal(circle_of(laptop)->computers_count, 0);
+	assert_int_equal(judge(laptop, desktop, true), PERSONAL_FORMER);
+}
+
+static void a_computer_that_is_handed_down_neither_reads_nor_plants(void **)
+{
+	home_leave(desktop, shop);
+	home_settle(home);
+	assert_int_equal(judge(laptop, desktop, false), PERSONAL_FORMER);
+	home_admit(laptop, shop, desktop, ROLE_WRITER);
+	home_settle(home);
+	assert_int_equal(circle_of(laptop)->computers_count, 0);
+	assert_int_equal(judge(laptop, desktop, false), PERSONAL_COLLEAGUE);
+}
+
+static void a_computer_of_several_people_speaks_for_none(void **)
+{
+	desktop->keeps_offers = desktop->is_stale = true;
+	assert_int_equal(circle_of(desktop)->accepted_count, 0);
+	assert_int_equal(circle_of(desktop)->computers_count, 0);
+}
+
+static void a_recovery_key_reads_only_until_there_is_a_paper(void **)
+{
+	const struct computer *sheet = home_add_paper(home), *paper = home_add_paper(home);
+
+	home_give_paper(laptop, shop, &sheet->key.pub);
+	home_settle(home);
+	assert_int_equal(circle_of(bob)->papers_count, 0);
+	assert_int_equal(circle_of(desktop)->papers_count, 1);
+	assert_true(device_equal(&circle_of(desktop)->papers[0], &sheet->key.pub));
+	laptop->paper = paper_choose(&laptop->paper, &paper->key.pub);
+	laptop->is_stale = true;
+	assert_int_equal(circle_of(laptop)->papers_count, 1);
+	assert_true(device_equal(&circle_of(laptop)->papers[0], &paper->key.pub));
+}
+
+/* ---- which copies stay ---- */
+
+static void eight_recent_copies_stay_and_then_one_a_day(void **)
+{
+	struct personal_thinning t = {};
+	size_t index = 0;
+
+	for (int64_t day = 100; day > 0; day--)
+		for (int64_t hour = 20; hour > 0; hour -= 2, index++)
+			assert_int_equal(personal_history_keeps(&t, day * DAY_MS + hour * HOUR_MS),
+					 index < 8 || (hour == 20 && day >= 100 - 16));
+	assert_int_equal(t.kept, PERSONAL_VERSIONS_MAX);
+}
+
+static void only_duplicates_from_a_save_are_leftovers(void **)
+{
+	static const struct {
+		struct personal_leftover facts;
+		bool expected;
+	} rows[] = {
+		{{.is_transient_name = true, .was_renamed = true}, false},
+		{{.has_duplicate = true}, false},
+		{{.has_duplicate = true, .is_transient_name = true, .age_ms = DAY_MS}, true},
+		{{.has_duplicate = true, .was_renamed = true}, true},
+		{{.has_duplicate = true, .was_renamed = true, .age_ms = HOUR_MS}, false},
+	};
+
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
+		assert_int_equal(personal_history_is_leftover(&rows[k].facts), rows[k].expected);
+	assert_false(personal_history_has_expired(true, 1000 * DAY_MS));
+	assert_false(personal_history_has_expired(false, 365 * DAY_MS));
+	assert_true(personal_history_has_expired(false, 366 * DAY_MS));
+}
+
+/* ---- which copy is restored ---- */
+
+#define VERSION(who, time, ...)                                                                    \
+	{.writer = {{(who)}}, .standing = (who), .time_ms = (time), __VA_ARGS__}
+#define FROM(who)                                                                                  \
+	.from = &(const struct device_id)                                                          \
+	{                                                                                          \
+		{                                                                                  \
+			(who)                                                                      \
+		}                                                                                  \
+	}
+#define HERE PERSONAL_HERE
+#define OWN PERSONAL_OWN
+#define FORMER PERSONAL_FORMER
+
+static const struct row {
+	const char *name;
+	struct personal_version versions[3];
+	struct personal_wish wish;
+	enum personal_choice choice;
+	int64_t time_ms;
+} rows[] = {
+	{"the last", {VERSION(HERE, 1), VERSION(HERE, 2)}, {}, PERSONAL_CHOSEN, 2},
+	{"the previous",
+	 {VERSION(HERE, 1), VERSION(HERE, 2, .is_present = true)},
+	 {.has_file = true},
+	 PERSONAL_CHOSEN,
+	 1},
+	{"no previous",
+	 {VERSION(HERE, 2, .is_present = true)},
+	 {.has_file = true},
+	 PERSONAL_NO_VERSION,
+	 0},
+	{"this computer's first", {VERSION(HERE, 1), VERSION(OWN, 2)}, {}, PERSONAL_CHOSEN, 1},
+	{"a time",
+	 {VERSION(HERE, 1), VERSION(OWN, 2), VERSION(HERE, 3)},
+	 {.at_ms = 2},
+	 PERSONAL_CHOSEN,
+	 2},
+	{"too early", {VERSION(HERE, 2)}, {.at_ms = 1}, PERSONAL_NO_VERSION, 0},
+	{"the directory that is there",
+	 {VERSION(HERE, 1), VERSION(HERE, 2, .has_moved = true)},
+	 {},
+	 PERSONAL_CHOSEN,
+	 1},
+	{"a former computer", {VERSION(FORMER, 1)}, {.has_paper = true}, PERSONAL_NEEDS_FROM, 0},
+	{"a named one", {VERSION(FORMER, 1), VERSION(OWN, 2)}, {FROM(FORMER)}, PERSONAL_CHOSEN, 1},
+	{"a planted copy",
+	 {VERSION(OWN, 1), VERSION(FORMER, 2), VERSION(PERSONAL_COLLEAGUE, 3)},
+	 {},
+	 PERSONAL_CHOSEN,
+	 1},
+	{"a named colleague",
+	 {VERSION(PERSONAL_COLLEAGUE, 1)},
+	 {FROM(PERSONAL_COLLEAGUE)},
+	 PERSONAL_NO_COPY,
+	 0},
+	{"a labelled computer and its paper",
+	 {VERSION(PERSONAL_COLLEAGUE, 1)},
+	 {FROM(PERSONAL_COLLEAGUE), .has_paper = true},
+	 PERSONAL_CHOSEN,
+	 1},
+	{"a stranger",
+	 {VERSION(PERSONAL_STRANGER, 1)},
+	 {FROM(PERSONAL_STRANGER), .has_paper = true},
+	 PERSONAL_NO_COPY,
+	 0},
+	{"shared earlier", {VERSION(HERE, 2)}, {.shared_until_ms = 1}, PERSONAL_CHOSEN, 2},
+	{"shared later", {VERSION(HERE, 2)}, {.shared_until_ms = 3}, PERSONAL_NO_COPY, 0},
+	{"a directory keeps its file",
+	 {VERSION(HERE, 1), VERSION(HERE, 2, .is_present = true)},
+	 {.is_part_of_dir = true, .has_file = true},
+	 PERSONAL_NO_VERSION,
+	 0},
+	{"also against another computer's",
+	 {VERSION(OWN, 1)},
+	 {.at_ms = 2, .is_part_of_dir = true, .has_file = true},
+	 PERSONAL_NO_VERSION,
+	 0},
+};
+
+static void each_row_is_chosen(void **)
+{
+	for (const struct row *r = rows; r < rows + ARRAY_LEN(rows); r++) {
+		size_t count = 0, index = 0;
+
+		while (count < ARRAY_LEN(r->versions) && r->versions[count].time_ms)
+			count++;
+		const enum personal_choice choice =
+			personal_history_choose(r->versions, count, &r->wish, &index);
+
+		if (choice != r->choice ||
+		    (choice == PERSONAL_CHOSEN && r->versions[index].time_ms != r->time_ms))
+			fail_msg("%s: choice %d, version %zu", r->name, choice, index);
+	}
+}
+
+#define HOME_TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		HOME_TEST(only_own_computers_read_until_they_are_revoked),
+		HOME_TEST(a_computer_that_is_handed_down_neither_reads_nor_plants),
+		HOME_TEST(a_computer_of_several_people_speaks_for_none),
+		HOME_TEST(a_recovery_key_reads_only_until_there_is_a_paper),
+		cmocka_unit_test(eight_recent_copies_stay_and_then_one_a_day),
+		cmocka_unit_test(only_duplicates_from_a_save_are_leftovers),
+		cmocka_unit_test(each_row_is_chosen)};
+
+	return cmocka_run_group_tests(tests, nullptr, nullptr);
+}
