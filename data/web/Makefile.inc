@@ -34,8 +34,10 @@ WEB_FILES = \
 	data/web/format.js \
 	data/web/formats.js \
 	data/web/help.js \
+	data/web/invitation.js \
 	data/web/invite.js \
 	data/web/limits.js \
+	data/web/local.js \
 	data/web/login.js \
 	data/web/main.js \
 	data/web/map.js \

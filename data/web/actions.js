@@ -9,6 +9,8 @@ import { count } from "./format.js";
 import { refresh } from "./store.js";
 import { button, folded, icon, name } from "./widgets.js";
 
+export const EXIT_PARTLY = 3;
+
 const notice = document.getElementById("notice");
 
 export function clearNotice() {
@@ -28,7 +30,7 @@ export function showNotice(tone, title, lines = [], control, details = []) {
 }
 
 // A command begins by saying where a path is. Its row says that too, and stays up to date.
-const RESIDENCY = /: (local|partial|remote) \(.*\)$/;
+export const isResidency = (line) => /: (local|partial|remote) \(.*\)$/.test(line);
 
 // Return true if a line of output leaves the user something to do: it advises a command, or gives
 // advice in a second sentence.
@@ -37,7 +39,7 @@ export const needsUser = (text) => /: peerfs [a-z]|\. [A-Z]/.test(text);
 // Show the warnings of a command that has succeeded. Its output is folded, unless it is one sentence
 // or needs the user.
 export function showSuccess(title, { output = [], errors = [] }) {
-  const lines = output.filter((line) => !RESIDENCY.test(line));
+  const lines = output.filter((line) => !isResidency(line));
   const isShown = (line) => output.length === 1 || needsUser(line);
   showNotice("good", title, [...lines.filter(isShown), ...errors], undefined, lines.filter((line) => !isShown(line)));
 }
@@ -52,7 +54,7 @@ export function errorsOf(result) {
 export function unconfirmedLine({ unconfirmed, unavailable, keeper }) {
   const lacking = `The contents of ${count(unconfirmed, "restored file")} are not confirmed. `;
   if (unavailable === unconfirmed) return [lacking, name(keeper), " no longer has them. If another computer may have them, connect it."];
-  return [lacking, "To finish, connect ", name(keeper), "."];
+  return [lacking, "To finish, connect ", name(keeper), ". If that does not help, also connect the computer that saved them."];
 }
 
 export const NO_ANSWER = "the server did not answer, so this may or may not have been done. Look before you try again.";
@@ -65,6 +67,7 @@ export async function act(label, operation, parameters) {
   const result = await call(operation, parameters);
   const errors = errorsOf(result);
   if (result.unreachable) showNotice("warning", [label, ": no answer"], [NO_ANSWER, result.error]);
+  else if (result.exit === EXIT_PARTLY) showNotice("warning", [label, ": not finished"], errors);
   else if (errors) showNotice("error", [label, ": failed"], errors);
   else if (result.unconfirmed) showNotice("warning", [label, ": not finished"], [unconfirmedLine(result)]);
   else if (result.left_out) showNotice("good", [label, ": done"], ["Entries that were removed earlier stay in “Removed files”."]);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: MIT
 // Apply one operation to several entries. Each is a request of its own, which the server checks.
 
-import { NO_ANSWER, showNotice, unconfirmedLine } from "./actions.js";
+import { errorsOf, EXIT_PARTLY, NO_ANSWER, showNotice, unconfirmedLine } from "./actions.js";
+import { withoutCommands } from "./advice.js";
 import { call } from "./api.js";
 import { closeDialog } from "./dialog.js";
 import { count, number } from "./format.js";
@@ -13,11 +14,11 @@ import { button, name } from "./widgets.js";
 export const labelOf = (verb, items) =>
   [verb, " ", items.length === 1 ? name(baseName(items[0].path.text)) : count(items.length, "item")];
 
-export const errorOf = ({ path, error }) => [name(baseName(path.text)), ": ", error];
+export const errorOf = ({ path, error }) => [name(baseName(path.text)), ": ", withoutCommands(error)];
 
 // A step is {verb, operation, parametersOf(item)}. The step undo is offered for the items that succeed.
 export async function runBatch(items, { verb, operation, parametersOf }, undo) {
-  const label = labelOf(verb, items), done = [], failed = [], unknown = [];
+  const label = labelOf(verb, items), done = [], failed = [], unfinished = [], unknown = [];
   let obstacle, hasLeftOut, keeper, unconfirmed = 0, unavailable = 0;
   const stop = () => { obstacle = "not tried, because you stopped"; };
   closeDialog();
@@ -32,16 +33,16 @@ export async function runBatch(items, { verb, operation, parametersOf }, undo) {
     unavailable += result.unavailable ?? 0;
     keeper ??= result.keeper;
     if (result.unreachable) unknown.push({ ...item, error: NO_ANSWER });
-    else if (result.error) failed.push({ ...item, error: result.error });
+    else if (errorsOf(result)) (result.exit === EXIT_PARTLY ? unfinished : failed).push({ ...item, error: errorsOf(result).at(-1) ?? "failed" });
     else done.push(item);
   }
   for (const item of done) item.onDone?.();
-  const lines = [...unknown, ...failed].map(errorOf);
+  const lines = [...unknown, ...failed, ...unfinished].map(errorOf);
   if (hasLeftOut) lines.push("Entries that were removed earlier stay in “Removed files”.");
   if (unconfirmed) lines.push(unconfirmedLine({ unconfirmed, unavailable, keeper }));
   const control = undo && done.length > 0 && button("Undo", () => runBatch(done, undo), { class: "small", "data-key": "undo" });
   if (unknown.length) showNotice("warning", [label, ": no answer"], lines, control);
-  else if (!failed.length && unconfirmed) showNotice("warning", [label, ": not finished"], lines, control);
+  else if (!failed.length && (unconfirmed || unfinished.length)) showNotice("warning", [label, ": not finished"], lines, control);
   else if (!failed.length) showNotice("good", [label, ": done"], lines, control);
   else if (!done.length) showNotice("error", [label, ": failed"], lines);
   else showNotice("error", [label, `: ${number(done.length)} done, ${number(failed.length)} failed`], lines, control);

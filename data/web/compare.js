@@ -76,20 +76,21 @@ function diffBody(leftText, rightText) {
     rows.length > ROWS_MAX && remark("There are more differences than this page shows."));
 }
 
-const cannotCompare = (why) => el("p", { class: "muted centred" }, `Cannot compare: ${why}.`);
+export const cannotCompare = (why) => el("p", { class: "muted centred" }, `Cannot compare: ${why}.`);
 
-const textOf = (folder, { inode, version }) => query("contents", { path_hex: folder.mount_hex, inode, version }, { once: true });
+// The path only names the file in a message.
+const textOf = ({ file, inode, version }) => query("contents", { path_hex: file.hex, inode, version }, { once: true });
+
+// Return true for a picture, a recording or a PDF file, which needs no remark that it is no text.
+export const isMedia = (side) => /^(image|audio|video)\/|pdf$/.test(linkTo(side.file, side)?.media_type ?? "");
 
 // Return true if the server has found that a side is no text, or has a media type for it.
-export function isBinary(folder, path, side) {
-  if (side.size <= SIZE_MAX) return textOf(folder, side)?.exit === EXIT_FALSE;
-  return /^(image|audio|video)\/|pdf$/.test(linkTo(path, side)?.media_type ?? "");
-}
+export const isBinary = (side) => isMedia(side) || (side.size <= SIZE_MAX && textOf(side)?.exit === EXIT_FALSE);
 
-// Compare two sides of a conflict. Each has title, inode, version and size.
-export function comparison(folder, left, right) {
+// Compare two sides of a conflict. Each has title, file, inode, version and size.
+export function comparison(left, right) {
   if (Math.max(left.size, right.size) > SIZE_MAX) return cannotCompare("the file is too large");
-  const answers = [left, right].map((side) => textOf(folder, side));
+  const answers = [left, right].map(textOf);
   const failed = answers.find((answer) => answer?.error);
   if (failed) return failed.exit === EXIT_FALSE ? cannotCompare(failed.error) : failure(failed.error);
   if (answers.includes(undefined)) return loading();

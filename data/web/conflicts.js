@@ -2,7 +2,7 @@
 // The conflicts of all folders.
 
 import { act, confirmAct, errorsOf } from "./actions.js";
-import { comparison, isBinary } from "./compare.js";
+import { cannotCompare, comparison, isBinary, isMedia } from "./compare.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { bytes, capital, number, time } from "./format.js";
@@ -20,6 +20,13 @@ let opened; // the key of the expanded conflict; undefined for the first, and nu
 let chosenPair = 0;
 
 const keyOf = (folder, conflict) => `${folder.name} ${conflict.path_hex}`;
+
+// The server lists a conflict for each copy, but "resolve" decides for all copies of a file at once.
+const copiesOf = (conflict) => (conflict.with?.path && KINDS_WITH_SIDES.includes(conflict.kind)
+  ? conflict.group.filter((one) => one.with?.path_hex === conflict.with.path_hex) : [conflict]);
+
+const isFirstCopy = (conflict, i, list) => !list.slice(0, i).some((earlier) =>
+  earlier.path_hex !== conflict.path_hex && copiesOf(earlier).some((copy) => copy.path_hex === conflict.path_hex));
 
 // List the versions in a conflict. "keep" is the argument of "resolve --keep", if there is one.
 function sidesOf(conflict, ownName) {
@@ -43,14 +50,16 @@ function sidesOf(conflict, ownName) {
   });
   return [
     other && (other.state ? removal(other) : byName(other)),
-    byName(conflict),
+    ...copiesOf(conflict).map(byName),
     base && { ...base, title: () => "Earlier version", keep: hex("base"), isBase: true },
   ].filter(Boolean);
 }
 
-function sideCard(side, path, resolve) {
+function sideCard(side, sides, resolve) {
+  const path = side.file, others = sides.filter((one) => one !== side && !one.isBase);
   const what = side.isBase ? "the earlier version" : side.state ? "the removal" : "this version";
-  const keep = () => resolve(side.keep, side.isBase ? what : [what, " from ", side.title()]);
+  const keep = () => resolve(side.keep, side.isBase ? what : [what, " from ", side.title()],
+    sides.filter((one) => !one.isBase).length > 2 && others);
   return el("div", { class: "side" },
     el("strong", {}, side.title()),
     side.time_ms !== undefined &&
@@ -80,9 +89,9 @@ function openMerge(path, title, fingerprint) {
   }, "large");
 }
 
-function differences(folder, sides) {
-  const [first, second, third] = sides.filter((side) => side.version);
-  const candidates = third ? [[first, second], [third, first], [third, second]] : [[first, second]];
+function differences(sides) {
+  const versions = sides.filter((side) => side.version), [, second, third] = versions;
+  const candidates = versions.flatMap((right, i) => versions.slice(0, i).map((left) => [left, right]));
   const pairs = candidates.map((pair) => (pair[1]?.isBase ? pair.reverse() : pair));
   const choose = (i) => () => {
     chosenPair = i;
@@ -93,7 +102,7 @@ function differences(folder, sides) {
       muted("Compare"),
       pairs.map(([left, right], i) => button([left.title(), " and ", right.title()], choose(i),
         { class: "small", "aria-pressed": String(i === chosenPair) }))),
-    comparison(folder, ...(pairs[chosenPair] ?? pairs[0])),
+    comparison(...(pairs[chosenPair] ?? pairs[0])),
   ];
 }
 
@@ -112,27 +121,30 @@ const titleOf = (conflict) =>
 function conflictBody(folder, conflict, ownName) {
   const pathTo = (side) => ({ text: folder.mount + side.path, hex: folder.mount_hex + side.path_hex });
   const merge = () => openMerge(pathTo(conflict), baseName(titleOf(conflict)), conflict.fingerprint);
-  const confirm = (keep, what) => confirmAct({
+  const confirm = (keep, what, dropped) => confirmAct({
     label: ["Resolve ", name(baseName(titleOf(conflict)))],
-    effect: ["This keeps ", what, " on every computer. Replaced versions stay in the history."],
+    effect: ["This keeps ", what, " on every computer",
+      dropped && [", and drops the versions from ", dropped.map((side, i) => [i > 0 && " and ", side.title()])],
+      ". Replaced versions stay in the history."],
     verb: "Resolve",
   }, "resolve", { path: pathTo(conflict).hex, keep, fingerprint: conflict.fingerprint });
   const resolve = folder.allowed.edits && confirm; // a reader can only compare
   if (conflict.kind === "git") return repository(conflict, resolve);
-  const sides = sidesOf(conflict, ownName);
+  const sides = sidesOf(conflict, ownName).map((side) => ({ ...side, file: pathTo(side.path ? side : conflict) }));
+  const isPair = copiesOf(conflict).length === 1;
   const isTwoEntries = KINDS_WITH_SIDES.includes(conflict.kind) && conflict.with?.path;
-  const isText = !sides.some((side) => side.version && !side.isBase && isBinary(folder, pathTo(side.path ? side : conflict), side));
+  const binary = sides.find((side) => side.version && !side.isBase && isBinary(side)), isText = !binary;
   return [
-    el("div", { class: "sides" }, sides.map((side) => sideCard(side, pathTo(side.path ? side : conflict), resolve))),
+    el("div", { class: "sides" }, sides.map((side) => sideCard(side, sides, resolve))),
     resolve && (isTwoEntries || !sides.some((side) => side.keep && !side.isBase)) && el("div", { class: "buttons" },
-      isText && conflict.version && conflict.with?.version && !conflict.repository && !conflict.adopted &&
+      isText && isPair && conflict.version && conflict.with?.version && !conflict.repository && !conflict.adopted &&
         button("Merge…", merge, { class: "small" }),
       conflict.emptied_by &&
         button("Bring the files back", () => resolve(hex("base"), "the deleted files"), { class: "small" }),
-      button(isTwoEntries ? "Keep both" : "Keep as it is",
+      button(!isTwoEntries ? "Keep as it is" : isPair ? "Keep both" : "Keep all",
         () => resolve(hex("both"), "everything under its present name"), { class: "small" }),
       isTwoEntries && muted("Each stays under its present name.")),
-    isText && differences(folder, sides),
+    isText ? differences(sides) : !isMedia(binary) && cannotCompare("the file is not text in UTF-8"),
   ];
 }
 
@@ -178,7 +190,7 @@ function pageView(overview, { folder, skip, answer }, openKey) {
   if (!answer) return loading();
   if (answer.error) return failure(answer.error);
   return [
-    answer.conflicts.map((conflict) => conflictCard(overview, folder, conflict, keyOf(folder, conflict) === openKey)),
+    answer.conflicts.filter(isFirstCopy).map((conflict) => conflictCard(overview, folder, conflict, keyOf(folder, conflict) === openKey)),
     pager(folder, skip, answer.total),
   ];
 }

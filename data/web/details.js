@@ -7,6 +7,7 @@ import { runBatch } from "./batch.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { bytes, count, number, time } from "./format.js";
+import { omissionRemark } from "./local.js";
 import { baseName, childOf, isMounted } from "./paths.js";
 import { openPreview } from "./preview.js";
 import { claimOf, copiesOf, residencyButtons, residencyRemark, sizeOf, whereOf } from "./residency.js";
@@ -41,6 +42,7 @@ function summary(entry, path) {
     entry.type === "file" && isMounted(path) && holders(path),
     el("div", { class: "buttons" }, entry.type === "dir" && zipButton(path), shareButton(path, entry.type),
       residencyButtons(entry, path), renameButton(path), moveButton([{ path }]), deleteButton([{ path, entry }])),
+    entry.has_local && omissionRemark(path, "The size, the count of copies and the zip leave"),
     residencyRemark(entry, path),
   ];
 }
@@ -89,23 +91,25 @@ export function removedRow(entry, dir) {
   };
 }
 
-// Restore every entry that was removed from a directory or from its subdirectories.
-function openRestoreAll(dir) {
-  openDialog(["Restore everything missing in ", name(baseName(dir.text)), "?"], () => {
-    const answer = query("versions", { path_hex: dir.hex, below: true });
-    if (!answer) return loading();
-    if (answer.error) return failure(answer.error);
-    const items = [...answer.ended, ...answer.removed_below ?? []]
-      .filter((entry) => entry.state === "removed" && entry.restorable).map((entry) => ({ path: childOf(dir, entry) }));
-    if (!items.length) return el("p", {}, "Nothing is missing.");
-    const step = { verb: "Restore", operation: "put_back", parametersOf: ({ path }) => ({ path_hex: path.hex }) };
-    return [
-      el("p", {}, `This brings back ${count(items.length, "removed item")} on every computer, and replaces nothing.`,
-        answer.more && " There are more, so do this again afterwards."),
-      el("div", { class: "buttons end" },
-        button("Cancel", closeDialog), button("Restore all", () => runBatch(items, step), { class: "primary" })),
-    ];
-  });
+// Restore the entries that the question lists, and no others.
+function restoreButton(label, dir, entries, introduction) {
+  const items = entries.map((entry) => ({ path: childOf(dir, entry) }));
+  const step = { verb: "Restore", operation: "put_back", parametersOf: ({ path }) => ({ path_hex: path.hex }) };
+  return items.length > 0 && button(label, () => openDialog([label, " in ", name(baseName(dir.text)), "?"], () => [
+    el("p", {}, introduction, ` This brings back ${count(items.length, "removed item")} on every computer, and replaces nothing:`),
+    el("pre", { class: "output", tabindex: 0 }, entries.map((entry) => entry.name).join("\n")),
+    el("div", { class: "buttons end" },
+      button("Cancel", closeDialog), button("Restore", () => runBatch(items, step), { class: "primary" })),
+  ]));
+}
+
+function restoreButtons(dir, { ended, removed_below: below = [], more }) {
+  const removed = [...ended, ...below].filter((entry) => entry.state === "removed" && entry.restorable);
+  const unrestored = removed.filter((entry) => entry.unrestored);
+  const rest = more ? "There are more than this, so do it again afterwards." : "";
+  return el("div", { class: "buttons" },
+    restoreButton("Finish the restore", dir, unrestored, rest),
+    removed.length > unrestored.length && restoreButton("Restore all removed files", dir, removed, rest));
 }
 
 function section(title, kind, columns, items, row) {
@@ -118,21 +122,18 @@ function section(title, kind, columns, items, row) {
 }
 
 function history(path) {
-  const answer = query("versions", { path_hex: path.hex });
+  const answer = query("versions", { path_hex: path.hex, below: true });
   if (!answer) return loading();
   if (answer.error) return failure(answer.error);
   if (answer.type !== "dir") {
     return section("Versions", "versions", [["Saved", "title"], ["By"], ["Size", "number"], ACTIONS],
       answer.versions ?? [], (version) => versionRow(version, path));
   }
-  // A subdirectory that is back ("replaced") may still lack files.
-  const mayLackEntries = !answer.state && answer.ended.some(({ state, type }) => state === "removed" || (state === "replaced" && type === "dir"));
   return [
     section("Removed or moved away", "removed", REMOVED_COLUMNS,
       answer.ended.filter(({ state }) => state !== "replaced").sort((a, b) => b.until_ms - a.until_ms),
       (entry) => removedRow(entry, path)),
-    path.folder.edits && mayLackEntries &&
-      el("div", { class: "buttons" }, button("Restore everything missing", () => openRestoreAll(path))),
+    path.folder.edits && !answer.state && restoreButtons(path, answer),
   ];
 }
 

@@ -6,7 +6,9 @@ import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { folderPage, folderTabs } from "./folder.js";
 import { number, time } from "./format.js";
+import { localEntries, localList, omissionRemark } from "./local.js";
 import { baseName, childOf, hex, isPhotoOrVideo, kindOf, pathOf, rootOf, stepsTo } from "./paths.js";
+import { fixButton } from "./problems.js";
 import { recentChanges, removedFiles } from "./recent.js";
 import { claimOf, copiesOf, directoryResidency, sizeOf, whereOf } from "./residency.js";
 import { link } from "./route.js";
@@ -23,6 +25,7 @@ import {
 } from "./widgets.js";
 
 const JUMPS_MAX = 100; // pages in each direction that the pager offers
+const MATCHES_MAX = 1000; // a search ends there, because all its results are sorted together
 const SORTS = { name: "Name", size: "Size", modified: "Modified" };
 
 let last; // the page that stays while another one of the same directory is loading
@@ -35,6 +38,13 @@ const sameList = (route, changes) => linkTo(route, { search: route.search, list:
 const skipOf = (route) => Math.max(0, Math.floor(route.skip) || 0);
 
 const stampOf = (folder) => [folder.bundles, folder.pieces].join();
+
+const localStampOf = (folder) => [folder.bundles, folder.ignored_files].join();
+
+const localListOf = ({ route }, dir, local) =>
+  localList(dir, local, (path) => linkTo(route, { dir: path.slice(dir.folder.root.hex.length), layout: "" }));
+
+const hasOnlyShared = (local) => !local.entries.length && !local.isPartial && !local.error;
 
 function breadcrumbs({ folder, route }, dir) {
   const relative = { text: dir.text.slice(dir.folder.root.text.length), hex: route.dir ?? "" };
@@ -50,12 +60,13 @@ function breadcrumbs({ folder, route }, dir) {
 const openMenu = (route, dir, uploadDir) => openDialog(name(baseName(dir.text)), () => el("div", { class: "menu" },
   uploadDir && [newDirectoryButton(dir), uploadButton(uploadDir, true)],
   zipButton(dir),
+  omissionRemark(dir, "The zip leaves"),
   shareButton(dir, "dir"),
   directoryResidency(dir),
   button("Show hidden files", () => location.replace(sameList(route, { hidden: !route.hidden })),
     { role: "switch", "aria-checked": String(Boolean(route.hidden)) })), "narrow");
 
-function toolbar(context, dir, uploadDir) {
+function toolbar(context, dir, uploadDir, isLocal) {
   const { route } = context;
   const oninput = ({ target }) => location.replace(linkTo(route, { search: target.value }));
   const label = "Search all names";
@@ -66,7 +77,7 @@ function toolbar(context, dir, uploadDir) {
         type: "search", placeholder: label, "aria-label": label, value: route.search, dir: "auto", oninput,
       }),
       uploadDir && uploadButton(uploadDir),
-      iconButton("more", "More actions", () => openMenu(route, dir, uploadDir))));
+      !isLocal && iconButton("more", "More actions", () => openMenu(route, dir, uploadDir))));
 }
 
 function sorter(route, sort) {
@@ -166,7 +177,7 @@ function listing(context, dir, page, ifEmpty) {
 function searchPage({ route, folder }, root, skip) {
   const found = [];
   let answer = { more: true };
-  while (answer?.more && found.length <= skip + PAGE) {
+  while (answer?.more && found.length < MATCHES_MAX) {
     answer = query("search",
       { path_hex: root.hex, words: route.search, after_hex: answer.after_hex, hide_dots: !route.hidden },
       { once: UNTIL_ACTION, stamp: stampOf(folder), isFinal: ({ entries }) => !entries?.length });
@@ -174,17 +185,20 @@ function searchPage({ route, folder }, root, skip) {
   }
   const { compare } = new Intl.Collator(undefined, { numeric: true });
   const order = (a, b) => (b.type === "dir") - (a.type === "dir") || compare(a.name, b.name);
-  const entries = found.slice(skip, skip + PAGE).sort(order);
-  return { entries, more: found.length > skip + PAGE, error: answer?.error, isPartial: !answer };
+  const entries = found.sort(order).slice(skip, skip + PAGE);
+  return { entries, more: found.length > skip + PAGE, total: found.length, error: answer?.error, isPartial: !answer, isCut: answer?.more };
 }
 
 function searchResults(context, root) {
   const { route } = context;
   const page = searchPage(context, root, skipOf(route));
   drawViewer(route, root, (skip) => searchPage(context, root, skip));
+  const local = localEntries(root, { words: route.search, showsHidden: route.hidden, stamp: localStampOf(context.folder) });
   return [
-    listing(context, root, page, !page.isPartial && empty("file", "No name contains that")),
-    page.isPartial && el("p", { class: "loading muted" }, "Searching…"),
+    listing(context, root, page, !page.isPartial && hasOnlyShared(local) && empty("file", "No name contains that")),
+    page.isCut && el("p", { class: "muted centred" }, `The search has stopped after ${number(page.total)} matches. To find others, add a word.`),
+    localListOf(context, root, local),
+    (page.isPartial || local.isPartial) && el("p", { class: "loading muted" }, "Searching…"),
   ];
 }
 
@@ -198,11 +212,16 @@ function directory(context, root) {
   }
   const answer = pageAt(skipOf(route));
   if (answer || last?.path !== path) last = { path, answer };
-  const dir = { ...root, ...last.answer?.path ? pathOf(last.answer, "path") : { hex: path } };
+  const local = localEntries({ ...root, hex: path }, { stamp: localStampOf(folder) });
+  const named = [last.answer, local].find((one) => one?.path);
+  const dir = { ...root, ...named ? pathOf(named, "path") : { hex: path } };
+  const nothing = hasOnlyShared(local) && empty("dir", "This directory is empty");
+  if (local.is_local) return { dir, isLocal: true, body: [nothing, localListOf(context, dir, local)] };
+  if (last.answer?.error && local.isPartial) return { dir, body: loading() }; // It may be a local directory.
   drawViewer(route, dir, pageAt);
   return {
     dir,
-    body: [listing(context, dir, last.answer, empty("dir", "This directory is empty")), !answer && last.answer && loading()],
+    body: [listing(context, dir, last.answer, nothing), !answer && last.answer && loading(), localListOf(context, dir, local)],
     uploadDir: root.folder.uploads && hex(folder.name) + (route.dir ?? ""),
   };
 }
@@ -216,15 +235,21 @@ function chosenList(context, root) {
   return directory(context, root);
 }
 
+function mountRemark({ overview, folder }) {
+  const mount = !overview.files_only && (fixButton(overview, "MOUNT", folder.name) ?? fixButton(overview, "MOUNT_AT", folder.name));
+  return mount && el("div", { class: "unmounted buttons" },
+    muted("This folder is not mounted. Programs cannot see it, and files that are only on this computer may not be listed."), mount);
+}
+
 export function filesView(context) {
   const { overview, folder } = context;
   if (folder.role === "helper") return folderPage(context, empty("helper", "This computer stores the files encrypted, and cannot read them"));
   const root = rootOf(folder, folder.allowed ?? overview);
-  const { dir = root, body, uploadDir } = chosenList(context, root);
+  const { dir = root, body, uploadDir, isLocal } = chosenList(context, root);
   const ondrop = (event) => {
     event.preventDefault();
     if (uploadDir) uploadDropped(uploadDir, event.dataTransfer);
   };
   return el("section", { class: "card flush browser", ondrop, ondragover: (event) => event.preventDefault() },
-    toolbar(context, dir, uploadDir), folderTabs(context, (list) => linkTo(context.route, { list })), body);
+    toolbar(context, dir, uploadDir, isLocal), folderTabs(context, (list) => linkTo(context.route, { list })), mountRemark(context), body);
 }

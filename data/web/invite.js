@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: MIT
 // Add a computer to folders, with a code, an invitation or an offer. A rented server also needs its address.
 
-import { act, errorsOf } from "./actions.js";
-import { withoutCommands } from "./advice.js";
+import { errorsOf } from "./actions.js";
 import { call } from "./api.js";
 import { administered } from "./computers.js";
 import { openDialog } from "./dialog.js";
-import { el, svg } from "./dom.js";
-import { sentence } from "./format.js";
+import { el } from "./dom.js";
+import { invitationView } from "./invitation.js";
 import { hex } from "./paths.js";
-import { jobView, runJob, startJob, stateOf } from "./questions.js";
+import { runJob } from "./questions.js";
 import { redraw } from "./store.js";
-import { button, copyable, failure, field, form, muted, name, problem } from "./widgets.js";
+import { button, failure, field, form, muted, name } from "./widgets.js";
 
-const QUIET_ZONE = 4; // modules
 // Pairing makes the user's own computer an admin. An invitation makes it a writer.
 const KINDS = {
   own: { title: "My own computer", meaning: "It can take over if this one is lost." },
@@ -24,40 +22,6 @@ const KINDS = {
 
 // Why a folder starts left out for the user's own computer.
 const LEFT_OUT = { other_people: "(has other people)", shared_computer: "(created on another computer)" };
-
-function qrCode(rows) {
-  const size = rows.length + 2 * QUIET_ZONE;
-  const squares = rows.flatMap((row, y) => [...row].map((module, x) =>
-    (module === "1" ? `M${x + QUIET_ZONE} ${y + QUIET_ZONE}h1v1h-1z` : "")));
-  return svg("svg",
-    { class: "qr", viewBox: `0 0 ${size} ${size}`, role: "img", "aria-label": "The invitation as a QR code" },
-    svg("path", { d: squares.join("") }));
-}
-
-function invitation(folders, { output: [text], errors: warnings, qr }, isForServer) {
-  const cancel = () => act("Cancel the invitations", "uninvite", { folder: folders });
-  return el("div", { class: "invitation", "data-key": text },
-    qr && !isForServer && qrCode(qr),
-    el("p", {}, isForServer ? "On the server, run this as the user of its daemon:" : "On the new computer, choose “Join a folder”, and paste this:"),
-    copyable(isForServer ? `peerfs join ${text}` : text),
-    el("p", { class: "muted" },
-      "It works once, within 24 hours, for anybody who has it. Send it privately."),
-    isForServer && el("p", {}, "Then open the server under “Computers”, and choose “Keep a full copy” for each folder."),
-    el("ul", { class: "problems" },
-      warnings.map((warning) => problem({ severity: "warning", text: warning }))),
-    el("div", { class: "buttons end" }, button("Cancel all invitations", cancel)));
-}
-
-// Another person's invitation may come after questions, and be for a new folder.
-function inviteOther(terms) {
-  const started = startJob("Add a computer", "invite", terms);
-  openDialog("Add a computer", () => {
-    const { exit, output, invitation: issued } = stateOf(started);
-    if (exit !== 0 || !issued) return jobView(started);
-    const errors = output.filter((line) => line.warning).map((line) => sentence(withoutCommands(line.text)));
-    return invitation(issued.folders.map(hex), { output: [issued.text], errors, qr: issued.qr });
-  });
-}
 
 // Show a checkbox for each folder. They are made anew when key changes.
 function folderChoices(folders, chosen, key, remarks = {}) {
@@ -113,7 +77,8 @@ export function openInvite(overview, about) {
   const selected = () => [...chosen].map(hex);
   const terms = () => ({ folder: selected(), ...kind === "own" ? { own: true } : { role: hex(KINDS[kind].role) } });
   async function create() {
-    if (!getsOwnFolders()) return inviteOther(terms());
+    // Another person's invitation may come after questions, and be for a new folder.
+    if (!getsOwnFolders()) return runJob("Add a computer", "invite", terms());
     result = await call("invite", terms());
     return redraw();
   }
@@ -128,7 +93,9 @@ export function openInvite(overview, about) {
     el("span", { class: "stacked" }, el("strong", {}, title), muted(meaning)));
 
   openDialog("Add a computer", () => {
-    if (result && !errorsOf(result)) return invitation(selected(), result, kind === "helper");
+    if (result && !errorsOf(result)) {
+      return invitationView({ folders: [...chosen], text: result.output[0], qr: result.qr }, result.errors, kind === "helper");
+    }
     const disabled = !chosen?.size;
     const choices = [
       el("fieldset", {}, el("legend", {}, "Whose computer is it?"), Object.entries(KINDS).map(choice)),

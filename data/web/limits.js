@@ -5,7 +5,7 @@ import { clearNotice, errorsOf, showNotice } from "./actions.js";
 import { call } from "./api.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
-import { count, exactBytes } from "./format.js";
+import { bytes, count, exactBytes } from "./format.js";
 import { hex } from "./paths.js";
 import { query, redraw, refresh } from "./store.js";
 import { button, failure, field, form, loading, muted, setting } from "./widgets.js";
@@ -38,13 +38,18 @@ function openSetting(title, folder, reading, view) {
   });
 }
 
+// "gc" also frees garbage, which does not depend on this setting.
+const lossOf = ({ versions, erased }) => (versions || erased
+  ? `Today, that erases ${count(versions, "earlier version")}${erased ? `, with ${bytes(erased)}` : ""}.`
+  : "Today, that frees no space.");
+
 function lossView(folder, days, confirm) {
   const preview = query("history_preview", { folder, length: hex(`${days}d`) }, { once: true });
   const which = days ? `that were replaced or removed more than ${count(days, "day")} ago` : "of every age";
   return [
     el("p", { class: "consequence" }, `This computer will erase earlier versions and removed files ${which}, for good. `,
       "They can then be restored only on a computer that has them and keeps a longer history."),
-    preview ? errorsOf(preview)?.map(failure) ?? el("div", { class: "transcript" }, preview.output.map((line) => el("p", { class: "muted" }, line))) : loading(),
+    preview ? errorsOf(preview)?.map(failure) ?? el("p", { class: "muted" }, lossOf(preview.printed.folders[0])) : loading(),
     el("div", { class: "buttons end" }, button("Cancel", closeDialog, { class: "primary", "data-focus": true }),
       button("Shorten the history", confirm, { class: "danger" })),
   ];

@@ -138,7 +138,9 @@ function body(overview, route) {
   if (route.view === "overview" || (!folders.length && route.view !== "help")) return overviewView({ overview });
   const view = VIEWS.get(route.view);
   if (!view.ofFolder || (route.view === "space" && !route.folder)) return renderView(view, { overview, route });
-  const folder = folders.find((one) => one.name === route.folder) ?? folders[0];
+  const named = folders.find((one) => one.name === route.folder), folder = named ?? folders[0];
+  // After a folder is left, its buttons must not become those of another.
+  if (route.folder && !named && !overview.files_only) return overviewView({ overview });
   const context = { overview, folder, route: { ...route, folder: folder.name } };
   return [folderChoice(folders, context.route), renderView(view, context)];
 }

@@ -11,6 +11,7 @@ import { query, redraw } from "./store.js";
 import { button, failure, loading, muted, name } from "./widgets.js";
 
 const TEXT_MAX = 256 << 10;
+const RETRY_MS = 5000;
 const INTERRUPTED = "the download was interrupted";
 const TAGS = { image: "img", audio: "audio", video: "video" };
 
@@ -20,11 +21,12 @@ const noPreview = () => el("p", { class: "muted centred" }, "This browser cannot
 export const linkTo = (path, { inode, version, stamp } = {}) =>
   query("file", { path_hex: path.hex, inode, version, stamp }, { once: true });
 
-function decode(data) {
+function decode(file, data) {
   const encoding = { "255,254": "utf-16le", "254,255": "utf-16be" }[data.slice(0, 2)] ?? "utf-8";
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(data, { stream: true });
   } catch {
+    file.isEncodingGuessed = true;
     return new TextDecoder("windows-1252").decode(data);
   }
 }
@@ -33,7 +35,7 @@ function decode(data) {
 async function fetchFile(file, isWhole) {
   try {
     const response = await fetch(file.url, { headers: isWhole ? {} : { Range: `bytes=0-${TEXT_MAX - 1}` } });
-    if (response.ok) return decode(new Uint8Array(await (await response.blob()).slice(0, TEXT_MAX).arrayBuffer()));
+    if (response.ok) return decode(file, new Uint8Array(await (await response.blob()).slice(0, TEXT_MAX).arrayBuffer()));
     file.failure = await response.text();
   } catch {
     file.failure = INTERRUPTED;
@@ -59,13 +61,13 @@ async function onMediaError(file, { error, tagName }) {
   redraw();
 }
 
-function retryButton(file) {
-  const retry = () => {
-    Object.assign(file, { fetching: undefined, failure: undefined, text: undefined, wasRetried: false });
-    redraw();
-  };
-  return el("p", { class: "centred" }, button("Try again", retry));
+function retry(file) {
+  clearTimeout(file.timer);
+  Object.assign(file, { fetching: undefined, failure: undefined, text: undefined, wasRetried: false, timer: undefined });
+  redraw();
 }
+
+const retryButton = (file) => el("p", { class: "centred" }, button("Try again", () => retry(file)));
 
 function text(file) {
   file.fetching ??= fetchText(file);
@@ -74,6 +76,7 @@ function text(file) {
   // eslint-disable-next-line no-control-regex -- these characters mark a binary file
   if (/[\0-\x06]/.test(file.text)) return el("div", {}, noPreview(), file.wasRetried && retryButton(file));
   return [
+    file.isEncodingGuessed && el("p", {}, muted("This text is not UTF-8, so some characters may be wrong here. Download it to read it.")),
     el("pre", { class: "preview", tabindex: 0 }, file.text),
     file.size > TEXT_MAX && el("p", {}, muted(`This is the first ${bytes(TEXT_MAX)}.`)),
   ];
@@ -99,10 +102,12 @@ export function contents(file, title) {
   return navigator.pdfViewerEnabled ? el("iframe", { ...shared, title }) : noPreview();
 }
 
-// Show a version if it is a picture.
+// Show a version if it is a picture. If the computers that have it are off, say so and keep trying.
 export function picture(path, version) {
   const file = linkTo(path, version);
-  return file && tagOf(file) === "img" && contents(file, baseName(path.text));
+  if (!file?.media_type?.startsWith("image/")) return undefined;
+  if (file.failure) file.timer ??= setTimeout(() => retry(file), RETRY_MS);
+  return contents(file, baseName(path.text));
 }
 
 export const downloadButtons = (file) => file?.url && [

@@ -17,6 +17,7 @@ export const FIX_VIEWS = {
   join: { isShared: true, open: async ({ overview }) => (await import("./setup.js")).openJoin(overview.home) },
   leave: { open: async ({ folder }) => (await import("./settings.js")).openLeave(folder) },
   recovery: { open: async ({ folder }) => (await import("./settings.js")).openRecovery(folder) },
+  owner_key: { open: async ({ folder }) => (await import("./settings.js")).openOwnerKey(folder) },
   replace_key: { open: async ({ folder }) => (await import("./settings.js")).openKeyReplacement(folder) },
   date: { open: async ({ overview, fix }) => (await import("./devices.js")).openDate(overview, fix) },
   keep: { open: decide("accept") },

@@ -2,12 +2,13 @@
 // The one dialog for commands: it shows their output, and each question with its default.
 // The page knows none of the questions. Closing the dialog answers nothing.
 
-import { needsUser } from "./actions.js";
+import { EXIT_PARTLY, isResidency, needsUser } from "./actions.js";
 import { withoutCommands } from "./advice.js";
 import { call } from "./api.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { capital, sentence } from "./format.js";
+import { invitationView } from "./invitation.js";
 import { hex } from "./paths.js";
 import { absolute, directoryField } from "./picker.js";
 import { planView, sheetView } from "./plan.js";
@@ -15,7 +16,6 @@ import { query, redraw, refresh } from "./store.js";
 import { button, copyable, failure, field, folded, form, loading, muted, problem } from "./widgets.js";
 
 const POLL_MS = 300;
-const EXIT_PARTLY = 3;
 
 const SUCCESS = {
   create: "The folder is ready.",
@@ -25,6 +25,7 @@ const SUCCESS = {
   offer: "The offer has been sent.",
   keep: "This computer keeps a full copy.",
   evict_unused: "The space is free.",
+  owner_print: "The folder has its own owner key.",
   paper: "The new recovery paper is in use.",
   leave: "This computer has left the folder.",
 };
@@ -64,13 +65,19 @@ export function outputView(lines, hasFailed) {
 // Show success as one sentence. Warnings, lists of files, and lines that leave something to do, stay
 // in view.
 function successView(output, success = "Finished.") {
-  const lines = withLists(output);
+  const lines = withLists(output).filter(({ text }) => !isResidency(text));
   const matters = ({ text, warning, isInList }) => warning || isInList || needsUser(text);
   const rest = lines.filter((line) => !matters(line));
   return el("div", { class: "transcript" },
     rest.length === 1 ? outputView(rest) : el("p", {}, success),
     outputView(lines.filter(matters)),
     rest.length > 1 && folded(el("div", { class: "transcript" }, outputView(rest))));
+}
+
+// A question replaces the output before it, so advice from there is repeated at the end.
+function reminders(earlier) {
+  const lines = earlier.filter(({ text }) => needsUser(text));
+  return lines.length > 0 && el("div", { class: "transcript earlier" }, muted("Earlier messages:"), outputView(lines));
 }
 
 function inputView({ text, input }, answer) {
@@ -85,7 +92,8 @@ function questionView(question, answer, cancel) {
     { class: question.default === value && "primary", "data-focus": question.default === value });
   return el("div", { class: "question", "data-key": `${question.number} ${question.text}` }, question.input
     ? [inputView(question, answer), cancel && buttons(cancel)]
-    : [el("p", { class: "summary" }, question.text), buttons(cancel, choice("No", false), choice("Yes", true))]);
+    : [el("p", { class: "summary", tabindex: -1, "data-focus": typeof question.default !== "boolean" }, question.text),
+      buttons(cancel, choice("No", false), choice("Yes", true))]);
 }
 
 // Return the state of a job. started is the reply that named it, and keeps the final state.
@@ -101,14 +109,16 @@ export function stateOf(started) {
 
 export function jobView(started) {
   const { job } = started;
-  const { error, exit, hasFailed, cancelled, output = [], code, progress, fraction, question, invitation } = stateOf(started);
+  const { error, exit, hasFailed, cancelled, output = [], earlier = [], code, progress, fraction, question, invitation } = stateOf(started);
   if (error) return failure(error);
   if (!job) return loading();
   const lines = el("div", { class: "transcript" }, outputView(output, Boolean(exit) && !cancelled));
   if (hasFailed) return [lines, (cancelled || !output.length) && failure("the command was stopped")];
+  if (exit === 0 && invitation) return invitationView(invitation, output.filter(({ warning }) => warning).map(({ text }) => text));
   if (exit !== undefined) {
     return [exit || (started.isReport && output.length) ? lines : successView(output, started.success),
       invitation && copyable(invitation.text),
+      reminders(earlier),
       buttons(button("Done", closeDialog, { class: "primary", "data-focus": true, "data-key": "done" }))];
   }
   const cancel = button("Cancel", () => {

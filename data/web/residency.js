@@ -2,6 +2,7 @@
 // Where the contents of a file or directory are, and the buttons that change that.
 
 import { act } from "./actions.js";
+import { runBatch } from "./batch.js";
 import { el } from "./dom.js";
 import { age, bytes, count, number } from "./format.js";
 import { baseName, isMounted, stepsTo } from "./paths.js";
@@ -19,9 +20,9 @@ export function sizeOf(entry) {
   return entry.whole ? bytes(entry.size) : entry.size > 0 && `over ${bytes(entry.size)}`;
 }
 
-function localPart({ whole, files, local, size }) {
+function localPart({ whole, files, local, size, has_local: hasLocal }) {
   if (!whole) return muted(`${number(files)}+ files`);
-  if (!files) return muted("No files");
+  if (!files) return muted(hasLocal ? "No shared files" : "No files");
   if (local >= size) return state("here", "Here");
   if (local === 0) return state("elsewhere", "Elsewhere");
   return state("partly", `${Math.max(1, Math.floor((100 * local) / size))} % here`);
@@ -39,7 +40,7 @@ export function whereOf(entry) {
 }
 
 // Count the known copies. Only keepers report theirs, so there may be more.
-export function copiesOf(entry) {
+function sharedCopiesOf(entry) {
   const { whole, files, copies, local, size, unkept } = entry;
   if (!hasContents(entry) || !whole || !files || !unkept) return undefined;
   const isHere = local >= size;
@@ -48,7 +49,9 @@ export function copiesOf(entry) {
     return [count(all, "copy", "copies"), kept < all && muted(` (${kept} permanent)`)];
   }
   if (unkept.no_holder.files) return badge("no known copy", "error");
-  if (unkept.this_device_only.files) return badge("only here", "warning");
+  if (unkept.this_device_only.files) {
+    return badge(unkept.this_device_only.files < files ? `${number(unkept.this_device_only.files)} of ${number(files)} only here` : "only here", "warning");
+  }
   if (unkept.unconfirmed?.files || unkept.renewing?.files) return badge("not confirmed lately", "warning");
   if (unkept.kept_here.files === files) return muted("kept here only");
   return unkept.also_elsewhere.files === files
@@ -56,9 +59,15 @@ export function copiesOf(entry) {
     : muted("no permanent copy");
 }
 
+export function copiesOf(entry) {
+  const copies = sharedCopiesOf(entry);
+  if (!entry.has_local) return copies;
+  return copies ? [copies, el("span", { class: "muted wraps" }, ", except local files")] : badge("has local files", "warning");
+}
+
 // Return true unless "peerfs evict" would refuse every file.
-function canFree({ whole, files, local, pin, unkept = {} }) {
-  if (pin !== "auto") return false;
+function canFree({ whole, files, local, pin, kept_here: isKept, unkept = {} }) {
+  if (pin !== "auto" || isKept) return false;
   if (!whole) return true; // the sums are not known
   if (local === 0) return false;
   return Object.values(unkept).reduce((sum, part) => sum + part.files, 0) < files;
@@ -71,8 +80,21 @@ export function residencyButtons(entry, path) {
     button(verb, () => act([`${verb}: `, name(title)], operation, { path: path.hex }), { "aria-label": `${verb}: ${title}` });
   return [
     entry.pin === "keep" && action("Stop Keeping Here", "unpin"),
-    entry.pin === "auto" && !entry.kept_here && action("Always Keep Here", "pin"),
-    !entry.kept_here && canFree(entry) && action("Free Space", "evict"),
+    entry.pin === "auto" && action("Always Keep Here", "pin"),
+    canFree(entry) && action("Free Space", "evict"),
+  ];
+}
+
+// Make those buttons for a selection. Each item has an entry and a path.
+export function selectionResidency(items) {
+  const batch = (verb, operation, applies) => {
+    const chosen = items.filter(({ entry, path }) => hasContents(entry) && isMounted(path) && applies(entry));
+    return chosen.length > 0 && button(verb, () => runBatch(chosen, { verb: `${verb}:`, operation, parametersOf: ({ path }) => ({ path: path.hex }) }));
+  };
+  return [
+    batch("Always Keep Here", "pin", ({ pin }) => pin === "auto"),
+    batch("Stop Keeping Here", "unpin", ({ pin }) => pin === "keep"),
+    batch("Free Space", "evict", canFree),
   ];
 }
 

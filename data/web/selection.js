@@ -4,6 +4,7 @@
 import { el, svg } from "./dom.js";
 import { number } from "./format.js";
 import { childOf } from "./paths.js";
+import { selectionResidency } from "./residency.js";
 import { currentRoute } from "./route.js";
 import { download } from "./share.js";
 import { redraw } from "./store.js";
@@ -69,8 +70,9 @@ export function selectionBar(dir, entries) {
     hasAll ? button("Select none", () => choose([...chosen.values()], false), { class: "link" })
       : button("Select page", () => choose(entries, true), { class: "link" }),
     el("div", { class: "buttons" },
-      items.length ? [button("Download", () => downloadAll(dir, items)), moveButton(items), deleteButton(items)]
-        : el("span", { class: "muted" }, "Choose files and directories below.")));
+      items.length ? [button("Download", () => downloadAll(dir, items)), moveButton(items), deleteButton(items), selectionResidency(items)]
+        : el("span", { class: "muted" }, "Choose files and directories below.")),
+    items.some(({ entry }) => entry.has_local) && el("p", { class: "muted omission" }, "A download leaves out the files that are only on this computer."));
 }
 
 window.addEventListener("hashchange", () => {

@@ -11,7 +11,7 @@ import { paperView } from "./paper.js";
 import { historySetting, limitSetting } from "./limits.js";
 import { hex, unhex } from "./paths.js";
 import { jobView, outputView, runJob, startJob, stateOf } from "./questions.js";
-import { paperSetting } from "./recovery.js";
+import { paperSetting, paperWordsField } from "./recovery.js";
 import { applyProposals, findMistakes } from "./rules.js";
 import { query, redraw, refresh } from "./store.js";
 import { button, failure, field, form, loading, muted, problem, setting } from "./widgets.js";
@@ -163,6 +163,23 @@ export function openRecovery({ name, owner_key_possible: canBeOwner }) {
   }, "wide");
 }
 
+// An owner key must appoint its successor, so the command needs its words.
+export function openOwnerKey({ name, paper, owner_key: present }) {
+  const title = `Print an owner key for ${name}`;
+  let started;
+  function start({ code }) {
+    started = startJob(title, "owner_print", { folder: hex(name), code });
+    redraw();
+  }
+  openDialog(title, () => [
+    el("div", { "data-key": "form", hidden: Boolean(started && !stateOf(started).hasFailed) },
+      form("Continue", start,
+        el("p", {}, "An owner key always gets this folder back, and no computer can revoke it. Anybody who has it can read the folder."),
+        present && paperWordsField(paper === "owns" ? "All words on your recovery paper, which owns the folder now" : "All words of the present owner key"))),
+    started && jobView(started),
+  ], "wide");
+}
+
 // The old words are not needed, so a key that was not printed can simply be replaced again.
 export function openKeyReplacement({ name, paper }) {
   const isPaper = paper === "owns";
@@ -221,7 +238,7 @@ export function openLeave({ name, role }) {
   });
 }
 
-const WHAT_STAYS = "Pinned and recently used files stay.";
+const WHAT_STAYS = "Pinned files stay, and you are asked about those that you have opened recently.";
 
 const freeSpace = ({ name, mount_hex: path }) => runJob(`Free the space of ${name}`, "evict_unused", { path });
 
@@ -237,7 +254,8 @@ function openOnDemand(folder) {
     if (!started) {
       return [
         el("p", {}, "The folder then has one full copy less. Files that are not here can be opened only while another computer is connected."),
-        folder.keepers > 0 && el("p", {}, "You can free the space in the next step."),
+        folder.keepers > 0 && el("p", {}, "You can free the space in the next step. To keep some files for use without a network, ",
+          "first choose “Always Keep Here” in their details."),
         buttons(button("Cancel", closeDialog), button("Stop keeping", stopKeeping, { class: "primary danger" })),
       ];
     }
@@ -278,7 +296,8 @@ function recoverySetting({ overview, folder }) {
   const names = keys.map((key) => key.name).join(", ");
   return setting(keys.length ? `This folder has ${count(keys.length, "recovery key")}: ${names}` : "This folder has no recovery key of its own",
     "Such a key has 68 words, and gets only this folder back. It suits a team's folder.",
-    folder.role === "admin" && button("Print a recovery key", () => openRecovery(folder)));
+    folder.role === "admin" && button("Print a recovery key", () => openRecovery(folder)),
+    folder.role === "admin" && button("Print an owner key", () => openOwnerKey(folder)));
 }
 
 export function settingsView(context) {

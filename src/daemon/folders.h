@@ -98,6 +98,7 @@ struct folders_where {
 	unsigned connection; /* of the mount, or 0 */
 	char dir[PATHS_MAX], remembered[PATHS_MAX];
 	bool has_moved; /* a directory above the mount was renamed */
+	bool is_detached; /* dir no longer shows it, but a program or container still uses it */
 	struct mount_counts counts;
 };
 void folders_where(struct daemon *d, struct folder *f, struct folders_where *ret);

@@ -25,6 +25,7 @@ struct mounted {
 	bool gone; /* unmounted: to be stopped */
 	unsigned id; /* in the mount table; 0: it is not in this mount namespace */
 	char dir[PATHS_MAX]; /* where it was last seen */
+	bool is_detached; /* it has left the mount table, but a program or container still has it */
 	bool has_moved; /* since this daemon began to serve it */
 };
 
@@ -63,7 +64,8 @@ static void match_mount(void *search, const struct mountinfo *mount)
 		(void)snprintf(s->dir, sizeof(s->dir), "%s", mount->on);
 }
 
-/* Notice that a directory above a folder's mount was renamed.  The kernel does not report that. */
+/* Notice that a directory above a folder's mount was renamed, or that the mount was detached.  The
+ * kernel reports neither. */
 static void follow_mount(struct daemon *d, const struct folder *f)
 {
 	struct mount_search s = {0};
@@ -79,6 +81,8 @@ static void follow_mount(struct daemon *d, const struct folder *f)
 	mountinfo_each(match_mount, &s);
 	loop_lock(d->loop);
 	m = f->mount;
+	if (m && m->id == s.id)
+		m->is_detached = !s.dir[0];
 	if (m && m->id == s.id && s.dir[0] && strcmp(m->dir, s.dir) != 0) {
 		memcpy(m->dir, s.dir, sizeof(m->dir));
 		m->has_moved = true;
@@ -496,6 +500,7 @@ void folders_where_now(struct daemon *d, struct folder *f, struct folders_where 
 	if (m && m->m) {
 		(void)snprintf(ret->dir, PATHS_MAX, "%s", m->dir);
 		ret->has_moved = m->has_moved;
+		ret->is_detached = m->is_detached;
 		ret->connection = m->connection;
 		mount_counts(m->m, &ret->counts);
 	}

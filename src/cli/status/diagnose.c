@@ -463,8 +463,10 @@ static bool check_setup(json_t *problems, const json_t *folder)
 
 static void check_mount(json_t *problems, const json_t *folder)
 {
-	if (field_text(folder, "mount")[0] || field_is(folder, "role", "helper") ||
-	    field_flag(folder, "joining") || field_flag(folder, "keyless"))
+	if (field_text(folder, "mount")[0] && !field_flag(folder, "mount_detached"))
+		return;
+	if (field_is(folder, "role", "helper") || field_flag(folder, "joining") ||
+	    field_flag(folder, "keyless"))
 		return;
 	if (!field_text(folder, "last_mount")[0] &&
 	    mount_state_is_unwanted(field_text(folder, "name"))) {

@@ -59,7 +59,9 @@ static const struct action {
 	{"cache_unset", {"config", "unset", "--", "folder.$folder.cache_size"}, NULL},
 	{"history_get", {"config", "--json", "get", "--", "folder.$folder.keep_versions"}, NULL},
 	{"history_set", {"config", "set", "--", "folder.$folder.keep_versions", "$length"}, NULL},
-	{"history_preview", {"gc", "--dry-run", "--older-than=$length", "--", "$folder"}, NULL},
+	{"history_preview",
+	 {"gc", "--json", "--dry-run", "--older-than=$length", "--", "$folder"},
+	 NULL},
 	{"limit_get", {"limit", "--json", "--", "$folder"}, NULL},
 	{"limit_set",
 	 {"limit", "--up=$up", "--down=$down", "--lan-up=$lan_up", "--lan-down=$lan_down", "--",
@@ -74,12 +76,15 @@ static const struct action dialogs[] = {
 	{"recover", {"recovery", "--restore", "--at=$at", "--", "?$path"}, NULL},
 	/* Replacing a paper needs its words as input, or "replace". */
 	{"paper", {"recovery", "--print", "--paper", "?--replace", "--"}, NULL},
+	/* Its input is the words of the present owner key, if there is one. */
+	{"owner_print", {"recovery", "--print", "--owner", "--", "$folder"}, NULL},
 	{"start_daemon", {"daemon", "start", "--"}, NULL},
 	{"invite", {"invite", "--print", "--role=$role", "--", "$folder..."}, NULL},
 	{"offer", {"invite", "--to=id/$device", "--", "$folder..."}, NULL},
 	{"pair", {"invite", "?--own", "?--role=$role", "--", "$folder..."}, NULL},
 	{"keep", {"keep", "--", "$path", "$what"}, NULL},
 	{"evict_unused", {"evict", "--unused", "--", "$path"}, NULL},
+	{"share_local", {"ignore", "apply", "--", "$path"}, NULL},
 	{"revoke", {"revoke", "--", "$device", "?$folder"}, NULL},
 	{"retire", {"retire", "--", "$device"}, NULL},
 	{"leave", {"leave", "?--keep-files", "?--force", "--", "$folder"}, NULL},
@@ -177,13 +182,9 @@ json_t *web_action_arguments(const char *name, const json_t *request)
 	return json_incref(arguments);
 }
 
-json_t *web_action_run(const struct web_backend *backend, const char *name, const json_t *request)
+static json_t *run(const struct web_backend *backend, const char *name, const json_t *request,
+		   const json_t *arguments)
 {
-	json_auto_t *arguments = web_action_arguments(name, request);
-
-	if (!arguments)
-		return web_backend_error(EXIT_USAGE, "a field is empty or invalid. Check the names "
-						     "and directories that you have entered.");
 	if (field_flag(request, "questions"))
 		return web_job_start_dialog(arguments, field_text(request, "code"),
 					    field_text(request, "title"));
@@ -204,5 +205,18 @@ json_t *web_action_run(const struct web_backend *backend, const char *name, cons
 	web_overview_invalidate();
 	if (line && strcmp(name, "invite") == 0)
 		field_set(result, "qr", qr_rows(line));
+	return result;
+}
+
+json_t *web_action_run(const struct web_backend *backend, const char *name, const json_t *request)
+{
+	json_auto_t *arguments = web_action_arguments(name, request);
+
+	if (!arguments)
+		return web_backend_error(EXIT_USAGE, "a field is empty or invalid. Check the names "
+						     "and directories that you have entered.");
+	json_t *result = run(backend, name, request, arguments);
+
+	(void)json_object_set(result, "arguments", arguments);
 	return result;
 }

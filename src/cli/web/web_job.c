@@ -223,15 +223,16 @@ static void pass_answer(struct job *job, const json_t *request)
 		(void)json_object_del(job->shown, "question");
 }
 
-static json_t *unread_output(const struct job *job)
+/* Return the lines of the output from an offset, up to an end. */
+static json_t *output_lines(const struct job *job, uint64_t offset, uint64_t end)
 {
+	const size_t size = (size_t)MIN(end - offset, (uint64_t)WEB_BACKEND_READ_MAX);
 	const struct bytes prefix = bytes_text("peerfs: ");
 	char *text = malloc(WEB_BACKEND_READ_MAX);
 	struct bytes rest = {(const uint8_t *)text, 0}, line;
 	json_t *lines = json_array();
 
-	if (text &&
-	    fdio_read_some(job->output, text, WEB_BACKEND_READ_MAX, job->answered_at, &rest.len))
+	if (text && fdio_read_some(job->output, text, size, offset, &rest.len))
 		rest.len = 0;
 	while (text_next_line(&rest, &line)) {
 		const bool is_warning = bytes_prefix(line, prefix);
@@ -256,7 +257,9 @@ static json_t *poll_dialog(struct job *job, const json_t *request)
 
 	if (invitation)
 		field_set(invitation, "qr", qr_rows(field_text(invitation, "text")));
-	field_set(state, "output", unread_output(job));
+	field_set(state, "output", output_lines(job, job->answered_at, UINT64_MAX));
+	if (!job->child)
+		field_set(state, "earlier", output_lines(job, 0, job->answered_at));
 	field_set_flag(state, "cancelled", job->is_cancelled);
 	job->is_end_seen = !job->child;
 	return state;

@@ -45,6 +45,8 @@ static json_t *forward(const struct asking *q)
 /* Forward a request for entries, and add the media type of each file. */
 static json_t *listing(const struct asking *q)
 {
+	if (!q->access->share)
+		field_set_flag(q->parameters, "marks_local", true);
 	json_t *answer = forward(q), *entry;
 	size_t i;
 
@@ -55,6 +57,12 @@ static json_t *listing(const struct asking *q)
 				       web_download_type(field_text(entry, "name")));
 	}
 	return answer;
+}
+
+static json_t *versions(const struct asking *q)
+{
+	field_set_flag(q->parameters, "for_page", true);
+	return forward(q);
 }
 
 /* Say for each folder which changes it accepts, as the listener does for all its folders. */
@@ -102,6 +110,7 @@ static json_t *conflicts(const struct asking *q)
 		json_t *copy = json_copy(conflict); /* later fingerprints need the original */
 
 		field_set_text(copy, "what", show_conflict_text(conflict));
+		field_set(copy, "group", web_stale_conflict_group(list, conflict));
 		field_set(copy, "fingerprint", web_stale_conflict_fingerprint(list, conflict));
 		(void)json_array_append_new(page, copy);
 	}
@@ -177,13 +186,15 @@ static const struct query queries[] = {
 	{"contents", contents, LOCAL, {"path_hex", "inode", "version"}},
 	{"job", job, LOCAL, {"job", "question", "answer", "cancel"}},
 	{"fix", fix, LOCAL, {"id", "answer"}},
+	{"local_entries", listing, LOCAL, {"path_hex", "skip", "words", "after_hex", "hide_dots"}},
+	{"ignored_paths", forward, LOCAL, {"path_hex", "limit"}},
 	{"directories", directories, LOCAL, {"path_hex"}},
 	{"rules_get", read_rules, LOCAL, {"folder", "local"}},
 	{"rules_set", write_rules, LOCAL, {"folder", "local", "text", "fingerprint"}},
 	{"list_sorted", listing, BY_PATH, {"path_hex", "sort", "descending", "skip", "hide_dots"}},
-	{"list_entry", forward, BY_PATH, {"path_hex"}},
+	{"list_entry", listing, BY_PATH, {"path_hex"}},
 	{"search", listing, BY_PATH, {"path_hex", "words", "after_hex", "hide_dots"}},
-	{"versions", forward, BY_PATH, {"path_hex", "below", "hide_dots"}},
+	{"versions", versions, BY_PATH, {"path_hex", "below", "hide_dots"}},
 	{"changes", forward, BY_PATH, {"path_hex", "since_ms"}},
 	{"file", file, BY_PATH, {"path_hex", "inode", "version"}},
 	{"zip", zip, BY_PATH, {"path_hex", "names_hex"}},

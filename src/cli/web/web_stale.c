@@ -55,8 +55,7 @@ static bool has_side(const json_t *conflict, const json_t *side)
 	       is_same_path(json_object_get(conflict, "with"), side);
 }
 
-/* List the conflicts that share a side with one, including itself.  They are resolved together. */
-static json_t *group_of(const json_t *list, const json_t *conflict)
+json_t *web_stale_conflict_group(const json_t *list, const json_t *conflict)
 {
 	const json_t *with = json_object_get(conflict, "with");
 	json_t *group = json_array(), *other;
@@ -74,7 +73,7 @@ static json_t *group_of(const json_t *list, const json_t *conflict)
 
 json_t *web_stale_conflict_fingerprint(const json_t *list, const json_t *conflict)
 {
-	return web_stale_fingerprint(group_of(list, conflict));
+	return web_stale_fingerprint(web_stale_conflict_group(list, conflict));
 }
 
 /* Find the conflict that has a fingerprint and is at an absolute path.  The length of the mount
@@ -139,7 +138,7 @@ static json_t *check_conflict(const struct web_backend *backend, const json_t *l
 		return web_backend_error(
 			EXIT_CONFLICT, "Nothing was changed, because this conflict has changed "
 				       "since the page showed it. Look at it again, then choose.");
-	json_auto_t *group = group_of(list, conflict);
+	json_auto_t *group = web_stale_conflict_group(list, conflict);
 
 	json_array_foreach(group, i, conflict)
 	{

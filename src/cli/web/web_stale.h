@@ -8,6 +8,9 @@
 /* Return the hash of an array or an object, as a new string. */
 json_t *web_stale_fingerprint(json_t *take_value);
 
+/* List the conflicts that share a side with one, including itself.  They are resolved together. */
+json_t *web_stale_conflict_group(const json_t *list, const json_t *conflict);
+
 /* Return the fingerprint of one conflict in the daemon's list, as a new string. */
 json_t *web_stale_conflict_fingerprint(const json_t *list, const json_t *conflict);
 

@@ -402,6 +402,8 @@ static json_t *folder_json(struct daemon *d, struct folder *f)
 	field_set(o, "mount", tell_text(where.dir));
 	field_set(o, "last_mount", tell_text(where.remembered));
 	field_set_flag(o, "mount_moved", where.has_moved);
+	if (where.is_detached)
+		field_set_flag(o, "mount_detached", true);
 	field_set_number(o, "nodes", where.counts.nodes);
 	field_set_number(o, "ignored_files", where.counts.ignored_files);
 	field_set_number(o, "ignored_bytes", where.counts.ignored_bytes);

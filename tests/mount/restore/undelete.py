@@ -158,16 +158,46 @@ def the_page_finishes_a_restore(make):
         eventually(b.connected, what="the session")
         browser.run("location.hash = '#files?folder=docs'")
         browser.activate("Details of trip")
-        browser.wait_for("Restore everything missing", "dialog")
+        browser.wait_for("Restore all removed files", "dialog")
         look(browser, "details")
-        browser.tap("Restore everything missing")
-        browser.wait_for("2 removed items", "dialog")
+        browser.tap("Restore all removed files")
+        browser.wait_for("1.jpg\nraw/3.jpg", "dialog pre")
         for width in PHONE, DESKTOP:
             browser.resize(width, 800)
             look(browser, "restore-all")
-        browser.tap("Restore all")
+        browser.tap("Restore")
         browser.wait_for(": done", "#notice .good")
     assert {name: read(b.path(name)) for name in PHOTOS} == PHOTOS
+
+
+@pytest.mark.slow(5)
+def finishing_a_restore_brings_back_nothing_else(make):
+    """One file is deleted on purpose before the directory, and one after the first restore."""
+    a, b = pair(make, working_set="0")
+    put(a.dir, {"trip/before": b"unwanted", "trip/after": b"unwanted", **PHOTOS})
+    os.unlink(a.path("trip/before"))
+    put(a.dir, {"trip/notes": b"later work"})
+    sync(a, b)
+    shutil.rmtree(a.path("trip"))
+    sync(a, b)
+    switch_off(a, b)
+    b.run("restore", b.path("trip"), code=3)
+    os.unlink(b.path("trip/after"))
+    a.start()
+    eventually(b.connected, what="the session")
+    with Server(b) as server, Browser() as browser:
+        browser.resize(PHONE, 800)
+        browser.open(server.url)
+        for label in "Files", "Details of trip", "Finish the restore":
+            browser.activate(label)
+        browser.wait_for("3 removed items", "dialog")
+        assert sorted(browser.texts("dialog pre")[0].split()) == [
+            name.removeprefix("trip/") for name in sorted(PHOTOS)]
+        look(browser, "finish-restore")
+        browser.activate("Restore")
+        browser.wait_for(": done", "#notice .good")
+    assert {name: read(b.path(name)) for name in PHOTOS} == PHOTOS
+    assert not os.path.exists(b.path("trip/before")) and not os.path.exists(b.path("trip/after"))
 
 
 def a_replacement_that_cannot_fit_is_not_downloaded(make):

@@ -49,7 +49,7 @@ FIXES = [
 ]
 # The arguments of the commands whose buttons cover only one form.
 FORMS = {"keep": "docs all", "recovery": "--print docs", "autostart": "on", "daemon": "start",
-         "config": "set folder.docs.cache_size 1G"}
+         "config": "set folder.docs.cache_size 1G", "ignore": "apply docs"}
 
 
 @helper

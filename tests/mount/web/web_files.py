@@ -232,7 +232,7 @@ def searching(make):
     flag = "🏴\U000e0067\U000e0062\U000e0065\U000e006e\U000e0067\U000e007f"
     os.makedirs(a.path("a", "b"))
     for name in ("a/b/Invoice 1.pdf", decomposed, "STRASSE", "ΟΔΟΣ", PERSIAN, family, flag,
-                 "l’été – 2", "pay\u200dpal", os.fsdecode(b"\xffLatin")):
+                 "Łódź", "smørrebrød", "l’été – 2", "pay\u200dpal", os.fsdecode(b"\xffLatin")):
         write(a.path(name), b"")
     many = ["x"] + [f"x/x{k:02}{below}" for k in range(70) for below in ("", "/x", "/x/x")]
     for name in many:
@@ -240,6 +240,7 @@ def searching(make):
     with Server(a) as server:
         for words, found in [("invoice", "a/b/Invoice 1.pdf"), (" PDF  inv", "a/b/Invoice 1.pdf"),
                              ("RÉSUMÉ", decomposed), ("resume 한", decomposed),
+                             ("lodz", "Łódź"), ("ŁÓD", "Łódź"), ("smorrebrod", "smørrebrød"),
                              ("straße", "STRASSE"), ("l'été -", "l’été – 2"),
                              ("οδος", "ΟΔΟΣ"), ("نامهها 1403", PERSIAN), ("👩", family), ("🏴", flag),
                              ("paypal", r"pay\u200dpal"), ("latin", r"\xffLatin")]:

@@ -7,6 +7,7 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/contents/survey.c src/daemon/rpc/contents/survey.h \
 	src/daemon/rpc/contents/name_search.c src/daemon/rpc/contents/name_search.h \
 	src/daemon/rpc/contents/name_sort.c src/daemon/rpc/contents/name_sort.h \
+	src/daemon/rpc/contents/local_entries.c src/daemon/rpc/contents/local_entries.h \
 	src/daemon/rpc/contents/browse.c \
 	src/daemon/rpc/contents/space.c src/daemon/rpc/contents/space.h \
 	src/daemon/rpc/contents/deposit.c src/daemon/rpc/contents/deposit.h \

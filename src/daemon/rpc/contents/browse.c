@@ -7,6 +7,7 @@
  * number of files to add up, and a time limit.  The caller can then ask for single entries in full.
  */
 #include "daemon/rpc/claims/claim_list.h"
+#include "daemon/rpc/contents/local_entries.h"
 #include "daemon/rpc/contents/name_search.h"
 #include "daemon/rpc/contents/name_sort.h"
 #include "daemon/rpc/contents/survey.h"
@@ -231,6 +232,11 @@ static enum exits list_entries(struct asked *a, struct browse_request request)
 		return folders_failed(&a->say, e == ERR_NOTDIR ? EXIT_NO_SUCH : exits_of(e),
 				      "cannot list %s: %s", a->path, err_text(e));
 	tell_put(a->result, "path", a->path);
+	/* A gateway's calls always have the second flag. */
+	if (field_flag(a->parameters, "marks_local") &&
+	    !field_flag(a->parameters, "protect_settings"))
+		local_entries_mark(a, json_object_get(a->result, "entries"),
+				   request.kind == BROWSE_ITSELF);
 	return EXIT_DONE;
 }
 
@@ -280,5 +286,6 @@ const struct method browse_methods[] = {
 	{"list_sorted", BY_PATH | AT_ONCE, on_list_sorted, KEEPS_DATA},
 	{"list_entry", BY_PATH | AT_ONCE, on_list_entry, KEEPS_DATA},
 	{"search", BY_PATH | AT_ONCE, on_search, KEEPS_DATA},
+	{"local_entries", BY_PATH | AT_ONCE, local_entries_list, KEEPS_DATA},
 	{0},
 };

@@ -7,8 +7,12 @@
  */
 #include "daemon/rpc/contents/name_search.h"
 #include "base/name_key.h"
+#include "base/text.h"
 #include "base/treewalk.h"
 #include "os/clock.h"
+#include <iconv.h>
+#include <locale.h>
+#include <pthread.h>
 
 #define SLICE_USEC 200000
 #define YIELD_NAMES 256
@@ -22,9 +26,64 @@ struct slice {
 	struct host *host;
 	struct name_search *search;
 	struct wr words, name, parents; /* all folded */
+	struct wr scratch;
 	struct inode_id folded_dir; /* whose path is in parents */
 	uint64_t examined, until_usec;
 };
+
+/* The Latin letters that have no decomposition, such as "ł" and "ø", lie in this range. */
+constexpr uint32_t LATIN_FIRST = 0xc0;
+constexpr uint32_t LATIN_END = 0x250;
+
+static char spellings[LATIN_END - LATIN_FIRST][4]; /* in ASCII letters, or "" */
+static pthread_once_t spellings_once = PTHREAD_ONCE_INIT;
+
+static void learn_spelling(iconv_t converter, uint32_t c)
+{
+	char letter[] = {(char)(0xc0 | c >> 6), (char)(0x80 | (c & 0x3f))};
+	char ascii[sizeof(spellings[0])] = "", *in = letter, *out = ascii;
+	size_t in_left = sizeof(letter), out_left = sizeof(ascii) - 1;
+
+	if (iconv(converter, &in, &in_left, &out, &out_left) == (size_t)-1)
+		return;
+	if (!ascii[strspn(ascii, "abcdefghijklmnopqrstuvwxyz")])
+		memcpy(spellings[c - LATIN_FIRST], ascii, sizeof(ascii));
+}
+
+/* The C library transliterates by the locale, and the locale "C" knows only a few letters. */
+static void learn_spellings(void)
+{
+	const locale_t unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
+	const locale_t before = uselocale(unicode);
+	iconv_t converter = iconv_open("ASCII//TRANSLIT", "UTF-8");
+
+	if ((intptr_t)converter != -1) {
+		for (uint32_t c = LATIN_FIRST; c < LATIN_END; c++)
+			learn_spelling(converter, c);
+		(void)iconv_close(converter);
+	}
+	(void)uselocale(before);
+	if (unicode)
+		freelocale(unicode);
+}
+
+/* Call name_key_fold(), and then spell the remaining Latin letters in ASCII. */
+static void fold(struct slice *s, struct bytes text, struct wr *ret)
+{
+	name_key_fold(text, &s->scratch);
+	wr_reset(ret);
+	ret->bad |= s->scratch.bad;
+	for (struct bytes rest = wr_view(&s->scratch); rest.len;) {
+		uint32_t c = 0;
+		const size_t len = rest.at[0] < 0x80 ? 1 : MAX(text_next_char(rest, &c), (size_t)1);
+
+		if (c >= LATIN_FIRST && c < LATIN_END && spellings[c - LATIN_FIRST][0])
+			wr_bytes(ret, bytes_text(spellings[c - LATIN_FIRST]));
+		else
+			wr_raw(ret, rest.at, len);
+		rest = text_after(rest, len);
+	}
+}
 
 static bool matches(const struct slice *s)
 {
@@ -62,9 +121,9 @@ static enum err examine_next(void *slice, struct treewalk *walk, void *directory
 	path[end] = 0;
 	if (entry.type == TYPE_DIR)
 		(void)treewalk_enter(walk, &(struct directory){entry.id, end + 1});
-	name_key_fold(name, &s->name);
+	fold(s, name, &s->name);
 	if (!inode_equal(s->folded_dir, dir->id))
-		name_key_fold((struct bytes){(const uint8_t *)path, dir->path_len}, &s->parents);
+		fold(s, (struct bytes){(const uint8_t *)path, dir->path_len}, &s->parents);
 	s->folded_dir = dir->id;
 	if (s->name.bad || s->parents.bad || s->words.bad)
 		return fail(ERR_NOMEM);
@@ -101,7 +160,8 @@ enum err name_search_run(struct host *h, struct inode_id dir, struct name_search
 
 	if (e)
 		return e;
-	name_key_fold(bytes_text(search->words), &s.words);
+	(void)pthread_once(&spellings_once, learn_spellings);
+	fold(&s, bytes_text(search->words), &s.words);
 	host_lock(h);
 	seek(node_view(host_node(h)), &walk, (struct directory){dir, 0}, search->position);
 	e = treewalk_run(&walk, &(struct treewalk_visitor){.arg = &s, .next = examine_next});
@@ -110,5 +170,6 @@ enum err name_search_run(struct host *h, struct inode_id dir, struct name_search
 	wr_fini(&s.words);
 	wr_fini(&s.name);
 	wr_fini(&s.parents);
+	wr_fini(&s.scratch);
 	return e;
 }

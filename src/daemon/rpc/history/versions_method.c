@@ -3,6 +3,7 @@
 #include "base/map.h"
 #include "codec/manifest.h"
 #include "daemon/rpc/checkpoint_status.h"
+#include "daemon/rpc/contents/local_entries.h"
 #include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
@@ -406,6 +407,44 @@ static enum err add_versions(struct host *h, const char *rest, json_t *o, struct
 	return e == ERR_NOENT && x.type != TYPE_FILE ? ERR_OK : e;
 }
 
+/* Mark the entries that went with the directory that "restore" would complete. */
+static void mark_unrestored(const struct version_choice *choice, const json_t *list)
+{
+	json_t *entry;
+	size_t i;
+
+	json_array_foreach(list, i, entry)
+	{
+		const int64_t until_ms = json_integer_value(json_object_get(entry, "until_ms"));
+
+		if (!field_is(entry, "state", "removed"))
+			continue;
+		if (until_ms < choice->at_ms) /* It was removed before that deletion. */
+			continue;
+		if (until_ms > choice->entry.until_ms) /* It was removed after the restore. */
+			continue;
+		field_set_flag(entry, "unrestored", true);
+	}
+}
+
+/* Prepare the lists of removals for a page, which offers to restore them. */
+static void review_removals(struct asked *a, const json_t *o)
+{
+	json_t *const lists[] = {json_object_get(o, "ended"), json_object_get(o, "removed_below")};
+	auto_version_choice choice = {.at = 0};
+
+	field_set_flag(a->parameters, "may_complete", true);
+	const bool was_restored =
+		!version_request_choose(a, 0, false, &choice) && choice.is_remainder;
+
+	for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+		local_entries_remove_from(a,
+					  lists[i]); /* They were unshared, and are still here. */
+		if (was_restored)
+			mark_unrestored(&choice, lists[i]);
+	}
+}
+
 /* Versions of a file, or what ended in a directory.  below adds the removals in its subdirectories.
  */
 static enum exits on_versions(struct asked *a)
@@ -435,6 +474,8 @@ static enum exits on_versions(struct asked *a)
 			add_removed_below(a->folder, a->rest,
 					  field_flag(a->parameters, "hide_dots"), emptied, o);
 		map_free(emptied);
+		if (!e && field_flag(a->parameters, "for_page"))
+			review_removals(a, o);
 	}
 	a->result = o;
 	if (!e)
