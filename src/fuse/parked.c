@@ -528,8 +528,10 @@ void parked_opened(struct mount *m, struct handle *h, const struct event *open,
 	host_unlock(m->host);
 	if (h->absent) /* or prefetching would defeat mass_read */
 		callers_count(m->callers, &who, clock_usec());
-	/* On a full disk, a later open records it. */
-	(void)!host_step(m->host, &(struct event){.kind = EV_USE, .open = open->open});
+	/* A backup, or an adoption that verifies its copy, says that it does not use the file. */
+	struct event use = {.kind = EV_USE, .by_daemon = fi->flags & O_NOATIME, .open = open->open};
+
+	(void)!host_step(m->host, &use); /* On a full disk, a later open records it. */
 }
 
 /* Wait for work, and fail all parked reads if a suspend begins.  The caller holds the lock. */

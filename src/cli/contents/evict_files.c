@@ -29,12 +29,30 @@ static struct phrase count_of(const json_t *o, const char *key, const char *one,
 	return format_count(files(o, key), one, many);
 }
 
-/* Return the bytes on this device, unless they may all be in files too small to be evicted. */
+static uint64_t bytes_of(const json_t *survey, const char *key)
+{
+	return field_number(json_object_get(survey, key), "bytes");
+}
+
+/* Return the bytes on this device that are neither pinned nor open, unless they may all be in files
+ * too small to be evicted. */
 static uint64_t evictable_bytes(const json_t *survey)
 {
 	const uint64_t local = field_number(survey, "local");
+	const uint64_t rest =
+		local - MIN(local, bytes_of(survey, "pinned") + bytes_of(survey, "open"));
 
-	return local > MAX(field_number(survey, "files"), 1u) * INLINE_BYTES_MAX ? local : 0;
+	return rest > MAX(field_number(survey, "files"), 1u) * INLINE_BYTES_MAX ? rest : 0;
+}
+
+/* Pinned files are meant to stay, so they are a failure only if the path has nothing else. */
+static bool is_all_pinned(const json_t *survey)
+{
+	const uint64_t pinned = bytes_of(survey, "pinned") + field_number(survey, "pinned_absent");
+	const uint64_t others = field_number(survey, "files") - files(survey, "pinned");
+
+	return files(survey, "pinned") &&
+	       pinned + others * INLINE_BYTES_MAX >= field_number(survey, "data_size");
 }
 
 static enum exits take_survey(const char *path, bool checks, json_t **ret)
@@ -111,10 +129,9 @@ static enum exits report_reason(const char *path, const json_t *o, bool force)
 			EXIT_PARTLY,
 			"cannot evict %s in %s: this device is a keeper. Run: peerfs keep %s none",
 			count_of(o, "kept", "file", "files").text, path, output_quote(path));
-	if (files(o, "pinned"))
-		return client_fail(EXIT_PARTLY,
-				   "cannot evict all of %s: %s pinned. Run: peerfs unpin %s", path,
-				   count_of(o, "pinned", "file is", "files are").text,
+	if (is_all_pinned(o))
+		return client_fail(EXIT_PARTLY, "cannot evict %s: %s pinned. Run: peerfs unpin %s",
+				   path, count_of(o, "pinned", "file is", "files are").text,
 				   output_quote(path));
 	if (files(o, "open"))
 		return client_fail(EXIT_PARTLY,
@@ -164,6 +181,23 @@ static enum exits report_unused(const char *path, const json_t *before, const js
 	if (field_flag(after, "unverified"))
 		return report_unverified(path, after);
 	return EXIT_DONE;
+}
+
+/* Say how much has stayed because it was opened recently.  Returns true if a person wants to free
+ * that too. */
+static bool offer_recent(const char *path, const json_t *after)
+{
+	const struct phrase size = format_bytes(evictable_bytes(after));
+
+	if (!evictable_bytes(after) || output_is_json())
+		return false;
+	if (confirm_is_typed())
+		return confirm("Files that were opened recently take %s. Free them too?",
+			       size.text);
+	output_say(
+		"files that were opened recently take %s. To free them too, run: peerfs evict %s",
+		size.text, output_quote(path));
+	return false;
 }
 
 static enum exits report_outcome(const char *path, const json_t *before, const json_t *after,
@@ -234,7 +268,7 @@ static enum exits offer_on_demand(const char *path, bool checks, json_t **survey
 	return take_survey(path, checks, survey);
 }
 
-enum exits evict_files(const char *path, enum evict_files_mode mode)
+static enum exits evict_once(const char *path, enum evict_files_mode mode, bool *ret_wants_rest)
 {
 	const bool force = mode == EVICT_FILES_FORCE;
 	json_auto_t *before = NULL;
@@ -255,9 +289,20 @@ enum exits evict_files(const char *path, enum evict_files_mode mode)
 		return x;
 	if (output_is_json())
 		output_document(after);
-	if (mode == EVICT_FILES_UNUSED)
-		return report_unused(path, before, after);
+	if (mode == EVICT_FILES_UNUSED) {
+		x = report_unused(path, before, after);
+		*ret_wants_rest = !x && offer_recent(path, after);
+		return x;
+	}
 	if (!output_is_json())
 		show_nearby(after, "evict", false);
 	return report_outcome(path, before, after, force);
+}
+
+enum exits evict_files(const char *path, enum evict_files_mode mode)
+{
+	bool wants_rest = false;
+	const enum exits x = evict_once(path, mode, &wants_rest);
+
+	return wants_rest ? evict_once(path, EVICT_FILES_DEFER, &wants_rest) : x;
 }

@@ -25,7 +25,8 @@
  *
  * A use is its time (i64) and the inode and dot of the last version that needed no download.  In a
  * row 'n', the inode is zeros until the version has arrived.  A time of 0 means that the user has
- * evicted the file.  That row lasts as long as the file.
+ * evicted the file.  That row lasts as long as the file.  One more byte marks a use that is only a
+ * creation.  The journal lacks it, so after a replay the file counts as opened, and stays.
  *
  * I1  A download starts only if it fits into the free space, so it never causes an eviction that
  *     would make it necessary again.  Space is made only by evicting files outside the set.
@@ -70,6 +71,7 @@ struct use {
 	int64_t ms;
 	struct inode_id inode;
 	struct dot version;
+	bool is_unopened; /* the file was created here, and has not been opened since */
 };
 
 struct working_set {
@@ -132,7 +134,7 @@ static void write_use(struct wr *w, const struct use *use)
 
 static struct use read_use(struct rd *r)
 {
-	struct use use;
+	struct use use = {0};
 
 	use.ms = (int64_t)rd_u64(r);
 	use.inode.inc = rd_u64(r);
@@ -156,8 +158,10 @@ static struct use stored_use(struct working_set *set, const struct key *key)
 	if (kv_get(set->kv, key_bytes(key), &value))
 		return (struct use){0};
 	struct rd r = rd_of(value);
+	struct use use = read_use(&r);
 
-	return read_use(&r);
+	use.is_unopened = rd_left(&r) > 0;
+	return use;
 }
 
 /* Like stored_use(), but the time is also 0 if the use has expired. */
@@ -177,10 +181,12 @@ static bool is_evicted(struct working_set *set, const struct key *key)
 
 static enum err put_use(struct working_set *set, const struct key *key, const struct use *use)
 {
-	uint8_t value[WORKING_SET_USE_BYTES];
+	uint8_t value[WORKING_SET_USE_BYTES + 1];
 	struct wr w = {.at = value, .room = sizeof(value)};
 
 	write_use(&w, use);
+	if (use->is_unopened)
+		wr_u8(&w, 1);
 	set->has_rows = true;
 	return kv_put(set->kv, key_bytes(key), wr_view(&w));
 }
@@ -201,7 +207,7 @@ static enum err update_use(struct working_set *set, const struct key *key, const
 			   const struct use *use)
 {
 	if (old->ms == use->ms && inode_equal(old->inode, use->inode) &&
-	    dot_compare(old->version, use->version) == 0)
+	    dot_compare(old->version, use->version) == 0 && old->is_unopened == use->is_unopened)
 		return ERR_OK;
 	if (old->ms / DAY_MS != use->ms / DAY_MS)
 		journal_use(set, key, use);
@@ -229,6 +235,11 @@ struct file { /* a file and what the rows say about it */
 	struct use use; /* the later of the two */
 };
 
+static bool is_open_use(const struct use *use)
+{
+	return use->ms && !use->is_unopened;
+}
+
 /* Read the rows of file->entry. */
 static void read_rows(struct working_set *set, struct file *file)
 {
@@ -237,6 +248,8 @@ static void read_rows(struct working_set *set, struct file *file)
 	for (size_t i = 0; i < ARRAY_LEN(file->keys); i++)
 		file->rows[i] = get_use(set, &file->keys[i]);
 	file->use = file->rows[file->rows[1].ms > file->rows[0].ms];
+	/* An editor's new file takes the name of one that was opened. */
+	file->use.is_unopened &= !is_open_use(&file->rows[0]) && !is_open_use(&file->rows[1]);
 }
 
 static enum err write_rows(struct working_set *set, const struct file *file)
@@ -401,11 +414,13 @@ bool working_set_needs_use(struct working_set *set, struct inode_id file)
 		return true;
 	if (view_find(set->view, file, &entry))
 		return false;
+	if (use.is_unopened)
+		return version_of(set, file).inc != 0;
 	if (use.ms)
 		use = last_open_in(set, entry.at);
 	else if (find_used_repository(set, entry.at, &key))
 		use = get_use(set, &key);
-	return !is_fresh(set, &use);
+	return !is_fresh(set, &use) || (use.is_unopened && version_of(set, file).inc);
 }
 
 /* Record an open in a directory, unless it seems to belong to a backup or a search. */
@@ -424,12 +439,14 @@ static enum err use_directory(struct working_set *set, struct inode_id dir)
 	return e ? e : update_use(set, &last, &old, &use);
 }
 
-static enum err use_repository(struct working_set *set, struct inode_id dir)
+static enum err use_repository(struct working_set *set, struct inode_id dir, bool is_creation)
 {
 	const struct key key = inode_key(ROW_REPOSITORY, dir);
-	const struct use old = get_use(set, &key), use = {.ms = set->config.step->wall_ms};
+	const struct use old = get_use(set, &key);
+	const struct use use = {.ms = set->config.step->wall_ms,
+				.is_unopened = is_creation && !is_open_use(&old)};
 
-	if (is_fresh(set, &old))
+	if (is_fresh(set, &old) && old.is_unopened == use.is_unopened)
 		return ERR_OK;
 	const enum err e = update_use(set, &key, &old, &use);
 
@@ -447,10 +464,14 @@ enum err working_set_use(struct working_set *set, struct inode_id id)
 	if (set->has_rows && !set->scan.len && set->scan_day != now / DAY_MS)
 		working_set_rescan(set);
 	set->scan_day = now / DAY_MS;
+	const bool is_creation = !version_of(set, id).inc;
+
 	if (gitdir_enclosing(set->view, file.entry.at, &repository) &&
 	    !gitdir_in_large_store(set->view, file.entry.at))
-		return use_repository(set, repository);
+		return use_repository(set, repository, is_creation);
 	read_rows(set, &file);
+	const bool is_unopened = is_creation && !is_open_use(&file.use);
+
 	/* A download that is pending must stay so: the program may be unable to read the file. */
 	if (file.use.ms)
 		(void)bytes_to_fetch(set, &file);
@@ -458,12 +479,13 @@ enum err working_set_use(struct working_set *set, struct inode_id id)
 		file.use = (struct use){.inode = id, .version = version_of(set, id)};
 	if (!is_fresh(set, &file.use))
 		file.use.ms = now;
+	file.use.is_unopened = is_unopened;
 	const enum err e = write_rows(set, &file);
 
 	if (e)
 		return e;
-	/* A file without a version is being created, which reads nothing in its directory. */
-	return version_of(set, id).inc ? use_directory(set, file.entry.at) : ERR_OK;
+	/* Creating a file reads nothing in its directory. */
+	return is_creation ? ERR_OK : use_directory(set, file.entry.at);
 }
 
 enum err working_set_replay_change(struct working_set *set, struct inode_id id, int64_t ms)
@@ -575,6 +597,19 @@ bool working_set_contains(struct working_set *set, struct inode_id id)
 		return false;
 	read_rows(set, &file);
 	return file.use.ms || find_used_repository(set, file.entry.at, &key);
+}
+
+bool working_set_was_opened(struct working_set *set, struct inode_id id)
+{
+	struct file file;
+	struct key key;
+
+	if (!set->has_rows || view_find(set->view, id, &file.entry))
+		return false;
+	read_rows(set, &file);
+	if (is_open_use(&file.use))
+		return true;
+	return find_used_repository(set, file.entry.at, &key) && !get_use(set, &key).is_unopened;
 }
 
 /* End the use in a row, if it has one. */

@@ -10,7 +10,7 @@
 
 #include "replica/retention/duty.h"
 
-/* The size of a use or an eviction, in a row and at the start of a J_USED entry. */
+/* The size of a use or an eviction, at the start of a row and of a J_USED entry. */
 constexpr size_t WORKING_SET_USE_BYTES = 40;
 
 struct working_set;
@@ -60,6 +60,10 @@ void working_set_stored(struct working_set *set, uint32_t bytes);
 
 /* Return true if the file was used recently, or is in a git repository that was. */
 bool working_set_contains(struct working_set *set, struct inode_id file);
+
+/* Do the same, but return false if the only use was to create the file, as a copy or an adoption
+ * does. */
+bool working_set_was_opened(struct working_set *set, struct inode_id file);
 
 /* Take the file out of the set until its next use.  A git repository leaves as a whole. */
 enum err working_set_remove(struct working_set *set, struct inode_id file,

@@ -60,8 +60,33 @@ def evicting_unused_files_leaves_the_others(make):
         lap.run("evict", path, "--unused")
         assert is_here(lap, "used") and is_here(lap, "pinned")
     assert not is_here(lap, "idle")
-    lap.run("evict", "docs", code=3)
-    assert not is_here(lap, "used")
+    assert "opened recently take 585 KiB. To free them too, run" in lap.run(
+        "evict", "docs", "--unused")
+    assert "1 file (292 KiB) is pinned" in lap.run("evict", "docs")
+    assert not is_here(lap, "used") and is_here(lap, "pinned")
+    lap.run("evict", lap.path("pinned"), code=3)
+
+
+@pytest.mark.slow(3)
+def adopting_or_copying_a_file_does_not_open_it(make):
+    lap, nas = make("lap"), make("nas")
+    names = "adopted", "viewed", "edited", ".git/objects/pack", "copied"
+    os.makedirs(lap.dir, exist_ok=True)
+    for name in names[:3]:
+        write(lap.path(name), os.urandom(SIZE))
+    lap.run("create", "docs", lap.dir, "--adopt", "--move")
+    os.makedirs(lap.path(".git/objects"))
+    for name in names[3:]:
+        write(lap.path(name), os.urandom(SIZE))
+    nas.run("join", lap.invite(), nas.dir, "--keep")
+    lap.run("keep", "docs", "none")
+    lap.run("wait", "docs", "--copies", "1")
+    read(lap.path("viewed"))
+    write(lap.path("edited.new"), read(lap.path("edited"))[::-1])
+    os.rename(lap.path("edited.new"), lap.path("edited"))
+    lap.run("wait", "docs", "--copies", "1")
+    lap.run("evict", "docs", "--unused")
+    assert [name for name in names if is_here(lap, name)] == ["viewed", "edited"]
 
 
 @pytest.mark.slow(5)
@@ -78,6 +103,9 @@ def storing_on_demand_offers_to_free_the_space(make):
         browser.wait_for("Freed 292 KiB", "dialog")
         look(browser, "freed")
         assert [is_here(lap, name) for name in ("idle", "used", "pinned")] == [False, True, True]
+        assert browser.answer("opened recently take 585 KiB", "Yes")[1] == "No"
+        browser.activate("Done")
+        assert [is_here(lap, name) for name in ("used", "pinned")] == [False, True]
 
         eventually(lambda: not nas.status()["keepers"])
         open_settings(browser, last)
@@ -88,6 +116,43 @@ def storing_on_demand_offers_to_free_the_space(make):
         assert browser.answer("last full copy")[1] == "No"
         browser.wait_for("nothing was changed", "dialog")
         assert nas.status()["keeps"]
+
+
+@pytest.mark.slow(5)
+def a_selection_is_pinned_on_a_full_copy_and_freed_later(make):
+    nas, lap = two_keepers(make)
+
+    def select(browser, *labels):
+        for label in "Select", *labels:
+            browser.activate(label)
+
+    with Server(lap) as server, Browser() as browser:
+        browser.resize(PHONE, 800)
+        browser.open(server.url)
+        browser.activate("Files")
+        select(browser, "twin", "used")
+        look(browser, "selection-to-pin")
+        browser.activate("Always Keep Here")
+        browser.wait_for("2 items: done", "#notice")
+        lap.run("keep", "docs", "none")
+        lap.run("wait", "docs", "--copies", "1")
+        lap.run("evict", "docs", "--unused")
+        assert [is_here(lap, name) for name in ("idle", "twin", "used")] == [False, True, True]
+        lap.run("fetch", lap.path("idle"))
+        nas.stop()
+        eventually(lambda: not lap.connected(), what="the disconnection")
+        browser.send("/refresh")
+        select(browser, "idle", "Free Space")
+        browser.wait_for("idle: not finished", "#notice .warning")
+        look(browser, "freed-later")
+        nas.start()
+        eventually(lambda: not is_here(lap, "idle"))
+        lap.run("fetch", lap.path("idle"))
+        browser.send("/refresh")
+        for label in "More actions", "Free Space":
+            browser.activate(label)
+        browser.wait_for(": done", "#notice .good")
+        assert [is_here(lap, name) for name in ("idle", "pinned")] == [False, True]
 
 
 @pytest.mark.slow(4)

@@ -58,7 +58,8 @@ static bool is_for_command(const struct node *n)
 
 static bool is_spared_as_used(struct node *n, struct inode_id file)
 {
-	return evict_cause(n->evict) == EVICT_UNUSED && working_set_contains(n->working_set, file);
+	return evict_cause(n->evict) == EVICT_UNUSED &&
+	       working_set_was_opened(n->working_set, file);
 }
 
 /* Return true if a file may have chunks here, and set *ret_version. */

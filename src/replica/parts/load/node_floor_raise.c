@@ -90,9 +90,9 @@ static enum err export_use(struct node *n, struct bytes key, struct bytes value)
 	struct wr body = {0};
 	size_t mark;
 
-	if (value.len != WORKING_SET_USE_BYTES) /* The row is no use, and is in no journal. */
+	if (value.len < WORKING_SET_USE_BYTES) /* The row is no use, and is in no journal. */
 		return ERR_OK;
-	wr_bytes(&body, value);
+	wr_raw(&body, value.at, WORKING_SET_USE_BYTES);
 	wr_raw(&body, key.at + 1, key.len - 1);
 	const enum err e = body.bad ? fail(ERR_NOMEM) : ERR_OK;
 
