@@ -13,7 +13,7 @@ from adopting import put
 from devices import eventually, pair, write
 from moments import mark
 from watching import Follower
-from webpage import Listener, hexed
+from webpage import Listener, Server, hexed
 
 pytestmark = pytest.mark.devices
 
@@ -175,9 +175,10 @@ def a_move_to_another_folder_is_no_deletion(make):
         assert "deleted" not in alerts()[0]
         with Follower(a, "events", "--json") as stream:
             assert not stream.wait("watching")["unresolved"]
-        with Listener(a) as gateway:
-            told = gateway.call("changes", path_hex=hexed("docs"), since_ms=0)["changes"][0]
-        assert (told["change"], told["files"]) == ("removed", 43) and "to" not in told
+        for server, destination in (Server, archive + "/done"), (Listener, None):
+            with server(a) as page:
+                told = page.call("changes", path_hex=hexed("docs"), since_ms=0)["changes"][0]
+            assert (told["files"], told.get("to")) == (43, destination)
         a.run("accept", "alpha", "docs")
 
         subprocess.check_call(["cp", "-a", a.path("lost"), archive])

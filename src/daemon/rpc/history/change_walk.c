@@ -441,25 +441,43 @@ static int64_t count_removed_files(struct search *s)
 	return oldest_ms;
 }
 
-/* Find the removed directories that were moved to another folder. */
-static void find_folder_moves(struct search *s, struct daemon *d, int64_t oldest_ms)
+/* Return an item's path as a walk of all folders has it.  A request may begin its path with the
+ * name of a mounted folder.  The caller frees the result. */
+static char *usual_path(const struct asked *a, const struct change_item *item)
 {
-	struct folder *second = loop_at(d->loop, 1);
+	struct folders_where where;
+	char *path;
+
+	if (!a->folder)
+		return strdup(item->path);
+	folders_where(a->d, a->folder, &where);
+	return asprintf(&path, "%s%s", where.dir[0] ? where.dir : a->folder->name,
+			item->path + (a->rest - a->path)) < 0
+		       ? NULL
+		       : path;
+}
+
+/* Find the removed directories that were moved to another folder. */
+static void find_folder_moves(struct search *s, const struct asked *a, int64_t oldest_ms)
+{
+	struct folder *second = loop_at(a->d->loop, 1);
 
 	if (!second)
 		return;
-	loop_put(d->loop, second);
-	struct folder_moves *moves = change_walk_find_moves(d, oldest_ms);
+	loop_put(a->d->loop, second);
+	struct folder_moves *moves = change_walk_find_moves(a->d, oldest_ms);
 
 	for (uint32_t i = 0; moves && i < s->list.count; i++) {
 		struct change_item *item = &s->list.items[i];
-		const struct folder_moves_query query = {item->path, item->author,
+		char *dir = item->files ? usual_path(a, item) : NULL;
+		const struct folder_moves_query query = {dir, item->author,
 							 item->event.time_ms - REMOVAL_MS,
 							 item->event.time_ms, 1};
-		char *destination = item->files ? folder_moves_find(moves, &query) : NULL;
+		char *destination = dir ? folder_moves_find(moves, &query) : NULL;
 
 		if (destination)
 			change_list_note_move(&s->list, item, destination);
+		free(dir);
 	}
 	folder_moves_free(moves);
 }
@@ -471,7 +489,7 @@ static void finish(struct search *s, struct asked *a)
 
 	/* The user of a gateway must not learn of other folders. */
 	if (oldest_ms != INT64_MAX && !field_flag(a->parameters, "protect_settings"))
-		find_folder_moves(s, a->d, oldest_ms);
+		find_folder_moves(s, a, oldest_ms);
 	if (!a->folder) /* The walk has seen both halves of each rename. */
 		return;
 	hosthistory_lock(s->host);
