@@ -207,7 +207,7 @@ static const struct command_option resolve_options[] = {
 };
 
 static const struct command_option changes_options[] = {
-	{"since", "TIME", "Start at this time, such as 2h or yesterday, instead of 24 hours ago"},
+	{"since", "TIME", "Start at this time, such as 2h or Monday, instead of 24 hours ago"},
 	{"device", "DEVICE", "List only the changes of this device"},
 	{0},
 };
