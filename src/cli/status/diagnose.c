@@ -18,6 +18,7 @@
 #include "cli/status/show_dates.h"
 #include "cli/status/show_doubled.h"
 #include "cli/status/show_dropped.h"
+#include "cli/status/show_guests.h"
 #include "cli/status/show_ignore.h"
 #include "cli/status/show_metered.h"
 #include "cli/status/show_offers.h"
@@ -996,6 +997,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		no_space_check_keepers(problems, folder, members);
 		show_ready_diagnose(problems, folder, members);
 	}
+	show_guests_diagnose(problems, folder, members);
 	causes_mark(problems);
 	if (absence_is_total(folder))
 		causes_withhold_last_resorts(problems);

@@ -10,7 +10,6 @@
 #include "cli/status/problem.h"
 #include "cli/status/safety.h"
 #include "cli/status/show_alerts.h"
-#include "cli/status/show_guests.h"
 #include "cli/status/show_ready.h"
 #include "os/field.h"
 
@@ -63,7 +62,6 @@ void summary_set_verdict(json_t *folder, json_t *take_problems)
 	const json_t *problem, *worst = NULL;
 	size_t i;
 
-	show_guests_diagnose(take_problems, folder, json_object_get(folder, "other_members"));
 	field_set(folder, "problems", json_incref(take_problems));
 	const struct readiness ready = show_ready_set_folder(folder, false);
 

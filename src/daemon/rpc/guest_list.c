@@ -142,6 +142,34 @@ json_t *guest_list_at(struct daemon *d, struct folder *f, const char *rest, bool
 	return shares;
 }
 
+static bool has_share(struct folder *original, const struct folder_id *id)
+{
+	auto_guests list = {};
+	bool is_found = false;
+
+	host_lock(original->host);
+	const enum err e = guests_load(host_node(original->host), &list);
+
+	host_unlock(original->host);
+	for (uint32_t i = 0; !e && i < list.count; i++)
+		is_found |= memcmp(&list.at[i].folder, id, sizeof(*id)) == 0;
+	return is_found;
+}
+
+bool guest_list_is_hidden(struct daemon *d, struct folder *f)
+{
+	struct folders_where where;
+	struct folder *other;
+	bool is_found = false;
+
+	folders_where(d, f, &where);
+	if (where.dir[0] || where.remembered[0])
+		return false;
+	for (uint32_t i = 0; (other = loop_at(d->loop, i)); loop_put(d->loop, other), i++)
+		is_found |= other != f && has_share(other, &f->id);
+	return is_found;
+}
+
 void guest_list_add_status(struct daemon *d, const json_t *folders)
 {
 	json_auto_t *all = guest_list_all(d);

@@ -13,6 +13,10 @@ json_t *guest_list_all(struct daemon *d);
  * has the remainder of the path as "inside".  with_below adds the shares below the path. */
 json_t *guest_list_at(struct daemon *d, struct folder *f, const char *rest, bool with_below);
 
+/* Return true for a guest's folder that the user has never mounted.  A command about all folders
+ * leaves it out, because the original has the same files. */
+bool guest_list_is_hidden(struct daemon *d, struct folder *f);
+
 /* Give each entry in the array "folders" of a status its "guests", or its "guest_of". */
 void guest_list_add_status(struct daemon *d, const json_t *folders);
 

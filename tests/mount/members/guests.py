@@ -58,6 +58,7 @@ def every_member_sees_the_guest_and_any_admin_stops_him(make):
     line = "shared with the guest fred until 2099-03-31"
     for device, ending in (ann, "; no delay"), (cat, ", through ann"):
         eventually(lambda: f"{device.path('acme')}: {line}{ending}" in device.run("status"))
+        assert line in device.run("why", device.path("acme", "brief"))
     assert "acme-shared" not in ann.run("status") and "thinkpad" not in members(cat, "docs")
     eventually(lambda: b"fred can read and change the files until 2099-03-31"
                in read(cat.path("acme", NOTICE)))
@@ -154,6 +155,24 @@ def a_lost_computer_ends_the_share_and_a_keeper_has_his_work(make):
     assert "guest_lost" not in problems_in(nas.json("status"))
     nas.run("mount", "acme-shared", his := nas.dir + "-his")
     eventually(lambda: read(his + "/last") == b"last")
+
+
+@pytest.mark.slow(3)
+def commands_about_all_folders_leave_the_guests_out(make):
+    ann, bob = team(make, bob="writer")
+    bob.run("keep", "docs", "all")
+    fred = guest(make, ann, "--for", "fred")
+    fred.run("pause")
+    write(fred.path("brief"), b"his")
+    write(ann.path("acme", "brief"), b"her brief")
+    eventually(lambda: len(ann.json("versions", "acme-shared/brief")["versions"]) == 2)
+    fred.run("resume")
+    eventually(lambda: ann.status()["conflicts"] and ann.status("acme-shared")["conflicts"])
+    assert "acme-shared" not in ann.run("conflicts")
+    fred.stop()
+    write(ann.path("acme", "new"), b"new")
+    eventually(lambda: ann.status("acme-shared")["files"] == 3)
+    ann.run("wait", "--copies", "1")
 
 
 def an_abandoned_code_leaves_no_folder(make):

@@ -24,6 +24,7 @@
 #include "daemon/rpc/contents/silence.h"
 #include "daemon/rpc/contents/spot.h"
 #include "daemon/rpc/databases.h"
+#include "daemon/rpc/guest_list.h"
 #include "daemon/rpc/health/guard.h"
 #include "daemon/rpc/health/health.h"
 #include "daemon/rpc/tell.h"
@@ -629,7 +630,8 @@ static enum exits wait_for_folders(struct wait *w)
 	if (a->folder)
 		x = wait_for_folder(w, a->folder);
 	for (uint32_t k = 0; !x && !a->folder && (f = loop_at(a->d->loop, k)); k++) {
-		x = wait_for_folder(w, f);
+		if (!guest_list_is_hidden(a->d, f)) /* A guest is often away. */
+			x = wait_for_folder(w, f);
 		loop_put(a->d->loop, f);
 	}
 	if (!x && w->lost.text[0])

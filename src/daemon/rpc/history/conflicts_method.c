@@ -8,6 +8,7 @@
 #include "daemon/rpc/history/conflicts_method.h"
 #include "codec/manifest.h"
 #include "daemon/rpc/conflict_count.h"
+#include "daemon/rpc/guest_list.h"
 #include "daemon/rpc/history/git_tips.h"
 #include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/method.h"
@@ -298,7 +299,7 @@ static enum exits on_conflicts(struct asked *a)
 	struct folder *f;
 
 	for (uint32_t i = 0; (f = loop_at(a->d->loop, i)); i++) {
-		if (a->folder && f != a->folder) {
+		if (a->folder ? f != a->folder : guest_list_is_hidden(a->d, f)) {
 			loop_put(a->d->loop, f);
 			continue;
 		}
