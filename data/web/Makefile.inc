@@ -35,6 +35,7 @@ WEB_FILES = \
 	data/web/formats.js \
 	data/web/help.js \
 	data/web/invitation.js \
+	data/web/guests.js \
 	data/web/invite.js \
 	data/web/limits.js \
 	data/web/local.js \

@@ -15,6 +15,9 @@ export const contactOf = (member) => member.last_contact_ms ?? member.last_seen_
 
 export const shortId = ({ device }) => device.slice(0, SHORT_ID);
 
+// A guest's folder is shown as its share, unless the user has mounted it.
+export const ownFolders = ({ folders }) => folders.filter((folder) => !folder.guest_of || folder.last_mount);
+
 // Return the folders in which this device can invite and remove others.
 export const administered = ({ folders }) =>
   folders.filter((folder) => folder.role === "admin" && !folder.bucket?.read_only);

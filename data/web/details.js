@@ -7,6 +7,7 @@ import { runBatch } from "./batch.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { bytes, count, number, time } from "./format.js";
+import { guestButton, guestRemarks, restoreWarning } from "./guests.js";
 import { omissionRemark } from "./local.js";
 import { baseName, childOf, isMounted } from "./paths.js";
 import { openPreview } from "./preview.js";
@@ -41,9 +42,11 @@ function summary(entry, path) {
         .map((tag) => tag && el("span", {}, tag))),
     entry.type === "file" && isMounted(path) && holders(path),
     el("div", { class: "buttons" }, entry.type === "dir" && zipButton(path), shareButton(path, entry.type),
+      entry.type === "dir" && guestButton(path),
       residencyButtons(entry, path), renameButton(path), moveButton([{ path }]), deleteButton([{ path, entry }])),
     entry.has_local && omissionRemark(path, "The size, the count of copies and the zip leave"),
     residencyRemark(entry, path),
+    guestRemarks(path),
   ];
 }
 
@@ -55,7 +58,7 @@ function versionRow(version, path) {
     label: ["Restore ", name(baseName(path.text))],
     effect: (version.unfinished ? "This version is unfinished: its program was still writing. " : "") +
       `The version of ${when} becomes the current one on every computer. ` +
-      "The version that it replaces stays in the history.",
+      `The version that it replaces stays in the history.${restoreWarning(path)}`,
     verb: "Restore",
   }, "put_back", { path_hex: path.hex, inode: version.inode, version: version.version });
   const action = offersRestore(path, version)
@@ -75,7 +78,7 @@ export function removedRow(entry, dir) {
     if ((await call("list_entry", { path_hex: path.hex })).entries) return openDetails(path);
     return confirmAct({
       label: ["Restore ", name(entry.name)],
-      effect: "It comes back on every computer, as it was when it was removed.",
+      effect: `It comes back on every computer, as it was when it was removed.${restoreWarning(path)}`,
       verb: "Restore",
     }, "put_back", { path_hex: path.hex });
   }
@@ -96,7 +99,8 @@ function restoreButton(label, dir, entries, introduction) {
   const items = entries.map((entry) => ({ path: childOf(dir, entry) }));
   const step = { verb: "Restore", operation: "put_back", parametersOf: ({ path }) => ({ path_hex: path.hex }) };
   return items.length > 0 && button(label, () => openDialog([label, " in ", name(baseName(dir.text)), "?"], () => [
-    el("p", {}, introduction, ` This brings back ${count(items.length, "removed item")} on every computer, and replaces nothing:`),
+    el("p", {}, introduction, restoreWarning(dir),
+      ` This brings back ${count(items.length, "removed item")} on every computer, and replaces nothing:`),
     el("pre", { class: "output", tabindex: 0 }, entries.map((entry) => entry.name).join("\n")),
     el("div", { class: "buttons end" },
       button("Cancel", closeDialog), button("Restore", () => runBatch(items, step), { class: "primary" })),

@@ -3,7 +3,7 @@
 
 import { errorsOf } from "./actions.js";
 import { call } from "./api.js";
-import { administered } from "./computers.js";
+import { administered, ownFolders } from "./computers.js";
 import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { invitationView } from "./invitation.js";
@@ -42,7 +42,7 @@ export const offeredTo = (overview, computer) => overview.folders.filter((folder
 
 // Make the button that offers further folders to a computer. That needs no code.
 export function offerButton(overview, computer) {
-  const folders = administered(overview)
+  const folders = administered({ folders: ownFolders(overview) })
     .filter((folder) => !isOffered(folder, computer) && !computer.members.some((member) => member.folder === folder.name))
     .map((folder) => folder.name);
   function open() {
@@ -62,8 +62,8 @@ export function offerButton(overview, computer) {
 
 // about is the folder that needs another computer, if there is one.
 export function openInvite(overview, about) {
-  const folders = administered(overview).map((folder) => folder.name);
-  const remarks = Object.fromEntries(administered(overview).map((folder) => [folder.name, LEFT_OUT[folder.for_own_computer]]));
+  const folders = administered({ folders: ownFolders(overview) }).map((folder) => folder.name);
+  const remarks = Object.fromEntries(administered({ folders: ownFolders(overview) }).map((folder) => [folder.name, LEFT_OUT[folder.for_own_computer]]));
   let kind, chosen, result;
   // Another person's computer gets several folders only with a click on each.
   const getsOwnFolders = () => kind === "own" || kind === "helper";

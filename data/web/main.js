@@ -3,6 +3,7 @@
 
 import { clearNotice } from "./actions.js";
 import { call, logOut, needsLogin, takeToken } from "./api.js";
+import { ownFolders } from "./computers.js";
 import { closeDialog, drawDialog } from "./dialog.js";
 import { el, patch } from "./dom.js";
 import { number } from "./format.js";
@@ -98,7 +99,7 @@ function navigation(overview, route) {
   const tabs = [...VIEWS].filter(([view, { under }]) => !under && (folders.length > 0 || view === "overview"));
   return el("div", { class: "top" },
     el("span", { class: "brand" }, "peerfs"),
-    el("nav", { "aria-label": "Views" }, tabs.map((one) => tab(folders, route, one))),
+    el("nav", { "aria-label": "Views" }, tabs.map((one) => tab(ownFolders({ folders }), route, one))),
     el("span", { class: "this-device muted" }, overview?.name && [icon("device"), name(overview.name)],
       el("a", { class: "help", href: link("help"), "aria-current": route.view === "help" && "page" }, "Help")));
 }
@@ -138,11 +139,11 @@ function body(overview, route) {
   if (route.view === "overview" || (!folders.length && route.view !== "help")) return overviewView({ overview });
   const view = VIEWS.get(route.view);
   if (!view.ofFolder || (route.view === "space" && !route.folder)) return renderView(view, { overview, route });
-  const named = folders.find((one) => one.name === route.folder), folder = named ?? folders[0];
+  const named = folders.find((one) => one.name === route.folder), folder = named ?? ownFolders(overview)[0];
   // After a folder is left, its buttons must not become those of another.
   if (route.folder && !named && !overview.files_only) return overviewView({ overview });
   const context = { overview, folder, route: { ...route, folder: folder.name } };
-  return [folderChoice(folders, context.route), renderView(view, context)];
+  return [folderChoice(ownFolders(overview), context.route), renderView(view, context)];
 }
 
 // This icon is needed when the server has stopped, so the page keeps a copy.

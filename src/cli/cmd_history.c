@@ -11,6 +11,7 @@
 #include "cli/history/personal_restore.h"
 #include "cli/history/purge.h"
 #include "cli/history/undo.h"
+#include "cli/members/share/guest_command.h"
 #include "cli/status/show.h"
 #include "cli/term/confirm.h"
 #include "os/field.h"
@@ -151,6 +152,9 @@ static enum exits run_restore(const struct call *call)
 				   "--id cannot be combined with --at, --to or --unreadable");
 	if (id && call->count > 1)
 		return client_fail(EXIT_USAGE, "--id names one version, so it takes only one PATH");
+	for (int i = 0; i < (to ? 1 : call->count); i++)
+		if (!guest_command_confirm_restore(to ? to : call->args[i]))
+			return client_fail(EXIT_FAILED, "cancelled; nothing was restored");
 	if (id)
 		return undo_restore_version(call->args[0], id);
 	if (command_flag(call, "unreadable") && (at || to))

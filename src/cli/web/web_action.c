@@ -81,12 +81,16 @@ static const struct action dialogs[] = {
 	{"start_daemon", {"daemon", "start", "--"}, NULL},
 	{"invite", {"invite", "--print", "--role=$role", "--", "$folder..."}, NULL},
 	{"offer", {"invite", "--to=id/$device", "--", "$folder..."}, NULL},
+	{"invite_guest",
+	 {"invite", "--print", "--for=$person", "?--until=$date", "--role=$role", "--", "$path"},
+	 NULL},
+	{"promote", {"invite", "--to=$person", "--with-history", "--", "$folder"}, NULL},
 	{"pair", {"invite", "?--own", "?--role=$role", "--", "$folder..."}, NULL},
 	{"keep", {"keep", "--", "$path", "$what"}, NULL},
 	{"evict_unused", {"evict", "--unused", "--", "$path"}, NULL},
 	{"share_local", {"ignore", "apply", "--", "$path"}, NULL},
 	{"revoke", {"revoke", "--", "$device", "?$folder"}, NULL},
-	{"retire", {"retire", "--", "$device"}, NULL},
+	{"retire", {"retire", "--", "$device", "?$folder"}, NULL},
 	{"leave", {"leave", "?--keep-files", "?--force", "--", "$folder"}, NULL},
 };
 

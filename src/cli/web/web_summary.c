@@ -12,6 +12,7 @@
 #include "cli/web/web_summary.h"
 #include "cli/status/problem.h"
 #include "cli/status/show_alerts.h"
+#include "cli/status/show_guests.h"
 #include "cli/status/summary.h"
 #include "os/field.h"
 
@@ -27,6 +28,8 @@ static bool has_files_to_lose(const json_t *folder)
 	if (field_is(folder, "role", "helper")) /* It cannot count copies. */
 		return false;
 	if (field_is(folder, "role", "none"))
+		return false;
+	if (show_guests_is_hidden(folder)) /* The original has the files. */
 		return false;
 	return field_number(folder, "files") > 0;
 }

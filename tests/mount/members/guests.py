@@ -10,8 +10,9 @@ from devices import eventually, helper, read, write
 from findings import await_problem, problems_in
 from papers import make_own, members, owners
 from shifts import boot, set_clock
+from terminal import Terminal
 
-USAGE = 2
+FAILED, USAGE = 1, 2
 NOTICE = "SHARED-WITH-GUESTS.txt"
 
 
@@ -168,11 +169,28 @@ def commands_about_all_folders_leave_the_guests_out(make):
     eventually(lambda: len(ann.json("versions", "acme-shared/brief")["versions"]) == 2)
     fred.run("resume")
     eventually(lambda: ann.status()["conflicts"] and ann.status("acme-shared")["conflicts"])
-    assert "acme-shared" not in ann.run("conflicts")
+    assert "acme-shared" not in ann.run("conflicts") + ann.run("changes")
     fred.stop()
     write(ann.path("acme", "new"), b"new")
     eventually(lambda: ann.status("acme-shared")["files"] == 3)
     ann.run("wait", "--copies", "1")
+
+
+def a_restore_names_the_guest_first(make):
+    ann, = team(make)
+    for name in "acme/price", "other":
+        write(ann.path(name), b"old")
+        ann.run("versions", ann.path(name))
+        os.remove(ann.path(name))
+    ann.run("invite", ann.path("acme"), "--guest", "--print", "--for", "fred")
+    ann.run("restore", ann.path("other"))
+    assert "fred" not in ann.error
+    for path in ann.path("acme", "price"), ann.dir:
+        said = Terminal(ann, "restore", path).expect("Restore anyway? [y/N]").type("\n")
+        assert "the guest fred gets the files" in said.finish(FAILED)
+    assert os.listdir(ann.path("acme")) == ["brief"]
+    ann.run("restore", ann.path("acme", "price"))
+    assert "the guest fred" in ann.error and read(ann.path("acme", "price")) == b"old"
 
 
 def an_abandoned_code_leaves_no_folder(make):

@@ -17,6 +17,7 @@
 #include "base/treewalk.h"
 #include "codec/hlc.h"
 #include "daemon/rpc/candidates.h"
+#include "daemon/rpc/guest_list.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/person_devices.h"
 #include "daemon/rpc/tell.h"
@@ -359,7 +360,7 @@ static enum exits walk_all_folders(struct search *s, struct daemon *d, struct fo
 		folders_where(d, f, &where);
 		const char *root = where.dir[0] ? where.dir : f->name;
 
-		if (tell_has_tree(d, f)) {
+		if (tell_has_tree(d, f) && !guest_list_is_hidden(d, f)) {
 			any = true;
 			x = walk_folder(s, f, root, root + strlen(root), say);
 		}
@@ -410,7 +411,7 @@ struct folder_moves *change_walk_find_moves(struct daemon *d, int64_t since_ms)
 
 	for (uint32_t i = 0; moves && (f = loop_at(d->loop, i)); loop_put(d->loop, f), i++) {
 		struct change_list list = {};
-		const bool is_complete = tell_has_tree(d, f) &&
+		const bool is_complete = tell_has_tree(d, f) && !guest_list_is_hidden(d, f) &&
 					 list_folder(d, f, &request, NULL, &list) &&
 					 !list.is_truncated;
 
