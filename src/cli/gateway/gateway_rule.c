@@ -5,7 +5,7 @@
 #include "replica/members/access_date.h"
 
 #define EACH_MEMBER(m, roster)                                                                     \
-	for (const struct gateway_member *m = (roster)->members;                                   \
+	for (const struct gateway_member *(m) = (roster)->members;                                 \
 	     (m) < (roster)->members + (roster)->count; (m)++)
 
 static constexpr int64_t FOR_EVER = INT64_MAX;

@@ -120,6 +120,7 @@ def a_login_follows_its_person(make):
     nas.run("web", "login", "eve", code=REFUSED)
     nas.run("until", "new", "never")
     assert eve.folders() == WRITES
+    eventually(lambda: nas.connected() == 1 and new.connected() == 1)
     new.run("leave", "docs", "--force")
     eventually(lambda: eve.folders() is None)
     join(make, nas, "namesake", "--for", "eve")

@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: MIT
 """The gateway of "peerfs web on": its life beside the daemon, its certificate and its address."""
 
+import fcntl
 import hashlib
 import os
 import signal
 import socket
 import ssl
 import stat
+import struct
 
-from devices import eventually, free_port, helper, read, write
+from devices import eventually, free_port, helper, write
 from network import Machine, switch
 from terminal import Terminal
 from webpage import PASSWORD, Gateway, Listener, certificate, request
@@ -34,9 +36,12 @@ def problems(device):
 @helper
 def gateway_process(device):
     """Return the process that holds the gateway's lock."""
-    inode = os.stat(f"{device.home}/data/web/on/lock").st_ino
-    return next(int(line.split()[4]) for line in read("/proc/locks").decode().splitlines()
-                if f":{inode} " in line)
+    layout = struct.Struct("hhqqi4x")
+    with open(f"{device.home}/data/web/on/lock", "rb") as lock:
+        holder = fcntl.fcntl(lock, fcntl.F_GETLK, layout.pack(fcntl.F_WRLCK, 0, 0, 1, 0))
+    process = layout.unpack(holder)[-1]
+    assert process > 0
+    return process
 
 
 def it_lives_with_the_daemon_until_it_is_turned_off(make):

@@ -197,9 +197,10 @@ static const struct {
 static void test_login(void **)
 {
 	for (size_t i = 0; i < ARRAY_LEN(logins); i++) {
-		auto_free struct gateway_roster *roster = roster_of(logins[i].members);
+		struct gateway_roster *roster = roster_of(logins[i].members);
 		const struct gateway_decision d = gateway_rule_login(roster, *logins[i].holder);
 
+		free(roster);
 		if (d.verdict != logins[i].verdict || d.role != logins[i].role)
 			fail_msg("row %zu gives %d and the role %d", i, d.verdict, d.role);
 	}

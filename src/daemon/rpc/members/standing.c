@@ -53,45 +53,22 @@ static const char *kind_of(const struct people *people, const struct member_reco
 }
 
 /* Returns false without memory. */
-static bool add_removal(json_t *member, const char *id, const char *kind, int64_t time_ms)
-{
-	return json_array_append_new(json_object_get(member, "removals"),
-				     json_pack("{s:s, s:s, s:I}", "id", id, "kind", kind, "time_ms",
-					       (json_int_t)time_ms)) == 0;
-}
-
-static int64_t find_last_recovery_ms(const struct roster *roster)
-{
-	const struct member_record *record;
-	int64_t time_ms = 0;
-	struct hash hash;
-
-	for (uint32_t cursor = 0; (record = roster_next_said(roster, &cursor, &hash));)
-		if (record->kind == MEMBER_RECOVER)
-			time_ms = record->wall_ms;
-	return time_ms;
-}
-
 static bool add_removals(struct node *n, json_t *members)
 {
 	const struct roster *roster = node_people_roster(n);
 	const struct member_record *record;
-	const char *device;
-	json_t *member;
 	struct hash hash;
 
 	for (uint32_t cursor = 0; (record = roster_departures_next(roster, &cursor, &hash));) {
-		member = json_object_get(members, hex_of(record->subject.b).text);
-		if (member && !add_removal(member, hex_of(hash.b).text,
-					   kind_of(node_people_get(n), record), record->wall_ms))
-			return false;
-	}
-	/* A recovery removes devices without a record for each. */
-	json_object_foreach(members, device, member)
-	{
-		if (field_is(member, "role", "none") &&
-		    !json_array_size(json_object_get(member, "removals")) &&
-		    !add_removal(member, device, "revoked", find_last_recovery_ms(roster)))
+		const json_t *member = json_object_get(members, hex_of(record->subject.b).text);
+
+		if (!member) /* a recovery key */
+			continue;
+		json_t *removal = json_pack("{s:s, s:s, s:I}", "id", hex_of(hash.b).text, "kind",
+					    kind_of(node_people_get(n), record), "time_ms",
+					    (json_int_t)record->wall_ms);
+
+		if (json_array_append_new(json_object_get(member, "removals"), removal) < 0)
 			return false;
 	}
 	return true;
