@@ -10,6 +10,7 @@
 #include "cli/adopt/adopt_originals.h"
 #include "cli/adopt/adoption.h"
 #include "cli/client/setup_record.h"
+#include "cli/gateway/gateway_status.h"
 #include "cli/status/absence.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/show_alerts.h"
@@ -92,6 +93,9 @@ void check_folder_diagnose(struct check *c, enum problem_topic topic)
 	if (topic == TOPIC_MOUNT && !field_text(c->folder, "last_mount")[0])
 		field_set(c->folder, "unfinished_setup", setup_record_load(c->folder));
 	diagnose_folder(c->folder, json_object_get(c->folder, "other_members"));
+	json_auto_t *alone = json_pack("[O]", c->folder);
+
+	gateway_status_diagnose(alone);
 	json_array_foreach(json_object_get(c->folder, "problems"), i, problem)
 	{
 		const enum problem_kind kind = problem_kind_of(problem);

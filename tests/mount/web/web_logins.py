@@ -9,7 +9,7 @@ import pathlib
 import pytest
 
 from devices import eventually, helper, read, write
-from findings import problems_in
+from findings import expect_problem, problems_in
 from released import Released
 from terminal import Terminal
 from webpage import PASSWORD, Gateway, Listener, hexed
@@ -166,7 +166,7 @@ def another_admin_revokes_while_the_gateway_is_off(make):
     assert gateway.folders() is None and gateway.log_in(PASSWORD) == 403
     assert b"failed: the password has ended" in read(nas.log)
     assert not gateway.redeem(unused) and bob.folders() == READS
-    ended = problems(nas)["password_ended"]
+    ended = expect_problem(nas, "password_ended", notifications=False)
     assert "laptop was revoked" in ended["text"]
     assert [one["person"] for one in nas.json("web", "login", "--list")["logins"]] == ["bob"]
     renew_password(gateway)
