@@ -197,11 +197,11 @@ static enum exits choose_name(const struct guest_invitation *invitation,
 static char *find_store_place(const struct guest_invitation *invitation, const char *name)
 {
 	const char *store = field_text(invitation->original, "store"), *slash = strrchr(store, '/');
-	auto_free char *parent = slash ? strndup(store, (size_t)(slash - store)) : nullptr;
-	char *place = nullptr;
+	char parent[PATHS_MAX], *place = nullptr;
 
-	if (!parent || disk_shares_space(store, paths.data))
+	if (!slash || disk_shares_space(store, paths.data))
 		return nullptr;
+	(void)snprintf(parent, sizeof(parent), "%.*s", (int)(slash - store), store);
 	if (!disk_shares_space(store, parent) || access(parent, W_OK | X_OK) < 0)
 		return nullptr;
 	return asprintf(&place, "%s/.peerfs-%s", parent, name) < 0 ? nullptr : place;
