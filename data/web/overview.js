@@ -2,10 +2,11 @@
 // The first screen: what needs attention, then one line for each folder and each computer.
 
 import {
-  administered, computerIcon, computerName, computersOf, copiesKeptBy, isReachableFromOutside, presenceOf,
+  administered, computerIcon, computerName, computersOf, copiesKeptBy, isReachableFromOutside, ownFolders, presenceOf,
 } from "./computers.js";
 import { el } from "./dom.js";
 import { count } from "./format.js";
+import { guestList } from "./guests.js";
 import { noteList, problemList } from "./problems.js";
 import { link } from "./route.js";
 import { button, icon, labelled, muted, name, problem } from "./widgets.js";
@@ -106,7 +107,8 @@ export function overviewView({ overview }) {
     section("folders", "Folders",
       [folders.length > 0 && el("a", { class: "quiet", href: link("space") }, "Space and transfers"),
         createButton(overview, "small"), joinButton(overview, "small")],
-      [unopened.map((folder) => folderLine(folder, false)), folders.map((folder) => folderLine(folder, true))]),
+      [unopened.map((folder) => folderLine(folder, false)), ownFolders(overview).map((folder) => folderLine(folder, true))]),
+    guestList(overview),
     overview.peers.length > 0 &&
       section("computers", "Computers", addComputerButton(overview, isAlone ? "small primary" : "small"), computerLines(overview),
         isAlone ? "Add a second computer, so that your files survive the loss of this one." : reach || undefined),

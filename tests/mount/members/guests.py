@@ -11,6 +11,8 @@ from findings import await_problem, problems_in
 from papers import make_own, members, owners
 from shifts import boot, set_clock
 from terminal import Terminal
+from web_layout import look
+from webpage import Browser, Server
 
 FAILED, USAGE = 1, 2
 NOTICE = "SHARED-WITH-GUESTS.txt"
@@ -219,3 +221,34 @@ def one_command_makes_a_guest_a_member(make):
     ann.run("retire", "fred", "docs-shared")
     assert folders(ann) == ["docs"] and fred.status()["role"] == "writer"
     assert len(fred.json("versions", fred.dir + "-full/acme/brief")["versions"]) == 2
+
+
+@pytest.mark.slow(3)
+def the_page_invites_a_guest_to_a_directory_and_ends_the_share(make):
+    ann, = team(make)
+    with Server(ann) as server, Browser() as browser:
+        browser.open(server.url)
+        browser.activate("Files")
+        browser.activate("Details of acme")
+        browser.activate("Invite a guest")
+        browser.wait_for("The guest's name", "dialog")
+        browser.run("document.querySelector('[name=person]').value = 'fred';"
+                    "document.querySelector('[name=date]').value = '2099-03-31'")
+        look(browser, "guest-form")
+        browser.activate("Continue")
+        browser.wait_for("Nothing crosses while this computer is off", "dialog")
+        browser.answer("Invite a guest?", "Yes")
+        browser.wait_for("paste this", "dialog")
+        fred = make("thinkpad")
+        fred.join(browser.texts("dialog code")[0])
+        eventually(lambda: read(fred.path("brief")) == b"brief")
+        browser.run("document.querySelector('dialog').close()")
+        browser.activate("Overview")
+        browser.wait_for("Shared with the guest fred until 2099-03-31", ".guests")
+        assert "acme-shared" not in " ".join(browser.texts(".folders"))
+        look(browser, "guests")
+        browser.activate("End the work: fred")
+        browser.activate("End it")
+        browser.wait_for("was removed", "dialog")
+        assert not browser.complaints()
+    assert folders(ann) == ["docs"]
