@@ -95,7 +95,7 @@ export function query(name, parameters = {}, { once, everyMs, lastsMs, stamp, is
   const entry = entries.get(key);
   Object.assign(entry, { used: true, stamp: stamp ?? entry.stamp });
   if (entry.answered && entry.answered.stamp !== entry.stamp && !isFinal?.(entry.value)) {
-    loadAfter(entry, entry.answered.nextAt - performance.now());
+    loadAfter(entry, entry.everyMs ? 0 : entry.answered.nextAt - performance.now());
     entry.answered = undefined;
   }
   return entry.value;

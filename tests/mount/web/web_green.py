@@ -62,6 +62,31 @@ def every_green_mark_expires(make):
         await_green(browser)
 
 
+# Each quick answer seems to take 5 seconds, and the first one asks for a survey.
+SLOW_ANSWERS = """
+    const send = window.fetch, now = performance.now.bind(performance), wait = window.setTimeout;
+    let lead = 0;
+    window.pauses = [];
+    performance.now = () => now() + lead;
+    window.setTimeout = (run, ms) => { window.pauses.push(ms ?? 0); return wait(run, ms); };
+    window.fetch = async (path, options) => {
+        const reply = await send(path, options);
+        if (options?.body?.includes("first_paint")) lead += 5000;
+        return reply;
+    };"""
+
+
+@pytest.mark.slow(3)
+def a_slow_answer_does_not_delay_the_next_request(make):
+    a = make("alpha")
+    a.create()
+    with Server(a) as server, Browser() as browser:
+        browser.devtools("Page.addScriptToEvaluateOnNewDocument", source=SLOW_ANSWERS)
+        browser.open(server.url)
+        browser.until("window.pauses.filter((ms) => ms === 700).length >= 4")
+        assert max(browser.run("return window.pauses")) == 700
+
+
 @pytest.mark.racing
 def the_next_answer_after_a_save_is_not_green(make):
     a, b = safe_pair(make)

@@ -12,7 +12,7 @@ from devices import eventually, helper, mounted, pair, read, write
 from papers import create, name_of, owners
 from setting_up import recovery_words
 from web_layout import PHONE, close, look, shows
-from webpage import ENTER, Browser, Server
+from webpage import ENTER, Browser, Server, hexed
 
 PIXEL = base64.b64decode("iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mP8z8BQDwAE"
                          "hQGAhKmMIQAAAABJRU5ErkJggg==")
@@ -119,7 +119,7 @@ def a_folder_gets_its_own_owner_key(make):
 
 
 @pytest.mark.slow(8)
-def a_lost_mount_has_a_button(make):
+def a_failed_leave_keeps_the_mount_and_a_lost_mount_has_a_button(make):
     a = make("alpha")
     a.create()
     create(a, "other")
@@ -127,7 +127,10 @@ def a_lost_mount_has_a_button(make):
     with Server(a) as server, Browser() as browser:
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as container:
             assert container.stdout.readline() == b"up\n"
-            visit(browser, server)
+            visit(browser, server, "docs", "Settings", "Leave the folder", "Leave")
+            browser.wait_for("in use in the container", "dialog")
+            assert mounted(a.dir)
+            close(browser)
             a.run("umount", "docs", "--lazy")
             browser.activate("Overview")
             browser.wait_for("not mounted", ".folders")
@@ -176,3 +179,65 @@ def messages_use_the_words_of_the_page(make):
         browser.wait_for("Done", "dialog")
         look(browser, "kept")
         assert a.dir not in browser.texts("dialog[open]")[0]
+
+
+SHOW_JOB = """return import("/questions.js").then(({ openJob }) =>
+    openJob("Recover a folder", { job: 1, result: arguments[0] }))"""
+ADVICE = "nas has not received the list of members. If it is on, run this command again."
+
+
+@pytest.mark.slow(6)
+def dialogs_keep_their_advice_focus_and_invitation(make):
+    a = make("alpha")
+    a.create()
+    with Server(a) as server, Browser() as browser:
+        server.call("invite", questions=True, title="Add a computer", folder=[hexed("docs")],
+                    role=hexed("reader"))
+        visit(browser, server, "Continue")  # as after a reload
+        browser.answer("Show the recovery paper now?", "No")
+        browser.until("$('dialog svg.qr') || $('dialog .question .primary')?.click()")
+        browser.wait_for("within 24 hours", "dialog")
+        assert browser.texts("dialog svg.qr")
+        look(browser, "invitation-after-reload")
+        close(browser)
+
+        browser.run(SHOW_JOB, {"question": {"number": 1, "text": "Keep nas?"}})
+        browser.until("document.activeElement.matches('dialog .question .summary')")
+        browser.run(SHOW_JOB, {"exit": 0, "earlier": [{"text": ADVICE, "warning": True},
+                                                      {"text": "revoked lap"}]})
+        browser.wait_for("has not received the list", "dialog .earlier")
+        assert "revoked" not in browser.texts("dialog[open]")[0]
+
+
+@pytest.mark.slow(4)
+def search_results_are_sorted_across_pages(make):
+    a = make("alpha")
+    a.create()
+    for number in range(120):
+        write(a.path(f"match {number}"), b"")
+    with Server(a) as server, Browser() as browser:
+        visit(browser, server, "Files")
+        browser.fill("[type=search]", "match")
+        browser.until("location.hash.endsWith('search=match') && !$('main .loading')")
+        browser.activate("Next")
+        shows(browser, ".files .opener", [f"match {number}" for number in range(100, 120)])
+
+
+def a_finished_job_has_the_output_from_before_its_questions(make):
+    a = make("alpha")
+    a.create()
+    write(a.path(".peerfsignore"), b"secret\n")
+    write(a.path("secret"), b"text")
+    write(a.path(".peerfsignore"), b"")
+    with Server(a) as server:
+        job = server.call("share_local", questions=True, title="Share", path=hexed(a.dir))["job"]
+        state = {}
+
+        def poll(key, **request):
+            state.update(server.call("job", job=job, **request))
+            return key in state
+
+        eventually(lambda: poll("question"))
+        asked = state["output"]
+        eventually(lambda: poll("exit", question=state["question"]["number"], answer=True))
+    assert "secret" in str(asked) and state["earlier"] == asked

@@ -20,6 +20,7 @@
 #include "cli/members/leave/leave_ignored.h"
 #include "cli/members/store_place.h"
 #include "cli/mounts/mounting.h"
+#include "cli/mounts/volume.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/show.h"
 #include "cli/status/show_personal.h"
@@ -54,6 +55,11 @@ static enum exits unmount(const char *folder, bool lazy)
 	if (x)
 		return x;
 	(void)json_unpack(answer, "{s:s}", "mount", &dir);
+	/* The daemon could not close a folder that a container still has. */
+	if (dir[0] && !lazy && volume_check(dir)) {
+		json_decref(answer);
+		return EXIT_FAILED;
+	}
 	const enum err e = dir[0] ? mount_detach(dir, lazy, why, sizeof(why)) : ERR_OK;
 
 	if (e == ERR_INVAL && !lazy) /* It is unmounted, but the kernel has not told the daemon. */
@@ -253,7 +259,7 @@ static enum exits leave_and_delete(const struct departure *d)
 		x = unmount(folder, d->force);
 	if (!x)
 		x = leave(d, &answer);
-	if (x == EXIT_LAST_COPY || x == EXIT_REFUSED)
+	if (x && !store_missing)
 		restore_mount(folder);
 	if (x)
 		return x;

@@ -162,14 +162,11 @@ static json_t *describe(struct asked *a, const json_t *found)
 	return entries;
 }
 
-enum exits local_entries_list(struct asked *a)
+static enum exits list(struct asked *a, struct listing *l)
 {
 	const char *words = method_text(a, "words"), *after = method_path(a, "after");
-	auto_free struct listing *l = calloc(1, sizeof(*l));
 	json_auto_t *found = json_array();
 
-	if (!l)
-		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
 	if (words && strlen(words) >= PATHS_MAX)
 		return method_lacks(a, "words");
 	l->dir = a->rest;
@@ -194,6 +191,18 @@ enum exits local_entries_list(struct asked *a)
 	else
 		field_set_number(a->result, "skip", l->skip + json_array_size(found));
 	return EXIT_DONE;
+}
+
+enum exits local_entries_list(struct asked *a)
+{
+	struct listing *l = calloc(1, sizeof(*l));
+
+	if (!l)
+		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
+	const enum exits x = list(a, l);
+
+	free(l);
+	return x;
 }
 
 /* ---- listings of the shared tree ---- */

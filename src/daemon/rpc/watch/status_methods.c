@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
 /* status_methods.c - the control methods that report the state of the folders */
-#include "base/cleanup.h"
 #include "base/hash.h"
 #include "daemon/rpc/contents/resident.h"
 #include "daemon/rpc/method.h"
@@ -41,7 +40,7 @@ static uint64_t stamp_folder(struct daemon *d, struct folder *f, struct node_mem
 
 static enum exits answer_stamps(struct asked *a)
 {
-	auto_free struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
+	struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
 	struct folder *f;
 
 	if (!members)
@@ -52,6 +51,7 @@ static enum exits answer_stamps(struct asked *a)
 		field_set_number(stamps, f->name, stamp_folder(a->d, f, members) & INT64_MAX);
 		loop_put(a->d->loop, f);
 	}
+	free(members);
 	a->result = json_pack("{s:o}", "stamps", stamps);
 	return EXIT_DONE;
 }
