@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from devices import eventually, helper, same, write
+from devices import eventually, helper, read, same, write
 from findings import expect_problem, problems_in
 from notifications import Desktop
 from papers import create
@@ -137,6 +137,31 @@ def a_side_from_a_gateway_alerts_the_admins(make):
     same(*devices)
     assert alerts(ann) == ["1 conflict needs to be resolved",
                            "1 conflict between the edits of bob and cat"]
+
+
+@pytest.mark.slow(4)
+def a_side_from_a_guest_alerts_the_admins(make):
+    ann, pad, desk, mac = devices = team(make, pad="bob", desk="cat", mac="dan")
+    ann.run("role", "pad", "admin")
+    os.mkdir(ann.path("acme"))
+    for name in "brief", "logo":
+        write(ann.path("acme", name), b"first")
+    fred = make("thinkpad")
+    invitation = ann.run("invite", ann.path("acme"), "--guest", "--print", "--for", "fred").strip()
+    fred.run("join", invitation, fred.dir, "--keep", "--name", "docs")
+    eventually(lambda: read(fred.path("brief")) == read(fred.path("logo")) == b"first")
+    same(*devices)
+    fred.go_offline()
+    write(fred.path("brief"), b"fred")
+    for name in "brief", "logo":
+        write(desk.path("acme", name), b"cat")
+    eventually(lambda: ann.json("versions", "acme-shared/logo")["versions"][0]["size"] == 3)
+    write(fred.path("logo"), b"fred")  # The later edit keeps the name in his folder.
+    fred.run("resume")
+    note = "2 conflicts between the edits of cat and fred (through ann)"
+    eventually(lambda: alerts(mac) == [note])
+    for device in ann, pad, desk:
+        eventually(lambda: alerts(device) == ["2 conflicts need to be resolved"])
 
 
 def a_team_is_told_what_it_did(make):

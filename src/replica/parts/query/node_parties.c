@@ -8,6 +8,7 @@
  * I1  In doubt, a device is alerted.
  */
 #include "replica/parts/query/node_parties.h"
+#include "codec/manifest.h"
 #include "replica/content/protection.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_dates.h"
@@ -165,6 +166,28 @@ static void add_version(struct search *s, const struct past_version *version)
 	add_author(s, version->dot.inc, party);
 }
 
+/*
+ * A conflict that arises in a guest's folder arrives with both sides under his name.  If his side
+ * has kept the name, the copy repeats a version that a member has written there.  Add that member.
+ */
+static void add_displaced(struct search *s, const struct past_conflict *c)
+{
+	const struct past_dir dir = {1, {c->other.at}};
+	const struct bytes name = {c->other.name, c->other.name_len};
+	struct past_versions versions = {};
+
+	assert(s->found->count == 1);
+	if (c->other.kind && c->mine.content_len &&
+	    past_shown_versions(s->n->view, &dir, name, &versions))
+		past_versions_fini(&versions);
+	for (uint32_t k = 1; k < versions.count && s->found->count == 1; k++)
+		if (manifest_size(past_bytes(&versions.at[k])) ==
+		    manifest_size(past_bytes(&c->mine)))
+			add_version(s, &versions.at[k]);
+	past_versions_fini(&versions);
+	s->lacks_author |= s->found->count == 1;
+}
+
 /* Add the authors of an entry's version, of the version that contends with it, and of a removal. */
 static void add_versions(struct search *s, const struct conflict *conflict)
 {
@@ -178,6 +201,8 @@ static void add_versions(struct search *s, const struct conflict *conflict)
 	add_version(s, &c.theirs);
 	s->sides += c.mine.content_len > 0;
 	s->sides += c.theirs.content_len > 0;
+	if (s->sides == 2 && s->found->count == 1 && s->found->at[0].is_via)
+		add_displaced(s, &c);
 	if (c.removed.t)
 		add_side(s, c.removed.inc);
 	/* Such an entry may have been renamed, or have no version yet. */
