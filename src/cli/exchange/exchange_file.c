@@ -28,10 +28,11 @@ enum err exchange_file_load(struct exchange_log *log, struct exchange_base *base
 	log->size = exchange_base_load(base, (struct bytes){(const uint8_t *)file, len});
 	if (log->size < len && ftruncate(fd, (off_t)log->size) < 0)
 		return fail(fdio_errno(errno));
+	log->fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+	if (log->fd < 0)
+		return fail(fdio_errno(errno));
 	exchange_base_dump(base, &compact);
 	log->compact_size = compact.len;
-	log->fd = fd;
-	fd = -1;
 	return ERR_OK;
 }
 

@@ -63,7 +63,8 @@ static struct exchange_pending get_pending(const struct exchange_queue *q, struc
 
 	if (map_get(q->pending, path, &value))
 		return exchange_queue_pending(value);
-	return (struct exchange_pending){.since_usec = now_usec, .due_usec = now_usec};
+	return (struct exchange_pending){.since_usec = q->cause_usec ? q->cause_usec : now_usec,
+					 .due_usec = now_usec};
 }
 
 static void put_pending(struct exchange_queue *q, struct bytes path,
@@ -326,6 +327,22 @@ static bool execute(struct exchange_queue *q, struct exchange_action *a, char wh
 	return true;
 }
 
+/* The next change of the path must settle again, or a busy file would be copied without end. */
+static void note_success(struct exchange_queue *q, const struct exchange_action *a,
+			 uint64_t began_usec)
+{
+	const struct exchange_pending old = get_pending(q, a->path, began_usec);
+	const bool has_sequel = a->verb != EXCHANGE_CREATE && a->verb != EXCHANGE_REPLACE &&
+				a->verb != EXCHANGE_SET;
+
+	put_pending(
+		q, a->path,
+		&(struct exchange_pending){.since_usec = has_sequel ? old.since_usec : began_usec,
+					   .due_usec = old.due_usec});
+	if (a->verb == EXCHANGE_CLASH)
+		q->cause_usec = old.since_usec;
+}
+
 /* Take one action for a path.  Returns false if the exchange must pause. */
 static bool take_action(struct exchange_queue *q, struct bytes path, struct exchange_action *a)
 {
@@ -349,7 +366,12 @@ static bool take_action(struct exchange_queue *q, struct bytes path, struct exch
 	}
 	if (!execute(q, a, why))
 		postpone(q, path, a->to, why, began);
-	return q->ops.refresh(q->ops.arg);
+	else if (a->path.len == path.len)
+		note_success(q, a, began);
+	const bool may_go_on = q->ops.refresh(q->ops.arg);
+
+	q->cause_usec = 0;
+	return may_go_on;
 }
 
 /* ---- sweeps ---- */

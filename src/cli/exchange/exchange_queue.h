@@ -47,6 +47,7 @@ struct exchange_queue {
 	struct map *held[EXCHANGE_SIDES]; /* the topmost private paths -> enum exchange_privacy */
 	uint64_t held_changes; /* counts the changes of those maps */
 	uint64_t changed_usec; /* when either side last changed by itself */
+	uint64_t cause_usec; /* since when the clash has waited whose copy is being read, or 0 */
 	struct {
 		char **paths;
 		uint32_t count, capacity, next;

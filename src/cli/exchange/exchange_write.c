@@ -58,8 +58,7 @@ static json_t *copy_file(const struct job *j)
 		field_set_text(o, "via", j->guest);
 	field_set_flag(o, "replace", replaces);
 	field_set_number(o, "mode", a->source.mode);
-	a->source.mtime_ns -= a->source.mtime_ns % 1'000'000;
-	field_set_signed(o, "modified_ms", a->source.mtime_ns / 1'000'000);
+	field_set_signed(o, "mtime_ns", a->source.mtime_ns);
 	json_t *answer = exchange_daemon_copy(
 		j->to->daemon, (struct exchange_file){j->from->name, &a->source}, o, j->why);
 

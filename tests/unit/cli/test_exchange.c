@@ -32,6 +32,7 @@ static struct world {
 	uint64_t now_usec, seed;
 	struct rng rng;
 	bool has_faults, is_killed, dies_after_removal;
+	unsigned edits_to_come; /* she edits "busy" again during so many actions */
 	unsigned executed[EXCHANGE_CLASH + 1];
 } w;
 
@@ -326,6 +327,10 @@ static bool on_execute(void *, struct exchange_action *a, struct inode_id *ret_c
 	if (!apply(a, path, changed, ret_created))
 		return false;
 	w.executed[a->verb]++;
+	if (w.edits_to_come) {
+		w.edits_to_come--;
+		user_write(OURS, "busy", true);
+	}
 	w.is_killed = w.has_faults && !rng_below(&w.rng, 10);
 	w.is_killed |= w.dies_after_removal && a->verb == EXCHANGE_REMOVE;
 	return true;
@@ -414,9 +419,9 @@ static void end(void)
 /* Run commands that commas separate.  "she" or "he" comes first, and "." lets all changes cross. */
 static void run_script(const char *script)
 {
-	auto_free char *copy = strdup(script);
-	char *rest, who[8], verb[8], path[32], other[32];
+	char *rest, copy[128], who[8], verb[8], path[32], other[32];
 
+	assert_true(snprintf(copy, sizeof(copy), "%s", script) < (int)sizeof(copy));
 	for (const char *line = strtok_r(copy, ",", &rest); line;
 	     line = strtok_r(nullptr, ",", &rest)) {
 		const int words = sscanf(line, "%7s %7s %31s %31s", who, verb, path, other);
@@ -556,6 +561,33 @@ static void test_kill_after_a_removal(void **)
 	end();
 }
 
+static void test_busy_file_delays_no_other(void **)
+{
+	begin(0);
+	run_script("., she write busy, she write other");
+	w.edits_to_come = 100;
+	run_for(EXCHANGE_SETTLE_USEC);
+	assert_true(get(THEIRS, "other").type);
+	assert_int_equal(w.edits_to_come, 98);
+	end();
+}
+
+/* A command that waits for the changes up to some time must also wait for the conflict copy. */
+static void test_copy_is_as_old_as_its_clash(void **)
+{
+	struct bytes path, value;
+
+	begin(0);
+	run_script("., she write f, he write f");
+	const uint64_t changed_usec = w.now_usec;
+
+	run_for(60 * EXCHANGE_SETTLE_USEC);
+	assert_true(map_next(w.queue.pending, bytes_text(""), true, &path, &value));
+	assert_true(bytes_prefix(path, bytes_text("copy")));
+	assert_int_equal(exchange_queue_pending(value).since_usec, changed_usec);
+	end();
+}
+
 static void test_short_lived_file_stays(void **)
 {
 	begin(0);
@@ -679,6 +711,8 @@ int main(void)
 		cmocka_unit_test(test_closed_side),
 		cmocka_unit_test(test_one_copy_for_a_clash),
 		cmocka_unit_test(test_kill_after_a_removal),
+		cmocka_unit_test(test_busy_file_delays_no_other),
+		cmocka_unit_test(test_copy_is_as_old_as_its_clash),
 		cmocka_unit_test(test_short_lived_file_stays),
 		cmocka_unit_test(test_torn_base),
 		cmocka_unit_test(test_random_trees),

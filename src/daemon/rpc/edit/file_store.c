@@ -391,12 +391,22 @@ static enum err take_part(struct upload *u, struct span range, char checksum[SHA
 	return e ? e : host_room(u->edit.host, u->inode, range.len);
 }
 
+/* Return false if the request gives no time. */
+static bool find_mtime(const struct asked *a, int64_t *ret_ns)
+{
+	const int64_t ms = method_integer(a, "modified_ms");
+
+	*ret_ns = method_integer(a, "mtime_ns");
+	if (json_object_get(a->parameters, "mtime_ns"))
+		return true;
+	return ms && !ckd_mul(ret_ns, ms, 1000000);
+}
+
 /* Write the contents, which come from the partial upload if there is one. */
 static enum err fill(struct upload *u)
 {
 	struct asked *a = u->edit.a;
 	struct host *h = u->edit.host;
-	const int64_t ms = method_integer(a, "modified_ms");
 	struct event date = {.kind = EV_SETATTR,
 			     .by_daemon = true,
 			     .setattr = {.inode = u->inode, .file = u->file, .set_mtime = true}};
@@ -417,7 +427,7 @@ static enum err fill(struct upload *u)
 		e = verify_partial(u, checksum);
 	if (e && e != ERR_AGAIN) /* Another attempt with these bytes would fail again. */
 		close_partial(u, false);
-	if (!e && ms && !ckd_mul(&date.setattr.mtime_ns, ms, 1000000))
+	if (!e && find_mtime(a, &date.setattr.mtime_ns))
 		e = host_step(h, &date);
 	return e ? e : host_fsync(h);
 }
