@@ -54,7 +54,7 @@ bench_sync_live_LDADD = libbench.a
 bench_sync_visible_LDADD = libbench.a
 EXTRA_DIST += bench/sync/merge.py bench/sync/beside.py bench/sync/takeover.py
 EXTRA_DIST += bench/sync/journal.py bench/sync/live.py bench/sync/repair.py bench/sync/twodevices.py
-EXTRA_DIST += bench/sync/first_versions.py bench/sync/revoke.py bench/sync/turns.py
+EXTRA_DIST += bench/sync/first_versions.py bench/sync/guest.py bench/sync/revoke.py bench/sync/turns.py
 
 noinst_PROGRAMS += bench/network/delay
 bench_network_delay_LDADD = libbench.a
