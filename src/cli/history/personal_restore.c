@@ -122,6 +122,7 @@ static int open_parent(const struct target *t)
 
 	for (const char *at = t->rest; dir >= 0 && strchr(at, '/'); at = strchr(at, '/') + 1) {
 		auto_free char *name = strndup(at, strcspn(at, "/"));
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
 		const int next =
 			name ? openat(dir, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 			     : -1;
@@ -142,6 +143,7 @@ static void make_dirs(const char *path)
 		auto_free char *dir = strndup(path, end);
 
 		if (dir && access(dir, F_OK) < 0)
+			/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
 			(void)mkdir(dir, 0777);
 	}
 }
@@ -297,6 +299,7 @@ static enum exits restore_file(struct run *run, const json_t *file, const char *
 	auto_free char *path = nullptr;
 
 	if (!dir || asprintf(&path, "%s/%s%s", dir, name, below) < 0)
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
 		return client_fail(EXIT_FAILED, "out of memory");
 	const struct target t = {dir, path + strlen(dir) + 1, path, run->as_root};
 

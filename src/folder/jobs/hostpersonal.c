@@ -724,6 +724,7 @@ enum err hostpersonal_review(struct host *h, struct hostpersonal_state *ret)
 		ret->readers = readers->circle;
 		ret->losses = h->personal->losses;
 	}
+	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
 	(void)pthread_mutex_unlock(&h->personal->lock);
 	return e;
 }

@@ -121,20 +121,6 @@ void unionfs_personal_save_named(struct unionfs *u, struct inode_id dir, struct 
 	rules_wake(u->rules);
 }
 
-void unionfs_personal_save(struct unionfs *u, struct inode_id file)
-{
-	struct shown s;
-
-	if (trees_host(u->trees, file) == u->host)
-		return;
-	trees_lock(u->trees);
-	const enum err e = trees_find(u->trees, file, 0, &s);
-
-	trees_unlock(u->trees);
-	if (!e)
-		unionfs_personal_save_named(u, s.at, (struct bytes){s.name, s.name_len});
-}
-
 static void note_gone(struct unionfs *u, struct inode_id dir, struct bytes name, bool was_renamed)
 {
 	struct personal_copy at;
@@ -150,6 +136,30 @@ static void note_gone(struct unionfs *u, struct inode_id dir, struct bytes name,
 	trees_unlock(u->trees);
 	if (is_free && !locate(u, wr_view(&path), &text, &at))
 		hostpersonal_note_gone(u->host, &at, was_renamed);
+}
+
+static bool find_name(struct trees *t, struct inode_id file, struct shown *ret)
+{
+	trees_lock(t);
+	const enum err e = trees_find(t, file, 0, ret);
+
+	trees_unlock(t);
+	return !e;
+}
+
+void unionfs_personal_save(struct unionfs *u, struct inode_id file)
+{
+	struct shown s;
+
+	if (trees_host(u->trees, file) == u->host || !find_name(u->trees, file, &s))
+		return;
+	const struct bytes name = {s.name, s.name_len};
+
+	if (!envfile_gets_copy(name))
+		return;
+	unionfs_personal_save_named(u, s.at, name);
+	/* A close is reported late, so the editor may have renamed its file meanwhile. */
+	note_gone(u, s.at, name, find_name(u->trees, file, &(struct shown){}));
 }
 
 void unionfs_personal_removed(struct unionfs *u, struct inode_id dir, struct bytes name)
@@ -312,6 +322,7 @@ static bool update_all(struct unionfs *u)
 {
 	auto_free struct personal_report *report = malloc(sizeof(*report));
 
+	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
 	return report && !unionfs_personal_update(u, "", report) &&
 	       !report->risks[PERSONAL_FAILED].count;
 }

@@ -253,6 +253,7 @@ def a_purge_erases_the_copies_and_its_checkpoint_keeps_the_others(make):
     new = make("new")  # It starts from the checkpoint.
     new.join(ann.invite("--own"))
     deliver(ann, new)
+    has_colleagues(new)
     assert restored(new, "web/.env", "--from", "ann", "--paper", paper) == b"kept"
     new.run("restore", new.path("old/.env"), "--from", "ann", "--paper", paper, "--to", new.home,
             code=None)

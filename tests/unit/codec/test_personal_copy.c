@@ -71,7 +71,7 @@ static void assert_vector(const char *vector, const struct wr *value)
 	uint8_t byte;
 
 	(void)snprintf(path, sizeof(path), "%s/%s.hex", VECTORS, vector);
-	FILE *f = fopen(path, "r");
+	FILE *f = fopen(path, "re");
 
 	assert_non_null(f);
 	while (fscanf(f, "%2s", digits) == 1 && ids_unhex(digits, &byte, 1))

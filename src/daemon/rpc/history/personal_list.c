@@ -151,6 +151,7 @@ enum err personal_list_gather(struct personal_list *l)
 	auto_free struct gathering *g = calloc(1, sizeof(*g));
 
 	if (!g || !l->view)
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
 		return fail(ERR_NOMEM);
 	g->list = l;
 	g->members = person_view_folder(l->view, l->folder->name);

@@ -181,6 +181,7 @@ static enum exits read_from(struct reading *r)
 	const struct candidate *chosen = nullptr;
 
 	if (!members || !candidates)
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
 		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
 	host_lock(a->folder->host);
 	signers.count = node_members(host_node(a->folder->host), members, MEMBERS_MAX);
@@ -190,6 +191,7 @@ static enum exits read_from(struct reading *r)
 	for (uint32_t k = 0; k < signers.count; k++)
 		if (signers.has_signed[k])
 			candidates_add(candidates, a->folder, &members[k], true);
+	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
 	const enum exits x = candidates_choose(candidates, &chosen, &a->say);
 
 	if (x)
@@ -274,6 +276,7 @@ static json_t *choose(struct reading *r, const struct personal_item *items, size
 	}
 	r->wish.has_file = entry.is_ignored_file && !entry.is_empty;
 	r->wish.shared_until_ms = shared_until_ms(r->a->folder->host, items->path);
+	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
 	const enum personal_choice choice =
 		personal_history_choose(versions, count, &r->wish, &index);
 
