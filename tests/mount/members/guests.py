@@ -62,7 +62,8 @@ def every_member_sees_the_guest_and_any_admin_stops_him(make):
     for device, ending in (ann, "; no delay"), (cat, ", through ann"):
         eventually(lambda: f"{device.path('acme')}: {line}{ending}" in device.run("status"))
         assert line in device.run("why", device.path("acme", "brief"))
-    assert "acme-shared" not in ann.run("status") and "thinkpad" not in members(cat, "docs")
+    eventually(lambda: "acme-shared" not in ann.run("status") and shares(bob))
+    assert "thinkpad" not in members(cat, "docs")
     eventually(lambda: b"fred can read and change the files until 2099-03-31"
                in read(cat.path("acme", NOTICE)))
     assert ann.run("invite", "--print").startswith("peerfs1:")  # She still has one folder.
@@ -118,9 +119,11 @@ def retire_brings_in_the_rest_and_the_nas_forgets_the_folder(make):
     ann.run("recovery", "--print", "--paper")
     ann.await_keeper()
     fred = guest(make, ann, "--for", "fred")
-    eventually(lambda: nas.status("acme-shared")["keeps"])
+    eventually(lambda: "acme-shared" in folders(nas) and nas.status("acme-shared")["keeps"])
     assert owners(ann)["acme-shared"] == owners(ann)["docs"] is not None
-    assert not os.listdir(kept) and "acme-shared" not in nas.run("status")
+    eventually(lambda: "keeps the offered folder" in nas.log_text())
+    assert not os.listdir(kept)
+    eventually(lambda: "acme-shared" not in nas.run("status"))
 
     ann.run("invite", "acme-shared", "--print", "--for", "gina", code=None)
     assert ann.code and "the folder of one guest" in ann.error
@@ -147,7 +150,8 @@ def a_lost_computer_ends_the_share_and_a_keeper_has_his_work(make):
     make_own(ann, nas)
     ann.await_keeper()
     fred = guest(make, ann, "--for", "fred")
-    eventually(lambda: shares(nas) and nas.run("join", "--offer", "acme-shared", "--no-mount"))
+    eventually(lambda: shares(nas) and "joined" in nas.run(
+        "join", "--offer", "acme-shared", "--no-mount", code=None))
     eventually(lambda: len(members(fred, "docs")) == 3 and fred.status()["connected"] == 2)
     ann.stop()
     write(fred.path("last"), b"last")
@@ -218,6 +222,7 @@ def one_command_makes_a_guest_a_member(make):
     eventually(lambda: fred.status("docs-shared")["offers"])
     fred.run("join", "--offer", "docs", fred.dir + "-full")
     eventually(lambda: "fred is a member now" in ann.run("status"))
+    eventually(lambda: read(fred.dir + "-full/acme/brief") == b"second")
     ann.run("retire", "fred", "docs-shared")
     assert folders(ann) == ["docs"] and fred.status()["role"] == "writer"
     assert len(fred.json("versions", fred.dir + "-full/acme/brief")["versions"]) == 2
