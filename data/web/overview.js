@@ -27,8 +27,8 @@ function pendingJob({ job, title, state }) {
     el("div", { class: "fixes" }, button(label, open, { class: "small", "data-key": job })));
 }
 
-const createButton = ({ home }, style) =>
-  button("Create a folder", async () => (await import("./setup.js")).openCreate(home), { class: style });
+const createButton = (overview, style) =>
+  button("Create a folder", async () => (await import("./setup.js")).openCreate(overview), { class: style });
 
 const joinButton = ({ home }, style) =>
   button("Join a folder", async () => (await import("./setup.js")).openJoin(home), { class: style });

@@ -13,10 +13,11 @@ import { button, field, form } from "./widgets.js";
 function openSetup(verb, home, fields) {
   const title = `${verb} a folder`;
   let started;
-  function submit({ folder, code, at = "", path }) {
+  function submit({ folder, code, at = "", like = "", path }) {
     const directory = path.trim() && absolute(path, home);
     const name = folder?.trim() || directory.split("/").findLast(Boolean);
-    started = startJob(title, verb.toLowerCase(), { path: hex(directory), folder: hex(name ?? ""), code, at: hex(at.trim()) });
+    started = startJob(title, verb.toLowerCase(),
+      { path: hex(directory), folder: hex(name ?? ""), code, at: hex(at.trim()), like: hex(like) });
     redraw();
   }
   openDialog(title, () => [
@@ -26,9 +27,20 @@ function openSetup(verb, home, fields) {
   ]);
 }
 
-export const openCreate = (home) => openSetup("Create", home, () => [
+// A folder with other members can be the model of a new one, unless it is a guest's.
+const isModel = ({ role, members, guest_of: original }) => ["writer", "admin"].includes(role) && members > 1 && !original;
+
+function teamField(folders) {
+  const models = folders.filter(isModel);
+  return models.length > 0 && el("label", { class: "field" }, "Who gets it",
+    el("select", { name: "like" }, el("option", { value: "" }, "Only my computers"),
+      models.map(({ name }) => el("option", { value: name }, `The same team as “${name}”`))));
+}
+
+export const openCreate = ({ home, folders }) => openSetup("Create", home, () => [
   directoryField("Directory to share. It may already have files.", "path", home),
   field("Name, if not that of the directory", { name: "folder", required: false }),
+  teamField(folders),
 ]);
 
 const openRecover = (home) => openSetup("Recover", home, () => [

@@ -120,6 +120,7 @@ static enum exits run_create(const struct call *call)
 					  .move = command_flag(call, "move"),
 					  .paper = command_flag(call, "paper"),
 					  .no_paper = command_flag(call, "no-paper"),
+					  .like = command_value(call, "like"),
 					  .offer_to = command_value(call, "to"),
 					  .offer = offer_created};
 
@@ -131,6 +132,9 @@ static enum exits run_create(const struct call *call)
 		return command_misuse(call->command, BOTH_CHOICES);
 	if (given.paper && given.no_paper)
 		return command_misuse(call->command, "--paper cannot be combined with --no-paper");
+	if (given.like && (given.offer_to || given.paper))
+		return command_misuse(call->command,
+				      "--like cannot be combined with --to or --paper");
 	return create_run(&given);
 }
 
@@ -493,6 +497,8 @@ static const struct command_option create_options[] = {
 	{"keep", NULL, KEEP_HELP},
 	{"on-demand", NULL, ON_DEMAND_HELP},
 	{"store", "DIR", STORE_HELP},
+	{"like", "FOLDER",
+	 "Make it a folder for the team of FOLDER: the same people, roles, last days and owner"},
 	{"to", "DEVICE,...|none",
 	 "Offer the folder to these devices (default: on a terminal, your own computers)"},
 	{"paper", NULL,
@@ -560,6 +566,7 @@ const struct command cmd_share_commands[] = {
 			   "and asks once. To "
 			   "continue an adoption that was interrupted, run the same command again.",
 		.example = "peerfs create ~/Music\n"
+			   "peerfs create ~/footage --like team\n"
 			   "peerfs create docs ~/Documents --adopt --keep",
 		.options = create_options,
 		.run = run_create,

@@ -11,6 +11,7 @@
  *	SUPPORT		nothing
  *	UNTIL		token or device 32, date u64
  *	FOREIGN		token or device 32
+ *	TEAM		folder 32, stage u8
  */
 #include "codec/people_record.h"
 #include "base/hash.h"
@@ -75,6 +76,11 @@ enum err people_record_decode(struct bytes from, struct people_record *ret)
 		p.until_ms = (int64_t)rd_u64(&r);
 		r.bad |= p.until_ms < 0;
 		break;
+	case PEOPLE_TEAM:
+		rd_copy(&r, p.id.b, sizeof(p.id.b));
+		p.stage = (enum people_stage)rd_u8(&r);
+		r.bad |= p.stage > PEOPLE_STAGE_DONE;
+		break;
 	case PEOPLE_SUPPORT:
 		break;
 	default:
@@ -116,6 +122,10 @@ void people_record_encode(struct wr *w, const struct people_record *p)
 		assert(p->until_ms >= 0);
 		wr_bytes(w, BYTES_OF(p->id.b));
 		wr_u64(w, (uint64_t)p->until_ms);
+		break;
+	case PEOPLE_TEAM:
+		wr_bytes(w, BYTES_OF(p->id.b));
+		wr_u8(w, (uint8_t)p->stage);
 		break;
 	case PEOPLE_SUPPORT:
 		break;

@@ -20,11 +20,22 @@ enum people_action {
 	PEOPLE_SUPPORT = 5, /* the author's version reads these records */
 	PEOPLE_UNTIL = 6, /* the access of a device, or of an invitation's users, has a date */
 	PEOPLE_FOREIGN = 7, /* a device, or each user of an invitation, is another person's */
+	PEOPLE_TEAM = 8, /* a folder was created like another, or its hand-over has advanced */
+};
+
+/* The first stage is recorded in the model, and names the new folder.  The others are recorded in
+ * the new folder, and name the model. */
+enum people_stage {
+	PEOPLE_STAGE_CREATED,
+	PEOPLE_STAGE_OFFERED, /* by its creator */
+	PEOPLE_STAGE_TAKEN, /* over by an admin of the model, which has repeated the offers */
+	PEOPLE_STAGE_DONE,
 };
 
 struct people_record {
 	enum people_action action;
 	struct hash id; /* INVITE, CANCEL: the secret's hash; UNTIL, FOREIGN: that, or a device */
+	enum people_stage stage; /* TEAM, whose id is the other folder's */
 	int64_t until_ms; /* UNTIL: the last moment of access, or 0 for no end */
 	struct hash approved; /* APPROVE: the hash of the record that the warning is about */
 	struct device_id device; /* LABEL */

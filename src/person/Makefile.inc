@@ -12,5 +12,6 @@ libcore_a_SOURCES += \
 	src/person/recovery.c src/person/recovery.h \
 	src/person/revocations.c src/person/revocations.h \
 	src/person/colleagues.c src/person/colleagues.h \
+	src/person/team.c src/person/team.h \
 	src/person/persons.c src/person/persons.h \
 	src/person/coverage.c src/person/coverage.h

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* colleagues.c - which members of a folder are known to be somebody else's (R15, R16) */
 #include "person/colleagues.h"
+#include "person/team.h"
 
 /* Return true if a no separates a device from this computer. */
 static bool is_disowned(const struct mine *m, const struct device_id *device)
@@ -89,6 +90,12 @@ bool colleagues_are_in(const struct mine *m, const struct membership *folder)
 
 bool colleagues_are_invited(const struct mine *m, const struct membership *folder, int64_t now_ms)
 {
+	struct team team;
+
+	/* The offers of a team's folder follow its first files. */
+	if (team_find(&m->facts, folder, &team) && team.stage != PEOPLE_STAGE_DONE &&
+	    colleagues_are_in(m, team.model))
+		return true;
 	for (size_t k = 0; k < folder->invitations_count; k++) {
 		const struct membership_invitation *i = &folder->invitations[k];
 

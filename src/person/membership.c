@@ -133,6 +133,21 @@ static enum err read_invitations(struct membership *folder, const struct people 
 	return ERR_OK;
 }
 
+static enum err read_team_notes(struct membership *folder, const struct people *people)
+{
+	struct people_team_note note;
+	auto_wr list = {0};
+	size_t len;
+
+	for (uint32_t cursor = 0; roster_people_next_team_note(people, &cursor, &note);)
+		wr_raw(&list, &note, sizeof(note));
+	if (list.bad)
+		return fail(ERR_NOMEM);
+	folder->team_notes = (void *)wr_take(&list, &len);
+	folder->team_notes_count = len / sizeof(*folder->team_notes);
+	return ERR_OK;
+}
+
 enum err membership_read(struct membership *folder, const struct roster *roster,
 			 const struct people *people)
 {
@@ -140,7 +155,7 @@ enum err membership_read(struct membership *folder, const struct roster *roster,
 
 	if (read_seats(folder, roster, people) || read_removals(folder, roster, people))
 		return fail(ERR_NOMEM);
-	if (read_approvals(folder, roster))
+	if (read_approvals(folder, roster) || read_team_notes(folder, people))
 		return fail(ERR_NOMEM);
 	return read_invitations(folder, people);
 }
@@ -151,6 +166,7 @@ void membership_fini(struct membership *folder)
 	free(folder->removals);
 	free(folder->approvals);
 	free(folder->invitations);
+	free(folder->team_notes);
 	*folder = (struct membership){.own_role = ROLE_NONE};
 }
 

@@ -50,6 +50,8 @@ struct membership {
 	struct membership_removal *removals; /* sorted by subject */
 	struct membership_approval *approvals;
 	struct membership_invitation *invitations;
+	struct people_team_note *team_notes;
+	size_t team_notes_count;
 	size_t seats_count, removals_count, approvals_count, invitations_count;
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* persons.c - a person's computers, and the terms of an offer: R17 to R19 in README.md */
+/* persons.c - a person's computers, and the terms of an offer: R19 to R21 in README.md */
 #include "person/persons.h"
 
 #define EACH_FOLDER(f, facts)                                                                      \
@@ -19,7 +19,7 @@ static bool is_named(const struct membership_seat *seat, const char *name)
 	return person_of(seat) && people_record_is_same_person(person_of(seat), name);
 }
 
-/* ---- R17 ---- */
+/* ---- R19 ---- */
 
 enum persons_tie persons_judge(struct persons_labels labels)
 {
@@ -52,7 +52,7 @@ enum persons_tie persons_tie_of(const struct mine_facts *facts, const struct mem
 	return persons_judge(labels);
 }
 
-/* ---- R18 ---- */
+/* ---- R20 ---- */
 
 /* Return true if a seat, which may be NULL, is that of a present computer of the person. */
 static bool is_hers(const struct mine_facts *facts, const struct membership *folder,
@@ -94,7 +94,7 @@ bool persons_gets_offer(const struct mine_facts *facts, const struct device_id *
 	return administered == 0 && others > 0 && agreeing == others;
 }
 
-/* ---- R19 ---- */
+/* ---- R21 ---- */
 
 /* Return the highest role that this computer has in a folder with the device. */
 static enum role best_own_role(const struct mine_facts *facts, const struct device_id *device)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * persons.h - which computers a person's name means, and what an offer passes on (R17 to R19)
+ * persons.h - which computers a person's name means, and what an offer passes on (R19 to R21)
  *
  * A label belongs to one folder, and any admin of that folder can write it.  These rules keep it
  * from giving that admin a say in other folders.
@@ -19,14 +19,14 @@ struct persons_labels { /* of one device, as seen from one folder */
 
 enum persons_tie { PERSONS_OTHER, PERSONS_UNSURE, PERSONS_HERS };
 
-/* Decide whether a member of a folder is a person's (R17). */
+/* Decide whether a member of a folder is a person's (R19). */
 enum persons_tie persons_judge(struct persons_labels labels);
 
 /* Do the same for a present or former member of one of the folders in facts. */
 enum persons_tie persons_tie_of(const struct mine_facts *facts, const struct membership *folder,
 				const struct membership_seat *seat, const char *name);
 
-/* Return true if an offer to a person goes to a device (R18). */
+/* Return true if an offer to a person goes to a device (R20). */
 bool persons_gets_offer(const struct mine_facts *facts, const struct device_id *device,
 			const char *name);
 
@@ -35,7 +35,7 @@ struct persons_terms {
 	int64_t until_ms; /* the last day, which may have passed; or 0 */
 };
 
-/* Return what an offer passes on from the folders that its receiver has (R19). */
+/* Return what an offer passes on from the folders that its receiver has (R21). */
 struct persons_terms persons_terms_of(const struct mine *m, const struct device_id *device);
 
 #endif

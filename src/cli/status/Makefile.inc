@@ -15,6 +15,7 @@ libcli_a_SOURCES += \
 	src/cli/status/no_space.c src/cli/status/no_space.h \
 	src/cli/status/problem.c src/cli/status/problem.h \
 	src/cli/status/reach.c src/cli/status/reach.h \
+	src/cli/status/show_team.c src/cli/status/show_team.h \
 	src/cli/status/second_admin.c src/cli/status/second_admin.h \
 	src/cli/status/safety.c src/cli/status/safety.h \
 	src/cli/status/show_checkpoints.c src/cli/status/show_checkpoints.h \

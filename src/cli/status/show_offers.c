@@ -26,7 +26,9 @@ static void add_received(json_t *problems, const json_t *offer, size_t hidden)
 	json_auto_t *text = show_offers_describe(offer), *detail = json_string("");
 	json_t *p = problem_add(problems, PROBLEM_OFFER, "%s", text ? json_string_value(text) : "");
 
-	if (!field_flag(offer, "own")) /* A member can take any name. */
+	if (field_text(offer, "like")[0])
+		wording_append(detail, " It is for the team of \"%s\".", field_text(offer, "like"));
+	else if (!field_flag(offer, "own")) /* A member can take any name. */
 		wording_append(detail, " The sender is not one of your own computers.");
 	if (field_text(offer, "obstacle")[0])
 		wording_append(detail, " It was not kept automatically: %s.",

@@ -5,6 +5,7 @@
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/show_paper.h"
+#include "cli/status/show_team.h"
 #include "os/field.h"
 #include "person/paper.h"
 
@@ -134,6 +135,7 @@ void show_owner_diagnose(json_t *problems, const json_t *folder)
 	size_t i;
 
 	check_doubt(problems, folder);
+	show_team_diagnose(problems, folder);
 	if (field_is(folder, "role", "admin")) /* Other members can do nothing about these. */
 		check_revocable_keys(problems, folder);
 	check_new_key(problems, folder);

@@ -71,7 +71,7 @@ static const struct action {
 
 /* The actions that ask as on a terminal.  None has an option that answers a question. */
 static const struct action dialogs[] = {
-	{"create", {"create", "--", "$folder", "$path"}, NULL},
+	{"create", {"create", "?--like=$like", "--", "$folder", "$path"}, NULL},
 	{"join", {"join", "--file=-", "?--at=$at", "--", "?$path"}, NULL},
 	{"recover", {"recovery", "--restore", "--at=$at", "--", "?$path"}, NULL},
 	/* Replacing a paper needs its words as input, or "replace". */

@@ -501,3 +501,22 @@ bool roster_people_is_supported_by(const struct people *p, const struct device_i
 
 	return d && d->has_support;
 }
+
+bool roster_people_next_team_note(const struct people *p, uint32_t *cursor,
+				  struct people_team_note *ret)
+{
+	struct people_record body;
+
+	while (*cursor < p->records_count) {
+		const struct record_held *h = &p->roster->at[(*cursor)++];
+
+		if (!decode(h, &body) || body.action != PEOPLE_TEAM)
+			continue;
+		*ret = (struct people_team_note){.stage = body.stage,
+						 .author = h->m.author,
+						 .is_by_admin = h->author_is_admin};
+		memcpy(ret->folder.b, body.id.b, sizeof(ret->folder.b));
+		return true;
+	}
+	return false;
+}

@@ -85,4 +85,15 @@ const struct device_id *roster_people_key_maker(const struct people *p,
 /* Return true if a device has written a MEMBER_PEOPLE record since its admission. */
 bool roster_people_is_supported_by(const struct people *p, const struct device_id *device);
 
+struct people_team_note { /* a PEOPLE_TEAM record */
+	struct folder_id folder;
+	enum people_stage stage;
+	struct device_id author;
+	bool is_by_admin; /* at the time */
+};
+
+/* Get the next such record, by any author.  *cursor starts at 0. */
+bool roster_people_next_team_note(const struct people *p, uint32_t *cursor,
+				  struct people_team_note *ret);
+
 #endif

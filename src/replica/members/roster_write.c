@@ -14,7 +14,7 @@ static enum err may_write(struct roster *r, const struct member_record *m)
 		return e;
 	if (m->kind == MEMBER_KEYS && r->now.at[ROSTER_SELF].role >= ROLE_READER)
 		return ERR_OK; /* it changes no seat, and yet may hand on a key: roster_keys.c */
-	if (m->kind == MEMBER_PEOPLE && r->now.at[ROSTER_SELF].role == ROLE_ADMIN)
+	if (m->kind == MEMBER_PEOPLE && r->now.at[ROSTER_SELF].role >= ROLE_WRITER)
 		return ERR_OK; /* it changes no seat either: roster_people.c */
 	if (m->kind >= MEMBER_OWNER && m->kind <= MEMBER_PIN && r->now.at[ROSTER_SELF].ever)
 		return ERR_OK; /* roster_owner.c has checked it */

@@ -7,7 +7,8 @@ UNIT_TESTS += \
 	tests/unit/person/test_paper_mine \
 	tests/unit/person/test_personal \
 	tests/unit/person/test_persons \
-	tests/unit/person/test_recovery
+	tests/unit/person/test_recovery \
+	tests/unit/person/test_team
 
 HOME_FIXTURE = tests/unit/person/home.c tests/unit/person/home.h
 tests_unit_person_test_households_SOURCES = tests/unit/person/test_households.c $(HOME_FIXTURE) \

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* test_persons.c - a person's computers, and the terms of an offer (R17 to R19) */
+/* test_persons.c - a person's computers, and the terms of an offer (R19 to R21) */
 #include "person/persons.h"
 #include <setjmp.h>
 #include <stdarg.h>

@@ -13,6 +13,7 @@
 #include "cli/members/plan/plan_dir.h"
 #include "cli/members/plan/plan_run.h"
 #include "cli/members/plan/setup_resume.h"
+#include "cli/members/plan/team_plan.h"
 #include "cli/members/sudo_guard.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
@@ -34,10 +35,19 @@ static enum exits create(const struct invite_join *given)
 						.folder = is_corrected ? corrected : given->name,
 						.move = given->move,
 						.choice = given->choice};
-	enum exits x;
+	/* After a reboot, only a daemon knows of an interrupted hand-over. */
+	enum exits x = given->like ? client_once(true, "status",
+						 json_pack("{s:b}", "only_version", true), NULL)
+				   : EXIT_DONE;
+
+	if (x)
+		return x;
+	const bool is_unoffered = given->like && team_plan_is_unoffered(unfinished.folder);
 
 	if ((given->adopt || is_repeated(unfinished.folder)) && adopt_start_resume(&unfinished, &x))
-		return x;
+		return x || !is_unoffered ? x : team_plan_offer(unfinished.folder);
+	if (is_unoffered)
+		return team_plan_offer(unfinished.folder);
 	x = plan_init(&plan, PLAN_CREATE, given);
 	if (!x)
 		x = plan_dir_check_given(&plan, NULL);

@@ -5,12 +5,11 @@
  * Nobody watches this process, so it leaves to the user every offer about which there is any doubt,
  * and tells the daemon why, for "status".
  *
- * I1  Only an offer that the daemon calls "own" is taken.
- * I2  A folder gets a name that is free, and is mounted only on a directory that is new or empty.
- *     Nothing is adopted or replaced, and the sender's text cannot lead out of the chosen
- *     directory.
- * I3  A folder that was joined is also kept, even after a crash: its ID and the name of its
- *     directory are in a marker file from before the join until then.
+ * I1  Only an offer that the daemon calls "own" is taken, or one for a team whose folder this
+ * device keeps (R25 in person/README.md). I2  A folder gets a name that is free, and is mounted
+ * only on a directory that is new or empty. Nothing is adopted or replaced, and the sender's text
+ * cannot lead out of the chosen directory. I3  A folder that was joined is also kept, even after a
+ * crash: its ID and the name of its directory are in a marker file from before the join until then.
  * I4  A folder whose directory has files is kept but not mounted, and "status" says how to merge
  *     the two.  The directory is not saved as its mount point, or the next mount would move the
  *     files aside.
@@ -78,6 +77,12 @@ static bool refuse(struct keeper *k, const char *format, ...)
 	(void)vsnprintf(k->obstacle, sizeof(k->obstacle), format, args);
 	va_end(args);
 	return false;
+}
+
+/* I1 */
+static bool is_wanted(const json_t *offer)
+{
+	return field_flag(offer, "own") || field_flag(offer, "keeps_model");
 }
 
 static bool path_in(const char *dir, const char *prefix, const char *name, char ret[PATHS_MAX])
@@ -279,7 +284,7 @@ static bool take(struct keeper *k, const json_t *offer)
 	struct invitation i;
 	struct destination place = {.keeper = k, .status = status};
 
-	assert(field_flag(offer, "own")); /* I1 */
+	assert(is_wanted(offer));
 	if (!status || invitation_parse(field_text(offer, "invitation"), &i))
 		return refuse(k, "the daemon did not answer");
 	if (join_request_find(status, &i.folder))
@@ -336,7 +341,7 @@ static uint64_t try_offers(struct keeper *k, const json_t *offers)
 
 	json_array_foreach(offers, i, offer)
 	{
-		if (!field_flag(offer, "own") || !field_flag(offer, "connected")) /* I1 */
+		if (!is_wanted(offer) || !field_flag(offer, "connected"))
 			continue;
 		json_t *failure = try_offer(k, offer);
 

@@ -36,6 +36,7 @@ struct invite_join { /* texts are as typed, or NULL */
 	bool wait; /* for an inviter that does not answer */
 	bool move; /* with adopt: remove the originals */
 	bool paper, no_paper; /* use the user's paper as the owner key, or do not */
+	const char *like; /* for create: the folder whose team gets the new one */
 	const char *offer_to; /* for create: devices, separated by commas, or "none" */
 	enum exits (*offer)(const char *folder, const json_t *computers); /* to those devices */
 	const struct folder_filler *filler; /* for create, or NULL */

@@ -8,6 +8,7 @@
 #include "cli/members/full_copy.h"
 #include "cli/members/offering.h"
 #include "cli/members/plan/plan_dir.h"
+#include "cli/members/plan/team_plan.h"
 #include "cli/mounts/autostart.h"
 #include "cli/term/confirm.h"
 #include "mount/attach.h"
@@ -39,6 +40,7 @@ void plan_fini(struct plan *p)
 	}
 	json_decref(p->status);
 	json_decref(p->computers);
+	json_decref(p->team);
 	explicit_bzero(p, sizeof(*p));
 }
 
@@ -548,9 +550,11 @@ enum exits plan_propose(struct plan *p, const struct offers *offers)
 		store_place_find_data_disk(p->data_disk);
 	for (size_t k = 0; !x && k < (offers ? offers->count : 1); k++)
 		x = propose_folder(p, offers ? &offers->at[k] : NULL);
-	if (!x && !offers)
+	if (!x && given->like)
+		x = team_plan_propose(given->like, &p->team);
+	if (!x && !offers && !p->team)
 		x = propose_offers(p);
-	if (!x && !offers)
+	if (!x && !offers && !p->team)
 		x = paper_plan_propose(&p->paper, given, plan_has_defaults(p),
 				       given->offer_to && !offering_are_own(p->computers));
 	if (x)

@@ -11,10 +11,13 @@
 #include "cli/health/dht_offer.h"
 #include "cli/members/folder_place.h"
 #include "cli/members/plan/plan_dir.h"
+#include "cli/members/plan/team_plan.h"
+#include "cli/status/wording.h"
 #include "cli/term/dialog.h"
 #include "cli/term/form.h"
 #include "os/field.h"
 
+#define TEAM_SHOWN 250 /* computers with offers, and as many without */
 #define TOOL_DIRS_SHOWN 8 /* directories that may hold results are all shown */
 
 enum item {
@@ -41,6 +44,7 @@ enum item {
 
 static_assert(OFFERS_MAX * ITEM_OFFER + PLAN_COMPUTERS_MAX + ITEMS <= FORM_LINES_MAX,
 	      "every plan fits into a form");
+static_assert(2 * TEAM_SHOWN + 2 * ITEMS <= FORM_LINES_MAX, "so does that of a team's folder");
 
 static const char *const control_names[ITEMS] = {
 	[ITEM_JOIN] = "join",
@@ -360,6 +364,48 @@ static void add_offers(const struct plan *p)
 	}
 }
 
+static void add_team_member(const json_t *computer, bool is_offered)
+{
+	json_auto_t *terms = team_plan_describe(computer);
+
+	add(ITEM_OFFER,
+	    (struct form_line){.label = is_offered ? "Offered to" : "Left out",
+			       .text = is_offered
+					       ? TEXT("%s", terms ? json_string_value(terms) : "")
+					       : TEXT("%s: %s", field_text(computer, "name"),
+						      team_plan_explain(computer))});
+}
+
+static void add_team(const struct plan *p)
+{
+	const json_t *offered = json_object_get(p->team, "computers");
+	const json_t *left_out = json_object_get(p->team, "left_out");
+	const char *model = field_text(p->team, "like"), *key = field_text(p->team, "owner_key");
+
+	add(ITEM_OFFER,
+	    (struct form_line){.label = "The team",
+			       .text = TEXT("is that of \"%s\", with %s", model,
+					    format_count(json_array_size(offered), "other computer",
+							 "other computers")
+						    .text)});
+	for (size_t k = 0; k < MIN(json_array_size(offered), (size_t)TEAM_SHOWN); k++)
+		add_team_member(json_array_get(offered, k), true);
+	for (size_t k = 0; k < MIN(json_array_size(left_out), (size_t)TEAM_SHOWN); k++)
+		add_team_member(json_array_get(left_out, k), false);
+	if (!field_is(p->team, "role", "admin"))
+		add(ITEM_OFFER,
+		    (struct form_line){.label = "You",
+				       .text = TEXT("are its admin until an admin of \"%s\" has "
+						    "joined, and then %s",
+						    model,
+						    wording_role(field_text(p->team, "role")))});
+	if (key[0])
+		add(ITEM_PAPER,
+		    (struct form_line){.label = "The owner key",
+				       .text = TEXT("will be %s, as in \"%s\"", key, model)});
+	view.has_open_line |= p->is_typed; /* No option names those who get the files. */
+}
+
 static void add_paper(const struct plan *p)
 {
 	const struct paper_plan *paper = &p->paper;
@@ -399,7 +445,10 @@ static void add_trust(const struct plan *p)
 				       .is_on = p->keeps_new,
 				       .text = TEXT("are kept in %s/ without asking, if they fit",
 						    p->new_folders_dir),
-				       .off_text = "wait until you accept them"});
+				       .off_text = "wait until you accept them",
+				       .note = p->keeps_new ? "So are new folders for a team whose "
+							      "folder is kept here."
+							    : NULL});
 }
 
 /* One switch covers the DHT and the router's port. */
@@ -430,6 +479,8 @@ static void add_computer(const struct plan *p)
 {
 	view.starts_group = p->kind == PLAN_JOIN_LIST;
 	add_offers(p);
+	if (p->team)
+		add_team(p);
 	add_paper(p);
 	add_trust(p);
 	if (p->can_autostart)

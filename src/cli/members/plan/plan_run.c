@@ -20,6 +20,7 @@
 #include "cli/members/plan/plan_dir.h"
 #include "cli/members/plan/plan_form.h"
 #include "cli/members/plan/setup_resume.h"
+#include "cli/members/plan/team_plan.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
 #include "os/field.h"
@@ -68,6 +69,8 @@ static enum exits create(const struct plan *p, struct plan_folder *f, struct ctl
 		settings_new_folder(&p->paths, f->name, answer);
 	if (x)
 		return x;
+	if (p->team)
+		return team_plan_announce(p->team, f->name);
 	const struct folder_filler *filler = p->given->filler;
 	const enum exits noted = filler ? filler->created(filler->arg, f->name) : EXIT_DONE;
 	const enum exits covered = paper_plan_apply(&p->paper, f->name);
@@ -245,7 +248,7 @@ static struct setup setup_of(const struct plan *p, const struct plan_folder *f)
 			      .folder = f->name,
 			      .dir = f->name,
 			      .is_new = p->kind == PLAN_CREATE,
-			      .is_offered = plan_offers(p, NULL),
+			      .is_offered = p->team || plan_offers(p, NULL),
 			      .is_listed = p->kind == PLAN_JOIN_LIST};
 }
 
@@ -469,6 +472,8 @@ static enum exits set_up_computer(const struct plan *p)
 
 	if (plan_offers(p, NULL))
 		has_failed |= send_offers(p) != EXIT_DONE;
+	if (p->team && team_plan_is_unoffered(p->folders->name))
+		has_failed |= team_plan_offer(p->folders->name) != EXIT_DONE;
 	for (const struct plan_folder *f = p->folders; f < p->end; f++)
 		is_keeper |= f->is_ready && f->choice == SETUP_KEEP;
 	if (plan_offers_port(p) && is_keeper && !p->works_away)
@@ -481,9 +486,11 @@ static enum exits set_up_computer(const struct plan *p)
 		has_failed |= setup_autostart(false, false) != EXIT_DONE;
 	if (p->paper.prints_own_key && !p->paper.is_used)
 		recovery_offer_own_key(p->folders->name);
-	if (p->kind == PLAN_CREATE && plan_has_defaults(p))
+	const bool is_private = p->kind == PLAN_CREATE && !p->team;
+
+	if (is_private && plan_has_defaults(p))
 		advise_new_folder(p);
-	else if (p->kind == PLAN_CREATE && !output_is_json())
+	else if (is_private && !output_is_json())
 		advise_script(p);
 	return has_failed ? EXIT_PARTLY : EXIT_DONE;
 }

@@ -85,6 +85,7 @@ struct plan {
 	bool is_away_chosen; /* the user has confirmed a plan, and with it that line */
 	struct paper_plan paper;
 
+	json_t *team; /* with --like: see team_plan.h */
 	json_t *computers; /* to which a new folder can be offered, as in offering.h */
 	bool is_offered[PLAN_COMPUTERS_MAX];
 	enum own_verdict inviter; /* whose computer it is; OWN_ASK: the plan has that question */

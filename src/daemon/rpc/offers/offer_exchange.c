@@ -16,6 +16,7 @@
 #include "daemon/rpc/offers/own_paper.h"
 #include "daemon/rpc/offers/received_offers.h"
 #include "daemon/rpc/offers/sent_offers.h"
+#include "daemon/rpc/offers/team_handover.h"
 #include "daemon/rpc/paper_state.h"
 #include "folder/jobs/hostpersonal.h"
 #include "folder/loop/loop_offers.h"
@@ -130,6 +131,7 @@ static void review(void)
 
 	if (view) {
 		default_labels_review(this_daemon, view);
+		team_handover_review(this_daemon, view);
 		r.trusts_paper = own_paper_review(this_daemon, view);
 		const struct paper paper = paper_state_get(&this_daemon->paths);
 

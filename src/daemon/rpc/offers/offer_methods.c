@@ -10,6 +10,8 @@
 #include "daemon/rpc/offers/offer_exchange.h"
 #include "daemon/rpc/offers/received_offers.h"
 #include "daemon/rpc/offers/sent_offers.h"
+#include "daemon/rpc/offers/team_handover.h"
+#include "daemon/rpc/offers/team_methods.h"
 #include "daemon/rpc/people_status.h"
 #include "daemon/rpc/tell.h"
 #include "folder/loop/loop_offers.h"
@@ -77,6 +79,51 @@ static bool is_guest_folder(const json_t *guests, const struct folder_id *folder
 	return false;
 }
 
+static const struct membership *model_of(const struct mine *m, const struct received_offer *offer)
+{
+	return team_model_of_offer(&m->facts, &offer->entry.invitation.folder, &offer->from.device);
+}
+
+struct rivalry {
+	const struct listing *listing;
+	const struct folder_id *folder;
+	struct hash best;
+	int rank; /* of that offer; 0 if there is none */
+};
+
+static void rank_team_offer(void *rivalry, const struct received_offer *offer)
+{
+	struct rivalry *r = rivalry;
+	const struct membership *model = model_of(r->listing->mine, offer);
+
+	if (!model || memcmp(&offer->entry.invitation.folder, r->folder, sizeof(*r->folder)) != 0)
+		return;
+	const int rank = 1 + 2 * (membership_role(model, &offer->from.device) == ROLE_ADMIN) +
+			 is_connected(r->listing->daemon, &offer->from.device);
+
+	if (rank > r->rank) {
+		r->rank = rank;
+		r->best = offer->token;
+	}
+}
+
+/* The team's admins repeat the creator's offers, which are about to end.  Only one is listed. */
+static bool is_repeated(const struct listing *l, const struct received_offer *offer)
+{
+	struct rivalry r = {.listing = l, .folder = &offer->entry.invitation.folder};
+
+	received_offers_each(l->mine, rank_team_offer, &r);
+	return r.rank && memcmp(&r.best, &offer->token, sizeof(r.best)) != 0;
+}
+
+static void add_model(struct daemon *d, const struct membership *model, json_t *offer)
+{
+	tell_put(offer, "like", model->name);
+	field_set_flag(offer, "keeps_model",
+		       model->own_role == ROLE_HELPER ||
+			       team_handover_is_keeper(d, model, &d->device.pub));
+}
+
 static void list_received(void *listing, const struct received_offer *offer)
 {
 	struct listing *l = listing;
@@ -85,8 +132,9 @@ static void list_received(void *listing, const struct received_offer *offer)
 	const bool is_own = own && own->role >= ROLE_WRITER; /* The others may add no files. */
 	char text[INVITATION_TEXT_MAX];
 	auto_wr obstacle = {0};
+	const struct membership *model = model_of(l->mine, offer);
 
-	if (invitation_print(i, text))
+	if (invitation_print(i, text) || (model && is_repeated(l, offer)))
 		return;
 	json_t *o =
 		json_pack("{s:o, s:s, s:s, s:s, s:s, s:o, s:b, s:s}", "id", id_json(&offer->token),
@@ -94,7 +142,9 @@ static void list_received(void *listing, const struct received_offer *offer)
 			  role_text((enum role)i->role), "from", offer->from.name, "device",
 			  hex_json(BYTES_OF(i->admin.b)), "own", is_own, "invitation", text);
 
-	tell_put(o, "shared_folder", offer->from.folder);
+	tell_put(o, "shared_folder", model ? model->name : offer->from.folder);
+	if (model)
+		add_model(l->daemon, model, o);
 	field_set_flag(o, "connected", is_connected(l->daemon, &i->admin));
 	if (offer->entry.size != OFFER_WIRE_NO_SIZE)
 		field_set_number(o, "size", offer->entry.size);
@@ -208,8 +258,10 @@ void offer_methods_add_status(struct daemon *d, const struct person_view *view, 
 	{
 		field_set(folder, "offers", select_for(folder, received, "shared_folder"));
 		field_set(folder, "offers_sent", select_for(folder, sent, "folder"));
-		if (view)
-			add_proposal(view, folder);
+		if (!view)
+			continue;
+		add_proposal(view, folder);
+		team_methods_add_status(d, view, folder);
 	}
 }
 
@@ -327,8 +379,15 @@ static enum exits on_offer(struct asked *a)
 				      to.name, a->name);
 	if (present != ROLE_NONE)
 		return EXIT_DONE;
+	const struct membership *folder = person_view_folder(view, a->name);
 	struct persons_terms terms;
 
+	if (folder && team_has_left(&view->mine->facts, folder, &to.device))
+		return folders_failed(
+			&a->say, EXIT_REFUSED,
+			"cannot offer \"%s\" to %s: it has left that team. If it is to "
+			"join, invite it with a code: peerfs invite FOLDER",
+			a->name, to.name);
 	x = choose_terms(a, view->mine, &to, role, until_ms, &terms);
 	if (x)
 		return x;

@@ -90,9 +90,12 @@ bool node_people_next_offer(struct node *n, int64_t wall_ms, uint32_t *cursor,
 
 static enum err write_record(struct node *n, const struct people_record *record)
 {
+	/* A writer may tell the members that she has created a folder for them. */
+	const bool announces =
+		record->action == PEOPLE_TEAM && record->stage == PEOPLE_STAGE_CREATED;
 	auto_wr body = {0};
 
-	if (core_own_role(n) != ROLE_ADMIN)
+	if (core_own_role(n) < (announces ? ROLE_WRITER : ROLE_ADMIN))
 		return fail(ERR_REFUSED);
 	people_record_encode(&body, record);
 	if (body.bad)

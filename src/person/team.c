@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: MIT
+/* team.c - a folder that is created like another: R22 to R25 in README.md */
+#include "person/team.h"
+
+static bool names(const struct people_team_note *note, const struct folder_id *folder)
+{
+	return memcmp(&note->folder, folder, sizeof(*folder)) == 0;
+}
+
+/* Return the note in a model with which a device has announced a folder, or NULL. */
+static const struct people_team_note *find_announcement(const struct membership *model,
+							const struct folder_id *folder,
+							const struct device_id *author)
+{
+	if (model->own_role == ROLE_NONE) /* Its roster is out of date. */
+		return nullptr;
+	for (size_t k = 0; k < model->team_notes_count; k++) {
+		const struct people_team_note *note = &model->team_notes[k];
+
+		if (note->stage == PEOPLE_STAGE_CREATED && names(note, folder) &&
+		    (!author || device_equal(&note->author, author)))
+			return note;
+	}
+	return nullptr;
+}
+
+static enum people_stage stage_of(const struct team *team)
+{
+	enum people_stage stage = PEOPLE_STAGE_CREATED;
+
+	for (size_t k = 0; k < team->folder->team_notes_count; k++) {
+		const struct people_team_note *note = &team->folder->team_notes[k];
+		const bool is_by_creator = device_equal(&note->author, &team->folder->founder);
+
+		if (!note->is_by_admin || !names(note, &team->model->id))
+			continue;
+		/* She must not declare that the team has taken over from her. */
+		if (note->stage > PEOPLE_STAGE_OFFERED && is_by_creator && !team->is_by_admin)
+			continue;
+		stage = MAX(stage, note->stage);
+	}
+	return stage;
+}
+
+bool team_find(const struct mine_facts *facts, const struct membership *folder, struct team *ret)
+{
+	for (size_t k = 0; k < facts->folders_count; k++) {
+		const struct membership *model = &facts->folders[k];
+		/* Only its founder can give a folder to a team. */
+		const struct people_team_note *note =
+			find_announcement(model, &folder->id, &folder->founder);
+
+		if (!note || model == folder)
+			continue;
+		*ret = (struct team){folder, model, .is_by_admin = note->is_by_admin};
+		ret->stage = stage_of(ret);
+		return true;
+	}
+	return false;
+}
+
+const struct membership *team_model_of_offer(const struct mine_facts *facts,
+					     const struct folder_id *offered,
+					     const struct device_id *sender)
+{
+	for (size_t k = 0; k < facts->folders_count; k++) {
+		const struct membership *model = &facts->folders[k];
+		const enum role role = membership_role(model, sender);
+
+		if (role < ROLE_WRITER) /* It could not add the files to the model either. */
+			continue;
+		if (find_announcement(model, offered, role == ROLE_ADMIN ? nullptr : sender))
+			return model;
+	}
+	return nullptr;
+}
+
+bool team_has_left(const struct mine_facts *facts, const struct membership *folder,
+		   const struct device_id *device)
+{
+	struct team team;
+
+	if (!team_find(facts, folder, &team))
+		return false;
+	const struct membership_seat *seat = membership_seat(team.model, device);
+
+	return seat && seat->role == ROLE_NONE;
+}
+
+bool team_is_successor(const struct team *team, const struct device_id *device)
+{
+	const struct membership_seat *seat = membership_seat(team->folder, device);
+
+	if (!seat || seat->is_key || seat->role != ROLE_ADMIN)
+		return false;
+	if (device_equal(device, &team->folder->founder))
+		return team->is_by_admin;
+	return membership_role(team->model, device) == ROLE_ADMIN;
+}
+
+enum team_place team_place_of(const struct mine *m, const struct membership_seat *seat,
+			      int64_t now_ms)
+{
+	if (seat->is_key || seat->role == ROLE_NONE || device_equal(&seat->device, &m->facts.self))
+		return TEAM_NO_COMPUTER;
+	if (seat->until_ms && seat->until_ms < now_ms)
+		return TEAM_ENDED;
+	if (mine_describe(m, &seat->device).standing == STANDING_REVOKED)
+		return TEAM_REVOKED;
+	return TEAM_INCLUDED;
+}
+
+enum team_step team_next_step(struct team_facts f)
+{
+	if (f.stage == PEOPLE_STAGE_DONE) /* From now on, the admins decide as in any folder. */
+		return TEAM_STEP_NONE;
+	if (f.stage == PEOPLE_STAGE_CREATED)
+		return TEAM_STEP_OFFER;
+	if (!f.has_successor)
+		return TEAM_STEP_AWAIT_ADMIN;
+	if (!f.is_by_admin) {
+		if (f.stage == PEOPLE_STAGE_OFFERED)
+			return TEAM_STEP_TAKE_OVER;
+		if (f.creator_role == ROLE_ADMIN && f.creator_model_role < ROLE_READER)
+			return TEAM_STEP_REMOVE_CREATOR;
+		if (f.creator_role == ROLE_ADMIN && f.creator_model_role != ROLE_ADMIN)
+			return TEAM_STEP_SET_ROLE;
+		if (f.owner == TEAM_OWNER_OTHER)
+			return TEAM_STEP_REPLACE_OWNER;
+	}
+	return f.owner == TEAM_OWNER_DUE ? TEAM_STEP_SET_OWNER : TEAM_STEP_FINISH;
+}
+
+static const char step_names[TEAM_STEPS][sizeof("remove_creator")] = {
+	[TEAM_STEP_OFFER] = "offer",
+	[TEAM_STEP_AWAIT_ADMIN] = "await_admin",
+	[TEAM_STEP_TAKE_OVER] = "take_over",
+	[TEAM_STEP_SET_ROLE] = "set_role",
+	[TEAM_STEP_REMOVE_CREATOR] = "remove_creator",
+	[TEAM_STEP_REPLACE_OWNER] = "replace_owner",
+	[TEAM_STEP_SET_OWNER] = "set_owner",
+	[TEAM_STEP_FINISH] = "finish",
+	[TEAM_STEP_NONE] = "none"};
+
+const char *team_step_name(enum team_step step)
+{
+	assert(step < TEAM_STEPS);
+	return step_names[step];
+}
+
+enum team_step team_step_parse(const char *name)
+{
+	for (enum team_step step = 0; step < TEAM_STEPS; step++)
+		if (strcmp(step_names[step], name) == 0)
+			return step;
+	return TEAM_STEP_NONE;
+}

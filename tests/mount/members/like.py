@@ -1,0 +1,201 @@
+# SPDX-License-Identifier: MIT
+"""A folder that is created like another, and its hand-over to the team."""
+
+import json
+import os
+import re
+
+import pytest
+
+from devices import eventually, helper, read, write
+from findings import expect_problem, problems_in
+from papers import create, name_of, owners, restoring
+from released import Released
+from teams import await_offer, await_step, column, folder_of, senders
+from terminal import Terminal
+from watching import ask_daemon
+from webpage import Browser, Server
+
+FAILED, USAGE, REFUSED, NO_SUCH = 1, 2, 9, 10
+
+
+def hire(admin, device, *options):
+    device.join(admin.invite("--for", device.name.title(), *options))
+    return device
+
+
+def await_members(device, admin):
+    eventually(lambda: all(column(device, key, "docs") == column(admin, key, "docs")
+                           for key in ("role", "until_ms", "keeper")), what="the members")
+
+
+def accept(device, folder, sender):
+    await_offer(device, folder, sender)
+    device.run("join", "--offer", folder, f"{device.dir}-{folder}")
+
+
+@helper
+def office(make, *options):
+    """Return the admin and a writer of a folder with an owner key, and that key's paper."""
+    ann = make("ann")
+    ann.create()
+    paper = ann.run("recovery", "--print", "--owner", "docs")
+    bob = hire(ann, make("bob"), *options)
+    return ann, bob, paper
+
+
+@pytest.mark.slow(5)
+def a_writers_folder_becomes_the_teams(make):
+    ann, bob, paper = office(make, "--until", "4w")
+    cat = hire(ann, make("cat"), "--role", "reader", "--until", "2w")
+    vps = make("vps")
+    vps.run("join", ann.invite("--role", "helper"))
+    ann.run("keep", "docs", "all", "--helper", "vps")
+    await_members(bob, ann)
+    create(bob, "private")
+    os.mkdir(bob.dir + "-film")
+    write(bob.dir + "-film/cut", b"cut" * 5000)
+    write(bob.dir + "-film/.env", b"TOKEN=his")
+    bob.run("create", "film", bob.dir + "-film", "--adopt", "--like", bob.dir)
+
+    waiting = expect_problem(bob, "team_handover", notifications=False)
+    assert [fix["command"] for fix in waiting["fixes"]] == ["peerfs join --offer film"]
+    await_offer(cat, "film", bob)
+    assert 'for the team of "docs"' in cat.run("status")
+    accept(ann, "film", bob)
+    await_step(ann, "film", "none")
+    assert owners(ann)["film"] == name_of(paper)
+    accept(cat, "film", ann)  # His offers have ended with his role.
+    await_offer(vps, "film", ann)
+    vps.run("join", "--offer", "film")
+    eventually(lambda: all(column(ann, key, "film") == column(ann, key, "docs")
+                           for key in ("role", "until_ms", "person", "keeper")), what="the team")
+    eventually(lambda: read(cat.dir + "-film/cut") == b"cut" * 5000, what="his file")
+    assert not os.path.exists(cat.dir + "-film/.env")
+    await_step(bob, "film", "none")
+    assert owners(bob)["film"] == name_of(paper)
+    for device in ann, bob, cat:
+        assert "team_handover" not in problems_in(device.json("status"))
+        assert not senders(device, "private")
+
+    # The hand-over happens once, and the team's paper opens both folders.
+    ann.run("until", "bob", "never")
+    ann.run("role", "bob", "admin", "film")
+    ann.run("keep", "film", "none", "--helper", "vps")
+    new = make("new")
+    new.run(*restoring(new, ann, paper))
+    assert owners(new).keys() == {"docs", "film"}
+    assert column(new, "role", "film")["bob"] == "admin"
+    assert not column(new, "keeper", "film")["vps"]
+
+
+@pytest.mark.slow(3)
+def an_offer_ends_when_its_receiver_leaves_the_model(make):
+    ann, bob, paper = office(make)
+    cat = hire(ann, make("cat"))
+    create(ann, "other")  # So bob still shares a folder with her after he has left.
+    bob.run("join", ann.run("invite", "other", "--print").strip(), "--no-mount")
+    create(ann, "film", "--like", "docs")
+    assert owners(ann)["film"] == name_of(paper)
+    await_offer(bob, "film", ann)
+    await_offer(cat, "film", ann)
+    ann.run("retire", "bob", "docs")
+    eventually(lambda: [o["to"] for o in ann.status("film")["offers_sent"]] == ["cat"],
+               what="the end of his offer")
+    ann.run("invite", "film", "--to", "bob", code=REFUSED)
+    assert "has left that team" in ann.error
+    accept(cat, "film", ann)
+    assert column(ann, "role", "film") == {"ann": "admin", "cat": "writer"}
+
+
+@pytest.mark.slow(4)
+def a_nas_takes_the_teams_folder_only_with_consent(make):
+    ann, bob, _ = office(make)
+    nas, desk, cache = make("nas"), make("desk"), make("cache")
+    for device, keeps, agrees in (nas, True, True), (desk, True, False), (cache, False, True):
+        device.run("join", ann.invite(), device.dir, "--keep" if keeps else "--on-demand")
+        if agrees:
+            os.mkdir(device.dir + "-shares")
+            device.run("config", "set", "device.keep_offers", device.dir + "-shares")
+    ann.run("role", "nas", "admin")
+    await_members(bob, ann)
+    create(bob, "his")
+    bob.run("invite", "his", "--to", "nas")
+    await_offer(nas, "his", bob)
+    create(bob, "film", "--like", "docs")
+    eventually(lambda: folder_of(nas, "film").get("keeps"), what="the full copy")
+    await_step(nas, "film", "none")  # It is an admin, so it takes over.
+    assert column(nas, "role", "film") == {"nas": "admin", "bob": "writer"}
+    for device in desk, cache, ann:
+        await_offer(device, "film", nas)
+        assert not folder_of(device, "film")
+    assert not folder_of(nas, "his")
+
+
+@pytest.mark.slow(4)
+def an_admin_finishes_without_the_creator(make):
+    """The first admin to join runs the previous release, which does not take over."""
+    ann, bob, paper = office(make)
+    old = hire(ann, make("old", Released))
+    ann.run("role", "old", "admin")
+    await_members(bob, ann)
+    ann.stop()
+    create(bob, "film", "--like", "docs")
+    bob.run("recovery", "--print", "--owner", "film")
+    accept(old, "film", bob)
+    await_step(bob, "film", "take_over")
+    fix, = problems_in(bob.json("status"))["team_handover"]["fixes"]
+    assert re.fullmatch(r"peerfs role id/\w+ writer film", fix["command"])
+    bob.stop()
+
+    old.upgrade()
+    await_step(old, "film", "replace_owner")
+    assert column(old, "role", "film") == {"old": "admin", "bob": "writer"}
+    assert "bob has made the owner key" in problems_in(old.json("status"))["team_handover"]["text"]
+    old.run("recovery", "--print", "--owner", "--replace", "film")
+    await_step(old, "film", "none")
+    assert owners(old)["film"] != name_of(paper)
+
+
+@pytest.mark.slow(3)
+def the_plan_names_the_team_and_an_interruption_is_finished(make):
+    ann, bob, _ = office(make)
+    cat = hire(ann, make("cat"), "--role", "reader", "--until", "2w")
+    await_members(bob, ann)
+    place = bob.dir + "-film"
+    for device, options, code in ((cat, (), REFUSED), (bob, ("--to", "ann"), USAGE)):
+        device.run("create", "film", device.dir + "-film", "--like", "docs", *options, code=code)
+    bob.run("create", "film", place, "--like", "nothing", code=NO_SUCH)
+    terminal = Terminal(bob, "create", "film", place, "--like", "docs", "--keep")
+    plan = terminal.plan()
+    assert "Offered to ann, as admin" in plan and "Offered to cat (Cat), as reader, until 2" in plan
+    assert 'until an admin of "docs" has joined, and then a writer' in " ".join(plan.split())
+    terminal.answer("n").finish(FAILED)
+    assert not folder_of(bob, "film") and not folder_of(cat, "film")
+
+    create(bob, "film")  # This is the state after the first steps of the command.
+    ask_daemon(bob, "team_announce", name="film", like="docs")
+    fix, = problems_in(bob.json("status"))["team_handover"]["fixes"]
+    assert not senders(ann, "film")
+    team = json.loads(bob.run(*fix["command"].split()[1:], "--json"))["team"]
+    assert {computer["name"] for computer in team["computers"]} == {"ann", "cat"}
+    await_offer(ann, "film", bob)
+
+
+@pytest.mark.slow(8)
+def the_page_creates_a_folder_for_the_team(make):
+    ann, bob, _ = office(make)
+    with Server(bob) as server, Browser() as browser:
+        browser.open(server.url)
+        browser.activate("Create a folder")
+        browser.fill("[name=path]", bob.dir + "-film")
+        browser.fill("[name=folder]", "film")
+        assert browser.texts("[name=like] option") == [
+            "Only my computers", "The same team as “docs”"]
+        browser.run("document.querySelector('[name=like]').value = 'docs'")
+        browser.activate("Continue")
+        browser.wait_for("ann, as admin", ".question")
+        browser.answer("Create the folder")
+        browser.wait_for("Done", "dialog")
+        assert not (complaints := browser.complaints()), complaints
+    await_offer(ann, "film", bob)
