@@ -3,7 +3,7 @@
 #include "person/persons.h"
 
 #define EACH_FOLDER(f, facts)                                                                      \
-	for (const struct membership *f = (facts)->folders;                                        \
+	for (const struct membership *(f) = (facts)->folders;                                      \
 	     (f) < (facts)->folders + (facts)->folders_count; (f)++)
 
 /* Return the person in a member's label, or NULL.  seat may be NULL. */

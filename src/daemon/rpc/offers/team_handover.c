@@ -114,20 +114,22 @@ enum team_step team_handover_next_step(struct daemon *d, const struct team *team
 bool team_handover_is_keeper(struct daemon *d, const struct membership *folder,
 			     const struct device_id *device)
 {
-	auto_free struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
-	struct folder *f = members ? open_folder(d, folder) : nullptr;
+	struct folder *f = open_folder(d, folder);
+	bool is_keeper = false;
 
 	if (!f)
 		return false;
+	struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
+
 	host_lock(f->host);
-	const uint32_t count = node_members(host_node(f->host), members, MEMBERS_MAX);
+	const uint32_t count = members ? node_members(host_node(f->host), members, MEMBERS_MAX) : 0;
 
 	host_unlock(f->host);
 	loop_put(d->loop, f);
 	for (uint32_t k = 0; k < count; k++)
-		if (device_equal(&members[k].device, device))
-			return members[k].keeps;
-	return false;
+		is_keeper |= members[k].keeps && device_equal(&members[k].device, device);
+	free(members);
+	return is_keeper;
 }
 
 /* Return true if a device has never had an offer, or has an open one from the creator that this
