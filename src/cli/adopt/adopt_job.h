@@ -30,7 +30,6 @@ struct adopt_job {
 	bool keep_source; /* with move: the source directory itself stays */
 	bool is_live; /* the source is a folder, which other devices may change meanwhile */
 	bool has_colleagues; /* a member of the target is known to be another person */
-	const struct map *only; /* with is_live: the paths to copy; NULL for all */
 	enum adopt_root root;
 	struct adopt_target target;
 	struct adopt_log *log;

@@ -262,13 +262,6 @@ static bool has_missed_survey(const struct pass *s, const struct adopt_entry *e)
 	       !adopt_outdated_is(s->job, e->path, VERDICT_FOLLOWS);
 }
 
-static bool is_wanted(const struct adopt_job *job, const struct adopt_entry *e)
-{
-	struct bytes unused;
-
-	return !job->only || map_get(job->only, bytes_text(e->path), &unused);
-}
-
 static void adopt_file(void *arg, const struct adopt_entry *e)
 {
 	struct pass *s = arg;
@@ -276,7 +269,7 @@ static void adopt_file(void *arg, const struct adopt_entry *e)
 	const uint64_t shown = job->bar.bytes;
 	struct adopt_placement p;
 
-	if (!is_wanted(job, e) || !may_copy(s, e))
+	if (!may_copy(s, e))
 		return;
 	if (adopt_outdated_has(job, e)) {
 		pass_outdated(s, e);
@@ -322,8 +315,6 @@ static bool enter_dir(void *arg, const struct adopt_entry *e)
 	struct pass *s = arg;
 	const bool is_outdated = adopt_outdated_has(s->job, e);
 
-	if (!is_wanted(s->job, e))
-		return false;
 	if (!is_outdated && has_missed_survey(s, e))
 		return false;
 	if (!is_outdated && s->job->copies_nothing && !is_placed_dir(s->job, e)) {

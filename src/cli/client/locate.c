@@ -78,22 +78,6 @@ bool locate_any(void)
 	return locate_each(is_any_folder, NULL);
 }
 
-static bool is_second_folder(void *arg, const struct located *folder)
-{
-	struct located *first = arg;
-
-	if (first->name[0])
-		return true;
-	*first = *folder;
-	return false;
-}
-
-bool locate_only(struct located *ret)
-{
-	ret->name[0] = 0;
-	return !locate_each(is_second_folder, ret) && ret->name[0];
-}
-
 bool locate_store(const char *name, char ret[PATHS_MAX])
 {
 	char why[CONF_WHY];

@@ -27,9 +27,6 @@ bool locate_each(bool (*visit)(void *arg, const struct located *folder), void *a
 /* Return true if this device has a folder. */
 bool locate_any(void);
 
-/* Find the folder of this device, if it has exactly one. */
-bool locate_only(struct located *ret);
-
 /* Find the folder with this name. */
 bool locate_by_name(const char *name, struct located *ret);
 

@@ -11,17 +11,6 @@ struct joined {
 	bool has_returned; /* to a folder from which it was removed */
 };
 
-/* The source of a new folder's files, other than an adoption.  Its functions report their errors.
- */
-struct folder_filler {
-	uint64_t bytes;
-	bool takes_defaults; /* carry out the plan that a terminal would propose, without a question
-			      */
-	enum exits (*created)(void *arg, const char *name);
-	enum exits (*fill)(void *arg); /* when it is mounted, and before it is offered */
-	void *arg;
-};
-
 struct invite_join { /* texts are as typed, or NULL */
 	const char *key; /* a code or an invitation, from join_input_read() */
 	const char *file; /* with a recovery key; "-": standard input */
@@ -39,7 +28,6 @@ struct invite_join { /* texts are as typed, or NULL */
 	const char *like; /* for create: the folder whose team gets the new one */
 	const char *offer_to; /* for create: devices, separated by commas, or "none" */
 	enum exits (*offer)(const char *folder, const json_t *computers); /* to those devices */
-	const struct folder_filler *filler; /* for create, or NULL */
 	const char *inviter; /* the device's name, if a pairing or an offer has told it */
 	const struct offer *hint; /* the place and size of a single folder, or NULL */
 	bool is_by_code; /* set by join_run() */

@@ -24,9 +24,7 @@ enum exits plan_init(struct plan *p, enum plan_kind kind, const struct invite_jo
 	memset(p, 0, sizeof(*p));
 	p->kind = kind;
 	p->given = given;
-	p->takes_defaults = given->filler && given->filler->takes_defaults;
-	p->asks = audience_find() != AUDIENCE_SCRIPT && given->choice != SETUP_NONE &&
-		  !p->takes_defaults;
+	p->asks = audience_find() != AUDIENCE_SCRIPT && given->choice != SETUP_NONE;
 	p->is_typed = p->asks && confirm_is_typed();
 	p->end = p->folders;
 	return client_paths(&p->paths);
@@ -46,7 +44,7 @@ void plan_fini(struct plan *p)
 
 bool plan_has_defaults(const struct plan *p)
 {
-	return p->is_typed || p->takes_defaults;
+	return p->is_typed;
 }
 
 bool plan_is_returning(const struct plan_folder *f)
@@ -350,8 +348,6 @@ static void propose_new_folders_dir(struct plan *p)
 
 enum exits plan_update(struct plan *p)
 {
-	const bool proposes_copies = p->asks || p->takes_defaults;
-
 	for (struct plan_folder *f = p->folders; f < p->end; f++) {
 		enum exits x = update_place(p, f, false);
 
@@ -359,12 +355,12 @@ enum exits plan_update(struct plan *p)
 			x = update_originals(p, f);
 		if (x)
 			return x;
-		if (!proposes_copies)
+		if (!p->asks)
 			continue;
 		disk_find(store_place_path(&f->store), &f->disk);
 		f->pending_bytes = setup_pending_bytes(&f->disk, f->name);
 	}
-	for (struct plan_folder *f = p->folders; proposes_copies && f < p->end; f++) {
+	for (struct plan_folder *f = p->folders; p->asks && f < p->end; f++) {
 		make_room_for_copy(p, f);
 		if (!f->is_choice_final)
 			f->choice = propose_copy(p, f);
@@ -481,8 +477,6 @@ static enum exits propose_folder(struct plan *p, const struct offer *offer)
 		return refuse_name(f->name);
 	f->has_size = !offer || offer->has_size;
 	f->size = offer ? MIN(offer->size, SIZE_MAX_BYTES) : 0;
-	if (p->given->filler)
-		f->size = MIN(p->given->filler->bytes, SIZE_MAX_BYTES);
 	f->choice = p->given->choice;
 	if (p->kind == PLAN_JOIN_LIST && !may_choose_copy(p, f))
 		f->choice = SETUP_NONE;

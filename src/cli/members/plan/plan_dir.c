@@ -72,8 +72,6 @@ static bool want_dir(const struct plan *p, struct plan_folder *f, const char *di
 	if (place == PLACE_UNUSABLE)
 		return false;
 	if (place == PLACE_HAS_FILES) {
-		if (p->given->filler) /* The folder is for other people, and gets only its files. */
-			return false;
 		if (!p->asks || !can_write || adopt_start_check(dir, p->given->move, &found))
 			return false;
 		adopt_start_propose_rules(&found);
@@ -261,7 +259,7 @@ static enum exits prepare_dir(const struct plan *p, struct plan_folder *f, const
 static enum exits check_given_dir(struct plan *p, bool can_write)
 {
 	const struct invite_join *given = p->given;
-	const bool may_propose = p->asks && can_write && !given->filler;
+	const bool may_propose = p->asks && can_write;
 	struct plan_folder *f = p->folders;
 	char dir[PATHS_MAX];
 	enum exits x = client_absolute(given->dir, dir);

@@ -71,11 +71,7 @@ static enum exits create(const struct plan *p, struct plan_folder *f, struct ctl
 		return x;
 	if (p->team)
 		return team_plan_announce(p->team, f->name);
-	const struct folder_filler *filler = p->given->filler;
-	const enum exits noted = filler ? filler->created(filler->arg, f->name) : EXIT_DONE;
-	const enum exits covered = paper_plan_apply(&p->paper, f->name);
-
-	return noted ? noted : covered;
+	return paper_plan_apply(&p->paper, f->name);
 }
 
 static enum exits join(const struct plan *p, struct plan_folder *f)
@@ -346,8 +342,6 @@ static enum exits set_up_single(const struct plan *p, struct plan_folder *f, str
 	}
 	if (!x && p->kind == PLAN_JOIN)
 		x = catch_up_after_join(c, f->name);
-	if (!x && p->given->filler)
-		x = p->given->filler->fill(p->given->filler->arg);
 	if (x)
 		return x;
 	if (p->kind == PLAN_JOIN)

@@ -73,7 +73,6 @@ struct plan {
 	json_t *status; /* at the start; NULL if no daemon runs */
 	bool asks; /* somebody can answer */
 	bool is_typed; /* and it is no script, which must meet no new question */
-	bool takes_defaults; /* see struct folder_filler */
 	char parent[PATHS_MAX]; /* of proposed directories, without a final slash */
 	char data_disk[PATHS_MAX]; /* the mount point of a disk for the stores, or "" */
 	struct plan_folder folders[OFFERS_MAX], *end;
