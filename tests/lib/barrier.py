@@ -19,8 +19,7 @@ import time
 LIMIT = 3  # seconds; a daemon that is busy for longer has more to do than to pass on news
 DAEMONS = (b"peerfsd\n", b"peerfs-poke\n")
 CPUCLOCK_SCHED = 2
-# These can return before the others' news is here: see ChangeMissed in tests/exceptions.
-CONNECTING = ("mount", "resume")
+CONNECTING = ("join", "mount", "resume")  # in 0.10.0, they return before the others' news is here
 
 is_on = False
 sees_pauses = False  # whether a thread that delay.c has paused counts as busy
@@ -89,11 +88,10 @@ def turn_to(device):
         await_quiet()
 
 
-def note_command(name, is_released):
+def note_old_command(name):
     """Make the next use of any device wait for quiet, if the command has connected two of them."""
     global is_due
-    is_early = name in CONNECTING or (name == "join" and is_released)  # COMPAT(0.10.0): its join
-    if is_early and threading.current_thread() is threading.main_thread():
+    if name in CONNECTING and threading.current_thread() is threading.main_thread():
         is_due = is_due or has_turned
 
 

@@ -27,6 +27,7 @@ struct lazy { /* the sending side of a session; a time of 0 means never */
 };
 struct pull { /* the receiving side of such a session */
 	bool introduced; /* it has been sent this device's contacts */
+	bool is_delayed; /* by spread_delay_contacts() */
 	uint8_t flags; /* of the last CONTACTS that it was sent */
 	bool awaits_delta; /* it has sent a bundle since the last delta */
 	struct where came; /* the last bundle that it sent */
@@ -398,6 +399,7 @@ enum err spread_on_contacts(struct spread *p, const struct step *s, struct peer 
 	assert(l);
 	struct lazy *lazy = &l->lazy;
 
+	from->has_sent_contacts = true;
 	lazy->wants_push = message->flags & GOSSIP_CONTACTS_PUSH;
 	if ((message->flags & GOSSIP_CONTACTS_GONE) && lazy->delta_usec)
 		schedule(&lazy->delta_usec, s->now); /* the author may not have reached it */
@@ -448,6 +450,27 @@ void spread_set_forwards(struct spread *p, bool forwards)
 	p->refuses_forwarding = !forwards;
 }
 
+void spread_delay_contacts(struct spread *p, const struct peer *to)
+{
+	struct line *l = line_of(p, to->session);
+
+	assert(l && !l->pull.introduced);
+	l->pull.is_delayed = true;
+}
+
+void spread_release_contacts(struct spread *p, const struct step *s)
+{
+	for (uint32_t k = 0; k < p->count; k++) {
+		struct line *l = p->lines[k];
+
+		if (!l->pull.is_delayed)
+			continue;
+		l->pull.is_delayed = false;
+		schedule(&l->lazy.delta_usec, s->now);
+		p->contacts_changed = true;
+	}
+}
+
 /* Return when to send the next update, or UINT64_MAX. */
 static uint64_t contacts_due(const struct spread *p)
 {
@@ -475,7 +498,7 @@ static enum err update_contacts(struct spread *p, struct step *s)
 						   flags,
 						   !l->pull.introduced || l->pull.flags != flags};
 
-		if (!listens(l))
+		if (!listens(l) || l->pull.is_delayed)
 			continue;
 		e = contacts_send(s, &news, l->pull.introduced ? &p->contacts : &none, &now);
 		l->pull.introduced = true;

@@ -106,6 +106,8 @@ struct peer {
 	const struct vector *theirs; /* owned */
 	struct vector_delta_base received; /* its last VECTOR, with the deltas since */
 	struct contacts contacts;
+	bool has_sent_contacts; /* so its vector names the changes that it made before the session
+				 */
 	bool offers_forwarding; /* GOSSIP_CONTACTS_FORWARDS: transfer/relay */
 	struct peer_roster roster;
 	struct peer_cards cards;
@@ -174,6 +176,11 @@ enum err spread_renumbered(struct spread *p) MUST_USE;
 /* What we have applied has changed: everybody is told, at the end of the step or in a delta. */
 void spread_owe(struct spread *p);
 /* At the end of a step: send what may be sent, and what is owed. */
+/* Delay the first CONTACTS to a new peer, because this device has records that are in no bundle
+ * yet. The peer takes that message as the sign that it knows of all earlier changes. */
+void spread_delay_contacts(struct spread *p, const struct peer *to);
+/* End those delays.  The peers get the current vector first. */
+void spread_release_contacts(struct spread *p, const struct step *s);
 enum err spread_pump(struct spread *p, struct step *s) MUST_USE;
 void spread_tick(struct spread *p, struct step *s);
 uint64_t spread_deadline(const struct spread *p);

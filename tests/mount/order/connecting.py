@@ -7,7 +7,6 @@ import subprocess
 
 import pytest
 
-from daemons import sync
 from delays import slow_down
 from devices import helper, pair, read, write
 
@@ -31,13 +30,9 @@ def slow_line(rate):
     subprocess.check_call(["tc", "qdisc", "del", "dev", "lo", "root"])
 
 
-def publish(device):
-    """Put a device's changes into bundles, although no member is connected."""
-    device.run("gc", "docs")
-
-
-class ChangeMissed(AssertionError):
-    """The command has returned without a change, and without a warning."""
+def await_save(device, name):
+    """Wait until a closed file has a version.  The kernel reports the close only later."""
+    device.run("versions", device.path(name))
 
 
 def join_returns_with_the_tree(make):
@@ -60,44 +55,25 @@ def a_returning_device_has_the_changes(make, away, back):
     a, b = pair(distant(make))
     b.run(*away.split())
     write(a.path("note"), b"text")
-    publish(a)
+    await_save(a, "note")
     b.run(*back.split())
-    assert read(b.path("note")) == b"text"
     assert WARNING not in b.error
+    assert read(b.path("note")) == b"text"
 
 
 @pytest.mark.slow(4)
 def changes_that_take_long_are_announced(make):
-    """The line takes ten seconds for the names."""
+    """The line takes ten seconds for the names, and they are in no bundle before the session."""
     a, b = pair(make)
     b.run("pause")
     for k in range(100):
         write(a.path(f"note{k}"), os.urandom(1000))
-    publish(a)
+    await_save(a, "note99")
     with slow_line("80kbit"):
         b.run("resume")
         assert WARNING in b.error and "peerfs wait --pulled docs" in b.error
     b.run("wait", "--pulled", "docs")
     assert len(os.listdir(b.dir)) == 100
-
-
-@pytest.mark.slow(2)
-def a_returning_device_has_the_changes_of_a_member_that_was_alone(make):
-    """The other member makes a bundle only after its greeting, and the line takes six seconds.
-
-    If both devices dial, a second greeting announces that bundle, so this tries several times.
-    """
-    a, b = pair(make)
-    for attempt in range(20):
-        b.run("pause")
-        for k in range(50):
-            write(a.path(f"note{attempt}-{k}"), os.urandom(1000))
-        a.run("versions", a.path(f"note{attempt}-49"))  # It waits for the saves.
-        with slow_line("80kbit"):
-            b.run("resume")
-            if WARNING not in b.error and not os.path.exists(b.path(f"note{attempt}-49")):
-                raise ChangeMissed
-        sync(a, b)
 
 
 def an_absent_member_raises_no_warning(make):

@@ -107,6 +107,16 @@ static enum err publish(struct node *n, const struct event *ev)
 	return e ? e : outbox_publish(n->outbox, &n->step, &p);
 }
 
+/* A device that is alone gathers its records, and makes their bundle when a member greets it. */
+static enum err end_step(struct node *n, const struct event *ev)
+{
+	const enum err e = publish(n, ev);
+
+	if (!outbox_busy(n->outbox) || !write_state_is_active(&n->write))
+		spread_release_contacts(n->spread, &n->step);
+	return e;
+}
+
 static uint64_t deadline(const struct node *n)
 {
 	return outbox_deadline(n->outbox);
@@ -119,7 +129,7 @@ static enum err tick(struct node *n)
 }
 
 const struct part node_publish_part = {
-	PART_STATE(publish), .waits_for = DOUBT_UNSETTLED,
-	.end_step = publish, .deadline = deadline,
+	PART_STATE(publish),  .waits_for = DOUBT_UNSETTLED,
+	.end_step = end_step, .deadline = deadline,
 	.tick = tick,
 };

@@ -19,6 +19,7 @@
 #include "replica/oplog/log_ended.h"
 #include "replica/oplog/roster_sync.h"
 #include "replica/parts/accept/node_accept.h"
+#include "replica/parts/accept/node_publish.h"
 #include "replica/parts/accept/node_start.h"
 #include "replica/parts/copies/node_loss.h"
 #include "replica/parts/core/core.h"
@@ -655,6 +656,10 @@ static enum err take_vector(struct node *n, struct peer *p, const struct vector_
 		return e;
 	if (!p->greeted || roster_changed)
 		stable_stir(n->stable, &n->step, true);
+	if (!p->greeted && outbox_count(n->outbox)) {
+		node_publish_hurry(n);
+		spread_delay_contacts(n->spread, p);
+	}
 	e = spread_vector(n->spread, &n->step, p, vector_ref(theirs->vector), &theirs->roster);
 	return e ? e : roster_sync_on_digest(&n->net->roster_sync, &n->step, p, &theirs->roster);
 }

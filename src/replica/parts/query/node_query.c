@@ -319,7 +319,8 @@ static void describe(struct node *n, const struct roster_member *m, struct node_
 		ret->connected = true;
 		ret->peer = p->session;
 		ret->lacks = log_lacks(n->log, p->theirs);
-		ret->heard = p->greeted && vector_covers(log_held(n->log), p->theirs);
+		ret->heard = p->greeted && p->has_sent_contacts &&
+			     vector_covers(log_held(n->log), p->theirs);
 		ret->fetched = p->fetched;
 		ret->served = p->served;
 		ret->wrong = p->wrong;
