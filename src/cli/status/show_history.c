@@ -5,6 +5,7 @@
 #include "cli/status/problem.h"
 #include "cli/status/show.h"
 #include "cli/status/wording.h"
+#include "codec/gitref.h"
 #include "os/field.h"
 #include "replica/special/repo.h"
 
@@ -88,6 +89,32 @@ static void print_tip(const char *label, const json_t *tip)
 		   ref);
 }
 
+/* Print how to merge a conflict branch.  The work tree has the files of both sides, so git refuses
+ * to merge until that branch's changes are in a stash.  Only its paths go there, because a stash of
+ * all untracked files would share the ignored ones. */
+static void print_merge(const json_t *tip)
+{
+	static const char heads[] = "refs/heads/";
+	const char *ref = field_text(tip, "ref");
+	struct bytes stem, label;
+
+	if (!bytes_prefix(bytes_text(ref), bytes_text(heads)))
+		return;
+	const char *branch = ref + strlen(heads);
+
+	if (branch[0] == '-') /* git would take it for an option. */
+		return;
+	if (!gitref_conflict_parts(bytes_text(branch), &stem, &label))
+		return;
+	const char *word = output_quote(branch);
+
+	output_say("    To merge the tips after that, run this on the branch %.*s:", (int)stem.len,
+		   (const char *)stem.at);
+	output_say("    git diff -z --name-only --no-renames ...%s | git update-index -z --add "
+		   "--remove --stdin && git stash && git merge %s",
+		   word, word);
+}
+
 static void print_repository(const json_t *conflict, const char *mount)
 {
 	const json_t *tips = json_object_get(conflict, "tips");
@@ -102,6 +129,8 @@ static void print_repository(const json_t *conflict, const char *mount)
 	else
 		output_say("    To keep every tip as a branch, run:");
 	output_say("    peerfs resolve %s --keep both", quote_path(mount, conflict, "path"));
+	for (size_t i = 0; i < json_array_size(tips); i++)
+		print_merge(json_array_get(tips, i));
 }
 
 static void print_emptied(const json_t *conflict, const char *mount)

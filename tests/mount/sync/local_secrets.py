@@ -11,7 +11,7 @@ import tarfile
 import pytest
 
 from adopting import put
-from devices import SOURCE, eventually, helper, pair, read, write
+from devices import eventually, helper, pair, read, write
 from reports import SecretShared, is_ignored
 
 RULES = ".peerfsignore"
@@ -193,7 +193,7 @@ def a_name_that_extends_an_ignored_one_is_shared_if_it_stays(make):
 
 
 @pytest.mark.slow(2)
-def the_guides_merge_leaves_ignored_files_alone(make):
+def the_advised_merge_leaves_ignored_files_alone(make):
     """git does not ignore the key, so a stash of all untracked files would share and remove it."""
     a, b = pair(make)
     put(a.dir, {RULES: b"*.pem\n", "app/both": b"1\n", "app/gone": b"1\n"})
@@ -209,12 +209,10 @@ def the_guides_merge_leaves_ignored_files_alone(make):
     a.run("resume", "docs")
     b.run("wait", "--pushed")
     a.run("wait", "--pulled")
+    merge, = re.findall(r"(?m)^ +(git .*)$", a.run("conflicts"))
     a.run("resolve", a.path("app"), "--keep", "both")
-    guide = read(os.path.join(SOURCE, "docs/everyday.md")).decode()
-    steps = re.search(r"(?s)--keep both`(.*?git stash drop`)", guide)[1]
-    script = "; ".join(re.findall("`(git .*?)`", steps)).replace("BRANCH", '"$branch"')
-    shell(a, "cd app; export GIT_MERGE_AUTOEDIT=no GIT_PAGER=cat;"
-             "branch=$(git branch --format='%(refname:short)' --list '*conflict*');" + script)
+    shell(a, "cd app; export GIT_MERGE_AUTOEDIT=no GIT_PAGER=cat;" + merge)
+    shell(a, "cd app; git branch --merged | grep -q conflict")
     assert sorted(os.listdir(a.path("app"))) == [".git", "both", "key.pem", "of alpha", "of beta"]
     assert read(a.path("app/both")) == b"1\n2\n"
     shell(a, "cd app; git diff --quiet HEAD; ! git cat-file -e $(git hash-object key.pem)")
