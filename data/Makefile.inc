@@ -20,7 +20,7 @@ dist_pkgdata_DATA += data/firewall/peerfs.ufw
 # "peerfs autostart on" writes the user unit from the lines in peerfs.service.inc.
 CLEANFILES += peerfs.service.inc
 AM_CPPFLAGS += -I$(builddir)
-src/cli/mounts/unit_file.$(OBJEXT) tidy cppcheck: peerfs.service.inc
+src/cli/mounts/unit_file.$(OBJEXT) tidy analyze: peerfs.service.inc
 peerfs.service.inc: data/peerfs.service.in
 	$(AM_V_GEN)sed 's/[\\"]/\\&/g; s/.*/"&",/' $(srcdir)/data/peerfs.service.in >$@.tmp && \
 		mv $@.tmp $@

@@ -2,7 +2,7 @@
 LINT = scripts/check-layers scripts/check-pure scripts/check-size scripts/check-style scripts/check-man \
 	scripts/check-vectors scripts/check-lint
 EXTRA_DIST += $(LINT) scripts/check scripts/check-results scripts/check-stages scripts/check-workspace scripts/chaos scripts/external scripts/external.expected scripts/fuzz scripts/mutate scripts/mutate.equivalent scripts/spelling \
-	scripts/build-released scripts/copy-sources scripts/release scripts/distro-tree scripts/fetch-garage scripts/fetch-nettools scripts/fetch-promtool scripts/install scripts/cppcheck.known scripts/lint-exempt scripts/quickstart
+	scripts/build-released scripts/copy-sources scripts/release scripts/distro-tree scripts/fetch-garage scripts/fetch-nettools scripts/fetch-promtool scripts/install scripts/analyzer.known scripts/lint-exempt scripts/quickstart
 EXTRA_DIST += scripts/list-tags scripts/fetch-bittorrent-dht scripts/fetch-syncthing scripts/packages scripts/compiler
 EXTRA_DIST += scripts/check-js scripts/eslint/config.mjs scripts/eslint/package.json scripts/eslint/package-lock.json
 
@@ -16,15 +16,18 @@ lint: libcore.a
 CLANG_TIDY = clang-tidy-22
 TIDY_FILES = $$(cd $(srcdir) && find src -name '*.c' | sort && \
 	find tests bench -name '*.c' | grep -vxFf scripts/lint-exempt)
+ANALYZE_FILES = $$(cd $(srcdir) && find src -name '*.c' | sort)
 tidy:
 	printf '%s\n' $(TIDY_FILES) | xargs -P 2 -I '{}' \
 		$(CLANG_TIDY) --quiet --warnings-as-errors='*' $(TIDY_OPTIONS) '$(srcdir)/{}' -- \
 		$(DEFS) $(VECTORS_CPPFLAGS) -std=gnu23 $(TIDY_CFLAGS) \
 		-pthread $(FUSE_CFLAGS) $(SODIUM_CFLAGS) $(LMDB_CFLAGS) $(ZSTD_CFLAGS) $(UV_CFLAGS)
-cppcheck:
-	cppcheck -q -j 2 --std=c11 --inline-suppr --error-exitcode=1 --suppress=missingIncludeSystem \
-		'-Djson_array_foreach(a,i,x)=while((x=json_array_get(a,i=0)))' \
-		'-Djson_object_foreach(o,k,x)=while((x=json_object_get(o,k="")))' --force \
-		--suppressions-list=$(srcdir)/scripts/cppcheck.known \
-		--enable=warning,portability,performance -I$(srcdir)/src $(srcdir)/src
-.PHONY: lint tidy cppcheck
+# Print GCC's warnings, except those in scripts/analyzer.known, and fail if any are left.
+analyze:
+	printf '%s\n' $(ANALYZE_FILES) | xargs -P 2 -I '{}' \
+		$(COMPILE) -O0 -U_FORTIFY_SOURCE -Wno-error -Wno-stack-usage -Wno-format-truncation \
+		-fanalyzer -fdiagnostics-plain-output -c -o /dev/null '$(srcdir)/{}' 2>analyze.log
+	! sed -nE 's,^$(srcdir)/([^:]*):([0-9]+).* warning: (.*) \[-Wanalyzer-(.*)\]$$,\1 \4 (line \2: \3),p' \
+		analyze.log | grep -vFf $(srcdir)/scripts/analyzer.known
+CLEANFILES += analyze.log
+.PHONY: lint tidy analyze

@@ -77,7 +77,7 @@ EXTRA_DIST += $(WEB_FILES) data/web/README.md
 # For src/cli/web/web_files.c: an array with #embed for each file, and the list WEB_FILES(row).  The
 # checksum is for ccache, which does not notice a change of an embedded file.
 CLEANFILES += web_files.inc
-src/cli/web/web_files.$(OBJEXT) tidy cppcheck: web_files.inc
+src/cli/web/web_files.$(OBJEXT) tidy analyze: web_files.inc
 web_files.inc: $(WEB_FILES) data/web/Makefile.inc
 	$(AM_V_GEN)rows=; count=0; { for file in $(WEB_FILES); do \
 		count=$$((count + 1)); \

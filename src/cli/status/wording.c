@@ -167,6 +167,5 @@ struct phrase wording_member_word(const json_t *member, const json_t *members)
 	if (!usable)
 		(void)snprintf(ret.text, sizeof(ret.text), "%.*s", SHORT_ID,
 			       field_text(member, "device"));
-	/* cppcheck-suppress uninitvar ; the text is terminated, and only its tail is unset */
 	return ret;
 }

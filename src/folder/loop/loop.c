@@ -67,8 +67,6 @@ enum err loop_call(struct loop *l, enum err (*job)(void *arg), void *arg)
 		return job(arg);
 	}
 	*l->jobs_last = &j;
-	/* cppcheck-suppress autoVariables ; j is in the list until it is done, and so are we here
-	 */
 	l->jobs_last = &j.next;
 	(void)uv_async_send(&l->wake);
 	while (!j.done)

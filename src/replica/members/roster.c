@@ -142,7 +142,6 @@ static bool grow(void *array, uint32_t room, size_t each) /* array: address of t
 	if (!p)
 		return false;
 	memcpy(array, &p, sizeof(p));
-	/* cppcheck-suppress memleak ; the caller's pointer is it now, which memcpy() hides */
 	return true;
 }
 

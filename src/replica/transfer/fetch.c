@@ -395,9 +395,7 @@ static bool is_barred(const struct fetch *f, const struct want *w, const struct 
 static bool anybody(const struct fetch *f, const struct want *w, const struct source *but,
 		    bool fresh)
 {
-	/* cppcheck-suppress nullPointerArithmeticRedundantCheck ; only "but" can be NULL */
 	for (const struct source *s = f->sources.at; s < f->sources.at + f->sources.places; s++)
-		/* cppcheck-suppress nullPointerRedundantCheck */
 		if (s->peer && s != but && !source_set_has(&w->refused, s) &&
 		    !(fresh && (source_set_has(&w->late, s) || is_barred(f, w, s))))
 			return true;
