@@ -19,7 +19,8 @@ from devices import SOURCE
 # These run in system/ (gateways.py, webdav.py, helper_unit.py), web/web_listen.py,
 # members/people.py and watch/watch_problems.py.
 RECIPE = re.compile(r"```\w+\n((?:\[team]|\[Service]|restrict,|location "
-                    r"|\[Unit]|#!/bin/sh|mkdir |socat |peerfs (?:create|join|wait) )[^`]*)```")
+                    r"|\[Unit]|#!/bin/sh|mkdir |socat "
+                    r"|peerfs (?:create|invite|join|wait) )[^`]*)```")
 PROMPT = re.compile(r"([a-z]+)\$ (.+)")
 TIME = r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(?:\.\d{3})?"
 SIZE = r"[\d.]+ [KMGT]iB"

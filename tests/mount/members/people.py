@@ -315,12 +315,14 @@ def recipes_for_a_contractor_and_a_runner(make):
     ann, dan, runner = make("ann"), make("pc"), make("runner")
     ann.folder_name = "team"
     ann.create()
-    home = follow(ann, "peerfs create logo")
+    os.mkdir(ann.path("logo"))
+    os.mkdir(ann.dir + "-home")
+    os.symlink(ann.dir, ann.dir + "-home/team")
+    home = follow(ann, "peerfs invite ~/team/logo")
     dan.run("join", "--file", home + "/invitation", "--no-mount")
-    assert members(dan, "logo")["pc"] == "dan" and list(members(ann, "team")) == ["ann"]
-    ann.run("revoke", "--person", "dan")
-    assert list(members(ann, "logo")) == ["ann"]
-    ann.run("umount", "logo")
+    assert members(dan, "logo-shared")["pc"] == "dan" and list(members(ann, "team")) == ["ann"]
+    ann.run("revoke", "dan")
+    eventually(lambda: list(members(ann, "logo-shared")) == ["ann"], what="his removal")
 
     os.mkdir(ann.path("assets"))
     follow(runner, "peerfs join", INVITATION=ann.invite("--role", "reader", "--for", "ci"))
