@@ -348,16 +348,18 @@ static enum exits revoke_target(const struct call *call)
 }
 
 /* Say what a removal has ended at the gateway.  Returns x. */
-static enum exits report_gateway(enum exits x)
+static enum exits report_gateway(int64_t began_ms, enum exits x)
 {
 	if (x == EXIT_DONE || x == EXIT_PARTLY)
-		gateway_status_report_ends();
+		gateway_status_report_ends(began_ms);
 	return x;
 }
 
 static enum exits revoke_members(const struct call *call)
 {
-	return report_gateway(revoke_target(call));
+	const int64_t began_ms = clock_wall_ms();
+
+	return report_gateway(began_ms, revoke_target(call));
 }
 
 /* Nothing can be fetched from a device that is off, or whose access has ended.  Returns true if the
@@ -404,9 +406,10 @@ static enum exits retire_members(const struct call *call)
 {
 	static const struct person_command each = {
 		.run = retire, .folder_index = 1, .removes = true};
+	const int64_t began_ms = clock_wall_ms();
 
 	(void)whole_folder_warn(call, 1);
-	return report_gateway(person_name_run(call, &each));
+	return report_gateway(began_ms, person_name_run(call, &each));
 }
 
 static enum exits decide_changes(const struct call *call, bool accept, json_t *take_at)

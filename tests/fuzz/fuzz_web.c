@@ -174,7 +174,7 @@ static void check_gate(const char *method, json_t *parameters)
 		return;
 	assert(text_is_one_of(bytes_text(method),
 			      "file_info past_read list list_sorted list_entry search versions "
-			      "changes upload_check upload upload_directory mkdir"));
+			      "changes may_upload upload_check upload upload_directory mkdir"));
 	char *path = web_text_from_hex(json_object_get(parameters, "path_hex"));
 
 	assert(path && paths_is_within(path, folder) && !json_object_get(parameters, "path"));

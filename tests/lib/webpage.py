@@ -101,7 +101,7 @@ class Server:
         return self.call(action, **{key: hexed(value) for key, value in parameters.items()})
 
 
-def certificate(device):
+def certificate(device, days=30):
     """Return the options for a self-signed certificate, which is created once."""
     public, private = (os.path.join(device.home, name) for name in ("cert.pem", "key.pem"))
     if not shutil.which("openssl"):
@@ -109,8 +109,8 @@ def certificate(device):
     if not os.path.exists(public):
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
                         "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=test", "-addext",
-                        "subjectAltName=IP:127.0.0.1", "-out", public, "-keyout", private],
-                       check=True, capture_output=True)
+                        "subjectAltName=IP:127.0.0.1", "-days", str(days), "-out", public,
+                        "-keyout", private], check=True, capture_output=True)
     return ["--cert", public, "--key", private]
 
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* gateway_status.c - see gateway_status.h */
 #include "cli/gateway/gateway_status.h"
+#include "base/cleanup.h"
 #include "cli/client/locate.h"
 #include "cli/gateway/gateway_facts.h"
 #include "cli/gateway/gateway_list.h"
@@ -186,23 +187,59 @@ static void report_ended_logins(void)
 	}
 }
 
-void gateway_status_report_ends(void)
+/* Return true if a folder has a new revocation, and another member that can run a gateway. */
+static bool may_end_password_elsewhere(const json_t *folder, const json_t *baseline)
+{
+	auto_free struct gateway_roster *roster = gateway_facts_roster(folder, baseline, nullptr);
+	size_t readers = 0;
+
+	if (!roster || gateway_rule_password(roster).verdict != GATEWAY_REVOCATION)
+		return false;
+	for (size_t i = 0; i < roster->count; i++)
+		readers += roster->members[i].role >= ROLE_READER;
+	return readers > 1;
+}
+
+/* No record says which members run a gateway. */
+static void report_other_gateways(int64_t began_ms)
+{
+	json_auto_t *standing = locate_ask_daemon(GATEWAY_FACTS_METHOD);
+	json_auto_t *baseline = json_pack("{s:I}", "time_ms", (json_int_t)began_ms);
+	const json_t *folder;
+	size_t i;
+
+	json_array_foreach(json_object_get(standing, "folders"), i, folder)
+	{
+		if (!may_end_password_elsewhere(folder, baseline))
+			continue;
+		output_say(
+			"If another computer is a gateway for phones, its shared password ends "
+			"when it hears of this. To set a new one, run there: peerfs web password");
+		return;
+	}
+}
+
+void gateway_status_report_ends(int64_t began_ms)
 {
 	json_auto_t *gateways = gateway_list_all(), *judgements = judge_passwords(gateways);
 	auto_fd records = web_state_open(nullptr, "", false);
 	const json_t *judgement;
+	bool has_ended_here = false;
 	size_t i;
 
 	if (records >= 0) /* A device without a gateway gets no key. */
 		report_ended_logins();
 	json_array_foreach(judgements, i, judgement)
 	{
-		if (gateway_password_has_ended(judgement))
-			output_say("The gateway's shared password, its logins and their links no "
-				   "longer "
-				   "work, because %s. To set a new one, run: %s",
-				   field_text(judgement, "reason"), renewal_command(judgement));
+		if (!gateway_password_has_ended(judgement))
+			continue;
+		output_say("The gateway's shared password, its logins and their links no longer "
+			   "work, because %s. To set a new one, run: %s",
+			   field_text(judgement, "reason"), renewal_command(judgement));
+		has_ended_here = true;
 	}
+	if (!has_ended_here)
+		report_other_gateways(began_ms);
 }
 
 void gateway_status_diagnose(const json_t *folders)

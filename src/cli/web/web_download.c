@@ -302,10 +302,10 @@ static struct http_reply reply_with_file(struct download *d, const struct http_r
 }
 
 static struct http_reply reply_with_zip(struct download *d, const char *path, const char *selection,
-					bool hides_dots)
+					bool is_outsider)
 {
 	json_auto_t *failure =
-		web_zip_open(&d->reader.backend, path, selection, hides_dots, &d->zip);
+		web_zip_open(&d->reader.backend, path, selection, is_outsider, &d->zip);
 
 	return d->zip.read
 		       ? (struct http_reply){.status = 200,

@@ -284,6 +284,13 @@ static json_t *forward(const struct web_call *call)
 	return answer;
 }
 
+/* Answer a call that only asks whether it would be refused. */
+static json_t *agree(const struct web_call *call)
+{
+	(void)call;
+	return json_object();
+}
+
 static const struct method {
 	const char *name;
 	unsigned needs;
@@ -303,6 +310,7 @@ static const struct method {
 	{"search", LOGIN | PATH, forward},
 	{"versions", LOGIN | PATH, forward},
 	{"changes", LOGIN | PATH, forward},
+	{"may_upload", LOGIN | PATH | UPLOADS, agree},
 	{"upload_check", LOGIN | PATH | UPLOADS, forward},
 	{"upload", LOGIN | PATH | UPLOADS, forward},
 	{"upload_directory", LOGIN | PATH | UPLOADS, forward},

@@ -48,11 +48,14 @@ enum web_receive_verdict web_receive_judge(const struct web_receive_facts *facts
 {
 	const char *name = facts->name;
 
-	if (!name || !name_ok(bytes_text(name))) /* Without a slash, there is no bare repository. */
+	if (!name || !name_ok(bytes_text(name)))
 		return WEB_RECEIVE_INVALID_NAME;
 	if (name[0] == '.')
 		return WEB_RECEIVE_HIDDEN_NAME;
 	assert(repo_system_of(bytes_text(name)) == REPO_NONE);
+	/* With two more plain files, the directory would count as a bare repository. */
+	if (strcmp(name, "HEAD") == 0)
+		return WEB_RECEIVE_MARKER_NAME;
 	if (tooldir_find(is_marker, (void *)&name))
 		return WEB_RECEIVE_MARKER_NAME;
 	if (facts->files >= WEB_RECEIVE_FILES_MAX)

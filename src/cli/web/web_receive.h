@@ -17,7 +17,7 @@ enum web_receive_verdict {
 	WEB_RECEIVE_ACCEPTED,
 	WEB_RECEIVE_INVALID_NAME,
 	WEB_RECEIVE_HIDDEN_NAME, /* this includes all rule files and repositories */
-	WEB_RECEIVE_MARKER_NAME, /* it would turn the directory into a tool's cache */
+	WEB_RECEIVE_MARKER_NAME, /* it would make the directory a cache or a repository */
 	WEB_RECEIVE_TOO_MANY,
 	WEB_RECEIVE_TOO_LARGE,
 };

@@ -3,6 +3,7 @@
  * web_upload.c - pass an uploaded file to the daemon
  *
  * The headers become the parameters of the control method "upload", which makes all checks.
+ * An upload can take hours, so a gateway judges its login or link again before the last bytes.
  */
 #include "cli/web/web_upload.h"
 #include "cli/web/web_link.h"
@@ -14,6 +15,8 @@
 struct upload {
 	struct web_backend backend;
 	struct web_backend_stream stream;
+	char *credential; /* the backend's, which has to outlast the request's first call */
+	json_t *destination; /* its "path_hex", or NULL for an outsider, whose link gives it */
 	uint64_t left; /* bytes of the body that have not arrived */
 	json_t *result; /* set once the daemon has stopped reading */
 };
@@ -84,9 +87,15 @@ static json_t *open_stream(struct upload *u, const struct http_request *request)
 	/* Outsiders leave some uploads for those who have logged in. */
 	if (++uploads > (is_outsider ? UPLOADS_MAX * 2 / 3 : UPLOADS_MAX))
 		return web_backend_error(EXIT_TIME, "too many uploads at once. Try again later.");
-	if (!is_outsider)
-		return web_backend_stream_open(&u->backend, &u->stream, "upload",
-					       parameters_of(request));
+	u->backend.credential = u->credential = strdup(u->backend.credential);
+	if (!u->credential)
+		return web_backend_error(EXIT_FAILED, "out of memory");
+	if (!is_outsider) {
+		json_t *parameters = parameters_of(request);
+
+		u->destination = json_incref(json_object_get(parameters, "path_hex"));
+		return web_backend_stream_open(&u->backend, &u->stream, "upload", parameters);
+	}
 	if (!u->backend.gate_fd) /* The local page has no links. */
 		return web_backend_error(EXIT_NO_SUCH, WEB_LINK_ENDED);
 	return web_backend_stream_open(&u->backend, &u->stream, "receive_upload",
@@ -118,11 +127,26 @@ static void await_result(struct upload *u)
 	(void)web_backend_stream_read(&u->backend, &u->stream, &(char){0}, 1, &u->result);
 }
 
+/* End the upload if its login or link no longer works.  The daemon names only a complete file. */
+static void judge_again(struct upload *u)
+{
+	json_auto_t *answer =
+		web_backend_ask(&u->backend, u->destination ? "may_upload" : "receive_open",
+				json_pack("{s:O*}", "path_hex", u->destination));
+
+	if (!json_object_get(answer, "error"))
+		return;
+	u->result = json_incref(answer);
+	web_backend_stream_close(&u->stream);
+}
+
 bool web_upload_write(void *upload, struct bytes part)
 {
 	struct upload *u = upload;
 
 	u->left -= MIN(u->left, part.len);
+	if (!u->left && !u->result && u->backend.gate_fd)
+		judge_again(u);
 	while (part.len && !u->result) {
 		const ssize_t len = send(u->stream.fd, part.at, part.len, MSG_NOSIGNAL);
 
@@ -154,6 +178,8 @@ void web_upload_close(void *upload)
 
 	web_backend_stream_close(&u->stream);
 	json_decref(u->result);
+	json_decref(u->destination);
+	free(u->credential);
 	free(u);
 	uploads--;
 }

@@ -9,6 +9,7 @@
 #include "cli/web/web_zip.h"
 #include "base/cleanup.h"
 #include "base/escape.h"
+#include "base/format.h"
 #include "base/hash.h"
 #include "base/ids.h"
 #include "base/room.h"
@@ -27,6 +28,7 @@
 #define VERSION_PLAIN 20
 #define VERSION_ZIP64 45
 #define MADE_ON_UNIX (0x0300 | VERSION_ZIP64)
+#define NOTE_NAME "About this zip"
 #define DOS_FIRST INT64_C(315619200) /* 1980-01-02 */
 
 struct entry {
@@ -34,6 +36,7 @@ struct entry {
 	const char *path;
 	uint64_t size, offset;
 	uint32_t mode, time, crc;
+	bool is_note; /* its contents are in struct zip */
 };
 
 struct zip {
@@ -43,6 +46,7 @@ struct zip {
 		uint32_t count;
 		json_t *first; /* its name, or NULL */
 	} omitted, renamed; /* symbolic links and special files; see web_zip_name() */
+	struct wr note; /* about those, for an outsider */
 	size_t prefix_len; /* of each path; it is not in the archive */
 	uint64_t step; /* see put_step() */
 	uint64_t directory_offset;
@@ -154,8 +158,12 @@ static const struct entry *put_step(struct zip *z, uint64_t step, uint64_t offse
 		    e->size);
 	} else {
 		e->offset = offset;
+		e->crc = 0;
 		put_header(z, e, false);
-		return e;
+		if (!e->is_note)
+			return e;
+		wr_bytes(&z->pending, wr_view(&z->note));
+		e->crc = (uint32_t)crc32_z(0, z->note.at, z->note.len);
 	}
 	return NULL;
 }
@@ -191,7 +199,7 @@ static void start_batch(struct zip *z, uint32_t first)
 	     z->batch_end < z->count && z->batch_end - first < BATCH_ENTRIES; z->batch_end++) {
 		const struct entry *next = &z->entries[z->batch_end];
 
-		if (next->size &&
+		if (next->size && !next->is_note &&
 		    json_array_append_new(following,
 					  json_pack("[o, o, I]", inode_of(next), version_of(next),
 						    (json_int_t)next->size)) < 0)
@@ -292,6 +300,7 @@ static void close_zip(void *zip)
 	free(z->entries);
 	json_decref(z->omitted.first);
 	json_decref(z->renamed.first);
+	wr_fini(&z->note);
 	wr_fini(&z->pending);
 	web_backend_reader_close(&z->reader);
 	free(z);
@@ -418,8 +427,46 @@ static json_t *add_directory(struct zip *z, const char *dir, const char *selecti
 	return failure;
 }
 
+static void add_sentence(struct wr *note, const char *start, const struct tally *tally,
+			 const char *one, const char *many)
+{
+	if (!tally->count)
+		return;
+	wr_bytes(note, bytes_text(start));
+	wr_bytes(note, bytes_text(format_count(tally->count, one, many).text));
+	wr_bytes(note, bytes_text(", such as: "));
+	web_zip_name(tally->first ? json_string_value(tally->first) : "", note);
+	wr_bytes(note, bytes_text("\r\n"));
+}
+
+/* Say what is left out or renamed, in a file beside the top directory. */
+static json_t *add_note(struct zip *z, const char *top)
+{
+	add_sentence(&z->note, "This zip leaves out ", &z->omitted, "symbolic link or special file",
+		     "symbolic links or special files");
+	add_sentence(&z->note, "This zip encodes unusual characters in ", &z->renamed, "name",
+		     "names");
+	if (!z->note.len && !z->note.bad)
+		return NULL;
+	const bool is_taken = strcmp(basename(top), NOTE_NAME ".txt") == 0;
+	json_auto_t *listed = json_pack("{s:I, s:I}", "size", (json_int_t)z->note.len,
+					"modified_ms", (json_int_t)time(NULL) * 1000);
+	char *path;
+
+	if (z->note.bad || !listed ||
+	    asprintf(&path, "%.*s" NOTE_NAME "%s.txt", (int)z->prefix_len, top,
+		     is_taken ? " (2)" : "") < 0)
+		return web_backend_error(EXIT_FAILED, "out of memory");
+	json_t *failure = add_entry(z, path, listed);
+
+	free(path);
+	if (!failure)
+		z->entries[z->count - 1].is_note = true;
+	return failure;
+}
+
 json_t *web_zip_open(const struct web_backend *backend, const char *path, const char *selection,
-		     bool hides_dots, struct http_source *ret)
+		     bool is_outsider, struct http_source *ret)
 {
 	json_auto_t *top = json_pack("{s:s, s:I}", "type", "dir", "modified_ms",
 				     (json_int_t)time(NULL) * 1000);
@@ -435,13 +482,15 @@ json_t *web_zip_open(const struct web_backend *backend, const char *path, const 
 				  : web_backend_error(EXIT_NO_SUCH, "the path ends in a slash");
 
 	if (!failure)
-		failure = add_directory(z, path, selection, hides_dots);
+		failure = add_directory(z, path, selection, is_outsider);
 	if (!failure && selection[0] &&
 	    z->count - 1 + z->omitted.count != strlen(selection) / DIGEST_LEN)
 		failure = web_backend_error(EXIT_NO_SUCH, "a selected entry is gone");
 	for (uint32_t i = 1; !failure && i < z->count; i++)
 		if (S_ISDIR(z->entries[i].mode))
-			failure = add_directory(z, z->entries[i].path, "", hides_dots);
+			failure = add_directory(z, z->entries[i].path, "", is_outsider);
+	if (!failure && is_outsider)
+		failure = add_note(z, path);
 	for (uint64_t step = 0; !failure && step <= UINT64_C(3) * z->count; step++) {
 		const struct entry *e = put_step(z, step, size);
 

@@ -11,6 +11,7 @@ from daemons import sync
 from devices import eventually, helper, mounted, pair, read, write
 from papers import create, name_of, owners
 from setting_up import recovery_words
+from stepped import Stepped
 from web_layout import PHONE, close, look, shows
 from webpage import ENTER, Browser, Server, hexed
 
@@ -144,6 +145,18 @@ def a_failed_leave_keeps_the_mount_and_a_lost_mount_has_a_button(make):
             browser.activate(label)
         shows(browser, ".folders .title", ["other"])
         assert "Leave the folder" not in browser.texts("main")[0]
+
+
+def a_leave_that_fails_after_the_unmount_mounts_again(make):
+    """The only other member stops between the daemon's two checks."""
+    a, b = pair(make)
+    write(b.path("file"), b"text")
+    sync(a, b)
+    leaving = Stepped(b, "leave", "docs", "--yes").until(lambda: not mounted(b.dir))
+    a.stop()
+    eventually(lambda: not b.connected())
+    assert "no connected member" in leaving.finish(13)
+    assert mounted(b.dir) and read(b.path("file")) == b"text"
 
 
 @pytest.mark.slow(8)

@@ -42,7 +42,12 @@ def what_a_zip_holds(make):
         link = share(server, "d")
         write(a.path(os.fsdecode(b"d/a\\..\\\n\xff")), b"later")
         public["d/a%5C..%5C%0A%FF"] = b"later"
-        assert unzipped(server, link) == public
+        files = unzipped(server, link)
+        note = files.pop("About this zip.txt").decode()
+        assert files == public
+        assert "1 symbolic link or special file, such as: link\r\n" in note
+        assert "1 name, such as: a%5C..%5C%0A%FF\r\n" in note
+        assert unzipped(server, share(server, "d/empty")) == {"empty/": b""}
         assert unzipped(server, server.call("zip", path_hex=hexed("docs/d"))) == public | hidden
         for path in ("d/link", "d/id.key", "d/"):
             assert "error" in share(server, path), path

@@ -160,7 +160,7 @@ def another_admin_revokes_while_the_gateway_is_off(make):
     renew_password(gateway)
     eve, bob, unused = gateway.phone("eve"), gateway.phone("bob"), gateway.code_for("eve")
     nas.stop()
-    ann.run("revoke", "laptop")
+    assert "there: peerfs web password" in ann.run("revoke", "laptop")
     nas.start()
     eventually(lambda: eve.folders() is None)
     assert gateway.folders() is None and gateway.log_in(PASSWORD) == 403
@@ -210,7 +210,7 @@ def what_ends_the_password(make):
     renew_password(gateway)
     phone = gateway.phone("temp")
     text = nas.run("revoke", "temp")
-    assert "peerfs web password" in text and f"login {phone.token[:8]} of temp" in text
+    assert text.count("peerfs web password") == 1 and f"login {phone.token[:8]} of temp" in text
     assert gateway.folders() is None and phone.folders() is None
 
 

@@ -9,8 +9,9 @@ import socket
 import ssl
 import stat
 import struct
+import time
 
-from devices import eventually, free_port, helper, write
+from devices import eventually, free_port, helper, read, write
 from network import Machine, switch
 from terminal import Terminal
 from webpage import PASSWORD, Gateway, Listener, certificate, request
@@ -76,6 +77,25 @@ def it_lives_with_the_daemon_until_it_is_turned_off(make):
     with Listener(a) as other:
         assert [one["url"] for one in a.json("status")["gateways"]] == [other.url]
         a.run("web", "off", code=3)
+
+
+def its_certificate_is_replaced_before_it_expires(make):
+    a = make("alpha")
+    a.create()
+    gateway = Gateway(a)
+    file = f"{a.home}/data/web/on/certificate.pem"
+    for days, stays in (70, True), (50, False), (None, False):
+        a.run("web", "off")
+        previous = b"damaged"
+        if days:
+            previous = b"".join(map(read, certificate(a, days)[1::2]))
+            os.unlink(f"{a.home}/cert.pem")
+        write(file, previous)
+        gateway = Gateway(a)
+        assert gateway.get("/")[0] == 200 and (read(file) == previous) == stays
+        assert fingerprint_at(gateway.port) == gateway.printed["fingerprint"]
+        expiry = ssl.cert_time_to_seconds(ssl._ssl._test_decode_cert(file)["notAfter"])
+        assert stays or expiry > time.time() + 800 * 86400
 
 
 def a_refused_change_keeps_the_gateway(make):

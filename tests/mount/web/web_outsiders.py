@@ -140,7 +140,7 @@ def an_outsider_only_adds_files(make):
         assert send(server, link, "taken", b"evil", {"If-Match": "*"}) == first
         assert send(server, link, "a\u202e\n\\b", b"") == first
         for name in ("", "..", "../up", "sub/f", ".git", ".peerfsignore", "CACHEDIR.TAG", "id.key",
-                     "x" * 256):
+                     "HEAD", "x" * 256):
             assert send(server, link, name, None, {"Content-Length": "0"})[0] == 403, name
             assert "docs" not in check(server, link, name, 0)["error"]
         assert "takes only 8 bytes more" in check(server, link, "large", 9)["error"]
@@ -172,6 +172,24 @@ def an_outsider_only_adds_files(make):
             assert send(server, ended, "after", b"")[0] == 403
         assert not os.listdir(inbox(a, other)) and not os.listdir(a.path("done"))
     assert not glob.glob(f"{a.home}/data/web/*/received/*")
+
+
+def a_running_upload_ends_with_its_login_or_link(make):
+    a = make("alpha")
+    a.create()
+    with Gateway(a, "--uploads") as server:
+        for headers in {}, {"Peerfs-Checksum": checksum_of(DATA)}:
+            link, phone = a.json("link", a.dir, "--receive"), server.phone()
+            for path, ending in [
+                    (f"{route(link)}/{hexed('f')}", ["links", "--revoke", link["id"]]),
+                    (f"/api/upload/{hexed(link['path'] + '/f')}",
+                     ["web", "login", "--revoke", phone.token[:16]])]:
+                with begin_put(server, path, len(DATA), headers | phone.authorization) as upload:
+                    upload.send(DATA[:-1])
+                    a.run(*ending)
+                    upload.send(DATA[-1:])
+                    assert upload.getresponse().status == 403, ending
+                assert os.listdir(inbox(a, link)) == []
 
 
 @helper

@@ -26,6 +26,7 @@ static void each_refusal_has_its_reason(void **)
 		{{.name = ".env"}, WEB_RECEIVE_HIDDEN_NAME},
 		{{.name = "CACHEDIR.TAG"}, WEB_RECEIVE_MARKER_NAME},
 		{{.name = "pyvenv.cfg"}, WEB_RECEIVE_MARKER_NAME},
+		{{.name = "HEAD"}, WEB_RECEIVE_MARKER_NAME},
 		{{"a", .files = WEB_RECEIVE_FILES_MAX}, WEB_RECEIVE_TOO_MANY},
 		{{"a", .size = 11, .limit = 10}, WEB_RECEIVE_TOO_LARGE},
 		{{"a", .size = 5, .limit = 10, .bytes = 6}, WEB_RECEIVE_TOO_LARGE},
