@@ -38,6 +38,8 @@ REMOVED = f"{SPARE}; rm -r $A/spare"
 # It is no mass change if a device removes files that it has just written.
 MASS_CHANGE = "d=$(mktemp -d -p $B); cp -a $PLAIN/tree $d; b wait; rm -r $A/${d##*/}; pushed"
 STOP, START = "a daemon stop", "a daemon start"
+# The process id gives the builds and sizes, which take turns, a port that is probably free.
+WEB_ON, WEB_OFF = "a web on docs --listen 127.0.0.1:$((10000 + $$ % 10000))", "a web off"
 
 
 class Scene(NamedTuple):
@@ -179,6 +181,7 @@ def file_routes(kind: str, zip_aim: int) -> list[Row]:
         request(kind, "mkdir", lambda page: page.ask("mkdir", os.urandom(4).hex())),
         request(kind, "upload_check and upload of 20 files", lambda page: [
             page.upload(f"{kind}{number}", 20_000) for number in range(20)], True),
+        route(kind, "upload_directory", "small"),
         request(kind, "rename", lambda page: page.ask("rename", "tree/2", to_hex=hexed("docs/2")),
                 True, after="mv $A/2 $A/tree"),
         request(kind, "delete a tenth", lambda page: page.delete("spare"), True, SPARE),
@@ -246,6 +249,9 @@ TREE = [
     job("b leave docs --keep-files", reference=COPY)]
 
 MEMBERS = [
+    job(WEB_ON, name="a web on", after=WEB_OFF), job(WEB_OFF, before=WEB_ON),
+    *(query(command, before=WEB_ON, after=WEB_OFF)
+      for command in ("a web login", "a link $A/tree", "a link $A/small --receive", "a links")),
     job("b reject a --yes", before=MASS_CHANGE), job("b accept a", before=MASS_CHANGE),
     job("b join $(a invite docs --print) $B --on-demand; b wait --pulled",
         before="b leave docs --force"),
@@ -290,7 +296,8 @@ CONFLICTS = [
 IGNORED = [
     *queries("a status", "a ls $A --ignored", "a du $A", "a why $A/work/modules",
              "a ignore apply $A --dry-run", "mv $A/work $A/moved; mv $A/moved $A/work"),
-    emblems("work"),
+    emblems("work"), route("page", "local_entries", "work/modules"),
+    route("page", "ignored_paths", "", limit=10),
     job("cp -a $PLAIN/tree $A/modules", reference=COPY),
     job("cp -a $PLAIN/tree $A/shared", reference=COPY),
     job("mv $A/work/modules/1 $A/work/shared", reference=COPY_TENTH),
