@@ -14,7 +14,7 @@ static void each_refusal_has_its_reason(void **)
 		enum web_receive_verdict verdict;
 	} rows[] = {
 		{{"a.jpg", .size = 10, .limit = 10}, WEB_RECEIVE_ACCEPTED},
-		{{"HEAD", .limit = 10, .bytes = 10}, WEB_RECEIVE_ACCEPTED},
+		{{"HEAD.txt", .limit = 10, .bytes = 10}, WEB_RECEIVE_ACCEPTED},
 		{{"conda-meta", .files = WEB_RECEIVE_FILES_MAX - 1}, WEB_RECEIVE_ACCEPTED},
 		{{.name = nullptr}, WEB_RECEIVE_INVALID_NAME},
 		{{.name = ""}, WEB_RECEIVE_INVALID_NAME},
