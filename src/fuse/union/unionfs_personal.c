@@ -242,7 +242,7 @@ static enum err visit(void *update, const struct shown *entry)
 enum err unionfs_personal_update(struct unionfs *u, const char *path, struct personal_report *ret)
 {
 	*ret = (struct personal_report){};
-	if (!trees_private(u->trees))
+	if (!trees_private(u->trees) || hostcolleagues_get(u->host) == COLLEAGUES_NONE)
 		return ERR_OK;
 	auto_free struct update *p = calloc(1, sizeof(*p));
 

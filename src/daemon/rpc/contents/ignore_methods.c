@@ -146,8 +146,7 @@ void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick, uin
 	unionfs_rules_survey(files, quick ? QUICK_VISITS : STATUS_VISITS, stamp, &m);
 	add_nested(files, folder);
 	add_error(files, folder);
-	if (m.personal.count || !m.is_complete)
-		personal_check_add_status(files, folder);
+	personal_check_add_status(files, folder); /* The survey may be minutes old. */
 	unionfs_rules_each_misplaced(files, add_misplaced, folder);
 	unionfs_rules_end(files);
 	add_kept(folder, "ignored_hiding", &m.hiding);
