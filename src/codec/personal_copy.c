@@ -199,30 +199,39 @@ bool personal_copy_decode(struct bytes plain, struct personal_copy *ret)
 	return is_valid_path(ret->path);
 }
 
-/* Read the boxes, and get the key from the one that a reader opens. */
-static bool get_key(struct rd *r, const struct sign_pair *reader, uint8_t key[KEY_LEN])
+static struct bytes get_boxes(struct rd *r)
 {
 	const size_t count = rd_u8(r);
-	const uint8_t *boxes = rd_span(r, count * BOX_LEN);
 
-	if (r->bad || count > PERSONAL_READERS_MAX)
+	r->bad |= count > PERSONAL_READERS_MAX;
+	return rd_bytes(r, count * BOX_LEN);
+}
+
+bool personal_copy_unbox(struct bytes value, const struct sign_pair *reader, uint8_t key[KEY_LEN])
+{
+	struct rd r = rd_of(value);
+
+	if (!get_head(&r, &(struct personal_copy){}))
 		return false;
-	for (size_t k = 0; k < count; k++)
-		if (!seal_box_open(reader, (struct bytes){boxes + k * BOX_LEN, BOX_LEN}, key))
+	const struct bytes boxes = get_boxes(&r);
+
+	for (size_t at = 0; !r.bad && at < boxes.len; at += BOX_LEN)
+		if (!seal_box_open(reader, (struct bytes){boxes.at + at, BOX_LEN}, key))
 			return true;
 	return false;
 }
 
-bool personal_copy_open(struct bytes value, const struct sign_pair *reader,
-			struct personal_place at, struct wr *plain, struct personal_copy *ret)
+bool personal_copy_decrypt(struct bytes value, const uint8_t key[KEY_LEN], struct personal_place at,
+			   struct wr *plain, struct personal_copy *ret)
 {
-	uint8_t key[KEY_LEN];
-
 	if (!personal_copy_peek(value, ret))
 		return false;
 	struct rd r = get_signed(value, &ret->writer, at);
 
-	if (!get_head(&r, ret) || !get_key(&r, reader, key) || rd_left(&r) <= SEAL_TAG)
+	if (!get_head(&r, ret))
+		return false;
+	(void)get_boxes(&r);
+	if (r.bad || rd_left(&r) <= SEAL_TAG)
 		return false;
 	const struct bytes ciphertext = rd_bytes(&r, rd_left(&r));
 
@@ -232,6 +241,15 @@ bool personal_copy_open(struct bytes value, const struct sign_pair *reader,
 	if (!out || !seal_plain_open(key, nonce, ciphertext, out))
 		return false;
 	return personal_copy_decode(wr_view(plain), ret);
+}
+
+bool personal_copy_open(struct bytes value, const struct sign_pair *reader,
+			struct personal_place at, struct wr *plain, struct personal_copy *ret)
+{
+	uint8_t key[KEY_LEN];
+
+	return personal_copy_unbox(value, reader, key) &&
+	       personal_copy_decrypt(value, key, at, plain, ret);
 }
 
 /* ---- sealing keys ---- */

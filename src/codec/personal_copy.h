@@ -66,6 +66,12 @@ bool personal_copy_peek(struct bytes value, struct personal_copy *ret);
 bool personal_copy_open(struct bytes value, const struct sign_pair *reader,
 			struct personal_place at, struct wr *plain, struct personal_copy *ret);
 
+/* These are the two halves of personal_copy_open().  The first gets the key of this one copy, and
+ * checks no signature. */
+bool personal_copy_unbox(struct bytes value, const struct sign_pair *reader, uint8_t key[KEY_LEN]);
+bool personal_copy_decrypt(struct bytes value, const uint8_t key[KEY_LEN], struct personal_place at,
+			   struct wr *plain, struct personal_copy *ret);
+
 /* Decode the plaintext of a copy.  The path of a valid one has no empty name, "." or "..". */
 bool personal_copy_decode(struct bytes plain, struct personal_copy *ret);
 

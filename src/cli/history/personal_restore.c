@@ -39,19 +39,7 @@ enum exits personal_restore_read_paper(const char *file, json_t **ret)
 	static struct recovery_page page; /* too large for the stack */
 	const enum exits x = sheet_words_read(file, false, &page);
 
-	*ret = x ? nullptr : json_array();
-	for (size_t k = 0; !x && k < page.count; k++) {
-		char seed[2 * KEY_LEN + 1];
-		struct sign_pair pair;
-
-		if (page.keys[k].flaw != RECOVERY_VALID)
-			continue;
-		recovery_words_pair(&page.keys[k].words, &pair);
-		ids_hex((struct bytes){pair.secret, KEY_LEN}, seed);
-		(void)json_array_append_new(*ret, json_string(seed));
-		explicit_bzero(&pair, sizeof(pair));
-		explicit_bzero(seed, sizeof(seed));
-	}
+	*ret = x ? nullptr : sheet_words_seeds(&page);
 	explicit_bzero(&page, sizeof(page));
 	return x;
 }

@@ -4,11 +4,13 @@
 #include "base/values.h"
 #include "cli/bucket/bucket_progress.h"
 #include "cli/client/client.h"
+#include "cli/client/peek.h"
 #include "cli/status/problem.h"
 #include "cli/status/show_purge.h"
 #include "cli/term/confirm.h"
 #include "os/clock.h"
 #include "os/field.h"
+#include "replica/special/envfile.h"
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
@@ -370,6 +372,33 @@ enum exits purge_allow(const char *folder)
 	return EXIT_DONE;
 }
 
+/* Return true unless a plan is for one file that cannot be personal.  plan may be NULL. */
+static bool may_have_personal_files(const json_t *plan, const char *path)
+{
+	const json_t *files = json_object_get(plan, "files");
+	const char *slash = strrchr(path, '/');
+
+	if (envfile_is_name(bytes_text(slash ? slash + 1 : path)))
+		return true;
+	if (json_array_size(files) == 1)
+		return !field_is(json_array_get(files, 0), "type", "file");
+	return json_array_size(files) > 1;
+}
+
+/* The names in such copies are sealed too, so nobody can tell whether they are of this path. */
+static void warn_of_closed_copies(const char *path)
+{
+	json_auto_t *answer =
+		peek_daemon("personal_versions", client_path(json_object(), "path", path));
+
+	if (field_flag(answer, "needs_paper"))
+		output_warn("former computers have personal files that this one cannot open, so "
+			    "a purge leaves those. If one of yours had such a file here, restore "
+			    "it, delete it, and purge again: peerfs restore %s --paper FILE --from "
+			    "COMPUTER",
+			    output_quote(path));
+}
+
 enum exits purge_run(const struct purge_options *options)
 {
 	uint64_t ms = TIMEOUT_MS;
@@ -385,6 +414,8 @@ enum exits purge_run(const struct purge_options *options)
 	if (!path)
 		return x;
 	x = ask_daemon(path, options->yes && !options->dry_run, NULL, &plan);
+	if (may_have_personal_files(x ? NULL : plan, path))
+		warn_of_closed_copies(path);
 	if (!x) {
 		x = run_plan(options, plan, path, MIN(ms, UINT64_MAX / 4000));
 		json_decref(plan);

@@ -192,11 +192,10 @@ static bool get_key_record(struct host *h, const struct device_id *device, struc
 	       personal_copy_get_key(wr_view(value), device, host_folder(h), ret);
 }
 
-/* Copy the sealing key, which never changes while the folder is open. */
-static bool get_own_key(struct host *h, struct sign_pair *ret)
+bool hostpersonal_get_own_key(struct host *h, bool creates, struct sign_pair *ret)
 {
 	(void)pthread_mutex_lock(&h->personal->lock);
-	const bool has_key = !load_key(h, false);
+	const bool has_key = !load_key(h, creates);
 
 	*ret = h->personal->key;
 	(void)pthread_mutex_unlock(&h->personal->lock);
@@ -209,8 +208,8 @@ bool hostpersonal_find_key(struct host *h, const struct device_id *device, struc
 	struct sign_pair own = {};
 	auto_wr value = {};
 	const bool is_self = device_equal(device, &h->c.device->pub);
-	const bool has_key =
-		is_self ? get_own_key(h, &own) : get_key_record(h, device, &value, &record);
+	const bool has_key = is_self ? hostpersonal_get_own_key(h, false, &own)
+				     : get_key_record(h, device, &value, &record);
 
 	*ret = is_self ? own.pub : record.sealing_key;
 	explicit_bzero(&own, sizeof(own));
@@ -221,7 +220,7 @@ bool hostpersonal_open(struct host *h, const char *name, struct bytes value, str
 		       struct personal_copy *ret)
 {
 	struct sign_pair key;
-	const bool is_open = get_own_key(h, &key) &&
+	const bool is_open = hostpersonal_get_own_key(h, false, &key) &&
 			     personal_copy_open(value, &key, place_of(h, name), plain, ret);
 
 	explicit_bzero(&key, sizeof(key));

@@ -54,6 +54,10 @@ enum err hostpersonal_remove(struct host *h, const char *name) MUST_USE;
 /* Get the public sealing key that a computer has now.  Returns false if it has none. */
 bool hostpersonal_find_key(struct host *h, const struct device_id *device, struct device_id *ret);
 
+/* Copy this computer's sealing key, which never changes while the folder is open.  Returns false if
+ * there is none, and none is to be made or can be made.  The caller erases *ret. */
+bool hostpersonal_get_own_key(struct host *h, bool creates, struct sign_pair *ret);
+
 /* Call personal_copy_open() with this computer's sealing key. */
 bool hostpersonal_open(struct host *h, const char *name, struct bytes value, struct wr *plain,
 		       struct personal_copy *ret);

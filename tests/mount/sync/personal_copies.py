@@ -7,6 +7,7 @@ import subprocess
 
 import pytest
 
+import papers
 import traces
 from adopting import put
 from buckets import Spare, lone_keeper, start_server
@@ -194,10 +195,10 @@ def a_file_at_risk_is_named_and_a_colleague_can_print_a_paper(make):
     no_reader, too_large = sorted(risks(bob), key=lambda problem: "56 KiB" in problem["text"])
     assert no_reader["text"].endswith(": app/.env") and too_large["text"].endswith(".env.large")
     assert no_reader["fixes"][0]["command"] == "peerfs recovery --print --paper"
-    assert "and safe" not in bob.run("status", code=None)
     assert "--print --paper" in bob.run("why", bob.path("app/.env"))
     wait_for_copies(bob, code=4)
     assert "app/.env" in bob.error and "--print --paper" in bob.error
+    assert "but not safe" in bob.run("status", code=None)  # although Ann has all of its changes
     bob.run("leave", "docs", code=None)
     assert "only this computer can open the sealed copies of 1 personal file" in bob.error
 
@@ -216,6 +217,8 @@ def a_file_at_risk_is_named_and_a_colleague_can_print_a_paper(make):
     deliver(ann, new, waits=False)
     new.run("restore", new.path("app/.env"), "--from", "bob", code=None)
     assert new.code and "--paper" in new.error
+    new.run("purge", new.path("app/.env"), "--yes", code=None)
+    assert "a purge leaves those" in new.error
     new.run("restore", new.dir, "--from", "bob", "--paper", paper)
     assert read(new.path("app/.env")) == KEY and read(new.path("app/.env.large")) == bytes(LIMIT)
     assert not os.path.exists(new.path(".env.mine")) and len(copies(new, "app/.env")) == 1
@@ -225,6 +228,49 @@ def a_file_at_risk_is_named_and_a_colleague_can_print_a_paper(make):
     new.run("purge", new.path("app/.env"), "--yes", code=3)
     new.run("restore", new.path("app/.env"), code=None)
     assert new.code and not os.path.exists(new.path("app/.env"))
+
+
+@pytest.mark.slow(4)
+def a_new_file_at_risk_is_named_at_once_in_a_large_folder(make):
+    ann, bob = team(make)
+    bob.stop()
+    for number in range(5001):  # "status" then repeats its last survey of the ignore rules.
+        os.mkdir(ann.path(str(number)))
+    eventually(lambda: "ignore_mismatches" not in ann.status(), what="a complete survey")
+    write(ann.path(".env"), KEY)
+    assert [risk["text"].split(": ")[-1] for risk in risks(ann)] == [".env"]
+
+
+@pytest.mark.slow(4)
+def a_recovery_opens_the_copies_for_versions_and_purge(make):
+    ann, bob = team(make)
+    paper = print_paper(ann, "docs")
+    put(ann.dir, {"app/.env": KEY, "web/.env": KEY})
+    write(ann.path("app/.env"), KEY + b"2")
+    deliver(ann, bob)
+    ann.kill()
+
+    new = make("new")
+    new.run(*papers.restoring(new, bob, read(paper).decode()))
+    new.run("revoke", "ann", "--yes")
+    new.stop()
+    new.start()
+    assert [(copy["device"], copy["size"], copy["former"]) for copy in copies(new, "app/.env")] == [
+        ("ann", len(KEY) + 1, True), ("ann", len(KEY), True)]
+    new.run("restore", new.path("app/.env"), code=None)
+    assert "--from ann" in new.error and not os.listdir(new.path("app"))
+    plan = new.json("purge", new.dir, "--dry-run")  # It spares the last copy of each file.
+    assert [(file["path"], file["versions"]) for file in plan["files"] if "personal" in file] == [
+        ("app/.env", 1)]
+    assert restored(new, "app/.env", "--from", "ann") == KEY + b"2"
+    for number in range(9):  # These saves thin out the versions that were taken over.
+        write(new.path("app/.env"), b"%d" % number)
+    for name in "app/.env", "web/.env":
+        new.run("purge", new.path(name), "--yes")
+        assert "cannot open" not in new.error
+        new.run("restore", new.path(name), "--from", "ann", "--paper", paper, "--to", new.home,
+                code=None)
+        assert new.code and not os.path.exists(new.home + "/.env")
 
 
 @pytest.mark.slow(5)
@@ -337,5 +383,6 @@ def a_bucket_and_the_recovery_key_bring_a_file_back(make):
 
     spare = make("spare", Spare).prepare(server, read(paper).decode())
     spare.recover()
+    assert len(copies(spare, "app/.env")) == 2
     assert restored(spare, "app/.env", "--paper", paper, "--from", "ann") == KEY + b"2"
     assert len(copies(spare, "app/.env")) == 2 and restored(spare, "app/.env") == KEY

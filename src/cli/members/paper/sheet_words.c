@@ -3,8 +3,10 @@
 #include "cli/members/paper/sheet_words.h"
 #include "base/format.h"
 #include "cli/client/client.h"
+#include "cli/client/peek.h"
 #include "cli/client/prompt.h"
 #include "cli/term/output.h"
+#include "os/field.h"
 #include <unistd.h>
 
 #define LINE_BYTES 1024
@@ -246,4 +248,32 @@ enum exits sheet_words_read(const char *path, bool wants_several, struct recover
 	for (size_t k = 0; k < ret->count; k++)
 		report_flaw(ret, k, x);
 	return x;
+}
+
+json_t *sheet_words_seeds(const struct recovery_page *page)
+{
+	json_t *seeds = json_array();
+
+	for (size_t k = 0; k < page->count; k++) {
+		char seed[2 * KEY_LEN + 1];
+		struct sign_pair pair;
+
+		if (page->keys[k].flaw != RECOVERY_VALID)
+			continue;
+		recovery_words_pair(&page->keys[k].words, &pair);
+		ids_hex((struct bytes){pair.secret, KEY_LEN}, seed);
+		(void)json_array_append_new(seeds, json_string(seed));
+		explicit_bzero(&pair, sizeof(pair));
+		explicit_bzero(seed, sizeof(seed));
+	}
+	return seeds;
+}
+
+void sheet_words_unlock_copies(const struct recovery_page *page)
+{
+	json_auto_t *answer = peek_daemon("personal_unlock", nullptr);
+
+	if (field_flag(answer, "has_copies"))
+		json_decref(peek_daemon("personal_unlock",
+					json_pack("{s:o}", "papers", sheet_words_seeds(page))));
 }

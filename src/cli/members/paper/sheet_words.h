@@ -5,6 +5,7 @@
 
 #include "codec/recovery_page.h"
 #include "config/exits.h"
+#include <jansson.h>
 
 /* Get the key with this ID if a page has it.  The caller erases *ret. */
 bool sheet_words_find(const struct recovery_page *page, const struct device_id *key,
@@ -21,5 +22,12 @@ bool sheet_words_are_typed(const char *path);
  * no key is valid.  The caller erases *ret.
  */
 enum exits sheet_words_read(const char *path, bool wants_several, struct recovery_page *ret);
+
+/* Return the seeds of a page's valid keys in hexadecimal, as a new array. */
+json_t *sheet_words_seeds(const struct recovery_page *page);
+
+/* Let the daemon open the sealed copies of personal files that a page's keys can read.  After a
+ * failure, "restore --paper" does the same. */
+void sheet_words_unlock_copies(const struct recovery_page *page);
 
 #endif

@@ -730,6 +730,8 @@ enum exits bucket_recovery_run(const struct bucket_recovery *given)
 	if (!x && below.len)
 		x = recover_below(given, &settings, &page, wr_view(&below),
 				  given->dir ? given->dir : usual);
+	if (!x || x == EXIT_PARTLY)
+		sheet_words_unlock_copies(&page);
 	explicit_bzero(&page, sizeof(page));
 	s3_settings_fini(&settings);
 	return x || given->read_only ? x : setup_offer_autostart();

@@ -25,6 +25,7 @@
 #include "cli/members/address.h"
 #include "cli/members/join/join.h"
 #include "cli/members/paper/paper_folders.h"
+#include "cli/members/paper/sheet_words.h"
 #include "cli/members/recovery/paper_ask.h"
 #include "cli/members/recovery/sheet_session.h"
 #include "cli/term/confirm.h"
@@ -874,8 +875,10 @@ static enum exits restore(struct restoring *r, const struct invite_join *j)
 
 	if (!x && r->count)
 		x = commit_and_join(r, *j);
-	if (r->is_admin)
+	if (r->is_admin) {
+		sheet_words_unlock_copies(&r->page);
 		advise(r);
+	}
 	const enum exits settled = r->is_admin ? settle_paper(r) : EXIT_DONE;
 	const enum exits missed = report_missed(r);
 

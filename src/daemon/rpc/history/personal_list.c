@@ -3,6 +3,7 @@
 #include "daemon/rpc/history/personal_list.h"
 #include "base/cleanup.h"
 #include "base/map.h"
+#include "daemon/rpc/history/personal_unlock.h"
 #include "daemon/rpc/last_path.h"
 
 struct gathering {
@@ -21,11 +22,10 @@ static bool open_value(const struct personal_list *l, const char *name, struct b
 		       struct wr *plain, struct personal_copy *ret)
 {
 	const struct personal_place place = {&l->folder->id, bytes_text(name)};
-	const struct sign_pair *papers = (const void *)l->papers.at;
+	const uint8_t *key = personal_unlock_find(l->unlocked, value);
 
-	for (size_t k = 0; k < l->papers.len / sizeof(*papers); k++)
-		if (personal_copy_open(value, &papers[k], place, plain, ret))
-			return true;
+	if (key && personal_copy_decrypt(value, key, place, plain, ret))
+		return true;
 	return hostpersonal_open(l->folder->host, name, value, plain, ret);
 }
 
@@ -96,6 +96,17 @@ static enum err add_item(struct gathering *g, struct personal_item item, struct 
 	return fail(ERR_NOMEM);
 }
 
+static bool is_relevant(const struct personal_list *l, const struct personal_version *v,
+			struct bytes value)
+{
+	if (v->standing <= PERSONAL_FORMER)
+		return true;
+	if (l->from && device_equal(l->from, &v->writer))
+		return true;
+	/* The user's lost computer may have a label, and so look like a colleague's. */
+	return v->standing == PERSONAL_COLLEAGUE && personal_unlock_find(l->unlocked, value);
+}
+
 static enum err add_copy(void *gathering, const char *name, struct bytes value)
 {
 	struct gathering *g = gathering;
@@ -111,8 +122,7 @@ static enum err add_copy(void *gathering, const char *name, struct bytes value)
 	item.version = (struct personal_version){.writer = copy.writer,
 						 .standing = judge(g, name, &copy.writer),
 						 .time_ms = copy.time_ms};
-	if (item.version.standing > PERSONAL_FORMER &&
-	    (!l->from || !device_equal(l->from, &copy.writer)))
+	if (!is_relevant(l, &item.version, value))
 		return ERR_OK;
 	if (!open_value(l, name, value, &plain, &copy)) {
 		const struct personal_closed closed = {item.attribute, item.version.time_ms};
@@ -123,6 +133,7 @@ static enum err add_copy(void *gathering, const char *name, struct bytes value)
 	}
 	hash_blake(copy.contents, &item.contents);
 	item.size = copy.contents.len;
+	item.dir = copy.dir;
 	const bool has_moved =
 		put_present_path(g, &copy, &present) && !bytes_equal(wr_view(&present), copy.path);
 
@@ -161,8 +172,10 @@ enum err personal_list_gather(struct personal_list *l)
 	while (g->path.len && g->path.at[g->path.len - 1] == '/')
 		g->path.len--;
 	g->dirs = map_new();
+	l->unlocked = personal_unlock_load(l->folder->host, l->papers);
 	const enum err e =
-		g->dirs ? hostpersonal_each(l->folder->host, PERSONAL_COPY_PREFIX, add_copy, g)
+		g->dirs && l->unlocked
+			? hostpersonal_each(l->folder->host, PERSONAL_COPY_PREFIX, add_copy, g)
 			: fail(ERR_NOMEM);
 
 	map_free(g->dirs);
@@ -181,6 +194,8 @@ void personal_list_fini(struct personal_list *l)
 	l->items = nullptr;
 	l->count = 0;
 	wr_fini(&l->closed);
+	map_free(l->unlocked);
+	l->unlocked = nullptr;
 }
 
 size_t personal_list_count_versions(const struct personal_list *l, size_t first)

@@ -13,6 +13,7 @@ struct personal_item {
 	struct personal_version version; /* without is_present */
 	struct hash contents;
 	size_t size;
+	struct inode_id dir; /* as in struct personal_copy */
 };
 
 struct personal_list {
@@ -21,15 +22,16 @@ struct personal_list {
 	const struct person_view *view;
 	const char *path;
 	bool includes_below;
-	const struct device_id
-		*from; /* Another person's copies are opened only if it signed them. */
-	struct bytes papers; /* an array of struct sign_pair, which are tried too */
+	/* A colleague's copies are opened only if it signed them, or a paper has opened them. */
+	const struct device_id *from;
+	struct bytes papers; /* an array of struct sign_pair, whose copies stay open afterwards */
 
 	/* Sorted by path, and then newest first.  A copy whose directory was renamed is listed
 	 * under both of its paths. */
 	struct personal_item *items;
 	size_t count;
 	struct wr closed; /* an array of struct personal_closed */
+	struct map *unlocked; /* see personal_unlock.h */
 };
 
 struct personal_closed { /* a copy by a former computer that no key has opened */

@@ -10,6 +10,7 @@
 #include "daemon/rpc/candidates.h"
 #include "daemon/rpc/contents/personal_check.h"
 #include "daemon/rpc/history/personal_list.h"
+#include "daemon/rpc/history/personal_unlock.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hosthistory.h"
 #include "fuse/union/unionfs_rules.h"
@@ -69,7 +70,7 @@ static json_t *item_json(struct asked *a, const struct personal_item *item)
 static bool is_taken_over(const struct personal_item *item)
 {
 	return item[-1].version.time_ms == item->version.time_ms &&
-	       item->version.standing == PERSONAL_FORMER &&
+	       item->version.standing >= PERSONAL_FORMER &&
 	       bytes_equal(BYTES_OF(item[-1].contents.b), BYTES_OF(item->contents.b));
 }
 
@@ -352,6 +353,36 @@ static enum exits on_personal_read(struct asked *a)
 	return x;
 }
 
+static enum err note_copy(void *has_copies, const char *, struct bytes)
+{
+	*(bool *)has_copies = true;
+	return ERR_CANCELED;
+}
+
+/* Let papers open their copies in all folders.  Without papers, only say whether there are copies,
+ * so that a client hands no secret over in vain. */
+static enum exits on_personal_unlock(struct asked *a)
+{
+	struct reading *r = calloc(1, sizeof(*r));
+	bool has_copies = false;
+	struct folder *f;
+
+	if (!r)
+		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
+	r->a = a;
+	const enum exits x = read_papers(r);
+
+	for (uint32_t i = 0; !x && (f = loop_at(a->d->loop, i)); loop_put(a->d->loop, f), i++) {
+		(void)!hostpersonal_each(f->host, PERSONAL_COPY_PREFIX, note_copy, &has_copies);
+		map_free(personal_unlock_load(f->host, r->list.papers));
+	}
+	explicit_bzero(r->papers, sizeof(r->papers));
+	free(r);
+	if (!x)
+		a->result = json_pack("{s:b}", "has_copies", has_copies);
+	return x;
+}
+
 static enum exits on_personal_target(struct asked *a)
 {
 	a->result =
@@ -362,6 +393,7 @@ static enum exits on_personal_target(struct asked *a)
 const struct method personal_methods[] = {
 	{"personal_versions", BY_PATH | AT_ONCE, on_personal_versions, KEEPS_DATA},
 	{"personal_read", BY_PATH | AT_ONCE, on_personal_read, KEEPS_DATA},
+	{"personal_unlock", AT_ONCE, on_personal_unlock, KEEPS_DATA},
 	{"personal_target", BY_PATH | AT_ONCE, on_personal_target, KEEPS_DATA},
 	{"personal_last_reader", BY_NAME | AT_ONCE, on_personal_last_reader, KEEPS_DATA},
 	{},

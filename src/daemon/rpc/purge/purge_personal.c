@@ -23,7 +23,7 @@ static void add_attribute(struct purge_personal *p, const struct personal_name *
 	p->digest = hash_xxh(bytes_text(name->text), p->digest);
 }
 
-/* A copy that this computer has taken over has the time of its original, which needs the paper. */
+/* A copy that a computer has taken over has the time of its original, which may be closed. */
 static void add_originals(struct purge_personal *p, const struct personal_list *l, int64_t time_ms)
 {
 	const struct personal_closed *closed = (const void *)l->closed.at;
@@ -44,9 +44,51 @@ static void spare_current(struct asked *a, const struct personal_item *items, si
 		if (item->version.standing != PERSONAL_HERE || item->version.has_moved ||
 		    !bytes_equal(BYTES_OF(item->contents.b), BYTES_OF(entry.contents.b)))
 			continue;
-		wr_raw(spared, &item->attribute, sizeof(item->attribute));
+		/* The original of a copy that was taken over may be the only one for the paper. */
+		for (const struct personal_item *same = item; same < items + count; same++)
+			if (same->version.time_ms == item->version.time_ms &&
+			    bytes_equal(BYTES_OF(same->contents.b), BYTES_OF(item->contents.b)))
+				wr_raw(spared, &same->attribute, sizeof(same->attribute));
 		return;
 	}
+}
+
+static bool has_dir(struct host *h, const struct personal_item *item)
+{
+	host_lock(h);
+	const bool is_shown = inode_equal(item->dir, INODE_ROOT) ||
+			      !view_find(node_view(host_node(h)), item->dir, &(struct shown){});
+
+	host_unlock(h);
+	return is_shown;
+}
+
+/* Return true if a copy may be that of another computer's current file.  items are its path's. */
+static bool may_be_current_elsewhere(const struct personal_item *items,
+				     const struct personal_item *item)
+{
+	if (item->version.standing == PERSONAL_HERE || item->version.has_moved)
+		return false;
+	for (const struct personal_item *newer = items; newer < item; newer++) {
+		if (newer->version.has_moved)
+			continue;
+		if (device_equal(&newer->version.writer, &item->version.writer))
+			return false;
+		if (item->version.standing != PERSONAL_OWN) /* The user has a later file. */
+			return false;
+	}
+	return true;
+}
+
+/* That computer may be lost, so the purge of a directory spares such a copy. */
+static void spare_elsewhere(struct asked *a, const struct personal_item *items, size_t count,
+			    struct wr *spared)
+{
+	if (strcmp(items->path, a->rest + strspn(a->rest, "/")) == 0)
+		return;
+	for (const struct personal_item *item = items; item < items + count; item++)
+		if (may_be_current_elsewhere(items, item) && has_dir(a->folder->host, item))
+			wr_raw(spared, &item->attribute, sizeof(item->attribute));
 }
 
 static void add_file(struct purge_personal *p, const struct personal_list *l, size_t first,
@@ -89,8 +131,10 @@ enum err purge_personal_plan(struct asked *a, struct purge_personal *ret)
 	enum err e = personal_list_gather(&l);
 
 	ret->files = json_array();
-	for (size_t k = 0; !e && k < l.count; k += personal_list_count_versions(&l, k))
+	for (size_t k = 0; !e && k < l.count; k += personal_list_count_versions(&l, k)) {
 		spare_current(a, &l.items[k], personal_list_count_versions(&l, k), &spared);
+		spare_elsewhere(a, &l.items[k], personal_list_count_versions(&l, k), &spared);
+	}
 	for (size_t k = 0; !e && k < l.count; k += personal_list_count_versions(&l, k))
 		add_file(ret, &l, k, &spared);
 	if (!e && (spared.bad || ret->attributes.bad))

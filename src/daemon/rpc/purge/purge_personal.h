@@ -3,8 +3,9 @@
  * purge_personal.h - the sealed copies of personal files that a purge erases
  *
  * These are the copies at and below the path that this computer can open, except the last one of
- * each file that it still has.  Removing their attributes leaves the bytes in the journals, which
- * the purge then overwrites.
+ * each file that it still has, or that another computer may have in an existing directory below the
+ * path.  Removing their attributes leaves the bytes in the journals, which the purge then
+ * overwrites.
  */
 #ifndef PEERFS_PURGE_PERSONAL_H
 #define PEERFS_PURGE_PERSONAL_H

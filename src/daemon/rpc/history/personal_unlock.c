@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: MIT
+/*
+ * personal_unlock.c - remember the keys of the sealed copies that a paper has opened here
+ *
+ * The paper is at hand only during a recovery or a restore, but "versions" and "purge" must open a
+ * lost computer's copies too.  peerfs-personal(5) specifies the file.
+ *
+ * I1  Only the keys of single copies are stored, never the paper's.
+ * I2  The file is sealed for this computer's sealing key, so it ends with "leave".
+ * I3  A key says nothing about a copy's writer, whom the reader still judges.
+ */
+#include "daemon/rpc/history/personal_unlock.h"
+#include "base/cleanup.h"
+#include "os/fdio.h"
+#include "os/rand.h"
+#include <fcntl.h>
+#include <pthread.h>
+
+#define FILE_NAME "unlocked-copies"
+
+constexpr size_t ENTRY_LEN = HASH_LEN + KEY_LEN;
+constexpr size_t FILE_BYTES_MAX = 64 << 20; /* a million copies */
+
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* from reading a file to replacing it */
+
+const uint8_t *personal_unlock_find(const struct map *keys, struct bytes value)
+{
+	struct bytes key;
+	struct hash id;
+
+	if (!map_count(keys))
+		return nullptr;
+	hash_blake(value, &id);
+	return map_get(keys, BYTES_OF(id.b), &key) ? key.at : nullptr;
+}
+
+/* Returns false if memory runs out. */
+static bool add_entries(struct map *keys, struct bytes entries)
+{
+	for (size_t at = 0; at + ENTRY_LEN <= entries.len; at += ENTRY_LEN)
+		if (map_put(keys, (struct bytes){entries.at + at, HASH_LEN},
+			    (struct bytes){entries.at + at + HASH_LEN, KEY_LEN}))
+			return false;
+	return true;
+}
+
+/* A missing or damaged file has no entries, and the paper is then needed again. */
+static bool read_file(int store, const struct sign_pair *own, struct map *keys)
+{
+	auto_free char *box = nullptr;
+	auto_wr entries = {};
+	size_t len = 0;
+
+	if (fdio_slurp(store, FILE_NAME, FILE_BYTES_MAX, &box, &len) || len <= BOX_OVERHEAD)
+		return true;
+	uint8_t *out = wr_span(&entries, len - BOX_OVERHEAD);
+
+	if (!out)
+		return false;
+	if (seal_box_open(own, (struct bytes){(const uint8_t *)box, len}, out))
+		return true;
+	return add_entries(keys, wr_view(&entries));
+}
+
+/* After a failure, the paper is needed again. */
+static void write_file(struct host *h, int store, struct bytes entries)
+{
+	struct sign_pair own;
+	uint8_t seed[KEY_LEN];
+	auto_wr box = {};
+
+	rand_seed(seed);
+	if (hostpersonal_get_own_key(h, true, &own) && !seal_box(&box, &own.pub, entries, seed))
+		(void)!fdio_replace(store, FILE_NAME, wr_view(&box), 0600); /* I2 */
+	explicit_bzero(&own, sizeof(own));
+	explicit_bzero(seed, sizeof(seed));
+}
+
+struct unlocking {
+	const struct map *known;
+	struct bytes papers;
+	struct wr entries; /* of the copies that still exist, so that the file shrinks too */
+};
+
+static enum err add_copy(void *unlocking, const char *, struct bytes value)
+{
+	struct unlocking *u = unlocking;
+	const struct sign_pair *papers = (const void *)u->papers.at;
+	const uint8_t *key = personal_unlock_find(u->known, value);
+	uint8_t unboxed[KEY_LEN];
+	struct hash id;
+
+	for (size_t k = 0; !key && k < u->papers.len / sizeof(*papers); k++)
+		if (personal_copy_unbox(value, &papers[k], unboxed))
+			key = unboxed;
+	if (!key)
+		return ERR_OK;
+	hash_blake(value, &id);
+	wr_raw(&u->entries, id.b, HASH_LEN);
+	wr_raw(&u->entries, key, KEY_LEN); /* I1 */
+	return u->entries.bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+static bool unlock(struct host *h, int store, struct bytes papers, struct map *keys)
+{
+	struct unlocking u = {.known = keys, .papers = papers};
+	const bool is_done = !hostpersonal_each(h, PERSONAL_COPY_PREFIX, add_copy, &u) &&
+			     add_entries(keys, wr_view(&u.entries));
+
+	if (is_done && u.entries.len)
+		write_file(h, store, wr_view(&u.entries));
+	wr_fini(&u.entries);
+	return is_done;
+}
+
+struct map *personal_unlock_load(struct host *h, struct bytes papers)
+{
+	auto_fd store = open(host_store(h), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct map *keys = map_new();
+	struct sign_pair own;
+
+	if (!keys)
+		return nullptr;
+	(void)pthread_mutex_lock(&mutex);
+	bool is_loaded = !hostpersonal_get_own_key(h, false, &own) || read_file(store, &own, keys);
+
+	if (is_loaded && papers.len)
+		is_loaded = unlock(h, store, papers, keys);
+	(void)pthread_mutex_unlock(&mutex);
+	explicit_bzero(&own, sizeof(own));
+	if (is_loaded)
+		return keys;
+	map_free(keys);
+	return nullptr;
+}
