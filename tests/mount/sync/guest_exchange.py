@@ -268,6 +268,12 @@ def three_writers_lose_no_edit(make):
         append(path, line)
         lines.add(line)
 
+    def accept_his_edits():
+        """Each clash makes a new file, so twenty of them can look like a mass change."""
+        if (s.state() or {}).get("pause") == "mass_change":
+            print("accepting his edits")
+            ann.run("accept", "fred", code=None)  # The state may be older than the last decision.
+
     accidents = [s.kill, rename_parent, lambda: ann.run("daemon", "restart"), s.kill, crash,
                  lambda: git(s.ours(), "commit", "-qm", "more", "--allow-empty")]
     for number, accident in enumerate(accidents * (10 if os.environ.get("PEERFS_FULL") else 1)):
@@ -276,12 +282,14 @@ def three_writers_lose_no_edit(make):
 
         def has_crossed():  # The writers go on while the exchange works.
             edit(os.path.join(rng.choice(tops), rng.choice(names)))
+            accept_his_edits()
             return os.path.exists(os.path.join(tops[0], f"m{number}"))
 
         eventually(lambda: has_crossed() or s.state() is None, what=f"round {number}", pause=0.05)
         accident()
 
     def all_agree():
+        accept_his_edits()
         sides = [{path: what for path, what in files_in(top).items() if path[0] != "."}
                  for top in (s.ours(), cat.path(s.directory), s.theirs())]
         found = {line for what in sides[0].values() for line in what.splitlines(keepends=True)}
