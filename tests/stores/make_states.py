@@ -531,6 +531,30 @@ def removed_rules(r):
     await_sealed(device)
 
 
+@recipe
+def personal_copies(r):
+    """Ann's laptop has sealed two saves for her desktop and a recovery key, and has removed the
+    file.  A later computer has recovered the folder with that key, from Bob."""
+    ann, bob, desk, spare = (r.device(name) for name in ("ann", "bob", "desk", "spare"))
+    ann.create()
+    bob.join(ann.invite("--for", "bob"))
+    bob.run("keep", "docs", "all")
+    ann.await_keeper()
+    desk.join(ann.invite("--own"))
+    desk.run("own", "ann", "yes")
+    r.facts["paper"] = ann.run("recovery", "--print", "docs")
+    put(ann, "app/.env", data=b"KEY=1")
+    put(ann, "app/.env", data=b"KEY=2")
+    eventually(lambda: "desk" in ann.json("why", ann.path("app/.env"))["personal"]["readers"],
+               what="the desktop's sealing key")
+    os.unlink(ann.path("app/.env"))
+    ann.run("wait", "docs", "--pushed")
+    for device in ann, desk:
+        halt(device)
+    spare.run(*papers.restoring(spare, bob, r.facts["paper"]))
+    os.unlink(spare.home + "/paper")
+
+
 def record(name, scratch):
     function, version = name.split("-")
     loopback_up()

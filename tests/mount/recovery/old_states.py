@@ -505,3 +505,20 @@ def rules_outlive_their_removed_files(make):
     names = ["new.pem", "shop/new.key", "new.key"]
     put(device, *names)
     assert [is_ignored(device, name) for name in names] == [True, True, False]
+
+
+def the_sealed_copies_of_a_personal_file_open(make):
+    state = State(make, "personal_copies-0.11.0")
+    ann, bob, desk, spare = state.devices
+    for device, options in (ann, []), (desk, []), (spare, ["--from", "ann"]):
+        device.start()
+        path = device.path("app/.env")
+        assert len(device.json("versions", path)["personal_versions"]) == 2
+        device.run("restore", path, "--to", device.home, *options)
+        assert read(device.home + "/.env") == b"KEY=2"
+        device.stop()
+    bob.start()
+    new = state.new("new")
+    new.run(*papers.restoring(new, bob, state.facts["paper"]))
+    new.run("restore", new.path("app/.env"), "--from", "ann")
+    assert read(new.path("app/.env")) == b"KEY=2"
