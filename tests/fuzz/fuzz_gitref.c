@@ -2,6 +2,7 @@
 /* fuzz_gitref.c - git's refs and indexes, which any writer can send; also a device's name */
 #include "codec/gitindex.h"
 #include "codec/gitref.h"
+#include "codec/reftable.h"
 #include "replica/tree/git/worktree_rule.h"
 #include <assert.h>
 
@@ -64,6 +65,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	assert(shared_id.len <= GITINDEX_ID_MAX);
 	assert(gitindex_equal(first, second) == gitindex_equal(second, first));
 	check_gitdir(rest);
+	if (reftable_find_head(rest, &path) == REFTABLE_SYMBOLIC)
+		assert(path.at > data && path.at + path.len < data + size);
 	memcpy(device, data, MIN(size, sizeof(device) - 1));
 	if (gitref_parse_loose(rest, &oid))
 		assert(bytes_prefix(rest, bytes_text(oid.hex)) && size <= strlen(oid.hex) + 1);

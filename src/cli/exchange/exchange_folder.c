@@ -117,6 +117,7 @@ static void take_entry(struct reading *r, struct bytes path, const json_t *o)
 	if (exchange_queue_update(f->queue, f->side, path, &e, r->now_usec) && is_new_dir)
 		exchange_tree_store(r->unlisted, path, bytes_text(""));
 	f->head_may_differ |= bytes_equal(name, bytes_text("HEAD"));
+	f->head_may_differ |= bytes_equal(name, bytes_text("tables.list"));
 	f->head_may_differ |= bytes_equal(name, bytes_text(".git"));
 	f->rules_differ |= bytes_equal(name, bytes_text(EXCHANGE_GIT_IGNORE));
 	f->rules_differ |= bytes_equal(name, bytes_text(IGNORE_FILE_NAME));

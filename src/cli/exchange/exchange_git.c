@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/ignore.h"
 #include "codec/gitindex.h"
+#include "codec/reftable.h"
 #include "replica/special/builddir.h"
 #include "replica/special/repo.h"
 
@@ -138,6 +139,15 @@ static bool find_work_tree(struct exchange_git *git, struct bytes dir, struct by
 	return true;
 }
 
+/* The guest can create a file named "commondir", but nothing in a repository. */
+static bool is_linked_git_dir(struct exchange_git *git, struct bytes path)
+{
+	const struct bytes main_dir = exchange_tree_parent(exchange_tree_parent(path));
+
+	return find(git, path, "commondir").type && find(git, main_dir, "HEAD").type &&
+	       find(git, main_dir, "objects").type;
+}
+
 /* Return the git directory of a work tree, or NULL if that is not in the folder.  The caller frees
  * it.  In a submodule or a linked work tree, .git is a file that names it. */
 static char *find_git_dir(struct exchange_git *git, struct bytes work_tree)
@@ -158,32 +168,75 @@ static char *find_git_dir(struct exchange_git *git, struct bytes work_tree)
 		return exchange_tree_join(work_tree, bytes_text(path));
 	}
 	for (; path; path = strchr(path + 1, '/')) /* It starts with some computer's mount point. */
-		if (path[1] != '/' && find(git, bytes_text(path + 1), "commondir").type)
+		if (path[1] != '/' && is_linked_git_dir(git, bytes_text(path + 1)))
 			return exchange_tree_need(strdup(path + 1));
 	return nullptr;
 }
 
+/* Return the ref that HEAD names in the newest reftable that has it, or "" if it is detached.  The
+ * caller frees it.  Returns NULL after a failure. */
+static char *read_reftables(struct exchange_git *git, struct bytes git_dir)
+{
+	auto_free char *dir = exchange_tree_join(git_dir, bytes_text("reftable"));
+	const struct exchange_entry list = find(git, bytes_text(dir), "tables.list");
+	enum reftable_head head = REFTABLE_NO_HEAD;
+	auto_wr names = {};
+
+	(void)read_file(git, &list, &names);
+	for (size_t end = names.len; end && head == REFTABLE_NO_HEAD;) {
+		const uint8_t *newline = memrchr(names.at, '\n', end - 1);
+		const size_t start = newline ? (size_t)(newline + 1 - names.at) : 0;
+		auto_free char *name = exchange_tree_join(
+			(struct bytes){names.at + start, end - 1 - start}, bytes_text(""));
+		const struct exchange_entry file = find(git, bytes_text(dir), name);
+		struct bytes target;
+		auto_wr table = {};
+
+		if (!read_file(git, &file, &table))
+			break;
+		head = reftable_find_head(wr_view(&table), &target);
+		if (head == REFTABLE_SYMBOLIC)
+			return exchange_tree_join(target, bytes_text(""));
+		if (head == REFTABLE_DETACHED)
+			return exchange_tree_need(strdup(""));
+		end = start;
+	}
+	git->has_failed = true;
+	return nullptr;
+}
+
+/* Return the same for any repository.  Returns NULL if it has no HEAD. */
+static char *read_head(struct exchange_git *git, struct bytes git_dir)
+{
+	static const char prefix[] = "ref: ";
+	const struct exchange_entry head = find(git, git_dir, "HEAD");
+	auto_free char *line = read_line(git, &head);
+
+	if (!line)
+		return nullptr;
+	if (strcmp(line, "ref: refs/heads/.invalid") == 0)
+		return read_reftables(git, git_dir);
+	const bool is_symbolic = bytes_prefix(bytes_text(line), bytes_text(prefix));
+
+	return exchange_tree_need(strdup(is_symbolic ? line + strlen(prefix) : ""));
+}
+
 enum exchange_answer exchange_git_branch(struct exchange_git *git, struct bytes dir, struct wr *to)
 {
-	static const char prefix[] = "ref: refs/heads/";
+	static const char prefix[] = "refs/heads/";
 	auto_free char *full = begin(git, dir);
 	auto_free char *git_dir = nullptr;
-	auto_free char *line = nullptr;
 	struct bytes work_tree;
 
 	if (find_work_tree(git, bytes_text(full), &work_tree))
 		git_dir = find_git_dir(git, work_tree);
-	if (git_dir) {
-		const struct exchange_entry head = find(git, bytes_text(git_dir), "HEAD");
+	auto_free char *ref = git_dir ? read_head(git, bytes_text(git_dir)) : nullptr;
 
-		line = read_line(git, &head);
-	}
-	if (git->has_failed || !line)
+	if (git->has_failed || !ref)
 		return git->has_failed ? EXCHANGE_UNKNOWN : EXCHANGE_NO;
-	const bool has_branch = bytes_prefix(bytes_text(line), bytes_text(prefix));
+	const bool has_branch = bytes_prefix(bytes_text(ref), bytes_text(prefix));
 
-	wr_bytes(to,
-		 bytes_text(has_branch && line[strlen(prefix)] ? line + strlen(prefix) : "HEAD"));
+	wr_bytes(to, bytes_text(has_branch && ref[strlen(prefix)] ? ref + strlen(prefix) : "HEAD"));
 	return EXCHANGE_YES;
 }
 
@@ -274,6 +327,8 @@ static struct ignore *load_list(struct exchange_git *git, struct bytes dir, cons
 	struct bytes value;
 	auto_wr text = {};
 
+	/* The parser would drop the last rules, which git obeys. */
+	git->has_failed |= file.size > IGNORE_BYTES_MAX && strcmp(name, IGNORE_FILE_NAME) != 0;
 	if (file.type == EXCHANGE_FILE && map_get(git->lists, key, &value))
 		return list_in(value);
 	return read_file(git, &file, &text) ? cache_list(git, key, wr_view(&text)) : nullptr;
@@ -296,7 +351,7 @@ static void put_kept_prefix(struct exchange_git *git, struct bytes dir, enum kep
 {
 	const size_t top_len = strlen(git->top);
 
-	assert(dir.len >= top_len);
+	assert(way == KEPT_BY_ID || dir.len >= top_len);
 	const size_t skip = top_len + (top_len && dir.len > top_len);
 
 	wr_u8(key, EXCHANGE_NOTE_RULES);
@@ -330,6 +385,16 @@ bool exchange_git_keep_rules(struct exchange_git *git, struct bytes dir)
 		exchange_base_note(git->base, wr_view(&key), wr_view(&text));
 	}
 	return true;
+}
+
+void exchange_git_adopt_rules(struct exchange_git *git, const struct exchange_base *other)
+{
+	static const uint8_t prefix[] = {EXCHANGE_NOTE_RULES, KEPT_BY_ID};
+	struct bytes key = BYTES_OF(prefix), text;
+
+	while (map_next(other->notes, key, true, &key, &text) &&
+	       bytes_prefix(key, BYTES_OF(prefix)))
+		exchange_base_note(git->base, key, text);
 }
 
 /* ---- matching ---- */
@@ -370,10 +435,12 @@ static bool add_kept(struct match *m, struct bytes dir)
 {
 	const size_t before = m->alternatives.len;
 
-	for (enum kept_by way = 0; way < KEPT_WAYS && dir.len >= strlen(m->git->top); way++) {
+	for (enum kept_by way = 0; way < KEPT_WAYS; way++) {
 		auto_wr prefix = {};
 		struct bytes text, cached;
 
+		if (way == KEPT_BY_PATH && dir.len < strlen(m->git->top))
+			continue;
 		put_kept_prefix(m->git, dir, way, &prefix);
 		for (struct bytes key = wr_view(&prefix);
 		     map_next(m->git->base->notes, key, true, &key, &text) &&
@@ -442,7 +509,7 @@ static bool matches(struct exchange_git *git, struct bytes path, bool is_dir, st
 	if (strcmp(name, EXCHANGE_GIT_IGNORE) == 0) {
 		auto_free char *git_dir = find_git_dir(git, from);
 
-		add_layer(&m, git_dir ? git->global : nullptr, from);
+		add_layer(&m, find(git, from, REPO_DOT_GIT).type ? git->global : nullptr, from);
 		if (git_dir)
 			add_layer(&m, load_exclude(git, bytes_text(git_dir)), from);
 	}

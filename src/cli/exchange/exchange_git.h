@@ -42,6 +42,9 @@ enum exchange_answer exchange_git_ignores(struct exchange_git *git, struct bytes
  * read. */
 bool exchange_git_keep_rules(struct exchange_git *git, struct bytes dir);
 
+/* Add the rules that another share of the same folder has kept from its guest. */
+void exchange_git_adopt_rules(struct exchange_git *git, const struct exchange_base *other);
+
 /* Append the branch of the work tree that has a directory, or "HEAD" if that is detached.  Returns
  * EXCHANGE_NO if there is no work tree. */
 enum exchange_answer exchange_git_branch(struct exchange_git *git, struct bytes dir, struct wr *to);

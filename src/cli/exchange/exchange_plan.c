@@ -81,6 +81,10 @@ static struct exchange_action copy(const struct facts *f, enum exchange_verb ver
 	a.base.side[EXCHANGE_OURS] = a.base.side[EXCHANGE_THEIRS] = a.source;
 	if (a.source.size >= LARGE_BYTES)
 		a.phase = EXCHANGE_LARGE_WRITES;
+	/* His rules must be in force before his other files are judged. */
+	if (to == EXCHANGE_OURS &&
+	    bytes_equal(exchange_tree_name(f->path), bytes_text(EXCHANGE_GIT_IGNORE)))
+		a.phase = EXCHANGE_RENAMES;
 	return a;
 }
 
@@ -146,6 +150,10 @@ static bool find_rename(const struct facts *f, enum exchange_side to, struct byt
 {
 	const enum exchange_side by = exchange_tree_other(to);
 
+	/* Her other computers may have entries in a directory that this one lacks.  Moving those
+	 * could take them out of their ignore rules.  A link that is moved gets another target. */
+	if (to == EXCHANGE_OURS && f->now.side[by].type != EXCHANGE_FILE)
+		return false;
 	if (!exchange_base_find(&f->trees->base, by, f->now.side[by].id, ret))
 		return false;
 	const struct facts old = gather(f->trees, *ret);

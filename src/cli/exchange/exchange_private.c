@@ -59,14 +59,11 @@ static bool has_crossed(const struct exchange_trees *t, const struct exchange_en
 			   ours->version) == 0;
 }
 
-void exchange_private_remember(struct exchange_trees *t, struct bytes path,
-			       enum exchange_privacy why)
+static void note_held(struct exchange_trees *t, struct bytes path)
 {
 	const struct exchange_entry ours = exchange_tree_get(t->side[EXCHANGE_OURS], path);
 
 	if (!ours.type)
-		return;
-	if (why != EXCHANGE_IS_ENV && why != EXCHANGE_IS_IGNORED && why != EXCHANGE_WAS_HELD)
 		return;
 	for (enum held_by way = 0; way < HELD_WAYS; way++) {
 		auto_wr key = {};
@@ -84,28 +81,33 @@ void exchange_private_remember(struct exchange_trees *t, struct bytes path,
 
 /* ---- the rules ---- */
 
-struct asked_dir {
-	const struct map *tree;
-	struct bytes path;
-};
-
-static bool has_entry(const struct repo_dir *dir, const char *name, enum repo_type type)
+/* Return true if our side has an entry, or if either side has it. */
+static bool has_entry(const struct exchange_trees *t, struct bytes dir, const char *name,
+		      bool on_either_side)
 {
-	const struct asked_dir *asked = dir->source;
-	auto_free char *path = exchange_tree_join(asked->path, bytes_text(name));
-	const enum exchange_type found = exchange_tree_get(asked->tree, bytes_text(path)).type;
+	auto_free char *path = exchange_tree_join(dir, bytes_text(name));
 
-	return found && repo_type_matches(type, found == EXCHANGE_DIR);
+	if (exchange_tree_get(t->side[EXCHANGE_OURS], bytes_text(path)).type)
+		return true;
+	return on_either_side && exchange_tree_get(t->side[EXCHANGE_THEIRS], bytes_text(path)).type;
 }
 
-static bool is_git_dir(const struct map *tree, struct bytes path)
+/* A repository may be only half copied.  "objects" and "refs" alone can be an artist's. */
+static bool is_git_dir(const struct exchange_trees *t, struct bytes path, bool on_either_side)
 {
-	struct asked_dir asked = {tree, path};
+	const struct bytes name = exchange_tree_name(path), suffix = bytes_text(REPO_DOT_GIT);
+	bool is_dir = exchange_tree_get(t->side[EXCHANGE_OURS], path).type == EXCHANGE_DIR;
 
-	if (exchange_tree_get(tree, path).type != EXCHANGE_DIR)
+	if (on_either_side)
+		is_dir |= exchange_tree_get(t->side[EXCHANGE_THEIRS], path).type == EXCHANGE_DIR;
+	if (!is_dir)
 		return false;
-	return repo_may_be_git_dir((struct repo_dir){has_entry, .source = &asked},
-				   exchange_tree_name(path));
+	if (name.len >= suffix.len && bytes_equal(text_after(name, name.len - suffix.len), suffix))
+		return true;
+	if (!has_entry(t, path, "objects", on_either_side))
+		return false;
+	return has_entry(t, path, "HEAD", on_either_side) ||
+	       has_entry(t, path, "refs/heads", on_either_side);
 }
 
 bool exchange_private_leads_out(const struct exchange_entry *link, struct bytes path)
@@ -138,8 +140,6 @@ static enum exchange_privacy judge_entry(const struct map *tree, struct bytes pa
 {
 	const struct exchange_entry e = exchange_tree_get(tree, path);
 
-	if (is_git_dir(tree, path))
-		return EXCHANGE_IS_REPOSITORY;
 	if (e.is_ignored_there)
 		return EXCHANGE_IS_IGNORED_THERE;
 	if (exchange_private_leads_out(&e, path))
@@ -150,6 +150,7 @@ static enum exchange_privacy judge_entry(const struct map *tree, struct bytes pa
 /* What a path and the directories above it say, without the ignore rules. */
 struct findings {
 	enum exchange_privacy firm;
+	struct bytes firm_path; /* the topmost one that has that reason */
 	bool was_held;
 	/* The guest can bring this reason about and end it, so it must not hide one that is noted.
 	 */
@@ -158,18 +159,23 @@ struct findings {
 
 static struct findings judge_along(const struct exchange_trees *t, struct bytes path)
 {
-	const struct map *ours = t->side[EXCHANGE_OURS];
 	struct findings found = {};
 
-	if (is_git_dir(ours, bytes_text("")))
+	if (is_git_dir(t, bytes_text(""), false))
 		found.firm = EXCHANGE_IS_REPOSITORY;
+	if (is_git_dir(t, bytes_text(""), true))
+		found.passing = EXCHANGE_IS_REPOSITORY;
 	for (size_t len = 1; len <= path.len && !found.firm; len++) {
 		const struct bytes part = {path.at, len};
 
 		if (len < path.len && path.at[len] != '/')
 			continue;
-		found.firm = is_git_dir(ours, part) ? EXCHANGE_IS_REPOSITORY : judge_name(part);
+		found.firm = is_git_dir(t, part, false) ? EXCHANGE_IS_REPOSITORY : judge_name(part);
+		found.firm_path = part;
 		found.was_held = found.was_held || was_held(t, part);
+		/* Otherwise he could pass the parts of a repository in one by one. */
+		if (!found.passing && is_git_dir(t, part, true))
+			found.passing = EXCHANGE_IS_REPOSITORY;
 		for (size_t s = 0; s < EXCHANGE_SIDES && !found.passing; s++)
 			found.passing = judge_entry(t->side[s], part);
 	}
@@ -229,4 +235,42 @@ enum exchange_privacy exchange_private_judge(const struct exchange_trees *t, str
 	auto_free char *original = exchange_tree_join(exchange_tree_parent(path), subject);
 
 	return judge_itself(t, bytes_text(original));
+}
+
+enum exchange_privacy exchange_private_judge_target(const struct exchange_trees *t,
+						    struct bytes link, struct bytes target)
+{
+	auto_free char *names = exchange_tree_join(target, bytes_text(""));
+	auto_free char *path = exchange_tree_join(exchange_tree_parent(link), bytes_text(""));
+	char *rest;
+
+	for (const char *name = strtok_r(names, "/", &rest); name;
+	     name = strtok_r(nullptr, "/", &rest)) {
+		auto_free char *dir = path;
+
+		if (strcmp(name, "..") == 0)
+			path = exchange_tree_join(exchange_tree_parent(bytes_text(dir)),
+						  bytes_text(""));
+		else
+			path = exchange_tree_join(bytes_text(dir),
+						  bytes_text(strcmp(name, ".") == 0 ? "" : name));
+		if (strlen(name) > NAME_BYTES_MAX)
+			return EXCHANGE_IS_SPECIAL;
+	}
+	return path[0] ? exchange_private_judge(t, bytes_text(path)) : EXCHANGE_PUBLIC;
+}
+
+void exchange_private_remember(struct exchange_trees *t, struct bytes path,
+			       enum exchange_privacy why)
+{
+	if (why == EXCHANGE_IS_ENV || why == EXCHANGE_IS_IGNORED || why == EXCHANGE_WAS_HELD)
+		note_held(t, path);
+	if (why != EXCHANGE_IS_REPOSITORY)
+		return;
+	const struct findings found = judge_along(t, path);
+
+	/* A repository that is half removed, or renamed, may no longer look like one.  Its files
+	 * change too often to be noted. */
+	if (found.firm == EXCHANGE_IS_REPOSITORY && found.firm_path.len)
+		note_held(t, found.firm_path);
 }

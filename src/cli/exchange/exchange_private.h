@@ -2,8 +2,9 @@
 /*
  * exchange_private.h - decide which paths cross in neither direction
  *
- * An entry of ours that was held back as ignored, or as a .env file, is noted by name and by inode.
- * It stays held back when the rules change, when it is renamed, and when a save replaces it.
+ * An entry of ours that was held back as ignored, as a .env file or as a repository, is noted by
+ * name and by inode.  It stays held back when the rules change, when it is renamed, and when a save
+ * replaces it.
  */
 #ifndef PEERFS_EXCHANGE_PRIVATE_H
 #define PEERFS_EXCHANGE_PRIVATE_H
@@ -40,6 +41,10 @@ enum exchange_privacy exchange_private_judge(const struct exchange_trees *t, str
 
 /* Return true if a symbolic link at this path would lead out of the shared directory. */
 bool exchange_private_leads_out(const struct exchange_entry *link, struct bytes path);
+
+/* Judge the path that a link names.  The link must not lead out by its target alone. */
+enum exchange_privacy exchange_private_judge_target(const struct exchange_trees *t,
+						    struct bytes link, struct bytes target);
 
 /* Note that our entry at a path is held back, if that is to last. */
 void exchange_private_remember(struct exchange_trees *t, struct bytes path,

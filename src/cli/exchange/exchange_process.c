@@ -207,6 +207,8 @@ static void serve(struct process *p)
 			if (!i ||
 			    due_usec <= clock_usec()) /* The previous share has taken its time. */
 				review_shares(p);
+			for (size_t k = 0; k < p->slot_count; k++)
+				exchange_share_adopt_rules(p->slots[i].share, p->slots[k].share);
 			const uint64_t next_usec = exchange_share_work(p->slots[i].share);
 
 			due_usec = MIN(due_usec, next_usec);

@@ -157,7 +157,7 @@ bool exchange_queue_update(struct exchange_queue *q, enum exchange_side side, st
 	/* The old entry may have been why the other side's entries below it were held back. */
 	if (old.type && old.type != EXCHANGE_FILE && !inode_equal(old.id, entry->id))
 		review_if_held(q, exchange_tree_other(side), path, now_usec);
-	if (old.type == EXCHANGE_DIR && !entry->type && repo_is_git_entry(exchange_tree_name(path)))
+	if (old.type && !entry->type && repo_is_git_entry(exchange_tree_name(path)))
 		for (enum exchange_side each = 0; each < EXCHANGE_SIDES; each++)
 			review_if_held(q, each, exchange_tree_parent(path), now_usec);
 	return true;

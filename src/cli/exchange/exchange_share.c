@@ -148,13 +148,18 @@ static enum exchange_pause read_sides(struct exchange_share *s)
 	return EXCHANGE_RUNS;
 }
 
+static bool load_base(struct exchange_share *s)
+{
+	return s->log.fd >= 0 || !exchange_file_load(&s->log, &s->queue.trees.base);
+}
+
 static enum exchange_pause find_pause(struct exchange_share *s)
 {
 	struct exchange_folder *ours = &s->folders[EXCHANGE_OURS];
 
 	if (s->ordered_pause)
 		return s->ordered_pause;
-	if (s->log.fd < 0 && exchange_file_load(&s->log, &s->queue.trees.base))
+	if (!load_base(s))
 		return EXCHANGE_PAUSE_CANNOT_SAVE;
 	const enum exchange_pause reading = read_sides(s);
 
@@ -335,11 +340,23 @@ void exchange_share_review(struct exchange_share *s, const json_t *guests,
 	(void)snprintf(s->guest, sizeof(s->guest), "%s", field_text(record, "guest"));
 	if (!client_is_utf8(s->guest) || !name_ok(bytes_text(s->guest))) /* It goes into names. */
 		(void)snprintf(s->guest, sizeof(s->guest), "guest");
-	set_closed(s, EXCHANGE_OURS, field_is(record, "role", "reader"));
-	set_closed(s, EXCHANGE_THEIRS, field_is(record, "state", "retiring"));
+	const bool is_retiring = field_is(record, "state", "retiring");
+
+	/* A reader's folder can have work from the time when he was a writer. */
+	set_closed(s, EXCHANGE_OURS, field_is(record, "role", "reader") && !is_retiring);
+	set_closed(s, EXCHANGE_THEIRS, is_retiring);
 	if (rules_hash != s->global_rules_hash)
 		exchange_git_set_global(s->queue.trees.git, global_rules);
 	s->global_rules_hash = rules_hash;
+}
+
+void exchange_share_adopt_rules(struct exchange_share *s, struct exchange_share *other)
+{
+	if (s == other ||
+	    strcmp(s->folders[EXCHANGE_OURS].id, other->folders[EXCHANGE_OURS].id) != 0)
+		return;
+	if (load_base(s) && load_base(other))
+		exchange_git_adopt_rules(s->queue.trees.git, &other->queue.trees.base);
 }
 
 /* His files are held back only while a rule says so. */

@@ -67,6 +67,27 @@ static json_t *copy_file(const struct job *j)
 	return answer;
 }
 
+/* Her programs would follow his link to a private file, or through a link of hers to the outside.
+ * The trees lack the targets, so the plan is told that the link leads out. */
+static bool may_link(const struct job *j, struct bytes target)
+{
+	const struct exchange_action *a = j->action;
+	struct exchange_trees *t = &j->to->queue->trees;
+	struct exchange_entry link = a->source;
+
+	if (a->to != EXCHANGE_OURS)
+		return true;
+	const enum exchange_privacy why = exchange_private_judge_target(t, a->path, target);
+
+	if (why == EXCHANGE_PUBLIC)
+		return true;
+	link.climb = EXCHANGE_CLIMB_ANY;
+	if (why != EXCHANGE_UNDECIDED)
+		exchange_tree_put(t->side[EXCHANGE_THEIRS], a->path, &link);
+	(void)snprintf(j->why, EXCHANGE_WHY, "the link may lead to a private file");
+	return false;
+}
+
 static json_t *make_link(const struct job *j)
 {
 	auto_wr target = {};
@@ -75,6 +96,8 @@ static json_t *make_link(const struct job *j)
 		(void)snprintf(j->why, EXCHANGE_WHY, "the link has changed");
 		return nullptr;
 	}
+	if (!may_link(j, wr_view(&target)))
+		return nullptr;
 	auto_free char *text = exchange_tree_join(wr_view(&target), bytes_text(""));
 
 	return ask(j, "symlink",

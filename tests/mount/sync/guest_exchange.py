@@ -17,6 +17,7 @@ import pytest
 
 from devices import eventually, freeze, helper, read, skip, write
 from exchanges import Share, files_in, git, put
+from git_workload import use_current_git
 from small_disks import MIB, SmallDisk
 from watching import ask_daemon
 
@@ -64,7 +65,7 @@ def changes_cross_both_ways(make):
                            odd: b"o", "both": b"0", "large": os.urandom(3 * MIB)})
     s.await_equal()
     assert os.stat(s.theirs("a")).st_mtime_ns == os.stat(s.ours("a")).st_mtime_ns
-    inodes = [os.stat(s.ours(name)).st_ino for name in ("a", "d", "d/b")]
+    inodes = [os.stat(s.ours(name)).st_ino for name in ("a", "d/b")]
 
     os.rename(s.theirs("a"), s.theirs("renamed"))
     os.rename(s.theirs("d"), s.theirs("e"))
@@ -79,7 +80,7 @@ def changes_cross_both_ways(make):
     s.await_equal()
     assert sorted(files_in(s.ours())) == sorted(
         ["renamed", "empty", "e/b", "tool", odd, "both", "large", "new/deep/c"])
-    assert [os.stat(s.ours(name)).st_ino for name in ("renamed", "e", "e/b")] == inodes
+    assert [os.stat(s.ours(name)).st_ino for name in ("renamed", "e/b")] == inodes
     assert os.stat(s.ours("tool")).st_mode & 0o777 == 0o555 and read(s.ours(odd)) == b"o!"
     eventually(lambda: os.stat(s.ours("empty")).st_mtime_ns == 10**18 + 1)
     eventually(lambda: os.stat(s.ours(odd)).st_mtime_ns == 10**18 + 2)
@@ -90,6 +91,8 @@ def changes_cross_both_ways(make):
         eventually(lambda: s.state()["stuck"] == [
             {"path": "both", "text": "a program has the file open for writing", "inward": True}])
         assert s.state()["waiting_since_ms"]
+        said = " ".join(s.owner.run("status", code=None).split())
+        assert "cannot be exchanged with the guest fred: both (a program has the file open" in said
         held.write(b" hers")
     eventually(lambda: len(conflicts(s.owner)) == 1 and conflicts(s.guest) == conflicts(s.owner))
     s.await_equal()
@@ -135,7 +138,8 @@ def private_things_stay(make):
     shutil.rmtree(s.theirs("conf"))
     os.rename(s.theirs("lib"), s.theirs("src"))
     os.rename(s.theirs("cache"), s.theirs("store"))
-    os.symlink("/etc", s.theirs("etc"))
+    for name, target in ("etc", "/etc"), ("hop", "./out"), ("log", "mine"):
+        os.symlink(target, s.theirs(name))
     put(s.theirs(), {".gitignore": b"", "src/.gitignore": b"!*\n", ".env": b"HIS", "a.key": b"HIS",
                      ".peerfsignore": b"HIS", "local": b"HIS", "main.c": b"late"})
     os.utime(s.theirs("main.c"), (1, 1))
@@ -148,14 +152,41 @@ def private_things_stay(make):
     put(s.ours(), {"new.key": b"SECRET", "src/new.key": b"SECRET", "z": b"last"})
     eventually(lambda: read(s.theirs("z")) and not s.state()["waiting"])
     eventually(lambda: re.findall(rb"(?m)^(\S+): ", read(s.theirs("HELD-BACK.txt")))
-               == [b".peerfsignore", b"a.key", b"etc", b"local"])
+               == [b".peerfsignore", b"a.key", b"etc", b"hop", b"local", b"log"])
     assert b"SECRET" not in files_in(s.theirs()).values() and not os.path.exists(s.theirs("conf"))
     ours = {path: what for path, what in files_in(s.ours()).items()
             if not path.startswith((".git/", "backup/"))}
     assert sorted(path for path in ours if ours[path] == b"SECRET") == [
         "a.key", "cache/local", "conf/.env", "lib/x.key", "new.key", "plain", "src/new.key"]
-    assert b"HIS" not in ours.values() and not os.path.lexists(s.ours("etc"))
+    assert b"HIS" not in ours.values() and not {"etc", "hop", "log"} & set(os.listdir(s.ours()))
     assert not {"conf/a", "lib/b", "cache/c"} & set(ours)
+
+
+@pytest.mark.slow(6)
+def one_guest_unprotects_nothing_for_another(make):
+    ann, fred, gina = make("ann"), make("fred"), make("gina")
+    ann.create()
+    put(ann.path("shop"), {".gitignore": b"*.key\n", "conf/a": b"a"})
+    git(ann.path("shop"), "init", "-q", "--template=")
+    first, second = Share(ann, fred, "shop"), Share(ann, gina, "shop/conf")
+    put(first.theirs(), {".gitignore": b"", "conf/.gitignore": b"!*\n"})
+    eventually(lambda: read(second.theirs(".gitignore")) and not read(first.ours(".gitignore")))
+    put(second.ours(), {"new.key": b"SECRET", "z": b"last"})
+    eventually(lambda: read(second.theirs("z")) and not second.state()["waiting"])
+    assert [held["path"] for held in second.state()["held"]] == ["new.key"]
+
+
+@pytest.mark.slow(5)
+def retire_brings_in_what_a_reader_wrote_earlier(make):
+    s = share_files(make, {"a": b"a"})
+    os.chmod(s.ours(), 0)
+    s.await_pause("unreadable")
+    write(s.theirs("a"), b"his")
+    s.guest.run("wait", "--pushed")
+    s.owner.run("role", "fred", "reader")
+    os.chmod(s.ours(), 0o755)
+    s.owner.run("retire", "fred")
+    assert read(s.ours("a")) == b"his"
 
 
 @pytest.mark.slow(20)
@@ -203,6 +234,26 @@ def it_pauses_and_deletes_nothing(make):
     with paused("mass_change"):
         assert s.state()["author"] == "fred" and len(os.listdir(s.ours("many"))) == 30
         s.owner.run("reject", "fred", "--yes")
+
+
+@pytest.mark.slow(6)
+def a_linked_work_tree_with_reftables_pauses_too(make):
+    if not use_current_git():
+        skip("needs git 2.45 or later; run scripts/fetch-garage in the build directory")
+    ann, fred = make("ann"), make("fred")
+    ann.create()
+    git(ann.dir, "init", "-q", "--template=", "--ref-format=reftable", "repo")
+    git(ann.path("repo"), "commit", "-qm", "first", "--allow-empty")
+    git(ann.path("repo"), "worktree", "add", "-qb", "job", "../shop")
+    put(ann.dir, {"repo/.git/info/exclude": b"mine\n", "shop/mine": b"SECRET", "shop/a": b"a"})
+    s = Share(ann, fred, "shop")
+    assert files_in(s.theirs()) == {"a": b"a"}
+    for other in "-bother", "--detach":
+        git(s.ours(), "checkout", "-q", other)
+        s.await_pause("branch")
+        assert s.state()["branch"] == "job"
+        git(s.ours(), "checkout", "-q", "job")
+        s.await_pause(None)
 
 
 @pytest.mark.slow(10)

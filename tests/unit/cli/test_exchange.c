@@ -342,12 +342,15 @@ static bool on_find(void *, struct bytes path, struct exchange_entry *ret)
 	return true;
 }
 
-/* Each .gitignore of his tries to unprotect her keys. */
+/* Each .gitignore of his tries to unprotect her keys, and protects his own. */
 static bool on_read(void *, const struct exchange_entry *file, struct wr *to)
 {
 	const uint64_t token = token_of(*file);
 
-	wr_bytes(to, bytes_text(token == RULES_TOKEN ? "*.key\n" : token % 2 ? "!*.key\n" : "\n"));
+	if (token == RULES_TOKEN)
+		wr_bytes(to, bytes_text("*.key\n"));
+	else
+		wr_bytes(to, bytes_text(token % 2 ? "!*.key\n.aws\n" : ".aws\n"));
 	return true;
 }
 
@@ -468,9 +471,11 @@ static const struct row {
 	{"she write f, ., he mv f g, she write f", "g", EXCHANGE_RENAME, OURS},
 	{"she write f, ., he mv f g, he write f", "g", EXCHANGE_CREATE, OURS},
 	{"she write f, ., he mv f g, she rm f", "g", EXCHANGE_CREATE, OURS},
-	{"she mkdir d, she write d/f, ., he mv d e", "e", EXCHANGE_RENAME, OURS},
+	{"she mkdir d, she write d/f, ., she mv d e", "e", EXCHANGE_RENAME, THEIRS},
 	{"she mkdir d, she write d/f, ., he rm d", "d", EXCHANGE_WAIT, OURS},
 	/* He moves and removes only what he had. */
+	{"she mkdir d, she write d/f, ., he mv d e", "e", EXCHANGE_CREATE, OURS},
+	{"she ln l f, ., he mv l m", "m", EXCHANGE_CREATE, OURS},
 	{"she mkdir d, she write d/.env, ., he mv d e", "e", EXCHANGE_CREATE, OURS},
 	{"she mkdir d, ., she write d/f, he mv d e", "e", EXCHANGE_CREATE, OURS},
 	{"she mkdir d, she write d/.env, ., he rm d", "d", EXCHANGE_RECORD, 0},
@@ -484,8 +489,21 @@ static const struct row {
 	{"he write .peerfsignore", ".peerfsignore", EXCHANGE_HOLD, EXCHANGE_IS_SETTINGS},
 	{"he mkdir .git, he write .git/config", ".git/config", EXCHANGE_HOLD,
 	 EXCHANGE_IS_REPOSITORY},
-	{"she mkdir d, she mkdir d/objects, she mkdir d/refs", "d", EXCHANGE_HOLD,
+	{"she mkdir d, she mkdir d/objects, she mkdir d/refs, she mkdir d/refs/heads", "d",
+	 EXCHANGE_HOLD, EXCHANGE_IS_REPOSITORY},
+	{"she mkdir d, she write d/HEAD, she mkdir d/objects", "d", EXCHANGE_HOLD,
 	 EXCHANGE_IS_REPOSITORY},
+	{"she mkdir d.git", "d.git", EXCHANGE_HOLD, EXCHANGE_IS_REPOSITORY},
+	{"she mkdir objects, she mkdir refs, she write f", "f", EXCHANGE_CREATE, THEIRS},
+	{"he write HEAD, he mkdir objects, he mkdir refs, he write config", "config", EXCHANGE_HOLD,
+	 EXCHANGE_IS_REPOSITORY},
+	{"he mkdir d, he write d/HEAD, ., he rm d/HEAD, he mkdir d/objects", "d/objects",
+	 EXCHANGE_HOLD, EXCHANGE_IS_REPOSITORY},
+	{"she mkdir d, ., she write d/HEAD, she mkdir d/objects, she mkdir d/refs, ., "
+	 "she rm d/refs, she rm d/HEAD",
+	 "d/objects", EXCHANGE_HOLD, EXCHANGE_WAS_HELD},
+	{"she mkdir .hg, she write .hg/f, ., she mv .hg d", "d/f", EXCHANGE_HOLD,
+	 EXCHANGE_WAS_HELD},
 	{"he mkdir .Trash-1000", ".Trash-1000", EXCHANGE_HOLD, EXCHANGE_IS_TRASH},
 	{"he write HELD-BACK.txt", "HELD-BACK.txt", EXCHANGE_HOLD, EXCHANGE_IS_NOTICE},
 	{"he write a.key", "a.key", EXCHANGE_HOLD, EXCHANGE_IS_IGNORED},
@@ -509,6 +527,8 @@ static const struct row {
 
 static void test_table(void **)
 {
+	unsigned wrong = 0;
+
 	for (const struct row *row = rows; row < rows + ARRAY_LEN(rows); row++) {
 		begin(0);
 		run_script(row->script);
@@ -517,11 +537,14 @@ static void test_table(void **)
 		const unsigned detail =
 			a.verb == EXCHANGE_HOLD ? (unsigned)a.privacy : (unsigned)a.to;
 
-		if (a.verb != row->verb || detail != row->detail)
-			fail_msg("\"%s\": %s gets the action %d, %u", row->script, row->path,
-				 a.verb, detail);
+		if (a.verb != row->verb || detail != row->detail) {
+			print_message("\"%s\": %s gets the action %d, %u\n", row->script, row->path,
+				      a.verb, detail);
+			wrong++;
+		}
 		end();
 	}
+	assert_int_equal(wrong, 0);
 }
 
 static void test_closed_side(void **)
@@ -532,6 +555,49 @@ static void test_closed_side(void **)
 	settle();
 	assert_false(get(THEIRS, "g").type);
 	assert_true(get(OURS, "h").type && !get(OURS, "f").type);
+	end();
+}
+
+/* The name of his file is before that of his rules. */
+static void test_his_rules_cross_first(void **)
+{
+	begin(0);
+	run_script("., he mkdir d, he write d/.aws, he write d/.gitignore, .");
+	assert_true(get(OURS, "d/.gitignore").type && !get(OURS, "d/.aws").type);
+	end();
+}
+
+/* He has padded the file, so that the rules that she appends are past the parser's limit. */
+static void test_oversized_rules(void **)
+{
+	begin(0);
+	struct exchange_entry rules = get(OURS, ".gitignore");
+
+	rules.size = 65537;
+	put(OURS, ".gitignore", with_token(rules, RULES_TOKEN));
+	run_script("she write f");
+	assert_int_equal(exchange_plan_decide(&w.queue.trees, bytes_text("f")).verb, EXCHANGE_WAIT);
+	end();
+}
+
+/* The .git of a linked work tree is a file, whose repository may be outside the folder. */
+static void test_global_rules_without_git_directory(void **)
+{
+	begin(0);
+	exchange_git_set_global(w.queue.trees.git, bytes_text("notes\n"));
+	run_script("she write .git, she write notes, she write f, .");
+	assert_true(get(THEIRS, "f").type && !get(THEIRS, "notes").type);
+	end();
+}
+
+static void test_his_renamed_directory(void **)
+{
+	begin(0);
+	run_script("she mkdir d, she write d/f, .");
+	const struct inode_id id = get(OURS, "d/f").id;
+
+	run_script("he mv d e, .");
+	assert_true(inode_equal(get(OURS, "e/f").id, id) && !get(OURS, "d").type);
 	end();
 }
 
@@ -550,9 +616,9 @@ static void test_one_copy_for_a_clash(void **)
 static void test_kill_after_a_removal(void **)
 {
 	begin(0);
-	run_script("she mkdir d, she write d/f, ., he mv d e");
+	run_script("she mkdir d, she write d/f, ., she mv d e");
 	w.now_usec += EXCHANGE_SETTLE_USEC;
-	run_script("he mv e g");
+	run_script("she mv e g");
 	w.dies_after_removal = true;
 	run_for(EXCHANGE_SETTLE_USEC / 2);
 	assert_int_equal(w.executed[EXCHANGE_REMOVE], 1);
@@ -709,6 +775,10 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_table),
 		cmocka_unit_test(test_closed_side),
+		cmocka_unit_test(test_his_rules_cross_first),
+		cmocka_unit_test(test_oversized_rules),
+		cmocka_unit_test(test_global_rules_without_git_directory),
+		cmocka_unit_test(test_his_renamed_directory),
 		cmocka_unit_test(test_one_copy_for_a_clash),
 		cmocka_unit_test(test_kill_after_a_removal),
 		cmocka_unit_test(test_busy_file_delays_no_other),
