@@ -243,7 +243,7 @@ def one_recovery_page(make):
     assert typist.error.count("found 66 words") == 3, typist.error
     typist.run(*restore, f"127.0.0.1:{a.port}", typist.dir, code=3,
                typed="My keys\n" + re.sub(r'(?<="lonely"\n 1) +\w+ +\w+', "", page))
-    assert "key 2 (lonely, from line 21): found 66 words" in typist.error, typist.error
+    assert "key 2 (lonely, from line 22): found 66 words" in typist.error, typist.error
     assert set(folders_of(typist)) == {"docs", "music"}
     Terminal(typist, *restore, f"127.0.0.1:{a.port}",
              typist.dir).type(page + "\n").accept_defaults().finish()

@@ -35,7 +35,7 @@ class Team:
     def add_helper(self):
         self.admin.run("peers", "add", SERVER)
         self.server.run("join", self.admin.invite("--role", "helper"))
-        assert not self.admin.error
+        assert self.admin.error == 'peerfs: this invitation is for "docs", as a helper\n'
         return self
 
     def add_member(self, name):
