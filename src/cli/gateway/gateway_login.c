@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "cli/gateway/gateway_facts.h"
 #include "cli/gateway/web_state.h"
+#include "codec/people_record.h"
 #include "os/clock.h"
 #include "os/dirlist.h"
 #include "os/field.h"
@@ -147,16 +148,34 @@ static void grant(const json_t *login, const json_t *folder, enum role role, jso
 	field_set_text(roles, field_text(folder, "name"), writes ? "writer" : "reader");
 }
 
+/* G8, G9: judge the login of somebody who is no member, in one of its folders. */
+static enum gateway_login_state judge_outsider(json_t *login, const json_t *folder, json_t *roles)
+{
+	const json_t *guests = json_object_get(folder, "guests"), *guest;
+	size_t i;
+
+	if (!guests)
+		return LOGIN_UNKNOWN;
+	json_array_foreach(guests, i, guest)
+	{
+		if (!people_record_is_same_person(json_string_value(guest),
+						  field_text(login, "name")))
+			continue;
+		field_set_text(login, "revoked", json_string_value(guest));
+		field_set_text(login, "guest_of", field_text(folder, "name"));
+		return LOGIN_REVOKED;
+	}
+	grant(login, folder, ROLE_WRITER, roles);
+	return LOGIN_VALID;
+}
+
 static enum gateway_login_state judge_in(json_t *login, const json_t *folder, json_t *roles)
 {
 	const json_t *only = json_object_get(login, "folders");
 	const bool is_included = !only || field_flag(only, field_text(folder, "id"));
 
-	if (!json_object_get(login, "devices")) { /* G8 */
-		if (only && is_included)
-			grant(login, folder, ROLE_WRITER, roles);
-		return only && is_included ? LOGIN_VALID : LOGIN_UNKNOWN;
-	}
+	if (!json_object_get(login, "devices"))
+		return only && is_included ? judge_outsider(login, folder, roles) : LOGIN_UNKNOWN;
 	auto_free struct gateway_roster *roster =
 		gateway_facts_roster(folder, json_object_get(login, "baseline"), login);
 

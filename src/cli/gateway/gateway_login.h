@@ -13,7 +13,8 @@
  *	person, is_device, owns_unlabelled	as in struct gateway_holder
  *	watched		a set of devices, as in struct gateway_member
  *	baseline	see gateway_facts.h
- *	revoked		the name of a device whose revocation has ended it
+ *	revoked		the name of a device whose revocation has ended it, or of a guest (G9)
+ *	guest_of	the name of that guest's original folder
  *
  * A set is an object whose values are true.  key is that of web_state_own_key().
  */

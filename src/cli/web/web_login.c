@@ -326,7 +326,16 @@ static enum exits create(const struct call *call, const struct hash *key)
 		x = read_terms(login, call, standing);
 	if (x)
 		return x;
-	if (gateway_login_judge(key, login, standing, roles) == LOGIN_SUSPENDED)
+	const enum gateway_login_state state = gateway_login_judge(key, login, standing, roles);
+
+	if (json_object_get(login, "guest_of"))
+		return client_fail(
+			EXIT_REFUSED,
+			"cannot give a login to \"%s\": %s is a guest of one directory, and "
+			"a login reaches the whole folder. To give files to a browser, run: "
+			"peerfs link PATH",
+			field_text(login, "guest_of"), field_text(login, "name"));
+	if (state == LOGIN_SUSPENDED)
 		return client_fail(
 			EXIT_REFUSED,
 			"the access of %s has ended. To give more time, run on an admin: "

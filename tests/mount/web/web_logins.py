@@ -149,6 +149,34 @@ def somebody_who_is_no_member(make):
 
 
 @pytest.mark.slow(4)
+def a_guest_has_no_login_to_the_original(make):
+    def guests():
+        return [share["guest"] for share in nas.status()["guests"]]
+
+    ann = make("ann")
+    ann.run("create", "docs", ann.dir, "--keep")
+    os.mkdir(ann.path("clients"))
+    nas = join(make, ann, "nas")
+    nas.run("create", "books", nas.dir + "-books")
+    gateway = Gateway(nas, "books")
+    earlier, client = (gateway.phone(name, "docs", "--until", "2w") for name in ("Eve", "client"))
+    invitation = ann.run("invite", ann.path("clients"), "--guest", "--for", "eve", "--print")
+    make("laptop").join(invitation.strip())
+    eventually(lambda: guests() == ["eve"])
+    nas.run("web", "login", "eve", "docs", "--until", "2w", code=REFUSED)
+    assert "eve is a guest" in nas.error
+    elsewhere = gateway.phone("eve", "books", "--until", "2w")
+    ann.run("revoke", "eve")
+    assert earlier.folders() is None
+    ann.run("retire", "eve", "--force")
+    eventually(lambda: not guests())
+    assert earlier.folders() is None
+    assert (client.folders(), elsewhere.folders()) == (READS, {"books": False})
+    logins = nas.json("web", "login", "--list")["logins"]
+    assert [one["id"] for one in logins] == [client.token[:16], elsewhere.token[:16]]
+
+
+@pytest.mark.slow(4)
 def another_admin_revokes_while_the_gateway_is_off(make):
     ann = make("ann")
     ann.create()

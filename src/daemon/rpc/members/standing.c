@@ -2,10 +2,12 @@
 /*
  * standing.c - see standing.h
  *
- * The gateway asks this for each request, so it reads nothing but the rosters.
+ * The gateway asks this for each request, so it reads only the rosters and the guests' records.
  */
 #include "daemon/rpc/members/standing.h"
 #include "base/cleanup.h"
+#include "daemon/rpc/tell.h"
+#include "replica/guests.h"
 #include "replica/members/roster_dates.h"
 #include "replica/members/roster_departures.h"
 #include "replica/parts/core/node_dates.h"
@@ -106,6 +108,20 @@ static json_t *describe_members(struct node *n)
 									: nullptr;
 }
 
+/* Returns NULL unless the list is complete. */
+static json_t *name_guests(struct node *n)
+{
+	json_auto_t *names = json_array();
+	auto_guests list = {};
+
+	if (guests_load(n, &list))
+		return nullptr;
+	for (uint32_t k = 0; k < list.count; k++)
+		if (json_array_append_new(names, tell_text(list.at[k].guest)) < 0)
+			return nullptr;
+	return json_incref(names);
+}
+
 static enum exits on_standing(struct asked *a)
 {
 	bool is_complete = true;
@@ -117,11 +133,12 @@ static enum exits on_standing(struct asked *a)
 
 		host_lock(f->host);
 		json_t *members = describe_members(host_node(f->host));
+		json_t *guests = name_guests(host_node(f->host));
 
 		host_unlock(f->host);
-		json_t *folder = json_pack("{s:s, s:s, s:I, s:o}", "name", f->name, "id",
+		json_t *folder = json_pack("{s:s, s:s, s:I, s:o, s:o*}", "name", f->name, "id",
 					   hex_of(f->id.b).text, "now_ms", (json_int_t)now_ms,
-					   "members", members);
+					   "members", members, "guests", guests);
 
 		if (json_array_append_new(json_object_get(a->result, "folders"), folder) < 0)
 			is_complete = false;
