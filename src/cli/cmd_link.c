@@ -8,6 +8,7 @@
 #include "base/values.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
+#include "cli/client/peek.h"
 #include "cli/families.h"
 #include "cli/gateway/gateway_list.h"
 #include "cli/gateway/web_password.h"
@@ -142,6 +143,25 @@ static enum exits find_path(const char *arg, struct located *ret_folder, json_t 
 	return EXIT_DONE;
 }
 
+/* The gateway sees only the shared tree, where an ignored path does not exist. */
+static enum exits check_shared(const struct web_backend *backend, const char *arg, json_t *hex)
+{
+	json_auto_t *info =
+		web_backend_ask(backend, "file_info", json_pack("{s:O}", "path_hex", hex));
+
+	if (field_number(info, "exit") != EXIT_NO_SUCH)
+		return EXIT_DONE;
+	json_auto_t *why = peek_daemon("why", json_pack("{s:O}", "path_hex", hex));
+
+	if (!field_flag(json_object_get(why, "ignored"), "stays_here"))
+		return EXIT_DONE;
+	return client_fail(
+		EXIT_REFUSED,
+		"cannot make a link: %s is ignored, so it stays on this computer. To see "
+		"the rule, run: peerfs why %s",
+		arg, output_quote(arg));
+}
+
 /* Create a directory that has never been another link's, and return its path in hexadecimal. */
 static enum exits make_subdirectory(const struct web_backend *backend, const char *arg,
 				    const char *dir_hex, json_t **ret_hex)
@@ -209,6 +229,8 @@ static enum exits run_link(const struct call *call)
 		return x;
 	if (!hex)
 		return check_answer(nullptr);
+	if ((x = check_shared(&c.backend, call->args[0], hex)))
+		return x;
 	if (limit &&
 	    (x = make_subdirectory(&c.backend, call->args[0], json_string_value(hex), &own_hex)))
 		return x;
@@ -219,7 +241,8 @@ static enum exits run_link(const struct call *call)
 		return x;
 	json_auto_t *shown = describe(&c.call, link, gateway);
 
-	output_document(shown);
+	if (output_is_json())
+		output_document(shown);
 	output_set_text("reach", field_text(gateway, "reach"));
 	output_set("self_signed", json_boolean(field_flag(gateway, "self_signed")));
 	explain(shown, field_is(link, "type", "dir"));

@@ -8,7 +8,7 @@ import urllib.parse
 
 import pytest
 
-from devices import eventually, helper, read, write
+from devices import eventually, free_port, helper, read, write
 from small_disks import fill, free_bytes, small_store
 from uploads import MIB, PoorLine, begin_put, checksum_of, partial_sizes
 from web_layout import PHONE, look, shows
@@ -79,6 +79,33 @@ def the_command_makes_lists_and_ends_links(make):
         a.run("leave", "docs", "--yes", "--force")
         a.create()
         assert server.get(route(whole))[0] == 404, "the folder only has the same name"
+
+
+def the_commands_print_no_json_unless_asked(make):
+    a = make("alpha")
+    a.create()
+    write(a.path("f"), b"text")
+    for command in (f"web on docs --listen {free_port()}", "link docs/f", "link docs --receive",
+                    "links", "web login", "web login --list", "web login --revoke alpha",
+                    "web off"):
+        printed = a.run(*command.split())
+        assert printed and "{" not in printed, command
+
+
+def an_ignored_path_gets_no_link(make):
+    a = make("alpha")
+    a.create()
+    write(a.path(".peerfsignore"), b"*.o\n/out\n")
+    os.mkdir(a.path("out"))
+    for name in "n.o", "out/f":
+        write(a.path(name), b"text")
+    with Gateway(a):
+        for words in ([a.path("n.o")], ["docs/n.o"], ["docs/out"], ["docs/out/f"],
+                      ["docs/out", "--receive"]):
+            a.run("link", *words, code=9)
+            assert "is ignored" in a.error and "peerfs why" in a.error, words
+        a.run("link", a.path("none.o"), code=10)
+    assert os.listdir(a.path("out")) == ["f"] and a.json("links")["links"] == []
 
 
 def a_link_ends_with_the_login_that_made_it(make):
