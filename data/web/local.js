@@ -71,7 +71,10 @@ function openLocal(path, entry) {
     el("div", { class: "buttons end" }, button("Cancel", closeDialog), button("Share it…", share, { class: "primary" })),
   ];
   openDialog(name(title), () => [
-    el("p", {}, "This is only on this computer. It has no second copy and no history."),
+    entry.sealed
+      ? el("p", {}, "This file is personal. The members store a sealed copy of each save, but other people cannot open it. ",
+        el("code", {}, "peerfs why"), " names the computers and papers that can.")
+      : el("p", {}, "This is only on this computer. It has no second copy and no history."),
     el("p", {}, "Reason: ", reasonOf(entry), entry.rule_file && ` in ${entry.rule_file}`, "."),
     entry.hides && el("p", {}, "It hides a shared entry of the same name. Rename one of them."),
     OBSTACLES[entry.sharing] ? el("p", {}, OBSTACLES[entry.sharing]()) : entry.sharing && path.folder.edits && !entry.hides && sharing(),
@@ -87,7 +90,7 @@ function row(entry, dir, linkTo) {
   return {
     key: path.hex,
     cells: [
-      el("div", { class: "entry" }, icon(kindOf(entry)), el("span", {}, title, badge("local", "warning"), parent)),
+      el("div", { class: "entry" }, icon(kindOf(entry)), el("span", {}, title, badge("local", "warning"), entry.sealed && badge("sealed copy"), parent)),
       entry.type === "file" && bytes(entry.size ?? 0),
       muted(time(entry.modified_ms ?? 0)),
       muted(reasonOf(entry)),
@@ -102,8 +105,10 @@ export function localList(dir, { entries, more, error }, linkTo) {
     shown.rows = entries.length + STEP;
     redraw();
   }
+  const remark = entries.some((entry) => entry.sealed)
+    ? "These are not shared. Only those marked “sealed copy” have a second copy." : "These are not shared, and have no second copy.";
   return (entries.length > 0 || error) && el("section", { class: "local", "data-key": "local" },
-    el("h3", {}, "Only on this computer ", muted("These are not shared, and have no second copy.")),
+    el("h3", {}, "Only on this computer ", muted(remark)),
     entries.length > 0 && table("files", COLUMNS, entries.map((entry) => row(entry, dir, linkTo))),
     error && failure(error),
     more && el("div", { class: "pager buttons" }, button("Show more", showMore)));

@@ -90,6 +90,27 @@ def each_local_entry_says_how_to_share_it(make):
         assert [name for page in pages for name in page] == [*map(str, range(150)), "diary.txt"]
 
 
+@pytest.mark.slow(4)
+def a_personal_file_shows_its_sealed_copy(make):
+    ann, bob = make("ann"), make("bob")
+    ann.create()
+    bob.join(ann.invite("--for", "bob"))
+    eventually(lambda: ann.status()["has_colleagues"])
+    write(ann.path(".env"), b"KEY=1")
+    write(ann.path(".env.large"), b"x" * (57 << 10))
+    with Server(ann) as server, Browser() as browser:
+        browser.open(server.url)
+        browser.activate("Files")
+        browser.wait_for("Only those marked “sealed copy” have a second copy.", ".local")
+        shows(browser, ".local .badge", ["local", "sealed copy", "local"])
+        browser.activate(".env")
+        browser.wait_for("The members store a sealed copy of each save", "dialog")
+        assert "no second copy" not in browser.texts("dialog")[0]
+        close(browser)
+        browser.activate(".env.large")
+        browser.wait_for("It has no second copy", "dialog")
+
+
 @pytest.mark.slow(3)
 def a_gateway_never_shows_local_files(make):
     a = make("alpha")

@@ -16,6 +16,8 @@
 #include "daemon/rpc/tell.h"
 #include "folder/jobs/hosterase.h"
 #include "fuse/ignore/rules.h"
+#include "fuse/union/unionfs_personal.h"
+#include "fuse/union/unionfs_rules.h"
 
 constexpr size_t PAGE_ENTRIES = 100;
 
@@ -123,6 +125,18 @@ static void add_exception(json_t *entry, const char *path)
 	field_set_text(entry, "exception_hex", hex);
 }
 
+static bool has_sealed_copy(struct asked *a, const char *path)
+{
+	struct unionfs *files = folders_hold_files(a->d, loop_get(a->d->loop, a->folder->name));
+
+	if (!files)
+		return false;
+	const bool is_sealed = unionfs_personal_examine(files, path).is_sealed;
+
+	unionfs_rules_end(files);
+	return is_sealed;
+}
+
 /* Add why an entry is not shared.  path is changed meanwhile. */
 static void add_reason(struct asked *a, json_t *entry, char *path)
 {
@@ -136,6 +150,8 @@ static void add_reason(struct asked *a, json_t *entry, char *path)
 	field_set_text(entry, "sharing", sharing_of(&why.ruling, has_dir(a->folder->host, path)));
 	*slash = '/';
 	field_set_flag(entry, "hides", why.entry.hides);
+	if (why.ruling.is_personal)
+		field_set_flag(entry, "sealed", has_sealed_copy(a, path));
 	add_exception(entry, path);
 	if (why.ruling.ignored && why.ruling.file) {
 		tell_put(entry, "rule_file", why.ruling.file);
