@@ -107,7 +107,7 @@ const TERMS = [
   [/^cannot set folder\.\S+\.keep_free to /, "cannot set the reserved space to "],
   [/^cannot set folder\.\S+\.keep_versions to /, "cannot set the length of the history to "],
   [/until a keeper has verified its copy\. To free the space now, .*/,
-    "until a computer with a full copy is connected. The space is then freed by itself."],
+    "until a computer with a full copy is connected and has verified it. The space is then freed by itself."],
   [/^(cannot merge .*)\. To see its sides, run: peerfs conflicts$/, "$1. Keep one of the versions, or keep both."],
   [/ See cache_size and keep_free\./g, ` See “Cache size” ${IN_SETTINGS}, and the free space of the disk.`],
   [/Try again after: peerfs wait .* --copies \d+$/, "Try again when they have fetched the files."],

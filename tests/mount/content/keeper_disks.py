@@ -312,7 +312,7 @@ def the_page_says_that_an_eviction_waits(make):
         browser.open(server.url)
         for label in "Files", "Details", "Free Space":
             browser.activate(label)
-        browser.wait_for("until a keeper has verified", "#notice")
+        browser.wait_for("is connected and has verified it", "#notice")
     assert local(laptop) == len(PHOTO)
 
 
