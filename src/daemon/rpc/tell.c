@@ -568,8 +568,10 @@ static void add_progress(json_t *o, const struct folder *f, const struct node_me
 		if (times[i] <= now_ms + MINUTE_MS) /* A later time comes from a wrong clock. */
 			contact_ms = MAX(contact_ms, MIN(times[i], now_ms));
 	field_set_signed(o, "last_contact_ms", contact_ms);
+	const bool is_paused = host_policy(f->host).paused;
+
 	host_lock(f->host);
-	const enum progress progress = node_progress_of(host_node(f->host), &m->device);
+	const enum progress progress = node_progress_of(host_node(f->host), &m->device, is_paused);
 
 	host_unlock(f->host);
 	field_set_text(o, "progress", node_progress_name(progress));

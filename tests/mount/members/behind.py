@@ -76,6 +76,26 @@ def peers_and_the_page_show_who_is_behind(make):
         look(browser, "behind")
 
 
+def a_paused_computer_calls_nobody_behind(make):
+    ann, pad = team(make, pad="bob")
+    same(ann, pad)
+    ann.go_offline()
+    write(ann.path("news"), b"news")
+    eventually(lambda: member(ann, "pad")["progress"] != "complete", what="her change")
+    assert listing(ann)[-1].endswith("; it is not known what it has; " + UNSENT)
+
+
+def the_founder_is_told_how_to_get_a_name(make):
+    pc = make("pc")
+    pc.create()
+    write(pc.path("news"), b"news")
+    for words in ("changes", "docs", "--device", "ann"), ("revoke", "ann"):
+        pc.run(*words, code=10)
+        assert "peerfs label DEVICE PERSON" in pc.error
+    pc.run("label", "pc", "ann")
+    eventually(lambda: "news" in pc.run("changes", "docs", "--device", "ann"))
+
+
 def alerts(device):
     """Return the texts about conflicts in the status."""
     problems = problems_in(device.json("status"))

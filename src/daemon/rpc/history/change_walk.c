@@ -528,9 +528,11 @@ static enum exits find_device(struct search *s, struct daemon *d, const struct f
 					&s->devices, say);
 	if (x || s->devices.count)
 		return x;
-	return folders_failed(say, EXIT_NO_SUCH,
-			      "\"%s\" is not a member. To list the members, run: peerfs devices",
-			      s->request->device);
+	return folders_failed(
+		say, EXIT_NO_SUCH,
+		"\"%s\" is not a member. If it is a person, first run on an admin: "
+		"peerfs label DEVICE PERSON. To list the members, run: peerfs devices",
+		s->request->device);
 }
 
 static json_t *item_json(const struct change_item *item)

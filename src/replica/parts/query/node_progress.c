@@ -14,7 +14,7 @@ static const char *const names[PROGRESS_STATES] = {[PROGRESS_LACKS_CHANGES] = "l
 						   [PROGRESS_UNKNOWN] = "unknown",
 						   [PROGRESS_COMPLETE] = "complete"};
 
-enum progress node_progress_judge(const struct progress_facts *facts)
+static enum progress judge_report(const struct progress_facts *facts)
 {
 	if (!facts->has_reported)
 		return PROGRESS_UNKNOWN;
@@ -27,6 +27,13 @@ enum progress node_progress_judge(const struct progress_facts *facts)
 	if (facts->is_keeper && !facts->has_promised)
 		return PROGRESS_LACKS_FILES;
 	return PROGRESS_COMPLETE;
+}
+
+enum progress node_progress_judge(const struct progress_facts *facts)
+{
+	const enum progress progress = judge_report(facts);
+
+	return facts->is_paused ? MAX(progress, (enum progress)PROGRESS_UNKNOWN) : progress;
 }
 
 /* A member has its own changes, even if it wrote them after its last report. */
@@ -70,11 +77,12 @@ static bool has_promised(struct node *n, const struct device_id *keeper)
 	return keepers_progress(n->keepers, keeper, NULL) == KEEPERS_COMPLETE;
 }
 
-enum progress node_progress_of(struct node *n, const struct device_id *device)
+enum progress node_progress_of(struct node *n, const struct device_id *device, bool is_paused)
 {
 	struct progress_facts facts = {
 		.has_quarantine = stable_aside(n->stable, device) > 0,
 		.has_unpublished = outbox_count(n->outbox) > 0,
+		.is_paused = is_paused,
 		.is_keeper = keepers_rule(n->keepers, device, &(struct holding_rule){})};
 
 	assert(!device_equal(device, &n->config.device.pub));

@@ -21,6 +21,7 @@ struct progress_facts {
 	bool lacks_bundles; /* by that report */
 	bool has_quarantine; /* it holds changes of this device without applying them */
 	bool has_unpublished; /* this device has changes that are in no bundle yet */
+	bool is_paused; /* this device is, so it neither sends changes nor hears confirmations */
 	bool is_keeper;
 	bool has_promised; /* all contents that it is to keep, and the promise counts */
 };
@@ -28,7 +29,7 @@ struct progress_facts {
 enum progress node_progress_judge(const struct progress_facts *facts);
 
 /* Judge a current member other than this device. */
-enum progress node_progress_of(struct node *n, const struct device_id *device);
+enum progress node_progress_of(struct node *n, const struct device_id *device, bool is_paused);
 
 /* Return the name of a value in JSON. */
 const char *node_progress_name(enum progress progress);
