@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* revocations.c - what a revocation in one folder means in another: R10 to R12 in README.md */
 #include "person/revocations.h"
+#include "person/team.h"
 
 struct visitor {
 	const struct mine *m;
@@ -65,6 +66,8 @@ static enum revocations_effect judge(const struct visitor *v, const struct membe
 		return REVOCATION_IGNORED;
 	if (is_by_user(v->m, r))
 		return REVOCATION_COUNTS;
+	if (team_must_follow(v->m, v->folder, r))
+		return REVOCATION_COUNTS;
 	if (membership_role(v->folder, &r->author) == ROLE_ADMIN)
 		return REVOCATION_COUNTS;
 	if (v->folder->own_role == ROLE_NONE)
@@ -80,8 +83,9 @@ static void visit_removal(const struct visitor *v, const struct membership_remov
 			  const char *revoked_in)
 {
 	if (judge(v, r) == v->wanted)
-		v->visit(v->arg, &(struct revocations_finding){v->member, v->wanted, r->record,
-							       revoked_in});
+		v->visit(v->arg,
+			 &(struct revocations_finding){v->member, v->wanted, r->record, revoked_in,
+						       team_must_follow(v->m, v->folder, r)});
 }
 
 static void visit_member(const struct visitor *v)

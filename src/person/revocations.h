@@ -16,6 +16,7 @@ struct revocations_finding {
 	enum revocations_effect effect; /* not REVOCATION_IGNORED */
 	struct hash record;
 	const char *revoked_in; /* the folder's name */
+	bool must_follow; /* R26: an admin repeats it here */
 };
 
 /* Visit each revocation elsewhere that has an effect on a present member of a folder.  For each

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
-/* team.c - a folder that is created like another: R22 to R25 in README.md */
+/* team.c - a folder that is created like another: R22 to R27 in README.md */
 #include "person/team.h"
+#include "base/hash.h"
 
 static bool names(const struct people_team_note *note, const struct folder_id *folder)
 {
@@ -96,6 +97,124 @@ bool team_is_successor(const struct team *team, const struct device_id *device)
 	if (device_equal(device, &team->folder->founder))
 		return team->is_by_admin;
 	return membership_role(team->model, device) == ROLE_ADMIN;
+}
+
+static bool has_removal(const struct membership *folder, const struct membership_removal *removal)
+{
+	const struct membership_removal *r = nullptr;
+
+	while ((r = membership_next_removal(folder, &removal->subject, r)))
+		if (memcmp(&r->record, &removal->record, sizeof(r->record)) == 0)
+			return true;
+	return false;
+}
+
+static bool was_revoked_since(const struct membership *folder,
+			      const struct membership_removal *removal)
+{
+	const struct membership_removal *r = nullptr;
+
+	while ((r = membership_next_removal(folder, &removal->subject, r)))
+		if (r->is_revocation && r->time_ms >= removal->time_ms)
+			return true;
+	return false;
+}
+
+bool team_must_follow(const struct mine *m, const struct membership *folder,
+		      const struct membership_removal *removal)
+{
+	struct team team;
+
+	if (!removal->is_in_force || !team_find(&m->facts, folder, &team))
+		return false;
+	if (!has_removal(team.model, removal))
+		return false;
+	const struct membership_seat *author = membership_seat(team.model, &removal->author);
+
+	if (!author || author->is_key) /* A recovery treats each folder by itself. */
+		return false;
+	if (mine_describe(m, &removal->author).standing == STANDING_REVOKED) /* by a thief */
+		return false;
+	return !was_revoked_since(folder, removal); /* An admin may have invited it again. */
+}
+
+struct hash team_receipt(const struct folder_id *folder, const struct membership_removal *removal)
+{
+	const struct bytes parts[] = {bytes_text("peerfs team receipt"), BYTES_OF(folder->b),
+				      BYTES_OF(removal->record.b)};
+	struct hash receipt;
+
+	hash_blake_all(parts, ARRAY_LEN(parts), &receipt);
+	return receipt;
+}
+
+bool team_lacks_receipt(const struct membership *model, const struct folder_id *folder,
+			const struct membership_removal *removal)
+{
+	if (!removal->is_in_force)
+		return false;
+	const struct hash receipt = team_receipt(folder, removal);
+
+	for (size_t k = 0; k < model->team_notes_count; k++) {
+		const struct people_team_note *note = &model->team_notes[k];
+
+		if (membership_role(model, &note->author) == ROLE_NONE) /* It may be the subject. */
+			continue;
+		if (note->stage == PEOPLE_STAGE_OFFERED &&
+		    memcmp(note->folder.b, receipt.b, sizeof(receipt.b)) == 0)
+			return false;
+	}
+	for (size_t k = 0; k < model->approvals_count;
+	     k++) /* An admin has dismissed the warning. */
+		if (memcmp(&model->approvals[k].record, &receipt, sizeof(receipt)) == 0)
+			return false;
+	return true;
+}
+
+bool team_is_unjoined(const struct mine_facts *facts, const struct people_team_note *note)
+{
+	if (note->stage != PEOPLE_STAGE_CREATED)
+		return false;
+	if (facts->lacks_folders) /* It may be one of those. */
+		return false;
+	for (size_t k = 0; k < facts->folders_count; k++)
+		if (names(note, &facts->folders[k].id))
+			return facts->folders[k].own_role == ROLE_NONE;
+	return true;
+}
+
+bool team_awaits_second_admin(const struct mine_facts *facts, const struct team *team)
+{
+	const struct device_id *creator = &team->folder->founder;
+	bool has_absent_admin = false;
+
+	if (!facts->keeps_offers) /* Its user has accepted the folder, and knows of it. */
+		return false;
+	if (membership_role(team->folder, creator) != ROLE_ADMIN)
+		return false;
+	if (membership_role(team->model, creator) < ROLE_READER)
+		return false;
+	for (size_t k = 0; k < team->model->seats_count; k++) {
+		const struct membership_seat *seat = &team->model->seats[k];
+
+		if (seat->is_key || seat->role != ROLE_ADMIN ||
+		    device_equal(&seat->device, &facts->self))
+			continue;
+		if (membership_role(team->folder, &seat->device) == ROLE_ADMIN)
+			return false;
+		has_absent_admin = true;
+	}
+	return has_absent_admin;
+}
+
+bool team_has_passed_key(const struct team *team, const struct device_id *key,
+			 const struct device_id *installer)
+{
+	const struct membership_seat *seat = membership_seat(team->model, key);
+
+	if (!seat || !seat->is_key || seat->role != ROLE_ADMIN)
+		return false;
+	return !device_equal(&seat->admitted_by, installer);
 }
 
 enum team_place team_place_of(const struct mine *m, const struct membership_seat *seat,

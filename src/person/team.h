@@ -2,7 +2,7 @@
 /*
  * team.h - a folder that is created like another, its model, and handed over to that team
  *
- * README.md has the rules, R22 to R25.  All progress is in the two rosters, so a step that was
+ * README.md has the rules, R22 to R27.  All progress is in the two rosters, so a step that was
  * interrupted is found again.
  */
 #ifndef PEERFS_TEAM_H
@@ -30,6 +30,28 @@ bool team_has_left(const struct mine_facts *facts, const struct membership *fold
 
 /* Return true if a device may take the folder over, and finish the hand-over. */
 bool team_is_successor(const struct team *team, const struct device_id *device);
+
+/* Return true if the admins of a folder must repeat a removal that was made in its model (R26). */
+bool team_must_follow(const struct mine *m, const struct membership *folder,
+		      const struct membership_removal *removal);
+
+/* Get the value that is recorded in a model when a revoked device is out of a folder (R27). */
+struct hash team_receipt(const struct folder_id *folder, const struct membership_removal *removal);
+
+/* Return true if a removal in a model is a revocation in force that lacks that receipt. */
+bool team_lacks_receipt(const struct membership *model, const struct folder_id *folder,
+			const struct membership_removal *removal);
+
+/* Return true if a note announces a folder of which this computer is no member. */
+bool team_is_unjoined(const struct mine_facts *facts, const struct people_team_note *note);
+
+/* Return true if this computer leaves the creator an admin for now, although it has joined (R24).
+ */
+bool team_awaits_second_admin(const struct mine_facts *facts, const struct team *team);
+
+/* Return true if an owner key came from the model, where another device than installer made it. */
+bool team_has_passed_key(const struct team *team, const struct device_id *key,
+			 const struct device_id *installer);
 
 enum team_place {
 	TEAM_INCLUDED,

@@ -138,6 +138,19 @@ static void add_revoked_elsewhere(json_t *problems, const struct doubt *d)
 	fix_offer(p, "If you still trust it", FIX_DISMISS_HERE, d->id, d->folder);
 }
 
+static void add_team_folder(json_t *problems, const struct doubt *d)
+{
+	json_t *p =
+		problem_add(problems, PROBLEM_REVOKED_ELSEWHERE,
+			    "%s was revoked here, but may still be a member of a folder that %s "
+			    "created like this one",
+			    d->name, d->by);
+
+	problem_explain(p, "This device has not joined that folder. One of its admins revokes the "
+			   "device there when it connects, so turn one on.");
+	fix_offer(p, "If that folder is no longer used", FIX_DISMISS, d->id, d->folder);
+}
+
 static json_t *add_grant(json_t *problems, const struct doubt *d, const char *circumstance)
 {
 	if (field_flag(d->json, "sheet"))
@@ -203,6 +216,7 @@ static void add_problem(json_t *problems, const struct doubt *d)
 		void (*add)(json_t *problems, const struct doubt *d);
 	} kinds[] = {
 		{"revoked_elsewhere", add_revoked_elsewhere},
+		{"team_folder", add_team_folder},
 		{"void", add_void},
 		{"void_in_force", add_void_in_force},
 		{"skipped", add_skipped},

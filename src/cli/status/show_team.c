@@ -50,8 +50,12 @@ static void add_role(const struct handover *h)
 				"%s is still an admin, but is %s of \"%s\"", h->creator,
 				wording_role(role), h->model);
 
-	problem_explain(p, "An admin of \"%s\" changes that when it runs peerfs 0.11.0 or later.",
-			h->model);
+	problem_explain(
+		p,
+		"An admin of \"%s\" changes that when it has accepted this folder, and runs "
+		"peerfs 0.11.0 or later. A computer that has taken the folder unasked waits "
+		"for a second admin.",
+		h->model);
 	problem_fix(p, "To do it by hand, run on that admin", "peerfs role %s %s %s", h->creator_id,
 		    role, output_quote(h->name));
 }

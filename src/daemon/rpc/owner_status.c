@@ -5,6 +5,7 @@
 #include "os/field.h"
 #include "person/coverage.h"
 #include "person/paper_mine.h"
+#include "person/team.h"
 #include "replica/members/roster_owner.h"
 #include "replica/members/roster_recovery.h"
 #include "replica/parts/peers/node_people.h"
@@ -106,6 +107,29 @@ static bool warns_of_retirement(struct daemon *d, const struct folder *f, const 
 	return paper_warns_of_retirement(&facts);
 }
 
+/* Return true if the maker has only copied the public key from the folder's model, where nobody
+ * doubts it.  That needs no words. */
+static bool is_key_of_model(struct daemon *d, const struct folder *f, const struct doubt *doubt)
+{
+	auto_view view = person_view_take(d);
+	const struct membership *members = view ? person_view_folder(view, f->name) : nullptr;
+	struct team team;
+
+	if (!members || !team_find(&view->mine->facts, members, &team))
+		return false;
+	if (!team_has_passed_key(&team, &doubt->key.device, &doubt->maker.device))
+		return false;
+	struct folder *model = loop_get(d->loop, team.model->name);
+
+	if (!model)
+		return false;
+	const bool is_trusted = owner_status_is_key(model, &doubt->key.device) &&
+				find_doubt(model).cause < DOUBT_RETIRED_FOR_SELF;
+
+	loop_put(d->loop, model);
+	return is_trusted;
+}
+
 static json_t *doubt_json(struct daemon *d, const struct folder *f, bool is_removal)
 {
 	const struct doubt doubt = find_doubt(f);
@@ -113,6 +137,8 @@ static json_t *doubt_json(struct daemon *d, const struct folder *f, bool is_remo
 	if (doubt.cause < DOUBT_RETIRED_FOR_SELF)
 		return json_null();
 	if (doubt.cause != DOUBT_REVOKED && !warns_of_retirement(d, f, &doubt, is_removal))
+		return json_null();
+	if (is_key_of_model(d, f, &doubt))
 		return json_null();
 	json_t *o = member_json(doubt.key.name, &doubt.key.device);
 

@@ -3,6 +3,7 @@
 #include "daemon/rpc/people_status.h"
 #include "folder/loop/loop_members.h"
 #include "person/revocations.h"
+#include "person/team.h"
 #include "replica/members/roster_owner.h"
 #include "replica/members/roster_warning.h"
 #include "replica/parts/core/node_dates.h"
@@ -231,6 +232,37 @@ static void append_revocations(json_t *list, const struct person_view *view, con
 		revocations_each(view->mine, folder, append_revoked_elsewhere, list);
 }
 
+static void append_missing_receipts(json_t *list, const struct membership *model,
+				    const struct people_team_note *announcement)
+{
+	const struct membership_seat *creator = membership_seat(model, &announcement->author);
+
+	for (size_t k = 0; creator && k < model->removals_count; k++) {
+		const struct membership_removal *r = &model->removals[k];
+		const struct membership_seat *seat = membership_seat(model, &r->subject);
+
+		if (!team_lacks_receipt(model, &announcement->folder, r))
+			continue;
+		const struct hash receipt = team_receipt(&announcement->folder, r);
+
+		(void)json_array_append_new(
+			list, json_pack("{s:s, s:o, s:s, s:o, s:s, s:s}", "name", seat->name,
+					"device", hex_json(BYTES_OF(r->subject.b)), "why",
+					"team_folder", "record", hex_json(BYTES_OF(receipt.b)),
+					"by", creator->name, "role", role_text(ROLE_NONE)));
+	}
+}
+
+/* List the revoked devices that may be in a team's folder which this device cannot see (R27). */
+static void append_team_folders(json_t *list, const struct person_view *view, const char *name)
+{
+	const struct membership *model = view ? person_view_folder(view, name) : nullptr;
+
+	for (size_t k = 0; model && k < model->team_notes_count; k++)
+		if (team_is_unjoined(&view->mine->facts, &model->team_notes[k]))
+			append_missing_receipts(list, model, &model->team_notes[k]);
+}
+
 static json_t *doubts_json(const struct locked_folder *l, const struct person_view *view,
 			   const char *name)
 {
@@ -242,6 +274,7 @@ static json_t *doubts_json(const struct locked_folder *l, const struct person_vi
 	struct hash admission;
 
 	append_revocations(list, view, name);
+	append_team_folders(list, view, name);
 	for (uint32_t k = 0; k < roster_count(l->roster); k++) {
 		const struct roster_member *m = roster_at(l->roster, k);
 		const enum people_bar bar =

@@ -124,12 +124,81 @@ def a_nas_takes_the_teams_folder_only_with_consent(make):
     await_offer(nas, "his", bob)
     create(bob, "film", "--like", "docs")
     eventually(lambda: folder_of(nas, "film").get("keeps"), what="the full copy")
-    await_step(nas, "film", "none")  # It is an admin, so it takes over.
-    assert column(nas, "role", "film") == {"nas": "admin", "bob": "writer"}
-    for device in desk, cache, ann:
+    for device in desk, cache, ann:  # It is an admin, so it repeats the offers.
         await_offer(device, "film", nas)
         assert not folder_of(device, "film")
+    assert column(nas, "role", "film") == {"nas": "admin", "bob": "admin"}
+    accept(ann, "film", nas)
+    await_step(nas, "film", "none")
+    assert column(nas, "role", "film") == {"ann": "admin", "nas": "admin", "bob": "writer"}
     assert not folder_of(nas, "his")
+
+
+@pytest.mark.slow(5)
+def a_revocation_in_the_model_reaches_a_folder_that_its_author_lacks(make):
+    ann, bob, _ = office(make)
+    cat, dan = hire(ann, make("cat")), hire(ann, make("dan"))
+    await_members(bob, ann)
+    create(bob, "film", "--like", "docs")
+    for device in cat, dan:
+        accept(device, "film", bob)
+    await_offer(ann, "film", bob)
+    write(bob.path("sign"), b"The announcement is older than this file.")
+    eventually(lambda: read(ann.path("sign")))
+    bob.stop()
+    for name in "cat", "dan":
+        ann.run("revoke", name)
+        assert f'{name} also loses "film"' in ann.error
+    warning = problems_in(ann.json("status"))["revoked_elsewhere"]
+    assert "may still be a member of a folder that bob created like this one" in warning["text"]
+    ids = {d["name"]: "id/" + d["device"] for d in ann.status("docs")["doubtful_members"]}
+    ann.run("approve", ids["dan"], "docs")  # This dismisses the warning, and keeps nobody in.
+    assert [doubt["name"] for doubt in ann.status("docs")["doubtful_members"]] == ["cat"]
+
+    bob.start()
+    eventually(lambda: column(bob, "role", "film") == {"bob": "admin"}, what="the revocations")
+    eventually(lambda: folder_of(cat, "film")["revoked"], what="her notice")
+    eventually(lambda: not ann.status("docs")["doubtful_members"], what="the confirmation")
+    # The command still names the folder, because it may come second to the daemon.
+    assert [f["name"] for f in bob.json("revoke", ids["cat"], "film")["folders"]] == ["film"]
+
+
+@pytest.mark.slow(5)
+def a_folder_survives_the_nas_that_joined_it_first(make):
+    ann, bob, paper = office(make)
+    nas = make("nas")
+    nas.run("join", ann.invite(), nas.dir, "--keep")
+    os.mkdir(nas.dir + "-shares")
+    nas.run("config", "set", "device.keep_offers", nas.dir + "-shares")
+    ann.run("role", "nas", "admin")
+    await_members(bob, ann)
+    create(bob, "film", "--like", "docs")
+    await_offer(ann, "film", nas)
+    await_step(bob, "film", "take_over")
+    nas.stop()
+    ann.run("revoke", "nas")
+    eventually(lambda: column(bob, "role", "film") == {"bob": "admin"}, what="the revocation")
+    accept(ann, "film", bob)
+    await_step(ann, "film", "none")
+    assert column(ann, "role", "film") == {"ann": "admin", "bob": "writer"}
+    assert owners(ann)["film"] == name_of(paper)
+
+
+@pytest.mark.slow(4)
+def an_admin_that_only_passes_the_owner_key_on_has_not_seen_its_words(make):
+    ann, bob, paper = office(make)
+    desk = hire(ann, make("desk"))
+    ann.run("role", "desk", "admin")
+    await_members(bob, ann)
+    create(bob, "film", "--like", "docs")
+    accept(desk, "film", bob)
+    await_step(desk, "film", "none")
+    accept(ann, "film", desk)
+    eventually(lambda: owners(ann).get("film") == name_of(paper), what="the owner key")
+    assert ann.status("film")["owner_key"]["by"] == "desk"
+    ann.run("revoke", "desk")
+    assert "may have seen its words" not in ann.error
+    assert "doubtful_owner_key" not in problems_in(ann.json("status"))
 
 
 @pytest.mark.slow(4)

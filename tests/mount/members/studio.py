@@ -101,11 +101,12 @@ def add_folder(studio, creator, nas, others):
     os.mkdir(place(creator, "film"))
     write(place(creator, "film", "cut"), b"cut" * 5000)
     studio.type(creator, "create", place(creator, "film"), "--like", "team")
-    await_step(nas, "film", "none")
-    for device in others:
-        await_offer(device, "film", nas)
+    await_offer(others[0], "film", nas)
+    for device in others:  # The first is the admin, with whom the hand-over ends.
+        eventually(lambda: senders(device, "film"), what="the offer")
         studio.type(device, "join", "--offer", "film", place(device, "film"))
         await_file(device, "film", "cut", b"cut" * 5000)
+        await_step(device, "film", "none")
 
 
 def let_go(studio, ann, person, computers):

@@ -130,6 +130,58 @@ static void only_present_members_get_offers(void **)
 	mine_free(m);
 }
 
+static bool must_follow(const struct world *w)
+{
+	struct mine *m = mine_decide(&w->facts);
+
+	assert_non_null(m);
+	const bool must = team_must_follow(m, &w->folders[NEW], w->folders[MODEL].removals);
+
+	mine_free(m);
+	return must;
+}
+
+static void a_revocation_is_followed_once_unless_a_thief_made_it(void **)
+{
+	static struct world w;
+	struct membership_removal there = {id_of(LEAVER), id_of(ANN), {{1}}, 100, true, true};
+	struct membership_removal here = {id_of(LEAVER), id_of(BOB), {{2}}, 99, true, false};
+
+	build(&w);
+	w.seats[NEW][LEAVER].role = ROLE_WRITER;
+	w.folders[MODEL].removals = &there;
+	w.folders[NEW].removals = &here;
+	w.folders[MODEL].removals_count = w.folders[NEW].removals_count = 1;
+	assert_true(must_follow(&w));
+	here.time_ms = 101; /* It was invited again since. */
+	assert_false(must_follow(&w));
+	here = (struct membership_removal){id_of(ANN), id_of(BOB), {{3}}, 101, true, true};
+	w.seats[NEW][ANN].role = ROLE_NONE;
+	assert_false(must_follow(&w));
+	w.folders[NEW].removals_count = 0;
+	assert_true(must_follow(&w));
+	w.seats[MODEL][ANN].is_key = true;
+	assert_false(must_follow(&w));
+	w.seats[MODEL][ANN].is_key = there.is_revocation = there.is_in_force = false;
+	assert_false(must_follow(&w));
+}
+
+static void a_former_member_gives_no_receipt(void **)
+{
+	static struct world w;
+	const struct membership_removal r = {id_of(LEAVER), id_of(ANN), {{1}}, 100, true, true};
+
+	build(&w);
+	const struct hash receipt = team_receipt(&w.folders[NEW].id, &r);
+
+	assert_true(team_lacks_receipt(&w.folders[MODEL], &w.folders[NEW].id, &r));
+	w.notes[MODEL].stage = PEOPLE_STAGE_OFFERED;
+	memcpy(w.notes[MODEL].folder.b, receipt.b, sizeof(receipt.b));
+	assert_false(team_lacks_receipt(&w.folders[MODEL], &w.folders[NEW].id, &r));
+	w.notes[MODEL].author = id_of(LEAVER);
+	assert_true(team_lacks_receipt(&w.folders[MODEL], &w.folders[NEW].id, &r));
+}
+
 static void each_state_has_its_step(void **)
 {
 #define ROW(stage, by_admin, successor, role, model_role, owner, step)                             \
@@ -174,6 +226,8 @@ int main(void)
 		cmocka_unit_test(the_creator_cannot_end_the_hand_over),
 		cmocka_unit_test(the_creator_and_the_admins_speak_for_the_team),
 		cmocka_unit_test(only_present_members_get_offers),
+		cmocka_unit_test(a_revocation_is_followed_once_unless_a_thief_made_it),
+		cmocka_unit_test(a_former_member_gives_no_receipt),
 		cmocka_unit_test(each_state_has_its_step)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -295,6 +295,16 @@ static bool is_recovery_key(const char *device)
 	return false;
 }
 
+static bool was_revoked_in(const json_t *revoked, const char *name)
+{
+	const json_t *folders = json_object_get(revoked, "folders");
+
+	for (size_t k = 0; k < json_array_size(folders); k++)
+		if (field_is(json_array_get(folders, k), "name", name))
+			return !json_object_get(json_array_get(folders, k), "failed");
+	return false;
+}
+
 void leftovers_name_offers(const json_t *offers, const json_t *revoked)
 {
 	const char *device = field_text(revoked, "device"), *name = field_text(revoked, "name");
@@ -311,6 +321,10 @@ void leftovers_name_offers(const json_t *offers, const json_t *revoked)
 				"has not joined. On each computer that has that folder, run: "
 				"peerfs status",
 				name, field_text(offer, "folder"));
+		else if (was_revoked_in(revoked, field_text(offer, "like")))
+			output_warn("%s also loses \"%s\" as soon as one of its admins, such as "
+				    "%s, hears of this. Until then, peerfs status warns.",
+				    name, field_text(offer, "folder"), field_text(offer, "from"));
 		else
 			output_warn("%s may still be a member of \"%s\", which this device has not "
 				    "joined. On %s, run: peerfs revoke id/%.16s",

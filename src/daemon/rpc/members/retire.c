@@ -19,6 +19,7 @@
 #include "daemon/rpc/tell.h"
 #include "folder/bucket/hostbucket.h"
 #include "os/clock.h"
+#include "person/team.h"
 #include "replica/parts/copies/grade.h"
 #include "replica/parts/copies/loss_estimate.h"
 #include "replica/parts/core/node_dates.h"
@@ -392,9 +393,27 @@ static bool applies_to_folder(const struct member_change *c)
 	       people_status_is_revocable(c->f, &c->target.member.device);
 }
 
+/* Return true if the device is out of this folder and of its model.  An admin's daemon repeats a
+ * revocation in the model at once, and may come before the command that makes both. */
+static bool is_revoked_with_model(const struct member_change *c)
+{
+	const struct device_id *device = &c->target.member.device;
+
+	if (c->what != MEMBER_REMOVE || !c->is_admin || !device_equal(&c->subject.device, device))
+		return false;
+	auto_view view = person_view_take(c->a->d);
+	const struct membership *folder = view ? person_view_folder(view, c->f->name) : nullptr;
+
+	return folder && membership_role(folder, device) == ROLE_NONE &&
+	       !people_status_is_revocable(c->f, device) &&
+	       team_has_left(&view->mine->facts, folder, device);
+}
+
 static enum exits change_in_folder(const struct member_change *c, json_t **ret)
 {
-	if (!applies_to_folder(c))
+	const bool applies = applies_to_folder(c);
+
+	if (!applies && !is_revoked_with_model(c))
 		return EXIT_DONE;
 	enum exits x = check_rights(c);
 
@@ -403,8 +422,9 @@ static enum exits change_in_folder(const struct member_change *c, json_t **ret)
 	const bool is_unchecked = has_unchecked_keeper(c);
 	struct losses losses = {0};
 
-	x = warns(c, LOSS_CURRENT) ? write_record(c) : check_and_write(c, &losses);
-	if (x)
+	if (applies)
+		x = warns(c, LOSS_CURRENT) ? write_record(c) : check_and_write(c, &losses);
+	if (x && !is_revoked_with_model(c))
 		return x;
 	*ret = describe_result(c);
 	if (c->what == MEMBER_REMOVE)

@@ -98,8 +98,9 @@ static void rank_team_offer(void *rivalry, const struct received_offer *offer)
 
 	if (!model || memcmp(&offer->entry.invitation.folder, r->folder, sizeof(*r->folder)) != 0)
 		return;
-	const int rank = 1 + 2 * (membership_role(model, &offer->from.device) == ROLE_ADMIN) +
-			 is_connected(r->listing->daemon, &offer->from.device);
+	/* An offer of the admin role can be accepted only from a connected sender. */
+	const int rank = 1 + (membership_role(model, &offer->from.device) == ROLE_ADMIN) +
+			 2 * is_connected(r->listing->daemon, &offer->from.device);
 
 	if (rank > r->rank) {
 		r->rank = rank;

@@ -17,6 +17,7 @@
 #include "folder/bucket/hostbucket.h"
 #include "folder/loop/loop_offers.h"
 #include "os/clock.h"
+#include "person/revocations.h"
 #include "replica/members/roster_recovery.h"
 #include "replica/parts/peers/node_people.h"
 
@@ -210,13 +211,36 @@ static const char *person_of(const struct membership_seat *seat)
 	return seat->label.person[0] && !seat->label.is_default ? seat->label.person : nullptr;
 }
 
+/* Record in the model which of its revoked devices are no members of the folder (R27). */
+static enum exits write_receipts(struct daemon *d, const struct membership *folder,
+				 const struct membership *model, struct folders_say *say)
+{
+	struct people_record receipt = {.action = PEOPLE_TEAM, .stage = PEOPLE_STAGE_OFFERED};
+
+	for (size_t k = 0; model->own_role >= ROLE_WRITER && k < model->removals_count; k++) {
+		const struct membership_removal *r = &model->removals[k];
+
+		if (membership_role(folder, &r->subject) != ROLE_NONE ||
+		    !team_lacks_receipt(model, &folder->id, r))
+			continue;
+		receipt.id = team_receipt(&folder->id, r);
+		const enum exits x = write_record(d, model, &receipt, say);
+
+		if (x)
+			return x;
+	}
+	return EXIT_DONE;
+}
+
 enum exits team_handover_announce(struct daemon *d, const struct membership *folder,
 				  const struct membership *model, struct folders_say *say)
 {
 	const struct membership_seat *self = membership_seat(model, &d->device.pub);
 	struct people_record label = {.action = PEOPLE_LABEL, .device = d->device.pub};
-	const enum exits x = write_note(d, model, folder, PEOPLE_STAGE_CREATED, say);
+	enum exits x = write_receipts(d, folder, model, say); /* first, so that nobody is warned */
 
+	if (!x)
+		x = write_note(d, model, folder, PEOPLE_STAGE_CREATED, say);
 	if (x || !self || !person_of(self))
 		return x;
 	memcpy(label.person, self->label.person, sizeof(label.person));
@@ -244,6 +268,8 @@ static enum exits make_offers(struct daemon *d, const struct mine *m, const stru
 		if (x)
 			return x;
 	}
+	if (stage == PEOPLE_STAGE_TAKEN && team_awaits_second_admin(&m->facts, team))
+		return EXIT_DONE;
 	return write_note(d, team->folder, team->model, stage, say);
 }
 
@@ -442,6 +468,37 @@ enum exits team_handover_offer(struct daemon *d, const char *name, struct folder
 	return x;
 }
 
+static void note_revocation(void *next, const struct revocations_finding *finding)
+{
+	if (finding->must_follow)
+		*(const struct membership_seat **)next = finding->member;
+}
+
+/* Revoke the members that were revoked in the model (R26). */
+static enum exits follow_revocations(struct daemon *d, const char *name, struct folders_say *say)
+{
+	for (uint32_t k = 0; k < MEMBERS_MAX; k++) {
+		auto_view view = person_view_take(d); /* I1 */
+		const struct membership_seat *next = nullptr;
+		struct team team;
+
+		if (!find_team(view, name, &team))
+			break;
+		revocations_each(view->mine, team.folder, note_revocation, &next);
+		if (!next)
+			return write_receipts(d, team.folder, team.model, say);
+		struct event ev = {.kind = EV_ADMIT,
+				   .member = {MEMBER_REMOVE, next->device, ROLE_NONE}};
+		const enum exits x = run_event(d, team.folder, &ev, say);
+
+		if (x)
+			return x;
+		report(REPORT_INFO, "%s: revoked %s, because it was revoked in \"%s\"", name,
+		       next->name, team.model->name);
+	}
+	return EXIT_DONE;
+}
+
 static void review_folder(struct daemon *d, const struct person_view *view, const char *name)
 {
 	struct folders_say say;
@@ -449,8 +506,10 @@ static void review_folder(struct daemon *d, const struct person_view *view, cons
 
 	if (!find_team(view, name, &team))
 		return;
-	enum exits x = cancel_ended_offers(d, view->mine, &team, &say);
+	enum exits x = team.model->removals_count ? follow_revocations(d, name, &say) : EXIT_DONE;
 
+	if (!x)
+		x = cancel_ended_offers(d, view->mine, &team, &say);
 	if (!x)
 		x = appoint_helpers(d, &team, &say);
 	if (!x && team.stage != PEOPLE_STAGE_DONE) {

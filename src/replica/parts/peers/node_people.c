@@ -90,9 +90,10 @@ bool node_people_next_offer(struct node *n, int64_t wall_ms, uint32_t *cursor,
 
 static enum err write_record(struct node *n, const struct people_record *record)
 {
-	/* A writer may tell the members that she has created a folder for them. */
+	/* A writer may tell the members that she has created a folder for them, and that a revoked
+	 * device is out of it. */
 	const bool announces =
-		record->action == PEOPLE_TEAM && record->stage == PEOPLE_STAGE_CREATED;
+		record->action == PEOPLE_TEAM && record->stage <= PEOPLE_STAGE_OFFERED;
 	auto_wr body = {0};
 
 	if (core_own_role(n) < (announces ? ROLE_WRITER : ROLE_ADMIN))
