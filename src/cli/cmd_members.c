@@ -763,6 +763,8 @@ static enum exits run_for_all(const struct call *call, enum exits (*run)(const s
 		return for_guests;
 	const enum exits x = run(call);
 
+	if (!x || x == EXIT_PARTLY)
+		guest_command_follow_members();
 	return for_guests && !x ? EXIT_PARTLY : x;
 }
 

@@ -226,15 +226,16 @@ static void report_loss(json_t *problems, const json_t *share)
 					: "can no longer write to the folder");
 
 	problem_explain(p,
-			"The guest's latest work may be only in the folder \"%s\". Copy it from "
-			"there, or ask the guest for it. To go on, invite the guest again.",
+			"The guest's latest work may be only in the folder \"%s\", which the guest "
+			"still syncs with the computers that have it. Copy the work from there, or "
+			"ask the guest for it. To go on, invite the guest again.",
 			field_text(share, "shared_as"));
 	problem_fix(p,
 		    is_here ? "To see that work"
 			    : "To see that work, run on a computer that keeps it",
 		    "peerfs mount %s DIR",
 		    output_quote(field_text(share, is_here ? "guest_folder" : "shared_as")));
-	offer_retirement(p, share, "Afterwards");
+	offer_retirement(p, share, "Afterwards, to end that, run there");
 }
 
 static void report_end(json_t *problems, const json_t *share)

@@ -11,6 +11,7 @@
 #include "cli/client/locate.h"
 #include "cli/client/peek.h"
 #include "cli/members/invite/until.h"
+#include "cli/members/share/guest_notice.h"
 #include "cli/members/share/guest_retire.h"
 #include "cli/members/share/guest_terms.h"
 #include "cli/status/show_dates.h"
@@ -268,6 +269,21 @@ bool guest_command_run(const struct call *call, enum exits *ret)
 		*ret = EXIT_PARTLY;
 	output_set("guests", json_incref(shares));
 	return !has_member;
+}
+
+void guest_command_follow_members(void)
+{
+	json_auto_t *shares = has_guests() ? show_guests_list(nullptr) : nullptr;
+
+	for (size_t i = 0; i < json_array_size(shares); i++) {
+		const json_t *share = json_array_get(shares, i);
+		json_auto_t *original = peek_folder(field_text(share, "folder"));
+
+		if (guest_terms_is_exchanged_here(share))
+			(void)guest_terms_apply(field_text(share, "id"));
+		else if (field_is(share, "state", "lost") && field_is(original, "role", "admin"))
+			guest_notice_update(share); /* The inviting computer no longer can. */
+	}
 }
 
 bool guest_command_confirm_restore(const char *typed)

@@ -12,6 +12,9 @@
  */
 bool guest_command_run(const struct call *call, enum exits *ret);
 
+/* Make the shares follow a command that has changed members.  Failures are only reported. */
+void guest_command_follow_members(void);
+
 /* Name the guests who would get what is restored at a path, and ask a person whether to go on. */
 bool guest_command_confirm_restore(const char *typed);
 

@@ -326,8 +326,8 @@ static void offer_to_keepers(const json_t *share)
 		json_auto_t *computer = peek_daemon(
 			"computer", json_pack("{s:s}", "device", field_text(member, "device")));
 
-		if (computer && is_helper)
-			field_set_text(computer, "role", "helper");
+		if (computer) /* An admin must be able to revoke this computer there too. */
+			field_set_text(computer, "role", field_text(member, "role"));
 		if (computer && offering_is_trusted(computer))
 			(void)json_array_append(computers, computer);
 	}

@@ -10,6 +10,7 @@
 #include "cli/members/share/guest_retire.h"
 #include "cli/client/client.h"
 #include "cli/client/mount_state.h"
+#include "cli/client/peek.h"
 #include "cli/companions/supervisor.h"
 #include "cli/exchange/exchange_client.h"
 #include "cli/members/leave/last_copies.h"
@@ -175,11 +176,41 @@ static enum exits retire_here(const char *id, bool force, enum witness witness)
 	return x;
 }
 
-/* No computer can bring in the guest's work, so his folder stays wherever it is. */
-static enum exits forget_lost(const json_t *share)
+/* Retire the guest's computers from a folder that outlasts its exchange, or say that he stays. */
+static enum exits dismiss_guest(const json_t *share, bool force)
 {
-	const enum exits x = guest_terms_set(share, json_pack("{s:b}", "remove", true));
+	const bool is_here = json_object_get(share, "guest_folder");
+	const char *name = field_text(share, is_here ? "guest_folder" : "shared_as");
+	json_auto_t *folder = is_here ? peek_folder(name) : nullptr;
 
+	if (!field_is(folder, "role", "admin")) {
+		output_warn("%s still syncs with the computers that have \"%s\". To end that, copy "
+			    "the guest's work out, and run on each of them: peerfs leave %s",
+			    field_text(share, "guest"), name, output_quote(name));
+		return EXIT_DONE;
+	}
+	json_auto_t *computers = guest_terms_computers(share, false);
+	const struct retirement r = {.computers = computers,
+				     .witness =
+					     confirm_is_typed() ? WITNESS_PERSON : WITNESS_SCRIPT};
+	enum exits x = client_once(false, "uninvite", json_pack("{s:s}", "name", name), nullptr);
+
+	for (size_t i = 0; force && !x && i < json_array_size(computers); i++)
+		x = guest_terms_call("retire", json_array_get(computers, i),
+				     json_pack("{s:b}", "force", true));
+	if (x || force)
+		return x;
+	x = check_absent(&r);
+	return x ? x : fetch(&r, true);
+}
+
+/* No computer can bring in the guest's work, so his folder stays wherever it is. */
+static enum exits forget_lost(const json_t *share, bool force)
+{
+	enum exits x = dismiss_guest(share, force);
+
+	if (!x)
+		x = guest_terms_set(share, json_pack("{s:b}", "remove", true));
 	if (x)
 		return x;
 	guest_notice_update(share);
@@ -198,7 +229,7 @@ enum exits guest_retire_run(const json_t *share, bool force)
 		return retire_here(field_text(share, "id"), force,
 				   confirm_is_typed() ? WITNESS_PERSON : WITNESS_SCRIPT);
 	if (field_is(share, "state", "lost") || (field_flag(share, "mine") && force))
-		return forget_lost(share);
+		return forget_lost(share, force);
 	if (field_flag(share, "mine"))
 		return client_fail(EXIT_FAILED,
 				   "cannot bring in the work of %s: the folder \"%s\" is not open. "

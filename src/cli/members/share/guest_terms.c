@@ -32,15 +32,15 @@ json_t *guest_terms_find(const char *id)
 	return nullptr;
 }
 
-static bool is_member_of(const json_t *members, const char *folder, const char *device)
+static const json_t *find_member(const json_t *members, const char *folder, const char *device)
 {
 	for (size_t i = 0; i < json_array_size(members); i++) {
 		const json_t *member = json_array_get(members, i);
 
 		if (field_is(member, "folder", folder) && field_is(member, "device", device))
-			return true;
+			return member;
 	}
-	return false;
+	return nullptr;
 }
 
 json_t *guest_terms_computers(const json_t *share, bool with_former)
@@ -63,7 +63,7 @@ json_t *guest_terms_computers(const json_t *share, bool with_former)
 			continue;
 		/* Only the inviting computer knows which members are its user's. */
 		if (!field_flag(share, "mine") &&
-		    is_member_of(members, field_text(share, "folder"), device))
+		    find_member(members, field_text(share, "folder"), device))
 			continue;
 		(void)json_array_append(computers, member);
 	}
@@ -116,6 +116,36 @@ static enum exits apply_to_computer(const json_t *share, const json_t *computer)
 	return x ? x : apply_date(share, computer);
 }
 
+static bool can_write(const json_t *member)
+{
+	return field_is(member, "role", "writer") || field_is(member, "role", "admin");
+}
+
+/* The user's computers are admins of the guest's folder while they are admins of the original.
+ * Otherwise only the paper could revoke this computer there. */
+static enum exits apply_to_own_computers(const json_t *share)
+{
+	json_auto_t *peers = peek_daemon("peers", nullptr), *own = offering_own_computers();
+	const json_t *members = json_object_get(peers, "peers");
+	enum exits failure = EXIT_DONE;
+
+	for (size_t i = 0; i < json_array_size(own); i++) {
+		const char *device = field_text(json_array_get(own, i), "device");
+		const json_t *model = find_member(members, field_text(share, "folder"), device);
+		const json_t *member =
+			find_member(members, field_text(share, "guest_folder"), device);
+		const char *role = field_text(model, "role");
+
+		if (!can_write(model) || !can_write(member) || field_is(member, "role", role))
+			continue;
+		const enum exits x =
+			guest_terms_call("role", member, json_pack("{s:s}", "role", role));
+
+		failure = x ? x : failure;
+	}
+	return failure;
+}
+
 static enum exits learn_name(const json_t *share, const json_t *computer)
 {
 	const char *person = wording_person(computer);
@@ -147,8 +177,12 @@ enum exits guest_terms_apply(const char *id)
 	}
 	const enum exits named = learn_name(share, json_array_get(computers, 0));
 
+	const enum exits followed = apply_to_own_computers(share);
+
 	guest_notice_update(share);
-	return failure ? failure : named;
+	if (failure)
+		return failure;
+	return named ? named : followed;
 }
 
 int guest_terms_lock(const char *name)

@@ -20,6 +20,7 @@
 #include "cli/term/output.h"
 #include "os/fdio.h"
 #include "os/field.h"
+#include "replica/special/envfile.h"
 #include <fcntl.h>
 #include <strings.h>
 #include <sys/stat.h>
@@ -414,6 +415,34 @@ static enum exits plan_guests(const struct round *r)
 	return cancel();
 }
 
+/* Name the private paths of a share.  The exchange never sees those that peerfs ignores. */
+static json_t *name_private_paths(const json_t *share, const char *dir)
+{
+	const json_t *exchange = json_object_get(share, "exchange");
+	json_auto_t *answer = peek_daemon("ignored_paths", client_path(json_object(), "path", dir));
+	const json_t *ignored = json_object_get(answer, "ignored");
+	const size_t top = strlen(field_text(share, "path"));
+	json_auto_t *paths = json_array();
+
+	(void)json_array_extend(paths, json_object_get(exchange, "held"));
+	for (size_t i = 0; i < json_array_size(ignored); i++) {
+		const char *path = field_text(json_array_get(ignored, i), "path");
+		const char *slash = strrchr(path, '/');
+		/* The list may be cut off, and users look for their secrets in it. */
+		const bool is_first = envfile_is_name(bytes_text(slash ? slash + 1 : path));
+
+		if (strlen(path) > top)
+			(void)json_array_insert_new(
+				paths, is_first ? 0 : json_array_size(paths),
+				json_pack("{s:o}", "path", output_text(path + top + (top > 0))));
+	}
+	json_auto_t *all = json_pack("{s:O}", "held", paths);
+
+	field_set_number(all, "held_count",
+			 field_number(exchange, "held_count") + field_number(answer, "count"));
+	return show_guests_name_paths(all, "held");
+}
+
 /* Put a new guest's folder in the place of its original.  What is printed meanwhile must not end up
  * in a piped invitation. */
 static enum exits add_guest(const struct round *r, const struct subject *s)
@@ -434,7 +463,7 @@ static enum exits add_guest(const struct round *r, const struct subject *s)
 		(void)dup2(output, STDOUT_FILENO);
 	if (x)
 		return client_fail(x == EXIT_PARTLY ? EXIT_FAILED : x, "nobody was invited");
-	json_auto_t *held = show_guests_name_paths(json_object_get(share, "exchange"), "held");
+	json_auto_t *held = name_private_paths(share, invitation.path);
 
 	if (json_string_length(held))
 		print("These stay private: %s", json_string_value(held));
