@@ -36,17 +36,19 @@ function sidesOf(conflict, ownName) {
   const titleOfSide = (side) => {
     if (conflict.kind === "renamed-twice") return side === other ? "Other name" : "Present name";
     if (side.type === "dir") return "A directory";
-    if (side.path && other?.path && other.device && other.device === conflict.device) {
+    if ("stored_for" in side) return name(side.stored_for || "An upload");
+    if (side.path && other?.path && !("stored_for" in other) && !("stored_for" in conflict) &&
+        other.device && other.device === conflict.device) {
       return el("span", {}, name(side.device), " (", name(baseName(side.path)), ")");
     }
     return name(side.device ?? (side === other ? "The other entry" : "This entry"));
   };
   const byName = (side) => ({ ...side, title: () => titleOfSide(side), keep: hasChoice && side.path_hex });
+  const isOwn = (side) => side.device === ownName && !("stored_for" in side);
   // Only the two devices that took part can choose a removal.
   const removal = (side) => ({
     ...byName(side),
-    keep: (side.device === ownName) !== (conflict.device === ownName) &&
-      hex(side.device === ownName ? "mine" : "theirs"),
+    keep: isOwn(side) !== isOwn(conflict) && hex(isOwn(side) ? "mine" : "theirs"),
   });
   return [
     other && (other.state ? removal(other) : byName(other)),
@@ -138,6 +140,7 @@ function conflictBody(folder, conflict, ownName) {
     el("div", { class: "sides" }, sides.map((side) => sideCard(side, sides, resolve))),
     resolve && (isTwoEntries || !sides.some((side) => side.keep && !side.isBase)) && el("div", { class: "buttons" },
       isText && isPair && conflict.version && conflict.with?.version && !conflict.repository && !conflict.adopted &&
+        (conflict.base || ![conflict, conflict.with].some((side) => "stored_for" in side)) &&
         button("Merge…", merge, { class: "small" }),
       conflict.emptied_by &&
         button("Bring the files back", () => resolve(hex("base"), "the deleted files"), { class: "small" }),

@@ -5,8 +5,10 @@
 #include "base/escape.h"
 #include "base/text.h"
 #include "cli/client/client.h"
+#include "cli/client/peek.h"
 #include "cli/client/save_progress.h"
 #include "cli/conflicts/merge_text.h"
+#include "cli/exchange/exchange_client.h"
 #include "cli/term/output.h"
 #include "os/field.h"
 
@@ -40,7 +42,7 @@ static enum exits ask(struct merge *m, json_t *take_parameters, json_t **ret)
 		      field_text(*ret, "text"));
 }
 
-static enum exits merge_one(struct merge *m, const json_t *conflict, enum mode mode)
+static enum exits merge_copy(struct merge *m, const json_t *conflict, enum mode mode)
 {
 	json_auto_t *sides = NULL, *written = NULL;
 	struct wr files[3] = {0};
@@ -69,6 +71,65 @@ static enum exits merge_one(struct merge *m, const json_t *conflict, enum mode m
 		   json_pack("{s:s, s:o}", "versions", field_text(sides, "versions"), "text",
 			     ctl_bytes(wr_view(&m->text))),
 		   &written);
+}
+
+/* Return the share whose exchange on this computer covers the conflict copy, or NULL. */
+static json_t *find_share(const struct merge *m, const json_t *conflict)
+{
+	const json_t *with = json_object_get(conflict, "with");
+	const char *guest =
+		field_text(json_object_get(conflict, "stored_for") ? conflict : with, "stored_for");
+	json_auto_t *answer =
+		guest[0] ? peek_daemon("guests", client_path(json_object(), "path", m->copy))
+			 : nullptr;
+	const json_t *shares = json_object_get(answer, "guests");
+
+	for (size_t i = 0; i < json_array_size(shares); i++) {
+		json_t *share = json_array_get(shares, i);
+
+		if (field_flag(share, "mine") && field_is(share, "guest", guest) &&
+		    field_is(share, "state", "active") && json_object_get(share, "guest_folder"))
+			return json_incref(share);
+	}
+	return nullptr;
+}
+
+/* Return true if both folders of a share are equal.  Only a check does not wait for that. */
+static bool is_exchanged(const json_t *share, enum mode mode)
+{
+	json_auto_t *state = exchange_client_state(field_text(share, "id"));
+	json_auto_t *later = nullptr;
+
+	if (!field_flag(state, "running") || json_object_get(state, "pause"))
+		return false;
+	if (mode != CHECK && exchange_client_await(field_text(share, "id"), &later))
+		return false;
+	const json_t *now = later ? later : state;
+
+	return !json_object_get(now, "pause") && !field_number(now, "stuck_count");
+}
+
+/* The base of a conflict with a guest's offline edit is known only in his folder.  The conflict is
+ * then merged there, and the exchange brings in the result. */
+static enum exits merge_one(struct merge *m, const json_t *conflict, enum mode mode)
+{
+	json_auto_t *share = json_object_get(conflict, "base") ? nullptr : find_share(m, conflict);
+	const enum exits here = merge_copy(m, conflict, mode);
+
+	if (here != EXIT_CONFLICT || !share || !is_exchanged(share, mode))
+		return here;
+	const int len = snprintf(m->copy, PATHS_MAX, "%s/", field_text(share, "guest_folder"));
+
+	if (len >= PATHS_MAX ||
+	    !client_read_path(share, "inside", m->copy + len, sizeof(m->copy) - (size_t)len))
+		return here;
+	const enum exits x = merge_copy(m, conflict, mode);
+
+	if (x || mode != WRITE || is_exchanged(share, mode))
+		return x;
+	return refuse(
+		m, EXIT_PARTLY,
+		"the result is in the guest's folder, but has not crossed. Run: peerfs status");
 }
 
 /* Set the paths of a conflict's two sides.  Returns false if they have none. */

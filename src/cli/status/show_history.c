@@ -25,6 +25,22 @@ static const char *quote_path(const char *mount, const json_t *object, const cha
 
 /* ---- conflicts ---- */
 
+static bool is_stored_for_another(const json_t *side)
+{
+	return json_object_get(side, "stored_for") != nullptr;
+}
+
+static bool is_own_side(const json_t *side, const char *own_name)
+{
+	return field_is(side, "device", own_name) && !is_stored_for_another(side);
+}
+
+static bool has_stored_side(const json_t *conflict)
+{
+	return is_stored_for_another(conflict) ||
+	       is_stored_for_another(json_object_get(conflict, "with"));
+}
+
 const char *show_conflict_text(const json_t *conflict)
 {
 	/* The kind, its text, and the text if both sides name the same device. */
@@ -41,8 +57,8 @@ const char *show_conflict_text(const json_t *conflict)
 		{"renamed", "edited on one device while another gave its name to a different file"},
 	};
 	const char *device = field_text(conflict, "device");
-	const bool same_device =
-		device[0] && field_is(json_object_get(conflict, "with"), "device", device);
+	const bool same_device = device[0] && !has_stored_side(conflict) &&
+				 field_is(json_object_get(conflict, "with"), "device", device);
 	const char *kind =
 		field_flag(conflict, "edited_twice") ? "content" : field_text(conflict, "kind");
 
@@ -65,6 +81,12 @@ static void print_side(const char *label, const char *mount, const json_t *side)
 	else if (field_text(side, "state")[0])
 		output_say("    %-6s %s  %s, %s", label, time.text, device,
 			   field_text(side, "state"));
+	else if (is_stored_for_another(side))
+		output_say("    %-6s %s  %s through %s, %s%s%s", label, time.text,
+			   field_text(side, "stored_for")[0] ? field_text(side, "stored_for")
+							     : "an upload",
+			   device, format_bytes(field_number(side, "size")).text,
+			   path[0] ? ", " : "", path[0] ? quote_path(mount, side, "path") : "");
 	else
 		output_say("    %-6s %s  %s, %s%s%s", label, time.text, device,
 			   format_bytes(field_number(side, "size")).text, path[0] ? ", " : "",
@@ -76,7 +98,7 @@ static const char *side_label(const json_t *side, const char *own_name, const ch
 {
 	if (!own_name[0] || !field_text(side, "device")[0])
 		return unknown;
-	return field_is(side, "device", own_name) ? "mine" : "theirs";
+	return is_own_side(side, own_name) ? "mine" : "theirs";
 }
 
 static void print_tip(const char *label, const json_t *tip)
@@ -168,7 +190,7 @@ static void print_conflict(const json_t *conflict, const json_t *mounts, const j
 
 	/* Between two other devices, "theirs" would mean both. */
 	if (field_text(conflict, "device")[0] && field_text(with, "device")[0] &&
-	    !field_is(conflict, "device", own_name) && !field_is(with, "device", own_name))
+	    !is_own_side(conflict, own_name) && !is_own_side(with, own_name))
 		own_name = "";
 	output_say("%s: %s", quote_path(mount, conflict, "path"), show_conflict_text(conflict));
 	if (field_text(conflict, "others")[0])
@@ -263,19 +285,26 @@ void show_conflicts(const json_t *answer)
 {
 	const uint64_t left_out = field_number(answer, "left_out");
 	const json_t *conflict;
-	bool has_survivors = false;
+	bool has_survivors = false, has_forks = false;
 	size_t count;
 
 	json_array_foreach(json_object_get(answer, "conflicts"), count, conflict)
 	{
 		has_survivors |= field_is(conflict, "kind", "survivors");
+		has_forks |= !has_stored_side(conflict) || json_object_get(conflict, "base");
 		print_conflict(conflict, json_object_get(answer, "mounts"),
 			       json_object_get(answer, "own_names"));
 	}
 	if (left_out)
 		output_say("%s listed when these are resolved",
 			   format_count(left_out, "more conflict is", "more conflicts are").text);
-	if (count > print_whole_hints(answer)) {
+	const bool has_others = count > print_whole_hints(answer);
+
+	if (has_others && !has_forks) { /* "base" and --whole need the fork in this folder. */
+		output_say(
+			"To resolve one: peerfs resolve PATH --keep mine|theirs|both|PERSON|NAME");
+		output_say("Add --all to resolve every conflict below PATH.");
+	} else if (has_others) {
 		output_say("To resolve one: peerfs resolve PATH --keep "
 			   "mine|theirs|both|base|DEVICE|NAME");
 		output_say("Add --all to resolve every conflict below PATH.");

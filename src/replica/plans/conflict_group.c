@@ -3,6 +3,7 @@
 #include "replica/plans/conflict_group.h"
 #include "replica/claims.h"
 #include "replica/parts/peers/node_people.h"
+#include "replica/parts/query/node_parties.h"
 #include "replica/tree/query/ancestor.h"
 #include "replica/tree/query/doubled.h"
 #include "replica/tree/query/past.h"
@@ -29,23 +30,34 @@ static void find_person(struct node *n, uint64_t writer, char ret[MEMBER_NAME_MA
 
 static struct conflict_author author_of(struct node *n, uint64_t writer)
 {
-	struct conflict_author author;
+	struct conflict_author author = {};
 
 	author.is_own = node_author(n, writer, author.name);
 	find_person(n, writer, author.person);
 	return author;
 }
 
-static uint64_t timestamp_of(struct node *n, const struct conflict_member *member)
+/* Set the author, device and timestamp of a member. */
+static void find_author(struct node *n, struct conflict_member *member)
 {
+	const struct dot seen = member->seen.version;
+	struct side_source source = {.writer = seen.inc ? seen.inc : member->entry.id.inc};
+	struct conflict_author *author = &member->author;
 	struct past_version version = {0};
 
-	if (past_content(node_view(n), member->entry.file, member->seen.version, &version))
-		return 0;
-	const uint64_t t = version.t;
-
+	if (!past_content(node_view(n), member->entry.file, seen, &version) && version.content_len)
+		source = node_parties_find_source(n, &member->entry, &version);
+	member->t = version.t;
 	past_version_fini(&version);
-	return t;
+	member->device = node_author_device(n, source.writer);
+	author->is_via = source.is_via;
+	author->is_own = git_conflict_author(n, plan_name_bytes(&member->seen.name), source.writer,
+					     author->name) &&
+			 !source.is_via;
+	if (source.is_via)
+		memcpy(author->person, source.via, sizeof(author->person));
+	else
+		find_person(n, source.writer, author->person);
 }
 
 static void add_member(struct conflict_group *g, struct node *n, const struct shown *entry)
@@ -65,12 +77,7 @@ static void add_member(struct conflict_group *g, struct node *n, const struct sh
 
 	member->entry = *entry;
 	member->seen = plan_actions_observe(n, entry);
-	const uint64_t writer = member->seen.version.inc ? member->seen.version.inc : entry->id.inc;
-
-	member->author.is_own = git_conflict_author(n, name, writer, member->author.name);
-	find_person(n, writer, member->author.person);
-	member->device = node_author_device(n, writer);
-	member->t = timestamp_of(n, member);
+	find_author(n, member);
 	member->is_adopted = doubled_is_conflict(node_view(n), entry, &rival);
 }
 

@@ -10,7 +10,8 @@
 
 struct conflict_author {
 	char name[MEMBER_NAME_MAX + 1];
-	bool is_own; /* it is this device */
+	bool is_own; /* it is this device, and not is_via */
+	bool is_via; /* the device has stored the version for that person, such as a guest */
 	char person[MEMBER_NAME_MAX + 1]; /* empty if it is unknown, or is a member's name */
 };
 

@@ -8,6 +8,8 @@
  * I3  A side means its latest version.  If --keep matches versions of several devices, several tips
  *     of a git ref, or an adopted file and another, none is chosen.  Only a whole git repository
  *     has a rule for the first, because its files must all come from one side.
+ * I4  A version that a device has stored for somebody else is not "mine" there.  The device's name
+ *     means it only if the device has no version of its own.
  */
 #include "replica/plans/resolve_choice.h"
 #include "codec/people_record.h"
@@ -150,18 +152,32 @@ static bool are_successive(const struct conflict_group *g, const struct conflict
 		return false;
 	if (a->is_adopted || b->is_adopted) /* Neither file was made from the other. */
 		return false;
+	if (a->author.is_via || b->author.is_via) /* They were made on different computers. */
+		return false;
 	if (!device_equal(&a->device, &b->device))
 		return false;
 	return a->t && b->t && a->t != b->t;
 }
 
+static bool names_direct_author(const struct conflict_group *g, struct keep_option keep)
+{
+	for (uint32_t k = 0; keep.kind == KEEP_NAMED && k < g->count; k++)
+		if (!g->members[k].author.is_via &&
+		    strcmp(keep.text, g->members[k].author.name) == 0)
+			return true;
+	return false;
+}
+
 /* Return the latest member that the side or device wrote, or -1 if there is no single one. */
 static int32_t find_latest(const struct conflict_group *g, struct keep_option keep)
 {
+	const bool skips_via = names_direct_author(g, keep); /* I4 */
 	int32_t found = -1;
 
 	for (int32_t k = 0; k < (int32_t)g->count; k++) {
 		if (!names_author(keep, &g->members[k].author))
+			continue;
+		if (skips_via && g->members[k].author.is_via)
 			continue;
 		if (found >= 0 && !are_successive(g, &g->members[found], &g->members[k]))
 			return -1;

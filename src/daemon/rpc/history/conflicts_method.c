@@ -15,6 +15,7 @@
 #include "daemon/rpc/tell.h"
 #include "folder/hosthistory.h"
 #include "os/ctl.h"
+#include "replica/parts/query/node_parties.h"
 #include "replica/plans/conflict_set.h"
 #include "replica/tree/query/doubled.h"
 #include "replica/tree/query/emptied.h"
@@ -60,6 +61,19 @@ static void add_version(json_t *o, struct node *n, const struct past_version *v)
 	field_set(o, "version", version_request_id(v->dot.inc, v->dot.op));
 }
 
+static void add_side(json_t *o, struct node *n, const struct shown *entry,
+		     const struct past_version *v)
+{
+	const struct side_source source = node_parties_find_source(n, entry, v);
+	char name[MEMBER_NAME_MAX + 1];
+
+	add_version(o, n, v);
+	(void)node_author(n, source.writer, name);
+	field_set(o, "device", tell_text(name));
+	if (source.is_via)
+		field_set(o, "stored_for", tell_text(source.via));
+}
+
 /* Describe the side that has removed the file. */
 static json_t *removal_json(struct node *n, const struct past_conflict *c)
 {
@@ -79,7 +93,7 @@ static enum err add_versions(json_t *o, struct node *n, const struct shown *s, c
 	if (e)
 		return e;
 	if (c.mine.content_len)
-		add_version(o, n, &c.mine);
+		add_side(o, n, s, &c.mine);
 	if (c.other.kind) {
 		json_t *other = json_object();
 
@@ -87,7 +101,7 @@ static enum err add_versions(json_t *o, struct node *n, const struct shown *s, c
 		tell_put(other, "path", path);
 		field_set_text(other, "type", tell_type(c.other.type));
 		if (c.theirs.content_len)
-			add_version(other, n, &c.theirs);
+			add_side(other, n, &c.other, &c.theirs);
 		field_set(o, "with", other);
 	} else if (c.removed.t) {
 		field_set(o, "with", removal_json(n, &c));

@@ -13,6 +13,7 @@
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/node_dates.h"
 #include "replica/parts/peers/node_people.h"
+#include "replica/tree/names.h"
 #include "replica/tree/query/emptied.h"
 #include "replica/tree/query/saves.h"
 #include <stdio.h>
@@ -151,18 +152,89 @@ static bool is_first_version(struct view *v, const struct past_version *version)
 	return !history_versions_next(v, &walk, &earlier) || saves_is_unfinished(v, &earlier);
 }
 
+/* Read the mark of a file, which may have been replaced since. */
+static struct side_source read_source(struct view *v, const struct past_version *version)
+{
+	struct side_source source = {.writer = version->dot.inc};
+	const struct bytes wanted = bytes_text(PROTECTION_VIA_KEY);
+	const struct bytes before = {wanted.at, wanted.len - 1};
+	auto_wr key = {}, value = {};
+
+	if (!is_first_version(v, version) || past_xattr(v, version->inode, before, &key, &value))
+		return source;
+	source.is_via = bytes_equal(wr_view(&key), wanted);
+	if (source.is_via && value.len <= MEMBER_NAME_MAX && member_name_ok(wr_view(&value)))
+		memcpy(source.via, value.at, value.len);
+	return source;
+}
+
+/* The two folders of a guest's exchange have different keys, so manifests cannot be compared. */
+static bool is_repeated_by(struct view *v, const struct past_version *old,
+			   const struct past_version *copy)
+{
+	struct view_attr attr;
+
+	if (manifest_size(past_bytes(old)) != manifest_size(past_bytes(copy)))
+		return false;
+	if (old->mtime_ns == copy->mtime_ns)
+		return true;
+	return !past_stat(v, old->inode, &attr) && past_file_mtime(&attr, old) == copy->mtime_ns;
+}
+
+/* A version that loses in the other folder of an exchange comes back as a new file with a conflict
+ * name.  Set *source to that of the earlier version which such a file repeats, if there is one. */
+static void find_repeated(struct view *v, const struct shown *entry,
+			  const struct past_version *copy, struct side_source *source)
+{
+	const struct bytes name = {entry->name, entry->name_len};
+	const struct past_dir dir = {1, {entry->at}};
+	struct past_versions versions = {};
+	uint8_t original[NAME_BYTES_MAX];
+	size_t len;
+
+	if (!names_is_dated(name) || !names_original(name, original, &len))
+		return;
+	if (past_shown_versions(v, &dir, (struct bytes){original, len}, &versions))
+		past_versions_fini(&versions);
+	for (uint32_t k = 1; k < versions.count; k++) {
+		if (inode_equal(versions.at[k].inode, copy->inode)) /* It was only renamed. */
+			break;
+		if (is_repeated_by(v, &versions.at[k], copy)) {
+			*source = read_source(v, &versions.at[k]);
+			break;
+		}
+	}
+	past_versions_fini(&versions);
+}
+
+struct side_source node_parties_find_source(struct node *n, const struct shown *entry,
+					    const struct past_version *version)
+{
+	struct past_version first = *version; /* It borrows the contents. */
+	struct inode_id file;
+	struct dot dot;
+
+	assert(version->content_len);
+	if (history_origin(n->view, version->inode, &file, &dot)) {
+		if (dot_compare(dot, version->dot) == 0) /* The copy has become a file. */
+			first.inode = file;
+		return read_source(n->view, &first);
+	}
+	struct side_source source = read_source(n->view, version);
+
+	if (entry->kind != SHOWN_COPY && !entry->suffixed && is_first_version(n->view, version))
+		find_repeated(n->view, entry, version, &source);
+	return source;
+}
+
 static void add_version(struct search *s, const struct past_version *version)
 {
-	struct party party = {};
-	struct bytes via;
-
 	if (!version->content_len)
 		return;
-	party.is_via =
-		is_first_version(s->n->view, version) &&
-		!view_xattr(s->n->view, version->inode, bytes_text(PROTECTION_VIA_KEY), &via);
-	if (party.is_via && via.len <= MEMBER_NAME_MAX && member_name_ok(via))
-		memcpy(party.via, via.at, via.len);
+	const struct side_source source = read_source(s->n->view, version);
+	struct party party = {.is_via = source.is_via};
+
+	memcpy(party.via, source.via, sizeof(party.via));
 	add_author(s, version->dot.inc, party);
 }
 

@@ -7,6 +7,7 @@
 #include "replica/tree/query/conflicts.h"
 
 struct node;
+struct past_version;
 
 #define PARTIES_MAX 4
 #define PARTIES_TEXT_MAX (PARTIES_MAX * (2 * MEMBER_NAME_MAX + 16))
@@ -45,6 +46,16 @@ enum parties_concern node_parties_judge(const struct parties *p);
 /* Find the parties of a conflict.  Where no device has a label, all are one person's, and the list
  * stays empty and incomplete.  So it does after a failure. */
 void node_parties_find(struct node *n, const struct conflict *c, struct parties *ret);
+
+struct side_source { /* whose work a version is */
+	uint64_t writer; /* an incarnation */
+	bool is_via; /* it has stored the version for a guest or a gateway's user */
+	char via[MEMBER_NAME_MAX + 1]; /* that person, or "" */
+};
+
+/* Find the source of the version that an entry of a conflict shows. */
+struct side_source node_parties_find_source(struct node *n, const struct shown *entry,
+					    const struct past_version *version);
 
 /* Name the parties in alphabetical order: "bob and cat". */
 void node_parties_text(const struct parties *p, char ret[PARTIES_TEXT_MAX]);
