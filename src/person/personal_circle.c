@@ -4,13 +4,81 @@
 #include "person/colleagues.h"
 #include "person/paper_mine.h"
 
+/* ---- a computer that may serve several people ---- */
+
+static bool has_called_own(const struct mine *m, const struct mine_answer *from,
+			   const struct mine_answer *about)
+{
+	for (size_t k = 0; k < m->facts.reports_count; k++) {
+		const struct mine_report *r = &m->facts.reports[k];
+
+		if (device_equal(&r->from, &from->device) &&
+		    device_equal(&r->device, &about->device))
+			return r->role != ROLE_NONE;
+	}
+	return false;
+}
+
+static const struct device_id *source_of(const struct mine_answer *a)
+{
+	return a->origin == MINE_INHERITED ? &a->source : &a->device;
+}
+
+/* Anybody can call a computer his own, so only the word of this computer's inviter counts alone. */
+static bool is_same_person(const struct mine *m, const struct mine_answer *first,
+			   const struct mine_answer *other)
+{
+	if (device_equal(source_of(first), source_of(other)))
+		return true;
+	if (!has_called_own(m, first, other))
+		return false;
+	if (first->invitations > 0 && other->invitations == 0)
+		return true;
+	return has_called_own(m, other, first);
+}
+
+/* Return the answer about the computer that the others are compared with: an inviter, if any. */
+static const struct mine_answer *find_first(const struct mine *m)
+{
+	assert(m->own.count > 0);
+	for (size_t k = 0; k < m->own.count; k++)
+		if (m->own.at[k].root->invitations > 0)
+			return m->own.at[k].root;
+	return m->own.at[0].root;
+}
+
+/* Return the answer about a computer that may be a second person's, or NULL. */
+static const struct mine_answer *find_second(const struct mine *m)
+{
+	if (!m->is_shared || !m->own.count)
+		return nullptr;
+	const struct mine_answer *first = find_first(m);
+	size_t invitations = 0;
+
+	for (size_t k = 0; k < m->own.count; k++)
+		if (!is_same_person(m, first, m->own.at[k].root))
+			return m->own.at[k].root;
+	for (size_t k = 0; k < m->facts.answers_count; k++)
+		invitations += m->facts.answers[k].invitations;
+	/* The person of a former inviter may still use this computer. */
+	for (size_t k = 0; invitations > 1 && k < m->facts.answers_count; k++) {
+		const struct mine_answer *a = &m->facts.answers[k];
+
+		if (a->invitations > 1 || (a->invitations == 1 && !is_same_person(m, first, a)))
+			return a;
+	}
+	return nullptr;
+}
+
+/* ---- readers ---- */
+
 /* Return the entry of another computer of the user's that can read the folder, or NULL. */
 static const struct mine_computer *find_own(const struct mine *m, const struct membership *folder,
 					    const struct device_id *device)
 {
 	const struct mine_computer *c = mine_find(&m->own, device);
 
-	if (!c || m->is_shared) /* A computer that may serve several people speaks for none. */
+	if (!c || find_second(m)) /* A computer that may serve several people speaks for none. */
 		return nullptr;
 	if (c->role < ROLE_READER || membership_role(folder, device) < ROLE_READER)
 		return nullptr;
@@ -32,8 +100,8 @@ static bool is_paper_trusted(const struct mine *m, const struct paper *paper)
 		return false;
 	if (paper_mine_is_handed_down(m, paper))
 		return false;
-	if (m->is_shared && paper->is_received) /* It is the paper of only one of the people. */
-		return false;
+	if (paper->is_received && m->is_shared && (!m->own.count || find_second(m)))
+		return false; /* It is the paper of only one of the people. */
 	for (size_t k = 0; k < m->facts.folders_count; k++) {
 		const struct membership_seat *seat =
 			membership_seat(&m->facts.folders[k], &paper->key);
@@ -47,7 +115,7 @@ static bool is_paper_trusted(const struct mine *m, const struct paper *paper)
 static bool is_own_recovery_key(const struct mine *m, const struct membership *folder,
 				const struct membership_seat *seat)
 {
-	if (!seat->is_key || seat->role == ROLE_NONE || m->is_shared)
+	if (!seat->is_key || seat->role == ROLE_NONE || find_second(m))
 		return false;
 	return device_equal(&seat->admitted_by, &m->facts.self) ||
 	       is_confirmed(m, folder, &seat->admitted_by);
@@ -93,4 +161,62 @@ enum personal_standing personal_circle_judge(const struct mine *m, const struct 
 	if (colleagues_include(m, writer))
 		return PERSONAL_COLLEAGUE;
 	return PERSONAL_FORMER;
+}
+
+/* ---- missing answers ---- */
+
+/* Return true if the user has said no to a device, here or on another of her computers. */
+static bool is_refused(const struct mine *m, const struct device_id *device)
+{
+	const struct mine_answer *answer = mine_find_answer(m, device);
+
+	if (answer && answer->role == ROLE_NONE)
+		return true;
+	for (size_t k = 0; k < m->facts.reports_count; k++) {
+		const struct mine_report *r = &m->facts.reports[k];
+
+		if (r->role == ROLE_NONE && device_equal(&r->device, device) &&
+		    mine_includes(m, &r->from))
+			return true;
+	}
+	return false;
+}
+
+static struct personal_gap find_gap_between(const struct mine *m, const struct mine_answer *second)
+{
+	const struct mine_answer *first = find_first(m);
+
+	if (second->invitations > 1 || !mine_find(&m->own, &second->device))
+		return (struct personal_gap){}; /* No answer would change that. */
+	if (has_called_own(m, first, second))
+		return (struct personal_gap){PERSONAL_GAP_BETWEEN, second->device, first->device};
+	return (struct personal_gap){PERSONAL_GAP_BETWEEN, first->device, second->device};
+}
+
+struct personal_gap personal_circle_find_gap(const struct mine *m, const struct membership *folder,
+					     const struct membership_seat *seat, bool accepts_self)
+{
+	const struct device_id *self = &m->facts.self, *device = &seat->device;
+	const struct mine_computer *own = mine_find(&m->own, device);
+	const struct mine_answer *second = find_second(m);
+
+	if (seat->is_key || device_equal(device, self))
+		return (struct personal_gap){};
+	if (seat->role < ROLE_WRITER || folder->own_role < ROLE_WRITER) /* It publishes no key. */
+		return (struct personal_gap){};
+	if (second)
+		return own ? find_gap_between(m, second) : (struct personal_gap){};
+	if (own && own->is_only_served)
+		return (struct personal_gap){PERSONAL_GAP_HERE, *self, own->root->device};
+	if (own && !accepts_self)
+		return (struct personal_gap){PERSONAL_GAP_THERE, *device, *self};
+	if (own || is_refused(m, device))
+		return (struct personal_gap){};
+	if (mine_describe(m, device).standing != STANDING_MEMBER) /* It may have been stolen. */
+		return (struct personal_gap){};
+	if (accepts_self)
+		return (struct personal_gap){PERSONAL_GAP_HERE, *self, *device};
+	if (colleagues_include(m, device) || mine_has_parted(m, device))
+		return (struct personal_gap){};
+	return (struct personal_gap){PERSONAL_GAP_BOTH, *self, *device};
 }

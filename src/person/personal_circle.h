@@ -28,4 +28,25 @@ void personal_circle_decide(const struct mine *m, const struct paper *paper,
 enum personal_standing personal_circle_judge(const struct mine *m, const struct membership *folder,
 					     const struct device_id *writer, bool has_present_key);
 
+enum personal_gap_reason { /* The later ones are likelier to be what the user lacks. */
+			   PERSONAL_GAP_NONE,
+			   PERSONAL_GAP_BOTH, /* neither computer has an answer about the other */
+			   PERSONAL_GAP_THERE, /* the member does not count this computer as its
+						  user's */
+			   PERSONAL_GAP_HERE, /* it does, but nobody has confirmed that here */
+			   PERSONAL_GAP_BETWEEN, /* this computer cannot tell that two others are
+						    one person's */
+			   PERSONAL_GAP_REASONS
+};
+
+struct personal_gap { /* "peerfs own ABOUT yes" has not been run on a computer */
+	enum personal_gap_reason reason;
+	struct device_id on, about;
+};
+
+/* Find the answer without which this computer and a member do not restore each other's copies.
+ * accepts_self says that the member's key record names this computer.  It is only advice. */
+struct personal_gap personal_circle_find_gap(const struct mine *m, const struct membership *folder,
+					     const struct membership_seat *seat, bool accepts_self);
+
 #endif

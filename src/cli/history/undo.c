@@ -20,6 +20,7 @@
 #include "cli/status/problem.h"
 #include "cli/status/show.h"
 #include "cli/status/show_lost.h"
+#include "cli/status/show_personal.h"
 #include "cli/status/wording.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
@@ -665,8 +666,11 @@ static enum exits restore_both(struct ctl *c, struct personal_restore r, bool is
 
 	if (is_now)
 		r.at_ms = INT64_MAX;
-	if (personal_restore_file(&r, &x))
+	if (personal_restore_file(&r, &x)) {
+		if (x == EXIT_NO_SUCH && !r.papers)
+			show_personal_advise_restore(r.path);
 		return x;
+	}
 	if (wants_personal && !r.to && is_restored_dir(&r))
 		return personal_restore_below(&r);
 	if (wants_personal)
@@ -676,6 +680,8 @@ static enum exits restore_both(struct ctl *c, struct personal_restore r, bool is
 			"without --to for those in a directory that exists",
 			r.path);
 	x = run_restore(c, r.path, r.to, at, is_now);
+	if (x == EXIT_NO_SUCH)
+		show_personal_advise_restore(r.path);
 	if ((x && x != EXIT_PARTLY) || !is_restored_dir(&r))
 		return x;
 	const enum exits personal = personal_restore_below(&r);

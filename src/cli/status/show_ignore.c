@@ -396,7 +396,7 @@ void show_ignore_diagnose(json_t *problems, const json_t *folder, const json_t *
 		check_group(problems, folder, &groups[k]);
 	check_former_builds(problems, folder, members);
 	check_hiding(problems, folder);
-	show_personal_diagnose(problems, json_object_get(folder, "personal_at_risk"));
+	show_personal_diagnose(problems, folder);
 	check_tracked_personal(problems, folder);
 	check_backups(problems, folder);
 	check_removed(problems, folder);

@@ -56,8 +56,75 @@ static json_t *describe(const json_t *entry)
 			    field_text(entry, "path"), count > 1 ? ", ..." : "");
 }
 
-void show_personal_diagnose(json_t *problems, const json_t *at_risk)
+/* ---- a missing answer ---- */
+
+#define MISSING_ANSWER "personal_missing_answer"
+#define OWN_COMMAND "peerfs own id/%.16s yes"
+
+static json_t *ask_for_missing_answer(const char *path)
 {
+	json_auto_t *answer = peek_daemon(MISSING_ANSWER, client_path(json_object(), "path", path));
+
+	return json_incref(json_object_get(answer, MISSING_ANSWER));
+}
+
+/* Return the words before the command.  Any member can cause them, so they are a condition. */
+static json_t *introduce(const json_t *missing)
+{
+	const char *on = field_text(missing, "on"), *about = field_text(missing, "about");
+
+	if (field_is(missing, "reason", "there"))
+		return json_sprintf("Run on \"%s\"", on);
+	if (field_is(missing, "reason", "between"))
+		return json_sprintf("If \"%s\" and \"%s\" are both yours, run on \"%s\"", on, about,
+				    on);
+	return json_sprintf("If \"%s\" is your own computer and you still have it, run here",
+			    about);
+}
+
+static void add_own_fix(json_t *problem, const json_t *missing)
+{
+	json_auto_t *label = introduce(missing);
+
+	problem_fix(problem, label ? json_string_value(label) : "Run", OWN_COMMAND,
+		    field_text(missing, "about_device"));
+}
+
+static void warn_of_missing_answer(const json_t *missing)
+{
+	json_auto_t *label = introduce(missing);
+
+	output_warn("computers open each other's personal files only if each knows the other as "
+		    "yours. %s: " OWN_COMMAND,
+		    label ? json_string_value(label) : "Run", field_text(missing, "about_device"));
+}
+
+/* Return true if an answer may give this computer's files a reader.  missing may be NULL. */
+static bool may_add_reader(const json_t *missing, const json_t *entry)
+{
+	return missing && !field_is(missing, "reason", "both") &&
+	       field_is(entry, "reason", "no_reader");
+}
+
+void show_personal_advise_restore(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	if (!envfile_is_name(bytes_text(slash ? slash + 1 : path)))
+		return;
+	json_auto_t *missing = ask_for_missing_answer(path);
+
+	if (field_flag(missing, "has_copies"))
+		warn_of_missing_answer(missing);
+}
+
+/* ---- files at risk ---- */
+
+/* Returns true if a problem names the missing answer, which may be NULL. */
+static bool add_risks(json_t *problems, const json_t *at_risk, const json_t *missing)
+{
+	bool is_named = false;
+
 	for (size_t i = 0; i < json_array_size(at_risk); i++) {
 		const struct risk *risk = risk_of(json_array_get(at_risk, i));
 		json_auto_t *text = describe(json_array_get(at_risk, i));
@@ -65,9 +132,32 @@ void show_personal_diagnose(json_t *problems, const json_t *at_risk)
 					text ? json_string_value(text) : risk->cause);
 
 		problem_explain(p, "%s", risk->detail);
+		if (may_add_reader(missing, json_array_get(at_risk, i))) {
+			add_own_fix(p, missing);
+			is_named = true;
+		}
 		if (risk->command)
 			problem_fix(p, risk->label, "%s", risk->command);
 	}
+	return is_named;
+}
+
+void show_personal_diagnose(json_t *problems, const json_t *folder)
+{
+	const json_t *missing = json_object_get(folder, MISSING_ANSWER);
+
+	if (add_risks(problems, json_object_get(folder, "personal_at_risk"), missing))
+		return;
+	if (!field_is(missing, "reason", "here"))
+		return;
+	json_t *p =
+		problem_add(problems, PROBLEM_OTHER,
+			    "this computer and \"%s\" cannot restore each other's personal files",
+			    field_text(missing, "about"));
+
+	problem_explain(p, "It says that both computers are yours, but nobody has confirmed that "
+			   "here. If it is somebody else's, end the command with no instead.");
+	add_own_fix(p, missing);
 }
 
 enum exits show_personal_fail(const json_t *at_risk)
@@ -76,7 +166,10 @@ enum exits show_personal_fail(const json_t *at_risk)
 		const json_t *entry = json_array_get(at_risk, i);
 		const struct risk *risk = risk_of(entry);
 		json_auto_t *text = describe(entry);
+		json_auto_t *missing = ask_for_missing_answer(field_text(entry, "folder"));
 
+		if (may_add_reader(missing, entry))
+			warn_of_missing_answer(missing);
 		(void)client_fail(EXIT_FALSE, "in \"%s\", %s. %s%s%s%s%s",
 				  field_text(entry, "folder"),
 				  text ? json_string_value(text) : risk->cause, risk->detail,
@@ -127,7 +220,9 @@ void show_personal_why(const json_t *answer)
 		output_say("  %s. For a list, run: peerfs versions %s",
 			   format_count(versions, "copy exists", "copies exist").text,
 			   output_quote(field_text(answer, "path")));
-	show_personal_diagnose(problems, json_object_get(personal, "at_risk"));
+	json_auto_t *missing = ask_for_missing_answer(field_text(answer, "path"));
+
+	(void)add_risks(problems, json_object_get(personal, "at_risk"), missing);
 	problem_print_all(problems);
 }
 

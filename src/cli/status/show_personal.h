@@ -6,10 +6,14 @@
 #include "config/exits.h"
 #include <jansson.h>
 
-/* Add a problem for each entry of a list such as "personal_at_risk" of a folder. */
-void show_personal_diagnose(json_t *problems, const json_t *at_risk);
+/* Add the problems of a folder's personal files. */
+void show_personal_diagnose(json_t *problems, const json_t *folder);
 
-/* Report each entry of such a list as an error.  Returns EXIT_DONE if it is empty. */
+/* After a failed restore of a path, name the missing answer that may be the cause. */
+void show_personal_advise_restore(const char *path);
+
+/* Report each entry of a list such as "personal_at_risk" as an error.  Returns EXIT_DONE if it is
+ * empty. */
 enum exits show_personal_fail(const json_t *at_risk);
 
 /* If an answer to "why" is about a personal file, add the key "personal" with its copies. */

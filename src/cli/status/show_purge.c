@@ -320,6 +320,18 @@ static void print_not_found(const json_t *plan)
 		output_say("To purge the current contents, delete or replace the file first.");
 }
 
+/* A personal file is in no shared tree, so deleting it here does not delete it elsewhere. */
+static void print_personal(const json_t *files)
+{
+	for (size_t i = 0; i < json_array_size(files); i++) {
+		if (!field_flag(json_array_get(files, i), "personal"))
+			continue;
+		output_say("Current personal files stay. Each computer of yours that has one keeps "
+			   "it, and seals it again. To erase it, first delete it on each of them.");
+		return;
+	}
+}
+
 void show_purge_plan(const json_t *plan)
 {
 	const json_t *files = json_object_get(plan, "files"), *member;
@@ -344,6 +356,7 @@ void show_purge_plan(const json_t *plan)
 	print_shared(plan);
 	print_other_paths(plan);
 	print_kept_names(plan);
+	print_personal(files);
 	show_purge_revived(plan);
 }
 

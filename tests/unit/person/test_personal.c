@@ -79,11 +79,62 @@ static void a_computer_that_is_handed_down_neither_reads_nor_plants(void **)
 	assert_int_equal(judge(laptop, desktop, false), PERSONAL_COLLEAGUE);
 }
 
+static struct personal_gap gap_of(struct computer *on, const struct computer *member,
+				  bool accepts_self)
+{
+	const struct mine *m = home_decide(on);
+	const struct membership *folder = home_membership(on, shop);
+
+	return personal_circle_find_gap(m, folder, membership_seat(folder, &member->key.pub),
+					accepts_self);
+}
+
 static void a_computer_of_several_people_speaks_for_none(void **)
 {
 	desktop->keeps_offers = desktop->is_stale = true;
+	assert_int_equal(circle_of(desktop)->computers_count, 1); /* It serves one person so far. */
+	home_pair(bob, home_create(bob), desktop);
+	home_settle(home);
 	assert_int_equal(circle_of(desktop)->accepted_count, 0);
 	assert_int_equal(circle_of(desktop)->computers_count, 0);
+	home_answer(bob, laptop, ROLE_ADMIN, MINE_TYPED); /* His word alone is not enough. */
+	home_settle(home);
+	assert_int_equal(circle_of(desktop)->accepted_count, 0);
+	assert_null(mine_find(&home_decide(laptop)->own, &bob->key.pub));
+}
+
+static void a_keeper_names_the_answer_that_makes_its_computers_one_persons(void **)
+{
+	struct computer *spare = home_add_computer(home);
+
+	desktop->keeps_offers = desktop->is_stale = true;
+	home_pair(desktop, shop, spare);
+	home_settle(home);
+	home_answer(spare, laptop, ROLE_ADMIN, MINE_TYPED);
+	home_settle(home);
+	assert_int_equal(circle_of(desktop)->accepted_count, 0);
+	const struct personal_gap gap = gap_of(desktop, laptop, true);
+
+	assert_int_equal(gap.reason, PERSONAL_GAP_BETWEEN);
+	assert_true(device_equal(&gap.on, &laptop->key.pub));
+	assert_true(device_equal(&gap.about, &spare->key.pub));
+	home_answer(laptop, spare, ROLE_ADMIN, MINE_TYPED);
+	home_settle(home);
+	assert_int_equal(circle_of(desktop)->computers_count, 2);
+}
+
+static void a_missing_answer_is_named_but_never_one_about_a_refused_computer(void **)
+{
+	struct computer *spare = home_add_computer(home);
+
+	home_admit(laptop, shop, spare, ROLE_WRITER);
+	home_settle(home);
+	assert_int_equal(gap_of(spare, laptop, false).reason, PERSONAL_GAP_BOTH);
+	assert_int_equal(gap_of(spare, laptop, true).reason, PERSONAL_GAP_HERE);
+	assert_int_equal(gap_of(laptop, desktop, false).reason, PERSONAL_GAP_THERE);
+	assert_int_equal(gap_of(laptop, desktop, true).reason, PERSONAL_GAP_NONE);
+	assert_int_equal(gap_of(laptop, bob, true).reason, PERSONAL_GAP_NONE);
+	assert_int_equal(gap_of(desktop, bob, true).reason, PERSONAL_GAP_NONE);
 }
 
 static void a_recovery_key_reads_only_until_there_is_a_paper(void **)
@@ -240,6 +291,8 @@ int main(void)
 		HOME_TEST(only_own_computers_read_until_they_are_revoked),
 		HOME_TEST(a_computer_that_is_handed_down_neither_reads_nor_plants),
 		HOME_TEST(a_computer_of_several_people_speaks_for_none),
+		HOME_TEST(a_keeper_names_the_answer_that_makes_its_computers_one_persons),
+		HOME_TEST(a_missing_answer_is_named_but_never_one_about_a_refused_computer),
 		HOME_TEST(a_recovery_key_reads_only_until_there_is_a_paper),
 		cmocka_unit_test(eight_recent_copies_stay_and_then_one_a_day),
 		cmocka_unit_test(only_duplicates_from_a_save_are_leftovers),

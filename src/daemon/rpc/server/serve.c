@@ -2,6 +2,7 @@
 /* serve.c - dispatch each request of the control socket to its method; see method.h */
 #include "daemon/rpc/server/serve.h"
 #include "daemon/rpc/contents/personal_check.h"
+#include "daemon/rpc/contents/personal_gaps.h"
 #include "daemon/rpc/history/past_census_method.h"
 #include "daemon/rpc/history/personal_methods.h"
 #include "daemon/rpc/members/date_methods.h"
@@ -21,17 +22,28 @@
 #include <unistd.h>
 
 static const struct method *const tables[] = {
-	activity_methods,    backlog_methods,       browse_methods,     bucket_methods,
-	change_walk_methods, claim_methods,         conflicts_methods,  resolve_methods,
-	daemon_methods,      decide_methods,        leave_methods,      file_read_methods,
-	folder_methods,      ignore_methods,        invite_methods,     restore_unreadable_methods,
-	merge_methods,       purge_methods,         versions_methods,   restore_methods,
-	resident_methods,    seed_methods,          space_methods,      status_methods,
-	pending_methods,     waiting_edits_methods, file_store_methods, tidy_methods,
-	wait_methods,        retire_methods,        people_methods,     owner_methods,
-	pin_evict_methods,   offer_methods,         paper_methods,      date_methods,
-	past_census_methods, team_methods,          personal_methods,   personal_check_methods,
-	guest_methods,       standing_methods,
+	activity_methods,      backlog_methods,
+	browse_methods,        bucket_methods,
+	change_walk_methods,   claim_methods,
+	conflicts_methods,     resolve_methods,
+	daemon_methods,        decide_methods,
+	leave_methods,         file_read_methods,
+	folder_methods,        ignore_methods,
+	invite_methods,        restore_unreadable_methods,
+	merge_methods,         purge_methods,
+	versions_methods,      restore_methods,
+	resident_methods,      seed_methods,
+	space_methods,         status_methods,
+	pending_methods,       waiting_edits_methods,
+	file_store_methods,    tidy_methods,
+	wait_methods,          retire_methods,
+	people_methods,        owner_methods,
+	pin_evict_methods,     offer_methods,
+	paper_methods,         date_methods,
+	past_census_methods,   team_methods,
+	personal_methods,      personal_check_methods,
+	guest_methods,         standing_methods,
+	personal_gaps_methods,
 };
 
 static const struct method *find_method(const char *name)
