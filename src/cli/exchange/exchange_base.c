@@ -7,6 +7,7 @@
 enum record_kind : uint8_t { RECORD_PAIR = 1, RECORD_NOTE = 2 };
 
 constexpr size_t PAIR_BYTES = EXCHANGE_SIDES * (1 + 2 + 6 * sizeof(uint64_t));
+constexpr uint16_t CONFLICT_BIT = 0x8000; /* It is stored with the mode. */
 
 void exchange_base_init(struct exchange_base *base)
 {
@@ -41,7 +42,7 @@ static struct bytes encode_pair(const struct exchange_pair *pair, uint8_t storag
 		const struct exchange_entry *e = &pair->side[s];
 
 		wr_u8(&w, e->type);
-		wr_u16(&w, e->mode);
+		wr_u16(&w, (uint16_t)(e->mode | (e->is_conflict ? CONFLICT_BIT : 0)));
 		wr_u64(&w, e->id.inc);
 		wr_u64(&w, e->id.op);
 		wr_u64(&w, e->version.inc);
@@ -63,6 +64,8 @@ static bool decode_pair(struct bytes value, struct exchange_pair *ret)
 
 		e->type = (enum exchange_type)rd_u8(&r);
 		e->mode = rd_u16(&r);
+		e->is_conflict = e->mode & CONFLICT_BIT;
+		e->mode &= CONFLICT_BIT - 1;
 		e->id.inc = rd_u64(&r);
 		e->id.op = rd_u64(&r);
 		e->version.inc = rd_u64(&r);

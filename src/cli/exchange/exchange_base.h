@@ -15,9 +15,9 @@
 
 #include "cli/exchange/exchange_tree.h"
 
-/* Only type, mode, id, version, size and mtime_ns are kept.  A file that the exchange has written
- * has no version at first.  A directory that one side has removed, and that the other keeps for its
- * private entries, is absent on one side. */
+/* Only type, is_conflict, mode, id, version, size and mtime_ns are kept.  A file that the exchange
+ * has written has no version at first.  A directory that one side has removed, and that the other
+ * keeps for its private entries, is absent on one side. */
 struct exchange_pair {
 	struct exchange_entry side[EXCHANGE_SIDES];
 };

@@ -220,7 +220,7 @@ void exchange_client_remove(const char *id)
 	if (dir < 0)
 		return;
 	(void)dirsync_unlink(dir, EXCHANGE_TERMS_FILE);
-	/* The answer says that the process has let go of the share. */
+	/* The answer says that the process has closed the share. */
 	if (companion_is_running(exchange_client_process_directory(find_paths())))
 		(void)await_answer(id, &(struct progress){});
 	paths_remove(share_directory(id));

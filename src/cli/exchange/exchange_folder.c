@@ -11,6 +11,7 @@
 #include "base/ignore.h"
 #include "cli/client/client.h"
 #include "os/field.h"
+#include "replica/tree/names.h"
 #include <sys/stat.h>
 
 void exchange_folder_fini(struct exchange_folder *f)
@@ -37,7 +38,6 @@ static struct exchange_entry entry_in(const json_t *o)
 {
 	const struct inode_id version = exchange_daemon_parse_id(field_text(o, "version"));
 	struct exchange_entry e = {.type = EXCHANGE_OTHER,
-				   .is_conflict = field_flag(o, "conflict"),
 				   .mode = (uint16_t)(field_number(o, "mode") & 0777),
 				   .id = exchange_daemon_parse_id(field_text(o, "id")),
 				   .file = exchange_daemon_parse_id(field_text(o, "inode")),
@@ -77,7 +77,7 @@ static json_t *ask(struct exchange_folder *f, const char *method, struct inode_i
 	return field_is(answer, "id", f->id) ? json_incref(answer) : nullptr;
 }
 
-/* Return the description of one entry, which is empty if there is none, or NULL. */
+/* Describe one entry.  Returns an empty object if it does not exist, and NULL after a failure. */
 static json_t *ask_entry(struct exchange_folder *f, struct inode_id directory, struct bytes path)
 {
 	auto_free char *text = exchange_tree_join(path, bytes_text(""));
@@ -107,6 +107,9 @@ static void take_entry(struct reading *r, struct bytes path, const json_t *o)
 
 	if (e.type && path.len >= EXCHANGE_PATH_MAX)
 		e.type = EXCHANGE_OTHER;
+	/* The daemon can mark only such a file in the other folder. */
+	e.is_conflict =
+		field_flag(o, "conflict") && e.type == EXCHANGE_FILE && names_is_dated(name);
 	const bool is_new_dir =
 		e.type == EXCHANGE_DIR && (field_flag(o, "placed") || !inode_equal(old.id, e.id));
 

@@ -403,7 +403,7 @@ struct match {
 	struct exchange_git *git;
 	struct bytes path;
 	bool is_dir;
-	size_t skip; /* the names in so many bytes are not tested */
+	size_t skip; /* the length of the path's prefix whose names are not tested */
 	struct wr names; /* the path as ignore.h takes it */
 	struct ignore_layer *layers;
 	uint32_t count;

@@ -78,6 +78,7 @@ static struct exchange_action copy(const struct facts *f, enum exchange_verb ver
 {
 	struct exchange_action a = act(f, verb, to);
 
+	a.source.is_conflict = false; /* The mark crosses next. */
 	a.base.side[EXCHANGE_OURS] = a.base.side[EXCHANGE_THEIRS] = a.source;
 	if (a.source.size >= LARGE_BYTES)
 		a.phase = EXCHANGE_LARGE_WRITES;
@@ -96,6 +97,7 @@ static struct exchange_pair base_of_equal(const struct facts *f, enum exchange_s
 
 	base.side[from].mode = base.side[to].mode;
 	base.side[from].mtime_ns = base.side[to].mtime_ns;
+	base.side[from].is_conflict = base.side[to].is_conflict = false;
 	return base;
 }
 
@@ -245,6 +247,19 @@ static struct exchange_action decide_one_sided(const struct facts *f, enum excha
 
 /* ---- a path that both sides have ---- */
 
+/* Only a new mark crosses, so a conflict that one side has accepted is not listed there again. */
+static struct exchange_action decide_mark(const struct facts *f)
+{
+	for (enum exchange_side by = 0; by < EXCHANGE_SIDES; by++) {
+		struct exchange_action a = act(f, EXCHANGE_MARK, exchange_tree_other(by));
+
+		a.base = f->now;
+		if (a.source.is_conflict && !f->base.side[by].is_conflict && !a.target.is_conflict)
+			return a;
+	}
+	return record(f, &f->now);
+}
+
 static struct exchange_action decide_attributes(const struct facts *f)
 {
 	for (enum exchange_side by = 0; by < EXCHANGE_SIDES; by++) { /* Ours wins a tie. */
@@ -263,7 +278,7 @@ static struct exchange_action decide_attributes(const struct facts *f)
 		if (a.source.mode != a.target.mode || a.source.mtime_ns != a.target.mtime_ns)
 			return a;
 	}
-	return record(f, &f->now);
+	return decide_mark(f);
 }
 
 static struct exchange_action replace(const struct facts *f, enum exchange_side to)

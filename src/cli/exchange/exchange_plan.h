@@ -25,6 +25,7 @@ enum exchange_verb {
 	EXCHANGE_REMOVE, /* a file, a link or an empty directory */
 	EXCHANGE_RENAME, /* from another path to this one, which is free */
 	EXCHANGE_SET, /* the mode and the time */
+	EXCHANGE_MARK, /* make "conflicts" list a copy that it lists on the other side */
 	EXCHANGE_CLASH, /* rename his entry to a conflict name; then both cross as new entries */
 };
 

@@ -73,18 +73,30 @@ static void put_pending(struct exchange_queue *q, struct bytes path,
 	exchange_tree_store(q->pending, path, (struct bytes){(const uint8_t *)p, sizeof(*p)});
 }
 
-/* Queue a path whose entry has changed from old to what the tree now has.  Further edits do not
- * restart the wait, or a file that is saved all the time would never cross. */
+/* Return true if a change from old to entry must settle for the full time. */
+static bool restarts_wait(const struct exchange_pending *p, const struct exchange_entry *old,
+			  const struct exchange_entry *entry, const struct exchange_entry *base)
+{
+	if (!p->is_change) /* It is the first change since the last action. */
+		return true;
+	if (!old->type != !entry->type) /* The entry has appeared or disappeared. */
+		return true;
+	if (!base->type &&
+	    exchange_tree_is_unsaved(old)) /* A new file has got its first version. */
+		return true;
+	return false; /* Otherwise a file that is saved all the time would never cross. */
+}
+
+/* Queue a path whose entry has changed from old to what the tree now has. */
 static void mark(struct exchange_queue *q, enum exchange_side side, struct bytes path,
 		 const struct exchange_entry *old, uint64_t now_usec)
 {
 	const struct exchange_entry entry = exchange_tree_get(q->trees.side[side], path);
 	const struct exchange_entry base = exchange_base_get(&q->trees.base, path).side[side];
 	const bool is_change = !exchange_plan_is_unchanged(&entry, &base);
-	const bool is_first_save = !base.type && exchange_tree_is_unsaved(old);
 	struct exchange_pending p = get_pending(q, path, now_usec);
 
-	if (is_change && (!p.is_change || !old->type != !entry.type || is_first_save))
+	if (is_change && restarts_wait(&p, old, &entry, &base))
 		p.due_usec = now_usec + EXCHANGE_SETTLE_USEC;
 	else
 		p.due_usec = MIN(p.due_usec, now_usec + EXCHANGE_SETTLE_USEC);
@@ -121,7 +133,7 @@ static bool is_same_entry(const struct exchange_entry *a, const struct exchange_
 {
 	if (!exchange_base_equal(&(struct exchange_pair){{*a}}, &(struct exchange_pair){{*b}}))
 		return false;
-	return a->is_conflict == b->is_conflict && strcmp(a->stamp, b->stamp) == 0;
+	return strcmp(a->stamp, b->stamp) == 0;
 }
 
 /* Examine the held paths of a side again that are at or below a path. */

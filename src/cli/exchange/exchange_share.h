@@ -18,7 +18,7 @@ enum exchange_pause {
 
 struct exchange_share;
 
-/* Open a share of the directory of all shares.  Returns NULL if there is none with that id. */
+/* Open a share of the directory of all shares.  Returns NULL if no share has that id. */
 struct exchange_share *exchange_share_open(struct exchange_daemon *daemon, int dir, const char *id);
 void exchange_share_close(struct exchange_share *share);
 

@@ -32,7 +32,7 @@ enum exchange_type : uint8_t {
 
 struct exchange_entry {
 	enum exchange_type type;
-	bool is_conflict; /* "conflicts" lists it as a copy */
+	bool is_conflict; /* "conflicts" lists the file, whose name is that of a copy */
 	bool is_ignored_there; /* the other side's folder has refused the name */
 	bool holds_ignored; /* it is a directory with entries that its folder ignores */
 	uint16_t mode;
@@ -63,7 +63,7 @@ void *exchange_tree_need(void *pointer);
 /* Call map_put(), and end the process if that fails. */
 void exchange_tree_store(struct map *map, struct bytes key, struct bytes value);
 
-/* Return the entry at a path.  Its type is EXCHANGE_ABSENT if there is none. */
+/* Return the entry at a path.  Its type is EXCHANGE_ABSENT if the path does not exist. */
 struct exchange_entry exchange_tree_get(const struct map *tree, struct bytes path);
 void exchange_tree_put(struct map *tree, struct bytes path, const struct exchange_entry *entry);
 

@@ -33,13 +33,12 @@ static json_t *ask(const struct job *j, const char *method, json_t *take_paramet
 	return exchange_daemon_ask(j->to->daemon, method, take_parameters, j->why);
 }
 
-/* Make "conflicts" list a file.  If that fails, the name still says what the file is. */
-static void mark_conflict(const struct job *j, struct bytes path)
+static json_t *mark_conflict(const struct job *j, struct bytes path)
 {
 	json_t *o = exchange_folder_request(j->to, path);
 
 	field_set_flag(o, "conflict", true);
-	json_decref(ask(j, "set_attributes", o));
+	return ask(j, "set_attributes", o);
 }
 
 static json_t *copy_file(const struct job *j)
@@ -59,12 +58,8 @@ static json_t *copy_file(const struct job *j)
 	field_set_flag(o, "replace", replaces);
 	field_set_number(o, "mode", a->source.mode);
 	field_set_signed(o, "mtime_ns", a->source.mtime_ns);
-	json_t *answer = exchange_daemon_copy(
-		j->to->daemon, (struct exchange_file){j->from->name, &a->source}, o, j->why);
-
-	if (answer && a->source.is_conflict && !replaces)
-		mark_conflict(j, a->path);
-	return answer;
+	return exchange_daemon_copy(j->to->daemon,
+				    (struct exchange_file){j->from->name, &a->source}, o, j->why);
 }
 
 /* Her programs would follow his link to a private file, or through a link of hers to the outside.
@@ -157,8 +152,10 @@ static json_t *move_aside(const struct job *j)
 			continue;
 		json_t *answer = move(j, a->path, path);
 
+		/* The rename has shown that the file is saved.  After a kill between the two
+		 * requests, the name still says what the file is. */
 		if (answer && a->target.type == EXCHANGE_FILE)
-			mark_conflict(j, path);
+			json_decref(mark_conflict(j, path));
 		return answer;
 	}
 }
@@ -173,8 +170,10 @@ static json_t *run(const struct job *j)
 		return move_aside(j);
 	if (a->verb == EXCHANGE_SET)
 		return set_attributes(j);
-	if (a->verb ==
-	    EXCHANGE_REMOVE) /* The stamp of a directory alone matches only if it is empty. */
+	if (a->verb == EXCHANGE_MARK)
+		return mark_conflict(j, a->path);
+	/* The stamp of a directory alone matches only if it is empty. */
+	if (a->verb == EXCHANGE_REMOVE)
 		return ask(j, "delete", request_for(j->to, a->path, &a->target));
 	assert(a->verb == EXCHANGE_CREATE || a->verb == EXCHANGE_REPLACE);
 	return create(j);

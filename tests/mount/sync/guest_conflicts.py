@@ -108,6 +108,27 @@ def the_sides_are_right_on_her_other_computer(make):
     eventually(lambda: files_in(desk.path("g")) == {"there": HERS, "here": HIS})
 
 
+@pytest.mark.slow(3)
+def a_copy_is_listed_however_it_crosses(make):
+    """A large copy gets its version only some time after the upload.  A small one is a rename."""
+    ann, desk, dan = make("ann"), make("desk"), make("dan")
+    ann.create()
+    desk.join(ann.invite())
+    files = {"first": BASE, "second": HERS}
+    put(ann.path("g"), files)
+    s = Share(ann, dan, "g")
+    eventually(lambda: files_in(desk.path("g")) == files)
+    desk.go_offline()
+    # The older file keeps the name, so both copies are new to the guest.
+    os.rename(s.ours("first"), s.ours("small"))
+    write(s.ours("large"), BASE)
+    eventually(lambda: sorted(files_in(s.theirs())) == ["large", "second", "small"])
+    os.rename(desk.path("g", "second"), desk.path("g", "small"))
+    write(desk.path("g", "large"), os.urandom(8 << 20))
+    desk.run("resume")
+    eventually(lambda: sorted(name for name, _ in authors(dan)) == ["large"] * 2 + ["small"] * 2)
+
+
 def an_upload_is_not_the_gateways_own_version(make):
     ann, desk = make("ann"), make("desk")
     ann.create()

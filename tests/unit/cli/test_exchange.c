@@ -33,6 +33,7 @@ static struct world {
 	struct rng rng;
 	bool has_faults, is_killed, dies_after_removal;
 	unsigned edits_to_come; /* she edits "busy" again during so many actions */
+	unsigned marks_to_refuse;
 	unsigned executed[EXCHANGE_CLASH + 1];
 } w;
 
@@ -185,6 +186,15 @@ static void user_chmod(enum exchange_side side, const char *path)
 		put(side, path, e);
 }
 
+static void user_mark(enum exchange_side side, const char *path, bool is_conflict)
+{
+	struct exchange_entry e = get(side, path);
+
+	e.is_conflict = is_conflict;
+	if (e.type == EXCHANGE_FILE)
+		put(side, path, e);
+}
+
 static void random_path(char ret[32], bool may_be_private)
 {
 	static const char *const names[] = {"a", "b", "c", ".env", "a.key", ".git", ".gitignore"};
@@ -280,12 +290,19 @@ static bool apply(const struct exchange_action *a, const char *path, const char 
 
 	if (a->verb == EXCHANGE_RENAME)
 		return move(a->to, changed, path);
+	if (a->verb == EXCHANGE_MARK) {
+		user_mark(a->to, path, true);
+		return true;
+	}
 	if (a->verb == EXCHANGE_CLASH) {
 		(void)snprintf(name, sizeof(name), "copy%u", (unsigned)fresh());
 		auto_free char *aside =
 			exchange_tree_join(exchange_tree_parent(a->path), bytes_text(name));
 
-		return move(a->to, path, aside);
+		if (!move(a->to, path, aside))
+			return false;
+		user_mark(a->to, aside, true);
+		return true;
 	}
 	if (!has_parent(a->to, path) || (a->verb == EXCHANGE_REMOVE && exchange_tree_walk(&below)))
 		return false;
@@ -297,6 +314,7 @@ static bool apply(const struct exchange_action *a, const char *path, const char 
 	} else {
 		require(!w.tokens[token_of(e)].is_secret);
 		require(e.type != EXCHANGE_LINK || !exchange_private_leads_out(&e, a->path));
+		e.is_conflict = false;
 		e.id = *ret_created = (struct inode_id){1, fresh()};
 		e = e.type == EXCHANGE_FILE ? with_token(e, token_of(e)) : e;
 	}
@@ -322,6 +340,10 @@ static bool on_execute(void *, struct exchange_action *a, struct inode_id *ret_c
 		return false;
 	if (w.has_faults && !rng_below(&w.rng, 20)) { /* a full disk, or a kill */
 		w.is_killed = rng_below(&w.rng, 2);
+		return false;
+	}
+	if (a->verb == EXCHANGE_MARK && w.marks_to_refuse) {
+		w.marks_to_refuse--;
 		return false;
 	}
 	if (!apply(a, path, changed, ret_created))
@@ -442,6 +464,8 @@ static void run_script(const char *script)
 			user_remove(side, path);
 		else if (strcmp(verb, "chmod") == 0)
 			user_chmod(side, path);
+		else if (strcmp(verb, "mark") == 0 || strcmp(verb, "accept") == 0)
+			user_mark(side, path, strcmp(verb, "mark") == 0);
 		else
 			assert_true(strcmp(verb, "mv") == 0 && move(side, path, other));
 	}
@@ -473,6 +497,12 @@ static const struct row {
 	{"she write f, ., he mv f g, she rm f", "g", EXCHANGE_CREATE, OURS},
 	{"she mkdir d, she write d/f, ., she mv d e", "e", EXCHANGE_RENAME, THEIRS},
 	{"she mkdir d, she write d/f, ., he rm d", "d", EXCHANGE_WAIT, OURS},
+	/* The mark of a conflict copy. */
+	{"she write f, ., she mark f", "f", EXCHANGE_MARK, THEIRS},
+	{"she write f, ., he mark f", "f", EXCHANGE_MARK, OURS},
+	{"she write f, ., he mark f, she mark f", "f", EXCHANGE_RECORD, 0},
+	{"she write f, she mark f, ., he accept f", "f", EXCHANGE_RECORD, 0},
+	{"she write f, she mark f, ., he accept f, .", "f", EXCHANGE_NOTHING, 0},
 	/* He moves and removes only what he had. */
 	{"she mkdir d, she write d/f, ., he mv d e", "e", EXCHANGE_CREATE, OURS},
 	{"she ln l f, ., he mv l m", "m", EXCHANGE_CREATE, OURS},
@@ -610,6 +640,25 @@ static void test_one_copy_for_a_clash(void **)
 	assert_int_equal(map_count(w.folder[OURS]), 5);
 	assert_int_equal(w.tokens[token_of(get(OURS, "g"))].author, THEIRS);
 	end();
+}
+
+/* The daemon refuses to mark a copy that has no version yet. */
+static void test_conflict_is_listed_on_both_sides(void **)
+{
+	static const char *const scripts[] = {
+		"she write copy, she mark copy, .",
+		"he write copy, he mark copy, .",
+		"she write f, ., she mv f copy, she mark copy, .",
+		"she write copy, she mark copy, ., she write copy, .",
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(scripts); i++) {
+		begin(0);
+		w.marks_to_refuse = 2;
+		run_script(scripts[i]);
+		assert_true(get(OURS, "copy").is_conflict && get(THEIRS, "copy").is_conflict);
+		end();
+	}
 }
 
 /* His second rename restarts the wait, so the old name of the file is removed first. */
@@ -780,6 +829,7 @@ int main(void)
 		cmocka_unit_test(test_global_rules_without_git_directory),
 		cmocka_unit_test(test_his_renamed_directory),
 		cmocka_unit_test(test_one_copy_for_a_clash),
+		cmocka_unit_test(test_conflict_is_listed_on_both_sides),
 		cmocka_unit_test(test_kill_after_a_removal),
 		cmocka_unit_test(test_busy_file_delays_no_other),
 		cmocka_unit_test(test_copy_is_as_old_as_its_clash),
