@@ -46,3 +46,9 @@ void ratelimit_spend(struct ratelimit *limit, uint32_t bytes, uint64_t now_usec)
 
 	limit->ready_usec = advance(limit->ready_usec, earliest, cost_usec(bytes, limit->rate));
 }
+
+void ratelimit_refund(struct ratelimit *limit, uint32_t bytes)
+{
+	if (limit->rate)
+		limit->ready_usec -= MIN(limit->ready_usec, cost_usec(bytes, limit->rate));
+}

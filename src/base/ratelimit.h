@@ -53,4 +53,7 @@ static inline bool ratelimit_allows(const struct ratelimit *limit, uint64_t now_
 /* Count a transfer. */
 void ratelimit_spend(struct ratelimit *limit, uint32_t bytes, uint64_t now_usec);
 
+/* Take back bytes that were counted, and then did not have to be transferred. */
+void ratelimit_refund(struct ratelimit *limit, uint32_t bytes);
+
 #endif

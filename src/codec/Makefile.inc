@@ -36,6 +36,7 @@ libcore_a_SOURCES += \
 	src/codec/purge_list.c src/codec/purge_list.h \
 	src/codec/reach_protocol.c src/codec/reach_protocol.h \
 	src/codec/reach_secret.c src/codec/reach_secret.h \
+	src/codec/patch_wire.c src/codec/patch_wire.h \
 	src/codec/receipt.c src/codec/receipt.h \
 	src/codec/record.c src/codec/record.h \
 	src/codec/recovery_page.c src/codec/recovery_page.h \

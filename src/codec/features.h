@@ -36,8 +36,7 @@
 
 #define FEATURES_SUPPORTED (RULES_SUPPORTED | (uint32_t)FEATURES_FROZEN) /* the lower 32 bits */
 
-/* Bits 32 to 63 travel in a PONG of their own, which has this tag.  The replica gets only the lower
- * 32 bits so far. */
+/* Bits 32 to 63 travel in a PONG of their own, which has this tag. */
 #define FEATURES_UPPER_TAG 0xfea70002u
 
 /* The device's user has turned device.dht on, or has not chosen yet.  Unlike the other bits, these
@@ -55,10 +54,17 @@
 #define FEATURES_REQUIRED FEATURE_TEAMS
 #define FEATURES_TOO_OLD "runs a peerfs older than 0.8.0"
 
+/* The device answers WIRE_PATCH_ASK. */
+#define FEATURE_PATCHES (1ULL << 39)
+
+/* The device takes WIRE_DRAFT. */
+#define FEATURE_DRAFTS (1ULL << 40)
+
 /* A PONG with this tag precedes the features, from 0.10.0 on.  Its lower half is the sender's
  * release, as major * 1000000 + minor * 1000 + patch. */
 #define FEATURES_RELEASE_TAG 0xfea70003u
 
-#define FEATURES_ANNOUNCED (RULES_SUPPORTED | FEATURES_FROZEN | FEATURE_TEAMS)
+#define FEATURES_ANNOUNCED                                                                         \
+	(RULES_SUPPORTED | FEATURES_FROZEN | FEATURE_TEAMS | FEATURE_PATCHES | FEATURE_DRAFTS)
 
 #endif

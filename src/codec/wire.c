@@ -31,6 +31,7 @@
  *	STORE_STATE	device 32, time u64, state u8
  *	HEARD	device 32, time u64
  *	RECEIPT_ASK, RECEIPT	see receipt.h
+ *	PATCH_ASK, PATCH	see patch_wire.h
  *
  * A message that decodes re-encodes to the same bytes: there is one way to say each thing.
  * Pure.  Called by net/link (PING, PONG) and whoever hands messages to the core.
@@ -332,6 +333,10 @@ static enum err body_decode(struct rd *r, struct wire_message *m)
 	case WIRE_CHECKPOINT:
 	case WIRE_HISTORY:
 		return rest_decode(r, &m->data);
+	case WIRE_PATCH_ASK:
+		return patch_wire_decode_ask(r, &m->patch_ask);
+	case WIRE_PATCH:
+		return patch_wire_decode(r, &m->patch);
 	case WIRE_ACK:
 		return rest_decode(r, &m->ack);
 	case WIRE_CLOCK:
@@ -519,6 +524,12 @@ static void retention_encode(struct wr *w, const struct wire_message *m)
 		break;
 	case WIRE_RECEIPT:
 		receipt_encode(w, &m->receipt);
+		break;
+	case WIRE_PATCH_ASK:
+		patch_wire_encode_ask(w, &m->patch_ask);
+		break;
+	case WIRE_PATCH:
+		patch_wire_encode(w, &m->patch);
 		break;
 	default:
 		assert(false); /* a message has a type */

@@ -11,6 +11,7 @@
 #include "base/vector.h"
 #include "codec/gossip.h"
 #include "codec/member.h"
+#include "codec/patch_wire.h"
 #include "codec/receipt.h"
 
 #define WIRE_VERSION 2
@@ -75,6 +76,11 @@ enum wire_type {
 	WIRE_RECEIPT = 48, /* the answer: which of them are intact */
 	/* The next one uses names: */
 	WIRE_BLOCK_STATE = 49, /* the number is an enum wire_block_state */
+	/* 50 is OFFER_WIRE_TYPE.  The next two need FEATURE_PATCHES: */
+	WIRE_PATCH_ASK = 51, /* like WANT, but it names the bases of each block */
+	WIRE_PATCH = 52, /* like DATA, but the block is described by its difference from them */
+	/* The next one uses names, and needs FEATURE_DRAFTS: */
+	WIRE_DRAFT = 53, /* chunks of a growing file; the number is their mean stored length */
 };
 #define WIRE_UNREAD_MAX 16384 /* manifest nodes in a LIST */
 #define WIRE_CLOCK_MAX_MS INT64_C(9000000000000) /* the year 2255: nanoseconds still fit */
@@ -204,6 +210,8 @@ struct wire_message {
 		struct wire_about about;
 		struct receipt_ask receipt_ask;
 		struct receipt receipt;
+		struct patch_ask patch_ask;
+		struct patch patch;
 		struct gossip gossip; /* DELTA, CONTACTS, ACK_INDEX */
 		bool urgent; /* COLLECT: a user waits for it */
 		struct bytes data;

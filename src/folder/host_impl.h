@@ -140,6 +140,7 @@ struct host {
 
 	/* hostearly.c */
 	bool expects_bucket; /* hostearly_end() was called; under the lock */
+	_Atomic bool saves_repeat; /* the last save came while one was expected */
 
 	/* hostcontent.c */
 	struct read_room *rooms;

@@ -140,6 +140,7 @@ static bool serves_drain(enum event_kind kind)
 		[EV_LACK] = true,
 		[EV_FORWARD] = true,
 		[EV_BLOCK_STATE] = true,
+		[EV_PATCH] = true,
 	};
 
 	return (size_t)kind < EVENT_KINDS && serves[kind];

@@ -80,7 +80,7 @@ void inbox_up(struct host *h, const struct link_up *up, bool is_too_old)
 	step(h, &ev);
 }
 
-void inbox_features(struct host *h, uint64_t session, uint32_t features)
+void inbox_features(struct host *h, uint64_t session, uint64_t features)
 {
 	step(h, &(struct event){.kind = EV_FEATURES, .peer = session, .features = features});
 }
@@ -421,12 +421,19 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 	case WIRE_RECEIPT:
 		ev = (struct event){.kind = EV_KEEP_MESSAGE, .peer = session, .keep_message = m};
 		break;
+	case WIRE_PATCH_ASK:
+		ev.kind = EV_PATCH;
+		ev.patch.stage = PATCH_ASKED;
+		ev.patch.ask = m->patch_ask;
+		break;
+	case WIRE_PATCH:
 	case WIRE_BUNDLE:
 	case WIRE_WANT:
 	case WIRE_DATA:
 	case WIRE_NO:
 	case WIRE_CANCEL:
 	case WIRE_OFFER:
+	case WIRE_DRAFT:
 	case WIRE_LACK:
 	case WIRE_NEED:
 	case WIRE_FORWARD:
@@ -488,6 +495,8 @@ static struct conduct_bill bill_of(struct host *h, uint64_t session, const struc
 		b.requests += CONDUCT_SIGNATURE + (uint32_t)(m->receipt_ask.names.len / HASH_LEN);
 	else if (m->type == WIRE_HEADER_ASK)
 		b.requests += m->names.count;
+	else if (m->type == WIRE_PATCH_ASK)
+		b.requests += m->patch_ask.count * (1 + PATCH_BASES_MAX);
 	else if (m->type == WIRE_VECTOR)
 		b.requests += m->vector.applied->count / VECTOR_ENTRIES;
 	else if (m->type == WIRE_DELTA)

@@ -14,7 +14,7 @@
 
 /* is_too_old: the peer asks to join, and is to be refused for its release. */
 void inbox_up(struct host *h, const struct link_up *up, bool is_too_old);
-void inbox_features(struct host *h, uint64_t session, uint32_t features);
+void inbox_features(struct host *h, uint64_t session, uint64_t features);
 struct inbox_told { /* of a message */
 	struct conduct_bill bill;
 	bool unreadable; /* it was a bundle that author has signed, and that holds no records */

@@ -268,26 +268,26 @@ static enum err write_hole(struct plain *p, uint64_t file, uint64_t off, uint32_
 }
 
 /* New contents for the range [off, end) of a plain file. */
-struct patch {
+struct plain_patch {
 	struct plain_id id;
 	uint64_t size; /* of the file */
 	uint64_t off, end;
 	const uint8_t *data; /* NULL: a hole */
 };
 
-static struct bytes patch_data(const struct patch *c)
+static struct bytes patch_data(const struct plain_patch *c)
 {
 	return (struct bytes){c->data, (size_t)(c->end - c->off)};
 }
 
-static enum err patch_file(struct plain *p, const struct patch *c)
+static enum err patch_file(struct plain *p, const struct plain_patch *c)
 {
 	return c->data ? plaindir_write(p->dir, c->id, c->size, c->off, patch_data(c))
 		       : plaindir_punch(p->dir, c->id, c->off, c->end - c->off);
 }
 
 /* Apply a patch to bytes that no recovery would compare with a checksum. */
-static enum err patch_synced(struct plain *p, const struct patch *c)
+static enum err patch_synced(struct plain *p, const struct plain_patch *c)
 {
 	const enum err e = patch_file(p, c);
 
@@ -295,7 +295,8 @@ static enum err patch_synced(struct plain *p, const struct patch *c)
 }
 
 /* Set the checksum that a range will have after a patch within it. */
-static enum err predict_checksum(struct plain *p, const struct patch *c, struct plain_entry *range)
+static enum err predict_checksum(struct plain *p, const struct plain_patch *c,
+				 struct plain_entry *range)
 {
 	assert(c->off >= range->off && c->end <= range->off + range->len);
 	uint8_t *b = malloc(range->len);
@@ -313,7 +314,8 @@ static enum err predict_checksum(struct plain *p, const struct patch *c, struct 
 }
 
 /* Apply a patch within the unsynced range [start, end). */
-static enum err patch_unsynced(struct plain *p, const struct patch *c, uint64_t start, uint64_t end)
+static enum err patch_unsynced(struct plain *p, const struct plain_patch *c, uint64_t start,
+			       uint64_t end)
 {
 	struct plain_entry range = {.id = c->id, .off = start, .len = (uint32_t)(end - start)};
 
@@ -331,11 +333,11 @@ static enum err patch_unsynced(struct plain *p, const struct patch *c, uint64_t 
 }
 
 /* Apply a patch in parts, which end at the borders of the unsynced ranges. */
-static enum err patch_apply(struct plain *p, struct patch rest)
+static enum err patch_apply(struct plain *p, struct plain_patch rest)
 {
 	while (rest.off < rest.end) {
 		uint64_t start, end;
-		struct patch part = rest;
+		struct plain_patch part = rest;
 
 		if (!plaindir_next_unsynced(p->dir, rest.id, rest.off, &start, &end))
 			return patch_synced(p, &rest);
@@ -358,7 +360,7 @@ static enum err patch_apply(struct plain *p, struct patch rest)
 static enum err write_plain(struct plain *p, const struct target *t, uint64_t off,
 			    struct bytes data)
 {
-	return patch_apply(p, (struct patch){t->id, t->size, off, off + data.len, data.at});
+	return patch_apply(p, (struct plain_patch){t->id, t->size, off, off + data.len, data.at});
 }
 
 /* Find the next range of at most PLAIN_MIN_BYTES, from *off on, that the replica has bytes for. */
@@ -520,8 +522,8 @@ static enum err zero_plain(struct plain *p, const struct target *t, struct event
 	enum err e = ev->zero.keep_size ? ERR_OK : grow(p, t, off + len);
 
 	if (!e)
-		e = patch_apply(p,
-				(struct patch){t->id, t->size, off, MIN(off + len, t->size), NULL});
+		e = patch_apply(p, (struct plain_patch){t->id, t->size, off,
+							MIN(off + len, t->size), NULL});
 	return e ? e : p->c.step(p->c.arg, ev);
 }
 

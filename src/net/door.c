@@ -32,6 +32,7 @@ enum door_verdict door_judge(enum door_peer peer, uint8_t type, size_t len)
 	case WIRE_DATA:
 	case WIRE_ACK:
 	case WIRE_OFFER:
+	case WIRE_DRAFT:
 	case WIRE_LACK:
 	case WIRE_NEED:
 	case WIRE_HEADS:
@@ -55,6 +56,8 @@ enum door_verdict door_judge(enum door_peer peer, uint8_t type, size_t len)
 	case WIRE_HEARD:
 	case WIRE_RECEIPT_ASK:
 	case WIRE_RECEIPT:
+	case WIRE_PATCH_ASK:
+	case WIRE_PATCH:
 		return DOOR_CLOSE; /* The peer acts as a member. */
 	}
 	return DOOR_SKIP; /* a circuit's message, or one of a later release */

@@ -390,6 +390,7 @@ static const struct event_type types[] = {
 	[EV_OFFER] = {node_net_on_names, .room = NEVER_WRITES},
 	[EV_LACK] = {node_net_on_names, .room = NEVER_WRITES},
 	[EV_BLOCK_STATE] = {node_net_on_names, .room = NEVER_WRITES},
+	[EV_PATCH] = {node_pieces_on_patch, .room = NEVER_WRITES},
 	[EV_FORWARD] = {node_net_on_names, .room = NEVER_WRITES},
 	/* requests of the daemon */
 	[EV_START] = {on_start, .room = ROOM_COMMIT},

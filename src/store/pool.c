@@ -22,6 +22,7 @@
 #include <zstd.h>
 
 #define LEVEL 1
+#define DIFF_LEVEL 3 /* the lowest whose tables cover a base of several chunks */
 #define PROBE_MIN (16u << 10) /* smaller plaintexts are simply tried */
 #define PROBE_BYTES (4u << 10)
 #define WINDOW_LOG_MAX 24 /* 16 MiB: what SEAL_PLAIN_MAX needs, and no more */
@@ -183,15 +184,69 @@ enum err pool_seal(struct wr *w, const struct seal_keys *k, const struct folder_
 	return w->bad ? fail(ERR_NOMEM) : ERR_OK;
 }
 
+static bool squeezer_inflate(struct squeezer *s)
+{
+	if (s->inflate)
+		return true;
+	s->inflate = ZSTD_createDCtx();
+	if (s->inflate)
+		(void)ZSTD_DCtx_setParameter(s->inflate, ZSTD_d_windowLogMax, WINDOW_LOG_MAX);
+	return s->inflate != NULL;
+}
+
+enum err pool_diff(struct bytes base, struct bytes plain, size_t limit, struct wr *w)
+{
+	auto_squeezer *s = squeezer(ZSTD_compressBound(plain.len));
+
+	if (!s || !squeezer_press(s))
+		return fail(ERR_NOMEM);
+	(void)ZSTD_CCtx_reset(s->press, ZSTD_reset_session_and_parameters);
+	(void)ZSTD_CCtx_setParameter(s->press, ZSTD_c_compressionLevel, DIFF_LEVEL);
+	if (ZSTD_isError(ZSTD_CCtx_refPrefix(s->press, base.at, base.len)))
+		return fail(ERR_NOMEM);
+	const size_t got = ZSTD_compress2(s->press, s->buf, s->room, plain.at, plain.len);
+
+	(void)ZSTD_CCtx_reset(s->press, ZSTD_reset_session_and_parameters);
+	if (ZSTD_isError(got))
+		return fail(ERR_NOMEM);
+	if (got > limit)
+		return ERR_TOOBIG;
+	wr_raw(w, s->buf, got);
+	return w->bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+enum err pool_undiff(struct bytes base, struct bytes difference, size_t limit, struct wr *w)
+{
+	/* The values for an unknown size and for an error are above every limit. */
+	const unsigned long long len = ZSTD_getFrameContentSize(difference.at, difference.len);
+
+	if (len == 0 || len > limit) /* I1 */
+		return fail(ERR_MALFORMED);
+	if (ZSTD_findFrameCompressedSize(difference.at, difference.len) != difference.len)
+		return fail(ERR_MALFORMED);
+	auto_squeezer *s = squeezer(len);
+
+	if (!s || !squeezer_inflate(s))
+		return fail(ERR_NOMEM);
+	if (ZSTD_isError(ZSTD_DCtx_refPrefix(s->inflate, base.at, base.len)))
+		return fail(ERR_NOMEM);
+	const size_t got =
+		ZSTD_decompressDCtx(s->inflate, s->buf, len, difference.at, difference.len);
+
+	/* The next user of the context must find neither a broken frame nor the base. */
+	(void)ZSTD_DCtx_reset(s->inflate, ZSTD_reset_session_only);
+	(void)ZSTD_DCtx_refPrefix(s->inflate, NULL, 0);
+	if (got != len)
+		return fail(ERR_MALFORMED);
+	wr_raw(w, s->buf, got);
+	return w->bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
 /* Inflate body into exactly len bytes. */
 static enum err inflate(struct squeezer *s, struct bytes body, uint8_t *out, size_t len)
 {
-	if (!s->inflate) {
-		s->inflate = ZSTD_createDCtx();
-		if (!s->inflate)
-			return fail(ERR_NOMEM);
-		(void)ZSTD_DCtx_setParameter(s->inflate, ZSTD_d_windowLogMax, WINDOW_LOG_MAX);
-	}
+	if (!squeezer_inflate(s))
+		return fail(ERR_NOMEM);
 	size_t got = ZSTD_decompressDCtx(s->inflate, out, len, body.at, body.len); /* I1 */
 
 	if (ZSTD_isError(got) || got != len)

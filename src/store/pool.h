@@ -28,6 +28,13 @@ enum err pool_open(struct bytes sealed, const struct seal_keys *k, const struct 
 enum err pool_open_into(struct bytes sealed, const struct seal_keys *k,
 			const struct folder_id *folder, enum seal_kind kind, uint8_t *out,
 			size_t plain_len) MUST_USE;
+/* Append the difference of plain from base to w.  Returns ERR_TOOBIG if it needs more than limit
+ * bytes, or ERR_NOMEM.  Thread-safe. */
+enum err pool_diff(struct bytes base, struct bytes plain, size_t limit, struct wr *w) MUST_USE;
+/* Undo pool_diff(), and append the plaintext to w.  Returns ERR_MALFORMED, also if that would have
+ * more than limit bytes, or ERR_NOMEM.  Thread-safe. */
+enum err pool_undiff(struct bytes base, struct bytes difference, size_t limit,
+		     struct wr *w) MUST_USE;
 void pool_forget(void); /* free what those calls keep for the next; any thread */
 
 /* Up to a number of threads that run jobs in order of submission.  An idle pool has one. */

@@ -540,7 +540,7 @@ static void on_features(void *arg, uint64_t id, uint64_t features)
 		return;
 	s->up.addr = s->shown.addr;
 	inbox_up(s->folder->host, &s->up, s->is_too_old);
-	inbox_features(s->folder->host, id, (uint32_t)features);
+	inbox_features(s->folder->host, id, features);
 }
 
 static void on_features_changed(void *arg, uint64_t id, uint64_t features)

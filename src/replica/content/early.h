@@ -91,6 +91,9 @@ bool early_begin(struct content *c, uint64_t file, const struct early_folder *fo
  * was cancelled.  An empty manifest gives it up, and the draft then gets no further one. */
 enum err early_sealed(struct content *c, struct step *s, const struct event *ev) MUST_USE;
 
+/* Return true if keepers may get the chunks that the running early ingestion with this number
+ * reports.  Those of a file that may yet turn out to be ignored must stay here. */
+bool early_may_leave(struct content *c, uint64_t work);
 /* Return true if an uncommitted draft may have stored blocks. */
 bool early_has_drafts(struct content *c);
 

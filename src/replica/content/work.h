@@ -24,6 +24,7 @@
 struct work_early { /* early.h; it is in no row */
 	uint64_t no; /* of the last early ingestion; any change of the draft sets it to 0 */
 	bool has_blocks, has_failed;
+	bool may_leave; /* keepers may get its chunks before its commit: early_may_leave() */
 	bool has_origin; /* the base is the draft's own bytes, and has replaced the next two */
 	struct wr origin; /* the manifest that the draft began over */
 	uint64_t origin_limit; /* how many of its bytes still show */

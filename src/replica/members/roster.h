@@ -223,6 +223,8 @@ enum removal roster_own_removal(const struct roster *r, struct bytes notice);
 
 /* The key of an epoch; false: this device was not given it.  An admin's stays the same. */
 bool roster_key(struct roster *r, uint32_t epoch, uint8_t ret[KEY_LEN]);
+/* Return true if a device may read, and the roster shows that it has the key of an epoch. */
+bool roster_holds_key(struct roster *r, const struct device_id *device, uint32_t epoch);
 void roster_secrets(const struct roster *r, void (*show)(const void *at, size_t len));
 /* Whether a device that is no member holds that epoch's key. */
 bool roster_exposed(struct roster *r, uint32_t epoch);

@@ -271,6 +271,30 @@ enum err roster_key_box(struct roster *r, uint32_t epoch, const struct device_id
 	return e;
 }
 
+bool roster_holds_key(struct roster *r, const struct device_id *device, uint32_t epoch)
+{
+	const uint32_t holder = roster_device(r, device);
+
+	if (holder == SEATS_NONE || roster_role(r, device) < ROLE_READER)
+		return false;
+	/* Follow the newest link of each epoch.  It must lead to a later one, so the chain ends. */
+	for (uint32_t first = first_of(r, epoch), next; first != SEATS_NONE; first = next) {
+		next = SEATS_NONE;
+		for (uint32_t n = first; n != SEATS_NONE; n = r->at[n].next_of_epoch) {
+			const struct record_held *h = &r->at[n];
+			const uint32_t linked = link_epoch(&h->m.subject);
+
+			if (!admin_gives(r, n))
+				continue;
+			if (h->subject == holder || h->author == holder)
+				return true;
+			if (is_link(r, n) && first_of(r, linked) > first)
+				next = first_of(r, linked);
+		}
+	}
+	return false;
+}
+
 void roster_secrets(const struct roster *r, void (*show)(const void *at, size_t len))
 {
 	show(r, sizeof(*r));

@@ -97,7 +97,7 @@ struct peer {
 	bool is_too_old; /* as in EV_UP */
 	bool we_join; /* it is asked to let us in */
 	bool is_unverified; /* with joining: it is asked in place of the issuer; see stand_in.h */
-	uint32_t features; /* codec/features.h; 0 until EV_FEATURES */
+	uint64_t features; /* codec/features.h; 0 until EV_FEATURES */
 	bool greeted; /* its vector is known */
 	bool may_be_dead; /* nothing has arrived since a suspend: node_contact.c */
 	bool owes; /* our vector has changed since it was told */
@@ -132,6 +132,7 @@ struct peer {
 	uint32_t forwards; /* its requests that wait in transfer/relay */
 	uint64_t lacked_usec; /* when it last wanted what is not here, or told of what it got; or 0
 			       */
+	uint64_t patch_work_usec; /* the limit on making patches for it: ratelimit_charge() */
 	uint32_t wrong; /* pieces that were not what was asked for */
 	uint64_t fetched, served; /* bytes of pieces */
 };

@@ -18,7 +18,7 @@
 #include "replica/oplog/ack_gossip.h"
 
 #define STABLE_SAY_USEC (15u * 1000 * 1000) /* between two of our own, while it changes */
-#define STABLE_PROMISE_USEC (500u * 1000) /* between two with other promises */
+#define STABLE_PROMISE_USEC (500u * 1000) /* between two with other promises, at most */
 #define STABLE_BYTES_PER_SECOND 200
 #define STABLE_SMALL_FOLDER 8 /* members, for which that limit never applies */
 
@@ -49,6 +49,9 @@ void stable_contacts_lost(struct stable *st, const struct step *s, const struct 
 void stable_stir(struct stable *st, const struct step *s, bool now);
 /* A member waits for the next acknowledgement, so send it within STABLE_PROMISE_USEC. */
 void stable_hurry(struct stable *st, const struct step *s);
+/* A member has waited for this keeper's promise, and may soon wait for the next one.  Begin again
+ * with the shortest pause between two promises. */
+void stable_note_waiter(struct stable *st);
 /* Say whether this device relies on blocks that it has fetched.  They are then flushed before an
  * acknowledgement lets the other members collect their copies. */
 void stable_flush_blocks(struct stable *st, bool yes);

@@ -20,11 +20,13 @@
 
 #define COLLECT_STEP_ROWS 512 /* read or deleted in one step */
 
+struct anticipated;
 struct collect_config {
 	struct kv *kv;
 	struct content *content;
 	struct receipts *receipts;
 	struct stable *stable;
+	const struct anticipated *anticipated; /* optional: these blocks stay too */
 	struct lifetime lifetime; /* its vector must outlive the round, like the next one */
 	/* Versions outside this vector were written after all that is stable, so their manifests
 	 * need not be complete. */

@@ -163,6 +163,7 @@ enum event_kind {
 	EV_LACK, /* names */
 	EV_FORWARD, /* names */
 	EV_BLOCK_STATE, /* names */
+	EV_PATCH, /* patch: see enum patch_stage */
 	/* from the owner */
 	EV_START, /* once, after replay: opens an incarnation when needed, cuts what a crash left */
 	EV_CUT, /* cut everything now (clean stop, wait) */
@@ -237,6 +238,13 @@ enum read_purpose {
 		     */
 	READ_OPTIONAL_PROBE, /* the same, for a program that does not mistake a failure for no file
 			      */
+};
+
+enum patch_stage {
+	PATCH_ASKED, /* ask: a WIRE_PATCH_ASK has arrived */
+	PATCH_SENT, /* bytes, stored: an ACT_SEND_PIECE has become a WIRE_PATCH */
+	PATCH_CAME, /* name, bytes: a WIRE_PATCH has arrived; ERR_NOENT: it was not requested */
+	PATCH_FAILED, /* name: the block could not be rebuilt.  Otherwise EV_PIECE follows. */
 };
 
 struct event {
@@ -422,6 +430,12 @@ struct event {
 			bool refused; /* EV_STREAMED: it was to be stored, but the disk is full */
 		} piece;
 		struct {
+			enum patch_stage stage;
+			struct patch_ask ask; /* borrowed */
+			struct hash name;
+			uint32_t bytes, stored; /* of the message, and of the block */
+		} patch;
+		struct {
 			struct device_id device;
 			bool far; /* not on the local network */
 			bool tunnel; /* through peerfs-reach; such a session is also far */
@@ -437,7 +451,7 @@ struct event {
 			uint8_t secret[32]; /* we_join: the invitation's */
 			const struct device_id *issuer; /* we_join: NULL if it is that device */
 		} up;
-		uint32_t features; /* codec/features.h */
+		uint64_t features; /* codec/features.h */
 		bool is_search_promising;
 		struct {
 			struct bytes bytes; /* the whole message */
@@ -466,6 +480,9 @@ struct event {
 				       */
 			bool full; /* the helper has no room: its sender if LACK, this device if
 				      OFFER */
+			/* OFFER: it is a WIRE_DRAFT; full then means that this device has a bucket.
+			 */
+			bool is_draft;
 			struct span below; /* of NEED */
 		} names;
 		struct {
@@ -611,6 +628,7 @@ struct action {
 			uint32_t len;
 			struct hash name; /* of ACT_FREE and ACT_SEND_PIECE */
 			enum free_reason reason; /* of ACT_FREE */
+			struct patch_bases bases; /* if there are any, a WIRE_PATCH may be sent */
 			bool urgent; /* a piece: in order with the others that are, before all bulk
 				      */
 		} stored;

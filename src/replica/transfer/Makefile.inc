@@ -8,6 +8,7 @@ libcore_a_SOURCES += \
 	src/replica/transfer/metered.c src/replica/transfer/metered.h \
 	src/replica/transfer/outlook.h \
 	src/replica/transfer/mirror.c src/replica/transfer/mirror.h \
+	src/replica/transfer/patching.c src/replica/transfer/patching.h \
 	src/replica/transfer/prune.c src/replica/transfer/prune.h \
 	src/replica/transfer/receipts.c src/replica/transfer/receipts.h \
 	src/replica/transfer/relay.c src/replica/transfer/relay.h \

@@ -24,12 +24,14 @@
  * I5  saving traffic delays a read by at most a quarter of its timeout
  * I6  a want with a WAITER_PEER waits for no inquiry, because that peer may be the awaited one
  * I7  no block is requested from a source that metered_allows() bars
+ * I8  a request allows one patch, and a block whose patch has failed is requested whole
  */
 #include "replica/transfer/fetch.h"
 #include "base/hashtable.h"
 #include "base/room.h"
 #include "replica/transfer/choice.h"
 #include "replica/transfer/outlook.h"
+#include "replica/transfer/patching.h"
 
 #define BUCKETS 16384
 #define BLOCKED_MAX 64 /* wants that are passed over at the head of a queue */
@@ -55,6 +57,9 @@ struct want {
 	uint64_t due; /* then it is late */
 	struct source_set refused, late, offers; /* of the first two, an answer is still welcome */
 	struct source_set skipped; /* refused without being asked, as only other members want it */
+	struct fetch_origin origin; /* its file is {0, 0} if it is unknown */
+	struct source_set patchers; /* were asked for a patch, and have not sent one */
+	bool has_patch, has_failed_patch; /* one has arrived; it has not given the block */
 	struct inquiry inquiry;
 	enum choice_reason reason; /* for the latest request */
 	uint64_t patience_until; /* I5; 0 until it is first delayed */
@@ -82,6 +87,8 @@ struct fetch {
 	struct want_list asked;
 	struct source_table sources;
 	uint32_t sources_count;
+	struct fetch_patching patching;
+	struct patching_line lines[NODE_PEERS_MAX]; /* by the places of the sources */
 	struct inquirer inquirer;
 	uint64_t read_timeout;
 	struct metered_policy metered;
@@ -136,6 +143,11 @@ void fetch_set_copied(struct fetch *f, bool (*is_copied)(void *arg, struct inode
 {
 	f->is_copied = is_copied;
 	f->copied_arg = arg;
+}
+
+void fetch_set_patching(struct fetch *f, const struct fetch_patching *patching)
+{
+	f->patching = *patching;
 }
 
 void fetch_set_space(struct fetch *f, const struct fetch_space *space)
@@ -326,6 +338,7 @@ void fetch_up(struct fetch *f, const struct source *s)
 		return;
 	f->sources.at[k] = *s;
 	f->sources.at[k].place = k;
+	f->lines[k] = (struct patching_line){0};
 	f->sources.places = MAX(f->sources.places, k + 1);
 	f->sources_count++;
 	f->stirred = true;
@@ -344,6 +357,7 @@ void fetch_down(struct fetch *f, uint64_t peer)
 		source_set_put(&w->late, gone, false);
 		source_set_put(&w->offers, gone, false);
 		source_set_put(&w->skipped, gone, false);
+		source_set_put(&w->patchers, gone, false);
 		inquiry_forget(&w->inquiry, gone);
 		if (!f->sources_count && !w->waiters_count) /* nobody to fetch ahead from */
 			remove_want(f, w);
@@ -496,6 +510,14 @@ enum err fetch_want_for(struct fetch *f, const struct missing *m, enum fetch_cla
 		}
 	}
 	return add_waiter(w, waiter);
+}
+
+void fetch_set_origin(struct fetch *f, const struct hash *name, struct fetch_origin origin)
+{
+	struct want *w = find(f, name);
+
+	assert(w);
+	w->origin = origin;
 }
 
 enum err fetch_want_for_peer(struct fetch *f, const struct fetch_for_peer *request)
@@ -712,10 +734,14 @@ enum err fetch_pushed(struct fetch *f, struct step *s, uint64_t peer, const stru
 	return ERR_OK;
 }
 
-static void note_arrival(struct want *w, uint64_t peer, uint64_t now)
+static void note_arrival(struct fetch *f, struct want *w, uint64_t peer, uint64_t now)
 {
 	if (!w->from || w->from->peer != peer)
 		return;
+	if (w->has_patch)
+		patching_note_patch(&f->lines[w->from->place], true, now);
+	else
+		patching_note_whole(&f->lines[w->from->place], w->m.stored, w->ask.at, now);
 	if (w->forwarding && !w->from->forwarded) /* the round trip has become longer */
 		w->from->measured = false;
 	w->from->forwarded = w->forwarding;
@@ -752,7 +778,7 @@ enum fetch_class fetch_arrived(struct fetch *f, struct step *s, uint64_t peer,
 	if (!w)
 		return FETCH_CLASSES;
 	const enum fetch_class c = w->class;
-	note_arrival(w, peer, s->now);
+	note_arrival(f, w, peer, s->now);
 	if (w->forwarding)
 		cancel_forwards(f, s, w, peer);
 	f->inquirer.cannot_store = false;
@@ -767,9 +793,46 @@ void fetch_streamed(struct fetch *f, struct step *s, uint64_t peer, const struct
 
 	if (!w)
 		return;
-	note_arrival(w, peer, s->now);
+	note_arrival(f, w, peer, s->now);
 	f->inquirer.cannot_store |= w->use != FETCH_TO_FORWARD;
 	settle(f, s, w, STREAMED);
+}
+
+bool fetch_patch_came(struct fetch *f, uint64_t peer, const struct hash *name, uint32_t bytes)
+{
+	const struct source *from = connected(f, peer);
+	struct want *w = find(f, name);
+
+	if (!w || !from || !source_set_has(&w->patchers, from))
+		return false;
+	source_set_put(&w->patchers, from, false); /* I8 */
+	w->has_patch = true;
+	if (f->pace[from->class].rate && bytes < w->m.stored) {
+		ratelimit_refund(&f->pace[from->class], w->m.stored - bytes);
+		f->stirred = true;
+	}
+	return true;
+}
+
+void fetch_patch_failed(struct fetch *f, struct step *s, uint64_t peer, const struct hash *name)
+{
+	struct source *from = connected(f, peer);
+	struct want *w = find(f, name);
+
+	if (!w)
+		return;
+	w->has_patch = false;
+	w->has_failed_patch = true; /* I8 */
+	if (!from)
+		return;
+	patching_note_patch(&f->lines[from->place], false, s->now);
+	/* The peer has the block, and no longer has a request for it. */
+	from->gave_at = s->now;
+	source_set_put(&w->late, from, false);
+	source_set_put(&w->refused, from, false);
+	f->stirred = true;
+	if (w->from == from)
+		enqueue(f, w);
 }
 
 void fetch_note_progress(struct fetch *f, uint64_t peer, uint64_t now,
@@ -994,10 +1057,25 @@ struct asking { /* one message that is being filled */
 	struct span below;
 	uint32_t count;
 	struct hash names[NAMES_MAX];
+	struct wr patch_requests; /* in place of the names, in a WIRE_PATCH_ASK */
 };
+static_assert(NAMES_MAX <= PATCH_REQUESTS_MAX);
+
+static enum err send_patch_ask(struct step *s, struct asking *a)
+{
+	const struct wire_message m = {.type = WIRE_PATCH_ASK,
+				       .patch_ask = {a->count, wr_view(&a->patch_requests)}};
+	const enum err e = a->patch_requests.bad ? fail(ERR_NOMEM) : step_send(s, a->peer, &m);
+
+	a->count = 0;
+	wr_reset(&a->patch_requests);
+	return e;
+}
 
 static enum err send_off(struct step *s, struct asking *a)
 {
+	if (a->count && a->type == WIRE_PATCH_ASK)
+		return send_patch_ask(s, a);
 	const struct wire_message m = {.type = a->type,
 				       .names = {.count = a->count,
 						 .at = a->names[0].b,
@@ -1025,6 +1103,44 @@ static enum err add_name(struct step *s, struct asking *a, const struct want *w)
 	return e;
 }
 
+static enum err add_patch_request(struct step *s, struct asking *a, struct want *w,
+				  const struct patch_bases *bases)
+{
+	const bool fits =
+		a->peer == w->from->peer && a->type == WIRE_PATCH_ASK && a->count < NAMES_MAX;
+	const enum err e = fits ? ERR_OK : send_off(s, a);
+
+	assert(!w->ranged && !w->has_failed_patch); /* I8 */
+	a->peer = w->from->peer;
+	a->type = WIRE_PATCH_ASK;
+	a->count++;
+	patch_wire_put_request(&a->patch_requests, &(struct patch_request){w->m.name, *bases});
+	source_set_put(&w->patchers, w->from, true);
+	return e;
+}
+
+/* Return the bases for the request of a block.  There are none if it is to be sent whole. */
+static struct patch_bases choose_bases(const struct fetch *f, const struct want *w, uint64_t now)
+{
+	const struct patching_facts facts = {.line = &f->lines[w->from->place],
+					     .now = now,
+					     .block_bytes = w->m.stored,
+					     .is_awaited = w->class == FETCH_DEMAND,
+					     .is_forwarded = w->forwarding,
+					     .has_failed = w->has_failed_patch,
+					     .is_near = w->from->is_near,
+					     .has_rate_limit = f->pace[w->from->class].rate != 0};
+	struct patch_bases bases = {0};
+
+	if (!f->patching.find_bases || inode_none(w->origin.file))
+		return bases;
+	if (!patching_is_chosen(patching_decide(&facts)))
+		return bases;
+	if (f->patching.makes_patches(f->patching.arg, w->from->peer))
+		f->patching.find_bases(f->patching.arg, &w->m, w->origin, &bases);
+	return bases;
+}
+
 static enum fetch_verdict admit(const struct fetch *f, const struct want *w)
 {
 	uint64_t in_flight = 0;
@@ -1038,10 +1154,13 @@ static enum fetch_verdict admit(const struct fetch *f, const struct want *w)
 
 /* Request a block, unless its source still has an earlier request.  That source will send only the
  * range of the earlier request, so no other blocks may be expected from it. */
-static enum err send_request(struct step *s, struct asking *a, struct want *w)
+static enum err send_request(struct fetch *f, struct step *s, struct asking *a, struct want *w)
 {
-	if (w->from != w->passed || !source_set_has(&w->late, w->from))
-		return add_name(s, a, w);
+	if (w->from != w->passed || !source_set_has(&w->late, w->from)) {
+		const struct patch_bases bases = choose_bases(f, w, s->now);
+
+		return bases.count ? add_patch_request(s, a, w, &bases) : add_name(s, a, w);
+	}
 	w->ranged = w->passed_below.len > 0;
 	if (w->ranged)
 		w->m.below = w->passed_below;
@@ -1088,7 +1207,7 @@ static enum err pump_queue(struct fetch *f, struct step *s, struct want_list *l,
 		assert(!is_barred(f, w, choice.source)); /* I7 */
 		mark_asked(f, s, w, choice.source, choice.delay);
 		w->reason = choice.reason;
-		e = send_request(s, a, w);
+		e = send_request(f, s, a, w);
 		if (w->class >= FETCH_PIN && s->now < f->crowd_until &&
 		    source_set_is_empty(&w->offers) && l->count && ++f->run % RUN == 0) {
 			list_turn(l, (uint32_t)rng_below(s->rng, l->count));
@@ -1171,6 +1290,7 @@ enum err fetch_pump(struct fetch *f, struct step *s)
 	f->awaits_space = false;
 	a.peer = a.count = a.type = 0;
 	a.urgent = false;
+	a.patch_requests = (struct wr){0};
 	a.below = (struct span){0, 0};
 	f->paced_at = UINT64_MAX;
 	for (uint32_t k = 0; k < f->sources.places; k++)
@@ -1184,6 +1304,7 @@ enum err fetch_pump(struct fetch *f, struct step *s)
 		hashtable_free(&f->wants);
 	if (!e)
 		e = send_off(s, &a);
+	wr_fini(&a.patch_requests);
 	return e ? e : inquiry_flush(&f->inquirer, s);
 }
 

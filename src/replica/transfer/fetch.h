@@ -41,6 +41,7 @@ enum waiter_kind {
 	WAITER_DUTY,
 	WAITER_AHEAD, /* like WAITER_NONE, but it is for a read that will come */
 	WAITER_PAGE, /* like WAITER_NONE, but a helper takes the block only if it has free room */
+	WAITER_DRAFT, /* like WAITER_NONE, but the block belongs to no version yet */
 	WAITER_RESTORE, /* this and the next are not told; they poll fetch_is_wanted() */
 	WAITER_COLLECT
 };
@@ -57,6 +58,7 @@ struct fetch_hooks {
 enum fetch_use { /* why a block is wanted, which decides the space that it may take; the last counts
 		  */
 		 FETCH_TO_FORWARD, /* only another member wants it, so it needs no space */
+		 FETCH_TO_ANTICIPATE, /* a keeper, for a draft: it never waits for space */
 		 FETCH_TO_REFRESH, /* the working set: only room that is free */
 		 FETCH_TO_READ, /* the cache, or else the stream buffer */
 		 FETCH_TO_CACHE, /* "peerfs fetch": it waits for an eviction */
@@ -79,6 +81,17 @@ struct fetch_space {
 	enum fetch_verdict (*admit)(void *arg, enum fetch_use use, uint32_t bytes,
 				    uint64_t in_flight);
 };
+struct fetch_origin { /* a place at which a version of a file has a block */
+	struct inode_id file;
+	uint64_t off;
+};
+struct fetch_patching {
+	void *arg;
+	bool (*makes_patches)(void *arg, uint64_t peer);
+	/* List the stored blocks that a block probably resembles.  There may be none. */
+	void (*find_bases)(void *arg, const struct missing *block, struct fetch_origin origin,
+			   struct patch_bases *ret);
+};
 struct fetch *fetch_new(const struct fetch_hooks *hooks); /* NULL: no memory */
 void fetch_free(struct fetch *f); /* accepts NULL */
 void fetch_limit(struct fetch *f, enum ratelimit_class c,
@@ -91,6 +104,8 @@ bool fetch_set_metered(struct fetch *f, const struct metered_policy *policy);
 /* Set the hook that tells metered_allows() whether other keepers have a file. */
 void fetch_set_copied(struct fetch *f, bool (*is_copied)(void *arg, struct inode_id file),
 		      void *arg);
+/* Set the hooks for patches (patching.h).  Without them, all blocks are requested whole. */
+void fetch_set_patching(struct fetch *f, const struct fetch_patching *patching);
 /* Set the hooks that limit requests by space.  Without them, there is no limit. */
 void fetch_set_space(struct fetch *f, const struct fetch_space *space);
 struct streambuf *
@@ -112,6 +127,8 @@ enum err fetch_want(struct fetch *f, const struct missing *m, enum fetch_class c
 /* Like fetch_want(), but on a metered connection the waiter may get FETCH_POSTPONED. */
 enum err fetch_want_for(struct fetch *f, const struct missing *m, enum fetch_class c,
 			struct waiter w, struct metered_request request) MUST_USE;
+/* Note where a wanted block belongs.  Only then can it be requested as a patch. */
+void fetch_set_origin(struct fetch *f, const struct hash *name, struct fetch_origin origin);
 struct fetch_for_peer {
 	struct hash name;
 	enum fetch_class class;
@@ -132,6 +149,8 @@ void fetch_advance(struct fetch *f, const struct hash *name);
 uint64_t fetch_new_reader(struct fetch *f);
 /* Drop the blocks that only this reader wants, and that no peer has been asked for. */
 void fetch_cancel_ahead(struct fetch *f, uint64_t reader);
+/* Drop the blocks that only WAITER_DRAFT wants, and that no peer has been asked for. */
+void fetch_cancel_drafts(struct fetch *f);
 void fetch_drop_duties(struct fetch *f,
 		       struct step *s); /* what is not asked yet: WAITER_DUTY hears ERR_CANCELED */
 bool fetch_is_wanted(const struct fetch *f, const struct hash *name);
@@ -153,6 +172,11 @@ void fetch_streamed(struct fetch *f, struct step *s, uint64_t peer, const struct
  */
 void fetch_note_progress(struct fetch *f, uint64_t peer, uint64_t now,
 			 void (*on_read)(void *arg, uint64_t tag), void *arg);
+/* Note that a patch of so many bytes has arrived.  Returns false unless it is the first answer to a
+ * request for one.  Otherwise the block must follow, or fetch_patch_failed(). */
+bool fetch_patch_came(struct fetch *f, uint64_t peer, const struct hash *name, uint32_t bytes);
+/* Note that a patch has not given its block, which is then requested whole. */
+void fetch_patch_failed(struct fetch *f, struct step *s, uint64_t peer, const struct hash *name);
 bool fetch_takes_streamed(struct waiter waiter);
 bool fetch_may_stream(const struct fetch *f, const struct hash *name); /* a read wants it */
 enum fetch_use fetch_use_of(const struct fetch *f, const struct hash *name);

@@ -304,6 +304,17 @@ enum err mapping_find(struct kv *kv, const struct manifest *m, uint64_t off, str
 	return err;
 }
 
+enum err mapping_at_depth(struct kv *kv, const struct manifest *m, uint64_t off, uint8_t depth,
+			  struct entry *ret, uint64_t *start)
+{
+	assert(!m->is_inline && depth <= m->depth);
+	enum err err = top_over(m, off, ret, start);
+
+	for (uint8_t above = m->depth; !err && above > depth && ret->kind == ENTRY_NODE; above--)
+		err = descend(kv, off, ret, start, &(struct missing){0});
+	return err;
+}
+
 enum err mapping_last_entries(struct kv *kv, const struct manifest *m, uint8_t depth,
 			      struct entry *ret, uint32_t *ret_count)
 {

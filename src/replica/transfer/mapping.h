@@ -31,6 +31,10 @@ void sink_missing(struct sink *k, const struct missing *m);
  * node is missing, told in *m, and *start and ret->len say what range it covers. */
 enum err mapping_find(struct kv *kv, const struct manifest *m, uint64_t off, struct entry *ret,
 		      uint64_t *start, struct missing *lacks) MUST_USE;
+/* Find the entry over byte off among those of a depth, which is at most the manifest's.  Depth 0
+ * has the chunks.  A hole may be found at any depth.  ERR_AGAIN: a node above it is missing. */
+enum err mapping_at_depth(struct kv *kv, const struct manifest *m, uint64_t off, uint8_t depth,
+			  struct entry *ret, uint64_t *start) MUST_USE;
 /* Get the entries of a manifest's last node of a depth, or of its root if that has the depth.  ret
  * has room for MANIFEST_NODE_MAX.  ERR_NOENT: a node is missing. */
 enum err mapping_last_entries(struct kv *kv, const struct manifest *m, uint8_t depth,

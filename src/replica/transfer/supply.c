@@ -10,6 +10,7 @@
 struct order {
 	uint64_t session;
 	struct hash name;
+	struct patch_bases bases;
 };
 struct queue {
 	struct wr orders;
@@ -60,17 +61,30 @@ static enum err say_no(struct step *s, const struct order *o, bool urgent)
 	return e;
 }
 
-enum err supply_add(struct supply *u, struct step *s, struct peer *to, const struct hash *name,
-		    bool urgent)
+static enum err add_order(struct supply *u, struct step *s, struct peer *to, const struct order *o,
+			  bool urgent)
 {
-	const struct order o = {to->session, *name};
 	struct wr *w = &u->queue[to->class][!urgent].orders;
 
 	if (to->queued == SUPPLY_QUEUED_MAX)
-		return say_no(s, &o, urgent);
-	wr_raw(w, &o, sizeof(o));
+		return say_no(s, o, urgent);
+	wr_raw(w, o, sizeof(*o));
 	to->queued += !w->bad;
 	return w->bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
+enum err supply_add(struct supply *u, struct step *s, struct peer *to, const struct hash *name,
+		    bool urgent)
+{
+	return add_order(u, s, to, &(struct order){.session = to->session, .name = *name}, urgent);
+}
+
+enum err supply_add_patch(struct supply *u, struct step *s, struct peer *to,
+			  const struct patch_request *request)
+{
+	const struct order order = {to->session, request->name, request->bases};
+
+	return add_order(u, s, to, &order, false);
 }
 
 static enum err send(struct supply *u, struct step *s, const struct order *o, bool urgent)
@@ -96,6 +110,7 @@ static enum err send(struct supply *u, struct step *s, const struct order *o, bo
 	a->stored.peer = o->session;
 	a->stored.addr = addr;
 	a->stored.name = o->name;
+	a->stored.bases = o->bases;
 	a->stored.len = stored;
 	a->stored.urgent = urgent;
 	to->served += stored;

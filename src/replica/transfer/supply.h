@@ -23,6 +23,9 @@ struct ratelimit *supply_pace(struct supply *u, enum ratelimit_class c);
 /* Queue a block for a peer, which gets NO if the block is not here by then.  Returns ERR_NOMEM. */
 enum err supply_add(struct supply *u, struct step *s, struct peer *to, const struct hash *name,
 		    bool urgent) MUST_USE;
+/* Like supply_add(), for a block that is not urgent and may be sent as a patch. */
+enum err supply_add_patch(struct supply *u, struct step *s, struct peer *to,
+			  const struct patch_request *request) MUST_USE;
 /* At the end of a step: ACT_SEND_PIECE, and ACT_SEND of NO.  ERR_NOMEM, ERR_IO. */
 enum err supply_pump(struct supply *u, struct step *s) MUST_USE;
 uint64_t supply_deadline(const struct supply *u);

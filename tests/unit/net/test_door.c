@@ -14,7 +14,8 @@ static const char outsider[] = ".rrdcccc.." /* 0 to 9 */
 			       "..cccc.ccc"
 			       "c....cccc."
 			       "c.cccc...."
-			       ".cccccccc."; /* All later types are skipped. */
+			       ".cccccccc."
+			       ".ccc"; /* All later types are skipped. */
 
 static enum door_verdict expected(unsigned type, size_t len)
 {

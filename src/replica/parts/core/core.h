@@ -103,6 +103,7 @@ struct node {
 	struct node_evict *evictions;
 	struct node_loss *loss;
 	struct node_pieces *pieces;
+	struct node_drafts *drafts;
 	struct node_net *net;
 	struct node_cards *cards;
 	struct node_rules *rules;

@@ -117,6 +117,11 @@ void node_collect_history_grew(struct node *n); /* without a record */
 void node_collect_history_fetched(struct node *n); /* from other members */
 void node_collect_touched(struct node *n, struct inode_id file); /* by a record */
 void node_collect_keep(struct node *n, const struct hash *block); /* something relies on it now */
+/* Keep a block of another device's draft until a version has it, or for wait_usec. */
+enum err node_collect_anticipate(struct node *n, const struct hash *block,
+				 uint64_t wait_usec) MUST_USE;
+/* Stop waiting for the versions of such blocks, and collect the blocks soon. */
+void node_collect_end_anticipation(struct node *n);
 
 /* Report that a keeper may now have the files whose last readable versions are spared. */
 void node_collect_review_fallbacks(struct node *n);

@@ -125,6 +125,57 @@ enum err node_pieces_named(struct node *n, struct peer *from, const struct event
 	return e;
 }
 
+/* ---- patches ---- */
+
+/* The line limits the work for whole blocks, but not that for patches.  So one session may have
+ * only this many bytes of plaintext decrypted and compared, at once and then each second. */
+constexpr uint32_t PATCH_WORK_BURST = 1u << 30;
+constexpr uint64_t PATCH_WORK_RATE = 128u << 20;
+
+static enum err on_patch_ask(struct node *n, struct peer *from, struct bytes requests)
+{
+	struct patch_request request;
+
+	while (patch_wire_next_request(&requests, &request)) {
+		const enum err e = supply_add_patch(n->supply, &n->step, from, &request);
+
+		if (e)
+			return e;
+	}
+	return ERR_OK;
+}
+
+enum err node_pieces_on_patch(struct node *n, struct event *ev)
+{
+	struct peer *p = spread_find(n->spread, ev->peer);
+	const bool is_member = p && !p->joining && !p->we_join;
+
+	if (ev->patch.stage != PATCH_ASKED)
+		return ERR_NOENT;
+	return is_member ? on_patch_ask(n, p, ev->patch.ask.requests) : fail(ERR_MALFORMED);
+}
+
+bool node_pieces_shares_key(struct node *n, uint64_t peer, uint32_t epoch)
+{
+	const struct peer *p = spread_find(n->spread, peer);
+
+	return p && roster_holds_key(n->roster, &p->device, epoch);
+}
+
+bool node_pieces_charge_patch(struct node *n, uint64_t peer, uint32_t plain_bytes)
+{
+	struct peer *p = spread_find(n->spread, peer);
+
+	if (!p)
+		return false;
+	uint64_t full_usec = p->patch_work_usec;
+
+	if (ratelimit_charge(&full_usec, plain_bytes, PATCH_WORK_BURST, PATCH_WORK_RATE, n->now))
+		return false;
+	p->patch_work_usec = full_usec;
+	return true;
+}
+
 /* ---- come ---- */
 
 struct pushing {
