@@ -19,6 +19,7 @@ libsys_a_SOURCES += \
 	src/folder/hostio.c src/folder/hostio.h \
 	src/folder/hostrebuild.c src/folder/hostrebuild.h \
 	src/folder/hostreceipts.c src/folder/hostreceipts.h \
+	src/folder/hostpatch.c src/folder/hostpatch.h \
 	src/folder/hostseed.c src/folder/hostseed.h \
 	src/folder/hostseek.c src/folder/hostseek.h \
 	src/folder/hostsaves.c src/folder/hostsaves.h \

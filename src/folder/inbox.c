@@ -13,7 +13,9 @@
  * I4  a message is decoded only if door_judge() allows it
  */
 #include "folder/inbox.h"
+#include "base/cleanup.h"
 #include "folder/arrivals.h"
+#include "folder/hostpatch.h"
 #include "folder/hostseed.h"
 #include "net/door.h"
 #include "os/nets.h"
@@ -341,6 +343,70 @@ static void on_data(struct host *h, uint64_t session, struct bytes sealed)
 		drop(h, session, e);
 }
 
+/* ---- patches ---- */
+
+struct patch_job {
+	struct host *host;
+	uint64_t session;
+	struct patch patch;
+	uint8_t difference[];
+};
+
+static void on_patch_ask(struct host *h, uint64_t session, struct patch_ask ask)
+{
+	step(h, &(struct event){.kind = EV_PATCH,
+				.peer = session,
+				.patch = {.stage = PATCH_ASKED, .ask = ask}});
+}
+
+static void give_up_patch(struct host *h, uint64_t session, const struct hash *name)
+{
+	step(h, &(struct event){.kind = EV_PATCH,
+				.peer = session,
+				.patch = {.stage = PATCH_FAILED, .name = *name}});
+}
+
+static void rebuild_job(void *arg)
+{
+	auto_free struct patch_job *job = arg;
+	auto_wr block = {0};
+
+	if (!hostpatch_rebuild(job->host, job->session, &job->patch, &block)) {
+		give_up_patch(job->host, job->session, &job->patch.name);
+		return;
+	}
+	const enum err e = piece_store(job->host, job->session, wr_view(&block), &job->patch.name);
+
+	if (e)
+		drop(job->host, job->session, e);
+}
+
+/* Each request allows one patch, so the peer can cause no more work or memory than was asked for.
+ */
+static void on_patch(struct host *h, uint64_t session, const struct patch *patch,
+		     struct inbox_told *t)
+{
+	struct event ev = {
+		.kind = EV_PATCH,
+		.peer = session,
+		.patch = {.stage = PATCH_CAME, .name = patch->name, .bytes = t->bill.bytes}};
+
+	if (host_step(h, &ev))
+		return;
+	t->bill.bytes = 0; /* Requested contents are free. */
+	struct patch_job *job = malloc(sizeof(*job) + patch->difference.len);
+
+	if (job) {
+		*job = (struct patch_job){.host = h, .session = session, .patch = *patch};
+		memcpy(job->difference, patch->difference.at, patch->difference.len);
+		job->patch.difference.at = job->difference;
+		if (host_submit(h, rebuild_job, job) == ERR_OK)
+			return;
+	}
+	free(job);
+	give_up_patch(h, session, &patch->name);
+}
+
 /* ---- all messages ---- */
 
 static void on_names(struct host *h, struct event *ev, struct inbox_told *t)
@@ -365,6 +431,13 @@ static bool on_vector(struct host *h, uint64_t session, const struct wire_messag
 	return step(h, &ev);
 }
 
+static bool on_refuse(struct host *h, uint64_t session, const struct wire_message *m)
+{
+	return step(h, &(struct event){.kind = EV_REFUSE,
+				       .peer = session,
+				       .refuse = {m->refuse.code, m->refuse.text}});
+}
+
 /* The events that carry a message as bytes. */
 static const enum event_kind undecoded_kinds[] = {
 	[WIRE_ROSTER] = EV_ROSTER,   [WIRE_ACK] = EV_ACK,     [WIRE_CLOCK] = EV_CLOCK,
@@ -380,10 +453,7 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 	case WIRE_JOIN:
 		return step(h, &(struct event){.kind = EV_JOIN, .peer = session, .join = m->join});
 	case WIRE_REFUSE:
-		ev.kind = EV_REFUSE;
-		ev.refuse.code = m->refuse.code;
-		ev.refuse.text = m->refuse.text;
-		break;
+		return on_refuse(h, session, m);
 	case WIRE_DELTA:
 	case WIRE_PULL:
 	case WIRE_CONTACTS:
@@ -422,10 +492,6 @@ static bool on_control(struct host *h, uint64_t session, struct bytes whole,
 		ev = (struct event){.kind = EV_KEEP_MESSAGE, .peer = session, .keep_message = m};
 		break;
 	case WIRE_PATCH_ASK:
-		ev.kind = EV_PATCH;
-		ev.patch.stage = PATCH_ASKED;
-		ev.patch.ask = m->patch_ask;
-		break;
 	case WIRE_PATCH:
 	case WIRE_BUNDLE:
 	case WIRE_WANT:
@@ -542,6 +608,10 @@ struct inbox_told inbox_message(struct host *h, uint64_t session, struct bytes m
 		on_bundle(h, session, m.bundle, &t);
 	else if (m.type == WIRE_DATA)
 		on_data(h, session, m.data);
+	else if (m.type == WIRE_PATCH_ASK)
+		on_patch_ask(h, session, m.patch_ask);
+	else if (m.type == WIRE_PATCH)
+		on_patch(h, session, &m.patch, &t);
 	else if (m.type == WIRE_HEADER_ASK || m.type == WIRE_HEADERS)
 		hostseed_message(h, session, &m);
 	else if (event_of_names(&m, &ev))

@@ -22,7 +22,9 @@
  *     takes from it
  */
 #include "folder/outgoing.h"
+#include "base/cleanup.h"
 #include "folder/host_impl.h"
+#include "folder/hostpatch.h"
 #include "os/clock.h"
 #include "os/watchers.h"
 #include "replica/transfer/mapping.h"
@@ -33,6 +35,7 @@ struct outgoing { /* a message that waits to be handed to the link */
 	enum action_kind kind;
 	uint64_t peer, addr;
 	struct hash name; /* of a block */
+	struct patch_bases bases; /* for a patch of it */
 	uint64_t end; /* it leaves when the journal is durable up to there */
 	bool promise; /* and all packs are */
 	bool indexed; /* and the index has committed its rows */
@@ -92,6 +95,7 @@ static struct outgoing *outgoing_of(struct action *a)
 		o->peer = a->stored.peer;
 		o->addr = a->stored.addr;
 		o->name = a->stored.name;
+		o->bases = a->stored.bases;
 		o->len = a->stored.len;
 		o->end = o->addr + o->len;
 	}
@@ -215,6 +219,25 @@ static enum err framed(struct host *h, uint64_t addr, const struct hash *name, u
 	return *ret ? ERR_OK : fail(ERR_NOMEM);
 }
 
+/* Replace a WIRE_DATA by a WIRE_PATCH, if that is possible and pays. */
+static void try_patch(struct host *h, struct outgoing *o)
+{
+	const struct bytes block = {o->message + 1, o->len - 1};
+	auto_wr patch = {0};
+
+	if (!hostpatch_make(h, o->peer, &(struct patch_request){o->name, o->bases}, block, &patch))
+		return;
+	struct event ev = {.kind = EV_PATCH,
+			   .peer = o->peer,
+			   .patch = {.stage = PATCH_SENT,
+				     .bytes = (uint32_t)patch.len,
+				     .stored = (uint32_t)block.len}};
+
+	free(o->message);
+	o->message = wr_take(&patch, &o->len);
+	(void)!h->parts.step(h, &ev); /* It only corrects the rate limit. */
+}
+
 /* Return false if the block is being downloaded, and the call must be repeated. */
 static bool outgoing_send(struct host *h, struct outgoing *o)
 {
@@ -230,6 +253,8 @@ static bool outgoing_send(struct host *h, struct outgoing *o)
 	if (!e) {
 		const bool is_refusal = o->kind == ACT_SEND_PIECE && o->message[0] != WIRE_DATA;
 
+		if (!is_refusal && o->bases.count)
+			try_patch(h, o);
 		e = link_send(h->c.link, o->peer, o->bulk && !is_refusal ? LINK_BULK : LINK_CONTROL,
 			      o->message, o->len);
 		o->message = NULL; /* taken, also on error */

@@ -23,6 +23,9 @@
 
 #define LEVEL 1
 #define DIFF_LEVEL 3 /* the lowest whose tables cover a base of several chunks */
+#define SLICE_FORM 0 /* the first byte of a difference that is no zstd frame */
+#define SLICE_BYTES 9
+#define SLICE_PROBE 32
 #define PROBE_MIN (16u << 10) /* smaller plaintexts are simply tried */
 #define PROBE_BYTES (4u << 10)
 #define WINDOW_LOG_MAX 24 /* 16 MiB: what SEAL_PLAIN_MAX needs, and no more */
@@ -194,8 +197,41 @@ static bool squeezer_inflate(struct squeezer *s)
 	return s->inflate != NULL;
 }
 
+/* Most blocks of an overwritten file are unchanged parts of a split chunk.  A search finds those
+ * much faster than zstd, which first indexes the whole base. */
+static const uint8_t *find_slice(struct bytes base, struct bytes plain)
+{
+	if (plain.len < SLICE_PROBE || plain.len > base.len)
+		return NULL;
+	const uint8_t *at =
+		memmem(base.at, base.len - plain.len + SLICE_PROBE, plain.at, SLICE_PROBE);
+
+	return at && memcmp(at, plain.at, plain.len) == 0 ? at : NULL;
+}
+
+static enum err append_slice(struct bytes base, struct bytes difference, size_t limit, struct wr *w)
+{
+	struct rd r = rd_of(difference);
+
+	(void)rd_u8(&r);
+	const uint32_t off = rd_u32(&r), len = rd_u32(&r);
+
+	if (!rd_done(&r) || len == 0 || len > limit || (uint64_t)off + len > base.len)
+		return fail(ERR_MALFORMED);
+	wr_raw(w, base.at + off, len);
+	return w->bad ? fail(ERR_NOMEM) : ERR_OK;
+}
+
 enum err pool_diff(struct bytes base, struct bytes plain, size_t limit, struct wr *w)
 {
+	const uint8_t *slice = limit < SLICE_BYTES ? NULL : find_slice(base, plain);
+
+	if (slice) {
+		wr_u8(w, SLICE_FORM);
+		wr_u32(w, (uint32_t)(slice - base.at));
+		wr_u32(w, (uint32_t)plain.len);
+		return w->bad ? fail(ERR_NOMEM) : ERR_OK;
+	}
 	auto_squeezer *s = squeezer(ZSTD_compressBound(plain.len));
 
 	if (!s || !squeezer_press(s))
@@ -217,6 +253,8 @@ enum err pool_diff(struct bytes base, struct bytes plain, size_t limit, struct w
 
 enum err pool_undiff(struct bytes base, struct bytes difference, size_t limit, struct wr *w)
 {
+	if (difference.len && difference.at[0] == SLICE_FORM)
+		return append_slice(base, difference, limit, w);
 	/* The values for an unknown size and for an error are above every limit. */
 	const unsigned long long len = ZSTD_getFrameContentSize(difference.at, difference.len);
 

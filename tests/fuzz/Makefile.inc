@@ -26,6 +26,7 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_bucket_log \
 	tests/fuzz/fuzz_pairing \
 	tests/fuzz/fuzz_paper \
+	tests/fuzz/fuzz_patch \
 	tests/fuzz/fuzz_personal \
 	tests/fuzz/fuzz_typed \
 	tests/fuzz/fuzz_values \
@@ -129,6 +130,7 @@ tests_fuzz_fuzz_node_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_noise_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_pairing_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
 tests_fuzz_fuzz_paper_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
+tests_fuzz_fuzz_patch_LDADD = $(FUZZ_MAIN_SLOW) $(SYS_LIBS)
 tests_fuzz_fuzz_personal_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
 tests_fuzz_fuzz_peer_SOURCES = tests/fuzz/fuzz_peer.c $(FUZZ_SITE) $(FUZZ_COMPOSE) $(FAKE_SUITE) \
 	tests/fuzz/serial.c tests/fuzz/serial.h tests/fuzz/snapshot.c tests/fuzz/snapshot.h

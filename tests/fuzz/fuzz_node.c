@@ -349,6 +349,10 @@ static void as_event(const struct wire_message *m, struct bytes whole, struct ev
 		ev->kind = EV_KEEP_MESSAGE;
 		ev->keep_message = m;
 		break;
+	case WIRE_PATCH_ASK:
+		ev->kind = EV_PATCH;
+		ev->patch = (typeof(ev->patch)){.stage = PATCH_ASKED, .ask = m->patch_ask};
+		break;
 	case WIRE_CLOCK:
 		ev->kind = EV_CLOCK;
 		ev->message.bytes = whole;

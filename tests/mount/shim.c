@@ -26,6 +26,7 @@
  * SHIM_CLOCK_COMMAND so is that of the command
  * SHIM_HOLD_CLOCK    the daemon's timers almost stop at the nanoseconds in this symbolic link
  * SHIM_FEATURES      sessions announce only these hexadecimal features, and no release
+ * SHIM_OTHER_ZSTD    zstd compresses differently, as another version does
  * SHIM_SLOW_REQUEST  a thread that has received this text loses a second between clock readings
  */
 #define FUSE_USE_VERSION 314
@@ -377,6 +378,16 @@ int statfs64(const char *path, struct statfs64 *ret)
 	if (type && strstr(path, "/foreign"))
 		ret->f_type = (__fsword_t)strtoul(type, NULL, 16);
 	return result;
+}
+
+size_t ZSTD_compressCCtx(void *context, void *to, size_t space, const void *from, size_t len,
+			 int level);
+size_t ZSTD_compressCCtx(void *context, void *to, size_t space, const void *from, size_t len,
+			 int level)
+{
+	typeof(ZSTD_compressCCtx) *real = dlsym(RTLD_NEXT, __func__);
+
+	return real(context, to, space, from, len, getenv("SHIM_OTHER_ZSTD") ? -1 : level);
 }
 
 /* Make libsodium encrypt the sessions, so that the next function sees their messages. */

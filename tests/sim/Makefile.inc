@@ -43,6 +43,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/simio.c tests/sim/simio.h \
 	tests/sim/simnet.c tests/sim/simnet.h \
 	tests/sim/simnode.c tests/sim/simnode.h \
+	tests/sim/simpatch.c tests/sim/simpatch.h \
 	tests/sim/simpool.c tests/sim/simpool.h \
 	tests/sim/timing.c tests/sim/timing.h \
 	tests/sim/tree.c tests/sim/tree.h \

@@ -92,7 +92,7 @@ void deaths_draw(struct plan *p)
 	struct draw d = {.plan = p, .dice = {dice_mix(p->seed)}};
 
 	p->count = 2 + below(&d, 3);
-	p->collects = p->erases = p->resaves = true;
+	p->collects = p->erases = p->resaves = p->patches = true;
 	p->chunk = 512u << below(&d, 3);
 	p->splits = p->seed % 2;
 	p->delay_usec = below(&d, 200000);

@@ -136,6 +136,9 @@ void keeping_set_policy(struct simnode *n)
 	ev.policy.working_set =
 		(struct working_set_policy){INT64_C(14) * 86400000, space, 4 * space, 64 << 10};
 	ev.policy.metered = metering(n);
+	if (n->w->p->patches &&
+	    n->w->p->seed % 2) /* With a limit, nearby peers make patches too. */
+		ev.policy.down[RATELIMIT_LAN] = 1u << 30;
 	if (n->node && !n->dying && simnode_step(n, &ev))
 		world_fail(n->w, "node %u: the policy is refused", n->no);
 	if (n->node && !n->dying && node_stores_wants_check(n->node))

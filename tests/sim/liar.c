@@ -92,12 +92,12 @@ bool liar_sends(struct simnode *n, struct simmsg *m)
 		return true;
 	if (m->take->len < 100000)
 		liar_hears(n, blob_view(m->take));
-	bool data = type == WIRE_DATA || type == WIRE_BUNDLE;
+	bool data = type == WIRE_DATA || type == WIRE_PATCH || type == WIRE_BUNDLE;
 	if (data && (l->lies & LIE_WITHHOLD) && world_chance(n->w, 2)) {
 		blob_drop(m->take);
 		return false;
 	}
-	if (type == WIRE_DATA && (l->lies & LIE_SWAP) && m->take->len > 1) {
+	if ((type == WIRE_DATA || type == WIRE_PATCH) && (l->lies & LIE_SWAP) && m->take->len > 1) {
 		m->take = blob_own(m->take);
 		m->take->at[1 + world_below(n->w, m->take->len - 1)] ^=
 			(uint8_t)(1 + world_below(n->w, 255));

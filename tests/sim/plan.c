@@ -727,6 +727,7 @@ void plan_draw(struct plan *p, const struct options *order)
 	p->races = true;
 	p->metered = p->seed % 5 == 0;
 	p->withholds = p->seed % 3 == 0;
+	p->patches = true;
 	p->unsynced = o->unsynced;
 	p->forks = o->forks;
 	p->real = o->seed % 100 == 99;
@@ -780,6 +781,8 @@ void plan_write(const struct plan *p, FILE *to)
 		p->races ? "races\n" : "", p->metered ? "metered\n" : "");
 	if (p->withholds)
 		fputs("withholds\n", to);
+	if (p->patches)
+		fputs("patches\n", to);
 	for (uint32_t k = 0; k < p->items_count; k++) {
 		const struct item *i = &p->items[k];
 		fprintf(to, "%s %" PRIu64 " %s %u %" PRIx64 " %" PRIu64 "\n",
@@ -832,7 +835,8 @@ static bool read_flag(struct plan *p, const char *word)
 		{"tiny", &p->tiny},       {"real", &p->real},         {"unsynced", &p->unsynced},
 		{"forks", &p->forks},     {"collects", &p->collects}, {"erases", &p->erases},
 		{"resaves", &p->resaves}, {"races", &p->races},       {"splits", &p->splits},
-		{"ingests", &p->ingests}, {"metered", &p->metered},   {"withholds", &p->withholds}};
+		{"ingests", &p->ingests}, {"metered", &p->metered},   {"withholds", &p->withholds},
+		{"patches", &p->patches}};
 
 	for (size_t k = 0; k < ARRAY_LEN(flags); k++)
 		if (strcmp(flags[k].word, word) == 0)

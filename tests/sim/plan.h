@@ -151,6 +151,7 @@ struct plan {
 	uint32_t checkpoint_bytes; /* of struct node_config; 0: there are no checkpoints */
 	bool collects; /* history may expire */
 	bool races; /* restore and resolve take time, meet rivals, and have all their forms */
+	bool patches; /* devices announce FEATURE_PATCHES: simpatch.c */
 	bool metered; /* every third device has a metered connection, and tunnels: keeping.c */
 	bool withholds; /* the first versions of new files may wait: ignoring.h */
 	bool resaves; /* programs write whole files again, which reuses chunks of other devices */

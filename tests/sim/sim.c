@@ -119,14 +119,21 @@ static void tell_rate(const struct shared *s, int whose)
 /* Print what the worlds have done with checkpoints.  Returns false if something never happened. */
 static bool tell_counts(const struct shared *s)
 {
-	static const char *const names[WORLD_COUNTS] = {
-		[COUNT_MADE] = "checkpoints made", [COUNT_FORGED] = "forged",
-		[COUNT_ADOPTED] = "adopted",       [COUNT_LOADED] = "loaded",
-		[COUNT_FLOORS] = "floors",         [COUNT_TRUNCATED] = "truncations verified",
-		[COUNT_RESCUES] = "rescues",       [COUNT_PURGES] = "purges verified",
-		[COUNT_FOLDED] = "folded vectors", [COUNT_REUSED] = "chunks reused",
-		[COUNT_SPLIT] = "split",           [COUNT_REPEATED] = "repeated",
-		[COUNT_EARLY] = "early ingestions"};
+	static const char *const names[WORLD_COUNTS] = {[COUNT_MADE] = "checkpoints made",
+							[COUNT_FORGED] = "forged",
+							[COUNT_ADOPTED] = "adopted",
+							[COUNT_LOADED] = "loaded",
+							[COUNT_FLOORS] = "floors",
+							[COUNT_TRUNCATED] = "truncations verified",
+							[COUNT_RESCUES] = "rescues",
+							[COUNT_PURGES] = "purges verified",
+							[COUNT_FOLDED] = "folded vectors",
+							[COUNT_REUSED] = "chunks reused",
+							[COUNT_SPLIT] = "split",
+							[COUNT_REPEATED] = "repeated",
+							[COUNT_EARLY] = "early ingestions",
+							[COUNT_PATCHED] = "patches",
+							[COUNT_UNPATCHED] = "failed patches"};
 	bool has_all = true;
 
 	for (unsigned k = 0; k < WORLD_COUNTS; k++) {
@@ -166,10 +173,13 @@ int main(int argc, char **argv)
 		return 1;
 	}
 	if (r.o.collects && !r.o.checkpoints)
-		printf("%llu chunks reused, %llu split, %llu repeated, %llu early ingestions\n",
+		printf("%llu chunks reused, %llu split, %llu repeated, %llu early ingestions, "
+		       "%llu patches, %llu failed patches\n",
 		       (unsigned long long)s->counts[COUNT_REUSED],
 		       (unsigned long long)s->counts[COUNT_SPLIT],
 		       (unsigned long long)s->counts[COUNT_REPEATED],
-		       (unsigned long long)s->counts[COUNT_EARLY]);
+		       (unsigned long long)s->counts[COUNT_EARLY],
+		       (unsigned long long)s->counts[COUNT_PATCHED],
+		       (unsigned long long)s->counts[COUNT_UNPATCHED]);
 	return s->bad ? 1 : 0;
 }

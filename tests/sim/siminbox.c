@@ -14,6 +14,7 @@
 #include "oracle.h"
 #include "simnet.h"
 #include "simnode.h"
+#include "simpatch.h"
 #include "simpool.h"
 #include "vouching.h"
 
@@ -37,6 +38,8 @@ void siminbox_up(struct simnode *n, uint64_t peer, const struct simnode *other, 
 		return;
 	ev = (struct event){.kind = EV_FEATURES, .peer = peer};
 	ev.features = (FEATURES_SUPPORTED & ~RULES_MASK) | other->config.rules;
+	if (n->w->p->patches && other->config.rules)
+		ev.features |= FEATURE_PATCHES;
 	(void)simnode_step(n, &ev);
 }
 
@@ -100,6 +103,26 @@ static void on_data(struct simnode *n, uint64_t peer, struct blob *message)
 	wr_fini(&plain);
 }
 
+static void on_patch(struct simnode *n, uint64_t peer, const struct patch *patch, size_t bytes)
+{
+	struct event ev = {
+		.kind = EV_PATCH,
+		.peer = peer,
+		.patch = {.stage = PATCH_CAME, .name = patch->name, .bytes = (uint32_t)bytes}};
+
+	if (simnode_step(n, &ev) || !n->node)
+		return;
+	struct blob *block = simpatch_rebuild(n, peer, patch);
+
+	n->w->counts[block ? COUNT_PATCHED : COUNT_UNPATCHED]++;
+	ev.patch.stage = PATCH_FAILED;
+	if (block)
+		on_data(n, peer, block);
+	else
+		step(n, &ev);
+	blob_drop(block);
+}
+
 static void on_bundle(struct simnode *n, uint64_t peer, struct bytes raw, bool rotten)
 {
 	struct event ev = {.kind = EV_BUNDLE, .peer = peer};
@@ -156,6 +179,11 @@ static bool to_event(const struct wire_message *m, struct event *ev)
 		ev->kind = m->type == WIRE_CHECKPOINT ? EV_CHECKPOINT : EV_HISTORY;
 		ev->body = m->data;
 		return true;
+	case WIRE_PATCH_ASK:
+		ev->kind = EV_PATCH;
+		ev->patch.stage = PATCH_ASKED;
+		ev->patch.ask = m->patch_ask;
+		return true;
 	case WIRE_VECTOR:
 		ev->kind = EV_VECTOR;
 		ev->vector.take_applied = m->vector.applied;
@@ -187,6 +215,8 @@ void siminbox_message(struct simnode *n, uint64_t peer, const struct queued *q)
 	}
 	if (m.type == WIRE_DATA) {
 		on_data(n, peer, q->message);
+	} else if (m.type == WIRE_PATCH) {
+		on_patch(n, peer, &m.patch, message.len);
 	} else if (m.type == WIRE_BUNDLE) {
 		on_bundle(n, peer, m.bundle, q->rotten);
 	} else if (m.type == WIRE_ROSTER || m.type == WIRE_ACK) {

@@ -279,7 +279,8 @@ static struct queued *enqueue(struct world *w, struct session *s, unsigned way, 
  */
 static bool may_stray(const struct blob *message)
 {
-	return message->at[0] == WIRE_BUNDLE || message->at[0] == WIRE_DATA;
+	return message->at[0] == WIRE_BUNDLE || message->at[0] == WIRE_DATA ||
+	       message->at[0] == WIRE_PATCH;
 }
 
 /* The last message on its way comes twice, or before the one that was sent before it. */

@@ -36,6 +36,7 @@
 #include "simfile.h"
 #include "simio.h"
 #include "simnet.h"
+#include "simpatch.h"
 #include "simpool.h"
 #include "theft.h"
 #include "timing.h"
@@ -143,8 +144,14 @@ static void send_piece(struct simnode *n, const struct action *a)
 {
 	const struct simpiece *p = simdisk_piece(&n->disk, a->stored.addr);
 
-	if (!p || p->len != a->stored.len)
+	if (!p || p->len != a->stored.len) {
 		world_fail(n->w, "node %u: sends a piece that its disk does not hold", n->no);
+		return;
+	}
+	struct blob *patch = a->stored.bases.count ? simpatch_make(n, a, simdisk_sealed(p)) : NULL;
+
+	if (patch)
+		simnet_send(n, a->stored.peer, &(struct simmsg){.take = patch, .bulk = true});
 	else
 		send_rotting(n, a, blob_ref(p->message));
 }

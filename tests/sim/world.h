@@ -210,6 +210,8 @@ enum world_count {
 	COUNT_REUSED, /* chunks of other devices, in files that were saved again */
 	COUNT_SPLIT, /* chunks that an overwrite has cut off an older one */
 	COUNT_REPEATED, /* chunks that only equal bytes have given their length */
+	COUNT_PATCHED, /* blocks that were rebuilt from a patch */
+	COUNT_UNPATCHED, /* patches that have failed */
 	WORLD_COUNTS
 };
 

@@ -41,6 +41,7 @@ struct lane {
 	size_t version; /* bytes of them that are done with */
 	uint64_t version_bytes; /* the size of the version that is being examined */
 	uint64_t off, file_looks;
+	const struct mapping_walk *walk; /* while it runs */
 	uint32_t slot;
 	uint32_t awaited, window;
 	bool rests; /* too much is awaited */
@@ -354,6 +355,9 @@ static enum err look_at_piece(void *lane, const struct missing *m)
 	e = fetch_want_for(d->c.fetch, m, d->c.class + l->ticket.lane,
 			   (struct waiter){WAITER_DUTY, (uint64_t)l->slot << 8 | d->c.number},
 			   (struct metered_request){d->c.purpose, l->version_bytes, file});
+	if (!e)
+		fetch_set_origin(d->c.fetch, &m->name,
+				 (struct fetch_origin){l->ticket.file, l->walk->off});
 	slot->users += !e;
 	d->awaited += !e;
 	l->awaited += !e;
@@ -380,7 +384,9 @@ static enum err go_on_in_file(struct duty *d, struct lane *l, struct step *s, ui
 	l->lacks_space = false;
 	if (!e) {
 		l->version_bytes = m.size;
+		l->walk = &w;
 		e = mapping_walk(d->c.kv, &m, &w);
+		l->walk = NULL;
 	}
 	if (e == ERR_BUSY) /* the next step continues at that chunk */
 		e = ERR_OK;

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
+	src/replica/transfer/bases.c src/replica/transfer/bases.h \
 	src/replica/transfer/choice.c src/replica/transfer/choice.h \
 	src/replica/transfer/fetch.c src/replica/transfer/fetch.h \
 	src/replica/transfer/gate.c src/replica/transfer/gate.h \

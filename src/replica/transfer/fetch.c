@@ -798,6 +798,18 @@ void fetch_streamed(struct fetch *f, struct step *s, uint64_t peer, const struct
 	settle(f, s, w, STREAMED);
 }
 
+/* Give up a source's patch.  The source has the block, and no longer has a request for it. */
+static void request_whole(struct fetch *f, struct want *w, const struct source *from)
+{
+	w->has_patch = false;
+	w->has_failed_patch = true; /* I8 */
+	source_set_put(&w->late, from, false);
+	source_set_put(&w->refused, from, false);
+	f->stirred = true;
+	if (w->from == from)
+		enqueue(f, w);
+}
+
 bool fetch_patch_came(struct fetch *f, uint64_t peer, const struct hash *name, uint32_t bytes)
 {
 	const struct source *from = connected(f, peer);
@@ -806,11 +818,13 @@ bool fetch_patch_came(struct fetch *f, uint64_t peer, const struct hash *name, u
 	if (!w || !from || !source_set_has(&w->patchers, from))
 		return false;
 	source_set_put(&w->patchers, from, false); /* I8 */
-	w->has_patch = true;
-	if (f->pace[from->class].rate && bytes < w->m.stored) {
-		ratelimit_refund(&f->pace[from->class], w->m.stored - bytes);
-		f->stirred = true;
+	if (bytes > w->m.stored) { /* The window must also limit the memory of waiting patches. */
+		request_whole(f, w, from);
+		return false;
 	}
+	w->has_patch = true;
+	ratelimit_refund(&f->pace[from->class], w->m.stored - bytes);
+	f->stirred |= f->pace[from->class].rate != 0;
 	return true;
 }
 
@@ -819,20 +833,11 @@ void fetch_patch_failed(struct fetch *f, struct step *s, uint64_t peer, const st
 	struct source *from = connected(f, peer);
 	struct want *w = find(f, name);
 
-	if (!w)
-		return;
-	w->has_patch = false;
-	w->has_failed_patch = true; /* I8 */
-	if (!from)
+	if (!w || !from)
 		return;
 	patching_note_patch(&f->lines[from->place], false, s->now);
-	/* The peer has the block, and no longer has a request for it. */
 	from->gave_at = s->now;
-	source_set_put(&w->late, from, false);
-	source_set_put(&w->refused, from, false);
-	f->stirred = true;
-	if (w->from == from)
-		enqueue(f, w);
+	request_whole(f, w, from);
 }
 
 void fetch_note_progress(struct fetch *f, uint64_t peer, uint64_t now,

@@ -2,6 +2,7 @@
 /* test_wire.c - messages and invitations: there and back, cut short, at each limit and past it */
 #include "base/hash.h"
 #include "codec/block_filter.h"
+#include "codec/manifest.h"
 #include "codec/wire.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -637,6 +638,66 @@ static void test_receipts(void **state)
 	check_longest_list(&ask, 73, HASH_LEN);
 }
 
+static void test_patch_ask(void **state)
+{
+	struct patch_request request = {.bases.count = 1};
+	struct wire_message m = {.type = WIRE_PATCH_ASK};
+	struct wr list = {0}, w = {0};
+
+	(void)state;
+	memset(request.name.b, 0xaa, HASH_LEN);
+	memset(request.bases.at, 0xbb, sizeof(request.bases.at));
+	patch_wire_put_request(&list, &request);
+	m.patch_ask = (struct patch_ask){1, wr_view(&list)};
+	hex_same("wire-patch-ask", &m);
+	round_trip(&m, &w);
+	refuses_other_lengths(&w, 0, false);
+	request.bases.count = PATCH_BASES_MAX;
+	for (uint32_t k = 1; k < PATCH_REQUESTS_MAX; k++)
+		patch_wire_put_request(&list, &request);
+	m.patch_ask = (struct patch_ask){PATCH_REQUESTS_MAX, wr_view(&list)};
+	round_trip(&m, &w);
+	w.at[w.len - sizeof(request.bases.at) - 1]++; /* one base too many */
+	wr_raw(&w, request.name.b, HASH_LEN);
+	assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
+	round_trip(&m, &w);
+	w.at[1]++; /* one request too many */
+	patch_wire_put_request(&w, &request);
+	assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
+	wr_fini(&list);
+	wr_fini(&w);
+}
+
+static void test_patch(void **state)
+{
+	static const uint8_t frame[] = {0x28, 0xb5, 0x2f, 0xfd, 0x20, 3, 0x19, 0, 0, 'a', 'b', 'c'};
+	static const uint8_t longest[CHUNK_BYTES_MAX];
+	struct wire_message m = {.type = WIRE_PATCH,
+				 .patch = {.kind = SEAL_CHUNK,
+					   .epoch = 1,
+					   .bases.count = 1,
+					   .difference = BYTES_OF(frame)}};
+	struct wr w = {0};
+
+	(void)state;
+	memset(m.patch.name.b, 0xaa, HASH_LEN);
+	memset(m.patch.bases.at, 0xbb, sizeof(m.patch.bases.at));
+	memset(m.patch.nonce, 0xcc, SEAL_NONCE);
+	hex_same("wire-patch", &m);
+	round_trip(&m, &w);
+	refuses_other_lengths(&w, sizeof(frame) - 1, true);
+	w.at[1 + HASH_LEN] = SEAL_BUNDLE;
+	assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
+	round_trip(&m, &w);
+	w.at[w.len - sizeof(frame) - HASH_LEN - 1] = 0; /* no base */
+	assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
+	m.patch.difference = BYTES_OF(longest);
+	round_trip(&m, &w);
+	wr_u8(&w, 0);
+	assert_int_equal(decode_exact(wr_view(&w)), ERR_MALFORMED);
+	wr_fini(&w);
+}
+
 static void test_heads_and_cards(void **state)
 {
 	static const uint8_t zeros[WIRE_CARDS_MAX * WIRE_CARD_ENTRY];
@@ -931,6 +992,8 @@ int main(void)
 		cmocka_unit_test(test_vector),
 		cmocka_unit_test(test_names),
 		cmocka_unit_test(test_bundle_and_data),
+		cmocka_unit_test(test_patch_ask),
+		cmocka_unit_test(test_patch),
 		cmocka_unit_test(test_clock),
 		cmocka_unit_test(test_worked_gossip),
 		cmocka_unit_test(test_gossip_limits),

@@ -11,6 +11,7 @@ UNIT_TESTS += \
 	tests/unit/folder/test_early \
 	tests/unit/folder/test_floor_crashes \
 	tests/unit/folder/test_host \
+	tests/unit/folder/test_hostpatch \
 	tests/unit/folder/test_ingest \
 	tests/unit/folder/test_jobs \
 	tests/unit/folder/test_journal_crashes \
@@ -38,6 +39,9 @@ tests_unit_folder_test_early_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_floor_crashes_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_floor_crashes_LDFLAGS = $(AM_LDFLAGS) $(CRASH_WRAP)
 tests_unit_folder_test_host_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_hostpatch_LDADD = $(TEST_SYS_LIBS)
+tests_unit_folder_test_hostpatch_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=node_pieces_shares_key,--wrap=node_pieces_charge_patch
 tests_unit_folder_test_ingest_LDADD = $(TEST_SYS_LIBS)
 tests_unit_folder_test_ingest_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=batching_ready_usec,--wrap=batching_spend \
 	-Wl,--wrap=files_pack_sync,--wrap=files_pack_write,--wrap=node_publish_has_reader

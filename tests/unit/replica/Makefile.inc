@@ -66,6 +66,7 @@ UNIT_TESTS += \
 	tests/unit/replica/transfer/test_fetch \
 	tests/unit/replica/transfer/test_mapping \
 	tests/unit/replica/transfer/test_mirror \
+	tests/unit/replica/transfer/test_patches \
 	tests/unit/replica/transfer/test_prune \
 	tests/unit/replica/transfer/test_relay \
 	tests/unit/replica/transfer/test_residency \

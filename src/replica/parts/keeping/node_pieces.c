@@ -9,11 +9,13 @@
 #include "replica/parts/keeping/node_dial.h"
 #include "replica/parts/keeping/node_keep.h"
 #include "replica/retention/working_set.h"
+#include "replica/transfer/bases.h"
 #include "replica/transfer/relay.h"
 
 struct node_pieces {
 	uint64_t count, bytes; /* of the blocks that have arrived since the start */
 	struct bytes relayed; /* the block of the running EV_STREAMED */
+	struct bases bases;
 };
 
 void node_pieces_up(struct node *n, const struct peer *p)
@@ -132,6 +134,24 @@ enum err node_pieces_named(struct node *n, struct peer *from, const struct event
 constexpr uint32_t PATCH_WORK_BURST = 1u << 30;
 constexpr uint64_t PATCH_WORK_RATE = 128u << 20;
 
+static bool makes_patches(void *node, uint64_t peer)
+{
+	struct node *n = node;
+	const struct peer *p = spread_find(n->spread, peer);
+
+	if (!p || !(p->features & FEATURE_PATCHES))
+		return false;
+	return roster_role(n->roster, &p->device) >= ROLE_READER; /* A helper has no key. */
+}
+
+static void find_bases(void *node, const struct missing *block, struct fetch_origin origin,
+		       struct patch_bases *ret)
+{
+	struct node *n = node;
+
+	bases_find(&n->pieces->bases, n->view, n->kv, block, origin, ret);
+}
+
 static enum err on_patch_ask(struct node *n, struct peer *from, struct bytes requests)
 {
 	struct patch_request request;
@@ -150,9 +170,24 @@ enum err node_pieces_on_patch(struct node *n, struct event *ev)
 	struct peer *p = spread_find(n->spread, ev->peer);
 	const bool is_member = p && !p->joining && !p->we_join;
 
-	if (ev->patch.stage != PATCH_ASKED)
-		return ERR_NOENT;
-	return is_member ? on_patch_ask(n, p, ev->patch.ask.requests) : fail(ERR_MALFORMED);
+	switch (ev->patch.stage) {
+	case PATCH_ASKED:
+		return is_member ? on_patch_ask(n, p, ev->patch.ask.requests) : fail(ERR_MALFORMED);
+	case PATCH_SENT:
+		assert(ev->patch.bytes <= ev->patch.stored);
+		if (p)
+			ratelimit_refund(supply_pace(n->supply, p->class),
+					 ev->patch.stored - ev->patch.bytes);
+		return ERR_OK;
+	case PATCH_CAME:
+		if (!fetch_patch_came(n->fetch, ev->peer, &ev->patch.name, ev->patch.bytes))
+			return ERR_NOENT;
+		return ERR_OK;
+	case PATCH_FAILED:
+		fetch_patch_failed(n->fetch, &n->step, ev->peer, &ev->patch.name);
+		return ERR_OK;
+	}
+	return fail(ERR_INVAL);
 }
 
 bool node_pieces_shares_key(struct node *n, uint64_t peer, uint32_t epoch)
@@ -344,6 +379,12 @@ void node_pieces_count(const struct node *n, struct node_counts *ret)
 
 /* ---- hooks ---- */
 
+static bool init(struct node *n)
+{
+	fetch_set_patching(n->fetch, &(struct fetch_patching){n, makes_patches, find_bases});
+	return true;
+}
+
 static enum err end_step(struct node *n, const struct event *ev)
 {
 	const enum err e = relay_pump(n->relay, &n->step);
@@ -373,8 +414,8 @@ static enum err send_blocks(struct node *n, const struct event *ev)
 }
 
 const struct part node_pieces_part = {
-	PART_STATE(pieces), .end_step = end_step, .deadline = deadline,
-	.tick = tick,       .full_tick = tick,
+	PART_STATE(pieces),   .init = init, .end_step = end_step,
+	.deadline = deadline, .tick = tick, .full_tick = tick,
 };
 
 const struct part node_pieces_supply_part = {
