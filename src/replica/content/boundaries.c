@@ -259,6 +259,56 @@ static uint64_t find_stop(const struct draft *d, uint64_t off, uint64_t size)
 	return size;
 }
 
+/* ---- appends ---- */
+
+/* Return true if a draft was appended to, and has all bytes of its guide from off on. */
+static bool is_append_after(const struct draft *d, uint64_t off, uint64_t size)
+{
+	const uint64_t old_size = d->state->guide.size;
+	const struct work *w = d->file->sealing;
+	struct extent first;
+
+	if (!d->file->saving.appends || size <= old_size)
+		return false;
+	if (!d->state->is_guide_base || w->base_limit != old_size || d->file->image)
+		return false;
+	if (w->early.has_origin) /* The base is no version, but the draft's own beginning. */
+		return false;
+	return extents_find(d->content->extents, w->no, off, &first) == ERR_OK &&
+	       first.off >= old_size;
+}
+
+static uint32_t count_short_chunks(const struct draft *d, struct old_entry old)
+{
+	for (uint32_t count = 1; count <= BOUNDARY_TAIL_CHUNKS; count++) {
+		if (old.entry.kind != ENTRY_CHUNK ||
+		    !boundary_choice_is_short(d->state->page, old.entry.len))
+			break;
+		if (old.is_last)
+			return count;
+		if (!find_old(d, &d->state->guide, old.end, &old))
+			break;
+	}
+	return 0;
+}
+
+static enum boundary_tail choose_tail(const struct draft *d, uint64_t off, uint64_t size,
+				      struct old_entry *old)
+{
+	const struct manifest *guide = &d->state->guide;
+
+	if (off + CHUNK_BYTES_MAX < guide->size || !is_append_after(d, off, size))
+		return BOUNDARY_TAIL_USUAL;
+	if (!find_old(d, guide, off, old) || old->start != off || old->entry.kind != ENTRY_CHUNK)
+		return BOUNDARY_TAIL_USUAL;
+	return boundary_choice_tail(
+		&(struct boundary_tail_facts){.page = d->state->page,
+					      .base_bytes = guide->size,
+					      .appended_bytes = size - guide->size,
+					      .is_last = old->is_last,
+					      .short_chunks = count_short_chunks(d, *old)});
+}
+
 /* ---- the advice ---- */
 
 /* Return the entry of the guide that the draft may repeat at off.  Its length is 0 if none does. */
@@ -289,6 +339,13 @@ struct boundary_advice boundaries_next(struct content *c, struct boundaries *b, 
 	assert(off < size);
 	if (!d.file)
 		return advice;
+	struct old_entry old = {0};
+	const enum boundary_tail tail = choose_tail(&d, off, size, &old);
+
+	if (tail == BOUNDARY_TAIL_JOIN)
+		return advice;
+	if (tail == BOUNDARY_TAIL_KEEP)
+		return (struct boundary_advice){BOUNDARY_REUSE, old.end, old.entry, off};
 	const bool may_reuse =
 		!content_work_reuse(c, b->work, off, &reusable) && reusable.len <= size - off;
 

@@ -17,10 +17,14 @@ struct span boundary_choice_window(uint64_t page, uint64_t off)
 	return (struct span){earliest_split - earliest_split % len, len};
 }
 
+bool boundary_choice_is_short(uint64_t page, uint64_t len)
+{
+	return len < CHUNK_BYTES_MIN / BOUNDARY_PAGE * page;
+}
+
 bool boundary_choice_is_fragment(uint64_t page, struct span chunk)
 {
-	if (chunk.len <
-	    CHUNK_BYTES_MIN / BOUNDARY_PAGE * page) /* The contents never cut so early. */
+	if (boundary_choice_is_short(page, chunk.len))
 		return true;
 	if (chunk.len >
 	    BOUNDARY_RUN_PAGES * page) /* Runs of equal bytes give long, aligned chunks. */
@@ -57,7 +61,7 @@ struct boundary_choice boundary_choice_make(const struct boundary_facts *f)
 	/* Documents keep the manifest that any device would compute from their bytes. */
 	if (f->base_bytes < BOUNDARY_FILE_PAGES * f->page)
 		return (struct boundary_choice){BOUNDARY_SMALL_FILE, 0};
-	/* So do files that grow, and files whose holes are being filled. */
+	/* So do files that grow in long steps, and files whose holes are being filled. */
 	if (f->old == BOUNDARY_OLD_NONE || f->old == BOUNDARY_OLD_HOLE ||
 	    f->old == BOUNDARY_OLD_TAIL)
 		return (struct boundary_choice){BOUNDARY_NEW_RANGE, 0};
@@ -78,4 +82,17 @@ struct boundary_choice boundary_choice_make(const struct boundary_facts *f)
 	if (f->window_chunks >= BOUNDARY_WINDOW_CHUNKS)
 		return (struct boundary_choice){BOUNDARY_WINDOW_FULL, f->old_end};
 	return split(f);
+}
+
+enum boundary_tail boundary_choice_tail(const struct boundary_tail_facts *f)
+{
+	assert(f->appended_bytes > 0);
+	if (f->base_bytes < BOUNDARY_FILE_PAGES * f->page) /* as for overwrites */
+		return BOUNDARY_TAIL_USUAL;
+	if (f->short_chunks >= BOUNDARY_TAIL_CHUNKS)
+		return BOUNDARY_TAIL_JOIN;
+	/* After a long append, the short chunks would no longer be at the end, and would stay. */
+	if (!boundary_choice_is_short(f->page, f->appended_bytes))
+		return f->short_chunks ? BOUNDARY_TAIL_JOIN : BOUNDARY_TAIL_USUAL;
+	return f->is_last ? BOUNDARY_TAIL_KEEP : BOUNDARY_TAIL_USUAL;
 }

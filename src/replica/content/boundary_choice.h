@@ -11,6 +11,9 @@
  * Splitting stops when a window of the file has enough chunks.  A long run of written pages is cut
  * by its contents again, which joins the small chunks below it.
  *
+ * A log would store its last chunk again with each line.  So a short append becomes a chunk of its
+ * own, and such chunks are joined when enough have gathered.
+ *
  * All lengths are in pages, so that the simulator can use the rules on tiny files.
  */
 #ifndef PEERFS_BOUNDARY_CHOICE_H
@@ -25,6 +28,7 @@
 #define BOUNDARY_GRID_PAGES 8
 #define BOUNDARY_WINDOW_PAGES 256
 #define BOUNDARY_WINDOW_CHUNKS 64 /* six times as many as the contents give */
+#define BOUNDARY_TAIL_CHUNKS 8 /* so many short chunks at the end of a file are joined */
 
 /* The old chunk is the one that an earlier version has at the offset. */
 enum boundary_old {
@@ -72,6 +76,25 @@ struct boundary_choice {
 
 /* Decide where the chunk at facts->off ends.  The result depends on nothing else. */
 struct boundary_choice boundary_choice_make(const struct boundary_facts *facts);
+
+struct boundary_tail_facts { /* of an old chunk that is unchanged, in a file that was appended to */
+	uint64_t page; /* bytes */
+	uint64_t base_bytes, appended_bytes;
+	bool is_last; /* of the earlier version */
+	uint32_t short_chunks; /* from this one to the end; 0 unless all of them are short */
+};
+
+enum boundary_tail {
+	BOUNDARY_TAIL_USUAL, /* the other rules decide */
+	BOUNDARY_TAIL_KEEP, /* the last chunk stays, and the appended bytes follow it */
+	BOUNDARY_TAIL_JOIN, /* from here on, the contents decide */
+};
+
+/* Decide what an append does to an old chunk.  The result depends on nothing else. */
+enum boundary_tail boundary_choice_tail(const struct boundary_tail_facts *facts);
+
+/* Return true if the contents never cut a chunk so early. */
+bool boundary_choice_is_short(uint64_t page, uint64_t len);
 
 /* Return the window that a split of the chunk at an offset counts against. */
 struct span boundary_choice_window(uint64_t page, uint64_t off);

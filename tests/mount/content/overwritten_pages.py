@@ -183,6 +183,34 @@ def a_long_write_leaves_the_later_fragments(make):
     assert cost(laptop, overwrite, laptop.path("image"), {0: os.urandom(MIB // 4)}) < MIB
 
 
+def append(path, line):
+    with open(path, "ab") as file:
+        file.write(line)
+
+
+def short_appends_cost_about_their_size_and_join_again(make):
+    laptop, contents = make("laptop"), os.urandom(MIB)
+    laptop.create()
+    cost(laptop, write, laptop.path("log"), contents)
+    nas = add_keeper(make, laptop, Released)
+
+    def add_line(length):
+        nonlocal contents
+        line = os.urandom(length)
+        contents += line
+        append(laptop.path("log"), line)
+        laptop.run("wait", "docs", "--pushed")
+
+    add_line(15000)
+    add_line(15000)
+    # Each stores the line, and at most the manifest nodes of 70 chunks.
+    assert max(cost(laptop, add_line, 50) for _ in range(3)) < 2 * PAGE
+    for _ in range(40):
+        add_line(50)
+    assert read(nas.path("log")) == contents
+    assert count_blocks(make, laptop, "reader") < 40
+
+
 @helper
 def with_database(make):
     """Return a device with a peer, and the path of its database of 3 MB."""

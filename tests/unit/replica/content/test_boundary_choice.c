@@ -229,11 +229,35 @@ static void test_hot_pages_cost_their_size(void **state)
 	assert_in_range(stored, written, written + written / 5);
 }
 
+static void test_appends(void **state)
+{
+	static const struct {
+		struct boundary_tail_facts facts;
+		enum boundary_tail tail;
+	} rows[] = {
+		{{PAGE, 25599, 1, true, 0}, BOUNDARY_TAIL_USUAL},
+		{{PAGE, 25599, 1, false, 8}, BOUNDARY_TAIL_USUAL},
+		{{PAGE, 25600, 1, true, 0}, BOUNDARY_TAIL_KEEP},
+		{{PAGE, 25600, 399, true, 1}, BOUNDARY_TAIL_KEEP},
+		{{PAGE, 25600, 399, false, 0}, BOUNDARY_TAIL_USUAL},
+		{{PAGE, 25600, 399, false, 7}, BOUNDARY_TAIL_USUAL},
+		{{PAGE, 25600, 399, false, 8}, BOUNDARY_TAIL_JOIN},
+		{{PAGE, 25600, 400, true, 0}, BOUNDARY_TAIL_USUAL},
+		{{PAGE, 25600, 400, false, 2}, BOUNDARY_TAIL_JOIN},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
+		if (boundary_choice_tail(&rows[k].facts) != rows[k].tail)
+			fail_msg("wrong choice in row %zu", k);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_table),
 		cmocka_unit_test(test_fragments),
+		cmocka_unit_test(test_appends),
 		cmocka_unit_test(test_fragmentation_is_bounded),
 		cmocka_unit_test(test_hot_pages_cost_their_size),
 	};
