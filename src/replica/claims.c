@@ -7,6 +7,7 @@
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
 #include "replica/special/toolfile.h"
+#include "replica/tree/view/root_keys.h"
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -104,21 +105,16 @@ static enum err load_one(struct node *n, const char *key, struct claims *list)
 
 enum err claims_load(struct node *n, struct claims *list)
 {
-	char key[XATTR_NAME_MAX_BYTES + 1] = PREFIX;
-	struct bytes next;
+	struct root_keys keys = {.view = n->view, .prefix = PREFIX};
 
-	for (list->count = 0;;) {
-		enum err e = view_xattr_next(n->view, INODE_ROOT, bytes_text(key), &next);
+	list->count = 0;
+	while (root_keys_next(&keys)) {
+		const enum err e = load_one(n, keys.key, list);
 
-		if (e == ERR_NODATA || (!e && !bytes_prefix(next, bytes_text(PREFIX))))
-			return ERR_OK;
-		if (e)
-			return e;
-		(void)snprintf(key, sizeof(key), "%.*s", (int)next.len, (const char *)next.at);
-		e = load_one(n, key, list);
 		if (e)
 			return e;
 	}
+	return keys.error;
 }
 
 void claims_fini(struct claims *list)

@@ -4,6 +4,7 @@
 #include "base/room.h"
 #include "replica/members/access_date.h"
 #include "replica/parts/core/core.h"
+#include "replica/tree/view/root_keys.h"
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -115,21 +116,16 @@ static enum err load_one(struct node *n, const char *key, struct guests *list)
 
 enum err guests_load(struct node *n, struct guests *list)
 {
-	char key[XATTR_NAME_MAX_BYTES + 1] = PREFIX;
-	struct bytes next;
+	struct root_keys keys = {.view = n->view, .prefix = PREFIX};
 
-	for (list->count = 0;;) {
-		enum err e = view_xattr_next(n->view, INODE_ROOT, bytes_text(key), &next);
+	list->count = 0;
+	while (root_keys_next(&keys)) {
+		const enum err e = load_one(n, keys.key, list);
 
-		if (e == ERR_NODATA || (!e && !bytes_prefix(next, bytes_text(PREFIX))))
-			return ERR_OK;
-		if (e)
-			return e;
-		(void)snprintf(key, sizeof(key), "%.*s", (int)next.len, (const char *)next.at);
-		e = load_one(n, key, list);
 		if (e)
 			return e;
 	}
+	return keys.error;
 }
 
 void guests_fini(struct guests *list)

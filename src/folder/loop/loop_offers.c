@@ -24,6 +24,17 @@ void loop_offers_sessions(struct loop *l, struct wr *list)
 	loop_unlock(l);
 }
 
+bool loop_offers_is_connected(struct loop *l, const struct device_id *device)
+{
+	bool is_connected = false;
+
+	loop_lock(l);
+	for (const struct session *s = l->sessions; s < l->sessions + l->session_count; s++)
+		is_connected |= s->member && device_equal(&s->who, device);
+	loop_unlock(l);
+	return is_connected;
+}
+
 void loop_offers_send(struct loop *l, uint64_t session, struct bytes message)
 {
 	struct wr copy = {0};

@@ -33,6 +33,9 @@ void loop_offers_start(struct loop *l, const struct loop_offers_ops *ops);
 /* Append a struct loop_offers_session for each session with a member.  Any thread may call it. */
 void loop_offers_sessions(struct loop *l, struct wr *list);
 
+/* Return true if a member has a session in any folder.  Any thread may call it. */
+bool loop_offers_is_connected(struct loop *l, const struct device_id *device);
+
 /* Send a message in a session that takes offers.  Any thread may call it. */
 void loop_offers_send(struct loop *l, uint64_t session, struct bytes message);
 

@@ -8,6 +8,7 @@
  */
 #include "daemon/rpc/contents/ignored_paths.h"
 #include "base/cleanup.h"
+#include "daemon/rpc/contents/local_entries.h"
 #include "daemon/rpc/tell.h"
 #include "folder/jobs/hosterase.h"
 #include "fuse/ignore/trees.h"
@@ -29,20 +30,11 @@ struct walk {
 	enum err error;
 };
 
-static enum err look_up(struct host *h, const char *path, struct shown *ret)
-{
-	host_lock(h);
-	const enum err e = tell_walk(node_view(host_node(h)), path, ret);
-
-	host_unlock(h);
-	return e;
-}
-
 static bool is_shared_dir(const struct walk *w, const char *path)
 {
 	struct shown entry;
 
-	return look_up(w->shared, path, &entry) == ERR_OK && entry.type == TYPE_DIR;
+	return local_entries_look_up(w->shared, path, &entry) == ERR_OK && entry.type == TYPE_DIR;
 }
 
 /* List an entry of the ignored tree, or queue it if it only holds other entries. */
@@ -51,7 +43,8 @@ static enum err visit(struct walk *w, const char *path, bool is_dir)
 	if (!path[0] || (is_dir && is_shared_dir(w, path)))
 		return json_array_append_new(w->queue, json_string_nocheck(path)) ? fail(ERR_NOMEM)
 										  : ERR_OK;
-	if (w->lists_only_hiding && look_up(w->shared, path, &(struct shown){0}) == ERR_NOENT)
+	if (w->lists_only_hiding &&
+	    local_entries_look_up(w->shared, path, &(struct shown){0}) == ERR_NOENT)
 		return ERR_OK;
 	w->count++;
 	w->reply_bytes += JSON_BYTES + ESCAPED_BYTES_MAX * strlen(path);
@@ -66,7 +59,7 @@ static enum err visit(struct walk *w, const char *path, bool is_dir)
 static enum err visit_children(struct walk *w, const char *dir_path)
 {
 	struct shown dir, child = {0};
-	enum err e = look_up(w->ignored, dir_path, &dir);
+	enum err e = local_entries_look_up(w->ignored, dir_path, &dir);
 
 	while (!e) {
 		const struct shown last = child;
@@ -94,7 +87,7 @@ static void walk_tree(struct host *ignored, void *walk)
 	struct shown start;
 
 	w->ignored = ignored;
-	enum err e = look_up(ignored, w->start, &start);
+	enum err e = local_entries_look_up(ignored, w->start, &start);
 
 	if (e == ERR_NOENT) /* Nothing is ignored there. */
 		return;
@@ -117,7 +110,8 @@ static enum err walk_folder(const struct folder *f, struct walk *w)
 	trees_free(opened);
 	if (w->error || w->count || !w->start[0])
 		return w->error;
-	return look_up(w->shared, w->start, &(struct shown){0}); /* The path may be mistyped. */
+	return local_entries_look_up(w->shared, w->start,
+				     &(struct shown){0}); /* The path may be mistyped. */
 }
 
 static enum exits list_in(struct asked *a, const struct folder *f, const char *rest)

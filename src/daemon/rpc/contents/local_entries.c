@@ -31,7 +31,7 @@ struct listing {
 	enum err error;
 };
 
-static enum err look_up(struct host *h, const char *path, struct shown *ret)
+enum err local_entries_look_up(struct host *h, const char *path, struct shown *ret)
 {
 	host_lock(h);
 	const enum err e = tell_walk(node_view(host_node(h)), path, ret);
@@ -44,7 +44,7 @@ static bool has_dir(struct host *h, const char *path)
 {
 	struct shown entry;
 
-	return look_up(h, path, &entry) == ERR_OK && entry.type == TYPE_DIR;
+	return local_entries_look_up(h, path, &entry) == ERR_OK && entry.type == TYPE_DIR;
 }
 
 /* Return the path of a listed entry in its folder, to be freed, or NULL. */
@@ -81,7 +81,7 @@ static void collect(struct host *ignored, void *listing)
 	uint32_t total;
 	const struct name_sort sort = {
 		.skip = l->skip, .found = collect_entry, .arg = l, .ret_total = &total};
-	const enum err e = look_up(ignored, l->dir, &dir);
+	const enum err e = local_entries_look_up(ignored, l->dir, &dir);
 
 	l->error = e == ERR_NOENT || e == ERR_NOTDIR ? ERR_OK : e;
 	l->has_dir = !e && dir.type == TYPE_DIR;
@@ -274,7 +274,8 @@ static void remove_local(struct host *ignored, void *marking)
 		const json_t *listed = json_array_get(m->entries, i);
 		auto_free char *path = path_of(m->dir, listed);
 
-		if (field_is(listed, "state", "removed") && path && !look_up(ignored, path, &entry))
+		if (field_is(listed, "state", "removed") && path &&
+		    !local_entries_look_up(ignored, path, &entry))
 			(void)json_array_remove(m->entries, i);
 	}
 }

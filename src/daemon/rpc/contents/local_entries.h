@@ -17,4 +17,7 @@ void local_entries_mark(struct asked *a, json_t *entries, bool is_itself);
  * names of the entries are relative to the request's path. */
 void local_entries_remove_from(struct asked *a, json_t *entries);
 
+/* Find a path in the shared or the ignored tree.  The caller does not hold that tree's lock. */
+enum err local_entries_look_up(struct host *h, const char *path, struct shown *ret) MUST_USE;
+
 #endif

@@ -21,19 +21,6 @@
 #define AWAIT_MAX_MS 3600000
 #define OBSTACLE_MAX 1024
 
-static bool is_connected(struct daemon *d, const struct device_id *device)
-{
-	auto_wr list = {0};
-
-	loop_offers_sessions(d->loop, &list);
-	const struct loop_offers_session *sessions = (const void *)list.at;
-
-	for (size_t k = 0; k < list.len / sizeof(*sessions); k++)
-		if (device_equal(&sessions[k].device, device))
-			return true;
-	return false;
-}
-
 static json_t *hex_json(struct bytes id)
 {
 	char text[2 * HASH_LEN + 1];
@@ -99,8 +86,9 @@ static void rank_team_offer(void *rivalry, const struct received_offer *offer)
 	if (!model || memcmp(&offer->entry.invitation.folder, r->folder, sizeof(*r->folder)) != 0)
 		return;
 	/* An offer of the admin role can be accepted only from a connected sender. */
-	const int rank = 1 + (membership_role(model, &offer->from.device) == ROLE_ADMIN) +
-			 2 * is_connected(r->listing->daemon, &offer->from.device);
+	const int rank =
+		1 + (membership_role(model, &offer->from.device) == ROLE_ADMIN) +
+		2 * loop_offers_is_connected(r->listing->daemon->loop, &offer->from.device);
 
 	if (rank > r->rank) {
 		r->rank = rank;
@@ -146,7 +134,7 @@ static void list_received(void *listing, const struct received_offer *offer)
 	tell_put(o, "shared_folder", model ? model->name : offer->from.folder);
 	if (model)
 		add_model(l->daemon, model, o);
-	field_set_flag(o, "connected", is_connected(l->daemon, &i->admin));
+	field_set_flag(o, "connected", loop_offers_is_connected(l->daemon->loop, &i->admin));
 	if (offer->entry.size != OFFER_WIRE_NO_SIZE)
 		field_set_number(o, "size", offer->entry.size);
 	if (offer_state_get(OFFERS_OBSTACLES, offer->token.b, &obstacle) && obstacle.len)
@@ -372,7 +360,7 @@ static enum exits on_offer(struct asked *a)
 	a->result = computer_json(&to, present == ROLE_NONE ? role : present);
 	tell_put(a->result, "folder", a->name);
 	field_set_flag(a->result, "member", present != ROLE_NONE);
-	field_set_flag(a->result, "connected", is_connected(a->d, &to.device));
+	field_set_flag(a->result, "connected", loop_offers_is_connected(a->d->loop, &to.device));
 	if (present != ROLE_NONE && until_ms)
 		return folders_failed(&a->say, EXIT_REFUSED,
 				      "%s is already a member of \"%s\". To end its access, run: "

@@ -159,19 +159,6 @@ static bool lacks_offer(struct daemon *d, const struct team *team, const struct 
 	return !has_had_one || (has_creators && !has_ours);
 }
 
-static bool is_connected(struct daemon *d, const struct device_id *device)
-{
-	auto_wr list = {0};
-
-	loop_offers_sessions(d->loop, &list);
-	const struct loop_offers_session *sessions = (const void *)list.at;
-
-	for (size_t k = 0; k < list.len / sizeof(*sessions); k++)
-		if (device_equal(&sessions[k].device, device))
-			return true;
-	return false;
-}
-
 /* ---- records ---- */
 
 static enum exits run_event(struct daemon *d, const struct membership *folder, struct event *ev,
@@ -414,7 +401,8 @@ static enum exits take_step(struct daemon *d, const struct mine *m, const struct
 	if (step == TEAM_STEP_TAKE_OVER)
 		return make_offers(d, m, team, PEOPLE_STAGE_TAKEN, say);
 	if (step == TEAM_STEP_SET_ROLE)
-		return is_connected(d, creator) ? EXIT_DONE : set_role(d, team, say);
+		return loop_offers_is_connected(d->loop, creator) ? EXIT_DONE
+								  : set_role(d, team, say);
 	if (step != TEAM_STEP_REPLACE_OWNER && step != TEAM_STEP_SET_OWNER &&
 	    step != TEAM_STEP_FINISH)
 		return EXIT_DONE;

@@ -13,4 +13,5 @@ libcore_a_SOURCES += \
 	src/replica/tree/view/tombstones.c src/replica/tree/view/tombstones.h \
 	src/replica/tree/view/notice.c src/replica/tree/view/notice.h \
 	src/replica/tree/view/walk.c src/replica/tree/view/walk.h \
-	src/replica/tree/view/view.c src/replica/tree/view/view.h
+	src/replica/tree/view/view.c src/replica/tree/view/view.h \
+	src/replica/tree/view/root_keys.c src/replica/tree/view/root_keys.h
