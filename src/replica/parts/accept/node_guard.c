@@ -231,6 +231,16 @@ bool node_guard_only_deletes(struct node *n, const struct alert *event)
 	return describe(n, event)->only_deletes;
 }
 
+uint64_t node_guard_count_removed(struct node *n, const struct device_id *d)
+{
+	uint64_t removed = 0;
+	struct alert event;
+
+	for (uint64_t cursor = UINT64_MAX; node_guard_next_event(n, d, &cursor, &event);)
+		removed += describe(n, &event)->removed;
+	return removed;
+}
+
 bool node_guard_is_unfolding(const struct node *n, uint64_t now_usec)
 {
 	return now_usec < n->guard->changed_usec + QUIET_USEC &&

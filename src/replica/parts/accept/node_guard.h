@@ -47,6 +47,8 @@ bool node_guard_is_recent(const struct alert *event, int64_t now_ms);
 const char *node_guard_directory(struct node *n, const struct alert *event);
 /* Return true if an event is an accident that has rewritten no file. */
 bool node_guard_only_deletes(struct node *n, const struct alert *event);
+/* Count the files that a device's undecided events have deleted or trashed. */
+uint64_t node_guard_count_removed(struct node *n, const struct device_id *d);
 /* Return true while a new event may still be growing, so that it is too early to describe it. */
 bool node_guard_is_unfolding(const struct node *n, uint64_t now_usec);
 

@@ -280,8 +280,7 @@ static bool is_plain_removal(const struct alert_entry *e)
 	return e->kind == ALERT_REMOVED && e->harm != HARM_INTENDED;
 }
 
-/* Return true if a removal has left a gap, because no other file has taken the name. */
-static bool has_left_gap(struct view *v, const struct alert_entry *e)
+bool accidents_has_left_gap(struct view *v, const struct alert_entry *e)
 {
 	const struct walk name =
 		cells_places(e->place.parent, (struct bytes){e->place.name, e->place.name_len});
@@ -304,7 +303,7 @@ static struct alert_change begin_accident(struct view *v, const struct device_id
 
 	for (uint32_t k = 0;
 	     k < LEAD_ROWS && alert_rows_entry(v, d, at, &e) && e.position < w->first; k++) {
-		if (!has_left_gap(v, &e))
+		if (!accidents_has_left_gap(v, &e))
 			c = plain;
 		else if (c.first == plain.first)
 			c = (struct alert_change){.first = e.position, .first_ms = e.wall_ms};

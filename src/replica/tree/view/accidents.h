@@ -25,6 +25,8 @@ bool accidents_is_large(struct view *v, uint64_t files, uint64_t gone);
 bool accidents_is_trashing(struct view *v, const struct record *r, struct inode_id from);
 /* Return true if an adoption has copied a file into the folder.  It counts however young it is. */
 bool accidents_is_adopted(struct view *v, const struct inode_row *i);
+/* Return true if an entry is a removal, and no other file has taken the name since. */
+bool accidents_has_left_gap(struct view *v, const struct alert_entry *e);
 /* Set the weight of a record's entry from its harm, before it is written.  i is the inode as it was
  * before the record. */
 void accidents_weigh(struct view *v, const struct alert_author *a, const struct record *r,

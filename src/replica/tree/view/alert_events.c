@@ -4,6 +4,7 @@
 #include "base/map.h"
 #include "replica/tree/history/history.h"
 #include "replica/tree/rows.h"
+#include "replica/tree/view/accidents.h"
 #include "replica/tree/view/trash.h"
 
 #define MOST_PERCENT 80 /* of the files; the rest may be ordinary work elsewhere */
@@ -98,6 +99,8 @@ struct tally {
 	struct map *below; /* directory -> struct share */
 	uint64_t files;
 	uint64_t deleted; /* of those files */
+	uint64_t removed; /* unlike those, with fresh files, and without files that were made again
+			   */
 };
 
 /* Find where a directory is, or was before its removal or trashing.  Returns false for the root. */
@@ -185,6 +188,8 @@ static void add_entries(struct tally *t)
 		dir = in;
 		files += files_of(t->event, &e);
 		t->deleted += e.deletes ? e.weight : 0;
+		if (e.kind == ALERT_MOVED || accidents_has_left_gap(t->v, &e))
+			t->removed += files_of(t->event, &e);
 		at = e.position + 1;
 	}
 	add_files(t, dir, files);
@@ -237,6 +242,7 @@ void alert_events_describe(struct view *v, const struct alert *event, struct ale
 		return;
 	add_entries(&t);
 	write_path(&t, choose(&t), ret->directory);
+	ret->removed = t.removed;
 	ret->only_deletes =
 		event->kind != ALERT_MASS_CHANGE && t.deleted == t.files && t.files >= event->files;
 	if (v->bad)

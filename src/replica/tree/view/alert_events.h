@@ -27,6 +27,7 @@ struct alert_description {
 	char directory[ALERT_EVENTS_PATH_MAX];
 	bool only_deletes; /* it is an accident that has deleted or trashed files, and rewritten
 			      none */
+	uint64_t removed; /* the files that it has trashed, or deleted without replacing them */
 };
 
 /* Describe an event.  This reads its entries. */
