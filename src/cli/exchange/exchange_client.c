@@ -210,6 +210,8 @@ enum exits exchange_client_await(const char *id, json_t **ret_state)
 	if (!*ret_state)
 		return client_fail(EXIT_FAILED,
 				   EXCHANGE_NAME " is not running. Run: peerfs daemon restart");
+	if (!json_object_get(*ret_state, "files")) /* The process could not create the file. */
+		field_set_text(*ret_state, "pause", "cannot_save");
 	return EXIT_DONE;
 }
 
