@@ -18,6 +18,9 @@
 
 #define GUESTS_KEY_MAX 48
 #define GUESTS_NOTICE_NAME "SHARED-WITH-GUESTS.txt" /* tells colleagues, and never crosses */
+/* Before a guest's change replaces a .gitignore, its text is stored under a key with this prefix.
+ * The exchanges of other guests go on obeying it.  It is removed with his share. */
+#define GUESTS_RULES_PREFIX "peerfs.guest-rules."
 
 enum guest_key {
 	GUEST_KEY_TERMS,

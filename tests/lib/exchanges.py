@@ -38,7 +38,7 @@ class Share:
         self.owner, self.guest, self.directory = owner, guest, directory
         said = owner.run("invite", self.ours(), "--guest", "--print", "--for", guest.name, *options)
         guest.run("join", said.split()[-1], guest.dir, "--keep")
-        record, = (g for g in owner.status()["guests"] if g.get("path") == directory)
+        record, = (g for g in owner.status()["guests"] if g["mine"] and g.get("path") == directory)
         self.id, self.folder = record["id"], record["guest_folder"]
         guest.folder_name = guest.json("status")["folders"][0]["name"]
         guest.run("wait", "--pulled")

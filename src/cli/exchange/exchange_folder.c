@@ -189,6 +189,8 @@ static void take_directory(struct reading *r, const json_t *answer)
 	free(f->top);
 	f->top = path_in(directory);
 	f->incarnation = field_number(answer, "incarnation");
+	f->rules_hash = field_number(answer, "guest_rules");
+	f->has_personal = field_flag(answer, "personal");
 	json_decref(f->mass_change);
 	f->mass_change = json_incref(json_object_get(answer, "mass_change"));
 	(void)snprintf(f->position, sizeof(f->position), "%s", field_text(answer, "next"));

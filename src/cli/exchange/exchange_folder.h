@@ -18,6 +18,8 @@ struct exchange_folder {
 	char *top; /* the directory's path in the folder, or NULL */
 	uint64_t incarnation;
 	json_t *mass_change; /* the name of its author, or NULL */
+	uint64_t rules_hash; /* of the ignore rules that any guests have replaced */
+	bool has_personal; /* a member has a .env file that stays on its computer */
 	bool head_may_differ; /* git's HEAD may have changed */
 	bool rules_differ; /* a rule file in the directory has changed */
 

@@ -20,10 +20,11 @@ struct index {
 struct exchange_git {
 	struct exchange_files files;
 	struct exchange_base *base;
-	char *top;
+	char *top, *mount;
 	struct ignore *global;
 	struct map *lists; /* a version, or a note's key -> struct ignore * */
 	struct map *indexes; /* a work tree's path -> struct index */
+	struct map *excludes; /* the version of a config -> its core.excludesFile */
 	bool has_failed; /* the current question needs a file that cannot be read */
 };
 
@@ -49,6 +50,8 @@ static void clear_caches(struct exchange_git *git)
 		map_free(index.paths);
 		(void)map_del(git->indexes, key);
 	}
+	while (map_next(git->excludes, bytes_text(""), false, &key, &value))
+		(void)map_del(git->excludes, key);
 }
 
 struct exchange_git *exchange_git_new(struct exchange_files files, struct exchange_base *base)
@@ -58,6 +61,8 @@ struct exchange_git *exchange_git_new(struct exchange_files files, struct exchan
 	*git = (struct exchange_git){.files = files,
 				     .base = base,
 				     .top = exchange_tree_need(strdup("")),
+				     .mount = exchange_tree_need(strdup("")),
+				     .excludes = exchange_tree_need(map_new()),
 				     .lists = exchange_tree_need(map_new()),
 				     .indexes = exchange_tree_need(map_new())};
 	return git;
@@ -70,8 +75,10 @@ void exchange_git_free(struct exchange_git *git)
 	clear_caches(git);
 	map_free(git->lists);
 	map_free(git->indexes);
+	map_free(git->excludes);
 	ignore_free(git->global);
 	free(git->top);
+	free(git->mount);
 	free(git);
 }
 
@@ -87,13 +94,22 @@ void exchange_git_set_global(struct exchange_git *git, struct bytes rules)
 	git->global = exchange_tree_need(ignore_parse(rules));
 }
 
+bool exchange_git_set_mount(struct exchange_git *git, const char *mount)
+{
+	if (strcmp(git->mount, mount) == 0)
+		return false;
+	free(git->mount);
+	git->mount = exchange_tree_need(strdup(mount));
+	return true;
+}
+
 /* ---- files ---- */
 
 /* Begin a question about a path in the shared directory.  The caller frees the full path. */
 static char *begin(struct exchange_git *git, struct bytes path)
 {
 	git->has_failed = false;
-	if (map_count(git->lists) > CACHED_LISTS_MAX)
+	if (map_count(git->lists) + map_count(git->excludes) > CACHED_LISTS_MAX)
 		clear_caches(git);
 	return exchange_tree_join(bytes_text(git->top), path);
 }
@@ -148,7 +164,27 @@ static bool is_linked_git_dir(struct exchange_git *git, struct bytes path)
 	       find(git, main_dir, "objects").type;
 }
 
-/* Return the git directory of a work tree, or NULL if that is not in the folder.  The caller frees
+/* Resolve a path that one of git's files gives for a work tree.  The result is absolute if it is
+ * outside the folder, and NULL if its place is unknown.  The caller frees it. */
+static char *resolve(const struct exchange_git *git, struct bytes work_tree, const char *path)
+{
+	const struct bytes mount = bytes_text(git->mount);
+
+	if (mount.len && exchange_tree_is_below(bytes_text(path), mount))
+		return exchange_tree_need(strdup(path + mount.len + 1));
+	if (path[0] == '/')
+		return exchange_tree_need(strdup(path));
+	while (bytes_prefix(bytes_text(path), bytes_text("./")))
+		path += strlen("./");
+	for (; work_tree.len && bytes_prefix(bytes_text(path), bytes_text("../"));
+	     path += strlen("../"))
+		work_tree = exchange_tree_parent(work_tree);
+	if (!bytes_prefix(bytes_text(path), bytes_text("../")))
+		return exchange_tree_join(work_tree, bytes_text(path));
+	return mount.len ? exchange_tree_join(mount, bytes_text(path)) : nullptr;
+}
+
+/* Return the git directory of a work tree, or NULL if its place is unknown.  The caller frees
  * it.  In a submodule or a linked work tree, .git is a file that names it. */
 static char *find_git_dir(struct exchange_git *git, struct bytes work_tree)
 {
@@ -162,15 +198,11 @@ static char *find_git_dir(struct exchange_git *git, struct bytes work_tree)
 		return nullptr;
 	const char *path = line + strlen("gitdir: ");
 
-	if (path[0] != '/') {
-		for (; bytes_prefix(bytes_text(path), bytes_text("../")); path += strlen("../"))
-			work_tree = exchange_tree_parent(work_tree);
-		return exchange_tree_join(work_tree, bytes_text(path));
-	}
-	for (; path; path = strchr(path + 1, '/')) /* It starts with some computer's mount point. */
-		if (path[1] != '/' && is_linked_git_dir(git, bytes_text(path + 1)))
-			return exchange_tree_need(strdup(path + 1));
-	return nullptr;
+	/* An absolute path may start with another computer's mount point. */
+	for (const char *at = path[0] == '/' ? path : nullptr; at; at = strchr(at + 1, '/'))
+		if (at[1] != '/' && is_linked_git_dir(git, bytes_text(at + 1)))
+			return exchange_tree_need(strdup(at + 1));
+	return resolve(git, work_tree, path);
 }
 
 /* Return the ref that HEAD names in the newest reftable that has it, or "" if it is detached.  The
@@ -334,33 +366,82 @@ static struct ignore *load_list(struct exchange_git *git, struct bytes dir, cons
 	return read_file(git, &file, &text) ? cache_list(git, key, wr_view(&text)) : nullptr;
 }
 
-/* A linked work tree uses the file of its main repository. */
-static struct ignore *load_exclude(struct exchange_git *git, struct bytes git_dir)
+/* A linked work tree uses the settings of its main repository. */
+static struct bytes find_common_dir(struct exchange_git *git, const char *git_dir)
 {
-	if (find(git, git_dir, "commondir").type)
-		git_dir = exchange_tree_parent(exchange_tree_parent(git_dir));
-	return load_list(git, git_dir, "info/exclude");
+	const struct bytes own = bytes_text(git_dir);
+
+	return find(git, own, "commondir").type ? exchange_tree_parent(exchange_tree_parent(own))
+						: own;
+}
+
+/* Return the path of a repository's own core.excludesFile, or NULL.  The caller frees it. */
+static char *find_excludes_file(struct exchange_git *git, struct bytes work_tree)
+{
+	auto_free char *git_dir = find_git_dir(git, work_tree);
+
+	if (!git_dir)
+		return nullptr;
+	const struct exchange_entry config = find(git, find_common_dir(git, git_dir), "config");
+	const struct bytes key = {(const uint8_t *)&config.version, sizeof(config.version)};
+	auto_wr text = {}, found = {};
+	struct bytes value;
+
+	if (!map_get(git->excludes, key, &value)) {
+		if (!read_file(git, &config, &text) || !text.len)
+			return nullptr;
+		if (!git->files.find_excludes(wr_view(&text), &found)) {
+			git->has_failed = true;
+			return nullptr;
+		}
+		value = found.len ? wr_view(&found) : bytes_text("");
+		exchange_tree_store(git->excludes, key, value);
+	}
+	if (!value.len)
+		return nullptr;
+	auto_free char *path = exchange_tree_join(value, bytes_text(""));
+
+	return resolve(git, work_tree, path);
 }
 
 /* Kept rules are noted under the id of their directory, which survives a rename, and under its
  * path, which survives a restore. */
 enum kept_by : uint8_t { KEPT_BY_ID, KEPT_BY_PATH, KEPT_WAYS };
 
+static void put_id_prefix(struct inode_id dir, struct wr *key)
+{
+	wr_u8(key, EXCHANGE_NOTE_RULES);
+	wr_u8(key, KEPT_BY_ID);
+	ids_key_inode(key, dir);
+	wr_u8(key, 0);
+}
+
 static void put_kept_prefix(struct exchange_git *git, struct bytes dir, enum kept_by way,
 			    struct wr *key)
 {
 	const size_t top_len = strlen(git->top);
 
-	assert(way == KEPT_BY_ID || dir.len >= top_len);
+	if (way == KEPT_BY_ID) {
+		put_id_prefix(find(git, dir, "").id, key);
+		return;
+	}
+	assert(dir.len >= top_len);
 	const size_t skip = top_len + (top_len && dir.len > top_len);
 
 	wr_u8(key, EXCHANGE_NOTE_RULES);
-	wr_u8(key, way);
-	if (way == KEPT_BY_ID)
-		ids_key_inode(key, find(git, dir, "").id);
-	else
-		wr_bytes(key, (struct bytes){dir.at + skip, dir.len - skip});
+	wr_u8(key, KEPT_BY_PATH);
+	wr_bytes(key, (struct bytes){dir.at + skip, dir.len - skip});
 	wr_u8(key, 0);
+}
+
+/* Complete the key of a note, whose prefix is given, and set the note. */
+static void note_kept(struct exchange_git *git, struct wr *key, struct bytes rules)
+{
+	struct hash hash;
+
+	hash_blake(rules, &hash);
+	wr_bytes(key, BYTES_OF(hash.b));
+	exchange_base_note(git->base, wr_view(key), rules);
 }
 
 bool exchange_git_keep_rules(struct exchange_git *git, struct bytes dir)
@@ -368,7 +449,6 @@ bool exchange_git_keep_rules(struct exchange_git *git, struct bytes dir)
 	auto_free char *full = begin(git, dir);
 	const struct exchange_entry file = find(git, bytes_text(full), EXCHANGE_GIT_IGNORE);
 	auto_wr text = {};
-	struct hash hash;
 
 	(void)read_file(git, &file, &text);
 	if (git->has_failed)
@@ -376,25 +456,21 @@ bool exchange_git_keep_rules(struct exchange_git *git, struct bytes dir)
 	text.len = MIN(text.len, (size_t)IGNORE_BYTES_MAX + 1);
 	if (!text.len)
 		wr_u8(&text, '\n');
-	hash_blake(wr_view(&text), &hash);
 	for (enum kept_by way = 0; way < KEPT_WAYS; way++) {
 		auto_wr key = {};
 
 		put_kept_prefix(git, bytes_text(full), way, &key);
-		wr_bytes(&key, BYTES_OF(hash.b));
-		exchange_base_note(git->base, wr_view(&key), wr_view(&text));
+		note_kept(git, &key, wr_view(&text));
 	}
-	return true;
+	return git->files.keep(git->files.arg, find(git, bytes_text(full), "").id, wr_view(&text));
 }
 
-void exchange_git_adopt_rules(struct exchange_git *git, const struct exchange_base *other)
+void exchange_git_adopt_rules(struct exchange_git *git, struct inode_id dir, struct bytes rules)
 {
-	static const uint8_t prefix[] = {EXCHANGE_NOTE_RULES, KEPT_BY_ID};
-	struct bytes key = BYTES_OF(prefix), text;
+	auto_wr key = {};
 
-	while (map_next(other->notes, key, true, &key, &text) &&
-	       bytes_prefix(key, BYTES_OF(prefix)))
-		exchange_base_note(git->base, key, text);
+	put_id_prefix(dir, &key);
+	note_kept(git, &key, rules);
 }
 
 /* ---- matching ---- */
@@ -466,6 +542,23 @@ static void add_files(struct match *m, struct bytes dir, const char *name)
 	}
 }
 
+/* Add the lists that apply to a whole work tree.  git would use only one of the first two.  The
+ * repository's file comes first, so that it can only add to the global rules. */
+static void add_excludes(struct match *m, struct bytes work_tree)
+{
+	struct exchange_git *git = m->git;
+	auto_free char *git_dir = find_git_dir(git, work_tree);
+	auto_free char *own = find_excludes_file(git, work_tree);
+
+	if (own)
+		add_layer(m, load_list(git, bytes_text(own), ""), work_tree);
+	if (find(git, work_tree, REPO_DOT_GIT).type)
+		add_layer(m, git->global, work_tree);
+	if (git_dir)
+		add_layer(m, load_list(git, find_common_dir(git, git_dir), "info/exclude"),
+			  work_tree);
+}
+
 static bool layers_match(const struct match *m)
 {
 	struct ignore_match unused;
@@ -505,14 +598,9 @@ static bool matches(struct exchange_git *git, struct bytes path, bool is_dir, st
 	}
 	wr_u8(&m.names, 0);
 	(void)exchange_tree_need(m.names.bad ? nullptr : &m);
-	m.layers = exchange_tree_need(calloc(depth + 2, sizeof(*m.layers)));
-	if (strcmp(name, EXCHANGE_GIT_IGNORE) == 0) {
-		auto_free char *git_dir = find_git_dir(git, from);
-
-		add_layer(&m, find(git, from, REPO_DOT_GIT).type ? git->global : nullptr, from);
-		if (git_dir)
-			add_layer(&m, load_exclude(git, bytes_text(git_dir)), from);
-	}
+	m.layers = exchange_tree_need(calloc(depth + 3, sizeof(*m.layers)));
+	if (strcmp(name, EXCHANGE_GIT_IGNORE) == 0)
+		add_excludes(&m, from);
 	add_files(&m, from, name);
 	git->has_failed |= m.alternatives.bad;
 	const bool is_match = any_match(&m);
@@ -546,8 +634,11 @@ enum exchange_answer exchange_git_ignores(struct exchange_git *git, struct bytes
 	const bool is_match = is_ignored_from(git, whole, is_dir, work_tree, EXCHANGE_GIT_IGNORE) ||
 			      is_ignored_from(git, whole, is_dir, root, IGNORE_FILE_NAME);
 	const bool is_ignored = is_match && !is_tracked(git, whole);
+	auto_free char *excludes = find_excludes_file(git, work_tree);
 
 	if (git->has_failed)
 		return EXCHANGE_UNKNOWN;
+	if (excludes && strcmp(excludes, full) == 0) /* Otherwise the guest could edit it. */
+		return EXCHANGE_YES;
 	return is_ignored ? EXCHANGE_YES : EXCHANGE_NO;
 }

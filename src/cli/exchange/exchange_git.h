@@ -4,7 +4,7 @@
  *
  * git itself is not asked, because that needs a mount and a process for each question.  All paths
  * here are relative to the root of the original folder, since the repository may be above the
- * shared directory.
+ * shared directory.  An absolute path names a file outside the folder.
  *
  * The guest may edit .gitignore, so a file that he has touched can only add to the rules: it is
  * left out of the usual evaluation, and each text that it ever had is tried on top of that.
@@ -16,10 +16,14 @@
 
 #define EXCHANGE_GIT_IGNORE ".gitignore"
 
-struct exchange_files { /* of the original folder; both functions return false after a failure */
+struct exchange_files { /* of the original folder; the functions return false after a failure */
 	void *arg;
 	bool (*find)(void *arg, struct bytes path, struct exchange_entry *ret);
 	bool (*read)(void *arg, const struct exchange_entry *file, struct wr *to);
+	/* Tell the other shares of rules that the guest is about to replace. */
+	bool (*keep)(void *arg, struct inode_id dir, struct bytes rules);
+	/* Append the value of core.excludesFile, if the text of a repository's config sets it. */
+	bool (*find_excludes)(struct bytes config, struct wr *to);
 };
 
 enum exchange_answer { EXCHANGE_NO, EXCHANGE_YES, EXCHANGE_UNKNOWN };
@@ -34,16 +38,19 @@ void exchange_git_free(struct exchange_git *git); /* accepts NULL */
 void exchange_git_set_top(struct exchange_git *git, struct bytes top);
 void exchange_git_set_global(struct exchange_git *git, struct bytes rules);
 
+/* Set where the folder is mounted, or "".  Returns true if that is a change. */
+bool exchange_git_set_mount(struct exchange_git *git, const char *mount);
+
 /* Tell whether git or a .peerfsignore ignores a path, and git tracks nothing at or below it.  The
  * path is relative to the shared directory, as in the following functions. */
 enum exchange_answer exchange_git_ignores(struct exchange_git *git, struct bytes path, bool is_dir);
 
 /* Keep the rules of a directory before the guest changes them.  Returns false if they cannot be
- * read. */
+ * read or kept. */
 bool exchange_git_keep_rules(struct exchange_git *git, struct bytes dir);
 
-/* Add the rules that another share of the same folder has kept from its guest. */
-void exchange_git_adopt_rules(struct exchange_git *git, const struct exchange_base *other);
+/* Add rules that a share of the same folder has kept from its guest.  The text is not empty. */
+void exchange_git_adopt_rules(struct exchange_git *git, struct inode_id dir, struct bytes rules);
 
 /* Append the branch of the work tree that has a directory, or "HEAD" if that is detached.  Returns
  * EXCHANGE_NO if there is no work tree. */

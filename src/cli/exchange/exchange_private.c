@@ -10,6 +10,8 @@
 #include "replica/special/trash_path.h"
 #include "replica/tree/names.h"
 
+constexpr unsigned LINK_HOPS_MAX = 40; /* Linux follows no more. */
+
 /* ---- the held-back list ---- */
 
 /* A name is noted with the id of its directory, which survives a rename, and with its path, which
@@ -237,25 +239,53 @@ enum exchange_privacy exchange_private_judge(const struct exchange_trees *t, str
 	return judge_itself(t, bytes_text(original));
 }
 
+/* Replace a path by the one that a name in a link's target leads to. */
+static void follow_name(char **path, struct bytes name)
+{
+	auto_free char *dir = *path;
+
+	if (bytes_equal(name, bytes_text("..")))
+		*path = exchange_tree_join(exchange_tree_parent(bytes_text(dir)), bytes_text(""));
+	else if (bytes_equal(name, bytes_text(".")))
+		*path = exchange_tree_join(bytes_text(dir), bytes_text(""));
+	else
+		*path = exchange_tree_join(bytes_text(dir), name);
+}
+
 enum exchange_privacy exchange_private_judge_target(const struct exchange_trees *t,
-						    struct bytes link, struct bytes target)
+						    struct bytes link, struct bytes target,
+						    struct exchange_links links)
 {
 	auto_free char *names = exchange_tree_join(target, bytes_text(""));
 	auto_free char *path = exchange_tree_join(exchange_tree_parent(link), bytes_text(""));
-	char *rest;
+	unsigned hops = 0;
 
-	for (const char *name = strtok_r(names, "/", &rest); name;
-	     name = strtok_r(nullptr, "/", &rest)) {
-		auto_free char *dir = path;
+	for (const char *rest = names; *rest;) {
+		const struct bytes name = {(const uint8_t *)rest, strcspn(rest, "/")};
+		auto_wr next = {};
 
-		if (strcmp(name, "..") == 0)
-			path = exchange_tree_join(exchange_tree_parent(bytes_text(dir)),
-						  bytes_text(""));
-		else
-			path = exchange_tree_join(bytes_text(dir),
-						  bytes_text(strcmp(name, ".") == 0 ? "" : name));
-		if (strlen(name) > NAME_BYTES_MAX)
+		if (name.len > NAME_BYTES_MAX)
 			return EXCHANGE_IS_SPECIAL;
+		follow_name(&path, name);
+		rest += name.len + strspn(rest + name.len, "/");
+		/* An entry that only he has may cross next. */
+		const enum exchange_side side =
+			has_entry(t, bytes_text(path), "", false) ? EXCHANGE_OURS : EXCHANGE_THEIRS;
+
+		if (exchange_tree_get(t->side[side], bytes_text(path)).type != EXCHANGE_LINK)
+			continue;
+		const enum exchange_privacy why = exchange_private_judge(t, bytes_text(path));
+
+		if (why)
+			return why;
+		if (++hops > LINK_HOPS_MAX)
+			return EXCHANGE_IS_OUTWARD_LINK;
+		if (!links.read(links.arg, side, bytes_text(path), &next))
+			return EXCHANGE_UNDECIDED;
+		auto_free char *followed = names;
+
+		rest = names = exchange_tree_join(wr_view(&next), bytes_text(rest));
+		follow_name(&path, bytes_text(".."));
 	}
 	return path[0] ? exchange_private_judge(t, bytes_text(path)) : EXCHANGE_PUBLIC;
 }

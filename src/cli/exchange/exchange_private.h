@@ -42,9 +42,17 @@ enum exchange_privacy exchange_private_judge(const struct exchange_trees *t, str
 /* Return true if a symbolic link at this path would lead out of the shared directory. */
 bool exchange_private_leads_out(const struct exchange_entry *link, struct bytes path);
 
-/* Judge the path that a link names.  The link must not lead out by its target alone. */
+struct exchange_links { /* The trees have only the hash of each target. */
+	const void *arg;
+	/* Append the target of the link at a path.  Returns false if the link has changed. */
+	bool (*read)(const void *arg, enum exchange_side side, struct bytes path, struct wr *to);
+};
+
+/* Judge the path at which a link ends, and each link on the way.  The link must not lead out by its
+ * target alone. */
 enum exchange_privacy exchange_private_judge_target(const struct exchange_trees *t,
-						    struct bytes link, struct bytes target);
+						    struct bytes link, struct bytes target,
+						    struct exchange_links links);
 
 /* Note that our entry at a path is held back, if that is to last. */
 void exchange_private_remember(struct exchange_trees *t, struct bytes path,

@@ -11,13 +11,13 @@
 #include "base/ignore.h"
 #include "cli/client/client.h"
 #include "cli/exchange/exchange_client.h"
+#include "cli/exchange/exchange_local.h"
 #include "cli/exchange/exchange_share.h"
 #include "os/clock.h"
 #include "os/companion.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/field.h"
-#include "os/program.h"
 #include <poll.h>
 #include <sys/socket.h>
 
@@ -63,14 +63,11 @@ static struct exchange_share *find_share(const struct process *p, const char *id
 
 static void find_excludes(struct process *p)
 {
-	const char *const argv[] = {"git",    "config", "--global",          "--includes",
-				    "--path", "--get",  "core.excludesFile", nullptr};
 	const char *config = getenv("XDG_CONFIG_HOME"), *home = getenv("HOME");
 	auto_wr output = {};
-	char message[256];
 
-	if (program_run(argv, nullptr, &output, message, sizeof(message)) == 0 && output.len)
-		(void)snprintf(p->excludes, sizeof(p->excludes), "%.*s", (int)output.len - 1,
+	if (exchange_local_find_excludes((struct bytes){}, &output) && output.len)
+		(void)snprintf(p->excludes, sizeof(p->excludes), "%.*s", (int)output.len,
 			       (const char *)output.at);
 	else if (config && config[0])
 		(void)snprintf(p->excludes, sizeof(p->excludes), "%s/git/ignore", config);
@@ -207,8 +204,6 @@ static void serve(struct process *p)
 			if (!i ||
 			    due_usec <= clock_usec()) /* The previous share has taken its time. */
 				review_shares(p);
-			for (size_t k = 0; k < p->slot_count; k++)
-				exchange_share_adopt_rules(p->slots[i].share, p->slots[k].share);
 			const uint64_t next_usec = exchange_share_work(p->slots[i].share);
 
 			due_usec = MIN(due_usec, next_usec);

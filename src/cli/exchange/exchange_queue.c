@@ -324,7 +324,8 @@ static bool execute(struct exchange_queue *q, struct exchange_action *a, char wh
 	if (is_equal != EXCHANGE_NO)
 		return is_equal == EXCHANGE_YES;
 	if (!keep_rules(q, a)) {
-		(void)snprintf(why, EXCHANGE_WHY, "%s", wait_texts[EXCHANGE_AWAITS_RULES]);
+		(void)snprintf(why, EXCHANGE_WHY,
+			       "the rules that it replaces cannot be read or kept");
 		return false;
 	}
 	const struct exchange_pair before = exchange_base_get(&q->trees.base, a->path);

@@ -127,18 +127,23 @@ bool exchange_report_save(int dir, json_t *state)
 	return false;
 }
 
-void exchange_report_notice(const struct exchange_queue *q, struct wr *to)
+void exchange_report_notice(const struct exchange_queue *q, bool has_personal, struct wr *to)
 {
+	static const char heading[] =
+		"peerfs does not pass these files on to the people who invited "
+		"you.\nIf they need one, copy it to another name.\n\n";
 	struct bytes path = bytes_text(""), why;
-	size_t count = 0;
+	size_t count = has_personal;
 
+	if (has_personal) {
+		wr_bytes(to, bytes_text(heading));
+		wr_bytes(to, bytes_text(".env*: environment files, which stay on your computer\n"));
+	}
 	while (map_next(q->held[EXCHANGE_THEIRS], path, true, &path, &why)) {
 		if (!reasons[why.at[0]].text)
 			continue;
 		if (!count)
-			wr_bytes(to, bytes_text("peerfs does not pass these files on to the people "
-						"who invited you.\nIf they need one, copy it to "
-						"another name.\n\n"));
+			wr_bytes(to, bytes_text(heading));
 		if (count++ == NOTICE_PATHS_MAX) {
 			wr_bytes(to, bytes_text("and more\n"));
 			return;

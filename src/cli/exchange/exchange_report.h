@@ -16,7 +16,8 @@ void exchange_report_describe(const struct exchange_queue *q, json_t *state);
  * Returns false if the file is not complete. */
 bool exchange_report_save(int dir, json_t *state);
 
-/* Append the text that tells the guest of his held-back files, or nothing if he has none. */
-void exchange_report_notice(const struct exchange_queue *q, struct wr *to);
+/* Append the text that tells the guest of his held-back files, or nothing if he has none.
+ * has_personal says that his computer keeps .env files to itself.  Their names are secret. */
+void exchange_report_notice(const struct exchange_queue *q, bool has_personal, struct wr *to);
 
 #endif

@@ -11,6 +11,7 @@
 #include "cli/exchange/exchange_branch.h"
 #include "cli/exchange/exchange_client.h"
 #include "cli/exchange/exchange_file.h"
+#include "cli/exchange/exchange_local.h"
 #include "cli/exchange/exchange_report.h"
 #include "cli/exchange/exchange_write.h"
 #include "os/clock.h"
@@ -37,8 +38,11 @@ struct exchange_share {
 	enum exchange_pause pause;
 	enum exchange_answer is_off_branch;
 	struct exchange_branch branch;
-	uint64_t global_rules_hash;
+	bool has_outer_head; /* A HEAD is outside the folder, so the feed does not report it. */
+	struct exchange_local local;
+	uint64_t global_rules_hash, adopted_rules_hash;
 	uint64_t noticed_changes; /* held_changes when the guest's notice was last right */
+	bool has_noticed_personal; /* the same for his personal files */
 	bool has_swept, has_marked;
 	char *failed; /* the path of an action that has failed, until it has been read again */
 	enum exchange_side failed_side;
@@ -124,6 +128,36 @@ static enum exchange_reading read_ours(struct exchange_share *s, uint64_t now_us
 	return EXCHANGE_READ;
 }
 
+/* Take over the ignore rules that the guests of other shares have replaced, on any computer.  Their
+ * changes would otherwise count as hers. */
+static bool adopt_rules(struct exchange_share *s)
+{
+	const struct exchange_folder *ours = &s->folders[EXCHANGE_OURS];
+	json_auto_t *answer = nullptr;
+	char why[EXCHANGE_WHY];
+
+	while (s->adopted_rules_hash != ours->rules_hash) {
+		json_t *request = json_pack("{s:s, s:O*}", "name", ours->name, "after",
+					    json_object_get(answer, "next"));
+		auto_wr text = {};
+
+		json_decref(answer);
+		answer = exchange_daemon_ask(ours->daemon, "guest_rules", request, why);
+		if (!answer)
+			return false;
+		if (!json_object_get(answer, "next"))
+			s->adopted_rules_hash = ours->rules_hash;
+		else if (!ctl_get_bytes(json_object_get(answer, "text"), &text))
+			return false;
+		if (text.len)
+			exchange_git_adopt_rules(
+				s->queue.trees.git,
+				exchange_daemon_parse_id(field_text(answer, "directory")),
+				wr_view(&text));
+	}
+	return true;
+}
+
 static enum exchange_pause read_sides(struct exchange_share *s)
 {
 	const uint64_t now = clock_usec();
@@ -145,7 +179,7 @@ static enum exchange_pause read_sides(struct exchange_share *s)
 	if (failed && !exchange_folder_reread(&s->folders[s->failed_side], bytes_text(failed), now))
 		return EXCHANGE_PAUSE_UNREADABLE;
 	exchange_git_set_top(s->queue.trees.git, bytes_text(s->folders[EXCHANGE_OURS].top));
-	return EXCHANGE_RUNS;
+	return adopt_rules(s) ? EXCHANGE_RUNS : EXCHANGE_PAUSE_UNREADABLE;
 }
 
 static bool load_base(struct exchange_share *s)
@@ -153,10 +187,20 @@ static bool load_base(struct exchange_share *s)
 	return s->log.fd >= 0 || !exchange_file_load(&s->log, &s->queue.trees.base);
 }
 
-static enum exchange_pause find_pause(struct exchange_share *s)
+static void check_branch(struct exchange_share *s)
 {
 	struct exchange_folder *ours = &s->folders[EXCHANGE_OURS];
+	const uint64_t lookups = s->local.lookups;
 
+	if (!ours->head_may_differ && !s->has_outer_head && s->is_off_branch != EXCHANGE_UNKNOWN)
+		return;
+	s->is_off_branch = exchange_branch_is_left(&s->queue.trees, &s->branch);
+	s->has_outer_head = s->local.lookups != lookups;
+	ours->head_may_differ = false;
+}
+
+static enum exchange_pause find_pause(struct exchange_share *s)
+{
 	if (s->ordered_pause)
 		return s->ordered_pause;
 	if (!load_base(s))
@@ -165,9 +209,7 @@ static enum exchange_pause find_pause(struct exchange_share *s)
 
 	if (reading)
 		return reading;
-	if (ours->head_may_differ || s->is_off_branch == EXCHANGE_UNKNOWN)
-		s->is_off_branch = exchange_branch_is_left(&s->queue.trees, &s->branch);
-	ours->head_may_differ = false;
+	check_branch(s);
 	if (s->is_off_branch == EXCHANGE_UNKNOWN)
 		return EXCHANGE_PAUSE_UNREADABLE;
 	if (s->is_off_branch == EXCHANGE_YES)
@@ -238,6 +280,8 @@ static bool on_find(void *share, struct bytes path, struct exchange_entry *ret)
 {
 	struct exchange_share *s = share;
 
+	if (bytes_prefix(path, bytes_text("/")))
+		return exchange_local_find(&s->local, path, ret);
 	return exchange_folder_find(&s->folders[EXCHANGE_OURS], path, ret);
 }
 
@@ -246,8 +290,23 @@ static bool on_read(void *share, const struct exchange_entry *file, struct wr *t
 	struct exchange_share *s = share;
 	char why[EXCHANGE_WHY];
 
+	if (exchange_local_has(file))
+		return exchange_local_read(&s->local, file, to);
 	return exchange_daemon_read(s->folders[EXCHANGE_OURS].daemon,
 				    file_of(s, EXCHANGE_OURS, file), to, why);
+}
+
+static bool on_keep(void *share, struct inode_id dir, struct bytes rules)
+{
+	struct exchange_share *s = share;
+	const struct exchange_folder *ours = &s->folders[EXCHANGE_OURS];
+	char why[EXCHANGE_WHY];
+	json_t *request = json_pack("{s:s, s:s, s:o, s:o}", "name", ours->name, "id",
+				    s->folders[EXCHANGE_THEIRS].id, "directory",
+				    exchange_daemon_id(dir.inc, dir.op), "text", ctl_bytes(rules));
+	json_auto_t *answer = exchange_daemon_ask(ours->daemon, "guest_keep_rules", request, why);
+
+	return answer != nullptr;
 }
 
 /* ---- the share ---- */
@@ -268,7 +327,8 @@ struct exchange_share *exchange_share_open(struct exchange_daemon *daemon, int d
 	s->noticed_changes = UINT64_MAX;
 	exchange_queue_init(&s->queue,
 			    (struct exchange_ops){s, on_now, on_refresh, on_is_equal, on_execute},
-			    (struct exchange_files){s, on_find, on_read});
+			    (struct exchange_files){s, on_find, on_read, on_keep,
+						    exchange_local_find_excludes});
 	*ours = (struct exchange_folder){
 		daemon, &s->queue, EXCHANGE_OURS,
 		.directory = exchange_daemon_parse_id(field_text(terms, "directory"))};
@@ -285,6 +345,7 @@ void exchange_share_close(struct exchange_share *s)
 		exchange_folder_fini(&s->folders[side]);
 	exchange_queue_fini(&s->queue);
 	exchange_branch_fini(&s->branch);
+	exchange_local_fini(&s->local);
 	fdio_cleanup(&s->log.fd);
 	fdio_cleanup(&s->dir);
 	free(s->failed);
@@ -345,18 +406,11 @@ void exchange_share_review(struct exchange_share *s, const json_t *guests,
 	/* A reader's folder can have work from the time when he was a writer. */
 	set_closed(s, EXCHANGE_OURS, field_is(record, "role", "reader") && !is_retiring);
 	set_closed(s, EXCHANGE_THEIRS, is_retiring);
+	if (exchange_git_set_mount(s->queue.trees.git, field_text(record, "mount")))
+		s->folders[EXCHANGE_OURS].head_may_differ = true;
 	if (rules_hash != s->global_rules_hash)
 		exchange_git_set_global(s->queue.trees.git, global_rules);
 	s->global_rules_hash = rules_hash;
-}
-
-void exchange_share_adopt_rules(struct exchange_share *s, struct exchange_share *other)
-{
-	if (s == other ||
-	    strcmp(s->folders[EXCHANGE_OURS].id, other->folders[EXCHANGE_OURS].id) != 0)
-		return;
-	if (load_base(s) && load_base(other))
-		exchange_git_adopt_rules(s->queue.trees.git, &other->queue.trees.base);
 }
 
 /* His files are held back only while a rule says so. */
@@ -373,17 +427,20 @@ static void review_his_held(struct exchange_share *s)
 /* Returns false if that has to be tried again. */
 static bool tell_guest(struct exchange_share *s)
 {
+	const bool has_personal = s->folders[EXCHANGE_THEIRS].has_personal;
 	auto_wr text = {};
 
-	if (s->noticed_changes == s->queue.held_changes ||
-	    s->queue.trees.is_closed[EXCHANGE_THEIRS])
+	if (s->noticed_changes == s->queue.held_changes && s->has_noticed_personal == has_personal)
+		return true;
+	if (s->queue.trees.is_closed[EXCHANGE_THEIRS])
 		return true;
 	if (s->queue.sweep.count || !s->has_swept) /* The list is not complete yet. */
 		return true;
-	exchange_report_notice(&s->queue, &text);
+	exchange_report_notice(&s->queue, has_personal, &text);
 	if (text.bad || !exchange_write_notice(&s->folders[EXCHANGE_THEIRS], wr_view(&text)))
 		return false;
 	s->noticed_changes = s->queue.held_changes;
+	s->has_noticed_personal = has_personal;
 	return true;
 }
 
@@ -415,13 +472,22 @@ static void report_state(struct exchange_share *s)
 		json_object_clear(s->reported);
 }
 
+/* Return true if the daemon would not report the end of the present pause. */
+static bool must_poll(const struct exchange_share *s)
+{
+	if (s->pause == EXCHANGE_PAUSE_UNREADABLE)
+		return !s->ordered_pause;
+	if (s->pause == EXCHANGE_PAUSE_BRANCH)
+		return s->has_outer_head;
+	return s->pause == EXCHANGE_PAUSE_CANNOT_SAVE;
+}
+
 static uint64_t next_turn(const struct exchange_share *s, bool has_told)
 {
 	const uint64_t now = clock_usec();
 	uint64_t due = s->pause ? UINT64_MAX : exchange_queue_due(&s->queue);
 
-	if (!has_told || s->pause == EXCHANGE_PAUSE_CANNOT_SAVE ||
-	    (s->pause == EXCHANGE_PAUSE_UNREADABLE && !s->ordered_pause))
+	if (!has_told || must_poll(s))
 		due = MIN(due, now + RETRY_USEC);
 	if (s->until_ms) {
 		const int64_t left_ms = MAX(s->until_ms - clock_wall_ms(), 1000);

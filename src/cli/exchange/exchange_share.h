@@ -26,10 +26,6 @@ void exchange_share_close(struct exchange_share *share);
 void exchange_share_review(struct exchange_share *share, const json_t *guests,
 			   struct bytes global_rules);
 
-/* Take over the ignore rules that the guest of another share has replaced.  His changes would
- * otherwise count as hers.  Call this for each other share before exchange_share_work(). */
-void exchange_share_adopt_rules(struct exchange_share *share, struct exchange_share *other);
-
 /* Read the changes, and work for a moment.  Returns when to call it again, or UINT64_MAX. */
 uint64_t exchange_share_work(struct exchange_share *share);
 

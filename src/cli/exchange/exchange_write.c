@@ -62,6 +62,15 @@ static json_t *copy_file(const struct job *j)
 				    (struct exchange_file){j->from->name, &a->source}, o, j->why);
 }
 
+static bool read_link(const void *job, enum exchange_side side, struct bytes path, struct wr *to)
+{
+	const struct job *j = job;
+	struct exchange_folder *f = j->to->side == side ? j->to : j->from;
+	const struct exchange_entry link = exchange_tree_get(f->queue->trees.side[side], path);
+
+	return exchange_folder_read_link(f, path, &link, to);
+}
+
 /* Her programs would follow his link to a private file, or through a link of hers to the outside.
  * The trees lack the targets, so the plan is told that the link leads out. */
 static bool may_link(const struct job *j, struct bytes target)
@@ -72,7 +81,8 @@ static bool may_link(const struct job *j, struct bytes target)
 
 	if (a->to != EXCHANGE_OURS)
 		return true;
-	const enum exchange_privacy why = exchange_private_judge_target(t, a->path, target);
+	const enum exchange_privacy why = exchange_private_judge_target(
+		t, a->path, target, (struct exchange_links){j, read_link});
 
 	if (why == EXCHANGE_PUBLIC)
 		return true;

@@ -3,6 +3,7 @@
 table of its decisions; these cases cover the daemon's methods, the pauses and the accidents."""
 
 import contextlib
+import glob
 import os
 import random
 import re
@@ -19,6 +20,7 @@ from devices import eventually, freeze, helper, read, skip, write
 from exchanges import Share, files_in, git, put
 from git_workload import use_current_git
 from small_disks import MIB, SmallDisk
+from terminal import Terminal
 from watching import ask_daemon
 
 EDITOR = """
@@ -123,6 +125,7 @@ def private_things_stay(make):
         put(top, dict.fromkeys(secrets, b"SECRET"))
         git(top, "init", "-q", "--bare", "--template=", "backup")
         os.symlink("../../outside", os.path.join(top, "out"))
+        os.symlink("mine", os.path.join(top, "alias"))
 
     ann, fred = make("ann"), make("fred")
     ann.create()
@@ -138,7 +141,7 @@ def private_things_stay(make):
     shutil.rmtree(s.theirs("conf"))
     os.rename(s.theirs("lib"), s.theirs("src"))
     os.rename(s.theirs("cache"), s.theirs("store"))
-    for name, target in ("etc", "/etc"), ("hop", "./out"), ("log", "mine"):
+    for name, target in ("etc", "/etc"), ("hop", "./out"), ("log", "mine"), ("chain", "alias"):
         os.symlink(target, s.theirs(name))
     put(s.theirs(), {".gitignore": b"", "src/.gitignore": b"!*\n", ".env": b"HIS", "a.key": b"HIS",
                      ".peerfsignore": b"HIS", "local": b"HIS", "main.c": b"late"})
@@ -147,18 +150,21 @@ def private_things_stay(make):
     eventually(lambda: read(s.ours("main.c")) == b"late" and read(s.ours("store/c")))
     assert os.stat(s.ours("main.c")).st_mtime_ns > built, "make would skip his edit"
 
+    # A kill during a removal may bring that entry back.
+    eventually(lambda: not any(os.path.exists(s.ours(p)) for p in ("conf/a", "lib/b", "cache/c")))
     s.kill()  # The next process has only the file.
     os.rename(s.ours("mine"), s.ours("plain"))
     put(s.ours(), {"new.key": b"SECRET", "src/new.key": b"SECRET", "z": b"last"})
     eventually(lambda: read(s.theirs("z")) and not s.state()["waiting"])
     eventually(lambda: re.findall(rb"(?m)^(\S+): ", read(s.theirs("HELD-BACK.txt")))
-               == [b".peerfsignore", b"a.key", b"etc", b"hop", b"local", b"log"])
+               == b".env* .peerfsignore a.key chain etc hop local log".split())
     assert b"SECRET" not in files_in(s.theirs()).values() and not os.path.exists(s.theirs("conf"))
     ours = {path: what for path, what in files_in(s.ours()).items()
             if not path.startswith((".git/", "backup/"))}
     assert sorted(path for path in ours if ours[path] == b"SECRET") == [
         "a.key", "cache/local", "conf/.env", "lib/x.key", "new.key", "plain", "src/new.key"]
-    assert b"HIS" not in ours.values() and not {"etc", "hop", "log"} & set(os.listdir(s.ours()))
+    assert b"HIS" not in ours.values()
+    assert not {"chain", "etc", "hop", "log"} & set(os.listdir(s.ours()))
     assert not {"conf/a", "lib/b", "cache/c"} & set(ours)
 
 
@@ -174,6 +180,44 @@ def one_guest_unprotects_nothing_for_another(make):
     put(second.ours(), {"new.key": b"SECRET", "z": b"last"})
     eventually(lambda: read(second.theirs("z")) and not second.state()["waiting"])
     assert [held["path"] for held in second.state()["held"]] == ["new.key"]
+
+
+@pytest.mark.slow(4)
+def one_guest_unprotects_nothing_on_another_computer(make):
+    first = share_files(make, {".gitignore": b"*.key\n", "a.key": b"SECRET", "a": b"a"})
+    ann, bob = first.owner, make("bob")
+    bob.join(ann.invite("--for", "bob", "--with-history"))
+    ann.run("role", "bob", "admin")
+    os.unlink(first.theirs(".gitignore"))
+    eventually(lambda: bob.status()["role"] == "admin" and not os.path.exists(
+        first.ours(".gitignore")) and sorted(files_in(bob.path("work/shop"))) == ["a", "a.key"])
+    second = Share(bob, make("gina"), "work/shop")
+    assert files_in(second.theirs()) == {"a": b"a"}
+    assert ask_daemon(ann, "guest_rules", name=ann.folder_name)["directory"]
+    ann.run("retire", "fred")
+    assert "next" not in ask_daemon(ann, "guest_rules", name=ann.folder_name)
+
+
+@pytest.mark.slow(2)
+def he_is_told_that_his_env_file_stays(make):
+    s = share_files(make, {"a": b"a"})
+    write(s.theirs(".env"), b"HIS")
+    eventually(lambda: b"\n.env*: " in read(s.theirs("HELD-BACK.txt")))
+    assert files_in(s.ours()) == {"a": b"a"}
+
+
+@pytest.mark.slow(3)
+def a_repository_has_its_own_excludes_file(make):
+    ann = make("ann")
+    ann.create()
+    outside = os.path.join(os.path.dirname(ann.home), "rules")
+    for name, excludes in ("absolute", outside), ("relative", "./rules"):
+        top = ann.path("shop", name)
+        put(top, {"notes": b"SECRET", "a": b"a", excludes: b"notes\n"})
+        git(top, "init", "-q", "--template=")
+        git(top, "config", "core.excludesFile", excludes)
+    s = Share(ann, make("fred"), "shop")
+    assert files_in(s.theirs()) == {"absolute/a": b"a", "relative/a": b"a"}
 
 
 @pytest.mark.slow(5)
@@ -256,10 +300,57 @@ def a_linked_work_tree_with_reftables_pauses_too(make):
         s.await_pause(None)
 
 
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("is_relative", [False, True])
+def a_work_tree_whose_repository_is_outside_pauses(make, is_relative):
+    ann = make("ann")
+    ann.create()
+    repo = os.path.join(os.path.dirname(ann.dir), "repo")
+    put(repo, {"a": b"a"})
+    commit_all(repo)
+    git(repo, "worktree", "add", "-qb", "job", ann.path("shop"))
+    if is_relative:
+        write(ann.path("shop/.git"), b"gitdir: ../../repo/.git/worktrees/shop\n")
+    put(repo, {".git/info/exclude": b"mine\n"})
+    put(ann.path("shop"), {"mine": b"SECRET"})
+    s = Share(ann, make("fred"), "shop")
+    git(s.ours(), "checkout", "-qb", "other")
+    git(s.ours(), "rm", "-q", "a")
+    write(s.theirs("his"), b"his")
+    s.await_pause("branch")
+    assert s.state()["branch"] == "job" and files_in(s.theirs()) == {"a": b"a", "his": b"his"}
+    git(s.ours(), "checkout", "-q", "job", "a")
+    assert s.catch_up()["pause"] == "branch"
+    git(repo, "--git-dir=.git/worktrees/shop", "symbolic-ref", "HEAD", "refs/heads/job")
+    eventually(lambda: read(s.ours("his")))
+
+
+@pytest.mark.slow(3)
+def a_mass_rewrite_crosses(make):
+    names = [f"{k}" for k in range(30)]
+    s = share_files(make, dict.fromkeys(names, b"old"))
+    freeze(s.pid())
+    for name in names[:25]:  # as git does it
+        os.unlink(s.theirs(name))
+        write(s.theirs(name), b"new")
+    put(s.theirs(), dict.fromkeys(names[25:], b"new"))
+    os.unlink(s.theirs(names.pop()))
+    s.guest.run("wait", "--pushed")
+    eventually(lambda: s.owner.status(s.folder)["alerts"])
+    os.kill(s.pid(), signal.SIGCONT)
+    eventually(lambda: files_in(s.ours()) == dict.fromkeys(names, b"new"))
+
+
 @pytest.mark.slow(10)
 def his_last_day_stops_it(make):
     s = share_files(make, {"a": b"a"})
-    s.owner.run("until", "fred", "5s")
+
+    def has_set_date():  # On a slow machine, it can pass before the daemon has it.
+        s.owner.run("until", "fred", "5s", code=None)
+        assert not s.owner.code or "it has passed" in s.owner.error, s.owner.error
+        return not s.owner.code
+
+    eventually(has_set_date)
     s.await_pause("stopped")
     put(s.ours(), {"later": b"hers"})
     assert s.catch_up()["pause"] == "stopped"
@@ -288,6 +379,30 @@ def a_full_disk_loses_nothing(make):
     s.kill()
     disk.make_room()
     eventually(lambda: files_in(s.ours()) == {"a": large} == files_in(s.theirs()))
+
+
+@pytest.mark.slow(3)
+def a_full_disk_ends_the_first_fill(make):
+    ann = make("ann")
+    disk = SmallDisk(ann, "tmpfs")
+    ann.create()
+    files = {"large": os.urandom(2 * MIB), "small": b"small"}
+    put(ann.path("shop"), files)
+    put(ann.path("other"), {"a": b"a"})
+    ann.run("gc", ann.folder_name)
+    eventually(lambda: disk.used("data") < MIB)  # Otherwise the store could free that later.
+    other = Share(ann, make("gina"), "other")
+    freeze(other.pid())  # The disk fills after the command has checked its free space.
+    inviting = Terminal(ann, "invite", ann.path("shop"), "--guest", "--print", "--for", "fred")
+    eventually(lambda: len(glob.glob(f"{ann.home}/data/exchanges/*/share.json")) == 2)
+    disk.fill(greedy=True)
+    os.kill(other.pid(), signal.SIGCONT)
+    said = inviting.finish(None)
+    assert inviting.process.returncode and "nobody was invited" in said and "peerfs1:" not in said
+    disk.make_room()
+    eventually(lambda: [share["guest"] for share in ann.status()["guests"]] == ["gina"])
+    s = Share(ann, make("fred"), "shop")
+    assert files_in(s.theirs()) == files_in(s.ours()) == files
 
 
 @pytest.mark.slow(20)
@@ -319,12 +434,6 @@ def three_writers_lose_no_edit(make):
         append(path, line)
         lines.add(line)
 
-    def accept_his_edits():
-        """Each clash makes a new file, so twenty of them can look like a mass change."""
-        if (s.state() or {}).get("pause") == "mass_change":
-            print("accepting his edits")
-            ann.run("accept", "fred", code=None)  # The state may be older than the last decision.
-
     accidents = [s.kill, rename_parent, lambda: ann.run("daemon", "restart"), s.kill, crash,
                  lambda: git(s.ours(), "commit", "-qm", "more", "--allow-empty")]
     for number, accident in enumerate(accidents * (10 if os.environ.get("PEERFS_FULL") else 1)):
@@ -333,14 +442,12 @@ def three_writers_lose_no_edit(make):
 
         def has_crossed():  # The writers go on while the exchange works.
             edit(os.path.join(rng.choice(tops), rng.choice(names)))
-            accept_his_edits()
             return os.path.exists(os.path.join(tops[0], f"m{number}"))
 
         eventually(lambda: has_crossed() or s.state() is None, what=f"round {number}", pause=0.05)
         accident()
 
     def all_agree():
-        accept_his_edits()
         sides = [{path: what for path, what in files_in(top).items() if path[0] != "."}
                  for top in (s.ours(), cat.path(s.directory), s.theirs())]
         found = {line for what in sides[0].values() for line in what.splitlines(keepends=True)}

@@ -31,7 +31,7 @@ static struct world {
 	struct wr log;
 	uint64_t now_usec, seed;
 	struct rng rng;
-	bool has_faults, is_killed, dies_after_removal;
+	bool has_faults, is_killed, dies_after_removal, cannot_keep_rules;
 	unsigned edits_to_come; /* she edits "busy" again during so many actions */
 	unsigned marks_to_refuse;
 	unsigned executed[EXCHANGE_CLASH + 1];
@@ -376,6 +376,16 @@ static bool on_read(void *, const struct exchange_entry *file, struct wr *to)
 	return true;
 }
 
+static bool on_keep(void *, struct inode_id, struct bytes)
+{
+	return !w.cannot_keep_rules;
+}
+
+static bool on_find_excludes(struct bytes, struct wr *)
+{
+	return true;
+}
+
 /* ---- running ---- */
 
 static void start_exchange(void)
@@ -383,7 +393,7 @@ static void start_exchange(void)
 	exchange_queue_init(
 		&w.queue,
 		(struct exchange_ops){nullptr, on_now, on_refresh, on_is_equal, on_execute},
-		(struct exchange_files){nullptr, on_find, on_read});
+		(struct exchange_files){nullptr, on_find, on_read, on_keep, on_find_excludes});
 	require(exchange_base_load(&w.queue.trees.base, wr_view(&w.log)) == w.log.len);
 	w.is_killed = false;
 	for (enum exchange_side side = 0; side < EXCHANGE_SIDES; side++)
@@ -594,6 +604,61 @@ static void test_his_rules_cross_first(void **)
 	begin(0);
 	run_script("., he mkdir d, he write d/.aws, he write d/.gitignore, .");
 	assert_true(get(OURS, "d/.gitignore").type && !get(OURS, "d/.aws").type);
+	end();
+}
+
+/* Another computer must have her rules before it has his change. */
+static void test_rules_are_kept_first(void **)
+{
+	begin(0);
+	run_script("., he rm .gitignore");
+	w.cannot_keep_rules = true;
+	run_for(10 * EXCHANGE_SETTLE_USEC);
+	assert_true(get(OURS, ".gitignore").type);
+	w.cannot_keep_rules = false;
+	settle();
+	assert_false(get(OURS, ".gitignore").type);
+	end();
+}
+
+static const char *const link_targets[] = {"f", "a.key", "d", "../out", "to_key", "loop", "."};
+
+static bool on_read_link(const void *, enum exchange_side side, struct bytes path, struct wr *to)
+{
+	const struct exchange_entry link = exchange_tree_get(w.folder[side], path);
+
+	for (size_t i = 0; i < ARRAY_LEN(link_targets); i++) {
+		struct exchange_entry other = link;
+
+		exchange_tree_set_target(&other, bytes_text(link_targets[i]));
+		if (dot_compare(other.version, link.version) == 0)
+			wr_bytes(to, bytes_text(link_targets[i]));
+	}
+	return to->len > 0;
+}
+
+static void test_chains_of_links(void **)
+{
+	static const struct {
+		const char *target;
+		enum exchange_privacy privacy;
+	} chains[] = {
+		{"to_f", EXCHANGE_PUBLIC},          {"here/here//to_d/f", EXCHANGE_PUBLIC},
+		{"to_key", EXCHANGE_IS_IGNORED},    {"his", EXCHANGE_IS_IGNORED},
+		{"to_d/plain", EXCHANGE_WAS_HELD},  {"out/f", EXCHANGE_IS_OUTWARD_LINK},
+		{"loop", EXCHANGE_IS_OUTWARD_LINK}, {"changed", EXCHANGE_UNDECIDED},
+	};
+
+	begin(0);
+	run_script("she mkdir d, she write d/.env, ., she mv d/.env d/plain, she ln out ../out, .");
+	run_script("she ln to_f f, she ln to_key a.key, she ln to_d d, she ln here .");
+	run_script("he ln his to_key, he ln loop loop, she ln changed unknown");
+	for (size_t i = 0; i < ARRAY_LEN(chains); i++)
+		assert_int_equal(exchange_private_judge_target(
+					 &w.queue.trees, bytes_text("new"),
+					 bytes_text(chains[i].target),
+					 (struct exchange_links){nullptr, on_read_link}),
+				 chains[i].privacy);
 	end();
 }
 
@@ -825,6 +890,8 @@ int main(void)
 		cmocka_unit_test(test_table),
 		cmocka_unit_test(test_closed_side),
 		cmocka_unit_test(test_his_rules_cross_first),
+		cmocka_unit_test(test_rules_are_kept_first),
+		cmocka_unit_test(test_chains_of_links),
 		cmocka_unit_test(test_oversized_rules),
 		cmocka_unit_test(test_global_rules_without_git_directory),
 		cmocka_unit_test(test_his_renamed_directory),

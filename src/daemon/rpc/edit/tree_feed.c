@@ -8,14 +8,18 @@
  */
 #include "daemon/rpc/edit/tree_feed.h"
 #include "base/cleanup.h"
+#include "codec/personal_copy.h"
 #include "daemon/rpc/edit/edit.h"
 #include "daemon/rpc/entry_stamp.h"
 #include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hostfeed.h"
+#include "replica/guests.h"
 #include "replica/parts/accept/node_guard.h"
 #include "replica/parts/accept/node_start.h"
 #include "replica/special/trash_path.h"
+#include "replica/tree/view/accidents.h"
+#include "replica/tree/view/root_keys.h"
 
 constexpr size_t PAGE_ENTRIES = 500;
 constexpr size_t PAGE_PATH_BYTES = 1 << 20;
@@ -186,7 +190,8 @@ static enum err add_changes(struct asked *a, struct reply *r)
 	return e;
 }
 
-/* Find another device whose mass change awaits a decision. */
+/* Find another device whose mass deletion awaits a decision.  Any mass change counts if the brake
+ * holds it back, because it has not been examined. */
 static bool find_mass_change(const struct asked *a, struct node *n, struct device_id *ret)
 {
 	struct node_aside logs[ASIDE_LOGS_MAX];
@@ -200,7 +205,9 @@ static bool find_mass_change(const struct asked *a, struct node *n, struct devic
 	}
 	for (uint32_t cursor = 0; node_guard_next_alert(n, &cursor, &alert);) {
 		*ret = alert.device;
-		if (!device_equal(ret, &a->d->device.pub))
+		if (device_equal(ret, &a->d->device.pub))
+			continue;
+		if (node_guard_count_removed(n, ret) >= ACCIDENTS_MIN_FILES)
 			return true;
 	}
 	return false;
@@ -221,6 +228,20 @@ static void add_mass_change(struct asked *a, struct node *n)
 			field_set(a->result, "mass_change", tell_text(members[i].name));
 }
 
+/* Describe the root's hidden attributes that concern a client. */
+static enum err add_attributes(struct asked *a, struct view *v)
+{
+	struct root_keys copies = {.view = v, .prefix = PERSONAL_COPY_PREFIX};
+	struct root_keys rules = {.view = v, .prefix = GUESTS_RULES_PREFIX};
+	uint64_t hash = 0;
+
+	field_set_flag(a->result, "personal", root_keys_next(&copies));
+	while (root_keys_next(&rules))
+		hash = hash_xxh(bytes_text(rules.key), hash);
+	field_set_number(a->result, "guest_rules", hash & INT64_MAX);
+	return copies.error ? copies.error : rules.error;
+}
+
 static enum err answer_feed(struct asked *a, struct reply *r)
 {
 	json_t *top = json_object();
@@ -229,8 +250,9 @@ static enum err answer_feed(struct asked *a, struct reply *r)
 	tell_put(top, "path", r->top_path + (r->top_path[0] == '/'));
 	field_set_number(a->result, "incarnation", node_start_incarnation(r->node));
 	add_mass_change(a, r->node);
-	const enum err e = describe(r, &r->top, top);
+	enum err e = describe(r, &r->top, top);
 
+	e = e ? e : add_attributes(a, r->view);
 	return e ? e : add_changes(a, r);
 }
 

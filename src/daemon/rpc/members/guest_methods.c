@@ -1,11 +1,19 @@
 // SPDX-License-Identifier: MIT
-/* guest_methods.c - the methods "guests", "guest_add" and "guest_set" of peerfs-control(5) */
+/* guest_methods.c - the methods of peerfs-control(5) that read and change the records of shares */
 #include "daemon/rpc/members/guest_methods.h"
 #include "base/cleanup.h"
+#include "base/hash.h"
 #include "daemon/rpc/guest_list.h"
 #include "daemon/rpc/tell.h"
 #include "replica/guests.h"
 #include "replica/members/access_date.h"
+#include "replica/tree/view/root_keys.h"
+
+/* The key of replaced rules has the prefix, the guest folder's id, a hash and a directory's id. */
+constexpr size_t RULES_ID_BYTES = 8;
+constexpr size_t RULES_HASH_BYTES = 16;
+constexpr size_t RULES_HASH_AT = sizeof(GUESTS_RULES_PREFIX) + 2 * RULES_ID_BYTES;
+constexpr size_t RULES_DIRECTORY_AT = RULES_HASH_AT + 2 * RULES_HASH_BYTES + 1;
 
 static enum exits on_guests(struct asked *a)
 {
@@ -15,19 +23,25 @@ static enum exits on_guests(struct asked *a)
 	return EXIT_DONE;
 }
 
-/* Set one key of a share, or remove it if value.at is NULL. */
-static enum err put(struct host *h, const struct guest_share *share, enum guest_key key,
-		    struct bytes value)
+/* Set an attribute of the root, or remove it if value.at is NULL. */
+static enum err put_attribute(struct host *h, const char *name, struct bytes value)
 {
-	char name[GUESTS_KEY_MAX];
-
-	guests_key(&share->folder, key, name);
 	struct event ev = {.kind = EV_XATTR,
 			   .by_daemon = true,
 			   .xattr = {.inode = INODE_ROOT, .key = bytes_text(name), .value = value}};
 	const enum err e = host_step(h, &ev);
 
 	return e == ERR_NODATA ? ERR_OK : e;
+}
+
+/* Do that for one key of a share. */
+static enum err put(struct host *h, const struct guest_share *share, enum guest_key key,
+		    struct bytes value)
+{
+	char name[GUESTS_KEY_MAX];
+
+	guests_key(&share->folder, key, name);
+	return put_attribute(h, name, value);
 }
 
 static enum err put_terms(struct host *h, const struct guest_share *share)
@@ -46,6 +60,35 @@ static enum err put_until(struct host *h, const struct guest_share *share)
 	return value.bad ? fail(ERR_NOMEM) : put(h, share, GUEST_KEY_UNTIL, wr_view(&value));
 }
 
+static void write_rules_prefix(const struct guest_share *share, char ret[RULES_HASH_AT + 1])
+{
+	char id[2 * RULES_ID_BYTES + 1];
+
+	ids_hex((struct bytes){share->folder.b, RULES_ID_BYTES}, id);
+	(void)snprintf(ret, RULES_HASH_AT + 1, GUESTS_RULES_PREFIX "%s.", id);
+}
+
+static enum err remove_rules(struct host *h, const struct guest_share *share)
+{
+	char prefix[RULES_HASH_AT + 1];
+	struct root_keys keys = {.prefix = prefix};
+
+	write_rules_prefix(share, prefix);
+	for (;;) {
+		host_lock(h);
+		keys.view = node_view(host_node(h));
+		const bool is_found = root_keys_next(&keys);
+
+		host_unlock(h);
+		if (!is_found)
+			return keys.error;
+		const enum err e = put_attribute(h, keys.key, (struct bytes){});
+
+		if (e)
+			return e;
+	}
+}
+
 /* The terms go first, so that an interruption never leaves a share without its revocation. */
 static enum err remove_share(struct host *h, const struct guest_share *share)
 {
@@ -55,7 +98,7 @@ static enum err remove_share(struct host *h, const struct guest_share *share)
 		if (e)
 			return e;
 	}
-	return ERR_OK;
+	return remove_rules(h, share);
 }
 
 static enum exits conclude(struct asked *a, enum err e)
@@ -214,9 +257,71 @@ static enum exits on_guest_set(struct asked *a)
 	return x ? x : conclude(a, put_changes(a, &share));
 }
 
+static enum exits on_guest_keep_rules(struct asked *a)
+{
+	char prefix[RULES_HASH_AT + 1], digits[2 * RULES_HASH_BYTES + 1];
+	char key[XATTR_NAME_MAX_BYTES + 1];
+	struct guest_share share = {};
+	struct hash hash;
+	auto_wr text = {};
+	const enum exits x = find_share(a, &share);
+
+	if (x)
+		return x;
+	if (!method_text(a, "directory"))
+		return method_lacks(a, "directory");
+	if (!ctl_get_bytes(json_object_get(a->parameters, "text"), &text) || !text.len)
+		return method_lacks(a, "text");
+	text.len = MIN(text.len, (size_t)XATTR_VALUE_MAX_BYTES); /* The parser reads no more. */
+	write_rules_prefix(&share, prefix);
+	hash_blake(wr_view(&text), &hash);
+	ids_hex((struct bytes){hash.b, RULES_HASH_BYTES}, digits);
+	(void)snprintf(key, sizeof(key), "%s%s.%.40s", prefix, digits, method_text(a, "directory"));
+	return conclude(a, put_attribute(a->folder->host, key, wr_view(&text)));
+}
+
+/* The caller holds the lock. */
+static enum err describe_next_rules(struct root_keys *keys, json_t *o)
+{
+	struct bytes text;
+
+	if (!root_keys_next(keys))
+		return keys->error;
+	const enum err e = view_xattr(keys->view, INODE_ROOT, bytes_text(keys->key), &text);
+
+	if (e)
+		return e;
+	field_set(o, "next", ctl_bytes(bytes_text(keys->key)));
+	field_set(o, "text", ctl_bytes(text));
+	if (strlen(keys->key) > RULES_DIRECTORY_AT)
+		field_set(o, "directory", tell_text(keys->key + RULES_DIRECTORY_AT));
+	return ERR_OK;
+}
+
+static enum exits on_guest_rules(struct asked *a)
+{
+	struct root_keys keys = {.prefix = GUESTS_RULES_PREFIX};
+	auto_wr after = {};
+
+	if (ctl_get_bytes(json_object_get(a->parameters, "after"), &after) && after.len)
+		memcpy(keys.key, after.at, MIN(after.len, sizeof(keys.key) - 1));
+	a->result = json_object();
+	host_lock(a->folder->host);
+	keys.view = node_view(host_node(a->folder->host));
+	const enum err e = describe_next_rules(&keys, a->result);
+
+	host_unlock(a->folder->host);
+	if (e)
+		return folders_failed(&a->say, exits_of(e), "cannot read \"%s\": %s",
+				      a->folder->name, err_text(e));
+	return EXIT_DONE;
+}
+
 const struct method guest_methods[] = {
 	{"guests", BY_PATH | OR_ALL | AT_ONCE, on_guests, KEEPS_DATA},
 	{"guest_add", BY_PATH | AT_ONCE, on_guest_add, KEEPS_DATA},
 	{"guest_set", BY_NAME | AT_ONCE, on_guest_set, KEEPS_DATA},
+	{"guest_keep_rules", BY_NAME | AT_ONCE, on_guest_keep_rules, KEEPS_DATA},
+	{"guest_rules", BY_NAME | AT_ONCE, on_guest_rules, KEEPS_DATA},
 	{0},
 };

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: MIT
+/* exchange_local.c - see exchange_local.h */
+#include "cli/exchange/exchange_local.h"
+#include "base/cleanup.h"
+#include "base/hash.h"
+#include "os/fdio.h"
+#include "os/program.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+constexpr uint64_t LOCAL_WRITER = UINT64_MAX; /* in the ids and versions of these entries */
+constexpr size_t PATHS_REMEMBERED = 4096; /* Each reftable has a new name. */
+constexpr size_t FILE_BYTES_MAX = 256 << 20; /* git's index of two million files */
+constexpr int GIT_UNSET = 1;
+constexpr int GIT_INVALID = 128; /* git does not work with such a file, so it ignores nothing. */
+
+void exchange_local_fini(struct exchange_local *local)
+{
+	map_free(local->paths);
+	local->paths = nullptr;
+}
+
+static struct dot version_of(const struct stat *st)
+{
+	const uint64_t facts[] = {st->st_dev, st->st_ino, (uint64_t)st->st_size,
+				  (uint64_t)st->st_ctim.tv_sec, (uint64_t)st->st_ctim.tv_nsec};
+
+	return (struct dot){LOCAL_WRITER,
+			    hash_xxh((struct bytes){(const uint8_t *)facts, sizeof(facts)}, 0)};
+}
+
+bool exchange_local_find(struct exchange_local *local, struct bytes path,
+			 struct exchange_entry *ret)
+{
+	auto_free char *text = exchange_tree_join(path, bytes_text(""));
+	uint8_t key[INODE_ID_LEN];
+	struct stat st;
+
+	assert(text[0] == '/');
+	local->lookups++;
+	*ret = (struct exchange_entry){};
+	if (stat(text, &st) < 0)
+		return errno == ENOENT || errno == ENOTDIR || errno == EACCES;
+	ret->type = S_ISDIR(st.st_mode) ? EXCHANGE_DIR : EXCHANGE_OTHER;
+	if (!S_ISREG(st.st_mode))
+		return true;
+	*ret = (struct exchange_entry){.type = EXCHANGE_FILE,
+				       .id = {LOCAL_WRITER, hash_xxh(path, 0)},
+				       .version = version_of(&st),
+				       .size = (uint64_t)st.st_size};
+	if (local->paths && map_count(local->paths) > PATHS_REMEMBERED)
+		exchange_local_fini(local);
+	if (!local->paths)
+		local->paths = exchange_tree_need(map_new());
+	exchange_tree_store(local->paths, ids_key(key, ret->id), path);
+	return true;
+}
+
+bool exchange_local_has(const struct exchange_entry *entry)
+{
+	return entry->id.inc == LOCAL_WRITER;
+}
+
+bool exchange_local_read(const struct exchange_local *local, const struct exchange_entry *file,
+			 struct wr *to)
+{
+	auto_free char *contents = nullptr;
+	uint8_t key[INODE_ID_LEN];
+	struct bytes path;
+	size_t len;
+
+	if (!local->paths || !map_get(local->paths, ids_key(key, file->id), &path))
+		return false;
+	auto_free char *text = exchange_tree_join(path, bytes_text(""));
+
+	if (fdio_slurp(AT_FDCWD, text, FILE_BYTES_MAX, &contents, &len))
+		return false;
+	wr_raw(to, contents, len);
+	return !to->bad;
+}
+
+bool exchange_local_find_excludes(struct bytes config, struct wr *to)
+{
+	char source[64] = "--global", unused[PATHS_MAX];
+	const char *const argv[] = {
+		"git",  "config", source, "--includes", "--path", "--get", "core.excludesFile",
+		nullptr};
+	/* git must inherit it.  NOLINTNEXTLINE(android-cloexec-memfd-create) */
+	auto_fd fd = config.at ? memfd_create("config", 0) : -1;
+	auto_wr output = {};
+
+	if (config.at) {
+		if (fd < 0 || write(fd, config.at, config.len) != (ssize_t)config.len)
+			return false;
+		(void)snprintf(source, sizeof(source), "--file=/proc/self/fd/%d", fd);
+	}
+	const int code = program_run(argv, nullptr, &output, unused, sizeof(unused));
+
+	if (code == 0 && output.len)
+		wr_raw(to, output.at, output.len - 1);
+	if (code == 0 || code == GIT_UNSET || code == GIT_INVALID)
+		return !to->bad;
+	return !program_find("git", unused);
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: MIT */
+/*
+ * exchange_local.h - read git's files that are on this computer, but outside the folder
+ *
+ * They are the repository of a linked work tree, and excludes files.  No feed reports their
+ * changes, so each question examines them again.
+ */
+#ifndef PEERFS_EXCHANGE_LOCAL_H
+#define PEERFS_EXCHANGE_LOCAL_H
+
+#include "cli/exchange/exchange_tree.h"
+
+struct exchange_local { /* It starts zeroed. */
+	struct map *paths; /* of the files that were found, by id */
+	uint64_t lookups;
+};
+
+void exchange_local_fini(struct exchange_local *local);
+
+/* Describe the entry at an absolute path.  Its version changes with its contents.  An entry that
+ * the user may not see is absent.  Returns false after a failure. */
+bool exchange_local_find(struct exchange_local *local, struct bytes path,
+			 struct exchange_entry *ret);
+
+/* Return true if an entry comes from exchange_local_find(). */
+bool exchange_local_has(const struct exchange_entry *entry);
+
+/* Append the contents of a file that has just been found.  Returns false after a failure. */
+bool exchange_local_read(const struct exchange_local *local, const struct exchange_entry *file,
+			 struct wr *to);
+
+/* Append core.excludesFile from the text of a configuration file, or from the user's global files
+ * if config.at is NULL.  It counts as unset without git.  Returns false after a failure. */
+bool exchange_local_find_excludes(struct bytes config, struct wr *to);
+
+#endif
