@@ -176,6 +176,9 @@ bool files_are_in(const char *store)
 {
 	char path[PATHS_MAX + 16];
 
+	/* Each upload to an unmounted folder asks for its ignored store, which rarely exists. */
+	if (access(store, F_OK) < 0 && errno == ENOENT)
+		return false;
 	for (size_t k = 0; k < ARRAY_LEN(entries); k++) {
 		(void)snprintf(path, sizeof(path), "%s/%s", store, entries[k]);
 		if (access(path, F_OK) == 0 || (errno != ENOENT && errno != ENOTDIR))

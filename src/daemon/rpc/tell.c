@@ -678,6 +678,14 @@ bool tell_has_tree(struct daemon *d, struct folder *f)
 	return role != ROLE_HELPER;
 }
 
+static bool is_mounted(struct daemon *d, struct folder *f)
+{
+	struct folders_where where;
+
+	folders_where_now(d, f, &where);
+	return where.dir[0];
+}
+
 struct folder *tell_folder_at(struct daemon *d, const char *path, const char **rest,
 			      struct folders_say *say)
 {
@@ -685,13 +693,17 @@ struct folder *tell_folder_at(struct daemon *d, const char *path, const char **r
 	struct folder *f;
 
 	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
-		folders_where_now(d, f, &where);
-		const char *root = path[0] == '/' ? where.dir : f->name;
+		const bool is_absolute = path[0] == '/';
+
+		/* This reads the table of all mounts, which FOLDER/PATH does not need. */
+		if (is_absolute)
+			folders_where_now(d, f, &where);
+		const char *root = is_absolute ? where.dir : f->name;
 		const size_t len = strlen(root);
 		const bool found =
 			len && strncmp(path, root, len) == 0 && (path[len] == '/' || !path[len]);
 
-		if (found && (where.dir[0] || tell_has_tree(d, f))) {
+		if (found && (is_absolute || tell_has_tree(d, f) || is_mounted(d, f))) {
 			*rest = path + len;
 			return f;
 		}
