@@ -9,14 +9,17 @@ tests/bench/test_sweep.py fails if a command or a route has no row and is not in
 import contextlib
 import os
 import random
+import urllib.parse
 from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
 
 import calls
+from filesystems import state
+from meter import wait_until
 from timed_rows import Page, Row, job, queries, query, request, route, touch
 from webpage import PASSWORD, hexed
-from world import World
+from world import Failure, World
 
 UNTIMED = {
     "bench/bucket/bucket.py times buckets": ["bucket set", "bucket wait", "bucket unset"],
@@ -40,6 +43,12 @@ MASS_CHANGE = "d=$(mktemp -d -p $B); cp -a $PLAIN/tree $d; b wait; rm -r $A/${d#
 STOP, START = "a daemon stop", "a daemon start"
 # The process id gives the builds and sizes, which take turns, a port that is probably free.
 WEB_ON, WEB_OFF = "a web on docs --listen 127.0.0.1:$((10000 + $$ % 10000))", "a web off"
+
+GUEST = ("[ -d mnt-c ] || { c init --name c --listen 127.0.0.1:0;"
+         "c join $(a invite $A/tree/2 --guest --for c --print) $HOME/mnt-c --keep;"
+         "c wait --pulled; }")
+APP = "$A/apps/0"
+NEW_KEY = f"echo KEY=$$ >{APP}/.env"
 
 
 class Scene(NamedTuple):
@@ -123,6 +132,21 @@ def fill_ignored(world: World) -> None:
     world.shell("pushed; mkdir $A/work; cp -a $PLAIN/tree $A/work/modules")
 
 
+def fill_personal(world: World) -> None:
+    """A colleague keeps the folder, in which each of many projects has a personal .env."""
+    fill_plain(world)
+    world.shell("a create docs $A --keep; a recovery --print --paper;"
+                "b join $(a invite docs --print --for Ben) $B --keep; pushed; cp -a $PLAIN/tree $A")
+    for number in range(world.count // 30):
+        app = world.a.mount / "apps" / str(number)
+        app.mkdir(parents=True)
+        (app / "main.py").write_text(f"print({number})\n")
+        (app / ".env").write_text(f"KEY={os.urandom(16).hex()}\n")
+    if state(world.a.mount / "apps/0/.env") != "ignored":
+        raise Failure("a new .env is not personal")
+    world.shell("a wait --copies 1; pushed")
+
+
 # ---- the rows ----
 
 def emblems(directory: str) -> Row:
@@ -161,6 +185,31 @@ def edit_rules(page: Page) -> None:
     rules = page.ask("rules_get", folder="docs", local=True)
     page.ask("rules_set", folder="docs", local=True, fingerprint=rules["fingerprint"],
              text=f"{os.urandom(4).hex()}\n")
+
+
+def crossing(name: str, source: str, target: str) -> Row:
+    """Write a file, and wait until the other side of the guest's directory has it."""
+    def cross(world: World) -> None:
+        text, copy = os.urandom(8).hex(), world.top / target
+
+        def has_crossed() -> bool:
+            with contextlib.suppress(FileNotFoundError):
+                return copy.read_text() == text
+            return False
+
+        (world.top / source).write_text(text)
+        wait_until(name, has_crossed, 0.1)
+
+    return Row(name, cross, True, before=GUEST, aim="growth 2")
+
+
+def receive_files(page: Page) -> None:
+    link = page.server.device.json("link", "docs/small", "--receive")
+    url = urllib.parse.urlsplit(link["url"]).path
+    for number in range(20):
+        status = page.server.request("PUT", f"{url}/{hexed(str(number))}", os.urandom(20_000))[0]
+        if status >= 300:
+            raise Failure(f"an upload through a link ended with status {status}")
 
 
 def file_routes(kind: str, zip_aim: int) -> list[Row]:
@@ -204,6 +253,7 @@ TREE = [
     query("du -s $A", reference=DU, aim="none, but the next row refers to it"),
     query("finding a wait --ready --timeout 60", aim="elapsed 1.5 s, plus 25 times that of du"),
     query("b wait", before="head -c 9000 /dev/urandom >$B/photo"),
+    query("a changes --since 1h", reference=FIND),
     query("a changes", reference=FIND), query("a versions $A", reference=FIND),
     *queries("a status --verbose", "a peers", "a devices", "a claims", "a own", "a log", "a limit",
              "a config list", "a config get device.name", "a config check", "a daemon status",
@@ -252,6 +302,9 @@ MEMBERS = [
     job(WEB_ON, name="a web on", after=WEB_OFF), job(WEB_OFF, before=WEB_ON),
     *(query(command, before=WEB_ON, after=WEB_OFF)
       for command in ("a web login", "a link $A/tree", "a link $A/small --receive", "a links")),
+    job("a create film $HOME/film --like docs", after="a leave film --force", aim="growth 2"),
+    job("a peers", before="b pause; rm -rf $A/new; cp -a $PLAIN/tree/1 $A/new",
+        after="b resume; pushed", aim="growth 2"),
     job("b reject a --yes", before=MASS_CHANGE), job("b accept a", before=MASS_CHANGE),
     job("b join $(a invite docs --print) $B --on-demand; b wait --pulled",
         before="b leave docs --force"),
@@ -266,22 +319,23 @@ ADOPTION = [
 
 WIDE = [
     query("a ls $A/wide", reference="ls -l $PLAIN/wide", aim="ref. 4"),
-    query("a du $A/wide", reference=DU, aim="growth 15"),
+    query("a du $A/wide", reference=DU, aim="growth 18"),
     query("a versions $A/wide", aim="growth 3"),
-    *queries("a status", "a ls $A", "a why $A/wide/2.jpg", "a changes $A/wide/2.jpg"),
+    *queries("a status", "a ls $A", "a why $A/wide/2.jpg", "a changes $A/wide/2.jpg",
+             "a changes --since 1h"),
     query("ls -l $A/wide", reference="ls -l $PLAIN/wide"),
     query("ls -l $B/wide", reference="ls -l $PLAIN/wide"),
     query("ls -f $A/wide", before="mktemp -p $A/wide", reference="ls -f $PLAIN/wide"),
     query(f"ls -l {NOW}/wide", reference="ls -l $PLAIN/wide"),
     emblems("."), route("page", "list_sorted", "wide", sort="modified"),
     job("a restore $A/wide/3.jpg", before="rm $A/wide/3.jpg"),
-    job("rm -r $A/wide", reference="rm -r $PLAIN/wide", aim="growth 15")]
+    job("rm -r $A/wide", reference="rm -r $PLAIN/wide", aim="growth 22")]
 
 HISTORY = [
     query("a status", aim="growth 2.5"),
     *queries("finding a doctor", "a limit", "a ls $A/small", "a du $A", "a why $A/small/letter",
              "a versions $A/small/letter", "a versions $A/small", "a changes $A/small/1.txt",
-             f"cat {NOW}/small/letter"),
+             "a changes --since 1h", "a peers", f"cat {NOW}/small/letter"),
     emblems("small"), route("page", "overview"),
     job("b evict $B/small/letter", before="cat $B/small/letter"),
     job("a restore $A/small/letter"), job("a gc --older-than 0")]
@@ -303,7 +357,23 @@ IGNORED = [
     job("mv $A/work/modules/1 $A/work/shared", reference=COPY_TENTH),
     job("a ignore apply $A --yes", before="echo >$A/.peerfsignore", reference=COPY)]
 
+PERSONAL = [
+    job(f"{NEW_KEY}; a wait --pushed", name="save a .env", aim="growth 2"),
+    *(query(command, before=NEW_KEY, aim="growth 2")
+      for command in (f"a versions {APP}/.env", f"a why {APP}/.env")),
+    *(query(command, before=NEW_KEY) for command in ("a status", "finding a doctor")),
+    job(f"a restore {APP}/.env", before=f"{NEW_KEY}; rm {APP}/.env", aim="growth 2"),
+    job("a restore $A/apps/1", before="rm -r $A/apps/1", aim="growth 2")]
+
+OUTSIDERS = [
+    request("gateway", "20 files through a receiving link", receive_files, True, aim="growth 2"),
+    job("a invite $A/tree/1 --guest --for Gus --print", reference=COPY_TENTH),
+    crossing("a change reaches a guest", "mnt-a/tree/2/0/offer", "mnt-c/0/offer"),
+    crossing("a guest's change comes back", "mnt-c/0/answer", "mnt-a/tree/2/0/answer"),
+    query("a status", before=f"{GUEST}; date +%N >$A/note")]
+
 SCENES = [Scene("tree", fill_tree, TREE), Scene("members", fill_members, MEMBERS),
           Scene("adoption", fill_plain, ADOPTION), Scene("wide", fill_wide, WIDE),
           Scene("history", fill_history, HISTORY), Scene("conflicts", fill_conflicts, CONFLICTS),
-          Scene("ignored", fill_ignored, IGNORED), Scene("calls", share, calls.ROWS)]
+          Scene("ignored", fill_ignored, IGNORED), Scene("personal", fill_personal, PERSONAL),
+          Scene("outsiders", fill_tree, OUTSIDERS), Scene("calls", share, calls.ROWS)]

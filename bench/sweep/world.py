@@ -19,7 +19,7 @@ from typing import Any
 from filesystems import Disk, Peerfs, run
 from meter import Daemons
 from pair import Device
-from webpage import Listener, Server
+from webpage import Gateway, Listener, Server
 
 Work = str | Callable[["World"], object]  # a string is a shell command
 
@@ -31,6 +31,9 @@ pushed() { a wait --pushed; b wait --pulled; b wait --pushed; a wait --pulled; }
 finding() { "$@" || [ $? = 4 ]; } # status 4 answers a question with no
 """
 INODES_PER_FILE = 12
+SERVERS: dict[str, Callable[[Device], Any]] = {
+    "page": Server, "phone": lambda device: Listener(device, "--edit", "--links"),
+    "gateway": Gateway}
 
 
 class Failure(Exception):
@@ -72,10 +75,9 @@ class World:
         self.out.mkdir()
 
     def server(self, kind: str) -> Any:
-        """Return the server of the page or of the phone.  The first call starts it."""
+        """Return the server of the page, the phone or the gateway.  The first call starts it."""
         if kind not in self.servers:
-            self.servers[kind] = (Server(self.a) if kind == "page" else
-                                  Listener(self.a, "--edit", "--links"))
+            self.servers[kind] = SERVERS[kind](self.a)
         return self.servers[kind]
 
     def close(self) -> None:
