@@ -12,6 +12,7 @@ import json
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import subprocess
 import tempfile
@@ -40,6 +41,18 @@ COPIES_AFTER = {"touch ~/Documents/main.o": 2,  # tar fails if the directory cha
 WAITS_FOR_NEXT_COMMAND = {"peerfs invite"}
 QUESTION = re.compile(r"\[[yY]/[nN]\] (.+)")
 PAPER = "/mnt/usb/paper.txt"
+# Copies share their chunks, and each hard link counts in the folder's size.  So 5,300 films of
+# 200 MiB are a terabyte that needs no space.
+FILMS = """
+import os
+os.chdir("Documents/photos")
+for n in range(100):
+    with open("wedding.mp4") as old, open(f"{n}-0.mp4", "w") as new:
+        while os.copy_file_range(old.fileno(), new.fileno(), 1 << 30):
+            pass
+    for link in range(1, 53):
+        os.link(f"{n}-0.mp4", f"{n}-{link}.mp4")
+"""
 
 
 class Reader:
@@ -168,7 +181,7 @@ def every_session_is_run():
         "README.md", START, EVERYDAY, ACCIDENTS, "docs/away.md", "docs/teams.md", "docs/buckets.md"}
 
 
-@pytest.mark.slow(5)
+@pytest.mark.slow(12)
 def readme_session():
     """The README's laptop stores a folder on demand, of which two other devices are keepers."""
     steps = transcript.read_steps(re.search(r"(?s)```console.*?```", README)[0], "README.md")
@@ -177,13 +190,15 @@ def readme_session():
             return machines[name].start(f"({line}) </dev/null 2>/dev/null").finish().strip()
 
         machines["desktop"].add_documents()
-        run("desktop", "head -c 200M /dev/urandom >Documents/photos/wedding.mp4")
+        run("desktop", "yes | head -c 200M >Documents/photos/wedding.mp4")
         run("desktop", "peerfs create ~/Documents --adopt --move --keep")
+        run("desktop", f"python3 -c {shlex.quote(FILMS)}")
         run("desktop", "peerfs recovery --print --paper")
         for name, option in ("nas", "--keep"), ("laptop", "--on-demand"):
             invitation = run("desktop", "peerfs invite --print")
             run(name, f"peerfs join {invitation} ~/Documents {option}")
         run("desktop", "peerfs wait --copies 1")
+        run("laptop", "peerfs du ~/Documents")  # or status would count slowly in the background
         run("laptop", "peerfs config set device.dht no")  # or status would offer it
         Reader(machines).follow(steps)
 
