@@ -10,6 +10,8 @@ A table replaces the text between the lines "<!-- table NAME -->" and "<!-- end 
   record           in a build directory: run all benchmarks, replace all figures, and render
   record NAME...   the same for some benchmarks; the other figures stay
   trial [NAME...]  run benchmarks with small sizes, print the tables, and change no file
+  measure NAME...  run benchmarks, and only save all their samples in the directory of --results
+  publish          take the figures from that directory, and render
   render           rewrite the tables and the chart from the samples
   check            fail if a table or the chart differs from the samples
 """
@@ -27,6 +29,7 @@ import sys
 import textwrap
 import time
 import tomllib
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
@@ -37,6 +40,7 @@ TOP = Path(__file__).resolve().parent.parent
 TABLES, DATA = Path("bench/tables.toml"), Path("bench/figures.json")
 README, PAGE, CHART = "README.md", "docs/performance.md", "docs/performance.svg"
 OVERLAP = ", ranges overlap"
+AGAINST = " --against OLD"
 WIDTH = 80
 MIN_ROUNDS = 3
 TIMEOUT_SECONDS = 600
@@ -54,6 +58,7 @@ class Benchmark(NamedTuple):
     command: str
     trial: str = ""
     modelled: bool = False
+    rounds: int = MIN_ROUNDS
 
 
 class Row(NamedTuple):
@@ -65,6 +70,7 @@ class Row(NamedTuple):
     headline: str = ""
     disk: str = ""
     also: dict[str, str] = {}
+    headline_omits: list[str] = []
 
     def references(self) -> dict[str, str]:
         """Return the names of the references' output lines, by their descriptions."""
@@ -115,11 +121,19 @@ def all_rows(tables: dict[str, list[Row]]) -> list[Row]:
 
 
 def load_data(top: Path) -> Data:
-    saved = json.loads((top / DATA).read_text(encoding="utf-8"))
+    return read_data(top / DATA)
+
+
+def read_data(path: Path) -> Data:
+    saved = json.loads(path.read_text(encoding="utf-8"))
     runs = {name: Run(command, load, seconds, {key: Series(*samples[key]) for key in samples},
                       *origin)
             for name, (command, load, seconds, samples, *origin) in saved["runs"].items()}
     return Data(runs)
+
+
+def write_data(path: Path, data: Data) -> None:
+    path.write_text(json.dumps(vars(data), indent=1) + "\n", encoding="utf-8")
 
 
 # ---- recording ----
@@ -180,9 +194,13 @@ def describe_commit(top: Path) -> str:
         return "unknown"
 
 
-def run_benchmark(top: Path, command: str, note: str, timeout: int) -> tuple[Run, int]:
+def run_benchmark(top: Path, command: str, note: str, timeout: int,
+                  against: Path | None = None) -> tuple[Run, int]:
     """Run a command with the current directory as BUILD.  Also return its exit status."""
     words = [os.getcwd() if word == "BUILD" else word for word in shlex.split(command)]
+    if against:
+        words += ["--against", str(against.resolve())]
+        command += AGAINST
     origin = describe_version(top), describe_commit(top), describe_machine(note)
     lines, load, started = [], round(os.getloadavg()[0], 1), time.monotonic()
     with subprocess.Popen(["timeout", "--foreground", "--kill-after=20", str(timeout), *words],
@@ -194,31 +212,77 @@ def run_benchmark(top: Path, command: str, note: str, timeout: int) -> tuple[Run
     return Run(command, load, seconds, parse_output(lines), *origin), child.returncode
 
 
-def record(top: Path, names: list[str], note: str = "", timeout: int = TIMEOUT_SECONDS,
-           trial: bool = False) -> None:
-    """Run the named benchmarks, or all.  Save after each, so that a failure keeps finished rows."""
-    benchmarks, tables = load_definitions(top)
+class Options(NamedTuple):
+    note: str = ""
+    timeout: int = TIMEOUT_SECONDS
+    trial: bool = False
+    against: Path | None = None
+
+
+def run_all(top: Path, names: list[str], options: Options) -> Iterator[tuple[str, Run, int]]:
+    """Run the named benchmarks, or all.  Yield the name, result and exit status of each."""
+    benchmarks = load_definitions(top)[0]
     if unknown := set(names) - benchmarks.keys():
         raise Error(f"there is no benchmark {min(unknown)}. Choose from: {' '.join(benchmarks)}")
-    data, failed = Data() if trial else load_data(top), []
     for name in names or [name for name in benchmarks if not benchmarks[name].modelled]:
-        modelled = benchmarks[name].modelled
-        rows = [row for row in all_rows(tables) if row.benchmark == name]
-        command = benchmarks[name].command + (f" {benchmarks[name].trial}" if trial else "")
-        run, status = run_benchmark(top, command, note, timeout)
+        command = benchmarks[name].command + (f" {benchmarks[name].trial}" if options.trial else "")
+        run, status = run_benchmark(top, command, options.note, options.timeout, options.against)
         print(f"# {name} exited with status {status} after {run.seconds} s", flush=True)
-        samples = finished_samples(run.samples, rows, 1 if trial or modelled else MIN_ROUNDS)
+        yield name, run, status
+
+
+def fail_unfinished(names: list[str]) -> None:
+    if names:
+        raise Error(f"these benchmarks did not finish: {' '.join(names)}. "
+                    "Repeat the command with their names.")
+
+
+def add_runs(top: Path, runs: Iterable[tuple[str, Run, int]], trial: bool = False) -> None:
+    """Replace the figures of some runs.  Save after each, so that a failure keeps finished rows."""
+    benchmarks, tables = load_definitions(top)
+    data, failed = Data() if trial else load_data(top), []
+    for name, run, status in runs:
+        rows = [row for row in all_rows(tables) if row.benchmark == name]
+        rounds = 1 if trial or benchmarks[name].modelled else benchmarks[name].rounds
+        samples = finished_samples(run.samples, rows, rounds)
         if samples:
             data.runs[name] = run._replace(samples=samples)
         if samples and not trial:
-            (top / DATA).write_text(json.dumps(vars(data), indent=1) + "\n", encoding="utf-8")
+            write_data(top / DATA, data)
             render(top)
         if status or not samples or not all(map(data.figures, rows)):
             failed.append(name)
     print(render_table([row for row in all_rows(tables) if data.figures(row)], data))
-    if failed:
-        raise Error(f"these benchmarks did not finish: {' '.join(failed)}. "
-                    "Repeat the command with their names.")
+    fail_unfinished(failed)
+
+
+def record(top: Path, names: list[str], options: Options = Options()) -> None:
+    add_runs(top, run_all(top, names, options), options.trial)
+
+
+def measure(top: Path, names: list[str], results: Path, options: Options = Options()) -> None:
+    """Save each run that succeeds in a file of its own, and change nothing in the sources."""
+    results.mkdir(parents=True, exist_ok=True)
+    failed = []
+    for name, run, status in run_all(top, names, options):
+        if status:
+            failed.append(name)
+        else:
+            write_data(results / f"{name}.json", Data({name: run}))
+    fail_unfinished(failed)
+
+
+def publish(top: Path, results: Path) -> None:
+    """Record the runs that measure() has saved, or none if one had another command."""
+    benchmarks = load_definitions(top)[0]
+    runs = {name: run for path in sorted(results.glob("*.json"))
+            for name, run in read_data(path).runs.items()}
+    if not runs:
+        raise Error(f"{results} has no results. Run: bench/figures.py measure --results {results}")
+    for name, run in runs.items():
+        if name not in benchmarks or run.command.removesuffix(AGAINST) != benchmarks[name].command:
+            raise Error(f"{name} was not measured with the command in {TABLES}. Measure it again.")
+    add_runs(top, [(name, run, 0) for name, run in runs.items()])
 
 
 # ---- rendering ----
@@ -298,6 +362,8 @@ def render_headlines(rows: list[Row], data: Data) -> str:
         ours, others = found
         start = [row.headline, format_series(ours, with_range=False)]
         for name, theirs in others.items():
+            if name in row.headline_omits:
+                continue
             lines.append([*start, f"{name}: {format_series(theirs, with_range=False)}",
                           format_ratio(ours, theirs).replace(OVERLAP, "*")])
             start = ["", ""]
@@ -321,7 +387,7 @@ def render_runs(data: Data) -> str:
     blocks = []
     for machine in dict.fromkeys(run.machine for run in data.runs.values()):
         lines = []
-        for run in data.runs.values():
+        for run in {(run.command, run.commit): run for run in data.runs.values()}.values():
             if run.machine == machine:
                 lines += textwrap.wrap(run.command, WIDTH, subsequent_indent="  ",
                                        break_on_hyphens=False)
@@ -381,20 +447,34 @@ def check(top: Path) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("command", choices=["record", "trial", "render", "check"])
+    parser.add_argument("command",
+                        choices=["record", "trial", "measure", "publish", "render", "check"])
     parser.add_argument("names", nargs="*", default=[], metavar="NAME",
                         help=f"a benchmark of {TABLES}")
     parser.add_argument("--note", default="", metavar="TEXT",
                         help="add to the description of the machine, such as its file system")
     parser.add_argument("--timeout", type=int, default=TIMEOUT_SECONDS, metavar="SECONDS",
                         help="stop a benchmark after this time (default: %(default)s)")
-    options = parser.parse_intermixed_args()
-    if options.command == "render":
+    parser.add_argument("--against", type=Path, metavar="OLD",
+                        help="let this build take turns too, in benchmarks that have that option")
+    parser.add_argument("--results", type=Path, metavar="DIR",
+                        help="where measure and trial save samples, and publish finds them")
+    given = parser.parse_intermixed_args()
+    if given.command in ("measure", "publish") and not given.results:
+        parser.error(f"{given.command} needs --results")
+    if given.command in ("record", "render", "check") and given.results:
+        parser.error(f"{given.command} does not use --results")
+    options = Options(given.note, given.timeout, given.command == "trial", given.against)
+    if given.command == "render":
         render(TOP)
-    elif options.command == "check":
+    elif given.command == "check":
         check(TOP)
+    elif given.command == "publish":
+        publish(TOP, given.results)
+    elif given.results:
+        measure(TOP, given.names, given.results, options)
     else:
-        record(TOP, options.names, options.note, options.timeout, options.command == "trial")
+        record(TOP, given.names, options)
 
 
 if __name__ == "__main__":

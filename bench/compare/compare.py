@@ -13,6 +13,7 @@ The parts are:
   remote-read    a large file from another device, against sshfs, Syncthing and rsync over ssh
   workstation    everyday programs with a connected keeper, against a plain disk and gocryptfs
   copy-in        only the workstation's write of a large file
+  unpack         only the workstation's unpacking of small files
   linux          unpack, commit and remove a tenth of the Linux sources on that workstation
   whole-job      from a laptop to a NAS and a third computer, against Syncthing, rclone and sshfs
   line           a copy of one large file to that NAS, and a cold read of it, against sshfs
@@ -46,7 +47,7 @@ import small_files  # noqa: E402
 import transfers  # noqa: E402
 import whole_job  # noqa: E402
 import workstation  # noqa: E402
-from computers import start_loopback  # noqa: E402
+from computers import Delay, start_loopback  # noqa: E402
 from results import Results  # noqa: E402
 
 SMALL_PARTS = {"files": ("peerfs", "passthrough", "gocryptfs", "rclone", "sshfs"),
@@ -55,14 +56,16 @@ SMALL_PARTS = {"files": ("peerfs", "passthrough", "gocryptfs", "rclone", "sshfs"
 TENFOLD = ("peerfs", "passthrough", "gocryptfs")
 LARGE_PARTS = {"local-read": large_files.local_read, "ignored-file": large_files.ignored_file,
                "remote-read": transfers.remote_read}
-WORKSTATION_PARTS = ("workstation", "copy-in", "linux")
+WORKSTATION_PARTS = ("workstation", "copy-in", "unpack", "linux")
 HOUSEHOLD_PARTS = ("whole-job", "line", "pages")
 PARTS = [*SMALL_PARTS, "tenfold", *LARGE_PARTS, *WORKSTATION_PARTS, *HOUSEHOLD_PARTS]
+RELAY = "bench/network/delay"
 # The programs that each part needs, and their Debian packages.
 SSHFS = {"sshfs": "sshfs", "sshd": "openssh-server"}
 PACKAGES = {"files": {"gocryptfs": "gocryptfs", "rclone": "rclone"} | SSHFS,
             "workstation": {name: name for name in ("gcc", "git", "gocryptfs", "make", "npm")},
             "copy-in": {"gocryptfs": "gocryptfs"},
+            "unpack": {"gocryptfs": "gocryptfs", "npm": "npm"},
             "linux": {"git": "git", "gocryptfs": "gocryptfs", "xz": "xz-utils"},
             "whole-job": {name: name for name in ("npm", "rclone", "syncthing")} | SSHFS,
             "line": SSHFS,
@@ -90,13 +93,19 @@ def builds_of(options: argparse.Namespace) -> dict[str, Path]:
     return {"peerfs": options.build} | ({"old": options.against} if options.against else {})
 
 
-def job_contenders(options: argparse.Namespace) -> list[whole_job.Contender]:
-    contenders: list[whole_job.Contender] = [(households.PeerfsHousehold, options.build)]
+def measure_whole_job(options: argparse.Namespace, home: Path) -> None:
+    rounds = options.rounds or 3
+    contenders = [whole_job.Contender(households.PeerfsHousehold, options.build, rounds)]
     if options.against:
-        contenders.append((households.OldHousehold, options.against))
-    if not options.alone:
-        contenders += [(kind, options.build) for kind in households.REFERENCES]
-    return contenders
+        contenders.append(whole_job.Contender(households.OldHousehold, options.against, rounds))
+    for name in () if options.alone else dict.fromkeys(options.references):
+        contenders.append(whole_job.Contender(households.REFERENCES[name], options.build,
+                                              1 if name in options.once else rounds,
+                                              name in options.only_edits))
+    delay = Delay(options.build / RELAY, options.round_trip) if options.round_trip else None
+    home.mkdir()
+    whole_job.measure(contenders, home, options.files, options.mib or 256,
+                      whole_job.Line(options.mbit, delay))
 
 
 def measure_workstation(options: argparse.Namespace, home: Path) -> None:
@@ -109,6 +118,8 @@ def measure_workstation(options: argparse.Namespace, home: Path) -> None:
         workstation.measure(contenders, home / "workstation", options.files, mib, rounds)
     if "copy-in" in options.parts:
         workstation.measure_copy(contenders, home / "copy-in", mib, rounds)
+    if "unpack" in options.parts:
+        workstation.measure_unpack(contenders, home / "unpack", options.files, rounds)
     if "linux" in options.parts:
         linux.measure(contenders, home / "linux", options.every, rounds)
 
@@ -127,9 +138,7 @@ def measure(options: argparse.Namespace, scratch: Path) -> None:
             function(options.build, home / part, mib, options.rounds or 3, results)
     measure_workstation(options, home)
     if "whole-job" in options.parts:
-        (home / "job").mkdir()
-        whole_job.measure(job_contenders(options), home / "job", options.files, options.mib or 256,
-                          options.rounds or 3, options.mbit)
+        measure_whole_job(options, home / "job")
     if "line" in options.parts:
         (home / "line").mkdir()
         line.measure(builds_of(options), home / "line", options.mib or 256, options.rounds or 3,
@@ -147,6 +156,8 @@ def check_requirements(options: argparse.Namespace) -> None:
         sys.exit("compare: this benchmark needs root and /dev/fuse")
     needs_passthrough = set(options.parts) - {*WORKSTATION_PARTS, *HOUSEHOLD_PARTS}
     references = ["bench/local/passthrough"] if needs_passthrough else []
+    if options.round_trip:
+        references.append(RELAY)
     for program in "peerfs", "peerfsd", "peerfs-poke", *references:
         if not (options.build / program).exists():
             sys.exit(f"compare: {options.build} has no {program}. Run make there.")
@@ -164,6 +175,19 @@ def positive(text: str) -> int:
     if int(text) < 1:
         raise ValueError(text)
     return int(text)
+
+
+def add_job_options(parser: argparse.ArgumentParser) -> None:
+    names = [*households.REFERENCES]
+    group = parser.add_argument_group(f"for the part whole-job; a NAME is {' or '.join(names)}")
+    group.add_argument("--round-trip", type=positive, metavar="MS",
+                       help="put the computers into different networks, with this round-trip time")
+    group.add_argument("--references", nargs="+", choices=names, default=names, metavar="NAME",
+                       help="compare with only these products")
+    group.add_argument("--once", nargs="+", choices=names, default=[], metavar="NAME",
+                       help="these products take part only in the first round")
+    group.add_argument("--only-edits", nargs="+", choices=names, default=[], metavar="NAME",
+                       help=f"these products do only the steps {', '.join(whole_job.EDITS)}")
 
 
 def main() -> None:
@@ -187,7 +211,10 @@ def main() -> None:
     group.add_argument("--alone", action="store_true", help="omit all contenders except peerfs")
     group.add_argument("--every", type=positive, default=10, metavar="N",
                        help="use every Nth directory of the Linux sources; 1 for all (default: 10)")
+    add_job_options(parser)
     options = parser.parse_args()
+    if options.round_trip and options.parts != ["whole-job"]:
+        parser.error("--round-trip needs --parts whole-job")
     check_requirements(options)
     tempfile.tempdir = options.dir and os.path.abspath(options.dir)
 

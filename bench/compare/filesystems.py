@@ -14,6 +14,7 @@ MIB = 1 << 20
 FOLDER = "bench"
 IGNORED = "target"
 INODES = 50_000
+LOOPBACK = "127.0.0.1"
 
 
 def run(*words: str | Path) -> None:
@@ -147,8 +148,9 @@ class Peerfs(FileSystem):
 
     delay = 2.5  # the index is written 2 s after a change
 
-    def __init__(self, build: Path, home: Path, inviter: "Peerfs | None" = None) -> None:
-        self.inviter = inviter
+    def __init__(self, build: Path, home: Path, inviter: "Peerfs | None" = None,
+                 address: str = LOOPBACK) -> None:
+        self.inviter, self.address = inviter, address
         super().__init__(build, home)
 
     def peerfs(self, *words: str | Path) -> str:
@@ -160,7 +162,7 @@ class Peerfs(FileSystem):
 
     def create(self) -> None:
         self.peerfs("init", "--name", self.home.name, "--listen",
-                    f"127.0.0.1:{next(devices.ports)}")
+                    f"{self.address}:{next(devices.ports)}")
         if self.inviter:
             self.peerfs("join", self.inviter.peerfs("invite", FOLDER, "--print").strip(),
                         self.mount)

@@ -16,11 +16,6 @@ from meter import rotated, settle
 from whole_job import Step, read_counters, show, take_turn
 
 
-class DirectSshfsHousehold(SshfsHousehold):
-    def wait_for_nas(self, expected: Path, changed: str) -> None:
-        """The copy's fsync has already waited for the NAS."""
-
-
 def measure_step(households: list[Household], step: Step, expected: Path, mib: int) -> None:
     computers = [computer for one in households for computer in one.computers.values()]
     settle(computers)
@@ -47,7 +42,7 @@ def measure(builds: dict[str, Path], home: Path, mib: int, rounds: int, mbit: in
     def read(folder: Path) -> None:
         read_file(folder / "large")
 
-    kinds = [PeerfsHousehold, DirectSshfsHousehold] + ([OldHousehold] if "old" in builds else [])
+    kinds = [PeerfsHousehold, SshfsHousehold] + ([OldHousehold] if "old" in builds else [])
     for number in range(rounds):
         top = home / f"round{number}"
         top.mkdir()
@@ -60,6 +55,5 @@ def measure(builds: dict[str, Path], home: Path, mib: int, rounds: int, mbit: in
         for one in households:
             if not is_copy(one.folder(one.third), expected):
                 sys.exit(f"the third computer of {one.name} has wrong contents")
-            for computer in one.computers.values():
-                computer.switch_off()
+            one.switch_off()
     shutil.rmtree(expected)

@@ -100,10 +100,13 @@ def wait_until_idle(groups: Sequence[Daemons]) -> None:
     wait_until("the daemons to become idle", idle)
 
 
-def settle(groups: Sequence[Daemons]) -> None:
-    """Wait until the daemons have finished the work that a set-up has caused."""
+def settle(groups: Sequence[Daemons], due: float | None = None) -> None:
+    """Wait until the daemons have finished the work that a set-up has caused.
+
+    due is the monotonic time by which they start any postponed work, if that is known.
+    """
     wait_until_idle(groups)
-    time.sleep(max(group.delay for group in groups))
+    time.sleep(max(0, due - time.monotonic()) if due else max(group.delay for group in groups))
     wait_until_idle(groups)
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""An OpenSSH server on loopback, with a key of its own and the default ciphers."""
+"""An OpenSSH server with a key of its own and the default ciphers."""
 
 import os
 import shutil
@@ -14,14 +14,12 @@ from meter import wait_until
 class Server:
     """Create it inside Daemons.starting(), so that its CPU time counts."""
 
-    host = "root@127.0.0.1"
-
-    def __init__(self, home: Path) -> None:
-        self.port = next(devices.ports)
+    def __init__(self, home: Path, address: str = "127.0.0.1") -> None:
+        self.address, self.port, self.host = address, next(devices.ports), f"root@{address}"
         self.key = key = home / "key"
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
         (home / "sshd_config").write_text(
-            f"ListenAddress 127.0.0.1:{self.port}\nHostKey {key}\nAuthorizedKeysFile {key}.pub\n"
+            f"ListenAddress {address}:{self.port}\nHostKey {key}\nAuthorizedKeysFile {key}.pub\n"
             "StrictModes no\nPidFile none\nPasswordAuthentication no\nPermitUserRC no\n"
             f"SetEnv HOME={home}\n"  # so that a remote command runs no start-up files of root
             "LogLevel QUIET\nSubsystem sftp internal-sftp\n")
@@ -35,4 +33,4 @@ class Server:
 
     def listens(self) -> bool:
         with socket.socket() as client:
-            return client.connect_ex(("127.0.0.1", self.port)) == 0
+            return client.connect_ex((self.address, self.port)) == 0

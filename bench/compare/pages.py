@@ -5,7 +5,6 @@ Each trace of page_traces.py is replayed on a laptop, and the NAS receives every
 """
 
 import contextlib
-import filecmp
 import json
 import os
 import sys
@@ -14,7 +13,8 @@ from pathlib import Path
 
 import page_traces
 from filesystems import FOLDER, MIB, Peerfs, read_file
-from households import Household, PeerfsHousehold, SshfsHousehold, SyncthingHousehold
+from households import (Household, PeerfsHousehold, SshfsHousehold, SyncthingHousehold,
+                        is_same_entry)
 from meter import wait_until
 from page_traces import Pages, Trace
 from pair import show
@@ -33,17 +33,11 @@ class PromptSyncthing(SyncthingHousehold):
                            {"fsWatcherEnabled": False, "pullerDelayS": 0})
 
     def wait_for_nas(self, expected: Path, changed: str) -> None:
-        def has_arrived() -> bool:
-            filecmp.clear_cache()
-            try:
-                return filecmp.cmp(copy, expected / changed, shallow=False)
-            except FileNotFoundError:  # Syncthing removes the old file before it renames the new.
-                return False
-
         copy = self.folder(self.nas) / changed
         with self.network.entered():
             self.devices[self.laptop].ask("POST", f"db/scan?folder={FOLDER}&sub={changed}")
-        wait_until(f"{changed} on the NAS of Syncthing", has_arrived, 0.02)
+        wait_until(f"{changed} on the NAS of Syncthing",
+                   lambda: is_same_entry(copy, expected / changed), 0.02)
 
 
 def write_pages(path: Path, pages: Pages) -> None:
@@ -71,8 +65,7 @@ def replay(one: Household, name: str, versions: list[Pages], expected: Path) -> 
         write_pages(expected / name, pages)
         with one.laptop.running():
             write_pages(one.folder(one.laptop) / name, pages)
-        if not isinstance(one, SshfsHousehold):  # With sshfs, fsync has already waited for the NAS.
-            one.wait_for_nas(expected, name)
+        one.wait_for_nas(expected, name)
 
 
 def prepare(one: Household, trace: Trace, expected: Path) -> None:
@@ -162,6 +155,5 @@ def measure(build: Path, home: Path, rounds: int, mbit: int | None) -> None:
                     measure_trace(one, trace, home)
             if isinstance(one, PeerfsHousehold):
                 measure_fragmentation(one, everywhere, home)
-            for computer in one.computers.values():
-                computer.switch_off()
+            one.switch_off()
             print(f"# {one.name} took {time.monotonic() - started:.0f} s")

@@ -18,6 +18,7 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
+from computers import Delay
 from filesystems import MIB, read_file, run
 from households import Household, file_sizes, is_copy
 from large_files import random_blocks, touch_memory, write_file
@@ -26,7 +27,20 @@ from workstation import PAGE, make_inputs
 
 OVERWRITES, COMMITS, REPEATS = 500, 200, 5
 Work = Callable[[Path], object]
-Contender = tuple[type[Household], Path]  # and the build of peerfs that it uses, if any
+# These steps need few round trips, and no file of the other steps.
+EDITS = "write", "overwrite", "copy", "rows", "append"
+
+
+class Contender(NamedTuple):
+    kind: type[Household]
+    build: Path  # of peerfs, if it uses one
+    rounds: int
+    only_edits: bool = False
+
+
+class Line(NamedTuple):
+    mbit: int | None
+    delay: Delay | None  # None at home
 
 
 class Step(NamedTuple):
@@ -138,7 +152,7 @@ def show(household: Household, step: str, figures: dict[str, float]) -> None:
 
 def take_turn(household: Household, step: Step, work: Work, expected: Path) -> float:
     """Do one work in one household, and return the elapsed time."""
-    started = time.monotonic()
+    started, checking = time.monotonic(), household.checking_seconds
     if step.name == "join":
         household.join(expected)
     computer = household.laptop if step.changes else household.third
@@ -146,32 +160,37 @@ def take_turn(household: Household, step: Step, work: Work, expected: Path) -> f
         work(household.folder(computer))
     if step.changes:
         household.wait_for_nas(expected, step.changes)
-    return time.monotonic() - started
+    return time.monotonic() - started - (household.checking_seconds - checking)
 
 
 class Round:
-    def __init__(self, contenders: list[Contender], home: Path, mbit: int | None) -> None:
+    def __init__(self, contenders: list[Contender], home: Path, line: Line) -> None:
         self.expected = home / "expected"
         self.expected.mkdir(parents=True)
-        self.households = [kind(build, home / kind.name, mbit) for kind, build in contenders]
+        self.households = [one.kind(one.build, home / one.kind.name, line.mbit, line.delay)
+                           for one in contenders]
+        self.doing_all = [household for household, one in zip(self.households, contenders)
+                          if not one.only_edits]
         self.totals: dict[Household, Counter[str]] = {one: Counter() for one in self.households}
         self.settle()
 
-    def settle(self) -> None:
-        settle([computer for one in self.households for computer in one.computers.values()])
+    def settle(self, due: float | None = None) -> None:
+        settle([computer for one in self.households for computer in one.computers.values()], due)
 
     def measure(self, step: Step, mib: int) -> None:
-        before = {one: read_counters(one) for one in self.households}
-        elapsed = dict.fromkeys(self.households, 0.0)
+        households = self.households if step.name in EDITS else self.doing_all
+        before = {one: read_counters(one) for one in households}
+        elapsed, due = dict.fromkeys(households, 0.0), 0.0
         for work in step.works:
             if step.changes:
                 work(self.expected)
-            for one in self.households:
+            for one in households:
                 if step.name in ("write", "join", "read"):
                     touch_memory(4 * mib)
                 elapsed[one] += take_turn(one, step, work, self.expected)
-        self.settle()
-        for one in self.households:
+                due = max(due, time.monotonic() + one.delay)
+        self.settle(due)
+        for one in households:
             costs = {key: value - before[one][key] for key, value in read_counters(one).items()}
             costs["elapsed"] = elapsed[one]
             show(one, step.name, costs)
@@ -179,25 +198,25 @@ class Round:
 
     def verify(self) -> None:
         """Compare the files of the third computers.  This counts for no step."""
-        for one in self.households:
+        for one in self.doing_all:
             if not is_copy(one.folder(one.third), self.expected):
                 sys.exit(f"the third computer of {one.name} has wrong contents")
         self.settle()
 
     def finish(self) -> None:
-        for one in self.households:
+        for one in self.doing_all:
             memory = {f"memory-{name}": computer.peak_memory()
                       for name, computer in one.computers.items()}
             show(one, "job", {**self.totals[one], **memory})
-            for computer in one.computers.values():
-                computer.switch_off()
+        for one in self.households:
+            one.switch_off()
 
 
-def measure(contenders: list[Contender], home: Path, files: int, mib: int, rounds: int,
-            mbit: int | None) -> None:
+def measure(contenders: list[Contender], home: Path, files: int, mib: int, line: Line) -> None:
     steps = make_steps(home, files, mib)
-    for number in range(rounds):
-        current = Round(rotated(contenders, number), home / f"round{number}", mbit)
+    for number in range(max(one.rounds for one in contenders)):
+        present = [one for one in contenders if number < one.rounds]
+        current = Round(rotated(present, number), home / f"round{number}", line)
         for step in steps:
             current.measure(step, mib)
             if step.name == "read":

@@ -82,6 +82,10 @@ def shell(command: str, mount: Path) -> None:
                    stdout=subprocess.DEVNULL)
 
 
+def unpack(home: Path, mount: Path) -> None:
+    shell(f"tar --no-same-owner -xf '{home}/tree.tar'", mount)
+
+
 def insert_rows(count: int, mount: Path) -> None:
     with contextlib.closing(sqlite3.connect(mount / "db", isolation_level=None)) as database:
         database.executescript("pragma journal_mode = wal; create table lines (line text)")
@@ -107,14 +111,14 @@ def make_jobs(home: Path, files: int, mib: int) -> dict[str, Job]:
     git = f"{GIT} -C package"
     blocks = random_blocks(mib)
     commands = {
-        "untar": f"tar --no-same-owner -xf '{home}/tree.tar'",
         "commit": f"{git} init -qb main; {git} add -f .; {git} commit -qm Import",
         "status": f"{git} status;" * STATUS_RUNS,
         "remove": "rm -rf package",
         "build": "make -s -j4 -C project",
         "npm": "mkdir app; cd app; echo {} >package.json; npm install -s --offline --no-audit "
                f"--no-fund --no-update-notifier '{home}/tree.tgz'"}
-    return {**{work: partial(shell, command) for work, command in commands.items()},
+    return {"untar": partial(unpack, home),
+            **{work: partial(shell, command) for work, command in commands.items()},
             "sqlite": partial(insert_rows, files),
             "zip": write_zip,
             "write": lambda mount: write_file(mount / "large", blocks),
@@ -220,4 +224,14 @@ def measure_copy(contenders: Contenders, home: Path, mib: int, rounds: int) -> N
         current = Round(contenders, home, number)
         current.settle()
         current.measure("copy", lambda mount: write_file(mount / "large", blocks), 10 * mib)
+        current.stop()
+
+
+def measure_unpack(contenders: Contenders, home: Path, files: int, rounds: int) -> None:
+    """Measure only the unpacking, in a new folder without ignore rules."""
+    make_inputs(home, files)
+    for number in range(rounds):
+        current = Round(contenders, home, number)
+        current.settle()
+        current.measure("unpack", partial(unpack, home))
         current.stop()

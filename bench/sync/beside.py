@@ -10,6 +10,7 @@ time).  The same code asks for it in all three.
 """
 
 import contextlib
+import functools
 import json
 import os
 import re
@@ -43,19 +44,25 @@ def free_ports(number):
         return [s.getsockname()[1] for s in sockets]
 
 
+@functools.cache
+def check_version():
+    """Run only once, so that a device whose start is timed does not pay for it."""
+    if b" v1." in subprocess.check_output(["syncthing", "--version"]):
+        sys.exit("the benchmarks need Syncthing 2, which conda-forge has")
+
+
 class Syncthing:
     """One Syncthing device: a process, its configuration, its HTTP interface."""
 
-    def __init__(self, top, name, ports):
-        self.name, self.home = name, top / f"syncthing.home-{name}"
+    def __init__(self, top, name, ports, address="127.0.0.1"):
+        self.name, self.home, self.address = name, top / f"syncthing.home-{name}", address
         self.gui, self.port = ports
         self.process = None
         self.key = self.id = ""
         self.configure()
 
     def configure(self):
-        if b" v1." in subprocess.check_output(["syncthing", "--version"]):
-            sys.exit("the benchmarks need Syncthing 2, which conda-forge has")
+        check_version()
         subprocess.run(["syncthing", "generate", f"--home={self.home}", "--no-port-probing"],
                        check=True, stdout=subprocess.DEVNULL,
                        stderr=subprocess.DEVNULL, env=dict(os.environ, HOME=str(self.home)))
@@ -64,7 +71,7 @@ class Syncthing:
         text = re.sub(r"<address>127\.0\.0\.1:\d+</address>",
                       f"<address>127.0.0.1:{self.gui}</address>", text, count=1)
         text = re.sub(r"<listenAddress>.*?</listenAddress>",
-                      f"<listenAddress>tcp://127.0.0.1:{self.port}</listenAddress>", text)
+                      f"<listenAddress>tcp://{self.address}:{self.port}</listenAddress>", text)
         for key, value in SETTINGS.items():
             text, found = re.subn(f"<{key}>.*?</{key}>", f"<{key}>{value}</{key}>", text)
             if not found:

@@ -104,7 +104,7 @@ class Tool(unittest.TestCase):
     def test_modelled_figures_outlast_other_runs(self):
         self.write(figures.TABLES, TABLES.replace('"bench/two"', '"bench/two", modelled = true'))
         self.program("two", "a 600 s\nb 2 s")
-        figures.record(self.top, ["two"], note="another machine")
+        figures.record(self.top, ["two"], figures.Options(note="another machine"))
         self.program("two", "", status=1)
         figures.record(self.top, [])
         self.assertEqual(self.rows(),
@@ -168,9 +168,43 @@ class Tool(unittest.TestCase):
 
     def test_a_trial_changes_nothing(self):
         self.program("two", "a 1 /s\nb 1 /s\n")
-        figures.record(self.top, [], trial=True)
+        figures.record(self.top, [], figures.Options(trial=True))
         self.assertEqual(self.rows(), ROWS)
         figures.check(self.top)
+
+    def test_measured_figures_appear_when_they_are_published(self):
+        self.write("bench/two", '#!/bin/sh\nprintf "a $# /s\\nb 1 /s\\nold 7 /s\\n%.0s" 1 2 3\n')
+        figures.measure(self.top, ["two"], self.top / "results", figures.Options(against=self.top))
+        self.assertEqual(self.rows(), ROWS)
+        figures.publish(self.top, self.top / "results")
+        self.assertEqual(self.rows(),
+                         [*ROWS[:2], "Read | peerfs 2/s (2–2) | & 1/s (1–1) peerfs: 2× faster"])
+        self.assertIn("\nbench/two --against OLD\n", self.read(figures.PAGE))
+        self.assertNotIn('"old"', self.read(figures.DATA))
+
+    def test_a_trial_or_a_failed_run_is_not_published(self):
+        results = self.top / "results"
+        self.write(figures.TABLES, TABLES.replace('"bench/two"', '"bench/two", trial = "--small"'))
+        self.program("two", READ, status=1)
+        self.assert_fails("did not finish", figures.measure, ["two"], results)
+        self.assert_fails("no results", figures.publish, results)
+        self.program("two", "a 1 /s\nb 1 /s\n" * 3)
+        figures.measure(self.top, ["two"], results, figures.Options(trial=True))
+        self.assert_fails("not measured with the command", figures.publish, results)
+
+    def test_a_benchmark_can_need_fewer_rounds(self):
+        self.program("two", "a 1 /s\nb 1 /s\n")
+        self.assert_fails("did not finish", figures.record, ["two"])
+        self.write(figures.TABLES, TABLES.replace('"bench/two"', '"bench/two", rounds = 1'))
+        figures.record(self.top, ["two"])
+        self.assertEqual(self.rows()[2], "Read | peerfs 1/s | & 1/s peerfs: equal")
+
+    def test_the_readme_can_omit_a_reference(self):
+        self.write(figures.TABLES, TABLES.replace('"&"', '"&", disk="b", headline_omits=["&"]'))
+        figures.render(self.top)
+        self.assertIn("| R      | 4,000/s | plain disk: 1,000/s | 4× faster |\n\n",
+                      self.read(figures.README))
+        self.assertIn("| & 1,000/s", self.rows()[2])
 
     def test_an_edited_figure_fails_the_check(self):
         for page in figures.README, figures.PAGE, figures.CHART:
