@@ -21,10 +21,17 @@
 #define NEXT_SAVE_USEC 1000000 /* for which another save is expected after one */
 /* Saves flush the data log, so an ingestion then only frees space.  Fewer of them cost less. */
 #define WINDOW_BESIDE_SAVES (EARLY_BYTES_MAX - HOSTEARLY_WINDOW)
+/* This holds the longest draft in the data log and in packs, and leaves space for other work. */
+#define FREE_SPACE_FOR_TWO_COPIES (3 * CONTENT_BUSY_BYTES)
 
 enum hostearly_action hostearly_decide(struct early_offer offer, uint64_t disk_free,
-				       bool expects_save)
+				       enum hostearly_saves saves)
 {
+	/* The saves write the data log anyway.  An ingestion would only move the second write into
+	 * the copy, and make a hard disk seek between the two. */
+	if (saves == HOSTEARLY_REPEATED_SAVES && disk_free >= FREE_SPACE_FOR_TWO_COPIES)
+		return HOSTEARLY_NOTHING;
+	const bool expects_save = saves != HOSTEARLY_NO_SAVE;
 	const uint64_t largest = expects_save ? WINDOW_BESIDE_SAVES : HOSTEARLY_WINDOW;
 	const uint64_t window = MAX(MIN(disk_free / WINDOWS_IN_FREE_SPACE, largest), STRIDE);
 	const bool is_due = offer.size >= HOSTEARLY_WINDOW && offer.logged >= window;
@@ -51,6 +58,13 @@ static struct early_folder describe_folder(const struct host *h)
 				     .disk_free = UINT64_MAX};
 }
 
+static enum hostearly_saves recent_saves(const struct host *h)
+{
+	if (clock_usec() >= h->next_save_usec)
+		return HOSTEARLY_NO_SAVE;
+	return h->saves_repeat ? HOSTEARLY_REPEATED_SAVES : HOSTEARLY_ONE_SAVE;
+}
+
 static enum hostearly_action decide(struct host *h, uint64_t file)
 {
 	struct files_space space;
@@ -67,7 +81,7 @@ static enum hostearly_action decide(struct host *h, uint64_t file)
 	const struct early_offer offer = node_query_early_offer(h->node, file, folder);
 
 	host_unlock(h);
-	return hostearly_decide(offer, folder.disk_free, clock_usec() < h->next_save_usec);
+	return hostearly_decide(offer, folder.disk_free, recent_saves(h));
 }
 
 void hostearly_flushing(struct host *h, uint64_t file)
@@ -76,8 +90,12 @@ void hostearly_flushing(struct host *h, uint64_t file)
 	const uint64_t size = node_query_early_offer(h->node, file, describe_folder(h)).size;
 
 	host_unlock(h);
-	if (size > 0 && size < HOSTEARLY_WINDOW)
-		h->next_save_usec = clock_usec() + NEXT_SAVE_USEC;
+	if (size == 0 || size >= HOSTEARLY_WINDOW)
+		return;
+	const uint64_t now = clock_usec();
+
+	h->saves_repeat = now < h->next_save_usec;
+	h->next_save_usec = now + NEXT_SAVE_USEC;
 }
 
 /* I1 */

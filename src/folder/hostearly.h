@@ -18,10 +18,16 @@ enum hostearly_action {
 	HOSTEARLY_INGEST,
 };
 
+enum hostearly_saves { /* of small files, each of which flushes the data log */
+		       HOSTEARLY_NO_SAVE,
+		       HOSTEARLY_ONE_SAVE, /* another may follow */
+		       HOSTEARLY_REPEATED_SAVES,
+};
+
 /* Decide what follows a write that has completed a MiB of its file.  early_judge() has decided
  * whether the file is written once, and this function chooses when its windows end. */
 enum hostearly_action hostearly_decide(struct early_offer offer, uint64_t disk_free,
-				       bool expects_save);
+				       enum hostearly_saves saves);
 
 /* Note that a program calls fsync(2) on an open file.  If that saves a small file, more saves are
  * expected.  Call it without the lock, before the draft is committed. */

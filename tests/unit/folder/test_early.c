@@ -609,9 +609,33 @@ static void test_decisions(void **state)
 						  rows[k].logged * MIB};
 		const uint64_t disk_free = rows[k].free * MIB;
 
-		assert_int_equal(hostearly_decide(offer, disk_free, false), rows[k].alone);
-		assert_int_equal(hostearly_decide(offer, disk_free, true), rows[k].beside_saves);
+		assert_int_equal(hostearly_decide(offer, disk_free, HOSTEARLY_NO_SAVE),
+				 rows[k].alone);
+		assert_int_equal(hostearly_decide(offer, disk_free, HOSTEARLY_ONE_SAVE),
+				 rows[k].beside_saves);
+		assert_int_equal(hostearly_decide(offer, disk_free, HOSTEARLY_REPEATED_SAVES),
+				 rows[k].beside_saves);
 	}
+}
+
+static void test_repeated_saves_leave_a_copy_in_the_log_of_a_large_disk(void **state)
+{
+	static const struct {
+		enum hostearly_saves saves;
+		uint64_t free; /* MiB */
+		enum hostearly_action action;
+	} rows[] = {
+		{HOSTEARLY_REPEATED_SAVES, 12 << 10, HOSTEARLY_NOTHING},
+		{HOSTEARLY_REPEATED_SAVES, (12 << 10) - 1, HOSTEARLY_INGEST},
+		{HOSTEARLY_ONE_SAVE, 12 << 10, HOSTEARLY_INGEST},
+		{HOSTEARLY_NO_SAVE, 12 << 10, HOSTEARLY_INGEST},
+	};
+	const struct early_offer offer = {EARLY_POSSIBLE, 99 * MIB, 48 * MIB};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
+		assert_int_equal(hostearly_decide(offer, rows[k].free * MIB, rows[k].saves),
+				 rows[k].action);
 }
 
 static void test_the_smallest_and_largest_disks(void **state)
@@ -634,7 +658,8 @@ static void test_the_smallest_and_largest_disks(void **state)
 		const struct early_offer offer = {early_judge(&folder, &draft), draft.size,
 						  draft.logged};
 
-		assert_int_equal(hostearly_decide(offer, folder.disk_free, false), rows[k].action);
+		assert_int_equal(hostearly_decide(offer, folder.disk_free, HOSTEARLY_NO_SAVE),
+				 rows[k].action);
 	}
 }
 
@@ -699,6 +724,14 @@ static void test_only_a_small_draft_is_a_save(void **state)
 	OK(put(h, letter, 0, part));
 	hostearly_flushing(h, letter);
 	assert_true(h->next_save_usec > before);
+	assert_false(h->saves_repeat);
+
+	h->next_save_usec = UINT64_MAX;
+	hostearly_flushing(h, letter);
+	assert_true(h->saves_repeat);
+	h->next_save_usec = before;
+	hostearly_flushing(h, letter);
+	assert_false(h->saves_repeat);
 	close_and_restore(h);
 }
 
@@ -729,6 +762,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_each_reason),
 		cmocka_unit_test(test_decisions),
+		cmocka_unit_test(test_repeated_saves_leave_a_copy_in_the_log_of_a_large_disk),
 		cmocka_unit_test(test_the_smallest_and_largest_disks),
 		cmocka_unit_test(test_only_a_small_draft_is_a_save),
 		cmocka_unit_test(test_which_drafts_are_suitable),
