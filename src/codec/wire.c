@@ -13,6 +13,7 @@
  *	WANT, NO, CANCEL	count u32 (1..WIRE_NAMES_MAX), count times 32
  *	OFFER, LACK, FULL	number u64, then as WANT; the count of a LACK may be 0
  *	HEADER_ASK, HEADERS	as OFFER
+ *	DRAFT	as LACK
  *	NEED	offset u64, length u32 (0, and so is the offset; or of one name), then as WANT
  *	DATA	the sealed piece to the end
  *	PING, PONG	number u64
@@ -40,6 +41,7 @@
 #include "base/hash.h"
 #include "codec/base64.h"
 #include "codec/block_filter.h"
+#include "codec/manifest.h"
 #include <stdlib.h>
 
 static enum err join_decode(struct rd *r, struct wire_message *m)
@@ -149,7 +151,20 @@ static bool flag_decode(struct rd *r)
 static bool has_number(uint8_t type)
 {
 	return type == WIRE_OFFER || type == WIRE_LACK || type == WIRE_FULL ||
-	       type == WIRE_HEADER_ASK || type == WIRE_HEADERS;
+	       type == WIRE_HEADER_ASK || type == WIRE_HEADERS || type == WIRE_DRAFT;
+}
+
+static bool may_have_no_names(uint8_t type)
+{
+	return type == WIRE_LACK || type == WIRE_DRAFT;
+}
+
+/* The number is the mean length of the blocks, and 0 if there are none. */
+static bool is_valid_draft(const struct wire_message *m)
+{
+	if (m->names.count == 0)
+		return m->names.number == 0;
+	return m->names.number > 0 && m->names.number <= ENTRY_STORED_MAX;
 }
 
 static enum err names_decode(struct rd *r, struct wire_message *m)
@@ -170,8 +185,10 @@ static enum err names_decode(struct rd *r, struct wire_message *m)
 	const struct span b = m->names.below;
 	if (b.len ? m->names.count != 1 || b.len > WIRE_BELOW_MAX || b.off > INT64_MAX : b.off != 0)
 		return fail(ERR_MALFORMED);
-	if (r->bad || (m->names.count == 0 && m->type != WIRE_LACK) ||
+	if (r->bad || (m->names.count == 0 && !may_have_no_names(m->type)) ||
 	    m->names.count > WIRE_NAMES_MAX)
+		return fail(ERR_MALFORMED);
+	if (m->type == WIRE_DRAFT && !is_valid_draft(m))
 		return fail(ERR_MALFORMED);
 	m->names.at = rd_span(r, (size_t)m->names.count * HASH_LEN);
 	return r->bad ? fail(ERR_MALFORMED) : ERR_OK;
@@ -321,6 +338,7 @@ static enum err body_decode(struct rd *r, struct wire_message *m)
 	case WIRE_NO:
 	case WIRE_CANCEL:
 	case WIRE_OFFER:
+	case WIRE_DRAFT:
 	case WIRE_LACK:
 	case WIRE_NEED:
 	case WIRE_FORWARD:
@@ -431,7 +449,7 @@ static void about_encode(struct wr *w, uint8_t type, const struct wire_about *m)
 
 static void names_encode(struct wr *w, const struct wire_message *m)
 {
-	assert((m->names.count || m->type == WIRE_LACK) && m->names.count <= WIRE_NAMES_MAX);
+	assert((m->names.count || may_have_no_names(m->type)) && m->names.count <= WIRE_NAMES_MAX);
 	if (has_number(m->type))
 		wr_u64(w, m->names.number);
 	if (m->type == WIRE_FORWARD)
@@ -563,6 +581,7 @@ void wire_encode(struct wr *w, const struct wire_message *m)
 	case WIRE_NO:
 	case WIRE_CANCEL:
 	case WIRE_OFFER:
+	case WIRE_DRAFT:
 	case WIRE_LACK:
 	case WIRE_NEED:
 	case WIRE_FORWARD:

@@ -140,6 +140,15 @@ void hostearly_written(struct host *h, uint64_t file, struct span range)
 		hostearly_ingest(h, file);
 }
 
+bool hostearly_has_bucket(struct host *h)
+{
+	host_lock(h);
+	const bool has_bucket = describe_folder(h).has_bucket;
+
+	host_unlock(h);
+	return has_bucket;
+}
+
 static bool has_only_shared_blocks(void *host)
 {
 	struct host *h = host;

@@ -40,6 +40,9 @@ void hostearly_ingest(struct host *h, uint64_t file);
 /* Decide and act after a write has succeeded.  Call it without the lock. */
 void hostearly_written(struct host *h, uint64_t file, struct span range);
 
+/* Return true if the store has a bucket, or is about to get one.  Call it without the lock. */
+bool hostearly_has_bucket(struct host *h);
+
 /* End early ingestion, and wait until the packs have no blocks that only uncommitted drafts have
  * had.  Call it without the lock, before the store gets a bucket. */
 void hostearly_end(struct host *h);

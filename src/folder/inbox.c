@@ -15,6 +15,7 @@
 #include "folder/inbox.h"
 #include "base/cleanup.h"
 #include "folder/arrivals.h"
+#include "folder/hostearly.h"
 #include "folder/hostpatch.h"
 #include "folder/hostseed.h"
 #include "net/door.h"
@@ -414,6 +415,8 @@ static void on_names(struct host *h, struct event *ev, struct inbox_told *t)
 	t->bill.requests += ev->names.count + (ev->names.below.len ? MAPPING_BELOW_MAX / 32 : 0);
 	if (ev->kind == EV_OFFER)
 		ev->names.leaving = host_is_leaving(h);
+	if (ev->names.is_draft)
+		ev->names.full = hostearly_has_bucket(h);
 	if (ev->kind == EV_LACK && ev->names.number > WIRE_OFFER_PAGE &&
 	    !(ev->names.number & NODE_RECEIPTS_NUMBER_BIT))
 		host_lacks(h, ev);

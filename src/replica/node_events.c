@@ -30,6 +30,7 @@
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/gc/node_lists.h"
 #include "replica/parts/keeping/node_contact.h"
+#include "replica/parts/keeping/node_drafts.h"
 #include "replica/parts/keeping/node_evict.h"
 #include "replica/parts/keeping/node_helpers.h"
 #include "replica/parts/keeping/node_receipts.h"
@@ -182,7 +183,7 @@ static enum err on_sealed(struct node *n, struct event *ev)
 	enum err e = early_sealed(n->content, &n->step, ev);
 
 	if (e != ERR_NOENT) /* No helper is told of the blocks of an uncommitted draft. */
-		return e;
+		return e ? e : node_drafts_sealed(n, ev);
 	e = content_ingest_imported(n->content, &n->step, ev);
 	if (e == ERR_NOENT)
 		e = content_database_sealed(n->databases, &n->step, ev);

@@ -17,6 +17,7 @@
 #include "replica/parts/gc/node_lists.h"
 #include "replica/parts/gc/node_manifest.h"
 #include "replica/parts/keeping/node_distrust.h"
+#include "replica/parts/keeping/node_drafts.h"
 #include "replica/parts/keeping/node_evict.h"
 #include "replica/parts/keeping/node_helpers.h"
 #include "replica/parts/keeping/node_receipts.h"
@@ -49,6 +50,7 @@ const struct part *const node_parts[] = {
 	&node_heard_part, &node_stores_part, &node_contact_part, &node_vouch_part,
 	&node_receipts_part, &node_cache_part, &node_evict_part, &node_thin_part, &node_pieces_part,
 	&node_dial_part, &node_helpers_part, &node_pieces_supply_part, &node_lists_part,
+	&node_drafts_part,
 	/* Each of these reacts to the state of the ones before it. */
 	&node_late_part, &node_guard_part, &node_checkpoint_part, &node_floor_raise_part,
 	&node_rescue_part, &node_awaited_part, &node_backfill_part, &node_purge_run_part,

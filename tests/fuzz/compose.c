@@ -156,6 +156,10 @@ static void make_names(struct draft *d)
 		d->m.names.number = (2 * d->m.names.number + (d->how & 1)) % WIRE_BLOCK_STATES;
 	}
 	d->m.names.count = 1u + (d->how >> 6);
+	if ((d->how & 15) == 13) {
+		d->m.type = WIRE_DRAFT;
+		d->m.names.count = d->m.names.number ? d->m.names.count : 0;
+	}
 	for (uint32_t k = 0; k < d->m.names.count; k++) {
 		const uint8_t which = next(d);
 		const struct hash block = block_id(d, which % 8);

@@ -135,6 +135,7 @@ struct kv *pair_rows_copy(struct kv *from);
 
 enum err pair_step(struct side *s, struct event *ev);
 void pair_seal_now(struct side *s); /* the held works, in order */
+void pair_ingest_early(struct side *s, uint64_t file); /* replica/content/early.h must allow it */
 bool pair_read_blocks(struct side *s); /* answer one request for receipts; false: there is none */
 void pair_seal_fails(struct side *s, enum err e);
 void pair_bundle_now(struct side *s, enum err e);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* pairhands.c - the part of pair.c that handles bytes: packs, pieces, sealing; see pair.h */
 #include "pair.h"
+#include "replica/parts/query/node_query.h"
 #include "walfix.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -290,7 +291,7 @@ static enum err read_journal(struct job *j, enum sqlite_kind kind, struct sqlite
 	return e;
 }
 
-void pair_seal_work(struct side *s, uint64_t work)
+static void ingest(struct side *s, uint64_t work, uint64_t size)
 {
 	struct job *j = calloc(1, sizeof(*j));
 	struct event ev = {.kind = EV_SEALED};
@@ -302,7 +303,7 @@ void pair_seal_work(struct side *s, uint64_t work)
 	j->work = work;
 	node_keys(s->node, &j->keys);
 	assert_true(j->keys.have);
-	j->size = node_work_size(s->node, work);
+	j->size = size;
 	if (j->size) { /* else it was dropped meanwhile */
 		ev.sealed.work = work;
 		ev.sealed.err = journal ? read_journal(j, journal, &recovery) : seal(j);
@@ -319,6 +320,19 @@ void pair_seal_work(struct side *s, uint64_t work)
 	wr_fini(&j->manifest);
 	free(recovery.pages);
 	free(j);
+}
+
+void pair_seal_work(struct side *s, uint64_t work)
+{
+	ingest(s, work, node_work_size(s->node, work));
+}
+
+void pair_ingest_early(struct side *s, uint64_t file)
+{
+	struct early_job job;
+
+	assert_true(node_query_early_begin(s->node, file, (struct early_folder){0}, &job));
+	ingest(s, job.no, job.size);
 }
 
 struct hash pair_roster_head(struct pair *p)

@@ -40,6 +40,8 @@ void siminbox_up(struct simnode *n, uint64_t peer, const struct simnode *other, 
 	ev.features = (FEATURES_SUPPORTED & ~RULES_MASK) | other->config.rules;
 	if (n->w->p->patches && other->config.rules)
 		ev.features |= FEATURE_PATCHES;
+	if (other->config.rules)
+		ev.features |= FEATURE_DRAFTS;
 	(void)simnode_step(n, &ev);
 }
 
@@ -232,7 +234,7 @@ void siminbox_message(struct simnode *n, uint64_t peer, const struct queued *q)
 		ev.message.bytes = message;
 		step(n, &ev);
 	} else if (to_event(&m, &ev)) {
-		if (ev.kind == EV_OFFER)
+		if (ev.kind == EV_OFFER && !ev.names.is_draft)
 			vouching_offered(n, &ev);
 		step(n, &ev);
 	}

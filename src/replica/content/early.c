@@ -8,6 +8,7 @@
  */
 #include "replica/content/early.h"
 #include "replica/content/content_impl.h"
+#include "replica/content/first_versions.h"
 
 constexpr uint64_t LAST_SPACE_SHARE = 12; /* of the disk */
 constexpr uint64_t LAST_SPACE_MAX = UINT64_C(4) << 30;
@@ -117,6 +118,10 @@ bool early_begin(struct content *c, uint64_t file, const struct early_folder *fo
 	if (!ret->is_first && manifest_decode(wr_view(&f->manifest), &ret->base))
 		return false;
 	ret->no = w->early.no = content_work_number(c, f->inode);
+	/* Decide this once.  A temporary file is forgotten after a restart, or after many others.
+	 */
+	if (!w->early.has_blocks)
+		w->early.may_leave = !first_versions_may_wait(c, f->inode, w->size);
 	w->early.has_blocks = c->early.may_have_drafts = true;
 	f->import = (struct import){ret->no, now, now + IMPORT_USEC, .is_early = true}; /* I3 */
 	f->opened = c->opened;
@@ -166,6 +171,15 @@ enum err early_sealed(struct content *c, struct step *s, const struct event *ev)
 	content_note_due(c, s->now + CONTENT_QUIET_USEC);
 	f->active->early.has_failed = !ev->sealed.manifest.len;
 	return ev->sealed.manifest.len ? replace_base(c, s, f, ev->sealed.manifest) : ERR_OK;
+}
+
+bool early_may_leave(struct content *c, uint64_t work)
+{
+	const struct file *f = content_file_of_import(c, work);
+
+	if (!f || !f->active || !f->active->early.may_leave)
+		return false;
+	return !content_is_unnamed(c, f->inode); /* It may have moved to the ignored tree. */
 }
 
 bool early_has_drafts(struct content *c)

@@ -211,6 +211,15 @@ void first_versions_written(struct content *c, const struct step *s, uint64_t fi
 		fill->active_usec = s->now;
 }
 
+bool first_versions_may_wait(struct content *c, struct inode_id inode, uint64_t size)
+{
+	struct first_versions *v = &c->first_versions;
+
+	if (find_temporary(v, inode))
+		return true;
+	return size <= FIRST_VERSIONS_FILE_BYTES && find_entry(&v->fill, inode);
+}
+
 void first_versions_closing(struct content *c, const struct step *s, const struct event *ev)
 {
 	struct fill *fill = &c->first_versions.fill;

@@ -35,6 +35,9 @@ enum err first_versions_made(struct content *c, struct step *s, const struct eve
 /* Note a write to an open file. */
 void first_versions_written(struct content *c, const struct step *s, uint64_t file);
 
+/* Return true if a close could withhold the draft of an inode that has reached this size. */
+bool first_versions_may_wait(struct content *c, struct inode_id inode, uint64_t size);
+
 /* Note an EV_RELEASE, before appends_closing() does.  This may withhold the file's draft. */
 void first_versions_closing(struct content *c, const struct step *s, const struct event *ev);
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
 	src/replica/retention/backlog.c src/replica/retention/backlog.h \
+	src/replica/retention/anticipated.c src/replica/retention/anticipated.h \
 	src/replica/retention/cache_share.c src/replica/retention/cache_share.h \
 	src/replica/retention/supplier.c src/replica/retention/supplier.h \
 	src/replica/retention/cache.c src/replica/retention/cache.h \

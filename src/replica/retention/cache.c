@@ -222,7 +222,7 @@ static bool fits(const struct cache *cache, enum fetch_use use, int64_t bytes, i
 		return !cache->refused_usec;
 	if (use == FETCH_TO_HOLD)
 		return bytes <= requested_room(cache);
-	if (use == FETCH_TO_KEEP)
+	if (use == FETCH_TO_KEEP || use == FETCH_TO_ANTICIPATE)
 		return bytes <= trusted_disk_room(cache);
 	if (use == FETCH_TO_KEEP_SMALL)
 		return bytes <= small_file_room(cache);

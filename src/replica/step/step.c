@@ -60,7 +60,8 @@ bool event_of_names(const struct wire_message *m, struct event *ev)
 						[WIRE_NEED] = EV_NEED,
 						[WIRE_FORWARD] = EV_FORWARD,
 						[WIRE_FULL] = EV_LACK,
-						[WIRE_BLOCK_STATE] = EV_BLOCK_STATE};
+						[WIRE_BLOCK_STATE] = EV_BLOCK_STATE,
+						[WIRE_DRAFT] = EV_OFFER};
 
 	if (m->type >= ARRAY_LEN(kinds) || !kinds[m->type])
 		return false;
@@ -70,6 +71,7 @@ bool event_of_names(const struct wire_message *m, struct event *ev)
 	ev->names.count = m->names.count;
 	ev->names.number = m->names.number;
 	ev->names.full = m->type == WIRE_FULL;
+	ev->names.is_draft = m->type == WIRE_DRAFT;
 	return true;
 }
 

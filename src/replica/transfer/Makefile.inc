@@ -2,6 +2,7 @@
 libcore_a_SOURCES += \
 	src/replica/transfer/bases.c src/replica/transfer/bases.h \
 	src/replica/transfer/choice.c src/replica/transfer/choice.h \
+	src/replica/transfer/draft_offer.c src/replica/transfer/draft_offer.h \
 	src/replica/transfer/fetch.c src/replica/transfer/fetch.h \
 	src/replica/transfer/gate.c src/replica/transfer/gate.h \
 	src/replica/transfer/lanes.c src/replica/transfer/lanes.h \

@@ -420,7 +420,8 @@ static bool anybody(const struct fetch *f, const struct want *w, const struct so
 
 static enum err add_waiter(struct want *w, struct waiter waiter)
 {
-	if (waiter.kind == WAITER_NONE || waiter.kind == WAITER_AHEAD || waiter.kind == WAITER_PAGE)
+	if (waiter.kind == WAITER_NONE || waiter.kind == WAITER_AHEAD ||
+	    waiter.kind == WAITER_PAGE || waiter.kind == WAITER_DRAFT)
 		return ERR_OK;
 	for (uint32_t k = 0; k < w->waiters_count; k++)
 		if (w->waiters[k].kind == waiter.kind && w->waiters[k].id == waiter.id)
@@ -617,6 +618,16 @@ void fetch_cancel_ahead(struct fetch *f, uint64_t reader)
 			if (w->reader == reader && source_set_is_empty(&w->late))
 				remove_want(f, w);
 		}
+}
+
+void fetch_cancel_drafts(struct fetch *f)
+{
+	struct hashtable_cursor cursor = {0};
+
+	for (struct want *w; (w = hashtable_next(&f->wants, &cursor));)
+		if (w->use == FETCH_TO_ANTICIPATE && !w->waiters_count && !w->from &&
+		    source_set_is_empty(&w->late))
+			remove_want(f, w);
 }
 
 void fetch_drop_duties(struct fetch *f, struct step *s)

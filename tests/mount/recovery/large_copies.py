@@ -382,7 +382,9 @@ def a_full_disk_keeps_the_overwritten_version(make):
 @pytest.mark.parametrize("when", ["before", "after"])
 @pytest.mark.parametrize("other", ["writer", "helper", "bucket"])
 def an_open_file_that_becomes_ignored_stays_here(make, other, when):
-    """A helper or a bucket gets whatever the store has, also if it is added later."""
+    """A helper or a bucket gets whatever the store has, also if it is added later.
+    A keeper is offered a growing file, unless that looks temporary."""
+    name = "film.tmp" if (other, when) == ("writer", "before") else "film"
     a = with_held_clock(make, Keeper)
     b = start_server(make) if other == "bucket" else make("beta")
     write(a.path(".peerfsignore"), b"*.secret\n")
@@ -401,13 +403,13 @@ def an_open_file_that_becomes_ignored_stays_here(make, other, when):
     if when == "before":
         connect()
     a.run("wait", "--pushed", code=None if other == "bucket" or when == "after" else 0)
-    copy = Copy(a.path("film"), 50 * MIB)
+    copy = Copy(a.path(name), 50 * MIB)
     with without_pauses(a) as step:
         while copy.accepted < len(copy.data):
             copy.write(copy.accepted + MIB)
             step()
         packed = stored(store_of(a), "packs")
-        os.rename(a.path("film"), a.path("film.secret"))
+        os.rename(a.path(name), a.path("film.secret"))
     assert (packed > 40 * MIB) == (other == "writer" or when == "after")
     if when == "after":
         connect()
@@ -476,3 +478,60 @@ def a_bucket_that_is_set_during_a_copy_gets_no_draft(make):
     a.upload()
     assert 90_000 < bytes_in_packs(server) < 150_000
     copy.check(a.path("film.secret"), copy.accepted)
+
+
+@helper
+def with_keeper(make, *kind):
+    """Return a device for without_pauses(), and a keeper that it knows of."""
+    a, b = with_held_clock(make), make("beta", *kind)
+    write(a.path(".peerfsignore"), b"*.secret\n")
+    b.join(a.invite())
+    b.run("keep", "docs", "all")
+    a.await_keeper()
+    sync(a, b)
+    return a, b
+
+
+def write_window(copy, step):
+    for _ in range(WINDOW // MIB):
+        copy.write(copy.accepted + MIB)
+        step()
+
+
+@pytest.mark.racing
+@pytest.mark.parametrize("end", ["closed", "ignored"])
+def a_keeper_gets_a_file_before_its_version(make, end):
+    a, b = with_keeper(make)
+    copy = Copy(a.path("film"), WINDOW + MIB)
+    with without_pauses(a) as step:
+        write_window(copy, step)
+        eventually(lambda: keeping.on_disk(b) > WINDOW - MIB, what="the chunks")
+        assert not os.path.exists(b.path("film")) or os.path.getsize(b.path("film")) == 0
+        if end == "ignored":
+            os.rename(a.path("film"), a.path("film.secret"))
+    copy.write().close()
+    if end == "ignored":
+        eventually(lambda: keeping.on_disk(b) < MIB, what="the collection")
+        copy.check(a.path("film.secret"), len(copy.data))
+        return
+    a.run("wait", a.path("film"), "--copies", "1")
+    a.stop()
+    copy.check(b.path("film"), len(copy.data))
+    assert keeping.on_disk(b) < len(copy.data) + MIB
+
+
+@pytest.mark.racing
+def a_keeper_with_a_bucket_takes_no_draft(make):
+    (a, b), server = with_keeper(make, Keeper), start_server(make)
+    b.use(server)
+    copy = Copy(a.path("film"), WINDOW)
+    with without_pauses(a) as step:
+        write_window(copy, step)
+        assert stored(store_of(a), "packs") >= WINDOW
+        os.rename(a.path("film"), a.path("film.secret"))
+    copy.close()
+    write(a.path("letter"), os.urandom(100_000))
+    a.run("wait", a.path("letter"), "--copies", "1")
+    assert b.status()["fetched_bytes"] < 150_000
+    b.upload()
+    assert 90_000 < bytes_in_packs(server) < 150_000

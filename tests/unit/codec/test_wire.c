@@ -229,6 +229,37 @@ static void test_vector(void **state)
 	wr_fini(&w);
 }
 
+static void test_draft(void **state)
+{
+	static const struct {
+		uint32_t count;
+		uint32_t length;
+		enum err result;
+	} rows[] = {
+		{0, 0, ERR_OK},
+		{0, 1, ERR_MALFORMED},
+		{1, 0, ERR_MALFORMED},
+		{1, 1, ERR_OK},
+		{2, ENTRY_STORED_MAX, ERR_OK},
+		{2, ENTRY_STORED_MAX + 1, ERR_MALFORMED},
+	};
+	struct wr w = {0};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		const struct wire_message m = {
+			.type = WIRE_DRAFT,
+			.names = {.count = rows[k].count, .at = names, .number = rows[k].length}};
+
+		wr_reset(&w);
+		wire_encode(&w, &m);
+		assert_int_equal(decode_exact(wr_view(&w)), rows[k].result);
+		if (rows[k].result == ERR_OK)
+			refuses_other_lengths(&w, 0, false);
+	}
+	wr_fini(&w);
+}
+
 static void test_names(void **state)
 {
 	const uint8_t types[] = {WIRE_WANT, WIRE_NO, WIRE_CANCEL};
@@ -364,6 +395,9 @@ static void test_worked_messages(void **state)
 	m = (struct wire_message){.type = WIRE_OFFER,
 				  .names = {.count = 1, .at = two, .number = WIRE_OFFER_PAGE}};
 	hex_same("wire-offer", &m);
+	m = (struct wire_message){.type = WIRE_DRAFT,
+				  .names = {.count = 1, .at = two, .number = 65536}};
+	hex_same("wire-draft", &m);
 	m = (struct wire_message){.type = WIRE_NEED,
 				  .names = {.count = 1, .at = two, .below = {65536, 4096}}};
 	hex_same("wire-need", &m);
@@ -991,6 +1025,7 @@ int main(void)
 		cmocka_unit_test(test_roster_limits),
 		cmocka_unit_test(test_vector),
 		cmocka_unit_test(test_names),
+		cmocka_unit_test(test_draft),
 		cmocka_unit_test(test_bundle_and_data),
 		cmocka_unit_test(test_patch_ask),
 		cmocka_unit_test(test_patch),

@@ -63,6 +63,7 @@ UNIT_TESTS += \
 	tests/unit/replica/oplog/test_spread \
 	tests/unit/replica/oplog/test_stable \
 	tests/unit/replica/oplog/test_stallers \
+	tests/unit/replica/transfer/test_drafts \
 	tests/unit/replica/transfer/test_fetch \
 	tests/unit/replica/transfer/test_mapping \
 	tests/unit/replica/transfer/test_mirror \

@@ -37,6 +37,7 @@
 #include "replica/parts/gc/node_manifest.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/parts/time/node_thin.h"
+#include "replica/retention/anticipated.h"
 #include "replica/retention/cache.h"
 #include "replica/retention/departure.h"
 #include "replica/tree/history/history_purge.h"
@@ -72,7 +73,7 @@ struct job {
 	struct collect *round; /* NULL while it fetches */
 	uint64_t round_usec, spent_usec; /* when the round began; the length of earlier ones */
 	uint64_t steps; /* of the round */
-	uint64_t abandoned; /* early_abandoned(), when it began */
+	uint64_t abandoned; /* count_abandoned(), when it began */
 	struct collect_result result; /* of its last round, with the totals of all */
 	const struct vector *awaited;
 	const struct vector *later_stable; /* reported while it ran, or NULL; owned */
@@ -105,7 +106,8 @@ struct node_collect {
 	bool reclaims_later; /* node_collect_reclaim_later() */
 	uint64_t due_usec, rested_usec; /* of a background round */
 	uint64_t tickets, served;
-	uint64_t abandoned_seen, abandoned_collected; /* values of early_abandoned() */
+	uint64_t abandoned_seen, abandoned_collected; /* values of count_abandoned() */
+	struct anticipated anticipated;
 	int64_t given_up_ms; /* a request gave up the versions that ended before this time */
 	struct outcome answer, state;
 	struct collect_range range; /* all zeros: not known */
@@ -145,6 +147,7 @@ static void node_collect_fini(struct node *n)
 	vector_unref(c->state.awaited);
 	vector_unref(c->stable);
 	map_free(c->refusals);
+	anticipated_fini(&c->anticipated);
 }
 
 /* ---- members ---- */
@@ -445,9 +448,29 @@ void node_collect_hurry(struct node *n)
 		n->collect->due_usec = n->collect->rested_usec = 0;
 }
 
+/* Return how often the blocks of a draft, of any device, have become garbage here. */
+static uint64_t count_abandoned(const struct node *n)
+{
+	return early_abandoned(n->content) + n->collect->anticipated.abandoned;
+}
+
+enum err node_collect_anticipate(struct node *n, const struct hash *block, uint64_t wait_usec)
+{
+	return anticipated_add(&n->collect->anticipated, block, n->now + wait_usec);
+}
+
+void node_collect_end_anticipation(struct node *n)
+{
+	anticipated_abandon(&n->collect->anticipated);
+}
+
 bool node_collect_has_unshared(const struct node *n)
 {
-	if (n->config.keep_ms && n->collect->abandoned_collected != early_abandoned(n->content))
+	if (n->config.keep_ms && n->collect->abandoned_collected != count_abandoned(n))
+		return true;
+	if (!anticipated_is_empty(&n->collect->anticipated))
+		return true;
+	if (fetch_bytes(n->fetch, FETCH_TO_ANTICIPATE) > 0)
 		return true;
 	return early_has_drafts(n->content);
 }
@@ -650,6 +673,16 @@ static bool yields_own_history(const struct node *n)
 	return node_collect_order(n).wanted > 0;
 }
 
+/* Return true if a job keeps the blocks that have arrived ahead of their version. */
+static bool spares_anticipated(struct node *n, const struct job *job)
+{
+	if (job->kind != JOB_BACKGROUND) /* The user expects all garbage to go. */
+		return false;
+	if (job->request.reclaim_bytes) /* Files that exist need the space. */
+		return false;
+	return !node_purge_is_collecting(n); /* They may be those of the purged file. */
+}
+
 static enum err begin_job(struct node *n)
 {
 	struct job *job = &n->collect->job;
@@ -673,6 +706,7 @@ static enum err begin_job(struct node *n)
 		.is_purging = node_purge_is_collecting(n),
 		.may_edit_purged = may_edit_purged(n),
 		.reclaim_bytes = job->request.reclaim_bytes,
+		.anticipated = spares_anticipated(n, job) ? &n->collect->anticipated : nullptr,
 		.arg = n,
 		.current = n->up->current,
 		.find_lost = find_lost,
@@ -685,7 +719,7 @@ static enum err begin_job(struct node *n)
 	job->config.lifetime.withholds = n->up->withholds(n);
 	node_heard_list_members(n, acked, &job->config.lifetime);
 	vector_unref(acked);
-	job->abandoned = early_abandoned(n->content);
+	job->abandoned = count_abandoned(n);
 	roster_digest(n->roster, &job->roster);
 	expire_refusals(n->collect, &job->roster);
 	return job->config.lifetime.stable ? begin_round(n) : fail(ERR_NOMEM);
@@ -921,6 +955,7 @@ static enum err node_collect_tick(struct node *n)
 	struct node_collect *c = n->collect;
 
 	c->may_journal = n->may_journal;
+	anticipated_expire(&c->anticipated, n->now);
 	if (must_yield(c)) {
 		end_job(n, true);
 		schedule(n, START_USEC);
@@ -957,6 +992,7 @@ void node_collect_touched(struct node *n, struct inode_id file)
 
 void node_collect_keep(struct node *n, const struct hash *block)
 {
+	anticipated_remove(&n->collect->anticipated, block);
 	if (n->collect->job.round)
 		collect_keep_block(n->collect->job.round, block);
 }
@@ -1017,9 +1053,9 @@ static void update_schedule(struct node *n, const struct event *ev)
 				   (ev->kind == EV_OPEN && ev->open.version.inc) ||
 				   (ev->kind == EV_RELEASE && bytes[COLLECT_OPEN]);
 	n->collect->touched = false;
-	if (n->collect->abandoned_seen != early_abandoned(n->content))
+	if (n->collect->abandoned_seen != count_abandoned(n))
 		schedule(n, DELAY_MIN_USEC);
-	n->collect->abandoned_seen = early_abandoned(n->content);
+	n->collect->abandoned_seen = count_abandoned(n);
 	if (ev->kind == EV_START)
 		schedule(n, MIN(delay_usec(n), START_USEC));
 	if (changed || (ev->kind == EV_RELEASE && (bytes[COLLECT_OPEN] || n->collect->job.kind)))
@@ -1183,6 +1219,11 @@ static enum err rebuilt(struct node *n)
 	return ERR_OK;
 }
 
+static uint64_t deadline(const struct node *n)
+{
+	return MIN(node_collect_deadline(n), anticipated_deadline(&n->collect->anticipated));
+}
+
 static void check(struct node *n)
 {
 	const struct node_collect *c = n->collect;
@@ -1209,7 +1250,7 @@ const struct part node_collect_part = {
 	.fini = node_collect_fini,
 	.rebuilt = rebuilt,
 	.note_step = node_collect_end_step,
-	.deadline = node_collect_deadline,
+	.deadline = deadline,
 	.tick = node_collect_tick,
 	.full_tick = node_collect_tick,
 	.check = check,

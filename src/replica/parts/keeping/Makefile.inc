@@ -4,6 +4,7 @@ libcore_a_SOURCES += \
 	src/replica/parts/keeping/neighbours.c src/replica/parts/keeping/neighbours.h \
 	src/replica/parts/keeping/node_dial.c src/replica/parts/keeping/node_dial.h \
 	src/replica/parts/keeping/node_distrust.c src/replica/parts/keeping/node_distrust.h \
+	src/replica/parts/keeping/node_drafts.c src/replica/parts/keeping/node_drafts.h \
 	src/replica/parts/keeping/node_evict.c src/replica/parts/keeping/node_evict.h \
 	src/replica/parts/keeping/node_exempt.c src/replica/parts/keeping/node_exempt.h \
 	src/replica/parts/keeping/node_single.c src/replica/parts/keeping/node_single.h \

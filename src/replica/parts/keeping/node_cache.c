@@ -154,6 +154,8 @@ static enum fetch_use use_of(void *node, struct waiter waiter)
 		return use_of_duty(n, waiter.id);
 	if (waiter.kind == WAITER_PEER)
 		return FETCH_TO_FORWARD;
+	if (waiter.kind == WAITER_DRAFT)
+		return FETCH_TO_ANTICIPATE;
 	if (waiter.kind == WAITER_PAGE)
 		return FETCH_TO_REFRESH;
 	if (waiter.kind == WAITER_NONE && mirror_is_helper(&n->mirror))

@@ -7,6 +7,7 @@
 #include "replica/parts/gc/node_manifest.h"
 #include "replica/parts/keeping/node_cache.h"
 #include "replica/parts/keeping/node_dial.h"
+#include "replica/parts/keeping/node_drafts.h"
 #include "replica/parts/keeping/node_keep.h"
 #include "replica/retention/working_set.h"
 #include "replica/transfer/bases.h"
@@ -106,6 +107,8 @@ enum err node_pieces_named(struct node *n, struct peer *from, const struct event
 {
 	enum err e = ERR_OK;
 
+	if (ev->kind == EV_OFFER && ev->names.is_draft)
+		return node_drafts_offered(n, from, ev);
 	if (ev->kind == EV_OFFER)
 		return on_offer(n, from, *ev);
 	if (ev->kind == EV_LACK) {
@@ -252,6 +255,8 @@ enum err node_pieces_came(struct node *n, struct event *ev)
 				      ev->piece.stored);
 	if (!e)
 		e = node_keep_stored(n, &ev->piece.name, ev->piece.addr);
+	if (!e)
+		e = node_drafts_stored(n, &ev->piece.name);
 	if (!e && is_node)
 		e = expect_below(n, ev);
 	if (e)

@@ -292,7 +292,7 @@ uint64_t node_vouch_count(const struct node *n)
 /* "wait --helper" relies on the answer to a numbered offer. */
 static void note_step(struct node *n, const struct event *ev)
 {
-	if (ev->kind != EV_OFFER || ev->names.number <= WIRE_OFFER_PAGE)
+	if (ev->kind != EV_OFFER || ev->names.is_draft || ev->names.number <= WIRE_OFFER_PAGE)
 		return;
 	if (ev->names.count != 1 || memcmp(ev->names.at, &WIRE_STAYS, HASH_LEN) != 0)
 		n->vouch->count++;
