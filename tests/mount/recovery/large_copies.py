@@ -461,7 +461,8 @@ def a_bucket_that_is_set_during_a_copy_gets_no_draft(make):
     write(a.path(".peerfsignore"), b"*.secret\n")
     await_versions(a)
     copy = Copy(a.path("film"), 8 * WINDOW)
-    with without_pauses(a) as step, concurrent.futures.ThreadPoolExecutor() as pool:
+    # The command waits for a collection, so the clock must run again before the pool ends.
+    with concurrent.futures.ThreadPoolExecutor() as pool, without_pauses(a) as step:
         copy.write(WINDOW)
         packed = stored(store_of(a), "packs")
         setting = pool.submit(a.use, server)
