@@ -4,6 +4,7 @@ libfront_a_SOURCES += \
 	src/fuse/answer.c src/fuse/answer.h \
 	src/fuse/atime.c src/fuse/atime.h \
 	src/fuse/attrs.c src/fuse/attrs.h \
+	src/fuse/batches.c src/fuse/batches.h \
 	src/fuse/birthtime.c src/fuse/birthtime.h \
 	src/fuse/busypoll.c src/fuse/busypoll.h \
 	src/fuse/programs.c src/fuse/programs.h \

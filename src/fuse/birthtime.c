@@ -84,6 +84,14 @@ enum err birthtime_store(struct event *ev)
 	return decode(ev->xattr.value) ? ERR_OK : fail(ERR_INVAL);
 }
 
+struct attr_value birthtime_attribute(int64_t birth_ns, uint8_t value[BIRTHTIME_VALUE_BYTES])
+{
+	bytes_put_u64(value, (uint64_t)birth_ns);
+	return (struct attr_value){
+		.field = ATTR_XATTR,
+		.xattr = {bytes_text(STORED_KEY), {value, BIRTHTIME_VALUE_BYTES}}};
+}
+
 static struct reply_time time_of(struct timespec t)
 {
 	return (struct reply_time){.seconds = t.tv_sec, .ns = (uint32_t)t.tv_nsec};

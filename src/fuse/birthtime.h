@@ -21,6 +21,10 @@ int64_t birthtime_of(struct mount *m, struct inode_id inode);
  * ERR_INVAL if the value is no time. */
 enum err birthtime_store(struct event *ev) MUST_USE;
 
+/* Return the attribute that gives a new inode a creation time.  It borrows value. */
+#define BIRTHTIME_VALUE_BYTES 8
+struct attr_value birthtime_attribute(int64_t birth_ns, uint8_t value[BIRTHTIME_VALUE_BYTES]);
+
 /* Reply to the current GETATTR in the form that the kernel has asked for.  If birth_ns is 0, the
  * modification time replaces it: without any, programs would show 1970. */
 void birthtime_reply(fuse_req_t req, const struct stat *st, int64_t birth_ns, double timeout);

@@ -446,6 +446,26 @@ void entries_link(fuse_req_t req, fuse_ino_t nodeid, fuse_ino_t parent, const ch
 	journals_after_naming(m, dir.inode, b);
 }
 
+enum err entries_link_unnamed(struct mount *m, const struct known *dir, struct bytes name,
+			      struct inode_id inode)
+{
+	struct event ev = {.kind = EV_LINK, .link = {inode, dir->inode, name}};
+	const enum err e = step_in(m, dir, &ev, (struct inode_id[2]){inode}, NULL);
+
+	if (e)
+		return e;
+	unionfs_personal_save_named(m->fs, dir->inode, name);
+	journals_after_naming(m, dir->inode, name);
+	return ERR_OK;
+}
+
+void entries_after_write(struct mount *m, struct inode_id inode)
+{
+	journals_after_write(m, inode);
+	unionfs_tracked_closed(m->fs, inode);
+	unionfs_personal_save(m->fs, inode);
+}
+
 /* The kernel takes a directory that it removed or renamed over for dead, and never asks again. */
 static void bury(struct mount *m, struct inode_id inode)
 {

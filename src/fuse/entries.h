@@ -22,4 +22,12 @@ void entries_rename(fuse_req_t req, fuse_ino_t parent, const char *name, fuse_in
 enum err entries_make(fuse_req_t req, fuse_ino_t parent, const char *name, struct event *ev,
 		      struct answer_made *ret) MUST_USE;
 
+/* Give an unnamed file its name as entries_link() does, but return ERR_XDEV if that name belongs to
+ * the other tree.  The request is not answered, and the kernel is not told. */
+enum err entries_link_unnamed(struct mount *m, const struct known *dir, struct bytes name,
+			      struct inode_id inode) MUST_USE;
+
+/* Apply the rules that depend on a file's name and contents, after a writer has closed it. */
+void entries_after_write(struct mount *m, struct inode_id inode);
+
 #endif

@@ -12,6 +12,7 @@
 #include "fuse/handles.h"
 #include "fuse/answer.h"
 #include "fuse/atime.h"
+#include "fuse/batches.h"
 #include "fuse/callers.h"
 #include "fuse/entries.h"
 #include "fuse/exit_check.h"
@@ -21,7 +22,6 @@
 #include "fuse/part_reads.h"
 #include "fuse/spacewait.h"
 #include "fuse/union/unionfs_personal.h"
-#include "fuse/union/unionfs_tracked.h"
 #include "mount/import_ioctl.h"
 #include "os/clock.h"
 #include <fcntl.h>
@@ -51,6 +51,7 @@ static void close_file(struct mount *m, struct handle *h)
 	const struct nodes_file file = file_of(h);
 	bool write = h->write;
 
+	batches_release(m->batches, h);
 	nodes_close_handle(m->nodes, h); /* first: nobody may look at a released file */
 	unionfs_release(m->fs, file, write);
 }
@@ -392,6 +393,8 @@ void handles_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t 
 		return;
 	}
 	e = open_file(m, &(struct known){entry.ino, made.inode}, ev.make.file, ev.caller, fi, &h);
+	if (!e)
+		h->is_unnamed_in_root = what.unnamed && parent == NODES_ROOT;
 	bool taken = !e && fuse_reply_create(req, &entry, fi) == 0;
 	if (!taken) { /* its creator is gone, or is told so now */
 		if (h)
@@ -489,6 +492,8 @@ void handles_write(fuse_req_t req, fuse_ino_t nodeid, const char *buf, size_t si
 				  .program = fi->writepage ? 0 : answer_program(m)};
 	(void)nodeid;
 
+	if (batches_write(m->batches, req, h, w.off, w.data))
+		return;
 	if (size == 0) {
 		(void)fuse_reply_write(req, 0);
 		return;
@@ -521,13 +526,16 @@ void handles_ioctl(fuse_req_t req, fuse_ino_t nodeid, unsigned command, void *ar
 {
 	struct mount *m = fuse_req_userdata(req);
 	const struct import_request *r = in;
-	const bool is_import = command == IMPORT_IOCTL && !(flags & FUSE_IOCTL_DIR) &&
-			       in_len == sizeof(*r) && memchr(r->path, 0, sizeof(r->path));
-	const struct handle *h =
-		is_import && numbers_has(&m->open, fi->fh) ? handles_of(m, fi) : NULL;
+	const bool is_import = command == IMPORT_IOCTL && in_len == sizeof(*r) &&
+			       memchr(r->path, 0, sizeof(r->path));
+	const bool is_file = !(flags & FUSE_IOCTL_DIR) && numbers_has(&m->open, fi->fh);
+	const struct handle *h = is_file ? handles_of(m, fi) : NULL;
 	(void)nodeid, (void)arg, (void)out_len;
 
-	if (h && h->write && !unionfs_import(m->fs, file_of(h), bytes_text(r->path), r->size))
+	if (h && batches_ioctl(m->batches, req, h, command, (struct bytes){in, in_len}))
+		return;
+	if (is_import && h && h->write &&
+	    !unionfs_import(m->fs, file_of(h), bytes_text(r->path), r->size))
 		(void)fuse_reply_ioctl(req, 0, NULL, 0);
 	else
 		(void)fuse_reply_err(req, ENOSYS); /* as without this handler */
@@ -551,10 +559,8 @@ void handles_release(fuse_req_t req, fuse_ino_t nodeid, struct fuse_file_info *f
 	answer_error(req, ERR_OK);
 	numbers_end(&m->open, number); /* nobody else has it as long as this may be repeated */
 	if (wrote) {
-		journals_after_write(m, inode);
 		note_writer(m, inode);
-		unionfs_tracked_closed(m->fs, inode);
-		unionfs_personal_save(m->fs, inode);
+		entries_after_write(m, inode);
 	}
 }
 

@@ -12,6 +12,7 @@
 #include "fuse/mount.h"
 #include "fuse/atime.h"
 #include "fuse/attrs.h"
+#include "fuse/batches.h"
 #include "fuse/crew.h"
 #include "fuse/dotpeerfs.h"
 #include "fuse/entries.h"
@@ -362,6 +363,7 @@ static void mount_free(struct mount *m)
 	parked_free(m->parked);
 	paced_free(m->paced);
 	spacewait_free(m->spacewait);
+	batches_free(m->batches);
 	callers_free(m->callers);
 	pastops_fini(m);
 	nodes_free(m->nodes);
@@ -414,7 +416,9 @@ static enum err new_parts(struct mount *m, const struct mount_options *o, struct
 	m->paced = paced_new(handles_opened);
 	m->spacewait = spacewait_new(m, on_request);
 	m->follower = follower_new(m);
-	if (!m->callers || !m->paced || !m->spacewait || !m->follower || pastops_init(m))
+	m->batches = batches_new(m);
+	if (!m->callers || !m->paced || !m->spacewait || !m->follower || !m->batches ||
+	    pastops_init(m))
 		return fail(ERR_NOMEM);
 	nodes_keep_ledger(m->nodes, m->ledger);
 	const struct notify_config c = {.nodes = m->nodes,
@@ -542,6 +546,7 @@ static void stop_requests(struct mount *m)
 	poke_stop(m->poke);
 	notify_stop(m->notify);
 	crew_stop(m->crew);
+	batches_stop(m->batches);
 	parked_halt(m->parked); /* an open that passes its probe may then be paced */
 	paced_stop(m->paced);
 	if (m->ledger) /* what follows empties it */

@@ -17,6 +17,7 @@
 #include <fuse_lowlevel.h>
 #include <pthread.h>
 
+struct batches;
 struct callers;
 struct crew;
 struct dotpeerfs;
@@ -40,6 +41,7 @@ struct mount {
 	struct callers *callers;
 	struct paced *paced;
 	struct spacewait *spacewait;
+	struct batches *batches;
 	struct poke *poke; /* NULL: nobody is told of changes */
 	struct fuse_session *session;
 	bool preserve_owner, others, only_root, privileged;

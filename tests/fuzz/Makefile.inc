@@ -35,6 +35,7 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_diff3 \
 	tests/fuzz/fuzz_exchange_base \
 	tests/fuzz/fuzz_adopt_log \
+	tests/fuzz/fuzz_import_batch \
 	tests/fuzz/fuzz_presence \
 	tests/fuzz/fuzz_purge \
 	tests/fuzz/fuzz_command \
@@ -99,6 +100,7 @@ FUZZ_SERIAL_WRAPS = -Wl,--wrap=clock_usec,--wrap=clock_wall_ms,--wrap=clock_slep
 	-Wl,--wrap=pthread_create,--wrap=pthread_join \
 	-Wl,--wrap=index_flush,--wrap=shelf_open,--wrap=shelf_close,--wrap=fallocate64
 tests_fuzz_fuzz_adopt_log_LDADD = $(FUZZ_MAIN) $(CLI_LIBS)
+tests_fuzz_fuzz_import_batch_LDADD = $(FUZZ_MAIN) libfront.a $(CORE_LIBS)
 tests_fuzz_fuzz_router_LDADD = $(FUZZ_MAIN_SLOW) $(SYS_LIBS)
 tests_fuzz_fuzz_beacon_LDADD = $(FUZZ_MAIN_SLOW) $(CORE_LIBS)
 tests_fuzz_fuzz_dht_LDADD = $(FUZZ_MAIN_SLOWER) $(CORE_LIBS)

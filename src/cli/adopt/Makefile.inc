@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcli_a_SOURCES += \
 	src/cli/adopt/adopt_aside.c src/cli/adopt/adopt_aside.h \
+	src/cli/adopt/adopt_batch.c src/cli/adopt/adopt_batch.h \
 	src/cli/adopt/adopt_dirs.c src/cli/adopt/adopt_dirs.h \
 	src/cli/adopt/adopt_file.c src/cli/adopt/adopt_file.h \
 	src/cli/adopt/adopt_foreign.c src/cli/adopt/adopt_foreign.h \

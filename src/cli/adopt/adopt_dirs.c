@@ -372,6 +372,14 @@ void adopt_dirs_release(struct adopt_job *job, struct adopt_dir *dir)
 	}
 }
 
+bool adopt_dirs_keeps_path(const struct adopt_dir *dir)
+{
+	for (; dir->parent; dir = dir->parent)
+		if (dir->moved_to || dir->item.variant > 0)
+			return false;
+	return true;
+}
+
 char *adopt_dirs_copy_path(const struct adopt_job *job, const struct adopt_dir *dir,
 			   const char *name)
 {

@@ -54,6 +54,9 @@ int adopt_dirs_find_copy(struct adopt_job *job, struct adopt_dir *dir);
 /* As adopt_dirs_find_copy(), but for adding an entry: a copy that is gone is created again. */
 int adopt_dirs_need_copy(struct adopt_job *job, struct adopt_dir *dir);
 
+/* Return true if the copy has the same path in the target as the directory has in the source. */
+bool adopt_dirs_keeps_path(const struct adopt_dir *dir);
+
 /* Return the path of an entry of the copy, relative to the target.  The caller frees it. */
 char *adopt_dirs_copy_path(const struct adopt_job *job, const struct adopt_dir *dir,
 			   const char *name);

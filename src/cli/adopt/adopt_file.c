@@ -348,6 +348,27 @@ static uint64_t birth_time(int fd)
 	return (uint64_t)st.stx_btime.tv_sec * 1000000000 + st.stx_btime.tv_nsec;
 }
 
+int adopt_file_load(struct adopt_io *io, int original, const struct stat *st, uint64_t *checksum,
+		    uint64_t *birth_ns)
+{
+	const struct span all = {0, (uint64_t)st->st_size};
+	char names[64]; /* enough for the label alone */
+	const ssize_t len = flistxattr(original, names, sizeof(names));
+
+	assert(S_ISREG(st->st_mode) && all.len <= ADOPT_BLOCK);
+	if (len < 0 && errno != ENOTSUP)
+		return errno == ERANGE ? EOPNOTSUPP : errno;
+	if (len > 0 && (!is_label(names) || (size_t)len != strlen(names) + 1))
+		return EOPNOTSUPP;
+	const int error = read_block(original, io->original, all);
+
+	if (error)
+		return error;
+	*checksum = block_checksum(io->original, all);
+	*birth_ns = birth_time(original);
+	return 0;
+}
+
 /* A refusal is no reason to keep the original: no other way of moving a file keeps this time. */
 static int set_birth_time(int copy, uint64_t ns)
 {

@@ -42,6 +42,11 @@ bool adopt_file_same_time(struct timespec a, struct timespec b);
 int adopt_file_copy(struct adopt_io *io, int original, const struct stat *st, int copy,
 		    const char *path, uint64_t *checksum);
 
+/* Read a regular file of at most ADOPT_BLOCK bytes into io->original, and get its creation time
+ * or 0.  Returns EOPNOTSUPP if it has extended attributes. */
+int adopt_file_load(struct adopt_io *io, int original, const struct stat *st, uint64_t *checksum,
+		    uint64_t *birth_ns);
+
 /* Compare the type and contents of two entries.  checksum receives that of the original. */
 int adopt_file_compare(struct adopt_io *io, int original, int copy, uint64_t *checksum);
 

@@ -5,6 +5,7 @@
 #include "cli/term/interrupt.h"
 #include <signal.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #define IO_ERRORS_MAX 20 /* a folder that has stopped on an error fails every call */
 
@@ -60,6 +61,8 @@ struct adopt_job *adopt_job_new(const char *source)
 	if (!job)
 		return NULL;
 	job->source = job->report.source = source;
+	job->uid = geteuid();
+	job->gid = getegid();
 	job->bar = progress_start("Adopting");
 	job->target.waiting = show_wait;
 	job->io.advance = show_bytes;

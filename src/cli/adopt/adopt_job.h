@@ -31,8 +31,11 @@ struct adopt_job {
 	bool is_live; /* the source is a folder, which other devices may change meanwhile */
 	bool has_colleagues; /* a member of the target is known to be another person */
 	enum adopt_root root;
+	uid_t uid; /* of this process */
+	gid_t gid;
 	struct adopt_target target;
 	struct adopt_log *log;
+	struct adopt_batch *batch; /* during adopt_tree(); NULL if files are copied one by one */
 	struct map *outdated; /* see adopt_outdated.h; NULL if there was no survey */
 	struct adopt_rules rules;
 	struct adopt_report report;

@@ -12,9 +12,14 @@
  *     if that suits its journals too, and the journals, which come later, follow it.
  * I5  The folder knows that a copy has a second name before the log says that it is placed.  So no
  *     crash leaves a differing file unreported.
+ *
+ * A batch changes none of this.  The daemon creates and verifies unnamed copies and returns their
+ * inodes, and names them only when it is told to.  Any file that it declines is copied alone.
  */
 #include "cli/adopt/adopt_place.h"
 #include "base/cleanup.h"
+#include "base/hash.h"
+#include "cli/adopt/adopt_batch.h"
 #include "cli/adopt/adopt_outdated.h"
 #include "cli/adopt/adopt_seed.h"
 #include "codec/sqlite.h"
@@ -198,6 +203,8 @@ static int make_entry(struct adopt_job *job, struct adopt_placement *p, int dir)
 			return make_named(job, p, dir);
 		if (!error)
 			error = save(job, p, ADOPT_INTENDED);
+		if (!error)
+			error = adopt_log_sync(job->log); /* I3 */
 		if (error)
 			return error;
 	}
@@ -205,6 +212,124 @@ static int make_entry(struct adopt_job *job, struct adopt_placement *p, int dir)
 			       0
 		       ? errno
 		       : 0;
+}
+
+/* Copy a regular file into one without a name, if the kernel has those, and log the intention. */
+static int copy_alone(struct adopt_job *job, struct adopt_placement *p)
+{
+	const int dir = adopt_dirs_need_copy(job, p->dir);
+
+	p->route = ADOPT_ALONE;
+	p->item.copy_inode = 0;
+	const int error = dir < 0 ? errno : make_unnamed(job, p, dir);
+
+	return error && error != EOPNOTSUPP ? error : save(job, p, ADOPT_INTENDED);
+}
+
+/* ---- batches ---- */
+
+static bool suits_batch(const struct adopt_job *job, const struct adopt_placement *p)
+{
+	const struct adopt_batch_facts facts = {.st = &p->original.st,
+						.path = p->original.path,
+						.uid = job->uid,
+						.gid = job->gid,
+						.free_bytes = job->target.credit,
+						.is_dir_new = p->dir->fresh,
+						.keeps_path = adopt_dirs_keeps_path(p->dir)};
+
+	return adopt_batch_judge(&facts) == BATCH_TAKES;
+}
+
+/* The root is treated as for a new entry, so that it gets its mode and time back. */
+static bool begin_batch(struct adopt_job *job, struct adopt_dir *dir)
+{
+	while (dir->parent)
+		dir = dir->parent;
+	return adopt_batch_begin(job->batch, adopt_dirs_need_copy(job, dir));
+}
+
+static int64_t nanoseconds(struct timespec time)
+{
+	return time.tv_sec * INT64_C(1000000000) + time.tv_nsec;
+}
+
+/* Read an original into job->batch.  Returns false if it has to be copied alone. */
+static bool add_to_batch(struct adopt_job *job, struct adopt_placement *p, int dir)
+{
+	const struct adopt_entry *e = &p->original;
+	uint64_t birth_ns;
+	struct stat parent;
+
+	if (!job->batch || !suits_batch(job, p) || !begin_batch(job, p->dir))
+		return false;
+	assert(strcmp(p->name, e->name) == 0);
+	auto_fd original = adopt_walk_open(e->dir, e->name, 0);
+
+	if (original < 0 || fstat(dir, &parent) < 0)
+		return false;
+	if (adopt_file_load(&job->io, original, &e->st, &p->item.checksum, &birth_ns))
+		return false;
+	if (!is_as_seen(original, &e->st))
+		return false;
+	const struct bytes contents = {job->io.original, (size_t)e->st.st_size};
+	const struct import_batch_file file = {.dir = parent.st_ino,
+					       .path = bytes_text(e->path),
+					       .mode = e->st.st_mode & 0777,
+					       .uid = e->st.st_uid,
+					       .gid = e->st.st_gid,
+					       .atime_ns = nanoseconds(e->st.st_atim),
+					       .mtime_ns = nanoseconds(e->st.st_mtim),
+					       .birth_ns = birth_ns <= INT64_MAX ? (int64_t)birth_ns
+										 : 0,
+					       .contents = contents,
+					       .checksum = hash_xxh(contents, 0)};
+
+	p->number = adopt_batch_add(job->batch, &file);
+	p->route = ADOPT_BATCHED;
+	p->item.stage = ADOPT_INTENDED;
+	return true;
+}
+
+int adopt_place_log_batched(struct adopt_job *job, struct adopt_placement *p)
+{
+	assert(p->route == ADOPT_BATCHED);
+	p->item.copy_inode = adopt_batch_inode(job->batch, p->number);
+	return p->item.copy_inode ? save(job, p, ADOPT_INTENDED) : copy_alone(job, p);
+}
+
+bool adopt_place_name_batched(struct adopt_job *job, struct adopt_placement *first, size_t count)
+{
+	struct import_batch_range range = {.first = first->number};
+
+	for (const struct adopt_placement *p = first; p < first + count; p++) {
+		if (p->route != ADOPT_BATCHED || p->number != range.first + range.count)
+			break;
+		assert(p->item.stage == ADOPT_INTENDED && p->item.copy_inode); /* I3 */
+		range.count++;
+	}
+	assert(range.count > 0);
+	const uint32_t named = adopt_batch_name(job->batch, range);
+
+	for (uint32_t i = 0; i < named; i++)
+		first[i].route = ADOPT_BATCH_NAMED;
+	return named == range.count;
+}
+
+int adopt_place_withdraw(struct adopt_job *job, struct adopt_placement *p)
+{
+	struct stat is;
+
+	assert(p->route == ADOPT_BATCHED);
+	const int dir = adopt_dirs_find_copy(job, p->dir);
+	const int error = fstatat(dir, p->name, &is, AT_SYMLINK_NOFOLLOW) < 0 ? errno : 0;
+
+	if (error && error != ENOENT) /* The log must keep the inode that may have the name. */
+		return error;
+	if (error || is.st_ino != p->item.copy_inode)
+		return copy_alone(job, p);
+	p->route = ADOPT_BATCH_NAMED;
+	return 0;
 }
 
 /* ---- choosing a name ---- */
@@ -587,9 +712,9 @@ int adopt_place_prepare(struct adopt_job *job, struct adopt_placement *p)
 		p->item.checksum = link.checksum;
 		p->item.copy_inode = link.copy_inode;
 	} else if (S_ISREG(p->original.st.st_mode)) {
-		error = make_unnamed(job, p, dir);
+		return add_to_batch(job, p, dir) ? 0 : copy_alone(job, p);
 	}
-	return error && error != EOPNOTSUPP ? error : save(job, p, ADOPT_INTENDED);
+	return save(job, p, ADOPT_INTENDED);
 }
 
 /* Somebody has taken the name since it was chosen. */
@@ -605,7 +730,8 @@ static int choose_again(struct adopt_job *job, struct adopt_placement *p, int di
 	return error ? error : adopt_log_sync(job->log);
 }
 
-int adopt_place_publish(struct adopt_job *job, struct adopt_placement *p)
+/* The stage becomes ADOPT_PLACED instead if the folder has got an equal entry. */
+static int name_alone(struct adopt_job *job, struct adopt_placement *p)
 {
 	const int dir = adopt_dirs_need_copy(job, p->dir);
 	int error = dir < 0 ? errno : make_entry(job, p, dir);
@@ -616,8 +742,18 @@ int adopt_place_publish(struct adopt_job *job, struct adopt_placement *p)
 			return error;
 		error = make_entry(job, p, dir);
 	}
-	if (error)
+	return error;
+}
+
+int adopt_place_publish(struct adopt_job *job, struct adopt_placement *p)
+{
+	assert(p->item.stage == ADOPT_INTENDED && p->route != ADOPT_BATCHED);
+	const int error = p->route == ADOPT_ALONE ? name_alone(job, p) : 0;
+
+	if (error || p->item.stage == ADOPT_PLACED)
 		return error;
+	if (p->route == ADOPT_BATCH_NAMED)
+		job->report.bytes += adopt_file_data_bytes(&p->original.st);
 	job->report.copied++;
 	if (adopt_outdated_is(job, p->original.path, VERDICT_BROUGHT_BACK))
 		adopt_report_brought_back(&job->report, p->original.path);

@@ -20,7 +20,7 @@ struct adopt_target {
 	/* Called during waits, with the reason.  False ends the wait with EINTR.  May be NULL. */
 	bool (*waiting)(void *arg, const char *label);
 	void *arg;
-	uint64_t credit; /* private: bytes that may be written before the free space is checked */
+	uint64_t credit; /* bytes that may be written before the free space is checked */
 };
 
 /* Return the open flag that makes reads come from the store and not from the page cache. */

@@ -14,6 +14,7 @@
  */
 #include "cli/adopt/adopt_tree.h"
 #include "base/text.h"
+#include "cli/adopt/adopt_batch.h"
 #include "cli/adopt/adopt_outdated.h"
 #include "cli/adopt/adopt_place.h"
 #include "cli/adopt/adopt_remove.h"
@@ -25,7 +26,7 @@
 #include <fcntl.h>
 #include <sys/resource.h>
 
-#define BATCH_FILES 512
+#define BATCH_FILES IMPORT_BATCH_FILES
 #define BATCH_BYTES (64u << 20)
 #define FDS_PER_FILE 8 /* three are needed at most; the rest is for the depth of the tree */
 #define COMMIT_USEC 10000000
@@ -87,22 +88,63 @@ static void remove_originals(struct pass *s)
 	adopt_remove_batch(s->job, s->removals, count);
 }
 
+/* Apply a step to the entries that the daemon has not named, and make the log durable. */
+static void log_batched(struct pass *s, int (*step)(struct adopt_job *, struct adopt_placement *))
+{
+	struct adopt_job *job = s->job;
+	const uint64_t shown = job->bar.bytes; /* These entries have been counted. */
+
+	for (struct adopt_placement *p = s->batch; p < s->batch + s->count; p++) {
+		if (p->route != ADOPT_BATCHED || adopt_job_is_stopped(job))
+			continue;
+		const int error = step(job, p);
+
+		job->bar.bytes = shown;
+		if (!error) {
+			job->io_errors = 0;
+			continue;
+		}
+		p->route = ADOPT_ALONE;
+		p->item.stage = ADOPT_UNSEEN;
+		fail_entry(job, p, error);
+	}
+	(void)adopt_job_require(job, adopt_log_sync(job->log));
+}
+
+/* Entries get their names in the order of the walk, because an earlier file, such as git's index,
+ * may decide whether a later one is shared. */
+static void publish(struct pass *s, struct adopt_placement *p)
+{
+	struct adopt_job *job = s->job;
+
+	if (p->route == ADOPT_BATCHED && !adopt_job_is_stopped(job) &&
+	    !adopt_place_name_batched(job, p, (size_t)(s->batch + s->count - p))) {
+		adopt_batch_end(job->batch);
+		log_batched(s, adopt_place_withdraw);
+	}
+	if (p->item.stage != ADOPT_INTENDED)
+		return;
+	if (p->route != ADOPT_BATCH_NAMED && adopt_job_is_stopped(job))
+		return;
+	const int error = adopt_place_publish(job, p);
+
+	if (error)
+		fail_entry(job, p, error);
+}
+
 static void flush(struct pass *s)
 {
 	struct adopt_job *job = s->job;
 
 	if (s->count == 0)
 		return;
-	(void)adopt_job_require(job, adopt_log_sync(job->log));
+	log_batched(s, adopt_place_log_batched);
 	for (struct adopt_placement *p = s->batch; p < s->batch + s->count; p++) {
-		if (p->item.stage == ADOPT_INTENDED && !adopt_job_is_stopped(job)) {
-			const int error = adopt_place_publish(job, p);
-
-			if (error)
-				fail_entry(job, p, error);
-		}
+		publish(s, p);
 		adopt_place_end(p);
 	}
+	if (job->batch)
+		adopt_batch_end(job->batch);
 	if (job->move && !adopt_job_is_stopped(job))
 		remove_originals(s);
 	for (size_t i = 0; i < s->count; i++) {
@@ -432,8 +474,12 @@ void adopt_tree(struct adopt_job *job)
 	s->job = job;
 	s->capacity = batch_capacity();
 	s->committed_usec = clock_usec();
+	if (job->target.folder && !job->is_live)
+		job->batch = adopt_batch_new();
 	adopt_walk(job->source, &first);
 	flush(s);
+	adopt_batch_free(job->batch);
+	job->batch = NULL;
 	if (job->is_live && !adopt_job_is_stopped(job) && adopt_report_is_complete(&job->report)) {
 		job->bar.files = job->bar.bytes = 0;
 		adopt_walk(job->source, &first);

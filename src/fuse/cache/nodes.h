@@ -51,6 +51,7 @@ struct handle { /* one open file */
 	uint64_t file; /* number of EV_OPEN; 0: lost in a crash */
 	struct ledger_entry *entry; /* or NULL */
 	bool write; /* as given to EV_OPEN */
+	bool is_unnamed_in_root; /* this daemon has created it there, for O_TMPFILE */
 	bool has_lost_writes; /* see nodes_lose_writes() */
 	bool write_only; /* atomic: known to be, so it cannot be mapped */
 	bool accessed; /* atomic: a read through it has seen to the access time */

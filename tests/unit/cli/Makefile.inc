@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 UNIT_TESTS += \
 	tests/unit/cli/test_yes_no \
+	tests/unit/cli/test_adopt_batch \
 	tests/unit/cli/test_adopt_verdict \
 	tests/unit/cli/test_digest \
 	tests/unit/cli/test_lone_folder \
@@ -28,6 +29,7 @@ UNIT_TESTS += \
 	tests/unit/cli/test_when
 
 tests_unit_cli_test_yes_no_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_adopt_batch_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_adopt_verdict_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_lone_folder_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_no_space_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
