@@ -135,6 +135,18 @@ static enum exits restore_path(const struct call *call, const char *path, json_t
 							 command_value(call, "from"), papers});
 }
 
+/* Refuse an option for personal files beside one that is only for shared files. */
+static enum exits check_personal_option(const struct call *call, const char *option)
+{
+	if (!command_value(call, option))
+		return EXIT_DONE;
+	if (command_value(call, "id"))
+		return client_fail(EXIT_USAGE, "--%s cannot be combined with --id", option);
+	if (command_flag(call, "unreadable"))
+		return client_fail(EXIT_USAGE, "--%s cannot be combined with --unreadable", option);
+	return EXIT_DONE;
+}
+
 static enum exits run_restore(const struct call *call)
 {
 	const char *at = command_value(call, "at"), *to = command_value(call, "to");
@@ -143,10 +155,10 @@ static enum exits run_restore(const struct call *call)
 	enum exits first_failure = EXIT_DONE;
 	bool has_restored = false;
 
-	if ((paper || command_value(call, "from")) && (id || command_flag(call, "unreadable")))
-		return client_fail(
-			EXIT_USAGE,
-			"--from and --paper cannot be combined with --id or --unreadable");
+	if (check_personal_option(call, "paper"))
+		return EXIT_USAGE;
+	if (check_personal_option(call, "from"))
+		return EXIT_USAGE;
 	if (id && (at || to || command_flag(call, "unreadable")))
 		return client_fail(EXIT_USAGE,
 				   "--id cannot be combined with --at, --to or --unreadable");
