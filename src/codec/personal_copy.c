@@ -17,7 +17,7 @@ constexpr size_t HEAD_LEN = 1 + sizeof(struct device_id) + 8 + 1;
 constexpr size_t PLAIN_HEAD_LEN = HASH_LEN + 16 + 2 + 2 + 4;
 
 static_assert(HEAD_LEN + PERSONAL_READERS_MAX * BOX_LEN + PLAIN_HEAD_LEN + PERSONAL_PATH_MAX +
-		      PERSONAL_BYTES_MAX + PADDING + SEAL_TAG + SIG_LEN <=
+		      PERSONAL_BYTES_MAX + 8 + PADDING + SEAL_TAG + SIG_LEN <=
 	      XATTR_VALUE_MAX_BYTES);
 
 static const uint8_t nonce[SEAL_NONCE]; /* Each key encrypts one message. */
@@ -98,6 +98,8 @@ static void put_plain(struct wr *plain, const struct personal_copy *c, struct by
 	wr_u32(plain, (uint32_t)c->contents.len);
 	wr_bytes(plain, c->path);
 	wr_bytes(plain, c->contents);
+	if (c->removed_ms) /* Otherwise the padding says 0. */
+		wr_u64(plain, (uint64_t)c->removed_ms);
 	while (plain->len % PADDING && !plain->bad)
 		wr_u8(plain, 0);
 }
@@ -194,6 +196,11 @@ bool personal_copy_decode(struct bytes plain, struct personal_copy *ret)
 	ret->contents = rd_bytes(&r, size);
 	if (r.bad || path_len > PERSONAL_PATH_MAX || size > PERSONAL_BYTES_MAX)
 		return false;
+	const uint64_t removed_ms = rd_left(&r) >= 8 ? rd_u64(&r) : 0;
+
+	if (removed_ms >> 48)
+		return false;
+	ret->removed_ms = (int64_t)removed_ms;
 	if (ret->dir_len >= path_len || (ret->dir_len && ret->path.at[ret->dir_len - 1] != '/'))
 		return false;
 	return is_valid_path(ret->path);
@@ -303,4 +310,30 @@ bool personal_copy_get_key(struct bytes value, const struct device_id *device,
 	rd_copy(&r, ret->sealing_key.b, sizeof(ret->sealing_key.b));
 	ret->computers = rd_bytes(&r, rd_u8(&r) * sizeof(struct device_id));
 	return format == FORMAT && rd_done(&r);
+}
+
+/* ---- the keys that one computer has seen ---- */
+
+void personal_copy_put_pin(struct wr *to, const struct personal_pin *pin)
+{
+	wr_u8(to, FORMAT);
+	wr_raw(to, pin->device.b, sizeof(pin->device.b));
+	wr_raw(to, pin->sealing_key.b, sizeof(pin->sealing_key.b));
+	wr_u32(to, pin->keys);
+	wr_u64(to, pin->answer_ms);
+	wr_u8(to, pin->is_doubted);
+}
+
+bool personal_copy_get_pin(struct rd *r, struct personal_pin *ret)
+{
+	const uint8_t format = rd_u8(r);
+
+	rd_copy(r, ret->device.b, sizeof(ret->device.b));
+	rd_copy(r, ret->sealing_key.b, sizeof(ret->sealing_key.b));
+	ret->keys = rd_u32(r);
+	ret->answer_ms = rd_u64(r);
+	const uint8_t doubt = rd_u8(r);
+
+	ret->is_doubted = doubt;
+	return !r->bad && format == FORMAT && doubt <= 1;
 }

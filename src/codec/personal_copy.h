@@ -37,6 +37,7 @@ struct personal_copy {
 	struct bytes path; /* from the root, without a leading slash, when the file was saved */
 	size_t dir_len; /* of the part of the path that leads to dir, with its last slash */
 	struct bytes contents;
+	int64_t removed_ms; /* when the file was removed with these contents, or 0 */
 };
 
 /* Return the part of the path below the copy's directory.  It is usually one name. */
@@ -95,5 +96,19 @@ void personal_copy_put_key(struct wr *to, const struct sign_pair *device,
 /* Check and decode such a record.  *ret borrows from the value. */
 bool personal_copy_get_key(struct bytes value, const struct device_id *device,
 			   const struct folder_id *folder, struct personal_key *ret);
+
+/* ---- the keys that one computer has seen ---- */
+
+struct personal_pin {
+	struct device_id device, sealing_key;
+	uint32_t keys; /* how many that device has had, with this one */
+	uint64_t answer_ms; /* of the user's yes when this key was first seen */
+	bool is_doubted; /* The key may be that of the computer's next user. */
+};
+
+void personal_copy_put_pin(struct wr *to, const struct personal_pin *pin);
+
+/* Decode the next pin.  Returns false at the end, or if it is invalid. */
+bool personal_copy_get_pin(struct rd *r, struct personal_pin *ret);
 
 #endif

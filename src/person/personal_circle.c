@@ -121,6 +121,34 @@ static bool is_own_recovery_key(const struct mine *m, const struct membership *f
 	       is_confirmed(m, folder, &seat->admitted_by);
 }
 
+static bool has_other_label(const struct mine *m, const struct membership *folder,
+			    const struct membership_seat *seat)
+{
+	const struct membership_seat *self = membership_seat(folder, &m->facts.self);
+
+	if (!self || !seat->label.person[0])
+		return false;
+	if (device_equal(&self->admitted_by, &seat->device)) /* It passes no label on to its own. */
+		return false;
+	return strcmp(seat->label.person, self->label.person) != 0;
+}
+
+static struct personal_peer describe_peer(const struct mine *m, const struct membership *folder,
+					  const struct membership_seat *seat)
+{
+	const struct mine_computer *c = mine_find(&m->own, &seat->device);
+	struct personal_peer peer = {.device = c->device,
+				     .introducer = c->introducer,
+				     .has_other_label = has_other_label(m, folder, seat)};
+	const struct membership_removal *r = nullptr;
+
+	if (c->answer && c->answer->origin != MINE_INHERITED && !c->is_only_served)
+		peer.answer_ms = c->answer->stamp_ms;
+	while ((r = membership_next_removal(folder, &c->device, r)))
+		peer.removals += r->time_ms <= c->stamp_ms;
+	return peer;
+}
+
 void personal_circle_decide(const struct mine *m, const struct paper *paper,
 			    const struct membership *folder, struct personal_circle *ret)
 {
@@ -129,20 +157,75 @@ void personal_circle_decide(const struct mine *m, const struct paper *paper,
 		const struct membership_seat *seat = &folder->seats[k];
 
 		if (find_own(m, folder, &seat->device))
-			ret->accepted[ret->accepted_count++] = seat->device;
+			ret->accepted[ret->accepted_count++] = describe_peer(m, folder, seat);
 		if (is_confirmed(m, folder, &seat->device))
 			ret->computers[ret->computers_count++] = seat->device;
 		/* A team passes its recovery key on, so that is only a substitute for a paper. */
 		if (!paper->exists && ret->papers_count < PERSONAL_PAPERS_MAX &&
-		    is_own_recovery_key(m, folder, seat))
+		    is_own_recovery_key(m, folder, seat)) {
+			ret->printers[ret->papers_count] = seat->admitted_by;
 			ret->papers[ret->papers_count++] = seat->device;
+		}
 	}
 	if (paper->exists && is_paper_trusted(m, paper))
 		ret->papers[ret->papers_count++] = paper->key;
 }
 
+/* ---- a computer that may have been handed down unnoticed ---- */
+
+/* Each "leave" ends a sealing key and a log.  If the folder has heard of it, R4 applies instead. */
+static bool is_new_key_doubted(const struct personal_peer *peer, uint32_t keys, uint32_t logs)
+{
+	if (keys > peer->removals + 1)
+		return true;
+	if (logs > peer->removals + 1) /* This computer has not seen the earlier key. */
+		return true;
+	return peer->has_other_label;
+}
+
+struct personal_pin personal_circle_pin(const struct personal_peer *peer,
+					const struct personal_pin *old,
+					const struct device_id *sealing_key, uint32_t logs)
+{
+	if (old && device_equal(&old->sealing_key, sealing_key)) {
+		struct personal_pin pin = *old;
+
+		if (peer->answer_ms > old->answer_ms) /* The user has said yes since. */
+			pin.is_doubted = false;
+		return pin;
+	}
+	const uint32_t keys = old ? MIN(old->keys, UINT32_MAX - 1) + 1 : 1;
+
+	return (struct personal_pin){peer->device, *sealing_key, keys, peer->answer_ms,
+				     is_new_key_doubted(peer, keys, logs)};
+}
+
+static const struct personal_peer *find_peer(const struct personal_circle *circle,
+					     const struct device_id *device)
+{
+	for (size_t k = 0; k < circle->accepted_count; k++)
+		if (device_equal(&circle->accepted[k].device, device))
+			return &circle->accepted[k];
+	return nullptr;
+}
+
+bool personal_circle_doubts(const struct personal_circle *circle, const struct device_id *device)
+{
+	const struct personal_peer *peer = find_peer(circle, device);
+
+	for (size_t steps = 0; peer && steps < circle->accepted_count; steps++) {
+		if (peer->is_doubted)
+			return true;
+		peer = find_peer(circle, &peer->introducer);
+	}
+	return false;
+}
+
+/* ---- writers ---- */
+
 enum personal_standing personal_circle_judge(const struct mine *m, const struct membership *folder,
-					     const struct device_id *writer, bool has_present_key)
+					     const struct device_id *writer, bool has_present_key,
+					     bool is_doubted)
 {
 	const struct membership_seat *seat = membership_seat(folder, writer);
 	const struct mine_answer *answer = mine_find_answer(m, writer);
@@ -151,6 +234,8 @@ enum personal_standing personal_circle_judge(const struct mine *m, const struct 
 		return has_present_key ? PERSONAL_HERE : PERSONAL_FORMER;
 	if (!seat || seat->is_key)
 		return PERSONAL_STRANGER;
+	if (is_doubted)
+		return PERSONAL_COLLEAGUE;
 	if (is_confirmed(m, folder, writer))
 		return has_present_key ? PERSONAL_OWN : PERSONAL_FORMER;
 	/* It was handed down, and its next user has the key that signed the old copies. */
@@ -161,6 +246,16 @@ enum personal_standing personal_circle_judge(const struct mine *m, const struct 
 	if (colleagues_include(m, writer))
 		return PERSONAL_COLLEAGUE;
 	return PERSONAL_FORMER;
+}
+
+bool personal_circle_blames(const struct mine *m, const struct membership *folder,
+			    const struct device_id *device, bool is_doubted)
+{
+	if (membership_role(folder, device) < ROLE_WRITER) /* It cannot do that again. */
+		return false;
+	if (is_doubted)
+		return true;
+	return !mine_includes(m, device); /* Her own computers remove copies in a purge. */
 }
 
 /* ---- missing answers ---- */
@@ -194,7 +289,8 @@ static struct personal_gap find_gap_between(const struct mine *m, const struct m
 }
 
 struct personal_gap personal_circle_find_gap(const struct mine *m, const struct membership *folder,
-					     const struct membership_seat *seat, bool accepts_self)
+					     const struct membership_seat *seat, bool accepts_self,
+					     bool is_doubted)
 {
 	const struct device_id *self = &m->facts.self, *device = &seat->device;
 	const struct mine_computer *own = mine_find(&m->own, device);
@@ -208,6 +304,8 @@ struct personal_gap personal_circle_find_gap(const struct mine *m, const struct 
 		return own ? find_gap_between(m, second) : (struct personal_gap){};
 	if (own && own->is_only_served)
 		return (struct personal_gap){PERSONAL_GAP_HERE, *self, own->root->device};
+	if (is_doubted)
+		return (struct personal_gap){PERSONAL_GAP_HERE, *self, *device};
 	if (own && !accepts_self)
 		return (struct personal_gap){PERSONAL_GAP_THERE, *device, *self};
 	if (own || is_refused(m, device))

@@ -5,6 +5,10 @@
 
 constexpr int64_t SAVE_MS = 10000; /* from closing a temporary file to renaming it */
 constexpr int64_t ORPHAN_DAYS = 365;
+constexpr int64_t LOSS_DAYS = 30;
+/* "rm -r" may remove a personal file, and then large ignored directories, before any shared entry.
+ */
+constexpr int64_t DELETION_MS = 15 * MINUTE_MS;
 
 bool personal_history_keeps(struct personal_thinning *t, int64_t time_ms)
 {
@@ -32,6 +36,20 @@ bool personal_history_is_leftover(const struct personal_leftover *copy)
 bool personal_history_has_expired(bool is_dir_known, int64_t age_ms)
 {
 	return !is_dir_known && age_ms > ORPHAN_DAYS * DAY_MS;
+}
+
+enum personal_remains personal_history_remains(int64_t age_ms, int64_t keep_ms)
+{
+	if (!keep_ms || age_ms <= keep_ms)
+		return PERSONAL_ALL_REMAIN;
+	if (age_ms <= DAY_MS) /* Some editors remove the name during each save. */
+		return PERSONAL_ALL_REMAIN;
+	return age_ms <= ORPHAN_DAYS * DAY_MS ? PERSONAL_LAST_REMAINS : PERSONAL_NONE_REMAINS;
+}
+
+bool personal_history_is_recent_loss(int64_t age_ms)
+{
+	return age_ms <= LOSS_DAYS * DAY_MS;
 }
 
 bool personal_history_trusts(const struct personal_wish *wish, const struct device_id *writer,
@@ -80,6 +98,18 @@ static bool means_shared(const struct personal_version *best, const struct perso
 	return wish->shared_until_ms > (best ? best->time_ms : 0);
 }
 
+/* Return true if the best copy's file was gone in the state of the directory that is restored. */
+static bool was_removed(const struct personal_version *best, const struct personal_wish *wish)
+{
+	if (!wish->is_part_of_dir || !best->removed_ms)
+		return false;
+	if (wish->at_ms)
+		return best->removed_ms <= wish->at_ms;
+	if (wish->dir_removed_ms)
+		return best->removed_ms < wish->dir_removed_ms - DELETION_MS;
+	return true;
+}
+
 enum personal_choice personal_history_choose(const struct personal_version *versions, size_t count,
 					     const struct personal_wish *wish, size_t *ret)
 {
@@ -102,6 +132,8 @@ enum personal_choice personal_history_choose(const struct personal_version *vers
 		return has_former && !wish->from ? PERSONAL_NEEDS_FROM : PERSONAL_NO_COPY;
 	if (!best)
 		return PERSONAL_NO_VERSION;
+	if (was_removed(best, wish))
+		return PERSONAL_WAS_REMOVED;
 	*ret = (size_t)(best - versions);
 	return PERSONAL_CHOSEN;
 }

@@ -37,6 +37,16 @@ bool personal_history_is_leftover(const struct personal_leftover *copy);
  * A young one stays, because other members may have a longer history. */
 bool personal_history_has_expired(bool is_dir_known, int64_t age_ms);
 
+enum personal_remains { PERSONAL_ALL_REMAIN, PERSONAL_LAST_REMAINS, PERSONAL_NONE_REMAINS };
+
+/* Decide which copies remain of a file that was removed age_ms ago.  keep_ms is the retention of
+ * the folder's history, or 0 if that has no end. */
+enum personal_remains personal_history_remains(int64_t age_ms, int64_t keep_ms);
+
+/* Return true while a copy that another device has removed is reported, and its slot stays unused.
+ */
+bool personal_history_is_recent_loss(int64_t age_ms);
+
 /* ---- which copy is restored ---- */
 
 enum personal_standing { /* of the computer that has signed a copy */
@@ -51,6 +61,7 @@ struct personal_version {
 	struct device_id writer;
 	enum personal_standing standing;
 	int64_t time_ms;
+	int64_t removed_ms; /* as in struct personal_copy */
 	bool has_moved; /* Its directory has had the path, but has another one now. */
 	bool is_present; /* The file on this computer has the same contents. */
 };
@@ -60,6 +71,7 @@ struct personal_wish {
 	const struct device_id *from; /* the computer that the user has named, or NULL */
 	bool has_paper;
 	bool is_part_of_dir; /* The user has named a directory above the file. */
+	int64_t dir_removed_ms; /* without at_ms: when the removal of that directory began, or 0 */
 	bool has_file; /* A personal file with contents is at the path. */
 	int64_t shared_until_ms; /* when a shared file last had the path; INT64_MAX: it still has */
 };
@@ -69,6 +81,7 @@ enum personal_choice {
 	PERSONAL_NO_COPY, /* The path means a shared file, if any. */
 	PERSONAL_NEEDS_FROM, /* Only former computers have a copy. */
 	PERSONAL_NO_VERSION, /* No copy is that old, or differs from the file. */
+	PERSONAL_WAS_REMOVED, /* The wanted state of the directory did not have the file. */
 };
 
 /* Return true if the copies of a computer may be restored. */

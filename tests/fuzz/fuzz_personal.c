@@ -2,7 +2,8 @@
 /*
  * fuzz_personal.c - sealed copies and key records, which any writer can store and sign
  *
- * The input is taken as a plaintext, and as the body of a value that gets a valid signature.
+ * The input is taken as a plaintext, as a file of pins, and as the body of a value that gets a
+ * valid signature.
  */
 #include "base/cleanup.h"
 #include "codec/personal_copy.h"
@@ -42,6 +43,7 @@ static void check_plaintext(struct bytes input, struct personal_place at)
 
 	assert(is_open && inode_equal(in.dir, out.dir) && in.dir_len == out.dir_len);
 	assert(bytes_equal(in.path, out.path) && bytes_equal(in.contents, out.contents));
+	assert(in.removed_ms == out.removed_ms);
 }
 
 static void check_copy(struct bytes input, struct personal_place at)
@@ -74,6 +76,16 @@ static void check_key(struct bytes input)
 	assert(bytes_equal(wr_view(&again), wr_view(&value)));
 }
 
+static void check_pins(struct bytes input)
+{
+	struct rd r = rd_of(input);
+	auto_wr again = {};
+
+	for (struct personal_pin pin; personal_copy_get_pin(&r, &pin);)
+		personal_copy_put_pin(&again, &pin);
+	assert(bytes_prefix(input, wr_view(&again)));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -84,5 +96,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	check_plaintext(input, at);
 	check_copy(input, at);
 	check_key(input);
+	check_pins(input);
 	return 0;
 }

@@ -27,6 +27,11 @@ check_PROGRAMS += tests/mount/store_keys
 tests_mount_store_keys_SOURCES = tests/mount/store_keys.c
 tests_mount_store_keys_LDADD = $(SYS_LIBS)
 
+# A member that removes and replays the sealed copies of personal files.
+check_PROGRAMS += tests/mount/root_attrs
+tests_mount_root_attrs_SOURCES = tests/mount/root_attrs.c
+tests_mount_root_attrs_LDADD = $(SYS_LIBS)
+
 # Gives a small index sorted runs.
 check_PROGRAMS += tests/mount/merge_index
 tests_mount_merge_index_SOURCES = tests/mount/merge_index.c
@@ -67,5 +72,5 @@ mount-programs: tests/mount/delay.so
 mount-programs: peerfs peerfs-tray $(sbin_PROGRAMS) data/peerfs@.service data/peerfs-helper.service \
 	data/peerfs-web@.service tests/mount/onenode tests/mount/s3_driver tests/mount/store_keys \
 	tests/mount/merge_index tests/mount/rogue tests/mount/shim.so bench/space/timeshift.so \
-	$(DHT_DRIVER)
+	tests/mount/root_attrs $(DHT_DRIVER)
 .PHONY: mount-programs

@@ -173,6 +173,29 @@ static enum exits fail_to_write(const struct target *t, const char *reason)
 			   reason);
 }
 
+/* Return true if the bytes that are written to an open file in a folder stay on this computer. */
+static bool stays_here(int fd, const char *path)
+{
+	if (!is_ignored_file(fd))
+		return false;
+	return is_ignored_name(path); /* A rule may have changed since the file was created. */
+}
+
+static enum exits write_contents(const struct target *t, int dir, int fd, const struct wr *contents)
+{
+	const enum err e = fdio_write(fd, &(struct iovec){contents->at, contents->len}, 1, 0);
+
+	if (e)
+		return fail_to_write(t, err_text(e));
+	if (ftruncate(fd, (off_t)contents->len) < 0)
+		return fail_to_write(t, strerror(errno));
+	if (fsync(fd) < 0)
+		return fail_to_write(t, strerror(errno));
+	if (dirsync_fd(dir) < 0)
+		return fail_to_write(t, strerror(errno));
+	return EXIT_DONE;
+}
+
 static enum exits write_file(const struct target *t, int dir, const json_t *file, bool may_replace)
 {
 	constexpr int flags = O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
@@ -193,16 +216,12 @@ static enum exits write_file(const struct target *t, int dir, const json_t *file
 	caller_use_rights(false);
 	if (fd < 0)
 		return fail_to_write(t, strerror(errno));
-	if (is_in_folder && (!is_ignored_file(fd) || !is_ignored_name(t->path))) { /* I1 */
+	if (is_in_folder && !stays_here(fd, t->path)) { /* I1 */
 		if (is_new)
 			(void)unlinkat(dir, name, 0);
 		return refuse_shared(t);
 	}
-	const enum err e = fdio_write(fd, &(struct iovec){contents.at, contents.len}, 1, 0);
-
-	if (e || ftruncate(fd, (off_t)contents.len) < 0 || fsync(fd) < 0 || dirsync_fd(dir) < 0)
-		return fail_to_write(t, e ? err_text(e) : strerror(errno));
-	return EXIT_DONE;
+	return write_contents(t, dir, fd, &contents);
 }
 
 /* ---- restore ---- */
@@ -212,6 +231,8 @@ struct run {
 	bool is_below; /* the request's path is a directory above the files */
 	bool as_root;
 	uint64_t restored, unchanged;
+	uint64_t left_out; /* the files that had been removed earlier */
+	char *first_left_out; /* its path; owned */
 	enum exits first_failure;
 };
 
@@ -262,9 +283,13 @@ static enum exits restore_at(struct run *run, const struct target *t, const json
 	auto_fd dir = open_parent(t);
 
 	caller_use_rights(false);
-	/* Its directory had another name at that time, or had been removed earlier. */
-	if (dir < 0 && run->is_below && (errno == ENOENT || errno == ENOTDIR))
-		return EXIT_DONE;
+	if (dir < 0 && run->is_below) {
+		if (errno ==
+		    ENOENT) /* Its directory had another name, or had been removed earlier. */
+			return EXIT_DONE;
+		if (errno == ENOTDIR) /* A file or a link has the name of its directory. */
+			return EXIT_DONE;
+	}
 	if (dir < 0)
 		return fail_to_write(t, strerror(errno));
 	const enum exits x = write_file(t, dir, file, !r->to && field_flag(file, "may_replace"));
@@ -277,6 +302,26 @@ static enum exits restore_at(struct run *run, const struct target *t, const json
 	return EXIT_DONE;
 }
 
+static void note_left_out(struct run *run, const char *below)
+{
+	if (run->left_out++)
+		return;
+	if (asprintf(&run->first_left_out, "%s%s", run->request->path, below) < 0)
+		run->first_left_out = nullptr;
+}
+
+static void report_left_out(const struct run *run)
+{
+	if (!run->first_left_out)
+		return;
+	if (run->request->at_ms) /* The user has asked for a state without them. */
+		return;
+	output_say(
+		"  left out %s removed earlier. For the versions of one, run: peerfs versions %s",
+		format_count(run->left_out, "personal file", "personal files").text,
+		output_quote(run->first_left_out));
+}
+
 /* below is the file's path from the request's one on: empty, or with a leading slash. */
 static enum exits restore_file(struct run *run, const json_t *file, const char *below)
 {
@@ -286,7 +331,9 @@ static enum exits restore_file(struct run *run, const json_t *file, const char *
 		r->to ? strdup(r->to) : strndup(r->path, (size_t)MAX(name - r->path - 1, 1));
 	auto_free char *path = nullptr;
 
-	if (!dir || asprintf(&path, "%s/%s%s", dir, name, below) < 0)
+	if (!dir)
+		return client_fail(EXIT_FAILED, "out of memory");
+	if (asprintf(&path, "%s/%s%s", dir, name, below) < 0)
 		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
 		return client_fail(EXIT_FAILED, "out of memory");
 	const struct target t = {dir, path + strlen(dir) + 1, path, run->as_root};
@@ -301,7 +348,20 @@ static json_t *parameters_of(const struct run *run, const char *after)
 			      !r->to, "at_ms", (json_int_t)r->at_ms, "from", r->from, "papers",
 			      r->papers);
 
+	field_set_signed(p, "removed_ms", r->removed_ms);
 	return client_path(after[0] ? client_path(p, "after", after) : p, "path", r->path);
+}
+
+/* Return true if a path can be below the requested one.  Root must not trust a user's daemon. */
+static bool is_safe_path(const char *path, size_t top_len)
+{
+	if (strlen(path) < top_len)
+		return false;
+	if (strncmp(path, "../", 3) == 0)
+		return false;
+	if (strstr(path, "/../"))
+		return false;
+	return true;
 }
 
 /* Restore the files of an answer.  last gets the path of the last one. */
@@ -317,11 +377,16 @@ static void restore_all(struct run *run, const json_t *answer, char last[PATHS_E
 		const json_t *file = json_array_get(files, i);
 		auto_free char *below = nullptr;
 
-		if (!client_read_path(file, "path", last, PATHS_ENTRY_MAX) ||
-		    strlen(last) < top_len || strstr(last, "/../") || !strncmp(last, "../", 3))
-			continue; /* Root must not trust a user's daemon with its paths. */
+		if (!client_read_path(file, "path", last, PATHS_ENTRY_MAX))
+			continue;
+		if (!is_safe_path(last, top_len))
+			continue;
 		if (asprintf(&below, "%s%s", top_len ? "" : "/", last + top_len) < 0)
 			return;
+		if (field_is(file, "refusal", "removed")) {
+			note_left_out(run, below);
+			continue;
+		}
 		const enum exits x = restore_file(run, file, below);
 
 		run->first_failure = run->first_failure ? run->first_failure : x;
@@ -347,16 +412,23 @@ static json_t *ask(struct run *run, const char *after)
 	return x ? nullptr : answer;
 }
 
+static const char *explain_no_copy(const struct personal_restore *r)
+{
+	if (!r->papers)
+		return "that computer has no personal file there which this one can open and "
+		       "lacks. "
+		       "If it was yours, add --paper FILE.";
+	if (r->from)
+		return "that computer has no personal file there which the paper opens and this "
+		       "one "
+		       "lacks";
+	return "the paper opens no personal file there that this computer lacks. Name the computer "
+	       "that had it with --from.";
+}
+
 static enum exits fail_without_copy(const struct personal_restore *r)
 {
-	return client_fail(EXIT_NO_SUCH, "cannot restore %s: %s", r->path,
-			   !r->papers
-				   ? "that computer has no personal file there which this one can "
-				     "open and lacks. If it was yours, add --paper FILE."
-			   : r->from ? "that computer has no personal file there which the paper "
-				       "opens and this one lacks"
-				     : "the paper opens no personal file there that this computer "
-				       "lacks. Name the computer that had it with --from.");
+	return client_fail(EXIT_NO_SUCH, "cannot restore %s: %s", r->path, explain_no_copy(r));
 }
 
 static bool has_shared_history(const char *path)
@@ -364,6 +436,22 @@ static bool has_shared_history(const char *path)
 	json_auto_t *answer = peek_daemon("versions", client_path(json_object(), "path", path));
 
 	return answer != nullptr;
+}
+
+/* Handle an answer without files.  Returns EXIT_DONE if the path may mean a shared file. */
+static enum exits handle_no_copy(const struct run *run, const json_t *answer)
+{
+	const struct personal_restore *r = run->request;
+
+	if (run->first_failure)
+		return run->first_failure;
+	if (is_explicit(r))
+		return fail_without_copy(r);
+	if (!field_flag(answer, "needs_paper"))
+		return EXIT_DONE;
+	if (!has_shared_history(r->path))
+		mention_paper(answer, r->path);
+	return EXIT_DONE;
 }
 
 bool personal_restore_file(const struct personal_restore *r, enum exits *ret)
@@ -374,12 +462,8 @@ bool personal_restore_file(const struct personal_restore *r, enum exits *ret)
 	struct run run = {.request = r};
 	json_auto_t *answer = ask(&run, "");
 
-	*ret = run.first_failure;
 	if (!json_array_size(json_object_get(answer, "files"))) {
-		if (!*ret && is_explicit(r))
-			*ret = fail_without_copy(r);
-		if (!*ret && field_flag(answer, "needs_paper") && !has_shared_history(r->path))
-			mention_paper(answer, r->path);
+		*ret = handle_no_copy(&run, answer);
 		return *ret != EXIT_DONE;
 	}
 	run.as_root = r->to && client_is_roots(r->to);
@@ -390,6 +474,19 @@ bool personal_restore_file(const struct personal_restore *r, enum exits *ret)
 	output_set("unchanged", json_integer((json_int_t)run.unchanged));
 	*ret = run.first_failure;
 	return true;
+}
+
+static enum exits finish_below(const struct run *run)
+{
+	if (!is_explicit(run->request)) /* The shared entries have been restored. */
+		return run->first_failure ? EXIT_PARTLY : EXIT_DONE;
+	if (run->restored)
+		return run->first_failure ? EXIT_PARTLY : EXIT_DONE;
+	if (run->first_failure)
+		return run->first_failure;
+	if (run->unchanged)
+		return EXIT_DONE;
+	return fail_without_copy(run->request);
 }
 
 enum exits personal_restore_below(const struct personal_restore *r)
@@ -406,7 +503,7 @@ enum exits personal_restore_below(const struct personal_restore *r)
 	}
 	if (run.restored)
 		output_set("personal", json_integer((json_int_t)run.restored));
-	if (run.first_failure)
-		return run.restored || !is_explicit(r) ? EXIT_PARTLY : run.first_failure;
-	return is_explicit(r) && !run.restored && !run.unchanged ? fail_without_copy(r) : EXIT_DONE;
+	report_left_out(&run);
+	free(run.first_left_out);
+	return finish_below(&run);
 }

@@ -12,6 +12,7 @@ struct personal_restore { /* All paths are absolute, or start with a folder's na
 	int64_t at_ms; /* 0: the previous version */
 	const char *from; /* a computer, or NULL */
 	json_t *papers; /* of personal_restore_read_paper(), or NULL */
+	int64_t removed_ms; /* without at_ms: when the removal of the directory began, or 0 */
 };
 
 /* Read the words of recovery keys from a file.  The caller releases *ret. */

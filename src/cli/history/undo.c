@@ -572,8 +572,9 @@ static enum exits report_unconfirmed(const char *path, const json_t *answer)
 			   files.text, field_text(answer, "keeper"), output_quote(path));
 }
 
+/* *time_ms gets the time of the restored state. */
 static enum exits run_restore(struct ctl *c, const char *path, const char *to, json_int_t at,
-			      bool is_now)
+			      bool is_now, int64_t *time_ms)
 {
 	struct progress bar = progress_start("Restoring");
 	json_t *p = client_path(json_object(), "path", path), *answer;
@@ -589,6 +590,7 @@ static enum exits run_restore(struct ctl *c, const char *path, const char *to, j
 		return x;
 	bool outside = to && field_flag(answer, "outside");
 
+	*time_ms = number(answer, "time_ms");
 	if (json_object_get(answer, "at_ms"))
 		at = (json_int_t)hlc_last_of_ms(number(answer, "at_ms"));
 	if (outside)
@@ -657,6 +659,15 @@ static bool is_restored_dir(const struct personal_restore *r)
 	return is;
 }
 
+static enum exits restore_personal_below(const struct personal_restore *r)
+{
+	const enum exits x = personal_restore_below(r);
+
+	if (!r->papers)
+		show_personal_advise_restore_dir(r->path);
+	return x;
+}
+
 /* Restore the shared entries at a path, and the personal ones. */
 static enum exits restore_both(struct ctl *c, struct personal_restore r, bool is_now)
 {
@@ -672,19 +683,19 @@ static enum exits restore_both(struct ctl *c, struct personal_restore r, bool is
 		return x;
 	}
 	if (wants_personal && !r.to && is_restored_dir(&r))
-		return personal_restore_below(&r);
+		return restore_personal_below(&r);
 	if (wants_personal)
 		return client_fail(
 			EXIT_USAGE,
 			"cannot restore %s: --from and --paper are for a personal file, or "
 			"without --to for those in a directory that exists",
 			r.path);
-	x = run_restore(c, r.path, r.to, at, is_now);
+	x = run_restore(c, r.path, r.to, at, is_now, &r.removed_ms);
 	if (x == EXIT_NO_SUCH)
 		show_personal_advise_restore(r.path);
 	if ((x && x != EXIT_PARTLY) || !is_restored_dir(&r))
 		return x;
-	const enum exits personal = personal_restore_below(&r);
+	const enum exits personal = restore_personal_below(&r);
 
 	return x ? x : personal;
 }
@@ -708,7 +719,7 @@ enum exits undo_restore(const char *path, const struct undo_options *options)
 	if (from) {
 		x = restore_both(
 			&c,
-			(struct personal_restore){from, dir, ms, options->from, options->papers},
+			(struct personal_restore){from, dir, ms, options->from, options->papers, 0},
 			ms == now_ms);
 		ctl_close(&c);
 	}

@@ -106,16 +106,20 @@ static bool may_add_reader(const json_t *missing, const json_t *entry)
 	       field_is(entry, "reason", "no_reader");
 }
 
-void show_personal_advise_restore(const char *path)
+void show_personal_advise_restore_dir(const char *path)
 {
-	const char *slash = strrchr(path, '/');
-
-	if (!envfile_is_name(bytes_text(slash ? slash + 1 : path)))
-		return;
 	json_auto_t *missing = ask_for_missing_answer(path);
 
 	if (field_flag(missing, "has_copies"))
 		warn_of_missing_answer(missing);
+}
+
+void show_personal_advise_restore(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	if (envfile_is_name(bytes_text(slash ? slash + 1 : path)))
+		show_personal_advise_restore_dir(path);
 }
 
 /* ---- files at risk ---- */
@@ -142,10 +146,28 @@ static bool add_risks(json_t *problems, const json_t *at_risk, const json_t *mis
 	return is_named;
 }
 
+static void add_removed_copies(json_t *problems, const json_t *folder)
+{
+	const json_t *removed = json_object_get(folder, "personal_copies_removed");
+
+	if (!removed)
+		return;
+	json_t *p = problem_add(
+		problems, PROBLEM_OTHER, "\"%s\" has removed or replaced %s of your personal files",
+		field_text(removed, "by"),
+		format_count(field_number(removed, "count"), "sealed copy", "sealed copies").text);
+
+	problem_explain(p, "A computer that still has such a file seals it again, but earlier "
+			   "versions and deleted files may be lost. This note stays for 30 days.");
+	problem_fix(p, "Unless that was a purge of yours, run as an admin",
+		    "peerfs revoke id/%.16s", field_text(removed, "by_device"));
+}
+
 void show_personal_diagnose(json_t *problems, const json_t *folder)
 {
 	const json_t *missing = json_object_get(folder, MISSING_ANSWER);
 
+	add_removed_copies(problems, folder);
 	if (add_risks(problems, json_object_get(folder, "personal_at_risk"), missing))
 		return;
 	if (!field_is(missing, "reason", "here"))
@@ -156,7 +178,8 @@ void show_personal_diagnose(json_t *problems, const json_t *folder)
 			    field_text(missing, "about"));
 
 	problem_explain(p, "It says that both computers are yours, but nobody has confirmed that "
-			   "here. If it is somebody else's, end the command with no instead.");
+			   "here since it last joined. If it is somebody else's, end the command "
+			   "with no instead.");
 	add_own_fix(p, missing);
 }
 

@@ -12,6 +12,9 @@ void show_personal_diagnose(json_t *problems, const json_t *folder);
 /* After a failed restore of a path, name the missing answer that may be the cause. */
 void show_personal_advise_restore(const char *path);
 
+/* After a restore of a directory, name the missing answer that may have left files out. */
+void show_personal_advise_restore_dir(const char *path);
+
 /* Report each entry of a list such as "personal_at_risk" as an error.  Returns EXIT_DONE if it is
  * empty. */
 enum exits show_personal_fail(const json_t *at_risk);

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: MIT
 libsys_a_SOURCES += \
 	src/folder/jobs/hostpersonal.c src/folder/jobs/hostpersonal.h \
+	src/folder/jobs/sealed_attrs.c src/folder/jobs/sealed_attrs.h \
+	src/folder/jobs/sealing_pins.c src/folder/jobs/sealing_pins.h \
 	src/folder/jobs/hostcensus.c src/folder/jobs/hostcensus.h \
 	src/folder/jobs/hostgit.c \
 	src/folder/jobs/hostcards.c \

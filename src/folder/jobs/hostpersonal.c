@@ -13,13 +13,17 @@
  * I1  The salt of the sealing key is on the disk before anything is written with that key.
  * I2  The salt is only in the store, so the key ends with "leave".
  * I3  A copy is thinned only after the newer one has been stored.
+ * I4  Nothing is sealed for another computer's key before that has been compared with its pin.
  */
 #include "folder/jobs/hostpersonal.h"
 #include "base/cleanup.h"
 #include "folder/host_impl.h"
 #include "folder/hostcolleagues.h"
+#include "folder/jobs/sealed_attrs.h"
+#include "folder/jobs/sealing_pins.h"
 #include "os/fdio.h"
 #include "os/rand.h"
+#include "replica/parts/accept/node_identity.h"
 #include "replica/parts/agree/node_checkpoint.h"
 #include "replica/special/envfile.h"
 #include "replica/tree/query/past.h"
@@ -30,7 +34,7 @@ constexpr size_t SLOTS_MAX = 1 << 16; /* It bounds the table, whatever names a m
 struct slot {
 	bool is_used;
 	uint64_t checksum; /* of the attribute's value */
-	int64_t time_ms;
+	int64_t time_ms, removed_ms;
 	struct hash readers, contents;
 	struct inode_id dir;
 	struct hash rest; /* the hash of the path below dir */
@@ -45,6 +49,7 @@ struct hostpersonal {
 	pthread_mutex_t lock; /* for the rest, and across the steps that write the attributes */
 	bool has_key;
 	struct sign_pair key;
+	struct sealing_pins pins;
 	bool has_table;
 	struct wr table; /* an array of struct slot */
 	struct hash published; /* the hash of the key record that was written last */
@@ -69,69 +74,9 @@ void hostpersonal_free(struct hostpersonal *p)
 	(void)pthread_mutex_destroy(&p->circle_lock);
 	(void)pthread_mutex_destroy(&p->lock);
 	wr_fini(&p->table);
+	sealing_pins_fini(&p->pins);
 	explicit_bzero(&p->key, sizeof(p->key));
 	free(p);
-}
-
-/* ---- attributes ---- */
-
-enum err hostpersonal_get(struct host *h, const char *name, struct wr *ret)
-{
-	struct bytes value;
-
-	host_lock(h);
-	const enum err e =
-		view_xattr(node_view(host_node(h)), INODE_ROOT, bytes_text(name), &value);
-
-	if (!e)
-		wr_bytes(ret, value);
-	host_unlock(h);
-	return ret->bad ? fail(ERR_NOMEM) : e;
-}
-
-static enum err put_attribute(struct host *h, const char *name, struct bytes value)
-{
-	return host_step(h, &(struct event){.kind = EV_XATTR,
-					    .by_daemon = true,
-					    .xattr = {INODE_ROOT, bytes_text(name), value}});
-}
-
-enum err hostpersonal_remove(struct host *h, const char *name)
-{
-	assert(bytes_prefix(bytes_text(name), bytes_text(PERSONAL_COPY_PREFIX)));
-	const enum err e = put_attribute(h, name, (struct bytes){});
-
-	return e == ERR_NODATA ? ERR_OK : e;
-}
-
-enum err hostpersonal_each(struct host *h, const char *prefix, hostpersonal_visitor *visit,
-			   void *arg)
-{
-	auto_wr after = {};
-	auto_wr name = {};
-	auto_wr value = {};
-
-	for (wr_bytes(&after, bytes_text(prefix)); !after.bad;) {
-		host_lock(h);
-		enum err e = past_xattr(node_view(host_node(h)), INODE_ROOT, wr_view(&after), &name,
-					&value);
-
-		host_unlock(h);
-		if (e)
-			return e == ERR_NODATA ? ERR_OK : e;
-		if (!bytes_prefix(wr_view(&name), bytes_text(prefix)))
-			return ERR_OK;
-		wr_reset(&after);
-		wr_bytes(&after, wr_view(&name));
-		wr_u8(&name, 0);
-		if (name.bad)
-			break;
-		if (strlen((const char *)name.at) + 1 == name.len)
-			e = visit(arg, (const char *)name.at, wr_view(&value));
-		if (e)
-			return e;
-	}
-	return fail(ERR_NOMEM);
 }
 
 static struct personal_place place_of(struct host *h, const char *name)
@@ -182,16 +127,6 @@ static enum err load_key(struct host *h, bool creates)
 	return ERR_OK;
 }
 
-/* Get a computer's key record.  *ret borrows from the empty *value. */
-static bool get_key_record(struct host *h, const struct device_id *device, struct wr *value,
-			   struct personal_key *ret)
-{
-	const struct personal_name name = personal_copy_key_name(device);
-
-	return !hostpersonal_get(h, name.text, value) &&
-	       personal_copy_get_key(wr_view(value), device, host_folder(h), ret);
-}
-
 bool hostpersonal_get_own_key(struct host *h, bool creates, struct sign_pair *ret)
 {
 	(void)pthread_mutex_lock(&h->personal->lock);
@@ -202,17 +137,35 @@ bool hostpersonal_get_own_key(struct host *h, bool creates, struct sign_pair *re
 	return has_key;
 }
 
+static bool find_key(struct host *h, const struct device_id *device, struct device_id *ret)
+{
+	struct hostpersonal *p = h->personal;
+	struct personal_key record;
+	auto_wr value = {};
+
+	if (device_equal(device, &h->c.device->pub)) {
+		const bool has_key = !load_key(h, false);
+
+		*ret = p->key.pub;
+		return has_key;
+	}
+	if (sealed_attrs_get_key(h, device, &value, &record)) {
+		*ret = record.sealing_key;
+		return true;
+	}
+	const struct personal_pin *pin = sealing_pins_find(&p->pins, device);
+
+	if (pin)
+		*ret = pin->sealing_key;
+	return pin != nullptr;
+}
+
 bool hostpersonal_find_key(struct host *h, const struct device_id *device, struct device_id *ret)
 {
-	struct personal_key record = {};
-	struct sign_pair own = {};
-	auto_wr value = {};
-	const bool is_self = device_equal(device, &h->c.device->pub);
-	const bool has_key = is_self ? hostpersonal_get_own_key(h, false, &own)
-				     : get_key_record(h, device, &value, &record);
+	(void)pthread_mutex_lock(&h->personal->lock);
+	const bool has_key = find_key(h, device, ret);
 
-	*ret = is_self ? own.pub : record.sealing_key;
-	explicit_bzero(&own, sizeof(own));
+	(void)pthread_mutex_unlock(&h->personal->lock);
 	return has_key;
 }
 
@@ -254,6 +207,62 @@ static struct bytes keys_of(const struct readers *r)
 	return (struct bytes){(const uint8_t *)r->keys, r->count * sizeof(r->keys[0])};
 }
 
+/* Update the pin of a computer from its key record, and say whether that names this computer. */
+static enum err check_peer(struct host *h, struct personal_peer *peer, bool *accepts_self)
+{
+	struct sealing_pins *pins = &h->personal->pins;
+	const struct personal_pin *old = sealing_pins_find(pins, &peer->device);
+	struct personal_key record;
+	auto_wr value = {};
+	const bool has_record = sealed_attrs_get_key(h, &peer->device, &value, &record);
+
+	*accepts_self = has_record && accepts(&record, &h->c.device->pub);
+	if (!has_record && !old)
+		return ERR_OK;
+	host_lock(h);
+	const uint32_t logs = node_identity_count_logs(host_node(h), &peer->device);
+
+	host_unlock(h);
+	const struct personal_pin pin = personal_circle_pin(
+		peer, old, has_record ? &record.sealing_key : &old->sealing_key, logs);
+
+	peer->is_doubted = pin.is_doubted;
+	return sealing_pins_set(pins, &pin);
+}
+
+static bool has_device(const struct device_id *list, size_t count, const struct device_id *device)
+{
+	for (size_t k = 0; k < count; k++)
+		if (device_equal(&list[k], device))
+			return true;
+	return false;
+}
+
+/* Set the doubts in a circle, and keep only the computers that accept this one. */
+static enum err check_peers(struct host *h, struct personal_circle *circle)
+{
+	struct device_id accepting[MINE_COMPUTERS_MAX];
+	size_t count = 0;
+	enum err e = circle->accepted_count ? sealing_pins_load(&h->personal->pins, host_store(h))
+					    : ERR_OK;
+
+	for (size_t k = 0; !e && k < circle->accepted_count; k++) {
+		struct personal_peer *peer = &circle->accepted[k];
+		bool accepts_self;
+
+		e = check_peer(h, peer, &accepts_self);
+		if (accepts_self &&
+		    has_device(circle->computers, circle->computers_count, &peer->device))
+			accepting[count++] = peer->device;
+	}
+	if (e)
+		return e;
+	sealing_pins_save(&h->personal->pins, host_store(h));
+	memcpy(circle->computers, accepting, count * sizeof(accepting[0]));
+	circle->computers_count = count;
+	return ERR_OK;
+}
+
 /* Find the readers.  The first key is valid only if the sealing key has been loaded. */
 static enum err find_readers(struct host *h, struct readers *ret)
 {
@@ -265,26 +274,43 @@ static enum err find_readers(struct host *h, struct readers *ret)
 
 	*circle = p->circle;
 	(void)pthread_mutex_unlock(&p->circle_lock);
-	const size_t candidates = circle->computers_count;
+	const enum err e = has_circle ? check_peers(h, circle) : ERR_AGAIN; /* I4 */
+	const size_t papers = circle->papers_count, computers = circle->computers_count;
 
 	ret->keys[0] = p->key.pub;
 	ret->count = 1;
-	for (size_t k = 0; k < circle->papers_count; k++)
+	circle->papers_count = circle->computers_count = 0;
+	if (e)
+		return e;
+	for (size_t k = 0; k < papers; k++) {
+		if (personal_circle_doubts(circle, &circle->printers[k]))
+			continue;
 		ret->keys[ret->count++] = circle->papers[k];
-	circle->computers_count = 0;
-	for (size_t k = 0; k < candidates && ret->count < PERSONAL_READERS_MAX; k++) {
-		struct personal_key record;
-		auto_wr value = {};
-
-		if (!get_key_record(h, &circle->computers[k], &value, &record))
-			continue;
-		/* It may have been handed down, although nobody has heard that it left. */
-		if (!accepts(&record, &h->c.device->pub))
-			continue;
-		circle->computers[circle->computers_count++] = circle->computers[k];
-		ret->keys[ret->count++] = record.sealing_key;
+		circle->papers[circle->papers_count++] = circle->papers[k];
 	}
-	return has_circle ? ERR_OK : ERR_AGAIN;
+	for (size_t k = 0; k < computers && ret->count < PERSONAL_READERS_MAX; k++) {
+		const struct device_id device = circle->computers[k];
+
+		if (personal_circle_doubts(circle, &device))
+			continue;
+		ret->keys[ret->count++] = sealing_pins_find(&p->pins, &device)->sealing_key;
+		circle->computers[circle->computers_count++] = device;
+	}
+	return ERR_OK;
+}
+
+bool hostpersonal_doubts(struct host *h, const struct device_id *device)
+{
+	auto_free struct readers *readers = malloc(sizeof(*readers));
+
+	if (!readers)
+		return true;
+	(void)pthread_mutex_lock(&h->personal->lock);
+	const enum err e = find_readers(h, readers);
+
+	(void)pthread_mutex_unlock(&h->personal->lock);
+	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
+	return e || personal_circle_doubts(&readers->circle, device);
 }
 
 /* Write the key record if it differs from the stored one.  A folder of one person needs none. */
@@ -294,7 +320,8 @@ static enum err publish(struct host *h, const struct personal_circle *circle)
 	const struct personal_name name = personal_copy_key_name(&h->c.device->pub);
 	auto_wr stored = {};
 	auto_wr wanted = {};
-	const bool exists = !hostpersonal_get(h, name.text, &stored);
+	const bool exists =
+		sealed_attrs_get_key(h, &h->c.device->pub, &stored, &(struct personal_key){});
 
 	if (!exists && (!circle->accepted_count || hostcolleagues_get(h) != COLLEAGUES_SOME))
 		return ERR_OK;
@@ -302,21 +329,23 @@ static enum err publish(struct host *h, const struct personal_circle *circle)
 
 	if (e)
 		return e;
-	const struct bytes computers = {(const uint8_t *)circle->accepted,
-					circle->accepted_count * sizeof(circle->accepted[0])};
+	auto_wr computers = {};
 	struct hash digest;
 
+	for (size_t k = 0; k < circle->accepted_count; k++)
+		if (!personal_circle_doubts(circle, &circle->accepted[k].device))
+			wr_bytes(&computers, BYTES_OF(circle->accepted[k].device.b));
 	personal_copy_put_key(&wanted, h->c.device, host_folder(h),
-			      &(struct personal_key){p->key.pub, computers});
-	if (wanted.bad)
+			      &(struct personal_key){p->key.pub, wr_view(&computers)});
+	if (computers.bad || wanted.bad)
 		return fail(ERR_NOMEM);
-	if (bytes_equal(wr_view(&stored), wr_view(&wanted)))
+	if (exists && bytes_equal(wr_view(&stored), wr_view(&wanted)))
 		return ERR_OK;
 	hash_blake(wr_view(&wanted), &digest);
 	/* Two machines with one device key would otherwise overwrite each other for ever. */
 	if (exists && bytes_equal(BYTES_OF(digest.b), BYTES_OF(p->published.b)))
 		return ERR_OK;
-	e = put_attribute(h, name.text, wr_view(&wanted));
+	e = sealed_attrs_put(h, name.text, wr_view(&wanted));
 	if (!e)
 		p->published = digest;
 	return e;
@@ -360,6 +389,7 @@ static struct slot describe(const struct personal_copy *c)
 {
 	struct slot slot = {.is_used = true,
 			    .time_ms = c->time_ms,
+			    .removed_ms = c->removed_ms,
 			    .readers = c->readers,
 			    .dir = c->dir,
 			    .rest_len = personal_copy_rest(c).len};
@@ -425,7 +455,7 @@ static enum err load_table(struct host *h)
 	struct hostpersonal *p = h->personal;
 	const struct personal_name prefix = personal_copy_prefix(&p->key.pub);
 	struct loading l = {.host = h};
-	const enum err e = hostpersonal_each(h, prefix.text, load_slot, &l);
+	const enum err e = sealed_attrs_each_copy(h, prefix.text, load_slot, &l);
 
 	if (e) {
 		wr_fini(&l.table);
@@ -459,7 +489,7 @@ static enum err write_slot(struct host *h, size_t index, const struct personal_c
 
 	explicit_bzero(seed, sizeof(seed));
 	if (!e)
-		e = put_attribute(h, name.text, wr_view(&value));
+		e = sealed_attrs_put(h, name.text, wr_view(&value));
 	if (e)
 		return e;
 	hash_blake(keys_of(readers), &slot.readers);
@@ -469,13 +499,41 @@ static enum err write_slot(struct host *h, size_t index, const struct personal_c
 	return e;
 }
 
+static enum err seal_again(struct host *h, size_t index, const struct readers *readers,
+			   int64_t removed_ms)
+{
+	const struct personal_name name =
+		personal_copy_name(&h->personal->key.pub, (uint32_t)index);
+	struct personal_copy copy;
+	auto_wr value = {};
+	auto_wr plain = {};
+	const enum err e = sealed_attrs_get_copy(h, name.text, &value);
+
+	if (e && e != ERR_NODATA)
+		return e;
+	if (e || !open_own(h, name.text, wr_view(&value), &plain, &copy))
+		return ERR_AGAIN; /* It has changed since the table was loaded. */
+	copy.removed_ms = removed_ms;
+	return write_slot(h, index, &copy, readers);
+}
+
+/* Record in a copy when its file was removed, or with 0 that the file is back. */
+static enum err set_removed(struct host *h, size_t index, int64_t removed_ms)
+{
+	auto_free struct readers *readers = malloc(sizeof(*readers));
+	const enum err e = readers ? find_readers(h, readers) : fail(ERR_NOMEM);
+
+	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
+	return e ? e : seal_again(h, index, readers, removed_ms);
+}
+
 /* A failure leaves a copy too many, until the next attempt. */
 static void drop_slot(struct host *h, size_t index)
 {
 	const struct personal_name name =
 		personal_copy_name(&h->personal->key.pub, (uint32_t)index);
 
-	if (!hostpersonal_remove(h, name.text))
+	if (!sealed_attrs_remove(h, name.text))
 		*slot_at(&h->personal->table, index) = (struct slot){};
 }
 
@@ -508,14 +566,24 @@ static void thin(struct host *h, const struct slot *file)
 	}
 }
 
+static bool is_free(struct host *h, size_t index)
+{
+	const struct slot *slot = find_slot(&h->personal->table, index);
+
+	if (slot && slot->is_used)
+		return false;
+	/* The attribute is the evidence from which "status" reports the loss. */
+	return !sealed_attrs_is_spoiled(
+		h, personal_copy_name(&h->personal->key.pub, (uint32_t)index).text);
+}
+
 static enum err add_copy(struct host *h, const struct personal_copy *copy)
 {
-	const struct wr *table = &h->personal->table;
 	auto_free struct readers *readers = malloc(sizeof(*readers));
 	enum err e = readers ? find_readers(h, readers) : fail(ERR_NOMEM);
 	size_t index = 0;
 
-	while (index < count_slots(table) && slot_at(table, index)->is_used)
+	while (index < SLOTS_MAX && !is_free(h, index))
 		index++;
 	if (!e)
 		e = index < SLOTS_MAX ? write_slot(h, index, copy, readers) : fail(ERR_NOSPC);
@@ -571,10 +639,11 @@ static enum err save(struct host *h, struct personal_copy copy, struct host *ign
 		return e;
 	copy.contents = wr_view(&contents);
 	const struct slot wanted = describe(&copy);
-	const struct slot *last = find_slot(table, find_before(table, &wanted, INT64_MAX));
+	const size_t index = find_before(table, &wanted, INT64_MAX);
+	const struct slot *last = find_slot(table, index);
 
 	if (last && is_same_hash(&last->contents, &wanted.contents))
-		return ERR_OK;
+		return last->removed_ms ? set_removed(h, index, 0) : ERR_OK;
 	const int64_t now_ms = host_wall_ms(h), after_ms = last ? last->time_ms : 0;
 
 	copy.time_ms = MAX(now_ms, after_ms + 1);
@@ -627,6 +696,17 @@ static bool has_duplicate(const struct wr *table, const struct slot *copy)
 	return false;
 }
 
+/* After a failure, the copies stay as if the file still existed. */
+static void record_removal(struct host *h, const struct slot *file, int64_t now_ms)
+{
+	const struct wr *table = &h->personal->table;
+	const size_t index = find_before(table, file, INT64_MAX);
+	const struct slot *last = find_slot(table, index);
+
+	if (last && !last->removed_ms)
+		(void)!set_removed(h, index, MAX(now_ms, last->time_ms + 1));
+}
+
 void hostpersonal_note_gone(struct host *h, const struct personal_copy *at, bool was_renamed)
 {
 	const struct wr *table = &h->personal->table;
@@ -648,6 +728,7 @@ void hostpersonal_note_gone(struct host *h, const struct personal_copy *at, bool
 		if (personal_history_is_leftover(&facts))
 			drop_slot(h, k);
 	}
+	record_removal(h, &file, now_ms);
 	(void)pthread_mutex_unlock(&h->personal->lock);
 }
 
@@ -664,20 +745,23 @@ static bool has_expired(struct host *h, const struct slot *slot, int64_t now_ms)
 	return personal_history_has_expired(e != ERR_NOENT, now_ms - slot->time_ms);
 }
 
-static enum err seal_again(struct host *h, size_t index, const struct readers *readers)
+/* Drop the expired copies of a removed file, if a slot has its last one. */
+static void expire_removed(struct host *h, size_t index, int64_t now_ms, int64_t keep_ms)
 {
-	const struct personal_name name =
-		personal_copy_name(&h->personal->key.pub, (uint32_t)index);
-	struct personal_copy copy;
-	auto_wr value = {};
-	auto_wr plain = {};
-	const enum err e = hostpersonal_get(h, name.text, &value);
+	const struct wr *table = &h->personal->table;
+	const struct slot last = *slot_at(table, index);
+	const enum personal_remains remains =
+		personal_history_remains(now_ms - last.removed_ms, keep_ms);
 
-	if (e && e != ERR_NODATA)
-		return e;
-	if (e || !open_own(h, name.text, wr_view(&value), &plain, &copy))
-		return ERR_AGAIN; /* It has changed since the table was loaded. */
-	return write_slot(h, index, &copy, readers);
+	if (remains == PERSONAL_ALL_REMAIN)
+		return;
+	if (find_before(table, &last, INT64_MAX) != index) /* The file has been saved since. */
+		return;
+	for (size_t k = 0; k < count_slots(table); k++)
+		if (k != index && is_same_file(slot_at(table, k), &last))
+			drop_slot(h, k);
+	if (remains == PERSONAL_NONE_REMAINS)
+		drop_slot(h, index);
 }
 
 static enum err review(struct host *h, struct readers *readers)
@@ -693,9 +777,12 @@ static enum err review(struct host *h, struct readers *readers)
 	if (e || key_error == ERR_NOENT) /* Without a key, there are no copies. */
 		return e;
 	e = key_error ? key_error : load_table(h);
-	const int64_t now_ms = host_wall_ms(h);
+	const int64_t now_ms = host_wall_ms(h), keep_ms = host_policy(h).keep_ms;
 	struct hash wanted;
 
+	for (size_t k = 0; !e && k < count_slots(table); k++)
+		if (slot_at(table, k)->removed_ms)
+			expire_removed(h, k, now_ms, keep_ms);
 	hash_blake(keys_of(readers), &wanted);
 	for (size_t k = 0; !e && k < count_slots(table); k++) {
 		const struct slot *slot = slot_at(table, k);
@@ -705,7 +792,7 @@ static enum err review(struct host *h, struct readers *readers)
 		if (has_expired(h, slot, now_ms))
 			drop_slot(h, k);
 		else if (!is_same_hash(&slot->readers, &wanted))
-			e = seal_again(h, k, readers);
+			e = seal_again(h, k, readers, slot->removed_ms);
 	}
 	return e;
 }

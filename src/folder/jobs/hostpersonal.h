@@ -18,7 +18,7 @@ void hostpersonal_free(struct hostpersonal *p); /* accepts NULL */
 void hostpersonal_set_circle(struct host *h, const struct personal_circle *circle);
 
 struct hostpersonal_state {
-	struct personal_circle readers; /* without the computers that have published no key yet */
+	struct personal_circle readers; /* Its computers and papers are only the actual ones. */
 	uint64_t losses; /* It grows when anything else than this module removes a copy. */
 };
 
@@ -39,20 +39,19 @@ enum err hostpersonal_read(struct host *ignored, struct inode_id file, struct wr
 enum err hostpersonal_save(struct host *h, const struct personal_copy *at, struct host *ignored,
 			   struct inode_id file) MUST_USE;
 
-/* Note that a file has lost its name, and drop the copies that an editor's save has left. */
+/* Note that a file has lost its name.  Drop the copies that an editor's save has left, and record
+ * the removal in the last of the others. */
 void hostpersonal_note_gone(struct host *h, const struct personal_copy *at, bool was_renamed);
 
 /* Seal a former computer's copy again as one of this computer, unless that has been done. */
 enum err hostpersonal_take_over(struct host *h, const struct personal_copy *copy) MUST_USE;
 
-/* Append the unverified value of an attribute.  Returns ERR_NODATA if there is none. */
-enum err hostpersonal_get(struct host *h, const char *name, struct wr *ret) MUST_USE;
-
-/* Remove the copy in an attribute, whichever computer has written it. */
-enum err hostpersonal_remove(struct host *h, const char *name) MUST_USE;
-
-/* Get the public sealing key that a computer has now.  Returns false if it has none. */
+/* Get the public sealing key that a computer has now, or had when its record was last seen here.
+ * Returns false if there is none. */
 bool hostpersonal_find_key(struct host *h, const struct device_id *device, struct device_id *ret);
+
+/* Return true if one of the user's computers may have been handed down unnoticed (R17). */
+bool hostpersonal_doubts(struct host *h, const struct device_id *device);
 
 /* Copy this computer's sealing key, which never changes while the folder is open.  Returns false if
  * there is none, and none is to be made or can be made.  The caller erases *ret. */
@@ -61,11 +60,5 @@ bool hostpersonal_get_own_key(struct host *h, bool creates, struct sign_pair *re
 /* Call personal_copy_open() with this computer's sealing key. */
 bool hostpersonal_open(struct host *h, const char *name, struct bytes value, struct wr *plain,
 		       struct personal_copy *ret);
-
-/* Visit the unverified values of all attributes whose names have a prefix, in the order of the
- * names.  The first error of visit() ends the walk. */
-typedef enum err hostpersonal_visitor(void *arg, const char *name, struct bytes value);
-enum err hostpersonal_each(struct host *h, const char *prefix, hostpersonal_visitor *visit,
-			   void *arg) MUST_USE;
 
 #endif

@@ -134,8 +134,10 @@ static void note_gone(struct unionfs *u, struct inode_id dir, struct bytes name,
 			     find_path(u->trees, dir, name, &path);
 
 	trees_unlock(u->trees);
-	if (is_free && !locate(u, wr_view(&path), &text, &at))
-		hostpersonal_note_gone(u->host, &at, was_renamed);
+	if (!is_free || locate(u, wr_view(&path), &text, &at))
+		return;
+	hostpersonal_note_gone(u->host, &at, was_renamed);
+	unionfs_personal_save_named(u, dir, name); /* A new file may have got the name meanwhile. */
 }
 
 static bool find_name(struct trees *t, struct inode_id file, struct shown *ret)
@@ -179,6 +181,7 @@ void unionfs_personal_renamed(struct unionfs *u, struct inode_id from_dir, struc
 
 struct update {
 	struct unionfs *u;
+	bool is_mounted; /* Otherwise twins have not followed the renames of their directories. */
 	struct pathwalk walk;
 	struct wr top; /* the path at and below which files count */
 	struct hostpersonal_state state;
@@ -186,7 +189,7 @@ struct update {
 	struct personal_report *report;
 };
 
-static void add_risk(struct update *p, enum err e)
+static void add_risk(struct update *p, struct bytes path, enum err e)
 {
 	struct personal_risky *risky = &p->report->risks[risk_of(e)];
 	auto_wr text = {};
@@ -194,15 +197,15 @@ static void add_risk(struct update *p, enum err e)
 	if (risky->count++)
 		return;
 	risky->error = e;
-	put_text(&text, wr_view(&p->walk.path));
+	put_text(&text, path);
 	if (!text.bad)
 		(void)snprintf(risky->path, sizeof(risky->path), "%s", (const char *)text.at);
 }
 
-static void update_file(struct update *p, struct inode_id file)
+static void update_file(struct update *p, struct bytes path, struct inode_id file)
 {
 	const struct personal_circle *readers = &p->state.readers;
-	const enum err e = seal(p->u, wr_view(&p->walk.path), file);
+	const enum err e = seal(p->u, path, file);
 	struct node_stat st;
 
 	if (e == ERR_NOENT)
@@ -214,23 +217,57 @@ static void update_file(struct update *p, struct inode_id file)
 	if (is_empty)
 		return;
 	if (e || p->review_error) /* After a failed review, a copy may have outdated readers. */
-		add_risk(p, e ? e : p->review_error);
+		add_risk(p, path, e ? e : p->review_error);
 	else if (!readers->computers_count && !readers->papers_count)
-		add_risk(p, ERR_OK);
+		add_risk(p, path, ERR_OK);
+}
+
+/* Append the path that the visited file has, or will have after the next mount. */
+static void put_present_path(const struct update *p, const struct shown *file, struct wr *to)
+{
+	struct trees *t = p->u->trees;
+	struct inode_id dir = {};
+
+	trees_lock(t);
+	const bool follows = !p->is_mounted && trees_partner(t, file->at, &dir) && !inode_none(dir);
+	const bool is_found =
+		follows && find_path(t, dir, (struct bytes){file->name, file->name_len}, to);
+
+	trees_unlock(t);
+	if (is_found)
+		return;
+	wr_reset(to);
+	wr_bytes(to, wr_view(&p->walk.path));
+}
+
+static enum err visit_file(struct update *p, const struct shown *file)
+{
+	auto_wr path = {};
+
+	if (!envfile_gets_copy((struct bytes){file->name, file->name_len}))
+		return ERR_OK;
+	put_present_path(p, file, &path);
+	if (path.bad)
+		return fail(ERR_NOMEM);
+	if (bytes_prefix(wr_view(&path), wr_view(&p->top)))
+		update_file(p, wr_view(&path), file->id);
+	return ERR_OK;
 }
 
 /* A personal file is in no ignored directory, so only the twins of shared ones are entered. */
-static enum err visit(void *update, const struct shown *entry)
+static enum err visit(void *arg, const struct shown *entry)
 {
-	struct update *p = update;
+	struct update *p = arg;
 	struct trees *t = p->u->trees;
 	const struct bytes path = wr_view(&p->walk.path), top = wr_view(&p->top);
 
 	if (p->u->is_stopping)
 		return ERR_CANCELED;
-	if (entry->type == TYPE_FILE && bytes_prefix(path, top))
-		update_file(p, entry->id);
-	if (entry->type != TYPE_DIR || (!bytes_prefix(path, top) && !bytes_prefix(top, path)))
+	if (entry->type == TYPE_FILE)
+		return visit_file(p, entry);
+	if (entry->type != TYPE_DIR)
+		return ERR_OK;
+	if (p->is_mounted && !bytes_prefix(path, top) && !bytes_prefix(top, path))
 		return ERR_OK;
 	trees_lock(t);
 	const bool is_twin = trees_partner(t, entry->id, &(struct inode_id){});
@@ -239,7 +276,8 @@ static enum err visit(void *update, const struct shown *entry)
 	return is_twin ? pathwalk_enter(&p->walk, entry->id) : ERR_OK;
 }
 
-enum err unionfs_personal_update(struct unionfs *u, const char *path, struct personal_report *ret)
+static enum err update(struct unionfs *u, bool is_mounted, const char *path,
+		       struct personal_report *ret)
 {
 	*ret = (struct personal_report){};
 	if (!trees_private(u->trees) || hostcolleagues_get(u->host) == COLLEAGUES_NONE)
@@ -249,17 +287,45 @@ enum err unionfs_personal_update(struct unionfs *u, const char *path, struct per
 	if (!p)
 		return fail(ERR_NOMEM);
 	p->u = u;
+	p->is_mounted = is_mounted;
 	p->report = ret;
 	p->walk = (struct pathwalk){u->trees, .only_private = true, .visit = visit, .arg = p};
 	p->review_error = hostpersonal_review(u->host, &p->state);
 	put_path(&p->top, path);
-	relocate_pending(u); /* so that the twins have the paths of their directories */
+	if (is_mounted)
+		relocate_pending(u); /* so that the twins have the paths of their directories */
 	enum err e = p->top.bad ? fail(ERR_NOMEM) : pathwalk_enter(&p->walk, INODE_ROOT);
 
 	if (!e)
 		e = pathwalk_run(&p->walk);
 	pathwalk_free(&p->walk);
 	wr_fini(&p->top);
+	return e;
+}
+
+enum err unionfs_personal_update(struct unionfs *u, const char *path, struct personal_report *ret)
+{
+	return update(u, true, path, ret);
+}
+
+enum err unionfs_personal_update_unmounted(struct host *h, const char *path,
+					   struct personal_report *ret)
+{
+	auto_free struct unionfs *u =
+		calloc(1, sizeof(*u)); /* An update needs only three fields. */
+
+	*ret = (struct personal_report){};
+	if (!u)
+		return fail(ERR_NOMEM);
+	u->host = h;
+	enum err e = trees_new(h, nullptr, &u->trees);
+
+	if (!e)
+		e = rules_new(u->trees, h, &u->rules);
+	if (!e)
+		e = update(u, false, path, ret);
+	rules_free(u->rules);
+	trees_free(u->trees);
 	return e;
 }
 

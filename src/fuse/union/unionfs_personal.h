@@ -12,6 +12,7 @@
 #include "base/ids.h"
 
 struct change;
+struct host;
 struct unionfs;
 
 /* ---- for requests ---- */
@@ -57,6 +58,11 @@ struct personal_report {
 /* Seal the files at and below a path that lack a present copy, and count those at risk. */
 enum err unionfs_personal_update(struct unionfs *u, const char *path,
 				 struct personal_report *ret) MUST_USE;
+
+/* Do the same for a folder that is not mounted.  This opens its ignored files, so the caller must
+ * keep it from being mounted. */
+enum err unionfs_personal_update_unmounted(struct host *h, const char *path,
+					   struct personal_report *ret) MUST_USE;
 
 struct personal_entry {
 	bool is_ignored_name; /* A file that is written there stays on this computer. */

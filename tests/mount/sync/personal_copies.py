@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """A personal file has a history and a second copy, which only its owner can read."""
 
+import json
 import os
 import shutil
 import subprocess
@@ -11,12 +12,15 @@ import papers
 import traces
 from adopting import put
 from buckets import Spare, lone_keeper, start_server
-from devices import PATIENCE, eventually, helper, read, write
+from devices import PATIENCE, PEERFS, eventually, helper, read, write
 from released import Released
 from reports import is_ignored
+from shifts import DAY, HOUR, boot, set_clock
 
 KEY = b"KEY=sk_live_7c1e5a90"
 LIMIT = 56 << 10
+NO_SUCH = 10
+ROOT_ATTRS = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "root_attrs")
 
 
 def has_colleagues(device):
@@ -66,7 +70,9 @@ def deliver(author, *others, waits=True):
 
 
 def copies(device, name):
-    return device.json("versions", device.path(name)).get("personal_versions", [])
+    answer = json.loads(device.run("versions", device.path(name), "--json", code=None))
+    assert device.code in (0, NO_SUCH), device.error
+    return answer.get("personal_versions", [])
 
 
 def restored(device, name, *options):
@@ -82,6 +88,23 @@ def moment(copy):
 def risks(device):
     return [problem for problem in device.status()["problems"]
             if "personal file" in problem["text"]]
+
+
+def tamper(device, changes=()):
+    """Store attributes of the root as a malicious member would, and return all of them."""
+    device.stop()
+    words = [word for change in changes for word in change]
+    lines = subprocess.check_output([ROOT_ATTRS, traces.store_of(device), *words],
+                                    env=device.environ, text=True).splitlines()
+    device.start()
+    return dict(line.split(" ") for line in lines)
+
+
+def await_doubt(device, other):
+    """Wait until status asks whether another computer is the user's, and return that command."""
+    command = f"own id/{other.json('status')['device'][:16]} yes"
+    eventually(lambda: command in device.run("status", code=None), what="the question")
+    return command.split()
 
 
 def stored_copies(device):
@@ -160,11 +183,123 @@ def a_later_computer_reads_all_versions_until_it_is_handed_down(make):
             assert desk.code and not os.path.exists(desk.home + "/.env")
 
 
+@pytest.mark.slow(5)
+def a_new_key_after_an_unheard_leave_needs_a_new_yes(make):
+    ann, bob = team(make)
+    write(ann.path(".env"), KEY)
+    desk = add_desktop(ann, make("desk"))
+    bob.stop()
+    desk.run("pause", "docs")
+    desk.run("leave", "docs", "--force", "--yes")
+    desk.join(ann.invite("--with-history"))
+    desk.run("own", "ann", "yes")  # Its next user says that.
+    command = await_doubt(ann, desk)
+    deliver(desk, ann, waits=False)
+    has_colleagues(desk)
+    write(desk.path(".env.planted"), b"URL=cats")
+    deliver(desk, ann, waits=False)
+    ann.stop()
+    ann.start()
+    deliver(ann, desk, waits=False)
+    assert not readers(ann) and not copies(desk, ".env") and not copies(ann, ".env.planted")
+
+    later = add_desktop(ann, make("later"))  # It has never seen the first key.
+    await_doubt(later, desk)
+    assert "desk" not in readers(later)
+
+    ann.run(*command)  # It was Ann after all.
+    eventually(lambda: copies(desk, ".env"), what="the copy for the new key")
+    assert restored(desk, ".env") == KEY
+
+
+@pytest.mark.slow(5)
+def a_replay_counts_as_a_removal_and_is_named(make):
+    ann, bob = team(make)
+    desk = add_desktop(ann, make("desk"))
+    put(ann.dir, {"app/.env": KEY, "old/.env": KEY})
+    deliver(ann, bob)
+    kept = tamper(bob)
+    write(ann.path("app/.env"), b"current")
+    os.unlink(ann.path("old/.env"))
+    deliver(ann, desk)
+    desk.run("purge", desk.path("old/.env"), "--yes", code=3)  # It is no admin.
+    eventually(lambda: not copies(ann, "old/.env"), what="the purge")
+    deliver(ann, bob, desk)
+    assert "personal_copies_removed" not in ann.status()
+
+    ann.stop()
+    removals = {name: "" for name in tamper(bob) if ".copy." in name}
+    replays = {name: value for name, value in kept.items() if ".copy." in name}
+    tamper(bob, (removals | replays).items())
+    deliver(bob, desk, waits=False)
+    assert not copies(desk, "app/.env") and not copies(desk, "old/.env")
+    assert '"bob" has removed or replaced 3 sealed copies' in desk.run("status", code=None)
+
+    ann.start()
+    eventually(lambda: copies(desk, "app/.env"), what="the new copy")
+    assert restored(desk, "app/.env") == b"current" and not copies(ann, "old/.env")
+    assert ann.status()["personal_copies_removed"]["count"] == 3
+
+    name = "peerfs.personal.key." + desk.json("status")["device"]
+    desk.stop()
+    tamper(bob, [(name, kept[name])])
+    deliver(bob, ann, waits=False)
+    assert not readers(ann)
+    desk.start()
+    eventually(lambda: readers(ann) == ["desk"], what="the desktop's own record")
+    ann.run("revoke", "bob", "--yes")
+    assert "personal_copies_removed" not in ann.status()
+
+
+@pytest.mark.slow(3)
+def the_copies_of_a_removed_file_expire_and_stay_out_of_its_directory(make):
+    ann = make("ann")
+    ann.create()
+    ann.invite("--for", "bob", "--expires", "500d")
+    boot(ann, 0)
+    for data in b"1", b"2":
+        put(ann.dir, {"app/main": data, "app/.env": data, "app/.env.old": data, ".env": data,
+                      ".env.back": data})
+    for name in "app/.env.old", ".env", ".env.back":
+        os.unlink(ann.path(name))
+    assert restored(ann, ".env.back") == b"2"
+    set_clock(ann, HOUR)
+    shutil.rmtree(ann.path("app"))
+    assert "left out 1 personal file" in ann.run("restore", ann.path("app"))
+    assert sorted(os.listdir(ann.path("app"))) == [".env", "main"]
+
+    for days, left in (29, 2), (31, 1), (366, 0):
+        set_clock(ann, days * DAY)
+        ann.status()
+        assert [len(copies(ann, name)) for name in (".env", "app/.env.old")] == [left, left]
+        assert len(copies(ann, ".env.back")) == 2 and copies(ann, "app/.env")[0]["current"]
+
+
+@pytest.mark.slow(3)
+def an_unmounted_folder_names_its_files_at_risk(make):
+    ann, bob = team(make)
+    put(ann.dir, {"app/.env": KEY, "app/.env.large": bytes(LIMIT + 1)})
+    deliver(ann, bob, waits=False)
+    ann.run("umount", "docs")
+    os.rename(bob.path("app"), bob.path("shop"))
+    eventually(lambda: sorted(risk["text"].split(": ")[-1] for risk in risks(ann)) ==
+               ["shop/.env", "shop/.env.large"], what="the files under their new paths")
+    wait_for_copies(ann, code=4)
+    assert "--print --paper" in ann.error
+    print_paper(ann)
+    wait_for_copies(ann, code=4)
+    assert "56 KiB" in ann.error and "--print --paper" not in ann.error
+    ann.start()
+    assert len(copies(ann, "shop/.env")) == 1
+
+
 @pytest.mark.slow(2)
 def restore_writes_to_no_shared_name(make):
     ann, bob = team(make)
     put(ann.dir, {"rule/.env": KEY, "link/.env": KEY, "main": b"code"})
     print_paper(ann)
+    saved = moment(max(copies(ann, "rule/.env") + copies(ann, "link/.env"),
+                       key=lambda copy: copy["time_ms"]))
     for name in "rule/.env", "link/.env":
         os.unlink(ann.path(name))
     deliver(ann, bob)
@@ -172,7 +307,7 @@ def restore_writes_to_no_shared_name(make):
     os.symlink("../main", bob.path("link/.env"))
     eventually(lambda: os.path.islink(ann.path("link/.env")), what="the link")
     for name in "rule/.env", "link/.env", "rule", "link":
-        ann.run("restore", ann.path(name), "--from", "ann", code=None)
+        ann.run("restore", ann.path(name), "--from", "ann", "--at", saved, code=None)
         assert ann.code and "other members would now get" in ann.error
     ann.run("restore", ann.path("rule/.env"), "--to", ann.dir, code=None)
     assert ann.code and not os.listdir(ann.path("rule")) and read(ann.path("main")) == b"code"

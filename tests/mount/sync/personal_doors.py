@@ -76,9 +76,13 @@ def a_printed_invitation_and_an_offer_make_a_keeper_a_reader(make):
     eventually(lambda: readers(laptop) == ["desk"], what="the desktop's sealing key")
     command = advice_of_restore(desk, laptop)  # Anybody can print such an invitation.
     await_status_advice(desk, command)
+    desk.run("restore", desk.dir, "--at", "now")
+    assert OWN.findall(desk.error) == [" ".join(command)]
     desk.run(*command)
     await_restore(desk)
     assert not OWN.search(desk.run("status", code=None))
+    desk.run("restore", desk.dir, "--at", "now")
+    assert not OWN.search(desk.error)
     assert_shut_out(bob)
 
     shop = laptop.home + "/shop"

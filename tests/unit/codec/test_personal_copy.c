@@ -135,7 +135,10 @@ static void the_largest_copy_fits_and_opens_for_its_last_reader(void **)
 {
 	static uint8_t contents[PERSONAL_BYTES_MAX], path[PERSONAL_PATH_MAX];
 	static struct device_id readers[PERSONAL_READERS_MAX];
-	struct personal_copy in = {.path = BYTES_OF(path), .contents = BYTES_OF(contents)}, out;
+	struct personal_copy in = {.path = BYTES_OF(path),
+				   .contents = BYTES_OF(contents),
+				   .removed_ms = 7},
+			     out;
 	auto_wr value = {};
 	auto_wr plain = {};
 
@@ -149,6 +152,7 @@ static void the_largest_copy_fits_and_opens_for_its_last_reader(void **)
 	assert_true(value.len <= XATTR_VALUE_MAX_BYTES);
 	assert_true(personal_copy_open(wr_view(&value), &sealing, place, &plain, &out));
 	assert_true(bytes_equal(out.path, in.path) && bytes_equal(out.contents, in.contents));
+	assert_int_equal(out.removed_ms, 7);
 }
 
 static void a_path_cannot_leave_the_folder(void **)
@@ -181,6 +185,25 @@ static void a_key_record_counts_only_for_its_device_and_folder(void **)
 	assert_true(bytes_equal(key.computers, BYTES_OF(stranger.pub.b)));
 }
 
+static void a_pin_has_the_specified_layout(void **)
+{
+	const struct personal_pin in = {writer.pub, sealing.pub, 2, 3, true};
+	struct personal_pin out;
+	auto_wr value = {};
+
+	personal_copy_put_pin(&value, &in);
+	assert_int_equal(value.len, 78);
+	assert_int_equal(value.at[0], 1);
+	assert_memory_equal(value.at + 1, writer.pub.b, 32);
+	assert_memory_equal(value.at + 33, sealing.pub.b, 32);
+	assert_memory_equal(value.at + 65, "\2\0\0\0\3\0\0\0\0\0\0\0\1", 13);
+	struct rd r = rd_of(wr_view(&value));
+
+	assert_true(personal_copy_get_pin(&r, &out));
+	assert_true(out.keys == 2 && out.answer_ms == 3 && out.is_doubted);
+	assert_false(personal_copy_get_pin(&r, &out));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -188,6 +211,7 @@ int main(void)
 		cmocka_unit_test(libsodium_alone_opens_a_copy),
 		cmocka_unit_test(a_copy_counts_only_unchanged_and_in_its_place),
 		cmocka_unit_test(the_largest_copy_fits_and_opens_for_its_last_reader),
+		cmocka_unit_test(a_pin_has_the_specified_layout),
 		cmocka_unit_test(a_path_cannot_leave_the_folder),
 		cmocka_unit_test(a_key_record_counts_only_for_its_device_and_folder)};
 

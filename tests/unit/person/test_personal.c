@@ -49,7 +49,7 @@ static enum personal_standing judge(struct computer *on, const struct computer *
 	const struct mine *m = home_decide(on);
 
 	return personal_circle_judge(m, home_membership(on, shop), &writer->key.pub,
-				     has_present_key);
+				     has_present_key, false);
 }
 
 static void only_own_computers_read_until_they_are_revoked(void **)
@@ -86,7 +86,7 @@ static struct personal_gap gap_of(struct computer *on, const struct computer *me
 	const struct membership *folder = home_membership(on, shop);
 
 	return personal_circle_find_gap(m, folder, membership_seat(folder, &member->key.pub),
-					accepts_self);
+					accepts_self, false);
 }
 
 static void a_computer_of_several_people_speaks_for_none(void **)
@@ -152,6 +152,80 @@ static void a_recovery_key_reads_only_until_there_is_a_paper(void **)
 	assert_true(device_equal(&circle_of(laptop)->papers[0], &paper->key.pub));
 }
 
+static void a_new_key_is_doubted_unless_each_leave_was_heard(void **)
+{
+	static const struct {
+		struct personal_peer peer;
+		uint32_t earlier_keys, logs;
+		bool is_doubted;
+	} rows[] = {
+		{{}, 0, 1, false},
+		{{}, 1, 1, true},
+		{{}, 0, 2, true},
+		{{.has_other_label = true}, 0, 1, true},
+		{{.removals = 1}, 1, 2, false},
+		{{.removals = 1}, 2, 2, true},
+	};
+	const struct device_id key = {{1}};
+
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		struct personal_peer peer = rows[k].peer;
+		const struct personal_pin old = {.keys = rows[k].earlier_keys};
+
+		peer.answer_ms = 5; /* A yes before the key was seen does not count. */
+		const struct personal_pin pin =
+			personal_circle_pin(&peer, old.keys ? &old : nullptr, &key, rows[k].logs);
+
+		assert_int_equal(pin.is_doubted, rows[k].is_doubted);
+		assert_int_equal(personal_circle_pin(&peer, &pin, &key, 9).is_doubted,
+				 pin.is_doubted);
+		peer.answer_ms++;
+		assert_false(personal_circle_pin(&peer, &pin, &key, 9).is_doubted);
+	}
+}
+
+static void a_doubt_covers_the_copies_and_the_introductions_of_a_computer(void **)
+{
+	struct computer *spare = home_add_computer(home);
+
+	home_pair(desktop, shop, spare);
+	home_settle(home);
+	static struct personal_circle circle;
+
+	circle = *circle_of(laptop);
+	assert_int_equal(circle.accepted_count, 2);
+	assert_false(personal_circle_doubts(&circle, &spare->key.pub));
+	for (struct personal_peer *peer = circle.accepted; peer < circle.accepted + 2; peer++) {
+		peer->is_doubted = device_equal(&peer->device, &desktop->key.pub);
+		assert_int_equal(peer->answer_ms > 0, peer->is_doubted);
+	}
+	assert_true(personal_circle_doubts(&circle, &spare->key.pub));
+	const struct mine *m = home_decide(laptop);
+	const struct membership *folder = home_membership(laptop, shop);
+
+	assert_int_equal(personal_circle_judge(m, folder, &desktop->key.pub, true, true),
+			 PERSONAL_COLLEAGUE);
+	assert_true(personal_circle_blames(m, folder, &desktop->key.pub, true));
+	assert_false(personal_circle_blames(m, folder, &desktop->key.pub, false));
+	assert_true(personal_circle_blames(m, folder, &bob->key.pub, false));
+}
+
+static void a_heard_leave_counts_only_after_a_new_yes(void **)
+{
+	const size_t other = home_create(laptop);
+
+	home_admit(laptop, other, desktop, ROLE_ADMIN);
+	home_answer(laptop, desktop, ROLE_ADMIN, MINE_TYPED);
+	home_leave(desktop, shop);
+	home_settle(home);
+	home_admit(laptop, shop, desktop, ROLE_ADMIN);
+	home_settle(home);
+	assert_int_equal(circle_of(laptop)->accepted_count, 1);
+	assert_int_equal(circle_of(laptop)->accepted[0].removals, 0);
+	home_answer(laptop, desktop, ROLE_ADMIN, MINE_TYPED);
+	assert_int_equal(circle_of(laptop)->accepted[0].removals, 1);
+}
+
 /* ---- which copies stay ---- */
 
 static void eight_recent_copies_stay_and_then_one_a_day(void **)
@@ -184,6 +258,26 @@ static void only_duplicates_from_a_save_are_leftovers(void **)
 	assert_false(personal_history_has_expired(true, 1000 * DAY_MS));
 	assert_false(personal_history_has_expired(false, 365 * DAY_MS));
 	assert_true(personal_history_has_expired(false, 366 * DAY_MS));
+}
+
+static void a_removed_file_keeps_its_last_copy_for_a_year(void **)
+{
+	static const struct {
+		int64_t age_ms, keep_ms;
+		enum personal_remains expected;
+	} rows[] = {
+		{30 * DAY_MS, 30 * DAY_MS, PERSONAL_ALL_REMAIN},
+		{31 * DAY_MS, 30 * DAY_MS, PERSONAL_LAST_REMAINS},
+		{365 * DAY_MS, 30 * DAY_MS, PERSONAL_LAST_REMAINS},
+		{366 * DAY_MS, 30 * DAY_MS, PERSONAL_NONE_REMAINS},
+		{366 * DAY_MS, 400 * DAY_MS, PERSONAL_ALL_REMAIN},
+		{366 * DAY_MS, 0, PERSONAL_ALL_REMAIN},
+		{HOUR_MS, 1, PERSONAL_ALL_REMAIN},
+	};
+
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
+		assert_int_equal(personal_history_remains(rows[k].age_ms, rows[k].keep_ms),
+				 rows[k].expected);
 }
 
 /* ---- which copy is restored ---- */
@@ -255,6 +349,32 @@ static const struct row {
 	 0},
 	{"shared earlier", {VERSION(HERE, 2)}, {.shared_until_ms = 1}, PERSONAL_CHOSEN, 2},
 	{"shared later", {VERSION(HERE, 2)}, {.shared_until_ms = 3}, PERSONAL_NO_COPY, 0},
+	{"a removed file by name", {VERSION(HERE, 1, .removed_ms = 2)}, {}, PERSONAL_CHOSEN, 1},
+	{"removed with its directory",
+	 {VERSION(HERE, 1, .removed_ms = DAY_MS - MINUTE_MS)},
+	 {.is_part_of_dir = true, .dir_removed_ms = DAY_MS},
+	 PERSONAL_CHOSEN,
+	 1},
+	{"removed before its directory",
+	 {VERSION(HERE, 1, .removed_ms = DAY_MS - HOUR_MS)},
+	 {.is_part_of_dir = true, .dir_removed_ms = DAY_MS},
+	 PERSONAL_WAS_REMOVED,
+	 0},
+	{"removed after the time",
+	 {VERSION(HERE, 1, .removed_ms = 3)},
+	 {.at_ms = 2, .is_part_of_dir = true},
+	 PERSONAL_CHOSEN,
+	 1},
+	{"removed at the time",
+	 {VERSION(HERE, 1, .removed_ms = 2), VERSION(HERE, 3)},
+	 {.at_ms = 2, .is_part_of_dir = true},
+	 PERSONAL_WAS_REMOVED,
+	 0},
+	{"removed before the computer was lost",
+	 {VERSION(FORMER, 1, .removed_ms = 2)},
+	 {FROM(FORMER), .is_part_of_dir = true},
+	 PERSONAL_WAS_REMOVED,
+	 0},
 	{"a directory keeps its file",
 	 {VERSION(HERE, 1), VERSION(HERE, 2, .is_present = true)},
 	 {.is_part_of_dir = true, .has_file = true},
@@ -294,6 +414,10 @@ int main(void)
 		HOME_TEST(a_keeper_names_the_answer_that_makes_its_computers_one_persons),
 		HOME_TEST(a_missing_answer_is_named_but_never_one_about_a_refused_computer),
 		HOME_TEST(a_recovery_key_reads_only_until_there_is_a_paper),
+		HOME_TEST(a_doubt_covers_the_copies_and_the_introductions_of_a_computer),
+		HOME_TEST(a_heard_leave_counts_only_after_a_new_yes),
+		cmocka_unit_test(a_new_key_is_doubted_unless_each_leave_was_heard),
+		cmocka_unit_test(a_removed_file_keeps_its_last_copy_for_a_year),
 		cmocka_unit_test(eight_recent_copies_stay_and_then_one_a_day),
 		cmocka_unit_test(only_duplicates_from_a_save_are_leftovers),
 		cmocka_unit_test(each_row_is_chosen)};

@@ -2,6 +2,7 @@
 libdaemon_a_SOURCES += \
 	src/daemon/rpc/contents/personal_check.c src/daemon/rpc/contents/personal_check.h \
 	src/daemon/rpc/contents/personal_gaps.c src/daemon/rpc/contents/personal_gaps.h \
+	src/daemon/rpc/contents/personal_losses.c src/daemon/rpc/contents/personal_losses.h \
 	src/daemon/rpc/contents/wait.c \
 	src/daemon/rpc/contents/spot.c src/daemon/rpc/contents/spot.h \
 	src/daemon/rpc/contents/missing_path.c src/daemon/rpc/contents/missing_path.h \

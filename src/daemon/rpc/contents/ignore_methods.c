@@ -4,7 +4,6 @@
 #include "base/cleanup.h"
 #include "codec/features.h"
 #include "daemon/rpc/contents/ignored_paths.h"
-#include "daemon/rpc/contents/personal_check.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
 #include "fuse/union/unionfs_rules.h"
@@ -146,7 +145,6 @@ void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick, uin
 	unionfs_rules_survey(files, quick ? QUICK_VISITS : STATUS_VISITS, stamp, &m);
 	add_nested(files, folder);
 	add_error(files, folder);
-	personal_check_add_status(files, folder); /* The survey may be minutes old. */
 	unionfs_rules_each_misplaced(files, add_misplaced, folder);
 	unionfs_rules_end(files);
 	add_kept(folder, "ignored_hiding", &m.hiding);

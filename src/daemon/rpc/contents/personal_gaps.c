@@ -4,6 +4,7 @@
 #include "base/cleanup.h"
 #include "daemon/rpc/tell.h"
 #include "folder/jobs/hostpersonal.h"
+#include "folder/jobs/sealed_attrs.h"
 
 struct finding {
 	struct personal_gap gap;
@@ -39,12 +40,10 @@ static enum err note_signer(void *signers, const char *, struct bytes value)
 static bool accepts(struct folder *f, const struct device_id *member,
 		    const struct device_id *device)
 {
-	const struct personal_name name = personal_copy_key_name(member);
 	struct personal_key record;
 	auto_wr value = {};
 
-	if (hostpersonal_get(f->host, name.text, &value) ||
-	    !personal_copy_get_key(wr_view(&value), member, &f->id, &record))
+	if (!sealed_attrs_get_key(f->host, member, &value, &record))
 		return false;
 	for (size_t at = 0; at < record.computers.len; at += sizeof(*device))
 		if (memcmp(record.computers.at + at, device->b, sizeof(*device)) == 0)
@@ -71,13 +70,16 @@ static struct finding find_likeliest(struct folder *f, const struct mine *m,
 	if (!has_signed || !self)
 		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
 		return best;
-	(void)!hostpersonal_each(f->host, PERSONAL_COPY_PREFIX, note_signer,
-				 &(struct signers){folder, has_signed});
+	(void)!sealed_attrs_each_copy(f->host, PERSONAL_COPY_PREFIX, note_signer,
+				      &(struct signers){folder, has_signed});
 	for (size_t k = 0; k < folder->seats_count; k++) {
 		const struct membership_seat *seat = &folder->seats[k];
+		const bool is_doubted = mine_find(&m->own, &seat->device) &&
+					hostpersonal_doubts(f->host, &seat->device);
 		const struct finding found = {
 			personal_circle_find_gap(m, folder, seat,
-						 accepts(f, &seat->device, &m->facts.self)),
+						 accepts(f, &seat->device, &m->facts.self),
+						 is_doubted),
 			has_signed[k], device_equal(&self->admitted_by, &seat->device)};
 
 		if (rank(&found) > rank(&best))
@@ -112,7 +114,7 @@ static void add_gap(struct folder *f, const struct person_view *view, json_t *to
 
 	if (!folder || folder->own_role < ROLE_WRITER)
 		return;
-	(void)!hostpersonal_each(f->host, PERSONAL_COPY_PREFIX, stop_at_copy, &has_copies);
+	(void)!sealed_attrs_each_copy(f->host, PERSONAL_COPY_PREFIX, stop_at_copy, &has_copies);
 	if (!has_copies)
 		return;
 	const struct finding found = find_likeliest(f, view->mine, folder);

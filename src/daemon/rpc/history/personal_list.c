@@ -5,6 +5,7 @@
 #include "base/map.h"
 #include "daemon/rpc/history/personal_unlock.h"
 #include "daemon/rpc/last_path.h"
+#include "folder/jobs/sealed_attrs.h"
 
 struct gathering {
 	struct personal_list *list;
@@ -16,6 +17,7 @@ struct gathering {
 	/* The copies of one computer follow each other, so the last judgement is kept. */
 	struct device_id writer;
 	struct personal_name prefix; /* of its present sealing key */
+	bool is_doubted;
 };
 
 static bool open_value(const struct personal_list *l, const char *name, struct bytes value,
@@ -36,6 +38,8 @@ static enum personal_standing judge(struct gathering *g, const char *name,
 
 	if (!device_equal(&g->writer, writer)) {
 		g->writer = *writer;
+		g->is_doubted = mine_find(&g->list->view->mine->own, writer) &&
+				hostpersonal_doubts(g->list->folder->host, writer);
 		g->prefix = hostpersonal_find_key(g->list->folder->host, writer, &key)
 				    ? personal_copy_prefix(&key)
 				    : (struct personal_name){};
@@ -43,7 +47,8 @@ static enum personal_standing judge(struct gathering *g, const char *name,
 	const bool has_present_key =
 		g->prefix.text[0] && bytes_prefix(bytes_text(name), bytes_text(g->prefix.text));
 
-	return personal_circle_judge(g->list->view->mine, g->members, writer, has_present_key);
+	return personal_circle_judge(g->list->view->mine, g->members, writer, has_present_key,
+				     g->is_doubted);
 }
 
 /* Append the path that a copy's file has now, or had last.  Returns false if that is unknown. */
@@ -134,6 +139,7 @@ static enum err add_copy(void *gathering, const char *name, struct bytes value)
 	hash_blake(copy.contents, &item.contents);
 	item.size = copy.contents.len;
 	item.dir = copy.dir;
+	item.version.removed_ms = copy.removed_ms;
 	const bool has_moved =
 		put_present_path(g, &copy, &present) && !bytes_equal(wr_view(&present), copy.path);
 
@@ -175,7 +181,7 @@ enum err personal_list_gather(struct personal_list *l)
 	l->unlocked = personal_unlock_load(l->folder->host, l->papers);
 	const enum err e =
 		g->dirs && l->unlocked
-			? hostpersonal_each(l->folder->host, PERSONAL_COPY_PREFIX, add_copy, g)
+			? sealed_attrs_each_copy(l->folder->host, PERSONAL_COPY_PREFIX, add_copy, g)
 			: fail(ERR_NOMEM);
 
 	map_free(g->dirs);
@@ -214,7 +220,7 @@ bool personal_list_open(const struct personal_list *l, const struct personal_ite
 	auto_wr value = {};
 	struct hash contents;
 
-	if (hostpersonal_get(l->folder->host, item->attribute.text, &value))
+	if (sealed_attrs_get_copy(l->folder->host, item->attribute.text, &value))
 		return false;
 	if (!open_value(l, item->attribute.text, wr_view(&value), plain, ret))
 		return false;

@@ -13,6 +13,7 @@
 #include "daemon/rpc/history/personal_unlock.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hosthistory.h"
+#include "folder/jobs/sealed_attrs.h"
 #include "fuse/union/unionfs_rules.h"
 #include "replica/plans/past_path.h"
 
@@ -187,7 +188,7 @@ static enum exits read_from(struct reading *r)
 	host_lock(a->folder->host);
 	signers.count = node_members(host_node(a->folder->host), members, MEMBERS_MAX);
 	host_unlock(a->folder->host);
-	(void)!hostpersonal_each(a->folder->host, PERSONAL_COPY_PREFIX, note_signer, &signers);
+	(void)!sealed_attrs_each_copy(a->folder->host, PERSONAL_COPY_PREFIX, note_signer, &signers);
 	candidates->argument = argument;
 	for (uint32_t k = 0; k < signers.count; k++)
 		if (signers.has_signed[k])
@@ -285,6 +286,8 @@ static json_t *choose(struct reading *r, const struct personal_item *items, size
 		return nullptr;
 	if (choice == PERSONAL_NO_VERSION)
 		return json_pack("{s:s}", "refusal", "no_version");
+	if (choice == PERSONAL_WAS_REMOVED)
+		return json_pack("{s:s}", "refusal", "removed");
 	if (choice == PERSONAL_NEEDS_FROM) {
 		assert(former);
 		json_t *o = item_json(r->a, former);
@@ -334,6 +337,7 @@ static enum exits on_personal_read(struct asked *a)
 		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
 	r->a = a;
 	r->wish.at_ms = (int64_t)field_number(a->parameters, "at_ms");
+	r->wish.dir_removed_ms = (int64_t)field_number(a->parameters, "removed_ms");
 	r->wish.is_part_of_dir = field_flag(a->parameters, "below");
 	r->list = (struct personal_list){.folder = a->folder,
 					 .view = view,
@@ -373,7 +377,8 @@ static enum exits on_personal_unlock(struct asked *a)
 	const enum exits x = read_papers(r);
 
 	for (uint32_t i = 0; !x && (f = loop_at(a->d->loop, i)); loop_put(a->d->loop, f), i++) {
-		(void)!hostpersonal_each(f->host, PERSONAL_COPY_PREFIX, note_copy, &has_copies);
+		(void)!sealed_attrs_each_copy(f->host, PERSONAL_COPY_PREFIX, note_copy,
+					      &has_copies);
 		map_free(personal_unlock_load(f->host, r->list.papers));
 	}
 	explicit_bzero(r->papers, sizeof(r->papers));

@@ -11,6 +11,7 @@
  */
 #include "daemon/rpc/history/personal_unlock.h"
 #include "base/cleanup.h"
+#include "folder/jobs/sealed_attrs.h"
 #include "os/fdio.h"
 #include "os/rand.h"
 #include <fcntl.h>
@@ -104,7 +105,7 @@ static enum err add_copy(void *unlocking, const char *, struct bytes value)
 static bool unlock(struct host *h, int store, struct bytes papers, struct map *keys)
 {
 	struct unlocking u = {.known = keys, .papers = papers};
-	const bool is_done = !hostpersonal_each(h, PERSONAL_COPY_PREFIX, add_copy, &u) &&
+	const bool is_done = !sealed_attrs_each_copy(h, PERSONAL_COPY_PREFIX, add_copy, &u) &&
 			     add_entries(keys, wr_view(&u.entries));
 
 	if (is_done && u.entries.len)

@@ -4,6 +4,7 @@
 #include "daemon/rpc/history/personal_list.h"
 #include "daemon/rpc/history/personal_methods.h"
 #include "daemon/rpc/tell.h"
+#include "folder/jobs/sealed_attrs.h"
 
 constexpr size_t LISTED_MAX = 1000;
 
@@ -176,7 +177,7 @@ enum err purge_personal_remove(struct host *h, const struct purge_personal *p)
 	const size_t count = p->attributes.len / sizeof(*names);
 
 	for (size_t k = 0; k < count; k++) {
-		const enum err e = hostpersonal_remove(h, names[k].text);
+		const enum err e = sealed_attrs_remove(h, names[k].text);
 
 		if (e)
 			return e;

@@ -64,6 +64,15 @@ bool node_author(struct node *n, uint64_t inc, char name[MEMBER_NAME_MAX + 1])
 	return log_is_own(n->log, inc, &n->config.device.pub);
 }
 
+uint32_t node_identity_count_logs(const struct node *n, const struct device_id *device)
+{
+	uint32_t count = 0;
+
+	for (uint32_t k = 0; k < log_incs(n->log); k++)
+		count += device_equal(&log_inc_at(n->log, k)->device, device);
+	return count;
+}
+
 enum err node_identity_rename(struct node *n, struct bytes name)
 {
 	const struct roster_member *self = roster_find(n->roster, &n->config.device.pub);
