@@ -15,6 +15,7 @@ libsys_a_SOURCES += \
 	src/os/gitblob.c src/os/gitblob.h \
 	src/os/job_control.c src/os/job_control.h \
 	src/os/machine.c src/os/machine.h \
+	src/os/memory.c src/os/memory.h \
 	src/os/mountinfo.c src/os/mountinfo.h \
 	src/os/network_manager.c src/os/network_manager.h \
 	src/os/nets.c src/os/nets.h \

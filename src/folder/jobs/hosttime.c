@@ -11,6 +11,7 @@
 #include "folder/host_impl.h"
 #include "folder/hostspace.h"
 #include "os/clock.h"
+#include "os/memory.h"
 #include "replica/content/content.h"
 #include "replica/parts/gc/node_collect.h"
 #include "replica/parts/time/node_clock.h"
@@ -32,13 +33,10 @@ bool host_pace(struct host *h, size_t bytes)
 	return (bytes && hostbucket_pace(h)) || behind;
 }
 
-/* Fresh pages are dear, so only chores give memory back; and malloc_trim(3) leaves the ends of all
- * arenas but the first. */
+/* The chores give the memory back. */
 void host_keep_memory(void)
 {
-	(void)mallopt(M_MMAP_THRESHOLD, 32 << 20);
-	(void)mallopt(M_TRIM_THRESHOLD, 256 << 20);
-	(void)mallopt(M_ARENA_MAX, 1);
+	memory_keep_freed();
 }
 
 struct chores { /* the loop's thread alone */

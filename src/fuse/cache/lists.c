@@ -21,6 +21,7 @@
 #include "base/bisect.h"
 #include "base/hash.h"
 #include "base/room.h"
+#include "os/memory.h"
 #include <pthread.h>
 #include <stdlib.h>
 
@@ -155,7 +156,7 @@ static struct slot *find_mine(struct lists *t, uint64_t nodeid, const void *who)
 
 struct lists *lists_new(void)
 {
-	struct lists *t = calloc(1, sizeof(*t));
+	struct lists *t = memory_map_table(sizeof(*t));
 
 	if (t)
 		(void)pthread_mutex_init(&t->lock, NULL);
@@ -167,7 +168,7 @@ void lists_free(struct lists *t)
 	if (!t)
 		return;
 	(void)pthread_mutex_destroy(&t->lock);
-	free(t);
+	memory_unmap_table(t, sizeof(*t));
 }
 
 bool lists_open(struct lists *t, uint64_t nodeid, const void *who, struct inode_id parent,

@@ -11,6 +11,7 @@
  * would end such a memo, and only the latest UNPAGED_MAX are kept.
  */
 #include "fuse/cache/nodes_impl.h"
+#include "os/memory.h"
 #include <stdlib.h>
 
 #define BUCKETS_MIN 1024
@@ -25,7 +26,7 @@ struct entry {
 
 bool nodes_memos_init(struct nodes *t)
 {
-	t->memos.unpaged = calloc(UNPAGED_MAX, sizeof(*t->memos.unpaged));
+	t->memos.unpaged = memory_map_table(UNPAGED_MAX * sizeof(*t->memos.unpaged));
 	return t->memos.unpaged &&
 	       !hashtable_init(&t->memos.table, BUCKETS_MIN, offsetof(struct entry, link));
 }
@@ -37,7 +38,7 @@ void nodes_memos_fini(struct nodes *t)
 	for (struct entry *e; (e = hashtable_next(&t->memos.table, &cursor));)
 		free(e);
 	hashtable_free(&t->memos.table);
-	free(t->memos.unpaged);
+	memory_unmap_table(t->memos.unpaged, UNPAGED_MAX * sizeof(*t->memos.unpaged));
 }
 
 /* ---- the table ---- */

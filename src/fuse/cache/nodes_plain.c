@@ -14,20 +14,20 @@
  *		again.
  */
 #include "fuse/cache/nodes_impl.h"
-#include <stdlib.h>
+#include "os/memory.h"
 
 #define MARKS ((uint64_t)1 << 23) /* 1 MiB */
 #define MARKS_LEN (MARKS / 8)
 
 bool nodes_plain_init(struct nodes *t)
 {
-	t->marks = calloc(1, MARKS_LEN);
+	t->marks = memory_map_table(MARKS_LEN);
 	return t->marks && nodes_memos_init(t);
 }
 
 void nodes_plain_fini(struct nodes *t)
 {
-	free(t->marks);
+	memory_unmap_table(t->marks, MARKS_LEN);
 	nodes_memos_fini(t);
 }
 
@@ -136,7 +136,7 @@ enum err nodes_plain_take_over(struct nodes *t, struct rd *r)
 	const struct bytes marks = rd_bytes(r, MARKS_LEN);
 	if (r->bad)
 		return fail(ERR_DAMAGED);
-	memcpy(t->marks, marks.at, MARKS_LEN);
+	memory_fill_table(t->marks, marks.at, MARKS_LEN);
 	nodes_memos_take_over(t, r);
 	return ERR_OK;
 }

@@ -126,6 +126,26 @@ def after_large_requests(make):
                what="the memory of before", pause=0.5)
 
 
+@pytest.mark.slow(10)
+def many_idle_folders(make):
+    """Each takes little memory, also after a live restart, which copies their tables."""
+    a = make("alpha")
+    a.create()
+    if b"san.so" in read(f"/proc/{a.pid()}/maps"):
+        return
+    count, before = 8, told(a.pid(), "status", "RssAnon")
+
+    def kib_for_each():
+        return (told(a.pid(), "status", "RssAnon") - before) // count
+
+    for k in range(count):
+        a.run("create", f"idle{k}", f"{a.dir}-idle{k}")
+        write(f"{a.dir}-idle{k}/note", b"text")
+    eventually(lambda: kib_for_each() <= 2048, what="2 MiB for each folder", pause=0.5)
+    a.run("daemon", "restart")
+    eventually(lambda: kib_for_each() <= 2048, what="2 MiB after the restart", pause=0.5)
+
+
 def threads_follow_the_work(make):
     a = make("alpha")
     a.run("daemon", "start")
