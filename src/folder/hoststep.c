@@ -104,16 +104,13 @@ void hoststep_ended(struct host *h, uint64_t now, bool writes)
 	jobs_update_timer(h->jobs);
 }
 
-/* Call it under the lock. */
-static enum err step(struct host *h, struct event *ev, struct actions *a)
+static enum err run_step(struct host *h, struct event *ev, struct actions *a)
 {
 	struct plain_id at_risk = {.number = 0};
 	enum err e = ERR_OK;
 
 	memset(a, 0, sizeof(*a));
 	h->staging -= ev->kind == EV_WRITE;
-	if (is_edit(ev->kind)) /* A draining store would send the edit, although it has failed. */
-		journal_check_open_file(files_journal(h->files));
 	if (!hosthealth_admits(h, ev->kind))
 		e = fail(ERR_IO);
 	else if (h->plain)
@@ -169,6 +166,19 @@ static enum err step(struct host *h, struct event *ev, struct actions *a)
 	hosthealth_stepped(h, ev);
 	(void)hostload_update(h);
 	hoststep_ended(h, ev->now_usec, room > 0);
+	return e;
+}
+
+/* Call it under the lock. */
+static enum err step(struct host *h, struct event *ev, struct actions *a)
+{
+	if (!is_edit(ev->kind))
+		return run_step(h, ev, a);
+	/* Check first: a draining store would send the edit, although it has failed. */
+	journal_begin_checked(files_journal(h->files));
+	const enum err e = run_step(h, ev, a);
+
+	journal_end_checked(files_journal(h->files));
 	return e;
 }
 

@@ -62,9 +62,11 @@ enum err journal_watch(struct journal *j, const char *store) MUST_USE;
 void journal_allow_drain(struct journal *j, void (*on_displaced)(void *arg), void *arg);
 /* Return true if the file has lost its name, and appends still work.  Any thread. */
 bool journal_is_draining(const struct journal *j);
-/* Look for the file only if it has been unlinked or resized, which is cheap to find out.  Call it
- * where no append can run. */
-void journal_check_open_file(struct journal *j);
+/* Look for the file only if it has been unlinked or resized, which is cheap to find out.  Each
+ * append does that, except the first one between these two calls.  No other thread may append
+ * between them. */
+void journal_begin_checked(struct journal *j);
+void journal_end_checked(struct journal *j);
 /* Look for the file now.  The first result other than JOURNAL_IN_PLACE is final.  Any thread. */
 enum journal_place journal_check_place(struct journal *j);
 /* Return the last result, without a system call. */

@@ -893,6 +893,31 @@ static void test_compaction_and_a_restore(void **state)
 	free(backup);
 }
 
+/* An append relies on an earlier check only if it is the first within the same step. */
+static void test_one_check_serves_one_append(void **state)
+{
+	(void)state;
+	for (unsigned appends = 0; appends < 2; appends++) {
+		const char *store = appends ? "checked-once" : "checked-in-vain";
+		char *path = path_of(store, "journal");
+		uint64_t at, cut;
+
+		make(store);
+		struct files *f = open_store(store);
+
+		(void)walk(f, &cut);
+		journal_begin_checked(files_journal(f));
+		assert_int_equal(unlink(path), 0);
+		if (appends)
+			OK(append(f, 10, 'a', &at));
+		else
+			journal_end_checked(files_journal(f));
+		assert_int_equal(append(f, 10, 'b', &at), ERR_IO);
+		files_close(f);
+		free(path);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -914,6 +939,7 @@ int main(void)
 		cmocka_unit_test(test_appends_raise_the_version),
 		cmocka_unit_test(test_version_rises_on_a_full_disk),
 		cmocka_unit_test(test_late_frame),
+		cmocka_unit_test(test_one_check_serves_one_append),
 		cmocka_unit_test(test_tail_behind_an_offset),
 		cmocka_unit_test(test_compaction_and_a_restore),
 	};
