@@ -30,7 +30,9 @@
  *
  * LMDB has each page that a transaction changes in memory, and never frees it.  Rows under hashes
  * change a page each once their table is large: so the map is frozen at as many rows as changed
- * INDEX_DRAIN_BLOCKS the last time, and an index at rest begins with a new environment.
+ * INDEX_DRAIN_BLOCKS the last time, and an index at rest begins with a new environment.  Blocks
+ * that share a page count once.  Scattered changes within 16 MiB of the file, as by "rm -r" of a
+ * large directory, therefore gather in few commits, which rewrite each block once.
  *
  * LMDB never shortens its file, and its free pages keep their bytes.  The index thread therefore
  * copies the rows into a new file between two drains, and renames that over the old one.
@@ -351,6 +353,8 @@ static void look_up(void *arg)
 	struct index *x = l->x;
 	const uint64_t reads = x->shelf.disk_reads;
 
+	/* Hashed rows are always read in random order, and must not keep the cache large. */
+	x->shelf.may_grow = !runset_has_table(l->from->key.at[0]);
 	l->e = read_begin(x);
 	if (!l->e)
 		l->e = shelf_err(x, l->ret_value ? shelf_get(&x->shelf, l->from->key, l->ret_value)

@@ -11,6 +11,7 @@
  * I2  a block has SHELF_BLOCK_BYTES of rows at most, or one row
  */
 #include "store/shelf.h"
+#include "os/memory.h"
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -22,6 +23,8 @@
  * disk.  The store's lock excludes other processes, and store/index keeps the rules for readers. */
 #define OPEN_FLAGS (MDB_NOLOCK | MDB_NOTLS | MDB_NORDAHEAD)
 #define COPY_BYTES (4u << 20) /* of rows, in one transaction of a copy */
+#define REOPENED_SHARE 16 /* of the added blocks; with fewer, a larger cache would gain little */
+#define PAGE_BYTES 4096 /* of LMDB, at least */
 #define END_LEN (KV_KEY_MAX + 1)
 #define THIN_BYTES (SHELF_BLOCK_BYTES / 4) /* what is left of a block joins the next */
 
@@ -89,7 +92,12 @@ static int open_env(struct shelf *s, const char *path, unsigned flags, uint64_t 
 		r = mdb_env_set_maxdbs(s->env, 2);
 	if (!r)
 		r = mdb_env_set_mapsize(s->env, (size_t)size);
-	return r ? r : mdb_env_open(s->env, path, OPEN_FLAGS | flags, 0600);
+	if (r)
+		return r;
+	memory_begin_tables(); /* LMDB allocates 3 MiB for lists of pages, and uses little of it. */
+	r = mdb_env_open(s->env, path, OPEN_FLAGS | flags, 0600);
+	memory_end_tables();
+	return r;
 }
 
 /* Set *ret_size to the size that the meta page gives the file, or to 0 if the file has that size.
@@ -219,10 +227,24 @@ void shelf_forget(struct shelf_reader *r)
 	memset(r->last, 0, sizeof(r->last));
 }
 
+/* Return true if a larger cache would have saved work since the limit was last set. */
+static bool should_grow(const struct shelf_reader *r)
+{
+	if (r->reopened * REOPENED_SHARE < r->added) /* A scan needs each block once. */
+		return false;
+	return r->limit + SHELF_OPEN_BYTES + map_bytes(r->spent) <= SHELF_OPEN_BYTES_MAX;
+}
+
 /* When too many are open all go: those that are still wanted are soon opened again. */
 static int make_room(struct shelf_reader *r)
 {
-	if (r->open && map_bytes(r->open) < SHELF_OPEN_BYTES)
+	if (r->open && map_bytes(r->open) < r->limit)
+		return 0;
+	const bool grows = r->open && r->spent && should_grow(r);
+
+	r->limit = (grows ? r->limit : 0) + SHELF_OPEN_BYTES;
+	r->added = r->reopened = 0;
+	if (grows)
 		return 0;
 	memset(r->last, 0, sizeof(r->last));
 	map_free(r->spent);
@@ -231,14 +253,21 @@ static int make_room(struct shelf_reader *r)
 	return r->open ? 0 : ENOMEM;
 }
 
+/* Look for a key's block in a map of opened blocks, which may be NULL. */
+static bool find_opened(const struct map *blocks, const struct kv_from *from, struct block *ret,
+			struct bytes *ret_opened)
+{
+	struct bytes high;
+
+	if (!blocks || !map_next(blocks, from->key, from->beyond, &high, ret_opened))
+		return false;
+	*ret = block_of(high, *ret_opened);
+	return block_covers(ret, from->key, from->beyond);
+}
+
 static bool is_open(const struct shelf_reader *r, const struct kv_from *from, struct block *ret)
 {
-	struct bytes high, opened;
-
-	if (!map_next(r->open, from->key, from->beyond, &high, &opened))
-		return false;
-	*ret = block_of(high, opened);
-	return block_covers(ret, from->key, from->beyond);
+	return find_opened(r->open, from, ret, &(struct bytes){});
 }
 
 /* Count this thread's major page faults since the last call.  Nearly all are in an index. */
@@ -257,17 +286,24 @@ static uint64_t new_faults(void)
 static int find(struct shelf_reader *r, const struct kv_from *from, struct block **ret)
 {
 	struct block *last = &r->last[from->key.at[0]], b;
-	struct wr *opened = &r->press.plain;
+	struct bytes opened;
 
 	*ret = last;
 	if (block_covers(last, from->key, from->beyond) || is_open(r, from, last))
 		return 0;
-	int e = load(r->cursor, &r->press, from, opened, &b);
-	r->disk_reads += new_faults();
-	if (e)
-		return e;
-	if (map_put(r->open, b.high, wr_view(opened)))
+	if (find_opened(r->spent, from, &b, &opened)) { /* The next call may free it, so copy it. */
+		r->reopened += r->may_grow;
+	} else {
+		const int e = load(r->cursor, &r->press, from, &r->press.plain, &b);
+
+		r->disk_reads += new_faults();
+		if (e)
+			return e;
+		opened = wr_view(&r->press.plain);
+	}
+	if (map_put(r->open, b.high, opened))
 		return ENOMEM;
+	r->added++;
 	return is_open(r, from, last) ? 0 : MDB_CORRUPTED; /* I1 */
 }
 
@@ -324,7 +360,8 @@ struct writer {
 	struct block_row change; /* the next one; key.at NULL: there is none */
 	struct bound low, high; /* of the range that is being written anew */
 	struct wr rows; /* from low on */
-	size_t taken; /* blocks, out of LMDB */
+	size_t taken; /* blocks, out of LMDB; those of one page count once */
+	uintptr_t stored_at; /* the address of the last block that was stored */
 };
 
 static void bound_set(struct bound *b, struct bytes key)
@@ -358,13 +395,18 @@ static int store(struct writer *w, size_t len, struct bytes high)
 
 	if (block_close(&w->press, &b, &w->stored))
 		return ENOMEM;
-	MDB_val k = val_of(high), v = val_of(wr_view(&w->stored));
-	int e = mdb_cursor_put(w->cursor, &k, &v, 0);
+	MDB_val k = val_of(high), v = {.mv_size = w->stored.len};
+	const int e = mdb_cursor_put(w->cursor, &k, &v, MDB_RESERVE);
+
+	if (e)
+		return e;
+	memcpy(v.mv_data, w->stored.at, w->stored.len);
+	w->stored_at = (uintptr_t)v.mv_data;
 	bound_set(&w->low, high);
 	w->rows.len -= len;
 	if (w->rows.len)
 		memmove(w->rows.at, w->rows.at + len, w->rows.len);
-	return e;
+	return 0;
 }
 
 /* Store blocks until keep bytes are left at most, or one row (I2).  They are full, but for the last
@@ -418,13 +460,27 @@ static int add_changes(struct writer *w, struct bytes key, bool *met)
 	return e;
 }
 
+/* Return true if the block under the cursor is in the page that was changed last.  Unchanged pages
+ * are in LMDB's mapping, and changed ones are copies outside it.  The answer only sets the size of
+ * later commits. */
+static bool is_in_changed_page(const struct writer *w)
+{
+	MDB_val k, v;
+
+	if (mdb_cursor_get(w->cursor, &k, &v, MDB_GET_CURRENT))
+		return false;
+	const uintptr_t at = (uintptr_t)v.mv_data;
+
+	return MAX(at, w->stored_at) - MIN(at, w->stored_at) < PAGE_BYTES;
+}
+
 /* Take the block under the cursor out of LMDB, and add its rows as they are to be. */
 static int take_out(struct writer *w, const struct block *b)
 {
 	bool met;
 
 	bound_set(&w->high, b->high);
-	w->taken++;
+	w->taken += !is_in_changed_page(w);
 	int e = mdb_cursor_del(w->cursor, 0);
 	for (uint32_t k = 0; k < b->count && !e; k++) {
 		const struct block_row row = block_at(b, k);

@@ -17,6 +17,9 @@
 
 #define SHELF_BLOCK_BYTES 3800 /* of rows: with its bound it fits a page, however it compresses */
 #define SHELF_OPEN_BYTES (5u << 20) /* of blocks that a reader keeps opened */
+/* The limit while blocks are opened repeatedly.  du and rm visit batches of up to 100,000 entries
+ * by inode number, which is a random order of their rows.  This holds the rows of one batch. */
+#define SHELF_OPEN_BYTES_MAX (56u << 20)
 
 struct shelf {
 	MDB_env *env;
@@ -46,6 +49,10 @@ struct shelf_reader { /* of one snapshot; zeroed at first; one thread at a time 
 	uint64_t disk_reads; /* the page faults of its searches that have waited for the disk */
 	struct map *open; /* high -> opened block */
 	struct map *spent; /* the one before: what was lent last may lie in it */
+	size_t limit; /* of the bytes in open; it rises by SHELF_OPEN_BYTES at a time */
+	size_t added; /* blocks in open since the limit was set */
+	size_t reopened; /* those of them that were taken from spent while may_grow was set */
+	bool may_grow; /* set by the owner: the next search may raise the limit of open */
 	struct block last[256]; /* by the first byte of the key; high is empty: none */
 };
 /* The first row from there on, lent until the next call is over.  MDB_NOTFOUND. */
@@ -59,7 +66,7 @@ bool shelf_puts(struct bytes change, struct bytes *value); /* false: it deletes 
 
 /* After an error of these two the transaction must be aborted. */
 int shelf_clear(MDB_txn *txn, MDB_dbi table); /* before its first use, too */
-/* *blocks: so many that were there are written anew. */
+/* *blocks is the number of old blocks that were rewritten.  Those that share a page count once. */
 int shelf_change(MDB_txn *txn, MDB_dbi table, const struct map *changes, size_t *blocks);
 
 /*

@@ -11,6 +11,7 @@ UNIT_TESTS += \
 	tests/unit/store/test_preload \
 	tests/unit/store/test_pool \
 	tests/unit/store/test_reader \
+	tests/unit/store/test_shelf \
 	tests/unit/store/test_sorted_index \
 	tests/unit/store/test_voids \
 	tests/unit/store/test_writeback
@@ -35,6 +36,8 @@ tests_unit_store_test_index_reopen_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=mdb_env_open,--wrap=mdb_env_close
 tests_unit_store_test_pool_LDADD = $(TEST_SYS_LIBS)
 tests_unit_store_test_reader_LDADD = $(TEST_SYS_LIBS)
+tests_unit_store_test_shelf_LDADD = $(TEST_SYS_LIBS)
+tests_unit_store_test_shelf_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=block_open
 tests_unit_store_test_sorted_index_LDADD = $(TEST_SYS_LIBS)
 tests_unit_store_test_sorted_index_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=preadv64v2,--wrap=fstatvfs64,--wrap=run_merge_write,--wrap=run_merge_warm \
