@@ -35,6 +35,8 @@
 #include <stdlib.h>
 
 #define STAGGER_USEC UINT64_C(60000000) /* the interval above which members take turns */
+#define FIRST_PAUSE_USEC (STABLE_PROMISE_USEC / 32) /* after the first promise of a series */
+#define RESTED_USEC (2 * STABLE_PROMISE_USEC) /* without a promise, which ends a series */
 
 struct said { /* by one device */
 	struct device_id device;
@@ -57,6 +59,8 @@ struct stable {
 	uint64_t due, said_usec; /* said: when this device did last */
 	uint64_t turn_usec; /* in a large folder: when it will next; 0: not planned */
 	uint64_t routine_usec; /* its last planned turn; 0: none since the start */
+	uint64_t pause_usec; /* from said_usec to the next promise; see promise_pause() */
+	uint64_t check_mark; /* latest_check() at said_usec */
 	uint32_t acked_records; /* of the roster; its last acknowledgement covers at least these */
 	bool spoke; /* it did since the start */
 	bool flushes_blocks; /* stable_flush_blocks() */
@@ -649,6 +653,41 @@ static uint64_t long_interval(const struct stable *st)
 	return members > STABLE_SMALL_FOLDER && usec > STABLE_SAY_USEC ? usec : 0;
 }
 
+/* Return a number that rises whenever a connected member asks for a check of a keeper's store. */
+static uint64_t latest_check(const struct stable *st)
+{
+	uint64_t latest = 0;
+
+	for (uint32_t k = 0; k < spread_count(st->c.spread); k++)
+		latest = MAX(latest, spread_at(st->c.spread, k)->store.waits_usec);
+	return latest;
+}
+
+/*
+ * Return the time from the last acknowledgement to one with a new promise.  Each costs a flush, so
+ * the pause doubles during a series of changes.  It starts short, because one save can have several
+ * bundles, and "peerfs wait --copies" needs the promise of the last.
+ */
+static uint64_t promise_pause(const struct stable *st)
+{
+	if (long_interval(st)) /* Every member of a large folder gets each promise. */
+		return STABLE_PROMISE_USEC;
+	if (latest_check(st) > st->check_mark) /* A wait has ended, and another may follow. */
+		return FIRST_PAUSE_USEC;
+	return st->pause_usec;
+}
+
+static void note_said(struct stable *st, const struct step *s)
+{
+	const bool has_rested = !st->spoke || s->now >= st->said_usec + RESTED_USEC;
+
+	st->pause_usec =
+		has_rested ? FIRST_PAUSE_USEC : MIN(2 * promise_pause(st), STABLE_PROMISE_USEC);
+	st->check_mark = latest_check(st);
+	st->spoke = true;
+	st->said_usec = s->now;
+}
+
 /*
  * Return when this device may acknowledge again.  If the interval is long, each member waits for
  * its own part of the interval, so that one change does not make all of them answer at once.  A
@@ -657,6 +696,8 @@ static uint64_t long_interval(const struct stable *st)
 static uint64_t earliest_turn(struct stable *st, const struct step *s, const struct said *mine,
 			      bool urgent)
 {
+	if (st->spoke && mine && !promise_equal(&mine->promise, &st->promise))
+		return st->said_usec + promise_pause(st);
 	if (urgent || !mine)
 		return st->spoke ? st->said_usec + STABLE_PROMISE_USEC : 0;
 	if (st->turn_usec)
@@ -765,12 +806,11 @@ static enum err say(struct stable *st, const struct step *s, const struct vector
 		ack_fini(&a);
 	wr_fini(&w);
 	note_roster_acked(st);
-	st->spoke = true;
+	note_said(st, s);
 	st->hurried = false;
 	if (st->turn_usec && st->turn_usec <= s->now)
 		st->routine_usec = s->now;
 	st->turn_usec = 0;
-	st->said_usec = s->now;
 	return e ? e : store(st, mine);
 }
 
