@@ -12,8 +12,9 @@ struct treewalk_name {
 enum err treewalk_init(struct treewalk *walk, size_t dir_size, size_t depth_max)
 {
 	assert(dir_size > 0 && depth_max > 0);
-	*walk = (struct treewalk){.names = calloc(depth_max, sizeof(*walk->names)),
-				  .dirs = calloc(depth_max, dir_size),
+	/* Most walks use few of the levels, so only treewalk_enter() initializes them. */
+	*walk = (struct treewalk){.names = reallocarray(nullptr, depth_max, sizeof(*walk->names)),
+				  .dirs = reallocarray(nullptr, depth_max, dir_size),
 				  .dir_size = dir_size,
 				  .depth_max = depth_max};
 	if (walk->names && walk->dirs)

@@ -97,8 +97,9 @@ bool locate_store(const char *name, char ret[PATHS_MAX])
 	return is_configured || !paths_store(&p, name, ret, PATHS_MAX);
 }
 
-json_t *locate_ask_daemon(const char *method)
+static json_t *ask_daemon(const char *method, json_t *take_parameters)
 {
+	json_auto_t *request = take_parameters;
 	char why[CONF_WHY];
 	json_t *answer;
 	struct paths p;
@@ -106,8 +107,7 @@ json_t *locate_ask_daemon(const char *method)
 
 	if (paths_find(&p, why, sizeof(why)) || ctl_connect(p.socket, &c))
 		return NULL;
-	json_t *request = strcmp(method, "status") ? NULL : json_pack("{s:b}", "quick", true);
-	const enum err e = ctl_ask(&c, method, request, -1, &answer);
+	const enum err e = ctl_ask(&c, method, json_incref(request), -1, &answer);
 
 	ctl_close(&c);
 	if (e)
@@ -118,10 +118,18 @@ json_t *locate_ask_daemon(const char *method)
 	return parameters;
 }
 
+json_t *locate_ask_daemon(const char *method)
+{
+	return ask_daemon(method,
+			  strcmp(method, "status") ? NULL : json_pack("{s:b}", "quick", true));
+}
+
 /* Visit the folders of a running daemon, with their present mount points. */
 static void each_mounted(visitor *visit, void *arg)
 {
-	json_t *answer = locate_ask_daemon("status"), *folder;
+	/* COMPAT(0.10.0): that daemon ignores "only_mounts", and needs "quick". */
+	json_t *request = json_pack("{s:b, s:b}", "only_mounts", true, "quick", true);
+	json_t *answer = ask_daemon("status", request), *folder;
 	size_t i;
 
 	json_array_foreach(json_object_get(answer, "folders"), i, folder)

@@ -56,6 +56,23 @@ static enum exits answer_stamps(struct asked *a)
 	return EXIT_DONE;
 }
 
+static enum exits answer_mounts(struct asked *a)
+{
+	json_t *list = json_array();
+	struct folders_where where;
+	struct folder *f;
+
+	for (uint32_t i = 0; (f = loop_at(a->d->loop, i)); i++) {
+		folders_where_now(a->d, f, &where);
+		(void)json_array_append_new(list,
+					    json_pack("{s:o, s:o}", "name", tell_text(f->name),
+						      "mount", tell_text(where.dir)));
+		loop_put(a->d->loop, f);
+	}
+	a->result = json_pack("{s:o}", "folders", list);
+	return EXIT_DONE;
+}
+
 static enum exits on_status(struct asked *a)
 {
 	const enum facts_depth depth = field_flag(a->parameters, "cached")  ? FACTS_CACHED
@@ -69,6 +86,8 @@ static enum exits on_status(struct asked *a)
 	}
 	if (field_flag(a->parameters, "only_stamps"))
 		return answer_stamps(a);
+	if (field_flag(a->parameters, "only_mounts"))
+		return answer_mounts(a);
 	if (a->folder)
 		return resident_status(a);
 	a->result = folder_facts_gather(a->d, depth, !field_flag(a->parameters, "hides_space"));
