@@ -38,6 +38,7 @@
 #include "fuse/busypoll.h"
 #include "fuse/past/pastnodes.h"
 #include "os/clock.h"
+#include "os/memory.h"
 #include "os/thread.h"
 #include "store/suspect.h"
 #include <fcntl.h>
@@ -246,6 +247,7 @@ static void *crew_thread(void *arg)
 	sigset_t call;
 
 	thread_name("fuse");
+	memory_mark_foreground();
 	sigemptyset(&call);
 	sigaddset(&call, CALL);
 	pthread_sigmask(SIG_UNBLOCK, &call, NULL);

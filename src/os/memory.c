@@ -14,6 +14,7 @@ constexpr int FREE_BYTES_KEPT = 256 << 20;
 constexpr size_t PAGE_MIN = 4096;
 
 static bool keeps_freed;
+static thread_local bool is_foreground;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static unsigned table_makers; /* threads after memory_begin_tables(); under the lock */
 
@@ -73,4 +74,14 @@ void memory_end_tables(void)
 	if (--table_makers == 0 && keeps_freed)
 		(void)mallopt(M_MMAP_THRESHOLD, HEAP_BLOCK_MAX);
 	(void)pthread_mutex_unlock(&lock);
+}
+
+void memory_mark_foreground(void)
+{
+	is_foreground = true;
+}
+
+bool memory_is_foreground(void)
+{
+	return is_foreground;
 }

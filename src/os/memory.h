@@ -28,4 +28,8 @@ void memory_fill_table(void *table, const void *from, size_t len);
 void memory_begin_tables(void);
 void memory_end_tables(void);
 
+/* Mark this thread as one that serves waiting programs, so that caches may grow for its work. */
+void memory_mark_foreground(void);
+bool memory_is_foreground(void);
+
 #endif

@@ -53,6 +53,7 @@
 #include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/machine.h"
+#include "os/memory.h"
 #include "os/thread.h"
 #include "store/empty_ranges.h"
 #include "store/index_place.h"
@@ -353,8 +354,8 @@ static void look_up(void *arg)
 	struct index *x = l->x;
 	const uint64_t reads = x->shelf.disk_reads;
 
-	/* Hashed rows are always read in random order, and must not keep the cache large. */
-	x->shelf.may_grow = !runset_has_table(l->from->key.at[0]);
+	/* Background work, and hashed rows with their random order, must not enlarge the cache. */
+	x->shelf.may_grow = memory_is_foreground() && !runset_has_table(l->from->key.at[0]);
 	l->e = read_begin(x);
 	if (!l->e)
 		l->e = shelf_err(x, l->ret_value ? shelf_get(&x->shelf, l->from->key, l->ret_value)

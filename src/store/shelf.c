@@ -291,8 +291,11 @@ static int find(struct shelf_reader *r, const struct kv_from *from, struct block
 	*ret = last;
 	if (block_covers(last, from->key, from->beyond) || is_open(r, from, last))
 		return 0;
+	/* Right after make_room(), even a scan returns to the blocks of its current directory. */
+	const bool is_counted = map_bytes(r->open) >= SHELF_OPEN_BYTES / 2;
+
 	if (find_opened(r->spent, from, &b, &opened)) { /* The next call may free it, so copy it. */
-		r->reopened += r->may_grow;
+		r->reopened += is_counted && r->may_grow;
 	} else {
 		const int e = load(r->cursor, &r->press, from, &r->press.plain, &b);
 
@@ -303,7 +306,7 @@ static int find(struct shelf_reader *r, const struct kv_from *from, struct block
 	}
 	if (map_put(r->open, b.high, opened))
 		return ENOMEM;
-	r->added++;
+	r->added += is_counted;
 	return is_open(r, from, last) ? 0 : MDB_CORRUPTED; /* I1 */
 }
 
