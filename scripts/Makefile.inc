@@ -23,10 +23,12 @@ tidy:
 		$(DEFS) $(VECTORS_CPPFLAGS) -std=gnu23 $(TIDY_CFLAGS) \
 		-pthread $(FUSE_CFLAGS) $(SODIUM_CFLAGS) $(LMDB_CFLAGS) $(ZSTD_CFLAGS) $(UV_CFLAGS)
 # Print GCC's warnings, except those in scripts/analyzer.known, and fail if any are left.
+# ngtcp2's header uses a name that base/banned.h forbids.
 analyze:
 	printf '%s\n' $(ANALYZE_FILES) | xargs -P 2 -I '{}' \
 		$(COMPILE) -O0 -U_FORTIFY_SOURCE -Wno-error -Wno-stack-usage -Wno-format-truncation \
-		-fanalyzer -fdiagnostics-plain-output -c -o /dev/null '$(srcdir)/{}' 2>analyze.log
+		$(NGTCP2_CFLAGS) -DBANNED_H -fanalyzer \
+		-fdiagnostics-plain-output -c -o /dev/null '$(srcdir)/{}' 2>analyze.log
 	! sed -nE 's,^$(srcdir)/([^:]*):([0-9]+).* warning: (.*) \[-Wanalyzer-(.*)\]$$,\1 \4 (line \2: \3),p' \
 		analyze.log | grep -vFf $(srcdir)/scripts/analyzer.known
 CLEANFILES += analyze.log
