@@ -5,6 +5,7 @@
  * Only some versions of LMDB break when an environment is open twice, so the test counts the open
  * environments itself.  The linker routes mdb_env_open() and mdb_env_close() through this file.
  */
+#include "base/rng.h"
 #include "scratch.h"
 #include "store/index.h"
 #include <lmdb.h>
@@ -69,15 +70,20 @@ static struct bytes key_of(const uint32_t *row)
 	return (struct bytes){(const uint8_t *)row, sizeof(*row)};
 }
 
-/* Set every row to a value that starts with the given byte, and commit. */
+/* Set every row to a value that starts with the given byte, and commit.  The rest of the value is
+ * random, so that the rows fill many pages. */
 static void write_rows(struct index *x, uint8_t first)
 {
-	const uint8_t value[500] = {first};
+	uint8_t value[500] = {first};
 	enum err e = ERR_OK;
+	struct rng rng;
 
+	rng_init_number(&rng, first);
 	lock(&node_lock);
-	for (uint32_t row = 0; row < ROWS && !e; row++)
+	for (uint32_t row = 0; row < ROWS && !e; row++) {
+		rng_bytes(&rng, value + 1, sizeof(value) - 1);
 		e = kv_put(index_kv(x), key_of(&row), (struct bytes){value, sizeof(value)});
+	}
 	unlock(&node_lock);
 	assert_int_equal(e, ERR_OK);
 	assert_int_equal(index_flush(x), ERR_OK);
@@ -106,7 +112,7 @@ static void rest(struct index *x)
 	assert_true(done);
 }
 
-/* Make an index whose last commit changed enough blocks for index_rest() to reopen it. */
+/* Make an index whose last commit changed enough pages for index_rest() to reopen it. */
 static int make_index(void **state)
 {
 	static unsigned number;
