@@ -37,6 +37,8 @@ RACING = re.compile(r"""chaos/ | mount/order/
     | mount/content/(two-hang|two-polite|waits) | mount/recovery/two-crash
     | mount/sync/(just_closed|two-caches|two-live) | mount/watch/ready""", re.VERBOSE)
 
+LONG_SECONDS = 10  # A case with this much CPU time could end minutes after a deadline.
+
 # Keep the source tree clean.  Python has already cached this file, unless it was started with -B.
 if not sys.dont_write_bytecode:
     shutil.rmtree(TESTS / "__pycache__", ignore_errors=True)
@@ -47,6 +49,7 @@ pytest.register_assert_rewrite(*(path.stem for path in TESTS.glob("lib/*.py")))
 # With this variable, pytest would compute the complete difference of two large files.
 os.environ.pop("CI", None)
 
+import case_results  # noqa: E402
 import delays  # noqa: E402
 import devices  # noqa: E402
 import harness  # noqa: E402
@@ -139,6 +142,18 @@ def slow_first(items):
     return ordered + fast[len(slow):]
 
 
+def order_for_deadline(items, seed):
+    """Return the long items first, and the others in random order, so each gets its turn."""
+    def is_long(item):
+        marker = item.get_closest_marker("slow")
+        return marker and marker.args[0] >= LONG_SECONDS
+
+    others = [item for item in items if not is_long(item)]
+    random.Random(seed).shuffle(others)
+    long = list(filter(is_long, items))
+    return slow_first(long + others[:len(long)]) + others[len(long):]
+
+
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config, items):
     if not devices.FULL:
@@ -147,7 +162,9 @@ def pytest_collection_modifyitems(config, items):
     if delays.SEED:
         config.hook.pytest_deselected(items=[i for i in items if not delays.repeats(i)])
         items[:] = filter(delays.repeats, items)
-    if hasattr(config, "workerinput"):
+    if config.option.deadline:
+        items[:] = order_for_deadline(items, config.option.order)
+    elif hasattr(config, "workerinput"):
         items[:] = slow_first(items)
 
 
@@ -171,6 +188,8 @@ def pytest_xdist_make_scheduler(config, log):
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_protocol(item):
+    if case_results.omit_if_late(item):
+        return True
     item.ihook.pytest_runtest_logstart(nodeid=item.nodeid, location=item.location)
     for report in isolation.run(item):
         item.ihook.pytest_runtest_logreport(report=report)

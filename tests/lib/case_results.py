@@ -2,6 +2,7 @@
 """A pytest plugin for scripts/check: it writes the result of each case, and selects cases."""
 
 import pathlib
+import time
 
 
 def pytest_addoption(parser):
@@ -9,6 +10,10 @@ def pytest_addoption(parser):
                      help="append the result, name, CPU seconds and reason of each case")
     parser.addoption("--only", metavar="FILE",
                      help="run only the cases that FILE names, or all if it is empty")
+    parser.addoption("--deadline", metavar="TIME", type=int,
+                     help="start no case after this Unix time")
+    parser.addoption("--order", metavar="SEED", type=int, default=0,
+                     help="choose the order of the cases, and so those that miss the deadline")
 
 
 def pytest_configure(config):
@@ -19,6 +24,16 @@ def pytest_configure(config):
 def pytest_collection_modifyitems(config, items):
     if config.option.only and (names := pathlib.Path(config.option.only).read_text().splitlines()):
         items[:] = [item for item in items if "tests/" + item.nodeid in names]
+
+
+def omit_if_late(item):
+    """Return true if the deadline has passed, and then write the result "omit" for the case."""
+    option = item.config.option
+    if not option.deadline or time.time() < option.deadline:
+        return False
+    if option.results:
+        Writer(option.results).write("omit", "tests/" + item.nodeid)
+    return True
 
 
 class Writer:

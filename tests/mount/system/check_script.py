@@ -10,7 +10,7 @@ import tempfile
 
 import pytest
 
-from devices import PATIENCE, SOURCE, skip
+from devices import PATIENCE, PEERFS, SOURCE, skip
 
 MAIN = '#include "result.h"\nint main(void) { return RESULT; }\n'
 PROJECT = {
@@ -146,3 +146,16 @@ def test_only_listed_skips_and_faults_pass_in_ci():
     for option in "--ci", "--failed":
         assert failures(option, faults) == {"skips", "tests/a::skips", "tests/t.py::case[a-1]"}
     assert not failures("--ci", faults + entry("skip: why", "*skips", "tests/t.py::case[a-*]"))
+
+
+@pytest.mark.slow(4)
+def test_no_case_starts_after_the_deadline():
+    def results(deadline):
+        with tempfile.NamedTemporaryFile("r") as file:
+            subprocess.run([f"{SOURCE}/tests/mount/run", f"{SOURCE}/tests/bench/test_sweep.py",
+                            f"--results={file.name}", f"--deadline={deadline}", "--order=7"],
+                           cwd=os.path.dirname(PEERFS), check=True, timeout=PATIENCE)
+            return [line.split("\t")[0] for line in file]
+
+    assert results(1) == ["omit", "omit"]
+    assert results(1 << 40) == ["pass", "pass"]
