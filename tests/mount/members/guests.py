@@ -184,7 +184,7 @@ def commands_about_all_folders_leave_the_guests_out(make):
 
 def a_restore_names_the_guest_first(make):
     ann, = team(make)
-    for name in "acme/price", "other":
+    for name in "acme/price", "acme/.env", "other":
         write(ann.path(name), b"old")
         ann.run("versions", ann.path(name))
         os.remove(ann.path(name))
@@ -197,6 +197,8 @@ def a_restore_names_the_guest_first(make):
     assert os.listdir(ann.path("acme")) == ["brief"]
     ann.run("restore", ann.path("acme", "price"))
     assert "the guest fred" in ann.error and read(ann.path("acme", "price")) == b"old"
+    ann.run("restore", ann.path("acme", ".env"))
+    assert "fred" not in ann.error and read(ann.path("acme", ".env")) == b"old"
 
 
 def an_abandoned_code_leaves_no_folder(make):

@@ -20,6 +20,7 @@
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "os/field.h"
+#include "replica/special/envfile.h"
 #include <strings.h>
 
 static constexpr size_t ID_DIGITS_MIN = 6; /* A shorter word is more likely a name. */
@@ -294,6 +295,10 @@ bool guest_command_confirm_restore(const char *typed)
 	if (!has_guests())
 		return true;
 	auto_free char *path = client_entry(typed, &x);
+	const char *slash = path ? strrchr(path, '/') : nullptr;
+
+	if (slash && envfile_is_name(bytes_text(slash + 1))) /* Such a file never crosses. */
+		return true;
 	json_auto_t *shares = path ? show_guests_list(path) : nullptr;
 
 	for (size_t i = 0; i < json_array_size(shares); i++) {
