@@ -90,13 +90,17 @@ async function attempt(item, own, signal) {
   return put(item, own, found, signal);
 }
 
-// Return true if a place has been renamed or moved, and update it.
+const obstacleOf = (result) => (isTransient(result) || needsLogin(result)) && result.error;
+
+// Update a place that has been renamed or moved. Return {hasMoved}, or the {obstacle} to finding out.
 async function follow(place, own) {
   const { dir, id } = place;
-  const { path_hex: now = dir } = id ? await call("upload_directory", { path_hex: dir, id }) : {};
+  const found = id ? await call("upload_directory", { path_hex: dir, id }) : {};
+  if (obstacleOf(found)) return { obstacle: found.error };
+  const now = found.path_hex ?? dir;
   place.dir = now;
   own.made = new Set([...own.made].map((path) => (path.startsWith(dir + hex("/")) ? now + path.slice(dir.length) : path)));
-  return now !== dir;
+  return { hasMoved: now !== dir };
 }
 
 async function run(own) {
@@ -104,8 +108,8 @@ async function run(own) {
   const awake = navigator.wakeLock?.request().catch(() => {});
   for (let item; !signal.aborted && (item = itemsIn("queued")[0]);) {
     const result = await attempt(item, own, signal), { state, error, storedAs } = result;
-    const obstacle = (isTransient(result) || needsLogin(result)) && error;
-    const hasMoved = error && !obstacle && !signal.aborted && await follow(item.place, own);
+    const isRefused = error && !obstacleOf(result) && !signal.aborted;
+    const { obstacle, hasMoved } = isRefused ? await follow(item.place, own) : { obstacle: obstacleOf(result) };
     if (signal.aborted) break;
     own.obstacle = obstacle;
     if (!obstacle) own.sent = 0;

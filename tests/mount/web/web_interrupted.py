@@ -189,6 +189,14 @@ def a_batch_follows_its_directory(browser, a):
     browser.network(upload_rate=10000)
     choose(browser, {"one": b"1", "two": DATA, "three": b"3"})
     browser.until("$('progress')?.value > 1")
+    # The request that finds the directory again is lost once too.
+    browser.run("""
+        const original = fetch;
+        window.fetch = (url, options) => {
+            if (!url.endsWith("upload_directory")) return original(url, options);
+            window.fetch = original;
+            return Promise.reject(new TypeError("cut"));
+        };""")
     os.rename(a.path("Trip"), a.path("Tour"))
     browser.network(offline=True)
     browser.network()
