@@ -201,6 +201,18 @@ def a_restore_names_the_guest_first(make):
     assert "fred" not in ann.error and read(ann.path("acme", ".env")) == b"old"
 
 
+def a_restore_names_the_guest_of_a_directory_with_a_private_name(make):
+    """Only the names below the shared directory hold a file back."""
+    ann, = team(make)
+    os.mkdir(ann.path(".envs"))
+    write(ann.path(".envs", "price"), b"old")
+    ann.run("versions", ann.path(".envs", "price"))
+    os.remove(ann.path(".envs", "price"))
+    ann.run("invite", ann.path(".envs"), "--guest", "--print", "--for", "fred")
+    ann.run("restore", ann.path(".envs"), "--at", "now")
+    assert "the guest fred" in ann.error
+
+
 def an_abandoned_code_leaves_no_folder(make):
     ann, = team(make)
     inviting = Typed(ann, "invite", ann.path("acme"), "--guest")

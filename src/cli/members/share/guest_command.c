@@ -287,6 +287,16 @@ void guest_command_follow_members(void)
 	}
 }
 
+/* Return true for a .env file below a shared directory.  Such a file never crosses. */
+static bool is_env_below(const char *path, const char *dir)
+{
+	const char *slash = strrchr(path, '/');
+
+	if (!slash || !envfile_is_name(bytes_text(slash + 1)))
+		return false;
+	return paths_is_within(path, dir) && strcmp(path, dir) != 0;
+}
+
 bool guest_command_confirm_restore(const char *typed)
 {
 	enum exits x = EXIT_DONE;
@@ -295,16 +305,14 @@ bool guest_command_confirm_restore(const char *typed)
 	if (!has_guests())
 		return true;
 	auto_free char *path = client_entry(typed, &x);
-	const char *slash = path ? strrchr(path, '/') : nullptr;
-
-	if (slash && envfile_is_name(bytes_text(slash + 1))) /* Such a file never crosses. */
-		return true;
 	json_auto_t *shares = path ? show_guests_list(path) : nullptr;
 
 	for (size_t i = 0; i < json_array_size(shares); i++) {
 		const json_t *share = json_array_get(shares, i);
 
 		if (field_flag(share, "revoked") || field_is(share, "state", "lost"))
+			continue;
+		if (is_env_below(path, field_text(share, "place")))
 			continue;
 		output_warn("the guest %s gets the files that are restored in %s, even if they are "
 			    "older than the invitation",
