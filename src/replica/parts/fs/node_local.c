@@ -490,10 +490,13 @@ uint32_t node_local_list_readers(struct node *n, const struct process_id *siblin
 	return loads_list_running(content_loads(n->content), sibling, ret);
 }
 
-static bool may_end_save(enum event_kind kind)
+static bool may_end_save(const struct event *ev)
 {
-	return kind == EV_SEALED || kind == EV_RELEASE || kind == EV_RENAME || kind == EV_LINK ||
-	       kind == EV_UNLINK;
+	/* A program that has only read a file expects to find the same names afterwards. */
+	if (ev->kind == EV_RELEASE)
+		return ev->file.write;
+	return ev->kind == EV_SEALED || ev->kind == EV_RENAME || ev->kind == EV_LINK ||
+	       ev->kind == EV_UNLINK;
 }
 
 /* Remove a conflict copy that has the same contents as the save which has caused it.  An operation
@@ -547,9 +550,9 @@ enum err node_local_finish(struct node *n, const struct event *ev)
 	const bool names = ev->kind == EV_MAKE || ev->kind == EV_UNLINK || ev->kind == EV_RENAME ||
 			   ev->kind == EV_LINK;
 
-	if (!e && n->may_journal && may_publish && may_end_save(ev->kind))
+	if (!e && n->may_journal && may_publish && may_end_save(ev))
 		e = remove_duplicate(n, names);
-	if (!e && may_end_save(ev->kind))
+	if (!e && may_end_save(ev))
 		equal_copies_note_overdue(n->content);
 	if (!e && n->may_journal && !n->write.cuts_due)
 		e = report_closes(n, ev);

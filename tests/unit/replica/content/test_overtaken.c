@@ -598,7 +598,9 @@ static void test_a_duplicate_is_removed_when_the_disk_has_room(void **state)
 	assert_int_equal(pair_conflicts(&p.a), 1); /* The save has not ended yet. */
 	step(&p.a, (struct event){.kind = EV_RELEASE, .file = {file, true, .full = true}});
 	assert_int_equal(pair_conflicts(&p.a), 1);
-	read_as(viewer);
+	read_as(viewer); /* A program that has only read a file has changed nothing. */
+	assert_int_equal(pair_conflicts(&p.a), 1);
+	OK(pair_close(&p.a, open_document(&p.a, true), true));
 	expect(THEIRS);
 }
 
