@@ -68,6 +68,7 @@ struct cursor { /* zeroed for each pass */
 	enum { FILL, LOCATE, VERIFY, FETCH } phase;
 	enum { VERSIONS, STORE, EXHAUSTED } source;
 	struct loss_walk walk;
+	struct map *changed, *revisited; /* files, by ids_key(); NULL: none */
 	struct loss_version version;
 	uint64_t caches; /* of that version */
 	bool is_in_version; /* some of its blocks are still to be added */
@@ -146,6 +147,8 @@ void loss_scan_rewind(struct loss_scan *s)
 {
 	receipts_end(s->at.batch);
 	loss_walk_fini(&s->at.walk);
+	map_free(s->at.changed);
+	map_free(s->at.revisited);
 	memset(&s->at, 0, sizeof(s->at));
 	/* Another device's last readable versions are history here. */
 	s->at.walk.with_last_readable = s->is_self;
@@ -311,7 +314,8 @@ static enum err next_version(struct loss_scan *s)
 	struct loss_version next;
 	const enum err e = loss_walk_next(&at->walk, s->n->view, &next);
 
-	s->pass.files = at->walk.files;
+	if (!at->revisited)
+		s->pass.files = at->walk.files;
 	if (e)
 		return e == ERR_AGAIN ? ERR_OK : e;
 	if (next.kind == LOSS_LAST_READABLE && is_suspect(s, next.file))
@@ -604,6 +608,32 @@ enum err loss_scan_step(struct loss_scan *s, uint64_t room)
 	if (e)
 		return e;
 	return s->is_self ? start_verify(s) : start_locate(s);
+}
+
+void loss_scan_note_change(struct loss_scan *s, struct inode_id file)
+{
+	uint8_t key[INODE_ID_LEN];
+
+	if (!s->at.changed)
+		s->at.changed = map_new();
+	if (!s->at.changed || map_put(s->at.changed, ids_key(key, file), bytes_text("")))
+		s->pass.must_repeat = true; /* The next pass sees the file anyway. */
+}
+
+bool loss_scan_revisit(struct loss_scan *s)
+{
+	struct cursor *at = &s->at;
+
+	assert(at->source == EXHAUSTED);
+	if (!at->changed)
+		return false;
+	loss_walk_fini(&at->walk);
+	map_free(at->revisited);
+	at->revisited = at->changed;
+	at->changed = nullptr;
+	at->walk = (struct loss_walk){.with_last_readable = s->is_self, .only = at->revisited};
+	at->source = VERSIONS;
+	return true;
 }
 
 const struct loss_pass *loss_scan_pass(const struct loss_scan *s)

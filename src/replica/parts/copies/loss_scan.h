@@ -41,6 +41,13 @@ void loss_scan_rewind(struct loss_scan *s);
  */
 enum err loss_scan_step(struct loss_scan *s, uint64_t room) MUST_USE;
 
+/* Note that a file may have other versions or names than the pass has seen. */
+void loss_scan_note_change(struct loss_scan *s, struct inode_id file);
+
+/* Continue a pass that has ended, with the current versions of the files noted since it began or
+ * last continued.  Returns false if there are none. */
+bool loss_scan_revisit(struct loss_scan *s);
+
 const struct loss_pass *loss_scan_pass(const struct loss_scan *s);
 uint64_t loss_scan_verified(const struct loss_scan *s); /* bytes with a receipt, in all passes */
 const struct map *loss_scan_givers(const struct loss_scan *s); /* as in struct roll_call */

@@ -20,9 +20,24 @@ static enum loss_kind kind_of_past(struct view *v, const struct history_version 
 	return LOSS_HISTORY;
 }
 
+static enum err next_inode(struct loss_walk *w, struct view *v)
+{
+	uint8_t previous[INODE_ID_LEN];
+	struct bytes key, value;
+
+	if (!w->only)
+		return holding_next(v, &w->file);
+	if (!map_next(w->only, ids_key(previous, w->file), true, &key, &value))
+		return ERR_NOENT;
+	struct rd r = rd_of(key);
+
+	w->file = ids_rd_key_inode(&r);
+	return ERR_OK;
+}
+
 static enum err read_inode(struct loss_walk *w, struct view *v)
 {
-	const enum err e = holding_next(v, &w->file);
+	const enum err e = next_inode(w, v);
 	struct place_row name;
 
 	if (e == ERR_NOENT) {

@@ -4,11 +4,13 @@
  *
  * The current files come first, each followed by its last readable versions (fallback.h).
  * Deleted files come next, and the history last.  The tree may change between two calls.  A version
- * that ends meanwhile moves in the same direction, so it is still listed.
+ * that ends meanwhile moves in the same direction, so it is still listed.  A version that
+ * becomes current meanwhile may be missed, or listed as history.
  */
 #ifndef LOSS_WALK_H
 #define LOSS_WALK_H
 
+#include "base/map.h"
 #include "replica/parts/copies/loss_policy.h"
 #include "replica/retention/fallback.h"
 
@@ -20,9 +22,10 @@ struct loss_version {
 	struct bytes manifest; /* valid until the next call */
 };
 
-struct loss_walk { /* it starts zeroed, except for the two options */
+struct loss_walk { /* it starts zeroed, except for the three options */
 	bool with_history;
 	bool with_last_readable; /* otherwise those are plain history */
+	const struct map *only; /* the files to list, by ids_key(); NULL: all */
 	uint64_t files; /* current files so far */
 	/* Private: */
 	enum { LOSS_WALK_NAMED, LOSS_WALK_DELETED, LOSS_WALK_HISTORY, LOSS_WALK_ENDED } stage;

@@ -18,6 +18,9 @@
  *     drop its copy in return
  * I4  a permit needs a whole round in which this device gave no receipts
  * I5  a keeper that stops answering during a check has not declined the history
+ * I6  a run that promises no loss has examined every version that is current when it ends.  Any
+ *     member's change can bring back old contents, so the files that change during the scan are
+ *     examined again.  A whole new round for each change might never end in a busy folder.
  */
 #include "replica/parts/copies/node_loss.h"
 #include "base/cleanup.h"
@@ -44,6 +47,7 @@ struct basis { /* the state on which a round rests; each number only rises */
 	uint64_t members, given; /* for I2 and I3 */
 	uint64_t bundles; /* of the subject */
 	uint64_t keeper_changes;
+	uint64_t rebuilds; /* for I6: a rebuild does not tell which files it has changed */
 	uint64_t evicted; /* by this device, if that may have happened on the subject's receipts */
 };
 
@@ -68,6 +72,7 @@ struct check {
 
 struct node_loss {
 	struct check checks[CHECKS_MAX];
+	uint64_t rebuilds;
 };
 
 static bool is_self(const struct node *n, const struct check *c)
@@ -105,7 +110,8 @@ static uint64_t count_member_changes(const struct node *n)
 static struct basis basis_of(struct node *n, const struct check *c)
 {
 	struct basis basis = {.members = count_member_changes(n),
-			      .keeper_changes = c->keepers.changes};
+			      .keeper_changes = c->keepers.changes,
+			      .rebuilds = n->loss->rebuilds};
 	struct node_keeping keeping;
 
 	for (uint32_t i = 0; i < log_incs(n->log); i++)
@@ -142,12 +148,18 @@ static bool needs_copies(const struct check *c)
 	return loss_policy(c->call.command, LOSS_CURRENT) != LOSS_PROCEED;
 }
 
-/* Return true if the command removes another device, and promises that no file is lost by that. */
-static bool is_checked_removal(const struct node *n, const struct check *c)
+/* Return true if the command promises that no current file is lost. */
+static bool promises_no_loss(const struct check *c)
 {
 	const enum loss_action action = loss_policy(c->call.command, LOSS_CURRENT);
 
-	return !is_self(n, c) && (action == LOSS_FETCH || action == LOSS_REFUSE);
+	return action == LOSS_FETCH || action == LOSS_REFUSE;
+}
+
+/* Return true if the command removes another device, and promises that no file is lost by that. */
+static bool is_checked_removal(const struct node *n, const struct check *c)
+{
+	return !is_self(n, c) && promises_no_loss(c);
 }
 
 /* Return true if the report has a loss of this kind that stops the command. */
@@ -349,6 +361,8 @@ static enum err end_scan(struct node *n, struct check *c)
 	c->call.report.losses = pass->losses;
 	if (finds_refusal(c))
 		return end_run(c, LOSS_UNACCEPTABLE);
+	if (loss_scan_revisit(c->scan)) /* I6 */
+		return ERR_BUSY;
 	if (pass->losses.count[LOSS_HISTORY] &&
 	    loss_policy(c->call.command, LOSS_HISTORY) == LOSS_WAIT)
 		return await_keeper(n, c);
@@ -488,6 +502,13 @@ bool node_loss_confirms(struct node *n, const struct device_id *subject)
 	return false;
 }
 
+void node_loss_touched(struct node *n, struct inode_id file)
+{
+	for (struct check *c = n->loss->checks; c < n->loss->checks + CHECKS_MAX; c++)
+		if (c->stage == SCANNING && promises_no_loss(c))
+			loss_scan_note_change(c->scan, file);
+}
+
 void node_loss_end(struct node *n, const struct loss_call *call)
 {
 	struct check *c = find(n, call);
@@ -508,6 +529,12 @@ static void note_step(struct node *n, const struct event *ev)
 	}
 }
 
+static enum err rebuilt(struct node *n)
+{
+	n->loss->rebuilds++;
+	return ERR_OK;
+}
+
 static void fini(struct node *n)
 {
 	for (struct check *c = n->loss->checks; c < n->loss->checks + CHECKS_MAX; c++)
@@ -515,8 +542,6 @@ static void fini(struct node *n)
 }
 
 const struct part node_loss_part = {
-	PART_STATE(loss),
-	.waits_for = DOUBT_UNSETTLED,
-	.fini = fini,
-	.note_step = note_step,
+	PART_STATE(loss),   .waits_for = DOUBT_UNSETTLED, .fini = fini,
+	.rebuilt = rebuilt, .note_step = note_step,
 };

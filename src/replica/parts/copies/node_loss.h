@@ -54,6 +54,9 @@ enum loss_permit node_loss_permit(struct node *n, const struct loss_call *call, 
 /* Return true if a check has just shown that a device goes with nothing unsent in any folder. */
 bool node_loss_confirms(struct node *n, const struct device_id *subject);
 
+/* Tell the running checks that a file may have other versions or names now. */
+void node_loss_touched(struct node *n, struct inode_id file);
+
 /* End a check, if there is one.  One that is not stepped for a day ends by itself. */
 void node_loss_end(struct node *n, const struct loss_call *call);
 

@@ -9,6 +9,7 @@
 #include "replica/parts/accept/node_guard.h"
 #include "replica/parts/accept/node_identity.h"
 #include "replica/parts/accept/node_start.h"
+#include "replica/parts/copies/node_loss.h"
 #include "replica/parts/core/core.h"
 #include "replica/parts/core/tree_state.h"
 #include "replica/parts/floor/node_floor.h"
@@ -68,8 +69,10 @@ static void on_touched(void *arg, struct inode_id id)
 {
 	const struct tree_state *tree = arg;
 
-	if (!tree->step->replaying)
-		node_keep_touched(tree->node, id);
+	if (tree->step->replaying)
+		return;
+	node_keep_touched(tree->node, id);
+	node_loss_touched(tree->node, id);
 }
 
 static void on_omits_xattrs(void *arg, struct inode_id id, struct bytes name)

@@ -3,6 +3,7 @@
 #include "brakefix.h"
 #include "pair_steps.h"
 #include "replica/node_impl.h"
+#include "replica/parts/accept/node_accept.h"
 #include "replica/parts/copies/node_loss.h"
 #include "replica/parts/keeping/node_vouch.h"
 
@@ -133,6 +134,73 @@ static void a_write_ends_the_permit(void **state)
 	pair_steps_pass(&p, 5);
 	assert_int_equal(node_loss_permit(laptop->node, &leave, false), PERMIT_NONE);
 	assert_loses_file(laptop, &leave);
+}
+
+/* Only the laptop has the contents of a deleted file.  The NAS, which was cut off, has renamed that
+ * file, and so brings it back when it returns.  That happens before each step of the run in turn.
+ */
+static void leave_refuses_a_file_that_comes_back(void **state)
+{
+	(void)state;
+	for (int steps = 0;; steps++) {
+		start(ROLE_WRITER);
+		file = pair_put(laptop, "g", contents(2));
+		pair_steps_pass(&p, 1);
+		pair_unlink(&p);
+		pair_disconnect(&p, laptop_to_nas);
+		assert_int_equal(pair_rename(nas, "g", "h"), ERR_OK);
+		assert_int_equal(pair_unlink_name(desk, "g"), ERR_OK);
+		assert_int_equal(pair_unlink_name(desk, "f"), ERR_OK);
+		pair_steps_pass(&p, 5);
+		struct loss_call leave = command(LOSS_LEAVE, laptop);
+
+		assert_int_equal(run(laptop, &leave), LOSS_ACCEPTABLE);
+		node_vouch_set_leaving(laptop->node, true);
+		const bool has_ended = run_steps(laptop, &leave, 1 + steps) == LOSS_ACCEPTABLE;
+
+		if (!has_ended) {
+			(void)pair_connect(laptop, nas);
+			pair_run(&p);
+			assert_true(view_is_shown(node_view(laptop->node), file));
+			assert_loses_file(laptop, &leave);
+		}
+		pair_fini(&p);
+		if (has_ended)
+			return;
+	}
+}
+
+static void leave_ends_while_another_device_keeps_writing(void **state)
+{
+	(void)state;
+	start(ROLE_WRITER);
+	struct loss_call leave = command(LOSS_LEAVE, laptop);
+	uint8_t saves = 0;
+
+	(void)pair_put(desk, "log", bytes_text("start"));
+	node_vouch_set_leaving(laptop->node, true);
+	while (run_steps(laptop, &leave, 8) < LOSS_ACCEPTABLE) {
+		assert_in_range(++saves, 1, 10);
+		pair_edit(desk, "log", (struct bytes){&saves, 1});
+		pair_steps_pass(&p, 1);
+	}
+	assert_true(saves > 0);
+	assert_int_equal(node_loss_permit(laptop->node, &leave, false), PERMIT_CHECKED);
+}
+
+static void a_rebuild_ends_the_permit(void **state)
+{
+	(void)state;
+	start(ROLE_WRITER);
+	struct loss_call leave = command(LOSS_LEAVE, laptop);
+
+	assert_int_equal(finish(laptop, &leave), PERMIT_CHECKED);
+	log_unsettle(laptop->node->log);
+	node_accept_look(laptop->node);
+	step(laptop, (struct event){.kind = EV_TICK});
+	pair_steps_pass(&p, 20);
+	assert_int_equal(node_loss_permit(laptop->node, &leave, false), PERMIT_NONE);
+	assert_int_equal(finish(laptop, &leave), PERMIT_CHECKED);
 }
 
 static void receipts_end_when_their_giver_goes(void **state)
@@ -388,6 +456,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		PAIR_STEPS_TEST(each_command_has_each_block_read_once, &p),
 		PAIR_STEPS_TEST(a_write_ends_the_permit, &p),
+		cmocka_unit_test(leave_refuses_a_file_that_comes_back),
+		PAIR_STEPS_TEST(leave_ends_while_another_device_keeps_writing, &p),
+		PAIR_STEPS_TEST(a_rebuild_ends_the_permit, &p),
 		PAIR_STEPS_TEST(receipts_end_when_their_giver_goes, &p),
 		cmocka_unit_test(a_keeper_that_goes_away_has_declined_nothing),
 		PAIR_STEPS_TEST(only_one_of_two_holders_leaves, &p),
