@@ -99,6 +99,21 @@ static void print_exposure(const json_t *folder)
 		output_say("  The folder's key could NOT be changed; the daemon's log says why.");
 }
 
+static void print_ended_keeping(const json_t *folder)
+{
+	const uint64_t stranded = field_number(folder, "stranded_files");
+	const char *name = field_text(folder, "name");
+
+	if (field_flag(folder, "ended_keeping"))
+		output_say(
+			"  It is no longer a keeper. To get its full copy back, make it a writer, "
+			"and then run on it: peerfs keep %s all",
+			output_quote(name));
+	if (stranded)
+		output_say("  It may have the only copy of %s. Run on a writer: peerfs keep %s all",
+			   format_count(stranded, "file", "files").text, output_quote(name));
+}
+
 static void print_new_role(const json_t *answer, const json_t *folder)
 {
 	const bool removed = field_is(folder, "role", "none");
@@ -110,12 +125,8 @@ static void print_new_role(const json_t *answer, const json_t *folder)
 		   wording_role(field_text(folder, "role")), field_text(folder, "name"));
 	if (removed)
 		print_exposure(folder);
-	else if (field_number(folder, "stranded_files"))
-		output_say(
-			"  It is no longer a keeper, and may have the only copy of %s. Run on a "
-			"writer: peerfs keep %s all",
-			format_count(field_number(folder, "stranded_files"), "file", "files").text,
-			output_quote(field_text(folder, "name")));
+	else
+		print_ended_keeping(folder);
 	json_array_foreach(json_object_get(folder, "unaware"), i, name)
 	{
 		if (json_is_string(name))

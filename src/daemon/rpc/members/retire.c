@@ -171,7 +171,10 @@ static bool may_have_unsent(const struct member_change *c)
 static void put_warnings(const struct member_change *c, json_t *result)
 {
 	if (c->what == MEMBER_ROLE) {
-		if (c->subject.keeps && c->role == ROLE_READER && warns(c, LOSS_CURRENT))
+		const bool ends_keeping = c->subject.keeps && c->role == ROLE_READER;
+
+		field_set_flag(result, "ended_keeping", ends_keeping);
+		if (ends_keeping && warns(c, LOSS_CURRENT))
 			(void)put_estimate(c, result);
 		return;
 	}
