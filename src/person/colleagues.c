@@ -120,3 +120,53 @@ bool colleagues_include(const struct mine *m, const struct device_id *device)
 	}
 	return false;
 }
+
+/* Find the computer that has added the recovery key which has admitted this one.  Without such a
+ * key, return this computer.  The result may be NULL. */
+static const struct membership_seat *find_predecessor(const struct membership *folder,
+						      const struct device_id *device)
+{
+	const struct membership_seat *self = membership_seat(folder, device);
+	const struct membership_seat *by =
+		self ? membership_seat(folder, &self->admitted_by) : nullptr;
+
+	return by && by->is_key ? membership_seat(folder, &by->admitted_by) : self;
+}
+
+/* Return true if two members are the same, have the same person's label, or both have no label. */
+static bool are_labelled_alike(const struct membership_seat *a, const struct membership_seat *b)
+{
+	if (a == b)
+		return true;
+	if (a->label.is_default || b->label.is_default)
+		return false;
+	if (!a->label.person[0] && !b->label.person[0])
+		return true;
+	return people_record_is_same_person(a->label.person, b->label.person);
+}
+
+static bool is_labelled_foreign(const struct membership *folder, const struct membership_seat *own,
+				const struct membership_seat *seat)
+{
+	if (!seat->label.person[0] || are_labelled_alike(seat, own))
+		return false;
+	const struct membership_seat *author = membership_seat(folder, &seat->label.author);
+
+	if (author && are_labelled_alike(author, own))
+		return true;
+	/* Another person's default label says only that the member is not that person's. */
+	return !seat->label.is_default && !own->label.is_default;
+}
+
+bool colleagues_is_labelled_foreign(const struct mine_facts *facts, const struct device_id *device)
+{
+	for (size_t k = 0; k < facts->folders_count; k++) {
+		const struct membership *folder = &facts->folders[k];
+		const struct membership_seat *own = find_predecessor(folder, &facts->self);
+		const struct membership_seat *seat = membership_seat(folder, device);
+
+		if (own && seat && is_labelled_foreign(folder, own, seat))
+			return true;
+	}
+	return false;
+}

@@ -19,6 +19,10 @@ bool colleagues_are_invited(const struct mine *m, const struct membership *folde
 /* Return true if a device counts as such a member in one of the folders. */
 bool colleagues_include(const struct mine *m, const struct device_id *device);
 
+/* Return true if a folder's labels show that a device is not the computer of the person who has
+ * recovered this one (R28).  Unlike the functions above, this needs no answers. */
+bool colleagues_is_labelled_foreign(const struct mine_facts *facts, const struct device_id *device);
+
 /* Return true if this computer is to give a member a default label. */
 bool colleagues_needs_label(const struct mine *m, const struct membership *folder,
 			    const struct membership_seat *seat);

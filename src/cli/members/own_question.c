@@ -52,6 +52,8 @@ struct own_decision own_question_decide(const struct own_facts *f)
 		return decide_as_joiner(f);
 	if (f->role == ROLE_HELPER)
 		return BECAUSE(OWN_NOTHING, "a helper cannot read");
+	if (f->is_labelled_foreign)
+		return BECAUSE(OWN_NOTHING, "it is known to be a colleague's");
 	if (!audience_is_person(f->audience))
 		return BECAUSE(OWN_NOTHING, "a script");
 	return BECAUSE(OWN_ASK, "a member that stays may be a colleague's");
@@ -78,6 +80,13 @@ static void ask_about_member(const json_t *member, const char *self)
 		   field_text(member, "name"), self);
 }
 
+static bool is_labelled_foreign(const char *id)
+{
+	json_auto_t *computer = peek_daemon("computer", json_pack("{s:s}", "device", id));
+
+	return field_flag(computer, "labelled_foreign");
+}
+
 void own_question_ask_members(const json_t *folders)
 {
 	json_auto_t *peers = peek_daemon("peers", NULL), *status = peek_status();
@@ -99,12 +108,15 @@ void own_question_ask_members(const json_t *folders)
 			continue;
 		if (!role_parse(field_text(member, "role"), &facts.role) || facts.role == ROLE_NONE)
 			continue;
+		facts.is_labelled_foreign = is_labelled_foreign(id);
 		if (own_question_decide(&facts).verdict != OWN_ASK)
 			continue;
 		if (!json_object_size(asked))
 			confirm_explain(
-				"Your own computers are offered the folders that you create.\n"
-				"Answer no for a computer that is lost.");
+				"Your own computers are offered your new folders, and get your "
+				".env "
+				"files.\n"
+				"Answer no for a computer that is lost, or somebody else's.");
 		field_set_flag(asked, id, true);
 		ask_about_member(member, field_text(status, "device"));
 	}

@@ -25,6 +25,7 @@ struct own_facts {
 	enum audience audience;
 	bool has_option; /* --own, or --keep-offers of "serve" */
 	bool is_known; /* as the user's own already */
+	bool is_labelled_foreign; /* a recovered member has another person's label (R28) */
 	enum role role; /* from --role, or of a recovered member; otherwise ROLE_NONE */
 	bool is_for_others; /* an option says so, or lets several devices join */
 	bool is_piped; /* the invitation goes to another program */

@@ -9,6 +9,7 @@ import subprocess
 import pytest
 
 from devices import PATIENCE, PEERFS, eventually, read, write
+from reports import is_ignored
 from setting_up import CODE, start_pairing
 from terminal import Terminal
 
@@ -141,3 +142,29 @@ def a_recovery_names_the_answers_that_are_missing(make):
     laptop.run(*command)
     await_restore(new)
     assert_shut_out(bob)
+
+
+@pytest.mark.slow(4)
+@pytest.mark.parametrize("label, key", [("named", "--paper"), ("default", "--paper"),
+                                        ("both named", "--paper"), ("both named", "docs")])
+def a_recovery_does_not_ask_about_a_known_colleague(make, label, key):
+    laptop, bob, new = make("laptop"), make("bob"), make("new")
+    laptop.create()
+    write(new.home + "/key", laptop.run("recovery", "--print", key).encode())
+    if label == "default":
+        bob.join(laptop.invite())
+        laptop.run("own", "bob", "no")
+    else:
+        add_colleague(laptop, bob)
+    if label == "both named":
+        laptop.run("label", "laptop", "ann")
+    eventually(lambda: any(p["name"] == "bob" and "person" in p
+                           for p in laptop.json("devices")["peers"]), what="the label")
+    recovery = Terminal(new, "recovery", "--restore", new.dir, "--file", new.home + "/key",
+                        "--at", f"127.0.0.1:{laptop.port}")
+    while recovery.question().startswith("Keep "):
+        recovery.answer("y")
+    said = recovery.accept_defaults().finish()
+    assert re.findall(r'Is "(\w+)" your own computer\? \[y/n\]', said) == ["laptop"]
+    write(new.path(".env"), KEY)
+    assert is_ignored(new, ".env")

@@ -34,6 +34,7 @@ static const struct row {
 	{{.door = OWN_RECOVERS, .role = ROLE_ADMIN}, "--??"},
 	{{.door = OWN_RECOVERS, .role = ROLE_READER}, "--??"},
 	{{.door = OWN_RECOVERS, .role = ROLE_HELPER}, "----"},
+	{{.door = OWN_RECOVERS, .role = ROLE_ADMIN, .is_labelled_foreign = true}, "----"},
 	{{.door = OWN_RECOVERS, .role = ROLE_ADMIN, .is_known = true}, "----"},
 };
 

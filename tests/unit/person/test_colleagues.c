@@ -108,6 +108,59 @@ static void each_row_is_decided(void **state)
 		check_row(&rows[k]);
 }
 
+/* The laptop has added a recovery key, which has admitted this computer.  "?" is a default label.
+ */
+static void labels_are_decided_after_a_recovery(void **state)
+{
+	constexpr enum who KEY = SEATS;
+	static const struct {
+		bool expected;
+		enum who author; /* of the member's label */
+		const char *labels[SEATS + 1];
+	} cases[] = {
+		{false, LAPTOP, {}},
+		{false, LAPTOP, {[LAPTOP] = "ann"}},
+		{false, STRANGER, {[LAPTOP] = "ann", [MEMBER] = "Ann"}},
+		{true, LAPTOP, {[MEMBER] = "bob"}},
+		{true, STRANGER, {[STRANGER] = "cat", [MEMBER] = "bob"}},
+		{true, STRANGER, {[LAPTOP] = "ann", [MEMBER] = "bob"}},
+		{true, LAPTOP, {[LAPTOP] = "?", [MEMBER] = "bob"}},
+		{false, STRANGER, {[LAPTOP] = "?", [MEMBER] = "ann"}},
+		{true, LAPTOP, {[MEMBER] = "?"}},
+		{true, LAPTOP, {[LAPTOP] = "?", [MEMBER] = "?"}},
+		{true, STRANGER, {[MEMBER] = "?"}},
+		{true, STRANGER, {[LAPTOP] = "ann", [STRANGER] = "ann", [MEMBER] = "?"}},
+		{false, STRANGER, {[STRANGER] = "bob", [MEMBER] = "?"}},
+		{false, STRANGER, {[LAPTOP] = "?", [MEMBER] = "?"}},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(cases); k++) {
+		struct membership_seat seats[SEATS + 1];
+
+		for (enum who who = SELF; who <= KEY; who++) {
+			const char *person = cases[k].labels[who] ? cases[k].labels[who] : "";
+
+			seats[who] = (struct membership_seat){
+				.device = id_of(who),
+				.is_key = who == KEY,
+				.admitted_by = id_of(who == SELF ? KEY : LAPTOP),
+				.label = {.author = id_of(cases[k].author),
+					  .is_default = person[0] == '?'}};
+			(void)snprintf(seats[who].label.person, sizeof(seats[who].label.person),
+				       "%s", person);
+		}
+		const struct membership folder = {.seats = seats, .seats_count = ARRAY_LEN(seats)};
+		const struct mine_facts facts = {
+			.self = id_of(SELF), .folders = &folder, .folders_count = 1};
+
+		if (colleagues_is_labelled_foreign(&facts, &seats[MEMBER].device) !=
+		    cases[k].expected)
+			fail_msg("case %zu", k);
+		assert_false(colleagues_is_labelled_foreign(&facts, &seats[LAPTOP].device));
+	}
+}
+
 static void open_invitations_are_decided(void **state)
 {
 	enum { NOW = 1000 };
@@ -146,6 +199,7 @@ static void open_invitations_are_decided(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {cmocka_unit_test(each_row_is_decided),
+					   cmocka_unit_test(labels_are_decided_after_a_recovery),
 					   cmocka_unit_test(open_invitations_are_decided)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -305,6 +305,8 @@ static enum exits on_computer(struct asked *a)
 	a->result = computer_json(&c, own ? own->role : MIN(c.lowest_role, (enum role)ROLE_WRITER));
 	field_set_flag(a->result, "own", own != NULL);
 	field_set_flag(a->result, "colleague", colleagues_include(view->mine, &c.device));
+	field_set_flag(a->result, "labelled_foreign",
+		       colleagues_is_labelled_foreign(&view->mine->facts, &c.device));
 	return EXIT_DONE;
 }
 
