@@ -176,7 +176,8 @@ static void offer_owner_key(json_t *p, const json_t *facts)
 	if (json_object_get(facts, "owner_key"))
 		problem_fix(
 			p, "If a stolen admin did this, keep this copy, and use the recovery paper",
-			"peerfs recovery --restore --at localhost");
+			"peerfs recovery --restore --at %s",
+			output_quote(wording_local_address(facts)));
 }
 
 static void check_membership(json_t *problems, const json_t *facts, const char *folder)

@@ -120,7 +120,8 @@ static void advise_removal(json_t *p, const struct doubt *d)
 	}
 	problem_explain(p, "It still gets all changes, and no other device is an admin.");
 	problem_fix(p, "If you have the folder's recovery paper, become an admin",
-		    "peerfs recovery --restore --at localhost");
+		    "peerfs recovery --restore --at %s",
+		    output_quote(wording_local_address(d->facts)));
 	problem_fix(p, "Then remove it", "peerfs revoke %s %s", d->id, output_quote(d->folder));
 }
 

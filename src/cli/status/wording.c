@@ -113,6 +113,13 @@ const char *wording_member(const json_t *member)
 	return field_text(member, field_text(member, "name")[0] ? "name" : "device");
 }
 
+const char *wording_local_address(const json_t *folder)
+{
+	const char *address = field_text(folder, "local_address");
+
+	return address[0] ? address : "localhost";
+}
+
 const char *wording_person(const json_t *member)
 {
 	return field_flag(member, "person_unknown") ? "" : field_text(member, "person");

@@ -30,6 +30,9 @@ const char *wording_member(const json_t *member);
 /* Return whose device a member is, or "" if nobody has named that person. */
 const char *wording_person(const json_t *member);
 
+/* Return the argument of --at that means this device, given a folder of the status. */
+const char *wording_local_address(const json_t *folder);
+
 /* Return the word by which a command finds a member: its name, or its ID if the name is ambiguous
  * among the members or cannot be typed as it is shown. */
 struct phrase wording_member_word(const json_t *member, const json_t *members);

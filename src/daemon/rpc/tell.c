@@ -462,15 +462,17 @@ json_t *tell_folder(struct daemon *d, const char *name)
 
 json_t *tell_status(struct daemon *d)
 {
-	char addrs[LOOP_ADDRS_MAX], name[MEMBER_NAME_MAX + 1];
+	char addrs[LOOP_ADDRS_MAX], local[WIRE_ADDR_MAX], name[MEMBER_NAME_MAX + 1];
 	json_t *list = json_array(), *o;
 	struct folder *f;
 
 	loop_addrs(d->loop, addrs);
+	loop_local_addr(d->loop, local);
 	loop_device_name(d->loop, name);
 	for (uint32_t i = 0; (f = loop_at(d->loop, i)); i++) {
 		o = folder_json(d, f);
 		field_set_text(o, "addresses", addrs);
+		field_set_text(o, "local_address", local);
 		field_set(o, "port_mapping", port_mapping_status());
 		field_set(o, "dht", dht_status_of_device(d->loop));
 		(void)json_array_append_new(list, o);

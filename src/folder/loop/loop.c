@@ -502,6 +502,19 @@ void loop_addrs(struct loop *l, char ret[LOOP_ADDRS_MAX])
 	loop_unlock(l);
 }
 
+void loop_local_addr(const struct loop *l, char ret[WIRE_ADDR_MAX])
+{
+	const char *colon = strrchr(l->listen, ':');
+
+	if (!colon)
+		ret[0] = '\0';
+	else if (listens_on_all(l))
+		(void)snprintf(ret, WIRE_ADDR_MAX, "localhost:%u", l->port);
+	else
+		(void)snprintf(ret, WIRE_ADDR_MAX, "%.*s:%u", (int)(colon - l->listen), l->listen,
+			       l->port);
+}
+
 void loop_set_public_addrs(struct loop *l, const char list[LOOP_ADDRS_MAX])
 {
 	loop_lock(l);

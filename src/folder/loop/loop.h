@@ -146,6 +146,9 @@ enum err loop_invite_address(struct loop *l, struct folder *f, bool with_admins,
 void loop_announce(struct loop *l, struct folder *f);
 /* Addresses at which others reach this device, by commas; "" if it does not listen. */
 void loop_addrs(struct loop *l, char ret[LOOP_ADDRS_MAX]);
+/* Get the address at which a program on this computer reaches the daemon; "" if it does not listen.
+ */
+void loop_local_addr(const struct loop *l, char ret[WIRE_ADDR_MAX]);
 /* Also announce these addresses, each followed by a comma.  Any thread may call it. */
 void loop_set_public_addrs(struct loop *l, const char list[LOOP_ADDRS_MAX]);
 struct loop_session {

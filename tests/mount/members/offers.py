@@ -274,7 +274,7 @@ def a_writer_is_warned_everywhere_and_can_use_the_recovery_key(make):
     laptop.stop()
     desktop.run("revoke", "laptop", "--yes")
     restore, revoke, _ = expect_problem(nas, "revoked_elsewhere")["fixes"]
-    apply_fix(nas, restore, localhost=f"127.0.0.1:{nas.port} --file {nas.home}/key")
+    apply_fix(nas, restore, **{"--restore": f"--restore --file {nas.home}/key"})
     apply_fix(nas, revoke)
     assert not folders(nas)["diary"]["other_members"]
 

@@ -294,13 +294,19 @@ def a_recovery_keeps_rejected_changes_out(make):
 
 
 @pytest.mark.slow(3)
-def a_revoked_device_is_told_to_use_the_paper(make):
+@pytest.mark.parametrize("host", ["127.0.0.1", "*"])
+def a_revoked_device_is_told_to_use_the_paper(make, host):
     desk, lap, nas, paper = household(make)
     nas.stop()
+    desk.run("config", "set", "device.listen", f"{host}:{desk.port}")
+    desk.stop()
+    desk.start()
+    eventually(desk.connected, what="the session")
     said = lap.run("revoke", "desk", "--yes")
     assert "--print --owner --replace docs" in said and "To cancel it" not in said
-    assert "recovery --restore --at" in expect_problem(desk, "revoked")["fixes"][0]["command"]
-    restore(desk, desk, paper, "--without", "lap")
+    command = expect_problem(desk, "revoked")["fixes"][0]["command"].split()
+    assert command[:4] == ["peerfs", "recovery", "--restore", "--at"]
+    desk.run(*command[1:], "--without", "lap", typed=paper)
     assert roles(desk)["desk"] == "admin" and roles(desk)["lap"] == "none"
 
 
