@@ -6,6 +6,7 @@
 #include "cli/adopt/adopt_file.h"
 #include "cli/adopt/adopt_report.h"
 #include "cli/adopt/adopt_rules.h"
+#include "cli/adopt/adopt_space.h"
 #include "cli/adopt/adopt_target.h"
 #include "cli/term/progress.h"
 
@@ -41,6 +42,7 @@ struct adopt_job {
 	struct adopt_report report;
 	struct progress bar;
 	int stopped; /* an errno value; EINTR after a signal */
+	struct adopt_unfit unfit; /* the file whose lack of space has stopped the job; or zeros */
 	unsigned io_errors; /* in a row */
 	struct adopt_io io;
 };

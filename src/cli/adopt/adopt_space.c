@@ -18,6 +18,9 @@
 #include <unistd.h>
 
 #define MIB (UINT64_C(1) << 20)
+#define TOO_LARGE                                                                                  \
+	"not enough free space for %s (%s), which takes twice its size while it is copied. The "   \
+	"disk of %s has %s free. Free some space, or move that file elsewhere"
 #define ENTRY_BYTES 1024 /* in the journal, the index and the adoption's log */
 
 static uint64_t sealed_bytes(uint64_t bytes)
@@ -157,23 +160,45 @@ enum exits adopt_space_check(const struct adopt_record *r, const char *dir,
 	return adopt_space_require(&need, r->move, dir, size);
 }
 
+/* Return true if one file does not fit by itself.  A small one shows only that the disk is full. */
+static bool is_too_large(const struct adopt_need *need, uint64_t bytes)
+{
+	return adopt_space_to_write(bytes) + need->reserve > need->available &&
+	       bytes > need->reserve;
+}
+
+bool adopt_space_explain_unfit(const struct adopt_record *r, const struct adopt_unfit *file)
+{
+	char store[PATHS_MAX];
+
+	if (!file->bytes || find_store(r->folder, store))
+		return false;
+	const struct adopt_need need =
+		adopt_space_need(r->source, &(struct adopt_size){.largest = file->bytes}, store);
+
+	if (!is_too_large(&need, file->bytes))
+		return false;
+	(void)client_fail(EXIT_PARTLY,
+			  "the adoption of %s is not finished: " TOO_LARGE
+			  ", then run: peerfs mount %s --adopt",
+			  r->source, file->path, format_bytes(file->bytes).text, need.store,
+			  format_bytes(need.available).text, r->folder);
+	return true;
+}
+
 enum exits adopt_space_require(const struct adopt_need *need, bool moves, const char *dir,
 			       const struct adopt_size *size)
 {
 	const uint64_t needed = moves ? need->to_move : need->to_copy;
-	const uint64_t available = need->available, reserve = need->reserve;
+	const uint64_t available = need->available;
 	const char *store = need->store;
 
 	if (needed <= available)
 		return EXIT_DONE;
-	if (adopt_space_to_write(size->largest) + reserve > available && size->largest > reserve)
-		return client_fail(
-			EXIT_NO_SPACE,
-			"cannot adopt %s: not enough free space for %s (%s), which takes "
-			"twice its size while it is copied. The disk of %s has %s free. "
-			"Free some space, or move that file elsewhere first.",
-			dir, size->largest_path, format_bytes(size->largest).text, store,
-			format_bytes(available).text);
+	if (is_too_large(need, size->largest))
+		return client_fail(EXIT_NO_SPACE, "cannot adopt %s: " TOO_LARGE " first.", dir,
+				   size->largest_path, format_bytes(size->largest).text, store,
+				   format_bytes(available).text);
 	const char *advice = "Free some space, or choose a larger disk with --store DIR or "
 			     "\"peerfs store move\".";
 

@@ -21,6 +21,11 @@ struct adopt_need {
 	uint64_t to_copy, to_move; /* including the reserve */
 };
 
+struct adopt_unfit { /* a file for which an adoption has found no space */
+	uint64_t bytes;
+	char path[PATHS_MAX];
+};
+
 /* Return the space that a file takes while it is both in the data log and in the packs. */
 uint64_t adopt_space_to_write(uint64_t bytes);
 
@@ -42,5 +47,8 @@ enum exits adopt_space_require(const struct adopt_need *need, bool moves, const 
  * exist yet.  The reason is printed. */
 enum exits adopt_space_check(const struct adopt_record *r, const char *dir,
 			     const struct adopt_size *size);
+
+/* If the size of that file is what has stopped an adoption, print that and return true. */
+bool adopt_space_explain_unfit(const struct adopt_record *r, const struct adopt_unfit *file);
 
 #endif

@@ -332,6 +332,10 @@ static void adopt_file(void *arg, const struct adopt_entry *e)
 		error = ADOPT_NOT_PLACED;
 	if (!error && is_new)
 		error = prepare(s, &p, bytes);
+	if ((error == ENOSPC || error == EDQUOT) && !job->stopped) {
+		job->unfit.bytes = bytes;
+		(void)snprintf(job->unfit.path, sizeof(job->unfit.path), "%s", e->path);
+	}
 	if (!error && (job->move || p.item.stage == ADOPT_INTENDED))
 		error = add_to_batch(s, &p, bytes);
 	if (error) {

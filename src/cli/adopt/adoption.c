@@ -166,6 +166,8 @@ static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 	const bool finished = !job->stopped && !adopt_report_is_unfinished(&job->report);
 
 	adopt_report_print(&job->report, s->device, finished);
+	if (is_disk_full(job->stopped) && adopt_space_explain_unfit(r, &job->unfit))
+		return EXIT_PARTLY;
 	if (job->stopped)
 		return explain_stop(s, job->stopped);
 	explain_outdated(r, job);

@@ -227,3 +227,19 @@ def disk_fills_up(make):
         a.run("mount", "docs", "--adopt")
         assert_tree(a.dir, before)
         assert not os.path.exists(aside(a))
+
+
+@pytest.mark.slow(4)
+def a_later_run_names_the_file_that_does_not_fit(make):
+    a = make("alpha")
+    disk = a.home + "-disk"
+    with mounted(disk, "-t", "tmpfs", "-o", "size=64m", "tmpfs"):
+        a.run("config", "set", "folder.docs.store", disk + "/store")
+        put(a.dir, {"small": b"small"})
+        a.run("create", "docs", a.dir, "--adopt")
+        write(aside(a) + "/film", random.randbytes(36 << 20))
+        a.run("mount", "docs", "--adopt", code=3)
+        assert "not enough free space for film (36" in a.error and "twice its size" in a.error
+        assert f"The disk of {disk}/store has " in a.error
+        os.unlink(aside(a) + "/film")
+        a.run(*a.error.split("run: peerfs ")[1].split())
