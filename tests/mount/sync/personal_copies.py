@@ -521,3 +521,32 @@ def a_bucket_and_the_recovery_key_bring_a_file_back(make):
     assert len(copies(spare, "app/.env")) == 2
     assert restored(spare, "app/.env", "--paper", paper, "--from", "ann") == KEY + b"2"
     assert len(copies(spare, "app/.env")) == 2 and restored(spare, "app/.env") == KEY
+
+
+@pytest.mark.slow(4)
+def wait_takes_a_personal_file(make):
+    ann, bob = team(make)
+    ann.run("keep", "docs", "all")  # Its own copy does not count.
+    os.mkdir(ann.path("app"))
+    wait = "wait", ann.path("app/.env"), "--copies"
+    ann.run(*wait, "1", code=NO_SUCH)
+    write(ann.path("app/.env"), b"first")
+    ann.run(*wait, "1", code=4)  # Nobody else could open the copy.
+    assert "app/.env" in ann.error and "--paper" in ann.error
+    print_paper(ann)
+    ann.run(*wait, "1")
+    ann.run(*wait, "2", code=4)
+    assert "too few other keepers" in ann.error
+
+    bob.stop()
+    write(ann.path("app/.env"), KEY)
+    ann.run(*wait, "1", "--timeout", "1s", code=7)
+    bob.start()
+    ann.run(*wait, "1")
+
+    write(ann.path("app/.env"), bytes(LIMIT + 1))
+    ann.run(*wait, "1", code=4)
+    write(ann.path(".peerfsignore"), b".env.mine\n")
+    write(ann.path(".env.mine"), KEY)
+    ann.run("wait", ann.path(".env.mine"), "--copies", "1", code=4)
+    assert "is ignored" in ann.error

@@ -11,6 +11,9 @@
  * bad sector: only the commands that delete data have each block read.  The check ends with
  * the client's timeout.  A keeper that has sent nothing by then counts as an absent one does.
  *
+ * The sealed copy of a personal file is an attribute of the root, so a keeper has it with the
+ * names. The command has the file sealed first, and checks that somebody can open the copy.
+ *
  * A session outlasts the loss of the network, so "pulled" and "ready" end with a PING, and need an
  * answer to it.
  */
@@ -36,6 +39,7 @@
 #include "replica/parts/keeping/node_missing.h"
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/peers/node_people.h"
+#include "replica/special/envfile.h"
 #include "store/reclaim.h"
 
 #define REQUEST_MS 500
@@ -61,6 +65,7 @@ struct wait { /* one request */
 
 	/* About the current folder: */
 	struct spot_of *spot;
+	bool is_personal; /* the request is for such a file's copies, and spot is the root */
 	enum grade_demand demand;
 	const struct grade_silent *silent; /* NULL before the check */
 	bool keepers_had_time; /* to answer a PING */
@@ -226,6 +231,19 @@ static bool may_find_obstacle(const struct wait *w)
 	return false;
 }
 
+static bool has_enough_sealed_copies(const struct wait *w)
+{
+	struct host *h = w->spot->f->host;
+	struct node_keeping k;
+
+	host_lock(h);
+	node_keeping(host_node(h), &k);
+	const uint32_t failing = grade_count_failing(host_node(h), w->demand, w->silent);
+
+	host_unlock(h);
+	return k.with_names >= w->copies + failing;
+}
+
 static enum exits test_copies(struct wait *w, struct folders_say *say)
 {
 	const struct spot_of *p = w->spot;
@@ -236,6 +254,8 @@ static enum exits test_copies(struct wait *w, struct folders_say *say)
 		return refuse_undecided(w, say);
 	if (k.keepers < w->copies)
 		return explain_shortage(w, k.keepers, say);
+	if (w->is_personal)
+		return has_enough_sealed_copies(w) ? refuse_undecided(w, say) : EXIT_TIME;
 	if (!has_enough_names(w, &k) && !may_find_obstacle(w))
 		return EXIT_TIME;
 	const enum err e = shortage_find(&query, &p->s, &w->shortage);
@@ -561,11 +581,24 @@ static enum exits wait_for_goal(struct wait *w, struct folders_say *say)
 	return w->result;
 }
 
+/* Return true if a request names a personal file that gets sealed copies. */
+static bool names_personal_file(const struct asked *a, struct folder *f)
+{
+	const char *slash = strrchr(a->rest, '/');
+	struct mount_why why;
+
+	if (!envfile_gets_copy(bytes_text(slash ? slash + 1 : a->rest)))
+		return false;
+	return !folders_why(a->d, f, a->rest, &why) && why.entry.private && why.ruling.is_personal;
+}
+
 static enum exits wait_for_folder(struct wait *w, struct folder *f)
 {
 	struct asked *a = w->asked;
 	auto_free struct spot_of *p = NULL;
-	enum exits x = spot_in(a->d, f, a->rest, &p, &a->say);
+
+	w->is_personal = w->goal->test == test_copies && names_personal_file(a, f);
+	enum exits x = spot_in(a->d, f, w->is_personal ? "" : a->rest, &p, &a->say);
 
 	if (!p)
 		return x;
