@@ -69,7 +69,7 @@ static json_t *describe(const struct web_call *call, const json_t *link, const j
 			      (json_int_t)field_number(link, "expires_ms"), "receives",
 			      field_number(link, "limit") > 0, "from_page",
 			      field_text(link, "login")[0] != 0, "served",
-			      field_flag(gateway, "running"));
+			      field_flag(gateway, "running") && !field_flag(link, "refused"));
 	const char *relative = field_text(link, "url");
 
 	if (gateway)
@@ -141,6 +141,16 @@ static enum exits find_path(const char *arg, struct located *ret_folder, json_t 
 		return client_fail(EXIT_FAILED, "out of memory");
 	*ret_hex = json_pack("s+", json_string_value(name), json_string_value(below));
 	return EXIT_DONE;
+}
+
+static enum exits check_own_access(const struct web_call *call, const char *folder, bool receives)
+{
+	if (web_call_may_serve(call, folder, receives) != EXIT_REFUSED)
+		return EXIT_DONE;
+	return client_fail(
+		EXIT_REFUSED,
+		"cannot make a link: this computer %s \"%s\". For the reason, run: peerfs status",
+		receives ? "cannot add files to" : "has no access to", folder);
 }
 
 /* The gateway sees only the shared tree, where an ignored path does not exist. */
@@ -229,6 +239,8 @@ static enum exits run_link(const struct call *call)
 		return x;
 	if (!hex)
 		return check_answer(nullptr);
+	if ((x = check_own_access(&c.call, folder.name, limit > 0)))
+		return x;
 	if ((x = check_shared(&c.backend, call->args[0], hex)))
 		return x;
 	if (limit &&

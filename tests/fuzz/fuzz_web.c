@@ -149,7 +149,8 @@ static void check_gate(const char *method, json_t *parameters)
 					 .uploads = true,
 					 .links = true,
 					 .login_ms = INT64_MAX};
-	json_auto_t *standing = json_pack("{s:[{s:s}]}", "folders", "name", folder);
+	json_auto_t *standing = json_pack("{s:[{s:s, s:{s:s}}]}", "folders", "name", folder, "self",
+					  "role", "writer");
 	struct web_call call = {.access = &(struct web_access){.share = &share},
 				.method = method,
 				.credential = field_text(parameters, "credential"),

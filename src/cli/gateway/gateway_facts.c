@@ -47,6 +47,17 @@ const json_t *gateway_facts_folder(const json_t *standing, const char *key, cons
 	return nullptr;
 }
 
+enum role gateway_facts_limit(const json_t *folder)
+{
+	const json_t *facts = json_object_get(folder, "self");
+	struct gateway_self self = {.is_removed = field_flag(facts, "removed"),
+				    .has_ended = field_flag(facts, "ended")};
+
+	if (!role_parse(field_text(facts, "role"), &self.role))
+		self.role = ROLE_NONE;
+	return gateway_rule_limit(self);
+}
+
 /* baseline is that of the folder, or else the whole one. */
 static bool is_new(const json_t *removal, const json_t *baseline)
 {

@@ -20,6 +20,9 @@ json_t *gateway_facts_baseline(const json_t *standing);
 /* Return the folder of the answer whose "name" or "id", as key says, has a value; or NULL. */
 const json_t *gateway_facts_folder(const json_t *standing, const char *key, const char *value);
 
+/* Call gateway_rule_limit() for such a folder. */
+enum role gateway_facts_limit(const json_t *folder);
+
 /* Return the facts about such a folder, which borrow its strings and are to be freed; or NULL.
  * login is a record of gateway_login.h, or NULL for the password. */
 struct gateway_roster *gateway_facts_roster(const json_t *folder, const json_t *baseline,

@@ -141,11 +141,16 @@ enum err gateway_login_end(const struct hash *key, const char *id)
 
 /* ---- rights ---- */
 
-static void grant(const json_t *login, const json_t *folder, enum role role, json_t *roles)
+static enum gateway_login_state grant(const json_t *login, const json_t *folder, enum role role,
+				      json_t *roles)
 {
-	const bool writes = role >= ROLE_WRITER && field_is(login, "role", "writer");
+	const enum role limit = gateway_facts_limit(folder);
+	const bool writes = MIN(role, limit) >= ROLE_WRITER && field_is(login, "role", "writer");
 
+	if (limit == ROLE_NONE)
+		return LOGIN_NOT_SERVED;
 	field_set_text(roles, field_text(folder, "name"), writes ? "writer" : "reader");
+	return LOGIN_VALID;
 }
 
 /* G8, G9: judge the login of somebody who is no member, in one of its folders. */
@@ -165,8 +170,7 @@ static enum gateway_login_state judge_outsider(json_t *login, const json_t *fold
 		field_set_text(login, "guest_of", field_text(folder, "name"));
 		return LOGIN_REVOKED;
 	}
-	grant(login, folder, ROLE_WRITER, roles);
-	return LOGIN_VALID;
+	return grant(login, folder, ROLE_WRITER, roles);
 }
 
 static enum gateway_login_state judge_in(json_t *login, const json_t *folder, json_t *roles)
@@ -194,8 +198,7 @@ static enum gateway_login_state judge_in(json_t *login, const json_t *folder, js
 		return LOGIN_NO_MEMBER;
 	if (d.verdict != GATEWAY_OPEN)
 		return LOGIN_SUSPENDED;
-	grant(login, folder, d.role, roles);
-	return LOGIN_VALID;
+	return grant(login, folder, d.role, roles);
 }
 
 /* Return true if the daemon has not opened a folder in which the person was. */

@@ -63,6 +63,7 @@ enum gateway_login_state {
 	LOGIN_UNKNOWN, /* The daemon or one of its folders is not running. */
 	LOGIN_SUSPENDED, /* Its person's last day has passed, but an admin can give her more time.
 			  */
+	LOGIN_NOT_SERVED, /* This device has lost its folders (G10). */
 	/* These are final. */
 	LOGIN_NEVER_USED,
 	LOGIN_EXPIRED,

@@ -23,6 +23,17 @@ static int64_t end_of_access(const struct gateway_member *m)
 	return m->until_ms == ACCESS_DATE_NEVER || m->role == ROLE_ADMIN ? FOR_EVER : m->until_ms;
 }
 
+/* ---- every credential ---- */
+
+enum role gateway_rule_limit(struct gateway_self self) /* G10 */
+{
+	if (self.is_removed || self.has_ended)
+		return ROLE_NONE;
+	if (self.role < ROLE_READER)
+		return ROLE_NONE;
+	return self.role == ROLE_READER ? ROLE_READER : ROLE_WRITER;
+}
+
 /* ---- the password ---- */
 
 /* Return the same for the person of a device. */

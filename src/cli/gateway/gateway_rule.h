@@ -53,6 +53,15 @@ struct gateway_decision {
 	enum role role; /* of a login that is GATEWAY_OPEN */
 };
 
+struct gateway_self { /* the device that runs the gateway */
+	enum role role; /* in its own roster */
+	bool is_removed; /* by that roster, or by a member's notice */
+	bool has_ended; /* Its last day has passed, or a member says so. */
+};
+
+/* Return the most that any credential gets in the folder: ROLE_NONE, ROLE_READER or ROLE_WRITER. */
+enum role gateway_rule_limit(struct gateway_self self);
+
 struct gateway_decision gateway_rule_password(const struct gateway_roster *roster);
 
 struct gateway_holder { /* of a login */

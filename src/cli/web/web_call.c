@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* web_call.c - see web_call.h */
 #include "cli/web/web_call.h"
+#include "base/cleanup.h"
 #include "cli/gateway/gateway_facts.h"
 #include "cli/gateway/gateway_login.h"
 #include "cli/gateway/gateway_password.h"
@@ -44,17 +45,22 @@ static enum exits judge_password(const struct web_call *call, const char *login,
 	json_auto_t *standing = ask_for_standing(call), *folders = json_array();
 
 	for (int i = 0; i < share->count; i++) {
-		if (!gateway_facts_folder(standing, "name", share->folders[i]))
+		const json_t *folder = gateway_facts_folder(standing, "name", share->folders[i]);
+		const enum role limit = gateway_facts_limit(folder);
+
+		if (!folder || json_array_append_new(folders, json_string(share->folders[i])) < 0)
 			continue;
-		if (json_array_append_new(folders, json_string(share->folders[i])) == 0)
-			field_set_text(roles, share->folders[i], "writer");
+		if (limit != ROLE_NONE)
+			field_set_text(roles, share->folders[i], role_text(limit));
 	}
 	json_auto_t *judgement =
 		gateway_password_judge(&call->key, standing, folders, !call->only_looks);
 
 	if (gateway_password_has_ended(judgement))
 		return EXIT_NO_SUCH;
-	return json_array_size(folders) ? EXIT_DONE : EXIT_NO_DAEMON;
+	if (!json_array_size(folders))
+		return EXIT_NO_DAEMON;
+	return json_object_size(roles) ? EXIT_DONE : EXIT_NO_SUCH;
 }
 
 static enum exits judge_person(const struct web_call *call, const char *id, json_t *roles)
@@ -95,6 +101,18 @@ json_t *web_call_person(const struct web_call *call, const char *login)
 		web_call_is_personal(login) ? gateway_login_load(&call->own_key, login) : nullptr;
 
 	return json_string(field_text(record, "name"));
+}
+
+enum exits web_call_may_serve(const struct web_call *call, const char *path, bool writes)
+{
+	auto_free char *name = strndup(path, strcspn(path, "/"));
+	json_auto_t *standing = ask_for_standing(call);
+	const json_t *folder = name ? gateway_facts_folder(standing, "name", name) : nullptr;
+
+	if (!folder)
+		return EXIT_NO_DAEMON;
+	return gateway_facts_limit(folder) >= (writes ? ROLE_WRITER : ROLE_READER) ? EXIT_DONE
+										   : EXIT_REFUSED;
 }
 
 enum exits web_call_may(const struct web_call *call, const char *login, const char *path,

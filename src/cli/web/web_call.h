@@ -44,6 +44,12 @@ enum exits web_call_roles(const struct web_call *call, const char *login, json_t
 json_t *web_call_person(const struct web_call *call, const char *login);
 
 /*
+ * Decide whether this device may give a path to anybody now, or take changes of it (G10).  Returns
+ * EXIT_REFUSED if it may not, and EXIT_NO_DAEMON if that cannot be known now.
+ */
+enum exits web_call_may_serve(const struct web_call *call, const char *path, bool writes);
+
+/*
  * Decide whether a login may read a path now, or write to it.  The gateway's options are left to
  * the caller.  Returns EXIT_NO_SUCH if the login has ended or lacks that right, and EXIT_NO_DAEMON
  * if that cannot be known now.

@@ -95,8 +95,10 @@ enum err web_link_set_received(const struct web_call *call, const json_t *link,
 	return e;
 }
 
-/* ---- whether a link works: EXIT_NO_SUCH means no, and any other failure that it is unknown ----
- */
+/* ---- whether a link works ---- */
+
+/* In this part, EXIT_NO_SUCH means that the link has ended, EXIT_REFUSED that this device may not
+ * serve it now, and any other failure that this is unknown. */
 
 static enum exits check_maker(const struct web_call *call, const json_t *link)
 {
@@ -106,7 +108,7 @@ static enum exits check_maker(const struct web_call *call, const json_t *link)
 	if (!web_access_covers(call->access, path))
 		return EXIT_NO_SUCH;
 	if (!login[0])
-		return EXIT_DONE;
+		return web_call_may_serve(call, path, field_number(link, "limit") > 0);
 	if (!call->access->share->links)
 		return EXIT_NO_SUCH;
 	return web_call_may(call, login, path, false);
@@ -171,10 +173,9 @@ static json_t *open_link(const struct web_call *call, bool receives)
 	const bool is_of_kind = (field_number(link, "limit") > 0) == receives;
 	const enum exits x = is_of_kind ? check_link(call, link) : EXIT_NO_SUCH;
 
-	if (x)
-		return web_backend_error(x,
-					 x == EXIT_NO_SUCH ? WEB_LINK_ENDED : WEB_LINK_NOT_READY);
-	return json_incref(link);
+	if (x == EXIT_NO_SUCH || x == EXIT_REFUSED)
+		return web_backend_error(EXIT_NO_SUCH, WEB_LINK_ENDED);
+	return x ? web_backend_error(x, WEB_LINK_NOT_READY) : json_incref(link);
 }
 
 json_t *web_link_open_receiving(const struct web_call *call)
@@ -222,7 +223,7 @@ json_t *web_link_make(const struct web_call *call, const char *path_hex, uint64_
 	const bool is_dir = field_is(info, "type", "dir");
 	char id[WEB_ACCESS_TOKEN_LEN + 1];
 
-	assert(!limit || !call->login[0]); /* check_maker() asks only for the right to read. */
+	assert(!limit || !call->login[0]); /* check_maker() asks only if a login may read. */
 	if (json_object_get(info, "error"))
 		return json_incref(info);
 	if (!can_be_linked(path, info))
@@ -284,8 +285,12 @@ static void add_links(const struct web_call *call, const struct hash *key, json_
 	while (dirlist_next(&list)) {
 		json_auto_t *link =
 			strlen(list.name) == WEB_LINK_ID_LEN ? load(call, list.name) : nullptr;
+		const enum exits x =
+			belongs_to_caller(call, link) ? check_link(call, link) : EXIT_NO_SUCH;
 
-		if (belongs_to_caller(call, link) && check_link(call, link) != EXIT_NO_SUCH)
+		if (x == EXIT_REFUSED)
+			field_set_flag(link, "refused", true);
+		if (x != EXIT_NO_SUCH)
 			(void)json_array_append(links, link);
 	}
 }

@@ -26,7 +26,7 @@ json_t *web_link_make(const struct web_call *call, const char *path_hex, uint64_
 		      uint64_t limit);
 
 /* These answer the calls of their names.  A call without a login is the command's, and concerns all
- * links. */
+ * links.  A listed link is "refused" while this device may not serve it. */
 json_t *web_link_create(const struct web_call *call);
 json_t *web_link_list(const struct web_call *call);
 json_t *web_link_revoke(const struct web_call *call);

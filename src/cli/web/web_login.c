@@ -341,6 +341,10 @@ static enum exits create(const struct call *call, const struct hash *key)
 			"the access of %s has ended. To give more time, run on an admin: "
 			"peerfs until %s DATE",
 			field_text(login, "name"), output_quote(field_text(login, "name")));
+	if (state == LOGIN_NOT_SERVED)
+		return client_fail(EXIT_REFUSED,
+				   "cannot give a login: this computer has no access to the "
+				   "folder. For the reason, run: peerfs status");
 	x = choose_gateway(call, login, roles, &gateway);
 	if (x)
 		return x;
@@ -359,6 +363,9 @@ static void print_login(const json_t *login, enum gateway_login_state state, jso
 
 	if (state == LOGIN_SUSPENDED)
 		wording_append(text, "do nothing, because the person's last day has passed");
+	if (state == LOGIN_NOT_SERVED)
+		wording_append(text,
+			       "do nothing, because this computer has no access to its folders");
 	if (state == LOGIN_UNKNOWN)
 		wording_append(text, "do nothing while its folders are not open");
 	if (json_object_get(login, "until_ms"))

@@ -9,6 +9,7 @@ import urllib.parse
 import pytest
 
 from devices import eventually, free_port, helper, read, write
+from findings import problems_in
 from small_disks import fill, free_bytes, small_store
 from uploads import MIB, PoorLine, begin_put, checksum_of, partial_sizes
 from web_layout import PHONE, look, shows
@@ -149,6 +150,75 @@ def listing_links_ends_no_password(make):
         assert [one["id"] for one in a.json("links")["links"]] == [link["id"]]
         assert server.get(route(link))[0] == server.log_in(PASSWORD) == 200
     a.run("umount", "other")
+
+
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("is_away", [False, True])
+@pytest.mark.parametrize("removal", ["revoke", "retire", "until"])
+def a_computer_that_is_out_serves_nothing(make, removal, is_away):
+    """One that was away learns of it only from a member's refusal."""
+    a, b = make("alpha"), make("beta")
+    a.create()
+    b.join(a.invite())
+    write(b.path("f"), b"text")
+    with Gateway(b, "--uploads", "--links") as server:
+        b.run("web", "password", typed=PASSWORD)
+        assert server.log_in(PASSWORD) == 200
+        phones = [server, server.phone(), server.phone("client", "docs", "--until", "1w")]
+        links = [b.json("link", "docs/f"), b.json("link", "docs"),
+                 phones[2].call("link_create", path_hex=hexed("docs/f"), seconds=3600),
+                 box := b.json("link", "docs", "--receive")]
+        assert [server.get(route(link))[0] for link in links] == [200] * 4
+        assert all(phone.folders() for phone in phones)
+        eventually(lambda: read(a.path("f")) == b"text" and os.path.isdir(inbox(a, box)))
+        if is_away:
+            b.stop()
+        if removal == "until":
+            eventually(lambda: a.run("until", "beta", "1s", "docs", code=None) and a.code == 0)
+            eventually(lambda: '"ended"' in json.dumps(a.json("devices")))
+        else:
+            a.run(removal, "beta", "--force" if removal == "retire" else "--yes")
+        if is_away:
+            b.start()
+        eventually(lambda: {"revoked", "retired", "refused"} & set(problems_in(b.json("status"))))
+
+        assert [server.get(route(link))[0] for link in links] == [404] * 4
+        assert send(server, box, "contract", b"")[0] == 403 and not os.listdir(inbox(b, box))
+        assert [phone.folders() for phone in phones] == [None] * 3
+        assert server.log_in(PASSWORD) == 403
+        assert [link["served"] for link in b.json("links")["links"]] == [False] * 3
+        for words in (["link", "docs/f"], ["link", "docs", "--receive"],
+                      ["web", "login", "client", "docs", "--until", "1w"]):
+            b.run(*words, code=9)
+            assert "peerfs status" in b.error
+        if removal == "until":
+            a.run("until", "beta", "1w", "docs")
+            eventually(lambda: [server.get(route(link))[0] for link in links] == [200] * 4)
+
+
+def a_reader_takes_no_files(make):
+    a, b = make("alpha"), make("beta")
+    a.create()
+    b.join(a.invite())
+    write(b.path("f"), b"text")
+    with Gateway(b, "--uploads") as server:
+        b.run("web", "password", typed=PASSWORD)
+        assert server.log_in(PASSWORD) == 200
+        phones = [server, server.phone("client", "docs", "--until", "1w", "--role", "writer")]
+        link, box = b.json("link", "docs/f"), b.json("link", "docs", "--receive")
+        assert [phone.folders() for phone in phones] == [{"docs": True}] * 2
+        with begin_put(server, f"{route(box)}/{hexed('running')}", 2, {}) as upload:
+            upload.send(b"1")
+            a.run("role", "beta", "reader")
+            eventually(lambda: b.json("status")["folders"][0]["role"] == "reader")
+            upload.send(b"2")
+            assert upload.getresponse().status == 403
+        assert server.get(route(box))[0] == 404 and send(server, box, "new", b"")[0] == 403
+        assert [phone.folders() for phone in phones] == [{"docs": False}] * 2
+        assert server.get(route(link))[::2] == (200, b"text")
+        a.run("role", "beta", "writer")
+        eventually(lambda: send(server, box, "later", b"")[0] == 201)
+        eventually(lambda: os.listdir(inbox(a, box)) == ["later"])
 
 
 def an_outsider_only_adds_files(make):

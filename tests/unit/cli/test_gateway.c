@@ -238,12 +238,31 @@ static void test_baseline(void **)
 	}
 }
 
+static void test_limit(void **)
+{
+	static const struct {
+		struct gateway_self self;
+		enum role limit;
+	} rows[] = {
+		{{.role = ROLE_ADMIN}, ROLE_WRITER},
+		{{.role = ROLE_WRITER}, ROLE_WRITER},
+		{{.role = ROLE_READER}, ROLE_READER},
+		{{.role = ROLE_HELPER}, ROLE_NONE},
+		{{.role = ROLE_NONE}, ROLE_NONE},
+		{{.role = ROLE_ADMIN, .is_removed = true}, ROLE_NONE},
+		{{.role = ROLE_WRITER, .has_ended = true}, ROLE_NONE},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+		assert_int_equal(gateway_rule_limit(rows[i].self), rows[i].limit);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_address),  cmocka_unit_test(test_certificate),
 		cmocka_unit_test(test_password), cmocka_unit_test(test_login),
-		cmocka_unit_test(test_baseline),
+		cmocka_unit_test(test_baseline), cmocka_unit_test(test_limit),
 	};
 
 	rand_init();

@@ -122,6 +122,21 @@ static json_t *name_guests(struct node *n)
 	return json_incref(names);
 }
 
+/* The roster of a removed device may lack the removal, of which it has only a member's notice. */
+static json_t *describe_self(struct daemon *d, struct folder *f)
+{
+	const bool is_removed = loop_own_removal(d->loop, f) != REMOVAL_NONE;
+
+	host_lock(f->host);
+	struct node *n = host_node(f->host);
+	const enum role role = node_role(n, &d->device.pub);
+	const bool has_ended = node_dates_has_ended(n, &d->device.pub) || node_dates_refuser(n);
+
+	host_unlock(f->host);
+	return json_pack("{s:s, s:b, s:b}", "role", role_text(role), "removed", is_removed, "ended",
+			 has_ended);
+}
+
 static enum exits on_standing(struct asked *a)
 {
 	bool is_complete = true;
@@ -136,9 +151,10 @@ static enum exits on_standing(struct asked *a)
 		json_t *guests = name_guests(host_node(f->host));
 
 		host_unlock(f->host);
-		json_t *folder = json_pack("{s:s, s:s, s:I, s:o, s:o*}", "name", f->name, "id",
-					   hex_of(f->id.b).text, "now_ms", (json_int_t)now_ms,
-					   "members", members, "guests", guests);
+		json_t *folder =
+			json_pack("{s:s, s:s, s:I, s:o, s:o*, s:o}", "name", f->name, "id",
+				  hex_of(f->id.b).text, "now_ms", (json_int_t)now_ms, "members",
+				  members, "guests", guests, "self", describe_self(a->d, f));
 
 		if (json_array_append_new(json_object_get(a->result, "folders"), folder) < 0)
 			is_complete = false;
