@@ -14,7 +14,8 @@ const DAYS = [1, 7, 30, 365], DEFAULT_DAYS = 7;
 const SCOPES = {
   file: "Anyone with the link can download this file without a password, including later changes.",
   dir: "Anyone with the link can download this directory as a zip without a password. " +
-    "Files that are added later are shared too. Hidden and ignored files and symbolic links are left out.",
+    "Files that are added later are shared too. " +
+    "Hidden files, files that git or peerfs ignores, and symbolic links are left out.",
 };
 const OUTCOME_MS = 1000;
 const START_POLLS = 120; // until a download that the browser has not begun is forgotten

@@ -212,17 +212,26 @@ static void explain(const json_t *shown, bool is_dir)
 			   until.text, format_bytes(field_number(shown, "limit")).text,
 			   field_text(shown, "path"));
 	else if (is_dir)
-		output_say(
-			"Until %s, anyone with this link can download %s as a zip, including "
-			"files that are added later. Hidden and ignored files and symbolic links "
-			"are left out.",
-			until.text, field_text(shown, "path"));
+		output_say("Until %s, anyone with this link can download %s as a zip, including "
+			   "files that are added later. Hidden files, files that git or peerfs "
+			   "ignores, "
+			   "and symbolic links are left out.",
+			   until.text, field_text(shown, "path"));
 	else
 		output_say("Until %s, anyone with this link can download %s, including later "
 			   "changes.",
 			   until.text, field_text(shown, "path"));
 	output_say("Renaming or moving that ends the link, and so does: peerfs links --revoke %s",
 		   field_text(shown, "id"));
+}
+
+static void check_contents(const struct web_call *call, const json_t *link)
+{
+	auto_wr paths = {};
+
+	if (!web_link_list_contents(call, link, &paths))
+		output_warn("the link does not work yet, because the directory, its ignore rules "
+			    "or git's index cannot be read. A .gitignore must not exceed 64 KiB.");
 }
 
 static enum exits run_link(const struct call *call)
@@ -259,6 +268,8 @@ static enum exits run_link(const struct call *call)
 	output_set("self_signed", json_boolean(field_flag(gateway, "self_signed")));
 	explain(shown, field_is(link, "type", "dir"));
 	gateway_list_explain(gateway);
+	if (!limit && field_is(link, "type", "dir"))
+		check_contents(&c.call, link);
 	return EXIT_DONE;
 }
 

@@ -14,5 +14,6 @@ libcli_a_SOURCES += \
 	src/cli/exchange/exchange_queue.c src/cli/exchange/exchange_queue.h \
 	src/cli/exchange/exchange_report.c src/cli/exchange/exchange_report.h \
 	src/cli/exchange/exchange_share.c src/cli/exchange/exchange_share.h \
+	src/cli/exchange/exchange_survey.c src/cli/exchange/exchange_survey.h \
 	src/cli/exchange/exchange_tree.c src/cli/exchange/exchange_tree.h \
 	src/cli/exchange/exchange_write.c src/cli/exchange/exchange_write.h

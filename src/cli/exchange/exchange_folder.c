@@ -254,13 +254,45 @@ bool exchange_folder_reread(struct exchange_folder *f, struct bytes path, uint64
 	return is_read;
 }
 
+/* Without the replaced rules, the changes of other guests would count as hers. */
+bool exchange_folder_load_rules(struct exchange_folder *f)
+{
+	json_auto_t *answer = nullptr;
+	char why[EXCHANGE_WHY];
+
+	exchange_git_set_top(f->queue->trees.git, bytes_text(f->top));
+	while (f->adopted_rules_hash != f->rules_hash) {
+		json_t *request = json_pack("{s:s, s:O*}", "name", f->name, "after",
+					    json_object_get(answer, "next"));
+		auto_wr text = {};
+
+		json_decref(answer);
+		answer = exchange_daemon_ask(f->daemon, "guest_rules", request, why);
+		if (!answer)
+			return false;
+		if (!json_object_get(answer, "next"))
+			f->adopted_rules_hash = f->rules_hash;
+		else if (!ctl_get_bytes(json_object_get(answer, "text"), &text))
+			return false;
+		if (text.len)
+			exchange_git_adopt_rules(
+				f->queue->trees.git,
+				exchange_daemon_parse_id(field_text(answer, "directory")),
+				wr_view(&text));
+	}
+	return true;
+}
+
 /* ---- single entries ---- */
 
-bool exchange_folder_find(struct exchange_folder *f, struct bytes path, struct exchange_entry *ret)
+bool exchange_folder_find_for_git(struct exchange_folder *f, struct exchange_local *local,
+				  struct bytes path, struct exchange_entry *ret)
 {
 	const struct bytes top = bytes_text(f->top);
 	struct bytes value;
 
+	if (bytes_prefix(path, bytes_text("/")))
+		return exchange_local_find(local, path, ret);
 	if (bytes_equal(path, top) || exchange_tree_is_below(path, top)) {
 		const size_t skip = top.len + (top.len && path.len > top.len);
 
@@ -280,6 +312,17 @@ bool exchange_folder_find(struct exchange_folder *f, struct bytes path, struct e
 	if (entry)
 		exchange_tree_store(f->outside, path, (struct bytes){(uint8_t *)ret, sizeof(*ret)});
 	return entry != nullptr;
+}
+
+bool exchange_folder_read_for_git(const struct exchange_folder *f,
+				  const struct exchange_local *local,
+				  const struct exchange_entry *file, struct wr *to)
+{
+	char why[EXCHANGE_WHY];
+
+	if (exchange_local_has(file))
+		return exchange_local_read(local, file, to);
+	return exchange_daemon_read(f->daemon, (struct exchange_file){f->name, file}, to, why);
 }
 
 bool exchange_folder_read_link(struct exchange_folder *f, struct bytes path,

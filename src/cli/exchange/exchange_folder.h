@@ -4,6 +4,7 @@
 #define PEERFS_EXCHANGE_FOLDER_H
 
 #include "cli/exchange/exchange_daemon.h"
+#include "cli/exchange/exchange_local.h"
 #include "config/conf.h"
 
 struct exchange_folder {
@@ -23,7 +24,8 @@ struct exchange_folder {
 	bool head_may_differ; /* git's HEAD may have changed */
 	bool rules_differ; /* a rule file in the directory has changed */
 
-	char position[40]; /* in the feed; private, like the next */
+	char position[40]; /* in the feed; private, like the next two */
+	uint64_t adopted_rules_hash;
 	struct map *outside; /* the entries outside the directory that were asked for */
 };
 
@@ -37,8 +39,16 @@ enum exchange_reading exchange_folder_follow(struct exchange_folder *f, uint64_t
 /* Read one path again. */
 bool exchange_folder_reread(struct exchange_folder *f, struct bytes path, uint64_t now_usec);
 
-/* Find an entry by its path from the root of the folder.  Returns false after a failure. */
-bool exchange_folder_find(struct exchange_folder *f, struct bytes path, struct exchange_entry *ret);
+/* Tell the queue's git where the directory is, and give it the ignore rules that the guests of
+ * other shares have replaced, on any computer.  Returns false after a failure. */
+bool exchange_folder_load_rules(struct exchange_folder *f);
+
+/* Find and read files as struct exchange_files does, in the folder or on this computer. */
+bool exchange_folder_find_for_git(struct exchange_folder *f, struct exchange_local *local,
+				  struct bytes path, struct exchange_entry *ret);
+bool exchange_folder_read_for_git(const struct exchange_folder *f,
+				  const struct exchange_local *local,
+				  const struct exchange_entry *file, struct wr *to);
 
 /* Append the target of a link, unless it has changed. */
 bool exchange_folder_read_link(struct exchange_folder *f, struct bytes path,

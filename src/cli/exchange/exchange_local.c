@@ -3,6 +3,7 @@
 #include "cli/exchange/exchange_local.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
+#include "base/ignore.h"
 #include "os/fdio.h"
 #include "os/program.h"
 #include <errno.h>
@@ -105,4 +106,28 @@ bool exchange_local_find_excludes(struct bytes config, struct wr *to)
 	if (code == 0 || code == GIT_UNSET || code == GIT_INVALID)
 		return !to->bad;
 	return !program_find("git", unused);
+}
+
+void exchange_local_find_global(char ret[PATHS_MAX])
+{
+	const char *config = getenv("XDG_CONFIG_HOME"), *home = getenv("HOME");
+	auto_wr output = {};
+
+	if (exchange_local_find_excludes((struct bytes){}, &output) && output.len)
+		(void)snprintf(ret, PATHS_MAX, "%.*s", (int)output.len, (const char *)output.at);
+	else if (config && config[0])
+		(void)snprintf(ret, PATHS_MAX, "%s/git/ignore", config);
+	else
+		(void)snprintf(ret, PATHS_MAX, "%s/.config/git/ignore", home ? home : "");
+}
+
+struct bytes exchange_local_read_global(const char *path, struct wr *buffer)
+{
+	auto_free char *rules = nullptr;
+	size_t len;
+
+	if (fdio_slurp(AT_FDCWD, path, (size_t)16 * IGNORE_BYTES_MAX, &rules, &len) || !len)
+		return bytes_text("");
+	memcpy(exchange_tree_need(wr_span(buffer, len)), rules, len);
+	return wr_view(buffer);
 }

@@ -9,6 +9,7 @@
 #define PEERFS_EXCHANGE_LOCAL_H
 
 #include "cli/exchange/exchange_tree.h"
+#include "os/paths.h"
 
 struct exchange_local { /* It starts zeroed. */
 	struct map *paths; /* of the files that were found, by id */
@@ -32,5 +33,11 @@ bool exchange_local_read(const struct exchange_local *local, const struct exchan
 /* Append core.excludesFile from the text of a configuration file, or from the user's global files
  * if config.at is NULL.  It counts as unset without git.  Returns false after a failure. */
 bool exchange_local_find_excludes(struct bytes config, struct wr *to);
+
+/* Find the path of the user's global excludes file, which need not exist. */
+void exchange_local_find_global(char ret[PATHS_MAX]);
+
+/* Return the text of that file, which is kept in an empty buffer; or "" if it cannot be read. */
+struct bytes exchange_local_read_global(const char *path, struct wr *buffer);
 
 #endif

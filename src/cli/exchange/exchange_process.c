@@ -8,7 +8,6 @@
  */
 #include "cli/exchange/exchange_process.h"
 #include "base/cleanup.h"
-#include "base/ignore.h"
 #include "cli/client/client.h"
 #include "cli/exchange/exchange_client.h"
 #include "cli/exchange/exchange_local.h"
@@ -61,21 +60,6 @@ static struct exchange_share *find_share(const struct process *p, const char *id
 	return nullptr;
 }
 
-static void find_excludes(struct process *p)
-{
-	const char *config = getenv("XDG_CONFIG_HOME"), *home = getenv("HOME");
-	auto_wr output = {};
-
-	if (exchange_local_find_excludes((struct bytes){}, &output) && output.len)
-		(void)snprintf(p->excludes, sizeof(p->excludes), "%.*s", (int)output.len,
-			       (const char *)output.at);
-	else if (config && config[0])
-		(void)snprintf(p->excludes, sizeof(p->excludes), "%s/git/ignore", config);
-	else
-		(void)snprintf(p->excludes, sizeof(p->excludes), "%s/.config/git/ignore",
-			       home ? home : "");
-}
-
 /* Open the new shares, and close those that have been removed. */
 static void load_shares(struct process *p)
 {
@@ -98,7 +82,7 @@ static void load_shares(struct process *p)
 		(void)snprintf(slot->id, sizeof(slot->id), "%.64s", list.name);
 		p->slot_count += slot->share != nullptr;
 	}
-	find_excludes(p);
+	exchange_local_find_global(p->excludes);
 }
 
 /* The rosters must follow the records.  That is the job of a command, which may have to wait. */
@@ -118,15 +102,12 @@ static void review_shares(struct process *p)
 	char why[EXCHANGE_WHY];
 	json_auto_t *answer = exchange_daemon_ask(&p->daemon, "guests", json_object(), why);
 	const json_t *guests = json_object_get(answer, "guests");
-	auto_free char *rules = nullptr;
-	size_t len;
+	auto_wr text = {};
+	const struct bytes rules = exchange_local_read_global(p->excludes, &text);
 
 	start_hook(p, json_object_get(answer, "guests"));
-	if (fdio_slurp(AT_FDCWD, p->excludes, (size_t)16 * IGNORE_BYTES_MAX, &rules, &len))
-		len = 0;
 	for (size_t i = 0; i < p->slot_count; i++)
-		exchange_share_review(p->slots[i].share, guests,
-				      (struct bytes){(const uint8_t *)(rules ? rules : ""), len});
+		exchange_share_review(p->slots[i].share, guests, rules);
 }
 
 static void accept_waiter(struct process *p)

@@ -40,7 +40,7 @@ struct exchange_share {
 	struct exchange_branch branch;
 	bool has_outer_head; /* A HEAD is outside the folder, so the feed does not report it. */
 	struct exchange_local local;
-	uint64_t global_rules_hash, adopted_rules_hash;
+	uint64_t global_rules_hash;
 	uint64_t noticed_changes; /* held_changes when the guest's notice was last right */
 	bool has_noticed_personal; /* the same for his personal files */
 	bool has_swept, has_marked;
@@ -128,36 +128,6 @@ static enum exchange_reading read_ours(struct exchange_share *s, uint64_t now_us
 	return EXCHANGE_READ;
 }
 
-/* Take over the ignore rules that the guests of other shares have replaced, on any computer.  Their
- * changes would otherwise count as hers. */
-static bool adopt_rules(struct exchange_share *s)
-{
-	const struct exchange_folder *ours = &s->folders[EXCHANGE_OURS];
-	json_auto_t *answer = nullptr;
-	char why[EXCHANGE_WHY];
-
-	while (s->adopted_rules_hash != ours->rules_hash) {
-		json_t *request = json_pack("{s:s, s:O*}", "name", ours->name, "after",
-					    json_object_get(answer, "next"));
-		auto_wr text = {};
-
-		json_decref(answer);
-		answer = exchange_daemon_ask(ours->daemon, "guest_rules", request, why);
-		if (!answer)
-			return false;
-		if (!json_object_get(answer, "next"))
-			s->adopted_rules_hash = ours->rules_hash;
-		else if (!ctl_get_bytes(json_object_get(answer, "text"), &text))
-			return false;
-		if (text.len)
-			exchange_git_adopt_rules(
-				s->queue.trees.git,
-				exchange_daemon_parse_id(field_text(answer, "directory")),
-				wr_view(&text));
-	}
-	return true;
-}
-
 static enum exchange_pause read_sides(struct exchange_share *s)
 {
 	const uint64_t now = clock_usec();
@@ -178,8 +148,8 @@ static enum exchange_pause read_sides(struct exchange_share *s)
 	/* A stamp can change without an entry in the feed. */
 	if (failed && !exchange_folder_reread(&s->folders[s->failed_side], bytes_text(failed), now))
 		return EXCHANGE_PAUSE_UNREADABLE;
-	exchange_git_set_top(s->queue.trees.git, bytes_text(s->folders[EXCHANGE_OURS].top));
-	return adopt_rules(s) ? EXCHANGE_RUNS : EXCHANGE_PAUSE_UNREADABLE;
+	return exchange_folder_load_rules(&s->folders[EXCHANGE_OURS]) ? EXCHANGE_RUNS
+								      : EXCHANGE_PAUSE_UNREADABLE;
 }
 
 static bool load_base(struct exchange_share *s)
@@ -280,20 +250,14 @@ static bool on_find(void *share, struct bytes path, struct exchange_entry *ret)
 {
 	struct exchange_share *s = share;
 
-	if (bytes_prefix(path, bytes_text("/")))
-		return exchange_local_find(&s->local, path, ret);
-	return exchange_folder_find(&s->folders[EXCHANGE_OURS], path, ret);
+	return exchange_folder_find_for_git(&s->folders[EXCHANGE_OURS], &s->local, path, ret);
 }
 
 static bool on_read(void *share, const struct exchange_entry *file, struct wr *to)
 {
 	struct exchange_share *s = share;
-	char why[EXCHANGE_WHY];
 
-	if (exchange_local_has(file))
-		return exchange_local_read(&s->local, file, to);
-	return exchange_daemon_read(s->folders[EXCHANGE_OURS].daemon,
-				    file_of(s, EXCHANGE_OURS, file), to, why);
+	return exchange_folder_read_for_git(&s->folders[EXCHANGE_OURS], &s->local, file, to);
 }
 
 static bool on_keep(void *share, struct inode_id dir, struct bytes rules)

@@ -321,7 +321,8 @@ static const struct method {
 	{"link_create", LOGIN | PATH | LINKS, web_link_create},
 	{"link_list", LOGIN | LINKS, web_link_list},
 	{"link_revoke", LOGIN | LINKS, web_link_revoke},
-	{"link_open", 0, web_link_open}, /* these four check the link that is their credential */
+	{"link_open", 0, web_link_open}, /* these five check the link that is their credential */
+	{"link_contents", 0, web_link_contents},
 	{"receive_open", 0, web_receive_open},
 	{"receive_check", 0, web_receive_check},
 	{"receive_upload", 0, web_receive_upload},

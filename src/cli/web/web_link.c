@@ -12,6 +12,7 @@
  */
 #include "cli/web/web_link.h"
 #include "base/cleanup.h"
+#include "cli/exchange/exchange_survey.h"
 #include "cli/gateway/web_state.h"
 #include "cli/web/web_download.h"
 #include "cli/web/web_text.h"
@@ -21,6 +22,7 @@
 #include "os/field.h"
 #include <assert.h>
 #include <sys/file.h>
+#include <sys/socket.h>
 
 #define KIND "links"
 #define RECEIVED "received"
@@ -192,6 +194,60 @@ json_t *web_link_open(const struct web_call *call)
 	return json_pack("{s:s, s:s, s:s}", "path_hex", field_text(link, "path_hex"), "version",
 			 field_text(link, "mark"), "inode",
 			 field_is(link, "type", "dir") ? WEB_DOWNLOAD_ZIP : WEB_DOWNLOAD_CURRENT);
+}
+
+/* ---- the contents of a zip ---- */
+
+struct contents {
+	struct wr *paths;
+	bool is_undecided;
+};
+
+static void add_content(void *contents, const char *path, enum exchange_privacy why)
+{
+	struct contents *c = contents;
+
+	if (path[0] == '.' || strstr(path, "/."))
+		return;
+	c->is_undecided |= why == EXCHANGE_UNDECIDED;
+	/* A zip has no symbolic links or special files, but its note counts them. */
+	if (why == EXCHANGE_PUBLIC || why == EXCHANGE_IS_OUTWARD_LINK || why == EXCHANGE_IS_SPECIAL)
+		wr_raw(c->paths, path, strlen(path) + 1);
+}
+
+bool web_link_list_contents(const struct web_call *call, const json_t *link, struct wr *to)
+{
+	auto_free char *folder = web_text_from_hex(json_object_get(link, "path_hex"));
+	json_auto_t *info = describe(call, field_text(link, "path_hex"), nullptr);
+	struct contents contents = {.paths = to};
+
+	if (!folder || !field_is(info, "type", "dir") || !is_linked_entry(link, info))
+		return false;
+	folder[strcspn(folder, "/")] = 0;
+	const struct exchange_survey survey = {folder, field_text(info, "folder_id"),
+					       field_text(info, "id"), &contents, add_content};
+
+	return exchange_survey_run(&survey) && !contents.is_undecided && !to->bad;
+}
+
+json_t *web_link_contents(const struct web_call *call)
+{
+	json_auto_t *link = open_link(call, false);
+	auto_wr paths = {};
+
+	if (!link || json_object_get(link, "error"))
+		return json_incref(link);
+	if (!web_link_list_contents(call, link, &paths))
+		return web_backend_error(EXIT_TIME, WEB_LINK_NOT_READY);
+	for (size_t sent = 0; sent < paths.len;) {
+		const ssize_t len = TEMP_FAILURE_RETRY(
+			send(call->fd, paths.at + sent, paths.len - sent, MSG_NOSIGNAL));
+
+		if (len < 0)
+			return web_backend_error(EXIT_FAILED, WEB_LINK_NOT_READY);
+		sent += (size_t)len;
+	}
+	return json_object();
 }
 
 /* ---- making, listing and ending links ---- */

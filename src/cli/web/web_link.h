@@ -32,6 +32,13 @@ json_t *web_link_list(const struct web_call *call);
 json_t *web_link_revoke(const struct web_call *call);
 json_t *web_link_open(const struct web_call *call); /* the result is as of web_download_parse() */
 
+/* Append the paths that the zip of a link to a directory may have.  Each is relative, and ends with
+ * a NUL.  Returns false if they cannot be decided now. */
+bool web_link_list_contents(const struct web_call *call, const json_t *link, struct wr *to);
+
+/* Answer "link_contents": write those paths to the call's socket. */
+json_t *web_link_contents(const struct web_call *call);
+
 /* Return the receiving link whose path is the call's credential. */
 json_t *web_link_open_receiving(const struct web_call *call);
 

@@ -12,6 +12,7 @@
 #include "base/format.h"
 #include "base/hash.h"
 #include "base/ids.h"
+#include "base/map.h"
 #include "base/room.h"
 #include "cli/web/web_text.h"
 #include "os/clock.h"
@@ -47,6 +48,7 @@ struct zip {
 		json_t *first; /* its name, or NULL */
 	} omitted, renamed; /* symbolic links and special files; see web_zip_name() */
 	struct wr note; /* about those, for an outsider */
+	struct map *public; /* the paths that an outsider may get; NULL for anybody else */
 	size_t prefix_len; /* of each path; it is not in the archive */
 	uint64_t step; /* see put_step() */
 	uint64_t directory_offset;
@@ -298,6 +300,7 @@ static void close_zip(void *zip)
 	while (z->count)
 		free(z->entries[--z->count].text);
 	free(z->entries);
+	map_free(z->public);
 	json_decref(z->omitted.first);
 	json_decref(z->renamed.first);
 	wr_fini(&z->note);
@@ -382,17 +385,53 @@ static json_t *add_entry(struct zip *z, const char *path, json_t *listed)
 static json_t *add_child(struct zip *z, const char *dir, json_t *listed)
 {
 	auto_free char *raw = web_text_from_hex(json_object_get(listed, "name_hex"));
-	char *path;
+	auto_free char *path = nullptr;
+	struct bytes unused;
 
-	if (asprintf(&path, "%s/%s", dir, raw ? raw : field_text(listed, "name")) < 0)
+	if (asprintf(&path, "%s/%s", dir, raw ? raw : field_text(listed, "name")) < 0) {
+		path = nullptr;
 		return web_backend_error(EXIT_FAILED, "out of memory");
-	json_t *failure = add_entry(z, path, listed);
-
-	free(path);
-	return failure;
+	}
+	if (z->public &&
+	    !map_get(z->public, bytes_text(path + strlen(z->entries[0].path) + 1), &unused))
+		return NULL;
+	if (field_is(listed, "type", "file") || field_is(listed, "type", "dir"))
+		return add_entry(z, path, listed);
+	count_in(&z->omitted, field_text(listed, "name"));
+	return NULL;
 }
 
-static json_t *add_directory(struct zip *z, const char *dir, const char *selection, bool hides_dots)
+/* Ask the gate for the paths that the link gives. */
+static json_t *load_public(struct zip *z)
+{
+	const struct web_backend *backend = &z->reader.backend;
+	struct web_backend_stream stream = {};
+	json_auto_t *result =
+		web_backend_stream_open(backend, &stream, "link_contents", json_object());
+	auto_wr paths = {};
+	char part[4096];
+
+	for (size_t len = stream.is_open; len;) {
+		len = web_backend_stream_read(backend, &stream, part, sizeof(part), &result);
+		wr_raw(&paths, part, len);
+	}
+	web_backend_stream_close(&stream);
+	if (json_object_get(result, "error"))
+		return json_incref(result);
+	z->public = map_new();
+	bool has_failed = !result || !z->public || paths.bad;
+
+	for (size_t at = 0; !has_failed && at < paths.len;) {
+		const struct bytes path = {paths.at + at,
+					   strnlen((const char *)paths.at + at, paths.len - at)};
+
+		has_failed = map_put(z->public, path, bytes_text("")) != ERR_OK;
+		at += path.len + 1;
+	}
+	return has_failed ? web_backend_error(EXIT_FAILED, "out of memory") : NULL;
+}
+
+static json_t *add_directory(struct zip *z, const char *dir, const char *selection)
 {
 	json_auto_t *page = NULL;
 	json_t *listed = NULL, *failure = NULL;
@@ -414,14 +453,8 @@ static json_t *add_directory(struct zip *z, const char *dir, const char *selecti
 							 : field_text(page, "error"));
 		for (size_t i = 0; !failure && i < json_array_size(entries); i++) {
 			listed = json_array_get(entries, i);
-			if (!is_selected(selection, listed))
-				continue;
-			if (hides_dots && field_text(listed, "name")[0] == '.')
-				continue;
-			if (field_is(listed, "type", "file") || field_is(listed, "type", "dir"))
+			if (is_selected(selection, listed))
 				failure = add_child(z, dir, listed);
-			else
-				count_in(&z->omitted, field_text(listed, "name"));
 		}
 	} while (!failure && field_flag(page, "more"));
 	return failure;
@@ -481,14 +514,16 @@ json_t *web_zip_open(const struct web_backend *backend, const char *path, const 
 				  ? add_entry(z, path, top)
 				  : web_backend_error(EXIT_NO_SUCH, "the path ends in a slash");
 
+	if (!failure && is_outsider)
+		failure = load_public(z);
 	if (!failure)
-		failure = add_directory(z, path, selection, is_outsider);
+		failure = add_directory(z, path, selection);
 	if (!failure && selection[0] &&
 	    z->count - 1 + z->omitted.count != strlen(selection) / DIGEST_LEN)
 		failure = web_backend_error(EXIT_NO_SUCH, "a selected entry is gone");
 	for (uint32_t i = 1; !failure && i < z->count; i++)
 		if (S_ISDIR(z->entries[i].mode))
-			failure = add_directory(z, z->entries[i].path, "", is_outsider);
+			failure = add_directory(z, z->entries[i].path, "");
 	if (!failure && is_outsider)
 		failure = add_note(z, path);
 	for (uint64_t step = 0; !failure && step <= UINT64_C(3) * z->count; step++) {

@@ -14,8 +14,9 @@ json_t *web_zip_selection(const json_t *names);
 
 /* List the files and directories below a path, and make a source of their archive.  Unless
  * selection is empty, it limits the entries of the top directory, and all of them must exist.
- * An outsider gets no hidden entries.  He has no page either, so a note in the archive says what
- * else is left out or renamed.  Returns NULL, or a failure as in web_backend.h. */
+ * An outsider gets only the paths that the gate names for his link.  He has no page, so a note in
+ * the archive says what else is left out or renamed.  Returns NULL, or a failure as in
+ * web_backend.h. */
 json_t *web_zip_open(const struct web_backend *backend, const char *path, const char *selection,
 		     bool is_outsider, struct http_source *ret);
 

@@ -10,6 +10,7 @@ import zipfile
 import pytest
 
 from devices import eventually, helper, pair, write
+from exchanges import Share, git, put
 from webpage import PASSWORD, Listener, Server, hexed
 
 WEBMAIL = {"Sec-Fetch-Site": "cross-site"}
@@ -54,6 +55,52 @@ def what_a_zip_holds(make):
         shutil.rmtree(a.path("d"))
         os.mkdir(a.path("d"))
         assert server.get(link["url"][1:])[0] == 404
+
+
+@pytest.mark.slow(2)
+def a_zip_lacks_what_a_guest_would_not_get(make):
+    def files(link):
+        return {name for name in unzipped(server, link) if not name.endswith("/")}
+
+    a = make("alpha")
+    a.create()
+    public = {"d/readme", "d/tracked.log", "d/sub/kept.yml"}
+    private = {"d/secrets.yml", "d/secrets.yml.bak", "d/sub/other.yml", "d/n.log", "d/out/report",
+               "d/excluded", "d/by-config", "d/old.git/config"}
+    put(top := a.path("p"), dict.fromkeys(public | private, b"text"))
+    git(top, "init", "-q")
+    git(top, "config", "core.excludesFile", a.path("p/rules"))
+    put(top, {".gitignore": b"*.yml\n*.log\nout/\n", "d/sub/.gitignore": b"!kept.yml\n",
+              ".git/info/exclude": b"excluded\n", "rules": b"by-config\n"})
+    git(top, "add", "-f", "d/tracked.log")
+    os.symlink("/etc", a.path("p/d/secret-link.yml"))
+    with Listener(a, "--links") as server:
+        links = [share(server, "p/d"), a.json("link", "docs/p/d")]
+        links[1]["url"] = "." + links[1]["url"][links[1]["url"].index("/link/"):]
+        assert "warning" not in a.error
+        assert [files(link) for link in links] == [public] * 2
+        assert files(share(server, "p/d/out")) == {"out/report"}, "the user has named it"
+        assert server.get(share(server, "p/d/secrets.yml")["url"][1:])[::2] == (200, b"text")
+        assert files(server.call("zip", path_hex=hexed("docs/p/d"))) > public | private
+
+        write(a.path("p/d/.gitignore"), b"readme\n")
+        assert files(links[0]) == public - {"d/readme"}
+        write(a.path("p/d/.gitignore"), b"#\n" * 40000 + b"readme\n")
+        assert server.get(links[0]["url"][1:])[0] == 503
+        a.run("link", "docs/p/d")
+        assert "does not work yet" in a.error
+
+
+@pytest.mark.slow(2)
+def a_guest_adds_no_ignored_file_to_a_zip(make):
+    a = make("alpha")
+    a.create()
+    put(a.path("d"), {".gitignore": b"*.key\n", "a.key": b"secret", "a": b"a"})
+    guest = Share(a, make("fred"), "d")
+    os.unlink(guest.theirs(".gitignore"))
+    eventually(lambda: not os.path.exists(guest.ours(".gitignore")))
+    with Listener(a, "--links") as server:
+        assert unzipped(server, share(server, "d")) == {"d/": b"", "d/a": b"a"}
 
 
 def a_selection_names_what_it_lacks(make):
