@@ -11,6 +11,7 @@
 #include "mount/virtual.h"
 #include "os/clock.h"
 #include "os/fdio.h"
+#include "replica/special/builddir.h"
 #include <fcntl.h>
 
 #define EXTENSION_MAX 16 /* bytes of ".txt" that stay at the end of a name */
@@ -115,7 +116,7 @@ static int merge(struct adopt_job *job, struct adopt_dir *dir)
 static int make_dir(const struct adopt_job *job, const struct adopt_dir *dir, int parent,
 		    const char *name)
 {
-	static const char interim[] = "peerfs-adopt-new"; /* A rule for ".*" must not match it. */
+	static const char interim[] = BUILDDIR_INTERIM_NAME;
 	const mode_t mode = (dir->item.mode & 0777) | S_IRWXU;
 
 	if (!job->target.folder || !adopt_gitignore_may_hold_results(dir->source, name))

@@ -80,4 +80,8 @@ enum builddir_verdict {
  * for the files that git tracks. */
 enum builddir_verdict builddir_decide(const struct builddir_facts *facts);
 
+/* Adoption makes a directory under this name and renames it, so that it is not taken for a tool's.
+ * No list of the history shows the name.  It has no dot, so that a rule for ".*" does not match. */
+#define BUILDDIR_INTERIM_NAME "peerfs-adopt-new"
+
 #endif

@@ -86,6 +86,19 @@ def a_project_needs_no_rules_and_keeps_its_results(make):
     assert not a.json("ignore", "apply", "--dry-run")["entries"]
 
 
+def an_adopted_build_directory_has_no_earlier_name(make):
+    a = make("alpha")
+    put(a.dir, {"p/.gitignore": b"build/\n", "p/build/results": b"1"})
+    subprocess.run(["git", "-C", a.path("p"), "init", "-qb", "main"], check=True)
+    Terminal(a, "create", "docs", a.dir, "--adopt").accept_defaults().finish()
+    changes = a.run("changes")
+    assert "peerfs-adopt" not in changes
+    assert [line.split()[3] for line in changes.splitlines() if line.endswith("/build/")] == [
+        "created"]
+    a.run("invite", "docs", "--print", "--for", "bob", code=None)
+    assert "p/build/results" in a.error and "earlier name" not in a.error
+
+
 @pytest.mark.parametrize("how", ["create", "create with an exception", "join"])
 def only_a_new_folder_gets_shared_rules(make, how):
     a, b = make("alpha"), make("beta")

@@ -8,6 +8,7 @@
  */
 #include "replica/tree/query/changes.h"
 #include "codec/hlc.h"
+#include "replica/special/builddir.h"
 #include "replica/tree/merge/dirs.h"
 #include "replica/tree/merge/place.h"
 #include "replica/tree/query/saves.h"
@@ -126,8 +127,25 @@ static bool starts_with_version(struct view *v, const struct inode_row *inode,
 	return history_versions_next(v, &walk, &old) && old.h.o.t == start->stamp.t;
 }
 
+/* Return true if adoption has made a directory under its interim name, just before a stay. */
+static bool was_adopted(struct view *v, const struct past_dir *parent,
+			const struct changes_event *start)
+{
+	struct history_name row;
+
+	for (uint32_t i = 0; start->type == TYPE_DIR && i < parent->count; i++) {
+		struct walk walk = history_names(parent->at[i], bytes_text(BUILDDIR_INTERIM_NAME));
+
+		while (history_names_next(v, &walk, &row))
+			if (inode_equal(row.inode, start->inode))
+				return saves_is_same_instant(row.until.t, start->stamp.t);
+	}
+	return false;
+}
+
 /* Report the start of a stay and its versions. */
-static void report_stay(struct view *v, const struct changes_query *q, struct stay *s)
+static void report_stay(struct view *v, const struct changes_query *q,
+			const struct past_dir *parent, struct stay *s)
 {
 	auto_inode inode = {0};
 
@@ -139,7 +157,7 @@ static void report_stay(struct view *v, const struct changes_query *q, struct st
 		return;
 	s->start.kind = CHANGES_ADDED;
 	if (saves_is_same_instant(inode.born.t, s->start.stamp.t) ||
-	    was_named_unwritten(v, &inode, &s->start)) {
+	    was_named_unwritten(v, &inode, &s->start) || was_adopted(v, parent, &s->start)) {
 		s->start.kind = CHANGES_CREATED;
 		s->start.stamp.inc = inode.born.inc;
 	}
@@ -201,8 +219,9 @@ static bool renames_over(const struct stay *later, const struct history_name *ro
 /* Report the stays that ended in one part of a directory.  *later is the stay that followed them,
  * which is reported once it is known whether it replaced another.  As in past_skip_temporary(),
  * only the stays after the last real use of a name count as temporary. */
-static void report_ended(struct view *v, const struct changes_query *q, struct walk walk,
-			 bool is_in_use, struct stay *later)
+static void report_ended(struct view *v, const struct changes_query *q,
+			 const struct past_dir *parent, struct walk walk, bool is_in_use,
+			 struct stay *later)
 {
 	uint64_t backup_t = 0; /* of a rename that made a temporary backup */
 	struct history_name row;
@@ -214,6 +233,9 @@ static void report_ended(struct view *v, const struct changes_query *q, struct w
 		if (bytes_prefix((struct bytes){row.name, row.name_len},
 				 bytes_text(NAME_UNNAMED_PREFIX)))
 			return;
+		if (row.type == TYPE_DIR && bytes_equal((struct bytes){row.name, row.name_len},
+							bytes_text(BUILDDIR_INTERIM_NAME)))
+			continue;
 		if (had_left(v, walk, &row)) {
 			backup_t = saves_is_temporary(v, &row) ? row.from_t : 0;
 			continue;
@@ -238,7 +260,7 @@ static void report_ended(struct view *v, const struct changes_query *q, struct w
 		else
 			report_end(v, q, &row, is_temporary);
 		is_in_use |= !is_temporary;
-		report_stay(v, q, later);
+		report_stay(v, q, parent, later);
 		*later = (struct stay){.start = {.type = row.type,
 						 .inode = row.inode,
 						 .stamp = {row.from_t, author_of_row(&row)},
@@ -284,9 +306,9 @@ enum err changes_of_name(struct view *v, const struct past_dir *dir, const struc
 	if (!entry->ended && entry->from_ms >= query->since_ms)
 		later.start.stamp.inc = author_of_name(v, dir, entry);
 	for (uint32_t i = 0; i < dir->count; i++)
-		report_ended(v, query, history_names(dir->at[i], past_name(entry)), !entry->ended,
-			     &later);
-	report_stay(v, query, &later);
+		report_ended(v, query, dir, history_names(dir->at[i], past_name(entry)),
+			     !entry->ended, &later);
+	report_stay(v, query, dir, &later);
 	return v->bad;
 }
 

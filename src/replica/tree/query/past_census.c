@@ -2,6 +2,7 @@
 /* past_census.c - count what the history has besides the current files */
 #include "replica/tree/query/past_census.h"
 #include "codec/manifest.h"
+#include "replica/special/builddir.h"
 #include "replica/tree/history/history_rows.h"
 #include "replica/tree/query/gitdir.h"
 #include "replica/tree/query/saves.h"
@@ -51,6 +52,8 @@ static void count_name(struct view *v, const struct history_name *row, struct pa
 	enum past_kind kind = PAST_KIND_NAME;
 
 	if (bytes_prefix(name, bytes_text(NAME_UNNAMED_PREFIX))) /* from O_TMPFILE */
+		return;
+	if (row->type == TYPE_DIR && bytes_equal(name, bytes_text(BUILDDIR_INTERIM_NAME)))
 		return;
 	if (is_in_git(v, row->parent))
 		return;
