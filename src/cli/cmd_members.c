@@ -26,6 +26,7 @@
 #include "cli/status/diagnose.h"
 #include "cli/status/show.h"
 #include "cli/status/show_alerts.h"
+#include "cli/status/show_personal.h"
 #include "cli/status/wording.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
@@ -166,6 +167,8 @@ static enum exits change_member(const struct call *call, const char *role, const
 	if (!role)
 		x = settle_leftovers(call, answer);
 	leftovers_name_unconfirmed(own, answer);
+	if (!role && offering_lists(own, field_text(answer, "device")))
+		show_personal_warn_removed();
 	json_array_foreach(json_object_get(answer, "folders"), i, result)
 	{
 		if (json_object_get(result, "failed"))

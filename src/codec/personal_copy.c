@@ -12,12 +12,13 @@
 constexpr uint8_t FORMAT = 1;
 constexpr size_t BOX_LEN = KEY_LEN + BOX_OVERHEAD;
 constexpr size_t PADDING = 256; /* It hides the exact size of the path and the contents. */
-constexpr size_t NAMED_KEY_BYTES = 8; /* of a sealing key, in the names of its copies */
+constexpr size_t NAMED_KEY_BYTES = 8; /* of a key, in names and in the list of readers */
 constexpr size_t HEAD_LEN = 1 + sizeof(struct device_id) + 8 + 1;
 constexpr size_t PLAIN_HEAD_LEN = HASH_LEN + 16 + 2 + 2 + 4;
 
-static_assert(HEAD_LEN + PERSONAL_READERS_MAX * BOX_LEN + PLAIN_HEAD_LEN + PERSONAL_PATH_MAX +
-		      PERSONAL_BYTES_MAX + 8 + PADDING + SEAL_TAG + SIG_LEN <=
+static_assert(HEAD_LEN + PERSONAL_READERS_MAX * (BOX_LEN + NAMED_KEY_BYTES) + PLAIN_HEAD_LEN +
+		      PERSONAL_PATH_MAX + PERSONAL_BYTES_MAX + 8 + 1 + PADDING + SEAL_TAG +
+		      SIG_LEN <=
 	      XATTR_VALUE_MAX_BYTES);
 
 static const uint8_t nonce[SEAL_NONCE]; /* Each key encrypts one message. */
@@ -85,8 +86,30 @@ struct personal_name personal_copy_name(const struct device_id *sealing_key, uin
 	return name;
 }
 
+struct personal_name personal_copy_unlock_prefix(const struct device_id *sealing_key,
+						 const struct device_id *paper)
+{
+	char from[2 * NAMED_KEY_BYTES + 1], to[2 * NAMED_KEY_BYTES + 1] = "";
+	struct personal_name name;
+
+	ids_hex((struct bytes){sealing_key->b, NAMED_KEY_BYTES}, from);
+	if (paper)
+		ids_hex((struct bytes){paper->b, NAMED_KEY_BYTES}, to);
+	(void)snprintf(name.text, sizeof(name.text), PERSONAL_UNLOCK_PREFIX "%s.%s", from, to);
+	return name;
+}
+
+bool personal_copy_has_reader(const struct personal_copy *c, const struct device_id *key)
+{
+	for (size_t at = 0; at < c->reader_tags.len; at += NAMED_KEY_BYTES)
+		if (memcmp(c->reader_tags.at + at, key->b, NAMED_KEY_BYTES) == 0)
+			return true;
+	return false;
+}
+
 static void put_plain(struct wr *plain, const struct personal_copy *c, struct bytes readers)
 {
+	const size_t others = readers.len / sizeof(struct device_id) - 1;
 	struct hash readers_hash;
 
 	hash_blake(readers, &readers_hash);
@@ -98,8 +121,12 @@ static void put_plain(struct wr *plain, const struct personal_copy *c, struct by
 	wr_u32(plain, (uint32_t)c->contents.len);
 	wr_bytes(plain, c->path);
 	wr_bytes(plain, c->contents);
-	if (c->removed_ms) /* Otherwise the padding says 0. */
+	if (c->removed_ms || others) /* Otherwise the padding says 0. */
 		wr_u64(plain, (uint64_t)c->removed_ms);
+	if (others)
+		wr_u8(plain, (uint8_t)others);
+	for (size_t k = 1; k <= others; k++)
+		wr_raw(plain, readers.at + k * sizeof(struct device_id), NAMED_KEY_BYTES);
 	while (plain->len % PADDING && !plain->bad)
 		wr_u8(plain, 0);
 }
@@ -196,9 +223,12 @@ bool personal_copy_decode(struct bytes plain, struct personal_copy *ret)
 	ret->contents = rd_bytes(&r, size);
 	if (r.bad || path_len > PERSONAL_PATH_MAX || size > PERSONAL_BYTES_MAX)
 		return false;
-	const uint64_t removed_ms = rd_left(&r) >= 8 ? rd_u64(&r) : 0;
+	const bool has_tail = rd_left(&r) >= 8;
+	const uint64_t removed_ms = has_tail ? rd_u64(&r) : 0;
+	const size_t others = has_tail && rd_left(&r) ? rd_u8(&r) : 0;
 
-	if (removed_ms >> 48)
+	ret->reader_tags = rd_bytes(&r, others * NAMED_KEY_BYTES);
+	if (r.bad || removed_ms >> 48)
 		return false;
 	ret->removed_ms = (int64_t)removed_ms;
 	if (ret->dir_len >= path_len || (ret->dir_len && ret->path.at[ret->dir_len - 1] != '/'))

@@ -12,10 +12,11 @@
 
 #define PERSONAL_COPY_PREFIX "peerfs.personal.copy."
 #define PERSONAL_KEY_PREFIX "peerfs.personal.key."
+#define PERSONAL_UNLOCK_PREFIX "peerfs.personal.unlock."
 
 /* A copy that reaches all three limits still fits into an extended attribute. */
 constexpr uint32_t PERSONAL_BYTES_MAX = 56 << 10;
-constexpr size_t PERSONAL_READERS_MAX = 66;
+constexpr size_t PERSONAL_READERS_MAX = 64;
 constexpr size_t PERSONAL_PATH_MAX = 2048;
 
 struct personal_name { /* of an attribute */
@@ -38,7 +39,11 @@ struct personal_copy {
 	size_t dir_len; /* of the part of the path that leads to dir, with its last slash */
 	struct bytes contents;
 	int64_t removed_ms; /* when the file was removed with these contents, or 0 */
+	struct bytes reader_tags; /* for personal_copy_has_reader() */
 };
+
+/* Return true if an opened copy is sealed for a key, which is not its writer's. */
+bool personal_copy_has_reader(const struct personal_copy *c, const struct device_id *key);
 
 /* Return the part of the path below the copy's directory.  It is usually one name. */
 static inline struct bytes personal_copy_rest(const struct personal_copy *c)
@@ -50,10 +55,15 @@ static inline struct bytes personal_copy_rest(const struct personal_copy *c)
 struct personal_name personal_copy_prefix(const struct device_id *sealing_key);
 struct personal_name personal_copy_name(const struct device_id *sealing_key, uint32_t slot);
 
+/* Return the beginning of the names under which a computer passes the keys of other computers'
+ * copies on to a paper.  If paper is NULL, it is the beginning for all papers. */
+struct personal_name personal_copy_unlock_prefix(const struct device_id *sealing_key,
+						 const struct device_id *paper);
+
 /*
- * Append the sealed form of a copy.  Its fields writer and readers are not read.  readers is an
- * array of public keys, and seed must be secret and new.  Returns ERR_MALFORMED if a reader's key
- * is invalid, or ERR_NOMEM.
+ * Append the sealed form of a copy.  Its fields writer, readers and reader_tags are not read.
+ * readers is an array of public keys that starts with the writer's, and seed must be secret and
+ * new.  Returns ERR_MALFORMED if a reader's key is invalid, or ERR_NOMEM.
  */
 enum err personal_copy_seal(struct wr *to, const struct sign_pair *writer, struct personal_place at,
 			    const struct personal_copy *c, struct bytes readers,

@@ -94,9 +94,50 @@ static bool is_confirmed(const struct mine *m, const struct membership *folder,
 	return c && !c->is_only_served;
 }
 
-static bool is_paper_trusted(const struct mine *m, const struct paper *paper)
+/* Return true if the user has said no to a device, here or on another of her computers. */
+static bool is_refused(const struct mine *m, const struct device_id *device)
 {
-	if (!paper_is_trusted(paper, paper_mine_is_source_revoked(m, paper)))
+	const struct mine_answer *answer = mine_find_answer(m, device);
+
+	if (answer && answer->role == ROLE_NONE)
+		return true;
+	for (size_t k = 0; k < m->facts.reports_count; k++) {
+		const struct mine_report *r = &m->facts.reports[k];
+
+		if (r->role == ROLE_NONE && device_equal(&r->device, device) &&
+		    mine_includes(m, &r->from))
+			return true;
+	}
+	return false;
+}
+
+/* Return true if the user has said no to a device, or its user to this computer. */
+static bool is_somebody_elses(const struct mine *m, const struct device_id *device)
+{
+	if (mine_includes(m, device)) /* A later yes has overruled every no. */
+		return false;
+	for (size_t k = 0; k < m->facts.reports_count; k++) {
+		const struct mine_report *r = &m->facts.reports[k];
+
+		if (r->role == ROLE_NONE && device_equal(&r->from, device) &&
+		    device_equal(&r->device, &m->facts.self))
+			return true;
+	}
+	return is_refused(m, device);
+}
+
+static bool is_computer_unopposed(const struct mine *m, const struct membership_seat *seat)
+{
+	if (seat->is_key || seat->role < ROLE_READER)
+		return false;
+	if (mine_describe(m, &seat->device).standing != STANDING_MEMBER) /* It may be stolen. */
+		return false;
+	return !is_somebody_elses(m, &seat->device);
+}
+
+static bool is_paper_unopposed(const struct mine *m, const struct paper *paper)
+{
+	if (!paper->exists)
 		return false;
 	if (paper_mine_is_handed_down(m, paper))
 		return false;
@@ -149,6 +190,29 @@ static struct personal_peer describe_peer(const struct mine *m, const struct mem
 	return peer;
 }
 
+/* A revocation casts doubt on all that the lost computer has vouched for, which is usually the
+ * user's after all.  A thief's key has had the existing copies already, so dropping it from them
+ * would protect nothing. */
+static void find_unopposed(const struct mine *m, const struct paper *paper,
+			   const struct membership *folder, struct personal_circle *ret)
+{
+	for (size_t k = 0; k < folder->seats_count; k++) {
+		const struct membership_seat *seat = &folder->seats[k];
+
+		if (ret->unopposed_computers_count < MEMBERS_MAX && is_computer_unopposed(m, seat))
+			ret->unopposed_computers[ret->unopposed_computers_count++] = seat->device;
+		if (paper->exists || !seat->is_key || seat->role == ROLE_NONE)
+			continue;
+		if (ret->unopposed_papers_count == PERSONAL_PAPERS_MAX ||
+		    is_somebody_elses(m, &seat->admitted_by))
+			continue;
+		ret->unopposed_printers[ret->unopposed_papers_count] = seat->admitted_by;
+		ret->unopposed_papers[ret->unopposed_papers_count++] = seat->device;
+	}
+	if (is_paper_unopposed(m, paper))
+		ret->unopposed_papers[ret->unopposed_papers_count++] = paper->key;
+}
+
 void personal_circle_decide(const struct mine *m, const struct paper *paper,
 			    const struct membership *folder, struct personal_circle *ret)
 {
@@ -167,8 +231,10 @@ void personal_circle_decide(const struct mine *m, const struct paper *paper,
 			ret->papers[ret->papers_count++] = seat->device;
 		}
 	}
-	if (paper->exists && is_paper_trusted(m, paper))
+	if (is_paper_unopposed(m, paper) &&
+	    paper_is_trusted(paper, paper_mine_is_source_revoked(m, paper)))
 		ret->papers[ret->papers_count++] = paper->key;
+	find_unopposed(m, paper, folder, ret);
 }
 
 /* ---- a computer that may have been handed down unnoticed ---- */
@@ -248,6 +314,22 @@ enum personal_standing personal_circle_judge(const struct mine *m, const struct 
 	return PERSONAL_FORMER;
 }
 
+bool personal_circle_passes_on(const struct mine *m, const struct paper *paper,
+			       const struct membership *folder, const struct device_id *writer)
+{
+	const enum personal_standing standing =
+		personal_circle_judge(m, folder, writer, true, false);
+
+	if (find_second(m) || standing == PERSONAL_STRANGER) /* They may be another person's. */
+		return false;
+	if (membership_role(folder, writer) == ROLE_NONE) /* It cannot seal them again. */
+		return true;
+	if (standing == PERSONAL_COLLEAGUE)
+		return false;
+	/* The writer may be lost.  If not, it may have a reason to distrust a received paper. */
+	return paper->exists && !paper->is_received;
+}
+
 bool personal_circle_blames(const struct mine *m, const struct membership *folder,
 			    const struct device_id *device, bool is_doubted)
 {
@@ -259,23 +341,6 @@ bool personal_circle_blames(const struct mine *m, const struct membership *folde
 }
 
 /* ---- missing answers ---- */
-
-/* Return true if the user has said no to a device, here or on another of her computers. */
-static bool is_refused(const struct mine *m, const struct device_id *device)
-{
-	const struct mine_answer *answer = mine_find_answer(m, device);
-
-	if (answer && answer->role == ROLE_NONE)
-		return true;
-	for (size_t k = 0; k < m->facts.reports_count; k++) {
-		const struct mine_report *r = &m->facts.reports[k];
-
-		if (r->role == ROLE_NONE && device_equal(&r->device, device) &&
-		    mine_includes(m, &r->from))
-			return true;
-	}
-	return false;
-}
 
 static struct personal_gap find_gap_between(const struct mine *m, const struct mine_answer *second)
 {

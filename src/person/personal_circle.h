@@ -28,6 +28,11 @@ struct personal_circle { /* of this computer, in one folder */
 	struct device_id
 		printers[PERSONAL_PAPERS_MAX]; /* of the recovery keys; zeros for a paper */
 	size_t computers_count, accepted_count, papers_count;
+	/* Nobody objects to these, so a copy that one of them can open stays so. */
+	struct device_id unopposed_computers[MEMBERS_MAX];
+	struct device_id unopposed_papers[PERSONAL_PAPERS_MAX];
+	struct device_id unopposed_printers[PERSONAL_PAPERS_MAX];
+	size_t unopposed_computers_count, unopposed_papers_count;
 };
 
 /* Apply R17. */
@@ -49,6 +54,11 @@ bool personal_circle_doubts(const struct personal_circle *circle, const struct d
 enum personal_standing personal_circle_judge(const struct mine *m, const struct membership *folder,
 					     const struct device_id *writer, bool has_present_key,
 					     bool is_doubted);
+
+/* Return true if this computer lets the user's paper open those copies of a writer that it can open
+ * itself (R17). */
+bool personal_circle_passes_on(const struct mine *m, const struct paper *paper,
+			       const struct membership *folder, const struct device_id *writer);
 
 /* Return true if the user is told that a device has removed her copies. */
 bool personal_circle_blames(const struct mine *m, const struct membership *folder,

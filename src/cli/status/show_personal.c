@@ -236,9 +236,10 @@ void show_personal_why(const json_t *answer)
 	}
 	output_say("  it is personal, because the folder has other people. To share it, add a line "
 		   "such as !.env to .peerfsignore.");
-	output_say("  the members store a sealed copy of each save, which only this computer%.*s "
-		   "can open",
-		   (int)names.len, names.at ? (const char *)names.at : "");
+	output_say(
+		"  the members store a sealed copy of each new save, which only this computer%.*s "
+		"can open",
+		(int)names.len, names.at ? (const char *)names.at : "");
 	if (versions)
 		output_say("  %s. For a list, run: peerfs versions %s",
 			   format_count(versions, "copy exists", "copies exist").text,
@@ -247,6 +248,23 @@ void show_personal_why(const json_t *answer)
 
 	(void)add_risks(problems, json_object_get(personal, "at_risk"), missing);
 	problem_print_all(problems);
+}
+
+void show_personal_warn_removed(void)
+{
+	json_auto_t *answer = peek_daemon("personal_check", nullptr);
+	const json_t *at_risk = json_object_get(answer, "at_risk");
+
+	for (size_t i = 0; i < json_array_size(at_risk); i++) {
+		const json_t *entry = json_array_get(at_risk, i);
+
+		if (field_is(entry, "reason", "no_reader"))
+			output_warn(
+				"in \"%s\", only this computer can open later saves of your "
+				"personal files, such as %s. For the remedy, run: peerfs status",
+				field_text(entry, "folder"),
+				output_quote(field_text(entry, "path")));
+	}
 }
 
 void show_personal_warn_leaving(const char *folder)

@@ -25,6 +25,9 @@ void show_personal_add_why(json_t *answer, const char *path);
 /* Print that key. */
 void show_personal_why(const json_t *answer);
 
+/* After one of the user's computers has been removed, name the files that now lack a reader. */
+void show_personal_warn_removed(void);
+
 /* Warn if nobody could open the copies after this computer has left a folder.  It does so only
  * once for a command. */
 void show_personal_warn_leaving(const char *folder);

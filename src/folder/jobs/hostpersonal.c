@@ -14,6 +14,7 @@
  * I2  The salt is only in the store, so the key ends with "leave".
  * I3  A copy is thinned only after the newer one has been stored.
  * I4  Nothing is sealed for another computer's key before that has been compared with its pin.
+ * I5  Sealing again gives a copy no key except the present readers and those that it has had.
  */
 #include "folder/jobs/hostpersonal.h"
 #include "base/cleanup.h"
@@ -36,6 +37,7 @@ struct slot {
 	uint64_t checksum; /* of the attribute's value */
 	int64_t time_ms, removed_ms;
 	struct hash readers, contents;
+	struct hash reviewed; /* digest_of() the readers that it was last found to agree with */
 	struct inode_id dir;
 	struct hash rest; /* the hash of the path below dir */
 	size_t rest_len;
@@ -200,11 +202,24 @@ struct readers {
 	struct personal_circle circle; /* as in struct hostpersonal_state */
 	struct device_id keys[PERSONAL_READERS_MAX]; /* The first is this computer's. */
 	size_t count;
+	struct device_id kept[PERSONAL_READERS_MAX]; /* These only stay in a copy that has them. */
+	size_t kept_count;
 };
 
 static struct bytes keys_of(const struct readers *r)
 {
 	return (struct bytes){(const uint8_t *)r->keys, r->count * sizeof(r->keys[0])};
+}
+
+static struct hash digest_of(const struct readers *r)
+{
+	struct hash present, digest;
+
+	hash_blake(keys_of(r), &present);
+	hash_keyed(present.b,
+		   (struct bytes){(const uint8_t *)r->kept, r->kept_count * sizeof(r->kept[0])},
+		   &digest);
+	return digest;
 }
 
 /* Update the pin of a computer from its key record, and say whether that names this computer. */
@@ -243,8 +258,7 @@ static enum err check_peers(struct host *h, struct personal_circle *circle)
 {
 	struct device_id accepting[MINE_COMPUTERS_MAX];
 	size_t count = 0;
-	enum err e = circle->accepted_count ? sealing_pins_load(&h->personal->pins, host_store(h))
-					    : ERR_OK;
+	enum err e = sealing_pins_load(&h->personal->pins, host_store(h));
 
 	for (size_t k = 0; !e && k < circle->accepted_count; k++) {
 		struct personal_peer *peer = &circle->accepted[k];
@@ -263,6 +277,28 @@ static enum err check_peers(struct host *h, struct personal_circle *circle)
 	return ERR_OK;
 }
 
+static void add_kept(struct readers *r, const struct device_id *key)
+{
+	if (r->count + r->kept_count < PERSONAL_READERS_MAX && !has_device(r->keys, r->count, key))
+		r->kept[r->kept_count++] = *key;
+}
+
+static void find_kept(const struct sealing_pins *pins, struct readers *r)
+{
+	const struct personal_circle *circle = &r->circle;
+
+	for (size_t k = 0; k < circle->unopposed_papers_count; k++)
+		if (!personal_circle_doubts(circle, &circle->unopposed_printers[k]))
+			add_kept(r, &circle->unopposed_papers[k]);
+	for (size_t k = 0; k < circle->unopposed_computers_count; k++) {
+		const struct device_id *device = &circle->unopposed_computers[k];
+		const struct personal_pin *pin = sealing_pins_find(pins, device);
+
+		if (pin && !personal_circle_doubts(circle, device))
+			add_kept(r, &pin->sealing_key);
+	}
+}
+
 /* Find the readers.  The first key is valid only if the sealing key has been loaded. */
 static enum err find_readers(struct host *h, struct readers *ret)
 {
@@ -279,6 +315,7 @@ static enum err find_readers(struct host *h, struct readers *ret)
 
 	ret->keys[0] = p->key.pub;
 	ret->count = 1;
+	ret->kept_count = 0;
 	circle->papers_count = circle->computers_count = 0;
 	if (e)
 		return e;
@@ -296,6 +333,7 @@ static enum err find_readers(struct host *h, struct readers *ret)
 		ret->keys[ret->count++] = sealing_pins_find(&p->pins, &device)->sealing_key;
 		circle->computers[circle->computers_count++] = device;
 	}
+	find_kept(&p->pins, ret);
 	return ERR_OK;
 }
 
@@ -475,7 +513,7 @@ static enum err load_table(struct host *h)
 /* ---- writing ---- */
 
 static enum err write_slot(struct host *h, size_t index, const struct personal_copy *copy,
-			   const struct readers *readers)
+			   struct bytes keys)
 {
 	struct hostpersonal *p = h->personal;
 	const struct personal_name name = personal_copy_name(&p->key.pub, (uint32_t)index);
@@ -484,21 +522,22 @@ static enum err write_slot(struct host *h, size_t index, const struct personal_c
 	auto_wr value = {};
 
 	rand_seed(seed);
-	enum err e = personal_copy_seal(&value, h->c.device, place_of(h, name.text), copy,
-					keys_of(readers), seed);
+	enum err e =
+		personal_copy_seal(&value, h->c.device, place_of(h, name.text), copy, keys, seed);
 
 	explicit_bzero(seed, sizeof(seed));
 	if (!e)
 		e = sealed_attrs_put(h, name.text, wr_view(&value));
 	if (e)
 		return e;
-	hash_blake(keys_of(readers), &slot.readers);
+	hash_blake(keys, &slot.readers);
 	slot.checksum = checksum_of(p, wr_view(&value));
 	e = set_slot(&p->table, index, &slot);
 	p->has_table &= !e;
 	return e;
 }
 
+/* Give a copy the present readers and a time of removal, unless it has both. */
 static enum err seal_again(struct host *h, size_t index, const struct readers *readers,
 			   int64_t removed_ms)
 {
@@ -513,8 +552,20 @@ static enum err seal_again(struct host *h, size_t index, const struct readers *r
 		return e;
 	if (e || !open_own(h, name.text, wr_view(&value), &plain, &copy))
 		return ERR_AGAIN; /* It has changed since the table was loaded. */
+	auto_wr keys = {};
+	struct hash wanted;
+
+	wr_bytes(&keys, keys_of(readers));
+	for (size_t k = 0; k < readers->kept_count; k++)
+		if (personal_copy_has_reader(&copy, &readers->kept[k])) /* I5 */
+			wr_bytes(&keys, BYTES_OF(readers->kept[k].b));
+	if (keys.bad)
+		return fail(ERR_NOMEM);
+	hash_blake(wr_view(&keys), &wanted);
+	if (is_same_hash(&copy.readers, &wanted) && copy.removed_ms == removed_ms)
+		return ERR_OK;
 	copy.removed_ms = removed_ms;
-	return write_slot(h, index, &copy, readers);
+	return write_slot(h, index, &copy, wr_view(&keys));
 }
 
 /* Record in a copy when its file was removed, or with 0 that the file is back. */
@@ -586,7 +637,8 @@ static enum err add_copy(struct host *h, const struct personal_copy *copy)
 	while (index < SLOTS_MAX && !is_free(h, index))
 		index++;
 	if (!e)
-		e = index < SLOTS_MAX ? write_slot(h, index, copy, readers) : fail(ERR_NOSPC);
+		e = index < SLOTS_MAX ? write_slot(h, index, copy, keys_of(readers))
+				      : fail(ERR_NOSPC);
 	if (e)
 		return e;
 	const struct slot file = describe(copy);
@@ -778,6 +830,7 @@ static enum err review(struct host *h, struct readers *readers)
 		return e;
 	e = key_error ? key_error : load_table(h);
 	const int64_t now_ms = host_wall_ms(h), keep_ms = host_policy(h).keep_ms;
+	const struct hash digest = digest_of(readers);
 	struct hash wanted;
 
 	for (size_t k = 0; !e && k < count_slots(table); k++)
@@ -789,10 +842,15 @@ static enum err review(struct host *h, struct readers *readers)
 
 		if (!slot->is_used)
 			continue;
-		if (has_expired(h, slot, now_ms))
+		if (has_expired(h, slot, now_ms)) {
 			drop_slot(h, k);
-		else if (!is_same_hash(&slot->readers, &wanted))
-			e = seal_again(h, k, readers, slot->removed_ms);
+			continue;
+		}
+		if (is_same_hash(&slot->readers, &wanted) || is_same_hash(&slot->reviewed, &digest))
+			continue;
+		e = seal_again(h, k, readers, slot->removed_ms);
+		if (!e)
+			slot_at(table, k)->reviewed = digest;
 	}
 	return e;
 }

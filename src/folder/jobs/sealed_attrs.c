@@ -80,6 +80,26 @@ enum err sealed_attrs_each_copy(struct host *h, const char *prefix, sealed_attrs
 	return e == ERR_NODATA ? ERR_OK : e;
 }
 
+enum err sealed_attrs_get(struct host *h, const char *name, struct wr *ret)
+{
+	return get(h, name, &(struct root_attr){}, ret);
+}
+
+enum err sealed_attrs_each(struct host *h, const char *prefix, sealed_attrs_visitor *visit,
+			   void *arg)
+{
+	struct root_attr attr = {};
+	auto_wr value = {};
+	enum err e;
+
+	while (!(e = next(h, prefix, &attr, &value))) {
+		e = attr.is_set ? visit(arg, attr.name, wr_view(&value)) : ERR_OK;
+		if (e)
+			return e;
+	}
+	return e == ERR_NODATA ? ERR_OK : e;
+}
+
 enum err sealed_attrs_put(struct host *h, const char *name, struct bytes value)
 {
 	return host_step(h, &(struct event){.kind = EV_XATTR,

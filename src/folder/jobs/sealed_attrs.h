@@ -27,6 +27,11 @@ typedef enum err sealed_attrs_visitor(void *arg, const char *name, struct bytes 
 enum err sealed_attrs_each_copy(struct host *h, const char *prefix, sealed_attrs_visitor *visit,
 				void *arg) MUST_USE;
 
+/* These two also read the values that have no signer, and so do not check who has written them. */
+enum err sealed_attrs_get(struct host *h, const char *name, struct wr *ret) MUST_USE;
+enum err sealed_attrs_each(struct host *h, const char *prefix, sealed_attrs_visitor *visit,
+			   void *arg) MUST_USE;
+
 enum err sealed_attrs_put(struct host *h, const char *name, struct bytes value) MUST_USE;
 
 /* Remove the copy in an attribute, whichever computer has written it. */

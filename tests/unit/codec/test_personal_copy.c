@@ -153,6 +153,8 @@ static void the_largest_copy_fits_and_opens_for_its_last_reader(void **)
 	assert_true(personal_copy_open(wr_view(&value), &sealing, place, &plain, &out));
 	assert_true(bytes_equal(out.path, in.path) && bytes_equal(out.contents, in.contents));
 	assert_int_equal(out.removed_ms, 7);
+	assert_true(personal_copy_has_reader(&out, &sealing.pub));
+	assert_false(personal_copy_has_reader(&out, &writer.pub));
 }
 
 static void a_path_cannot_leave_the_folder(void **)

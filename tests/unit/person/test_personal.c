@@ -152,6 +152,68 @@ static void a_recovery_key_reads_only_until_there_is_a_paper(void **)
 	assert_true(device_equal(&circle_of(laptop)->papers[0], &paper->key.pub));
 }
 
+static bool is_unopposed(struct computer *on, const struct computer *reader)
+{
+	const struct personal_circle *circle = circle_of(on);
+
+	for (size_t k = 0; k < circle->unopposed_computers_count; k++)
+		if (device_equal(&circle->unopposed_computers[k], &reader->key.pub))
+			return true;
+	for (size_t k = 0; k < circle->unopposed_papers_count; k++)
+		if (device_equal(&circle->unopposed_papers[k], &reader->key.pub))
+			return true;
+	return false;
+}
+
+static void a_reader_outlasts_its_introducer_but_no_objection(void **)
+{
+	struct computer *nas = home_add_computer(home);
+	const struct computer *sheet = home_add_paper(home), *paper = home_add_paper(home);
+
+	home_pair(laptop, shop, nas);
+	home_give_paper(laptop, shop, &sheet->key.pub);
+	home_settle(home);
+	assert_false(is_unopposed(desktop, bob));
+	home_remove(desktop, shop, laptop, MEMBER_REMOVE);
+	home_settle(home);
+	assert_int_equal(circle_of(desktop)->computers_count + circle_of(desktop)->papers_count, 0);
+	assert_true(is_unopposed(desktop, nas) && is_unopposed(desktop, sheet));
+	assert_false(is_unopposed(desktop, laptop));
+	home_answer(desktop, nas, ROLE_NONE, MINE_TYPED);
+	desktop->paper = paper_choose(&desktop->paper, &paper->key.pub);
+	home_settle(home);
+	assert_false(is_unopposed(desktop, nas) || is_unopposed(desktop, sheet));
+	assert_false(is_unopposed(nas, desktop));
+}
+
+static void only_a_paper_from_here_gets_the_keys_of_a_present_computer(void **)
+{
+	struct computer *lost = home_add_computer(home);
+
+	home_pair(laptop, shop, lost);
+	home_settle(home);
+	home_remove(laptop, shop, lost, MEMBER_REMOVE);
+	home_settle(home);
+	const struct {
+		struct computer *on, *writer;
+		bool is_received, passes_on;
+	} rows[] = {
+		{laptop, lost, false, true},    {laptop, lost, true, true},
+		{laptop, desktop, false, true}, {laptop, desktop, true, false},
+		{laptop, bob, false, false},    {desktop, bob, false, false},
+	};
+
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		const struct paper paper = {.exists = true, .is_received = rows[k].is_received};
+		const struct mine *m = home_decide(rows[k].on);
+
+		assert_int_equal(personal_circle_passes_on(m, &paper,
+							   home_membership(rows[k].on, shop),
+							   &rows[k].writer->key.pub),
+				 rows[k].passes_on);
+	}
+}
+
 static void a_new_key_is_doubted_unless_each_leave_was_heard(void **)
 {
 	static const struct {
@@ -414,6 +476,8 @@ int main(void)
 		HOME_TEST(a_keeper_names_the_answer_that_makes_its_computers_one_persons),
 		HOME_TEST(a_missing_answer_is_named_but_never_one_about_a_refused_computer),
 		HOME_TEST(a_recovery_key_reads_only_until_there_is_a_paper),
+		HOME_TEST(a_reader_outlasts_its_introducer_but_no_objection),
+		HOME_TEST(only_a_paper_from_here_gets_the_keys_of_a_present_computer),
 		HOME_TEST(a_doubt_covers_the_copies_and_the_introductions_of_a_computer),
 		HOME_TEST(a_heard_leave_counts_only_after_a_new_yes),
 		cmocka_unit_test(a_new_key_is_doubted_unless_each_leave_was_heard),

@@ -207,6 +207,32 @@ static const json_t *find_team_folder(const struct job *j)
 	return NULL;
 }
 
+/* A new paper gets the personal files of a lost computer only from one that can open them. */
+static void open_former_copies(const struct job *j, bool has_words)
+{
+	const json_t *folder;
+	size_t i;
+
+	if (has_words) {
+		sheet_words_unlock_copies(&j->words);
+		return;
+	}
+	json_array_foreach(folders_of(j), i, folder)
+	{
+		const char *name = field_text(folder, "name");
+		json_auto_t *answer =
+			peek_daemon("personal_versions", client_path(json_object(), "path", name));
+
+		if (field_flag(answer, "needs_paper"))
+			output_warn(
+				"\"%s\" has personal files that this computer cannot open, so the "
+				"new paper may not open them either. If a former computer of "
+				"yours had them, keep the old paper for: peerfs restore DIR "
+				"--paper FILE --from COMPUTER",
+				name);
+	}
+}
+
 static enum exits print(struct job *j, const struct paper_options *options)
 {
 	enum exits x =
@@ -216,6 +242,8 @@ static enum exits print(struct job *j, const struct paper_options *options)
 
 	if (x)
 		return x;
+	if (paper_of(j))
+		open_former_copies(j, !options->replace);
 	json_array_foreach(folders_of(j), i, folder)
 	{
 		(void)json_array_append(list_for_printing(j, folder), folder);

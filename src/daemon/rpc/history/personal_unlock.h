@@ -4,6 +4,7 @@
 #define PEERFS_PERSONAL_UNLOCK_H
 
 #include "base/map.h"
+#include "daemon/rpc/person_view.h"
 #include "folder/jobs/hostpersonal.h"
 
 /* Return the remembered keys, or NULL if memory runs out.  papers is an array of struct sign_pair;
@@ -12,5 +13,10 @@ struct map *personal_unlock_load(struct host *h, struct bytes papers);
 
 /* Return the key of the copy in an attribute's value, or NULL.  It is borrowed from the map. */
 const uint8_t *personal_unlock_find(const struct map *keys, struct bytes value);
+
+/* In each folder, call hostpersonal_review(), and let the user's papers open the other computers'
+ * copies that this one can open (R17).  view may be NULL.  After a failure, the next call tries
+ * again. */
+void personal_unlock_pass_on(struct daemon *d, const struct person_view *view);
 
 #endif

@@ -10,6 +10,7 @@
  */
 #include "daemon/rpc/offers/offer_exchange.h"
 #include "base/cleanup.h"
+#include "daemon/rpc/history/personal_unlock.h"
 #include "daemon/rpc/members/date_methods.h"
 #include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/offers/default_labels.h"
@@ -18,7 +19,6 @@
 #include "daemon/rpc/offers/sent_offers.h"
 #include "daemon/rpc/offers/team_handover.h"
 #include "daemon/rpc/paper_state.h"
-#include "folder/jobs/hostpersonal.h"
 #include "folder/loop/loop_offers.h"
 #include "os/clock.h"
 #include "os/thread.h"
@@ -114,16 +114,6 @@ static void tell_all(struct review *r)
 		tell(r, &sessions[k]);
 }
 
-/* After a failure, the folder's mount or the next review tries again. */
-static void review_sealed_copies(void)
-{
-	struct folder *f;
-
-	for (uint32_t i = 0; (f = loop_at(this_daemon->loop, i));
-	     loop_put(this_daemon->loop, f), i++)
-		(void)!hostpersonal_review(f->host, nullptr);
-}
-
 static void review(void)
 {
 	auto_view view = person_view_take(this_daemon);
@@ -135,10 +125,12 @@ static void review(void)
 		r.trusts_paper = own_paper_review(this_daemon, view);
 		const struct paper paper = paper_state_get(&this_daemon->paths);
 
-		if (!device_equal(&paper.key,
-				  &view->paper.key)) /* Another computer has passed it on. */
-			person_view_refresh(this_daemon);
-		review_sealed_copies();
+		/* Another computer may have passed a paper on just now. */
+		auto_view newer = device_equal(&paper.key, &view->paper.key)
+					  ? nullptr
+					  : person_view_take(this_daemon);
+
+		personal_unlock_pass_on(this_daemon, newer ? newer : view);
 	}
 	sent_offers_make_due(this_daemon);
 	if (view)

@@ -1,0 +1,180 @@
+# SPDX-License-Identifier: MIT
+"""Revoking a lost computer or replacing the paper takes no personal file from its owner."""
+
+import ctypes
+import ctypes.util
+import hashlib
+import os
+import subprocess
+
+import pytest
+
+import papers
+import traces
+from devices import PEERFS, eventually, helper, read, write
+from setting_up import start_pairing
+from terminal import Terminal
+
+ROOT_ATTRS = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "root_attrs")
+
+
+def readers(device):
+    return set(device.json("why", device.path(".env.any"))["personal"].get("readers", []))
+
+
+def deliver(author, *others):
+    mark = os.urandom(8)
+    write(author.path("last"), mark)
+    for other in others:
+        eventually(lambda o=other: read(o.path("last")) == mark, what="the last change")
+
+
+def print_paper(device, name, *options):
+    path = f"{device.home}/{name}"
+    write(path, device.run("recovery", "--print", *options).encode())
+    return path
+
+
+def pair(inviter, joiner):
+    inviting, joining = start_pairing(inviter, joiner, ["docs"], [joiner.dir])
+    joining.accept_defaults().finish()
+    inviting.finish()
+
+
+@helper
+def household(make, key=("--paper",)):
+    """Return a laptop, the desktop and the NAS that it has paired, and the key that it printed."""
+    laptop, desk, nas, bob = make("laptop"), make("desk"), make("nas"), make("bob")
+    laptop.create()
+    paper = print_paper(laptop, "paper", *key)
+    pair(laptop, desk)
+    pair(laptop, nas)
+    bob.join(laptop.invite("--for", "bob", "--with-history"))
+    wanted = {"laptop", "desk", "nas", papers.name_of(read(paper).decode())}
+    for device in laptop, desk, nas:
+        eventually(lambda d=device: d.status()["has_colleagues"], what="the colleague")
+        eventually(lambda d=device: readers(d) == wanted - {d.name}, what="the readers")
+    bob.stop()
+    return laptop, desk, nas, paper
+
+
+def fetch(device, name, writer, *options):
+    """Return the newest copy of a computer's file that can be opened, or None."""
+    device.run("restore", device.path(name), "--from", writer, "--at", "now", "--to", device.home,
+               *options, code=None)
+    if device.code:
+        return None
+    contents = read(f"{device.home}/{name}")
+    os.unlink(f"{device.home}/{name}")
+    return contents
+
+
+def store_wrong_keys(device, paper):
+    """Pass a wrong key for each copy on to a paper, as any writer can."""
+    name = papers.name_of(read(paper).decode())
+    key, = (peer["device"] for peer in device.json("devices")["peers"] if peer["name"] == name)
+    command = [ROOT_ATTRS, traces.store_of(device)]
+    device.stop()
+    lines = subprocess.check_output(command, env=device.environ, text=True).splitlines()
+    entries = b"".join(hashlib.blake2b(bytes.fromhex(line.split(" ")[1]), digest_size=32).digest() +
+                       bytes(32) for line in lines if ".copy." in line)
+    sodium = ctypes.CDLL(ctypes.util.find_library("sodium"))
+    public, box = ctypes.create_string_buffer(32), ctypes.create_string_buffer(len(entries) + 48)
+    assert entries and sodium.sodium_init() >= 0
+    assert sodium.crypto_sign_ed25519_pk_to_curve25519(public, bytes.fromhex(key)) == 0
+    assert sodium.crypto_box_seal(box, entries, ctypes.c_ulonglong(len(entries)), public) == 0
+    for place in "0z":  # These come before and after the right key.
+        subprocess.check_output([*command, "peerfs.personal.unlock." + place, box.raw.hex()],
+                                env=device.environ)
+    device.start()
+
+
+@helper
+def recover(make, at, paper, name="spare"):
+    spare = make(name)
+    spare.run(*papers.restoring(spare, at, read(paper).decode()))
+    deliver(at, spare)
+    return spare
+
+
+@pytest.mark.slow(6)
+@pytest.mark.parametrize("key", ["--paper", "--owner"])
+def a_revocation_takes_no_copy_from_the_paper_or_the_nas(make, key):
+    laptop, desk, nas, paper = household(make, [key] if key == "--paper" else [key, "docs"])
+    for name in ".env", ".env.gone":
+        write(desk.path(name), b"before")
+    laptop.kill()
+    revoking = Terminal(desk, "revoke", "laptop").answer("y")
+    assert "Do you have the recovery paper" in revoking.question()
+    assert "later saves of your personal files" in " ".join(revoking.answer("").finish().split())
+    assert not readers(desk)
+    desk.stop()
+    desk.start()
+    os.unlink(desk.path(".env.gone"))  # That seals its copy again.
+    write(desk.path(".env"), b"after")  # A thief may have the paper or the NAS.
+    assert "personal_at_risk" in desk.status()
+    deliver(desk, nas)
+    desk.kill()
+
+    spare = recover(make, nas, paper)
+    for name in ".env", ".env.gone":
+        assert fetch(nas, name, "desk") == b"before"
+        assert fetch(spare, name, "desk", "--paper", paper) == b"before"
+
+
+@pytest.mark.slow(5)
+def a_no_and_a_new_paper_take_the_copies_from_doubted_readers(make):
+    laptop, desk, nas, paper = household(make)
+    write(desk.path(".env"), b"before")
+    laptop.kill()
+    desk.run("revoke", "laptop", "--yes")
+    desk.run("own", "nas", "no")
+    new = print_paper(desk, "new", "--paper", "--replace")
+    deliver(desk, nas)
+    assert fetch(nas, ".env", "desk") is None
+    assert fetch(nas, ".env", "desk", "--paper", paper) is None
+    assert fetch(nas, ".env", "desk", "--paper", new) == b"before"
+
+
+@pytest.mark.slow(6)
+@pytest.mark.parametrize("is_revoked", [True, False])
+def a_new_paper_opens_the_files_of_a_lost_computer(make, is_revoked):
+    laptop, desk, nas, _ = household(make)
+    write(laptop.path(".env"), b"laptop's")
+    deliver(laptop, desk)
+    laptop.kill()
+    nas.stop()
+    if is_revoked:
+        desk.run("revoke", "laptop", "--yes")
+    new = print_paper(desk, "new", "--paper", "--replace")
+    assert "cannot open" not in desk.error
+    store_wrong_keys(desk, new)
+
+    spare = recover(make, desk, new)
+    desk.kill()
+    assert not os.listxattr(spare.dir) and not os.path.exists(spare.path(".env"))
+    spare.run("restore", spare.path(".env"), code=None)  # A thief may have written the copy.
+    assert spare.code and "--from laptop" in spare.error
+    assert fetch(spare, ".env", "laptop", "--paper", new) == b"laptop's"
+
+
+@pytest.mark.slow(5)
+def a_later_computer_needs_the_old_paper_to_pass_the_files_on(make):
+    laptop, desk, nas, paper = household(make)
+    write(laptop.path(".env"), b"laptop's")
+    deliver(laptop, desk)
+    laptop.kill()
+    nas.stop()
+    Terminal(desk, "revoke", "laptop").answer("y", "y").finish()
+    later = make("later")
+    pair(desk, later)
+    eventually(lambda: papers.paper_of(later), what="the paper")
+    deliver(desk, later)
+    desk.kill()
+
+    asking = Terminal(later, "recovery", "--print", "--paper", "--replace")
+    asking.expect(lambda text: "keep the old paper" in " ".join(text.split()))
+    asking.process.kill()
+    new = print_paper(later, "new", "--paper", "--file", paper)
+    spare = recover(make, later, new)
+    assert fetch(spare, ".env", "laptop", "--paper", new) == b"laptop's"
