@@ -71,6 +71,7 @@ OF_A_FILE = {
     "patch": "diff -u $f $new | patch -s $f",
     "patch_backup": "diff -u $f $new | patch -sb $f",
     "filter": "grep -v none $f >$d/tmp; mv $d/tmp $f",
+    "filter_by_plain_name": "grep -v none $f >$d/rest; mv $d/rest $f",
     "cp_over": "cp $new $f",
     "cp_over_with_backup": "cp --backup=numbered $new $f",
     "cp_to_backup": "cp $f $f.bak",

@@ -10,6 +10,7 @@
 #include "base/ignore.h"
 #include "replica/content/content_impl.h"
 #include "replica/content/flushed.h"
+#include "replica/special/toolfile.h"
 
 /* ---- which files wait ---- */
 
@@ -69,7 +70,7 @@ static bool looks_temporary(const struct event *ev)
 		return true;
 	if (ev->make.extends_ignored) /* patch(1) names it so */
 		return true;
-	return memmem(ev->make.name.at, ev->make.name.len, ".tmp", strlen(".tmp")) != NULL;
+	return toolfile_looks_temporary(ev->make.name);
 }
 
 /* Return true if no version of a file has any bytes.  mktemp(1) leaves an empty one. */
@@ -169,6 +170,14 @@ static void add_to_fill(struct fill *fill, const struct event *ev, uint64_t now)
 	close_if_full(fill, now);
 }
 
+/* Return false also for a file that has been removed, or moved to the ignored tree. */
+static bool still_waits(struct content *c, const struct temporary_file *t)
+{
+	const struct file *f = t->until_usec ? content_current(c, t->inode) : nullptr;
+
+	return f && content_is_withheld(f);
+}
+
 /* Take a free slot, or else that of the oldest file, whose program has evidently kept the name. */
 static enum err add_temporary(struct content *c, struct step *s, const struct event *ev)
 {
@@ -176,14 +185,15 @@ static enum err add_temporary(struct content *c, struct step *s, const struct ev
 	struct temporary_file *oldest = v->temporaries;
 
 	for (size_t k = 1; k < ARRAY_LEN(v->temporaries); k++)
-		if (v->temporaries[k].inode.op < oldest->inode.op)
+		if (v->temporaries[k].serial < oldest->serial)
 			oldest = &v->temporaries[k];
-	if (oldest->until_usec && oldest->pid == ev->caller.pid)
+	if (oldest->pid == ev->caller.pid && still_waits(c, oldest))
 		v->bulk_writer =
 			(struct bulk_writer){ev->caller.pid, s->now + FIRST_VERSIONS_REST_USEC};
 	const enum err e = inode_none(oldest->inode) ? ERR_OK : release_temporary(c, s, oldest);
 
-	*oldest = (struct temporary_file){.inode = ev->make.inode, .pid = ev->caller.pid};
+	*oldest = (struct temporary_file){
+		.inode = ev->make.inode, .serial = ++v->temporaries_made, .pid = ev->caller.pid};
 	return e;
 }
 

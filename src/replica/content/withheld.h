@@ -15,6 +15,7 @@
 
 struct temporary_file {
 	struct inode_id inode; /* zeros: the slot is free */
+	uint64_t serial; /* the order of creation, which inodes of two incarnations do not show */
 	uint32_t pid; /* of the process that made it */
 	uint64_t until_usec; /* 0 until its draft is withheld */
 };
@@ -41,6 +42,7 @@ struct fill {
 
 struct first_versions { /* a zeroed struct is valid */
 	struct temporary_file temporaries[FIRST_VERSIONS_TEMPORARIES];
+	uint64_t temporaries_made;
 	struct bulk_writer { /* the process that makes files like those, and keeps their names */
 		uint32_t pid;
 		uint64_t until_usec;

@@ -213,14 +213,33 @@ struct bytes toolfile_subject(struct bytes name, unsigned kinds)
 	return row->kind == TOOLFILE_BACKUP ? without_backup_number(subject) : subject;
 }
 
+static bool contains(struct bytes name, struct bytes part)
+{
+	for (size_t at = 0; at + part.len <= name.len; at++)
+		if (bytes_prefix(text_after(name, at), part))
+			return true;
+	return false;
+}
+
 bool toolfile_is_longer_form(struct bytes name, struct bytes of)
 {
 	if (name.len <= of.len)
 		return false;
-	const struct bytes part = text_after(of, of.len > 1 && of.at[0] == '.');
+	return contains(name, text_after(of, of.len > 1 && of.at[0] == '.'));
+}
 
-	for (size_t at = 0; at + part.len <= name.len; at++)
-		if (bytes_prefix(text_after(name, at), part))
+bool toolfile_looks_temporary(struct bytes name)
+{
+	static const char *const marks[] = {
+		"tmp", /* shell scripts, mktemp(1), Python and many editors */
+		"temp", /* shell scripts */
+		".new", /* shell scripts and package managers */
+		".part", /* Firefox, rclone and yt-dlp */
+		".crdownload", /* Chromium */
+	};
+
+	for (size_t k = 0; k < ARRAY_LEN(marks); k++)
+		if (contains(name, bytes_text(marks[k])))
 			return true;
 	return false;
 }

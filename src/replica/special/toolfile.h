@@ -65,6 +65,10 @@ struct bytes toolfile_subject(struct bytes name, unsigned kinds);
  * Backups lengthen a name, in too many ways for a table.  Saves and downloads shorten it. */
 bool toolfile_is_longer_form(struct bytes name, struct bytes of);
 
+/* Return true if a name suggests that its file will be renamed as soon as it is complete.
+ * A wrong "true", as for "template", only makes the file leave a little later. */
+bool toolfile_looks_temporary(struct bytes name);
+
 /* Return "a" for a name such as ".a.Xy12Zw", under which rsync receives a file, or else nothing.
  * The name alone proves nothing: ".env.sample" has that form, too. */
 struct bytes toolfile_rsync_subject(struct bytes name);

@@ -145,6 +145,12 @@ def a_finished_file_is_shared_whatever_its_name(make):
     assert not [name for name in names if is_ignored(one, name)]
 
 
+def pack_bytes(device):
+    packs = os.path.join(device.status()["store"], "packs")
+    return sum(os.path.getsize(os.path.join(top, name))
+               for top, _, names in os.walk(packs) for name in names)
+
+
 def a_large_temporary_file_shares_nothing(make):
     a, b = pair(make)
     b.run("keep", b.dir, "all")
@@ -154,9 +160,20 @@ def a_large_temporary_file_shares_nothing(make):
     b.run("wait", "--pulled")
     sizes = re.findall(r"[\d.]+ MiB", b.run("versions", b.dir))
     assert is_ignored(a, "table") and not sizes
-    packs = os.path.join(b.status()["store"], "packs")
-    assert sum(os.path.getsize(os.path.join(top, name))
-               for top, _, names in os.walk(packs) for name in names) < 1 << 20
+    assert pack_bytes(b) < 1 << 20
+
+
+def a_download_to_an_ignored_name_shares_nothing(make):
+    a, b = pair(make)
+    b.run("keep", b.dir, "all")
+    put(a.dir, {RULES: b"*.dump\n"})
+    for name in "a.dump.part", "b.dump.crdownload", "tmpab12cd":
+        write(a.path(name), SECRET + os.urandom(20 << 20))
+        os.rename(a.path(name), a.path(name + ".dump"))
+        assert is_ignored(a, name + ".dump")
+    a.run("wait", "--pushed")
+    b.run("wait", "--pulled")
+    assert pack_bytes(b) < 1 << 20
 
 
 def a_temporary_name_shares_nothing(make):

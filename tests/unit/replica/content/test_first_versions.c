@@ -143,7 +143,15 @@ static void test_which_files_wait(void **state)
 		{"plain", 0644, 9, true, false, false, false},
 		{"sedAbC123", 0600, 9, true, false, true, false},
 		{"config.tmp.1", 0644, 9, true, false, true, false},
-		{".env.new", 0644, 9, true, false, true, true},
+		{"tmp", 0644, 9, true, false, true, false},
+		{"tmp.Ab12Cd34Ef", 0644, 9, true, false, true, false},
+		{"my_temp", 0644, 9, true, false, true, false},
+		{"a.dump.new", 0644, 9, true, false, true, false},
+		{"a.dump.part", 0644, 9, true, false, true, false},
+		{"a.dump.crdownload", 0644, 9, true, false, true, false},
+		{"new parts", 0644, 9, true, false, false, false},
+		{"tmp without rules", 0644, 9, false, false, false, false},
+		{".env.edited", 0644, 9, true, false, true, true},
 		{"without rules", 0600, 9, false, false, false, false},
 		{"large", 0600, FIRST_VERSIONS_FILE_BYTES + 1, true, false, true, false},
 		{"large rsync", 0600, FIRST_VERSIONS_FILE_BYTES + 1, true, true, true, false},
@@ -258,6 +266,17 @@ static void test_bulk_writer_is_exempt_until_it_rests(void **state)
 	pass(REST);
 	pid = 7;
 	assert_false(is_in_history(&p.a, put(INODE_ROOT, "later", 0600)));
+}
+
+/* A shell opens the files of its redirections itself, so one process makes them all. */
+static void test_loop_of_saves_is_no_bulk_writer(void **state)
+{
+	(void)state;
+	pid = 7;
+	for (int k = 0; k < 3 * FIRST_VERSIONS_TEMPORARIES; k++) {
+		assert_false(is_in_history(&p.a, put(INODE_ROOT, "tmp", 0644)));
+		remove_name(INODE_ROOT, "tmp", k % 3 != 0);
+	}
 }
 
 static void test_endless_temporary_files_arrive(void **state)
@@ -434,6 +453,7 @@ int main(void)
 		TEST(test_slow_move_extends_the_wait),
 		TEST(test_oldest_temporary_file_makes_room),
 		TEST(test_bulk_writer_is_exempt_until_it_rests),
+		TEST(test_loop_of_saves_is_no_bulk_writer),
 		TEST(test_endless_temporary_files_arrive),
 		TEST(test_marker_waits_for_the_copy),
 		TEST(test_mount_judges_a_copy_with_rules),
