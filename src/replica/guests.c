@@ -85,6 +85,9 @@ static enum err load_decisions(struct node *n, struct guest_share *share)
 			share->until_ms = (int64_t)(rd_u64(&r) & INT64_MAX);
 		share->is_revoked |= k == GUEST_KEY_REVOKED;
 		share->is_retiring |= k == GUEST_KEY_RETIRING;
+		if (k == GUEST_KEY_RETIRING)
+			share->gives_up_unsent =
+				bytes_equal(value, bytes_text(GUESTS_GIVE_UP_UNSENT));
 	}
 	return ERR_OK;
 }
@@ -147,4 +150,30 @@ enum guest_state guests_judge(const struct guest_share *share, enum role compute
 	if (access_date_judge(access) == ACCESS_ENDED)
 		return GUEST_ENDED;
 	return GUEST_ACTIVE;
+}
+
+static bool has_heard_guest(const struct guest_member *all, size_t count)
+{
+	bool has_joined = false; /* He may have joined through another member. */
+
+	for (const struct guest_member *m = all; m < all + count; m++) {
+		if (m->is_guest && m->contact != GUEST_HEARD)
+			return false;
+		has_joined |= m->is_guest;
+	}
+	return has_joined;
+}
+
+bool guests_is_awaited(const struct guest_share *share, const struct guest_member *all,
+		       size_t count, const struct guest_member *member)
+{
+	if (member->role == ROLE_NONE)
+		return false;
+	if (member->contact == GUEST_HEARD || member->contact == GUEST_RELAYED)
+		return false;
+	if (!member->is_guest) /* It can only have what the guest's computers have too. */
+		return !has_heard_guest(all, count);
+	if (member->contact == GUEST_SENDING)
+		return true;
+	return member->role >= ROLE_WRITER && !share->gives_up_unsent;
 }

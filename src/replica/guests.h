@@ -22,6 +22,9 @@
  * The exchanges of other guests go on obeying it.  It is removed with his share. */
 #define GUESTS_RULES_PREFIX "peerfs.guest-rules."
 
+/* The value of GUEST_KEY_RETIRING that sets gives_up_unsent. */
+#define GUESTS_GIVE_UP_UNSENT "2"
+
 enum guest_key {
 	GUEST_KEY_TERMS,
 	GUEST_KEY_UNTIL,
@@ -40,6 +43,8 @@ struct guest_share {
 	/* The rest is stored under the other keys. */
 	int64_t until_ms; /* the last moment of access, or 0 for no end */
 	bool is_revoked, is_retiring;
+	bool gives_up_unsent; /* The retirement need not wait for an absent computer of the guest.
+			       */
 };
 
 struct guests {
@@ -57,6 +62,19 @@ enum guest_state {
 	GUEST_STATES
 };
 
+enum guest_contact {
+	GUEST_ABSENT,
+	GUEST_SENDING, /* It is connected, and may have changes that this computer lacks. */
+	GUEST_RELAYED, /* It is connected to another member, which passes its changes on. */
+	GUEST_HEARD, /* It is connected, and this computer has applied all its changes. */
+};
+
+struct guest_member { /* another device that is or was a member of the guest's folder */
+	enum role role;
+	bool is_guest; /* It is one of the guest's computers. */
+	enum guest_contact contact;
+};
+
 void guests_key(const struct folder_id *folder, enum guest_key key, char ret[GUESTS_KEY_MAX]);
 
 /* Write or read the value of GUEST_KEY_TERMS. */
@@ -70,5 +88,10 @@ void guests_fini(struct guests *list);
 /* Decide the state of a share.  computer_role is the inviting computer's role in the original. */
 enum guest_state guests_judge(const struct guest_share *share, enum role computer_role,
 			      int64_t now_ms);
+
+/* Return true if a member may have work of the guest that the inviting computer lacks, so that a
+ * retirement must wait for it.  The member is one of the count entries in all. */
+bool guests_is_awaited(const struct guest_share *share, const struct guest_member *all,
+		       size_t count, const struct guest_member *member);
 
 #endif

@@ -249,10 +249,24 @@ static void report_end(json_t *problems, const json_t *share)
 		offer_retirement(p, share, "If this stays, run there");
 		return;
 	}
+	const json_t *awaited = json_object_get(share, "awaited");
+	json_auto_t *names = json_string("");
+
+	for (size_t i = 0; i < json_array_size(awaited); i++)
+		wording_append(names, "%s%s", i ? ", " : "",
+			       field_text(json_array_get(awaited, i), "name"));
+	if (json_array_size(awaited))
+		problem_explain(p,
+				"The guest's folder stays until this computer has heard from %s, "
+				"which may have more of the guest's work.",
+				json_string_value(names));
 	if (!field_flag(share, "revoked"))
 		problem_fix(p, "To resume", "peerfs until %s DATE %s", guest_word(share),
 			    folder_word(share));
-	offer_retirement(p, share, "To bring in the rest, and remove the guest's folder");
+	offer_retirement(p, share,
+			 json_array_size(awaited)
+				 ? "To stop waiting"
+				 : "To bring in the rest, and remove the guest's folder");
 }
 
 /* A guest of a whole folder who has become a member has two places to work. */

@@ -71,7 +71,56 @@ static uint32_t count_devices(struct folder *f)
 	return count;
 }
 
-static void put_local_name(struct daemon *d, json_t *o)
+static enum guest_contact contact_of(const struct node_member *m, const struct node_counts *counts)
+{
+	if (!m->connected)
+		return m->relayed ? GUEST_RELAYED : GUEST_ABSENT;
+	return m->heard && !counts->waiting_bundles ? GUEST_HEARD : GUEST_SENDING;
+}
+
+/* Return a new array of the members of a guest's folder that its retirement waits for, or NULL. */
+static json_t *list_awaited(struct folder *original, struct folder *his,
+			    const struct guest_share *share)
+{
+	auto_free struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
+	auto_free struct guest_member *facts = calloc(MEMBERS_MAX, sizeof(*facts));
+	struct node_counts counts;
+
+	if (!members || !facts)
+		return nullptr;
+	host_lock(his->host);
+	const uint32_t count = node_members(host_node(his->host), members, MEMBERS_MAX);
+
+	node_counts(host_node(his->host), &counts);
+	host_unlock(his->host);
+	host_lock(original->host);
+	for (uint32_t i = 0; i < count; i++) {
+		const struct node_member *m = &members[i];
+
+		if (m->self || m->sheet)
+			continue;
+		facts[i] = (struct guest_member){
+			.role = m->role,
+			.is_guest = m->role != ROLE_HELPER &&
+				    !node_knows(host_node(original->host), &m->device),
+			.contact = contact_of(m, &counts)};
+	}
+	host_unlock(original->host);
+	json_t *awaited = json_array();
+
+	for (uint32_t i = 0; i < count; i++)
+		if (guests_is_awaited(share, facts, count, &facts[i]))
+			(void)json_array_append_new(awaited,
+						    json_pack("{s:o, s:b, s:b}", "name",
+							      tell_text(members[i].name), "guest",
+							      facts[i].is_guest, "connected",
+							      members[i].connected));
+	return awaited;
+}
+
+/* Add the facts about the guest's folder, if it is on this computer. */
+static void put_guest_folder(struct daemon *d, struct folder *original,
+			     const struct guest_share *share, json_t *o)
 {
 	char id[2 * HASH_LEN + 1];
 	struct folder *f;
@@ -82,6 +131,8 @@ static void put_local_name(struct daemon *d, json_t *o)
 			continue;
 		tell_put(o, "guest_folder", f->name);
 		field_set_number(o, "guest_folder_devices", count_devices(f));
+		if (field_flag(o, "mine") && field_is(o, "state", "retiring"))
+			field_set(o, "awaited", list_awaited(original, f, share));
 	}
 }
 
@@ -109,7 +160,7 @@ static void append_folder(struct daemon *d, struct folder *f, json_t *all)
 		put_id(o, "folder_id", BYTES_OF(f->id.b));
 		tell_put(o, "mount", where.dir);
 		field_set_number(o, "folder_devices", count_devices(f));
-		put_local_name(d, o);
+		put_guest_folder(d, f, &list.at[i - first], o);
 	}
 }
 

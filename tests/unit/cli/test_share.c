@@ -85,11 +85,43 @@ static void each_share_has_its_state(void **state)
 			fail_msg("row %zu", k);
 }
 
+static void a_retirement_waits_for_each_member_that_may_have_work(void **)
+{
+	static const struct {
+		struct guest_member guest;
+		enum guest_contact keeper;
+		bool gives_up_unsent, awaits_guest, awaits_keeper;
+	} rows[] = {
+		{{ROLE_WRITER, true, GUEST_HEARD}, GUEST_ABSENT, false, false, false},
+		{{ROLE_WRITER, true, GUEST_ABSENT}, GUEST_HEARD, false, true, false},
+		{{ROLE_WRITER, true, GUEST_ABSENT}, GUEST_ABSENT, false, true, true},
+		{{ROLE_WRITER, true, GUEST_ABSENT}, GUEST_ABSENT, true, false, true},
+		{{ROLE_WRITER, true, GUEST_ABSENT}, GUEST_SENDING, true, false, true},
+		{{ROLE_WRITER, true, GUEST_ABSENT}, GUEST_RELAYED, true, false, false},
+		{{ROLE_WRITER, true, GUEST_SENDING}, GUEST_HEARD, true, true, false},
+		{{ROLE_WRITER, true, GUEST_RELAYED}, GUEST_SENDING, false, false, true},
+		{{ROLE_READER, true, GUEST_ABSENT}, GUEST_ABSENT, false, false, true},
+		{{ROLE_NONE, true, GUEST_ABSENT}, GUEST_ABSENT, false, false, true},
+		{{ROLE_NONE, false, GUEST_ABSENT}, GUEST_ABSENT, false, false, true},
+	};
+
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		const struct guest_share share = {.gives_up_unsent = rows[k].gives_up_unsent};
+		const struct guest_member all[] = {rows[k].guest,
+						   {ROLE_ADMIN, false, rows[k].keeper}};
+
+		if (guests_is_awaited(&share, all, 2, &all[0]) != rows[k].awaits_guest ||
+		    guests_is_awaited(&share, all, 2, &all[1]) != rows[k].awaits_keeper)
+			fail_msg("row %zu", k);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_invitation_is_decided),
 		cmocka_unit_test(each_share_has_its_state),
+		cmocka_unit_test(a_retirement_waits_for_each_member_that_may_have_work),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -6,8 +6,12 @@
  * I2  Work that has not crossed is given up only by --force, or by a yes.
  * I3  The guest's private files are named first.  He keeps them, so they stop only a retirement
  *     that nobody watches.
+ * I4  Other members may have work of the guest that this computer lacks (guests_is_awaited()).  A
+ *     retirement that nobody watches waits for them.  The exchange starts it again when the share's
+ *     list of them changes.
  */
 #include "cli/members/share/guest_retire.h"
+#include "cli/client/catch_up.h"
 #include "cli/client/client.h"
 #include "cli/client/mount_state.h"
 #include "cli/client/peek.h"
@@ -93,19 +97,76 @@ static enum exits bring_in(struct retirement *r)
 			   output_quote(field_text(r->share, "guest_folder")));
 }
 
-static enum exits check_absent(const struct retirement *r)
+/* Name those of the guest's computers that may have unsent changes.  Returns true if there is one.
+ */
+static bool warn_of_absent(const json_t *computers)
 {
-	for (size_t i = 0; i < json_array_size(r->computers); i++) {
-		const json_t *computer = json_array_get(r->computers, i);
+	bool is_any_absent = false;
+
+	for (size_t i = 0; i < json_array_size(computers); i++) {
+		const json_t *computer = json_array_get(computers, i);
 
 		if (wording_is_reachable(computer) || field_is(computer, "role", "reader"))
 			continue;
 		output_warn("%s is not connected, so changes that it has not sent are given up",
 			    wording_member(computer));
-		if (r->witness == WITNESS_PERSON && !confirm("Retire the guest anyway?"))
-			return cancel();
+		is_any_absent = true;
 	}
-	return EXIT_DONE;
+	return is_any_absent;
+}
+
+static enum exits ask_to_retire(void)
+{
+	return confirm("Retire the guest anyway?") ? EXIT_DONE : cancel();
+}
+
+static enum exits check_absent(const struct retirement *r)
+{
+	return warn_of_absent(r->computers) && r->witness == WITNESS_PERSON ? ask_to_retire()
+									    : EXIT_DONE;
+}
+
+/* Get the changes of the connected members, and decide whether to go on without the others (I4). */
+static enum exits check_awaited(struct retirement *r, const struct paths *paths)
+{
+	bool is_any_awaited = false;
+	struct ctl c;
+	enum exits x = client_connect(paths, false, &c);
+
+	if (x)
+		return x;
+	x = catch_up_after_join(&c, field_text(r->share, "guest_folder"));
+	ctl_close(&c);
+	if (x)
+		return x;
+	json_auto_t *share = guest_terms_find(field_text(r->share, "id"));
+	json_auto_t *computers = guest_terms_computers(r->share, false);
+	const json_t *awaited = json_object_get(share, "awaited");
+
+	if (!awaited)
+		return client_fail(EXIT_FAILED, "the guest's folder was not removed, because the "
+						"share has changed meanwhile. Run: peerfs status");
+	(void)json_array_clear(r->computers); /* Another member may have admitted one. */
+	(void)json_array_extend(r->computers, computers);
+	for (size_t i = 0; i < json_array_size(awaited); i++) {
+		const json_t *member = json_array_get(awaited, i);
+		const bool is_connected = field_flag(member, "connected");
+
+		if (r->witness != WITNESS_NONE && field_flag(member, "guest") && !is_connected)
+			continue; /* check_absent() has named it. */
+		output_warn("%s %s, and may have work of the guest that this computer lacks",
+			    field_text(member, "name"),
+			    is_connected ? "is still sending changes" : "is not connected");
+		is_any_awaited = true;
+	}
+	if (!is_any_awaited)
+		return EXIT_DONE;
+	if (r->witness == WITNESS_PERSON)
+		return confirm("Remove the guest's folder without that work?") ? EXIT_DONE
+									       : cancel();
+	return client_fail(EXIT_LAST_COPY, /* I2 */
+			   "the guest's folder was not removed. Try again later. Adding --force "
+			   "gives that work up.");
 }
 
 /* Fetch what only the guest's computers have, and then retire them if that is asked for. */
@@ -145,6 +206,8 @@ static enum exits drain(struct retirement *r)
 	supervisor_wake(&paths);
 	x = bring_in(r);
 	if (!x)
+		x = check_awaited(r, &paths);
+	if (!x)
 		x = fetch(r, true);
 	if (x && !was_retiring)
 		(void)guest_terms_set(r->share, json_pack("{s:b}", "retiring", false));
@@ -160,6 +223,8 @@ static enum exits retire_here(const char *id, bool force, enum witness witness)
 	if (!guest_terms_is_exchanged_here(share)) /* Another command has been faster. */
 		return EXIT_DONE;
 	if (witness == WITNESS_NONE && !field_is(share, "state", "retiring"))
+		return EXIT_DONE;
+	if (witness == WITNESS_NONE && json_array_size(json_object_get(share, "awaited"))) /* I4 */
 		return EXIT_DONE;
 	json_auto_t *computers = guest_terms_computers(share, false);
 	json_auto_t *given_up = force ? list_remains(share, &has_work) : nullptr;
@@ -223,6 +288,40 @@ static enum exits forget_lost(const json_t *share, bool force)
 	return EXIT_DONE;
 }
 
+/* Return true, after a warning, if the guest cannot send his remaining changes now. */
+static bool warn_if_cut_off(const json_t *share)
+{
+	json_auto_t *computers = guest_terms_computers(share, false);
+
+	if (!field_is(share, "state", "ended") || field_is(share, "role", "reader"))
+		return warn_of_absent(computers);
+	output_warn(
+		"the access of %s has ended, so changes that the guest has not sent are given up",
+		field_text(share, "guest"));
+	return true;
+}
+
+/* Leave the retirement to the inviting computer.  Nobody is asked there, so ask here (I2).  This
+ * computer does not retire the guest itself: that would quarantine the changes that he has sent
+ * only to the inviting computer. */
+static enum exits retire_elsewhere(const json_t *share, bool force)
+{
+	const bool asks = !force && confirm_is_typed() && warn_if_cut_off(share);
+	enum exits x = asks ? ask_to_retire() : EXIT_DONE;
+
+	if (!x)
+		x = guest_terms_set(share, json_pack("{s:b, s:b}", "retiring", true,
+						     "gives_up_unsent", force || asks));
+	if (x)
+		return x;
+	output_say("%s is no longer shared with %s once %s has heard of it. That computer then "
+		   "waits for the computers that may have more of the guest's work, brings in the "
+		   "rest, and removes the guest's folder.",
+		   field_text(share, "place"), field_text(share, "guest"),
+		   field_text(share, "computer"));
+	return EXIT_DONE;
+}
+
 enum exits guest_retire_run(const json_t *share, bool force)
 {
 	if (guest_terms_is_exchanged_here(share))
@@ -236,14 +335,7 @@ enum exits guest_retire_run(const json_t *share, bool force)
 				   "To see why, run: peerfs status. To end the share anyway, add "
 				   "--force.",
 				   field_text(share, "guest"), field_text(share, "shared_as"));
-	const enum exits x = guest_terms_set(share, json_pack("{s:b}", "retiring", true));
-
-	if (!x)
-		output_say("%s is no longer shared with %s once %s has heard of it. That computer "
-			   "then brings in the rest, and removes the guest's folder.",
-			   field_text(share, "place"), field_text(share, "guest"),
-			   field_text(share, "computer"));
-	return x;
+	return retire_elsewhere(share, force);
 }
 
 enum exits guest_retire_hook(const struct paths *p)

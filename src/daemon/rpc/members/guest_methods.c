@@ -232,7 +232,10 @@ static enum err put_changes(struct asked *a, const struct guest_share *share)
 	if (field_flag(a->parameters, "revoked"))
 		return put(h, share, GUEST_KEY_REVOKED, bytes_text("1"));
 	if (field_flag(a->parameters, "retiring"))
-		return put(h, share, GUEST_KEY_RETIRING, bytes_text("1"));
+		return put(h, share, GUEST_KEY_RETIRING,
+			   bytes_text(field_flag(a->parameters, "gives_up_unsent")
+					      ? GUESTS_GIVE_UP_UNSENT
+					      : "1"));
 	if (json_is_false(json_object_get(a->parameters, "retiring")))
 		return put(h, share, GUEST_KEY_RETIRING, (struct bytes){});
 	if (json_object_get(a->parameters, "until_ms"))
