@@ -18,6 +18,12 @@
 #define COMPANION_WHY 512
 #define COMPANION_EXIT_RESTART 75 /* the exit status of a worker that wants to be replaced */
 
+/* The supervisor of the companions (cli/companions/supervisor.h) listens on this socket, in this
+ * subdirectory of the run directory.  The daemon sends it only the request below. */
+#define COMPANION_SUPERVISOR_DIR "supervisor"
+#define COMPANION_SUPERVISOR_SOCKET "wake.sock"
+#define COMPANION_REQUEST_OFFERS 'o'
+
 struct companion_place {
 	const char *name; /* of the program, for messages */
 	const char *dir;

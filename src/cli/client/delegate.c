@@ -14,7 +14,7 @@ const char *delegate_directory(const struct paths *p)
 {
 	static char dir[PATHS_MAX + 16];
 
-	(void)snprintf(dir, sizeof(dir), "%s/supervisor", p->run);
+	(void)snprintf(dir, sizeof(dir), "%s/" COMPANION_SUPERVISOR_DIR, p->run);
 	return dir;
 }
 

@@ -8,16 +8,17 @@
 #ifndef PEERFS_DELEGATE_H
 #define PEERFS_DELEGATE_H
 
+#include "os/companion.h"
 #include "os/paths.h"
 
-#define DELEGATE_SOCKET "wake.sock"
+#define DELEGATE_SOCKET COMPANION_SUPERVISOR_SOCKET
 
 /* Each value is the byte of its request.  A process that is not needed ends by itself. */
 enum delegate_job {
 	DELEGATE_POKES = 'p', /* peerfs-poke for each mount */
 	DELEGATE_METERED = 'm', /* "peerfs daemon hook metered", and so on */
 	DELEGATE_DISKS = 'd',
-	DELEGATE_OFFERS = 'o',
+	DELEGATE_OFFERS = COMPANION_REQUEST_OFFERS,
 };
 
 /* Return the supervisor's directory.  The result is valid until the next call. */

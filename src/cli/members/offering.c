@@ -457,10 +457,6 @@ static enum exits find_offer(const char *which, json_t **ret)
 static json_t *list_offers(void)
 {
 	json_auto_t *all = ask_for_list("received");
-
-	for (size_t i = json_array_size(all); i-- > 0;)
-		if (field_flag(json_array_get(all, i), "quiet"))
-			(void)json_array_remove(all, i);
 	json_t *chosen = select_offers(all, "device", field_text(json_array_get(all, 0), "device"));
 
 	print_offers(all);

@@ -11,11 +11,15 @@
 #include "os/paths.h"
 
 #define OFFER_HOOK_KEY "device.keep_offers"
+/* The process keeps its state under these names in the data directory. */
+#define OFFER_HOOK_MARKER "keeping-offer"
+#define OFFER_HOOK_GUEST_COPIES "guest-copies"
 
 /* Read that setting.  Returns false if it is empty. */
 bool offer_hook_dir(const struct paths *p, char ret[PATHS_MAX]);
 
-/* Start the process if the setting asks for it.  It ends soon if another one is running. */
+/* Start the process if the setting asks for it, or if it has a guest's folder to look after.  It
+ * ends soon if another one is running. */
 void offer_hook_start(const struct paths *p);
 
 #endif

@@ -318,8 +318,10 @@ def each_guest_gets_a_new_folder_that_the_helper_is_offered(make):
     assert INVITATION.fullmatch(desk.run(*words).strip())
     first = desk.status("shop-shared")
     assert first["keeps"] and first["guest_of"] == "docs" and not first["mount"]
-    assert {offer["to"]: offer["role"] for offer in first["offers_sent"]} == {"laptop": "admin",
-                                                                              "server": "helper"}
+    eventually(lambda: {offer["to"]: offer["role"] for offer in
+                        desk.status("shop-shared")["offers_sent"]} == {"server": "helper"})
+    assert {peer["name"]: peer["role"] for peer in
+            desk.json("peers", "shop-shared")["peers"]}["laptop"] == "admin"
     os.remove(desk.path("docs", "shop", MARK))
     again = desk.json(*words)
     assert [share["guest_folder"] for share in again["guests"]] == ["shop-shared-2"]

@@ -150,8 +150,7 @@ def a_lost_computer_ends_the_share_and_a_keeper_has_his_work(make):
     make_own(ann, nas)
     ann.await_keeper()
     fred = guest(make, ann, "--for", "fred")
-    eventually(lambda: shares(nas) and "joined" in nas.run(
-        "join", "--offer", "acme-shared", "--no-mount", code=None))
+    eventually(lambda: "acme-shared" in folders(nas) and nas.status("acme-shared")["keeps"])
     eventually(lambda: len(members(fred, "docs")) == 3 and fred.status()["connected"] == 2)
     ann.stop()
     write(fred.path("last"), b"last")

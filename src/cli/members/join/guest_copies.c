@@ -9,6 +9,7 @@
 #include "cli/members/join/guest_copies.h"
 #include "cli/client/client.h"
 #include "cli/client/peek.h"
+#include "cli/mounts/offer_hook.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/field.h"
@@ -17,9 +18,9 @@
 
 static const char *directory(const struct paths *p)
 {
-	static char dir[PATHS_MAX + sizeof("/guest-copies")];
+	static char dir[PATHS_MAX + sizeof("/" OFFER_HOOK_GUEST_COPIES)];
 
-	(void)snprintf(dir, sizeof(dir), "%s/guest-copies", p->data);
+	(void)snprintf(dir, sizeof(dir), "%s/" OFFER_HOOK_GUEST_COPIES, p->data);
 	return dir;
 }
 
@@ -42,7 +43,7 @@ static const json_t *find_folder(const json_t *status, const char *id)
 	return nullptr;
 }
 
-bool guest_copies_review(const struct paths *p)
+enum guest_copies guest_copies_review(const struct paths *p)
 {
 	auto_dirlist list = dirlist_open(AT_FDCWD, directory(p));
 	json_auto_t *status = nullptr;
@@ -53,6 +54,8 @@ bool guest_copies_review(const struct paths *p)
 			status = peek_status();
 		const json_t *folder = find_folder(status, list.name);
 
+		if (status && !folder && !field_number(status, "folders_unopened"))
+			(void)unlinkat(list.fd, list.name, 0); /* The user has left it. */
 		if (!field_flag(folder, "retired"))
 			continue;
 		if (field_text(folder, "last_mount")[0]) /* The user may have worked there. */
@@ -67,5 +70,7 @@ bool guest_copies_review(const struct paths *p)
 				 nullptr))
 			(void)unlinkat(list.fd, list.name, 0);
 	}
-	return is_pending;
+	if (is_pending)
+		return GUEST_COPIES_ENDING;
+	return rmdir(directory(p)) == 0 || errno == ENOENT ? GUEST_COPIES_NONE : GUEST_COPIES_KEPT;
 }

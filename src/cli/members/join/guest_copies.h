@@ -9,8 +9,15 @@
 /* Remember that a folder of the status was kept only for a guest's share. */
 void guest_copies_note(const struct paths *p, const json_t *folder);
 
-/* Leave each such folder that has retired this device, if its share is gone too.  Returns true if
- * only one of the two has been heard of, so that the caller should come again soon. */
-bool guest_copies_review(const struct paths *p);
+enum guest_copies {
+	GUEST_COPIES_NONE,
+	GUEST_COPIES_KEPT,
+	GUEST_COPIES_ENDING, /* One has retired this device, so the caller should come again soon.
+			      */
+};
+
+/* Leave each such folder that has retired this device, if its share is gone too.  Returns the state
+ * of the remaining ones. */
+enum guest_copies guest_copies_review(const struct paths *p);
 
 #endif

@@ -13,6 +13,9 @@
  * I4  A folder whose directory has files is kept but not mounted, and "status" says how to merge
  *     the two.  The directory is not saved as its mount point, or the next mount would move the
  *     files aside.
+ * I5  A guest's folder is taken even if this device keeps no other offers.  It has files that this
+ *     device already keeps, and without a second admin nobody could revoke the inviting computer
+ *     there.  The process then ends when it has neither such a folder nor an own computer's offer.
  */
 #include "cli/members/join/offer_keeper.h"
 #include "base/cleanup.h"
@@ -43,7 +46,8 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
-#define MARKER "keeping-offer"
+#define MARKER OFFER_HOOK_MARKER
+#define RECORD_FIRST_MS 500
 #define RETRY_FIRST_MS 5000
 #define RETRY_LAST_MS 1800000
 #define RETRY_MARKED_MS 60000
@@ -53,6 +57,7 @@ struct keeper {
 	const struct paths *paths;
 	char dir[PATHS_MAX]; /* the parent of the mount points, or "" */
 	bool is_hook;
+	bool is_only_for_guests; /* I5 */
 	json_t *failed; /* offer ID -> {"pause_ms", "due_ms"} */
 	char obstacle[512];
 };
@@ -80,8 +85,10 @@ static bool refuse(struct keeper *k, const char *format, ...)
 }
 
 /* I1 */
-static bool is_wanted(const json_t *offer)
+static bool is_wanted(const struct keeper *k, const json_t *offer)
 {
+	if (k->is_only_for_guests)
+		return field_flag(offer, "for_guest");
 	return field_flag(offer, "own") || field_flag(offer, "keeps_model");
 }
 
@@ -105,7 +112,7 @@ static bool choose_store(const struct keeper *k, struct destination *p)
 	p->needs_setting = false;
 	if (strcmp(p->store, standard) != 0) /* Only an earlier attempt may have set it. */
 		return strcmp(p->store, in_dir) == 0;
-	if (!k->is_hook || disk_shares_space(k->dir, standard))
+	if (!k->is_hook || !k->dir[0] || disk_shares_space(k->dir, standard))
 		return true;
 	p->needs_setting = true;
 	memcpy(p->store, in_dir, sizeof(in_dir));
@@ -284,7 +291,7 @@ static bool take(struct keeper *k, const json_t *offer)
 	struct invitation i;
 	struct destination place = {.keeper = k, .status = status};
 
-	assert(is_wanted(offer));
+	assert(is_wanted(k, offer));
 	if (!status || invitation_parse(field_text(offer, "invitation"), &i))
 		return refuse(k, "the daemon did not answer");
 	if (join_request_find(status, &i.folder))
@@ -341,7 +348,7 @@ static uint64_t try_offers(struct keeper *k, const json_t *offers)
 
 	json_array_foreach(offers, i, offer)
 	{
-		if (!is_wanted(offer) || !field_flag(offer, "connected"))
+		if (!is_wanted(k, offer) || !field_flag(offer, "connected"))
 			continue;
 		json_t *failure = try_offer(k, offer);
 
@@ -369,28 +376,77 @@ static json_t *await_offers(const struct keeper *k, uint64_t reviews, uint64_t w
 	return answer ? answer : ask(k, "offers", NULL);
 }
 
-static void run(struct keeper *k)
+static bool has_own_offer(const json_t *offers)
+{
+	for (size_t i = 0; i < json_array_size(offers); i++) {
+		const json_t *offer = json_array_get(offers, i);
+
+		if (field_flag(offer, "own") && field_flag(offer, "connected"))
+			return true;
+	}
+	return false;
+}
+
+static int open_lock(const struct keeper *k, const char *name)
 {
 	char path[PATHS_MAX];
-	auto_lock lock = path_in(k->paths->data, "", "offers.lock", path)
-				 ? open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600)
-				 : -1;
 
+	return path_in(k->paths->data, "", name, path)
+		       ? open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600)
+		       : -1;
+}
+
+static void take_lock(const struct keeper *k, int lock)
+{
 	(void)alarm(k->is_hook ? TAKEOVER_SECONDS : 0); /* It ends a second process. */
 	(void)flock(lock, LOCK_EX);
 	(void)alarm(0);
+}
+
+static void read_setting(struct keeper *k)
+{
+	k->is_only_for_guests = k->is_hook && !offer_hook_dir(k->paths, k->dir);
+	if (k->is_only_for_guests)
+		k->dir[0] = '\0';
+}
+
+static void run(struct keeper *k)
+{
+	auto_lock lock = open_lock(k, "offers.lock");
+	auto_lock guests_lock = open_lock(k, "guest-offers.lock");
+
+	read_setting(k);
+	take_lock(k, k->is_only_for_guests ? guests_lock : lock);
 	client_set_starter(client_not_running); /* or this process would undo "daemon stop" */
-	for (uint64_t reviews = 0, wait_ms = 0;;) {
+	for (uint64_t reviews = 0, wait_ms = 0, record_ms = 0;;) {
 		json_auto_t *answer = await_offers(k, reviews, wait_ms);
 
 		if (k->is_hook && delegate_is_replaced(k->paths))
 			break;
-		if (!answer || (k->is_hook && !offer_hook_dir(k->paths, k->dir)))
+		if (!answer)
 			break;
+		const json_t *offers = json_object_get(answer, "received");
+
+		take_lock(k, lock);
+		read_setting(k);
+		record_ms = reviews == field_number(answer, "reviews")
+				    ? MIN(2 * record_ms, (uint64_t)RETRY_LAST_MS)
+				    : RECORD_FIRST_MS;
 		reviews = field_number(answer, "reviews");
-		wait_ms = try_offers(k, json_object_get(answer, "received"));
-		if (guest_copies_review(k->paths))
+		wait_ms = try_offers(k, offers);
+		const enum guest_copies copies = guest_copies_review(k->paths);
+
+		if (copies == GUEST_COPIES_ENDING)
 			wait_ms = MIN(wait_ms, (uint64_t)RETRY_FIRST_MS);
+		if (!k->is_only_for_guests)
+			continue;
+		(void)flock(lock, LOCK_UN); /* A process that keeps all offers takes precedence. */
+		/* The record of a share may arrive after its offer, and the daemon does not report
+		 * that. */
+		if (has_own_offer(offers))
+			wait_ms = MIN(wait_ms, record_ms);
+		else if (copies == GUEST_COPIES_NONE && wait_ms != RETRY_MARKED_MS)
+			break;
 	}
 	json_decref(k->failed);
 }

@@ -11,7 +11,8 @@
 #include "os/paths.h"
 
 /* Run "daemon hook offers".  The folders are mounted in the directory of device.keep_offers, and
- * stored on its disk.  It also returns if that setting is empty. */
+ * stored on its disk.  If that setting is empty, it keeps only guests' folders, and returns when it
+ * has nothing to do. */
 enum exits offer_keeper_hook(const struct paths *p);
 
 /* Do the same for "serve", with the stores in their default place.  dir is the absolute parent of

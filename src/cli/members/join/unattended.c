@@ -114,6 +114,8 @@ static void mount_new_folders(const char *parent)
 		const char *name = field_text(folder, "name");
 
 		(void)snprintf(dir, sizeof(dir), "%s/%s", parent, name);
+		if (json_object_get(folder, "guest_of")) /* The original has its files. */
+			continue;
 		if (!field_text(folder, "last_mount")[0] && !field_is(folder, "role", "helper"))
 			(void)mounting_mount(&paths,
 					     &(struct mount_request){.name = name, .dir = dir});

@@ -56,13 +56,17 @@ struct listing {
 	size_t preferred; /* the offers at its start, whose senders are the user's own */
 };
 
-static bool is_guest_folder(const json_t *guests, const struct folder_id *folder)
+/* Return true if an invitation is for a guest's folder, and comes from the inviting computer. */
+static bool is_for_guest(const json_t *guests, const struct invitation *i)
 {
-	json_auto_t *id = hex_json(BYTES_OF(folder->b));
+	json_auto_t *id = hex_json(BYTES_OF(i->folder.b)), *sender = hex_json(BYTES_OF(i->admin.b));
 
-	for (size_t k = 0; k < json_array_size(guests); k++)
-		if (json_equal(json_object_get(json_array_get(guests, k), "id"), id))
-			return true;
+	for (size_t k = 0; k < json_array_size(guests); k++) {
+		const json_t *share = json_array_get(guests, k);
+
+		if (json_equal(json_object_get(share, "id"), id))
+			return json_equal(json_object_get(share, "computer_id"), sender);
+	}
 	return false;
 }
 
@@ -139,9 +143,8 @@ static void list_received(void *listing, const struct received_offer *offer)
 		field_set_number(o, "size", offer->entry.size);
 	if (offer_state_get(OFFERS_OBSTACLES, offer->token.b, &obstacle) && obstacle.len)
 		field_set(o, "obstacle", json_stringn((const char *)obstacle.at, obstacle.len));
-	/* Only a computer that keeps folders unasked is to take it, and nobody is asked. */
-	else if (is_own && is_guest_folder(l->guests, &i->folder))
-		field_set_flag(o, "quiet", true);
+	if (is_own && is_for_guest(l->guests, i))
+		field_set_flag(o, "for_guest", true);
 	if (!is_own)
 		(void)json_array_append_new(l->list, o);
 	else if (json_array_insert_new(l->list, l->preferred, o) == 0)
@@ -215,7 +218,7 @@ static json_t *select_for(const json_t *folder, const json_t *offers, const char
 	json_array_foreach(offers, i, offer)
 	{
 		(void)json_object_del(offer, "invitation");
-		if (field_is(offer, key, field_text(folder, "name")) && !field_flag(offer, "quiet"))
+		if (field_is(offer, key, field_text(folder, "name")))
 			(void)json_array_append(selected, offer);
 	}
 	return selected;

@@ -8,7 +8,11 @@
 #include "daemon/rpc/offers/received_offers.h"
 #include "base/cleanup.h"
 #include "daemon/rpc/offer_state.h"
+#include "folder/loop/loop_offers.h"
 #include "os/clock.h"
+#include "os/companion.h"
+#include "os/fdio.h"
+#include <sys/socket.h>
 
 static bool has_room_for(const struct device_id *sender)
 {
@@ -127,6 +131,45 @@ static enum err review_message(const struct mine *m, const struct wr *message, s
 	return e;
 }
 
+struct own_offers {
+	struct loop *loop;
+	const struct mine *mine;
+	uint64_t hash; /* of those whose senders are connected; 0 if there is none */
+};
+
+static void add_own_offer(void *own_offers, const struct received_offer *offer)
+{
+	struct own_offers *o = own_offers;
+
+	if (mine_find(&o->mine->own, &offer->from.device) &&
+	    loop_offers_is_connected(o->loop, &offer->from.device))
+		o->hash = hash_xxh(BYTES_OF(offer->token.b), o->hash);
+}
+
+/* Returns false if no supervisor is listening. */
+static bool request_offer_hook(const struct daemon *d)
+{
+	auto_fd fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	char dir[PATHS_MAX + sizeof("/" COMPANION_SUPERVISOR_DIR)];
+
+	(void)snprintf(dir, sizeof(dir), "%s/" COMPANION_SUPERVISOR_DIR, d->paths.run);
+	return !companion_connect(fd, dir, COMPANION_SUPERVISOR_SOCKET) &&
+	       send(fd, &(char){COMPANION_REQUEST_OFFERS}, 1, MSG_NOSIGNAL) == 1;
+}
+
+/* An offer of an own computer may be of a guest's folder, which a keeper takes unasked.  The
+ * process that does so runs all the time only on a computer that keeps all offers. */
+static void announce_own_offers(struct daemon *d, const struct mine *m)
+{
+	static uint64_t announced_offers; /* Only one thread reviews. */
+	struct own_offers offers = {.loop = d->loop, .mine = m};
+
+	if (!m->facts.keeps_offers)
+		received_offers_each(m, add_own_offer, &offers);
+	if (offers.hash != announced_offers && (!offers.hash || request_offer_hook(d)))
+		announced_offers = offers.hash;
+}
+
 void received_offers_review(struct daemon *d, const struct mine *m)
 {
 	struct offer_state_cursor cursor = {0};
@@ -147,6 +190,7 @@ void received_offers_review(struct daemon *d, const struct mine *m)
 		offer_state_keep_only(OFFERS_OBSTACLES, tokens);
 	}
 	map_free(tokens);
+	announce_own_offers(d, m);
 }
 
 void received_offers_write_declined(const struct device_id *from, struct wr *w)

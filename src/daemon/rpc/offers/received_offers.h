@@ -25,7 +25,8 @@ void received_offers_each(const struct mine *m,
 enum err received_offers_decline(const struct hash *token) MUST_USE;
 
 /* Forget the messages of former members, and the answers to offers that have ended.  Decline the
- * offers of folders that this device has joined, so that they do not return after it leaves. */
+ * offers of folders that this device has joined, so that they do not return after it leaves.  Have
+ * the supervisor start the process that keeps offers, if an own computer has a new one. */
 void received_offers_review(struct daemon *d, const struct mine *m);
 
 /* Append the tokens of a device's offers that were declined (codec/offer_wire.h). */
