@@ -33,7 +33,7 @@ static void put_path(json_t *o, struct view *v, struct inode_id dir)
 
 /* The caller holds the folder's lock. */
 static json_t *describe(struct daemon *d, struct node *n, const struct guest_share *share,
-			int64_t now_ms)
+			int64_t now_ms, bool is_removed)
 {
 	static const char *const states[GUEST_STATES] = {[GUEST_ACTIVE] = "active",
 							 [GUEST_ENDED] = "ended",
@@ -41,6 +41,8 @@ static json_t *describe(struct daemon *d, struct node *n, const struct guest_sha
 							 [GUEST_RETIRING] = "retiring",
 							 [GUEST_LOST] = "lost"};
 	char computer[MEMBER_NAME_MAX + 1];
+	const bool is_mine = device_equal(&share->computer, &d->device.pub);
+	const enum role role = is_mine && is_removed ? ROLE_NONE : node_role(n, &share->computer);
 	json_t *o = json_object();
 
 	node_display_name(n, &share->computer, computer);
@@ -51,13 +53,12 @@ static json_t *describe(struct daemon *d, struct node *n, const struct guest_sha
 	tell_put(o, "shared_as", share->folder_name);
 	tell_put(o, "computer", computer);
 	put_id(o, "computer_id", BYTES_OF(share->computer.b));
-	field_set_flag(o, "mine", device_equal(&share->computer, &d->device.pub));
+	field_set_flag(o, "mine", is_mine);
 	field_set_text(o, "role", role_text(share->is_reader ? ROLE_READER : ROLE_WRITER));
 	field_set_flag(o, "revoked", share->is_revoked);
 	if (share->until_ms)
 		field_set_signed(o, "until_ms", share->until_ms);
-	field_set_text(o, "state",
-		       states[guests_judge(share, node_role(n, &share->computer), now_ms)]);
+	field_set_text(o, "state", states[guests_judge(share, role, now_ms)]);
 	return o;
 }
 
@@ -140,6 +141,8 @@ static void append_folder(struct daemon *d, struct folder *f, json_t *all)
 {
 	const size_t first = json_array_size(all);
 	const int64_t now_ms = host_wall_ms(f->host);
+	/* A removed device learns that from a notice, and its own roster still lists it. */
+	const bool is_removed = loop_own_removal(d->loop, f) != REMOVAL_NONE;
 	struct folders_where where;
 	auto_guests list = {};
 
@@ -147,8 +150,8 @@ static void append_folder(struct daemon *d, struct folder *f, json_t *all)
 	if (guests_load(host_node(f->host), &list)) /* status reports an unreadable index */
 		list.count = 0;
 	for (uint32_t i = 0; i < list.count; i++)
-		(void)json_array_append_new(all,
-					    describe(d, host_node(f->host), &list.at[i], now_ms));
+		(void)json_array_append_new(
+			all, describe(d, host_node(f->host), &list.at[i], now_ms, is_removed));
 	host_unlock(f->host);
 	if (!list.count)
 		return;

@@ -61,9 +61,10 @@ json_t *guest_terms_computers(const json_t *share, bool with_former)
 			continue;
 		if (field_is(member, "role", "none") && !with_former)
 			continue;
-		/* Only the inviting computer knows which members are its user's. */
-		if (!field_flag(share, "mine") &&
-		    find_member(members, field_text(share, "folder"), device))
+		/* A guest can become a member of the original.  Only the inviting computer can tell
+		 * him from its user's computers, which stop being that when they revoke it. */
+		if (find_member(members, field_text(share, "folder"), device) &&
+		    (!field_flag(share, "mine") || field_is(member, "role", "admin")))
 			continue;
 		(void)json_array_append(computers, member);
 	}
