@@ -7,7 +7,11 @@ import pytest
 
 from devices import eventually, helper, read, write
 from exchanges import Share, put
+from findings import problems_in
 from papers import make_own
+from terminal import Terminal
+
+FAILED, LAST_COPY = 1, 13
 
 
 @helper
@@ -27,9 +31,7 @@ def her_other_admin_revokes_the_lost_computer_and_retires_the_guest(make):
     eventually(lambda: desk.status()["role"] == "admin")
     ann.await_keeper()
     Share(ann, dan, "logo")
-    eventually(lambda: "joined" in desk.run(
-        "join", "--offer", "logo-shared", "--no-mount", code=None))
-    eventually(lambda: role_in_guest_folder(desk) == "admin")
+    eventually(lambda: "logo-shared" in folders(desk) and role_in_guest_folder(desk) == "admin")
     for role in "writer", "admin":
         ann.run("role", "desk", role, ann.folder_name)
         eventually(lambda: role_in_guest_folder(desk) == desk.status()["role"] == role)
@@ -46,6 +48,150 @@ def her_other_admin_revokes_the_lost_computer_and_retires_the_guest(make):
     eventually(lambda: dan.status()["retired"])
     desk.run("mount", "logo-shared", his := desk.dir + "-his")
     assert read(his + "/last") == b"last"
+
+
+@helper
+def folders(device):
+    return sorted(folder["name"] for folder in device.json("status")["folders"])
+
+
+@helper
+def studio(make, keeps_offers=True):
+    """Return ann, her other admin nas, and the guest dan, once nas has his folder."""
+    ann, nas, dan = make("ann"), make("nas"), make("dan")
+    ann.create()
+    put(ann.path("logo"), {"brief": b"brief"})
+    nas.run("join", ann.invite(), nas.dir, "--keep")
+    ann.run("role", "nas", "admin")
+    eventually(lambda: nas.status()["role"] == "admin")
+    make_own(ann, nas)
+    if keeps_offers:
+        os.mkdir(kept := nas.dir + "-kept")
+        nas.run("config", "set", "device.keep_offers", kept)
+    ann.await_keeper()
+    Share(ann, dan, "logo", "--until", "2099-01-01")
+    eventually(lambda: "logo-shared" in folders(nas) and nas.status("logo-shared")["keeps"])
+    eventually(lambda: dan.status()["connected"] == 2 and role_in_guest_folder(nas) == "admin")
+    return ann, nas, dan
+
+
+@helper
+def awaited(ann):
+    return [member["name"] for share in ann.status()["guests"]
+            for member in share.get("awaited", ())]
+
+
+@helper
+def deliver_only_to_the_nas(ann, dan):
+    ann.stop()
+    write(dan.path("final"), b"final")
+    dan.run("wait", "--copies", "1")
+    dan.stop()
+
+
+@pytest.mark.slow(5)
+def a_retirement_waits_for_the_keeper_that_has_his_work(make):
+    ann, nas, dan = studio(make)
+    bob = make("bob")
+    bob.join(ann.invite("--for", "bob", "--with-history"))
+    eventually(lambda: bob.status()["connected"] == 2)
+    deliver_only_to_the_nas(ann, dan)
+    eventually(lambda: nas.status("logo-shared")["connected"] == 0)
+    Terminal(nas, "retire", "dan").expect("anyway? [y/N]").type("y\n").finish()
+    eventually(lambda: bob.status()["guests"][0]["state"] == "retiring")
+    nas.stop()
+    ann.start()
+    eventually(lambda: awaited(ann) == ["nas"])
+    assert "until this computer has heard from nas" in " ".join(ann.run("status").split())
+    nas.start()
+    eventually(lambda: "logo-shared" not in folders(ann) + folders(nas))
+    assert read(ann.path("logo", "final")) == b"final"
+
+
+@pytest.mark.slow(4)
+def the_inviter_asks_before_it_gives_up_what_a_keeper_has(make):
+    ann, nas, dan = studio(make)
+    deliver_only_to_the_nas(ann, dan)
+    nas.stop()
+    ann.start()
+    ann.run("retire", "dan", code=LAST_COPY)
+    assert "nas is not connected, and may have work" in ann.error
+    asking = Terminal(ann, "retire", "dan").expect("anyway? [y/N]").type("y\n")
+    asking.expect("without that work? [y/N]").type("\n").finish(FAILED)
+    assert ann.status()["guests"][0]["state"] == "active"
+    nas.start()
+    eventually(lambda: ann.status("logo-shared")["connected"])
+    ann.run("retire", "dan")
+    assert read(ann.path("logo", "final")) == b"final"
+
+
+@pytest.mark.slow(4)
+def another_admin_gives_up_his_unsent_work_only_after_a_yes(make):
+    ann, nas, dan = studio(make)
+    dan.run("pause")
+    write(dan.path("final"), b"final")
+    eventually(lambda: nas.status("logo-shared")["connected"] == 1)
+    said = Terminal(nas, "retire", "dan").expect("anyway? [y/N]").type("\n").finish(FAILED)
+    assert "dan is not connected" in said and nas.status()["guests"][0]["state"] == "active"
+    nas.run("retire", "dan")  # A script cannot be asked.
+    eventually(lambda: awaited(ann) == ["dan"])
+    dan.run("resume")
+    eventually(lambda: "logo-shared" not in folders(ann) and dan.status()["retired"])
+    assert read(ann.path("logo", "final")) == b"final"
+
+
+@pytest.mark.slow(4)
+def the_defaults_keep_his_later_work_from_a_stolen_inviter(make):
+    ann, nas, dan = studio(make, keeps_offers=False)
+    assert "logo-shared" not in nas.run("status")
+    ann.stop()
+    nas.run("revoke", "ann", "--yes")
+    write(dan.path("later"), b"later")
+    dan.run("wait", "--copies", "1")
+    ann.start()
+    eventually(lambda: ann.status("logo-shared")["revoked"])
+    assert ann.status("logo-shared")["files"] == 1
+    nas.run("revoke", "dan", "--yes")
+    eventually(lambda: dan.status()["revoked"])
+
+
+@pytest.mark.slow(4)
+def a_keeper_takes_and_drops_only_the_guests_folder_unasked(make):
+    ann, nas, dan = studio(make, keeps_offers=False)
+    ann.run("create", "other", ann.dir + "-other")
+    ann.run("invite", "other", "--to", "nas")
+    eventually(lambda: 'offers the folder "other"' in nas.run("status"))
+    nas.run("join", "--decline", "other")
+    nas.stop()
+    nas.start()
+    eventually(lambda: ann.status("logo-shared")["connected"] == 2)
+    ann.run("retire", "dan")
+    eventually(lambda: folders(nas) == [nas.folder_name])
+
+
+@pytest.mark.slow(4)
+def a_revoked_inviter_ends_the_share_and_demotes_nobody(make):
+    ann, nas, dan = studio(make)
+    ann.stop()
+    nas.run("revoke", "ann", "--yes")
+    ann.start()
+    eventually(lambda: ann.status()["revoked"] and ann.status()["guests"][0]["state"] == "lost")
+    ann.run("daemon", "hook", "guests")
+    assert roles(ann)["nas"] == "admin" and "refused" not in problems_in(ann.json("status"))
+    assert "no longer shared with the guest dan" in " ".join(ann.run("status").split())
+
+
+@helper
+def roles(device):
+    return {peer["name"]: peer["role"] for peer in device.json("peers", "logo-shared")["peers"]}
+
+
+@pytest.mark.slow(3)
+def an_admin_that_is_no_longer_hers_does_not_become_the_guests_computer(make):
+    ann, nas, dan = studio(make)
+    ann.run("own", "nas", "no")
+    ann.run("role", "dan", "reader")
+    assert (roles(ann)["nas"], roles(ann)["dan"]) == ("admin", "reader")
 
 
 def the_invitation_names_private_files_that_peerfs_ignores(make):
