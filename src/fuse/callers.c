@@ -31,7 +31,7 @@ struct counted {
 struct named { /* a cached result of callers_find() */
 	pid_t thread, pid, parent;
 	uint64_t name_hash, since, until;
-	bool is_scanner;
+	bool is_scanner, is_polite;
 };
 struct callers {
 	char *polite;
@@ -167,6 +167,7 @@ static struct named name_of(struct callers *c, pid_t thread, uint64_t now)
 		callers_find(c, thread, &who);
 		slot->name_hash = programs_hash(who.name);
 		slot->is_scanner = who.is_scanner;
+		slot->is_polite = who.polite;
 		slot->pid = who.pid;
 		slot->parent = is_worker(c, &who) ? who.parent : 0;
 		/* A new process may be about to execute another program. */
@@ -195,6 +196,11 @@ uint64_t callers_program(struct callers *c, pid_t thread, uid_t user, uint64_t n
 bool callers_is_scanner(struct callers *c, pid_t thread, uint64_t now)
 {
 	return name_of(c, thread, now).is_scanner;
+}
+
+bool callers_is_polite(struct callers *c, pid_t thread, uint64_t now)
+{
+	return name_of(c, thread, now).is_polite;
 }
 
 bool callers_is_tar(uint64_t program, uid_t user)

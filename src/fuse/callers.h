@@ -55,8 +55,9 @@ void callers_find(const struct callers *c, pid_t thread, struct caller *ret);
 uint64_t callers_program(struct callers *c, pid_t thread, uid_t user, uint64_t now);
 /* Return that number with the thread's process.  The parent is 0 unless it has the same name. */
 struct process_id callers_process(struct callers *c, pid_t thread, uid_t user, uint64_t now);
-/* Return is_scanner of a thread's process.  This is cheaper than callers_find(). */
+/* Return is_scanner or polite of a thread's process.  They are cheaper than callers_find(). */
 bool callers_is_scanner(struct callers *c, pid_t thread, uint64_t now);
+bool callers_is_polite(struct callers *c, pid_t thread, uint64_t now);
 /* Return true if such a number stands for tar. */
 bool callers_is_tar(uint64_t program, uid_t user);
 /* Return true if it stands for a shell. */

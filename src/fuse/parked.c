@@ -513,21 +513,28 @@ void parked_opened(struct mount *m, struct handle *h, const struct event *open,
 		   struct fuse_file_info *fi)
 {
 	const struct fuse_in_header *request = context_request();
-	struct caller who;
+	const pid_t thread = (pid_t)request->pid;
 
 	fi->direct_io = needs_exact_reads(m, open, fi->flags);
 	if (fi->keep_cache && may_reload(m, open, fi->flags))
 		fi->keep_cache = false;
 	if (!open->open.needs_use)
 		return;
-	callers_find(m->callers, (pid_t)request->pid, &who);
-	if (who.polite || who.is_scanner)
+	const uint64_t now = clock_usec();
+
+	if (callers_is_polite(m->callers, thread, now))
+		return;
+	if (callers_is_scanner(m->callers, thread, now))
 		return;
 	host_lock(m->host);
 	h->absent = node_absent_was_prefetched(host_node(m->host), open->open.inode);
 	host_unlock(m->host);
-	if (h->absent) /* or prefetching would defeat mass_read */
-		callers_count(m->callers, &who, clock_usec());
+	if (h->absent) { /* or prefetching would defeat mass_read */
+		struct caller who;
+
+		callers_find(m->callers, thread, &who);
+		callers_count(m->callers, &who, now);
+	}
 	/* A backup, or an adoption that verifies its copy, says that it does not use the file. */
 	struct event use = {.kind = EV_USE, .by_daemon = fi->flags & O_NOATIME, .open = open->open};
 
