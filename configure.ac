@@ -89,6 +89,7 @@ AM_CONDITIONAL([CURL], [test "$with_curl" = yes])
 AM_CONDITIONAL([REACH], [test "$with_reach" = yes])
 
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors])])
+AC_ARG_ENABLE([lto], [AS_HELP_STRING([--enable-lto], [optimize the daemon at link time])])
 AC_ARG_ENABLE([sanitize], [AS_HELP_STRING([--enable-sanitize@<:@=address,undefined|thread@:>@],
 	[build with sanitizers])], [], [enable_sanitize=no])
 AC_ARG_ENABLE([fuzz], [AS_HELP_STRING([--enable-fuzz], [libFuzzer targets, sanitized (needs clang)])])
@@ -170,6 +171,23 @@ AS_IF([test "$enable_fuzz" = yes], [
 	HARDEN_CFLAGS="$HARDEN_CFLAGS -fsanitize=fuzzer-no-link"
 	FUZZ_LDFLAGS="-fsanitize=fuzzer"
 ])
+# Each object also has ordinary code, with which all other programs are linked.  That is much
+# faster, and the unit tests rely on ld --wrap, which link-time optimization bypasses.
+AS_IF([test "$enable_lto" = yes], [
+	AC_MSG_CHECKING([how $CC optimizes at link time])
+	save_CFLAGS=$CFLAGS
+	for kind in thin auto; do # The first is clang's, and the second is gcc's.
+		CFLAGS="$save_CFLAGS -flto=$kind -ffat-lto-objects"
+		AC_LINK_IFELSE([AC_LANG_PROGRAM()], [LTO_CFLAGS="-flto=$kind -ffat-lto-objects"; break])
+	done
+	CFLAGS=$save_CFLAGS
+	AC_MSG_RESULT([${LTO_CFLAGS:-not at all}])
+	AS_IF([test -z "$LTO_CFLAGS"],
+		[AC_MSG_ERROR([$CC cannot optimize at link time. Leave out --enable-lto.])])
+	NO_LTO_FLAGS="-fno-lto -fno-fat-lto-objects"
+])
+AC_SUBST([LTO_CFLAGS])
+AC_SUBST([NO_LTO_FLAGS])
 AS_IF([test "$enable_werror" = yes], [WARN_CFLAGS="$WARN_CFLAGS -Werror"])
 AC_SUBST([WARN_CFLAGS])
 AC_SUBST([HARDEN_CFLAGS])

@@ -167,9 +167,11 @@ def describe_machine(note: str) -> str:
     model = re.search(r"^model name\s*: (.*)", Path("/proc/cpuinfo").read_text("utf-8"), re.M)
     makefile = Path("Makefile").read_text("utf-8") if Path("Makefile").exists() else ""
     flags = re.search(r"^CFLAGS = (.+)", makefile, re.M)
+    has_lto = re.search(r"^LTO_CFLAGS = \S", makefile, re.M)
     parts = [f"{os.cpu_count()} CPUs", model[1] if model else platform.machine(),
              f"Linux {platform.release().split('-')[0]}", note,
-             f"built with `{flags[1]}`" if flags else ""]
+             f"built with `{flags[1]}`" if flags else "",
+             "configured with `--enable-lto`" if has_lto else ""]
     return ", ".join(filter(None, parts))
 
 

@@ -5,6 +5,8 @@ peerfs_LDADD = $(CLI_LIBS)
 
 sbin_PROGRAMS = peerfsd peerfs-poke
 peerfsd_SOURCES = src/bin/peerfsd.c
+# Each file has had its warnings already.  Across files, gcc adds a hundred false ones.
+peerfsd_LDFLAGS = $(AM_LDFLAGS) $(LTO_CFLAGS) -w
 peerfsd_LDADD = $(DAEMON_LIBS) $(SECCOMP_LIBS)
 peerfs_poke_SOURCES = src/bin/peerfs-poke.c
 peerfs_poke_LDADD = libfront.a $(SYS_LIBS)

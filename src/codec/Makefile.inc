@@ -52,5 +52,5 @@ libcore_a_SOURCES += \
 	src/codec/wire.c src/codec/wire.h \
 	src/codec/words.c src/codec/words.h
 
-# The loop in cut.c has a jump for each byte.
-src/codec/cut.o: AM_CFLAGS += $(BRANCH_CFLAGS)
+# The loop in cut.c has a jump for each byte.  Link-time optimization would drop the option.
+src/codec/cut.o: AM_CFLAGS += $(BRANCH_CFLAGS) $(NO_LTO_FLAGS)
