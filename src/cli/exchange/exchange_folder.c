@@ -239,6 +239,13 @@ enum exchange_reading exchange_folder_follow(struct exchange_folder *f, uint64_t
 	return result;
 }
 
+bool exchange_folder_flush(struct exchange_folder *f)
+{
+	json_auto_t *answer = ask(f, "tree_feed", f->directory, json_pack("{s:b}", "flush", true));
+
+	return answer != nullptr;
+}
+
 bool exchange_folder_reread(struct exchange_folder *f, struct bytes path, uint64_t now_usec)
 {
 	struct reading r = {f, now_usec, exchange_tree_need(map_new())};

@@ -36,6 +36,9 @@ void exchange_folder_fini(struct exchange_folder *f);
 /* Bring the tree up to date.  Unless that succeeds, the tree must not be used. */
 enum exchange_reading exchange_folder_follow(struct exchange_folder *f, uint64_t now_usec);
 
+/* Make the folder's changes durable.  Returns false after a failure. */
+bool exchange_folder_flush(struct exchange_folder *f);
+
 /* Read one path again. */
 bool exchange_folder_reread(struct exchange_folder *f, struct bytes path, uint64_t now_usec);
 

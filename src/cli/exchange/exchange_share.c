@@ -3,6 +3,11 @@
  * exchange_share.c - see exchange_share.h
  *
  * Both sides are read again, and each reason to pause is checked, between any two actions.
+ *
+ * The guest's new entries are flushed together, at the end of a turn or before any other action.
+ * If a power cut took one that the base has, the original would be removed.  So the base is saved
+ * only after that flush.  The base in memory may be ahead: a folder loses entries only with its
+ * daemon, and this process ends then.
  */
 #include "cli/exchange/exchange_share.h"
 #include "base/cleanup.h"
@@ -44,6 +49,7 @@ struct exchange_share {
 	uint64_t noticed_changes; /* held_changes when the guest's notice was last right */
 	bool has_noticed_personal; /* the same for his personal files */
 	bool has_swept, has_marked;
+	bool has_unflushed; /* The guest's folder may have new entries that are not durable. */
 	char *failed; /* the path of an action that has failed, until it has been read again */
 	enum exchange_side failed_side;
 	json_t *reported; /* the state in the file */
@@ -191,9 +197,22 @@ static enum exchange_pause find_pause(struct exchange_share *s)
 
 static bool save(struct exchange_share *s)
 {
+	if (s->has_unflushed && !exchange_folder_flush(&s->folders[EXCHANGE_THEIRS])) {
+		s->pause = s->pause ? s->pause : EXCHANGE_PAUSE_CANNOT_SAVE;
+		return false;
+	}
+	s->has_unflushed = false;
 	if (s->log.fd >= 0 && exchange_file_save(&s->log, &s->queue.trees.base))
 		s->pause = EXCHANGE_PAUSE_CANNOT_SAVE;
 	return s->pause == EXCHANGE_RUNS;
+}
+
+/* Save the base, unless that would end a running batch of new entries.  A new note never waits. */
+static bool save_unless_batching(struct exchange_share *s)
+{
+	const bool has_new_note = map_count(s->queue.trees.base.notes) != s->log.durable_notes;
+
+	return (s->has_unflushed && !s->pause && !has_new_note) || save(s);
 }
 
 /* ---- the queue's operations ---- */
@@ -207,9 +226,9 @@ static bool on_refresh(void *share)
 {
 	struct exchange_share *s = share;
 
-	(void)save(s); /* first, so that a kill finds the last action recorded */
+	(void)save_unless_batching(s); /* first, so that a kill finds the last action recorded */
 	s->pause = find_pause(s);
-	return save(s);
+	return save_unless_batching(s);
 }
 
 static struct exchange_file file_of(const struct exchange_share *s, enum exchange_side side,
@@ -232,13 +251,16 @@ static bool on_execute(void *share, struct exchange_action *action, struct inode
 		       char why[EXCHANGE_WHY])
 {
 	struct exchange_share *s = share;
+	const bool is_batched = exchange_write_defers_flush(action);
 
-	if (!save(s)) {
+	if (!(is_batched ? save_unless_batching(s) : save(s))) {
 		(void)snprintf(why, EXCHANGE_WHY, "the state of the exchange cannot be saved");
 		return false;
 	}
-	if (exchange_write_action(s->folders, s->guest, action, ret_created, why))
+	if (exchange_write_action(s->folders, s->guest, action, ret_created, why)) {
+		s->has_unflushed |= is_batched;
 		return true;
+	}
 	free(s->failed);
 	s->failed =
 		exchange_tree_join(action->from.len ? action->from : action->path, bytes_text(""));
@@ -289,6 +311,7 @@ struct exchange_share *exchange_share_open(struct exchange_daemon *daemon, int d
 	s->dir = own_dir;
 	s->log = (struct exchange_log){.dir = own_dir, .fd = -1};
 	s->noticed_changes = UINT64_MAX;
+	s->has_unflushed = true; /* The previous process may have been killed in a batch. */
 	exchange_queue_init(&s->queue,
 			    (struct exchange_ops){s, on_now, on_refresh, on_is_equal, on_execute},
 			    (struct exchange_files){s, on_find, on_read, on_keep,
@@ -463,7 +486,7 @@ static uint64_t next_turn(const struct exchange_share *s, bool has_told)
 
 uint64_t exchange_share_work(struct exchange_share *s)
 {
-	if (on_refresh(s) && s->folders[EXCHANGE_OURS].rules_differ)
+	if (on_refresh(s) && save(s) && s->folders[EXCHANGE_OURS].rules_differ)
 		review_his_held(s);
 	const uint64_t end = clock_usec() + TURN_USEC;
 

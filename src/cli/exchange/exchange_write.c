@@ -28,6 +28,20 @@ static json_t *request_for(const struct exchange_folder *f, struct bytes path,
 	return o;
 }
 
+bool exchange_write_defers_flush(const struct exchange_action *action)
+{
+	return action->verb == EXCHANGE_CREATE && action->to == EXCHANGE_THEIRS;
+}
+
+/* Return the parameters for a new entry. */
+static json_t *request_new(const struct job *j)
+{
+	json_t *o = exchange_folder_request(j->to, j->action->path);
+
+	field_set_flag(o, "no_flush", exchange_write_defers_flush(j->action));
+	return o;
+}
+
 static json_t *ask(const struct job *j, const char *method, json_t *take_parameters)
 {
 	return exchange_daemon_ask(j->to->daemon, method, take_parameters, j->why);
@@ -45,8 +59,7 @@ static json_t *copy_file(const struct job *j)
 {
 	struct exchange_action *a = j->action;
 	const bool replaces = a->verb == EXCHANGE_REPLACE;
-	json_t *o = replaces ? request_for(j->to, a->path, &a->target)
-			     : exchange_folder_request(j->to, a->path);
+	json_t *o = replaces ? request_for(j->to, a->path, &a->target) : request_new(j);
 
 	/* Any member may have built the old contents after his edit, and make would then skip it.
 	 */
@@ -105,8 +118,7 @@ static json_t *make_link(const struct job *j)
 		return nullptr;
 	auto_free char *text = exchange_tree_join(wr_view(&target), bytes_text(""));
 
-	return ask(j, "symlink",
-		   client_path(exchange_folder_request(j->to, j->action->path), "target", text));
+	return ask(j, "symlink", client_path(request_new(j), "target", text));
 }
 
 static json_t *create(const struct job *j)
@@ -118,7 +130,7 @@ static json_t *create(const struct job *j)
 	if (a->source.type == EXCHANGE_LINK)
 		return make_link(j);
 	assert(a->source.type == EXCHANGE_DIR);
-	json_t *o = exchange_folder_request(j->to, a->path);
+	json_t *o = request_new(j);
 
 	field_set_number(o, "mode", a->source.mode);
 	return ask(j, "mkdir", o);

@@ -10,6 +10,10 @@
 
 #include "cli/exchange/exchange_folder.h"
 
+/* Return true if an action is not durable before exchange_folder_flush().  Those are the guest's
+ * new entries, which come by the thousand, and whose loss destroys nothing. */
+bool exchange_write_defers_flush(const struct exchange_action *action);
+
 /* Do what exchange_ops.execute describes.  guest is his name, for conflict copies. */
 bool exchange_write_action(struct exchange_folder folders[EXCHANGE_SIDES], const char *guest,
 			   struct exchange_action *action, struct inode_id *ret_created,

@@ -29,10 +29,15 @@ enum err edit_refuse(struct asked *a, enum err e, const char *reason)
 	return fail(e);
 }
 
+enum err edit_flush(const struct asked *a)
+{
+	return field_flag(a->parameters, "no_flush") ? ERR_OK : host_fsync(a->folder->host);
+}
+
 enum exits edit_end(struct asked *a, enum err e)
 {
 	if (!e && a->changes_tree)
-		e = host_fsync(a->folder->host);
+		e = edit_flush(a);
 	if (e && !a->say.text[0])
 		(void)edit_refuse(a, e,
 				  e == ERR_EXIST ? "the name is already in use" : err_text(e));

@@ -35,6 +35,9 @@ bool edit_is_protected(const struct asked *a, struct bytes name);
 /* Return true if the daemon's user counts as the owner of an entry.  It needs the lock. */
 bool edit_is_owner(const struct edit *edit, const struct view_attr *a);
 
+/* Make the folder's changes durable, unless the request has "no_flush". */
+enum err edit_flush(const struct asked *a) MUST_USE;
+
 /* Return true if the request has "within": it repeats a change that was made in another folder. */
 bool edit_is_confined(const struct asked *a);
 

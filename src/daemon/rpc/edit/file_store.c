@@ -429,7 +429,7 @@ static enum err fill(struct upload *u)
 		close_partial(u, false);
 	if (!e && find_mtime(a, &date.setattr.mtime_ns))
 		e = host_step(h, &date);
-	return e ? e : host_fsync(h);
+	return e ? e : edit_flush(a);
 }
 
 /* Compare the upload with an open file.  A file that cannot be read counts as different. */

@@ -323,6 +323,12 @@ static enum exits answer(struct asked *a, enum err (*fill)(struct asked *a, stru
 
 enum exits tree_feed_changes(struct asked *a)
 {
+	const enum err e =
+		field_flag(a->parameters, "flush") ? host_fsync(a->folder->host) : ERR_OK;
+
+	if (e)
+		return folders_failed(&a->say, exits_of(e), "cannot flush \"%s\": %s", a->name,
+				      err_text(e));
 	return answer(a, answer_feed);
 }
 
