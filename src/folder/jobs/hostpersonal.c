@@ -9,6 +9,8 @@
  *
  * A table in memory describes the valid copies in those slots, so that a save decrypts nothing.
  * Any writer can change the attributes, so each review compares the table with them.
+ * A cache has the paths of the copies that were opened, of any computer, so that a request for one
+ * file need not decrypt all.
  *
  * I1  The salt of the sealing key is on the disk before anything is written with that key.
  * I2  The salt is only in the store, so the key ends with "leave".
@@ -18,6 +20,7 @@
  */
 #include "folder/jobs/hostpersonal.h"
 #include "base/cleanup.h"
+#include "base/map.h"
 #include "folder/host_impl.h"
 #include "folder/hostcolleagues.h"
 #include "folder/jobs/sealed_attrs.h"
@@ -43,6 +46,12 @@ struct slot {
 	size_t rest_len;
 };
 
+struct location { /* of a copy's file; the path follows */
+	struct hash value; /* the hash of the attribute's value */
+	struct inode_id dir;
+	size_t dir_len;
+};
+
 struct hostpersonal {
 	pthread_mutex_t circle_lock; /* for the next two fields; no lock is taken after it */
 	struct personal_circle circle;
@@ -54,6 +63,7 @@ struct hostpersonal {
 	struct sealing_pins pins;
 	bool has_table;
 	struct wr table; /* an array of struct slot */
+	struct map *locations; /* the name of an attribute -> struct location; or NULL */
 	struct hash published; /* the hash of the key record that was written last */
 	uint64_t losses;
 };
@@ -76,6 +86,7 @@ void hostpersonal_free(struct hostpersonal *p)
 	(void)pthread_mutex_destroy(&p->circle_lock);
 	(void)pthread_mutex_destroy(&p->lock);
 	wr_fini(&p->table);
+	map_free(p->locations);
 	sealing_pins_fini(&p->pins);
 	explicit_bzero(&p->key, sizeof(p->key));
 	free(p);
@@ -96,6 +107,48 @@ static enum err check_writable(struct host *h)
 	if (is_loading) /* A slot that seems free may be in use. */
 		return ERR_AGAIN;
 	return may_write ? ERR_OK : ERR_ROFS;
+}
+
+/* ---- the cache of locations ---- */
+
+/* After a failure, the copy only has to be decrypted again. */
+static void remember(struct hostpersonal *p, const char *name, struct bytes value,
+		     const struct personal_copy *copy)
+{
+	struct location location = {.dir = copy->dir, .dir_len = copy->dir_len};
+	auto_wr entry = {};
+
+	hash_blake(value, &location.value);
+	wr_raw(&entry, &location, sizeof(location));
+	wr_bytes(&entry, copy->path);
+	if (!p->locations)
+		p->locations = map_new();
+	if (p->locations && !entry.bad && map_count(p->locations) < SLOTS_MAX)
+		(void)!map_put(p->locations, bytes_text(name), wr_view(&entry));
+}
+
+bool hostpersonal_recall(struct host *h, const char *name, struct bytes value, struct wr *path,
+			 struct personal_copy *ret)
+{
+	struct hostpersonal *p = h->personal;
+	struct location location = {};
+	struct bytes entry;
+	struct hash hash;
+
+	(void)pthread_mutex_lock(&p->lock);
+	const bool is_known = p->locations && map_get(p->locations, bytes_text(name), &entry);
+
+	if (is_known) {
+		memcpy(&location, entry.at, sizeof(location));
+		wr_raw(path, entry.at + sizeof(location), entry.len - sizeof(location));
+	}
+	(void)pthread_mutex_unlock(&p->lock);
+	if (!is_known || path->bad)
+		return false;
+	hash_blake(value, &hash);
+	*ret = (struct personal_copy){
+		.dir = location.dir, .path = wr_view(path), .dir_len = location.dir_len};
+	return bytes_equal(BYTES_OF(hash.b), BYTES_OF(location.value.b)); /* Slots are reused. */
 }
 
 /* ---- keys and readers ---- */
@@ -179,7 +232,12 @@ bool hostpersonal_open(struct host *h, const char *name, struct bytes value, str
 			     personal_copy_open(value, &key, place_of(h, name), plain, ret);
 
 	explicit_bzero(&key, sizeof(key));
-	return is_open;
+	if (!is_open)
+		return false;
+	(void)pthread_mutex_lock(&h->personal->lock);
+	remember(h->personal, name, value, ret);
+	(void)pthread_mutex_unlock(&h->personal->lock);
+	return true;
 }
 
 void hostpersonal_set_circle(struct host *h, const struct personal_circle *circle)
@@ -483,6 +541,7 @@ static enum err load_slot(void *loading, const char *name, struct bytes value)
 		return plain.bad ? fail(ERR_NOMEM) : ERR_OK;
 	struct slot slot = describe(&copy);
 
+	remember(l->host->personal, name, value, &copy);
 	slot.checksum = checksum;
 	return set_slot(&l->table, index, &slot);
 }
@@ -530,6 +589,7 @@ static enum err write_slot(struct host *h, size_t index, const struct personal_c
 		e = sealed_attrs_put(h, name.text, wr_view(&value));
 	if (e)
 		return e;
+	remember(p, name.text, wr_view(&value), copy);
 	hash_blake(keys, &slot.readers);
 	slot.checksum = checksum_of(p, wr_view(&value));
 	e = set_slot(&p->table, index, &slot);

@@ -61,4 +61,9 @@ bool hostpersonal_get_own_key(struct host *h, bool creates, struct sign_pair *re
 bool hostpersonal_open(struct host *h, const char *name, struct bytes value, struct wr *plain,
 		       struct personal_copy *ret);
 
+/* Get the directory and the path of a copy that this module has sealed or opened before, without
+ * decrypting it.  *ret borrows from the empty *path.  Returns false if it is not known. */
+bool hostpersonal_recall(struct host *h, const char *name, struct bytes value, struct wr *path,
+			 struct personal_copy *ret);
+
 #endif

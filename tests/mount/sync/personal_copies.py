@@ -155,6 +155,29 @@ def each_save_is_a_version_that_outlives_its_directory(make):
 
 
 @pytest.mark.slow(4)
+def a_listing_follows_reused_slots_and_renamed_directories(make):
+    """The daemon remembers the path of each copy that it has opened."""
+    ann, _ = team(make)
+    desk = add_desktop(ann, make("desk"))
+    for name in "ab":
+        os.mkdir(ann.path(name))
+    for number in range(8):
+        write(ann.path("a/.env"), b"%d" % number)
+    deliver(ann, desk)
+    assert len(copies(desk, "a/.env")) == 8 and not copies(desk, "b/.env")
+
+    write(ann.path("a/.env"), b"8")  # This frees the slot of the oldest copy.
+    write(ann.path("b/.env"), KEY)
+    deliver(ann, desk)
+    assert [copy["size"] for copy in copies(desk, "b/.env")] == [len(KEY)]
+
+    os.rename(ann.path("b"), ann.path("c"))
+    deliver(ann, desk)
+    for device in ann, desk:
+        assert len(copies(device, "c/.env")) == len(copies(device, "b/.env")) == 1
+
+
+@pytest.mark.slow(4)
 def a_later_computer_reads_all_versions_until_it_is_handed_down(make):
     ann, bob = team(make)
     put(ann.dir, {"app/.env": KEY, "web/.env": KEY})

@@ -112,6 +112,22 @@ static bool is_relevant(const struct personal_list *l, const struct personal_ver
 	return v->standing == PERSONAL_COLLEAGUE && personal_unlock_find(l->unlocked, value);
 }
 
+/* Return true if a copy is known to be that of another file, so that it need not be decrypted. */
+static bool is_elsewhere(struct gathering *g, const char *name, struct bytes value)
+{
+	struct personal_copy copy;
+	auto_wr path = {};
+	auto_wr present = {};
+
+	if (!hostpersonal_recall(g->list->folder->host, name, value, &path, &copy))
+		return false;
+	if (is_wanted(g, copy.path))
+		return false;
+	if (!put_present_path(g, &copy, &present))
+		return true;
+	return !present.bad && !is_wanted(g, wr_view(&present));
+}
+
 static enum err add_copy(void *gathering, const char *name, struct bytes value)
 {
 	struct gathering *g = gathering;
@@ -127,7 +143,7 @@ static enum err add_copy(void *gathering, const char *name, struct bytes value)
 	item.version = (struct personal_version){.writer = copy.writer,
 						 .standing = judge(g, name, &copy.writer),
 						 .time_ms = copy.time_ms};
-	if (!is_relevant(l, &item.version, value))
+	if (!is_relevant(l, &item.version, value) || is_elsewhere(g, name, value))
 		return ERR_OK;
 	if (!open_value(l, name, value, &plain, &copy)) {
 		const struct personal_closed closed = {item.attribute, item.version.time_ms};
