@@ -68,6 +68,8 @@ static enum revocations_effect judge(const struct visitor *v, const struct membe
 		return REVOCATION_COUNTS;
 	if (team_must_follow(v->m, v->folder, r))
 		return REVOCATION_COUNTS;
+	if (team_bars_from_guests(&v->m->facts, v->folder, r))
+		return REVOCATION_COUNTS;
 	if (membership_role(v->folder, &r->author) == ROLE_ADMIN)
 		return REVOCATION_COUNTS;
 	if (v->folder->own_role == ROLE_NONE)
@@ -83,9 +85,10 @@ static void visit_removal(const struct visitor *v, const struct membership_remov
 			  const char *revoked_in)
 {
 	if (judge(v, r) == v->wanted)
-		v->visit(v->arg,
-			 &(struct revocations_finding){v->member, v->wanted, r->record, revoked_in,
-						       team_must_follow(v->m, v->folder, r)});
+		v->visit(v->arg, &(struct revocations_finding){
+					 v->member, v->wanted, r->record, revoked_in,
+					 team_must_follow(v->m, v->folder, r),
+					 team_bars_from_guests(&v->m->facts, v->folder, r)});
 }
 
 static void visit_member(const struct visitor *v)

@@ -16,7 +16,8 @@ struct revocations_finding {
 	enum revocations_effect effect; /* not REVOCATION_IGNORED */
 	struct hash record;
 	const char *revoked_in; /* the folder's name */
-	bool must_follow; /* R26: an admin repeats it here */
+	bool must_follow; /* R26 and R30: an admin repeats it here */
+	bool pauses_exchange; /* R30: this is a guest's folder, and nothing may cross meanwhile */
 };
 
 /* Visit each revocation elsewhere that has an effect on a present member of a folder.  For each

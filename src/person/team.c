@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* team.c - a folder that is created like another: R22 to R27 in README.md */
+/* team.c - a folder that is created like another: R22 to R27, R29 and R30 in README.md */
 #include "person/team.h"
 #include "base/hash.h"
 
@@ -76,29 +76,6 @@ const struct membership *team_model_of_offer(const struct mine_facts *facts,
 	return nullptr;
 }
 
-bool team_has_left(const struct mine_facts *facts, const struct membership *folder,
-		   const struct device_id *device)
-{
-	struct team team;
-
-	if (!team_find(facts, folder, &team))
-		return false;
-	const struct membership_seat *seat = membership_seat(team.model, device);
-
-	return seat && seat->role == ROLE_NONE;
-}
-
-bool team_is_successor(const struct team *team, const struct device_id *device)
-{
-	const struct membership_seat *seat = membership_seat(team->folder, device);
-
-	if (!seat || seat->is_key || seat->role != ROLE_ADMIN)
-		return false;
-	if (device_equal(device, &team->folder->founder))
-		return team->is_by_admin;
-	return membership_role(team->model, device) == ROLE_ADMIN;
-}
-
 static bool has_removal(const struct membership *folder, const struct membership_removal *removal)
 {
 	const struct membership_removal *r = nullptr;
@@ -120,16 +97,118 @@ static bool was_revoked_since(const struct membership *folder,
 	return false;
 }
 
-bool team_must_follow(const struct mine *m, const struct membership *folder,
-		      const struct membership_removal *removal)
+struct hash team_guest_link(const struct folder_id *folder, const struct folder_id *original)
+{
+	const struct bytes parts[] = {bytes_text("peerfs guest folder"), BYTES_OF(folder->b),
+				      BYTES_OF(original->b)};
+	struct hash link;
+
+	hash_blake_all(parts, ARRAY_LEN(parts), &link);
+	return link;
+}
+
+/* Return true if a folder has had a note from its start.  A thief can only add later ones. */
+static bool was_founded_with(const struct membership *folder, struct hash value)
+{
+	for (size_t k = 0; k < folder->team_notes_count; k++) {
+		const struct people_team_note *note = &folder->team_notes[k];
+
+		if (note->precedes_members && memcmp(note->folder.b, value.b, sizeof(value.b)) == 0)
+			return true;
+	}
+	return false;
+}
+
+const struct membership *team_original_of(const struct mine_facts *facts,
+					  const struct membership *folder)
+{
+	for (size_t k = 0; folder->team_notes_count && k < facts->folders_count; k++) {
+		const struct membership *original = &facts->folders[k];
+
+		if (original->own_role == ROLE_NONE) /* Its roster is out of date. */
+			continue;
+		if (was_founded_with(folder, team_guest_link(&folder->id, &original->id)))
+			return original;
+	}
+	return nullptr;
+}
+
+/* Return true for a revocation in force that the founder of a guest's folder did not know of.  She
+ * can invite a former member as a guest. */
+static bool is_new_revocation(const struct membership *folder,
+			      const struct membership_removal *removal)
+{
+	return removal->is_in_force &&
+	       !was_founded_with(folder, team_receipt(&folder->id, removal));
+}
+
+bool team_bars_from_guests(const struct mine_facts *facts, const struct membership *folder,
+			   const struct membership_removal *removal)
+{
+	const struct membership *original = team_original_of(facts, folder);
+
+	if (!original || !has_removal(original, removal) || !is_new_revocation(folder, removal))
+		return false;
+	return !was_revoked_since(folder, removal); /* An admin may have invited it again. */
+}
+
+static bool is_revoked_in_original(const struct mine_facts *facts, const struct membership *folder,
+				   const struct device_id *device)
+{
+	const struct membership *original = team_original_of(facts, folder);
+	const struct membership_removal *r = nullptr;
+
+	while (original && (r = membership_next_removal(original, device, r)))
+		if (is_new_revocation(folder, r))
+			return true;
+	return false;
+}
+
+bool team_has_left(const struct mine_facts *facts, const struct membership *folder,
+		   const struct device_id *device)
 {
 	struct team team;
 
-	if (!removal->is_in_force || !team_find(&m->facts, folder, &team))
+	if (!team_find(facts, folder, &team))
+		return is_revoked_in_original(facts, folder, device);
+	const struct membership_seat *seat = membership_seat(team.model, device);
+
+	return seat && seat->role == ROLE_NONE;
+}
+
+bool team_is_successor(const struct team *team, const struct device_id *device)
+{
+	const struct membership_seat *seat = membership_seat(team->folder, device);
+
+	if (!seat || seat->is_key || seat->role != ROLE_ADMIN)
 		return false;
-	if (!has_removal(team.model, removal))
+	if (device_equal(device, &team->folder->founder))
+		return team->is_by_admin;
+	return membership_role(team->model, device) == ROLE_ADMIN;
+}
+
+/* Return the model or the original that has a revocation in force, or NULL. */
+static const struct membership *find_source(const struct mine_facts *facts,
+					    const struct membership *folder,
+					    const struct membership_removal *removal)
+{
+	struct team team;
+
+	if (team_bars_from_guests(facts, folder, removal))
+		return team_original_of(facts, folder);
+	if (!removal->is_in_force || !team_find(facts, folder, &team))
+		return nullptr;
+	return has_removal(team.model, removal) ? team.model : nullptr;
+}
+
+bool team_must_follow(const struct mine *m, const struct membership *folder,
+		      const struct membership_removal *removal)
+{
+	const struct membership *source = find_source(&m->facts, folder, removal);
+
+	if (!source)
 		return false;
-	const struct membership_seat *author = membership_seat(team.model, &removal->author);
+	const struct membership_seat *author = membership_seat(source, &removal->author);
 
 	if (!author || author->is_key) /* A recovery treats each folder by itself. */
 		return false;

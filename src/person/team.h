@@ -3,7 +3,8 @@
  * team.h - a folder that is created like another, its model, and handed over to that team
  *
  * README.md has the rules, R22 to R27.  All progress is in the two rosters, so a step that was
- * interrupted is found again.
+ * interrupted is found again.  A guest's folder follows the revocations in its original in the same
+ * way (R29 and R30).
  */
 #ifndef PEERFS_TEAM_H
 #define PEERFS_TEAM_H
@@ -24,14 +25,28 @@ const struct membership *team_model_of_offer(const struct mine_facts *facts,
 					     const struct folder_id *offered,
 					     const struct device_id *sender);
 
-/* Return true if a folder has a model, and a device is a former member of that (R23). */
+/* Get the value with which the founder of a guest's folder names its original there (R29). */
+struct hash team_guest_link(const struct folder_id *folder, const struct folder_id *original);
+
+/* Return the original of a guest's folder, or NULL unless this computer is a member of it. */
+const struct membership *team_original_of(const struct mine_facts *facts,
+					  const struct membership *folder);
+
+/* Return true if a removal is a revocation in the original of a guest's folder, and must keep its
+ * subject out of that folder too (R30). */
+bool team_bars_from_guests(const struct mine_facts *facts, const struct membership *folder,
+			   const struct membership_removal *removal);
+
+/* Return true if a device is a former member of a folder's model (R23), or was revoked in the
+ * original of a guest's folder since that was founded (R30). */
 bool team_has_left(const struct mine_facts *facts, const struct membership *folder,
 		   const struct device_id *device);
 
 /* Return true if a device may take the folder over, and finish the hand-over. */
 bool team_is_successor(const struct team *team, const struct device_id *device);
 
-/* Return true if the admins of a folder must repeat a removal that was made in its model (R26). */
+/* Return true if the admins of a folder must repeat a removal that was made in its model (R26)
+ * or its original (R30). */
 bool team_must_follow(const struct mine *m, const struct membership *folder,
 		      const struct membership_removal *removal);
 

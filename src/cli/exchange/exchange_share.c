@@ -360,6 +360,8 @@ static enum exchange_pause pause_by(const json_t *record)
 		return EXCHANGE_PAUSE_STOPPED;
 	if (!field_is(record, "state", "active") && !field_is(record, "state", "retiring"))
 		return EXCHANGE_PAUSE_STOPPED;
+	if (json_object_get(record, "revoked_member"))
+		return EXCHANGE_PAUSE_REVOKED_MEMBER;
 	return field_text(record, "guest_folder")[0] ? EXCHANGE_RUNS : EXCHANGE_PAUSE_UNREADABLE;
 }
 
@@ -435,6 +437,7 @@ static void report_state(struct exchange_share *s)
 {
 	static const char *const words[EXCHANGE_PAUSES] = {
 		[EXCHANGE_PAUSE_STOPPED] = "stopped",
+		[EXCHANGE_PAUSE_REVOKED_MEMBER] = "revoked_member",
 		[EXCHANGE_PAUSE_MISSING] = "missing",
 		[EXCHANGE_PAUSE_UNREADABLE] = "unreadable",
 		[EXCHANGE_PAUSE_CANNOT_SAVE] = "cannot_save",
@@ -466,6 +469,8 @@ static bool must_poll(const struct exchange_share *s)
 		return !s->ordered_pause;
 	if (s->pause == EXCHANGE_PAUSE_BRANCH)
 		return s->has_outer_head;
+	if (s->pause == EXCHANGE_PAUSE_REVOKED_MEMBER) /* A change of the roster alone ends it. */
+		return true;
 	return s->pause == EXCHANGE_PAUSE_CANNOT_SAVE;
 }
 

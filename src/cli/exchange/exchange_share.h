@@ -8,6 +8,7 @@
 enum exchange_pause {
 	EXCHANGE_RUNS,
 	EXCHANGE_PAUSE_STOPPED, /* his last day is over, or he was revoked */
+	EXCHANGE_PAUSE_REVOKED_MEMBER, /* A device that was revoked still has the guest's folder. */
 	EXCHANGE_PAUSE_MISSING,
 	EXCHANGE_PAUSE_UNREADABLE,
 	EXCHANGE_PAUSE_CANNOT_SAVE,

@@ -104,6 +104,11 @@ json_t *show_guests_explain_pause(const json_t *share)
 {
 	const json_t *exchange = json_object_get(share, "exchange");
 
+	if (field_is(exchange, "pause", "revoked_member"))
+		return json_sprintf("%s was revoked, but is still a member of the guest's folder.",
+				    json_object_get(share, "revoked_member")
+					    ? field_text(share, "revoked_member")
+					    : "A device");
 	if (field_is(exchange, "pause", "missing"))
 		return json_string("The directory was removed, or is in the trash.");
 	if (field_is(exchange, "pause", "unreadable"))
@@ -166,6 +171,9 @@ static void offer_resumption(json_t *p, const json_t *share)
 
 	if (field_is(exchange, "pause", "missing")) {
 		offer_retirement(p, share, "Move it back. Otherwise, to end the share");
+	} else if (field_is(exchange, "pause", "revoked_member")) {
+		problem_fix(p, "To see how to remove it", "peerfs status %s",
+			    output_quote(field_text(share, "guest_folder")));
 	} else if (field_is(exchange, "pause", "branch")) {
 		problem_fix(p, "To resume, run in that repository", "git switch %s",
 			    output_quote(field_text(exchange, "branch")));

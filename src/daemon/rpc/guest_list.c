@@ -2,7 +2,9 @@
 /* guest_list.c - see guest_list.h */
 #include "daemon/rpc/guest_list.h"
 #include "base/cleanup.h"
+#include "daemon/rpc/person_view.h"
 #include "daemon/rpc/tell.h"
+#include "person/revocations.h"
 #include "replica/guests.h"
 #include "replica/parts/peers/node_people.h"
 #include "replica/special/trash_path.h"
@@ -119,6 +121,51 @@ static json_t *list_awaited(struct folder *original, struct folder *his,
 	return awaited;
 }
 
+/* Return true if a member of a guest's folder is a former member of the original. */
+static bool has_former_member(struct folder *original, struct folder *his)
+{
+	bool is_found = false;
+	auto_wr list = {};
+
+	host_lock(his->host);
+	const struct roster *roster = node_people_roster(host_node(his->host));
+
+	for (uint32_t k = 0; k < roster_count(roster); k++)
+		if (roster_at(roster, k)->role != ROLE_NONE)
+			wr_raw(&list, &roster_at(roster, k)->device, sizeof(struct device_id));
+	host_unlock(his->host);
+	const struct device_id *members = (const void *)list.at;
+
+	host_lock(original->host);
+	for (size_t k = 0; k < list.len / sizeof(*members); k++)
+		is_found |= node_knows(host_node(original->host), &members[k]) &&
+			    node_role(host_node(original->host), &members[k]) == ROLE_NONE;
+	host_unlock(original->host);
+	return is_found || list.bad;
+}
+
+static void note_revoked_member(void *share, const struct revocations_finding *finding)
+{
+	if (finding->pauses_exchange)
+		tell_put(share, "revoked_member", finding->member->name);
+}
+
+/* Name a member of the guest's folder that was revoked in the original (R30 in src/person).  The
+ * exchange asks at each change, so the expensive view is taken only if there may be one. */
+static void put_revoked_member(struct daemon *d, struct folder *original, struct folder *his,
+			       json_t *o)
+{
+	if (!has_former_member(original, his))
+		return;
+	auto_view view = person_view_take(d);
+	const struct membership *folder = view ? person_view_folder(view, his->name) : nullptr;
+
+	if (folder)
+		revocations_each(view->mine, folder, note_revoked_member, o);
+	else /* Nothing may cross while that is unknown. */
+		tell_put(o, "revoked_member", "a device");
+}
+
 /* Add the facts about the guest's folder, if it is on this computer. */
 static void put_guest_folder(struct daemon *d, struct folder *original,
 			     const struct guest_share *share, json_t *o)
@@ -132,6 +179,8 @@ static void put_guest_folder(struct daemon *d, struct folder *original,
 			continue;
 		tell_put(o, "guest_folder", f->name);
 		field_set_number(o, "guest_folder_devices", count_devices(f));
+		if (field_flag(o, "mine"))
+			put_revoked_member(d, original, f, o);
 		if (field_flag(o, "mine") && field_is(o, "state", "retiring"))
 			field_set(o, "awaited", list_awaited(original, f, share));
 	}

@@ -502,6 +502,14 @@ bool roster_people_is_supported_by(const struct people *p, const struct device_i
 	return d && d->has_support;
 }
 
+static bool has_admission_before(const struct roster *r, uint32_t end)
+{
+	for (uint32_t k = 0; k < end; k++)
+		if (r->at[k].m.kind == MEMBER_ADD)
+			return true;
+	return false;
+}
+
 bool roster_people_next_team_note(const struct people *p, uint32_t *cursor,
 				  struct people_team_note *ret)
 {
@@ -515,6 +523,7 @@ bool roster_people_next_team_note(const struct people *p, uint32_t *cursor,
 		*ret = (struct people_team_note){.stage = body.stage,
 						 .author = h->m.author,
 						 .is_by_admin = h->author_is_admin};
+		ret->precedes_members = !has_admission_before(p->roster, *cursor);
 		memcpy(ret->folder.b, body.id.b, sizeof(ret->folder.b));
 		return true;
 	}

@@ -90,6 +90,7 @@ struct people_team_note { /* a PEOPLE_TEAM record */
 	enum people_stage stage;
 	struct device_id author;
 	bool is_by_admin; /* at the time */
+	bool precedes_members; /* No admission comes before it, so the founder has written it. */
 };
 
 /* Get the next such record, by any author.  *cursor starts at 0. */

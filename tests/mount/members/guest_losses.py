@@ -155,6 +155,76 @@ def the_defaults_keep_his_later_work_from_a_stolen_inviter(make):
     eventually(lambda: dan.status()["revoked"])
 
 
+@helper
+def add_other_admin(make, ann):
+    """Return bob, an admin of the original who has no guest's folder."""
+    bob = make("bob")
+    bob.join(ann.invite("--for", "bob", "--with-history"))
+    ann.run("role", "bob", "admin")
+    eventually(lambda: bob.status()["role"] == "admin" and bob.status()["connected"] == 2)
+    return bob
+
+
+@pytest.mark.slow(5)
+def a_keeper_that_a_colleague_revokes_loses_the_guests_folder(make):
+    ann, nas, dan = studio(make, keeps_offers=False)
+    bob = add_other_admin(make, ann)
+    nas.stop()
+    ann.stop()
+    bob.run("revoke", "nas", "--yes")
+    write(bob.path("logo", "later"), b"later")
+    ann.start()
+    eventually(lambda: os.path.exists(dan.path("later")))
+    assert roles(ann).get("nas", "none") == "none"
+    nas.start()
+    eventually(lambda: nas.status("logo-shared")["revoked"])
+    assert nas.status("logo-shared")["files"] == 1
+
+
+@pytest.mark.slow(5)
+def an_inviter_that_a_colleague_revokes_loses_the_guests_folder(make):
+    ann, nas, dan = studio(make, keeps_offers=False)
+    bob = add_other_admin(make, ann)
+    ann.stop()
+    bob.run("revoke", "ann", "--yes")
+    eventually(lambda: roles(nas).get("ann", "none") == "none")
+    write(dan.path("later"), b"later")
+    dan.run("wait", "--copies", "1")
+    ann.start()
+    eventually(lambda: ann.status("logo-shared")["revoked"])
+    assert ann.status("logo-shared")["files"] == 1
+
+
+@pytest.mark.slow(5)
+def the_exchange_pauses_while_a_revoked_device_has_the_guests_folder(make):
+    ann, nas, dan = studio(make, keeps_offers=False)
+    bob = add_other_admin(make, ann)
+    nas.run("role", "ann", "writer", "logo-shared")  # Now ann cannot revoke it there.
+    eventually(lambda: role_in_guest_folder(ann) == "writer")
+    nas.stop()
+    bob.run("revoke", "nas", "--yes")
+    write(bob.path("logo", "later"), b"later")
+    eventually(lambda: os.path.exists(ann.path("logo", "later")))
+    eventually(lambda: "nas was revoked, but is still a member" in " ".join(
+        ann.run("status").split()))
+    ann.run("retire", "dan", code=LAST_COPY)  # It waits for a round of the exchange.
+    assert ann.status("logo-shared")["files"] == 1
+
+
+@pytest.mark.slow(3)
+def a_device_that_was_revoked_earlier_can_be_a_guest(make):
+    ann, dan = make("ann"), make("dan")
+    ann.create()
+    put(ann.path("logo"), {"brief": b"brief"})
+    dan.join(ann.invite("--for", "dan", "--with-history"))
+    ann.run("revoke", "dan", "--yes")
+    dan.run("leave", dan.folder_name, "--force")
+    Share(ann, dan, "logo")
+    write(dan.path("work"), b"work")
+    eventually(lambda: os.path.exists(ann.path("logo", "work")))
+    assert roles(ann)["dan"] == "writer"
+
+
 @pytest.mark.slow(4)
 def a_keeper_takes_and_drops_only_the_guests_folder_unasked(make):
     ann, nas, dan = studio(make, keeps_offers=False)

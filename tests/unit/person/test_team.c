@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* test_team.c - a folder that is created like another (R22 to R25) */
+/* test_team.c - a folder that is created like another (R22 to R27), and a guest's (R29, R30) */
 #include "person/team.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -166,6 +166,84 @@ static void a_revocation_is_followed_once_unless_a_thief_made_it(void **)
 	assert_false(must_follow(&w));
 }
 
+/* Make the new folder a guest's, in which the device that Ann has revoked is still a member. */
+static void build_guest_folder(struct world *w, struct membership_removal *revocation,
+			       struct people_team_note notes[2])
+{
+	build(w);
+	*revocation =
+		(struct membership_removal){id_of(LEAVER), id_of(ANN), {{1}}, 100, true, true};
+	w->seats[NEW][LEAVER].role = ROLE_ADMIN;
+	w->folders[MODEL].removals = revocation;
+	w->folders[MODEL].removals_count = 1;
+	w->folders[MODEL].team_notes_count = 0;
+	w->folders[NEW].team_notes = notes;
+	w->folders[NEW].team_notes_count = 2;
+	const struct hash values[] = {team_guest_link(&w->folders[NEW].id, &w->folders[MODEL].id),
+				      team_receipt(&w->folders[NEW].id, revocation)};
+
+	for (size_t k = 0; k < ARRAY_LEN(values); k++) {
+		notes[k] = (struct people_team_note){.stage = PEOPLE_STAGE_OFFERED,
+						     .precedes_members = k == 0};
+		memcpy(notes[k].folder.b, values[k].b, sizeof(values[k].b));
+	}
+}
+
+static void a_guests_folder_follows_only_the_revocations_in_its_original(void **)
+{
+	enum change {
+		NONE,
+		LATE_LINK,
+		OTHER_ORIGINAL,
+		KNOWN_AT_START,
+		RETIREMENT,
+		SELF_REMOVED,
+		BY_KEY,
+		BY_THIEF,
+		INVITED_AGAIN
+	};
+	static const struct {
+		enum change change;
+		bool bars, follows;
+	} rows[] = {
+		{NONE, true, true},
+		{LATE_LINK, false, false},
+		{OTHER_ORIGINAL, false, false},
+		{KNOWN_AT_START, false, false},
+		{RETIREMENT, false, false},
+		{SELF_REMOVED, false, false},
+		{BY_KEY, true, false},
+		{BY_THIEF, true, false},
+		{INVITED_AGAIN, false, false},
+	};
+	static struct world w;
+
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		const enum change change = rows[k].change;
+		struct membership_removal there, here = {id_of(change == BY_THIEF ? ANN : LEAVER),
+							 id_of(BOB),
+							 {{2}},
+							 101,
+							 true,
+							 change == BY_THIEF};
+		struct people_team_note notes[2];
+
+		build_guest_folder(&w, &there, notes);
+		notes[0].precedes_members = change != LATE_LINK;
+		notes[1].precedes_members = change == KNOWN_AT_START;
+		w.folders[MODEL].id.b[1] = change == OTHER_ORIGINAL;
+		there.is_revocation = there.is_in_force = change != RETIREMENT;
+		w.folders[MODEL].own_role = change == SELF_REMOVED ? ROLE_NONE : ROLE_WRITER;
+		w.seats[MODEL][ANN].is_key = change == BY_KEY;
+		w.folders[NEW].removals = &here;
+		w.folders[NEW].removals_count = change == BY_THIEF || change == INVITED_AGAIN;
+		if (team_bars_from_guests(&w.facts, &w.folders[NEW], &there) != rows[k].bars)
+			fail_msg("row %zu bars", k);
+		if (must_follow(&w) != rows[k].follows)
+			fail_msg("row %zu follows", k);
+	}
+}
+
 static void a_former_member_gives_no_receipt(void **)
 {
 	static struct world w;
@@ -227,6 +305,7 @@ int main(void)
 		cmocka_unit_test(the_creator_and_the_admins_speak_for_the_team),
 		cmocka_unit_test(only_present_members_get_offers),
 		cmocka_unit_test(a_revocation_is_followed_once_unless_a_thief_made_it),
+		cmocka_unit_test(a_guests_folder_follows_only_the_revocations_in_its_original),
 		cmocka_unit_test(a_former_member_gives_no_receipt),
 		cmocka_unit_test(each_state_has_its_step)};
 

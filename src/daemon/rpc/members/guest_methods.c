@@ -4,7 +4,9 @@
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "daemon/rpc/guest_list.h"
+#include "daemon/rpc/person_view.h"
 #include "daemon/rpc/tell.h"
+#include "person/team.h"
 #include "replica/guests.h"
 #include "replica/members/access_date.h"
 #include "replica/tree/view/root_keys.h"
@@ -173,6 +175,47 @@ static enum exits find_guest_folder(struct asked *a, struct guest_share *share)
 	return EXIT_DONE;
 }
 
+static enum err write_note(struct folder *f, struct hash value)
+{
+	const struct people_record note = {
+		.action = PEOPLE_TEAM, .stage = PEOPLE_STAGE_OFFERED, .id = value};
+
+	return host_step(f->host, &(struct event){.kind = EV_INVITE, .invite.record = &note});
+}
+
+static enum err write_notes(struct folder *his, const struct membership *original)
+{
+	for (size_t k = 0; k < original->removals_count; k++) {
+		const struct membership_removal *r = &original->removals[k];
+		const enum err e =
+			r->is_in_force ? write_note(his, team_receipt(&his->id, r)) : ERR_OK;
+
+		if (e)
+			return e;
+	}
+	const enum err e = write_note(his, team_guest_link(&his->id, &original->id));
+
+	return e ? e : host_fsync(his->host);
+}
+
+/* Record in the guest's folder whose later revocations it follows (R29 in src/person). */
+static enum err name_original(struct asked *a, const struct guest_share *share)
+{
+	auto_view view = person_view_take(a->d);
+
+	if (!view)
+		return fail(ERR_NOMEM);
+	const struct membership *original = person_view_folder(view, a->folder->name);
+	struct folder *his = original ? loop_get(a->d->loop, share->folder_name) : nullptr;
+
+	if (!his) /* One of the two has closed just now. */
+		return fail(ERR_NOENT);
+	const enum err e = write_notes(his, original);
+
+	loop_put(a->d->loop, his);
+	return e;
+}
+
 static enum exits on_guest_add(struct asked *a)
 {
 	struct guest_share share = {.computer = a->d->device.pub};
@@ -197,7 +240,9 @@ static enum exits on_guest_add(struct asked *a)
 				      "why, run: peerfs why PATH",
 				      a->path);
 	share.dir = dir.id;
-	e = share.until_ms ? put_until(h, &share) : ERR_OK;
+	e = name_original(a, &share);
+	if (!e && share.until_ms)
+		e = put_until(h, &share);
 	return conclude(a, e ? e : put_terms(h, &share));
 }
 

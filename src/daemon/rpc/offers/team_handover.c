@@ -353,10 +353,11 @@ static enum exits appoint_helpers(struct daemon *d, const struct team *team,
 }
 
 /* Find an open offer, by any admin, to a device that has left the model.  *cursor starts at 0. */
-static bool next_ended_offer(struct daemon *d, const struct mine *m, const struct team *team,
-			     uint32_t *cursor, struct hash *ret_token)
+static bool next_ended_offer(struct daemon *d, const struct mine *m,
+			     const struct membership *folder, uint32_t *cursor,
+			     struct hash *ret_token)
 {
-	struct folder *f = open_folder(d, team->folder);
+	struct folder *f = open_folder(d, folder);
 	const struct people_invitation *i = nullptr;
 
 	if (!f)
@@ -368,7 +369,7 @@ static bool next_ended_offer(struct daemon *d, const struct mine *m, const struc
 		if (!i->terms.is_offer || i->bar != BAR_NONE)
 			continue;
 		*ret_token = i->terms.id;
-		if (team_has_left(&m->facts, team->folder, &i->terms.key))
+		if (team_has_left(&m->facts, folder, &i->terms.key))
 			break;
 	}
 	host_unlock(f->host);
@@ -377,13 +378,13 @@ static bool next_ended_offer(struct daemon *d, const struct mine *m, const struc
 }
 
 static enum exits cancel_ended_offers(struct daemon *d, const struct mine *m,
-				      const struct team *team, struct folders_say *say)
+				      const struct membership *folder, struct folders_say *say)
 {
 	struct people_record cancel = {.action = PEOPLE_CANCEL};
 	enum exits x = EXIT_DONE;
 
-	for (uint32_t cursor = 0; !x && next_ended_offer(d, m, team, &cursor, &cancel.id);)
-		x = write_record(d, team->folder, &cancel, say);
+	for (uint32_t cursor = 0; !x && next_ended_offer(d, m, folder, &cursor, &cancel.id);)
+		x = write_record(d, folder, &cancel, say);
 	return x;
 }
 
@@ -459,30 +460,33 @@ enum exits team_handover_offer(struct daemon *d, const char *name, struct folder
 static void note_revocation(void *next, const struct revocations_finding *finding)
 {
 	if (finding->must_follow)
-		*(const struct membership_seat **)next = finding->member;
+		*(struct revocations_finding *)next = *finding;
 }
 
-/* Revoke the members that were revoked in the model (R26). */
+/* Revoke the members that were revoked in the model (R26) or the original (R30). */
 static enum exits follow_revocations(struct daemon *d, const char *name, struct folders_say *say)
 {
 	for (uint32_t k = 0; k < MEMBERS_MAX; k++) {
 		auto_view view = person_view_take(d); /* I1 */
-		const struct membership_seat *next = nullptr;
+		const struct membership *folder = view ? person_view_folder(view, name) : nullptr;
+		struct revocations_finding next = {};
 		struct team team;
 
-		if (!find_team(view, name, &team))
+		if (!folder || folder->own_role != ROLE_ADMIN)
 			break;
-		revocations_each(view->mine, team.folder, note_revocation, &next);
-		if (!next)
-			return write_receipts(d, team.folder, team.model, say);
+		revocations_each(view->mine, folder, note_revocation, &next);
+		if (!next.member)
+			return find_team(view, name, &team)
+				       ? write_receipts(d, folder, team.model, say)
+				       : EXIT_DONE;
 		struct event ev = {.kind = EV_ADMIT,
-				   .member = {MEMBER_REMOVE, next->device, ROLE_NONE}};
-		const enum exits x = run_event(d, team.folder, &ev, say);
+				   .member = {MEMBER_REMOVE, next.member->device, ROLE_NONE}};
+		const enum exits x = run_event(d, folder, &ev, say);
 
 		if (x)
 			return x;
 		report(REPORT_INFO, "%s: revoked %s, because it was revoked in \"%s\"", name,
-		       next->name, team.model->name);
+		       next.member->name, next.revoked_in);
 	}
 	return EXIT_DONE;
 }
@@ -497,7 +501,7 @@ static void review_folder(struct daemon *d, const struct person_view *view, cons
 	enum exits x = team.model->removals_count ? follow_revocations(d, name, &say) : EXIT_DONE;
 
 	if (!x)
-		x = cancel_ended_offers(d, view->mine, &team, &say);
+		x = cancel_ended_offers(d, view->mine, team.folder, &say);
 	if (!x)
 		x = appoint_helpers(d, &team, &say);
 	if (!x && team.stage != PEOPLE_STAGE_DONE) {
@@ -511,12 +515,32 @@ static void review_folder(struct daemon *d, const struct person_view *view, cons
 		       say.text);
 }
 
+static void review_guest_folder(struct daemon *d, const struct mine *m,
+				const struct membership *folder)
+{
+	const struct membership *original = team_original_of(&m->facts, folder);
+	struct folders_say say;
+
+	if (folder->own_role != ROLE_ADMIN || !original || !original->removals_count)
+		return;
+	/* The offers go first, so that no revoked device joins between the two steps. */
+	enum exits x = cancel_ended_offers(d, m, folder, &say);
+
+	if (!x)
+		x = follow_revocations(d, folder->name, &say);
+	if (x && x != EXIT_REFUSED) /* This device is still joining, or was just demoted. */
+		report(REPORT_WARN, "%s: cannot repeat a revocation in \"%s\": %s", folder->name,
+		       original->name, say.text);
+}
+
 void team_handover_review(struct daemon *d, const struct person_view *view)
 {
 	const struct mine_facts *facts = &view->mine->facts;
 
 	(void)pthread_mutex_lock(&mutex);
-	for (size_t k = 0; k < facts->folders_count; k++)
+	for (size_t k = 0; k < facts->folders_count; k++) {
+		review_guest_folder(d, view->mine, &facts->folders[k]);
 		review_folder(d, view, facts->folders[k].name);
+	}
 	(void)pthread_mutex_unlock(&mutex);
 }
