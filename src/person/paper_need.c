@@ -29,6 +29,28 @@ enum paper_need paper_need_judge(const struct paper *paper, const struct paper_f
 	return PAPER_NEEDS_PRINTING;
 }
 
+const struct device_id *paper_need_find_key(const struct paper *paper, bool is_trusted,
+					    const struct paper_folder *folders,
+					    const bool *is_colleagues, size_t count)
+{
+	bool is_dropped = false;
+
+	for (size_t k = 0; k < count; k++)
+		is_dropped |= folders[k].has_dropped_paper;
+	if (paper->exists && !is_dropped)
+		return &paper->key;
+	if (is_trusted) /* It still owns a folder, so no words make another key the paper. */
+		return nullptr;
+	/* Another of her computers may have printed a paper, without telling this one. */
+	for (size_t k = 0; k < count; k++) {
+		if (folders[k].is_removed || !folders[k].has_owner_key || is_colleagues[k])
+			continue;
+		if (paper_judge(paper, &folders[k]) != PAPER_OWNS)
+			return &folders[k].owner_key;
+	}
+	return nullptr;
+}
+
 const char *paper_need_name(enum paper_need need)
 {
 	assert(need < PAPER_NEEDS);

@@ -17,6 +17,14 @@ enum paper_need {
 enum paper_need paper_need_judge(const struct paper *paper, const struct paper_folder *folders,
 				 size_t count, size_t index);
 
+/* Find the key whose words would give personal files a reader, on a computer where they have none.
+ * A new paper would do that too, but may take the present one from the user's other computers.
+ * is_colleagues says for each folder whether a colleague has made its owner key.  Returns NULL if
+ * there is no such key.  This is only advice. */
+const struct device_id *paper_need_find_key(const struct paper *paper, bool is_trusted,
+					    const struct paper_folder *folders,
+					    const bool *is_colleagues, size_t count);
+
 /* Return the name of a need in JSON. */
 const char *paper_need_name(enum paper_need need);
 

@@ -37,6 +37,9 @@ static void check_plaintext(struct bytes input, struct personal_place at)
 		return;
 	assert(in.path.at[0] != '/' && !memchr(in.path.at, 0, in.path.len));
 	assert(!memmem(in.path.at, in.path.len, "/../", 4) && personal_copy_rest(&in).len);
+	/* This reads the whole list of readers, unless the key is in it. */
+	if (personal_copy_has_reader(&in, &writer.pub))
+		assert(memmem(input.at, input.len, writer.pub.b, 8));
 	const enum err e =
 		personal_copy_seal(&value, &writer, at, &in, BYTES_OF(writer.pub.b), seed);
 	const bool is_open = !e && personal_copy_open(wr_view(&value), &writer, at, &plain, &out);

@@ -11,6 +11,9 @@
 #include "replica/special/envfile.h"
 
 #define PRINT_PAPER "peerfs recovery --print --paper"
+#define CONFIRM_PAPER "peerfs recovery --paper"
+#define CONFIRM_LABEL "If you have the recovery paper %s, and nobody else has its words, run here"
+#define KEY_TO_CONFIRM "key_to_confirm"
 #define SHARE_OR_IGNORE                                                                            \
 	"If it has no secret, share it with a line such as !.env in .peerfsignore. If it needs "   \
 	"no copy, name it in .peerfsignore.local."
@@ -22,7 +25,7 @@ static const struct risk {
 	const char *cause, *detail;
 	const char *label, *command; /* of the fix, or NULL */
 } risks[] = {
-	{"no_reader", "no copy that another computer or a paper of yours can open",
+	{"no_reader", "only this computer can open new saves",
 	 "The other members store such a file only sealed. Print a recovery paper, or add another "
 	 "computer of yours to the folder, with peerfs 0.11.0 or later.",
 	 "Run", PRINT_PAPER},
@@ -50,6 +53,10 @@ static json_t *describe(const json_t *entry)
 	const uint64_t count = field_number(entry, "count");
 	const char *error = field_text(entry, "error");
 
+	if (field_is(entry, "reason", "no_reader")) /* Others may still open the present copies. */
+		return json_sprintf("%s of %s: %s%s", risk_of(entry)->cause,
+				    format_count(count, "personal file", "personal files").text,
+				    field_text(entry, "path"), count > 1 ? ", ..." : "");
 	return json_sprintf("%s %s%s%s%s: %s%s",
 			    format_count(count, "personal file has", "personal files have").text,
 			    risk_of(entry)->cause, error[0] ? " (" : "", error, error[0] ? ")" : "",
@@ -122,25 +129,66 @@ void show_personal_advise_restore(const char *path)
 		show_personal_advise_restore_dir(path);
 }
 
+/* ---- a paper that this computer has not confirmed ---- */
+
+#define CONFIRM_DETAIL "This computer seals them for a recovery paper once you confirm it here."
+
+static json_t *ask_for_key_to_confirm(void)
+{
+	json_auto_t *answer = peek_daemon("paper", nullptr);
+
+	return json_incref(json_object_get(answer, KEY_TO_CONFIRM));
+}
+
+/* Return a new reference to the key that would give an entry's files a reader, or NULL.  folder is
+ * from the status, or NULL if the entry is not. */
+static json_t *find_key_to_confirm(const json_t *entry, const json_t *folder)
+{
+	if (!field_is(entry, "reason", "no_reader"))
+		return nullptr;
+	return folder ? json_incref(json_object_get(entry, KEY_TO_CONFIRM))
+		      : ask_for_key_to_confirm();
+}
+
+static void add_confirm_fixes(json_t *problem, const json_t *key, const json_t *folder)
+{
+	json_auto_t *label = json_sprintf(CONFIRM_LABEL, field_text(key, "name"));
+
+	problem_fix(problem, label ? json_string_value(label) : "Run", CONFIRM_PAPER);
+	if (!folder) {
+		problem_fix(problem, "Otherwise, run", "peerfs status");
+		return;
+	}
+	/* Another computer may have replaced the paper already.  That problem has the command. */
+	if (json_array_size(json_object_get(folder, "other_owner_keys")))
+		return;
+	problem_fix(problem, "Otherwise, run", PRINT_PAPER "%s",
+		    field_flag(key, "has_paper") ? " --replace" : "");
+}
+
 /* ---- files at risk ---- */
 
-/* Returns true if a problem names the missing answer, which may be NULL. */
-static bool add_risks(json_t *problems, const json_t *at_risk, const json_t *missing)
+/* Returns true if a problem names the missing answer.  missing and folder may be NULL. */
+static bool add_risks(json_t *problems, const json_t *at_risk, const json_t *missing,
+		      const json_t *folder)
 {
 	bool is_named = false;
 
 	for (size_t i = 0; i < json_array_size(at_risk); i++) {
 		const struct risk *risk = risk_of(json_array_get(at_risk, i));
 		json_auto_t *text = describe(json_array_get(at_risk, i));
+		json_auto_t *key = find_key_to_confirm(json_array_get(at_risk, i), folder);
 		json_t *p = problem_add(problems, PROBLEM_THIS_DEVICE_ONLY, "%s",
 					text ? json_string_value(text) : risk->cause);
 
-		problem_explain(p, "%s", risk->detail);
+		problem_explain(p, "%s", key ? CONFIRM_DETAIL : risk->detail);
 		if (may_add_reader(missing, json_array_get(at_risk, i))) {
 			add_own_fix(p, missing);
 			is_named = true;
 		}
-		if (risk->command)
+		if (key)
+			add_confirm_fixes(p, key, folder);
+		else if (risk->command)
 			problem_fix(p, risk->label, "%s", risk->command);
 	}
 	return is_named;
@@ -168,7 +216,7 @@ void show_personal_diagnose(json_t *problems, const json_t *folder)
 	const json_t *missing = json_object_get(folder, MISSING_ANSWER);
 
 	add_removed_copies(problems, folder);
-	if (add_risks(problems, json_object_get(folder, "personal_at_risk"), missing))
+	if (add_risks(problems, json_object_get(folder, "personal_at_risk"), missing, folder))
 		return;
 	if (!field_is(missing, "reason", "here"))
 		return;
@@ -190,9 +238,17 @@ enum exits show_personal_fail(const json_t *at_risk)
 		const struct risk *risk = risk_of(entry);
 		json_auto_t *text = describe(entry);
 		json_auto_t *missing = ask_for_missing_answer(field_text(entry, "folder"));
+		json_auto_t *key = find_key_to_confirm(entry, nullptr);
 
 		if (may_add_reader(missing, entry))
 			warn_of_missing_answer(missing);
+		if (key) {
+			(void)client_fail(EXIT_FALSE,
+					  "in \"%s\", %s. For the remedy, run: peerfs status",
+					  field_text(entry, "folder"),
+					  text ? json_string_value(text) : risk->cause);
+			continue;
+		}
 		(void)client_fail(EXIT_FALSE, "in \"%s\", %s. %s%s%s%s%s",
 				  field_text(entry, "folder"),
 				  text ? json_string_value(text) : risk->cause, risk->detail,
@@ -246,7 +302,7 @@ void show_personal_why(const json_t *answer)
 			   output_quote(field_text(answer, "path")));
 	json_auto_t *missing = ask_for_missing_answer(field_text(answer, "path"));
 
-	(void)add_risks(problems, json_object_get(personal, "at_risk"), missing);
+	(void)add_risks(problems, json_object_get(personal, "at_risk"), missing, nullptr);
 	problem_print_all(problems);
 }
 
@@ -278,10 +334,14 @@ void show_personal_warn_leaving(const char *folder)
 	const uint64_t count = field_number(answer, "count");
 
 	has_warned = count > 0;
-	if (count)
-		output_warn(
-			"only this computer can open the sealed copies of %s, such as %s, and "
-			"leaving deletes its key. To keep them readable, first run: " PRINT_PAPER,
-			format_count(count, "personal file", "personal files").text,
-			output_quote(field_text(answer, "path")));
+	if (!count)
+		return;
+	json_auto_t *key = ask_for_key_to_confirm();
+
+	output_warn("only this computer can open the sealed copies of %s, such as %s, and "
+		    "leaving deletes its key. To keep them readable, first run%s",
+		    format_count(count, "personal file", "personal files").text,
+		    output_quote(field_text(answer, "path")),
+		    key ? ", with the words of your recovery paper: " CONFIRM_PAPER
+			: ": " PRINT_PAPER);
 }

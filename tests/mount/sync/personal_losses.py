@@ -122,6 +122,87 @@ def a_revocation_takes_no_copy_from_the_paper_or_the_nas(make, key):
         assert fetch(spare, name, "desk", "--paper", paper) == b"before"
 
 
+def advice(device):
+    """Return the commands for the personal files without a reader, as lists of arguments."""
+    problems = [p for p in device.status()["problems"] if "personal file" in p["text"]]
+    assert all(p["text"].startswith("only this computer can open new saves") for p in problems)
+    return [fix["command"].split()[1:] for p in problems for fix in p["fixes"]]
+
+
+def confirm_as_advised(device, paper):
+    # Until the other computer has heard of the revocation, the first advice is to answer for it.
+    eventually(lambda: advice(device) and advice(device)[0][0] != "own", what="the warning")
+    command = advice(device)[0]
+    assert command == ["recovery", "--paper"]
+    assert papers.name_of(read(paper).decode()) in device.run("why", device.path(".env"))
+    assert "--print" not in device.run("why", device.path(".env"))
+    device.run(*command, typed=read(paper).decode())
+
+
+@pytest.mark.slow(6)
+@pytest.mark.parametrize("way", ["kept", "owner_key", "renewed", "lost"])
+def the_advice_after_a_revocation_ends_with_every_computer_safe(make, way):
+    laptop, desk, nas, paper = household(make, ["--owner", "docs"] if way == "owner_key" else
+                                         ["--paper"])
+    for device in desk, nas:
+        write(device.path(".env"), b"before")
+    laptop.kill()
+    desk.run("revoke", "laptop", "--yes")
+    deliver(desk, nas)
+    if way == "lost":
+        paper = f"{desk.home}/new"
+        write(paper, desk.run(*advice(desk)[-1]).encode())
+        eventually(lambda: nas.status().get("other_owner_keys"), what="the new paper")
+        assert not any("--print" in command for command in advice(nas))
+        trust, = (fix["command"] for p in nas.status()["problems"] for fix in p["fixes"]
+                  if "--trust" in fix["command"])
+        nas.run(*trust.split()[1:])
+    else:
+        confirm_as_advised(desk, paper)
+    confirm_as_advised(nas, paper)
+    if way == "renewed":  # The desktop does not take a paper from the NAS.
+        paper = print_paper(nas, "new", "--paper", "--file", paper)
+        confirm_as_advised(desk, paper)
+    for device in desk, nas:
+        assert readers(device) == {papers.name_of(read(paper).decode())}
+        assert not advice(device)
+        write(device.path(".env"), device.name.encode())
+        assert "personal_at_risk" not in device.status()
+    deliver(desk, nas)
+    desk.kill()
+
+    spare = recover(make, nas, paper)
+    for writer in "desk", "nas":
+        assert fetch(spare, ".env", writer, "--paper", paper) == writer.encode()
+
+
+@pytest.mark.slow(5)
+@pytest.mark.parametrize("doubt", ["shared", "disowned"])
+def the_words_confirm_a_received_paper_that_owns_nothing(make, doubt):
+    ann, bob, nas = make("ann"), make("bob"), make("nas")
+    ann.create()
+    for device in bob, nas:
+        device.join(ann.invite("--for", "bob", "--with-history"))
+        ann.run("role", device.name, "admin")
+        eventually(lambda d=device: d.status()["has_colleagues"], what="the colleague")
+    deliver(ann, bob, nas)
+    write(bob.path(".env"), b"key")
+    paper = print_paper(bob, "paper", "--paper")
+    papers.make_own(bob, nas)
+    eventually(lambda: papers.paper_of(nas), what="the paper")
+    if doubt == "shared":
+        nas.run("config", "set", "device.keep_offers", nas.home)
+        make("eve").join(ann.invite("--for", "eve", "--with-history"))  # a remaining colleague
+        deliver(ann, nas)
+        papers.make_own(ann, nas)
+    else:
+        nas.run("own", "bob", "no")
+    write(nas.path(".env"), b"key")
+    eventually(lambda: ["recovery", "--paper"] in advice(nas), what="the warning")
+    nas.run("recovery", "--paper", typed=read(paper).decode())
+    assert readers(nas) == {papers.name_of(read(paper).decode())}
+
+
 @pytest.mark.slow(5)
 def a_no_and_a_new_paper_take_the_copies_from_doubted_readers(make):
     laptop, desk, nas, paper = household(make)

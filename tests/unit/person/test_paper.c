@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_paper.c - the whole tables of which paper a computer keeps, and which folders it owns */
 #include "person/paper.h"
+#include "person/paper_need.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka needs the headers above. */
@@ -167,13 +168,47 @@ static void test_judging(void **state)
 	assert_int_equal(paper_verdict_parse(""), PAPER_NOT_ADMIN);
 }
 
+static void test_the_key_to_confirm(void **)
+{
+	const struct paper heard = received(&first);
+	const struct paper_folder by_first = {.has_owner_key = true, .owner_key = first};
+	const struct paper_folder by_second = {.has_owner_key = true, .owner_key = second};
+	const struct paper_folder renewed = {
+		.has_owner_key = true, .owner_key = second, .has_dropped_paper = true};
+	const struct {
+		const struct paper *paper;
+		struct paper_folder folder;
+		bool is_trusted, is_colleagues;
+		const struct device_id *expected;
+	} rows[] = {
+		{&none, {}, false, false, nullptr},
+		{&none, by_second, false, false, &second},
+		{&none, by_second, false, true, nullptr},
+		{&none, {.has_owner_key = true, .is_removed = true}, false, false, nullptr},
+		{&heard, by_first, false, false, &first},
+		{&heard, by_second, false, true, &first},
+		{&heard, renewed, false, false, &second},
+		{&heard, renewed, false, true, nullptr},
+		{&heard, renewed, true, false, nullptr},
+	};
+
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		const struct device_id *key =
+			paper_need_find_key(rows[k].paper, rows[k].is_trusted, &rows[k].folder,
+					    &rows[k].is_colleagues, 1);
+
+		assert_int_equal(key ? key->b[0] : -1,
+				 rows[k].expected ? rows[k].expected->b[0] : -1);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_choosing),        cmocka_unit_test(test_hearing),
 		cmocka_unit_test(test_telling),         cmocka_unit_test(test_trusting),
 		cmocka_unit_test(test_a_teams_own_key), cmocka_unit_test(test_judging),
-		cmocka_unit_test(test_handing_down),
+		cmocka_unit_test(test_handing_down),    cmocka_unit_test(test_the_key_to_confirm),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

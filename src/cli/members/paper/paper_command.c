@@ -314,6 +314,28 @@ static const char *find_owner_key(const struct job *j)
 	return found;
 }
 
+/* Find the key that the words make the paper.  A colleague's paper may own no folder. */
+static const char *find_key(const struct job *j)
+{
+	const char *present = field_text(paper_of(j), "key"), *owner = find_owner_key(j);
+
+	if (owner || json_object_get(paper_of(j), "replaced_in"))
+		return owner;
+	return has_words_of(j, present) ? present : nullptr;
+}
+
+/* A computer that may serve several people seals for a paper only if it was confirmed there. */
+static bool lacks_reader(void)
+{
+	json_auto_t *check = peek_daemon("personal_check", nullptr);
+	const json_t *at_risk = json_object_get(check, "at_risk");
+
+	for (size_t i = 0; i < json_array_size(at_risk); i++)
+		if (field_is(json_array_get(at_risk, i), "reason", "no_reader"))
+			return true;
+	return false;
+}
+
 static bool needs_words(const struct job *j, const json_t *only,
 			const struct paper_options *options)
 {
@@ -332,14 +354,14 @@ static bool needs_words(const struct job *j, const json_t *only,
 		if (paper_folders_verdict(folder) == PAPER_FORMER_OWNS)
 			return true;
 	}
-	return false;
+	return json_object_get(paper_of(j), "from") && lacks_reader();
 }
 
 /* Settle which key the paper is.  Only its words make or confirm one. */
 static enum exits settle_key(struct job *j)
 {
 	const bool is_trusted = field_flag(paper_of(j), "trusted");
-	const char *id = is_trusted ? field_text(paper_of(j), "key") : find_owner_key(j);
+	const char *id = is_trusted ? field_text(paper_of(j), "key") : find_key(j);
 	char name[MEMBER_NAME_MAX + 1];
 
 	if (!id || !ids_unhex(id, j->grant.key.b, sizeof(j->grant.key.b)))

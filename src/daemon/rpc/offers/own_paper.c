@@ -7,6 +7,7 @@
 #include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/paper_state.h"
 #include "folder/bucket/hostbucket.h"
+#include "person/colleagues.h"
 #include "person/paper_mine.h"
 #include "replica/parts/peers/node_people.h"
 
@@ -88,6 +89,11 @@ struct own_paper_survey *own_paper_survey(struct daemon *d, const struct person_
 		if (!members) /* It has opened just now. */
 			continue;
 		ret->folders[ret->count] = describe(&s, f, members);
+		const struct membership_seat *key =
+			membership_seat(members, &ret->folders[ret->count].owner_key);
+
+		ret->has_colleagues_key[ret->count] =
+			key && colleagues_include(view->mine, &key->admitted_by);
 		memcpy(ret->names[ret->count], f->name, sizeof(f->name));
 		ret->ids[ret->count++] = f->id;
 	}

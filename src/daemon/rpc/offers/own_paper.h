@@ -12,6 +12,7 @@ struct own_paper_survey {
 	char source_name[MEMBER_NAME_MAX + 1]; /* "" if it is unknown */
 	size_t count; /* of the open folders */
 	struct paper_folder folders[LOOP_FOLDERS_MAX];
+	bool has_colleagues_key[LOOP_FOLDERS_MAX]; /* A colleague has made the owner key. */
 	char names[LOOP_FOLDERS_MAX][LOCAL_TEXT_MAX + 1];
 	struct folder_id ids[LOOP_FOLDERS_MAX];
 };

@@ -66,6 +66,31 @@ static json_t *paper_json(const struct own_paper_survey *s)
 	return o;
 }
 
+/* Describe the key that would give personal files a reader.  Returns NULL if there is none. */
+static json_t *key_to_confirm_json(const struct own_paper_survey *s)
+{
+	const struct device_id *key = paper_need_find_key(&s->paper, s->is_trusted, s->folders,
+							  s->has_colleagues_key, s->count);
+	char name[MEMBER_NAME_MAX + 1];
+
+	if (!key)
+		return nullptr;
+	member_sheet_name(key, name);
+	return json_pack("{s:s, s:b}", "name", name, "has_paper", s->paper.exists);
+}
+
+static void add_key_to_confirm(const struct own_paper_survey *s, const json_t *at_risk)
+{
+	for (size_t i = 0; i < json_array_size(at_risk); i++) {
+		json_t *entry = json_array_get(at_risk, i);
+		json_t *key =
+			field_is(entry, "reason", "no_reader") ? key_to_confirm_json(s) : nullptr;
+
+		if (key)
+			field_set(entry, "key_to_confirm", key);
+	}
+}
+
 static const char *verdict_of(const struct own_paper_survey *s, size_t index)
 {
 	return paper_verdict_name(paper_judge(&s->paper, &s->folders[index]));
@@ -176,6 +201,7 @@ void paper_methods_add_status(struct daemon *d, const struct person_view *view, 
 		field_set(status, "paper", paper_json(s));
 	json_array_foreach(json_object_get(status, "folders"), i, folder)
 	{
+		add_key_to_confirm(s, json_object_get(folder, "personal_at_risk"));
 		for (size_t k = 0; k < s->count; k++) {
 			if (!field_is(folder, "name", s->names[k]))
 				continue;
@@ -222,8 +248,9 @@ static enum exits on_paper(struct asked *a)
 		}
 		(void)json_array_append_new(folders, o);
 	}
-	a->result = json_pack("{s:o, s:o*}", "folders", folders, "paper",
-			      s->paper.exists ? paper_json(s) : NULL);
+	a->result = json_pack("{s:o, s:o*, s:o*}", "folders", folders, "paper",
+			      s->paper.exists ? paper_json(s) : NULL, "key_to_confirm",
+			      key_to_confirm_json(s));
 	if (s->paper.exists)
 		set_trust_id(a, &s->paper.key);
 	return EXIT_DONE;
