@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* team.c - a folder that is created like another: R22 to R27, R29 and R30 in README.md */
+/* team.c - a folder that is created like another: R22 to R27 and R29 to R31 in README.md */
 #include "person/team.h"
 #include "base/hash.h"
 
@@ -161,6 +161,34 @@ static bool is_revoked_in_original(const struct mine_facts *facts, const struct 
 	while (original && (r = membership_next_removal(original, device, r)))
 		if (is_new_revocation(folder, r))
 			return true;
+	return false;
+}
+
+struct hash team_guest_end(const struct folder_id *folder)
+{
+	const struct bytes parts[] = {bytes_text("peerfs guest end"), BYTES_OF(folder->b)};
+	struct hash end;
+
+	hash_blake_all(parts, ARRAY_LEN(parts), &end);
+	return end;
+}
+
+bool team_is_guest_drained(const struct mine_facts *facts, const struct membership *folder)
+{
+	const struct membership *original = team_original_of(facts, folder);
+
+	/* A former member's note may be a thief's. */
+	if (!original || membership_role(original, &folder->founder) == ROLE_NONE)
+		return false;
+	const struct hash end = team_guest_end(&folder->id);
+
+	for (size_t k = 0; k < original->team_notes_count; k++) {
+		const struct people_team_note *note = &original->team_notes[k];
+
+		if (device_equal(&note->author, &folder->founder) &&
+		    memcmp(note->folder.b, end.b, sizeof(end.b)) == 0)
+			return true;
+	}
 	return false;
 }
 

@@ -4,7 +4,7 @@
  *
  * README.md has the rules, R22 to R27.  All progress is in the two rosters, so a step that was
  * interrupted is found again.  A guest's folder follows the revocations in its original in the same
- * way (R29 and R30).
+ * way (R29 to R31).
  */
 #ifndef PEERFS_TEAM_H
 #define PEERFS_TEAM_H
@@ -36,6 +36,12 @@ const struct membership *team_original_of(const struct mine_facts *facts,
  * subject out of that folder too (R30). */
 bool team_bars_from_guests(const struct mine_facts *facts, const struct membership *folder,
 			   const struct membership_removal *removal);
+
+/* Get the value that is recorded in the original when all of a guest's work has crossed (R31). */
+struct hash team_guest_end(const struct folder_id *folder);
+
+/* Return true if the founder of a guest's folder has recorded that. */
+bool team_is_guest_drained(const struct mine_facts *facts, const struct membership *folder);
 
 /* Return true if a device is a former member of a folder's model (R23), or was revoked in the
  * original of a guest's folder since that was founded (R30). */

@@ -240,6 +240,31 @@ def a_keeper_takes_and_drops_only_the_guests_folder_unasked(make):
 
 
 @pytest.mark.slow(4)
+def a_keeper_that_was_off_drops_the_folder_of_an_ended_share(make):
+    ann, nas, dan = studio(make, keeps_offers=False)
+    nas.stop()
+    ann.run("retire", "dan")
+    nas.start()
+    eventually(lambda: folders(nas) == [nas.folder_name])
+
+
+@pytest.mark.slow(4)
+def a_keeper_that_was_off_keeps_the_work_that_was_given_up(make):
+    ann, nas, dan = studio(make, keeps_offers=False)
+    deliver_only_to_the_nas(ann, dan)
+    nas.stop()
+    ann.start()
+    asking = Terminal(ann, "retire", "dan").expect("anyway? [y/N]").type("y\n")
+    asking.expect("without that work? [y/N]").type("y\n").finish()
+    write(ann.path("after"), b"after")
+    nas.start()
+    eventually(lambda: os.path.exists(nas.path("after")) and not nas.status()["guests"])
+    assert "guest_drained" not in nas.status("logo-shared")
+    nas.run("mount", "logo-shared", his := nas.dir + "-his")
+    assert read(his + "/final") == b"final"
+
+
+@pytest.mark.slow(4)
 def a_revoked_inviter_ends_the_share_and_demotes_nobody(make):
     ann, nas, dan = studio(make)
     ann.stop()

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* test_team.c - a folder that is created like another (R22 to R27), and a guest's (R29, R30) */
+/* test_team.c - a folder that is created like another (R22 to R27), and a guest's (R29 to R31) */
 #include "person/team.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -244,6 +244,26 @@ static void a_guests_folder_follows_only_the_revocations_in_its_original(void **
 	}
 }
 
+static void only_a_present_founder_says_that_a_guests_folder_is_drained(void **)
+{
+	static struct world w;
+	struct membership_removal unused;
+	struct people_team_note notes[2];
+
+	build_guest_folder(&w, &unused, notes);
+	const struct hash end = team_guest_end(&w.folders[NEW].id);
+
+	w.folders[MODEL].team_notes_count = 1;
+	assert_false(team_is_guest_drained(&w.facts, &w.folders[NEW]));
+	memcpy(w.notes[MODEL].folder.b, end.b, sizeof(end.b));
+	assert_true(team_is_guest_drained(&w.facts, &w.folders[NEW]));
+	w.notes[MODEL].author = id_of(ANN);
+	assert_false(team_is_guest_drained(&w.facts, &w.folders[NEW]));
+	w.notes[MODEL].author = id_of(BOB);
+	w.seats[MODEL][BOB].role = ROLE_NONE;
+	assert_false(team_is_guest_drained(&w.facts, &w.folders[NEW]));
+}
+
 static void a_former_member_gives_no_receipt(void **)
 {
 	static struct world w;
@@ -306,6 +326,7 @@ int main(void)
 		cmocka_unit_test(only_present_members_get_offers),
 		cmocka_unit_test(a_revocation_is_followed_once_unless_a_thief_made_it),
 		cmocka_unit_test(a_guests_folder_follows_only_the_revocations_in_its_original),
+		cmocka_unit_test(only_a_present_founder_says_that_a_guests_folder_is_drained),
 		cmocka_unit_test(a_former_member_gives_no_receipt),
 		cmocka_unit_test(each_state_has_its_step)};
 

@@ -4,6 +4,7 @@
  *
  * DATA/guest-copies has an empty file for each such folder, named by its id.  "retire" on the
  * inviting computer removes the record and retires this device, after the guest's work has crossed.
+ * If this device was absent, it learns of the end from the original (R31 in src/person).
  * Any writer can remove the record, and a lost share has none, so that alone deletes nothing.
  */
 #include "cli/members/join/guest_copies.h"
@@ -56,7 +57,7 @@ enum guest_copies guest_copies_review(const struct paths *p)
 
 		if (status && !folder && !field_number(status, "folders_unopened"))
 			(void)unlinkat(list.fd, list.name, 0); /* The user has left it. */
-		if (!field_flag(folder, "retired"))
+		if (!field_flag(folder, "retired") && !field_flag(folder, "guest_drained"))
 			continue;
 		if (field_text(folder, "last_mount")[0]) /* The user may have worked there. */
 			continue;

@@ -16,8 +16,8 @@ enum guest_copies {
 			      */
 };
 
-/* Leave each such folder that has retired this device, if its share is gone too.  Returns the state
- * of the remaining ones. */
+/* Leave each such folder that has retired this device or was drained, if its share is gone too.
+ * Returns the state of the remaining ones. */
 enum guest_copies guest_copies_review(const struct paths *p);
 
 #endif

@@ -100,14 +100,15 @@ static enum exits delete_folder(const char *name)
 			   nullptr);
 }
 
-enum exits guest_folder_remove(const json_t *share)
+enum exits guest_folder_remove(const json_t *share, bool is_drained)
 {
 	auto_lock lock = guest_terms_lock("terms");
 	enum exits x = client_paths(&paths);
 
 	assert(field_flag(share, "mine"));
 	if (!x) /* If the rest is interrupted, an ordinary folder remains. */
-		x = guest_terms_set(share, json_pack("{s:b}", "remove", true));
+		x = guest_terms_set(share,
+				    json_pack("{s:b, s:b}", "remove", true, "drained", is_drained));
 	if (x)
 		return x;
 	exchange_client_remove(field_text(share, "id"));
@@ -152,7 +153,7 @@ bool guest_folder_conclude(const json_t *share)
 	if (!now) /* Without a daemon, the marker stays for the next one. */
 		return false;
 	const bool stays = !json_object_get(now, "guest_folder") || may_have_guest(now) ||
-			   guest_folder_remove(now);
+			   guest_folder_remove(now, false);
 
 	(void)unlink(marker_path(id));
 	return stays;

@@ -40,7 +40,8 @@ enum exits guest_folder_create(const struct guest_invitation *invitation, json_t
  * created it, this first waits for that command's end. */
 bool guest_folder_conclude(const json_t *share);
 
-/* Remove a share that is exchanged here, with its folder.  This checks nothing. */
-enum exits guest_folder_remove(const json_t *share);
+/* Remove a share that is exchanged here, with its folder.  This checks nothing.  is_drained says
+ * that no member can have more of the guest's work, so that absent keepers may drop the folder. */
+enum exits guest_folder_remove(const json_t *share, bool is_drained);
 
 #endif

@@ -34,6 +34,7 @@ struct retirement {
 	json_t *computers; /* the guest's */
 	enum witness witness;
 	json_t *named; /* the lines about what has not crossed that the user has accepted */
+	bool is_drained; /* No member can have work of the guest that this computer lacks. */
 };
 
 static enum exits cancel(void)
@@ -146,6 +147,7 @@ static enum exits check_awaited(struct retirement *r, const struct paths *paths)
 	if (!awaited)
 		return client_fail(EXIT_FAILED, "the guest's folder was not removed, because the "
 						"share has changed meanwhile. Run: peerfs status");
+	r->is_drained = json_array_size(awaited) == 0;
 	(void)json_array_clear(r->computers); /* Another member may have admitted one. */
 	(void)json_array_extend(r->computers, computers);
 	for (size_t i = 0; i < json_array_size(awaited); i++) {
@@ -228,12 +230,12 @@ static enum exits retire_here(const char *id, bool force, enum witness witness)
 		return EXIT_DONE;
 	json_auto_t *computers = guest_terms_computers(share, false);
 	json_auto_t *given_up = force ? list_remains(share, &has_work) : nullptr;
-	struct retirement r = {share, computers, witness, named};
+	struct retirement r = {share, computers, witness, named, .is_drained = false};
 	enum exits x = force ? EXIT_DONE : drain(&r);
 
 	print_lines(given_up);
 	if (!x)
-		x = guest_folder_remove(share);
+		x = guest_folder_remove(share, r.is_drained);
 	if (!x)
 		output_say("%s is no longer shared with %s. The guest's folder \"%s\" was removed.",
 			   field_text(share, "place"), field_text(share, "guest"),

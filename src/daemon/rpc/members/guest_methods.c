@@ -272,8 +272,14 @@ static enum err put_changes(struct asked *a, const struct guest_share *share)
 {
 	struct host *h = a->folder->host;
 
-	if (field_flag(a->parameters, "remove"))
-		return remove_share(h, share);
+	if (field_flag(a->parameters, "remove")) {
+		const enum err e = remove_share(h, share);
+
+		/* R31 in src/person.  Without the note, a keeper only keeps a copy too many. */
+		if (!e && field_flag(a->parameters, "drained"))
+			(void)!write_note(a->folder, team_guest_end(&share->folder));
+		return e;
+	}
 	if (field_flag(a->parameters, "revoked"))
 		return put(h, share, GUEST_KEY_REVOKED, bytes_text("1"));
 	if (field_flag(a->parameters, "retiring"))

@@ -113,6 +113,8 @@ void team_methods_add_status(struct daemon *d, const struct person_view *view, j
 	const struct membership *known = person_view_folder(view, field_text(folder, "name"));
 	struct team team;
 
+	if (known && team_is_guest_drained(&view->mine->facts, known))
+		field_set_flag(folder, "guest_drained", true);
 	if (!known || !team_find(&view->mine->facts, known, &team))
 		return;
 	const struct membership_seat *creator = membership_seat(known, &known->founder);
