@@ -90,7 +90,7 @@ static json_t *list_awaited(struct folder *original, struct folder *his,
 	struct node_counts counts;
 
 	if (!members || !facts)
-		return nullptr;
+		return nullptr; /* NOLINT(clang-analyzer-unix.Malloc): it misses auto_free */
 	host_lock(his->host);
 	const uint32_t count = node_members(host_node(his->host), members, MEMBERS_MAX);
 
