@@ -652,8 +652,11 @@ static enum err before_unlink(struct node *n, const struct emitter *emitter, con
 
 	if (!is_unread(n, entry.id, &at, &older) &&
 	    !follows_failed_read(n, entry.id, &at, ev->caller) &&
-	    !overtaken_is_in_backup(n->content, entry.id, &at, heir.id, ev->caller))
+	    !overtaken_is_in_backup(n->content, entry.id, &at, heir.id, ev->caller)) {
+		/* It may be a document of its own by now, whose save begins with this removal. */
+		note_departure(n, ev, &entry);
 		return ERR_OK;
+	}
 	/* The new file has already become the program's base. */
 	return link_as_copy(n, emitter, entry.id, &at, (struct process_id){0});
 }
