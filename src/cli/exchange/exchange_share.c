@@ -210,9 +210,13 @@ static bool save(struct exchange_share *s)
 /* Save the base, unless that would end a running batch of new entries.  A new note never waits. */
 static bool save_unless_batching(struct exchange_share *s)
 {
-	const bool has_new_note = map_count(s->queue.trees.base.notes) != s->log.durable_notes;
-
-	return (s->has_unflushed && !s->pause && !has_new_note) || save(s);
+	if (!s->has_unflushed) /* No batch is running. */
+		return save(s);
+	if (s->pause) /* A pause ends the batch. */
+		return save(s);
+	if (map_count(s->queue.trees.base.notes) != s->log.durable_notes)
+		return save(s);
+	return true;
 }
 
 /* ---- the queue's operations ---- */

@@ -379,7 +379,9 @@ static void pass_on(struct passing *p)
 		passed_inputs = map_new();
 	p->unlocked = personal_unlock_load(p->host, (struct bytes){});
 	p->wanted = map_new();
-	if (!passed_inputs || !p->unlocked || !p->wanted || hash_input(p))
+	if (!passed_inputs || !p->unlocked || !p->wanted) /* There is no memory. */
+		return;
+	if (hash_input(p)) /* The attributes cannot be read. */
 		return;
 	if (map_get(passed_inputs, folder, &last) && bytes_equal(last, BYTES_OF(p->input.b)))
 		return;

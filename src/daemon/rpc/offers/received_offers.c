@@ -134,7 +134,7 @@ static enum err review_message(const struct mine *m, const struct wr *message, s
 struct own_offers {
 	struct loop *loop;
 	const struct mine *mine;
-	uint64_t hash; /* of those whose senders are connected; 0 if there is none */
+	uint64_t hash; /* of the offers whose senders are connected, or 0 without any */
 };
 
 static void add_own_offer(void *own_offers, const struct received_offer *offer)
