@@ -93,14 +93,19 @@ def the_answers_about_own_computers_stay_and_nothing_is_offered(make):
     def own(device):
         return sorted(computer["name"] for computer in device.json("own")["computers"])
 
-    desktop, laptop, nas = devices = State(make, "own_computers-0.6.0").devices
-    for device in devices:
+    desktop, laptop, nas = State(make, "own_computers-0.6.0").devices
+    for device in desktop, laptop:
         device.run("daemon", "start")
     eventually(lambda: own(laptop) == ["desktop", "nas"], what="the desktop's introduction")
+    nas.run("daemon", "start")
     assert "desktop" not in own(nas)
+    # The desktop learns that the NAS has disowned it, and withdraws the introduction.
+    eventually(lambda: own(desktop) == ["laptop"], what="the refusal of the NAS")
+    eventually(lambda: own(laptop) == ["desktop"], what="the end of the introduction")
     nas.run("own", "desktop", "yes")
     eventually(lambda: own(nas) == ["desktop", "laptop"], what="the introduction")
     eventually(lambda: own(desktop) == ["laptop", "nas"], what="the answer of the NAS")
+    eventually(lambda: own(laptop) == ["desktop", "nas"], what="the new introduction")
     assert not any(folder["offers_sent"] for folder in desktop.json("status")["folders"])
 
 
