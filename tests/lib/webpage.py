@@ -328,6 +328,13 @@ class Browser:
         element, = self.send("/element", using="css selector", value=selector).values()
         self.send(f"/element/{element}/value", text=text)
 
+    def paste(self, selector, text):
+        """Replace the text of a field in one step.  Typing a whole paper can take minutes."""
+        self.until(f"$({json.dumps(selector)})")
+        self.run("const field = document.querySelector(arguments[0]); "
+                 "field.focus(); field.select()", selector)
+        self.devtools("Input.insertText", text=text)
+
     def complaints(self):
         """Return the new errors and warnings in the console, such as violations of the policy."""
         return [entry["message"] for entry in self.send("/se/log", type="browser")]

@@ -402,7 +402,7 @@ def confirm_a_later_key(browser, folder):
 @helper
 def recover_without_the_desktop(browser, words, survivor):
     go(browser, "Join a folder", "Use a recovery paper")
-    browser.fill("[name=code]", words)
+    browser.paste("[name=code]", words)
     browser.fill("[name=at]", f"127.0.0.1:{survivor.port}" + ENTER)
     browser.answer("Keep desktop", "No")
     browser.answer("your own recovery paper", "Yes")

@@ -109,7 +109,7 @@ def a_folder_gets_its_own_owner_key(make):
     assert owners(desk) == {"docs": name_of(paper)}
     with Server(desk) as server, Browser() as browser:
         visit(browser, server, "Files", "Settings", "Print an owner key")
-        browser.fill("[name=code]", paper)
+        browser.paste("[name=code]", paper)
         look(browser, "owner-key")
         browser.activate("Continue")
         browser.wait_for("sheet-", ".sheet")

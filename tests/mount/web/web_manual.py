@@ -89,11 +89,11 @@ def the_paper_has_a_standing_button(make):
 
         for label in "Replace my recovery paper", "I have the words":
             browser.activate(label)
-        browser.fill("[name=code]", " ".join(reversed(words)))
+        browser.paste("[name=code]", " ".join(reversed(words)))
         browser.activate("Print a new paper")
         browser.wait_for("recovery paper", "dialog .failure")
         see(browser, "wrong-words")
-        browser.fill("[name=code]", " ".join(words))
+        browser.paste("[name=code]", " ".join(words))
         browser.activate("Print a new paper")
         second, _ = copy_the_paper(browser, "second-paper")
         assert_owns(second)

@@ -17,7 +17,8 @@ MARKUP = "<b>list: peerfs conflicts"
 def join_on_page(browser, invitation, place):
     browser.activate("Join a folder")
     browser.fill("[name=path]", place)
-    browser.fill("[name=code]", invitation + ENTER)
+    browser.paste("[name=code]", invitation)
+    browser.press(ENTER)
 
 
 @pytest.mark.slow(8)
