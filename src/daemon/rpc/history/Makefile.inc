@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libdaemon_a_SOURCES += \
 	src/daemon/rpc/history/personal_unlock.c src/daemon/rpc/history/personal_unlock.h \
+	src/daemon/rpc/history/personal_passing.c src/daemon/rpc/history/personal_passing.h \
 	src/daemon/rpc/history/personal_list.c src/daemon/rpc/history/personal_list.h \
 	src/daemon/rpc/history/personal_methods.c src/daemon/rpc/history/personal_methods.h \
 	src/daemon/rpc/history/source_fetch.c src/daemon/rpc/history/source_fetch.h \

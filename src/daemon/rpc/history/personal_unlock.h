@@ -4,8 +4,10 @@
 #define PEERFS_PERSONAL_UNLOCK_H
 
 #include "base/map.h"
-#include "daemon/rpc/person_view.h"
 #include "folder/jobs/hostpersonal.h"
+
+/* A stored entry is the hash of a copy, followed by its key. */
+constexpr size_t PERSONAL_UNLOCK_ENTRY_LEN = HASH_LEN + KEY_LEN;
 
 /* Return the remembered keys, or NULL if memory runs out.  papers is an array of struct sign_pair;
  * the keys of all copies that those open are added first.  The caller calls map_free(). */
@@ -13,10 +15,5 @@ struct map *personal_unlock_load(struct host *h, struct bytes papers);
 
 /* Return the key of the copy in an attribute's value, or NULL.  It is borrowed from the map. */
 const uint8_t *personal_unlock_find(const struct map *keys, struct bytes value);
-
-/* In each folder, call hostpersonal_review(), and let the user's papers open the other computers'
- * copies that this one can open (R17).  view may be NULL.  After a failure, the next call tries
- * again. */
-void personal_unlock_pass_on(struct daemon *d, const struct person_view *view);
 
 #endif

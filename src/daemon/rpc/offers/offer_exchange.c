@@ -10,7 +10,7 @@
  */
 #include "daemon/rpc/offers/offer_exchange.h"
 #include "base/cleanup.h"
-#include "daemon/rpc/history/personal_unlock.h"
+#include "daemon/rpc/history/personal_passing.h"
 #include "daemon/rpc/members/date_methods.h"
 #include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/offers/default_labels.h"
@@ -130,7 +130,7 @@ static void review(void)
 					  ? nullptr
 					  : person_view_take(this_daemon);
 
-		personal_unlock_pass_on(this_daemon, newer ? newer : view);
+		personal_passing_review(this_daemon, newer ? newer : view);
 	}
 	sent_offers_make_due(this_daemon);
 	if (view)

@@ -8,7 +8,7 @@
  */
 #include "daemon/rpc/offers/paper_methods.h"
 #include "base/cleanup.h"
-#include "daemon/rpc/history/personal_unlock.h"
+#include "daemon/rpc/history/personal_passing.h"
 #include "daemon/rpc/members/owner_methods.h"
 #include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/offers/offer_exchange.h"
@@ -268,7 +268,7 @@ static enum exits choose(struct asked *a, const struct device_id *key)
 				      a->d->paths.data, err_text(e));
 	auto_view view = person_view_take(a->d);
 
-	personal_unlock_pass_on(a->d, view); /* The user may discard the old paper after this. */
+	personal_passing_review(a->d, view); /* The user may discard the old paper after this. */
 	offer_exchange_wake();
 	return EXIT_DONE;
 }
