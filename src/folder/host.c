@@ -55,17 +55,25 @@ void host_lock(struct host *h)
 	enter(h);
 }
 
+/* Wake the threads that have yielded to this one.  Call it before this thread unlocks, yields or
+ * awaits an unlock: one of them may be the event loop, and no other thread need ever come. */
+static void wake_yielders(struct host *h)
+{
+	if (h->yielding)
+		(void)pthread_cond_broadcast(&h->turn_ended);
+}
+
 /* To unlock and lock again is not enough: who waits is not awake by then. */
 void host_yield(struct host *h)
 {
 	const uint64_t before = h->came++;
 
-	h->settling++;
 	if (h->went < before)
-		(void)pthread_cond_broadcast(&h->stepped); /* others may have yielded to us */
+		wake_yielders(h);
+	h->yielding++;
 	while (h->went < before)
-		(void)pthread_cond_wait(&h->stepped, &h->lock);
-	h->settling--;
+		(void)pthread_cond_wait(&h->turn_ended, &h->lock);
+	h->yielding--;
 	enter(h);
 }
 
@@ -75,6 +83,7 @@ void host_unlock(struct host *h)
 
 	assert(slot);
 	*slot = NULL;
+	wake_yielders(h);
 	if (h->settling)
 		(void)pthread_cond_broadcast(&h->stepped);
 	(void)pthread_mutex_unlock(&h->lock);
@@ -82,6 +91,7 @@ void host_unlock(struct host *h)
 
 bool host_await_unlock(struct host *h, const struct timespec *until)
 {
+	wake_yielders(h);
 	h->settling++;
 	const int r = pthread_cond_timedwait(&h->stepped, &h->lock, until);
 

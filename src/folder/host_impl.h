@@ -93,7 +93,8 @@ struct host {
 
 	/* locks and signals, for all modules */
 	pthread_mutex_t lock; /* the node's */
-	pthread_cond_t stepped; /* signalled after steps while somebody settles, or yields */
+	pthread_cond_t stepped; /* signalled after steps while somebody settles */
+	pthread_cond_t turn_ended; /* signalled at a release of the lock while a thread yields */
 	pthread_cond_t rebuilt; /* signalled when a blocking rebuild ends */
 	struct eventcount changes; /* for host_wait() */
 	pthread_mutex_t small; /* keys, rooms, missed, the state of JOB_DIAL */
@@ -102,7 +103,7 @@ struct host {
 	/* host.c */
 	_Atomic uint64_t came; /* how often somebody asked for the lock in host_lock() */
 	uint64_t went; /* and got it */
-	unsigned settling;
+	unsigned settling, yielding; /* threads in host_await_unlock(), and in host_yield() */
 	_Atomic bool leaving;
 	struct seal_keys keys[HOST_KEYS_KEPT];
 	uint32_t keys_count;

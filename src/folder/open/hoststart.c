@@ -718,6 +718,7 @@ static struct host *host_make(const struct host_config *c, const char *index_dir
 	(void)pthread_mutex_init(&h->compacting, NULL);
 	(void)pthread_rwlock_init(&h->front_lock, NULL);
 	clock_cond_init(&h->stepped);
+	(void)pthread_cond_init(&h->turn_ended, NULL);
 	eventcount_init(&h->changes);
 	(void)pthread_cond_init(&h->rebuilt, NULL);
 	return h;
@@ -767,6 +768,7 @@ static void host_free(struct host *h)
 	}
 	eventcount_destroy(&h->changes);
 	(void)pthread_cond_destroy(&h->stepped);
+	(void)pthread_cond_destroy(&h->turn_ended);
 	(void)pthread_cond_destroy(&h->rebuilt);
 	(void)pthread_rwlock_destroy(&h->front_lock);
 	(void)pthread_mutex_destroy(&h->small);

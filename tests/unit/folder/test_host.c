@@ -130,6 +130,38 @@ static void test_a_listing_lets_others_in(void **state)
 	assert_int_equal(l.late, 0);
 }
 
+struct awaited {
+	bool is_answered, is_late; /* under the lock */
+};
+
+static void *await_answer(void *awaited)
+{
+	struct awaited *a = awaited;
+	const struct timespec until = clock_in_ms(60000);
+
+	host_lock(host);
+	while (!a->is_answered && !a->is_late)
+		a->is_late = !host_await_unlock(host, &until);
+	host_unlock(host);
+	return nullptr;
+}
+
+/* The event loop yields to a command, which then waits for an answer that only the loop can get. */
+static void test_a_yield_ends_when_the_other_thread_waits(void **)
+{
+	struct awaited awaited = {};
+	pthread_t thread;
+
+	host_lock(host);
+	assert_int_equal(pthread_create(&thread, nullptr, await_answer, &awaited), 0);
+	await_another();
+	host_yield(host);
+	awaited.is_answered = true;
+	host_unlock(host);
+	assert_int_equal(pthread_join(thread, nullptr), 0);
+	assert_false(awaited.is_late);
+}
+
 static bool count(void *arg, struct node *n, const struct conflict *c)
 {
 	(void)n;
@@ -524,6 +556,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_changes_are_told_under_the_lock),
 		cmocka_unit_test(test_a_listing_lets_others_in),
+		cmocka_unit_test(test_a_yield_ends_when_the_other_thread_waits),
 		cmocka_unit_test(test_listings_go_on_side_by_side),
 		cmocka_unit_test(test_nothing_is_missed_between_two_daemons),
 		cmocka_unit_test(test_writers_are_slowed),
