@@ -55,6 +55,17 @@ static bool may_be_colleague(const struct mine *m, const struct membership_seat 
 	return !mine_includes(m, &seat->device);
 }
 
+/* Return true if a computer that is not the user's has removed a member's label, or has replaced
+ * the label of a member that the user has admitted. */
+static bool is_relabelled_by_others(const struct mine *m, const struct membership_seat *seat)
+{
+	if (mine_includes(m, &seat->label.author))
+		return false;
+	if (seat->label.is_removed)
+		return true;
+	return seat->label.person[0] && mine_includes(m, &seat->admitted_by);
+}
+
 static bool is_colleague(const struct mine *m, const struct membership *folder,
 			 const struct membership_seat *seat)
 {
@@ -63,6 +74,8 @@ static bool is_colleague(const struct mine *m, const struct membership *folder,
 	if (is_disowned(m, &seat->device))
 		return true;
 	if (seat->label.is_default)
+		return true;
+	if (is_relabelled_by_others(m, seat))
 		return true;
 	if (seat->label.person[0])
 		return !is_own_label(m, folder, seat->label.person);

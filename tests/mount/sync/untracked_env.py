@@ -152,6 +152,21 @@ def the_edits_of_a_colleague_survive(make):
     assert read(bob.path("seen/.env")) == b"K=\nbob\n"
 
 
+@pytest.mark.parametrize("label", ["", "ann"])
+def a_colleague_who_changes_his_label_gets_no_secret(make, label):
+    ann, bob = colleagues(make)
+    ann.run("role", "bob", "admin")
+    if label:
+        ann.run("label", "ann", label)
+    bob.run("label", "bob", label)
+    deliver(bob, ann)
+    ann.run("daemon", "restart")  # It decides again before it mounts the folder.
+    assert ann.status()["has_colleagues"]
+    run(ann, "app", f"{START}; echo K=secret >.env")
+    deliver(ann, bob)
+    assert sorted(os.listdir(bob.path("app"))) == [".git", "main"]
+
+
 def a_computer_that_missed_the_invitation_shares_no_secret(make):
     ann, laptop, bob = make("ann"), make("laptop"), make("bob")
     ann.create()

@@ -20,6 +20,7 @@ static const struct row {
 		enum who from, about;
 	} no; /* a report, unless it is from SELF */
 	const char *labels[SEATS];
+	enum who author, inviter; /* of the member's label, and of the member; by default SELF */
 	bool is_default[SEATS];
 	bool is_key, is_label_removed, is_self_writer;
 	bool needs_label;
@@ -54,6 +55,17 @@ static const struct row {
 	 .labels = {[LAPTOP] = "max", [MEMBER] = "max"}, .is_default = {[LAPTOP] = true}},
 	{"a no and a label", true, ROLE_WRITER, NO, .labels = {[MEMBER] = "bob"}},
 	{"a no and a removed label", true, ROLE_WRITER, NO, .is_label_removed = true},
+	{"the laptop has removed its label", false, ROLE_ADMIN, .author = LAPTOP,
+	 .is_label_removed = true},
+	{"it has removed its label", true, ROLE_ADMIN, .author = MEMBER, .is_label_removed = true},
+	{"a stranger has removed its label", true, ROLE_WRITER, .author = STRANGER,
+	 .inviter = STRANGER, .is_label_removed = true},
+	{"an own computer has removed its label", false, ROLE_ADMIN, YES, .author = MEMBER,
+	 .is_label_removed = true},
+	{"it has taken the label of its inviter", true, ROLE_ADMIN,
+	 .labels = {[LAPTOP] = "ann", [MEMBER] = "ann"}, .author = MEMBER, .inviter = LAPTOP},
+	{"another inviter has given it the laptop's label", false, ROLE_WRITER,
+	 .labels = {[LAPTOP] = "ann", [MEMBER] = "ann"}, .author = STRANGER, .inviter = STRANGER},
 	{"a no on a writer", true, ROLE_WRITER, NO, .is_self_writer = true},
 };
 
@@ -76,6 +88,8 @@ static void check_row(const struct row *row)
 		(void)snprintf(seats[k].label.person, sizeof(seats[k].label.person), "%s",
 			       row->labels[k] ? row->labels[k] : "");
 	}
+	seats[MEMBER].label.author = id_of(row->author);
+	seats[MEMBER].admitted_by = id_of(row->inviter);
 	const struct membership folder = {.own_role =
 						  row->is_self_writer ? ROLE_WRITER : ROLE_ADMIN,
 					  .seats = seats,
