@@ -783,7 +783,11 @@ static enum exits run_until(const struct call *call)
 
 static enum exits run_revoke(const struct call *call)
 {
-	return run_for_all(call, revoke_members);
+	json_auto_t *shares = guest_command_list_of_members();
+	const enum exits x = run_for_all(call, revoke_members);
+
+	guest_command_warn_of_inviters(shares);
+	return x;
 }
 
 static enum exits run_retire(const struct call *call)

@@ -398,6 +398,23 @@ static void print_shared_keepers(const json_t *folders)
 	}
 }
 
+/* Name the folders in each message that concerns another folder than the one in the heading. */
+static void name_hidden_folders(const json_t *messages, const char *heading)
+{
+	for (size_t i = 0; i < json_array_size(messages); i++) {
+		json_t *message = json_array_get(messages, i);
+		const json_t *folders = json_object_get(message, "folders");
+		const char *first = json_string_value(json_array_get(folders, 0));
+
+		if (!first || (json_array_size(folders) == 1 && strcmp(first, heading) == 0))
+			continue;
+		json_t *text = digest_prefix(message);
+
+		wording_append(text, "%s", field_text(message, "text"));
+		field_set(message, "text", text);
+	}
+}
+
 static void print_folders(const json_t *status, bool verbose)
 {
 	json_t *folders = json_object_get(status, "folders"), *folder;
@@ -425,6 +442,7 @@ static void print_folders(const json_t *status, bool verbose)
 	const char *outside = outside_sentence(status, messages);
 
 	if (json_array_size(all) == 1) {
+		name_hidden_folders(messages, field_text(json_array_get(all, 0), "name"));
 		print_folder(json_array_get(all, 0), messages, outside, false);
 	} else if (json_array_size(all) > 1) {
 		print_rows(all);

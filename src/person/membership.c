@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* membership.c - one folder's roster, as typed values */
 #include "person/membership.h"
+#include "base/hash.h"
 #include "base/cleanup.h"
 #include "replica/members/roster_departures.h"
 #include <stddef.h>
@@ -199,4 +200,31 @@ const struct membership_removal *membership_next_removal(const struct membership
 	while (r && r > folder->removals && device_equal(&r[-1].subject, subject))
 		r--;
 	return r;
+}
+
+bool membership_was_founded_with(const struct membership *folder, struct hash value)
+{
+	for (size_t k = 0; k < folder->team_notes_count; k++) {
+		const struct people_team_note *note = &folder->team_notes[k];
+
+		if (note->precedes_members && memcmp(note->folder.b, value.b, sizeof(value.b)) == 0)
+			return true;
+	}
+	return false;
+}
+
+struct hash membership_guest_link(const struct folder_id *folder, const struct folder_id *original)
+{
+	const struct bytes parts[] = {bytes_text("peerfs guest folder"), BYTES_OF(folder->b),
+				      BYTES_OF(original->b)};
+	struct hash link;
+
+	hash_blake_all(parts, ARRAY_LEN(parts), &link);
+	return link;
+}
+
+bool membership_is_guest_folder(const struct membership *folder, const struct membership *original)
+{
+	return membership_was_founded_with(folder,
+					   membership_guest_link(&folder->id, &original->id));
 }

@@ -72,4 +72,13 @@ const struct membership_removal *membership_next_removal(const struct membership
 							 const struct device_id *subject,
 							 const struct membership_removal *previous);
 
+/* Return true if a folder has had a note from its start.  A thief can only add later ones. */
+bool membership_was_founded_with(const struct membership *folder, struct hash value);
+
+/* Get the value with which the founder of a guest's folder names its original there (R29). */
+struct hash membership_guest_link(const struct folder_id *folder, const struct folder_id *original);
+
+/* Return true if a folder is a guest's, for a directory of original. */
+bool membership_is_guest_folder(const struct membership *folder, const struct membership *original);
+
 #endif

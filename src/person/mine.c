@@ -83,6 +83,17 @@ static bool is_shared_with(const struct membership *folder, const struct device_
 	return folder->own_role != ROLE_NONE && membership_role(folder, device) != ROLE_NONE;
 }
 
+/* R29: the admin role in a guest's folder says nothing about the user's trust. */
+static enum role trusted_role(const struct mine *m, const struct membership *folder, enum role role)
+{
+	if (role != ROLE_ADMIN || !folder->team_notes_count)
+		return role;
+	EACH (original, m, folders)
+		if (membership_is_guest_folder(folder, original))
+			return ROLE_WRITER;
+	return role;
+}
+
 /* Describe a device without regard to revocations. */
 static struct mine_device describe_seats(const struct mine *m, const struct device_id *device)
 {
@@ -98,7 +109,7 @@ static struct mine_device describe_seats(const struct mine *m, const struct devi
 
 		if (standing == STANDING_MEMBER) {
 			d.lowest_role = MIN(d.lowest_role, seat->role);
-			d.highest_role = MAX(d.highest_role, seat->role);
+			d.highest_role = MAX(d.highest_role, trusted_role(m, folder, seat->role));
 		}
 		if (standing <= d.standing)
 			continue;

@@ -97,28 +97,6 @@ static bool was_revoked_since(const struct membership *folder,
 	return false;
 }
 
-struct hash team_guest_link(const struct folder_id *folder, const struct folder_id *original)
-{
-	const struct bytes parts[] = {bytes_text("peerfs guest folder"), BYTES_OF(folder->b),
-				      BYTES_OF(original->b)};
-	struct hash link;
-
-	hash_blake_all(parts, ARRAY_LEN(parts), &link);
-	return link;
-}
-
-/* Return true if a folder has had a note from its start.  A thief can only add later ones. */
-static bool was_founded_with(const struct membership *folder, struct hash value)
-{
-	for (size_t k = 0; k < folder->team_notes_count; k++) {
-		const struct people_team_note *note = &folder->team_notes[k];
-
-		if (note->precedes_members && memcmp(note->folder.b, value.b, sizeof(value.b)) == 0)
-			return true;
-	}
-	return false;
-}
-
 const struct membership *team_original_of(const struct mine_facts *facts,
 					  const struct membership *folder)
 {
@@ -127,7 +105,7 @@ const struct membership *team_original_of(const struct mine_facts *facts,
 
 		if (original->own_role == ROLE_NONE) /* Its roster is out of date. */
 			continue;
-		if (was_founded_with(folder, team_guest_link(&folder->id, &original->id)))
+		if (membership_is_guest_folder(folder, original))
 			return original;
 	}
 	return nullptr;
@@ -139,7 +117,7 @@ static bool is_new_revocation(const struct membership *folder,
 			      const struct membership_removal *removal)
 {
 	return removal->is_in_force &&
-	       !was_founded_with(folder, team_receipt(&folder->id, removal));
+	       !membership_was_founded_with(folder, team_receipt(&folder->id, removal));
 }
 
 bool team_bars_from_guests(const struct mine_facts *facts, const struct membership *folder,

@@ -25,9 +25,6 @@ const struct membership *team_model_of_offer(const struct mine_facts *facts,
 					     const struct folder_id *offered,
 					     const struct device_id *sender);
 
-/* Get the value with which the founder of a guest's folder names its original there (R29). */
-struct hash team_guest_link(const struct folder_id *folder, const struct folder_id *original);
-
 /* Return the original of a guest's folder, or NULL unless this computer is a member of it. */
 const struct membership *team_original_of(const struct mine_facts *facts,
 					  const struct membership *folder);

@@ -107,15 +107,17 @@ static bool warns_of_retirement(struct daemon *d, const struct folder *f, const 
 	return paper_warns_of_retirement(&facts);
 }
 
-/* Return true if the maker has only copied the public key from the folder's model, where nobody
- * doubts it.  That needs no words. */
+/* Return true if the maker has only copied the public key from the folder's model or original,
+ * where nobody doubts it.  That needs no words. */
 static bool is_key_of_model(struct daemon *d, const struct folder *f, const struct doubt *doubt)
 {
 	auto_view view = person_view_take(d);
 	const struct membership *members = view ? person_view_folder(view, f->name) : nullptr;
-	struct team team;
+	struct team team = {.folder = members};
 
-	if (!members || !team_find(&view->mine->facts, members, &team))
+	if (members && !team_find(&view->mine->facts, members, &team))
+		team.model = team_original_of(&view->mine->facts, members);
+	if (!team.model)
 		return false;
 	if (!team_has_passed_key(&team, &doubt->key.device, &doubt->maker.device))
 		return false;

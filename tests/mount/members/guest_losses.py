@@ -8,7 +8,7 @@ import pytest
 from devices import eventually, helper, read, write
 from exchanges import Share, put
 from findings import problems_in
-from papers import make_own
+from papers import make_own, owners
 from terminal import Terminal
 
 FAILED, LAST_COPY = 1, 13
@@ -32,9 +32,12 @@ def her_other_admin_revokes_the_lost_computer_and_retires_the_guest(make):
     ann.await_keeper()
     Share(ann, dan, "logo")
     eventually(lambda: "logo-shared" in folders(desk) and role_in_guest_folder(desk) == "admin")
+    ann.run("own", "desk", "yes")
     for role in "writer", "admin":
         ann.run("role", "desk", role, ann.folder_name)
-        eventually(lambda: role_in_guest_folder(desk) == desk.status()["role"] == role)
+        eventually(lambda: desk.status()["role"] == role)
+        assert roles(ann)["desk"] == "admin"
+        assert [computer["role"] for computer in ann.json("own")["computers"]] == [role]
     notice = desk.path("logo", "SHARED-WITH-GUESTS.txt")
     eventually(lambda: b"dan can read" in read(notice) and dan.status()["connected"] == 2)
 
@@ -193,6 +196,65 @@ def an_inviter_that_a_colleague_revokes_loses_the_guests_folder(make):
     ann.start()
     eventually(lambda: ann.status("logo-shared")["revoked"])
     assert ann.status("logo-shared")["files"] == 1
+
+
+@helper
+def studio_with_a_writer_nas(make):
+    """Return the admins ann and bob, her nas and the guest dan.  The team has its own owner key."""
+    ann, nas, dan = make("ann"), make("nas"), make("dan")
+    ann.create()
+    put(ann.path("logo"), {"brief": b"brief"})
+    nas.run("join", ann.invite(), nas.dir, "--keep")
+    make_own(ann, nas)
+    bob = add_other_admin(make, ann)
+    ann.run("recovery", "--print", "--owner", ann.folder_name)
+    ann.await_keeper()
+    Share(ann, dan, "logo")
+    eventually(lambda: "logo-shared" in folders(nas) and nas.status("logo-shared")["keeps"])
+    eventually(lambda: dan.status()["connected"] == 2 and bob.status()["guests"])
+    return ann, bob, nas, dan
+
+
+@pytest.mark.slow(5)
+def a_keeper_that_is_only_a_writer_shuts_out_a_stolen_inviter(make):
+    ann, bob, nas, dan = studio_with_a_writer_nas(make)
+    assert owners(ann)["logo-shared"] == owners(ann)[ann.folder_name] is not None
+    ann.stop()
+    bob.run("revoke", "ann", "--yes")
+    eventually(lambda: roles(nas).get("ann", "none") == roles(dan).get("ann", "none") == "none")
+    write(dan.path("later"), b"later")
+    dan.run("wait", "--copies", "1")
+    ann.start()
+    eventually(lambda: ann.status("logo-shared")["revoked"])
+    assert ann.status("logo-shared")["files"] == 1
+
+
+@pytest.mark.slow(4)
+def revoke_says_what_a_stolen_inviter_without_another_computer_still_gets(make):
+    ann, bob, dan = make("ann"), make("bob"), make("dan")
+    ann.create()
+    put(ann.path("logo"), {"brief": b"brief"})
+    bob.join(ann.invite("--for", "bob", "--with-history"))
+    ann.run("role", "bob", "admin")
+    Share(ann, dan, "logo")
+    eventually(lambda: bob.status()["role"] == "admin" and bob.status()["guests"])
+    ann.stop()
+    bob.run("revoke", "ann", "--yes")
+    said = " ".join(bob.error.split())
+    assert "ann still gets the new work of the guest dan" in said
+    dan.run(*said.split("and to run: peerfs ")[1].split()[:4])
+    assert folders(dan) == [] and read(dan.path("brief")) == b"brief"
+
+
+@pytest.mark.slow(5)
+def status_names_the_guests_folder_in_a_warning_about_it(make):
+    ann, bob, nas, _ = studio_with_a_writer_nas(make)
+    ann.run("own", "nas", "no")
+    ann.run("role", "nas", "writer", "logo-shared")
+    eventually(lambda: role_in_guest_folder(nas) == "writer")
+    ann.stop()
+    bob.run("revoke", "ann", "--yes")
+    eventually(lambda: "logo-shared: ann was revoked in" in nas.run("status"))
 
 
 @pytest.mark.slow(5)

@@ -287,6 +287,41 @@ void guest_command_follow_members(void)
 	}
 }
 
+json_t *guest_command_list_of_members(void)
+{
+	json_t *shares = has_guests() ? show_guests_list(nullptr) : nullptr;
+	json_auto_t *peers = shares ? peek_daemon("peers", nullptr) : nullptr;
+
+	for (size_t i = json_array_size(shares); i-- > 0;)
+		if (!guest_terms_has_inviter(json_array_get(shares, i), peers))
+			(void)json_array_remove(shares, i);
+	return shares;
+}
+
+void guest_command_warn_of_inviters(const json_t *shares)
+{
+	json_auto_t *peers = json_array_size(shares) ? peek_daemon("peers", nullptr) : nullptr;
+
+	for (size_t i = 0; peers && i < json_array_size(shares); i++) {
+		const json_t *share = json_array_get(shares, i);
+		const char *guest = field_text(share, "guest");
+		json_auto_t *his = json_object_get(share, "guest_folder")
+					   ? peek_folder(field_text(share, "guest_folder"))
+					   : nullptr;
+
+		if (guest_terms_has_inviter(share, peers))
+			continue;
+		if (field_is(his, "role", "admin")) /* This computer repeats the revocation. */
+			continue;
+		output_warn("%s still gets the new work of the guest %s, until another of its "
+			    "user's computers that keeps \"%s\" hears of the revocation. If there "
+			    "is none, ask %s to send you the latest work, and to run: peerfs leave "
+			    "--keep-files --force %s",
+			    field_text(share, "computer"), guest, field_text(share, "shared_as"),
+			    guest, output_quote(field_text(share, "shared_as")));
+	}
+}
+
 /* Return true for a .env file below a shared directory.  Such a file never crosses. */
 static bool is_env_below(const char *path, const char *dir)
 {

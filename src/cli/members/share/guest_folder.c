@@ -301,10 +301,15 @@ static enum exits fill(json_t *share)
 	return EXIT_DONE;
 }
 
-static void add_paper(const char *name)
+/* Give the folder the original's owner key, or else the user's paper. */
+static void add_owner_key(const char *name)
 {
+	json_decref(peek_daemon("guest_owner", json_pack("{s:s}", "name", name)));
+	json_auto_t *folder = peek_folder(name);
 	struct paper_plan plan = {};
 
+	if (json_object_get(folder, "owner_key"))
+		return;
 	if (!paper_plan_propose(&plan, &(struct invite_join){}, true, false))
 		(void)paper_plan_apply(&plan, name); /* It says how to add the paper later. */
 }
@@ -327,8 +332,8 @@ static void offer_to_keepers(const json_t *share)
 		json_auto_t *computer = peek_daemon(
 			"computer", json_pack("{s:s}", "device", field_text(member, "device")));
 
-		if (computer) /* An admin must be able to revoke this computer there too. */
-			field_set_text(computer, "role", field_text(member, "role"));
+		if (computer) /* A keeper must be able to revoke this computer there. */
+			field_set_text(computer, "role", is_helper ? "helper" : "admin");
 		if (computer && offering_is_trusted(computer))
 			(void)json_array_append(computers, computer);
 	}
@@ -358,7 +363,7 @@ enum exits guest_folder_create(const struct guest_invitation *invitation, json_t
 		(void)guest_folder_conclude(share);
 		return x;
 	}
-	add_paper(name);
+	add_owner_key(name);
 	offer_to_keepers(share);
 	*ret = json_incref(share);
 	return EXIT_DONE;

@@ -43,6 +43,15 @@ static const json_t *find_member(const json_t *members, const char *folder, cons
 	return nullptr;
 }
 
+bool guest_terms_has_inviter(const json_t *share, const json_t *peers)
+{
+	const json_t *inviter =
+		find_member(json_object_get(peers, "peers"), field_text(share, "folder"),
+			    field_text(share, "computer_id"));
+
+	return inviter && !field_is(inviter, "role", "none");
+}
+
 json_t *guest_terms_computers(const json_t *share, bool with_former)
 {
 	json_auto_t *peers = peek_daemon("peers", nullptr), *own = offering_own_computers();
@@ -122,8 +131,8 @@ static bool can_write(const json_t *member)
 	return field_is(member, "role", "writer") || field_is(member, "role", "admin");
 }
 
-/* The user's computers are admins of the guest's folder while they are admins of the original.
- * Otherwise only the paper could revoke this computer there. */
+/* The user's computers that can write to the original are admins of the guest's folder, so that
+ * they can revoke this computer there (R29 in src/person). */
 static enum exits apply_to_own_computers(const json_t *share)
 {
 	json_auto_t *peers = peek_daemon("peers", nullptr), *own = offering_own_computers();
@@ -135,12 +144,11 @@ static enum exits apply_to_own_computers(const json_t *share)
 		const json_t *model = find_member(members, field_text(share, "folder"), device);
 		const json_t *member =
 			find_member(members, field_text(share, "guest_folder"), device);
-		const char *role = field_text(model, "role");
 
-		if (!can_write(model) || !can_write(member) || field_is(member, "role", role))
+		if (!can_write(model) || !field_is(member, "role", "writer"))
 			continue;
 		const enum exits x =
-			guest_terms_call("role", member, json_pack("{s:s}", "role", role));
+			guest_terms_call("role", member, json_pack("{s:s}", "role", "admin"));
 
 		failure = x ? x : failure;
 	}

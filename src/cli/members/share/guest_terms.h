@@ -18,6 +18,9 @@ bool guest_terms_is_exchanged_here(const json_t *share);
 /* Return the present state of the share with an id, to be released, or NULL. */
 json_t *guest_terms_find(const char *id);
 
+/* Return true if an answer to "peers" has the inviting computer as a member of the original. */
+bool guest_terms_has_inviter(const json_t *share, const json_t *peers);
+
 /* Return a new array of the guest's computers, as entries of "peers".  Former ones have the role
  * "none".  It is empty unless his folder is on this computer. */
 json_t *guest_terms_computers(const json_t *share, bool with_former);

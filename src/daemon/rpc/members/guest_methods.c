@@ -193,7 +193,7 @@ static enum err write_notes(struct folder *his, const struct membership *origina
 		if (e)
 			return e;
 	}
-	const enum err e = write_note(his, team_guest_link(&his->id, &original->id));
+	const enum err e = write_note(his, membership_guest_link(&his->id, &original->id));
 
 	return e ? e : host_fsync(his->host);
 }

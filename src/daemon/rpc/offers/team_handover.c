@@ -515,22 +515,47 @@ static void review_folder(struct daemon *d, const struct person_view *view, cons
 		       say.text);
 }
 
+/* Give a guest's folder that has no owner key that of its original (R29). */
+static enum exits pass_owner_key(struct daemon *d, const struct membership *folder,
+				 const struct membership *original, struct folders_say *say)
+{
+	const struct team team = {.folder = folder, .model = original};
+
+	return judge_owner(d, &team) == TEAM_OWNER_DUE ? set_owner(d, &team, say) : EXIT_DONE;
+}
+
 static void review_guest_folder(struct daemon *d, const struct mine *m,
 				const struct membership *folder)
 {
 	const struct membership *original = team_original_of(&m->facts, folder);
 	struct folders_say say;
 
-	if (folder->own_role != ROLE_ADMIN || !original || !original->removals_count)
+	if (folder->own_role != ROLE_ADMIN || !original)
+		return;
+	enum exits x = pass_owner_key(d, folder, original, &say);
+
+	if (x && x != EXIT_REFUSED)
+		report(REPORT_WARN, "%s: %s", folder->name, say.text);
+	if (!original->removals_count)
 		return;
 	/* The offers go first, so that no revoked device joins between the two steps. */
-	enum exits x = cancel_ended_offers(d, m, folder, &say);
-
+	x = cancel_ended_offers(d, m, folder, &say);
 	if (!x)
 		x = follow_revocations(d, folder->name, &say);
 	if (x && x != EXIT_REFUSED) /* This device is still joining, or was just demoted. */
 		report(REPORT_WARN, "%s: cannot repeat a revocation in \"%s\": %s", folder->name,
 		       original->name, say.text);
+}
+
+void team_handover_begin_guest(struct daemon *d, const char *name)
+{
+	(void)pthread_mutex_lock(&mutex);
+	auto_view view = person_view_take(d); /* I1 */
+	const struct membership *folder = view ? person_view_folder(view, name) : nullptr;
+
+	if (folder)
+		review_guest_folder(d, view->mine, folder);
+	(void)pthread_mutex_unlock(&mutex);
 }
 
 void team_handover_review(struct daemon *d, const struct person_view *view)

@@ -29,6 +29,9 @@ enum exits team_handover_announce(struct daemon *d, const struct membership *fol
 /* Make the creator's offers, unless that has been done. */
 enum exits team_handover_offer(struct daemon *d, const char *name, struct folders_say *say);
 
+/* Give a new guest's folder its owner key without waiting for a review.  Failures are logged. */
+void team_handover_begin_guest(struct daemon *d, const char *name);
+
 /* Take the steps that are this device's, in all folders.  Failures are logged. */
 void team_handover_review(struct daemon *d, const struct person_view *view);
 

@@ -108,6 +108,12 @@ static enum exits on_team_offer(struct asked *a)
 	return x;
 }
 
+static enum exits on_guest_owner(struct asked *a)
+{
+	team_handover_begin_guest(a->d, a->name);
+	return EXIT_DONE;
+}
+
 void team_methods_add_status(struct daemon *d, const struct person_view *view, json_t *folder)
 {
 	const struct membership *known = person_view_folder(view, field_text(folder, "name"));
@@ -133,5 +139,6 @@ const struct method team_methods[] = {
 	{"team", BY_NAME | AT_ONCE, on_team, KEEPS_DATA},
 	{"team_announce", BY_NAME | AT_ONCE, on_team_announce, KEEPS_DATA},
 	{"team_offer", BY_NAME | AT_ONCE, on_team_offer, KEEPS_DATA},
+	{"guest_owner", BY_NAME | AT_ONCE, on_guest_owner, KEEPS_DATA},
 	{0},
 };
