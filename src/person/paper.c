@@ -27,19 +27,33 @@ struct paper paper_choose(const struct paper *old, const struct device_id *key)
 	return paper;
 }
 
-bool paper_hear(struct paper *paper, const struct paper_report *report)
+static bool is_taken(const struct paper *paper, const struct paper_report *report)
 {
-	if (!report->from.is_own_admin) /* I1 */
+	if (!report->from.is_own) /* I1 */
 		return false;
-	if (is_current(paper, &report->key))
-		return false;
+	if (!paper->exists)
+		return true;
 	if (is_former(paper, &report->key)) /* The sender has not heard of the replacement. */
 		return false;
+	if (paper->is_only_reader && report->from.is_admin) /* I8, like the last two */
+		return true;
+	if (is_current(paper, &report->key))
+		return false;
 	/* I2.  An appointment alone does not count: it may hand one folder over to a team. */
-	if (paper->exists && !report->is_appointed)
+	if (report->from.is_admin)
+		return report->is_appointed;
+	if (!paper->is_only_reader)
+		return false;
+	return device_equal(&paper->source, &report->from.device);
+}
+
+bool paper_hear(struct paper *paper, const struct paper_report *report)
+{
+	if (!is_taken(paper, report))
 		return false;
 	*paper = paper_choose(paper, &report->key);
 	paper->is_received = true;
+	paper->is_only_reader = !report->from.is_admin;
 	paper->source = report->from.device;
 	return true;
 }
@@ -50,7 +64,7 @@ bool paper_is_told(const struct paper *paper, bool is_trusted, const struct pape
 		return false;
 	if (!is_trusted) /* I6 */
 		return false;
-	if (!to->is_own_admin)
+	if (!to->is_own)
 		return false;
 	if (to->is_one_of_several) /* I3: either of them may have typed the words here. */
 		return false;
@@ -61,6 +75,8 @@ bool paper_is_told(const struct paper *paper, bool is_trusted, const struct pape
 bool paper_is_trusted(const struct paper *paper, bool is_source_revoked)
 {
 	if (!paper->exists)
+		return false;
+	if (paper->is_only_reader) /* I8 */
 		return false;
 	/* The thief of that computer may have printed it. */
 	return !(paper->is_received && is_source_revoked);

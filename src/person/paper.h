@@ -6,14 +6,16 @@
  * knows only its public key.  Anybody who has the words can read those folders, so these rules
  * decide who gets the user's files:
  *
- * I1  A computer takes a paper only from its user, or from an admin computer that the user has
- *     confirmed on it.  A roster or an offer alone never supplies one.
+ * I1  A computer takes a paper only from its user, or from a computer that the user has confirmed
+ *     on it.  A roster or an offer alone never supplies one.
  * I2  The first paper stays until the user replaces it, or until it has appointed its successor.
  * I3  A computer that serves two people gives neither the other's paper.
  * I4  A folder with other people, another owner key or an old member changes only after a yes.
  * I5  A daemon gives the paper no access by itself.  It only promotes a key that is an admin.
  * I6  A computer passes on only a paper that it trusts.  Only the user can confirm one.
  * I7  A computer that may have been handed down gives the paper no new folder.
+ * I8  A paper from a computer that is no admin only opens personal files, which that computer can
+ *     read anyway.  Despite I2, that computer can replace it, and so can an admin computer.
  */
 #ifndef PEERFS_PAPER_H
 #define PEERFS_PAPER_H
@@ -27,6 +29,7 @@ struct paper { /* zeroed: this computer has none */
 	struct device_id key;
 	bool is_received; /* from source; otherwise the user has printed or confirmed it here */
 	struct device_id source;
+	bool is_only_reader; /* The source was no admin (I8). */
 	bool has_former;
 	struct device_id former; /* the paper that this one has replaced */
 	bool has_left_folder; /* This computer has left one of the paper's since it got the paper.
@@ -35,11 +38,12 @@ struct paper { /* zeroed: this computer has none */
 
 struct paper_peer { /* another computer */
 	struct device_id device;
-	/* The user has called it their own on this computer, that still counts, and it is an admin.
-	 * Another computer's word is not enough. */
-	bool is_own_admin;
+	/* The user has called it their own on this computer, that still counts, and it is no
+	 * helper. Another computer's word is not enough. */
+	bool is_own;
 	bool was_invited_here; /* this computer was the inviter when the two were paired */
 	bool is_one_of_several; /* this computer may also serve another person */
+	bool is_admin;
 };
 
 struct paper_report { /* the paper that a computer has named in its message */

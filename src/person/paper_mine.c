@@ -61,7 +61,8 @@ struct paper_peer paper_mine_peer(const struct mine *m, const struct device_id *
 
 	if (!c || !c->answer) /* Another computer has only introduced it. */
 		return peer;
-	peer.is_own_admin = c->role == ROLE_ADMIN && !c->is_only_served;
+	peer.is_own = c->role >= ROLE_READER && !c->is_only_served;
+	peer.is_admin = c->role == ROLE_ADMIN;
 	/* A computer that serves several people cannot tell for which of them it has invited. */
 	peer.was_invited_here = c->answer->origin == MINE_INVITED && !m->is_shared;
 	peer.is_one_of_several = may_serve_several(m);
@@ -109,8 +110,19 @@ static bool has_lost_computer(const struct mine *m, const struct paper *paper)
 	return false;
 }
 
+/* Return true if the source may have received the paper itself.  It passes such a paper only to the
+ * computers that it has invited. */
+static bool may_be_relayed(const struct mine *m, const struct paper *paper)
+{
+	const struct mine_answer *answer = mine_find_answer(m, &paper->source);
+
+	if (!answer || answer->invitations > 0)
+		return true;
+	return mine_has_admitted(m, &paper->source, &m->facts.self);
+}
+
 /* Return true if the source has only passed on a paper that a stolen computer has admitted.  A
- * paper that no folder has admitted may come from any computer that was lost. */
+ * relayed paper that no folder has admitted may come from any computer that was lost. */
 static bool is_relayed_from_thief(const struct mine *m, const struct paper *paper)
 {
 	bool is_admitted = false, is_admitted_by_thief = false;
@@ -129,7 +141,9 @@ static bool is_relayed_from_thief(const struct mine *m, const struct paper *pape
 			continue;
 		is_admitted_by_thief |= is_stolen_since(m, &seat->admitted_by, &paper->source);
 	}
-	return is_admitted ? is_admitted_by_thief : has_lost_computer(m, paper);
+	if (is_admitted)
+		return is_admitted_by_thief;
+	return may_be_relayed(m, paper) && has_lost_computer(m, paper);
 }
 
 /* Return true if a device has parted from this computer before a no.  It may have been handed down,

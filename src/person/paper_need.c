@@ -22,7 +22,8 @@ enum paper_need paper_need_judge(const struct paper *paper, const struct paper_f
 		return PAPER_NEEDS_NOTHING;
 	if (paper->exists)
 		return PAPER_NEEDS_ADDING;
-	/* A paper is passed only to admins, and a recovery may not have known that it used one. */
+	/* Another computer may not have passed its paper on, and a recovery may not have known that
+	 * it used one. */
 	for (size_t k = 0; k < count; k++)
 		if (is_private(&folders[k]) && folders[k].has_owner_key)
 			return PAPER_NEEDS_WORDS;

@@ -153,6 +153,35 @@ static bool is_paper_unopposed(const struct mine *m, const struct paper *paper)
 	return true;
 }
 
+/* Return true if the thief of another computer may have printed the paper. */
+static bool is_paper_suspect(const struct mine *m, const struct paper *paper,
+			     const struct membership *folder)
+{
+	const struct membership_removal *r = nullptr;
+
+	if (paper_mine_is_source_revoked(m, paper))
+		return true;
+	if (!paper->is_only_reader)
+		return false;
+	/* Somebody who is no admin asks a colleague to revoke her stolen computer. */
+	while ((r = membership_next_removal(folder, &paper->source, r)))
+		if (r->is_in_force)
+			return true;
+	return false;
+}
+
+bool personal_circle_awaits_words(const struct mine *m, const struct paper *paper,
+				  const struct membership *folder)
+{
+	return is_paper_unopposed(m, paper) && is_paper_suspect(m, paper, folder);
+}
+
+/* Return the computer with which the paper is doubted, or zeros. */
+static struct device_id printer_of(const struct paper *paper)
+{
+	return paper->is_only_reader ? paper->source : (struct device_id){};
+}
+
 static bool is_own_recovery_key(const struct mine *m, const struct membership *folder,
 				const struct membership_seat *seat)
 {
@@ -209,8 +238,10 @@ static void find_unopposed(const struct mine *m, const struct paper *paper,
 		ret->unopposed_printers[ret->unopposed_papers_count] = seat->admitted_by;
 		ret->unopposed_papers[ret->unopposed_papers_count++] = seat->device;
 	}
-	if (is_paper_unopposed(m, paper))
-		ret->unopposed_papers[ret->unopposed_papers_count++] = paper->key;
+	if (!is_paper_unopposed(m, paper))
+		return;
+	ret->unopposed_printers[ret->unopposed_papers_count] = printer_of(paper);
+	ret->unopposed_papers[ret->unopposed_papers_count++] = paper->key;
 }
 
 void personal_circle_decide(const struct mine *m, const struct paper *paper,
@@ -231,9 +262,10 @@ void personal_circle_decide(const struct mine *m, const struct paper *paper,
 			ret->papers[ret->papers_count++] = seat->device;
 		}
 	}
-	if (is_paper_unopposed(m, paper) &&
-	    paper_is_trusted(paper, paper_mine_is_source_revoked(m, paper)))
+	if (is_paper_unopposed(m, paper) && !is_paper_suspect(m, paper, folder)) {
+		ret->printers[ret->papers_count] = printer_of(paper);
 		ret->papers[ret->papers_count++] = paper->key;
+	}
 	find_unopposed(m, paper, folder, ret);
 }
 

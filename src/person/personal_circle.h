@@ -25,8 +25,9 @@ struct personal_circle { /* of this computer, in one folder */
 	struct personal_peer accepted[MINE_COMPUTERS_MAX];
 	/* It seals for these too: the user's paper, or else recovery keys of the folder. */
 	struct device_id papers[PERSONAL_PAPERS_MAX];
-	struct device_id
-		printers[PERSONAL_PAPERS_MAX]; /* of the recovery keys; zeros for a paper */
+	/* A doubt about one of these computers extends to the key at its position.  Some are zeros.
+	 */
+	struct device_id printers[PERSONAL_PAPERS_MAX];
 	size_t computers_count, accepted_count, papers_count;
 	/* Nobody objects to these, so a copy that one of them can open stays so. */
 	struct device_id unopposed_computers[MEMBERS_MAX];
@@ -38,6 +39,10 @@ struct personal_circle { /* of this computer, in one folder */
 /* Apply R17. */
 void personal_circle_decide(const struct mine *m, const struct paper *paper,
 			    const struct membership *folder, struct personal_circle *ret);
+
+/* Return true if the paper reads no new save until the user confirms it here with its words. */
+bool personal_circle_awaits_words(const struct mine *m, const struct paper *paper,
+				  const struct membership *folder);
 
 /* Return the pin of a computer that has a sealing key now (R17).  old is its previous pin or NULL,
  * and logs is the number of logs that it has begun in the folder. */

@@ -166,6 +166,32 @@ static void add_confirm_fixes(json_t *problem, const json_t *key, const json_t *
 		    field_flag(key, "has_paper") ? " --replace" : "");
 }
 
+static bool lacks_reader(const json_t *at_risk)
+{
+	for (size_t i = 0; i < json_array_size(at_risk); i++)
+		if (field_is(json_array_get(at_risk, i), "reason", "no_reader"))
+			return true;
+	return false;
+}
+
+static void add_unconfirmed_paper(json_t *problems, const json_t *folder)
+{
+	const char *name = field_text(folder, "personal_unconfirmed_paper");
+
+	if (!name[0])
+		return;
+	if (lacks_reader(json_object_get(folder, "personal_at_risk"))) /* That problem names it. */
+		return;
+	json_auto_t *key = json_pack("{s:s, s:b}", "name", name, "has_paper", true);
+	json_t *p = problem_add(problems, PROBLEM_OTHER,
+				"the recovery paper %s does not open new saves of this computer's "
+				"personal files",
+				name);
+
+	problem_explain(p, "A computer that was lost or revoked may have printed it.");
+	add_confirm_fixes(p, key, folder);
+}
+
 /* ---- files at risk ---- */
 
 /* Returns true if a problem names the missing answer.  missing and folder may be NULL. */
@@ -216,6 +242,7 @@ void show_personal_diagnose(json_t *problems, const json_t *folder)
 	const json_t *missing = json_object_get(folder, MISSING_ANSWER);
 
 	add_removed_copies(problems, folder);
+	add_unconfirmed_paper(problems, folder);
 	if (add_risks(problems, json_object_get(folder, "personal_at_risk"), missing, folder))
 		return;
 	if (!field_is(missing, "reason", "here"))

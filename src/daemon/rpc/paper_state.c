@@ -2,8 +2,9 @@
 /*
  * paper_state.c - the public key of the user's paper, in the file paper.json
  *
- * The file has the hexadecimal strings "key", "source" and "former", and the flag "left".  It holds
- * no secret.  Without it, the folders keep their owner key, and only later folders lack one.
+ * The file has the hexadecimal strings "key", "source" and "former", and the flags "left" and
+ * "only_reader".  It holds no secret.  Without it, the folders keep their owner key, and only later
+ * folders lack one.
  */
 #include "daemon/rpc/paper_state.h"
 #include "base/cleanup.h"
@@ -49,6 +50,7 @@ static void load(const struct paths *paths)
 	state.exists = get_id(file, "key", &state.key);
 	if (state.exists) {
 		state.is_received = get_id(file, "source", &state.source);
+		state.is_only_reader = field_flag(file, "only_reader");
 		state.has_former = get_id(file, "former", &state.former);
 		state.has_left_folder = field_flag(file, "left");
 	} else if (e != ERR_NOENT) {
@@ -71,7 +73,8 @@ static enum err save(const struct paths *paths, const struct paper *paper)
 	if (paper->has_former)
 		set_id(file, "former", &paper->former);
 	field_set_flag(file, "left", paper->has_left_folder);
-	const size_t fields = (size_t)2 + paper->is_received + paper->has_former;
+	field_set_flag(file, "only_reader", paper->is_only_reader);
+	const size_t fields = (size_t)3 + paper->is_received + paper->has_former;
 	auto_free char *text =
 		json_object_size(file) == fields ? json_dumps(file, JSON_INDENT(1)) : NULL;
 

@@ -66,7 +66,10 @@ struct hostpersonal {
 	struct map *locations; /* the name of an attribute -> struct location; or NULL */
 	struct hash published; /* the hash of the key record that was written last */
 	uint64_t losses;
+	struct hash others; /* the hash of the other computers' copies at the last review */
 };
+
+static void (*_Atomic others_changed)(void);
 
 struct hostpersonal *hostpersonal_new(void)
 {
@@ -915,6 +918,41 @@ static enum err review(struct host *h, struct readers *readers)
 	return e;
 }
 
+void hostpersonal_watch_others(void (*changed)(void))
+{
+	others_changed = changed;
+}
+
+/* A copy has a new signature whenever it is sealed, so its end identifies it. */
+static enum err hash_signature(void *hash, const char *, struct bytes value)
+{
+	const struct hash before = *(struct hash *)hash;
+	const size_t len = MIN(value.len, (size_t)HASH_LEN);
+
+	hash_keyed(before.b, (struct bytes){value.at + value.len - len, len}, hash);
+	return ERR_OK;
+}
+
+static void review_others(struct host *h, const struct personal_circle *circle)
+{
+	struct hostpersonal *p = h->personal;
+	void (*changed)(void) = others_changed;
+	struct hash now = {};
+
+	for (size_t k = 0; k < circle->accepted_count; k++) {
+		const struct personal_pin *pin =
+			sealing_pins_find(&p->pins, &circle->accepted[k].device);
+
+		if (pin)
+			(void)!sealed_attrs_each_copy(h,
+						      personal_copy_prefix(&pin->sealing_key).text,
+						      hash_signature, &now);
+	}
+	if (changed && !is_same_hash(&now, &p->others))
+		changed();
+	p->others = now;
+}
+
 enum err hostpersonal_review(struct host *h, struct hostpersonal_state *ret)
 {
 	auto_free struct readers *readers = malloc(sizeof(*readers));
@@ -924,6 +962,8 @@ enum err hostpersonal_review(struct host *h, struct hostpersonal_state *ret)
 	(void)pthread_mutex_lock(&h->personal->lock);
 	const enum err e = review(h, readers);
 
+	if (!e)
+		review_others(h, &readers->circle);
 	if (ret) {
 		ret->readers = readers->circle;
 		ret->losses = h->personal->losses;

@@ -17,6 +17,10 @@ void hostpersonal_free(struct hostpersonal *p); /* accepts NULL */
 /* Say who may read the copies.  Nothing is sealed before the first call. */
 void hostpersonal_set_circle(struct host *h, const struct personal_circle *circle);
 
+/* Let a review in any folder call changed() when it finds new copies of the user's other computers.
+ * That function must not wait for this module. */
+void hostpersonal_watch_others(void (*changed)(void));
+
 struct hostpersonal_state {
 	struct personal_circle readers; /* Its computers and papers are only the actual ones. */
 	uint64_t losses; /* It grows when anything else than this module removes a copy. */

@@ -4,6 +4,7 @@
 import ctypes
 import ctypes.util
 import hashlib
+import itertools
 import os
 import subprocess
 
@@ -259,3 +260,100 @@ def a_later_computer_needs_the_old_paper_to_pass_the_files_on(make):
     new = print_paper(later, "new", "--paper", "--file", paper)
     spare = recover(make, later, new)
     assert fetch(spare, ".env", "laptop", "--paper", new) == b"laptop's"
+
+
+@helper
+def writers(make, *names):
+    """Return a colleague who owns the folder, and the computers of Eve, who is a writer."""
+    ann, own = make("ann"), [make(name) for name in names]
+    ann.create()
+    print_paper(ann, "owner", "--owner", "docs")
+    for device in own:
+        device.join(ann.invite("--for", "eve", "--with-history"))
+    deliver(ann, *own)
+    for one, other in itertools.combinations(own, 2):
+        papers.make_own(one, other)
+    for device in own:
+        await_readers(device, *(other.name for other in own if other is not device))
+    return ann, *own
+
+
+def await_readers(device, *names):
+    eventually(lambda: readers(device) == set(names), what=f"the readers of {device.name}")
+
+
+def name_in(paper):
+    return papers.name_of(read(paper).decode())
+
+
+@helper
+def rejoin(make, ann, *lost):
+    for device in lost:
+        ann.run("revoke", device.name, "--yes")
+    new = make("new")
+    new.join(ann.invite("--for", "eve", "--with-history"))
+    deliver(ann, new)
+    return new
+
+
+@pytest.mark.slow(5)
+@pytest.mark.parametrize("admin", [None, "laptop", "desk"])
+def a_writers_paper_opens_the_files_of_both_computers(make, admin):
+    ann, laptop, desk = writers(make, "laptop", "desk")
+    make("former").join(ann.invite("--for", "former"))
+    ann.run("revoke", "former", "--yes")  # That casts no doubt on her paper.
+    if admin:
+        ann.run("role", admin, "admin")
+    deliver(ann, laptop, desk)
+    papers.make_own(laptop, desk)
+    first = print_paper(laptop, "first", "--paper")
+    await_readers(desk, "laptop", name_in(first))
+    desk.run("create", "later", desk.dir + "-later", "--paper", code=0 if admin == "laptop" else 9)
+    paper = first
+    if admin != "laptop":
+        paper = print_paper(laptop, "paper", "--paper", "--file", first)
+        await_readers(desk, "laptop", name_in(paper))
+    laptop.kill()
+    write(desk.path(".env"), b"desk's")
+    deliver(desk, ann)
+    desk.kill()
+
+    new = rejoin(make, ann, laptop, desk)
+    assert fetch(new, ".env", "desk", "--paper", paper) == b"desk's"
+
+
+@pytest.mark.slow(5)
+def the_paper_of_a_revoked_writer_reads_no_later_save_until_it_is_confirmed(make):
+    ann, laptop, desk, nas = writers(make, "laptop", "desk", "nas")
+    paper = print_paper(laptop, "paper", "--paper")
+    await_readers(desk, "laptop", "nas", name_in(paper))
+    write(desk.path(".env"), b"before")
+    laptop.kill()
+    ann.run("revoke", "laptop", "--yes")
+    await_readers(desk, "nas")
+    write(desk.path(".env"), b"after")
+    deliver(desk, ann)
+    new = rejoin(make, ann)
+    assert fetch(new, ".env", "desk", "--paper", paper) == b"before"
+
+    problem, = (p for p in desk.status()["problems"] if name_in(paper) in p["text"])
+    desk.run(*problem["fixes"][0]["command"].split()[1:], typed=read(paper).decode())
+    assert not any(name_in(paper) in p["text"] for p in desk.status()["problems"])
+    deliver(desk, new)
+    assert fetch(new, ".env", "desk", "--paper", paper) == b"after"
+
+
+@pytest.mark.slow(5)
+def each_of_two_papers_opens_a_later_save(make):
+    ann, laptop, desk = writers(make, "laptop", "desk")
+    laptop.stop()
+    print_paper(desk, "paper", "--paper")
+    desk.stop()
+    laptop.start()
+    paper = print_paper(laptop, "paper", "--paper")
+    desk.start()
+    new = rejoin(make, ann)
+    for contents in b"first", b"second":  # The first may arrive with the new member.
+        write(desk.path(".env"), contents)
+        eventually(lambda c=contents: fetch(new, ".env", "desk", "--paper", paper) == c,
+                   what="the key that the laptop passes on")

@@ -20,7 +20,7 @@ static struct paper replaced(void)
 
 static struct paper received(const struct device_id *key)
 {
-	const struct paper_report report = {{desk, true, false, false}, *key, false};
+	const struct paper_report report = {{desk, true, false, false, true}, *key, false};
 	struct paper paper = none;
 
 	assert_true(paper_hear(&paper, &report));
@@ -60,8 +60,9 @@ static void test_hearing(void **state)
 	for (size_t k = 0; k < 2 * ARRAY_LEN(rows); k++) {
 		const bool is_own = k % 2, is_taken = is_own && rows[k / 2].is_taken;
 		const struct paper before = rows[k / 2].has_paper ? replaced() : none;
-		const struct paper_report report = {
-			{desk, is_own, true, false}, *rows[k / 2].named, rows[k / 2].is_appointed};
+		const struct paper_report report = {{desk, is_own, true, false, true},
+						    *rows[k / 2].named,
+						    rows[k / 2].is_appointed};
 		struct paper paper = before;
 
 		assert_int_equal(paper_hear(&paper, &report), is_taken);
@@ -71,19 +72,60 @@ static void test_hearing(void **state)
 	}
 }
 
+static void test_hearing_from_a_writer(void **)
+{
+	static const struct device_id nas = {{8}};
+	const struct paper printed = paper_choose(&none, &first), of_admin = received(&first);
+	const struct paper of_writer = {.exists = true,
+					.key = first,
+					.is_received = true,
+					.source = desk,
+					.is_only_reader = true};
+	const struct {
+		const struct paper *before;
+		const struct device_id *from, *named;
+		bool is_admin, is_taken;
+	} rows[] = {
+		{&none, &desk, &first, false, true},
+		{&printed, &desk, &second, false, false},
+		{&of_admin, &desk, &second, false, false},
+		{&of_writer, &desk, &first, false, false},
+		{&of_writer, &desk, &second, false, true}, /* Its source replaces it. */
+		{&of_writer, &nas, &second, false, false},
+		{&of_writer, &nas, &second, true, true}, /* It keeps no admin's paper out. */
+		{&of_writer, &nas, &first, true, true},
+	};
+
+	for (size_t k = 0; k < 2 * ARRAY_LEN(rows); k++) {
+		auto const row = rows[k / 2];
+		const struct paper_report report = {
+			{.device = *row.from, .is_own = true, .is_admin = row.is_admin},
+			*row.named,
+			k % 2};
+		struct paper paper = *row.before;
+
+		assert_int_equal(paper_hear(&paper, &report), row.is_taken);
+		assert_true(device_equal(&paper.key, row.is_taken ? row.named : &first));
+		if (row.is_taken)
+			assert_int_equal(paper_is_trusted(&paper, false), row.is_admin);
+	}
+	assert_false(paper_choose(&of_writer, &first).is_only_reader);
+}
+
 static void test_telling(void **state)
 {
 	const struct paper printed = paper_choose(&none, &first), heard = received(&first);
 
 	(void)state;
-	for (unsigned bits = 0; bits < 8; bits++) {
-		const struct paper_peer to = {desk, bits & 1U, bits & 2U, bits & 4U};
+	for (unsigned bits = 0; bits < 16; bits++) {
+		const struct paper_peer to = {desk, bits & 1U, bits & 2U, bits & 4U, bits & 8U};
 
 		assert_false(paper_is_told(&none, true, &to));
 		assert_false(paper_is_told(&printed, false, &to));
 		assert_false(paper_is_told(&heard, false, &to));
-		assert_int_equal(paper_is_told(&printed, true, &to), bits == 1 || bits == 3);
-		assert_int_equal(paper_is_told(&heard, true, &to), bits == 3);
+		assert_int_equal(paper_is_told(&printed, true, &to),
+				 bits % 8 == 1 || bits % 8 == 3);
+		assert_int_equal(paper_is_told(&heard, true, &to), bits % 8 == 3);
 	}
 }
 
@@ -205,10 +247,15 @@ static void test_the_key_to_confirm(void **)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_choosing),        cmocka_unit_test(test_hearing),
-		cmocka_unit_test(test_telling),         cmocka_unit_test(test_trusting),
-		cmocka_unit_test(test_a_teams_own_key), cmocka_unit_test(test_judging),
-		cmocka_unit_test(test_handing_down),    cmocka_unit_test(test_the_key_to_confirm),
+		cmocka_unit_test(test_choosing),
+		cmocka_unit_test(test_hearing),
+		cmocka_unit_test(test_hearing_from_a_writer),
+		cmocka_unit_test(test_telling),
+		cmocka_unit_test(test_trusting),
+		cmocka_unit_test(test_a_teams_own_key),
+		cmocka_unit_test(test_judging),
+		cmocka_unit_test(test_handing_down),
+		cmocka_unit_test(test_the_key_to_confirm),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

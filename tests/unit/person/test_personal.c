@@ -186,6 +186,31 @@ static void a_reader_outlasts_its_introducer_but_no_objection(void **)
 	assert_false(is_unopposed(nas, desktop));
 }
 
+static void a_writers_paper_reads_until_its_source_is_doubted_or_revoked(void **)
+{
+	struct computer *other = home_add_computer(home);
+	const struct computer *paper = home_add_paper(home);
+
+	home_admit(laptop, shop, other, ROLE_WRITER);
+	home_settle(home);
+	bob->paper = paper_choose(&bob->paper, &paper->key.pub);
+	home_answer(bob, other, ROLE_WRITER, MINE_TYPED);
+	home_settle(home);
+	assert_false(other->paper.exists); /* Anybody can call a computer his own. */
+	home_answer(other, bob, ROLE_WRITER, MINE_TYPED);
+	home_admit(bob, home_create(bob), other, ROLE_WRITER); /* So they never part. */
+	home_settle(home);
+	assert_int_equal(circle_of(other)->papers_count, 1);
+	assert_true(device_equal(&circle_of(other)->printers[0], &bob->key.pub));
+	assert_false(home_trusts_paper(other));
+	home_remove(laptop, shop, bob, MEMBER_REMOVE);
+	home_settle(home);
+	assert_int_equal(circle_of(other)->papers_count, 0);
+	assert_true(is_unopposed(other, paper));
+	assert_true(personal_circle_awaits_words(home_decide(other), &other->paper,
+						 home_membership(other, shop)));
+}
+
 static void only_a_paper_from_here_gets_the_keys_of_a_present_computer(void **)
 {
 	struct computer *lost = home_add_computer(home);
@@ -477,6 +502,7 @@ int main(void)
 		HOME_TEST(a_missing_answer_is_named_but_never_one_about_a_refused_computer),
 		HOME_TEST(a_recovery_key_reads_only_until_there_is_a_paper),
 		HOME_TEST(a_reader_outlasts_its_introducer_but_no_objection),
+		HOME_TEST(a_writers_paper_reads_until_its_source_is_doubted_or_revoked),
 		HOME_TEST(only_a_paper_from_here_gets_the_keys_of_a_present_computer),
 		HOME_TEST(a_doubt_covers_the_copies_and_the_introductions_of_a_computer),
 		HOME_TEST(a_heard_leave_counts_only_after_a_new_yes),

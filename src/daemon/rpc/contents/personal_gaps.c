@@ -129,6 +129,30 @@ static void add_gap(struct folder *f, const struct person_view *view, json_t *to
 	field_set(to, "personal_missing_answer", o);
 }
 
+/* Name a paper that needs its words here, if this computer has personal files. */
+static void add_unconfirmed_paper(struct folder *f, const struct person_view *view, json_t *to)
+{
+	const struct membership *folder = person_view_folder(view, f->name);
+	char name[MEMBER_NAME_MAX + 1];
+	bool has_copies = false;
+	struct sign_pair own;
+
+	if (!folder || folder->own_role < ROLE_WRITER)
+		return;
+	if (!personal_circle_awaits_words(view->mine, &view->paper, folder))
+		return;
+	if (!hostpersonal_get_own_key(f->host, false, &own))
+		return;
+	const struct personal_name prefix = personal_copy_prefix(&own.pub);
+
+	explicit_bzero(&own, sizeof(own));
+	(void)!sealed_attrs_each_copy(f->host, prefix.text, stop_at_copy, &has_copies);
+	if (!has_copies)
+		return;
+	member_sheet_name(&view->paper.key, name);
+	field_set_text(to, "personal_unconfirmed_paper", name);
+}
+
 void personal_gaps_add_status(struct daemon *d, const struct person_view *view,
 			      const json_t *folders)
 {
@@ -139,6 +163,7 @@ void personal_gaps_add_status(struct daemon *d, const struct person_view *view,
 		if (!f)
 			continue;
 		add_gap(f, view, folder);
+		add_unconfirmed_paper(f, view, folder);
 		loop_put(d->loop, f);
 	}
 }

@@ -6,7 +6,8 @@
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/person_view.h"
 
-/* Add "personal_missing_answer" to the status of each folder that lacks one.  view may be NULL. */
+/* Add "personal_missing_answer" and "personal_unconfirmed_paper" to the status of each folder to
+ * which they apply.  view may be NULL. */
 void personal_gaps_add_status(struct daemon *d, const struct person_view *view,
 			      const json_t *folders);
 

@@ -19,6 +19,7 @@
 #include "daemon/rpc/offers/sent_offers.h"
 #include "daemon/rpc/offers/team_handover.h"
 #include "daemon/rpc/paper_state.h"
+#include "folder/jobs/hostpersonal.h"
 #include "folder/loop/loop_offers.h"
 #include "os/clock.h"
 #include "os/thread.h"
@@ -227,6 +228,7 @@ enum err offer_exchange_start(struct daemon *d)
 	this_daemon = d;
 	is_running = true;
 	loop_offers_start(d->loop, &ops);
+	hostpersonal_watch_others(offer_exchange_wake); /* for personal_passing_review() */
 	return ERR_OK;
 }
 
