@@ -343,6 +343,22 @@ def the_paper_of_a_revoked_writer_reads_no_later_save_until_it_is_confirmed(make
     assert fetch(new, ".env", "desk", "--paper", paper) == b"after"
 
 
+@pytest.mark.slow(4)
+def an_admin_who_gives_her_paper_no_folder_gets_one(make):
+    ann, laptop, desk = writers(make, "laptop", "desk")
+    ann.run("role", "laptop", "admin")
+    deliver(ann, laptop)
+    asking = Terminal(laptop, "recovery", "--print", "--paper")
+    assert "Add your recovery paper to it?" in asking.question()
+    asking.answer("n").expect(lambda text: "Type these words" in text)
+    asking.process.kill()
+    paper = print_paper(laptop, "paper", "--paper")
+    assert "owns no folder yet" in laptop.error
+    assert name_in(paper) not in papers.members(laptop, "docs")
+    for device, other in (laptop, "desk"), (desk, "laptop"):
+        await_readers(device, other, name_in(paper))
+
+
 @pytest.mark.slow(5)
 def each_of_two_papers_opens_a_later_save(make):
     ann, laptop, desk = writers(make, "laptop", "desk")

@@ -201,7 +201,7 @@ static const json_t *find_team_folder(const struct job *j)
 	{
 		if (field_is(at_risk, "folder", field_text(folder, "name")))
 			return folder;
-		if (field_flag(folder, "other_people") && !field_flag(folder, "admin"))
+		if (field_flag(folder, "other_people"))
 			return folder;
 	}
 	return NULL;
