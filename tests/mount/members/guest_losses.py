@@ -258,6 +258,34 @@ def status_names_the_guests_folder_in_a_warning_about_it(make):
 
 
 @pytest.mark.slow(5)
+def an_invitation_after_a_theft_says_what_the_guests_folder_lacks(make):
+    ann, nas, dan = make("ann"), make("nas"), make("dan")
+    ann.create()
+    put(ann.path("logo"), {"brief": b"brief"})
+    nas.run("join", ann.invite(), nas.dir, "--keep")
+    ann.run("recovery", "--print", "--owner", ann.folder_name)
+    desk = make("desk")
+    desk.run("join", ann.invite(), desk.dir)
+    ann.run("role", "desk", "admin")
+    eventually(lambda: desk.status()["role"] == "admin" and desk.status()["connected"] == 2)
+    desk.await_keeper()
+    ann.stop()
+    desk.run("revoke", "ann", "--yes")
+    desk.run("invite", desk.path("logo"), "--guest", "--print", "--for", dan.name)
+    said = " ".join(desk.error.split())
+    assert "no recovery paper covers the guest's folder yet" in said
+    assert "peerfs own nas yes && peerfs invite logo-shared --to nas" in said
+    assert owners(desk)["logo-shared"] is None
+
+    key = desk.status()["doubtful_owner_key"]
+    desk.run("approve", "id/" + key["device"], desk.folder_name)
+    eventually(lambda: owners(desk)["logo-shared"] == key["name"])
+    make_own(desk, nas)
+    desk.run("invite", "logo-shared", "--to", "nas")
+    eventually(lambda: roles(desk).get("nas") == "admin")
+
+
+@pytest.mark.slow(5)
 def the_exchange_pauses_while_a_revoked_device_has_the_guests_folder(make):
     ann, nas, dan = studio(make, keeps_offers=False)
     bob = add_other_admin(make, ann)

@@ -301,17 +301,38 @@ static enum exits fill(json_t *share)
 	return EXIT_DONE;
 }
 
-/* Give the folder the original's owner key, or else the user's paper. */
-static void add_owner_key(const char *name)
+static bool has_owner_key(const char *name)
 {
-	json_decref(peek_daemon("guest_owner", json_pack("{s:s}", "name", name)));
 	json_auto_t *folder = peek_folder(name);
+
+	return json_object_get(folder, "owner_key") != nullptr;
+}
+
+/* Give the folder the original's owner key, or else the user's paper. */
+static void add_owner_key(const char *name, const char *original)
+{
 	struct paper_plan plan = {};
 
-	if (json_object_get(folder, "owner_key"))
+	json_decref(peek_daemon("guest_owner", json_pack("{s:s}", "name", name)));
+	if (has_owner_key(name) || paper_plan_propose(&plan, &(struct invite_join){}, true, false))
 		return;
-	if (!paper_plan_propose(&plan, &(struct invite_join){}, true, false))
-		(void)paper_plan_apply(&plan, name); /* It says how to add the paper later. */
+	(void)paper_plan_apply(&plan, name); /* It says how to add the paper later. */
+	if (!plan.is_used && has_owner_key(original))
+		output_warn("no recovery paper covers the guest's folder yet, because a former "
+			    "member may have the owner key of \"%s\". It gets that key once you "
+			    "have approved or replaced it. To see how, run: peerfs status %s",
+			    original, output_quote(original));
+}
+
+/* Name a keeper of the original that gets no offer, but may be the user's. */
+static void advise_keeper(const json_t *share, const json_t *computer)
+{
+	const char *name = field_text(computer, "name");
+
+	output_warn("%s does not keep the guest's folder, because it is not known as your own "
+		    "computer. If it is yours, run: peerfs own %s yes && peerfs invite %s --to %s",
+		    name, output_quote(name), output_quote(field_text(share, "guest_folder")),
+		    output_quote(name));
 }
 
 /* Offer the folder to the original's helpers, and to those of its keepers that are the user's. */
@@ -332,10 +353,14 @@ static void offer_to_keepers(const json_t *share)
 		json_auto_t *computer = peek_daemon(
 			"computer", json_pack("{s:s}", "device", field_text(member, "device")));
 
-		if (computer) /* A keeper must be able to revoke this computer there. */
-			field_set_text(computer, "role", is_helper ? "helper" : "admin");
-		if (computer && offering_is_trusted(computer))
+		if (!computer)
+			continue;
+		/* A keeper must be able to revoke this computer there. */
+		field_set_text(computer, "role", is_helper ? "helper" : "admin");
+		if (offering_is_trusted(computer))
 			(void)json_array_append(computers, computer);
+		else if (!field_flag(computer, "colleague"))
+			advise_keeper(share, computer);
 	}
 	if (json_array_size(computers)) /* The guest can work without them. */
 		(void)offering_send(field_text(share, "guest_folder"), computers);
@@ -363,7 +388,7 @@ enum exits guest_folder_create(const struct guest_invitation *invitation, json_t
 		(void)guest_folder_conclude(share);
 		return x;
 	}
-	add_owner_key(name);
+	add_owner_key(name, field_text(share, "folder"));
 	offer_to_keepers(share);
 	*ret = json_incref(share);
 	return EXIT_DONE;
