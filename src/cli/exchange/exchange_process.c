@@ -17,8 +17,11 @@
 #include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/field.h"
+#include "os/program.h"
 #include <poll.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
 
 constexpr size_t SHARES_MAX = 256; /* as many as folders */
 constexpr size_t WAITERS_MAX = 32;
@@ -26,6 +29,17 @@ constexpr int POLL_MS = 1000; /* while the daemon has too many watchers */
 constexpr int REQUEST_MS = 1000;
 /* An action can lead to others, as a clash does.  A command also waits for those. */
 constexpr uint64_t FOLLOW_UP_USEC = 4 * EXCHANGE_SETTLE_USEC;
+/* The pause after a failure of the hook doubles, because some failures need the user. */
+constexpr uint64_t HOOK_PAUSE_FIRST_USEC = 1'000'000;
+constexpr uint64_t HOOK_PAUSE_LAST_USEC = 300'000'000;
+
+struct hook { /* the latest "daemon hook guests", which does the work of all earlier ones too */
+	json_t *guests; /* the records that it was started for */
+	pid_t child; /* 0 unless it is running */
+	int pidfd;
+	uint64_t pause_usec;
+	uint64_t retry_usec; /* UINT64_MAX unless it has failed */
+};
 
 struct slot {
 	char id[EXCHANGE_ID_LEN + 1];
@@ -44,7 +58,7 @@ struct process {
 	struct exchange_daemon daemon;
 	struct ctl events; /* its fd is -1 while it is not connected */
 	int listener;
-	json_t *guests; /* the records that the hook was last started for */
+	struct hook hook;
 	char excludes[PATHS_MAX]; /* the path of git's global excludes file */
 	struct slot slots[SHARES_MAX];
 	size_t slot_count;
@@ -85,16 +99,62 @@ static void load_shares(struct process *p)
 	exchange_local_find_global(p->excludes);
 }
 
-/* The rosters must follow the records.  That is the job of a command, which may have to wait. */
-static void start_hook(struct process *p, json_t *guests)
+/* The hook goes on when this process has ended with its last share. */
+static void detach_hook(void)
 {
-	char program[] = "peerfs", family[] = "daemon", command[] = "hook", event[] = "guests";
+	(void)setsid();
+	(void)!chdir("/");
+}
 
-	if (!guests || json_equal(guests, p->guests))
+static void forget_hook(struct hook *h)
+{
+	fdio_cleanup(&h->pidfd);
+	h->pidfd = -1;
+	h->child = 0;
+	h->retry_usec = UINT64_MAX;
+}
+
+static void end_hook(struct hook *h, bool has_failed)
+{
+	forget_hook(h);
+	if (!has_failed)
 		return;
-	json_decref(p->guests);
-	p->guests = json_incref(guests);
-	client_detach(p->paths, (char *[]){program, family, command, event, nullptr});
+	h->retry_usec = clock_usec() + h->pause_usec;
+	h->pause_usec = MIN(2 * h->pause_usec, HOOK_PAUSE_LAST_USEC);
+}
+
+static void start_hook(struct hook *h)
+{
+	char path[PATHS_MAX];
+	const char *const argv[] = {path, "daemon", "hook", "guests", nullptr};
+
+	forget_hook(h);
+	h->child = program_find("peerfs", path)
+			   ? program_start(argv, (int[]){-1, -1, STDERR_FILENO}, detach_hook)
+			   : -1;
+	if (h->child < 0)
+		end_hook(h, true);
+	else
+		h->pidfd = (int)syscall(SYS_pidfd_open, h->child, 0);
+}
+
+/* The rosters must follow the records.  That is the job of a command, which may have to wait.
+ * Start it when the records have changed, and again after a failure. */
+static void review_hook(struct hook *h, json_t *guests)
+{
+	int status;
+
+	for (pid_t child; (child = waitpid(-1, &status, WNOHANG)) > 0;)
+		if (child == h->child)
+			end_hook(h, status != 0);
+	if (guests && !json_equal(guests, h->guests)) {
+		json_decref(h->guests);
+		h->guests = json_incref(guests);
+		h->pause_usec = HOOK_PAUSE_FIRST_USEC;
+		start_hook(h);
+	} else if (h->retry_usec <= clock_usec()) {
+		start_hook(h);
+	}
 }
 
 static void review_shares(struct process *p)
@@ -105,7 +165,7 @@ static void review_shares(struct process *p)
 	auto_wr text = {};
 	const struct bytes rules = exchange_local_read_global(p->excludes, &text);
 
-	start_hook(p, json_object_get(answer, "guests"));
+	review_hook(&p->hook, json_object_get(answer, "guests"));
 	for (size_t i = 0; i < p->slot_count; i++)
 		exchange_share_review(p->slots[i].share, guests, rules);
 }
@@ -158,7 +218,8 @@ static void await_event(struct process *p, uint64_t due_usec)
 {
 	struct pollfd fds[] = {
 		{.fd = p->waiter_count < WAITERS_MAX ? p->listener : -1, .events = POLLIN},
-		{.fd = p->events.fd, .events = POLLIN}};
+		{.fd = p->events.fd, .events = POLLIN},
+		{.fd = p->hook.pidfd, .events = POLLIN}};
 	const uint64_t now = clock_usec(),
 		       left_ms = due_usec > now ? (due_usec - now) / 1000 + 1 : 0;
 	const int timeout_ms = due_usec == UINT64_MAX ? -1 : (int)MIN(left_ms, (uint64_t)INT32_MAX);
@@ -192,7 +253,7 @@ static void serve(struct process *p)
 		if (p->daemon.is_lost || p->events.fd < 0)
 			return;
 		answer_waiters(p);
-		await_event(p, due_usec);
+		await_event(p, MIN(due_usec, p->hook.retry_usec));
 	}
 	answer_waiters(p);
 }
@@ -217,6 +278,7 @@ enum exits exchange_process_run(const struct paths *paths)
 	(void)dup2(STDIN_FILENO, STDOUT_FILENO); /* This tells the supervisor that it listens. */
 	p.paths = paths;
 	p.events.fd = -1;
+	p.hook = (struct hook){.pidfd = -1, .retry_usec = UINT64_MAX};
 	if (client_connect_soon(paths, &p.daemon.first) ||
 	    ctl_connect(paths->socket, &p.daemon.second))
 		return EXIT_NO_DAEMON;

@@ -285,6 +285,18 @@ def an_invitation_after_a_theft_says_what_the_guests_folder_lacks(make):
     eventually(lambda: roles(desk).get("nas") == "admin")
 
 
+@pytest.mark.slow(4)
+def a_retirement_that_has_failed_is_tried_again(make):
+    ann, nas, dan = studio(make)
+    os.chmod(ann.path("logo"), 0)
+    write(dan.path("final"), b"final")
+    nas.run("retire", "dan")
+    eventually(lambda: ann.log_text().count("the guest's folder was not removed") >= 3)
+    os.chmod(ann.path("logo"), 0o755)
+    eventually(lambda: "logo-shared" not in folders(ann) and dan.status()["retired"])
+    assert read(ann.path("logo", "final")) == b"final"
+
+
 @pytest.mark.slow(5)
 def the_exchange_pauses_while_a_revoked_device_has_the_guests_folder(make):
     ann, nas, dan = studio(make, keeps_offers=False)

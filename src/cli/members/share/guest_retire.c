@@ -343,6 +343,7 @@ enum exits guest_retire_run(const json_t *share, bool force)
 enum exits guest_retire_hook(const struct paths *p)
 {
 	json_auto_t *shares = show_guests_list(nullptr);
+	bool has_failed = !shares;
 	const json_t *share;
 	size_t i;
 
@@ -351,17 +352,18 @@ enum exits guest_retire_hook(const struct paths *p)
 	/* The later steps can wait for a user, and must not delay a revocation. */
 	json_array_foreach(shares, i, share)
 	{
-		(void)guest_terms_apply(field_text(share, "id"));
+		has_failed |= guest_terms_apply(field_text(share, "id")) != EXIT_DONE;
 	}
 	json_array_foreach(shares, i, share)
 	{
 		if (guest_terms_is_exchanged_here(share) && field_is(share, "state", "retiring"))
-			(void)retire_here(field_text(share, "id"), false, WITNESS_NONE);
+			has_failed |= retire_here(field_text(share, "id"), false, WITNESS_NONE) !=
+				      EXIT_DONE;
 	}
 	json_array_foreach(shares, i, share)
 	{
 		if (field_flag(share, "mine"))
 			(void)guest_folder_conclude(share);
 	}
-	return EXIT_DONE;
+	return has_failed ? EXIT_FAILED : EXIT_DONE;
 }

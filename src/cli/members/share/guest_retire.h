@@ -11,7 +11,8 @@
 enum exits guest_retire_run(const json_t *share, bool force);
 
 /* Run "daemon hook guests": carry out what other admins have decided about the shares that are
- * exchanged here, and clean up after interrupted invitations.  The exchange starts it. */
+ * exchanged here, and clean up after interrupted invitations.  The exchange starts it, and starts
+ * it again if it fails. */
 enum exits guest_retire_hook(const struct paths *p);
 
 #endif
