@@ -11,7 +11,7 @@ from findings import problems_in
 from papers import make_own, owners
 from terminal import Terminal
 
-FAILED, LAST_COPY = 1, 13
+FAILED, REFUSED, LAST_COPY = 1, 9, 13
 
 
 @helper
@@ -295,6 +295,25 @@ def a_retirement_that_has_failed_is_tried_again(make):
     os.chmod(ann.path("logo"), 0o755)
     eventually(lambda: "logo-shared" not in folders(ann) and dan.status()["retired"])
     assert read(ann.path("logo", "final")) == b"final"
+
+
+@pytest.mark.parametrize("role", ["admin", "writer"])
+@pytest.mark.slow(5)
+def a_keeper_that_is_only_a_writer_ends_a_lost_share(make, role):
+    ann, bob, nas, dan = studio_with_a_writer_nas(make)
+    if role == "writer":
+        ann.run("own", "nas", "no")
+        ann.run("role", "nas", role, "logo-shared")
+    eventually(lambda: role_in_guest_folder(nas) == role)
+    nas.run("retire", "dan", "logo-shared", code=REFUSED)
+    ann.stop()
+    bob.run("revoke", "ann", "--yes")
+    assert "run there: peerfs retire dan logo-shared" in bob.run("status")
+    eventually(lambda: nas.status()["guests"][0]["state"] == "lost")
+    nas.run("retire", "dan", "logo-shared")
+    assert ("dan still syncs" in nas.error) == (role == "writer")
+    eventually(lambda: not bob.status()["guests"])
+    eventually(lambda: bool(dan.status().get("retired")) == (role == "admin"))
 
 
 @pytest.mark.slow(5)

@@ -243,19 +243,9 @@ static enum exits retire_here(const char *id, bool force, enum witness witness)
 	return x;
 }
 
-/* Retire the guest's computers from a folder that outlasts its exchange, or say that he stays. */
-static enum exits dismiss_guest(const json_t *share, bool force)
+/* Retire the guest's computers from a folder that outlasts its exchange. */
+static enum exits dismiss_guest(const json_t *share, const char *name, bool force)
 {
-	const bool is_here = json_object_get(share, "guest_folder");
-	const char *name = field_text(share, is_here ? "guest_folder" : "shared_as");
-	json_auto_t *folder = is_here ? peek_folder(name) : nullptr;
-
-	if (!field_is(folder, "role", "admin")) {
-		output_warn("%s still syncs with the computers that have \"%s\". To end that, copy "
-			    "the guest's work out, and run on each of them: peerfs leave %s",
-			    field_text(share, "guest"), name, output_quote(name));
-		return EXIT_DONE;
-	}
 	json_auto_t *computers = guest_terms_computers(share, false);
 	const struct retirement r = {.computers = computers,
 				     .witness =
@@ -274,12 +264,20 @@ static enum exits dismiss_guest(const json_t *share, bool force)
 /* No computer can bring in the guest's work, so his folder stays wherever it is. */
 static enum exits forget_lost(const json_t *share, bool force)
 {
-	enum exits x = dismiss_guest(share, force);
+	const bool is_here = json_object_get(share, "guest_folder");
+	const char *name = field_text(share, is_here ? "guest_folder" : "shared_as");
+	json_auto_t *folder = is_here ? peek_folder(name) : nullptr;
+	const bool can_dismiss = field_is(folder, "role", "admin");
+	enum exits x = can_dismiss ? dismiss_guest(share, name, force) : EXIT_DONE;
 
 	if (!x)
 		x = guest_terms_set(share, json_pack("{s:b}", "remove", true));
 	if (x)
 		return x;
+	if (!can_dismiss)
+		output_warn("%s still syncs with the computers that have \"%s\". To end that, copy "
+			    "the guest's work out, and run on each of them: peerfs leave %s",
+			    field_text(share, "guest"), name, output_quote(name));
 	guest_notice_update(share);
 	output_say("%s is no longer shared with %s. \"%s\" stays as an ordinary folder on the "
 		   "computers that have it.",

@@ -294,6 +294,33 @@ static enum err put_changes(struct asked *a, const struct guest_share *share)
 	return put_terms(h, share);
 }
 
+/* Return true if a share is lost, and this computer has its guest's folder. */
+static bool keeps_lost_share(const struct asked *a, const struct guest_share *share)
+{
+	struct host *h = a->folder->host;
+	bool is_here = false;
+	struct folder *f;
+
+	for (uint32_t i = 0; (f = loop_at(a->d->loop, i)); loop_put(a->d->loop, f), i++)
+		is_here |= memcmp(&f->id, &share->folder, sizeof(f->id)) == 0;
+	host_lock(h);
+	const enum role role = node_role(host_node(h), &share->computer);
+
+	host_unlock(h);
+	return is_here && guests_judge(share, role, host_wall_ms(h)) == GUEST_LOST;
+}
+
+static bool may_change(const struct asked *a, const struct guest_share *share)
+{
+	if (is_admin(a))
+		return true;
+	if (!field_flag(a->parameters, "remove"))
+		return false;
+	if (device_equal(&share->computer, &a->d->device.pub)) /* It ends its own exchange. */
+		return true;
+	return keeps_lost_share(a, share); /* Only a keeper can end the guest's access then. */
+}
+
 static enum exits on_guest_set(struct asked *a)
 {
 	struct guest_share share = {};
@@ -301,11 +328,7 @@ static enum exits on_guest_set(struct asked *a)
 
 	if (x)
 		return x;
-	/* The inviting computer can end its own exchange, even if it is no longer an admin. */
-	const bool ends_own = device_equal(&share.computer, &a->d->device.pub) &&
-			      field_flag(a->parameters, "remove");
-
-	if (!ends_own && !is_admin(a))
+	if (!may_change(a, &share))
 		return refuse(a);
 	x = read_terms(a, &share);
 	return x ? x : conclude(a, put_changes(a, &share));
