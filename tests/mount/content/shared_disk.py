@@ -326,6 +326,22 @@ def the_reserve_is_silent_and_open_to_the_user(make):
         assert {name: read(laptop.path(name)) for name in files} == files
 
 
+def a_fetch_uses_space_that_was_freed_just_before(make):
+    desk, laptop = make("desk"), make("laptop")
+    with small_disk(laptop, "tmpfs") as disk:
+        desk.run("create", "docs", desk.dir, "--keep")
+        laptop.join(desk.invite())
+        laptop.run("config", "set", "folder.docs.cache_size", "30M")
+        files = keeping.put(desk, laptop, {"fetched": 2 * MIB})
+        write(laptop.home + "/programs", bytes(disk.free() - 2 * MIB))
+        laptop.run("daemon", "restart")  # It measures the disk.
+        laptop.run("wait", "docs", "--pulled")
+        os.unlink(laptop.home + "/programs")
+        laptop.run("fetch", laptop.path("fetched"))
+        desk.stop()
+        assert read(laptop.path("fetched")) == files["fetched"]
+
+
 @pytest.mark.slow(3)
 def an_explicit_keep_free_is_the_limit_of_a_lone_folder(make):
     desk, nas = make("desk"), make("nas")

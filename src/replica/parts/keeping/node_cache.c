@@ -839,6 +839,8 @@ static void node_cache_begin_step(struct node *n, const struct event *ev)
 	if (ev->kind != EV_FETCH || ev->by_daemon)
 		return;
 	c->limits.fell_short = false; /* the fetch fails only after a new attempt to make room */
+	/* The user may have freed space just now, or the disk was measured during a save. */
+	c->limits.is_stale |= c->limits.policy.keep_free > 0;
 	if (!is_fetching(n))
 		c->fetch_began_ms = n->step.wall_ms;
 }
