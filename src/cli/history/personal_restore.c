@@ -258,11 +258,25 @@ static enum exits refuse(const struct run *run, const json_t *file, const char *
 			   output_quote(path));
 }
 
+/* Return true if a named computer's file is not restored only because this one has its own. */
+static bool is_kept(const struct run *run, const json_t *file)
+{
+	if (!run->is_below || !run->request->from || run->request->at_ms)
+		return false;
+	return field_is(file, "refusal", "no_version");
+}
+
 static enum exits restore_at(struct run *run, const struct target *t, const json_t *file)
 {
 	const struct personal_restore *r = run->request;
 	const struct phrase time = wording_time(field_number(file, "time_ms"));
 
+	if (is_kept(run, file)) {
+		run->unchanged++;
+		output_say("kept %s, which exists. For its other versions, run: peerfs versions %s",
+			   t->path, output_quote(t->path));
+		return EXIT_DONE;
+	}
 	if (json_object_get(file, "refusal"))
 		return refuse(run, file, r->to && !run->is_below ? r->path : t->path);
 	if (!run->is_below)

@@ -540,7 +540,7 @@ def a_bucket_and_the_recovery_key_bring_a_file_back(make):
         device.stop()
 
     spare = make("spare", Spare).prepare(server, read(paper).decode())
-    spare.recover()
+    assert 'if "ann" was your computer, restore its personal' in spare.recover()
     assert len(copies(spare, "app/.env")) == 2
     assert restored(spare, "app/.env", "--paper", paper, "--from", "ann") == KEY + b"2"
     assert len(copies(spare, "app/.env")) == 2 and restored(spare, "app/.env") == KEY

@@ -6,6 +6,8 @@ import ctypes.util
 import hashlib
 import itertools
 import os
+import re
+import shlex
 import subprocess
 
 import pytest
@@ -373,3 +375,66 @@ def each_of_two_papers_opens_a_later_save(make):
         write(desk.path(".env"), contents)
         eventually(lambda c=contents: fetch(new, ".env", "desk", "--paper", paper) == c,
                    what="the key that the laptop passes on")
+
+
+def printed_commands(output):
+    """Return the computers and the commands with which a recovery ends."""
+    found = re.findall(r'^if "(.*)" was your computer.*: peerfs (restore .*)\n', output, re.M)
+    assert all("--from" in line for line in output.splitlines()[::-1][:len(found)])
+    return [(name, shlex.split(command)) for name, command in found]
+
+
+@pytest.mark.slow(6)
+def a_recovery_prints_the_commands_that_restore_the_files(make):
+    laptop, desk, nas, paper = household(make)
+    write(nas.path(".env.gone"), b"nas")
+    os.unlink(nas.path(".env.gone"))
+    os.mkdir(nas.path("old"))
+    write(nas.path("old/.env"), b"nas")
+    deliver(nas, laptop)
+    os.rmdir(laptop.path("old"))
+    deliver(laptop, nas)
+    words = read(paper).decode()
+    early = make("early")
+    assert "--from" not in early.run(*papers.restoring(early, nas, words))
+    early.kill()
+    write(desk.path(".env"), b"desk")
+    deliver(desk, laptop, nas)
+    for name in ".env", ".env.local":
+        write(laptop.path(name), b"laptop")
+    deliver(laptop, nas)
+    for device in laptop, desk:
+        device.kill()
+
+    spare = make("spare")
+    commands = printed_commands(spare.run(*papers.restoring(spare, nas, words)))
+    assert [name for name, _ in commands] == ["laptop", "desk"]
+    assert not os.path.exists(spare.path(".env"))
+    outputs = [spare.run(*command) for _, command in commands]
+    assert read(spare.path(".env")) == read(spare.path(".env.local")) == b"laptop"
+    assert f"kept {spare.path('.env')}" in outputs[1]
+
+
+@pytest.mark.slow(5)
+@pytest.mark.parametrize("is_typed", [False, True])
+def a_recovery_names_a_labelled_computer_but_no_colleague(make, is_typed):
+    ann, laptop = writers(make, "laptop")
+    make("bob").join(ann.invite("--for", "bob"))
+    ann.run("label", "ann", "ann")
+    ann.run("role", "laptop", "admin")
+    deliver(ann, laptop)
+    paper = print_paper(laptop, "paper", "docs")
+    ann.run("own", "laptop", "yes")  # She then seals for that key too.
+    await_readers(ann, name_in(ann.home + "/owner"), name_in(paper))
+    write(ann.path(".env.anns"), b"ann")
+    write(laptop.path(".env"), b"laptop")
+    deliver(laptop, ann)
+    laptop.kill()
+
+    spare, words = make("spare"), read(paper).decode()
+    command = papers.restoring(spare, ann, words)
+    output = spare.run(*command[:-2], typed=words) if is_typed else spare.run(*command)
+    (name, command), = printed_commands(output)
+    assert name == "laptop" and command[-1] == ("-" if is_typed else spare.home + "/paper")
+    spare.run(*command, typed=words if is_typed else "")
+    assert read(spare.path(".env")) == b"laptop"

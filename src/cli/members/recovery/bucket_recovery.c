@@ -26,6 +26,7 @@
 #include "cli/members/paper/sheet_words.h"
 #include "cli/members/plan/plan.h"
 #include "cli/members/plan/plan_dir.h"
+#include "cli/members/recovery/personal_advice.h"
 #include "cli/members/setup.h"
 #include "cli/members/store_place.h"
 #include "cli/status/wording.h"
@@ -730,8 +731,11 @@ enum exits bucket_recovery_run(const struct bucket_recovery *given)
 	if (!x && below.len)
 		x = recover_below(given, &settings, &page, wr_view(&below),
 				  given->dir ? given->dir : usual);
-	if (!x || x == EXIT_PARTLY)
+	if (!x || x == EXIT_PARTLY) {
 		sheet_words_unlock_copies(&page);
+		if (!given->read_only)
+			personal_advice_print(&page, given->file);
+	}
 	explicit_bzero(&page, sizeof(page));
 	s3_settings_fini(&settings);
 	return x || given->read_only ? x : setup_offer_autostart();

@@ -27,6 +27,7 @@
 #include "cli/members/paper/paper_folders.h"
 #include "cli/members/paper/sheet_words.h"
 #include "cli/members/recovery/paper_ask.h"
+#include "cli/members/recovery/personal_advice.h"
 #include "cli/members/recovery/sheet_session.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
@@ -882,6 +883,8 @@ static enum exits restore(struct restoring *r, const struct invite_join *j)
 	const enum exits settled = r->is_admin ? settle_paper(r) : EXIT_DONE;
 	const enum exits missed = report_missed(r);
 
+	if (r->is_admin)
+		personal_advice_print(&r->page, j->file);
 	if (x || !missed)
 		return x ? x : settled;
 	return r->count ? EXIT_PARTLY : missed;

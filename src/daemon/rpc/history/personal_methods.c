@@ -15,6 +15,7 @@
 #include "folder/hosthistory.h"
 #include "folder/jobs/sealed_attrs.h"
 #include "fuse/union/unionfs_rules.h"
+#include "person/colleagues.h"
 #include "replica/plans/past_path.h"
 
 constexpr size_t ANSWER_BYTES_MAX = CTL_BYTES_MAX / 4; /* of the files in one answer */
@@ -388,6 +389,88 @@ static enum exits on_personal_unlock(struct asked *a)
 	return x;
 }
 
+struct opened {
+	const struct membership *members;
+	struct map *keys;
+	int64_t *newest_ms; /* for each seat: the time of its last copy that a paper has opened, or
+			       0 */
+};
+
+static enum err note_opened(void *opened, const char *, struct bytes value)
+{
+	const struct opened *o = opened;
+	struct personal_copy copy;
+
+	if (!personal_copy_peek(value, &copy) || !personal_unlock_find(o->keys, value))
+		return ERR_OK;
+	const struct membership_seat *seat = membership_seat(o->members, &copy.writer);
+
+	if (!seat)
+		return ERR_OK;
+	int64_t *newest_ms = &o->newest_ms[seat - o->members->seats];
+
+	*newest_ms = MAX(*newest_ms, copy.time_ms);
+	return ERR_OK;
+}
+
+/* Remove and return the seat with the newest copy.  Returns NULL if none is left. */
+static const struct membership_seat *take_newest(const struct opened *o)
+{
+	size_t best = 0;
+
+	for (size_t k = 1; k < o->members->seats_count; k++)
+		if (o->newest_ms[k] > o->newest_ms[best])
+			best = k;
+	if (!o->newest_ms[best])
+		return nullptr;
+	o->newest_ms[best] = 0;
+	return &o->members->seats[best];
+}
+
+static json_t *writers_json(const struct mine *m, const struct opened *o)
+{
+	json_t *writers = json_array();
+
+	for (const struct membership_seat *seat; (seat = take_newest(o));) {
+		char id[2 * sizeof(seat->device.b) + 1];
+
+		if (colleagues_is_labelled_foreign(&m->facts, &seat->device)) /* R28 */
+			continue;
+		ids_hex(BYTES_OF(seat->device.b), id);
+		(void)json_array_append_new(
+			writers,
+			json_pack("{s:o, s:s}", "name", tell_text(seat->name), "device", id));
+	}
+	return writers;
+}
+
+/* List the computers whose copies a paper has opened here, and that may have been the user's. */
+static enum exits on_personal_writers(struct asked *a)
+{
+	auto_view view = person_view_take(a->d);
+	struct opened o = {.members = view ? person_view_folder(view, a->folder->name) : nullptr};
+
+	if (!o.members)
+		return folders_failed(&a->say, EXIT_FAILED, "cannot read the members of \"%s\"",
+				      a->folder->name);
+	o.keys = personal_unlock_load(a->folder->host, (struct bytes){});
+	o.newest_ms = calloc(o.members->seats_count + 1, sizeof(*o.newest_ms));
+	const enum err e = o.keys && o.newest_ms
+				   ? sealed_attrs_each_copy(a->folder->host, PERSONAL_COPY_PREFIX,
+							    note_opened, &o)
+				   : fail(ERR_NOMEM);
+
+	if (!e)
+		a->result = json_pack("{s:o}", "writers", writers_json(view->mine, &o));
+	map_free(o.keys);
+	free(o.newest_ms);
+	if (e)
+		return folders_failed(&a->say, exits_of(e),
+				      "cannot read the sealed copies of \"%s\": %s",
+				      a->folder->name, err_text(e));
+	return EXIT_DONE;
+}
+
 static enum exits on_personal_target(struct asked *a)
 {
 	a->result =
@@ -399,6 +482,7 @@ const struct method personal_methods[] = {
 	{"personal_versions", BY_PATH | AT_ONCE, on_personal_versions, KEEPS_DATA},
 	{"personal_read", BY_PATH | AT_ONCE, on_personal_read, KEEPS_DATA},
 	{"personal_unlock", AT_ONCE, on_personal_unlock, KEEPS_DATA},
+	{"personal_writers", BY_NAME | AT_ONCE, on_personal_writers, KEEPS_DATA},
 	{"personal_target", BY_PATH | AT_ONCE, on_personal_target, KEEPS_DATA},
 	{"personal_last_reader", BY_NAME | AT_ONCE, on_personal_last_reader, KEEPS_DATA},
 	{},
