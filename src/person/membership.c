@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
 /* membership.c - one folder's roster, as typed values */
 #include "person/membership.h"
-#include "base/hash.h"
 #include "base/cleanup.h"
+#include "base/hash.h"
 #include "replica/members/roster_departures.h"
 #include <stddef.h>
 

@@ -179,8 +179,9 @@ static void build_guest_folder(struct world *w, struct membership_removal *revoc
 	w->folders[MODEL].team_notes_count = 0;
 	w->folders[NEW].team_notes = notes;
 	w->folders[NEW].team_notes_count = 2;
-	const struct hash values[] = {membership_guest_link(&w->folders[NEW].id, &w->folders[MODEL].id),
-				      team_receipt(&w->folders[NEW].id, revocation)};
+	const struct hash values[] = {
+		membership_guest_link(&w->folders[NEW].id, &w->folders[MODEL].id),
+		team_receipt(&w->folders[NEW].id, revocation)};
 
 	for (size_t k = 0; k < ARRAY_LEN(values); k++) {
 		notes[k] = (struct people_team_note){.stage = PEOPLE_STAGE_OFFERED,
