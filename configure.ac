@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 AC_PREREQ([2.71])
-AC_INIT([peerfs], [0.11.0])
+AC_INIT([peerfs], [0.12.0])
 AC_CONFIG_SRCDIR([src/base/err.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AM_INIT_AUTOMAKE([1.16 foreign subdir-objects dist-xz no-dist-gzip])
