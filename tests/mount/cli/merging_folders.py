@@ -107,8 +107,8 @@ def the_guide_repairs_crossed_folders(make):
         joiner.run("join", inviter.invite(), joiner.dir + "-2", "--name", "Documents-2", "--keep")
         inviter.run("role", joiner.name, "admin", "Documents")
     lap.run("wait", "Documents", "--copies", "1")
-    section = read(SOURCE + "/docs/start.md").decode().split("on **one** computer:")[1]
-    for command in re.findall(r"`peerfs (.*?)`", section.split("\n\n")[0]):
+    section = read(SOURCE + "/docs/accidents.md").decode().split("on **one** computer:")[1]
+    for command in re.findall(r"`peerfs (.*?)`", section.split("\n## ")[0]):
         terminal = Terminal(lap, *command.replace("~", lap.environ["HOME"]).split())
         while terminal.question():
             terminal.answer("y")
