@@ -6,7 +6,7 @@ libbench_a_SOURCES = bench/lib/figure.c bench/lib/figure.h
 EXTRA_DIST += bench/README.md bench/isolated bench/report.py bench/lib/pair.py
 
 # The recorded figures, and the test that the tables in docs/ match them.
-EXTRA_DIST += bench/chart.py bench/figures.py bench/figures.json bench/tables.toml
+EXTRA_DIST += bench/chart.py bench/figures.py bench/figures.json bench/runs.md bench/tables.toml
 LINT += tests/bench/test_figures.py
 
 EXTRA_DIST += bench/compare/compare.py bench/compare/filesystems.py bench/compare/large_files.py

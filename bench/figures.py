@@ -39,6 +39,7 @@ import chart
 TOP = Path(__file__).resolve().parent.parent
 TABLES, DATA = Path("bench/tables.toml"), Path("bench/figures.json")
 README, PAGE, CHART = "README.md", "docs/performance.md", "docs/performance.svg"
+RUNS = "bench/runs.md"
 OVERLAP = ", ranges overlap"
 AGAINST = " --against OLD"
 WIDTH = 80
@@ -190,7 +191,7 @@ def describe_commit(top: Path) -> str:
 
     try:
         changes = git("status", "--porcelain", "-uno", "--", ".", f":!{DATA}", ":!docs",
-                      f":!{README}")
+                      f":!{README}", f":!{RUNS}")
         return git("rev-parse", "--short", "HEAD") + ("-dirty" if changes else "")
     except (OSError, subprocess.CalledProcessError):
         return "unknown"
@@ -425,8 +426,8 @@ def outdated_pages(top: Path) -> dict[str, str]:
     tables, data = load_definitions(top)[1], load_data(top)
     rows = all_rows(tables)
     pages = {README: {"headline": render_headlines([row for row in rows if row.headline], data)},
-             PAGE: {name: render_table(table, data) for name, table in tables.items()}}
-    pages[PAGE]["runs"] = render_runs(data)
+             PAGE: {name: render_table(table, data) for name, table in tables.items()},
+             RUNS: {"runs": render_runs(data)}}
     texts = {page: render_page(page, (top / page).read_text(encoding="utf-8"), rendered)
              for page, rendered in pages.items()}
     texts[CHART] = chart.draw([bar for row in rows for bar in chart_bars(row, data)])

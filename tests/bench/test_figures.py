@@ -73,7 +73,8 @@ class Tool(unittest.TestCase):
         self.write("configure.ac", "AC_INIT([peerfs], [1.0.0])\n")
         self.write(figures.TABLES, TABLES)
         self.write(figures.DATA, '{"runs": {}}')
-        self.write(figures.PAGE, markers("main", "runs"))
+        self.write(figures.PAGE, markers("main"))
+        self.write(figures.RUNS, markers("runs"))
         self.write(figures.README, markers("headline"))
         self.program("one", WRITE + PEAK)
         self.program("two", READ)
@@ -109,7 +110,7 @@ class Tool(unittest.TestCase):
         figures.record(self.top, [])
         self.assertEqual(self.rows(),
                          [*ROWS[:2], "Read | peerfs stopped after 10 minutes | & 2 s peerfs: –"])
-        self.assertIn("another machine", self.read(figures.PAGE))
+        self.assertIn("another machine", self.read(figures.RUNS))
 
     def test_tables_show_medians_ranges_and_ratios(self):
         self.assertEqual(self.rows(), ROWS)
@@ -117,7 +118,7 @@ class Tool(unittest.TestCase):
                       "| ------ | ------- | ---------- | --------- |\n"
                       "| R      | 4,000/s | &: 1,000/s | 4× faster |\n\n",
                       self.read(figures.README))
-        self.assertIn("\nbench/one\n    1.0.0 at commit ", self.read(figures.PAGE))
+        self.assertIn("\nbench/one\n    1.0.0 at commit ", self.read(figures.RUNS))
         figures.check(self.top)
 
     def test_a_failure_keeps_the_finished_rows_and_no_old_ones(self):
@@ -179,7 +180,7 @@ class Tool(unittest.TestCase):
         figures.publish(self.top, self.top / "results")
         self.assertEqual(self.rows(),
                          [*ROWS[:2], "Read | peerfs 2/s (2–2) | & 1/s (1–1) peerfs: 2× faster"])
-        self.assertIn("\nbench/two --against OLD\n", self.read(figures.PAGE))
+        self.assertIn("\nbench/two --against OLD\n", self.read(figures.RUNS))
         self.assertNotIn('"old"', self.read(figures.DATA))
 
     def test_a_trial_or_a_failed_run_is_not_published(self):
@@ -221,7 +222,7 @@ class Tool(unittest.TestCase):
         self.assertAlmostEqual(ticks["2"], (ticks["1"] + ticks["4"]) / 2, delta=1)
 
     def test_a_missing_marker_fails_the_check(self):
-        self.write(figures.PAGE, markers("runs"))
+        self.write(figures.PAGE, markers())
         self.assert_fails("has markers", figures.check)
 
     def test_an_unknown_benchmark_is_refused(self):
