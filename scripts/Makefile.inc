@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 LINT = scripts/check-layers scripts/check-pure scripts/check-size scripts/check-style scripts/check-man \
-	scripts/check-vectors scripts/check-lint
+	scripts/check-macros scripts/check-vectors scripts/check-lint
 EXTRA_DIST += $(LINT) scripts/check scripts/check-results scripts/check-stages scripts/check-workspace scripts/chaos scripts/external scripts/external.expected scripts/fuzz scripts/mutate scripts/mutate.equivalent scripts/spelling \
 	scripts/build-released scripts/copy-sources scripts/release scripts/distro-tree scripts/fetch-garage scripts/fetch-nettools scripts/fetch-promtool scripts/install scripts/analyzer.known scripts/lint-exempt scripts/quickstart
 EXTRA_DIST += scripts/list-tags scripts/fetch-bittorrent-dht scripts/fetch-syncthing scripts/packages scripts/compiler

@@ -20,8 +20,17 @@ struct span { /* of the bytes of a file */
 
 #define ARRAY_LEN(a) _Countof(a)
 #define BYTES_OF(array) ((struct bytes){(const uint8_t *)(array), sizeof(array)})
-#define MIN(a, b) ((a) < (b) ? (a) : (b))
-#define MAX(a, b) ((a) > (b) ? (a) : (b))
+
+/* MIN and MAX evaluate each argument once, so they are not constant expressions.  The counter gives
+ * the variables of nested calls different names. */
+#define MIN(a, b) CHOOSE(a, <, b, __COUNTER__)
+#define MAX(a, b) CHOOSE(a, >, b, __COUNTER__)
+#define CHOOSE(a, is_chosen, b, counter) CHOOSE_NUMBERED(a, is_chosen, b, counter)
+#define CHOOSE_NUMBERED(a, is_chosen, b, n)                                                        \
+	__extension__({                                                                            \
+		typeof(true ? (a) : (b)) first##n = (a), second##n = (b);                          \
+		first##n is_chosen second##n ? first##n : second##n;                               \
+	})
 
 static inline struct bytes bytes_text(const char *s) /* without its NUL */
 {

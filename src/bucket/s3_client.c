@@ -141,9 +141,7 @@ static enum err open_connection(struct job *job, struct slot *slot)
 
 static uint32_t milliseconds_left(const struct job *job)
 {
-	const uint64_t now = clock_usec();
-
-	return now < job->deadline ? (uint32_t)MIN((job->deadline - now + 999) / 1000, INT_MAX) : 0;
+	return (uint32_t)clock_timeout_ms(job->deadline);
 }
 
 /* Handle a transfer that has moved no bytes and returned n. */

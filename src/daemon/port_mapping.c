@@ -236,9 +236,8 @@ static void *run(void *unused)
 
 		if (is_stopping(PAUSE_MS))
 			break;
-		for (uint64_t now; (now = clock_usec()) < due;)
-			if (poll(fds, 3, seconds == UINT32_MAX ? -1 : (int)((due - now) / 1000)) !=
-				    1 ||
+		while (clock_usec() < due)
+			if (poll(fds, 3, seconds == UINT32_MAX ? -1 : clock_timeout_ms(due)) != 1 ||
 			    !fds[1].revents || machine_heard(MACHINE_ADDRS, routes))
 				break;
 		(void)eventfd_read(mapper.wake_fd, &(eventfd_t){0});

@@ -126,9 +126,8 @@ void hostdrain_finish(struct host *h, uint64_t deadline_usec)
 {
 	if (!hosthealth_check_present(h))
 		return;
-	const uint64_t left_usec = deadline_usec - MIN(deadline_usec, clock_usec());
-	const struct eventcount_limits limits = {.timeout_ms = left_usec / 1000,
-						 .rest_ms = REST_MS};
+	const struct eventcount_limits limits = {
+		.timeout_ms = (uint64_t)clock_timeout_ms(deadline_usec), .rest_ms = REST_MS};
 
 	(void)host_settle(h, 0); /* Open files become versions now. */
 	if (!host_wait(h, limits, test, h))

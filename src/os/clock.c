@@ -9,8 +9,10 @@
  * peers have given us up); net/link learns of it from clock_slept_usec() and starts afresh.
  */
 #include "os/clock.h"
+#include "base/bytes.h"
 #include <assert.h>
 #include <errno.h>
+#include <limits.h>
 #include <time.h>
 
 static uint64_t usec_of(clockid_t which)
@@ -37,6 +39,17 @@ uint64_t clock_slept_usec(void)
 	uint64_t awake = usec_of(CLOCK_MONOTONIC); /* first, so that the difference is never < 0 */
 
 	return usec_of(CLOCK_BOOTTIME) - awake;
+}
+
+int clock_timeout_ms(uint64_t deadline_usec)
+{
+	const uint64_t now_usec = clock_usec();
+
+	if (deadline_usec <= now_usec)
+		return 0;
+	const uint64_t left_ms = (deadline_usec - now_usec - 1) / 1000 + 1;
+
+	return (int)MIN(left_ms, (uint64_t)INT_MAX);
 }
 
 void clock_cond_init(pthread_cond_t *c)

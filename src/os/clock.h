@@ -13,6 +13,10 @@ int64_t clock_wall_ms(void);
 /* Time slept since boot: when it has grown, the machine was suspended in between. */
 uint64_t clock_slept_usec(void);
 
+/* Return the milliseconds until clock_usec() reaches a deadline, rounded up, as poll(2) takes them.
+ * The result is 0 once the deadline has passed, and at most INT_MAX.  It is never negative. */
+int clock_timeout_ms(uint64_t deadline_usec);
+
 /* A condition whose waits go by the clock of clock_usec(); a time of that, as they take it; and
  * that of so many milliseconds from now. */
 void clock_cond_init(pthread_cond_t *c);

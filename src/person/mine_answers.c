@@ -19,7 +19,7 @@ static uint8_t count_invitations(const struct mine *m, const struct device_id *d
 		return earlier;
 	if (earlier > 0 && mine_has_parted(m, device))
 		return 2;
-	return MAX(earlier, (uint8_t)1);
+	return (uint8_t)MAX(earlier, 1);
 }
 
 /* R1: return the time of the newest objection to a device that is known here, or 0. */

@@ -63,8 +63,7 @@ static json_t *follow(struct ctl *c, const char *path, json_t *period, uint64_t 
 	uint64_t now = clock_usec(), marked_usec = now;
 
 	while (left.folders && now < MIN(deadline_usec, marked_usec + STALL_USEC)) {
-		json_t *next = ask(c, path, period, true,
-				   (int)MIN((deadline_usec - now) / 1000, (uint64_t)INT32_MAX));
+		json_t *next = ask(c, path, period, true, clock_timeout_ms(deadline_usec));
 
 		if (!next)
 			break;

@@ -112,17 +112,11 @@ static bool show_progress(struct waiting *w)
 	return answered;
 }
 
-/* Return the time until a deadline, rounded up. */
-static int ms_until(uint64_t deadline_usec)
-{
-	const uint64_t left = deadline_usec - MIN(deadline_usec, clock_usec());
-
-	return (int)MIN(left / 1000 + (left > 0), (uint64_t)INT32_MAX);
-}
-
 int waiting_patience_ms(uint64_t deadline_usec)
 {
-	return deadline_usec > UINT64_MAX - GRACE_USEC ? -1 : ms_until(deadline_usec + GRACE_USEC);
+	return deadline_usec > UINT64_MAX - GRACE_USEC
+		       ? -1
+		       : clock_timeout_ms(deadline_usec + GRACE_USEC);
 }
 
 enum exits waiting_ask(const char *method, json_t *take_parameters, struct waiting_limit *limit,
@@ -157,7 +151,7 @@ static enum exits ask(struct waiting *w, bool checks, bool *done)
 	if (!checks)
 		field_set_flag(parameters, "check", false);
 	if (limit->deadline_usec != UINT64_MAX)
-		field_set_signed(parameters, "timeout_ms", ms_until(limit->deadline_usec));
+		field_set_signed(parameters, "timeout_ms", clock_timeout_ms(limit->deadline_usec));
 	if (w->resume)
 		field_set(parameters, "resume", w->resume);
 	const enum exits x = waiting_ask("wait", parameters, limit, &answer);

@@ -24,11 +24,11 @@ static enum exits ask_daemon(const char *path, json_t **reply, struct waiting_li
 	json_auto_t *previous = *reply;
 	json_t *parameters = json_pack("{s:s, s:O*}", "what", "ready", "began_usec",
 				       json_object_get(previous, "began_usec"));
-	const uint64_t left_usec = limit->deadline_usec - MIN(limit->deadline_usec, clock_usec());
 
 	*reply = NULL;
 	if (limit->deadline_usec != UINT64_MAX)
-		field_set_number(parameters, "timeout_ms", left_usec / 1000);
+		field_set_number(parameters, "timeout_ms",
+				 (uint64_t)clock_timeout_ms(limit->deadline_usec));
 	return waiting_ask("wait", path ? client_path(parameters, "path", path) : parameters, limit,
 			   reply);
 }

@@ -220,9 +220,7 @@ static void await_event(struct process *p, uint64_t due_usec)
 		{.fd = p->waiter_count < WAITERS_MAX ? p->listener : -1, .events = POLLIN},
 		{.fd = p->events.fd, .events = POLLIN},
 		{.fd = p->hook.pidfd, .events = POLLIN}};
-	const uint64_t now = clock_usec(),
-		       left_ms = due_usec > now ? (due_usec - now) / 1000 + 1 : 0;
-	const int timeout_ms = due_usec == UINT64_MAX ? -1 : (int)MIN(left_ms, (uint64_t)INT32_MAX);
+	const int timeout_ms = due_usec == UINT64_MAX ? -1 : clock_timeout_ms(due_usec);
 	char messages[512];
 
 	(void)poll(fds, ARRAY_LEN(fds), timeout_ms);

@@ -88,11 +88,7 @@ int host_timeout(struct host *h)
 	const uint64_t due = jobs_set_timer(h->jobs);
 
 	host_unlock(h);
-	const uint64_t now = clock_usec();
-
-	if (due == JOB_NEVER)
-		return -1;
-	return due <= now ? 0 : (int)MIN((due - now + 999) / 1000, (uint64_t)INT_MAX);
+	return due == JOB_NEVER ? -1 : clock_timeout_ms(due);
 }
 
 static enum err tick_node(struct host *h)

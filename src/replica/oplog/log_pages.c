@@ -279,7 +279,7 @@ enum err log_pages_export(struct log *l, struct log_export *x, struct wr *page)
 	const size_t start = page->len;
 
 	assert(!l->unapplied_count);
-	x->at.phase = MAX(x->at.phase, first_items[x->section]);
+	x->at.phase = (uint8_t)MAX(x->at.phase, first_items[x->section]);
 	for (uint32_t rows = 0; x->at.phase < first_items[x->section + 1]; rows++) {
 		if (page->len - start >= x->bytes || rows == ROWS_PER_CALL)
 			return ERR_AGAIN;

@@ -16,9 +16,9 @@
 
 #define EXCHANGE(a, b)                                                                             \
 	do {                                                                                       \
-		const typeof(a) former = (a);                                                      \
-		(a) = (b);                                                                         \
-		(b) = former;                                                                      \
+		typeof(a) *first = &(a), *second = &(b), former = *first;                          \
+		*first = *second;                                                                  \
+		*second = former;                                                                  \
 	} while (0)
 
 static const uint8_t fork_rows[] = {TABLE_STATE, STATE_FORK};

@@ -197,7 +197,7 @@ static enum err begin_round(struct prune *p, struct step *s)
 		return e;
 	p->answers = map_new();
 	e = p->answers ? block_filter_reset(&p->live, rng_u64(s->rng),
-					    MAX(block_filter_order(blocks), p->min_order))
+					    (uint8_t)MAX(block_filter_order(blocks), p->min_order))
 		       : fail(ERR_NOMEM);
 	if (e) {
 		end_round(p);
@@ -373,7 +373,7 @@ static enum err drop(struct prune *p, struct step *s, const struct hash *block)
 	    block_filter_bytes(&p->dropped).len / BLOCK_FILTER_BYTES_PER_BLOCK) {
 		p->dropped_count = 0;
 		e = block_filter_reset(&p->dropped, p->live.salt,
-				       MAX(p->live.order, (uint8_t)DROPPED_ORDER_MIN));
+				       (uint8_t)MAX(p->live.order, DROPPED_ORDER_MIN));
 	}
 	if (!e)
 		e = gate_drop_dead(p->c.kv, s, block, &stored);

@@ -29,7 +29,8 @@
  * so the compiler drops the bounds check of each field. */
 static inline struct rd fixed_part(struct rd *r, size_t len)
 {
-	static const uint8_t zeros[MAX(INODE_ATTRS_LEN, MAX(ORIGIN_LEN, DIR_FIXED_LEN))];
+	static_assert(ORIGIN_LEN <= INODE_ATTRS_LEN && DIR_FIXED_LEN <= INODE_ATTRS_LEN);
+	static const uint8_t zeros[INODE_ATTRS_LEN];
 	const uint8_t *at = rd_span(r, len);
 
 	return rd_of((struct bytes){at ? at : zeros, len});

@@ -429,6 +429,24 @@ static void test_room(void **state)
 	free(at);
 }
 
+static int count_call(int *calls, int value)
+{
+	++*calls;
+	return value;
+}
+
+static void test_macros_evaluate_each_argument_once(void **state)
+{
+	int calls = 0;
+
+	(void)state;
+	assert_int_equal(MIN(count_call(&calls, 1), count_call(&calls, 2)), 1);
+	assert_int_equal(calls, 2);
+	assert_int_equal(MAX(count_call(&calls, 1), MAX(count_call(&calls, 3), 2)), 3);
+	assert_int_equal(calls, 4);
+	assert_int_equal(MAX((uint8_t)200, UINT64_MAX), UINT64_MAX);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -450,6 +468,7 @@ int main(void)
 		cmocka_unit_test(test_vector_decode_is_strict),
 		cmocka_unit_test(test_room),
 		cmocka_unit_test(test_errors_have_texts_and_a_trail),
+		cmocka_unit_test(test_macros_evaluate_each_argument_once),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -431,9 +431,11 @@ enum exits pair_invite(struct pair_offer *o)
 
 /* ---- the joiner ---- */
 
+static_assert(HOSTS_MAX <= NETS_MAX + 1);
+
 struct places {
 	size_t count;
-	union nets_addr at[MAX(NETS_MAX + 1, HOSTS_MAX)];
+	union nets_addr at[NETS_MAX + 1];
 };
 
 static enum exits places_of(const char *host, struct places *ret)

@@ -359,7 +359,7 @@ static uint64_t try_offers(struct keeper *k, const json_t *offers)
 		const uint64_t due_ms = field_number(failure, "due_ms");
 
 		field_set(failed, field_text(offer, "id"), failure);
-		wait_ms = MIN(wait_ms, due_ms - MIN(due_ms, clock_usec() / 1000));
+		wait_ms = MIN(wait_ms, (uint64_t)clock_timeout_ms(due_ms * 1000));
 	}
 	json_decref(k->failed);
 	k->failed = failed;

@@ -291,9 +291,9 @@ static bool is_check_over(void *wait)
 
 static uint64_t check_limit_ms(const struct wait *w)
 {
-	const uint64_t left_ms = (w->deadline_usec - MIN(w->deadline_usec, clock_usec())) / 1000;
+	const uint64_t left_ms = (uint64_t)clock_timeout_ms(w->deadline_usec);
 
-	return MIN(MAX(left_ms + 1, CHECK_MIN_MS), CHECK_MAX_MS);
+	return MIN(MAX(left_ms, CHECK_MIN_MS), CHECK_MAX_MS);
 }
 
 /* Name a keeper whose check has not finished, if nothing else is missing. */

@@ -188,7 +188,7 @@ static enum err send_part(int fd, struct bytes part, uint64_t until_usec)
 			return fail(fdio_errno(error));
 		if (until_usec && now >= until_usec)
 			return ERR_CANCELED;
-		const int wait_ms = until_usec ? (int)((until_usec - now) / 1000) : SEND_MS;
+		const int wait_ms = until_usec ? clock_timeout_ms(until_usec) : SEND_MS;
 
 		if (len >= 0)
 			part = (struct bytes){part.at + len, part.len - (size_t)len};

@@ -190,8 +190,11 @@ static json_t *losses_json(const struct leave *l)
 #define AND_THE_REST ", and everything else that only this device has"
 
 #define refuse(l, format, ...)                                                                     \
-	folders_failed(&(l)->a->say, EXIT_LAST_COPY, "cannot leave \"%s\": " format, (l)->a->name, \
-		       ##__VA_ARGS__)
+	__extension__({                                                                            \
+		const struct leave *refused = (l);                                                 \
+		folders_failed(&refused->a->say, EXIT_LAST_COPY, "cannot leave \"%s\": " format,   \
+			       refused->a->name, ##__VA_ARGS__);                                   \
+	})
 
 static enum exits refuse_files(const struct leave *l, enum loss_kind kind)
 {

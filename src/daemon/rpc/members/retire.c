@@ -232,8 +232,11 @@ static const char *action_of(const struct member_change *c)
 }
 
 #define refuse(c, format, ...)                                                                     \
-	folders_failed(&(c)->a->say, EXIT_LAST_COPY, "cannot %s \"%s\": " format, action_of(c),    \
-		       (c)->f->name, ##__VA_ARGS__)
+	__extension__({                                                                            \
+		const struct member_change *refused = (c);                                         \
+		folders_failed(&refused->a->say, EXIT_LAST_COPY, "cannot %s \"%s\": " format,      \
+			       action_of(refused), refused->f->name, ##__VA_ARGS__);               \
+	})
 
 static enum exits explain_refusal(const struct member_change *c, const struct loss_report *report)
 {

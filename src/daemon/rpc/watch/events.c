@@ -159,7 +159,7 @@ static bool rest(struct subscriber *s, uint64_t rest_ms, bool *ret_was_signalled
 		if (report_change(s) || !await(s, -1, GLANCE_MS))
 			return false;
 	}
-	return await(s, -1, (int)(end_ms - MIN(end_ms, clock_usec() / 1000)));
+	return await(s, -1, clock_timeout_ms(end_ms * 1000));
 }
 
 static void serve(struct subscriber *s)
