@@ -67,6 +67,22 @@ bool namehistory_was_shared(struct trees *t, struct bytes path, int64_t since_ms
 	return until_ms > now_ms - TREES_WHITEOUT_MS && until_ms < now_ms + TREES_WHITEOUT_MS;
 }
 
+bool namehistory_was_local(struct trees *t, struct bytes path)
+{
+	int64_t local_until_ms = INT64_MAX, shared_until_ms = INT64_MAX;
+
+	if (!trees_private(t))
+		return false;
+	trees_lock(t);
+	const enum last_file local =
+		last_file_of_path(node_view(host_node(trees_private(t))), path, &local_until_ms);
+	const enum last_file shared =
+		last_file_of_path(trees_view(t, INODE_ROOT), path, &shared_until_ms);
+
+	trees_unlock(t);
+	return local != NO_FILE && (shared == NO_FILE || local_until_ms >= shared_until_ms);
+}
+
 bool namehistory_was_empty(struct trees *t, struct inode_id dir, const char *name)
 {
 	const struct past_dir in = {.count = 1, .at = {dir}};

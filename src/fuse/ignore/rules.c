@@ -582,7 +582,9 @@ static void match_env_files(struct rules *r, struct bytes path, bool is_dir, str
 		return;
 	const enum colleagues colleagues = hostcolleagues_get(r->shared);
 	const struct envfile_facts facts = {
-		.has_colleagues = colleagues != COLLEAGUES_NONE,
+		.has_colleagues = hostcolleagues_may_read(colleagues),
+		.was_personal =
+			colleagues == COLLEAGUES_FORMER && namehistory_was_local(r->trees, path),
 		.has_exception = ret->file != NULL,
 		.is_local = is_in_ignored_tree(r->trees, path),
 		.was_shared = namehistory_was_shared(r->trees, path, r->env_saves_since_ms)};
@@ -717,9 +719,9 @@ bool rules_would_be_personal(struct rules *r, struct bytes path)
 	if (!r->layers.bad)
 		match(r, path, false, EXISTING, &ruling);
 	pthread_mutex_unlock(&r->lock);
-	const struct envfile_facts facts = {.has_colleagues = hostcolleagues_get(r->shared) !=
-							      COLLEAGUES_NONE,
-					    .has_exception = ruling.file && !ruling.ignored};
+	const struct envfile_facts facts = {
+		.has_colleagues = hostcolleagues_may_read(hostcolleagues_get(r->shared)),
+		.has_exception = ruling.file && !ruling.ignored};
 
 	return envfile_decide(&facts) == ENVFILE_LOCAL;
 }

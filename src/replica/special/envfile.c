@@ -54,7 +54,7 @@ bool envfile_is_transient(struct bytes name)
 
 enum envfile_verdict envfile_decide(const struct envfile_facts *facts)
 {
-	if (!facts->has_colleagues)
+	if (!facts->has_colleagues && !facts->was_personal) /* Only its user shares such a file. */
 		return ENVFILE_ONE_PERSON;
 	if (facts->has_exception)
 		return ENVFILE_EXCEPTION;

@@ -26,7 +26,9 @@ bool envfile_gets_copy(struct bytes name);
 bool envfile_is_transient(struct bytes name);
 
 struct envfile_facts {
-	bool has_colleagues; /* a member is known to be another person */
+	bool has_colleagues; /* a reader or an invitee may be another person */
+	bool was_personal; /* the folder has sealed copies, and the last file of that name was local
+			    */
 	bool has_exception; /* a line with "!" matches the file */
 	bool is_local; /* it exists, on this device only */
 	bool was_shared; /* the shared tree has a file of that name, or had one a moment ago */
