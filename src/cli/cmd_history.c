@@ -202,9 +202,9 @@ static enum exits run_purge(const struct call *call)
 static const struct command_option purge_options[] = {
 	{"dry-run", NULL, "Only show what would be erased"},
 	{"allow", NULL,
-	 "On a keeper, stop delaying another device's large purge. PATH is the folder's name"},
+	 "On a full copy, stop delaying another computer's large purge. PATH is the folder's name"},
 	{"yes", NULL, "Do not ask"},
-	{"timeout", "DURATION", "Stop waiting for the devices after this time (default: 10m)"},
+	{"timeout", "DURATION", "Stop waiting for the computers after this time (default: 10m)"},
 	{0},
 };
 
@@ -303,11 +303,12 @@ const struct command cmd_history_commands[] = {
 	{
 		.name = "purge",
 		.arguments = "PATH",
-		.summary = "Erase the history of a file on every device",
-		.details = "Delete or replace the file first: current contents are never purged. "
-			   "For a directory, the history of everything below it is erased. Only an "
-			   "admin can purge, and it cannot be undone. Run the command again to see "
-			   "which devices have finished.",
+		.summary = "Erase the history of a file on every computer",
+		.details = "The earlier versions of a file are erased, whether it still exists or "
+			   "was deleted. Its current contents stay, so first remove a secret from "
+			   "them. For a directory, the history of everything below it is erased. "
+			   "Only an admin can purge, and it cannot be undone. Run the command "
+			   "again to see which computers have finished.",
 		.example = "peerfs purge passwords.txt\n"
 			   "peerfs purge old-project --dry-run",
 		.options = purge_options,
