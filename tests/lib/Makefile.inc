@@ -3,6 +3,7 @@
 # the core.
 AM_CPPFLAGS += -I$(srcdir)/tests/lib
 EXTRA_DIST += $(srcdir)/tests/lib/household/*.py $(srcdir)/tests/lib/copies/*.py
+EXTRA_DIST += $(srcdir)/tests/lib/lives/*.py
 EXTRA_DIST += $(srcdir)/tests/lib/defaults/*.py tests/lib/dht_nodes.mjs tests/lib/README.md
 check_LIBRARIES += libtest.a
 LDADD = libtest.a $(CORE_LIBS) $(CMOCKA_LIBS)

@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: MIT
+"""The fourth outcome: a command that status prints succeeds, and ends its problem.
+
+The user takes a problem's first command whose condition is true.  She knows whose each computer
+is, and which were stolen.  She leaves alone the advice that would change roles or full copies.
+"""
+
+import re
+import shlex
+
+from devices import eventually, read
+
+from . import user
+from .model import GUEST, GUEST_FOLDER
+from .steps import step
+
+
+def place_of(world, computer, fix):
+    """Return the computer on which a command is to be run, or None if that is not possible."""
+    if named := re.search(r'[Rr]un on "?(\w+\d)', fix["text"]):
+        computer = world.named(named[1])
+    elif "admin" in fix["text"] and computer.role != "admin":
+        computer = world.admins()[0] if world.admins() else None
+    return computer if computer in world.online() else None
+
+
+def applies(world, place, words):
+    paper = world.papers.get(place.person)
+    subject = world.named(words[1]) if len(words) > 1 else None
+    match words:
+        case ["own", _, "yes"]:
+            return subject in world.members() and subject.person == place.person
+        case ["own", _, "no"]:
+            return subject and subject.person != place.person
+        case ["recovery", "--print", "--paper"]:
+            return not paper
+        case ["recovery", "--paper"]:
+            return paper
+        case ["revoke", *_]:
+            return subject and subject.removal == "revoked"
+        case ["approve", name, *_] if not subject:  # It names a recovery key.
+            return paper and (name.startswith("id/") or name == paper.name)
+        case ["approve", *_]:
+            return not subject.removal
+        case ["retire", name, *_] if name == GUEST:
+            return world.share.inviter.removal and world.share.guest.is_online
+    return False
+
+
+def run(world, place, words):
+    paper = world.papers.get(place.person)
+    if words[0] == "own":
+        user.answer_all(user.start(place, *words), is_own=words[2] == "yes")
+        user.note_answer(place, world.named(words[1]))
+    elif words[:2] == ["recovery", "--print"]:
+        user.keep_paper(world, place, place.run(*words))
+    elif words[0] == "recovery":
+        place.run(*words, typed=read(paper.path).decode())
+    else:
+        user.answer_all(user.start(place, *words))
+    if words[:2] == ["retire", GUEST]:
+        world.share.guest.removal = "retired"
+
+
+def advised(computer):
+    """Return each problem's fixes, with the folder and the problem's id."""
+    return [(name, problem["id"], fix) for name, folder in computer.folders().items()
+            for problem in folder["problems"] for fix in problem["fixes"]]
+
+
+def follow_one(world, computer):
+    """Run the first command that applies.  Returns false if there is none."""
+    for folder, problem, fix in advised(computer):
+        words, place = shlex.split(fix["command"])[1:], place_of(world, computer, fix)
+        if place and fix["command"].startswith("peerfs ") and applies(world, place, words):
+            print(f"    {computer}, {problem} in {folder}: {place}$ {fix['command']}")
+            run(world, place, words)
+            eventually(lambda: (folder, problem, fix) not in advised(computer),
+                       what=f"the end of {problem} on {computer}")
+            return True
+    return False
+
+
+@step(2, lambda world: [()] if world.has_colleagues() or world.out() else [])
+def follow_advice(world):
+    for computer in world.online():
+        for _ in range(10):
+            if not follow_one(world, computer):
+                break
+        else:
+            raise AssertionError(f"the advice of {computer} does not end")
+
+
+def let_guest_leave(world, command):
+    """The guest runs the command that "revoke" has printed for him."""
+    guest = world.share.guest
+    if not guest.is_online:
+        guest.run("resume")
+    guest.run(*command.split()[:4])
+    assert GUEST_FOLDER not in guest.folders()
+    guest.removal, guest.is_online, guest.places = "left", True, {}

@@ -1,0 +1,163 @@
+# SPDX-License-Identifier: MIT
+"""Roles, labels, papers, going offline, backups, and every way out of a folder."""
+
+import contextlib
+import dataclasses
+import re
+import shutil
+import subprocess
+
+from devices import eventually
+
+from . import advice, checks, user
+from .model import GUEST
+from .steps import step
+
+
+def promotions(world):
+    return [(by, whom) for by in world.admins() for whom in world.online() if whom.role != "admin"]
+
+
+@step(2, promotions)
+def promote(world, by, whom):
+    for folder in world.folders:
+        by.run("role", whom.name, "admin", folder)
+        eventually(lambda: whom.status(folder)["role"] == "admin", what="the new role")
+    whom.role = "admin"
+
+
+def labels(world):
+    return [(by, whom, text) for by in world.admins() for whom in world.members()
+            for text in ("nothing", whom.person, "nick")]
+
+
+@step(2, labels)
+def label(world, by, whom, text):
+    by.run("label", whom.name, {"nothing": "", "nick": f"{whom}-nick"}.get(text, text), "docs")
+    whom.unlabelled_by = by if text == "nothing" else None
+
+
+def own_labels(world):
+    return [(by, whom, text) for by, whom in promotions(world) if by.person != whom.person
+            for text in ("nothing", "nick")]
+
+
+@step(2, own_labels)
+def promote_and_relabel(world, by, whom, text):
+    """A colleague becomes an admin, and changes his own label."""
+    promote(world, by, whom)
+    label(world, whom, whom, text)
+
+
+@step(4, lambda world: [(by,) for by in world.online() if by.person not in world.papers])
+def print_paper(world, by):
+    """The founder also makes her paper the owner key of docs."""
+    user.keep_paper(world, by, by.run("recovery", "--print", "--paper"))
+    if by is world.computers[0] and world.is_all_online():
+        by.run("recovery", "--paper", "docs")
+        world.papers[by.person].owns_docs = True
+
+
+def travellers(world):
+    return [(c,) for c in world.users() if world.is_all_online() and world.can_spare(c)]
+
+
+@step(2, travellers)
+def go_offline(world, computer):
+    computer.run("pause")
+    eventually(lambda: not any(f["connected"] for f in computer.folders().values()))
+    computer.is_online = False
+
+
+@step(5, lambda world: [(c,) for c in world.users() if not c.is_online])
+def come_back(world, computer):
+    computer.run("resume")
+    computer.is_online = True
+
+
+def copy_tree(source, target):
+    shutil.rmtree(target, ignore_errors=True)
+    subprocess.check_call(["cp", "-a", source, target])
+
+
+@step(2, lambda world: [(c,) for c, in travellers(world) if c.person != GUEST and not c.backup])
+def back_up(world, computer):
+    """The backup is paused, so that a restored computer starts offline."""
+    computer.run("pause")
+    computer.stop()
+    copy_tree(computer.home, computer.home + "-backup")
+    computer.run("daemon", "start")
+    computer.run("resume")
+    computer.backup = (world.round, dataclasses.replace(computer.memory), computer.role)
+
+
+def restorable(world):
+    return [(c,) for c, in travellers(world) if c.backup and c.backup[2] == c.role]
+
+
+@step(8, restorable)
+def restore_backup(world, computer):
+    """The disk dies.  The user puts the backup on a new one, and works offline at first."""
+    claimed = checks.before_loss(world, computer)
+    computer.stop()
+    copy_tree(computer.home + "-backup", computer.home)
+    computer.run("daemon", "start")
+    computer.restored_to, computer.memory, _ = computer.backup
+    computer.is_online, computer.backup = False, None
+    checks.after_loss(world, computer, claimed)
+
+
+@contextlib.contextmanager
+def removal(world, computer, kind):
+    """Record that the block removes a computer.  A revoked one is away meanwhile, and its thief
+    then connects it."""
+    claimed = checks.before_loss(world, computer)
+    if kind == "revoked":
+        computer.run("pause")
+    yield
+    computer.removal = kind
+    if kind == "revoked":
+        checks.await_removals(world)
+        computer.run("resume")
+        computer.is_online = True
+    checks.after_loss(world, computer, claimed)
+
+
+def victims(world):
+    """Return the admins and the computers that they may remove.  A story has two removals."""
+    return [(by, whom) for by in world.admins() for whom in world.members()
+            if whom is not by and world.can_spare(whom) and len(world.out()) < 2]
+
+
+@step(4, lambda world: [(*pair, where) for pair in victims(world)
+                        for where in ("everywhere", "docs")[:len(world.folders)]])
+def revoke(world, by, whom, where):
+    with removal(world, whom, "revoked"):
+        with user.watched(by):
+            by.run("revoke", whom.name, *["docs"] * (where == "docs"), "--yes")
+        warning = re.search(r"(?s)latest\s+work,.*?peerfs (leave.*)", by.error)
+        if warning and not checks.keepers_of_share(world, but=whom):
+            advice.let_guest_leave(world, warning[1])
+
+
+def handovers(world):
+    return [(by, whom) for by, whom in victims(world) if world.is_all_online()]
+
+
+@step(1, handovers)
+def retire(world, by, whom):
+    with removal(world, whom, "retired"), user.watched(by):
+        user.answer_all(user.start(by, "retire", whom.name))
+
+
+def leavers(world):
+    inviter = world.share and world.share.inviter
+    return sorted({(whom,) for _, whom in handovers(world) if whom is not inviter}, key=repr)
+
+
+@step(1, leavers)
+def leave(world, computer):
+    with removal(world, computer, "left"):
+        for folder in reversed(world.folders):
+            user.answer_all(user.start(computer, "leave", folder))
+        computer.places = {}

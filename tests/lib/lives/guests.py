@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: MIT
+"""A guest's share."""
+
+import os
+
+from devices import eventually
+
+from . import checks, faults, user
+from .model import GUEST, GUEST_FOLDER, Share
+from .steps import step
+
+
+@step(4, lambda world: [(by,) for by in world.admins()
+                        if not world.share and world.is_all_online()])
+def invite_guest(world, by):
+    guest = world.buy(GUEST)
+    said = by.run("invite", by.places["docs"], "--guest", "--print", "--for", GUEST)
+    guest.run("join", said.split()[-1], guest.dir, "--keep")
+    guest.role, guest.keeps, guest.folder_name = "writer", True, GUEST_FOLDER
+    guest.places["docs"] = guest.dir
+    world.share = Share(guest, by)
+    for computer in world.members():
+        computer.backup = None  # It lacks the guest's folder.
+    for keeper in world.confirmed(by):
+        if keeper.keeps:
+            eventually(lambda: GUEST_FOLDER in keeper.folders(), what="the guest's folder")
+
+
+def is_quiet(world):
+    """Return true if a guest works, and all computers are online."""
+    return world.share and world.share.is_open() and world.is_all_online()
+
+
+@step(2, lambda world: [()] if is_quiet(world) and not world.share.was_renamed else [])
+def guest_renames(world):
+    """The directory has a .env that the guest never saw.  It must move too."""
+    guest = world.share.guest
+    eventually(lambda: os.path.exists(guest.path("site", "page")))
+    os.rename(guest.path("site"), guest.path("website"))
+    world.share.was_renamed = True
+    for member in world.members():
+        moved = os.path.join(member.places["docs"], "website")
+        eventually(lambda: os.path.exists(moved + "/page"), what=f"the rename on {member}")
+        faults.expect(world, lambda: os.path.exists(moved + "/.env"),
+                      f"the .env of the renamed directory on {member}", faults.DirectoryTornApart)
+
+
+def enders(world):
+    return [(by,) for by in world.admins() if is_quiet(world)]
+
+
+@step(1, enders)
+def revoke_guest(world, by):
+    guest = world.share.guest
+    by.run("revoke", GUEST, "--yes")
+    eventually(lambda: guest.status()["revoked"], what="the end of the share")
+    guest.removal = "revoked"
+
+
+@step(2, lambda world: [(by, way) for by, in enders(world) for way in ("plainly", "keepers-first")])
+def retire_guest(world, by, way):
+    guest, inviter = world.share.guest, world.share.inviter
+    if way == "keepers-first":
+        for keeper in checks.keepers_of_share(world, but=inviter):
+            inviter.run("retire", keeper.name, GUEST_FOLDER, "--force")
+    with user.watched(inviter):
+        user.answer_all(user.start(by, "retire", GUEST))
+        eventually(lambda: guest.status()["retired"] and GUEST_FOLDER not in inviter.folders(),
+                   what="the end of the share")
+    guest.removal = "retired"
+    for computer in world.members():
+        computer.backup = None  # It has the guest's folder.

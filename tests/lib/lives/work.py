@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: MIT
+"""The files that everybody saves after each step, and the steps that handle a secret."""
+
+import os
+import shutil
+
+from devices import eventually, read, write
+
+from . import checks, faults
+from .model import GUEST, Save
+from .steps import step
+
+NOTE_BYTES = 3000  # Smaller contents travel with the list of files, and so reach every member.
+
+
+def spread_news(world):
+    """Let the online computers learn who is in the folder now."""
+    checks.await_removals(world)
+    for computer in world.online():
+        computer.memory.out = frozenset(world.out())
+        computer.memory.has_colleagues = world.has_colleagues()
+    if world.share and world.share.guest.is_online and checks.keepers_of_share(world):
+        world.share.guest.memory.out = frozenset(world.out())
+
+
+def save(world, author, folder, name, contents, **kind):
+    new = Save(author, folder, name, contents, author.memory.out, round=world.round, **kind)
+    write(new.path_on(author), contents)
+    world.saves.append(new)
+    return new
+
+
+def fault_of_secret(world, author):
+    """Return the known fault that would share a secret that this computer saves now, or None."""
+    if not author.memory.has_colleagues:
+        return faults.SecretSavedWhileApart
+    others = [c for c in world.members() if c.person != author.person]
+    if author.unlabelled_by or all(c.unlabelled_by and c.unlabelled_by.person == author.person
+                                   for c in others):
+        return faults.SecretSharedWithoutLabel
+    return None
+
+
+def save_secret(world, author, folder, name):
+    # A computer that is offline may still count on a colleague who has gone.
+    is_personal = world.has_colleagues()
+    secret = save(world, author, folder, name, f"KEY={os.urandom(8).hex()}".encode(),
+                  is_secret=True, is_personal=is_personal)
+    if is_personal:
+        secret.fault = fault_of_secret(world, author)
+    return secret
+
+
+def save_all(world):
+    """Save a secret and notes on each computer.  The folders take turns to get the secret."""
+    for author in filter(lambda c: c.can_write(), world.users()):
+        stem = f"{author}-{world.round}"
+        if author.person != GUEST:
+            save_secret(world, author, world.folders[world.round % len(world.folders)],
+                        f".env.{stem}")
+        for folder in author.places:
+            save(world, author, folder, f"{folder}-{stem}", os.urandom(NOTE_BYTES))
+    for one in world.saves:
+        one.is_sent |= one.author.is_online and not one.is_given_up
+        one.has_crossed |= one.is_sent and bool(world.share) and world.share.is_exchanging()
+
+
+def secret_keepers(world):
+    return [(c,) for c in world.online() if c.can_write() and world.has_colleagues()]
+
+
+@step(0.5, secret_keepers)
+def copy_secret(world, author):
+    """The user starts a template from her .env."""
+    original = save_secret(world, author, "docs", f".env.{author}-copied{world.round}")
+    copy = Save(author, "docs", original.name + ".example", original.contents, author.memory.out,
+                round=world.round, is_secret=True, is_personal=True, is_given_up=True,
+                fault=original.fault or faults.SecretCopied)
+    shutil.copy(original.path_on(author), copy.path_on(author))
+    world.saves.append(copy)
+
+
+@step(0.5, lambda world: [(by, author) for by, in secret_keepers(world)
+                          for author, in secret_keepers(world) if by.person != author.person])
+def add_exception(world, by, author):
+    """A colleague's shared rule names the next secret of another person."""
+    name = f".env.{author}-named{world.round}"
+    with open(by.path(".peerfsignore"), "a", encoding="ascii") as rules:
+        rules.write(f"!{name}\n")
+    for member in world.online():
+        eventually(lambda: name.encode() in read(member.path(".peerfsignore")), what="the rule")
+    secret = save_secret(world, author, "docs", name)
+    secret.fault = secret.fault or faults.SecretSharedByRule

@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: MIT
+"""Several people, a guest and a gateway, in random and in written stories.  See tests/lib/lives.
+
+PEOPLE selects the seeds, such as 7 or 1-100 or 3,20-25.  STORY gives the steps of one story, as a
+failure prints them.  Add -s to watch.
+"""
+
+import os
+
+import pytest
+
+from devices import FULL
+from lives import faults, story
+from lives.faults import *  # noqa: F401, F403  tests/exceptions names these exceptions
+
+FIXED_SEEDS = [1, 2, 3]
+COMMIT_SEEDS = 40 if FULL else 3
+STORIES = {
+    "saving_before_the_news_of_a_colleague":
+        "pair_own ann1 keep; go_offline ann2; invite_by_name ann1 bob keep",
+    "a_colleague_without_a_label":
+        "invite_with_role ann1 bob reader",
+    "a_template_from_a_secret":
+        "invite_by_name ann1 bob keep; copy_secret ann1",
+    "a_colleagues_exception":
+        "invite_by_name ann1 bob keep; add_exception bob1 ann1",
+    "a_third_computer":
+        "pair_own ann1 keep; pair_own ann2 on-demand; invite_by_name ann1 bob keep",
+    "a_secret_without_a_reader":
+        "invite_by_name ann1 bob keep",
+    "saving_after_a_restored_backup":
+        "invite_by_name ann1 bob keep; print_paper ann1; back_up ann1; restore_backup ann1",
+    "a_restored_gateway":
+        "invite_by_name ann1 bob keep; log_in ann1 bob1; back_up ann1; end_pass login-bob1; "
+        "restore_backup ann1",
+    "the_inviter_is_away":
+        "add_nas ann1; invite_guest ann1; go_offline ann1",
+    "a_guest_renames_a_project":
+        "invite_guest ann1; guest_renames",
+    "a_linked_file_is_saved_with_a_backup":
+        "make_link ann1; save_linked_file offer-0 with-backup",
+    "a_keeper_is_retired_from_a_share":
+        "pair_own ann1 keep; invite_guest ann1; retire_guest ann1 keepers-first",
+}
+
+
+def chosen_seeds():
+    if "PEOPLE" in os.environ:
+        ranges = [part.split("-") for part in os.environ["PEOPLE"].split(",")]
+        return [seed for ends in ranges for seed in range(int(ends[0]), int(ends[-1]) + 1)]
+    first = 1000 + int(os.environ.get("PEERFS_COMMIT_SEED", "0"))
+    return FIXED_SEEDS + list(range(first, first + COMMIT_SEEDS))
+
+
+@pytest.mark.slow(10)
+@pytest.mark.parametrize("seed", chosen_seeds())
+def a_random_story(make, seed):
+    story.live_seed(make, seed)
+
+
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("name", ["STORY"] if "STORY" in os.environ else STORIES)
+def a_written_story(make, name):
+    story.live_text(make, os.environ.get("STORY") or STORIES[name], faults.shown_by(name))
