@@ -87,7 +87,7 @@ static void test_too_deep(void **state)
 	for (uint8_t depth = 0; depth <= MANIFEST_DEPTH_MAX; depth++) {
 		struct wr w = {0};
 		assert_int_equal(mapping_find(kv, &m, 5, &e, &start, &lacks), ERR_OK);
-		node_encode(&w, MIN(depth, MANIFEST_DEPTH_MAX - 1), &m.at[0], 1);
+		node_encode(&w, (uint8_t)MIN(depth, MANIFEST_DEPTH_MAX - 1), &m.at[0], 1);
 		m.at[0] = (struct entry){.kind = ENTRY_NODE, .len = 10, .stored = 1};
 		hash_blake(wr_view(&w), &m.at[0].name);
 		assert_int_equal(mapping_put_node(kv, &m.at[0].name, wr_view(&w)), ERR_OK);
