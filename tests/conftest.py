@@ -37,8 +37,6 @@ RACING = re.compile(r"""chaos/ | mount/order/
     | mount/content/(two-hang|two-polite|waits) | mount/recovery/two-crash
     | mount/sync/(just_closed|two-caches|two-live) | mount/watch/ready""", re.VERBOSE)
 
-LONG_SECONDS = 10  # A case with this much CPU time could end minutes after a deadline.
-
 # Keep the source tree clean.  Python has already cached this file, unless it was started with -B.
 if not sys.dont_write_bytecode:
     shutil.rmtree(TESTS / "__pycache__", ignore_errors=True)
@@ -142,16 +140,14 @@ def slow_first(items):
     return ordered + fast[len(slow):]
 
 
-def order_for_deadline(items, seed):
-    """Return the long items first, and the others in random order, so each gets its turn."""
-    def is_long(item):
+def changed_then_cheap(items, changed_files):
+    """Return the items of the changed files first, and then the others, the fastest first."""
+    def rank(item):
         marker = item.get_closest_marker("slow")
-        return marker and marker.args[0] >= LONG_SECONDS
+        is_changed = "tests/" + item.nodeid.partition("::")[0] in changed_files
+        return not is_changed, marker.args[0] if marker else 0
 
-    others = [item for item in items if not is_long(item)]
-    random.Random(seed).shuffle(others)
-    long = list(filter(is_long, items))
-    return slow_first(long + others[:len(long)]) + others[len(long):]
+    return sorted(items, key=rank)
 
 
 @pytest.hookimpl(trylast=True)
@@ -159,11 +155,9 @@ def pytest_collection_modifyitems(config, items):
     if not devices.FULL:
         config.hook.pytest_deselected(items=[i for i in items if i.get_closest_marker("full")])
         items[:] = [i for i in items if not i.get_closest_marker("full")]
-    if delays.SEED:
-        config.hook.pytest_deselected(items=[i for i in items if not delays.repeats(i)])
-        items[:] = filter(delays.repeats, items)
-    if config.option.deadline:
-        items[:] = order_for_deadline(items, config.option.order)
+    if config.option.first:
+        changed_files = pathlib.Path(config.option.first).read_text().splitlines()
+        items[:] = changed_then_cheap(items, set(changed_files))
     elif hasattr(config, "workerinput"):
         items[:] = slow_first(items)
 
@@ -210,7 +204,7 @@ def pytest_pyfunc_call(pyfuncitem):
 def pytest_runtest_makereport(item):
     report = (yield).get_result()
     if report.failed:
-        if delays.SEED:
+        if delays.is_chosen(item):
             settings = f"PEERFS_DELAYS={delays.SEED} PEERFS_DELAYS_SHARE=1"
             report.sections.append(("delays", "repeat with " + settings))
         for device in getattr(item, "devices", []):
@@ -237,7 +231,7 @@ def make(request):
 
     def make_device(name, kind=devices.Device, **options):
         made.append(kind(top, name, **options))
-        if delays.SEED:
+        if delays.is_chosen(request.node):
             delays.add_to_case(made[-1])
         return made[-1]
 

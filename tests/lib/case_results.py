@@ -12,8 +12,8 @@ def pytest_addoption(parser):
                      help="run only the cases that FILE names, or all if it is empty")
     parser.addoption("--deadline", metavar="TIME", type=int,
                      help="start no case after this Unix time")
-    parser.addoption("--order", metavar="SEED", type=int, default=0,
-                     help="choose the order of the cases, and so those that miss the deadline")
+    parser.addoption("--first", metavar="FILE",
+                     help="start with the cases of the files that FILE names, then the fastest")
 
 
 def pytest_configure(config):

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Make a daemon's disk, network and threads slow, with tests/mount/delay.c.
 
-PEERFS_DELAYS=SEED runs only a tenth of the cases that check for lost data, and gives their devices
-the delays of that seed.  PEERFS_DELAYS_SHARE=1 runs all of those cases.
+PEERFS_DELAYS=SEED chooses a tenth of the cases that check for lost data, and gives their devices
+the delays of that seed.  PEERFS_DELAYS_SHARE=1 chooses all of those cases.
 """
 
 import os
@@ -23,9 +23,9 @@ def slow_down(device, **settings):
     return preload(device, LIBRARY)
 
 
-def repeats(case):
-    """Return true if the seed chooses a case."""
-    if not case.get_closest_marker("data_loss"):
+def is_chosen(case):
+    """Return true if a case is to run with delays."""
+    if not SEED or not case.get_closest_marker("data_loss"):
         return False
     return random.Random(f"{SEED} {case.nodeid}").random() < SHARE
 

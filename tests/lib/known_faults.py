@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 import pytest
 
-HEADING = re.compile(r"(?:skip|fault(?: (\w+))?): (\S.*)")
+HEADING = re.compile(r"(?:skip|expensive|fault(?: (\w+))?): (\S.*)")
 
 
 class Entry(NamedTuple):

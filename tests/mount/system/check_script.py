@@ -148,14 +148,53 @@ def test_only_listed_skips_and_faults_pass_in_ci():
     assert not failures("--ci", faults + entry("skip: why", "*skips", "tests/t.py::case[a-*]"))
 
 
+# The median case takes 2 seconds, so the budget is 20.
+BUDGETS = r"""default_stages=(unit) ci_stages=(unit)
+packages_of() { :; }
+stage_unit() {
+    printf 'pass\t%s\t%s\t\n' a 0.5 b 1 c 1 d 2 at_limit 20 listed 100 unlisted 20.5 >cases
+    judge_budgets cases 10
+}
+"""
+
+
+@pytest.mark.slow(2)
+def test_a_case_over_its_budget_must_be_listed():
+    top = make_project({"scripts/check-stages": BUDGETS,
+                        "tests/exceptions": entry("expensive: a reason", "listed")})
+    done = subprocess.run([top / "scripts/check", "--ci"], stdout=subprocess.PIPE, text=True,
+                          timeout=2 * PATIENCE)
+    assert re.findall(r"(?m)^failed: unit: (.*?)\. ", done.stdout) == [
+        "unlisted: it used 20.5 CPU seconds, and its budget is 20"], done.stdout
+    assert done.returncode == 1
+
+
+def run_pytest(*arguments):
+    return subprocess.run([f"{SOURCE}/tests/mount/run", *arguments], cwd=os.path.dirname(PEERFS),
+                          check=True, timeout=PATIENCE, stdout=subprocess.PIPE, text=True).stdout
+
+
 @pytest.mark.slow(4)
 def test_no_case_starts_after_the_deadline():
     def results(deadline):
         with tempfile.NamedTemporaryFile("r") as file:
-            subprocess.run([f"{SOURCE}/tests/mount/run", f"{SOURCE}/tests/bench/test_sweep.py",
-                            f"--results={file.name}", f"--deadline={deadline}", "--order=7"],
-                           cwd=os.path.dirname(PEERFS), check=True, timeout=PATIENCE)
+            run_pytest(f"{SOURCE}/tests/bench/test_sweep.py", f"--results={file.name}",
+                       f"--deadline={deadline}")
             return [line.split("\t")[0] for line in file]
 
     assert results(1) == ["omit", "omit"]
     assert results(1 << 40) == ["pass", "pass"]
+
+
+@pytest.mark.slow(2)
+def test_a_slow_machine_starts_with_changed_cases_and_then_the_fastest():
+    def order(changed):
+        pathlib.Path("changed").write_text(changed + "\n")
+        listing = run_pytest(__file__, f"{SOURCE}/tests/bench/test_sweep.py", "--collect-only",
+                             "-q", "--first=" + os.path.abspath("changed"))
+        return [line for line in listing.splitlines() if "::" in line]
+
+    cases = order("src/a.c")
+    assert all("test_sweep.py" in case for case in cases[:2])
+    assert cases[-1].endswith("::test_kept_builds_and_reruns")
+    assert order("tests/mount/system/check_script.py") == cases[2:] + cases[:2]
