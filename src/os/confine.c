@@ -242,11 +242,28 @@ static const char *const refused[] = {
 	"fchownat",
 	"setxattr",
 	"lsetxattr",
-	"fsetxattr"};
+	"fsetxattr",
+	"setxattrat"};
 
 static int refuse_when(scmp_filter_ctx f, int call, struct scmp_arg_cmp when)
 {
 	return seccomp_rule_add_array(f, SCMP_ACT_ERRNO(EPERM), call, 1, &when);
+}
+
+/* Get the number of a call, or __NR_SCMP_ERROR.  libseccomp before 2.6 lacks the names of these
+ * recent calls.  Their numbers differ only on architectures that add a base to every number. */
+static int number_of(const char *name)
+{
+	static const struct {
+		const char *name;
+		int after_clone3;
+	} recent[] = {
+		{"fchmodat2", 17}, {"setxattrat", 28}, {"getxattrat", 29}, {"removexattrat", 31}};
+
+	for (size_t k = 0; k < ARRAY_LEN(recent); k++)
+		if (strcmp(recent[k].name, name) == 0)
+			return SYS_clone3 + recent[k].after_clone3;
+	return seccomp_syscall_resolve_name(name);
 }
 
 static int refuse_all(scmp_filter_ctx f, const char *const *calls, size_t count)
@@ -254,7 +271,7 @@ static int refuse_all(scmp_filter_ctx f, const char *const *calls, size_t count)
 	int r = 0;
 
 	for (size_t k = 0; k < count && !r; k++) {
-		const int call = seccomp_syscall_resolve_name(calls[k]);
+		const int call = number_of(calls[k]);
 
 		if (call != __NR_SCMP_ERROR)
 			r = seccomp_rule_add(f, SCMP_ACT_ERRNO(EPERM), call, 0);
@@ -373,8 +390,8 @@ static unsigned confine_strictly(int (*add_own_rules)(scmp_filter_ctx f))
 	static const char *const calls[] = {
 		"execve", "execveat", "kill", "tkill", "pidfd_send_signal",
 		"rt_sigqueueinfo", "rt_tgsigqueueinfo", "truncate", "chmod", "fchmodat", "fchmodat2",
-		"utime", "utimes", "futimesat", "utimensat", "getxattr", "lgetxattr", "removexattr",
-		"lremovexattr", "inotify_add_watch", "keyctl", "shmat"};
+		"utime", "utimes", "futimesat", "utimensat", "getxattr", "lgetxattr", "getxattrat",
+		"removexattr", "lremovexattr", "removexattrat", "inotify_add_watch", "keyctl", "shmat"};
 	/* clang-format on */
 	const unsigned files = confine_end(new_ruleset(false)) ? 0 : CONFINE_FILES;
 	scmp_filter_ctx f = seccomp_init(SCMP_ACT_ALLOW);

@@ -220,6 +220,28 @@ static int signals(void)
 	return getrlimit(RLIMIT_CPU, &own) < 0 ? 3 : 0;
 }
 
+/* The numbers on x86-64 and arm64.  Older headers lack them. */
+enum recent_call { FCHMODAT2 = 452, SETXATTRAT = 463, GETXATTRAT = 464, REMOVEXATTRAT = 466 };
+
+/* Without a filter, the kernel rejects these arguments with another error, or lacks the call. */
+static bool is_refused(enum recent_call call)
+{
+	return syscall(call, -1, "", 0, "", nullptr, 0) < 0 && errno == EPERM;
+}
+
+static int recent_calls(void)
+{
+	if (is_refused(SETXATTRAT) || confine_calls())
+		return SKIPPED;
+	if (!is_refused(SETXATTRAT))
+		return 1;
+	if (is_refused(GETXATTRAT) || is_refused(REMOVEXATTRAT) || is_refused(FCHMODAT2))
+		return 2;
+	if (!(confine_to_descriptors() & CONFINE_CALLS))
+		return 3;
+	return is_refused(GETXATTRAT) && is_refused(REMOVEXATTRAT) && is_refused(FCHMODAT2) ? 0 : 4;
+}
+
 static void test_calls(void **state)
 {
 	(void)state;
@@ -228,6 +250,7 @@ static void test_calls(void **state)
 	apart(descriptors);
 	apart(udp);
 	apart(signals);
+	apart(recent_calls);
 }
 
 int main(void)
