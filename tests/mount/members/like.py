@@ -163,6 +163,39 @@ def a_revocation_in_the_model_reaches_a_folder_that_its_author_lacks(make):
     assert [f["name"] for f in bob.json("revoke", ids["cat"], "film")["folders"]] == ["film"]
 
 
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("where", [[], ["docs"], "elsewhere"])
+def a_revocation_cancels_the_printed_invitations_of_the_teams_folder(make, where):
+    """She could come back with a new key.  "elsewhere": its author lacks that folder."""
+    ann, bob, _ = office(make)
+    cat, dan, new = hire(ann, make("cat")), hire(ann, make("dan")), make("new")
+    await_members(bob, ann)
+    creator = bob if where == "elsewhere" else ann
+    create(creator, "film", "--like", "docs")
+    accept(cat, "film", creator)
+    printed = creator.run("invite", "film", "--print").strip()
+    if creator is ann:
+        cancelled, = ann.json("revoke", "cat", *where)["cancelled"]
+        assert cancelled["name"] == "film" and len(cancelled["invitations"]) == 1
+    else:
+        ann.run("revoke", "cat")
+        eventually(lambda: "cat" not in column(bob, "role", "film"), what="the revocation")
+    assert "cat" not in column(creator, "role", "film")
+    new.run("join", printed, new.dir, code=REFUSED)
+    accept(dan, "film", creator)  # The offers to the others stay.
+
+
+@pytest.mark.slow(2)
+def the_daemon_cancels_no_invitation_for_a_recovery_key(make):
+    ann = make("ann")
+    ann.create()
+    create(ann, "film", "--like", "docs")
+    key = ann.json("recovery", "--print", "film")["name"]
+    ann.run("invite", "film", "--print")
+    answer = ann.json("revoke", key, "film")  # The command then cancels it, as in any folder.
+    assert not answer["cancelled"] and len(answer["folders"][0]["invitations"]) == 1
+
+
 @pytest.mark.slow(5)
 def a_folder_survives_the_nas_that_joined_it_first(make):
     ann, bob, paper = office(make)
@@ -203,27 +236,31 @@ def an_admin_that_only_passes_the_owner_key_on_has_not_seen_its_words(make):
 
 @pytest.mark.slow(4)
 def an_admin_finishes_without_the_creator(make):
-    """The first admin to join runs the previous release, which does not take over."""
+    """The first admin to join is a NAS with the previous release, which waits for a second one."""
     ann, bob, paper = office(make)
-    old = hire(ann, make("old", Released))
-    ann.run("role", "old", "admin")
+    nas = make("nas", Released)
+    nas.run("join", ann.invite(), nas.dir, "--keep")
+    os.mkdir(nas.dir + "-shares")
+    nas.run("config", "set", "device.keep_offers", nas.dir + "-shares")
+    ann.run("role", "nas", "admin")
     await_members(bob, ann)
-    ann.stop()
+    nas.stop()
     create(bob, "film", "--like", "docs")
     bob.run("recovery", "--print", "--owner", "film")
-    accept(old, "film", bob)
+    nas.start()
+    await_offer(ann, "film", nas)
     await_step(bob, "film", "take_over")
     fix, = problems_in(bob.json("status"))["team_handover"]["fixes"]
     assert re.fullmatch(r"peerfs role id/\w+ writer film", fix["command"])
     bob.stop()
 
-    old.upgrade()
-    await_step(old, "film", "replace_owner")
-    assert column(old, "role", "film") == {"old": "admin", "bob": "writer"}
-    assert "bob has made the owner key" in problems_in(old.json("status"))["team_handover"]["text"]
-    old.run("recovery", "--print", "--owner", "--replace", "film")
-    await_step(old, "film", "none")
-    assert owners(old)["film"] != name_of(paper)
+    accept(ann, "film", nas)
+    await_step(ann, "film", "replace_owner")
+    assert column(ann, "role", "film") == {"ann": "admin", "nas": "admin", "bob": "writer"}
+    assert "bob has made the owner key" in problems_in(ann.json("status"))["team_handover"]["text"]
+    nas.run("recovery", "--print", "--owner", "--replace", "film")
+    await_step(ann, "film", "none")
+    assert owners(ann)["film"] != name_of(paper)
 
 
 @pytest.mark.slow(3)

@@ -114,9 +114,7 @@ static enum exits apply_to_computer(const json_t *share, const json_t *computer)
 {
 	const char *role = field_text(share, "role");
 
-	if (field_flag(share, "revoked"))
-		return guest_terms_call("revoke", computer, json_object());
-	if (field_is(share, "state", "retiring"))
+	if (field_flag(share, "revoked") || field_is(share, "state", "retiring"))
 		return EXIT_DONE;
 	const enum exits x =
 		field_is(computer, "role", role)
@@ -173,12 +171,12 @@ enum exits guest_terms_apply(const char *id)
 
 	if (!guest_terms_is_exchanged_here(share))
 		return EXIT_DONE;
-	if (field_flag(share, "revoked")) /* First, so that no computer follows. */
-		failure = client_once(false, "uninvite",
-				      json_pack("{s:s}", "name", field_text(share, "guest_folder")),
-				      nullptr);
 	json_auto_t *computers = guest_terms_computers(share, false);
 
+	if (field_flag(share, "revoked"))
+		failure = client_once(false, "guest_revoke",
+				      json_pack("{s:s}", "name", field_text(share, "guest_folder")),
+				      nullptr);
 	for (size_t i = 0; i < json_array_size(computers); i++) {
 		const enum exits x = apply_to_computer(share, json_array_get(computers, i));
 

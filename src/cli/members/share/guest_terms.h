@@ -3,8 +3,9 @@
  * guest_terms.h - make a guest's folder obey the record of its share
  *
  * Any admin of the original changes the record, but only the inviting computer is certain to be an
- * admin of the guest's folder.  It therefore copies the date, the role and a revocation into that
- * folder's roster.  A share is an entry from show_guests_list().  Errors are reported.
+ * admin of the guest's folder.  It therefore copies the date and the role into that folder's
+ * roster, and has its daemon carry out a revocation.  A share is an entry from show_guests_list().
+ * Errors are reported.
  */
 #ifndef PEERFS_GUEST_TERMS_H
 #define PEERFS_GUEST_TERMS_H

@@ -4,6 +4,7 @@
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "daemon/rpc/guest_list.h"
+#include "daemon/rpc/members/dependents.h"
 #include "daemon/rpc/person_view.h"
 #include "daemon/rpc/tell.h"
 #include "person/team.h"
@@ -334,6 +335,11 @@ static enum exits on_guest_set(struct asked *a)
 	return x ? x : conclude(a, put_changes(a, &share));
 }
 
+static enum exits on_guest_revoke(struct asked *a)
+{
+	return dependents_follow(a->d, a->name, &a->say);
+}
+
 static enum exits on_guest_keep_rules(struct asked *a)
 {
 	char prefix[RULES_HASH_AT + 1], digits[2 * RULES_HASH_BYTES + 1];
@@ -398,6 +404,7 @@ const struct method guest_methods[] = {
 	{"guests", BY_PATH | OR_ALL | AT_ONCE, on_guests, KEEPS_DATA},
 	{"guest_add", BY_PATH | AT_ONCE, on_guest_add, KEEPS_DATA},
 	{"guest_set", BY_NAME | AT_ONCE, on_guest_set, KEEPS_DATA},
+	{"guest_revoke", BY_NAME | AT_ONCE, on_guest_revoke, KEEPS_DATA},
 	{"guest_keep_rules", BY_NAME | AT_ONCE, on_guest_keep_rules, KEEPS_DATA},
 	{"guest_rules", BY_NAME | AT_ONCE, on_guest_rules, KEEPS_DATA},
 	{0},

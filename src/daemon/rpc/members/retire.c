@@ -12,6 +12,7 @@
 #include "daemon/rpc/contents/survey.h"
 #include "daemon/rpc/history/last_deletions.h"
 #include "daemon/rpc/members/decide.h"
+#include "daemon/rpc/members/dependents.h"
 #include "daemon/rpc/members/loss_check.h"
 #include "daemon/rpc/owner_status.h"
 #include "daemon/rpc/people_status.h"
@@ -35,6 +36,7 @@ struct member_change {
 	bool force;
 	struct candidate target;
 	uint64_t deadline_usec; /* of estimates */
+	const struct person_view *before; /* for a revocation; otherwise NULL */
 	/* In the current folder, before the change: */
 	struct folder *f;
 	struct node_member subject; /* zeros if it is unknown there */
@@ -349,7 +351,9 @@ static enum exits write_record(const struct member_change *c)
 	assert((c->what == MEMBER_ROLE) == (c->role != ROLE_NONE));
 
 	struct event ev = {.kind = EV_ADMIT, .member = {c->what, c->subject.device, c->role}};
-	const enum err e = host_step(c->f->host, &ev);
+	const enum err e = c->before && dependents_includes(c->before, c->f->name)
+				   ? dependents_revoke(c->f, &c->subject.device)
+				   : host_step(c->f->host, &ev);
 
 	if (e == ERR_REFUSED)
 		return refuse_last_admin(c);
@@ -503,7 +507,8 @@ static enum exits act_in_folders(struct member_change *c, folder_action *act, js
 	return has_result ? EXIT_DONE : failure;
 }
 
-static enum exits answer(struct asked *a, enum member_kind what, enum role role, folder_action *act)
+static enum exits answer(struct asked *a, enum member_kind what, enum role role, folder_action *act,
+			 const struct person_view *before)
 {
 	auto_free struct member_change *c = calloc(1, sizeof(*c));
 	char id[2 * sizeof(struct device_id) + 1];
@@ -523,6 +528,7 @@ static enum exits answer(struct asked *a, enum member_kind what, enum role role,
 	c->a = a;
 	c->what = what;
 	c->role = role;
+	c->before = before;
 	c->force = field_flag(a->parameters, "force");
 	c->deadline_usec = act == preview_in_folder ? clock_usec() + PREVIEW_USEC : UINT64_MAX;
 	ids_hex(BYTES_OF(c->target.member.device.b), id);
@@ -541,25 +547,37 @@ static enum exits on_role(struct asked *a)
 	if (!text || !role_parse(text, &role) || role < ROLE_READER)
 		return folders_failed(&a->say, EXIT_USAGE,
 				      "the role must be reader, writer or admin");
-	return answer(a, MEMBER_ROLE, role, change_in_folder);
+	return answer(a, MEMBER_ROLE, role, change_in_folder, nullptr);
 }
 
 static enum exits on_revoke(struct asked *a)
 {
-	const enum exits x = answer(a, MEMBER_REMOVE, ROLE_NONE, change_in_folder);
+	auto_view before = person_view_take(a->d);
 
-	person_view_refresh(a->d); /* The next command must not rely on it in any folder. */
-	return x;
+	if (!before)
+		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
+	json_auto_t *invitations = dependents_list_invitations(a->d, before);
+	const enum exits x = answer(a, MEMBER_REMOVE, ROLE_NONE, change_in_folder, before);
+	/* The next command must not rely on the device in any folder. */
+	auto_view after = person_view_take(a->d);
+
+	if (x)
+		return x;
+	if (after)
+		dependents_review(a->d, after);
+	dependents_select_ended(a->d, invitations);
+	field_set(a->result, "cancelled", json_incref(invitations));
+	return EXIT_DONE;
 }
 
 static enum exits on_retire(struct asked *a)
 {
-	return answer(a, MEMBER_RETIRE, ROLE_NONE, change_in_folder);
+	return answer(a, MEMBER_RETIRE, ROLE_NONE, change_in_folder, nullptr);
 }
 
 static enum exits on_stranded(struct asked *a)
 {
-	return answer(a, MEMBER_REMOVE, ROLE_NONE, preview_in_folder);
+	return answer(a, MEMBER_REMOVE, ROLE_NONE, preview_in_folder, nullptr);
 }
 
 const struct method retire_methods[] = {

@@ -7,5 +7,6 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/offers/paper_methods.c src/daemon/rpc/offers/paper_methods.h \
 	src/daemon/rpc/offers/received_offers.c src/daemon/rpc/offers/received_offers.h \
 	src/daemon/rpc/offers/team_handover.c src/daemon/rpc/offers/team_handover.h \
+	src/daemon/rpc/offers/team_owner.c src/daemon/rpc/offers/team_owner.h \
 	src/daemon/rpc/offers/team_methods.c src/daemon/rpc/offers/team_methods.h \
 	src/daemon/rpc/offers/sent_offers.c src/daemon/rpc/offers/sent_offers.h

@@ -13,11 +13,6 @@
 /* Work out the next step of a folder. */
 enum team_step team_handover_next_step(struct daemon *d, const struct team *team);
 
-/* Get the owner key that a folder passes on to those that are created like it.  Returns false if it
- * has none, or if a former member may have its words. */
-bool team_handover_find_key(struct daemon *d, const struct membership *model,
-			    struct device_id *ret);
-
 /* Return true if a member keeps a full copy of a folder. */
 bool team_handover_is_keeper(struct daemon *d, const struct membership *folder,
 			     const struct device_id *device);

@@ -3,6 +3,7 @@
 #include "daemon/rpc/offers/team_methods.h"
 #include "daemon/rpc/offers/offer_exchange.h"
 #include "daemon/rpc/offers/team_handover.h"
+#include "daemon/rpc/offers/team_owner.h"
 #include "daemon/rpc/tell.h"
 #include "os/clock.h"
 
@@ -71,7 +72,7 @@ static enum exits on_team(struct asked *a)
 			field_set_text(o, "why", place == TEAM_ENDED ? "ended" : "revoked");
 		(void)json_array_append_new(place == TEAM_INCLUDED ? computers : left_out, o);
 	}
-	if (team_handover_find_key(a->d, model, &key))
+	if (team_owner_find_key(a->d, model, &key))
 		member_sheet_name(&key, key_name);
 	a->result = json_pack("{s:o, s:s, s:s, s:o, s:o}", "like", tell_text(model->name), "role",
 			      role_text(model->own_role), "owner_key", key_name, "computers",
