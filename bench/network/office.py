@@ -10,7 +10,7 @@ an ordinary device for Syncthing.
   times    one computer reads absent files, also just after two others were unplugged
   sites    30 readers at three sites, simulated
 
-The tool "released" is the previous release: $PEERFS_RELEASED, or BUILD/released-0.10.0.
+The tool "released" is the previous release: $PEERFS_RELEASED, or BUILD/released-0.11.0.
 """
 
 import argparse
@@ -199,9 +199,9 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=3, help="(default: 3)")
     parser.add_argument("--dir", help="where all files are stored (default: $TMPDIR)")
     options = parser.parse_args()
-    released = Path(os.environ.get("PEERFS_RELEASED", options.build / "released-0.10.0"))
+    released = Path(os.environ.get("PEERFS_RELEASED", options.build / "released-0.11.0"))
     if "released" in options.tools and not (released / "peerfs").exists():
-        sys.exit(f"office: there is no build in {released}. Run: ../scripts/build-released 0.10.0")
+        sys.exit(f"office: there is no build in {released}. Run: ../scripts/build-released 0.11.0")
     if "syncthing" in options.tools and not shutil.which("syncthing"):
         sys.exit("office: Syncthing 2 is not in the PATH")
     builds = {"peerfs": options.build.resolve(), "released": released.resolve()}

@@ -218,7 +218,6 @@ static void take_decline(struct circuits *s, struct conn *from, const struct cir
 		take_joiners_decline(s, k, from, m->reason);
 		return;
 	}
-	/* COMPAT(0.10.0): a relay sends CIRCUIT_UNSUPPORTED for a member that is too old. */
 	if (m->reason == CIRCUIT_ABSENT || m->reason == CIRCUIT_UNSUPPORTED)
 		k->call.rest_ms = uv_now(s->link->loop) + REST_MS;
 	k->call.asked = 0;

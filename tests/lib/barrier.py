@@ -19,12 +19,10 @@ import time
 LIMIT = 3  # seconds; a daemon that is busy for longer has more to do than to pass on news
 DAEMONS = (b"peerfsd\n", b"peerfs-poke\n")
 CPUCLOCK_SCHED = 2
-CONNECTING = ("join", "mount", "resume")  # in 0.10.0, they return before the others' news is here
 
 is_on = False
 sees_pauses = False  # whether a thread that delay.c has paused counts as busy
 current = None  # the device that the case has used last
-has_turned = False  # the case has used more than one device
 is_due = False  # a turn has been made while the barrier was off
 
 
@@ -77,22 +75,15 @@ def await_quiet():
 
 def turn_to(device):
     """Wait for quiet if the case has used another device last.  Other threads never wait."""
-    global current, has_turned, is_due
+    global current, is_due
     if threading.current_thread() is not threading.main_thread():
         return
     if current not in (None, device):
-        has_turned = is_due = True
+        is_due = True
     current = device
     if is_on and is_due:
         is_due = False
         await_quiet()
-
-
-def note_old_command(name):
-    """Make the next use of any device wait for quiet, if the command has connected two of them."""
-    global is_due
-    if name in CONNECTING and threading.current_thread() is threading.main_thread():
-        is_due = is_due or has_turned
 
 
 @contextlib.contextmanager

@@ -207,8 +207,6 @@ class Device:
         p = subprocess.run(self.command(self.program, *args), env=self.environ,
                            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
                            input=typed, timeout=timeout, check=False)
-        if getattr(self, "version", None):  # COMPAT(0.10.0): its commands return early
-            barrier.note_old_command(args[0] if args else None)
         self.error = p.stderr
         self.code = p.returncode
         if code is not None and p.returncode != code:

@@ -14,7 +14,7 @@ class Released(Device):
     into a program in the same directory.
     """
 
-    version = "0.10.0"
+    version = "0.11.0"
     build = os.path.abspath(os.environ.get("PEERFS_RELEASED")
                             or os.path.join(os.path.dirname(PEERFS), "released-" + version))
 

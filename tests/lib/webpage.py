@@ -142,8 +142,8 @@ class Listener(Server):
 class Gateway(Listener):
     """The gateway of "peerfs web on" for the folder docs, without a login."""
 
-    def __init__(self, device, *options):
-        self.device, self.port, self.authorization = device, free_port(), {}
+    def __init__(self, device, *options, port=None):
+        self.device, self.port, self.authorization = device, port or free_port(), {}
         self.printed = device.json("web", "on", "docs", "--listen", str(self.port), *options)
         self.url = self.printed["url"]
         self.tls = ssl.create_default_context(cafile=f"{device.home}/data/web/on/certificate.pem")

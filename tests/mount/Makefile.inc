@@ -32,6 +32,11 @@ check_PROGRAMS += tests/mount/root_attrs
 tests_mount_root_attrs_SOURCES = tests/mount/root_attrs.c
 tests_mount_root_attrs_LDADD = $(SYS_LIBS)
 
+# Marks a local directory as 0.10.0 marked a build directory.
+check_PROGRAMS += tests/mount/former_build
+tests_mount_former_build_SOURCES = tests/mount/former_build.c
+tests_mount_former_build_LDADD = $(SYS_LIBS)
+
 # Gives a small index sorted runs.
 check_PROGRAMS += tests/mount/merge_index
 tests_mount_merge_index_SOURCES = tests/mount/merge_index.c
@@ -72,5 +77,5 @@ mount-programs: tests/mount/delay.so
 mount-programs: peerfs peerfs-tray $(sbin_PROGRAMS) data/peerfs@.service data/peerfs-helper.service \
 	data/peerfs-web@.service tests/mount/onenode tests/mount/s3_driver tests/mount/store_keys \
 	tests/mount/merge_index tests/mount/rogue tests/mount/shim.so bench/space/timeshift.so \
-	tests/mount/root_attrs $(DHT_DRIVER)
+	tests/mount/root_attrs tests/mount/former_build $(DHT_DRIVER)
 .PHONY: mount-programs

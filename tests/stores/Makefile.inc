@@ -22,5 +22,6 @@ EXTRA_DIST += tests/stores/older.py tests/stores/make.py \
 	tests/stores/ff6a0d4.json tests/stores/ff6a0d4.tar.xz \
 	tests/stores/ca2b0ae.json tests/stores/ca2b0ae.tar.xz \
 	tests/stores/7c7a4a8.json tests/stores/7c7a4a8.tar.xz \
-	tests/stores/f0486f0.json tests/stores/f0486f0.tar.xz
+	tests/stores/f0486f0.json tests/stores/f0486f0.tar.xz \
+	tests/stores/059cfdb.json tests/stores/059cfdb.tar.xz
 EXTRA_DIST += tests/stores/make_states.py $(srcdir)/tests/stores/states/*.tar.xz

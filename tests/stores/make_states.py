@@ -30,6 +30,7 @@ import sandbox  # noqa: E402
 from callers import give_home  # noqa: E402
 from daemons import sync  # noqa: E402
 from devices import PEERFS, Device, eventually, loopback_up, read, same, write  # noqa: E402
+from exchanges import Share  # noqa: E402
 from freedesktop import meet, put, trash  # noqa: E402
 from git_workload import apart, git, use_current_git  # noqa: E402
 from keeping import local  # noqa: E402
@@ -39,7 +40,8 @@ from sqlite_workload import Connection, sql  # noqa: E402
 from stepped import Stepped  # noqa: E402
 from stored_states import (KIB, MIB, RECORDED, SECRET, STATES, churn, lines,  # noqa: E402
                            shift_clock, write_image)
-from webpage import Server, connect, hexed  # noqa: E402
+from teams import await_offer, await_step, folder_of  # noqa: E402
+from webpage import PASSWORD, Gateway, Server, connect, hexed  # noqa: E402
 
 LATEST = "0.9.0"
 FIRST_PORT = 19000  # below those of devices.free_port()
@@ -126,7 +128,8 @@ def paper(r):
     write(desk.path("letter"), lines("letter", 100 * KIB))
     same(desk, nas)
     options = {"0.6.0": "--owner docs", "0.7.0": "--paper", "0.8.0": "--paper",
-               "0.9.0": "--paper --short", "0.10.0": "--paper --short"}.get(r.version, "docs")
+               "0.9.0": "--paper --short", "0.10.0": "--paper --short",
+               "0.11.0": "--paper --short"}.get(r.version, "docs")
     if "--paper" in options:
         desk.run("own", nas.name, "yes")
     r.facts["paper"] = desk.run("recovery", "--print", *options.split())
@@ -553,6 +556,61 @@ def personal_copies(r):
         halt(device)
     spare.run(*papers.restoring(spare, bob, r.facts["paper"]))
     os.unlink(spare.home + "/paper")
+
+
+def open_gateway(r, ann):
+    """Serve "docs" with two logins, a password and three links.  One of each has been ended."""
+    gateway = Gateway(ann, "--uploads", port=FIRST_PORT + 100)
+    ann.run("web", "password", typed=PASSWORD)
+    assert gateway.log_in(PASSWORD) == 200
+    ended_code = gateway.code_for()
+    phones = {"bob": gateway.phone("bob"), "ended": gateway.redeem(ended_code), "password": gateway}
+    ann.run("web", "login", "--revoke", ended_code[:8])
+    links = {"file": ann.json("link", "docs/letter"), "ended": ann.json("link", "docs/letter"),
+             "receive": ann.json("link", "docs", "--receive")}
+    ann.run("links", "--revoke", links["ended"]["id"])
+    r.facts.update(gateway=gateway.port, links=links,
+                   tokens={name: phone.token for name, phone in phones.items()})
+
+
+@recipe
+def studio(r):
+    """Ann has a desktop, a paper, the colleague Bob and the guest Dan, a personal file and a
+    gateway.  Bob has joined "film", which is like "docs", and her desktop has an offer.  Dan has
+    worked since her laptop was switched off."""
+    ann, desk, bob, dan = (r.device(name) for name in ("ann", "desk", "bob", "dan"))
+    ann.run("create", "docs", ann.dir, "--keep")
+    r.facts["paper"] = ann.run("recovery", "--print", "--paper", "--short")
+    put(ann, "letter", "logo/brief", "logo/draft", "logo/notes")
+    desk.run("join", ann.invite(), desk.dir, "--keep")
+    ann.run("role", "desk", "admin")
+    await_role(desk, "desk", "admin")
+    papers.make_own(ann, desk)
+    bob.join(ann.invite("--for", "bob", "--with-history"))
+    put(ann, "logo/.env", data=b"KEY=1")
+    put(ann, "logo/.env", data=b"KEY=2")
+    eventually(lambda: "desk" in ann.json("why", ann.path("logo/.env"))["personal"]["readers"],
+               what="the desktop's sealing key")
+
+    share = Share(ann, dan, "logo", "--until", "2099-01-01")
+    eventually(lambda: folder_of(desk, share.folder).get("role") == "admin", what="his folder")
+    ann.run("create", "film", ann.dir + "-film", "--like", "docs", "--keep")
+    write(ann.dir + "-film/cut", lines("cut", 100 * KIB))
+    for device in bob, desk:
+        await_offer(device, "film", ann)
+    bob.run("join", "--offer", "film", bob.dir + "-film")
+    await_step(ann, "film", "none")
+    open_gateway(r, ann)
+    share.catch_up()
+    for name in "docs", "film":
+        ann.run("wait", name, "--pushed")
+    for device in ann, bob:
+        device.run("umount", "film")
+    for device in ann, desk, bob:
+        halt(device)
+    write(dan.path("brief"), b"edited")
+    os.unlink(dan.path("draft"))
+    await_sealed(dan)
 
 
 def record(name, scratch):

@@ -28,7 +28,7 @@ assert STORES
 BUCKET, RECOVERY_KEY = "bucket", "recovery-key"  # in a home whose store has a bucket
 WITH_BUCKET = [os.path.join(HERE, name)
                for name in ("72a983d", "e70b272", "bd41f70", "363a6d0", "26d3823", "82668a1",
-                            "c52849a", "5074432", "ff6a0d4", "7c7a4a8", "f0486f0")]
+                            "c52849a", "5074432", "ff6a0d4", "7c7a4a8", "f0486f0", "059cfdb")]
 IGNORED = ".ignored"  # the suffix of the ignored files, which have a store of their own
 
 
@@ -198,7 +198,7 @@ def commits_in_a_wal_survive(make):
 
 
 @pytest.mark.parametrize("name", ["363a6d0", "26d3823", "82668a1", "c52849a", "5074432", "ff6a0d4",
-                                  "7c7a4a8", "f0486f0"])
+                                  "7c7a4a8", "f0486f0", "059cfdb"])
 def claims_survive(make, name):
     device, _ = unpack(make, f"{HERE}/{name}")
     device.run("mount", "docs", device.dir)

@@ -28,7 +28,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#define OLDEST_DAEMON "0.10.0" /* the oldest whose answers this command understands */
+#define OLDEST_DAEMON "0.11.0" /* the oldest whose answers this command understands */
 #define LOG_BYTES_MAX (4 << 20)
 #define SLOW_START_MS 30000
 #define START_MS (30 * 60000) /* as TimeoutStartSec= in the unit */

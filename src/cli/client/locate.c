@@ -127,9 +127,7 @@ json_t *locate_ask_daemon(const char *method)
 /* Visit the folders of a running daemon, with their present mount points. */
 static void each_mounted(visitor *visit, void *arg)
 {
-	/* COMPAT(0.10.0): that daemon ignores "only_mounts", and needs "quick". */
-	json_t *request = json_pack("{s:b, s:b}", "only_mounts", true, "quick", true);
-	json_t *answer = ask_daemon("status", request), *folder;
+	json_t *answer = ask_daemon("status", json_pack("{s:b}", "only_mounts", true)), *folder;
 	size_t i;
 
 	json_array_foreach(json_object_get(answer, "folders"), i, folder)

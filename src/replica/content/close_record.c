@@ -22,7 +22,7 @@ enum close_state close_record_decide(const struct close_facts *facts)
 		return CLOSE_BEFORE_VERSION;
 	if (facts->record_t > facts->version_t)
 		return CLOSE_AFTER_VERSION;
-	if (!facts->has_same_device) /* COMPAT(0.10.0): that release sends no close records. */
+	if (!facts->has_same_device) /* STORED(0.10.0): that release wrote no close records. */
 		return CLOSE_UNKNOWN;
 	return CLOSE_AWAITED;
 }

@@ -121,7 +121,7 @@ static void put_file(const struct file *f, unsigned extension_flags, struct wr *
 	put_extension(f, extension_flags, to);
 }
 
-/* Return a file that nobody has open, under a number that no handle has.  COMPAT(0.10.0): format 7
+/* Return a file that nobody has open, under a number that no handle has.  COMPAT(0.11.0): format 7
  * passes four tables as such files.  Use tagged sections when the format next changes. */
 static struct file unused_file(struct content *c, struct inode_id inode)
 {

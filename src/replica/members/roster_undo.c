@@ -2,7 +2,7 @@
 /*
  * roster_undo.c - undo void grants with records that every release obeys
  *
- * COMPAT(0.10.0): such a member obeys these records, and no other way to undo a grant.
+ * COMPAT(0.11.0): such a member obeys these records, and no other way to undo a grant.
  *
  * The subject of a void grant is set back to the role that its sound grants give it:
  *

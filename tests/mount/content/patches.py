@@ -114,12 +114,12 @@ def another_version_of_zstd_costs_only_the_whole_blocks(make):
     nas.run("scrub", "docs")
 
 
-def the_previous_release_sends_whole_blocks(make):
+def the_previous_release_sends_patches(make):
     laptop, nas = with_keeper(make, os.urandom(SIZE), Released)
     before = traffic()
     overwrite(laptop)
     await_copy(laptop)
-    assert traffic() - before > CHEAP
+    assert traffic() - before < CHEAP
     assert_has_copy(nas, laptop)
 
 

@@ -83,17 +83,17 @@ def a_no_counts_if_another_admin_admits_the_device(make):
 
 
 @pytest.mark.slow(2)
-def a_stored_no_is_recorded_after_the_upgrade(make):
-    lap, bob, old = make("lap", Released), make("bob"), make("old", Released)
-    lap.create()
-    for device in bob, old:
-        device.join(lap.invite())
+def a_stored_no_is_recorded_once_its_computer_is_an_admin(make):
+    old, lap, bob = make("old", Released), make("lap"), make("bob")
+    old.create()
+    for device in lap, bob:
+        device.join(old.invite())
+    eventually(lambda: len(lap.json("devices")["peers"]) == 3, what="the members")
     lap.run("own", "bob", "no")
-    lap.upgrade()
-    await_label(bob, "bob")
-    write(lap.path("later"), b"later")
-    eventually(lambda: read(old.path("later")) == b"later")
-    assert "person" not in entry(old, "bob")
+    assert "person" not in entry(lap, "bob")
+    old.run("role", "lap", "admin")
+    for device in bob, old:
+        await_label(device, "bob")
 
 
 @pytest.mark.slow(2)

@@ -30,7 +30,7 @@ from traces import Search, files_of
 from webpage import Server, hexed
 
 pytestmark = pytest.mark.slow(2)
-RELEASES = [f"0.{minor}.0" for minor in range(1, 11)]
+RELEASES = [f"0.{minor}.0" for minor in range(1, 12)]
 INCOMPLETE, REFUSED, DISK_FULL = 3, 9, 11
 
 

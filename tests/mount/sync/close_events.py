@@ -26,7 +26,7 @@ class Importer:
     def events(self, name):
         """Return the events of a name up to now.  Events are in order, so a new one ends them."""
         self.markers += 1
-        marker = f"marker {self.markers}"
+        marker = f"marker {self.markers} of {self.writer.name}"
         os.mknod(self.writer.path(marker))
         seen = self.watch.until([("CLOSE_WRITE", self.reader.dir, marker)])
         return [kind for kind, _, other in seen if other == name]
@@ -137,5 +137,7 @@ def the_previous_release_still_gives_and_gets_events(make):
         importer = Importer(writer, reader)
         with open(writer.path(name), "wb", buffering=0) as file:
             file.write(b"page")
-            importer.await_close(name)
-    assert sorted(same(old, new)) == ["by new", "by old"]
+            importer.await_size(name, 4)
+            assert importer.events(name) == ["CREATE"]
+        importer.await_close(name)
+    assert sorted(same(old, new)) == ["by new", "by old", "marker 1 of new", "marker 1 of old"]

@@ -495,7 +495,7 @@ def a_member_of_the_previous_release_carries_the_copies(make):
     eventually(lambda: os.path.exists(desk.path("last")), what="Ann's changes")
     assert restored(desk, "app/.env") == KEY
 
-    write(bob.path(".env"), b"URL=bobs")  # The upgrade seals it.
+    write(bob.path(".env"), b"URL=bobs")
     bob.upgrade()
     eventually(lambda: risks(bob), what="the file without a reader")
     os.unlink(bob.path(".env"))

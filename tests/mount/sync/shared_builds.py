@@ -5,14 +5,18 @@ import os
 import re
 import shlex
 import shutil
+import subprocess
 
 import pytest
 
 from adopting import put
-from devices import eventually, helper, pair, read, write
+from daemons import halt
+from devices import PEERFS, eventually, helper, pair, read, write
 from git_workload import git
-from released import Released
 from reports import is_ignored
+from traces import store_of
+
+FORMER_BUILD = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "former_build")
 
 
 def conflicts_offer_the_ignore_line(make):
@@ -42,9 +46,9 @@ def conflicts_offer_the_ignore_line(make):
 
 
 @helper
-def built_with_release(make):
-    """Return two computers on 0.10.0, each with its own results in a local "build"."""
-    lap, desk = make("lap", Released), make("desk", Released)
+def with_former_builds(make):
+    """Return two computers, each with its own results in a "build" that 0.10.0 has kept local."""
+    lap, desk = make("lap"), make("desk")
     lap.create()
     desk.join(lap.invite())
     lap.run("keep", "docs", "all")
@@ -52,13 +56,21 @@ def built_with_release(make):
     put(lap.dir, {"w/.gitignore": b"build/\ntarget/\n", "w/CMakeLists.txt": b"",
                   "w/Cargo.toml": b""})
     git(lap.path("w"), "init", "-q", "--template=")
-    write(lap.path("done"), b"done")
-    eventually(lambda: read(desk.path("done")) == b"done")
+    write(lap.path(".peerfsignore"), b"/w/build/\n")
+    eventually(lambda: read(desk.path(".peerfsignore")))
     for device in lap, desk:
         own = device.name.encode()
         put(device.dir, dict.fromkeys(["w/build/result", "w/build/sub/result", "w/target/app",
                                        f"w/build/{device.name}/plot"], own))
         assert is_ignored(device, "w/build")
+    write(lap.path(".peerfsignore"), b"# no rules\n")
+    eventually(lambda: read(desk.path(".peerfsignore")) == b"# no rules\n")
+    for device in lap, desk:
+        halt(device)
+        for name in "build", "target":
+            subprocess.check_call([FORMER_BUILD, store_of(device), "w", name], env=device.environ)
+        device.start()
+    eventually(lambda: lap.connected() and desk.connected(), what="the session")
     return lap, desk
 
 
@@ -84,13 +96,7 @@ def texts(device):
 
 @pytest.mark.slow(4)
 def the_advice_shares_both_former_builds(make):
-    lap, desk = built_with_release(make)
-    lap.upgrade()
-    eventually(lap.connected)
-    eventually(lambda: [fix["command"] for fix in former_builds(lap)["fixes"]]
-               == ["peerfs daemon restart"], what="the advice to upgrade")
-    assert "on desk" in former_builds(lap)["fixes"][0]["text"]
-    desk.upgrade()
+    lap, desk = with_former_builds(make)
     for device in lap, desk:
         assert texts(device) == [device.name.encode()] * 3
     for device in lap, desk:
@@ -108,9 +114,7 @@ def the_advice_shares_both_former_builds(make):
 
 @pytest.mark.slow(3)
 def one_line_keeps_a_former_build_local(make):
-    lap, desk = built_with_release(make)
-    lap.upgrade()
-    desk.upgrade()
+    lap, desk = with_former_builds(make)
     put(lap.dir, {"w/build/newer": b"lap"})
     plan = lap.json("ignore", "apply", "--dry-run", lap.path("w/build/sub"))
     assert [entry["path"] for entry in plan["entries"]] == ["w/build/sub"]

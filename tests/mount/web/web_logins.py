@@ -260,16 +260,23 @@ def a_recovery_counts_as_a_revocation(make):
 
 
 @pytest.mark.slow(3)
-def a_password_of_the_previous_release(make):
+@pytest.mark.parametrize("has_baseline", [True, False])  # Releases before 0.11.0 stored none.
+def a_password_of_an_earlier_release(make, has_baseline):
+    def baselines():
+        return list(pathlib.Path(nas.home).glob("data/web/**/password/baseline"))
+
     nas = make("nas", Released)
     nas.create()
-    nas.run("web", "password", typed=PASSWORD)
     for name in ("before", "after"):
         join(make, nas, name).stop()
+    nas.run("revoke", "before")
     with Listener(nas) as old:
-        nas.run("revoke", "before")
+        assert baselines()
+    if not has_baseline:
+        for path in baselines():
+            path.unlink()
     nas.upgrade()
-    assert list(pathlib.Path(nas.home).glob("data/web/password/baseline"))
+    assert baselines()
     with Listener(nas) as server:
         def status():
             return server.request("POST", "/api/overview", "{}", old.authorization)[0]

@@ -23,7 +23,7 @@ static enum exits on_join(struct asked *a)
 	return x;
 }
 
-/* COMPAT(0.10.0): such a daemon knows "recover_read_only" only as a method of its own. */
+/* "recover_read_only" is a method of its own, because it cannot destroy data. */
 static enum exits on_recover(struct asked *a)
 {
 	struct folders_recovery how = {.name = a->name,

@@ -521,7 +521,7 @@ static enum exits confirm_inviter(struct asked *a, const char *key, enum mine_or
 	return commit(a, person_view_answer(a->d, &device, ROLE_ADMIN, origin));
 }
 
-/* COMPAT(0.10.0): each meaning has its own parameter, because such a daemon knows no other form. */
+/* COMPAT(0.11.0): each meaning has its own parameter, because such a daemon knows no other form. */
 static enum exits on_own(struct asked *a)
 {
 	if (method_text(a, "invitation"))
