@@ -283,6 +283,49 @@ static void check_removed(json_t *problems, const json_t *folder)
 	problem_make_note(p);
 }
 
+static void offer_leftover_removal(json_t *problem, const json_t *folder, const json_t *entries)
+{
+	auto_free char *name = malloc(PATHS_ENTRY_MAX);
+	auto_wr words = {0};
+	const json_t *entry;
+	size_t i;
+
+	json_array_foreach(entries, i, entry)
+	{
+		char *path;
+
+		if (!name || !client_read_path(entry, "path", name, PATHS_ENTRY_MAX))
+			return;
+		if (asprintf(&path, "%s/%s", field_text(folder, "mount"), name) < 0)
+			return;
+		wr_u8(&words, ' ');
+		wr_bytes(&words, bytes_text(output_quote(path)));
+		free(path);
+	}
+	if (words.len && !words.bad)
+		problem_fix(problem, "If you do not need them, run", "rm -rf%.*s", (int)words.len,
+			    (const char *)words.at);
+}
+
+static void check_leftovers(json_t *problems, const json_t *folder)
+{
+	const json_t *leftovers = json_object_get(folder, "leftover_builds");
+	const json_t *entries = json_object_get(leftovers, "entries");
+	const uint64_t count = field_number(leftovers, "count");
+
+	if (!count)
+		return;
+	json_t *p = problem_add(
+		problems, PROBLEM_IGNORE_MISMATCH,
+		"%s left where another computer has removed a directory: %s%s",
+		format_count(count, "build directory is", "build directories are").text,
+		field_text(json_array_get(entries, 0), "path"), count > 1 ? ", ..." : "");
+
+	problem_explain(p, "The files there may have your own edits, and have no second copy.");
+	problem_make_note(p);
+	offer_leftover_removal(p, folder, entries);
+}
+
 static void check_misplaced(json_t *problems, const json_t *folder)
 {
 	const json_t *file;
@@ -400,6 +443,7 @@ void show_ignore_diagnose(json_t *problems, const json_t *folder, const json_t *
 	check_tracked_personal(problems, folder);
 	check_backups(problems, folder);
 	check_removed(problems, folder);
+	check_leftovers(problems, folder);
 	check_nested(problems, folder);
 	check_misplaced(problems, folder);
 	if (!found || field_flag(found, "complete"))

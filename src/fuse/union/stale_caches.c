@@ -4,9 +4,9 @@
  *
  * An ignored file has no history, so one walk makes sure before a second one removes.
  *
- * I1  Only directories that the built-in rule has made local as caches are removed, and the former
- *     twins that held them.  Output such as "dist" stays, because people copy files into it.
- * I2  A repository is work, even in a cache: "pip install -e" clones into .venv.
+ * I1  Only caches that nobody edits are removed, if the built-in rule has made them local, and the
+ *     former twins that held them.  Other build directories stay, and the status names them.
+ * I2  A repository is work, even in a cache.
  */
 #include "fuse/union/stale_caches.h"
 #include "fuse/ignore/builds.h"
@@ -31,7 +31,7 @@ static bool is_dispensable(struct trees *t, const struct shown *s)
 	if (s->type != TYPE_DIR)
 		return false;
 	if (builds_is_marked(t, s->id)) /* I1 */
-		return builddir_is_cache(name_of(s));
+		return builddir_is_disposable(name_of(s));
 	return trees_partner(t, s->id, &partner) && inode_none(partner);
 }
 
@@ -105,6 +105,21 @@ static bool is_plain_twin(struct trees *t, struct inode_id dir)
 	trees_lock(t);
 	const bool is =
 		trees_partner(t, dir, &(struct inode_id){}) && !builds_is_within_marked(t, dir);
+
+	trees_unlock(t);
+	return is;
+}
+
+bool stale_caches_is_leftover(struct trees *t, const struct shown *s)
+{
+	struct inode_id partner;
+
+	if (s->type != TYPE_DIR)
+		return false;
+	trees_lock(t);
+	const bool is_in_removed_dir = trees_is_private(t, s->at) &&
+				       trees_partner(t, s->at, &partner) && inode_none(partner);
+	const bool is = is_in_removed_dir && builds_is_marked(t, s->id);
 
 	trees_unlock(t);
 	return is;

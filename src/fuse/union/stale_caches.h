@@ -9,9 +9,13 @@
 
 #include "fuse/ignore/trees.h"
 
-/* Remove a private directory that has lost its shared partner, if it has only caches.  Returns true
- * if anything may have been removed.  No request runs, and the caller does not hold the lock of the
- * trees. */
+/* Return true if an entry is a local build directory whose parent another device has removed.  The
+ * caller does not hold the lock of the trees. */
+bool stale_caches_is_leftover(struct trees *t, const struct shown *s);
+
+/* Remove a private directory that has lost its shared partner, if it has only caches that nobody
+ * edits.  Returns true if anything may have been removed.  No request runs, and the caller does not
+ * hold the lock of the trees. */
 bool stale_caches_remove(struct trees *t, struct inode_id twin);
 
 #endif

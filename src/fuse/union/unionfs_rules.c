@@ -17,6 +17,7 @@
 #include "fuse/union/fill_judge.h"
 #include "fuse/union/relocate.h"
 #include "fuse/union/route.h"
+#include "fuse/union/stale_caches.h"
 #include "fuse/union/undecided.h"
 #include "fuse/union/unionfs.h"
 #include "fuse/union/unionfs_personal.h"
@@ -297,6 +298,20 @@ static void add_kept(struct pass *p, struct kept_here *kept, size_t len, const c
 		(void)snprintf(kept->path, sizeof(kept->path), "%s", (const char *)text.at);
 }
 
+/* Count the last entry.  A path is never cut, because the status advises its removal. */
+static void add_leftover(struct pass *p)
+{
+	struct leftovers *l = &p->found.leftovers;
+	auto_wr text = {0};
+
+	l->count++;
+	put_path(&text, &p->walk.path, p->walk.path.len);
+	if (text.bad || text.len > sizeof(l->paths) - l->paths_len)
+		return;
+	memcpy(l->paths + l->paths_len, text.at, text.len);
+	l->paths_len += text.len;
+}
+
 static enum err list_entry(void *arg, const struct shown *s)
 {
 	struct pass *p = arg;
@@ -316,6 +331,8 @@ static enum err list_entry(void *arg, const struct shown *s)
 		add_kept(p, &p->found.backups, p->walk.path.len, "");
 	if (!e && p->removed_rule_end && is_private(p->u, s))
 		add_kept(p, &p->found.by_removed_rules, p->removed_rule_end - 1, RULES_SHARED);
+	if (!e && verdict == AGREES && stale_caches_is_leftover(p->u->trees, s))
+		add_leftover(p);
 	if (verdict == LOOK_BELOW)
 		e = pathwalk_enter(&p->walk, s->id);
 	if (verdict == SHARE || verdict == UNSHARE)

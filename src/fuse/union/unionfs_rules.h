@@ -61,12 +61,19 @@ struct kept_here { /* ignored entries of one kind, which the status names */
 	char path[1024]; /* for the first of them; cut if longer */
 };
 
+struct leftovers { /* see stale_caches_is_leftover() */
+	uint64_t count;
+	char paths[2048]; /* as many whole paths as fit, each with its NUL */
+	size_t paths_len;
+};
+
 struct mismatches { /* a directory counts once, whatever is below it */
 	uint64_t counts[MISMATCH_KINDS];
 	struct kept_here personal; /* files named .env */
 	struct kept_here tracked_personal; /* those that git tracks, and other devices lack */
 	struct kept_here backups; /* see fuse/ignore/backups.h */
 	struct kept_here by_removed_rules; /* the path is that of the removed rule file */
+	struct leftovers leftovers;
 	uint64_t edition; /* of the rules */
 	/* The ignored entries that hide a shared one, unless that is listed to be unshared. */
 	struct kept_here hiding;

@@ -40,6 +40,14 @@ bool builddir_is_cache(struct bytes name)
 	return toolfile_is(name, TOOLFILE_CACHE_DIR);
 }
 
+bool builddir_is_disposable(struct bytes name)
+{
+	static const char *const names[] = {"__pycache__", ".pytest_cache", ".mypy_cache",
+					    ".ruff_cache"};
+
+	return is_exactly_one_of(name, names, ARRAY_LEN(names));
+}
+
 enum builddir_name builddir_name_of(struct bytes name)
 {
 	static const char *const certain[] = {".pytest_cache", ".mypy_cache", ".ruff_cache", ".tox",

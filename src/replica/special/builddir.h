@@ -31,6 +31,10 @@ bool builddir_is_cache(struct bytes name);
  * ~/.gradle, for example, has settings. */
 bool builddir_is_cache_anywhere(struct bytes name);
 
+/* Return true for a cache that nobody edits.  People patch packages in "node_modules", and put keys
+ * into the scripts of a virtual environment. */
+bool builddir_is_disposable(struct bytes name);
+
 /* Return the length of a path with slashes up to the end of its first directory that has a tool's
  * name, or 0.  The last name counts only if a slash follows it. */
 size_t builddir_first_in(struct bytes path);

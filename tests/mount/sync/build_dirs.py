@@ -10,6 +10,7 @@ import pytest
 from adopting import put
 from daemons import sync
 from devices import eventually, helper, pair, read, write
+from findings import apply_fix
 from git_workload import git
 from reports import is_ignored
 
@@ -323,8 +324,8 @@ def caches_alone_do_not_keep_a_removed_directory(make, how):
     sync(a, b)
     put(b.dir, {".peerfsignore.local": b"*.txt\n"})
     local = {f"{name}/{cache}": b"" for name in packages
-             for cache in ("__pycache__/a.pyc", "sub/node_modules/m/lib/f")}
-    work = {"notes/sub/a.txt": b"", "clone/.venv/src/x/.git/HEAD": b"", "output/sub/dist/f": b""}
+             for cache in ("__pycache__/a.pyc", "sub/.mypy_cache/m/lib/f")}
+    work = {"notes/sub/a.txt": b"", "clone/.ruff_cache/x/.git/HEAD": b"", "output/sub/dist/f": b""}
     put(b.path("app"), local | work)
     if how == "unmounted":
         b.run("umount", b.dir)
@@ -339,6 +340,34 @@ def caches_alone_do_not_keep_a_removed_directory(make, how):
         b.run("mount", "docs")
     eventually(lambda: not os.path.exists(b.path("app/caches")))
     assert not [name for name in work if not os.path.exists(b.path("app", name))]
+
+
+def a_removal_elsewhere_leaves_what_people_edit(make):
+    a, b = pair(make)
+    web = "app/it's the web"
+    start_project(a.path("app"), PROJECT | {"it's the web/package.json": b"{}"})
+    sync(a, b)
+    edits = {"node_modules/m/index.js": b"patch", ".venv/bin/activate": b"key"}
+    put(b.path(web), edits)
+    put(b.dir, {"app/node_modules/f": b"in use"})
+    assert not mismatches(b)
+    shutil.rmtree(a.path(web))
+    eventually(lambda: not os.path.exists(b.path(web, "package.json")))
+    (note,) = mismatches(b)
+    assert {name: read(b.path(web, name)) for name in edits} == edits
+    assert note["severity"] == "note" and note["text"].startswith("2 build directories are left")
+
+    put(a.path(web), {"package.json": b"{}"})
+    shows(b, f"{web}/package.json", b"{}")
+    assert not mismatches(b)
+    shutil.rmtree(a.path(web))
+    eventually(lambda: not os.path.exists(b.path(web, "package.json")))
+    put(b.dir, {".peerfsignore.local": b"*.txt\n", f"{web}/notes.txt": b"mine"})
+    (note,) = mismatches(b)
+    apply_fix(b, note["fixes"][0])
+    assert os.listdir(b.path(web)) == ["notes.txt"]
+    assert read(b.path("app/node_modules/f")) == b"in use"
+    assert not mismatches(b)
 
 
 def a_shared_build_behind_a_local_one_is_a_note(make):

@@ -356,6 +356,22 @@ static void projects(void **state)
 				 rows[k].is_project);
 }
 
+static void disposable_caches(void **state)
+{
+	static const struct {
+		const char *name;
+		bool is_disposable;
+	} rows[] = {{"__pycache__", true}, {".pytest_cache", true}, {".mypy_cache", true},
+		    {".ruff_cache", true}, {"node_modules", false}, {".venv", false},
+		    {"venv", false},       {".tox", false},         {".gradle", false},
+		    {"target", false},     {"dist", false},         {"__PYCACHE__", false}};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
+		assert_int_equal(builddir_is_disposable(bytes_text(rows[k].name)),
+				 rows[k].is_disposable);
+}
+
 static void build_files(void **state)
 {
 	static const struct {
@@ -441,8 +457,9 @@ int main(void)
 		cmocka_unit_test(each_row_can_match), cmocka_unit_test(office_locks_are_frozen),
 		cmocka_unit_test(trash_paths),        cmocka_unit_test(names_in_repositories),
 		cmocka_unit_test(directories),        cmocka_unit_test(build_directories),
-		cmocka_unit_test(build_files),        cmocka_unit_test(projects),
-		cmocka_unit_test(env_files),          cmocka_unit_test(longer_forms),
+		cmocka_unit_test(disposable_caches),  cmocka_unit_test(build_files),
+		cmocka_unit_test(projects),           cmocka_unit_test(env_files),
+		cmocka_unit_test(longer_forms),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

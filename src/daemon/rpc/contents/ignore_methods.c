@@ -124,6 +124,22 @@ static void add_kept(json_t *folder, const char *key, const struct kept_here *ke
 	field_set(folder, key, entry);
 }
 
+static void add_leftovers(json_t *folder, const struct leftovers *l)
+{
+	if (!l->count)
+		return;
+	json_t *entries = json_array();
+
+	for (const char *at = l->paths; at < l->paths + l->paths_len;) {
+		json_t *entry = json_object();
+
+		tell_put(entry, "path", take_text(&at));
+		(void)json_array_append_new(entries, entry);
+	}
+	field_set(folder, "leftover_builds",
+		  json_pack("{s:I, s:o}", "count", (json_int_t)l->count, "entries", entries));
+}
+
 /* The mount has reported its other errors, but does not know its mount point. */
 static void add_error(struct unionfs *files, json_t *folder)
 {
@@ -152,6 +168,7 @@ void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick, uin
 	add_kept(folder, "tracked_personal_files", &m.tracked_personal);
 	add_kept(folder, "local_backups", &m.backups);
 	add_kept(folder, "removed_ignore", &m.by_removed_rules);
+	add_leftovers(folder, &m.leftovers);
 	if (m.entries.len || !m.is_complete)
 		field_set(folder, "ignore_mismatches", mismatches_json(&m, STATUS_ENTRIES));
 	wr_fini(&m.entries);
