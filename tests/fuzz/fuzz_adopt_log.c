@@ -31,10 +31,10 @@ static void write_frames(int fd, struct rd r)
 	append(fd, rd_bytes(&r, rd_left(&r)));
 }
 
-static enum adopt_stage stage_after_open(int fd, const char *folder, const char *boot)
+static enum adopt_stage stage_after_open(int fd, const char *folder)
 {
 	struct adopt_log *log;
-	const int error = adopt_log_open(fd, folder, boot, &log);
+	const int error = adopt_log_open(fd, folder, &log);
 
 	assert(!error);
 	const struct adopt_item item = adopt_log_get(log, adopt_log_path_key("file"), NULL);
@@ -43,25 +43,34 @@ static enum adopt_stage stage_after_open(int fd, const char *folder, const char 
 	return item.stage;
 }
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+static void place(int fd, bool commits)
 {
 	const struct adopt_item placed = {.stage = ADOPT_PLACED};
-	auto_fd fd = memfd_create("log", MFD_CLOEXEC);
 	struct adopt_log *log;
-
-	assert(fd >= 0);
-	write_frames(fd, rd_of((struct bytes){data, size}));
-	int error = adopt_log_open(fd, "folder", "boot", &log);
+	int error = adopt_log_open(fd, "folder", &log);
 
 	assert(!error);
 	error = adopt_log_put(log, adopt_log_path_key("file"), &placed, "");
 	assert(!error);
+	error = commits ? adopt_log_commit(log) : 0;
+	assert(!error);
 	adopt_log_close(log);
-	const enum adopt_stage same_boot = stage_after_open(fd, "folder", "boot");
-	const enum adopt_stage next_boot = stage_after_open(fd, "folder", "next boot");
-	const enum adopt_stage other_folder = stage_after_open(fd, "other folder", "next boot");
+}
 
-	assert(same_boot == ADOPT_PLACED && next_boot == ADOPT_INTENDED);
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	auto_fd fd = memfd_create("log", MFD_CLOEXEC);
+
+	assert(fd >= 0);
+	write_frames(fd, rd_of((struct bytes){data, size}));
+	place(fd, false);
+	const enum adopt_stage uncommitted = stage_after_open(fd, "folder");
+
+	place(fd, true);
+	const enum adopt_stage committed = stage_after_open(fd, "folder");
+	const enum adopt_stage other_folder = stage_after_open(fd, "other folder");
+
+	assert(committed == ADOPT_PLACED && uncommitted == ADOPT_INTENDED);
 	assert(other_folder == ADOPT_UNSEEN);
 	return 0;
 }

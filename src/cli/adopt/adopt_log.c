@@ -5,7 +5,7 @@
  * The file is a sequence of frames: length u32, XXH3 of the body u64, body.  It ends before the
  * first frame that is incomplete or invalid.  The first byte of a body is its kind:
  *
- *	FRAME_RUN	hash of the folder ID u64, hash of the boot ID u64
+ *	FRAME_RUN	hash of the folder ID u64, zero u64
  *	FRAME_ITEM	key, the fields of struct adopt_item, a text and its NUL
  *	FRAME_COMMIT	nothing more
  */
@@ -24,7 +24,7 @@ enum frame_kind { FRAME_RUN = 1, FRAME_ITEM, FRAME_COMMIT };
 struct adopt_log {
 	int fd;
 	uint64_t end; /* of the valid frames */
-	uint64_t folder, boot; /* of the latest run */
+	uint64_t folder; /* of the latest run */
 	struct map *items; /* key -> the rest of its latest frame */
 	struct wr uncommitted; /* keys */
 	struct wr frame;
@@ -107,8 +107,8 @@ static int doubt_uncommitted(struct adopt_log *log)
 static int apply_run(struct adopt_log *log, struct rd *r)
 {
 	const uint64_t folder = rd_u64(r);
-	const uint64_t boot = rd_u64(r);
 
+	(void)rd_u64(r); /* STORED(0.11.0): a hash of the boot ID */
 	if (!rd_done(r))
 		return EBADMSG;
 	if (folder != log->folder) {
@@ -117,11 +117,8 @@ static int apply_run(struct adopt_log *log, struct rd *r)
 		if (!log->items)
 			return ENOMEM;
 	}
-	const bool rebooted = boot != log->boot;
-
 	log->folder = folder;
-	log->boot = boot;
-	return rebooted ? doubt_uncommitted(log) : 0;
+	return doubt_uncommitted(log);
 }
 
 static int apply_item(struct adopt_log *log, struct rd *r)
@@ -222,7 +219,7 @@ static int append_frame(struct adopt_log *log)
 	return apply(log, body);
 }
 
-static int start_run(struct adopt_log *log, const char *folder_id, const char *boot_id, bool writes)
+static int start_run(struct adopt_log *log, const char *folder_id, bool writes)
 {
 	const int error = log->fd < 0 ? 0 : replay(log);
 
@@ -233,12 +230,11 @@ static int start_run(struct adopt_log *log, const char *folder_id, const char *b
 	struct wr *w = start_frame(log, FRAME_RUN);
 
 	wr_u64(w, hash_xxh(bytes_text(folder_id), 0));
-	wr_u64(w, hash_xxh(bytes_text(boot_id), 0));
+	wr_u64(w, 0);
 	return append_frame(log);
 }
 
-static int open_log(int fd, const char *folder_id, const char *boot_id, bool writes,
-		    struct adopt_log **ret)
+static int open_log(int fd, const char *folder_id, bool writes, struct adopt_log **ret)
 {
 	struct adopt_log *log = calloc(1, sizeof(*log));
 
@@ -246,7 +242,7 @@ static int open_log(int fd, const char *folder_id, const char *boot_id, bool wri
 		return ENOMEM;
 	log->fd = fd;
 	log->items = map_new();
-	const int error = log->items ? start_run(log, folder_id, boot_id, writes) : ENOMEM;
+	const int error = log->items ? start_run(log, folder_id, writes) : ENOMEM;
 
 	if (error) {
 		adopt_log_close(log);
@@ -256,14 +252,14 @@ static int open_log(int fd, const char *folder_id, const char *boot_id, bool wri
 	return 0;
 }
 
-int adopt_log_open(int fd, const char *folder_id, const char *boot_id, struct adopt_log **ret)
+int adopt_log_open(int fd, const char *folder_id, struct adopt_log **ret)
 {
-	return open_log(fd, folder_id, boot_id, true, ret);
+	return open_log(fd, folder_id, true, ret);
 }
 
-int adopt_log_load(int fd, const char *folder_id, const char *boot_id, struct adopt_log **ret)
+int adopt_log_load(int fd, const char *folder_id, struct adopt_log **ret)
 {
-	return open_log(fd, folder_id, boot_id, false, ret);
+	return open_log(fd, folder_id, false, ret);
 }
 
 void adopt_log_close(struct adopt_log *log)

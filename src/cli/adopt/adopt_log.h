@@ -39,13 +39,14 @@ struct adopt_log;
  * Read the log in fd, and start a new run in it.  The caller keeps fd open.  If fd is -1, the log
  * is kept in memory only.
  *
- * Items that were written for another folder ID are dropped.  Items that were not committed before
- * the boot ID changed go back to ADOPT_INTENDED, because the folder may have lost them.
+ * Items that were written for another folder ID are dropped.  Items that their run has not
+ * committed go back to ADOPT_INTENDED.  The folder may have lost them in a power cut, or in a
+ * restart after a failed write.
  */
-int adopt_log_open(int fd, const char *folder_id, const char *boot_id, struct adopt_log **ret);
+int adopt_log_open(int fd, const char *folder_id, struct adopt_log **ret);
 
 /* Like adopt_log_open(), but keep all new items in memory.  This works on a full disk. */
-int adopt_log_load(int fd, const char *folder_id, const char *boot_id, struct adopt_log **ret);
+int adopt_log_load(int fd, const char *folder_id, struct adopt_log **ret);
 
 void adopt_log_close(struct adopt_log *log); /* accepts NULL */
 

@@ -3,6 +3,7 @@
  * adopt_place.c - put one entry that is not a directory into the folder
  *
  * I1  Nothing in the folder is replaced.  An entry that differs gets another variant of its name.
+ *     Only an unchanged copy that an interrupted run has left unreadable is made again.
  * I2  A file gets its name when it is complete and verified.  Before Linux 6.1, FUSE has no files
  *     without a name; there a file has INCOMPLETE_MODE until then, and a later run replaces it.
  *     Alerts recognize an adopted file by this beginning: see accidents_is_adopted().
@@ -566,17 +567,40 @@ static int complete_attributes(struct adopt_job *job, struct adopt_placement *p,
 			: adopt_file_set_attributes(&job->io, original, &e->st, copy, is, &p->lost);
 }
 
+/* Return true if the store has lost bytes of a copy that nobody has changed since it was made. */
+static bool is_unreadable(struct adopt_job *job, const struct adopt_placement *p, int dir,
+			  const struct stat *is)
+{
+	uint64_t checksum;
+
+	if (!p->item.created || !S_ISREG(is->st_mode))
+		return false;
+	if ((uint64_t)is->st_size != p->item.size ||
+	    !adopt_file_same_time(is->st_mtim, p->item.mtime))
+		return false;
+	auto_fd copy = adopt_walk_open(dir, p->name, 0);
+
+	if (copy < 0 || !adopt_target_is_pending(copy)) /* Reading a version might download it. */
+		return false;
+	return adopt_file_checksum(&job->io, dir, p->name, is, &checksum) == EIO;
+}
+
 /* I3: find out whether an earlier run gave the copy its name. */
 static int recover(struct adopt_job *job, struct adopt_placement *p)
 {
 	const int dir = adopt_dirs_find_copy(job, p->dir);
 	struct stat is;
+
+	if (dir >= 0)
+		adopt_target_revalidate(dir, p->name);
 	const bool exists = dir >= 0 && fstatat(dir, p->name, &is, AT_SYMLINK_NOFOLLOW) == 0;
 
 	if (!exists && errno != ENOENT)
 		return errno;
 	if (exists && is.st_mode == INCOMPLETE_MODE && !p->item.copy_inode) /* I2 */
 		return unlinkat(dir, p->name, 0) < 0 ? errno : 0;
+	if (exists && is.st_ino == p->item.copy_inode && is_unreadable(job, p, dir, &is))
+		return unlinkat(adopt_dirs_need_copy(job, p->dir), p->name, 0) < 0 ? errno : 0;
 	if (exists && is.st_ino == p->item.copy_inode)
 		return save_named(job, p);
 	if (exists && p->item.created && compare_existing(job, p, dir, &is) == 0) {

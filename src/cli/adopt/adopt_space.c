@@ -176,13 +176,22 @@ bool adopt_space_explain_unfit(const struct adopt_record *r, const struct adopt_
 	const struct adopt_need need =
 		adopt_space_need(r->source, &(struct adopt_size){.largest = file->bytes}, store);
 
-	if (!is_too_large(&need, file->bytes))
-		return false;
-	(void)client_fail(EXIT_PARTLY,
-			  "the adoption of %s is not finished: " TOO_LARGE
-			  ", then run: peerfs mount %s --adopt",
-			  r->source, file->path, format_bytes(file->bytes).text, need.store,
-			  format_bytes(need.available).text, r->folder);
+	if (is_too_large(&need, file->bytes))
+		(void)client_fail(EXIT_PARTLY,
+				  "the adoption of %s is not finished: " TOO_LARGE
+				  ", then run: peerfs mount %s --adopt",
+				  r->source, file->path, format_bytes(file->bytes).text, need.store,
+				  format_bytes(need.available).text, r->folder);
+	else
+		(void)client_fail(
+			EXIT_PARTLY,
+			"the adoption of %s is not finished: the disk is full. %s (%s) takes twice "
+			"its size while it is copied, and another %s must stay free. The disk of "
+			"%s "
+			"has %s free. Free some space, then run: peerfs mount %s --adopt",
+			r->source, file->path, format_bytes(file->bytes).text,
+			format_bytes(need.reserve).text, need.store,
+			format_bytes(need.available).text, r->folder);
 	return true;
 }
 

@@ -48,7 +48,7 @@ enum exits adopt_space_require(const struct adopt_need *need, bool moves, const 
 enum exits adopt_space_check(const struct adopt_record *r, const char *dir,
 			     const struct adopt_size *size);
 
-/* If the size of that file is what has stopped an adoption, print that and return true. */
+/* Print the space that the file needs, and return true.  Return false if no file is known. */
 bool adopt_space_explain_unfit(const struct adopt_record *r, const struct adopt_unfit *file);
 
 #endif

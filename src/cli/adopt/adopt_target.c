@@ -47,6 +47,15 @@ int adopt_target_check(const struct adopt_target *t)
 	return fstatvfs(t->root, &disk) < 0 ? errno : 0;
 }
 
+void adopt_target_revalidate(int dir, const char *name)
+{
+	struct statx st;
+
+	/* The daemon answers ESTALE for a lost inode, and the kernel then looks the name up again.
+	 */
+	(void)statx(dir, name, AT_SYMLINK_NOFOLLOW | AT_STATX_FORCE_SYNC, STATX_BASIC_STATS, &st);
+}
+
 bool adopt_target_has_sound_rules(const struct adopt_target *t)
 {
 	if (!t->folder)

@@ -29,6 +29,9 @@ int adopt_target_uncached(const struct adopt_target *t);
 /* Check that the target still answers. */
 int adopt_target_check(const struct adopt_target *t);
 
+/* Make the kernel forget a name that the folder has lost in a restart after a failed write. */
+void adopt_target_revalidate(int dir, const char *name);
+
 /* Return true if the folder can apply its ignore rules.  Otherwise print why not. */
 bool adopt_target_has_sound_rules(const struct adopt_target *t);
 

@@ -43,7 +43,6 @@
 #include <linux/magic.h>
 #include <sys/vfs.h>
 
-#define BOOT_ID_SIZE 64
 #define SAFETY_PATIENCE_USEC 3000000
 #define UPLOAD_PATIENCE_USEC 60000000 /* after late saves, plus one microsecond for each byte */
 #define NOT_BEGUN ENOEXEC /* a reason to stop: there is nothing to remove yet */
@@ -63,18 +62,6 @@ struct setting {
 	int log;
 	bool is_repeat; /* an earlier run has finished */
 };
-
-/* Without a boot ID, every run must assume that there was a reboot. */
-static void read_boot_id(char ret[BOOT_ID_SIZE])
-{
-	auto_fd fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
-	const ssize_t len = fd < 0 ? -1 : read(fd, ret, BOOT_ID_SIZE - 1);
-
-	if (len > 0)
-		ret[len] = 0;
-	else
-		(void)snprintf(ret, BOOT_ID_SIZE, "%ld %ld", (long)getpid(), (long)time(NULL));
-}
 
 static bool is_disk_full(int error)
 {
@@ -197,10 +184,11 @@ static enum exits conclude(const struct setting *s, const struct adopt_job *job)
 				   "before you remove %s.",
 				   r->source);
 	if (!adopt_report_is_complete(&job->report))
-		return client_fail(EXIT_PARTLY,
-				   "the originals listed above stay in %s. Remove them yourself if "
-				   "their copies are good enough.",
-				   r->source);
+		return client_fail(
+			EXIT_PARTLY,
+			"the originals listed above stay in %s, because the folder does not "
+			"have them as they are. They may be the only copies.",
+			r->source);
 	if (!r->move && s->is_repeat)
 		output_say("all %soriginals have been adopted. To remove them once the folder is "
 			   "safe, run: peerfs mount %s --remove-originals",
@@ -246,10 +234,7 @@ static enum exits run_job(const struct setting *s, struct adopt_job *job)
 {
 	struct adopt_record *r = s->record;
 	struct adopt_size measured = {0};
-	char boot_id[BOOT_ID_SIZE];
-
-	read_boot_id(boot_id);
-	int error = adopt_log_open(s->log, field_text(s->folder, "id"), boot_id, &job->log);
+	int error = adopt_log_open(s->log, field_text(s->folder, "id"), &job->log);
 
 	if (error)
 		return explain_stop(s, error);
@@ -290,10 +275,9 @@ static enum exits run_job(const struct setting *s, struct adopt_job *job)
 /* ---- removing the originals ---- */
 
 /* Step 1.  A failure stops the job. */
-static void adopt_late_saves(const struct setting *s, struct adopt_job *job, const char *boot_id)
+static void adopt_late_saves(const struct setting *s, struct adopt_job *job)
 {
-	if (!adopt_job_require(
-		    job, adopt_log_open(s->log, field_text(s->folder, "id"), boot_id, &job->log)))
+	if (!adopt_job_require(job, adopt_log_open(s->log, field_text(s->folder, "id"), &job->log)))
 		return;
 	if (adopt_log_is_empty(job->log)) { /* check_start() has not passed */
 		(void)adopt_job_require(job, NOT_BEGUN);
@@ -319,12 +303,11 @@ static bool await_safety(struct adopt_job *job)
 }
 
 /* Step 3.  A failure stops the job. */
-static void remove_placed(const struct setting *s, struct adopt_job *job, const char *boot_id)
+static void remove_placed(const struct setting *s, struct adopt_job *job)
 {
 	adopt_log_close(job->log);
 	job->log = NULL;
-	if (!adopt_job_require(
-		    job, adopt_log_load(s->log, field_text(s->folder, "id"), boot_id, &job->log)))
+	if (!adopt_job_require(job, adopt_log_load(s->log, field_text(s->folder, "id"), &job->log)))
 		return;
 	if (!job->outdated) /* The disk was too full for step 1. */
 		adopt_survey(job);
@@ -366,20 +349,18 @@ static enum exits conclude_removal(const struct setting *s, const struct adopt_j
 	return client_fail(
 		EXIT_PARTLY,
 		"the files listed above stay in %s, because the folder does not have them "
-		"as they are. Delete them yourself if you do not need them.",
+		"as they are. They may be the only copies.",
 		r->source);
 }
 
 static enum exits run_removal(const struct setting *s, struct adopt_job *job)
 {
 	const struct adopt_record *r = s->record;
-	char boot_id[BOOT_ID_SIZE];
 
-	read_boot_id(boot_id);
 	job->bar.label = "Checking the originals";
 	job->bar.total_files = r->files;
 	job->bar.total_bytes = r->bytes;
-	adopt_late_saves(s, job, boot_id);
+	adopt_late_saves(s, job);
 	if (is_disk_full(job->stopped))
 		job->stopped = 0;
 	if (job->stopped || !adopt_record_has_source(r)) /* a run with --move may have ended */
@@ -393,7 +374,7 @@ static enum exits run_removal(const struct setting *s, struct adopt_job *job)
 			r->source, r->folder);
 	}
 	if (!adopt_job_is_stopped(job))
-		remove_placed(s, job, boot_id);
+		remove_placed(s, job);
 	return conclude_removal(s, job);
 }
 

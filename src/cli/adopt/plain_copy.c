@@ -12,7 +12,7 @@
 
 static enum exits run_job(struct adopt_job *job)
 {
-	if (adopt_job_require(job, adopt_log_open(-1, "", "", &job->log)))
+	if (adopt_job_require(job, adopt_log_open(-1, "", &job->log)))
 		adopt_tree(job);
 	if (adopt_job_is_stopped(job) && job->stopped != ADOPT_OTHER_RULES)
 		return client_fail(job->stopped == ENOSPC ? EXIT_NO_SPACE : EXIT_FAILED,

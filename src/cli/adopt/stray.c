@@ -66,7 +66,7 @@ static void copy_and_remove_entries(const struct adopt_record *r, int to)
 	job->target.dir = r->source;
 	job->target.root = to;
 	job->target.device = "mount point";
-	if (adopt_log_open(-1, "", "", &job->log) == 0)
+	if (adopt_log_open(-1, "", &job->log) == 0)
 		adopt_tree(job);
 	if (job->stopped)
 		output_warn("cannot copy %s to %s: %s", r->dir, r->source, strerror(job->stopped));

@@ -71,7 +71,7 @@ static void add_note(json_t *folder, const json_t *originals)
 	if (are_superseded(originals)) {
 		problem_explain(p,
 				"They are old versions, or the folder does not have them as they "
-				"are. Delete them if you do not need them.");
+				"are. They may be the only copies.");
 		digest_make_quiet(p);
 		return;
 	}

@@ -95,7 +95,7 @@ def a_removal_that_cannot_succeed_is_not_advised_again(make):
     eventually(lambda: note(a)["fixes"], what="the advice to try again")
     a.run(*REMOVE, "--force", code=3)
     assert contents(aside(a)) == {"edited": b"first", "moved": b"moved"}
-    assert not note(a)["fixes"] and "Delete them if you do not need them" in note(a)["detail"]
+    assert not note(a)["fixes"] and "may be the only copies" in note(a)["detail"]
     assert "originals" not in a.run("status")
 
 

@@ -5,6 +5,7 @@ SEED chooses the points of interruption, and PEERFS_FULL=1 tries more of them.
 """
 
 import fcntl
+import glob
 import os
 import random
 import shutil
@@ -14,9 +15,10 @@ import subprocess
 
 import pytest
 
-from adopting import (HOLDING, aside, assert_tree, describe, mounted, put,
-                      varied_tree)
+from adopting import (HOLDING, aside, assert_tree, begin_adoption, describe, mounted, paths,
+                      put, varied_tree)
 from devices import FULL, eventually, mount_options, read, skip, write
+from disks import Disk
 from old_kernel import refuse_unnamed_files
 from stepped import Stepped
 
@@ -122,8 +124,9 @@ def users_changes_stay(make):
                          "g later": b"original", "h link": b"edited"}, (how, found)
 
 
-def the_folder_lost_its_end(make):
-    """After a power cut, files that the log has and the folder lacks are copied again."""
+@pytest.mark.parametrize("how", ["reboot", "same boot"])
+def the_folder_lost_its_end(make, how):
+    """After a power cut or a failed write, files that the log has and the folder lacks are copied again."""
     a = make("alpha")
     put(a.dir, {"dir/one": b"1", "dir/two": b"2", "last": b"3"})
     before = describe(a.dir)
@@ -133,9 +136,53 @@ def the_folder_lost_its_end(make):
     store = a.status()["store"]
     subprocess.check_call(["cp", "-a", store, store + "-synced"])
     command.until(lambda: a.status()["mount"]).until(lambda: "last" in os.listdir(a.dir))
-    interrupt(a, command, "reboot")
+    command.kill()
+    a.kill()
+    a.unmount()
+    if how == "reboot":
+        change_boot_id(a.home)
     os.rename(store, a.home + "/lost")
     os.rename(store + "-synced", store)
+    a.run("mount", "docs", "--adopt")
+    assert_tree(a.dir, before)
+
+
+@pytest.mark.slow(2)
+@pytest.mark.data_loss
+def a_restart_after_failed_writes(make):
+    """The mount survives, and the kernel remembers the names that the folder has lost."""
+    a = make("alpha")
+    disk = Disk(a.home + "-disk", size=2 << 30, kind="xfs")
+    a.run("config", "set", "folder.docs.store", disk.dir + "/store")
+    put(a.dir, {"1": b"1"} | {f"sub/{number:02}": random.randbytes(900) for number in range(100)})
+    before = describe(a.dir)
+    command = begin_adoption(a)
+    disk.fail_writes(larger_than=64 << 10)
+    command.until(lambda: command.ended or os.path.exists(a.path("sub/99"))).kill()
+    for path in paths(a.dir):
+        os.stat(path)
+    disk.drop_cache()
+    disk.accept_writes()
+    a.run("daemon", "restart", code=None)
+    a.run("mount", "docs", "--adopt")
+    assert_tree(a.dir, before)
+
+
+@pytest.mark.slow(2)
+@pytest.mark.data_loss
+def an_unreadable_copy_is_made_again(make):
+    """A sparse file goes through the data log, and is still open when it has got its name."""
+    a = make("alpha")
+    disk = Disk(a.home + "-disk")
+    a.run("config", "set", "folder.docs.store", disk.dir + "/store")
+    put(a.dir, {"image": random.randbytes(100_000)})
+    os.truncate(a.path("image"), 1 << 20)
+    before = describe(a.dir)
+    command = begin_adoption(a).until(lambda: "image" in os.listdir(a.dir))
+    for segment in glob.glob(disk.dir + "/store/segments/0*"):
+        disk.break_sector(segment, 40_000)
+    disk.drop_cache()
+    command.kill()
     a.run("mount", "docs", "--adopt")
     assert_tree(a.dir, before)
 
@@ -241,5 +288,10 @@ def a_later_run_names_the_file_that_does_not_fit(make):
         a.run("mount", "docs", "--adopt", code=3)
         assert "not enough free space for film (36" in a.error and "twice its size" in a.error
         assert f"The disk of {disk}/store has " in a.error
+        os.truncate(aside(a) + "/film", 3 << 20)
+        free = os.statvfs(disk)
+        write(disk + "/filler", bytes(free.f_bavail * free.f_frsize - (8 << 20)))
+        a.run("mount", "docs", "--adopt", code=3)
+        assert "film (3.0 MiB) takes twice its size" in a.error and "must stay free" in a.error
         os.unlink(aside(a) + "/film")
         a.run(*a.error.split("run: peerfs ")[1].split())
