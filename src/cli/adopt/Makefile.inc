@@ -3,6 +3,7 @@ libcli_a_SOURCES += \
 	src/cli/adopt/adopt_aside.c src/cli/adopt/adopt_aside.h \
 	src/cli/adopt/adopt_batch.c src/cli/adopt/adopt_batch.h \
 	src/cli/adopt/adopt_dirs.c src/cli/adopt/adopt_dirs.h \
+	src/cli/adopt/adopt_evict.c src/cli/adopt/adopt_evict.h \
 	src/cli/adopt/adopt_file.c src/cli/adopt/adopt_file.h \
 	src/cli/adopt/adopt_foreign.c src/cli/adopt/adopt_foreign.h \
 	src/cli/adopt/adopt_watcher.c src/cli/adopt/adopt_watcher.h \

@@ -28,6 +28,7 @@ struct adopt_job {
 	const char *source;
 	bool move;
 	bool copies_nothing; /* with move: an entry that no earlier run has placed stays */
+	bool frees_space; /* a copy whose contents are not on this device stays so */
 	bool keep_source; /* with move: the source directory itself stays */
 	bool is_live; /* the source is a folder, which other devices may change meanwhile */
 	bool has_colleagues; /* a member of the target is known to be another person */

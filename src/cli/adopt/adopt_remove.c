@@ -24,10 +24,13 @@
  *     adopt_remove_restore_dir() puts it back.  If the disk is too full for that directory, the
  *     original gets a prefix instead.  After a crash, it is adopted under that name.
  *
+ * With --remove-originals, the contents that were stored only for I1 are evicted after each batch.
+ *
  * Directories are only removed with rmdir, which the kernel refuses unless they are empty.
  */
 #include "cli/adopt/adopt_remove.h"
 #include "base/cleanup.h"
+#include "cli/adopt/adopt_evict.h"
 #include "cli/adopt/adopt_git.h"
 #include "cli/adopt/adopt_seed.h"
 #include "codec/gitindex.h"
@@ -40,6 +43,7 @@
 
 #define HOLDING_PREFIX ".peerfs-removing-"
 #define INDEX_BYTES_MAX (64u << 20)
+#define CLOSE_PATIENCE_USEC 2000000 /* for a batch */
 #define SEAL_PATIENCE_USEC 120000000 /* for a batch, plus one microsecond for each byte */
 
 static void keep(struct adopt_job *job, const struct adopt_removal *r, enum adopt_problem kind,
@@ -397,12 +401,28 @@ static void open_copy(struct adopt_job *job, struct adopt_removal *r, uint64_t d
 	r->copy = -1;
 }
 
+static void evict_stored(struct adopt_job *job, const struct adopt_removal *batch, size_t count)
+{
+	const uint64_t deadline = clock_usec() + CLOSE_PATIENCE_USEC;
+	bool has_stored = false;
+
+	for (const struct adopt_removal *r = batch; r < batch + count; r++) {
+		if (r->was_absent)
+			adopt_evict_file(job, r->copy_dir, r->copy_name, deadline);
+		has_stored |= r->was_absent;
+	}
+	if (has_stored) /* The next batch may need the space. */
+		adopt_evict_wait(job);
+}
+
 void adopt_remove_batch(struct adopt_job *job, struct adopt_removal *batch, size_t count)
 {
 	uint64_t deadline = clock_usec() + SEAL_PATIENCE_USEC;
 
 	for (size_t i = 0; i < count; i++) {
 		batch[i].copy = -1;
+		batch[i].was_absent = job->frees_space &&
+				      adopt_evict_is_absent(batch[i].copy_dir, batch[i].copy_name);
 		deadline += adopt_file_data_bytes(&batch[i].original.st);
 	}
 	for (size_t i = 0; i < count && !adopt_job_is_stopped(job); i++)
@@ -419,6 +439,7 @@ void adopt_remove_batch(struct adopt_job *job, struct adopt_removal *batch, size
 			keep_after_error(job, &batch[i], error);
 		fdio_cleanup(&batch[i].copy);
 	}
+	evict_stored(job, batch, count);
 }
 
 void adopt_remove_dir(struct adopt_job *job, const struct adopt_entry *dir)

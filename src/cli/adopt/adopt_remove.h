@@ -13,6 +13,7 @@ struct adopt_removal {
 	bool is_journal; /* of a SQLite database */
 	bool created; /* false if the folder had the copy already */
 	int copy; /* private */
+	bool was_absent; /* private */
 };
 
 /* Remove the originals that are safe to remove, and list the others.  None is a directory.  Their

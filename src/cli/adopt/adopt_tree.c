@@ -287,7 +287,9 @@ static void pass_outdated(struct pass *s, const struct adopt_entry *e)
 {
 	struct adopt_job *job = s->job;
 	const char *current = adopt_outdated_current(job, e->path);
-	const int error = current && adopt_outdated_are_used(job) ? use_outdated(s, e, current) : 0;
+	/* Without a removal, the file would only fill the cache. */
+	const bool is_wanted = adopt_outdated_are_used(job) && (job->move || !job->frees_space);
+	const int error = current && is_wanted ? use_outdated(s, e, current) : 0;
 
 	if (error)
 		adopt_job_fail(job, e->path, error);

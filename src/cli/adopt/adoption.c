@@ -357,6 +357,7 @@ static enum exits run_removal(const struct setting *s, struct adopt_job *job)
 {
 	const struct adopt_record *r = s->record;
 
+	job->frees_space = true;
 	job->bar.label = "Checking the originals";
 	job->bar.total_files = r->files;
 	job->bar.total_bytes = r->bytes;

@@ -7,6 +7,11 @@
 
 #define SAFE_COPIES 2
 
+bool stop_keeping_is_safe(uint64_t copies)
+{
+	return copies >= SAFE_COPIES;
+}
+
 static void explain(uint64_t copies)
 {
 	char text[256];
@@ -19,14 +24,15 @@ static void explain(uint64_t copies)
 	(void)snprintf(text, sizeof(text),
 		       "This device keeps a full copy. Without it, the files are kept on %s.%s",
 		       format_count(copies, "other device", "other devices").text,
-		       copies >= SAFE_COPIES ? "" : "\nThey are then lost if that device fails.");
+		       stop_keeping_is_safe(copies) ? ""
+						    : "\nThey are then lost if that device fails.");
 	confirm_explain(text);
 }
 
 enum exits stop_keeping_confirm(uint64_t copies, const char *question)
 {
 	explain(copies);
-	if (confirm_or(copies >= SAFE_COPIES, "%s", question))
+	if (confirm_or(stop_keeping_is_safe(copies), "%s", question))
 		return EXIT_DONE;
 	return client_fail(EXIT_FAILED, "cancelled; nothing was changed");
 }

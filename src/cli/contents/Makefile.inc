@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcli_a_SOURCES += \
+	src/cli/contents/on_demand.c src/cli/contents/on_demand.h \
 	src/cli/contents/evict_files.c src/cli/contents/evict_files.h \
 	src/cli/contents/wait_ready.c src/cli/contents/wait_ready.h \
 	src/cli/contents/pin_space.c src/cli/contents/pin_space.h \

@@ -7,6 +7,7 @@
 #include "cli/client/request.h"
 #include "cli/client/stop_keeping.h"
 #include "cli/client/waiting.h"
+#include "cli/contents/on_demand.h"
 #include "cli/members/full_copy.h"
 #include "cli/status/bucket_facts.h"
 #include "cli/status/show.h"
@@ -265,7 +266,10 @@ static enum exits offer_on_demand(const char *path, bool checks, json_t **survey
 		return x;
 	json_decref(*survey);
 	*survey = NULL;
-	return take_survey(path, checks, survey);
+	x = take_survey(path, checks, survey);
+	if (!x)
+		on_demand_name_originals(path, *survey);
+	return x;
 }
 
 static enum exits evict_once(const char *path, enum evict_files_mode mode, bool *ret_wants_rest)

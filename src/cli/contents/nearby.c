@@ -14,6 +14,7 @@
 #include "cli/client/stop_keeping.h"
 #include "cli/client/waiting.h"
 #include "cli/contents/evict_files.h"
+#include "cli/contents/on_demand.h"
 #include "cli/contents/pin_space.h"
 #include "cli/members/full_copy.h"
 #include "cli/members/setup.h"
@@ -227,6 +228,8 @@ static enum exits one(const char *command, const char *path, const struct nearby
 		show_nearby(o, command, a->local);
 	if (!output_is_json())
 		show_personal_why(o);
+	if (checks || strcmp(command, "unpin") == 0)
+		on_demand_name_originals(path, o);
 	x = outcome(command, path, o);
 	json_decref(o);
 	return x;

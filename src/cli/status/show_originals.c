@@ -136,6 +136,27 @@ void show_originals_diagnose(json_t *folder)
 	show_originals_offer(folder, folder);
 }
 
+void show_originals_on_demand(const json_t *list, const char *folder, bool stays_safe)
+{
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		const json_t *originals = json_array_get(list, i);
+		const char *source = field_text(originals, "source");
+
+		if (are_superseded(originals))
+			output_warn("the originals in %s still take %s", source,
+				    size_of(originals).text);
+		else if (stays_safe)
+			output_warn("the originals in %s still take %s. To remove them, run: "
+				    "peerfs mount %s --remove-originals",
+				    source, size_of(originals).text, output_quote(folder));
+		else
+			output_warn("the originals in %s still take %s. They are the second copy "
+				    "until two other computers keep a full copy. Without that, "
+				    "\"peerfs mount %s --remove-originals\" needs --force.",
+				    source, size_of(originals).text, output_quote(folder));
+	}
+}
+
 void show_originals_usage(const json_t *answer)
 {
 	const json_t *originals = json_object_get(answer, "originals");

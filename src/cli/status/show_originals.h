@@ -16,6 +16,10 @@ void show_originals_offer(const json_t *folder, const json_t *owner);
 /* Add a note for each item in a folder's "originals", and offer them as above for its own space. */
 void show_originals_diagnose(json_t *folder);
 
+/* Warn about each item of such a list, when this device has given up its full copy of a folder.
+ * stays_safe says whether the folder is safe without any copy on this device. */
+void show_originals_on_demand(const json_t *list, const char *folder, bool stays_safe);
+
 /* Print the lines of "du" about the "originals" in its answer. */
 void show_originals_usage(const json_t *answer);
 

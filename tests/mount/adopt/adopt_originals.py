@@ -13,8 +13,10 @@ from adopting import HOLDING, aside, assert_tree, describe, mounted, put, varied
 from devices import eventually, read, write
 from findings import apply_fix, expect_problem, problems_in
 from git_workload import git
+from keeping import WAIT, local
 from small_disks import MIB, on_each_disk, small_disk
 from stepped import Stepped
+from terminal import Terminal
 from webpage import Server
 
 REMOVE = "mount", "docs", "--remove-originals"
@@ -67,6 +69,48 @@ def they_are_named_until_they_are_removed(make):
     assert_tree(a.dir, before)
     assert not note(a) and "originals" not in a.run("du", a.dir)
     eventually(lambda: "has no originals" in a.run(*REMOVE))
+
+
+@pytest.mark.slow(3)
+@pytest.mark.data_loss
+def their_removal_leaves_the_cache_as_it_was(make):
+    a, b, c = make("alpha"), make("beta"), make("gamma")
+    photos = {name: os.urandom(100_000) for name in ("away", "dir/away", "fetched", "pinned")}
+    adopt(a, photos)
+    for keeper in b, c:
+        make_safe(a, keeper)
+    a.run("wait", "docs", "--copies", "2", *WAIT)
+    a.run("keep", "docs", "none")
+    assert f"{aside(a)} still take" in a.error
+    assert a.error.endswith("To remove them, run: peerfs " + " ".join(REMOVE) + "\n")
+    a.run("pin", a.path("pinned"))
+    eventually(lambda: a.run("evict", a.dir, code=None) and not a.code, what="the eviction")
+    a.run("fetch", a.path("fetched"))
+    a.run(*REMOVE)
+    assert not os.path.exists(aside(a))
+    assert {name: local(a, name) for name in photos} == {
+        "away": 0, "dir/away": 0, "fetched": 100_000, "pinned": 100_000}
+    assert contents(a.dir) == photos
+
+
+@pytest.mark.parametrize("how", ["keep", "unpin", "evict"])
+def with_one_keeper_they_are_the_second_copy(make, how):
+    a, b = make("alpha"), make("beta")
+    adopt(a, {"dir/photo": os.urandom(100_000)})
+    make_safe(a, b)
+    a.run("unpin", a.dir)
+    assert "originals" not in a.error
+    if how == "evict":
+        said = Terminal(a, "evict", a.dir).answer("y").finish()
+    else:
+        said = a.run("keep", "docs", "none") + a.error
+    if how == "unpin":
+        a.run("unpin", a.path("dir"))
+        assert "originals" not in a.error
+        said = a.run("unpin", a.dir) + a.error
+    said = " ".join(said.split())
+    assert "They are the second copy" in said and "needs --force" in said
+    assert "To remove them" not in said
 
 
 def a_refreshed_git_index_is_no_change(make):
