@@ -21,6 +21,7 @@
 #include "os/clock.h"
 #include "os/watchers.h"
 #include "replica/parts/accept/node_publish.h"
+#include "replica/parts/accept/node_start.h"
 #include "store/journal.h"
 
 #define REBUILD_REST_MS 10
@@ -119,6 +120,8 @@ static enum err run_step(struct host *h, struct event *ev, struct actions *a)
 	if (room)
 		e = admission_check(h->files, h->index, ev->kind, room);
 	ev->now_usec = clock_usec();
+	if (e == ERR_IO && ev->kind == EV_RELEASE)
+		node_start_note_refused_release(h->node, ev);
 	if (e) {
 		plain_after_step(h->plain, at_risk); /* a refused open may have revived it */
 		hosthealth_wrote(h, e);

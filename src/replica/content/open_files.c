@@ -34,3 +34,13 @@ enum commit_wait open_files_commit_wait(struct content *c, struct inode_id inode
 
 	return commit_wait_decide(&facts);
 }
+
+void open_files_uncount(struct content *c, uint64_t file, bool write)
+{
+	struct file *f = content_file(c, file);
+
+	if (!f || !f->opens)
+		return;
+	f->opens--;
+	f->writers -= MIN(f->writers, (uint32_t)write);
+}

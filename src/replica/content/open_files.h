@@ -23,4 +23,9 @@ void open_files_each(struct content *c, void (*show)(void *arg, const struct ope
 /* Return why the writes to a file are not committed yet.  now is the monotonic time of events. */
 enum commit_wait open_files_commit_wait(struct content *c, struct inode_id inode, uint64_t now);
 
+/* Stop counting an open of a file number, without a step.  It is for a release that the store has
+ * refused.  The file and its draft stay until the next start, which treats them as after a crash.
+ */
+void open_files_uncount(struct content *c, uint64_t file, bool write);
+
 #endif

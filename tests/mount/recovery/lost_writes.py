@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """A write that was lost is never followed by one that succeeds, and no start hides a loss."""
 
+import contextlib
 import errno
 import glob
 import os
@@ -148,6 +149,26 @@ def an_unreadable_lost_write_fails_the_writers_once(make):
         letter.write(b"2")
         os.fsync(letter.fileno())
     assert read(a.path("letter")) == b"12"
+
+
+@pytest.mark.slow(2)
+def a_failed_copy_that_was_closed_can_be_removed(make):
+    """The close comes while the store takes no more steps.  The restart must not keep it open."""
+    a, disk, fd = on_a_disk(make, "film", "ext4")
+    os.write(fd, b"1" * PART)
+    os.fsync(fd)
+    disk.fail_writes(larger_than=64 << 10)
+    os.write(fd, b"2" * PART)
+    with pytest.raises(OSError):
+        os.fsync(fd)
+    disk.accept_writes()
+    with contextlib.suppress(OSError):
+        os.close(fd)
+    a.run("daemon", "restart")
+    os.unlink(a.path("film"))
+    eventually(lambda: not a.status()["files_unsealed"], what="the end of the draft")
+    a.run("restore", a.path("film"))
+    assert read(a.path("film")).startswith(b"1" * PART)
 
 
 @pytest.mark.parametrize("size", [40_000, 8 * PART], ids=["in the log", "plain"])

@@ -29,6 +29,7 @@
 #include "replica/parts/accept/node_start.h"
 #include "replica/content/content_database.h"
 #include "replica/content/flushed.h"
+#include "replica/content/open_files.h"
 #include "replica/parts/accept/node_accept.h"
 #include "replica/parts/accept/node_trust.h"
 #include "replica/parts/core/core.h"
@@ -278,6 +279,12 @@ enum err node_begin(struct node *n)
 		return e;
 	/* What a crash left may be cut before the tree stands. */
 	return must_wait(n) && content_works(n->content) ? begin_life(n) : node_start_over(n);
+}
+
+void node_start_note_refused_release(struct node *n, const struct event *ev)
+{
+	assert(ev->kind == EV_RELEASE);
+	open_files_uncount(n->content, ev->file.file, ev->file.write);
 }
 
 void node_hand_over(struct node *n, struct wr *to)

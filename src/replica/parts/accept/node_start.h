@@ -21,6 +21,10 @@ enum err node_accept_told(struct node *n, uint64_t seq) MUST_USE;
  * store has then written to the folder. */
 bool node_start_has_successor(const struct node *n);
 
+/* Note an EV_RELEASE that a failed store cannot step.  Otherwise node_hand_over() would pass the
+ * file on as open, and nobody would ever close it. */
+void node_start_note_refused_release(struct node *n, const struct event *ev);
+
 extern const struct part node_start_part;
 
 #endif
