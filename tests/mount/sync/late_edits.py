@@ -85,6 +85,31 @@ def make_builds_a_late_edit_however_it_was_saved(make):
         assert mtime(desk, "by_rename/source") > mtime(desk, "by_rename/out")
 
 
+class StaleResult(Exception):
+    pass
+
+
+def a_result_built_elsewhere_does_not_hide_an_own_edit(make):
+    """The desk's later result takes the name, and is newer than the laptop's edit.
+
+    A later date for that edit would make git's index outdated on one computer.  It would also
+    have to spare object files, which would otherwise hide the desk's edits of their sources.
+    """
+    desk, laptop = pair(make)
+    put(desk.dir, {"Makefile": b"out: a b\n\tcat a b >out\n", "a": b"a", "b": b"b"})
+    subprocess.check_call(["make", "-sC", desk.dir])
+    with apart(desk, laptop):
+        for device, name in (laptop, "a"), (desk, "b"):
+            await_next_millisecond()
+            write(device.path(name), name.upper().encode())
+            subprocess.check_call(["make", "-sC", device.dir])
+            await_versions(device)
+    assert read(laptop.path("a")) + read(laptop.path("b")) == b"AB"
+    subprocess.check_call(["make", "-sC", laptop.dir])
+    if read(laptop.path("out")) != b"AB":
+        raise StaleResult(read(laptop.path("out")))
+
+
 @pytest.mark.slow(3)
 def cargo_builds_a_late_edit(make):
     def run():
