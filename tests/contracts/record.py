@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 """Record the answers of a release for tests/mount/cli/contracts.py.
 
-    PEERFS=build/released-0.10.0/peerfs tests/contracts/record.py [RUNS]
+    PEERFS=build/released-0.11.0/peerfs tests/contracts/record.py [RUNS]
 
 This writes VERSION.txt beside this file, and needs root.  It runs the scenario five times by
 default.  A fact that only some runs show is printed and left out.  Make the scenario wait for it.
@@ -19,6 +19,8 @@ import sandbox  # noqa: E402
 from contract import RECORDINGS, format_facts  # noqa: E402
 from contract_scenario import Scenario  # noqa: E402
 from devices import PATIENCE, Device, loopback_up  # noqa: E402
+
+REMOVED_KEYS = {"shares_invitations"}  # This version has removed them on purpose.  NEWS names each.
 
 
 def play():
@@ -37,13 +39,17 @@ def play():
         return pickle.load(file)
 
 
+def without_removed_keys(facts):
+    return {(place, item) for place, item in facts if item.partition(":")[0] not in REMOVED_KEYS}
+
+
 def main(count=5):
     versions, runs = zip(*(play() for _ in range(count)))
     with open(f"{RECORDINGS}/{versions[0]}.txt", "w", encoding="utf-8") as file:
         file.write("# SPDX-License-Identifier: MIT\n"
                    f"# The answers of release {versions[0]}, written by record.py.  Do not edit.\n")
         for step in runs[0]:
-            facts = [set(run[step]) for run in runs]
+            facts = [without_removed_keys(run[step]) for run in runs]
             stable = set.intersection(*facts)
             file.write(f"{step}\n{format_facts(stable)}")
             if unstable := set.union(*facts) - stable:

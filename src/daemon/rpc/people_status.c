@@ -118,8 +118,6 @@ static json_t *other_admins_json(const struct locked_folder *l)
 		json_t *o = append_member(list, admin.member);
 
 		field_set_flag(o, "connected", admin.is_connected);
-		/* COMPAT(0.10.0): scripts may read this documented key. */
-		field_set_flag(o, "shares_invitations", true);
 	}
 	return list;
 }

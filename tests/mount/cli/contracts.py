@@ -30,7 +30,7 @@ def answers_match_the_recording(make):
     """Each command is either run or exempt, and each attribute is read."""
     if not os.path.exists(os.path.join(os.path.dirname(PEERFS), "peerfs-s3")):
         skip("peerfs-s3 was not built")
-    scenario = Scenario(make, load_recording("0.10.0"))
+    scenario = Scenario(make, load_recording("0.11.0"))
     scenario.play()
     assert not scenario.recorded.keys() - scenario.seen.keys(), "recorded steps did not run"
     commands = {command["name"] for command in scenario.nas.json("help")["commands"]}
