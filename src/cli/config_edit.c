@@ -6,7 +6,6 @@
 #include "cli/companions/supervisor.h"
 #include "cli/members/rename.h"
 #include "cli/mounts/offer_hook.h"
-#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "config/conf.h"
 #include "store/files.h"
@@ -138,7 +137,7 @@ static enum exits update_daemon(const struct change *c, const struct conf *after
 		offer_hook_start(c->paths);
 	if (!x && strcmp(c->key, CONF_DHT_KEY) == 0)
 		supervisor_wake(c->paths);
-	/* COMPAT(0.10.0): an older daemon cannot even restart while the file has a key that it does
+	/* COMPAT(0.11.0): an older daemon cannot even restart while the file has a key that it does
 	 * not know. */
 	if (x == EXIT_USAGE && c->value && !c->old.is_given &&
 	    !settings_set(c->paths, c->key, NULL))
@@ -220,33 +219,18 @@ static enum exits change(const char *key, const char *value)
 	return x;
 }
 
-/* Refuse a cache size such as 0 if a person has typed it.  COMPAT(0.10.0): a script may use it. */
-static enum exits check_cache_limit(const char *key, const char *value)
-{
-	if (!conf_is_misleading(key, value))
-		return EXIT_DONE;
-	if (confirm_is_typed())
-		return client_fail(
-			EXIT_USAGE,
-			"cannot set %s to \"%.40s\": the cache cannot be turned off. Write a "
-			"small size such as 100M, or \"any\" for no limit",
-			key, value);
-	output_warn(
-		"\"%.40s\" means no limit for %s. Write \"any\" for that, or a size such as 100M",
-		value, key);
-	return EXIT_DONE;
-}
-
 enum exits config_edit_set(const char *key, const char *value)
 {
 	char normal[PATHS_MAX], why[CONF_WHY];
 
 	if (conf_validate(key, value, normal, why, sizeof(why)))
 		return client_fail(EXIT_USAGE, "%s", why);
-	const enum exits x = check_cache_limit(key, value);
-
-	if (x)
-		return x;
+	if (conf_is_misleading(key, value))
+		return client_fail(
+			EXIT_USAGE,
+			"cannot set %s to \"%.40s\": the cache cannot be turned off. Write a "
+			"small size such as 100M, or \"any\" for no limit",
+			key, value);
 	if (strcmp(key, "device.total_cache_size") == 0 && !normal[0]) /* "none" */
 		return change(key, NULL);
 	return change(key, normal);

@@ -141,40 +141,8 @@ static void check_group(json_t *problems, const json_t *folder, const struct gro
 			    "peerfs purge PATH");
 }
 
-/* COMPAT(0.10.0): that release hides a shared directory behind its own build, and advises deleting
- * the shared one.  So its writers must be upgraded first.  Only connected members tell a release.
- */
-static void offer_former_builds(json_t *problem, const json_t *folder, const json_t *members)
-{
-	bool has_old_writer = false, has_unknown_writer = false;
-	const json_t *member;
-	char label[256];
-	size_t i;
-
-	json_array_foreach(members, i, member)
-	{
-		if (!field_is(member, "role", "writer") && !field_is(member, "role", "admin"))
-			continue;
-		has_unknown_writer |= !field_flag(member, "connected");
-		if (!bytes_prefix(bytes_text(field_text(member, "release")), bytes_text("0.10.")))
-			continue;
-		(void)snprintf(label, sizeof(label),
-			       "Before you share it, upgrade peerfs on %s, and run there",
-			       wording_member(member));
-		problem_fix(problem, label, "peerfs daemon restart");
-		has_old_writer = true;
-	}
-	if (has_old_writer)
-		return;
-	if (has_unknown_writer)
-		problem_explain(problem, "%s Share nothing before all writers have left 0.10.0.",
-				field_text(problem, "detail"));
-	offer_group(problem, folder, &groups[FORMER_BUILD],
-		    count_of(json_object_get(folder, "ignore_mismatches"), &groups[FORMER_BUILD]));
-}
-
 /* STORED(0.10.0): the directories that only its wider rule has kept local may have results. */
-static void check_former_builds(json_t *problems, const json_t *folder, const json_t *members)
+static void check_former_builds(json_t *problems, const json_t *folder)
 {
 	const json_t *found = json_object_get(folder, "ignore_mismatches"), *entry;
 	const uint64_t count = count_of(found, &groups[FORMER_BUILD]);
@@ -203,7 +171,7 @@ static void check_former_builds(json_t *problems, const json_t *folder, const js
 			"add a line such as /%.*s/ to the top " IGNORE_FILE_NAME ".",
 			(int)line.len, line.at ? (const char *)line.at : "");
 	if (!field_is(folder, "role", "reader"))
-		offer_former_builds(p, folder, members);
+		offer_group(p, folder, &groups[FORMER_BUILD], count);
 }
 
 bool show_ignore_has_former_builds(const json_t *folder)
@@ -421,7 +389,7 @@ void show_ignore_announced(const json_t *folder)
 	ctl_close(&daemon);
 }
 
-void show_ignore_diagnose(json_t *problems, const json_t *folder, const json_t *members)
+void show_ignore_diagnose(json_t *problems, const json_t *folder, const json_t *)
 {
 	const json_t *found = json_object_get(folder, "ignore_mismatches"), *entry;
 	const char *mount = field_text(folder, "mount"), *last = "";
@@ -437,7 +405,7 @@ void show_ignore_diagnose(json_t *problems, const json_t *folder, const json_t *
 	}
 	for (size_t k = 0; k < FORMER_BUILD; k++)
 		check_group(problems, folder, &groups[k]);
-	check_former_builds(problems, folder, members);
+	check_former_builds(problems, folder);
 	check_hiding(problems, folder);
 	show_personal_diagnose(problems, folder);
 	check_tracked_personal(problems, folder);

@@ -25,15 +25,23 @@ def settings(device):
     return {s["key"]: (s["value"], s["default"]) for s in device.json("config", "list")["settings"]}
 
 
-def only_a_script_can_write_zero_for_no_cache_limit(make):
+def zero_is_refused_as_a_cache_size(make):
     a = make("alpha")
     for key, value in (("folder.docs.cache_size", "0"), ("folder.docs.cache_size", "off"),
                        ("folder.docs.cache_size", "none"), ("device.total_cache_size", "0")):
         a.run("config", "set", key, "1G")
-        assert "cannot be turned off" in Terminal(a, "config", "set", key, value).finish(USAGE)
-        assert settings(a)[key][0] == "1G"
-        a.run("config", "set", key, value)
-        assert "means no limit" in a.error and settings(a)[key][0] == "any"
+        a.run("config", "set", key, value, code=USAGE)
+        assert "cannot be turned off" in a.error and settings(a)[key][0] == "1G"
+
+
+def a_stored_zero_means_no_cache_limit(make):
+    a, key = make("alpha"), "folder.docs.cache_size"
+    a.run("config", "set", key, "1G")
+    path = a.home + "/peerfs.conf"
+    write(path, read(path).replace(b"1G", b"0"))
+    assert settings(a)[key][0] == "any"
+    a.create()
+    assert a.status()["cache_size"] == 0
 
 
 def a_refused_retention_names_values_that_work(make):
