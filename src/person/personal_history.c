@@ -52,6 +52,22 @@ bool personal_history_is_recent_loss(int64_t age_ms)
 	return age_ms <= LOSS_DAYS * DAY_MS;
 }
 
+enum personal_slot_rights personal_history_slot_rights(const struct personal_store *store)
+{
+	const int64_t age_ms = store->now_ms - store->restored_ms;
+
+	/* The first member that it meets may know no more than the backup. */
+	if (store->restored_ms && age_ms <= PERSONAL_RESTORE_DAYS * DAY_MS)
+		return store->has_met_member && store->have_all_answered ? PERSONAL_ALL_SLOTS
+									 : PERSONAL_NEW_SLOTS;
+	if (store->is_only_member || store->has_met_member)
+		return PERSONAL_ALL_SLOTS;
+	/* Nothing suggests a restore, and the number of names must stay bounded. */
+	if (store->free_slots >= PERSONAL_SPARE_SLOTS)
+		return PERSONAL_FREE_SLOTS;
+	return PERSONAL_NEW_SLOTS; /* A restored image of the disk leaves no trace. */
+}
+
 bool personal_history_trusts(const struct personal_wish *wish, const struct device_id *writer,
 			     enum personal_standing standing)
 {
@@ -87,6 +103,8 @@ static bool is_better(const struct personal_version *v, const struct personal_ve
 		return than->has_moved;
 	if (prefers_here && (v->standing == PERSONAL_HERE) != (than->standing == PERSONAL_HERE))
 		return v->standing == PERSONAL_HERE;
+	if (v->time_ms == than->time_ms) /* The copy may have been sealed again in another slot. */
+		return v->removed_ms > than->removed_ms;
 	return v->time_ms > than->time_ms;
 }
 

@@ -47,6 +47,32 @@ enum personal_remains personal_history_remains(int64_t age_ms, int64_t keep_ms);
  */
 bool personal_history_is_recent_loss(int64_t age_ms);
 
+/* ---- which slots may be changed ---- */
+
+/* After a restore, a member that stays away for longer is no longer waited for. */
+constexpr int64_t PERSONAL_RESTORE_DAYS = 30;
+/* Each run that saves before it meets a member adds names, until this many are free. */
+constexpr size_t PERSONAL_SPARE_SLOTS = 256;
+
+struct personal_store {
+	int64_t restored_ms; /* when this computer last found that it was restored, or 0 */
+	int64_t now_ms;
+	bool is_only_member;
+	bool has_met_member; /* In this run, the tree has had everything that some member had. */
+	bool have_all_answered; /* The same holds for each member, since restored_ms. */
+	size_t free_slots;
+};
+
+enum personal_slot_rights { /* Each includes those before it. */
+			    PERSONAL_NEW_SLOTS, /* new ones, and those that this run has written */
+			    PERSONAL_FREE_SLOTS, /* those of earlier runs that seem free */
+			    PERSONAL_ALL_SLOTS,
+};
+
+/* Decide which slots a computer may change.  If its store is a restored backup, the members may
+ * have copies in them that it has not seen. */
+enum personal_slot_rights personal_history_slot_rights(const struct personal_store *store);
+
 /* ---- which copy is restored ---- */
 
 enum personal_standing { /* of the computer that has signed a copy */

@@ -2,6 +2,8 @@
 libsys_a_SOURCES += \
 	src/folder/jobs/hostpersonal.c src/folder/jobs/hostpersonal.h \
 	src/folder/jobs/sealed_attrs.c src/folder/jobs/sealed_attrs.h \
+	src/folder/jobs/sealed_slots.c src/folder/jobs/sealed_slots.h \
+	src/folder/jobs/sealing_keys.c src/folder/jobs/sealing_keys.h \
 	src/folder/jobs/sealing_pins.c src/folder/jobs/sealing_pins.h \
 	src/folder/jobs/hostcensus.c src/folder/jobs/hostcensus.h \
 	src/folder/jobs/hostgit.c \

@@ -80,6 +80,23 @@ enum err sealed_attrs_each_copy(struct host *h, const char *prefix, sealed_attrs
 	return e == ERR_NODATA ? ERR_OK : e;
 }
 
+enum err sealed_attrs_each_slot(struct host *h, const char *prefix,
+				sealed_attrs_slot_visitor *visit, void *arg)
+{
+	struct root_attr attr = {};
+	auto_wr value = {};
+	enum err e;
+
+	while (!(e = next(h, prefix, &attr, &value))) {
+		if (!is_original_copy(h, &attr, wr_view(&value)))
+			wr_reset(&value);
+		e = visit(arg, attr.name, attr.time_ms, wr_view(&value));
+		if (e)
+			return e;
+	}
+	return e == ERR_NODATA ? ERR_OK : e;
+}
+
 enum err sealed_attrs_get(struct host *h, const char *name, struct wr *ret)
 {
 	return get(h, name, &(struct root_attr){}, ret);

@@ -27,6 +27,13 @@ typedef enum err sealed_attrs_visitor(void *arg, const char *name, struct bytes 
 enum err sealed_attrs_each_copy(struct host *h, const char *prefix, sealed_attrs_visitor *visit,
 				void *arg) MUST_USE;
 
+/* Visit all names with a prefix in the same way, with the time of each one's last change.  The
+ * value is empty unless the attribute has a copy. */
+typedef enum err sealed_attrs_slot_visitor(void *arg, const char *name, int64_t written_ms,
+					   struct bytes value);
+enum err sealed_attrs_each_slot(struct host *h, const char *prefix,
+				sealed_attrs_slot_visitor *visit, void *arg) MUST_USE;
+
 /* These two also read the values that have no signer, and so do not check who has written them. */
 enum err sealed_attrs_get(struct host *h, const char *name, struct wr *ret) MUST_USE;
 enum err sealed_attrs_each(struct host *h, const char *prefix, sealed_attrs_visitor *visit,

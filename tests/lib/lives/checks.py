@@ -314,8 +314,8 @@ def check_survivors(world):
     """A restored computer that has caught up must not have erased the later sealed copies."""
     for computer in world.online():
         for secret in computer.survivors:
-            faults.expect(world, lambda: unsealed(computer, [secret]) or can_restore(world, secret),
-                          f"{secret}, which was called safe", faults.SealedCopyOverwritten)
+            eventually(lambda: unsealed(computer, [secret]) or can_restore(world, secret),
+                       what=f"{secret}, which was called safe")
         computer.survivors = []
 
 

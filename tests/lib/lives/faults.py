@@ -48,10 +48,6 @@ class SafeWithoutPersonalFiles(Exception):
     pass
 
 
-class SealedCopyOverwritten(Exception):
-    pass
-
-
 class PassComesBack(Exception):
     pass
 

@@ -8,6 +8,7 @@ UNIT_TESTS += \
 	tests/unit/person/test_personal \
 	tests/unit/person/test_persons \
 	tests/unit/person/test_recovery \
+	tests/unit/person/test_slot_rights \
 	tests/unit/person/test_team
 
 HOME_FIXTURE = tests/unit/person/home.c tests/unit/person/home.h

@@ -68,12 +68,16 @@ static json_t *item_json(struct asked *a, const struct personal_item *item)
 
 /* ---- listing ---- */
 
-/* Return true if an item repeats the previous one, which this computer has taken over. */
-static bool is_taken_over(const struct personal_item *item)
+/* Return true if an item repeats the previous one, because this computer has taken it over, or its
+ * writer has sealed it again in another slot. */
+static bool is_repeated(const struct personal_item *item)
 {
-	return item[-1].version.time_ms == item->version.time_ms &&
-	       item->version.standing >= PERSONAL_FORMER &&
-	       bytes_equal(BYTES_OF(item[-1].contents.b), BYTES_OF(item->contents.b));
+	if (item[-1].version.time_ms != item->version.time_ms)
+		return false;
+	if (!bytes_equal(BYTES_OF(item[-1].contents.b), BYTES_OF(item->contents.b)))
+		return false;
+	return item->version.standing >= PERSONAL_FORMER ||
+	       device_equal(&item[-1].version.writer, &item->version.writer);
 }
 
 static enum exits on_personal_versions(struct asked *a)
@@ -91,7 +95,7 @@ static enum exits on_personal_versions(struct asked *a)
 	for (size_t k = 0; k < l.count; k++) {
 		const struct personal_item *item = &l.items[k];
 
-		if (k && is_taken_over(item))
+		if (k && is_repeated(item))
 			continue;
 		json_t *o = item_json(a, item);
 		const bool is_current = !has_current && item->version.standing == PERSONAL_HERE &&
