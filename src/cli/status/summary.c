@@ -26,9 +26,12 @@ static bool has_problem(const json_t *problems, enum problem_kind kind)
 	return false;
 }
 
-/* Sum up the copies of a folder, for its verdict and for the page. */
+/* Sum up the copies of a folder, for its verdict and for the page.  The daemon has decided whether
+ * it is safe, and the problems only choose the words. */
 static const char *judge_copies(const json_t *safety, const json_t *problems)
 {
+	if (field_flag(safety, "safe"))
+		return has_problem(problems, PROBLEM_FEW_KEEPERS) ? "few_keepers" : "safe";
 	if (has_problem(problems, PROBLEM_NO_HOLDER))
 		return "not_safe";
 	if (has_problem(problems, PROBLEM_THIS_DEVICE_ONLY))
@@ -42,8 +45,6 @@ static const char *judge_copies(const json_t *safety, const json_t *problems)
 		return "few_keepers";
 	if (!safety)
 		return "unknown";
-	if (field_flag(safety, "safe"))
-		return "safe";
 	return field_number(safety, "copies") ? "one_keeper" : "kept_here";
 }
 

@@ -51,6 +51,9 @@ static const struct metric folder_metrics[] = {
 	{"store_limit_bytes", "cache_size", "The setting cache_size, or 0 if no size is set.", 0},
 };
 
+static const struct metric safety_metric = {"folder_safe", "safe",
+					    "Whether the folder is known to be safe.", 0};
+
 static const struct metric bucket_metrics[] = {
 	{"bucket_objects", "objects", "Objects with contents in the folder's bucket.", 0},
 	{"bucket_bytes", "bucket_bytes", "Size of those objects.", 0},
@@ -221,6 +224,7 @@ void prometheus_write(FILE *to, json_t *facts)
 		for (size_t k = 0; k < json_array_size(folders); k++)
 			write_sample(to, &folder_metrics[i], json_array_get(folders, k), NULL);
 	}
+	write_parts(to, &safety_metric, folders, "safety");
 	for (size_t i = 0; i < ARRAY_LEN(bucket_metrics); i++)
 		write_parts(to, &bucket_metrics[i], folders, "bucket");
 	for (size_t i = 0; i < ARRAY_LEN(checkpoint_metrics); i++)

@@ -209,6 +209,8 @@ static void add_survey(json_t *folder)
 	}
 	if (field_flag(json_object_get(folder, "safety"), "safe"))
 		return;
+	if (field_flag(json_object_get(folder, "safety"), "local_work")) /* It needs no census. */
+		return;
 	const bool has_same_keepers = field_number(safety, "copies") ==
 				      field_number(json_object_get(folder, "safety"), "copies");
 

@@ -271,8 +271,8 @@ def check_newest_secret(world, author, secret):
 
     await_verdict(author)
     eventually(lambda: is_true(calls_safe), what=f"a second copy of {secret}, which is called safe")
-    faults.expect(world, lambda: is_true(lambda status: status["safety"]["safe"]),
-                  f"a second copy of {secret}, for safety.safe", faults.SafeWithoutPersonalFiles)
+    eventually(lambda: is_true(lambda status: status["safety"]["safe"]),
+               what=f"a second copy of {secret}, for safety.safe")
 
 
 def claimed_safe(world, computer):

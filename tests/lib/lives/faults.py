@@ -44,10 +44,6 @@ class ShareEndsOwnership(Exception):
     pass
 
 
-class SafeWithoutPersonalFiles(Exception):
-    pass
-
-
 class PassComesBack(Exception):
     pass
 

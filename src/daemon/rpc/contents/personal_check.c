@@ -2,6 +2,7 @@
 /* personal_check.c - see personal_check.h */
 #include "daemon/rpc/contents/personal_check.h"
 #include "base/cleanup.h"
+#include "base/hash.h"
 #include "daemon/rpc/person_view.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hostcolleagues.h"
@@ -54,8 +55,8 @@ static enum err update_unmounted(struct daemon *d, const struct folder *f, const
 	return e;
 }
 
-static void add_risks(struct daemon *d, const struct folder *f, const char *path, bool opens_store,
-		      json_t *list)
+/* Returns the error that has kept any file from being checked. */
+static enum err add_risks(struct daemon *d, const struct folder *f, const char *path, json_t *list)
 {
 	static const char *const reasons[PERSONAL_RISKS] = {[PERSONAL_NO_READER] = "no_reader",
 							    [PERSONAL_TOO_LARGE] = "too_large",
@@ -67,8 +68,8 @@ static void add_risks(struct daemon *d, const struct folder *f, const char *path
 	enum err e = ERR_OK;
 
 	if (!report)
-		return;
-	if (!update_mounted(d, f, path, report, &e) && opens_store)
+		return fail(ERR_NOMEM);
+	if (!update_mounted(d, f, path, report, &e))
 		e = update_unmounted(d, f, path, report);
 	if (e && e != ERR_CANCELED && !report->risks[PERSONAL_FAILED].count)
 		report->risks[PERSONAL_FAILED] = (struct personal_risky){1, ".", e};
@@ -86,13 +87,64 @@ static void add_risks(struct daemon *d, const struct folder *f, const char *path
 			tell_put(entry, "error", err_text(risky->error));
 		(void)json_array_append_new(list, entry);
 	}
+	return e;
 }
 
-void personal_check_add_status(struct daemon *d, struct folder *f, bool opens_store, json_t *folder)
+/* Return a number that changes whenever the risks of an unmounted folder may have changed. */
+static uint64_t stamp_of(const struct folder *f)
 {
-	json_auto_t *list = json_array();
+	auto_free struct hostpersonal_state *state = calloc(1, sizeof(*state));
+	uint64_t facts[4] = {host_edit_mark(f->host), hostcolleagues_get(f->host), ERR_NOMEM};
 
-	add_risks(d, f, "", opens_store, list);
+	if (state) {
+		facts[2] = hostpersonal_review(f->host, state);
+		facts[3] = state->readers.computers_count + state->readers.papers_count;
+	}
+	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
+	return hash_xxh(BYTES_OF(facts), 0) >> 1; /* JSON has only signed integers. */
+}
+
+/* Return a new list of the risks of a folder that has personal files, but no mount. */
+static json_t *list_unmounted(struct daemon *d, const struct folder *f,
+			      enum personal_check_effort effort)
+{
+	static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* No lock is taken after it. */
+	static json_t *answers; /* the name of a folder -> its "stamp" and its "risks" */
+	const uint64_t stamp = stamp_of(f);
+	json_t *list = nullptr;
+
+	(void)pthread_mutex_lock(&mutex);
+	answers = answers ? answers : json_object();
+	const json_t *last = json_object_get(answers, f->name);
+
+	if (effort != PERSONAL_CHECK_ALWAYS && field_number(last, "stamp") == stamp)
+		list = json_deep_copy(json_object_get(last, "risks"));
+	(void)pthread_mutex_unlock(&mutex);
+	if (list || effort == PERSONAL_CHECK_NEVER)
+		return list;
+	list = json_array();
+	if (add_risks(d, f, "", list)) /* The next request tries again. */
+		return list;
+	(void)pthread_mutex_lock(&mutex);
+	field_set(
+		answers, f->name,
+		json_pack("{s:I, s:o}", "stamp", (json_int_t)stamp, "risks", json_deep_copy(list)));
+	(void)pthread_mutex_unlock(&mutex);
+	return list;
+}
+
+void personal_check_add_status(struct daemon *d, struct folder *f,
+			       enum personal_check_effort effort, json_t *folder)
+{
+	if (hostcolleagues_get(f->host) == COLLEAGUES_NONE)
+		return;
+	struct unionfs *files = folders_hold_files(d, loop_get(d->loop, f->name));
+	json_auto_t *list = files ? json_array() : list_unmounted(d, f, effort);
+
+	if (files) {
+		unionfs_rules_end(files);
+		(void)add_risks(d, f, "", list);
+	}
 	if (json_array_size(list))
 		field_set(folder, "personal_at_risk", json_incref(list));
 }
@@ -127,10 +179,10 @@ static enum exits on_personal_check(struct asked *a)
 
 	person_view_refresh(a->d); /* It sets the readers, which an earlier command may change. */
 	if (a->folder)
-		add_risks(a->d, a->folder, a->rest, true, list);
+		(void)add_risks(a->d, a->folder, a->rest, list);
 	for (uint32_t i = 0; !a->folder && (f = loop_at(a->d->loop, i));
 	     loop_put(a->d->loop, f), i++)
-		add_risks(a->d, f, "", true, list);
+		(void)add_risks(a->d, f, "", list);
 	a->result = json_pack("{s:o}", "at_risk", list);
 	if (a->folder && field_flag(a->parameters, "readers"))
 		field_set(a->result, "readers", personal_check_readers(a->folder));
