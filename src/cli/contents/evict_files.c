@@ -264,12 +264,10 @@ static enum exits offer_on_demand(const char *path, bool checks, json_t **survey
 		x = await_keepers(path, *survey);
 	if (x)
 		return x;
+	on_demand_name_originals(path, *survey);
 	json_decref(*survey);
 	*survey = NULL;
-	x = take_survey(path, checks, survey);
-	if (!x)
-		on_demand_name_originals(path, *survey);
-	return x;
+	return take_survey(path, checks, survey);
 }
 
 static enum exits evict_once(const char *path, enum evict_files_mode mode, bool *ret_wants_rest)

@@ -228,7 +228,7 @@ static enum exits one(const char *command, const char *path, const struct nearby
 		show_nearby(o, command, a->local);
 	if (!output_is_json())
 		show_personal_why(o);
-	if (checks || strcmp(command, "unpin") == 0)
+	if (strcmp(command, "unpin") == 0 && !files(o, "kept"))
 		on_demand_name_originals(path, o);
 	x = outcome(command, path, o);
 	json_decref(o);
@@ -263,17 +263,29 @@ enum exits nearby_each(const char *command, const struct nearby *a)
 }
 
 /* Ask a person before this device stops keeping files that no other keeper has confirmed. */
-static enum exits confirm_last_copy(const char *path)
+static enum exits confirm_last_copy(const json_t *survey)
+{
+	if (!confirm_is_typed() || !files(survey, "kept") || full_copy_confirmed(survey) > 0)
+		return EXIT_DONE;
+	return stop_keeping_confirm(0, "Give up the last full copy?");
+}
+
+static enum exits stop_keeping(const char *path)
 {
 	json_auto_t *survey = NULL;
+	enum exits x = EXIT_DONE;
 
-	if (!confirm_is_typed())
-		return EXIT_DONE;
-	const enum exits x = client_once(false, "survey", with_path(path, json_object()), &survey);
-
-	if (x || !files(survey, "kept") || full_copy_confirmed(survey) > 0)
+	if (confirm_is_typed() || on_demand_has_originals(path))
+		x = client_once(false, "survey", with_path(path, json_object()), &survey);
+	if (x)
 		return x;
-	return stop_keeping_confirm(0, "Give up the last full copy?");
+	x = confirm_last_copy(survey);
+	if (x)
+		return x;
+	x = hold(path, "keep", 0);
+	if (!x)
+		on_demand_name_originals(path, survey);
+	return x;
 }
 
 static enum exits say(const struct nearby *a, const char *command, unsigned long value)
@@ -283,11 +295,11 @@ static enum exits say(const struct nearby *a, const char *command, unsigned long
 
 	if (!path)
 		return x;
-	x = EXIT_DONE;
-	if (strcmp(command, "keep") == 0)
-		x = value ? setup_confirm_keep(path) : confirm_last_copy(path);
+	const bool is_keep = strcmp(command, "keep") == 0;
+
+	x = is_keep && value ? setup_confirm_keep(path) : EXIT_DONE;
 	if (!x)
-		x = hold(path, command, value);
+		x = is_keep && !value ? stop_keeping(path) : hold(path, command, value);
 	if (!x)
 		x = one(command, path, a);
 	free(path);

@@ -6,20 +6,29 @@
 #include "cli/client/stop_keeping.h"
 #include "cli/members/full_copy.h"
 #include "cli/status/show_originals.h"
-#include "os/field.h"
 #include <string.h>
+
+/* Return the originals of the folder that is mounted on a path, or NULL. */
+static json_t *list_originals(const char *path, struct located *ret_folder)
+{
+	if (!locate_by_path(path, ret_folder) || strcmp(ret_folder->dir, path) != 0)
+		return NULL;
+	return adopt_originals_list(ret_folder->name, true);
+}
+
+bool on_demand_has_originals(const char *path)
+{
+	json_auto_t *originals = list_originals(path, &(struct located){});
+
+	return originals != NULL;
+}
 
 void on_demand_name_originals(const char *path, const json_t *survey)
 {
-	const char *name = field_text(survey, "folder");
 	struct located folder;
+	json_auto_t *originals = list_originals(path, &folder);
 
-	if (!locate_by_name(name, &folder) || strcmp(folder.dir, path) != 0)
-		return;
-	if (field_number(json_object_get(survey, "kept"), "files")) /* It was only unpinned. */
-		return;
-	json_auto_t *originals = adopt_originals_list(name, true);
-
-	show_originals_on_demand(originals, name,
-				 stop_keeping_is_safe(full_copy_confirmed(survey)));
+	if (originals)
+		show_originals_on_demand(originals, folder.name,
+					 stop_keeping_is_safe(full_copy_confirmed(survey)));
 }

@@ -5,8 +5,12 @@
 
 #include <jansson.h>
 
-/* Warn that the originals still take their space, if path is a whole folder that is now stored on
- * demand.  survey is the daemon's answer about that path, after the change. */
+/* Return true if a path is a whole folder that has originals on this device. */
+bool on_demand_has_originals(const char *path);
+
+/* Warn that those originals still take their space.  survey is the daemon's answer about the path,
+ * from before "keep none": afterwards, the other keepers count only once they have confirmed their
+ * copies again. */
 void on_demand_name_originals(const char *path, const json_t *survey);
 
 #endif

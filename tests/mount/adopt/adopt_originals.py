@@ -93,6 +93,22 @@ def their_removal_leaves_the_cache_as_it_was(make):
     assert contents(a.dir) == photos
 
 
+def the_original_of_a_moved_file_does_not_fill_the_cache(make):
+    a, b = make("alpha"), make("beta")
+    photo = {"photo": os.urandom(100_000)}
+    adopt(a, photo)
+    shutil.copy2(a.path("photo"), b.home + "/photo")
+    os.rename(a.path("photo"), a.path("sorted"))
+    os.makedirs(b.dir, exist_ok=True)
+    os.rename(b.home + "/photo", b.path("photo"))
+    b.run("join", a.invite(), b.dir, "--adopt")
+    b.run("unpin", b.dir)
+    eventually(lambda: b.run("evict", b.dir, code=None) and not b.code, what="the eviction")
+    b.run(*REMOVE, "--force")
+    assert not os.path.exists(aside(b)) and local(b) == 0
+    assert contents(b.dir) == {"sorted": photo["photo"]}
+
+
 @pytest.mark.parametrize("how", ["keep", "unpin", "evict"])
 def with_one_keeper_they_are_the_second_copy(make, how):
     a, b = make("alpha"), make("beta")
