@@ -14,7 +14,7 @@ from terminal import Terminal
 from web_layout import look
 from webpage import Browser, Server
 
-FAILED, USAGE = 1, 2
+FAILED, USAGE, REFUSED = 1, 2, 9
 NOTICE = "SHARED-WITH-GUESTS.txt"
 
 
@@ -85,6 +85,49 @@ def every_member_sees_the_guest_and_any_admin_stops_him(make):
     await_problem(bob, "guest_ended", "note")
     bob.run("retire", "fred")
     eventually(lambda: folders(ann) == ["docs"] and not shares(cat))
+
+
+@helper
+def invite_again(ann):
+    return ann.run("invite", "acme-shared", "--print", "--for", "fred").strip()
+
+
+@pytest.mark.slow(4)
+def a_revoked_guest_loses_all_his_computers_and_invitations(make):
+    """Her tablet only reads the original.  Bob's computer was hers, and is still an admin."""
+    ann, bob, tablet = team(make, bob="admin", tablet="reader")
+    make_own(ann, tablet)
+    guest(make, ann, "--for", "fred")
+    second, third = make("second"), make("third")
+    for device in bob, tablet, second:
+        device.run("join", invite_again(ann), "--no-mount")
+    make_own(ann, bob)
+    ann.run("role", "bob", "writer", "docs")  # A change of a member makes the guests follow.
+    eventually(lambda: bob.status("acme-shared")["role"] == "admin", what="the role")
+    ann.run("own", "bob", "no")
+    unused = invite_again(ann)
+    ann.run("revoke", "fred")
+    assert members(ann, "acme-shared") == {"ann", "bob", "tablet"}
+    third.run("join", unused, "--no-mount", code=REFUSED)
+
+
+@pytest.mark.slow(2)
+def a_guest_that_is_revoked_before_he_joins_stays_out(make):
+    (ann,), fred = team(make), make("fred")
+    printed = ann.run("invite", ann.path("acme"), "--guest", "--print", "--for", "fred").strip()
+    ann.run("revoke", "fred")
+    fred.run("join", printed, "--no-mount", code=REFUSED)
+
+
+@pytest.mark.slow(3)
+def a_repeated_revocation_cancels_the_printed_invitations(make):
+    ann, bob, nas = team(make, bob="admin", nas="writer")
+    guest(make, ann, "--for", "fred")
+    nas.run("join", invite_again(ann), "--no-mount")
+    printed, thief = invite_again(ann), make("thief")
+    bob.run("revoke", "nas")
+    eventually(lambda: members(ann, "acme-shared") == {"ann", "thinkpad"}, what="the revocation")
+    thief.run("join", printed, "--no-mount", code=REFUSED)
 
 
 @pytest.mark.slow(3)
