@@ -245,14 +245,6 @@ static void follow_move(struct adopt_job *job, struct adopt_dir *dir)
 	dir->moved_to = dir->copy < 0 ? NULL : path;
 }
 
-static void revalidate_copy(struct adopt_job *job, struct adopt_dir *dir)
-{
-	char name[NAME_MAX + 1];
-
-	copy_name(job, dir, name);
-	adopt_target_revalidate(adopt_dirs_find_copy(job, dir->parent), name);
-}
-
 /* Removing originals changes a directory's times, so they are logged when it is first seen. */
 static int start(struct adopt_job *job, struct adopt_dir *dir, const struct adopt_entry *e)
 {
@@ -262,8 +254,6 @@ static int start(struct adopt_job *job, struct adopt_dir *dir, const struct adop
 	adopt_remove_restore_dir(dir->source, dir->item.mode);
 	if (dir->item.stage >= ADOPT_PLACED)
 		return 0;
-	if (dir->item.stage == ADOPT_INTENDED && dir->parent)
-		revalidate_copy(job, dir);
 	dir->is_outdated = adopt_outdated_is(job, e->path, VERDICT_LEFT_OUT);
 	if (dir->is_outdated && dir->parent) {
 		follow_move(job, dir);

@@ -179,8 +179,8 @@ def an_unreadable_copy_is_made_again(make):
     os.truncate(a.path("image"), 1 << 20)
     before = describe(a.dir)
     command = begin_adoption(a).until(lambda: "image" in os.listdir(a.dir))
-    for segment in glob.glob(disk.dir + "/store/segments/0*"):
-        disk.break_sector(segment, 40_000)
+    (segment,) = glob.glob(disk.dir + "/store/data/0*")
+    disk.break_sector(segment, 40_000)
     disk.drop_cache()
     command.kill()
     a.run("mount", "docs", "--adopt")
