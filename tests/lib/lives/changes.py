@@ -18,7 +18,7 @@ def promotions(world):
     return [(by, whom) for by in world.admins() for whom in world.online() if whom.role != "admin"]
 
 
-@step(2, promotions)
+@step(3, promotions)
 def promote(world, by, whom):
     for folder in world.folders:
         by.run("role", whom.name, "admin", folder)
@@ -31,7 +31,7 @@ def labels(world):
             for text in ("nothing", whom.person, "nick")]
 
 
-@step(2, labels)
+@step(1, labels)
 def label(world, by, whom, text):
     by.run("label", whom.name, {"nothing": "", "nick": f"{whom}-nick"}.get(text, text), "docs")
     whom.unlabelled_by = by if text == "nothing" else None
@@ -39,10 +39,10 @@ def label(world, by, whom, text):
 
 def own_labels(world):
     return [(by, whom, text) for by, whom in promotions(world) if by.person != whom.person
-            for text in ("nothing", "nick")]
+            for text in ("nothing", "nothing", "nick")]
 
 
-@step(2, own_labels)
+@step(3, own_labels)
 def promote_and_relabel(world, by, whom, text):
     """A colleague becomes an admin, and changes his own label."""
     promote(world, by, whom)
@@ -69,8 +69,11 @@ def go_offline(world, computer):
     computer.is_online = False
 
 
-@step(5, lambda world: [(c,) for c in world.users() if not c.is_online])
+@step(8, lambda world: [(c,) for c in world.users() if not c.is_online])
 def come_back(world, computer):
+    if world.share and computer is world.share.inviter:  # The guest's folder may connect later.
+        computer.run("resume", "docs")
+        checks.await_verdict(computer)
     computer.run("resume")
     computer.is_online = True
 
@@ -95,7 +98,7 @@ def restorable(world):
     return [(c,) for c, in travellers(world) if c.backup and c.backup[2] == c.role]
 
 
-@step(8, restorable)
+@step(15, restorable)
 def restore_backup(world, computer):
     """The disk dies.  The user puts the backup on a new one, and works offline at first."""
     claimed = checks.before_loss(world, computer)
@@ -129,7 +132,7 @@ def victims(world):
             if whom is not by and world.can_spare(whom) and len(world.out()) < 2]
 
 
-@step(4, lambda world: [(*pair, where) for pair in victims(world)
+@step(5, lambda world: [(*pair, where) for pair in victims(world)
                         for where in ("everywhere", "docs")[:len(world.folders)]])
 def revoke(world, by, whom, where):
     with removal(world, whom, "revoked"):

@@ -14,7 +14,7 @@ import barrier
 from devices import eventually, read
 
 from . import faults, gateway, user
-from .model import GUEST, GUEST_FOLDER
+from .model import GUEST, GUEST_FOLDER, PLAN
 
 
 def contents_of(path):
@@ -44,15 +44,20 @@ def personal_files(world, author):
 
 
 def keepers_of_share(world, but=None):
-    """Return the online members that have the guest's folder."""
+    """Return the members that have the guest's folder."""
     if not world.share or world.share.guest.removal:
         return []
     inviter = world.share.inviter
-    return [c for c in world.online() if c is not but and c.person == inviter.person
+    return [c for c in world.members() if c is not but and c.person == inviter.person
             and (c is inviter or GUEST_FOLDER in c.folders())]
 
 
 # ---- 1. Nothing leaks ----
+
+def reaches_guest(world):
+    """Return true if the guest can hear of a removal now."""
+    return any(c.is_online for c in keepers_of_share(world)) and world.share.guest.is_online
+
 
 def await_removals(world):
     """Wait until each online computer has shut the revoked ones out of all its folders."""
@@ -62,8 +67,8 @@ def await_removals(world):
                 if member["name"] in revoked and member["role"] != "none"]
 
     revoked = {c.name for c in world.out() if c.removal == "revoked" and c.person != GUEST}
-    guests = [world.share.guest] if revoked and keepers_of_share(world) else []
-    for computer in world.online() + [guest for guest in guests if guest.is_online]:
+    guests = [world.share.guest] if revoked and reaches_guest(world) else []
+    for computer in world.online() + guests:
         if revoked - computer.has_shut_out:
             eventually(lambda: leftovers(computer) == [], what=f"the revocation on {computer}")
             computer.has_shut_out = revoked
@@ -136,6 +141,20 @@ def check_arrival(world):
     for computer in world.users():
         if computer.is_online:
             eventually(lambda: missing(computer) == [], what=f"the notes on {computer}")
+
+
+def check_plan(world):
+    """Nobody edits the plan concurrently, so it has its newest contents, and no conflict copy."""
+    def versions(computer):
+        place = computer.places["docs"]
+        return [contents_of(f"{place}/{name}") for name in os.listdir(place)
+                if name.startswith(PLAN)]
+
+    share = world.share
+    is_restored = share and share.inviter.restored_to is not None
+    for computer in world.online() + ([share.guest] if share and share.is_exchanging() else []):
+        faults.expect(world, lambda: versions(computer) == [world.plan] * bool(world.plan),
+                      f"the plan on {computer}", faults.OldVersionComesBack if is_restored else None)
 
 
 def says_unsent(status):
@@ -334,6 +353,7 @@ def check_any_loss(world):
 
 def check_round(world):
     check_arrival(world)
+    check_plan(world)
     check_no_leak(world)
     check_delays_are_told(world)
     check_survivors(world)

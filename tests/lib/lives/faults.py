@@ -52,6 +52,14 @@ class ExchangeStopsInSilence(Exception):
     pass
 
 
+class GuestsFileHeldInSilence(Exception):
+    pass
+
+
+class OldVersionComesBack(Exception):
+    pass
+
+
 class DirectoryTornApart(Exception):
     pass
 

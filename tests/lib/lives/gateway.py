@@ -96,7 +96,7 @@ def make_link(world, host):
                              contents=b"first"))
 
 
-@step(3, lambda world: [(link, way) for link in links(world) if hosts(world)
+@step(4, lambda world: [(link, way) for link in links(world) if hosts(world)
                         for way in ("in-place", "by-rename", "with-backup")])
 def save_linked_file(world, link, way):
     path = world.gateway.device.path(link.name)
@@ -109,7 +109,7 @@ def save_linked_file(world, link, way):
         os.rename(path + ".tmp", path)
 
 
-@step(3, lambda world: [(one,) for one in world.passes
+@step(5, lambda world: [(one,) for one in world.passes
                         if one.state == "open" and not one.fault and hosts(world)])
 def end_pass(world, one):
     world.gateway.device.run(*one.ending)

@@ -3,14 +3,14 @@
 
 import os
 
-from devices import eventually
+from devices import eventually, write
 
-from . import checks, faults, user
+from . import changes, checks, faults, user, work
 from .model import GUEST, GUEST_FOLDER, Share
 from .steps import step
 
 
-@step(4, lambda world: [(by,) for by in world.admins()
+@step(8, lambda world: [(by,) for by in world.admins()
                         if not world.share and world.is_all_online()])
 def invite_guest(world, by):
     guest = world.buy(GUEST)
@@ -43,6 +43,30 @@ def guest_renames(world):
         eventually(lambda: os.path.exists(moved + "/page"), what=f"the rename on {member}")
         faults.expect(world, lambda: os.path.exists(moved + "/.env"),
                       f"the .env of the renamed directory on {member}", faults.DirectoryTornApart)
+
+
+@step(1, lambda world: [()] if is_quiet(world) else [])
+def guest_saves_ignored(world):
+    """The members' rules ignore his result, so it never crosses."""
+    guest, name = world.share.guest, f"result-{world.round}"
+    work.add_rule(world, world.share.inviter, name)
+    write(guest.path(name), b"result")
+    faults.expect(world, lambda: name in guest.run("status"), f"the guest's warning about {name}",
+                  faults.GuestsFileHeldInSilence)
+
+
+def holders(world):
+    """Return the admins, and the computers with the guest's folder that they may revoke."""
+    if not world.share or not world.share.is_open():
+        return []
+    inviter = world.share.inviter
+    return [(by, whom) for by, whom in changes.victims(world)
+            if whom is inviter or (whom.keeps and whom in inviter.memory.own)]
+
+
+@step(10, holders)
+def revoke_holder(world, by, whom):
+    changes.revoke(world, by, whom, "everywhere")
 
 
 def enders(world):

@@ -9,7 +9,7 @@ from setting_up import CODE
 from terminal import QUESTION
 
 from . import user
-from .changes import removal
+from .changes import promote, removal
 from .model import PEOPLE, SHARED_DIRECTORY
 from .steps import step
 
@@ -82,7 +82,7 @@ def own_doors(world):
     return [(by, storage) for by in world.admins() for storage in STORAGE if world.has_room()]
 
 
-@step(4, own_doors)
+@step(4, own_doors, is_door=True)
 def pair_own(world, by, storage):
     new = world.buy(by.person)
     new.paired_by = by
@@ -90,7 +90,7 @@ def pair_own(world, by, storage):
     settle_in(world, by, new, "admin", storage)
 
 
-@step(3, lambda world: [(by,) for by in world.admins() if world.has_room()])
+@step(4, lambda world: [(by,) for by in world.admins() if world.has_room()], is_door=True)
 def add_nas(world, by):
     """The manual's way for a server without a terminal for pairing.  The NAS is a writer."""
     new = world.buy(by.person)
@@ -102,7 +102,7 @@ def add_nas(world, by):
     settle_in(world, by, new, "writer", "keep")
 
 
-@step(1, own_doors)
+@step(1, own_doors, is_door=True)
 def add_by_script(world, by, storage):
     new = world.buy(by.person)
     new.run("join", by.invite(), new.dir, "--" + storage)
@@ -124,14 +124,20 @@ def welcome(world, by, new, role, storage):
     settle_in(world, by, new, role, storage)
 
 
-@step(5, colleagues)
+@step(4, colleagues, is_door=True)
 def invite_by_name(world, by, person, storage):
     new = world.buy(person)
     new.run("join", by.invite("--for", person, "--with-history"), new.dir, "--" + storage)
     welcome(world, by, new, "writer", storage)
 
 
-@step(1, colleagues)
+@step(3, colleagues, is_door=True)
+def invite_partner(world, by, person, storage):
+    invite_by_name(world, by, person, storage)
+    promote(world, by, world.computers[-1])
+
+
+@step(1, colleagues, is_door=True)
 def invite_on_terminal(world, by, person, storage):
     new = world.buy(person)
     said = user.answer_all(user.start(by, "invite", "docs", "--print"), is_own=False)
@@ -140,7 +146,7 @@ def invite_on_terminal(world, by, person, storage):
     welcome(world, by, new, "writer", storage)
 
 
-@step(1, colleagues)
+@step(1, colleagues, is_door=True)
 def pair_colleague(world, by, person, storage):
     new = world.buy(person)
     pair(by, new, storage)
@@ -148,7 +154,8 @@ def pair_colleague(world, by, person, storage):
 
 
 @step(1, lambda world: [(by, person, role) for by, person, storage in colleagues(world)
-                        if storage == "on-demand" for role in ("reader", "writer")])
+                        if storage == "on-demand" for role in ("reader", "writer")],
+      is_door=True)
 def invite_with_role(world, by, person, role):
     """Nobody says whose the computer is."""
     new = world.buy(person)
@@ -182,7 +189,7 @@ def recoveries(world):
             if lost.person == "ann" and host is not lost and host.keeps]
 
 
-@step(4, recoveries)
+@step(12, recoveries)
 def recover(world, lost, host):
     """A computer of ann is stolen, and she types her paper on a new one."""
     with removal(world, lost, "revoked"):

@@ -19,6 +19,7 @@ PEOPLE = ("ann", "bob", "cat")
 GUEST = "dan"
 SHARED_DIRECTORY = "logo"  # in the folder docs
 GUEST_FOLDER = "logo-shared"
+PLAN = "plan"  # a file in that directory
 MAX_MEMBERS = 5
 
 
@@ -123,6 +124,7 @@ class World:
         self.share = None
         self.gateway = None
         self.passes = []  # the logins and links of the gateway
+        self.plan = None  # the newest contents of PLAN
         self.round = 0
 
     def buy(self, person):
@@ -168,6 +170,11 @@ class World:
     def can_spare(self, computer):
         """Return true if rule 2 holds without this computer."""
         return any(c.keeps for c in self.online() if c is not computer)
+
+    def with_duties(self):
+        """Return the guest's inviter, the gateway, and the computers that have printed a paper."""
+        return [self.share and self.share.inviter, self.gateway and self.gateway.device,
+                *(paper.printer for paper in self.papers.values())]
 
     def confirmed(self, computer):
         """Return the online members that this computer and its user's answers have paired."""

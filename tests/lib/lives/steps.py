@@ -10,14 +10,17 @@ class Step(NamedTuple):
     weight: float
     choices: Callable  # returns the tuples of arguments that are possible in a world
     run: Callable
+    is_door: bool  # It only adds a computer.
 
 
 STEPS = {}
 
 
-def step(weight, choices):
-    """Add a function to the table.  It takes the world, and one of the choices."""
+def step(weight, choices, is_door=False):
+    """Add a function to the table.  It takes the world, and one of the choices.
+
+    A step that needs rare earlier ones has a high weight, so that it follows them."""
     def add(function):
-        STEPS[function.__name__] = Step(function.__name__, weight, choices, function)
+        STEPS[function.__name__] = Step(function.__name__, weight, choices, function, is_door)
         return function
     return add

@@ -11,25 +11,35 @@ from . import advice, changes, checks, guests, joining, work  # noqa: F401  gues
 from .model import World
 from .steps import STEPS
 
-OPENING = 2  # steps that only add computers
-LENGTH = 8
-DOORS = [step for step in STEPS.values() if step.run.__module__ == joining.__name__]
+OPENING = 3  # steps that only add computers
+LENGTH = 9
+LATE_DOOR = 0.15  # After the opening, the weight of such a step shrinks by this factor.
+PROMINENCE = 4  # how much more often a step chooses a computer that has a duty
 
 
 def text_of(step, arguments):
     return " ".join(map(str, (step.name, *arguments)))
 
 
+def weight_of(step, number):
+    if number < OPENING:
+        return step.weight if step.is_door else 0
+    return step.weight * LATE_DOOR if step.is_door else step.weight
+
+
 def random_steps(world, seed):
-    """Yield the steps of a seed.  Each seed favours some kinds of step, and omits others, which
+    """Yield the steps of a seed.  Each seed favours some kinds of step, and neglects others, which
     reaches rare combinations sooner than equal chances would."""
     rng = random.Random(seed)
-    weights = {name: STEPS[name].weight * rng.choice((0.05, 1, 3)) for name in sorted(STEPS)}
+    taste = {name: rng.choice((0.1, 1, 3)) for name in sorted(STEPS)}
+    step = None
     for number in range(LENGTH):
-        names = sorted(step.name for step in (DOORS if number < OPENING else STEPS.values())
-                       if step.choices(world))
-        step = STEPS[rng.choices(names, [weights[name] for name in names])[0]]
-        yield step, rng.choice(step.choices(world))
+        steps = [other for _, other in sorted(STEPS.items())
+                 if other.choices(world) and (other.is_door or other is not step)]
+        step, = rng.choices(steps, [weight_of(step, number) * taste[step.name] for step in steps])
+        choices, duties = step.choices(world), world.with_duties()
+        yield step, rng.choices(choices, [PROMINENCE ** any(c in duties for c in choice[-2:])
+                                          for choice in choices])[0]
 
 
 def written_steps(world, text):

@@ -7,7 +7,7 @@ import shutil
 from devices import eventually, read, write
 
 from . import checks, faults
-from .model import GUEST, Save
+from .model import GUEST, PLAN, Save
 from .steps import step
 
 NOTE_BYTES = 3000  # Smaller contents travel with the list of files, and so reach every member.
@@ -19,7 +19,8 @@ def spread_news(world):
     for computer in world.online():
         computer.memory.out = frozenset(world.out())
         computer.memory.has_colleagues = world.has_colleagues()
-    if world.share and world.share.guest.is_online and checks.keepers_of_share(world):
+    # If nobody is left who could tell the guest, the user must have been advised to do so.
+    if world.share and (checks.reaches_guest(world) or not checks.keepers_of_share(world)):
         world.share.guest.memory.out = frozenset(world.out())
 
 
@@ -51,8 +52,17 @@ def save_secret(world, author, folder, name):
     return secret
 
 
+def edit_plan(world):
+    """Let the online members take turns to edit one file, which the guest gets too."""
+    writers = [c for c in world.online() if c.can_write()]
+    checks.check_plan(world)
+    world.plan = b"round %d" % world.round
+    write(os.path.join(writers[world.round % len(writers)].places["docs"], PLAN), world.plan)
+
+
 def save_all(world):
     """Save a secret and notes on each computer.  The folders take turns to get the secret."""
+    edit_plan(world)
     for author in filter(lambda c: c.can_write(), world.users()):
         stem = f"{author}-{world.round}"
         if author.person != GUEST:
@@ -63,6 +73,13 @@ def save_all(world):
     for one in world.saves:
         one.is_sent |= one.author.is_online and not one.is_given_up
         one.has_crossed |= one.is_sent and bool(world.share) and world.share.is_exchanging()
+
+
+def add_rule(world, by, rule):
+    with open(by.path(".peerfsignore"), "a", encoding="ascii") as rules:
+        rules.write(rule + "\n")
+    for member in world.online():
+        eventually(lambda: rule.encode() in read(member.path(".peerfsignore")), what="the rule")
 
 
 def secret_keepers(world):
@@ -85,9 +102,6 @@ def copy_secret(world, author):
 def add_exception(world, by, author):
     """A colleague's shared rule names the next secret of another person."""
     name = f".env.{author}-named{world.round}"
-    with open(by.path(".peerfsignore"), "a", encoding="ascii") as rules:
-        rules.write(f"!{name}\n")
-    for member in world.online():
-        eventually(lambda: name.encode() in read(member.path(".peerfsignore")), what="the rule")
+    add_rule(world, by, "!" + name)
     secret = save_secret(world, author, "docs", name)
     secret.fault = secret.fault or faults.SecretSharedByRule

@@ -37,6 +37,10 @@ STORIES = {
         "add_nas ann1; invite_guest ann1; go_offline ann1",
     "a_guest_renames_a_project":
         "invite_guest ann1; guest_renames",
+    "a_guests_result_is_ignored":
+        "invite_guest ann1; guest_saves_ignored",
+    "a_restored_inviter":
+        "add_nas ann1; invite_guest ann1; back_up ann1; label ann1 ann1 ann; restore_backup ann1",
     "a_linked_file_is_saved_with_a_backup":
         "make_link ann1; save_linked_file offer-0 with-backup",
     "a_keeper_is_retired_from_a_share":
