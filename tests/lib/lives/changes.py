@@ -9,9 +9,11 @@ import subprocess
 
 from devices import eventually
 
-from . import advice, checks, user
+from . import advice, gateway, leaks, probes, safety, user
 from .model import GUEST
 from .steps import step
+
+REFUSED = 9
 
 
 def promotions(world):
@@ -52,7 +54,12 @@ def promote_and_relabel(world, by, whom, text):
 @step(4, lambda world: [(by,) for by in world.online() if by.person not in world.papers])
 def print_paper(world, by):
     """The founder also makes her paper the owner key of docs."""
-    user.keep_paper(world, by, by.run("recovery", "--print", "--paper"))
+    text = by.run("recovery", "--print", "--paper", code=None)
+    newest = [s for s in probes.personal_files(world, by) if s.round == world.round - 1]
+    if by.code == REFUSED and not newest:
+        return  # The paper would own no folder, and open no new file.
+    assert by.code == 0, by.error
+    user.keep_paper(world, by, text)
     if by is world.computers[0] and world.is_all_online():
         by.run("recovery", "--paper", "docs")
         world.papers[by.person].owns_docs = True
@@ -73,7 +80,7 @@ def go_offline(world, computer):
 def come_back(world, computer):
     if world.share and computer is world.share.inviter:  # The guest's folder may connect later.
         computer.run("resume", "docs")
-        checks.await_verdict(computer)
+        probes.await_verdict(computer)
     computer.run("resume")
     computer.is_online = True
 
@@ -101,29 +108,31 @@ def restorable(world):
 @step(15, restorable)
 def restore_backup(world, computer):
     """The disk dies.  The user puts the backup on a new one, and works offline at first."""
-    claimed = checks.before_loss(world, computer)
+    claimed = safety.before_loss(world, computer)
     computer.stop()
     copy_tree(computer.home + "-backup", computer.home)
     computer.run("daemon", "start")
     computer.restored_to, computer.memory, _ = computer.backup
     computer.is_online, computer.backup = False, None
-    checks.after_loss(world, computer, claimed)
+    gateway.note_restore(world, computer)
+    safety.after_loss(world, computer, claimed)
 
 
 @contextlib.contextmanager
 def removal(world, computer, kind):
     """Record that the block removes a computer.  A revoked one is away meanwhile, and its thief
     then connects it."""
-    claimed = checks.before_loss(world, computer)
+    claimed = safety.before_loss(world, computer)
     if kind == "revoked":
         computer.run("pause")
     yield
     computer.removal = kind
     if kind == "revoked":
-        checks.await_removals(world)
+        leaks.await_removals(world)
         computer.run("resume")
         computer.is_online = True
-    checks.after_loss(world, computer, claimed)
+    gateway.note_removal(world, computer)
+    safety.after_loss(world, computer, claimed)
 
 
 def victims(world):
@@ -139,7 +148,7 @@ def revoke(world, by, whom, where):
         with user.watched(by):
             by.run("revoke", whom.name, *["docs"] * (where == "docs"), "--yes")
         warning = re.search(r"(?s)latest\s+work,.*?peerfs (leave.*)", by.error)
-        if warning and not checks.keepers_of_share(world, but=whom):
+        if warning and not probes.keepers_of_share(world, but=whom):
             advice.let_guest_leave(world, warning[1])
 
 

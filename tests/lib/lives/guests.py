@@ -5,7 +5,7 @@ import os
 
 from devices import eventually, write
 
-from . import changes, checks, faults, user, work
+from . import changes, faults, probes, user, work
 from .model import GUEST, GUEST_FOLDER, Share
 from .steps import step
 
@@ -85,7 +85,7 @@ def revoke_guest(world, by):
 def retire_guest(world, by, way):
     guest, inviter = world.share.guest, world.share.inviter
     if way == "keepers-first":
-        for keeper in checks.keepers_of_share(world, but=inviter):
+        for keeper in probes.keepers_of_share(world, but=inviter):
             inviter.run("retire", keeper.name, GUEST_FOLDER, "--force")
     with user.watched(inviter):
         user.answer_all(user.start(by, "retire", GUEST))

@@ -41,9 +41,9 @@ class Computer(Device):
         self.removal = None  # "revoked", "retired" or "left"
         self.is_online = True
         self.paired_by = None  # the computer that has invited it as its own
-        self.typed_papers = set()  # the people whose papers it has seen
         self.has_shut_out = set()  # the names of the revoked computers
         self.survivors = []  # its safe secrets that are newer than its restored backup
+        self.is_of_founder = False  # No colleague has invited it, or its inviter.
         self.unlabelled_by = None  # the admin that has left it without a label
         self.backup = None
         self.restored_to = None  # the round of the backup from which it was last restored
@@ -121,6 +121,7 @@ class World:
         self.computers, self.saves = [], []
         self.folders = ["docs"]
         self.papers = {}  # by person
+        self.typed_papers = set()  # pairs of a paper's owner, and the person who has seen it
         self.share = None
         self.gateway = None
         self.passes = []  # the logins and links of the gateway

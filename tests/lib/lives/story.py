@@ -7,7 +7,8 @@ semicolons between the steps.  A random story is printed in that form, so that i
 
 import random
 
-from . import advice, changes, checks, guests, joining, work  # noqa: F401  guests adds steps
+from . import advice, arrival, changes, gateway, joining, leaks, probes, safety, work
+from . import guests  # noqa: F401  It only adds steps.
 from .model import World
 from .steps import STEPS
 
@@ -50,10 +51,25 @@ def written_steps(world, text):
         yield step, choices[line.strip()]
 
 
+def check_round(world):
+    arrival.check_arrival(world)
+    arrival.check_plan(world)
+    leaks.check_no_leak(world)
+    arrival.check_delays_are_told(world)
+    safety.check_survivors(world)
+    for author in world.online():
+        for secret in probes.personal_files(world, author)[-1:]:
+            if secret.round == world.round:
+                leaks.check_readers(world, secret)
+                arrival.check_sealed_copies(world, author, secret)
+                safety.check_newest_secret(world, author, secret)
+    gateway.check(world)
+
+
 def work_and_check(world):
     work.spread_news(world)
     work.save_all(world)
-    checks.check_round(world)
+    check_round(world)
     world.round += 1
 
 
@@ -63,10 +79,10 @@ def conclude(world):
             changes.come_back(world, computer)
             work_and_check(world)
     advice.follow_advice(world)
-    checks.check_no_leak(world)
-    checks.check_no_hidden_leak(world)
-    checks.check_next_folder(world)
-    checks.check_any_loss(world)
+    leaks.check_no_leak(world)
+    leaks.check_no_hidden_leak(world)
+    arrival.check_next_folder(world)
+    safety.check_any_loss(world)
 
 
 def live(world, steps, title):

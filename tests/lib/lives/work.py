@@ -6,7 +6,7 @@ import shutil
 
 from devices import eventually, read, write
 
-from . import checks, faults
+from . import arrival, faults, leaks, probes
 from .model import GUEST, PLAN, Save
 from .steps import step
 
@@ -15,12 +15,12 @@ NOTE_BYTES = 3000  # Smaller contents travel with the list of files, and so reac
 
 def spread_news(world):
     """Let the online computers learn who is in the folder now."""
-    checks.await_removals(world)
+    leaks.await_removals(world)
     for computer in world.online():
         computer.memory.out = frozenset(world.out())
         computer.memory.has_colleagues = world.has_colleagues()
     # If nobody is left who could tell the guest, the user must have been advised to do so.
-    if world.share and (checks.reaches_guest(world) or not checks.keepers_of_share(world)):
+    if world.share and (probes.reaches_guest(world) or not probes.keepers_of_share(world)):
         world.share.guest.memory.out = frozenset(world.out())
 
 
@@ -55,7 +55,7 @@ def save_secret(world, author, folder, name):
 def edit_plan(world):
     """Let the online members take turns to edit one file, which the guest gets too."""
     writers = [c for c in world.online() if c.can_write()]
-    checks.check_plan(world)
+    arrival.check_plan(world)
     world.plan = b"round %d" % world.round
     write(os.path.join(writers[world.round % len(writers)].places["docs"], PLAN), world.plan)
 

@@ -13,8 +13,14 @@ from devices import FULL
 from lives import faults, story
 from lives.faults import *  # noqa: F401, F403  tests/exceptions names these exceptions
 
-FIXED_SEEDS = [1, 2, 3]
-COMMIT_SEEDS = 40 if FULL else 3
+FIXED_SEEDS = {
+    21: "ann recovers the folder with her paper",
+    24: "a guest's inviter is stolen, and no other computer has his folder",
+    39: "a writer with two computers prints a paper",
+    45: "the only colleague removes his own label",
+    69: "a guest's inviter is stolen, and only a writer has his folder too",
+}
+COMMIT_SEEDS = 40 if FULL else 5
 STORIES = {
     "saving_before_the_news_of_a_colleague":
         "pair_own ann1 keep; go_offline ann2; invite_by_name ann1 bob keep",
@@ -53,7 +59,7 @@ def chosen_seeds():
         ranges = [part.split("-") for part in os.environ["PEOPLE"].split(",")]
         return [seed for ends in ranges for seed in range(int(ends[0]), int(ends[-1]) + 1)]
     first = 1000 + int(os.environ.get("PEERFS_COMMIT_SEED", "0"))
-    return FIXED_SEEDS + list(range(first, first + COMMIT_SEEDS))
+    return [*FIXED_SEEDS, *range(first, first + COMMIT_SEEDS)]
 
 
 @pytest.mark.slow(10)

@@ -1,0 +1,138 @@
+# SPDX-License-Identifier: MIT
+"""The second outcome: every saved file arrives where it should, or status on the saving computer
+says that it has not.
+
+A personal file should reach its user's other computers and her paper, as a sealed copy.
+"""
+
+import os
+
+from devices import eventually
+
+from . import faults, user
+from .model import GUEST, GUEST_FOLDER, PLAN
+from .probes import calls_safe, contents_of, unsealed
+
+
+def is_due(world, save, computer):
+    if save.is_secret or save.is_given_up or not save.is_sent or save.folder not in computer.places:
+        return False
+    return save.has_crossed or (computer.person == GUEST) == (save.author.person == GUEST)
+
+
+def check_arrival(world):
+    """Look only at sizes, so that no computer fetches a file because of the check."""
+    def missing(computer):
+        return [save for save in world.saves if is_due(world, save, computer) and not (
+            os.path.exists(save.path_on(computer))
+            and os.path.getsize(save.path_on(computer)) == len(save.contents))]
+
+    for computer in world.users():
+        if computer.is_online:
+            eventually(lambda: missing(computer) == [], what=f"the notes on {computer}")
+
+
+def check_plan(world):
+    """Nobody edits the plan concurrently, so it has its newest contents, and no conflict copy."""
+    def versions(computer):
+        place = computer.places["docs"]
+        return [contents_of(f"{place}/{name}") for name in os.listdir(place)
+                if name.startswith(PLAN)]
+
+    share = world.share
+    is_restored = share and share.inviter.restored_to is not None
+    for computer in world.online() + ([share.guest] if share and share.is_exchanging() else []):
+        faults.expect(world, lambda: versions(computer) == [world.plan] * bool(world.plan),
+                      f"the plan on {computer}", faults.OldVersionComesBack if is_restored else None)
+
+
+def says_unsent(status):
+    return status["unsent"]["any"] and not calls_safe(status)
+
+
+def says_not_crossing(status):
+    return status["verdict"] == "offline" or any(
+        problem["id"].startswith("guest") for problem in status["problems"])
+
+
+def check_delays_are_told(world):
+    for computer in world.users():
+        if not computer.is_online and computer.can_write():
+            eventually(lambda: all(says_unsent(computer.status(folder))
+                                   for folder in folder_names(computer)),
+                       what=f"the warning of {computer} about its unsent notes")
+    share = world.share
+    if not share or share.guest.removal or (share.inviter.is_online and share.is_open()):
+        return
+    for computer in world.users():
+        if computer.is_online and computer.can_write():
+            # The admins do hear that the inviting computer was removed.
+            is_silent = computer.role != "admin" or not share.inviter.removal
+            faults.expect(world, lambda: says_not_crossing(computer.status()),
+                          f"the warning of {computer} that nothing crosses",
+                          faults.ExchangeStopsInSilence if is_silent else None)
+
+
+def folder_names(computer):
+    return [GUEST_FOLDER] if computer.person == GUEST else list(computer.places)
+
+
+def has_paired_a_third(world, computer):
+    """Return true if a computer that keeps offers has two computers of its own."""
+    return any(c.keeps and c.paired_by and len(c.memory.own) > 1
+               for c in world.computers if c.person == computer.person)
+
+
+def says_unsealed(status):
+    """Return true if a status says that a computer or a paper cannot open the personal files."""
+    return any("personal file" in problem["text"] for problem in status["problems"])
+
+
+def may_doubt(one, other):
+    """Return true if two computers may ask for one more answer.  A pairing must be enough."""
+    if one.restored_to is not None or other.restored_to is not None:
+        return True
+    return one.paired_by is not other and other.paired_by is not one
+
+
+def check_sealed_copies(world, author, secret):
+    heirs = [c for c in world.confirmed(author) if c.can_write()]
+    fault = faults.ThirdComputerEndsCopies if has_paired_a_third(world, author) else None
+    if heirs:
+        heir = heirs[world.round % len(heirs)]
+        faults.expect(world, lambda: unsealed(world, heir, [secret]) or (
+            may_doubt(author, heir) and any(says_unsealed(c.status(secret.folder))
+                                            for c in (author, heir))),
+                      f"{secret} on {heir}", fault)
+
+    paper = world.papers.get(author.person)
+    if not paper or paper.printer.restored_to is not None:
+        return
+    if paper.printer not in (author, *heirs):
+        return
+    # Her own computers need no paper, and one that has said no about the author refuses it.
+    lenders = [c for c in world.online()
+               if c.person != author.person and author not in c.memory.foreign]
+    if lenders:
+        faults.expect(world, lambda: unsealed(world, lenders[0], [secret], paper)
+                      or says_unsealed(author.status(secret.folder)),
+                      f"the paper to open {secret}", fault)
+
+
+def check_next_folder(world):
+    """A new private folder is offered to the creator's own computers, and to no others."""
+    def is_offered(computer):
+        folders = computer.folders()
+        return "private" in folders or any(offer["folder"] == "private" for folder in
+                                           folders.values() for offer in folder["offers"])
+
+    inviter = world.share and world.share.inviter
+    creator = inviter if inviter in world.online() else world.admins()[0]
+    user.answer_all(user.start(creator, "create", "private", creator.mount_point("private")))
+    has_ended = creator is inviter and world.share.guest.removal == "retired"
+    for computer in world.confirmed(creator):
+        faults.expect(world, lambda: is_offered(computer), f"the next folder on {computer}",
+                      faults.ShareEndsOwnership if has_ended and computer.keeps else None)
+    for computer in world.computers:
+        if computer.removal or computer.person != creator.person:
+            assert not is_offered(computer), f"{creator} offers its next folder to {computer}"
