@@ -11,7 +11,7 @@ from devices import eventually
 
 from . import faults, user
 from .model import GUEST, GUEST_FOLDER, PLAN
-from .probes import calls_safe, contents_of, unsealed
+from .probes import calls_safe, contents_of, personal_files, readers_of, unsealed
 
 
 def is_due(world, save, computer):
@@ -43,7 +43,8 @@ def check_plan(world):
     is_restored = share and share.inviter.restored_to is not None
     for computer in world.online() + ([share.guest] if share and share.is_exchanging() else []):
         faults.expect(world, lambda: versions(computer) == [world.plan] * bool(world.plan),
-                      f"the plan on {computer}", faults.OldVersionComesBack if is_restored else None)
+                      f"the plan on {computer}",
+                      faults.OldVersionComesBack if is_restored else None)
 
 
 def says_unsent(status):
@@ -100,7 +101,7 @@ def check_sealed_copies(world, author, secret):
     fault = faults.ThirdComputerEndsCopies if has_paired_a_third(world, author) else None
     if heirs:
         heir = heirs[world.round % len(heirs)]
-        faults.expect(world, lambda: unsealed(world, heir, [secret]) or (
+        faults.expect(world, lambda: unsealed(heir, [secret]) or (
             may_doubt(author, heir) and any(says_unsealed(c.status(secret.folder))
                                             for c in (author, heir))),
                       f"{secret} on {heir}", fault)
@@ -110,13 +111,22 @@ def check_sealed_copies(world, author, secret):
         return
     if paper.printer not in (author, *heirs):
         return
-    # Her own computers need no paper, and one that has said no about the author refuses it.
-    lenders = [c for c in world.online()
-               if c.person != author.person and author not in c.memory.foreign]
-    if lenders:
-        faults.expect(world, lambda: unsealed(world, lenders[0], [secret], paper)
-                      or says_unsealed(author.status(secret.folder)),
-                      f"the paper to open {secret}", fault)
+    faults.expect(world, lambda: secret.is_for_paper or paper.name in readers_of(world, secret)
+                  or says_unsealed(author.status(secret.folder)),
+                  f"the paper to open {secret}", fault)
+
+
+def check_papers(world):
+    """Type each paper on a colleague's computer, because her own ones need none.
+
+    That computer then keeps what the paper has opened, so this must follow the search for leaks."""
+    for author in world.computers:
+        lenders = [c for c in world.members()
+                   if c.person != author.person and author not in c.memory.foreign]
+        secrets = [s for s in personal_files(world, author) if s.is_for_paper][-1:]
+        if lenders and secrets:
+            eventually(lambda: unsealed(lenders[0], secrets, world.papers[author.person]),
+                       what=f"the paper to open {secrets} on {lenders[0]}")
 
 
 def check_next_folder(world):

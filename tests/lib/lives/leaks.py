@@ -8,7 +8,7 @@ from devices import eventually
 
 from . import faults
 from .model import GUEST, GUEST_FOLDER
-from .probes import personal_files, reaches_guest, unsealed
+from .probes import personal_files, reaches_guest, readers_of, unsealed
 
 
 def await_removals(world):
@@ -46,15 +46,12 @@ def check_no_leak(world):
 
 def check_readers(world, secret):
     """A modified program would ignore the rules of "restore", so the keys must be right too."""
-    def strangers():
-        why = author.json("why", secret.path_on(author))
-        return set(why["personal"].get("readers", [])) - allowed
-
     author = secret.author
     allowed = {c.name for c in world.computers if c.person != GUEST and may_have(c, secret)}
     if paper := world.papers.get(author.person):
         allowed.add(paper.name)
-    assert not strangers(), f"{strangers()} can open {secret}"
+    strangers = readers_of(world, secret) - allowed
+    assert not strangers, f"{strangers} can open {secret}"
 
 
 def check_no_hidden_leak(world):
@@ -65,11 +62,8 @@ def check_no_hidden_leak(world):
             continue
         paper = None if computer.removal else world.papers.get(computer.person)
         for author in world.computers:
-            people = (author.person, computer.person)
-            if author.person != computer.person and people in world.typed_papers:
-                continue  # A computer keeps what a paper has opened, and tells its own paper.
             secrets = [s for s in personal_files(world, author) if not may_have(computer, s)]
-            opened = unsealed(world, computer, secrets, paper)
+            opened = unsealed(computer, secrets, paper)
             assert not opened, f"{computer} opens {opened}"
         if computer.removal == "revoked" and world.share:
             names = computer.run("ls", GUEST_FOLDER + "/", code=None).split()

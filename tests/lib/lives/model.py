@@ -85,6 +85,7 @@ class Save:
     is_sent: bool = False  # its author has been online since
     has_crossed: bool = False  # the exchange with the guest has run since it was sent
     is_given_up: bool = False  # its computer was lost while status did not call it safe
+    is_for_paper: bool = False  # "why" has said that the paper opens it
     fault: type = None  # the known fault that concerns it
 
     def __repr__(self):
@@ -121,7 +122,6 @@ class World:
         self.computers, self.saves = [], []
         self.folders = ["docs"]
         self.papers = {}  # by person
-        self.typed_papers = set()  # pairs of a paper's owner, and the person who has seen it
         self.share = None
         self.gateway = None
         self.passes = []  # the logins and links of the gateway

@@ -16,18 +16,25 @@ def contents_of(path):
         return None
 
 
-def unsealed(world, computer, secrets, paper=None):
+def unsealed(computer, secrets, paper=None):
     """Return those secrets of one author that a computer can restore.  This changes no folder."""
     secrets = [s for s in secrets if s.folder in computer.places]
     if not secrets:
         return []
-    if paper:
-        world.typed_papers.add((paper.printer.person, computer.person))
     with tempfile.TemporaryDirectory() as target:
         computer.run("restore", *(s.path_on(computer) for s in secrets), "--at", "now", "--to",
                      target, "--from", secrets[0].author.name,
                      *(["--paper", paper.path] if paper else []), code=None)
         return [s for s in secrets if contents_of(f"{target}/{s.name}") == s.contents]
+
+
+def readers_of(world, secret):
+    """Return the names of the computers and papers for which a new secret is sealed."""
+    why = secret.author.json("why", secret.path_on(secret.author))
+    readers = set(why["personal"].get("readers", []))
+    paper = world.papers.get(secret.author.person)
+    secret.is_for_paper = bool(paper) and paper.name in readers
+    return readers
 
 
 def personal_files(world, author):

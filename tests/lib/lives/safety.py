@@ -5,35 +5,32 @@ from devices import eventually
 
 from . import faults
 from .arrival import is_due
-from .probes import await_verdict, calls_safe, contents_of, personal_files, unsealed
+from .probes import await_verdict, calls_safe, contents_of, personal_files, readers_of, unsealed
 
 
-def heirs_of(world, secret, candidates):
-    """Yield the computers on which the user can restore a secret."""
+def restores_on(world, secret, computers):
+    """Return true if the user can restore a secret on one of her computers among these."""
     paper = world.papers.get(secret.author.person)
-    for computer in sorted(candidates, key=lambda c: c.person != secret.author.person):
-        if computer is secret.author:
-            continue
-        if computer.person == secret.author.person and unsealed(world, computer, [secret]):
-            yield computer
-        elif paper and unsealed(world, computer, [secret], paper):
-            yield computer
+    return any(unsealed(c, [secret]) or (paper and unsealed(c, [secret], paper))
+               for c in computers if c.person == secret.author.person)
 
 
-def can_restore(world, secret):
-    if any(heirs_of(world, secret, world.members())):
-        return True
+def survives(world, secret):
+    """Return true if the user can get a secret back without the computer that has saved it."""
     others = [c for c in world.members() if c is not secret.author]
+    if secret.is_for_paper:  # check_papers() tries that.
+        return True
     if any(c.person == secret.author.person and not c.is_online for c in others):
         return True  # That computer cannot be asked before it has come back.
-    # A new computer with the paper would do, but every present one refuses these copies.
-    return secret.author.person in world.papers and all(
-        secret.author in c.memory.foreign for c in others if c.is_online)
+    return restores_on(world, secret, others)
 
 
 def check_newest_secret(world, author, secret):
     def is_true(claim):
-        return not claim(author.status(secret.folder)) or can_restore(world, secret)
+        if not claim(author.status(secret.folder)) or survives(world, secret):
+            return True
+        readers_of(world, secret)  # The paper may have arrived meanwhile.
+        return False
 
     await_verdict(author)
     eventually(lambda: is_true(calls_safe), what=f"a second copy of {secret}, which is called safe")
@@ -67,7 +64,7 @@ def after_loss(world, computer, claimed):
                        what=f"{save} on {keeper}")
     secrets = [save for save in claimed if save.is_secret]
     for secret in secrets[-1:]:
-        eventually(lambda: can_restore(world, secret), what=f"{secret}, which was called safe")
+        eventually(lambda: survives(world, secret), what=f"{secret}, which was called safe")
     if not computer.removal:
         computer.survivors = [s for s in secrets if s.round >= computer.restored_to]
 
@@ -76,8 +73,7 @@ def check_survivors(world):
     """A restored computer that has caught up must not have erased the later sealed copies."""
     for computer in world.online():
         for secret in computer.survivors:
-            faults.expect(world, lambda: unsealed(world, computer, [secret])
-                          or can_restore(world, secret),
+            faults.expect(world, lambda: restores_on(world, secret, world.online()),
                           f"{secret}, which was called safe", faults.SealedCopyOverwritten)
         computer.survivors = []
 

@@ -81,6 +81,7 @@ def conclude(world):
     advice.follow_advice(world)
     leaks.check_no_leak(world)
     leaks.check_no_hidden_leak(world)
+    arrival.check_papers(world)
     arrival.check_next_folder(world)
     safety.check_any_loss(world)
 
