@@ -57,7 +57,7 @@ def reaches_guest(world):
 
 
 def calls_safe(status):
-    return status["copies_verdict"] == "safe"
+    return status["copies_verdict"] == "safe" or status["safety"]["safe"]
 
 
 def await_verdict(computer):

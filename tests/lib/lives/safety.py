@@ -3,7 +3,6 @@
 
 from devices import eventually
 
-from . import faults
 from .arrival import is_due
 from .probes import await_verdict, calls_safe, contents_of, personal_files, readers_of, unsealed
 
@@ -26,16 +25,14 @@ def survives(world, secret):
 
 
 def check_newest_secret(world, author, secret):
-    def is_true(claim):
-        if not claim(author.status(secret.folder)) or survives(world, secret):
+    def is_true():
+        if not calls_safe(author.status(secret.folder)) or survives(world, secret):
             return True
         readers_of(world, secret)  # The paper may have arrived meanwhile.
         return False
 
     await_verdict(author)
-    eventually(lambda: is_true(calls_safe), what=f"a second copy of {secret}, which is called safe")
-    faults.expect(world, lambda: is_true(lambda status: status["safety"]["safe"]),
-                  f"a second copy of {secret}, for safety.safe", faults.SafeWithoutPersonalFiles)
+    eventually(is_true, what=f"a second copy of {secret}, which is called safe")
 
 
 def claimed_safe(world, computer):
@@ -73,8 +70,8 @@ def check_survivors(world):
     """A restored computer that has caught up must not have erased the later sealed copies."""
     for computer in world.online():
         for secret in computer.survivors:
-            faults.expect(world, lambda: restores_on(world, secret, world.online()),
-                          f"{secret}, which was called safe", faults.SealedCopyOverwritten)
+            eventually(lambda: restores_on(world, secret, world.online()),
+                       what=f"{secret}, which was called safe")
         computer.survivors = []
 
 
