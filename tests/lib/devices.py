@@ -5,6 +5,7 @@ Device is the one device class, and eventually() the one way to wait.  Callers p
 namespaces (sandbox.py).  This module does not need pytest.
 """
 
+import contextlib
 import fcntl
 import glob
 import itertools
@@ -21,6 +22,7 @@ import time
 import unittest
 
 import barrier
+import control
 import fatal_signals
 from explain import describe_check
 
@@ -221,9 +223,24 @@ class Device:
     def json(self, *args):
         return json.loads(self.run(*args, "--json"))
 
+    def facts(self):
+        """Return the daemon's own part of the status, without the command's verdicts and problems.
+
+        The command answers instead if the socket is elsewhere, or the daemon is not serving it.
+        """
+        barrier.turn_to(self)
+        with contextlib.suppress(OSError, KeyError):
+            reply = control.call(self.environ["PEERFS_HOME"], "status", {}, timeout=10)
+            if "error" not in reply:
+                return reply["parameters"]
+        return self.json("status")
+
     def status(self, folder=None):
+        return self.folder_in(self.json("status"), folder)
+
+    def folder_in(self, status, folder=None):
         folder = folder or self.folder_name
-        for f in self.json("status")["folders"]:
+        for f in status["folders"]:
             if f["name"] == folder:
                 return f
         raise AssertionError(f"{self.name}: no folder {folder}")
@@ -236,7 +253,7 @@ class Device:
         return os.path.join(self.dir, *names)
 
     def pid(self):
-        return self.json("status")["pid"]
+        return self.facts()["pid"]
 
     def create(self):
         self.run("create", self.folder_name, self.dir)
@@ -294,7 +311,7 @@ class Device:
         subprocess.call(["umount", "-l", self.dir], stderr=subprocess.DEVNULL)
 
     def connected(self):
-        return self.status()["connected"]
+        return self.folder_in(self.facts())["connected"]
 
     def go_offline(self):
         """Pause, and wait until the folder knows that its sessions have ended."""
@@ -311,7 +328,7 @@ class Device:
         eventually(lambda: self.status(folder)["safety"]["keepers"] >= count, what="the keepers")
 
     def settled(self):
-        s = self.status()
+        s = self.folder_in(self.facts())
         return not (s["files_unsealed"] or s["records_held"] or s["bundles_waiting"])
 
     def close(self):
@@ -320,7 +337,8 @@ class Device:
         try:
             with barrier.off():
                 self.run("daemon", "stop", code=None)
-                self.kill()
+                if self.code != 0:
+                    self.kill()
         except (AssertionError, OSError, ValueError, subprocess.TimeoutExpired):
             pass  # it had ended, as it should
 

@@ -3,11 +3,10 @@
 
 import contextlib
 import json
-import os
-import socket
 import subprocess
 import tempfile
 
+import control
 from devices import PATIENCE, eventually, read, write
 
 HOSTILE = '<b>"x" & \\074 $(id)'  # a device's name
@@ -54,21 +53,12 @@ class Follower:
 
 
 def connect(device):
-    client = socket.socket(socket.AF_UNIX)
-    client.connect(os.path.join(device.home, "run", "ctl.sock"))
-    return client
+    return control.connect(device.home)
 
 
 def ask_daemon(device, method, **parameters):
     """Call a control method, and return the parameters of its reply."""
-    with contextlib.closing(connect(device)) as client:
-        client.sendall(json.dumps({"method": method, "parameters": parameters}).encode() + b"\0")
-        reply = b""
-        while not reply.endswith(b"\0"):
-            part = client.recv(1 << 16)
-            assert part, "the daemon hung up"
-            reply += part
-    return json.loads(reply[:-1])["parameters"]
+    return control.call(device.home, method, parameters)["parameters"]
 
 
 def provoke_warning(device):
