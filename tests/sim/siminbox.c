@@ -40,8 +40,6 @@ void siminbox_up(struct simnode *n, uint64_t peer, const struct simnode *other, 
 	ev.features = (FEATURES_SUPPORTED & ~RULES_MASK) | other->config.rules;
 	if (n->w->p->patches && other->config.rules)
 		ev.features |= FEATURE_PATCHES;
-	if (other->config.rules)
-		ev.features |= FEATURE_DRAFTS;
 	(void)simnode_step(n, &ev);
 }
 

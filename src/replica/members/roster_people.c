@@ -30,7 +30,7 @@ struct invitation_entry {
 struct device_entry {
 	uint32_t latest; /* its last admission or revocation; people.previous has the others */
 	uint32_t label; /* the record that names its person */
-	bool was_admin, has_support;
+	bool was_admin;
 	bool is_trusted; /* during roster_people_may_stand_in() */
 	bool knows_missed_bar;
 	enum people_bar missed_bar;
@@ -175,8 +175,6 @@ static void read_admission(struct people *p, uint32_t record)
 	struct invitation_entry *i = invitation_of(p, record);
 
 	link_record(p, d, record);
-	if (p->roster->now.at[subject].named == record)
-		d->has_support = false;
 	if (!i)
 		return;
 	count_use(p, i, record);
@@ -232,7 +230,6 @@ static enum err read_people_record(struct people *p, uint32_t record)
 
 	if (!decode(h, &body))
 		return ERR_OK;
-	author->has_support = true;
 	/* A concurrent demotion of the author must not bring an invitation back. */
 	if (body.action == PEOPLE_CANCEL && (h->author_is_admin || author->was_admin))
 		bar_invitation(find_invitation(p, &body.id), BAR_CANCELLED, record);
@@ -493,13 +490,6 @@ const struct device_id *roster_people_key_maker(const struct people *p,
 	if (m->role == ROLE_NONE) /* The key has been revoked. */
 		return NULL;
 	return &r->at[r->now.at[roster_device(r, member)].named].m.author;
-}
-
-bool roster_people_is_supported_by(const struct people *p, const struct device_id *device)
-{
-	const struct device_entry *d = find_device(p, device);
-
-	return d && d->has_support;
 }
 
 static bool has_admission_before(const struct roster *r, uint32_t end)

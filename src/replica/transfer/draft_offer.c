@@ -6,8 +6,6 @@ enum draft_offer_verdict draft_offer_judge_sending(const struct draft_offer_send
 {
 	if (facts->may_be_ignored) /* The folder key opens a chunk without its manifest. */
 		return DRAFT_OFFER_MAY_BE_IGNORED;
-	if (facts->peer_is_old) /* COMPAT(0.10.0): it does not know the message. */
-		return DRAFT_OFFER_OLD_RELEASE;
 	if (!facts->peer_keeps_all) /* The file may end up in a directory that it does not keep. */
 		return DRAFT_OFFER_NO_FULL_COPY;
 	if (facts->is_metered && !facts->peer_is_near) /* The draft may never get a version. */

@@ -12,7 +12,6 @@ constexpr uint64_t DRAFT_OFFER_QUEUED_MAX = UINT64_C(64) << 20;
 enum draft_offer_verdict { /* The functions below explain them. */
 			   DRAFT_OFFER_ALLOWED,
 			   DRAFT_OFFER_MAY_BE_IGNORED,
-			   DRAFT_OFFER_OLD_RELEASE,
 			   DRAFT_OFFER_NO_FULL_COPY,
 			   DRAFT_OFFER_METERED,
 			   DRAFT_OFFER_NO_WRITER,
@@ -23,7 +22,6 @@ enum draft_offer_verdict { /* The functions below explain them. */
 
 struct draft_offer_sender { /* what the device that writes the file knows about one peer */
 	bool may_be_ignored; /* the file */
-	bool peer_is_old;
 	bool peer_keeps_all;
 	bool is_metered; /* this device's connection */
 	bool peer_is_near;

@@ -45,11 +45,6 @@ static bool keeps_all(struct node *n, const struct device_id *device)
 
 /* ---- the writer ---- */
 
-static bool is_old(const struct peer *peer)
-{
-	return !(peer->features & FEATURE_DRAFTS);
-}
-
 static bool gets_offers(struct node *n, const struct peer *peer, bool may_be_ignored)
 {
 	const struct source *source = fetch_source(n->fetch, peer->session);
@@ -57,7 +52,6 @@ static bool gets_offers(struct node *n, const struct peer *peer, bool may_be_ign
 	if (!source || !peer->greeted || peer->joining)
 		return false;
 	const struct draft_offer_sender facts = {.may_be_ignored = may_be_ignored,
-						 .peer_is_old = is_old(peer),
 						 .peer_keeps_all = keeps_all(n, &peer->device),
 						 .is_metered = n->drafts->is_metered,
 						 .peer_is_near =
@@ -134,7 +128,7 @@ static enum err withdraw_if_abandoned(struct node *n, const struct event *)
 	for (uint32_t k = 0; k < spread_count(n->spread); k++) {
 		const struct peer *to = spread_at(n->spread, k);
 
-		if (!to->greeted || to->joining || is_old(to) || !keeps_all(n, &to->device))
+		if (!to->greeted || to->joining || !keeps_all(n, &to->device))
 			continue;
 		const enum err e = step_send(&n->step, to->session,
 					     &(struct wire_message){.type = WIRE_DRAFT});

@@ -2,12 +2,8 @@
 /*
  * node_people.c - write this device's MEMBER_PEOPLE records
  *
- * Besides those that its user asks for, an admin writes two kinds by itself:
- *
- *  1. STORED(0.4.0): after an upgrade, it records the open invitations of its earlier version, so
- *     that the other admins can list and cancel them.
- *  2. COMPAT(0.10.0): if there is another admin, it states once that it supports these records.
- *     Otherwise that admin's commands would warn of an old version.
+ * STORED(0.4.0): after an upgrade, an admin records the open invitations of its earlier version by
+ * itself, so that the other admins can list and cancel them.
  */
 #include "replica/parts/peers/node_people.h"
 #include "base/cleanup.h"
@@ -227,20 +223,14 @@ enum err node_people_on_invite(struct node *n, struct event *ev)
 static enum err write_next(struct node *n)
 {
 	const struct people *people = node_people_get(n);
-	struct node_people_admin other;
 	struct people_record late;
 
 	if (!people)
 		return fail(ERR_NOMEM);
-	if (!n->people->has_recorded_all &&
-	    admit_find_unrecorded(&n->step, n->roster, people, &late))
+	if (admit_find_unrecorded(&n->step, n->roster, people, &late))
 		return write_record(n, &late);
 	n->people->has_recorded_all = true;
-	if (!node_people_next_admin(n, &(uint32_t){0}, &other))
-		return ERR_OK;
-	if (roster_people_is_supported_by(people, &n->config.device.pub))
-		return ERR_OK;
-	return write_record(n, &(struct people_record){.action = PEOPLE_SUPPORT});
+	return ERR_OK;
 }
 
 static enum err tick(struct node *n)
@@ -255,7 +245,7 @@ static enum err tick(struct node *n)
 
 static void roster_grew(struct node *n)
 {
-	n->people->is_due = may_write_unasked(n);
+	n->people->is_due = !n->people->has_recorded_all && may_write_unasked(n);
 }
 
 static enum err start(struct node *n)

@@ -129,7 +129,6 @@ static void the_reasons_to_send(void **)
 		 {.peer_keeps_all = true, .is_metered = true, .peer_is_near = true}},
 		{DRAFT_OFFER_METERED, {.peer_keeps_all = true, .is_metered = true}},
 		{DRAFT_OFFER_MAY_BE_IGNORED, {.peer_keeps_all = true, .may_be_ignored = true}},
-		{DRAFT_OFFER_OLD_RELEASE, {.peer_keeps_all = true, .peer_is_old = true}},
 		{DRAFT_OFFER_NO_FULL_COPY, {.peer_is_near = true}},
 	};
 
@@ -216,12 +215,6 @@ static void a_file_too_large_to_wait_for_its_rules_is_sent(void **)
 	create(make(INODE_ROOT, "new", TYPE_DIR), "film");
 	append(FIRST_VERSIONS_FILE_BYTES / PAIR_CHUNK + 1);
 	assert_int_equal(count_on_nas(), FIRST_VERSIONS_FILE_BYTES / PAIR_CHUNK);
-}
-
-static void an_older_release_gets_no_offer(void **)
-{
-	link_with(FEATURES_ANNOUNCED & ~FEATURE_DRAFTS);
-	assert_int_equal(begin_film(), 0);
 }
 
 static void a_keeper_of_a_part_gets_no_offer(void **)
@@ -365,7 +358,6 @@ int main(void)
 		TEST(a_restart_does_not_release_a_temporary_file),
 		TEST(a_file_that_waits_for_its_rules_stays_here),
 		TEST(a_file_too_large_to_wait_for_its_rules_is_sent),
-		TEST(an_older_release_gets_no_offer),
 		TEST(a_keeper_of_a_part_gets_no_offer),
 		TEST(a_metered_writer_waits_for_the_version),
 		TEST(a_metered_keeper_waits_for_the_version),
