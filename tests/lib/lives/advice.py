@@ -10,13 +10,16 @@ import shlex
 
 from devices import eventually, read
 
-from . import user
+from . import probes, user
 from .model import GUEST, GUEST_FOLDER
 from .steps import step
 
 
 def place_of(world, computer, fix):
     """Return the computer on which a command is to be run, or None if that is not possible."""
+    paper = world.papers.get(computer.person)
+    if (key := re.search(r"sheet-\w+", fix["text"])) and not (paper and paper.name == key[0]):
+        return None  # She does not have that paper.
     if named := re.search(r'[Rr]un on "?(\w+\d)', fix["text"]):
         computer = world.named(named[1])
     elif "admin" in fix["text"] and computer.role != "admin":
@@ -68,9 +71,11 @@ def advised(computer):
             for problem in folder["problems"] for fix in problem["fixes"]]
 
 
-def follow_one(world, computer):
+def follow_one(world, computer, only):
     """Run the first command that applies.  Returns false if there is none."""
     for folder, problem, fix in advised(computer):
+        if only not in (None, problem):
+            continue
         words, place = shlex.split(fix["command"])[1:], place_of(world, computer, fix)
         if place and fix["command"].startswith("peerfs ") and applies(world, place, words):
             print(f"    {computer}, {problem} in {folder}: {place}$ {fix['command']}")
@@ -82,20 +87,24 @@ def follow_one(world, computer):
 
 
 @step(2, lambda world: [()] if world.has_colleagues() or world.out() else [])
-def follow_advice(world):
+def follow_advice(world, only=None):
+    """Follow the advice for all problems, or only for those with one id."""
     for computer in world.online():
         for _ in range(10):
-            if not follow_one(world, computer):
+            if not follow_one(world, computer, only):
                 break
         else:
             raise AssertionError(f"the advice of {computer} does not end")
 
 
-def let_guest_leave(world, command):
-    """The guest runs the command that "revoke" has printed for him."""
+def heed_guest_warning(world, stolen, text):
+    """Let the guest leave, if a command advises that and no other computer has his folder."""
+    advised = re.search(r"(?s)latest\s+work,.*?peerfs (leave.*)", text)
+    if not advised or probes.keepers_of_share(world, but=stolen):
+        return
     guest = world.share.guest
     if not guest.is_online:
         guest.run("resume")
-    guest.run(*command.split()[:4])
+    guest.run(*advised[1].split()[:4])
     assert GUEST_FOLDER not in guest.folders()
     guest.removal, guest.is_online, guest.places = "left", True, {}

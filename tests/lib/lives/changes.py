@@ -3,7 +3,6 @@
 
 import contextlib
 import dataclasses
-import re
 import shutil
 import subprocess
 
@@ -147,9 +146,7 @@ def revoke(world, by, whom, where):
     with removal(world, whom, "revoked"):
         with user.watched(by):
             by.run("revoke", whom.name, *["docs"] * (where == "docs"), "--yes")
-        warning = re.search(r"(?s)latest\s+work,.*?peerfs (leave.*)", by.error)
-        if warning and not probes.keepers_of_share(world, but=whom):
-            advice.let_guest_leave(world, warning[1])
+        advice.heed_guest_warning(world, whom, by.error)
 
 
 def handovers(world):

@@ -8,7 +8,7 @@ from devices import eventually, write
 from setting_up import CODE
 from terminal import QUESTION
 
-from . import user
+from . import advice, user
 from .changes import promote, removal
 from .model import PEOPLE, SHARED_DIRECTORY
 from .steps import step
@@ -199,4 +199,7 @@ def recover(world, lost, host):
         new = world.buy("ann")
         new.run("recovery", "--restore", new.dir, "--at", f"127.0.0.1:{host.port}", "--keep",
                 "--file", world.papers["ann"].path, "--without", lost.name, "--paper")
-    welcome(world, new, new, "admin", "keep")
+        advice.heed_guest_warning(world, lost, new.error)
+        lost.removal = "revoked"
+        welcome(world, new, new, "admin", "keep")
+        advice.follow_advice(world, only="revoked_elsewhere")

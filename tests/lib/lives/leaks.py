@@ -15,6 +15,7 @@ def await_removals(world):
     """Wait until each online computer has shut the revoked ones out of all its folders."""
     def leftovers(computer):
         return [(name, member["name"]) for name, folder in computer.folders().items()
+                if name != GUEST_FOLDER or not world.share.guest.removal
                 for member in folder["other_members"]
                 if member["name"] in revoked and member["role"] != "none"]
 

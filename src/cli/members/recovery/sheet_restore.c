@@ -29,6 +29,7 @@
 #include "cli/members/recovery/paper_ask.h"
 #include "cli/members/recovery/personal_advice.h"
 #include "cli/members/recovery/sheet_session.h"
+#include "cli/members/share/guest_command.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
@@ -883,8 +884,10 @@ static enum exits restore(struct restoring *r, const struct invite_join *j)
 	const enum exits settled = r->is_admin ? settle_paper(r) : EXIT_DONE;
 	const enum exits missed = report_missed(r);
 
-	if (r->is_admin)
+	if (r->is_admin) {
+		guest_command_warn_after_recovery();
 		personal_advice_print(&r->page, j->file);
+	}
 	if (x || !missed)
 		return x ? x : settled;
 	return r->count ? EXIT_PARTLY : missed;

@@ -298,7 +298,8 @@ json_t *guest_command_list_of_members(void)
 	return shares;
 }
 
-void guest_command_warn_of_inviters(const json_t *shares)
+/* remedy says what another computer with the guest's folder must do. */
+static void warn_of_inviters(const json_t *shares, const char *remedy)
 {
 	json_auto_t *peers = json_array_size(shares) ? peek_daemon("peers", nullptr) : nullptr;
 
@@ -314,12 +315,25 @@ void guest_command_warn_of_inviters(const json_t *shares)
 		if (field_is(his, "role", "admin")) /* This computer repeats the revocation. */
 			continue;
 		output_warn("%s still gets the new work of the guest %s, until another of its "
-			    "user's computers that keeps \"%s\" hears of the revocation. If there "
-			    "is none, ask %s to send you the latest work, and to run: peerfs leave "
-			    "--keep-files --force %s",
+			    "user's computers that keeps \"%s\" %s. If there is none, ask %s to "
+			    "send you the latest work, and to run: peerfs leave --keep-files "
+			    "--force %s",
 			    field_text(share, "computer"), guest, field_text(share, "shared_as"),
-			    guest, output_quote(field_text(share, "shared_as")));
+			    remedy, guest, output_quote(field_text(share, "shared_as")));
 	}
+}
+
+void guest_command_warn_of_inviters(const json_t *shares)
+{
+	warn_of_inviters(shares, "hears of the revocation");
+}
+
+void guest_command_warn_after_recovery(void)
+{
+	json_auto_t *shares = has_guests() ? show_guests_list(nullptr) : nullptr;
+
+	/* R30 in src/person: no computer repeats the revocation of a recovery key by itself. */
+	warn_of_inviters(shares, "revokes it, as its status advises");
 }
 
 /* Return true for a .env file below a shared directory.  Such a file never crosses. */

@@ -22,6 +22,9 @@ json_t *guest_command_list_of_members(void);
 /* Say what each inviting computer of those shares can still get, if it has been revoked since. */
 void guest_command_warn_of_inviters(const json_t *shares);
 
+/* Say the same of each inviting computer that a recovery has left outside the original. */
+void guest_command_warn_after_recovery(void);
+
 /* Name the guests who would get what is restored at a path, and ask a person whether to go on. */
 bool guest_command_confirm_restore(const char *typed);
 
