@@ -51,24 +51,34 @@ async function addException(folder, { sharing, exception_hex: exception }) {
     { folder, local, fingerprint, text: `${unhex(text).replace(/[^\n]$/, "$&\n")}${unhex(exception)}\n` })).error;
 }
 
-// "ignore apply" lists what it would share, and asks.
-function openLocal(path, entry) {
-  const title = baseName(path.text), needsException = entry.sharing !== "apply";
+// "ignore apply" lists what it would share, and asks. It lists only what no rule ignores, so the page
+// asks in its place if the rules must change first.
+async function share(path, entry) {
+  const { questionView, runJob } = await import("./questions.js");
+  const title = `Share ${baseName(path.text)}`;
+  if (entry.sharing === "apply") return runJob(title, "share_local", { path: path.hex });
   let error, isBusy;
-  async function share() {
-    if (isBusy) return;
+  async function answer(isYes) {
+    if (isBusy) return undefined;
+    if (!isYes) return closeDialog();
     isBusy = true;
-    error = needsException && await addException(path.folder.name, entry);
+    error = await addException(path.folder.name, entry);
     isBusy = false;
-    if (error) redraw();
-    else (await import("./questions.js")).runJob(`Share ${title}`, "share_local", { path: path.hex });
+    return error ? redraw() : (await import("./actions.js")).act(name(title), "share_local", { path: path.hex });
   }
-  const sharing = () => [
-    needsException && el("p", {}, "To share it, the line ", el("code", {}, name(unhex(entry.exception_hex))), " is added to the rules for ",
+  return openDialog(name(title), () => [
+    el("p", {}, "To share it, the line ", el("code", {}, name(unhex(entry.exception_hex))), " is added to the rules for ",
       entry.sharing === "local_rules" ? "this computer." : "all computers."),
-    el("p", {}, "Every member of the folder can then read it."),
     error && failure(error),
-    el("div", { class: "buttons end" }, button("Cancel", closeDialog), button("Share it…", share, { class: "primary" })),
+    questionView({ text: "Add the line, and share it with all members?", default: false }, answer),
+  ]);
+}
+
+function openLocal(path, entry) {
+  const title = baseName(path.text);
+  const sharing = () => [
+    el("p", {}, "If you share it, every member of the folder can read it."),
+    el("div", { class: "buttons end" }, button("Cancel", closeDialog), button("Share it…", () => share(path, entry), { class: "primary" })),
   ];
   openDialog(name(title), () => [
     entry.sealed

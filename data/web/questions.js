@@ -86,7 +86,7 @@ function inputView({ text, input }, answer) {
   return form("Continue", ({ value }) => answer(hex(absolute(value, home))), directoryField(text, "value", home));
 }
 
-function questionView(question, answer, cancel) {
+export function questionView(question, answer, cancel) {
   // The second half of a double click must not answer the next question.
   const choice = (label, value) => button(label, ({ detail }) => detail > 1 || answer(value),
     { class: question.default === value && "primary", "data-focus": question.default === value });

@@ -29,6 +29,7 @@ static const struct action {
 	{"pin", {"pin", "--", "$path"}, NULL},
 	{"unpin", {"unpin", "--", "$path"}, NULL},
 	{"evict", {"evict", "?--checked", "--", "$path"}, NULL},
+	{"share_local", {"ignore", "apply", "--yes", "--", "$path"}, NULL},
 	{"resolve", {"resolve", "--keep=$keep", "--", "$path"}, web_stale_check_resolve},
 	{"accept", {"accept", "--", "$device", "$folder"}, web_stale_check_accept},
 	{"reject", {"reject", "--yes", "--", "$device", "$folder"}, web_stale_check_reject},

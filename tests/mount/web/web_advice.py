@@ -122,6 +122,7 @@ def every_advised_button_runs_the_advised_command(make):
     write(f"{top}/.peerfsignore", b"*.log\n")
     for name in "file", "a.log":
         write(f"{top}/{name}", os.urandom(100_000))
+    write(f"{top}/.peerfsignore", b"")  # The command shares only what no rule ignores.
     lap.run("join", desk.invite(), lap.dir, "--keep")
     vps.run("join", desk.invite("--role", "helper"), "--no-mount")
     desk.run("keep", "docs", "none")

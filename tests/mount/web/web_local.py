@@ -12,12 +12,13 @@ from devices import eventually, helper, pair, read, write
 from web_layout import DESKTOP, PHONE, close, look, shows
 from webpage import Browser, Listener, Server, hexed
 
+RULES = b"*.log\n/Private\nnode_modules/\n"
 LOCAL = ["logs/today.log", "Private/diary.txt", "app/node_modules/left/index.js", "app/debug.log"]
 
 
 @helper
 def project(device):
-    write(device.path(".peerfsignore"), b"*.log\n/Private\nnode_modules/\n")
+    write(device.path(".peerfsignore"), RULES)
     for name in "app/main.js", *LOCAL:
         os.makedirs(os.path.dirname(device.path(name)), exist_ok=True)
         write(device.path(name), name.encode())
@@ -61,11 +62,15 @@ def local_files_are_listed_searched_and_shared(make):
         browser.wait_for("ignored by *.log in .peerfsignore", "dialog")
         look(browser, "local-share")
         browser.activate("Share it")
-        browser.answer("Share 1 entry with all members?", "Yes")
-        browser.activate("Done")
+        browser.answer("share it with all members?", "No")
+        assert read(a.path(".peerfsignore")) == RULES
+        browser.activate("today.log")
+        browser.activate("Share it")
+        browser.answer("share it with all members?", "Yes")
         shows(browser, ".local .opener", [])
         assert not browser.complaints()
     eventually(lambda: read(b.path("logs/today.log")) == b"logs/today.log")
+    assert read(b.path(".peerfsignore")) == RULES + b"!/logs/today.log\n"
     assert os.listdir(b.path("app")) == ["main.js"]
 
 
