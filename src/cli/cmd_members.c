@@ -574,9 +574,11 @@ static enum exits run_leave(const struct call *call)
 		if (!confirm("Leave \"%s\"?", folder))
 			return cancelled();
 	}
-	if (must_ask(call) && confirm_is_typed())
-		leftovers_ask_about_staying(folder);
-	return leaving_leave(folder, keeps_files, force);
+	json_auto_t *heir = must_ask(call) && confirm_is_typed()
+				    ? leftovers_ask_about_staying(folder)
+				    : nullptr;
+
+	return leaving_leave(folder, keeps_files, force, heir);
 }
 
 static enum exits run_peers_add(const struct call *call)

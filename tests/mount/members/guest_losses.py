@@ -2,6 +2,7 @@
 """What an invitation keeps from a guest, and how his access ends if its computer is lost."""
 
 import os
+import signal
 
 import pytest
 
@@ -121,6 +122,9 @@ def the_inviter_asks_before_it_gives_up_what_a_keeper_has(make):
     assert "nas is not connected, and may have work" in ann.error
     asking = Terminal(ann, "retire", "dan").expect("anyway? [y/N]").type("y\n")
     asking.expect("without that work? [y/N]").type("\n").finish(FAILED)
+    assert ann.status()["guests"][0]["state"] == "active"
+    asking = Terminal(ann, "retire", "dan").expect("anyway? [y/N]").type("y\n")
+    asking.expect("without that work? [y/N]").type("\x03").finish(-signal.SIGINT)
     assert ann.status()["guests"][0]["state"] == "active"
     nas.start()
     eventually(lambda: ann.status("logo-shared")["connected"])

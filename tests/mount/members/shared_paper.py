@@ -3,7 +3,7 @@
 
 import pytest
 
-from devices import eventually, helper
+from devices import eventually, helper, write
 from findings import problems_in
 from papers import create, make_own, members, name_of, paper_of, share
 from terminal import Terminal
@@ -65,6 +65,19 @@ def the_others_are_warned_unless_she_stays(make, command, stays):
     bob.run("retire", "desk", "--force")
     assert "the owner key, and may have seen its words" in bob.error
     assert "and was removed" in problems(bob)[WARNING]["text"]
+
+
+@pytest.mark.slow(3)
+def a_cancelled_departure_does_not_say_that_she_stays(make):
+    old, desk, bob = family(make)
+    write(old.status("family")["mount"] + "/.peerfsignore.local", b"*.log\n")
+    write(old.status("family")["mount"] + "/a.log", b"log")
+    run = Terminal(old, "leave", "family")
+    assert "have the recovery paper" in run.question()
+    assert "for good, and leave?" in run.answer("y").question()
+    assert "nothing was changed" in run.answer("n").finish(1)
+    old.run("leave", "family", "--force")
+    eventually(lambda: WARNING in problems(bob), what="the warning")
 
 
 @pytest.mark.slow(2)

@@ -225,19 +225,25 @@ enum exits leftovers_settle_owner_keys(json_t *by_folder, bool can_ask)
 	return is_done ? EXIT_DONE : EXIT_PARTLY;
 }
 
-void leftovers_ask_about_staying(const char *folder)
+json_t *leftovers_ask_about_staying(const char *folder)
 {
 	json_auto_t *survey = locate_ask_daemon("paper");
-	const json_t *heir = json_object_get(paper_folders_find(survey, folder), "heir");
-	char id[sizeof("id/") + 16];
+	json_t *heir = json_object_get(paper_folders_find(survey, folder), "heir");
 
 	if (!heir)
-		return;
+		return nullptr;
 	confirm_explain("Your recovery paper owns this folder. Its other admins are warned about\n"
 			"that when this computer leaves, unless you stay.");
 	if (!confirm("Do you have the recovery paper, and do you stay in \"%s\" with %s?", folder,
 		     field_text(heir, "name")))
-		return;
+		return nullptr;
+	return json_incref(heir);
+}
+
+void leftovers_announce_staying(const char *folder, const json_t *heir)
+{
+	char id[sizeof("id/") + 16];
+
 	(void)snprintf(id, sizeof(id), "id/%.16s", field_text(heir, "device"));
 	if (client_once(false, "approve",
 			json_pack("{s:s, s:s, s:b}", "device", id, "folder", folder, "heir", true),

@@ -29,8 +29,11 @@ enum exits leftovers_settle(json_t *by_folder, enum leftovers_choice choice);
 enum exits leftovers_settle_owner_keys(json_t *by_folder, bool can_ask);
 
 /* Before this computer leaves a folder with other people, ask whether its user stays there with the
- * owner key's words, and tell the members if so.  A failure is a warning. */
-void leftovers_ask_about_staying(const char *folder);
+ * owner key's words.  Returns a new reference to the computer that stays, or NULL. */
+json_t *leftovers_ask_about_staying(const char *folder);
+
+/* Tell the members of that computer.  A failure is a warning. */
+void leftovers_announce_staying(const char *folder, const json_t *heir);
 
 /* Return the offers that this device has received, or NULL.  Ask before a revocation, which ends
  * those of the revoked device. */

@@ -16,6 +16,7 @@
 #include "cli/companions/companions.h"
 #include "cli/companions/supervisor.h"
 #include "cli/members/full_copy.h"
+#include "cli/members/invite/leftovers.h"
 #include "cli/members/leave/last_copies.h"
 #include "cli/members/leave/leave_ignored.h"
 #include "cli/members/store_place.h"
@@ -553,7 +554,7 @@ static void keep_again(const char *folder, const json_t *survey)
 		output_quote(folder));
 }
 
-enum exits leaving_leave(const char *folder, bool keep_files, bool force)
+enum exits leaving_leave(const char *folder, bool keep_files, bool force, const json_t *heir)
 {
 	struct departure d = {.folder = folder, .force = force, .keep_files = keep_files};
 	json_auto_t *kept = NULL;
@@ -567,6 +568,8 @@ enum exits leaving_leave(const char *folder, bool keep_files, bool force)
 		x = stop_keeping_first(&d, &kept);
 	if (x)
 		return x;
+	if (heir)
+		leftovers_announce_staying(folder, heir);
 	x = keep_files ? leave_and_keep(&d) : leave_and_delete(&d);
 	if (x && x != EXIT_PARTLY && kept)
 		keep_again(folder, kept);

@@ -4,6 +4,7 @@
 #define LEAVING_H
 
 #include "config/exits.h"
+#include <jansson.h>
 
 /* Print everything that leaving by force would give up.  This changes nothing. */
 enum exits leaving_warn(const char *folder, bool keep_files);
@@ -15,7 +16,9 @@ enum exits leaving_warn(const char *folder, bool keep_files);
  *
  * keep_files first replaces the mount by a plain directory with all files.  force then overrides
  * the checks for the other members' sake, but never an incomplete copy.
+ *
+ * heir is the result of leftovers_ask_about_staying().  It is announced after the last question.
  */
-enum exits leaving_leave(const char *folder, bool keep_files, bool force);
+enum exits leaving_leave(const char *folder, bool keep_files, bool force, const json_t *heir);
 
 #endif

@@ -67,7 +67,7 @@ static void name_originals(const char *name)
 
 enum exits lone_folder_convert(const char *name)
 {
-	const enum exits x = leaving_leave(name, true, false);
+	const enum exits x = leaving_leave(name, true, false, nullptr);
 
 	if (!x)
 		return EXIT_DONE;

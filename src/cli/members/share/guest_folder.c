@@ -95,7 +95,7 @@ static enum exits delete_folder(const char *name)
 
 	dismiss_members(name);
 	if (field_text(folder, "last_mount")[0])
-		return leaving_leave(name, false, true);
+		return leaving_leave(name, false, true, nullptr);
 	return client_once(false, "leave", json_pack("{s:s, s:b}", "name", name, "force", true),
 			   nullptr);
 }

@@ -9,6 +9,8 @@
  * I4  Other members may have work of the guest that this computer lacks (guests_is_awaited()).  A
  *     retirement that nobody watches waits for them.  The exchange starts it again when the share's
  *     list of them changes.
+ * I5  A share that was not retiring before the command is not retiring while a question is open.
+ *     Otherwise the exchange would finish the retirement after Ctrl-C.
  */
 #include "cli/members/share/guest_retire.h"
 #include "cli/client/catch_up.h"
@@ -35,11 +37,29 @@ struct retirement {
 	enum witness witness;
 	json_t *named; /* the lines about what has not crossed that the user has accepted */
 	bool is_drained; /* No member can have work of the guest that this computer lacks. */
+	bool is_provisional; /* This command has made the share retiring, and can take that back. */
 };
 
 static enum exits cancel(void)
 {
 	return client_fail(EXIT_FAILED, "cancelled; the guest's folder was not removed");
+}
+
+static enum exits set_retiring(const struct retirement *r, bool is_retiring)
+{
+	return guest_terms_set(r->share, json_pack("{s:b}", "retiring", is_retiring));
+}
+
+/* Ask whether to go on with a share that is retiring (I5). */
+static enum exits ask_to_continue(const struct retirement *r, const char *question)
+{
+	const enum exits x = r->is_provisional ? set_retiring(r, false) : EXIT_DONE;
+
+	if (x)
+		return x;
+	if (!confirm("%s", question))
+		return cancel();
+	return r->is_provisional ? set_retiring(r, true) : EXIT_DONE;
 }
 
 /* Return new lines about what has not crossed from the guest. */
@@ -89,7 +109,7 @@ static enum exits bring_in(struct retirement *r)
 	print_lines(lines);
 	(void)json_array_insert(r->named, 0, lines);
 	if (r->witness == WITNESS_PERSON)
-		return confirm("Remove the guest's folder without these?") ? EXIT_DONE : cancel();
+		return ask_to_continue(r, "Remove the guest's folder without these?");
 	if (r->witness == WITNESS_SCRIPT && !has_work) /* I3 */
 		return EXIT_DONE;
 	return client_fail(EXIT_LAST_COPY, /* I2 */
@@ -164,8 +184,7 @@ static enum exits check_awaited(struct retirement *r, const struct paths *paths)
 	if (!is_any_awaited)
 		return EXIT_DONE;
 	if (r->witness == WITNESS_PERSON)
-		return confirm("Remove the guest's folder without that work?") ? EXIT_DONE
-									       : cancel();
+		return ask_to_continue(r, "Remove the guest's folder without that work?");
 	return client_fail(EXIT_LAST_COPY, /* I2 */
 			   "the guest's folder was not removed. Try again later. Adding --force "
 			   "gives that work up.");
@@ -194,15 +213,15 @@ static enum exits fetch(const struct retirement *r, bool retires)
 static enum exits drain(struct retirement *r)
 {
 	static struct paths paths; /* too large for the stack */
-	const bool was_retiring = field_is(r->share, "state", "retiring");
 	enum exits x = client_paths(&paths);
 
+	r->is_provisional = !field_is(r->share, "state", "retiring");
 	if (!x)
 		x = check_absent(r);
 	if (!x)
 		x = fetch(r, false);
-	if (!x && !was_retiring)
-		x = guest_terms_set(r->share, json_pack("{s:b}", "retiring", true));
+	if (!x && r->is_provisional)
+		x = set_retiring(r, true);
 	if (x)
 		return x;
 	supervisor_wake(&paths);
@@ -211,8 +230,9 @@ static enum exits drain(struct retirement *r)
 		x = check_awaited(r, &paths);
 	if (!x)
 		x = fetch(r, true);
-	if (x && !was_retiring)
-		(void)guest_terms_set(r->share, json_pack("{s:b}", "retiring", false));
+	if (x && r->is_provisional)
+		(void)set_retiring(r, false);
+	r->is_provisional = false;
 	return x ? x : bring_in(r); /* I1 */
 }
 
