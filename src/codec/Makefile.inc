@@ -18,6 +18,7 @@ libcore_a_SOURCES += \
 	src/codec/features.h \
 	src/codec/gitindex.c src/codec/gitindex.h \
 	src/codec/gitref.c src/codec/gitref.h \
+	src/codec/gitwork.c src/codec/gitwork.h \
 	src/codec/reftable.c src/codec/reftable.h \
 	src/codec/gossip.c src/codec/gossip.h \
 	src/codec/hlc.h \

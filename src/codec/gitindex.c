@@ -7,7 +7,9 @@
  * object id, so both lengths are tried.
  */
 #include "codec/gitindex.h"
+#include "base/err.h"
 #include "base/rd.h"
+#include <assert.h>
 #include <limits.h>
 
 #define BYTES_BEFORE_INO 20
@@ -106,60 +108,198 @@ static size_t read_dropped(struct rd *r)
 	return count;
 }
 
-/* Read all extensions, and return the id of the shared index or no bytes. */
-static struct bytes read_shared_id(struct rd *r, size_t oid_len)
-{
-	struct bytes id = {0};
+struct cursor { /* over the entries of one file */
+	const struct gitindex *index;
+	struct rd r;
+	uint32_t left;
+	size_t len;
+	uint8_t path[PATH_MAX];
+};
 
-	for (struct bytes extension; (extension = read_extension(r, oid_len)).len;) {
+static void start_cursor(struct cursor *c, const struct gitindex *index)
+{
+	c->index = index;
+	c->r = rd_of(index->entries);
+	c->left = index->count;
+	c->len = 0;
+}
+
+/* Read an entry, whose path is valid until the next call.  Returns false after the last one, and at
+ * an invalid one, which stays counted as left. */
+static bool next_entry(struct cursor *c, struct gitindex_entry *ret)
+{
+	const struct gitindex *index = c->index;
+	struct stat_fields fields;
+
+	if (!c->left)
+		return false;
+	struct rd entry = rd_of(read_entry(&c->r, index->version, index->id_len, &fields));
+	const struct bytes id = rd_bytes(&entry, index->id_len);
+
+	(void)rd_bytes(&entry, rd_u8(&entry) & FLAG_EXTENDED ? 3 : 1);
+	const size_t dropped = index->version == 4 ? read_dropped(&entry) : c->len;
+
+	if (c->r.bad || entry.bad || dropped > c->len)
+		return false;
+	c->len -= dropped;
+	for (uint8_t byte; (byte = rd_u8(&entry)); c->path[c->len++] = byte)
+		if (c->len + 1 == sizeof(c->path))
+			return false;
+	c->left--;
+	*ret = (struct gitindex_entry){{c->path, c->len}, id, fields.ino};
+	return true;
+}
+
+/* Read all extensions, and keep that of a split index. */
+static bool read_link(struct rd *r, struct gitindex *index)
+{
+	static const uint8_t no_id[GITINDEX_ID_MAX] = {};
+
+	for (struct bytes extension; (extension = read_extension(r, index->id_len)).len;) {
 		struct rd fields = rd_of(extension);
 
 		if (!bytes_equal(rd_bytes(&fields, 4), bytes_text("link")))
 			continue;
 		(void)read_be32(&fields); /* its length */
-		id = rd_bytes(&fields, oid_len);
+		index->shared_id = rd_bytes(&fields, index->id_len);
+		index->bitmaps = rd_bytes(&fields, rd_left(&fields));
+		if (fields.bad)
+			return false;
+		if (bytes_equal(index->shared_id, (struct bytes){no_id, index->id_len}))
+			index->shared_id.len = 0;
 	}
-	return id;
+	return !r->bad;
+}
+
+static bool parse_with(struct rd r, size_t id_len, struct gitindex *ret)
+{
+	struct gitindex_entry unused;
+	struct cursor c;
+
+	*ret = (struct gitindex){.id_len = id_len};
+	if (!bytes_equal(rd_bytes(&r, 4), bytes_text("DIRC")))
+		return false;
+	ret->version = read_be32(&r);
+	ret->count = read_be32(&r);
+	ret->entries = rd_bytes(&r, rd_left(&r));
+	if (r.bad || ret->version < 2 || ret->version > 4)
+		return false;
+	start_cursor(&c, ret);
+	while (next_entry(&c, &unused))
+		continue;
+	return !c.left && read_link(&c.r, ret);
+}
+
+bool gitindex_parse(struct bytes file, struct gitindex *ret)
+{
+	return parse_with(rd_of(file), 20, ret) || parse_with(rd_of(file), 32, ret);
+}
+
+/*
+ * A split index has two bitmaps, with one bit for each entry of the shared index.  They are
+ * compressed with EWAH: a marker word gives a bit, the number of words that only repeat it, and the
+ * number of literal words that follow those.
+ */
+struct bitmap {
+	struct rd words;
+	bool repeated_bit;
+	uint64_t repeated_words, literal_words; /* that are left of the last marker */
+	uint64_t word, bits_left; /* the word that is being read */
+};
+
+static struct bitmap read_bitmap(struct rd *r)
+{
+	(void)read_be32(r); /* the number of bits; all later ones are zero */
+	const size_t count = read_be32(r);
+	const struct bytes words = rd_bytes(r, MIN(count, rd_left(r)) * sizeof(uint64_t));
+
+	(void)read_be32(r); /* the place of the last marker */
+	return (struct bitmap){.words = rd_of(words)};
+}
+
+static uint64_t next_word(struct bitmap *b)
+{
+	while (!b->repeated_words && !b->literal_words) {
+		if (!rd_left(&b->words))
+			return 0;
+		const uint64_t marker = rd_be64(&b->words);
+
+		b->repeated_bit = marker & 1;
+		b->repeated_words = marker >> 1 & UINT32_MAX;
+		b->literal_words = marker >> 33;
+	}
+	if (b->repeated_words) {
+		b->repeated_words--;
+		return b->repeated_bit ? UINT64_MAX : 0;
+	}
+	b->literal_words--;
+	return rd_be64(&b->words);
+}
+
+static bool next_bit(struct bitmap *b)
+{
+	if (!b->bits_left) {
+		b->word = next_word(b);
+		b->bits_left = 64;
+	}
+	const bool bit = b->word & 1;
+
+	b->word >>= 1;
+	b->bits_left--;
+	return bit;
+}
+
+/* Visit the shared entries that are not deleted.  The first entries of the split index have no
+ * path, and replace shared ones in their order.  Two cursors are too large for one stack frame. */
+NOINLINE static bool each_shared_entry(struct cursor *own, const struct gitindex *shared,
+				       gitindex_visit *visit, void *arg)
+{
+	struct rd r = rd_of(own->index->bitmaps);
+	struct bitmap deleted = {}, replaced = {};
+	struct gitindex_entry entry, replacement;
+	struct cursor c;
+
+	if (rd_left(&r)) {
+		deleted = read_bitmap(&r);
+		replaced = read_bitmap(&r);
+	}
+	for (start_cursor(&c, shared); next_entry(&c, &entry);) {
+		if (next_bit(&replaced)) {
+			if (!next_entry(own, &replacement) || replacement.path.len)
+				return false;
+			entry.id = replacement.id;
+			entry.ino = replacement.ino;
+		}
+		if (!next_bit(&deleted) && visit)
+			visit(arg, &entry);
+	}
+	return rd_done(&r) && !deleted.words.bad && !replaced.words.bad;
 }
 
 /* visit may be NULL. */
-static bool each_entry_with(struct rd r, size_t oid_len, gitindex_visit *visit, void *arg,
-			    struct bytes *shared_id)
+static bool each_entry(const struct gitindex *index, const struct gitindex *shared,
+		       gitindex_visit *visit, void *arg)
 {
-	if (!bytes_equal(rd_bytes(&r, 4), bytes_text("DIRC")))
+	struct gitindex_entry entry;
+	struct cursor own;
+
+	start_cursor(&own, index);
+	if (shared && !each_shared_entry(&own, shared, visit, arg))
 		return false;
-	const uint32_t version = read_be32(&r), count = read_be32(&r);
-	uint8_t path[PATH_MAX];
-	size_t len = 0;
-
-	if (version < 2 || version > 4)
-		return false;
-	for (uint32_t k = 0; k < count; k++) {
-		struct stat_fields fields;
-		struct rd entry = rd_of(read_entry(&r, version, oid_len, &fields));
-		const struct bytes id = rd_bytes(&entry, oid_len);
-
-		(void)rd_bytes(&entry, rd_u8(&entry) & FLAG_EXTENDED ? 3 : 1);
-		const size_t dropped = version == 4 ? read_dropped(&entry) : len;
-
-		if (r.bad || entry.bad || dropped > len)
+	while (next_entry(&own, &entry)) {
+		if (shared && !entry.path.len) /* It replaces nothing. */
 			return false;
-		len -= dropped;
-		for (uint8_t byte; (byte = rd_u8(&entry)); path[len++] = byte)
-			if (len + 1 == sizeof(path))
-				return false;
 		if (visit)
-			visit(arg, &(struct gitindex_entry){{path, len}, id, fields.ino});
+			visit(arg, &entry);
 	}
-	*shared_id = read_shared_id(&r, oid_len);
-	return !r.bad;
+	return true;
 }
 
-bool gitindex_each_entry(struct bytes index, gitindex_visit *visit, void *arg,
-			 struct bytes *shared_id)
+bool gitindex_each_entry(const struct gitindex *index, const struct gitindex *shared,
+			 gitindex_visit *visit, void *arg)
 {
-	const size_t oid_len = each_entry_with(rd_of(index), 20, NULL, NULL, shared_id) ? 20 : 32;
-
-	return each_entry_with(rd_of(index), oid_len, NULL, NULL, shared_id) &&
-	       each_entry_with(rd_of(index), oid_len, visit, arg, shared_id);
+	assert((shared != nullptr) == (index->shared_id.len > 0));
+	if (shared && !each_entry(index, shared, nullptr, nullptr))
+		return false;
+	return each_entry(index, shared, visit, arg);
 }

@@ -19,13 +19,22 @@ typedef void gitindex_visit(void *arg, const struct gitindex_entry *entry);
 
 #define GITINDEX_ID_MAX 32 /* bytes */
 
-/*
- * Visit each entry.  Returns false, without any visit, if the index is not valid.
- *
- * With core.splitIndex, most entries are in a second index, "sharedindex.ID".  *shared_id gets that
- * id, or no bytes.  Entries that replace one of those have no path.
- */
-bool gitindex_each_entry(struct bytes index, gitindex_visit *visit, void *arg,
-			 struct bytes *shared_id);
+struct gitindex { /* It borrows the bytes of its file. */
+	/* With core.splitIndex, most entries are in a second index, "sharedindex.ID".  This is that
+	 * id, or no bytes. */
+	struct bytes shared_id;
+
+	struct bytes entries, bitmaps; /* private, like the rest */
+	uint32_t version, count;
+	size_t id_len;
+};
+
+/* Check a file, and describe it.  Returns false if it is not a valid index. */
+bool gitindex_parse(struct bytes file, struct gitindex *ret);
+
+/* Visit each entry.  shared is the index that shared_id names, or NULL if there is none.  Returns
+ * false, without any visit, if the two do not belong together. */
+bool gitindex_each_entry(const struct gitindex *index, const struct gitindex *shared,
+			 gitindex_visit *visit, void *arg);
 
 #endif

@@ -11,6 +11,7 @@
 #include "base/ignore.h"
 #include "cli/client/client.h"
 #include "os/field.h"
+#include "replica/special/trash_path.h"
 #include "replica/tree/names.h"
 #include <sys/stat.h>
 
@@ -90,6 +91,15 @@ static json_t *ask_entry(struct exchange_folder *f, struct inode_id directory, s
 	return entry ? json_incref(entry) : json_object();
 }
 
+bool exchange_folder_set_directory(struct exchange_folder *f, const char *path)
+{
+	json_auto_t *entry = ask_entry(f, INODE_ROOT, bytes_text(path));
+	const struct exchange_entry e = entry_in(entry);
+
+	f->directory = e.id;
+	return e.type == EXCHANGE_DIR;
+}
+
 /* ---- following ---- */
 
 struct reading {
@@ -130,12 +140,16 @@ static bool list_directory(struct reading *r, struct bytes dir)
 {
 	struct exchange_folder *f = r->folder;
 	const struct exchange_entry e = exchange_tree_get(f->queue->trees.side[f->side], dir);
+	/* The daemon calls a directory in the trash missing, unless it is named by a path. */
+	const bool is_by_path = f->lists_trash && trash_path_level(dir) != TRASH_OUTSIDE;
+	auto_free char *start =
+		exchange_tree_join(is_by_path ? dir : bytes_text(""), bytes_text(""));
 	auto_free char *after = exchange_tree_need(strdup(""));
 
 	for (bool has_more = e.type == EXCHANGE_DIR; has_more;) {
 		json_auto_t *answer =
-			ask(f, "tree_list", e.id,
-			    client_path(json_pack("{s:s}", "path", ""), "after", after));
+			ask(f, "tree_list", is_by_path ? f->directory : e.id,
+			    client_path(client_path(json_object(), "path", start), "after", after));
 		const json_t *entries = json_object_get(answer, "entries");
 
 		if (!answer || (field_flag(answer, "missing") && !dir.len))
@@ -292,14 +306,16 @@ bool exchange_folder_load_rules(struct exchange_folder *f)
 
 /* ---- single entries ---- */
 
-bool exchange_folder_find_for_git(struct exchange_folder *f, struct exchange_local *local,
-				  struct bytes path, struct exchange_entry *ret)
+bool exchange_folder_find_for_git(struct exchange_folder *f, struct bytes path,
+				  struct exchange_entry *ret)
 {
 	const struct bytes top = bytes_text(f->top);
 	struct bytes value;
 
-	if (bytes_prefix(path, bytes_text("/")))
-		return exchange_local_find(local, path, ret);
+	if (bytes_prefix(path, bytes_text("/"))) {
+		f->local_lookups++;
+		return exchange_local_find(path, ret);
+	}
 	if (bytes_equal(path, top) || exchange_tree_is_below(path, top)) {
 		const size_t skip = top.len + (top.len && path.len > top.len);
 
@@ -321,14 +337,13 @@ bool exchange_folder_find_for_git(struct exchange_folder *f, struct exchange_loc
 	return entry != nullptr;
 }
 
-bool exchange_folder_read_for_git(const struct exchange_folder *f,
-				  const struct exchange_local *local,
+bool exchange_folder_read_for_git(const struct exchange_folder *f, struct bytes path,
 				  const struct exchange_entry *file, struct wr *to)
 {
 	char why[EXCHANGE_WHY];
 
-	if (exchange_local_has(file))
-		return exchange_local_read(local, file, to);
+	if (bytes_prefix(path, bytes_text("/")))
+		return exchange_local_read(path, to);
 	return exchange_daemon_read(f->daemon, (struct exchange_file){f->name, file}, to, why);
 }
 

@@ -14,12 +14,14 @@ struct exchange_folder {
 	char name[CONF_FOLDER_NAME_MAX + 1]; /* on this computer */
 	char id[2 * HASH_LEN + 1];
 	struct inode_id directory;
+	bool lists_trash; /* Otherwise the tree may lack the entries in it. */
 
 	/* The remaining fields are results.  The caller clears the flags. */
 	char *top; /* the directory's path in the folder, or NULL */
 	uint64_t incarnation;
 	json_t *mass_change; /* the name of its author, or NULL */
 	uint64_t rules_hash; /* of the ignore rules that any guests have replaced */
+	uint64_t local_lookups; /* of files outside the folder, whose changes no feed reports */
 	bool has_personal; /* a member has a .env file that stays on its computer */
 	bool head_may_differ; /* git's HEAD may have changed */
 	bool rules_differ; /* a rule file in the directory has changed */
@@ -32,6 +34,9 @@ struct exchange_folder {
 enum exchange_reading { EXCHANGE_READ, EXCHANGE_MISSING, EXCHANGE_UNREADABLE };
 
 void exchange_folder_fini(struct exchange_folder *f);
+
+/* Choose the directory by its path in the folder.  Returns false if it cannot be found. */
+bool exchange_folder_set_directory(struct exchange_folder *f, const char *path);
 
 /* Bring the tree up to date.  Unless that succeeds, the tree must not be used. */
 enum exchange_reading exchange_folder_follow(struct exchange_folder *f, uint64_t now_usec);
@@ -47,10 +52,9 @@ bool exchange_folder_reread(struct exchange_folder *f, struct bytes path, uint64
 bool exchange_folder_load_rules(struct exchange_folder *f);
 
 /* Find and read files as struct exchange_files does, in the folder or on this computer. */
-bool exchange_folder_find_for_git(struct exchange_folder *f, struct exchange_local *local,
-				  struct bytes path, struct exchange_entry *ret);
-bool exchange_folder_read_for_git(const struct exchange_folder *f,
-				  const struct exchange_local *local,
+bool exchange_folder_find_for_git(struct exchange_folder *f, struct bytes path,
+				  struct exchange_entry *ret);
+bool exchange_folder_read_for_git(const struct exchange_folder *f, struct bytes path,
 				  const struct exchange_entry *file, struct wr *to);
 
 /* Append the target of a link, unless it has changed. */

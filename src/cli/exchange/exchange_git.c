@@ -3,55 +3,41 @@
 #include "cli/exchange/exchange_git.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
-#include "base/ignore.h"
-#include "codec/gitindex.h"
-#include "codec/reftable.h"
+#include "base/text.h"
 #include "replica/special/builddir.h"
 #include "replica/special/repo.h"
-
-constexpr size_t CACHED_LISTS_MAX = 4096;
-constexpr uint64_t POINTER_BYTES_MAX = 4096; /* of HEAD, and of a file named .git */
-
-struct index {
-	struct dot version;
-	struct map *paths;
-};
 
 struct exchange_git {
 	struct exchange_files files;
 	struct exchange_base *base;
 	char *top, *mount;
-	struct ignore *global;
-	struct map *lists; /* a version, or a note's key -> struct ignore * */
-	struct map *indexes; /* a work tree's path -> struct index */
-	struct map *excludes; /* the version of a config -> its core.excludesFile */
-	bool has_failed; /* the current question needs a file that cannot be read */
+	struct gitwork work; /* It borrows mount. */
 };
 
-static struct ignore *list_in(struct bytes value)
+static bool on_find(void *exchange_git, struct bytes path, struct gitwork_entry *ret)
 {
-	struct ignore *list;
+	static const enum gitwork_type types[] = {[EXCHANGE_ABSENT] = GITWORK_ABSENT,
+						  [EXCHANGE_FILE] = GITWORK_FILE,
+						  [EXCHANGE_DIR] = GITWORK_DIR,
+						  [EXCHANGE_LINK] = GITWORK_OTHER,
+						  [EXCHANGE_OTHER] = GITWORK_OTHER};
+	const struct exchange_git *git = exchange_git;
+	struct exchange_entry e = {};
 
-	memcpy((void *)&list, value.at, value.len);
-	return list;
+	if (!git->files.find(git->files.arg, path, &e))
+		return false;
+	*ret = (struct gitwork_entry){types[e.type], e.id, e.version, e.size};
+	return true;
 }
 
-static void clear_caches(struct exchange_git *git)
+static bool on_read(void *exchange_git, struct bytes path, struct wr *to)
 {
-	struct bytes key, value;
-	struct index index;
+	const struct exchange_git *git = exchange_git;
+	struct exchange_entry file = {};
 
-	while (map_next(git->lists, bytes_text(""), false, &key, &value)) {
-		ignore_free(list_in(value));
-		(void)map_del(git->lists, key);
-	}
-	while (map_next(git->indexes, bytes_text(""), false, &key, &value)) {
-		memcpy(&index, value.at, sizeof(index));
-		map_free(index.paths);
-		(void)map_del(git->indexes, key);
-	}
-	while (map_next(git->excludes, bytes_text(""), false, &key, &value))
-		(void)map_del(git->excludes, key);
+	if (!git->files.find(git->files.arg, path, &file) || exchange_tree_is_unsaved(&file))
+		return false;
+	return git->files.read(git->files.arg, path, &file, to);
 }
 
 struct exchange_git *exchange_git_new(struct exchange_files files, struct exchange_base *base)
@@ -62,9 +48,7 @@ struct exchange_git *exchange_git_new(struct exchange_files files, struct exchan
 				     .base = base,
 				     .top = exchange_tree_need(strdup("")),
 				     .mount = exchange_tree_need(strdup("")),
-				     .excludes = exchange_tree_need(map_new()),
-				     .lists = exchange_tree_need(map_new()),
-				     .indexes = exchange_tree_need(map_new())};
+				     .work.files = {git, on_find, on_read, files.find_excludes}};
 	return git;
 }
 
@@ -72,11 +56,8 @@ void exchange_git_free(struct exchange_git *git)
 {
 	if (!git)
 		return;
-	clear_caches(git);
-	map_free(git->lists);
-	map_free(git->indexes);
-	map_free(git->excludes);
-	ignore_free(git->global);
+	gitwork_clear(&git->work);
+	ignore_free(git->work.global);
 	free(git->top);
 	free(git->mount);
 	free(git);
@@ -90,8 +71,8 @@ void exchange_git_set_top(struct exchange_git *git, struct bytes top)
 
 void exchange_git_set_global(struct exchange_git *git, struct bytes rules)
 {
-	ignore_free(git->global);
-	git->global = exchange_tree_need(ignore_parse(rules));
+	ignore_free(git->work.global);
+	git->work.global = exchange_tree_need(ignore_parse(rules));
 }
 
 bool exchange_git_set_mount(struct exchange_git *git, const char *mount)
@@ -99,176 +80,36 @@ bool exchange_git_set_mount(struct exchange_git *git, const char *mount)
 	if (strcmp(git->mount, mount) == 0)
 		return false;
 	free(git->mount);
-	git->mount = exchange_tree_need(strdup(mount));
+	git->work.mount = git->mount = exchange_tree_need(strdup(mount));
 	return true;
 }
-
-/* ---- files ---- */
 
 /* Begin a question about a path in the shared directory.  The caller frees the full path. */
 static char *begin(struct exchange_git *git, struct bytes path)
 {
-	git->has_failed = false;
-	if (map_count(git->lists) + map_count(git->excludes) > CACHED_LISTS_MAX)
-		clear_caches(git);
+	gitwork_begin(&git->work);
 	return exchange_tree_join(bytes_text(git->top), path);
 }
 
-static struct exchange_entry find(struct exchange_git *git, struct bytes dir, const char *name)
-{
-	auto_free char *path = exchange_tree_join(dir, bytes_text(name));
-	struct exchange_entry entry = {};
-
-	git->has_failed |= !git->files.find(git->files.arg, bytes_text(path), &entry);
-	return entry;
-}
-
-static bool read_file(struct exchange_git *git, const struct exchange_entry *file, struct wr *to)
-{
-	if (file->type != EXCHANGE_FILE)
-		return false;
-	if (!exchange_tree_is_unsaved(file) && git->files.read(git->files.arg, file, to))
-		return true;
-	git->has_failed = true;
-	return false;
-}
-
-/* Return the first line of a small file, or NULL.  The caller frees it. */
-static char *read_line(struct exchange_git *git, const struct exchange_entry *file)
-{
-	auto_wr text = {};
-
-	if (file->size > POINTER_BYTES_MAX || !read_file(git, file, &text) || !text.len)
-		return nullptr;
-	char *line = exchange_tree_join(wr_view(&text), bytes_text(""));
-
-	line[strcspn(line, "\r\n")] = '\0';
-	return line;
-}
-
-/* Find the nearest work tree at or above a directory. */
-static bool find_work_tree(struct exchange_git *git, struct bytes dir, struct bytes *ret)
-{
-	for (*ret = dir; !find(git, *ret, REPO_DOT_GIT).type; *ret = exchange_tree_parent(*ret))
-		if (!ret->len)
-			return false;
-	return true;
-}
-
-/* The guest can create a file named "commondir", but nothing in a repository. */
-static bool is_linked_git_dir(struct exchange_git *git, struct bytes path)
-{
-	const struct bytes main_dir = exchange_tree_parent(exchange_tree_parent(path));
-
-	return find(git, path, "commondir").type && find(git, main_dir, "HEAD").type &&
-	       find(git, main_dir, "objects").type;
-}
-
-/* Resolve a path that one of git's files gives for a work tree.  The result is absolute if it is
- * outside the folder, and NULL if its place is unknown.  The caller frees it. */
-static char *resolve(const struct exchange_git *git, struct bytes work_tree, const char *path)
-{
-	const struct bytes mount = bytes_text(git->mount);
-
-	if (mount.len && exchange_tree_is_below(bytes_text(path), mount))
-		return exchange_tree_need(strdup(path + mount.len + 1));
-	if (path[0] == '/')
-		return exchange_tree_need(strdup(path));
-	while (bytes_prefix(bytes_text(path), bytes_text("./")))
-		path += strlen("./");
-	for (; work_tree.len && bytes_prefix(bytes_text(path), bytes_text("../"));
-	     path += strlen("../"))
-		work_tree = exchange_tree_parent(work_tree);
-	if (!bytes_prefix(bytes_text(path), bytes_text("../")))
-		return exchange_tree_join(work_tree, bytes_text(path));
-	return mount.len ? exchange_tree_join(mount, bytes_text(path)) : nullptr;
-}
-
-/* Return the git directory of a work tree, or NULL if its place is unknown.  The caller frees
- * it.  In a submodule or a linked work tree, .git is a file that names it. */
-static char *find_git_dir(struct exchange_git *git, struct bytes work_tree)
-{
-	const struct exchange_entry dot_git = find(git, work_tree, REPO_DOT_GIT);
-
-	if (dot_git.type == EXCHANGE_DIR)
-		return exchange_tree_join(work_tree, bytes_text(REPO_DOT_GIT));
-	auto_free char *line = read_line(git, &dot_git);
-
-	if (!line || !bytes_prefix(bytes_text(line), bytes_text("gitdir: ")))
-		return nullptr;
-	const char *path = line + strlen("gitdir: ");
-
-	/* An absolute path may start with another computer's mount point. */
-	for (const char *at = path[0] == '/' ? path : nullptr; at; at = strchr(at + 1, '/'))
-		if (at[1] != '/' && is_linked_git_dir(git, bytes_text(at + 1)))
-			return exchange_tree_need(strdup(at + 1));
-	return resolve(git, work_tree, path);
-}
-
-/* Return the ref that HEAD names in the newest reftable that has it, or "" if it is detached.  The
- * caller frees it.  Returns NULL after a failure. */
-static char *read_reftables(struct exchange_git *git, struct bytes git_dir)
-{
-	auto_free char *dir = exchange_tree_join(git_dir, bytes_text("reftable"));
-	const struct exchange_entry list = find(git, bytes_text(dir), "tables.list");
-	enum reftable_head head = REFTABLE_NO_HEAD;
-	auto_wr names = {};
-
-	(void)read_file(git, &list, &names);
-	for (size_t end = names.len; end && head == REFTABLE_NO_HEAD;) {
-		const uint8_t *newline = memrchr(names.at, '\n', end - 1);
-		const size_t start = newline ? (size_t)(newline + 1 - names.at) : 0;
-		auto_free char *name = exchange_tree_join(
-			(struct bytes){names.at + start, end - 1 - start}, bytes_text(""));
-		const struct exchange_entry file = find(git, bytes_text(dir), name);
-		struct bytes target;
-		auto_wr table = {};
-
-		if (!read_file(git, &file, &table))
-			break;
-		head = reftable_find_head(wr_view(&table), &target);
-		if (head == REFTABLE_SYMBOLIC)
-			return exchange_tree_join(target, bytes_text(""));
-		if (head == REFTABLE_DETACHED)
-			return exchange_tree_need(strdup(""));
-		end = start;
-	}
-	git->has_failed = true;
-	return nullptr;
-}
-
-/* Return the same for any repository.  Returns NULL if it has no HEAD. */
-static char *read_head(struct exchange_git *git, struct bytes git_dir)
-{
-	static const char prefix[] = "ref: ";
-	const struct exchange_entry head = find(git, git_dir, "HEAD");
-	auto_free char *line = read_line(git, &head);
-
-	if (!line)
-		return nullptr;
-	if (strcmp(line, "ref: refs/heads/.invalid") == 0)
-		return read_reftables(git, git_dir);
-	const bool is_symbolic = bytes_prefix(bytes_text(line), bytes_text(prefix));
-
-	return exchange_tree_need(strdup(is_symbolic ? line + strlen(prefix) : ""));
-}
+/* ---- work trees ---- */
 
 enum exchange_answer exchange_git_branch(struct exchange_git *git, struct bytes dir, struct wr *to)
 {
-	static const char prefix[] = "refs/heads/";
+	const struct bytes prefix = bytes_text("refs/heads/");
 	auto_free char *full = begin(git, dir);
-	auto_free char *git_dir = nullptr;
+	auto_wr git_dir = {}, ref = {};
 	struct bytes work_tree;
+	const bool has_head = gitwork_find_top(&git->work, bytes_text(full), &work_tree) &&
+			      gitwork_find_git_dir(&git->work, work_tree, &git_dir) &&
+			      gitwork_read_head(&git->work, wr_view(&git_dir), &ref);
 
-	if (find_work_tree(git, bytes_text(full), &work_tree))
-		git_dir = find_git_dir(git, work_tree);
-	auto_free char *ref = git_dir ? read_head(git, bytes_text(git_dir)) : nullptr;
+	if (git->work.has_failed || ref.bad)
+		return EXCHANGE_UNKNOWN;
+	if (!has_head)
+		return EXCHANGE_NO;
+	const bool has_branch = ref.len > prefix.len && bytes_prefix(wr_view(&ref), prefix);
 
-	if (git->has_failed || !ref)
-		return git->has_failed ? EXCHANGE_UNKNOWN : EXCHANGE_NO;
-	const bool has_branch = bytes_prefix(bytes_text(ref), bytes_text(prefix));
-
-	wr_bytes(to, bytes_text(has_branch && ref[strlen(prefix)] ? ref + strlen(prefix) : "HEAD"));
+	wr_bytes(to, has_branch ? text_after(wr_view(&ref), prefix.len) : bytes_text("HEAD"));
 	return EXCHANGE_YES;
 }
 
@@ -281,7 +122,7 @@ static bool has_name(const void *asked_dir, const char *name)
 {
 	const struct asked_dir *dir = asked_dir;
 
-	return find(dir->git, dir->path, name).type != EXCHANGE_ABSENT;
+	return gitwork_find(&dir->git->work, dir->path, name).type != GITWORK_ABSENT;
 }
 
 bool exchange_git_is_project(struct exchange_git *git, struct bytes dir)
@@ -297,112 +138,7 @@ bool exchange_git_is_project(struct exchange_git *git, struct bytes dir)
 	}
 }
 
-/* ---- the index ---- */
-
-static void add_tracked(void *paths, const struct gitindex_entry *entry)
-{
-	exchange_tree_store(paths, entry->path, bytes_text(""));
-}
-
-/* Return the paths that a work tree tracks, or NULL. */
-static const struct map *load_index(struct exchange_git *git, struct bytes work_tree,
-				    const char *git_dir)
-{
-	const struct exchange_entry file = find(git, bytes_text(git_dir), "index");
-	struct index index = {};
-	struct bytes value;
-	auto_wr text = {};
-
-	if (map_get(git->indexes, work_tree, &value))
-		memcpy(&index, value.at, sizeof(index));
-	if (index.paths && dot_compare(index.version, file.version) == 0)
-		return index.paths;
-	if (!read_file(git, &file, &text))
-		return nullptr;
-	map_free(index.paths);
-	index = (struct index){file.version, exchange_tree_need(map_new())};
-	(void)gitindex_each_entry(wr_view(&text), add_tracked, index.paths, &value);
-	exchange_tree_store(git->indexes, work_tree,
-			    (struct bytes){(const uint8_t *)&index, sizeof(index)});
-	return index.paths;
-}
-
-static bool is_tracked(struct exchange_git *git, struct bytes path)
-{
-	struct bytes work_tree, unused;
-
-	if (!find_work_tree(git, exchange_tree_parent(path), &work_tree))
-		return false;
-	auto_free char *git_dir = find_git_dir(git, work_tree);
-	const struct map *paths = git_dir ? load_index(git, work_tree, git_dir) : nullptr;
-	const size_t skip = work_tree.len ? work_tree.len + 1 : 0;
-	auto_exchange_walk below = {paths, .dir = {path.at + skip, path.len - skip}};
-
-	return paths && (map_get(paths, below.dir, &unused) || exchange_tree_walk(&below));
-}
-
-/* ---- lists of rules ---- */
-
-static struct ignore *cache_list(struct exchange_git *git, struct bytes key, struct bytes text)
-{
-	struct ignore *list = exchange_tree_need(ignore_parse(text));
-
-	exchange_tree_store(git->lists, key,
-			    (struct bytes){(const uint8_t *)&list, sizeof(void *)});
-	return list;
-}
-
-static struct ignore *load_list(struct exchange_git *git, struct bytes dir, const char *name)
-{
-	const struct exchange_entry file = find(git, dir, name);
-	const struct bytes key = {(const uint8_t *)&file.version, sizeof(file.version)};
-	struct bytes value;
-	auto_wr text = {};
-
-	/* The parser would drop the last rules, which git obeys. */
-	git->has_failed |= file.size > IGNORE_BYTES_MAX && strcmp(name, IGNORE_FILE_NAME) != 0;
-	if (file.type == EXCHANGE_FILE && map_get(git->lists, key, &value))
-		return list_in(value);
-	return read_file(git, &file, &text) ? cache_list(git, key, wr_view(&text)) : nullptr;
-}
-
-/* A linked work tree uses the settings of its main repository. */
-static struct bytes find_common_dir(struct exchange_git *git, const char *git_dir)
-{
-	const struct bytes own = bytes_text(git_dir);
-
-	return find(git, own, "commondir").type ? exchange_tree_parent(exchange_tree_parent(own))
-						: own;
-}
-
-/* Return the path of a repository's own core.excludesFile, or NULL.  The caller frees it. */
-static char *find_excludes_file(struct exchange_git *git, struct bytes work_tree)
-{
-	auto_free char *git_dir = find_git_dir(git, work_tree);
-
-	if (!git_dir)
-		return nullptr;
-	const struct exchange_entry config = find(git, find_common_dir(git, git_dir), "config");
-	const struct bytes key = {(const uint8_t *)&config.version, sizeof(config.version)};
-	auto_wr text = {}, found = {};
-	struct bytes value;
-
-	if (!map_get(git->excludes, key, &value)) {
-		if (!read_file(git, &config, &text) || !text.len)
-			return nullptr;
-		if (!git->files.find_excludes(wr_view(&text), &found)) {
-			git->has_failed = true;
-			return nullptr;
-		}
-		value = found.len ? wr_view(&found) : bytes_text("");
-		exchange_tree_store(git->excludes, key, value);
-	}
-	if (!value.len)
-		return nullptr;
-	auto_free char *path = exchange_tree_join(value, bytes_text(""));
-
-	return resolve(git, work_tree, path);
-}
+/* ---- the rules that a guest has replaced ---- */
 
 /* Kept rules are noted under the id of their directory, which survives a rename, and under its
  * path, which survives a restore. */
@@ -422,7 +158,7 @@ static void put_kept_prefix(struct exchange_git *git, struct bytes dir, enum kep
 	const size_t top_len = strlen(git->top);
 
 	if (way == KEPT_BY_ID) {
-		put_id_prefix(find(git, dir, "").id, key);
+		put_id_prefix(gitwork_find(&git->work, dir, "").id, key);
 		return;
 	}
 	assert(dir.len >= top_len);
@@ -447,11 +183,10 @@ static void note_kept(struct exchange_git *git, struct wr *key, struct bytes rul
 bool exchange_git_keep_rules(struct exchange_git *git, struct bytes dir)
 {
 	auto_free char *full = begin(git, dir);
-	const struct exchange_entry file = find(git, bytes_text(full), EXCHANGE_GIT_IGNORE);
 	auto_wr text = {};
 
-	(void)read_file(git, &file, &text);
-	if (git->has_failed)
+	(void)gitwork_read(&git->work, bytes_text(full), GITWORK_IGNORE_NAME, &text);
+	if (git->work.has_failed)
 		return false;
 	text.len = MIN(text.len, (size_t)IGNORE_BYTES_MAX + 1);
 	if (!text.len)
@@ -462,7 +197,8 @@ bool exchange_git_keep_rules(struct exchange_git *git, struct bytes dir)
 		put_kept_prefix(git, bytes_text(full), way, &key);
 		note_kept(git, &key, wr_view(&text));
 	}
-	return git->files.keep(git->files.arg, find(git, bytes_text(full), "").id, wr_view(&text));
+	return git->files.keep(git->files.arg, gitwork_find(&git->work, bytes_text(full), "").id,
+			       wr_view(&text));
 }
 
 void exchange_git_adopt_rules(struct exchange_git *git, struct inode_id dir, struct bytes rules)
@@ -475,110 +211,54 @@ void exchange_git_adopt_rules(struct exchange_git *git, struct inode_id dir, str
 
 /* ---- matching ---- */
 
-struct match {
-	struct exchange_git *git;
-	struct bytes path;
-	bool is_dir;
-	size_t skip; /* the length of the path's prefix whose names are not tested */
-	struct wr names; /* the path as ignore.h takes it */
-	struct ignore_layer *layers;
-	uint32_t count;
-	struct wr alternatives; /* struct alternative */
-};
-
-struct alternative { /* a text of a file that the guest has touched */
-	uint32_t layer;
+struct alternative { /* a text of a .gitignore that the guest has touched */
+	struct ignore_layer *layer;
 	struct ignore *list;
 };
 
-static size_t offset_after(struct bytes dir)
+static void add_alternative(struct ignore_layer *layer, struct ignore *list, struct wr *to)
 {
-	return dir.len ? dir.len + 1 : 0;
+	wr_raw(to, &(struct alternative){layer, list}, sizeof(struct alternative));
 }
 
-static void add_layer(struct match *m, struct ignore *list, struct bytes dir)
+/* If the guest has touched a directory's .gitignore, empty its layer, and append each text that the
+ * file ever had to an array of struct alternative. */
+static void take_touched(struct exchange_git *git, struct bytes dir, struct ignore_layer *layer,
+			 struct wr *to)
 {
-	m->layers[m->count++] = (struct ignore_layer){list, offset_after(dir)};
-}
-
-static void add_alternative(struct match *m, struct ignore *list)
-{
-	wr_raw(&m->alternatives, &(struct alternative){m->count, list}, sizeof(struct alternative));
-}
-
-/* Add the kept texts of a directory's .gitignore.  Returns false if the guest never touched it. */
-static bool add_kept(struct match *m, struct bytes dir)
-{
-	const size_t before = m->alternatives.len;
+	const size_t before = to->len;
 
 	for (enum kept_by way = 0; way < KEPT_WAYS; way++) {
 		auto_wr prefix = {};
-		struct bytes text, cached;
+		struct bytes text;
 
-		if (way == KEPT_BY_PATH && dir.len < strlen(m->git->top))
+		if (way == KEPT_BY_PATH && dir.len < strlen(git->top))
 			continue;
-		put_kept_prefix(m->git, dir, way, &prefix);
+		put_kept_prefix(git, dir, way, &prefix);
 		for (struct bytes key = wr_view(&prefix);
-		     map_next(m->git->base->notes, key, true, &key, &text) &&
+		     map_next(git->base->notes, key, true, &key, &text) &&
 		     bytes_prefix(key, wr_view(&prefix));)
-			add_alternative(m, map_get(m->git->lists, key, &cached)
-						   ? list_in(cached)
-						   : cache_list(m->git, key, text));
+			add_alternative(layer, gitwork_parse_rules(&git->work, key, text), to);
 	}
-	return m->alternatives.len > before;
+	if (to->len == before)
+		return;
+	add_alternative(layer, layer->list, to);
+	layer->list = nullptr;
 }
 
-/* Add the rule files of one name, from a directory down to the parent of the path. */
-static void add_files(struct match *m, struct bytes dir, const char *name)
-{
-	while (dir.len < m->path.len) {
-		struct ignore *list = load_list(m->git, dir, name);
-		const bool is_touched = strcmp(name, EXCHANGE_GIT_IGNORE) == 0 && add_kept(m, dir);
-
-		if (is_touched)
-			add_alternative(m, list);
-		add_layer(m, is_touched ? nullptr : list, dir);
-		dir.len = offset_after(dir) + strlen((const char *)m->names.at + offset_after(dir));
-	}
-}
-
-/* Add the lists that apply to a whole work tree.  git would use only one of the first two.  The
- * repository's file comes first, so that it can only add to the global rules. */
-static void add_excludes(struct match *m, struct bytes work_tree)
-{
-	struct exchange_git *git = m->git;
-	auto_free char *git_dir = find_git_dir(git, work_tree);
-	auto_free char *own = find_excludes_file(git, work_tree);
-
-	if (own)
-		add_layer(m, load_list(git, bytes_text(own), ""), work_tree);
-	if (find(git, work_tree, REPO_DOT_GIT).type)
-		add_layer(m, git->global, work_tree);
-	if (git_dir)
-		add_layer(m, load_list(git, find_common_dir(git, git_dir), "info/exclude"),
-			  work_tree);
-}
-
-static bool layers_match(const struct match *m)
+static bool any_match(const struct gitwork_rules *rules, bool is_dir, struct bytes alternatives)
 {
 	struct ignore_match unused;
-
-	return ignore_match_after((struct ignore_layers){m->layers, m->count}, wr_view(&m->names),
-				  m->skip, m->is_dir, &unused);
-}
-
-static bool any_match(struct match *m)
-{
 	struct alternative other;
 
-	if (layers_match(m))
+	if (gitwork_match(rules, is_dir, &unused))
 		return true;
-	for (size_t at = 0; at < m->alternatives.len; at += sizeof(other)) {
-		memcpy(&other, m->alternatives.at + at, sizeof(other));
-		m->layers[other.layer].list = other.list;
-		if (layers_match(m))
+	for (size_t at = 0; at < alternatives.len; at += sizeof(other)) {
+		memcpy(&other, alternatives.at + at, sizeof(other));
+		other.layer->list = other.list;
+		if (gitwork_match(rules, is_dir, &unused))
 			return true;
-		m->layers[other.layer].list = nullptr;
+		other.layer->list = nullptr;
 	}
 	return false;
 }
@@ -588,27 +268,18 @@ static bool any_match(struct match *m)
 static bool matches(struct exchange_git *git, struct bytes path, bool is_dir, struct bytes from,
 		    const char *name)
 {
-	struct match m = {git, path, is_dir, .skip = offset_after(from)};
-	size_t depth = 1;
+	auto_gitwork_rules rules = gitwork_load_rules(&git->work, path, from, name);
+	const bool may_be_touched = strcmp(name, GITWORK_IGNORE_NAME) == 0;
+	auto_wr alternatives = {};
 
-	assert(from.at == path.at && from.len < path.len);
-	for (size_t i = 0; i < path.len; i++) {
-		depth += path.at[i] == '/';
-		wr_u8(&m.names, path.at[i] == '/' ? 0 : path.at[i]);
+	for (uint32_t k = rules.first_file; may_be_touched && k < rules.count; k++) {
+		struct ignore_layer *layer = &rules.layers[k];
+		const struct bytes dir = {path.at, layer->dir_len ? layer->dir_len - 1 : 0};
+
+		take_touched(git, dir, layer, &alternatives);
 	}
-	wr_u8(&m.names, 0);
-	(void)exchange_tree_need(m.names.bad ? nullptr : &m);
-	m.layers = exchange_tree_need(calloc(depth + 3, sizeof(*m.layers)));
-	if (strcmp(name, EXCHANGE_GIT_IGNORE) == 0)
-		add_excludes(&m, from);
-	add_files(&m, from, name);
-	git->has_failed |= m.alternatives.bad;
-	const bool is_match = any_match(&m);
-
-	free(m.layers);
-	wr_fini(&m.names);
-	wr_fini(&m.alternatives);
-	return is_match;
+	git->work.has_failed |= alternatives.bad;
+	return any_match(&rules, is_dir, wr_view(&alternatives));
 }
 
 /* Rules from above that ignore the shared directory itself do not count: the user has named it. */
@@ -627,18 +298,20 @@ enum exchange_answer exchange_git_ignores(struct exchange_git *git, struct bytes
 	auto_free char *full = begin(git, path);
 	const struct bytes whole = bytes_text(full), root = {whole.at, 0};
 	struct bytes work_tree;
+	auto_wr excludes = {};
 
 	assert(path.len);
-	if (!find_work_tree(git, exchange_tree_parent(whole), &work_tree))
+	if (!gitwork_find_top(&git->work, exchange_tree_parent(whole), &work_tree))
 		work_tree = (struct bytes){whole.at, strlen(git->top)};
-	const bool is_match = is_ignored_from(git, whole, is_dir, work_tree, EXCHANGE_GIT_IGNORE) ||
+	const bool is_match = is_ignored_from(git, whole, is_dir, work_tree, GITWORK_IGNORE_NAME) ||
 			      is_ignored_from(git, whole, is_dir, root, IGNORE_FILE_NAME);
-	const bool is_ignored = is_match && !is_tracked(git, whole);
-	auto_free char *excludes = find_excludes_file(git, work_tree);
+	const bool is_ignored = is_match && !gitwork_tracks(&git->work, whole);
+	const bool has_excludes = gitwork_find_excludes(&git->work, work_tree, &excludes);
 
-	if (git->has_failed)
+	if (git->work.has_failed)
 		return EXCHANGE_UNKNOWN;
-	if (excludes && strcmp(excludes, full) == 0) /* Otherwise the guest could edit it. */
+	/* Otherwise the guest could edit it. */
+	if (has_excludes && bytes_equal(wr_view(&excludes), whole))
 		return EXCHANGE_YES;
 	return is_ignored ? EXCHANGE_YES : EXCHANGE_NO;
 }

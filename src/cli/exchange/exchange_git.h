@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * exchange_git.h - read git's ignore rules, index and HEAD in the original folder
+ * exchange_git.h - what git says about the paths of a shared directory
  *
- * git itself is not asked, because that needs a mount and a process for each question.  All paths
- * here are relative to the root of the original folder, since the repository may be above the
- * shared directory.  An absolute path names a file outside the folder.
+ * codec/gitwork.h reads git's files.  The repository may be above the shared directory, so the
+ * paths of struct exchange_files are as that module takes them.
  *
  * The guest may edit .gitignore, so a file that he has touched can only add to the rules: it is
  * left out of the usual evaluation, and each text that it ever had is tried on top of that.
@@ -13,13 +12,15 @@
 #define PEERFS_EXCHANGE_GIT_H
 
 #include "cli/exchange/exchange_base.h"
+#include "codec/gitwork.h"
 
-#define EXCHANGE_GIT_IGNORE ".gitignore"
+#define EXCHANGE_GIT_IGNORE GITWORK_IGNORE_NAME
 
 struct exchange_files { /* of the original folder; the functions return false after a failure */
 	void *arg;
 	bool (*find)(void *arg, struct bytes path, struct exchange_entry *ret);
-	bool (*read)(void *arg, const struct exchange_entry *file, struct wr *to);
+	bool (*read)(void *arg, struct bytes path, const struct exchange_entry *file,
+		     struct wr *to);
 	/* Tell the other shares of rules that the guest is about to replace. */
 	bool (*keep)(void *arg, struct inode_id dir, struct bytes rules);
 	/* Append the value of core.excludesFile, if the text of a repository's config sets it. */

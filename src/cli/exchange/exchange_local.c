@@ -13,17 +13,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-constexpr uint64_t LOCAL_WRITER = UINT64_MAX; /* in the ids and versions of these entries */
-constexpr size_t PATHS_REMEMBERED = 4096; /* Each reftable has a new name. */
+constexpr uint64_t LOCAL_WRITER = UINT64_MAX; /* in the versions of these entries */
 constexpr size_t FILE_BYTES_MAX = 256 << 20; /* git's index of two million files */
 constexpr int GIT_UNSET = 1;
 constexpr int GIT_INVALID = 128; /* git does not work with such a file, so it ignores nothing. */
-
-void exchange_local_fini(struct exchange_local *local)
-{
-	map_free(local->paths);
-	local->paths = nullptr;
-}
 
 static struct dot version_of(const struct stat *st)
 {
@@ -34,49 +27,28 @@ static struct dot version_of(const struct stat *st)
 			    hash_xxh((struct bytes){(const uint8_t *)facts, sizeof(facts)}, 0)};
 }
 
-bool exchange_local_find(struct exchange_local *local, struct bytes path,
-			 struct exchange_entry *ret)
+bool exchange_local_find(struct bytes path, struct exchange_entry *ret)
 {
 	auto_free char *text = exchange_tree_join(path, bytes_text(""));
-	uint8_t key[INODE_ID_LEN];
 	struct stat st;
 
 	assert(text[0] == '/');
-	local->lookups++;
 	*ret = (struct exchange_entry){};
 	if (stat(text, &st) < 0)
 		return errno == ENOENT || errno == ENOTDIR || errno == EACCES;
 	ret->type = S_ISDIR(st.st_mode) ? EXCHANGE_DIR : EXCHANGE_OTHER;
-	if (!S_ISREG(st.st_mode))
-		return true;
-	*ret = (struct exchange_entry){.type = EXCHANGE_FILE,
-				       .id = {LOCAL_WRITER, hash_xxh(path, 0)},
-				       .version = version_of(&st),
-				       .size = (uint64_t)st.st_size};
-	if (local->paths && map_count(local->paths) > PATHS_REMEMBERED)
-		exchange_local_fini(local);
-	if (!local->paths)
-		local->paths = exchange_tree_need(map_new());
-	exchange_tree_store(local->paths, ids_key(key, ret->id), path);
+	if (S_ISREG(st.st_mode))
+		*ret = (struct exchange_entry){.type = EXCHANGE_FILE,
+					       .version = version_of(&st),
+					       .size = (uint64_t)st.st_size};
 	return true;
 }
 
-bool exchange_local_has(const struct exchange_entry *entry)
+bool exchange_local_read(struct bytes path, struct wr *to)
 {
-	return entry->id.inc == LOCAL_WRITER;
-}
-
-bool exchange_local_read(const struct exchange_local *local, const struct exchange_entry *file,
-			 struct wr *to)
-{
-	auto_free char *contents = nullptr;
-	uint8_t key[INODE_ID_LEN];
-	struct bytes path;
-	size_t len;
-
-	if (!local->paths || !map_get(local->paths, ids_key(key, file->id), &path))
-		return false;
 	auto_free char *text = exchange_tree_join(path, bytes_text(""));
+	auto_free char *contents = nullptr;
+	size_t len;
 
 	if (fdio_slurp(AT_FDCWD, text, FILE_BYTES_MAX, &contents, &len))
 		return false;

@@ -11,24 +11,12 @@
 #include "cli/exchange/exchange_tree.h"
 #include "os/paths.h"
 
-struct exchange_local { /* It starts zeroed. */
-	struct map *paths; /* of the files that were found, by id */
-	uint64_t lookups;
-};
-
-void exchange_local_fini(struct exchange_local *local);
-
 /* Describe the entry at an absolute path.  Its version changes with its contents.  An entry that
  * the user may not see is absent.  Returns false after a failure. */
-bool exchange_local_find(struct exchange_local *local, struct bytes path,
-			 struct exchange_entry *ret);
+bool exchange_local_find(struct bytes path, struct exchange_entry *ret);
 
-/* Return true if an entry comes from exchange_local_find(). */
-bool exchange_local_has(const struct exchange_entry *entry);
-
-/* Append the contents of a file that has just been found.  Returns false after a failure. */
-bool exchange_local_read(const struct exchange_local *local, const struct exchange_entry *file,
-			 struct wr *to);
+/* Append the contents of the file at an absolute path.  Returns false after a failure. */
+bool exchange_local_read(struct bytes path, struct wr *to);
 
 /* Append core.excludesFile from the text of a configuration file, or from the user's global files
  * if config.at is NULL.  It counts as unset without git.  Returns false after a failure. */

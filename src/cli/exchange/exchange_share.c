@@ -44,7 +44,6 @@ struct exchange_share {
 	enum exchange_answer is_off_branch;
 	struct exchange_branch branch;
 	bool has_outer_head; /* A HEAD is outside the folder, so the feed does not report it. */
-	struct exchange_local local;
 	uint64_t global_rules_hash;
 	uint64_t noticed_changes; /* held_changes when the guest's notice was last right */
 	bool has_noticed_personal; /* the same for his personal files */
@@ -166,12 +165,12 @@ static bool load_base(struct exchange_share *s)
 static void check_branch(struct exchange_share *s)
 {
 	struct exchange_folder *ours = &s->folders[EXCHANGE_OURS];
-	const uint64_t lookups = s->local.lookups;
+	const uint64_t lookups = ours->local_lookups;
 
 	if (!ours->head_may_differ && !s->has_outer_head && s->is_off_branch != EXCHANGE_UNKNOWN)
 		return;
 	s->is_off_branch = exchange_branch_is_left(&s->queue.trees, &s->branch);
-	s->has_outer_head = s->local.lookups != lookups;
+	s->has_outer_head = ours->local_lookups != lookups;
 	ours->head_may_differ = false;
 }
 
@@ -276,14 +275,15 @@ static bool on_find(void *share, struct bytes path, struct exchange_entry *ret)
 {
 	struct exchange_share *s = share;
 
-	return exchange_folder_find_for_git(&s->folders[EXCHANGE_OURS], &s->local, path, ret);
+	return exchange_folder_find_for_git(&s->folders[EXCHANGE_OURS], path, ret);
 }
 
-static bool on_read(void *share, const struct exchange_entry *file, struct wr *to)
+static bool on_read(void *share, struct bytes path, const struct exchange_entry *file,
+		    struct wr *to)
 {
 	struct exchange_share *s = share;
 
-	return exchange_folder_read_for_git(&s->folders[EXCHANGE_OURS], &s->local, file, to);
+	return exchange_folder_read_for_git(&s->folders[EXCHANGE_OURS], path, file, to);
 }
 
 static bool on_keep(void *share, struct inode_id dir, struct bytes rules)
@@ -336,7 +336,6 @@ void exchange_share_close(struct exchange_share *s)
 		exchange_folder_fini(&s->folders[side]);
 	exchange_queue_fini(&s->queue);
 	exchange_branch_fini(&s->branch);
-	exchange_local_fini(&s->local);
 	fdio_cleanup(&s->log.fd);
 	fdio_cleanup(&s->dir);
 	free(s->failed);

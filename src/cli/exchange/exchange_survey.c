@@ -10,7 +10,6 @@ struct state { /* The queue only holds the tree, and takes no step. */
 	struct exchange_daemon daemon;
 	struct exchange_queue queue;
 	struct exchange_folder folder;
-	struct exchange_local local;
 	struct paths paths;
 	char excludes[PATHS_MAX];
 };
@@ -19,14 +18,15 @@ static bool on_find(void *state, struct bytes path, struct exchange_entry *ret)
 {
 	struct state *s = state;
 
-	return exchange_folder_find_for_git(&s->folder, &s->local, path, ret);
+	return exchange_folder_find_for_git(&s->folder, path, ret);
 }
 
-static bool on_read(void *state, const struct exchange_entry *file, struct wr *to)
+static bool on_read(void *state, struct bytes path, const struct exchange_entry *file,
+		    struct wr *to)
 {
 	struct state *s = state;
 
-	return exchange_folder_read_for_git(&s->folder, &s->local, file, to);
+	return exchange_folder_read_for_git(&s->folder, path, file, to);
 }
 
 static bool find_mount(struct state *s)
@@ -46,12 +46,31 @@ static bool find_mount(struct state *s)
 	return answer != nullptr;
 }
 
+/* Visit a path, unless it is inside a repository that is visited as a whole. */
+static void visit_path(const struct exchange_trees *trees, const char *path,
+		       const struct exchange_survey *survey)
+{
+	const struct bytes parent = exchange_tree_parent(bytes_text(path));
+	const struct exchange_entry entry =
+		exchange_tree_get(trees->side[EXCHANGE_OURS], bytes_text(path));
+	const enum exchange_privacy why = exchange_private_judge(trees, bytes_text(path));
+
+	if (why == EXCHANGE_IS_REPOSITORY && parent.len &&
+	    exchange_private_judge(trees, parent) == EXCHANGE_IS_REPOSITORY)
+		return;
+	survey->visit(survey->arg, path, &entry, why);
+}
+
 static bool visit_all(struct state *s, const struct exchange_survey *survey)
 {
 	const struct exchange_trees *trees = &s->queue.trees;
 	auto_exchange_walk all = {trees->side[EXCHANGE_OURS], .dir = bytes_text("")};
 	auto_wr global = {};
 
+	if (survey->directory_id)
+		s->folder.directory = exchange_daemon_parse_id(survey->directory_id);
+	else if (!exchange_folder_set_directory(&s->folder, survey->directory))
+		return false;
 	if (exchange_folder_follow(&s->folder, 0) != EXCHANGE_READ)
 		return false;
 	if (!exchange_folder_load_rules(&s->folder) || !find_mount(s))
@@ -59,8 +78,7 @@ static bool visit_all(struct state *s, const struct exchange_survey *survey)
 	exchange_local_find_global(s->excludes);
 	exchange_git_set_global(trees->git, exchange_local_read_global(s->excludes, &global));
 	while (exchange_tree_walk(&all))
-		survey->visit(survey->arg, all.path,
-			      exchange_private_judge(trees, bytes_text(all.path)));
+		visit_path(trees, all.path, survey);
 	return true;
 }
 
@@ -75,16 +93,14 @@ bool exchange_survey_run(const struct exchange_survey *survey)
 	exchange_queue_init(&s->queue, (struct exchange_ops){},
 			    (struct exchange_files){s, on_find, on_read,
 						    .find_excludes = exchange_local_find_excludes});
-	s->folder = (struct exchange_folder){
-		&s->daemon, &s->queue, EXCHANGE_OURS,
-		.directory = exchange_daemon_parse_id(survey->directory_id)};
+	s->folder =
+		(struct exchange_folder){&s->daemon, &s->queue, EXCHANGE_OURS, .lists_trash = true};
 	(void)snprintf(s->folder.name, sizeof(s->folder.name), "%s", survey->folder);
 	(void)snprintf(s->folder.id, sizeof(s->folder.id), "%s", survey->folder_id);
 	const bool is_complete = visit_all(s, survey);
 
 	exchange_folder_fini(&s->folder);
 	exchange_queue_fini(&s->queue);
-	exchange_local_fini(&s->local);
 	ctl_close(&s->daemon.first);
 	return is_complete;
 }

@@ -203,7 +203,8 @@ struct contents {
 	bool is_undecided;
 };
 
-static void add_content(void *contents, const char *path, enum exchange_privacy why)
+static void add_content(void *contents, const char *path, const struct exchange_entry *,
+			enum exchange_privacy why)
 {
 	struct contents *c = contents;
 
@@ -225,7 +226,8 @@ bool web_link_list_contents(const struct web_call *call, const json_t *link, str
 		return false;
 	folder[strcspn(folder, "/")] = 0;
 	const struct exchange_survey survey = {folder, field_text(info, "folder_id"),
-					       field_text(info, "id"), &contents, add_content};
+					       field_text(info, "id"), &contents,
+					       .visit = add_content};
 
 	return exchange_survey_run(&survey) && !contents.is_undecided && !to->bad;
 }

@@ -4,6 +4,7 @@ libfront_a_SOURCES += \
 	src/fuse/ignore/backups.c src/fuse/ignore/backups.h \
 	src/fuse/ignore/builds.c src/fuse/ignore/builds.h \
 	src/fuse/ignore/builtin.c src/fuse/ignore/builtin.h \
+	src/fuse/ignore/gitfiles.c src/fuse/ignore/gitfiles.h \
 	src/fuse/ignore/namehistory.c src/fuse/ignore/namehistory.h \
 	src/fuse/ignore/nested.c src/fuse/ignore/nested.h \
 	src/fuse/ignore/pathwalk.c src/fuse/ignore/pathwalk.h \

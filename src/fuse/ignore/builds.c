@@ -12,11 +12,10 @@
 #include "fuse/ignore/builds.h"
 #include "base/cleanup.h"
 #include "base/text.h"
-#include "fuse/ignore/rulefile.h"
+#include "fuse/ignore/gitfiles.h"
 #include "replica/special/builddir.h"
 #include "replica/special/repo.h"
 #include "replica/special/tooldir.h"
-#include <limits.h>
 
 #define NO_INODE ((struct inode_id){0, 0})
 
@@ -77,60 +76,34 @@ static struct site site_of(struct trees *t, struct bytes path, size_t start)
 	return site;
 }
 
-/* Follow a path with slashes from a directory.  The caller holds the lock. */
-static struct inode_id follow(struct trees *t, struct inode_id dir, const char *path)
+/* Append a path that is as ignore_match() takes it, but with slashes. */
+static void put_with_slashes(struct bytes path, struct wr *to)
 {
-	for (; *path && !inode_none(dir); path += strspn(path, "/")) {
-		const struct bytes name = {(const uint8_t *)path, strcspn(path, "/")};
-		struct shown s;
-
-		if (bytes_equal(name, bytes_text("..")))
-			dir = trees_find(t, dir, 0, &s) || s.kind == SHOWN_ROOT ? NO_INODE : s.at;
-		else if (!bytes_equal(name, bytes_text(".")))
-			dir = name.len <= NAME_BYTES_MAX ? child(t, dir, name, TYPE_DIR) : NO_INODE;
-		path += name.len;
-	}
-	return dir;
-}
-
-/* Find the directory that the file .git of a submodule or a linked work tree names.  The caller
- * holds the lock. */
-static struct inode_id follow_gitfile(struct trees *t, struct inode_id top, const char *target)
-{
-	if (target[0] != '/')
-		return follow(t, top, target);
-	/* It starts with the mount point of the device that wrote it, so try each ending. */
-	for (const char *slash = target; slash; slash = strchr(slash + 1, '/')) {
-		const struct inode_id dir = follow(t, INODE_ROOT, slash + 1);
-
-		if (has_entry(t, dir, "HEAD"))
-			return dir;
-	}
-	return NO_INODE;
+	for (size_t k = 0; k + 1 < path.len; k++)
+		wr_u8(to, path.at[k] ? path.at[k] : '/');
 }
 
 struct inode_id builds_git_dir_of(struct trees *t, struct inode_id top)
 {
-	static const char prefix[] = "gitdir: ";
-	char text[PATH_MAX] = "";
-	uint32_t len = 0;
+	struct gitfiles files = {.trees = t, .root = INODE_ROOT};
+	auto_gitwork git = gitfiles_open(&files);
+	auto_wr names = {}, path = {}, git_dir = {};
 
+	/* Each new file in a build directory gets here, so the usual case needs no path. */
 	trees_lock(t);
-	struct inode_id dir = child(t, top, bytes_text(REPO_DOT_GIT), TYPE_DIR);
-	const struct inode_id file = child(t, top, bytes_text(REPO_DOT_GIT), TYPE_FILE);
+	const struct inode_id usual = child(t, top, bytes_text(REPO_DOT_GIT), TYPE_DIR);
+	const bool is_named_by_file =
+		inode_none(usual) && has_entry(t, top, REPO_DOT_GIT) && !trees_path(t, top, &names);
 
 	trees_unlock(t);
-	if (inode_none(file))
-		return dir;
-	if (rulefile_read_some(trees_host(t, file), file, (uint8_t *)text, sizeof(text) - 1, &len))
+	if (!is_named_by_file)
+		return usual;
+	put_with_slashes(wr_view(&names), &path);
+	if (path.bad || !gitwork_find_git_dir(&git, wr_view(&path), &git_dir))
 		return NO_INODE;
-	if (!bytes_prefix(bytes_text(text), bytes_text(prefix)))
-		return NO_INODE;
-	text[strcspn(text, "\r\n")] = 0;
-	trees_lock(t);
-	dir = follow_gitfile(t, top, text + strlen(prefix));
-	trees_unlock(t);
-	return dir;
+	const struct gitwork_entry dir = gitwork_find(&git, wr_view(&git_dir), "");
+
+	return dir.type == GITWORK_DIR ? dir.id : NO_INODE;
 }
 
 struct inode_id builds_git_dir_for(struct trees *t, struct bytes path, size_t *work_tree_end)
@@ -145,58 +118,24 @@ struct inode_id builds_git_dir_for(struct trees *t, struct bytes path, size_t *w
 
 /* ---- git's ignore rules ---- */
 
-/* Append the rules of a file to an array of struct ignore_layer, which then owns them. */
-static void add_layer(struct trees *t, struct inode_id dir, const char *name, size_t dir_len,
-		      struct wr *layers)
+/* Return true if a rule of git names a directory, whose work tree is at top_end bytes of its path.
+ * A rule for a directory above it does not count: that one is shared, and must arrive whole. */
+static bool git_ignores(struct trees *t, struct bytes dir, size_t top_end)
 {
-	struct rulefile file = {0};
+	struct gitfiles files = {.trees = t, .root = INODE_ROOT, .fetches = true};
+	auto_gitwork git = gitfiles_open(&files);
+	struct ignore_match m = {};
+	auto_wr path = {};
 
-	if (inode_none(dir))
-		return;
-	trees_lock(t);
-	const struct rulefile_version version = rulefile_find(t, dir, name);
+	put_with_slashes(dir, &path);
+	if (path.bad)
+		return false;
+	const struct bytes top = {path.at, top_end ? top_end - 1 : 0};
+	auto_gitwork_rules rules =
+		gitwork_load_rules(&git, wr_view(&path), top, GITWORK_IGNORE_NAME);
 
-	trees_unlock(t);
-	if (!rulefile_exists(&version))
-		return;
-	(void)rulefile_update(&file, t, &version);
-	wr_raw(layers, &(struct ignore_layer){file.list, dir_len}, sizeof(struct ignore_layer));
-	if (!layers->bad)
-		file.list = NULL;
-	rulefile_fini(&file);
-}
-
-static struct inode_id subdirectory(struct trees *t, struct inode_id dir, struct bytes name)
-{
-	trees_lock(t);
-	const struct inode_id id = child(t, dir, name, TYPE_DIR);
-
-	trees_unlock(t);
-	return id;
-}
-
-/* Return true if a rule of git names a directory, whose path starts at the top of the work tree.  A
- * rule for a directory above it does not count: that one is shared, and must arrive whole. */
-static bool git_ignores(struct trees *t, struct inode_id top, struct inode_id git_dir,
-			struct bytes path)
-{
-	struct inode_id dir = top;
-	auto_wr array = {0};
-
-	add_layer(t, subdirectory(t, git_dir, bytes_text("info")), "exclude", 0, &array);
-	for (size_t at = 0; at < path.len; at += name_at(path, at).len + 1) {
-		add_layer(t, dir, ".gitignore", at, &array);
-		dir = subdirectory(t, dir, name_at(path, at));
-	}
-	const struct ignore_layers layers = {(const void *)array.at,
-					     (uint32_t)(array.len / sizeof(*layers.at))};
-	struct ignore_match m = {0};
-	const bool ignores = !array.bad && ignore_match_after(layers, path, 0, true, &m) &&
-			     m.name_at + name_at(path, m.name_at).len + 1 == path.len;
-
-	for (uint32_t k = 0; k < layers.count; k++)
-		ignore_free(layers.at[k].list);
-	return ignores;
+	return gitwork_match(&rules, true, &m) &&
+	       m.name_at + name_at(dir, m.name_at).len + 1 == dir.len;
 }
 
 /* ---- the facts ---- */
@@ -284,11 +223,11 @@ static bool is_local(struct trees *t, struct bytes path, size_t start, enum buil
 		return builddir_decide(&facts) == BUILDDIR_LOCAL;
 	const struct inode_id git_dir =
 		is_parent_ignored ? NO_INODE : builds_git_dir_of(t, site.top);
-	const struct bytes relative = {path.at + site.top_end, end - site.top_end};
 
 	facts.is_in_work_tree = !inode_none(git_dir);
 	if (builddir_decide(&facts) == BUILDDIR_NOT_IGNORED_BY_GIT)
-		facts.is_ignored_by_git = git_ignores(t, site.top, git_dir, relative);
+		facts.is_ignored_by_git =
+			git_ignores(t, (struct bytes){path.at, end}, site.top_end);
 	*ret = (struct build_dir){.start = start,
 				  .end = end,
 				  .exists = facts.state != BUILDDIR_NEW,

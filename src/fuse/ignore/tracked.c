@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* tracked.c - find the tracked files that a built-in rule could keep on this device */
 #include "fuse/ignore/tracked.h"
-#include "base/cleanup.h"
 #include "base/text.h"
-#include "codec/gitindex.h"
-#include "fuse/ignore/rulefile.h"
+#include "fuse/ignore/gitfiles.h"
 #include "replica/special/builddir.h"
 #include "replica/special/envfile.h"
-
-#define INDEX_BYTES_MAX (64u << 20) /* about 600,000 files */
-#define ID_TEXT_MAX (2 * GITINDEX_ID_MAX + 1)
-#define SHARED_INDEX_PREFIX "sharedindex."
 
 void tracked_fini(struct tracked *cache)
 {
@@ -18,15 +12,14 @@ void tracked_fini(struct tracked *cache)
 		wr_fini(&cache->slots[k].files);
 }
 
-/* Describe an index of a git directory, without its files. */
-static bool find_index(struct trees *t, struct inode_id git_dir, const char *name,
-		       struct tracked_index *ret)
+/* Describe the index of a git directory, without its files. */
+static bool find_index(struct trees *t, struct inode_id git_dir, struct tracked_index *ret)
 {
 	struct node_stat st;
 	struct shown s;
 
 	trees_lock(t);
-	const bool exists = !trees_lookup(t, git_dir, bytes_text(name), &s) &&
+	const bool exists = !trees_lookup(t, git_dir, bytes_text("index"), &s) &&
 			    s.type == TYPE_FILE && !trees_stat(t, s.id, 0, &st);
 
 	trees_unlock(t);
@@ -95,46 +88,17 @@ bool tracked_next(struct rd *list, struct tracked_file *ret)
 	return true;
 }
 
-/* Append the files of one index, and write the id of its shared index, or "". */
-static bool read_index(struct trees *t, struct tracked_index *index, struct wr *files,
-		       char shared_id[ID_TEXT_MAX])
-{
-	if (!index->size || index->size > INDEX_BYTES_MAX)
-		return false;
-	auto_free uint8_t *buf = malloc(index->size);
-	uint32_t len = 0;
-
-	if (!buf || rulefile_read_some(trees_host(t, index->inode), index->inode, buf,
-				       (uint32_t)index->size, &len))
-		return false;
-	struct scan scan = {.files = files};
-	struct bytes id;
-
-	index->is_damaged = !gitindex_each_entry((struct bytes){buf, len}, add_file, &scan, &id);
-	if (index->is_damaged)
-		id = bytes_text("");
-	ids_hex(id, shared_id);
-	wr_fini(&scan.clear);
-	return !files->bad;
-}
-
-/* A file that was removed from a split index counts until git rewrites the shared part. */
 static bool read_files(struct trees *t, struct inode_id git_dir, struct tracked_index *index)
 {
-	char id[ID_TEXT_MAX], name[sizeof(SHARED_INDEX_PREFIX) + ID_TEXT_MAX];
-	struct tracked_index shared;
+	struct gitfiles files = {.trees = t, .root = git_dir};
+	auto_gitwork git = gitfiles_open(&files);
+	struct scan scan = {.files = &index->files};
 
-	if (!read_index(t, index, &index->files, id))
+	if (!index->size) /* It is still being written. */
 		return false;
-	if (!id[0])
-		return true;
-	(void)snprintf(name, sizeof(name), SHARED_INDEX_PREFIX "%s", id);
-	const bool exists = find_index(t, git_dir, name, &shared);
-
-	if (exists && !read_index(t, &shared, &index->files, id))
-		return false;
-	index->is_damaged = !exists || shared.is_damaged;
-	return true;
+	index->is_damaged = !gitwork_each_tracked(&git, bytes_text(""), add_file, &scan);
+	wr_fini(&scan.clear);
+	return !git.has_failed && !index->files.bad;
 }
 
 /* Return true if a file with slashes is at or below a path with NULs. */
@@ -160,7 +124,7 @@ static const struct tracked_index *load(struct tracked *cache, struct trees *t,
 	struct tracked_index *slot = slot_of(cache, git_dir);
 	struct tracked_index now;
 
-	if (!find_index(t, git_dir, "index", &now))
+	if (!find_index(t, git_dir, &now))
 		return nullptr;
 	if (!is_same_index(slot, &now)) {
 		if (!read_files(t, git_dir, &now)) {

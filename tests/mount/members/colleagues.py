@@ -145,7 +145,8 @@ def a_colleague_has_no_trace_of_the_past_or_the_secrets(make):
 
     said = finish(Inviting(desk, "invite", desk.path("docs"), "--print")).text
     for line in ("1 earlier version: notes", f"2 earlier names: {MARK}-name", f"{MARK}.pdf",
-                 "1 repository, with its stashes and settings: shop/.git", "1 .env file: shop/.env",
+                 "1 repository, with its stashes and settings: shop/.git",
+                 "2 .env files: shop/.env, shop/.env.test",
                  f"1 file that git ignores: shop/{MARK}.db", f"1 file in the trash: {MARK}.txt",
                  "Share these too? [y/N]"):
         assert line in said, said
@@ -339,6 +340,16 @@ def several_folders_get_one_question(make):
     assert re.findall(r'current files of "(\w+)"', inviting.text) == ["docs", "keys"]
     assert sum("these too" in question for question in inviting.questions) == 1
     assert invited(desk) == ["clean", "docs-shared", "keys-shared"]
+
+
+@pytest.mark.slow(2)
+def the_questions_name_what_the_guest_does_not_get(make):
+    desk = hers(make)
+    put(desk, {".gitignore": b"*.key\n", "id.key": MARK.encode(), "id.key.bak": MARK.encode()})
+    said = finish(Inviting(desk, "invite", desk.path("docs"), "--print")).text
+    assert "2 files that git ignores: id.key, id.key.bak" in said and "(2 files, " in said
+    bob = join(make, said)
+    eventually(lambda: contents(bob.dir).keys() == {".gitignore", "plan"})
 
 
 def what_git_cannot_judge_stays_private(make):

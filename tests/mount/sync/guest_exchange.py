@@ -206,6 +206,19 @@ def he_is_told_that_his_env_file_stays(make):
     assert files_in(s.ours()) == {"a": b"a"}
 
 
+@pytest.mark.slow(2)
+def a_split_index_says_what_is_tracked(make):
+    def prepare(top):
+        commit_all(top)
+        write(f"{top}/.git/info/exclude", b"*.log\n")
+        git(top, "update-index", "--split-index")
+        git(top, "rm", "-q", "--cached", "0.log")
+
+    files = {f"{number}.log": b"log" for number in range(20)}
+    s = share_files(make, files, prepare)
+    assert files_in(s.theirs()).keys() == files.keys() - {"0.log"}
+
+
 @pytest.mark.slow(3)
 def a_repository_has_its_own_excludes_file(make):
     ann = make("ann")

@@ -365,7 +365,7 @@ static bool on_find(void *, struct bytes path, struct exchange_entry *ret)
 }
 
 /* Each .gitignore of his tries to unprotect her keys, and protects his own. */
-static bool on_read(void *, const struct exchange_entry *file, struct wr *to)
+static bool on_read(void *, struct bytes, const struct exchange_entry *file, struct wr *to)
 {
 	const uint64_t token = token_of(*file);
 

@@ -6,6 +6,7 @@ UNIT_TESTS += \
 	tests/unit/codec/test_bundle \
 	tests/unit/codec/test_circuit_wire \
 	tests/unit/codec/test_cut \
+	tests/unit/codec/test_gitindex \
 	tests/unit/codec/test_hlc \
 	tests/unit/codec/test_manifest \
 	tests/unit/codec/test_member \

@@ -210,22 +210,12 @@ static void add_left_out(json_t *lines, const struct share_survey *survey)
 	}
 }
 
-static void survey(struct subject *s)
-{
-	if (s->dir[0])
-		share_survey_take(&(struct share_tree){field_text(s->folder, "mount"), s->dir},
-				  &s->survey);
-	else
-		(void)snprintf(s->survey.problem, sizeof(s->survey.problem),
-			       "\"%s\" is not mounted", s->name);
-}
-
 /* What cannot be examined counts as an extra. */
 static void examine(struct subject *s)
 {
 	s->extras = json_array();
 	add_past(s->extras, s->name);
-	survey(s);
+	share_survey_take(s->folder, s->dir, &s->survey);
 	add_left_out(s->extras, &s->survey);
 	if (s->survey.problem[0]) {
 		json_auto_t *problem = output_text(s->survey.problem);
@@ -372,7 +362,7 @@ static enum exits plan_guest(const struct round *r, struct subject *s)
 	void (*print)(const char *, ...) = r->request->can_ask ? tell : output_warn;
 
 	if (!s->extras)
-		survey(s);
+		share_survey_take(s->folder, s->dir, &s->survey);
 	const struct guest_invitation invitation = invitation_of(r, s);
 	const bool is_reader = strcmp(invitation.terms.role, "reader") == 0;
 	char size[2 * sizeof(struct phrase) + 16] = "";

@@ -2,7 +2,8 @@
 /*
  * share_survey.h - count the files that a guest gets, and find those that only a member gets
  *
- * The result is for the questions of an invitation.  The exchange decides what really crosses.
+ * The result is for the questions of an invitation.  The exchange judges each path, so a guest gets
+ * what the questions have said.
  */
 #ifndef PEERFS_SHARE_SURVEY_H
 #define PEERFS_SHARE_SURVEY_H
@@ -16,11 +17,6 @@
 /* A member of the original folder could read these. */
 enum share_kind { SHARE_REPOSITORY, SHARE_ENV, SHARE_GIT_IGNORED, SHARE_TRASHED, SHARE_KINDS };
 
-struct share_tree {
-	const char *mount; /* of the folder */
-	const char *dir; /* the mount point, or a real path below it */
-};
-
 struct share_survey {
 	struct share_tally {
 		uint64_t count;
@@ -30,8 +26,9 @@ struct share_survey {
 	char problem[PATHS_MAX + 512]; /* why the result is incomplete, or "" */
 };
 
-/* Walk a tree.  This prints and changes nothing.  Release the result with share_survey_fini(). */
-void share_survey_take(const struct share_tree *tree, struct share_survey *ret);
+/* Survey a folder of the status.  dir is a real path at or below its mount point, or "" for the
+ * whole folder.  This prints and changes nothing.  Release the result with share_survey_fini(). */
+void share_survey_take(const json_t *folder, const char *dir, struct share_survey *ret);
 void share_survey_fini(struct share_survey *survey);
 
 #endif
