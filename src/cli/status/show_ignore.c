@@ -253,7 +253,7 @@ static void check_removed(json_t *problems, const json_t *folder)
 
 static void offer_leftover_removal(json_t *problem, const json_t *folder, const json_t *entries)
 {
-	auto_free char *name = malloc(PATHS_ENTRY_MAX);
+	char name[PATHS_MAX];
 	auto_wr words = {0};
 	const json_t *entry;
 	size_t i;
@@ -262,7 +262,7 @@ static void offer_leftover_removal(json_t *problem, const json_t *folder, const 
 	{
 		char *path;
 
-		if (!name || !client_read_path(entry, "path", name, PATHS_ENTRY_MAX))
+		if (!client_read_path(entry, "path", name, sizeof(name)))
 			return;
 		if (asprintf(&path, "%s/%s", field_text(folder, "mount"), name) < 0)
 			return;

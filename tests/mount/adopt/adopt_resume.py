@@ -126,7 +126,7 @@ def users_changes_stay(make):
 
 @pytest.mark.parametrize("how", ["reboot", "same boot"])
 def the_folder_lost_its_end(make, how):
-    """After a power cut or a failed write, files that the log has and the folder lacks are copied again."""
+    """Files that the log has and the folder has lost are copied again."""
     a = make("alpha")
     put(a.dir, {"dir/one": b"1", "dir/two": b"2", "last": b"3"})
     before = describe(a.dir)
