@@ -164,7 +164,7 @@ def a_revocation_in_the_model_reaches_a_folder_that_its_author_lacks(make):
 
 
 @pytest.mark.slow(3)
-@pytest.mark.parametrize("where", [[], ["docs"], "elsewhere"])
+@pytest.mark.parametrize("where", [[], ["docs"], ["--person"], "elsewhere"])
 def a_revocation_cancels_the_printed_invitations_of_the_teams_folder(make, where):
     """She could come back with a new key.  "elsewhere": its author lacks that folder."""
     ann, bob, _ = office(make)
@@ -175,8 +175,9 @@ def a_revocation_cancels_the_printed_invitations_of_the_teams_folder(make, where
     accept(cat, "film", creator)
     printed = creator.run("invite", "film", "--print").strip()
     if creator is ann:
-        cancelled, = ann.json("revoke", "cat", *where)["cancelled"]
-        assert cancelled["name"] == "film" and len(cancelled["invitations"]) == 1
+        said = ann.run("revoke", "cat", *where)
+        assert said.count('These invitations to "film" were cancelled') == 1
+        assert said.count("writer, from ann, 1 use left") == 1
     else:
         ann.run("revoke", "cat")
         eventually(lambda: "cat" not in column(bob, "role", "film"), what="the revocation")

@@ -4,7 +4,7 @@
  *
  * A revoked key cannot use an earlier invitation, but its owner can make a new key.  Nobody knows
  * which invitations that person has seen, so all open ones are cancelled, unless the user
- * declines.
+ * declines.  In a dependent folder, the daemon has cancelled them (rpc/members/dependents.h).
  */
 #include "cli/members/invite/leftovers.h"
 #include "cli/client/client.h"
@@ -33,12 +33,25 @@ static void remove_offers(json_t *invitations)
 			(void)json_array_remove(invitations, k);
 }
 
+static void name_cancelled(const json_t *folders)
+{
+	for (size_t k = 0; k < json_array_size(folders); k++) {
+		const json_t *folder = json_array_get(folders, k);
+
+		output_say("These invitations to \"%s\" were cancelled, because a removed device "
+			   "may have seen them:",
+			   field_text(folder, "name"));
+		invitations_print(json_object_get(folder, "invitations"));
+	}
+}
+
 void leftovers_collect(json_t *by_folder, const json_t *answer)
 {
 	static const char *const per_device[] = {"recovery_keys", "ended_invitations", "admitted"};
 	const json_t *folder;
 	size_t i;
 
+	name_cancelled(json_object_get(answer, "cancelled"));
 	json_array_foreach(json_object_get(answer, "folders"), i, folder)
 	{
 		if (json_object_get(folder, "failed"))

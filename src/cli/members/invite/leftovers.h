@@ -12,7 +12,8 @@ enum leftovers_choice {
 	LEFTOVERS_CANCEL_AND_ASK, /* the same, but ask about a doubtful owner key */
 };
 
-/* Add the leftovers in an answer of "revoke" to an object that has an entry for each folder. */
+/* Add the leftovers in an answer of "revoke" to an object that has an entry for each folder, and
+ * name the invitations that the daemon has cancelled. */
 void leftovers_collect(json_t *by_folder, const json_t *answer);
 
 /* Name one recovery key, and offer to revoke it as chosen.  Returns false if that fails. */
