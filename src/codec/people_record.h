@@ -17,7 +17,7 @@ enum people_action {
 	PEOPLE_CANCEL = 2, /* an invitation admits no further device */
 	PEOPLE_LABEL = 3, /* a device belongs to a person, or to nobody */
 	PEOPLE_APPROVE = 4, /* an admin has dismissed a warning about a member */
-	PEOPLE_SUPPORT = 5, /* the author's version reads these records */
+	PEOPLE_SUPPORT = 5, /* it changes nothing, but follows the records that its author has */
 	PEOPLE_UNTIL = 6, /* the access of a device, or of an invitation's users, has a date */
 	PEOPLE_FOREIGN = 7, /* a device, or each user of an invitation, is another person's */
 	PEOPLE_TEAM = 8, /* a folder was created like another, or its hand-over has advanced */

@@ -82,9 +82,6 @@ struct people_label roster_people_label_of(const struct people *p, const struct 
 const struct device_id *roster_people_key_maker(const struct people *p,
 						const struct device_id *member);
 
-/* Return true if a device has written a MEMBER_PEOPLE record since its admission. */
-bool roster_people_is_supported_by(const struct people *p, const struct device_id *device);
-
 struct people_team_note { /* a PEOPLE_TEAM record */
 	struct folder_id folder;
 	enum people_stage stage;
