@@ -11,6 +11,7 @@ import pytest
 
 from adopting import put
 from devices import eventually, pair, write
+from git_workload import apart
 from moments import mark
 from watching import Follower
 from webpage import Listener, Server, hexed
@@ -57,6 +58,54 @@ def each_change_is_listed_once_with_its_author(make):
                                          "alpha moved d/f"]
     assert changes(b, b.path("h")) == ["beta moved g h"]
     assert changes(b, b.path("g")) == ["? added g", "beta moved g h"]
+
+
+def changes_to_notes(device, since):
+    return [line for line in changes(device, "--since", since) if line.endswith(" notes.txt")]
+
+
+SED = 'sed -i "s/$/ $0/" notes.txt'
+BACKUP = 'mv notes.txt notes.txt~; echo "$0" >notes.txt; rm notes.txt~'
+
+
+@pytest.mark.parametrize("save, order, ending", [
+    (SED, "ab", "both"), (SED, "aba", "copy"), (SED, "aab", "file"),
+    (BACKUP, "ab", "copy"), (BACKUP, "aba", "both")],
+    ids=["sed-ab", "sed-aba", "sed-aab", "backup-ab", "backup-aba"])
+def saves_by_rename_while_apart_remove_nothing(make, save, order, ending):
+    a, b = pair(make)
+    write(a.path("notes.txt"), b"one\n")
+    since = mark(a, b)
+    authors = [{"a": a, "b": b}[letter] for letter in order]
+    with apart(a, b):
+        for device in authors:
+            subprocess.check_call(["sh", "-ec", save, device.name], cwd=device.path())
+            mark(device)
+    saves = [f"{device.name} modified notes.txt" for device in authors]
+    copy, = set(os.listdir(a.dir)) - {"notes.txt"}
+    for device in a, b:
+        assert changes_to_notes(device, since) == saves
+        assert any(line.endswith(" added " + copy) for line in changes(device, "--since", since))
+    if ending == "both":
+        os.rename(a.path(copy), a.path("other.txt"))
+    elif ending == "copy":
+        os.unlink(a.path(copy))
+    else:
+        os.unlink(a.path("notes.txt"))
+        saves.append("alpha removed notes.txt")
+    assert changes_to_notes(b, since) == saves
+
+
+def a_removal_during_a_save_elsewhere_is_listed(make):
+    a, b = pair(make)
+    write(a.path("notes.txt"), b"one\n")
+    subprocess.check_call(["sed", "-i", "s/one/two/", b.path("notes.txt")])
+    since = mark(a, b)
+    with apart(a, b):
+        os.unlink(b.path("notes.txt"))
+        mark(b)
+        subprocess.check_call(["sed", "-i", "s/two/three/", a.path("notes.txt")])
+    assert changes_to_notes(a, since) == ["beta removed notes.txt", "alpha modified notes.txt"]
 
 
 def directories_that_were_renamed_or_often_removed(make):

@@ -18,6 +18,7 @@
 #include "replica/tree/yield.h"
 
 #define FIRST_VERSION_MS 60000 /* a first version that comes later is a change of its own */
+#define SAVE_RECORDS_MAX 256 /* of one device, from creating a file to renaming it over another */
 
 struct stay {
 	struct changes_event start;
@@ -216,6 +217,87 @@ static bool renames_over(const struct stay *later, const struct history_name *ro
 	       saves_is_same_instant(row->until.t, later->start.stamp.t);
 }
 
+/* Return true if a row ends after the next stay has begun, so that two devices have used the name.
+ */
+static bool overlaps(const struct stay *later, const struct history_name *row)
+{
+	return later->start.type && later->start.stamp.t < row->until.t;
+}
+
+/* Return true if a file was made during the stay in a row, by the device that has ended it. */
+static bool is_made_for_save(struct view *v, struct inode_id id, const struct history_name *row)
+{
+	auto_inode inode = {0};
+
+	if (id.inc != row->until.inc || inode_equal(id, row->inode))
+		return false;
+	if (!cells_inode(v, id, &inode) && !history_inode(v, id, &inode))
+		return false;
+	return inode.born.t >= row->from_t && inode.born.t <= row->until.t;
+}
+
+/*
+ * Return true if the removal in a row was part of a save by rename, wherever the new file is now.
+ * That file has inherited the row's name id.  It either still has it, or has lost it in turn.
+ */
+static bool has_heir(struct view *v, const struct history_name *row)
+{
+	struct walk formers = history_formers(row->n);
+	struct inode_id id = {.inc = row->until.inc};
+
+	if (row->moved || row->type != TYPE_FILE || !thin_was_saved_over(v, row->inode))
+		return false;
+	for (uint64_t back = 1; back < MIN(row->until_op, (uint64_t)SAVE_RECORDS_MAX); back++) {
+		auto_link link = {0};
+
+		id.op = row->until_op - back;
+		if (cells_link(v, id, row->n, &link) && is_made_for_save(v, id, row))
+			return true;
+	}
+	while (history_formers_next(v, &formers, &id)) {
+		yield_point(v, 1);
+		if (is_made_for_save(v, id, row))
+			return true;
+	}
+	return false;
+}
+
+/* Return true if a file only gives up its own name id in a row, because it inherits that of a
+ * backup which is being removed (move_inherit()).  walk is at the row. */
+static bool inherits(struct view *v, struct walk walk, const struct history_name *row)
+{
+	struct history_name backup;
+
+	if (row->moved || !history_names_next(v, &walk, &backup))
+		return false;
+	return backup.until.inc == row->until.inc && !inode_equal(backup.inode, row->inode) &&
+	       saves_is_same_instant(backup.until.t, row->until.t) && had_left(v, walk, &backup);
+}
+
+/* Report a save by rename that was concurrent with the one whose file has kept the name, and the
+ * versions of the file that it has replaced. */
+static void report_concurrent_save(struct view *v, const struct changes_query *q,
+				   const struct history_name *row)
+{
+	const struct stay s = {.start = {.type = TYPE_FILE,
+					 .inode = row->inode,
+					 .stamp.t = row->from_t,
+					 .time_ms = row->from_ms,
+					 .replaces = true,
+					 .is_auxiliary = is_auxiliary(v, row)},
+			       .until_t = row->until.t};
+	auto_inode inode = {0};
+
+	report(q, &(struct changes_event){.kind = CHANGES_MODIFIED,
+					  .type = TYPE_FILE,
+					  .inode = row->inode,
+					  .stamp = row->until,
+					  .time_ms = row->until_ms,
+					  .is_auxiliary = s.start.is_auxiliary});
+	if (cells_inode(v, row->inode, &inode) || history_inode(v, row->inode, &inode))
+		report_versions(v, q, &s, &inode);
+}
+
 /* Report the stays that ended in one part of a directory.  *later is the stay that followed them,
  * which is reported once it is known whether it replaced another.  As in past_skip_temporary(),
  * only the stays after the last real use of a name count as temporary. */
@@ -237,12 +319,20 @@ static void report_ended(struct view *v, const struct changes_query *q,
 							bytes_text(BUILDDIR_INTERIM_NAME)))
 			continue;
 		if (had_left(v, walk, &row)) {
-			backup_t = saves_is_temporary(v, &row) ? row.from_t : 0;
+			const bool is_save = saves_is_temporary(v, &row) || has_heir(v, &row);
+
+			backup_t = is_save ? row.from_t : 0;
 			continue;
 		}
 		if (continues(later, &row)) {
 			later->start.stamp = (struct stamp){row.from_t, author_of_row(&row)};
 			later->start.time_ms = row.from_ms;
+			continue;
+		}
+		if (overlaps(later, &row) && inherits(v, walk, &row))
+			continue;
+		if (overlaps(later, &row) && (row.until.t == backup_t || has_heir(v, &row))) {
+			report_concurrent_save(v, q, &row);
 			continue;
 		}
 		/* The entry outlasted this removal, because another device had changed it. */
