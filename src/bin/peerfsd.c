@@ -19,6 +19,7 @@
 #include "daemon/rpc/claims/claim_store.h"
 #include "daemon/rpc/offers/offer_exchange.h"
 #include "daemon/rpc/server/serve.h"
+#include "daemon/run_watch.h"
 #include "daemon/transfer.h"
 #include "daemon/unopened.h"
 #include "folder/loop/loop_reach.h"
@@ -122,6 +123,7 @@ static void *stop_thread(void *arg)
 	ctl_stop(s->ctl);
 	claim_store_stop();
 	port_mapping_stop();
+	(void)run_watch_review(&s->d);
 	if (s->left >= 0)
 		folders_hand_over(&s->d, s->left);
 	else
@@ -603,6 +605,17 @@ static enum exits start(struct serving *s)
 	return EXIT_DONE;
 }
 
+/* A start that fails is no crash. */
+static enum exits start_recorded(struct serving *s)
+{
+	run_watch_begin(&s->d);
+	const enum exits x = start(s);
+
+	if (x)
+		run_watch_end(&s->d);
+	return x;
+}
+
 static int run(struct serving *s)
 {
 	report(REPORT_INFO, "peerfsd %s serves %s, device %s, port %u", PEERFS_VERSION,
@@ -616,6 +629,7 @@ static int run(struct serving *s)
 	(void)pthread_mutex_unlock(&s->mutex);
 	if (stopping)
 		(void)pthread_join(s->stopper, NULL);
+	run_watch_end(&s->d);
 	offer_exchange_free();
 	loop_free(s->d.loop);
 	map_free(s->d.unopened);
@@ -703,7 +717,7 @@ int main(int argc, char **argv)
 	if (!x && s.d.conf.confine == CONF_YES && !confine_has(CONFINE_FILES | CONFINE_CALLS))
 		confine(&s.d);
 	if (!x)
-		x = start(&s);
+		x = start_recorded(&s);
 	const int status = x ? (int)x : run(&s);
 
 	explicit_bzero(&s.d.device, sizeof(s.d.device));

@@ -457,10 +457,14 @@ static void print_folders(const json_t *status, bool verbose)
 	}
 }
 
-static void print_device_notes(const json_t *status)
+static void print_device_notes(const json_t *status, bool verbose)
 {
-	const json_t *notes = json_object_get(status, "device_problems");
+	const json_t *all = json_object_get(status, "device_problems");
+	json_auto_t *notes = json_array();
 
+	for (size_t i = 0; i < json_array_size(all); i++)
+		if (verbose || !digest_is_quiet(json_array_get(all, i)))
+			(void)json_array_append(notes, json_array_get(all, i));
 	if (!json_array_size(notes))
 		return;
 	(void)putchar('\n');
@@ -495,9 +499,9 @@ static void print_everything(const json_t *status, bool verbose)
 		output_say("  To share a directory: peerfs create DIR");
 		output_say("  To join a folder: peerfs join CODE");
 	}
+	print_device_notes(status, verbose);
 	if (!verbose)
 		return;
-	print_device_notes(status);
 	(void)putchar('\n');
 	print_label("Device");
 	output_say("%s (%.16s), %s%s", field_text(status, "name"), field_text(status, "device"),

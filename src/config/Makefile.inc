@@ -11,4 +11,5 @@ libsys_a_SOURCES += \
 	src/config/conf_set.c \
 	src/config/device.c src/config/device.h \
 	src/config/exits.c src/config/exits.h \
+	src/config/last_run.c src/config/last_run.h \
 	src/config/problems.def

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libdaemon_a_SOURCES += \
+	src/daemon/run_watch.c src/daemon/run_watch.h \
 	src/daemon/folders_open.c src/daemon/folders.h \
 	src/daemon/folders_impl.h \
 	src/daemon/folders_mounts.c \

@@ -11,6 +11,7 @@ libsys_a_SOURCES += \
 	src/os/dirsync.c src/os/dirsync.h \
 	src/os/disk.c src/os/disk.h \
 	src/os/eventcount.c src/os/eventcount.h \
+	src/os/boot_id.c src/os/boot_id.h \
 	src/os/fdio.c src/os/fdio.h \
 	src/os/gitblob.c src/os/gitblob.h \
 	src/os/job_control.c src/os/job_control.h \

@@ -49,6 +49,7 @@
 #include "base/map.h"
 #include "base/rd.h"
 #include "base/wr.h"
+#include "os/boot_id.h"
 #include "os/clock.h"
 #include "os/dirsync.h"
 #include "os/fdio.h"
@@ -73,7 +74,6 @@
 #define SUM_LEN 4
 #define DATA_FILE "/data.mdb"
 #define COPY_FILE DATA_FILE ".new"
-#define BOOT_ID "/proc/sys/kernel/random/boot_id"
 #define FULL_BELOW (1u << 20) /* free bytes at which a short write means a full disk */
 #define FILE_MODE 0600
 #define OUTDATED_MODE (FILE_MODE | S_ISVTX) /* index_mark_outdated() */
@@ -1703,18 +1703,6 @@ static enum err find_position(struct index *x, int dirfd)
 	return r ? lmdb_fail("write", r) : ERR_OK;
 }
 
-/* A number for the time since the machine was started; never 0. */
-static uint64_t boot_now(void)
-{
-	uint8_t text[64];
-	size_t len = 0;
-	auto_fd fd = openat(AT_FDCWD, BOOT_ID, O_RDONLY | O_CLOEXEC);
-
-	if (fd < 0 || fdio_read_some(fd, text, sizeof(text), 0, &len))
-		report(REPORT_DEBUG, "%s cannot be read", BOOT_ID);
-	return hash_xxh((struct bytes){text, len}, 0) | 1;
-}
-
 struct opening {
 	struct index *x;
 	int dirfd;
@@ -1758,7 +1746,7 @@ enum err index_open(const char *dir, uint64_t layout, enum err (*before_commit)(
 	(void)snprintf(x->dir, sizeof(x->dir), "%s", dir);
 	x->rows_max = INDEX_DRAIN_BLOCKS; /* until it is known how they lie */
 	x->layout = layout;
-	x->boot = boot_now();
+	x->boot = boot_id_get();
 	x->before_commit = before_commit;
 	x->before_arg = arg;
 	(void)pthread_mutex_init(&x->m, NULL);

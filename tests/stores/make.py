@@ -215,7 +215,7 @@ def store(make, server, to):
     environ = dict(os.environ, XZ_OPT="-9e")
     subprocess.check_call(["tar", "-cJSf", to + ".tar.xz", "-C", a.home, "--owner=0", "--group=0",
                            "--sort=name", "--exclude=./run", "--exclude=*.log", "--exclude=daemon.lock",
-                           "--exclude=buckets.*", "."], env=environ)
+                           "--exclude=last-run", "--exclude=buckets.*", "."], env=environ)
 
 
 def main(scratch):

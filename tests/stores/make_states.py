@@ -82,8 +82,8 @@ class Recording:
         write(self.top + "/state.json", json.dumps(self.facts, indent=1).encode())
         subprocess.check_call(
             ["tar", "-cJSf", path, "-C", self.top, "--owner=0", "--group=0", "--sort=name",
-             "--exclude=run", "--exclude=*.log", "--exclude=daemon.lock", "state.json",
-             *self.facts["ports"]], env=dict(os.environ, XZ_OPT="-6e"))
+             "--exclude=run", "--exclude=*.log", "--exclude=daemon.lock", "--exclude=last-run",
+             "state.json", *self.facts["ports"]], env=dict(os.environ, XZ_OPT="-6e"))
 
 
 def recipe(function):

@@ -3,6 +3,7 @@
 #include "cli/doctor/check_daemon.h"
 #include "base/cleanup.h"
 #include "cli/client/client.h"
+#include "cli/health/run_notes.h"
 #include "cli/mounts/account.h"
 #include "cli/mounts/autostart.h"
 #include "cli/mounts/system_unit.h"
@@ -67,6 +68,7 @@ void check_daemon_running(struct check *c)
 	check_ok(c, "the daemon is running: version %s, process %llu",
 		 field_text(in->status, "version"),
 		 (unsigned long long)field_number(in->status, "pid"));
+	run_notes_add(c->problems, in->status);
 	if (client_is_other_version(in->status))
 		problem_fix(problem_add(c->problems, PROBLEM_DAEMON_VERSION,
 					"the daemon is another version than this command"),

@@ -6,6 +6,7 @@
 #include "cli/gateway/gateway_facts.h"
 #include "cli/gateway/web_state.h"
 #include "cli/status/show_dates.h"
+#include "config/last_run.h"
 #include "os/field.h"
 
 #define KIND "password"
@@ -17,6 +18,7 @@ enum err gateway_password_begin(const struct hash *key)
 	json_auto_t *standing = locate_ask_daemon(GATEWAY_FACTS_METHOD);
 	json_auto_t *baseline = gateway_facts_baseline(standing);
 
+	field_set_signed(baseline, "restored_ms", last_run_restored_ms());
 	return web_state_put_json(key, KIND, BASELINE, baseline);
 }
 
@@ -63,6 +65,14 @@ static json_t *describe(struct gateway_decision d, const char *folder)
 	return judgement ? judgement : json_null();
 }
 
+static json_t *describe_restore(void)
+{
+	json_t *judgement =
+		json_pack("{s:s}", "reason", "this computer was restored from a backup");
+
+	return judgement ? judgement : json_null();
+}
+
 /* Without memory, this returns a JSON null, which counts as an end. */
 static json_t *judge_in(const json_t *folder, const json_t *baseline)
 {
@@ -81,6 +91,8 @@ json_t *gateway_password_judge(const struct hash *key, const json_t *standing,
 	json_auto_t *worst = web_state_get_json(key, KIND, END);
 	json_auto_t *baseline = worst ? nullptr : load_baseline(key);
 
+	if (baseline && (int64_t)field_number(baseline, "restored_ms") != last_run_restored_ms())
+		return describe_restore(); /* G11 */
 	for (size_t i = 0; i < json_array_size(folders) && !gateway_password_has_ended(worst);
 	     i++) {
 		const char *name = json_string_value(json_array_get(folders, i));

@@ -3,6 +3,7 @@
 #include "cli/gateway/web_state.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
+#include "config/last_run.h"
 #include "os/fdio.h"
 #include "os/paths.h"
 #include "os/rand.h"
@@ -99,8 +100,18 @@ enum err web_state_remove(const struct hash *key, const char *kind, const char *
 static bool read_own_key(struct hash *ret)
 {
 	auto_free char *text = web_state_get(nullptr, OWN_KIND, OWN_NAME);
+	const int64_t restored_ms = last_run_restored_ms();
+	uint8_t restore[sizeof(restored_ms)];
+	struct hash stored;
 
-	return text && ids_unhex(text, ret->b, sizeof(ret->b));
+	if (!text || !ids_unhex(text, stored.b, sizeof(stored.b)))
+		return false;
+	*ret = stored;
+	if (!restored_ms)
+		return true;
+	bytes_put_u64(restore, (uint64_t)restored_ms);
+	hash_keyed(stored.b, BYTES_OF(restore), ret);
+	return true;
 }
 
 bool web_state_own_key(struct hash *ret)

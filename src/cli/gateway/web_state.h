@@ -13,8 +13,8 @@
 #include "base/ids.h"
 #include <jansson.h>
 
-/* Get the key of the records that depend on no password.  It is created at its first use.  Returns
- * false if that fails. */
+/* Get the key of the records that depend on no password.  It is created at its first use, and
+ * changes when the computer is restored from a backup (G11).  Returns false if that fails. */
 bool web_state_own_key(struct hash *ret);
 
 /* Open the directory of a kind.  Returns -1 with errno set. */

@@ -6,6 +6,7 @@
 #include "cli/client/setup_record.h"
 #include "cli/gateway/gateway_status.h"
 #include "cli/health/dht_offer.h"
+#include "cli/health/run_notes.h"
 #include "cli/status/diagnose.h"
 #include "cli/status/reach.h"
 #include "cli/status/show_originals.h"
@@ -55,6 +56,7 @@ void assess_status(json_t *status, const json_t *peers)
 {
 	assess(status, peers, true);
 	dht_offer_assess(status);
+	run_notes_add(json_object_get(status, "device_problems"), status);
 }
 
 json_t *assess_unattended(json_t *status, const json_t *peers)

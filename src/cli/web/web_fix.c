@@ -146,8 +146,11 @@ void web_fix_add_buttons(json_t *status, bool lacks_autostart)
 
 	if (!device_problems)
 		device_problems = json_array();
-	for (size_t i = 0; i < json_array_size(device_problems); i++) /* They are quiet notes. */
-		field_set_flag(json_array_get(device_problems, i), "folded", true);
+	for (size_t i = 0; i < json_array_size(device_problems); i++) {
+		json_t *problem = json_array_get(device_problems, i);
+
+		field_set_flag(problem, "folded", digest_is_quiet(problem));
+	}
 	if (lacks_autostart) {
 		json_t *p = problem_add(device_problems, PROBLEM_AUTOSTART_OFF,
 					"your folders will not be mounted at the next login");

@@ -17,6 +17,7 @@
 #include "daemon/rpc/paper_state.h"
 #include "daemon/rpc/people_status.h"
 #include "daemon/rpc/rule_status.h"
+#include "daemon/run_watch.h"
 #include "daemon/unopened.h"
 #include "net/dial_log.h"
 #include "os/clock.h"
@@ -489,6 +490,7 @@ json_t *tell_status(struct daemon *d)
 		tell_put(o, "listen_error", port_error_text(d->listen_error));
 	if (d->discovery_error)
 		tell_put(o, "discovery_error", port_error_text(d->discovery_error));
+	run_watch_add_status(d, o);
 	field_set_number(o, "handover", HANDOVER_FORMAT);
 	(void)json_object_set_new(o, "sandbox",
 				  json_pack("{s:b, s:b, s:b, s:b}", "files",

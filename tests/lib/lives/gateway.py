@@ -132,7 +132,6 @@ def note_restore(world, computer):
     if not world.gateway or computer is not world.gateway.device:
         return
     for one in world.passes:
-        one.fault = faults.PassComesBack
         if one.state == "open":
             one.state = "unknown"
 

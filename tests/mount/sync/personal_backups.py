@@ -93,6 +93,31 @@ def a_save_before_any_member_answers_erases_nothing(make, restore):
     expect_later_saves(ann, bob)
 
 
+@pytest.mark.slow(4)
+def a_member_that_knows_no_more_than_the_backup_frees_no_slot(make):
+    ann, bob = team(make)
+    cat = make("cat")
+    cat.join(ann.invite("--for", "cat"))
+    deliver(ann, cat)
+    cat.stop()
+    lose_later_saves(ann, bob, backups.restore_in_place)
+    ann.start()
+    cat.start()
+    deliver(cat, ann)
+    deliver(ann, cat)
+    save(ann, "app/.env", 20)
+    expect_later_saves(ann, bob)
+
+    def is_thinned():
+        deliver(bob, ann)
+        deliver(cat, ann)
+        ann.status()
+        return len(stored_slots(ann)) == len(sizes(ann, "app/.env") + sizes(ann, "api/.env")) <= 11
+
+    save(ann, "app/.env", 21)
+    eventually(lambda: save(ann, "app/.env", 22, 23) or is_thinned(), what="the members' answers")
+
+
 @pytest.mark.slow(3)
 def the_copies_of_the_previous_release_stay(make):
     ann, bob = team(make, Released)

@@ -7,6 +7,7 @@
 #include "daemon/rpc/members/standing.h"
 #include "base/cleanup.h"
 #include "daemon/rpc/tell.h"
+#include "daemon/run_watch.h"
 #include "replica/guests.h"
 #include "replica/members/roster_dates.h"
 #include "replica/members/roster_departures.h"
@@ -142,6 +143,10 @@ static enum exits on_standing(struct asked *a)
 	bool is_complete = true;
 	struct folder *f;
 
+	/* The gateway has read its keys before it asks, and those may have ended now. */
+	if (run_watch_review(a->d))
+		return folders_failed(&a->say, EXIT_FAILED,
+				      "this computer was restored from a backup. Try again.");
 	a->result = json_pack("{s:s, s:[]}", "device", hex_of(a->d->device.pub.b).text, "folders");
 	for (uint32_t i = 0; (f = loop_at(a->d->loop, i)); loop_put(a->d->loop, f), i++) {
 		const int64_t now_ms = host_wall_ms(f->host);

@@ -42,6 +42,7 @@
 
 struct node_start {
 	int64_t ahead_ms; /* how far the clock was ahead of that, at the last write */
+	bool was_outlived;
 };
 
 enum err node_replay_inc(struct tree_state *tree, struct bytes body)
@@ -352,10 +353,16 @@ bool node_accept_outlived(const struct node *n, uint64_t seq)
 	return i && write_state_is_resumed(&n->write) && seq > i->seq;
 }
 
+bool node_start_was_outlived(const struct node *n)
+{
+	return n->start->was_outlived;
+}
+
 enum err node_accept_told(struct node *n, uint64_t seq)
 {
 	if (!node_accept_outlived(n, seq))
 		return ERR_OK;
+	n->start->was_outlived = true;
 	step_report(&n->step, true,
 		    "this store is older than what other members have received from it, as after "
 		    "restoring a backup. The newer changes are being fetched from them");
@@ -371,6 +378,7 @@ enum err node_accept_told(struct node *n, uint64_t seq)
  * one. */
 static enum err go_on_from_fork(struct node *n)
 {
+	n->start->was_outlived = true;
 	enum err e = node_begin_incarnation(n);
 
 	node_accept_look(n);

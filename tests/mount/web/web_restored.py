@@ -1,0 +1,90 @@
+# SPDX-License-Identifier: MIT
+"""A gateway that was restored from a backup lets nobody back in, and other accidents end nothing."""
+
+import urllib.parse
+
+import pytest
+
+import backups
+from devices import eventually, helper, pair, read, write
+from webpage import PASSWORD, Gateway
+
+
+def notes(device):
+    return {note["id"] for note in device.json("status")["device_problems"]} - {"dht_offer"}
+
+
+def await_gateway(gateway):
+    def answers():
+        try:
+            return gateway.request("GET", "/")[0] == 200
+        except OSError:
+            return False
+
+    eventually(answers, what="the gateway")
+
+
+@helper
+class Credentials:
+    """A phone's login, a link, and the shared password with a login."""
+
+    def __init__(self, gateway):
+        self.gateway, self.phone = gateway, gateway.phone()
+        self.link = urllib.parse.urlsplit(gateway.device.json("link", "docs/f")["url"]).path
+        gateway.device.run("web", "password", typed=PASSWORD)
+        assert gateway.log_in(PASSWORD) == 200
+
+    def work(self):
+        await_gateway(self.gateway)
+        return [self.phone.folders() is not None, self.gateway.get(self.link)[0] == 200,
+                self.gateway.folders() is not None]
+
+
+@pytest.mark.slow(3)
+@pytest.mark.parametrize("restore", [backups.restore_files, backups.restore_in_place,
+                                     backups.restore_image])
+def a_restore_ends_all_credentials(make, restore):
+    nas, laptop = pair(make)
+    write(nas.path("f"), b"text")
+    old = Credentials(Gateway(nas))
+    assert old.work() == [True] * 3
+    nas.stop()
+    backup = backups.back_up(nas)
+    nas.start()
+    if restore is backups.restore_image:  # Only a member that has a later change can tell.
+        write(nas.path("later"), b"text")
+        eventually(lambda: read(laptop.path("later")) == b"text", what="the later change")
+    nas.stop()
+    restore(nas, backup)
+    nas.start()
+    if restore is backups.restore_image:
+        eventually(lambda: notes(nas), what="the member's news")
+    assert old.work() == [False] * 3
+    assert old.gateway.log_in(PASSWORD) != 200 or old.gateway.folders() is None
+    assert notes(nas) == {"restored"} and not notes(laptop)
+    status = " ".join(nas.run("status", code=None).split())
+    assert "was restored from a backup" in status and "peerfs own" in status
+    assert "peerfs web password" in status
+
+    new = Credentials(old.gateway)
+    nas.stop()
+    nas.start()
+    assert new.work() == [True] * 3 and old.work()[:2] == [False] * 2
+
+
+@pytest.mark.slow(3)
+def a_restart_a_moved_store_and_a_crash_end_nothing(make):
+    nas = make("nas")
+    nas.create()
+    write(nas.path("f"), b"text")
+    credentials = Credentials(Gateway(nas))
+    nas.run("daemon", "restart")
+    nas.run("store", "move", "docs", nas.home + "-disk")
+    assert credentials.work() == [True] * 3 and not notes(nas)
+    nas.kill()
+    nas.start()
+    assert credentials.work() == [True] * 3 and notes(nas) == {"crashed"}
+    nas.stop()
+    nas.start()
+    for command in "status", "doctor":
+        assert "an earlier daemon crashed or was killed" in nas.run(command, code=None)
