@@ -88,3 +88,39 @@ def a_restart_a_moved_store_and_a_crash_end_nothing(make):
     nas.start()
     for command in "status", "doctor":
         assert "an earlier daemon crashed or was killed" in nas.run(command, code=None)
+
+
+def a_restore_under_the_running_daemon_is_found_at_the_next_start(make):
+    nas = make("nas")
+    nas.create()
+    record = nas.home + "/data/last-run"
+    backup = read(record)
+    nas.run("daemon", "restart")
+    write(record, backup)
+    nas.stop()
+    nas.start()
+    assert notes(nas) == {"restored"}
+
+
+@pytest.mark.slow(3)
+def a_rollback_is_found_although_the_computer_has_written_since(make):
+    nas, laptop = pair(make)
+    stale = make("stale")
+    stale.join(nas.invite())
+    stale.stop()
+    nas.stop()
+    backup = backups.back_up(nas)
+    nas.start()
+    write(nas.path("later"), b"text")
+    eventually(lambda: read(laptop.path("later")) == b"text", what="the later change")
+    laptop.stop()
+    nas.stop()
+    backups.restore_image(nas, backup)
+    nas.start()
+    stale.start()
+    for name in "abc":  # The log gets longer than the one that the laptop has.
+        write(nas.path(name), b"text")
+        eventually(lambda n=name: read(stale.path(n)) == b"text", what="the new change")
+    assert not notes(nas)
+    laptop.start()
+    eventually(lambda: notes(nas) == {"restored"}, what="the fork")
