@@ -34,7 +34,7 @@ enum err last_run_load(const struct paths *p, struct last_run *ret)
 {
 	auto_fd dir = open(p->data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	auto_fd fd = dir < 0 ? -1 : openat(dir, NAME, O_RDONLY | O_CLOEXEC);
-	struct last_run_inode found;
+	struct last_run_inode found = {};
 	char text[512];
 	size_t len = 0;
 	enum err e = fd < 0 ? fdio_errno(errno) : describe_inode(fd, &found);
@@ -58,7 +58,7 @@ enum err last_run_load(const struct paths *p, struct last_run *ret)
 
 static enum err write_new(int fd, const struct last_run *run)
 {
-	struct last_run_inode inode;
+	struct last_run_inode inode = {};
 	enum err e = describe_inode(fd, &inode);
 
 	if (e)
