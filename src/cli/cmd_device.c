@@ -5,7 +5,9 @@
 #include "cli/client/settings.h"
 #include "cli/client/unlock.h"
 #include "cli/families.h"
+#include "cli/members/invite/own_folders.h"
 #include "cli/members/offering.h"
+#include "cli/members/own_question.h"
 #include "cli/members/rename.h"
 #include "cli/term/output.h"
 #include "config/device.h"
@@ -54,15 +56,34 @@ static enum exits run_rename(const struct call *call)
 	return rename_device(call->args[0]);
 }
 
+static enum exits run_own_shared(const struct call *call)
+{
+	bool is_shared = false;
+
+	if (call->count)
+		return command_misuse(call->command,
+				      "--shared is about this computer, and takes no DEVICE");
+	if (!values_boolean(command_value(call, "shared"), &is_shared, NULL))
+		return command_misuse(call->command, "--shared must be yes or no");
+	return offering_set_shared(is_shared);
+}
+
 static enum exits run_own(const struct call *call)
 {
+	json_auto_t *computer = NULL;
 	bool is_own = false;
 
+	if (command_flag(call, "shared"))
+		return run_own_shared(call);
 	if (!call->count)
 		return offering_list_own();
 	if (call->count < 2 || !values_boolean(call->args[1], &is_own, NULL))
 		return command_misuse(call->command, "the second argument must be yes or no");
-	return offering_set_own(call->args[0], is_own);
+	if (is_own)
+		own_question_ask_same_person(call->args[0], false);
+	const enum exits x = offering_set_own(call->args[0], is_own, &computer);
+
+	return x || !is_own ? x : own_folders_offer_missed(computer);
 }
 
 static enum exits run_passphrase(const struct call *call)
@@ -74,6 +95,11 @@ static enum exits run_passphrase(const struct call *call)
 static const struct command_option init_options[] = {
 	{"name", "NAME", "The name that other members see (default: the host name)"},
 	{"listen", "ADDRESS:PORT", "Where to accept connections"},
+	{0},
+};
+
+static const struct command_option own_options[] = {
+	{"shared", "yes|no", "Say whether this computer serves several people"},
 	{0},
 };
 
@@ -104,6 +130,7 @@ const struct command cmd_device_commands[] = {
 			"by itself. Pairing records them. Use this command for computers that "
 			"were paired in another way.",
 		.example = "peerfs own nas yes",
+		.options = own_options,
 		.run = run_own,
 	},
 	{

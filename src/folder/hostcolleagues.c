@@ -3,9 +3,9 @@
 #include "folder/hostcolleagues.h"
 #include "folder/host_impl.h"
 
-void hostcolleagues_set(struct host *h, bool has_colleagues)
+void hostcolleagues_set(struct host *h, enum colleagues colleagues)
 {
-	h->colleagues = has_colleagues ? COLLEAGUES_SOME : COLLEAGUES_NONE;
+	h->colleagues = colleagues;
 }
 
 enum colleagues hostcolleagues_get(const struct host *h)

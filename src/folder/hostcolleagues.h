@@ -17,7 +17,7 @@ enum colleagues {
 	COLLEAGUES_SOME
 };
 
-void hostcolleagues_set(struct host *h, bool has_colleagues);
+void hostcolleagues_set(struct host *h, enum colleagues colleagues);
 enum colleagues hostcolleagues_get(const struct host *h);
 
 static inline bool hostcolleagues_may_read(enum colleagues colleagues)

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * colleagues.h - which members of a folder are known to be somebody else's (R15, R16)
+ * colleagues.h - which members of a folder are known to be somebody else's (R18, R28)
  *
- * coverage_has_other_people() also counts the devices that nobody has answered for.  These
- * functions do not, because such a device may be the user's own container.
+ * This only chooses questions and advice.  No access depends on it: see coverage.h.
  */
 #ifndef PEERFS_COLLEAGUES_H
 #define PEERFS_COLLEAGUES_H
@@ -13,9 +12,6 @@
 /* Return true if a current reader, writer or admin of a folder is known to be somebody else's. */
 bool colleagues_are_in(const struct mine *m, const struct membership *folder);
 
-/* Return true if an open invitation to a folder would admit such a member. */
-bool colleagues_are_invited(const struct mine *m, const struct membership *folder, int64_t now_ms);
-
 /* Return true if a device counts as such a member in one of the folders. */
 bool colleagues_include(const struct mine *m, const struct device_id *device);
 
@@ -23,7 +19,7 @@ bool colleagues_include(const struct mine *m, const struct device_id *device);
  * recovered this one (R28).  Unlike the functions above, this needs no answers. */
 bool colleagues_is_labelled_foreign(const struct mine_facts *facts, const struct device_id *device);
 
-/* Return true if this computer is to give a member a default label. */
+/* Return true if this computer is to give a member a default label (R28). */
 bool colleagues_needs_label(const struct mine *m, const struct membership *folder,
 			    const struct membership_seat *seat);
 

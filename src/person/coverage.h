@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* coverage.h - which of the existing folders a newly paired computer gets */
+/* coverage.h - which folders are the user's alone, and which a newly paired computer gets */
 #ifndef PEERFS_COVERAGE_H
 #define PEERFS_COVERAGE_H
 
@@ -7,6 +7,14 @@
 
 /* Return true if a member that can read a folder is not one of the user's computers. */
 bool coverage_has_other_people(const struct mine *m, const struct membership *folder);
+
+/* Return true if an open invitation may admit a reader that is trusted less than least. */
+bool coverage_has_invitee_below(const struct mine *m, const struct membership *folder,
+				enum mine_whose least, int64_t now_ms);
+
+/* Return true if a new .env in a folder is personal (R15). */
+bool coverage_keeps_env_personal(const struct mine *m, const struct membership *folder,
+				 int64_t now_ms);
 
 enum coverage_proposal {
 	COVERAGE_INCLUDED,

@@ -119,11 +119,9 @@ static enum err read_invitations(struct membership *folder, const struct people 
 	size_t len;
 
 	for (uint32_t k = 0; (i = roster_people_invitation_at(people, k)); k++) {
-		struct membership_invitation open = {.role = i->terms.role,
-						     .expires_ms = i->terms.expires_ms,
-						     .is_foreign = i->is_foreign};
+		const struct membership_invitation open = {i->terms.role, i->terms.expires_ms,
+							   i->terms.id, i->terms.key, false};
 
-		memcpy(open.person, i->terms.person, sizeof(open.person));
 		if (i->bar == BAR_NONE)
 			wr_raw(&list, &open, sizeof(open));
 	}
@@ -227,4 +225,21 @@ bool membership_is_guest_folder(const struct membership *folder, const struct me
 {
 	return membership_was_founded_with(folder,
 					   membership_guest_link(&folder->id, &original->id));
+}
+
+const struct people_team_note *membership_announcement(const struct membership *model,
+						       const struct folder_id *folder,
+						       const struct device_id *author)
+{
+	if (model->own_role == ROLE_NONE) /* Its roster is out of date. */
+		return nullptr;
+	for (size_t k = 0; k < model->team_notes_count; k++) {
+		const struct people_team_note *note = &model->team_notes[k];
+
+		if (note->stage == PEOPLE_STAGE_CREATED &&
+		    memcmp(&note->folder, folder, sizeof(*folder)) == 0 &&
+		    (!author || device_equal(&note->author, author)))
+			return note;
+	}
+	return nullptr;
 }

@@ -36,8 +36,9 @@ struct membership_approval { /* an admin keeps a member despite a record of any 
 struct membership_invitation { /* it is neither used up nor cancelled */
 	enum role role;
 	int64_t expires_ms;
-	char person[MEMBER_NAME_MAX + 1]; /* empty if there is no label */
-	bool is_foreign; /* an admin has said that it is for another person */
+	struct hash token;
+	struct device_id key; /* of an offer's receiver; otherwise it is no device's */
+	bool is_for_own; /* The caller sets this if the user has said so on this computer. */
 };
 
 struct membership {
@@ -80,5 +81,11 @@ struct hash membership_guest_link(const struct folder_id *folder, const struct f
 
 /* Return true if a folder is a guest's, for a directory of original. */
 bool membership_is_guest_folder(const struct membership *folder, const struct membership *original);
+
+/* Return the note in a model with which author, or else anybody, has announced a folder; or NULL.
+ */
+const struct people_team_note *membership_announcement(const struct membership *model,
+						       const struct folder_id *folder,
+						       const struct device_id *author);
 
 #endif

@@ -10,6 +10,7 @@
  *  3. Remember the revocations by voices, and the voices that have left.  Inherit their answers.
  *  4. Find the user's computers.
  *  5. Find them again, without those that one of step 4 has called somebody else's.
+ *  6. Find those whose yes was returned, and remember which computers have been the user's.
  *
  * I1  Each of the user's computers shares a folder with this one, and is not called revoked.
  * I2  No computer is the user's while the answer on this computer is no.
@@ -83,15 +84,18 @@ static bool is_shared_with(const struct membership *folder, const struct device_
 	return folder->own_role != ROLE_NONE && membership_role(folder, device) != ROLE_NONE;
 }
 
+static bool is_guest_folder(const struct mine *m, const struct membership *folder)
+{
+	EACH (original, m, folders)
+		if (folder->team_notes_count && membership_is_guest_folder(folder, original))
+			return true;
+	return false;
+}
+
 /* R29: the admin role in a guest's folder says nothing about the user's trust. */
 static enum role trusted_role(const struct mine *m, const struct membership *folder, enum role role)
 {
-	if (role != ROLE_ADMIN || !folder->team_notes_count)
-		return role;
-	EACH (original, m, folders)
-		if (membership_is_guest_folder(folder, original))
-			return ROLE_WRITER;
-	return role;
+	return role == ROLE_ADMIN && is_guest_folder(m, folder) ? ROLE_WRITER : role;
 }
 
 /* Describe a device without regard to revocations. */
@@ -208,6 +212,19 @@ bool mine_is_by_former_user(const struct mine *m, const struct membership *folde
 	return false;
 }
 
+/* R3: return true if peerfs has only repeated a revocation of a model or an original (R26, R30). */
+static bool is_repeated(const struct mine *m, const struct membership *folder,
+			const struct membership_removal *r)
+{
+	EACH (source, m, folders)
+		EACH_REMOVAL (first, source, &r->subject)
+			if (first->is_in_force && source != folder &&
+			    (membership_is_guest_folder(folder, source) ||
+			     membership_announcement(source, &folder->id, &folder->founder)))
+				return r->is_revocation;
+	return false;
+}
+
 /* Return true if only the user's computers and a removal's author can read a folder. */
 static bool is_otherwise_private(const struct mine *m, const struct membership *folder,
 				 const struct membership_removal *r)
@@ -230,6 +247,8 @@ static bool is_by_trusted_admin(const struct mine *m, const struct membership *r
 				const struct membership_removal *r)
 {
 	if (is_between_people(m, r) || mine_is_by_former_user(m, revoked_in, r))
+		return false;
+	if (is_repeated(m, revoked_in, r))
 		return false;
 	EACH (folder, m, folders) {
 		if (folder == revoked_in || !membership_seat(folder, &r->subject))
@@ -339,7 +358,8 @@ struct mine_device mine_describe(const struct mine *m, const struct device_id *d
 enum scope {
 	SCOPE_CLAIMED, /* ignore all revocations, and the removals that are not remembered yet */
 	SCOPE_VOICES, /* ignore only the latter */
-	SCOPE_OWN
+	SCOPE_OWN,
+	SCOPE_RETURNED /* also ignore each yes that has not been returned */
 };
 
 struct search {
@@ -365,16 +385,17 @@ static bool has_ended(const struct mine *m, const struct mine_computer *c, enum 
 
 /* R2: return true if a computer has paired both this one and another admin.  The two know each
  * other only through it, and a no from either makes it withdraw that introduction. */
-static bool has_paired_both(const struct mine *m, const struct mine_computer *inviter,
+static bool has_paired_both(const struct mine *m, const struct mine_answer *inviter,
 			    const struct device_id *other)
 {
 	const struct mine_answer *answer = mine_find_answer(m, other);
-	const struct mine_device d = mine_describe(m, other);
 
-	if (!inviter->answer || inviter->answer->invitations == 0)
+	if (!inviter || inviter->invitations == 0)
 		return false;
 	if (answer && answer->role == ROLE_NONE)
 		return false;
+	const struct mine_device d = mine_describe(m, other);
+
 	if (d.standing != STANDING_MEMBER || d.highest_role != ROLE_ADMIN)
 		return false;
 	return mine_has_admitted(m, &inviter->device, other);
@@ -396,13 +417,22 @@ static bool objects(const struct search *s, const struct mine_report *r,
 		return false;
 	if (!s->objectors || !device_equal(&r->device, &c->device))
 		return false;
-	return mine_find(s->objectors, &r->from) || has_paired_both(s->m, c, &r->from);
+	return mine_find(s->objectors, &r->from) || has_paired_both(s->m, c->answer, &r->from);
 }
 
 static bool is_denied(const struct search *s, const struct mine_computer *c)
 {
 	EACH (report, s->m, reports)
 		if (objects(s, report, c))
+			return true;
+	return false;
+}
+
+/* R15.  A computer tells a yes only to the computers that it counts as its user's. */
+static bool has_returned_yes(const struct mine *m, const struct device_id *device)
+{
+	EACH (r, m, reports)
+		if (r->role != ROLE_NONE && device_equal(&r->from, device))
 			return true;
 	return false;
 }
@@ -417,7 +447,10 @@ static void consider(struct search *s, struct mine_computer c)
 		return;
 	if (s->scope != SCOPE_CLAIMED && has_ended(s->m, &c, MINE_REVOKED))
 		return;
-	if (s->scope == SCOPE_OWN) {
+	c.needs_return = c.needs_return && !has_returned_yes(s->m, &c.device);
+	if (s->scope == SCOPE_RETURNED && c.needs_return)
+		return;
+	if (s->scope >= SCOPE_OWN) {
 		const struct mine_device d = mine_describe(s->m, &c.device);
 
 		if (d.standing != STANDING_MEMBER) /* I1 */
@@ -443,6 +476,7 @@ static void consider_answer(struct search *s, const struct mine_answer *a)
 					   .role = a->role,
 					   .answer = a,
 					   .is_only_served = a->origin == MINE_SERVED,
+					   .needs_return = a->origin == MINE_TYPED || !a->stamp_ms,
 					   .stamp_ms = a->stamp_ms,
 					   .introducer = a->origin == MINE_INHERITED
 								 ? a->source
@@ -478,6 +512,7 @@ static void consider_report(struct search *s, const struct mine_computer *by,
 		consider(s, (struct mine_computer){.device = r->device,
 						   .role = r->role,
 						   .is_only_served = by->is_only_served,
+						   .needs_return = !r->stamp_ms,
 						   .stamp_ms = MAX(r->stamp_ms, by->stamp_ms),
 						   .introducer = by->device,
 						   .root = by->root});
@@ -491,20 +526,6 @@ static void find_computers(struct search s)
 	for (size_t k = 0; k < s.found->count; k++) /* The set grows meanwhile. */
 		EACH (report, s.m, reports)
 			consider_report(&s, &s.found->at[k], report);
-}
-
-/* R6 */
-static bool is_shared(const struct mine *m)
-{
-	size_t inviters = 0;
-
-	if (m->facts.keeps_offers)
-		return true;
-	EACH (a, m, answers)
-		/* A later no does not undo an invitation: that person's other computers remain. */
-		if (a->role != ROLE_NONE || a->origin != MINE_JOINED)
-			inviters += a->invitations;
-	return inviters > 1;
 }
 
 /* ---- endings ---- */
@@ -599,7 +620,7 @@ static bool is_by_user(const struct mine *m, const struct membership *folder,
 {
 	if (!is_voice(m, &r->author))
 		return false;
-	if (mine_is_by_former_user(m, folder, r))
+	if (mine_is_by_former_user(m, folder, r) || is_repeated(m, folder, r))
 		return false;
 	return !is_between_people(m, r);
 }
@@ -625,6 +646,10 @@ static void remember_revocations(struct mine *m, const struct membership *folder
 static bool is_retired_by_user(const struct mine *m, const struct mine_computer *c)
 {
 	EACH (folder, m, folders) {
+		/* The end of a share retires all members.  The original may be unopened. */
+		if (is_guest_folder(m, folder) ||
+		    (m->facts.lacks_folders && folder->team_notes_count))
+			continue;
 		EACH_REMOVAL (r, folder, &c->device) {
 			if (r->is_revocation || r->time_ms <= c->stamp_ms)
 				continue;
@@ -690,12 +715,14 @@ static void inherit(const struct mine *m, const struct mine_computer *from, stru
 {
 	EACH (r, m, reports) {
 		const struct mine_answer *old = mine_find_answer(m, &r->device);
-		const struct mine_answer answer = {.device = r->device,
-						   .role = r->role,
-						   .stamp_ms = MAX(r->stamp_ms, from->stamp_ms),
-						   .origin = MINE_INHERITED,
-						   .source = from->device,
-						   .invitations = old ? old->invitations : 0};
+		const bool needs_return = r->role != ROLE_NONE && !r->stamp_ms; /* R15 */
+		const struct mine_answer answer = {
+			.device = r->device,
+			.role = r->role,
+			.stamp_ms = needs_return ? 0 : MAX(r->stamp_ms, from->stamp_ms),
+			.origin = MINE_INHERITED,
+			.source = from->device,
+			.invitations = old ? old->invitations : 0};
 
 		if (is_inherited(m, from, r))
 			wr_raw(list, &answer, sizeof(answer));
@@ -746,6 +773,121 @@ static void settle_departures(struct mine *m)
 	merge_answers(m);
 }
 
+/* ---- whose a computer is ---- */
+
+bool mine_includes(const struct mine *m, const struct device_id *device)
+{
+	const struct mine_computer *c = mine_find(&m->own, device);
+
+	return is_self(m, device) || (c && !c->is_only_served);
+}
+
+/* R2: return true if one of the user's computers has said no to a device, or the reverse. */
+static bool is_refused(const struct mine *m, const struct device_id *device)
+{
+	const struct mine_answer *answer = mine_find_answer(m, device);
+
+	EACH (r, m, reports) {
+		if (r->role != ROLE_NONE)
+			continue;
+		if (device_equal(&r->from, device) && mine_includes(m, &r->device))
+			return true;
+		if (device_equal(&r->device, device) &&
+		    (mine_includes(m, &r->from) || has_paired_both(m, answer, &r->from)))
+			return true;
+	}
+	return answer && answer->role == ROLE_NONE;
+}
+
+enum mine_whose mine_whose(const struct mine *m, const struct device_id *device)
+{
+	const struct mine_answer *answer = mine_find_answer(m, device);
+	const struct mine_computer c = {*device, .stamp_ms = answer ? answer->stamp_ms : 0};
+	const struct mine_computer *returned = mine_find(&m->returned, device);
+
+	if (is_self(m, device))
+		return WHOSE_SAME_PERSON;
+	if (mine_includes(m, device) && m->is_shared)
+		return WHOSE_ONE_OF_SEVERAL;
+	if (mine_includes(m, device))
+		return returned && !returned->is_only_served ? WHOSE_SAME_PERSON : WHOSE_UNRETURNED;
+	if (mine_find(&m->own, device))
+		return WHOSE_SERVED;
+	if (is_refused(m, device))
+		return WHOSE_REFUSED;
+	if (has_ended(m, &c, MINE_REVOKED) || mine_describe(m, device).standing == STANDING_REVOKED)
+		return WHOSE_REVOKED;
+	return WHOSE_UNKNOWN;
+}
+
+/* R16: keep a computer while it is the user's, or until she answers or it shares no folder. */
+static void keep_known(struct mine *m, struct mine_known computer)
+{
+	const enum mine_whose whose = mine_whose(m, &computer.device);
+
+	if (whose < WHOSE_UNKNOWN || whose == WHOSE_SERVED)
+		return;
+	if (!mine_shares_folder(m, &computer.device) && !m->facts.lacks_folders)
+		return;
+	for (size_t at = 0; at < m->known.len; at += sizeof(computer))
+		if (memcmp(m->known.at + at, &computer.device, sizeof(computer.device)) == 0)
+			return;
+	wr_raw(&m->known, &computer, sizeof(computer));
+}
+
+static void update_known(struct mine *m)
+{
+	for (size_t k = 0; k < m->own.count; k++)
+		keep_known(m, (struct mine_known){m->own.at[k].device, m->own.at[k].introducer});
+	EACH (computer, m, known)
+		keep_known(m, *computer);
+	EACH (e, m, endings)
+		if (m->facts.is_upgraded && e->cause == MINE_PARTED)
+			keep_known(m, (struct mine_known){e->device, m->facts.self});
+	m->facts.known = (const void *)m->known.at;
+	m->facts.known_count = m->known.len / sizeof(struct mine_known);
+}
+
+/* ---- STORED(0.11.0): that release guessed whether a computer serves several people ---- */
+
+/* Anybody can call a computer his own, so only the word of this computer's inviter counts alone. */
+static bool was_same_person(const struct mine *m, const struct mine_answer *first,
+			    const struct mine_answer *other)
+{
+	if (device_equal(first->origin == MINE_INHERITED ? &first->source : &first->device,
+			 other->origin == MINE_INHERITED ? &other->source : &other->device))
+		return true;
+	if (!is_reported(m, &first->device, &other->device))
+		return false;
+	if (first->invitations > 0 && other->invitations == 0)
+		return true;
+	return is_reported(m, &other->device, &first->device);
+}
+
+static enum mine_sharing guess_sharing(const struct mine *m)
+{
+	const struct mine_answer *first = nullptr;
+	size_t invitations = 0;
+
+	EACH (a, m, answers) {
+		invitations += a->invitations;
+		if (mine_find(&m->claimed, &a->device) &&
+		    (!first || a->invitations > first->invitations))
+			first = a;
+	}
+	if (!first || (!m->facts.keeps_offers && invitations < 2))
+		return MINE_ONE_PERSON;
+	EACH (a, m, answers) {
+		/* The person of a former inviter may still use this computer. */
+		const bool counts =
+			mine_find(&m->claimed, &a->device) || (a->invitations && invitations > 1);
+
+		if (a->invitations > 1 || (counts && !was_same_person(m, first, a)))
+			return MINE_NOBODY_ASKED;
+	}
+	return MINE_ONE_PERSON;
+}
+
 /* ---- the decision ---- */
 
 struct mine *mine_decide(const struct mine_facts *facts)
@@ -756,8 +898,10 @@ struct mine *mine_decide(const struct mine_facts *facts)
 	if (!m)
 		return NULL;
 	m->facts = *facts;
-	m->is_shared = is_shared(m);
 	find_computers((struct search){m, SCOPE_CLAIMED, NULL, &m->claimed});
+	if (facts->is_upgraded)
+		m->facts.sharing = guess_sharing(m);
+	m->is_shared = m->facts.sharing != MINE_ONE_PERSON;
 	carry_endings(m);
 	find_computers((struct search){m, SCOPE_VOICES, NULL, &m->voices});
 	EACH (folder, m, folders)
@@ -765,7 +909,9 @@ struct mine *mine_decide(const struct mine_facts *facts)
 	settle_departures(m);
 	find_computers((struct search){m, SCOPE_OWN, NULL, &unopposed});
 	find_computers((struct search){m, SCOPE_OWN, &unopposed, &m->own});
-	if (m->answers.bad || m->endings.bad) {
+	find_computers((struct search){m, SCOPE_RETURNED, &unopposed, &m->returned});
+	update_known(m);
+	if (m->answers.bad || m->endings.bad || m->known.bad) {
 		mine_free(m);
 		return NULL;
 	}
@@ -784,12 +930,6 @@ void mine_free(struct mine *m)
 		return;
 	wr_fini(&m->answers);
 	wr_fini(&m->endings);
+	wr_fini(&m->known);
 	free(m);
-}
-
-bool mine_includes(const struct mine *m, const struct device_id *device)
-{
-	const struct mine_computer *c = mine_find(&m->own, device);
-
-	return is_self(m, device) || (c && !c->is_only_served);
 }

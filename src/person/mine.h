@@ -2,8 +2,9 @@
 /*
  * mine.h - which computers are the user's own
  *
- * mine_decide() is a function of struct mine_facts.  The caller stores the answers and endings of
- * the result, and passes them in again next time.  README.md has the rules.
+ * mine_decide() is a function of struct mine_facts.  The caller stores the answers, endings, known
+ * computers and sharing of the result, and passes them in again next time.  README.md has the
+ * rules.
  */
 #ifndef PEERFS_MINE_H
 #define PEERFS_MINE_H
@@ -28,14 +29,13 @@ struct mine_answer { /* to the question "Is it your own computer?" */
 	uint64_t stamp_ms; /* its time, but after all objections that were known (R1) */
 	enum mine_origin origin;
 	struct device_id source; /* MINE_INHERITED: the retired computer */
-	uint8_t invitations; /* for how many people it may have invited this computer: 0 to 2 (R6)
-			      */
+	uint8_t invitations; /* 1 if it has invited this computer.  STORED(0.11.0): or 2 */
 };
 
 struct mine_report { /* one answer in the latest message of another computer */
 	struct device_id from, device;
 	enum role role;
-	uint64_t stamp_ms;
+	uint64_t stamp_ms; /* 0 if it is a yes that its subject has not returned (R15) */
 	bool is_inherited;
 };
 
@@ -54,17 +54,28 @@ struct mine_ending { /* a removal that has ended "mine", and that outlasts its f
 	struct membership_removal removal;
 };
 
+struct mine_known { /* a computer that is the user's, or has stopped being so without an answer */
+	struct device_id device, introducer;
+};
+
+/* Whom this computer serves (R6).  These numbers are stored. */
+enum mine_sharing { MINE_ONE_PERSON, MINE_SEVERAL_PEOPLE, MINE_NOBODY_ASKED, MINE_SHARINGS };
+
 struct mine_facts {
 	struct device_id self;
 	const struct device_id *paper; /* the public key of the user's paper, or NULL */
 	bool keeps_offers; /* this computer joins offered folders unasked, as a NAS does */
 	bool lacks_folders; /* some could not be opened */
+	bool is_upgraded; /* STORED(0.11.0): that release has stored neither sharing nor known */
+	enum mine_sharing sharing;
 	const struct membership *folders;
 	const struct mine_answer *answers; /* at most one for each device */
 	const struct mine_report *reports;
 	const struct mine_ending *endings;
 	const struct hash *dismissed; /* the revocations that the user has overruled here */
+	const struct mine_known *known;
 	size_t folders_count, answers_count, reports_count, endings_count, dismissed_count;
+	size_t known_count;
 };
 
 /* If several apply, the last counts.  Offers need STANDING_MEMBER. */
@@ -87,6 +98,7 @@ struct mine_computer {
 	enum role role; /* as answered, but no higher than it is now in some folder */
 	const struct mine_answer *answer; /* NULL if another computer has introduced it */
 	bool is_only_served; /* R9 */
+	bool needs_return; /* R15 */
 	uint64_t stamp_ms;
 	struct device_id introducer; /* this computer, if the answer was given here */
 	const struct mine_answer *root; /* the answer here from which this knowledge follows */
@@ -98,12 +110,23 @@ struct mine_set {
 };
 
 struct mine {
-	struct mine_facts facts; /* with the new answers and endings; the rest is borrowed */
+	struct mine_facts facts; /* with all that the caller stores; the rest is borrowed */
 	bool is_shared; /* this computer may serve several people (R6) */
 	struct mine_set own; /* the user's other computers */
+	struct mine_set returned; /* those of them that may get a new .env (R15) */
 	struct mine_set voices; /* those whose removals count; some may have left since (R3) */
 	struct mine_set claimed; /* the same, with the revoked ones */
-	struct wr answers, endings; /* the memory of those two arrays */
+	struct wr answers, endings, known; /* the memory of those arrays */
+};
+
+enum mine_whose { /* Each value is trusted more than those before it. */
+		  WHOSE_REFUSED, /* A no separates it from the user's computers. */
+		  WHOSE_REVOKED,
+		  WHOSE_UNKNOWN,
+		  WHOSE_SERVED, /* This computer only keeps its folders (R9). */
+		  WHOSE_ONE_OF_SEVERAL, /* This and the later ones may get private folders. */
+		  WHOSE_UNRETURNED, /* This and the next are the same person's. */
+		  WHOSE_SAME_PERSON,
 };
 
 /* Apply the rules.  Returns NULL if memory runs out. */
@@ -127,7 +150,10 @@ bool mine_has_admitted(const struct mine *m, const struct device_id *admin,
 /* Return true if a computer has ever parted from this one, and no recovery has undone that (R4). */
 bool mine_has_parted(const struct mine *m, const struct device_id *device);
 
-/* Return true if a device is this computer, or one that may get the user's private folders. */
+/* Say whether a device belongs to the same person as this computer. */
+enum mine_whose mine_whose(const struct mine *m, const struct device_id *device);
+
+/* Return true if that result is at least WHOSE_ONE_OF_SEVERAL. */
 bool mine_includes(const struct mine *m, const struct device_id *device);
 
 /* Describe a device.  This computer and recovery keys have STANDING_UNKNOWN. */

@@ -8,18 +8,30 @@
 
 /* ---- new answers ---- */
 
-/* R6.  A computer that has parted from this one may invite it again for another person. */
-static uint8_t count_invitations(const struct mine *m, const struct device_id *device,
-				 enum mine_origin origin)
+bool mine_may_be_second_person(const struct mine *m, const struct device_id *device,
+			       enum mine_origin origin)
 {
-	const struct mine_answer *old = mine_find_answer(m, device);
-	const uint8_t earlier = old ? old->invitations : 0;
+	if (m->is_shared)
+		return false;
+	if (origin != MINE_JOINED && origin != MINE_SERVED && !m->facts.keeps_offers)
+		return false;
+	const struct mine_computer *voice = device ? mine_find(&m->voices, device) : nullptr;
 
-	if (origin != MINE_JOINED && origin != MINE_SERVED)
-		return earlier;
-	if (earlier > 0 && mine_has_parted(m, device))
-		return 2;
-	return (uint8_t)MAX(earlier, 1);
+	/* An introduction counts even before the two share a folder. */
+	if (voice &&
+	    (mine_find(&m->own, device) || (!voice->answer && !mine_shares_folder(m, device))))
+		return false;
+	for (size_t k = 0; k < m->facts.answers_count; k++) {
+		const struct mine_answer *a = &m->facts.answers[k];
+
+		/* A later no does not undo an invitation: that person's folders remain. */
+		if (a->role == ROLE_NONE && a->invitations == 0)
+			continue;
+		/* A computer that has parted from this one may return with another person. */
+		if (!device || !device_equal(&a->device, device) || mine_has_parted(m, device))
+			return true;
+	}
+	return false;
 }
 
 /* R1: return the time of the newest objection to a device that is known here, or 0. */
@@ -51,19 +63,25 @@ struct mine_answer mine_make_answer(const struct mine *m, const struct device_id
 				    enum role role, enum mine_origin origin, uint64_t now_ms)
 {
 	const struct mine_answer *old = mine_find_answer(m, device);
+	const struct mine_computer *own = mine_find(&m->own, device);
 	uint64_t newest_ms = newest_objection_ms(m, device, origin == MINE_INVITED);
 
 	assert(origin != MINE_INHERITED);
 	if (old)
 		newest_ms = MAX(newest_ms, old->stamp_ms);
-	if (origin == MINE_TYPED && old && old->role != ROLE_NONE && old->origin == MINE_INVITED)
-		origin = MINE_INVITED; /* The paper is passed on in that direction. */
+	const bool is_inviter =
+		origin == MINE_JOINED || origin == MINE_SERVED || (old && old->invitations);
+
+	/* A repeated yes stays a pairing's, which needs no return and passes the paper on. */
+	if (origin == MINE_TYPED && role != ROLE_NONE && own && own->answer &&
+	    (own->answer->origin == MINE_INVITED || own->answer->origin == MINE_JOINED))
+		origin = own->answer->origin;
 	newest_ms = MAX(now_ms, MIN(newest_ms, (uint64_t)INT64_MAX - 1) + 1);
 	return (struct mine_answer){.device = *device,
 				    .role = role,
 				    .stamp_ms = newest_ms,
 				    .origin = origin,
-				    .invitations = count_invitations(m, device, origin)};
+				    .invitations = is_inviter};
 }
 
 static void add_overruled(const struct membership_removal *r, struct wr *records)
@@ -115,8 +133,10 @@ static bool is_told(const struct mine *m, const struct mine_answer *a, const str
 {
 	const struct mine_computer *receiver = find_receiver(m, to);
 
-	if (device_equal(&a->device, to)) /* R2 */
-		return a->role == ROLE_NONE && a->origin != MINE_INHERITED;
+	if (device_equal(&a->device, to) && a->role == ROLE_NONE) /* R2 */
+		return a->origin != MINE_INHERITED;
+	if (device_equal(&a->device, to)) /* R15 */
+		return mine_includes(m, to);
 	if (m->is_shared) /* R6 */
 		return false;
 	if (disowns_inviter(a) && mine_has_admitted(m, &a->device, to)) /* R2 */
@@ -135,14 +155,18 @@ static bool is_told(const struct mine *m, const struct mine_answer *a, const str
 	return !mine_shares_folder(m, &a->device) && mine_find(&m->voices, &a->device);
 }
 
-const struct mine_answer *mine_next_told(const struct mine *m, const struct device_id *to,
-					 size_t *cursor)
+bool mine_next_told(const struct mine *m, const struct device_id *to, size_t *cursor,
+		    struct mine_report *ret)
 {
 	while (*cursor < m->facts.answers_count) {
-		const struct mine_answer *answer = &m->facts.answers[(*cursor)++];
+		const struct mine_answer *a = &m->facts.answers[(*cursor)++];
+		const struct mine_computer *c = mine_find(&m->voices, &a->device);
 
-		if (is_told(m, answer, to))
-			return answer;
+		*ret = (struct mine_report){m->facts.self, a->device, a->role,
+					    c && c->needs_return ? 0 : a->stamp_ms,
+					    a->origin == MINE_INHERITED};
+		if (is_told(m, a, to))
+			return true;
 	}
-	return NULL;
+	return false;
 }

@@ -3,57 +3,6 @@
 #include "person/paper_mine.h"
 #include "person/coverage.h"
 
-static bool has_called_own(const struct mine *m, const struct device_id *from,
-			   const struct device_id *device)
-{
-	for (size_t k = 0; k < m->facts.reports_count; k++) {
-		const struct mine_report *r = &m->facts.reports[k];
-
-		if (device_equal(&r->from, from) && device_equal(&r->device, device))
-			return r->role != ROLE_NONE;
-	}
-	return false;
-}
-
-static bool are_of_one_person(const struct mine *m, const struct mine_answer *a,
-			      const struct mine_answer *b)
-{
-	if (a == b)
-		return true;
-	if (a->origin == MINE_INVITED && b->origin == MINE_INVITED)
-		return true;
-	return has_called_own(m, &a->device, &b->device) ||
-	       has_called_own(m, &b->device, &a->device);
-}
-
-/* Return true if a present or former inviter may belong to another person than an own computer. */
-static bool has_other_inviter(const struct mine *m, const struct mine_computer *c)
-{
-	for (size_t k = 0; k < m->facts.answers_count; k++) {
-		const struct mine_answer *a = &m->facts.answers[k];
-
-		if (a->invitations > 1)
-			return true;
-		if (a->invitations == 1 && !are_of_one_person(m, a, c->root))
-			return true;
-	}
-	return false;
-}
-
-/* Return true if this computer is shared (R6), and has two computers that need not belong to the
- * same person. */
-static bool may_serve_several(const struct mine *m)
-{
-	for (size_t k = 0; m->is_shared && k < m->own.count; k++) {
-		if (has_other_inviter(m, &m->own.at[k]))
-			return true;
-		for (size_t other = 0; other < k; other++)
-			if (!are_of_one_person(m, m->own.at[k].root, m->own.at[other].root))
-				return true;
-	}
-	return false;
-}
-
 struct paper_peer paper_mine_peer(const struct mine *m, const struct device_id *device)
 {
 	const struct mine_computer *c = mine_find(&m->own, device);
@@ -61,11 +10,12 @@ struct paper_peer paper_mine_peer(const struct mine *m, const struct device_id *
 
 	if (!c || !c->answer) /* Another computer has only introduced it. */
 		return peer;
-	peer.is_own = c->role >= ROLE_READER && !c->is_only_served;
+	const enum mine_whose whose = mine_whose(m, device);
+
+	peer.is_own = c->role >= ROLE_READER && whose >= WHOSE_ONE_OF_SEVERAL;
 	peer.is_admin = c->role == ROLE_ADMIN;
-	/* A computer that serves several people cannot tell for which of them it has invited. */
-	peer.was_invited_here = c->answer->origin == MINE_INVITED && !m->is_shared;
-	peer.is_one_of_several = may_serve_several(m);
+	peer.was_invited_here = c->answer->origin == MINE_INVITED;
+	peer.is_one_of_several = whose == WHOSE_ONE_OF_SEVERAL;
 	return peer;
 }
 
@@ -77,7 +27,7 @@ bool paper_mine_has_other_people(const struct mine *m, const struct paper *paper
 	if (paper->exists && membership_role(folder, &paper->key) == ROLE_ADMIN)
 		return false;
 	/* It calls the computers of all its people "own", but the paper is only one person's. */
-	return may_serve_several(m);
+	return m->is_shared;
 }
 
 /* Return true if a device was revoked after the source became the user's.  Otherwise the source has
@@ -150,6 +100,7 @@ static bool is_relayed_from_thief(const struct mine *m, const struct paper *pape
  * so that no concerns its next user. */
 static bool has_parted_before(const struct mine *m, const struct device_id *device, uint64_t no_ms)
 {
+	const struct mine_answer *answer = mine_find_answer(m, device);
 	uint64_t parted_ms = 0; /* Of several removals, the last has parted them. */
 
 	for (size_t k = 0; k < m->facts.endings_count; k++) {
@@ -158,6 +109,8 @@ static bool has_parted_before(const struct mine *m, const struct device_id *devi
 		if (e->cause == MINE_PARTED && device_equal(&e->device, device))
 			parted_ms = MAX(parted_ms, e->removal.time_ms);
 	}
+	if (answer && answer->role != ROLE_NONE && answer->stamp_ms > parted_ms) /* R1 */
+		return false;
 	return parted_ms && parted_ms < no_ms;
 }
 

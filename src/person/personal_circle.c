@@ -4,126 +4,17 @@
 #include "person/colleagues.h"
 #include "person/paper_mine.h"
 
-/* ---- a computer that may serve several people ---- */
-
-static bool has_called_own(const struct mine *m, const struct mine_answer *from,
-			   const struct mine_answer *about)
-{
-	for (size_t k = 0; k < m->facts.reports_count; k++) {
-		const struct mine_report *r = &m->facts.reports[k];
-
-		if (device_equal(&r->from, &from->device) &&
-		    device_equal(&r->device, &about->device))
-			return r->role != ROLE_NONE;
-	}
-	return false;
-}
-
-static const struct device_id *source_of(const struct mine_answer *a)
-{
-	return a->origin == MINE_INHERITED ? &a->source : &a->device;
-}
-
-/* Anybody can call a computer his own, so only the word of this computer's inviter counts alone. */
-static bool is_same_person(const struct mine *m, const struct mine_answer *first,
-			   const struct mine_answer *other)
-{
-	if (device_equal(source_of(first), source_of(other)))
-		return true;
-	if (!has_called_own(m, first, other))
-		return false;
-	if (first->invitations > 0 && other->invitations == 0)
-		return true;
-	return has_called_own(m, other, first);
-}
-
-/* Return the answer about the computer that the others are compared with: an inviter, if any. */
-static const struct mine_answer *find_first(const struct mine *m)
-{
-	assert(m->own.count > 0);
-	for (size_t k = 0; k < m->own.count; k++)
-		if (m->own.at[k].root->invitations > 0)
-			return m->own.at[k].root;
-	return m->own.at[0].root;
-}
-
-/* Return the answer about a computer that may be a second person's, or NULL. */
-static const struct mine_answer *find_second(const struct mine *m)
-{
-	if (!m->is_shared || !m->own.count)
-		return nullptr;
-	const struct mine_answer *first = find_first(m);
-	size_t invitations = 0;
-
-	for (size_t k = 0; k < m->own.count; k++)
-		if (!is_same_person(m, first, m->own.at[k].root))
-			return m->own.at[k].root;
-	for (size_t k = 0; k < m->facts.answers_count; k++)
-		invitations += m->facts.answers[k].invitations;
-	/* The person of a former inviter may still use this computer. */
-	for (size_t k = 0; invitations > 1 && k < m->facts.answers_count; k++) {
-		const struct mine_answer *a = &m->facts.answers[k];
-
-		if (a->invitations > 1 || (a->invitations == 1 && !is_same_person(m, first, a)))
-			return a;
-	}
-	return nullptr;
-}
-
 /* ---- readers ---- */
 
-/* Return the entry of another computer of the user's that can read the folder, or NULL. */
-static const struct mine_computer *find_own(const struct mine *m, const struct membership *folder,
-					    const struct device_id *device)
+/* Return true if a device is another computer of the user's, and can read the folder. */
+static bool is_own_reader(const struct mine *m, const struct membership *folder,
+			  const struct device_id *device, enum mine_whose least)
 {
 	const struct mine_computer *c = mine_find(&m->own, device);
 
-	if (!c || find_second(m)) /* A computer that may serve several people speaks for none. */
-		return nullptr;
-	if (c->role < ROLE_READER || membership_role(folder, device) < ROLE_READER)
-		return nullptr;
-	return c;
-}
-
-/* Return true if the user has confirmed on this side that a device is another own computer. */
-static bool is_confirmed(const struct mine *m, const struct membership *folder,
-			 const struct device_id *device)
-{
-	const struct mine_computer *c = find_own(m, folder, device);
-
-	return c && !c->is_only_served;
-}
-
-/* Return true if the user has said no to a device, here or on another of her computers. */
-static bool is_refused(const struct mine *m, const struct device_id *device)
-{
-	const struct mine_answer *answer = mine_find_answer(m, device);
-
-	if (answer && answer->role == ROLE_NONE)
-		return true;
-	for (size_t k = 0; k < m->facts.reports_count; k++) {
-		const struct mine_report *r = &m->facts.reports[k];
-
-		if (r->role == ROLE_NONE && device_equal(&r->device, device) &&
-		    mine_includes(m, &r->from))
-			return true;
-	}
-	return false;
-}
-
-/* Return true if the user has said no to a device, or its user to this computer. */
-static bool is_somebody_elses(const struct mine *m, const struct device_id *device)
-{
-	if (mine_includes(m, device)) /* A later yes has overruled every no. */
+	if (!c || m->is_shared || mine_whose(m, device) < least)
 		return false;
-	for (size_t k = 0; k < m->facts.reports_count; k++) {
-		const struct mine_report *r = &m->facts.reports[k];
-
-		if (r->role == ROLE_NONE && device_equal(&r->from, device) &&
-		    device_equal(&r->device, &m->facts.self))
-			return true;
-	}
-	return is_refused(m, device);
+	return c->role >= ROLE_READER && membership_role(folder, device) >= ROLE_READER;
 }
 
 static bool is_computer_unopposed(const struct mine *m, const struct membership_seat *seat)
@@ -132,7 +23,7 @@ static bool is_computer_unopposed(const struct mine *m, const struct membership_
 		return false;
 	if (mine_describe(m, &seat->device).standing != STANDING_MEMBER) /* It may be stolen. */
 		return false;
-	return !is_somebody_elses(m, &seat->device);
+	return mine_whose(m, &seat->device) != WHOSE_REFUSED;
 }
 
 static bool is_paper_unopposed(const struct mine *m, const struct paper *paper)
@@ -141,8 +32,8 @@ static bool is_paper_unopposed(const struct mine *m, const struct paper *paper)
 		return false;
 	if (paper_mine_is_handed_down(m, paper))
 		return false;
-	if (paper->is_received && m->is_shared && (!m->own.count || find_second(m)))
-		return false; /* It is the paper of only one of the people. */
+	if (paper->is_received && m->is_shared) /* It is the paper of only one of the people. */
+		return false;
 	for (size_t k = 0; k < m->facts.folders_count; k++) {
 		const struct membership_seat *seat =
 			membership_seat(&m->facts.folders[k], &paper->key);
@@ -185,10 +76,10 @@ static struct device_id printer_of(const struct paper *paper)
 static bool is_own_recovery_key(const struct mine *m, const struct membership *folder,
 				const struct membership_seat *seat)
 {
-	if (!seat->is_key || seat->role == ROLE_NONE || find_second(m))
+	if (!seat->is_key || seat->role == ROLE_NONE || m->is_shared)
 		return false;
 	return device_equal(&seat->admitted_by, &m->facts.self) ||
-	       is_confirmed(m, folder, &seat->admitted_by);
+	       is_own_reader(m, folder, &seat->admitted_by, WHOSE_UNRETURNED);
 }
 
 static bool has_other_label(const struct mine *m, const struct membership *folder,
@@ -200,7 +91,7 @@ static bool has_other_label(const struct mine *m, const struct membership *folde
 		return false;
 	if (device_equal(&self->admitted_by, &seat->device)) /* It passes no label on to its own. */
 		return false;
-	return strcmp(seat->label.person, self->label.person) != 0;
+	return !people_record_is_same_person(seat->label.person, self->label.person);
 }
 
 static struct personal_peer describe_peer(const struct mine *m, const struct membership *folder,
@@ -233,7 +124,7 @@ static void find_unopposed(const struct mine *m, const struct paper *paper,
 		if (paper->exists || !seat->is_key || seat->role == ROLE_NONE)
 			continue;
 		if (ret->unopposed_papers_count == PERSONAL_PAPERS_MAX ||
-		    is_somebody_elses(m, &seat->admitted_by))
+		    mine_whose(m, &seat->admitted_by) == WHOSE_REFUSED)
 			continue;
 		ret->unopposed_printers[ret->unopposed_papers_count] = seat->admitted_by;
 		ret->unopposed_papers[ret->unopposed_papers_count++] = seat->device;
@@ -251,9 +142,9 @@ void personal_circle_decide(const struct mine *m, const struct paper *paper,
 	for (size_t k = 0; k < folder->seats_count; k++) {
 		const struct membership_seat *seat = &folder->seats[k];
 
-		if (find_own(m, folder, &seat->device))
+		if (is_own_reader(m, folder, &seat->device, WHOSE_SERVED))
 			ret->accepted[ret->accepted_count++] = describe_peer(m, folder, seat);
-		if (is_confirmed(m, folder, &seat->device))
+		if (is_own_reader(m, folder, &seat->device, WHOSE_UNRETURNED))
 			ret->computers[ret->computers_count++] = seat->device;
 		/* A team passes its recovery key on, so that is only a substitute for a paper. */
 		if (!paper->exists && ret->papers_count < PERSONAL_PAPERS_MAX &&
@@ -334,7 +225,7 @@ enum personal_standing personal_circle_judge(const struct mine *m, const struct 
 		return PERSONAL_STRANGER;
 	if (is_doubted)
 		return PERSONAL_COLLEAGUE;
-	if (is_confirmed(m, folder, writer))
+	if (is_own_reader(m, folder, writer, WHOSE_UNRETURNED))
 		return has_present_key ? PERSONAL_OWN : PERSONAL_FORMER;
 	/* It was handed down, and its next user has the key that signed the old copies. */
 	if (seat->role != ROLE_NONE && mine_has_parted(m, writer))
@@ -352,7 +243,7 @@ bool personal_circle_passes_on(const struct mine *m, const struct paper *paper,
 	const enum personal_standing standing =
 		personal_circle_judge(m, folder, writer, true, false);
 
-	if (find_second(m) || standing == PERSONAL_STRANGER) /* They may be another person's. */
+	if (m->is_shared || standing == PERSONAL_STRANGER) /* They may be another person's. */
 		return false;
 	if (membership_role(folder, writer) == ROLE_NONE) /* It cannot seal them again. */
 		return true;
@@ -374,40 +265,24 @@ bool personal_circle_blames(const struct mine *m, const struct membership *folde
 
 /* ---- missing answers ---- */
 
-static struct personal_gap find_gap_between(const struct mine *m, const struct mine_answer *second)
-{
-	const struct mine_answer *first = find_first(m);
-
-	if (second->invitations > 1 || !mine_find(&m->own, &second->device))
-		return (struct personal_gap){}; /* No answer would change that. */
-	if (has_called_own(m, first, second))
-		return (struct personal_gap){PERSONAL_GAP_BETWEEN, second->device, first->device};
-	return (struct personal_gap){PERSONAL_GAP_BETWEEN, first->device, second->device};
-}
-
 struct personal_gap personal_circle_find_gap(const struct mine *m, const struct membership *folder,
 					     const struct membership_seat *seat, bool accepts_self,
 					     bool is_doubted)
 {
 	const struct device_id *self = &m->facts.self, *device = &seat->device;
 	const struct mine_computer *own = mine_find(&m->own, device);
-	const struct mine_answer *second = find_second(m);
 
-	if (seat->is_key || device_equal(device, self))
+	if (seat->is_key || device_equal(device, self) || m->is_shared)
 		return (struct personal_gap){};
 	if (seat->role < ROLE_WRITER || folder->own_role < ROLE_WRITER) /* It publishes no key. */
 		return (struct personal_gap){};
-	if (second)
-		return own ? find_gap_between(m, second) : (struct personal_gap){};
 	if (own && own->is_only_served)
 		return (struct personal_gap){PERSONAL_GAP_HERE, *self, own->root->device};
 	if (is_doubted)
 		return (struct personal_gap){PERSONAL_GAP_HERE, *self, *device};
 	if (own && !accepts_self)
 		return (struct personal_gap){PERSONAL_GAP_THERE, *device, *self};
-	if (own || is_refused(m, device))
-		return (struct personal_gap){};
-	if (mine_describe(m, device).standing != STANDING_MEMBER) /* It may have been stolen. */
+	if (mine_whose(m, device) != WHOSE_UNKNOWN) /* A no or a revocation is an answer too. */
 		return (struct personal_gap){};
 	if (accepts_self)
 		return (struct personal_gap){PERSONAL_GAP_HERE, *self, *device};

@@ -75,8 +75,6 @@ enum personal_gap_reason { /* The later ones are likelier to be what the user la
 			   PERSONAL_GAP_THERE, /* the member does not count this computer as its
 						  user's */
 			   PERSONAL_GAP_HERE, /* it does, but nobody has confirmed that here */
-			   PERSONAL_GAP_BETWEEN, /* this computer cannot tell that two others are
-						    one person's */
 			   PERSONAL_GAP_REASONS
 };
 

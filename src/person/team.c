@@ -8,23 +8,6 @@ static bool names(const struct people_team_note *note, const struct folder_id *f
 	return memcmp(&note->folder, folder, sizeof(*folder)) == 0;
 }
 
-/* Return the note in a model with which a device has announced a folder, or NULL. */
-static const struct people_team_note *find_announcement(const struct membership *model,
-							const struct folder_id *folder,
-							const struct device_id *author)
-{
-	if (model->own_role == ROLE_NONE) /* Its roster is out of date. */
-		return nullptr;
-	for (size_t k = 0; k < model->team_notes_count; k++) {
-		const struct people_team_note *note = &model->team_notes[k];
-
-		if (note->stage == PEOPLE_STAGE_CREATED && names(note, folder) &&
-		    (!author || device_equal(&note->author, author)))
-			return note;
-	}
-	return nullptr;
-}
-
 static enum people_stage stage_of(const struct team *team)
 {
 	enum people_stage stage = PEOPLE_STAGE_CREATED;
@@ -49,7 +32,7 @@ bool team_find(const struct mine_facts *facts, const struct membership *folder, 
 		const struct membership *model = &facts->folders[k];
 		/* Only its founder can give a folder to a team. */
 		const struct people_team_note *note =
-			find_announcement(model, &folder->id, &folder->founder);
+			membership_announcement(model, &folder->id, &folder->founder);
 
 		if (!note || model == folder)
 			continue;
@@ -70,7 +53,7 @@ const struct membership *team_model_of_offer(const struct mine_facts *facts,
 
 		if (role < ROLE_WRITER) /* It could not add the files to the model either. */
 			continue;
-		if (find_announcement(model, offered, role == ROLE_ADMIN ? nullptr : sender))
+		if (membership_announcement(model, offered, role == ROLE_ADMIN ? nullptr : sender))
 			return model;
 	}
 	return nullptr;

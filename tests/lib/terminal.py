@@ -90,7 +90,7 @@ class Terminal:
         self.answer(numbers[nth])
         return self if value is None else self.type(value + "\n")
 
-    def accept_defaults(self, autostart="n"):
+    def accept_defaults(self, autostart="n", same_person="y"):
         """Press Enter at every question, but leave the user's systemd alone unless autostart is "".
         Where Enter does not count, confirm one's own computer and share no existing files."""
         while question := self.question():
@@ -100,6 +100,8 @@ class Terminal:
                 self.answer("n" if "share your files" in question else "y")
             elif "your own computer?" in question:
                 self.answer("y")
+            elif "the same person" in question:
+                self.answer(same_person)
             elif RECOVERY_OFFER in question:
                 self.answer("n")
             else:

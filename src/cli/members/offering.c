@@ -10,6 +10,7 @@
 #include "cli/status/show_dates.h"
 #include "cli/status/show_offers.h"
 #include "cli/status/wording.h"
+#include "cli/term/audience.h"
 #include "cli/term/confirm.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
@@ -17,7 +18,10 @@
 #include "os/field.h"
 #include <sys/stat.h>
 
+#define SERVES_SEVERAL "this computer serves several people"
+
 static struct paths paths; /* too large for the stack */
+static enum offering_person said_person;
 
 /* Return one list of the answer to "offers" as a new array. */
 static json_t *ask_for_list(const char *key)
@@ -62,10 +66,22 @@ bool offering_are_own(const json_t *computers)
 	return true;
 }
 
+void offering_set_person(enum offering_person person)
+{
+	said_person = person;
+}
+
+static json_t *with_person(json_t *parameters)
+{
+	if (said_person != OFFERING_UNASKED)
+		field_set_flag(parameters, "same_person", said_person == OFFERING_SAME_PERSON);
+	return parameters;
+}
+
 /* The pairing has worked even if this fails. */
 static void note_answer(bool is_own, json_t *take_parameters)
 {
-	json_auto_t *answer = peek_daemon("own", take_parameters);
+	json_auto_t *answer = peek_daemon("own", with_person(take_parameters));
 
 	if (!answer)
 		output_warn(
@@ -125,6 +141,9 @@ enum exits offering_list_own(void)
 	if (x)
 		return x;
 	output_set("computers", json_incref(own));
+	output_set("shared", json_boolean(field_flag(answer, "shared")));
+	if (field_flag(answer, "shared"))
+		output_say(SERVES_SEVERAL ". To correct that, run: peerfs own --shared no");
 	if (!json_array_size(own))
 		output_say("no other computer is known as yours. To add one, run: peerfs own "
 			   "DEVICE yes");
@@ -177,24 +196,42 @@ static void warn_about_access(const char *id, const char *name)
 	}
 }
 
-enum exits offering_set_own(const char *device, bool is_own)
+enum exits offering_set_own(const char *device, bool is_own, json_t **ret_computer)
 {
-	json_auto_t *answer = NULL;
-	const enum exits x = client_once(
-		true, "own",
-		json_pack("{s:o, s:b}", "device", output_text(device), "value", is_own), &answer);
+	json_t *parameters =
+		json_pack("{s:o, s:b}", "device", output_text(device), "value", is_own);
+	const enum exits x = client_once(true, "own", with_person(parameters), ret_computer);
 
 	if (x)
 		return x;
+	json_t *answer = *ret_computer;
+	const char *name = field_text(answer, "name");
+
 	if (output_is_json())
 		output_document(answer);
-	if (is_own) {
-		output_say("%s is your own computer. New folders are offered to it as %s.",
-			   field_text(answer, "name"), wording_role(field_text(answer, "role")));
+	if (!is_own) {
+		output_say("%s is not your own computer", name);
+		warn_about_access(field_text(answer, "device"), name);
 		return EXIT_DONE;
 	}
-	output_say("%s is not your own computer", field_text(answer, "name"));
-	warn_about_access(field_text(answer, "device"), field_text(answer, "name"));
+	output_say("%s is your own computer. New folders are offered to it as %s.", name,
+		   wording_role(field_text(answer, "role")));
+	if (json_object_get(answer, "must_confirm") && audience_find() == AUDIENCE_TERMINAL)
+		output_say("It gets no new .env file yet. For that, run there: peerfs own id/%.16s "
+			   "yes",
+			   field_text(answer, "must_confirm"));
+	return EXIT_DONE;
+}
+
+enum exits offering_set_shared(bool is_shared)
+{
+	const enum exits x =
+		client_once(true, "own", json_pack("{s:b}", "shared", is_shared), NULL);
+
+	if (x)
+		return x;
+	output_set("shared", json_boolean(is_shared));
+	output_say("%s", is_shared ? SERVES_SEVERAL : "this computer serves one person");
 	return EXIT_DONE;
 }
 

@@ -28,6 +28,11 @@ bool offering_is_own(const struct device_id *device);
 /* Return true if all computers in an array from offering_find() are the user's own. */
 bool offering_are_own(const json_t *computers);
 
+enum offering_person { OFFERING_UNASKED, OFFERING_SAME_PERSON, OFFERING_OTHER_PERSON };
+
+/* Add the answer to own_question_same_person() to each yes that is recorded from now on. */
+void offering_set_person(enum offering_person person);
+
 /* Record that the device which uses an invitation of this device is the user's own.  When it
  * has joined, it is offered the folders in an array of names, which may be NULL. */
 void offering_note_own_joiner(const char *invitation, json_t *folders);
@@ -47,9 +52,10 @@ void offering_note_foreign_inviter(const struct invitation *invitation);
 /* Record an answer about a member, given by its ID in hexadecimal. */
 void offering_note_member(const char *id, bool is_own);
 
-/* Run "own" without arguments, and with them. */
+/* Run "own" without arguments, with them, and with --shared.  The caller releases *ret_computer. */
 enum exits offering_list_own(void);
-enum exits offering_set_own(const char *device, bool is_own);
+enum exits offering_set_own(const char *device, bool is_own, json_t **ret_computer);
+enum exits offering_set_shared(bool is_shared);
 
 /* ---- making offers ---- */
 

@@ -15,15 +15,14 @@ static struct own_decision decide_as_inviter(const struct own_facts *f)
 		return BECAUSE(OWN_NOTHING, "a helper cannot read");
 	if (f->role != ROLE_NONE && f->audience == AUDIENCE_PAGE)
 		return BECAUSE(OWN_NO, "the page gives a role to somebody else's computer");
-	if (f->role != ROLE_NONE)
-		return BECAUSE(OWN_NOTHING, "the role is chosen");
-	if (f->door == OWN_SHOWS_CODE && f->audience != AUDIENCE_SCRIPT)
+	if (f->door == OWN_SHOWS_CODE && f->role == ROLE_NONE && f->audience != AUDIENCE_SCRIPT)
 		return BECAUSE(OWN_ASK, "a pairing has always asked");
 	if (!audience_is_person(f->audience))
 		return BECAUSE(OWN_NOTHING, "a script");
 	if (f->is_for_others)
 		return BECAUSE(OWN_NOTHING, "it is for other people");
-	if (f->is_piped) /* The next program may be asking for a password on this terminal. */
+	/* The next program may be asking for a password on this terminal. */
+	if (f->is_piped && f->door == OWN_PRINTS)
 		return BECAUSE(OWN_NOTHING, "a pipe");
 	return BECAUSE(OWN_ASK, "the invitation depends on it");
 }
@@ -66,6 +65,40 @@ enum own_verdict own_question_ask(const char *computer)
 	return confirm_has_ended() ? OWN_NOTHING : OWN_NO;
 }
 
+const char *own_question_same_person(const char *device, bool is_inviter)
+{
+	static char question[MEMBER_NAME_MAX + 128];
+
+	if (!audience_is_person(audience_find()))
+		return nullptr;
+	json_auto_t *answer =
+		peek_daemon("second_person", json_pack("{s:o*}", is_inviter ? "inviter" : "device",
+						       device ? output_text(device) : nullptr));
+
+	if (!field_flag(answer, "possible"))
+		return nullptr;
+	if (!field_text(answer, "first")[0])
+		return "Does it belong to the same person as the computers that were paired here "
+		       "before?";
+	(void)snprintf(question, sizeof(question), "Does it belong to the same person as \"%s\"?",
+		       field_text(answer, "first"));
+	return question;
+}
+
+void own_question_ask_same_person(const char *device, bool is_inviter)
+{
+	const char *question = own_question_same_person(device, is_inviter);
+
+	offering_set_person(OFFERING_UNASKED);
+	if (!question)
+		return;
+	confirm_explain(OWN_QUESTION_SAME_PERSON_EFFECT);
+	if (confirm_ask(CONFIRM_NO_DEFAULT, "%s", question))
+		offering_set_person(OFFERING_SAME_PERSON);
+	else if (!confirm_has_ended())
+		offering_set_person(OFFERING_OTHER_PERSON);
+}
+
 /* A no is not recorded.  It would count on the user's other computers too, where a lost laptop
  * would then look like one that was handed down. */
 static void ask_about_member(const json_t *member, const char *self)
@@ -75,6 +108,7 @@ static void ask_about_member(const json_t *member, const char *self)
 	(void)snprintf(text, sizeof(text), "\"%s\"", field_text(member, "name"));
 	if (own_question_ask(text) != OWN_YES)
 		return;
+	own_question_ask_same_person(field_text(member, "device"), false);
 	offering_note_member(field_text(member, "device"), true);
 	output_say("to let %s take this computer's new folders, run there: peerfs own id/%.16s yes",
 		   field_text(member, "name"), self);

@@ -12,6 +12,10 @@
 #include "codec/member.h"
 #include <jansson.h>
 
+#define OWN_QUESTION_SAME_PERSON_EFFECT                                                            \
+	"One person's computers get each other's new folders and .env files.\n"                    \
+	"Answer no if several people use this computer, for example as their NAS."
+
 enum own_door {
 	OWN_SHOWS_CODE,
 	OWN_PRINTS,
@@ -50,6 +54,15 @@ struct own_decision own_question_decide(const struct own_facts *facts);
 
 /* Ask about a computer, such as "it".  Returns OWN_NOTHING if the input ends. */
 enum own_verdict own_question_ask(const char *computer);
+
+/* Return the question whether a computer belongs to the same person as the others, or NULL if a yes
+ * about it needs no such answer.  device is a member's name or ID, or an inviter's ID if
+ * is_inviter. It is NULL for a computer that has not joined yet.  The next call overwrites the
+ * text. */
+const char *own_question_same_person(const char *device, bool is_inviter);
+
+/* Ask that question if it is needed and somebody can answer.  Call this before recording a yes. */
+void own_question_ask_same_person(const char *device, bool is_inviter);
 
 /* After a recovery, ask about each member of some folders, and record each yes.  folders is an
  * object in which their names are true. */

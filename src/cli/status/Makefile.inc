@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcli_a_SOURCES += \
+	src/cli/status/show_own.c src/cli/status/show_own.h \
 	src/cli/status/show_personal.c src/cli/status/show_personal.h \
 	src/cli/status/absence.c src/cli/status/absence.h \
 	src/cli/status/bucket_facts.c src/cli/status/bucket_facts.h \

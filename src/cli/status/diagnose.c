@@ -23,6 +23,7 @@
 #include "cli/status/show_metered.h"
 #include "cli/status/show_offers.h"
 #include "cli/status/show_originals.h"
+#include "cli/status/show_own.h"
 #include "cli/status/show_owner.h"
 #include "cli/status/show_paper.h"
 #include "cli/status/show_purge.h"
@@ -984,6 +985,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		show_unaware_diagnose(problems, folder, members);
 		doubts_diagnose(problems, folder, members);
 		show_offers_diagnose(problems, folder);
+		show_own_diagnose(problems, folder);
 		show_owner_diagnose(problems, folder);
 		second_admin_diagnose(problems, folder, members);
 		show_paper_diagnose(problems, folder);

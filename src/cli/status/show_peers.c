@@ -56,7 +56,7 @@ static const char *next_person(json_t *computers, const char *after)
 	{
 		const char *person = person_of(computer);
 
-		if (strcmp(person, after) > 0 && (!next || strcmp(person, next) < 0))
+		if (strcasecmp(person, after) > 0 && (!next || strcasecmp(person, next) < 0))
 			next = person;
 	}
 	return next;
@@ -259,7 +259,7 @@ static void print_person(json_t *computers, const char *person, const char *head
 
 	json_object_foreach(computers, id, computer)
 	{
-		if (strcmp(person_of(computer), person) != 0)
+		if (strcasecmp(person_of(computer), person) != 0)
 			continue;
 		if (heading) {
 			(void)fputs(terminal_colour(stdout, COLOUR_BOLD), stdout);

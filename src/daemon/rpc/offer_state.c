@@ -23,6 +23,8 @@
 static const char *const names[OFFER_TABLES] = {[OFFERS_OWN] = "own",
 						[OFFERS_ANSWERS] = "answers",
 						[OFFERS_ENDINGS] = "endings",
+						[OFFERS_KNOWN] = "known",
+						[OFFERS_SHARING] = "sharing",
 						[OFFERS_PAIRINGS] = "pairings",
 						[OFFERS_STRANGERS] = "strangers",
 						[OFFERS_PROMISES] = "promises",

@@ -15,8 +15,10 @@
 
 enum offer_table {
 	OFFERS_OWN, /* device -> the confirmed role, u8; ROLE_NONE: it is not the user's */
-	OFFERS_ANSWERS, /* device -> the rest of that answer (person_state.c, like the next four) */
+	OFFERS_ANSWERS, /* device -> the rest of that answer (person_state.c, like the next six) */
 	OFFERS_ENDINGS, /* the removals that have ended such answers */
+	OFFERS_KNOWN, /* a computer that is or was the user's -> the one that has introduced it */
+	OFFERS_SHARING, /* zeros -> whom this computer serves, u8 */
 	OFFERS_PAIRINGS, /* token of an invitation to an own computer -> its expiry, and folders */
 	OFFERS_STRANGERS, /* the same for a device that is not the user's */
 	OFFERS_PROMISES, /* the offers that a pairing has made due */

@@ -170,6 +170,64 @@ static enum err put_ending(const struct mine_ending *ending, struct map *keys)
 	return e ? e : map_put(keys, BYTES_OF(key.b), bytes_text(""));
 }
 
+/* ---- known computers, and whom this one serves ---- */
+
+void person_state_read_known(struct wr *list)
+{
+	struct offer_state_cursor cursor = {};
+	struct mine_known known;
+	auto_wr value = {};
+
+	while (next_row(OFFERS_KNOWN, &cursor, &value, list)) {
+		if (value.len != sizeof(known.introducer.b))
+			continue;
+		memcpy(known.device.b, cursor.key, sizeof(known.device.b));
+		memcpy(known.introducer.b, value.at, value.len);
+		wr_raw(list, &known, sizeof(known));
+	}
+}
+
+static enum err write_known(const struct mine_facts *facts)
+{
+	struct map *keys = map_new();
+	enum err e = keys ? ERR_OK : fail(ERR_NOMEM);
+
+	for (size_t k = 0; !e && k < facts->known_count; k++) {
+		const struct mine_known *known = &facts->known[k];
+
+		e = offer_state_put(OFFERS_KNOWN, known->device.b, BYTES_OF(known->introducer.b));
+		if (!e)
+			e = map_put(keys, BYTES_OF(known->device.b), bytes_text(""));
+	}
+	if (!e)
+		offer_state_keep_only(OFFERS_KNOWN, keys);
+	map_free(keys);
+	return e;
+}
+
+static const uint8_t sharing_key[OFFER_STATE_KEY];
+
+bool person_state_read_sharing(enum mine_sharing *ret)
+{
+	uint8_t storage[VALUE_MAX];
+	auto_wr value = wr_start_in(storage, sizeof(storage));
+
+	if (!offer_state_get(OFFERS_SHARING, sharing_key, &value))
+		return false;
+	const bool is_valid = value.len == 1 && value.at[0] < MINE_SHARINGS;
+
+	*ret = is_valid ? (enum mine_sharing)value.at[0] : MINE_NOBODY_ASKED;
+	return true;
+}
+
+enum err person_state_put_sharing(enum mine_sharing sharing)
+{
+	return offer_state_put(OFFERS_SHARING, sharing_key,
+			       (struct bytes){&(uint8_t){(uint8_t)sharing}, 1});
+}
+
+/* ---- a whole decision ---- */
+
 static enum err write_answers(const struct mine_facts *facts)
 {
 	struct map *keys = map_new();
@@ -200,14 +258,17 @@ enum err person_state_write(const struct mine *decision)
 	if (!e)
 		offer_state_keep_only(OFFERS_ENDINGS, keys);
 	map_free(keys);
-	return e;
+	if (!e)
+		e = write_known(facts);
+	/* This comes last, because it also records that the upgrade is done. */
+	return e ? e : person_state_put_sharing(facts->sharing);
 }
 
 void person_state_clear(void)
 {
-	static const enum offer_table tables[] = {OFFERS_OWN,       OFFERS_ANSWERS,
-						  OFFERS_ENDINGS,   OFFERS_PAIRINGS,
-						  OFFERS_STRANGERS, OFFERS_PROMISES};
+	static const enum offer_table tables[] = {
+		OFFERS_OWN,       OFFERS_ANSWERS,  OFFERS_ENDINGS, OFFERS_PAIRINGS,
+		OFFERS_STRANGERS, OFFERS_PROMISES, OFFERS_KNOWN,   OFFERS_SHARING};
 
 	for (size_t k = 0; k < ARRAY_LEN(tables); k++)
 		offer_state_keep_only(tables[k], NULL);
@@ -234,6 +295,10 @@ static void read_pairings(bool is_own, struct wr *list)
 		pairing.folders_count =
 			MIN(rd_left(&r) / sizeof(struct folder_id), ARRAY_LEN(pairing.folders));
 		rd_copy(&r, pairing.folders, pairing.folders_count * sizeof(struct folder_id));
+		/* STORED(0.11.0): the value ends before this byte. */
+		const uint8_t if_second = rd_left(&r) == 1 ? rd_u8(&r) : MINE_NOBODY_ASKED;
+
+		pairing.if_second = (enum mine_sharing)MIN(if_second, (uint8_t)MINE_NOBODY_ASKED);
 		wr_raw(list, &pairing, sizeof(pairing));
 	}
 }
@@ -251,6 +316,7 @@ enum err person_state_put_pairing(const struct person_pairing *pairing)
 	assert(pairing->is_own || !pairing->folders_count);
 	wr_u64(&value, (uint64_t)pairing->expires_ms);
 	wr_raw(&value, pairing->folders, pairing->folders_count * sizeof(struct folder_id));
+	wr_u8(&value, (uint8_t)pairing->if_second);
 	return put(pairing_table(pairing->is_own), pairing->token.b, &value);
 }
 

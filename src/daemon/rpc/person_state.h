@@ -25,16 +25,24 @@ void person_state_read_dismissed(struct wr *list);
 
 void person_state_read_endings(struct wr *list);
 
-/* Store the answers and endings of a decision in place of the old ones. */
+/* Append each struct mine_known. */
+void person_state_read_known(struct wr *list);
+
+/* Returns false if it has never been stored. */
+bool person_state_read_sharing(enum mine_sharing *ret);
+enum err person_state_put_sharing(enum mine_sharing sharing) MUST_USE;
+
+/* Store what a decision must remember, in place of the old state. */
 enum err person_state_write(const struct mine *decision) MUST_USE;
 
-/* Forget all answers, endings and pairings. */
+/* Forget all of that, and the pairings. */
 void person_state_clear(void);
 
 struct person_pairing { /* the user's answer about a device that has not joined yet */
 	struct hash token; /* of its invitation */
 	int64_t expires_ms;
 	bool is_own;
+	enum mine_sharing if_second; /* as in struct person_answer */
 	size_t folders_count;
 	struct folder_id folders[PERSON_STATE_FOLDERS_MAX]; /* to offer when it has joined */
 };

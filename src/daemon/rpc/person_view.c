@@ -14,8 +14,9 @@
 #include "folder/hostcolleagues.h"
 #include "folder/hostdistrust.h"
 #include "folder/jobs/hostpersonal.h"
+#include "folder/jobs/sealed_attrs.h"
 #include "os/clock.h"
-#include "person/colleagues.h"
+#include "person/coverage.h"
 #include "person/mine_answers.h"
 #include "person/revocations.h"
 #include "replica/parts/core/node_dates.h"
@@ -40,6 +41,9 @@ static enum err read_folder(struct daemon *d, struct folder *f, struct membershi
 		ret->seats[k].until_ms = node_dates_until(n, &ret->seats[k].device);
 	ret->own_role = is_removed ? ROLE_NONE : node_role(n, &d->device.pub);
 	host_unlock(f->host);
+	for (size_t k = 0; k < ret->invitations_count; k++)
+		ret->invitations[k].is_for_own =
+			offer_state_get(OFFERS_PAIRINGS, ret->invitations[k].token.b, NULL);
 	return e;
 }
 
@@ -68,7 +72,11 @@ static bool keeps_offers(const struct daemon *d)
 
 static struct mine_facts gather(struct daemon *d, struct person_view *v)
 {
+	enum mine_sharing sharing = MINE_ONE_PERSON;
+	const bool has_sharing = person_state_read_sharing(&sharing);
+
 	read_folders(d, &v->folders);
+	person_state_read_known(&v->known);
 	person_state_read_answers(&v->answers);
 	person_state_read_reports(&v->reports);
 	person_state_read_endings(&v->endings);
@@ -78,6 +86,10 @@ static struct mine_facts gather(struct daemon *d, struct person_view *v)
 				   .paper = v->paper.exists ? &v->paper.key : NULL,
 				   .keeps_offers = keeps_offers(d),
 				   .lacks_folders = unopened_count(d->unopened) > 0,
+				   .is_upgraded = !has_sharing,
+				   .sharing = sharing,
+				   .known = (const void *)v->known.at,
+				   .known_count = v->known.len / sizeof(struct mine_known),
 				   .folders = (const void *)v->folders.at,
 				   .answers = (const void *)v->answers.at,
 				   .reports = (const void *)v->reports.at,
@@ -112,7 +124,7 @@ static struct person_view *decide(struct daemon *d)
 
 	stamp_old_answers(&facts, (void *)v->answers.at);
 	if (!v->folders.bad && !v->answers.bad && !v->reports.bad && !v->endings.bad &&
-	    !v->dismissed.bad)
+	    !v->dismissed.bad && !v->known.bad)
 		v->mine = mine_decide(&facts);
 	if (!v->mine || person_state_write(v->mine))
 		person_view_free(&v);
@@ -135,6 +147,7 @@ void person_view_free(struct person_view **view)
 	wr_fini(&v->reports);
 	wr_fini(&v->endings);
 	wr_fini(&v->dismissed);
+	wr_fini(&v->known);
 	free(v);
 	*view = NULL;
 }
@@ -151,13 +164,18 @@ const struct membership *person_view_folder(const struct person_view *view, cons
 
 /* ---- answers ---- */
 
-static enum err put_answer(const struct mine *m, const struct device_id *device, enum role role,
-			   enum mine_origin origin, int64_t wall_ms)
+static enum err put_answer(const struct mine *m, const struct person_answer *given, int64_t wall_ms)
 {
 	const uint64_t now_ms = (uint64_t)MAX(wall_ms, (int64_t)0);
-	const struct mine_answer answer = mine_make_answer(m, device, role, origin, now_ms);
+	const struct mine_answer answer =
+		mine_make_answer(m, &given->device, given->role, given->origin, now_ms);
 	auto_wr overruled = {0};
 
+	/* This comes first, so that no saved state makes two people's computers one person's. */
+	if (given->role != ROLE_NONE &&
+	    mine_may_be_second_person(m, &given->device, given->origin) &&
+	    person_state_put_sharing(given->if_second))
+		return fail(ERR_NOMEM);
 	mine_list_overruled(m, &answer, &overruled);
 	enum err e = overruled.bad ? fail(ERR_NOMEM) : person_state_put_answer(&answer);
 
@@ -203,10 +221,11 @@ static bool complete_pairing(struct daemon *d, const struct person_pairing *pair
 
 	if (!find_admission(d, &pairing->token, &a))
 		return clock_wall_ms() > pairing->expires_ms;
-	const enum role role = pairing->is_own ? a.role : ROLE_NONE;
+	const struct person_answer answer = {a.joiner, pairing->is_own ? a.role : ROLE_NONE,
+					     MINE_INVITED, pairing->if_second};
 	auto_view v = decide(d);
 
-	if (!v || put_answer(v->mine, &a.joiner, role, MINE_INVITED, a.wall_ms))
+	if (!v || put_answer(v->mine, &answer, a.wall_ms))
 		return false;
 	for (size_t k = 0; k < pairing->folders_count; k++) {
 		const struct person_promise promise = {a.joiner, pairing->folders[k]};
@@ -229,14 +248,23 @@ static void complete_pairings(struct daemon *d)
 			person_state_remove_pairing(&pairings[k]);
 }
 
-enum err person_view_answer(struct daemon *d, const struct device_id *device, enum role role,
-			    enum mine_origin origin)
+enum err person_view_answer(struct daemon *d, const struct person_answer *answer)
 {
 	(void)pthread_mutex_lock(&mutex);
 	complete_pairings(d); /* Their answers are older than this one. */
 	auto_view v = decide(d);
+	const enum err e = v ? put_answer(v->mine, answer, clock_wall_ms()) : fail(ERR_NOMEM);
+
+	(void)pthread_mutex_unlock(&mutex);
+	return e;
+}
+
+enum err person_view_set_shared(struct daemon *d, bool is_shared)
+{
+	(void)pthread_mutex_lock(&mutex);
+	complete_pairings(d);
 	const enum err e =
-		v ? put_answer(v->mine, device, role, origin, clock_wall_ms()) : fail(ERR_NOMEM);
+		person_state_put_sharing(is_shared ? MINE_SEVERAL_PEOPLE : MINE_ONE_PERSON);
 
 	(void)pthread_mutex_unlock(&mutex);
 	return e;
@@ -275,6 +303,23 @@ static void set_circle(struct host *h, const struct person_view *v, const struct
 	hostpersonal_set_circle(h, &circle);
 }
 
+static enum err stop_at_copy(void *has_copies, const char *, struct bytes)
+{
+	*(bool *)has_copies = true;
+	return ERR_CANCELED;
+}
+
+static enum colleagues find_colleagues(struct host *h, const struct mine *m,
+				       const struct membership *folder)
+{
+	bool has_copies = false;
+
+	if (coverage_keeps_env_personal(m, folder, host_wall_ms(h)))
+		return COLLEAGUES_SOME;
+	(void)!sealed_attrs_each_copy(h, PERSONAL_COPY_PREFIX, stop_at_copy, &has_copies);
+	return has_copies ? COLLEAGUES_FORMER : COLLEAGUES_NONE;
+}
+
 static void tell_folders(struct daemon *d, const struct person_view *v)
 {
 	struct folder *f;
@@ -286,9 +331,7 @@ static void tell_folders(struct daemon *d, const struct person_view *v)
 		if (!folder) /* It has opened just now, and that causes another review. */
 			continue;
 		set_circle(f->host, v, folder);
-		hostcolleagues_set(f->host, colleagues_are_in(v->mine, folder) ||
-						    colleagues_are_invited(v->mine, folder,
-									   host_wall_ms(f->host)));
+		hostcolleagues_set(f->host, find_colleagues(f->host, v->mine, folder));
 		revocations_each(v->mine, folder, add_distrusted, &list);
 		if (list.bad)
 			continue;

@@ -233,7 +233,7 @@ enum err sealing_keys_publish(struct sealing_keys *s, struct host *h,
 	const bool exists =
 		sealed_attrs_get_key(h, &h->c.device->pub, &stored, &(struct personal_key){});
 
-	if (!exists && (!circle->accepted_count || hostcolleagues_get(h) != COLLEAGUES_SOME))
+	if (!exists && (!circle->accepted_count || hostcolleagues_get(h) < COLLEAGUES_FORMER))
 		return ERR_OK;
 	enum err e = sealing_keys_load(s, h, true);
 

@@ -199,8 +199,8 @@ def role_after_pairing(inviter, joiner, options, answers):
 
 
 def someone_elses_computer(make):
-    """The question about the owner has no default, and --role skips it."""
+    """The question about the owner has no default, and --role does not skip it."""
     a = make("alpha")
     a.create()
     assert role_after_pairing(a, make("beta"), [], ["", "what?", "n", "y"]) == "writer"
-    assert role_after_pairing(a, make("gamma"), ["--role", "reader"], ["y"]) == "reader"
+    assert role_after_pairing(a, make("gamma"), ["--role", "reader"], ["n", "y"]) == "reader"

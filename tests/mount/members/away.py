@@ -388,7 +388,7 @@ def pair(inviter, joiner, pattern):
     """Run the command that "invite" shows."""
     invite = Terminal(inviter, "invite", "docs", "--role", "writer").expect("/udp")
     join = Terminal(joiner, *re.search(pattern, invite.text)[0].split(), joiner.dir)
-    invite.answer("y").finish()
+    invite.answer("n", "y").finish()
     join.accept_defaults().finish()
     assert joiner.status()["role"] == "writer"
 

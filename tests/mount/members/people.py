@@ -202,7 +202,7 @@ def the_only_admin_is_offered_a_key_when_it_invites(make):
 
     def is_offered():
         inviting = Terminal(ann, "invite", "docs", "--print", "--role", "reader")
-        return RECOVERY_OFFER in inviting.finish()
+        return RECOVERY_OFFER in inviting.answer("n").finish()
 
     ann.create()
     pc.join(ann.invite())

@@ -261,7 +261,7 @@ def code_is_not_published(make):
     command = re.compile(r"join (\d+-\S+)\s")
     inviting = Terminal(ann, "invite", "docs", "--role", "writer").expect(command.search)
     joining = Terminal(bob, "join", command.search(inviting.text)[1], bob.dir)
-    inviting.answer("y").finish()
+    inviting.answer("n", "y").finish()
     joining.plan()
     ann.invite()
     eventually(lambda: reach[ann].secrets)

@@ -43,6 +43,7 @@ void home_free(struct home *h)
 		wr_fini(&c->answers);
 		wr_fini(&c->endings);
 		wr_fini(&c->dismissed);
+		wr_fini(&c->known);
 		wr_fini(&c->reports);
 	}
 	free(h);
@@ -167,6 +168,37 @@ size_t home_create(struct computer *founder)
 	return folder;
 }
 
+static void write_note(struct computer *c, size_t folder, const uint8_t value[HASH_LEN])
+{
+	struct people_record note = {.action = PEOPLE_TEAM, .stage = PEOPLE_STAGE_CREATED};
+	auto_wr body = {};
+
+	memcpy(note.id.b, value, HASH_LEN);
+	people_record_encode(&body, &note);
+	write_record(c, folder,
+		     &(struct member_record){.kind = MEMBER_PEOPLE,
+					     .subject = c->key.pub,
+					     .unknown = wr_view(&body)});
+}
+
+size_t home_create_for_guest(struct computer *founder, size_t original)
+{
+	const size_t folder = home_create(founder);
+	const struct folder_id *ids = founder->home->folders;
+	const struct hash link = membership_guest_link(&ids[folder], &ids[original]);
+
+	write_note(founder, folder, link.b);
+	return folder;
+}
+
+size_t home_create_like(struct computer *founder, size_t model)
+{
+	const size_t folder = home_create(founder);
+
+	write_note(founder, model, founder->home->folders[folder].b);
+	return folder;
+}
+
 void home_admit(struct computer *admin, size_t folder, struct computer *joiner, enum role role)
 {
 	char name[16];
@@ -239,6 +271,8 @@ void home_leave(struct computer *c, size_t folder)
 			return;
 	wr_reset(&c->answers);
 	wr_reset(&c->endings);
+	wr_reset(&c->known);
+	c->sharing = MINE_ONE_PERSON;
 	c->paper = (struct paper){.exists = false};
 }
 
@@ -267,14 +301,36 @@ static void read_folder(struct computer *c, size_t number)
 	roster_people_free(people);
 }
 
+static bool guesses_sharing(const struct computer *c)
+{
+	return c->is_old || c->runs_0_11;
+}
+
+static enum mine_sharing guess_as_0_11(const struct computer *c)
+{
+	const struct mine_answer *answers = (const void *)c->answers.at;
+	size_t invitations = 0;
+
+	for (size_t k = 0; k < c->answers.len / sizeof(*answers); k++)
+		if (answers[k].role != ROLE_NONE || answers[k].origin != MINE_JOINED)
+			invitations += answers[k].invitations;
+	return c->keeps_offers || invitations > 1 ? MINE_SEVERAL_PEOPLE : MINE_ONE_PERSON;
+}
+
 static void decide_once(struct computer *c)
 {
+	if (guesses_sharing(c))
+		c->sharing = guess_as_0_11(c);
 	mine_free(c->mine);
 	c->mine = mine_decide(
 		&(struct mine_facts){.self = c->key.pub,
 				     .paper = c->paper.exists ? &c->paper.key : NULL,
 				     .keeps_offers = c->keeps_offers,
 				     .lacks_folders = c->lacks_folders,
+				     .is_upgraded = c->is_upgraded,
+				     .sharing = c->sharing,
+				     .known = (const void *)c->known.at,
+				     .known_count = c->known.len / sizeof(struct mine_known),
 				     .folders = c->folders,
 				     .answers = (const void *)c->answers.at,
 				     .reports = (const void *)c->reports.at,
@@ -292,6 +348,10 @@ static void decide_once(struct computer *c)
 	wr_raw(&c->answers, now->answers, now->answers_count * sizeof(*now->answers));
 	wr_reset(&c->endings);
 	wr_raw(&c->endings, now->endings, now->endings_count * sizeof(*now->endings));
+	wr_reset(&c->known);
+	wr_raw(&c->known, now->known, now->known_count * sizeof(*now->known));
+	c->sharing = now->sharing;
+	c->is_upgraded = false;
 }
 
 static bool has_repeated_ending(const struct computer *c)
@@ -328,6 +388,28 @@ const struct mine *home_decide(struct computer *c)
 bool home_is_mine(struct computer *on, const struct computer *other)
 {
 	return mine_includes(home_decide(on), &other->key.pub);
+}
+
+enum mine_whose home_whose(struct computer *on, const struct computer *other)
+{
+	return mine_whose(home_decide(on), &other->key.pub);
+}
+
+bool home_has_note(struct computer *on, const struct computer *other)
+{
+	const struct mine_facts *facts = &home_decide(on)->facts;
+
+	for (size_t k = 0; k < facts->known_count; k++)
+		if (device_equal(&facts->known[k].device, &other->key.pub))
+			return home_whose(on, other) == WHOSE_UNKNOWN;
+	return false;
+}
+
+bool home_keeps_env_personal(struct computer *on, size_t folder)
+{
+	const struct membership *known = home_membership(on, folder);
+
+	return coverage_keeps_env_personal(on->mine, known, (int64_t)on->home->now_ms);
 }
 
 const struct membership *home_membership(struct computer *c, size_t folder)
@@ -368,10 +450,19 @@ enum revocations_effect home_effect(struct computer *on, size_t folder,
 void home_answer(struct computer *on, const struct computer *about, enum role role,
 		 enum mine_origin origin)
 {
-	const struct mine_answer answer = mine_make_answer(
-		home_decide(on), &about->key.pub, role, origin, (uint64_t)next_time_ms(on->home));
+	struct home *h = on->home;
+	struct mine_answer answer = mine_make_answer(home_decide(on), &about->key.pub, role, origin,
+						     (uint64_t)next_time_ms(on->home));
 	struct mine_answer *all = (void *)on->answers.at;
+	const struct mine_answer *old = mine_find_answer(on->mine, &about->key.pub);
 
+	if (guesses_sharing(on) && origin == MINE_JOINED && old && old->invitations &&
+	    mine_has_parted(on->mine, &about->key.pub))
+		answer.invitations = 2;
+	if (guesses_sharing(on) && old)
+		answer.invitations = (uint8_t)MAX(answer.invitations, old->invitations);
+	if (role != ROLE_NONE && mine_may_be_second_person(on->mine, &about->key.pub, origin))
+		on->sharing = h->ask ? h->ask(h->user, on) : MINE_NOBODY_ASKED;
 	mine_list_overruled(on->mine, &answer, &on->dismissed);
 	on->is_stale = true;
 	for (size_t k = 0; k < on->answers.len / sizeof(*all); k++) {
@@ -381,6 +472,20 @@ void home_answer(struct computer *on, const struct computer *about, enum role ro
 		}
 	}
 	wr_raw(&on->answers, &answer, sizeof(answer));
+}
+
+void home_set_shared(struct computer *c, bool is_shared)
+{
+	c->sharing = is_shared ? MINE_SEVERAL_PEOPLE : MINE_ONE_PERSON;
+	c->is_stale = true;
+}
+
+void home_upgrade(struct computer *c)
+{
+	assert(c->runs_0_11);
+	wr_reset(&c->known);
+	c->runs_0_11 = false;
+	c->is_upgraded = c->is_stale = true;
 }
 
 void home_pair(struct computer *inviter, size_t folder, struct computer *joiner)
@@ -561,8 +666,7 @@ static bool review_paper(struct computer *c)
 static void write_reports(struct computer *from, const struct computer *to, struct wr *list)
 {
 	const struct mine *m = home_decide(from);
-	const struct mine_answer *a;
-	struct mine_report report;
+	struct mine_report report, told;
 
 	memset(&report, 0, sizeof(report)); /* Lists are compared byte by byte. */
 	report.from = from->key.pub;
@@ -573,11 +677,15 @@ static void write_reports(struct computer *from, const struct computer *to, stru
 		if (m->own.at[k].answer)
 			wr_raw(list, &report, sizeof(report));
 	}
-	for (size_t cursor = 0; !from->is_old && (a = mine_next_told(m, &to->key.pub, &cursor));) {
-		report.device = a->device;
-		report.role = a->role;
-		report.stamp_ms = a->stamp_ms;
-		report.is_inherited = a->origin == MINE_INHERITED;
+	for (size_t cursor = 0; !from->is_old && mine_next_told(m, &to->key.pub, &cursor, &told);) {
+		if (from->runs_0_11 && told.role != ROLE_NONE &&
+		    device_equal(&told.device, &to->key.pub))
+			continue;
+		report.device = told.device;
+		report.role = told.role;
+		report.stamp_ms = from->runs_0_11 ? mine_find_answer(m, &told.device)->stamp_ms
+						  : told.stamp_ms;
+		report.is_inherited = told.is_inherited;
 		wr_raw(list, &report, sizeof(report));
 	}
 }

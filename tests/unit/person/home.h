@@ -31,8 +31,11 @@ struct computer { /* or a paper, which never meets anybody by itself */
 	struct sign_pair key;
 	bool is_awake, keeps_offers, lacks_folders;
 	bool is_old; /* It reports every yes, and nothing else, as release 0.6.0 does. */
+	bool runs_0_11; /* It guesses whom it serves, and tells no yes to its subject. */
+	bool is_upgraded;
+	enum mine_sharing sharing;
 	struct home_replica replicas[HOME_FOLDERS_MAX];
-	struct wr answers, endings, dismissed;
+	struct wr answers, endings, dismissed, known;
 	struct home_message messages[HOME_DEVICES_MAX]; /* by sender */
 	struct paper paper;
 	/* The latest decision, and what it borrows. */
@@ -48,6 +51,9 @@ struct home {
 	struct computer devices[HOME_DEVICES_MAX];
 	struct folder_id folders[HOME_FOLDERS_MAX];
 	size_t devices_count, folders_count;
+	/* This answers "Does it belong to the same person?"  Without it, nobody can be asked. */
+	enum mine_sharing (*ask)(void *user, const struct computer *on);
+	void *user;
 };
 
 struct home *home_new(uint64_t seed);
@@ -64,6 +70,12 @@ struct computer *home_find(struct home *h, const struct device_id *device);
 const struct mine *home_decide(struct computer *c);
 bool home_is_mine(struct computer *on, const struct computer *other);
 
+enum mine_whose home_whose(struct computer *on, const struct computer *other);
+
+/* Return true if "status" says that a computer has stopped being the user's. */
+bool home_has_note(struct computer *on, const struct computer *other);
+bool home_keeps_env_personal(struct computer *on, size_t folder);
+
 /* Returns NULL if the computer does not have the folder. */
 const struct membership *home_membership(struct computer *c, size_t folder);
 enum role home_role(const struct computer *on, size_t folder, const struct computer *member);
@@ -79,9 +91,17 @@ bool home_trusts_paper(struct computer *c);
 
 /* Create a folder, and return its number. */
 size_t home_create(struct computer *founder);
+
+/* Create a guest's folder for an original, or a folder like a model. */
+size_t home_create_for_guest(struct computer *founder, size_t original);
+size_t home_create_like(struct computer *founder, size_t model);
 void home_admit(struct computer *admin, size_t folder, struct computer *joiner, enum role role);
 void home_answer(struct computer *on, const struct computer *about, enum role role,
 		 enum mine_origin origin);
+
+/* Run "own --shared", or replace release 0.11.0 by this one. */
+void home_set_shared(struct computer *c, bool is_shared);
+void home_upgrade(struct computer *c);
 
 /* Admit an admin, and say yes on both sides. */
 void home_pair(struct computer *inviter, size_t folder, struct computer *joiner);

@@ -2,6 +2,7 @@
 /* story.c - two people, their shared NAS and a team, and what must hold for them */
 #include "story.h"
 #include "person/mine_answers.h"
+#include "person/personal_circle.h"
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -55,6 +56,41 @@ static bool is_only_for(const struct story *s, const struct computer *on, size_t
 }
 
 /* ---- actions ---- */
+
+static bool serves_both(const struct story *s, const struct computer *c)
+{
+	return c == s->nas && s->uses_nas[ALICE] && s->uses_nas[BOB];
+}
+
+/* The people tell the truth, but sometimes a script sets up the NAS. */
+static enum mine_sharing ask(void *story, const struct computer *on)
+{
+	struct story *s = story;
+
+	if (on == s->nas && story_chance(s, 3))
+		return MINE_NOBODY_ASKED;
+	return serves_both(s, on) ? MINE_SEVERAL_PEOPLE : MINE_ONE_PERSON;
+}
+
+static void answer_sharing(struct story *s)
+{
+	EACH (c, s)
+		if (story_owner_of(s, c) <= BOTH &&
+		    home_decide(c)->facts.sharing == MINE_NOBODY_ASKED)
+			home_set_shared(c, serves_both(s, c));
+	home_settle(s->home);
+}
+
+void story_upgrade_all(struct story *s)
+{
+	EACH (c, s) {
+		if (!c->runs_0_11)
+			continue;
+		TELL(s, "%zu is upgraded", home_number(c));
+		home_upgrade(c);
+		home_settle(s->home);
+	}
+}
 
 static void offer(struct story *s, struct computer *from, size_t folder, struct computer *to,
 		  enum role role)
@@ -115,7 +151,9 @@ void story_pair_own(struct story *s, struct computer *inviter, enum person p,
 
 bool story_is_used_by(const struct story *s, const struct computer *c, enum person p)
 {
-	return story_owner_of(s, c) == p || (c == s->nas && s->uses_nas[p]);
+	if (c == s->nas)
+		return s->uses_nas[p];
+	return story_owner_of(s, c) == p || story_owner_of(s, c) == BOTH;
 }
 
 static void confirm(struct computer *on, const struct computer *other)
@@ -146,6 +184,19 @@ void story_introduce_by_hand(struct story *s, enum person p)
 	EACH (c, s)
 		if (story_owner_of(s, c) == p && s->paper[p] && !home_trusts_paper(c))
 			c->paper = paper_choose(&c->paper, &s->paper[p]->key.pub);
+	home_settle(s->home);
+}
+
+void story_answer_notes(struct story *s)
+{
+	story_wake_all(s);
+	EACH (on, s) {
+		EACH (other, s)
+			if (story_owner_of(s, on) < PEOPLE &&
+			    story_owner_of(s, other) == story_owner_of(s, on) &&
+			    home_has_note(on, other))
+				home_answer(on, other, ROLE_ADMIN, MINE_TYPED);
+	}
 	home_settle(s->home);
 }
 
@@ -192,6 +243,8 @@ void story_begin(struct story *s, uint64_t seed, const char *name, bool is_told)
 {
 	*s = (struct story){.home = home_new(seed), .name = name, .is_told = is_told};
 	rng_init_number(&s->rng, seed);
+	s->home->ask = ask;
+	s->home->user = s;
 	TELL(s, "== %s", name);
 	for (enum person p = ALICE; p < PEOPLE; p++) {
 		s->first[p] = story_add_computer(s, p);
@@ -200,6 +253,8 @@ void story_begin(struct story *s, uint64_t seed, const char *name, bool is_told)
 	s->nas = story_add_computer(s, BOTH);
 	s->nas->is_old = story_chance(s, 4);
 	s->nas->keeps_offers = story_chance(s, 2);
+	s->nas->runs_0_11 = !s->nas->is_old && story_chance(s, 2);
+	s->first[ALICE]->runs_0_11 = story_chance(s, 3);
 	s->boss = story_add_computer(s, BOSS);
 	s->folder_owner[home_create(s->boss)] = BOSS;
 	s->folder_owner[home_create(s->boss)] = BOSS;
@@ -212,10 +267,10 @@ void story_begin(struct story *s, uint64_t seed, const char *name, bool is_told)
 /* Return true if a device is told an answer other than a no. */
 static bool is_told_a_yes(struct computer *on, const struct computer *to)
 {
-	const struct mine_answer *answer;
+	struct mine_report told;
 
-	for (size_t cursor = 0; (answer = mine_next_told(home_decide(on), &to->key.pub, &cursor));)
-		if (answer->role != ROLE_NONE)
+	for (size_t cursor = 0; mine_next_told(home_decide(on), &to->key.pub, &cursor, &told);)
+		if (told.role != ROLE_NONE)
 			return true;
 	return false;
 }
@@ -274,9 +329,94 @@ static void check_default_paper(struct story *s, struct computer *on)
 			    home_number(home_find(s->home, &on->paper.key)));
 }
 
+static bool is_one_persons(const struct story *s, const struct computer *a,
+			   const struct computer *b)
+{
+	for (enum person p = ALICE; p < PEOPLE; p++)
+		if (story_is_used_by(s, a, p) && story_is_used_by(s, b, p))
+			return true;
+	return false;
+}
+
+/* The result is valid until the next call. */
+static const struct personal_circle *circle_of(struct computer *c, size_t folder)
+{
+	static struct personal_circle circle;
+	const struct membership *known = home_membership(c, folder);
+
+	personal_circle_decide(c->mine, &c->paper, known, &circle);
+	return &circle;
+}
+
+/* A computer seals for another only if that one accepts it in turn. */
+static bool seals_for(struct computer *writer, size_t folder, struct computer *reader)
+{
+	const struct personal_circle *circle = circle_of(writer, folder);
+	bool is_chosen = false;
+
+	for (size_t k = 0; k < circle->computers_count; k++)
+		is_chosen |= device_equal(&circle->computers[k], &reader->key.pub);
+	if (!is_chosen || !reader->replicas[folder].roster)
+		return false;
+	circle = circle_of(reader, folder);
+	for (size_t k = 0; k < circle->accepted_count; k++)
+		if (device_equal(&circle->accepted[k].device, &writer->key.pub))
+			return true;
+	return false;
+}
+
+static void check_secrets(struct story *s, struct computer *on, size_t folder)
+{
+	const bool is_env_shared = !home_keeps_env_personal(on, folder);
+
+	EACH (reader, s) {
+		if (reader == on || home_role(on, folder, reader) < ROLE_READER)
+			continue;
+		if (membership_seat(home_membership(on, folder), &reader->key.pub)->is_key)
+			continue;
+		if (serves_both(s, on) || serves_both(s, reader))
+			story_check(s, !seals_for(on, folder, reader),
+				    "C10: a shared computer seals with", on, home_number(reader));
+		if (is_one_persons(s, on, reader) && !serves_both(s, on))
+			continue;
+		story_check(s, !is_env_shared, "C9: a new .env reaches", on, home_number(reader));
+		story_check(s, !seals_for(on, folder, reader), "C10: a copy is sealed for", on,
+			    home_number(reader));
+	}
+}
+
+void story_check_secrets(struct story *s)
+{
+	EACH (on, s)
+		for (size_t k = 0; story_owner_of(s, on) <= BOTH && k < s->home->folders_count; k++)
+			if (home_role(on, k, on) && !on->is_old && !on->runs_0_11)
+				check_secrets(s, on, k);
+}
+
+/* C11, for the computers that the person still has and has said nothing against. */
+static void check_notes(struct story *s, struct computer *on)
+{
+	EACH (other, s) {
+		bool *was_mine = &s->was_mine[home_number(on)][home_number(other)];
+		const bool is_mine = home_is_mine(on, other);
+		const bool is_kept = is_one_persons(s, on, other) &&
+				     !s->is_handed_down[home_number(other)] &&
+				     !s->is_handed_down[home_number(on)];
+
+		if (*was_mine && !is_mine && is_kept &&
+		    mine_shares_folder(on->mine, &other->key.pub))
+			story_check(s,
+				    home_has_note(on, other) ||
+					    home_whose(on, other) < WHOSE_UNKNOWN,
+				    "C11: nothing is said about", on, home_number(other));
+		*was_mine = is_mine && !on->runs_0_11;
+	}
+}
+
 void story_check_safe(struct story *s)
 {
 	story_wake_all(s);
+	story_check_secrets(s);
 	EACH (on, s) {
 		const enum person p = story_owner_of(s, on);
 
@@ -291,7 +431,21 @@ void story_check_safe(struct story *s)
 		for (size_t k = 0; k < s->home->folders_count; k++)
 			check_coverage(s, on, k);
 		check_default_paper(s, on);
+		check_notes(s, on);
 	}
+}
+
+/* Return true if a folder has a member that has revoked a computer in some other folder. */
+static bool has_revoker(struct computer *on, size_t folder, const struct computer *stolen)
+{
+	const struct membership *known = home_membership(on, folder);
+	const struct membership_removal *r = NULL;
+
+	for (size_t k = 0; k < on->folders_count; k++)
+		while ((r = membership_next_removal(&on->folders[k], &stolen->key.pub, r)))
+			if (r->is_in_force && membership_role(known, &r->author) != ROLE_NONE)
+				return true;
+	return false;
 }
 
 static void check_stolen(struct story *s, struct computer *on, const struct computer *stolen,
@@ -299,13 +453,21 @@ static void check_stolen(struct story *s, struct computer *on, const struct comp
 {
 	const size_t number = home_number(stolen);
 
-	for (size_t k = 0; k < s->home->folders_count; k++)
-		if (home_role(on, k, on) >= lowest_role && home_role(on, k, stolen))
-			story_check(s, home_effect(on, k, stolen) == REVOCATION_COUNTS,
-				    "C4: the stolen computer counts in folder", on, k);
+	for (size_t k = 0; k < s->home->folders_count; k++) {
+		if (home_role(on, k, on) < lowest_role || !home_role(on, k, stolen))
+			continue;
+		/* See "Limits" in src/person/README.md. */
+		const bool may_only_warn = lowest_role == ROLE_ADMIN && !has_revoker(on, k, stolen);
+
+		story_check(s,
+			    home_effect(on, k, stolen) >=
+				    (may_only_warn ? REVOCATION_WARNS : REVOCATION_COUNTS),
+			    "C4: the stolen computer counts in folder", on, k);
+	}
 	story_check(s, !home_is_mine(on, stolen), "C4: the user still owns", on, number);
 	story_check(s, mine_describe(on->mine, &stolen->key.pub).standing != STANDING_MEMBER,
 		    "C4: offers are still open to", on, number);
+	story_check(s, !home_has_note(on, stolen), "C11: a yes is advised for", on, number);
 	story_check(s, !is_told_a_yes(on, stolen), "C4: the answers are still told to", on, number);
 }
 
@@ -347,6 +509,65 @@ static void check_owner_key(struct story *s, struct computer *on, size_t folder)
 		    "C2: another paper owns folder", on, folder);
 }
 
+/* Run "peerfs own" where "status" says that a yes has not been returned. */
+static void return_yeses(struct story *s)
+{
+	EACH (on, s) {
+		EACH (other, s)
+			if (story_owner_of(s, on) < PEOPLE &&
+			    home_whose(on, other) == WHOSE_UNRETURNED)
+				home_answer(other, on, ROLE_ADMIN, MINE_TYPED);
+	}
+	home_settle(s->home);
+}
+
+static bool is_all_upgraded(const struct story *s)
+{
+	EACH (c, s)
+		if (c->is_old || c->runs_0_11)
+			return false;
+	return true;
+}
+
+static void check_private_secrets(struct story *s, struct computer *on, size_t folder)
+{
+	bool has_stranger = false; /* Some scripts leave a thief or a visitor in the folder. */
+
+	EACH (other, s) {
+		const struct membership_seat *seat =
+			membership_seat(home_membership(on, folder), &other->key.pub);
+
+		if (seat && !seat->is_key && seat->role >= ROLE_READER)
+			has_stranger |= !story_is_used_by(s, other, story_owner_of(s, on));
+	}
+	story_check(s, home_keeps_env_personal(on, folder) == has_stranger,
+		    "C9: a new .env is misjudged in folder", on, folder);
+	EACH (other, s) {
+		if (other == on || !is_one_persons(s, on, other) || serves_both(s, other))
+			continue;
+		story_check(s, !home_role(on, folder, other) || seals_for(on, folder, other),
+			    "C10: no copy is sealed for", on, home_number(other));
+	}
+}
+
+static void check_own_secrets(struct story *s)
+{
+	answer_sharing(s);
+	if (!is_all_upgraded(s))
+		return;
+	return_yeses(s);
+	answer_sharing(s);
+	EACH (on, s) {
+		const enum person p = story_owner_of(s, on);
+
+		story_check(s, p > BOTH || home_decide(on)->is_shared == serves_both(s, on),
+			    "C12: the number of people is wrong on", on, home_number(on));
+		for (size_t k = 0; p < PEOPLE && k < s->home->folders_count; k++)
+			if (story_is_private_of(s, k, p) && home_role(on, k, on))
+				check_private_secrets(s, on, k);
+	}
+}
+
 void story_check_all(struct story *s)
 {
 	story_check_safe(s);
@@ -366,4 +587,6 @@ void story_check_all(struct story *s)
 			story_check(s, home_is_mine(s->nas, on), "C5: no folders are kept for",
 				    s->nas, home_number(on));
 	}
+	check_own_secrets(s);
+	story_check_safe(s);
 }

@@ -13,6 +13,11 @@
  * C6  A new folder gets no paper by default except its user's.
  * C7  A recovery at an outdated survivor ejects nobody from a team in which it drops nobody.
  * C8  One no defeats a thief in every folder, whatever the survivor has missed.
+ * C9  A new .env reaches no other person, even after a wrong yes on one computer.  It is shared in
+ * a private folder once the user has done what "status" advises. C10 A sealed copy opens only on
+ * its writer's person's computers, and on all that the person has. C11 A computer that stops being
+ * the user's has a note, unless she has said no or revoked it. C12 A computer serves several people
+ * only after a no, or until "status" has been answered.
  *
  * The first folder of each person has that person's number.  The team has the next two.
  */
@@ -34,6 +39,7 @@ struct story {
 	enum person folder_owner[HOME_FOLDERS_MAX];
 	bool is_disowned[HOME_DEVICES_MAX]; /* the other person has said no to it, or revoked it */
 	bool is_handed_down[HOME_DEVICES_MAX];
+	bool was_mine[HOME_DEVICES_MAX][HOME_DEVICES_MAX]; /* at the last check */
 	bool is_private[HOME_FOLDERS_MAX];
 	struct computer *first[PEOPLE], *paper[PEOPLE], *nas, *boss;
 	bool uses_nas[PEOPLE], was_robbed[PEOPLE];
@@ -67,6 +73,12 @@ void story_pair_own(struct story *s, struct computer *inviter, enum person p,
 /* Do what peerfs advises where two of a person's computers do not know each other. */
 void story_introduce_by_hand(struct story *s, enum person p);
 
+/* Say yes wherever "status" has a note about a computer that the user still has. */
+void story_answer_notes(struct story *s);
+
+/* Upgrade every computer that runs release 0.11.0. */
+void story_upgrade_all(struct story *s);
+
 /* Make a paper the one of a computer, and give it the folders for which it needs no yes. */
 void story_use_paper(struct story *s, struct computer *c, const struct computer *paper);
 
@@ -80,10 +92,13 @@ void story_print(struct story *s, struct computer *c);
 void story_check(const struct story *s, bool holds, const char *what, const struct computer *on,
 		 size_t about);
 
-/* Check C1, C3 and C6, which need no help from the user. */
+/* Check that no .env and no sealed copy reaches another person (C9, C10). */
+void story_check_secrets(struct story *s);
+
+/* Check that, and C1, C3, C6 and C11, which need no help from the user. */
 void story_check_safe(struct story *s);
 
-/* Check C2 and C5 as well. */
+/* Answer what "status" asks, and check the rest as well. */
 void story_check_all(struct story *s);
 
 /* Check C4 on all of a person's computers. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* test_colleagues.c - which members are known to be somebody else's (R15, R16) */
+/* test_colleagues.c - which members are known to be somebody else's (R18, R28) */
 #include "person/colleagues.h"
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,7 +20,6 @@ static const struct row {
 		enum who from, about;
 	} no; /* a report, unless it is from SELF */
 	const char *labels[SEATS];
-	enum who author, inviter; /* of the member's label, and of the member; by default SELF */
 	bool is_default[SEATS];
 	bool is_key, is_label_removed, is_self_writer;
 	bool needs_label;
@@ -55,17 +54,7 @@ static const struct row {
 	 .labels = {[LAPTOP] = "max", [MEMBER] = "max"}, .is_default = {[LAPTOP] = true}},
 	{"a no and a label", true, ROLE_WRITER, NO, .labels = {[MEMBER] = "bob"}},
 	{"a no and a removed label", true, ROLE_WRITER, NO, .is_label_removed = true},
-	{"the laptop has removed its label", false, ROLE_ADMIN, .author = LAPTOP,
-	 .is_label_removed = true},
-	{"it has removed its label", true, ROLE_ADMIN, .author = MEMBER, .is_label_removed = true},
-	{"a stranger has removed its label", true, ROLE_WRITER, .author = STRANGER,
-	 .inviter = STRANGER, .is_label_removed = true},
-	{"an own computer has removed its label", false, ROLE_ADMIN, YES, .author = MEMBER,
-	 .is_label_removed = true},
-	{"it has taken the label of its inviter", true, ROLE_ADMIN,
-	 .labels = {[LAPTOP] = "ann", [MEMBER] = "ann"}, .author = MEMBER, .inviter = LAPTOP},
-	{"another inviter has given it the laptop's label", false, ROLE_WRITER,
-	 .labels = {[LAPTOP] = "ann", [MEMBER] = "ann"}, .author = STRANGER, .inviter = STRANGER},
+	{"a removed label", false, ROLE_ADMIN, .is_label_removed = true},
 	{"a no on a writer", true, ROLE_WRITER, NO, .is_self_writer = true},
 };
 
@@ -88,8 +77,6 @@ static void check_row(const struct row *row)
 		(void)snprintf(seats[k].label.person, sizeof(seats[k].label.person), "%s",
 			       row->labels[k] ? row->labels[k] : "");
 	}
-	seats[MEMBER].label.author = id_of(row->author);
-	seats[MEMBER].admitted_by = id_of(row->inviter);
 	const struct membership folder = {.own_role =
 						  row->is_self_writer ? ROLE_WRITER : ROLE_ADMIN,
 					  .seats = seats,
@@ -175,46 +162,10 @@ static void labels_are_decided_after_a_recovery(void **state)
 	}
 }
 
-static void open_invitations_are_decided(void **state)
-{
-	enum { NOW = 1000 };
-	static const struct {
-		struct membership_invitation invitation;
-		bool expected;
-	} invitations[] = {
-		{{ROLE_WRITER, NOW, "bob", false}, true},
-		{{ROLE_READER, NOW, "bob", false}, true},
-		{{ROLE_HELPER, NOW, "bob", false}, false},
-		{{ROLE_WRITER, NOW - 1, "bob", false}, false},
-		{{ROLE_WRITER, NOW, "", false}, false},
-		{{ROLE_WRITER, NOW, "", true}, true},
-		{{ROLE_WRITER, NOW, "Ann", false}, false},
-	};
-	struct membership_seat self = {
-		.device = id_of(SELF), .role = ROLE_ADMIN, .label.person = "ann"};
-
-	(void)state;
-	for (size_t k = 0; k < ARRAY_LEN(invitations); k++) {
-		struct membership_invitation invitation = invitations[k].invitation;
-		const struct membership folder = {.own_role = ROLE_ADMIN,
-						  .seats = &self,
-						  .seats_count = 1,
-						  .invitations = &invitation,
-						  .invitations_count = 1};
-		struct mine *m = mine_decide(&(struct mine_facts){
-			.self = id_of(SELF), .folders = &folder, .folders_count = 1});
-
-		assert_non_null(m);
-		assert_int_equal(colleagues_are_invited(m, &folder, NOW), invitations[k].expected);
-		mine_free(m);
-	}
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {cmocka_unit_test(each_row_is_decided),
-					   cmocka_unit_test(labels_are_decided_after_a_recovery),
-					   cmocka_unit_test(open_invitations_are_decided)};
+					   cmocka_unit_test(labels_are_decided_after_a_recovery)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,7 +13,7 @@
 #define SEEDS_SCRIPTED 24
 #define SEEDS 300
 #define SEEDS_FULL 2000
-#define STEPS 30
+#define STEPS 36
 #define COMPUTERS_MAX 6 /* that the two people have at a time */
 
 static size_t count_computers(const struct story *s, enum person p)
@@ -72,15 +72,39 @@ static bool has_inherited(struct computer *c)
 	return false;
 }
 
+/* Return true if a computer's retired inviter was paired by one that was itself paired. */
+static bool ends_broken_chain(struct story *s, struct computer *c)
+{
+	const struct mine_facts *facts = &home_decide(c)->facts;
+
+	for (size_t k = 0; k < facts->answers_count; k++) {
+		const struct mine_answer *a = &facts->answers[k];
+
+		if (a->origin != MINE_INHERITED ||
+		    !mine_has_admitted(c->mine, &a->device, &a->source))
+			continue;
+		if (home_find(s->home, &a->device) != s->first[story_owner_of(s, c)])
+			return true;
+	}
+	return false;
+}
+
 static void step_pair(struct story *s, enum person p)
 {
 	if (!has_room(s))
 		return;
 	story_wake_all(s);
 	struct computer *inviter = pick(s, p, NULL);
+	struct computer *joiner = story_add_computer(s, p);
 
-	story_pair_own(s, inviter, p, story_add_computer(s, p));
-	if (s->was_robbed[p] && has_inherited(inviter)) /* See "Limits" in src/person/README.md. */
+	story_pair_own(s, inviter, p, joiner);
+	/* R1: the revocation of a computer that was handed down counts until the user says yes. */
+	EACH (c, s)
+		if (story_owner_of(s, c) == p && s->is_handed_down[home_number(c)] &&
+		    home_whose(joiner, c) == WHOSE_REVOKED)
+			home_answer(joiner, c, ROLE_ADMIN, MINE_TYPED);
+	/* See "Limits" in src/person/README.md. */
+	if ((s->was_robbed[p] && has_inherited(inviter)) || ends_broken_chain(s, inviter))
 		story_introduce_by_hand(s, p);
 }
 
@@ -91,6 +115,8 @@ static void step_pair_nas(struct story *s, enum person p)
 	story_wake_all(s);
 	s->uses_nas[p] = true;
 	story_pair_own(s, pick(s, p, NULL), p, s->nas);
+	if (s->uses_nas[!p]) /* It no longer introduces the computers that it has paired. */
+		story_answer_notes(s);
 }
 
 static void step_print(struct story *s, enum person p)
@@ -163,6 +189,79 @@ static void step_team(struct story *s, enum person p)
 	EACH (c, s)
 		if (story_owner_of(s, c) == p && home_role(s->boss, folder, c) == ROLE_NONE)
 			home_admit(s->boss, folder, c, ROLE_WRITER);
+}
+
+/* A guest comes and goes.  Each computer looks at its folders between the steps of the end. */
+static void step_guest(struct story *s, enum person p)
+{
+	if (s->home->folders_count >= HOME_FOLDERS_MAX - 1 || !has_room(s))
+		return;
+	story_wake_all(s);
+	struct computer *founder = pick(s, p, NULL), *guest = story_add_computer(s, BOSS);
+	const size_t folder = home_create_for_guest(founder, p);
+
+	TELL(s, "%zu has guest %zu in folder %zu", home_number(founder), home_number(guest),
+	     folder);
+	s->folder_owner[folder] = p;
+	EACH (c, s)
+		if (c != founder && story_is_used_by(s, c, p) && home_role(founder, p, c))
+			home_admit(founder, folder, c, ROLE_ADMIN);
+	home_admit(founder, folder, guest, ROLE_WRITER);
+	story_check_safe(s);
+	EACH (c, s) {
+		if (c != founder && home_role(founder, folder, c))
+			home_remove(founder, folder, c, MEMBER_RETIRE);
+		home_settle(s->home);
+	}
+	EACH (c, s)
+		home_drop(c, folder);
+	s->owner[home_number(guest)] = NOBODY;
+	story_check_all(s);
+}
+
+/* Nobody is asked about a colleague.  Then one computer says yes by mistake, and corrects that. */
+static void step_colleague(struct story *s, enum person p)
+{
+	if (s->home->folders_count >= HOME_FOLDERS_MAX - 1 || !has_room(s))
+		return;
+	story_wake_all(s);
+	struct computer *founder = pick(s, p, NULL), *colleague = story_add_computer(s, BOSS);
+	const size_t folder = home_create(founder);
+
+	TELL(s, "%zu has colleague %zu in folder %zu", home_number(founder), home_number(colleague),
+	     folder);
+	s->folder_owner[folder] = p;
+	EACH (c, s)
+		if (c != founder && story_owner_of(s, c) == p)
+			home_admit(founder, folder, c, ROLE_ADMIN);
+	home_admit(founder, folder, colleague, ROLE_READER);
+	story_check_safe(s);
+	if (founder->runs_0_11) /* It passes a wrong yes on as a confirmed one. */
+		return;
+	home_answer(founder, colleague, ROLE_READER, MINE_TYPED);
+	home_settle(s->home);
+	story_check_secrets(s);
+	home_answer(founder, colleague, ROLE_NONE, MINE_TYPED);
+	story_check_safe(s);
+	EACH (on, s)
+		story_check(s, !home_has_note(on, colleague), "C11: a yes is advised for", on,
+			    home_number(colleague));
+}
+
+/* A computer keeps offers from now on, as after "join --keep". */
+static void step_keep(struct story *s, enum person p)
+{
+	struct computer *c = pick(s, p, NULL);
+
+	if (c->runs_0_11) /* It would stop introducing the others. */
+		return;
+	TELL(s, "%zu keeps offers", home_number(c));
+	c->keeps_offers = c->is_stale = true;
+}
+
+static void step_upgrade(struct story *s, enum person)
+{
+	story_upgrade_all(s);
 }
 
 /* ---- losing a computer ---- */
@@ -248,7 +347,11 @@ static void step_hand_down(struct story *s, enum person p)
 	story_wake_all(s);
 	s->owner[home_number(c)] = heir;
 	s->is_handed_down[home_number(c)] = true;
-	story_pair_own(s, pick(s, heir, c), heir, c);
+	struct computer *inviter = pick(s, heir, c);
+
+	story_pair_own(s, inviter, heir, c);
+	if (ends_broken_chain(s, inviter))
+		story_introduce_by_hand(s, heir);
 	if (!s->is_disowned[home_number(c)])
 		return;
 	EACH (on, s) /* An old no or revocation stays until the user says yes. */
@@ -569,7 +672,8 @@ static void run(uint64_t seed, bool is_told)
 		step_create,    step_pair,        step_pair,        step_pair_nas,
 		step_print,     step_share,       step_team,        step_replace,
 		step_hand_down, step_theft,       step_sleep,       step_stop_sharing,
-		step_give_away, step_pair_at_nas, step_early_theft, step_type_paper_at_nas};
+		step_give_away, step_pair_at_nas, step_early_theft, step_type_paper_at_nas,
+		step_guest,     step_colleague,   step_keep,        step_upgrade};
 	struct story s;
 
 	if (seed <= SEEDS_SCRIPTED)
@@ -582,6 +686,7 @@ static void run(uint64_t seed, bool is_told)
 		if (story_chance(&s, 3))
 			story_check_all(&s);
 	}
+	story_upgrade_all(&s);
 	story_check_all(&s);
 	for (enum person p = ALICE; p < PEOPLE; p++)
 		if (story_chance(&s, 2))

@@ -2,6 +2,7 @@
 /* test_mine.c - one short test for each rule in src/person/README.md */
 #include "fake_suite.h"
 #include "home.h"
+#include "person/mine_answers.h"
 #include <setjmp.h>
 #include <stdarg.h>
 /* cmocka needs the headers above. */
@@ -232,7 +233,7 @@ static void r5_only_an_admin_introduces(void **state)
 	assert_false(is_mine(lap, nas));
 }
 
-static void r6_a_nas_that_keeps_offers_introduces_nobody(void **state)
+static void r6_a_keeper_that_cannot_ask_introduces_nobody(void **state)
 {
 	(void)state;
 	nas->keeps_offers = true;
@@ -275,12 +276,12 @@ static void r6_a_nas_heeds_revocations_within_a_person(void **state)
 	assert_int_equal(effect(nas, music, tablet), REVOCATION_COUNTS);
 }
 
-static void r6_a_keeper_heeds_the_computers_that_it_has_paired(void **state)
+static void r6_a_shared_computer_heeds_the_computers_that_it_has_paired(void **state)
 {
 	const size_t pics = share(lap, ROLE_WRITER, nas);
 
 	(void)state;
-	desk->keeps_offers = true;
+	home_set_shared(desk, true);
 	home_remove(nas, docs, lap, MEMBER_REMOVE);
 	assert_int_equal(effect(desk, pics, lap), REVOCATION_COUNTS);
 }
@@ -384,7 +385,14 @@ static void r9_an_invitation_alone_gives_one_way_trust(void **state)
 	assert_false(is_mine(desk, bob));
 	assert_non_null(mine_find(&desk->mine->own, &bob->key.pub));
 	assert_int_equal(bob->messages[home_number(desk)].reports.len, 0);
-	assert_int_equal(nas->messages[home_number(desk)].reports.len, sizeof(struct mine_report));
+	/* The desktop has two computers already, and nobody was asked. */
+	assert_int_equal(desk->sharing, MINE_NOBODY_ASKED);
+	home_set_shared(desk, false);
+	home_settle(home);
+	/* The NAS hears of itself and of the laptop. */
+	assert_int_equal(nas->messages[home_number(desk)].reports.len,
+			 2 * sizeof(struct mine_report));
+	assert_int_equal(bob->messages[home_number(desk)].reports.len, 0);
 
 	home_pair(bob, music, friend);
 	assert_false(is_mine(desk, friend));
@@ -458,6 +466,188 @@ static void r13_and_r14_a_pairing_covers_private_folders(void **state)
 			 COVERAGE_VOID);
 }
 
+static void r3_a_repeated_revocation_is_not_mine(void **)
+{
+	const size_t team = share(bob, ROLE_ADMIN, NULL);
+	const size_t followers[] = {home_create_like(desk, team),
+				    home_create_for_guest(desk, team)};
+
+	for (size_t k = 0; k < ARRAY_LEN(followers); k++)
+		home_admit(desk, followers[k], lap, ROLE_WRITER);
+	home_remove(bob, team, lap, MEMBER_REMOVE);
+	home_settle(home);
+	for (size_t k = 0; k < ARRAY_LEN(followers); k++) {
+		home_remove(desk, followers[k], lap, MEMBER_REMOVE);
+		assert_true(is_mine(desk, lap));
+	}
+	home_remove(desk, docs, lap, MEMBER_REMOVE);
+	assert_int_equal(home_whose(desk, lap), WHOSE_REVOKED);
+}
+
+static void r4_the_end_of_a_share_is_no_parting(void **)
+{
+	const size_t guests = home_create_for_guest(desk, docs);
+
+	home_admit(desk, guests, lap, ROLE_ADMIN);
+	home_admit(desk, guests, nas, ROLE_ADMIN);
+	home_remove(desk, guests, lap, MEMBER_RETIRE);
+	assert_true(is_mine(desk, lap) && is_mine(nas, lap) && is_mine(lap, desk));
+	const struct home_replica unplugged = desk->replicas[docs];
+
+	desk->replicas[docs] = (struct home_replica){};
+	desk->lacks_folders = desk->is_stale = true;
+	(void)home_decide(desk);
+	desk->replicas[docs] = unplugged;
+	desk->lacks_folders = false;
+	desk->is_stale = true;
+	assert_true(is_mine(desk, lap));
+}
+
+static void r6_only_a_possible_second_person_is_asked_about(void **)
+{
+	const struct {
+		struct computer *on, *about;
+		bool keeps_offers;
+		enum mine_origin origin;
+		bool is_asked;
+	} rows[] = {
+		{bob, desk, true, MINE_JOINED, false}, /* its first inviter */
+		{nas, desk, true, MINE_JOINED, false},
+		{nas, lap, true, MINE_JOINED, false}, /* The desktop has introduced it. */
+		{nas, bob, false, MINE_JOINED, true},
+		{nas, bob, false, MINE_SERVED, true},
+		{nas, bob, false, MINE_INVITED, false},
+		{nas, bob, false, MINE_TYPED, false},
+		{nas, bob, true, MINE_INVITED, true},
+		{nas, bob, true, MINE_TYPED, true},
+	};
+
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		rows[k].on->keeps_offers = rows[k].keeps_offers;
+		rows[k].on->is_stale = true;
+		const struct mine *m = home_decide(rows[k].on);
+
+		assert_false(m->is_shared);
+		if (mine_may_be_second_person(m, &rows[k].about->key.pub, rows[k].origin) !=
+		    rows[k].is_asked)
+			fail_msg("row %zu", k);
+	}
+}
+
+static void r6_an_upgrade_asks_only_where_two_people_may_be(void **)
+{
+	nas->keeps_offers = nas->runs_0_11 = true;
+	home_upgrade(nas);
+	assert_int_equal(home_decide(nas)->facts.sharing, MINE_ONE_PERSON);
+	nas->runs_0_11 = true;
+	home_pair(bob, home_create(bob), nas);
+	home_upgrade(nas);
+	assert_int_equal(home_decide(nas)->facts.sharing, MINE_NOBODY_ASKED);
+	assert_int_equal(home_whose(nas, bob), WHOSE_ONE_OF_SEVERAL);
+}
+
+static bool keeps_env_personal(struct computer *on)
+{
+	home_settle(home);
+	return home_keeps_env_personal(on, docs);
+}
+
+static void r15_only_a_returned_yes_shares_an_env_file(void **)
+{
+	home_admit(desk, docs, home_add_computer(home), ROLE_HELPER);
+	home_give_paper(desk, docs, &home_add_paper(home)->key.pub);
+	assert_false(keeps_env_personal(desk) || keeps_env_personal(lap));
+	home_admit(desk, docs, bob, ROLE_READER);
+	assert_true(keeps_env_personal(desk) && keeps_env_personal(lap) && keeps_env_personal(bob));
+	home_answer(desk, bob, ROLE_READER, MINE_TYPED);
+	assert_true(keeps_env_personal(desk) && keeps_env_personal(lap) && keeps_env_personal(bob));
+	assert_int_equal(home_whose(lap, bob), WHOSE_UNRETURNED);
+	home_answer(bob, desk, ROLE_ADMIN, MINE_TYPED);
+	assert_false(keeps_env_personal(desk) || keeps_env_personal(lap) ||
+		     keeps_env_personal(bob));
+}
+
+static void r15_an_inherited_yes_still_needs_its_return(void **)
+{
+	home_admit(desk, docs, bob, ROLE_READER);
+	home_answer(desk, bob, ROLE_READER, MINE_TYPED);
+	home_settle(home);
+	home_leave(desk, docs);
+	assert_true(keeps_env_personal(lap));
+	assert_int_equal(home_whose(lap, bob), WHOSE_UNRETURNED);
+	assert_int_equal(home_whose(lap, nas), WHOSE_SAME_PERSON);
+}
+
+static void r15_an_old_pairing_does_not_count_for_a_new_yes(void **)
+{
+	home_leave(lap, docs);
+	home_settle(home);
+	home_admit(desk, docs, lap, ROLE_WRITER);
+	home_answer(desk, lap, ROLE_WRITER, MINE_TYPED);
+	assert_true(keeps_env_personal(desk));
+}
+
+static void r15_an_open_invitation_counts_unless_it_is_for_my_computer(void **)
+{
+	const struct {
+		struct membership_invitation invitation;
+		bool is_personal;
+	} rows[] = {
+		{{ROLE_READER, .expires_ms = 1000}, true},
+		{{ROLE_HELPER, .expires_ms = 1000}, false},
+		{{ROLE_WRITER, .expires_ms = 999}, false},
+		{{ROLE_WRITER, 1000, .is_for_own = true}, false},
+		{{ROLE_WRITER, 1000, .key = lap->key.pub}, false},
+		{{ROLE_WRITER, 1000, .key = bob->key.pub}, true},
+	};
+	struct membership folder = *home_membership(desk, docs);
+
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		struct membership_invitation invitation = rows[k].invitation;
+
+		folder.invitations = &invitation;
+		folder.invitations_count = 1;
+		assert_int_equal(coverage_keeps_env_personal(desk->mine, &folder, 1000),
+				 rows[k].is_personal);
+	}
+}
+
+static bool has_note(struct computer *on, const struct computer *other)
+{
+	home_settle(home);
+	return home_has_note(on, other);
+}
+
+static void r16_a_retirement_has_a_note_until_an_answer(void **)
+{
+	(void)share(bob, ROLE_WRITER, NULL);
+	home_remove(desk, docs, lap, MEMBER_RETIRE);
+	assert_true(has_note(desk, lap) && has_note(nas, lap));
+	desk->runs_0_11 = true; /* That release has stored only the ending. */
+	home_upgrade(desk);
+	assert_true(has_note(desk, lap));
+	home_answer(desk, lap, ROLE_NONE, MINE_TYPED);
+	assert_false(has_note(desk, lap) || has_note(nas, lap));
+}
+
+static void r16_a_revocation_is_an_answer_but_not_for_its_introductions(void **)
+{
+	(void)share(bob, ROLE_WRITER, NULL);
+	home_remove(lap, docs, desk, MEMBER_REMOVE);
+	assert_false(has_note(lap, desk) || has_note(nas, desk));
+	assert_true(has_note(lap, nas) && has_note(nas, lap));
+	home_admit(lap, docs, desk, ROLE_WRITER);
+	assert_false(has_note(lap, desk));
+	assert_int_equal(home_whose(lap, desk), WHOSE_REVOKED);
+}
+
+static void r16_a_no_is_an_answer_but_not_for_its_introductions(void **)
+{
+	home_answer(lap, desk, ROLE_NONE, MINE_TYPED);
+	assert_false(has_note(lap, desk) || has_note(nas, desk) || has_note(desk, lap));
+	assert_true(has_note(lap, nas));
+}
+
 #define STORY(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
@@ -478,10 +668,10 @@ int main(void)
 		STORY(r4_a_missing_disk_is_no_parting),
 		STORY(r4_a_computer_that_returns_is_not_mine_while_a_disk_is_missing),
 		STORY(r5_only_an_admin_introduces),
-		STORY(r6_a_nas_that_keeps_offers_introduces_nobody),
+		STORY(r6_a_keeper_that_cannot_ask_introduces_nobody),
 		STORY(r6_a_nas_of_two_people_introduces_nobody),
 		STORY(r6_a_nas_heeds_revocations_within_a_person),
-		STORY(r6_a_keeper_heeds_the_computers_that_it_has_paired),
+		STORY(r6_a_shared_computer_heeds_the_computers_that_it_has_paired),
 		STORY(r6_a_nas_forgets_one_persons_noes),
 		STORY(r7_a_retired_computer_leaves_its_noes),
 		STORY(r7_a_thief_leaves_nothing),
@@ -493,6 +683,17 @@ int main(void)
 		STORY(r11_a_writer_is_warned_about_the_only_admin),
 		STORY(r12_a_device_cannot_approve_itself),
 		STORY(r13_and_r14_a_pairing_covers_private_folders),
+		STORY(r3_a_repeated_revocation_is_not_mine),
+		STORY(r4_the_end_of_a_share_is_no_parting),
+		STORY(r6_only_a_possible_second_person_is_asked_about),
+		STORY(r6_an_upgrade_asks_only_where_two_people_may_be),
+		STORY(r15_only_a_returned_yes_shares_an_env_file),
+		STORY(r15_an_inherited_yes_still_needs_its_return),
+		STORY(r15_an_old_pairing_does_not_count_for_a_new_yes),
+		STORY(r15_an_open_invitation_counts_unless_it_is_for_my_computer),
+		STORY(r16_a_retirement_has_a_note_until_an_answer),
+		STORY(r16_a_revocation_is_an_answer_but_not_for_its_introductions),
+		STORY(r16_a_no_is_an_answer_but_not_for_its_introductions),
 	};
 
 	seal_use_fake(true);

@@ -103,24 +103,19 @@ static void a_computer_of_several_people_speaks_for_none(void **)
 	assert_null(mine_find(&home_decide(laptop)->own, &bob->key.pub));
 }
 
-static void a_keeper_names_the_answer_that_makes_its_computers_one_persons(void **)
+static void a_keeper_seals_for_its_computers_once_they_are_one_persons(void **)
 {
 	struct computer *spare = home_add_computer(home);
 
 	desktop->keeps_offers = desktop->is_stale = true;
 	home_pair(desktop, shop, spare);
 	home_settle(home);
-	home_answer(spare, laptop, ROLE_ADMIN, MINE_TYPED);
-	home_settle(home);
 	assert_int_equal(circle_of(desktop)->accepted_count, 0);
-	const struct personal_gap gap = gap_of(desktop, laptop, true);
-
-	assert_int_equal(gap.reason, PERSONAL_GAP_BETWEEN);
-	assert_true(device_equal(&gap.on, &laptop->key.pub));
-	assert_true(device_equal(&gap.about, &spare->key.pub));
-	home_answer(laptop, spare, ROLE_ADMIN, MINE_TYPED);
+	assert_int_equal(gap_of(desktop, laptop, true).reason, PERSONAL_GAP_NONE);
+	home_set_shared(desktop, false);
 	home_settle(home);
 	assert_int_equal(circle_of(desktop)->computers_count, 2);
+	assert_int_equal(circle_of(laptop)->computers_count, 2);
 }
 
 static void a_missing_answer_is_named_but_never_one_about_a_refused_computer(void **)
@@ -498,7 +493,7 @@ int main(void)
 		HOME_TEST(only_own_computers_read_until_they_are_revoked),
 		HOME_TEST(a_computer_that_is_handed_down_neither_reads_nor_plants),
 		HOME_TEST(a_computer_of_several_people_speaks_for_none),
-		HOME_TEST(a_keeper_names_the_answer_that_makes_its_computers_one_persons),
+		HOME_TEST(a_keeper_seals_for_its_computers_once_they_are_one_persons),
 		HOME_TEST(a_missing_answer_is_named_but_never_one_about_a_refused_computer),
 		HOME_TEST(a_recovery_key_reads_only_until_there_is_a_paper),
 		HOME_TEST(a_reader_outlasts_its_introducer_but_no_objection),

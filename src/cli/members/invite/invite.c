@@ -44,6 +44,7 @@
 struct terms {
 	json_t *folders;
 	enum role role;
+	bool is_role_chosen;
 	uint64_t seconds, uses;
 	int64_t until_ms; /* or 0 */
 	const json_t *before; /* for a pairing: the first folder's status when it began */
@@ -174,6 +175,7 @@ static enum exits parse_terms(const struct inviting *options, struct terms *ret)
 {
 	*ret = (struct terms){.folders = options->folders,
 			      .role = ROLE_WRITER,
+			      .is_role_chosen = options->role != NULL,
 			      .seconds = DEFAULT_SECONDS,
 			      .uses = 1,
 			      .until_ms = options->until_ms,
@@ -443,6 +445,8 @@ enum exits invite_issue(const struct inviting *options)
 	if (options->is_unnamed && !keep_proposed(terms.folders))
 		return client_fail(EXIT_USAGE, "cannot choose the folders: each has other people. "
 					       "Name those that the computer is to get.");
+	if (options->owner == OWN_YES && (options->out || !audience_is_piped()))
+		own_question_ask_same_person(NULL, false);
 	json_auto_t *others = choose_others(options);
 
 	terms.choice = others;
@@ -568,7 +572,7 @@ static bool choose_folders(struct pair_offer *o, const char *line, FILE *screen)
 	return true;
 }
 
-static enum exits issue_for_pairing(const void *terms, bool as_admin, char ret[INVITATION_TEXT_MAX])
+static enum exits issue_for_pairing(const void *terms, bool is_own, char ret[INVITATION_TEXT_MAX])
 {
 	const struct terms *t = terms;
 	struct offer *next = &issued.at[issued.count];
@@ -576,10 +580,10 @@ static enum exits issue_for_pairing(const void *terms, bool as_admin, char ret[I
 
 	if (t->is_unnamed) /* Only now are the folders known. */
 		describe(name_at(t->folders, issued.count), next);
-	const enum exits x = issue(t, as_admin ? ROLE_ADMIN : t->role, true);
+	const enum exits x = issue(t, is_own && !t->is_role_chosen ? ROLE_ADMIN : t->role, true);
 
-	is_foreign = !as_admin && t->owner != OWN_NOTHING;
-	if (!x && as_admin)
+	is_foreign = !is_own && t->owner != OWN_NOTHING;
+	if (!x && is_own)
 		offering_note_own_joiner(next->invitation, offered);
 	else if (!x && is_foreign)
 		offering_note_foreign_joiner(next->invitation);
@@ -620,7 +624,7 @@ static void make_hint(const struct terms *t, struct pairing_hint *ret)
  * script gets only the folders that it asks for. */
 static json_t *propose_folders(const struct inviting *options)
 {
-	if (!confirm_is_typed() || dialog_is_open())
+	if (!confirm_is_typed() || dialog_is_open() || options->role)
 		return NULL;
 	json_auto_t *choice = own_folders_propose(options->is_unnamed ? NULL : options->folders);
 
@@ -656,20 +660,22 @@ enum exits invite_pair(const struct inviting *options)
 	make_hint(&terms, &hint);
 	terms.before = first;
 	terms.members_before = members;
-	x = pair_invite(&(struct pair_offer){
-		.folder = words,
-		.role = role_text(terms.role),
-		.quoted = quote_names(terms.folders),
-		.count = json_array_size(terms.folders),
-		.offers = is_list ? &issued : NULL,
-		.hint = &hint,
-		.asks_owner = options->owner == OWN_ASK,
-		.asks_once = options->is_implied && options->owner == OWN_ASK && confirm_is_typed(),
-		.is_own = options->owner == OWN_YES,
-		.choose = choice ? choose_folders : NULL,
-		.make = issue_for_pairing,
-		.joining = report_joining,
-		.arg = &terms});
+	x = pair_invite(&(struct pair_offer){.folder = words,
+					     .role = role_text(terms.role),
+					     .quoted = quote_names(terms.folders),
+					     .count = json_array_size(terms.folders),
+					     .offers = is_list ? &issued : NULL,
+					     .hint = &hint,
+					     .asks_owner = options->owner == OWN_ASK,
+					     .keeps_role = terms.is_role_chosen,
+					     .asks_once = !options->role && options->is_implied &&
+							  options->owner == OWN_ASK &&
+							  confirm_is_typed(),
+					     .is_own = options->owner == OWN_YES,
+					     .choose = choice ? choose_folders : NULL,
+					     .make = issue_for_pairing,
+					     .joining = report_joining,
+					     .arg = &terms});
 	(void)cancel_unused(&terms, 0, true); /* none are left after report_joining() */
 	pair_restore_signals();
 	return x;

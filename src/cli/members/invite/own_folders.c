@@ -3,6 +3,9 @@
 #include "cli/members/invite/own_folders.h"
 #include "base/bytes.h"
 #include "cli/client/peek.h"
+#include "cli/members/offering.h"
+#include "cli/term/audience.h"
+#include "cli/term/confirm.h"
 #include "cli/term/output.h"
 #include "codec/pairing.h"
 #include "os/field.h"
@@ -86,4 +89,49 @@ json_t *own_folders_chosen(const json_t *list)
 			(void)json_array_append(names, json_object_get(folder, "name"));
 	}
 	return names;
+}
+
+static bool is_missed(const json_t *folder, const json_t *peers, const char *id)
+{
+	if (!field_is(folder, "for_own_computer", "included") ||
+	    json_object_get(folder, "guest_of"))
+		return false;
+	if (field_flag(json_object_get(folder, "bucket"), "read_only"))
+		return false;
+	for (size_t i = 0; i < json_array_size(peers); i++) {
+		const json_t *member = json_array_get(peers, i);
+
+		if (field_is(member, "device", id) &&
+		    field_is(member, "folder", field_text(folder, "name")) &&
+		    !field_is(member, "role", "none"))
+			return false;
+	}
+	return !offering_lists(json_object_get(folder, "offers_sent"), id);
+}
+
+enum exits own_folders_offer_missed(json_t *computer)
+{
+	if (audience_find() != AUDIENCE_TERMINAL)
+		return EXIT_DONE;
+	json_auto_t *status = peek_status(), *peers = peek_daemon("peers", nullptr);
+	json_auto_t *missed = json_array(), *computers = json_pack("[O]", computer);
+	const json_t *folders = json_object_get(status, "folders");
+
+	for (size_t i = 0; i < json_array_size(folders); i++) {
+		const json_t *folder = json_array_get(folders, i);
+
+		if (!is_missed(folder, json_object_get(peers, "peers"),
+			       field_text(computer, "device")))
+			continue;
+		if (!json_array_size(missed))
+			output_say("It does not have these private folders:");
+		output_say("  %s", field_text(folder, "name"));
+		(void)json_array_append(missed, json_object_get(folder, "name"));
+	}
+	if (!json_array_size(missed))
+		return EXIT_DONE;
+	output_flush();
+	if (!confirm_ask(CONFIRM_NO_DEFAULT, "Offer them to \"%s\"?", field_text(computer, "name")))
+		return EXIT_DONE;
+	return offering_send_all(missed, computers);
 }

@@ -3,6 +3,7 @@
 #ifndef PEERFS_OWN_FOLDERS_H
 #define PEERFS_OWN_FOLDERS_H
 
+#include "config/exits.h"
 #include <jansson.h>
 #include <stdio.h>
 
@@ -19,5 +20,9 @@ bool own_folders_toggle(json_t *list, const char *line);
 
 /* Return the names of the chosen folders as a new array. */
 json_t *own_folders_chosen(const json_t *list);
+
+/* After a yes about a computer, list the private folders that it lacks, and ask whether to offer
+ * them.  A script is asked nothing, and offers nothing. */
+enum exits own_folders_offer_missed(json_t *computer);
 
 #endif

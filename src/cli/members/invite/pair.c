@@ -7,6 +7,8 @@
 #include "cli/members/invite/pair.h"
 #include "cli/client/client.h"
 #include "cli/client/peek.h"
+#include "cli/members/offering.h"
+#include "cli/members/own_question.h"
 #include "cli/status/firewall.h"
 #include "cli/term/dialog.h"
 #include "cli/term/output.h"
@@ -226,12 +228,28 @@ static int ask_owner(struct end *e, const struct pair_offer *o, uint64_t until_m
 			      "If it shows these words and is yours, it joins %s as admin, so it "
 			      "can take over\nif this one is lost.\n",
 			      o->quoted);
-	else
+	else if (!o->keeps_role)
 		(void)fputs("If the device is yours, it becomes an admin, so it can take over if "
 			    "this one "
 			    "is lost.\n",
 			    screen());
 	return insist(e, "Is it your own computer?", false, until_ms);
+}
+
+/* Returns 'y' after any answer, and otherwise the result of insist(). */
+static int ask_same_person(struct end *e, uint64_t until_ms)
+{
+	const char *question = own_question_same_person(nullptr, false);
+
+	if (!question)
+		return 'y';
+	(void)fputs(OWN_QUESTION_SAME_PERSON_EFFECT "\n", screen());
+	const int answer = insist(e, question, false, until_ms);
+
+	if (answer <= 0)
+		return answer;
+	offering_set_person(answer == 'y' ? OFFERING_SAME_PERSON : OFFERING_OTHER_PERSON);
+	return 'y';
 }
 
 /* On a terminal, Enter neither admits the device nor wastes the code. */
@@ -272,6 +290,22 @@ static int ask_to_admit_own(struct end *e, struct pair_offer *o, uint64_t until_
 	}
 }
 
+/* Ask the questions that follow the one about the owner.  The result is that of insist(). */
+static int ask_to_join(struct end *e, struct pair_offer *o, bool is_own, uint64_t until_ms)
+{
+	if (!is_own)
+		return ask_to_admit(e, o->quoted, o->role, until_ms);
+	const int answer = ask_same_person(e, until_ms);
+
+	if (answer != 'y')
+		return answer;
+	if (o->keeps_role)
+		return ask_to_admit(e, o->quoted, o->role, until_ms);
+	if (o->choose)
+		return ask_to_admit_own(e, o, until_ms);
+	return o->asks_once ? 'y' : ask_to_admit(e, o->quoted, "admin", until_ms);
+}
+
 /* A signal only ends the wait, so that the caller can cancel the invitations. */
 static void await_list_used(struct end *e)
 {
@@ -309,12 +343,10 @@ static enum exits ask_person(struct end *e, struct pair_offer *o, uint64_t until
 
 	if (o->asks_owner)
 		answer = ask_owner(e, o, until_ms);
-	const bool as_admin = answer == 'y';
+	const bool is_own = answer == 'y';
 
-	if (as_admin && o->choose)
-		answer = ask_to_admit_own(e, o, until_ms);
-	else if (answer > 0 && !(as_admin && o->asks_once))
-		answer = ask_to_admit(e, o->quoted, as_admin ? "admin" : o->role, until_ms);
+	if (answer > 0)
+		answer = ask_to_join(e, o, is_own, until_ms);
 	output_set_text("device", e->p.name);
 	if (answer == NO_ANSWER)
 		return client_fail(EXIT_TIME,
@@ -327,10 +359,10 @@ static enum exits ask_person(struct end *e, struct pair_offer *o, uint64_t until
 						   e->p.name);
 
 	for (size_t k = 0; !x && k < o->count; k++) {
-		x = o->make(o->arg, as_admin, invitation);
+		x = o->make(o->arg, is_own, invitation);
 		hear(e); /* each may take seconds, and the joiner gives up on silence */
 	}
-	o->hint->is_own = as_admin;
+	o->hint->is_own = is_own;
 	pairing_decide(&e->p, x ? NULL : invitation);
 	explicit_bzero(invitation, sizeof(invitation));
 	e->heard_ms = now_ms();

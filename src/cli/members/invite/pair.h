@@ -22,13 +22,14 @@ struct pair_offer {
 	struct pairing_hint *hint; /* pairing adds is_own */
 	bool asks_owner; /* ask whether the device is the user's own, and if so make it an admin */
 	bool asks_once; /* a yes to that question also admits the device */
+	bool keeps_role; /* the user has chosen the role, so a yes makes no admin */
 	bool is_own; /* the user has said so already */
 	/* If the device is the user's own, this lists the folders that it can get, and updates
 	 * quoted and count.  line is NULL at first, and then an answer that is neither yes nor no.
 	 * Returns false if it does not understand that.  It is NULL if there is no choice. */
 	bool (*choose)(struct pair_offer *o, const char *line, FILE *screen);
 	/* Called for each folder when a person has said yes; it says what goes wrong. */
-	enum exits (*make)(const void *arg, bool as_admin, char ret[INVITATION_TEXT_MAX]);
+	enum exits (*make)(const void *arg, bool is_own, char ret[INVITATION_TEXT_MAX]);
 	/* Called when the device has the invitation.  It prints the result of the command.  If
 	 * took_list, the device has finished with all invitations. */
 	enum exits (*joining)(const void *arg, const char *device, bool took_list);

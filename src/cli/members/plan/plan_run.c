@@ -581,6 +581,17 @@ static enum exits carry_out(struct plan *p)
 	return stored ? stored : finished;
 }
 
+static void ask_whose_inviter(const struct plan *p)
+{
+	const struct device_id *inviter = &p->folders->invitation.admin;
+	char id[2 * sizeof(inviter->b) + 1];
+
+	if (p->trusts_inviter != PLAN_ON)
+		return;
+	ids_hex(BYTES_OF(inviter->b), id);
+	own_question_ask_same_person(id, true);
+}
+
 enum exits plan_run(struct plan *p, const struct offers *offers)
 {
 	enum exits x = plan_propose(p, offers);
@@ -589,6 +600,7 @@ enum exits plan_run(struct plan *p, const struct offers *offers)
 		x = plan_form_confirm(p);
 	if (x)
 		return x;
+	ask_whose_inviter(p);
 	if (p->given->confirmed)
 		p->given->confirmed();
 	return carry_out(p);

@@ -106,9 +106,7 @@ static void add_gap(struct folder *f, const struct person_view *view, json_t *to
 {
 	static const char *const reasons[PERSONAL_GAP_REASONS] = {[PERSONAL_GAP_BOTH] = "both",
 								  [PERSONAL_GAP_THERE] = "there",
-								  [PERSONAL_GAP_HERE] = "here",
-								  [PERSONAL_GAP_BETWEEN] =
-									  "between"};
+								  [PERSONAL_GAP_HERE] = "here"};
 	const struct membership *folder = person_view_folder(view, f->name);
 	bool has_copies = false;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MIT
-/* default_labels.c - record in the rosters which computers are other people's (R16) */
+/* default_labels.c - record in the rosters which computers are other people's (R28) */
 #include "daemon/rpc/offers/default_labels.h"
 #include "folder/bucket/hostbucket.h"
 #include "person/colleagues.h"

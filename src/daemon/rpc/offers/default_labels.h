@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * default_labels.h - record in the rosters which computers are other people's (R16)
+ * default_labels.h - record in the rosters which computers are other people's (R28)
  *
  * The user's answers end with the computer that has them.  A label stays in its folder.
  */

@@ -50,12 +50,11 @@ static struct map *told; /* session -> a hash of what it was sent; only for the 
 static void write_answers(const struct mine *m, const struct loop_offers_session *s,
 			  struct wr *list)
 {
-	const struct mine_answer *a;
+	struct mine_report r;
 
 	for (size_t cursor = 0, count = 0;
-	     count < OFFER_WIRE_ANSWERS_MAX && (a = mine_next_told(m, &s->device, &cursor));) {
-		const struct offer_wire_own entry = {a->device, a->role, a->stamp_ms,
-						     a->origin == MINE_INHERITED};
+	     count < OFFER_WIRE_ANSWERS_MAX && mine_next_told(m, &s->device, &cursor, &r);) {
+		const struct offer_wire_own entry = {r.device, r.role, r.stamp_ms, r.is_inherited};
 
 		offer_wire_put_answer(list, &entry);
 		count++;

@@ -8,6 +8,7 @@
 #include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/offers/default_labels.h"
 #include "daemon/rpc/offers/offer_exchange.h"
+#include "daemon/rpc/offers/own_status.h"
 #include "daemon/rpc/offers/received_offers.h"
 #include "daemon/rpc/offers/sent_offers.h"
 #include "daemon/rpc/offers/team_handover.h"
@@ -17,6 +18,7 @@
 #include "folder/loop/loop_offers.h"
 #include "person/colleagues.h"
 #include "person/coverage.h"
+#include "person/mine_answers.h"
 
 #define AWAIT_MAX_MS 3600000
 #define OBSTACLE_MAX 1024
@@ -207,6 +209,7 @@ static enum exits on_offers(struct asked *a)
 	a->result = json_pack("{s:o, s:o, s:o, s:o, s:I}", "own", computers_json(m, false),
 			      "served", computers_json(m, true), "received", received_json(a->d, m),
 			      "sent", sent_json(a->d, m), "reviews", (json_int_t)reviews);
+	field_set_flag(a->result, "shared", m->is_shared);
 	return a->result ? EXIT_DONE : lacks_memory(a);
 }
 
@@ -237,6 +240,7 @@ static void add_proposal(const struct person_view *view, json_t *folder)
 		return;
 	field_set_text(folder, "for_own_computer", names[coverage_propose(view->mine, known)]);
 	field_set_flag(folder, "has_colleagues", colleagues_are_in(view->mine, known));
+	own_status_add(view->mine, known, folder);
 }
 
 void offer_methods_add_status(struct daemon *d, const struct person_view *view, json_t *status)
@@ -457,6 +461,23 @@ static enum exits on_offer_obstacle(struct asked *a)
 	return x ? x : commit(a, offer_state_put(OFFERS_OBSTACLES, token.b, bytes_text(text)));
 }
 
+/* Return whom this computer serves if the request's yes may be about a second person's computer. */
+static enum mine_sharing sharing_if_second(const struct asked *a)
+{
+	const json_t *is_same = json_object_get(a->parameters, "same_person");
+
+	if (!json_is_boolean(is_same))
+		return MINE_NOBODY_ASKED;
+	return json_is_true(is_same) ? MINE_ONE_PERSON : MINE_SEVERAL_PEOPLE;
+}
+
+/* Commit an answer.  It counts for the next .env that is created. */
+static enum exits commit_answer(struct asked *a, enum err e)
+{
+	person_view_refresh(a->d);
+	return commit(a, e);
+}
+
 static enum exits confirm_typed(struct asked *a)
 {
 	const json_t *value = json_object_get(a->parameters, "value");
@@ -470,9 +491,14 @@ static enum exits confirm_typed(struct asked *a)
 	if (x)
 		return x;
 	const enum role role = json_is_true(value) ? c.lowest_role : ROLE_NONE;
+	const enum err e = person_view_answer(
+		a->d, &(struct person_answer){c.device, role, MINE_TYPED, sharing_if_second(a)});
+	auto_view after = person_view_take(a->d);
 
 	a->result = computer_json(&c, role);
-	return commit(a, person_view_answer(a->d, &c.device, role, MINE_TYPED));
+	if (after && mine_whose(after->mine, &c.device) == WHOSE_UNRETURNED)
+		field_set(a->result, "must_confirm", hex_json(BYTES_OF(a->d->device.pub.b)));
+	return commit(a, e);
 }
 
 static enum exits add_folder(struct asked *a, const char *name, struct person_pairing *pairing)
@@ -492,7 +518,7 @@ static enum exits add_folder(struct asked *a, const char *name, struct person_pa
 static enum exits expect_joiner(struct asked *a, const char *key, bool is_own)
 {
 	const json_t *folders = json_object_get(a->parameters, "folders");
-	struct person_pairing pairing = {.is_own = is_own};
+	struct person_pairing pairing = {.is_own = is_own, .if_second = sharing_if_second(a)};
 	struct invitation invitation;
 
 	if (invitation_parse(method_text(a, key), &invitation))
@@ -508,17 +534,18 @@ static enum exits expect_joiner(struct asked *a, const char *key, bool is_own)
 	}
 	if (!is_own)
 		default_labels_mark_invitation(a->d, &invitation.folder, &pairing.token);
-	return commit(a, person_state_put_pairing(&pairing));
+	return commit_answer(a, person_state_put_pairing(&pairing));
 }
 
 /* Record a yes about the inviter in the parameter key. */
 static enum exits confirm_inviter(struct asked *a, const char *key, enum mine_origin origin)
 {
-	struct device_id device;
+	struct person_answer answer = {
+		.role = ROLE_ADMIN, .origin = origin, .if_second = sharing_if_second(a)};
 
-	if (!ids_unhex(method_text(a, key), device.b, sizeof(device.b)))
+	if (!ids_unhex(method_text(a, key), answer.device.b, sizeof(answer.device.b)))
 		return method_lacks(a, key);
-	return commit(a, person_view_answer(a->d, &device, ROLE_ADMIN, origin));
+	return commit_answer(a, person_view_answer(a->d, &answer));
 }
 
 /* COMPAT(0.11.0): each meaning has its own parameter, because such a daemon knows no other form. */
@@ -532,7 +559,38 @@ static enum exits on_own(struct asked *a)
 		return confirm_inviter(a, "inviter", MINE_JOINED);
 	if (method_text(a, "served_inviter"))
 		return confirm_inviter(a, "served_inviter", MINE_SERVED);
+	if (json_is_boolean(json_object_get(a->parameters, "shared")))
+		return commit_answer(
+			a, person_view_set_shared(a->d, field_flag(a->parameters, "shared")));
 	return confirm_typed(a);
+}
+
+/* Say whether a yes needs the question about the same person.  Without a device or an inviter, the
+ * yes is about a computer that this one is about to pair. */
+static enum exits on_second_person(struct asked *a)
+{
+	const char *inviter = method_text(a, "inviter");
+	const bool has_device = method_text(a, "device") != nullptr;
+	struct mine_device c = {.standing = STANDING_UNKNOWN};
+	auto_view view = person_view_take(a->d);
+
+	if (!view)
+		return lacks_memory(a);
+	if (inviter && !ids_unhex(inviter, c.device.b, sizeof(c.device.b)))
+		return method_lacks(a, "inviter");
+	const enum exits x = has_device ? find_computer(a, view, &c) : EXIT_DONE;
+
+	if (x)
+		return x;
+	const struct mine *m = view->mine;
+
+	a->result = json_object();
+	field_set_flag(a->result, "possible",
+		       mine_may_be_second_person(m, inviter || has_device ? &c.device : nullptr,
+						 inviter ? MINE_JOINED : MINE_INVITED));
+	tell_put(a->result, "first",
+		 m->own.count ? mine_describe(m, &m->own.at[0].device).name : "");
+	return EXIT_DONE;
 }
 
 const struct method offer_methods[] = {
@@ -543,5 +601,6 @@ const struct method offer_methods[] = {
 	{"decline", AT_ONCE, on_decline, KEEPS_DATA},
 	{"offer_obstacle", AT_ONCE, on_offer_obstacle, KEEPS_DATA},
 	{"own", AT_ONCE, on_own, KEEPS_DATA},
+	{"second_person", AT_ONCE, on_second_person, KEEPS_DATA},
 	{0},
 };

@@ -8,6 +8,7 @@
 #include "daemon/rpc/paper_state.h"
 #include "folder/bucket/hostbucket.h"
 #include "person/colleagues.h"
+#include "person/coverage.h"
 #include "person/paper_mine.h"
 #include "replica/parts/peers/node_people.h"
 
@@ -17,27 +18,6 @@ struct surveying {
 	const struct mine *mine;
 	const struct paper *paper;
 };
-
-/* A team's folder has no other members until its invitations are used. */
-static bool has_other_invitee(const struct surveying *s, const struct people *people,
-			      int64_t now_ms)
-{
-	const struct people_invitation *i;
-
-	if (!people) /* Without memory, assume the case that needs a yes. */
-		return true;
-	for (uint32_t k = 0; (i = roster_people_invitation_at(people, k)); k++) {
-		if (i->bar != BAR_NONE || i->terms.expires_ms < now_ms)
-			continue;
-		if (i->terms.role == ROLE_HELPER)
-			continue;
-		if (offer_state_get(OFFERS_PAIRINGS, i->terms.id.b, NULL)) /* an own computer's */
-			continue;
-		if (!i->terms.is_offer || !mine_includes(s->mine, &i->terms.key))
-			return true;
-	}
-	return false;
-}
 
 static struct paper_folder describe(const struct surveying *s, struct folder *f,
 				    const struct membership *members)
@@ -62,8 +42,10 @@ static struct paper_folder describe(const struct surveying *s, struct folder *f,
 				 device_equal(&owner.author->device, &s->mine->facts.self);
 	ret.has_paper = key && key->sheet && key->role == ROLE_ADMIN;
 	ret.has_dropped_paper = key && key->role == ROLE_NONE;
-	ret.has_other_people = paper_mine_has_other_people(s->mine, s->paper, members) ||
-			       has_other_invitee(s, node_people_get(host_node(f->host)), now_ms);
+	/* A team's folder has no other members until its invitations are used. */
+	ret.has_other_people =
+		paper_mine_has_other_people(s->mine, s->paper, members) ||
+		coverage_has_invitee_below(s->mine, members, WHOSE_ONE_OF_SEVERAL, now_ms);
 	host_unlock(f->host);
 	return ret;
 }
