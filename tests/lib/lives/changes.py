@@ -124,6 +124,8 @@ def removal(world, computer, kind):
     claimed = safety.before_loss(world, computer)
     if kind == "revoked":
         computer.run("pause")
+    if world.share and world.share.inviter.removal:
+        computer.was_last_keeper = probes.keepers_of_share(world) == [computer]
     yield
     computer.removal = kind
     if kind == "revoked":

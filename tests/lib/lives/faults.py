@@ -60,6 +60,10 @@ class OldVersionComesBack(Exception):
     pass
 
 
+class LastKeeperStaysWithGuest(Exception):
+    pass
+
+
 class DirectoryTornApart(Exception):
     pass
 

@@ -69,4 +69,5 @@ def check_no_hidden_leak(world):
         if computer.removal == "revoked" and world.share:
             names = computer.run("ls", GUEST_FOLDER + "/", code=None).split()
             leaked = [s for s in world.saves if s.name in names and computer in s.barred]
-            assert not leaked, f"{computer} still gets the guest's folder"
+            faults.forbid(world, leaked, f"{computer} still gets the guest's folder",
+                          faults.LastKeeperStaysWithGuest if computer.was_last_keeper else None)

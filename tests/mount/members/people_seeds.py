@@ -49,6 +49,9 @@ STORIES = {
         "add_nas ann1; invite_guest ann1; back_up ann1; label ann1 ann1 ann; restore_backup ann1",
     "a_recovery_without_the_inviter":
         "invite_by_name ann1 bob keep; print_paper ann1; invite_guest ann1; recover ann1 bob1",
+    "the_last_keeper_of_a_guest_is_stolen":
+        "pair_own ann1 keep; invite_partner ann1 bob keep; invite_guest ann1; "
+        "revoke ann2 ann1 everywhere; revoke bob1 ann2 everywhere",
     "a_linked_file_is_saved_with_a_backup":
         "make_link ann1; save_linked_file offer-0 with-backup",
     "a_keeper_is_retired_from_a_share":
