@@ -7,6 +7,7 @@ is, and which were stolen.  She leaves alone the advice that would change roles 
 
 import re
 import shlex
+from typing import NamedTuple
 
 from devices import eventually, read
 
@@ -15,14 +16,23 @@ from .model import GUEST, GUEST_FOLDER
 from .steps import step
 
 
-def place_of(world, computer, fix):
+class Advice(NamedTuple):
+    folder: str
+    problem: str
+    label: str  # the condition or the place, which precedes the command
+    command: str
+
+
+def place_of(world, computer, text, label):
     """Return the computer on which a command is to be run, or None if that is not possible."""
     paper = world.papers.get(computer.person)
-    if (key := re.search(r"sheet-\w+", fix["text"])) and not (paper and paper.name == key[0]):
+    if (key := re.search(r"sheet-\w+", label)) and not (paper and paper.name == key[0]):
         return None  # She does not have that paper.
-    if named := re.search(r'[Rr]un on "?(\w+\d)', fix["text"]):
+    if named := re.search(r'[Rr]un on "?(\w+\d)', label):
         computer = world.named(named[1])
-    elif "admin" in fix["text"] and computer.role != "admin":
+    elif "there" in label and (named := re.search(r'"(\w+\d)"', text)):
+        computer = world.named(named[1])
+    elif "admin" in label and computer.role != "admin":
         computer = world.admins()[0] if world.admins() else None
     return computer if computer in world.online() else None
 
@@ -66,22 +76,22 @@ def run(world, place, words):
 
 
 def advised(computer):
-    """Return each problem's fixes, with the folder and the problem's id."""
-    return [(name, problem["id"], fix) for name, folder in computer.folders().items()
-            for problem in folder["problems"] for fix in problem["fixes"]]
+    """Return the text of each fix's problem, by the folder, the problem's id and the fix."""
+    return {Advice(name, problem["id"], fix["text"], fix["command"]): problem["text"]
+            for name, folder in computer.folders().items()
+            for problem in folder["problems"] for fix in problem["fixes"]}
 
 
 def follow_one(world, computer, only):
     """Run the first command that applies.  Returns false if there is none."""
-    for folder, problem, fix in advised(computer):
-        if only not in (None, problem):
+    for fix, text in advised(computer).items():
+        if only not in (None, fix.problem) or not fix.command.startswith("peerfs "):
             continue
-        words, place = shlex.split(fix["command"])[1:], place_of(world, computer, fix)
-        if place and fix["command"].startswith("peerfs ") and applies(world, place, words):
-            print(f"    {computer}, {problem} in {folder}: {place}$ {fix['command']}")
+        words, place = shlex.split(fix.command)[1:], place_of(world, computer, text, fix.label)
+        if place and applies(world, place, words):
+            print(f"    {computer}, {fix.problem} in {fix.folder}: {place}$ {fix.command}")
             run(world, place, words)
-            eventually(lambda: (folder, problem, fix) not in advised(computer),
-                       what=f"the end of {problem} on {computer}")
+            eventually(lambda: fix not in advised(computer), what=f"the end of: {text}")
             return True
     return False
 

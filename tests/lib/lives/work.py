@@ -92,7 +92,7 @@ def copy_secret(world, author):
     original = save_secret(world, author, "docs", f".env.{author}-copied{world.round}")
     copy = Save(author, "docs", original.name + ".example", original.contents, author.memory.out,
                 round=world.round, is_secret=True, is_personal=True, is_given_up=True,
-                fault=original.fault or faults.SecretCopied)
+                fault=original.fault if faults.is_listed(original.fault) else faults.SecretCopied)
     shutil.copy(original.path_on(author), copy.path_on(author))
     world.saves.append(copy)
 
@@ -104,4 +104,4 @@ def add_exception(world, by, author):
     name = f".env.{author}-named{world.round}"
     add_rule(world, by, "!" + name)
     secret = save_secret(world, author, "docs", name)
-    secret.fault = secret.fault or faults.SecretSharedByRule
+    secret.fault = secret.fault if faults.is_listed(secret.fault) else faults.SecretSharedByRule
