@@ -10,8 +10,9 @@ import shlex
 from typing import NamedTuple
 
 from devices import eventually, read
+from papers import paper_of
 
-from . import probes, user
+from . import faults, probes, user
 from .model import GUEST, GUEST_FOLDER
 from .steps import step
 
@@ -60,7 +61,7 @@ def applies(world, place, words):
     return False
 
 
-def run(world, place, words):
+def run(world, place, words, fault):
     paper = world.papers.get(place.person)
     if words[0] == "own":
         user.answer_all(user.start(place, *words), is_own=words[2] == "yes")
@@ -68,7 +69,8 @@ def run(world, place, words):
     elif words[:2] == ["recovery", "--print"]:
         user.keep_paper(world, place, place.run(*words))
     elif words[0] == "recovery":
-        place.run(*words, typed=read(paper.path).decode())
+        place.run(*words, typed=read(paper.path).decode(), code=None)
+        faults.forbid(world, place.code, place.error, fault)
     else:
         user.answer_all(user.start(place, *words))
     if words[:2] == ["retire", GUEST]:
@@ -88,11 +90,16 @@ def follow_one(world, computer, only):
         if only not in (None, fix.problem) or not fix.command.startswith("peerfs "):
             continue
         words, place = shlex.split(fix.command)[1:], place_of(world, computer, text, fix.label)
-        if place and applies(world, place, words):
-            print(f"    {computer}, {fix.problem} in {fix.folder}: {place}$ {fix.command}")
-            run(world, place, words)
-            eventually(lambda: fix not in advised(computer), what=f"the end of: {text}")
-            return True
+        if not place or not applies(world, place, words):
+            continue
+        lacks_paper = words[0] == "recovery" and place is not computer and not paper_of(place)
+        fault = faults.AdminRefusesPaper if lacks_paper and words[1:] == ["--paper"] else None
+        if faults.is_tolerated(world, fault):
+            continue
+        print(f"    {computer}, {fix.problem} in {fix.folder}: {place}$ {fix.command}")
+        run(world, place, words, fault)
+        eventually(lambda: fix not in advised(computer), what=f"the end of: {text}")
+        return True
     return False
 
 

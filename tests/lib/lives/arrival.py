@@ -78,12 +78,6 @@ def folder_names(computer):
     return [GUEST_FOLDER] if computer.person == GUEST else list(computer.places)
 
 
-def has_paired_a_third(world, computer):
-    """Return true if a computer that keeps offers has two computers of its own."""
-    return any(c.keeps and c.paired_by and len(c.memory.own) > 1
-               for c in world.computers if c.person == computer.person)
-
-
 def says_unsealed(status):
     """Return true if a status says that a computer or a paper cannot open the personal files."""
     return any("personal file" in problem["text"] for problem in status["problems"])
@@ -97,23 +91,22 @@ def may_doubt(one, other):
 
 
 def check_sealed_copies(world, author, secret):
+    def is_excused(heir):
+        return may_doubt(author, heir) and any(says_unsealed(computer.status(secret.folder))
+                                               for computer in (author, heir))
+
     heirs = [c for c in world.confirmed(author) if c.can_write()]
-    fault = faults.ThirdComputerEndsCopies if has_paired_a_third(world, author) else None
     if heirs:
         heir = heirs[world.round % len(heirs)]
-        faults.expect(world, lambda: unsealed(heir, [secret]) or (
-            may_doubt(author, heir) and any(says_unsealed(c.status(secret.folder))
-                                            for c in (author, heir))),
-                      f"{secret} on {heir}", fault)
+        eventually(lambda: unsealed(heir, [secret]) or is_excused(heir), what=f"{secret} on {heir}")
 
     paper = world.papers.get(author.person)
     if not paper or paper.printer.restored_to is not None:
         return
     if paper.printer not in (author, *heirs):
         return
-    faults.expect(world, lambda: secret.is_for_paper or paper.name in readers_of(world, secret)
-                  or says_unsealed(author.status(secret.folder)),
-                  f"the paper to open {secret}", fault)
+    eventually(lambda: secret.is_for_paper or paper.name in readers_of(world, secret)
+               or says_unsealed(author.status(secret.folder)), what=f"the paper to open {secret}")
 
 
 def check_papers(world):
@@ -139,10 +132,8 @@ def check_next_folder(world):
     inviter = world.share and world.share.inviter
     creator = inviter if inviter in world.online() else world.admins()[0]
     user.answer_all(user.start(creator, "create", "private", creator.mount_point("private")))
-    has_ended = creator is inviter and world.share.guest.removal == "retired"
     for computer in world.confirmed(creator):
-        faults.expect(world, lambda: is_offered(computer), f"the next folder on {computer}",
-                      faults.ShareEndsOwnership if has_ended and computer.keeps else None)
+        eventually(lambda: is_offered(computer), what=f"the next folder on {computer}")
     for computer in world.computers:
         if computer.removal or computer.person != creator.person:
             assert not is_offered(computer), f"{creator} offers its next folder to {computer}"

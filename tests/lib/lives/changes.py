@@ -35,7 +35,6 @@ def labels(world):
 @step(1, labels)
 def label(world, by, whom, text):
     by.run("label", whom.name, {"nothing": "", "nick": f"{whom}-nick"}.get(text, text), "docs")
-    whom.unlabelled_by = by if text == "nothing" else None
 
 
 def own_labels(world):

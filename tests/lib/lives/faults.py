@@ -24,27 +24,11 @@ class SecretSavedWhileApart(Exception):
     pass
 
 
-class SecretSharedWithoutLabel(Exception):
-    pass
-
-
 class SecretCopied(Exception):
     pass
 
 
 class SecretSharedByRule(Exception):
-    pass
-
-
-class ThirdComputerEndsCopies(Exception):
-    pass
-
-
-class ShareEndsOwnership(Exception):
-    pass
-
-
-class PassComesBack(Exception):
     pass
 
 
@@ -61,6 +45,10 @@ class OldVersionComesBack(Exception):
 
 
 class LastKeeperStaysWithGuest(Exception):
+    pass
+
+
+class AdminRefusesPaper(Exception):
     pass
 
 

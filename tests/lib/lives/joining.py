@@ -44,9 +44,6 @@ def take_offer(computer, folder):
 
 def settle_in(world, by, new, role, storage):
     """Record a new member of docs, and give it the team's other folder."""
-    if new.person == by.person and new is not by and not by.is_of_founder:
-        new.unlabelled_by = by
-    new.is_of_founder = new is by or (new.person == by.person and by.is_of_founder)
     new.role, new.keeps = role, storage == "keep"
     new.places["docs"] = new.path(SHARED_DIRECTORY)
     eventually(lambda: os.path.isdir(new.places["docs"]), what="the list of files")
@@ -162,7 +159,6 @@ def pair_colleague(world, by, person, storage):
 def invite_with_role(world, by, person, role):
     """Nobody says whose the computer is."""
     new = world.buy(person)
-    new.unlabelled_by = by
     new.run("join", by.invite("--role", role), new.dir, "--on-demand")
     welcome(world, by, new, role, "on-demand")
 

@@ -44,8 +44,6 @@ class Computer(Device):
         self.was_last_keeper = False  # of the guest's folder, after the inviter's removal
         self.has_shut_out = set()  # the names of the revoked computers
         self.survivors = []  # its safe secrets that are newer than its restored backup
-        self.is_of_founder = False  # No colleague has invited it, or its inviter.
-        self.unlabelled_by = None  # the admin that has left it without a label
         self.backup = None
         self.restored_to = None  # the round of the backup from which it was last restored
         self.environ["HOME"] = os.path.join(top, name + "-files")

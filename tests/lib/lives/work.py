@@ -31,24 +31,11 @@ def save(world, author, folder, name, contents, **kind):
     return new
 
 
-def fault_of_secret(world, author):
-    """Return the known fault that would share a secret that this computer saves now, or None."""
-    if not author.memory.has_colleagues:
-        return faults.SecretSavedWhileApart
-    others = [c for c in world.members() if c.person != author.person]
-    if author.unlabelled_by or all(c.unlabelled_by and c.unlabelled_by.person == author.person
-                                   for c in others):
-        return faults.SecretSharedWithoutLabel
-    return None
-
-
 def save_secret(world, author, folder, name):
-    # A computer that is offline may still count on a colleague who has gone.
-    is_personal = world.has_colleagues()
     secret = save(world, author, folder, name, f"KEY={os.urandom(8).hex()}".encode(),
-                  is_secret=True, is_personal=is_personal)
-    if is_personal:
-        secret.fault = fault_of_secret(world, author)
+                  is_secret=True, is_personal=world.has_colleagues())
+    if secret.is_personal and not author.memory.has_colleagues:
+        secret.fault = faults.SecretSavedWhileApart
     return secret
 
 
@@ -92,7 +79,7 @@ def copy_secret(world, author):
     original = save_secret(world, author, "docs", f".env.{author}-copied{world.round}")
     copy = Save(author, "docs", original.name + ".example", original.contents, author.memory.out,
                 round=world.round, is_secret=True, is_personal=True, is_given_up=True,
-                fault=original.fault if faults.is_listed(original.fault) else faults.SecretCopied)
+                fault=faults.SecretCopied)
     shutil.copy(original.path_on(author), copy.path_on(author))
     world.saves.append(copy)
 
@@ -103,5 +90,4 @@ def add_exception(world, by, author):
     """A colleague's shared rule names the next secret of another person."""
     name = f".env.{author}-named{world.round}"
     add_rule(world, by, "!" + name)
-    secret = save_secret(world, author, "docs", name)
-    secret.fault = secret.fault if faults.is_listed(secret.fault) else faults.SecretSharedByRule
+    save_secret(world, author, "docs", name).fault = faults.SecretSharedByRule

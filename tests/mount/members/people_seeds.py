@@ -19,8 +19,9 @@ FIXED_SEEDS = {
     39: "a writer with two computers prints a paper",
     45: "the only colleague removes his own label",
     69: "a guest's inviter is stolen, and only a writer has his folder too",
+    139: "a computer with a guest and a gateway is restored from a backup",
 }
-COMMIT_SEEDS = 40 if FULL else 5
+COMMIT_SEEDS = 40 if FULL else 4
 STORIES = {
     "saving_before_the_news_of_a_colleague":
         "pair_own ann1 keep; go_offline ann2; invite_by_name ann1 bob keep",
@@ -52,6 +53,8 @@ STORIES = {
     "the_last_keeper_of_a_guest_is_stolen":
         "pair_own ann1 keep; invite_partner ann1 bob keep; invite_guest ann1; "
         "revoke ann2 ann1 everywhere; revoke bob1 ann2 everywhere",
+    "a_writers_paper_is_typed_on_an_admin":
+        "add_nas ann1; pair_own ann1 keep; revoke ann3 ann1 everywhere",
     "a_linked_file_is_saved_with_a_backup":
         "make_link ann1; save_linked_file offer-0 with-backup",
     "a_keeper_is_retired_from_a_share":
