@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""A gateway that was restored from a backup lets nobody back in, and other accidents end nothing."""
+"""A gateway that was restored from a backup lets nobody back in.  Other accidents end nothing."""
 
 import urllib.parse
 
