@@ -32,6 +32,7 @@ def only_the_author_is_advised_to_unshare(make):
     """Both have written to "mixed" and to "edited", so neither may take them from the other."""
     alice, bob = pair(make)
     make_own(alice, bob)
+    eventually(lambda: not alice.status()["keeps_env_personal"], what="the returned yes")
     put(alice, {"shop/.env": b"secret", "shop/mixed/a/1": b"1", "shop/edited": b"1"})
     sync(alice, bob)
     put(bob, {"shop/mixed/a/2": b"2", "shop/edited": b"2", "shop/build/a/out": b"3"})
@@ -55,6 +56,7 @@ def only_the_author_is_advised_to_unshare(make):
 def nobody_is_advised_to_share_after_a_remote_change(make):
     alice, bob = pair(make)
     make_own(alice, bob)
+    eventually(lambda: not alice.status()["keeps_env_personal"], what="the returned yes")
     projects = "project-deleted", "file-deleted", "line-deleted", "own-line", "own-file"
     for project in projects:
         put(alice, {f"{project}/.peerfsignore": b".env\n", f"{project}/.env": b"secret"})
