@@ -10,6 +10,7 @@
 #define KEY_CONTEXT "peerfs personal sealing key 1"
 
 constexpr uint8_t FORMAT = 1;
+constexpr uint8_t EXCLUDES_FOLDER_KEYS = 1; /* a flag */
 constexpr size_t BOX_LEN = KEY_LEN + BOX_OVERHEAD;
 constexpr size_t PADDING = 256; /* It hides the exact size of the path and the contents. */
 constexpr size_t NAMED_KEY_BYTES = 8; /* of a key, in names and in the list of readers */
@@ -17,7 +18,7 @@ constexpr size_t HEAD_LEN = 1 + sizeof(struct device_id) + 8 + 1;
 constexpr size_t PLAIN_HEAD_LEN = HASH_LEN + 16 + 2 + 2 + 4;
 
 static_assert(HEAD_LEN + PERSONAL_READERS_MAX * (BOX_LEN + NAMED_KEY_BYTES) + PLAIN_HEAD_LEN +
-		      PERSONAL_PATH_MAX + PERSONAL_BYTES_MAX + 8 + 1 + PADDING + SEAL_TAG +
+		      PERSONAL_PATH_MAX + PERSONAL_BYTES_MAX + 8 + 1 + 1 + PADDING + SEAL_TAG +
 		      SIG_LEN <=
 	      XATTR_VALUE_MAX_BYTES);
 
@@ -121,12 +122,14 @@ static void put_plain(struct wr *plain, const struct personal_copy *c, struct by
 	wr_u32(plain, (uint32_t)c->contents.len);
 	wr_bytes(plain, c->path);
 	wr_bytes(plain, c->contents);
-	if (c->removed_ms || others) /* Otherwise the padding says 0. */
+	if (c->removed_ms || others || c->excludes_folder_keys) /* Otherwise the padding says 0. */
 		wr_u64(plain, (uint64_t)c->removed_ms);
-	if (others)
+	if (others || c->excludes_folder_keys)
 		wr_u8(plain, (uint8_t)others);
 	for (size_t k = 1; k <= others; k++)
 		wr_raw(plain, readers.at + k * sizeof(struct device_id), NAMED_KEY_BYTES);
+	if (c->excludes_folder_keys)
+		wr_u8(plain, EXCLUDES_FOLDER_KEYS);
 	while (plain->len % PADDING && !plain->bad)
 		wr_u8(plain, 0);
 }
@@ -228,6 +231,7 @@ bool personal_copy_decode(struct bytes plain, struct personal_copy *ret)
 	const size_t others = has_tail && rd_left(&r) ? rd_u8(&r) : 0;
 
 	ret->reader_tags = rd_bytes(&r, others * NAMED_KEY_BYTES);
+	ret->excludes_folder_keys = has_tail && rd_left(&r) && rd_u8(&r) & EXCLUDES_FOLDER_KEYS;
 	if (r.bad || removed_ms >> 48)
 		return false;
 	ret->removed_ms = (int64_t)removed_ms;

@@ -39,6 +39,7 @@ struct personal_copy {
 	size_t dir_len; /* of the part of the path that leads to dir, with its last slash */
 	struct bytes contents;
 	int64_t removed_ms; /* when the file was removed with these contents, or 0 */
+	bool excludes_folder_keys; /* It is never sealed for a folder's recovery key. */
 	struct bytes reader_tags; /* for personal_copy_has_reader() */
 };
 

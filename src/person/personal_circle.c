@@ -138,7 +138,7 @@ static void find_unopposed(const struct mine *m, const struct paper *paper,
 void personal_circle_decide(const struct mine *m, const struct paper *paper,
 			    const struct membership *folder, struct personal_circle *ret)
 {
-	*ret = (struct personal_circle){};
+	*ret = (struct personal_circle){.papers_are_folder_keys = !paper->exists};
 	for (size_t k = 0; k < folder->seats_count; k++) {
 		const struct membership_seat *seat = &folder->seats[k];
 

@@ -29,6 +29,7 @@ struct personal_circle { /* of this computer, in one folder */
 	 */
 	struct device_id printers[PERSONAL_PAPERS_MAX];
 	size_t computers_count, accepted_count, papers_count;
+	bool papers_are_folder_keys;
 	/* Nobody objects to these, so a copy that one of them can open stays so. */
 	struct device_id unopposed_computers[MEMBERS_MAX];
 	struct device_id unopposed_papers[PERSONAL_PAPERS_MAX];

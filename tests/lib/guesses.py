@@ -50,6 +50,8 @@ PROJECT = {".gitignore": b"/build/\n/data/\nnode_modules/\n", "package.json": b"
 # Each script handles the file $f in the directory $d.  The file $new, outside the folder, has other
 # contents for it.  Editors that need a window are imitated by the calls that they make.
 VIM = "vim -es -u NONE -i NONE -c 'set {}' -c 'normal Goedited' -c wq $f"
+CHECKPOINT = ("mkdir -p $d/.ipynb_checkpoints; c=$d/.ipynb_checkpoints/$(echo ${f##*/} | "
+              r"sed -E 's/^(.[^.]*)/\1-checkpoint/'); ")
 OF_A_FILE = {
     "untouched": ":",
     "overwrite": "cat $new >$f",
@@ -63,6 +65,8 @@ OF_A_FILE = {
     "gedit": "t=$(mktemp $d/.goutputstream-XXXXXX); cat $new >$t; mv $t $f",
     "kate": "t=$(mktemp $f.XXXXXX); cat $new >$t; mv $t $f",
     "jetbrains": "cp $f $f~; cat $new >$f; rm $f~",
+    "jupyter": "t=$d/.~${f##*/}; cp -p $f $t; cat $new >$f; sync $f; rm $t",
+    "jupyter_checkpoint": CHECKPOINT + "cp -p $f $c; cat $new >$f; cp -p $f $c",
     "sed": "sed -i s/padding/edited/ $f",
     "sed_backup": "sed -i.bak s/padding/edited/ $f",
     "sed_as_on_a_mac": "sed -i-e s/padding/edited/ $f",

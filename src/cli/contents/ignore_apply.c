@@ -134,6 +134,10 @@ static enum exits confirm_and_move(const struct call *call, const json_t *plan)
 	if (field_number(plan, "local"))
 		output_say(
 			"Other devices also lose the entries that only .peerfsignore.local names.");
+	if (field_number(plan, "private"))
+		output_say(
+			"That file is personal, or a copy of an ignored one. Check that it has no "
+			"secret.");
 	if (!total || command_flag(call, "dry-run"))
 		return EXIT_DONE;
 	if (command_flag(call, "yes"))

@@ -5,9 +5,11 @@
 #include "base/format.h"
 #include "cli/client/client.h"
 #include "cli/client/peek.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "codec/personal_copy.h"
 #include "os/field.h"
+#include "os/paths.h"
 #include "replica/special/envfile.h"
 
 #define PRINT_PAPER "peerfs recovery --print --paper"
@@ -15,8 +17,8 @@
 #define CONFIRM_LABEL "If you have the recovery paper %s, and nobody else has its words, run here"
 #define KEY_TO_CONFIRM "key_to_confirm"
 #define SHARE_OR_IGNORE                                                                            \
-	"If it has no secret, share it with a line such as !.env in .peerfsignore. If it needs "   \
-	"no copy, name it in .peerfsignore.local."
+	"If it has no secret, share it with \"git add\", or with \"peerfs ignore apply\" and its " \
+	"path. If it needs no copy, name it in .peerfsignore.local."
 
 static_assert(PERSONAL_BYTES_MAX == 56 << 10, "The text below has the limit.");
 
@@ -35,6 +37,10 @@ static const struct risk {
 	 "Move the project to a shorter path.", nullptr, nullptr},
 	{"read_only", "no second copy, because this computer cannot write to the folder",
 	 "Copy the file to a safe place, or ask an admin for the role writer.", nullptr, nullptr},
+	{"edited_copy", "no second copy",
+	 "A copy of an ignored or personal file stays on this computer. " SHARE_OR_IGNORE
+	 " Otherwise remove it.",
+	 nullptr, nullptr},
 	{"failed", "no second copy yet", "peerfs keeps trying to store one.", "To see why, run",
 	 "peerfs doctor"},
 };
@@ -57,9 +63,14 @@ static json_t *describe(const json_t *entry)
 		return json_sprintf("%s of %s: %s%s", risk_of(entry)->cause,
 				    format_count(count, "personal file", "personal files").text,
 				    field_text(entry, "path"), count > 1 ? ", ..." : "");
-	return json_sprintf("%s %s%s%s%s: %s%s",
-			    format_count(count, "personal file has", "personal files have").text,
-			    risk_of(entry)->cause, error[0] ? " (" : "", error, error[0] ? ")" : "",
+	const struct phrase subject =
+		field_is(entry, "reason", "edited_copy")
+			? format_count(count, "edited copy of an ignored file has",
+				       "edited copies of ignored files have")
+			: format_count(count, "personal file has", "personal files have");
+
+	return json_sprintf("%s %s%s%s%s: %s%s", subject.text, risk_of(entry)->cause,
+			    error[0] ? " (" : "", error, error[0] ? ")" : "",
 			    field_text(entry, "path"), count > 1 ? ", ..." : "");
 }
 
@@ -194,6 +205,18 @@ static void add_unconfirmed_paper(json_t *problems, const json_t *folder)
 
 /* ---- files at risk ---- */
 
+/* Offer the command that shares the file which an entry names. */
+static void offer_sharing(json_t *problem, const json_t *folder, const json_t *entry)
+{
+	char path[PATHS_ENTRY_MAX];
+
+	if (!field_text(folder, "mount")[0] || field_is(folder, "role", "reader"))
+		return;
+	(void)snprintf(path, sizeof(path), "%s/%s", field_text(folder, "mount"),
+		       field_text(entry, "path"));
+	fix_offer(problem, "If it has no secret, share it with all members", FIX_APPLY_RULES, path);
+}
+
 /* Returns true if a problem names the missing answer.  missing and folder may be NULL. */
 static bool add_risks(json_t *problems, const json_t *at_risk, const json_t *missing,
 		      const json_t *folder)
@@ -212,6 +235,8 @@ static bool add_risks(json_t *problems, const json_t *at_risk, const json_t *mis
 			add_own_fix(p, missing);
 			is_named = true;
 		}
+		if (field_is(json_array_get(at_risk, i), "reason", "edited_copy"))
+			offer_sharing(p, folder, json_array_get(at_risk, i));
 		if (key)
 			add_confirm_fixes(p, key, folder);
 		else if (risk->command)
@@ -237,10 +262,49 @@ static void add_removed_copies(json_t *problems, const json_t *folder)
 		    "peerfs revoke id/%.16s", field_text(removed, "by_device"));
 }
 
+static void add_kept_copies(json_t *problems, const json_t *folder)
+{
+	const json_t *copies = json_object_get(folder, "local_copies");
+	const uint64_t count = field_number(copies, "count");
+
+	if (!count)
+		return;
+	json_t *p = problem_add(
+		problems, PROBLEM_IGNORE_MISMATCH, "%s on this device: %s%s",
+		format_count(count, "copy of an ignored file stays", "copies of ignored files stay")
+			.text,
+		field_text(copies, "path"), count > 1 ? ", ..." : "");
+
+	problem_explain(p, "Its name and its contents show it to be a copy. It is stored nowhere "
+			   "else. \"git add\" shares it.");
+	problem_make_note(p);
+	offer_sharing(p, folder, copies);
+}
+
+static void add_excepted(json_t *problems, const json_t *folder)
+{
+	const json_t *excepted = json_object_get(folder, "excepted_personal_files");
+	const uint64_t count = field_number(excepted, "count");
+
+	if (!count)
+		return;
+	json_t *p =
+		problem_add(problems, PROBLEM_IGNORE_MISMATCH,
+			    "%s on this device despite a shared ! line: %s%s",
+			    format_count(count, "personal file stays", "personal files stay").text,
+			    field_text(excepted, "path"), count > 1 ? ", ..." : "");
+
+	problem_explain(p, "Any member can write such a line, so it shares no personal file.");
+	problem_make_note(p);
+	offer_sharing(p, folder, excepted);
+}
+
 void show_personal_diagnose(json_t *problems, const json_t *folder)
 {
 	const json_t *missing = json_object_get(folder, MISSING_ANSWER);
 
+	add_kept_copies(problems, folder);
+	add_excepted(problems, folder);
 	add_removed_copies(problems, folder);
 	add_unconfirmed_paper(problems, folder);
 	if (add_risks(problems, json_object_get(folder, "personal_at_risk"), missing, folder))
@@ -317,8 +381,9 @@ void show_personal_why(const json_t *answer)
 		wr_bytes(&names, bytes_text(i + 1 < json_array_size(readers) ? ", " : " and "));
 		wr_bytes(&names, bytes_text(name ? name : ""));
 	}
-	output_say("  it is personal, because the folder has other people. To share it, add a line "
-		   "such as !.env to .peerfsignore.");
+	output_say("  it is personal, because the folder has other people. To share it, run: "
+		   "peerfs ignore apply %s",
+		   output_quote(field_text(answer, "path")));
 	output_say(
 		"  the members store a sealed copy of each new save, which only this computer%.*s "
 		"can open",

@@ -140,6 +140,20 @@ bool hostpersonal_recall(struct host *h, const char *name, struct bytes value, s
 
 /* ---- writing ---- */
 
+/* Append the keys of the present readers that may open a copy. */
+static void put_readers(struct wr *keys, const struct sealing_readers *readers,
+			const struct personal_copy *copy)
+{
+	const struct personal_circle *circle = &readers->circle;
+	const size_t skipped = copy->excludes_folder_keys && circle->papers_are_folder_keys
+				       ? circle->papers_count
+				       : 0;
+
+	for (size_t k = 0; k < readers->count; k++)
+		if (k == 0 || k > skipped) /* The papers follow this computer's key. */
+			wr_bytes(keys, BYTES_OF(readers->keys[k].b));
+}
+
 /* Give a copy the present readers and a time of removal, unless it has both. */
 static enum err seal_again(struct host *h, size_t index, const struct sealing_readers *readers,
 			   int64_t removed_ms)
@@ -153,7 +167,7 @@ static enum err seal_again(struct host *h, size_t index, const struct sealing_re
 	auto_wr keys = {};
 	struct hash wanted;
 
-	wr_bytes(&keys, sealing_keys_of(readers));
+	put_readers(&keys, readers, &copy);
 	for (size_t k = 0; k < readers->kept_count; k++)
 		if (personal_copy_has_reader(&copy, &readers->kept[k])) /* I2 */
 			wr_bytes(&keys, BYTES_OF(readers->kept[k].b));
@@ -196,8 +210,13 @@ static enum err add_copy(struct host *h, const struct personal_copy *copy)
 	enum err e = readers ? sealing_keys_find_readers(&h->personal->keys, h, readers)
 			     : fail(ERR_NOMEM);
 
-	if (!e)
-		e = sealed_slots_add(&h->personal->slots, copy, sealing_keys_of(readers));
+	auto_wr keys = {};
+
+	if (e)
+		return e;
+	put_readers(&keys, readers, copy);
+	e = keys.bad ? fail(ERR_NOMEM)
+		     : sealed_slots_add(&h->personal->slots, copy, wr_view(&keys));
 	if (e)
 		return e;
 	const struct sealed_slot file = sealed_slots_describe(copy);
@@ -274,6 +293,19 @@ enum err hostpersonal_save(struct host *h, const struct personal_copy *at, struc
 
 	(void)pthread_mutex_unlock(&h->personal->lock);
 	return e;
+}
+
+bool hostpersonal_has_copy(struct host *h, const struct personal_copy *at)
+{
+	struct hostpersonal *p = h->personal;
+	const struct sealed_slot file = sealed_slots_describe(at);
+
+	(void)pthread_mutex_lock(&p->lock);
+	const bool has = !sealing_keys_load(&p->keys, h, false) && !prepare(h) &&
+			 sealed_slots_find_before(&p->slots, &file, INT64_MAX) != SIZE_MAX;
+
+	(void)pthread_mutex_unlock(&p->lock);
+	return has;
 }
 
 static enum err take_over(struct host *h, const struct personal_copy *copy)

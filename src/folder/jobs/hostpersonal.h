@@ -37,11 +37,15 @@ enum err hostpersonal_review(struct host *h, struct hostpersonal_state *ret) MUS
 enum err hostpersonal_read(struct host *ignored, struct inode_id file, struct wr *ret) MUST_USE;
 
 /*
- * Seal an ignored file, unless it is empty or equals its last copy.  Of at, only the directory and
- * the path are used.  Returns ERR_FBIG, ERR_NAMETOOLONG, and the errors of hostpersonal_review().
+ * Seal an ignored file, unless it is empty or equals its last copy.  Of at, only the directory, the
+ * path and the flag are used.  Returns ERR_FBIG, ERR_NAMETOOLONG, and the errors of
+ * hostpersonal_review().
  */
 enum err hostpersonal_save(struct host *h, const struct personal_copy *at, struct host *ignored,
 			   struct inode_id file) MUST_USE;
+
+/* Return true if this computer has sealed the file at a place before. */
+bool hostpersonal_has_copy(struct host *h, const struct personal_copy *at);
 
 /* Note that a file has lost its name.  Drop the copies that an editor's save has left, and record
  * the removal in the last of the others. */

@@ -440,6 +440,7 @@ static void match_lists(struct rules *r, struct bytes path, bool is_dir, enum su
 		!is_local && (m.layer ? nested_is_removed(r->nested, ret->file_dir_len)
 				      : r->top[SHARED].is_removed);
 	ret->line = m.line;
+	ret->line_names_entry = m.name_at + rules_last_name(path).len + 1 == path.len;
 	(void)snprintf(ret->pattern, sizeof(ret->pattern), "%.*s", (int)m.pattern.len,
 		       (const char *)m.pattern.at);
 }
@@ -585,7 +586,7 @@ static void match_env_files(struct rules *r, struct bytes path, bool is_dir, str
 		.has_colleagues = hostcolleagues_may_read(colleagues),
 		.was_personal =
 			colleagues == COLLEAGUES_FORMER && namehistory_was_local(r->trees, path),
-		.has_exception = ret->file != NULL,
+		.has_exception = ret->file == names[LOCAL],
 		.is_local = is_in_ignored_tree(r->trees, path),
 		.was_shared = namehistory_was_shared(r->trees, path, r->env_saves_since_ms)};
 
@@ -596,8 +597,23 @@ static void match_env_files(struct rules *r, struct bytes path, bool is_dir, str
 		return;
 	}
 	ret->ignored = ret->is_personal = true;
+	ret->has_shared_exception = ret->file != nullptr;
 	ret->builtin = ENVFILE_RULE;
 	ret->file = NULL;
+}
+
+/* Return true if a file would be personal without the shared line that names it. */
+static bool is_personal_by_name(struct rules *r, struct bytes path, const struct ruling *ruling)
+{
+	struct ruling without = {};
+
+	if (!ruling->ignored || ruling->file != names[SHARED] || !ruling->line_names_entry)
+		return false;
+	if (!envfile_is_name(rules_last_name(path)) || builtin_tree_rule(r->trees, path, false))
+		return false;
+	match_build_dirs(r, path, false, &without);
+	match_env_files(r, path, false, &without);
+	return without.is_personal;
 }
 
 /* Return true if a new file must wait for a rule file that cannot be read. */
@@ -706,6 +722,7 @@ void rules_judge_path(struct rules *r, struct bytes path, bool is_dir, bool is_n
 		match(r, path, is_dir, is_new ? NEW : EXISTING, ret);
 	match_build_dirs(r, path, is_dir, ret);
 	match_env_files(r, path, is_dir, ret);
+	ret->is_named_personal = !is_dir && is_personal_by_name(r, path, ret);
 	pthread_mutex_unlock(&r->lock);
 }
 
@@ -721,7 +738,7 @@ bool rules_would_be_personal(struct rules *r, struct bytes path)
 	pthread_mutex_unlock(&r->lock);
 	const struct envfile_facts facts = {
 		.has_colleagues = hostcolleagues_may_read(hostcolleagues_get(r->shared)),
-		.has_exception = ruling.file && !ruling.ignored};
+		.has_exception = ruling.file == names[LOCAL] && !ruling.ignored};
 
 	return envfile_decide(&facts) == ENVFILE_LOCAL;
 }

@@ -85,6 +85,10 @@ struct ruling {
 		*builtin; /* the built-in rule that decides; builtin_rule() only in rules_judge() */
 	enum ruling_build build;
 	bool is_personal; /* it is ignored by the rule of replica/special/envfile.h */
+	bool has_shared_exception; /* with is_personal: a shared line with "!" matches it in vain */
+	bool is_named_personal; /* for rules_judge_path(): as is_personal, but a shared line names
+				   it */
+	bool is_backup; /* only unionfs_explain() sets it: see backups.h */
 	bool is_checkout; /* git is making it, and it is shared whatever else is guessed */
 	bool is_undecided; /* it is a new file that the unreadable version may ignore: see behind */
 	bool trash; /* it is in the trash, where a renamed entry stays shared or ignored */
@@ -95,6 +99,7 @@ struct ruling {
 	size_t file_dir_len; /* its directory is at this many bytes of the path */
 	bool is_file_removed; /* that file is gone, and its rules have outlived it */
 	uint32_t line;
+	bool line_names_entry; /* Otherwise it matches a directory above. */
 	char pattern[NAME_BYTES_MAX + 1]; /* cut if longer */
 	/* If it is ignored only with a conflict copy in the place of a file, the copy's name. */
 	char copy[NAME_BYTES_MAX + 1];

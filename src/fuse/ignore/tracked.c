@@ -54,26 +54,68 @@ static size_t common_dirs(struct bytes a, struct bytes b)
 	return len;
 }
 
+static struct bytes last_name(struct bytes path)
+{
+	const uint8_t *slash = path.len ? memrchr(path.at, '/', path.len) : nullptr;
+
+	return text_after(path, slash ? (size_t)(slash + 1 - path.at) : 0);
+}
+
+static void put_file(struct wr *files, const struct gitindex_entry *entry)
+{
+	wr_u32(files, entry->ino);
+	wr_u8(files, (uint8_t)entry->id.len);
+	wr_bytes(files, entry->id);
+	wr_bytes(files, entry->path);
+	wr_u8(files, 0);
+}
+
 /* git waits for this whenever it replaces its index.  That is sorted, so each directory's name is
  * tested only once. */
 static void add_file(void *scan, const struct gitindex_entry *entry)
 {
 	const struct bytes path = entry->path;
-	const uint8_t *slash = path.len ? memrchr(path.at, '/', path.len) : nullptr;
-	const struct bytes name = text_after(path, slash ? (size_t)(slash + 1 - path.at) : 0);
 	struct scan *s = scan;
 
-	if (!envfile_is_name(name) &&
+	if (!envfile_is_name(last_name(path)) &&
 	    !builddir_first_in(text_after(path, common_dirs(wr_view(&s->clear), path)))) {
 		wr_reset(&s->clear);
 		wr_bytes(&s->clear, path);
 		return;
 	}
-	wr_u32(s->files, entry->ino);
-	wr_u8(s->files, (uint8_t)entry->id.len);
-	wr_bytes(s->files, entry->id);
-	wr_bytes(s->files, path);
-	wr_u8(s->files, 0);
+	put_file(s->files, entry);
+}
+
+struct named_scan {
+	struct bytes names;
+	struct wr *files;
+};
+
+static void add_if_named(void *scan, const struct gitindex_entry *entry)
+{
+	const struct named_scan *s = scan;
+	const struct bytes name = last_name(entry->path);
+
+	for (size_t at = 0; at < s->names.len;) {
+		const struct bytes wanted = bytes_text((const char *)s->names.at + at);
+
+		if (bytes_equal(name, wanted)) {
+			put_file(s->files, entry);
+			return;
+		}
+		at += wanted.len + 1;
+	}
+}
+
+void tracked_list_named(struct trees *t, struct inode_id git_dir, struct bytes names,
+			struct wr *files)
+{
+	struct gitfiles source = {.trees = t, .root = git_dir};
+	auto_gitwork git = gitfiles_open(&source);
+
+	/* The entries before any damage are still right. */
+	(void)!gitwork_each_tracked(&git, bytes_text(""), add_if_named,
+				    &(struct named_scan){names, files});
 }
 
 bool tracked_next(struct rd *list, struct tracked_file *ret)

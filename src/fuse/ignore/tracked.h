@@ -38,6 +38,11 @@ struct bytes tracked_list_last(struct tracked *cache, struct trees *t, struct in
 bool tracked_lacks(struct tracked *cache, struct trees *t, struct inode_id git_dir,
 		   const char *path);
 
+/* Append a list of the index's files that have one of some names, each of which ends with a NUL.
+ * This uses no cache, and needs no serialization. */
+void tracked_list_named(struct trees *t, struct inode_id git_dir, struct bytes names,
+			struct wr *files);
+
 struct tracked_file {
 	const char *path; /* with slashes */
 	struct bytes id; /* this and ino are as in struct gitindex_entry */

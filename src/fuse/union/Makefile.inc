@@ -6,6 +6,7 @@ libfront_a_SOURCES += \
 	src/fuse/union/cross.c src/fuse/union/cross.h src/fuse/union/cross_impl.h \
 	src/fuse/union/cross_in_place.c \
 	src/fuse/union/fill_judge.c src/fuse/union/fill_judge.h \
+	src/fuse/union/kept_copies.c src/fuse/union/kept_copies.h \
 	src/fuse/union/stale_caches.c src/fuse/union/stale_caches.h \
 	src/fuse/union/relocate.c src/fuse/union/relocate.h \
 	src/fuse/union/trashinfo.c src/fuse/union/trashinfo.h \

@@ -325,6 +325,11 @@ static bool as_it_was(struct unionfs *u, struct inode_id dir, struct bytes name,
 	return is_again;
 }
 
+bool route_is_made_again(struct unionfs *u, struct inode_id dir, struct bytes name)
+{
+	return as_it_was(u, dir, name, &(bool){});
+}
+
 /* ---- files that wait for a rule file (undecided.h) ---- */
 
 bool route_is_undecided(struct unionfs *u, struct inode_id inode)

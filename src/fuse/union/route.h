@@ -18,6 +18,9 @@ enum err route_remove_name(struct unionfs *u, const struct event *asked) MUST_US
 /* Return true if a directory is shared, and no ignored entry or whiteout hides a name in it. */
 bool route_is_only_shared(struct unionfs *u, struct inode_id dir);
 
+/* Return true if the calling thread has given up a name a moment ago, as it does in a save. */
+bool route_is_made_again(struct unionfs *u, struct inode_id dir, struct bytes name);
+
 /* Return true if a name is that of an editor's swap or backup file, and its subject is ignored, or
  * would be if it were made now. */
 bool route_is_editor_file_of_ignored(struct unionfs *u, struct inode_id dir, struct bytes name);

@@ -13,6 +13,7 @@
 #include "fuse/ignore/backups.h"
 #include "fuse/union/cross.h"
 #include "fuse/union/fill_judge.h"
+#include "fuse/union/kept_copies.h"
 #include "fuse/union/relocate.h"
 #include "fuse/union/route.h"
 #include "fuse/union/twin_dates.h"
@@ -34,6 +35,7 @@ enum err unionfs_new(const struct unionfs_config *c, struct unionfs **ret)
 	u->lists = c->lists;
 	u->ledger = c->ledger;
 	u->turns = c->turns;
+	u->personal_start_ms = host_wall_ms(u->host);
 	pthread_mutex_init(&u->twins_lock, NULL);
 	pthread_mutex_init(&u->originals_lock, NULL);
 	pthread_mutex_init(&u->survey_lock, NULL);
@@ -44,6 +46,9 @@ enum err unionfs_new(const struct unionfs_config *c, struct unionfs **ret)
 		e = rules_new(u->trees, u->host, &u->rules);
 	if (!e)
 		e = fill_judge_init(u);
+	u->kept_copies = kept_copies_new();
+	if (!e && !u->kept_copies)
+		e = fail(ERR_NOMEM);
 	if (e) {
 		unionfs_free(u);
 		return e;
@@ -77,6 +82,7 @@ void unionfs_free(struct unionfs *u)
 		return;
 	fill_judge_fini(u);
 	rules_free(u->rules);
+	kept_copies_free(u->kept_copies);
 	trees_free(u->trees);
 	pthread_mutex_destroy(&u->twins_lock);
 	pthread_mutex_destroy(&u->originals_lock);
@@ -204,6 +210,8 @@ enum err unionfs_change_name(struct unionfs *u, struct event *ev, struct inode_i
 {
 	(void)host_pace(u->host, 0);
 	const struct policy_operands changed = policy_names_of(ev);
+
+	kept_copies_before_naming(u, ev);
 	enum err e = route_step(u, ev);
 
 	if (!e && ev->kind == EV_MAKE && !ev->make.sidecar && unionfs_is_shared(u, ev->make.inode))
@@ -217,6 +225,8 @@ enum err unionfs_change_name(struct unionfs *u, struct event *ev, struct inode_i
 	}
 	for (size_t i = 0; !e && i < ARRAY_LEN(changed.names); i++)
 		cross_changed(u, &changed.names[i].dir);
+	if (!e)
+		kept_copies_after_naming(u, ev);
 	return e;
 }
 
@@ -252,6 +262,8 @@ enum err unionfs_step(struct unionfs *u, struct inode_id inode, struct event *ev
 
 	if (ev->kind != EV_OPEN && ev->kind != EV_ACCESS)
 		cross_changed(u, &inode);
+	if (!e && ev->kind == EV_OPEN && ev->open.write)
+		kept_copies_opened(u, inode);
 	return e;
 }
 
@@ -294,6 +306,8 @@ enum err unionfs_write(struct unionfs *u, const struct unionfs_write *w)
 	const enum err e = host_write(host, w->to.inode, w->data, &ev);
 
 	cross_changed(u, &w->to.inode);
+	if (!e && !w->is_page)
+		kept_copies_written(u, w->to.inode);
 	return e;
 }
 
@@ -343,7 +357,11 @@ enum err unionfs_copy(struct unionfs *u, struct inode_id from, struct inode_id t
 	if (host == u->host)
 		(void)hostsleep_wait(host, SOURCE_WAIT, is_source_ready,
 				     &(struct copy_source){host, from, ev->copy.from});
-	return unionfs_step(u, to, ev);
+	const enum err e = unionfs_step(u, to, ev);
+
+	if (!e && host != u->host) /* A copy of a shared file has no secret. */
+		kept_copies_written(u, to);
+	return e;
 }
 
 enum err unionfs_reserve(struct unionfs *u, struct nodes_file f, uint64_t off, uint64_t len)
@@ -397,13 +415,13 @@ bool unionfs_explain(struct unionfs *u, struct bytes path, struct trees_entry *e
 	relocate_pending(u);
 	trees_lock(u->trees);
 	const enum err e = trees_walk(u->trees, path, entry);
-	const bool is_backup =
-		entry->private && backups_is_kept(u->trees, entry->id, rules_last_name(path));
 
 	trees_unlock(u->trees);
 	rules_judge_path(u->rules, path, entry->is_dir, e != ERR_OK, ruling);
-	if (is_backup && !ruling->ignored && !ruling->file) {
-		ruling->ignored = true;
+	if (entry->private &&
+	    kept_copies_judge(u, entry->id, rules_last_name(path), ruling) != KEPT_NONE) {
+		ruling->ignored = ruling->is_backup = true;
+		ruling->file = nullptr;
 		ruling->builtin = BACKUPS_RULE;
 	}
 	return !e;

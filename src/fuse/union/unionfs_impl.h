@@ -43,6 +43,8 @@ struct unionfs {
 	struct hashtable originals; /* the entries that are being copied, by inode */
 	_Atomic size_t originals_count;
 
+	struct kept_copies *kept_copies; /* kept_copies.c */
+
 	/* unionfs_claims.c */
 	struct claims claims; /* under the folder lock */
 	uint64_t refused[32], refusals; /* a ring of the locks that have refused a change */
@@ -50,6 +52,7 @@ struct unionfs {
 
 	/* unionfs_personal.c */
 	_Atomic bool personal_is_reviewed, personal_is_complete; /* otherwise that work is due */
+	int64_t personal_start_ms; /* the wall time at which the mount began */
 	uint64_t personal_losses; /* only for the thread of the rules */
 
 	/* fill_judge.c */

@@ -11,6 +11,7 @@
 #include "folder/hostcolleagues.h"
 #include "folder/jobs/hostpersonal.h"
 #include "fuse/ignore/pathwalk.h"
+#include "fuse/union/kept_copies.h"
 #include "fuse/union/relocate.h"
 #include "fuse/union/unionfs_impl.h"
 #include "replica/special/envfile.h"
@@ -60,21 +61,38 @@ static enum err locate(struct unionfs *u, struct bytes path, struct wr *text,
 	return ERR_OK;
 }
 
-/* Seal an ignored file.  Returns ERR_NOENT if it is not personal. */
-static enum err seal(struct unionfs *u, struct bytes path, struct inode_id file)
+static bool has_changed_since_start(struct unionfs *u, struct inode_id file)
+{
+	struct node_stat st;
+
+	trees_lock(u->trees);
+	const enum err e = trees_stat(u->trees, file, 0, &st);
+
+	trees_unlock(u->trees);
+	return !e && st.ctime_ns / 1000000 >= u->personal_start_ms;
+}
+
+/* Seal an ignored file, and get its ruling.  Returns ERR_NOENT if it gets no copy. */
+static enum err seal(struct unionfs *u, struct bytes path, struct inode_id file, struct ruling *r)
 {
 	struct personal_copy at;
 	auto_wr text = {};
-	struct ruling r;
 
 	if (!envfile_gets_copy(rules_last_name(path)))
 		return ERR_NOENT;
-	rules_judge_path(u->rules, path, false, false, &r);
-	if (!r.is_personal)
-		return r.behind && !r.ignored ? ERR_AGAIN : ERR_NOENT;
+	rules_judge_path(u->rules, path, false, false, r);
+	if (!r->is_personal && !r->is_named_personal)
+		return r->behind && !r->ignored ? ERR_AGAIN : ERR_NOENT;
 	const enum err e = locate(u, path, &text, &at);
 
-	return e ? e : hostpersonal_save(u->host, &at, trees_private(u->trees), file);
+	if (e)
+		return e;
+	/* Its user may rely on the rule, so it leaves only after a save, and for her own keys. */
+	at.excludes_folder_keys = r->is_named_personal;
+	if (r->is_named_personal && !has_changed_since_start(u, file) &&
+	    !hostpersonal_has_copy(u->host, &at))
+		return ERR_NOENT;
+	return hostpersonal_save(u->host, &at, trees_private(u->trees), file);
 }
 
 static enum personal_risk risk_of(enum err e)
@@ -113,7 +131,8 @@ void unionfs_personal_save_named(struct unionfs *u, struct inode_id dir, struct 
 				     trees_is_private(t, s.id) && find_path(t, dir, name, &path);
 
 	trees_unlock(t);
-	const enum err e = is_ignored_file ? seal(u, wr_view(&path), s.id) : ERR_NOENT;
+	const enum err e =
+		is_ignored_file ? seal(u, wr_view(&path), s.id, &(struct ruling){}) : ERR_NOENT;
 
 	if (e == ERR_NOENT || risk_of(e) != PERSONAL_FAILED)
 		return;
@@ -189,9 +208,9 @@ struct update {
 	struct personal_report *report;
 };
 
-static void add_risk(struct update *p, struct bytes path, enum err e)
+static void add_risk(struct update *p, struct bytes path, enum personal_risk risk, enum err e)
 {
-	struct personal_risky *risky = &p->report->risks[risk_of(e)];
+	struct personal_risky *risky = &p->report->risks[risk];
 	auto_wr text = {};
 
 	if (risky->count++)
@@ -205,10 +224,13 @@ static void add_risk(struct update *p, struct bytes path, enum err e)
 static void update_file(struct update *p, struct bytes path, struct inode_id file)
 {
 	const struct personal_circle *readers = &p->state.readers;
-	const enum err e = seal(p->u, path, file);
+	struct ruling r = {};
+	const enum err e = seal(p->u, path, file, &r);
 	struct node_stat st;
 
 	if (e == ERR_NOENT)
+		return;
+	if (r.is_named_personal) /* An ignored file was promised no second copy. */
 		return;
 	trees_lock(p->u->trees);
 	const bool is_empty = trees_stat(p->u->trees, file, 0, &st) || !st.size;
@@ -216,10 +238,11 @@ static void update_file(struct update *p, struct bytes path, struct inode_id fil
 	trees_unlock(p->u->trees);
 	if (is_empty)
 		return;
-	if (e || p->review_error) /* After a failed review, a copy may have outdated readers. */
-		add_risk(p, path, e ? e : p->review_error);
-	else if (!readers->computers_count && !readers->papers_count)
-		add_risk(p, path, ERR_OK);
+	/* After a failed review, a copy may have outdated readers. */
+	const enum err cause = e ? e : p->review_error;
+
+	if (cause || (!readers->computers_count && !readers->papers_count))
+		add_risk(p, path, risk_of(cause), cause);
 }
 
 /* Append the path that the visited file has, or will have after the next mount. */
@@ -244,12 +267,14 @@ static enum err visit_file(struct update *p, const struct shown *file)
 {
 	auto_wr path = {};
 
-	if (!envfile_gets_copy((struct bytes){file->name, file->name_len}))
-		return ERR_OK;
 	put_present_path(p, file, &path);
 	if (path.bad)
 		return fail(ERR_NOMEM);
-	if (bytes_prefix(wr_view(&path), wr_view(&p->top)))
+	if (!bytes_prefix(wr_view(&path), wr_view(&p->top)))
+		return ERR_OK;
+	if (kept_copies_is_edited(p->u, file->id, wr_view(&path)))
+		add_risk(p, wr_view(&path), PERSONAL_EDITED_COPY, ERR_OK);
+	else
 		update_file(p, wr_view(&path), file->id);
 	return ERR_OK;
 }
@@ -280,7 +305,9 @@ static enum err update(struct unionfs *u, bool is_mounted, const char *path,
 		       struct personal_report *ret)
 {
 	*ret = (struct personal_report){};
-	if (!trees_private(u->trees) || hostcolleagues_get(u->host) == COLLEAGUES_NONE)
+	const bool has_colleagues = hostcolleagues_get(u->host) != COLLEAGUES_NONE;
+
+	if (!trees_private(u->trees) || (!has_colleagues && !kept_copies_may_exist(u)))
 		return ERR_OK;
 	auto_free struct update *p = calloc(1, sizeof(*p));
 
@@ -290,7 +317,8 @@ static enum err update(struct unionfs *u, bool is_mounted, const char *path,
 	p->is_mounted = is_mounted;
 	p->report = ret;
 	p->walk = (struct pathwalk){u->trees, .only_private = true, .visit = visit, .arg = p};
-	p->review_error = hostpersonal_review(u->host, &p->state);
+	if (has_colleagues)
+		p->review_error = hostpersonal_review(u->host, &p->state);
 	put_path(&p->top, path);
 	if (is_mounted)
 		relocate_pending(u); /* so that the twins have the paths of their directories */
@@ -311,14 +339,15 @@ enum err unionfs_personal_update(struct unionfs *u, const char *path, struct per
 enum err unionfs_personal_update_unmounted(struct host *h, const char *path,
 					   struct personal_report *ret)
 {
-	auto_free struct unionfs *u =
-		calloc(1, sizeof(*u)); /* An update needs only three fields. */
+	auto_free struct unionfs *u = calloc(1, sizeof(*u)); /* An update needs only five fields. */
 
 	*ret = (struct personal_report){};
 	if (!u)
 		return fail(ERR_NOMEM);
 	u->host = h;
-	enum err e = trees_new(h, nullptr, &u->trees);
+	u->personal_start_ms = INT64_MAX;
+	u->kept_copies = kept_copies_new();
+	enum err e = u->kept_copies ? trees_new(h, nullptr, &u->trees) : fail(ERR_NOMEM);
 
 	if (!e)
 		e = rules_new(u->trees, h, &u->rules);
@@ -326,6 +355,7 @@ enum err unionfs_personal_update_unmounted(struct host *h, const char *path,
 		e = update(u, false, path, ret);
 	rules_free(u->rules);
 	trees_free(u->trees);
+	kept_copies_free(u->kept_copies);
 	return e;
 }
 
@@ -354,7 +384,7 @@ struct personal_entry unionfs_personal_examine(struct unionfs *u, const char *pa
 		return ret;
 	hash_blake(wr_view(&contents), &ret.contents);
 	ret.is_empty = !contents.len;
-	ret.is_sealed = !ret.is_empty && !seal(u, wr_view(&names), entry.id);
+	ret.is_sealed = !ret.is_empty && !seal(u, wr_view(&names), entry.id, &r);
 	return ret;
 }
 

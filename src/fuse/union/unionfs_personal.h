@@ -44,6 +44,7 @@ enum personal_risk { /* why a file would be lost with this computer */
 		     PERSONAL_PATH_TOO_LONG,
 		     PERSONAL_READ_ONLY,
 		     PERSONAL_FAILED,
+		     PERSONAL_EDITED_COPY, /* It is no personal file: see kept_copies.h. */
 		     PERSONAL_RISKS
 };
 

@@ -8,13 +8,13 @@
 #include "fuse/union/unionfs_rules.h"
 #include "base/cleanup.h"
 #include "fuse/ignore/authors.h"
-#include "fuse/ignore/backups.h"
 #include "fuse/ignore/builds.h"
 #include "fuse/ignore/builtin.h"
 #include "fuse/ignore/pathwalk.h"
 #include "fuse/ignore/repository.h"
 #include "fuse/union/cross.h"
 #include "fuse/union/fill_judge.h"
+#include "fuse/union/kept_copies.h"
 #include "fuse/union/relocate.h"
 #include "fuse/union/route.h"
 #include "fuse/union/stale_caches.h"
@@ -44,7 +44,8 @@ struct pass {
 	bool is_local_rule; /* a rule for this device only gave the last verdict */
 	bool is_fixed; /* the last entry cannot change its tree */
 	bool is_personal; /* the rule for ".env" ignores the last entry */
-	bool is_backup; /* only the rule of backups.h does */
+	bool has_shared_exception; /* and a shared line with "!" matches it */
+	enum kept_kind kept; /* of the last entry */
 	size_t removed_rule_end; /* if a removed file does, 1 + the length of its directory's path
 				  */
 	enum ruling_build build; /* of the last entry */
@@ -111,17 +112,6 @@ static bool is_local_by_nature(struct pass *p, const struct shown *s)
 	       bytes_prefix(name_of(s), bytes_text(NAME_UNNAMED_PREFIX));
 }
 
-static bool is_backup(struct unionfs *u, const struct shown *s)
-{
-	if (!is_private(u, s))
-		return false;
-	trees_lock(u->trees);
-	const bool is = backups_is_kept(u->trees, s->id, name_of(s));
-
-	trees_unlock(u->trees);
-	return is;
-}
-
 static enum err judge(struct pass *p, const struct shown *s, enum verdict *ret)
 {
 	const struct bytes path = wr_view(&p->walk.path);
@@ -138,9 +128,16 @@ static enum err judge(struct pass *p, const struct shown *s, enum verdict *ret)
 	p->is_personal = r.is_personal;
 	p->removed_rule_end = r.ignored && r.file && r.is_file_removed ? r.file_dir_len + 1 : 0;
 	p->is_local_rule = r.file && strcmp(r.file, RULES_LOCAL) == 0;
-	p->is_backup = !r.ignored && !r.file && is_backup(p->u, s);
+	p->has_shared_exception = r.has_shared_exception;
+	p->kept = is_dir ? KEPT_NONE : kept_copies_judge(p->u, s->id, name_of(s), &r);
+	const bool may_have_secret = r.is_personal || p->kept != KEPT_NONE;
+
+	if (may_have_secret && path.len == p->start_len && is_private(p->u, s)) {
+		*ret = SHARE; /* The user has named this very file. */
+		return ERR_OK;
+	}
 	/* None of these takes files from other devices. */
-	if (r.is_personal || p->is_backup || p->removed_rule_end) {
+	if (may_have_secret || p->removed_rule_end) {
 		*ret = AGREES;
 		return ERR_OK;
 	}
@@ -233,6 +230,8 @@ static enum mismatch_kind classify(struct pass *p, const struct shown *s, enum v
 {
 	struct trees *t = p->u->trees;
 
+	if (p->is_personal || p->kept != KEPT_NONE)
+		return MISMATCH_PRIVATE;
 	if (p->build != RULING_NO_BUILD)
 		return verdict == SHARE ? MISMATCH_TRACKED : MISMATCH_BUILD;
 	if (verdict == SHARE && repository) /* The rest of that repository is shared already. */
@@ -327,8 +326,13 @@ static enum err list_entry(void *arg, const struct shown *s)
 	if (!e && p->is_personal && !hides && is_private(p->u, s) &&
 	    rules_is_tracked(p->u->rules, wr_view(&p->walk.path)))
 		add_kept(p, &p->found.tracked_personal, p->walk.path.len, "");
-	if (!e && p->is_backup)
+	if (!e && p->has_shared_exception && !hides)
+		add_kept(p, &p->found.excepted_personal, p->walk.path.len, "");
+	if (!e && p->kept == KEPT_BACKUP)
 		add_kept(p, &p->found.backups, p->walk.path.len, "");
+	if (!e && p->kept == KEPT_COPY &&
+	    !kept_copies_is_edited(p->u, s->id, wr_view(&p->walk.path)))
+		add_kept(p, &p->found.copies, p->walk.path.len, "");
 	if (!e && p->removed_rule_end && is_private(p->u, s))
 		add_kept(p, &p->found.by_removed_rules, p->removed_rule_end - 1, RULES_SHARED);
 	if (!e && verdict == AGREES && stale_caches_is_leftover(p->u->trees, s))

@@ -50,6 +50,8 @@ enum mismatch_kind {
 	MISMATCH_TRACKED, /* to share: git tracks it, but it is in a local build directory */
 	MISMATCH_BUILD, /* to unshare: a local build directory has the same path */
 	MISMATCH_FORMER_BUILD, /* to share: only the wider rule of 0.10.0 has kept it local */
+	MISMATCH_PRIVATE, /* to share: a personal file, a backup or a copy, listed by its own path
+			   */
 	MISMATCH_ORPHANED, /* to share, but another device may have removed its rule */
 	MISMATCH_LOCAL, /* to unshare, but only a rule for this device ignores it */
 	MISMATCH_FOREIGN, /* to unshare, but another device would lose its work */
@@ -71,6 +73,8 @@ struct mismatches { /* a directory counts once, whatever is below it */
 	uint64_t counts[MISMATCH_KINDS];
 	struct kept_here personal; /* files named .env */
 	struct kept_here tracked_personal; /* those that git tracks, and other devices lack */
+	struct kept_here excepted_personal; /* those that a shared line with "!" matches */
+	struct kept_here copies; /* of ignored files (kept_copies.h), unless they are edited */
 	struct kept_here backups; /* see fuse/ignore/backups.h */
 	struct kept_here by_removed_rules; /* the path is that of the removed rule file */
 	struct leftovers leftovers;

@@ -7,8 +7,8 @@
  * rename returns, and a later command or commit finds them shared.
  *
  * A file moves only if the index names its very contents, so that sharing it reveals nothing.  For
- * build output, it is also enough that git has staged that very file.  A path alone is not enough:
- * another device may have added it, and git keeps it in each new index.
+ * build output and kept copies, it is also enough that git has staged that very file.  A path alone
+ * is not enough: another device may have added it, and git keeps it in each new index.
  *
  * A copy of a project may bring a file before or after its index, so both start the comparison.
  *
@@ -19,10 +19,12 @@
 #include "fuse/union/unionfs_tracked.h"
 #include "base/cleanup.h"
 #include "folder/hostcolleagues.h"
+#include "fuse/ignore/backups.h"
 #include "fuse/ignore/builds.h"
 #include "fuse/ignore/pathwalk.h"
 #include "fuse/ignore/tracked.h"
 #include "fuse/union/cross.h"
+#include "fuse/union/kept_copies.h"
 #include "fuse/union/unionfs_personal.h"
 #include "os/gitblob.h"
 #include "os/report.h"
@@ -201,7 +203,10 @@ static bool must_move(struct unionfs *u, struct inode_id top, const struct track
 	rules_judge_path(u->rules, wr_view(&path), false, false, &r);
 	if (r.behind)
 		return false;
-	if (!r.is_personal && (r.ignored || r.build != RULING_BUILD_TRACKED))
+	const bool is_build_output = !r.ignored && r.build == RULING_BUILD_TRACKED;
+
+	if (!r.is_personal && !is_build_output &&
+	    kept_copies_judge(u, ret->id, rules_last_name(wr_view(&path)), &r) != KEPT_COPY)
 		return false;
 	/* A filter, such as that of git LFS or for line ends, stages other bytes than the file has.
 	 */
@@ -231,19 +236,15 @@ static struct bytes last_name(const char *path)
 	return bytes_text(slash ? slash + 1 : path);
 }
 
-/* Share the files of an index.  Unless name is empty, examine only those with that name. */
-static void share_tracked(struct unionfs *u, struct inode_id git_dir, struct bytes name)
+/* Share the files of a list from an index.  Unless name is empty, examine only those with it. */
+static void share_listed(struct unionfs *u, struct inode_id git_dir, const struct wr *files,
+			 struct bytes name)
 {
-	auto_wr files = {0};
-
-	if (inode_none(git_dir) || trees_host(u->trees, git_dir) != u->host)
-		return;
-	rules_list_tracked(u->rules, git_dir, &files);
-	if (!files.len || files.bad)
+	if (!files->len || files->bad)
 		return;
 	const struct inode_id top = find_work_tree(u->trees, git_dir, true);
 	struct shown *batch = inode_none(top) ? NULL : calloc(BATCH_MAX, sizeof(*batch));
-	struct rd list = rd_of(wr_view(&files));
+	struct rd list = rd_of(wr_view(files));
 	uint32_t count = 0;
 
 	if (!batch)
@@ -260,6 +261,35 @@ static void share_tracked(struct unionfs *u, struct inode_id git_dir, struct byt
 	}
 	share_batch(u, batch, count);
 	free(batch);
+}
+
+static bool is_shared_git_dir(struct unionfs *u, struct inode_id git_dir)
+{
+	return !inode_none(git_dir) && trees_host(u->trees, git_dir) == u->host;
+}
+
+static void share_tracked(struct unionfs *u, struct inode_id git_dir, struct bytes name)
+{
+	auto_wr files = {};
+
+	if (!is_shared_git_dir(u, git_dir))
+		return;
+	rules_list_tracked(u->rules, git_dir, &files);
+	share_listed(u, git_dir, &files, name);
+}
+
+/* A kept copy can have any name, so the cached list lacks it, and the index is read again. */
+static void share_kept_copies(struct unionfs *u, struct inode_id git_dir)
+{
+	auto_wr names = {}, files = {};
+
+	if (!is_shared_git_dir(u, git_dir))
+		return;
+	kept_copies_list(u, git_dir, &names);
+	if (!names.len || names.bad)
+		return;
+	tracked_list_named(u->trees, git_dir, wr_view(&names), &files);
+	share_listed(u, git_dir, &files, bytes_text(""));
 }
 
 /* ---- files that git stops tracking ---- */
@@ -322,33 +352,41 @@ void unionfs_tracked_replaced(struct unionfs *u, struct inode_id git_dir, struct
 
 /* ---- when to compare ---- */
 
-/* Return the git directory that tracks an ignored file, or {0, 0}. */
-static struct inode_id git_dir_for(struct unionfs *u, struct inode_id dir, struct bytes name)
+/* Share an ignored file if the index has come before it. */
+static void share_file(struct unionfs *u, struct inode_id dir, struct bytes name)
 {
 	struct trees *t = u->trees;
+	struct backup_mark mark;
 	auto_wr path = {0};
 	struct shown s;
 
 	trees_lock(t);
 	const bool is_ignored = !trees_lookup(t, dir, name, &s) && trees_is_private(t, s.id) &&
 				!trees_path(t, dir, &path);
+	const bool is_copy = is_ignored && !trees_is_private(t, dir) &&
+			     backups_find(t, s.id, name, &mark) && mark.is_copy;
 
 	trees_unlock(t);
 	wr_bytes(&path, name);
 	wr_u8(&path, 0);
-	if (!is_ignored || path.bad || !rules_is_tracked(u->rules, wr_view(&path)))
-		return (struct inode_id){};
-	return builds_git_dir_for(t, wr_view(&path), &(size_t){});
+	if (!is_ignored || path.bad)
+		return;
+	if (rules_is_tracked(u->rules, wr_view(&path)))
+		share_tracked(u, builds_git_dir_for(t, wr_view(&path), &(size_t){}), name);
+	else if (is_copy)
+		share_kept_copies(u, builds_git_dir_for(t, wr_view(&path), &(size_t){}));
 }
 
 void unionfs_tracked_named(struct unionfs *u, struct inode_id dir, struct bytes name)
 {
 	if (!trees_private(u->trees))
 		return;
-	if (bytes_equal(name, bytes_text("index")))
-		share_tracked(u, dir, bytes_text(""));
-	else
-		share_tracked(u, git_dir_for(u, dir, name), name);
+	if (!bytes_equal(name, bytes_text("index"))) {
+		share_file(u, dir, name);
+		return;
+	}
+	share_tracked(u, dir, bytes_text(""));
+	share_kept_copies(u, dir);
 }
 
 void unionfs_tracked_closed(struct unionfs *u, struct inode_id file)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * unionfs_tracked.h - share the local build output and .env files whose contents git has staged,
- * and unshare a .env that git stops tracking
+ * unionfs_tracked.h - share the local build output, kept copies and .env files whose contents git
+ * has staged, and unshare a .env that git stops tracking
  *
  * Call these functions from a request, without the folder lock.  A file that cannot be shared stays
  * on this device, and "status" names it.  A failure to unshare is logged.

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
 	src/replica/special/builddir.c src/replica/special/builddir.h \
+	src/replica/special/copyname.c src/replica/special/copyname.h \
 	src/replica/special/envfile.c src/replica/special/envfile.h \
 	src/replica/special/repo.c src/replica/special/repo.h \
 	src/replica/special/tooldir.c src/replica/special/tooldir.h \

@@ -29,7 +29,7 @@ struct envfile_facts {
 	bool has_colleagues; /* a reader or an invitee may be another person */
 	bool was_personal; /* the folder has sealed copies, and the last file of that name was local
 			    */
-	bool has_exception; /* a line with "!" matches the file */
+	bool has_exception; /* a line with "!" in this device's own rules matches the file */
 	bool is_local; /* it exists, on this device only */
 	bool was_shared; /* the shared tree has a file of that name, or had one a moment ago */
 };

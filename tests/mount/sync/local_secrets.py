@@ -11,55 +11,11 @@ import tarfile
 import pytest
 
 from adopting import put
-from devices import eventually, helper, pair, read, write
+from devices import eventually, pair, read, write
+from local_files import RULES, SECRET, alone, arrives, colleagues, has_leaked, shell, stays_here
 from reports import SecretShared, is_ignored
 
-RULES = ".peerfsignore"
-SECRET = b"TOKEN=private"
 LONG = b"".join(b"# %d\n" % k for k in range(600))  # too long to travel with its record
-
-
-def alone(make, files):
-    one = make("one")
-    one.create()
-    put(one.dir, files)
-    return one
-
-
-@helper
-def colleagues(make):
-    ann, bob = make("ann"), make("bob")
-    ann.create()
-    bob.join(ann.invite("--for", "bob"))
-    eventually(lambda: ann.status()["has_colleagues"], what="the colleague")
-    return ann, bob
-
-
-def shell(device, script):
-    identity = "-c user.name=ann -c user.email=ann@example.org"
-    subprocess.run(["sh", "-ec", f'git() {{ command git {identity} "$@"; }}; {script}'],
-                   cwd=device.dir, check=True)
-
-
-def stays_here(device, name):
-    put(device.dir, {name: SECRET})
-    return is_ignored(device, name)
-
-
-def arrives(device, name, data):
-    eventually(lambda: read(device.path(name)) == data, what=f"{name} on {device.name}")
-
-
-def has_leaked(author, other):
-    """Return true if the store of the other device has the secret, in a file or in the history."""
-    mark = os.urandom(8)
-    write(author.path("last"), mark)
-    arrives(other, "last", mark)
-    store = other.status()["store"]
-    other.stop()  # It writes the index, which has small contents in the clear.
-    found = subprocess.run(["grep", "-rqa", SECRET, store], check=False).returncode == 0
-    other.start()
-    return found
 
 
 def notes(device):
@@ -89,8 +45,10 @@ def files_of_editors_follow_their_subject(make):
     put(one.dir, {RULES: b".env\n*.key\n", ".env": SECRET})
     expected = {".env.swp": True, ".env~": True, "#.env#": True, "..env.kate-swp": True,
                 ".unsaved.key.swp": True, "older.key~": False, ".notes.swp": False,
-                ".env.enc": False, "..env.un~": True, ".notes.un~": False}
+                "..env.un~": True, ".notes.un~": False}
     assert {name: stays_here(one, name) for name in expected} == expected
+    write(one.path(".env.enc"), b"encrypted")
+    assert not is_ignored(one, ".env.enc")
     os.unlink(one.path(".env~"))
     shell(one, "ln .env .env~")
     assert is_ignored(one, ".env~")
@@ -330,7 +288,7 @@ def each_colleague_keeps_their_env_file(make):
     assert not has_leaked(ann, bob)
     assert stays_here(bob, "bobs/.env")
     assert ann.status()["personal_at_risk"][0]["count"] == 2 and not notes(ann)
-    assert "!.env" in ann.run("why", ann.path(".env"))
+    assert "ignore apply " + ann.path(".env") in ann.run("why", ann.path(".env"))
     ann.run("leave", "docs", code=None)
     assert ".env" in ann.error.split()
     ann.run("ignore", "apply", ann.dir, "--yes")
@@ -338,11 +296,29 @@ def each_colleague_keeps_their_env_file(make):
     ann.stop()
     ann.start()
     assert stays_here(ann, "other/.env")
-    write(ann.path(RULES), b"!.env\n")
+    write(ann.path(RULES + ".local"), b"!.env\n")
     assert not stays_here(ann, "third/.env")
     ann.run("ignore", "apply", ann.dir, "--yes")
     arrives(bob, ".env", SECRET)
     assert is_ignored(ann, "app/.env.local")
+
+
+def a_shared_exception_shares_no_personal_file(make):
+    ann, bob = colleagues(make)
+    write(bob.path(RULES), b"!.env\n!blog/**\n")
+    arrives(ann, RULES, b"!.env\n!blog/**\n")
+    assert stays_here(ann, ".env") and stays_here(ann, "blog/.envrc")
+    assert ann.json("why", ann.path(".env"))["personal"]["versions"] == 1
+    assert "2 personal files stay on this device despite a shared ! line: .env" in note(ann)
+    assert "peerfs ignore apply " + ann.path(".env") in ann.run("status", code=None)
+    for path in ann.dir, ann.path("blog"):
+        ann.run("ignore", "apply", path, "--yes")
+    assert "Check that it has no secret" in ann.run("ignore", "apply", ann.path(".env"), code=2)
+    write(ann.path(".env"), b"PORT=1")
+    ann.run("ignore", "apply", ann.path(".env"), "--yes")
+    shell(ann, "sed -i s/1/2/ .env")
+    arrives(bob, ".env", b"PORT=2")
+    assert not has_leaked(ann, bob)
 
 
 def an_env_file_that_is_set_aside_stays_here(make):
@@ -419,8 +395,8 @@ def an_env_file_stays_here_once_a_colleague_is_invited(make):
 
 def the_env_file_of_a_team_stays_shared(make):
     ann, bob = colleagues(make)
-    put(ann.dir, {RULES: b"!.env\n", "app/.env": b"one"})
-    write(ann.path(RULES), b"")
+    put(ann.dir, {RULES + ".local": b"!.env\n", "app/.env": b"one"})
+    write(ann.path(RULES + ".local"), b"")
     shell(ann, "sed -i s/one/two/ app/.env; rm -r app; mkdir app; echo three | tee app/.env")
     arrives(bob, "app/.env", b"three\n")
     shell(ann, "mv app/.env .env.local")

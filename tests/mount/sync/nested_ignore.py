@@ -26,7 +26,7 @@ def alone(make, files):
 
 def stays_here(device, name):
     """Create a file, and return true if it is ignored."""
-    put(device.dir, {name: b"text"})
+    put(device.dir, {name: name.encode()})  # Equal contents would make it a copy.
     return is_ignored(device, name)
 
 

@@ -316,6 +316,50 @@ def an_unmounted_folder_names_its_files_at_risk(make):
     assert len(copies(ann, "shop/.env")) == 1
 
 
+def a_shared_rule_that_names_a_file_leaves_it_its_copies(make):
+    ann, bob = team(make)
+    put(ann.dir, {".peerfsignore": b".env*\nhidden/\n", ".peerfsignore.local": b"own/.env\n"})
+    names = ".env", "hidden/.env", "own/.env"
+    put(ann.dir, {name: KEY for name in names} | {".env.large": b"1" * (LIMIT + 1)})
+    wait_for_copies(ann)  # although nobody else can open them
+    ann.run("wait", ann.path(".env"), "--copies", "1")
+    assert not risks(ann) and [len(copies(ann, name)) for name in names] == [1, 0, 0]
+    os.unlink(ann.path(".env"))
+    assert restored(ann, ".env") == KEY
+    deliver(ann, bob)
+    assert stored_copies(bob)
+
+
+def a_file_that_a_rule_has_ignored_is_sealed_from_its_next_save(make):
+    ann, _ = team(make)
+    put(ann.dir, {".peerfsignore": b".env\n", ".peerfsignore.local": b".env\n", ".env": KEY})
+    ann.run("daemon", "restart")
+    write(ann.path(".peerfsignore.local"), b"")
+    assert not risks(ann) and not copies(ann, ".env")
+    write(ann.path(".env"), KEY + b"2")
+    assert len(copies(ann, ".env")) == 1
+
+
+@pytest.mark.slow(3)
+def no_recovery_key_opens_a_file_that_a_rule_ignores(make):
+    ann, bob = team(make)
+    put(ann.dir, {".peerfsignore": b"named/.env\n", "named/.env": KEY, "plain/.env": KEY})
+    key = print_paper(ann, "docs")  # The existing copies are sealed again.
+    write(ann.path("named/.env"), KEY + b"2")
+    deliver(ann, bob)
+    bob.run("restore", bob.dir, "--paper", key, "--from", "ann", code=None)
+    assert read(bob.path("plain/.env")) == KEY and not copies(bob, "named/.env")
+
+
+@pytest.mark.slow(3)
+def the_paper_opens_a_file_that_a_rule_ignores(make):
+    ann, bob = team(make)
+    paper = print_paper(ann)
+    put(ann.dir, {".peerfsignore": b".env\n", ".env": KEY})
+    deliver(ann, bob)
+    assert restored(bob, ".env", "--paper", paper, "--from", "ann") == KEY
+
+
 @pytest.mark.slow(2)
 def restore_writes_to_no_shared_name(make):
     ann, bob = team(make)
@@ -326,7 +370,8 @@ def restore_writes_to_no_shared_name(make):
     for name in "rule/.env", "link/.env":
         os.unlink(ann.path(name))
     deliver(ann, bob)
-    put(bob.dir, {".peerfsignore": b"!.env\n"})
+    for device in ann, bob:
+        put(device.dir, {".peerfsignore.local": b"!.env\n"})
     os.symlink("../main", bob.path("link/.env"))
     eventually(lambda: os.path.islink(ann.path("link/.env")), what="the link")
     for name in "rule/.env", "link/.env", "rule", "link":
@@ -348,7 +393,7 @@ def a_file_at_risk_is_named_and_a_colleague_can_print_a_paper(make):
     ann.run("keep", "docs", "all")
     bob.await_keeper()
     put(bob.dir, {"app/.env": KEY, "app/.env.large": bytes(LIMIT + 1), ".env.empty": b"",
-                  ".peerfsignore": b".env.mine\n"})
+                  ".peerfsignore.local": b".env.mine\n"})
     write(bob.path(".env.mine"), KEY)
     no_reader, too_large = sorted(risks(bob), key=lambda problem: "56 KiB" in problem["text"])
     assert no_reader["text"].endswith(": app/.env") and too_large["text"].endswith(".env.large")
@@ -569,7 +614,7 @@ def wait_takes_a_personal_file(make):
 
     write(ann.path("app/.env"), bytes(LIMIT + 1))
     ann.run(*wait, "1", code=4)
-    write(ann.path(".peerfsignore"), b".env.mine\n")
+    write(ann.path(".peerfsignore.local"), b".env.mine\n")
     write(ann.path(".env.mine"), KEY)
     ann.run("wait", ann.path(".env.mine"), "--copies", "1", code=4)
     assert "is ignored" in ann.error

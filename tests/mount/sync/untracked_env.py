@@ -124,7 +124,7 @@ def other_env_files_stay_shared(make):
     run(ann, "team", "touch .env.local; git add .env.local; git reset -q")
     assert is_ignored(ann, "team/.env.local")
     run(ann, "team", "rm .env; echo K=saved | tee .env")
-    put(ann.dir, {"excepted/.peerfsignore": b"!.env\n"})
+    put(ann.dir, {".peerfsignore.local": b"!excepted/.env\n"})
     run(ann, "excepted", f"{START}; {UNTRACKING['cached']}")
     deliver(ann, bob)
     assert read(bob.path("team/.env")) == b"K=saved\n"

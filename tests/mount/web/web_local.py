@@ -114,6 +114,12 @@ def a_personal_file_shows_its_sealed_copy(make):
         close(browser)
         browser.activate(".env.large")
         browser.wait_for("It has no second copy", "dialog")
+        close(browser)
+        browser.activate(".env")
+        browser.activate("Share it")
+        browser.answer("Share 1 entry with all members?", "Yes")
+        eventually(lambda: read(bob.path(".env")) == b"KEY=1", what="the shared file")
+    assert not [name for name in os.listdir(ann.dir) if name.startswith(".peerfsignore")]
 
 
 @pytest.mark.slow(3)

@@ -137,7 +137,8 @@ static void the_largest_copy_fits_and_opens_for_its_last_reader(void **)
 	static struct device_id readers[PERSONAL_READERS_MAX];
 	struct personal_copy in = {.path = BYTES_OF(path),
 				   .contents = BYTES_OF(contents),
-				   .removed_ms = 7},
+				   .removed_ms = 7,
+				   .excludes_folder_keys = true},
 			     out;
 	auto_wr value = {};
 	auto_wr plain = {};
@@ -153,6 +154,7 @@ static void the_largest_copy_fits_and_opens_for_its_last_reader(void **)
 	assert_true(personal_copy_open(wr_view(&value), &sealing, place, &plain, &out));
 	assert_true(bytes_equal(out.path, in.path) && bytes_equal(out.contents, in.contents));
 	assert_int_equal(out.removed_ms, 7);
+	assert_true(out.excludes_folder_keys);
 	assert_true(personal_copy_has_reader(&out, &sealing.pub));
 	assert_false(personal_copy_has_reader(&out, &writer.pub));
 }

@@ -199,7 +199,8 @@ static const json_t *find_team_folder(const struct job *j)
 
 	json_array_foreach(folders_of(j), i, folder)
 	{
-		if (field_is(at_risk, "folder", field_text(folder, "name")))
+		if (field_is(at_risk, "folder", field_text(folder, "name")) &&
+		    !field_is(at_risk, "reason", "edited_copy"))
 			return folder;
 		if (field_flag(folder, "other_people"))
 			return folder;

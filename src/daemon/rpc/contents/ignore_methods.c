@@ -34,6 +34,7 @@ static const struct {
 	[MISMATCH_TRACKED] = {"share", "tracked"},
 	[MISMATCH_BUILD] = {"unshare", "build"},
 	[MISMATCH_FORMER_BUILD] = {"share", "former_build"},
+	[MISMATCH_PRIVATE] = {"share", "private"},
 };
 
 /* Describe at most max entries of each kind. */
@@ -166,6 +167,8 @@ void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick, uin
 	add_kept(folder, "ignored_hiding", &m.hiding);
 	add_kept(folder, "personal_files", &m.personal);
 	add_kept(folder, "tracked_personal_files", &m.tracked_personal);
+	add_kept(folder, "excepted_personal_files", &m.excepted_personal);
+	add_kept(folder, "local_copies", &m.copies);
 	add_kept(folder, "local_backups", &m.backups);
 	add_kept(folder, "removed_ignore", &m.by_removed_rules);
 	add_leftovers(folder, &m.leftovers);

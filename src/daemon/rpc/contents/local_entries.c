@@ -101,7 +101,7 @@ static const char *sharing_of(const struct ruling *ruling, bool is_in_shared_dir
 		return "never";
 	if (!is_in_shared_dir) /* As in git, no exception reaches into an ignored directory. */
 		return "parent";
-	if (!ruling->ignored)
+	if (!ruling->ignored || ruling->is_personal || ruling->is_backup)
 		return "apply";
 	if (ruling->file && strcmp(ruling->file, RULES_LOCAL) == 0)
 		return "local_rules";
@@ -150,7 +150,7 @@ static void add_reason(struct asked *a, json_t *entry, char *path)
 	field_set_text(entry, "sharing", sharing_of(&why.ruling, has_dir(a->folder->host, path)));
 	*slash = '/';
 	field_set_flag(entry, "hides", why.entry.hides);
-	if (why.ruling.is_personal)
+	if (why.ruling.is_personal || why.ruling.is_named_personal)
 		field_set_flag(entry, "sealed", has_sealed_copy(a, path));
 	add_exception(entry, path);
 	if (why.ruling.ignored && why.ruling.file) {

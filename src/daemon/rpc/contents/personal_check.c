@@ -33,7 +33,7 @@ static enum err update_unmounted(struct daemon *d, const struct folder *f, const
 {
 	enum err e = ERR_CANCELED;
 
-	if (hostcolleagues_get(f->host) == COLLEAGUES_NONE || !host_has_private(f->host))
+	if (!host_has_private(f->host))
 		return ERR_OK;
 	for (int seconds = 1;; seconds++) {
 		const struct timespec until = {.tv_sec = clock_wall_ms() / 1000 + 1};
@@ -63,7 +63,8 @@ static enum err add_risks(struct daemon *d, const struct folder *f, const char *
 							    [PERSONAL_PATH_TOO_LONG] =
 								    "path_too_long",
 							    [PERSONAL_READ_ONLY] = "read_only",
-							    [PERSONAL_FAILED] = "failed"};
+							    [PERSONAL_FAILED] = "failed",
+							    [PERSONAL_EDITED_COPY] = "edited_copy"};
 	auto_free struct personal_report *report = calloc(1, sizeof(*report));
 	enum err e = ERR_OK;
 
@@ -104,7 +105,7 @@ static uint64_t stamp_of(const struct folder *f)
 	return hash_xxh(BYTES_OF(facts), 0) >> 1; /* JSON has only signed integers. */
 }
 
-/* Return a new list of the risks of a folder that has personal files, but no mount. */
+/* Return a new list of the risks of a folder that has ignored files, but no mount. */
 static json_t *list_unmounted(struct daemon *d, const struct folder *f,
 			      enum personal_check_effort effort)
 {
@@ -136,9 +137,10 @@ static json_t *list_unmounted(struct daemon *d, const struct folder *f,
 void personal_check_add_status(struct daemon *d, struct folder *f,
 			       enum personal_check_effort effort, json_t *folder)
 {
-	if (hostcolleagues_get(f->host) == COLLEAGUES_NONE)
-		return;
 	struct unionfs *files = folders_hold_files(d, loop_get(d->loop, f->name));
+
+	if (!files && !host_has_private(f->host))
+		return;
 	json_auto_t *list = files ? json_array() : list_unmounted(d, f, effort);
 
 	if (files) {

@@ -589,7 +589,8 @@ static bool names_personal_file(const struct asked *a, struct folder *f)
 
 	if (!envfile_gets_copy(bytes_text(slash ? slash + 1 : a->rest)))
 		return false;
-	return !folders_why(a->d, f, a->rest, &why) && why.entry.private && why.ruling.is_personal;
+	return !folders_why(a->d, f, a->rest, &why) && why.entry.private &&
+	       (why.ruling.is_personal || why.ruling.is_named_personal);
 }
 
 static enum exits wait_for_folder(struct wait *w, struct folder *f)

@@ -14,7 +14,7 @@
 struct folder_safety_facts {
 	enum census_safety census;
 	uint32_t copies; /* as in struct census_report */
-	bool has_personal_at_risk; /* A personal file has no copy that anybody else can open. */
+	bool has_personal_at_risk; /* a personal file or an edited copy: see unionfs_personal.h */
 	bool has_unpublished_commits; /* They are in the journal of a database. */
 	bool has_former_builds; /* STORED(0.10.0): that release has kept such directories local. */
 };
