@@ -467,11 +467,45 @@ static bool extends_ignored_name(struct unionfs *u, struct inode_id dir, struct 
 	const uint8_t *dot = name.len ? memrchr(name.at, '.', name.len) : NULL;
 	struct entry_at at;
 
-	if (!dot || dot == name.at || route_is_only_shared(u, dir))
+	if (!dot || dot == name.at)
 		return false;
 	if (look(u, dir, (struct bytes){name.at, (size_t)(dot - name.at)}, &at))
 		return false;
 	return at.is && at.private && !at.dir;
+}
+
+/* Return true if a directory has a person's own .env. */
+static bool has_personal_file(struct unionfs *u, struct inode_id dir)
+{
+	const struct bytes stem = bytes_text(".env");
+	struct shown last = {.name = ".enu\xff", .name_len = 5}, s; /* just before the stem */
+	bool has = false;
+	struct twins in;
+
+	if (hostcolleagues_get(u->host) == COLLEAGUES_NONE)
+		return false;
+	trees_lock(u->trees);
+	struct view *v = node_view(host_node(trees_private(u->trees)));
+	const bool has_twin = !trees_twins(u->trees, dir, &in) && !inode_none(in.private);
+
+	while (has_twin && !has &&
+	       !view_next(v, in.private, (struct bytes){last.name, last.name_len}, &s) &&
+	       bytes_prefix((struct bytes){s.name, s.name_len}, stem)) {
+		has = s.type == TYPE_FILE && envfile_is_name((struct bytes){s.name, s.name_len});
+		last = s;
+	}
+	trees_unlock(u->trees);
+	return has;
+}
+
+/* Tell the replica whether a new shared file may be the next contents of an ignored one. */
+static void describe_neighbors(struct unionfs *u, struct event *ev, struct bytes name,
+			       const struct ruling *ruling)
+{
+	if (ev->make.what.type != TYPE_FILE || route_is_only_shared(u, ev->make.dir))
+		return;
+	ev->make.extends_ignored = extends_ignored_name(u, ev->make.dir, name);
+	ev->make.is_beside_personal = !ruling->is_checkout && has_personal_file(u, ev->make.dir);
 }
 
 static enum err make_build_dir(struct unionfs *u, struct event *ev)
@@ -519,8 +553,8 @@ static enum err make(struct unionfs *u, struct event *ev)
 
 	ev->make.may_wait = u->judges_fills;
 	ev->make.has_rules = !private && may_become_ignored(u, ev->make.dir, &v);
-	ev->make.extends_ignored =
-		ev->make.has_rules && extends_ignored_name(u, ev->make.dir, name);
+	if (ev->make.has_rules)
+		describe_neighbors(u, ev, name, &v);
 	e = put(u, ev, &ev->make.dir, ev->make.name, private);
 	if (!e && is_undecided)
 		route_set_undecided(u, ev->make.inode, true);

@@ -55,6 +55,12 @@ static struct temporary_file *find_temporary(struct first_versions *v, struct in
 	return NULL;
 }
 
+/* Return true if a temporary file, which may be NULL, waits when it has a size. */
+static bool temporary_may_wait(const struct temporary_file *t, uint64_t size)
+{
+	return t && (t->reason == TEMPORARY_BY_LOOK || size <= FIRST_VERSIONS_FILE_BYTES);
+}
+
 static bool is_awaited(struct first_versions *v, struct inode_id inode)
 {
 	const struct temporary_file *temporary = find_temporary(v, inode);
@@ -179,21 +185,25 @@ static bool still_waits(struct content *c, const struct temporary_file *t)
 }
 
 /* Take a free slot, or else that of the oldest file, whose program has evidently kept the name. */
-static enum err add_temporary(struct content *c, struct step *s, const struct event *ev)
+static enum err add_temporary(struct content *c, struct step *s, const struct event *ev,
+			      enum temporary_reason reason)
 {
 	struct first_versions *v = &c->first_versions;
-	struct temporary_file *oldest = v->temporaries;
+	struct temporary_file *slots = &v->temporaries[(size_t)reason * FIRST_VERSIONS_TEMPORARIES];
+	struct temporary_file *oldest = slots;
 
-	for (size_t k = 1; k < ARRAY_LEN(v->temporaries); k++)
-		if (v->temporaries[k].serial < oldest->serial)
-			oldest = &v->temporaries[k];
+	for (size_t k = 1; k < FIRST_VERSIONS_TEMPORARIES; k++)
+		if (slots[k].serial < oldest->serial)
+			oldest = &slots[k];
 	if (oldest->pid == ev->caller.pid && still_waits(c, oldest))
-		v->bulk_writer =
+		v->bulk_writers[reason] =
 			(struct bulk_writer){ev->caller.pid, s->now + FIRST_VERSIONS_REST_USEC};
 	const enum err e = inode_none(oldest->inode) ? ERR_OK : release_temporary(c, s, oldest);
 
-	*oldest = (struct temporary_file){
-		.inode = ev->make.inode, .serial = ++v->temporaries_made, .pid = ev->caller.pid};
+	*oldest = (struct temporary_file){.inode = ev->make.inode,
+					  .serial = ++v->temporaries_made,
+					  .pid = ev->caller.pid,
+					  .reason = reason};
 	return e;
 }
 
@@ -202,12 +212,17 @@ enum err first_versions_made(struct content *c, struct step *s, const struct eve
 	if (!ev->make.may_wait || ev->make.what.unnamed)
 		return ERR_OK;
 	add_to_fill(&c->first_versions.fill, ev, s->now);
-	if (!ev->make.has_rules || !looks_temporary(ev))
+	if (!ev->make.has_rules)
 		return ERR_OK;
-	struct bulk_writer *bulk = &c->first_versions.bulk_writer;
+	const enum temporary_reason reason =
+		looks_temporary(ev) ? TEMPORARY_BY_LOOK : TEMPORARY_BY_PLACE;
+
+	if (reason == TEMPORARY_BY_PLACE && !ev->make.is_beside_personal)
+		return ERR_OK;
+	struct bulk_writer *bulk = &c->first_versions.bulk_writers[reason];
 
 	if (!ev->caller.pid || ev->caller.pid != bulk->pid || s->now >= bulk->until_usec)
-		return add_temporary(c, s, ev);
+		return add_temporary(c, s, ev, reason);
 	bulk->until_usec = s->now + FIRST_VERSIONS_REST_USEC;
 	return ERR_OK;
 }
@@ -225,7 +240,7 @@ bool first_versions_may_wait(struct content *c, struct inode_id inode, uint64_t 
 {
 	struct first_versions *v = &c->first_versions;
 
-	if (find_temporary(v, inode))
+	if (temporary_may_wait(find_temporary(v, inode), size))
 		return true;
 	return size <= FIRST_VERSIONS_FILE_BYTES && find_entry(&v->fill, inode);
 }
@@ -241,6 +256,8 @@ void first_versions_closing(struct content *c, const struct step *s, const struc
 	struct fill_entry *entry = find_entry(fill, f->inode);
 	const bool was_withheld = content_is_withheld(f);
 
+	if (!temporary_may_wait(temporary, f->active->size))
+		temporary = nullptr;
 	/* A large file would use up the fill.  It waits only as a temporary file. */
 	if (entry && f->active->size > FIRST_VERSIONS_FILE_BYTES) {
 		entry->stays_shared = true;

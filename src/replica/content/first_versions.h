@@ -9,8 +9,9 @@
  *
  * - A *temporary file* is in a folder that has rules.  Its mode lets nobody else in, or its name
  *   looks temporary (toolfile.h) or is that of an ignored file plus an extension.  Whatever its
- *   size, it waits until it gets another name, or for FIRST_VERSIONS_REST_USEC.  A program that
- *   makes more than can wait, as tar does for root, is exempt until it rests.
+ *   size, it waits until it gets another name, or for FIRST_VERSIONS_REST_USEC.  So does a small
+ *   file beside a personal one, whatever its name.  A program that makes more than can wait, as tar
+ *   does for root, is exempt until it rests.
  * - A program's mkdir begins the folder's one *fill*.  Its entries are the new names in the
  *   directories that were made since.  The small ones wait until those have rested, or the fill
  *   has reached a limit.  If one of them is a rule file, the mount is asked to judge them first.

@@ -13,10 +13,15 @@
 #define FIRST_VERSIONS_FILL_BYTES (8u << 20) /* committing them needs as much free space again */
 #define FIRST_VERSIONS_TEMPORARIES 8 /* a program renames one before it makes the next */
 
+/* Why a file may be temporary.  Each reason has its own slots and its own bulk writer, so that many
+ * ordinary files beside a personal one never end the wait of a file that looks temporary. */
+enum temporary_reason { TEMPORARY_BY_LOOK, TEMPORARY_BY_PLACE, TEMPORARY_REASONS };
+
 struct temporary_file {
 	struct inode_id inode; /* zeros: the slot is free */
 	uint64_t serial; /* the order of creation, which inodes of two incarnations do not show */
 	uint32_t pid; /* of the process that made it */
+	enum temporary_reason reason;
 	uint64_t until_usec; /* 0 until its draft is withheld */
 };
 
@@ -41,12 +46,12 @@ struct fill {
 };
 
 struct first_versions { /* a zeroed struct is valid */
-	struct temporary_file temporaries[FIRST_VERSIONS_TEMPORARIES];
+	struct temporary_file temporaries[TEMPORARY_REASONS * FIRST_VERSIONS_TEMPORARIES];
 	uint64_t temporaries_made;
 	struct bulk_writer { /* the process that makes files like those, and keeps their names */
 		uint32_t pid;
 		uint64_t until_usec;
-	} bulk_writer;
+	} bulk_writers[TEMPORARY_REASONS];
 	struct fill fill;
 	uint64_t questions; /* the number of the last ACT_JUDGE_FILL */
 	uint32_t moves; /* to the ignored tree, that the mount has begun */

@@ -272,6 +272,7 @@ struct event {
 			bool may_wait; /* a mount judges it: content/first_versions.h */
 			bool has_rules; /* with may_wait: a rename may make it an ignored file */
 			bool extends_ignored; /* with has_rules: as ".env.new" beside ".env" */
+			bool is_beside_personal; /* with has_rules: a person's own .env is there */
 			enum make_sidecar sidecar;
 			struct inode_id
 				database; /* of a sidecar; ERR_STALE: it has lost the name */

@@ -321,6 +321,14 @@ def a_shared_exception_shares_no_personal_file(make):
     assert not has_leaked(ann, bob)
 
 
+def a_save_through_any_name_shares_no_personal_file(make):
+    ann, bob = colleagues(make)
+    write(ann.path(".env"), b"OLD=1\n" + SECRET)
+    shell(ann, "grep -v OLD .env >x && mv x .env; echo text >notes")
+    arrives(bob, "notes", b"text\n")
+    assert read(ann.path(".env")) == SECRET + b"\n" and not has_leaked(ann, bob)
+
+
 def an_env_file_that_is_set_aside_stays_here(make):
     ann, bob = colleagues(make)
     write(ann.path(".env"), SECRET)

@@ -268,6 +268,48 @@ static void test_bulk_writer_is_exempt_until_it_rests(void **state)
 	assert_false(is_in_history(&p.a, put(INODE_ROOT, "later", 0600)));
 }
 
+static struct inode_id put_beside_personal(const char *name, uint32_t size)
+{
+	struct event ev = {.kind = EV_MAKE,
+			   .caller.pid = pid,
+			   .make = {INODE_ROOT,
+				    bytes_text(name),
+				    {.type = TYPE_FILE, .mode = 0644},
+				    .may_wait = true,
+				    .has_rules = true,
+				    .is_beside_personal = true}};
+
+	OK(pair_step(&p.a, &ev));
+	return fill_with(ev.make.inode, size);
+}
+
+static void test_small_file_beside_a_personal_one_waits(void **)
+{
+	assert_true(has_arrived(put_beside_personal("large", FIRST_VERSIONS_FILE_BYTES + 1)));
+	const struct inode_id file = put_beside_personal("x", FIRST_VERSIONS_FILE_BYTES);
+
+	pass(REST - 1);
+	assert_false(has_arrived(file));
+	pass(1);
+	assert_true(has_arrived(file));
+}
+
+static void test_files_beside_a_personal_one_end_no_other_wait(void **)
+{
+	char name[16];
+
+	pid = 7;
+	const struct inode_id earlier = put(INODE_ROOT, "earlier.tmp", 0644);
+
+	for (int k = 0; k <= FIRST_VERSIONS_TEMPORARIES; k++) {
+		(void)snprintf(name, sizeof(name), "%d", k);
+		put_beside_personal(name, 9);
+	}
+	assert_true(is_in_history(&p.a, put_beside_personal("more", 9)));
+	assert_false(is_in_history(&p.a, put_beside_personal("later.tmp", 9)));
+	assert_false(is_in_history(&p.a, earlier));
+}
+
 /* A shell opens the files of its redirections itself, so one process makes them all. */
 static void test_loop_of_saves_is_no_bulk_writer(void **state)
 {
@@ -453,6 +495,8 @@ int main(void)
 		TEST(test_slow_move_extends_the_wait),
 		TEST(test_oldest_temporary_file_makes_room),
 		TEST(test_bulk_writer_is_exempt_until_it_rests),
+		TEST(test_small_file_beside_a_personal_one_waits),
+		TEST(test_files_beside_a_personal_one_end_no_other_wait),
 		TEST(test_loop_of_saves_is_no_bulk_writer),
 		TEST(test_endless_temporary_files_arrive),
 		TEST(test_marker_waits_for_the_copy),
