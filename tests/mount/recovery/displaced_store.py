@@ -50,8 +50,8 @@ def displaced(make, script):
     b.run("wait", "docs", "--copies", "1")
     with open(b.path("open.o"), "wb", buffering=0) as ignored, \
             open(b.path("open"), "wb", buffering=0) as shared:
-        for file in ignored, shared:
-            file.write(b"unflushed")
+        ignored.write(b"unflushed and ignored")  # With equal bytes, the other would be its copy.
+        shared.write(b"unflushed")
         subprocess.run(["sh", "-c", script, "sh", store, backup], check=True)
         for file in ignored, shared:
             with pytest.raises(OSError) as caught:
