@@ -7,6 +7,7 @@
 #include "cli/client/peek.h"
 #include "cli/status/fix.h"
 #include "cli/status/problem.h"
+#include "cli/status/show_own.h"
 #include "codec/personal_copy.h"
 #include "os/field.h"
 #include "os/paths.h"
@@ -93,9 +94,6 @@ static json_t *introduce(const json_t *missing)
 
 	if (field_is(missing, "reason", "there"))
 		return json_sprintf("Run on \"%s\"", on);
-	if (field_is(missing, "reason", "between"))
-		return json_sprintf("If \"%s\" and \"%s\" are both yours, run on \"%s\"", on, about,
-				    on);
 	return json_sprintf("If \"%s\" is your own computer and you still have it, run here",
 			    about);
 }
@@ -310,6 +308,8 @@ void show_personal_diagnose(json_t *problems, const json_t *folder)
 	if (add_risks(problems, json_object_get(folder, "personal_at_risk"), missing, folder))
 		return;
 	if (!field_is(missing, "reason", "here"))
+		return;
+	if (show_own_asks_about(folder, field_text(missing, "about_device")))
 		return;
 	json_t *p =
 		problem_add(problems, PROBLEM_OTHER,

@@ -13,6 +13,7 @@ import pytest
 from adopting import put
 from devices import eventually, pair, read, write
 from local_files import RULES, SECRET, alone, arrives, colleagues, has_leaked, shell, stays_here
+from papers import make_own
 from reports import SecretShared, is_ignored
 
 LONG = b"".join(b"# %d\n" % k for k in range(600))  # too long to travel with its record
@@ -418,6 +419,8 @@ def the_env_file_of_a_team_stays_shared(make):
 
 def the_env_file_of_one_person_follows_her(make):
     a, b = pair(make)
+    make_own(a, b)
+    eventually(lambda: not a.status()["keeps_env_personal"], what="the returned yes")
     write(a.path(".env"), SECRET)
     arrives(b, ".env", SECRET)
 

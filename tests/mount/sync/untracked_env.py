@@ -161,7 +161,7 @@ def a_colleague_who_changes_his_label_gets_no_secret(make, label):
     bob.run("label", "bob", label)
     deliver(bob, ann)
     ann.run("daemon", "restart")  # It decides again before it mounts the folder.
-    assert ann.status()["has_colleagues"]
+    assert ann.status()["keeps_env_personal"]
     run(ann, "app", f"{START}; echo K=secret >.env")
     deliver(ann, bob)
     assert sorted(os.listdir(bob.path("app"))) == [".git", "main"]
@@ -171,6 +171,8 @@ def a_computer_that_missed_the_invitation_shares_no_secret(make):
     ann, laptop, bob = make("ann"), make("laptop"), make("bob")
     ann.create()
     laptop.join(ann.invite("--own"))
+    laptop.run("own", "ann", "yes")
+    eventually(lambda: not laptop.status()["keeps_env_personal"], what="the returned yes")
     laptop.go_offline()
     bob.join(ann.invite("--for", "bob"))
     write(laptop.path(".env"), b"K=secret")
