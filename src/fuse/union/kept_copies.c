@@ -238,12 +238,14 @@ static void watch_if_suspect(struct unionfs *u, struct place at, struct inode_id
 {
 	struct search s;
 
+	if (unionfs_checkouts_is_running(u))
+		return;
 	trees_lock(u->trees);
 	begin_search(u->trees, at, &s);
 	const bool has_original = next_original(u->trees, &s);
 
 	trees_unlock(u->trees);
-	if (!has_original || unionfs_checkouts_is_running(u))
+	if (!has_original)
 		return;
 	/* A .env often equals its template, and saving that must not take it from the team. */
 	if (route_is_made_again(u, at.parent, at.name))

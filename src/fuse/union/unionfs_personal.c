@@ -355,6 +355,7 @@ enum err unionfs_personal_update_unmounted(struct host *h, const char *path,
 		e = update(u, false, path, ret);
 	rules_free(u->rules);
 	trees_free(u->trees);
+	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
 	kept_copies_free(u->kept_copies);
 	return e;
 }
