@@ -439,12 +439,17 @@ enum err unionfs_rules_list(struct unionfs *u, const char *path, struct mismatch
 		pthread_mutex_lock(&u->survey_lock);
 		return finish_survey(u, 0, 0, ret);
 	}
-	struct pass p = {.u = u,
-			 .found = {.edition = current_rules(u).edition, .is_complete = true}};
-	const enum err e = walk_from(&p, path, list_entry);
+	auto_free struct pass *p = calloc(1, sizeof(*p));
 
-	pathwalk_free(&p.walk);
-	*ret = p.found;
+	if (!p)
+		return fail(ERR_NOMEM);
+	p->u = u;
+	p->found.edition = current_rules(u).edition;
+	p->found.is_complete = true;
+	const enum err e = walk_from(p, path, list_entry);
+
+	pathwalk_free(&p->walk);
+	*ret = p->found;
 	return e;
 }
 
@@ -571,33 +576,37 @@ static enum err require_contents(void *arg, const struct shown *s)
 enum err unionfs_rules_apply(struct unionfs *u, const char *path, bool share, uint64_t edition,
 			     struct wr *failed)
 {
-	struct move m = {.pass = {.u = u, .found.edition = edition},
-			 .direction = share ? SHARE : UNSHARE,
-			 .failed = failed};
+	auto_free struct move *m = calloc(1, sizeof(*m));
 	char problem[RULES_ERROR_MAX];
 
+	if (!m)
+		return fail(ERR_NOMEM);
+	m->pass.u = u;
+	m->pass.found.edition = edition;
+	m->direction = share ? SHARE : UNSHARE;
+	m->failed = failed;
 	rules_refresh(u->rules, true);
 	rules_error(u->rules, "", problem);
 	if (current_rules(u).behind || (share && problem[0]))
 		return fail(ERR_INVAL);
-	m.batch = calloc(BATCH_MAX, sizeof(*m.batch));
-	if (!m.batch)
+	m->batch = calloc(BATCH_MAX, sizeof(*m->batch));
+	if (!m->batch)
 		return fail(ERR_NOMEM);
-	enum err e = share ? ERR_OK : walk_from(&m.pass, path, require_contents);
+	enum err e = share ? ERR_OK : walk_from(&m->pass, path, require_contents);
 
-	m.pass.walk.leave = share ? NULL : unshare_dir;
+	m->pass.walk.leave = share ? NULL : unshare_dir;
 	if (!e)
-		e = walk_from(&m.pass, path, move_entry);
+		e = walk_from(&m->pass, path, move_entry);
 	if (!e)
-		move_batch(&m);
-	free(m.batch);
-	pathwalk_free(&m.pass.walk);
+		move_batch(m);
+	free(m->batch);
+	pathwalk_free(&m->pass.walk);
 	pthread_mutex_lock(&u->survey_lock);
 	forget_survey(u);
 	pthread_mutex_unlock(&u->survey_lock);
 	notify_wait(u->notify);
-	if (m.error || e)
-		return m.error ? m.error : e;
+	if (m->error || e)
+		return m->error ? m->error : e;
 	return host_fsync(u->host);
 }
 

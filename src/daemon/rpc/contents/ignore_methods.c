@@ -154,27 +154,30 @@ static void add_error(struct unionfs *files, json_t *folder)
 void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick, uint64_t stamp)
 {
 	const char *name = json_string_value(json_object_get(folder, "name"));
+	auto_free struct mismatches *m = malloc(sizeof(*m));
+
+	if (!m)
+		return;
 	struct unionfs *files = folders_hold_files(d, name ? loop_get(d->loop, name) : NULL);
-	struct mismatches m;
 
 	if (!files)
 		return;
-	unionfs_rules_survey(files, quick ? QUICK_VISITS : STATUS_VISITS, stamp, &m);
+	unionfs_rules_survey(files, quick ? QUICK_VISITS : STATUS_VISITS, stamp, m);
 	add_nested(files, folder);
 	add_error(files, folder);
 	unionfs_rules_each_misplaced(files, add_misplaced, folder);
 	unionfs_rules_end(files);
-	add_kept(folder, "ignored_hiding", &m.hiding);
-	add_kept(folder, "personal_files", &m.personal);
-	add_kept(folder, "tracked_personal_files", &m.tracked_personal);
-	add_kept(folder, "excepted_personal_files", &m.excepted_personal);
-	add_kept(folder, "local_copies", &m.copies);
-	add_kept(folder, "local_backups", &m.backups);
-	add_kept(folder, "removed_ignore", &m.by_removed_rules);
-	add_leftovers(folder, &m.leftovers);
-	if (m.entries.len || !m.is_complete)
-		field_set(folder, "ignore_mismatches", mismatches_json(&m, STATUS_ENTRIES));
-	wr_fini(&m.entries);
+	add_kept(folder, "ignored_hiding", &m->hiding);
+	add_kept(folder, "personal_files", &m->personal);
+	add_kept(folder, "tracked_personal_files", &m->tracked_personal);
+	add_kept(folder, "excepted_personal_files", &m->excepted_personal);
+	add_kept(folder, "local_copies", &m->copies);
+	add_kept(folder, "local_backups", &m->backups);
+	add_kept(folder, "removed_ignore", &m->by_removed_rules);
+	add_leftovers(folder, &m->leftovers);
+	if (m->entries.len || !m->is_complete)
+		field_set(folder, "ignore_mismatches", mismatches_json(m, STATUS_ENTRIES));
+	wr_fini(&m->entries);
 }
 
 static enum exits explain(struct folders_say *say, const char *verb, const char *path, enum err e)
@@ -213,23 +216,26 @@ static enum exits explain(struct folders_say *say, const char *verb, const char 
 /* List the entries at and below an absolute path. */
 static enum exits on_ignore_list(struct asked *a)
 {
+	auto_free struct mismatches *m = malloc(sizeof(*m));
 	const char *rest = "";
+
+	if (!m)
+		return explain(&a->say, "check", a->path, ERR_NOMEM);
 	struct unionfs *files =
 		folders_hold_files(a->d, tell_folder_at(a->d, a->path, &rest, &a->say));
 	char text[PATHS_MAX];
-	struct mismatches m;
 
 	if (!files)
 		return explain(&a->say, "check", a->path, ERR_CLOSED);
-	const enum err e = unionfs_rules_list(files, rest, &m);
+	const enum err e = unionfs_rules_list(files, rest, m);
 
 	unionfs_rules_end(files);
 	if (e) {
-		wr_fini(&m.entries);
+		wr_fini(&m->entries);
 		return explain(&a->say, "check", a->path, e);
 	}
-	a->result = mismatches_json(&m, SIZE_MAX);
-	(void)snprintf(text, sizeof(text), "%" PRIx64, m.edition);
+	a->result = mismatches_json(m, SIZE_MAX);
+	(void)snprintf(text, sizeof(text), "%" PRIx64, m->edition);
 	tell_put(a->result, "rules", text);
 	(void)snprintf(text, sizeof(text), "%.*s", (int)(strlen(a->path) - strlen(rest)), a->path);
 	tell_put(a->result, "mount", text);
