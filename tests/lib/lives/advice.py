@@ -13,14 +13,14 @@ from devices import eventually, read
 from papers import paper_of
 
 from . import faults, probes, user
-from .model import GUEST, GUEST_FOLDER
+from .model import GUEST, GUEST_FOLDER, Computer
 from .steps import step
 
 
 class Advice(NamedTuple):
     folder: str
     problem: str
-    label: str  # the condition or the place, which precedes the command
+    place: Computer  # where to run the command, or None if that is not possible
     command: str
 
 
@@ -77,19 +77,19 @@ def run(world, place, words, fault):
         world.share.guest.removal = "retired"
 
 
-def advised(computer):
-    """Return the text of each fix's problem, by the folder, the problem's id and the fix."""
-    return {Advice(name, problem["id"], fix["text"], fix["command"]): problem["text"]
+def advised(world, computer):
+    return [Advice(name, problem["id"], place_of(world, computer, problem["text"], fix["text"]),
+                   fix["command"])
             for name, folder in computer.folders().items()
-            for problem in folder["problems"] for fix in problem["fixes"]}
+            for problem in folder["problems"] for fix in problem["fixes"]]
 
 
 def follow_one(world, computer, only):
     """Run the first command that applies.  Returns false if there is none."""
-    for fix, text in advised(computer).items():
+    for fix in advised(world, computer):
         if only not in (None, fix.problem) or not fix.command.startswith("peerfs "):
             continue
-        words, place = shlex.split(fix.command)[1:], place_of(world, computer, text, fix.label)
+        words, place = shlex.split(fix.command)[1:], fix.place
         if not place or not applies(world, place, words):
             continue
         lacks_paper = words[0] == "recovery" and place is not computer and not paper_of(place)
@@ -98,7 +98,7 @@ def follow_one(world, computer, only):
             continue
         print(f"    {computer}, {fix.problem} in {fix.folder}: {place}$ {fix.command}")
         run(world, place, words, fault)
-        eventually(lambda: fix not in advised(computer), what=f"the end of: {text}")
+        eventually(lambda: fix not in advised(world, computer), what="the end of the problem")
         return True
     return False
 
