@@ -9,7 +9,7 @@ import re
 import shlex
 from typing import NamedTuple
 
-from devices import eventually, read
+from devices import read
 from papers import paper_of
 
 from . import faults, probes, user
@@ -84,6 +84,16 @@ def advised(world, computer):
             for problem in folder["problems"] for fix in problem["fixes"]]
 
 
+def fault_of(world, computer, place, words):
+    """Return the known fault that concerns a command which a computer advises, or None."""
+    if words == ["recovery", "--paper"] and place is not computer:
+        return faults.AdminRefusesPaper if world.out() or not paper_of(place) else None
+    if words[0] == "own" and any(c.may_serve_several for c in world.computers
+                                 if c.person == computer.person):
+        return faults.AnswerDoesNotEndWarning
+    return None
+
+
 def follow_one(world, computer, only):
     """Run the first command that applies.  Returns false if there is none."""
     for fix in advised(world, computer):
@@ -92,13 +102,12 @@ def follow_one(world, computer, only):
         words, place = shlex.split(fix.command)[1:], fix.place
         if not place or not applies(world, place, words):
             continue
-        lacks_paper = words[0] == "recovery" and place is not computer and not paper_of(place)
-        fault = faults.AdminRefusesPaper if lacks_paper and words[1:] == ["--paper"] else None
+        fault = fault_of(world, computer, place, words)
         if faults.is_tolerated(world, fault):
             continue
         print(f"    {computer}, {fix.problem} in {fix.folder}: {place}$ {fix.command}")
         run(world, place, words, fault)
-        eventually(lambda: fix not in advised(world, computer), what="the end of the problem")
+        faults.expect(world, lambda: fix not in advised(world, computer), "its end", fault)
         return True
     return False
 

@@ -83,19 +83,23 @@ def says_unsealed(status):
     return any("personal file" in problem["text"] for problem in status["problems"])
 
 
-def may_doubt(one, other):
+def may_doubt(one, other, folder):
     """Return true if two computers may ask for one more answer.  A pairing must be enough."""
     if one.restored_to is not None or other.restored_to is not None:
+        return True
+    if folder != "docs":  # Somebody else may have admitted both.
         return True
     return one.paired_by is not other and other.paired_by is not one
 
 
 def check_sealed_copies(world, author, secret):
     def is_excused(heir):
-        return may_doubt(author, heir) and any(says_unsealed(computer.status(secret.folder))
-                                               for computer in (author, heir))
+        return may_doubt(author, heir, secret.folder) and any(
+            says_unsealed(computer.status(secret.folder)) for computer in (author, heir))
 
-    heirs = [c for c in world.confirmed(author) if c.can_write()]
+    if author.may_serve_several:  # Such a computer seals only for itself, and opens no others.
+        return
+    heirs = [c for c in world.confirmed(author) if c.can_write() and not c.may_serve_several]
     if heirs:
         heir = heirs[world.round % len(heirs)]
         eventually(lambda: unsealed(heir, [secret]) or is_excused(heir), what=f"{secret} on {heir}")

@@ -52,6 +52,10 @@ class AdminRefusesPaper(Exception):
     pass
 
 
+class AnswerDoesNotEndWarning(Exception):
+    pass
+
+
 class DirectoryTornApart(Exception):
     pass
 

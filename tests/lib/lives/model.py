@@ -41,6 +41,7 @@ class Computer(Device):
         self.removal = None  # "revoked", "retired" or "left"
         self.is_online = True
         self.paired_by = None  # the computer that has invited it as its own
+        self.may_serve_several = False  # It keeps offers, and a script has paired another one.
         self.was_last_keeper = False  # of the guest's folder, after the inviter's removal
         self.has_shut_out = set()  # the names of the revoked computers
         self.survivors = []  # its safe secrets that are newer than its restored backup

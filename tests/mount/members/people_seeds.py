@@ -55,6 +55,8 @@ STORIES = {
         "revoke ann2 ann1 everywhere; revoke bob1 ann2 everywhere",
     "a_writers_paper_is_typed_on_an_admin":
         "add_nas ann1; pair_own ann1 keep; revoke ann3 ann1 everywhere",
+    "a_nas_pairs_another_in_a_script":
+        "pair_own ann1 keep; add_nas ann2; invite_with_role ann2 bob reader",
     "a_linked_file_is_saved_with_a_backup":
         "make_link ann1; save_linked_file offer-0 with-backup",
     "a_keeper_is_retired_from_a_share":
