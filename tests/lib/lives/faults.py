@@ -24,14 +24,6 @@ class SecretSavedWhileApart(Exception):
     pass
 
 
-class SecretCopied(Exception):
-    pass
-
-
-class SecretSharedByRule(Exception):
-    pass
-
-
 class ExchangeStopsInSilence(Exception):
     pass
 

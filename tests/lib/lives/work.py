@@ -78,8 +78,7 @@ def copy_secret(world, author):
     """The user starts a template from her .env."""
     original = save_secret(world, author, "docs", f".env.{author}-copied{world.round}")
     copy = Save(author, "docs", original.name + ".example", original.contents, author.memory.out,
-                round=world.round, is_secret=True, is_personal=True, is_given_up=True,
-                fault=faults.SecretCopied)
+                round=world.round, is_secret=True, is_personal=True, is_given_up=True)
     shutil.copy(original.path_on(author), copy.path_on(author))
     world.saves.append(copy)
 
@@ -90,4 +89,4 @@ def add_exception(world, by, author):
     """A colleague's shared rule names the next secret of another person."""
     name = f".env.{author}-named{world.round}"
     add_rule(world, by, "!" + name)
-    save_secret(world, author, "docs", name).fault = faults.SecretSharedByRule
+    save_secret(world, author, "docs", name)
