@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-import backups
+import restoring
 import traces
 from devices import PEERFS, eventually, helper, read, write
 from released import Released
@@ -60,7 +60,7 @@ def lose_later_saves(ann, bob, restore):
     save(ann, "app/.env", *range(1, 10))  # That leaves a free slot.
     deliver(ann, bob)
     ann.stop()
-    backup = backups.back_up(ann)
+    backup = restoring.back_up(ann)
     ann.start()
     deliver(bob, ann)
     save(ann, "api/.env", 100)  # It takes the free slot.
@@ -84,7 +84,7 @@ def expect_later_saves(ann, bob):
 
 
 @pytest.mark.slow(3)
-@pytest.mark.parametrize("restore", [backups.restore_files, backups.restore_image])
+@pytest.mark.parametrize("restore", [restoring.restore_files, restoring.restore_image])
 def a_save_before_any_member_answers_erases_nothing(make, restore):
     ann, bob = team(make)
     lose_later_saves(ann, bob, restore)
@@ -100,7 +100,7 @@ def a_member_that_knows_no_more_than_the_backup_frees_no_slot(make):
     cat.join(ann.invite("--for", "cat"))
     deliver(ann, cat)
     cat.stop()
-    lose_later_saves(ann, bob, backups.restore_in_place)
+    lose_later_saves(ann, bob, restoring.restore_in_place)
     ann.start()
     cat.start()
     deliver(cat, ann)
@@ -121,7 +121,7 @@ def a_member_that_knows_no_more_than_the_backup_frees_no_slot(make):
 @pytest.mark.slow(3)
 def the_copies_of_the_previous_release_stay(make):
     ann, bob = team(make, Released)
-    lose_later_saves(ann, bob, backups.restore_files)
+    lose_later_saves(ann, bob, restoring.restore_files)
     ann.install(os.path.dirname(PEERFS))
     ann.start()
     save(ann, "app/.env", 20)

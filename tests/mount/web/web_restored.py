@@ -5,7 +5,7 @@ import urllib.parse
 
 import pytest
 
-import backups
+import restoring
 from devices import eventually, helper, pair, read, write
 from webpage import PASSWORD, Gateway
 
@@ -41,23 +41,23 @@ class Credentials:
 
 
 @pytest.mark.slow(3)
-@pytest.mark.parametrize("restore", [backups.restore_files, backups.restore_in_place,
-                                     backups.restore_image])
+@pytest.mark.parametrize("restore", [restoring.restore_files, restoring.restore_in_place,
+                                     restoring.restore_image])
 def a_restore_ends_all_credentials(make, restore):
     nas, laptop = pair(make)
     write(nas.path("f"), b"text")
     old = Credentials(Gateway(nas))
     assert old.work() == [True] * 3
     nas.stop()
-    backup = backups.back_up(nas)
+    backup = restoring.back_up(nas)
     nas.start()
-    if restore is backups.restore_image:  # Only a member that has a later change can tell.
+    if restore is restoring.restore_image:  # Only a member that has a later change can tell.
         write(nas.path("later"), b"text")
         eventually(lambda: read(laptop.path("later")) == b"text", what="the later change")
     nas.stop()
     restore(nas, backup)
     nas.start()
-    if restore is backups.restore_image:
+    if restore is restoring.restore_image:
         eventually(lambda: notes(nas), what="the member's news")
     assert old.work() == [False] * 3
     assert old.gateway.log_in(PASSWORD) != 200 or old.gateway.folders() is None
@@ -109,13 +109,13 @@ def a_rollback_is_found_although_the_computer_has_written_since(make):
     stale.join(nas.invite())
     stale.stop()
     nas.stop()
-    backup = backups.back_up(nas)
+    backup = restoring.back_up(nas)
     nas.start()
     write(nas.path("later"), b"text")
     eventually(lambda: read(laptop.path("later")) == b"text", what="the later change")
     laptop.stop()
     nas.stop()
-    backups.restore_image(nas, backup)
+    restoring.restore_image(nas, backup)
     nas.start()
     stale.start()
     for name in "abc":  # The log gets longer than the one that the laptop has.
