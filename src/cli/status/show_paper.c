@@ -37,12 +37,13 @@ void show_paper_advise(json_t *problem, const json_t *folder)
 				  ? "For one paper that recovers all your folders, run"
 				  : "For one paper that recovers all your folders, run on an admin",
 			  FIX_PRINT_PAPER);
-	else if (need == PAPER_NEEDS_ADDING && is_admin)
+	else if (!is_admin) /* An admin may not know the paper, or may see other people here. */
+		problem_fix(problem, "To see how to add a recovery paper, run on an admin",
+			    "peerfs status");
+	else if (need == PAPER_NEEDS_ADDING)
 		fix_offer(problem, "To let your recovery paper own the folder, run", FIX_USE_PAPER,
 			  field_text(folder, "name"));
 	else
-		problem_fix(problem,
-			    is_admin ? "With the words of your recovery paper, run"
-				     : "To add your recovery paper, run on an admin",
+		problem_fix(problem, "With the words of your recovery paper, run",
 			    "peerfs recovery --paper");
 }
