@@ -265,6 +265,18 @@ bool personal_circle_blames(const struct mine *m, const struct membership *folde
 
 /* ---- missing answers ---- */
 
+/* Return true if a device has called this computer its own. */
+static bool has_said_yes(const struct mine *m, const struct device_id *device)
+{
+	for (size_t k = 0; k < m->facts.reports_count; k++) {
+		const struct mine_report *r = &m->facts.reports[k];
+
+		if (device_equal(&r->from, device) && device_equal(&r->device, &m->facts.self))
+			return r->role != ROLE_NONE;
+	}
+	return false;
+}
+
 struct personal_gap personal_circle_find_gap(const struct mine *m, const struct membership *folder,
 					     const struct membership_seat *seat, bool accepts_self,
 					     bool is_doubted)
@@ -280,6 +292,8 @@ struct personal_gap personal_circle_find_gap(const struct mine *m, const struct 
 		return (struct personal_gap){PERSONAL_GAP_HERE, *self, own->root->device};
 	if (is_doubted)
 		return (struct personal_gap){PERSONAL_GAP_HERE, *self, *device};
+	if (own && !accepts_self && has_said_yes(m, device))
+		return (struct personal_gap){PERSONAL_GAP_DESPITE_YES, *device, *self};
 	if (own && !accepts_self)
 		return (struct personal_gap){PERSONAL_GAP_THERE, *device, *self};
 	if (mine_whose(m, device) != WHOSE_UNKNOWN) /* A no or a revocation is an answer too. */

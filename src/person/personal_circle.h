@@ -73,6 +73,10 @@ bool personal_circle_blames(const struct mine *m, const struct membership *folde
 enum personal_gap_reason { /* The later ones are likelier to be what the user lacks. */
 			   PERSONAL_GAP_NONE,
 			   PERSONAL_GAP_BOTH, /* neither computer has an answer about the other */
+			   /* The member has said yes, and yet does not accept this computer.  It is
+			    * shared (R6), or it doubts this computer's key and needs another yes.
+			    */
+			   PERSONAL_GAP_DESPITE_YES,
 			   PERSONAL_GAP_THERE, /* the member does not count this computer as its
 						  user's */
 			   PERSONAL_GAP_HERE, /* it does, but nobody has confirmed that here */

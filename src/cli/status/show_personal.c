@@ -79,6 +79,10 @@ static json_t *describe(const json_t *entry)
 
 #define MISSING_ANSWER "personal_missing_answer"
 #define OWN_COMMAND "peerfs own id/%.16s yes"
+#define UNSHARE_COMMAND "peerfs own --shared no"
+#define UNSHARE_LABEL                                                                              \
+	"If \"peerfs own\" on \"%s\" says that it serves several people, but it is yours alone, "  \
+	"run there"
 
 static json_t *ask_for_missing_answer(const char *path)
 {
@@ -92,6 +96,8 @@ static json_t *introduce(const json_t *missing)
 {
 	const char *on = field_text(missing, "on"), *about = field_text(missing, "about");
 
+	if (field_flag(missing, "may_be_shared"))
+		return json_sprintf("Unless \"%s\" serves several people, run there", on);
 	if (field_is(missing, "reason", "there"))
 		return json_sprintf("Run on \"%s\"", on);
 	return json_sprintf("If \"%s\" is your own computer and you still have it, run here",
@@ -104,6 +110,12 @@ static void add_own_fix(json_t *problem, const json_t *missing)
 
 	problem_fix(problem, label ? json_string_value(label) : "Run", OWN_COMMAND,
 		    field_text(missing, "about_device"));
+	if (!field_flag(missing, "may_be_shared"))
+		return;
+	json_auto_t *condition = json_sprintf(UNSHARE_LABEL, field_text(missing, "on"));
+
+	if (condition)
+		problem_fix(problem, json_string_value(condition), UNSHARE_COMMAND);
 }
 
 static void warn_of_missing_answer(const json_t *missing)
@@ -113,6 +125,8 @@ static void warn_of_missing_answer(const json_t *missing)
 	output_warn("computers open each other's personal files only if each knows the other as "
 		    "yours. %s: " OWN_COMMAND,
 		    label ? json_string_value(label) : "Run", field_text(missing, "about_device"));
+	if (field_flag(missing, "may_be_shared"))
+		output_warn(UNSHARE_LABEL ": " UNSHARE_COMMAND, field_text(missing, "on"));
 }
 
 /* Return true if an answer may give this computer's files a reader.  missing may be NULL. */

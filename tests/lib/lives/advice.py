@@ -9,10 +9,9 @@ import re
 import shlex
 from typing import NamedTuple
 
-from devices import read
-from papers import paper_of
+from devices import eventually, read
 
-from . import faults, probes, user
+from . import probes, user
 from .model import GUEST, GUEST_FOLDER, Computer
 from .steps import step
 
@@ -31,6 +30,10 @@ def place_of(world, computer, text, label):
         return None  # She does not have that paper.
     if named := re.search(r'[Rr]un on "?(\w+\d)', label):
         computer = world.named(named[1])
+    elif named := re.search(r'"(\w+\d)".* serves several people', label):
+        computer = world.named(named[1])
+        if computer.json("own")["shared"] == label.startswith("Unless"):
+            return None
     elif "there" in label and (named := re.search(r'"(\w+\d)"', text)):
         computer = world.named(named[1])
     elif "admin" in label and computer.role != "admin":
@@ -42,6 +45,8 @@ def applies(world, place, words):
     paper = world.papers.get(place.person)
     subject = world.named(words[1]) if len(words) > 1 else None
     match words:
+        case ["own", "--shared", answer]:
+            return answer == "no"  # No computer in a story serves several people.
         case ["own", _, "yes"]:
             return subject in world.members() and subject.person == place.person
         case ["own", _, "no"]:
@@ -61,16 +66,18 @@ def applies(world, place, words):
     return False
 
 
-def run(world, place, words, fault):
+def run(world, place, words):
     paper = world.papers.get(place.person)
-    if words[0] == "own":
+    if words[:2] == ["own", "--shared"]:
+        place.run(*words)
+        place.memory.may_serve_several = False
+    elif words[0] == "own":
         user.answer_all(user.start(place, *words), is_own=words[2] == "yes")
         user.note_answer(place, world.named(words[1]))
     elif words[:2] == ["recovery", "--print"]:
         user.keep_paper(world, place, place.run(*words))
     elif words[0] == "recovery":
-        place.run(*words, typed=read(paper.path).decode(), code=None)
-        faults.forbid(world, place.code, place.error, fault)
+        place.run(*words, typed=read(paper.path).decode())
     else:
         user.answer_all(user.start(place, *words))
     if words[:2] == ["retire", GUEST]:
@@ -84,14 +91,13 @@ def advised(world, computer):
             for problem in folder["problems"] for fix in problem["fixes"]]
 
 
-def fault_of(world, computer, place, words):
-    """Return the known fault that concerns a command which a computer advises, or None."""
-    if words == ["recovery", "--paper"] and place is not computer:
-        return faults.AdminRefusesPaper if world.out() or not paper_of(place) else None
-    if words[0] == "own" and any(c.may_serve_several for c in world.computers
-                                 if c.person == computer.person):
-        return faults.AnswerDoesNotEndWarning
-    return None
+def check_referral(world, computer, fix):
+    """A problem that refers to another computer's status must have a remedy there."""
+    def has_remedy():
+        return any((other.folder, other.problem) == (fix.folder, fix.problem)
+                   for other in advised(world, fix.place))
+
+    eventually(lambda: has_remedy() or fix not in advised(world, computer), what="the remedy")
 
 
 def follow_one(world, computer, only):
@@ -100,14 +106,13 @@ def follow_one(world, computer, only):
         if only not in (None, fix.problem) or not fix.command.startswith("peerfs "):
             continue
         words, place = shlex.split(fix.command)[1:], fix.place
+        if words == ["status"] and place not in (None, computer):
+            check_referral(world, computer, fix)
         if not place or not applies(world, place, words):
             continue
-        fault = fault_of(world, computer, place, words)
-        if faults.is_tolerated(world, fault):
-            continue
         print(f"    {computer}, {fix.problem} in {fix.folder}: {place}$ {fix.command}")
-        run(world, place, words, fault)
-        faults.expect(world, lambda: fix not in advised(world, computer), "its end", fault)
+        run(world, place, words)
+        eventually(lambda: fix not in advised(world, computer), what="the end of the problem")
         return True
     return False
 

@@ -95,7 +95,7 @@ def add_nas(world, by):
     """The manual's way for a server without a terminal for pairing.  The NAS is a writer."""
     new = world.buy(by.person)
     new.paired_by = by
-    by.may_serve_several |= by.keeps and by.paired_by is not None
+    by.memory.may_serve_several |= by.keeps and by.paired_by is not None
     invitation = invitation_in(by.run("invite", "docs", "--own", "--print"))
     user.answer_all(user.start(new, "join", invitation, new.dir, "--keep"))
     user.note_answer(by, new)

@@ -31,6 +31,7 @@ class Memory:
     foreign: frozenset = frozenset()  # the computers about which she has said no on it
     out: frozenset = frozenset()  # the computers of whose removal it has heard
     has_colleagues: bool = False
+    may_serve_several: bool = False  # It keeps offers, and a script has paired another one.
 
 
 class Computer(Device):
@@ -41,7 +42,6 @@ class Computer(Device):
         self.removal = None  # "revoked", "retired" or "left"
         self.is_online = True
         self.paired_by = None  # the computer that has invited it as its own
-        self.may_serve_several = False  # It keeps offers, and a script has paired another one.
         self.was_last_keeper = False  # of the guest's folder, after the inviter's removal
         self.has_shut_out = set()  # the names of the revoked computers
         self.survivors = []  # its safe secrets that are newer than its restored backup
@@ -58,6 +58,10 @@ class Computer(Device):
     @functools.cached_property
     def id(self):
         return self.json("status")["device"]
+
+    @property
+    def may_serve_several(self):
+        return self.memory.may_serve_several
 
     def mount_point(self, folder):
         return os.path.join(self.environ["HOME"], folder)

@@ -112,6 +112,7 @@ static void a_keeper_seals_for_its_computers_once_they_are_one_persons(void **)
 	home_settle(home);
 	assert_int_equal(circle_of(desktop)->accepted_count, 0);
 	assert_int_equal(gap_of(desktop, laptop, true).reason, PERSONAL_GAP_NONE);
+	assert_int_equal(gap_of(laptop, desktop, false).reason, PERSONAL_GAP_DESPITE_YES);
 	home_set_shared(desktop, false);
 	home_settle(home);
 	assert_int_equal(circle_of(desktop)->computers_count, 2);
@@ -126,10 +127,13 @@ static void a_missing_answer_is_named_but_never_one_about_a_refused_computer(voi
 	home_settle(home);
 	assert_int_equal(gap_of(spare, laptop, false).reason, PERSONAL_GAP_BOTH);
 	assert_int_equal(gap_of(spare, laptop, true).reason, PERSONAL_GAP_HERE);
-	assert_int_equal(gap_of(laptop, desktop, false).reason, PERSONAL_GAP_THERE);
+	assert_int_equal(gap_of(laptop, desktop, false).reason, PERSONAL_GAP_DESPITE_YES);
 	assert_int_equal(gap_of(laptop, desktop, true).reason, PERSONAL_GAP_NONE);
 	assert_int_equal(gap_of(laptop, bob, true).reason, PERSONAL_GAP_NONE);
 	assert_int_equal(gap_of(desktop, bob, true).reason, PERSONAL_GAP_NONE);
+	home_answer(laptop, spare, ROLE_WRITER, MINE_TYPED);
+	home_settle(home);
+	assert_int_equal(gap_of(laptop, spare, false).reason, PERSONAL_GAP_THERE);
 }
 
 static void a_recovery_key_reads_only_until_there_is_a_paper(void **)

@@ -105,6 +105,8 @@ static void put_computer(struct folder *f, json_t *o, const char *name_key, cons
 static void add_gap(struct folder *f, const struct person_view *view, json_t *to)
 {
 	static const char *const reasons[PERSONAL_GAP_REASONS] = {[PERSONAL_GAP_BOTH] = "both",
+								  [PERSONAL_GAP_DESPITE_YES] =
+									  "there",
 								  [PERSONAL_GAP_THERE] = "there",
 								  [PERSONAL_GAP_HERE] = "here"};
 	const struct membership *folder = person_view_folder(view, f->name);
@@ -122,6 +124,7 @@ static void add_gap(struct folder *f, const struct person_view *view, json_t *to
 	json_t *o = json_pack("{s:s, s:b}", "reason", reasons[found.gap.reason], "has_copies",
 			      found.has_copies);
 
+	field_set_flag(o, "may_be_shared", found.gap.reason == PERSONAL_GAP_DESPITE_YES);
 	put_computer(f, o, "on", "on_device", &found.gap.on);
 	put_computer(f, o, "about", "about_device", &found.gap.about);
 	field_set(to, "personal_missing_answer", o);
