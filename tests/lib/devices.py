@@ -32,6 +32,7 @@ SIOCSIFFLAGS, IFF_UP = 0x8914, 1
 PEERFS = os.path.abspath(os.environ.get("PEERFS", "peerfs"))
 SOURCE = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 FULL = os.environ.get("PEERFS_FULL") == "1"
+COMMIT_SEED = int(os.environ.get("PEERFS_COMMIT_SEED", "0"))  # scripts/check sets it
 # The sanitizers' suppressions: a leak in libfuse, and descriptors that libuv closes unnoticed, so
 # that a file with the same number seems shared.
 SUPPRESSIONS = (("LSAN_OPTIONS", "print_suppressions=0", "leak:fuse_session_mount"),

@@ -2,12 +2,18 @@
 """Read tests/exceptions, and mark the known faults in it as strict expected failures."""
 
 import builtins
+import functools
 import re
 from typing import NamedTuple
 
 import pytest
 
 HEADING = re.compile(r"(?:skip|expensive|fault(?: (\w+))?): (\S.*)")
+
+
+@functools.cache
+def compile_name(name):
+    return re.compile(".*".join(map(re.escape, name.split("*"))))
 
 
 class Entry(NamedTuple):
@@ -17,7 +23,7 @@ class Entry(NamedTuple):
     reason: str
 
     def matches(self, name):
-        return re.fullmatch(".*".join(map(re.escape, self.name.split("*"))), name)
+        return compile_name(self.name).fullmatch(name)
 
 
 def read_entries(path):

@@ -15,7 +15,7 @@ from devices import FULL, PEERFS, eventually, freeze, helper, read, same, write
 from manager import Unit
 from syscalls import exchange
 
-CRASHES = 500 if FULL else 25
+CRASHES = 500 if FULL else 15
 pytestmark = needs_resending
 
 

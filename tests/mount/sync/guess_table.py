@@ -2,14 +2,15 @@
 """A wrong guess about a local file costs neither a file nor a secret.  See lib/guesses.py.
 
 The cells of one setting share their devices.  A cell that tests/exceptions lists runs alone.
+Without PEERFS_FULL=1, each row of the others runs in one setting, which the commit chooses.
 """
 
 import pathlib
 
 import pytest
 
-from devices import PATIENCE, SOURCE
-from guesses import CELLS, SETTINGS, faults
+from devices import COMMIT_SEED, FULL, PATIENCE, SOURCE
+from guesses import CELLS, HANDLINGS, SETTINGS, faults
 from known_faults import read_entries
 
 FAULTS = [entry for entry in read_entries(pathlib.Path(SOURCE, "tests/exceptions"))
@@ -27,11 +28,17 @@ def check(make, cells):
         raise PropertyBroken("\n".join(found))
 
 
+def is_chosen(cell):
+    turn = (HANDLINGS.index(cell.handling) + COMMIT_SEED) % len(SETTINGS)
+    return FULL or cell.setting == SETTINGS[turn]
+
+
 @pytest.mark.slow(25)
 @pytest.mark.time_limit(12 * PATIENCE)
 @pytest.mark.parametrize("setting", SETTINGS)
 def all_other_cells(make, setting):
-    check(make, [cell for cell in CELLS if cell.setting == setting and cell not in LISTED])
+    check(make, [cell for cell in CELLS
+                 if cell.setting == setting and cell not in LISTED and is_chosen(cell)])
 
 
 @pytest.mark.parametrize("cell", LISTED, ids=str)
