@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """The first outcome: no person gets another's .env, and nobody who is out gets anything new."""
 
+import contextlib
 import os
 
 import barrier
@@ -55,6 +56,18 @@ def check_readers(world, secret):
     assert not strangers, f"{strangers} can open {secret}"
 
 
+def check_guest_folder(world, stolen):
+    def leaked():
+        names = stolen.run("ls", GUEST_FOLDER + "/", code=None).split()
+        return [s for s in world.saves if s.name in names and stolen in s.barred]
+
+    fault = faults.LastKeeperStaysWithGuest if stolen.was_last_keeper else None
+    if fault and fault is world.shown_fault:  # The thief may not have connected yet.
+        with contextlib.suppress(AssertionError):
+            eventually(leaked)
+    faults.forbid(world, leaked(), f"{stolen} still gets the guest's folder", fault)
+
+
 def check_no_hidden_leak(world):
     """Let everybody try the sealed copies, also with a paper, and let thieves look into the
     guest's folder."""
@@ -67,7 +80,4 @@ def check_no_hidden_leak(world):
             opened = unsealed(computer, secrets, paper)
             assert not opened, f"{computer} opens {opened}"
         if computer.removal == "revoked" and world.share:
-            names = computer.run("ls", GUEST_FOLDER + "/", code=None).split()
-            leaked = [s for s in world.saves if s.name in names and computer in s.barred]
-            faults.forbid(world, leaked, f"{computer} still gets the guest's folder",
-                          faults.LastKeeperStaysWithGuest if computer.was_last_keeper else None)
+            check_guest_folder(world, computer)

@@ -47,7 +47,8 @@ STORIES = {
     "a_guests_result_is_ignored":
         "invite_guest ann1; guest_saves_ignored",
     "a_restored_inviter":
-        "add_nas ann1; invite_guest ann1; back_up ann1; label ann1 ann1 ann; restore_backup ann1",
+        "add_nas ann1; invite_guest ann1; back_up ann1; label ann1 ann1 ann; restore_backup ann1; "
+        "come_back ann1; label ann1 ann1 nothing",  # The last round lets any old version arrive.
     "a_recovery_without_the_inviter":
         "invite_by_name ann1 bob keep; print_paper ann1; invite_guest ann1; recover ann1 bob1",
     "the_last_keeper_of_a_guest_is_stolen":
