@@ -52,6 +52,14 @@ const struct mine_answer *mine_find_answer(const struct mine *m, const struct de
 	return NULL;
 }
 
+const struct mine_known *mine_find_known(const struct mine *m, const struct device_id *device)
+{
+	EACH (computer, m, known)
+		if (device_equal(&computer->device, device))
+			return computer;
+	return NULL;
+}
+
 /* Return true if one computer has called another its own. */
 static bool is_reported(const struct mine *m, const struct device_id *from,
 			const struct device_id *device)
@@ -484,6 +492,24 @@ static void consider_answer(struct search *s, const struct mine_answer *a)
 					   .root = a});
 }
 
+/* R5: return true if a computer has admitted its introducer, perhaps through former members. */
+static bool has_admitted_introducer(const struct mine *m, const struct mine_computer *c)
+{
+	EACH (folder, m, folders) {
+		const struct membership_seat *seat = membership_seat(folder, &c->introducer);
+
+		/* The latest admissions may form a cycle. */
+		for (size_t steps = 0; seat && steps < folder->seats_count; steps++) {
+			if (device_equal(&seat->admitted_by, &c->device))
+				return true;
+			if (membership_role(folder, &seat->admitted_by) != ROLE_NONE)
+				break;
+			seat = membership_seat(folder, &seat->admitted_by);
+		}
+	}
+	return false;
+}
+
 /* R5: return true if a report introduces a computer. */
 static bool introduces(const struct mine *m, const struct mine_computer *by,
 		       const struct mine_report *r)
@@ -496,8 +522,7 @@ static bool introduces(const struct mine *m, const struct mine_computer *by,
 		return true;
 	/* Two people may each have invited it.  STORED(0.6.0): it then reported each one to the
 	 * other. */
-	return mine_has_admitted(m, &by->device, &r->device) ||
-	       mine_has_admitted(m, &by->device, &by->introducer) ||
+	return mine_has_admitted(m, &by->device, &r->device) || has_admitted_introducer(m, by) ||
 	       mine_has_admitted(m, &by->device, &m->facts.self);
 }
 
@@ -614,11 +639,21 @@ static void remember(struct mine *m, const struct device_id *device, enum mine_c
 	publish_endings(m);
 }
 
+/* R3: return true if a removal's author and subject were the user's until their introductions were
+ * withdrawn.  The revocation itself causes that, and the withdrawal may arrive first. */
+static bool is_among_known(const struct mine *m, const struct membership_removal *r)
+{
+	if (m->is_shared || mine_find(&m->claimed, &r->subject) || mine_has_parted(m, &r->author))
+		return false;
+	return r->is_revocation && mine_find_known(m, &r->author) &&
+	       mine_find_known(m, &r->subject);
+}
+
 /* R3: return true if the user has made a removal. */
 static bool is_by_user(const struct mine *m, const struct membership *folder,
 		       const struct membership_removal *r)
 {
-	if (!is_voice(m, &r->author))
+	if (!is_voice(m, &r->author) && !is_among_known(m, r))
 		return false;
 	if (mine_is_by_former_user(m, folder, r) || is_repeated(m, folder, r))
 		return false;

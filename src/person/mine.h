@@ -139,6 +139,9 @@ const struct mine_computer *mine_find(const struct mine_set *set, const struct d
 /* Return the answer about a device that was given or inherited here, or NULL. */
 const struct mine_answer *mine_find_answer(const struct mine *m, const struct device_id *device);
 
+/* Return a computer that was the user's at some decision and has had no answer since, or NULL. */
+const struct mine_known *mine_find_known(const struct mine *m, const struct device_id *device);
+
 /* Return true if a device and this computer are members of one folder, even if it is revoked in
  * another. */
 bool mine_shares_folder(const struct mine *m, const struct device_id *device);

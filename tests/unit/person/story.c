@@ -435,35 +435,15 @@ void story_check_safe(struct story *s)
 	}
 }
 
-/* Return true if a folder has a member that has revoked a computer in some other folder. */
-static bool has_revoker(struct computer *on, size_t folder, const struct computer *stolen)
-{
-	const struct membership *known = home_membership(on, folder);
-	const struct membership_removal *r = NULL;
-
-	for (size_t k = 0; k < on->folders_count; k++)
-		while ((r = membership_next_removal(&on->folders[k], &stolen->key.pub, r)))
-			if (r->is_in_force && membership_role(known, &r->author) != ROLE_NONE)
-				return true;
-	return false;
-}
-
 static void check_stolen(struct story *s, struct computer *on, const struct computer *stolen,
 			 enum role lowest_role)
 {
 	const size_t number = home_number(stolen);
 
-	for (size_t k = 0; k < s->home->folders_count; k++) {
-		if (home_role(on, k, on) < lowest_role || !home_role(on, k, stolen))
-			continue;
-		/* See "Limits" in src/person/README.md. */
-		const bool may_only_warn = lowest_role == ROLE_ADMIN && !has_revoker(on, k, stolen);
-
-		story_check(s,
-			    home_effect(on, k, stolen) >=
-				    (may_only_warn ? REVOCATION_WARNS : REVOCATION_COUNTS),
-			    "C4: the stolen computer counts in folder", on, k);
-	}
+	for (size_t k = 0; k < s->home->folders_count; k++)
+		if (home_role(on, k, on) >= lowest_role && home_role(on, k, stolen))
+			story_check(s, home_effect(on, k, stolen) == REVOCATION_COUNTS,
+				    "C4: the stolen computer counts in folder", on, k);
 	story_check(s, !home_is_mine(on, stolen), "C4: the user still owns", on, number);
 	story_check(s, mine_describe(on->mine, &stolen->key.pub).standing != STANDING_MEMBER,
 		    "C4: offers are still open to", on, number);

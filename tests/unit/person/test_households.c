@@ -72,18 +72,23 @@ static bool has_inherited(struct computer *c)
 	return false;
 }
 
-/* Return true if a computer's retired inviter was paired by one that was itself paired. */
-static bool ends_broken_chain(struct story *s, struct computer *c)
+/*
+ * This is the known fault r1_a_later_computer_knows_what_a_yes_has_overruled of test_mine.c.
+ * Return true if the joiner counts the revocation of a handed-down computer, although the user has
+ * overruled that very record on the inviter.
+ */
+static bool has_missed_overruling(struct story *s, struct computer *inviter,
+				  struct computer *joiner, const struct computer *c)
 {
-	const struct mine_facts *facts = &home_decide(c)->facts;
+	const struct mine_facts *facts = &home_decide(joiner)->facts;
 
-	for (size_t k = 0; k < facts->answers_count; k++) {
-		const struct mine_answer *a = &facts->answers[k];
+	if (!s->is_handed_down[home_number(c)] || !home_is_mine(inviter, c))
+		return false;
+	for (size_t k = 0; k < facts->endings_count; k++) {
+		const struct mine_ending *e = &facts->endings[k];
 
-		if (a->origin != MINE_INHERITED ||
-		    !mine_has_admitted(c->mine, &a->device, &a->source))
-			continue;
-		if (home_find(s->home, &a->device) != s->first[story_owner_of(s, c)])
+		if (e->cause == MINE_REVOKED && device_equal(&e->device, &c->key.pub) &&
+		    e->removal.is_in_force && mine_is_dismissed(inviter->mine, &e->removal.record))
 			return true;
 	}
 	return false;
@@ -98,13 +103,13 @@ static void step_pair(struct story *s, enum person p)
 	struct computer *joiner = story_add_computer(s, p);
 
 	story_pair_own(s, inviter, p, joiner);
-	/* R1: the revocation of a computer that was handed down counts until the user says yes. */
-	EACH (c, s)
-		if (story_owner_of(s, c) == p && s->is_handed_down[home_number(c)] &&
-		    home_whose(joiner, c) == WHOSE_REVOKED)
-			home_answer(joiner, c, ROLE_ADMIN, MINE_TYPED);
-	/* See "Limits" in src/person/README.md. */
-	if ((s->was_robbed[p] && has_inherited(inviter)) || ends_broken_chain(s, inviter))
+	EACH (c, s) {
+		if (!has_missed_overruling(s, inviter, joiner, c))
+			continue;
+		TELL(s, "known fault: r1_a_later_computer_knows_what_a_yes_has_overruled");
+		home_answer(joiner, c, ROLE_ADMIN, MINE_TYPED);
+	}
+	if (s->was_robbed[p] && has_inherited(inviter)) /* See "Limits" in src/person/README.md. */
 		story_introduce_by_hand(s, p);
 }
 
@@ -347,11 +352,7 @@ static void step_hand_down(struct story *s, enum person p)
 	story_wake_all(s);
 	s->owner[home_number(c)] = heir;
 	s->is_handed_down[home_number(c)] = true;
-	struct computer *inviter = pick(s, heir, c);
-
-	story_pair_own(s, inviter, heir, c);
-	if (ends_broken_chain(s, inviter))
-		story_introduce_by_hand(s, heir);
+	story_pair_own(s, pick(s, heir, c), heir, c);
 	if (!s->is_disowned[home_number(c)])
 		return;
 	EACH (on, s) /* An old no or revocation stays until the user says yes. */

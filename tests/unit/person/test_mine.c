@@ -170,6 +170,34 @@ static void r3_a_no_overrules_no_revocation(void **state)
 	assert_int_equal(effect(desk, pics, lap), REVOCATION_COUNTS);
 }
 
+/* The NAS knows the stolen laptop and its revoker only through the desktop. */
+static void r3_a_revocation_counts_although_its_withdrawal_arrives_first(void **)
+{
+	struct computer *tablet = home_add_computer(home);
+	const size_t work = share(desk, ROLE_ADMIN, NULL);
+
+	home_pair(lap, docs, tablet);
+	assert_true(is_mine(nas, tablet));
+	nas->is_awake = lap->is_awake = false;
+	home_remove(tablet, docs, lap, MEMBER_REMOVE);
+	home_settle(home);
+	nas->is_awake = true;
+	assert_int_equal(effect(nas, work, lap), REVOCATION_COUNTS);
+}
+
+static void r3_a_team_has_no_say_after_a_withdrawal(void **)
+{
+	const size_t team = share(bob, ROLE_WRITER, NULL);
+
+	assert_true(is_mine(nas, lap));
+	home_set_shared(desk, true);
+	assert_false(is_mine(nas, lap));
+	home_remove(bob, team, lap, MEMBER_REMOVE);
+	assert_int_equal(effect(nas, docs, lap), REVOCATION_WARNS);
+	home_set_shared(desk, false);
+	assert_true(is_mine(nas, lap));
+}
+
 static void r4_leaving_one_folder_is_no_parting(void **state)
 {
 	(void)state;
@@ -231,6 +259,20 @@ static void r5_only_an_admin_introduces(void **state)
 	home_set_role(lap, docs, desk, ROLE_WRITER);
 	assert_true(is_mine(lap, desk));
 	assert_false(is_mine(lap, nas));
+}
+
+static void r5_a_chain_of_pairings_outlasts_a_retired_computer(void **)
+{
+	struct computer *old = home_add_computer(home), *heir = home_add_computer(home);
+	struct computer *later = home_add_computer(home);
+
+	home_pair(lap, docs, old);
+	home_pair(old, docs, heir);
+	home_settle(home);
+	home_leave(old, docs);
+	assert_true(is_mine(heir, desk));
+	home_pair(heir, docs, later);
+	assert_true(is_mine(later, desk));
 }
 
 static void r6_a_keeper_that_cannot_ask_introduces_nobody(void **state)
@@ -662,12 +704,15 @@ int main(void)
 		STORY(r3_an_unconfirmed_admin_of_my_folder_has_a_say),
 		STORY(r3_my_paper_has_a_say),
 		STORY(r3_a_no_overrules_no_revocation),
+		STORY(r3_a_revocation_counts_although_its_withdrawal_arrives_first),
+		STORY(r3_a_team_has_no_say_after_a_withdrawal),
 		STORY(r4_leaving_one_folder_is_no_parting),
 		STORY(r4_a_computer_that_returns_is_not_mine),
 		STORY(r4_retiring_a_computer_ends_mine_despite_a_team),
 		STORY(r4_a_missing_disk_is_no_parting),
 		STORY(r4_a_computer_that_returns_is_not_mine_while_a_disk_is_missing),
 		STORY(r5_only_an_admin_introduces),
+		STORY(r5_a_chain_of_pairings_outlasts_a_retired_computer),
 		STORY(r6_a_keeper_that_cannot_ask_introduces_nobody),
 		STORY(r6_a_nas_of_two_people_introduces_nobody),
 		STORY(r6_a_nas_heeds_revocations_within_a_person),

@@ -57,14 +57,6 @@ static void add_former(const struct mine *m, const struct mine_known *known, jso
 	tell_put(entry, "introducer", mine_describe(m, &known->introducer).name);
 }
 
-static const struct mine_known *find_known(const struct mine *m, const struct device_id *device)
-{
-	for (size_t k = 0; k < m->facts.known_count; k++)
-		if (device_equal(&m->facts.known[k].device, device))
-			return &m->facts.known[k];
-	return nullptr;
-}
-
 /* Name a reader if one more answer would stop it from making a new .env personal. */
 static void add_unconfirmed(const struct mine *m, const struct membership_seat *seat,
 			    enum mine_whose whose, json_t *to)
@@ -98,7 +90,7 @@ void own_status_add(const struct mine *m, const struct membership *folder, json_
 
 		if (seat->role == ROLE_NONE)
 			continue;
-		const struct mine_known *known = find_known(m, &seat->device);
+		const struct mine_known *known = mine_find_known(m, &seat->device);
 		const enum mine_whose whose = mine_whose(m, &seat->device);
 
 		if (known && whose == WHOSE_UNKNOWN)
