@@ -52,8 +52,7 @@ bool colleagues_are_in(const struct mine *m, const struct membership *folder)
 
 bool colleagues_include(const struct mine *m, const struct device_id *device)
 {
-	for (size_t k = 0; k < m->facts.folders_count; k++) {
-		const struct membership *folder = &m->facts.folders[k];
+	EACH_FACT (folder, &m->facts, folders) {
 		const struct membership_seat *seat = membership_seat(folder, device);
 
 		if (seat && is_colleague(m, folder, seat))
@@ -101,8 +100,7 @@ static bool is_labelled_foreign(const struct membership *folder, const struct me
 
 bool colleagues_is_labelled_foreign(const struct mine_facts *facts, const struct device_id *device)
 {
-	for (size_t k = 0; k < facts->folders_count; k++) {
-		const struct membership *folder = &facts->folders[k];
+	EACH_FACT (folder, facts, folders) {
 		const struct membership_seat *own = find_predecessor(folder, &facts->self);
 		const struct membership_seat *seat = membership_seat(folder, device);
 

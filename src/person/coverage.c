@@ -68,9 +68,7 @@ enum coverage_offer coverage_judge(const struct mine *m, const struct device_id 
 
 	if (!computer || mine_whose(m, device) < WHOSE_ONE_OF_SEVERAL)
 		return COVERAGE_VOID;
-	for (size_t k = 0; k < m->facts.folders_count; k++) {
-		const struct membership *f = &m->facts.folders[k];
-
+	EACH_FACT (f, &m->facts, folders) {
 		if (memcmp(&f->id, folder, sizeof(*folder)) != 0)
 			continue;
 		if (f->own_role != ROLE_ADMIN || membership_role(f, device) != ROLE_NONE)

@@ -20,16 +20,21 @@ static const void *find(const struct device_id *device, const void *sorted, size
 	return count ? bsearch(device, sorted, count, size, compare_devices) : NULL;
 }
 
-/* Take the array out of a buffer, and sort it by the device at the start of each element. */
-static void *take_sorted(struct wr *list, size_t size, size_t *ret_count)
+static void *take(struct wr *list, size_t size, size_t *ret_count)
 {
 	size_t len;
 	void *array = wr_take(list, &len);
 
-	*ret_count = array ? len / size : 0;
-	if (*ret_count)
-		qsort(array, *ret_count, size, compare_devices);
+	*ret_count = len / size;
 	return array;
+}
+
+/* Take the array out of a buffer, and sort it by the device at the start of each element. */
+static void *take_sorted(struct wr *list, size_t size, size_t *ret_count)
+{
+	if (list->len)
+		qsort(list->at, list->len / size, size, compare_devices);
+	return take(list, size, ret_count);
 }
 
 static enum err read_seats(struct membership *folder, const struct roster *roster,
@@ -95,68 +100,55 @@ static enum err read_removals(struct membership *folder, const struct roster *ro
 	return ERR_OK;
 }
 
-static enum err read_approvals(struct membership *folder, const struct roster *roster)
+static void list_approvals(const struct roster *roster, struct wr *list)
 {
 	const struct member_record *m;
 	struct hash record;
-	auto_wr list = {0};
-	size_t len;
 
 	for (uint32_t cursor = 0; (m = roster_departures_next_approval(roster, &cursor, &record));)
-		wr_raw(&list, &(struct membership_approval){record, m->author},
+		wr_raw(list, &(struct membership_approval){record, m->author},
 		       sizeof(struct membership_approval));
-	if (list.bad)
-		return fail(ERR_NOMEM);
-	folder->approvals = (void *)wr_take(&list, &len);
-	folder->approvals_count = len / sizeof(*folder->approvals);
-	return ERR_OK;
 }
 
-static enum err read_invitations(struct membership *folder, const struct people *people)
+static void list_invitations(const struct people *people, struct wr *list)
 {
 	const struct people_invitation *i;
-	auto_wr list = {0};
-	size_t len;
 
 	for (uint32_t k = 0; (i = roster_people_invitation_at(people, k)); k++) {
 		const struct membership_invitation open = {i->terms.role, i->terms.expires_ms,
 							   i->terms.id, i->terms.key, false};
 
 		if (i->bar == BAR_NONE)
-			wr_raw(&list, &open, sizeof(open));
+			wr_raw(list, &open, sizeof(open));
 	}
-	if (list.bad)
-		return fail(ERR_NOMEM);
-	folder->invitations = (void *)wr_take(&list, &len);
-	folder->invitations_count = len / sizeof(*folder->invitations);
-	return ERR_OK;
 }
 
-static enum err read_team_notes(struct membership *folder, const struct people *people)
+static void list_team_notes(const struct people *people, struct wr *list)
 {
 	struct people_team_note note;
-	auto_wr list = {0};
-	size_t len;
 
 	for (uint32_t cursor = 0; roster_people_next_team_note(people, &cursor, &note);)
-		wr_raw(&list, &note, sizeof(note));
-	if (list.bad)
-		return fail(ERR_NOMEM);
-	folder->team_notes = (void *)wr_take(&list, &len);
-	folder->team_notes_count = len / sizeof(*folder->team_notes);
-	return ERR_OK;
+		wr_raw(list, &note, sizeof(note));
 }
 
 enum err membership_read(struct membership *folder, const struct roster *roster,
 			 const struct people *people)
 {
-	assert(!folder->seats && !folder->removals && !folder->approvals && !folder->invitations);
+	auto_wr approvals = {}, invitations = {}, notes = {};
 
+	assert(!folder->seats && !folder->removals && !folder->approvals && !folder->invitations);
 	if (read_seats(folder, roster, people) || read_removals(folder, roster, people))
 		return fail(ERR_NOMEM);
-	if (read_approvals(folder, roster) || read_team_notes(folder, people))
+	list_approvals(roster, &approvals);
+	list_invitations(people, &invitations);
+	list_team_notes(people, &notes);
+	if (approvals.bad || invitations.bad || notes.bad)
 		return fail(ERR_NOMEM);
-	return read_invitations(folder, people);
+	folder->approvals = take(&approvals, sizeof(*folder->approvals), &folder->approvals_count);
+	folder->invitations =
+		take(&invitations, sizeof(*folder->invitations), &folder->invitations_count);
+	folder->team_notes = take(&notes, sizeof(*folder->team_notes), &folder->team_notes_count);
+	return ERR_OK;
 }
 
 void membership_fini(struct membership *folder)

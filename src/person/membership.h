@@ -73,6 +73,10 @@ const struct membership_removal *membership_next_removal(const struct membership
 							 const struct device_id *subject,
 							 const struct membership_removal *previous);
 
+#define EACH_REMOVAL(r, folder, device)                                                            \
+	for (const struct membership_removal *(r) = membership_next_removal(folder, device, NULL); \
+	     (r); (r) = membership_next_removal(folder, device, r))
+
 /* Return true if a folder has had a note from its start.  A thief can only add later ones. */
 bool membership_was_founded_with(const struct membership *folder, struct hash value);
 

@@ -18,13 +18,7 @@
 #include "person/mine.h"
 #include <stdlib.h>
 
-/* Visit the elements of one of the arrays in m->facts. */
-#define EACH(element, m, array)                                                                    \
-	for (typeof(*(m)->facts.array) *(element) = (m)->facts.array;                              \
-	     (element) && (element) < (m)->facts.array + (m)->facts.array##_count; (element)++)
-#define EACH_REMOVAL(r, folder, device)                                                            \
-	for (const struct membership_removal *(r) = membership_next_removal(folder, device, NULL); \
-	     (r); (r) = membership_next_removal(folder, device, r))
+#define EACH(element, m, array) EACH_FACT (element, &(m)->facts, array)
 
 static bool is_self(const struct mine *m, const struct device_id *device)
 {
@@ -156,8 +150,8 @@ uint64_t mine_newest_removal_ms(const struct mine_facts *facts, const struct dev
 {
 	uint64_t newest_ms = 0;
 
-	for (size_t k = 0; k < facts->folders_count; k++)
-		newest_ms = MAX(newest_ms, newest_removal_ms(facts, &facts->folders[k], device));
+	EACH_FACT (folder, facts, folders)
+		newest_ms = MAX(newest_ms, newest_removal_ms(facts, folder, device));
 	return newest_ms;
 }
 
@@ -309,14 +303,24 @@ static bool has_parted_in(const struct mine *m, const struct device_id *device,
 {
 	EACH (e, m, endings)
 		if (e->cause == MINE_PARTED && device_equal(&e->device, device) &&
-		    (!folder || memcmp(&e->folder, folder, sizeof(*folder)) == 0))
+		    memcmp(&e->folder, folder, sizeof(*folder)) == 0)
 			return true;
 	return false;
 }
 
+uint64_t mine_ended_ms(const struct mine *m, const struct device_id *device, enum mine_cause cause)
+{
+	uint64_t newest_ms = 0;
+
+	EACH (e, m, endings)
+		if (e->cause == cause && device_equal(&e->device, device))
+			newest_ms = MAX(newest_ms, e->removal.time_ms);
+	return newest_ms;
+}
+
 bool mine_has_parted(const struct mine *m, const struct device_id *device)
 {
-	return has_parted_in(m, device, NULL);
+	return mine_ended_ms(m, device, MINE_PARTED) > 0;
 }
 
 /* Return true if a computer has parted only by being revoked.  The author need not be known as the
@@ -377,18 +381,11 @@ struct search {
 	struct mine_set *found;
 };
 
-static bool has_ended(const struct mine *m, const struct mine_computer *c, enum mine_cause cause)
+/* R1.  A revocation in force counts whatever the clocks say. */
+static bool is_revoked_despite(const struct mine *m, const struct device_id *device,
+			       uint64_t yes_ms)
 {
-	EACH (e, m, endings) {
-		if (e->cause != cause || !device_equal(&e->device, &c->device))
-			continue;
-		if (e->removal.time_ms > c->stamp_ms) /* R1 */
-			return true;
-		if (cause == MINE_REVOKED &&
-		    is_pending(m, &e->removal)) /* whatever the clocks say */
-			return true;
-	}
-	return false;
+	return mine_ended_ms(m, device, MINE_REVOKED) > yes_ms || find_own_revocation(m, device);
 }
 
 /* R2: return true if a computer has paired both this one and another admin.  The two know each
@@ -451,9 +448,9 @@ static void consider(struct search *s, struct mine_computer c)
 		return;
 	if (is_self(s->m, &c.device))
 		return;
-	if (has_ended(s->m, &c, MINE_PARTED))
+	if (mine_ended_ms(s->m, &c.device, MINE_PARTED) > c.stamp_ms) /* R1 */
 		return;
-	if (s->scope != SCOPE_CLAIMED && has_ended(s->m, &c, MINE_REVOKED))
+	if (s->scope != SCOPE_CLAIMED && is_revoked_despite(s->m, &c.device, c.stamp_ms))
 		return;
 	c.needs_return = c.needs_return && !has_returned_yes(s->m, &c.device);
 	if (s->scope == SCOPE_RETURNED && c.needs_return)
@@ -625,15 +622,23 @@ static void carry_endings(struct mine *m)
 	publish_endings(m);
 }
 
+bool mine_remembers(const struct mine *m, const struct device_id *device, enum mine_cause cause,
+		    const struct membership_removal *r)
+{
+	EACH (e, m, endings)
+		if (e->cause == cause && device_equal(&e->device, device) &&
+		    is_same_record(&e->removal.record, &r->record))
+			return true;
+	return false;
+}
+
 static void remember(struct mine *m, const struct device_id *device, enum mine_cause cause,
 		     const struct membership *folder, const struct membership_removal *r)
 {
 	struct mine_ending ending = {*device, cause, folder->id, "", *r};
 
-	EACH (e, m, endings)
-		if (e->cause == cause && device_equal(&e->device, device) &&
-		    is_same_record(&e->removal.record, &r->record))
-			return;
+	if (mine_remembers(m, device, cause, r))
+		return;
 	memcpy(ending.folder_name, folder->name, sizeof(ending.folder_name));
 	wr_raw(&m->endings, &ending, sizeof(ending));
 	publish_endings(m);
@@ -745,8 +750,23 @@ static bool is_inherited(const struct mine *m, const struct mine_computer *from,
 	return !answer || answer->origin == MINE_INHERITED || answer->stamp_ms < r->stamp_ms;
 }
 
-/* R7.  The new answers are appended, so the caller must remove those that they replace. */
-static void inherit(const struct mine *m, const struct mine_computer *from, struct wr *list)
+/* Keep one answer for each device: its no, or else the last. */
+static void keep_answer(struct mine *m, const struct mine_answer *answer)
+{
+	struct mine_answer *all = (void *)m->answers.at;
+
+	for (size_t k = 0; k < m->answers.len / sizeof(*all); k++) {
+		if (!device_equal(&all[k].device, &answer->device))
+			continue;
+		if (all[k].role != ROLE_NONE)
+			all[k] = *answer;
+		return;
+	}
+	wr_raw(&m->answers, answer, sizeof(*answer));
+}
+
+/* R7 */
+static void inherit(struct mine *m, const struct mine_computer *from)
 {
 	EACH (r, m, reports) {
 		const struct mine_answer *old = mine_find_answer(m, &r->device);
@@ -760,28 +780,8 @@ static void inherit(const struct mine *m, const struct mine_computer *from, stru
 			.invitations = old ? old->invitations : 0};
 
 		if (is_inherited(m, from, r))
-			wr_raw(list, &answer, sizeof(answer));
+			keep_answer(m, &answer);
 	}
-}
-
-/* Keep one answer for each device: its no, or else the last. */
-static void merge_answers(struct mine *m)
-{
-	struct mine_answer *all = (void *)m->answers.at;
-	size_t count = 0;
-
-	for (size_t k = 0; k < m->answers.len / sizeof(*all); k++) {
-		size_t place = 0;
-
-		while (place < count && !device_equal(&all[place].device, &all[k].device))
-			place++;
-		if (place == count)
-			all[count++] = all[k];
-		else if (all[place].role != ROLE_NONE)
-			all[place] = all[k];
-	}
-	m->facts.answers = all;
-	m->facts.answers_count = count;
 }
 
 static void settle_departures(struct mine *m)
@@ -792,7 +792,7 @@ static void settle_departures(struct mine *m)
 		if (m->is_shared && a->role == ROLE_NONE && a->origin == MINE_INHERITED &&
 		    a->invitations == 0)
 			continue;
-		wr_raw(&m->answers, a, sizeof(*a));
+		keep_answer(m, a);
 	}
 	for (size_t k = 0; k < m->voices.count; k++) {
 		const struct mine_computer *c = &m->voices.at[k];
@@ -803,9 +803,10 @@ static void settle_departures(struct mine *m)
 		if (!has_parted && !is_retired_by_user(m, c))
 			continue;
 		if (remember_parting(m, c) && !find_own_revocation(m, &c->device))
-			inherit(m, c, &m->answers);
+			inherit(m, c);
 	}
-	merge_answers(m);
+	m->facts.answers = (const void *)m->answers.at;
+	m->facts.answers_count = m->answers.len / sizeof(struct mine_answer);
 }
 
 /* ---- whose a computer is ---- */
@@ -837,7 +838,6 @@ static bool is_refused(const struct mine *m, const struct device_id *device)
 enum mine_whose mine_whose(const struct mine *m, const struct device_id *device)
 {
 	const struct mine_answer *answer = mine_find_answer(m, device);
-	const struct mine_computer c = {*device, .stamp_ms = answer ? answer->stamp_ms : 0};
 	const struct mine_computer *returned = mine_find(&m->returned, device);
 
 	if (is_self(m, device))
@@ -850,7 +850,8 @@ enum mine_whose mine_whose(const struct mine *m, const struct device_id *device)
 		return WHOSE_SERVED;
 	if (is_refused(m, device))
 		return WHOSE_REFUSED;
-	if (has_ended(m, &c, MINE_REVOKED) || mine_describe(m, device).standing == STANDING_REVOKED)
+	if (is_revoked_despite(m, device, answer ? answer->stamp_ms : 0) ||
+	    mine_describe(m, device).standing == STANDING_REVOKED)
 		return WHOSE_REVOKED;
 	return WHOSE_UNKNOWN;
 }

@@ -78,6 +78,11 @@ struct mine_facts {
 	size_t known_count;
 };
 
+/* Visit the elements of one of those arrays. */
+#define EACH_FACT(element, facts, array)                                                           \
+	for (typeof(*(facts)->array) *(element) = (facts)->array;                                  \
+	     (element) && (element) < (facts)->array + (facts)->array##_count; (element)++)
+
 /* If several apply, the last counts.  Offers need STANDING_MEMBER. */
 enum mine_standing {
 	STANDING_UNKNOWN, /* to the open folders */
@@ -150,6 +155,9 @@ bool mine_shares_folder(const struct mine *m, const struct device_id *device);
 bool mine_has_admitted(const struct mine *m, const struct device_id *admin,
 		       const struct device_id *device);
 
+/* Return the time of the newest removal that has ended "mine" for a device in that way, or 0. */
+uint64_t mine_ended_ms(const struct mine *m, const struct device_id *device, enum mine_cause cause);
+
 /* Return true if a computer has ever parted from this one, and no recovery has undone that (R4). */
 bool mine_has_parted(const struct mine *m, const struct device_id *device);
 
@@ -173,6 +181,10 @@ bool mine_is_by_former_user(const struct mine *m, const struct membership *folde
 
 /* Return true if the user has said no here after that time, which ends an offer as admin (R2). */
 bool mine_is_disowned_since(const struct mine *m, const struct device_id *device, int64_t wall_ms);
+
+/* Return true if a removal is remembered as the ending of a device, with that cause (R8). */
+bool mine_remembers(const struct mine *m, const struct device_id *device, enum mine_cause cause,
+		    const struct membership_removal *r);
 
 /* Return true if the user has overruled a revocation on this computer. */
 bool mine_is_dismissed(const struct mine *m, const struct hash *record);

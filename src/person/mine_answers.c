@@ -21,9 +21,7 @@ bool mine_may_be_second_person(const struct mine *m, const struct device_id *dev
 	if (voice &&
 	    (mine_find(&m->own, device) || (!voice->answer && !mine_shares_folder(m, device))))
 		return false;
-	for (size_t k = 0; k < m->facts.answers_count; k++) {
-		const struct mine_answer *a = &m->facts.answers[k];
-
+	EACH_FACT (a, &m->facts, answers) {
 		/* A later no does not undo an invitation: that person's folders remain. */
 		if (a->role == ROLE_NONE && a->invitations == 0)
 			continue;
@@ -41,11 +39,9 @@ static uint64_t newest_objection_ms(const struct mine *m, const struct device_id
 	const struct mine_facts *facts = &m->facts;
 	uint64_t newest_ms = mine_newest_removal_ms(facts, device);
 
-	for (size_t k = 0; k < facts->endings_count; k++)
-		if (device_equal(&facts->endings[k].device, device))
-			newest_ms = MAX(newest_ms, facts->endings[k].removal.time_ms);
-	for (size_t k = 0; k < facts->reports_count; k++) {
-		const struct mine_report *r = &facts->reports[k];
+	newest_ms = MAX(newest_ms, mine_ended_ms(m, device, MINE_REVOKED));
+	newest_ms = MAX(newest_ms, mine_ended_ms(m, device, MINE_PARTED));
+	EACH_FACT (r, facts, reports) {
 		const bool is_about_self =
 			device_equal(&r->from, device) && device_equal(&r->device, &facts->self);
 		const bool is_by_own =
@@ -92,19 +88,14 @@ static void add_overruled(const struct membership_removal *r, struct wr *records
 
 void mine_list_overruled(const struct mine *m, const struct mine_answer *answer, struct wr *records)
 {
-	const struct mine_facts *facts = &m->facts;
-
 	if (answer->role == ROLE_NONE || answer->origin == MINE_SERVED)
 		return;
-	for (size_t k = 0; k < facts->folders_count; k++) {
-		const struct membership_removal *r = NULL;
-
-		while ((r = membership_next_removal(&facts->folders[k], &answer->device, r)))
+	EACH_FACT (folder, &m->facts, folders)
+		EACH_REMOVAL (r, folder, &answer->device)
 			add_overruled(r, records);
-	}
-	for (size_t k = 0; k < facts->endings_count; k++)
-		if (device_equal(&facts->endings[k].removal.subject, &answer->device))
-			add_overruled(&facts->endings[k].removal, records);
+	EACH_FACT (e, &m->facts, endings)
+		if (device_equal(&e->removal.subject, &answer->device))
+			add_overruled(&e->removal, records);
 }
 
 /* ---- what other computers are told ---- */

@@ -35,13 +35,11 @@ bool paper_mine_has_other_people(const struct mine *m, const struct paper *paper
 static bool is_stolen_since(const struct mine *m, const struct device_id *device,
 			    const struct device_id *source)
 {
+	const struct mine_answer *answer = mine_find_answer(m, source);
+
 	if (!mine_is_discredited(m, device))
 		return false;
-	for (size_t k = 0; k < m->facts.answers_count; k++)
-		if (device_equal(&m->facts.answers[k].device, source))
-			return mine_newest_removal_ms(&m->facts, device) >
-			       m->facts.answers[k].stamp_ms;
-	return true;
+	return !answer || mine_newest_removal_ms(&m->facts, device) > answer->stamp_ms;
 }
 
 /* Return true if any device is revoked, or the paper's source has said no to one. */
@@ -51,12 +49,9 @@ static bool has_lost_computer(const struct mine *m, const struct paper *paper)
 		for (size_t r = 0; r < m->facts.folders[k].removals_count; r++)
 			if (m->facts.folders[k].removals[r].is_in_force)
 				return true;
-	for (size_t k = 0; k < m->facts.reports_count; k++) {
-		const struct mine_report *r = &m->facts.reports[k];
-
+	EACH_FACT (r, &m->facts, reports)
 		if (r->role == ROLE_NONE && device_equal(&r->from, &paper->source))
 			return true;
-	}
 	return false;
 }
 
@@ -101,14 +96,8 @@ static bool is_relayed_from_thief(const struct mine *m, const struct paper *pape
 static bool has_parted_before(const struct mine *m, const struct device_id *device, uint64_t no_ms)
 {
 	const struct mine_answer *answer = mine_find_answer(m, device);
-	uint64_t parted_ms = 0; /* Of several removals, the last has parted them. */
+	const uint64_t parted_ms = mine_ended_ms(m, device, MINE_PARTED);
 
-	for (size_t k = 0; k < m->facts.endings_count; k++) {
-		const struct mine_ending *e = &m->facts.endings[k];
-
-		if (e->cause == MINE_PARTED && device_equal(&e->device, device))
-			parted_ms = MAX(parted_ms, e->removal.time_ms);
-	}
 	if (answer && answer->role != ROLE_NONE && answer->stamp_ms > parted_ms) /* R1 */
 		return false;
 	return parted_ms && parted_ms < no_ms;
@@ -141,9 +130,7 @@ static bool disowns_self(const struct mine *m, const struct device_id *device)
 {
 	const struct mine_answer *answer = mine_find_answer(m, device);
 
-	for (size_t k = 0; k < m->facts.reports_count; k++) {
-		const struct mine_report *r = &m->facts.reports[k];
-
+	EACH_FACT (r, &m->facts, reports) {
 		if (!device_equal(&r->from, device) || !device_equal(&r->device, &m->facts.self))
 			continue;
 		if (r->role != ROLE_NONE)
@@ -158,13 +145,10 @@ static bool disowns_self(const struct mine *m, const struct device_id *device)
 /* Return true if the user has revoked a device.  Another person's revocation says nothing. */
 static bool is_revoked_by_user(const struct mine *m, const struct device_id *device)
 {
-	for (size_t k = 0; k < m->facts.endings_count; k++) {
-		const struct mine_ending *e = &m->facts.endings[k];
-
+	EACH_FACT (e, &m->facts, endings)
 		if (e->cause == MINE_REVOKED && device_equal(&e->device, device) &&
 		    e->removal.is_in_force)
 			return true;
-	}
 	return false;
 }
 
@@ -181,9 +165,7 @@ static bool is_estranged(const struct mine *m, const struct device_id *device)
 static bool has_folder_without(const struct mine *m, const struct paper *paper,
 			       const struct device_id *device)
 {
-	for (size_t k = 0; k < m->facts.folders_count; k++) {
-		const struct membership *folder = &m->facts.folders[k];
-
+	EACH_FACT (folder, &m->facts, folders) {
 		if (folder->own_role == ROLE_NONE)
 			continue;
 		if (membership_role(folder, &paper->key) != ROLE_ADMIN)
@@ -214,12 +196,9 @@ bool paper_mine_is_handed_down(const struct mine *m, const struct paper *paper)
 	for (size_t k = 0; k < m->facts.answers_count; k++)
 		if (is_former_users(m, paper, &m->facts.answers[k].device))
 			return true;
-	for (size_t k = 0; k < m->facts.reports_count; k++) {
-		const struct mine_report *r = &m->facts.reports[k];
-
+	EACH_FACT (r, &m->facts, reports)
 		if (device_equal(&r->device, &m->facts.self) && is_former_users(m, paper, &r->from))
 			return true;
-	}
 	return false;
 }
 

@@ -2,14 +2,10 @@
 /* persons.c - a person's computers, and the terms of an offer: R19 to R21 in README.md */
 #include "person/persons.h"
 
-#define EACH_FOLDER(f, facts)                                                                      \
-	for (const struct membership *(f) = (facts)->folders;                                      \
-	     (f) < (facts)->folders + (facts)->folders_count; (f)++)
-
 /* Return the person in a member's label, or NULL.  seat may be NULL. */
 static const char *person_of(const struct membership_seat *seat)
 {
-	if (!seat || seat->label.is_default) /* R16 */
+	if (!seat || seat->label.is_default) /* R28 */
 		return NULL;
 	return seat->label.person[0] ? seat->label.person : NULL;
 }
@@ -39,8 +35,7 @@ enum persons_tie persons_tie_of(const struct mine_facts *facts, const struct mem
 	struct persons_labels labels = {.is_named_here = is_named(seat, name)};
 
 	labels.has_other_name_here = person_of(seat) && !labels.is_named_here;
-	EACH_FOLDER(other, facts)
-	{
+	EACH_FACT (other, facts, folders) {
 		const struct membership_seat *there = membership_seat(other, &seat->device);
 
 		if (other == folder || !is_named(there, name))
@@ -79,8 +74,7 @@ bool persons_gets_offer(const struct mine_facts *facts, const struct device_id *
 {
 	size_t administered = 0, others = 0, agreeing = 0;
 
-	EACH_FOLDER(folder, facts)
-	{
+	EACH_FACT (folder, facts, folders) {
 		if (!knows_person(facts, folder, name))
 			continue;
 		const bool agrees = is_hers(facts, folder, membership_seat(folder, device), name);
@@ -101,11 +95,9 @@ static enum role best_own_role(const struct mine_facts *facts, const struct devi
 {
 	enum role best = ROLE_NONE;
 
-	EACH_FOLDER(folder, facts)
-	{
+	EACH_FACT (folder, facts, folders)
 		if (membership_role(folder, device) != ROLE_NONE)
 			best = MAX(best, folder->own_role);
-	}
 	return best;
 }
 
@@ -117,8 +109,7 @@ struct persons_terms persons_terms_of(const struct mine *m, const struct device_
 
 	if (mine_includes(m, device)) /* A contractor's own folders do not end with his job. */
 		return terms;
-	EACH_FOLDER(folder, &m->facts)
-	{
+	EACH_FACT (folder, &m->facts, folders) {
 		const struct membership_seat *seat = membership_seat(folder, device);
 
 		if (!seat || seat->role == ROLE_NONE || folder->own_role == ROLE_NONE)

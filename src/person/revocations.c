@@ -12,11 +12,6 @@ struct visitor {
 	void *arg;
 };
 
-static bool is_same_record(const struct hash *a, const struct hash *b)
-{
-	return memcmp(a->b, b->b, sizeof(a->b)) == 0;
-}
-
 /* R12 */
 static bool is_dismissed(const struct visitor *v, const struct membership_removal *r)
 {
@@ -25,24 +20,13 @@ static bool is_dismissed(const struct visitor *v, const struct membership_remova
 
 		if (device_equal(&a->author, &r->subject)) /* Its thief may be an admin here. */
 			continue;
-		if (is_same_record(&a->record, &r->record))
+		if (memcmp(&a->record, &r->record, sizeof(r->record)) == 0)
 			return true;
 	}
 	if (!mine_is_dismissed(v->m, &r->record))
 		return false;
 	/* About other people's devices, an admin decides for all members, with an approval. */
 	return v->folder->own_role != ROLE_ADMIN || mine_includes(v->m, &r->subject);
-}
-
-static bool is_by_user(const struct mine *m, const struct membership_removal *r)
-{
-	for (size_t k = 0; k < m->facts.endings_count; k++) {
-		const struct mine_ending *e = &m->facts.endings[k];
-
-		if (e->cause == MINE_REVOKED && is_same_record(&e->removal.record, &r->record))
-			return true;
-	}
-	return false;
 }
 
 /* R11: return true if another computer can decide about a member. */
@@ -64,7 +48,7 @@ static enum revocations_effect judge(const struct visitor *v, const struct membe
 		return REVOCATION_IGNORED;
 	if (is_dismissed(v, r))
 		return REVOCATION_IGNORED;
-	if (is_by_user(v->m, r))
+	if (mine_remembers(v->m, &r->subject, MINE_REVOKED, r))
 		return REVOCATION_COUNTS;
 	if (team_must_follow(v->m, v->folder, r))
 		return REVOCATION_COUNTS;
@@ -97,20 +81,14 @@ static void visit_member(const struct visitor *v)
 	const struct device_id *device = &v->member->device;
 
 	/* These outlast their folders. */
-	for (size_t k = 0; k < facts->endings_count; k++) {
-		const struct mine_ending *e = &facts->endings[k];
-
+	EACH_FACT (e, facts, endings)
 		if (e->cause == MINE_REVOKED && device_equal(&e->device, device))
 			visit_removal(v, &e->removal, e->folder_name);
-	}
-	for (size_t k = 0; k < facts->folders_count; k++) {
-		const struct membership *other = &facts->folders[k];
-		const struct membership_removal *r = NULL;
-
-		while ((r = membership_next_removal(other, device, r)))
-			if (!is_by_user(v->m, r) && !mine_is_by_former_user(v->m, other, r))
+	EACH_FACT (other, facts, folders)
+		EACH_REMOVAL (r, other, device)
+			if (!mine_remembers(v->m, device, MINE_REVOKED, r) &&
+			    !mine_is_by_former_user(v->m, other, r))
 				visit_removal(v, r, other->name);
-	}
 }
 
 void revocations_each(const struct mine *m, const struct membership *folder,

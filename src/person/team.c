@@ -28,8 +28,7 @@ static enum people_stage stage_of(const struct team *team)
 
 bool team_find(const struct mine_facts *facts, const struct membership *folder, struct team *ret)
 {
-	for (size_t k = 0; k < facts->folders_count; k++) {
-		const struct membership *model = &facts->folders[k];
+	EACH_FACT (model, facts, folders) {
 		/* Only its founder can give a folder to a team. */
 		const struct people_team_note *note =
 			membership_announcement(model, &folder->id, &folder->founder);
@@ -47,8 +46,7 @@ const struct membership *team_model_of_offer(const struct mine_facts *facts,
 					     const struct folder_id *offered,
 					     const struct device_id *sender)
 {
-	for (size_t k = 0; k < facts->folders_count; k++) {
-		const struct membership *model = &facts->folders[k];
+	EACH_FACT (model, facts, folders) {
 		const enum role role = membership_role(model, sender);
 
 		if (role < ROLE_WRITER) /* It could not add the files to the model either. */
@@ -61,9 +59,7 @@ const struct membership *team_model_of_offer(const struct mine_facts *facts,
 
 static bool has_removal(const struct membership *folder, const struct membership_removal *removal)
 {
-	const struct membership_removal *r = nullptr;
-
-	while ((r = membership_next_removal(folder, &removal->subject, r)))
+	EACH_REMOVAL (r, folder, &removal->subject)
 		if (memcmp(&r->record, &removal->record, sizeof(r->record)) == 0)
 			return true;
 	return false;
@@ -72,9 +68,7 @@ static bool has_removal(const struct membership *folder, const struct membership
 static bool was_revoked_since(const struct membership *folder,
 			      const struct membership_removal *removal)
 {
-	const struct membership_removal *r = nullptr;
-
-	while ((r = membership_next_removal(folder, &removal->subject, r)))
+	EACH_REMOVAL (r, folder, &removal->subject)
 		if (r->is_revocation && r->time_ms >= removal->time_ms)
 			return true;
 	return false;
@@ -113,18 +107,6 @@ bool team_bars_from_guests(const struct mine_facts *facts, const struct membersh
 	return !was_revoked_since(folder, removal); /* An admin may have invited it again. */
 }
 
-static bool is_revoked_in_original(const struct mine_facts *facts, const struct membership *folder,
-				   const struct device_id *device)
-{
-	const struct membership *original = team_original_of(facts, folder);
-	const struct membership_removal *r = nullptr;
-
-	while (original && (r = membership_next_removal(original, device, r)))
-		if (is_new_revocation(folder, r))
-			return true;
-	return false;
-}
-
 struct hash team_guest_end(const struct folder_id *folder)
 {
 	const struct bytes parts[] = {bytes_text("peerfs guest end"), BYTES_OF(folder->b)};
@@ -156,13 +138,18 @@ bool team_is_guest_drained(const struct mine_facts *facts, const struct membersh
 bool team_has_left(const struct mine_facts *facts, const struct membership *folder,
 		   const struct device_id *device)
 {
+	const struct membership *original = team_original_of(facts, folder);
 	struct team team;
 
-	if (!team_find(facts, folder, &team))
-		return is_revoked_in_original(facts, folder, device);
-	const struct membership_seat *seat = membership_seat(team.model, device);
-
-	return seat && seat->role == ROLE_NONE;
+	if (team_find(facts, folder, &team))
+		return membership_seat(team.model, device) &&
+		       membership_role(team.model, device) == ROLE_NONE;
+	if (!original)
+		return false;
+	EACH_REMOVAL (r, original, device)
+		if (is_new_revocation(folder, r))
+			return true;
+	return false;
 }
 
 bool team_is_successor(const struct team *team, const struct device_id *device)
@@ -176,26 +163,17 @@ bool team_is_successor(const struct team *team, const struct device_id *device)
 	return membership_role(team->model, device) == ROLE_ADMIN;
 }
 
-/* Return the model or the original that has a revocation in force, or NULL. */
-static const struct membership *find_source(const struct mine_facts *facts,
-					    const struct membership *folder,
-					    const struct membership_removal *removal)
-{
-	struct team team;
-
-	if (team_bars_from_guests(facts, folder, removal))
-		return team_original_of(facts, folder);
-	if (!removal->is_in_force || !team_find(facts, folder, &team))
-		return nullptr;
-	return has_removal(team.model, removal) ? team.model : nullptr;
-}
-
 bool team_must_follow(const struct mine *m, const struct membership *folder,
 		      const struct membership_removal *removal)
 {
-	const struct membership *source = find_source(&m->facts, folder, removal);
+	const struct membership *source = nullptr;
+	struct team team;
 
-	if (!source)
+	if (team_bars_from_guests(&m->facts, folder, removal))
+		source = team_original_of(&m->facts, folder);
+	else if (team_find(&m->facts, folder, &team) && has_removal(team.model, removal))
+		source = team.model;
+	if (!source || !removal->is_in_force)
 		return false;
 	const struct membership_seat *author = membership_seat(source, &removal->author);
 
