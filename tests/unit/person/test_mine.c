@@ -198,6 +198,47 @@ static void r3_a_team_has_no_say_after_a_withdrawal(void **)
 	assert_true(is_mine(nas, lap));
 }
 
+static void r3_an_accomplice_has_no_say_after_its_withdrawal(void **)
+{
+	(void)share(desk, ROLE_ADMIN, lap);
+	home_pair(lap, docs, bob);
+	assert_true(is_mine(nas, bob));
+	home_remove(desk, docs, lap, MEMBER_REMOVE);
+	assert_false(is_mine(nas, bob));
+	home_remove(bob, docs, desk, MEMBER_REMOVE);
+	assert_true(is_mine(nas, desk));
+}
+
+/* Let the NAS lose its introductions of the laptop and of a tablet that the laptop has paired.
+ * Return the effect on the NAS if the tablet then revokes the laptop. */
+static enum revocations_effect revoke_after_withdrawal(bool is_tablet_retired)
+{
+	struct computer *tablet = home_add_computer(home);
+	const size_t work = share(desk, ROLE_ADMIN, NULL), trip = share(lap, ROLE_ADMIN, NULL);
+
+	home_admit(lap, trip, tablet, ROLE_ADMIN);
+	home_pair(lap, docs, tablet);
+	assert_true(is_mine(nas, tablet));
+	if (is_tablet_retired)
+		home_remove(nas, docs, tablet, MEMBER_RETIRE);
+	home_settle(home);
+	home_set_shared(desk, true);
+	assert_false(is_mine(nas, lap));
+	home_remove(tablet, trip, lap, MEMBER_REMOVE);
+	return effect(nas, work, lap);
+}
+
+static void r3_a_retired_computer_has_no_say_after_a_withdrawal(void **)
+{
+	assert_int_equal(revoke_after_withdrawal(true), REVOCATION_WARNS);
+}
+
+static void r3_a_shared_computer_only_warns_after_a_withdrawal(void **)
+{
+	home_set_shared(nas, true);
+	assert_int_equal(revoke_after_withdrawal(false), REVOCATION_WARNS);
+}
+
 static void r4_leaving_one_folder_is_no_parting(void **state)
 {
 	(void)state;
@@ -706,6 +747,9 @@ int main(void)
 		STORY(r3_a_no_overrules_no_revocation),
 		STORY(r3_a_revocation_counts_although_its_withdrawal_arrives_first),
 		STORY(r3_a_team_has_no_say_after_a_withdrawal),
+		STORY(r3_an_accomplice_has_no_say_after_its_withdrawal),
+		STORY(r3_a_retired_computer_has_no_say_after_a_withdrawal),
+		STORY(r3_a_shared_computer_only_warns_after_a_withdrawal),
 		STORY(r4_leaving_one_folder_is_no_parting),
 		STORY(r4_a_computer_that_returns_is_not_mine),
 		STORY(r4_retiring_a_computer_ends_mine_despite_a_team),
