@@ -54,9 +54,8 @@ const struct mine_known *mine_find_known(const struct mine *m, const struct devi
 	return NULL;
 }
 
-/* Return true if one computer has called another its own. */
-static bool is_reported(const struct mine *m, const struct device_id *from,
-			const struct device_id *device)
+bool mine_is_reported(const struct mine *m, const struct device_id *from,
+		      const struct device_id *device)
 {
 	EACH (r, m, reports)
 		if (device_equal(&r->from, from) && device_equal(&r->device, device))
@@ -200,7 +199,7 @@ static bool is_between_people(const struct mine *m, const struct membership_remo
 		return false;
 	if (author->root->origin == MINE_INVITED && root->origin == MINE_INVITED)
 		return false;
-	return !is_reported(m, &r->subject, &r->author);
+	return !mine_is_reported(m, &r->subject, &r->author);
 }
 
 bool mine_is_by_former_user(const struct mine *m, const struct membership *folder,
@@ -893,11 +892,11 @@ static bool was_same_person(const struct mine *m, const struct mine_answer *firs
 	if (device_equal(first->origin == MINE_INHERITED ? &first->source : &first->device,
 			 other->origin == MINE_INHERITED ? &other->source : &other->device))
 		return true;
-	if (!is_reported(m, &first->device, &other->device))
+	if (!mine_is_reported(m, &first->device, &other->device))
 		return false;
 	if (first->invitations > 0 && other->invitations == 0)
 		return true;
-	return is_reported(m, &other->device, &first->device);
+	return mine_is_reported(m, &other->device, &first->device);
 }
 
 static enum mine_sharing guess_sharing(const struct mine *m)

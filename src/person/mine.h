@@ -147,6 +147,10 @@ const struct mine_answer *mine_find_answer(const struct mine *m, const struct de
 /* Return a computer that was the user's at some decision and has had no answer since, or NULL. */
 const struct mine_known *mine_find_known(const struct mine *m, const struct device_id *device);
 
+/* Return true if one computer has called another its own. */
+bool mine_is_reported(const struct mine *m, const struct device_id *from,
+		      const struct device_id *device);
+
 /* Return true if a device and this computer are members of one folder, even if it is revoked in
  * another. */
 bool mine_shares_folder(const struct mine *m, const struct device_id *device);

@@ -72,9 +72,8 @@ static bool is_relayed_from_thief(const struct mine *m, const struct paper *pape
 {
 	bool is_admitted = false, is_admitted_by_thief = false;
 
-	for (size_t k = 0; k < m->facts.folders_count; k++) {
-		const struct membership_seat *seat =
-			membership_seat(&m->facts.folders[k], &paper->key);
+	EACH_FACT (folder, &m->facts, folders) {
+		const struct membership_seat *seat = membership_seat(folder, &paper->key);
 
 		if (!seat)
 			continue;
@@ -82,7 +81,7 @@ static bool is_relayed_from_thief(const struct mine *m, const struct paper *pape
 			return false;
 		is_admitted = true;
 		/* A revocation in another folder may be a team's. */
-		if (membership_role(&m->facts.folders[k], &seat->admitted_by) != ROLE_NONE)
+		if (membership_role(folder, &seat->admitted_by) != ROLE_NONE)
 			continue;
 		is_admitted_by_thief |= is_stolen_since(m, &seat->admitted_by, &paper->source);
 	}

@@ -34,9 +34,8 @@ static bool is_paper_unopposed(const struct mine *m, const struct paper *paper)
 		return false;
 	if (paper->is_received && m->is_shared) /* It is the paper of only one of the people. */
 		return false;
-	for (size_t k = 0; k < m->facts.folders_count; k++) {
-		const struct membership_seat *seat =
-			membership_seat(&m->facts.folders[k], &paper->key);
+	EACH_FACT (folder, &m->facts, folders) {
+		const struct membership_seat *seat = membership_seat(folder, &paper->key);
 
 		if (seat && seat->role == ROLE_NONE) /* Its words may have leaked. */
 			return false;
@@ -48,14 +47,12 @@ static bool is_paper_unopposed(const struct mine *m, const struct paper *paper)
 static bool is_paper_suspect(const struct mine *m, const struct paper *paper,
 			     const struct membership *folder)
 {
-	const struct membership_removal *r = nullptr;
-
 	if (paper_mine_is_source_revoked(m, paper))
 		return true;
 	if (!paper->is_only_reader)
 		return false;
 	/* Somebody who is no admin asks a colleague to revoke her stolen computer. */
-	while ((r = membership_next_removal(folder, &paper->source, r)))
+	EACH_REMOVAL (r, folder, &paper->source)
 		if (r->is_in_force)
 			return true;
 	return false;
@@ -101,11 +98,10 @@ static struct personal_peer describe_peer(const struct mine *m, const struct mem
 	struct personal_peer peer = {.device = c->device,
 				     .introducer = c->introducer,
 				     .has_other_label = has_other_label(m, folder, seat)};
-	const struct membership_removal *r = nullptr;
 
 	if (c->answer && c->answer->origin != MINE_INHERITED && !c->is_only_served)
 		peer.answer_ms = c->answer->stamp_ms;
-	while ((r = membership_next_removal(folder, &c->device, r)))
+	EACH_REMOVAL (r, folder, &c->device)
 		peer.removals += r->time_ms <= c->stamp_ms;
 	return peer;
 }
@@ -265,18 +261,6 @@ bool personal_circle_blames(const struct mine *m, const struct membership *folde
 
 /* ---- missing answers ---- */
 
-/* Return true if a device has called this computer its own. */
-static bool has_said_yes(const struct mine *m, const struct device_id *device)
-{
-	for (size_t k = 0; k < m->facts.reports_count; k++) {
-		const struct mine_report *r = &m->facts.reports[k];
-
-		if (device_equal(&r->from, device) && device_equal(&r->device, &m->facts.self))
-			return r->role != ROLE_NONE;
-	}
-	return false;
-}
-
 struct personal_gap personal_circle_find_gap(const struct mine *m, const struct membership *folder,
 					     const struct membership_seat *seat, bool accepts_self,
 					     bool is_doubted)
@@ -292,7 +276,7 @@ struct personal_gap personal_circle_find_gap(const struct mine *m, const struct 
 		return (struct personal_gap){PERSONAL_GAP_HERE, *self, own->root->device};
 	if (is_doubted)
 		return (struct personal_gap){PERSONAL_GAP_HERE, *self, *device};
-	if (own && !accepts_self && has_said_yes(m, device))
+	if (own && !accepts_self && mine_is_reported(m, device, self))
 		return (struct personal_gap){PERSONAL_GAP_DESPITE_YES, *device, *self};
 	if (own && !accepts_self)
 		return (struct personal_gap){PERSONAL_GAP_THERE, *device, *self};

@@ -77,12 +77,10 @@ static bool was_revoked_since(const struct membership *folder,
 const struct membership *team_original_of(const struct mine_facts *facts,
 					  const struct membership *folder)
 {
-	for (size_t k = 0; folder->team_notes_count && k < facts->folders_count; k++) {
-		const struct membership *original = &facts->folders[k];
-
+	EACH_FACT (original, facts, folders) {
 		if (original->own_role == ROLE_NONE) /* Its roster is out of date. */
 			continue;
-		if (membership_is_guest_folder(folder, original))
+		if (folder->team_notes_count && membership_is_guest_folder(folder, original))
 			return original;
 	}
 	return nullptr;
