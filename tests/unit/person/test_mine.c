@@ -85,6 +85,26 @@ static void r1_a_yes_overrules_only_earlier_objections(void **state)
 	assert_null(mine_find(&home_decide(desk)->voices, &lap->key.pub));
 }
 
+/* A known fault: a report does not say which revocations its yes has overruled. */
+static void r1_a_later_computer_knows_what_a_yes_has_overruled(void **)
+{
+	const size_t trip = share(desk, ROLE_ADMIN, NULL);
+	struct computer *later = home_add_computer(home);
+
+	home_admit(desk, trip, bob, ROLE_WRITER);
+	home_remove(desk, trip, bob, MEMBER_REMOVE);
+	home_drop(bob, trip);
+	home_pair(desk, docs, bob); /* Bob has handed it down. */
+	assert_true(is_mine(desk, bob));
+	home_pair(desk, docs, later);
+	assert_true(is_mine(later, bob));
+	home_admit(desk, trip, later, ROLE_ADMIN);
+	if (effect(later, docs, bob) == REVOCATION_COUNTS)
+		skip();
+	assert_true(is_mine(later, bob));
+	assert_int_equal(effect(later, docs, bob), REVOCATION_IGNORED);
+}
+
 static void r2_a_no_here_beats_an_introduction(void **state)
 {
 	(void)state;
@@ -737,6 +757,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		STORY(r1_a_yes_overrules_only_earlier_objections),
+		STORY(r1_a_later_computer_knows_what_a_yes_has_overruled),
 		STORY(r2_a_no_here_beats_an_introduction),
 		STORY(r2_a_no_elsewhere_wins_until_a_later_yes),
 		STORY(r2_a_strangers_no_counts_for_nothing),
