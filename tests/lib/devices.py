@@ -224,7 +224,7 @@ class Device:
     def json(self, *args):
         return json.loads(self.run(*args, "--json"))
 
-    def facts(self):
+    def daemon_status(self):
         """Return the daemon's own part of the status, without the command's verdicts and problems.
 
         The command answers instead if the socket is elsewhere, or the daemon is not serving it.
@@ -254,7 +254,7 @@ class Device:
         return os.path.join(self.dir, *names)
 
     def pid(self):
-        return self.facts()["pid"]
+        return self.daemon_status()["pid"]
 
     def create(self):
         self.run("create", self.folder_name, self.dir)
@@ -312,7 +312,7 @@ class Device:
         subprocess.call(["umount", "-l", self.dir], stderr=subprocess.DEVNULL)
 
     def connected(self):
-        return self.folder_in(self.facts())["connected"]
+        return self.folder_in(self.daemon_status())["connected"]
 
     def go_offline(self):
         """Pause, and wait until the folder knows that its sessions have ended."""
@@ -329,7 +329,7 @@ class Device:
         eventually(lambda: self.status(folder)["safety"]["keepers"] >= count, what="the keepers")
 
     def settled(self):
-        s = self.folder_in(self.facts())
+        s = self.folder_in(self.daemon_status())
         return not (s["files_unsealed"] or s["records_held"] or s["bundles_waiting"])
 
     def close(self):
