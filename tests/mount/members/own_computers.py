@@ -121,7 +121,7 @@ def one_code_leaves_out_folders_with_other_people(make):
 def a_no_at_the_pairing_beats_an_introduction(make):
     desktop, laptop = own_admins(make, "desktop", "laptop")
     partner = make("partner")
-    pair(Terminal(laptop, "invite", "docs").answer("n", "y"), partner, "y")
+    pair(Terminal(laptop, "invite", "docs"), partner, "n", "y")
     eventually(lambda: desktop.status()["members"] == 3, what="the partner")
     partner.run("own", "desktop", "yes")
     desktop.run("own", "partner", "yes")
