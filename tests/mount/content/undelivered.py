@@ -11,6 +11,7 @@ import pytest
 
 from buckets import MIB, check_files, put
 from devices import eventually, helper, pair, read, write
+from papers import make_own
 from terminal import Terminal
 
 pytestmark = pytest.mark.devices
@@ -49,6 +50,8 @@ def replace(laptop, desk, workload):
 @helper
 def begin_upload(make, workload):
     desk, laptop = pair(make)
+    make_own(desk, laptop)
+    eventually(lambda: not laptop.status()["keeps_env_personal"], what="the returned yes")
     for device in desk, laptop:
         device.run("keep", "docs", "all")
     files = fill(laptop)
