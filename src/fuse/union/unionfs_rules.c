@@ -588,6 +588,7 @@ enum err unionfs_rules_apply(struct unionfs *u, const char *path, bool share, ui
 	rules_refresh(u->rules, true);
 	rules_error(u->rules, "", problem);
 	if (current_rules(u).behind || (share && problem[0]))
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
 		return fail(ERR_INVAL);
 	m->batch = calloc(BATCH_MAX, sizeof(*m->batch));
 	if (!m->batch)

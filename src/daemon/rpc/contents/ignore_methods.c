@@ -161,6 +161,7 @@ void ignore_methods_add_status(struct daemon *d, json_t *folder, bool quick, uin
 	struct unionfs *files = folders_hold_files(d, name ? loop_get(d->loop, name) : NULL);
 
 	if (!files)
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
 		return;
 	unionfs_rules_survey(files, quick ? QUICK_VISITS : STATUS_VISITS, stamp, m);
 	add_nested(files, folder);
@@ -226,6 +227,7 @@ static enum exits on_ignore_list(struct asked *a)
 	char text[PATHS_MAX];
 
 	if (!files)
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
 		return explain(&a->say, "check", a->path, ERR_CLOSED);
 	const enum err e = unionfs_rules_list(files, rest, m);
 
