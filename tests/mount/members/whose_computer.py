@@ -70,8 +70,9 @@ def an_env_file_is_personal_until_both_computers_have_said_yes(make):
     shell(a, "rm -r second; cd first; mv .env .env~; echo KEY=saved >.env; rm .env~")
     assert is_ignored(a, "first/.env")
     eventually(lambda: a.json("why", a.path("first/.env"))["personal"]["readers"] == ["beta"])
-    os.remove(a.path("first/.env"))
-    a.run("restore", a.path("first/.env"))
+    os.mkdir(target := a.home + "/restored")
+    a.run("restore", a.path("first/.env"), "--at", "now", "--to", target)
+    assert read(target + "/.env") == b"KEY=saved\n"
     [share] = commands(a, "only your computers read the folder: first/.env")
     a.run(*share, "--yes")
     eventually(lambda: read(b.path("first/.env")) == b"KEY=saved\n")
