@@ -180,6 +180,8 @@ def leavers(world):
 @step(1, leavers)
 def leave(world, computer):
     with removal(world, computer, "left"):
-        for folder in reversed(world.folders):
+        # A computer that still keeps the guest's folder would remain its user's own (R4).
+        kept = [GUEST_FOLDER] if computer in probes.keepers_of_share(world) else []
+        for folder in reversed(world.folders + kept):
             user.answer_all(user.start(computer, "leave", folder))
         computer.places = {}
