@@ -8,9 +8,12 @@ Offers, invitations and versions expire.  So an archive is made with the clocks 
 and is opened with the clocks set to half an hour later.
 """
 
+import ctypes
+import glob
 import json
 import os
 import random
+import struct
 import tarfile
 import time
 
@@ -57,6 +60,25 @@ def shift_clock(device, seconds):
         os.unlink(link)
     os.symlink(str(seconds), link)
     return imitate(device, clock=link, clock_command="1")
+
+
+def xxh3(data):
+    function = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
+    function.argtypes, function.restype = [ctypes.c_char_p, ctypes.c_size_t], ctypes.c_uint64
+    return struct.pack("<Q", function(data, len(data)))
+
+
+def keep_in_place(device):
+    """Let an unpacked device's stores look as if they had never moved, as in an upgrade.
+
+    Otherwise the daemon takes them for copies.  See "machine" in local_db_encode().
+    """
+    machine = read("/etc/machine-id")[:64] if os.path.exists("/etc/machine-id") else b""
+    for path in glob.glob(device.home + "/data/folders/*/local.db"):
+        place = xxh3(machine + struct.pack("Q", os.stat(os.path.dirname(path)).st_ino))
+        stored = read(path)
+        body = stored[:88] + place + stored[96:97 + stored[96]]
+        write(path, body + xxh3(body))
 
 
 class Unpacked(Device):

@@ -14,7 +14,7 @@ import pytest
 from devices import eventually, read, write
 from exchanges import files_in
 from papers import name_of, owners, restoring
-from stored_states import KIB, State, lines
+from stored_states import KIB, State, keep_in_place, lines
 from teams import await_offer, column, folder_of
 from webpage import PASSWORD, hexed, request
 
@@ -47,6 +47,7 @@ class Phone:
 def the_exchange_goes_on_from_its_base(make):
     """Without the base, the removed file would return, and the edit would be a clash."""
     ann, desk, _, dan = State(make, STATE).devices
+    keep_in_place(ann)
     for device in ann, desk:
         device.start()
     dan.run("mount", "--all")
