@@ -508,7 +508,8 @@ def the_copies_of_invitations_are_ordinary_folders(make):
 def rules_outlive_their_removed_files(make):
     device, = State(make, "removed_rules-0.10.0").start()
     names = ["new.pem", "shop/new.key", "new.key"]
-    put(device, *names)
+    for name in names:  # With equal contents, new.key would be a copy of new.pem.
+        put(device, name, data=name.encode())
     assert [is_ignored(device, name) for name in names] == [True, True, False]
 
 
