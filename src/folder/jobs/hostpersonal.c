@@ -252,6 +252,32 @@ enum err hostpersonal_read(struct host *ignored, struct inode_id file, struct wr
 	return e;
 }
 
+/* Return true if a file has the contents of an earlier copy, and has not changed since the last
+ * one. It comes from a restored backup then, and is no new save. */
+static bool predates_last_copy(const struct sealed_slots *slots, const struct sealed_slot *last,
+			       const struct hash *contents, struct host *ignored,
+			       struct inode_id file)
+{
+	struct node_stat st;
+
+	if (!last || last->is_of_this_run || last->removed_ms)
+		return false;
+	host_lock(ignored);
+	const enum err e = host_stat(ignored, file, 0, &st);
+
+	host_unlock(ignored);
+	if (e || st.ctime_ns / 1'000'000 >= last->time_ms)
+		return false;
+	for (size_t k = 0; k < sealed_slots_count(slots); k++) {
+		const struct sealed_slot *slot = sealed_slots_at(slots, k);
+
+		if (slot && sealed_slots_is_same_file(slot, last) &&
+		    is_same_hash(&slot->contents, contents))
+			return true;
+	}
+	return false;
+}
+
 static enum err save(struct host *h, struct personal_copy copy, struct host *ignored,
 		     struct inode_id file)
 {
@@ -278,6 +304,8 @@ static enum err save(struct host *h, struct personal_copy copy, struct host *ign
 		return ERR_OK;
 	if (is_repeated && sealed_slots_may_change(slots, index))
 		return set_removed(h, index, 0);
+	if (predates_last_copy(slots, last, &wanted.contents, ignored, file))
+		return ERR_OK;
 	const int64_t now_ms = host_wall_ms(h), after_ms = last ? last->time_ms : 0;
 
 	copy.time_ms = MAX(now_ms, after_ms + 1);

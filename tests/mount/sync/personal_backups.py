@@ -143,9 +143,33 @@ def a_removal_before_any_member_answers_is_recorded_once(make):
     ann.run("restore", ann.path("app"), "--at", "now")
     assert not os.listdir(ann.path("app"))
     bob.start()
+
+    def count_after_a_review():
+        deliver(bob, ann)
+        ann.status()
+        return len(stored_slots(ann))
+
+    eventually(lambda: count_after_a_review() == 2, what="the removal of the replaced copy")
+
+
+@pytest.mark.slow(2)
+def a_file_from_the_backup_is_no_new_save(make):
+    ann, bob = team(make)
+    save(ann, "app/.env", 1)
+    deliver(ann, bob)
+    ann.stop()
+    backup = restoring.back_up(ann)
+    ann.start()
+    save(ann, "app/.env", 2)
+    deliver(ann, bob)
+    ann.stop()
+    restoring.restore_files(ann, backup)
+    ann.start()
     deliver(bob, ann)
     ann.status()
-    assert len(stored_slots(ann)) == 2
+    assert read(ann.path("app/.env")) == b"x" and sizes(ann, "app/.env") == [2, 1]
+    save(ann, "app/.env", 1)
+    assert sizes(ann, "app/.env") == [1, 2, 1]
 
 
 @pytest.mark.slow(3)
