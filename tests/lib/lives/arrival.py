@@ -97,9 +97,9 @@ def check_sealed_copies(world, author, secret):
         return may_doubt(author, heir, secret.folder) and any(
             says_unsealed(computer.status(secret.folder)) for computer in (author, heir))
 
-    if author.may_serve_several:  # Such a computer seals only for itself, and opens no others.
+    if author.memory.may_serve_several:  # Such a computer seals only for itself, and opens no others.
         return
-    heirs = [c for c in world.confirmed(author) if c.can_write() and not c.may_serve_several]
+    heirs = [c for c in world.confirmed(author) if c.can_write() and not c.memory.may_serve_several]
     if heirs:
         heir = heirs[world.round % len(heirs)]
         eventually(lambda: unsealed(heir, [secret]) or is_excused(heir), what=f"{secret} on {heir}")

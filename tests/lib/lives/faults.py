@@ -40,14 +40,6 @@ class LastKeeperStaysWithGuest(Exception):
     pass
 
 
-class AdminRefusesPaper(Exception):
-    pass
-
-
-class AnswerDoesNotEndWarning(Exception):
-    pass
-
-
 class DirectoryTornApart(Exception):
     pass
 

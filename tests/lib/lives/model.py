@@ -59,10 +59,6 @@ class Computer(Device):
     def id(self):
         return self.json("status")["device"]
 
-    @property
-    def may_serve_several(self):
-        return self.memory.may_serve_several
-
     def mount_point(self, folder):
         return os.path.join(self.environ["HOME"], folder)
 
