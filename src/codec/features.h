@@ -57,7 +57,7 @@
 /* The device answers WIRE_PATCH_ASK. */
 #define FEATURE_PATCHES (1ULL << 39)
 
-/* The device takes WIRE_DRAFT. */
+/* The device takes WIRE_DRAFT.  COMPAT(0.11.0): that release sends it only with this bit. */
 #define FEATURE_DRAFTS (1ULL << 40)
 
 /* A PONG with this tag precedes the features, from 0.10.0 on.  Its lower half is the sender's

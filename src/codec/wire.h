@@ -79,7 +79,7 @@ enum wire_type {
 	/* 50 is OFFER_WIRE_TYPE.  The next two need FEATURE_PATCHES: */
 	WIRE_PATCH_ASK = 51, /* like WANT, but it names the bases of each block */
 	WIRE_PATCH = 52, /* like DATA, but the block is described by its difference from them */
-	/* The next one uses names, and needs FEATURE_DRAFTS: */
+	/* The next one uses names: */
 	WIRE_DRAFT = 53, /* chunks of a growing file; the number is their mean stored length */
 };
 #define WIRE_UNREAD_MAX 16384 /* manifest nodes in a LIST */
