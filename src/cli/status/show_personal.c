@@ -395,9 +395,11 @@ void show_personal_why(const json_t *answer)
 		wr_bytes(&names, bytes_text(i + 1 < json_array_size(readers) ? ", " : " and "));
 		wr_bytes(&names, bytes_text(name ? name : ""));
 	}
-	output_say("  it is personal, because the folder has other people. To share it, run: "
-		   "peerfs ignore apply %s",
-		   output_quote(field_text(answer, "path")));
+	output_say(
+		"  it is personal, because another person could read the folder when it was made. "
+		"To share it, run: "
+		"peerfs ignore apply %s",
+		output_quote(field_text(answer, "path")));
 	output_say(
 		"  the members store a sealed copy of each new save, which only this computer%.*s "
 		"can open",
