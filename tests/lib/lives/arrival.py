@@ -97,7 +97,7 @@ def check_sealed_copies(world, author, secret):
         return may_doubt(author, heir, secret.folder) and any(
             says_unsealed(computer.status(secret.folder)) for computer in (author, heir))
 
-    if author.memory.may_serve_several:  # Such a computer seals only for itself, and opens no others.
+    if author.memory.may_serve_several:  # It seals only for itself, and opens no others.
         return
     heirs = [c for c in world.confirmed(author) if c.can_write() and not c.memory.may_serve_several]
     if heirs:
