@@ -116,7 +116,11 @@ struct host {
 	struct hostfeed *feed; /* hostfeed.c: under the lock; NULL until a client asks */
 
 	/* hostcolleagues.c */
-	_Atomic uint8_t colleagues; /* enum colleagues */
+	struct {
+		_Atomic uint8_t verdict; /* enum colleagues */
+		/* the number of roster records: now, in the running review, and in the verdict */
+		_Atomic uint32_t records, reviewed_records, decided_records;
+	} colleagues;
 
 	/* hostpersonal.c */
 	struct hostpersonal *personal;

@@ -16,6 +16,7 @@
  */
 #include "folder/admission.h"
 #include "folder/host_impl.h"
+#include "folder/hostcolleagues.h"
 #include "folder/hostload.h"
 #include "folder/hostrebuild.h"
 #include "os/clock.h"
@@ -134,6 +135,7 @@ static enum err run_step(struct host *h, struct event *ev, struct actions *a)
 	ev->wall_ms = clock_wall_ms();
 	ev->journal_at = files_journal_end(h->files) + JOURNAL_HEAD;
 	e = node_step(h->node, ev, a);
+	hostcolleagues_note_roster(h);
 	if (is_edit(ev->kind))
 		hoststep_note_edit(h);
 	if (e == ERR_NOMEM || e == ERR_IO || a->bad) {

@@ -40,6 +40,7 @@ static enum err read_folder(struct daemon *d, struct folder *f, struct membershi
 	for (size_t k = 0; k < ret->seats_count; k++)
 		ret->seats[k].until_ms = node_dates_until(n, &ret->seats[k].device);
 	ret->own_role = is_removed ? ROLE_NONE : node_role(n, &d->device.pub);
+	hostcolleagues_begin_review(f->host);
 	host_unlock(f->host);
 	for (size_t k = 0; k < ret->invitations_count; k++)
 		ret->invitations[k].is_for_own =

@@ -60,7 +60,7 @@ void loop_offers_note_roster(struct loop *l, struct folder *f)
 	if (records == f->roster_records)
 		return;
 	f->roster_records = records;
-	l->offers->changed();
+	l->offers->roster_changed();
 }
 
 /* Return true if a token is that of an offer for the peer. */

@@ -13,8 +13,10 @@
 
 /* These are called on the loop's thread, without a lock. */
 struct loop_offers_ops {
-	/* The sessions with members have changed, or a roster has. */
+	/* The sessions with members have changed. */
 	void (*changed)(void);
+	/* A roster has grown. */
+	void (*roster_changed)(void);
 	/* A member has sent a valid message of codec/offer_wire.h. */
 	void (*received)(const struct device_id *from, struct bytes message);
 	/* Decide whether the device that an offer names may still use it. */

@@ -66,6 +66,10 @@ class Computer(Device):
         """Return the status of each folder, by name."""
         return {folder["name"]: folder for folder in self.json("status")["folders"]}
 
+    def knows_of(self, other):
+        names = [member["name"] for member in self.status("docs")["other_members"]]
+        return other is self or other.name in names
+
     def can_write(self):
         return self.role != "reader"
 

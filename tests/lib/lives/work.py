@@ -13,23 +13,12 @@ from .steps import step
 NOTE_BYTES = 3000  # Smaller contents travel with the list of files, and so reach every member.
 
 
-def await_first_colleague(computer):
-    """Tolerate SecretSavedWhileApart on an online computer, while that fault is listed.
-
-    A daemon decides whether a .env is personal in a background review, which follows a change of
-    the members only after a rest.  A save before that is shared.  Asking for the status forces
-    the review."""
-    if faults.is_listed(faults.SecretSavedWhileApart):
-        eventually(lambda: computer.folders()["docs"]["keeps_env_personal"],
-                   what=f"the review on {computer}")
-
-
 def spread_news(world):
     """Let the online computers learn who is in the folder now."""
     leaks.await_removals(world)
     for computer in world.online():
         if world.has_colleagues() and not computer.memory.has_colleagues:
-            await_first_colleague(computer)
+            eventually(lambda: all(map(computer.knows_of, world.members())), what="the news")
         computer.memory.out = frozenset(world.out())
         computer.memory.has_colleagues = world.has_colleagues()
     # If nobody is left who could tell the guest, the user must have been advised to do so.

@@ -2,6 +2,7 @@
 /* test_host.c - who waits for a folder's lock, and what is told under it */
 #include "base/multihash.h"
 #include "codec/manifest.h"
+#include "folder/hostcolleagues.h"
 #include "folder/inbox.h"
 #include "hostfix.h"
 #include "os/clock.h"
@@ -551,6 +552,42 @@ static void test_an_unknown_message_is_charged_for(void **state)
 	assert_int_equal(told.bill.bytes, sizeof(message));
 }
 
+static void add_invitation(void)
+{
+	struct event ev = {.kind = EV_INVITE,
+			   .invite = {.role = ROLE_WRITER, .expires_ms = INT64_MAX}};
+
+	rand_seed(ev.invite.secret);
+	assert_int_equal(host_step(host, &ev), ERR_OK);
+}
+
+static void begin_review(void)
+{
+	host_lock(host);
+	hostcolleagues_begin_review(host);
+	host_unlock(host);
+}
+
+static void test_a_new_roster_record_ends_the_verdict_of_no_colleagues(void **)
+{
+	static const enum colleagues outdated[] = {[COLLEAGUES_NONE] = COLLEAGUES_UNKNOWN,
+						   [COLLEAGUES_FORMER] = COLLEAGUES_UNKNOWN,
+						   [COLLEAGUES_SOME] = COLLEAGUES_SOME};
+
+	for (enum colleagues verdict = COLLEAGUES_NONE; verdict <= COLLEAGUES_SOME; verdict++) {
+		begin_review();
+		hostcolleagues_set(host, verdict);
+		assert_int_equal(hostcolleagues_get(host), verdict);
+		add_invitation();
+		assert_int_equal(hostcolleagues_get(host), outdated[verdict]);
+
+		begin_review();
+		add_invitation(); /* The review has not seen this one. */
+		hostcolleagues_set(host, verdict);
+		assert_int_equal(hostcolleagues_get(host), outdated[verdict]);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -567,6 +604,7 @@ int main(void)
 		cmocka_unit_test(test_which_addresses_share_a_subnet),
 		cmocka_unit_test(test_changes_wake_a_waiter),
 		cmocka_unit_test(test_an_unknown_message_is_charged_for),
+		cmocka_unit_test(test_a_new_roster_record_ends_the_verdict_of_no_colleagues),
 	};
 
 	return cmocka_run_group_tests(tests, setup, hostfix_close);

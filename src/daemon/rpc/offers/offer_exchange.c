@@ -4,6 +4,7 @@
  *
  * A review writes to the disk and may walk a folder, so it has a thread, which ends when it is
  * idle. It rests after each review, which limits what a member can cause by sending many messages.
+ * A new roster record ends the rest, because new .env files wait for its review (hostcolleagues.h).
  *
  * I1  Each session with a member has been sent the present message for that device, unless a review
  *     is due.  A change of a folder's size alone does not count.
@@ -40,7 +41,7 @@ struct review {
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed;
 static struct daemon *this_daemon;
-static bool is_running, is_due, has_thread;
+static bool is_running, is_due, is_urgent, has_thread;
 static uint64_t reviews = 1;
 static struct map *told; /* session -> a hash of what it was sent; only for the thread */
 
@@ -157,7 +158,7 @@ static void *run(void *unused)
 	(void)unused;
 	(void)pthread_mutex_lock(&mutex);
 	while (is_running && is_due) {
-		is_due = false;
+		is_due = is_urgent = false;
 		(void)pthread_mutex_unlock(&mutex);
 		review();
 		const struct timespec rested = clock_in_ms(REST_MS);
@@ -165,7 +166,8 @@ static void *run(void *unused)
 		(void)pthread_mutex_lock(&mutex);
 		reviews++;
 		(void)pthread_cond_broadcast(&changed);
-		while (is_running && pthread_cond_timedwait(&changed, &mutex, &rested) == 0)
+		while (is_running && !is_urgent &&
+		       pthread_cond_timedwait(&changed, &mutex, &rested) == 0)
 			continue;
 	}
 	has_thread = false;
@@ -201,6 +203,15 @@ uint64_t offer_exchange_await(uint64_t known_reviews, uint64_t timeout_ms)
 	return count;
 }
 
+static void on_roster_changed(void)
+{
+	(void)pthread_mutex_lock(&mutex);
+	is_urgent = true;
+	(void)pthread_cond_broadcast(&changed);
+	(void)pthread_mutex_unlock(&mutex);
+	offer_exchange_wake();
+}
+
 static void on_received(const struct device_id *from, struct bytes message)
 {
 	received_offers_take(from, message);
@@ -219,7 +230,8 @@ static enum offer_verdict on_join(const struct device_id *joiner)
 
 enum err offer_exchange_start(struct daemon *d)
 {
-	static const struct loop_offers_ops ops = {offer_exchange_wake, on_received, on_join};
+	static const struct loop_offers_ops ops = {offer_exchange_wake, on_roster_changed,
+						   on_received, on_join};
 	const enum err e = offer_state_open(d->paths.data);
 
 	if (e)
