@@ -143,6 +143,10 @@ def removal(world, computer, kind):
         leaks.await_removals(world)
         computer.run("resume")
         computer.is_online = True
+    else:  # It leaves its answers to its user's other computers (R7).
+        for heir in world.members():
+            if heir in computer.memory.own or computer in heir.memory.own:
+                heir.memory.foreign |= computer.memory.foreign
     gateway.note_removal(world, computer)
     safety.after_loss(world, computer, claimed)
 
