@@ -99,6 +99,11 @@ def documents_get_their_copy_beside_films_that_cannot_fit(make, kind):
             await_stop(nas)
         assert disk.free() > keep_free + 3 * MIB
         assert nas.status("films")["keep_room"] < MIB < nas.status("docs")["keep_room"]
+        # A small file needs 2.3 MiB of that space, which the document may not leave.
+        subtitles = os.urandom(20_000)  # in the folder that has stopped
+        write(films_dir(desk) + "/subtitles", subtitles)
+        eventually(lambda: os.path.exists(films_dir(nas) + "/subtitles"), what="the name")
+        await_copy(desk, films_dir(desk) + "/subtitles")
         check_new_document(desk)
         eventually(lambda: list(space_problems(desk, "films")) == ["keeper_full"], what="a warning")
         assert list(space_problems(nas, "films")) == ["not_copying"]
@@ -108,10 +113,6 @@ def documents_get_their_copy_beside_films_that_cannot_fit(make, kind):
             text = shown(device)
             assert text.count("warning:") + text.count("error:") == 1
             assert "folder does not fit" in text and " gc " not in text
-        subtitles = os.urandom(20_000)  # a small file in the folder that has stopped
-        write(films_dir(desk) + "/subtitles", subtitles)
-        eventually(lambda: os.path.exists(films_dir(nas) + "/subtitles"), what="the name")
-        await_copy(desk, films_dir(desk) + "/subtitles")
         thesis = read(desk.path("thesis"))
         desk.stop()
         assert read(films_dir(nas) + "/subtitles") == subtitles
