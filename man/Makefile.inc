@@ -10,6 +10,7 @@ dist_man_MANS = \
 	man/peerfs-json.5 \
 	man/peerfsd.8 \
 	man/peerfs-poke.8 \
+	man/peerfs-web.8 \
 	man/peerfs-security.7 \
 	man/peerfs-semantics.7 \
 	man/peerfs.conf.5

@@ -8,8 +8,9 @@ S3_LIBS = libs3.a libsys.a $(CORE_LIBS) $(EXPAT_LIBS)
 REACH_LIBS = libreach.a libsys.a $(CORE_LIBS)
 FRONT_LIBS = libfront.a $(SYS_LIBS) $(FUSE_LIBS)
 DAEMON_LIBS = libdaemon.a $(FRONT_LIBS)
-CLI_LIBS = libcli.a $(DAEMON_LIBS) $(QRENCODE_LIBS) $(MICROHTTPD_LIBS) $(SECCOMP_LIBS) \
-	$(GNUTLS_LIBS) $(SYSTEMD_LIBS) $(ZLIB_LIBS)
+# Every command pays for loading these.  The libraries of the servers are only in peerfs-web.
+COMMAND_LIBS = libcli.a $(DAEMON_LIBS) $(QRENCODE_LIBS) $(SECCOMP_LIBS) -ldl
+CLI_LIBS = $(COMMAND_LIBS) $(MICROHTTPD_LIBS) $(GNUTLS_LIBS) $(ZLIB_LIBS)
 libcore_a_SOURCES =
 libsys_a_SOURCES =
 libs3_a_SOURCES =

@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: MIT
+COMMAND_MAIN = src/bin/command_main.c src/bin/command_main.h
 bin_PROGRAMS = peerfs
-peerfs_SOURCES = src/bin/main.c
-peerfs_LDADD = $(CLI_LIBS)
+peerfs_SOURCES = src/bin/main.c $(COMMAND_MAIN)
+peerfs_LDADD = $(COMMAND_LIBS)
 
-sbin_PROGRAMS = peerfsd peerfs-poke
+sbin_PROGRAMS = peerfsd peerfs-poke peerfs-web
+peerfs_web_SOURCES = src/bin/peerfs-web.c $(COMMAND_MAIN)
+peerfs_web_LDADD = $(CLI_LIBS)
 peerfsd_SOURCES = src/bin/peerfsd.c
 # Each file has had its warnings already.  Across files, gcc adds a hundred false ones.
 peerfsd_LDFLAGS = $(AM_LDFLAGS) $(LTO_CFLAGS) -w

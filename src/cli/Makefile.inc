@@ -24,4 +24,5 @@ libcli_a_SOURCES += \
 	src/cli/dispatch.c src/cli/dispatch.h \
 	src/cli/families.h \
 	src/cli/help.c src/cli/help.h \
-	src/cli/overview.c src/cli/overview.h
+	src/cli/overview.c src/cli/overview.h \
+	src/cli/server_command.c src/cli/server_command.h

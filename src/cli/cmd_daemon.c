@@ -15,7 +15,6 @@
 #include "cli/mounts/unmounting.h"
 #include "cli/status/show_dropped.h"
 #include "cli/term/output.h"
-#include "cli/web/web_on.h"
 #include "mount/letgo.h"
 #include "os/field.h"
 #include <stdlib.h>
@@ -155,8 +154,6 @@ static hook *find_hook(const char *event)
 		return offer_keeper_hook;
 	if (strcmp(event, "guests") == 0)
 		return guest_retire_hook;
-	if (strcmp(event, "gateway") == 0)
-		return web_on_hook;
 	return hooks_find(event);
 }
 

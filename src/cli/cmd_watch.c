@@ -57,9 +57,9 @@ static enum exits run_log(const struct call *call)
 
 static enum exits run_metrics(const struct call *call)
 {
-	const char *address = command_value(call, "listen");
-
-	return address || command_flag(call, "serve") ? exporter_serve(address) : exporter_print();
+	assert(!command_flag(call, "listen") &&
+	       !command_flag(call, "serve")); /* server_command.h */
+	return exporter_print();
 }
 
 static const struct command_option top_options[] = {

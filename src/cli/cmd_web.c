@@ -1,53 +1,9 @@
 // SPDX-License-Identifier: MIT
-/* cmd_web.c - the commands that serve the web page */
-#include "base/values.h"
-#include "cli/client/client.h"
-#include "cli/client/locate.h"
+/* cmd_web.c - the commands that serve the web page; see also server_command.h */
 #include "cli/families.h"
 #include "cli/gateway/web_password.h"
-#include "cli/web/web_listen.h"
 #include "cli/web/web_login.h"
 #include "cli/web/web_on.h"
-#include "cli/web/web_server.h"
-
-#define LOCAL_OPTIONS 3 /* the first ones; the others belong to --listen */
-
-static enum exits run_local(const struct call *call)
-{
-	const char *text = command_value(call, "port"), *idle = command_value(call, "idle");
-	const char *why = "it must be from 1 second to 1 year";
-	uint64_t port = 0, idle_ms = 0;
-
-	if (text && (!values_count(text, &port, NULL) || port < 1 || port > UINT16_MAX))
-		return client_fail(EXIT_USAGE, "invalid --port \"%s\": use a number from 1 to %d",
-				   text, UINT16_MAX);
-	if (idle && (!values_duration(idle, VALUES_NO_UNIT, &idle_ms, &why) ||
-		     idle_ms < VALUES_SECOND || idle_ms > 365 * VALUES_DAY))
-		return client_fail(EXIT_USAGE, "invalid --idle \"%s\": %s", idle, why);
-	struct web_server_options options = {.host = WEB_ACCESS_HOST,
-					     .idle_seconds = (unsigned)(idle_ms / VALUES_SECOND),
-					     .only_print = command_flag(call, "print")};
-	/* On a new device, start the daemon, so that the page can create the first folder. */
-	enum exits x = client_once(!locate_any(), "peers", NULL, NULL);
-
-	if (!x)
-		x = http_listen(options.host, (unsigned)port, &options.socket);
-	return x ? x : web_server_run(&options);
-}
-
-static enum exits run_web(const struct call *call)
-{
-	const bool listens = command_flag(call, "listen");
-
-	for (size_t i = 0; call->command->options[i].name; i++)
-		if (call->values[i] && listens == (i < LOCAL_OPTIONS))
-			return command_misuse(call->command, "--%s %s --listen",
-					      call->command->options[i].name,
-					      listens ? "cannot be combined with" : "needs");
-	if (call->count && !listens)
-		return command_misuse(call->command, "a list of folders needs --listen");
-	return listens ? web_listen_run(call) : run_local(call);
-}
 
 static enum exits run_password(const struct call *call)
 {
@@ -115,7 +71,6 @@ const struct command cmd_web_commands[] = {
 			   "peerfs web --print --port 27184\n"
 			   "peerfs web --listen 0.0.0.0:27184 --cert cert.pem --key key.pem docs",
 		.options = web_options,
-		.run = run_web,
 	},
 	{
 		.name = "web on",
@@ -130,13 +85,11 @@ const struct command cmd_web_commands[] = {
 		.example = "peerfs web on Documents\n"
 			   "peerfs web on Documents Photos --uploads",
 		.options = on_options,
-		.run = web_on_run,
 	},
 	{
 		.name = "web off",
 		.summary = "Stop the gateway",
 		.example = "peerfs web off",
-		.run = web_on_run_off,
 	},
 	{
 		.name = "web login",

@@ -6,9 +6,10 @@
  * not parsed, because any user can send one.  Every call waits for its reply, so between calls the
  * connection has nothing to write and no timeout, and the caller need only wait for input.
  *
- * Only the command uses this module: the daemon does not link libsystemd.
+ * Only one process needs libsystemd, so it is loaded here, and no program is linked with it.
  */
 #include "os/network_manager.h"
+#include <dlfcn.h>
 #include <stdlib.h>
 #include <systemd/sd-bus.h>
 #include <unistd.h>
@@ -18,9 +19,39 @@
 #define MANAGER_PATH "/org/freedesktop/NetworkManager"
 #define PROPERTIES "org.freedesktop.DBus.Properties"
 
-#define auto_message __attribute__((cleanup(sd_bus_message_unrefp)))
+#define auto_message __attribute__((cleanup(unref_message)))
 
 enum { NM_METERED_YES = 1, NM_METERED_GUESS_YES = 3 }; /* enum NMMetered of its D-Bus API */
+
+/* clang-format off */
+#define FUNCTIONS(X) \
+	X(add_match) X(call) X(close_unref) X(get_fd) X(match_signal) X(message_append) \
+	X(message_new_method_call) X(message_read) X(message_set_auto_start) X(message_unref) \
+	X(open_system) X(process)
+/* clang-format on */
+#define MEMBER(name) typeof(sd_bus_##name) *name;
+#define LOOK_UP(name) is_complete &= (sd.name = dlsym(library, "sd_bus_" #name)) != nullptr;
+
+/* The functions sd_bus_*(), once load_library() has succeeded. */
+static struct {
+	FUNCTIONS(MEMBER)
+} sd;
+
+static bool load_library(void)
+{
+	void *library = dlopen("libsystemd.so.0", RTLD_NOW);
+	bool is_complete = true;
+
+	if (!library)
+		return false;
+	FUNCTIONS(LOOK_UP)
+	return is_complete;
+}
+
+static void unref_message(sd_bus_message **message)
+{
+	(void)sd.message_unref(*message);
+}
 
 bool network_manager_has_bus(void)
 {
@@ -39,16 +70,15 @@ static enum network_manager_state ask(sd_bus *bus)
 	auto_message sd_bus_message *reply = NULL;
 	uint32_t metered;
 
-	if (sd_bus_message_new_method_call(bus, &call, MANAGER, MANAGER_PATH, PROPERTIES, "Get") <
-	    0)
+	if (sd.message_new_method_call(bus, &call, MANAGER, MANAGER_PATH, PROPERTIES, "Get") < 0)
 		return NETWORK_MANAGER_ABSENT;
-	if (sd_bus_message_append(call, "ss", MANAGER, "Metered") < 0)
+	if (sd.message_append(call, "ss", MANAGER, "Metered") < 0)
 		return NETWORK_MANAGER_ABSENT;
-	if (sd_bus_message_set_auto_start(call, false) < 0)
+	if (sd.message_set_auto_start(call, false) < 0)
 		return NETWORK_MANAGER_ABSENT;
-	if (sd_bus_call(bus, call, UINT64_MAX, NULL, &reply) < 0)
+	if (sd.call(bus, call, UINT64_MAX, NULL, &reply) < 0)
 		return NETWORK_MANAGER_ABSENT;
-	if (sd_bus_message_read(reply, "v", "u", &metered) < 0)
+	if (sd.message_read(reply, "v", "u", &metered) < 0)
 		return NETWORK_MANAGER_ABSENT;
 	if (metered == NM_METERED_YES || metered == NM_METERED_GUESS_YES)
 		return NETWORK_MANAGER_METERED;
@@ -71,10 +101,10 @@ static enum err subscribe(struct network_manager *m)
 	static const char owner[] = "type='signal',sender='org.freedesktop.DBus',"
 				    "member='NameOwnerChanged',arg0='" MANAGER "'";
 
-	if (sd_bus_match_signal(m->bus, NULL, MANAGER, MANAGER_PATH, PROPERTIES, NULL, on_signal,
-				m) < 0)
+	if (sd.match_signal(m->bus, NULL, MANAGER, MANAGER_PATH, PROPERTIES, NULL, on_signal, m) <
+	    0)
 		return fail(ERR_CLOSED);
-	if (sd_bus_add_match(m->bus, NULL, owner, on_signal, m) < 0)
+	if (sd.add_match(m->bus, NULL, owner, on_signal, m) < 0)
 		return fail(ERR_CLOSED);
 	return ERR_OK;
 }
@@ -82,7 +112,7 @@ static enum err subscribe(struct network_manager *m)
 enum err network_manager_receive(struct network_manager *m)
 {
 	for (;;) {
-		const int progress = sd_bus_process(m->bus, NULL);
+		const int progress = sd.process(m->bus, NULL);
 
 		if (progress < 0)
 			return fail(ERR_CLOSED);
@@ -94,18 +124,21 @@ enum err network_manager_receive(struct network_manager *m)
 enum err network_manager_open(struct network_manager *ret)
 {
 	*ret = (struct network_manager){.fd = -1};
-	if (sd_bus_open_system(&ret->bus) < 0)
+	if (!load_library())
+		return fail(ERR_NOENT);
+	if (sd.open_system(&ret->bus) < 0)
 		return fail(ERR_CLOSED);
 	const enum err e = subscribe(ret);
 
 	if (e)
 		return e;
-	ret->fd = sd_bus_get_fd(ret->bus);
+	ret->fd = sd.get_fd(ret->bus);
 	ret->state = ask(ret->bus);
 	return network_manager_receive(ret); /* Signals may have been queued during the calls. */
 }
 
 void network_manager_close(struct network_manager *m)
 {
-	m->bus = sd_bus_close_unref(m->bus);
+	if (m->bus)
+		m->bus = sd.close_unref(m->bus);
 }

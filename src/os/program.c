@@ -12,7 +12,7 @@
 
 bool program_find(const char *name, char ret[PATHS_MAX])
 {
-	static const char *const places[] = {"", "../sbin/"};
+	static const char *const places[] = {"", "../sbin/", "../bin/"};
 	const char *path = getenv("PATH");
 	char self[PATHS_MAX];
 	ssize_t n = readlink("/proc/self/exe", self, sizeof(self) - 1);

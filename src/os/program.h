@@ -7,7 +7,8 @@
 #include "os/paths.h"
 #include <sys/types.h>
 
-/* Look beside this program (in a build), in ../sbin, and in the PATH.  Sets errno on failure. */
+/* Look beside this program (in a build), in ../sbin and ../bin, and in the PATH.  Sets errno on
+ * failure. */
 bool program_find(const char *name, char ret[PATHS_MAX]);
 
 /*

@@ -31,7 +31,7 @@ class BareMachine(Machine):
     def __init__(self, top, name):
         programs = os.path.join(top, "bin-" + name)
         os.mkdir(programs)
-        for program in ("peerfs", "peerfsd", "peerfs-poke"):
+        for program in ("peerfs", "peerfsd", "peerfs-poke", "peerfs-web"):
             source = os.path.join(os.path.dirname(PEERFS), program)
             try:
                 os.link(source, os.path.join(programs, program))

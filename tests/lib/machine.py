@@ -55,7 +55,7 @@ def install(prefix, source):
         os.makedirs(f"{prefix}/{directory}")
         for program in programs:
             shutil.copy(shutil.which(program, path=source), f"{prefix}/{directory}")
-    for program in "peerfs-reach", "peerfs-s3":
+    for program in "peerfs-reach", "peerfs-s3", "peerfs-web":  # COMPAT(0.11.0): no peerfs-web
         if optional := shutil.which(program, path=source):
             shutil.copy(optional, f"{prefix}/sbin")
 

@@ -31,7 +31,8 @@ class Released(Device):
 
     def install(self, build):
         """Replace the device's programs by those in a directory, as "make install" does."""
-        for name in ("peerfs", "peerfsd", "peerfs-poke", "peerfs-s3", "peerfs-reach"):
+        for name in ("peerfs", "peerfsd", "peerfs-poke", "peerfs-s3", "peerfs-reach",
+                     "peerfs-web"):
             if os.path.exists(os.path.join(build, name)):
                 shutil.copy(os.path.join(build, name), os.path.join(self.programs, "new"))
                 os.rename(os.path.join(self.programs, "new"), os.path.join(self.programs, name))

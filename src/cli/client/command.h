@@ -47,7 +47,7 @@ struct command {
 	bool checks_count; /* it may get more arguments than "arguments" describes */
 	bool paths_may_be_gone; /* a PATH that does not exist is not taken for a folder's name */
 	const char *folder_option; /* a flag that overrides paths_may_be_gone; may be NULL */
-	enum exits (*run)(const struct call *call);
+	enum exits (*run)(const struct call *call); /* NULL if only peerfs-web has the code */
 };
 
 struct command_family {

@@ -7,6 +7,7 @@ libcli_a_SOURCES += \
 	src/cli/gateway/gateway_login.c src/cli/gateway/gateway_login.h \
 	src/cli/gateway/gateway_password.c src/cli/gateway/gateway_password.h \
 	src/cli/gateway/gateway_rule.c src/cli/gateway/gateway_rule.h \
+	src/cli/gateway/gateway_self_signed.c src/cli/gateway/gateway_self_signed.h \
 	src/cli/gateway/gateway_status.c src/cli/gateway/gateway_status.h \
 	src/cli/gateway/gateway_switch.c src/cli/gateway/gateway_switch.h \
 	src/cli/gateway/web_password.c src/cli/gateway/web_password.h \

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * gateway_switch.h - the settings, the certificate and the process of "peerfs web on"
+ * gateway_switch.h - the settings and the process of "peerfs web on"
  *
  * The gateway is on while its settings exist.  It is then a companion of the daemon
  * (cli/companions/companions.h), and runs as "peerfs daemon hook gateway".
@@ -10,6 +10,8 @@
 
 #include "os/paths.h"
 #include <jansson.h>
+
+#define GATEWAY_SWITCH_KIND "on" /* of its records (web_state.h) */
 
 /* Return the companion's directory.  The result is valid until the next call. */
 const char *gateway_switch_directory(const struct paths *p);
@@ -21,10 +23,6 @@ json_t *gateway_switch_load(void);
 
 /* Store the settings, or remove them if they are NULL.  This starts and stops nothing. */
 enum err gateway_switch_store(const json_t *settings) MUST_USE;
-
-/* Return the path of the gateway's own certificate and key, or NULL.  They are created if they are
- * missing or about to expire.  The result is valid until the next call. */
-const char *gateway_switch_certificate(const struct paths *p);
 
 /* Start the process, and wait until it listens.  Returns false if it has failed; the daemon's log
  * then has the reason. */

@@ -131,15 +131,15 @@ static enum MHD_Result send_reply(const struct http_service *service,
 
 /* ---- requests ---- */
 
-const char *http_header(const struct http_request *request, const char *name)
+static const char *find_header(void *connection, const char *name)
 {
-	return MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, name);
+	return MHD_lookup_connection_value(connection, MHD_HEADER_KIND, name);
 }
 
-struct http_client http_client(const struct http_request *request)
+static struct http_client find_client(void *connection)
 {
 	const union MHD_ConnectionInfo *info =
-		MHD_get_connection_info(request->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+		MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
 	struct http_client client = {"", ""};
 
 	if (info)
@@ -250,7 +250,9 @@ static enum MHD_Result on_http_request(void *arg, struct MHD_Connection *connect
 	struct http_server *server = arg;
 	const struct http_request request = {.method = strcmp(method, "HEAD") == 0 ? "GET" : method,
 					     .path = path,
-					     .connection = connection};
+					     .connection = connection,
+					     .find_header = find_header,
+					     .find_client = find_client};
 
 	(void)version;
 	if (!*state)

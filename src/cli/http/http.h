@@ -9,11 +9,18 @@
 
 #define HTTP_BODY_MAX (256U << 10) /* of a request; a longer one gets status 413 */
 
+struct http_client {
+	char host[64], port[8];
+};
+
 struct http_request {
 	const char *method; /* "GET" also for a HEAD request */
 	const char *path; /* as it was sent: not percent-decoded, and without the query */
 	struct bytes body;
-	void *connection; /* private */
+	/* Private.  With these, a module can read a request without linking the server. */
+	void *connection;
+	const char *(*find_header)(void *connection, const char *name);
+	struct http_client (*find_client)(void *connection);
 };
 
 /* A body that is produced while it is sent. */
@@ -102,12 +109,16 @@ void http_wait(struct http_server *server, unsigned idle_seconds);
 void http_stop(struct http_server *server);
 
 /* Return the value of a request's header, or NULL if it has none. */
-const char *http_header(const struct http_request *request, const char *name);
+static inline const char *http_header(const struct http_request *request, const char *name)
+{
+	return request->find_header(request->connection, name);
+}
 
 /* Return the numeric address of the client. */
-struct http_client {
-	char host[64], port[8];
-} http_client(const struct http_request *request);
+static inline struct http_client http_client(const struct http_request *request)
+{
+	return request->find_client(request->connection);
+}
 
 /* Add a header to a reply.  It replaces one of the service that has the same name. */
 void http_add_header(struct http_reply *reply, const char *name, const char *format, ...)

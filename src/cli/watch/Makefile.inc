@@ -5,6 +5,7 @@ libcli_a_SOURCES += \
 	src/cli/watch/event_stream.c src/cli/watch/event_stream.h \
 	src/cli/watch/event_text.c src/cli/watch/event_text.h \
 	src/cli/watch/exporter.c src/cli/watch/exporter.h \
+	src/cli/watch/exporter_server.c src/cli/watch/exporter_server.h \
 	src/cli/watch/log_file.c src/cli/watch/log_file.h \
 	src/cli/watch/log_journal.c src/cli/watch/log_journal.h \
 	src/cli/watch/log_lines.c src/cli/watch/log_lines.h \

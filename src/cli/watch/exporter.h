@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: MIT */
-/* exporter.h - peerfs metrics: print the metrics, or serve them over HTTP */
+/* exporter.h - peerfs metrics: collect and print the metrics */
 #ifndef EXPORTER_H
 #define EXPORTER_H
 
+#include "cli/watch/sample.h"
 #include "config/exits.h"
 
 #define EXPORTER_PORT 27183
 
+/* Return the metrics, to be freed, or NULL and the reason. */
+char *exporter_collect(struct sample_failure *failure);
+
 /* Print the metrics once.  A daemon that is down is a metric, not an error. */
 enum exits exporter_print(void);
-
-/* Serve /metrics until a signal arrives.  address is "HOST:PORT", "[V6]:PORT", "PORT" or NULL.  The
- * default host is the loopback address. */
-enum exits exporter_serve(const char *address);
 
 #endif

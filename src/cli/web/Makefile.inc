@@ -5,6 +5,7 @@ libcli_a_SOURCES += \
 	src/cli/web/web_backend.c src/cli/web/web_backend.h \
 	src/cli/web/web_browser.c src/cli/web/web_browser.h \
 	src/cli/web/web_call.c src/cli/web/web_call.h \
+	src/cli/web/web_command.c src/cli/web/web_command.h \
 	src/cli/web/web_download.c src/cli/web/web_download.h \
 	src/cli/web/web_files.c src/cli/web/web_files.h \
 	src/cli/web/web_fix.c src/cli/web/web_fix.h \

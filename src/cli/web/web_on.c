@@ -8,6 +8,7 @@
 #include "cli/companions/companions.h"
 #include "cli/companions/supervisor.h"
 #include "cli/gateway/gateway_list.h"
+#include "cli/gateway/gateway_self_signed.h"
 #include "cli/gateway/gateway_status.h"
 #include "cli/gateway/gateway_switch.h"
 #include "cli/gateway/web_password.h"
@@ -212,7 +213,7 @@ enum exits web_on_hook(const struct paths *p)
 				   gateway_switch_directory(p));
 	const bool has_tls =
 		json_object_get(settings, "cert") || json_object_get(settings, "proxy");
-	const char *own = has_tls ? nullptr : gateway_switch_certificate(p);
+	const char *own = has_tls ? nullptr : gateway_self_signed_path(p);
 
 	if (!has_tls && !own)
 		return client_fail(EXIT_FAILED, "cannot create the gateway's certificate in %s",
