@@ -12,8 +12,11 @@ export const DAYS = 7;
 const DAY_MS = 86400000;
 export const CHANGE_COLUMNS = [["Name", "title"], ["Change"], ["When"], ["By"]];
 
-const incomplete = (command) =>
-  el("p", { class: "muted centred" }, `The list is incomplete. For one directory, run: peerfs ${command} DIR`);
+const incomplete = (advice) => el("p", { class: "muted centred" }, `The list is incomplete. ${advice}`);
+
+const hasWords = (text, words = "") => words.toLowerCase().split(" ").every((word) => text.toLowerCase().includes(word));
+
+const nothing = (words, otherwise) => empty("file", words ? "No name in this list contains that" : otherwise);
 
 export function changeRow(change, root) {
   const isInside = change.to?.startsWith(`${root.text}/`); // Otherwise it went to another folder.
@@ -42,29 +45,30 @@ export function changesIn(root, showsHidden) {
   return { ...answer, changes: answer.changes.filter(({ path, to, auxiliary }) => !auxiliary && (isShown(path) || isShown(to))) };
 }
 
-// paged(items, render) shows one page of a list.
-export function recentChanges(root, paged, showsHidden) {
+// paged(items, render) shows one page of a list. Only the paths with all the words are listed.
+export function recentChanges(root, paged, showsHidden, words) {
   const answer = changesIn(root, showsHidden);
   if (!answer) return loading();
   if (answer.error) return failure(answer.error);
-  const { changes } = answer;
-  if (!changes.length && !answer.truncated) return empty("file", `No changes in the last ${DAYS} days`);
+  const changes = answer.changes.filter(({ path, to }) => [path, to].some((text) => text && hasWords(text.slice(root.text.length), words)));
+  if (!changes.length && !answer.truncated) return nothing(words, `No changes in the last ${DAYS} days`);
   return [
     paged(changes, (page) => table("changes", CHANGE_COLUMNS, page.map((one) => changeRow(one, root)))),
-    answer.truncated && incomplete("changes"),
+    answer.truncated && incomplete("For one directory, run: peerfs changes DIR"),
   ];
 }
 
-export function removedFiles(root, paged, showsHidden) {
+export function removedFiles(root, paged, showsHidden, words) {
   const answer = query("versions", { path_hex: root.hex, below: true, hide_dots: !showsHidden });
   if (!answer) return loading();
   if (answer.error) return failure(answer.error);
   const removed = [...answer.ended, ...answer.removed_below]
     .filter((entry) => (entry.state === "removed" || entry.trashed) && (showsHidden || !isHidden(entry.name)))
+    .filter((entry) => hasWords(entry.name, words))
     .sort((a, b) => b.until_ms - a.until_ms);
-  if (!removed.length) return empty("file", "No removed files in the history");
+  if (!removed.length && !answer.more) return nothing(words, "No removed files in the history");
   return [
     paged(removed, (page) => table("removed", REMOVED_COLUMNS, page.map((one) => removedRow(one, root)))),
-    answer.more && incomplete("versions"),
+    answer.more && incomplete("The details of each directory list its own removed files."),
   ];
 }
