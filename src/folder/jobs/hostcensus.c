@@ -61,6 +61,7 @@ static bool count(struct host *h, enum census_reason reason, uint64_t until_usec
 
 	(void)pthread_mutex_lock(&s->turn);
 	host_lock(h);
+	s->census.has_bucket = has_bucket;
 	const uint64_t began = clock_usec();
 	const bool has_started = census_request(&s->census, h->node, reason, began);
 	const uint64_t stamp = census_stamp(&s->census);

@@ -14,6 +14,8 @@
 #include "daemon/rpc/entry_stamp.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
+#include "folder/bucket/hostbucket.h"
+#include "folder/jobs/hostcensus.h"
 #include "os/clock.h"
 #include <stdlib.h>
 
@@ -113,6 +115,26 @@ static enum err find_entries(struct host *h, const char *path, const struct brow
 	return name_search_run(h, dir.id, &page->search);
 }
 
+/* Add up the files below a directory, or take the totals that an earlier listing has found. */
+static void add_up_directory(struct host *h, const struct shown *dir, struct survey *sums)
+{
+	const bool has_bucket = hostbucket_status(h).state != HOSTBUCKET_NONE;
+
+	host_lock(h);
+	struct census *census = hostcensus_of(h);
+
+	census->has_bucket = has_bucket;
+	const uint64_t mark = census_mark(census, host_node(h));
+	const bool is_known = census_recall(census, host_node(h), dir->id, &sums->totals);
+
+	host_unlock(h);
+	if (is_known || survey(h, dir, sums))
+		return;
+	host_lock(h);
+	census_remember(hostcensus_of(h), mark, dir->id, &sums->totals);
+	host_unlock(h);
+}
+
 /* Describe an entry within the limits in sums.  Returns NULL if it has gone meanwhile. */
 static json_t *entry_json(struct host *h, const struct shown *entry, const char *name,
 			  struct survey sums, const struct page *page)
@@ -129,7 +151,9 @@ static json_t *entry_json(struct host *h, const struct shown *entry, const char 
 	host_unlock(h);
 	if (e || !name)
 		return NULL;
-	if (!is_brief)
+	if (!is_brief && is_dir)
+		add_up_directory(h, entry, &sums);
+	else if (!is_brief)
 		(void)!survey(h, entry, &sums); /* an error leaves "whole" false */
 	survey_fini(&sums);
 	json_t *o =

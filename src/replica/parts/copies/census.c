@@ -2,13 +2,14 @@
 /*
  * census.c - see census.h
  *
- * A small folder is counted only on request, and afresh for every user.  A large one is also
+ * A small folder is counted only on request, and for a user without any rest.  A large one is also
  * counted a minute after a start or a change, so that its first reader finds a result.  A large
  * folder with two full copies is counted only for the page, while a further keeper lacks files.
  *
  * I1  A result stays until a later pass has ended, or until promises disprove it.
  * I2  An outdated or partial result never makes the folder safe.
- * I3  An unchanged folder is not counted again, except a small one for a user.
+ * I3  An unchanged folder is not counted again, except for a user if it is tiny, or if it is small
+ *     and not at rest.
  * I4  A pass is followed by a rest in proportion to its cost.  A change of members or keepers ends
  *     the rest for readers, because it is rare and can mean a loss.
  * I5  The timer starts no pass long after the last change, when the disk may be asleep.
@@ -21,6 +22,7 @@
 #include "replica/parts/keeping/node_downloads.h"
 
 #define SMALL_EXTRA_STEPS 2000
+#define SUMS_MAX 256 /* the subdirectories of a few pages */
 #define REST_FACTOR 100
 #define USER_REST_FACTOR 10
 #define REST_MAX_USEC (3600 * SECOND_USEC)
@@ -43,6 +45,7 @@ void census_fini(struct census *c)
 	clear_result(&c->last);
 	wr_fini(&c->partial_lacking);
 	wr_fini(&c->lacking);
+	wr_fini(&c->sums);
 	*c = (struct census){0};
 }
 
@@ -201,6 +204,32 @@ static bool may_keeper_lack(const struct node_keeping *k)
 	       (k->fetching || k->lacking || k->has_postponed || k->no_room || k->damaged);
 }
 
+/* Return true if a count is worth keeping, and cannot change without a new edition. */
+static bool is_at_rest(const struct census *c, struct node *n)
+{
+	struct node_keeping k;
+
+	if (view_names(n->view) <= (c->tiny_files ? c->tiny_files : CENSUS_TINY_FILES))
+		return false;
+	if (c->has_bucket) /* Packs move there without a step. */
+		return false;
+	node_keeping(n, &k);
+	/* A keeper that catches up confirms single files, which the marks do not cover. */
+	return k.current == k.keepers && !may_keeper_lack(&k);
+}
+
+/* Return true if another pass would give the last result again.  I3 */
+static bool is_final(const struct census *c, struct node *n)
+{
+	const struct unsent_count *unsent = &c->last.unsent;
+
+	if (!is_current(c) || !c->last.totals.is_whole)
+		return false;
+	if (unsent->files.files || unsent->references.unconfirmed) /* A helper may take them. */
+		return false;
+	return is_at_rest(c, n);
+}
+
 /* I4 */
 static uint64_t rested_usec(const struct census *c, uint64_t factor)
 {
@@ -220,10 +249,10 @@ uint64_t census_deadline(const struct census *c)
 	return due <= c->last_change_usec + AWAKE_USEC ? due : UINT64_MAX; /* I5 */
 }
 
-static bool is_due(const struct census *c, enum census_reason reason, uint64_t now)
+static bool is_due(const struct census *c, struct node *n, enum census_reason reason, uint64_t now)
 {
 	if (reason >= CENSUS_PAGE && !census_is_large(c))
-		return !c->pass || c->partial.edition != c->edition;
+		return c->pass ? c->partial.edition != c->edition : !is_final(c, n);
 	if (c->pass)
 		return false;
 	if (reason == CENSUS_TIMER)
@@ -267,7 +296,7 @@ bool census_request(struct census *c, struct node *n, enum census_reason reason,
 		if (!is_useful || reason != CENSUS_PAGE)
 			return false;
 	}
-	if (!is_due(c, reason, now))
+	if (!is_due(c, n, reason, now))
 		return false;
 	end_pass(c, now);
 	c->pass = tally_new(n, NULL);
@@ -383,6 +412,48 @@ struct census_directory census_directory(const struct census *c, struct inode_id
 uint64_t census_stamp(const struct census *c)
 {
 	return mix(c->edition, c->last.large.len ? c->last.edition : 0);
+}
+
+/* ---- the totals of listed directories ---- */
+
+constexpr uint64_t NO_MARK = UINT64_MAX;
+
+struct directory_sum {
+	struct inode_id dir;
+	struct tally_totals totals;
+};
+
+uint64_t census_mark(struct census *c, struct node *n)
+{
+	return is_at_rest(c, n) ? c->edition : NO_MARK;
+}
+
+void census_remember(struct census *c, uint64_t mark, struct inode_id dir,
+		     const struct tally_totals *totals)
+{
+	const struct directory_sum sum = {dir, *totals};
+
+	if (mark != c->edition || !totals->is_whole)
+		return;
+	if (c->sums_edition != c->edition || c->sums.len == SUMS_MAX * sizeof(sum))
+		wr_fini(&c->sums);
+	c->sums_edition = c->edition;
+	wr_raw(&c->sums, &sum, sizeof(sum));
+}
+
+bool census_recall(struct census *c, struct node *n, struct inode_id dir, struct tally_totals *ret)
+{
+	const struct directory_sum *all = (const void *)c->sums.at;
+
+	if (c->sums_edition != census_mark(c, n))
+		return false;
+	for (size_t i = 0; i < c->sums.len / sizeof(*all); i++) {
+		if (inode_equal(all[i].dir, dir)) {
+			*ret = all[i].totals;
+			return true;
+		}
+	}
+	return false;
 }
 
 /* ---- the report ---- */

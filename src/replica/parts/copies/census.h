@@ -11,6 +11,7 @@
 #include "replica/parts/copies/unsent.h"
 
 #define CENSUS_SMALL_FILES 10000
+#define CENSUS_TINY_FILES 1000 /* that are counted in a few milliseconds */
 #define CENSUS_LOST_MAX 10
 
 struct census_keeper {
@@ -30,8 +31,10 @@ struct census_result {
 	uint64_t edition; /* of the folder when the pass began */
 };
 
-struct census { /* all fields but the first two are private */
+struct census { /* all fields but the first four are private */
 	uint64_t small_files; /* tests: replaces CENSUS_SMALL_FILES; or 0 */
+	uint64_t tiny_files; /* tests: replaces CENSUS_TINY_FILES; or 0 */
+	bool has_bucket; /* the owner sets it before each request */
 	struct unsent unsent;
 
 	uint64_t edition; /* it rises whenever a verdict may have changed */
@@ -47,6 +50,9 @@ struct census { /* all fields but the first two are private */
 	bool has_failed; /* the previous pass ended with an error */
 	uint64_t cost_usec; /* of the running pass, or else of the previous one */
 	uint64_t ended_usec; /* of the previous pass, even if it failed */
+
+	struct wr sums; /* of directories, by census_remember() */
+	uint64_t sums_edition;
 };
 
 void census_fini(struct census *c);
@@ -82,6 +88,15 @@ struct census_directory {
 	enum sync_state state;
 	bool is_current; /* it was recorded, and the folder has not changed since */
 } census_directory(const struct census *c, struct inode_id dir);
+
+/* Return a mark for census_remember(), after census_request() and before a directory is counted. */
+uint64_t census_mark(struct census *c, struct node *n);
+/* Keep the totals of a directory, unless the folder has changed since the mark, or could change
+ * unnoticed. */
+void census_remember(struct census *c, uint64_t mark, struct inode_id dir,
+		     const struct tally_totals *totals);
+/* Get those totals, after census_request().  Returns false if they must be counted again. */
+bool census_recall(struct census *c, struct node *n, struct inode_id dir, struct tally_totals *ret);
 
 /* Return the uploads that the last complete pass has found, or NULL. */
 const struct unsent_count *census_unsent(const struct census *c);

@@ -265,6 +265,55 @@ static void a_small_folder_is_counted_on_request(void **state)
 	assert_int_equal(describe().result->totals.all.files, 2);
 }
 
+static bool recalls_root(void)
+{
+	struct tally_totals totals = {};
+
+	(void)request(CENSUS_GLANCE);
+	return census_recall(&census, desk->node, INODE_ROOT, &totals) && totals.all.files == 7;
+}
+
+/* Return true if both a pass and the totals of a directory serve the next user too. */
+static bool counts_are_kept(void)
+{
+	count(CENSUS_USER, 0);
+	census_remember(&census, census_mark(&census, desk->node), INODE_ROOT,
+			&(struct tally_totals){.all.files = 7, .is_whole = true});
+	const bool is_kept = !request(CENSUS_USER);
+
+	finish_pass();
+	assert_int_equal(recalls_root(), is_kept);
+	return is_kept;
+}
+
+static void a_folder_at_rest_is_counted_once(void **state)
+{
+	(void)state;
+	census.small_files = 100;
+	census.tiny_files = 2;
+	put("ab");
+	assert_false(counts_are_kept()); /* the NAS lacks a file */
+	upload();
+	census.has_bucket = true;
+	assert_false(counts_are_kept());
+	census.has_bucket = false;
+	put("c");
+	assert_true(counts_are_kept());
+	const uint64_t before = census_mark(&census, desk->node);
+
+	put("d");
+	assert_false(recalls_root());
+	census_remember(&census, before, INODE_ROOT,
+			&(struct tally_totals){.all.files = 7, .is_whole = true});
+	assert_false(recalls_root());
+	assert_true(counts_are_kept());
+	assert_int_equal(describe().result->totals.all.files, 5);
+	a_week_alone();
+	assert_false(recalls_root());
+	count(CENSUS_USER, 0);
+	assert_int_equal(files_with(VERDICT_UNCONFIRMED), 5);
+}
+
 static void a_loss_ends_the_rest_and_outlasts_a_pass(void **state)
 {
 	(void)state;
@@ -531,6 +580,7 @@ int main(void)
 		TEST(a_lost_store_is_a_loss),
 		TEST(only_a_connected_keeper_must_pass),
 		TEST(a_small_folder_is_counted_on_request),
+		TEST(a_folder_at_rest_is_counted_once),
 		TEST(a_loss_ends_the_rest_and_outlasts_a_pass),
 		TEST(a_keeper_that_is_behind_looks_up_no_old_chunks),
 		TEST(a_pin_that_is_behind_looks_up_no_old_chunks),
