@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: MIT
 /* namehistory.c - ask the history of the shared tree about a name: see namehistory.h */
 #include "fuse/ignore/namehistory.h"
+#include "base/cleanup.h"
 #include "codec/manifest.h"
+#include "folder/jobs/hostpersonal.h"
+#include "folder/jobs/sealed_attrs.h"
 #include "replica/tree/query/past.h"
 
 enum last_file { NO_FILE, EMPTY_FILE, OTHER_FILE };
@@ -67,20 +70,86 @@ bool namehistory_was_shared(struct trees *t, struct bytes path, int64_t since_ms
 	return until_ms > now_ms - TREES_WHITEOUT_MS && until_ms < now_ms + TREES_WHITEOUT_MS;
 }
 
+struct copy_search {
+	struct host *host;
+	struct wr path; /* with slashes, as in a copy */
+	struct inode_id dir; /* the file's shared directory, if it has one */
+	struct bytes name;
+	int64_t after_ms;
+	bool is_found;
+};
+
+/* A copy belongs to the path at which it was saved, and to the present one of its directory. */
+static bool is_copy_of(const struct copy_search *s, const struct personal_copy *copy)
+{
+	if (bytes_equal(copy->path, wr_view(&s->path)))
+		return true;
+	return inode_equal(copy->dir, s->dir) && bytes_equal(personal_copy_rest(copy), s->name);
+}
+
+static enum err stop_at_copy(void *search, const char *name, struct bytes value)
+{
+	struct copy_search *s = search;
+	struct personal_copy copy;
+	auto_wr path = {};
+	auto_wr plain = {};
+
+	if (!personal_copy_peek(value, &copy) || copy.time_ms <= s->after_ms)
+		return ERR_OK;
+	if (!hostpersonal_recall(s->host, name, value, &path, &copy) &&
+	    !hostpersonal_open(s->host, name, value, &plain, &copy))
+		return ERR_OK;
+	s->is_found = is_copy_of(s, &copy);
+	return s->is_found ? ERR_CANCELED : ERR_OK;
+}
+
+/* Return true if this computer can open a sealed copy of a path that was saved after a time. */
+static bool has_sealed_copy(struct trees *t, struct bytes path, int64_t after_ms)
+{
+	struct copy_search s = {
+		.host = trees_host(t, INODE_ROOT), .dir = INODE_ROOT, .after_ms = after_ms};
+
+	trees_lock(t);
+	for (size_t at = 0;;) {
+		struct shown entry;
+
+		s.name = bytes_text((const char *)path.at + at);
+		wr_bytes(&s.path, s.name);
+		at += s.name.len + 1;
+		if (at == path.len)
+			break;
+		wr_u8(&s.path, '/');
+		if (inode_none(s.dir) ||
+		    view_lookup(trees_view(t, INODE_ROOT), s.dir, s.name, &entry))
+			s.dir = (struct inode_id){};
+		else
+			s.dir = entry.id;
+	}
+	trees_unlock(t);
+	(void)!sealed_attrs_each_copy(s.host, PERSONAL_COPY_PREFIX, stop_at_copy, &s);
+	wr_fini(&s.path);
+	return s.is_found;
+}
+
 bool namehistory_was_local(struct trees *t, struct bytes path)
 {
 	int64_t local_until_ms = INT64_MAX, shared_until_ms = INT64_MAX;
+	enum last_file local = NO_FILE;
 
-	if (!trees_private(t))
-		return false;
+	assert(path.len > 0);
 	trees_lock(t);
-	const enum last_file local =
-		last_file_of_path(node_view(host_node(trees_private(t))), path, &local_until_ms);
-	const enum last_file shared =
-		last_file_of_path(trees_view(t, INODE_ROOT), path, &shared_until_ms);
-
+	if (trees_private(t))
+		local = last_file_of_path(node_view(host_node(trees_private(t))), path,
+					  &local_until_ms);
+	if (last_file_of_path(trees_view(t, INODE_ROOT), path, &shared_until_ms) == NO_FILE)
+		shared_until_ms = 0;
 	trees_unlock(t);
-	return local != NO_FILE && (shared == NO_FILE || local_until_ms >= shared_until_ms);
+	if (local != NO_FILE && local_until_ms >= shared_until_ms)
+		return true;
+	if (shared_until_ms == INT64_MAX) /* A shared file has the path. */
+		return false;
+	/* The ignored tree soon forgets a removed file, and never has those of other computers. */
+	return has_sealed_copy(t, path, shared_until_ms);
 }
 
 bool namehistory_was_empty(struct trees *t, struct inode_id dir, const char *name)

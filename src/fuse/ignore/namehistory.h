@@ -13,7 +13,8 @@
  * The path is as trees_path() writes it.  Only a removal after the wall time since_ms counts. */
 bool namehistory_was_shared(struct trees *t, struct bytes path, int64_t since_ms);
 
-/* Return true if a file on this device only has a path, or was the last file that had it. */
+/* Return true if a file on this device only has a path, or was the last file that had it.  A
+ * personal file of which this device can open a sealed copy counts as such a file. */
 bool namehistory_was_local(struct trees *t, struct bytes path);
 
 /* Return true if the last file that had a name in a shared directory was empty in the end. */
