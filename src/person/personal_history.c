@@ -87,8 +87,8 @@ static bool fits(const struct personal_version *v, const struct personal_wish *w
 		return false; /* Another computer's file replaces this one only by name. */
 	if (wish->at_ms)
 		return v->time_ms <= wish->at_ms;
-	if (wish->is_part_of_dir)
-		return !wish->has_file;
+	if (wish->is_part_of_dir) /* A file that exists stays, also if it has been shared since. */
+		return !wish->has_file && wish->shared_until_ms != INT64_MAX;
 	/* The user wants that computer's file, and not the version before it. */
 	return !v->is_present || (wish->from && v->standing != PERSONAL_HERE);
 }
