@@ -3,7 +3,10 @@
 
 // The token of the local page lasts as long as its tab, and that of a login until it expires.
 // Unlike a cookie, neither is sent to another port, or with a request that another site makes.
-const storage = location.protocol === "https:" ? localStorage : sessionStorage;
+const isGateway = location.protocol === "https:";
+const storage = isGateway ? localStorage : sessionStorage;
+
+const LOGGED_OUT = ""; // stored in place of the token, so that no cookie brings the login back
 
 const CODE_TIMEOUT_MS = 20000;
 const CODE_PAUSE_MS = 1000;
@@ -25,7 +28,7 @@ async function post(path, parameters, signal) {
   } catch {
     return {
       unreachable: true,
-      error: storage === sessionStorage && !signal?.aborted
+      error: !isGateway && !signal?.aborted
         ? "the server of this page has stopped. Run: peerfs web"
         : "the server does not answer",
     };
@@ -39,16 +42,39 @@ export const call = (name, parameters = {}, timeoutMs) =>
 
 export const needsLogin = (answer) => answer?.error === "not logged in";
 
+// A browser may clear its storage, so a gateway keeps a copy of the token in a cookie. Bring that
+// up to date, or take the token from it. src/cli/web/web_renewal.c explains the requests.
+async function renewLogin() {
+  const before = storage.getItem("token"), signal = AbortSignal.timeout(CODE_TIMEOUT_MS);
+  const { secret } = await post("renew/secret", {}, signal);
+  if (!secret) return;
+  const { token } = await post(`renew/${secret}/${before === LOGGED_OUT ? "forget" : "login"}`, {}, signal);
+  if (token && storage.getItem("token") === before) storage.setItem("token", token);
+}
+
+let firstRenewal;
+
+// Renew the login once for each visit. Wait only if the browser has lost its token.
+async function resumeLogin() {
+  firstRenewal ??= renewLogin();
+  if (storage.getItem("token") === null) await firstRenewal;
+}
+
+async function keepToken(token) {
+  storage.setItem("token", token);
+  if (isGateway) await renewLogin();
+}
+
 // Exchange a password or a code for the token. Return the error, if any.
 export async function logIn(secret) {
   const { token, error } = await post("login", secret);
-  if (token) storage.setItem("token", token);
+  if (token) await keepToken(token);
   return error;
 }
 
 export async function logOut() {
   const answer = call("logout");
-  storage.removeItem("token");
+  storage.setItem("token", LOGGED_OUT);
   const { error } = await answer;
   if (error) alert(`This browser is logged out, but the addresses of its downloads may still work: ${error}`);
   location.reload();
@@ -60,23 +86,23 @@ let codeError;
 export const failedCode = () => codeError;
 
 // A code works once. The browser names itself, so that it can ask again if the answer gets lost.
-async function useGatewayCode(code) {
+export async function logInWithCode(code) {
   if (!storage.getItem("browser")) storage.setItem("browser", crypto.getRandomValues(new Uint32Array(4)).join("-"));
   for (;;) {
     const { token, error, unreachable } = await post("login", { code, browser: storage.getItem("browser") },
       AbortSignal.timeout(CODE_TIMEOUT_MS));
-    if (token) storage.setItem("token", token);
+    if (token) await keepToken(token);
     if (!unreachable) return error;
     await new Promise((resolve) => { setTimeout(resolve, CODE_PAUSE_MS); });
   }
 }
 
-// Move the token, or the code that gives it, out of the address bar.
+// Move the token, or the code that gives it, out of the address bar. Return whether there was one.
 export async function takeToken() {
+  if (isGateway) await resumeLogin();
   const [, kind, value] = location.hash.match(/^#(token|code)=(\w+)$/) ?? [];
-  const isGateway = storage !== sessionStorage;
   if (!kind || (isGateway && kind !== "code")) return false;
-  if (isGateway) codeError = await useGatewayCode(value); // Until then, reloading tries again.
+  if (isGateway) codeError = await logInWithCode(value); // Until then, reloading tries again.
   history.replaceState({}, "", "#overview");
   if (isGateway) return true;
   if (kind === "code") await logIn({ code: value });

@@ -81,7 +81,7 @@ const struct command cmd_web_commands[] = {
 			"asks what else they may do, unless an option says so. It replaces the "
 			"folders and options of an earlier \"web on\".\n"
 			"Without --cert or --proxy, the gateway makes its own certificate, about "
-			"which each browser warns once.",
+			"which browsers warn.",
 		.example = "peerfs web on Documents\n"
 			   "peerfs web on Documents Photos --uploads",
 		.options = on_options,

@@ -159,7 +159,8 @@ static void check_gate(const char *method, json_t *parameters)
 				.standing = &standing};
 	const bool is_public = text_is_one_of(bytes_text(method),
 					      "certificate admit login link_open link_contents "
-					      "receive_open receive_check receive_upload");
+					      "receive_open receive_check receive_upload "
+					      "renewal_secret");
 
 	(void)setenv("PEERFS_HOME", "/proc/nonexistent", 1); /* Even root cannot create it. */
 	web_gate_identify(&call);

@@ -135,7 +135,7 @@ void gateway_list_explain(const json_t *entry)
 			"a VPN to it.");
 	if (!field_flag(entry, "self_signed"))
 		return;
-	output_say("A browser warns about the certificate once. Continue if it shows this SHA-256 "
-		   "fingerprint:");
+	output_say("A browser warns about the certificate, and may do so again each week. Continue "
+		   "only if it shows this SHA-256 fingerprint:");
 	output_say("  %s", field_text(entry, "fingerprint"));
 }

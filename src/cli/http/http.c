@@ -81,6 +81,11 @@ void http_add_header(struct http_reply *reply, const char *name, const char *for
 	wr_raw(&reply->headers, value, strlen(value) + 1);
 }
 
+const char *http_cookie(const struct http_request *request, const char *name)
+{
+	return MHD_lookup_connection_value(request->connection, MHD_COOKIE_KIND, name);
+}
+
 /* Make a response that owns the body or the source.  After a failure, they are released. */
 static struct MHD_Response *response_of(const struct http_reply *reply)
 {

@@ -114,6 +114,9 @@ static inline const char *http_header(const struct http_request *request, const 
 	return request->find_header(request->connection, name);
 }
 
+/* Return the value of a cookie, or NULL if the request has none of that name. */
+const char *http_cookie(const struct http_request *request, const char *name);
+
 /* Return the numeric address of the client. */
 static inline struct http_client http_client(const struct http_request *request)
 {

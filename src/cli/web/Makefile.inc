@@ -19,6 +19,7 @@ libcli_a_SOURCES += \
 	src/cli/web/web_overview.c src/cli/web/web_overview.h \
 	src/cli/web/web_query.c src/cli/web/web_query.h \
 	src/cli/web/web_receive.c src/cli/web/web_receive.h \
+	src/cli/web/web_renewal.c src/cli/web/web_renewal.h \
 	src/cli/web/web_server.c src/cli/web/web_server.h \
 	src/cli/web/web_settings.c src/cli/web/web_settings.h \
 	src/cli/web/web_stale.c src/cli/web/web_stale.h \

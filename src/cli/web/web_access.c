@@ -6,7 +6,7 @@
  *
  *  1. All data and all actions need the token.  The page's own files are the same for everybody.
  *  2. The token is sent in the Authorization header.  A browser would send a cookie to every port
- *     of the host, and so to the servers of other users.
+ *     of the host, and so to the servers of other users.  web_renewal.c has the only cookie.
  *  3. Host must name this server, so a site cannot reach it under its own name (DNS rebinding).
  *  4. Origin, if there is one, must be this server.
  *  5. A picture or a download cannot send a header.  Its link is signed instead, for one file and
@@ -153,13 +153,18 @@ static bool is_own_origin(const struct web_access *access, const char *origin, c
 	       strcmp(after(origin, access->share ? "https://" : "http://"), host) == 0;
 }
 
-const char *web_access_credential(const struct http_request *request)
+const char *web_access_bearer(const struct http_request *request)
 {
 	const char *token = after(http_header(request, "Authorization"), "Bearer ");
 
+	return token[0] == '/' ? "" : token;
+}
+
+const char *web_access_credential(const struct http_request *request)
+{
 	if (!bytes_prefix(bytes_text(request->path), bytes_text(WEB_ACCESS_API)))
 		return request->path;
-	return token[0] == '/' ? "" : token;
+	return web_access_bearer(request);
 }
 
 static const char *check_credential(const struct web_backend *backend,

@@ -59,6 +59,9 @@ bool web_access_is_signed(const struct hash *key, const char *text, const char *
 json_t *web_access_sign_link(const struct web_backend *backend, const struct web_access *access,
 			     const char *rest);
 
+/* Return the token in the Authorization header of a request, or "". */
+const char *web_access_bearer(const struct http_request *request);
+
 /* Return the token of a request for WEB_ACCESS_API, and otherwise its path. */
 const char *web_access_credential(const struct http_request *request);
 

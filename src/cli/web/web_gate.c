@@ -19,6 +19,7 @@
 #include "cli/gateway/web_state.h"
 #include "cli/web/web_download.h"
 #include "cli/web/web_receive.h"
+#include "cli/web/web_renewal.h"
 #include "cli/web/web_text.h"
 #include "os/caller.h"
 #include "os/fdio.h"
@@ -299,6 +300,7 @@ static const struct method {
 	{"certificate", 0, certificate},
 	{"admit", 0, admit},
 	{"login", 0, log_in},
+	{"renewal_secret", 0, web_renewal_secret},
 	{"logout", TOKEN, log_out},
 	{"overview", LOGIN, overview},
 	{"sign", LOGIN, sign},

@@ -17,6 +17,7 @@
 #include "cli/web/web_job.h"
 #include "cli/web/web_link.h"
 #include "cli/web/web_query.h"
+#include "cli/web/web_renewal.h"
 #include "cli/web/web_text.h"
 #include "cli/web/web_upload.h"
 #include "os/confine.h"
@@ -230,6 +231,13 @@ static struct http_reply on_login(void *arg, const struct http_request *request)
 	return http_text(403, "wrong or used code. Open the link that peerfs web shows.");
 }
 
+static struct http_reply on_renewal(void *arg, const struct http_request *request)
+{
+	const struct web *web = arg;
+
+	return web_renewal_reply(&web->backend, &web->access, request);
+}
+
 /* Tell the user how to open the page.  Output that is not a terminal may be a log, so it gets the
  * link only on request.  Returns the path of the redirecting file, to be freed, or NULL. */
 static char *announce(const struct web *web, bool only_print)
@@ -337,6 +345,7 @@ enum exits web_server_run(const struct web_server_options *options)
 		{"POST", WEB_ACCESS_API "*", on_operation},
 		{"PUT", WEB_UPLOAD_PREFIX "*", NULL},
 		{"POST", "/login", on_login},
+		{"POST", WEB_RENEWAL_PREFIX "*", on_renewal},
 		{"GET", WEB_ACCESS_FILE "*", on_download},
 		{"GET", WEB_ACCESS_LINK "*", on_download},
 		{"GET", WEB_LINK_SEND "*", on_send_page},

@@ -26,6 +26,7 @@ UNIT_TESTS += \
 	tests/unit/cli/test_web_fix \
 	tests/unit/cli/test_web_overview \
 	tests/unit/cli/test_web_receive \
+	tests/unit/cli/test_web_renewal \
 	tests/unit/cli/test_when
 
 tests_unit_cli_test_yes_no_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
@@ -54,6 +55,7 @@ tests_unit_cli_test_show_purge_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_summary_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_summary_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_wall_ms
 tests_unit_cli_test_web_receive_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_web_renewal_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_web_fix_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_web_overview_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_web_overview_LDFLAGS = $(AM_LDFLAGS) \
