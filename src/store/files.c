@@ -163,7 +163,7 @@ static const char *const entries[] = {
 	FILES_INDEX_NEW, STOREFS_POOL, "index.place", "index.place.new", SIZE_RECORD_FILE,
 	FILES_NESTED_RULES, "nested-rules.new", FILES_SEALING_SALT, "sealing-salt.new",
 	"unlocked-copies", "unlocked-copies.new", "sealing-pins", "sealing-pins.new",
-	PARTIAL_UPLOAD_DIR};
+	"pending-writers", "pending-writers.new", PARTIAL_UPLOAD_DIR};
 
 bool files_is_entry(const char *name)
 {

@@ -52,3 +52,19 @@ def has_leaked(author, other):
     found = subprocess.run(["grep", "-rqa", SECRET, store], check=False).returncode == 0
     other.start()
     return found
+
+
+def lose_computer(make, saves):
+    """Let Ann save personal files, and lose her computer.  Return Bob's computer, and her paper."""
+    ann, bob = make("ann"), make("bob")
+    ann.create()
+    paper = ann.run("recovery", "--print", "--paper")
+    bob.join(ann.invite("--for", "bob"))
+    eventually(lambda: ann.status()["has_colleagues"], what="the colleague")
+    for name, contents in saves:
+        put(ann.dir, {name: contents})
+    ann.run("status", code=None)  # It seals the last save.
+    write(ann.path("last"), b"last")
+    arrives(bob, "last", b"last")
+    ann.kill()
+    return bob, paper

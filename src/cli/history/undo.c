@@ -16,7 +16,7 @@
 #include "cli/client/request.h"
 #include "cli/client/stream.h"
 #include "cli/copy/copy_out.h"
-#include "cli/history/personal_restore.h"
+#include "cli/history/personal_question.h"
 #include "cli/status/problem.h"
 #include "cli/status/show.h"
 #include "cli/status/show_lost.h"
@@ -661,7 +661,7 @@ static bool is_restored_dir(const struct personal_restore *r)
 
 static enum exits restore_personal_below(const struct personal_restore *r)
 {
-	const enum exits x = personal_restore_below(r);
+	const enum exits x = r->from ? personal_question_restore(r) : personal_restore_below(r);
 
 	if (!r->papers)
 		show_personal_advise_restore_dir(r->path);

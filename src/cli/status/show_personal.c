@@ -311,10 +311,41 @@ static void add_excepted(json_t *problems, const json_t *folder)
 	offer_sharing(p, folder, excepted);
 }
 
+struct show_personal_from show_personal_from(const json_t *writer)
+{
+	struct show_personal_from from;
+
+	(void)snprintf(from.text, sizeof(from.text), "id/%.16s", field_text(writer, "device"));
+	return from;
+}
+
+static void add_unrestored(json_t *problems, const json_t *folder)
+{
+	const json_t *writers = json_object_get(folder, "personal_unrestored");
+
+	for (size_t i = 0; i < json_array_size(writers); i++) {
+		const json_t *writer = json_array_get(writers, i);
+		const char *first =
+			json_string_value(json_array_get(json_object_get(writer, "paths"), 0));
+		const uint64_t count = field_number(writer, "count");
+		json_t *p = problem_add(problems, PROBLEM_PERSONAL_UNRESTORED,
+					"%s of \"%s\" %s not been restored: %s%s",
+					format_count(count, "personal file", "personal files").text,
+					field_text(writer, "name"), count == 1 ? "has" : "have",
+					first ? first : "", count > 1 ? ", ..." : "");
+
+		problem_explain(p, "A recovery brings such files back only if you say that this "
+				   "was your computer. You can also decline them.");
+		fix_offer(p, "To decide, run", FIX_RESTORE_PERSONAL, field_text(folder, "mount"),
+			  show_personal_from(writer).text);
+	}
+}
+
 void show_personal_diagnose(json_t *problems, const json_t *folder)
 {
 	const json_t *missing = json_object_get(folder, MISSING_ANSWER);
 
+	add_unrestored(problems, folder);
 	add_kept_copies(problems, folder);
 	add_excepted(problems, folder);
 	add_removed_copies(problems, folder);

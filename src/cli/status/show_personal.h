@@ -9,6 +9,12 @@
 /* Add the problems of a folder's personal files. */
 void show_personal_diagnose(json_t *problems, const json_t *folder);
 
+/* Return the argument of --from for an entry of "personal_unrestored".  A name can be ambiguous,
+ * because a new computer often has that of the lost one. */
+struct show_personal_from {
+	char text[sizeof("id/") + 16];
+} show_personal_from(const json_t *writer);
+
 /* After a failed restore of a path, name the missing answer that may be the cause. */
 void show_personal_advise_restore(const char *path);
 

@@ -19,6 +19,7 @@ from setting_up import start_pairing
 from terminal import Terminal
 
 ROOT_ATTRS = os.path.join(os.path.dirname(PEERFS), "tests", "mount", "root_attrs")
+NO_SUCH = 10
 
 
 def readers(device):
@@ -416,8 +417,7 @@ def a_recovery_prints_the_commands_that_restore_the_files(make):
 
 
 @pytest.mark.slow(5)
-@pytest.mark.parametrize("is_typed", [False, True])
-def a_recovery_names_a_labelled_computer_but_no_colleague(make, is_typed):
+def a_recovery_names_a_labelled_computer_but_no_colleague(make):
     ann, laptop = writers(make, "laptop")
     make("bob").join(ann.invite("--for", "bob"))
     ann.run("label", "ann", "ann")
@@ -432,9 +432,9 @@ def a_recovery_names_a_labelled_computer_but_no_colleague(make, is_typed):
     laptop.kill()
 
     spare, words = make("spare"), read(paper).decode()
-    command = papers.restoring(spare, ann, words)
-    output = spare.run(*command[:-2], typed=words) if is_typed else spare.run(*command)
-    (name, command), = printed_commands(output)
-    assert name == "laptop" and command[-1] == ("-" if is_typed else spare.home + "/paper")
-    spare.run(*command, typed=words if is_typed else "")
+    (name, command), = printed_commands(spare.run(*papers.restoring(spare, ann, words)))
+    assert name == "laptop"
+    spare.run(*command)  # The recovery has had the paper.
     assert read(spare.path(".env")) == b"laptop"
+    spare.run("restore", spare.path(".env.anns"), "--from", "ann", code=NO_SUCH)
+    assert "--paper" in spare.error

@@ -22,11 +22,11 @@
 #include "cli/client/catch_up.h"
 #include "cli/client/point.h"
 #include "cli/client/settings.h"
+#include "cli/history/personal_question.h"
 #include "cli/members/folder_place.h"
 #include "cli/members/paper/sheet_words.h"
 #include "cli/members/plan/plan.h"
 #include "cli/members/plan/plan_dir.h"
-#include "cli/members/recovery/personal_advice.h"
 #include "cli/members/setup.h"
 #include "cli/members/store_place.h"
 #include "cli/status/wording.h"
@@ -733,8 +733,8 @@ enum exits bucket_recovery_run(const struct bucket_recovery *given)
 				  given->dir ? given->dir : usual);
 	if (!x || x == EXIT_PARTLY) {
 		sheet_words_unlock_copies(&page);
-		if (!given->read_only)
-			personal_advice_print(&page, given->file);
+		if (!given->read_only && personal_question_after_recovery())
+			x = EXIT_PARTLY;
 	}
 	explicit_bzero(&page, sizeof(page));
 	s3_settings_fini(&settings);

@@ -22,12 +22,12 @@
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
 #include "cli/client/peek.h"
+#include "cli/history/personal_question.h"
 #include "cli/members/address.h"
 #include "cli/members/join/join.h"
 #include "cli/members/paper/paper_folders.h"
 #include "cli/members/paper/sheet_words.h"
 #include "cli/members/recovery/paper_ask.h"
-#include "cli/members/recovery/personal_advice.h"
 #include "cli/members/recovery/sheet_session.h"
 #include "cli/members/share/guest_command.h"
 #include "cli/term/confirm.h"
@@ -884,12 +884,14 @@ static enum exits restore(struct restoring *r, const struct invite_join *j)
 	const enum exits settled = r->is_admin ? settle_paper(r) : EXIT_DONE;
 	const enum exits missed = report_missed(r);
 
-	if (r->is_admin) {
+	if (r->is_admin)
 		guest_command_warn_after_recovery();
-		personal_advice_print(&r->page, j->file);
-	}
-	if (x || !missed)
-		return x ? x : settled;
+	const enum exits personal = r->is_admin ? personal_question_after_recovery() : EXIT_DONE;
+
+	if (x)
+		return x;
+	if (!missed)
+		return settled ? settled : personal;
 	return r->count ? EXIT_PARTLY : missed;
 }
 

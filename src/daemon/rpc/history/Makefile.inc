@@ -4,6 +4,8 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/history/personal_passing.c src/daemon/rpc/history/personal_passing.h \
 	src/daemon/rpc/history/personal_list.c src/daemon/rpc/history/personal_list.h \
 	src/daemon/rpc/history/personal_methods.c src/daemon/rpc/history/personal_methods.h \
+	src/daemon/rpc/history/personal_pending.c src/daemon/rpc/history/personal_pending.h \
+	src/daemon/rpc/history/personal_unrestored.c src/daemon/rpc/history/personal_unrestored.h \
 	src/daemon/rpc/history/source_fetch.c src/daemon/rpc/history/source_fetch.h \
 	src/daemon/rpc/history/plan_runner.c src/daemon/rpc/history/plan_runner.h \
 	src/daemon/rpc/history/version_request.c src/daemon/rpc/history/version_request.h \

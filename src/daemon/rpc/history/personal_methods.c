@@ -9,18 +9,18 @@
 #include "base/cleanup.h"
 #include "daemon/rpc/candidates.h"
 #include "daemon/rpc/contents/personal_check.h"
-#include "daemon/rpc/history/personal_list.h"
+#include "daemon/rpc/history/personal_pending.h"
 #include "daemon/rpc/history/personal_unlock.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hosthistory.h"
 #include "folder/jobs/sealed_attrs.h"
 #include "fuse/union/unionfs_rules.h"
-#include "person/colleagues.h"
 #include "replica/plans/past_path.h"
 
 constexpr size_t ANSWER_BYTES_MAX = CTL_BYTES_MAX / 4; /* of the files in one answer */
 constexpr size_t FILE_BYTES_MIN = 4096; /* that each is charged, for its path */
 constexpr size_t PAPERS_MAX = 64;
+constexpr size_t REMOVED_MAX = ANSWER_BYTES_MAX / FILE_BYTES_MIN; /* files in one answer */
 
 #define auto_list __attribute__((cleanup(personal_list_fini))) struct personal_list
 
@@ -51,15 +51,39 @@ static bool is_present(const struct personal_entry *entry, const struct personal
 	       bytes_equal(BYTES_OF(entry->contents.b), BYTES_OF(item->contents.b));
 }
 
-static json_t *item_json(struct asked *a, const struct personal_item *item)
+static bool is_same_save(const struct personal_item *a, const struct personal_item *b)
 {
-	char name[MEMBER_NAME_MAX + 1];
+	if (a->version.time_ms != b->version.time_ms)
+		return false;
+	if (strcmp(a->path, b->path) != 0)
+		return false;
+	return bytes_equal(BYTES_OF(a->contents.b), BYTES_OF(b->contents.b));
+}
+
+/* Return the computer on which an item was saved.  A copy that was taken over has another writer,
+ * and its original follows it in the list. */
+static const struct device_id *author_of(const struct personal_list *l,
+					 const struct personal_item *item)
+{
+	const struct personal_item *original = item;
+
+	while (original + 1 < l->items + l->count && is_same_save(original + 1, item))
+		original++;
+	return original->version.standing >= PERSONAL_FORMER ? &original->version.writer
+							     : &item->version.writer;
+}
+
+static json_t *item_json(const struct personal_list *l, const struct personal_item *item)
+{
+	char name[MEMBER_NAME_MAX + 1], id[2 * sizeof(item->version.writer.b) + 1];
 	json_t *o = json_object();
 
-	host_lock(a->folder->host);
-	node_display_name(host_node(a->folder->host), &item->version.writer, name);
-	host_unlock(a->folder->host);
+	host_lock(l->folder->host);
+	node_display_name(host_node(l->folder->host), author_of(l, item), name);
+	host_unlock(l->folder->host);
 	tell_put(o, "device", name);
+	ids_hex(BYTES_OF(item->version.writer.b), id);
+	field_set_text(o, "sealed_by", id);
 	field_set_signed(o, "time_ms", item->version.time_ms);
 	field_set_number(o, "size", item->size);
 	field_set_flag(o, "former", item->version.standing >= PERSONAL_FORMER);
@@ -72,9 +96,7 @@ static json_t *item_json(struct asked *a, const struct personal_item *item)
  * writer has sealed it again in another slot. */
 static bool is_repeated(const struct personal_item *item)
 {
-	if (item[-1].version.time_ms != item->version.time_ms)
-		return false;
-	if (!bytes_equal(BYTES_OF(item[-1].contents.b), BYTES_OF(item->contents.b)))
+	if (!is_same_save(item - 1, item))
 		return false;
 	return item->version.standing >= PERSONAL_FORMER ||
 	       device_equal(&item[-1].version.writer, &item->version.writer);
@@ -97,7 +119,7 @@ static enum exits on_personal_versions(struct asked *a)
 
 		if (k && is_repeated(item))
 			continue;
-		json_t *o = item_json(a, item);
+		json_t *o = item_json(&l, item);
 		const bool is_current = !has_current && item->version.standing == PERSONAL_HERE &&
 					is_present(&entry, item);
 
@@ -175,13 +197,12 @@ static enum err note_signer(void *signers, const char *, struct bytes value)
 }
 
 /* A new computer often has the name of the lost one, so only those with copies are considered. */
-static enum exits read_from(struct reading *r)
+enum exits personal_methods_find_writer(struct asked *a, struct device_id *ret)
 {
-	struct asked *a = r->a;
 	const char *argument = method_text(a, "from");
 
 	if (!argument)
-		return EXIT_DONE;
+		return method_lacks(a, "from");
 	auto_free struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
 	auto_free struct candidates *candidates = calloc(1, sizeof(*candidates));
 	struct signers signers = {.members = members};
@@ -208,8 +229,21 @@ static enum exits read_from(struct reading *r)
 				      "cannot restore %s: no computer named \"%s\" has sealed a "
 				      "personal file in \"%s\"",
 				      a->path, argument, a->folder->name);
-	r->from = chosen->member.device;
+	*ret = chosen->member.device;
+	return EXIT_DONE;
+}
+
+static enum exits read_from(struct reading *r)
+{
+	if (!method_text(r->a, "from"))
+		return EXIT_DONE;
+	const enum exits x = personal_methods_find_writer(r->a, &r->from);
+
+	if (x)
+		return x;
 	r->list.from = r->wish.from = &r->from;
+	/* R18: the user has given the paper in the recovery that asks about this computer. */
+	r->wish.has_paper |= personal_pending_has(r->a->folder->host, &r->from);
 	return EXIT_DONE;
 }
 
@@ -256,7 +290,7 @@ static json_t *chosen_json(struct reading *r, const struct personal_item *item,
 
 	if (!personal_list_open(&r->list, item, &plain, &copy))
 		return json_pack("{s:s}", "refusal", "changed");
-	json_t *o = item_json(r->a, item);
+	json_t *o = item_json(&r->list, item);
 
 	field_set(o, "contents", ctl_bytes(copy.contents));
 	field_set_flag(o, "unchanged", is_present(entry, item));
@@ -265,42 +299,57 @@ static json_t *chosen_json(struct reading *r, const struct personal_item *item,
 	return o;
 }
 
-/* Choose among the items of one path.  Returns NULL if the path means a shared file. */
-static json_t *choose(struct reading *r, const struct personal_item *items, size_t count)
+enum err personal_methods_choose(struct asked *a, const struct personal_item *items, size_t count,
+				 struct personal_wish wish, struct personal_pick *ret)
 {
-	const struct personal_entry entry = personal_methods_examine(r->a, items->path);
-	auto_free struct personal_version *versions = calloc(count, sizeof(*versions));
-	const struct personal_item *former = nullptr;
+	struct personal_version *versions = calloc(count, sizeof(*versions));
 	size_t index = 0;
 
 	if (!versions)
-		return json_pack("{s:s}", "refusal", "changed");
+		return fail(ERR_NOMEM);
+	ret->entry = personal_methods_examine(a, items->path);
 	for (size_t k = 0; k < count; k++) {
 		versions[k] = items[k].version;
-		versions[k].is_present = is_present(&entry, &items[k]);
-		if (!former && versions[k].standing == PERSONAL_FORMER)
-			former = &items[k];
+		versions[k].is_present = is_present(&ret->entry, &items[k]);
 	}
-	r->wish.has_file = entry.is_ignored_file && !entry.is_empty;
-	r->wish.shared_until_ms = shared_until_ms(r->a->folder->host, items->path);
-	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses auto_free */
-	const enum personal_choice choice =
-		personal_history_choose(versions, count, &r->wish, &index);
+	wish.has_file = ret->entry.is_ignored_file && !ret->entry.is_empty;
+	wish.shared_until_ms = shared_until_ms(a->folder->host, items->path);
+	ret->choice = personal_history_choose(versions, count, &wish, &index);
+	ret->item = ret->choice == PERSONAL_CHOSEN ? &items[index] : nullptr;
+	free(versions);
+	return ERR_OK;
+}
 
-	if (choice == PERSONAL_NO_COPY)
+static json_t *needs_from_json(const struct reading *r, const struct personal_item *items,
+			       size_t count)
+{
+	size_t former = 0;
+
+	while (former < count && items[former].version.standing != PERSONAL_FORMER)
+		former++;
+	assert(former < count);
+	json_t *o = item_json(&r->list, &items[former]);
+
+	field_set_text(o, "refusal", "needs_from");
+	return o;
+}
+
+/* Choose among the items of one path.  Returns NULL if the path means a shared file. */
+static json_t *choose(struct reading *r, const struct personal_item *items, size_t count)
+{
+	struct personal_pick pick;
+
+	if (personal_methods_choose(r->a, items, count, r->wish, &pick))
+		return json_pack("{s:s}", "refusal", "changed");
+	if (pick.choice == PERSONAL_NO_COPY)
 		return nullptr;
-	if (choice == PERSONAL_NO_VERSION)
+	if (pick.choice == PERSONAL_NO_VERSION)
 		return json_pack("{s:s}", "refusal", "no_version");
-	if (choice == PERSONAL_WAS_REMOVED)
+	if (pick.choice == PERSONAL_WAS_REMOVED)
 		return json_pack("{s:s}", "refusal", "removed");
-	if (choice == PERSONAL_NEEDS_FROM) {
-		assert(former);
-		json_t *o = item_json(r->a, former);
-
-		field_set_text(o, "refusal", "needs_from");
-		return o;
-	}
-	json_t *o = chosen_json(r, &items[index], &entry);
+	if (pick.choice == PERSONAL_NEEDS_FROM)
+		return needs_from_json(r, items, count);
+	json_t *o = chosen_json(r, pick.item, &pick.entry);
 
 	if (field_flag(r->a->parameters, "take_over"))
 		take_over(r, items, count);
@@ -362,6 +411,40 @@ static enum exits on_personal_read(struct asked *a)
 	return x;
 }
 
+/* List the removed files below a directory, each with the copy that "restore" would choose. */
+static enum exits on_personal_removed(struct asked *a)
+{
+	auto_view view = person_view_take(a->d);
+	auto_list l = {.folder = a->folder, .view = view, .path = a->rest, .includes_below = true};
+	const size_t top_len = strlen(a->rest + strspn(a->rest, "/"));
+	const enum exits x = gather(a, &l);
+
+	if (x)
+		return x;
+	json_t *files = json_array();
+	size_t k = 0;
+
+	for (size_t count; k < l.count && json_array_size(files) < REMOVED_MAX; k += count) {
+		struct personal_pick pick;
+
+		count = personal_list_count_versions(&l, k);
+		if (personal_methods_choose(a, &l.items[k], count, (struct personal_wish){}, &pick))
+			break;
+		if (!pick.item || pick.entry.is_ignored_file)
+			continue;
+		if (!pick.item->version.removed_ms || pick.item->version.has_moved)
+			continue;
+		const char *below = pick.item->path + MIN(top_len, strlen(pick.item->path));
+		json_t *file = item_json(&l, pick.item);
+
+		tell_put(file, "name", below + strspn(below, "/"));
+		field_set_signed(file, "until_ms", pick.item->version.removed_ms);
+		(void)json_array_append_new(files, file);
+	}
+	a->result = json_pack("{s:o, s:b}", "files", files, "more", k < l.count);
+	return EXIT_DONE;
+}
+
 static enum err note_copy(void *has_copies, const char *, struct bytes)
 {
 	*(bool *)has_copies = true;
@@ -393,88 +476,6 @@ static enum exits on_personal_unlock(struct asked *a)
 	return x;
 }
 
-struct opened {
-	const struct membership *members;
-	struct map *keys;
-	int64_t *newest_ms; /* for each seat: the time of its last copy that a paper has opened, or
-			       0 */
-};
-
-static enum err note_opened(void *opened, const char *, struct bytes value)
-{
-	const struct opened *o = opened;
-	struct personal_copy copy;
-
-	if (!personal_copy_peek(value, &copy) || !personal_unlock_find(o->keys, value))
-		return ERR_OK;
-	const struct membership_seat *seat = membership_seat(o->members, &copy.writer);
-
-	if (!seat)
-		return ERR_OK;
-	int64_t *newest_ms = &o->newest_ms[seat - o->members->seats];
-
-	*newest_ms = MAX(*newest_ms, copy.time_ms);
-	return ERR_OK;
-}
-
-/* Remove and return the seat with the newest copy.  Returns NULL if none is left. */
-static const struct membership_seat *take_newest(const struct opened *o)
-{
-	size_t best = 0;
-
-	for (size_t k = 1; k < o->members->seats_count; k++)
-		if (o->newest_ms[k] > o->newest_ms[best])
-			best = k;
-	if (!o->newest_ms[best])
-		return nullptr;
-	o->newest_ms[best] = 0;
-	return &o->members->seats[best];
-}
-
-static json_t *writers_json(const struct mine *m, const struct opened *o)
-{
-	json_t *writers = json_array();
-
-	for (const struct membership_seat *seat; (seat = take_newest(o));) {
-		char id[2 * sizeof(seat->device.b) + 1];
-
-		if (colleagues_is_labelled_foreign(&m->facts, &seat->device)) /* R28 */
-			continue;
-		ids_hex(BYTES_OF(seat->device.b), id);
-		(void)json_array_append_new(
-			writers,
-			json_pack("{s:o, s:s}", "name", tell_text(seat->name), "device", id));
-	}
-	return writers;
-}
-
-/* List the computers whose copies a paper has opened here, and that may have been the user's. */
-static enum exits on_personal_writers(struct asked *a)
-{
-	auto_view view = person_view_take(a->d);
-	struct opened o = {.members = view ? person_view_folder(view, a->folder->name) : nullptr};
-
-	if (!o.members)
-		return folders_failed(&a->say, EXIT_FAILED, "cannot read the members of \"%s\"",
-				      a->folder->name);
-	o.keys = personal_unlock_load(a->folder->host, (struct bytes){});
-	o.newest_ms = calloc(o.members->seats_count + 1, sizeof(*o.newest_ms));
-	const enum err e = o.keys && o.newest_ms
-				   ? sealed_attrs_each_copy(a->folder->host, PERSONAL_COPY_PREFIX,
-							    note_opened, &o)
-				   : fail(ERR_NOMEM);
-
-	if (!e)
-		a->result = json_pack("{s:o}", "writers", writers_json(view->mine, &o));
-	map_free(o.keys);
-	free(o.newest_ms);
-	if (e)
-		return folders_failed(&a->say, exits_of(e),
-				      "cannot read the sealed copies of \"%s\": %s",
-				      a->folder->name, err_text(e));
-	return EXIT_DONE;
-}
-
 static enum exits on_personal_target(struct asked *a)
 {
 	a->result =
@@ -486,7 +487,7 @@ const struct method personal_methods[] = {
 	{"personal_versions", BY_PATH | AT_ONCE, on_personal_versions, KEEPS_DATA},
 	{"personal_read", BY_PATH | AT_ONCE, on_personal_read, KEEPS_DATA},
 	{"personal_unlock", AT_ONCE, on_personal_unlock, KEEPS_DATA},
-	{"personal_writers", BY_NAME | AT_ONCE, on_personal_writers, KEEPS_DATA},
+	{"personal_removed", BY_PATH | AT_ONCE, on_personal_removed, KEEPS_DATA},
 	{"personal_target", BY_PATH | AT_ONCE, on_personal_target, KEEPS_DATA},
 	{"personal_last_reader", BY_NAME | AT_ONCE, on_personal_last_reader, KEEPS_DATA},
 	{},

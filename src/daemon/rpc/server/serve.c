@@ -5,6 +5,7 @@
 #include "daemon/rpc/contents/personal_gaps.h"
 #include "daemon/rpc/history/past_census_method.h"
 #include "daemon/rpc/history/personal_methods.h"
+#include "daemon/rpc/history/personal_unrestored.h"
 #include "daemon/rpc/members/date_methods.h"
 #include "daemon/rpc/members/guest_methods.h"
 #include "daemon/rpc/members/standing.h"
@@ -43,7 +44,7 @@ static const struct method *const tables[] = {
 	past_census_methods,   team_methods,
 	personal_methods,      personal_check_methods,
 	guest_methods,         standing_methods,
-	personal_gaps_methods,
+	personal_gaps_methods, personal_unrestored_methods,
 };
 
 static const struct method *find_method(const char *name)
