@@ -45,6 +45,7 @@ WEB_FILES = \
 	data/web/overview.js \
 	data/web/paper.js \
 	data/web/paths.js \
+	data/web/personal.js \
 	data/web/picker.js \
 	data/web/plan.js \
 	data/web/recovery.js \

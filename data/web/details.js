@@ -10,6 +10,7 @@ import { bytes, count, number, time } from "./format.js";
 import { guestButton, guestRemarks, restoreWarning } from "./guests.js";
 import { omissionRemark } from "./local.js";
 import { baseName, childOf, isMounted } from "./paths.js";
+import { removedPersonal, removedPersonalRow } from "./personal.js";
 import { openPreview } from "./preview.js";
 import { claimOf, copiesOf, residencyButtons, residencyRemark, sizeOf, whereOf } from "./residency.js";
 import { shareButton, zipButton } from "./share.js";
@@ -72,6 +73,7 @@ function versionRow(version, path) {
 }
 
 export function removedRow(entry, dir) {
+  if (entry.personal) return removedPersonalRow(entry, dir);
   const path = childOf(dir, entry);
   async function restore() {
     // If the name is in use again, the user has to choose among its versions.
@@ -135,7 +137,7 @@ function history(path) {
   }
   return [
     section("Removed or moved away", "removed", REMOVED_COLUMNS,
-      answer.ended.filter(({ state }) => state !== "replaced").sort((a, b) => b.until_ms - a.until_ms),
+      [...answer.ended, ...removedPersonal(path)].filter(({ state }) => state !== "replaced").sort((a, b) => b.until_ms - a.until_ms),
       (entry) => removedRow(entry, path)),
     path.folder.edits && !answer.state && restoreButtons(path, answer),
   ];

@@ -6,6 +6,7 @@ import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { bytes, count, time } from "./format.js";
 import { baseName, childOf, isMounted, kindOf, stepsTo, unhex } from "./paths.js";
+import { personalVersions } from "./personal.js";
 import { query, redraw, UNTIL_ACTION } from "./store.js";
 import { badge, button, failure, forScreenReaders, icon, iconButton, muted, name, table } from "./widgets.js";
 
@@ -84,10 +85,11 @@ function openLocal(path, entry) {
     entry.sealed
       ? el("p", {}, "This file is personal. The members store a sealed copy of each save, but other people cannot open it. ",
         el("code", {}, "peerfs why"), " names the computers and papers that can.")
-      : el("p", {}, "This is only on this computer. It has no second copy and no history."),
+      : el("p", {}, `This is only on this computer. It has no second copy${entry.sealed === undefined ? " and no history" : ""}.`),
     el("p", {}, "Reason: ", reasonOf(entry), entry.rule_file && ` in ${entry.rule_file}`, "."),
     entry.hides && el("p", {}, "It hides a shared entry of the same name. Rename one of them."),
     OBSTACLES[entry.sharing] ? el("p", {}, OBSTACLES[entry.sharing]()) : entry.sharing && path.folder.edits && !entry.hides && sharing(),
+    entry.sealed !== undefined && personalVersions(path),
   ]);
 }
 

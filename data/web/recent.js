@@ -5,6 +5,7 @@ import { openDetails, REMOVED_COLUMNS, removedRow } from "./details.js";
 import { el } from "./dom.js";
 import { count, time } from "./format.js";
 import { isHidden, pathOf } from "./paths.js";
+import { removedPersonal } from "./personal.js";
 import { query } from "./store.js";
 import { badge, button, empty, failure, loading, muted, name, table } from "./widgets.js";
 
@@ -64,6 +65,7 @@ export function removedFiles(root, paged, showsHidden, words) {
   if (answer.error) return failure(answer.error);
   const removed = [...answer.ended, ...answer.removed_below]
     .filter((entry) => (entry.state === "removed" || entry.trashed) && (showsHidden || !isHidden(entry.name)))
+    .concat(removedPersonal(root))
     .filter((entry) => hasWords(entry.name, words))
     .sort((a, b) => b.until_ms - a.until_ms);
   if (!removed.length && !answer.more) return nothing(words, "No removed files in the history");

@@ -45,9 +45,13 @@ function openReplacement() {
   openDialog(title, () => [hasWords ? words() : !started && choice(), started && jobView(started)], "wide");
 }
 
+// The paper of a member who is no admin owns no folder, but opens her personal files.
+const mayHavePersonalFiles = (folder) => folder.role !== "helper" && (folder.has_colleagues || folder.personal_at_risk);
+
 export function paperSetting(overview) {
-  if (!administered(overview).length) return undefined;
-  const meaning = "Its words get all your folders back if your computers are lost or stolen.";
+  const isAdmin = administered(overview).length > 0;
+  if (!isAdmin && !overview.folders.some(mayHavePersonalFiles)) return undefined;
+  const meaning = `Its words get ${isAdmin ? "all your folders" : "your personal .env files"} back if your computers are lost or stolen.`;
   if (!hasPaper(overview)) return setting("You have no recovery paper", meaning, button("Print my recovery paper", openFirst));
   return setting(`You have a recovery paper${overview.paper ? `: ${overview.paper.name}` : ""}`, meaning,
     button("Replace my recovery paper", openReplacement));

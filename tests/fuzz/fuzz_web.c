@@ -32,7 +32,7 @@ static bool is_known(const char *word)
 	const struct bytes name = {(const uint8_t *)word, strcspn(word, "=")};
 
 	if (text_is_one_of(name, "--at --keep --role --older-than --up --down --lan-up --lan-down "
-				 "--helper --make-owner --to"))
+				 "--helper --make-owner --to --from"))
 		return true;
 	return text_is_one_of(bytes_text(word),
 			      "--yes --print --revoke --json --merge --dry-run --on-demand --adopt "

@@ -30,6 +30,7 @@ static const struct action {
 	{"unpin", {"unpin", "--", "$path"}, NULL},
 	{"evict", {"evict", "?--checked", "--", "$path"}, NULL},
 	{"share_local", {"ignore", "apply", "--yes", "--", "$path"}, NULL},
+	{"restore_personal", {"restore", "--at=$time", "--from=$from", "--", "$path"}, NULL},
 	{"resolve", {"resolve", "--keep=$keep", "--", "$path"}, web_stale_check_resolve},
 	{"accept", {"accept", "--", "$device", "$folder"}, web_stale_check_accept},
 	{"reject", {"reject", "--yes", "--", "$device", "$folder"}, web_stale_check_reject},

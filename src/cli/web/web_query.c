@@ -6,6 +6,7 @@
  * checks their values.
  */
 #include "cli/web/web_query.h"
+#include "base/cleanup.h"
 #include "cli/status/show.h"
 #include "cli/web/web_download.h"
 #include "cli/web/web_fix.h"
@@ -129,6 +130,23 @@ static json_t *contents(const struct asking *q)
 	return web_backend_error(EXIT_FALSE, "the file is not text");
 }
 
+/* Read a sealed copy of a personal file in the same way. */
+static json_t *personal_contents(const struct asking *q)
+{
+	json_auto_t *answer =
+		web_backend_ask(q->backend, "personal_read", json_incref(q->parameters));
+	const json_t *copy = json_array_get(json_object_get(answer, "files"), 0);
+	auto_wr text = {};
+
+	if (json_object_get(answer, "error"))
+		return json_incref(answer);
+	if (!ctl_get_bytes(json_object_get(copy, "contents"), &text) || !text.len)
+		return web_backend_error(EXIT_FALSE, "this version cannot be opened here");
+	if (memchr(text.at, 0, text.len))
+		return web_backend_error(EXIT_FALSE, "the file is not text");
+	return json_pack("{s:o}", "lines", json_stringn_nocheck((const char *)text.at, text.len));
+}
+
 static json_t *file(const struct asking *q)
 {
 	return web_download_link(q->backend, q->access, q->parameters);
@@ -187,6 +205,9 @@ static const struct query queries[] = {
 	{"job", job, LOCAL, {"job", "question", "answer", "cancel"}},
 	{"fix", fix, LOCAL, {"id", "answer"}},
 	{"local_entries", listing, LOCAL, {"path_hex", "skip", "words", "after_hex", "hide_dots"}},
+	{"personal_versions", forward, LOCAL, {"path_hex"}},
+	{"personal_removed", forward, LOCAL, {"path_hex"}},
+	{"personal_contents", personal_contents, LOCAL, {"path_hex", "at_ms", "from"}},
 	{"ignored_paths", forward, LOCAL, {"path_hex", "limit"}},
 	{"directories", directories, LOCAL, {"path_hex"}},
 	{"rules_get", read_rules, LOCAL, {"folder", "local"}},
