@@ -7,15 +7,15 @@ import { count, time } from "./format.js";
 import { rootOf } from "./paths.js";
 import { changeRow, changesIn, CHANGE_COLUMNS, DAYS } from "./recent.js";
 import { link } from "./route.js";
-import { badge, empty, failure, loading, muted, name, table } from "./widgets.js";
+import { author, badge, empty, failure, loading, muted, name, table } from "./widgets.js";
 
 const ROWS_MAX = 200;
 const BATCH_MIN = 4; // changes that become one row
 const BATCH_MS = 600000;
 const COLUMNS = [CHANGE_COLUMNS[0], ["Folder"], ...CHANGE_COLUMNS.slice(1)];
 
-const belongTogether = (a, b) => a.root === b.root && a.device === b.device && a.change === b.change &&
-  a.time_ms - b.time_ms < BATCH_MS;
+const belongTogether = (a, b) => a.root === b.root && a.device === b.device && a.stored_for === b.stored_for &&
+  a.change === b.change && a.time_ms - b.time_ms < BATCH_MS;
 
 // Split a list, newest first, into runs of similar changes.
 function batchesOf(changes) {
@@ -29,12 +29,12 @@ function batchesOf(changes) {
 }
 
 function batchRow(batch) {
-  const [{ root, change, device, time_ms: ms }] = batch;
+  const [{ root, change, device, stored_for: person, time_ms: ms }] = batch;
   const href = link("files", { folder: root.folder.name, list: change === "removed" ? "removed" : "changes" });
   return {
     key: `${root.hex} ${change} ${ms}`,
     cells: [el("a", { href }, count(batch.length, "item")), badge(change, change === "removed" ? "warning" : ""),
-      muted(time(ms)), name(device)],
+      muted(time(ms)), author(device, person)],
   };
 }
 

@@ -16,7 +16,7 @@ import { claimOf, copiesOf, residencyButtons, residencyRemark, sizeOf, whereOf }
 import { shareButton, zipButton } from "./share.js";
 import { query } from "./store.js";
 import { deleteButton, moveButton, renameButton } from "./tidy.js";
-import { badge, button, failure, forScreenReaders, loading, muted, name, table } from "./widgets.js";
+import { author, badge, button, failure, forScreenReaders, loading, muted, name, table } from "./widgets.js";
 
 const ROWS_MAX = 200;
 const ACTIONS = [forScreenReaders("Actions"), "actions"];
@@ -69,7 +69,7 @@ function versionRow(version, path) {
     () => [button("Versions", () => openDetails(path)), muted(`Saved ${when}`)]);
   const title = button(when, open, { class: "link", "aria-label": `Open the version of ${when}` });
   const size = bytes(version.size) + (version.unfinished ? ", unfinished" : "");
-  return { key: version.version, cells: [title, name(version.device), size, action] };
+  return { key: version.version, cells: [title, author(version.device, version.stored_for), size, action] };
 }
 
 export function removedRow(entry, dir) {
@@ -88,7 +88,7 @@ export function removedRow(entry, dir) {
     key: entry.name_hex,
     cells: [
       button(name(entry.name), () => openDetails(path), { class: "link" }),
-      time(entry.until_ms), name(entry.by),
+      time(entry.until_ms), author(entry.by, entry.by_stored_for),
       offersRestore(path, entry)
         ? button("Restore", restore, { class: "small", "aria-label": `Restore ${entry.name}` })
         : badge(entry.trashed ? "in the trash" : entry.state),

@@ -7,7 +7,7 @@ import { count, time } from "./format.js";
 import { isHidden, pathOf } from "./paths.js";
 import { removedPersonal } from "./personal.js";
 import { query } from "./store.js";
-import { badge, button, empty, failure, loading, muted, name, table } from "./widgets.js";
+import { author, badge, button, empty, failure, loading, muted, name, table } from "./widgets.js";
 
 export const DAYS = 7;
 const DAY_MS = 86400000;
@@ -32,7 +32,7 @@ export function changeRow(change, root) {
         change.files && muted(` with ${count(change.files, "file")}`)],
       badge(change.change, change.change === "removed" ? "warning" : ""),
       muted(time(change.time_ms), change.arrived_ms && `, arrived ${time(change.arrived_ms)}`),
-      [name(change.device), change.person && [" ", badge(name(change.person))]],
+      [author(change.device, change.stored_for), change.person && [" ", badge(name(change.person))]],
     ],
   };
 }

@@ -37,6 +37,10 @@ export const icon = (kind) =>
 // Isolate a name, so that a right-to-left one cannot reorder the text around it.
 export const name = (text) => el("bdi", {}, text);
 
+// person is the guest, or the gateway's user, for whom the device has made a change.
+export const author = (device, person) =>
+  (person === undefined ? name(device) : [name(person || "somebody"), " through ", name(device)]);
+
 export const button = (label, onclick, attributes = {}) =>
   el("button", { type: "button", onclick, ...attributes }, label);
 

@@ -42,9 +42,17 @@ static json_t *request_new(const struct job *j)
 	return o;
 }
 
+/* The members' history names the guest as the author of his changes. */
+static json_t *with_author(const struct job *j, json_t *parameters)
+{
+	if (j->action->to == EXCHANGE_OURS)
+		field_set_text(parameters, "via", j->guest);
+	return parameters;
+}
+
 static json_t *ask(const struct job *j, const char *method, json_t *take_parameters)
 {
-	return exchange_daemon_ask(j->to->daemon, method, take_parameters, j->why);
+	return exchange_daemon_ask(j->to->daemon, method, with_author(j, take_parameters), j->why);
 }
 
 static json_t *mark_conflict(const struct job *j, struct bytes path)
@@ -66,13 +74,12 @@ static json_t *copy_file(const struct job *j)
 	if (replaces && a->to == EXCHANGE_OURS &&
 	    exchange_git_is_project(j->to->queue->trees.git, exchange_tree_parent(a->path)))
 		a->source.mtime_ns = MAX(a->source.mtime_ns, (clock_wall_ms() + 1) * 1'000'000);
-	if (a->to == EXCHANGE_OURS)
-		field_set_text(o, "via", j->guest);
 	field_set_flag(o, "replace", replaces);
 	field_set_number(o, "mode", a->source.mode);
 	field_set_signed(o, "mtime_ns", a->source.mtime_ns);
 	return exchange_daemon_copy(j->to->daemon,
-				    (struct exchange_file){j->from->name, &a->source}, o, j->why);
+				    (struct exchange_file){j->from->name, &a->source},
+				    with_author(j, o), j->why);
 }
 
 static bool read_link(const void *job, enum exchange_side side, struct bytes path, struct wr *to)

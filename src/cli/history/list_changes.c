@@ -13,16 +13,14 @@
 
 #define DEFAULT_SINCE "24h"
 
-struct author {
-	char text[2 * MEMBER_NAME_MAX + 4];
-};
-
-static struct author author_of(const json_t *change)
+static struct wording_author author_of(const json_t *change)
 {
 	const char *device = json_object_get(change, "device") ? field_text(change, "device") : "?";
 	const char *person = field_text(change, "person");
-	struct author author;
+	struct wording_author author;
 
+	if (json_object_get(change, "stored_for"))
+		return wording_author(change, "device", "stored_for");
 	/* No device's name has a slash, so none can pose as a person. */
 	(void)snprintf(author.text, sizeof(author.text), "%.*s%s%.*s", MEMBER_NAME_MAX, person,
 		       person[0] ? "/" : "", MEMBER_NAME_MAX, device);

@@ -370,7 +370,8 @@ void show_path(const json_t *answer)
 static void print_why(const json_t *answer)
 {
 	if (field_text(answer, "author")[0])
-		output_say("  last written by %s, modified %s", field_text(answer, "author"),
+		output_say("  last written by %s, modified %s",
+			   wording_author(answer, "author", "stored_for").text,
 			   wording_time(field_number(answer, "modified_ms")).text);
 	if (field_is(answer, "pin", "keep"))
 		output_say("  pinned");

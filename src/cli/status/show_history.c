@@ -425,16 +425,17 @@ static void print_version(const json_t *version)
 {
 	const uint64_t size = field_number(version, "size");
 	const uint64_t until_ms = field_number(version, "until_ms");
-	const char *by = field_text(version, "by"), *name = field_text(version, "name");
+	const struct wording_author by = wording_author(version, "by", "by_stored_for");
+	const char *name = field_text(version, "name");
 
 	output_say(
 		"%s  %s, %s%s%s, %s%s%s%s%s", wording_time(field_number(version, "time_ms")).text,
-		field_text(version, "device"), format_bytes(size).text,
+		wording_author(version, "device", "stored_for").text, format_bytes(size).text,
 		field_number(version, "local") < size ? " (not on this device)" : "",
 		field_flag(version, "unfinished") ? ", unfinished" : "",
 		field_is(version, "state", "copy") ? "conflict copy" : field_text(version, "state"),
 		until_ms ? " " : "", until_ms ? wording_time(until_ms).text : "",
-		by[0] ? " by " : "", by);
+		by.text[0] ? " by " : "", by.text);
 	if (name[0])
 		output_say("    under the name %s", output_quote(name));
 }
@@ -445,8 +446,9 @@ static void print_former_entry(const json_t *entry, const char *mount, const cha
 	const char *now = field_text(entry, "now");
 
 	output_say("%s  %s by %s, %s: %s%s%s", wording_time(field_number(entry, "until_ms")).text,
-		   field_text(entry, "state"), field_text(entry, "by"), field_text(entry, "type"),
-		   name, now[0] ? ", now " : "", now[0] ? quote_path(mount, entry, "now") : "");
+		   field_text(entry, "state"), wording_author(entry, "by", "by_stored_for").text,
+		   field_text(entry, "type"), name, now[0] ? ", now " : "",
+		   now[0] ? quote_path(mount, entry, "now") : "");
 }
 
 void show_versions(const json_t *answer)

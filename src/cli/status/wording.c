@@ -176,3 +176,16 @@ struct phrase wording_member_word(const json_t *member, const json_t *members)
 			       field_text(member, "device"));
 	return ret;
 }
+
+struct wording_author wording_author(const json_t *o, const char *device, const char *stored_for)
+{
+	const char *person = field_text(o, stored_for);
+	struct wording_author author;
+
+	if (json_object_get(o, stored_for))
+		(void)snprintf(author.text, sizeof(author.text), "%.64s through %.64s",
+			       person[0] ? person : "somebody", field_text(o, device));
+	else
+		(void)snprintf(author.text, sizeof(author.text), "%.64s", field_text(o, device));
+	return author;
+}

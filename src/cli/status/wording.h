@@ -30,6 +30,14 @@ const char *wording_member(const json_t *member);
 /* Return whose device a member is, or "" if nobody has named that person. */
 const char *wording_person(const json_t *member);
 
+struct wording_author {
+	char text[160];
+};
+
+/* Name the author of a change: its device, or "fred through DEVICE" if the key stored_for of the
+ * object says that the device has made it for somebody else. */
+struct wording_author wording_author(const json_t *o, const char *device, const char *stored_for);
+
 /* Return the argument of --at that means this device, given a folder of the status. */
 const char *wording_local_address(const json_t *folder);
 

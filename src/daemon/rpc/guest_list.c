@@ -8,6 +8,7 @@
 #include "replica/guests.h"
 #include "replica/parts/peers/node_people.h"
 #include "replica/special/trash_path.h"
+#include <strings.h>
 
 static void put_id(json_t *o, const char *key, struct bytes id)
 {
@@ -72,6 +73,23 @@ static uint32_t count_devices(struct folder *f)
 
 	host_unlock(f->host);
 	return count;
+}
+
+/* Return true if a guest is or was a member.  The inviting side's computers are admins there. */
+static bool has_joined(struct folder *his)
+{
+	bool is_found = false;
+
+	host_lock(his->host);
+	const struct roster *roster = node_people_roster(host_node(his->host));
+
+	for (uint32_t k = 0; k < roster_count(roster); k++) {
+		const struct roster_member *m = roster_at(roster, k);
+
+		is_found |= !m->sheet && m->role != ROLE_ADMIN && m->role != ROLE_HELPER;
+	}
+	host_unlock(his->host);
+	return is_found;
 }
 
 static enum guest_contact contact_of(const struct node_member *m, const struct node_counts *counts)
@@ -179,6 +197,7 @@ static void put_guest_folder(struct daemon *d, struct folder *original,
 			continue;
 		tell_put(o, "guest_folder", f->name);
 		field_set_number(o, "guest_folder_devices", count_devices(f));
+		field_set_flag(o, "joined", has_joined(f));
 		if (field_flag(o, "mine"))
 			put_revoked_member(d, original, f, o);
 		if (field_flag(o, "mine") && field_is(o, "state", "retiring"))
@@ -259,18 +278,36 @@ static bool has_share(struct folder *original, const struct folder_id *id)
 	return is_found;
 }
 
-bool guest_list_is_hidden(struct daemon *d, struct folder *f)
+bool guest_list_has_guest(struct daemon *d, const struct folder *only, const char *name)
 {
-	struct folders_where where;
+	json_auto_t *all = guest_list_all(d);
+
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		const json_t *share = json_array_get(all, i);
+
+		if ((!only || field_is(share, "folder", only->name)) &&
+		    strcasecmp(field_text(share, "guest"), name) == 0)
+			return true;
+	}
+	return false;
+}
+
+bool guest_list_has_original(struct daemon *d, struct folder *f)
+{
 	struct folder *other;
 	bool is_found = false;
 
-	folders_where(d, f, &where);
-	if (where.dir[0] || where.remembered[0])
-		return false;
 	for (uint32_t i = 0; (other = loop_at(d->loop, i)); loop_put(d->loop, other), i++)
 		is_found |= other != f && has_share(other, &f->id);
 	return is_found;
+}
+
+bool guest_list_is_hidden(struct daemon *d, struct folder *f)
+{
+	struct folders_where where;
+
+	folders_where(d, f, &where);
+	return !where.dir[0] && !where.remembered[0] && guest_list_has_original(d, f);
 }
 
 void guest_list_add_status(struct daemon *d, const json_t *folders)

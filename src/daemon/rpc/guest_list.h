@@ -13,6 +13,12 @@ json_t *guest_list_all(struct daemon *d);
  * has the remainder of the path as "inside".  with_below adds the shares below the path. */
 json_t *guest_list_at(struct daemon *d, struct folder *f, const char *rest, bool with_below);
 
+/* Return true if a share of a folder, or with NULL of any folder, has a guest of this name. */
+bool guest_list_has_guest(struct daemon *d, const struct folder *only, const char *name);
+
+/* Return true for a guest's folder whose original is on this computer. */
+bool guest_list_has_original(struct daemon *d, struct folder *f);
+
 /* Return true for a guest's folder that the user has never mounted.  A command about all folders
  * leaves it out, because the original has the same files. */
 bool guest_list_is_hidden(struct daemon *d, struct folder *f);

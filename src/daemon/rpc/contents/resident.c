@@ -21,6 +21,7 @@
 #include "replica/parts/keeping/node_downloads.h"
 #include "replica/parts/query/node_open_files.h"
 #include "replica/parts/repair/node_salvage.h"
+#include "replica/stored_for.h"
 #include "store/aside.h"
 #include <limits.h>
 #include <stdlib.h>
@@ -93,6 +94,7 @@ struct version_of { /* the one that is shown */
 	struct dot dot;
 	char author[MEMBER_NAME_MAX + 1];
 	struct device_id device;
+	struct stored_for stored_for;
 	bool unsealed, shut;
 	bool has_source; /* its author, or a keeper that has it, is reachable */
 	int64_t mtime_ns;
@@ -143,6 +145,18 @@ static void add_aside(struct spot_of *p, json_t *blocks)
 	}
 }
 
+static struct stored_for find_stored_for(struct node *n, struct inode_id file, struct dot dot)
+{
+	struct past_version version;
+
+	if (past_content(node_view(n), file, dot, &version))
+		return (struct stored_for){};
+	const struct stored_for found = stored_for_version(n, &version);
+
+	past_version_fini(&version);
+	return found;
+}
+
 static void look_at_version(struct spot_of *p, struct version_of *v, json_t *o)
 {
 	struct node_holding h;
@@ -162,6 +176,7 @@ static void look_at_version(struct spot_of *p, struct version_of *v, json_t *o)
 					 .mtime_ns = st.mtime_ns};
 		(void)node_author(n, v->dot.inc, v->author);
 		v->device = node_author_device(n, v->dot.inc);
+		v->stored_for = find_stored_for(n, p->s.file, v->dot);
 	}
 	const enum commit_wait wait = node_open_files_commit_wait(n, p->s.id);
 	const struct verdict_sources sources = verdict_sources(n, spot_inode(p), v->dot);
@@ -183,6 +198,8 @@ static void look_at_version(struct spot_of *p, struct version_of *v, json_t *o)
 	if (v->unsealed)
 		tell_put(o, "commit_wait", commit_wait_name(wait));
 	tell_put(o, "author", v->author);
+	if (v->stored_for.is_set)
+		tell_put(o, "stored_for", v->stored_for.person);
 	field_set_number(o, "modified_ms", (uint64_t)MAX(v->mtime_ns / 1000000, 0));
 	field_set(o, "version",
 		  json_sprintf("%016llx-%llu", (unsigned long long)v->dot.inc,

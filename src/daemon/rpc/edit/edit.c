@@ -371,7 +371,7 @@ enum err edit_make(struct edit *edit, struct event *ev, bool replaces)
 	if (!edit->lacks_parent && json_object_get(edit->a->parameters, "mode"))
 		ev->make.what.mode = (ev->make.what.mode & ~0777U) |
 				     ((uint32_t)field_number(edit->a->parameters, "mode") & 0777);
-	if (ev->make.what.type == TYPE_FILE && method_text(edit->a, "via"))
+	if (method_text(edit->a, "via"))
 		xattr_list_put(&xattrs, bytes_text(PROTECTION_VIA_KEY),
 			       bytes_text(method_text(edit->a, "via")));
 	ev->kind = EV_MAKE;

@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/room.h"
 #include "daemon/rpc/edit/edit.h"
+#include "daemon/rpc/edit/edit_mark.h"
 #include "daemon/rpc/edit/guest_follow.h"
 #include "daemon/rpc/edit/tree_feed.h"
 #include "daemon/rpc/entry_stamp.h"
@@ -163,9 +164,13 @@ static enum exits on_rename(struct asked *a)
 			   .by_daemon = true,
 			   .rename = {ends[0].at.parent, ends[1].at.parent, ends[0].at.name,
 				      ends[1].at.name, LOCAL_NOREPLACE}};
+	const uint64_t began_t = edit_mark_begin(&ends[1]);
 
 	a->changes_tree = true;
-	return edit_end(a, host_step_if(a->folder->host, &ev, check_rename, ends));
+	e = host_step_if(a->folder->host, &ev, check_rename, ends);
+	if (!e)
+		edit_mark_changed(&ends[1], began_t);
+	return edit_end(a, e);
 }
 
 /* ---- deleting ---- */
@@ -309,7 +314,12 @@ static enum err remove_tree(struct asked *a, struct deletion *d)
 
 		d->edit.at = (struct place){ev.name.dir, ev.name.name};
 		(void)host_pace(d->edit.host, 0);
+		const uint64_t began_t = edit_mark_begin(&d->edit);
+
+		edit_mark_removal(&d->edit, began_t, false);
 		e = host_step_if(d->edit.host, &ev, check_last_item, d);
+		if (e)
+			edit_mark_removal(&d->edit, began_t, true);
 		e = e == ERR_NOENT ? ERR_OK : e;
 	}
 	return e;
@@ -375,9 +385,12 @@ static enum exits on_put_back(struct asked *a)
 	if (method_path(a, "to")) /* The checks do not cover another destination. */
 		return edit_end(a, ERR_INVAL);
 	field_set_number(a->parameters, "at", 0);
+	const uint64_t began_t = edit_mark_begin(&edit);
+
 	x = restore_method_answer(a);
 	if (x)
 		return x;
+	edit_mark_changed(&edit, began_t);
 	guard_end_restored(a->folder);
 	return edit_end(a, ERR_OK);
 }

@@ -9,6 +9,7 @@
 #define CHANGE_LIST_H
 
 #include "codec/member.h"
+#include "replica/stored_for.h"
 #include "replica/tree/query/changes.h"
 
 #define CHANGE_LIST_MAX 10000
@@ -18,6 +19,7 @@ struct change_item {
 	struct device_id author; /* or zeros */
 	char device[MEMBER_NAME_MAX + 1]; /* the name of its author, or "" */
 	char person[MEMBER_NAME_MAX + 1]; /* that device's label, or "" */
+	struct stored_for stored_for;
 	bool is_outside; /* it is not listed unless it is half of a rename */
 	int64_t arrived_ms; /* if it is listed only because of that; or 0 */
 	char *path;

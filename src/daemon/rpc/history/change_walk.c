@@ -27,6 +27,7 @@
 #include "replica/plans/past_path.h"
 #include "replica/tree/merge/recent.h"
 #include <stdlib.h>
+#include <strings.h>
 
 #define RENAMED_MAX 256
 #define REMOVAL_MS HOUR_MS /* the longest time that the removal of a directory's files takes */
@@ -51,6 +52,7 @@ struct dir_removal { /* of a directory, in the map of a search */
 struct search {
 	const struct change_walk_request *request;
 	struct person_devices devices; /* if the request names a device or a person */
+	bool names_person; /* or a guest */
 	struct host *host; /* of the folder that is being walked */
 	int64_t history_start_ms; /* the latest of all folders */
 	struct map *changed_dirs; /* recent_dirs() */
@@ -127,6 +129,15 @@ static bool is_recent(void *search, const struct changes_event *event)
 	return event->time_ms >= s->request->since_ms || delayed_arrival(&s->delayed, event->stamp);
 }
 
+/* A person has made the changes that any device has stored for her, and not those that her devices
+ * have stored for others. */
+static bool is_requested_author(const struct search *s, const struct change_item *item)
+{
+	if (item->stored_for.is_set && s->names_person)
+		return strcasecmp(item->stored_for.person, s->request->device) == 0;
+	return person_devices_has(&s->devices, &item->author);
+}
+
 static void on_change(void *arg, const struct changes_event *event)
 {
 	struct search *s = arg;
@@ -140,7 +151,8 @@ static void on_change(void *arg, const struct changes_event *event)
 		const struct people *people = node_people_get(n);
 
 		item.author = node_author_device(n, event->stamp.inc);
-		if (s->request->device && !person_devices_has(&s->devices, &item.author))
+		item.stored_for = stored_for_change(n, event);
+		if (s->request->device && !is_requested_author(s, &item))
 			return;
 		const struct people_label label =
 			people ? roster_people_label_of(people, &item.author)
@@ -170,17 +182,6 @@ static size_t set_path(struct search *s, const struct level *l, struct bytes nam
 	return l->path_len + 1 + name.len;
 }
 
-static bool may_have_changes(const struct search *s, const struct past_dir *dir)
-{
-	uint8_t key[INODE_ID_LEN];
-	struct bytes value;
-	bool found = !s->changed_dirs || dir->count == PAST_PARTS_MAX;
-
-	for (uint32_t i = 0; i < dir->count && !found; i++)
-		found = map_get(s->changed_dirs, ids_key(key, dir->at[i]), &value);
-	return found;
-}
-
 static enum err visit_name(struct search *s, struct treewalk *walk, struct level *l,
 			   const struct past_entry *entry)
 {
@@ -193,7 +194,8 @@ static enum err visit_name(struct search *s, struct treewalk *walk, struct level
 	s->removal = (struct dir_removal){};
 	treewalk_advance(walk, past_name(entry));
 	l->removed_before = CHANGES_LATEST;
-	if (entry->type == TYPE_DIR && !entry->ended && may_have_changes(s, &entry->dir))
+	if (entry->type == TYPE_DIR && !entry->ended &&
+	    changes_may_be_in(s->changed_dirs, &entry->dir))
 		(void)treewalk_enter(walk,
 				     &(struct level){.dir = entry->dir, .path_len = path_len});
 	return e;
@@ -526,7 +528,8 @@ static enum exits find_device(struct search *s, struct daemon *d, const struct f
 	if (!x && !chosen)
 		x = person_devices_find(d, only ? only->name : NULL, s->request->device,
 					&s->devices, say);
-	if (x || s->devices.count)
+	s->names_person = !chosen;
+	if (x || s->devices.count || guest_list_has_guest(d, only, s->request->device))
 		return x;
 	return folders_failed(
 		say, EXIT_NO_SUCH,
@@ -548,7 +551,9 @@ static json_t *item_json(const struct change_item *item)
 
 	if (item->event.stamp.inc)
 		field_set(o, "device", tell_text(item->device));
-	if (item->person[0])
+	if (item->stored_for.is_set)
+		field_set(o, "stored_for", tell_text(item->stored_for.person));
+	else if (item->person[0])
 		field_set_text(o, "person", item->person);
 	tell_put(o, "path", item->path);
 	if (item->to)

@@ -12,6 +12,7 @@
 #include "os/ctl.h"
 #include "replica/plans/past_path.h"
 #include "replica/special/trash_path.h"
+#include "replica/stored_for.h"
 #include "replica/tree/query/saves.h"
 #include "replica/tree/write/recreate.h"
 #include <stdlib.h>
@@ -39,6 +40,12 @@ static void add_author(json_t *o, const char *key, struct node *n, uint64_t inc)
 	field_set(o, key, tell_text(name));
 }
 
+static void add_stored_for(json_t *o, const char *key, struct stored_for stored_for)
+{
+	if (stored_for.is_set)
+		field_set(o, key, tell_text(stored_for.person));
+}
+
 static void add_ms(json_t *o, const char *key, int64_t ms)
 {
 	field_set_signed(o, key, ms);
@@ -63,6 +70,7 @@ static json_t *version_json(struct host *h, const struct past_version *p)
 	add_ms(o, "time_ms", p->shown_ms);
 	add_ms(o, "written_ms", p->written_ms);
 	add_author(o, "device", n, p->dot.inc);
+	add_stored_for(o, "stored_for", stored_for_version(n, p));
 	field_set_text(o, "state", state_text(p->state));
 	field_set_flag(o, "restorable", p->state != PAST_CURRENT && p->state != PAST_COPY);
 	if (p->is_unfinished)
@@ -96,6 +104,7 @@ static void add_end(json_t *o, struct node *n, const struct past_entry *x)
 	field_set_text(o, "state", x->moved ? "moved" : "removed");
 	add_ms(o, "until_ms", x->until_ms);
 	add_author(o, "by", n, x->until.inc);
+	add_stored_for(o, "by_stored_for", stored_for_end(n, x));
 	if (x->moved && !view_path(node_view(n), x->inode, path, sizeof(path)))
 		tell_put(o, "now", path);
 }
@@ -368,6 +377,30 @@ static enum err add_conflict_versions(struct host *h, const struct past_dir *par
 	return e == ERR_NOENT ? ERR_OK : e;
 }
 
+/* Name the person for whom a device has ended each version of a name.  The history has that only
+ * for the entry that has lost the name, or for the one that has taken it. */
+static void add_enders(struct node *n, const struct past_dir *parent, struct bytes name,
+		       const struct past_versions *l, const json_t *list)
+{
+	struct past_entry end;
+	enum err e = past_before(node_view(n), parent, name, CHANGES_LATEST, &end);
+
+	for (uint32_t i = 0; i < l->count; i++) {
+		const struct past_version *p = &l->at[i], *next = i ? p - 1 : NULL;
+		struct stored_for ender = {};
+
+		if (!p->by)
+			continue;
+		while (!e && end.until_ms > p->until_ms)
+			e = past_before(node_view(n), parent, name, end.until, &end);
+		if (!e && end.until_ms == p->until_ms && inode_equal(end.inode, p->inode))
+			ender = stored_for_end(n, &end);
+		if (!ender.is_set && next && p->state == PAST_REPLACED && next->dot.inc == p->by)
+			ender = stored_for_version(n, next);
+		add_stored_for(json_array_get(list, i), "by_stored_for", ender);
+	}
+}
+
 /* Under the lock: what is or was last at a path goes into o, and the versions of a file; dir: where
  * to list what ended in it.  The lock is yielded after the file's versions have been copied. */
 static enum err add_versions(struct host *h, const char *rest, json_t *o, struct past_dir *dir)
@@ -399,6 +432,8 @@ static enum err add_versions(struct host *h, const char *rest, json_t *o, struct
 	e = past_shown_versions(node_view(n), &parent, name, &l);
 	for (uint32_t i = 0; i < l.count && !e; i++)
 		(void)json_array_append_new(list, version_json(h, &l.at[i]));
+	if (!e)
+		add_enders(host_node(h), &parent, name, &l, list);
 	past_versions_fini(&l);
 	if (!e)
 		e = add_conflict_versions(h, &parent, name, list);

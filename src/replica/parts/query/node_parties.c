@@ -168,6 +168,11 @@ static struct side_source read_source(struct view *v, const struct past_version 
 	return source;
 }
 
+struct side_source node_parties_read_source(struct node *n, const struct past_version *version)
+{
+	return read_source(n->view, version);
+}
+
 /* The two folders of a guest's exchange have different keys, so manifests cannot be compared. */
 static bool is_repeated_by(struct view *v, const struct past_version *old,
 			   const struct past_version *copy)

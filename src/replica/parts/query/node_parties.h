@@ -57,6 +57,9 @@ struct side_source { /* whose work a version is */
 struct side_source node_parties_find_source(struct node *n, const struct shown *entry,
 					    const struct past_version *version);
 
+/* Find the source of a version by the mark of its file alone.  It needs its inode, dot and t. */
+struct side_source node_parties_read_source(struct node *n, const struct past_version *version);
+
 /* Name the parties in alphabetical order: "bob and cat". */
 void node_parties_text(const struct parties *p, char ret[PARTIES_TEXT_MAX]);
 

@@ -380,6 +380,17 @@ enum err changes_find_delayed(struct view *v, int64_t since_ms, struct delayed *
 	return delayed_load(v->kv, since_ms, ret);
 }
 
+bool changes_may_be_in(const struct map *recent, const struct past_dir *dir)
+{
+	uint8_t key[INODE_ID_LEN];
+	struct bytes value;
+	bool found = !recent || dir->count == PAST_PARTS_MAX;
+
+	for (uint32_t i = 0; i < dir->count && !found; i++)
+		found = map_get(recent, ids_key(key, dir->at[i]), &value);
+	return found;
+}
+
 enum err changes_of_name(struct view *v, const struct past_dir *dir, const struct past_entry *entry,
 			 const struct changes_query *query)
 {

@@ -9,6 +9,7 @@
 #ifndef CHANGES_H
 #define CHANGES_H
 
+#include "base/map.h"
 #include "replica/tree/delayed.h"
 #include "replica/tree/query/past.h"
 
@@ -36,7 +37,7 @@ struct changes_event {
 
 struct changes_query {
 	int64_t since_ms;
-	void (*found)(void *arg, const struct changes_event *event); /* must not use the view */
+	void (*found)(void *arg, const struct changes_event *event); /* must keep view->bad */
 	void *arg;
 	/* If it is set, only the changes since that time for which it returns true are reported. */
 	bool (*selects)(void *arg, const struct changes_event *event);
@@ -44,6 +45,9 @@ struct changes_query {
 
 /* Find the changes that were made before a time, and have arrived since. */
 enum err changes_find_delayed(struct view *v, int64_t since_ms, struct delayed *ret) MUST_USE;
+
+/* Return false if a result of recent_dirs() rules out changes in or below a directory. */
+bool changes_may_be_in(const struct map *recent, const struct past_dir *dir);
 
 /* Report the changes of one name in a directory, in no particular order.  entry is the result of a
  * lookup at PAST_NOW.  A file's first version counts as part of its creation.  The temporary files
