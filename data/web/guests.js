@@ -53,8 +53,11 @@ function controls(share) {
   ];
 }
 
+// A guest's own share has no folder, so it gets no controls.
+const sharesIn = (folder) => [...folder?.guests ?? [], ...folder?.as_guest ? [folder.as_guest] : []];
+
 export function guestList(overview) {
-  const shares = overview.folders.flatMap((folder) => folder.guests ?? []);
+  const shares = overview.folders.flatMap(sharesIn);
   return shares.length > 0 && el("section", { class: "group guests" },
     el("div", { class: "card-head" }, el("h2", {}, "Guests")),
     el("ul", { class: "card flush settings" }, shares.map((share) =>

@@ -252,6 +252,11 @@ static void print_guests(const json_t *folder, size_t *count)
 		print_label((*count)++ ? "" : "Guests");
 		output_say("%s: %s", field_text(share, "place"), field_text(share, "text"));
 	}
+	share = json_object_get(folder, "as_guest");
+	if (!share)
+		return;
+	print_label((*count)++ ? "" : "Guests");
+	output_say("%s: %s", field_text(share, "place"), field_text(share, "text"));
 }
 
 static void print_facts(const json_t *folder, bool verbose)

@@ -3,6 +3,7 @@ libcore_a_SOURCES += \
 	src/replica/claims.c src/replica/claims.h \
 	src/replica/guests.c src/replica/guests.h \
 	src/replica/own_changes.c src/replica/own_changes.h \
+	src/replica/log_clocks.c src/replica/log_clocks.h \
 	src/replica/stored_for.c src/replica/stored_for.h \
 	src/replica/root_attrs.c src/replica/root_attrs.h \
 	src/replica/node_parts.c src/replica/node_parts.h \

@@ -48,6 +48,7 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_floor \
 	tests/fuzz/fuzz_claim \
 	tests/fuzz/fuzz_guest \
+	tests/fuzz/fuzz_guest_report \
 	tests/fuzz/fuzz_stored_for \
 	tests/fuzz/fuzz_doubled \
 	tests/fuzz/fuzz_loads \
@@ -146,6 +147,7 @@ tests_fuzz_fuzz_record_LDADD = $(FUZZ_MAIN) libtest.a $(CORE_LIBS)
 tests_fuzz_fuzz_loads_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_claim_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_guest_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
+tests_fuzz_fuzz_guest_report_LDADD = $(FUZZ_MAIN) $(DAEMON_LIBS) $(SECCOMP_LIBS)
 tests_fuzz_fuzz_stored_for_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_doubled_LDADD = $(FUZZ_MAIN) $(CORE_LIBS)
 tests_fuzz_fuzz_index_place_LDADD = $(FUZZ_MAIN) $(DAEMON_LIBS) $(SECCOMP_LIBS)

@@ -5,11 +5,15 @@
  * Each round has two requests.  "wait" flushes the earlier writes, fetches, and needs a fresh
  * answer from a member.  The verdict of "status" then decides, because only the command knows about
  * errors and hidden work.  Once the flush has ended, that verdict disregards the later writes.
+ *
+ * A change that has not crossed to or from a guest does not keep this computer on.  The command
+ * only gives the exchange a moment, so that it can name what has not crossed.
  */
 #include "cli/contents/wait_ready.h"
 #include "base/escape.h"
 #include "cli/client/client.h"
 #include "cli/health/assess.h"
+#include "cli/status/show_crossing.h"
 #include "cli/status/show_ready.h"
 #include "cli/term/progress.h"
 #include "os/clock.h"
@@ -18,6 +22,7 @@
 
 #define LINE_BYTES 70
 #define ROUND_MS 200 /* at least, if the daemon has nothing to wait for */
+#define CROSSING_MS 30000 /* for a guest's exchange, once everything else is ready */
 
 static enum exits ask_daemon(const char *path, json_t **reply, struct waiting_limit *limit)
 {
@@ -83,11 +88,21 @@ static bool awaits_count(const json_t *status)
 	return false;
 }
 
+/* Return true if it is worth waiting for a guest's exchange.  *ready_ms starts as 0. */
+static bool awaits_crossing(const json_t *status, int64_t *ready_ms)
+{
+	if (!*ready_ms)
+		*ready_ms = clock_wall_ms();
+	return clock_wall_ms() - *ready_ms < CROSSING_MS &&
+	       show_crossing_is_under_way(status, *ready_ms);
+}
+
 enum exits wait_ready_run(const char *path, struct waiting_limit *limit)
 {
 	struct progress bar = progress_start("Waiting");
 	json_auto_t *reply = NULL, *status = NULL;
 	const json_t *ready = NULL;
+	int64_t ready_ms = 0;
 	enum exits x;
 
 	for (;;) {
@@ -103,7 +118,8 @@ enum exits wait_ready_run(const char *path, struct waiting_limit *limit)
 			break;
 		judge(status, reply);
 		ready = json_object_get(status, "ready");
-		if (field_is(ready, "state", "ready") && field_flag(reply, "done"))
+		if (field_is(ready, "state", "ready") && field_flag(reply, "done") &&
+		    !awaits_crossing(status, &ready_ms))
 			break;
 		if (field_flag(ready, "needs_user") || clock_usec() >= limit->deadline_usec)
 			break;
@@ -116,6 +132,7 @@ enum exits wait_ready_run(const char *path, struct waiting_limit *limit)
 		return client_fail(x, "timed out: the daemon has not answered. Run: peerfs status");
 	if (x)
 		return x;
+	show_crossing_warn(status);
 	if (field_flag(ready, "needs_user"))
 		return client_fail(EXIT_FALSE, "not ready: %s. Run: peerfs status",
 				   field_text(ready, "text"));

@@ -11,6 +11,7 @@ libcli_a_SOURCES += \
 	src/cli/exchange/exchange_plan.c src/cli/exchange/exchange_plan.h \
 	src/cli/exchange/exchange_private.c src/cli/exchange/exchange_private.h \
 	src/cli/exchange/exchange_process.c src/cli/exchange/exchange_process.h \
+	src/cli/exchange/exchange_publish.c src/cli/exchange/exchange_publish.h \
 	src/cli/exchange/exchange_queue.c src/cli/exchange/exchange_queue.h \
 	src/cli/exchange/exchange_report.c src/cli/exchange/exchange_report.h \
 	src/cli/exchange/exchange_share.c src/cli/exchange/exchange_share.h \

@@ -18,6 +18,7 @@
 void exchange_folder_fini(struct exchange_folder *f)
 {
 	free(f->top);
+	json_decref(f->clocks);
 	json_decref(f->mass_change);
 	map_free(f->outside);
 }
@@ -203,6 +204,10 @@ static void take_directory(struct reading *r, const json_t *answer)
 	free(f->top);
 	f->top = path_in(directory);
 	f->incarnation = field_number(answer, "incarnation");
+	json_decref(f->clocks);
+	f->clocks = json_incref(json_object_get(answer, "clocks"));
+	f->news +=
+		field_flag(answer, "reset") || json_array_size(json_object_get(answer, "entries"));
 	f->rules_hash = field_number(answer, "guest_rules");
 	f->has_personal = field_flag(answer, "personal");
 	json_decref(f->mass_change);

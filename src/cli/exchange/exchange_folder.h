@@ -19,6 +19,8 @@ struct exchange_folder {
 	/* The remaining fields are results.  The caller clears the flags. */
 	char *top; /* the directory's path in the folder, or NULL */
 	uint64_t incarnation;
+	json_t *clocks; /* the position up to which the changes have been read, or NULL */
+	uint64_t news; /* counts the replies of the feed that had changes */
 	json_t *mass_change; /* the name of its author, or NULL */
 	uint64_t rules_hash; /* of the ignore rules that any guests have replaced */
 	uint64_t local_lookups; /* of files outside the folder, whose changes no feed reports */

@@ -209,6 +209,19 @@ void exchange_queue_retry(struct exchange_queue *q, uint64_t now_usec)
 	}
 }
 
+bool exchange_queue_has_caught_up(const struct exchange_queue *q, uint64_t usec)
+{
+	struct bytes path = bytes_text(""), value;
+
+	while (map_next(q->pending, path, true, &path, &value)) {
+		const struct exchange_pending p = exchange_queue_pending(value);
+
+		if (p.since_usec <= usec && !exchange_queue_is_stuck(&p))
+			return false;
+	}
+	return true;
+}
+
 /* ---- one path ---- */
 
 static bool is_below_held(const struct map *held, struct bytes path)

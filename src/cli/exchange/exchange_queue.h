@@ -85,6 +85,9 @@ static inline bool exchange_queue_is_stuck(const struct exchange_pending *p)
 	return p->failures >= 2;
 }
 
+/* Return true if each change that was read up to a time has been dealt with, or is stuck. */
+bool exchange_queue_has_caught_up(const struct exchange_queue *q, uint64_t usec);
+
 /* Return when exchange_queue_step() next has work, or UINT64_MAX. */
 uint64_t exchange_queue_due(const struct exchange_queue *q);
 

@@ -17,6 +17,7 @@
 #include "cli/exchange/exchange_client.h"
 #include "cli/exchange/exchange_file.h"
 #include "cli/exchange/exchange_local.h"
+#include "cli/exchange/exchange_publish.h"
 #include "cli/exchange/exchange_report.h"
 #include "cli/exchange/exchange_write.h"
 #include "os/clock.h"
@@ -52,6 +53,7 @@ struct exchange_share {
 	char *failed; /* the path of an action that has failed, until it has been read again */
 	enum exchange_side failed_side;
 	json_t *reported; /* the state in the file */
+	struct exchange_publisher publisher;
 };
 
 /* ---- pauses ---- */
@@ -340,6 +342,7 @@ void exchange_share_close(struct exchange_share *s)
 	fdio_cleanup(&s->dir);
 	free(s->failed);
 	json_decref(s->reported);
+	exchange_publish_fini(&s->publisher);
 	free(s);
 }
 
@@ -383,6 +386,7 @@ void exchange_share_review(struct exchange_share *s, const json_t *guests,
 	const json_t *record = find_record(s, guests);
 	const uint64_t rules_hash = hash_xxh(global_rules, 0);
 
+	exchange_publish_review(&s->publisher, record);
 	s->ordered_pause = pause_by(record);
 	s->until_ms = s->ordered_pause ? 0 : (int64_t)field_number(record, "until_ms");
 	if (s->ordered_pause)
@@ -436,7 +440,8 @@ static bool tell_guest(struct exchange_share *s)
 	return true;
 }
 
-static void report_state(struct exchange_share *s)
+/* Returns false if the members have to be told again. */
+static bool report_state(struct exchange_share *s)
 {
 	static const char *const words[EXCHANGE_PAUSES] = {
 		[EXCHANGE_PAUSE_STOPPED] = "stopped",
@@ -457,12 +462,15 @@ static void report_state(struct exchange_share *s)
 	if (s->pause == EXCHANGE_PAUSE_MASS_CHANGE)
 		(void)json_object_set(state, "author", s->folders[EXCHANGE_THEIRS].mass_change);
 	exchange_report_describe(&s->queue, state);
+	const bool has_published = exchange_publish_turn(&s->publisher, s->folders, state);
+
 	if (json_equal(state, s->reported)) /* An idle exchange lets the disk sleep. */
-		return;
+		return has_published;
 	json_decref(s->reported);
 	s->reported = json_copy(state);
 	if (!exchange_report_save(s->dir, state))
 		json_object_clear(s->reported);
+	return has_published;
 }
 
 /* Return true if the daemon would not report the end of the present pause. */
@@ -500,10 +508,10 @@ uint64_t exchange_share_work(struct exchange_share *s)
 
 	while (!s->pause && clock_usec() < end && exchange_queue_step(&s->queue))
 		s->has_swept = true;
-	const bool has_told = !save(s) || tell_guest(s);
+	bool has_told = !save(s) || tell_guest(s);
 
 	if (!s->folders[EXCHANGE_OURS].daemon->is_lost)
-		report_state(s);
+		has_told &= report_state(s);
 	return next_turn(s, has_told);
 }
 
@@ -514,13 +522,5 @@ void exchange_share_retry(struct exchange_share *s)
 
 bool exchange_share_has_caught_up(const struct exchange_share *s, uint64_t usec)
 {
-	struct bytes path = bytes_text(""), value;
-
-	while (!s->pause && map_next(s->queue.pending, path, true, &path, &value)) {
-		const struct exchange_pending p = exchange_queue_pending(value);
-
-		if (p.since_usec <= usec && !exchange_queue_is_stuck(&p))
-			return false;
-	}
-	return true;
+	return s->pause || exchange_queue_has_caught_up(&s->queue, usec);
 }

@@ -41,6 +41,9 @@ libcli_a_SOURCES += \
 	src/cli/status/show_dates.c src/cli/status/show_dates.h \
 	src/cli/status/show_owner.c src/cli/status/show_owner.h \
 	src/cli/status/show_paper.c src/cli/status/show_paper.h \
+	src/cli/status/crossing.c src/cli/status/crossing.h \
+	src/cli/status/show_crossing.c src/cli/status/show_crossing.h \
+	src/cli/status/show_as_guest.c src/cli/status/show_as_guest.h \
 	src/cli/status/show_guests.c src/cli/status/show_guests.h \
 	src/cli/status/doubts.c src/cli/status/doubts.h \
 	src/cli/status/versions.c src/cli/status/versions.h \

@@ -14,6 +14,7 @@
 #include "cli/status/safety.h"
 #include "cli/status/second_admin.h"
 #include "cli/status/show_alerts.h"
+#include "cli/status/show_as_guest.h"
 #include "cli/status/show_checkpoints.h"
 #include "cli/status/show_dates.h"
 #include "cli/status/show_doubled.h"
@@ -1001,6 +1002,7 @@ void diagnose_folder(json_t *folder, const json_t *members)
 		show_ready_diagnose(problems, folder, members);
 	}
 	show_guests_diagnose(problems, folder, members);
+	show_as_guest_diagnose(problems, folder);
 	causes_mark(problems);
 	if (absence_is_total(folder))
 		causes_withhold_last_resorts(problems);

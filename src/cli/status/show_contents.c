@@ -6,6 +6,7 @@
 #include "cli/status/problem.h"
 #include "cli/status/safety.h"
 #include "cli/status/show.h"
+#include "cli/status/show_as_guest.h"
 #include "cli/status/show_guests.h"
 #include "cli/status/show_lost.h"
 #include "cli/status/show_metered.h"
@@ -379,6 +380,7 @@ static void print_why(const json_t *answer)
 		output_say("  pinned through a parent directory");
 	print_ignored(json_object_get(answer, "ignored"), field_text(answer, "path"));
 	show_guests_explain_path(answer);
+	show_as_guest_explain_path(answer);
 	print_holders(answer);
 	print_last_failure(answer);
 	const bool names_keeper = refer_to_keeper(answer);

@@ -5,6 +5,7 @@
 #include "cli/client/peek.h"
 #include "cli/exchange/exchange_client.h"
 #include "cli/status/problem.h"
+#include "cli/status/show_crossing.h"
 #include "cli/status/show_dates.h"
 #include "cli/status/wording.h"
 #include "os/field.h"
@@ -24,30 +25,16 @@ static json_t *describe_place(const json_t *share)
 	return json_sprintf("%s%s%s", top, path[0] ? "/" : "", path);
 }
 
-static void describe_progress(json_t *text, const json_t *exchange)
-{
-	const uint64_t waiting = field_number(exchange, "waiting");
-
-	if (!field_flag(exchange, "running") || json_object_get(exchange, "pause"))
-		wording_append(text, "; paused");
-	else if (waiting)
-		wording_append(text, "; %s, the oldest from %s",
-			       format_count(waiting, "change waits", "changes wait").text,
-			       wording_age(field_number(exchange, "waiting_since_ms")).text);
-	else if (field_number(exchange, "stuck_count"))
-		wording_append(text, "; some paths are stuck");
-	else
-		wording_append(text, "; no delay");
-}
-
 /* Return "shared with the guest fred until 2027-03-31, through desk", or a similar text. */
-static json_t *describe(const json_t *share)
+static json_t *describe(json_t *share)
 {
 	const struct phrase date = show_dates_format(field_number(share, "until_ms"));
 	const bool is_active = field_is(share, "state", "active");
-	json_t *text =
-		json_sprintf("%sshared%s with ", is_active ? "" : "no longer ",
-			     is_active && field_is(share, "role", "reader") ? " read-only" : "");
+	const bool is_unused = is_active && show_crossing_is_unused(share);
+	json_t *text = json_sprintf(
+		"%s%s%s %s ", is_active ? "" : "no longer ", is_unused ? "prepared" : "shared",
+		is_active && field_is(share, "role", "reader") ? " read-only" : "",
+		is_unused ? "for" : "with");
 
 	if (field_flag(share, "named"))
 		wording_append(text, "the guest %s", field_text(share, "guest"));
@@ -55,16 +42,15 @@ static json_t *describe(const json_t *share)
 		wording_append(text, "an invited guest (%s)", field_text(share, "guest"));
 	if (field_is(share, "state", "ended"))
 		wording_append(text, ", whose access ended on %s", date.text);
-	if (!is_active)
-		return text;
-	if (field_number(share, "until_ms"))
+	if (is_active && field_number(share, "until_ms"))
 		wording_append(text, " until %s", date.text);
-	else
+	else if (is_active)
 		wording_append(text, " without an end date");
-	if (field_flag(share, "mine"))
-		describe_progress(text, json_object_get(share, "exchange"));
-	else
+	if (is_active && !field_flag(share, "mine"))
 		wording_append(text, ", through %s", field_text(share, "computer"));
+	if (is_unused)
+		wording_append(text, "; the guest has not joined");
+	show_crossing_describe(share, text);
 	return text;
 }
 
@@ -102,7 +88,7 @@ bool show_guests_is_hidden(const json_t *folder)
 
 json_t *show_guests_explain_pause(const json_t *share)
 {
-	const json_t *exchange = json_object_get(share, "exchange");
+	const json_t *exchange = show_crossing_state(share);
 
 	if (field_is(exchange, "pause", "revoked_member"))
 		return json_sprintf("%s was revoked, but is still a member of the guest's folder.",
@@ -117,12 +103,13 @@ json_t *show_guests_explain_pause(const json_t *share)
 		return json_sprintf("git is not on the branch %s, which the guest was invited to.",
 				    field_text(exchange, "branch"));
 	if (field_is(exchange, "pause", "mass_change"))
-		return json_sprintf("%s has removed or rewritten many files, which awaits your "
+		return json_sprintf("%s has removed or rewritten many files, which awaits %s "
 				    "decision.",
-				    field_text(exchange, "author"));
+				    field_text(exchange, "author"),
+				    field_flag(share, "mine") ? "your" : "an admin's");
 	if (field_is(exchange, "pause", "cannot_save"))
 		return json_string("The exchange cannot save its state. The disk may be full.");
-	if (!field_flag(exchange, "running"))
+	if (field_flag(share, "mine") && !field_flag(exchange, "running"))
 		return json_string("The process that exchanges the files is not running.");
 	return nullptr;
 }
@@ -130,9 +117,12 @@ json_t *show_guests_explain_pause(const json_t *share)
 json_t *show_guests_name_paths(const json_t *exchange, const char *key)
 {
 	const json_t *paths = json_object_get(exchange, key);
-	const size_t named = MIN(json_array_size(paths), PATHS_NAMED);
 	json_t *text = json_string("");
 	char count_key[32];
+
+	(void)snprintf(count_key, sizeof(count_key), "%s_count", key);
+	const uint64_t count = field_number(exchange, count_key);
+	const size_t named = MIN(MIN(json_array_size(paths), PATHS_NAMED), count);
 
 	for (size_t i = 0; i < named; i++) {
 		const json_t *entry = json_array_get(paths, i);
@@ -141,10 +131,8 @@ json_t *show_guests_name_paths(const json_t *exchange, const char *key)
 		if (field_text(entry, "text")[0])
 			wording_append(text, " (%s)", field_text(entry, "text"));
 	}
-	(void)snprintf(count_key, sizeof(count_key), "%s_count", key);
-	if (field_number(exchange, count_key) > named)
-		wording_append(text, " and %s more",
-			       format_number(field_number(exchange, count_key) - named).text);
+	if (named && count > named)
+		wording_append(text, " and %s more", format_number(count - named).text);
 	return text;
 }
 
@@ -165,11 +153,20 @@ static void offer_retirement(json_t *p, const json_t *share, const char *label)
 	problem_fix(p, label, "peerfs retire %s %s", guest_word(share), folder_word(share));
 }
 
+static void refer_to_inviter(json_t *p, const json_t *share, const char *purpose)
+{
+	json_auto_t *label = json_sprintf("%s, run on %s", purpose, field_text(share, "computer"));
+
+	problem_fix(p, label ? json_string_value(label) : "", "peerfs status");
+}
+
 static void offer_resumption(json_t *p, const json_t *share)
 {
-	const json_t *exchange = json_object_get(share, "exchange");
+	const json_t *exchange = show_crossing_state(share);
 
-	if (field_is(exchange, "pause", "missing")) {
+	if (!field_flag(share, "mine") && !field_is(exchange, "pause", "branch")) {
+		refer_to_inviter(p, share, "To see how to resume it");
+	} else if (field_is(exchange, "pause", "missing")) {
 		offer_retirement(p, share, "Move it back. Otherwise, to end the share");
 	} else if (field_is(exchange, "pause", "revoked_member")) {
 		problem_fix(p, "To see how to remove it", "peerfs status %s",
@@ -194,34 +191,66 @@ static void offer_resumption(json_t *p, const json_t *share)
 	}
 }
 
-static void check_exchange(json_t *problems, const json_t *share)
+static void report_pause(json_t *problems, const json_t *share)
 {
-	const json_t *exchange = json_object_get(share, "exchange");
-	const uint64_t stuck = field_number(exchange, "stuck_count");
-	json_auto_t *pause = show_guests_explain_pause(share);
+	json_auto_t *cause = show_guests_explain_pause(share);
+	json_t *p = problem_add(problems, PROBLEM_GUEST_PAUSED,
+				"the exchange of %s with the guest %s is paused",
+				field_text(share, "place"), field_text(share, "guest"));
 
-	if (pause) {
-		json_t *p = problem_add(problems, PROBLEM_GUEST_PAUSED,
-					"the exchange of %s with the guest %s is paused",
-					field_text(share, "place"), field_text(share, "guest"));
-
-		problem_explain(p, "%s Nothing crosses, and nothing is deleted.",
-				json_string_value(pause));
-		offer_resumption(p, share);
-	} else if (stuck) {
-		json_auto_t *paths = show_guests_name_paths(exchange, "stuck");
-		json_t *p = problem_add(problems, PROBLEM_GUEST_STUCK,
-					"%s in %s cannot be exchanged with the guest %s: %s",
-					format_count(stuck, "path", "paths").text,
-					field_text(share, "place"), field_text(share, "guest"),
-					paths ? json_string_value(paths) : "");
-
-		problem_explain(p, "Both sides keep their files, and the exchange tries again.");
-		problem_fix(p, "To see the cause", "peerfs why PATH");
-	}
+	problem_explain(p, "%s%sNothing crosses, and nothing is deleted.",
+			cause ? json_string_value(cause) : "", cause ? " " : "");
+	offer_resumption(p, share);
 }
 
-static void report_loss(json_t *problems, const json_t *share)
+static void report_stuck(json_t *problems, const json_t *share)
+{
+	const json_t *exchange = show_crossing_state(share);
+	json_auto_t *paths = show_guests_name_paths(exchange, "stuck");
+	json_t *p = problem_add(
+		problems, PROBLEM_GUEST_STUCK, "%s in %s cannot be exchanged with the guest %s: %s",
+		format_count(field_number(exchange, "stuck_count"), "path", "paths").text,
+		field_text(share, "place"), field_text(share, "guest"),
+		paths ? json_string_value(paths) : "");
+
+	problem_explain(p, "Both sides keep their files, and the exchange tries again.");
+	problem_fix(p, "To see the cause", "peerfs why PATH");
+}
+
+static void report_delay(json_t *problems, const json_t *share)
+{
+	json_auto_t *whom = json_sprintf("between %s and the guest %s", field_text(share, "place"),
+					 field_text(share, "guest"));
+
+	show_crossing_report_delay(problems, share, whom ? json_string_value(whom) : "");
+}
+
+static void report_unknown(json_t *problems, const json_t *share)
+{
+	json_t *p = problem_add(problems, PROBLEM_GUEST_UNKNOWN,
+				"it is unknown whether changes cross between %s and the guest %s",
+				field_text(share, "place"), field_text(share, "guest"));
+
+	problem_explain(p, "%s has not reported that. It does so from peerfs 0.12.0 on.",
+			field_text(share, "computer"));
+	refer_to_inviter(p, share, "To see the state");
+}
+
+static void check_exchange(json_t *problems, const json_t *share)
+{
+	const enum crossing crossing = show_crossing_judge(share);
+
+	if (crossing == CROSSING_PAUSED)
+		report_pause(problems, share);
+	if (crossing == CROSSING_STUCK)
+		report_stuck(problems, share);
+	if (crossing == CROSSING_AWAY || crossing == CROSSING_LATE)
+		report_delay(problems, share);
+	if (crossing == CROSSING_UNKNOWN && !field_flag(share, "mine"))
+		report_unknown(problems, share);
+}
+
+static void report_loss(json_t *problems, const json_t *share, bool may_end)
 {
 	const bool is_here = json_object_get(share, "guest_folder");
 	json_t *p = problem_add(problems, PROBLEM_GUEST_LOST,
@@ -238,6 +267,8 @@ static void report_loss(json_t *problems, const json_t *share)
 			"still syncs with the computers that have it. Copy the work from there, or "
 			"ask the guest for it. To go on, invite the guest again.",
 			field_text(share, "shared_as"));
+	if (!may_end)
+		return;
 	problem_fix(p,
 		    is_here ? "To see that work"
 			    : "To see that work, run on a computer that keeps it",
@@ -328,36 +359,20 @@ void show_guests_diagnose(json_t *problems, const json_t *folder, const json_t *
 	for (size_t i = 0; wording_is_member(folder) && i < json_array_size(shares); i++) {
 		const json_t *share = json_array_get(shares, i);
 		const bool is_active = field_is(share, "state", "active");
+		const bool may_end = field_flag(share, "mine") || field_is(folder, "role", "admin");
 
-		if (field_flag(share, "mine") && is_active)
+		if (is_active)
 			check_exchange(problems, share);
-		if (!field_flag(share, "mine") && !field_is(folder, "role", "admin"))
-			continue; /* Other members can do nothing about it. */
 		if (field_is(share, "state", "lost"))
-			report_loss(problems, share);
-		else if (is_active)
+			report_loss(problems, share, may_end);
+		else if (may_end && is_active)
 			check_promotion(problems, share, members);
-		else
+		else if (may_end)
 			report_end(problems, share);
 	}
 }
 
 /* ---- one path ---- */
-
-/* Return the entry of an exchange's list that is a path or one of its parents, or NULL. */
-static const json_t *find_path(const json_t *share, const char *key)
-{
-	const json_t *list = json_object_get(json_object_get(share, "exchange"), key);
-
-	for (size_t i = 0; i < json_array_size(list); i++) {
-		const json_t *entry = json_array_get(list, i);
-
-		if (field_text(entry, "path")[0] &&
-		    paths_is_within(field_text(share, "inside"), field_text(entry, "path")))
-			return entry;
-	}
-	return nullptr;
-}
 
 void show_guests_explain_path(const json_t *answer)
 {
@@ -365,17 +380,21 @@ void show_guests_explain_path(const json_t *answer)
 
 	show_guests_complete(shares);
 	for (size_t i = 0; i < json_array_size(shares); i++) {
-		const json_t *share = json_array_get(shares, i), *stuck = find_path(share, "stuck");
-		json_auto_t *pause = field_flag(share, "mine") && field_is(share, "state", "active")
+		const json_t *share = json_array_get(shares, i);
+		const json_t *stuck = show_crossing_find_path(share, "stuck");
+		json_auto_t *pause = show_crossing_judge(share) == CROSSING_PAUSED
 					     ? show_guests_explain_pause(share)
 					     : nullptr;
 
 		output_say("  %s is %s", field_text(share, "place"), field_text(share, "text"));
-		if (find_path(share, "held"))
+		if (show_crossing_find_path(share, "held"))
 			output_say("  it is private, so that guest does not get it");
 		else if (pause)
 			output_say("  %s", json_string_value(pause));
 		else if (stuck)
 			output_say("  it cannot be exchanged: %s", field_text(stuck, "text"));
+		else if (field_number(share, "waiting_inside") &&
+			 field_is(share, "state", "active"))
+			output_say("  its latest changes have not crossed to that guest");
 	}
 }

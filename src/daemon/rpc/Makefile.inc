@@ -15,6 +15,9 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/save_wait.c src/daemon/rpc/save_wait.h \
 	src/daemon/rpc/tell.c src/daemon/rpc/tell.h \
 	src/daemon/rpc/guest_list.c src/daemon/rpc/guest_list.h \
+	src/daemon/rpc/guest_report.c src/daemon/rpc/guest_report.h \
+	src/daemon/rpc/guest_delay.c src/daemon/rpc/guest_delay.h \
+	src/daemon/rpc/guest_progress.c src/daemon/rpc/guest_progress.h \
 	src/daemon/rpc/file_load.c src/daemon/rpc/file_load.h \
 	src/daemon/rpc/entry_stamp.h \
 	src/daemon/rpc/last_path.c src/daemon/rpc/last_path.h \

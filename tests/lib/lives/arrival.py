@@ -67,11 +67,8 @@ def check_delays_are_told(world):
         return
     for computer in world.users():
         if computer.is_online and computer.can_write():
-            # The admins do hear that the inviting computer was removed.
-            is_silent = computer.role != "admin" or not share.inviter.removal
-            faults.expect(world, lambda: says_not_crossing(computer.status()),
-                          f"the warning of {computer} that nothing crosses",
-                          faults.ExchangeStopsInSilence if is_silent else None)
+            eventually(lambda: says_not_crossing(computer.status()),
+                       what=f"the warning of {computer} that nothing crosses")
 
 
 def folder_names(computer):

@@ -24,14 +24,6 @@ class SecretSavedWhileApart(Exception):
     pass
 
 
-class ExchangeStopsInSilence(Exception):
-    pass
-
-
-class GuestsFileHeldInSilence(Exception):
-    pass
-
-
 class OldVersionComesBack(Exception):
     pass
 

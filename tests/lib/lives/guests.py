@@ -51,8 +51,7 @@ def guest_saves_ignored(world):
     guest, name = world.share.guest, f"result-{world.round}"
     work.add_rule(world, world.share.inviter, name)
     write(guest.path(name), b"result")
-    faults.expect(world, lambda: name in guest.run("status"), f"the guest's warning about {name}",
-                  faults.GuestsFileHeldInSilence)
+    eventually(lambda: name in guest.run("status"), what=f"the guest's note about {name}")
 
 
 def holders(world):

@@ -21,6 +21,7 @@ UNIT_TESTS += \
 	tests/unit/cli/test_show_checkpoints \
 	tests/unit/cli/test_pin_space \
 	tests/unit/cli/test_readiness \
+	tests/unit/cli/test_crossing \
 	tests/unit/cli/test_show_purge \
 	tests/unit/cli/test_summary \
 	tests/unit/cli/test_web_fix \
@@ -51,6 +52,7 @@ tests_unit_cli_test_recovery_offer_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_checkpoints_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_pin_space_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_readiness_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
+tests_unit_cli_test_crossing_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_show_purge_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_summary_LDADD = $(CLI_LIBS) $(CMOCKA_LIBS)
 tests_unit_cli_test_summary_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_wall_ms

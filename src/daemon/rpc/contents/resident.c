@@ -11,6 +11,7 @@
 #include "daemon/rpc/contents/survey.h"
 #include "daemon/rpc/databases.h"
 #include "daemon/rpc/guest_list.h"
+#include "daemon/rpc/guest_progress.h"
 #include "daemon/rpc/health/health.h"
 #include "daemon/rpc/health/unavailable.h"
 #include "daemon/rpc/method.h"
@@ -380,6 +381,7 @@ static enum exits on_why(struct asked *a)
 	if (p && !x) {
 		add_why(p, a->result);
 		field_set(a->result, "guests", guest_list_at(a->d, a->folder, a->rest, true));
+		guest_progress_add_path(a->d, a->folder, a->rest, a->result);
 		add_cache_limit(a->d, p, a->result);
 		add_older_version(p, a->path, a->result);
 		add_remedies(p, a->result);

@@ -10,6 +10,7 @@
 #include "daemon/rpc/edit/edit.h"
 #include "daemon/rpc/edit/edit_mark.h"
 #include "daemon/rpc/edit/guest_follow.h"
+#include "daemon/rpc/edit/guest_publish.h"
 #include "daemon/rpc/edit/tree_feed.h"
 #include "daemon/rpc/entry_stamp.h"
 #include "daemon/rpc/health/guard.h"
@@ -406,5 +407,6 @@ const struct method tidy_methods[] = {
 	{"tree_feed", BY_NAME | AT_ONCE, tree_feed_changes, KEEPS_DATA},
 	{"tree_list", BY_NAME | WITH_PATH | AT_ONCE, tree_feed_list, KEEPS_DATA},
 	{"guest_follow", BY_PATH | AT_ONCE, guest_follow_answer, KEEPS_DATA},
+	{"guest_publish", BY_NAME | AT_ONCE, guest_publish_answer, KEEPS_DATA},
 	{0},
 };

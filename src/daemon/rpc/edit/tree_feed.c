@@ -11,6 +11,7 @@
 #include "codec/personal_copy.h"
 #include "daemon/rpc/edit/edit.h"
 #include "daemon/rpc/entry_stamp.h"
+#include "daemon/rpc/guest_delay.h"
 #include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hostfeed.h"
@@ -249,6 +250,7 @@ static enum err answer_feed(struct asked *a, struct reply *r)
 	field_set(a->result, "directory", top);
 	tell_put(top, "path", r->top_path + (r->top_path[0] == '/'));
 	field_set_number(a->result, "incarnation", node_start_incarnation(r->node));
+	field_set(a->result, "clocks", guest_delay_position(r->node));
 	add_mass_change(a, r->node);
 	enum err e = describe(r, &r->top, top);
 

@@ -4,6 +4,7 @@
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "daemon/rpc/guest_list.h"
+#include "daemon/rpc/guest_report.h"
 #include "daemon/rpc/members/dependents.h"
 #include "daemon/rpc/person_view.h"
 #include "daemon/rpc/tell.h"
@@ -95,13 +96,18 @@ static enum err remove_rules(struct host *h, const struct guest_share *share)
 /* The terms go first, so that an interruption never leaves a share without its revocation. */
 static enum err remove_share(struct host *h, const struct guest_share *share)
 {
+	char report[GUESTS_KEY_MAX];
+
 	for (enum guest_key key = GUEST_KEY_TERMS; key < GUEST_KEYS; key++) {
 		const enum err e = put(h, share, key, (struct bytes){});
 
 		if (e)
 			return e;
 	}
-	return remove_rules(h, share);
+	guest_report_key(&share->folder, report);
+	const enum err e = put_attribute(h, report, (struct bytes){});
+
+	return e ? e : remove_rules(h, share);
 }
 
 static enum exits conclude(struct asked *a, enum err e)

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: MIT
+/* guest_report.c - see guest_report.h */
+#include "daemon/rpc/guest_report.h"
+#include "base/cleanup.h"
+#include "os/field.h"
+#include "replica/root_attrs.h"
+#include <stdio.h>
+
+constexpr size_t REPORT_BYTES_MAX = 16 << 10; /* It is written again whenever changes cross. */
+
+struct known_key {
+	const char *name;
+	json_type type;
+};
+
+static const struct known_key report_keys[] = {
+	{"pause", JSON_STRING},
+	{"branch", JSON_STRING},
+	{"author", JSON_STRING},
+	{"stuck_count", JSON_INTEGER},
+	{"held_count", JSON_INTEGER},
+	{"unused", JSON_TRUE},
+	{},
+};
+static const struct known_key item_keys[] = {
+	{"path", JSON_STRING},
+	{"text", JSON_STRING},
+	{},
+};
+static const char *const lists[] = {"held", "stuck"};
+
+void guest_report_key(const struct folder_id *share, char ret[GUESTS_KEY_MAX])
+{
+	if (!share) {
+		(void)snprintf(ret, GUESTS_KEY_MAX, "peerfs.guest-report");
+		return;
+	}
+	guests_key(share, GUEST_KEY_TERMS, ret);
+	(void)snprintf(ret + strlen(ret), GUESTS_KEY_MAX - strlen(ret), ".report");
+}
+
+static json_t *copy_known(const json_t *from, const struct known_key *keys)
+{
+	json_t *copy = json_object();
+
+	for (; keys->name; keys++) {
+		json_t *value = json_object_get(from, keys->name);
+
+		if (value && json_typeof(value) == keys->type)
+			(void)json_object_set(copy, keys->name, value);
+	}
+	return copy;
+}
+
+static json_t *copy_report(const json_t *from)
+{
+	json_t *report = copy_known(from, report_keys), *position = json_object(), *clock;
+	const char *device;
+
+	for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+		const json_t *items = json_object_get(from, lists[i]);
+		json_t *list = json_array();
+
+		for (size_t k = 0; k < json_array_size(items); k++)
+			(void)json_array_append_new(
+				list, copy_known(json_array_get(items, k), item_keys));
+		field_set(report, lists[i], list);
+	}
+	json_object_foreach(json_object_get(from, "position"), device, clock)
+	{
+		if (json_is_integer(clock))
+			(void)json_object_set(position, device, clock);
+	}
+	field_set(report, "position", position);
+	return report;
+}
+
+json_t *guest_report_decode(struct bytes value)
+{
+	json_auto_t *stored = json_loadb((const char *)value.at, value.len, 0, nullptr);
+
+	return json_is_object(stored) ? copy_report(stored) : nullptr;
+}
+
+/* Remove the last item of the longer list.  Returns false if both are empty. */
+static bool shorten(const json_t *report)
+{
+	json_t *held = json_object_get(report, "held"), *stuck = json_object_get(report, "stuck");
+	json_t *longer = json_array_size(held) >= json_array_size(stuck) ? held : stuck;
+
+	return json_array_size(longer) && !json_array_remove(longer, json_array_size(longer) - 1);
+}
+
+char *guest_report_encode(const json_t *report)
+{
+	constexpr size_t flags = JSON_COMPACT | JSON_SORT_KEYS;
+	json_auto_t *copy = copy_report(report);
+
+	while (json_dumpb(copy, nullptr, 0, flags) > REPORT_BYTES_MAX && shorten(copy))
+		continue;
+	return json_dumps(copy, flags);
+}
+
+json_t *guest_report_load(struct node *n, const char *key, struct device_id *ret_author)
+{
+	struct root_attr attribute;
+	auto_wr value = {};
+
+	if (root_attrs_get(n, key, &attribute, &value) || !attribute.is_set)
+		return nullptr;
+	*ret_author = attribute.author;
+	return guest_report_decode(wr_view(&value));
+}
