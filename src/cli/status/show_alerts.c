@@ -54,17 +54,20 @@ static void add_event(json_t *problems, const json_t *alert, const json_t *event
 	const char *name = field_text(folder, "name");
 	const bool has_several = field_number(alert, "changes") > 1;
 	const bool needs_time = has_several && event != alert;
+	const bool needs_admin = field_flag(alert, "needs_admin");
 	const struct phrase time = show_alerts_time_word(event);
 	json_t *p = add_headline(problems, alert, event);
 
 	field_set_flag(p, "recent", field_flag(event, "recent"));
 	field_set_flag(p, "own", field_flag(event, "own"));
 	problem_explain(
-		p, "It began %s. %s can undo it until the history expires.",
+		p, "It began %s. %s can undo it until the history expires.%s",
 		wording_moment(field_number(event, event == alert ? "time_ms" : "began_ms")).text,
-		field_is(folder, "role", "reader") ? "A writer or an admin" : "You");
-	fix_offer(p, has_several ? "To keep all changes of that device" : "To keep it", FIX_ACCEPT,
-		  word, name);
+		field_is(folder, "role", "reader") ? "A writer or an admin" : "You",
+		needs_admin ? " Only the people who invited you can accept it." : "");
+	if (!needs_admin)
+		fix_offer(p, has_several ? "To keep all changes of that device" : "To keep it",
+			  FIX_ACCEPT, word, name);
 	if (needs_time)
 		fix_offer(p, "To undo it", FIX_REJECT_AT, word, name, time.text);
 	else

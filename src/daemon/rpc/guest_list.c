@@ -59,6 +59,7 @@ static json_t *describe(struct daemon *d, struct node *n, const struct guest_sha
 	field_set_flag(o, "mine", is_mine);
 	field_set_text(o, "role", role_text(share->is_reader ? ROLE_READER : ROLE_WRITER));
 	field_set_flag(o, "revoked", share->is_revoked);
+	field_set_flag(o, "gives_up_unsent", share->gives_up_unsent);
 	if (share->until_ms)
 		field_set_signed(o, "until_ms", share->until_ms);
 	field_set_text(o, "state", states[guests_judge(share, role, now_ms)]);

@@ -119,16 +119,18 @@ def the_inviter_asks_before_it_gives_up_what_a_keeper_has(make):
     nas.stop()
     ann.start()
     ann.run("retire", "dan", code=LAST_COPY)
-    assert "nas is not connected, and may have work" in ann.error
+    assert "dan has not answered" in ann.error
     asking = Terminal(ann, "retire", "dan").expect("anyway? [y/N]").type("y\n")
-    asking.expect("without that work? [y/N]").type("\n").finish(FAILED)
+    said = asking.expect("without that work? [y/N]").type("\n").finish(FAILED)
+    assert "nas is not connected, and may have work" in said
     assert ann.status()["guests"][0]["state"] == "active"
     asking = Terminal(ann, "retire", "dan").expect("anyway? [y/N]").type("y\n")
     asking.expect("without that work? [y/N]").type("\x03").finish(-signal.SIGINT)
     assert ann.status()["guests"][0]["state"] == "active"
     nas.start()
     eventually(lambda: ann.status("logo-shared")["connected"])
-    ann.run("retire", "dan")
+    ann.run("retire", "dan", code=LAST_COPY)
+    Terminal(ann, "retire", "dan").expect("anyway? [y/N]").type("y\n").finish()
     assert read(ann.path("logo", "final")) == b"final"
 
 

@@ -52,16 +52,18 @@ static json_t *ask_to_fetch(const char *device, const char *folder, bool history
 	return json_incref(json_object_get(answer, "folders"));
 }
 
-static void follow(const char *device, const json_t *first)
+/* Returns true if the device has answered. */
+static bool follow(const char *device, const json_t *first)
 {
 	struct progress bar = progress_start(NULL);
 	json_auto_t *folders = NULL;
+	const json_t *f = first;
 
-	for (const json_t *f = first; last_copies_is_pending(f, &bar);
-	     f = json_array_get(folders, 0)) {
+	for (; last_copies_is_pending(f, &bar); f = json_array_get(folders, 0)) {
 		json_decref(folders);
 		folders = ask_to_fetch(device, field_text(first, "name"), false);
 	}
+	return field_flag(f, "answered");
 }
 
 enum exits last_copies_fetch(const char *device, const char *folder, bool *ret_began)
@@ -70,6 +72,13 @@ enum exits last_copies_fetch(const char *device, const char *folder, bool *ret_b
 
 	*ret_began = json_array_size(folders) > 0;
 	for (size_t i = 0; i < json_array_size(folders); i++)
-		follow(device, json_array_get(folders, i));
+		(void)follow(device, json_array_get(folders, i));
 	return EXIT_DONE;
+}
+
+bool last_copies_hear(const char *device, const char *folder)
+{
+	json_auto_t *folders = ask_to_fetch(device, folder, false);
+
+	return json_array_size(folders) && follow(device, json_array_get(folders, 0));
 }

@@ -19,4 +19,7 @@ bool last_copies_is_pending(const json_t *answer, struct progress *bar);
  */
 enum exits last_copies_fetch(const char *device, const char *folder, bool *ret_began);
 
+/* Fetch the same data in one folder.  Returns true if the device has answered meanwhile. */
+bool last_copies_hear(const char *device, const char *folder);
+
 #endif

@@ -11,6 +11,8 @@
  *     list of them changes.
  * I5  A share that was not retiring before the command is not retiring while a question is open.
  *     Otherwise the exchange would finish the retirement after Ctrl-C.
+ * I6  Each of the guest's computers that can write answers during the command, or is given up as
+ *     in I2.  A session is no answer, because it outlasts a dead connection.
  */
 #include "cli/members/share/guest_retire.h"
 #include "cli/client/catch_up.h"
@@ -34,9 +36,11 @@ enum witness { WITNESS_NONE, WITNESS_SCRIPT, WITNESS_PERSON };
 struct retirement {
 	json_t *share;
 	json_t *computers; /* the guest's */
+	json_t *settled; /* an object with the ids of those that have answered, or are given up */
 	enum witness witness;
 	json_t *named; /* the lines about what has not crossed that the user has accepted */
 	bool is_drained; /* No member can have work of the guest that this computer lacks. */
+	bool has_silent_computer;
 	bool is_provisional; /* This command has made the share retiring, and can take that back. */
 };
 
@@ -118,33 +122,39 @@ static enum exits bring_in(struct retirement *r)
 			   output_quote(field_text(r->share, "guest_folder")));
 }
 
-/* Name those of the guest's computers that may have unsent changes.  Returns true if there is one.
- */
-static bool warn_of_absent(const json_t *computers)
+/* Fetch what only the guest's computers have, and decide whether to go on without those that do not
+ * answer (I6). */
+static enum exits hear_guest(struct retirement *r)
 {
-	bool is_any_absent = false;
+	bool is_any_silent = false;
 
-	for (size_t i = 0; i < json_array_size(computers); i++) {
-		const json_t *computer = json_array_get(computers, i);
+	for (size_t i = 0; i < json_array_size(r->computers); i++) {
+		const json_t *computer = json_array_get(r->computers, i);
+		const char *device = field_text(computer, "device");
 
-		if (wording_is_reachable(computer) || field_is(computer, "role", "reader"))
+		if (field_flag(r->settled, device))
 			continue;
-		output_warn("%s is not connected, so changes that it has not sent are given up",
+		field_set_flag(r->settled, device, true);
+		if (last_copies_hear(device, field_text(computer, "folder")))
+			continue;
+		if (field_is(computer, "role", "reader"))
+			continue;
+		output_warn("%s has not answered, and may have changes that it has not sent",
 			    wording_member(computer));
-		is_any_absent = true;
+		is_any_silent = true;
 	}
-	return is_any_absent;
-}
-
-static enum exits ask_to_retire(void)
-{
-	return confirm("Retire the guest anyway?") ? EXIT_DONE : cancel();
-}
-
-static enum exits check_absent(const struct retirement *r)
-{
-	return warn_of_absent(r->computers) && r->witness == WITNESS_PERSON ? ask_to_retire()
-									    : EXIT_DONE;
+	if (!is_any_silent)
+		return EXIT_DONE;
+	r->has_silent_computer = true;
+	if (r->witness == WITNESS_PERSON)
+		return ask_to_continue(r, "Retire the guest anyway?");
+	if (field_flag(r->share,
+		       "gives_up_unsent")) /* An admin has said yes on another computer. */
+		return EXIT_DONE;
+	return client_fail(
+		EXIT_LAST_COPY,
+		"the guest was not retired. Try again when the guest is connected, or on "
+		"a terminal. Adding --force gives up all work that has not crossed.");
 }
 
 /* Get the changes of the connected members, and decide whether to go on without the others (I4). */
@@ -174,8 +184,8 @@ static enum exits check_awaited(struct retirement *r, const struct paths *paths)
 		const json_t *member = json_array_get(awaited, i);
 		const bool is_connected = field_flag(member, "connected");
 
-		if (r->witness != WITNESS_NONE && field_flag(member, "guest") && !is_connected)
-			continue; /* check_absent() has named it. */
+		if (field_flag(member, "guest") && !is_connected)
+			continue; /* hear_guest() decides. */
 		output_warn("%s %s, and may have work of the guest that this computer lacks",
 			    field_text(member, "name"),
 			    is_connected ? "is still sending changes" : "is not connected");
@@ -190,8 +200,8 @@ static enum exits check_awaited(struct retirement *r, const struct paths *paths)
 			   "gives that work up.");
 }
 
-/* Fetch what only the guest's computers have, and then retire them if that is asked for. */
-static enum exits fetch(const struct retirement *r, bool retires)
+/* Retire the guest's computers, after fetching what they have saved since hear_guest(). */
+static enum exits retire_computers(const struct retirement *r)
 {
 	enum exits x = EXIT_DONE;
 
@@ -201,7 +211,7 @@ static enum exits fetch(const struct retirement *r, bool retires)
 
 		x = last_copies_fetch(field_text(computer, "device"),
 				      field_text(computer, "folder"), &has_begun);
-		if (!x && retires)
+		if (!x)
 			x = guest_terms_call("retire", computer,
 					     json_pack("{s:b, s:I}", "fetched", has_begun, "ticket",
 						       last_copies_ticket()));
@@ -213,13 +223,12 @@ static enum exits fetch(const struct retirement *r, bool retires)
 static enum exits drain(struct retirement *r)
 {
 	static struct paths paths; /* too large for the stack */
+	json_auto_t *his = peek_folder(field_text(r->share, "guest_folder"));
 	enum exits x = client_paths(&paths);
 
+	if (!x && field_is(his, "role", "admin")) /* Only an admin can ask, or retire. */
+		x = hear_guest(r);
 	r->is_provisional = !field_is(r->share, "state", "retiring");
-	if (!x)
-		x = check_absent(r);
-	if (!x)
-		x = fetch(r, false);
 	if (!x && r->is_provisional)
 		x = set_retiring(r, true);
 	if (x)
@@ -228,8 +237,10 @@ static enum exits drain(struct retirement *r)
 	x = bring_in(r);
 	if (!x)
 		x = check_awaited(r, &paths);
+	if (!x) /* That may have found a further computer. */
+		x = hear_guest(r);
 	if (!x)
-		x = fetch(r, true);
+		x = retire_computers(r);
 	if (x && r->is_provisional)
 		(void)set_retiring(r, false);
 	r->is_provisional = false;
@@ -240,6 +251,7 @@ static enum exits retire_here(const char *id, bool force, enum witness witness)
 {
 	auto_lock lock = guest_terms_lock("retire");
 	json_auto_t *share = guest_terms_find(id), *named = json_array();
+	json_auto_t *settled = json_object();
 	bool has_work = false;
 
 	if (!guest_terms_is_exchanged_here(share)) /* Another command has been faster. */
@@ -250,12 +262,12 @@ static enum exits retire_here(const char *id, bool force, enum witness witness)
 		return EXIT_DONE;
 	json_auto_t *computers = guest_terms_computers(share, false);
 	json_auto_t *given_up = force ? list_remains(share, &has_work) : nullptr;
-	struct retirement r = {share, computers, witness, named, .is_drained = false};
+	struct retirement r = {share, computers, settled, witness, named, .is_drained = false};
 	enum exits x = force ? EXIT_DONE : drain(&r);
 
 	print_lines(given_up);
 	if (!x)
-		x = guest_folder_remove(share, r.is_drained);
+		x = guest_folder_remove(share, r.is_drained && !r.has_silent_computer);
 	if (!x)
 		output_say("%s is no longer shared with %s. The guest's folder \"%s\" was removed.",
 			   field_text(share, "place"), field_text(share, "guest"),
@@ -266,8 +278,9 @@ static enum exits retire_here(const char *id, bool force, enum witness witness)
 /* Retire the guest's computers from a folder that outlasts its exchange. */
 static enum exits dismiss_guest(const json_t *share, const char *name, bool force)
 {
-	json_auto_t *computers = guest_terms_computers(share, false);
-	const struct retirement r = {.computers = computers,
+	json_auto_t *computers = guest_terms_computers(share, false), *settled = json_object();
+	struct retirement r = {.computers = computers,
+				     .settled = settled,
 				     .witness =
 					     confirm_is_typed() ? WITNESS_PERSON : WITNESS_SCRIPT};
 	enum exits x = client_once(false, "uninvite", json_pack("{s:s}", "name", name), nullptr);
@@ -277,8 +290,8 @@ static enum exits dismiss_guest(const json_t *share, const char *name, bool forc
 				     json_pack("{s:b}", "force", true));
 	if (x || force)
 		return x;
-	x = check_absent(&r);
-	return x ? x : fetch(&r, true);
+	x = hear_guest(&r);
+	return x ? x : retire_computers(&r);
 }
 
 /* No computer can bring in the guest's work, so his folder stays wherever it is. */
@@ -308,6 +321,24 @@ static enum exits forget_lost(const json_t *share, bool force)
 	return EXIT_DONE;
 }
 
+/* Name those of the guest's computers that may have unsent changes.  Returns true if there is one.
+ */
+static bool warn_of_absent(const json_t *computers)
+{
+	bool is_any_absent = false;
+
+	for (size_t i = 0; i < json_array_size(computers); i++) {
+		const json_t *computer = json_array_get(computers, i);
+
+		if (wording_is_reachable(computer) || field_is(computer, "role", "reader"))
+			continue;
+		output_warn("%s is not connected, so changes that it has not sent are given up",
+			    wording_member(computer));
+		is_any_absent = true;
+	}
+	return is_any_absent;
+}
+
 /* Return true, after a warning, if the guest cannot send his remaining changes now. */
 static bool warn_if_cut_off(const json_t *share)
 {
@@ -327,11 +358,12 @@ static bool warn_if_cut_off(const json_t *share)
 static enum exits retire_elsewhere(const json_t *share, bool force)
 {
 	const bool asks = !force && confirm_is_typed() && warn_if_cut_off(share);
-	enum exits x = asks ? ask_to_retire() : EXIT_DONE;
 
-	if (!x)
-		x = guest_terms_set(share, json_pack("{s:b, s:b}", "retiring", true,
-						     "gives_up_unsent", force || asks));
+	if (asks && !confirm("Retire the guest anyway?"))
+		return cancel();
+	const enum exits x = guest_terms_set(
+		share, json_pack("{s:b, s:b}", "retiring", true, "gives_up_unsent", force || asks));
+
 	if (x)
 		return x;
 	output_say("%s is no longer shared with %s once %s has heard of it. That computer then "

@@ -63,11 +63,13 @@ static json_t *alert_json(struct node *n, const struct alert *a, const struct no
 	char id[2 * sizeof(a->device.b) + 1];
 
 	ids_hex(BYTES_OF(a->device.b), id);
-	return json_pack("{s:o, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:o}", "name", tell_text(name),
-			 "device", id, "why", kinds[a->kind], "files", (json_int_t)a->latest.files,
-			 "time_ms", (json_int_t)MIN(a->latest.first_ms, now_ms), "changes",
+	return json_pack("{s:o, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:b, s:o}", "name",
+			 tell_text(name), "device", id, "why", kinds[a->kind], "files",
+			 (json_int_t)a->latest.files, "time_ms",
+			 (json_int_t)MIN(a->latest.first_ms, now_ms), "changes",
 			 (json_int_t)a->changes, "total_files", (json_int_t)a->files, "since_ms",
-			 (json_int_t)MIN(a->since_ms, now_ms), "events",
+			 (json_int_t)MIN(a->since_ms, now_ms), "needs_admin",
+			 node_guard_needs_admin(n, &a->device), "events",
 			 events_json(n, &a->device, author && author->self, now_ms));
 }
 
@@ -218,6 +220,13 @@ static enum exits explain(const struct folder *f, const char *verb, enum err e,
 				      "cannot %s the mass change in \"%s\": this device may not "
 				      "write. Run the command on a writer's or an admin's device",
 				      verb, f->name);
+	if (e == ERR_REFUSED)
+		return folders_failed(
+			say, EXIT_REFUSED,
+			"cannot %s the mass deletion in \"%s\": it would also delete "
+			"the files of the people who invited you, so they decide. Ask "
+			"them to run: peerfs status",
+			verb, f->name);
 	if (e)
 		return folders_failed(say, exits_of(e),
 				      "cannot %s the mass change in \"%s\": %s. Remove the cause "

@@ -20,6 +20,7 @@
 #include "person/revocations.h"
 #include "person/team.h"
 #include "replica/guests.h"
+#include "replica/members/guest_rule.h"
 #include "replica/parts/peers/node_people.h"
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* I2; before that of person_view.c */
@@ -261,6 +262,24 @@ enum exits dependents_follow(struct daemon *d, const char *name, struct folders_
 	return x;
 }
 
+/* Keep a guest from accepting his own mass deletion.  A later review repeats a failed attempt. */
+static void mark_guest_folder(struct daemon *d, const struct membership *folder)
+{
+	const struct people_record mark = {
+		.action = PEOPLE_TEAM, .stage = PEOPLE_STAGE_OFFERED, .id = guest_rule_mark()};
+	struct folder *f = roster_edit_open(d, folder);
+
+	if (!f)
+		return;
+	host_lock(f->host);
+	const bool is_marked = guest_rule_is_marked(node_people_roster(host_node(f->host)));
+
+	host_unlock(f->host);
+	if (!is_marked)
+		(void)!write_record(f, &(struct event){.kind = EV_INVITE, .invite.record = &mark});
+	loop_put(d->loop, f);
+}
+
 void dependents_review(struct daemon *d, const struct person_view *view)
 {
 	const struct mine_facts *facts = &view->mine->facts;
@@ -272,6 +291,9 @@ void dependents_review(struct daemon *d, const struct person_view *view)
 
 		if (!find_dependent(view, name, &dependent))
 			continue;
+		if (dependent.is_for_guest &&
+		    device_equal(&dependent.folder->founder, &d->device.pub))
+			mark_guest_folder(d, dependent.folder);
 		/* Nothing can be due then, and each further view is expensive. */
 		if (!dependent.source->removals_count && !has_revoked_guest(d, &dependent))
 			continue;

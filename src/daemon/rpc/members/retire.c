@@ -470,6 +470,7 @@ static enum exits preview_in_folder(const struct member_change *c, json_t **ret)
 	field_set_number(*ret, "stranded_files",
 			 call.report.losses.count[of_history ? LOSS_HISTORY : LOSS_CURRENT]);
 	field_set_flag(*ret, "complete", !e && call.report.outcome >= LOSS_ACCEPTABLE);
+	field_set_flag(*ret, "answered", !e && call.report.subject_has_answered);
 	if (!e)
 		loss_check_put_progress(&call, *ret);
 	return EXIT_DONE;

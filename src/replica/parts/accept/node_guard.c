@@ -8,6 +8,7 @@
 #include "base/escape.h"
 #include "base/format.h"
 #include "base/map.h"
+#include "replica/members/guest_rule.h"
 #include "replica/oplog/log_base.h"
 #include "replica/parts/accept/node_accept.h"
 #include "replica/parts/accept/node_start.h"
@@ -16,6 +17,7 @@
 #include "replica/parts/core/tree_state.h"
 #include "replica/parts/time/node_clock.h"
 #include "replica/tree/notes.h"
+#include "replica/tree/rows.h"
 #include "replica/tree/view/accidents.h"
 #include "replica/tree/view/alert_events.h"
 
@@ -103,6 +105,29 @@ static bool on_warns(void *arg, const struct record *r)
 	       roster_limit_by_others(tree->node->roster, &i->device, &i->born, i->inc) < r->in.seq;
 }
 
+/* Return true if a device's undecided events have removed enough to pause a guest's exchange.  The
+ * tree may be one that is being rebuilt, so this must not use the cache of descriptions. */
+static bool has_mass_deletion(struct view *v, const struct device_id *author)
+{
+	struct alert_description description;
+	uint64_t cursor = UINT64_MAX, removed = 0;
+	struct alert event;
+
+	while (!v->bad && !alert_events_next(v, author, 0, &cursor, &event)) {
+		alert_events_describe(v, &event, &description);
+		removed += description.removed;
+	}
+	return removed >= ACCIDENTS_MIN_FILES;
+}
+
+static bool on_may_accept(void *arg, const struct device_id *by, const struct device_id *author)
+{
+	const struct tree_state *tree = arg;
+
+	return guest_rule_may_accept(tree->node->roster, by, author) ||
+	       !has_mass_deletion(tree->view, author);
+}
+
 static void on_changed(void *tree, bool news)
 {
 	struct tree_alerts *g = &((struct tree_state *)tree)->alerts;
@@ -123,6 +148,7 @@ void node_guard_watch(struct tree_state *tree)
 					.local_ms = on_local_ms,
 					.is_in_base = on_is_in_base,
 					.warns = on_warns,
+					.may_accept = on_may_accept,
 					.changed = on_changed};
 	if (g->rules.percent)
 		alerts_enable(tree->view, &g->rules);
@@ -241,6 +267,12 @@ uint64_t node_guard_count_removed(struct node *n, const struct device_id *d)
 	return removed;
 }
 
+bool node_guard_needs_admin(struct node *n, const struct device_id *d)
+{
+	return !guest_rule_may_accept(n->roster, self(n), d) &&
+	       node_guard_count_removed(n, d) >= ACCIDENTS_MIN_FILES;
+}
+
 bool node_guard_is_unfolding(const struct node *n, uint64_t now_usec)
 {
 	return now_usec < n->guard->changed_usec + QUIET_USEC &&
@@ -317,6 +349,8 @@ static uint64_t accepted_seq(struct tree_state *tree, const struct device_id *au
 	for (uint32_t k = 0; (m = roster_next_said(tree->node->roster, &k, &hash));) {
 		if (m->kind != MEMBER_ACCEPT || !is_same(&m->subject, author) ||
 		    (!releases_too && vector_get(m->vec, RELEASE_MARK)))
+			continue;
+		if (!releases_too && !guest_rule_may_accept(tree->node->roster, &m->author, author))
 			continue;
 		const uint64_t meant = log_meant(tree->log, m->vec, inc);
 
@@ -536,6 +570,8 @@ enum err node_guard_on_decide(struct node *n, struct event *ev)
 
 	if (!node_may_write(n) || !n->tree->alerts.rules.percent)
 		return fail(ERR_ROFS);
+	if (!revert && node_guard_needs_admin(n, &alert->device))
+		return ERR_REFUSED;
 	if (revert && view_inodes(n->view) >= node_inodes_max(n))
 		return fail(ERR_NOSPC);
 	if (revert && lacks_own_save(n, alert))

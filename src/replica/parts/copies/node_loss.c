@@ -293,6 +293,7 @@ static enum err end_roll_call(struct node *n, struct check *c)
 	const struct roll_call *roll = &c->roll;
 	struct losses *losses = &c->call.report.losses;
 
+	c->call.report.subject_has_answered = roll->subject_has_answered;
 	if (is_self(n, c) && is_last_admin(n, roll))
 		return end_run(c, LOSS_LAST_ADMIN);
 	if (!is_self(n, c) && roll->has_busy_admin)

@@ -28,6 +28,7 @@ struct loss_report {
 	enum loss_outcome outcome;
 	enum loss_kind refused; /* for LOSS_UNACCEPTABLE */
 	struct losses losses;
+	bool subject_has_answered; /* the latest roll call, which a session alone does not show */
 	uint64_t files, total_files, verified_bytes; /* the progress */
 };
 

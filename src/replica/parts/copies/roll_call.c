@@ -92,6 +92,7 @@ static void note_answer(struct roll_call *r, struct node *n, const struct roster
 		r->subject_has_unpublished = r->ping->holder_has_unpublished ||
 					     (p && !vector_covers(log_held(n->log), p->theirs));
 	if (receipts_suffice(r->ping, 0)) {
+		r->subject_has_answered |= device_equal(&m->device, &r->subject);
 		r->givers_staying += is_giver(r, m);
 		r->has_witness |= r->had_all_bundles;
 		return;

@@ -28,6 +28,7 @@ struct roll_call { /* it starts zeroed, except for the first three fields */
 	bool has_witness; /* a staying member has all of this device's bundles */
 	bool has_laggard; /* a connected member lacks some */
 	bool has_busy_admin; /* a connected admin has answered that it does not stay */
+	bool subject_has_answered;
 	bool subject_has_unpublished; /* or it has bundles that are not here yet */
 	/* Private: */
 	uint32_t position; /* in the roster */

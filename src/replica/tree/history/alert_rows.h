@@ -112,6 +112,8 @@ struct alert_rules {
 	bool (*is_in_base)(void *arg, struct dot dot);
 	/* Return true if a mass change that includes this record raises an alert. */
 	bool (*warns)(void *arg, const struct record *r);
+	/* Return true if a device's acceptance of an author's undecided changes counts. */
+	bool (*may_accept)(void *arg, const struct device_id *by, const struct device_id *author);
 	/* Called when an entry was written.  news: an alert may have appeared or ended. */
 	void (*changed)(void *arg, bool news);
 };

@@ -673,6 +673,9 @@ static void note_decision(struct view *v, const struct record *r, const struct d
 		note_mark(v, &by, r, d);
 		return;
 	}
+	if (d->kind == DECISION_ACCEPTED &&
+	    !v->alert_rules->may_accept(v->alert_rules->arg, &by, &d->subject))
+		return;
 	decide(v, d);
 	if (d->kind == DECISION_REJECTED)
 		end_mark(v, &by, r);

@@ -1,0 +1,108 @@
+# SPDX-License-Identifier: MIT
+"""The members decide what a guest's share deletes, gives up, erases and releases."""
+
+import os
+import shutil
+import signal
+
+import pytest
+
+from devices import eventually, freeze, helper, read, write
+from exchanges import Share, files_in, put
+from released import Released
+from terminal import Terminal
+
+FAILED, USAGE, PARTLY, REFUSED, NO_SUCH, LAST_COPY = 1, 2, 3, 9, 10, 13
+PHOTOS = {f"photos/{k}": b"%d" % k for k in range(30)}
+
+
+@helper
+def share_files(make, files, guest=None):
+    ann = make("ann")
+    ann.create()
+    put(ann.path("job"), files)
+    return Share(ann, guest or make("dan"), "job")
+
+
+@helper
+def said(device, *args, **options):
+    """Run a command, and return all its output as one line."""
+    return " ".join((device.run(*args, **options) + device.error).split())
+
+
+@pytest.mark.slow(4)
+def the_guest_cannot_accept_his_mass_deletion(make):
+    s = share_files(make, PHOTOS)
+    s.guest.go_offline()
+    shutil.rmtree(s.theirs("photos"))
+    eventually(lambda: s.guest.status()["alerts"])
+    advice = said(s.guest, "status", code=None)
+    assert "peerfs accept" not in advice and "peerfs reject dan" in advice
+    assert "who invited you" in said(s.guest, "accept", "dan", code=REFUSED)
+    s.guest.run("resume")
+    s.await_pause("mass_change")
+    s.owner.run("accept", "dan", s.folder)
+    eventually(lambda: files_in(s.ours()) == {} and not s.guest.status()["alerts"])
+
+
+@pytest.mark.slow(4)
+def the_acceptance_of_a_guest_on_the_last_release_does_not_count(make):
+    s = share_files(make, PHOTOS, make("dan", Released))
+    s.guest.go_offline()
+    shutil.rmtree(s.theirs("photos"))
+    eventually(lambda: s.guest.status()["alerts"])
+    s.guest.run("accept", "dan")
+    s.guest.run("resume")
+    s.guest.run("wait", "--pushed")
+    assert s.catch_up().get("pause") == "mass_change" and files_in(s.ours()) == PHOTOS
+
+
+@pytest.mark.slow(4)
+def a_share_of_the_last_release_gets_that_rule(make):
+    ann = make("ann", Released)
+    ann.create()
+    put(ann.path("job"), PHOTOS)
+    s = Share(ann, make("dan"), "job")
+    ann.upgrade()
+    shutil.rmtree(s.theirs("photos"))
+    eventually(lambda: s.guest.status()["alerts"][0]["needs_admin"])
+
+
+@pytest.mark.slow(4)
+def the_guest_accepts_what_deletes_nothing_of_the_members(make):
+    s = share_files(make, PHOTOS)
+    put(s.theirs(), dict.fromkeys(PHOTOS, b"new"))
+    eventually(lambda: s.guest.status()["alerts"])
+    s.guest.run("accept", "dan")
+    put(s.theirs("his"), PHOTOS)  # The files that the exchange has just made would not count.
+    s.await_equal()
+    shutil.rmtree(s.ours("his"))
+    eventually(lambda: not os.path.exists(s.theirs("his")) and s.guest.status()["alerts"])
+    s.guest.run("accept", "ann")
+    assert not s.guest.status()["alerts"]
+
+
+@pytest.mark.racing
+@pytest.mark.slow(4)
+def retire_needs_an_answer_from_the_guest(make):
+    s = share_files(make, {"brief": b"brief"})
+    eventually(lambda: s.owner.status(s.folder)["connected"] == 1)
+    pid = s.guest.pid()
+    freeze(pid)  # His session stays open, as after a lost connection.
+    assert "dan has not answered" in said(s.owner, "retire", "dan", code=LAST_COPY)
+    assert s.owner.status()["guests"][0]["state"] == "active"
+    os.kill(pid, signal.SIGCONT)
+    write(s.theirs("last"), b"last")
+    s.guest.run("wait", "--pushed")
+    eventually(lambda: s.owner.status(s.folder)["connected"] == 1)
+    s.owner.run("retire", "dan")
+    assert read(s.ours("last")) == b"last"
+
+
+@pytest.mark.slow(2)
+def an_unused_invitation_needs_no_answer(make):
+    ann = make("ann")
+    ann.create()
+    put(ann.path("job"), {"brief": b"brief"})
+    ann.run("invite", ann.path("job"), "--guest", "--print", "--for", "dan")
+    assert "was removed" in ann.run("retire", "dan")
