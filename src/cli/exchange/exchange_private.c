@@ -138,6 +138,14 @@ static enum exchange_privacy judge_name(struct bytes path)
 	return envfile_is_name(name) ? EXCHANGE_IS_ENV : EXCHANGE_PUBLIC;
 }
 
+bool exchange_private_never_crosses(struct bytes path)
+{
+	for (; path.len; path = exchange_tree_parent(path))
+		if (judge_name(path))
+			return true;
+	return false;
+}
+
 static enum exchange_privacy judge_entry(const struct map *tree, struct bytes path)
 {
 	const struct exchange_entry e = exchange_tree_get(tree, path);

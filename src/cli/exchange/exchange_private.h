@@ -39,6 +39,9 @@ enum exchange_privacy : uint8_t {
 /* Return why a path is private, or EXCHANGE_PUBLIC.  Everything below a private path is private. */
 enum exchange_privacy exchange_private_judge(const struct exchange_trees *t, struct bytes path);
 
+/* Return true if the names in a path keep it private, whatever the rules and releases are. */
+bool exchange_private_never_crosses(struct bytes path);
+
 /* Return true if a symbolic link at this path would lead out of the shared directory. */
 bool exchange_private_leads_out(const struct exchange_entry *link, struct bytes path);
 

@@ -5,6 +5,7 @@
 #include "cli/bucket/bucket_progress.h"
 #include "cli/client/client.h"
 #include "cli/client/peek.h"
+#include "cli/history/purge_guests.h"
 #include "cli/status/problem.h"
 #include "cli/status/show_purge.h"
 #include "cli/term/confirm.h"
@@ -163,7 +164,7 @@ static bool is_left_in_bucket(const json_t *result)
 static bool has_leftovers(const json_t *result)
 {
 	return may_be_left(result) || is_left_in_bucket(result) ||
-	       json_object_get(result, "stale_index");
+	       json_object_get(result, "stale_index") || purge_guests_find_unreached(result);
 }
 
 static enum exits fail_left(const json_t *result, const char *path)
@@ -201,16 +202,56 @@ static void warn_not_found(const json_t *result, const char *path)
 		field_flag(result, "exists") ? "an earlier version of " : "", path);
 }
 
+static void wait_for_guests(const json_t *result, uint64_t deadline_usec, json_t *problems)
+{
+	const json_t *shares = json_object_get(result, "guests");
+
+	for (size_t i = 0; i < json_array_size(shares); i++) {
+		json_t *share = json_array_get(shares, i);
+		json_t *his_plan = json_object_get(share, "awaited_plan");
+
+		if (!his_plan)
+			continue;
+		const enum exits x = wait_for_members(his_plan, deadline_usec);
+
+		terminal_erase_line();
+		purge_guests_conclude(share, !x && !has_leftovers(his_plan), problems);
+	}
+}
+
+/* Explain what a purge has left, although all members have finished. */
+static enum exits check_leftovers(const json_t *result)
+{
+	const json_t *share = purge_guests_find_unreached(result);
+
+	if (json_object_get(result, "stale_index"))
+		return client_fail(EXIT_PARTLY,
+				   "the old index in %s may still have the purged data. The next "
+				   "start with that disk deletes it. Run: peerfs doctor",
+				   field_text(result, "stale_index"));
+	if (share)
+		return client_fail(EXIT_PARTLY,
+				   "\"%s\", the folder of the guest %s, may still have the purged "
+				   "data",
+				   field_text(share, "shared_as"), field_text(share, "guest"));
+	return EXIT_DONE;
+}
+
 static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 {
-	const enum exits x = wait_for_members(result, clock_usec() + timeout_ms * 1000);
+	const uint64_t deadline_usec = clock_usec() + timeout_ms * 1000;
+	json_t *problems = json_array();
+
+	field_set(result, "problems", problems);
+	purge_guests_start(result, problems);
+	const enum exits x = wait_for_members(result, deadline_usec);
 
 	terminal_erase_line();
 	if (x && x != EXIT_PARTLY && x != EXIT_TIME)
 		return x;
+	wait_for_guests(result, deadline_usec, problems);
 	char *revived = find_revived(result);
 	const json_t *bucket = x ? NULL : bucket_progress_add(result, field_text(result, "folder"));
-	json_t *problems = json_array();
 
 	if (revived)
 		field_set_flag(result, "exists", true);
@@ -219,7 +260,6 @@ static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 		show_purge_add_slow_members(problems, result);
 	}
 	show_purge_add_older_history(problems, result);
-	field_set(result, "problems", problems);
 	field_set_flag(result, "done", !x && !revived && !has_leftovers(result));
 	if (output_is_json()) {
 		output_document(result);
@@ -237,16 +277,11 @@ static enum exits finish(json_t *result, const char *path, uint64_t timeout_ms)
 		return client_fail(EXIT_PARTLY,
 				   "the old versions in the bucket may still have the purged data");
 	}
-	if (!x && json_object_get(result, "stale_index"))
-		return client_fail(EXIT_PARTLY,
-				   "the old index in %s may still have the purged data. The next "
-				   "start with that disk deletes it. Run: peerfs doctor",
-				   field_text(result, "stale_index"));
 	return x ? client_fail(x,
 			       "the purge is not complete. It continues in the background. To see "
 			       "how far it is, run: peerfs purge %s",
 			       output_quote(path))
-		 : EXIT_DONE;
+		 : check_leftovers(result);
 }
 
 /* Show the plan, and start it if the user agrees.  Its new state is put into *plan. */

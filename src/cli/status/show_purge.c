@@ -332,6 +332,18 @@ static void print_personal(const json_t *files)
 	}
 }
 
+static void print_guests(const json_t *shares)
+{
+	for (size_t i = 0; i < json_array_size(shares); i++) {
+		const json_t *share = json_array_get(shares, i);
+
+		output_say("\"%s\", the folder of the guest %s, may have copies. %s",
+			   field_text(share, "shared_as"), field_text(share, "guest"),
+			   field_flag(share, "mine") ? "They are erased too, or named."
+						     : "This computer cannot erase them.");
+	}
+}
+
 void show_purge_plan(const json_t *plan)
 {
 	const json_t *files = json_object_get(plan, "files"), *member;
@@ -353,6 +365,7 @@ void show_purge_plan(const json_t *plan)
 			output_say("  the older history that %s has dropped, but not overwritten",
 				   wording_member(member));
 	}
+	print_guests(json_object_get(plan, "guests"));
 	print_shared(plan);
 	print_other_paths(plan);
 	print_kept_names(plan);

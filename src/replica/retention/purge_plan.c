@@ -249,7 +249,7 @@ static enum err end_finding(struct purge_plan *p)
 	while (map_next(p->positions, key, true, &key, &position)) {
 		struct purge_item *item = &p->items[bytes_get_be64(position.at)];
 
-		item->versions = item->bytes = item->names = 0;
+		item->versions = item->bytes = item->bytes_by_others = item->names = 0;
 		purge_list_put(&p->list, &item->entry);
 	}
 	p->item = p->head = 0;
@@ -513,8 +513,12 @@ static enum err count_version(struct purge_plan *p, struct inode_id file,
 	struct purge_item *item = find_item(p, listed);
 
 	assert(item);
+	const uint64_t bytes = MIN(manifest_size(version->content), INT64_MAX - item->bytes);
+
 	item->versions++;
-	item->bytes += MIN(manifest_size(version->content), INT64_MAX - item->bytes);
+	item->bytes += bytes;
+	if (p->config.is_by_other && p->config.is_by_other(p->config.arg, version->o.dot.inc))
+		item->bytes_by_others += bytes;
 	p->result.has_news |=
 		!history_purge_has_version(p->config.earlier, file, &version->o, NULL);
 	const enum err e = note_contents(p, version->content);

@@ -28,6 +28,7 @@ struct purge_item {
 	enum inode_type type;
 	char *path; /* where it is or was, from the root of the folder */
 	uint64_t versions, bytes, names; /* that this device has, and that are erased */
+	uint64_t bytes_by_others; /* in the versions that other devices have written */
 	bool is_unlinked; /* MOVED: its name was deleted, and it has another hard link */
 	bool is_walked; /* a directory */
 };
@@ -56,6 +57,9 @@ struct purge_plan_config {
 	struct bytes
 		earlier; /* the list of the purges that are under way; it must outlive the plan */
 	bool finds_sharers;
+	/* Return true if a writer id is another device's.  It may be NULL. */
+	bool (*is_by_other)(void *arg, uint64_t inc);
+	void *arg;
 };
 
 /* The errors of these functions are ERR_NOMEM, ERR_IO, ERR_DAMAGED and ERR_TOOBIG. */

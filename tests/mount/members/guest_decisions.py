@@ -106,3 +106,80 @@ def an_unused_invitation_needs_no_answer(make):
     put(ann.path("job"), {"brief": b"brief"})
     ann.run("invite", ann.path("job"), "--guest", "--print", "--for", "dan")
     assert "was removed" in ann.run("retire", "dan")
+
+
+@helper
+def save_and_remove(s, where, name="login"):
+    """Let a file cross from one side, and then remove it from the original."""
+    write(where(name), b"SECRET")
+    eventually(lambda: read(s.ours(name)) == read(s.theirs(name)))
+    os.unlink(s.ours(name))
+
+
+@helper
+def can_restore(s, name):
+    eventually(lambda: not os.path.exists(s.theirs(name)))
+    s.guest.run("restore", s.theirs(name), code=None)
+    return os.path.exists(s.theirs(name))
+
+
+@pytest.mark.slow(6)
+@pytest.mark.parametrize("author", ["ours", "theirs"])
+def a_purge_erases_the_guests_copy(make, author):
+    s = share_files(make, {"brief": b"brief"})
+    save_and_remove(s, s.ours, "other")
+    save_and_remove(s, getattr(s, author))
+    assert "the guest dan" in s.owner.run("purge", s.ours("login"), "--dry-run")
+    result = s.owner.json("purge", s.ours("login"), "--yes")
+    assert result["done"] and [guest["done"] for guest in result["guests"]] == [True]
+    assert not can_restore(s, "login") and can_restore(s, "other")
+
+
+@pytest.mark.slow(6)
+def a_purge_spares_the_guests_work_that_has_not_crossed(make):
+    s = share_files(make, {"login": b"SECRET"})
+    freeze(s.pid())
+    write(s.theirs("login"), b"his own work")
+    s.guest.run("wait", "--pushed")
+    os.unlink(s.theirs("login"))
+    s.guest.run("wait", "--pushed")
+    os.kill(s.pid(), signal.SIGCONT)
+    eventually(lambda: not os.path.exists(s.ours("login")))
+    text = said(s.owner, "purge", s.ours("login"), "--yes", code=PARTLY)
+    assert "never crossed" in text and "peerfs purge job-shared/login" in text
+    assert can_restore(s, "login") and read(s.theirs("login")) == b"his own work"
+
+
+@pytest.mark.slow(8)
+def a_purge_names_each_folder_that_it_has_not_reached(make):
+    s = share_files(make, dict.fromkeys(["moved", "paused", "away", "elsewhere"], b"SECRET"))
+    ann, bob = s.owner, make("bob")
+    bob.join(ann.invite("--for", "bob", "--with-history"))
+    ann.run("role", "bob", "admin")
+
+    def purge(device, *path):
+        os.unlink(device.path(*path))
+        text = said(device, "purge", device.path(*path), "--yes", code=PARTLY)
+        assert 'has not reached "job-shared"' in text and "on all devices" not in text
+        return text
+
+    eventually(lambda: bob.status()["role"] == "admin" and read(bob.path("job/elsewhere")))
+    assert "on ann: peerfs purge job-shared/elsewhere" in purge(bob, "job/elsewhere")
+    s.catch_up()
+    ann.run("purge", "job-shared/elsewhere", "--yes")
+    assert not can_restore(s, "elsewhere")
+
+    os.rename(s.ours("moved"), ann.path("outside"))
+    assert "peerfs purge job-shared/moved" in purge(ann, "outside")
+
+    os.chmod(s.ours(), 0o300)
+    s.await_pause("unreadable")
+    assert "have not crossed" in purge(ann, "job/paused")
+    os.chmod(s.ours(), 0o755)
+
+    s.guest.go_offline()
+    assert "waits for dan" in purge(ann, "job/away")
+    s.guest.run("resume")
+    eventually(lambda: ann.status(s.folder)["connected"])
+    ann.run("purge", s.ours("away"), "--yes")
+    assert not can_restore(s, "away")

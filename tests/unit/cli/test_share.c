@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* test_share.c - what an invitation gives away, and the state of a guest's share */
+#include "cli/history/purge_guests.h"
 #include "cli/members/share/share_rule.h"
 #include "replica/guests.h"
 #include <setjmp.h>
@@ -15,6 +16,7 @@
 #define GUEST .option = SHARE_AS_GUEST
 #define GUEST_FOLDER .is_guest_folder = true
 #define HISTORY .option = SHARE_WITH_HISTORY
+#define EXAMINED .is_examined = true
 #define DIRECTORY .is_directory = true
 
 static void each_invitation_is_decided(void **state)
@@ -116,11 +118,37 @@ static void a_retirement_waits_for_each_member_that_may_have_work(void **)
 	}
 }
 
+static void a_purge_reaches_only_what_has_crossed(void **)
+{
+	static const struct {
+		struct purge_guests_facts facts;
+		enum purge_guests_verdict verdict;
+	} rows[] = {
+		{{}, PURGE_GUESTS_ELSEWHERE},
+		{{.is_removed = true, EXAMINED}, PURGE_GUESTS_REMOVED},
+		{{EXAMINED}, PURGE_GUESTS_NO_COPY},
+		{{EXAMINED, .has_entry = true}, PURGE_GUESTS_NO_COPY},
+		{{EXAMINED, .is_behind = true, .is_cut_off = true}, PURGE_GUESTS_NO_COPY},
+		{{EXAMINED, .has_history = true}, PURGE_GUESTS_START},
+		{{EXAMINED, .has_history = true, .is_behind = true}, PURGE_GUESTS_START},
+		{{EXAMINED, .has_history = true, .is_begun = true}, PURGE_GUESTS_START},
+		{{EXAMINED, .is_begun = true}, PURGE_GUESTS_AWAIT},
+		{{EXAMINED, .has_entry = true, .is_behind = true}, PURGE_GUESTS_BEHIND},
+		{{EXAMINED, .has_history = true, .has_own_work = true}, PURGE_GUESTS_OWN_WORK},
+		{{EXAMINED, .has_history = true, .is_cut_off = true}, PURGE_GUESTS_CUT_OFF},
+	};
+
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
+		if (purge_guests_judge(&rows[k].facts) != rows[k].verdict)
+			fail_msg("row %zu", k);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_invitation_is_decided),
 		cmocka_unit_test(each_share_has_its_state),
+		cmocka_unit_test(a_purge_reaches_only_what_has_crossed),
 		cmocka_unit_test(a_retirement_waits_for_each_member_that_may_have_work),
 	};
 

@@ -280,9 +280,8 @@ static enum exits dismiss_guest(const json_t *share, const char *name, bool forc
 {
 	json_auto_t *computers = guest_terms_computers(share, false), *settled = json_object();
 	struct retirement r = {.computers = computers,
-				     .settled = settled,
-				     .witness =
-					     confirm_is_typed() ? WITNESS_PERSON : WITNESS_SCRIPT};
+			       .settled = settled,
+			       .witness = confirm_is_typed() ? WITNESS_PERSON : WITNESS_SCRIPT};
 	enum exits x = client_once(false, "uninvite", json_pack("{s:s}", "name", name), nullptr);
 
 	for (size_t i = 0; force && !x && i < json_array_size(computers); i++)

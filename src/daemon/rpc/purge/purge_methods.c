@@ -14,6 +14,7 @@
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/purge/purge_other_paths.h"
 #include "daemon/rpc/purge/purge_personal.h"
+#include "daemon/rpc/purge/purge_shares.h"
 #include "daemon/rpc/purge/purge_status.h"
 #include "daemon/rpc/save_wait.h"
 #include "daemon/rpc/tell.h"
@@ -46,6 +47,7 @@ struct purge_methods_request {
 };
 
 struct job {
+	struct daemon *daemon;
 	struct folder *folder;
 	const char *path; /* from the root of the folder */
 	size_t mount_len; /* of the part before it */
@@ -219,12 +221,23 @@ static bool must_repeat(const json_t *answer)
 	return json_array_size(members) > 0;
 }
 
+/* Call it under the folder lock. */
+static bool is_by_other(void *arg, uint64_t inc)
+{
+	const struct job *job = arg;
+	const struct device_id author = node_author_device(host_node(job->folder->host), inc);
+
+	return !device_equal(&author, &job->daemon->device.pub);
+}
+
 static enum err make_plan(struct job *job, bool finds_sharers)
 {
 	struct host *h = job->folder->host;
 	struct purge_plan_config config = {.path = job->path,
 					   .listing = bytes_text(SIDES_FILE),
-					   .finds_sharers = finds_sharers};
+					   .finds_sharers = finds_sharers,
+					   .is_by_other = is_by_other,
+					   .arg = job};
 
 	host_lock(h);
 	struct node *n = host_node(h);
@@ -293,6 +306,7 @@ static void add_item(json_t *by_path, const struct purge_item *item)
 	}
 	add_to(file, "versions", item->versions);
 	add_to(file, "bytes", item->bytes);
+	add_to(file, "bytes_by_others", item->bytes_by_others);
 	add_to(file, "names", item->names);
 }
 
@@ -357,15 +371,17 @@ static json_t *plan_json(struct host *h, const struct purge_result *result)
 	json_t *kept = json_array();
 	bool exists = false;
 
-	json_t *plan = json_pack("{s:i, s:i, s:o, s:b, s:b}", "versions", 0, "bytes", 0, "shared",
-				 sharers_json(result), "shared_more", result->has_more_sharers,
-				 "shared_unknown", result->is_sharing_unknown);
+	json_t *plan =
+		json_pack("{s:i, s:i, s:i, s:o, s:b, s:b}", "versions", 0, "bytes", 0,
+			  "bytes_by_others", 0, "shared", sharers_json(result), "shared_more",
+			  result->has_more_sharers, "shared_unknown", result->is_sharing_unknown);
 
 	for (uint32_t k = 0; k < result->item_count; k++) {
 		const struct purge_item *item = &result->items[k];
 
 		add_to(plan, "versions", item->versions);
 		add_to(plan, "bytes", item->bytes);
+		add_to(plan, "bytes_by_others", item->bytes_by_others);
 		exists |= item->state != PURGE_ITEM_DELETED;
 		if (item->names && item->state != PURGE_ITEM_DELETED)
 			add_kept_names(h, item, kept);
@@ -571,6 +587,8 @@ static enum exits run_job(struct job *job, const struct purge_methods_request *r
 				      request->path);
 	}
 	purge_other_paths_add(h, result->list, wr_view(&job->earlier), plan);
+	field_set(plan, "guests",
+		  purge_shares_list(job->daemon, job->folder, job->path, result->list));
 	tell_put(plan, "plan", digest);
 	field_set_flag(plan, "new", is_new);
 	field_set_flag(plan, "remains", job->is_for_remains);
@@ -613,7 +631,8 @@ static enum exits on_purge(struct asked *a)
 {
 	const struct purge_methods_request request = {a->path, field_flag(a->parameters, "start"),
 						      method_text(a, "plan")};
-	struct job job = {.folder = a->folder,
+	struct job job = {.daemon = a->d,
+			  .folder = a->folder,
 			  .path = a->rest + strspn(a->rest, "/"),
 			  .mount_len = (size_t)(a->rest - a->path)};
 	enum exits x = check_folder(a->d, job.folder, a->path, &a->say);
