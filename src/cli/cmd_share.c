@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: MIT
 /* cmd_share.c - the commands that create a folder, invite to one and join one */
+#include "base/text.h"
 #include "base/values.h"
 #include "cli/client/client.h"
 #include "cli/client/locate.h"
@@ -14,6 +15,7 @@
 #include "cli/members/offering.h"
 #include "cli/members/paper/paper_folders.h"
 #include "cli/members/paper/recovery_offer.h"
+#include "cli/members/share/guest_release.h"
 #include "cli/members/share/share.h"
 #include "cli/members/sudo_guard.h"
 #include "cli/status/show_guests.h"
@@ -381,7 +383,19 @@ static struct share_request make_request(const struct call *call, json_t *folder
 	return share;
 }
 
-static enum exits run_invite(const struct call *call)
+static enum exits run_release(const struct call *call)
+{
+	for (const struct command_option *o = call->command->options; o->name; o++)
+		if (command_flag(call, o->name) &&
+		    !text_is_one_of(bytes_text(o->name), "release for"))
+			return command_misuse(call->command,
+					      "--release and --%s cannot be combined", o->name);
+	if (call->count)
+		return command_misuse(call->command, "--release takes one PATH, and no FOLDER");
+	return guest_release_run(command_value(call, "release"), command_value(call, "for"));
+}
+
+static enum exits run_invitation(const struct call *call)
 {
 	json_auto_t *folders = NULL;
 	const bool is_own = command_flag(call, "own");
@@ -428,6 +442,11 @@ static enum exits run_invite(const struct call *call)
 	if (!has_guests && !invited && !manages_invitations(call))
 		recovery_offer_if_due(folders);
 	return invited ? invited : x;
+}
+
+static enum exits run_invite(const struct call *call)
+{
+	return command_flag(call, "release") ? run_release(call) : run_invitation(call);
 }
 
 static bool is_for_helper(const char *key)
@@ -529,6 +548,8 @@ static const struct command_option invite_options[] = {
 	 "Share only the current files, with a guest. Changes cross while this computer is on."},
 	{"with-history", NULL,
 	 "Share the whole folder, with its deleted files and earlier versions"},
+	{"release", "PATH",
+	 "Let a path that is ignored or held back cross to and from the guest that --for names"},
 	{"current", NULL, "No longer accepted; see --guest"},
 	{"list", NULL, "List the open invitations of all admins"},
 	{"cancel", "ID", "Cancel one of them"},

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: MIT
 /* guests.c - see guests.h */
 #include "replica/guests.h"
+#include "base/cleanup.h"
 #include "base/room.h"
 #include "replica/members/access_date.h"
 #include "replica/parts/core/core.h"
+#include "replica/root_attrs.h"
 #include "replica/tree/view/root_keys.h"
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,6 +21,14 @@ void guests_key(const struct folder_id *folder, enum guest_key key, char ret[GUE
 
 	ids_hex((struct bytes){folder->b, KEY_ID_BYTES}, id);
 	(void)snprintf(ret, GUESTS_KEY_MAX, PREFIX "%s%s", id, suffixes[key]);
+}
+
+void guests_prefix(const struct folder_id *folder, const char *kind, char ret[GUESTS_KEY_MAX])
+{
+	char id[2 * KEY_ID_BYTES + 1];
+
+	ids_hex((struct bytes){folder->b, KEY_ID_BYTES}, id);
+	(void)snprintf(ret, GUESTS_KEY_MAX, "%s%s.", kind, id);
 }
 
 static void put_name(struct wr *to, const char *name)
@@ -134,6 +144,29 @@ enum err guests_load(struct node *n, struct guests *list)
 void guests_fini(struct guests *list)
 {
 	free(list->at);
+}
+
+enum err guests_load_releases(struct node *n, const struct folder_id *folder, struct wr *to)
+{
+	char prefix[GUESTS_KEY_MAX];
+	struct root_keys keys = {.view = n->view, .prefix = prefix};
+	auto_wr path = {};
+
+	guests_prefix(folder, GUESTS_RELEASE_PREFIX, prefix);
+	while (root_keys_next(&keys)) {
+		struct root_attr attr;
+		const enum err e = root_attrs_get(n, keys.key, &attr, &path);
+
+		if (e)
+			return e;
+		if (node_role(n, &attr.author) != ROLE_ADMIN)
+			continue;
+		if (!path.len || memchr(path.at, 0, path.len))
+			continue;
+		wr_bytes(to, wr_view(&path));
+		wr_u8(to, 0);
+	}
+	return to->bad ? fail(ERR_NOMEM) : keys.error;
 }
 
 enum guest_state guests_judge(const struct guest_share *share, enum role computer_role,

@@ -21,6 +21,8 @@
 /* Before a guest's change replaces a .gitignore, its text is stored under a key with this prefix.
  * The exchanges of other guests go on obeying it.  It is removed with his share. */
 #define GUESTS_RULES_PREFIX "peerfs.guest-rules."
+/* A path that an admin has released for a guest is the value of a key with this prefix. */
+#define GUESTS_RELEASE_PREFIX "peerfs.guest-release."
 
 /* The value of GUEST_KEY_RETIRING that sets gives_up_unsent. */
 #define GUESTS_GIVE_UP_UNSENT "2"
@@ -77,6 +79,10 @@ struct guest_member { /* another device that is or was a member of the guest's f
 
 void guests_key(const struct folder_id *folder, enum guest_key key, char ret[GUESTS_KEY_MAX]);
 
+/* Write the start of the keys of a share's releases, or of its rules.  kind is one of the two
+ * prefixes above. */
+void guests_prefix(const struct folder_id *folder, const char *kind, char ret[GUESTS_KEY_MAX]);
+
 /* Write or read the value of GUEST_KEY_TERMS. */
 void guests_encode(const struct guest_share *share, struct wr *to);
 bool guests_decode(struct bytes value, struct guest_share *ret);
@@ -84,6 +90,11 @@ bool guests_decode(struct bytes value, struct guest_share *ret);
 /* Replace the list by all valid records.  Returns ERR_NOMEM or ERR_IO. */
 enum err guests_load(struct node *n, struct guests *list) MUST_USE;
 void guests_fini(struct guests *list);
+
+/* Append each path that is released for a guest, with a NUL.  Any writer can store one, so only
+ * those count whose author is an admin now.  Returns ERR_NOMEM or ERR_IO. */
+enum err guests_load_releases(struct node *n, const struct folder_id *folder,
+			      struct wr *to) MUST_USE;
 
 /* Decide the state of a share.  computer_role is the inviting computer's role in the original. */
 enum guest_state guests_judge(const struct guest_share *share, enum role computer_role,

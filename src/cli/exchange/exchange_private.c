@@ -15,36 +15,62 @@ constexpr unsigned LINK_HOPS_MAX = 40; /* Linux follows no more. */
 /* ---- the held-back list ---- */
 
 /* A name is noted with the id of its directory, which survives a rename, and with its path, which
- * survives a restore. */
-enum held_by : uint8_t { HELD_BY_INODE, HELD_BY_NAME, HELD_BY_PATH, HELD_WAYS };
+ * survives a restore.  The values are stored. */
+enum held_by : uint8_t {
+	HELD_BY_INODE,
+	HELD_BY_NAME, /* that a rule has matched */
+	HELD_BY_PATH,
+	HELD_AT_NAME, /* where a held entry is now, so that a save of it inherits the hold */
+	HELD_AT_PATH,
+	HELD_WAYS
+};
+
+#define HOLDS "1"
+#define HAS_ENDED "0"
 
 static void put_key(const struct exchange_trees *t, struct bytes path, enum held_by way,
 		    struct wr *key)
 {
 	const struct map *ours = t->side[EXCHANGE_OURS];
+	const bool is_name = way == HELD_BY_NAME || way == HELD_AT_NAME;
 
 	wr_u8(key, EXCHANGE_NOTE_HELD);
 	wr_u8(key, way);
 	if (way == HELD_BY_INODE)
 		ids_key_inode(key, exchange_tree_get(ours, path).id);
-	if (way == HELD_BY_NAME)
+	if (is_name)
 		ids_key_inode(key, exchange_tree_get(ours, exchange_tree_parent(path)).id);
 	if (way != HELD_BY_INODE)
-		wr_bytes(key, way == HELD_BY_NAME ? exchange_tree_name(path) : path);
+		wr_bytes(key, is_name ? exchange_tree_name(path) : path);
 	(void)exchange_tree_need(key->bad ? nullptr : key);
+}
+
+static bool has_note(const struct exchange_trees *t, struct bytes path, enum held_by way)
+{
+	uint8_t storage[256];
+	auto_wr key = wr_start_in(storage, sizeof(storage));
+	struct bytes value;
+
+	put_key(t, path, way, &key);
+	return map_get(t->base.notes, wr_view(&key), &value) &&
+	       !bytes_equal(value, bytes_text(HAS_ENDED));
+}
+
+static void set_note(struct exchange_trees *t, struct bytes path, enum held_by way, bool holds)
+{
+	auto_wr key = {};
+
+	if (has_note(t, path, way) == holds)
+		return;
+	put_key(t, path, way, &key);
+	exchange_base_note(&t->base, wr_view(&key), bytes_text(holds ? HOLDS : HAS_ENDED));
 }
 
 static bool was_held(const struct exchange_trees *t, struct bytes path)
 {
-	for (enum held_by way = 0; way < HELD_WAYS; way++) {
-		uint8_t storage[256];
-		auto_wr key = wr_start_in(storage, sizeof(storage));
-		struct bytes unused;
-
-		put_key(t, path, way, &key);
-		if (map_get(t->base.notes, wr_view(&key), &unused))
+	for (enum held_by way = 0; way < HELD_WAYS; way++)
+		if (has_note(t, path, way))
 			return true;
-	}
 	return false;
 }
 
@@ -61,24 +87,51 @@ static bool has_crossed(const struct exchange_trees *t, const struct exchange_en
 			   ours->version) == 0;
 }
 
-static void note_held(struct exchange_trees *t, struct bytes path)
+static void note_held(struct exchange_trees *t, struct bytes path, bool matches_rule)
 {
 	const struct exchange_entry ours = exchange_tree_get(t->side[EXCHANGE_OURS], path);
 
 	if (!ours.type)
 		return;
-	for (enum held_by way = 0; way < HELD_WAYS; way++) {
-		auto_wr key = {};
+	/* An unsaved file may be a download or a save, which gets its real name next. */
+	if (!exchange_tree_is_unsaved(&ours) && !has_crossed(t, &ours))
+		set_note(t, path, HELD_BY_INODE, true);
+	if (was_held(t, exchange_tree_parent(path)))
+		return;
+	set_note(t, path, matches_rule ? HELD_BY_NAME : HELD_AT_NAME, true);
+	set_note(t, path, matches_rule ? HELD_BY_PATH : HELD_AT_PATH, true);
+}
 
-		if (way != HELD_BY_INODE && was_held(t, exchange_tree_parent(path)))
-			continue;
-		/* An unsaved file may be a download or a save, which gets its real name next. */
-		if (way == HELD_BY_INODE &&
-		    (exchange_tree_is_unsaved(&ours) || has_crossed(t, &ours)))
-			continue;
-		put_key(t, path, way, &key);
-		exchange_base_note(&t->base, wr_view(&key), bytes_text("1"));
-	}
+/* Return true for a file that gets its real name when it is complete.  A wrong "true" could show a
+ * secret, so toolfile_looks_temporary(), which includes "template.key", is too broad. */
+static bool is_incomplete(const struct exchange_trees *t, struct bytes path)
+{
+	const struct bytes name = exchange_tree_name(path);
+	const uint8_t *dot = memrchr(name.at, '.', name.len);
+
+	if (!dot || exchange_tree_get(t->side[EXCHANGE_OURS], path).type != EXCHANGE_FILE)
+		return false;
+	return text_is_one_of(text_after(name, (size_t)(dot - name.at) + 1),
+			      "crdownload part partial temp tmp");
+}
+
+/* ---- releases ---- */
+
+static bool is_released(const struct exchange_trees *t, struct bytes path)
+{
+	struct bytes unused;
+
+	for (; path.len; path = exchange_tree_parent(path))
+		if (map_get(t->released, path, &unused))
+			return true;
+	return false;
+}
+
+static bool has_release_below(const struct exchange_trees *t, struct bytes dir)
+{
+	auto_exchange_walk below = {t->released, .dir = dir};
+
+	return exchange_tree_walk(&below);
 }
 
 /* ---- the rules ---- */
@@ -192,7 +245,8 @@ static struct findings judge_along(const struct exchange_trees *t, struct bytes 
 	return found;
 }
 
-static enum exchange_privacy judge_itself(const struct exchange_trees *t, struct bytes path)
+static enum exchange_privacy judge_itself(const struct exchange_trees *t, struct bytes path,
+					  bool has_release)
 {
 	const struct findings found = judge_along(t, path);
 	bool is_dir = false;
@@ -201,6 +255,13 @@ static enum exchange_privacy judge_itself(const struct exchange_trees *t, struct
 		return found.firm;
 	for (size_t s = 0; s < EXCHANGE_SIDES; s++)
 		is_dir |= exchange_tree_get(t->side[s], path).type == EXCHANGE_DIR;
+	if (has_release)
+		return found.passing;
+	/* The directory crosses without its other entries.  A file of hers at that path must not.
+	 */
+	if (has_release_below(t, path) && is_dir &&
+	    exchange_tree_get(t->side[EXCHANGE_OURS], path).type != EXCHANGE_FILE)
+		return found.passing;
 	/* A rule such as ".*" must not hide the rules from him, but one for its directory does. */
 	if (!is_dir && bytes_equal(exchange_tree_name(path), bytes_text(EXCHANGE_GIT_IGNORE))) {
 		path = exchange_tree_parent(path);
@@ -233,7 +294,8 @@ static struct bytes subject_of(struct bytes name, uint8_t storage[NAME_BYTES_MAX
 
 enum exchange_privacy exchange_private_judge(const struct exchange_trees *t, struct bytes path)
 {
-	const enum exchange_privacy why = judge_itself(t, path);
+	const bool has_release = is_released(t, path);
+	const enum exchange_privacy why = judge_itself(t, path, has_release);
 	uint8_t storage[NAME_BYTES_MAX];
 
 	if (why)
@@ -244,7 +306,8 @@ enum exchange_privacy exchange_private_judge(const struct exchange_trees *t, str
 		return EXCHANGE_PUBLIC;
 	auto_free char *original = exchange_tree_join(exchange_tree_parent(path), subject);
 
-	return judge_itself(t, bytes_text(original));
+	return judge_itself(t, bytes_text(original),
+			    has_release || is_released(t, bytes_text(original)));
 }
 
 /* Replace a path by the one that a name in a link's target leads to. */
@@ -301,8 +364,10 @@ enum exchange_privacy exchange_private_judge_target(const struct exchange_trees 
 void exchange_private_remember(struct exchange_trees *t, struct bytes path,
 			       enum exchange_privacy why)
 {
+	if (why == EXCHANGE_IS_IGNORED && is_incomplete(t, path))
+		return;
 	if (why == EXCHANGE_IS_ENV || why == EXCHANGE_IS_IGNORED || why == EXCHANGE_WAS_HELD)
-		note_held(t, path);
+		note_held(t, path, why != EXCHANGE_WAS_HELD);
 	if (why != EXCHANGE_IS_REPOSITORY)
 		return;
 	const struct findings found = judge_along(t, path);
@@ -310,5 +375,21 @@ void exchange_private_remember(struct exchange_trees *t, struct bytes path,
 	/* A repository that is half removed, or renamed, may no longer look like one.  Its files
 	 * change too often to be noted. */
 	if (found.firm == EXCHANGE_IS_REPOSITORY && found.firm_path.len)
-		note_held(t, found.firm_path);
+		note_held(t, found.firm_path, true);
+}
+
+void exchange_private_review(struct exchange_trees *t, struct bytes path)
+{
+	const struct exchange_entry ours = exchange_tree_get(t->side[EXCHANGE_OURS], path);
+	struct bytes unused;
+	const bool is_shared =
+		ours.type && exchange_base_find(&t->base, EXCHANGE_OURS, ours.id, &unused);
+
+	/* Without this, a rename would take a released file away from the guest again. */
+	if (is_shared && ours.type == EXCHANGE_FILE && is_released(t, path))
+		set_note(t, path, HELD_BY_INODE, false);
+	if (ours.type && !is_shared) /* It is the held entry, or may be a save of it. */
+		return;
+	set_note(t, path, HELD_AT_NAME, false);
+	set_note(t, path, HELD_AT_PATH, false);
 }

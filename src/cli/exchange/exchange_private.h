@@ -2,9 +2,10 @@
 /*
  * exchange_private.h - decide which paths cross in neither direction
  *
- * An entry of ours that was held back as ignored, as a .env file or as a repository, is noted by
- * name and by inode.  It stays held back when the rules change, when it is renamed, and when a save
- * replaces it.
+ * An entry of ours that is held back as ignored, as a .env file or as a repository, is noted by its
+ * inode, and so is the name that the rule has matched.  It stays held back when the rules change,
+ * when it is renamed, and when a save replaces it.  A name to which it has only moved is free again
+ * when it leaves.  An admin's *release* of a path overrides the ignore rules and these notes.
  */
 #ifndef PEERFS_EXCHANGE_PRIVATE_H
 #define PEERFS_EXCHANGE_PRIVATE_H
@@ -17,6 +18,7 @@ struct exchange_trees {
 	struct exchange_base base;
 	struct map *side[EXCHANGE_SIDES];
 	struct exchange_git *git;
+	struct map *released; /* Its keys are the released paths. */
 	bool is_closed[EXCHANGE_SIDES]; /* no change may cross to this side */
 };
 
@@ -60,5 +62,8 @@ enum exchange_privacy exchange_private_judge_target(const struct exchange_trees 
 /* Note that our entry at a path is held back, if that is to last. */
 void exchange_private_remember(struct exchange_trees *t, struct bytes path,
 			       enum exchange_privacy why);
+
+/* End the holds that no longer apply to a path.  Call it when the path has settled. */
+void exchange_private_review(struct exchange_trees *t, struct bytes path);
 
 #endif

@@ -18,6 +18,7 @@ void exchange_queue_init(struct exchange_queue *q, struct exchange_ops ops,
 {
 	*q = (struct exchange_queue){.ops = ops, .pending = exchange_tree_need(map_new())};
 	exchange_base_init(&q->trees.base);
+	q->trees.released = exchange_tree_need(map_new());
 	q->trees.git = exchange_git_new(files, &q->trees.base);
 	for (size_t s = 0; s < EXCHANGE_SIDES; s++) {
 		q->trees.side[s] = exchange_tree_need(map_new());
@@ -38,6 +39,7 @@ void exchange_queue_fini(struct exchange_queue *q)
 	end_sweep(q);
 	exchange_git_free(q->trees.git);
 	exchange_base_fini(&q->trees.base);
+	map_free(q->trees.released);
 	map_free(q->pending);
 	for (size_t s = 0; s < EXCHANGE_SIDES; s++) {
 		map_free(q->trees.side[s]);
@@ -96,7 +98,8 @@ static void mark(struct exchange_queue *q, enum exchange_side side, struct bytes
 	const bool is_change = !exchange_plan_is_unchanged(&entry, &base);
 	struct exchange_pending p = get_pending(q, path, now_usec);
 
-	if (is_change && restarts_wait(&p, old, &entry, &base))
+	/* A save may remove a held-back file for a moment, which must not end its hold. */
+	if ((old->type && !entry.type) || (is_change && restarts_wait(&p, old, &entry, &base)))
 		p.due_usec = now_usec + EXCHANGE_SETTLE_USEC;
 	else
 		p.due_usec = MIN(p.due_usec, now_usec + EXCHANGE_SETTLE_USEC);
@@ -443,6 +446,7 @@ static bool visit(struct exchange_queue *q, struct bytes path)
 
 	while (map_get(q->pending, path, &value) &&
 	       exchange_queue_pending(value).due_usec <= q->sweep.began_usec) {
+		exchange_private_review(&q->trees, path);
 		struct exchange_action a = exchange_plan_decide(&q->trees, path);
 
 		if (a.phase > q->sweep.phase)

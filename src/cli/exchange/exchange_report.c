@@ -59,6 +59,23 @@ static json_t *list_held(const struct map *held)
 	return list;
 }
 
+/* Add our paths that only their past holds back.  The list "held" may be full of others. */
+static void describe_earlier(const struct map *held, json_t *state)
+{
+	struct bytes path = bytes_text(""), why;
+	json_t *list = json_array();
+	uint64_t count = 0;
+
+	while (map_next(held, path, true, &path, &why)) {
+		if (why.at[0] != EXCHANGE_WAS_HELD)
+			continue;
+		count++;
+		(void)add_item(list, path);
+	}
+	field_set_number(state, "earlier_count", count);
+	field_set(state, "earlier", list);
+}
+
 static void describe_pending(const struct exchange_queue *q, json_t *state)
 {
 	uint64_t waiting = 0, stuck = 0, since_usec = UINT64_MAX;
@@ -99,6 +116,7 @@ void exchange_report_describe(const struct exchange_queue *q, json_t *state)
 	describe_pending(q, state);
 	field_set_number(state, "held_count", map_count(q->held[EXCHANGE_OURS]));
 	field_set(state, "held", list_held(q->held[EXCHANGE_OURS]));
+	describe_earlier(q->held[EXCHANGE_OURS], state);
 	field_set_number(state, "his_held_count", map_count(q->held[EXCHANGE_THEIRS]));
 	field_set(state, "his_held", list_held(q->held[EXCHANGE_THEIRS]));
 }
@@ -114,7 +132,7 @@ static bool write_state(int fd, const json_t *state)
 
 bool exchange_report_save(int dir, json_t *state)
 {
-	static const char *const lists[] = {"stuck", "held", "his_held"};
+	static const char *const lists[] = {"stuck", "held", "earlier", "his_held"};
 	auto_fd fd = openat(dir, EXCHANGE_STATE_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
 	if (fd < 0 || flock(fd, LOCK_EX) < 0)

@@ -40,6 +40,7 @@ struct exchange_share {
 	enum exchange_pause ordered_pause;
 	char guest[NAMES_DEVICE_MAX + 1];
 	int64_t until_ms;
+	json_t *released;
 
 	enum exchange_pause pause;
 	enum exchange_answer is_off_branch;
@@ -343,6 +344,7 @@ void exchange_share_close(struct exchange_share *s)
 	free(s->failed);
 	json_decref(s->reported);
 	exchange_publish_fini(&s->publisher);
+	json_decref(s->released);
 	free(s);
 }
 
@@ -379,6 +381,24 @@ static void set_closed(struct exchange_share *s, enum exchange_side side, bool i
 	s->queue.trees.is_closed[side] = is_closed;
 }
 
+static void set_released(struct exchange_share *s, json_t *list)
+{
+	struct exchange_trees *trees = &s->queue.trees;
+	char path[EXCHANGE_PATH_MAX];
+
+	if (json_equal(list, s->released))
+		return;
+	json_decref(s->released);
+	s->released = json_incref(list);
+	map_free(trees->released);
+	trees->released = exchange_tree_need(map_new());
+	for (size_t i = 0; i < json_array_size(list); i++)
+		if (client_read_path(json_array_get(list, i), "path", path, sizeof(path)))
+			exchange_tree_store(trees->released, bytes_text(path), bytes_text(""));
+	for (enum exchange_side side = 0; side < EXCHANGE_SIDES; side++)
+		exchange_queue_review(&s->queue, side, bytes_text(""), clock_usec());
+}
+
 void exchange_share_review(struct exchange_share *s, const json_t *guests,
 			   struct bytes global_rules)
 {
@@ -402,6 +422,7 @@ void exchange_share_review(struct exchange_share *s, const json_t *guests,
 	/* A reader's folder can have work from the time when he was a writer. */
 	set_closed(s, EXCHANGE_OURS, field_is(record, "role", "reader") && !is_retiring);
 	set_closed(s, EXCHANGE_THEIRS, is_retiring);
+	set_released(s, json_object_get(record, "released"));
 	if (exchange_git_set_mount(s->queue.trees.git, field_text(record, "mount")))
 		s->folders[EXCHANGE_OURS].head_may_differ = true;
 	if (rules_hash != s->global_rules_hash)

@@ -97,6 +97,9 @@ bool exchange_survey_run(const struct exchange_survey *survey)
 		(struct exchange_folder){&s->daemon, &s->queue, EXCHANGE_OURS, .lists_trash = true};
 	(void)snprintf(s->folder.name, sizeof(s->folder.name), "%s", survey->folder);
 	(void)snprintf(s->folder.id, sizeof(s->folder.id), "%s", survey->folder_id);
+	if (survey->released)
+		exchange_tree_store(s->queue.trees.released, bytes_text(survey->released),
+				    bytes_text(""));
 	const bool is_complete = visit_all(s, survey);
 
 	exchange_folder_fini(&s->folder);

@@ -17,6 +17,7 @@ struct exchange_survey {
 	void (*visit)(void *arg, const char *path, const struct exchange_entry *entry,
 		      enum exchange_privacy why);
 	const char *directory; /* its path in the folder, if directory_id is NULL */
+	const char *released; /* a path to judge as if an admin had released it, or NULL */
 };
 
 /* Visit all paths below the directory, except the contents of repositories.  Returns false if the

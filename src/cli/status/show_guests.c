@@ -250,6 +250,32 @@ static void check_exchange(json_t *problems, const json_t *share)
 		report_unknown(problems, share);
 }
 
+/* Name the paths that no rule matches any more. */
+static void check_earlier(json_t *problems, const json_t *share)
+{
+	const json_t *exchange = json_object_get(share, "exchange");
+	const json_t *paths = json_object_get(exchange, "earlier");
+	const uint64_t count = field_number(exchange, "earlier_count");
+
+	if (!count)
+		return;
+	json_t *p =
+		problem_add(problems, PROBLEM_GUEST_HELD, "the guest %s does not get %s in %s",
+			    field_text(share, "guest"), format_count(count, "path", "paths").text,
+			    field_text(share, "place"));
+
+	problem_explain(p, "An entry that was once ignored or private stays held back, also under "
+			   "another name.");
+	for (size_t i = 0; i < json_array_size(paths); i++) {
+		json_auto_t *path = json_sprintf("%s/%s", field_text(share, "place"),
+						 field_text(json_array_get(paths, i), "path"));
+
+		if (path)
+			problem_fix(p, "To let it cross", "peerfs invite --release %s --for %s",
+				    output_quote(json_string_value(path)), guest_word(share));
+	}
+}
+
 static void report_loss(json_t *problems, const json_t *share, bool may_end)
 {
 	const bool is_here = json_object_get(share, "guest_folder");
@@ -363,6 +389,8 @@ void show_guests_diagnose(json_t *problems, const json_t *folder, const json_t *
 
 		if (is_active)
 			check_exchange(problems, share);
+		if (is_active)
+			check_earlier(problems, share);
 		if (field_is(share, "state", "lost"))
 			report_loss(problems, share, may_end);
 		else if (may_end && is_active)

@@ -34,6 +34,23 @@ static void put_path(json_t *o, struct view *v, struct inode_id dir)
 		tell_put(o, "path", rest);
 }
 
+/* After a failure, the list is shorter, which only holds more back. */
+static json_t *list_releases(struct node *n, const struct guest_share *share)
+{
+	json_t *list = json_array();
+	auto_wr paths = {};
+
+	if (guests_load_releases(n, &share->folder, &paths))
+		return list;
+	for (size_t at = 0; at < paths.len; at += strlen((const char *)paths.at + at) + 1) {
+		json_t *entry = json_object();
+
+		tell_put(entry, "path", (const char *)paths.at + at);
+		(void)json_array_append_new(list, entry);
+	}
+	return list;
+}
+
 /* The caller holds the folder's lock. */
 static json_t *describe(struct daemon *d, struct node *n, const struct guest_share *share,
 			int64_t now_ms, bool is_removed)
@@ -60,6 +77,7 @@ static json_t *describe(struct daemon *d, struct node *n, const struct guest_sha
 	field_set_text(o, "role", role_text(share->is_reader ? ROLE_READER : ROLE_WRITER));
 	field_set_flag(o, "revoked", share->is_revoked);
 	field_set_flag(o, "gives_up_unsent", share->gives_up_unsent);
+	field_set(o, "released", list_releases(n, share));
 	if (share->until_ms)
 		field_set_signed(o, "until_ms", share->until_ms);
 	field_set_text(o, "state", states[guests_judge(share, role, now_ms)]);

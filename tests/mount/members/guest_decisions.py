@@ -9,6 +9,7 @@ import pytest
 
 from devices import eventually, freeze, helper, read, write
 from exchanges import Share, files_in, put
+from findings import cure
 from released import Released
 from terminal import Terminal
 
@@ -183,3 +184,68 @@ def a_purge_names_each_folder_that_it_has_not_reached(make):
     eventually(lambda: ann.status(s.folder)["connected"])
     ann.run("purge", s.ours("away"), "--yes")
     assert not can_restore(s, "away")
+
+
+@pytest.mark.slow(5)
+def status_names_what_only_its_past_holds_back(make):
+    s = share_files(make, {".gitignore": b"*.pdf\n*.part\n", "a b.pdf": b"brief", "z.part": b"z"})
+    write(s.ours(".gitignore"), b"*.part\n!*.pdf\n")
+    os.rename(s.ours("z.part"), s.ours("z"))
+    s.catch_up()
+    s.kill()  # A new process judges every path again.
+    eventually(lambda: s.state()["earlier_count"] and read(s.theirs("z")))
+    assert not os.path.exists(s.theirs("a b.pdf"))
+    cure(s.owner, "guest_held", "note")
+    eventually(lambda: read(s.theirs("a b.pdf")) == b"brief")
+
+
+@pytest.mark.slow(6)
+def an_admin_releases_an_ignored_directory_for_one_guest(make):
+    files = {".gitignore": b"data/\n*.h5\n", "data/in/a": b"a", "data/in/.env": b"SECRET",
+             "data/other": b"SECRET"}
+    s = share_files(make, files)
+    ann, gina = s.owner, make("gina")
+    os.makedirs(s.ours("data/in/.hg"))
+    gina.run("join", ann.run("invite", s.ours(), "--guest", "--print", "--for", "gina").split()[-1],
+             gina.dir)
+
+    def release(path):
+        return "invite", "--release", s.ours(path), "--for", "dan"
+
+    ann.run("invite", "--release", s.ours("data/in"), code=USAGE)
+    ann.run(*release("data/in"), "--print", code=USAGE)
+    ann.run(*release("../outside"), code=NO_SUCH)
+    for path in "data/in/.env", "data/in/.hg", ".peerfsignore":
+        ann.run(*release(path), code=REFUSED)
+    text = Terminal(ann, *release("data/in")).expect("Release it? [y/N]").type("\n").finish(FAILED)
+    assert "data/in/a" in text and ".env" not in text and "data/other" not in text
+    assert not any(share["released"] for share in ann.status()["guests"])
+
+    Terminal(ann, *release("data/in")).expect("Release it? [y/N]").type("y\n").finish()
+    eventually(lambda: read(s.theirs("data/in/a")))
+    put(s.theirs(), {"data/in/his": b"his", "result.h5": b"result"})
+    eventually(lambda: read(s.ours("data/in/his")))
+    assert not os.path.exists(s.ours("result.h5"))
+    ann.run(*release("result.h5"))
+    eventually(lambda: read(s.ours("result.h5")))
+    assert b"SECRET" not in files_in(s.theirs()).values()
+    assert not os.path.exists(s.theirs("data/in/.hg"))
+    write(s.ours("last"), b"last")
+    eventually(lambda: sorted(files_in(gina.dir)) == [".gitignore", "last"])
+
+
+@pytest.mark.slow(5)
+def only_the_release_of_an_admin_counts(make):
+    s = share_files(make, {".gitignore": b"*.key\n", "a.key": b"old"})
+    ann, bob = s.owner, make("bob")
+    bob.join(ann.invite("--for", "bob", "--with-history"))
+    eventually(lambda: bob.status()["guests"])
+    bob.run("invite", "--release", bob.path("job/a.key"), code=REFUSED)
+    ann.run("role", "bob", "admin")
+    eventually(lambda: bob.status()["role"] == "admin")
+    bob.run("invite", "--release", bob.path("job/a.key"))
+    eventually(lambda: read(s.theirs("a.key")) == b"old")
+    ann.run("role", "bob", "writer")
+    write(s.ours("a.key"), b"SECRET")
+    assert [held["path"] for held in s.catch_up()["held"]] == ["a.key"]
+    assert read(s.theirs("a.key")) == b"old"

@@ -451,6 +451,13 @@ static void end(void)
 
 /* ---- the table ---- */
 
+static void release(const char *path)
+{
+	exchange_tree_store(w.queue.trees.released, bytes_text(path), bytes_text(""));
+	for (enum exchange_side side = 0; side < EXCHANGE_SIDES; side++)
+		exchange_queue_review(&w.queue, side, bytes_text(""), w.now_usec);
+}
+
 /* Run commands that commas separate.  "she" or "he" comes first, and "." lets all changes cross. */
 static void run_script(const char *script)
 {
@@ -462,8 +469,12 @@ static void run_script(const char *script)
 		const int words = sscanf(line, "%7s %7s %31s %31s", who, verb, path, other);
 		const enum exchange_side side = strcmp(who, "she") == 0 ? OURS : THEIRS;
 
-		if (words == 1)
+		if (strcmp(who, "!") == 0) /* Only what is due at once crosses. */
+			run_for(EXCHANGE_SETTLE_USEC / 2);
+		else if (words == 1)
 			settle();
+		else if (strcmp(verb, "free") == 0)
+			release(path);
 		else if (strcmp(verb, "write") == 0 || strcmp(verb, "save") == 0)
 			user_write(side, path, strcmp(verb, "write") == 0);
 		else if (strcmp(verb, "again") == 0)
@@ -558,6 +569,38 @@ static const struct row {
 	{"he ln d /, she mkdir d, she write d/.env, ., she mv d/.env d/f, he rm d", "d/f",
 	 EXCHANGE_HOLD, EXCHANGE_WAS_HELD},
 	{"she write f, ., she mv f a.key, ., she mv a.key f", "f", EXCHANGE_CREATE, THEIRS},
+	/* A hold does not spread to a name that no rule has matched. */
+	{"she write a.key, ., she mv a.key f, ., she rm f, ., she write f", "f", EXCHANGE_CREATE,
+	 THEIRS},
+	{"she write a.key, ., she mv a.key f, ., she mv f g, ., he write f", "f", EXCHANGE_CREATE,
+	 OURS},
+	{"she write a.key, ., she mv a.key f, ., she mv f g, .", "g", EXCHANGE_HOLD,
+	 EXCHANGE_WAS_HELD},
+	{"she write a.key, she write g, ., she mv a.key f, ., she rm f, she mv g f, .", "f",
+	 EXCHANGE_NOTHING, 0},
+	{"she write a.key, ., she mv a.key f, ., she rm f, !, she write f", "f", EXCHANGE_HOLD,
+	 EXCHANGE_WAS_HELD},
+	{"she write a.key, ., she rm a.key, she rm .gitignore, ., she write a.key", "a.key",
+	 EXCHANGE_HOLD, EXCHANGE_WAS_HELD},
+	{"she write a.key.tmp, ., she mv a.key.tmp f", "f", EXCHANGE_CREATE, THEIRS},
+	{"she write template.key, ., she mv template.key f", "f", EXCHANGE_HOLD, EXCHANGE_WAS_HELD},
+	/* Releases. */
+	{"she write b.key, ., she free b.key", "b.key", EXCHANGE_CREATE, THEIRS},
+	{"he write b.key, ., she free b.key", "b.key", EXCHANGE_CREATE, OURS},
+	{"she write b.key, she free b", "b.key", EXCHANGE_HOLD, EXCHANGE_IS_IGNORED},
+	{"she write a.key, ., she mv a.key f, ., she free f", "f", EXCHANGE_CREATE, THEIRS},
+	{"she write b.key, ., she free b.key, ., she mv b.key f", "f", EXCHANGE_RENAME, THEIRS},
+	{"she free d, she mkdir d, she write d/.env", "d/.env", EXCHANGE_HOLD, EXCHANGE_IS_ENV},
+	{"she free d, she mkdir d, she write d/..env.swp", "d/..env.swp", EXCHANGE_HOLD,
+	 EXCHANGE_IS_ENV},
+	{"she free d, she mkdir d, she mkdir d/.git", "d/.git", EXCHANGE_HOLD,
+	 EXCHANGE_IS_REPOSITORY},
+	{"she free l, he ln l /etc", "l", EXCHANGE_HOLD, EXCHANGE_IS_OUTWARD_LINK},
+	{"she mkdir d.key, ., she free d.key/f", "d.key", EXCHANGE_CREATE, THEIRS},
+	{"she mkdir d.key, she write d.key/g, she free d.key/f", "d.key/g", EXCHANGE_HOLD,
+	 EXCHANGE_IS_IGNORED},
+	{"she write d.key, he mkdir d.key, she free d.key/f", "d.key", EXCHANGE_HOLD,
+	 EXCHANGE_IS_IGNORED},
 	{"he ln l f", "l", EXCHANGE_CREATE, OURS},
 	{"he mkdir d, ., he ln d/l ./../f", "d/l", EXCHANGE_CREATE, OURS},
 	{"he ln l ../f", "l", EXCHANGE_HOLD, EXCHANGE_IS_OUTWARD_LINK},

@@ -64,20 +64,28 @@ static enum err put_until(struct host *h, const struct guest_share *share)
 	return value.bad ? fail(ERR_NOMEM) : put(h, share, GUEST_KEY_UNTIL, wr_view(&value));
 }
 
-static void write_rules_prefix(const struct guest_share *share, char ret[RULES_HASH_AT + 1])
+/* Store a value under a key of a share that ends with the value's hash and a suffix. */
+static enum err put_hashed(struct host *h, const struct guest_share *share, const char *kind,
+			   struct bytes value, const char *suffix)
 {
-	char id[2 * RULES_ID_BYTES + 1];
+	char prefix[GUESTS_KEY_MAX], digits[2 * RULES_HASH_BYTES + 1];
+	char key[XATTR_NAME_MAX_BYTES + 1];
+	struct hash hash;
 
-	ids_hex((struct bytes){share->folder.b, RULES_ID_BYTES}, id);
-	(void)snprintf(ret, RULES_HASH_AT + 1, GUESTS_RULES_PREFIX "%s.", id);
+	guests_prefix(&share->folder, kind, prefix);
+	hash_blake(value, &hash);
+	ids_hex((struct bytes){hash.b, RULES_HASH_BYTES}, digits);
+	(void)snprintf(key, sizeof(key), "%s%s%s%.40s", prefix, digits, suffix[0] ? "." : "",
+		       suffix);
+	return put_attribute(h, key, value);
 }
 
-static enum err remove_rules(struct host *h, const struct guest_share *share)
+static enum err remove_hashed(struct host *h, const struct guest_share *share, const char *kind)
 {
-	char prefix[RULES_HASH_AT + 1];
+	char prefix[GUESTS_KEY_MAX];
 	struct root_keys keys = {.prefix = prefix};
 
-	write_rules_prefix(share, prefix);
+	guests_prefix(&share->folder, kind, prefix);
 	for (;;) {
 		host_lock(h);
 		keys.view = node_view(host_node(h));
@@ -105,9 +113,11 @@ static enum err remove_share(struct host *h, const struct guest_share *share)
 			return e;
 	}
 	guest_report_key(&share->folder, report);
-	const enum err e = put_attribute(h, report, (struct bytes){});
+	enum err e = put_attribute(h, report, (struct bytes){});
 
-	return e ? e : remove_rules(h, share);
+	if (!e)
+		e = remove_hashed(h, share, GUESTS_RELEASE_PREFIX);
+	return e ? e : remove_hashed(h, share, GUESTS_RULES_PREFIX);
 }
 
 static enum exits conclude(struct asked *a, enum err e)
@@ -287,6 +297,12 @@ static enum err put_changes(struct asked *a, const struct guest_share *share)
 			(void)!write_note(a->folder, team_guest_end(&share->folder));
 		return e;
 	}
+	const char *release = method_path(a, "release");
+
+	if (release)
+		return release[0] ? put_hashed(h, share, GUESTS_RELEASE_PREFIX, bytes_text(release),
+					       "")
+				  : ERR_INVAL;
 	if (field_flag(a->parameters, "revoked"))
 		return put(h, share, GUEST_KEY_REVOKED, bytes_text("1"));
 	if (field_flag(a->parameters, "retiring"))
@@ -348,10 +364,7 @@ static enum exits on_guest_revoke(struct asked *a)
 
 static enum exits on_guest_keep_rules(struct asked *a)
 {
-	char prefix[RULES_HASH_AT + 1], digits[2 * RULES_HASH_BYTES + 1];
-	char key[XATTR_NAME_MAX_BYTES + 1];
 	struct guest_share share = {};
-	struct hash hash;
 	auto_wr text = {};
 	const enum exits x = find_share(a, &share);
 
@@ -362,11 +375,8 @@ static enum exits on_guest_keep_rules(struct asked *a)
 	if (!ctl_get_bytes(json_object_get(a->parameters, "text"), &text) || !text.len)
 		return method_lacks(a, "text");
 	text.len = MIN(text.len, (size_t)XATTR_VALUE_MAX_BYTES); /* The parser reads no more. */
-	write_rules_prefix(&share, prefix);
-	hash_blake(wr_view(&text), &hash);
-	ids_hex((struct bytes){hash.b, RULES_HASH_BYTES}, digits);
-	(void)snprintf(key, sizeof(key), "%s%s.%.40s", prefix, digits, method_text(a, "directory"));
-	return conclude(a, put_attribute(a->folder->host, key, wr_view(&text)));
+	return conclude(a, put_hashed(a->folder->host, &share, GUESTS_RULES_PREFIX, wr_view(&text),
+				      method_text(a, "directory")));
 }
 
 /* The caller holds the lock. */
