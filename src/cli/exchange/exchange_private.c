@@ -257,8 +257,7 @@ static enum exchange_privacy judge_itself(const struct exchange_trees *t, struct
 		is_dir |= exchange_tree_get(t->side[s], path).type == EXCHANGE_DIR;
 	if (has_release)
 		return found.passing;
-	/* The directory crosses without its other entries.  A file of hers at that path must not.
-	 */
+	/* A directory crosses without its other entries.  A file of ours there must not. */
 	if (has_release_below(t, path) && is_dir &&
 	    exchange_tree_get(t->side[EXCHANGE_OURS], path).type != EXCHANGE_FILE)
 		return found.passing;

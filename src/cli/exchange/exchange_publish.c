@@ -144,6 +144,12 @@ static void put_held(json_t *report, const struct exchange_queue *q)
 	field_set(report, "held", list);
 }
 
+static void put_earlier(json_t *report, const json_t *state)
+{
+	field_set_number(report, "earlier_count", field_number(state, "earlier_count"));
+	field_set(report, "earlier", json_deep_copy(json_object_get(state, "earlier")));
+}
+
 /* ---- reports ---- */
 
 static json_t *compose_for_members(const json_t *state, bool is_unused)
@@ -205,6 +211,8 @@ bool exchange_publish_turn(struct exchange_publisher *p,
 		}
 		if (side->reached && s == EXCHANGE_THEIRS)
 			put_held(report, folders[s].queue);
+		if (side->reached && s == EXCHANGE_OURS)
+			put_earlier(report, state);
 		has_sent &= send_report(side, &folders[s], folders[EXCHANGE_THEIRS].id, report);
 	}
 	return has_sent;

@@ -6,8 +6,7 @@ enum crossing crossing_judge(const struct crossing_facts *f)
 {
 	if (f->has_ended)
 		return CROSSING_ENDED;
-	/* The last report may be outdated, and no advice about it works while the computer is off.
-	 */
+	/* The last report may be outdated, and its advice needs that computer. */
 	if (f->waiting && !f->is_inviter_connected && !f->is_unused)
 		return CROSSING_AWAY;
 	if (f->is_paused)

@@ -29,7 +29,7 @@ struct crossing_facts {
 	bool is_inviter_connected;
 	bool is_measured; /* The exchange has reported a position, and the history is readable. */
 	uint64_t waiting; /* the changes after that position */
-	int64_t waited_ms; /* the age of the oldest */
+	int64_t waited_ms; /* for how long the exchange could have passed one of them on */
 };
 
 enum crossing crossing_judge(const struct crossing_facts *facts);

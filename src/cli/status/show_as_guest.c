@@ -73,8 +73,8 @@ static void check_held(json_t *problems, const json_t *share)
 				format_count(count, "path is", "paths are").text,
 				paths ? json_string_value(paths) : "");
 
-	problem_explain(p, "HELD-BACK.txt gives the reasons. If they need a file, tell them, or "
-			   "copy it to another name.");
+	problem_explain(
+		p, "HELD-BACK.txt gives the reasons. If they need a file, ask them to release it.");
 }
 
 void show_as_guest_diagnose(json_t *problems, const json_t *folder)

@@ -35,7 +35,7 @@ enum crossing show_crossing_judge(const json_t *share)
 		.is_inviter_connected = field_flag(share, "computer_connected"),
 		.is_measured = json_object_get(share, "waiting"),
 		.waiting = field_number(share, "waiting"),
-		.waited_ms = clock_wall_ms() - (int64_t)field_number(share, "waiting_since_ms")});
+		.waited_ms = clock_wall_ms() - (int64_t)field_number(share, "due_since_ms")});
 }
 
 /* A computer can measure only the folders that it has. */
@@ -43,7 +43,7 @@ static const char *describe_current(const json_t *share)
 {
 	if (!json_object_get(share, "id"))
 		return "no change of yours waits";
-	return json_object_get(share, "guest_folder") ? "no delay" : "no member's change waits";
+	return field_flag(share, "counts_guest") ? "no delay" : "no member's change waits";
 }
 
 void show_crossing_describe(json_t *share, json_t *text)

@@ -15,8 +15,7 @@ enum crossing show_crossing_judge(const json_t *share);
 /* Return true if it is known that no guest has joined. */
 bool show_crossing_is_unused(const json_t *share);
 
-/* Return the state of the exchange on the inviting computer, or else its report.  It may be NULL.
- */
+/* Return the state of the exchange on the inviting computer, its report elsewhere, or NULL. */
 const json_t *show_crossing_state(const json_t *share);
 
 /* Set "crossing" in a share, and append "; no delay" or a similar phrase to a text.  Does nothing

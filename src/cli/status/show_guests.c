@@ -253,7 +253,7 @@ static void check_exchange(json_t *problems, const json_t *share)
 /* Name the paths that no rule matches any more. */
 static void check_earlier(json_t *problems, const json_t *share)
 {
-	const json_t *exchange = json_object_get(share, "exchange");
+	const json_t *exchange = show_crossing_state(share);
 	const json_t *paths = json_object_get(exchange, "earlier");
 	const uint64_t count = field_number(exchange, "earlier_count");
 
@@ -389,7 +389,7 @@ void show_guests_diagnose(json_t *problems, const json_t *folder, const json_t *
 
 		if (is_active)
 			check_exchange(problems, share);
-		if (is_active)
+		if (is_active && field_is(folder, "role", "admin"))
 			check_earlier(problems, share);
 		if (field_is(share, "state", "lost"))
 			report_loss(problems, share, may_end);
@@ -415,7 +415,10 @@ void show_guests_explain_path(const json_t *answer)
 					     : nullptr;
 
 		output_say("  %s is %s", field_text(share, "place"), field_text(share, "text"));
-		if (show_crossing_find_path(share, "held"))
+		if (show_crossing_find_path(share, "earlier"))
+			output_say(
+				"  it was once ignored or private, so that guest does not get it");
+		else if (show_crossing_find_path(share, "held"))
 			output_say("  it is private, so that guest does not get it");
 		else if (pause)
 			output_say("  %s", json_string_value(pause));

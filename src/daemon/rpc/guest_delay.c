@@ -26,6 +26,8 @@
 
 constexpr size_t DEVICE_ID_BYTES = 8; /* in the key of a position */
 constexpr size_t RESULTS_MAX = 64;
+constexpr int64_t RECENT_MS =
+	300'000; /* An earlier arrival counts from when the change was made. */
 
 /* ---- positions ---- */
 
@@ -84,6 +86,7 @@ struct search {
 	const json_t *from;
 	int64_t start_ms;
 	struct map *changed_dirs; /* recent_dirs() */
+	const struct delayed *delayed;
 	bool name_waits;
 	struct guest_delay found;
 };
@@ -109,8 +112,11 @@ static bool is_waiting(void *search, const struct changes_event *event)
 static void on_change(void *search, const struct changes_event *event)
 {
 	struct search *s = search;
+	const int64_t arrived_ms = MAX(event->time_ms, delayed_arrival(s->delayed, event->stamp));
 
 	s->name_waits = true;
+	if (!s->found.arrived_ms || arrived_ms < s->found.arrived_ms)
+		s->found.arrived_ms = arrived_ms;
 	if (!s->found.since_ms || event->time_ms < s->found.since_ms)
 		s->found.since_ms = event->time_ms;
 }
@@ -163,10 +169,8 @@ static enum err search_directory(struct search *s, struct view *v, const struct 
 	return e;
 }
 
-/* The caller holds the lock of the history. */
-static enum err search_path(struct search *s)
+static enum err search_path(struct search *s, struct view *v)
 {
-	struct view *v = node_view(host_node(s->query->folder->host));
 	struct past_entry entry;
 	struct past_dir parent;
 	struct bytes name;
@@ -182,6 +186,22 @@ static enum err search_path(struct search *s)
 	if (entry.type == TYPE_DIR)
 		return search_directory(s, v, &entry.dir);
 	return examine(s, v, &parent, &entry);
+}
+
+/* The caller holds the lock of the history. */
+static enum err search_folder(struct search *s, int64_t now_ms)
+{
+	struct view *v = node_view(host_node(s->query->folder->host));
+	struct delayed *delayed = malloc(sizeof(*delayed));
+	enum err e =
+		delayed ? changes_find_delayed(v, now_ms - RECENT_MS, delayed) : fail(ERR_NOMEM);
+
+	s->delayed = delayed;
+	if (!e)
+		e = search_path(s, v);
+	s->delayed = nullptr;
+	free(delayed);
+	return e;
 }
 
 /* ---- the last results ---- */
@@ -238,9 +258,10 @@ static void remember(struct result result)
 	(void)pthread_mutex_unlock(&results_lock);
 }
 
-enum err guest_delay_measure(const struct guest_delay_query *query, struct guest_delay *sum)
+enum err guest_delay_measure(const struct guest_delay_query *query, struct guest_delay *ret)
 {
 	const uint64_t query_hash = hash_query(query);
+	const int64_t now_ms = host_wall_ms(query->folder->host);
 	const struct result last = recall(query_hash);
 	json_auto_t *last_end = last.end;
 	struct search s = {query,
@@ -256,13 +277,11 @@ enum err guest_delay_measure(const struct guest_delay_query *query, struct guest
 	if (json_equal(end, last_end)) /* I1 */
 		s.found = last.found;
 	else if (s.start_ms != INT64_MAX)
-		e = search_path(&s);
+		e = search_folder(&s, now_ms);
 	hosthistory_unlock(query->folder->host);
 	if (e || !end)
 		return e ? e : fail(ERR_NOMEM);
 	remember((struct result){query_hash, end, s.found});
-	sum->count += s.found.count;
-	if (s.found.count && (!sum->since_ms || s.found.since_ms < sum->since_ms))
-		sum->since_ms = s.found.since_ms;
+	*ret = s.found;
 	return ERR_OK;
 }

@@ -15,6 +15,7 @@
 struct guest_delay {
 	uint64_t count; /* of the names that have such a change */
 	int64_t since_ms; /* the time of the oldest change, or 0 */
+	int64_t arrived_ms; /* when the first of them was on this device, or 0 */
 };
 
 struct guest_delay_query {
@@ -30,8 +31,8 @@ json_t *guest_delay_position(struct node *n);
 /* Remove a device from a position. */
 void guest_delay_forget(json_t *position, const struct device_id *device);
 
-/* Add the changes after a position to *sum.  Call it without the lock. */
+/* Find the changes after a position.  Call it without the lock. */
 enum err guest_delay_measure(const struct guest_delay_query *query,
-			     struct guest_delay *sum) MUST_USE;
+			     struct guest_delay *ret) MUST_USE;
 
 #endif

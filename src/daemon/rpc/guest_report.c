@@ -3,7 +3,6 @@
 #include "daemon/rpc/guest_report.h"
 #include "base/cleanup.h"
 #include "os/field.h"
-#include "replica/root_attrs.h"
 #include <stdio.h>
 
 constexpr size_t REPORT_BYTES_MAX = 16 << 10; /* It is written again whenever changes cross. */
@@ -14,20 +13,17 @@ struct known_key {
 };
 
 static const struct known_key report_keys[] = {
-	{"pause", JSON_STRING},
-	{"branch", JSON_STRING},
-	{"author", JSON_STRING},
-	{"stuck_count", JSON_INTEGER},
-	{"held_count", JSON_INTEGER},
-	{"unused", JSON_TRUE},
-	{},
+	{"pause", JSON_STRING},       {"branch", JSON_STRING},
+	{"author", JSON_STRING},      {"stuck_count", JSON_INTEGER},
+	{"held_count", JSON_INTEGER}, {"earlier_count", JSON_INTEGER},
+	{"unused", JSON_TRUE},        {},
 };
 static const struct known_key item_keys[] = {
 	{"path", JSON_STRING},
 	{"text", JSON_STRING},
 	{},
 };
-static const char *const lists[] = {"held", "stuck"};
+static const char *const lists[] = {"earlier", "held", "stuck"};
 
 void guest_report_key(const struct folder_id *share, char ret[GUESTS_KEY_MAX])
 {
@@ -52,10 +48,22 @@ static json_t *copy_known(const json_t *from, const struct known_key *keys)
 	return copy;
 }
 
+static json_t *copy_position(json_t *from)
+{
+	json_t *position = json_object(), *clock;
+	const char *device;
+
+	json_object_foreach(from, device, clock)
+	{
+		if (json_is_integer(clock))
+			(void)json_object_set(position, device, clock);
+	}
+	return position;
+}
+
 static json_t *copy_report(const json_t *from)
 {
-	json_t *report = copy_known(from, report_keys), *position = json_object(), *clock;
-	const char *device;
+	json_t *report = copy_known(from, report_keys);
 
 	for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
 		const json_t *items = json_object_get(from, lists[i]);
@@ -66,12 +74,8 @@ static json_t *copy_report(const json_t *from)
 				list, copy_known(json_array_get(items, k), item_keys));
 		field_set(report, lists[i], list);
 	}
-	json_object_foreach(json_object_get(from, "position"), device, clock)
-	{
-		if (json_is_integer(clock))
-			(void)json_object_set(position, device, clock);
-	}
-	field_set(report, "position", position);
+	if (json_object_get(from, "position")) /* It is absent until the first round has ended. */
+		field_set(report, "position", copy_position(json_object_get(from, "position")));
 	return report;
 }
 
@@ -82,13 +86,15 @@ json_t *guest_report_decode(struct bytes value)
 	return json_is_object(stored) ? copy_report(stored) : nullptr;
 }
 
-/* Remove the last item of the longer list.  Returns false if both are empty. */
+/* Remove the last item of the longest list.  Returns false if all are empty. */
 static bool shorten(const json_t *report)
 {
-	json_t *held = json_object_get(report, "held"), *stuck = json_object_get(report, "stuck");
-	json_t *longer = json_array_size(held) >= json_array_size(stuck) ? held : stuck;
+	json_t *longest = nullptr;
 
-	return json_array_size(longer) && !json_array_remove(longer, json_array_size(longer) - 1);
+	for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+		if (json_array_size(json_object_get(report, lists[i])) > json_array_size(longest))
+			longest = json_object_get(report, lists[i]);
+	return longest && !json_array_remove(longest, json_array_size(longest) - 1);
 }
 
 char *guest_report_encode(const json_t *report)
@@ -101,13 +107,11 @@ char *guest_report_encode(const json_t *report)
 	return json_dumps(copy, flags);
 }
 
-json_t *guest_report_load(struct node *n, const char *key, struct device_id *ret_author)
+json_t *guest_report_load(struct node *n, const char *key, struct root_attr *ret)
 {
-	struct root_attr attribute;
 	auto_wr value = {};
 
-	if (root_attrs_get(n, key, &attribute, &value) || !attribute.is_set)
+	if (root_attrs_get(n, key, ret, &value) || !ret->is_set)
 		return nullptr;
-	*ret_author = attribute.author;
 	return guest_report_decode(wr_view(&value));
 }

@@ -9,6 +9,7 @@
 #define PEERFS_GUEST_REPORT_H
 
 #include "replica/guests.h"
+#include "replica/root_attrs.h"
 #include <jansson.h>
 
 /* Write the name of the attribute: for the share with that guest folder, or with NULL for a guest's
@@ -22,7 +23,8 @@ json_t *guest_report_decode(struct bytes value);
 /* Return the value for a report, to be freed, or NULL.  Long lists are shortened. */
 char *guest_report_encode(const json_t *report);
 
-/* Return the report under a key and the device that has written it, or NULL.  It needs the lock. */
-json_t *guest_report_load(struct node *n, const char *key, struct device_id *ret_author);
+/* Return the report under a key, or NULL.  *ret says who has written it, and when.  It needs the
+ * lock. */
+json_t *guest_report_load(struct node *n, const char *key, struct root_attr *ret);
 
 #endif

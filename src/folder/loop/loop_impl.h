@@ -16,6 +16,7 @@ struct session {
 	bool joining, introduction;
 	bool is_unnamed; /* at its start, because one of the two devices was joining */
 	enum report_level log_level; /* for its start and end */
+	int64_t began_ms;
 	uint64_t slept; /* clock_slept_usec() at its last message */
 	struct loop_session shown;
 	struct loop_traffic traffic; /* when it was last asked for; under the lock */

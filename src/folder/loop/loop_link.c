@@ -233,8 +233,11 @@ static void on_up(void *arg, const struct link_up *up)
 	loop_lock(l);
 	struct session *s = &l->sessions[l->session_count++];
 
-	*s = (struct session){
-		.id = up->session, .folder = f, .who = up->who, .joining = up->joining};
+	*s = (struct session){.id = up->session,
+			      .folder = f,
+			      .who = up->who,
+			      .joining = up->joining,
+			      .began_ms = clock_wall_ms()};
 	s->introduction = up->introduction;
 	s->log_level = is_refused || up->introduction ? REPORT_DEBUG : REPORT_INFO;
 	s->is_unnamed = is_unnamed;

@@ -17,7 +17,8 @@ void loop_offers_sessions(struct loop *l, struct wr *list)
 	for (const struct session *s = l->sessions; s < l->sessions + l->session_count; s++) {
 		if (!s->member)
 			continue;
-		const struct loop_offers_session entry = {s->id, s->who, s->has_sent_offers};
+		const struct loop_offers_session entry = {s->id, s->who, s->has_sent_offers,
+							  s->began_ms};
 
 		wr_raw(list, &entry, sizeof(entry));
 	}

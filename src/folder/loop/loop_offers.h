@@ -27,6 +27,7 @@ struct loop_offers_session {
 	uint64_t id;
 	struct device_id device;
 	bool has_sent; /* one in this session, so it takes this device for a member */
+	int64_t began_ms;
 };
 
 /* Set the callbacks before loop_run().  They must outlive the loop. */

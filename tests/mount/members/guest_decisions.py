@@ -186,19 +186,6 @@ def a_purge_names_each_folder_that_it_has_not_reached(make):
     assert not can_restore(s, "away")
 
 
-@pytest.mark.slow(5)
-def status_names_what_only_its_past_holds_back(make):
-    s = share_files(make, {".gitignore": b"*.pdf\n*.part\n", "a b.pdf": b"brief", "z.part": b"z"})
-    write(s.ours(".gitignore"), b"*.part\n!*.pdf\n")
-    os.rename(s.ours("z.part"), s.ours("z"))
-    s.catch_up()
-    s.kill()  # A new process judges every path again.
-    eventually(lambda: s.state()["earlier_count"] and read(s.theirs("z")))
-    assert not os.path.exists(s.theirs("a b.pdf"))
-    cure(s.owner, "guest_held", "note")
-    eventually(lambda: read(s.theirs("a b.pdf")) == b"brief")
-
-
 @pytest.mark.slow(6)
 def an_admin_releases_an_ignored_directory_for_one_guest(make):
     files = {".gitignore": b"data/\n*.h5\n", "data/in/a": b"a", "data/in/.env": b"SECRET",
@@ -235,17 +222,21 @@ def an_admin_releases_an_ignored_directory_for_one_guest(make):
 
 
 @pytest.mark.slow(5)
-def only_the_release_of_an_admin_counts(make):
-    s = share_files(make, {".gitignore": b"*.key\n", "a.key": b"old"})
+def any_admin_releases_what_only_its_past_holds_back(make):
+    s = share_files(make, {".gitignore": b"*.pdf\n*.part\n", "a b.pdf": b"old", "z.part": b"z"})
     ann, bob = s.owner, make("bob")
     bob.join(ann.invite("--for", "bob", "--with-history"))
-    eventually(lambda: bob.status()["guests"])
-    bob.run("invite", "--release", bob.path("job/a.key"), code=REFUSED)
+    write(s.ours(".gitignore"), b"*.part\n!*.pdf\n")
+    os.rename(s.ours("z.part"), s.ours("z"))
+    eventually(lambda: s.state()["earlier_count"] == 1 and read(s.theirs("z")))
+    assert not os.path.exists(s.theirs("a b.pdf"))
+    eventually(lambda: "was once ignored" in bob.run("why", bob.path("job/a b.pdf"), code=None))
+    bob.run("invite", "--release", bob.path("job/a b.pdf"), code=REFUSED)
     ann.run("role", "bob", "admin")
-    eventually(lambda: bob.status()["role"] == "admin")
-    bob.run("invite", "--release", bob.path("job/a.key"))
-    eventually(lambda: read(s.theirs("a.key")) == b"old")
-    ann.run("role", "bob", "writer")
-    write(s.ours("a.key"), b"SECRET")
-    assert [held["path"] for held in s.catch_up()["held"]] == ["a.key"]
-    assert read(s.theirs("a.key")) == b"old"
+    cure(bob, "guest_held", "note")
+    eventually(lambda: read(s.theirs("a b.pdf")) == b"old")
+
+    ann.run("role", "bob", "writer")  # A writer could have forged the release.
+    write(s.ours("a b.pdf"), b"SECRET")
+    assert [held["path"] for held in s.catch_up()["held"]] == ["a b.pdf"]
+    assert read(s.theirs("a b.pdf")) == b"old"

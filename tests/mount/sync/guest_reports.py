@@ -5,6 +5,7 @@ tests/unit/cli/test_crossing.c has the table of the decision."""
 import json
 import os
 import signal
+import time
 
 import pytest
 
@@ -113,7 +114,12 @@ def a_hung_or_absent_exchange_is_no_secret(make):
     assert guest_problems(fred) == {"guest_delayed": "1 change has not crossed to the people who "
                                     "invited you, because nas is not connected"}
     assert "fred, because nas is not connected" in guest_problems(cat)["guest_delayed"]
+    freeze(s.pid())
+    back_ms = int(time.time() * 1000)
     nas.run("resume")
+    await_crossing("under_way", fred)  # The time without the computer is no fault of the exchange.
+    assert share_of(fred)["waiting_since_ms"] < back_ms <= share_of(fred)["due_since_ms"]
+    os.kill(s.pid(), signal.SIGCONT)
     await_crossing("current", nas, cat, fred)
 
 

@@ -50,7 +50,7 @@ static json_t *diagnose_guest(const char *pause, int64_t waited_ms)
 	json_auto_t *folder =
 		json_pack("{s:s, s:s, s:{s:s, s:s, s:b, s:i, s:I, s:{s:s}}}", "name", "shop-shared",
 			  "role", "writer", "as_guest", "state", "active", "computer", "nas",
-			  "computer_connected", true, "waiting", 1, "waiting_since_ms",
+			  "computer_connected", true, "waiting", 1, "due_since_ms",
 			  (json_int_t)(clock_wall_ms() - waited_ms), "report", "pause", pause);
 	json_t *problems = json_array();
 

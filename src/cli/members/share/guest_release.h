@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* guest_release.h - "invite --release": let an ignored or held-back path cross to and from a guest
- */
+/* guest_release.h - "invite --release": let a held-back path cross to and from a guest */
 #ifndef PEERFS_GUEST_RELEASE_H
 #define PEERFS_GUEST_RELEASE_H
 

@@ -148,8 +148,8 @@ static enum exits hear_guest(struct retirement *r)
 	r->has_silent_computer = true;
 	if (r->witness == WITNESS_PERSON)
 		return ask_to_continue(r, "Retire the guest anyway?");
-	if (field_flag(r->share,
-		       "gives_up_unsent")) /* An admin has said yes on another computer. */
+	/* An admin has said yes on another computer. */
+	if (field_flag(r->share, "gives_up_unsent"))
 		return EXIT_DONE;
 	return client_fail(
 		EXIT_LAST_COPY,
@@ -320,8 +320,7 @@ static enum exits forget_lost(const json_t *share, bool force)
 	return EXIT_DONE;
 }
 
-/* Name those of the guest's computers that may have unsent changes.  Returns true if there is one.
- */
+/* Name the guest's computers that may have unsent changes.  Returns true if there is one. */
 static bool warn_of_absent(const json_t *computers)
 {
 	bool is_any_absent = false;

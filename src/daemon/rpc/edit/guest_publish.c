@@ -24,11 +24,12 @@ struct publishing {
 /* Return the report that this device has stored, or NULL.  The caller holds the lock. */
 static json_t *load_own(const struct publishing *p, struct node *n)
 {
-	struct device_id author;
-	json_auto_t *report = guest_report_load(n, p->key, &author);
+	struct root_attr stored;
+	json_auto_t *report = guest_report_load(n, p->key, &stored);
 
-	return report && device_equal(&author, &p->asked->d->device.pub) ? json_incref(report)
-									 : nullptr;
+	return report && device_equal(&stored.author, &p->asked->d->device.pub)
+		       ? json_incref(report)
+		       : nullptr;
 }
 
 /* Fill in the event.  Returns ERR_EXIST if there is nothing to write. */
