@@ -22,6 +22,7 @@ libsys_a_SOURCES += \
 	src/os/nets.c src/os/nets.h \
 	src/os/owner.c src/os/owner.h \
 	src/os/parallel.c src/os/parallel.h \
+	src/os/path_field.c src/os/path_field.h \
 	src/os/paths.c src/os/paths.h \
 	src/os/program.c src/os/program.h \
 	src/os/quota.c src/os/quota.h \

@@ -17,6 +17,7 @@
 #include "os/fdio.h"
 #include "os/field.h"
 #include "os/network_manager.h"
+#include "os/path_field.h"
 #include "os/program.h"
 #include <fcntl.h>
 #include <limits.h>
@@ -665,44 +666,17 @@ char *client_entry(const char *path, enum exits *x)
 
 bool client_is_utf8(const char *s)
 {
-	json_auto_t *j = json_string(s);
-	return j != NULL;
+	return path_field_is_utf8(s);
 }
 
 json_t *client_path(json_t *o, const char *key, const char *path)
 {
-	char key_hex[32];
-
-	if (client_is_utf8(path)) {
-		field_set_text(o, key, path);
-		return o;
-	}
-	char *hex = malloc(2 * strlen(path) + 1);
-
-	if (hex)
-		ids_hex(bytes_text(path), hex);
-	(void)snprintf(key_hex, sizeof(key_hex), "%s_hex", key);
-	field_set_text(o, key_hex, hex ? hex : "");
-	free(hex);
-	return o;
+	return path_field_put(o, key, path);
 }
 
 bool client_read_path(const json_t *o, const char *key, char *ret, size_t room)
 {
-	char key_hex[32];
-	const char *text = json_string_value(json_object_get(o, key));
-
-	(void)snprintf(key_hex, sizeof(key_hex), "%s_hex", key);
-	const char *hex = json_string_value(json_object_get(o, key_hex));
-
-	if (!hex)
-		return text && snprintf(ret, room, "%s", text) < (int)room;
-	size_t len = strlen(hex) / 2;
-
-	if (len >= room || !ids_unhex(hex, (uint8_t *)ret, len))
-		return false;
-	ret[len] = 0;
-	return true;
+	return path_field_get(o, key, ret, room);
 }
 
 enum exits client_once(bool start, const char *method, json_t *take_parameters, json_t **ret)

@@ -78,9 +78,9 @@ json_t *companions_list(const struct paths *p)
 	if (gateway_switch_is_on())
 		field_set(list, COMPANIONS_GATEWAY,
 			  json_string_nocheck(gateway_switch_directory(p)));
-	if (exchange_client_is_needed(p))
+	if (exchange_place_is_needed(p))
 		field_set(list, COMPANIONS_EXCHANGE,
-			  json_string_nocheck(exchange_client_process_directory(p)));
+			  json_string_nocheck(exchange_place_process_directory(p)));
 	return list;
 }
 
@@ -132,7 +132,7 @@ static void stop_exchange(const struct paths *p)
 {
 	char why[COMPANION_WHY];
 
-	if (companion_stop(EXCHANGE_NAME, exchange_client_process_directory(p), why))
+	if (companion_stop(EXCHANGE_NAME, exchange_place_process_directory(p), why))
 		output_warn("%s", why);
 }
 

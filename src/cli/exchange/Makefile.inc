@@ -7,7 +7,9 @@ libcli_a_SOURCES += \
 	src/cli/exchange/exchange_file.c src/cli/exchange/exchange_file.h \
 	src/cli/exchange/exchange_folder.c src/cli/exchange/exchange_folder.h \
 	src/cli/exchange/exchange_git.c src/cli/exchange/exchange_git.h \
+	src/cli/exchange/exchange_hook.c src/cli/exchange/exchange_hook.h \
 	src/cli/exchange/exchange_local.c src/cli/exchange/exchange_local.h \
+	src/cli/exchange/exchange_place.c src/cli/exchange/exchange_place.h \
 	src/cli/exchange/exchange_plan.c src/cli/exchange/exchange_plan.h \
 	src/cli/exchange/exchange_private.c src/cli/exchange/exchange_private.h \
 	src/cli/exchange/exchange_process.c src/cli/exchange/exchange_process.h \

@@ -2,37 +2,19 @@
 /* exchange_client.c - see exchange_client.h */
 #include "cli/exchange/exchange_client.h"
 #include "base/cleanup.h"
-#include "base/ids.h"
 #include "cli/client/client.h"
 #include "cli/client/peek.h"
 #include "cli/term/progress.h"
 #include "os/companion.h"
-#include "os/dirlist.h"
 #include "os/dirsync.h"
 #include "os/fdio.h"
 #include "os/field.h"
+#include <fcntl.h>
 #include <poll.h>
-#include <sys/file.h>
 #include <sys/socket.h>
 
 constexpr int LOOK_MS = 200;
 constexpr unsigned CONNECTS_MAX = 300; /* The supervisor restarts the process within moments. */
-
-const char *exchange_client_shares_directory(const struct paths *p)
-{
-	static char dir[PATHS_MAX + 16];
-
-	(void)snprintf(dir, sizeof(dir), "%.*s/exchanges", PATHS_MAX, p->data);
-	return dir;
-}
-
-const char *exchange_client_process_directory(const struct paths *p)
-{
-	static char dir[PATHS_MAX + 16];
-
-	(void)snprintf(dir, sizeof(dir), "%.*s/exchange", PATHS_MAX, p->run);
-	return dir;
-}
 
 /* Return this device's paths, or NULL. */
 static const struct paths *find_paths(void)
@@ -43,54 +25,16 @@ static const struct paths *find_paths(void)
 	return paths_find(&paths, why, sizeof(why)) ? nullptr : &paths;
 }
 
-static bool is_id(const char *id)
-{
-	struct folder_id unused;
-
-	return ids_unhex(id, unused.b, sizeof(unused.b));
-}
-
 /* Return the directory of a share, or "".  It is valid until the next call. */
 static const char *share_directory(const char *id)
 {
 	static char dir[PATHS_MAX + 32 + EXCHANGE_ID_LEN];
 	const struct paths *p = find_paths();
 
-	if (!p || !is_id(id))
+	if (!p || !exchange_place_is_id(id))
 		return "";
-	(void)snprintf(dir, sizeof(dir), "%s/%.64s", exchange_client_shares_directory(p), id);
+	(void)snprintf(dir, sizeof(dir), "%s/%.64s", exchange_place_shares_directory(p), id);
 	return dir;
-}
-
-static json_t *load_json(int dir, const char *name)
-{
-	auto_fd fd = openat(dir, name, O_RDONLY | O_CLOEXEC);
-	auto_free char *text = nullptr;
-	size_t len;
-
-	if (fd < 0 || flock(fd, LOCK_SH) < 0 || fdio_slurp(dir, name, CTL_BYTES_MAX, &text, &len))
-		return nullptr;
-	return json_loadb(text, len, JSON_DISABLE_EOF_CHECK, nullptr);
-}
-
-json_t *exchange_client_load_terms(int dir, const char *id)
-{
-	auto_fd share = is_id(id) ? openat(dir, id, O_PATH | O_DIRECTORY | O_CLOEXEC) : -1;
-
-	return share < 0 ? nullptr : load_json(share, EXCHANGE_TERMS_FILE);
-}
-
-bool exchange_client_is_needed(const struct paths *p)
-{
-	auto_dirlist shares = dirlist_open(AT_FDCWD, exchange_client_shares_directory(p));
-
-	while (dirlist_next(&shares)) {
-		json_auto_t *terms = exchange_client_load_terms(shares.fd, shares.name);
-
-		if (terms)
-			return true;
-	}
-	return false;
 }
 
 bool exchange_client_start(const struct paths *p)
@@ -98,7 +42,7 @@ bool exchange_client_start(const struct paths *p)
 	char program[] = "peerfs", family[] = "daemon", command[] = "hook", event[] = "exchange";
 
 	client_detach_and_wait(p, (char *[]){program, family, command, event, nullptr});
-	return companion_is_running(exchange_client_process_directory(p));
+	return companion_is_running(exchange_place_process_directory(p));
 }
 
 /* Describe the directory of a share.  This also waits until the files saved there are versions. */
@@ -143,12 +87,12 @@ json_t *exchange_client_state(const char *id)
 
 	if (dir < 0 || faccessat(dir, EXCHANGE_TERMS_FILE, F_OK, 0) < 0)
 		return nullptr;
-	json_t *state = load_json(dir, EXCHANGE_STATE_FILE);
+	json_t *state = exchange_place_load(dir, EXCHANGE_STATE_FILE);
 
 	if (!state)
 		state = json_object();
 	field_set_flag(state, "running",
-		       companion_is_running(exchange_client_process_directory(find_paths())));
+		       companion_is_running(exchange_place_process_directory(find_paths())));
 	return state;
 }
 
@@ -157,8 +101,8 @@ static int send_request(const char *id)
 {
 	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-	assert(is_id(id));
-	if (!companion_connect(fd, exchange_client_process_directory(find_paths()),
+	assert(exchange_place_is_id(id));
+	if (!companion_connect(fd, exchange_place_process_directory(find_paths()),
 			       EXCHANGE_SOCKET) &&
 	    send(fd, id, EXCHANGE_ID_LEN, MSG_NOSIGNAL) == EXCHANGE_ID_LEN)
 		return fd;
@@ -223,7 +167,7 @@ void exchange_client_remove(const char *id)
 		return;
 	(void)dirsync_unlink(dir, EXCHANGE_TERMS_FILE);
 	/* The answer says that the process has closed the share. */
-	if (companion_is_running(exchange_client_process_directory(find_paths())))
+	if (companion_is_running(exchange_place_process_directory(find_paths())))
 		(void)await_answer(id, &(struct progress){});
 	paths_remove(share_directory(id));
 }

@@ -9,8 +9,7 @@
 #include "cli/exchange/exchange_folder.h"
 #include "base/cleanup.h"
 #include "base/ignore.h"
-#include "cli/client/client.h"
-#include "os/field.h"
+#include "os/path_field.h"
 #include "replica/special/trash_path.h"
 #include "replica/tree/names.h"
 #include <sys/stat.h>
@@ -32,7 +31,7 @@ static char *path_in(const json_t *o)
 		MAX(strlen(field_text(o, "path")), strlen(field_text(o, "path_hex"))) + 1;
 	char *path = exchange_tree_need(calloc(1, room));
 
-	(void)client_read_path(o, "path", path, room);
+	(void)path_field_get(o, "path", path, room);
 	return path;
 }
 
@@ -84,7 +83,7 @@ static json_t *ask_entry(struct exchange_folder *f, struct inode_id directory, s
 {
 	auto_free char *text = exchange_tree_join(path, bytes_text(""));
 	json_auto_t *answer = ask(f, "tree_list", directory,
-				  client_path(json_pack("{s:b}", "itself", true), "path", text));
+				  path_field_put(json_pack("{s:b}", "itself", true), "path", text));
 	json_t *entry = json_array_get(json_object_get(answer, "entries"), 0);
 
 	if (!answer || field_flag(answer, "missing"))
@@ -150,7 +149,8 @@ static bool list_directory(struct reading *r, struct bytes dir)
 	for (bool has_more = e.type == EXCHANGE_DIR; has_more;) {
 		json_auto_t *answer =
 			ask(f, "tree_list", is_by_path ? f->directory : e.id,
-			    client_path(client_path(json_object(), "path", start), "after", after));
+			    path_field_put(path_field_put(json_object(), "path", start), "after",
+					   after));
 		const json_t *entries = json_object_get(answer, "entries");
 
 		if (!answer || (field_flag(answer, "missing") && !dir.len))
@@ -368,7 +368,7 @@ void exchange_folder_put_path(const struct exchange_folder *f, json_t *o, const 
 	auto_free char *dir = exchange_tree_join(bytes_text(f->name), bytes_text(f->top));
 	auto_free char *full = exchange_tree_join(bytes_text(dir), path);
 
-	(void)client_path(o, key, full);
+	(void)path_field_put(o, key, full);
 }
 
 json_t *exchange_folder_request(const struct exchange_folder *f, struct bytes path)

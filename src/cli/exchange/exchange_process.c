@@ -8,20 +8,17 @@
  */
 #include "cli/exchange/exchange_process.h"
 #include "base/cleanup.h"
-#include "cli/client/client.h"
-#include "cli/exchange/exchange_client.h"
+#include "cli/exchange/exchange_hook.h"
 #include "cli/exchange/exchange_local.h"
+#include "cli/exchange/exchange_place.h"
 #include "cli/exchange/exchange_share.h"
 #include "os/clock.h"
-#include "os/companion.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"
-#include "os/field.h"
-#include "os/program.h"
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
-#include <sys/wait.h>
+#include <unistd.h>
 
 constexpr size_t SHARES_MAX = 256; /* as many as folders */
 constexpr size_t WAITERS_MAX = 32;
@@ -29,17 +26,6 @@ constexpr int POLL_MS = 1000; /* while the daemon has too many watchers */
 constexpr int REQUEST_MS = 1000;
 /* An action can lead to others, as a clash does.  A command also waits for those. */
 constexpr uint64_t FOLLOW_UP_USEC = 4 * EXCHANGE_SETTLE_USEC;
-/* The pause after a failure of the hook doubles, because some failures need the user. */
-constexpr uint64_t HOOK_PAUSE_FIRST_USEC = 1'000'000;
-constexpr uint64_t HOOK_PAUSE_LAST_USEC = 300'000'000;
-
-struct hook { /* the latest "daemon hook guests", which does the work of all earlier ones too */
-	json_t *guests; /* the records that it was started for */
-	pid_t child; /* 0 unless it is running */
-	int pidfd;
-	uint64_t pause_usec;
-	uint64_t retry_usec; /* UINT64_MAX unless it has failed */
-};
 
 struct slot {
 	char id[EXCHANGE_ID_LEN + 1];
@@ -58,7 +44,7 @@ struct process {
 	struct exchange_daemon daemon;
 	struct ctl events; /* its fd is -1 while it is not connected */
 	int listener;
-	struct hook hook;
+	struct exchange_hook hook;
 	char excludes[PATHS_MAX]; /* the path of git's global excludes file */
 	struct slot slots[SHARES_MAX];
 	size_t slot_count;
@@ -77,10 +63,10 @@ static struct exchange_share *find_share(const struct process *p, const char *id
 /* Open the new shares, and close those that have been removed. */
 static void load_shares(struct process *p)
 {
-	auto_dirlist list = dirlist_open(AT_FDCWD, exchange_client_shares_directory(p->paths));
+	auto_dirlist list = dirlist_open(AT_FDCWD, exchange_place_shares_directory(p->paths));
 
 	for (size_t i = p->slot_count; i-- > 0;) {
-		json_auto_t *terms = exchange_client_load_terms(list.fd, p->slots[i].id);
+		json_auto_t *terms = exchange_place_load_terms(list.fd, p->slots[i].id);
 
 		if (terms)
 			continue;
@@ -99,64 +85,6 @@ static void load_shares(struct process *p)
 	exchange_local_find_global(p->excludes);
 }
 
-/* The hook goes on when this process has ended with its last share. */
-static void detach_hook(void)
-{
-	(void)setsid();
-	(void)!chdir("/");
-}
-
-static void forget_hook(struct hook *h)
-{
-	fdio_cleanup(&h->pidfd);
-	h->pidfd = -1;
-	h->child = 0;
-	h->retry_usec = UINT64_MAX;
-}
-
-static void end_hook(struct hook *h, bool has_failed)
-{
-	forget_hook(h);
-	if (!has_failed)
-		return;
-	h->retry_usec = clock_usec() + h->pause_usec;
-	h->pause_usec = MIN(2 * h->pause_usec, HOOK_PAUSE_LAST_USEC);
-}
-
-static void start_hook(struct hook *h)
-{
-	char path[PATHS_MAX];
-	const char *const argv[] = {path, "daemon", "hook", "guests", nullptr};
-
-	forget_hook(h);
-	h->child = program_find("peerfs", path)
-			   ? program_start(argv, (int[]){-1, -1, STDERR_FILENO}, detach_hook)
-			   : -1;
-	if (h->child < 0)
-		end_hook(h, true);
-	else
-		h->pidfd = (int)syscall(SYS_pidfd_open, h->child, 0);
-}
-
-/* The rosters must follow the records.  That is the job of a command, which may have to wait.
- * Start it when the records have changed, and again after a failure. */
-static void review_hook(struct hook *h, json_t *guests)
-{
-	int status;
-
-	for (pid_t child; (child = waitpid(-1, &status, WNOHANG)) > 0;)
-		if (child == h->child)
-			end_hook(h, status != 0);
-	if (guests && !json_equal(guests, h->guests)) {
-		json_decref(h->guests);
-		h->guests = json_incref(guests);
-		h->pause_usec = HOOK_PAUSE_FIRST_USEC;
-		start_hook(h);
-	} else if (h->retry_usec <= clock_usec()) {
-		start_hook(h);
-	}
-}
-
 static void review_shares(struct process *p)
 {
 	char why[EXCHANGE_WHY];
@@ -165,7 +93,7 @@ static void review_shares(struct process *p)
 	auto_wr text = {};
 	const struct bytes rules = exchange_local_read_global(p->excludes, &text);
 
-	review_hook(&p->hook, json_object_get(answer, "guests"));
+	exchange_hook_review(&p->hook, json_object_get(answer, "guests"));
 	for (size_t i = 0; i < p->slot_count; i++)
 		exchange_share_review(p->slots[i].share, guests, rules);
 }
@@ -256,32 +184,16 @@ static void serve(struct process *p)
 	answer_waiters(p);
 }
 
-enum exits exchange_process_run(const struct paths *paths)
+void exchange_process_run(const struct paths *paths, int listener, struct exchange_daemon daemon)
 {
 	static struct process p; /* too large for the stack */
-	const struct companion_place place = {EXCHANGE_NAME,
-					      exchange_client_process_directory(paths),
-					      EXCHANGE_SOCKET, SOCK_STREAM};
-	char why[COMPANION_WHY];
-	int lock;
 
-	closefrom(STDERR_FILENO + 1);
-	(void)!paths_make(place.dir);
-	const enum err e = companion_listen(&place, &lock, &p.listener, why);
-
-	if (e)
-		return e == ERR_BUSY ? EXIT_DONE
-				     : client_fail(EXIT_FAILED,
-						   "cannot start " EXCHANGE_NAME ": %s", why);
-	(void)dup2(STDIN_FILENO, STDOUT_FILENO); /* This tells the supervisor that it listens. */
 	p.paths = paths;
+	p.listener = listener;
+	p.daemon = daemon;
 	p.events.fd = -1;
-	p.hook = (struct hook){.pidfd = -1, .retry_usec = UINT64_MAX};
-	if (client_connect_soon(paths, &p.daemon.first) ||
-	    ctl_connect(paths->socket, &p.daemon.second))
-		return EXIT_NO_DAEMON;
+	exchange_hook_init(&p.hook);
 	serve(&p);
 	while (p.slot_count)
 		exchange_share_close(p.slots[--p.slot_count].share);
-	return EXIT_DONE;
 }

@@ -3,11 +3,11 @@
 #ifndef PEERFS_EXCHANGE_PROCESS_H
 #define PEERFS_EXCHANGE_PROCESS_H
 
-#include "config/exits.h"
+#include "cli/exchange/exchange_daemon.h"
 #include "os/paths.h"
 
-/* Be "peerfs daemon hook exchange".  Returns when the daemon or the last share has gone, or at once
- * if another process is running. */
-enum exits exchange_process_run(const struct paths *p);
+/* Serve the shares, and the commands that connect to the listener.  Returns when the daemon or the
+ * last share has gone. */
+void exchange_process_run(const struct paths *paths, int listener, struct exchange_daemon daemon);
 
 #endif

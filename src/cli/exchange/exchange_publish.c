@@ -2,11 +2,9 @@
 /* exchange_publish.c - see exchange_publish.h */
 #include "cli/exchange/exchange_publish.h"
 #include "base/cleanup.h"
-#include "cli/client/client.h"
 #include "cli/exchange/exchange_report.h"
-#include "cli/term/output.h"
 #include "os/clock.h"
-#include "os/field.h"
+#include "os/path_field.h"
 #include "replica/special/builddir.h"
 #include "replica/special/toolfile.h"
 
@@ -101,7 +99,7 @@ static void put_stuck(json_t *report, const struct exchange_queue *q, enum excha
 			continue;
 		count++;
 		if (reader == EXCHANGE_OURS)
-			field_set(add_path(list, path), "text", output_text(p.why));
+			field_set(add_path(list, path), "text", path_field_escape(p.why));
 		else if (is_known_to_guest(&q->trees, path)) /* I2 */
 			(void)add_path(list, path);
 	}
@@ -179,7 +177,7 @@ static bool send_report(struct exchange_published *side, const struct exchange_f
 				    "id", id, "report", report);
 
 	if (side->reached && !side->has_sent_position)
-		(void)client_path(request, "unless_current", f->top);
+		(void)path_field_put(request, "unless_current", f->top);
 	json_auto_t *answer = exchange_daemon_ask(f->daemon, "guest_publish", request, why);
 
 	if (!answer)

@@ -2,12 +2,10 @@
 /* exchange_report.c - see exchange_report.h */
 #include "cli/exchange/exchange_report.h"
 #include "base/cleanup.h"
-#include "cli/client/client.h"
-#include "cli/exchange/exchange_client.h"
-#include "cli/term/output.h"
+#include "cli/exchange/exchange_place.h"
 #include "os/clock.h"
 #include "os/fdio.h"
-#include "os/field.h"
+#include "os/path_field.h"
 #include <fcntl.h>
 #include <sys/file.h>
 
@@ -33,9 +31,9 @@ void exchange_report_put_text(json_t *o, const char *key, struct bytes text)
 {
 	auto_free char *copy = exchange_tree_join(text, bytes_text(""));
 
-	(void)client_path(o, key, copy);
+	(void)path_field_put(o, key, copy);
 	if (!json_object_get(o, key))
-		field_set(o, key, output_text(copy));
+		field_set(o, key, path_field_escape(copy));
 }
 
 /* Append an item to a list, and return it.  Returns NULL if the list is full. */
@@ -94,7 +92,7 @@ static void describe_pending(const struct exchange_queue *q, json_t *state)
 		json_t *item = add_item(list, path);
 
 		stuck++;
-		field_set(item, "text", output_text(p.why));
+		field_set(item, "text", path_field_escape(p.why));
 		field_set_flag(item, "inward", p.to == EXCHANGE_OURS);
 	}
 	field_set_number(state, "waiting", waiting);

@@ -12,17 +12,16 @@
 #include "cli/exchange/exchange_share.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
-#include "cli/client/client.h"
 #include "cli/exchange/exchange_branch.h"
-#include "cli/exchange/exchange_client.h"
 #include "cli/exchange/exchange_file.h"
 #include "cli/exchange/exchange_local.h"
+#include "cli/exchange/exchange_place.h"
 #include "cli/exchange/exchange_publish.h"
 #include "cli/exchange/exchange_report.h"
 #include "cli/exchange/exchange_write.h"
 #include "os/clock.h"
 #include "os/fdio.h"
-#include "os/field.h"
+#include "os/path_field.h"
 #include "replica/tree/names.h"
 #include <fcntl.h>
 
@@ -98,7 +97,7 @@ static bool follow_restore(struct exchange_share *s)
 		exchange_tree_join(bytes_text(ours->name), (struct bytes){top.at + 1, top.len - 1});
 	json_t *request = json_pack("{s:s}", "id", s->folders[EXCHANGE_THEIRS].id);
 	json_auto_t *answer = exchange_daemon_ask(ours->daemon, "guest_follow",
-						  client_path(request, "path", path), why);
+						  path_field_put(request, "path", path), why);
 	const struct inode_id id = exchange_daemon_parse_id(field_text(answer, "directory"));
 	uint8_t value[INODE_ID_LEN];
 
@@ -306,7 +305,7 @@ static bool on_keep(void *share, struct inode_id dir, struct bytes rules)
 
 struct exchange_share *exchange_share_open(struct exchange_daemon *daemon, int dir, const char *id)
 {
-	json_auto_t *terms = exchange_client_load_terms(dir, id);
+	json_auto_t *terms = exchange_place_load_terms(dir, id);
 	const int own_dir = terms ? openat(dir, id, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
 
 	if (own_dir < 0)
@@ -393,7 +392,7 @@ static void set_released(struct exchange_share *s, json_t *list)
 	map_free(trees->released);
 	trees->released = exchange_tree_need(map_new());
 	for (size_t i = 0; i < json_array_size(list); i++)
-		if (client_read_path(json_array_get(list, i), "path", path, sizeof(path)))
+		if (path_field_get(json_array_get(list, i), "path", path, sizeof(path)))
 			exchange_tree_store(trees->released, bytes_text(path), bytes_text(""));
 	for (enum exchange_side side = 0; side < EXCHANGE_SIDES; side++)
 		exchange_queue_review(&s->queue, side, bytes_text(""), clock_usec());
@@ -415,7 +414,8 @@ void exchange_share_review(struct exchange_share *s, const json_t *guests,
 		(void)snprintf(s->folders[side].name, sizeof(s->folders[side].name), "%s",
 			       field_text(record, name_keys[side]));
 	(void)snprintf(s->guest, sizeof(s->guest), "%s", field_text(record, "guest"));
-	if (!client_is_utf8(s->guest) || !name_ok(bytes_text(s->guest))) /* It goes into names. */
+	if (!path_field_is_utf8(s->guest) ||
+	    !name_ok(bytes_text(s->guest))) /* It goes into names. */
 		(void)snprintf(s->guest, sizeof(s->guest), "guest");
 	const bool is_retiring = field_is(record, "state", "retiring");
 

@@ -2,10 +2,9 @@
 /* exchange_write.c - see exchange_write.h */
 #include "cli/exchange/exchange_write.h"
 #include "base/cleanup.h"
-#include "cli/client/client.h"
 #include "codec/hlc.h"
 #include "os/clock.h"
-#include "os/field.h"
+#include "os/path_field.h"
 #include "replica/tree/names.h"
 
 struct job {
@@ -125,7 +124,7 @@ static json_t *make_link(const struct job *j)
 		return nullptr;
 	auto_free char *text = exchange_tree_join(wr_view(&target), bytes_text(""));
 
-	return ask(j, "symlink", client_path(request_new(j), "target", text));
+	return ask(j, "symlink", path_field_put(request_new(j), "target", text));
 }
 
 static json_t *create(const struct job *j)

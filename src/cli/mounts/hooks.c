@@ -6,11 +6,14 @@
 #include "cli/client/mount_state.h"
 #include "cli/client/uploading.h"
 #include "cli/companions/supervisor.h"
+#include "cli/exchange/exchange_place.h"
 #include "cli/exchange/exchange_process.h"
 #include "cli/mounts/late_disk.h"
 #include "cli/mounts/metered_hook.h"
 #include "cli/mounts/mounting.h"
 #include "cli/mounts/unmounting.h"
+#include "os/companion.h"
+#include <sys/socket.h>
 
 /* ExecStartPost=.  Mounts that outlived the previous daemon need a new peerfs-poke. */
 static enum exits on_started(const struct paths *p)
@@ -64,15 +67,38 @@ static enum exits on_companions(const struct paths *p)
 	return EXIT_DONE;
 }
 
+static enum exits on_exchange(const struct paths *p)
+{
+	const struct companion_place place = {EXCHANGE_NAME, exchange_place_process_directory(p),
+					      EXCHANGE_SOCKET, SOCK_STREAM};
+	struct exchange_daemon daemon = {};
+	char why[COMPANION_WHY];
+	int lock, listener;
+
+	closefrom(STDERR_FILENO + 1);
+	(void)!paths_make(place.dir);
+	const enum err e = companion_listen(&place, &lock, &listener, why);
+
+	if (e == ERR_BUSY) /* Another process is running. */
+		return EXIT_DONE;
+	if (e)
+		return client_fail(EXIT_FAILED, "cannot start " EXCHANGE_NAME ": %s", why);
+	(void)dup2(STDIN_FILENO, STDOUT_FILENO); /* This tells the supervisor that it listens. */
+	if (client_connect_soon(p, &daemon.first) || ctl_connect(p->socket, &daemon.second))
+		return EXIT_NO_DAEMON;
+	exchange_process_run(p, listener, daemon);
+	return EXIT_DONE;
+}
+
 hook *hooks_find(const char *event)
 {
 	static const struct {
 		const char *event;
 		hook *run;
-	} hooks[] = {{"started", on_started},           {"stopping", on_stopping},
-		     {"stopped", on_stopped},           {"disks", on_disks},
-		     {"metered", metered_hook_run},     {"companions", on_companions},
-		     {"exchange", exchange_process_run}};
+	} hooks[] = {{"started", on_started},       {"stopping", on_stopping},
+		     {"stopped", on_stopped},       {"disks", on_disks},
+		     {"metered", metered_hook_run}, {"companions", on_companions},
+		     {"exchange", on_exchange}};
 
 	for (size_t i = 0; i < ARRAY_LEN(hooks); i++)
 		if (strcmp(hooks[i].event, event) == 0)

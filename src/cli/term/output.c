@@ -3,7 +3,7 @@
 #include "cli/term/output.h"
 #include "base/escape.h"
 #include "cli/term/terminal.h"
-#include "os/field.h"
+#include "os/path_field.h"
 #include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -42,18 +42,7 @@ void output_escaped(FILE *to, struct bytes text)
 
 json_t *output_text(const char *text)
 {
-	json_t *string = json_string(text);
-
-	if (string)
-		return string;
-	const size_t size = strlen(text) * ESCAPE_CHAR_MAX + 1;
-	char *safe = malloc(size);
-
-	if (!safe)
-		return NULL;
-	string = json_stringn(safe, escape_text(bytes_text(text), safe, size));
-	free(safe);
-	return string;
+	return path_field_escape(text);
 }
 
 json_t *output_vtext(const char *format, va_list args)
