@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: MIT
 # One static library for each group of layers, so that tests can link everything except main().
 # libcore.a is pure (scripts/check-pure), and only libfront.a needs libfuse.
-noinst_LIBRARIES = libcore.a libsys.a libs3.a libreach.a libfront.a libdaemon.a libcli.a
+noinst_LIBRARIES = libcore.a libsys.a libs3.a libreach.a libexchange.a libfront.a libdaemon.a \
+	libcli.a
 CORE_LIBS = libcore.a $(SODIUM_LIBS) $(GCRYPT_LIBS) $(XXHASH_LIBS) $(INIH_LIBS) -lunistring
 SYS_LIBS = libsys.a $(CORE_LIBS) $(LMDB_LIBS) $(ZSTD_LIBS) $(JANSSON_LIBS) $(UV_LIBS)
 S3_LIBS = libs3.a libsys.a $(CORE_LIBS) $(EXPAT_LIBS)
@@ -9,12 +10,13 @@ REACH_LIBS = libreach.a libsys.a $(CORE_LIBS)
 FRONT_LIBS = libfront.a $(SYS_LIBS) $(FUSE_LIBS)
 DAEMON_LIBS = libdaemon.a $(FRONT_LIBS)
 # Every command pays for loading these.  The libraries of the servers are only in peerfs-web.
-COMMAND_LIBS = libcli.a $(DAEMON_LIBS) $(QRENCODE_LIBS) $(SECCOMP_LIBS) -ldl
+COMMAND_LIBS = libcli.a libexchange.a $(DAEMON_LIBS) $(QRENCODE_LIBS) $(SECCOMP_LIBS) -ldl
 CLI_LIBS = $(COMMAND_LIBS) $(MICROHTTPD_LIBS) $(GNUTLS_LIBS) $(ZLIB_LIBS)
 libcore_a_SOURCES =
 libsys_a_SOURCES =
 libs3_a_SOURCES =
 libreach_a_SOURCES =
+libexchange_a_SOURCES =
 libfront_a_SOURCES =
 libdaemon_a_SOURCES =
 libcli_a_SOURCES =
@@ -66,6 +68,7 @@ include src/reach/Makefile.inc
 include src/store/Makefile.inc
 include src/store/remote/Makefile.inc
 include src/config/Makefile.inc
+include src/exchange/Makefile.inc
 include src/net/Makefile.inc
 include src/folder/Makefile.inc
 include src/folder/loop/Makefile.inc
@@ -95,7 +98,6 @@ include src/daemon/rpc/server/Makefile.inc
 include src/cli/term/Makefile.inc
 include src/cli/client/Makefile.inc
 include src/cli/http/Makefile.inc
-include src/cli/exchange/Makefile.inc
 include src/cli/status/Makefile.inc
 include src/cli/gateway/Makefile.inc
 include src/cli/companions/Makefile.inc

@@ -2,7 +2,7 @@
 /* fuzz_exchange_base.c - any file loads as the base of a share, and its dump loads as the same */
 #include "base/cleanup.h"
 #include "base/hash.h"
-#include "cli/exchange/exchange_base.h"
+#include "exchange/exchange_base.h"
 
 static void check(struct bytes file)
 {

@@ -2,6 +2,7 @@
 libcli_a_SOURCES += \
 	src/cli/client/catch_up.c src/cli/client/catch_up.h \
 	src/cli/client/borrow.c src/cli/client/borrow.h \
+	src/cli/client/exchange_client.c src/cli/client/exchange_client.h \
 	src/cli/client/client.c src/cli/client/client.h \
 	src/cli/client/whole_folder.c src/cli/client/whole_folder.h \
 	src/cli/client/command.c src/cli/client/command.h \

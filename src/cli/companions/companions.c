@@ -2,8 +2,8 @@
 /* companions.c - see companions.h */
 #include "cli/companions/companions.h"
 #include "bucket/s3_process.h"
+#include "cli/client/exchange_client.h"
 #include "cli/client/locate.h"
-#include "cli/exchange/exchange_client.h"
 #include "cli/gateway/gateway_switch.h"
 #include "cli/gateway/web_password.h"
 #include "cli/status/bucket_facts.h"

@@ -5,10 +5,10 @@
 #include "base/escape.h"
 #include "base/text.h"
 #include "cli/client/client.h"
+#include "cli/client/exchange_client.h"
 #include "cli/client/peek.h"
 #include "cli/client/save_progress.h"
 #include "cli/conflicts/merge_text.h"
-#include "cli/exchange/exchange_client.h"
 #include "cli/term/output.h"
 #include "os/field.h"
 

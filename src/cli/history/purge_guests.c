@@ -3,13 +3,13 @@
 #include "cli/history/purge_guests.h"
 #include "base/cleanup.h"
 #include "cli/client/client.h"
+#include "cli/client/exchange_client.h"
 #include "cli/client/peek.h"
-#include "cli/exchange/exchange_client.h"
-#include "cli/exchange/exchange_private.h"
 #include "cli/members/share/guest_terms.h"
 #include "cli/status/problem.h"
 #include "cli/status/show_guests.h"
 #include "cli/status/show_purge.h"
+#include "exchange/exchange_private.h"
 #include "os/field.h"
 
 enum purge_guests_verdict purge_guests_judge(const struct purge_guests_facts *facts)

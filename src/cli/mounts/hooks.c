@@ -6,12 +6,12 @@
 #include "cli/client/mount_state.h"
 #include "cli/client/uploading.h"
 #include "cli/companions/supervisor.h"
-#include "cli/exchange/exchange_place.h"
-#include "cli/exchange/exchange_process.h"
 #include "cli/mounts/late_disk.h"
 #include "cli/mounts/metered_hook.h"
 #include "cli/mounts/mounting.h"
 #include "cli/mounts/unmounting.h"
+#include "exchange/exchange_place.h"
+#include "exchange/exchange_process.h"
 #include "os/companion.h"
 #include <sys/socket.h>
 

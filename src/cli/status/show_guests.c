@@ -2,8 +2,8 @@
 /* show_guests.c - see show_guests.h */
 #include "cli/status/show_guests.h"
 #include "cli/client/client.h"
+#include "cli/client/exchange_client.h"
 #include "cli/client/peek.h"
-#include "cli/exchange/exchange_client.h"
 #include "cli/status/problem.h"
 #include "cli/status/show_crossing.h"
 #include "cli/status/show_dates.h"

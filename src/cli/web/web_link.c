@@ -12,10 +12,10 @@
  */
 #include "cli/web/web_link.h"
 #include "base/cleanup.h"
-#include "cli/exchange/exchange_survey.h"
 #include "cli/gateway/web_state.h"
 #include "cli/web/web_download.h"
 #include "cli/web/web_text.h"
+#include "exchange/exchange_survey.h"
 #include "os/clock.h"
 #include "os/dirlist.h"
 #include "os/fdio.h"

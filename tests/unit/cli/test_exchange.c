@@ -7,7 +7,7 @@
  */
 #include "base/cleanup.h"
 #include "base/rng.h"
-#include "cli/exchange/exchange_queue.h"
+#include "exchange/exchange_queue.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -4,13 +4,13 @@
 #include "base/cleanup.h"
 #include "base/format.h"
 #include "cli/client/client.h"
+#include "cli/client/exchange_client.h"
 #include "cli/client/peek.h"
-#include "cli/exchange/exchange_client.h"
-#include "cli/exchange/exchange_survey.h"
 #include "cli/members/share/guest_terms.h"
 #include "cli/status/show_guests.h"
 #include "cli/term/confirm.h"
 #include "cli/term/output.h"
+#include "exchange/exchange_survey.h"
 #include "os/field.h"
 #include <strings.h>
 

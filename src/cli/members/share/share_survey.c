@@ -3,8 +3,8 @@
 #include "cli/members/share/share_survey.h"
 #include "base/cleanup.h"
 #include "cli/adopt/adopt_file.h"
-#include "cli/exchange/exchange_survey.h"
 #include "cli/term/output.h"
+#include "exchange/exchange_survey.h"
 #include "os/field.h"
 
 /* A smaller file counts with its size, which saves a system call. */

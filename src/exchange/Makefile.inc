@@ -1,0 +1,21 @@
+# SPDX-License-Identifier: MIT
+libexchange_a_SOURCES += \
+	src/exchange/exchange_base.c src/exchange/exchange_base.h \
+	src/exchange/exchange_branch.c src/exchange/exchange_branch.h \
+	src/exchange/exchange_daemon.c src/exchange/exchange_daemon.h \
+	src/exchange/exchange_file.c src/exchange/exchange_file.h \
+	src/exchange/exchange_folder.c src/exchange/exchange_folder.h \
+	src/exchange/exchange_git.c src/exchange/exchange_git.h \
+	src/exchange/exchange_hook.c src/exchange/exchange_hook.h \
+	src/exchange/exchange_local.c src/exchange/exchange_local.h \
+	src/exchange/exchange_place.c src/exchange/exchange_place.h \
+	src/exchange/exchange_plan.c src/exchange/exchange_plan.h \
+	src/exchange/exchange_private.c src/exchange/exchange_private.h \
+	src/exchange/exchange_process.c src/exchange/exchange_process.h \
+	src/exchange/exchange_publish.c src/exchange/exchange_publish.h \
+	src/exchange/exchange_queue.c src/exchange/exchange_queue.h \
+	src/exchange/exchange_report.c src/exchange/exchange_report.h \
+	src/exchange/exchange_share.c src/exchange/exchange_share.h \
+	src/exchange/exchange_survey.c src/exchange/exchange_survey.h \
+	src/exchange/exchange_tree.c src/exchange/exchange_tree.h \
+	src/exchange/exchange_write.c src/exchange/exchange_write.h

@@ -1,0 +1,317 @@
+// SPDX-License-Identifier: MIT
+/* exchange_git.c - see exchange_git.h */
+#include "exchange/exchange_git.h"
+#include "base/cleanup.h"
+#include "base/hash.h"
+#include "base/text.h"
+#include "replica/special/builddir.h"
+#include "replica/special/repo.h"
+
+struct exchange_git {
+	struct exchange_files files;
+	struct exchange_base *base;
+	char *top, *mount;
+	struct gitwork work; /* It borrows mount. */
+};
+
+static bool on_find(void *exchange_git, struct bytes path, struct gitwork_entry *ret)
+{
+	static const enum gitwork_type types[] = {[EXCHANGE_ABSENT] = GITWORK_ABSENT,
+						  [EXCHANGE_FILE] = GITWORK_FILE,
+						  [EXCHANGE_DIR] = GITWORK_DIR,
+						  [EXCHANGE_LINK] = GITWORK_OTHER,
+						  [EXCHANGE_OTHER] = GITWORK_OTHER};
+	const struct exchange_git *git = exchange_git;
+	struct exchange_entry e = {};
+
+	if (!git->files.find(git->files.arg, path, &e))
+		return false;
+	*ret = (struct gitwork_entry){types[e.type], e.id, e.version, e.size};
+	return true;
+}
+
+static bool on_read(void *exchange_git, struct bytes path, struct wr *to)
+{
+	const struct exchange_git *git = exchange_git;
+	struct exchange_entry file = {};
+
+	if (!git->files.find(git->files.arg, path, &file) || exchange_tree_is_unsaved(&file))
+		return false;
+	return git->files.read(git->files.arg, path, &file, to);
+}
+
+struct exchange_git *exchange_git_new(struct exchange_files files, struct exchange_base *base)
+{
+	struct exchange_git *git = exchange_tree_need(malloc(sizeof(*git)));
+
+	*git = (struct exchange_git){.files = files,
+				     .base = base,
+				     .top = exchange_tree_need(strdup("")),
+				     .mount = exchange_tree_need(strdup("")),
+				     .work.files = {git, on_find, on_read, files.find_excludes}};
+	return git;
+}
+
+void exchange_git_free(struct exchange_git *git)
+{
+	if (!git)
+		return;
+	gitwork_clear(&git->work);
+	ignore_free(git->work.global);
+	free(git->top);
+	free(git->mount);
+	free(git);
+}
+
+void exchange_git_set_top(struct exchange_git *git, struct bytes top)
+{
+	free(git->top);
+	git->top = exchange_tree_join(top, bytes_text(""));
+}
+
+void exchange_git_set_global(struct exchange_git *git, struct bytes rules)
+{
+	ignore_free(git->work.global);
+	git->work.global = exchange_tree_need(ignore_parse(rules));
+}
+
+bool exchange_git_set_mount(struct exchange_git *git, const char *mount)
+{
+	if (strcmp(git->mount, mount) == 0)
+		return false;
+	free(git->mount);
+	git->work.mount = git->mount = exchange_tree_need(strdup(mount));
+	return true;
+}
+
+/* Begin a question about a path in the shared directory.  The caller frees the full path. */
+static char *begin(struct exchange_git *git, struct bytes path)
+{
+	gitwork_begin(&git->work);
+	return exchange_tree_join(bytes_text(git->top), path);
+}
+
+/* ---- work trees ---- */
+
+enum exchange_answer exchange_git_branch(struct exchange_git *git, struct bytes dir, struct wr *to)
+{
+	const struct bytes prefix = bytes_text("refs/heads/");
+	auto_free char *full = begin(git, dir);
+	auto_wr git_dir = {}, ref = {};
+	struct bytes work_tree;
+	const bool has_head = gitwork_find_top(&git->work, bytes_text(full), &work_tree) &&
+			      gitwork_find_git_dir(&git->work, work_tree, &git_dir) &&
+			      gitwork_read_head(&git->work, wr_view(&git_dir), &ref);
+
+	if (git->work.has_failed || ref.bad)
+		return EXCHANGE_UNKNOWN;
+	if (!has_head)
+		return EXCHANGE_NO;
+	const bool has_branch = ref.len > prefix.len && bytes_prefix(wr_view(&ref), prefix);
+
+	wr_bytes(to, has_branch ? text_after(wr_view(&ref), prefix.len) : bytes_text("HEAD"));
+	return EXCHANGE_YES;
+}
+
+struct asked_dir {
+	struct exchange_git *git;
+	struct bytes path;
+};
+
+static bool has_name(const void *asked_dir, const char *name)
+{
+	const struct asked_dir *dir = asked_dir;
+
+	return gitwork_find(&dir->git->work, dir->path, name).type != GITWORK_ABSENT;
+}
+
+bool exchange_git_is_project(struct exchange_git *git, struct bytes dir)
+{
+	auto_free char *full = begin(git, dir);
+
+	for (struct asked_dir at = {git, bytes_text(full)};;
+	     at.path = exchange_tree_parent(at.path)) {
+		if (has_name(&at, REPO_DOT_GIT) || builddir_is_project(has_name, &at))
+			return true;
+		if (!at.path.len)
+			return false;
+	}
+}
+
+/* ---- the rules that a guest has replaced ---- */
+
+/* Kept rules are noted under the id of their directory, which survives a rename, and under its
+ * path, which survives a restore. */
+enum kept_by : uint8_t { KEPT_BY_ID, KEPT_BY_PATH, KEPT_WAYS };
+
+static void put_id_prefix(struct inode_id dir, struct wr *key)
+{
+	wr_u8(key, EXCHANGE_NOTE_RULES);
+	wr_u8(key, KEPT_BY_ID);
+	ids_key_inode(key, dir);
+	wr_u8(key, 0);
+}
+
+static void put_kept_prefix(struct exchange_git *git, struct bytes dir, enum kept_by way,
+			    struct wr *key)
+{
+	const size_t top_len = strlen(git->top);
+
+	if (way == KEPT_BY_ID) {
+		put_id_prefix(gitwork_find(&git->work, dir, "").id, key);
+		return;
+	}
+	assert(dir.len >= top_len);
+	const size_t skip = top_len + (top_len && dir.len > top_len);
+
+	wr_u8(key, EXCHANGE_NOTE_RULES);
+	wr_u8(key, KEPT_BY_PATH);
+	wr_bytes(key, (struct bytes){dir.at + skip, dir.len - skip});
+	wr_u8(key, 0);
+}
+
+/* Complete the key of a note, whose prefix is given, and set the note. */
+static void note_kept(struct exchange_git *git, struct wr *key, struct bytes rules)
+{
+	struct hash hash;
+
+	hash_blake(rules, &hash);
+	wr_bytes(key, BYTES_OF(hash.b));
+	exchange_base_note(git->base, wr_view(key), rules);
+}
+
+bool exchange_git_keep_rules(struct exchange_git *git, struct bytes dir)
+{
+	auto_free char *full = begin(git, dir);
+	auto_wr text = {};
+
+	(void)gitwork_read(&git->work, bytes_text(full), GITWORK_IGNORE_NAME, &text);
+	if (git->work.has_failed)
+		return false;
+	text.len = MIN(text.len, (size_t)IGNORE_BYTES_MAX + 1);
+	if (!text.len)
+		wr_u8(&text, '\n');
+	for (enum kept_by way = 0; way < KEPT_WAYS; way++) {
+		auto_wr key = {};
+
+		put_kept_prefix(git, bytes_text(full), way, &key);
+		note_kept(git, &key, wr_view(&text));
+	}
+	return git->files.keep(git->files.arg, gitwork_find(&git->work, bytes_text(full), "").id,
+			       wr_view(&text));
+}
+
+void exchange_git_adopt_rules(struct exchange_git *git, struct inode_id dir, struct bytes rules)
+{
+	auto_wr key = {};
+
+	put_id_prefix(dir, &key);
+	note_kept(git, &key, rules);
+}
+
+/* ---- matching ---- */
+
+struct alternative { /* a text of a .gitignore that the guest has touched */
+	struct ignore_layer *layer;
+	struct ignore *list;
+};
+
+static void add_alternative(struct ignore_layer *layer, struct ignore *list, struct wr *to)
+{
+	wr_raw(to, &(struct alternative){layer, list}, sizeof(struct alternative));
+}
+
+/* If the guest has touched a directory's .gitignore, empty its layer, and append each text that the
+ * file ever had to an array of struct alternative. */
+static void take_touched(struct exchange_git *git, struct bytes dir, struct ignore_layer *layer,
+			 struct wr *to)
+{
+	const size_t before = to->len;
+
+	for (enum kept_by way = 0; way < KEPT_WAYS; way++) {
+		auto_wr prefix = {};
+		struct bytes text;
+
+		if (way == KEPT_BY_PATH && dir.len < strlen(git->top))
+			continue;
+		put_kept_prefix(git, dir, way, &prefix);
+		for (struct bytes key = wr_view(&prefix);
+		     map_next(git->base->notes, key, true, &key, &text) &&
+		     bytes_prefix(key, wr_view(&prefix));)
+			add_alternative(layer, gitwork_parse_rules(&git->work, key, text), to);
+	}
+	if (to->len == before)
+		return;
+	add_alternative(layer, layer->list, to);
+	layer->list = nullptr;
+}
+
+static bool any_match(const struct gitwork_rules *rules, bool is_dir, struct bytes alternatives)
+{
+	struct ignore_match unused;
+	struct alternative other;
+
+	if (gitwork_match(rules, is_dir, &unused))
+		return true;
+	for (size_t at = 0; at < alternatives.len; at += sizeof(other)) {
+		memcpy(&other, alternatives.at + at, sizeof(other));
+		other.layer->list = other.list;
+		if (gitwork_match(rules, is_dir, &unused))
+			return true;
+		other.layer->list = nullptr;
+	}
+	return false;
+}
+
+/* Match a path by the rule files of one name at and below a directory that is a part of the path.
+ */
+static bool matches(struct exchange_git *git, struct bytes path, bool is_dir, struct bytes from,
+		    const char *name)
+{
+	auto_gitwork_rules rules = gitwork_load_rules(&git->work, path, from, name);
+	const bool may_be_touched = strcmp(name, GITWORK_IGNORE_NAME) == 0;
+	auto_wr alternatives = {};
+
+	for (uint32_t k = rules.first_file; may_be_touched && k < rules.count; k++) {
+		struct ignore_layer *layer = &rules.layers[k];
+		const struct bytes dir = {path.at, layer->dir_len ? layer->dir_len - 1 : 0};
+
+		take_touched(git, dir, layer, &alternatives);
+	}
+	git->work.has_failed |= alternatives.bad;
+	return any_match(&rules, is_dir, wr_view(&alternatives));
+}
+
+/* Rules from above that ignore the shared directory itself do not count: the user has named it. */
+static bool is_ignored_from(struct exchange_git *git, struct bytes path, bool is_dir,
+			    struct bytes from, const char *name)
+{
+	const struct bytes top = {path.at, strlen(git->top)};
+
+	if (from.len < top.len && matches(git, top, true, from, name))
+		from = top;
+	return matches(git, path, is_dir, from, name);
+}
+
+enum exchange_answer exchange_git_ignores(struct exchange_git *git, struct bytes path, bool is_dir)
+{
+	auto_free char *full = begin(git, path);
+	const struct bytes whole = bytes_text(full), root = {whole.at, 0};
+	struct bytes work_tree;
+	auto_wr excludes = {};
+
+	assert(path.len);
+	if (!gitwork_find_top(&git->work, exchange_tree_parent(whole), &work_tree))
+		work_tree = (struct bytes){whole.at, strlen(git->top)};
+	const bool is_match = is_ignored_from(git, whole, is_dir, work_tree, GITWORK_IGNORE_NAME) ||
+			      is_ignored_from(git, whole, is_dir, root, IGNORE_FILE_NAME);
+	const bool is_ignored = is_match && !gitwork_tracks(&git->work, whole);
+	const bool has_excludes = gitwork_find_excludes(&git->work, work_tree, &excludes);
+
+	if (git->work.has_failed)
+		return EXCHANGE_UNKNOWN;
+	/* Otherwise the guest could edit it. */
+	if (has_excludes && bytes_equal(wr_view(&excludes), whole))
+		return EXCHANGE_YES;
+	return is_ignored ? EXCHANGE_YES : EXCHANGE_NO;
+}

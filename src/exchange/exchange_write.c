@@ -1,0 +1,287 @@
+// SPDX-License-Identifier: MIT
+/* exchange_write.c - see exchange_write.h */
+#include "exchange/exchange_write.h"
+#include "base/cleanup.h"
+#include "codec/hlc.h"
+#include "os/clock.h"
+#include "os/path_field.h"
+#include "replica/tree/names.h"
+
+struct job {
+	struct exchange_folder *from, *to;
+	const char *guest;
+	struct exchange_action *action;
+	char *why;
+};
+
+/* Return the parameters for a change of an existing entry. */
+static json_t *request_for(const struct exchange_folder *f, struct bytes path,
+			   const struct exchange_entry *e)
+{
+	json_t *o = exchange_folder_request(f, path);
+
+	assert(e->stamp[0]);
+	field_set_text(o, "stamp", e->stamp);
+	if (e->type == EXCHANGE_FILE)
+		field_set(o, "version", exchange_daemon_id(e->version.inc, e->version.op));
+	return o;
+}
+
+bool exchange_write_defers_flush(const struct exchange_action *action)
+{
+	return action->verb == EXCHANGE_CREATE && action->to == EXCHANGE_THEIRS;
+}
+
+/* Return the parameters for a new entry. */
+static json_t *request_new(const struct job *j)
+{
+	json_t *o = exchange_folder_request(j->to, j->action->path);
+
+	field_set_flag(o, "no_flush", exchange_write_defers_flush(j->action));
+	return o;
+}
+
+/* The members' history names the guest as the author of his changes. */
+static json_t *with_author(const struct job *j, json_t *parameters)
+{
+	if (j->action->to == EXCHANGE_OURS)
+		field_set_text(parameters, "via", j->guest);
+	return parameters;
+}
+
+static json_t *ask(const struct job *j, const char *method, json_t *take_parameters)
+{
+	return exchange_daemon_ask(j->to->daemon, method, with_author(j, take_parameters), j->why);
+}
+
+static json_t *mark_conflict(const struct job *j, struct bytes path)
+{
+	json_t *o = exchange_folder_request(j->to, path);
+
+	field_set_flag(o, "conflict", true);
+	return ask(j, "set_attributes", o);
+}
+
+static json_t *copy_file(const struct job *j)
+{
+	struct exchange_action *a = j->action;
+	const bool replaces = a->verb == EXCHANGE_REPLACE;
+	json_t *o = replaces ? request_for(j->to, a->path, &a->target) : request_new(j);
+
+	/* Any member may have built the old contents after his edit, and make would then skip it.
+	 */
+	if (replaces && a->to == EXCHANGE_OURS &&
+	    exchange_git_is_project(j->to->queue->trees.git, exchange_tree_parent(a->path)))
+		a->source.mtime_ns = MAX(a->source.mtime_ns, (clock_wall_ms() + 1) * 1'000'000);
+	field_set_flag(o, "replace", replaces);
+	field_set_number(o, "mode", a->source.mode);
+	field_set_signed(o, "mtime_ns", a->source.mtime_ns);
+	return exchange_daemon_copy(j->to->daemon,
+				    (struct exchange_file){j->from->name, &a->source},
+				    with_author(j, o), j->why);
+}
+
+static bool read_link(const void *job, enum exchange_side side, struct bytes path, struct wr *to)
+{
+	const struct job *j = job;
+	struct exchange_folder *f = j->to->side == side ? j->to : j->from;
+	const struct exchange_entry link = exchange_tree_get(f->queue->trees.side[side], path);
+
+	return exchange_folder_read_link(f, path, &link, to);
+}
+
+/* Her programs would follow his link to a private file, or through a link of hers to the outside.
+ * The trees lack the targets, so the plan is told that the link leads out. */
+static bool may_link(const struct job *j, struct bytes target)
+{
+	const struct exchange_action *a = j->action;
+	struct exchange_trees *t = &j->to->queue->trees;
+	struct exchange_entry link = a->source;
+
+	if (a->to != EXCHANGE_OURS)
+		return true;
+	const enum exchange_privacy why = exchange_private_judge_target(
+		t, a->path, target, (struct exchange_links){j, read_link});
+
+	if (why == EXCHANGE_PUBLIC)
+		return true;
+	link.climb = EXCHANGE_CLIMB_ANY;
+	if (why != EXCHANGE_UNDECIDED)
+		exchange_tree_put(t->side[EXCHANGE_THEIRS], a->path, &link);
+	(void)snprintf(j->why, EXCHANGE_WHY, "the link may lead to a private file");
+	return false;
+}
+
+static json_t *make_link(const struct job *j)
+{
+	auto_wr target = {};
+
+	if (!exchange_folder_read_link(j->from, j->action->path, &j->action->source, &target)) {
+		(void)snprintf(j->why, EXCHANGE_WHY, "the link has changed");
+		return nullptr;
+	}
+	if (!may_link(j, wr_view(&target)))
+		return nullptr;
+	auto_free char *text = exchange_tree_join(wr_view(&target), bytes_text(""));
+
+	return ask(j, "symlink", path_field_put(request_new(j), "target", text));
+}
+
+static json_t *create(const struct job *j)
+{
+	const struct exchange_action *a = j->action;
+
+	if (a->source.type == EXCHANGE_FILE)
+		return copy_file(j);
+	if (a->source.type == EXCHANGE_LINK)
+		return make_link(j);
+	assert(a->source.type == EXCHANGE_DIR);
+	json_t *o = request_new(j);
+
+	field_set_number(o, "mode", a->source.mode);
+	return ask(j, "mkdir", o);
+}
+
+static json_t *set_attributes(const struct job *j)
+{
+	const struct exchange_action *a = j->action;
+	json_t *o = request_for(j->to, a->path, &a->target);
+
+	if (a->source.mode != a->target.mode)
+		field_set_number(o, "mode", a->source.mode);
+	if (a->source.mtime_ns != a->target.mtime_ns)
+		field_set_signed(o, "mtime_ns", a->source.mtime_ns);
+	return ask(j, "set_attributes", o);
+}
+
+static json_t *move(const struct job *j, struct bytes from, struct bytes to)
+{
+	json_t *o = request_for(j->to, from, &j->action->target);
+
+	exchange_folder_put_path(j->to, o, "to", to);
+	return ask(j, "rename", o);
+}
+
+static json_t *move_aside(const struct job *j)
+{
+	const struct exchange_action *a = j->action;
+	struct map *const *trees = j->to->queue->trees.side;
+	uint8_t name[NAME_BYTES_MAX];
+
+	for (int64_t ms = clock_wall_ms();; ms += 1000) {
+		const size_t len = names_conflict(exchange_tree_name(a->path), hlc_from_ms(ms),
+						  j->guest, name);
+		auto_free char *text = exchange_tree_join(exchange_tree_parent(a->path),
+							  (struct bytes){name, len});
+		const struct bytes path = bytes_text(text);
+
+		if (exchange_tree_get(trees[EXCHANGE_OURS], path).type ||
+		    exchange_tree_get(trees[EXCHANGE_THEIRS], path).type)
+			continue;
+		json_t *answer = move(j, a->path, path);
+
+		/* The rename has shown that the file is saved.  After a kill between the two
+		 * requests, the name still says what the file is. */
+		if (answer && a->target.type == EXCHANGE_FILE)
+			json_decref(mark_conflict(j, path));
+		return answer;
+	}
+}
+
+static json_t *run(const struct job *j)
+{
+	const struct exchange_action *a = j->action;
+
+	if (a->verb == EXCHANGE_RENAME)
+		return move(j, a->from, a->path);
+	if (a->verb == EXCHANGE_CLASH)
+		return move_aside(j);
+	if (a->verb == EXCHANGE_SET)
+		return set_attributes(j);
+	if (a->verb == EXCHANGE_MARK)
+		return mark_conflict(j, a->path);
+	/* The stamp of a directory alone matches only if it is empty. */
+	if (a->verb == EXCHANGE_REMOVE)
+		return ask(j, "delete", request_for(j->to, a->path, &a->target));
+	assert(a->verb == EXCHANGE_CREATE || a->verb == EXCHANGE_REPLACE);
+	return create(j);
+}
+
+static json_t *probe(const struct job *j, struct bytes path, enum exchange_type type)
+{
+	json_t *o = exchange_folder_request(j->to, path);
+	char unused[EXCHANGE_WHY];
+
+	field_set_flag(o, "directory", type == EXCHANGE_DIR);
+	return exchange_daemon_ask(j->to->daemon, "edit_probe", o, unused);
+}
+
+/* The trees do not show ignored files.  If they are the cause of a failure, tell the plan. */
+static void note_ignored(const struct job *j)
+{
+	const struct exchange_action *a = j->action;
+	const struct bytes changed = a->verb == EXCHANGE_RENAME ? a->from : a->path;
+	struct map *const *trees = j->to->queue->trees.side;
+	struct exchange_entry source = exchange_tree_get(trees[j->from->side], a->path);
+	struct exchange_entry target = exchange_tree_get(trees[a->to], changed);
+
+	if (source.type) {
+		json_auto_t *answer = probe(j, a->path, source.type);
+
+		source.is_ignored_there = field_flag(answer, "ignored");
+		exchange_tree_put(trees[j->from->side], a->path, &source);
+	}
+	if (target.type == EXCHANGE_DIR) {
+		json_auto_t *answer = probe(j, changed, target.type);
+
+		target.holds_ignored = field_flag(answer, "holds_ignored");
+		exchange_tree_put(trees[a->to], changed, &target);
+	}
+}
+
+bool exchange_write_action(struct exchange_folder folders[EXCHANGE_SIDES], const char *guest,
+			   struct exchange_action *action, struct inode_id *ret_created,
+			   char why[EXCHANGE_WHY])
+{
+	const struct job job = {&folders[exchange_tree_other(action->to)], &folders[action->to],
+				guest, action, why};
+
+	if (action->target.type && !action->target.stamp[0]) {
+		(void)snprintf(why, EXCHANGE_WHY, "a program has the file open for writing");
+		return false;
+	}
+	json_auto_t *answer = run(&job);
+
+	*ret_created = exchange_daemon_parse_id(field_text(answer, "id"));
+	if (!answer)
+		note_ignored(&job);
+	return answer != nullptr;
+}
+
+bool exchange_write_notice(struct exchange_folder *theirs, struct bytes text)
+{
+	const struct bytes path = bytes_text(EXCHANGE_HELD_NOTICE);
+	const struct exchange_entry old =
+		exchange_tree_get(theirs->queue->trees.side[theirs->side], path);
+	const struct exchange_file file = {theirs->name, &old};
+	json_auto_t *answer = nullptr;
+	char why[EXCHANGE_WHY];
+	auto_wr present = {};
+
+	if (old.type ? old.type != EXCHANGE_FILE : !text.len)
+		return true;
+	if (old.type && (!old.stamp[0] || exchange_tree_is_unsaved(&old)))
+		return false;
+	if (old.type && old.size == text.len &&
+	    exchange_daemon_read(theirs->daemon, file, &present, why) &&
+	    bytes_equal(wr_view(&present), text))
+		return true;
+	json_t *o =
+		old.type ? request_for(theirs, path, &old) : exchange_folder_request(theirs, path);
+
+	field_set_flag(o, "replace", true);
+	field_set_number(o, "mode", 0444);
+	answer = text.len ? exchange_daemon_write(theirs->daemon, text, o, why)
+			  : exchange_daemon_ask(theirs->daemon, "delete", o, why);
+	return answer != nullptr;
+}
