@@ -134,6 +134,7 @@ static void take_entry(struct reading *r, struct bytes path, const json_t *o)
 	f->head_may_differ |= bytes_equal(name, bytes_text(".git"));
 	f->rules_differ |= bytes_equal(name, bytes_text(EXCHANGE_GIT_IGNORE));
 	f->rules_differ |= bytes_equal(name, bytes_text(IGNORE_FILE_NAME));
+	f->index_may_differ |= bytes_equal(name, bytes_text("index"));
 }
 
 static bool list_directory(struct reading *r, struct bytes dir)

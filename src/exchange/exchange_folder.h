@@ -26,6 +26,7 @@ struct exchange_folder {
 	uint64_t local_lookups; /* of files outside the folder, whose changes no feed reports */
 	bool has_personal; /* a member has a .env file that stays on its computer */
 	bool head_may_differ; /* git's HEAD may have changed */
+	bool index_may_differ; /* git's index may have changed */
 	bool rules_differ; /* a rule file in the directory has changed */
 
 	char position[40]; /* in the feed; private, like the next two */

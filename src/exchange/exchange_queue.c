@@ -197,6 +197,14 @@ void exchange_queue_review(struct exchange_queue *q, enum exchange_side side, st
 		mark_as_is(q, side, bytes_text(below.path), now_usec);
 }
 
+void exchange_queue_review_reasons(struct exchange_queue *q, uint64_t now_usec)
+{
+	auto_exchange_walk held = {q->held[EXCHANGE_OURS], .dir = bytes_text("")};
+
+	while (exchange_tree_walk(&held))
+		mark_as_is(q, EXCHANGE_OURS, bytes_text(held.path), now_usec);
+}
+
 void exchange_queue_retry(struct exchange_queue *q, uint64_t now_usec)
 {
 	auto_exchange_walk all = {q->pending, .dir = bytes_text("")};

@@ -85,6 +85,9 @@ static inline bool exchange_queue_is_stuck(const struct exchange_pending *p)
 	return p->failures >= 2;
 }
 
+/* Find out again why each of our held-back paths is held back: a rule may no longer match it. */
+void exchange_queue_review_reasons(struct exchange_queue *q, uint64_t now_usec);
+
 /* Return true if each change that was read up to a time has been dealt with, or is stuck. */
 bool exchange_queue_has_caught_up(const struct exchange_queue *q, uint64_t usec);
 

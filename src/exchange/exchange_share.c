@@ -430,15 +430,18 @@ void exchange_share_review(struct exchange_share *s, const json_t *guests,
 	s->global_rules_hash = rules_hash;
 }
 
-/* His files are held back only while a rule says so. */
-static void review_his_held(struct exchange_share *s)
+/* His files are held back only while a rule says so.  Ours then stay so because of their past. */
+static void review_held(struct exchange_share *s)
 {
+	struct exchange_folder *ours = &s->folders[EXCHANGE_OURS];
 	auto_exchange_walk held = {s->queue.held[EXCHANGE_THEIRS], .dir = bytes_text("")};
 
-	while (exchange_tree_walk(&held))
+	if (ours->rules_differ || ours->index_may_differ)
+		exchange_queue_review_reasons(&s->queue, clock_usec());
+	while (ours->rules_differ && exchange_tree_walk(&held))
 		exchange_queue_review(&s->queue, EXCHANGE_THEIRS, bytes_text(held.path),
 				      clock_usec());
-	s->folders[EXCHANGE_OURS].rules_differ = false;
+	ours->rules_differ = ours->index_may_differ = false;
 }
 
 /* Returns false if that has to be tried again. */
@@ -523,8 +526,8 @@ static uint64_t next_turn(const struct exchange_share *s, bool has_told)
 
 uint64_t exchange_share_work(struct exchange_share *s)
 {
-	if (on_refresh(s) && save(s) && s->folders[EXCHANGE_OURS].rules_differ)
-		review_his_held(s);
+	if (on_refresh(s) && save(s))
+		review_held(s);
 	const uint64_t end = clock_usec() + TURN_USEC;
 
 	while (!s->pause && clock_usec() < end && exchange_queue_step(&s->queue))

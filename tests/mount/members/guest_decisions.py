@@ -71,14 +71,13 @@ def a_share_of_the_last_release_gets_that_rule(make):
 
 @pytest.mark.slow(4)
 def the_guest_accepts_what_deletes_nothing_of_the_members(make):
-    s = share_files(make, PHOTOS)
+    s = share_files(make, PHOTOS | {f"old/{path}": b"old" for path in PHOTOS})
     put(s.theirs(), dict.fromkeys(PHOTOS, b"new"))
     eventually(lambda: s.guest.status()["alerts"])
     s.guest.run("accept", "dan")
-    put(s.theirs("his"), PHOTOS)  # The files that the exchange has just made would not count.
     s.await_equal()
-    shutil.rmtree(s.ours("his"))
-    eventually(lambda: not os.path.exists(s.theirs("his")) and s.guest.status()["alerts"])
+    shutil.rmtree(s.ours("old"))
+    eventually(lambda: not os.path.exists(s.theirs("old")) and s.guest.status()["alerts"])
     s.guest.run("accept", "ann")
     assert not s.guest.status()["alerts"]
 
