@@ -6,7 +6,7 @@ libcore_a_SOURCES += \
 	src/replica/members/owner_rule.c src/replica/members/owner_rule.h \
 	src/replica/members/cards.c src/replica/members/cards.h \
 	src/replica/members/grants.c src/replica/members/grants.h \
-	src/replica/members/guest_rule.c src/replica/members/guest_rule.h \
+	src/replica/members/roster_guest.c src/replica/members/roster_guest.h \
 	src/replica/members/roster.c src/replica/members/roster.h \
 	src/replica/members/roster_addresses.c \
 	src/replica/members/roster_ask.c \

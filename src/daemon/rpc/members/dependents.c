@@ -20,7 +20,7 @@
 #include "person/revocations.h"
 #include "person/team.h"
 #include "replica/guests.h"
-#include "replica/members/guest_rule.h"
+#include "replica/members/roster_guest.h"
 #include "replica/parts/peers/node_people.h"
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* I2; before that of person_view.c */
@@ -266,13 +266,13 @@ enum exits dependents_follow(struct daemon *d, const char *name, struct folders_
 static void mark_guest_folder(struct daemon *d, const struct membership *folder)
 {
 	const struct people_record mark = {
-		.action = PEOPLE_TEAM, .stage = PEOPLE_STAGE_OFFERED, .id = guest_rule_mark()};
+		.action = PEOPLE_TEAM, .stage = PEOPLE_STAGE_OFFERED, .id = roster_guest_mark()};
 	struct folder *f = roster_edit_open(d, folder);
 
 	if (!f)
 		return;
 	host_lock(f->host);
-	const bool is_marked = guest_rule_is_marked(node_people_roster(host_node(f->host)));
+	const bool is_marked = roster_guest_is_marked(node_people_roster(host_node(f->host)));
 
 	host_unlock(f->host);
 	if (!is_marked)

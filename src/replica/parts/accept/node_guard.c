@@ -8,7 +8,7 @@
 #include "base/escape.h"
 #include "base/format.h"
 #include "base/map.h"
-#include "replica/members/guest_rule.h"
+#include "replica/members/roster_guest.h"
 #include "replica/oplog/log_base.h"
 #include "replica/parts/accept/node_accept.h"
 #include "replica/parts/accept/node_start.h"
@@ -124,7 +124,7 @@ static bool on_may_accept(void *arg, const struct device_id *by, const struct de
 {
 	const struct tree_state *tree = arg;
 
-	return guest_rule_may_accept(tree->node->roster, by, author) ||
+	return roster_guest_may_accept(tree->node->roster, by, author) ||
 	       !has_mass_deletion(tree->view, author);
 }
 
@@ -269,7 +269,7 @@ uint64_t node_guard_count_removed(struct node *n, const struct device_id *d)
 
 bool node_guard_needs_admin(struct node *n, const struct device_id *d)
 {
-	return !guest_rule_may_accept(n->roster, self(n), d) &&
+	return !roster_guest_may_accept(n->roster, self(n), d) &&
 	       node_guard_count_removed(n, d) >= ACCIDENTS_MIN_FILES;
 }
 
@@ -350,7 +350,8 @@ static uint64_t accepted_seq(struct tree_state *tree, const struct device_id *au
 		if (m->kind != MEMBER_ACCEPT || !is_same(&m->subject, author) ||
 		    (!releases_too && vector_get(m->vec, RELEASE_MARK)))
 			continue;
-		if (!releases_too && !guest_rule_may_accept(tree->node->roster, &m->author, author))
+		if (!releases_too &&
+		    !roster_guest_may_accept(tree->node->roster, &m->author, author))
 			continue;
 		const uint64_t meant = log_meant(tree->log, m->vec, inc);
 

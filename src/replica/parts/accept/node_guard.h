@@ -49,7 +49,7 @@ const char *node_guard_directory(struct node *n, const struct alert *event);
 bool node_guard_only_deletes(struct node *n, const struct alert *event);
 /* Count the files that a device's undecided events have deleted or trashed. */
 uint64_t node_guard_count_removed(struct node *n, const struct device_id *d);
-/* Return true if this device is a guest's, and may not accept those events (guest_rule.h). */
+/* Return true if this device is a guest's, and may not accept those events (roster_guest.h). */
 bool node_guard_needs_admin(struct node *n, const struct device_id *d);
 /* Return true while a new event may still be growing, so that it is too early to describe it. */
 bool node_guard_is_unfolding(const struct node *n, uint64_t now_usec);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
-/* guest_rule.c - see guest_rule.h */
-#include "replica/members/guest_rule.h"
+/* roster_guest.c - see roster_guest.h */
+#include "replica/members/roster_guest.h"
 #include "codec/people_record.h"
 #include "replica/members/roster_impl.h"
 
@@ -9,7 +9,7 @@ static bool is_founder(const struct roster *r, const struct device_id *device)
 	return roster_count(r) && device_equal(&roster_at(r, 0)->device, device);
 }
 
-struct hash guest_rule_mark(void)
+struct hash roster_guest_mark(void)
 {
 	struct hash mark;
 
@@ -17,9 +17,9 @@ struct hash guest_rule_mark(void)
 	return mark;
 }
 
-bool guest_rule_is_marked(const struct roster *r)
+bool roster_guest_is_marked(const struct roster *r)
 {
-	const struct hash mark = guest_rule_mark();
+	const struct hash mark = roster_guest_mark();
 	struct people_record body;
 
 	for (const struct record_held *h = r->at; h < r->at + r->count; h++) {
@@ -33,12 +33,12 @@ bool guest_rule_is_marked(const struct roster *r)
 	return false;
 }
 
-bool guest_rule_may_accept(const struct roster *r, const struct device_id *by,
-			   const struct device_id *author)
+bool roster_guest_may_accept(const struct roster *r, const struct device_id *by,
+			     const struct device_id *author)
 {
 	if (is_founder(r, by) || roster_role(r, by) == ROLE_ADMIN)
 		return true;
 	if (is_founder(r, author)) /* The deletion has come from the original. */
 		return true;
-	return !guest_rule_is_marked(r);
+	return !roster_guest_is_marked(r);
 }
