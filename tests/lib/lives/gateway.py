@@ -6,6 +6,7 @@ import os
 import urllib.parse
 
 from devices import write
+from teams import column
 from webpage import Gateway, hexed
 
 from . import faults
@@ -26,6 +27,7 @@ class Login(Pass):
 
     computer: Computer
     phone: Gateway
+    has_label: bool  # when the login was made
 
     def __repr__(self):
         return f"login-{self.computer}"
@@ -79,7 +81,8 @@ def logins(world):
 def log_in(world, host, whose):
     code = serve(world, host).code_for(whose.name)
     world.passes.append(Login(["web", "login", "--revoke", code[:8]], computer=whose,
-                              phone=world.gateway.redeem(code)))
+                              phone=world.gateway.redeem(code),
+                              has_label=bool(column(host, "person", "docs").get(whose.name))))
 
 
 def links(world):
@@ -124,6 +127,8 @@ def note_removal(world, computer):
         if one.computer is computer and computer.removal == "revoked":
             one.state = "ended"
         elif one.computer.person == computer.person:  # Only a label tells peerfs about the others.
+            one.state = "unknown"
+        elif not one.has_label and computer.removal == "revoked":  # It may have been hers (G7).
             one.state = "unknown"
 
 
