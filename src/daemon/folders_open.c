@@ -28,6 +28,7 @@
 #include "os/dirlist.h"
 #include "os/dirsync.h"
 #include "os/fdio.h"
+#include "replica/content/read_wait.h"
 #include "store/aside.h"
 #include "store/index_place.h"
 #include "store/storefs.h"
@@ -41,6 +42,7 @@
 #define INVITE_SETTLE_MS 5000 /* well below the silence that ends a pairing */
 #define REJOIN_SETTLE_MS 5000
 #define READ_TIMEOUT_S 20 /* as in conf.c, for folders without a section */
+static_assert(READ_TIMEOUT_S * UINT64_C(1000000) == READ_WAIT_DEFAULT_USEC);
 #define KEEP_VERSIONS_DAYS 30
 
 /* ---- stores ---- */

@@ -247,6 +247,8 @@ void host_set_policy(struct host *h, const struct host_policy *p);
 void host_review_policy(struct host *h);
 /* Say that a command waits for the kept and pinned files.  It must repeat that every second. */
 void host_await_downloads(struct host *h);
+/* Say whether this computer has a network.  Until then, it is assumed to have one. */
+void host_set_network(struct host *h, bool has_network);
 struct host_policy host_policy(struct host *h);
 /*
  * Write the command that copies the newest stored version of an absent file out of the folder. path

@@ -88,9 +88,9 @@ void inbox_features(struct host *h, uint64_t session, uint64_t features)
 	step(h, &(struct event){.kind = EV_FEATURES, .peer = session, .features = features});
 }
 
-void inbox_down(struct host *h, uint64_t session)
+void inbox_down(struct host *h, uint64_t session, enum err why)
 {
-	struct event ev = {.kind = EV_DOWN, .peer = session};
+	struct event ev = {.kind = EV_DOWN, .peer = session, .has_hung_up = why == ERR_CLOSED};
 
 	step(h, &ev);
 }

@@ -25,6 +25,7 @@ struct inbox_told { /* of a message */
 struct inbox_told inbox_message(struct host *h, uint64_t session, struct bytes message);
 /* Verify, decrypt and step a bundle that did not come in a message.  Any thread. */
 enum err inbox_bundle(struct host *h, uint64_t peer, struct bytes raw) MUST_USE;
-void inbox_down(struct host *h, uint64_t session);
+/* why is the reason that the link has given. */
+void inbox_down(struct host *h, uint64_t session, enum err why);
 
 #endif

@@ -238,6 +238,25 @@ bool addresses_is_vpn(const char *name)
 	return found;
 }
 
+bool addresses_has_network(void)
+{
+	struct route route = {.gateway.any.sa_family = AF_INET};
+	struct candidates candidates = {.count = 0};
+	union nets_addr address;
+	struct ifaddrs *list;
+	bool found = false;
+
+	if (getifaddrs(&list) < 0)
+		return true;
+	dump(RTM_GETROUTE, AF_INET, take_default_route, &route);
+	dump(RTM_GETADDR, AF_INET6, add_candidate, &candidates);
+	for (const struct ifaddrs *i = list; i && !found; i = i->ifa_next)
+		found = i->ifa_flags & IFF_RUNNING &&
+			classify(i, &candidates, route.interface, &address) < KIND_BRIDGE;
+	freeifaddrs(list);
+	return found;
+}
+
 void addresses_insert(char *list, size_t size, const char *more)
 {
 	char *first = strchr(list, ','), *at = first ? first + 1 : list;

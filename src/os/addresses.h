@@ -18,6 +18,10 @@
  */
 void addresses_list(char *text, size_t size, uint16_t port, bool ipv6);
 
+/* Return false if no interface with a carrier has such an address, except for container bridges and
+ * loopback. */
+bool addresses_has_network(void);
+
 /* Insert entries, each followed by a comma, after the first of a list but before its last.  The
  * entries before the last make room if they must. */
 void addresses_insert(char *list, size_t size, const char *more);

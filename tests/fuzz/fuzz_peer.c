@@ -208,7 +208,7 @@ static void part(struct peer *leaving)
 {
 	if (!leaving->up.session)
 		return;
-	inbox_down(w.host, leaving->up.session);
+	inbox_down(w.host, leaving->up.session, ERR_CLOSED);
 	serial_run_jobs();
 	flow_in_fini(&leaving->at_device);
 	leaving->at_device = (struct flow_in){0};

@@ -319,6 +319,11 @@ class Device:
         self.run("pause")
         eventually(lambda: not self.connected(), what="the end of all sessions")
 
+    def stop_awaiting(self):
+        """Let reads fail without waiting 20 seconds for a member that has just been stopped."""
+        self.go_offline()
+        self.run("resume")
+
     def run_umount(self):
         """Run "peerfs umount", and wait until the daemon has noticed the end of the mount."""
         self.run("umount", self.folder_name)

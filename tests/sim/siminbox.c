@@ -45,7 +45,7 @@ void siminbox_up(struct simnode *n, uint64_t peer, const struct simnode *other, 
 
 void siminbox_down(struct simnode *n, uint64_t peer)
 {
-	struct event ev = {.kind = EV_DOWN, .peer = peer};
+	struct event ev = {.kind = EV_DOWN, .peer = peer, .has_hung_up = peer / 2 % 2};
 
 	(void)simnode_step(n, &ev);
 }

@@ -34,6 +34,7 @@ struct care {
 	bool lacks_room; /* for downloads, at the last look */
 	bool dial; /* it was paused */
 	uint64_t awaited_until; /* host_await_downloads() */
+	bool lacks_network; /* host_set_network() */
 	struct disk_share share;
 	struct disk_claim told; /* to the other folders on the disk; under the lock */
 	dev_t disk; /* "space" of the store's struct disk */
@@ -70,6 +71,15 @@ void host_await_downloads(struct host *h)
 	if (state_of(h)->awaited_until <= now && metering_cause() != METERING_OFF)
 		jobs_schedule(h->jobs, JOB_CARE, 0);
 	state_of(h)->awaited_until = now + AWAITED_USEC;
+	host_unlock(h);
+}
+
+void host_set_network(struct host *h, bool has_network)
+{
+	host_lock(h);
+	if (state_of(h)->lacks_network == has_network)
+		jobs_schedule(h->jobs, JOB_CARE, 0);
+	state_of(h)->lacks_network = !has_network;
 	host_unlock(h);
 }
 
@@ -226,6 +236,7 @@ static enum err look(struct host *h)
 		(struct metered_policy){.is_metered = metering_cause() != METERING_OFF,
 					.command_waits = now < c->awaited_until,
 					.large_bytes = METERED_LARGE_BYTES};
+	policy.policy.is_offline = p.paused || c->lacks_network;
 	policy.policy.dial = c->dial;
 	c->dial = false;
 	hostspace_review_quota(h);

@@ -269,11 +269,30 @@ static void note_change(struct loop *l)
 		l->changed_folders(l);
 }
 
+/* A device that listens on loopback has its members on this computer, and needs no other network.
+ */
+static bool has_network(const struct loop *l)
+{
+	return nets_is_loopback(l->listen) || addresses_has_network();
+}
+
+static void review_network(struct loop *l)
+{
+	const bool is_online = has_network(l);
+	struct folder *f;
+
+	for (uint32_t k = 0; (f = loop_at(l, k)); k++) {
+		host_set_network(f->host, is_online);
+		loop_put(l, f);
+	}
+}
+
 static enum err serve_job(void *arg)
 {
 	struct serving *s = arg;
 	enum err e = link_folder(s->l->link, s->f->no, &s->f->id);
 
+	host_set_network(s->f->host, has_network(s->l));
 	if (!e && s->by)
 		e = link_keep(s->l->link, s->f->no, &s->by->admin, s->by->addr, true);
 	circuit_review(s->l->link);
@@ -546,6 +565,7 @@ enum err loop_listen(struct loop *l, const char *addr)
 		l->port = port;
 	}
 	find_addrs(l, l->addrs);
+	review_network(l);
 	return ERR_OK;
 }
 
@@ -586,6 +606,7 @@ void loop_look_around(struct loop *l, bool routes_changed)
 	char addrs[LOOP_ADDRS_MAX];
 
 	link_look_around(l->link, routes_changed);
+	review_network(l);
 	find_addrs(l, addrs);
 	if (strcmp(addrs, l->addrs) == 0)
 		return;

@@ -429,7 +429,7 @@ static void on_down(void *arg, uint64_t id, enum err why)
 	}
 	if (s->member)
 		loop_note_seen(l, s, why == ERR_TIMEDOUT ? LINK_DEAD_MS : 0);
-	inbox_down(f->host, id);
+	inbox_down(f->host, id, why);
 	wr_fini(&s->refused);
 	const bool was_member = s->member;
 

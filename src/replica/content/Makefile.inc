@@ -33,6 +33,7 @@ libcore_a_SOURCES += \
 	src/replica/content/pending_saves.c src/replica/content/pending_saves.h \
 	src/replica/content/protection.c src/replica/content/protection.h \
 	src/replica/content/quiet.h \
+	src/replica/content/read_wait.c src/replica/content/read_wait.h \
 	src/replica/content/reads.c src/replica/content/reads.h \
 	src/replica/content/saving.c src/replica/content/saving.h \
 	src/replica/content/sidecars.c src/replica/content/sidecars.h \

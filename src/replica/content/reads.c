@@ -6,23 +6,27 @@
  * I2  the parked reads are a list in order of their coming; with one timeout, the first is due
  * first but for those parked while nobody was connected, so all deadlines are looked at
  * I3  the bytes that extend a read are limited, so a peer cannot hold it by sending other things
+ * I4  only those bytes extend a read: its deadline never passes its limit
  */
 #include "replica/content/reads.h"
 #include "base/duration.h"
 #include "replica/content/loads.h"
 #include "replica/content/overtaken.h"
+#include "replica/content/read_wait.h"
 
 #define SCAN_NEAR_BYTES (8u << 20)
+#define HANG_UPS_MAX 32 /* members that are awaited at once: all of a full mesh */
 
 struct parked {
 	uint64_t tag, deadline, file;
+	struct span span; /* of the file */
 	uint64_t limit; /* the end of its read_timeout */
 	uint64_t report; /* the number of the last report of progress that it has counted */
 	uint64_t received, owed; /* bytes in those reports; the largest debt of their peers */
 	struct inode_id inode;
 	struct dot version;
 	uint32_t lacks;
-	uint32_t refused; /* of those blocks, the ones that wait for a search */
+	uint32_t refused; /* of those blocks, the ones that no connected member has */
 	bool damaged; /* some of it was here */
 	enum read_purpose purpose;
 	struct parked *prev, *next;
@@ -32,6 +36,10 @@ struct failure {
 	enum err err;
 	int64_t wall_ms;
 };
+struct hang_up {
+	struct device_id member;
+	uint64_t until; /* 0: the entry is free */
+};
 struct reads {
 	struct content *content;
 	struct fetch *fetch;
@@ -40,6 +48,10 @@ struct reads {
 	uint64_t reports; /* calls of reads_note_progress() */
 	uint64_t alone_deadline, outage_until; /* the former is valid until the latter */
 	bool is_searching; /* reads_set_searching() */
+	bool is_offline; /* reads_set_offline() */
+	struct hang_up hang_ups[HANG_UPS_MAX];
+	bool (*is_absent)(void *arg, const struct device_id *device); /* reads_set_members() */
+	void *members_arg;
 	uint64_t ahead_max, scanned_size; /* bytes */
 	uint64_t scanned_file, scanned_to; /* the last file that was read, and how far */
 	struct parked *first, *last;
@@ -67,6 +79,7 @@ struct reads *reads_new(struct content *c, struct fetch *f, struct ahead *a, uin
 	r->content = c;
 	r->fetch = f;
 	r->siblings = a;
+	r->is_offline = true;
 	r->timeout_usec = (uint64_t)timeout_ms * 1000;
 	fetch_set_read_timeout(f, r->timeout_usec);
 	r->due = r->ahead_max = UINT64_MAX;
@@ -79,6 +92,13 @@ void reads_names(struct reads *r, struct view *names,
 	r->names = names;
 	r->damaged = damaged;
 	r->arg = arg;
+}
+
+void reads_set_members(struct reads *r,
+		       bool (*is_absent)(void *arg, const struct device_id *device), void *arg)
+{
+	r->is_absent = is_absent;
+	r->members_arg = arg;
 }
 
 void reads_free(struct reads *r)
@@ -206,10 +226,67 @@ static uint64_t join_outage(struct reads *r, uint64_t now)
 	return MAX(r->alone_deadline, now);
 }
 
+/* Return until when a read may wait for a member that is not connected, or 0. */
+static uint64_t find_patience(const struct reads *r, uint64_t now)
+{
+	uint64_t restart_until = 0;
+
+	for (const struct hang_up *h = r->hang_ups; h < r->hang_ups + HANG_UPS_MAX; h++)
+		if (h->until > MAX(now, restart_until) && r->is_absent(r->members_arg, &h->member))
+			restart_until = h->until;
+	const struct read_wait_facts facts = {.timeout_usec = r->timeout_usec,
+					      .is_searching = r->is_searching,
+					      .is_offline = r->is_offline,
+					      .has_absent_member =
+						      r->is_absent(r->members_arg, NULL),
+					      .has_recent_hang_up = restart_until != 0};
+
+	switch (read_wait_judge(&facts)) {
+	case READ_WAIT_FOR_SEARCH:
+	case READ_WAIT_BY_SETTING:
+		return UINT64_MAX;
+	case READ_WAIT_FOR_RESTART:
+		return restart_until;
+	case READ_WAIT_OFFLINE:
+	case READ_WAIT_ALL_CONNECTED:
+	case READ_WAIT_NOBODY_EXPECTED:
+		break;
+	}
+	return 0;
+}
+
+/* patience is the result of find_patience().  It matters only if no peer can answer the read. */
+static void set_deadline(struct reads *r, struct parked *p, uint64_t patience, uint64_t now)
+{
+	uint64_t deadline = UINT64_MAX;
+
+	if (p->refused)
+		deadline = patience;
+	else if (!fetch_peers(r->fetch) && patience != UINT64_MAX)
+		deadline = MAX(patience, join_outage(r, now));
+	p->deadline = MIN(deadline, p->limit); /* I4 */
+	r->due = MIN(r->due, p->deadline);
+}
+
+/* Request the missing blocks of a read.  Fails only if it could request none. */
+static enum err want_blocks(struct reads *r, struct parked *p, const struct sink *sink)
+{
+	for (uint32_t k = 0; k < sink->missing_count; k++) {
+		struct waiter who = {WAITER_READ, p->tag};
+		enum err e = fetch_want(r->fetch, &sink->missing[k], FETCH_DEMAND, who);
+		if (e && !p->lacks)
+			return e;
+		if (e)
+			break; /* asked again for the rest when these are here */
+		p->lacks++;
+		p->damaged |= r->damaged && r->damaged(r->arg, &sink->missing[k].name);
+	}
+	return ERR_OK;
+}
+
 static enum err park(struct reads *r, struct step *s, const struct event *ev,
 		     const struct content_range *range, const struct sink *sink)
 {
-	bool alone = fetch_peers(r->fetch) == 0 && !r->is_searching;
 	struct parked *p = r->count < READS_PARKED_MAX ? calloc(1, sizeof(*p)) : NULL;
 
 	if (!p)
@@ -217,10 +294,11 @@ static enum err park(struct reads *r, struct step *s, const struct event *ev,
 	p->tag = ev->read.tag;
 	p->purpose = ev->read.purpose;
 	p->file = range->file;
+	p->span = (struct span){ev->read.off, ev->read.len};
 	p->inode = range->inode;
 	p->version = range->version;
 	p->limit = s->now + r->timeout_usec;
-	p->deadline = alone ? join_outage(r, s->now) : p->limit;
+	set_deadline(r, p, fetch_peers(r->fetch) ? 0 : find_patience(r, s->now), s->now);
 	p->prev = r->last;
 	if (r->last)
 		r->last->next = p;
@@ -228,20 +306,11 @@ static enum err park(struct reads *r, struct step *s, const struct event *ev,
 		r->first = p;
 	r->last = p;
 	r->count++;
-	r->due = MIN(r->due, p->deadline);
-	for (uint32_t k = 0; k < sink->missing_count; k++) {
-		struct waiter who = {WAITER_READ, p->tag};
-		enum err e = fetch_want(r->fetch, &sink->missing[k], FETCH_DEMAND, who);
-		if (e && !p->lacks) {
-			unpark(r, p);
-			return e;
-		}
-		if (e)
-			break; /* asked again for the rest when these are here */
-		p->lacks++;
-		p->damaged |= r->damaged && r->damaged(r->arg, &sink->missing[k].name);
-	}
-	return ERR_AGAIN;
+	const enum err e = want_blocks(r, p, sink);
+
+	if (e)
+		unpark(r, p);
+	return e ? e : ERR_AGAIN;
 }
 
 /* Nobody waits for it.  *known: up to there nodes are here. */
@@ -429,25 +498,49 @@ void reads_settled(struct reads *r, struct step *s, uint64_t tag, enum err err)
 		wake(r, s, p, err);
 }
 
-/* Let all reads share the short wait of a device that is alone. */
-static void begin_outage(struct reads *r, uint64_t now)
+/* Decide again how long each read waits, because the reasons have changed. */
+static void review_deadlines(struct reads *r, struct step *s)
 {
-	r->outage_until = 0;
-	for (struct parked *p = r->first; p; p = p->next) {
-		const uint64_t deadline = join_outage(r, now);
+	const uint64_t patience = r->first ? find_patience(r, s->now) : 0;
 
-		p->deadline = MIN(p->deadline, deadline);
-		r->due = MIN(r->due, p->deadline);
+	for (struct parked *p = r->first, *next; p; p = next) {
+		next = p->next;
+		set_deadline(r, p, patience, s->now);
+		if (p->refused && p->deadline <= s->now)
+			wake(r, s, p, ERR_UNREACHABLE);
 	}
 }
 
-void reads_peer_gone(struct reads *r, const struct step *s)
+/* Let all reads share a new short wait, if this device is alone. */
+static void begin_outage(struct reads *r)
 {
-	if (fetch_peers(r->fetch))
+	if (!fetch_peers(r->fetch))
+		r->outage_until = 0;
+}
+
+void reads_note_hang_up(struct reads *r, const struct device_id *member, uint64_t now)
+{
+	struct hang_up *entry = r->hang_ups;
+
+	if (r->is_offline) /* This device has ended the session. */
 		return;
-	ahead_reset(r->siblings);
-	if (!r->is_searching)
-		begin_outage(r, s->now);
+	for (struct hang_up *h = r->hang_ups; h < r->hang_ups + HANG_UPS_MAX; h++) {
+		if (device_equal(&h->member, member)) {
+			entry = h;
+			break;
+		}
+		if (h->until < entry->until)
+			entry = h;
+	}
+	*entry = (struct hang_up){*member, now + r->timeout_usec};
+}
+
+void reads_peer_gone(struct reads *r, struct step *s)
+{
+	if (!fetch_peers(r->fetch))
+		ahead_reset(r->siblings);
+	begin_outage(r);
+	review_deadlines(r, s);
 }
 
 void reads_set_searching(struct reads *r, struct step *s, bool is_promising)
@@ -455,37 +548,63 @@ void reads_set_searching(struct reads *r, struct step *s, bool is_promising)
 	if (is_promising == r->is_searching)
 		return;
 	r->is_searching = is_promising;
-	for (struct parked *p = r->first, *next; p; p = next) {
-		next = p->next;
-		if (is_promising)
-			p->deadline = MAX(p->deadline, p->limit);
-		else if (p->refused)
-			wake(r, s, p, ERR_UNREACHABLE);
-	}
-	if (!is_promising && !fetch_peers(r->fetch))
-		begin_outage(r, s->now);
+	begin_outage(r);
+	review_deadlines(r, s);
 }
 
-bool reads_await_search(struct reads *r, uint64_t tag)
+void reads_set_offline(struct reads *r, struct step *s, bool is_offline)
 {
-	struct parked *p = r->is_searching ? find(r, tag) : NULL;
+	if (is_offline == r->is_offline)
+		return;
+	r->is_offline = is_offline;
+	memset(r->hang_ups, 0, sizeof(r->hang_ups));
+	review_deadlines(r, s);
+}
+
+bool reads_await_member(struct reads *r, uint64_t tag, uint64_t now)
+{
+	const uint64_t patience = find_patience(r, now);
+	struct parked *p = now < patience ? find(r, tag) : NULL;
 
 	if (!p)
 		return false;
 	p->refused++;
+	set_deadline(r, p, patience, now);
 	return true;
+}
+
+/* Request the blocks of a read again.  Waking it instead would give it a new limit (I4). */
+static void ask_again(struct reads *r, struct step *s, struct parked *p)
+{
+	struct content_range range = {.file = p->file, .off = p->span.off, .len = p->span.len};
+	struct sink sink = {.pieces = r->ahead,
+			    .max = NODE_PIECES_MAX,
+			    .missing = r->missing,
+			    .missing_max = NODE_PIECES_MAX,
+			    .stream = fetch_stream(r->fetch)};
+
+	fetch_leave(r->fetch, (struct waiter){WAITER_READ, p->tag});
+	p->lacks = p->refused = 0;
+	/* After an error, the front's own attempt gets it too. */
+	if (content_map(r->content, &range, &sink) || want_blocks(r, p, &sink) || !p->lacks)
+		wake(r, s, p, ERR_OK);
+}
+
+void reads_ask_again(struct reads *r, struct step *s, uint64_t tag)
+{
+	struct parked *p = find(r, tag);
+
+	if (p)
+		ask_again(r, s, p);
 }
 
 void reads_peer_came(struct reads *r, struct step *s)
 {
 	for (struct parked *p = r->first, *next; p; p = next) {
 		next = p->next;
-		if (!p->refused)
-			continue;
-		p->lacks -= MIN(p->refused, p->lacks);
-		p->refused = 0;
-		if (!p->lacks)
-			wake(r, s, p, ERR_OK);
+		p->deadline = p->limit;
+		if (p->refused)
+			ask_again(r, s, p);
 	}
 }
 
@@ -536,7 +655,7 @@ void reads_tick(struct reads *r, struct step *s)
 	for (struct parked *p = r->first, *next; p; p = next) {
 		next = p->next;
 		if (p->deadline <= s->now)
-			wake(r, s, p, why);
+			wake(r, s, p, p->refused ? ERR_UNREACHABLE : why);
 		else
 			r->due = MIN(r->due, p->deadline);
 	}

@@ -140,7 +140,7 @@ enum event_kind {
 	/* network */
 	EV_UP, /* up: a session with a device */
 	EV_FEATURES, /* features: those of a session, before its first message; without it, none */
-	EV_DOWN, /* peer */
+	EV_DOWN, /* peer, has_hung_up */
 	EV_ROSTER, /* message.bytes: a roster message, decoded here */
 	EV_HEADS, /* message */
 	EV_CARDS, /* message: WIRE_CARDS, WIRE_CARD_DIGEST or WIRE_CARD_INDEX */
@@ -454,6 +454,7 @@ struct event {
 		} up;
 		uint64_t features; /* codec/features.h */
 		bool is_search_promising;
+		bool has_hung_up; /* the session was closed, and has not timed out */
 		struct {
 			struct bytes bytes; /* the whole message */
 		} message;
@@ -547,6 +548,7 @@ struct event {
 			uint64_t up[RATELIMIT_CLASSES],
 				down[RATELIMIT_CLASSES]; /* of contents, bytes a second; 0: any */
 			bool dial; /* ACT_KEEP once more, for all */
+			bool is_offline; /* the folder is paused, or there is no network */
 			bool no_relay;
 			bool no_purge_wait; /* approve other devices' large purges at once */
 			uint64_t relay_rate; /* bytes a second; 0: no limit */

@@ -12,6 +12,8 @@ import signal
 import subprocess
 import sys
 
+import pytest
+
 from devices import PATIENCE, eventually, pair, read, write
 from hangs import (HOUR, NEAR, errors, far, held_readers, life_goes_on, program, readers, release,
                    stopped, waiting)
@@ -126,13 +128,46 @@ def ends_by_itself(make):
 
 
 def holder_killed(make):
-    """With nobody connected, read_timeout is not waited for."""
-    a, b = pair(make, read_timeout=HOUR)
-    paths = far(a, b, 3, 20_000)
+    """Reads wait for it, but not on a device that is paused."""
+    a, b = pair(make, read_timeout=HOUR, working_set="0")
+    early, *paths = far(a, b, 4, 20_000)
     a.kill()
     eventually(lambda: b.connected() == 0, what="solitude")
+    with program("cat", early) as cat:
+        life_goes_on(b, 1)
+        b.run("pause")
+        assert cat.wait(PATIENCE) == 1
     waits_once(b, paths, errno.EHOSTUNREACH)
     life_goes_on(b, 0)
+
+
+def holder_restarts(make):
+    """All settings are the defaults.  A third device stays connected, and lacks the file."""
+    a, b = pair(make)
+    make("gamma").join(a.invite())
+    path, = far(a, b, 1, 20_000)
+    contents = read(a.path("far0"))
+    eventually(lambda: b.connected() == 2, what="both connections")
+    a.stop()
+    eventually(lambda: b.connected() == 1, what="the end of one")
+    with program("cat", path) as cat:
+        eventually(lambda: waiting(b) or cat.poll(), what="the read")
+        a.start()
+        assert cat.communicate(timeout=PATIENCE)[0] == contents
+
+
+def network_lost(make):
+    """A long read_timeout also applies after a start, but only while there is a network."""
+    a, b = cabled(make, HOUR)
+    path, = far(a, b, 1, 20_000)
+    a.stop()
+    b.run("daemon", "restart")
+    with program("cat", path) as cat:
+        eventually(lambda: waiting(b) or cat.poll(), what="the read")
+        with pytest.raises(subprocess.TimeoutExpired):
+            cat.wait(1.5)  # That is longer than the wait of a device that expects nobody.
+        b.unplug()
+        assert cat.wait(PATIENCE) == 1
 
 
 def daemon_killed(make):

@@ -143,6 +143,7 @@ def scrub_and_heal(make):
     version = attr(a, "d/f", "version")
     assert a.json("scrub")["folders"][0]["found"] == 0
     b.stop()
+    a.stop_awaiting()
     spoil(a)
     out = a.run("scrub", code=3)
     assert "1 damaged block" in out and "damaged: d/f" in out, out

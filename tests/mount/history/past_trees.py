@@ -215,6 +215,7 @@ def contents_are_fetched_on_demand(make):
     write(a.path("f"), b"new")
     eventually(lambda: os.path.getsize(b.path("f")) == 3, what="the new version")
     a.stop()
+    b.stop_awaiting()
     assert os.path.getsize(past(b, when, "f")) == MIB
     assert error_of(read, past(b, when, "f")) == errno.EHOSTUNREACH
     a.start()

@@ -102,6 +102,8 @@ def leave_and_return(make):
     assert "connected through a tunnel" in laptop.run("peers")
 
     reach.script(fake_reach.NO_DHT, dht=fake_reach.NO_NETWORK)
+    laptop.run("config", "unset", "folder.docs.read_timeout")  # A longer one is always waited for.
+    laptop.run("daemon", "restart")
     with pytest.raises(OSError) as failure:
         read(laptop.path("second"))
     assert failure.value.errno == errno.EHOSTUNREACH

@@ -125,6 +125,7 @@ def apply_in_both_directions(make):
     a.run("ignore", "apply", code=2)
     assert len(plan(a)) == 3 and plan(a, a.path("lib")) == {"lib": "unshare"}
     b.stop()
+    a.stop_awaiting()
     apply(a, a.path("lib"), code=6)
     assert not ignored(a) & files(a, "lib")
     b.start()

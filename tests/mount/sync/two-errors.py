@@ -243,16 +243,16 @@ def garbage(make):
 
 
 def bytes_nobody_has(make):
-    """A read of bytes that no reachable device has fails before read_timeout, and status says why.
+    """A read of bytes that no reachable device has fails, and status says why.
 
-    test_reads.c shows that it takes less than a second.
+    test_reads.c shows how long it waits.
     """
-    a, b = pair(make, read_timeout=str(2 * PATIENCE))
+    a, b = pair(make)
     write(a.path("f"), os.urandom(300000))
     eventually(lambda: os.path.getsize(b.path("f")) == 300000, what="the file")
     a.unmount()
     a.stop()
-    eventually(lambda: b.connected() == 0, what="the end of the connection")
+    b.stop_awaiting()
 
     def fails(name):
         try:

@@ -55,7 +55,7 @@ def ranges(make):
         assert server.get(link, {"Range": "bytes=6-"})[0] == 412
         assert server.get(link)[2] == b"still open"
         a.stop()
-        eventually(lambda: not b.connected())
+        b.stop_awaiting()
         status, _, body = server.get(server.link("docs/away"), {"Range": "bytes=-1"})
         assert status == 503 and b"cannot read the contents" in body, (status, body)
 

@@ -547,7 +547,7 @@ static void test_an_unknown_message_is_charged_for(void **state)
 	inbox_up(host, &(struct link_up){.session = 1, .who = {{1}}, .dialled = true}, false);
 	const struct inbox_told told = inbox_message(host, 1, BYTES_OF(message));
 
-	inbox_down(host, 1);
+	inbox_down(host, 1, ERR_CLOSED);
 	assert_int_equal(told.bill.requests, 1);
 	assert_int_equal(told.bill.bytes, sizeof(message));
 }

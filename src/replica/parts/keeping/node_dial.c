@@ -34,6 +34,37 @@ struct node_dial {
 	uint64_t reads_usec; /* when to retry them */
 };
 
+static bool is_absent_member(struct node *n, const struct roster_member *m)
+{
+	if (!m || m->role == ROLE_NONE || m->sheet)
+		return false;
+	if (device_equal(&m->device, &n->config.device.pub))
+		return false;
+	for (uint32_t k = 0; k < spread_count(n->spread); k++)
+		if (device_equal(&spread_at(n->spread, k)->device, &m->device))
+			return false;
+	return true;
+}
+
+/* This is the hook of reads_set_members(). */
+static bool is_absent(void *node, const struct device_id *device)
+{
+	struct node *n = node;
+
+	if (device)
+		return is_absent_member(n, roster_find(n->roster, device));
+	for (uint32_t k = 0; k < roster_count(n->roster); k++)
+		if (is_absent_member(n, roster_at(n->roster, k)))
+			return true;
+	return false;
+}
+
+static bool init(struct node *n)
+{
+	reads_set_members(n->reads, is_absent, n);
+	return true;
+}
+
 static void fini(struct node *n)
 {
 	neighbours_fini(&n->dial->neighbours);
@@ -274,7 +305,7 @@ bool node_dial_on_unreachable(struct node *n, struct waiter waiter)
 
 	if (waiter.kind == WAITER_READ)
 		return (is_large && hold_read(n, waiter.id)) ||
-		       reads_await_search(n->reads, waiter.id);
+		       reads_await_member(n->reads, waiter.id, n->now);
 	if (!is_large)
 		return false;
 	d->edit_failed |= is_edit;
@@ -308,14 +339,14 @@ static void request_sources(struct node *n)
 		(void)search(n);
 }
 
-/* A read that is woken without its block asks all connected members again. */
-static void retry_reads(struct node *n)
+static enum err retry_reads(struct node *n)
 {
 	struct node_dial *d = n->dial;
 
 	for (uint32_t k = 0; k < d->reads_count; k++)
-		reads_settled(n->reads, &n->step, d->reads[k], ERR_OK);
+		reads_ask_again(n->reads, &n->step, d->reads[k]);
 	d->reads_count = 0;
+	return fetch_pump(n->fetch, &n->step); /* The step's own call is over. */
 }
 
 /* Follow the step's sessions and reads, and do the work that is due. */
@@ -327,12 +358,12 @@ static enum err node_dial_end_step(struct node *n, const struct event *ev)
 
 	if (is_large && ev->kind == EV_READ && reads_file(n->reads, ev->read.tag, &file))
 		(void)request_author(n, file);
-	if (ev->kind == EV_UP) {
+	if (ev->kind == EV_UP)
 		d->reads_usec = MIN(d->reads_usec, n->now + GATHER_USEC);
-		reads_peer_came(n->reads, &n->step);
-	}
-	if (d->reads_count && d->reads_usec <= n->now)
-		retry_reads(n);
+	const enum err e = d->reads_count && d->reads_usec <= n->now ? retry_reads(n) : ERR_OK;
+
+	if (e)
+		return e;
 	if (d->downloads_usec && d->downloads_usec <= n->now)
 		request_sources(n);
 	if ((is_large && (ev->kind == EV_UP || ev->kind == EV_DOWN)) ||
@@ -359,6 +390,7 @@ static void check(struct node *n)
 
 const struct part node_dial_part = {
 	PART_STATE(dial),
+	.init = init,
 	.fini = fini,
 	.end_step = node_dial_end_step,
 	.deadline = node_dial_deadline,

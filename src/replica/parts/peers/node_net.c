@@ -593,6 +593,7 @@ enum err node_net_on_up(struct node *n, struct event *ev)
 	if (node_dates_has_ended(n, &p->device))
 		return refuse_ended(n, p);
 	node_pieces_up(n, p);
+	reads_peer_came(n->reads, &n->step);
 	return spread_greet(n->spread, &n->step, p);
 }
 
@@ -612,12 +613,16 @@ void node_net_drop_unheld(struct node *n)
 
 enum err node_net_on_down(struct node *n, struct event *ev)
 {
+	const struct peer *p = spread_find(n->spread, ev->peer);
+
 	if (stand_in_has_session(&n->net->stand_in, ev->peer))
 		stand_in_end(&n->net->stand_in);
+	if (p && !p->joining && ev->has_hung_up)
+		reads_note_hang_up(n->reads, &p->device, n->now);
 	fetch_down(n->fetch, ev->peer);
 	node_keep_resume(n);
-	reads_peer_gone(n->reads, &n->step);
 	spread_down(n->spread, ev->peer);
+	reads_peer_gone(n->reads, &n->step);
 	n->net->waiting_due |= log_waiting(n->log) > 0; /* for drop_orphans() */
 	return ERR_OK;
 }

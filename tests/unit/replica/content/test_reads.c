@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: MIT
 /* test_reads.c - reads of bytes that are not here: parked, woken, failed in time, given up */
+#include "base/duration.h"
 #include "fake_suite.h"
 #include "pair.h"
+#include "replica/content/read_wait.h"
 #include "replica/content/reads.h"
 #include "replica/parts/fs/node_probe.h"
 #include "replica/parts/keeping/node_pieces.h"
@@ -375,10 +377,10 @@ static void test_read_fails_with_the_search(void **state)
 /* The connected device lacks the block, but the one that is being searched for may have it. */
 static void test_refused_read_waits_for_a_search(void **state)
 {
-	static const enum err outcomes[] = {ERR_OK, ERR_UNREACHABLE, ERR_TIMEDOUT};
+	enum { MEMBER_COMES, SEARCH_ENDS, TIME_IS_UP, OUTCOMES };
 
 	(void)state;
-	for (size_t k = 0; k < ARRAY_LEN(outcomes); k++) {
+	for (int outcome = 0; outcome < OUTCOMES; outcome++) {
 		struct pair p;
 		struct inode_id i;
 		const uint64_t f = begin(&p, &i);
@@ -386,18 +388,206 @@ static void test_refused_read_waits_for_a_search(void **state)
 		search(&p, true);
 		read_and_refuse(&p, f);
 		assert_int_equal(p.b.woken_count, 0);
-		if (outcomes[k] == ERR_OK) {
+		if (outcome == MEMBER_COMES) {
+			p.a.deaf = false;
 			pair_unlink(&p);
 			pair_link(&p);
-		} else if (outcomes[k] == ERR_UNREACHABLE) {
+			pair_run(&p);
+		} else if (outcome == SEARCH_ENDS) {
 			search(&p, false);
 		} else {
 			pair_wait(&p, (uint64_t)p.b.config.read_timeout_ms * 1000);
 		}
 		assert_int_equal(p.b.woken_count, 1);
-		assert_int_equal(p.b.woken[0].err, outcomes[k]);
+		assert_int_equal(p.b.woken[0].err,
+				 outcome == MEMBER_COMES ? ERR_OK : ERR_UNREACHABLE);
 		pair_fini(&p);
 	}
+}
+
+static void test_each_reason_to_wait(void **state)
+{
+	constexpr uint64_t usual = READ_WAIT_DEFAULT_USEC;
+	constexpr uint64_t longer = usual + 1;
+	static const struct {
+		struct read_wait_facts facts;
+		enum read_wait reason;
+	} rows[] = {
+		{{.timeout_usec = usual, .has_absent_member = true}, READ_WAIT_NOBODY_EXPECTED},
+		{{.timeout_usec = 1, .has_absent_member = true}, READ_WAIT_NOBODY_EXPECTED},
+		{{.timeout_usec = usual, .has_absent_member = true, .has_recent_hang_up = true},
+		 READ_WAIT_FOR_RESTART},
+		{{.timeout_usec = longer, .has_absent_member = true}, READ_WAIT_BY_SETTING},
+		{{.timeout_usec = longer, .has_absent_member = true, .has_recent_hang_up = true},
+		 READ_WAIT_BY_SETTING},
+		{{.timeout_usec = longer, .has_absent_member = false}, READ_WAIT_ALL_CONNECTED},
+		{{.timeout_usec = longer, .is_offline = true, .has_absent_member = true},
+		 READ_WAIT_OFFLINE},
+		{{.timeout_usec = usual,
+		  .is_offline = true,
+		  .has_absent_member = true,
+		  .has_recent_hang_up = true},
+		 READ_WAIT_OFFLINE},
+		{{.timeout_usec = usual, .is_searching = true, .has_absent_member = true},
+		 READ_WAIT_FOR_SEARCH},
+	};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
+		assert_int_equal(read_wait_judge(&rows[k].facts), rows[k].reason);
+}
+
+static void set_offline(struct pair *p, bool is_offline)
+{
+	struct event ev = {.kind = EV_POLICY, .policy.is_offline = is_offline};
+
+	assert_int_equal(pair_step(&p->b, &ev), ERR_OK);
+}
+
+/* Do what begin() does, but B is online and has that read_timeout. */
+static uint64_t begin_online(struct pair *p, uint64_t timeout_usec)
+{
+	struct inode_id i;
+
+	assert_int_equal(pair_close(&p->b, begin(p, &i), false), ERR_OK);
+	pair_unlink(p);
+	pair_stop(&p->b);
+	p->b.config.read_timeout_ms = (uint32_t)(timeout_usec / 1000);
+	pair_start(&p->b);
+	set_offline(p, false);
+	pair_link(p);
+	pair_run(p);
+	return pair_open(&p->b, i, false);
+}
+
+static void hang_up(struct pair *p)
+{
+	struct event ev = {.kind = EV_DOWN, .peer = p->session, .has_hung_up = true};
+
+	assert_int_equal(pair_step(&p->b, &ev), ERR_OK);
+	pair_unlink(p);
+}
+
+/* Check that B's only read fails after exactly so long. */
+static void expect_failure_after(struct pair *p, uint64_t usec)
+{
+	if (usec)
+		pair_wait(p, usec - 1);
+	assert_int_equal(p->b.woken_count, 0);
+	pair_wait(p, 1);
+	assert_int_equal(p->b.woken_count, 1);
+	assert_int_equal(p->b.woken[0].err, ERR_UNREACHABLE);
+	p->b.woken_count = 0;
+}
+
+/* The read begins before the hang-up, or after it. */
+static void test_read_survives_a_restart(void **state)
+{
+	(void)state;
+	for (int moment = 0; moment < 2; moment++) {
+		struct pair p;
+		const uint64_t f = begin_online(&p, READ_WAIT_DEFAULT_USEC);
+
+		if (moment == 1)
+			hang_up(&p);
+		assert_int_equal(read_chunk(&p, f, 3, 1), ERR_AGAIN);
+		if (moment == 0)
+			hang_up(&p);
+		pair_wait(&p, READ_WAIT_DEFAULT_USEC - 1);
+		assert_int_equal(p.b.woken_count, 0);
+		pair_link(&p);
+		pair_run(&p);
+		assert_int_equal(p.b.woken_count, 1);
+		assert_int_equal(p.b.woken[0].err, ERR_OK);
+		assert_int_equal(read_chunk(&p, f, 3, 1), ERR_OK);
+		pair_fini(&p);
+	}
+}
+
+static void test_reads_share_the_wait_after_a_hang_up(void **state)
+{
+	struct pair p;
+	const uint64_t f = begin_online(&p, READ_WAIT_DEFAULT_USEC);
+
+	(void)state;
+	hang_up(&p);
+	pair_wait(&p, 5 * SECOND_USEC);
+	assert_int_equal(read_chunk(&p, f, 3, 1), ERR_AGAIN);
+	expect_failure_after(&p, READ_WAIT_DEFAULT_USEC - 5 * SECOND_USEC);
+	assert_int_equal(read_chunk(&p, f, 4, 2), ERR_AGAIN);
+	expect_failure_after(&p, 0);
+	pair_fini(&p);
+}
+
+static void test_member_that_is_back_is_not_awaited(void **state)
+{
+	struct pair p;
+	const uint64_t f = begin_online(&p, READ_WAIT_DEFAULT_USEC);
+
+	(void)state;
+	hang_up(&p);
+	pair_link(&p);
+	pair_run(&p);
+	read_and_refuse(&p, f);
+	assert_int_equal(p.b.woken_count, 1);
+	assert_int_equal(p.b.woken[0].err, ERR_UNREACHABLE);
+	pair_fini(&p);
+}
+
+static void test_only_a_long_timeout_outlasts_a_lost_connection(void **state)
+{
+	static const uint64_t rows[][2] = {{READ_WAIT_DEFAULT_USEC, READS_ALONE_USEC},
+					   {600 * SECOND_USEC, 600 * SECOND_USEC}};
+
+	(void)state;
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		struct pair p;
+		const uint64_t f = begin_online(&p, rows[k][0]);
+
+		pair_unlink(&p);
+		assert_int_equal(read_chunk(&p, f, 3, 1), ERR_AGAIN);
+		expect_failure_after(&p, rows[k][1]);
+		pair_fini(&p);
+	}
+}
+
+/* The sessions of a folder that is paused end before or after it hears of the pause. */
+static void test_offline_device_does_not_wait(void **state)
+{
+	(void)state;
+	for (int moment = 0; moment < 2; moment++) {
+		struct pair p;
+		const uint64_t f = begin_online(&p, READ_WAIT_DEFAULT_USEC);
+
+		set_offline(&p, moment == 0);
+		hang_up(&p);
+		assert_int_equal(read_chunk(&p, f, 3, 1), ERR_AGAIN);
+		set_offline(&p, true);
+		expect_failure_after(&p, READS_ALONE_USEC);
+		set_offline(&p, false);
+		assert_int_equal(read_chunk(&p, f, 3, 2), ERR_AGAIN);
+		expect_failure_after(&p, 0);
+		pair_fini(&p);
+	}
+}
+
+static void test_flapping_member_cannot_hold_a_read(void **state)
+{
+	struct pair p;
+	const uint64_t f = begin_online(&p, READ_WAIT_DEFAULT_USEC);
+
+	(void)state;
+	search(&p, true);
+	read_and_refuse(&p, f);
+	hang_up(&p);
+	search(&p, false);
+	for (int seconds = 0; seconds < 19; seconds++) {
+		pair_wait(&p, SECOND_USEC);
+		pair_link(&p);
+		hang_up(&p);
+	}
+	expect_failure_after(&p, SECOND_USEC);
+	pair_fini(&p);
 }
 
 /* Who asks politely does not wait; who gives no tag is not parked; who gives up is forgotten. */
@@ -742,6 +932,13 @@ int main(void)
 		cmocka_unit_test(test_read_waits_for_a_search),
 		cmocka_unit_test(test_read_fails_with_the_search),
 		cmocka_unit_test(test_refused_read_waits_for_a_search),
+		cmocka_unit_test(test_each_reason_to_wait),
+		cmocka_unit_test(test_read_survives_a_restart),
+		cmocka_unit_test(test_reads_share_the_wait_after_a_hang_up),
+		cmocka_unit_test(test_member_that_is_back_is_not_awaited),
+		cmocka_unit_test(test_only_a_long_timeout_outlasts_a_lost_connection),
+		cmocka_unit_test(test_offline_device_does_not_wait),
+		cmocka_unit_test(test_flapping_member_cannot_hold_a_read),
 		cmocka_unit_test(test_one_round_trip),
 		cmocka_unit_test(test_who_does_not_wait),
 		cmocka_unit_test(test_which_opens_need_a_probe),
