@@ -5,7 +5,7 @@
 
 static const struct command_option claim_options[] = {
 	{"timeout", "DURATION", "Wait this long for the file, then give up with exit code 7"},
-	{"via", "DEVICE", "Require the confirmation of this device instead of all writers"},
+	{"via", "DEVICE", "Require the confirmation of this device instead of a majority"},
 	{0},
 };
 
@@ -25,7 +25,8 @@ const struct command cmd_claims_commands[] = {
 			"devices that it could not ask.\n"
 			"With -- and a program, wait until the file is free, run the program, "
 			"release the file, and return the program's status. This fails unless "
-			"all writers confirm, or the device that every job names with --via.",
+			"more than half of the writers confirm, or the device that every job names "
+			"with --via.",
 		.example = "peerfs claim plan.dwg\n"
 			   "peerfs claim results.csv --via nas -- sh -c './job >>results.csv'",
 		.options = claim_options,

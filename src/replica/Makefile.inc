@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
+	src/replica/claim_rule.c src/replica/claim_rule.h \
 	src/replica/claims.c src/replica/claims.h \
 	src/replica/guests.c src/replica/guests.h \
 	src/replica/own_changes.c src/replica/own_changes.h \

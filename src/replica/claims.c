@@ -258,7 +258,7 @@ bool claims_may_be_hidden(struct node *n)
 	return false;
 }
 
-bool claims_has_witness(struct node *n, const struct node_member *m, struct where *published)
+static bool has_confirmed(struct node *n, const struct node_member *m, struct where *published)
 {
 	const struct peer *p = spread_find(n->spread, m->peer);
 	const uint64_t own = log_current(n->log);
@@ -275,6 +275,33 @@ bool claims_has_witness(struct node *n, const struct node_member *m, struct wher
 		return m->self;
 	/* If the current log is still empty, the claim is in an earlier one. */
 	return published->seq ? vector_get(p->theirs, published->inc) >= published->seq : !m->lacks;
+}
+
+struct claim_witness claims_witness(struct node *n, const struct node_member *m,
+				    enum claim_quorum quorum, bool is_named,
+				    struct where *published)
+{
+	struct claim_witness w = {.is_writer = m->role >= ROLE_WRITER && !m->sheet,
+				  .is_helper = m->role == ROLE_HELPER,
+				  .is_self = m->self,
+				  .is_connected = m->connected || m->self,
+				  .is_named = is_named};
+
+	w.has_confirmed = claim_rule_is_asked(quorum, &w) && has_confirmed(n, m, published);
+	return w;
+}
+
+enum claim_step claims_next_step(const struct claim *c, bool is_stored, const struct claim *rival,
+				 enum claim_verdict verdict)
+{
+	const struct claim_facts facts = {.is_stored = is_stored,
+					  .is_held = c->is_held,
+					  .verdict = verdict,
+					  .has_rival = rival != NULL,
+					  .is_rival_first =
+						  rival && (rival->is_held || rival->id <= c->id)};
+
+	return claim_rule_next(&facts);
 }
 
 static void add_written(void *inodes, const struct open_file *file)

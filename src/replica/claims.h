@@ -13,11 +13,12 @@
  * I2  A device uses its lowest free slot, because a removed attribute keeps its row for ever.
  * I3  A device publishes a pending claim, waits until its witnesses have it, applies all that they
  *     have, and only then looks for rivals.  Of two devices that share a witness, or are each
- *     other's, at least one therefore sees the other.
+ *     other's, at least one therefore sees the other.  claim_rule.h chooses the witnesses.
  */
 #ifndef PEERFS_CLAIMS_H
 #define PEERFS_CLAIMS_H
 
+#include "replica/claim_rule.h"
 #include "replica/node.h"
 
 #define CLAIMS_SLOTS 1024 /* for each device */
@@ -80,9 +81,15 @@ uint16_t claims_free_slot(const struct claims *list);
 /* Return true if changes of a writer are quarantined here.  They may contain claims. */
 bool claims_may_be_hidden(struct node *n);
 
-/* Return true if a member, which may be this device, is a witness of its claims (I3).  Zero
+/* Describe a member, which may be this device, as a witness of this device's claims (I3).  Zero
  * *published after writing a claim.  It keeps later changes from delaying the answer. */
-bool claims_has_witness(struct node *n, const struct node_member *m, struct where *published);
+struct claim_witness claims_witness(struct node *n, const struct node_member *m,
+				    enum claim_quorum quorum, bool is_named,
+				    struct where *published);
+
+/* Decide about this device's claim c.  rival is the result of claims_rival(). */
+enum claim_step claims_next_step(const struct claim *c, bool is_stored, const struct claim *rival,
+				 enum claim_verdict verdict);
 
 /* Append the struct inode_id of each file that is open for writing. */
 void claims_list_written(struct node *n, struct wr *inodes);

@@ -18,6 +18,7 @@
 #include "needed.h"
 #include "oracle.h"
 #include "overtaking.h"
+#include "queue.h"
 #include "simfile.h"
 #include "simnet.h"
 #include "simnode.h"
@@ -248,7 +249,9 @@ static void stop_or_start(struct simnode *n, const struct item *i)
 
 static void dispatch_by_range(struct simnode *n, const struct item *i)
 {
-	if (i->kind == ITEM_UNTIL)
+	if (i->kind == ITEM_CLAIM)
+		queue_item(n, i);
+	else if (i->kind == ITEM_UNTIL)
 		dates_item(n, i);
 	else if (i->kind >= ITEM_OWN)
 		theft_item(n, i);

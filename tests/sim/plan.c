@@ -10,6 +10,7 @@
 #include "losing.h"
 #include "overtaking.h"
 #include "plan_checkpoints.h"
+#include "queue.h"
 #include "replica/retention/cache.h"
 #include "theft.h"
 #include <inttypes.h>
@@ -82,7 +83,8 @@ static const char *const kinds[ITEM_KINDS] = {[ITEM_MAKE] = "make",
 					      [ITEM_USURP] = "usurp",
 					      [ITEM_DISOWN] = "disown",
 					      [ITEM_RECOVER] = "recover",
-					      [ITEM_UNTIL] = "until"};
+					      [ITEM_UNTIL] = "until",
+					      [ITEM_CLAIM] = "claim"};
 
 const char *plan_kind_text(enum item_kind k)
 {
@@ -722,6 +724,10 @@ void plan_draw(struct plan *p, const struct options *order)
 	}
 	if (o->dates) {
 		dates_draw(p);
+		return;
+	}
+	if (o->queue) {
+		queue_draw(p);
 		return;
 	}
 	p->races = true;

@@ -33,6 +33,7 @@ struct options {
 	bool deaths; /* devices die for good: deaths.h */
 	bool theft; /* an admin's device is stolen from a folder with an owner key: theft.h */
 	bool dates; /* the access of members ends on dates: dates.h */
+	bool queue; /* writers take jobs under claims: queue.h */
 	bool hands_over; /* daemons restart while files stay open */
 };
 
@@ -116,6 +117,8 @@ enum item_kind {
 	ITEM_RECOVER, /* the owner key is used at this device */
 	/* worlds with dates */
 	ITEM_UNTIL, /* an admin sets or removes a date, which is half of len ahead */
+	/* worlds with a queue */
+	ITEM_CLAIM, /* peerfs claim --timeout len -- PROGRAM */
 	ITEM_KINDS
 };
 struct item {

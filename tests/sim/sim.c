@@ -15,7 +15,7 @@
  * With --checkpoints, devices make checkpoints, truncate their logs and join late
  * (checkpointing.h).  With --hand-over, daemons restart while files stay open, also in a script
  * (plan_hand_overs.h).  With --deaths, devices die for good (deaths.h).  With --dates, the access
- * of members ends (dates.h).
+ * of members ends (dates.h).  With --queue, writers take jobs under claims (queue.h).
  */
 #include "long.h"
 #include "runs.h"
@@ -32,27 +32,40 @@ static int usage(const char *name)
 		"usage: %s [--seed N] [--runs N] [--nodes N] [--steps N] [--seconds N]\n"
 		"          [--small] [--twice] [--here] [--unsynced] [--roles] [--forks]\n"
 		"          [--mixed] [--collect] [--helper] [--checkpoints] [--hand-over]\n"
-		"          [--deaths] [--theft] [--dates] [--script FILE [--vary]] [--shrink]\n"
-		"          [--verbose]\n"
+		"          [--deaths] [--theft] [--dates] [--queue] [--script FILE [--vary]]\n"
+		"          [--shrink] [--verbose]\n"
 		"       %s --long FILE [--jobs N] [--seed N] [--runs N] [--seconds N]\n",
 		name, name);
 	return 2;
 }
 
-static const struct option options[] = {
-	{"seed", required_argument, NULL, 's'},    {"runs", required_argument, NULL, 'r'},
-	{"nodes", required_argument, NULL, 'n'},   {"steps", required_argument, NULL, 't'},
-	{"seconds", required_argument, NULL, 'S'}, {"twice", no_argument, NULL, '2'},
-	{"here", no_argument, NULL, 'h'},          {"unsynced", no_argument, NULL, 'u'},
-	{"roles", no_argument, NULL, 'R'},         {"small", no_argument, NULL, 'm'},
-	{"forks", no_argument, NULL, 'f'},         {"script", required_argument, NULL, 'c'},
-	{"vary", no_argument, NULL, 'V'},          {"mixed", no_argument, NULL, 'M'},
-	{"long", required_argument, NULL, 'l'},    {"jobs", required_argument, NULL, 'j'},
-	{"shrink", no_argument, NULL, 'k'},        {"verbose", no_argument, NULL, 'v'},
-	{"collect", no_argument, NULL, 'g'},       {"helper", no_argument, NULL, 'H'},
-	{"checkpoints", no_argument, NULL, 'C'},   {"hand-over", no_argument, NULL, 'O'},
-	{"deaths", no_argument, NULL, 'D'},        {"theft", no_argument, NULL, 'T'},
-	{"dates", no_argument, NULL, 'U'},         {NULL, 0, NULL, 0}};
+static const struct option options[] = {{"seed", required_argument, NULL, 's'},
+					{"runs", required_argument, NULL, 'r'},
+					{"nodes", required_argument, NULL, 'n'},
+					{"steps", required_argument, NULL, 't'},
+					{"seconds", required_argument, NULL, 'S'},
+					{"twice", no_argument, NULL, '2'},
+					{"here", no_argument, NULL, 'h'},
+					{"unsynced", no_argument, NULL, 'u'},
+					{"roles", no_argument, NULL, 'R'},
+					{"small", no_argument, NULL, 'm'},
+					{"forks", no_argument, NULL, 'f'},
+					{"script", required_argument, NULL, 'c'},
+					{"vary", no_argument, NULL, 'V'},
+					{"mixed", no_argument, NULL, 'M'},
+					{"long", required_argument, NULL, 'l'},
+					{"jobs", required_argument, NULL, 'j'},
+					{"shrink", no_argument, NULL, 'k'},
+					{"verbose", no_argument, NULL, 'v'},
+					{"collect", no_argument, NULL, 'g'},
+					{"helper", no_argument, NULL, 'H'},
+					{"checkpoints", no_argument, NULL, 'C'},
+					{"hand-over", no_argument, NULL, 'O'},
+					{"deaths", no_argument, NULL, 'D'},
+					{"theft", no_argument, NULL, 'T'},
+					{"dates", no_argument, NULL, 'U'},
+					{"queue", no_argument, NULL, 'Q'},
+					{NULL, 0, NULL, 0}};
 
 static bool parse(int argc, char **argv, struct order *p, struct long_order *l)
 {
@@ -62,7 +75,7 @@ static bool parse(int argc, char **argv, struct order *p, struct long_order *l)
 		['M'] = &p->o.mixed,    ['k'] = &p->shrink,       ['v'] = &p->o.verbose,
 		['g'] = &p->o.collects, ['H'] = &p->o.helper,     ['C'] = &p->o.checkpoints,
 		['V'] = &p->varies,     ['O'] = &p->o.hands_over, ['D'] = &p->o.deaths,
-		['T'] = &p->o.theft,    ['U'] = &p->o.dates};
+		['T'] = &p->o.theft,    ['U'] = &p->o.dates,      ['Q'] = &p->o.queue};
 	int c;
 
 	while ((c = getopt_long(argc, argv, "", options, NULL)) != -1) {

@@ -23,6 +23,7 @@
 #include "liar.h"
 #include "needed.h"
 #include "oracle.h"
+#include "queue.h"
 #include "replica/node_impl.h"
 #include "replica/oplog/log_base.h"
 #include "returning.h"
@@ -282,6 +283,9 @@ static void next(struct world *w)
 	case TIMER_ITEM:
 	case TIMER_AWAITED:
 		on_item(w, t.a, t.kind == TIMER_AWAITED);
+		break;
+	case TIMER_CLAIM:
+		queue_timer(&w->nodes[t.node]);
 		break;
 	case TIMER_HEAL:
 		faults_over(w, &t);
@@ -906,6 +910,8 @@ enum world_answer world_run(const struct plan *p, bool verbose, struct world_sum
 		safety(w);
 	if (!w->failed && plan_has(p, ITEM_UNTIL, ITEM_UNTIL))
 		dates_lift(w);
+	if (!w->failed && plan_has(p, ITEM_CLAIM, ITEM_CLAIM))
+		queue_finale(w, run_until);
 	if (plan_has(p, ITEM_SAVE, ITEM_BURY)) /* such a world cannot heal */
 		(void)run(w, EXPIRY_WORK, NULL);
 	else if (plan_has(p, ITEM_OWN, ITEM_OWN))

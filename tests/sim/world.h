@@ -40,6 +40,7 @@ enum timer_kind {
 	TIMER_ERASE, /* the owner compacts the journal and erases unused bytes */
 	TIMER_LOSE, /* bytes: a command of losing.c */
 	TIMER_AWAITED, /* a: item of the plan whose device now works on a checkpoint */
+	TIMER_CLAIM, /* the command of queue.c goes on, in any life of its node */
 	TIMER_JUDGE /* a: the question of an ACT_JUDGE_FILL */
 };
 struct timer {
@@ -139,6 +140,14 @@ struct simnode {
 		size_t cursor; /* of compacting_next() */
 		uint32_t stale; /* rebuilds in a row that were given up */
 	} rebuilding;
+	struct claiming { /* the command of queue.c */
+		enum { CLAIMING_IDLE, CLAIMING_WAITS, CLAIMING_RUNS, CLAIMING_RELEASES } phase;
+		uint64_t id;
+		uint64_t until; /* the end of its timeout, and later that of its program */
+		uint64_t written_at; /* its claim */
+		struct where published; /* for claims_witness(), valid in that life */
+		uint32_t life;
+	} claiming;
 	struct user_command *commands; /* of commands.c, which wait for TIMER_COMMAND */
 	struct job *jobs; /* of simpool.c, which wait for TIMER_SEALED */
 	uint8_t secret[32];
@@ -246,6 +255,7 @@ struct world {
 	uint64_t counts[WORLD_COUNTS];
 	struct inode_id secret; /* the marked file of purging.h; or {0, 0} */
 	struct wr dates; /* of dates.c */
+	uint64_t jobs_done; /* of queue.c */
 	struct wr saves; /* of deaths.c */
 	struct wr replaced; /* of last_days.c */
 	struct wr purged; /* struct inode_id */

@@ -154,7 +154,8 @@ static enum exits refuse_unconfirmed(const struct job *j, const json_t *answer)
 		EXIT_TIME, "cannot claim %s: no confirmation from %s. %s", j->path,
 		absent[0] ? absent : names(answer, "unconfirmed"),
 		j->via ? "Run: peerfs peers"
-		       : "To ask only one device, give every job the same --via DEVICE.");
+		       : "More than half of the writers must confirm. To ask only one device, "
+			 "give every job the same --via DEVICE.");
 }
 
 static enum exits acquire(const struct job *j, json_t **answer)

@@ -13,10 +13,12 @@ import sys
 
 import pytest
 
+import barrier
 from adopting import Ordinary
 from devices import (FULL, PATIENCE, PEERFS, SOURCE, Device, eventually, freeze, helper, pair, read,
                      same, skip, write)
 from network import Machine, switch
+from released import Released
 from watching import Follower, diverge, make_conflicts
 from webpage import Server
 
@@ -478,6 +480,54 @@ def claimed_increments_are_not_lost(make):
     with concurrent.futures.ThreadPoolExecutor() as pool:
         list(pool.map(count, devices))
     assert [int(data) for _, data in same(*devices).values()] == [3 * rounds] * 2
+
+
+def a_command_needs_a_majority_of_the_writers(make):
+    """The laptop's lid is closed, so its sessions last for a while.  Later it is switched off."""
+    a, b, laptop = three(make)
+
+    def increment(device):
+        device.run("claim", device.path("f"), *PATIENT, "--", "sh", "-c", INCREMENT,
+                   device.path("f"))
+        assert device.error == ""
+
+    pid = laptop.pid()
+    with barrier.off():
+        freeze(pid)
+        increment(a)
+    laptop.kill(pid)
+    increment(b)
+    increment(a)
+    assert read(a.path("f")) == b"3\n"
+    pause(b)
+    for device, others in (a, "beta, gamma"), (b, "alpha, gamma"):
+        device.run("claim", device.path("f"), "--timeout", "0.1", "--", "true", code=7)
+        assert f"no confirmation from {others}. More than half" in device.error
+
+
+def the_previous_release_is_a_witness_and_a_rival(make):
+    a, old = make("alpha"), make("old", Released)
+    a.create()
+    write(a.path("f"), b"0\n")
+    b = make("beta")
+    for device in old, b:
+        device.join(a.invite())
+    eventually(lambda: all(d.connected() == 2 for d in (a, old, b)))
+    job = hold(old, "f")
+    pause(b)
+    a.run("claim", a.path("f"), "--timeout", "0", "--", "true", code=8)
+    job.stdin.close()
+    job.wait(PATIENCE)
+    job = hold(a, "f")
+    pause(a)
+    b.run("resume")
+    eventually(lambda: holders(b) == ["alpha"])  # It has heard of the claim from the witness.
+    b.run("claim", b.path("f"), "--timeout", "1", "--", "true", code=7)
+    assert "claimed by a command on alpha" in b.error
+    a.run("resume")
+    job.stdin.close()
+    job.wait(PATIENCE)
+    b.run("claim", b.path("f"), *PATIENT, "--", "true")
 
 
 def other_work_does_not_delay_a_claim(make):

@@ -29,48 +29,56 @@ struct request {
 	struct claim claim;
 	struct shown file; /* the type is 0 if there is none */
 	struct candidates candidates;
-	struct person_devices via; /* the required witnesses; none: all writers */
-	bool is_strict; /* disconnected witnesses count too */
+	struct person_devices via; /* the witnesses that --via names, or none */
+	enum claim_quorum quorum; /* without --via */
+	int64_t written_ms; /* the time of the claim or release that they confirm */
 	struct claims list;
 	struct where published;
 	json_t *answer;
 	enum err error;
 	struct node_member members[MEMBERS_MAX];
+	struct claim_witness witnesses[MEMBERS_MAX]; /* one for each member */
 };
 
 /* ---- witnesses ---- */
 
-enum witnesses { WITNESSES_ABSENT, WITNESSES_AWAITED, WITNESSES_DONE };
-
-/* Put the members that have not confirmed into the answer.  The caller holds the lock. */
-static enum witnesses count_witnesses(struct request *r)
+/* List the members that were asked and have not confirmed, and those of them that are absent. */
+static void name_unconfirmed(struct request *r, enum claim_quorum quorum, uint32_t count)
 {
-	const uint32_t count = node_members(host_node(r->host), r->members, MEMBERS_MAX);
 	json_t *unconfirmed = json_array(), *absent = json_array();
-	enum witnesses result = WITNESSES_DONE;
 
-	for (const struct node_member *m = r->members; m < r->members + count; m++) {
-		const bool is_writer = m->role >= ROLE_WRITER && !m->sheet && !m->self;
-		const bool is_present = m->connected || m->self;
-		const bool is_asked = r->via.count
-					      ? person_devices_has(&r->via, &m->device)
-					      : is_writer || (!r->is_strict &&
-							      m->role == ROLE_HELPER && is_present);
+	for (uint32_t i = 0; i < count; i++) {
+		const struct claim_witness *w = &r->witnesses[i];
 
-		if (!is_asked || claims_has_witness(host_node(r->host), m, &r->published))
+		if (!claim_rule_is_asked(quorum, w) || w->has_confirmed)
 			continue;
-		(void)json_array_append_new(unconfirmed, tell_text(m->name));
-		if (!is_present)
-			(void)json_array_append_new(absent, tell_text(m->name));
-		if (!is_present && r->is_strict)
-			result = WITNESSES_ABSENT;
-		else if (is_present && result == WITNESSES_DONE)
-			result = WITNESSES_AWAITED;
+		(void)json_array_append_new(unconfirmed, tell_text(r->members[i].name));
+		if (!w->is_connected)
+			(void)json_array_append_new(absent, tell_text(r->members[i].name));
 	}
 	field_set(r->answer, "unconfirmed", unconfirmed);
 	field_set(r->answer, "disconnected", absent);
-	field_set_flag(r->answer, "quarantine", claims_may_be_hidden(host_node(r->host)));
-	return result;
+}
+
+/* Put the members that are still needed into the answer.  The caller holds the lock. */
+static enum claim_verdict count_witnesses(struct request *r, int64_t now_ms)
+{
+	struct node *n = host_node(r->host);
+	const enum claim_quorum quorum = r->via.count ? CLAIM_ASKS_NAMED : r->quorum;
+	const uint32_t count = node_members(n, r->members, MEMBERS_MAX);
+
+	for (uint32_t i = 0; i < count; i++)
+		r->witnesses[i] = claims_witness(n, &r->members[i], quorum,
+						 person_devices_has(&r->via, &r->members[i].device),
+						 &r->published);
+	const enum claim_verdict verdict =
+		claim_rule_count(quorum, r->witnesses, count, now_ms - r->written_ms);
+	/* A user's claim guarantees nothing about the absent writers, so it names them. */
+	const bool is_enough = verdict == CLAIM_CONFIRMED && quorum != CLAIM_ASKS_CONNECTED;
+
+	name_unconfirmed(r, quorum, is_enough ? 0 : count);
+	field_set_flag(r->answer, "quarantine", claims_may_be_hidden(n));
+	return verdict;
 }
 
 /* Require the present computers of the person whom the request names. */
@@ -146,34 +154,44 @@ static enum err write_claim(struct request *r, bool is_held)
 					    : fail(ERR_FULL);
 }
 
+static enum err take_step(struct request *r, enum claim_step step)
+{
+	switch (step) {
+	case CLAIM_WITHDRAW:
+		return claim_store_remove(r->host, &r->claim);
+	case CLAIM_PUBLISH:
+		return write_claim(r, r->claim.is_held);
+	case CLAIM_TAKE:
+		return write_claim(r, true);
+	case CLAIM_WAIT:
+		break;
+	}
+	return ERR_OK;
+}
+
 /* Take the next step of I3 in claims.h.  Return true if the client should get the answer now. */
 static bool advance(struct request *r)
 {
+	const int64_t now_ms = host_wall_ms(r->host);
+
 	host_lock(r->host);
 	r->error = claims_load(host_node(r->host), &r->list);
 	const bool is_stored = find_own(r);
-	const enum witnesses witnesses = count_witnesses(r);
+
+	r->written_ms = r->claim.since_ms;
+	enum claim_verdict verdict = count_witnesses(r, now_ms);
 	const struct claim *rival = claims_rival(host_node(r->host), &r->list, &r->claim);
 	json_t *described = claim_list_describe(host_node(r->host), &r->list, rival);
 
 	host_unlock(r->host);
 	field_set(r->answer, "rival", described ? described : json_null());
-	const bool is_confirmed = witnesses == WITNESSES_DONE ||
-				  (!r->is_strict && field_flag(r->parameters, "anyway"));
-	const bool gives_way =
-		witnesses == WITNESSES_ABSENT ||
-		(rival && (!is_stored || rival->is_held || rival->id <= r->claim.id));
-
 	if (r->error)
 		return true;
-	if (gives_way && is_stored && !r->claim.is_held)
-		r->error = claim_store_remove(r->host, &r->claim);
-	else if (!gives_way && !is_stored)
-		r->error = write_claim(r, r->claim.is_held);
-	else if (!rival && is_confirmed && !r->claim.is_held)
-		r->error = write_claim(r, true);
+	if (!r->claim.is_command && !r->via.count && field_flag(r->parameters, "anyway"))
+		verdict = CLAIM_CONFIRMED;
+	r->error = take_step(r, claims_next_step(&r->claim, is_stored, rival, verdict));
 	const bool is_taken = rival && rival->is_held;
-	const bool is_done = r->claim.is_held && is_confirmed && !is_taken;
+	const bool is_done = r->claim.is_held && verdict == CLAIM_CONFIRMED && !is_taken;
 
 	field_set_flag(r->answer, "done", is_done);
 	return r->error || is_done || (is_taken && !field_flag(r->parameters, "wait"));
@@ -191,7 +209,7 @@ static bool try_claim(void *request)
 static void claim(struct request *r)
 {
 	r->claim.is_command = field_flag(r->parameters, "command");
-	r->is_strict = r->claim.is_command || r->via.count;
+	r->quorum = r->claim.is_command ? CLAIM_ASKS_MAJORITY : CLAIM_ASKS_CONNECTED;
 	if (!r->file.type && !r->claim.is_command)
 		r->error = fail(ERR_NOENT);
 	if (r->error)
@@ -229,12 +247,13 @@ static bool is_saved(void *request)
 static bool is_delivered(void *request)
 {
 	struct request *r = request;
+	const int64_t now_ms = host_wall_ms(r->host);
 
 	host_lock(r->host);
-	const enum witnesses witnesses = count_witnesses(r);
+	const enum claim_verdict verdict = count_witnesses(r, now_ms);
 
 	host_unlock(r->host);
-	return witnesses == WITNESSES_DONE;
+	return verdict != CLAIM_AWAITS_WITNESSES;
 }
 
 /* Return true for a lock on a database's side file: DuckDB's PATH.wal or LMDB's PATH-lock. */
@@ -285,6 +304,7 @@ static void release(struct request *r)
 				      : claim_store_put(r->host, c, &r->claim.device);
 	}
 	claim_store_unlock();
+	r->quorum = CLAIM_ASKS_CONNECTED;
 	if (!r->error && r->list.count) {
 		r->error = host_fsync(r->host);
 		(void)host_wait(r->host, slice, is_delivered, r);
@@ -299,6 +319,8 @@ static void end(struct request *r)
 	const int64_t until_ms = given_ms ? given_ms : host_wall_ms(r->host);
 	bool was_forced = false;
 
+	r->quorum = CLAIM_TELLS_MAJORITY;
+	r->written_ms = until_ms;
 	if (!claim_store_end(r->daemon, r->host, r->claim.id, until_ms, &was_forced))
 		field_set_flag(r->answer, "saving", !claim_store_save(r->host, until_ms));
 	else if (given_ms && !host_wait(r->host, slice, is_delivered, r))
