@@ -247,6 +247,9 @@ void host_set_policy(struct host *h, const struct host_policy *p);
 void host_review_policy(struct host *h);
 /* Say that a command waits for the kept and pinned files.  It must repeat that every second. */
 void host_await_downloads(struct host *h);
+/* Do the same for the files that wait because they keep changing (replica/retention/rewritten.h).
+ */
+void host_await_rewritten(struct host *h);
 /* Say whether this computer has a network.  Until then, it is assumed to have one. */
 void host_set_network(struct host *h, bool has_network);
 struct host_policy host_policy(struct host *h);

@@ -98,6 +98,7 @@ static struct readiness_facts facts_of(const json_t *folder)
 		.is_behind =
 			field_number(folder, "behind") || field_number(folder, "bundles_waiting"),
 		.is_loading = field_flag(pending, "loading"),
+		.rewritten = json_array_size(json_object_get(folder, "rewritten_files")),
 		.out = {.has_changes = field_flag(pending, "changes"),
 			.has_open_file = json_object_get(pending, "open_file") != NULL,
 			.has_stuck_save = field_flag(folder, "seal_waiting"),
@@ -221,6 +222,11 @@ static json_t *describe(struct readiness r, const struct readiness_facts *f, con
 		return json_string("Paused");
 	case REASON_OFFLINE:
 		return describe_offline(folder);
+	case REASON_REWRITTEN:
+		return json_sprintf("Not downloaded yet: %s",
+				    format_count(f->rewritten, "file that keeps changing",
+						 "files that keep changing")
+					    .text);
 	case REASON_WRITING:
 		return describe_open_file(folder);
 	case REASON_UP_TO_DATE:
@@ -339,6 +345,19 @@ void show_ready_set_computer(json_t *status)
 
 /* ---- problems ---- */
 
+/* Join the first few paths of an array.  Returns NULL if there is no memory. */
+static json_t *name_paths(const json_t *paths)
+{
+	json_t *list = json_string("");
+
+	for (size_t i = 0; i < MIN(json_array_size(paths), (size_t)PATHS_NAMED); i++)
+		wording_append(list, "%s%s", i ? ", " : "",
+			       json_string_value(json_array_get(paths, i)));
+	if (json_array_size(paths) > PATHS_NAMED)
+		wording_append(list, " and more");
+	return list;
+}
+
 /* While a member is connected, PROBLEM_UNAVAILABLE names the files that it cannot supply. */
 static void check_pinned(json_t *problems, const json_t *folder)
 {
@@ -347,17 +366,14 @@ static void check_pinned(json_t *problems, const json_t *folder)
 
 	if (!count || field_number(folder, "connected"))
 		return;
-	json_auto_t *list = json_string("");
+	json_auto_t *list = name_paths(paths);
 
-	for (size_t i = 0; i < MIN(count, (size_t)PATHS_NAMED); i++)
-		wording_append(list, "%s%s", i ? ", " : "",
-			       json_string_value(json_array_get(paths, i)));
 	if (!list)
 		return;
 	json_t *p = problem_add(problems, PROBLEM_PINNED_MISSING,
-				"%s not on this device yet, and cannot be opened: %s%s",
+				"%s not on this device yet, and cannot be opened: %s",
 				count == 1 ? "a pinned file is" : "pinned files are",
-				json_string_value(list), count > PATHS_NAMED ? " and more" : "");
+				json_string_value(list));
 
 	fix_offer(p, "When a member is connected, run", FIX_WAIT_PULLED,
 		  field_text(folder, "name"));

@@ -19,6 +19,7 @@
 #include "replica/parts/keeping/node_cache.h"
 #include "replica/parts/keeping/node_share.h"
 #include "replica/retention/disk_reserve.h"
+#include "replica/retention/rewritten.h"
 #include "store/partial_upload.h"
 #include <time.h>
 
@@ -34,6 +35,7 @@ struct care {
 	bool lacks_room; /* for downloads, at the last look */
 	bool dial; /* it was paused */
 	uint64_t awaited_until; /* host_await_downloads() */
+	uint64_t rewritten_until; /* host_await_rewritten() */
 	bool lacks_network; /* host_set_network() */
 	struct disk_share share;
 	struct disk_claim told; /* to the other folders on the disk; under the lock */
@@ -71,6 +73,17 @@ void host_await_downloads(struct host *h)
 	if (state_of(h)->awaited_until <= now && metering_cause() != METERING_OFF)
 		jobs_schedule(h->jobs, JOB_CARE, 0);
 	state_of(h)->awaited_until = now + AWAITED_USEC;
+	host_unlock(h);
+}
+
+void host_await_rewritten(struct host *h)
+{
+	host_lock(h);
+	const uint64_t now = clock_usec();
+
+	if (state_of(h)->rewritten_until <= now)
+		jobs_schedule(h->jobs, JOB_CARE, 0);
+	state_of(h)->rewritten_until = now + AWAITED_USEC;
 	host_unlock(h);
 }
 
@@ -236,6 +249,8 @@ static enum err look(struct host *h)
 		(struct metered_policy){.is_metered = metering_cause() != METERING_OFF,
 					.command_waits = now < c->awaited_until,
 					.large_bytes = METERED_LARGE_BYTES};
+	policy.policy.rewritten = (struct rewritten_policy){
+		.limit_bytes = REWRITTEN_LIMIT_BYTES, .command_waits = now < c->rewritten_until};
 	policy.policy.is_offline = p.paused || c->lacks_network;
 	policy.policy.dial = c->dial;
 	c->dial = false;
@@ -271,6 +286,8 @@ static enum err look(struct host *h)
 		      now + (keeping.no_room ? WATCH_DISK_USEC : seconds * SECOND_USEC));
 	if (policy.policy.metered.is_metered && policy.policy.metered.command_waits)
 		jobs_schedule(h->jobs, JOB_CARE, c->awaited_until);
+	if (policy.policy.rewritten.command_waits)
+		jobs_schedule(h->jobs, JOB_CARE, c->rewritten_until);
 	return ERR_OK;
 }
 

@@ -27,4 +27,5 @@ libcore_a_SOURCES += \
 	src/replica/retention/helper_keeper.c src/replica/retention/helper_keeper.h \
 	src/replica/retention/keepers.c src/replica/retention/keepers.h \
 	src/replica/retention/neighbour.c src/replica/retention/neighbour.h \
+	src/replica/retention/rewritten.c src/replica/retention/rewritten.h \
 	src/replica/retention/working_set.c src/replica/retention/working_set.h

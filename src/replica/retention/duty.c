@@ -28,6 +28,8 @@
 struct slot { /* a file that lacks something */
 	struct backlog_ticket ticket; /* without a backlog, only its file is set */
 	uint64_t serial; /* in the order in which the slots were taken, from 1 */
+	uint64_t requested_bytes;
+	uint32_t requested, arrived; /* blocks */
 	uint32_t users; /* I1 */
 	uint32_t next_free;
 	bool failed;
@@ -259,6 +261,9 @@ static void slot_leave(struct duty *d, const struct step *s, uint32_t k)
 	d->slots_used -= !slot->ticket.is_duplicate;
 	slot->next_free = d->first_free;
 	d->first_free = k;
+	if (d->c.fetched && slot->arrived)
+		d->c.fetched(d->c.arg, slot->ticket.file,
+			     slot->requested_bytes / slot->requested * slot->arrived);
 	const bool lacks = slot->failed || slot->is_postponed;
 
 	if (d->c.once && (lacks || !slot->again)) /* what came may be evicted by now */
@@ -290,6 +295,7 @@ void duty_settled(struct duty *d, struct step *s, uint64_t waiter, enum err err)
 	d->slots[k].failed |= err && err != ERR_CANCELED && err != FETCH_POSTPONED;
 	d->slots[k].is_postponed |= err == FETCH_POSTPONED;
 	d->slots[k].again |= err == ERR_CANCELED;
+	d->slots[k].arrived += !err;
 	d->awaited--;
 	l->awaited--;
 	l->rests &= l->awaited > l->window / 4 * 3;
@@ -359,6 +365,8 @@ static enum err look_at_piece(void *lane, const struct missing *m)
 		fetch_set_origin(d->c.fetch, &m->name,
 				 (struct fetch_origin){l->ticket.file, l->walk->off});
 	slot->users += !e;
+	slot->requested += !e;
+	slot->requested_bytes += e ? 0 : m->stored;
 	d->awaited += !e;
 	l->awaited += !e;
 	l->rests = l->awaited >= l->window;

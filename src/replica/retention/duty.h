@@ -41,6 +41,8 @@ struct duty_config {
 	enum backlog_cover (*cover)(void *arg, struct inode_id file);
 	/* Optional, with has_lanes: return true if blocks of such a file may be requested now. */
 	bool (*has_space)(void *arg, bool is_small_file);
+	/* Optional: report about how many bytes have arrived for a file, when an attempt ends. */
+	void (*fetched)(void *arg, struct inode_id file, uint64_t bytes);
 	/* Optional: list the versions to fetch, in place of holding_file(). */
 	enum err (*versions)(void *arg, struct inode_id id, struct holding_file *ret);
 };

@@ -26,7 +26,9 @@
  * A use is its time (i64) and the inode and dot of the last version that needed no download.  In a
  * row 'n', the inode is zeros until the version has arrived.  A time of 0 means that the user has
  * evicted the file.  That row lasts as long as the file.  One more byte marks a use that is only a
- * creation.  The journal lacks it, so after a replay the file counts as opened, and stays.
+ * creation.  The journal lacks it, so after a replay the file counts as opened, and stays.  It also
+ * lacks the cost (u64) that may follow that byte: the bytes downloaded since the last open, by
+ * which rewritten.h decides.
  *
  * I1  A download starts only if it fits into the free space, so it never causes an eviction that
  *     would make it necessary again.  Space is made only by evicting files outside the set.
@@ -38,6 +40,7 @@
 #include "base/map.h"
 #include "replica/db/schema.h"
 #include "replica/retention/neighbour.h"
+#include "replica/retention/rewritten.h"
 #include "replica/special/repo.h"
 #include "replica/transfer/mapping.h"
 #include "replica/tree/query/gitdir.h"
@@ -72,6 +75,7 @@ struct use {
 	struct inode_id inode;
 	struct dot version;
 	bool is_unopened; /* the file was created here, and has not been opened since */
+	uint64_t cost_bytes; /* downloaded since the last open */
 };
 
 struct working_set {
@@ -90,6 +94,12 @@ struct working_set {
 	uint64_t needed; /* bytes that the deferred files need, and no eviction was asked for */
 	uint64_t evict_usec; /* no eviction is asked for before */
 	struct neighbour_run run;
+	struct rewritten_policy rewrites;
+	/* For each download since the duty was idle: inode -> key of its location.  A save may
+	 * replace the inode before its download ends. */
+	struct map *locations;
+	struct map *rewritten; /* inodes of the outdated files that have reached the limit */
+	int64_t review_ms; /* when to examine those again; 0: never */
 	enum err error; /* of the duty's callback */
 };
 
@@ -160,7 +170,8 @@ static struct use stored_use(struct working_set *set, const struct key *key)
 	struct rd r = rd_of(value);
 	struct use use = read_use(&r);
 
-	use.is_unopened = rd_left(&r) > 0;
+	use.is_unopened = rd_left(&r) && rd_u8(&r);
+	use.cost_bytes = rd_left(&r) ? rd_u64(&r) : 0;
 	return use;
 }
 
@@ -181,12 +192,14 @@ static bool is_evicted(struct working_set *set, const struct key *key)
 
 static enum err put_use(struct working_set *set, const struct key *key, const struct use *use)
 {
-	uint8_t value[WORKING_SET_USE_BYTES + 1];
+	uint8_t value[WORKING_SET_USE_BYTES + 1 + sizeof(use->cost_bytes)];
 	struct wr w = {.at = value, .room = sizeof(value)};
 
 	write_use(&w, use);
-	if (use->is_unopened)
-		wr_u8(&w, 1);
+	if (use->is_unopened || use->cost_bytes)
+		wr_u8(&w, use->is_unopened);
+	if (use->cost_bytes)
+		wr_u64(&w, use->cost_bytes);
 	set->has_rows = true;
 	return kv_put(set->kv, key_bytes(key), wr_view(&w));
 }
@@ -207,7 +220,8 @@ static enum err update_use(struct working_set *set, const struct key *key, const
 			   const struct use *use)
 {
 	if (old->ms == use->ms && inode_equal(old->inode, use->inode) &&
-	    dot_compare(old->version, use->version) == 0 && old->is_unopened == use->is_unopened)
+	    dot_compare(old->version, use->version) == 0 && old->is_unopened == use->is_unopened &&
+	    old->cost_bytes == use->cost_bytes)
 		return ERR_OK;
 	if (old->ms / DAY_MS != use->ms / DAY_MS)
 		journal_use(set, key, use);
@@ -250,6 +264,7 @@ static void read_rows(struct working_set *set, struct file *file)
 	file->use = file->rows[file->rows[1].ms > file->rows[0].ms];
 	/* An editor's new file takes the name of one that was opened. */
 	file->use.is_unopened &= !is_open_use(&file->rows[0]) && !is_open_use(&file->rows[1]);
+	file->use.cost_bytes = MAX(file->rows[0].cost_bytes, file->rows[1].cost_bytes);
 }
 
 static enum err write_rows(struct working_set *set, const struct file *file)
@@ -376,6 +391,14 @@ static uint64_t bytes_to_fetch(struct working_set *set, struct file *file)
 	return 0;
 }
 
+static bool is_rewritten(const struct working_set *set, struct inode_id id)
+{
+	uint8_t key[INODE_ID_LEN];
+	struct bytes value;
+
+	return map_get(set->rewritten, ids_key(key, id), &value);
+}
+
 /* ---- uses ---- */
 
 static bool is_fresh(const struct working_set *set, const struct use *use)
@@ -410,6 +433,8 @@ bool working_set_needs_use(struct working_set *set, struct inode_id file)
 		return false;
 	struct use use = get_use(set, &key);
 
+	if (use.cost_bytes)
+		return true;
 	if (use.ms && (!is_fresh(set, &use) || is_new_and_large(set, &use, file)))
 		return true;
 	if (view_find(set->view, file, &entry))
@@ -480,8 +505,11 @@ enum err working_set_use(struct working_set *set, struct inode_id id)
 	if (!is_fresh(set, &file.use))
 		file.use.ms = now;
 	file.use.is_unopened = is_unopened;
-	const enum err e = write_rows(set, &file);
+	file.use.cost_bytes = 0;
+	enum err e = write_rows(set, &file);
 
+	if (!e && is_rewritten(set, id))
+		e = duty_add(set->duty, id);
 	if (e)
 		return e;
 	/* Creating a file reads nothing in its directory. */
@@ -644,6 +672,7 @@ enum err working_set_remove(struct working_set *set, struct inode_id id, bool ma
 	if (!set->has_rows || view_find(set->view, id, &file.entry))
 		return ERR_OK;
 	(void)map_del(set->deferred, ids_key(buffer, id));
+	(void)map_del(set->rewritten, ids_key(buffer, id));
 	duty_forget(set->duty, id);
 	read_rows(set, &file);
 	struct key keys[3] = {file.keys[0], file.keys[1]};
@@ -834,6 +863,70 @@ static enum err bytes_for_neighbour(struct working_set *set, const struct file *
 	return e ? e : set_charged_today(set, dir, facts.charged_today + missing);
 }
 
+/* Add a finished download to the cost of its file.  The duty examines the file next, which copies
+ * the cost to the row of the inode. */
+static void charge(void *arg, struct inode_id id, uint64_t bytes)
+{
+	struct working_set *set = arg;
+	uint8_t buffer[INODE_ID_LEN];
+	struct bytes location;
+	struct key key;
+
+	if (!map_get(set->locations, ids_key(buffer, id), &location))
+		return;
+	key.len = location.len;
+	memcpy(key.at, location.at, location.len);
+	struct use use = get_use(set, &key);
+
+	use.cost_bytes += bytes;
+	const enum err e = use.ms ? put_use(set, &key, &use) : ERR_OK;
+
+	set->error = e ? e : set->error;
+}
+
+/* Let rewritten.h decide about a file that lacks contents.  Sets *missing to 0 if it must wait. */
+static enum err limit_rewrites(struct working_set *set, struct file *file, uint64_t *missing)
+{
+	const struct inode_id id = file->entry.id;
+	uint8_t buffer[INODE_ID_LEN];
+	struct view_attr attr;
+
+	if (view_stat(set->view, id, &attr))
+		return ERR_OK;
+	const int64_t changed_ms = attr.ctime_ns / 1000000;
+	const struct rewritten_facts facts = {
+		.cost_bytes = file->use.cost_bytes,
+		.limit_bytes = set->rewrites.limit_bytes,
+		.unchanged_ms = set->config.step->wall_ms - changed_ms,
+		.is_held = set->config.is_held(set->config.duty.arg, id),
+		.command_waits = set->rewrites.command_waits};
+	const enum rewritten_reason reason = rewritten_judge(&facts);
+
+	if (reason == REWRITTEN_HELD)
+		return ERR_OK;
+	if (reason != REWRITTEN_BELOW_LIMIT &&
+	    map_put(set->rewritten, ids_key(buffer, id), bytes_text("")))
+		return fail(ERR_NOMEM);
+	if (reason != REWRITTEN_WAITS)
+		return map_put(set->locations, ids_key(buffer, id), key_bytes(&file->keys[1]));
+	const int64_t quiet_ms = changed_ms + REWRITTEN_QUIET_MS;
+
+	set->review_ms = set->review_ms ? MIN(set->review_ms, quiet_ms) : quiet_ms;
+	/* The download stays worth its size, even if the last version that was here expires. */
+	file->use.version = (struct dot){0};
+	*missing = 0;
+	return ERR_OK;
+}
+
+/* Find the bytes to fetch for a file that has a recent use, and update its rows. */
+static enum err bytes_for_use(struct working_set *set, struct file *file, uint64_t *ret)
+{
+	*ret = bytes_to_fetch(set, file);
+	const enum err e = *ret ? limit_rewrites(set, file, ret) : ERR_OK;
+
+	return e ? e : write_rows(set, file);
+}
+
 /* Decide whether the duty fetches a file or descends into a directory. */
 static bool covers(void *arg, struct inode_id id)
 {
@@ -845,6 +938,7 @@ static bool covers(void *arg, struct inode_id id)
 	struct key key;
 
 	(void)map_del(set->deferred, ids_key(buffer, id));
+	(void)map_del(set->rewritten, ids_key(buffer, id));
 	if (!set->policy.window_ms || view_find(set->view, id, &file.entry))
 		return false;
 	if (file.entry.type != TYPE_FILE)
@@ -854,8 +948,7 @@ static bool covers(void *arg, struct inode_id id)
 	if (find_used_repository(set, file.entry.at, &key)) {
 		missing = missing_bytes(set, id);
 	} else if (file.use.ms) {
-		missing = bytes_to_fetch(set, &file);
-		e = write_rows(set, &file);
+		e = bytes_for_use(set, &file, &missing);
 	} else {
 		missing = bytes_for_git(set, &file.entry);
 		if (!missing)
@@ -959,13 +1052,11 @@ void working_set_rescan(struct working_set *set)
 		set->scan = table;
 }
 
-static enum err retry_deferred(struct working_set *set)
+static enum err examine_all(struct working_set *set, const struct map *inodes)
 {
 	struct bytes key = bytes_text(""), value;
 
-	set->retry_deferred = false;
-	set->needed = 0;
-	while (map_next(set->deferred, key, true, &key, &value)) {
+	while (map_next(inodes, key, true, &key, &value)) {
 		struct rd r = rd_of(key);
 		const enum err e = duty_add(set->duty, ids_rd_key_inode(&r));
 
@@ -975,12 +1066,46 @@ static enum err retry_deferred(struct working_set *set)
 	return ERR_OK;
 }
 
+static enum err retry_deferred(struct working_set *set)
+{
+	set->retry_deferred = false;
+	set->needed = 0;
+	return examine_all(set, set->deferred);
+}
+
+static void forget_locations(struct working_set *set)
+{
+	uint8_t buffer[INODE_ID_LEN];
+	struct bytes key, value;
+
+	while (map_next(set->locations, bytes_text(""), true, &key, &value)) {
+		memcpy(buffer, key.at, sizeof(buffer));
+		(void)map_del(set->locations, BYTES_OF(buffer));
+	}
+}
+
+/* The hour follows the folder's time, so that it also passes while this device is suspended. */
+static uint64_t review_deadline(const struct working_set *set)
+{
+	const struct step *s = set->config.step;
+
+	if (!set->review_ms)
+		return UINT64_MAX;
+	if (set->review_ms <= s->wall_ms)
+		return 0;
+	return s->now + (uint64_t)(set->review_ms - s->wall_ms) * 1000;
+}
+
 enum err working_set_work(struct working_set *set, uint64_t *ret_evict)
 {
 	struct step *step = set->config.step;
 	enum err e = scan_some(set);
 
 	*ret_evict = 0;
+	if (!e && review_deadline(set) <= step->now) {
+		set->review_ms = 0;
+		e = examine_all(set, set->rewritten);
+	}
 	if (!e)
 		e = duty_work(set->duty, step);
 	if (!e)
@@ -991,6 +1116,7 @@ enum err working_set_work(struct working_set *set, uint64_t *ret_evict)
 	/* Reservations are estimates.  Now the free space is known again. */
 	set->retry_deferred |= set->reserved > 0;
 	set->reserved = 0;
+	forget_locations(set);
 	if (set->retry_deferred)
 		return retry_deferred(set);
 	if (set->needed && set->evict_usec <= step->now) {
@@ -1003,13 +1129,54 @@ enum err working_set_work(struct working_set *set, uint64_t *ret_evict)
 
 uint64_t working_set_deadline(const struct working_set *set)
 {
-	const uint64_t due = set->scan.len ? 0 : duty_deadline(set->duty);
+	const uint64_t due =
+		set->scan.len ? 0 : MIN(duty_deadline(set->duty), review_deadline(set));
 
 	if (duty_state(set->duty).busy)
 		return due;
 	if (set->reserved || set->retry_deferred)
 		return 0;
 	return set->needed ? MIN(due, set->evict_usec) : due;
+}
+
+/* Return true if the limit is all that keeps a file in set->rewritten from being up to date. */
+static bool waits_for_limit(struct working_set *set, struct inode_id id)
+{
+	uint8_t key[INODE_ID_LEN];
+	struct shown entry;
+	struct bytes value;
+
+	if (!set->policy.window_ms || view_find(set->view, id, &entry))
+		return false;
+	if (set->config.is_held(set->config.duty.arg, id)) /* It has been pinned since. */
+		return false;
+	if (duty_has_failed(set->duty, id) || duty_is_postponed(set->duty, id))
+		return false;
+	if (map_get(set->deferred, ids_key(key, id), &value))
+		return false;
+	return missing_bytes(set, id) > 0; /* A command or a read may have fetched it. */
+}
+
+bool working_set_next_rewritten(struct working_set *set, struct inode_id *id)
+{
+	uint8_t buffer[INODE_ID_LEN];
+	struct bytes key, value;
+
+	while (map_next(set->rewritten, ids_key(buffer, *id), true, &key, &value)) {
+		struct rd r = rd_of(key);
+
+		*id = ids_rd_key_inode(&r);
+		if (waits_for_limit(set, *id))
+			return true;
+	}
+	return false;
+}
+
+void working_set_limit_rewrites(struct working_set *set, const struct rewritten_policy *policy)
+{
+	if (policy->command_waits && map_count(set->rewritten))
+		set->review_ms = set->config.step->wall_ms;
+	set->rewrites = *policy;
 }
 
 struct working_set_state working_set_state(const struct working_set *set)
@@ -1037,12 +1204,15 @@ struct working_set *working_set_new(const struct working_set_config *config)
 	duty.purpose = METERED_PREFETCH;
 	duty.covers = covers;
 	duty.relies = relies;
+	duty.fetched = charge;
 	set->config = *config;
 	set->kv = duty.kv;
 	set->view = duty.view;
 	set->duty = duty_new(&duty);
 	set->deferred = map_new();
-	if (set->duty && set->deferred)
+	set->locations = map_new();
+	set->rewritten = map_new();
+	if (set->duty && set->deferred && set->locations && set->rewritten)
 		return set;
 	working_set_free(set);
 	return NULL;
@@ -1054,6 +1224,8 @@ void working_set_free(struct working_set *set)
 		return;
 	duty_free(set->duty);
 	map_free(set->deferred);
+	map_free(set->locations);
+	map_free(set->rewritten);
 	free(set);
 }
 

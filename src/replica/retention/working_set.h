@@ -15,7 +15,7 @@ constexpr size_t WORKING_SET_USE_BYTES = 40;
 
 struct working_set;
 struct working_set_config {
-	struct duty_config duty; /* covers and relies are not used */
+	struct duty_config duty; /* covers, relies and fetched are not used */
 	struct step *step; /* always holds the running step */
 	/* Return true if the inode is pinned or kept, so that it is fetched anyway.  The argument
 	 * of both functions is duty.arg. */
@@ -32,6 +32,13 @@ struct duty *working_set_duty(struct working_set *set);
 
 /* Set the time for which a use counts, and the space that downloads may take. */
 void working_set_configure(struct working_set *set, const struct working_set_policy *policy);
+
+/* Set what the downloads of one file may cost between two opens (rewritten.h). */
+void working_set_limit_rewrites(struct working_set *set, const struct rewritten_policy *policy);
+
+/* Advance *id, which is {0, 0} at first, to the next file that is outdated because of that limit.
+ * Returns false after the last. */
+bool working_set_next_rewritten(struct working_set *set, struct inode_id *id);
 
 /* Examine all files of the set again, because the tree was rebuilt. */
 void working_set_rescan(struct working_set *set);

@@ -87,6 +87,10 @@ struct working_set_policy {
 	uint64_t total_bytes; /* the same for a store without contents */
 	uint64_t large_bytes; /* a larger download needs most of an earlier version to be here */
 };
+struct rewritten_policy { /* see rewritten.h */
+	uint64_t limit_bytes; /* 0: there is none */
+	bool command_waits; /* "wait --ready" */
+};
 
 struct collect_request {
 	int64_t older_than_ms; /* versions that ended so long ago have expired; -1: keep_ms */
@@ -556,6 +560,7 @@ struct event {
 			struct cache_policy cache;
 			struct bucket_policy bucket;
 			struct working_set_policy working_set;
+			struct rewritten_policy rewritten;
 			struct metered_policy metered;
 		} policy;
 		struct {

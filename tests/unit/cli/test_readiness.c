@@ -43,6 +43,8 @@ static const struct {
 	 IS(STALLED, UNSENT, OFFLINE, false)},
 	{{ONLINE, .is_paused = true, .out.files = 1}, IS(STALLED, UNSENT, PAUSED, true)},
 	{{ONLINE, .out.has_open_file = true}, IS(QUIET, WRITING, NONE, false)},
+	{{ONLINE, .rewritten = 1}, IS(QUIET, REWRITTEN, NONE, false)},
+	{{ONLINE, .rewritten = 1, .out.files = 1}, IS(SYNCING, SENDING, NONE, false)},
 	{{SHARED, .out.has_open_file = true}, IS(STALLED, UNSENT, OFFLINE, false)},
 
 	{{ONLINE, .out = {.has_changes = true, .has_stuck_save = true}},
@@ -190,6 +192,8 @@ static void the_words_for_a_folder(void **state)
 		{IDLE, "ready", "Up to date"},
 		{"'conflicts':2,'working_set_unavailable':1,'fetching':true", "ready",
 		 "Up to date"},
+		{"'rewritten_files':['model.pt']", "quiet",
+		 "Not downloaded yet: 1 file that keeps changing"},
 		{SENDING, "syncing", "Sending 20.0 MiB"},
 		{UPLOAD(20971520, "helper", ",'idle':true"), "syncing", "Sending 20.0 MiB"},
 		{UPLOAD(16777216, "keeper", ",'idle':true"), "syncing", "Sending 16.0 MiB"},

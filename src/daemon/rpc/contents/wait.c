@@ -36,6 +36,7 @@
 #include "replica/parts/copies/grade.h"
 #include "replica/parts/copies/loss_scan.h"
 #include "replica/parts/keeping/node_contact.h"
+#include "replica/parts/keeping/node_downloads.h"
 #include "replica/parts/keeping/node_missing.h"
 #include "replica/parts/keeping/node_stores.h"
 #include "replica/parts/peers/node_people.h"
@@ -484,6 +485,18 @@ static enum exits confirm_answer(struct wait *w, struct folders_say *say)
 	return w->result;
 }
 
+/* Return true if files are outdated because they keep changing, and have them fetched. */
+static bool fetch_rewritten(struct host *h)
+{
+	host_lock(h);
+	const bool any = node_downloads_next_rewritten(host_node(h), &(struct inode_id){0, 0});
+
+	host_unlock(h);
+	if (any)
+		host_await_rewritten(h);
+	return any;
+}
+
 /* The command decides when waiting is pointless, because it knows the problems. */
 static enum exits test_ready(struct wait *w, struct folders_say *say)
 {
@@ -492,6 +505,8 @@ static enum exits test_ready(struct wait *w, struct folders_say *say)
 	(void)say;
 	if (!p->others)
 		return EXIT_DONE;
+	if (fetch_rewritten(p->f->host))
+		return EXIT_TIME;
 	if (!pending_is_flushed(p->f->host, w->began_usec))
 		return EXIT_TIME;
 	if (p->loading || !has_all_changes(p))

@@ -149,6 +149,8 @@ static struct readiness judge_shared(const struct readiness_facts *f)
 		return verdict(READINESS_QUIET, REASON_PAUSED, true);
 	if (!f->is_connected) /* I2 */
 		return verdict(READINESS_QUIET, REASON_OFFLINE, false);
+	if (f->rewritten) /* "wait --ready" fetches them. */
+		return verdict(READINESS_QUIET, REASON_REWRITTEN, false);
 	if (f->out.has_open_file) /* I2 */
 		return verdict(READINESS_QUIET, REASON_WRITING, false);
 	assert(!f->out.is_uncounted && !f->in.is_searching && !f->is_behind); /* I1 */

@@ -32,6 +32,7 @@ enum readiness_reason {
 	REASON_MISSING,
 	REASON_PAUSED,
 	REASON_OFFLINE,
+	REASON_REWRITTEN,
 	REASON_WRITING,
 	REASON_UP_TO_DATE,
 };
@@ -77,6 +78,7 @@ struct readiness_facts {
 	bool is_adopting;
 	bool is_behind; /* announced changes have not been applied */
 	bool is_loading; /* the tree is being rebuilt or replaced */
+	uint64_t rewritten; /* files that are outdated because they keep changing (rewritten.h) */
 
 	struct readiness_outgoing {
 		bool has_changes; /* that no member has */

@@ -95,6 +95,11 @@ uint64_t node_downloads_count_postponed(struct node *n)
 	return count;
 }
 
+bool node_downloads_next_rewritten(struct node *n, struct inode_id *file)
+{
+	return working_set_next_rewritten(n->working_set, file);
+}
+
 bool node_downloads_has_everything(struct node *n)
 {
 	struct holding_rule rule;

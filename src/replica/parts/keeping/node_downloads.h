@@ -41,6 +41,10 @@ bool node_downloads_is_postponed(struct node *n, struct inode_id id);
 /* Count the kept and pinned files that wait so. */
 uint64_t node_downloads_count_postponed(struct node *n);
 
+/* Advance *file, which is {0, 0} at first, to the next file that is outdated because it keeps
+ * changing (replica/retention/rewritten.h).  Returns false after the last. */
+bool node_downloads_next_rewritten(struct node *n, struct inode_id *file);
+
 /* Return true if this device keeps or pins the whole folder, and has fetched every current file. */
 bool node_downloads_has_everything(struct node *n);
 

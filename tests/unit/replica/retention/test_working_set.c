@@ -3,7 +3,9 @@
 #include "base/duration.h"
 #include "pair.h"
 #include "replica/db/schema.h"
+#include "replica/parts/keeping/node_downloads.h"
 #include "replica/retention/neighbour.h"
+#include "replica/retention/rewritten.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -510,6 +512,148 @@ static void test_a_run_of_directories_ends_with_a_pause(void **state)
 	assert_true(neighbour_run_admit(&run, now + NEIGHBOUR_PAUSE_USEC));
 }
 
+static void test_each_reason_for_a_rewritten_file(void **state)
+{
+	static const struct {
+		struct rewritten_facts facts;
+		enum rewritten_reason reason;
+	} rows[] = {
+		{{.cost_bytes = 99, .limit_bytes = 100}, REWRITTEN_BELOW_LIMIT},
+		{{.cost_bytes = 99}, REWRITTEN_BELOW_LIMIT},
+		{{.cost_bytes = 100, .limit_bytes = 100}, REWRITTEN_WAITS},
+		{{.cost_bytes = 100, .limit_bytes = 100, .is_held = true}, REWRITTEN_HELD},
+		{{.cost_bytes = 100, .limit_bytes = 100, .command_waits = true}, REWRITTEN_AWAITED},
+		{{.cost_bytes = 1, .limit_bytes = 1, .unchanged_ms = HOUR_MS - 1}, REWRITTEN_WAITS},
+		{{.cost_bytes = 1, .limit_bytes = 1, .unchanged_ms = HOUR_MS}, REWRITTEN_QUIET},
+		{{.cost_bytes = 1, .limit_bytes = 1, .unchanged_ms = -HOUR_MS}, REWRITTEN_WAITS},
+		{{.cost_bytes = 1, .limit_bytes = 1, .unchanged_ms = -DAY_MS}, REWRITTEN_MISDATED},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+		assert_int_equal(rewritten_judge(&rows[i].facts), rows[i].reason);
+}
+
+/* Let the third download of a file on B reach the limit. */
+static void limit_rewrites(struct pair *p, bool command_waits)
+{
+	struct event ev = {.kind = EV_POLICY};
+
+	ev.policy.working_set = (struct working_set_policy){14 * DAY_MS, PLENTY, PLENTY, LARGE};
+	ev.policy.rewritten = (struct rewritten_policy){SIZE * 5 / 2, command_waits};
+	assert_int_equal(pair_step(&p->b, &ev), ERR_OK);
+	pair_run(p);
+}
+
+static bool is_named_as_rewritten(struct side *s)
+{
+	struct inode_id file = {0, 0};
+
+	return node_downloads_next_rewritten(s->node, &file) && inode_equal(file, inode_at(s, "f"));
+}
+
+/* Save "f" on A, and return true if B has downloaded it.  Otherwise B must name it. */
+static bool save_arrives(struct pair *p, bool in_place)
+{
+	if (in_place)
+		pair_edit(&p->a, "f", new_contents());
+	else
+		replace(&p->a, "f");
+	pair_run(p);
+	assert_int_equal(is_named_as_rewritten(&p->b), !is_local(&p->b, "f"));
+	return is_local(&p->b, "f");
+}
+
+static void reach_the_limit(struct pair *p, bool in_place)
+{
+	for (int save = 0; save < 5; save++)
+		assert_int_equal(save_arrives(p, in_place), save < 3);
+}
+
+static void test_a_rewritten_file_waits_for_a_quiet_hour(void **state)
+{
+	(void)state;
+	for (int in_place = 0; in_place < 2; in_place++) {
+		struct pair p;
+
+		begin(&p);
+		limit_rewrites(&p, false);
+		reach_the_limit(&p, in_place);
+		pair_wait(&p, HOUR_MS * 500);
+		assert_false(save_arrives(&p, in_place));
+		pair_wait(&p, HOUR_MS * 1000 - SECOND_USEC);
+		pair_run(&p);
+		assert_false(is_local(&p.b, "f"));
+		pair_wait(&p, 2 * SECOND_USEC);
+		pair_run(&p);
+		assert_true(is_local(&p.b, "f"));
+		assert_false(is_named_as_rewritten(&p.b));
+		assert_false(save_arrives(&p, in_place));
+		pair_fini(&p);
+	}
+}
+
+static void test_an_open_or_a_command_fetches_a_rewritten_file(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	begin(&p);
+	limit_rewrites(&p, false);
+	reach_the_limit(&p, false);
+	limit_rewrites(&p, true);
+	assert_true(is_local(&p.b, "f"));
+	limit_rewrites(&p, false);
+	assert_true(use(&p.b, "f"));
+	reach_the_limit(&p, false);
+	assert_true(use(&p.b, "f"));
+	pair_run(&p);
+	assert_true(is_local(&p.b, "f"));
+	assert_true(save_arrives(&p, false));
+	pair_fini(&p);
+}
+
+static void test_a_pinned_file_has_no_limit(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	begin(&p);
+	limit_rewrites(&p, false);
+	reach_the_limit(&p, true);
+	struct event pin = {.kind = EV_PIN, .hold = {.inode = inode_at(&p.b, "f"), .yes = true}};
+
+	assert_int_equal(pair_step(&p.b, &pin), ERR_OK);
+	assert_false(is_named_as_rewritten(&p.b));
+	assert_true(save_arrives(&p, true));
+	pair_fini(&p);
+}
+
+/* The cost of a download counts even if another file has taken the name before it ends. */
+static void test_saves_that_outrun_their_downloads_count(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	begin(&p);
+	limit_rewrites(&p, false);
+	struct event slow = {.kind = EV_POLICY};
+
+	for (size_t i = 0; i < ARRAY_LEN(slow.policy.up); i++)
+		slow.policy.up[i] = SIZE / 10;
+	assert_int_equal(pair_step(&p.a, &slow), ERR_OK);
+	for (int save = 0; save < 3; save++) {
+		replace(&p.a, "f");
+		pair_run(&p);
+		assert_false(is_local(&p.b, "f"));
+	}
+	assert_int_equal(pair_step(&p.a, &(struct event){.kind = EV_POLICY}), ERR_OK);
+	pair_wait(&p, SECOND_USEC);
+	pair_run(&p);
+	assert_false(save_arrives(&p, false));
+	pair_fini(&p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -527,6 +671,11 @@ int main(void)
 		cmocka_unit_test(test_an_evicted_neighbour_stays_evicted),
 		cmocka_unit_test(test_an_evicted_file_does_not_return_under_a_temporary_name),
 		cmocka_unit_test(test_a_directory_has_a_daily_budget),
+		cmocka_unit_test(test_each_reason_for_a_rewritten_file),
+		cmocka_unit_test(test_a_rewritten_file_waits_for_a_quiet_hour),
+		cmocka_unit_test(test_an_open_or_a_command_fetches_a_rewritten_file),
+		cmocka_unit_test(test_a_pinned_file_has_no_limit),
+		cmocka_unit_test(test_saves_that_outrun_their_downloads_count),
 		cmocka_unit_test(test_a_run_of_directories_ends_with_a_pause),
 	};
 
