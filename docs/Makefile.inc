@@ -7,6 +7,7 @@ dist_doc_DATA = NEWS \
 	docs/everyday.md \
 	docs/gateways.md \
 	docs/install.md \
+	docs/labs.md \
 	docs/nautilus.png \
 	docs/performance.md \
 	docs/performance.svg \

@@ -21,7 +21,7 @@ import pytest
 
 import computers
 import transcript
-from devices import PEERFS, SOURCE, eventually, skip, write
+from devices import PEERFS, SOURCE, Device, eventually, skip, write
 from network import Machine, switch
 from routers import Gateway
 from terminal import Terminal
@@ -178,7 +178,8 @@ def sessions():
 def every_session_is_run():
     """tests/mount/bucket/bucket_guide.py runs that of the buckets."""
     assert {page for page, text in PAGES.items() if "```console" in text} == {
-        "README.md", START, EVERYDAY, ACCIDENTS, "docs/away.md", "docs/teams.md", "docs/buckets.md"}
+        "README.md", START, EVERYDAY, ACCIDENTS, "docs/away.md", "docs/teams.md", "docs/buckets.md",
+        "docs/labs.md"}
 
 
 @pytest.mark.slow(12)
@@ -227,6 +228,43 @@ def leaving_home(make):
         reader.run(step)
     hotspot.admit(laptop, 11)
     reader.run(away)
+
+
+class LabComputer(Device):
+    """A device with a home directory of its own, which has the folder."""
+
+    folder_name = "lab"
+
+    def __init__(self, top, name):
+        super().__init__(top, name)
+        self.user_home = os.path.join(top, "home-" + name)
+        self.dir = os.path.join(self.user_home, "lab")
+        os.mkdir(self.user_home)
+
+    def start(self, line):
+        line = f"set -o pipefail; ({line}) 2>&1 | sed s,$HOME,/home/alice,"
+        return Terminal(self, "-c", line, program="bash", environ={
+            "HOME": self.user_home, "PATH": f"{os.path.dirname(PEERFS)}:{os.environ['PATH']}"})
+
+
+def lab_sessions(make):
+    """The laptop is off until the page's last command."""
+    machines = {name: make(name, LabComputer) for name in ("nas", "node", "gpu", "laptop")}
+    nas, node, _, laptop = machines.values()
+    nas.run("create", "lab", nas.dir, "--keep")
+    for other in [*machines.values()][1:]:
+        other.run("join", nas.invite(), other.dir, "--on-demand")
+    eventually(lambda: all(machine.connected() == 3 for machine in machines.values()))
+    for part in "train", "test":
+        os.makedirs(f"{nas.user_home}/downloads/digits/{part}")
+        write(f"{nas.user_home}/downloads/digits/{part}/0.png", os.urandom(50 << 10))
+    write(node.user_home + "/model.pt", os.urandom(1 << 20))
+    laptop.stop()
+    reader = Reader(machines)
+    *steps, last = transcript.page_steps("docs/labs.md")
+    reader.follow(steps)
+    laptop.run("mount", "lab")
+    reader.run(last)
 
 
 def team_sessions():
