@@ -349,6 +349,7 @@ static json_t *choose(struct reading *r, const struct personal_item *items, size
 		return json_pack("{s:s}", "refusal", "removed");
 	if (pick.choice == PERSONAL_NEEDS_FROM)
 		return needs_from_json(r, items, count);
+	assert(pick.item);
 	json_t *o = chosen_json(r, pick.item, &pick.entry);
 
 	if (field_flag(r->a->parameters, "take_over"))
