@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 libcore_a_SOURCES += \
+	src/replica/special/backupname.c src/replica/special/backupname.h \
 	src/replica/special/builddir.c src/replica/special/builddir.h \
 	src/replica/special/copyname.c src/replica/special/copyname.h \
 	src/replica/special/envfile.c src/replica/special/envfile.h \

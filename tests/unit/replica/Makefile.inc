@@ -2,6 +2,7 @@
 UNIT_TESTS += \
 	tests/unit/replica/db/test_schema \
 	tests/unit/replica/test_copyname \
+	tests/unit/replica/test_succession \
 	tests/unit/replica/test_special \
 	tests/unit/replica/tree/test_cells \
 	tests/unit/replica/tree/test_conflicts \
