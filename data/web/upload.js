@@ -3,7 +3,8 @@
 //
 // Files whose names are taken wait until the end, so one question covers exactly those files. Unless
 // the user chooses Replace, the server keeps both and drops an identical copy, so a retry is safe.
-// Replace applies only to the contents that the question was about, which a stamp identifies.
+// Replace applies only to the contents that the question was about, which a stamp identifies, and never
+// to a file that has the contents of another item of the batch.
 //
 // If the directory is renamed meanwhile, the rest of the batch follows it.
 
@@ -68,6 +69,16 @@ async function makeDirectories(item, own) {
   return undefined;
 }
 
+// Return the part of the path, after the item's place, that has its contents now.
+const storedPart = (item, storedAs) =>
+  hex(`/${storedAs ? item.name.slice(0, item.name.lastIndexOf("/") + 1) + storedAs : item.name}`);
+
+// Return true if the file at an item's path has the contents of another item.
+function isTakenByBatch(item) {
+  const path = pathOf(item);
+  return batch.items.some(({ place, stored }) => stored && place.dir + stored === path);
+}
+
 // A browser hides a refusal that comes while it is sending, so the upload is checked first.
 async function attempt(item, own, signal) {
   const { file } = item;
@@ -76,6 +87,7 @@ async function attempt(item, own, signal) {
   const failure = await makeDirectories(item, own);
   if (failure || !file) return failure ?? { state: "uploaded" };
   if (!await addChecksum(item, signal)) return { error: UNREADABLE };
+  if (item.choice === "replace" && isTakenByBatch(item)) item.choice = "both";
   const found = await call("upload_check",
     { path_hex: pathOf(item), size: file.size, keep_both: item.choice !== "replace", checksum: item.checksum });
   if (found.error || signal.aborted) return found;
@@ -85,7 +97,7 @@ async function attempt(item, own, signal) {
     if (!looksIdentical) return { error: "it has changed since it was shown. Look at it again." };
     item.choice = "both"; // an earlier attempt has probably arrived, and only its reply was lost
   }
-  if (found.exists && !looksIdentical && !item.choice) return { state: "asking" };
+  if (found.exists && !looksIdentical && !item.choice && !isTakenByBatch(item)) return { state: "asking" };
   item.choice ??= "both";
   return put(item, own, found, signal);
 }
@@ -103,6 +115,13 @@ async function follow(place, own) {
   return { hasMoved: now !== dir };
 }
 
+// A file that was in the way has turned out to be one of the batch, so nobody is asked to replace it.
+function skipQuestionsAbout(item) {
+  for (const other of itemsIn("asking")) {
+    if (pathOf(other) === item.place.dir + item.stored) Object.assign(other, { state: "queued", choice: "both" });
+  }
+}
+
 async function run(own) {
   const { signal } = own.running = new AbortController();
   const awake = navigator.wakeLock?.request().catch(() => {});
@@ -114,6 +133,8 @@ async function run(own) {
     own.obstacle = obstacle;
     if (!obstacle) own.sent = 0;
     if (!obstacle && !hasMoved) Object.assign(item, { state: error ? "failed" : state, error, storedAs });
+    if (item.file && ["uploaded", "identical"].includes(item.state)) item.stored = storedPart(item, storedAs);
+    if (item.state === "identical") skipQuestionsAbout(item);
     draw();
     if (obstacle) await pause();
   }
