@@ -50,7 +50,8 @@ async function attempt(item, signal) {
     Object.assign(item, { sent, obstacle: undefined });
     draw();
   };
-  return send(item, found, { url: `${base}/${nameHex}`, signal, onProgress });
+  const headers = { "Peerfs-Modified": Math.max(0, file.lastModified) };
+  return send(item, found, { url: `${base}/${nameHex}`, headers, signal, onProgress });
 }
 
 async function run() {
@@ -97,7 +98,8 @@ function row({ file, state, error, obstacle, sent }, isCurrent) {
   return el("li", { class: STATES[state].tone }, icon(STATES[state].tone), el("div", {},
     el("p", {}, name(file.name)),
     isCurrent && el("progress", { max: file.size || 1, value: sent ?? 0, "aria-label": "Upload" }),
-    el("p", {}, muted(isCurrent ? progress : sentence(error ?? STATES[state].text)))));
+    el("p", {}, muted(isCurrent ? progress : sentence(error ?? STATES[state].text)),
+      state === "uploaded" && file.name.startsWith(".") && muted(", with “_” instead of the first dot"))));
 }
 
 function list() {
@@ -113,6 +115,12 @@ function list() {
     rows.length > ROWS_MAX && muted(`and ${number(rows.length - ROWS_MAX)} more`));
 }
 
+function room({ room: left, disk_room: diskRoom }) {
+  if (diskRoom === undefined) return `The link takes ${bytes(left)} more.`;
+  return `The server has ${diskRoom ? `room for only ${bytes(diskRoom)}` : "no room for files"} now. ` +
+    "If you need more, tell the sender of this link.";
+}
+
 function offer() {
   if (!link) return loading();
   if (link.error) return failure(link.error);
@@ -124,7 +132,7 @@ function offer() {
     el("p", {}, "Your files go to the sender of this link. Nobody can read or change them through the link."),
     el("input", { type: "file", multiple: true, hidden: true, "data-fixed": true, onchange }),
     button("Choose files", ({ target }) => target.previousSibling.click(), { class: "primary" }),
-    el("p", { class: "muted" }, `The link takes ${bytes(link.room)} more.`, el("br"), `It works until ${time(link.expires_ms)}.`),
+    el("p", { class: "muted" }, room(link), el("br"), `It works until ${time(link.expires_ms)}.`),
   ];
 }
 

@@ -67,8 +67,9 @@ function openLink(path, type, link) {
   openDialog(["Share ", name(baseName(path.text))], () => {
     const url = link?.url && new URL(link.url, location).href;
     return [
-      el("p", {}, SCOPES[type], " Renaming or moving it ends the link."),
-      url ? [copyable(url), muted(`It works until ${time(link.expires_ms)}, unless you revoke it under “Links”.`)]
+      el("p", {}, SCOPES[type], " Renaming or moving it suspends the link."),
+      link?.suspended && failure(`this link is suspended, because ${link.reason}`),
+      url ? [copyable(url), muted(`It lasts until ${time(link.expires_ms)}, unless you revoke it under “Links”.`)]
         : form("Create link", create,
           el("label", { class: "field" }, "Expires after", el("select", { name: "days" }, DAYS.map(choice)))),
       url && navigator.share && button("Send…", () => navigator.share({ url }).catch(() => {}), { class: "primary" }),
@@ -87,11 +88,21 @@ function row(link) {
     verb: "Revoke",
     dangerous: true,
   }, "link_revoke", { id: link.id });
+  const resume = () => confirmAct({
+    label: ["Resume the link to ", name(baseName(link.path))],
+    effect: [`It is suspended, because ${link.reason}. `, "Everyone who has the link then gets what is now at ", name(link.path), "."],
+    verb: "Resume",
+    dangerous: link.suspended === "other",
+  }, "link_resume", { id: link.id });
+  const suspension = [
+    el("p", {}, el("strong", {}, "Suspended"), muted(`, because ${link.reason}.`)),
+    link.suspended !== "absent" && button("Resume", resume, { class: "small", "aria-label": `Resume ${link.path}` }),
+  ];
   return {
     key: link.id,
     cells: [
       button(name(link.path), () => openLink({ text: link.path }, link.type, link), { class: "link" }),
-      muted(`until ${time(link.expires_ms)}`),
+      link.suspended ? suspension : muted(`until ${time(link.expires_ms)}`),
       button("Revoke", revoke, { class: "small", "aria-label": `Revoke ${link.path}` }),
     ],
   };

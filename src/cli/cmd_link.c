@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 /*
- * cmd_link.c - the commands that make, list and end links for outsiders
+ * cmd_link.c - the commands that make, list, resume and end links for outsiders
  *
  * They use the gateway's records directly, as a call without a login (web/web_link.h).
  */
@@ -15,6 +15,7 @@
 #include "cli/gateway/web_state.h"
 #include "cli/status/wording.h"
 #include "cli/web/web_link.h"
+#include "cli/web/web_receive.h"
 #include "cli/web/web_text.h"
 #include "os/field.h"
 #include <sys/stat.h>
@@ -76,6 +77,7 @@ static json_t *describe(const struct web_call *call, const json_t *link, const j
 		field_set(o, "url",
 			  json_sprintf("%s%s", field_text(gateway, "url"),
 				       relative + strspn(relative, "./")));
+	(void)json_object_set(o, "suspended", json_object_get(link, "suspended"));
 	if (!field_flag(o, "receives"))
 		return o;
 	json_auto_t *received = web_link_received(call, link);
@@ -83,7 +85,20 @@ static json_t *describe(const struct web_call *call, const json_t *link, const j
 	field_set_number(o, "limit", field_number(link, "limit"));
 	field_set_number(o, "received_bytes", field_number(received, "bytes"));
 	field_set_number(o, "received_files", field_number(received, "files"));
+	web_receive_add_room(call, link, o);
 	return o;
+}
+
+/* Return the words for a link's "disk_room". */
+static struct phrase describe_disk_room(const json_t *shown)
+{
+	const uint64_t room = field_number(shown, "disk_room");
+	struct phrase words = {"no room"};
+
+	if (room)
+		(void)snprintf(words.text, sizeof(words.text), "room for only %.32s",
+			       format_bytes(room).text);
+	return words;
 }
 
 /* ---- link ---- */
@@ -221,8 +236,14 @@ static void explain(const json_t *shown, bool is_dir)
 		output_say("Until %s, anyone with this link can download %s, including later "
 			   "changes.",
 			   until.text, field_text(shown, "path"));
-	output_say("Renaming or moving that ends the link, and so does: peerfs links --revoke %s",
+	output_say("Renaming or moving that suspends the link. To end it, run: peerfs links "
+		   "--revoke %s",
 		   field_text(shown, "id"));
+	if (json_object_get(shown, "disk_room"))
+		output_warn(
+			"the disk has %s for this link's files, because they leave the space "
+			"that keep_free asks for. To see the space, run: peerfs status --verbose",
+			describe_disk_room(shown).text);
 }
 
 static void check_contents(const struct web_call *call, const json_t *link)
@@ -275,7 +296,29 @@ static enum exits run_link(const struct call *call)
 
 /* ---- links ---- */
 
-/* Add the links to some folders that are not in the object yet, by their ids. */
+/* record is the link as web_link_list() has returned it. */
+static void print_link(const json_t *link, const json_t *record)
+{
+	output_say("%s, until %s%s", field_text(link, "path"),
+		   wording_time(field_number(link, "expires_ms")).text,
+		   field_flag(link, "from_page") ? ", made on the page" : "");
+	if (field_flag(link, "receives"))
+		output_say("  has received %s, %s of %s",
+			   format_count(field_number(link, "received_files"), "file", "files").text,
+			   format_bytes(field_number(link, "received_bytes")).text,
+			   format_bytes(field_number(link, "limit")).text);
+	if (json_object_get(link, "disk_room"))
+		output_say("  the disk has %s for its files", describe_disk_room(link).text);
+	output_say("  %s%s", field_text(link, json_object_get(link, "url") ? "url" : "id"),
+		   field_flag(link, "served") ? "" : " (no gateway serves it now)");
+	if (!json_object_get(link, "suspended"))
+		return;
+	output_say("  suspended, because %s", field_text(record, "reason"));
+	output_say("  %s: peerfs links --resume %s", field_text(record, "purpose"),
+		   field_text(link, "id"));
+}
+
+/* Print the links to some folders that are not in the object yet, and add them by their ids. */
 static enum exits add_links(json_t *found, const json_t *folders, const json_t *gateway)
 {
 	const size_t count = json_array_size(folders);
@@ -300,8 +343,13 @@ static enum exits add_links(json_t *found, const json_t *folders, const json_t *
 	free((void *)names);
 	json_array_foreach(json_object_get(answer, "links"), i, link)
 	{
-		if (!json_object_get(found, field_text(link, "id")))
-			field_set(found, field_text(link, "id"), describe(&c.call, link, gateway));
+		if (json_object_get(found, field_text(link, "id")))
+			continue;
+		json_t *shown = describe(&c.call, link, gateway);
+
+		if (!output_is_json())
+			print_link(shown, link);
+		field_set(found, field_text(link, "id"), shown);
 	}
 	return check_answer(answer);
 }
@@ -310,20 +358,6 @@ static bool add_name(void *names, const struct located *folder)
 {
 	(void)json_array_append_new(names, json_string(folder->name));
 	return false;
-}
-
-static void print_link(const json_t *link)
-{
-	output_say("%s, until %s%s", field_text(link, "path"),
-		   wording_time(field_number(link, "expires_ms")).text,
-		   field_flag(link, "from_page") ? ", made on the page" : "");
-	if (field_flag(link, "receives"))
-		output_say("  has received %s, %s of %s",
-			   format_count(field_number(link, "received_files"), "file", "files").text,
-			   format_bytes(field_number(link, "received_bytes")).text,
-			   format_bytes(field_number(link, "limit")).text);
-	output_say("  %s%s", field_text(link, json_object_get(link, "url") ? "url" : "id"),
-		   field_flag(link, "served") ? "" : " (no gateway serves it now)");
 }
 
 /* A link that no gateway serves is listed too, because it works again with the next one. */
@@ -353,8 +387,6 @@ static enum exits list_links(const json_t *gateways)
 	json_object_foreach(found, id, link)
 	{
 		(void)json_array_append(links, link);
-		if (!output_is_json())
-			print_link(link);
 	}
 	output_set("links", links);
 	if (!json_object_size(found))
@@ -375,7 +407,9 @@ static const char *id_in(const char *text)
 	return text;
 }
 
-static enum exits revoke_link(const json_t *gateways, const char *text)
+/* Revoke or resume a link, and print a text if that succeeds. */
+static enum exits change_link(const json_t *gateways, const char *text,
+			      json_t *(*change)(const struct web_call *call), const char *success)
 {
 	json_auto_t *parameters = json_pack("{s:o}", "id", output_text(id_in(text)));
 
@@ -387,13 +421,13 @@ static enum exits revoke_link(const json_t *gateways, const char *text)
 		if (x)
 			return x;
 		c.call.parameters = parameters;
-		json_auto_t *answer = web_link_revoke(&c.call);
+		json_auto_t *answer = change(&c.call);
 
 		if (field_number(answer, "exit") == EXIT_NO_SUCH)
 			continue;
 		x = check_answer(answer);
 		if (!x)
-			output_say("the link has ended");
+			output_say("%s", success);
 		return x;
 	}
 	return client_fail(EXIT_NO_SUCH, "there is no such link. To list them, run: peerfs links");
@@ -403,8 +437,16 @@ static enum exits run_links(const struct call *call)
 {
 	json_auto_t *gateways = gateway_list_all();
 	const char *revoked = command_value(call, "revoke");
+	const char *resumed = command_value(call, "resume");
 
-	return revoked ? revoke_link(gateways, revoked) : list_links(gateways);
+	if (revoked && resumed)
+		return command_misuse(call->command, "give either --resume or --revoke");
+	if (revoked)
+		return change_link(gateways, revoked, web_link_revoke, "the link has ended");
+	if (resumed)
+		return change_link(gateways, resumed, web_link_resume,
+				   "the link now leads to what is at its path");
+	return list_links(gateways);
 }
 
 static const struct command_option link_options[] = {
@@ -415,6 +457,7 @@ static const struct command_option link_options[] = {
 };
 
 static const struct command_option links_options[] = {
+	{"resume", "LINK", "Let a suspended link lead to what is now at its path"},
 	{"revoke", "LINK", "End the link with this address or ID"},
 	{0},
 };
@@ -437,7 +480,7 @@ const struct command cmd_link_commands[] = {
 	},
 	{
 		.name = "links",
-		.summary = "List the links for outsiders, or end one",
+		.summary = "List the links for outsiders, or resume or end one",
 		.example = "peerfs links",
 		.options = links_options,
 		.run = run_links,

@@ -826,8 +826,9 @@ void hostspace_wake_waits(struct host *h)
 
 /* ---- uploads ---- */
 
-/* Check that an upload would fit if so many more bytes were free. */
-static enum err check_size(struct host *h, const struct hostspace_upload *upload, uint64_t more)
+/* Find the size of the largest upload that would fit if so many more bytes were free. */
+static enum err find_room(struct host *h, const struct hostspace_upload *upload, uint64_t more,
+			  uint64_t *ret)
 {
 	struct files_space s;
 	const enum err e = files_space(h->files, &s);
@@ -838,17 +839,27 @@ static enum err check_size(struct host *h, const struct hostspace_upload *upload
 	if (upload->keeps_free && s.blocks)
 		s.avail -= MIN(s.avail, h->keep_free / s.block);
 	deduct_commitments(h, &s);
-	if (upload->size <= disk_free(&s))
+	*ret = disk_free(&s);
+	if (upload->size <= *ret)
 		return ERR_OK;
 	host_lock(h);
 	const enum room_outlook outlook = node_evict_outlook(h->node);
 
 	host_unlock(h);
-	if (outlook == OUTLOOK_NEVER)
-		return fail(ERR_NOSPC);
 	/* This is an upper bound.  The writes find out how much of it is pinned. */
-	return upload->size - disk_free(&s) <= s.pack_bytes + s.data_bytes ? ERR_OK
-									   : fail(ERR_NOSPC);
+	if (outlook != OUTLOOK_NEVER)
+		*ret += s.pack_bytes + s.data_bytes;
+	return ERR_OK;
+}
+
+static enum err check_size(struct host *h, const struct hostspace_upload *upload, uint64_t more)
+{
+	uint64_t room = 0;
+	const enum err e = find_room(h, upload, more, &room);
+
+	if (e)
+		return e;
+	return upload->size <= room ? ERR_OK : fail(ERR_NOSPC);
 }
 
 /* Return the most that other uploads can give back.  The data log takes its own size, and may have
@@ -880,6 +891,15 @@ enum err hostspace_admit_upload(struct host *h, const struct hostspace_upload *u
 		e = check_size(h, upload, 0);
 	while (e == ERR_NOSPC && drop_upload(h));
 	return e == ERR_NOSPC && has_rival ? fail(ERR_AGAIN) : e;
+}
+
+uint64_t hostspace_upload_room(struct host *h, const struct hostspace_upload *upload)
+{
+	uint64_t room = 0;
+
+	if (find_room(h, upload, partial_upload_usage(h->store).abandoned_bytes, &room))
+		return 0;
+	return MIN(room, upload->size);
 }
 
 uint64_t hostspace_spare_bytes(struct host *h, const struct hostspace_upload *upload)

@@ -52,6 +52,9 @@ struct hostspace_upload {
  */
 enum err hostspace_admit_upload(struct host *h, const struct hostspace_upload *upload) MUST_USE;
 
+/* Return how many bytes of an upload would fit.  This removes nothing. */
+uint64_t hostspace_upload_room(struct host *h, const struct hostspace_upload *upload);
+
 /* Return the free space that partial uploads may take. */
 uint64_t hostspace_spare_bytes(struct host *h, const struct hostspace_upload *upload);
 

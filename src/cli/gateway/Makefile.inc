@@ -3,6 +3,8 @@ libcli_a_SOURCES += \
 	src/cli/gateway/gateway_address.c src/cli/gateway/gateway_address.h \
 	src/cli/gateway/gateway_certificate.c src/cli/gateway/gateway_certificate.h \
 	src/cli/gateway/gateway_facts.c src/cli/gateway/gateway_facts.h \
+	src/cli/gateway/gateway_link.c src/cli/gateway/gateway_link.h \
+	src/cli/gateway/gateway_link_status.c src/cli/gateway/gateway_link_status.h \
 	src/cli/gateway/gateway_list.c src/cli/gateway/gateway_list.h \
 	src/cli/gateway/gateway_login.c src/cli/gateway/gateway_login.h \
 	src/cli/gateway/gateway_password.c src/cli/gateway/gateway_password.h \

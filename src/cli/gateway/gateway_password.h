@@ -11,6 +11,8 @@
 #include "base/ids.h"
 #include <jansson.h>
 
+#define GATEWAY_PASSWORD_LOGOUTS "logouts" /* the kind of the records of its ended logins */
+
 /* Record the baseline of a password that is about to be set. */
 enum err gateway_password_begin(const struct hash *key) MUST_USE;
 

@@ -4,6 +4,7 @@
 #include "cli/adopt/adopt_originals.h"
 #include "cli/adopt/adoption.h"
 #include "cli/client/setup_record.h"
+#include "cli/gateway/gateway_link_status.h"
 #include "cli/gateway/gateway_status.h"
 #include "cli/health/dht_offer.h"
 #include "cli/health/run_notes.h"
@@ -41,6 +42,7 @@ static void assess(json_t *status, const json_t *peers, bool may_write)
 		diagnose_folder(folder, json_object_get(folder, "other_members"));
 	}
 	gateway_status_assess(status);
+	gateway_link_status_diagnose(json_object_get(status, "folders"));
 	offer_other_originals(json_object_get(status, "folders"));
 	field_set(status, "outside", reach_sum_up(json_object_get(status, "folders")));
 	json_array_foreach(json_object_get(status, "unopened"), i, folder)

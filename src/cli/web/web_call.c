@@ -40,7 +40,7 @@ static enum exits judge_password(const struct web_call *call, const char *login,
 
 	if (!call->has_password)
 		return EXIT_NO_SUCH;
-	if (web_state_find(&call->key, WEB_CALL_LOGOUTS, login) != ERR_NOENT)
+	if (web_state_find(&call->key, GATEWAY_PASSWORD_LOGOUTS, login) != ERR_NOENT)
 		return EXIT_NO_SUCH;
 	json_auto_t *standing = ask_for_standing(call), *folders = json_array();
 

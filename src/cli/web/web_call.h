@@ -12,7 +12,6 @@
 
 #define WEB_CALL_LOGIN_LEN 16
 #define WEB_CALL_PASSWORD "0000000000000000" /* a login that ends only with the password */
-#define WEB_CALL_LOGOUTS "logouts" /* the kind of the records of ended logins with the password */
 
 struct web_call {
 	const struct web_backend *backend; /* leads to the daemon */

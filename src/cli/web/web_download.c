@@ -279,6 +279,9 @@ static struct http_reply reply_with_file(struct download *d, const struct http_r
 
 	if (!field_is(info, "type", "file"))
 		return reply_failure(info);
+	/* Another file may have taken the name since the gate has judged an outsider's link. */
+	if (json_object_get(link, "entry") && !field_is(info, "id", field_text(link, "entry")))
+		return reply_failure(nullptr);
 	(void)snprintf(tag, sizeof(tag), "\"%s\"", field_text(info, "version"));
 	if (is_outdated(request, link, info, tag))
 		return http_text(412, "the file has changed. Download it again from the start.");

@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "cli/client/prompt.h"
 #include "cli/gateway/gateway_login.h"
+#include "cli/gateway/gateway_password.h"
 #include "cli/gateway/web_password.h"
 #include "cli/gateway/web_state.h"
 #include "cli/web/web_download.h"
@@ -181,9 +182,10 @@ static json_t *log_in(const struct web_call *call)
 static json_t *log_out(const struct web_call *call)
 {
 	assert(call->login[0]);
-	const enum err e = web_call_is_personal(call->login)
-				   ? gateway_login_end(&call->own_key, call->login)
-				   : web_state_put(&call->key, WEB_CALL_LOGOUTS, call->login, "");
+	const enum err e =
+		web_call_is_personal(call->login)
+			? gateway_login_end(&call->own_key, call->login)
+			: web_state_put(&call->key, GATEWAY_PASSWORD_LOGOUTS, call->login, "");
 
 	return e ? web_backend_error(exits_of(e), "cannot end the login: %s", err_text(e))
 		 : json_object();
@@ -322,6 +324,7 @@ static const struct method {
 	{"put_back", LOGIN | PATH | EDITS, forward},
 	{"link_create", LOGIN | PATH | LINKS, web_link_create},
 	{"link_list", LOGIN | LINKS, web_link_list},
+	{"link_resume", LOGIN | LINKS, web_link_resume},
 	{"link_revoke", LOGIN | LINKS, web_link_revoke},
 	{"link_open", 0, web_link_open}, /* these five check the link that is their credential */
 	{"link_contents", 0, web_link_contents},

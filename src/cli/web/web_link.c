@@ -3,29 +3,31 @@
  * web_link.c - links for outsiders
  *
  * A link is /link/ID/NAME, or /send/ID if it receives files.  The random id names a record with the
- * path and the entry that had it.  The link follows that file through saves, but never leads to a
- * new entry at the same path.
+ * path and the entry that had it.  The link follows that file through saves, and is suspended if
+ * anything else happens to it.
  *
  * A link from the page works only while its login does, and its record is under that login's key.
  * A link from the command is under the device's own key, and needs none of the gateway's options.
- * A record is never rewritten, so no upload can bring back a link that was revoked.
  */
 #include "cli/web/web_link.h"
 #include "base/cleanup.h"
+#include "cli/gateway/web_password.h"
 #include "cli/gateway/web_state.h"
 #include "cli/web/web_download.h"
 #include "cli/web/web_text.h"
 #include "exchange/exchange_survey.h"
 #include "os/clock.h"
-#include "os/dirlist.h"
 #include "os/fdio.h"
 #include "os/field.h"
+#include "os/thread.h"
 #include <assert.h>
+#include <pthread.h>
 #include <sys/file.h>
 #include <sys/socket.h>
 
-#define KIND "links"
-#define RECEIVED "received"
+#define KIND GATEWAY_LINK_KIND
+#define RECEIVED GATEWAY_LINK_RECEIVED
+#define REVIEW_SECONDS 600 /* far less than the history lasts */
 
 /* ---- records ---- */
 
@@ -36,16 +38,15 @@ static const struct hash *key_of(const struct web_call *call, const json_t *link
 	return login[0] ? web_call_key(call, login) : &call->own_key;
 }
 
-static enum err remove_link(const struct web_call *call, const json_t *link)
+/* STORED(0.10.0): a link under the password's key has no login. */
+static json_t *with_password_login(json_t *link)
 {
-	const enum err e = web_state_remove(key_of(call, link), KIND, field_text(link, "id"));
-
-	if (!e && field_number(link, "limit"))
-		(void)web_state_remove(key_of(call, link), RECEIVED, field_text(link, "id"));
-	return e;
+	if (!json_object_get(link, "login"))
+		field_set_text(link, "login", WEB_CALL_PASSWORD);
+	return link;
 }
 
-/* Return the record whose id starts a text, or NULL if there is none or it has expired. */
+/* Return the record whose id starts a text, or NULL.  It may have expired. */
 static json_t *load(const struct web_call *call, const char *text)
 {
 	char id[WEB_LINK_ID_LEN + 1] = "";
@@ -53,19 +54,11 @@ static json_t *load(const struct web_call *call, const char *text)
 	if (strspn(text, "0123456789abcdef") != WEB_LINK_ID_LEN)
 		return nullptr;
 	memcpy(id, text, WEB_LINK_ID_LEN);
-	json_auto_t *link = web_state_get_json(&call->own_key, KIND, id);
+	json_t *link = gateway_link_load(&call->own_key, id);
 
-	if (!link && call->has_password) {
-		link = web_state_get_json(&call->key, KIND, id);
-		if (!json_object_get(link, "login")) /* STORED(0.10.0): it has no login. */
-			field_set_text(link, "login", WEB_CALL_PASSWORD);
-	}
-	if (!link)
-		return nullptr;
-	if ((int64_t)field_number(link, "expires_ms") > clock_wall_ms())
-		return json_incref(link);
-	(void)remove_link(call, link);
-	return nullptr;
+	if (link || !call->has_password)
+		return link;
+	return with_password_login(gateway_link_load(&call->key, id));
 }
 
 int web_link_lock(const struct web_call *call, const json_t *link)
@@ -89,19 +82,13 @@ json_t *web_link_received(const struct web_call *call, const json_t *link)
 enum err web_link_set_received(const struct web_call *call, const json_t *link,
 			       const json_t *received)
 {
-	const char *id = field_text(link, "id");
-	const enum err e = web_state_put_json(key_of(call, link), RECEIVED, id, received);
-
-	if (web_state_find(key_of(call, link), KIND, id) == ERR_NOENT) /* It has ended meanwhile. */
-		(void)web_state_remove(key_of(call, link), RECEIVED, id);
-	return e;
+	return gateway_link_put(key_of(call, link), link, RECEIVED, received);
 }
 
 /* ---- whether a link works ---- */
 
-/* In this part, EXIT_NO_SUCH means that the link has ended, EXIT_REFUSED that this device may not
- * serve it now, and any other failure that this is unknown. */
-
+/* Returns EXIT_NO_SUCH if the link has ended with its login, and EXIT_REFUSED if this device may
+ * not serve it now.  Any other failure means that this is unknown. */
 static enum exits check_maker(const struct web_call *call, const json_t *link)
 {
 	auto_free char *path = web_text_from_hex(json_object_get(link, "path_hex"));
@@ -120,49 +107,22 @@ json_t *web_link_find(const struct web_call *call, const char *text)
 {
 	json_auto_t *link = load(call, text);
 
-	if (!link || field_number(link, "limit"))
+	if (!link || gateway_link_is_expired(link) || field_number(link, "limit"))
 		return nullptr;
 	return check_maker(call, link) ? nullptr : json_incref(link);
 }
 
-static json_t *describe(const struct web_call *call, const char *path_hex, const char *name_id)
+/* Decide on a link, and add the daemon's answer to it as "trace". */
+static enum gateway_link_state check_entry(const struct web_call *call, json_t *link)
 {
-	return web_backend_ask(call->backend, "file_info",
-			       json_pack("{s:s, s:s*, s:b}", "path_hex", path_hex, "succeeds",
-					 name_id, "arrivals", true));
-}
+	json_auto_t *trace =
+		web_backend_ask(call->backend, GATEWAY_LINK_METHOD, gateway_link_question(link));
 
-static bool is_linked_entry(const json_t *link, const json_t *info)
-{
-	const uint64_t linked_at = field_number(link, "arrived");
-	const char *folder = field_text(link, "folder_id"); /* STORED(0.10.0): it has none. */
-
-	/* The roots of all folders have the same id, and a new folder can take an old name. */
-	if (folder[0] && json_object_get(info, "folder_id") && !field_is(info, "folder_id", folder))
-		return false;
-	if (field_is(info, "id", field_text(link, "entry")))
-		return field_number(info, "arrived") <= linked_at;
-	if (field_flag(info, "succeeds")) /* A save has replaced the file. */
-		return field_number(info, "parents_arrived") <= linked_at;
-	return false;
-}
-
-/* If the link's entry is gone, or has been away, this ends the link. */
-static enum exits check_link(const struct web_call *call, const json_t *link)
-{
-	const enum exits x = link ? check_maker(call, link) : EXIT_NO_SUCH;
-
-	if (x)
-		return x;
-	json_auto_t *info =
-		describe(call, field_text(link, "path_hex"), field_text(link, "name_id"));
-
-	if (!json_object_get(info, "succeeds")) /* the daemon or the folder is not running */
-		return EXIT_NO_DAEMON;
-	if (is_linked_entry(link, info))
-		return EXIT_DONE;
-	(void)remove_link(call, link);
-	return EXIT_NO_SUCH;
+	if (!call->only_looks)
+		gateway_link_remember(key_of(call, link), link, trace);
+	if (json_object_set(link, "trace", trace) < 0)
+		return GATEWAY_LINK_UNKNOWN;
+	return gateway_link_decide(link, trace, clock_wall_ms());
 }
 
 /* Return the link that is the call's credential, if it is of that kind and works. */
@@ -172,12 +132,24 @@ static json_t *open_link(const struct web_call *call, bool receives)
 	json_auto_t *link = bytes_prefix(bytes_text(call->credential), bytes_text(prefix))
 				    ? load(call, call->credential + strlen(prefix))
 				    : nullptr;
-	const bool is_of_kind = (field_number(link, "limit") > 0) == receives;
-	const enum exits x = is_of_kind ? check_link(call, link) : EXIT_NO_SUCH;
+
+	if (!link || (field_number(link, "limit") > 0) != receives)
+		return web_backend_error(EXIT_NO_SUCH, WEB_LINK_ENDED);
+	if (gateway_link_is_expired(link))
+		return web_backend_error(EXIT_NO_SUCH, WEB_LINK_EXPIRED);
+	const enum exits x = check_maker(call, link);
 
 	if (x == EXIT_NO_SUCH || x == EXIT_REFUSED)
 		return web_backend_error(EXIT_NO_SUCH, WEB_LINK_ENDED);
-	return x ? web_backend_error(x, WEB_LINK_NOT_READY) : json_incref(link);
+	if (x)
+		return web_backend_error(x, WEB_LINK_NOT_READY);
+	const enum gateway_link_state state = check_entry(call, link);
+
+	if (gateway_link_suspension(state))
+		return web_backend_error(EXIT_NO_SUCH, WEB_LINK_SUSPENDED);
+	if (state != GATEWAY_LINK_WORKS)
+		return web_backend_error(EXIT_NO_DAEMON, WEB_LINK_NOT_READY);
+	return json_incref(link);
 }
 
 json_t *web_link_open_receiving(const struct web_call *call)
@@ -191,7 +163,8 @@ json_t *web_link_open(const struct web_call *call)
 
 	if (!link || json_object_get(link, "error"))
 		return json_incref(link);
-	return json_pack("{s:s, s:s, s:s}", "path_hex", field_text(link, "path_hex"), "version",
+	return json_pack("{s:s, s:s, s:s, s:s}", "path_hex", field_text(link, "path_hex"), "entry",
+			 field_text(json_object_get(link, "trace"), "entry"), "version",
 			 field_text(link, "mark"), "inode",
 			 field_is(link, "type", "dir") ? WEB_DOWNLOAD_ZIP : WEB_DOWNLOAD_CURRENT);
 }
@@ -219,14 +192,16 @@ static void add_content(void *contents, const char *path, const struct exchange_
 bool web_link_list_contents(const struct web_call *call, const json_t *link, struct wr *to)
 {
 	auto_free char *folder = web_text_from_hex(json_object_get(link, "path_hex"));
-	json_auto_t *info = describe(call, field_text(link, "path_hex"), nullptr);
+	json_auto_t *trace =
+		web_backend_ask(call->backend, GATEWAY_LINK_METHOD, gateway_link_question(link));
 	struct contents contents = {.paths = to};
 
-	if (!folder || !field_is(info, "type", "dir") || !is_linked_entry(link, info))
+	if (!folder || !field_is(trace, "type", "dir") ||
+	    gateway_link_decide(link, trace, clock_wall_ms()) != GATEWAY_LINK_WORKS)
 		return false;
 	folder[strcspn(folder, "/")] = 0;
-	const struct exchange_survey survey = {folder, field_text(info, "folder_id"),
-					       field_text(info, "id"), &contents,
+	const struct exchange_survey survey = {folder, field_text(trace, "folder_id"),
+					       field_text(trace, "entry"), &contents,
 					       .visit = add_content};
 
 	return exchange_survey_run(&survey) && !contents.is_undecided && !to->bad;
@@ -252,7 +227,7 @@ json_t *web_link_contents(const struct web_call *call)
 	return json_object();
 }
 
-/* ---- making, listing and ending links ---- */
+/* ---- making, listing, resuming and ending links ---- */
 
 static bool can_be_linked(const char *path, const json_t *info)
 {
@@ -277,7 +252,9 @@ json_t *web_link_make(const struct web_call *call, const char *path_hex, uint64_
 {
 	json_auto_t *hex = json_string(path_hex);
 	auto_free char *path = web_text_from_hex(hex);
-	json_auto_t *info = describe(call, path_hex, nullptr);
+	json_auto_t *info =
+		web_backend_ask(call->backend, "file_info",
+				json_pack("{s:s, s:b}", "path_hex", path_hex, "arrivals", true));
 	const bool is_dir = field_is(info, "type", "dir");
 	char id[WEB_ACCESS_TOKEN_LEN + 1];
 
@@ -292,13 +269,12 @@ json_t *web_link_make(const struct web_call *call, const char *path_hex, uint64_
 	web_access_random(id);
 	id[WEB_LINK_ID_LEN] = 0;
 	json_auto_t *link = json_pack(
-		"{s:s, s:o, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:I, s:I, s:s*}", "id", id, "url",
+		"{s:s, s:o, s:s, s:s, s:s, s:s, s:s, s:s, s:I, s:I, s:s*}", "id", id, "url",
 		url_of(id, path, is_dir, limit > 0), "path", "" /* web_text_escape() fills it in */,
 		"path_hex", path_hex, "type", field_text(info, "type"), "entry",
-		field_text(info, "id"), "name_id", field_text(info, "name_id"), "mark",
-		field_text(info, "stamp"), "folder_id", field_text(info, "folder_id"), "arrived",
-		(json_int_t)field_number(info, "arrived"), "expires_ms",
-		(json_int_t)seconds * 1000 + clock_wall_ms(), "login",
+		field_text(info, "id"), "mark", field_text(info, "stamp"), "folder_id",
+		field_text(info, "folder_id"), "arrived", (json_int_t)field_number(info, "arrived"),
+		"expires_ms", (json_int_t)seconds * 1000 + clock_wall_ms(), "login",
 		call->login[0] ? call->login : nullptr);
 
 	if (limit &&
@@ -325,7 +301,7 @@ static bool belongs_to_caller(const struct web_call *call, const json_t *link)
 	auto_free char *path = web_text_from_hex(json_object_get(link, "path_hex"));
 	const char *maker = field_text(link, "login");
 
-	if (!link)
+	if (!link || gateway_link_is_expired(link))
 		return false;
 	if (!call->login[0])
 		return true;
@@ -336,31 +312,73 @@ static bool belongs_to_caller(const struct web_call *call, const json_t *link)
 	return maker[0] && !web_call_is_personal(maker); /* All share the password. */
 }
 
-static void add_links(const struct web_call *call, const struct hash *key, json_t *links)
+static void add_link(const struct web_call *call, json_t *link, json_t *links)
 {
-	auto_dirlist list = dirlist_take(web_state_open(key, KIND, false));
+	const enum exits x = belongs_to_caller(call, link) ? check_maker(call, link) : EXIT_NO_SUCH;
 
-	while (dirlist_next(&list)) {
-		json_auto_t *link =
-			strlen(list.name) == WEB_LINK_ID_LEN ? load(call, list.name) : nullptr;
-		const enum exits x =
-			belongs_to_caller(call, link) ? check_link(call, link) : EXIT_NO_SUCH;
+	if (x == EXIT_NO_SUCH)
+		return;
+	const struct gateway_link_suspension *why =
+		x ? nullptr : gateway_link_suspension(check_entry(call, link));
 
-		if (x == EXIT_REFUSED)
-			field_set_flag(link, "refused", true);
-		if (x != EXIT_NO_SUCH)
-			(void)json_array_append(links, link);
+	(void)json_object_del(link, "trace"); /* A failure in it is no text for a page. */
+	if (x == EXIT_REFUSED)
+		field_set_flag(link, "refused", true);
+	if (why) {
+		field_set_text(link, "suspended", why->id);
+		field_set_text(link, "reason", why->reason);
+		field_set_text(link, "purpose", why->purpose);
 	}
+	(void)json_array_append(links, link);
 }
 
 json_t *web_link_list(const struct web_call *call)
 {
-	json_t *links = json_array();
+	json_auto_t *own = gateway_link_list(&call->own_key);
+	json_auto_t *shared = call->has_password ? gateway_link_list(&call->key) : nullptr;
+	json_t *links = json_array(), *link;
+	size_t i;
 
-	add_links(call, &call->own_key, links);
-	if (call->has_password)
-		add_links(call, &call->key, links);
+	json_array_foreach(own, i, link)
+	{
+		add_link(call, link, links);
+	}
+	json_array_foreach(shared, i, link)
+	{
+		add_link(call, with_password_login(link), links);
+	}
 	return json_pack("{s:o}", "links", links);
+}
+
+json_t *web_link_resume(const struct web_call *call)
+{
+	json_auto_t *link = load(call, field_text(call->parameters, "id"));
+	auto_free char *path = web_text_from_hex(json_object_get(link, "path_hex"));
+
+	if (!path || !belongs_to_caller(call, link))
+		return web_backend_error(EXIT_NO_SUCH, WEB_LINK_ENDED);
+	/* A login must be able to read the entry that it gives away. */
+	if (call->login[0] && web_call_may(call, call->login, path, false))
+		return web_backend_error(EXIT_NO_SUCH, WEB_LINK_ENDED);
+	const enum gateway_link_state state = check_entry(call, link);
+	const json_t *trace = json_object_get(link, "trace");
+
+	if (state == GATEWAY_LINK_WORKS)
+		return json_object();
+	if (!gateway_link_suspension(state))
+		return web_backend_error(EXIT_NO_DAEMON,
+					 "cannot resume the link: its folder is not open. For the "
+					 "reason, run: peerfs status");
+	if (!field_is(trace, "type", field_text(link, "type")))
+		return web_backend_error(EXIT_REFUSED,
+					 "cannot resume the link: there is no %s %s. Put it back "
+					 "first, or make a new link.",
+					 field_is(link, "type", "dir") ? "directory" : "file",
+					 path);
+	const enum err e = gateway_link_resume(key_of(call, link), link, trace);
+
+	return e ? web_backend_error(exits_of(e), "cannot resume the link: %s", err_text(e))
+		 : json_object();
 }
 
 json_t *web_link_revoke(const struct web_call *call)
@@ -369,8 +387,39 @@ json_t *web_link_revoke(const struct web_call *call)
 
 	if (!belongs_to_caller(call, link))
 		return web_backend_error(EXIT_NO_SUCH, WEB_LINK_ENDED);
-	const enum err e = remove_link(call, link);
+	const enum err e = gateway_link_remove(key_of(call, link), link);
 
 	return e ? web_backend_error(exits_of(e), "cannot revoke the link: %s", err_text(e))
 		 : json_object();
+}
+
+/* ---- reviews ---- */
+
+static void review(const struct web_access_share *share)
+{
+	static const struct web_backend backend = {.stop_fd = -1};
+	const struct web_access access = {.share = share};
+	json_auto_t *standing = nullptr;
+	struct web_call call = {&backend, &access, .credential = "", .fd = -1,
+				.standing = &standing};
+
+	call.has_password = web_password_key(share->password_file, &call.key);
+	if (web_state_own_key(&call.own_key))
+		json_decref(web_link_list(&call));
+}
+
+static void *run_reviews(void *share)
+{
+	thread_name("links");
+	for (;; (void)sleep(REVIEW_SECONDS))
+		review(share);
+	return nullptr;
+}
+
+void web_link_start_reviews(struct web_access_share *share)
+{
+	pthread_t thread;
+
+	if (pthread_create(&thread, nullptr, run_reviews, share) == 0)
+		(void)pthread_detach(thread);
 }

@@ -2,22 +2,26 @@
 /*
  * web_link.h - links for outsiders
  *
- * A link is an object with "id", the relative "url", "path_hex", "type" and "expires_ms".  It has
- * "login" unless the command has made it, and "limit" if it receives files.  The functions that
- * return an object report failures as in web_backend.h, unless they say otherwise.
+ * A link is a record of gateway_link.h.  The functions that return an object report failures as in
+ * web_backend.h, unless they say otherwise.
  */
 #ifndef WEB_LINK_H
 #define WEB_LINK_H
 
+#include "cli/gateway/gateway_link.h"
 #include "cli/web/web_call.h"
 
 #define WEB_LINK_SEND "/send/" /* the paths of links that receive; the id follows */
-#define WEB_LINK_ID_LEN 32
+#define WEB_LINK_ID_LEN GATEWAY_LINK_ID_LEN
 #define WEB_LINK_DAYS_MAX 366
 #define WEB_LINK_ENDED "this link is wrong, has expired, or was withdrawn"
+#define WEB_LINK_EXPIRED "this link has expired"
+#define WEB_LINK_SUSPENDED                                                                         \
+	"this link is suspended, because its file or directory was moved or removed"
 #define WEB_LINK_NOT_READY "the server is not ready. Try again later."
 
-/* Return the link for reading whose id starts a text, or NULL if there is none that works now. */
+/* Return the link for reading whose id starts a text, or NULL if it has ended.  It may be
+ * suspended. */
 json_t *web_link_find(const struct web_call *call, const char *text);
 
 /* Make a link to a path for the call's login, or without one for the command.  If limit is not 0,
@@ -26,11 +30,18 @@ json_t *web_link_make(const struct web_call *call, const char *path_hex, uint64_
 		      uint64_t limit);
 
 /* These answer the calls of their names.  A call without a login is the command's, and concerns all
- * links.  A listed link is "refused" while this device may not serve it. */
+ * links.  A listed link is "refused" while this device may not serve it.  One that is "suspended"
+ * has the id of the reason there, and its "reason" and "purpose" (gateway_link.h). */
 json_t *web_link_create(const struct web_call *call);
 json_t *web_link_list(const struct web_call *call);
 json_t *web_link_revoke(const struct web_call *call);
-json_t *web_link_open(const struct web_call *call); /* the result is as of web_download_parse() */
+json_t *web_link_resume(const struct web_call *call);
+
+/* Answer "link_open".  The result is as of web_download_parse(), with the id of the "entry". */
+json_t *web_link_open(const struct web_call *call);
+
+/* Start a thread that looks at all links of a gateway from time to time (G13). */
+void web_link_start_reviews(struct web_access_share *share);
 
 /* Append the paths that the zip of a link to a directory may have.  Each is relative, and ends with
  * a NUL.  Returns false if they cannot be decided now. */

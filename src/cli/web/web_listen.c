@@ -20,6 +20,7 @@
 #include "cli/http/http_syntax.h"
 #include "cli/term/output.h"
 #include "cli/web/web_gate.h"
+#include "cli/web/web_link.h"
 #include "cli/web/web_server.h"
 #include "os/caller.h"
 #include "os/fdio.h"
@@ -276,6 +277,7 @@ static enum exits serve(struct gateway *g)
 	if (may_serve) {
 		enter_in_list(g);
 		release_supervisor(g);
+		web_link_start_reviews(&g->share);
 		run_parent(&g->share, child, &channel, signal_fd);
 	}
 	(void)kill(child, SIGKILL); /* this does not change the status of one that has exited */

@@ -7,6 +7,7 @@
 #include "cli/client/mount_state.h"
 #include "cli/companions/companions.h"
 #include "cli/companions/supervisor.h"
+#include "cli/gateway/gateway_link_status.h"
 #include "cli/gateway/gateway_list.h"
 #include "cli/gateway/gateway_self_signed.h"
 #include "cli/gateway/gateway_status.h"
@@ -122,7 +123,8 @@ static enum exits replace_settings(const struct paths *p, const json_t *settings
 		 : x;
 }
 
-static enum exits announce(const struct paths *p)
+/* previous is the gateway that this one replaces, or NULL. */
+static enum exits announce(const struct paths *p, const json_t *previous)
 {
 	json_auto_t *gateway = gateway_list_find(nullptr);
 
@@ -139,6 +141,8 @@ static enum exits announce(const struct paths *p)
 		   field_text(gateway, "url"));
 	output_say("Phones %s.", json_string_value(rights));
 	gateway_list_explain(gateway);
+	if (previous)
+		gateway_link_status_report_dropped(previous, gateway);
 	if (web_password_key(nullptr, &(struct hash){}))
 		output_warn("the shared password opens these folders too. To prevent that, delete "
 			    "%s/" WEB_PASSWORD_FILE,
@@ -164,10 +168,12 @@ enum exits web_on_run(const struct call *call)
 	if (!ask_for_rights(settings))
 		return client_fail(EXIT_FAILED, "cancelled; nothing was changed");
 	auto_lock lock = companions_lock(&paths);
+	json_auto_t *gateways = gateway_list_all();
+	const json_t *first = json_array_get(gateways, 0);
 
 	x = replace_settings(&paths, settings);
 	supervisor_wake_locked(&paths);
-	return x ? x : announce(&paths);
+	return x ? x : announce(&paths, field_flag(first, "lasting") ? first : nullptr);
 }
 
 enum exits web_on_run_off(const struct call *call)

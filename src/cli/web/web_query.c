@@ -232,6 +232,7 @@ static const struct query queries[] = {
 	{"logout", forward, LISTENER, {NULL}},
 	{"link_create", forward, LISTENER, {"path_hex", "seconds"}},
 	{"link_list", forward, LISTENER, {NULL}},
+	{"link_resume", forward, LISTENER, {"id"}},
 	{"link_revoke", forward, LISTENER, {"id"}},
 };
 

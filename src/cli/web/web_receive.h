@@ -16,7 +16,6 @@ struct web_receive_facts {
 enum web_receive_verdict {
 	WEB_RECEIVE_ACCEPTED,
 	WEB_RECEIVE_INVALID_NAME,
-	WEB_RECEIVE_HIDDEN_NAME, /* this includes all rule files and repositories */
 	WEB_RECEIVE_MARKER_NAME, /* it would make the directory a cache or a repository */
 	WEB_RECEIVE_TOO_MANY,
 	WEB_RECEIVE_TOO_LARGE,
@@ -26,8 +25,13 @@ enum web_receive_verdict {
 enum web_receive_verdict web_receive_judge(const struct web_receive_facts *facts);
 
 /* Return the name under which a file is stored, to be freed, or NULL without memory.  Backslashes,
- * deceptive characters and bytes that are not UTF-8 become underscores. */
+ * deceptive characters and bytes that are not UTF-8 become underscores.  So does a leading dot, so
+ * that the file is visible, and is no rule file or repository. */
 char *web_receive_name(const char *sent);
+
+/* Add the "room" that a link has left to an object.  If the disk has less, add that as "disk_room".
+ */
+void web_receive_add_room(const struct web_call *call, const json_t *link, json_t *to);
 
 /* These answer the calls "receive_open", "receive_check" and "receive_upload", whose credential is
  * a path below WEB_LINK_SEND.  Failures are as in web_backend.h. */

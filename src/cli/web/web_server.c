@@ -100,19 +100,30 @@ static struct http_reply on_operation(void *arg, const struct http_request *requ
 	return reply;
 }
 
-/* A phone shows plain text too small to read. */
-static const char ended_link_page[] =
-	"<!doctype html><html lang=en>"
-	"<meta name=viewport content=\"width=device-width, initial-scale=1\">"
-	"<title>No such link</title><h1>No such link</h1>"
-	"<p>Sorry, " WEB_LINK_ENDED ". Ask its sender for a new one.</p></html>";
-
-static struct http_reply reply_for_ended_link(void)
+/* Return the page for a link that does not work.  A phone shows plain text too small to read.
+ * error is that of the gate or the daemon, and only selects the words. */
+static struct http_reply reply_for_ended_link(struct bytes error)
 {
+	static const char *const pages[][3] = {
+		{WEB_LINK_EXPIRED, "Expired link", "for a new one"},
+		{WEB_LINK_SUSPENDED, "Suspended link", "about it"},
+		{WEB_LINK_ENDED, "No such link", "for a new one"},
+	};
+	size_t i = 0;
+	char *body;
+
+	while (i + 1 < ARRAY_LEN(pages) && !bytes_prefix(error, bytes_text(pages[i][0])))
+		i++;
+	const int len = asprintf(&body,
+				 "<!doctype html><html lang=en><meta name=viewport "
+				 "content=\"width=device-width, initial-scale=1\"><title>%s</title>"
+				 "<h1>%s</h1><p>Sorry, %s. Ask its sender %s.</p></html>",
+				 pages[i][1], pages[i][1], pages[i][0], pages[i][2]);
+
 	return (struct http_reply){.status = 404,
 				   .type = "text/html; charset=utf-8",
-				   .body = strdup(ended_link_page),
-				   .len = strlen(ended_link_page)};
+				   .body = len < 0 ? NULL : body,
+				   .len = len < 0 ? 0 : (size_t)len};
 }
 
 /* With the page's policy, a browser blocks a link that webmail opens from a sandbox. */
@@ -130,8 +141,10 @@ static struct http_reply on_download(void *arg, const struct http_request *reque
 
 	if (reply.status == 404 &&
 	    bytes_prefix(bytes_text(request->path), bytes_text(WEB_ACCESS_LINK))) {
-		free(reply.body);
-		reply = reply_for_ended_link();
+		char *error = reply.body;
+
+		reply = reply_for_ended_link((struct bytes){(const uint8_t *)error, reply.len});
+		free(error);
 	}
 	return for_any_opener(reply);
 }
@@ -160,7 +173,7 @@ static struct http_reply on_send_page(void *arg, const struct http_request *requ
 
 	if (field_number(link, "exit") == EXIT_NO_SUCH ||
 	    strchr(request->path + strlen(WEB_LINK_SEND), '/'))
-		return for_any_opener(reply_for_ended_link());
+		return for_any_opener(reply_for_ended_link(bytes_text(field_text(link, "error"))));
 	return for_any_opener(web_files_get("/receive.html"));
 }
 

@@ -39,7 +39,7 @@ static struct http_reply reply_to(json_t *take_result)
 	struct http_reply reply =
 		http_text(field_flag(result, "duplicate") ? 200 : 201, "uploaded");
 
-	if (json_object_get(result, "name_hex")) /* The file has got a numbered name. */
+	if (json_object_get(result, "name_hex")) /* The contents are under a numbered name. */
 		http_add_header(&reply, "Peerfs-Name", "%s", field_text(result, "name_hex"));
 	return reply;
 }
@@ -72,10 +72,12 @@ static json_t *parameters_of(const struct http_request *request)
 static json_t *outsiders_parameters_of(const struct http_request *request)
 {
 	const char *id = request->path + strlen(WEB_LINK_SEND), *slash = strchr(id, '/');
+	const char *modified = http_header(request, "Peerfs-Modified");
 	const char *offset = http_header(request, "Peerfs-Offset");
 
-	return json_pack("{s:s, s:I, s:s*, s:I}", "name_hex", slash ? slash + 1 : "", "size",
-			 strtoll(http_header(request, "Content-Length"), NULL, 10), "checksum",
+	return json_pack("{s:s, s:I, s:I, s:s*, s:I}", "name_hex", slash ? slash + 1 : "", "size",
+			 strtoll(http_header(request, "Content-Length"), NULL, 10), "modified_ms",
+			 modified ? strtoll(modified, NULL, 10) : 0, "checksum",
 			 http_header(request, "Peerfs-Checksum"), "offset",
 			 offset ? strtoll(offset, NULL, 10) : 0);
 }

@@ -36,10 +36,6 @@ class DirectoryTornApart(Exception):
     pass
 
 
-class LinkEndsAtSave(Exception):
-    pass
-
-
 def is_listed(fault):
     return fault is not None and any(entry.exception == fault.__name__ for entry in ENTRIES)
 

@@ -106,7 +106,6 @@ def save_linked_file(world, link, way):
     link.contents = b"round %d" % world.round
     if way == "with-backup":  # as Emacs does
         os.rename(path, path + "~")
-        link.fault = faults.LinkEndsAtSave
     write(path + ".tmp" * (way == "by-rename"), link.contents)
     if way == "by-rename":
         os.rename(path + ".tmp", path)

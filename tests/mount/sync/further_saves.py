@@ -8,7 +8,6 @@ otherwise each pair of first ways gets one further way.
 
 import itertools
 import os
-import time
 import traceback
 
 import pytest
@@ -16,58 +15,10 @@ import pytest
 from devices import FULL, eventually, helper, pair, read, same, write
 from freedesktop import meet
 from reports import conflicts
-from saving import save_by_rename, save_with_backup
+from saving import WAYS, date_backup, keep_backup, remove_backup_first
 
 DOC = "plan.txt"
 START = b"".join(b"line %d\n" % number for number in range(9))
-
-
-def recreate(path, data):
-    os.unlink(path)
-    write(path, data)
-
-
-def keep_backup(path, data):
-    """As sed -i.bak, cp -b and Emacs do."""
-    write(path + ".new", data)
-    os.rename(path, path + ".bak")
-    os.rename(path + ".new", path)
-
-
-def remove_backup_first(path, data):
-    """As FreeCAD does."""
-    if os.path.exists(path + "1"):
-        os.unlink(path + "1")
-    os.rename(path, path + "1")
-    write(path, data)
-
-
-def rotate_backups(path, data):
-    """As Blender does."""
-    if os.path.exists(path + "1"):
-        os.rename(path + "1", path + "2")
-    os.rename(path, path + "1")
-    write(path, data)
-
-
-def overwrite_backup(path, data):
-    write(path + ".bak", b"an earlier text\n")
-    write(path, data)
-
-
-def date_backup(path, data):
-    """Each backup has a new name, and only the latest stays."""
-    read(path)
-    directory = os.path.dirname(path)
-    for name in os.listdir(directory):
-        if name.endswith(".dated") and "(conflict " not in name:
-            os.unlink(f"{directory}/{name}")
-    os.rename(path, f"{path}.{time.time_ns()}.dated")
-    write(path, data)
-
-
-WAYS = [write, save_by_rename, save_with_backup, recreate, keep_backup, remove_backup_first,
-        rotate_backups, overwrite_backup, date_backup]
 
 
 def in_new_program(work):

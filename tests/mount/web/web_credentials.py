@@ -16,7 +16,7 @@ from webpage import PASSWORD, Gateway, hexed, request
 SECRET = b"the contents"
 READ = set("list_sorted list_entry search versions changes file zip link_create".split())
 WRITE = set("upload_check upload_directory mkdir rename delete put_back upload".split())
-LOGIN = set("overview outcome link_list link_revoke".split())
+LOGIN = set("overview outcome link_list link_resume link_revoke".split())
 SEND = {"send page", "send open", "send check", "send upload"}
 ROUTES = """POST WEB_ACCESS_API, PUT WEB_UPLOAD_PREFIX, POST /login, GET WEB_ACCESS_FILE,
     GET WEB_ACCESS_LINK, GET WEB_LINK_SEND, POST WEB_LINK_SEND, PUT WEB_LINK_SEND, GET /*"""
@@ -89,6 +89,7 @@ def try_other_routes(gateway, credential):
               "redeem": ("POST", "/login", json.dumps({"code": first}))}
     return {route for route, words in routes.items() if succeeds(gateway, *words)} | try_operations(
         gateway, secret, {"overview": {}, "outcome": {}, "link_list": {},
+                          "link_resume": {"id": credential.own_link},
                           "link_revoke": {"id": credential.own_link}})
 
 

@@ -148,7 +148,6 @@ def links_last_and_end(make):
         assert server.request("POST", "/api/link_list", "{}", {
             "Authorization": "Bearer " + links["saved"]["url"][1:]})[0] == 403
     os.unlink(a.path("deleted"))
-    write(a.path("deleted"), b"another file")
     for _ in range(2):
         write(a.path("temporary"), b"new")
         os.rename(a.path("temporary"), a.path("saved"))
@@ -161,12 +160,14 @@ def links_last_and_end(make):
         eventually(lambda: fetch("brief")[0] == 404)
         assert [fetch(name)[0] for name in names] == [200, 404, 404, 404, 404]
         assert fetch("saved")[1] == b"new"
-        assert [link["path"] for link in server.call("link_list")["links"]] == ["docs/saved"]
+        assert b"has expired" in fetch("brief")[1] and b"is suspended" in fetch("moved")[1]
+        assert {link["path"]: link.get("suspended") for link in server.call("link_list")["links"]
+                } == {"docs/saved": None, "docs/deleted": "absent", "docs/moved": "returned"}
         a.run("web", "password", typed=PASSWORD)
         assert fetch("saved")[0] == 404
 
 
-def a_move_ends_a_link_that_nobody_opens_meanwhile(make):
+def a_move_suspends_a_link_that_nobody_opens_meanwhile(make):
     a = make("alpha")
     a.create()
     os.makedirs(a.path("top/d"))
@@ -181,24 +182,7 @@ def a_move_ends_a_link_that_nobody_opens_meanwhile(make):
         assert [server.get(link["url"][1:])[0] for link in links] == [404] * 3 + [200] * 3
 
 
-def a_link_follows_a_save_via_backup(make):
-    a = make("alpha")
-    a.create()
-    write(a.path("f"), b"old")
-    with Listener(a, "--links") as server:
-        link = share(server, "f")["url"][1:]
-        for text in (b"first", b"second"):
-            os.rename(a.path("f"), a.path("f~"))
-            write(a.path("f"), text)
-            os.unlink(a.path("f~"))
-            assert server.get(link)[::2] == (200, text)
-        os.rename(a.path("f"), a.path("f~"))
-        os.unlink(a.path("f~"))
-        write(a.path("f"), b"another file")
-        assert server.get(link)[0] == 404
-
-
-def renumbering_files_ends_their_links(make):
+def renumbering_files_suspends_their_links(make):
     """Some of the names are vacated and taken again within one millisecond."""
     a = make("alpha")
     a.create()

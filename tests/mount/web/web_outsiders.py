@@ -4,6 +4,7 @@
 import glob
 import json
 import os
+import re
 import urllib.parse
 
 import pytest
@@ -12,10 +13,11 @@ from devices import eventually, free_port, helper, read, write
 from findings import problems_in
 from small_disks import fill, free_bytes, small_store
 from uploads import MIB, PoorLine, begin_put, checksum_of, partial_sizes
-from web_layout import PHONE, look, shows
+from web_layout import PHONE, close, look, shows
 from webpage import ENTER, PASSWORD, Browser, Gateway, Listener, Server, hexed
 
 DATA = os.urandom(2 * MIB + 5)
+SCANNED = 1561982400
 MARKUP = "<img src=x onerror=alert(1)>&amp;'\".txt"
 
 
@@ -236,10 +238,13 @@ def an_outsider_only_adds_files(make):
         assert send(server, link, "taken", b"mine") == first
         assert send(server, link, "taken", b"evil", {"If-Match": "*"}) == first
         assert send(server, link, "a\u202e\n\\b", b"") == first
-        for name in ("", "..", "../up", "sub/f", ".git", ".peerfsignore", "CACHEDIR.TAG", "id.key",
-                     "HEAD", "x" * 256):
+        for name in ("", "..", "../up", "sub/f", "CACHEDIR.TAG", "id.key", "HEAD", "x" * 256):
             assert send(server, link, name, None, {"Content-Length": "0"})[0] == 403, name
             assert "docs" not in check(server, link, name, 0)["error"]
+        assert "no files with such a name" in check(server, link, "id.key", 0)["error"]
+        assert send(server, link, "free", b"1234") == first, "it does not count again"
+        assert send(server, link, ".git", b"", {"Peerfs-Modified": "1500000000000"}) == first
+        assert os.path.getmtime(f"{top}/_git") == 1500000000
         assert "takes only 8 bytes more" in check(server, link, "large", 9)["error"]
         assert send(server, link, "large", None, {"Content-Length": "9"})[0] == 507
         with begin_put(server, f"{route(link)}/{hexed('last')}", 8, {}) as upload:
@@ -247,8 +252,8 @@ def an_outsider_only_adds_files(make):
             upload.send(b"12345678")
             assert upload.getresponse().status == 201
         assert contents(top) == {"taken": b"mine", "taken (2)": b"evil", "free": b"1234",
-                                 "a___b": b"", "last": b"12345678"}
-        assert "has received 5 files, 20 bytes of 20 bytes" in a.run("links")
+                                 "a___b": b"", "_git": b"", "last": b"12345678"}
+        assert "has received 6 files, 20 bytes of 20 bytes" in a.run("links")
 
         reading = a.json("link", top)
         assert server.get(f"/link/{link['id']}/a.zip")[0] == 404
@@ -265,9 +270,12 @@ def an_outsider_only_adds_files(make):
         brief = a.json("link", a.dir, "--receive", "--expires", "1s")
         a.run("links", "--revoke", link["url"])
         eventually(lambda: server.get(route(brief))[0] == 404)
+        assert b"this link has expired" in server.get(route(brief))[2]
+        assert check(server, brief, "f", 0)["error"] == "this link has expired"
         for ended in link, other, brief:
             assert send(server, ended, "after", b"")[0] == 403
         assert not os.listdir(inbox(a, other)) and not os.listdir(a.path("done"))
+        a.run("links", "--revoke", other["url"])
     assert not glob.glob(f"{a.home}/data/web/*/received/*")
 
 
@@ -306,7 +314,10 @@ def an_outsider_cannot_fill_the_disk(make):
     with small_store(a, "64m") as disk:
         a.create()
         a.run("config", "set", "folder.docs.keep_free", "40M")
-        with Gateway(a) as server:
+        with Gateway(a, "--uploads") as server:
+            assert re.search("needs 100 MiB, so .* MiB more must be freed", server.phone().call(
+                "upload_check", path_hex=hexed("docs/f"), size=100 * MIB)["error"])
+            assert "disk_room" not in a.json("link", a.dir, "--receive", "--limit", "1M")
             link, other = (a.json("link", a.dir, "--receive") for _ in range(2))
             eventually(lambda: "too little free" in str(check(server, link, "f", 16 * MIB)))
             abandon(server, a, link, DATA[1:], 1000)
@@ -322,6 +333,12 @@ def an_outsider_cannot_fill_the_disk(make):
                 write(f"{disk}/filler", bytes(free_bytes(disk) - 39 * MIB))
                 upload.send(os.urandom(3 * MIB))
                 assert upload.getresponse().status == 507
+            write(f"{disk}/more", bytes(4 * MIB))
+            eventually(lambda: json.loads(server.request(
+                "POST", f"{route(link)}/open", "{}")[2])["disk_room"] == 0)
+            assert "the disk has no room" in a.run("links")
+            a.run("link", a.dir, "--receive")
+            assert "the disk has no room" in a.error
             write(a.path("own"), os.urandom(4 * MIB))
             assert contents(inbox(a, link)) == {"video": DATA}
 
@@ -330,12 +347,51 @@ def an_outsider_cannot_fill_the_disk(make):
 def choose(browser, files):
     for name, data in files.items():
         write(f"{browser.home}/{name}", data)
+        os.utime(f"{browser.home}/{name}", (SCANNED, SCANNED))
     browser.fill("[type=file]", "\n".join(f"{browser.home}/{name}" for name in files))
 
 
 @helper
+def upload_namesakes(browser, top):
+    """A phone calls each photo image.jpg.  Two of them have arrived before a cut."""
+    files = {"c/image.jpg": b"c", "b/image.jpg": b"bb", "a/image.jpg": b"aaa",
+             "d/image (2).jpg": b"dddd", "d/old.jpg": b"new"}
+    for name, data in {"image.jpg": b"aaa", "image (2).jpg": b"bb", "old.jpg": b"o"}.items():
+        write(f"{top}/{name}", data)
+    for directory in "abcd":
+        os.mkdir(f"{browser.home}/{directory}")
+    choose(browser, files)
+    browser.wait_for("1 name is already in use", "#uploads")
+    browser.tap("Replace")
+    browser.wait_for("3 uploaded, 2 already here", "#uploads")
+    look(browser, "namesakes")
+    assert sorted(data for name, data in contents(top).items()
+                  if name.endswith(".jpg")) == sorted(files.values())
+    browser.tap("Done")
+
+
+@helper
+def resume_on_the_page(browser, server, a):
+    for name in "offer.pdf", "plan.pdf", "price list.pdf":
+        write(a.path(name), b"first")
+        link = server.call("link_create", path_hex=hexed(f"docs/{name}"), seconds=3600)
+    os.unlink(a.path("plan.pdf"))
+    os.rename(a.path("price list.pdf"), a.path("old prices.pdf"))
+    write(a.path("price list.pdf"), b"second")
+    browser.tap("Links")
+    shows(browser, ".links strong", ["Suspended"] * 2)
+    look(browser, "links-suspended")
+    browser.tap("Resume docs/price list.pdf")
+    browser.wait_for("a different one may have its name", "dialog")
+    look(browser, "links-resume")
+    browser.tap("Resume")
+    shows(browser, ".links strong", ["Suspended"])
+    assert server.get(route(link))[2] == b"second"
+
+
+@helper
 def on_a_phone(a, disk):
-    with Listener(a) as server, PoorLine(server) as line, Browser() as browser:
+    with Listener(a, "--uploads", "--links") as server, PoorLine(server) as line, Browser() as browser:
         link = a.json("link", a.dir, "--receive", "--limit", "3M")
         browser.resize(PHONE, 700)
         browser.open(line.url + route(link)[1:])
@@ -352,12 +408,13 @@ def on_a_phone(a, disk):
         browser.tap("Try again")
         choose(browser, {MARKUP: b"<script>", ".hidden": b"", "more": DATA})
         browser.wait_for("takes only 1023 KiB more")
-        shows(browser, "[role=status]", ["2 of 4 files arrived."])
-        shows(browser, ".sent bdi", [".hidden", "more", "video.mp4", MARKUP])
+        shows(browser, "[role=status]", ["3 of 4 files arrived."])
+        shows(browser, ".sent bdi", ["more", "video.mp4", MARKUP, ".hidden"])
         browser.wait_for("The link takes 1023 KiB more")
         look(browser, "send-done")
         assert line.cuts and not browser.texts("img")
-        assert contents(inbox(a, link)) == {MARKUP: b"<script>", "video.mp4": DATA}
+        assert contents(inbox(a, link)) == {MARKUP: b"<script>", "video.mp4": DATA, "_hidden": b""}
+        assert os.path.getmtime(f"{inbox(a, link)}/video.mp4") == SCANNED
         line.mend()
 
         browser.network(offline=True)
@@ -372,11 +429,14 @@ def on_a_phone(a, disk):
         browser.open(server.url)
         browser.fill("[type=password]", PASSWORD + ENTER)
         browser.tap(os.path.basename(link["path"]))
-        shows(browser, ".entry", [MARKUP, "video.mp4"])
+        shows(browser, ".entry", [MARKUP, "_hidden", "video.mp4"])
         browser.tap(MARKUP)
         shows(browser, ".viewer :is(h2, pre)", [MARKUP, "<script>"])
         look(browser, "send-seen")
         assert not browser.texts("img[src=x]")
+        close(browser)
+        upload_namesakes(browser, inbox(a, link))
+        resume_on_the_page(browser, server, a)
 
 
 @pytest.mark.slow(10)

@@ -5,6 +5,7 @@
 #include "cli/gateway/gateway_address.h"
 #include "cli/gateway/gateway_certificate.h"
 #include "cli/gateway/gateway_facts.h"
+#include "cli/gateway/gateway_link.h"
 #include "os/field.h"
 #include "os/rand.h"
 #include <setjmp.h>
@@ -257,12 +258,46 @@ static void test_limit(void **)
 		assert_int_equal(gateway_rule_limit(rows[i].self), rows[i].limit);
 }
 
+static void test_link(void **)
+{
+	static const struct {
+		const char *link_folder, *succession, *folder;
+		int64_t now_ms;
+		enum gateway_link_state state;
+		bool is_suspended;
+	} rows[] = {
+		{"a", "unbroken", "a", 99, GATEWAY_LINK_WORKS, false},
+		{nullptr, "unbroken", "a", 99, GATEWAY_LINK_WORKS, false},
+		{"a", nullptr, nullptr, 99, GATEWAY_LINK_UNKNOWN, false},
+		{"a", "absent", "a", 99, GATEWAY_LINK_ABSENT, true},
+		{"a", "returned", "a", 99, GATEWAY_LINK_RETURNED, true},
+		{"a", "other", "a", 99, GATEWAY_LINK_OTHER, true},
+		{"a", "a later word", "a", 99, GATEWAY_LINK_OTHER, true},
+		{"a", "unbroken", "b", 99, GATEWAY_LINK_OTHER, true},
+		{"a", "unbroken", "a", 100, GATEWAY_LINK_EXPIRED, false},
+		{"a", "absent", "a", 100, GATEWAY_LINK_EXPIRED, false},
+		{"a", nullptr, nullptr, 100, GATEWAY_LINK_EXPIRED, false},
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		json_auto_t *link = json_pack("{s:i, s:s*}", "expires_ms", 100, "folder_id",
+					      rows[i].link_folder);
+		json_auto_t *trace = json_pack("{s:s*, s:s*}", "succession", rows[i].succession,
+					       "folder_id", rows[i].folder);
+
+		assert_int_equal(gateway_link_decide(link, trace, rows[i].now_ms), rows[i].state);
+		assert_int_equal(gateway_link_suspension(rows[i].state) != nullptr,
+				 rows[i].is_suspended);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_address),  cmocka_unit_test(test_certificate),
 		cmocka_unit_test(test_password), cmocka_unit_test(test_login),
 		cmocka_unit_test(test_baseline), cmocka_unit_test(test_limit),
+		cmocka_unit_test(test_link),
 	};
 
 	rand_init();

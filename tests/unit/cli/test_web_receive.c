@@ -21,9 +21,6 @@ static void each_refusal_has_its_reason(void **)
 		{{.name = ".."}, WEB_RECEIVE_INVALID_NAME},
 		{{.name = "../a"}, WEB_RECEIVE_INVALID_NAME},
 		{{.name = "a.git/HEAD"}, WEB_RECEIVE_INVALID_NAME},
-		{{.name = ".git"}, WEB_RECEIVE_HIDDEN_NAME},
-		{{.name = ".peerfsignore"}, WEB_RECEIVE_HIDDEN_NAME},
-		{{.name = ".env"}, WEB_RECEIVE_HIDDEN_NAME},
 		{{.name = "CACHEDIR.TAG"}, WEB_RECEIVE_MARKER_NAME},
 		{{.name = "pyvenv.cfg"}, WEB_RECEIVE_MARKER_NAME},
 		{{.name = "HEAD"}, WEB_RECEIVE_MARKER_NAME},
@@ -46,6 +43,10 @@ static void a_stored_name_is_what_it_seems(void **)
 		{"photo\342\200\256gpj.exe", "photo_gpj.exe"}, /* NOLINT(misc-misleading-*) */
 		{"\342\200\213.git", "_.git"},
 		{"\377", "_"},
+		{".git", "_git"},
+		{".peerfsignore", "_peerfsignore"},
+		{"..a", "_.a"},
+		{"..", ".."},
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

@@ -20,6 +20,7 @@
  * has at most one partial upload, which no other sender can find.
  */
 #include "base/cleanup.h"
+#include "base/format.h"
 #include "base/hash.h"
 #include "daemon/rpc/cancel.h"
 #include "daemon/rpc/edit/edit.h"
@@ -54,6 +55,7 @@ struct upload {
 	enum if_taken if_taken; /* what to do if the name is in use */
 	char temporary[UNIONFS_UNUSED_NAME_TEXT];
 	uint8_t *part;
+	struct hash digest; /* of the contents so far, if they are an outsider's */
 	struct {
 		int fd; /* -1 without a checksum */
 		uint64_t size;
@@ -216,6 +218,36 @@ static enum err find_room(struct upload *u)
 	return u->partial.is_used ? ERR_OK : empty_partial(u);
 }
 
+/* End a request.  If it has failed for lack of space, say how much is needed. */
+static enum exits end_upload(struct asked *a, const struct upload *u, enum err e)
+{
+	if (e != ERR_NOSPC || !u->size || a->say.text[0])
+		return edit_end(a, e);
+	const struct hostspace_upload demand = demand_of(u);
+	const uint64_t room = hostspace_upload_room(u->edit.host, &demand);
+
+	if (room < u->size)
+		return folders_failed(
+			&a->say, EXIT_NO_SPACE,
+			"the disk has too little free space: the file needs %s, so %s more must be "
+			"freed",
+			format_bytes(u->size).text, format_bytes(u->size - room).text);
+	return folders_failed(&a->say, EXIT_NO_SPACE,
+			      "the disk has too little free space: the file needs %s",
+			      format_bytes(u->size).text);
+}
+
+/* Reply with the "room" that uploads have, up to "size". */
+static enum exits on_upload_room(struct asked *a)
+{
+	const struct hostspace_upload demand = {.size = field_number(a->parameters, "size"),
+						.keeps_free = method_text(a, "link") != nullptr};
+
+	a->result = json_object();
+	field_set_number(a->result, "room", hostspace_upload_room(a->folder->host, &demand));
+	return EXIT_DONE;
+}
+
 static enum exits on_upload_check(struct asked *a)
 {
 	auto_free char *path = with_single_slashes(a->rest);
@@ -235,7 +267,7 @@ static enum exits on_upload_check(struct asked *a)
 		field_set_number(a->result, "size", u.edit.st.size);
 		field_set_signed(a->result, "modified_ms", u.edit.st.mtime_ns / 1000000);
 	}
-	return edit_end(a, e);
+	return end_upload(a, &u, e);
 }
 
 static enum err admit(const struct asked *a)
@@ -382,6 +414,11 @@ static enum err take_part(struct upload *u, struct span range, char checksum[SHA
 	enum err e = u->partial.is_used ? read_partial(u, range, checksum)
 					: receive_part(u->edit.a, u->part, range.len);
 
+	if (!e && method_text(u->edit.a, "link")) {
+		const struct hash earlier = u->digest;
+
+		hash_keyed(earlier.b, (struct bytes){u->part, range.len}, &u->digest);
+	}
 	if (!e && u->partial.shrinks)
 		(void)partial_upload_punch(u->partial.fd, range.off, range.len);
 	demand.size = range.len;
@@ -532,14 +569,13 @@ static enum err keep_both(const struct upload *u)
 			return edit_refuse(edit.a, ERR_STALE,
 					   "its directory was renamed or deleted");
 		e = edit.exists ? ERR_EXIST : link_as(u, &edit, edit.at.name);
-		if (!e && number > 1)
-			edit.a->result = json_pack("{s:o*}", "name_hex", hex_of(basename(path)));
-		if (e != ERR_EXIST)
+		if (e == ERR_EXIST && !(edit.exists && is_duplicate(u, &edit)))
+			continue;
+		if (e && e != ERR_EXIST)
 			return e;
-		if (edit.exists && is_duplicate(u, &edit)) {
-			edit.a->result = json_pack("{s:b}", "duplicate", true);
-			return ERR_OK;
-		}
+		edit.a->result = json_pack("{s:o*, s:o*}", "duplicate", e ? json_true() : NULL,
+					   "name_hex", number > 1 ? hex_of(basename(path)) : NULL);
+		return ERR_OK;
 	}
 }
 
@@ -624,6 +660,16 @@ static enum err receive(struct upload *u)
 	return e ? e : store(u);
 }
 
+static void add_digest(struct asked *a, const struct upload *u)
+{
+	char hex[2 * sizeof(u->digest.b) + 1];
+
+	ids_hex(BYTES_OF(u->digest.b), hex);
+	if (!a->result)
+		a->result = json_object();
+	field_set_text(a->result, "digest", hex);
+}
+
 /* Send one byte if the upload is admitted, and then read "size" bytes. */
 static enum exits on_upload(struct asked *a)
 {
@@ -632,9 +678,11 @@ static enum exits on_upload(struct asked *a)
 	struct upload u = {.part = part, .partial.fd = -1};
 	/* It does not know auto_free.  NOLINTNEXTLINE(clang-analyzer-unix.Malloc) */
 	const enum err e = part ? prepare(a, path, &u) : fail(ERR_NOMEM);
-	const enum exits x = edit_end(a, e ? e : receive(&u));
+	const enum exits x = end_upload(a, &u, e ? e : receive(&u));
 
 	close_partial(&u, x != EXIT_DONE);
+	if (!x && method_text(a, "link"))
+		add_digest(a, &u);
 	return x; /* NOLINT(clang-analyzer-unix.Malloc): as above */
 }
 
@@ -672,6 +720,7 @@ static enum exits on_upload_directory(struct asked *a)
 const struct method file_store_methods[] = {
 	{"upload_check", BY_PATH | AT_ONCE, on_upload_check, KEEPS_DATA},
 	{"upload_directory", BY_PATH | AT_ONCE, on_upload_directory, KEEPS_DATA},
+	{"upload_room", BY_PATH | AT_ONCE, on_upload_room, KEEPS_DATA},
 	{"upload", BY_PATH | WITH_FD | AFTER_SAVES, on_upload, KEEPS_DATA},
 	{0},
 };

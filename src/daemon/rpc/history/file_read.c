@@ -10,9 +10,11 @@
 #include "daemon/rpc/history/version_request.h"
 #include "daemon/rpc/method.h"
 #include "daemon/rpc/tell.h"
+#include "folder/hosthistory.h"
 #include "os/clock.h"
 #include "os/fdio.h"
 #include "replica/plans/past_path.h"
+#include "replica/plans/succession.h"
 #include <fcntl.h>
 #include <poll.h>
 
@@ -52,22 +54,26 @@ static enum err describe_version(struct node *n, const struct file_read_request 
 	return ERR_OK;
 }
 
-/* Add the latest timestamp at which a part of a path got its name, with and without the last part.
- */
-static void add_arrivals(struct view *v, const char *path, json_t *o)
+/* Add the latest timestamp at which a part of a path got its name. */
+static void add_arrival(struct view *v, const char *path, json_t *o)
 {
-	uint64_t parents = 0, all = 0;
 	struct past_entry x;
+	uint64_t latest = 0;
 
 	past_root(&x.dir);
 	for (struct bytes name = past_path_component(&path);
 	     name.len && !past_lookup(v, &x.dir, name, PAST_NOW, &x);
-	     name = past_path_component(&path)) {
-		parents = all;
-		all = MAX(all, x.from_t);
-	}
-	field_set_number(o, "arrived", all);
-	field_set_number(o, "parents_arrived", parents);
+	     name = past_path_component(&path))
+		latest = MAX(latest, x.from_t);
+	field_set_number(o, "arrived", latest);
+}
+
+static void add_folder_id(const struct asked *a)
+{
+	char id[2 * sizeof(a->folder->id.b) + 1];
+
+	ids_hex(BYTES_OF(a->folder->id.b), id);
+	field_set_text(a->result, "folder_id", id);
 }
 
 static enum err describe_entry(struct node *n, const char *path, bool with_arrivals, json_t **ret)
@@ -83,11 +89,8 @@ static enum err describe_entry(struct node *n, const char *path, bool with_arriv
 	*ret = info_json(s.type, st.size);
 	entry_stamp_describe(*ret, &s, &st);
 	field_set(*ret, "id", version_request_id(s.id.inc, s.id.op));
-	if (s.kind == SHOWN_LINK) /* a file that replaces this one inherits the name id */
-		field_set(*ret, "name_id",
-			  json_sprintf("%" PRIx64 ".%" PRIx64 ".%" PRIx64, s.n.t, s.n.inc, s.n.h));
 	if (with_arrivals)
-		add_arrivals(node_view(n), path, *ret);
+		add_arrival(node_view(n), path, *ret);
 	return ERR_OK;
 }
 
@@ -111,23 +114,66 @@ static enum exits on_file_info(struct asked *a)
 					      field_flag(a->parameters, "arrivals"), &a->result)
 			     : describe_version(host_node(a->folder->host), &r, &a->result);
 
-	if ((!e || e == ERR_NOENT || e == ERR_NOTDIR) && method_text(a, "succeeds")) {
-		a->result = e ? json_object() : a->result;
-		field_set_flag(a->result, "succeeds",
-			       json_equal(json_object_get(a->result, "name_id"),
-					  json_object_get(a->parameters, "succeeds")));
-		e = ERR_OK;
-	}
 	host_unlock(a->folder->host);
-	if (field_flag(a->parameters, "arrivals")) {
-		char id[2 * sizeof(a->folder->id.b) + 1];
-
-		ids_hex(BYTES_OF(a->folder->id.b), id);
-		field_set_text(a->result, "folder_id", id);
-	}
+	if (field_flag(a->parameters, "arrivals"))
+		add_folder_id(a);
 	if (e)
 		return folders_failed(&a->say, e == ERR_NOTDIR ? EXIT_NO_SUCH : exits_of(e),
 				      "cannot open %s: %s", a->path, err_text(e));
+	return EXIT_DONE;
+}
+
+static bool parse_entry(const json_t *object, struct succession_entry *ret)
+{
+	ret->arrived = field_number(object, "arrived");
+	return version_request_parse_id(field_text(object, "entry"), &ret->inode.inc,
+					&ret->inode.op);
+}
+
+static bool parse_trace(const struct asked *a, struct succession_query *ret)
+{
+	const json_t *later = json_object_get(a->parameters, "later");
+	const char *name_id = field_text(a->parameters, "name_id");
+	struct name_id *n = &ret->trusted;
+
+	*ret = (struct succession_query){.path = a->rest};
+	if (later && !parse_entry(later, &ret->later))
+		return false;
+	/* NOLINTNEXTLINE(cert-err34-c): A number that is too large matches no file. */
+	if (name_id[0] &&
+	    sscanf(name_id, "%" SCNx64 ".%" SCNx64 ".%" SCNx64, &n->t, &n->inc, &n->h) != 3)
+		return false;
+	return parse_entry(json_object_get(a->parameters, "first"), &ret->first);
+}
+
+/* Say whether only saves lead from an earlier entry at the path to the present one. */
+static enum exits on_file_trace(struct asked *a)
+{
+	static const char *const results[] = {[SUCCESSION_UNBROKEN] = "unbroken",
+					      [SUCCESSION_ABSENT] = "absent",
+					      [SUCCESSION_RETURNED] = "returned",
+					      [SUCCESSION_OTHER] = "other"};
+	struct host *h = a->folder->host;
+	struct succession_query query;
+	struct succession found;
+
+	if (!parse_trace(a, &query))
+		return method_lacks(a, "first, later or name_id");
+	hosthistory_lock(h);
+	const enum err e = succession_trace(node_view(host_node(h)), &query, &found);
+
+	hosthistory_unlock(h);
+	if (e)
+		return folders_failed(&a->say, exits_of(e), "cannot read the history of %s: %s",
+				      a->path, err_text(e));
+	a->result = json_pack("{s:s}", "succession", results[found.result]);
+	add_folder_id(a);
+	if (found.result == SUCCESSION_ABSENT)
+		return EXIT_DONE;
+	field_set(a->result, "entry",
+		  version_request_id(found.present.inode.inc, found.present.inode.op));
+	field_set_number(a->result, "arrived", found.present.arrived);
+	field_set_text(a->result, "type", tell_type(found.type));
 	return EXIT_DONE;
 }
 
@@ -300,6 +346,7 @@ static enum exits on_past_read(struct asked *a)
 
 const struct method file_read_methods[] = {
 	{"file_info", BY_PATH | AFTER_SAVES, on_file_info, KEEPS_DATA},
+	{"file_trace", BY_PATH | AT_ONCE, on_file_trace, KEEPS_DATA},
 	{"past_read", BY_PATH | WITH_FD | AT_ONCE, on_past_read, KEEPS_DATA},
 	{0},
 };
