@@ -88,8 +88,8 @@ function openLocal(path, entry) {
       : el("p", {}, `This is only on this computer. It has no second copy${entry.sealed === undefined ? " and no history" : ""}.`),
     el("p", {}, "Reason: ", reasonOf(entry), entry.rule_file && ` in ${entry.rule_file}`, "."),
     entry.hides && el("p", {}, "It hides a shared entry of the same name. Rename one of them."),
-    OBSTACLES[entry.sharing] ? el("p", {}, OBSTACLES[entry.sharing]()) : entry.sharing && path.folder.edits && !entry.hides && sharing(),
     entry.sealed !== undefined && personalVersions(path),
+    OBSTACLES[entry.sharing] ? el("p", {}, OBSTACLES[entry.sharing]()) : entry.sharing && path.folder.edits && !entry.hides && sharing(),
   ]);
 }
 

@@ -72,7 +72,7 @@ export function removedPersonalRow(entry, dir) {
     key: `personal ${entry.name_hex}`,
     cells: [
       [button(name(entry.name), () => openVersions(path), { class: "link" }), " ", badge("personal")],
-      time(entry.until_ms), name(entry.device), restoreButton(path, entry, `Restore ${entry.name}`),
+      time(entry.until_ms), name(entry.by), restoreButton(path, entry, `Restore ${entry.name}`),
     ],
   };
 }

@@ -31,10 +31,10 @@ static bool ask(const char *dir, const json_t *writer)
 	const json_t *paths = json_object_get(writer, "paths");
 	const uint64_t count = field_number(writer, "count");
 
-	output_say("\"%s\" had %s that this computer lacks:", field_text(writer, "name"),
-		   format_count(count, "personal file", "personal files").text);
+	output_say("\"%s\" had %s that this computer lacks in %s:", field_text(writer, "name"),
+		   format_count(count, "personal file", "personal files").text, dir);
 	for (size_t i = 0; i < json_array_size(paths); i++)
-		output_say("  %s/%s", dir, json_string_value(json_array_get(paths, i)));
+		output_say("  %s", json_string_value(json_array_get(paths, i)));
 	if (count > json_array_size(paths))
 		output_say("  and %s",
 			   format_count(count - json_array_size(paths), "other file", "other files")
@@ -98,9 +98,6 @@ static enum exits settle_folder(const json_t *folder)
 {
 	const char *mount = field_text(folder, "mount");
 
-	if (client_once(false, "personal_recovered",
-			json_pack("{s:s}", "name", field_text(folder, "name")), nullptr))
-		return EXIT_PARTLY;
 	if (!mount[0]) /* "restore" writes through the mount, so "status" asks once there is one. */
 		return EXIT_DONE;
 	json_auto_t *open = find_open(mount, nullptr);
@@ -120,6 +117,14 @@ enum exits personal_question_after_recovery(void)
 	const json_t *folders = json_object_get(status, "folders");
 	enum exits x = EXIT_DONE;
 
+	/* The user may interrupt any question, so all of them are recorded first. */
+	for (size_t i = 0; i < json_array_size(folders); i++) {
+		const char *name = field_text(json_array_get(folders, i), "name");
+
+		if (client_once(false, "personal_recovered", json_pack("{s:s}", "name", name),
+				nullptr))
+			x = EXIT_PARTLY;
+	}
 	for (size_t i = 0; i < json_array_size(folders); i++)
 		if (settle_folder(json_array_get(folders, i)))
 			x = EXIT_PARTLY;

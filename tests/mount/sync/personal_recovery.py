@@ -42,7 +42,7 @@ def a_yes_restores_the_files(make):
     new, _, recovery = prepare_recovery(
         make, [(".env", b"old"), (".env", SECRET), ("app/.env", b"app")])
     terminal = await_question(Terminal(new, *recovery))
-    assert f"  {new.path('app/.env')}\n" in terminal.text and not os.path.exists(new.path(".env"))
+    assert "  app/.env\n" in terminal.text and not os.path.exists(new.path(".env"))
     terminal.answer("y").accept_defaults().finish()
     assert (read(new.path(".env")), read(new.path("app/.env"))) == (SECRET, b"app")
     os.unlink(new.path("app/.env"))

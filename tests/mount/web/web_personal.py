@@ -43,7 +43,7 @@ def a_recovery_on_the_page_ends_with_the_files_and_their_history(make):
         browser.wait_for('2 personal files of "ann" have not been restored')
         look(browser, "personal-problem")
         browser.tap("Restore or decline")
-        browser.wait_for(new.path("app/.env.local"), "dialog")
+        browser.wait_for("app/.env.local", "dialog .output")
         look(browser, "personal-question")
         assert browser.answer("was your computer", "Yes")[1] == ""
         browser.activate("Done")
@@ -68,6 +68,7 @@ def a_recovery_on_the_page_ends_with_the_files_and_their_history(make):
         os.unlink(new.path("app/.env.local"))
         browser.activate("Removed files")
         browser.wait_for("app/.env.local", ".removed")
+        assert browser.texts(".removed td:nth-child(3)") == ["new"]
         look(browser, "personal-removed")
         browser.tap("Restore app/.env.local")
         browser.tap("Restore")
@@ -147,3 +148,17 @@ def no_credential_of_a_gateway_reaches_a_personal_file_or_a_paper(make):
     assert [file["name"] for file in removed["files"]] == ["app/.env.gone"]
     assert len(versions["versions"]) == 2 and contents["lines"] == "old" and job["job"]
     assert restore["exit"] == 0 and read(ann.path("app/.env.gone")) == SECRET
+
+
+@pytest.mark.slow(2)
+def a_guest_gets_a_paper_on_the_page(make):
+    ann, fred = make("ann"), make("fred")
+    ann.run("create", "docs", ann.dir, "--keep")
+    put(ann.dir, {"acme/brief": b"brief"})
+    invitation = ann.run("invite", ann.path("acme"), "--guest", "--print", "--for", "fred")
+    fred.run("join", invitation.strip(), fred.dir, "--name", "docs")
+    with Server(fred) as page:
+        eventually(lambda: page.call("overview")["folders"][0]["has_colleagues"],
+                   what="the condition of the button")
+        job = page.call("paper", questions=True)
+        eventually(lambda: "sheet" in page.call("job", **job).get("question", {}), what="the words")

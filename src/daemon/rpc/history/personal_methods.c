@@ -73,15 +73,22 @@ static const struct device_id *author_of(const struct personal_list *l,
 							     : &item->version.writer;
 }
 
+static void put_name(struct host *h, json_t *o, const char *key, const struct device_id *device)
+{
+	char name[MEMBER_NAME_MAX + 1];
+
+	host_lock(h);
+	node_display_name(host_node(h), device, name);
+	host_unlock(h);
+	tell_put(o, key, name);
+}
+
 static json_t *item_json(const struct personal_list *l, const struct personal_item *item)
 {
-	char name[MEMBER_NAME_MAX + 1], id[2 * sizeof(item->version.writer.b) + 1];
+	char id[2 * sizeof(item->version.writer.b) + 1];
 	json_t *o = json_object();
 
-	host_lock(l->folder->host);
-	node_display_name(host_node(l->folder->host), author_of(l, item), name);
-	host_unlock(l->folder->host);
-	tell_put(o, "device", name);
+	put_name(l->folder->host, o, "device", author_of(l, item));
 	ids_hex(BYTES_OF(item->version.writer.b), id);
 	field_set_text(o, "sealed_by", id);
 	field_set_signed(o, "time_ms", item->version.time_ms);
@@ -439,6 +446,7 @@ static enum exits on_personal_removed(struct asked *a)
 		json_t *file = item_json(&l, pick.item);
 
 		tell_put(file, "name", below + strspn(below, "/"));
+		put_name(a->folder->host, file, "by", &pick.item->version.writer);
 		field_set_signed(file, "until_ms", pick.item->version.removed_ms);
 		(void)json_array_append_new(files, file);
 	}
