@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 UNIT_TESTS += \
 	tests/unit/replica/db/test_schema \
+	tests/unit/replica/test_claim_rule \
 	tests/unit/replica/test_copyname \
 	tests/unit/replica/test_succession \
 	tests/unit/replica/test_special \
