@@ -358,6 +358,24 @@ static json_t *name_paths(const json_t *paths)
 	return list;
 }
 
+static void check_rewritten(json_t *problems, const json_t *folder)
+{
+	const json_t *paths = json_object_get(folder, "rewritten_files");
+	const bool is_one = json_array_size(paths) == 1;
+	json_auto_t *list = json_array_size(paths) ? name_paths(paths) : NULL;
+
+	if (!list)
+		return;
+	json_t *p = problem_add(problems, PROBLEM_REWRITTEN, "%s not downloaded yet: %s",
+				is_one ? "a file keeps changing, and its latest version is"
+				       : "files keep changing, and their latest versions are",
+				json_string_value(list));
+
+	problem_explain(p, "Once a file has cost 1 GiB since you last opened it here, it is "
+			   "downloaded after an hour without changes, or when you open it.");
+	fix_offer(p, "To download now", FIX_WAIT_READY, field_text(folder, "name"));
+}
+
 /* While a member is connected, PROBLEM_UNAVAILABLE names the files that it cannot supply. */
 static void check_pinned(json_t *problems, const json_t *folder)
 {
@@ -408,6 +426,7 @@ static void check_idle_keepers(json_t *problems, const json_t *folder, const jso
 void show_ready_diagnose(json_t *problems, const json_t *folder, const json_t *members)
 {
 	check_pinned(problems, folder);
+	check_rewritten(problems, folder);
 	check_idle_keepers(problems, folder, members);
 }
 

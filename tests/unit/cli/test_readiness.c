@@ -230,6 +230,26 @@ static void the_words_for_a_folder(void **state)
 	}
 }
 
+static void files_that_keep_changing_are_named(void **state)
+{
+	json_auto_t *folder = diagnosed("f", "'rewritten_files':['a','b/c','d','e']");
+	const json_t *problems = json_object_get(folder, "problems");
+	size_t i = 0;
+
+	(void)state;
+	while (i < json_array_size(problems) &&
+	       !field_is(json_array_get(problems, i), "id", "rewritten"))
+		i++;
+	const json_t *problem = json_array_get(problems, i);
+
+	assert_string_equal(field_text(problem, "text"),
+			    "files keep changing, and their latest versions are not downloaded "
+			    "yet: a, b/c, d and more");
+	assert_string_equal(
+		field_text(json_array_get(json_object_get(problem, "fixes"), 0), "command"),
+		"peerfs wait f --ready");
+}
+
 static void the_first_state_wins_across_folders(void **state)
 {
 	static const char *const rows[][3] = {
@@ -261,6 +281,7 @@ int main(void)
 		cmocka_unit_test(any_single_doubt_takes_the_tick),
 		cmocka_unit_test(the_verdict_shows_the_same_decision),
 		cmocka_unit_test(the_words_for_a_folder),
+		cmocka_unit_test(files_that_keep_changing_are_named),
 		cmocka_unit_test(the_first_state_wins_across_folders),
 	};
 
