@@ -17,6 +17,7 @@ The parts are:
   linux          unpack, commit and remove a tenth of the Linux sources on that workstation
   whole-job      from a laptop to a NAS and a third computer, against Syncthing, rclone and sshfs
   line           a copy of one large file to that NAS, and a cold read of it, against sshfs
+  lab            three epochs and checkpoints on two nodes of that NAS, against sshfs
   pages          versions of databases and disk images, against Syncthing and sshfs
 
 It prints lines "name value unit" for bench/figures.py, and then a summary.  bench/README.md
@@ -38,6 +39,7 @@ sys.path += [str(path) for path in (BENCH, BENCH / "lib", BENCH / "sync",
                                     BENCH.parent / "tests/lib")]
 
 import households  # noqa: E402
+import lab  # noqa: E402
 import large_files  # noqa: E402
 import line  # noqa: E402
 import linux  # noqa: E402
@@ -57,7 +59,7 @@ TENFOLD = ("peerfs", "passthrough", "gocryptfs")
 LARGE_PARTS = {"local-read": large_files.local_read, "ignored-file": large_files.ignored_file,
                "remote-read": transfers.remote_read}
 WORKSTATION_PARTS = ("workstation", "copy-in", "unpack", "linux")
-HOUSEHOLD_PARTS = ("whole-job", "line", "pages")
+HOUSEHOLD_PARTS = ("whole-job", "line", "lab", "pages")
 PARTS = [*SMALL_PARTS, "tenfold", *LARGE_PARTS, *WORKSTATION_PARTS, *HOUSEHOLD_PARTS]
 RELAY = "bench/network/delay"
 # The programs that each part needs, and their Debian packages.
@@ -69,6 +71,7 @@ PACKAGES = {"files": {"gocryptfs": "gocryptfs", "rclone": "rclone"} | SSHFS,
             "linux": {"git": "git", "gocryptfs": "gocryptfs", "xz": "xz-utils"},
             "whole-job": {name: name for name in ("npm", "rclone", "syncthing")} | SSHFS,
             "line": SSHFS,
+            "lab": SSHFS,
             "pages": {"syncthing": "syncthing"} | SSHFS,
             "tenfold": {"gocryptfs": "gocryptfs"},
             "remote-read": {"syncthing": "syncthing", "rsync": "rsync"} | SSHFS}
@@ -143,6 +146,10 @@ def measure(options: argparse.Namespace, scratch: Path) -> None:
         (home / "line").mkdir()
         line.measure(builds_of(options), home / "line", options.mib or 256, options.rounds or 3,
                      options.mbit)
+    if "lab" in options.parts:
+        (home / "lab").mkdir()
+        lab.measure(options.build, home / "lab", options.files, options.mib or 32,
+                    options.rounds or 3, options.mbit)
     if "pages" in options.parts:
         (home / "pages").mkdir()
         pages.measure(options.build, home / "pages", options.rounds or 3, options.mbit)
@@ -200,7 +207,8 @@ def main() -> None:
     parser.add_argument("--files", type=positive, default=1000,
                         help="the number of small files in a turn (default: 1000)")
     parser.add_argument("--mib", type=positive,
-                        help="the size of a large file (default: 1024 for remote-read, else 256)")
+                        help="the size of a large file (default: 1024 for remote-read, 32 for lab, "
+                        "else 256)")
     parser.add_argument("--rounds", type=positive, help="(default: 1 for tenfold, else 3)")
     parser.add_argument("--mbit", type=positive,
                         help="the rate of the network in Mbit/s (default: unlimited)")
