@@ -362,6 +362,8 @@ PERSONAL = [
     *(query(command, before=NEW_KEY, aim="growth 2")
       for command in (f"a versions {APP}/.env", f"a why {APP}/.env")),
     *(query(command, before=NEW_KEY) for command in ("a status", "finding a doctor")),
+    route("page", "personal_versions", "apps/0/.env"), route("page", "personal_removed", ""),
+    route("page", "personal_contents", "apps/0/.env", at_ms=1 << 47),
     job(f"a restore {APP}/.env", before=f"{NEW_KEY}; rm {APP}/.env", aim="growth 2"),
     job("a restore $A/apps/1", before="rm -r $A/apps/1", aim="growth 2")]
 

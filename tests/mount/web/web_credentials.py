@@ -16,10 +16,11 @@ from webpage import PASSWORD, Gateway, hexed, request
 SECRET = b"the contents"
 READ = set("list_sorted list_entry search versions changes file zip link_create".split())
 WRITE = set("upload_check upload_directory mkdir rename delete put_back upload".split())
-LOGIN = set("overview outcome link_list link_resume link_revoke".split())
+LOGIN = set("overview outcome link_list link_resume link_revoke renew".split())
 SEND = {"send page", "send open", "send check", "send upload"}
 ROUTES = """POST WEB_ACCESS_API, PUT WEB_UPLOAD_PREFIX, POST /login, GET WEB_ACCESS_FILE,
-    GET WEB_ACCESS_LINK, GET WEB_LINK_SEND, POST WEB_LINK_SEND, PUT WEB_LINK_SEND, GET /*"""
+    GET WEB_ACCESS_LINK, GET WEB_LINK_SEND, POST WEB_LINK_SEND, PUT WEB_LINK_SEND, GET /*,
+    POST WEB_RENEWAL_PREFIX"""
 numbers = itertools.count()
 
 
@@ -77,6 +78,15 @@ def try_operations(gateway, token, operations):
 
 
 @helper
+def try_renewal(gateway, secret):
+    """Send a credential both as the cookie and as the token."""
+    name = "0" * 32
+    headers = {"Cookie": f"__Secure-peerfs-{name}={secret}", "Authorization": f"Bearer {secret}"}
+    reply = request(gateway.port, "POST", f"/renew/{name}/login", "{}", headers, tls=gateway.tls)
+    return {"renew"} if reply[1]["Set-Cookie"] or json.loads(reply[2]) else set()
+
+
+@helper
 def try_other_routes(gateway, credential):
     secret, first = credential.secret, credential.secret.split("/")[0]
     name = hexed(f"sent-{next(numbers)}")
@@ -99,6 +109,7 @@ def check_table(owner, credentials):
     operations = {folder: prepare(owner, folder) for folder in ("docs", "books")}
     for kind, credential in credentials.items():
         given = try_operations(owner, credential.secret, operations["docs"])
+        given |= try_renewal(owner, credential.secret)
         assert given | try_other_routes(owner, credential) == credential.gives, kind
         if LOGIN <= credential.gives:
             assert try_operations(owner, credential.secret,
@@ -121,7 +132,7 @@ def credentials_of(kind, phone, gives, in_books=frozenset()):
 def the_table_has_every_route():
     queries = read(f"{SOURCE}/src/cli/web/web_query.c").decode()
     offered = re.findall(r'\{"(\w+)",\s+\w+,\s+(?:BY_PATH|EVERYWHERE|LISTENER),', queries)
-    assert {*offered, "upload"} == READ | WRITE | LOGIN | {"logout"}
+    assert {*offered, "upload", "renew"} == READ | WRITE | LOGIN | {"logout"}
     server = read(f"{SOURCE}/src/cli/web/web_server.c").decode()
     routes = re.findall(r'\{"([A-Z]+)", "?([\w/*]+)', server)
     assert set(routes) == {tuple(route.split()) for route in ROUTES.split(",")}
