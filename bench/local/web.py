@@ -137,7 +137,7 @@ def measure(arguments: argparse.Namespace, top: str) -> None:
     device.stop()
     device.start()
     wait_until_quiet(device.pid())
-    with Browser() as browser:
+    with Browser(is_complete=True) as browser:
         opening(device, browser)
         costs(device, browser, arguments.seconds)
     device.stop()

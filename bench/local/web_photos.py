@@ -30,7 +30,7 @@ def measure(arguments: argparse.Namespace, top: str) -> None:
     device = Device(arguments.build.resolve(), top, "a")
     device.folder_name = "docs"
     device.create()
-    with Listener(device) as server, Browser() as browser:
+    with Listener(device) as server, Browser(is_complete=True) as browser:
         # The Exif segment has nearly the largest size that the format allows.
         data = photo(paint(browser, 800, 600), paint(browser, 160, 120), padding=os.urandom(62000))
         for k in range(arguments.photos):

@@ -23,7 +23,7 @@ TAB, ENTER, ESCAPE, LEFT, RIGHT = "\ue004", "\ue007", "\ue00c", "\ue012", "\ue01
 PASSWORD = "correct hörse"
 CHROMIUM_FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run",
                   "--disable-background-networking", "--disable-component-update", "--disable-sync",
-                  "--force-prefers-reduced-motion",
+                  "--force-prefers-reduced-motion", "--disable-software-rasterizer",
                   "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup"]  # they cost CPU
 
 
@@ -178,10 +178,15 @@ class Gateway(Listener):
 
 
 class Browser:
-    """One tab, with the few WebDriver commands that the tests need."""
+    """One tab, with the few WebDriver commands that the tests need.
 
-    def __init__(self):
-        chromium, driver = shutil.which("chromium"), shutil.which("chromedriver")
+    Chromium's headless shell has the same engine, and needs much less CPU time.  Only the complete
+    browser has a PDF viewer.
+    """
+
+    def __init__(self, is_complete=False):
+        shell = not is_complete and shutil.which("chromium-headless-shell")
+        chromium, driver = shell or shutil.which("chromium"), shutil.which("chromedriver")
         if not chromium or not driver:
             skip("no chromium or chromedriver")
         self.port, self.prefix = free_port(), ""
@@ -195,6 +200,7 @@ class Browser:
         if os.geteuid() == 0:
             flags.append("--no-sandbox")
         session = self.send("/session", capabilities={"alwaysMatch": {
+            "browserName": "chrome-headless-shell" if shell else "chrome",
             "acceptInsecureCerts": True,
             "goog:chromeOptions": {"binary": chromium, "args": flags},
             "goog:loggingPrefs": {"browser": "WARNING"}}})
@@ -324,7 +330,9 @@ class Browser:
     def fill(self, selector, text):
         """Replace the text of a field, or choose a file."""
         self.until(f"$({json.dumps(selector)})")
-        self.run("document.querySelector(arguments[0]).value = ''", selector)
+        # The page may fill a field again unless it has the focus.
+        self.run("const field = document.querySelector(arguments[0]); "
+                 "field.focus(); field.value = ''", selector)
         element, = self.send("/element", using="css selector", value=selector).values()
         self.send(f"/element/{element}/value", text=text)
 

@@ -199,7 +199,7 @@ def all_file_tasks_from_a_phone(make):
     a = make("alpha")
     a.create()
     populate(a)
-    with Listener(a, "--uploads") as server, Browser() as browser:
+    with Listener(a, "--uploads") as server, Browser(is_complete=True) as browser:
         browser.resize(PHONE, 700)
         log_in(browser, server)
         file_tasks(browser, a)
@@ -218,7 +218,7 @@ def all_file_tasks_on_the_desktop(make):
     a = make("alpha")
     a.create()
     populate(a)
-    with Server(a) as server, Browser() as browser:
+    with Server(a) as server, Browser(is_complete=True) as browser:
         browser.resize(DESKTOP, 700)
         browser.open(server.url)
         browser.activate("Files")
