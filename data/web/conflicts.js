@@ -179,10 +179,11 @@ function pager(folder, skip, total) {
 
 // The address selects the page of one folder. The others show their first.
 function pageOf(folder, route) {
-  const skip = route.folder === folder.name && Number(route.skip) < folder.conflicts ? Number(route.skip) : 0;
   // Any change in the folder may be one to a side.
   const stamp = [folder.conflicts, folder.bundles, folder.records_held].join();
-  return { folder, skip, answer: folder.mount && query("conflicts", { folder: folder.name, skip }, { stamp }) };
+  const pageAt = (skip) => ({ folder, skip, answer: folder.mount && query("conflicts", { folder: folder.name, skip }, { stamp }) });
+  const page = pageAt(route.folder === folder.name && Number(route.skip) > 0 ? Number(route.skip) : 0);
+  return page.skip > 0 && page.skip >= page.answer?.total ? pageAt(0) : page;
 }
 
 function pageView(overview, { folder, skip, answer }, openKey) {

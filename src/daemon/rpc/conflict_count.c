@@ -2,19 +2,22 @@
 /*
  * conflict_count.c - the conflicts of a folder in its status, and whom each of them concerns
  *
- * All conflicts inside a git repository count as one, which concerns this device if any does.
+ * Conflicts that one decision resolves count as one, which concerns this device if any of them
+ * does. These are all conflicts inside a git repository, and all conflict copies of one file.
  */
 #include "daemon/rpc/conflict_count.h"
 #include "os/field.h"
 #include "replica/parts/query/node_parties.h"
+#include "replica/tree/names.h"
 #include "replica/tree/query/gitdir.h"
 
 #define GROUPS_MAX 16 /* of authors, that are listed */
+#define SUBJECT_MAX (2 * (sizeof(struct inode_id) + NAME_BYTES_MAX) + 1)
 
 struct counting {
 	uint64_t all, others;
 	json_t *groups; /* the authors of the others' conflicts */
-	json_t *repositories; /* by id in hex: the authors, or null if it concerns this device */
+	json_t *subjects; /* by name_subject(): the authors, or null if it concerns this device */
 };
 
 json_t *conflict_count_others(struct node *n, const struct conflict *c)
@@ -42,35 +45,56 @@ static void count(struct counting *c, json_t *others)
 		(void)json_array_append(c->groups, others);
 }
 
+/* Name the repository or the file of a conflict.  Returns false if no other conflict can share it.
+ */
+static bool name_subject(struct view *v, const struct conflict *conflict, char ret[SUBJECT_MAX])
+{
+	const struct shown *entry = &conflict->s;
+	uint8_t original[NAME_BYTES_MAX];
+	struct gitdir_place place;
+	size_t len;
+
+	if (gitdir_locate(v, entry->at, &place)) {
+		ids_hex((struct bytes){(const uint8_t *)&place.repo, sizeof(place.repo)}, ret);
+		return true;
+	}
+	if (conflict->kind != CONFLICT_CONTENT && conflict->kind != CONFLICT_NAME &&
+	    conflict->kind != CONFLICT_COPY)
+		return false;
+	if (!names_original((struct bytes){entry->name, entry->name_len}, original, &len))
+		return false;
+	ids_hex((struct bytes){(const uint8_t *)&entry->at, sizeof(entry->at)}, ret);
+	ids_hex((struct bytes){original, len}, ret + 2 * sizeof(entry->at));
+	return true;
+}
+
 static bool on_conflict(void *counting, struct node *n, const struct conflict *conflict)
 {
 	struct counting *c = counting;
-	struct gitdir_place place;
-	char id[2 * sizeof(place.repo) + 1];
+	char id[SUBJECT_MAX];
 	json_auto_t *others = conflict_count_others(n, conflict);
 
-	if (!gitdir_locate(node_view(n), conflict->s.at, &place)) {
+	if (!name_subject(node_view(n), conflict, id)) {
 		count(c, others);
 		return true;
 	}
-	ids_hex((struct bytes){(const uint8_t *)&place.repo, sizeof(place.repo)}, id);
-	if (others && json_object_get(c->repositories, id))
+	if (others && json_object_get(c->subjects, id))
 		return true;
-	if (json_object_set(c->repositories, id, others ? others : json_null()) != 0)
+	if (json_object_set(c->subjects, id, others ? others : json_null()) != 0)
 		count(c, NULL);
 	return true;
 }
 
 void conflict_count_add(struct host *h, json_t *folder)
 {
-	json_auto_t *groups = json_array(), *repositories = json_object();
-	struct counting c = {.groups = groups, .repositories = repositories};
+	json_auto_t *groups = json_array(), *subjects = json_object();
+	struct counting c = {.groups = groups, .subjects = subjects};
 	json_t *others;
 	const char *id;
 
 	if (host_conflicts(h, on_conflict, &c))
 		return;
-	json_object_foreach(repositories, id, others)
+	json_object_foreach(subjects, id, others)
 	{
 		count(&c, others);
 	}

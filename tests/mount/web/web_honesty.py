@@ -56,6 +56,7 @@ def three_versions_are_one_choice(make):
         eventually(lambda: sorted(browser.texts(".side strong")) == [
             "Earlier version", "alpha", "beta", "gamma"], what="one card with all sides")
         assert len(browser.texts(".conflict")) == 1
+        shows(browser, "header .badge", ["1"])
         look(browser, "three-versions")
         browser.activate("Keep this version from beta")
         browser.wait_for("and drops the versions from", "dialog")
