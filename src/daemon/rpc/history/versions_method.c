@@ -119,12 +119,37 @@ static json_t *ended_json(struct node *n, const struct past_entry *x)
 	return o;
 }
 
+/* Return true if an entry has gone into the trash from this name, and not from a later one. */
 static NOINLINE bool is_trashed(struct node *n, const struct past_entry *x)
 {
 	char path[PATHS_ENTRY_MAX];
+	struct past_entry now;
+	struct past_dir parent;
+	struct bytes name;
 
-	return x->moved && !view_path(node_view(n), x->inode, path, sizeof(path)) &&
-	       trash_path_level(bytes_text(path)) != TRASH_OUTSIDE;
+	if (!x->moved || view_path(node_view(n), x->inode, path, sizeof(path)))
+		return false;
+	if (trash_path_level(bytes_text(path)) == TRASH_OUTSIDE)
+		return false;
+	if (past_path_parent(node_view(n), path, &parent, &name) ||
+	    past_lookup(node_view(n), &parent, name, PAST_NOW, &now))
+		return true;
+	return now.from_t <= x->until.t;
+}
+
+/* Return true for a short-lived name without any version to restore.  The temporary file with which
+ * a program saves an ignored file leaves one. */
+static bool never_had_contents(struct node *n, const struct past_dir *dir,
+			       const struct past_entry *x)
+{
+	struct past_versions list = {0};
+
+	if (x->type != TYPE_FILE || x->until_ms - x->from_ms > SAVES_STEP_MS)
+		return false;
+	const enum err e = past_versions(node_view(n), dir, past_name(x), &list);
+
+	past_versions_fini(&list);
+	return e == ERR_NOENT;
 }
 
 /* Append an entry that has ended in dir.  In a subdirectory, only removals are listed. */
@@ -141,6 +166,8 @@ static void add_ended(struct node *n, const struct past_dir *dir, const struct p
 			      now.ended;
 
 	if (subdirectory && (is_replaced || (x->moved && !in_trash)))
+		return;
+	if (!x->moved && !is_replaced && never_had_contents(n, dir, x))
 		return;
 	json_t *o = ended_json(n, x);
 
