@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* dht_notes.c - see dht_notes.h.  The daemon names each cause, and this module only words it. */
 #include "cli/status/dht_notes.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "codec/reach_protocol.h"
@@ -93,7 +94,7 @@ bool dht_notes_check_program(json_t *problems, const json_t *dht)
 				field_is(dht, "state", "no_program") ? "is not running"
 								     : "is of another version");
 
-	problem_fix(p, "Run", "peerfs daemon restart");
+	fix_offer(p, "Run", FIX_RESTART);
 	return true;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* show_crossing.c - see show_crossing.h */
 #include "cli/status/show_crossing.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/wording.h"
 #include "os/clock.h"
@@ -109,8 +110,10 @@ void show_crossing_report_delay(json_t *problems, const json_t *share, const cha
 			"The oldest was made %s. Unless a very large file is crossing, the "
 			"exchange on %s has stopped working.",
 			made.text, computer);
-	problem_fix(p, field_flag(share, "mine") ? "To restart it" : "To restart it, run there",
-		    "peerfs daemon restart");
+	if (field_flag(share, "mine"))
+		fix_offer(p, "To restart it", FIX_RESTART);
+	else
+		problem_fix(p, "To restart it, run there", "peerfs daemon restart");
 }
 
 /* Return a new array of all shares of a status, on either side. */

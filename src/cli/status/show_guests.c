@@ -4,6 +4,7 @@
 #include "cli/client/client.h"
 #include "cli/client/exchange_client.h"
 #include "cli/client/peek.h"
+#include "cli/status/fix.h"
 #include "cli/status/problem.h"
 #include "cli/status/show_crossing.h"
 #include "cli/status/show_dates.h"
@@ -187,7 +188,7 @@ static void offer_resumption(json_t *p, const json_t *share)
 	} else if (field_is(exchange, "pause", "cannot_save")) {
 		problem_fix(p, "To see what takes the space", "peerfs status --verbose");
 	} else {
-		problem_fix(p, "Run", "peerfs daemon restart");
+		fix_offer(p, "Run", FIX_RESTART);
 	}
 }
 
