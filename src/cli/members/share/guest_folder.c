@@ -83,6 +83,8 @@ static void dismiss_members(const char *name)
 		if (field_flag(member, "self") || field_flag(member, "sheet"))
 			continue;
 		(void)guest_terms_call("retire", member, json_pack("{s:b}", "force", true));
+		if (wording_is_reachable(member)) /* It leaves by itself, or its status says how. */
+			continue;
 		output_warn(
 			"if %s still lists the folder \"%s\", run there: peerfs leave %s --force",
 			wording_member(member), name, output_quote(name));
