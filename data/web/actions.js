@@ -3,11 +3,11 @@
 
 import { withoutCommands } from "./advice.js";
 import { call } from "./api.js";
-import { closeDialog, openDialog } from "./dialog.js";
+import { closeDialog, isDialogOpen, openDialog } from "./dialog.js";
 import { el, patch } from "./dom.js";
 import { count } from "./format.js";
-import { refresh } from "./store.js";
-import { button, folded, icon, name } from "./widgets.js";
+import { redraw, refresh } from "./store.js";
+import { button, failure, folded, icon, name } from "./widgets.js";
 
 export const EXIT_PARTLY = 3;
 
@@ -59,21 +59,47 @@ export function unconfirmedLine({ unconfirmed, unavailable, keeper }) {
 
 export const NO_ANSWER = "the server did not answer, so this may or may not have been done. Look before you try again.";
 
+// "evict" succeeds although the smallest files stay, because they are part of the folder's metadata.
+export const hasFreedNothing = ({ arguments: words, exit, output = [] }) =>
+  words?.[0] === "evict" && exit === 0 && output.some((line) => /: local \(.*\)$/.test(line));
+
+export const SMALL_FILES_STAY = "Files of up to 1 KiB always stay on every computer.";
+
+function showResult(label, result) {
+  const errors = errorsOf(result);
+  if (result.unreachable) showNotice("warning", [label, ": no answer"], [NO_ANSWER, result.error]);
+  else if (result.exit === EXIT_PARTLY) showNotice("warning", [label, ": not finished"], errors);
+  else if (errors) showNotice("error", [label, ": failed"], errors);
+  else if (hasFreedNothing(result)) showNotice("warning", [label, ": nothing was freed"], [SMALL_FILES_STAY]);
+  else if (result.unconfirmed) showNotice("warning", [label, ": not finished"], [unconfirmedLine(result)]);
+  else if (result.left_out) showNotice("good", [label, ": done"], ["Entries that were removed earlier stay in “Removed files”."]);
+  else showSuccess([label, ": done"], result);
+  refresh({ afterAction: true });
+}
+
 // Run an action. Its names and paths are in hexadecimal. label names it in the notice.
 // Return whether it succeeded.
 export async function act(label, operation, parameters) {
   closeDialog();
   showNotice("note", [label, "…"]);
   const result = await call(operation, parameters);
-  const errors = errorsOf(result);
-  if (result.unreachable) showNotice("warning", [label, ": no answer"], [NO_ANSWER, result.error]);
-  else if (result.exit === EXIT_PARTLY) showNotice("warning", [label, ": not finished"], errors);
-  else if (errors) showNotice("error", [label, ": failed"], errors);
-  else if (result.unconfirmed) showNotice("warning", [label, ": not finished"], [unconfirmedLine(result)]);
-  else if (result.left_out) showNotice("good", [label, ": done"], ["Entries that were removed earlier stay in “Removed files”."]);
-  else showSuccess([label, ": done"], result);
-  refresh({ afterAction: true });
-  return !errors;
+  showResult(label, result);
+  return !errorsOf(result);
+}
+
+// Open a dialog with a form, which stays with its input until its action has changed something.
+// body(submit) returns the contents, and submit(operation, parameters) runs the action.
+export function openActionForm(title, body) {
+  let errors;
+  async function submit(operation, parameters) {
+    const result = await call(operation, parameters);
+    errors = result.unreachable ? [NO_ANSWER] : errorsOf(result);
+    if (errors && result.exit !== EXIT_PARTLY && isDialogOpen()) return redraw();
+    closeDialog();
+    return showResult(title, result);
+  }
+  clearNotice(); // An earlier "done" would seem to be about this dialog.
+  openDialog(title, () => [body(submit), errors?.map(failure)]);
 }
 
 // Ask before act(). effect says what follows, and verb is on the button.

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: MIT
 // Messages are written for a terminal. Where one advises a command that has a button in a fixed
-// form, name the button instead. Any other sentence stays as it is. Only the wording changes: the text
-// of a message never triggers an action.
+// form, name the button instead, and say who has it if this user does not. Any other sentence stays as
+// it is. Only the wording changes: the text of a message never triggers an action.
 
 import { capital } from "./format.js";
 
 const IN_SETTINGS = "in the folder's settings";
+const UNDER_GUESTS = "under “Guests” in the overview";
 // The first row that matches a command's arguments applies. A command with an option has a button
 // only if a row names that option.
 const CONTROLS = [
@@ -17,6 +18,8 @@ const CONTROLS = [
   [/^recovery --restore (DIR )?--at HOST$/, "choose “Join a folder”, then “Use a recovery paper instead”"],
   [/^recovery --trust\b/, "choose “Trust that owner key” in the overview"],
   [/^resolve\b/, "open “Conflicts”"],
+  [/^invite \S+ --to \S+ --with-history$/, `choose “Make a member” ${UNDER_GUESTS}`],
+  [/^invite \S+ --to \S+$/, "choose “Share a folder” under “Computers”"],
   [/^join --offer\b/, "choose “Accept” in the overview"],
   [/^keep .* all --helper \S+$/, "open that server under “Computers”, and choose “Keep a full copy”"],
   [/^leave \S+ --keep-files$/, `choose “Leave the folder” ${IN_SETTINGS}, and “Keep the files”`],
@@ -33,6 +36,7 @@ const CONTROLS = [
   [/^retire\b/, "choose “No longer used” under “Computers”"],
   [/^role\b/, "choose “Change role” under “Computers”"],
   [/^until\b/, "choose “End date” under “Computers”"],
+  [/^label\b/, "choose “Name its person” under “Computers”"],
   [/^own id\/\S+ yes$/, "choose “It is mine” under “Computers”"],
   [/^own\b/, "open that computer under “Computers”"],
   [/^keep .* all$/, `choose “Keep a full copy” ${IN_SETTINGS}`],
@@ -48,8 +52,26 @@ const CONTROLS = [
   [/^ignore apply\b/, "choose “Share it” in its details, or “Apply the ignore rules” in the overview"],
   [/^unpin\b/, "choose “Stop Keeping Here” in its details"],
   [/^evict\b/, "choose “Free Space” in its details"],
+  [/^du\b/, "open the folder's “Space”"],
   [/^(holders|versions|restore)\b/, "open the details of a file"],
 ];
+// These apply first if the command names a guest and the guest's folder.
+const GUEST_CONTROLS = [
+  [/ --/, undefined],
+  [/^retire\b/, `choose “End the work” ${UNDER_GUESTS}`],
+  [/^revoke\b/, `choose “Revoke” ${UNDER_GUESTS}`],
+  [/^until\b/, `choose “Last day” ${UNDER_GUESTS}`],
+];
+// Each role has the parts of the page that the earlier roles have.
+const ROLES = ["gateway", "reader", "writer", "admin"];
+// The parts for which the first role that has them is not "reader".
+const PARTS = {
+  admin: ["“Add a computer”", "“Share a folder”", "“Change role”", "“End date”", "“Name its person”", "“Stop sharing”",
+    "“Lost or stolen”", "“No longer used”", "open that server", "“Print an owner key”", "“Print a recovery key”",
+    "“Replace the owner key”", UNDER_GUESTS],
+  writer: [`“Keep a full copy” ${IN_SETTINGS}`, "“Store on demand”", "“Share it”"],
+  gateway: ["the details of a file", "“Finish the restore”"],
+};
 // Match an introduction and its command. The command extends to the end of the sentence, but a quoted
 // argument may contain a full stop.
 const ADVICE = /([^.:]*): (peerfs (?:'[^']*'|[^'.]|\.(?! |$))+)\.?/g;
@@ -66,10 +88,43 @@ const ELSEWHERE = /\bthere\b|\bon (an?|another|that|each|every|one|the other)\b/
 // A message for several folders has the placeholder FOLDER at the end of the path.
 const SHOW_DISK = /^df -h (.*?)(?:FOLDER)?('?)$/;
 
+// The page of a gateway has only the files, and its user cannot run a command on the server.
+let isGateway = location.protocol === "https:";
+let folders = [];
+
+// Word all later advice for the user whose overview this is.
+export function adviseFor(overview) {
+  if (!overview?.folders) return;
+  isGateway = Boolean(overview.files_only);
+  ({ folders } = overview);
+}
+
+const argumentsOf = (command) => (command.match(/'[^']*'|\S+/g) ?? []).map((word) => word.replace(/^'|'$/g, ""));
+
+// Return the user's rank in the folder that a command names, or else the highest one in any folder.
+function rankFor(command) {
+  if (isGateway) return ROLES.indexOf("gateway");
+  const words = argumentsOf(command).slice(2);
+  const named = folders.filter(({ name, mount }) => words.some((word) => word === name || (mount && `${word}/`.startsWith(`${mount}/`))));
+  const ranks = (named.length ? named : folders).map(({ role }) => ROLES.indexOf(role));
+  return ranks.length ? Math.max(ROLES.indexOf("reader"), ...ranks) : ROLES.indexOf("admin");
+}
+
+// Return the role that has the parts which a text names, or undefined if the user has them.
+function missingRole(text, command) {
+  const role = Object.keys(PARTS).find((one) => PARTS[one].some((part) => text.includes(part))) ?? "reader";
+  return ROLES.indexOf(role) > rankFor(command) ? role : undefined;
+}
+
+function namesGuest(command) {
+  const [, , guest, ...rest] = argumentsOf(command);
+  return folders.flatMap(({ guests }) => guests ?? []).some((share) => share.guest === guest && rest.includes(share.shared_as));
+}
+
 // Return the words for the control that does a command's job, or undefined if there is none.
 function controlFor(command) {
   const [, words] = command.match(ONE_COMMAND) ?? [];
-  return words && CONTROLS.find(([pattern]) => pattern.test(words))?.[1];
+  return words && [...namesGuest(command) ? GUEST_CONTROLS : [], ...CONTROLS].find(([pattern]) => pattern.test(words))?.[1];
 }
 
 // Join the words that introduce a command with the name of its control. Return undefined if the
@@ -80,9 +135,11 @@ export function instruction(introduction, command) {
   }
   const control = controlFor(command);
   if (!control) return undefined;
-  if (PURPOSE_FORM.test(introduction)) return `${introduction}, ${control}.`;
+  const role = !ELSEWHERE.test(introduction) && missingRole(control, command);
+  const holder = role ? ` on ${role === "admin" ? "an" : "a"} ${role}` : "";
+  if (PURPOSE_FORM.test(introduction)) return `${introduction}, ${control}${holder}.`;
   const [isRun, lead, place = ""] = introduction.match(RUN_FORM) ?? [];
-  return isRun && `${lead}${lead.trim() ? control : capital(control)}${place}.`;
+  return isRun && `${lead}${lead.trim() ? control : capital(control)}${place || holder}.`;
 }
 
 // The button "Undo" runs "peerfs reject", whose output says "rejected".
@@ -112,7 +169,13 @@ const TERMS = [
   [/ See cache_size and keep_free\./g, ` See “Cache size” ${IN_SETTINGS}, and the free space of the disk.`],
   [/Try again after: peerfs wait .* --copies \d+$/, "Try again when they have fetched the files."],
   [/Run on the keeper: peerfs wait --pulled$/, "Leave both computers connected, and try again later."],
-  [/ To wait for them, run: peerfs wait --pulled \S+$/, ""],
+  [/ To wait (for them|until it has everything), run: peerfs wait [^&]*$/, ""],
+  [/(being fetched)\. Run: peerfs wait .* --pulled$/, "$1 in the background"],
+  [/\. Run: peerfs wait [^&]*$/, ". Try again later."],
+  [/: peerfs label DEVICE PERSON$/, ": choose “Name its person” under “Computers”."],
+  [/replace it: peerfs recovery --print --owner \S+$/, `replace it: choose “Print an owner key” ${IN_SETTINGS}.`],
+  [/List the members with "peerfs devices", and remove the lost ones with "peerfs revoke"\./,
+    "Open “Computers”, and choose “Lost or stolen” for each computer that is lost."],
   [/run this on another member: peerfs pin \S+ && peerfs wait \S+ --pulled$/,
     "choose “Keep a full copy” on another computer, and wait until it has everything."],
   [/run: peerfs keep \S+ all && peerfs wait \S+ --pulled$/,
@@ -123,12 +186,13 @@ const TERMS = [
   [/Run: peerfs leave \S+ --force --keep-files$/, "To keep the files without it, choose “Leave anyway”."],
   [/To finish, restore it again later\./, "To finish, choose “Finish the restore” in its details later."],
 ];
-const withoutTerms = (text) => TERMS.reduce((result, term) => result.replace(...term), text);
+const fitsUser = (replacement) => !replacement.includes("“") || !missingRole(replacement, "");
+const withoutTerms = (text) => TERMS.reduce((result, [pattern, replacement]) =>
+  (fitsUser(replacement) ? result.replace(pattern, replacement) : result), text);
 
-// The page of a gateway has only the files, and its user cannot run a command on the server.
-const isGateway = location.protocol === "https:";
-const FILE_COMMAND = /^peerfs (holders|versions|restore)\b/;
-export const forGateway = (text) => text.replace(ADVICE, (whole, introduction, command) =>
-  (FILE_COMMAND.test(command) && controlFor(command) ? whole : " Ask the person who runs this server."));
+const forGateway = (text) => text.replace(ADVICE, (whole, introduction, command) => {
+  const control = controlFor(command);
+  return control && !missingRole(control, command) ? whole : " Ask the person who runs this server.";
+});
 
 export const withoutCommands = (text) => withControls(withoutTerms(isGateway ? forGateway(text) : text));

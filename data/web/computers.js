@@ -3,7 +3,7 @@
 
 import { el } from "./dom.js";
 import { age, count } from "./format.js";
-import { badge, icon, muted, name } from "./widgets.js";
+import { badge, field, icon, muted, name } from "./widgets.js";
 
 const NAMED_FOLDERS = 2;
 const SHORT_ID = 16;
@@ -75,7 +75,14 @@ export function progressOf(computer) {
       !isReachable(computer) && " It may have work that it has not sent."));
 }
 
-const personOf = ({ members }) => members.find((member) => member.person && !member.person_unknown)?.person ?? "";
+export const personOf = ({ members }) => members.find((member) => member.person && !member.person_unknown)?.person ?? "";
+
+// Make a field that proposes the known names, so that a person's computers get the same one.
+export const personField = (overview, label, attributes) => [
+  field(label, { name: "person", list: "persons", autocomplete: "off", dir: "auto", required: false, ...attributes }),
+  el("datalist", { id: "persons" },
+    [...new Set(computersOf(overview).map(personOf))].map((value) => value && el("option", { value }))),
+];
 
 // Return pairs of a person and her computers. Those without a person's name come first.
 export const byPerson = (computers) => [...new Set(computers.map(personOf))].sort((a, b) => a.localeCompare(b))

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT
 // The computers, each with its folders; the recovery paper and keys; and the map of connections.
 
-import { act, confirmAct, errorsOf } from "./actions.js";
+import { act, confirmAct, errorsOf, openActionForm } from "./actions.js";
 import {
-  administered, byPerson, computerIcon, computerName, computersOf, copiesKeptBy, formerComputersOf, presenceOf, progressOf,
-  shortId,
+  administered, byPerson, computerIcon, computerName, computersOf, copiesKeptBy, formerComputersOf, personField, personOf,
+  presenceOf, progressOf, shortId,
 } from "./computers.js";
 import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
@@ -44,15 +44,21 @@ function chooseRole(member) {
       muted(meaning))));
 }
 
-function chooseDate(member) {
-  const title = ["Change the access of ", name(member.name), " to ", name(member.folder)];
-  const setDate = ({ date }) => act(title, "until", { ...target(member), date: hex(date) });
-  openDialog(title, () => [
-    el("p", {}, "After its last day, nothing syncs with that computer. Nothing is deleted, and a later date undoes it."),
-    form("Set the date", setDate, field("Last day, such as 2027-03-31, Friday or 2w", { name: "date" })),
-    member.until_ms !== undefined && button("Remove the date", () => setDate({ date: "never" }), { class: "link" }),
-  ]);
+// Ask for the last day of a member or a guest. subject has the parameters that name it.
+export function openLastDay(title, effect, subject, hasDate) {
+  openActionForm(title, (submit) => {
+    const setDate = ({ date }) => submit("until", { ...subject, date: hex(date) });
+    return [
+      el("p", {}, effect),
+      form("Set the date", setDate, field("Last day, such as 2027-03-31, Friday or 2w", { name: "date" })),
+      hasDate && button("Remove the date", () => setDate({ date: "never" }), { class: "link" }),
+    ];
+  });
 }
+
+const chooseDate = (member) => openLastDay(["Change the access of ", name(member.name), " to ", name(member.folder)],
+  "After its last day, nothing syncs with that computer. Nothing is deleted, and a later date undoes it.",
+  target(member), member.until_ms !== undefined);
 
 export const openDate = ({ peers }, { device, folder }) =>
   chooseDate(peers.find((member) => member.device === device && member.folder === folder));
@@ -159,8 +165,26 @@ function ownSetting(overview, computer) {
     }, "own_set", parameters("yes"))));
 }
 
+function choosePerson(overview, computer) {
+  const device = hex(computer.device);
+  openActionForm(["Name the person of ", name(computer.name)], (submit) =>
+    form("Save", ({ person }) => submit(person.trim() ? "label" : "unlabel", { device, person: hex(person.trim()) }),
+      personField(overview, "Whose computer is it?", { value: personOf(computer) }),
+      muted("Give all computers of one person the same name. To remove the name, leave the field empty.")));
+}
+
+function personSetting(overview, computer) {
+  const person = personOf(computer);
+  const canName = administered(overview).some((folder) => computer.members.some((member) => member.folder === folder.name));
+  return canName && computer.members.some(({ role }) => role !== "helper") &&
+    setting(person ? ["It belongs to ", name(person)] : "Its person has no name",
+      "Every member sees the name beside the changes of this computer.",
+      button("Name its person", () => choosePerson(overview, computer)));
+}
+
 function computerPage(overview, computer, all) {
   const foreign = computer.self ? [] : computer.members.filter((member) => !canManage(overview, member));
+  const settings = [!computer.self && ownSetting(overview, computer), personSetting(overview, computer)].filter(Boolean);
   return [
     el("a", { href: link("devices") }, "‹ All computers"),
     el("article", { class: "card flush computer", "data-key": computer.device },
@@ -169,7 +193,7 @@ function computerPage(overview, computer, all) {
         ...computer.members.map((member) => folderRow(overview, member)),
         ...offeredTo(overview, computer).map(offerRow),
       ])),
-    !computer.self && el("ul", { class: "card flush settings", "data-key": `own ${computer.device}` }, ownSetting(overview, computer)),
+    settings.length > 0 && el("ul", { class: "card flush settings", "data-key": `settings ${computer.device}` }, settings),
     el("p", { class: "muted remark" }, `Its ID starts with ${shortId(computer)}.`,
       foreign.length > 0 && [" Only an admin can remove it from ", name(foreign.map(({ folder }) => folder).join(", ")), "."]),
   ];

@@ -26,6 +26,8 @@ export function openDialog(title, body, style = "") {
 
 export const closeDialog = () => dialog.close();
 
+export const isDialogOpen = () => dialog.open;
+
 // The overlay stays open for as long as the view calls this whenever it is drawn.
 export function showOverlay(children) {
   overlaid = children;

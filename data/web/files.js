@@ -6,8 +6,9 @@ import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { folderPage, folderTabs } from "./folder.js";
 import { number, time } from "./format.js";
+import { guestBadges } from "./guests.js";
 import { localEntries, localList, omissionRemark } from "./local.js";
-import { baseName, childOf, hex, isPhotoOrVideo, kindOf, pathOf, rootOf, stepsTo } from "./paths.js";
+import { baseName, childOf, hex, isPhotoOrVideo, kindOf, pathOf, rootOf, showsHidden, stepsTo } from "./paths.js";
 import { fixButton } from "./problems.js";
 import { recentChanges, removedFiles } from "./recent.js";
 import { claimOf, copiesOf, directoryResidency, sizeOf, whereOf } from "./residency.js";
@@ -27,6 +28,8 @@ import {
 const JUMPS_MAX = 100; // pages in each direction that the pager offers
 const MATCHES_MAX = 1000; // a search ends there, because all its results are sorted together
 const SORTS = { name: "Name", size: "Size", modified: "Modified" };
+// The lists that a search filters. Anywhere else, it looks at the present files of the whole folder.
+const SEARCHED_LISTS = new Map([["changes", "Search recent changes"], ["removed", "Search removed files"]]);
 
 let last; // the page that stays while another one of the same directory is loading
 
@@ -68,8 +71,9 @@ const openMenu = (route, dir, uploadDir) => openDialog(name(baseName(dir.text)),
 
 function toolbar(context, dir, uploadDir, isLocal) {
   const { route } = context;
-  const oninput = ({ target }) => location.replace(linkTo(route, { search: target.value }));
-  const label = "Search all names";
+  const list = SEARCHED_LISTS.has(route.list) && route.list;
+  const oninput = ({ target }) => location.replace(linkTo(route, { list, search: target.value }));
+  const label = SEARCHED_LISTS.get(list) ?? "Search all names";
   return el("div", { class: "card-head toolbar" },
     breadcrumbs(context, dir),
     el("div", { class: "buttons" },
@@ -101,7 +105,7 @@ function tile(entry, context, dir) {
   return el("li", { "data-key": path.hex, title: entry.name },
     opener(entry, context, path, [icon(kind), name(baseName(entry.name)),
       kind === "image" && thumbnail(path, entry, !context.overview.files_only && entry.local >= entry.size)]),
-    entry.conflict_copy && badge("conflict", "warning"),
+    entry.conflict_copy && badge("conflict", "warning"), guestBadges(path),
     entry.type !== "file" && !context.selectable && detailsButton(entry, path));
 }
 
@@ -117,7 +121,7 @@ function row(entry, context, dir) {
     key: path.hex,
     cells: [
       el("div", { class: "entry" }, icon(kindOf(entry)),
-        el("span", {}, title, entry.conflict_copy && badge("conflict", "warning"), claimOf(entry), parent)),
+        el("span", {}, title, entry.conflict_copy && badge("conflict", "warning"), claimOf(entry), guestBadges(path), parent)),
       sizeOf(entry),
       muted(time(entry.modified_ms)),
       ...context.overview.files_only ? [] : [whereOf(entry), copiesOf(entry)],
@@ -179,7 +183,7 @@ function searchPage({ route, folder }, root, skip) {
   let answer = { more: true };
   while (answer?.more && found.length < MATCHES_MAX) {
     answer = query("search",
-      { path_hex: root.hex, words: route.search, after_hex: answer.after_hex, hide_dots: !route.hidden },
+      { path_hex: root.hex, words: route.search, after_hex: answer.after_hex, hide_dots: !showsHidden(route) },
       { once: UNTIL_ACTION, stamp: stampOf(folder), isFinal: ({ entries }) => !entries?.length });
     found.push(...answer?.entries ?? []);
   }
@@ -193,9 +197,10 @@ function searchResults(context, root) {
   const { route } = context;
   const page = searchPage(context, root, skipOf(route));
   drawViewer(route, root, (skip) => searchPage(context, root, skip));
-  const local = localEntries(root, { words: route.search, showsHidden: route.hidden, stamp: localStampOf(context.folder) });
+  const local = localEntries(root, { words: route.search, showsHidden: showsHidden(route), stamp: localStampOf(context.folder) });
   return [
-    listing(context, root, page, !page.isPartial && hasOnlyShared(local) && empty("file", "No name contains that")),
+    listing(context, root, page, !page.isPartial && hasOnlyShared(local) && empty("file", "No name contains that",
+      el("a", { class: "button", href: sameList(route, { list: "removed" }) }, SEARCHED_LISTS.get("removed")))),
     page.isCut && el("p", { class: "muted centred" }, `The search has stopped after ${number(page.total)} matches. To find others, add a word.`),
     localListOf(context, root, local),
     (page.isPartial || local.isPartial) && el("p", { class: "loading muted" }, "Searching…"),
@@ -228,9 +233,9 @@ function directory(context, root) {
 
 function chosenList(context, root) {
   const { route } = context;
+  if (route.list === "changes") return { body: recentChanges(root, pagedBy(route), showsHidden(route), route.search) };
+  if (route.list === "removed") return { body: removedFiles(root, pagedBy(route), showsHidden(route), route.search) };
   if (route.search) return { body: searchResults(context, root) };
-  if (route.list === "changes") return { body: recentChanges(root, pagedBy(route), route.hidden) };
-  if (route.list === "removed") return { body: removedFiles(root, pagedBy(route), route.hidden) };
   if (route.list === "links") return { body: linkList() };
   return directory(context, root);
 }

@@ -3,12 +3,12 @@
 
 import { errorsOf } from "./actions.js";
 import { call } from "./api.js";
-import { administered, ownFolders } from "./computers.js";
+import { administered, ownFolders, personField } from "./computers.js";
 import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { invitationView } from "./invitation.js";
 import { hex } from "./paths.js";
-import { runJob } from "./questions.js";
+import { jobView, runJob, startJob, stateOf } from "./questions.js";
 import { redraw } from "./store.js";
 import { button, failure, field, form, muted, name } from "./widgets.js";
 
@@ -64,7 +64,7 @@ export function offerButton(overview, computer) {
 export function openInvite(overview, about) {
   const folders = administered({ folders: ownFolders(overview) }).map((folder) => folder.name);
   const remarks = Object.fromEntries(administered({ folders: ownFolders(overview) }).map((folder) => [folder.name, LEFT_OUT[folder.for_own_computer]]));
-  let kind, chosen, result;
+  let kind, chosen, result, started, person = "";
   // Another person's computer gets several folders only with a click on each.
   const getsOwnFolders = () => kind === "own" || kind === "helper";
 
@@ -75,10 +75,16 @@ export function openInvite(overview, about) {
     redraw();
   }
   const selected = () => [...chosen].map(hex);
-  const terms = () => ({ folder: selected(), ...kind === "own" ? { own: true } : { role: hex(KINDS[kind].role) } });
+  const terms = () => ({ folder: selected(), ...kind === "own" ? { own: true } : { role: hex(KINDS[kind].role) },
+    ...getsOwnFolders() ? {} : { person: hex(person.trim()) } });
+  function start(operation) {
+    started = startJob("Add a computer", operation, terms());
+    redraw();
+  }
   async function create() {
     // Another person's invitation may come after questions, and be for a new folder.
-    if (!getsOwnFolders()) return runJob("Add a computer", "invite", terms());
+    if (!getsOwnFolders()) return start("invite");
+    started = undefined;
     result = await call("invite", terms());
     return redraw();
   }
@@ -87,7 +93,9 @@ export function openInvite(overview, about) {
     result = chosen.size ? await call("address_add", { address: hex(address.trim()) }) : { error: "choose a folder" };
     return errorsOf(result) ? redraw() : create();
   }
-  const pair = () => runJob("Add a computer", "pair", terms());
+  function oninput({ target }) {
+    person = target.value;
+  }
   const choice = ([value, { title, meaning }]) => el("label", { class: "choice" },
     el("input", { type: "radio", name: "kind", value, checked: value === kind, onchange: () => choose(value) }),
     el("span", { class: "stacked" }, el("strong", {}, title), muted(meaning)));
@@ -96,9 +104,12 @@ export function openInvite(overview, about) {
     if (result && !errorsOf(result)) {
       return invitationView({ folders: [...chosen], text: result.output[0], qr: result.qr }, result.errors, kind === "helper");
     }
+    if (started && !stateOf(started).hasFailed) return jobView(started);
     const disabled = !chosen?.size;
     const choices = [
+      started && jobView(started),
       el("fieldset", {}, el("legend", {}, "Whose computer is it?"), Object.entries(KINDS).map(choice)),
+      kind && !getsOwnFolders() && personField(overview, "That person's name (optional)", { value: person, oninput }),
       kind && folderChoices(folders, chosen, kind, getsOwnFolders() ? remarks : {}),
       result && errorsOf(result).map(failure),
     ];
@@ -113,7 +124,7 @@ export function openInvite(overview, about) {
         kind === "own" ? ", but the computer can then take over only after you make it an admin." : ".")),
       el("div", { class: "buttons end" },
         button("Create invitation", create, { disabled }),
-        button("Show a code", pair, { class: "primary", disabled })),
+        button("Show a code", () => start("pair"), { class: "primary", disabled })),
     ];
   });
 }

@@ -2,6 +2,7 @@
 // Navigation, and drawing the current view.
 
 import { clearNotice } from "./actions.js";
+import { adviseFor } from "./advice.js";
 import { call, logOut, needsLogin, takeToken } from "./api.js";
 import { ownFolders } from "./computers.js";
 import { closeDialog, drawDialog } from "./dialog.js";
@@ -171,6 +172,7 @@ function draw() {
   const { title } = VIEWS.get(route.view);
   const focused = document.activeElement;
 
+  adviseFor(overview);
   document.title = `${title} – peerfs`;
   document.body.classList.toggle("outdated", isOutdated);
   drawTabIcon(overview, isOutdated);

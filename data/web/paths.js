@@ -50,6 +50,9 @@ export function splitPath(path) {
 
 export const isHidden = (relative) => /(^|\/)\./.test(relative);
 
+// A search includes hidden entries if one of its words starts with a dot.
+export const showsHidden = ({ hidden, search = "" }) => Boolean(hidden) || /(^|[ /])\./.test(search);
+
 export function kindOf({ type, name, media_type: mediaType }) {
   if (type !== "file") return type;
   return mediaType?.match(/^(image|video|audio)|pdf$/)?.[0] ??

@@ -80,18 +80,23 @@ function reminders(earlier) {
   return lines.length > 0 && el("div", { class: "transcript earlier" }, muted("Earlier messages:"), outputView(lines));
 }
 
-function inputView({ text, input }, answer) {
-  if (input !== "DIR") return form("Continue", ({ value }) => answer(hex(value.trim())), field(text, { name: "value" }));
+function inputView({ text, input }, answer, typed) {
   const { home } = query("overview", { first_paint: true }, { once: true });
-  return form("Continue", ({ value }) => answer(hex(absolute(value, home))), directoryField(text, "value", home));
+  function submit({ value }) {
+    typed.set(text, value);
+    answer(hex(input === "DIR" ? absolute(value, home) : value.trim()));
+  }
+  const value = typed.get(text);
+  return form("Continue", submit, input === "DIR" ? directoryField(text, "value", home, { value }) : field(text, { name: "value", value }));
 }
 
-export function questionView(question, answer, cancel) {
+// typed keeps the answer to each question with a field, in case it is asked again.
+export function questionView(question, answer, cancel, typed) {
   // The second half of a double click must not answer the next question.
   const choice = (label, value) => button(label, ({ detail }) => detail > 1 || answer(value),
     { class: question.default === value && "primary", "data-focus": question.default === value });
   return el("div", { class: "question", "data-key": `${question.number} ${question.text}` }, question.input
-    ? [inputView(question, answer), cancel && buttons(cancel)]
+    ? [inputView(question, answer, typed), cancel && buttons(cancel)]
     : [el("p", { class: "summary", tabindex: -1, "data-focus": typeof question.default !== "boolean" }, question.text),
       buttons(cancel, choice("No", false), choice("Yes", true))]);
 }
@@ -135,7 +140,7 @@ export function jobView(started) {
   return [
     code && [el("p", {}, code.caption), el("p", { class: "words" }, code.words)],
     lines,
-    question ? questionView(question, answer, cancel) : [
+    question ? questionView(question, answer, cancel, view.typed ??= new Map()) : [
       progress && el("label", { class: "job-progress" }, el("progress", { value: fraction }), muted(progress)),
       buttons(cancel, !code && muted("Working… This continues if you close the page.")),
     ],
@@ -152,22 +157,31 @@ export function startJob(title, operation, parameters) {
   return started;
 }
 
+// Show a form, and then its job. If that fails, the form returns with its input.
+export const formWithJob = (formView, started) => [
+  el("div", { "data-key": "form", hidden: Boolean(started && !stateOf(started).hasFailed) }, formView),
+  started && jobView(started),
+];
+
 export const openJob = (title, started) => openDialog(title, () => jobView(started));
 
 export const runJob = (title, operation, parameters) => openJob(title, startJob(title, operation, parameters));
 
 // Run the fix of a problem. The server may ask a question before it starts the command.
 export function runFix({ id, label, folder }, about) {
-  let started = {};
+  const typed = new Map();
+  let started = {}, asked;
   async function send(answer) {
     if (answer === false) return closeDialog();
     started = {};
     redraw();
     started = { ...await call("fix", { id, answer }), isReport: REPORT.test(label) };
+    asked = started.question ?? asked;
     return redraw();
   }
+  const question = () => [el("p", { class: "muted" }, capital(about)), questionView(asked, send, undefined, typed)];
   openDialog(folder ? `${folder}: ${label}` : label, () => (started.question
-    ? [el("p", { class: "muted" }, capital(about)), questionView(started.question, send)]
-    : jobView(started)));
+    ? question()
+    : [asked?.input && stateOf(started).hasFailed && question(), jobView(started)]));
   send();
 }

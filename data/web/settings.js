@@ -10,7 +10,7 @@ import { count, exactBytes } from "./format.js";
 import { paperView } from "./paper.js";
 import { historySetting, limitSetting } from "./limits.js";
 import { hex, unhex } from "./paths.js";
-import { jobView, outputView, runJob, startJob, stateOf } from "./questions.js";
+import { formWithJob, jobView, outputView, runJob, startJob, stateOf } from "./questions.js";
 import { paperSetting, paperWordsField } from "./recovery.js";
 import { applyProposals, findMistakes } from "./rules.js";
 import { query, redraw, refresh } from "./store.js";
@@ -171,13 +171,10 @@ export function openOwnerKey({ name, paper, owner_key: present }) {
     started = startJob(title, "owner_print", { folder: hex(name), code });
     redraw();
   }
-  openDialog(title, () => [
-    el("div", { "data-key": "form", hidden: Boolean(started && !stateOf(started).hasFailed) },
-      form("Continue", start,
-        el("p", {}, "An owner key always gets this folder back, and no computer can revoke it. Anybody who has it can read the folder."),
-        present && paperWordsField(paper === "owns" ? "All words on your recovery paper, which owns the folder now" : "All words of the present owner key"))),
-    started && jobView(started),
-  ], "wide");
+  openDialog(title, () => formWithJob(form("Continue", start,
+    el("p", {}, "An owner key always gets this folder back, and no computer can revoke it. Anybody who has it can read the folder."),
+    present && paperWordsField(paper === "owns" ? "All words on your recovery paper, which owns the folder now" : "All words of the present owner key")),
+  started), "wide");
 }
 
 // The old words are not needed, so a key that was not printed can simply be replaced again.

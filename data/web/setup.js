@@ -5,7 +5,7 @@ import { openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { hex } from "./paths.js";
 import { absolute, directoryField } from "./picker.js";
-import { jobView, startJob, stateOf } from "./questions.js";
+import { formWithJob, startJob } from "./questions.js";
 import { paperWordsField } from "./recovery.js";
 import { redraw } from "./store.js";
 import { button, field, form } from "./widgets.js";
@@ -20,11 +20,7 @@ function openSetup(verb, home, fields) {
       { path: hex(directory), folder: hex(name ?? ""), code, at: hex(at.trim()), like: hex(like) });
     redraw();
   }
-  openDialog(title, () => [
-    el("div", { "data-key": "form", hidden: Boolean(started && !stateOf(started).hasFailed) },
-      form("Continue", submit, fields())),
-    started && jobView(started),
-  ]);
+  openDialog(title, () => formWithJob(form("Continue", submit, fields()), started));
 }
 
 // A folder with other members can be the model of a new one, unless it is a guest's.

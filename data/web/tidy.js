@@ -6,7 +6,9 @@ import { errorOf, labelOf, runBatch } from "./batch.js";
 import { closeDialog, openDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { bytes, count } from "./format.js";
-import { baseName, childOf, hex, pathOf, splitPath, stepsTo } from "./paths.js";
+import { omissionRemark } from "./local.js";
+import { baseName, childOf, hex, isMounted, pathOf, splitPath, stepsTo } from "./paths.js";
+import { link } from "./route.js";
 import { query, redraw, refresh } from "./store.js";
 import { button, failure, field, form, icon, loading, muted, name } from "./widgets.js";
 
@@ -97,6 +99,19 @@ export const moveButton = (items) => items[0].path.folder.edits && button("Move"
 const DELETE = { verb: "Delete", operation: "delete", parametersOf: ({ path, stamp }) => ({ path_hex: path.hex, stamp }) };
 const RESTORE = { verb: "Restore", operation: "put_back", parametersOf: ({ path }) => ({ path_hex: path.hex }) };
 
+// The page deletes only what can be restored. Say how to go on with a directory that has other files.
+function localFilesAdvice({ path, error }) {
+  if (!error.includes("ignored files")) return undefined;
+  if (!isMounted(path)) return el("p", {}, "Delete it in the file manager of the computer that serves this page.");
+  const { name: folder, root } = path.folder;
+  return [
+    omissionRemark(path, "The history leaves"),
+    el("p", {}, "To keep them in the history, share them first. To lose them for good, delete the directory in your file manager."),
+    el("div", { class: "buttons" },
+      el("a", { class: "button", href: link("files", { folder, dir: path.hex.slice(root.hex.length) }) }, "Open ", name(baseName(path.text)))),
+  ];
+}
+
 function confirmDelete(items) {
   const seen = [];
   for (const item of items) {
@@ -106,7 +121,7 @@ function confirmDelete(items) {
     seen.push({ ...found, ...item });
   }
   const refused = seen.filter(({ error }) => error);
-  if (items.length === 1 && refused.length) return failure(refused[0].error);
+  if (items.length === 1 && refused.length) return [failure(refused[0].error), localFilesAdvice(refused[0])];
   const sum = (key) => seen.reduce((total, item) => total + (item[key] ?? 0), 0);
   const amount = `${count(sum("files"), "file")} (${bytes(sum("size"))})`;
   const effect = items.length > 1
@@ -115,7 +130,7 @@ function confirmDelete(items) {
       "It is deleted on every computer. You can restore it from “Removed files” until its history expires."];
   return [
     el("p", {}, effect),
-    refused.map((item) => el("p", { class: "failure" }, icon("error"), el("span", {}, "Cannot delete ", errorOf(item)))),
+    refused.map((item) => [el("p", { class: "failure" }, icon("error"), el("span", {}, "Cannot delete ", errorOf(item))), localFilesAdvice(item)]),
     el("div", { class: "buttons end" }, button("Cancel", closeDialog),
       button("Delete", () => runBatch(seen, DELETE, RESTORE),
         { class: "primary danger", disabled: refused.length === items.length })),

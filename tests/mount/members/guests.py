@@ -11,7 +11,7 @@ from findings import await_problem, problems_in
 from papers import make_own, members, owners
 from shifts import boot, set_clock
 from terminal import Terminal
-from web_layout import look
+from web_layout import PHONE, close, look
 from webpage import Browser, Server
 
 FAILED, USAGE, REFUSED = 1, 2, 9
@@ -178,7 +178,7 @@ def retire_brings_in_the_rest_and_the_nas_forgets_the_folder(make):
     assert ann.code and "have not crossed" in ann.error and shares(ann) == [("fred", "active")]
     os.chmod(ann.path("acme"), 0o755)
     ann.run("retire", "fred")
-    assert "never crossed: .peerfsignore" in ann.error
+    assert "never crossed: .peerfsignore" in ann.error and "peerfs leave" not in ann.error
     assert read(ann.path("acme", "last")) == b"last" and folders(ann) == ["docs"]
     eventually(lambda: fred.status()["retired"] and folders(nas) == ["docs"])
 
@@ -288,24 +288,35 @@ def one_command_makes_a_guest_a_member(make):
 def the_page_invites_a_guest_to_a_directory_and_ends_the_share(make):
     ann, = team(make)
     with Server(ann) as server, Browser() as browser:
+        browser.resize(PHONE, 800)
         browser.open(server.url)
         browser.activate("Files")
         browser.activate("Details of acme")
         browser.activate("Invite a guest")
         browser.wait_for("The guest's name", "dialog")
         browser.run("document.querySelector('[name=person]').value = 'fred';"
-                    "document.querySelector('[name=date]').value = '2099-03-31'")
+                    "document.querySelector('[name=date]').value = '2099-03-32'")
+        browser.activate("Continue")
+        browser.until("$('dialog .failure') && $('[name=person]').checkVisibility()")
+        browser.fill("[name=date]", "2099-03-31")
         look(browser, "guest-form")
         browser.activate("Continue")
         browser.wait_for("Nothing crosses while this computer is off", "dialog")
         browser.answer("Invite a guest?", "Yes")
         browser.wait_for("paste this", "dialog")
+        close(browser)
+        browser.wait_for("guest: fred", ".files .badge")
+        look(browser, "guest-directory")
+        browser.activate("Overview")
+        browser.activate("New invitation: fred")
+        browser.answer("Show the recovery paper now?", "No")
+        browser.wait_for("paste this", "dialog")
         fred = make("thinkpad")
         fred.join(browser.texts("dialog code")[0])
         eventually(lambda: read(fred.path("brief")) == b"brief")
-        browser.run("document.querySelector('dialog').close()")
-        browser.activate("Overview")
+        close(browser)
         browser.wait_for("Shared with the guest fred until 2099-03-31", ".guests")
+        browser.wait_for("no change is waiting to be exchanged", ".guests")
         assert "acme-shared" not in " ".join(browser.texts(".folders"))
         look(browser, "guests")
         browser.activate("Last day: fred")

@@ -7,9 +7,10 @@ import shlex
 
 import pytest
 
+import messages
 from devices import SOURCE, eventually, helper, read, write
 from papers import create
-from web_layout import PHONE, close
+from web_layout import PHONE, close, look
 from webpage import ENTER, Browser, Server
 
 RECORD = """
@@ -42,8 +43,12 @@ BUTTONS = [
     ("keep docs all --helper vps", VPS, ["Keep a full copy"]),
     ("role {lap} reader docs", LAP, ["Change role", "Reader"]),
     ("until {lap} 2w docs", LAP, ["End date", ("[name=date]", "2w")]),
+    ("label {lap} Bob", LAP, ["Name its person", ("[name=person]", "Bob")]),
     ("own id/{lap} yes", LAP, ["It is mine", "Yes, it is mine"]),
-    ("invite docs --own", COMPUTERS, ["Add a computer", "[value=own]", "Show a code"]),
+    ("invite docs pics --own", COMPUTERS, ["Add a computer", "[value=own]", "Show a code"]),
+    ("invite docs --role=writer --for=Cat", COMPUTERS,
+     ["Add a computer", "[value=writer]", "[value=docs]", ("[name=person]", "Cat"), "Show a code"]),
+    ("invite pics --to={lap}", LAP, ["Share a folder", "[value=pics]", "Send the offer"]),
     ("recovery --print docs", SETTINGS, ["Print a recovery key", "Create a key"]),
     ("recovery --print --owner docs", SETTINGS, ["Print an owner key", ("[name=code]", "words\t")]),
     ("recovery --print --paper --replace", COMPUTERS,
@@ -62,20 +67,44 @@ BUTTONS = [
 FIXES = {"recovery --print --owner --replace docs": "REPLACE_OWNER_KEY",
          "recovery --trust=KEY docs": "TRUST_OWNER_KEY", "join --offer=docs": "ACCEPT_OFFER",
          "store move docs DIR": "MOVE_STORE", "ignore apply DIR": "APPLY_RULES"}
-PLACES = {"Computers", "Conflicts", "Activity", "Recovery"}
+PLACES = {"Computers", "Conflicts", "Activity", "Recovery", "Space", "Guests"}
+PROMOTION = "Make a member"  # members/guests.py presses it.
+# Draw every view for an overview, with each folder in both states of each switch.  Return the names
+# of the controls, the headings above them, and what the page makes of messages and fixes.
+SURVEY = """
+    const [overview, texts, fixes] = arguments;
+    return Promise.all(["advice", "dom", "overview", "devices", "settings"]
+        .map((file) => import(`/${file}.js`))).then((modules) => {
+        const page = Object.assign({}, ...modules);
+        const states = overview.folders.flatMap((folder) =>
+            [true, false].map((isOn) => ({ ...folder, keeps: isOn, paused: isOn })));
+        const all = page.el("div", {}, !overview.files_only && [
+            page.overviewView({ overview }),
+            [{}, ...overview.peers].map((route) => page.devicesView({ overview, route })),
+            states.map((folder) => page.settingsView({ overview, folder, route: {} }))]);
+        page.adviseFor(overview);
+        return [
+            [...all.querySelectorAll("button, a, section:has(button) h2")]
+                .map((one) => one.textContent),
+            [...texts.map((text) => page.withoutCommands(text)),
+             ...overview.files_only ? [] : fixes.map((fix) => page.instruction(...fix) || "")]];
+    });"""
+GUEST = {"folder": "docs", "guest": "fred", "shared_as": "acme-shared", "place": "/docs/acme",
+         "text": "shared", "state": "active", "mine": True, "named": True}
+FOR_SOMEBODY_ELSE = r"\bthere\b|\bon (an?|another|that|each|every|one|the|docs)\b"
 
 
 def normalized(words):
     """Return the options, and the other words in their order."""
     words = shlex.split(re.sub(r"(--at|--helper) ", r"\1=", shlex.join(words)))
-    return ({word for word in words if word.startswith("--")} - {"--"},
+    return ({word.replace("=id/", "=") for word in words if word.startswith("--")} - {"--"},
             [word.removeprefix("id/") for word in words if not word.startswith("--")])
 
 
 def advice_for(browser, command):
     """Shorten the options that only carry the values of a form."""
-    command = re.sub(r" --(up|down|lan-up|lan-down|own|file)\b\S*", "", command)
-    command = command.replace("127.0.0.1:1", "HOST")
+    command = re.sub(r" --(up|down|lan-up|lan-down|own|file|role|for)\b\S*", "", command)
+    command = command.replace("127.0.0.1:1", "HOST").replace("--to=", "--to ")
     return browser.run("""return import("/advice.js").then(({ withControls }) =>
         withControls(`Run: peerfs ${arguments[0]}`))""", command)
 
@@ -113,6 +142,53 @@ def press(browser, server, place, steps, command):
     return find()[-1], seen
 
 
+@helper
+def overview_of(user, overview):
+    """Turn an admin's overview into that of another kind of user."""
+    role = {"guest": "writer", "gateway": "writer"}.get(user, user)
+    folders = [{**folder, "role": role, "has_colleagues": True,
+                "allowed": dict.fromkeys(folder["allowed"], role != "reader"),
+                "guests": [GUEST] if user != "guest" and folder["name"] == "docs" else []}
+               for folder in overview["folders"]]
+    peers = [peer for peer in overview["peers"] if user != "guest" or not peer.get("sheet")]
+    return {**overview, "folders": folders, "peers": peers, "files_only": user == "gateway"}
+
+
+@helper
+def advice_names_only_what_the_user_has(browser, overview):
+    """This covers every message and fix in the sources.  The views say who has which part."""
+    rows = re.findall(r'FIX\((\w+), "(.*?)", "(.*?)",\s+.button = "(.*?)"((?:.|\n )*)',
+                      read(f"{SOURCE}/src/cli/status/fixes.def").decode())
+    commands = [f"{first} {rest}".replace("$", "docs").strip() for _, first, rest, *_ in rows]
+    commands += [re.sub(r"\{\w+\}", "docs", row[0]) for row in BUTTONS]
+    for_guests = [f"Run: peerfs {verb} acme-shared"
+                  for verb in ("retire fred", "revoke fred", "until fred DATE")]
+    fixes = messages.fixes() + [("Run", f"peerfs {command}") for command in commands]
+    texts = for_guests + messages.sentences() + [f"{label}: {command}" for label, command in fixes]
+
+    def survey(user):
+        parts, advice = browser.run(SURVEY, overview_of(user, overview), texts, fixes)
+        lacks = {"admin": "$^", "reader": "needs_(admin|writer)"}.get(user, "needs_admin")
+        parts += [label for *_, label, fields in rows if not re.search(lacks, fields)]
+        return set(parts), advice
+
+    everything, advice = survey("admin")
+    assert [labels_in(text) - PLACES for text in advice[:3]] == [
+        {"End the work"}, {"Revoke"}, {"Last day"}]
+    assert labels_in("".join(advice[:3])) | {"Recovery", PROMOTION} <= everything
+    for user in "writer", "reader", "guest":
+        parts, advice = survey(user)
+        missing = everything - parts - {"Computers"}  # Everybody has that tab.
+        assert "Change role" in missing
+        assert [sentence for text in advice for sentence in text.split(". ")
+                if labels_in(sentence) & missing
+                and not re.search(FOR_SOMEBODY_ELSE, sentence, re.IGNORECASE)] == [], user
+    details = read(f"{SOURCE}/data/web/details.js").decode()
+    assert [text for text in survey("gateway")[1]
+            if re.search("the overview|folder's settings", text)
+            or any(f'"{label}"' not in details for label in labels_in(text))] == []
+
+
 @pytest.mark.slow(15)
 def every_advised_button_runs_the_advised_command(make):
     desk, lap, vps = make("desk"), make("lap"), make("vps")
@@ -122,18 +198,26 @@ def every_advised_button_runs_the_advised_command(make):
     write(f"{top}/.peerfsignore", b"*.log\n")
     for name in "file", "a.log":
         write(f"{top}/{name}", os.urandom(100_000))
+    write(f"{top}/tiny", b"text")
     write(f"{top}/.peerfsignore", b"")  # The command shares only what no rule ignores.
     lap.run("join", desk.invite(), lap.dir, "--keep")
     vps.run("join", desk.invite("--role", "helper"), "--no-mount")
     desk.run("keep", "docs", "none")
     desk.run("wait", "docs", "--copies", "1")
+    create(desk, "pics")
     values = {"dir": top, "home": desk.home,
               **{one.name: one.json("status")["device"] for one in (lap, vps)}}
-    tested = set()
+    tested = {PROMOTION}
     with Server(desk) as server, Browser() as browser:
         browser.resize(PHONE, 800)
         browser.devtools("Page.addScriptToEvaluateOnNewDocument", source=RECORD)
         browser.open(server.url)
+        advice_names_only_what_the_user_has(browser, server.call("overview", first_paint=True))
+        browser.run("location.hash = arguments[0]", FILES)
+        browser.activate("Details of tiny")
+        browser.activate("Free Space")
+        browser.wait_for("tiny: nothing was freed", "#notice")
+        look(browser, "nothing-freed")
         for command, place, steps in BUTTONS:
             command = command.format(**values)
             steps = [(step[0], step[1].format(**values)) if isinstance(step, tuple) else step

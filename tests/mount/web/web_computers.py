@@ -139,7 +139,8 @@ def one_click_away(browser):
     see(browser, "folder-files")
     browser.activate("Details of 2026")
     browser.wait_for("keeps a full copy", "dialog")
-    assert not {"Free Space", "Always Keep Here"} & set(browser.texts("dialog button"))
+    assert {"Free Space", "Always Keep Here"} & set(browser.texts("dialog button")) == {
+        "Always Keep Here"}  # A pin outlasts the full copy.
     see(browser, "details-of-a-kept-directory")
     close(browser)
     go(browser, "Overview", "nas")
@@ -152,16 +153,33 @@ def say_whose_it_is(browser, desktop):
     def own_computers():
         return [one["name"] for one in desktop.json("own")["computers"]]
 
-    shows(browser, ".settings strong", ["Not one of your own computers"])
+    shows(browser, ".settings strong", ["Not one of your own computers", "Its person has no name"])
     go(browser, "It is mine", "Yes, it is mine")
-    shows(browser, ".settings strong", ["One of your own computers"])
+    shows(browser, ".settings strong", ["One of your own computers", "Its person has no name"])
     assert own_computers() == ["nas"]
     shows(browser, "#notice .line",
           ["nas is your own computer. New folders are offered to it as a writer."])
     see(browser, "own-computer")
     browser.activate("It is not mine")
-    shows(browser, ".settings strong", ["Not one of your own computers"])
+    shows(browser, ".settings strong", ["Not one of your own computers", "Its person has no name"])
     assert own_computers() == []
+
+
+@helper
+def name_a_person(browser, desktop):
+    def persons():
+        return {peer.get("person") for peer in desktop.json("peers")["peers"]
+                if peer["name"] == "guest"}
+
+    assert persons() == {"Gus"}
+    browser.activate("guest")
+    for typed, shown in ("", "Its person has no name"), ("Gil", "It belongs to Gil"):
+        browser.activate("Name its person")
+        browser.fill("[name=person]", typed + ENTER)
+        browser.wait_for(shown, ".settings")
+        assert persons() == {typed or None}
+    see(browser, "person")
+    browser.activate("Overview")
 
 
 @helper
@@ -181,6 +199,11 @@ def choose_folders(browser):
     assert browser.texts("dialog .buttons :enabled") == []
     for name in "Music", "Taxes":
         browser.run(f"document.querySelector('[name=folder][value={name}]').click()")
+    browser.fill("[name=person]", "a/b")
+    browser.activate("Create invitation")
+    browser.wait_for("Invalid name of a person", "dialog")
+    browser.until("$('[name=person]').value === 'a/b' && $('[value=Taxes]').checked")
+    browser.fill("[name=person]", "Gus")
     see(browser, "add-other-computer")
     browser.activate("Create invitation")
     browser.wait_for("paste this", "dialog")
@@ -235,6 +258,7 @@ def five_folders_and_four_computers(make):
         guest.run("join", "--file", "-", guest.dir, typed=choose_folders(browser))
         assert roles_of(desktop, "guest") == {"Music": "writer", "Taxes": "writer"}
 
+        name_a_person(browser, desktop)
         go(browser, "studio", "Stop sharing Taxes")
         browser.answer('Revoke "studio"', "Yes")
         browser.activate("Done")

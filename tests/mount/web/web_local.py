@@ -4,6 +4,7 @@
 import io
 import json
 import os
+import subprocess
 import zipfile
 
 import pytest
@@ -29,6 +30,30 @@ def local_entries(server, path, **parameters):
     return {entry["name"]: entry["sharing"] for entry in answer["entries"]}
 
 
+@helper
+def searches_find_hidden_and_removed_files(browser, a):
+    browser.paste("[type=search]", ".peerfs")
+    shows(browser, ".files .opener", [".peerfsignore"])
+    for name in "Old plan", "other", ".plan", "edited":
+        write(a.path("app", name), b"text\n")
+    subprocess.run(["sed", "-i.bak", "s/t/T/", a.path("app/edited")], check=True)
+    subprocess.run(["sed", "-i", "s/d/D/", a.path("app/debug.log")], check=True)
+    for name in "Old plan", "other", ".plan", "edited.bak":
+        os.unlink(a.path("app", name))
+    os.makedirs(a.path(".Trash-0/files"))
+    os.rename(a.path("app/edited"), a.path(".Trash-0/files/edited"))
+    browser.paste("[type=search]", "old PLAN")
+    browser.activate("Search removed files")
+    shows(browser, ".removed .title button", ["app/Old plan"])
+    look(browser, "removed-search")
+    browser.paste("[type=search]", ".pl")
+    shows(browser, ".removed .title button", ["app/.plan"])
+    browser.paste("[type=search]", "app")  # None of the temporary names of sed is listed.
+    eventually(lambda: sorted(browser.texts(".removed .title button")) == [
+        "app/Old plan", "app/edited", "app/edited.bak", "app/other"])
+    browser.activate("docs")
+
+
 @pytest.mark.slow(8)
 def local_files_are_listed_searched_and_shared(make):
     a, b = pair(make)
@@ -46,7 +71,13 @@ def local_files_are_listed_searched_and_shared(make):
         browser.wait_for("the zip leave out 2 entries that are only on this computer: "
                          "debug.log, node_modules/.", "dialog")
         look(browser, "local-omitted")
-        close(browser)
+        browser.activate("Delete")
+        browser.wait_for("delete the directory in your file manager", "dialog")
+        browser.wait_for("debug.log, node_modules/.", "dialog")
+        look(browser, "local-delete")
+        browser.activate("Open app")
+        shows(browser, ".local .opener", ["node_modules", "debug.log"])
+        searches_find_hidden_and_removed_files(browser, a)
         browser.activate("Private")
         shows(browser, ".local .opener", ["diary.txt"])
         shows(browser, ".crumbs a", ["docs", "Private"])

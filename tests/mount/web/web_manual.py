@@ -25,6 +25,10 @@ REWRITTEN = {"Raise folder.a.cache_size, or run: peerfs pin a":
              "Raise folder.a.cache_size, or choose “Always Keep Here” in its details.",
              "  To undo it: peerfs reject a": "  To undo it, see the overview."}
 IN_PAGE_WORDS = {
+    "record whose computer it is: peerfs label DEVICE PERSON":
+    "record whose computer it is: choose “Name its person” under “Computers”.",
+    "  1 file is being fetched. Run: peerfs wait /a --pulled":
+    "  1 file is being fetched in the background",
     "it has ignored files. Adding --force deletes them.":
     "it has ignored files. Going on anyway deletes them.",
     "cache_size.txt exceeds cache_size (1 GiB)": "cache_size.txt exceeds the cache size (1 GiB)",
@@ -32,7 +36,8 @@ IN_PAGE_WORDS = {
     "too few have it. Try again when they have fetched the files.",
     'Copy out the files with "peerfs export" first, then run: peerfs leave a --force':
     "To save the files, start again and choose “Keep the files”."}
-CONTROL = r"(?:choose|open|see|use) (?:“|the overview|the details|the switch|that \w+ under)"
+CONTROL = (r"(?:choose|open|see|use) "
+           r"(?:“|the overview|the details|the switch|the folder's “|that \w+ under)")
 
 
 @helper
@@ -174,9 +179,12 @@ def every_message_stays_a_sentence(make):
         assert rewritten(list(REWRITTEN)) == list(REWRITTEN.values())
         changed = [pair for pair in zip(texts, rewritten(texts)) if pair[0] != pair[1]]
         assert rewritten(list(IN_PAGE_WORDS), "withoutCommands") == list(IN_PAGE_WORDS.values())
-        assert rewritten(["it is full. To see why, run: peerfs status"], "forGateway") == [
-            "it is full. Ask the person who runs this server."]
-        assert "Adding --force" not in "".join(rewritten(texts, "withoutCommands"))
+        assert not re.search(r"Adding --force|\. Run: peerfs wait [^&]*$",
+                             "\n".join(rewritten(texts, "withoutCommands")), re.MULTILINE)
+        assert browser.run("""return import("/advice.js").then((advice) => {
+            advice.adviseFor({ files_only: true, folders: [] });
+            return advice.withoutCommands("it is full. To see why, run: peerfs status");
+        })""") == "it is full. Ask the person who runs this server."
     assert len(texts) > 800 and len(changed) > 200
     for original, shown in changed:
         assert_is_intact(original, shown)

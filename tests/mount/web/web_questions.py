@@ -540,6 +540,8 @@ def buttons_and_settings_in_the_browser(make):
         browser.wait_for("one full copy less", ".question")
         look_twice(browser, "destructive")
         go("No", "Reserve less")
+        browser.fill("[name=value]", "1 meg" + ENTER)
+        browser.until("$('dialog .failure') && $('[name=value]')?.value === '1 meg'")
         browser.fill("[name=value]", "1M" + ENTER)
         go("Done")
         assert a.status()["keeps"]
