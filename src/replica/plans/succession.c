@@ -33,6 +33,8 @@ enum succession_verdict succession_judge(struct succession_change change)
 		return SUCCESSION_TOO_LATE;
 	if (change.fate == SUCCESSION_SCRATCH && !change.inherits)
 		return SUCCESSION_STILL_ASIDE;
+	if (change.fate != SUCCESSION_REPLACED && change.age_ms > SUCCESSION_AGE_MS)
+		return SUCCESSION_NOT_NEW;
 	return SUCCESSION_IS_SAVE;
 }
 
@@ -204,6 +206,16 @@ static int64_t pause_between(const struct history_name *left, const struct stay 
 		   llabs(hlc_ms(next->from_t) - hlc_ms(left->until.t)));
 }
 
+/* Return the age of a file at the start of its stay.  If that is unknown, the file is old. */
+static int64_t age_of(struct view *v, const struct stay *stay)
+{
+	auto_inode file = {};
+
+	if (!cells_inode(v, stay->inode, &file) && !history_inode(v, stay->inode, &file))
+		return INT64_MAX;
+	return hlc_ms(stay->from_t) - hlc_ms(file.born.t);
+}
+
 static bool is_entry(const struct stay *stay, const struct succession_entry *entry)
 {
 	return inode_equal(stay->inode, entry->inode) && stay->from_t <= entry->arrived;
@@ -228,8 +240,11 @@ static bool is_save(const struct search *s, const struct history_name *left,
 		    const struct stay *next, struct name_id last_id)
 {
 	const bool inherits = has_passed_on(left, next, last_id);
-	const struct succession_change change = {find_fate(s, left, inherits),
-						 pause_between(left, next), inherits};
+	const struct succession_change change = {
+		.fate = find_fate(s, left, inherits),
+		.pause_ms = pause_between(left, next),
+		.age_ms = inode_equal(left->inode, next->inode) ? 0 : age_of(s->v, next),
+		.inherits = inherits};
 
 	return succession_judge(change) == SUCCESSION_IS_SAVE;
 }

@@ -11,6 +11,7 @@
 #include "replica/tree/view/view.h"
 
 constexpr int64_t SUCCESSION_PAUSE_MS = 10000; /* how long a save may leave the name unused */
+constexpr int64_t SUCCESSION_AGE_MS = 600000; /* how long it may write its temporary file */
 
 /* ---- one change of the file at a name ---- */
 
@@ -25,6 +26,7 @@ enum succession_fate { /* of the file that had the name */
 struct succession_change {
 	enum succession_fate fate;
 	int64_t pause_ms; /* until the next file got the name */
+	int64_t age_ms; /* of that file at the time; 0 if it is the same one */
 	bool inherits; /* the next file got its name id, as when a program removes its backup */
 };
 
@@ -33,6 +35,7 @@ enum succession_verdict {
 	SUCCESSION_MOVED_AWAY,
 	SUCCESSION_STILL_ASIDE, /* This can become a save, when the program removes the old file. */
 	SUCCESSION_TOO_LATE,
+	SUCCESSION_NOT_NEW, /* as when photos are renumbered after one was removed */
 };
 
 /* Decide whether a change is a save. */

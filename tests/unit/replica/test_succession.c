@@ -58,16 +58,20 @@ static void test_each_verdict_has_its_reason(void **)
 		struct succession_change change;
 		enum succession_verdict verdict;
 	} rows[] = {
-		{{SUCCESSION_REPLACED, 0, true}, SUCCESSION_IS_SAVE},
-		{{SUCCESSION_REMOVED, SUCCESSION_PAUSE_MS, false}, SUCCESSION_IS_SAVE},
-		{{SUCCESSION_BACKUP, SUCCESSION_PAUSE_MS, false}, SUCCESSION_IS_SAVE},
-		{{SUCCESSION_SCRATCH, 0, true}, SUCCESSION_IS_SAVE},
-		{{SUCCESSION_SCRATCH, 0, false}, SUCCESSION_STILL_ASIDE},
-		{{SUCCESSION_REMOVED, SUCCESSION_PAUSE_MS + 1, false}, SUCCESSION_TOO_LATE},
-		{{SUCCESSION_BACKUP, SUCCESSION_PAUSE_MS + 1, true}, SUCCESSION_TOO_LATE},
-		{{SUCCESSION_SCRATCH, SUCCESSION_PAUSE_MS + 1, true}, SUCCESSION_TOO_LATE},
-		{{SUCCESSION_MOVED, 0, false}, SUCCESSION_MOVED_AWAY},
-		{{SUCCESSION_MOVED, 0, true}, SUCCESSION_MOVED_AWAY},
+		{{SUCCESSION_REPLACED, 0, 0, true}, SUCCESSION_IS_SAVE},
+		{{SUCCESSION_REMOVED, SUCCESSION_PAUSE_MS, 0, false}, SUCCESSION_IS_SAVE},
+		{{SUCCESSION_BACKUP, SUCCESSION_PAUSE_MS, 0, false}, SUCCESSION_IS_SAVE},
+		{{SUCCESSION_SCRATCH, 0, 0, true}, SUCCESSION_IS_SAVE},
+		{{SUCCESSION_SCRATCH, 0, 0, false}, SUCCESSION_STILL_ASIDE},
+		{{SUCCESSION_REMOVED, SUCCESSION_PAUSE_MS + 1, 0, false}, SUCCESSION_TOO_LATE},
+		{{SUCCESSION_BACKUP, SUCCESSION_PAUSE_MS + 1, 0, true}, SUCCESSION_TOO_LATE},
+		{{SUCCESSION_SCRATCH, SUCCESSION_PAUSE_MS + 1, 0, true}, SUCCESSION_TOO_LATE},
+		{{SUCCESSION_REMOVED, 0, SUCCESSION_AGE_MS, false}, SUCCESSION_IS_SAVE},
+		{{SUCCESSION_REPLACED, 0, INT64_MAX, true}, SUCCESSION_IS_SAVE},
+		{{SUCCESSION_REMOVED, 0, SUCCESSION_AGE_MS + 1, false}, SUCCESSION_NOT_NEW},
+		{{SUCCESSION_BACKUP, 0, SUCCESSION_AGE_MS + 1, true}, SUCCESSION_NOT_NEW},
+		{{SUCCESSION_MOVED, 0, 0, false}, SUCCESSION_MOVED_AWAY},
+		{{SUCCESSION_MOVED, 0, 0, true}, SUCCESSION_MOVED_AWAY},
 	};
 
 	for (size_t k = 0; k < ARRAY_LEN(rows); k++)
@@ -213,7 +217,7 @@ static void check_conflict(const char *here, const char *there, unsigned variant
 	pair_run(&p);
 	const enum succession_result merged = trace().result;
 
-	play(&p.a, "60");
+	play(&p.a, "700");
 	keep(variant & 4 ? &p.a : &p.b, variant & 2);
 	pair_run(&p);
 	const enum succession_result resolved = trace().result;
@@ -244,6 +248,8 @@ static void test_what_is_no_save(void **)
 		{"=>offer.pdf~", SUCCESSION_ABSENT},
 		{"=>acme.pdf acme.pdf>=", SUCCESSION_RETURNED},
 		{"-= 11 +=", SUCCESSION_OTHER},
+		{"+acme.pdf 601 -= acme.pdf>=", SUCCESSION_OTHER},
+		{"+acme.pdf 601 =>offer.bak acme.pdf>= +new new>=", SUCCESSION_OTHER},
 		{"=>offer.pdf~ 11 += -offer.pdf~", SUCCESSION_OTHER},
 		{"=>offer-acme.pdf +=", SUCCESSION_OTHER},
 		{"=>offer-acme.pdf += -offer-acme.pdf", SUCCESSION_OTHER},
