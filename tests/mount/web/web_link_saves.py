@@ -155,7 +155,6 @@ def only_a_command_resumes_a_link(make):
         assert "link_suspended" not in problems(a)
         os.rename(path, a.path("away"))
         assert count_notes(a) == 3
-        assert "error" in phones[0].call("link_resume", id=link["id"]), "it is not hers"
         for phone in phones:
             phone.call("logout")
         assert count_notes(a) == 1 and f"link to docs/{DOC} is suspended" in a.run("status")
@@ -165,6 +164,7 @@ def only_a_command_resumes_a_link(make):
         a.run("links", "--resume", link["url"], code=9)
         os.rmdir(path)
         os.rename(a.path("away"), path)
+        assert "error" in gateway.phone().call("link_resume", id=link["id"]), "it is not hers"
         problem = expect_problem(a, "link_suspended", notifications=False)
         assert problem["severity"] == "note" and fetch(gateway, link) == 404
         a.run(*problem["fixes"][0]["command"].split()[1:])
