@@ -169,6 +169,32 @@ enum err guests_load_releases(struct node *n, const struct folder_id *folder, st
 	return to->bad ? fail(ERR_NOMEM) : keys.error;
 }
 
+static int64_t due_date(const struct guest_share *share, int64_t present_ms, int64_t now_ms)
+{
+	if (!share->until_ms || share->until_ms > now_ms)
+		return share->until_ms;
+	if (present_ms && present_ms <= now_ms + GUESTS_SOON_MS)
+		return present_ms;
+	return now_ms + GUESTS_SOON_MS;
+}
+
+struct guest_access guests_due_access(const struct guest_share *share,
+				      const struct guest_seat *seat, int64_t now_ms)
+{
+	assert(!seat->is_guest || !seat->is_own_writer);
+
+	/* It must be able to revoke the inviting computer (R29 in src/person).  No admin has a
+	 * date. */
+	if (seat->is_own_writer && seat->access.role == ROLE_WRITER && !seat->access.until_ms)
+		return (struct guest_access){ROLE_ADMIN, 0};
+	if (!seat->is_guest)
+		return seat->access;
+	if (share->is_revoked || share->is_retiring)
+		return seat->access;
+	return (struct guest_access){share->is_reader ? ROLE_READER : ROLE_WRITER,
+				     due_date(share, seat->access.until_ms, now_ms)};
+}
+
 enum guest_state guests_judge(const struct guest_share *share, enum role computer_role,
 			      int64_t now_ms)
 {

@@ -77,6 +77,21 @@ struct guest_member { /* another device that is or was a member of the guest's f
 	enum guest_contact contact;
 };
 
+struct guest_access { /* of a device in the guest's folder */
+	enum role role;
+	int64_t until_ms; /* or 0 */
+};
+
+struct guest_seat { /* a member of the guest's folder, other than the inviting computer */
+	struct guest_access access;
+	bool is_guest; /* It is one of the guest's computers. */
+	bool is_own_writer; /* It is a computer of the inviter's user that can write to the
+			       original. */
+};
+
+/* A roster takes no date that has passed, so a guest whose last day is over gets this much more. */
+constexpr int64_t GUESTS_SOON_MS = 5000;
+
 void guests_key(const struct folder_id *folder, enum guest_key key, char ret[GUESTS_KEY_MAX]);
 
 /* Write the start of the keys of a share's releases, or of its rules.  kind is one of the two
@@ -99,6 +114,10 @@ enum err guests_load_releases(struct node *n, const struct folder_id *folder,
 /* Decide the state of a share.  computer_role is the inviting computer's role in the original. */
 enum guest_state guests_judge(const struct guest_share *share, enum role computer_role,
 			      int64_t now_ms);
+
+/* Decide which access a member must have by the record of a share.  This revokes nobody. */
+struct guest_access guests_due_access(const struct guest_share *share,
+				      const struct guest_seat *seat, int64_t now_ms);
 
 /* Return true if a member may have work of the guest that the inviting computer lacks, so that a
  * retirement must wait for it.  The member is one of the count entries in all. */

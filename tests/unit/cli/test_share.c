@@ -118,6 +118,46 @@ static void a_retirement_waits_for_each_member_that_may_have_work(void **)
 	}
 }
 
+static void the_roster_follows_the_record(void **)
+{
+	enum { PAST = 10, NOW = 100'000, SOON = NOW + GUESTS_SOON_MS, LATER = 900'000 };
+	static const struct {
+		struct guest_share share;
+		struct guest_seat seat;
+		struct guest_access due;
+	} rows[] = {
+		{{}, {{ROLE_WRITER, 0}, .is_guest = true}, {ROLE_WRITER, 0}},
+		{{}, {{ROLE_ADMIN, 0}, .is_guest = true}, {ROLE_WRITER, 0}},
+		{{}, {{ROLE_READER, PAST}, .is_guest = true}, {ROLE_WRITER, 0}},
+		{{.is_reader = true}, {{ROLE_WRITER, 0}, .is_guest = true}, {ROLE_READER, 0}},
+		{{.until_ms = LATER},
+		 {{ROLE_WRITER, PAST}, .is_guest = true},
+		 {ROLE_WRITER, LATER}},
+		{{.until_ms = PAST}, {{ROLE_WRITER, LATER}, .is_guest = true}, {ROLE_WRITER, SOON}},
+		{{.until_ms = PAST}, {{ROLE_WRITER, 0}, .is_guest = true}, {ROLE_WRITER, SOON}},
+		{{.until_ms = PAST}, {{ROLE_WRITER, NOW}, .is_guest = true}, {ROLE_WRITER, NOW}},
+		{{.is_revoked = true},
+		 {{ROLE_READER, PAST}, .is_guest = true},
+		 {ROLE_READER, PAST}},
+		{{.is_retiring = true}, {{ROLE_READER, 0}, .is_guest = true}, {ROLE_READER, 0}},
+		{{.until_ms = LATER}, {{ROLE_WRITER, 0}, .is_own_writer = true}, {ROLE_ADMIN, 0}},
+		{{}, {{ROLE_WRITER, LATER}, .is_own_writer = true}, {ROLE_WRITER, LATER}},
+		{{}, {{ROLE_READER, 0}, .is_own_writer = true}, {ROLE_READER, 0}},
+		{{}, {{ROLE_NONE, 0}, .is_own_writer = true}, {ROLE_NONE, 0}},
+		{{.is_reader = true, .until_ms = LATER},
+		 {.access = {ROLE_WRITER, 0}},
+		 {ROLE_WRITER, 0}},
+	};
+
+	for (size_t k = 0; k < ARRAY_LEN(rows); k++) {
+		const struct guest_access due =
+			guests_due_access(&rows[k].share, &rows[k].seat, NOW);
+
+		if (due.role != rows[k].due.role || due.until_ms != rows[k].due.until_ms)
+			fail_msg("row %zu", k);
+	}
+}
+
 static void a_purge_reaches_only_what_has_crossed(void **)
 {
 	static const struct {
@@ -148,6 +188,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_invitation_is_decided),
 		cmocka_unit_test(each_share_has_its_state),
+		cmocka_unit_test(the_roster_follows_the_record),
 		cmocka_unit_test(a_purge_reaches_only_what_has_crossed),
 		cmocka_unit_test(a_retirement_waits_for_each_member_that_may_have_work),
 	};

@@ -8,13 +8,9 @@
 #include "cli/members/share/guest_notice.h"
 #include "cli/status/show_guests.h"
 #include "cli/status/wording.h"
-#include "os/clock.h"
 #include "os/field.h"
 #include <fcntl.h>
 #include <sys/file.h>
-
-/* A roster takes no date that has passed, so such a share's guest gets one this far ahead. */
-static constexpr int64_t SOON_MS = 5000;
 
 bool guest_terms_is_exchanged_here(const json_t *share)
 {
@@ -94,65 +90,6 @@ enum exits guest_terms_set(const json_t *share, json_t *take_change)
 	return client_once(false, "guest_set", take_change, nullptr);
 }
 
-static enum exits apply_date(const json_t *share, const json_t *computer)
-{
-	const int64_t until_ms = (int64_t)field_number(share, "until_ms");
-	const int64_t present_ms = (int64_t)field_number(computer, "until_ms");
-	const int64_t soon_ms = clock_wall_ms() + SOON_MS;
-	const bool has_ended = field_is(share, "state", "ended");
-
-	if (present_ms == until_ms)
-		return EXIT_DONE;
-	if (has_ended && present_ms && present_ms <= soon_ms)
-		return EXIT_DONE;
-	return guest_terms_call(
-		"until", computer,
-		json_pack("{s:I}", "until_ms", (json_int_t)(has_ended ? soon_ms : until_ms)));
-}
-
-static enum exits apply_to_computer(const json_t *share, const json_t *computer)
-{
-	const char *role = field_text(share, "role");
-
-	if (field_flag(share, "revoked") || field_is(share, "state", "retiring"))
-		return EXIT_DONE;
-	const enum exits x =
-		field_is(computer, "role", role)
-			? EXIT_DONE
-			: guest_terms_call("role", computer, json_pack("{s:s}", "role", role));
-
-	return x ? x : apply_date(share, computer);
-}
-
-static bool can_write(const json_t *member)
-{
-	return field_is(member, "role", "writer") || field_is(member, "role", "admin");
-}
-
-/* The user's computers that can write to the original are admins of the guest's folder, so that
- * they can revoke this computer there (R29 in src/person). */
-static enum exits apply_to_own_computers(const json_t *share)
-{
-	json_auto_t *peers = peek_daemon("peers", nullptr), *own = offering_own_computers();
-	const json_t *members = json_object_get(peers, "peers");
-	enum exits failure = EXIT_DONE;
-
-	for (size_t i = 0; i < json_array_size(own); i++) {
-		const char *device = field_text(json_array_get(own, i), "device");
-		const json_t *model = find_member(members, field_text(share, "folder"), device);
-		const json_t *member =
-			find_member(members, field_text(share, "guest_folder"), device);
-
-		if (!can_write(model) || !field_is(member, "role", "writer"))
-			continue;
-		const enum exits x =
-			guest_terms_call("role", member, json_pack("{s:s}", "role", "admin"));
-
-		failure = x ? x : failure;
-	}
-	return failure;
-}
-
 static enum exits learn_name(const json_t *share, const json_t *computer)
 {
 	const char *person = wording_person(computer);
@@ -167,29 +104,17 @@ enum exits guest_terms_apply(const char *id)
 {
 	auto_lock lock = guest_terms_lock("terms");
 	json_auto_t *share = guest_terms_find(id);
-	enum exits failure = EXIT_DONE;
 
 	if (!guest_terms_is_exchanged_here(share))
 		return EXIT_DONE;
 	json_auto_t *computers = guest_terms_computers(share, false);
-
-	if (field_flag(share, "revoked"))
-		failure = client_once(false, "guest_revoke",
-				      json_pack("{s:s}", "name", field_text(share, "guest_folder")),
-				      nullptr);
-	for (size_t i = 0; i < json_array_size(computers); i++) {
-		const enum exits x = apply_to_computer(share, json_array_get(computers, i));
-
-		failure = x ? x : failure;
-	}
+	const enum exits applied =
+		client_once(false, "guest_apply",
+			    json_pack("{s:s}", "name", field_text(share, "guest_folder")), nullptr);
 	const enum exits named = learn_name(share, json_array_get(computers, 0));
 
-	const enum exits followed = apply_to_own_computers(share);
-
 	guest_notice_update(share);
-	if (failure)
-		return failure;
-	return named ? named : followed;
+	return applied ? applied : named;
 }
 
 int guest_terms_lock(const char *name)

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * guest_terms.h - make a guest's folder obey the record of its share
+ * guest_terms.h - read and change the record of a share, and find the guest's computers
  *
- * Any admin of the original changes the record, but only the inviting computer is certain to be an
- * admin of the guest's folder.  It therefore copies the date and the role into that folder's
- * roster, and has its daemon carry out a revocation.  A share is an entry from show_guests_list().
- * Errors are reported.
+ * A share is an entry from show_guests_list().  Errors are reported.
  */
 #ifndef PEERFS_GUEST_TERMS_H
 #define PEERFS_GUEST_TERMS_H
@@ -32,7 +29,8 @@ enum exits guest_terms_call(const char *method, const json_t *computer, json_t *
 /* Change the record.  take_change has the parameters of "guest_set" that say how. */
 enum exits guest_terms_set(const json_t *share, json_t *take_change);
 
-/* Apply the record of a share, if it is exchanged here, and update the directory's notice. */
+/* If a share is exchanged here, have the daemon apply its record to the guest's roster.  Also
+ * record his name, and update the directory's notice. */
 enum exits guest_terms_apply(const char *id);
 
 /* Wait for the lock of that name, which all commands of this device share.  Returns the descriptor

@@ -13,14 +13,13 @@
  */
 #include "daemon/rpc/members/dependents.h"
 #include "base/cleanup.h"
+#include "daemon/rpc/members/guest_access.h"
 #include "daemon/rpc/members/roster_edit.h"
 #include "daemon/rpc/people_status.h"
 #include "daemon/rpc/tell.h"
 #include "folder/bucket/hostbucket.h"
 #include "person/revocations.h"
 #include "person/team.h"
-#include "replica/guests.h"
-#include "replica/members/roster_guest.h"
 #include "replica/parts/peers/node_people.h"
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* I2; before that of person_view.c */
@@ -118,44 +117,6 @@ enum err dependents_revoke(struct folder *f, const struct device_id *device)
 
 /* ---- the revocations that are due ---- */
 
-/* Return true if this computer has invited the folder's guest, and an admin has revoked him.  The
- * other admins of the folder cannot tell his computers from the inviter's. */
-static bool has_revoked_guest(struct daemon *d, const struct dependent *dependent)
-{
-	const struct membership *folder = dependent->folder;
-	bool is_revoked = false;
-	auto_guests list = {};
-
-	if (!dependent->is_for_guest || !device_equal(&folder->founder, &d->device.pub))
-		return false;
-	if (dependent->source->own_role < ROLE_WRITER) /* The share is lost. */
-		return false;
-	struct folder *original = roster_edit_open(d, dependent->source);
-
-	if (!original)
-		return false;
-	host_lock(original->host);
-	const enum err e = guests_load(host_node(original->host), &list);
-
-	host_unlock(original->host);
-	loop_put(d->loop, original);
-	for (uint32_t k = 0; !e && k < list.count; k++)
-		if (memcmp(&list.at[k].folder, &folder->id, sizeof(folder->id)) == 0)
-			is_revoked = list.at[k].is_revoked;
-	return is_revoked;
-}
-
-static bool is_guests_computer(const struct dependent *dependent,
-			       const struct membership_seat *seat)
-{
-	if (seat->role == ROLE_NONE || seat->role == ROLE_HELPER || seat->is_key)
-		return false;
-	if (mine_includes(dependent->mine, &seat->device))
-		return false;
-	/* A guest can join the original too, but only the inviter's computers are admins here. */
-	return seat->role != ROLE_ADMIN || !membership_seat(dependent->source, &seat->device);
-}
-
 static void note_revocation(void *next, const struct revocations_finding *finding)
 {
 	if (finding->must_follow)
@@ -171,7 +132,7 @@ static const struct membership_seat *find_due(const struct dependent *dependent,
 
 	revocations_each(dependent->mine, folder, note_revocation, (void *)&due);
 	for (size_t k = 0; !due && is_guest_revoked && k < folder->seats_count; k++)
-		if (is_guests_computer(dependent, &folder->seats[k]))
+		if (guest_access_is_guest(dependent->mine, dependent->source, &folder->seats[k]))
 			due = &folder->seats[k];
 	return due;
 }
@@ -215,7 +176,7 @@ static enum exits take_step(struct daemon *d, const struct dependent *dependent,
 			    struct folders_say *say)
 {
 	const struct membership *folder = dependent->folder;
-	const bool is_guest_revoked = has_revoked_guest(d, dependent);
+	const bool is_guest_revoked = guest_access_is_revoked(d, dependent->mine, folder);
 	const struct membership_seat *due = find_due(dependent, is_guest_revoked);
 	struct folder *f = roster_edit_open(d, folder);
 
@@ -262,24 +223,6 @@ enum exits dependents_follow(struct daemon *d, const char *name, struct folders_
 	return x;
 }
 
-/* Keep a guest from accepting his own mass deletion.  A later review repeats a failed attempt. */
-static void mark_guest_folder(struct daemon *d, const struct membership *folder)
-{
-	const struct people_record mark = {
-		.action = PEOPLE_TEAM, .stage = PEOPLE_STAGE_OFFERED, .id = roster_guest_mark()};
-	struct folder *f = roster_edit_open(d, folder);
-
-	if (!f)
-		return;
-	host_lock(f->host);
-	const bool is_marked = roster_guest_is_marked(node_people_roster(host_node(f->host)));
-
-	host_unlock(f->host);
-	if (!is_marked)
-		(void)!write_record(f, &(struct event){.kind = EV_INVITE, .invite.record = &mark});
-	loop_put(d->loop, f);
-}
-
 void dependents_review(struct daemon *d, const struct person_view *view)
 {
 	const struct mine_facts *facts = &view->mine->facts;
@@ -291,11 +234,9 @@ void dependents_review(struct daemon *d, const struct person_view *view)
 
 		if (!find_dependent(view, name, &dependent))
 			continue;
-		if (dependent.is_for_guest &&
-		    device_equal(&dependent.folder->founder, &d->device.pub))
-			mark_guest_folder(d, dependent.folder);
 		/* Nothing can be due then, and each further view is expensive. */
-		if (!dependent.source->removals_count && !has_revoked_guest(d, &dependent))
+		if (!dependent.source->removals_count &&
+		    !guest_access_is_revoked(d, view->mine, dependent.folder))
 			continue;
 		const enum exits x = dependents_follow(d, name, &say);
 

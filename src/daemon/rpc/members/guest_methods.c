@@ -6,6 +6,7 @@
 #include "daemon/rpc/guest_list.h"
 #include "daemon/rpc/guest_report.h"
 #include "daemon/rpc/members/dependents.h"
+#include "daemon/rpc/members/guest_access.h"
 #include "daemon/rpc/person_view.h"
 #include "daemon/rpc/tell.h"
 #include "person/team.h"
@@ -357,9 +358,17 @@ static enum exits on_guest_set(struct asked *a)
 	return x ? x : conclude(a, put_changes(a, &share));
 }
 
-static enum exits on_guest_revoke(struct asked *a)
+static enum exits on_guest_apply(struct asked *a)
 {
-	return dependents_follow(a->d, a->name, &a->say);
+	auto_view view = person_view_take(a->d);
+
+	if (!view)
+		return folders_failed(&a->say, EXIT_FAILED, "out of memory");
+	const bool is_revoked =
+		guest_access_is_revoked(a->d, view->mine, person_view_folder(view, a->name));
+	const enum exits x = is_revoked ? dependents_follow(a->d, a->name, &a->say) : EXIT_DONE;
+
+	return x ? x : guest_access_apply(a->d, a->name, &a->say);
 }
 
 static enum exits on_guest_keep_rules(struct asked *a)
@@ -420,7 +429,7 @@ const struct method guest_methods[] = {
 	{"guests", BY_PATH | OR_ALL | AT_ONCE, on_guests, KEEPS_DATA},
 	{"guest_add", BY_PATH | AT_ONCE, on_guest_add, KEEPS_DATA},
 	{"guest_set", BY_NAME | AT_ONCE, on_guest_set, KEEPS_DATA},
-	{"guest_revoke", BY_NAME | AT_ONCE, on_guest_revoke, KEEPS_DATA},
+	{"guest_apply", BY_NAME | AT_ONCE, on_guest_apply, KEEPS_DATA},
 	{"guest_keep_rules", BY_NAME | AT_ONCE, on_guest_keep_rules, KEEPS_DATA},
 	{"guest_rules", BY_NAME | AT_ONCE, on_guest_rules, KEEPS_DATA},
 	{0},

@@ -14,6 +14,7 @@
 #include "daemon/rpc/history/personal_passing.h"
 #include "daemon/rpc/members/date_methods.h"
 #include "daemon/rpc/members/dependents.h"
+#include "daemon/rpc/members/guest_access.h"
 #include "daemon/rpc/offer_state.h"
 #include "daemon/rpc/offers/default_labels.h"
 #include "daemon/rpc/offers/own_paper.h"
@@ -124,6 +125,7 @@ static void review(void)
 	if (view) {
 		default_labels_review(this_daemon, view);
 		dependents_review(this_daemon, view);
+		guest_access_review(this_daemon, view);
 		team_handover_review(this_daemon, view);
 		r.trusts_paper = own_paper_review(this_daemon, view);
 		const struct paper paper = paper_state_get(&this_daemon->paths);
