@@ -7,6 +7,8 @@ libdaemon_a_SOURCES += \
 	src/daemon/rpc/members/dependents.c src/daemon/rpc/members/dependents.h \
 	src/daemon/rpc/members/guest_access.c src/daemon/rpc/members/guest_access.h \
 	src/daemon/rpc/members/guest_methods.c src/daemon/rpc/members/guest_methods.h \
+	src/daemon/rpc/members/guest_record.c src/daemon/rpc/members/guest_record.h \
+	src/daemon/rpc/members/guest_rules_methods.c src/daemon/rpc/members/guest_rules_methods.h \
 	src/daemon/rpc/members/loss_check.c src/daemon/rpc/members/loss_check.h \
 	src/daemon/rpc/members/standing.c src/daemon/rpc/members/standing.h \
 	src/daemon/rpc/members/retire.c \

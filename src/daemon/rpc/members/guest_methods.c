@@ -2,23 +2,16 @@
 /* guest_methods.c - the methods of peerfs-control(5) that read and change the records of shares */
 #include "daemon/rpc/members/guest_methods.h"
 #include "base/cleanup.h"
-#include "base/hash.h"
 #include "daemon/rpc/guest_list.h"
 #include "daemon/rpc/guest_report.h"
 #include "daemon/rpc/members/dependents.h"
 #include "daemon/rpc/members/guest_access.h"
+#include "daemon/rpc/members/guest_record.h"
 #include "daemon/rpc/person_view.h"
 #include "daemon/rpc/tell.h"
 #include "person/team.h"
 #include "replica/guests.h"
 #include "replica/members/access_date.h"
-#include "replica/tree/view/root_keys.h"
-
-/* The key of replaced rules has the prefix, the guest folder's id, a hash and a directory's id. */
-constexpr size_t RULES_ID_BYTES = 8;
-constexpr size_t RULES_HASH_BYTES = 16;
-constexpr size_t RULES_HASH_AT = sizeof(GUESTS_RULES_PREFIX) + 2 * RULES_ID_BYTES;
-constexpr size_t RULES_DIRECTORY_AT = RULES_HASH_AT + 2 * RULES_HASH_BYTES + 1;
 
 static enum exits on_guests(struct asked *a)
 {
@@ -28,25 +21,14 @@ static enum exits on_guests(struct asked *a)
 	return EXIT_DONE;
 }
 
-/* Set an attribute of the root, or remove it if value.at is NULL. */
-static enum err put_attribute(struct host *h, const char *name, struct bytes value)
-{
-	struct event ev = {.kind = EV_XATTR,
-			   .by_daemon = true,
-			   .xattr = {.inode = INODE_ROOT, .key = bytes_text(name), .value = value}};
-	const enum err e = host_step(h, &ev);
-
-	return e == ERR_NODATA ? ERR_OK : e;
-}
-
-/* Do that for one key of a share. */
+/* Set one key of a share, or remove it if value.at is NULL. */
 static enum err put(struct host *h, const struct guest_share *share, enum guest_key key,
 		    struct bytes value)
 {
 	char name[GUESTS_KEY_MAX];
 
 	guests_key(&share->folder, key, name);
-	return put_attribute(h, name, value);
+	return guest_record_put(h, name, value);
 }
 
 static enum err put_terms(struct host *h, const struct guest_share *share)
@@ -65,43 +47,6 @@ static enum err put_until(struct host *h, const struct guest_share *share)
 	return value.bad ? fail(ERR_NOMEM) : put(h, share, GUEST_KEY_UNTIL, wr_view(&value));
 }
 
-/* Store a value under a key of a share that ends with the value's hash and a suffix. */
-static enum err put_hashed(struct host *h, const struct guest_share *share, const char *kind,
-			   struct bytes value, const char *suffix)
-{
-	char prefix[GUESTS_KEY_MAX], digits[2 * RULES_HASH_BYTES + 1];
-	char key[XATTR_NAME_MAX_BYTES + 1];
-	struct hash hash;
-
-	guests_prefix(&share->folder, kind, prefix);
-	hash_blake(value, &hash);
-	ids_hex((struct bytes){hash.b, RULES_HASH_BYTES}, digits);
-	(void)snprintf(key, sizeof(key), "%s%s%s%.40s", prefix, digits, suffix[0] ? "." : "",
-		       suffix);
-	return put_attribute(h, key, value);
-}
-
-static enum err remove_hashed(struct host *h, const struct guest_share *share, const char *kind)
-{
-	char prefix[GUESTS_KEY_MAX];
-	struct root_keys keys = {.prefix = prefix};
-
-	guests_prefix(&share->folder, kind, prefix);
-	for (;;) {
-		host_lock(h);
-		keys.view = node_view(host_node(h));
-		const bool is_found = root_keys_next(&keys);
-
-		host_unlock(h);
-		if (!is_found)
-			return keys.error;
-		const enum err e = put_attribute(h, keys.key, (struct bytes){});
-
-		if (e)
-			return e;
-	}
-}
-
 /* The terms go first, so that an interruption never leaves a share without its revocation. */
 static enum err remove_share(struct host *h, const struct guest_share *share)
 {
@@ -114,21 +59,11 @@ static enum err remove_share(struct host *h, const struct guest_share *share)
 			return e;
 	}
 	guest_report_key(&share->folder, report);
-	enum err e = put_attribute(h, report, (struct bytes){});
+	enum err e = guest_record_put(h, report, (struct bytes){});
 
 	if (!e)
-		e = remove_hashed(h, share, GUESTS_RELEASE_PREFIX);
-	return e ? e : remove_hashed(h, share, GUESTS_RULES_PREFIX);
-}
-
-static enum exits conclude(struct asked *a, enum err e)
-{
-	if (!e)
-		e = host_fsync(a->folder->host);
-	if (!e)
-		return EXIT_DONE;
-	return folders_failed(&a->say, exits_of(e), "cannot record the guest in \"%s\": %s",
-			      a->folder->name, err_text(e));
+		e = guest_record_remove_hashed(h, share, GUESTS_RELEASE_PREFIX);
+	return e ? e : guest_record_remove_hashed(h, share, GUESTS_RULES_PREFIX);
 }
 
 static bool is_admin(const struct asked *a)
@@ -261,29 +196,7 @@ static enum exits on_guest_add(struct asked *a)
 	e = name_original(a, &share);
 	if (!e && share.until_ms)
 		e = put_until(h, &share);
-	return conclude(a, e ? e : put_terms(h, &share));
-}
-
-static enum exits find_share(struct asked *a, struct guest_share *ret)
-{
-	const char *text = method_text(a, "id");
-	struct folder_id id;
-	auto_guests list = {};
-
-	if (!text || !ids_unhex(text, id.b, sizeof(id.b)))
-		return method_lacks(a, "id");
-	host_lock(a->folder->host);
-	const enum err e = guests_load(host_node(a->folder->host), &list);
-
-	host_unlock(a->folder->host);
-	if (e)
-		return conclude(a, e);
-	for (uint32_t i = 0; i < list.count; i++) {
-		*ret = list.at[i];
-		if (memcmp(ret->folder.b, id.b, sizeof(id.b)) == 0)
-			return EXIT_DONE;
-	}
-	return folders_failed(&a->say, EXIT_NO_SUCH, "\"%s\" has no such guest", a->folder->name);
+	return guest_record_conclude(a, e ? e : put_terms(h, &share));
 }
 
 static enum err put_changes(struct asked *a, const struct guest_share *share)
@@ -301,8 +214,8 @@ static enum err put_changes(struct asked *a, const struct guest_share *share)
 	const char *release = method_path(a, "release");
 
 	if (release)
-		return release[0] ? put_hashed(h, share, GUESTS_RELEASE_PREFIX, bytes_text(release),
-					       "")
+		return release[0] ? guest_record_put_hashed(h, share, GUESTS_RELEASE_PREFIX,
+							    bytes_text(release), "")
 				  : ERR_INVAL;
 	if (field_flag(a->parameters, "revoked"))
 		return put(h, share, GUEST_KEY_REVOKED, bytes_text("1"));
@@ -348,14 +261,14 @@ static bool may_change(const struct asked *a, const struct guest_share *share)
 static enum exits on_guest_set(struct asked *a)
 {
 	struct guest_share share = {};
-	enum exits x = find_share(a, &share);
+	enum exits x = guest_record_find(a, &share);
 
 	if (x)
 		return x;
 	if (!may_change(a, &share))
 		return refuse(a);
 	x = read_terms(a, &share);
-	return x ? x : conclude(a, put_changes(a, &share));
+	return x ? x : guest_record_conclude(a, put_changes(a, &share));
 }
 
 static enum exits on_guest_apply(struct asked *a)
@@ -371,66 +284,10 @@ static enum exits on_guest_apply(struct asked *a)
 	return x ? x : guest_access_apply(a->d, a->name, &a->say);
 }
 
-static enum exits on_guest_keep_rules(struct asked *a)
-{
-	struct guest_share share = {};
-	auto_wr text = {};
-	const enum exits x = find_share(a, &share);
-
-	if (x)
-		return x;
-	if (!method_text(a, "directory"))
-		return method_lacks(a, "directory");
-	if (!ctl_get_bytes(json_object_get(a->parameters, "text"), &text) || !text.len)
-		return method_lacks(a, "text");
-	text.len = MIN(text.len, (size_t)XATTR_VALUE_MAX_BYTES); /* The parser reads no more. */
-	return conclude(a, put_hashed(a->folder->host, &share, GUESTS_RULES_PREFIX, wr_view(&text),
-				      method_text(a, "directory")));
-}
-
-/* The caller holds the lock. */
-static enum err describe_next_rules(struct root_keys *keys, json_t *o)
-{
-	struct bytes text;
-
-	if (!root_keys_next(keys))
-		return keys->error;
-	const enum err e = view_xattr(keys->view, INODE_ROOT, bytes_text(keys->key), &text);
-
-	if (e)
-		return e;
-	field_set(o, "next", ctl_bytes(bytes_text(keys->key)));
-	field_set(o, "text", ctl_bytes(text));
-	if (strlen(keys->key) > RULES_DIRECTORY_AT)
-		field_set(o, "directory", tell_text(keys->key + RULES_DIRECTORY_AT));
-	return ERR_OK;
-}
-
-static enum exits on_guest_rules(struct asked *a)
-{
-	struct root_keys keys = {.prefix = GUESTS_RULES_PREFIX};
-	auto_wr after = {};
-
-	if (ctl_get_bytes(json_object_get(a->parameters, "after"), &after) && after.len)
-		memcpy(keys.key, after.at, MIN(after.len, sizeof(keys.key) - 1));
-	a->result = json_object();
-	host_lock(a->folder->host);
-	keys.view = node_view(host_node(a->folder->host));
-	const enum err e = describe_next_rules(&keys, a->result);
-
-	host_unlock(a->folder->host);
-	if (e)
-		return folders_failed(&a->say, exits_of(e), "cannot read \"%s\": %s",
-				      a->folder->name, err_text(e));
-	return EXIT_DONE;
-}
-
 const struct method guest_methods[] = {
 	{"guests", BY_PATH | OR_ALL | AT_ONCE, on_guests, KEEPS_DATA},
 	{"guest_add", BY_PATH | AT_ONCE, on_guest_add, KEEPS_DATA},
 	{"guest_set", BY_NAME | AT_ONCE, on_guest_set, KEEPS_DATA},
 	{"guest_apply", BY_NAME | AT_ONCE, on_guest_apply, KEEPS_DATA},
-	{"guest_keep_rules", BY_NAME | AT_ONCE, on_guest_keep_rules, KEEPS_DATA},
-	{"guest_rules", BY_NAME | AT_ONCE, on_guest_rules, KEEPS_DATA},
 	{0},
 };
