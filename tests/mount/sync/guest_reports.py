@@ -185,6 +185,10 @@ def a_share_without_a_guest_is_not_called_shared(make):
     for device in ann, cat:
         assert "shared with" not in device.run("status") and not guest_problems(device)
         assert "the guest has not joined" in device.run("status")
+    invitation, = ann.json("invite", "shop-shared", "--list")["folders"][0]["invitations"]
+    ann.run("invite", "shop-shared", "--cancel", invitation["id"])
+    assert "shared with" not in ann.run("status")
+    assert "was removed" in ann.run("retire", "fred")  # No computer has to answer.
 
 
 @pytest.mark.slow(3)
