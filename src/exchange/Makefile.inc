@@ -6,6 +6,7 @@ libexchange_a_SOURCES += \
 	src/exchange/exchange_file.c src/exchange/exchange_file.h \
 	src/exchange/exchange_folder.c src/exchange/exchange_folder.h \
 	src/exchange/exchange_git.c src/exchange/exchange_git.h \
+	src/exchange/exchange_kept.c src/exchange/exchange_kept.h \
 	src/exchange/exchange_hook.c src/exchange/exchange_hook.h \
 	src/exchange/exchange_local.c src/exchange/exchange_local.h \
 	src/exchange/exchange_place.c src/exchange/exchange_place.h \

@@ -2,8 +2,8 @@
 /* exchange_git.c - see exchange_git.h */
 #include "exchange/exchange_git.h"
 #include "base/cleanup.h"
-#include "base/hash.h"
 #include "base/text.h"
+#include "exchange/exchange_kept.h"
 #include "replica/special/builddir.h"
 #include "replica/special/repo.h"
 
@@ -140,44 +140,17 @@ bool exchange_git_is_project(struct exchange_git *git, struct bytes dir)
 
 /* ---- the rules that a guest has replaced ---- */
 
-/* Kept rules are noted under the id of their directory, which survives a rename, and under its
- * path, which survives a restore. */
-enum kept_by : uint8_t { KEPT_BY_ID, KEPT_BY_PATH, KEPT_WAYS };
-
-static void put_id_prefix(struct inode_id dir, struct wr *key)
+/* dir is a path in the folder: at, below or above the shared directory. */
+static struct exchange_kept_dir find_kept_dir(struct exchange_git *git, struct bytes dir)
 {
-	wr_u8(key, EXCHANGE_NOTE_RULES);
-	wr_u8(key, KEPT_BY_ID);
-	ids_key_inode(key, dir);
-	wr_u8(key, 0);
-}
-
-static void put_kept_prefix(struct exchange_git *git, struct bytes dir, enum kept_by way,
-			    struct wr *key)
-{
+	struct exchange_kept_dir found = {.id = gitwork_find(&git->work, dir, "").id};
 	const size_t top_len = strlen(git->top);
 
-	if (way == KEPT_BY_ID) {
-		put_id_prefix(gitwork_find(&git->work, dir, "").id, key);
-		return;
-	}
-	assert(dir.len >= top_len);
-	const size_t skip = top_len + (top_len && dir.len > top_len);
-
-	wr_u8(key, EXCHANGE_NOTE_RULES);
-	wr_u8(key, KEPT_BY_PATH);
-	wr_bytes(key, (struct bytes){dir.at + skip, dir.len - skip});
-	wr_u8(key, 0);
-}
-
-/* Complete the key of a note, whose prefix is given, and set the note. */
-static void note_kept(struct exchange_git *git, struct wr *key, struct bytes rules)
-{
-	struct hash hash;
-
-	hash_blake(rules, &hash);
-	wr_bytes(key, BYTES_OF(hash.b));
-	exchange_base_note(git->base, wr_view(key), rules);
+	if (dir.len < top_len)
+		return found;
+	found.has_path = true;
+	found.path = text_after(dir, top_len + (top_len && dir.len > top_len));
+	return found;
 }
 
 bool exchange_git_keep_rules(struct exchange_git *git, struct bytes dir)
@@ -191,22 +164,15 @@ bool exchange_git_keep_rules(struct exchange_git *git, struct bytes dir)
 	text.len = MIN(text.len, (size_t)IGNORE_BYTES_MAX + 1);
 	if (!text.len)
 		wr_u8(&text, '\n');
-	for (enum kept_by way = 0; way < KEPT_WAYS; way++) {
-		auto_wr key = {};
+	const struct exchange_kept_dir kept = find_kept_dir(git, bytes_text(full));
 
-		put_kept_prefix(git, bytes_text(full), way, &key);
-		note_kept(git, &key, wr_view(&text));
-	}
-	return git->files.keep(git->files.arg, gitwork_find(&git->work, bytes_text(full), "").id,
-			       wr_view(&text));
+	exchange_kept_add(git->base, kept, wr_view(&text));
+	return git->files.keep(git->files.arg, kept.id, wr_view(&text));
 }
 
 void exchange_git_adopt_rules(struct exchange_git *git, struct inode_id dir, struct bytes rules)
 {
-	auto_wr key = {};
-
-	put_id_prefix(dir, &key);
-	note_kept(git, &key, rules);
+	exchange_kept_add(git->base, (struct exchange_kept_dir){.id = dir}, rules);
 }
 
 /* ---- matching ---- */
@@ -221,6 +187,19 @@ static void add_alternative(struct ignore_layer *layer, struct ignore *list, str
 	wr_raw(to, &(struct alternative){layer, list}, sizeof(struct alternative));
 }
 
+struct touched {
+	struct exchange_git *git;
+	struct ignore_layer *layer;
+	struct wr *alternatives;
+};
+
+static void add_kept(void *touched, struct bytes key, struct bytes text)
+{
+	const struct touched *t = touched;
+
+	add_alternative(t->layer, gitwork_parse_rules(&t->git->work, key, text), t->alternatives);
+}
+
 /* If the guest has touched a directory's .gitignore, empty its layer, and append each text that the
  * file ever had to an array of struct alternative. */
 static void take_touched(struct exchange_git *git, struct bytes dir, struct ignore_layer *layer,
@@ -228,18 +207,8 @@ static void take_touched(struct exchange_git *git, struct bytes dir, struct igno
 {
 	const size_t before = to->len;
 
-	for (enum kept_by way = 0; way < KEPT_WAYS; way++) {
-		auto_wr prefix = {};
-		struct bytes text;
-
-		if (way == KEPT_BY_PATH && dir.len < strlen(git->top))
-			continue;
-		put_kept_prefix(git, dir, way, &prefix);
-		for (struct bytes key = wr_view(&prefix);
-		     map_next(git->base->notes, key, true, &key, &text) &&
-		     bytes_prefix(key, wr_view(&prefix));)
-			add_alternative(layer, gitwork_parse_rules(&git->work, key, text), to);
-	}
+	exchange_kept_each(git->base, find_kept_dir(git, dir), add_kept,
+			   &(struct touched){git, layer, to});
 	if (to->len == before)
 		return;
 	add_alternative(layer, layer->list, to);
