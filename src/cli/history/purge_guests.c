@@ -34,9 +34,10 @@ enum purge_guests_verdict purge_guests_judge(const struct purge_guests_facts *fa
 /* Return the path of an entry in the guest's folder, as commands take it.  The caller frees it. */
 static char *path_in(const char *folder, const json_t *entry, const char *key)
 {
-	char inside[PATHS_ENTRY_MAX] = "";
+	static char inside[PATHS_ENTRY_MAX]; /* too large for the stack */
 
-	(void)client_read_path(entry, key, inside, sizeof(inside));
+	if (!client_read_path(entry, key, inside, sizeof(inside)))
+		inside[0] = '\0';
 	return exchange_tree_join(bytes_text(folder), bytes_text(inside));
 }
 

@@ -106,7 +106,7 @@ static void on_visit(void *release, const char *path, const struct exchange_entr
 
 static enum exits list_files(struct release *r)
 {
-	char directory[PATHS_ENTRY_MAX] = "";
+	static char directory[PATHS_ENTRY_MAX]; /* too large for the stack */
 	const struct exchange_survey survey = {.folder = field_text(r->share, "folder"),
 					       .folder_id = field_text(r->share, "folder_id"),
 					       .arg = r,
