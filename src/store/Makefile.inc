@@ -4,6 +4,7 @@ libsys_a_SOURCES += \
 	src/store/dropped.c src/store/dropped.h \
 	src/store/partial_upload.c src/store/partial_upload.h \
 	src/store/block.c src/store/block.h \
+	src/store/cores.c src/store/cores.h \
 	src/store/datalog.c src/store/datalog.h \
 	src/store/empty_ranges.c src/store/empty_ranges.h \
 	src/store/fdcache.c src/store/fdcache.h \

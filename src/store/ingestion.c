@@ -13,6 +13,9 @@
  * A file may be of any size: its entries become nodes, and new pieces are told, part by part.  So
  * neither memory nor a step grows with it, and a job that fails has not worked in vain.
  *
+ * Other cores help to hash and encrypt a batch of chunks.  All reads, writes and reports stay on
+ * the ingestion's thread, and in the order of the file.
+ *
  * I1  the entries below the nodes, then the others, cover [0, off) without gaps, and neighbouring
  *     holes are one entry
  * I2  buf[start, end) are the bytes of the file from off on
@@ -27,6 +30,7 @@
 #include "codec/cut.h"
 #include "os/rand.h"
 #include "replica/parts/query/node_query.h"
+#include "store/cores.h"
 #include "store/holes.h"
 #include "store/pool.h"
 #include <stdatomic.h>
@@ -35,7 +39,7 @@
 #define PART 512 /* blocks of a large file that are reported at once; up to a batch more */
 #define PIECES_MAX 256 /* mapped at once */
 #define MISSING_MAX 64 /* asked for at once */
-#define BATCH_MAX MULTIHASH_MAX /* chunks that are hashed and looked up together */
+#define BATCH_MAX 64 /* chunks that are hashed and looked up together; a window rarely has more */
 #define REUSE_MAX 256 /* base entries taken over under one lock */
 #define CREDIT_MAX (256 << 20) /* more than is sealed while a writer pauses */
 #define MAP_MIN (64u << 10) /* where bytes are absent, no more than this is mapped */
@@ -56,11 +60,14 @@ struct blocks {
 struct desk { /* what a job needs only while it runs */
 	uint32_t batch[BATCH_MAX]; /* indexes in level */
 	struct bytes plain[BATCH_MAX]; /* their bytes, in buf */
+	struct piece candidates[BATCH_MAX]; /* stored chunks that may have the same bytes */
 	struct piece pieces[PIECES_MAX];
 	struct boundaries boundaries;
 };
 struct ingestion_context {
 	struct ingestion_config c;
+	struct cores *cores;
+	uint32_t batch_max; /* a single core gains nothing from more than fill the hash's lanes */
 	_Atomic int64_t lead; /* of writers, in bytes; about CREDIT_MAX at most, either way */
 	atomic_bool ending; /* long jobs give up */
 	pthread_mutex_t mutex; /* for making the cutter */
@@ -107,10 +114,17 @@ struct ingestion {
 struct ingestion_context *ingestion_context_new(const struct ingestion_config *c)
 {
 	struct ingestion_context *context = calloc(1, sizeof(*context));
+	const unsigned cores = cores_usable();
 
 	if (!context)
 		return nullptr;
+	context->cores = cores_new(cores);
+	if (!context->cores) {
+		free(context);
+		return nullptr;
+	}
 	context->c = *c;
+	context->batch_max = cores > 1 ? BATCH_MAX : MULTIHASH_MAX;
 	(void)pthread_mutex_init(&context->mutex, nullptr);
 	return context;
 }
@@ -119,6 +133,7 @@ void ingestion_context_free(struct ingestion_context *context)
 {
 	if (!context)
 		return;
+	cores_free(context->cores);
 	(void)pthread_mutex_destroy(&context->mutex);
 	free(context);
 }
@@ -247,35 +262,107 @@ static enum err add_fresh(struct ingestion *j, const struct entry *e, uint64_t a
 		       (struct bytes){(const uint8_t *)&index, sizeof(index)});
 }
 
-/* Encrypt the plaintexts, hash them together, store them, and complete their entries. */
-static enum err store(struct ingestion *j, enum seal_kind kind, const struct blocks *b)
-{
-	const struct ingestion_config *c = &j->context->c;
-	struct bytes sealed[BATCH_MAX] = {0};
-	struct hash names[BATCH_MAX];
-	enum err err = ERR_OK;
+/* ---- computing on a batch; these functions may run on any thread (cores.h) ---- */
 
-	wr_reset(&j->scratch);
-	for (size_t k = 0, at = 0; k < b->count; at += sealed[k++].len) {
+static void hash_range(const uint8_t *key, const struct bytes *blocks, size_t from, size_t to,
+		       struct hash *ret)
+{
+	for (size_t k = from; k < to; k += MULTIHASH_MAX)
+		multihash_blake(key, blocks + k, MIN(to - k, (size_t)MULTIHASH_MAX), ret + k);
+}
+
+struct identifying {
+	const uint8_t *key;
+	const struct bytes *plain;
+	struct hash ids[BATCH_MAX];
+};
+
+static void identify(void *identifying, size_t from, size_t to)
+{
+	struct identifying *batch = identifying;
+
+	hash_range(batch->key, batch->plain, from, to, batch->ids);
+}
+
+struct encrypting {
+	const struct seal_keys *keys;
+	const struct folder_id *folder;
+	enum seal_kind kind;
+	const struct bytes *plain;
+	uint8_t *room[BATCH_MAX]; /* of sealed_max() bytes for each block */
+	struct bytes sealed[BATCH_MAX];
+	struct hash names[BATCH_MAX];
+	_Atomic enum err err;
+};
+
+static size_t sealed_max(struct bytes plain)
+{
+	return pool_padded(plain.len) + POOL_PAD_TAIL + SEAL_OVERHEAD;
+}
+
+static void encrypt_and_name(void *encrypting, size_t from, size_t to)
+{
+	struct encrypting *batch = encrypting;
+
+	for (size_t k = from; k < to; k++) {
+		struct wr w = wr_start_in(batch->room[k], sealed_max(batch->plain[k]));
 		uint8_t nonce[32]; /* SEAL_NONCE of them are used */
 
 		rand_seed(nonce);
-		err = pool_seal(&j->scratch, &j->keys.newest, &c->folder, kind, b->plain[k], nonce);
-		if (err)
-			return err;
-		sealed[k].len = j->scratch.len - at;
+		const enum err e = pool_seal(&w, batch->keys, batch->folder, batch->kind,
+					     batch->plain[k], nonce);
+
+		assert(w.at == batch->room[k]);
+		if (e) {
+			batch->err = e;
+			return;
+		}
+		batch->sealed[k] = wr_view(&w);
 	}
-	for (size_t k = 0, at = 0; k < b->count; at += sealed[k++].len)
-		sealed[k].at = j->scratch.at + at;
-	multihash_blake(NULL, sealed, b->count, names);
+	hash_range(nullptr, batch->sealed, from, to, batch->names);
+}
+
+/* ---- storing a batch ---- */
+
+/* Divide the scratch buffer among the blocks.  Returns false if there is no memory. */
+static bool make_room(struct ingestion *j, const struct blocks *b, uint8_t *ret[BATCH_MAX])
+{
+	size_t total = 0;
+
+	for (size_t k = 0; k < b->count; k++)
+		total += sealed_max(b->plain[k]);
+	wr_reset(&j->scratch);
+	uint8_t *at = wr_span(&j->scratch, total);
+
+	for (size_t k = 0; at && k < b->count; k++) {
+		ret[k] = at;
+		at += sealed_max(b->plain[k]);
+	}
+	return at != nullptr;
+}
+
+/* Encrypt and hash the plaintexts, store them in their order, and complete their entries. */
+static NOINLINE enum err store(struct ingestion *j, enum seal_kind kind, const struct blocks *b)
+{
+	const struct ingestion_config *c = &j->context->c;
+	struct encrypting batch = {
+		.keys = &j->keys.newest, .folder = &c->folder, .kind = kind, .plain = b->plain};
+
+	if (!b->count)
+		return ERR_OK;
+	if (!make_room(j, b, batch.room))
+		return fail(ERR_NOMEM);
+	cores_run(j->context->cores, b->plain, b->count, encrypt_and_name, &batch);
+	enum err err = batch.err;
+
 	for (size_t k = 0; k < b->count && !err; k++) {
 		struct entry *e = b->entry[k];
 		uint64_t addr = 0;
 
-		e->name = names[k];
+		e->name = batch.names[k];
 		e->epoch = j->keys.newest.epoch;
-		e->stored = (uint32_t)sealed[k].len;
-		err = files_pack_write(c->files, (uint8_t)kind, &e->name, sealed[k], &addr);
+		e->stored = (uint32_t)batch.sealed[k].len;
+		err = files_pack_write(c->files, (uint8_t)kind, &e->name, batch.sealed[k], &addr);
 		if (err)
 			return err;
 		marks_wrote(c->marks, addr + e->stored);
@@ -341,23 +428,31 @@ static void add_unique(struct blocks *b, struct entry *e, struct bytes plain)
 	b->plain[b->count++] = plain;
 }
 
+/* Compute the ids of the batch's chunks, and list their entries. */
+static NOINLINE void batch_identify(struct ingestion *j, struct entry *ret[BATCH_MAX])
+{
+	struct identifying batch = {.key = j->keys.id_key, .plain = j->desk->plain};
+
+	cores_run(j->context->cores, batch.plain, j->batch_count, identify, &batch);
+	for (uint32_t i = 0; i < j->batch_count; i++) {
+		ret[i] = &j->level.at[j->desk->batch[i]];
+		ret[i]->id = batch.ids[i];
+	}
+}
+
 /* Store the chunks of the batch that nobody has. */
 static enum err batch_flush(struct ingestion *j)
 {
 	const struct ingestion_config *c = &j->context->c;
 	struct blocks all = {.count = j->batch_count}, absent = {0};
-	struct piece candidates[BATCH_MAX];
 	bool has_candidate[BATCH_MAX];
-	struct hash ids[BATCH_MAX];
 	enum err e = ERR_OK;
 
 	if (all.count == 0)
 		return ERR_OK;
-	multihash_blake(j->keys.id_key, j->desk->plain, all.count, ids);
-	for (uint32_t i = 0; i < all.count; i++) {
-		all.entry[i] = &j->level.at[j->desk->batch[i]];
-		all.entry[i]->id = ids[i];
-	}
+	struct piece *candidates = j->desk->candidates;
+
+	batch_identify(j, all.entry);
 	if (j->hooks.before_lookup)
 		e = j->hooks.before_lookup(j->hooks.arg, j);
 	if (e)
@@ -495,7 +590,7 @@ static enum err job_fill_once(struct ingestion *j)
 
 	if (j->careful)
 		j->map_len = MAP_MIN;
-	else if (j->base && !hole)
+	else if (j->base && !hole && !j->is_early) /* An early one takes nothing more over. */
 		j->map_len = MAP_START;
 	else
 		j->map_len = MIN(j->map_len * 2, most);
@@ -626,7 +721,7 @@ static enum err job_chunk(struct ingestion *j)
 	if (j->advice.method != BOUNDARY_AT_END || n > (size_t)BOUNDARY_GRID_PAGES * BOUNDARY_PAGE)
 		j->needs_search = j->size > INGESTION_SMALL;
 	advance(j, n);
-	return j->batch_count == BATCH_MAX ? batch_flush(j) : ERR_OK;
+	return j->batch_count == j->context->batch_max ? batch_flush(j) : ERR_OK;
 }
 
 /* ---- the tree ---- */
@@ -868,7 +963,8 @@ static enum err job_begin(struct ingestion *j)
 	if (!j->keys.have || !j->work)
 		return fail(ERR_REFUSED);
 	j->advice = (struct boundary_advice){BOUNDARY_BY_CONTENTS, j->size, .read_end = j->size};
-	j->map_len = MAP_START;
+	/* Each fill ends a batch, so fill little only if chunks may be taken over unread. */
+	j->map_len = j->desk->boundaries.has_guide ? MAP_START : WINDOW;
 	(void)pthread_mutex_lock(&s->mutex);
 	uint8_t *nothing = s->have_cutter ? NULL : calloc(1, CHUNK_BYTES_MAX);
 

@@ -13,7 +13,10 @@
 #include "folder/jobs/hostjournal.h"
 #include "os/clock.h"
 #include "replica/parts/query/node_query.h"
+#include "store/cores.h"
 #include "store/journal.h"
+#include "store/pool.h"
+#include <semaphore.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -29,11 +32,73 @@
 #define MIB (UINT64_C(1) << 20)
 #define PATIENCE_MS 120000
 #define PART 9000 /* bytes of one write */
+#define LARGE_PART (3 * MIB) /* enough chunks for two threads */
 #define STEPS_MAX 32
 
 enum { FILM, LETTER, FILES };
 static const char *const names[FILES] = {"film", "letter"};
-static uint8_t contents[FILES][STEPS_MAX * PART];
+static uint8_t contents[FILES][STEPS_MAX * PART + LARGE_PART];
+
+/* ---- threads ---- */
+
+static struct counts { /* shared with the child processes */
+	atomic_uint helped; /* blocks that a helper thread has encrypted */
+	atomic_uint batches, chunks; /* that were hashed or encrypted */
+} *counts;
+static atomic_bool fails_in_helper;
+static _Thread_local bool is_ingesting, is_helper;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): names of ld --wrap */
+typeof(cores_usable) __wrap_cores_usable;
+typeof(cores_run) __real_cores_run, __wrap_cores_run;
+typeof(pool_seal) __real_pool_seal, __wrap_pool_seal;
+
+unsigned __wrap_cores_usable(void)
+{
+	return 3;
+}
+
+struct overseen {
+	cores_work *work;
+	void *arg;
+	size_t count;
+	sem_t has_helper;
+};
+
+/* Let the caller of cores_run() wait until a helper has begun, however loaded the machine is. */
+static void oversee(void *overseen, size_t from, size_t to)
+{
+	struct overseen *o = overseen;
+
+	is_helper = !is_ingesting;
+	if (!is_helper && to - from < o->count)
+		assert_int_equal(sem_wait(&o->has_helper), 0);
+	(void)sem_post(&o->has_helper);
+	o->work(o->arg, from, to);
+}
+
+void __wrap_cores_run(struct cores *c, const struct bytes *blocks, size_t count, cores_work *work,
+		      void *arg)
+{
+	struct overseen o = {.work = work, .arg = arg, .count = count};
+
+	is_ingesting = true;
+	counts->batches++;
+	counts->chunks += (unsigned)count;
+	(void)sem_init(&o.has_helper, 0, 0);
+	__real_cores_run(c, blocks, count, oversee, &o);
+	(void)sem_destroy(&o.has_helper);
+}
+
+enum err __wrap_pool_seal(struct wr *w, const struct seal_keys *k, const struct folder_id *folder,
+			  enum seal_kind kind, struct bytes plain, const uint8_t nonce[SEAL_NONCE])
+{
+	counts->helped += is_helper;
+	if (is_helper && atomic_exchange(&fails_in_helper, false))
+		return ERR_NOMEM;
+	return __real_pool_seal(w, k, folder, kind, plain, nonce);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
 /* ---- files ---- */
 
@@ -109,20 +174,23 @@ static struct run { /* shared with the child processes */
 /*
  * w: append to the film.  e: ingest it early.  l: append to the letter.  c: close the letter, and
  * wait for the versions of both.  f: fsync.  s: end the segment.  t: trim the data log.
+ * W: append a large part to the film, at most once.
  */
 static enum err play_step(struct host *h, char what, uint64_t files[FILES], struct progress *p)
 {
 	const unsigned k = what == 'l' ? LETTER : FILM;
+	const uint32_t len = what == 'W' ? LARGE_PART : PART;
 	enum err e = ERR_OK;
 
 	switch (what) {
+	case 'W':
 	case 'w':
 	case 'l':
 		if (!files[k] && (e = create(h, names[k], &files[k])))
 			return e;
 		e = put(h, files[k], (uint64_t)p->accepted[k],
-			(struct bytes){contents[k] + p->accepted[k], PART});
-		p->accepted[k] += PART;
+			(struct bytes){contents[k] + p->accepted[k], len});
+		p->accepted[k] += len;
 		return e;
 	case 'e':
 		hostearly_ingest(h, files[FILM]);
@@ -353,12 +421,14 @@ static bool check_after_loss(struct host *h, unsigned k, enum witness_failure wh
 	return (int64_t)has.len >= p->accepted[k];
 }
 
-static void lose_each_write(enum witness_failure what, const char *workload)
+/* After the first few writes, lose only one in each stride. */
+static void lose_writes(enum witness_failure what, const char *workload, uint64_t stride)
 {
+	const uint64_t first_few = 5;
 	unsigned losses = 0;
 	struct host *h;
 
-	for (uint64_t n = 1; n == 1 || run->has_failed; n++) {
+	for (uint64_t n = 1; n == 1 || run->has_failed; n += n < first_few ? 1 : stride) {
 		witness_again();
 		run_apart(what, n, workload);
 		OK(crashfix_open(&h));
@@ -379,9 +449,74 @@ static void test_every_failed_writeback(void **state)
 {
 	(void)state;
 	close_and_restore(open_afresh()); /* After a reboot, old bytes would end the journal. */
-	lose_each_write(FAIL_TO_ZEROS, "wewfwef");
-	lose_each_write(FAIL_TO_OLD_BYTES, "wewef");
-	lose_each_write(FAIL_TO_OLD_BYTES, "llcf");
+	lose_writes(FAIL_TO_ZEROS, "wewfwef", 1);
+	lose_writes(FAIL_TO_OLD_BYTES, "wewef", 1);
+	lose_writes(FAIL_TO_OLD_BYTES, "llcf", 1);
+}
+
+/* ---- a batch that several threads encrypt ---- */
+
+static void test_every_crash_with_helper_threads(void **state)
+{
+	(void)state;
+	counts->helped = 0;
+	record("Wfef");
+	assert_true(counts->helped > 0);
+	const size_t end = run->after[run->done].calls;
+	/* The last calls write the last chunks, flush them, and drop the data log. */
+	const size_t from = getenv("PEERFS_FULL") ? run->after[0].calls : end - 12;
+
+	assert_non_null(strstr(witness_describe(end - 12), "packs/"));
+	assert_true(crashfix_explore(&(struct exploration){
+			    .from = from, .to = end, .check = check_state, .arg = &(bool){false}}) >
+		    10);
+}
+
+static void test_every_failed_writeback_with_helper_threads(void **state)
+{
+	(void)state;
+	close_and_restore(open_afresh());
+	counts->helped = 0;
+	lose_writes(FAIL_TO_ZEROS, "wWef", getenv("PEERFS_FULL") ? 1 : 12);
+	assert_true(counts->helped > 0);
+}
+
+static void test_an_error_in_a_helper_thread_loses_nothing(void **state)
+{
+	const struct bytes data = {contents[FILM], LARGE_PART};
+	struct host *h = open_afresh();
+	uint64_t film;
+
+	(void)state;
+	OK(create(h, "film", &film));
+	OK(put(h, film, 0, data));
+	const uint64_t logged = logged_bytes(h);
+
+	fails_in_helper = true;
+	hostearly_ingest(h, film);
+	assert_false(fails_in_helper);
+	assert_int_equal(logged_bytes(h), logged);
+	OK(host_release(h, film, true));
+	assert_true(host_settle(h, PATIENCE_MS));
+	assert_int_equal(sound_size(h, "film", data), data.len);
+	close_and_restore(h);
+}
+
+static void test_a_resumed_ingestion_has_full_batches(void **state)
+{
+	struct host *h = open_afresh();
+	uint64_t film;
+
+	(void)state;
+	OK(create(h, "film", &film));
+	OK(put(h, film, 0, (struct bytes){contents[FILM], PART}));
+	hostearly_ingest(h, film);
+	OK(put(h, film, PART, (struct bytes){contents[FILM] + PART, LARGE_PART}));
+	counts->batches = counts->chunks = 0;
+	hostearly_ingest(h, film);
+	assert_int_equal(logged_bytes(h), 0);
+	assert_true(counts->chunks >= CORES_SHARE_BLOCKS * counts->batches);
+	close_and_restore(h);
 }
 
 static bool is_never_used(void *arg, uint64_t segment)
@@ -741,12 +876,14 @@ static int setup(void **state)
 
 	(void)state;
 	run = mmap(NULL, sizeof(*run), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	counts = mmap(NULL, sizeof(*counts), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1,
+		      0);
 	rng_init_number(&rng, 1);
-	for (size_t k = 0; k < sizeof(contents); k++)
-		contents[k % FILES][k / FILES] = (uint8_t)rng_below(&rng, 256);
+	for (size_t k = 0; k < FILES; k++)
+		rng_bytes(&rng, contents[k], sizeof(contents[k]));
 	crashfix_make();
 	witness_begin(crashfix_store());
-	return run == MAP_FAILED;
+	return run == MAP_FAILED || counts == MAP_FAILED;
 }
 
 static int teardown(void **state)
@@ -775,6 +912,10 @@ int main(void)
 		cmocka_unit_test(test_each_flush_is_needed),
 		cmocka_unit_test(test_every_failure),
 		cmocka_unit_test(test_every_failed_writeback),
+		cmocka_unit_test(test_every_crash_with_helper_threads),
+		cmocka_unit_test(test_every_failed_writeback_with_helper_threads),
+		cmocka_unit_test(test_an_error_in_a_helper_thread_loses_nothing),
+		cmocka_unit_test(test_a_resumed_ingestion_has_full_batches),
 		cmocka_unit_test(test_a_dropped_segment_reports_its_error),
 		cmocka_unit_test(test_a_replaced_journal_reports_its_error),
 	};

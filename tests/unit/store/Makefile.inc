@@ -2,6 +2,7 @@
 UNIT_TESTS += \
 	tests/unit/store/test_aside \
 	tests/unit/store/test_bad_sectors \
+	tests/unit/store/test_cores \
 	tests/unit/store/test_empty_ranges \
 	tests/unit/store/test_files \
 	tests/unit/store/test_fingerprints \
@@ -21,6 +22,7 @@ tests_unit_store_test_aside_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=access,--wrap=faccessat,--wrap=readdir64,--wrap=linkat,--wrap=fsync
 tests_unit_store_test_bad_sectors_LDADD = $(TEST_SYS_LIBS)
 tests_unit_store_test_bad_sectors_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pread64
+tests_unit_store_test_cores_LDADD = $(TEST_SYS_LIBS)
 tests_unit_store_test_empty_ranges_LDADD = $(TEST_SYS_LIBS)
 tests_unit_store_test_empty_ranges_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=shelf_next,--wrap=map_put
 tests_unit_store_test_files_LDADD = $(TEST_SYS_LIBS)
