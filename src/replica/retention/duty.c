@@ -364,6 +364,8 @@ static enum err look_at_piece(void *lane, const struct missing *m)
 	if (!e)
 		fetch_set_origin(d->c.fetch, &m->name,
 				 (struct fetch_origin){l->ticket.file, l->walk->off});
+	if (!e && d->c.wanted)
+		d->c.wanted(d->c.arg, l->ticket.file, &m->name);
 	slot->users += !e;
 	slot->requested += !e;
 	slot->requested_bytes += e ? 0 : m->stored;

@@ -34,6 +34,8 @@ struct duty_config {
 	void *arg;
 	bool (*covers)(void *arg, struct inode_id id); /* it is part of it; NULL: all is */
 	void (*relies)(void *arg, const struct hash *name); /* on a piece that is here */
+	/* Optional: called for each block of a file that has just become wanted. */
+	void (*wanted)(void *arg, struct inode_id file, const struct hash *name);
 	/* Optional: return true if every file is covered, wherever it is.  duty_add() then reads no
 	 * directory, except during a walk, so the first walk must begin with duty_add_below(). */
 	bool (*covers_all)(void *arg);

@@ -15,6 +15,10 @@
  * start, a scan of the rows finds the downloads that were interrupted, and deletes expired rows.
  * The scan is repeated by the first use of each day.
  *
+ * A writer stops batching its saves when a program waits for them (oplog/README.md).  A program
+ * that finds a file already fetched sends no request, so the writer would not notice it. Therefore,
+ * if the last fetched file is opened, the next block is requested as if that program were waiting.
+ *
  * Rows: TABLE_USED 'i' inode           -> use
  *       TABLE_USED 'p' directory, name -> use
  *       TABLE_USED 'r' directory       -> use
@@ -100,6 +104,8 @@ struct working_set {
 	struct map *locations;
 	struct map *rewritten; /* inodes of the outdated files that have reached the limit */
 	int64_t review_ms; /* when to examine those again; 0: never */
+	struct inode_id last_fetched; /* none once it has been opened */
+	bool has_reader; /* it was opened, and no block has been wanted since */
 	enum err error; /* of the duty's callback */
 };
 
@@ -431,6 +437,8 @@ bool working_set_needs_use(struct working_set *set, struct inode_id file)
 
 	if (!set->policy.window_ms)
 		return false;
+	if (inode_equal(file, set->last_fetched))
+		return true;
 	struct use use = get_use(set, &key);
 
 	if (use.cost_bytes)
@@ -486,6 +494,10 @@ enum err working_set_use(struct working_set *set, struct inode_id id)
 
 	if (!set->policy.window_ms || view_find(set->view, id, &file.entry))
 		return ERR_OK;
+	if (inode_equal(id, set->last_fetched)) {
+		set->last_fetched = (struct inode_id){0, 0};
+		set->has_reader = true;
+	}
 	if (set->has_rows && !set->scan.len && set->scan_day != now / DAY_MS)
 		working_set_rescan(set);
 	set->scan_day = now / DAY_MS;
@@ -966,6 +978,16 @@ static void relies(void *arg, const struct hash *name)
 	set->config.relies(set->config.duty.arg, name);
 }
 
+static void on_wanted(void *arg, struct inode_id file, const struct hash *name)
+{
+	struct working_set *set = arg;
+
+	if (set->has_reader)
+		fetch_anticipate_read(set->config.duty.fetch, name);
+	set->has_reader = false;
+	set->last_fetched = file;
+}
+
 enum err working_set_touched(struct working_set *set, struct inode_id id)
 {
 	return set->has_rows && set->policy.window_ms ? duty_add(set->duty, id) : ERR_OK;
@@ -1205,6 +1227,7 @@ struct working_set *working_set_new(const struct working_set_config *config)
 	duty.covers = covers;
 	duty.relies = relies;
 	duty.fetched = charge;
+	duty.wanted = on_wanted;
 	set->config = *config;
 	set->kv = duty.kv;
 	set->view = duty.view;

@@ -48,6 +48,7 @@ struct want {
 	bool is_copied; /* other keepers had the request's file when a source was last chosen */
 	bool streams; /* a read wants it, so it is requested even if it does not fit */
 	bool for_peer; /* the same holds if another member wants it */
+	bool is_anticipated; /* see fetch_anticipate_read() */
 	bool forwarding; /* all peers lack it, and the relays are asked */
 	struct source *from; /* NULL: queued */
 	const struct source *passed; /* over for being late: it has the question still */
@@ -519,6 +520,14 @@ void fetch_set_origin(struct fetch *f, const struct hash *name, struct fetch_ori
 
 	assert(w);
 	w->origin = origin;
+}
+
+void fetch_anticipate_read(struct fetch *f, const struct hash *name)
+{
+	struct want *w = find(f, name);
+
+	assert(w);
+	w->is_anticipated = true;
 }
 
 enum err fetch_want_for_peer(struct fetch *f, const struct fetch_for_peer *request)
@@ -1104,7 +1113,7 @@ static enum err send_off(struct step *s, struct asking *a)
 
 static enum err add_name(struct step *s, struct asking *a, const struct want *w)
 {
-	const bool urgent = w->class == FETCH_DEMAND;
+	const bool urgent = w->class == FETCH_DEMAND || w->is_anticipated;
 	const uint8_t direct = urgent ? WIRE_NEED : WIRE_WANT;
 	const uint8_t type = w->forwarding && w->from->relays ? WIRE_FORWARD : direct;
 	const bool fits = a->peer == w->from->peer && a->type == type && a->urgent == urgent &&

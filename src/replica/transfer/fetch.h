@@ -129,6 +129,9 @@ enum err fetch_want_for(struct fetch *f, const struct missing *m, enum fetch_cla
 			struct waiter w, struct metered_request request) MUST_USE;
 /* Note where a wanted block belongs.  Only then can it be requested as a patch. */
 void fetch_set_origin(struct fetch *f, const struct hash *name, struct fetch_origin origin);
+/* Request a wanted block with WIRE_NEED, which tells its writer that a program is waiting.  Its
+ * class stays, and so does its place in the queue.  It may still be requested as a patch. */
+void fetch_anticipate_read(struct fetch *f, const struct hash *name);
 struct fetch_for_peer {
 	struct hash name;
 	enum fetch_class class;

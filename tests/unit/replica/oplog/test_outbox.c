@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 /* test_outbox.c - own records: what goes into a bundle, in which order, and what waits */
 #include "base/batching.h"
+#include "base/duration.h"
 #include "codec/manifest.h"
 #include "fake_suite.h"
 #include "logfix.h"
@@ -721,6 +722,67 @@ static void test_a_writer_and_a_reader(void **state)
 	pair_fini(&p);
 }
 
+/* Start with a file of A that B has opened, so that B fetches its versions and its neighbours. */
+static struct inode_id init_with_working_set(struct pair *p)
+{
+	constexpr uint64_t plenty = UINT64_C(1) << 40;
+	struct event policy = {.kind = EV_POLICY,
+			       .policy.working_set = {DAY_MS, plenty, plenty, plenty}};
+
+	pair_init(p, ROLE_WRITER);
+	assert_int_equal(pair_step(&p->b, &policy), ERR_OK);
+	const struct inode_id first = pair_put(&p->a, "first", bytes_text("text"));
+
+	pair_run(p);
+	assert_int_equal(pair_step(&p->b, &(struct event){.kind = EV_USE, .open.inode = first}),
+			 ERR_OK);
+	pair_wait(p, INTERVAL_USEC);
+	p->has_budget = true;
+	return first;
+}
+
+/* Open a file as the mount does, and return its first byte, which must be here already. */
+static uint8_t read_prefetched(struct side *s, struct inode_id inode)
+{
+	struct event ev = {.kind = EV_OPEN, .open.inode = inode};
+	struct wr got = {0};
+
+	assert_int_equal(pair_step(s, &ev), ERR_OK);
+	const uint64_t file = ev.open.file;
+
+	ev.kind = EV_USE;
+	if (ev.open.needs_use)
+		assert_int_equal(pair_step(s, &ev), ERR_OK);
+	assert_int_equal(pair_read(s, file, 0, 1, 1, &got), ERR_OK);
+	assert_int_equal(pair_close(s, file, false), ERR_OK);
+	const uint8_t byte = got.at[0];
+
+	wr_fini(&got);
+	return byte;
+}
+
+static void test_a_reader_of_prefetched_files(void **state)
+{
+	static uint8_t data[2 * INLINE_BYTES_MAX] = {[1] = 0xff};
+	static struct pair p;
+	const struct inode_id first = init_with_working_set(&p);
+	struct inode_id file;
+
+	(void)state;
+	for (int k = 0; k < 3 * BATCHING_CREDIT; k++) { /* new files */
+		assert_true(save_arrives_at_once(&p, &file));
+		(void)read_prefetched(&p.b, file);
+	}
+	for (data[0] = 0; data[0] < 3 * BATCHING_CREDIT; data[0]++) { /* versions of one file */
+		pair_edit(&p.a, "first", BYTES_OF(data));
+		pair_run(&p);
+		assert_int_equal(read_prefetched(&p.b, first), data[0]);
+	}
+	for (int k = 0; save_arrives_at_once(&p, &file); k++) /* the reader has gone */
+		assert_true(k <= BATCHING_CREDIT);
+	pair_fini(&p);
+}
+
 static void test_a_keeper_does_not_refill_the_budget(void **state)
 {
 	static struct pair p;
@@ -916,6 +978,7 @@ int main(void)
 		cmocka_unit_test(test_policy),
 		cmocka_unit_test(test_two_writers),
 		cmocka_unit_test(test_a_writer_and_a_reader),
+		cmocka_unit_test(test_a_reader_of_prefetched_files),
 		cmocka_unit_test(test_a_keeper_does_not_refill_the_budget),
 		cmocka_unit_test(test_helpers_and_old_blocks_do_not_refill_the_budget),
 		cmocka_unit_test(test_batching_resumes_after_a_wait),
