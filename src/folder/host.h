@@ -202,6 +202,8 @@ enum err host_write(struct host *h, struct inode_id inode, struct bytes data,
 		    struct event *ev) MUST_USE;
 /* Let the next writes to a shared file bypass the data log: see sealer_import(). */
 enum err host_import(struct host *h, uint64_t file, uint64_t size) MUST_USE;
+/* Keep the bytes that have been imported, and let further writes go through the data log. */
+enum err host_finish_import(struct host *h, uint64_t file) MUST_USE;
 /* Write bytes to the data log for an EV_WRITE, and fill in address, sum and length; any thread, no
  * lock.  An ignored file needs host_write() instead. */
 enum err host_data(struct host *h, struct bytes data, struct event *ev) MUST_USE;

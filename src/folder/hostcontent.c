@@ -43,6 +43,11 @@ enum err host_import(struct host *h, uint64_t file, uint64_t size)
 	return sealer_import(h->sealer, file, size);
 }
 
+enum err host_finish_import(struct host *h, uint64_t file)
+{
+	return sealer_finish_import(h->sealer, file);
+}
+
 enum err host_write(struct host *h, struct inode_id inode, struct bytes data, struct event *ev)
 {
 	enum err e = h->plain ? plain_write(h->plain, inode, data, ev)

@@ -263,6 +263,12 @@ static bool has_rebuilt(void *host)
 	return !is_running;
 }
 
+/* An imported file must be durable before it gets a name. */
+static enum err flush_before_link(struct host *h, const struct event *ev)
+{
+	return ev->kind == EV_LINK && h->sealer ? sealer_flush_imports(h->sealer) : ERR_OK;
+}
+
 enum err host_step(struct host *h, struct event *ev)
 {
 	struct actions a;
@@ -274,7 +280,7 @@ enum err host_step(struct host *h, struct event *ev)
 			hoststep_note_edit(h);
 		return e;
 	}
-	enum err e = ev->kind == EV_LINK && h->sealer ? sealer_flush_imports(h->sealer) : ERR_OK;
+	enum err e = flush_before_link(h, ev);
 
 	if (e)
 		return e;
@@ -298,9 +304,12 @@ enum err host_step_if(struct host *h, struct event *ev,
 	struct actions a = {0};
 
 	assert(!h->c.is_private && ev->kind != EV_WRITE);
-	host_lock(h);
-	enum err e = h->dead ? fail(ERR_IO) : check(arg, h->node);
+	enum err e = flush_before_link(h, ev);
 
+	if (e)
+		return e;
+	host_lock(h);
+	e = h->dead ? fail(ERR_IO) : check(arg, h->node);
 	if (e)
 		node_drop_event(ev);
 	else

@@ -116,6 +116,13 @@ enum err imports_write(struct imports *m, uint64_t file, uint64_t off, struct by
 	return import ? put(m, import, ingestion_write(import->ingestion, off, data)) : ERR_NOTSUP;
 }
 
+enum err imports_finish(struct imports *m, uint64_t file)
+{
+	struct import_file *import = take(m, file);
+
+	return import ? put(m, import, ingestion_finish_import(import->ingestion)) : ERR_NOTSUP;
+}
+
 void imports_end(struct imports *m, uint64_t file)
 {
 	struct import_file *import = take(m, file);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * imports.h - the files of an adoption, whose bytes bypass the data log (mount/import_ioctl.h)
+ * imports.h - adopted (mount/import_ioctl.h) and uploaded files, which bypass the data log
  *
  * Any thread may call these functions, without the node's lock.
  */
@@ -19,6 +19,9 @@ enum err imports_begin(struct imports *m, uint64_t file, uint64_t size) MUST_USE
 /* Ingest the next bytes on the caller's thread.  Returns ERR_NOTSUP if the file is not being
  * imported.  Any other error ends the import. */
 enum err imports_write(struct imports *m, uint64_t file, uint64_t off, struct bytes data) MUST_USE;
+/* Complete an import before its size is reached, so that further bytes can be appended through the
+ * data log.  After an error, the file has none of the imported bytes. */
+enum err imports_finish(struct imports *m, uint64_t file) MUST_USE;
 void imports_end(struct imports *m, uint64_t file); /* accepts any file */
 
 /* Make the blocks of all imports durable.  Call it before such a file gets a name, and before

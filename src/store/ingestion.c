@@ -1089,6 +1089,14 @@ enum err ingestion_write(struct ingestion *j, uint64_t off, struct bytes data)
 	return e;
 }
 
+enum err ingestion_finish_import(struct ingestion *j)
+{
+	assert(j->file && j->start == 0 && !j->desk->boundaries.has_guide);
+	j->size = j->advice.end = j->advice.read_end = j->off + j->end;
+	assert(j->size > INLINE_BYTES_MAX);
+	return import_window(j);
+}
+
 bool ingestion_is_complete(const struct ingestion *j)
 {
 	return j->off == j->size;

@@ -80,6 +80,8 @@ enum err ingestion_begin_import(struct ingestion *j, uint64_t file, uint64_t siz
 /* Take the next bytes, and report the new blocks of each window without flushing them.  Returns
  * ERR_INVAL if the bytes are not the next ones.  After any error, the import must be freed. */
 enum err ingestion_write(struct ingestion *j, uint64_t off, struct bytes data) MUST_USE;
+/* Complete an import with the bytes that it has, which must be more than INLINE_BYTES_MAX. */
+enum err ingestion_finish_import(struct ingestion *j) MUST_USE;
 bool ingestion_is_complete(const struct ingestion *j);
 
 #endif

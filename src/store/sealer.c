@@ -186,6 +186,11 @@ enum err sealer_write(struct sealer *s, uint64_t file, uint64_t off, struct byte
 	return s ? imports_write(s->imports, file, off, data) : ERR_NOTSUP;
 }
 
+enum err sealer_finish_import(struct sealer *s, uint64_t file)
+{
+	return imports_finish(s->imports, file);
+}
+
 void sealer_end_import(struct sealer *s, uint64_t file)
 {
 	if (s)

@@ -40,6 +40,7 @@ void sealer_retry(struct sealer *s);
 /* Call the functions of imports.h.  sealer_write() and sealer_end_import() accept NULL. */
 enum err sealer_import(struct sealer *s, uint64_t file, uint64_t size) MUST_USE;
 enum err sealer_write(struct sealer *s, uint64_t file, uint64_t off, struct bytes data) MUST_USE;
+enum err sealer_finish_import(struct sealer *s, uint64_t file) MUST_USE;
 void sealer_end_import(struct sealer *s, uint64_t file);
 enum err sealer_flush_imports(struct sealer *s) MUST_USE;
 

@@ -200,6 +200,53 @@ static void test_large_files_share_a_separate_flush(void **state)
 	assert_int_equal(flushes, 2);
 }
 
+static enum err allow(void *arg, struct node *n)
+{
+	(void)arg, (void)n;
+	return ERR_OK;
+}
+
+static void test_an_import_is_flushed_before_a_checked_link(void **state)
+{
+	static uint8_t data[3 * SMALL];
+	struct event make = {.kind = EV_MAKE,
+			     .make = {.dir = INODE_ROOT,
+				      .name = bytes_text("unnamed"),
+				      .what = {.type = TYPE_FILE, .unnamed = true},
+				      .open = true,
+				      .write = true}};
+	struct wr has = {0};
+
+	(void)state;
+	memset(data, 'i', sizeof(data));
+	begin(false);
+	assert_int_equal(host_step(host, &make), ERR_OK);
+	const struct inode_id inode = make.make.inode;
+	const uint64_t file = make.make.file;
+
+	assert_int_equal(host_import(host, file, sizeof(data)), ERR_OK);
+	for (size_t off = 0; off < sizeof(data); off += SMALL) {
+		struct event write = {.kind = EV_WRITE, .write = {.file = file, .off = off}};
+
+		if (off == sizeof(data) - SMALL) /* The last part goes through the data log. */
+			assert_int_equal(host_finish_import(host, file), ERR_OK);
+		assert_int_equal(host_write(host, inode, (struct bytes){data + off, SMALL}, &write),
+				 ERR_OK);
+	}
+	assert_int_equal(chunks, 1);
+	assert_int_equal(flushes, 0);
+	struct event link = {.kind = EV_LINK, .link = {inode, INODE_ROOT, bytes_text("imported")}};
+
+	assert_int_equal(host_step_if(host, &link, allow, nullptr), ERR_OK);
+	assert_int_equal(flushes, 1);
+	assert_int_equal(host_release(host, file, true), ERR_OK);
+	assert_true(host_settle(host, PATIENCE_MS));
+	assert_int_equal(host_read_version(host, inode, (struct dot){0}, sizeof(data), &has),
+			 ERR_OK);
+	assert_true(bytes_equal(wr_view(&has), BYTES_OF(data)));
+	wr_fini(&has);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -210,6 +257,7 @@ int main(void)
 		cmocka_unit_test(test_a_full_round_does_not_wait),
 		cmocka_unit_test(test_copies_in_a_batch_are_stored_once),
 		cmocka_unit_test(test_large_files_share_a_separate_flush),
+		cmocka_unit_test(test_an_import_is_flushed_before_a_checked_link),
 	};
 
 	return cmocka_run_group_tests(tests, hostfix_open, hostfix_close);

@@ -16,12 +16,18 @@
  * to evict, the bytes go straight to the replica.  The empty partial upload then only shows that an
  * attempt is running.
  *
+ * A large new file is imported (store/imports.h), so that the store writes it only once.  An import
+ * delays collection and eviction, and is cancelled after a minute without progress.  So it ends as
+ * soon as the upload has to wait, and the remaining bytes go through the data log.
+ *
  * An upload with a "link" is an outsider's.  It leaves the space that keep_free asks for.  The link
  * has at most one partial upload, which no other sender can find.
  */
 #include "base/cleanup.h"
+#include "base/duration.h"
 #include "base/format.h"
 #include "base/hash.h"
+#include "codec/sqlite.h"
 #include "daemon/rpc/cancel.h"
 #include "daemon/rpc/edit/edit.h"
 #include "daemon/rpc/entry_stamp.h"
@@ -31,6 +37,7 @@
 #include "daemon/rpc/tell.h"
 #include "folder/hostspace.h"
 #include "fuse/union/unionfs.h"
+#include "os/clock.h"
 #include "os/fdio.h"
 #include "replica/tree/view/trash.h"
 #include "store/partial_upload.h"
@@ -42,6 +49,7 @@
 
 #define PART_BYTES (1U << 20)
 #define CHECK_MS 200 /* between two looks at whether the folder closes */
+#define IMPORT_PART_USEC (5 * SECOND_USEC) /* that an import waits for one part */
 #define EXTENSION_MAX 16
 #define SHA256_HEX_SIZE (2 * crypto_hash_sha256_BYTES + 1)
 #define INTERRUPTED "the upload was interrupted"
@@ -55,6 +63,7 @@ struct upload {
 	enum if_taken if_taken; /* what to do if the name is in use */
 	char temporary[UNIONFS_UNUSED_NAME_TEXT];
 	uint8_t *part;
+	bool is_importing;
 	struct hash digest; /* of the contents so far, if they are an outsider's */
 	struct {
 		int fd; /* -1 without a checksum */
@@ -288,9 +297,60 @@ static size_t receive_some(const struct asked *a, uint8_t *to, size_t size)
 	return 0;
 }
 
-static enum err receive_part(struct asked *a, uint8_t *to, size_t size)
+static bool is_worth_importing(const struct upload *u)
 {
-	while (size) {
+	const struct hostspace_upload demand = demand_of(u);
+
+	if (u->size <= PART_BYTES) /* Small files share their flushes. */
+		return false;
+	if (u->edit.exists) /* An import cannot reuse the chunks that another device has written. */
+		return false;
+	if (sqlite_kind_of(bytes_text(basename(u->edit.path)), nullptr))
+		return false;
+	/* Helpers and buckets get the blocks at once, and an outsider need never finish. */
+	if (!u->partial.is_used && method_text(u->edit.a, "link"))
+		return false;
+	return hostspace_spare_bytes(u->edit.host, &demand) / 2 >= u->size; /* without evictions */
+}
+
+/* A cancelled import has lost its bytes, but another attempt can succeed. */
+static enum err import_error(const struct upload *u, enum err e)
+{
+	return e == ERR_STALE ? edit_refuse(u->edit.a, ERR_AGAIN, INTERRUPTED) : e;
+}
+
+static enum err finish_import(struct upload *u)
+{
+	if (!u->is_importing)
+		return ERR_OK;
+	u->is_importing = false;
+	return import_error(u, host_finish_import(u->edit.host, u->file));
+}
+
+/* During an import, wait for some bytes, and finish the import if they are late. */
+static enum err await_sender(struct upload *u, uint64_t until_usec)
+{
+	const struct asked *a = u->edit.a;
+
+	while (u->is_importing && !cancel_is_due(a->d, a->folder)) {
+		if (clock_usec() >= until_usec)
+			return finish_import(u);
+		if (poll(&(struct pollfd){.fd = a->fd, .events = POLLIN}, 1, CHECK_MS) > 0)
+			break;
+	}
+	return ERR_OK;
+}
+
+static enum err receive_part(struct upload *u, size_t size)
+{
+	const uint64_t until_usec = clock_usec() + IMPORT_PART_USEC;
+	struct asked *a = u->edit.a;
+
+	for (uint8_t *to = u->part; size;) {
+		const enum err e = await_sender(u, until_usec);
+
+		if (e)
+			return e;
 		const size_t len = receive_some(a, to, size);
 
 		if (!len)
@@ -393,27 +453,30 @@ static bool is_interrupted(const struct asked *a)
 	return cancel_is_due(a->d, a->folder) || poll(&(struct pollfd){.fd = a->fd}, 1, 0) > 0;
 }
 
-static void await_room(const struct upload *u, struct span range)
+static enum err await_room(struct upload *u, struct span range)
 {
 	struct host *h = u->edit.host;
 	struct hostspace_wait wait;
 
 	if (!hostspace_wait_begin(h, u->inode, range, &wait))
-		return;
-	for (bool is_over = false; !is_over && !is_interrupted(u->edit.a);)
+		return ERR_OK;
+	const enum err e = finish_import(u); /* An eviction would wait for it. */
+
+	for (bool is_over = false; !e && !is_over && !is_interrupted(u->edit.a);)
 		is_over = host_wait(h, HOSTSPACE_WAIT_LIMITS, hostspace_wait_is_over, &wait);
 	hostspace_wait_end(&wait);
+	return e;
 }
 
 /* Get a part of the contents into u->part, and make sure that the disk has room for it. */
 static enum err take_part(struct upload *u, struct span range, char checksum[SHA256_HEX_SIZE])
 {
 	struct hostspace_upload demand = demand_of(u);
+	enum err e = await_room(u, range);
 
-	await_room(u, range);
-	enum err e = u->partial.is_used ? read_partial(u, range, checksum)
-					: receive_part(u->edit.a, u->part, range.len);
-
+	if (e)
+		return e;
+	e = u->partial.is_used ? read_partial(u, range, checksum) : receive_part(u, range.len);
 	if (!e && method_text(u->edit.a, "link")) {
 		const struct hash earlier = u->digest;
 
@@ -426,6 +489,19 @@ static enum err take_part(struct upload *u, struct span range, char checksum[SHA
 	if (!e && demand.keeps_free)
 		e = check_room(u, demand);
 	return e ? e : host_room(u->edit.host, u->inode, range.len);
+}
+
+/* Write u->part.  An import begins only with the first part, so that it is never empty. */
+static enum err write_part(struct upload *u, struct span range)
+{
+	struct event ev = {.kind = EV_WRITE, .write = {.file = u->file, .off = range.off}};
+	struct host *h = u->edit.host;
+
+	if (range.off == 0 && is_worth_importing(u))
+		u->is_importing = host_import(h, u->file, u->size) == ERR_OK;
+	const enum err e = host_write(h, u->inode, (struct bytes){u->part, range.len}, &ev);
+
+	return u->is_importing ? import_error(u, e) : e;
 }
 
 /* Return false if the request gives no time. */
@@ -453,12 +529,11 @@ static enum err fill(struct upload *u)
 
 	memset(checksum, '0', sizeof(checksum) - 1);
 	for (uint64_t off = 0; !e && off < u->size; off += PART_BYTES) {
-		const struct bytes data = {u->part, (size_t)MIN(u->size - off, PART_BYTES)};
-		struct event ev = {.kind = EV_WRITE, .write = {.file = u->file, .off = off}};
+		const struct span range = {off, MIN(u->size - off, PART_BYTES)};
 
-		(void)host_pace(h, data.len);
-		e = take_part(u, (struct span){off, data.len}, checksum);
-		e = e ? e : host_write(h, u->inode, data, &ev);
+		(void)host_pace(h, range.len);
+		e = take_part(u, range, checksum);
+		e = e ? e : write_part(u, range);
 	}
 	if (!e && has_partial)
 		e = verify_partial(u, checksum);
