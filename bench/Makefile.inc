@@ -14,6 +14,7 @@ EXTRA_DIST += bench/compare/meter.py bench/compare/openssh.py bench/compare/resu
 EXTRA_DIST += bench/compare/library.py bench/compare/linux.py bench/compare/waiting.py
 EXTRA_DIST += bench/compare/lab.py
 EXTRA_DIST += bench/compare/line.py bench/compare/page_traces.py bench/compare/pages.py
+EXTRA_DIST += bench/compare/cores.py
 EXTRA_DIST += bench/compare/computers.py bench/compare/households.py bench/compare/whole_job.py
 EXTRA_DIST += bench/compare/small_files.py bench/compare/transfers.py bench/compare/workstation.py
 

@@ -15,6 +15,7 @@ The parts are:
   copy-in        only the workstation's write of a large file
   unpack         only the workstation's unpacking of small files
   linux          unpack, commit and remove a tenth of the Linux sources on that workstation
+  cores          large files and photos without a peer, against a plain disk and gocryptfs
   whole-job      from a laptop to a NAS and a third computer, against Syncthing, rclone and sshfs
   line           a copy of one large file to that NAS, and a cold read of it, against sshfs
   lab            three epochs and checkpoints on two nodes of that NAS, against sshfs
@@ -38,6 +39,7 @@ BENCH = Path(__file__).resolve().parents[1]
 sys.path += [str(path) for path in (BENCH, BENCH / "lib", BENCH / "sync",
                                     BENCH.parent / "tests/lib")]
 
+import cores  # noqa: E402
 import households  # noqa: E402
 import lab  # noqa: E402
 import large_files  # noqa: E402
@@ -58,7 +60,7 @@ SMALL_PARTS = {"files": ("peerfs", "passthrough", "gocryptfs", "rclone", "sshfs"
 TENFOLD = ("peerfs", "passthrough", "gocryptfs")
 LARGE_PARTS = {"local-read": large_files.local_read, "ignored-file": large_files.ignored_file,
                "remote-read": transfers.remote_read}
-WORKSTATION_PARTS = ("workstation", "copy-in", "unpack", "linux")
+WORKSTATION_PARTS = ("workstation", "copy-in", "unpack", "linux", "cores")
 HOUSEHOLD_PARTS = ("whole-job", "line", "lab", "pages")
 PARTS = [*SMALL_PARTS, "tenfold", *LARGE_PARTS, *WORKSTATION_PARTS, *HOUSEHOLD_PARTS]
 RELAY = "bench/network/delay"
@@ -67,6 +69,7 @@ SSHFS = {"sshfs": "sshfs", "sshd": "openssh-server"}
 PACKAGES = {"files": {"gocryptfs": "gocryptfs", "rclone": "rclone"} | SSHFS,
             "workstation": {name: name for name in ("gcc", "git", "gocryptfs", "make", "npm")},
             "copy-in": {"gocryptfs": "gocryptfs"},
+            "cores": {"gocryptfs": "gocryptfs"},
             "unpack": {"gocryptfs": "gocryptfs", "npm": "npm"},
             "linux": {"git": "git", "gocryptfs": "gocryptfs", "xz": "xz-utils"},
             "whole-job": {name: name for name in ("npm", "rclone", "syncthing")} | SSHFS,
@@ -125,6 +128,8 @@ def measure_workstation(options: argparse.Namespace, home: Path) -> None:
         workstation.measure_unpack(contenders, home / "unpack", options.files, rounds)
     if "linux" in options.parts:
         linux.measure(contenders, home / "linux", options.every, rounds)
+    if "cores" in options.parts:
+        cores.measure(contenders, home / "cores", mib, rounds)
 
 
 def measure(options: argparse.Namespace, scratch: Path) -> None:
