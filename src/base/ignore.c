@@ -571,3 +571,41 @@ bool ignore_match(struct ignore *list, struct bytes path, bool is_dir, struct ig
 
 	return ignore_match_after((struct ignore_layers){&layer, 1}, path, 0, is_dir, ret);
 }
+
+/* Return true if the parts of a line before rest match a directory.  If there is no rest, they may
+ * also match a directory above it. */
+static bool leads_to(const struct pattern_line *p, const char *rest, struct bytes dir)
+{
+	const char *first = (const char *)dir.at, *end = first + dir.len;
+	struct pattern_line head = *p;
+
+	head.end = rest;
+	head.any_depth |= !p->anchored;
+	for (const char *name = first; name < end; name = behind(name))
+		if ((rest == p->end || behind(name) == end) &&
+		    parts_match(&head, first, behind(name)))
+			return true;
+	return false;
+}
+
+/* Return true if a line can match a path below one directory, but not below the other. */
+static bool matches_only_below(const struct pattern_line *p, struct bytes dir, struct bytes other)
+{
+	for (const char *rest = p->parts;; rest = behind(rest)) {
+		if (leads_to(p, rest, dir) && !leads_to(p, rest, other))
+			return true;
+		if (rest >= p->end)
+			return false;
+	}
+}
+
+bool ignore_survives_move(const struct ignore *list, struct bytes from, struct bytes to)
+{
+	for (uint32_t k = 0; list && k < list->count; k++) {
+		const struct pattern_line *p = &list->at[k];
+
+		if (p->negated ? matches_only_below(p, to, from) : matches_only_below(p, from, to))
+			return false;
+	}
+	return true;
+}

@@ -40,6 +40,10 @@ struct ignore_match { /* the line that decides */
  */
 bool ignore_match(struct ignore *list, struct bytes path, bool is_dir, struct ignore_match *ret);
 
+/* Return true if a list still ignores each path below a directory after that has moved.  The paths
+ * are as for ignore_match(), or empty where the list does not apply.  In doubt it returns false. */
+bool ignore_survives_move(const struct ignore *list, struct bytes from, struct bytes to);
+
 /* A list with the directory that its patterns are relative to.  It applies only below that. */
 struct ignore_layer {
 	struct ignore *list; /* may be NULL */

@@ -9,6 +9,7 @@ libexchange_a_SOURCES += \
 	src/exchange/exchange_kept.c src/exchange/exchange_kept.h \
 	src/exchange/exchange_hook.c src/exchange/exchange_hook.h \
 	src/exchange/exchange_local.c src/exchange/exchange_local.h \
+	src/exchange/exchange_move.c src/exchange/exchange_move.h \
 	src/exchange/exchange_place.c src/exchange/exchange_place.h \
 	src/exchange/exchange_plan.c src/exchange/exchange_plan.h \
 	src/exchange/exchange_private.c src/exchange/exchange_private.h \
@@ -16,6 +17,7 @@ libexchange_a_SOURCES += \
 	src/exchange/exchange_publish.c src/exchange/exchange_publish.h \
 	src/exchange/exchange_queue.c src/exchange/exchange_queue.h \
 	src/exchange/exchange_report.c src/exchange/exchange_report.h \
+	src/exchange/exchange_restore.c src/exchange/exchange_restore.h \
 	src/exchange/exchange_share.c src/exchange/exchange_share.h \
 	src/exchange/exchange_survey.c src/exchange/exchange_survey.h \
 	src/exchange/exchange_tree.c src/exchange/exchange_tree.h \

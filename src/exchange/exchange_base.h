@@ -27,8 +27,8 @@ enum exchange_note : uint8_t {
 	EXCHANGE_NOTE_HELD = 'h', /* exchange_private.c */
 	EXCHANGE_NOTE_RULES = 'r', /* exchange_git.c */
 	EXCHANGE_NOTE_BRANCH = 'b', /* exchange_branch.c */
-	EXCHANGE_NOTE_STORE = 's', /* exchange_share.c, like the next */
-	EXCHANGE_NOTE_DIRECTORY = 'd',
+	EXCHANGE_NOTE_STORE = 's', /* exchange_restore.c */
+	EXCHANGE_NOTE_DIRECTORY = 'd', /* exchange_share.c */
 };
 
 struct exchange_base {

@@ -2,6 +2,7 @@
 /* exchange_branch.c - see exchange_branch.h */
 #include "exchange/exchange_branch.h"
 #include "base/cleanup.h"
+#include "exchange/exchange_move.h"
 #include "replica/special/repo.h"
 
 /* The note under this key says that the branches have been noted.  That of a branch adds the id of
@@ -39,18 +40,22 @@ static bool note_branches(struct exchange_trees *t)
 	return true;
 }
 
-/* Find a work tree that is still shared. */
+/* Find a work tree that is still shared.  The base may not have its present path yet. */
 static bool find_work_tree(const struct exchange_trees *t, struct inode_id id, struct bytes *ret)
 {
 	*ret = bytes_text("");
 	if (inode_none(id))
 		return true;
-	if (!exchange_base_find(&t->base, EXCHANGE_OURS, id, ret))
+	*ret = exchange_move_locate(t, EXCHANGE_OURS, id);
+	if (!ret->len)
 		return false;
 	auto_free char *dot_git = exchange_tree_join(*ret, bytes_text(REPO_DOT_GIT));
 
-	return inode_equal(exchange_tree_get(t->side[EXCHANGE_OURS], *ret).id, id) &&
-	       exchange_tree_get(t->side[EXCHANGE_OURS], bytes_text(dot_git)).type;
+	if (!exchange_tree_get(t->side[EXCHANGE_OURS], bytes_text(dot_git)).type)
+		return false;
+	const enum exchange_privacy privacy = exchange_private_judge(t, *ret);
+
+	return privacy == EXCHANGE_PUBLIC || privacy == EXCHANGE_UNDECIDED;
 }
 
 enum exchange_answer exchange_branch_is_left(struct exchange_trees *t, struct exchange_branch *ret)

@@ -42,8 +42,12 @@ static struct exchange_entry entry_in(const json_t *o)
 				   .mode = (uint16_t)(field_number(o, "mode") & 0777),
 				   .id = exchange_daemon_parse_id(field_text(o, "id")),
 				   .file = exchange_daemon_parse_id(field_text(o, "inode")),
+				   .successor =
+					   exchange_daemon_parse_id(field_text(o, "successor")),
 				   .version = {version.inc, version.op},
 				   .size = field_number(o, "size"),
+				   .saved = field_number(o, "saved"),
+				   .changed_ms = json_integer_value(json_object_get(o, "ctime_ms")),
 				   .mtime_ns = json_integer_value(json_object_get(o, "mtime_ns"))};
 	auto_wr target = {};
 
@@ -264,6 +268,20 @@ bool exchange_folder_flush(struct exchange_folder *f)
 	json_auto_t *answer = ask(f, "tree_feed", f->directory, json_pack("{s:b}", "flush", true));
 
 	return answer != nullptr;
+}
+
+bool exchange_folder_has_caught_up(struct exchange_folder *f)
+{
+	json_auto_t *answer =
+		ask(f, "tree_feed", f->directory, json_pack("{s:b}", "members", true));
+
+	return field_flag(answer, "caught_up");
+}
+
+void exchange_folder_await_saves(struct exchange_folder *f)
+{
+	json_decref(
+		ask(f, "tree_feed", f->directory, path_field_put(json_object(), "saves", f->top)));
 }
 
 bool exchange_folder_reread(struct exchange_folder *f, struct bytes path, uint64_t now_usec)

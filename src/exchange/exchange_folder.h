@@ -47,6 +47,12 @@ enum exchange_reading exchange_folder_follow(struct exchange_folder *f, uint64_t
 /* Make the folder's changes durable.  Returns false after a failure. */
 bool exchange_folder_flush(struct exchange_folder *f);
 
+/* Return true if the folder has all changes of a connected member, or has no other member. */
+bool exchange_folder_has_caught_up(struct exchange_folder *f);
+
+/* Wait until the files that this computer has closed in the directory have their versions. */
+void exchange_folder_await_saves(struct exchange_folder *f);
+
 /* Read one path again. */
 bool exchange_folder_reread(struct exchange_folder *f, struct bytes path, uint64_t now_usec);
 

@@ -284,3 +284,107 @@ enum exchange_answer exchange_git_ignores(struct exchange_git *git, struct bytes
 		return EXCHANGE_YES;
 	return is_ignored ? EXCHANGE_YES : EXCHANGE_NO;
 }
+
+/* ---- moves ---- */
+
+/* Return the names of the rules' path from a layer's directory on.  They are empty if no rule file
+ * of that directory applies to the path.  The layer belongs to other. */
+static struct bytes names_for(const struct gitwork_rules *rules, const struct gitwork_rules *other,
+			      const struct ignore_layer *layer)
+{
+	const struct bytes names = wr_view(&rules->names);
+
+	if (layer->dir_len < rules->skip || layer->dir_len >= names.len)
+		return bytes_text("");
+	if (memcmp(names.at, other->names.at, layer->dir_len) != 0)
+		return bytes_text("");
+	return text_after(names, layer->dir_len);
+}
+
+struct move_rules { /* the rule files of one name above the two paths of a directory */
+	struct gitwork_rules from, to;
+	bool may_be_touched;
+};
+
+/* Examine the layers above one of the two paths, with each text that their files ever had. */
+static bool layers_survive(struct exchange_git *git, const struct move_rules *move,
+			   const struct gitwork_rules *own, struct bytes path)
+{
+	auto_wr texts = {};
+	struct alternative text;
+
+	for (uint32_t k = 0; k < own->count; k++) {
+		struct ignore_layer *layer = &own->layers[k];
+		const struct bytes dir = {path.at, layer->dir_len ? layer->dir_len - 1 : 0};
+
+		if (move->may_be_touched && k >= own->first_file)
+			take_touched(git, dir, layer, &texts);
+		add_alternative(layer, layer->list, &texts);
+	}
+	git->work.has_failed |= texts.bad;
+	for (size_t at = 0; !git->work.has_failed && at < texts.len; at += sizeof(text)) {
+		memcpy(&text, texts.at + at, sizeof(text));
+		if (!ignore_survives_move(text.list, names_for(&move->from, own, text.layer),
+					  names_for(&move->to, own, text.layer)))
+			return false;
+	}
+	return true;
+}
+
+struct move_end {
+	struct bytes path; /* in the folder */
+	struct bytes top; /* where its rule files begin; a prefix of path */
+};
+
+static bool rules_survive(struct exchange_git *git, struct move_end from, struct move_end to,
+			  const char *name)
+{
+	struct move_rules move = {gitwork_load_rules(&git->work, from.path, from.top, name),
+				  gitwork_load_rules(&git->work, to.path, to.top, name),
+				  strcmp(name, GITWORK_IGNORE_NAME) == 0};
+	const bool survive = layers_survive(git, &move, &move.from, from.path) &&
+			     layers_survive(git, &move, &move.to, to.path);
+
+	gitwork_rules_fini(&move.from);
+	gitwork_rules_fini(&move.to);
+	return survive;
+}
+
+/* Returns false if the path is in no work tree. */
+static bool find_rules_top(struct exchange_git *git, struct move_end *end)
+{
+	if (gitwork_find_top(&git->work, exchange_tree_parent(end->path), &end->top))
+		return true;
+	end->top = (struct bytes){end->path.at, strlen(git->top)};
+	return false;
+}
+
+static bool keeps_rules(struct exchange_git *git, struct move_end from, struct move_end to)
+{
+	const bool was_in_work_tree = find_rules_top(git, &from);
+	auto_wr excludes = {};
+
+	(void)find_rules_top(git, &to);
+	if (was_in_work_tree && !bytes_equal(from.top, to.top))
+		return false;
+	if (gitwork_find_excludes(&git->work, from.top, &excludes) &&
+	    exchange_tree_is_below(wr_view(&excludes), from.path))
+		return false;
+	if (!rules_survive(git, from, to, GITWORK_IGNORE_NAME))
+		return false;
+	from.top.len = to.top.len = 0;
+	return rules_survive(git, from, to, IGNORE_FILE_NAME);
+}
+
+enum exchange_answer exchange_git_keeps_rules(struct exchange_git *git, struct bytes from,
+					      struct bytes to)
+{
+	auto_free char *old = begin(git, from);
+	auto_free char *new = begin(git, to);
+	const bool keeps = keeps_rules(git, (struct move_end){.path = bytes_text(old)},
+				       (struct move_end){.path = bytes_text(new)});
+
+	if (git->work.has_failed)
+		return EXCHANGE_UNKNOWN;
+	return keeps ? EXCHANGE_YES : EXCHANGE_NO;
+}

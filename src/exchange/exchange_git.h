@@ -46,6 +46,11 @@ bool exchange_git_set_mount(struct exchange_git *git, const char *mount);
  * path is relative to the shared directory, as in the following functions. */
 enum exchange_answer exchange_git_ignores(struct exchange_git *git, struct bytes path, bool is_dir);
 
+/* Tell whether a directory stays in its work tree if it moves, and whether the rules outside it
+ * then still ignore each path below it that they ignore now.  Those paths need not exist. */
+enum exchange_answer exchange_git_keeps_rules(struct exchange_git *git, struct bytes from,
+					      struct bytes to);
+
 /* Keep the rules of a directory before the guest changes them.  Returns false if they cannot be
  * read or kept. */
 bool exchange_git_keep_rules(struct exchange_git *git, struct bytes dir);

@@ -3,8 +3,6 @@
 #include "exchange/exchange_plan.h"
 #include "base/cleanup.h"
 
-constexpr uint64_t LARGE_BYTES = 16 << 20;
-
 struct facts { /* about one path */
 	const struct exchange_trees *trees;
 	struct bytes path;
@@ -80,8 +78,6 @@ static struct exchange_action copy(const struct facts *f, enum exchange_verb ver
 
 	a.source.is_conflict = false; /* The mark crosses next. */
 	a.base.side[EXCHANGE_OURS] = a.base.side[EXCHANGE_THEIRS] = a.source;
-	if (a.source.size >= LARGE_BYTES)
-		a.phase = EXCHANGE_LARGE_WRITES;
 	/* His rules must be in force before his other files are judged. */
 	if (to == EXCHANGE_OURS &&
 	    bytes_equal(exchange_tree_name(f->path), bytes_text(EXCHANGE_GIT_IGNORE)))
@@ -125,64 +121,10 @@ static struct exchange_action with_parents(const struct facts *f, const struct e
 	return first;
 }
 
-/* Return true if the other side has had everything in a directory, and its links stay inside. */
-static bool may_move_whole(const struct facts *f, enum exchange_side side, struct bytes from)
-{
-	auto_exchange_walk below = {f->trees->side[side], .dir = from};
-
-	while (exchange_tree_walk(&below)) {
-		const struct facts inner = gather(f->trees, bytes_text(below.path));
-		auto_free char *path =
-			exchange_tree_join(f->path, bytes_text(below.path + from.len + 1));
-
-		if (!inner.base.side[EXCHANGE_OURS].type || !inner.base.side[EXCHANGE_THEIRS].type)
-			return false;
-		if (inner.now.side[side].type != inner.base.side[side].type)
-			return false;
-		if (exchange_private_leads_out(&inner.now.side[side], bytes_text(path)))
-			return false;
-		if (exchange_private_judge(f->trees, inner.path))
-			return false;
-	}
-	return true;
-}
-
-/* Find the path that one side has renamed to this one, if the other side can repeat that. */
-static bool find_rename(const struct facts *f, enum exchange_side to, struct bytes *ret)
-{
-	const enum exchange_side by = exchange_tree_other(to);
-
-	/* Her other computers may have entries in a directory that this one lacks.  Moving those
-	 * could take them out of their ignore rules.  A link that is moved gets another target. */
-	if (to == EXCHANGE_OURS && f->now.side[by].type != EXCHANGE_FILE)
-		return false;
-	if (!exchange_base_find(&f->trees->base, by, f->now.side[by].id, ret))
-		return false;
-	const struct facts old = gather(f->trees, *ret);
-	const struct exchange_entry *moved = &old.now.side[to];
-
-	if (old.now.side[by].type) /* It is a hard link, or the backup of a save. */
-		return false;
-	if (moved->type != f->now.side[by].type || moved->type != old.base.side[to].type)
-		return false;
-	if (exchange_tree_is_below(f->path, *ret) || moved->holds_ignored)
-		return false;
-	if (exchange_private_leads_out(moved, f->path) || exchange_private_judge(f->trees, *ret))
-		return false;
-	return may_move_whole(f, to, *ret);
-}
-
 static struct exchange_action create(const struct facts *f, enum exchange_side to)
 {
-	struct exchange_action a = copy(f, EXCHANGE_CREATE, to);
-	struct bytes from;
+	const struct exchange_action a = copy(f, EXCHANGE_CREATE, to);
 
-	if (find_rename(f, to, &from)) {
-		a.verb = EXCHANGE_RENAME;
-		a.phase = EXCHANGE_RENAMES;
-		a.from = from;
-		a.target = exchange_tree_get(f->trees->side[to], from);
-	}
 	return with_parents(f, &a);
 }
 
@@ -237,9 +179,12 @@ static struct exchange_action remove_entry(const struct facts *f, enum exchange_
 static struct exchange_action decide_one_sided(const struct facts *f, enum exchange_side has)
 {
 	const enum exchange_side lacks = exchange_tree_other(has);
+	const struct exchange_entry *now = &f->now.side[has];
 
 	if (f->has_changed[has]) /* An edit wins over a removal. */
 		return create(f, lacks);
+	if (now->type == EXCHANGE_DIR && !inode_equal(now->id, f->base.side[has].id))
+		return create(f, lacks); /* The other side has removed an earlier directory. */
 	if (!f->base.side[lacks].type) /* The directory only stays for its private entries. */
 		return nothing();
 	return remove_entry(f, has);
@@ -291,6 +236,7 @@ static struct exchange_action replace(const struct facts *f, enum exchange_side 
 		a.source.mode = a.target.mode;
 		a.base.side[to].mode = f->base.side[to].mode;
 	}
+	a.continues = inode_equal(a.source.id, f->base.side[by].id);
 	/* A restore gives the same contents a new version. */
 	a.compares =
 		a.source.size == a.target.size && a.source.mtime_ns == f->base.side[by].mtime_ns;
@@ -345,7 +291,7 @@ static struct exchange_action decide_public(const struct facts *f)
 	return decide_two_sided(f);
 }
 
-struct exchange_action exchange_plan_decide(const struct exchange_trees *t, struct bytes path)
+static struct exchange_action decide_by_path(const struct exchange_trees *t, struct bytes path)
 {
 	const struct facts f = gather(t, path);
 	struct exchange_action a = record(&f, &(struct exchange_pair){});
@@ -371,18 +317,80 @@ struct exchange_action exchange_plan_decide(const struct exchange_trees *t, stru
 	return a;
 }
 
+/* ---- moves ---- */
+
+static struct exchange_action make_room(const struct facts *f, enum exchange_side side)
+{
+	struct exchange_action a = decide_by_path(f->trees, f->path);
+
+	if (a.verb != EXCHANGE_REMOVE && a.verb != EXCHANGE_CLASH)
+		return wait_for(f, EXCHANGE_AWAITS_OTHER_PATH, side);
+	a.phase = EXCHANGE_RENAMES;
+	return a;
+}
+
+static struct exchange_action decide_move(const struct exchange_trees *t,
+					  const struct exchange_move *move)
+{
+	const struct facts f = gather(t, bytes_text(move->to));
+	struct exchange_action a = {.verb = EXCHANGE_RECORD,
+				    .phase = EXCHANGE_RENAMES,
+				    .to = move->side,
+				    .path = f.path,
+				    .from = bytes_text(move->from),
+				    .was = bytes_text(move->was),
+				    .base = exchange_base_get(&t->base, bytes_text(move->was)),
+				    .refusal = move->refusal};
+
+	switch (move->step) {
+	case EXCHANGE_STEP_RENAME:
+		a.verb = EXCHANGE_RENAME;
+		a.target = exchange_tree_get(t->side[a.to], a.from);
+		return with_parents(&f, &a);
+	case EXCHANGE_STEP_REVIVE:
+		a.base = (struct exchange_pair){};
+		return a;
+	case EXCHANGE_STEP_REFUSE:
+		a.verb = EXCHANGE_REFUSE;
+		return a;
+	case EXCHANGE_STEP_DETACH:
+		a.was = bytes_text("");
+		a.base.side[move->side].id = (struct inode_id){};
+		return a;
+	case EXCHANGE_STEP_REMOVE:
+		return (struct exchange_action){EXCHANGE_REMOVE, EXCHANGE_RENAMES, a.to, f.path,
+						.target = f.now.side[a.to]};
+	case EXCHANGE_STEP_FOLLOW:
+		a.verb = EXCHANGE_FOLLOW;
+		a.source = exchange_tree_get(t->side[a.to], a.from);
+		a.target = f.now.side[a.to];
+		return a;
+	case EXCHANGE_STEP_MAKE_ROOM:
+		return make_room(&f, move->side);
+	case EXCHANGE_STEP_AWAIT_RULES:
+		return wait_for(&f, EXCHANGE_AWAITS_RULES, move->side);
+	case EXCHANGE_STEP_MOVE_BASE:
+	case EXCHANGE_STEP_NONE:
+		break;
+	}
+	assert(move->step == EXCHANGE_STEP_MOVE_BASE);
+	return a;
+}
+
+struct exchange_action exchange_plan_decide(const struct exchange_trees *t, struct bytes path,
+					    const struct exchange_move *move)
+{
+	return move->step ? decide_move(t, move) : decide_by_path(t, path);
+}
+
 void exchange_plan_record(struct exchange_trees *t, const struct exchange_action *action,
 			  struct inode_id created)
 {
 	struct exchange_pair base = action->base;
 	struct exchange_entry *made = &base.side[action->to];
 
-	if (action->verb == EXCHANGE_RENAME) {
-		auto_free char *from = exchange_tree_join(action->from, bytes_text(""));
-
-		exchange_base_move(&t->base, bytes_text(from), action->path);
-		return;
-	}
+	if (action->was.len)
+		exchange_base_move(&t->base, action->was, action->path);
 	if (action->verb == EXCHANGE_CREATE || action->verb == EXCHANGE_REPLACE) {
 		made->id = created;
 		made->mtime_ns = action->source.mtime_ns;

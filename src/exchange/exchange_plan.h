@@ -7,13 +7,13 @@
  * until there is nothing to do.
  *
  * P1  An entry is replaced or removed only if it equals its base, so the other side has seen it.
- * P2  A private entry is never read, written, moved or removed, nor is a directory that has one.
+ * P2  A private entry is never read, written or removed, and moves only with its directory.
  * P3  A kill between an action and its record costs a comparison or a copy too many, never an edit.
  */
 #ifndef PEERFS_EXCHANGE_PLAN_H
 #define PEERFS_EXCHANGE_PLAN_H
 
-#include "exchange/exchange_private.h"
+#include "exchange/exchange_move.h"
 
 enum exchange_verb {
 	EXCHANGE_NOTHING,
@@ -24,8 +24,10 @@ enum exchange_verb {
 	EXCHANGE_REPLACE, /* a file by a file */
 	EXCHANGE_REMOVE, /* a file, a link or an empty directory */
 	EXCHANGE_RENAME, /* from another path to this one, which is free */
+	EXCHANGE_FOLLOW, /* remove an old file, and rename its successor on the same side to here */
 	EXCHANGE_SET, /* the mode and the time */
 	EXCHANGE_MARK, /* make "conflicts" list a copy that it lists on the other side */
+	EXCHANGE_REFUSE, /* list a conflict, because his rename is going to be undone */
 	EXCHANGE_CLASH, /* rename his entry to a conflict name; then both cross as new entries */
 };
 
@@ -37,10 +39,9 @@ enum exchange_wait {
 
 /* The order among the actions of different paths. */
 enum exchange_phase {
-	EXCHANGE_RENAMES, /* first, so that an edit under the old name follows its file */
-	EXCHANGE_WRITES,
+	EXCHANGE_RENAMES, /* and his ignore rules */
+	EXCHANGE_WRITES, /* in the order in which the files were closed */
 	EXCHANGE_REMOVALS, /* from the bottom up */
-	EXCHANGE_LARGE_WRITES, /* last, so that they delay nothing else */
 	EXCHANGE_PHASES,
 };
 
@@ -48,19 +49,25 @@ struct exchange_action {
 	enum exchange_verb verb;
 	enum exchange_phase phase;
 	enum exchange_side to; /* the side that changes */
-	struct bytes path; /* the given path, or a missing directory above it */
-	struct bytes from; /* of a rename; borrowed from the base */
+	struct bytes path; /* the given path, or one that it depends on */
+	struct bytes from; /* of a rename */
+	struct bytes was; /* if it is not empty, the base moves from there to path */
 	struct exchange_entry source; /* with the mode and the time that the target is to get */
 	struct exchange_entry target; /* the entry that is changed; it must still have its stamp */
+	bool continues; /* the replacement repeats an edit in place */
 	bool compares; /* do nothing if the two files turn out to have the same contents */
 	bool compares_base; /* first find out whether our file has only been written again */
 	struct exchange_pair base; /* the path's base after the action */
 	struct exchange_pair base_if_equal;
 	enum exchange_wait wait;
 	enum exchange_privacy privacy;
+	enum exchange_refusal refusal;
 };
 
-struct exchange_action exchange_plan_decide(const struct exchange_trees *t, struct bytes path);
+/* Return the next action for a path.  move is the result of exchange_move_find() for that path.
+ * The action borrows from both. */
+struct exchange_action exchange_plan_decide(const struct exchange_trees *t, struct bytes path,
+					    const struct exchange_move *move);
 
 /* Return true if an entry has the contents that its base has. */
 bool exchange_plan_is_unchanged(const struct exchange_entry *entry,

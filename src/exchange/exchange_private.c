@@ -134,6 +134,18 @@ static bool has_release_below(const struct exchange_trees *t, struct bytes dir)
 	return exchange_tree_walk(&below);
 }
 
+enum exchange_release_change exchange_private_judge_move(const struct exchange_trees *t,
+							 struct bytes from, struct bytes to)
+{
+	if (is_released(t, from))
+		return is_released(t, to) ? EXCHANGE_KEEPS_RELEASES : EXCHANGE_LOSES_RELEASE;
+	if (has_release_below(t, from))
+		return EXCHANGE_LOSES_RELEASE;
+	if (is_released(t, to) || has_release_below(t, to))
+		return EXCHANGE_GAINS_RELEASE;
+	return EXCHANGE_KEEPS_RELEASES;
+}
+
 /* ---- the rules ---- */
 
 /* Return true if our side has an entry, or if either side has it. */

@@ -17,6 +17,7 @@
 struct exchange_trees {
 	struct exchange_base base;
 	struct map *side[EXCHANGE_SIDES];
+	struct map *places[EXCHANGE_SIDES]; /* the paths of each id; see exchange_move.h */
 	struct exchange_git *git;
 	struct map *released; /* Its keys are the released paths. */
 	bool is_closed[EXCHANGE_SIDES]; /* no change may cross to this side */
@@ -43,6 +44,16 @@ enum exchange_privacy exchange_private_judge(const struct exchange_trees *t, str
 
 /* Return true if the names in a path keep it private, whatever the rules and releases are. */
 bool exchange_private_never_crosses(struct bytes path);
+
+enum exchange_release_change { /* what the move of a directory does to the releases in it */
+			       EXCHANGE_KEEPS_RELEASES,
+			       EXCHANGE_LOSES_RELEASE, /* a path that is released now would not be
+							*/
+			       EXCHANGE_GAINS_RELEASE,
+};
+
+enum exchange_release_change exchange_private_judge_move(const struct exchange_trees *t,
+							 struct bytes from, struct bytes to);
 
 /* Return true if a symbolic link at this path would lead out of the shared directory. */
 bool exchange_private_leads_out(const struct exchange_entry *link, struct bytes path);

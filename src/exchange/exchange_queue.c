@@ -12,6 +12,17 @@ constexpr uint64_t BURST_USEC = 3'000'000;
 constexpr unsigned BACKOFF_DOUBLINGS = 3;
 constexpr uint64_t RETRY_USEC_PER_PATH = 10'000; /* Many stuck paths must not keep a core busy. */
 constexpr uint64_t RETRY_REST_FACTOR = 10; /* nor may slow failures delay the other paths */
+constexpr unsigned DEFERRED_SAVES_MAX = 3; /* A file that is saved all the time must cross too. */
+
+struct closing { /* of a changed file */
+	enum exchange_side side;
+	uint64_t saved; /* 0 if neither side has such a file */
+};
+
+struct exchange_visit {
+	char *path;
+	struct closing closing; /* when the sweep began */
+};
 
 void exchange_queue_init(struct exchange_queue *q, struct exchange_ops ops,
 			 struct exchange_files files)
@@ -22,6 +33,7 @@ void exchange_queue_init(struct exchange_queue *q, struct exchange_ops ops,
 	q->trees.git = exchange_git_new(files, &q->trees.base);
 	for (size_t s = 0; s < EXCHANGE_SIDES; s++) {
 		q->trees.side[s] = exchange_tree_need(map_new());
+		q->trees.places[s] = exchange_tree_need(map_new());
 		q->held[s] = exchange_tree_need(map_new());
 	}
 }
@@ -29,8 +41,8 @@ void exchange_queue_init(struct exchange_queue *q, struct exchange_ops ops,
 static void end_sweep(struct exchange_queue *q)
 {
 	for (uint32_t i = 0; i < q->sweep.count; i++)
-		free(q->sweep.paths[i]);
-	free((void *)q->sweep.paths);
+		free(q->sweep.visits[i].path);
+	free(q->sweep.visits);
 	q->sweep = (typeof(q->sweep)){};
 }
 
@@ -43,6 +55,7 @@ void exchange_queue_fini(struct exchange_queue *q)
 	map_free(q->pending);
 	for (size_t s = 0; s < EXCHANGE_SIDES; s++) {
 		map_free(q->trees.side[s]);
+		map_free(q->trees.places[s]);
 		map_free(q->held[s]);
 	}
 }
@@ -89,6 +102,32 @@ static bool restarts_wait(const struct exchange_pending *p, const struct exchang
 	return false; /* Otherwise a file that is saved all the time would never cross. */
 }
 
+static struct closing closing_of(const struct exchange_queue *q, struct bytes path)
+{
+	const struct exchange_pair base = exchange_base_get(&q->trees.base, path);
+
+	for (enum exchange_side side = 0; side < EXCHANGE_SIDES; side++) {
+		const struct exchange_entry e = exchange_tree_get(q->trees.side[side], path);
+
+		if (e.saved && !exchange_plan_is_unchanged(&e, &base.side[side]))
+			return (struct closing){side, e.saved};
+	}
+	return (struct closing){};
+}
+
+/* Keep the sweep from copying the files that were closed after one that it leaves out. */
+static void lower_horizon(struct exchange_queue *q, struct bytes path,
+			  const struct exchange_pending *p)
+{
+	const struct closing closing = closing_of(q, path);
+	struct exchange_horizon *horizon = &q->sweep.horizons[closing.side];
+
+	if (!closing.saved || p->failures)
+		return;
+	if (!horizon->saved || closing.saved < horizon->saved)
+		*horizon = (struct exchange_horizon){closing.saved, p->due_usec};
+}
+
 /* Queue a path whose entry has changed from old to what the tree now has. */
 static void mark(struct exchange_queue *q, enum exchange_side side, struct bytes path,
 		 const struct exchange_entry *old, uint64_t now_usec)
@@ -107,6 +146,8 @@ static void mark(struct exchange_queue *q, enum exchange_side side, struct bytes
 		q->changed_usec = now_usec;
 	p.is_change |= is_change;
 	put_pending(q, path, &p);
+	if (q->sweep.count)
+		lower_horizon(q, path, &p);
 }
 
 static void remove_below(struct exchange_queue *q, enum exchange_side side, struct bytes dir,
@@ -119,6 +160,7 @@ static void remove_below(struct exchange_queue *q, enum exchange_side side, stru
 		const struct exchange_entry old = exchange_tree_get(below.map, path);
 
 		(void)map_del(q->trees.side[side], path);
+		exchange_move_index(&q->trees, side, path, &old, &(struct exchange_entry){});
 		mark(q, side, path, &old, now_usec);
 	}
 }
@@ -165,6 +207,7 @@ bool exchange_queue_update(struct exchange_queue *q, enum exchange_side side, st
 	exchange_tree_put(tree, path, entry);
 	if (!path.len)
 		return true;
+	exchange_move_index(&q->trees, side, path, &old, entry);
 	if (old.type == EXCHANGE_DIR &&
 	    (entry->type != old.type || !inode_equal(old.id, entry->id)))
 		remove_below(q, side, path, now_usec);
@@ -303,6 +346,25 @@ static bool keep_rules(struct exchange_queue *q, const struct exchange_action *a
 	return true;
 }
 
+/* Note the private entries of a directory that he is about to move.  Nothing may have judged them
+ * yet, and at its new path git's index may list their names. */
+static bool keep_holds(struct exchange_queue *q, const struct exchange_action *a)
+{
+	auto_exchange_walk below = {q->trees.side[EXCHANGE_OURS], .dir = a->from};
+
+	if (a->to != EXCHANGE_OURS || a->verb != EXCHANGE_RENAME)
+		return true;
+	while (exchange_tree_walk(&below)) {
+		const struct bytes path = bytes_text(below.path);
+		const enum exchange_privacy why = exchange_private_judge(&q->trees, path);
+
+		if (why == EXCHANGE_UNDECIDED)
+			return false;
+		exchange_private_remember(&q->trees, path, why);
+	}
+	return true;
+}
+
 static const char *const wait_texts[] = {
 	[EXCHANGE_AWAITS_SAVE] = "the file is still being written",
 	[EXCHANGE_AWAITS_RULES] = "the ignore rules or git's index cannot be read",
@@ -352,6 +414,10 @@ static bool execute(struct exchange_queue *q, struct exchange_action *a, char wh
 			       "the rules that it replaces cannot be read or kept");
 		return false;
 	}
+	if (!keep_holds(q, a)) {
+		(void)snprintf(why, EXCHANGE_WHY, "%s", wait_texts[EXCHANGE_AWAITS_RULES]);
+		return false;
+	}
 	const struct exchange_pair before = exchange_base_get(&q->trees.base, a->path);
 
 	if (exchange_plan_is_recorded_first(a))
@@ -380,6 +446,19 @@ static void note_success(struct exchange_queue *q, const struct exchange_action 
 		q->cause_usec = old.since_usec;
 }
 
+/* Examine the paths to which an action has moved the base.  Neither side may have them. */
+static void review_moved(struct exchange_queue *q, const struct exchange_action *a)
+{
+	auto_exchange_walk below = {q->trees.base.pairs, .dir = a->path};
+	const uint64_t now = q->ops.now_usec(q->ops.arg);
+
+	if (!a->was.len)
+		return;
+	mark_as_is(q, a->to, a->path, now);
+	while (exchange_tree_walk(&below))
+		mark_as_is(q, a->to, bytes_text(below.path), now);
+}
+
 /* Take one action for a path.  Returns false if the exchange must pause. */
 static bool take_action(struct exchange_queue *q, struct bytes path, struct exchange_action *a)
 {
@@ -395,18 +474,33 @@ static bool take_action(struct exchange_queue *q, struct bytes path, struct exch
 	}
 	if (a->verb == EXCHANGE_RECORD) {
 		exchange_plan_record(&q->trees, a, (struct inode_id){});
+		review_moved(q, a);
 		return true;
 	}
 	if (a->verb == EXCHANGE_WAIT) {
 		postpone(q, path, a->to, wait_texts[a->wait], began);
 		return true;
 	}
-	if (!execute(q, a, why))
+	/* Each path in a directory leads to its move, which must not fail once for each of them. */
+	const bool is_for_other = a->was.len && !bytes_equal(a->path, path);
+	const struct exchange_pending other = get_pending(q, a->path, began);
+
+	if (is_for_other && other.failures && other.due_usec > began) {
+		postpone(q, path, a->to, other.why, began);
+		return true;
+	}
+	const bool is_done = execute(q, a, why);
+
+	if (!is_done && is_for_other)
+		postpone(q, a->path, a->to, why, began);
+	if (!is_done)
 		postpone(q, path, a->to, why, began);
-	else if (a->path.len == path.len)
+	else if (bytes_equal(a->path, path))
 		note_success(q, a, began);
 	const bool may_go_on = q->ops.refresh(q->ops.arg);
 
+	if (is_done)
+		review_moved(q, a);
 	q->cause_usec = 0;
 	return may_go_on;
 }
@@ -431,33 +525,76 @@ uint64_t exchange_queue_due(const struct exchange_queue *q)
 	return first;
 }
 
-static void begin_sweep(struct exchange_queue *q)
+/* Take the paths that are due.  Returns false if there are none, or if the exchange must pause. */
+static bool begin_sweep(struct exchange_queue *q)
 {
 	struct bytes path = bytes_text(""), value;
+	bool has_our_file = false;
 
 	q->sweep.began_usec = q->ops.now_usec(q->ops.arg);
 	while (map_next(q->pending, path, true, &path, &value)) {
 		const struct exchange_pending p = exchange_queue_pending(value);
 
-		if (due_usec(q, &p) > q->sweep.began_usec)
+		if (due_usec(q, &p) > q->sweep.began_usec) {
+			lower_horizon(q, path, &p);
 			continue;
-		q->sweep.paths = (char **)exchange_tree_need(
-			room_for_one((void *)q->sweep.paths, q->sweep.count, &q->sweep.capacity,
-				     sizeof(char *)));
-		q->sweep.paths[q->sweep.count++] = exchange_tree_join(path, bytes_text(""));
+		}
+		const struct exchange_visit next = {exchange_tree_join(path, bytes_text("")),
+						    closing_of(q, path)};
+
+		q->sweep.visits = exchange_tree_need(room_for_one(
+			q->sweep.visits, q->sweep.count, &q->sweep.capacity, sizeof(next)));
+		q->sweep.visits[q->sweep.count++] = next;
+		has_our_file |= next.closing.saved && next.closing.side == EXCHANGE_OURS;
 	}
+	if (!has_our_file)
+		return q->sweep.count > 0;
+	/* A large file gets its version after a small one that was closed later. */
+	q->ops.await_saves(q->ops.arg);
+	return q->ops.refresh(q->ops.arg);
 }
 
-static bool visit(struct exchange_queue *q, struct bytes path)
+/* Leave a file to a later sweep if one that was closed earlier may have yet to cross. */
+static bool defer(struct exchange_queue *q, const struct exchange_visit *v)
 {
+	const struct bytes path = bytes_text(v->path);
+	const struct closing now = closing_of(q, path);
+	const struct exchange_horizon *horizon = &q->sweep.horizons[now.side];
+	struct exchange_pending p = get_pending(q, path, q->sweep.began_usec);
+	const bool is_beyond = horizon->saved && now.saved > horizon->saved;
+
+	if (!is_beyond && now.saved == v->closing.saved)
+		return false;
+	if (p.deferred_saves >= DEFERRED_SAVES_MAX)
+		return false;
+	if (is_beyond)
+		p.due_usec = MAX(p.due_usec, horizon->due_usec);
+	p.deferred_saves += now.saved != p.deferred_save;
+	p.deferred_save = now.saved;
+	put_pending(q, path, &p);
+	return true;
+}
+
+static bool copies_file(const struct exchange_action *a)
+{
+	return (a->verb == EXCHANGE_CREATE || a->verb == EXCHANGE_REPLACE) &&
+	       a->source.type == EXCHANGE_FILE && a->phase == EXCHANGE_WRITES;
+}
+
+static bool visit(struct exchange_queue *q, const struct exchange_visit *v)
+{
+	const struct bytes path = bytes_text(v->path);
 	struct bytes value;
 
 	while (map_get(q->pending, path, &value) &&
 	       exchange_queue_pending(value).due_usec <= q->sweep.began_usec) {
 		exchange_private_review(&q->trees, path);
-		struct exchange_action a = exchange_plan_decide(&q->trees, path);
+		auto_exchange_move move = exchange_move_find(&q->trees, path);
+		struct exchange_action a = exchange_plan_decide(&q->trees, path, &move);
 
 		if (a.phase > q->sweep.phase)
+			break;
+		if (copies_file(&a) && defer(q, v))
 			break;
 		if (!take_action(q, path, &a))
 			return false;
@@ -465,19 +602,35 @@ static bool visit(struct exchange_queue *q, struct bytes path)
 	return true;
 }
 
+static int compare_closings(const void *first, const void *second)
+{
+	const struct exchange_visit *a = first, *b = second;
+
+	if (a->closing.saved != b->closing.saved)
+		return a->closing.saved < b->closing.saved ? -1 : 1;
+	return strcmp(a->path, b->path);
+}
+
+static int compare_bottom_up(const void *first, const void *second)
+{
+	const struct exchange_visit *a = first, *b = second;
+
+	return strcmp(b->path, a->path);
+}
+
 bool exchange_queue_step(struct exchange_queue *q)
 {
-	if (!q->sweep.count)
-		begin_sweep(q);
-	if (!q->sweep.count)
+	if (!q->sweep.count && !begin_sweep(q)) {
+		end_sweep(q);
 		return false;
-	const uint32_t next = q->sweep.next++;
-	const uint32_t i = q->sweep.phase == EXCHANGE_REMOVALS ? q->sweep.count - 1 - next : next;
-	const bool may_go_on = visit(q, bytes_text(q->sweep.paths[i]));
+	}
+	const bool may_go_on = visit(q, &q->sweep.visits[q->sweep.next++]);
 
 	if (q->sweep.next == q->sweep.count) {
 		q->sweep.next = 0;
 		q->sweep.phase++;
+		qsort(q->sweep.visits, q->sweep.count, sizeof(*q->sweep.visits),
+		      q->sweep.phase == EXCHANGE_WRITES ? compare_closings : compare_bottom_up);
 	}
 	if (!may_go_on || q->sweep.phase == EXCHANGE_PHASES)
 		end_sweep(q);

@@ -6,6 +6,9 @@
  * the trees.  A change must *settle* for a second.  Temporary files are gone by then, a new file
  * has its ignore rule, both halves of a rename are known, and a mass deletion has raised its alert.
  *
+ * The files of one side cross in the order of their versions, which is the order of closing.  So a
+ * file is *deferred* while an earlier one has yet to settle, unless that one has failed.
+ *
  * A *sweep* takes the paths that are due, and visits them once for each phase.  This module makes
  * no system call: the caller supplies the time, and executes the actions.
  */
@@ -30,11 +33,15 @@ struct exchange_ops {
 	/* Execute an action, unless its target has changed.  It may change the source's time. */
 	bool (*execute)(void *arg, struct exchange_action *action, struct inode_id *ret_created,
 			char why[EXCHANGE_WHY]);
+	/* Wait until each file of ours that this computer has closed has its version. */
+	void (*await_saves)(void *arg);
 };
 
 struct exchange_pending { /* a path that needs a decision */
 	uint64_t since_usec, due_usec;
 	bool is_change; /* it is not only the result of an action */
+	unsigned deferred_saves; /* how many of its versions were deferred */
+	uint64_t deferred_save; /* the timestamp of the last one */
 	unsigned failures;
 	enum exchange_side to; /* these two describe the last failure */
 	char why[EXCHANGE_WHY];
@@ -49,10 +56,13 @@ struct exchange_queue {
 	uint64_t changed_usec; /* when either side last changed by itself */
 	uint64_t cause_usec; /* since when the clash has waited whose copy is being read, or 0 */
 	struct {
-		char **paths;
+		struct exchange_visit *visits;
 		uint32_t count, capacity, next;
 		enum exchange_phase phase;
 		uint64_t began_usec;
+		struct exchange_horizon { /* the earliest version that the sweep leaves out */
+			uint64_t saved, due_usec;
+		} horizons[EXCHANGE_SIDES];
 	} sweep;
 };
 

@@ -18,6 +18,7 @@
 #include "exchange/exchange_place.h"
 #include "exchange/exchange_publish.h"
 #include "exchange/exchange_report.h"
+#include "exchange/exchange_restore.h"
 #include "exchange/exchange_write.h"
 #include "os/clock.h"
 #include "os/fdio.h"
@@ -57,27 +58,6 @@ struct exchange_share {
 };
 
 /* ---- pauses ---- */
-
-/* A store that was moved, restored or made anew may lack files that nobody has removed.  Without a
- * base, nothing is removed, and equal files are found by comparing them. */
-static void check_store(struct exchange_share *s, enum exchange_side side)
-{
-	struct exchange_base *base = &s->queue.trees.base;
-	const uint8_t key[] = {EXCHANGE_NOTE_STORE, (uint8_t)side};
-	auto_exchange_walk known = {base->pairs, .dir = bytes_text("")};
-	uint8_t incarnation[sizeof(uint64_t)];
-	struct bytes noted;
-
-	bytes_put_u64(incarnation, s->folders[side].incarnation);
-	if (map_get(base->notes, BYTES_OF(key), &noted) &&
-	    bytes_equal(noted, BYTES_OF(incarnation)))
-		return;
-	while (exchange_tree_walk(&known))
-		exchange_base_put(base, bytes_text(known.path), &(struct exchange_pair){});
-	exchange_base_note(base, BYTES_OF(key), BYTES_OF(incarnation));
-	for (enum exchange_side each = 0; each < EXCHANGE_SIDES; each++)
-		exchange_queue_review(&s->queue, each, bytes_text(""), clock_usec());
-}
 
 /* The notes about the directory: its last path after a slash, and its id after a restore. */
 static const uint8_t path_key[] = {EXCHANGE_NOTE_DIRECTORY, 'p'};
@@ -150,13 +130,27 @@ static enum exchange_pause read_sides(struct exchange_share *s)
 			return EXCHANGE_PAUSE_MISSING;
 		if (reading != EXCHANGE_READ)
 			return EXCHANGE_PAUSE_UNREADABLE;
-		check_store(s, side);
+		exchange_restore_check(&s->folders[side]);
 	}
 	/* A stamp can change without an entry in the feed. */
 	if (failed && !exchange_folder_reread(&s->folders[s->failed_side], bytes_text(failed), now))
 		return EXCHANGE_PAUSE_UNREADABLE;
 	return exchange_folder_load_rules(&s->folders[EXCHANGE_OURS]) ? EXCHANGE_RUNS
 								      : EXCHANGE_PAUSE_UNREADABLE;
+}
+
+static enum exchange_pause read_sides_with_base(struct exchange_share *s)
+{
+	enum exchange_pause pause = read_sides(s);
+
+	if (pause || !exchange_restore_is_pending(&s->queue.trees.base))
+		return pause;
+	if (!exchange_restore_has_caught_up(s->folders))
+		return EXCHANGE_PAUSE_CATCHING_UP;
+	pause = read_sides(s);
+	if (pause)
+		return pause;
+	return exchange_restore_rebuild(s->folders) ? EXCHANGE_RUNS : EXCHANGE_PAUSE_CATCHING_UP;
 }
 
 static bool load_base(struct exchange_share *s)
@@ -182,7 +176,7 @@ static enum exchange_pause find_pause(struct exchange_share *s)
 		return s->ordered_pause;
 	if (!load_base(s))
 		return EXCHANGE_PAUSE_CANNOT_SAVE;
-	const enum exchange_pause reading = read_sides(s);
+	const enum exchange_pause reading = read_sides_with_base(s);
 
 	if (reading)
 		return reading;
@@ -234,6 +228,13 @@ static bool on_refresh(void *share)
 	(void)save_unless_batching(s); /* first, so that a kill finds the last action recorded */
 	s->pause = find_pause(s);
 	return save_unless_batching(s);
+}
+
+static void on_await_saves(void *share)
+{
+	struct exchange_share *s = share;
+
+	exchange_folder_await_saves(&s->folders[EXCHANGE_OURS]);
 }
 
 static struct exchange_file file_of(const struct exchange_share *s, enum exchange_side side,
@@ -319,7 +320,8 @@ struct exchange_share *exchange_share_open(struct exchange_daemon *daemon, int d
 	s->noticed_changes = UINT64_MAX;
 	s->has_unflushed = true; /* The previous process may have been killed in a batch. */
 	exchange_queue_init(&s->queue,
-			    (struct exchange_ops){s, on_now, on_refresh, on_is_equal, on_execute},
+			    (struct exchange_ops){s, on_now, on_refresh, on_is_equal, on_execute,
+						  on_await_saves},
 			    (struct exchange_files){s, on_find, on_read, on_keep,
 						    exchange_local_find_excludes});
 	*ours = (struct exchange_folder){
@@ -473,6 +475,7 @@ static bool report_state(struct exchange_share *s)
 		[EXCHANGE_PAUSE_MISSING] = "missing",
 		[EXCHANGE_PAUSE_UNREADABLE] = "unreadable",
 		[EXCHANGE_PAUSE_CANNOT_SAVE] = "cannot_save",
+		[EXCHANGE_PAUSE_CATCHING_UP] = "catching_up",
 		[EXCHANGE_PAUSE_BRANCH] = "branch",
 		[EXCHANGE_PAUSE_MASS_CHANGE] = "mass_change"};
 	json_auto_t *state = json_object();
@@ -505,6 +508,8 @@ static bool must_poll(const struct exchange_share *s)
 	if (s->pause == EXCHANGE_PAUSE_BRANCH)
 		return s->has_outer_head;
 	if (s->pause == EXCHANGE_PAUSE_REVOKED_MEMBER) /* A change of the roster alone ends it. */
+		return true;
+	if (s->pause == EXCHANGE_PAUSE_CATCHING_UP) /* A connection alone may end it. */
 		return true;
 	return s->pause == EXCHANGE_PAUSE_CANNOT_SAVE;
 }

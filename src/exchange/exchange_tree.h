@@ -39,10 +39,15 @@ struct exchange_entry {
 	uint16_t climb; /* how many directories the target of a link goes up */
 	struct inode_id id; /* it follows a rename */
 	struct inode_id file; /* by which the version is read */
+	/* The file that continues this one, which a concurrent rename has brought back; or zeros.
+	 */
+	struct inode_id successor;
 	/* A file without a version has {0, 0}.  A link has the hash of its target. */
 	struct dot version;
 	uint64_t size;
 	int64_t mtime_ns;
+	uint64_t saved; /* the timestamp of a file's version, or 0 */
+	int64_t changed_ms; /* the time of its last change of any kind */
 	char stamp[33]; /* "" while a file is being written */
 };
 

@@ -74,6 +74,7 @@ static json_t *copy_file(const struct job *j)
 	    exchange_git_is_project(j->to->queue->trees.git, exchange_tree_parent(a->path)))
 		a->source.mtime_ns = MAX(a->source.mtime_ns, (clock_wall_ms() + 1) * 1'000'000);
 	field_set_flag(o, "replace", replaces);
+	field_set_flag(o, "continues", a->continues);
 	field_set_number(o, "mode", a->source.mode);
 	field_set_signed(o, "mtime_ns", a->source.mtime_ns);
 	return exchange_daemon_copy(j->to->daemon,
@@ -154,38 +155,88 @@ static json_t *set_attributes(const struct job *j)
 	return ask(j, "set_attributes", o);
 }
 
-static json_t *move(const struct job *j, struct bytes from, struct bytes to)
+static json_t *move(const struct job *j, const struct exchange_entry *entry, struct bytes from,
+		    struct bytes to)
 {
-	json_t *o = request_for(j->to, from, &j->action->target);
+	json_t *o = request_for(j->to, from, entry);
 
 	exchange_folder_put_path(j->to, o, "to", to);
 	return ask(j, "rename", o);
 }
 
-static json_t *move_aside(const struct job *j)
+/* After a kill between the two requests, the file has its latest contents and its old name. */
+static json_t *follow(const struct job *j)
 {
 	const struct exchange_action *a = j->action;
+	json_auto_t *removal = ask(j, "delete", request_for(j->to, a->path, &a->target));
+
+	return removal ? move(j, &a->source, a->from, a->path) : nullptr;
+}
+
+/* Return a conflict name for a path that neither side has.  The caller frees it. */
+static char *find_conflict_path(const struct job *j, struct bytes original)
+{
 	struct map *const *trees = j->to->queue->trees.side;
 	uint8_t name[NAME_BYTES_MAX];
 
 	for (int64_t ms = clock_wall_ms();; ms += 1000) {
-		const size_t len = names_conflict(exchange_tree_name(a->path), hlc_from_ms(ms),
+		const size_t len = names_conflict(exchange_tree_name(original), hlc_from_ms(ms),
 						  j->guest, name);
-		auto_free char *text = exchange_tree_join(exchange_tree_parent(a->path),
-							  (struct bytes){name, len});
-		const struct bytes path = bytes_text(text);
+		char *path = exchange_tree_join(exchange_tree_parent(original),
+						(struct bytes){name, len});
 
-		if (exchange_tree_get(trees[EXCHANGE_OURS], path).type ||
-		    exchange_tree_get(trees[EXCHANGE_THEIRS], path).type)
-			continue;
-		json_t *answer = move(j, a->path, path);
-
-		/* The rename has shown that the file is saved.  After a kill between the two
-		 * requests, the name still says what the file is. */
-		if (answer && a->target.type == EXCHANGE_FILE)
-			json_decref(mark_conflict(j, path));
-		return answer;
+		if (!exchange_tree_get(trees[EXCHANGE_OURS], bytes_text(path)).type &&
+		    !exchange_tree_get(trees[EXCHANGE_THEIRS], bytes_text(path)).type)
+			return path;
+		free(path);
 	}
+}
+
+static json_t *move_aside(const struct job *j)
+{
+	const struct exchange_action *a = j->action;
+	auto_free char *path = find_conflict_path(j, a->path);
+	json_t *answer = move(j, &a->target, a->path, bytes_text(path));
+
+	/* The rename has shown that the file is saved.  After a kill between the two requests, the
+	 * name still says what the file is. */
+	if (answer && a->target.type == EXCHANGE_FILE)
+		json_decref(mark_conflict(j, bytes_text(path)));
+	return answer;
+}
+
+/* Only a file can be listed as a conflict, so write one that explains the refusal.  It goes into
+ * his folder, and crosses like any other copy. */
+static json_t *explain_refusal(const struct job *j)
+{
+	static const char *const reasons[] = {
+		[EXCHANGE_REFUSED_BY_MEMBER] = "a member's rename at the same time contradicts it",
+		[EXCHANGE_REFUSED_BY_RULES] =
+			"the members' ignore rules or repository need it there",
+		[EXCHANGE_REFUSED_BY_RELEASE] =
+			"a path that the members have released needs it there",
+		[EXCHANGE_REFUSED_TO_SPLIT] = "the members' private files in it cannot move along",
+		[EXCHANGE_REFUSED_AS_READER] = "the guest may only read",
+	};
+	const struct exchange_action *a = j->action;
+	auto_free char *path = find_conflict_path(j, bytes_text("undone rename.txt"));
+	auto_free char *text = nullptr;
+
+	if (asprintf(&text,
+		     "%s has renamed \"%.*s\" to \"%.*s\".\npeerfs has undone that, because %s.\n"
+		     "Nothing is lost, and a member can rename it. Remove this file when you have "
+		     "read it.\n",
+		     j->guest, (int)a->was.len, (const char *)a->was.at, (int)a->from.len,
+		     (const char *)a->from.at, reasons[a->refusal]) < 0)
+		(void)exchange_tree_need(nullptr);
+	json_t *o = exchange_folder_request(j->to, bytes_text(path));
+
+	field_set_number(o, "mode", 0644);
+	json_t *answer = exchange_daemon_write(j->to->daemon, bytes_text(text), o, j->why);
+
+	if (answer)
+		json_decref(mark_conflict(j, bytes_text(path)));
+	return answer;
 }
 
 static json_t *run(const struct job *j)
@@ -193,7 +244,11 @@ static json_t *run(const struct job *j)
 	const struct exchange_action *a = j->action;
 
 	if (a->verb == EXCHANGE_RENAME)
-		return move(j, a->from, a->path);
+		return move(j, &a->target, a->from, a->path);
+	if (a->verb == EXCHANGE_FOLLOW)
+		return follow(j);
+	if (a->verb == EXCHANGE_REFUSE)
+		return explain_refusal(j);
 	if (a->verb == EXCHANGE_CLASH)
 		return move_aside(j);
 	if (a->verb == EXCHANGE_SET)
@@ -239,6 +294,14 @@ static void note_ignored(const struct job *j)
 	}
 }
 
+/* Return true if an entry that an action changes is being written. */
+static bool lacks_stamp(const struct exchange_action *a)
+{
+	if (a->verb == EXCHANGE_FOLLOW && !a->source.stamp[0])
+		return true;
+	return a->target.type && !a->target.stamp[0];
+}
+
 bool exchange_write_action(struct exchange_folder folders[EXCHANGE_SIDES], const char *guest,
 			   struct exchange_action *action, struct inode_id *ret_created,
 			   char why[EXCHANGE_WHY])
@@ -246,7 +309,7 @@ bool exchange_write_action(struct exchange_folder folders[EXCHANGE_SIDES], const
 	const struct job job = {&folders[exchange_tree_other(action->to)], &folders[action->to],
 				guest, action, why};
 
-	if (action->target.type && !action->target.stamp[0]) {
+	if (lacks_stamp(action)) {
 		(void)snprintf(why, EXCHANGE_WHY, "a program has the file open for writing");
 		return false;
 	}

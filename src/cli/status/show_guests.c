@@ -100,6 +100,9 @@ json_t *show_guests_explain_pause(const json_t *share)
 		return json_string("The directory was removed, or is in the trash.");
 	if (field_is(exchange, "pause", "unreadable"))
 		return json_string("The directory, or the guest's folder, cannot be read.");
+	if (field_is(exchange, "pause", "catching_up"))
+		return json_string("The inviting computer's store was restored or moved. It must "
+				   "first reach another member of the folder, and of the guest's.");
 	if (field_is(exchange, "pause", "branch"))
 		return json_sprintf("git is not on the branch %s, which the guest was invited to.",
 				    field_text(exchange, "branch"));
@@ -172,6 +175,9 @@ static void offer_resumption(json_t *p, const json_t *share)
 	} else if (field_is(exchange, "pause", "revoked_member")) {
 		problem_fix(p, "To see how to remove it", "peerfs status %s",
 			    output_quote(field_text(share, "guest_folder")));
+	} else if (field_is(exchange, "pause", "catching_up")) {
+		problem_fix(p, "Turn one of each on. To see who is offline",
+			    "peerfs status --verbose");
 	} else if (field_is(exchange, "pause", "branch")) {
 		problem_fix(p, "To resume, run in that repository", "git switch %s",
 			    output_quote(field_text(exchange, "branch")));

@@ -31,11 +31,27 @@ static struct world {
 	struct wr log;
 	uint64_t now_usec, seed;
 	struct rng rng;
-	bool has_faults, is_killed, dies_after_removal, cannot_keep_rules;
+	bool has_faults, is_killed, cannot_keep_rules;
 	unsigned edits_to_come; /* she edits "busy" again during so many actions */
 	unsigned marks_to_refuse;
-	unsigned executed[EXCHANGE_CLASH + 1];
+	const char *refused; /* a path that cannot be written */
+	struct exchange_entry ingested; /* the file "large", until it has its version */
+	char released[32]; /* the last path that she has released */
+	const char *rules; /* the text of each rule file of hers other than the first */
+	struct exchange_entry replaced[EXCHANGE_SIDES]; /* by the last edit in place that crossed */
+	unsigned actions_to_live; /* it is killed after so many actions, unless that is 0 */
+	unsigned attempts, executed[EXCHANGE_CLASH + 1];
 } w;
+
+/* Return the next action for a path, without the paths that it borrows. */
+static struct exchange_action decide(const char *path)
+{
+	auto_exchange_move step = exchange_move_find(&w.queue.trees, bytes_text(path));
+	struct exchange_action a = exchange_plan_decide(&w.queue.trees, bytes_text(path), &step);
+
+	a.path = a.from = a.was = (struct bytes){};
+	return a;
+}
 
 static void fail_with_trees(const char *condition)
 {
@@ -45,7 +61,7 @@ static void fail_with_trees(const char *condition)
 		while (exchange_tree_walk(&all)) {
 			const struct bytes path = bytes_text(all.path);
 			const struct exchange_entry e = exchange_tree_get(all.map, path);
-			const struct exchange_action a = exchange_plan_decide(&w.queue.trees, path);
+			const struct exchange_action a = decide(all.path);
 
 			print_message("%s %s: type %d, mode %o, time %d, action %d, privacy %d\n",
 				      side ? "his" : "her", all.path, e.type, e.mode,
@@ -95,6 +111,7 @@ static bool has_parent(enum exchange_side side, const char *path)
 static struct exchange_entry with_token(struct exchange_entry e, uint64_t token)
 {
 	e.version = (struct dot){1, fresh()};
+	e.saved = e.version.op;
 	w.token_of[e.version.op] = token;
 	return e;
 }
@@ -162,6 +179,7 @@ static void user_write(enum exchange_side side, const char *path, bool is_in_pla
 		e = (struct exchange_entry){EXCHANGE_FILE, .mode = 0644, .id = {1, token},
 					    .size = 1};
 	e.mtime_ns = (int64_t)token;
+	e.successor = (struct inode_id){};
 	put(side, path, with_token(e, token));
 }
 
@@ -195,6 +213,15 @@ static void user_mark(enum exchange_side side, const char *path, bool is_conflic
 		put(side, path, e);
 }
 
+/* A rename arrives from a computer that had not seen the last edit that has crossed. */
+static void user_rename_late(enum exchange_side side, const char *path)
+{
+	if (!has_parent(side, path) || get(side, path).type)
+		return;
+	put(side, path, w.replaced[side]);
+	w.replaced[side] = (struct exchange_entry){};
+}
+
 static void random_path(char ret[32], bool may_be_private)
 {
 	static const char *const names[] = {"a", "b", "c", ".env", "a.key", ".git", ".gitignore"};
@@ -205,11 +232,54 @@ static void random_path(char ret[32], bool may_be_private)
 		       names[rng_below(&w.rng, count)]);
 }
 
+/* Return a random path of a side, or "".  The caller frees it. */
+static char *pick_path(enum exchange_side side, bool is_dir)
+{
+	struct bytes path = bytes_text(""), unused;
+
+	for (uint64_t k = rng_below(&w.rng, map_count(w.folder[side])); k > 0; k--)
+		(void)map_next(w.folder[side], path, true, &path, &unused);
+	if (is_dir && exchange_tree_get(w.folder[side], path).type != EXCHANGE_DIR)
+		path = exchange_tree_parent(path);
+	return exchange_tree_join(path, bytes_text(""));
+}
+
+/* Move an entry to a random path.  Most of those are taken, or lack their directory. */
+static bool move_anywhere(enum exchange_side side, const char *from)
+{
+	char to[32];
+
+	for (unsigned k = 0; k < 4; k++) {
+		random_path(to, false);
+		if (move(side, from, to))
+			return true;
+	}
+	return false;
+}
+
+/* Move a directory.  The other side often moves the same one. */
+static void random_directory_move(enum exchange_side side)
+{
+	auto_free char *dir = pick_path(side, true);
+
+	if (dir[0] && !is_private(dir) && move_anywhere(side, dir) && rng_below(&w.rng, 4))
+		(void)move_anywhere(exchange_tree_other(side), dir);
+}
+
+static void random_edit(enum exchange_side side)
+{
+	auto_free char *path = pick_path(side, false);
+
+	if (get(side, path).type == EXCHANGE_FILE && !has_name(path, ".gitignore") &&
+	    !is_private(path))
+		user_write(side, path, true);
+}
+
 static void random_change(void)
 {
 	static const char *const targets[] = {"a", "../a", "../../a", "/etc", "a/../.."};
 	const enum exchange_side side = rng_below(&w.rng, 2) ? OURS : THEIRS;
-	const uint64_t kind = rng_below(&w.rng, 16);
+	const uint64_t kind = rng_below(&w.rng, 27);
 	char path[32], other[32];
 
 	random_path(path, kind < 8);
@@ -228,8 +298,14 @@ static void random_change(void)
 		(void)move(side, path, other);
 	else if (kind < 15)
 		user_chmod(side, path);
-	else
+	else if (kind < 16)
 		user_make(side, path, targets[rng_below(&w.rng, ARRAY_LEN(targets))]);
+	else if (kind < 19)
+		random_edit(side);
+	else if (kind < 22)
+		user_rename_late(side, other);
+	else
+		random_directory_move(side);
 }
 
 /* ---- the exchange's operations ---- */
@@ -265,6 +341,13 @@ static bool on_refresh(void *)
 	return true;
 }
 
+static void on_await_saves(void *)
+{
+	if (w.ingested.type)
+		put(OURS, "large", w.ingested);
+	w.ingested = (struct exchange_entry){};
+}
+
 static enum exchange_answer on_is_equal(void *, const struct exchange_entry *ours,
 					enum exchange_side, const struct exchange_entry *file,
 					char[EXCHANGE_WHY])
@@ -290,6 +373,13 @@ static bool apply(const struct exchange_action *a, const char *path, const char 
 
 	if (a->verb == EXCHANGE_RENAME)
 		return move(a->to, changed, path);
+	if (a->verb == EXCHANGE_FOLLOW) {
+		put(a->to, path, (struct exchange_entry){});
+		return strcmp(get(a->to, changed).stamp, a->source.stamp) == 0 &&
+		       move(a->to, changed, path);
+	}
+	if (a->verb == EXCHANGE_REFUSE)
+		return true;
 	if (a->verb == EXCHANGE_MARK) {
 		user_mark(a->to, path, true);
 		return true;
@@ -316,7 +406,12 @@ static bool apply(const struct exchange_action *a, const char *path, const char 
 		require(e.type != EXCHANGE_LINK || !exchange_private_leads_out(&e, a->path));
 		e.is_conflict = false;
 		e.id = *ret_created = (struct inode_id){1, fresh()};
+		e.successor = (struct inode_id){};
 		e = e.type == EXCHANGE_FILE ? with_token(e, token_of(e)) : e;
+	}
+	if (a->continues && !has_name(path, ".gitignore")) {
+		w.replaced[a->to] = a->target;
+		w.replaced[a->to].successor = e.id;
 	}
 	put(a->to, path, e);
 	return true;
@@ -332,11 +427,15 @@ static bool on_execute(void *, struct exchange_action *a, struct inode_id *ret_c
 	wr_bytes(&w.log, wr_view(&w.queue.trees.base.unsaved));
 	wr_reset(&w.queue.trees.base.unsaved);
 	require(!is_private(path));
-	if (a->to == OURS && a->verb != EXCHANGE_SET)
+	require(a->to != OURS || !is_private(changed));
+	if (a->to == OURS && a->verb != EXCHANGE_SET && a->verb != EXCHANGE_RENAME)
 		require_public(OURS, changed);
 	if (w.has_faults && !rng_below(&w.rng, 4))
 		random_change();
-	if (strcmp(get(a->to, changed).stamp, a->target.stamp) != 0)
+	const char *target = a->verb == EXCHANGE_FOLLOW ? path : changed;
+
+	w.attempts++;
+	if (a->verb != EXCHANGE_REFUSE && strcmp(get(a->to, target).stamp, a->target.stamp) != 0)
 		return false;
 	if (w.has_faults && !rng_below(&w.rng, 20)) { /* a full disk, or a kill */
 		w.is_killed = rng_below(&w.rng, 2);
@@ -346,6 +445,8 @@ static bool on_execute(void *, struct exchange_action *a, struct inode_id *ret_c
 		w.marks_to_refuse--;
 		return false;
 	}
+	if (w.refused && strcmp(path, w.refused) == 0)
+		return false;
 	if (!apply(a, path, changed, ret_created))
 		return false;
 	w.executed[a->verb]++;
@@ -354,7 +455,7 @@ static bool on_execute(void *, struct exchange_action *a, struct inode_id *ret_c
 		user_write(OURS, "busy", true);
 	}
 	w.is_killed = w.has_faults && !rng_below(&w.rng, 10);
-	w.is_killed |= w.dies_after_removal && a->verb == EXCHANGE_REMOVE;
+	w.is_killed |= w.actions_to_live && !--w.actions_to_live;
 	return true;
 }
 
@@ -371,6 +472,8 @@ static bool on_read(void *, struct bytes, const struct exchange_entry *file, str
 
 	if (token == RULES_TOKEN)
 		wr_bytes(to, bytes_text("*.key\n"));
+	else if (w.rules && w.tokens[token].author == OURS)
+		wr_bytes(to, bytes_text(w.rules));
 	else
 		wr_bytes(to, bytes_text(token % 2 ? "!*.key\n.aws\n" : ".aws\n"));
 	return true;
@@ -392,9 +495,12 @@ static void start_exchange(void)
 {
 	exchange_queue_init(
 		&w.queue,
-		(struct exchange_ops){nullptr, on_now, on_refresh, on_is_equal, on_execute},
+		(struct exchange_ops){nullptr, on_now, on_refresh, on_is_equal, on_execute,
+				      on_await_saves},
 		(struct exchange_files){nullptr, on_find, on_read, on_keep, on_find_excludes});
 	require(exchange_base_load(&w.queue.trees.base, wr_view(&w.log)) == w.log.len);
+	if (w.released[0])
+		exchange_tree_store(w.queue.trees.released, bytes_text(w.released), bytes_text(""));
 	w.is_killed = false;
 	for (enum exchange_side side = 0; side < EXCHANGE_SIDES; side++)
 		exchange_queue_reset(&w.queue, side, w.now_usec);
@@ -453,6 +559,7 @@ static void end(void)
 
 static void release(const char *path)
 {
+	(void)snprintf(w.released, sizeof(w.released), "%s", path);
 	exchange_tree_store(w.queue.trees.released, bytes_text(path), bytes_text(""));
 	for (enum exchange_side side = 0; side < EXCHANGE_SIDES; side++)
 		exchange_queue_review(&w.queue, side, bytes_text(""), w.now_usec);
@@ -461,7 +568,7 @@ static void release(const char *path)
 /* Run commands that commas separate.  "she" or "he" comes first, and "." lets all changes cross. */
 static void run_script(const char *script)
 {
-	char *rest, copy[128], who[8], verb[8], path[32], other[32];
+	char *rest, copy[192], who[8], verb[8], path[32], other[32];
 
 	assert_true(snprintf(copy, sizeof(copy), "%s", script) < (int)sizeof(copy));
 	for (const char *line = strtok_r(copy, ",", &rest); line;
@@ -483,6 +590,8 @@ static void run_script(const char *script)
 			user_make(side, path, words == 4 ? other : nullptr);
 		else if (strcmp(verb, "rm") == 0)
 			user_remove(side, path);
+		else if (strcmp(verb, "late") == 0)
+			user_rename_late(side, path);
 		else if (strcmp(verb, "chmod") == 0)
 			user_chmod(side, path);
 		else if (strcmp(verb, "mark") == 0 || strcmp(verb, "accept") == 0)
@@ -518,22 +627,25 @@ static const struct row {
 	{"she write f, ., he mv f g, she rm f", "g", EXCHANGE_CREATE, OURS},
 	{"she mkdir d, she write d/f, ., she mv d e", "e", EXCHANGE_RENAME, THEIRS},
 	{"she mkdir d, she write d/f, ., he rm d", "d", EXCHANGE_WAIT, OURS},
+	{"she mkdir d, ., he rm d, she rm d, she mkdir d", "d", EXCHANGE_CREATE, THEIRS},
 	/* The mark of a conflict copy. */
 	{"she write f, ., she mark f", "f", EXCHANGE_MARK, THEIRS},
 	{"she write f, ., he mark f", "f", EXCHANGE_MARK, OURS},
 	{"she write f, ., he mark f, she mark f", "f", EXCHANGE_RECORD, 0},
 	{"she write f, she mark f, ., he accept f", "f", EXCHANGE_RECORD, 0},
 	{"she write f, she mark f, ., he accept f, .", "f", EXCHANGE_NOTHING, 0},
-	/* He moves and removes only what he had. */
-	{"she mkdir d, she write d/f, ., he mv d e", "e", EXCHANGE_CREATE, OURS},
+	/* A directory moves whole, before any path below it is compared. */
+	{"she mkdir d, she write d/f, ., he mv d e", "e", EXCHANGE_RENAME, OURS},
+	{"she mkdir d, she write d/f, ., he mv d e", "d/f", EXCHANGE_RENAME, OURS},
+	{"she mkdir d, she write d/.env, ., he mv d e", "e", EXCHANGE_RENAME, OURS},
+	{"she mkdir d, ., she write d/f, he mv d e", "d/f", EXCHANGE_RENAME, OURS},
+	{"she mkdir d, ., she mv d e, he mv d e", "e", EXCHANGE_RECORD, THEIRS},
+	{"she mkdir d, ., she mv d e, he mv d g", "g", EXCHANGE_REFUSE, THEIRS},
+	/* He removes only what he had. */
 	{"she ln l f, ., he mv l m", "m", EXCHANGE_CREATE, OURS},
-	{"she mkdir d, she write d/.env, ., he mv d e", "e", EXCHANGE_CREATE, OURS},
-	{"she mkdir d, ., she write d/f, he mv d e", "e", EXCHANGE_CREATE, OURS},
 	{"she mkdir d, she write d/.env, ., he rm d", "d", EXCHANGE_RECORD, 0},
 	{"she mkdir d, she write d/.env, ., he rm d, .", "d", EXCHANGE_NOTHING, 0},
 	{"she mkdir d, she write d/.env, ., he rm d, he write d", "d", EXCHANGE_CLASH, THEIRS},
-	{"she mkdir d, she mkdir d/e, she ln d/e/l ../../f, ., he mv d/e e", "e", EXCHANGE_CREATE,
-	 OURS},
 	/* Private things. */
 	{"she write .env.local", ".env.local", EXCHANGE_HOLD, EXCHANGE_IS_ENV},
 	{"she write .env.example", ".env.example", EXCHANGE_CREATE, THEIRS},
@@ -564,8 +676,8 @@ static const struct row {
 	{"she write a.key, ., she mv a.key f", "f", EXCHANGE_HOLD, EXCHANGE_WAS_HELD},
 	{"she write a.key, ., she mv a.key f, ., she save f", "f", EXCHANGE_HOLD,
 	 EXCHANGE_WAS_HELD},
-	{"she mkdir d, she write d/.env, ., she mv d/.env d/f, ., she save d/f, she mv d e", "e/f",
-	 EXCHANGE_HOLD, EXCHANGE_WAS_HELD},
+	{"she mkdir d, she write d/.env, ., she mv d/.env d/f, ., she save d/f, she mv d e, .",
+	 "e/f", EXCHANGE_HOLD, EXCHANGE_WAS_HELD},
 	{"he ln d /, she mkdir d, she write d/.env, ., she mv d/.env d/f, he rm d", "d/f",
 	 EXCHANGE_HOLD, EXCHANGE_WAS_HELD},
 	{"she write f, ., she mv f a.key, ., she mv a.key f", "f", EXCHANGE_CREATE, THEIRS},
@@ -615,8 +727,7 @@ static void test_table(void **)
 	for (const struct row *row = rows; row < rows + ARRAY_LEN(rows); row++) {
 		begin(0);
 		run_script(row->script);
-		const struct exchange_action a =
-			exchange_plan_decide(&w.queue.trees, bytes_text(row->path));
+		const struct exchange_action a = decide(row->path);
 		const unsigned detail =
 			a.verb == EXCHANGE_HOLD ? (unsigned)a.privacy : (unsigned)a.to;
 
@@ -714,7 +825,7 @@ static void test_oversized_rules(void **)
 	rules.size = 65537;
 	put(OURS, ".gitignore", with_token(rules, RULES_TOKEN));
 	run_script("she write f");
-	assert_int_equal(exchange_plan_decide(&w.queue.trees, bytes_text("f")).verb, EXCHANGE_WAIT);
+	assert_int_equal(decide("f").verb, EXCHANGE_WAIT);
 	end();
 }
 
@@ -728,14 +839,165 @@ static void test_global_rules_without_git_directory(void **)
 	end();
 }
 
-static void test_his_renamed_directory(void **)
+/* Return true if a side has exactly these paths, apart from her first rule file. */
+static bool has_paths(enum exchange_side side, const char *paths)
+{
+	auto_exchange_walk all = {w.folder[side], .dir = bytes_text("")};
+	auto_wr found = {};
+
+	while (exchange_tree_walk(&all)) {
+		if (strcmp(all.path, ".gitignore") == 0)
+			continue;
+		wr_bytes(&found, bytes_text(found.len ? " " : ""));
+		wr_bytes(&found, bytes_text(all.path));
+	}
+	if (found.len == strlen(paths) && memcmp(found.at, paths, found.len) == 0)
+		return true;
+	print_message("%s side has: %.*s\n", side ? "his" : "her", (int)found.len, found.at);
+	return false;
+}
+
+/* Each case starts with a/f, a/.env, b/g and an empty c. */
+static const struct move_case {
+	const char *script, *hers, *his;
+	unsigned refusals;
+	const char *rules;
+} move_cases[] = {
+	{"he mv a x", "b b/g c x x/.env x/f", .his = "b b/g c x x/f"},
+	{"he mv a b/x", "b b/g b/x b/x/.env b/x/f c", .his = "b b/g b/x b/x/f c"},
+	{"he mv a x, she write a/n", "b b/g c x x/.env x/f x/n", .his = "b b/g c x x/f x/n"},
+	{"she mv a x, he write a/n", "b b/g c x x/.env x/f x/n", .his = "b b/g c x x/f x/n"},
+	{"he mv a x, he mkdir a", "a b b/g c x x/.env x/f", .his = "a b b/g c x x/f"},
+	{"he mv a x, he mv b a, he mv x b", "a a/g b b/.env b/f c", .his = "a a/g b b/f c"},
+	{"he mkdir x, he mv a x/a, he mv x a", "a a/a a/a/.env a/a/f b b/g c",
+	 .his = "a a/a a/a/f b b/g c"},
+	{"he mv b x, she rm b", "a a/.env a/f c x", .his = "a a/f c x"},
+	{"he mv a/f f, he mkdir a/f, he mv b a/f/b, he mv f a/f/b/f",
+	 "a a/.env a/f a/f/b a/f/b/f a/f/b/g c", .his = "a a/f a/f/b a/f/b/f a/f/b/g c"},
+	/* A rename that arrives after an edit has crossed. */
+	{"she write a/f, ., he late x", "a a/.env b b/g c x", .his = "a b b/g c x"},
+	{"he write a/f, ., she late c/x", "a a/.env b b/g c c/x", .his = "a b b/g c c/x"},
+	{"she write a/f, ., he late x, he write x", "a a/.env a/f b b/g c x",
+	 .his = "a a/f b b/g c x"},
+	{"she write a/f, ., he late a.key", "a a/.env a/f b b/g c", .his = "a a.key a/f b b/g c"},
+	{"he mv a/f f, he mkdir a/f, he mv b a/f/b, he mv f a/f/b/f",
+	 "a a/.env a/f a/f/b a/f/b/f a/f/b/g c", .his = "a a/f a/f/b a/f/b/f a/f/b/g c"},
+	/* A move over a directory. */
+	{"he rm c, he mv a c", "b b/g c c/.env c/f", .his = "b b/g c c/f"},
+	{"she mv c b/c, ., he rm b, he mv a b", "b b/.env b/f", .his = "b b/f"},
+	{"she rm b, she mv a b", "b b/.env b/f c", .his = "b b/f c"},
+	{"he rm a, he mv b a", "a a/.env a/g c", .his = "a a/g c"},
+	{"he rm b, he mv c b, she write b/g", "a a/.env a/f b b/g", .his = "a a/f b b/g"},
+	/* Clashes. */
+	{"he mv a x, she mv a y", "b b/g c y y/.env y/f", .his = "b b/g c y y/f", 1},
+	{"he mv b/g x, she mv b/g y", "a a/.env a/f b c y", .his = "a a/f b c y", 1},
+	{"he mv b c/b, she mv c b/c", "a a/.env a/f b b/c b/g", .his = "a a/f b b/c b/g", 1},
+	{"he mv b x, she mv c x", "a a/.env a/f x x/g", .his = "a a/f x x/g"},
+	{"he mv a x, she mv c x", "a a/.env a/f b b/g x", .his = "a a/f b b/g x", 1},
+	/* A move to a private name is a removal. */
+	{"he mkdir .Trash-1, he mv a .Trash-1/a", "a a/.env b b/g c",
+	 .his = ".Trash-1 .Trash-1/a .Trash-1/a/f b b/g c"},
+	{"he mv a x.key", "a a/.env b b/g c", .his = "b b/g c x.key x.key/f"},
+	/* Rules outside the directory. */
+	{"she write .peerfsignore, ., he mv a x", ".peerfsignore a a/.env a/f b b/g c",
+	 .his = "a a/f b b/g c", 1, "/a/local\n"},
+	{"she write .peerfsignore, ., he mv a x", ".peerfsignore b b/g c x x/.env x/f",
+	 .his = "b b/g c x x/f", 0, "/b/local\n/*/cache\n**/tmp\n/a.txt\n"},
+	{"she write .peerfsignore, ., he mv a x", ".peerfsignore a a/.env a/f b b/g c",
+	 .his = "a a/f b b/g c", 1, "local\n!/x/local\n"},
+	{"she mv b c/b, she write c/.gitignore, ., he rm c/.gitignore, ., he mv c/b b",
+	 "a a/.env a/f c c/b c/b/g", .his = "a a/f c c/b c/b/g", 1, "local\n"},
+	{"she write b/.gitignore, ., he mv b c/b", "a a/.env a/f c c/b c/b/.gitignore c/b/g",
+	 .his = "a a/f c c/b c/b/.gitignore c/b/g", 0, "/local\n"},
+	/* Releases. */
+	{"she write b/a.key, she free c, ., he mv b c/b", "a a/.env a/f b b/a.key b/g c",
+	 .his = "a a/f b b/g c", 1},
+	{"she write b/a.key, she free x, ., he mv b x", "a a/.env a/f b b/a.key b/g c",
+	 .his = "a a/f b b/g c", 1},
+	{"she write b/a.key, she free x/a.key, ., he mv b x", "a a/.env a/f b b/a.key b/g c",
+	 .his = "a a/f b b/g c", 1},
+	{"she free c, ., he mv b c/b", "a a/.env a/f c c/b c/b/g", .his = "a a/f c c/b c/b/g"},
+	{"she free b, ., he mv b x", "a a/.env a/f b b/g c", .his = "a a/f b b/g c", 1},
+	{"she free b/g, ., he mv b x", "a a/.env a/f b b/g c", .his = "a a/f b b/g c", 1},
+	{"she mv a c/a, she free c, ., he mv c/a c/x", "b b/g c c/x c/x/.env c/x/f",
+	 .his = "b b/g c c/x c/x/f"},
+	/* Work trees and links. */
+	{"she mkdir b/.git, ., he mv b c/b", "a a/.env a/f c c/b c/b/.git c/b/g",
+	 .his = "a a/f c c/b c/b/g"},
+	{"she mkdir c/.git, she mv b c/b, ., he mv c/b b", "a a/.env a/f c c/.git c/b c/b/g",
+	 .his = "a a/f c c/b c/b/g", 1},
+	{"she ln a/l ../c, ., he mv a c/a", "a a/.env a/f a/l b b/g c", .his = "a a/f a/l b b/g c",
+	 1},
+	{"she mv b c/b, she ln c/b/l ../../a, ., he mv c/b b", "a a/.env a/f b b/g c",
+	 .his = "a a/f b b/g b/l c"},
+};
+
+/* Run a case, and kill the exchange between one of its actions and the record of that. */
+static bool passes(const struct move_case *c, unsigned actions_to_live)
 {
 	begin(0);
-	run_script("she mkdir d, she write d/f, .");
-	const struct inode_id id = get(OURS, "d/f").id;
+	w.rules = c->rules;
+	run_script("she mkdir a, she mkdir b, she mkdir c, she write a/f, she write a/.env, "
+		   "she write b/g, .");
+	run_script(c->script);
+	w.actions_to_live = actions_to_live;
+	settle();
+	const unsigned refusals = w.executed[EXCHANGE_REFUSE];
+	const bool is_repeated = actions_to_live && c->refusals && refusals == c->refusals + 1;
+	const bool is_right = has_paths(OURS, c->hers) && has_paths(THEIRS, c->his) &&
+			      (refusals == c->refusals || is_repeated);
 
-	run_script("he mv d e, .");
-	assert_true(inode_equal(get(OURS, "e/f").id, id) && !get(OURS, "d").type);
+	if (!is_right)
+		print_message("\"%s\", killed after %u: %u refusals\n", c->script, actions_to_live,
+			      refusals);
+	end();
+	return is_right;
+}
+
+static void test_moves(void **)
+{
+	unsigned wrong = 0;
+
+	for (const struct move_case *c = move_cases; c < move_cases + ARRAY_LEN(move_cases); c++)
+		for (unsigned actions_to_live = 0; actions_to_live <= 4; actions_to_live++)
+			wrong += !passes(c, actions_to_live);
+	assert_int_equal(wrong, 0);
+}
+
+/* Another computer may have ignored files in the directory, and they must stay where they are. */
+static void test_directory_enters_no_release(void **)
+{
+	begin(0);
+	run_script("she mkdir d, she write d/f, she free data, .");
+	const struct inode_id id = get(OURS, "d").id;
+
+	run_script("he mv d data, .");
+	assert_true(has_paths(OURS, "data data/f"));
+	assert_false(inode_equal(get(OURS, "data").id, id));
+	end();
+}
+
+static void test_failing_move_is_tried_once(void **)
+{
+	begin(0);
+	run_script("she mkdir d, she write d/f, she write d/g, ., he mv d e");
+	w.refused = "e";
+	w.attempts = 0;
+	run_for(EXCHANGE_SETTLE_USEC);
+	assert_int_equal(w.attempts, 1);
+	w.refused = nullptr;
+	settle();
+	assert_true(has_paths(OURS, "e e/f e/g"));
+	end();
+}
+
+static void test_rename_of_a_reader_is_undone(void **)
+{
+	begin(0);
+	run_script("she mkdir d, she write d/f, ., he mv d e, she write d/g");
+	w.queue.trees.is_closed[OURS] = true;
+	settle();
+	assert_true(has_paths(OURS, "d d/f d/g") && has_paths(THEIRS, "d d/f d/g"));
 	end();
 }
 
@@ -769,18 +1031,16 @@ static void test_conflict_is_listed_on_both_sides(void **)
 	}
 }
 
-/* His second rename restarts the wait, so the old name of the file is removed first. */
+/* The exchange's own removal must not count as his when her file returns. */
 static void test_kill_after_a_removal(void **)
 {
 	begin(0);
-	run_script("she mkdir d, she write d/f, ., she mv d e");
-	w.now_usec += EXCHANGE_SETTLE_USEC;
-	run_script("she mv e g");
-	w.dies_after_removal = true;
-	run_for(EXCHANGE_SETTLE_USEC / 2);
+	run_script("she write f, ., she mv f a.key");
+	w.actions_to_live = 1;
+	run_for(EXCHANGE_SETTLE_USEC);
 	assert_int_equal(w.executed[EXCHANGE_REMOVE], 1);
-	settle();
-	assert_true(get(OURS, "g/f").type && get(THEIRS, "g/f").type);
+	run_script("she mv a.key f, .");
+	assert_true(get(OURS, "f").type && get(THEIRS, "f").type);
 	end();
 }
 
@@ -792,6 +1052,64 @@ static void test_busy_file_delays_no_other(void **)
 	run_for(EXCHANGE_SETTLE_USEC);
 	assert_true(get(THEIRS, "other").type);
 	assert_int_equal(w.edits_to_come, 98);
+	end();
+}
+
+static void assert_crossed_before(enum exchange_side to, const char *first, const char *second)
+{
+	assert_true(get(to, first).type && get(to, second).type);
+	assert_true(get(to, first).version.op < get(to, second).version.op);
+}
+
+static void test_order_of_closing(void **)
+{
+	begin(0);
+	run_script("., he write z, he mkdir d, he write d/y, he write a, .");
+	assert_crossed_before(OURS, "z", "d/y");
+	assert_crossed_before(OURS, "d/y", "a");
+
+	run_script("he write a"); /* It is due first, but is saved again after the other file. */
+	w.now_usec += EXCHANGE_SETTLE_USEC / 2;
+	run_script("he write z, he write a");
+	run_for(EXCHANGE_SETTLE_USEC / 2);
+	settle();
+	assert_crossed_before(OURS, "z", "a");
+
+	run_script("she write large");
+	w.ingested = get(OURS, "large");
+	put(OURS, "large", (struct exchange_entry){EXCHANGE_FILE, .id = w.ingested.id});
+	run_script("she write done, .");
+	assert_crossed_before(THEIRS, "large", "done");
+	end();
+}
+
+static void test_failure_blocks_no_other(void **)
+{
+	begin(0);
+	w.refused = "first";
+	run_script("., he write first");
+	for (unsigned k = 0; k < 3; k++)
+		run_for(20 * EXCHANGE_SETTLE_USEC);
+	run_script("he write second");
+	run_for(EXCHANGE_SETTLE_USEC);
+	assert_true(get(OURS, "second").type && !get(OURS, "first").type);
+	end();
+}
+
+/* Another new file always precedes its latest save. */
+static void test_busy_file_is_not_deferred_for_ever(void **)
+{
+	char name[16];
+
+	begin(0);
+	settle();
+	for (unsigned k = 0; k < 20; k++) {
+		(void)snprintf(name, sizeof(name), "f%u", k);
+		user_write(THEIRS, name, false);
+		user_write(THEIRS, "log", true);
+		run_for(EXCHANGE_SETTLE_USEC / 2);
+	}
+	assert_true(get(OURS, "log").type);
 	end();
 }
 
@@ -924,7 +1242,217 @@ static void test_random_trees(void **)
 		end();
 	}
 	for (size_t verb = EXCHANGE_CREATE; verb < ARRAY_LEN(executed); verb++)
-		assert_true(executed[verb] >= count / 4);
+		if (executed[verb] < count / 4)
+			fail_msg("the action %zu was taken only %u times", verb, executed[verb]);
+}
+
+/* ---- two members who do the same ---- */
+
+enum { BEFORE = EXCHANGE_SIDES, MERGED, STATES };
+
+/* An inode, as peerfs-merge(7) sees it.  Its number is that of her id, or else of his. */
+static struct inode {
+	enum exchange_type type;
+	uint64_t parent, token;
+	char name[16];
+} inodes[STATES][VERSIONS_MAX];
+static uint64_t number_of[VERSIONS_MAX]; /* by id; 0 for the root, and for an id that is new */
+
+static uint64_t number_at(enum exchange_side side, struct bytes path)
+{
+	const uint64_t id = exchange_tree_get(w.folder[side], path).id.op;
+
+	if (!path.len)
+		return 0;
+	return number_of[id] ? number_of[id] : id;
+}
+
+static void read_inodes(enum exchange_side side, struct inode *ret)
+{
+	auto_exchange_walk all = {w.folder[side], .dir = bytes_text("")};
+
+	memset(ret, 0, (w.counter + 1) * sizeof(*ret));
+	while (exchange_tree_walk(&all)) {
+		const struct bytes path = bytes_text(all.path);
+		const struct exchange_entry e = get(side, all.path);
+		struct inode *inode = &ret[number_at(side, path)];
+
+		*inode = (struct inode){e.type, number_at(side, exchange_tree_parent(path)),
+					.token = token_of(e)};
+		(void)snprintf(inode->name, sizeof(inode->name), "%s", basename(all.path));
+	}
+}
+
+static void remember_inodes(void)
+{
+	auto_exchange_walk all = {w.folder[OURS], .dir = bytes_text("")};
+
+	memset(number_of, 0, sizeof(number_of));
+	memset(inodes[BEFORE], 0, sizeof(inodes[BEFORE]));
+	while (exchange_tree_walk(&all))
+		number_of[get(THEIRS, all.path).id.op] = get(OURS, all.path).id.op;
+	read_inodes(OURS, inodes[BEFORE]);
+}
+
+static bool has_same_place(const struct inode *a, const struct inode *b)
+{
+	return a->parent == b->parent && strcmp(a->name, b->name) == 0;
+}
+
+/* Merge one inode by the rules 1 to 3.  Her records are the later ones. */
+static struct inode merge_inode(uint64_t number)
+{
+	const struct inode *old = &inodes[BEFORE][number];
+	struct inode merged = *old;
+	bool is_removed = false, is_touched = false;
+
+	for (size_t side = EXCHANGE_SIDES; side-- > 0;) {
+		const struct inode *now = &inodes[side][number];
+		const uint64_t token =
+			now->type && now->token != old->token ? now->token : merged.token;
+
+		if (now->type && !has_same_place(now, old))
+			merged = *now;
+		merged.token = token;
+		is_removed |= !now->type;
+		is_touched |= now->type && (!has_same_place(now, old) || now->token != old->token);
+	}
+	if (is_removed && !is_touched)
+		merged.type = EXCHANGE_ABSENT;
+	return merged;
+}
+
+/* Return true if a directory, or an entry that was below it, still exists. */
+static bool has_survivor(uint64_t dir, uint64_t count)
+{
+	for (uint64_t number = 1; number < count; number++)
+		for (uint64_t up = number; inodes[MERGED][number].type && up;
+		     up = inodes[BEFORE][up].parent)
+			if (up == dir)
+				return true;
+	return false;
+}
+
+/* Compute the members' tree.  Returns false if it has a cycle, or if two directories merge, because
+ * the exchange has its own rules for those.  move_cases[] tests them. */
+static bool merge_inodes(uint64_t count)
+{
+	struct inode *merged = inodes[MERGED];
+
+	for (uint64_t number = 1; number < count; number++)
+		merged[number] = merge_inode(number);
+	for (uint64_t number = 1; number < count; number++) {
+		unsigned depth = 0;
+
+		for (uint64_t up = merged[number].parent; merged[number].type && up;
+		     up = merged[up].parent) {
+			merged[up].type = EXCHANGE_DIR; /* rule 4 */
+			if (depth++ == count)
+				return false;
+		}
+	}
+	for (uint64_t a = 1; a < count; a++)
+		for (uint64_t b = 1; merged[a].name[0] && b < a; b++)
+			if (has_same_place(&merged[a], &merged[b]) && has_survivor(a, count) &&
+			    has_survivor(b, count))
+				return false;
+	return true;
+}
+
+/* The caller frees the result. */
+static char *merged_path(uint64_t number)
+{
+	char *path = exchange_tree_join(bytes_text(""), bytes_text(""));
+
+	for (; number; number = inodes[MERGED][number].parent) {
+		auto_free char *rest = path;
+
+		path = exchange_tree_join(bytes_text(inodes[MERGED][number].name),
+					  bytes_text(rest));
+	}
+	return path;
+}
+
+static void check_merged(uint64_t count)
+{
+	size_t live = 0;
+
+	for (uint64_t number = 1; number < count; number++) {
+		const struct inode *inode = &inodes[MERGED][number];
+
+		if (!inode->type)
+			continue;
+		auto_free char *path = merged_path(number);
+
+		live++;
+		for (enum exchange_side side = 0; side < EXCHANGE_SIDES; side++) {
+			require(get(side, path).type == inode->type);
+			require(token_of(get(side, path)) == inode->token);
+			if (inode->type == EXCHANGE_DIR && inodes[side][number].type)
+				require(number_at(side, bytes_text(path)) == number);
+		}
+	}
+	require(map_count(w.folder[OURS]) == live + 1 && map_count(w.folder[THEIRS]) == live + 1);
+}
+
+/* Directories reuse a few names, so that swaps occur.  A file has only one editor. */
+static void random_public_change(enum exchange_side side, uint64_t kind)
+{
+	auto_free char *path = pick_path(side, false);
+	auto_free char *dir = pick_path(side, true);
+	const bool is_file = get(side, path).type == EXCHANGE_FILE;
+	char name[16];
+
+	if (kind == 0 || (kind > 1 && is_file))
+		(void)snprintf(name, sizeof(name), "f%u", (unsigned)fresh());
+	else
+		(void)snprintf(name, sizeof(name), "%c", (int)('a' + rng_below(&w.rng, 5)));
+	auto_free char *new = exchange_tree_join(bytes_text(dir), bytes_text(name));
+
+	if (kind == 0)
+		user_write(side, new, false);
+	else if (kind == 1)
+		user_make(side, new, nullptr);
+	else if (path[0] == '\0' || path[0] == '.')
+		return;
+	else if (kind == 2)
+		user_remove(side, path);
+	else if (kind < 6 && is_file && number_at(side, bytes_text(path)) % EXCHANGE_SIDES == side)
+		user_write(side, path, true);
+	else
+		(void)move(side, path, new);
+}
+
+/* The exchange is stopped while both sides work, as if the inviting computer were off. */
+static void test_equals_two_members(void **)
+{
+	const char *first = getenv("SEED");
+	const uint64_t from = first ? strtoull(first, nullptr, 10) : 1;
+	const uint64_t seeds = getenv("PEERFS_FULL") ? 20000 : 300;
+	uint64_t compared = 0;
+
+	for (uint64_t seed = from; seed < from + seeds; seed++) {
+		begin(seed);
+		for (unsigned k = 0; k < 12; k++)
+			random_public_change(OURS, k < 5 ? 1 : rng_below(&w.rng, 2));
+		settle();
+		remember_inodes();
+		for (uint64_t k = 2 + rng_below(&w.rng, 12); k > 0; k--)
+			random_public_change(rng_below(&w.rng, 2) ? OURS : THEIRS,
+					     rng_below(&w.rng, 9));
+		const uint64_t count = w.counter + 1;
+
+		for (enum exchange_side side = 0; side < EXCHANGE_SIDES; side++)
+			read_inodes(side, inodes[side]);
+		settle();
+		check_sides();
+		if (merge_inodes(count)) {
+			check_merged(count);
+			compared++;
+		}
+		end();
+	}
+	assert_true(compared >= seeds / 2);
 }
 
 int main(void)
@@ -937,15 +1465,22 @@ int main(void)
 		cmocka_unit_test(test_chains_of_links),
 		cmocka_unit_test(test_oversized_rules),
 		cmocka_unit_test(test_global_rules_without_git_directory),
-		cmocka_unit_test(test_his_renamed_directory),
+		cmocka_unit_test(test_moves),
+		cmocka_unit_test(test_directory_enters_no_release),
+		cmocka_unit_test(test_failing_move_is_tried_once),
+		cmocka_unit_test(test_rename_of_a_reader_is_undone),
 		cmocka_unit_test(test_one_copy_for_a_clash),
 		cmocka_unit_test(test_conflict_is_listed_on_both_sides),
 		cmocka_unit_test(test_kill_after_a_removal),
 		cmocka_unit_test(test_busy_file_delays_no_other),
+		cmocka_unit_test(test_order_of_closing),
+		cmocka_unit_test(test_failure_blocks_no_other),
+		cmocka_unit_test(test_busy_file_is_not_deferred_for_ever),
 		cmocka_unit_test(test_copy_is_as_old_as_its_clash),
 		cmocka_unit_test(test_short_lived_file_stays),
 		cmocka_unit_test(test_torn_base),
 		cmocka_unit_test(test_random_trees),
+		cmocka_unit_test(test_equals_two_members),
 	};
 
 	return cmocka_run_group_tests(tests, nullptr, nullptr);

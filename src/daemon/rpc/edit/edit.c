@@ -9,6 +9,7 @@
 #include "daemon/rpc/edit/edit.h"
 #include "base/cleanup.h"
 #include "codec/xattr_list.h"
+#include "daemon/rpc/entry_stamp.h"
 #include "daemon/rpc/history/version_request.h"
 #include "fuse/acl.h"
 #include "fuse/union/clutter.h"
@@ -17,6 +18,7 @@
 #include "os/clock.h"
 #include "replica/claims.h"
 #include "replica/content/protection.h"
+#include "replica/content/sidecars.h"
 #include "replica/special/repo.h"
 #include <sys/stat.h>
 #include <unistd.h>
@@ -79,6 +81,8 @@ static enum err check_directory(const struct edit *edit, unsigned wanted, struct
 		return e;
 	if (ret->type != TYPE_DIR)
 		return fail(ERR_NOTDIR);
+	if (edit_is_owner(edit, ret) && edit_is_confined(edit->a))
+		return ERR_OK; /* The author of the change has not seen the mode. */
 	if (edit_is_owner(edit, ret))
 		return (ret->mode >> 6 & wanted) == wanted ? ERR_OK : fail(ERR_REFUSED);
 	if (view_xattr(v, ret->id, bytes_text(ACL_ACCESS), &acl))
@@ -93,6 +97,8 @@ static enum err look_up(struct edit *edit, struct node *n)
 	edit->exists = !e;
 	if (e)
 		return e == ERR_NOENT ? ERR_OK : e;
+	if (edit_is_confined(edit->a)) /* The client has the stamps of "tree_feed". */
+		return entry_stamp_stat(n, &edit->entry, &edit->st);
 	return node_stat(n, edit->entry.id, 0, &edit->st);
 }
 
@@ -152,6 +158,54 @@ static enum err check_confined(const struct edit *edit, struct node *n)
 	return e;
 }
 
+/* Refuse to separate a database from a journal that it needs. */
+static enum err check_database(struct edit *edit, struct node *n)
+{
+	const enum database_state state = node_database(n, edit->entry.id);
+
+	edit->has_journal = state != DATABASE_FREE;
+	if (!edit->has_journal)
+		return ERR_OK;
+	if (!edit_is_confined(edit->a) || node_is_open_for_writing(n, edit->entry.id))
+		return edit_refuse(edit->a, ERR_REFUSED,
+				   "a database is in use. Close its program first.");
+	if (state == DATABASE_PUBLISHED) /* Its version has all that the journal has. */
+		return ERR_OK;
+	return edit_refuse(edit->a, ERR_REFUSED,
+			   "a database has commits that are only in its journal. Open it with its "
+			   "program, and close it.");
+}
+
+/* Check that an EV_UNLINK names a journal that has no database. */
+static enum err check_orphan(void *event, struct node *n)
+{
+	const struct event *ev = event;
+	struct shown s;
+
+	if (!name_ok(ev->name.name) || node_lookup(n, ev->name.dir, ev->name.name, &s))
+		return ERR_NOENT;
+	return sidecars_is_id(s.id) && inode_none(node_database_of(n, s.id)) ? ERR_OK : ERR_NOENT;
+}
+
+enum err edit_remove_journals(struct edit *edit)
+{
+	static const char *const suffixes[] = {"-wal", "-shm", "-journal"};
+	char name[NAME_BYTES_MAX + 16];
+
+	for (size_t i = 0; edit->has_journal && i < ARRAY_LEN(suffixes); i++) {
+		(void)snprintf(name, sizeof(name), "%.*s%s", (int)edit->at.name.len,
+			       (const char *)edit->at.name.at, suffixes[i]);
+		struct event ev = {.kind = EV_UNLINK,
+				   .by_daemon = true,
+				   .name = {edit->at.parent, bytes_text(name)}};
+		const enum err e = host_step_if(edit->host, &ev, check_orphan, &ev);
+
+		if (e && e != ERR_NOENT)
+			return e;
+	}
+	return ERR_OK;
+}
+
 enum err edit_check_name(void *arg, struct node *n)
 {
 	struct edit *edit = arg;
@@ -165,9 +219,9 @@ enum err edit_check_name(void *arg, struct node *n)
 		return e;
 	if (edit->exists && is_sticky(edit, &dir))
 		return fail(ERR_PERM);
-	if (edit->exists && node_database(n, edit->entry.id)) /* its journal would stay behind */
-		return edit_refuse(edit->a, ERR_REFUSED,
-				   "a database is in use. Close its program first.");
+	e = edit->exists ? check_database(edit, n) : ERR_OK;
+	if (e)
+		return e;
 	if (claims_protect(n, edit->at))
 		return edit_refuse(edit->a, ERR_REFUSED, "another device has claimed the file");
 	return edit_is_confined(edit->a) ? check_confined(edit, n) : ERR_OK;
@@ -374,6 +428,8 @@ enum err edit_make(struct edit *edit, struct event *ev, bool replaces)
 	if (method_text(edit->a, "via"))
 		xattr_list_put(&xattrs, bytes_text(PROTECTION_VIA_KEY),
 			       bytes_text(method_text(edit->a, "via")));
+	if (replaces && field_flag(edit->a->parameters, "continues"))
+		xattr_list_put(&xattrs, bytes_text(EDIT_CONTINUES_KEY), bytes_text("1"));
 	ev->kind = EV_MAKE;
 	ev->by_daemon = edit->a->changes_tree = true;
 	ev->make.dir = edit->at.parent;

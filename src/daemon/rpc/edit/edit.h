@@ -8,6 +8,9 @@
 #define EDIT_WRITTEN "a file is still being written. Try again later."
 #define EDIT_PATH_MAX ((size_t)(VIEW_DEPTH_MAX + 1) * (NAME_BYTES_MAX + 1))
 
+/* The hidden attribute of a file that has replaced another, but repeats an edit in place. */
+#define EDIT_CONTINUES_KEY "peerfs.continues"
+
 struct edit { /* a name that a request changes */
 	struct asked *a;
 	struct host *host;
@@ -15,6 +18,7 @@ struct edit { /* a name that a request changes */
 	struct place at; /* the last name, or the first directory that is missing */
 	bool lacks_parent, is_ignored, holds_ignored;
 	bool exists;
+	bool has_journal; /* the last check has found a database whose program has left a journal */
 	struct shown entry; /* these two are valid if it exists */
 	struct node_stat st;
 };
@@ -46,6 +50,10 @@ bool edit_is_confined(const struct asked *a);
  * lock, and suit host_step_if(). */
 enum err edit_check_name(void *edit, struct node *n) MUST_USE;
 enum err edit_check_entry(void *edit, struct node *n) MUST_USE;
+
+/* Remove the journals of a database that has just been removed.  Otherwise SQLite would apply them
+ * to the next file of that name. */
+enum err edit_remove_journals(struct edit *edit) MUST_USE;
 
 /* Create the missing directories above the name, if the request has "parents". */
 enum err edit_make_parents(struct edit *edit) MUST_USE;

@@ -664,6 +664,17 @@ static bool is_saved(const struct edit *edit)
 	return !is_written;
 }
 
+/* A rename would give the old database's journal to the new one. */
+static enum err replace_database(struct upload *u)
+{
+	const struct place at = u->edit.at;
+	struct event ev = {.kind = EV_UNLINK, .by_daemon = true, .name = {at.parent, at.name}};
+	enum err e = host_step_if(u->edit.host, &ev, check_replace, &u->edit);
+
+	e = e ? e : edit_remove_journals(&u->edit);
+	return e ? e : link_as(u, &u->edit, at.name);
+}
+
 static enum err give_name(struct upload *u)
 {
 	const struct place at = u->edit.at;
@@ -683,6 +694,8 @@ static enum err give_name(struct upload *u)
 		return fail(ERR_CLOSED);
 	if (!is_saved(&u->edit))
 		return edit_refuse(u->edit.a, ERR_STALE, edit_why_written(u->edit.a));
+	if (u->edit.has_journal)
+		return replace_database(u);
 	enum err e = link_as(u, &u->edit, temporary);
 
 	if (e)

@@ -159,8 +159,6 @@ static enum exits on_rename(struct asked *a)
 		return edit_end(a, e);
 	if (!ends[0].exists || ends[1].lacks_parent)
 		return edit_end(a, ERR_NOENT);
-	if (ends[0].holds_ignored && edit_is_confined(a)) /* The client has not seen those. */
-		return edit_end(a, edit_refuse(a, ERR_REFUSED, "it holds ignored files"));
 	struct event ev = {.kind = EV_RENAME,
 			   .by_daemon = true,
 			   .rename = {ends[0].at.parent, ends[1].at.parent, ends[0].at.name,
@@ -321,6 +319,7 @@ static enum err remove_tree(struct asked *a, struct deletion *d)
 		e = host_step_if(d->edit.host, &ev, check_last_item, d);
 		if (e)
 			edit_mark_removal(&d->edit, began_t, true);
+		e = e ? e : edit_remove_journals(&d->edit);
 		e = e == ERR_NOENT ? ERR_OK : e;
 	}
 	return e;

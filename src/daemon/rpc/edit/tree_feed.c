@@ -13,12 +13,14 @@
 #include "daemon/rpc/entry_stamp.h"
 #include "daemon/rpc/guest_delay.h"
 #include "daemon/rpc/history/version_request.h"
+#include "daemon/rpc/save_wait.h"
 #include "daemon/rpc/tell.h"
 #include "folder/hostfeed.h"
 #include "replica/guests.h"
 #include "replica/parts/accept/node_guard.h"
 #include "replica/parts/accept/node_start.h"
 #include "replica/special/trash_path.h"
+#include "replica/tree/query/replaced.h"
 #include "replica/tree/view/accidents.h"
 #include "replica/tree/view/root_keys.h"
 
@@ -70,6 +72,26 @@ static bool is_full(const struct reply *r)
 	return json_array_size(r->entries) >= PAGE_ENTRIES || r->path_bytes >= PAGE_PATH_BYTES;
 }
 
+static void add_saved(struct view *v, struct inode_id file, struct dot version, json_t *o)
+{
+	struct past_version found;
+
+	if (!version.inc || past_content(v, file, version, &found))
+		return;
+	field_set_number(o, "saved", found.t);
+	past_version_fini(&found);
+}
+
+static void add_successor(struct view *v, const struct shown *file, json_t *o)
+{
+	struct inode_id successor;
+	struct bytes unused;
+
+	if (replaced_find_successor(v, file, &successor) &&
+	    !view_xattr(v, successor, bytes_text(EDIT_CONTINUES_KEY), &unused))
+		field_set(o, "successor", version_request_id(successor.inc, successor.op));
+}
+
 static enum err describe(struct reply *r, const struct shown *s, json_t *o)
 {
 	struct entry_stamp stamp = {};
@@ -90,6 +112,7 @@ static enum err describe(struct reply *r, const struct shown *s, json_t *o)
 	field_set_text(o, "type", tell_type(s->type));
 	field_set(o, "id", version_request_id(s->id.inc, s->id.op));
 	field_set_number(o, "mode", attr.mode);
+	field_set_signed(o, "ctime_ms", attr.ctime_ns / 1000000);
 	if (s->type == TYPE_SYMLINK)
 		field_set(o, "target", ctl_bytes(attr.target));
 	if (s->type != TYPE_FILE)
@@ -98,6 +121,8 @@ static enum err describe(struct reply *r, const struct shown *s, json_t *o)
 	field_set(o, "version", version_request_id(attr.version.inc, attr.version.op));
 	field_set_number(o, "size", attr.content.len ? manifest_size(attr.content) : 0);
 	field_set_signed(o, "mtime_ns", attr.mtime_ns);
+	add_saved(r->view, s->file, attr.version, o);
+	add_successor(r->view, s, o);
 	return ERR_OK;
 }
 
@@ -229,6 +254,28 @@ static void add_mass_change(struct asked *a, struct node *n)
 			field_set(a->result, "mass_change", tell_text(members[i].name));
 }
 
+/* Return true if the tree has all changes of a connected member, or if there is no other member. */
+static bool has_caught_up(struct node *n)
+{
+	auto_free struct node_member *members = calloc(MEMBERS_MAX, sizeof(*members));
+	struct node_counts counts;
+	bool has_other = false;
+
+	node_counts(n, &counts);
+	if (!members || counts.waiting_bundles || !node_settled(n))
+		return false;
+	const uint32_t count = node_members(n, members, MEMBERS_MAX);
+
+	for (const struct node_member *m = members; m < members + count; m++) {
+		if (m->self || m->sheet || m->role == ROLE_NONE)
+			continue;
+		if (m->heard)
+			return true;
+		has_other = true;
+	}
+	return !has_other;
+}
+
 /* Describe the root's hidden attributes that concern a client. */
 static enum err add_attributes(struct asked *a, struct view *v)
 {
@@ -252,6 +299,8 @@ static enum err answer_feed(struct asked *a, struct reply *r)
 	field_set_number(a->result, "incarnation", node_start_incarnation(r->node));
 	field_set(a->result, "clocks", guest_delay_position(r->node));
 	add_mass_change(a, r->node);
+	if (field_flag(a->parameters, "members"))
+		field_set_flag(a->result, "caught_up", has_caught_up(r->node));
 	enum err e = describe(r, &r->top, top);
 
 	e = e ? e : add_attributes(a, r->view);
@@ -325,6 +374,13 @@ static enum exits answer(struct asked *a, enum err (*fill)(struct asked *a, stru
 
 enum exits tree_feed_changes(struct asked *a)
 {
+	const char *saves = method_path(a, "saves");
+	const enum exits waited =
+		saves ? save_wait_for(a, a->folder, (struct saves_query){.path = bytes_text(saves)})
+		      : EXIT_DONE;
+
+	if (waited)
+		return waited;
 	const enum err e =
 		field_flag(a->parameters, "flush") ? host_fsync(a->folder->host) : ERR_OK;
 

@@ -11,6 +11,7 @@ libcore_a_SOURCES += \
 	src/replica/tree/query/conflicts.c src/replica/tree/query/conflicts.h \
 	src/replica/tree/query/ancestor.c src/replica/tree/query/ancestor.h \
 	src/replica/tree/query/lineage.c src/replica/tree/query/lineage.h \
+	src/replica/tree/query/replaced.c src/replica/tree/query/replaced.h \
 	src/replica/tree/query/saves.c src/replica/tree/query/saves.h \
 	src/replica/tree/query/stale_base.c src/replica/tree/query/stale_base.h \
 	src/replica/tree/query/subdirs.c src/replica/tree/query/subdirs.h \
