@@ -9,7 +9,7 @@ import os
 
 from devices import eventually
 
-from . import faults, user
+from . import user
 from .model import GUEST, GUEST_FOLDER, PLAN
 from .probes import calls_safe, contents_of, personal_files, readers_of, unsealed
 
@@ -40,11 +40,22 @@ def check_plan(world):
                 if name.startswith(PLAN)]
 
     share = world.share
-    is_restored = share and share.inviter.restored_to is not None
     for computer in world.online() + ([share.guest] if share and share.is_exchanging() else []):
-        faults.expect(world, lambda: versions(computer) == [world.plan] * bool(world.plan),
-                      f"the plan on {computer}",
-                      faults.OldVersionComesBack if is_restored else None)
+        eventually(lambda: versions(computer) == [world.plan] * bool(world.plan),
+                   what=f"the plan on {computer}")
+
+
+def check_rename(world):
+    """The directory that the guest has renamed has a .env that he never saw.  It must move too."""
+    def has_moved(computer):
+        place = computer.places["docs"]
+        return not os.path.exists(f"{place}/site") and all(
+            os.path.exists(f"{place}/website/{name}") for name in ("page", ".env"))
+
+    if not world.share or not world.share.was_renamed or not world.share.is_exchanging():
+        return
+    for computer in world.online():
+        eventually(lambda: has_moved(computer), what=f"the guest's rename on {computer}")
 
 
 def says_unsent(status):

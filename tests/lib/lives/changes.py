@@ -74,23 +74,11 @@ def go_offline(world, computer):
     computer.is_online = False
 
 
-def await_stale_copies(world, inviter):
-    """Wait until a restored inviter has copied the members' work into its outdated guest's folder.
-
-    That causes OldVersionComesBack, which would otherwise depend on a race."""
-    names = {s.name for s in world.saves
-             if s.folder == "docs" and not s.is_secret and s.author in world.online()}
-    eventually(lambda: names <= set(inviter.run("ls", GUEST_FOLDER + "/").split()),
-               what="the copies for the guest")
-
-
 @step(8, lambda world: [(c,) for c in world.users() if not c.is_online])
 def come_back(world, computer):
     if world.share and computer is world.share.inviter:  # The guest's folder may connect later.
         computer.run("resume", "docs")
         probes.await_verdict(computer)
-        if world.shown_fault and computer.restored_to is not None:
-            await_stale_copies(world, computer)
     computer.run("resume")
     computer.is_online = True
 

@@ -24,15 +24,7 @@ class SecretSavedWhileApart(Exception):
     pass
 
 
-class OldVersionComesBack(Exception):
-    pass
-
-
 class LastKeeperStaysWithGuest(Exception):
-    pass
-
-
-class DirectoryTornApart(Exception):
     pass
 
 

@@ -5,7 +5,7 @@ import os
 
 from devices import eventually, write
 
-from . import changes, faults, probes, user, work
+from . import changes, probes, user, work
 from .model import GUEST, GUEST_FOLDER, Share
 from .steps import step
 
@@ -31,18 +31,17 @@ def is_quiet(world):
     return world.share and world.share.is_open() and world.is_all_online()
 
 
-@step(2, lambda world: [()] if is_quiet(world) and not world.share.was_renamed else [])
+def may_rename(world):
+    return world.share and world.share.is_open() and not world.share.was_renamed
+
+
+@step(2, lambda world: [()] if may_rename(world) else [])
 def guest_renames(world):
-    """The directory has a .env that the guest never saw.  It must move too."""
+    """He or the inviter may be offline, so arrival.check_rename() looks at the result."""
     guest = world.share.guest
     eventually(lambda: os.path.exists(guest.path("site", "page")))
     os.rename(guest.path("site"), guest.path("website"))
     world.share.was_renamed = True
-    for member in world.members():
-        moved = os.path.join(member.places["docs"], "website")
-        eventually(lambda: os.path.exists(moved + "/page"), what=f"the rename on {member}")
-        faults.expect(world, lambda: os.path.exists(moved + "/.env"),
-                      f"the .env of the renamed directory on {member}", faults.DirectoryTornApart)
 
 
 @step(1, lambda world: [()] if is_quiet(world) else [])

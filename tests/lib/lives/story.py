@@ -54,6 +54,7 @@ def written_steps(world, text):
 def check_round(world):
     arrival.check_arrival(world)
     arrival.check_plan(world)
+    arrival.check_rename(world)
     leaks.check_no_leak(world)
     arrival.check_delays_are_told(world)
     safety.check_survivors(world)

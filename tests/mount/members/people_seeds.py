@@ -43,7 +43,8 @@ STORIES = {
     "the_inviter_is_away":
         "add_nas ann1; invite_guest ann1; go_offline ann1",
     "a_guest_renames_a_project":
-        "invite_guest ann1; guest_renames",
+        "invite_guest ann1; go_offline dan1; guest_renames; come_back dan1; "
+        "retire_guest ann1 plainly",
     "a_guests_result_is_ignored":
         "invite_guest ann1; guest_saves_ignored",
     "a_restored_inviter":

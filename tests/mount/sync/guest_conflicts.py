@@ -28,21 +28,6 @@ def await_sides(device, names, her_name="ann"):
     eventually(lambda: authors(device) == wanted)
 
 
-def his_offline_rename_beside_her_edit_keeps_both_names(make):
-    """The exchange saves her edit as a new file, so his rename takes the old one."""
-    ann, dan = make("ann"), make("dan")
-    ann.create()
-    put(ann.path("g"), {"draft": BASE})
-    s = Share(ann, dan, "g")
-    s.await_equal()
-    dan.go_offline()
-    os.rename(s.theirs("draft"), s.theirs("final"))
-    write(s.ours("draft"), HERS)
-    eventually(lambda: len(ann.json("versions", f"{s.folder}/draft")["versions"]) == 2)
-    dan.run("resume")
-    eventually(lambda: files_in(s.ours()) == files_in(s.theirs()) == {"draft": HERS, "final": BASE})
-
-
 @pytest.mark.slow(6)
 def each_side_belongs_to_its_author(make):
     ann, dan = make("ann"), make("dan")

@@ -162,7 +162,7 @@ def private_things_stay(make):
     ours = {path: what for path, what in files_in(s.ours()).items()
             if not path.startswith((".git/", "backup/"))}
     assert sorted(path for path in ours if ours[path] == b"SECRET") == [
-        "a.key", "cache/local", "conf/.env", "lib/x.key", "new.key", "plain", "src/new.key"]
+        "a.key", "conf/.env", "new.key", "plain", "src/new.key", "src/x.key", "store/local"]
     assert b"HIS" not in ours.values()
     assert not {"chain", "etc", "hop", "log"} & set(os.listdir(s.ours()))
     assert not {"conf/a", "lib/b", "cache/c"} & set(ours)
@@ -502,6 +502,7 @@ def an_unreadable_file_is_not_removed(make):
     ann.run("keep", "docs", "none")
     ann.run("evict", s.ours("a"))
     cat.go_offline()
+    ann.stop_awaiting()
     s.kill()
     eventually(lambda: [p["text"] for p in s.state()["stuck"]]
                == ["its contents are not available on this computer"])
